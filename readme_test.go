@@ -144,7 +144,7 @@ func checkShell(t *testing.T, readme string) {
 				if !regexp.MustCompile(`(?m)^` + regexp.QuoteMeta(target) + `:`).Match(makefile) {
 					t.Errorf("the README says %q, but the Makefile has no target %s", command, target)
 				}
-			case command == "go install "+module+"/cmd/keyspread@latest", command == "":
+			case command == "go install ./cmd/keyspread", command == "":
 			default:
 				t.Errorf("the README has the command %q, which nothing checks", command)
 			}

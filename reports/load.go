@@ -222,7 +222,7 @@ func kindOf(schema string) (string, error) {
 	case err != nil || version == 0 || parts[2][1:] != strconv.FormatUint(version, 10):
 		return "", fmt.Errorf("schema %q has no version such as v%d: %s", short(schema), major, rendered)
 	case version > major:
-		return "", fmt.Errorf("schema %q is newer than this keyspread, which reads up to v%d: update it (go install github.com/keyspread/keyspread/cmd/keyspread@latest)", short(schema), major)
+		return "", fmt.Errorf("schema %q is newer than this keyspread, which reads up to v%d: update it", short(schema), major)
 	}
 	return parts[1], nil
 }

@@ -412,7 +412,7 @@ func checkSchema(schema string) error {
 	case kind != "profile":
 		return &schemaError{fmt.Sprintf("schema %s is a result, not keys", quote([]byte(schema))), "render it with keyspread report, and give this command the keys that it was made from"}
 	case n > profileVersion:
-		return &schemaError{fmt.Sprintf("schema %s is newer than this keyspread, which reads up to v%d", quote([]byte(schema)), profileVersion), "update it (go install github.com/keyspread/keyspread/cmd/keyspread@latest)"}
+		return &schemaError{fmt.Sprintf("schema %s is newer than this keyspread, which reads up to v%d", quote([]byte(schema)), profileVersion), "update it"}
 	}
 	return nil
 }
