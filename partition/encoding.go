@@ -30,6 +30,7 @@ const (
 	int32Kind
 	int64Kind
 	uuidKind
+	uuidBinaryKind
 	avroKind
 	hexKind
 	base64Kind
@@ -37,24 +38,37 @@ const (
 
 // The encodings without a parameter; [ParseKeyEncoding] also makes avro:<id>.
 var (
-	Raw    = KeyEncoding{kind: rawKind}    // the text's own bytes: String serializers
-	JSON   = KeyEncoding{kind: jsonKind}   // a JSON string, quoted, escaped as Jackson does
-	Int32  = KeyEncoding{kind: int32Kind}  // 4 bytes big-endian: IntegerSerializer
-	Int64  = KeyEncoding{kind: int64Kind}  // 8 bytes big-endian: LongSerializer
-	UUID   = KeyEncoding{kind: uuidKind}   // the 16 bytes of a UUID; Java's UUIDSerializer writes text, which is Raw
-	Hex    = KeyEncoding{kind: hexKind}    // bytes written in hexadecimal
-	Base64 = KeyEncoding{kind: base64Kind} // bytes written in base64, padded or not, either alphabet
+	Raw        = KeyEncoding{kind: rawKind}        // the text's own bytes: String serializers
+	JSON       = KeyEncoding{kind: jsonKind}       // a JSON string, quoted, escaped as Jackson does
+	Int32      = KeyEncoding{kind: int32Kind}      // 4 bytes big-endian: IntegerSerializer
+	Int64      = KeyEncoding{kind: int64Kind}      // 8 bytes big-endian: LongSerializer
+	UUID       = KeyEncoding{kind: uuidKind}       // 36 lower-case characters: UUIDSerializer
+	UUIDBinary = KeyEncoding{kind: uuidBinaryKind} // the 16 bytes of a UUID
+	Hex        = KeyEncoding{kind: hexKind}        // bytes written in hexadecimal
+	Base64     = KeyEncoding{kind: base64Kind}     // bytes written in base64, padded or not, either alphabet
 )
 
 var encodingNames = map[string]KeyEncoding{
-	"raw": Raw, "json": JSON, "int32": Int32, "int64": Int64, "uuid": UUID, "hex": Hex, "base64": Base64,
+	"raw": Raw, "json": JSON, "int32": Int32, "int64": Int64, "uuid": UUID, "uuid-binary": UUIDBinary,
+	"hex": Hex, "base64": Base64,
 }
 
 // KeyEncodingNames lists what [ParseKeyEncoding] takes, for usage texts.
-const KeyEncodingNames = "raw, json, int32, int64, uuid, avro:<schema id>, hex, base64"
+const KeyEncodingNames = "raw, json, int32, int64, uuid, uuid-binary, avro:<schema id>, hex, base64"
+
+// KeyEncodingHelp lists the bytes that each encoding produces, one encoding per line.
+const KeyEncodingHelp = `raw          the text unchanged (StringSerializer); also for keys that are already JSON
+json         the text as a JSON string, with quotes (a JSON serializer given a String)
+int32        4 bytes, big-endian (IntegerSerializer)
+int64        8 bytes, big-endian (LongSerializer)
+uuid         36 characters of lower-case text with hyphens (UUIDSerializer)
+uuid-binary  the 16 bytes of the UUID, most significant first
+avro:ID      0x00, the 4-byte schema ID, then an Avro string (KafkaAvroSerializer given
+             a String); Avro records and numbers are not supported
+hex, base64  the bytes that the text decodes to`
 
 // ParseKeyEncoding returns the encoding with the given name: raw, json, int32,
-// int64, uuid, hex, base64, or avro:<schema id> for the Confluent wire format of
+// int64, uuid, uuid-binary, hex, base64, or avro:<schema id> for the Confluent wire format of
 // an Avro string (a zero byte, the schema id in 4 bytes big-endian, the length
 // as a zigzag varint, the text), with an id from 0 to 2147483647.
 func ParseKeyEncoding(name string) (KeyEncoding, error) {
@@ -107,6 +121,9 @@ func (e KeyEncoding) AppendKey(dst []byte, text string) ([]byte, error) {
 		n, err := parseInt(text, 64)
 		return binary.BigEndian.AppendUint64(dst, uint64(n)), err
 	case uuidKind:
+		id, err := appendUUID(nil, text)
+		return append(dst, UUIDBinary.Text(id)...), err
+	case uuidBinaryKind:
 		return appendUUID(dst, text)
 	case avroKind:
 		if !utf8.ValidString(text) {
@@ -203,7 +220,7 @@ func (e KeyEncoding) Text(key []byte) string {
 		return strconv.Itoa(int(int32(binary.BigEndian.Uint32(key))))
 	case e.kind == int64Kind && len(key) == 8:
 		return strconv.FormatInt(int64(binary.BigEndian.Uint64(key)), 10)
-	case e.kind == uuidKind && len(key) == 16:
+	case e.kind == uuidBinaryKind && len(key) == 16:
 		h := hex.EncodeToString(key)
 		return h[:8] + "-" + h[8:12] + "-" + h[12:16] + "-" + h[16:20] + "-" + h[20:]
 	case e.kind == hexKind:
@@ -238,6 +255,11 @@ func (c *Client) ForEncoding(e KeyEncoding) *Client {
 	case int64Kind:
 		name, hashCode, size = "Long.hashCode", javaLongHash, 8
 	case uuidKind:
+		if c.Name == "pulsar-java" { // It hashes a text key directly.
+			return c
+		}
+		name, hashCode, size = "UUID.hashCode", javaUUIDTextHash, 36
+	case uuidBinaryKind:
 		name, hashCode, size = "UUID.hashCode", javaUUIDHash, 16
 	default:
 		return c

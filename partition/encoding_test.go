@@ -38,8 +38,9 @@ func TestKeyEncodings(t *testing.T) {
 		{"json", "<é\u2028\"\\/\x7f", hex.EncodeToString([]byte("\"<é\u2028\\\"\\\\/\x7f\""))},
 		{"json", "\n\x1b", hex.EncodeToString([]byte(`"\n\u001B"`))},
 		{"json", "\b\t\f\r\v", hex.EncodeToString([]byte(`"\b\t\f\r\u000B"`))},
-		{"uuid", "fd7af248-ce5c-46a5-93d7-1c0c9005b99d", "fd7af248ce5c46a593d71c0c9005b99d"},
-		{"uuid", "FD7AF248CE5C46A593D71C0C9005B99D", "fd7af248ce5c46a593d71c0c9005b99d"},
+		{"uuid-binary", "fd7af248-ce5c-46a5-93d7-1c0c9005b99d", "fd7af248ce5c46a593d71c0c9005b99d"},
+		{"uuid", "FD7AF248CE5C46A593D71C0C9005B99D", hex.EncodeToString([]byte("fd7af248-ce5c-46a5-93d7-1c0c9005b99d"))},
+		{"uuid-binary", "FD7AF248CE5C46A593D71C0C9005B99D", "fd7af248ce5c46a593d71c0c9005b99d"},
 		{"avro:1", "user-7", "00000000010c" + hex.EncodeToString([]byte("user-7"))},
 		{"avro:2147483647", strings.Repeat("x", 64), "007fffffff8001" + strings.Repeat("78", 64)},
 		{"hex", "00FF", "00ff"},
@@ -117,12 +118,12 @@ func TestBadEncodingNames(t *testing.T) {
 // same bytes.
 func TestEncodingRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		name := rapid.SampledFrom([]string{"raw", "json", "int32", "int64", "uuid", "avro:7", "hex", "base64"}).Draw(t, "encoding")
+		name := rapid.SampledFrom([]string{"raw", "json", "int32", "int64", "uuid-binary", "avro:7", "hex", "base64"}).Draw(t, "encoding")
 		e, err := partition.ParseKeyEncoding(name)
 		if err != nil {
 			t.Fatal(err)
 		}
-		size := map[string]int{"int32": 4, "int64": 8, "uuid": 16}[name]
+		size := map[string]int{"int32": 4, "int64": 8, "uuid-binary": 16}[name]
 		var key []byte
 		switch {
 		case size > 0:
@@ -162,6 +163,7 @@ func TestObjectHashes(t *testing.T) {
 		{"int64", "4294967296", 1},
 		{"int64", "-1", 0},
 		{"uuid", "00000001-0000-0002-0000-000400000008", 15},
+		{"uuid-binary", "00000001-0000-0002-0000-000400000008", 15},
 	} {
 		e := encoding(t, row.encoding)
 		key, err := e.AppendKey(nil, row.text)

@@ -512,7 +512,7 @@ func FuzzPlace(f *testing.F) {
 	}
 	clients := Clients()
 	for _, c := range Clients() {
-		for _, e := range []KeyEncoding{Int32, Int64, UUID} {
+		for _, e := range []KeyEncoding{Int32, Int64, UUID, UUIDBinary} {
 			if object := c.ForEncoding(e); object != c {
 				clients = append(clients, object)
 			}

@@ -36,3 +36,12 @@ func javaLongHash(key []byte) uint32 {
 // javaUUIDHash returns UUID.hashCode of a 16-byte key: the xor of its four
 // words.
 func javaUUIDHash(key []byte) uint32 { return javaLongHash(key[:8]) ^ javaLongHash(key[8:]) }
+
+// javaUUIDTextHash is javaUUIDHash for a UUID in text form. Other text hashes as a String.
+func javaUUIDTextHash(key []byte) uint32 {
+	id, err := appendUUID(nil, string(key))
+	if err != nil {
+		return javaStringHash(key)
+	}
+	return javaUUIDHash(id)
+}

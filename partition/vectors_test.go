@@ -291,7 +291,7 @@ func TestSerializers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	encodings := map[string]partition.KeyEncoding{"String": partition.Raw, "UUID": partition.Raw, "Integer": partition.Int32, "Long": partition.Int64}
+	encodings := map[string]partition.KeyEncoding{"String": partition.Raw, "UUID": partition.UUID, "Integer": partition.Int32, "Long": partition.Int64}
 	compared := map[string]int{}
 	for _, row := range file.Rows {
 		key, err := hex.DecodeString(row.Hex)
@@ -305,7 +305,7 @@ func TestSerializers(t *testing.T) {
 			t.Errorf("%s %s: partition %v, want %d", row.Serializer, row.Value, got, row.Partition12)
 		}
 		encoding, ok := encodings[row.Serializer]
-		if !ok || strings.Contains(row.Value, "\ufffd") || row.Serializer == "UUID" && row.Value != strings.ToLower(row.Value) {
+		if !ok || strings.Contains(row.Value, "\ufffd") {
 			continue // floats, and texts that are no UTF-8 or are rewritten by Java itself
 		}
 		compared[row.Serializer]++

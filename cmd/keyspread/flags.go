@@ -22,7 +22,8 @@ var (
 	}
 	keyEncodingFlag = &cli.StringFlag{
 		Name: "key-encoding", Value: "raw",
-		Usage: "how key texts become bytes: `ENCODING` is one of " + partition.KeyEncodingNames,
+		Usage: "`ENCODING` that turns the text of a key into the bytes that are hashed:\n\t  " +
+			strings.ReplaceAll(partition.KeyEncodingHelp, "\n", "\n\t  "),
 	}
 	nullMarkerFlag = &cli.StringFlag{
 		Name:  "null-marker",

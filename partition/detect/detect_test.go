@@ -703,7 +703,7 @@ func BenchmarkDetect(b *testing.B) {
 // TestOtherEncodings asserts that keys which a Java service wrote as longs are
 // recognised from their decimal text without being told.
 func TestOtherEncodings(t *testing.T) {
-	for name, texts := range map[string][]string{"int64": decimals(300), "uuid": uuids(300), "json": users(300)} {
+	for name, texts := range map[string][]string{"int64": decimals(300), "uuid-binary": uuids(300), "json": users(300)} {
 		encoding, err := partition.ParseKeyEncoding(name)
 		if err != nil {
 			t.Fatal(err)
@@ -715,7 +715,7 @@ func TestOtherEncodings(t *testing.T) {
 	}
 	// Keys that nobody placed are still nobody's, and what was tried is said.
 	det := observe(t, []int{24}, nil, decimals(300), func(i int, _ string) int { return i * 7 % 24 })
-	if det.Finding != detect.NoMatch || !strings.Contains(det.Conclusion, "raw, int64, int32, uuid, json") {
+	if det.Finding != detect.NoMatch || !strings.Contains(det.Conclusion, "raw, int64, int32, uuid-binary, json") {
 		t.Errorf("round robin: %s", det.Conclusion)
 	}
 }

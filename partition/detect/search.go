@@ -91,7 +91,7 @@ func (d *Detector) Verdict() Detection {
 }
 
 // otherEncodings are tried when texts do not explain what was seen.
-var otherEncodings = []partition.KeyEncoding{partition.Int64, partition.Int32, partition.UUID, partition.JSON}
+var otherEncodings = []partition.KeyEncoding{partition.Int64, partition.Int32, partition.UUIDBinary, partition.JSON}
 
 func (d *Detector) verdict() Detection {
 	s := &search{Detector: d, mappings: d.mappings()}
