@@ -45,10 +45,10 @@ func (in *intake) parseConsole(line []byte, r *row) (bool, *ReadError) {
 	case !found:
 		return false, &ReadError{
 			Column: 1, Problem: "does not begin with Partition:, CreateTime: or Offset:, so which field is the key?",
-			Fix: `print them with --property print.partition=true, or name the separator between key and value, as in --input-format kcat-key\t; of values of several lines ` + skipFix,
+			Fix: `print them with --property print.partition=true, or name the separator between key and value, as in --input-format kcat-key\t`,
 		}
 	case rest == nil:
-		return false, &ReadError{Column: 1, Problem: "there is no key", Fix: "print it with --property print.key=true, or " + skipFix}
+		return false, &ReadError{Column: 1, Problem: "there is no key", Fix: "print it with --property print.key=true"}
 	}
 	if partition != nil {
 		if wrong := r.readFrom(line, partition); wrong != nil {
@@ -84,7 +84,7 @@ func consoleTime(line []byte) (moment, *ReadError) {
 	}
 	if err != nil {
 		wrong := timeProblem(text, err)
-		wrong.Column, wrong.Fix = offset(line, text)+1, skipFix
+		wrong.Column, wrong.Fix = offset(line, text)+1, ""
 		return moment{}, wrong
 	}
 	return when, nil

@@ -82,7 +82,7 @@ func readConsumerGroups(src *source, in *intake) error {
 func (t *groupTable) row(in *intake, line []byte) *ReadError {
 	fields := bytes.Fields(line)
 	if len(fields) < t.width {
-		return &ReadError{Text: quote(line), Problem: plural(len(fields), "column") + ", too few for the header above", Fix: skipFix}
+		return &ReadError{Text: quote(line), Problem: plural(len(fields), "column") + ", too few for the header above"}
 	}
 	const none = "-" // what is not known
 	if string(fields[t.partition]) == none {
@@ -90,7 +90,7 @@ func (t *groupTable) row(in *intake, line []byte) *ReadError {
 	}
 	n, wrong := parsePartition(fields[t.partition])
 	if wrong != nil {
-		wrong.Fix = "a name with spaces moves the columns; " + skipFix
+		wrong.Fix = "a name with spaces moves the columns"
 		return wrong
 	}
 	at := func(column int, field string) int64 {
@@ -116,7 +116,7 @@ func (t *groupTable) row(in *intake, line []byte) *ReadError {
 	case l == nil:
 		return tooMany()
 	case !isNew:
-		return &ReadError{Problem: "this partition of the group is there twice", Fix: "give the output of one call, or " + skipFix}
+		return &ReadError{Problem: "this partition of the group is there twice", Fix: "give the output of one call"}
 	}
 	l.end, l.lag = end, lag
 	in.sum.Rows++

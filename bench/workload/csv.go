@@ -265,7 +265,7 @@ func (d *delimited) wrongWidth() *ReadError {
 	if d.in.header {
 		first = "the header has"
 	}
-	fix := []string{skipFix}
+	var fix []string
 	if d.splitter.width > d.columns.width {
 		fix = append([]string{fmt.Sprintf("put a key that holds a %s in double quotes", separatorName(d.separator))}, fix...)
 	}

@@ -69,7 +69,7 @@ func (in *intake) parseGetOffsets(line []byte) *ReadError {
 	}
 	topic, partitionText, end := cutGetOffsets(line)
 	if !isTopic(topic) || bytes.Count(line, []byte{':'}) != 2 {
-		return &ReadError{Column: 1, Problem: "want topic:partition:offset", Fix: "if these are keys, say --input-format keys; otherwise " + skipFix}
+		return &ReadError{Column: 1, Problem: "want topic:partition:offset", Fix: "if these are keys, say --input-format keys"}
 	}
 	n, wrong := parsePartition(partitionText)
 	if wrong != nil {
@@ -87,7 +87,7 @@ func (in *intake) parseGetOffsets(line []byte) *ReadError {
 	case l == nil:
 		return tooMany()
 	case !isNew:
-		return &ReadError{Column: 1, Problem: "this partition is there twice", Fix: "give the output of one call, or " + skipFix}
+		return &ReadError{Column: 1, Problem: "this partition is there twice", Fix: "give the output of one call"}
 	}
 	l.end = records
 	in.sum.Rows++

@@ -1,6 +1,7 @@
 package workload
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/keyspread/keyspread/partition"
@@ -27,6 +28,9 @@ type intake struct {
 	trace   *tracer           // takes the rows, which are not counted, if there is one
 	hidden  *partition.Hidden // what is known of the keys if they are hidden
 	encoded []byte            // scratch: the bytes of the current key
+
+	firstBad *ReadError // first bad line beyond SkipBad
+	badLines int        // bad lines beyond SkipBad
 
 	blank      int // blank lines passed over that may have been meant as empty keys
 	noBytes    int // rows whose bytes are not known
@@ -138,7 +142,7 @@ func (in *intake) keyBytes(r row) ([]byte, *ReadError) {
 		if err != nil {
 			return nil, &ReadError{
 				Field: keyColumn, Problem: err.Error(), Err: err,
-				Fix: fmt.Sprintf("--key-encoding is %s: name the one in which the keys are written, or %s", in.Encoding, skipFix),
+				Fix: fmt.Sprintf("--key-encoding is %s: name the one in which the keys are written", in.Encoding),
 			}
 		}
 		in.encoded = encoded
@@ -156,21 +160,44 @@ func (in *intake) observe(r row) {
 		return
 	}
 	in.sum.Rows++
-	in.stopped = in.use(Sample{Key: string(r.key), Null: r.null, Partition: r.observed - 1})
+	if in.firstBad == nil {
+		in.stopped = in.use(Sample{Key: string(r.key), Null: r.null, Partition: r.observed - 1})
+	}
 }
 
-// skipFix is what can be done about any bad line.
-const skipFix = "skip bad lines with --skip-bad"
+// maxBadLines is the number of bad lines at which reading stops without a hint to skip them.
+const maxBadLines = 1000
 
-// tolerate returns nil if there is no error and as long as bad lines may be
-// skipped, with a warning for each; after that it returns the error. It also
-// returns the error of whoever took the last row.
+// run reads the whole input. It reports the first bad line beyond SkipBad, and
+// suggests --skip-bad only if that would succeed and keep most of the input.
+func (in *intake) run(src *source, f format) error {
+	err := f.read(src, in)
+	if in.firstBad == nil {
+		return err
+	}
+	bad := in.sum.Skipped + in.badLines
+	few := int64(bad) <= (in.sum.Rows+9)/10
+	if err == nil && few && !f.loadsOnly { // Skipping a partition would change the imbalance.
+		if in.firstBad.Fix != "" {
+			in.firstBad.Fix += ", or "
+		}
+		in.firstBad.Fix += fmt.Sprintf("skip bad lines with --skip-bad %d", bad)
+	}
+	return in.firstBad
+}
+
+// tolerate records a bad line, if err is not nil, and returns an error if reading must
+// stop. Reading continues after a bad line so that run can count them all.
 func (in *intake) tolerate(err *ReadError) error {
 	if err == nil {
 		return in.stopped
 	}
 	if in.sum.Skipped >= in.SkipBad {
-		return err
+		in.firstBad = cmp.Or(in.firstBad, err)
+		if in.badLines++; in.badLines > maxBadLines {
+			return in.firstBad
+		}
+		return nil
 	}
 	in.sum.Skipped++
 	skipped := *err

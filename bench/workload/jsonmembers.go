@@ -87,14 +87,14 @@ func (j *jsonReader) path(field string) string {
 
 // noKeyIn returns the error of an object without a key. It does not say where.
 func (j *jsonReader) noKeyIn(object []byte) *ReadError {
-	wrong := &ReadError{Text: quote(object), Problem: "the object has no key", Fix: `write "key":null for the null key, or ` + skipFix}
+	wrong := &ReadError{Text: quote(object), Problem: "the object has no key", Fix: `write "key":null for the null key`}
 	if j.in.sum.Format != NDJSON {
 		return wrong
 	}
 	members, names := memberNames(object), j.in.Columns
 	if names.Key != "" {
 		wrong.Problem = fmt.Sprintf("the object has no member %s", quote([]byte(names.Key)))
-		wrong.Fix = fmt.Sprintf("write %s:null for the null key, or %s", quote([]byte(names.Key)), skipFix)
+		wrong.Fix = fmt.Sprintf("write %s:null for the null key", quote([]byte(names.Key)))
 		names.Key = ""
 	}
 	if names.likely(members, keyRole) != "" {

@@ -212,15 +212,15 @@ func (j *jsonReader) where(object []byte, at int, err *ReadError) *ReadError {
 // damaged returns the error for what is not JSON.
 func (j *jsonReader) damaged(w []byte, wrong *jsonError) *ReadError {
 	text, _, _ := bytes.Cut(w[wrong.at:], newlineByte)
-	err := &ReadError{Text: quote(dropCR(text)), Problem: wrong.problem, Fix: skipFix}
+	err := &ReadError{Text: quote(dropCR(text)), Problem: wrong.problem}
 	switch {
 	case wrong.ends:
-		err.Fix = "was the input cut off?"
+		err.Fix = "check whether the input was truncated"
 		err.Text = ""
 	case wrong.at == 0 && w[0] == '[':
 		err.Fix = "write the objects of an array one a line, with jq -c '.[]'" + j.keysFix()
 	case wrong.at == 0:
-		err.Fix = skipFix + j.keysFix()
+		err.Fix = strings.TrimPrefix(j.keysFix(), "; ")
 	}
 	return j.where(w, wrong.at, err)
 }
@@ -264,7 +264,7 @@ func (j *jsonReader) resume() error {
 // row counts the object.
 func (j *jsonReader) row(object []byte) *ReadError {
 	if j.twice != "" {
-		return j.where(object, j.twiceAt, &ReadError{Field: j.twice, Problem: "this member is there twice", Fix: skipFix})
+		return j.where(object, j.twiceAt, &ReadError{Field: j.twice, Problem: "this member is there twice"})
 	}
 	r := row{records: 1}
 	var wrong *ReadError
@@ -387,12 +387,12 @@ func (j *jsonReader) str(object []byte, role jsonRole) (text []byte, null bool, 
 			return *scratch, false, nil
 		}
 		return nil, false, j.where(object, at.from, &ReadError{
-			Field: field, Text: quote(value), Problem: "has half a surrogate pair, which stands for no character", Fix: skipFix,
+			Field: field, Text: quote(value), Problem: "has half a surrogate pair, which stands for no character",
 		})
 	case '{', '[', 't', 'f':
 		return nil, false, j.where(object, at.from, &ReadError{
 			Field: field, Text: quote(value), Problem: "neither a string nor a number, so which bytes are it?",
-			Fix: fmt.Sprintf("write it as a string, for instance with jq -c '.%s |= tojson', or %s", j.path(field), skipFix),
+			Fix: fmt.Sprintf("write it as a string, for instance with jq -c '.%s |= tojson'", j.path(field)),
 		})
 	}
 	if role == jsonKey {

@@ -147,7 +147,7 @@ func kcatKeyFormat(name Format, separator string) (format, error) {
 			if !ok {
 				return false, &ReadError{
 					Column: 1, Problem: fmt.Sprintf("there is no %q between key and value", separator),
-					Fix: "name kcat's -K separator behind kcat-key; of values of several lines " + skipFix,
+					Fix: "name kcat's -K separator behind kcat-key",
 				}
 			}
 			in.kcatKey(r, key)
@@ -165,7 +165,7 @@ func kcatKeyName(separator string) string { return string(KcatKey) + separator }
 
 var tabByte = []byte{'\t'}
 
-const kcatFix = "read whole lines as keys with --input-format keys; of keys of several lines " + skipFix
+const kcatFix = "read whole lines as keys with --input-format keys"
 
 // readKcat reads lines of kcat, and says what kcat does not tell.
 func readKcat(src *source, in *intake, parse lineParser) error {

@@ -132,11 +132,11 @@ func TestDocuments(t *testing.T) {
 		"a damaged one":                {"-", `[{"key":"a"},oops`, array},
 		"an array of texts over lines": {"-", "[\n  \"a\",\n  \"b\"\n]\n", array},
 		"no key, over lines":           {"-", "{\n  \"id\": \"a\"\n}\n", "the object has no key; say which member is the key"},
-		"cut off, over lines":          {"-", "{\n  \"id\": \"a\",\n", "the JSON ends in the middle of a value; was the input cut off?"},
+		"cut off, over lines":          {"-", "{\n  \"id\": \"a\",\n", "the JSON ends in the middle of a value; check whether the input was truncated"},
 		".json, an array":              {"x.json", `[{"key":"a"}]`, array},
 		".json, an array of texts":     {"x.JSON.gz", `["a","b"]`, array},
 		".json, objects without a key": {"x.json", `{"id":"a"}` + "\n" + `{"id":"b"}`, "the object has no key; say which member is the key"},
-		".json, keys":                  {"x.json", "user-7\n", "not a JSON object; skip bad lines with --skip-bad; if every line is a key, say --input-format keys"},
+		".json, keys":                  {"x.json", "user-7\n", "not a JSON object; if every line is a key, say --input-format keys"},
 	} {
 		_, sum, err := Read(iotest.HalfReader(strings.NewReader(test.input)), test.name, Options{})
 		if err == nil || !strings.Contains(err.Error(), test.want) || sum.Format != NDJSON {

@@ -56,7 +56,7 @@ func readLoads(src *source, name string, o Options) ([]PartitionLoads, Summary, 
 			Fix: fmt.Sprintf("it has %s; if it does not, name the format with --input-format", in.layout),
 		}
 	}
-	if err := f.read(src, in); err != nil {
+	if err := in.run(src, f); err != nil {
 		return nil, in.summary(), err
 	}
 	loads, err := in.loads.finish(in)

@@ -139,21 +139,21 @@ func TestReadLoadsErrors(t *testing.T) {
 		want    string
 	}{
 		{"keys", Options{}, "a\n", `no loads of partitions in x; it has bare keys, one a line; if it does not, name the format with --input-format`},
-		{"get-offsets, twice", Options{Format: GetOffsets}, "a:0:1\na:0:1\n", `x:2:1: "a:0:1": this partition is there twice; give the output of one call, or skip bad lines with --skip-bad`},
-		{"get-offsets, fields", Options{Format: GetOffsets}, "a:0:1:2\n", `x:1:1: "a:0:1:2": want topic:partition:offset; if these are keys, say --input-format keys; otherwise skip bad lines with --skip-bad`},
-		{"get-offsets, partition", Options{Format: GetOffsets}, "a:x:1\n", `x:1:3: partition "x": not a partition; want a whole number from 0, or skip bad lines with --skip-bad`},
-		{"get-offsets, offset", Options{Format: GetOffsets}, "a:0:-1\n", `x:1:5: offset "-1": negative, so not a number of records; skip bad lines with --skip-bad`},
+		{"get-offsets, twice", Options{Format: GetOffsets}, "a:0:1\na:0:1\n", `x:2:1: "a:0:1": this partition is there twice; give the output of one call`},
+		{"get-offsets, fields", Options{Format: GetOffsets}, "a:0:1:2\n", `x:1:1: "a:0:1:2": want topic:partition:offset; if these are keys, say --input-format keys`},
+		{"get-offsets, partition", Options{Format: GetOffsets}, "a:x:1\n", `x:1:3: partition "x": not a partition; want a whole number from 0`},
+		{"get-offsets, offset", Options{Format: GetOffsets}, "a:0:-1\n", `x:1:5: offset "-1": negative, so not a number of records`},
 		{"consumer-groups, no header", Options{Format: ConsumerGroups}, "billing orders 3 1000 1250 250 c-1 /10.0.0.1 app\n", `x:1: header "billing orders 3 1000 1250 250 c-1 /10.0.0.1 app": there is no header with TOPIC, PARTITION and LAG above; give the whole output of kafka-consumer-groups --describe --group …`},
-		{"consumer-groups, spaces", Options{}, "GROUP TOPIC PARTITION LAG\na b c 1 2\n", `x:2: partition "c": not a partition; a name with spaces moves the columns; skip bad lines with --skip-bad`},
-		{"consumer-groups, columns", Options{}, "GROUP TOPIC PARTITION LAG\na b 1\n", `x:2: "a b 1": 3 columns, too few for the header above; skip bad lines with --skip-bad`},
-		{"consumer-groups, lag", Options{}, "GROUP TOPIC PARTITION LAG\na b 1 x\n", `x:2: lag "x": not a whole number of records; write digits only, or skip bad lines with --skip-bad`},
-		{"topics-describe", Options{Format: TopicsDescribe}, "Topic: a Leader: 1\n", `x:1: "Topic: a Leader: 1": does not name a partition; give the output of kafka-topics --describe, or skip bad lines with --skip-bad`},
-		{"log-dirs, cut off", Options{Format: LogDirs}, logDirsOutput[:300], `x:3:161: the JSON ends in the middle of a value; was the input cut off?`},
-		{"log-dirs, name", Options{Format: LogDirs}, `{"partitions":[{"partition":"7"}]}`, `x:1: partition "7": not the name of a topic and a partition; skip bad lines with --skip-bad`},
+		{"consumer-groups, spaces", Options{}, "GROUP TOPIC PARTITION LAG\na b c 1 2\n", `x:2: partition "c": not a partition; a name with spaces moves the columns`},
+		{"consumer-groups, columns", Options{}, "GROUP TOPIC PARTITION LAG\na b 1\n", `x:2: "a b 1": 3 columns, too few for the header above`},
+		{"consumer-groups, lag", Options{}, "GROUP TOPIC PARTITION LAG\na b 1 x\n", `x:2: lag "x": not a whole number of records; write digits only`},
+		{"topics-describe", Options{Format: TopicsDescribe}, "Topic: a Leader: 1\n", `x:1: "Topic: a Leader: 1": does not name a partition; give the output of kafka-topics --describe`},
+		{"log-dirs, cut off", Options{Format: LogDirs}, logDirsOutput[:300], `x:3:161: the JSON ends in the middle of a value; check whether the input was truncated`},
+		{"log-dirs, name", Options{Format: LogDirs}, `{"partitions":[{"partition":"7"}]}`, `x:1: partition "7": not the name of a topic and a partition`},
 		{"log-dirs, nested", Options{Format: LogDirs}, deep, `x:1:50: nested too deep; give the output of kafka-log-dirs --describe as it is`},
 		{"log-dirs, nothing", Options{Format: LogDirs}, "Querying\n", `no partitions in x; the input is empty`},
-		{"prometheus", Options{Format: Prometheus}, "a{b=\"c} 1\n", `x:1:5: "\"c} 1": the quote that opens here is never closed; skip bad lines with --skip-bad`},
-		{"prometheus, value", Options{Format: Prometheus}, "a{b=\"c\"} x\n", `x:1:9: " x": not a number; skip bad lines with --skip-bad`},
+		{"prometheus", Options{Format: Prometheus}, "a{b=\"c} 1\n", `x:1:5: "\"c} 1": the quote that opens here is never closed`},
+		{"prometheus, value", Options{Format: Prometheus}, "a{b=\"c\"} x\n", `x:1:9: " x": not a number`},
 		{"prometheus, others", Options{Format: Prometheus}, "a 1\n", `no partitions in x; the input is empty`},
 	} {
 		t.Run(test.what, func(t *testing.T) {
@@ -203,7 +203,7 @@ func TestOddOffsets(t *testing.T) {
 		}
 	}
 	for what, test := range map[string]struct{ input, want string }{
-		"a cut line":           {lines(12, odd("orders:3", 3)), `x:4:1: "orders:3": want topic:partition:offset; if these are keys, say --input-format keys; otherwise skip bad lines with --skip-bad`},
+		"a cut line":           {lines(12, odd("orders:3", 3)), `x:4:1: "orders:3": want topic:partition:offset; if these are keys, say --input-format keys`},
 		"the first":            {lines(12, odd("WARN: no leader", 0)), `x:1:1: "WARN: no leader": want topic:partition:offset`},
 		"the last":             {lines(10, odd("orders:9:-1", 9)), `x:10:10: offset "-1": negative`},
 		"a bad partition":      {lines(12, odd("orders:x:5", 7)), `x:8:8: partition "x": not a partition`},

@@ -75,7 +75,7 @@ func readLogDirs(src *source, in *intake) error {
 	}
 	fix := "give the output of kafka-log-dirs --describe as it is"
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		err, fix = errors.New("the JSON ends in the middle of a value"), "was the input cut off?"
+		err, fix = errors.New("the JSON ends in the middle of a value"), "check whether the input was truncated"
 	}
 	return &ReadError{Name: src.name, Line: d.line, Column: int(d.decoder.InputOffset()) + 1, Problem: err.Error(), Fix: fix, Err: err}
 }
@@ -167,10 +167,10 @@ func (d *logDirs) replica(r replica) *ReadError {
 	dash := bytes.LastIndexByte(name, '-')
 	n, wrong := parsePartition(name[dash+1:])
 	if wrong == nil && dash < 0 {
-		wrong = &ReadError{Field: partitionColumn, Text: quote(name), Problem: "not the name of a topic and a partition", Fix: skipFix}
+		wrong = &ReadError{Field: partitionColumn, Text: quote(name), Problem: "not the name of a topic and a partition"}
 	}
 	if wrong == nil && r.Size < 0 {
-		wrong = &ReadError{Field: bytesColumn, Text: fmt.Sprintf("%q", fmt.Sprint(r.Size)), Problem: "negative, so not a size", Fix: skipFix}
+		wrong = &ReadError{Field: bytesColumn, Text: fmt.Sprintf("%q", fmt.Sprint(r.Size)), Problem: "negative, so not a size"}
 	}
 	if wrong != nil {
 		wrong.Name, wrong.Line = d.in.name, d.line

@@ -58,19 +58,19 @@ func wholeProblem(text []byte, things string) (problem, fix string) {
 	s := strings.Trim(string(text), " ")
 	problem = "not a whole number of " + things
 	if s == "" {
-		return "empty, so not a number of " + things, "write 0 if there are none, or " + skipFix
+		return "empty, so not a number of " + things, "write 0 if there are none"
 	}
 	if isInteger(text) {
 		if s[0] == '-' {
-			return "negative, so not a number of " + things, skipFix
+			return "negative, so not a number of " + things, ""
 		}
-		return fmt.Sprintf("larger than %d", int64(math.MaxInt64)), skipFix
+		return fmt.Sprintf("larger than %d", int64(math.MaxInt64)), ""
 	}
 	// 1e3, 1,000 and 1000.0 are whole numbers that somebody formatted.
 	plain := strings.NewReplacer(",", "", "_", "", " ", "", "'", "").Replace(s)
 	f, err := strconv.ParseFloat(plain, 64)
 	if (err == nil || errors.Is(err, strconv.ErrRange)) && f >= 0 && f < 1<<53 && f == math.Trunc(f) {
-		return problem, fmt.Sprintf("write %.0f, or %s", f, skipFix)
+		return problem, fmt.Sprintf("write %.0f", f)
 	}
-	return problem, "write digits only, or " + skipFix
+	return problem, "write digits only"
 }

@@ -330,7 +330,7 @@ func (p *parquetReader) texts(c *parquetColumn, n int) {
 		case c.uuid:
 			id, err := uuid.FromBytes(v.ByteArray())
 			if err != nil {
-				p.bad[i] = &ReadError{Field: c.name, Text: quote(v.ByteArray()), Problem: "not a UUID of 16 bytes", Fix: skipFix}
+				p.bad[i] = &ReadError{Field: c.name, Text: quote(v.ByteArray()), Problem: "not a UUID of 16 bytes"}
 				continue
 			}
 			c.text = append(c.text, id.String()...)
@@ -345,7 +345,7 @@ func (p *parquetReader) texts(c *parquetColumn, n int) {
 		default:
 			text = v.ByteArray()
 			if len(text) > MaxLine {
-				p.bad[i] = &ReadError{Field: c.name, Text: quote(text), Problem: fmt.Sprintf("longer than %d MiB", MaxLine>>20), Fix: skipFix}
+				p.bad[i] = &ReadError{Field: c.name, Text: quote(text), Problem: fmt.Sprintf("longer than %d MiB", MaxLine>>20)}
 			}
 			if text == nil {
 				text = []byte{}
@@ -371,7 +371,7 @@ func (p *parquetReader) numbers(c *parquetColumn, n int) {
 			case bytesRole:
 				p.missing[i] = true
 			case countRole:
-				p.bad[i] = &ReadError{Field: c.name, Problem: "null, so not a number of records", Fix: "write 0 if there are none, or " + skipFix}
+				p.bad[i] = &ReadError{Field: c.name, Problem: "null, so not a number of records", Fix: "write 0 if there are none"}
 			}
 			continue
 		}
@@ -380,7 +380,7 @@ func (p *parquetReader) numbers(c *parquetColumn, n int) {
 			ok = ok && number < math.MaxInt32
 		}
 		if !ok {
-			problem, fix := "not a partition", skipFix
+			problem, fix := "not a partition", ""
 			if c.role != partitionRole {
 				problem, fix = wholeProblem([]byte(shown), map[bool]string{true: "records", false: "bytes"}[c.role == countRole])
 			}

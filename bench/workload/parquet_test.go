@@ -136,13 +136,13 @@ func TestParquetErrors(t *testing.T) {
 		{"decimals", parquetOf(t, []price{{150}}), Options{}, `column key is a DECIMAL(18,2) in x; cast it to a string or an integer when exporting`},
 		{"lists", parquetOf(t, []repeated{{[]string{"a"}}}), Options{}, `column key is repeated or nested in x; cast it to a string or an integer when exporting`},
 		{"count in text", parquetOf(t, []textCount{{"a", "1"}}), Options{}, `column count is a STRING in x; cast it to a BIGINT when exporting`},
-		{"fraction", parquetOf(t, []counts{{"a", ptr(1.0)}, {"b", ptr(1.5)}}), Options{}, `x:2: count "1.5": not a whole number of records; write digits only, or skip bad lines with --skip-bad`},
-		{"null count", parquetOf(t, []counts{{"a", nil}}), Options{}, `x:1: count: null, so not a number of records; write 0 if there are none, or skip bad lines with --skip-bad`},
-		{"encoding", good, encoded(t, "int32"), `x:1: key "a": not a decimal integer, so not an int32; --key-encoding is int32: name the one in which the keys are written, or skip bad lines with --skip-bad`},
+		{"fraction", parquetOf(t, []counts{{"a", ptr(1.0)}, {"b", ptr(1.5)}}), Options{}, `x:2: count "1.5": not a whole number of records; write digits only, or skip bad lines with --skip-bad 1`},
+		{"null count", parquetOf(t, []counts{{"a", nil}}), Options{}, `x:1: count: null, so not a number of records; write 0 if there are none`},
+		{"encoding", good, encoded(t, "int32"), `x:1: key "a": not a decimal integer, so not an int32; --key-encoding is int32: name the one in which the keys are written`},
 		{"total", parquetOf(t, []struct {
 			Key   string `parquet:"key"`
 			Count int64  `parquet:"count"`
-		}{{"a", 1<<63 - 1}, {"b", 1}}), Options{}, `x:2: "b": the total number of records exceeds 9223372036854775807`},
+		}{{"a", 1<<63 - 1}, {"b", 1}}), Options{}, `x:2: "b": the total number of records exceeds 9223372036854775807; skip bad lines with --skip-bad 1`},
 		{"no rows", parquetOf(t, []counts{}), Options{}, `no keys in x; it has a header and no rows`},
 		{"cut off", good[:len(good)-5], Options{}, `not readable as Parquet: `},
 		{"the magic alone", "PAR1", Options{}, `not readable as Parquet: `},

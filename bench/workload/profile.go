@@ -75,7 +75,7 @@ func ReadProfile(r io.Reader, name string, o Options) (*Profile, Summary, error)
 		return nil, Summary{}, err
 	}
 	in.collect = &collector{timeline: timeline}
-	if err := f.read(src, in); err != nil {
+	if err := in.run(src, f); err != nil {
 		return nil, in.summary(), err
 	}
 	if f.loadsOnly {

@@ -222,12 +222,12 @@ func TestReadProfileBadLines(t *testing.T) {
 		Partition int32  `parquet:"partition"`
 	}
 	for _, row := range []struct{ text, want string }{
-		{"key,time\na,noon\nb,\n", `x:2:3: time "noon": not a time; want RFC 3339 as in 2026-12-01T13:00:00Z, or seconds, milliseconds, microseconds or nanoseconds since 1970, or skip bad lines with --skip-bad`},
-		{"key,partition\na,-1\nb,1\n", `x:2:3: partition "-1": not a partition; want a whole number from 0, or skip bad lines with --skip-bad`},
-		{"{\"key\":\"a\",\"time\":[]}\n{\"key\":\"b\"}", `x:1:19: time "[]": not a time; want RFC 3339 as in 2026-12-01T13:00:00Z, or seconds, milliseconds, microseconds or nanoseconds since 1970, or skip bad lines with --skip-bad`},
-		{`{"key":1,"partition":-1}{"key":2}`, `x:1:22: partition "-1": not a partition; want a whole number from 0, or skip bad lines with --skip-bad`},
-		{parquetOf(t, []place{{"a", -1}, {"b", 1}}), `x:1: partition "-1": not a partition; skip bad lines with --skip-bad`},
-		{"CreateTime:-5\tPartition:1\ta\tv\nCreateTime:-1\tPartition:1\tb\tv\n", `x:1:12: time "-5": not a time; skip bad lines with --skip-bad`},
+		{"key,time\na,noon\nb,\n", `x:2:3: time "noon": not a time; want RFC 3339 as in 2026-12-01T13:00:00Z, or seconds, milliseconds, microseconds or nanoseconds since 1970, or skip bad lines with --skip-bad 1`},
+		{"key,partition\na,-1\nb,1\n", `x:2:3: partition "-1": not a partition; want a whole number from 0, or skip bad lines with --skip-bad 1`},
+		{"{\"key\":\"a\",\"time\":[]}\n{\"key\":\"b\"}", `x:1:19: time "[]": not a time; want RFC 3339 as in 2026-12-01T13:00:00Z, or seconds, milliseconds, microseconds or nanoseconds since 1970, or skip bad lines with --skip-bad 1`},
+		{`{"key":1,"partition":-1}{"key":2}`, `x:1:22: partition "-1": not a partition; want a whole number from 0, or skip bad lines with --skip-bad 1`},
+		{parquetOf(t, []place{{"a", -1}, {"b", 1}}), `x:1: partition "-1": not a partition; skip bad lines with --skip-bad 1`},
+		{"CreateTime:-5\tPartition:1\ta\tv\nCreateTime:-1\tPartition:1\tb\tv\n", `x:1:12: time "-5": not a time; skip bad lines with --skip-bad 1`},
 	} {
 		_, _, err := ReadProfile(strings.NewReader(row.text), "x", Options{})
 		if err == nil || err.Error() != row.want {

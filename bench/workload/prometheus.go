@@ -87,7 +87,7 @@ func (m *metric) quantity() (quantity, bool) {
 // cutMetric cuts a line: name, labels in braces, value, perhaps a time.
 func cutMetric(line []byte) (m metric, wrong *ReadError) {
 	bad := func(rest []byte, problem string) (metric, *ReadError) {
-		return metric{}, &ReadError{Column: len(line) - len(rest) + 1, Text: quote(rest), Problem: problem, Fix: skipFix}
+		return metric{}, &ReadError{Column: len(line) - len(rest) + 1, Text: quote(rest), Problem: problem}
 	}
 	n := 0
 	for n < len(line) && isNameByte(line[n]) {
@@ -185,7 +185,7 @@ func readPrometheus(src *source, in *intake) error {
 			return nil // an exporter's way of saying that it does not know
 		}
 		if value >= 1<<63 {
-			return &ReadError{Text: quote(m.value), Problem: "too large", Fix: skipFix}
+			return &ReadError{Text: quote(m.value), Problem: "too large"}
 		}
 		var group []byte
 		if q == consumerLag {

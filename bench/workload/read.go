@@ -108,7 +108,7 @@ func readEither(src *source, name string, o Options) (*partition.KeyTable, []Par
 	if err != nil {
 		return nil, nil, Summary{}, err
 	}
-	if err := f.read(src, in); err != nil {
+	if err := in.run(src, f); err != nil {
 		return nil, nil, in.summary(), err
 	}
 	if f.loadsOnly {

@@ -40,7 +40,8 @@ func Samples(r io.Reader, name string, o Options, use func(Sample) error) (Summa
 		}
 	}
 	in.use = use
-	if err := f.samples(src, in); err != nil {
+	f.read = f.samples
+	if err := in.run(src, f); err != nil {
 		return in.summary(), err
 	}
 	in.doubts()
@@ -162,7 +163,7 @@ func (p *pairReader) row() (row, *ReadError) {
 func parsePartition(text []byte) (int, *ReadError) {
 	n, ok := parseWhole(text)
 	if !ok || n >= math.MaxInt32 {
-		return 0, &ReadError{Field: partitionColumn, Text: quote(text), Problem: "not a partition", Fix: "want a whole number from 0, or " + skipFix}
+		return 0, &ReadError{Field: partitionColumn, Text: quote(text), Problem: "not a partition", Fix: "want a whole number from 0"}
 	}
 	return int(n), nil
 }

@@ -13,7 +13,7 @@ var timeNames = [...]string{timeColumn, "timestamp", "ts"}
 // errTime is what is wrong with what parseTime cannot read.
 var errTime = errors.New("not a time")
 
-const timeFix = "want RFC 3339 as in 2026-12-01T13:00:00Z, or seconds, milliseconds, microseconds or nanoseconds since 1970, or "
+const timeFix = "want RFC 3339 as in 2026-12-01T13:00:00Z, or seconds, milliseconds, microseconds or nanoseconds since 1970"
 
 // A moment is when a record was written.
 type moment struct {
@@ -120,5 +120,5 @@ func zoneExists(text []byte) bool {
 // timeProblem makes the error of a text that parseTime refused. It does not say
 // where.
 func timeProblem(text []byte, err error) *ReadError {
-	return &ReadError{Field: timeColumn, Text: quote(text), Problem: err.Error(), Fix: timeFix + skipFix}
+	return &ReadError{Field: timeColumn, Text: quote(text), Problem: err.Error(), Fix: timeFix}
 }

@@ -49,14 +49,14 @@ func readTopicsDescribe(src *source, in *intake) error {
 		}
 		topic, ok := topicsField(line, "Topic:")
 		if !ok {
-			return &ReadError{Problem: "does not name a topic", Fix: "give the output of kafka-topics --describe, or " + skipFix}
+			return &ReadError{Problem: "does not name a topic", Fix: "give the output of kafka-topics --describe"}
 		}
 		text, ok := topicsField(line, "Partition:")
 		if !ok {
 			if _, summary := topicsField(line, "PartitionCount:"); summary {
 				return nil
 			}
-			return &ReadError{Problem: "does not name a partition", Fix: "give the output of kafka-topics --describe, or " + skipFix}
+			return &ReadError{Problem: "does not name a partition", Fix: "give the output of kafka-topics --describe"}
 		}
 		n, wrong := parsePartition(text)
 		if wrong != nil {
@@ -67,7 +67,7 @@ func readTopicsDescribe(src *source, in *intake) error {
 		case l == nil:
 			return tooMany()
 		case !isNew:
-			return &ReadError{Problem: "this partition is there twice", Fix: "give the output of one call, or " + skipFix}
+			return &ReadError{Problem: "this partition is there twice", Fix: "give the output of one call"}
 		}
 		in.sum.Rows++
 		return nil

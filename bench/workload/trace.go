@@ -52,7 +52,7 @@ func ReadTrace(r io.Reader, name string, o Options) (*Trace, Summary, error) {
 		return nil, in.summary(), noKeys(src.name, in.summary())
 	}
 	in.collect, in.trace = &collector{timeline: timeline}, newTracer()
-	if err := f.read(src, in); err != nil {
+	if err := in.run(src, f); err != nil {
 		return nil, in.summary(), err
 	}
 	t := in.trace
@@ -94,13 +94,13 @@ func (t *tracer) take(key []byte, r *row) *ReadError {
 	at := r.at.second*int64(time.Second) + int64(r.at.nano)
 	switch {
 	case !r.at.known:
-		return &ReadError{Problem: "no time", Fix: traceFix + "; or " + skipFix}
+		return &ReadError{Problem: "no time", Fix: traceFix}
 	case r.at.second > lastSecond || r.at.second < -lastSecond:
-		return &ReadError{Problem: "the time is not between 1678 and 2262", Fix: skipFix}
+		return &ReadError{Problem: "the time is not between 1678 and 2262"}
 	case r.records != 1:
 		return &ReadError{Problem: fmt.Sprintf("%d records in one row", r.records), Fix: "a trace has one row for each record: leave the column count out, or repeat the row"}
 	case r.bytes > MaxSize:
-		return &ReadError{Problem: fmt.Sprintf("%d bytes are more than a record can have", r.bytes), Fix: skipFix}
+		return &ReadError{Problem: fmt.Sprintf("%d bytes are more than a record can have", r.bytes)}
 	case len(t.time) == math.MaxInt32:
 		return &ReadError{Problem: fmt.Sprintf("more than %d records", math.MaxInt32), Fix: "replay a part of the trace"}
 	}

@@ -38,7 +38,7 @@ func (in *intake) parseUniq(line []byte, r *row) (bool, *ReadError) {
 	if len(digits) == 0 || len(key) == 0 || key[0] != ' ' {
 		return false, &ReadError{
 			Column: offset(line, text) + 1, Problem: "want a count, a space and a key",
-			Fix: "read whole lines as keys with --input-format keys, or " + skipFix,
+			Fix: "read whole lines as keys with --input-format keys",
 		}
 	}
 	count, ok := parseWhole(digits)

@@ -39,7 +39,7 @@ func writeChurnScenario(c *cli.Context, source string, changes []*bench.Churn) e
 	}); err != nil {
 		return err
 	}
-	command := "keyspread simulate " + file
+	command := "keyspread simulate " + workload.ShellWord(file)
 	for _, f := range []cli.Flag{nullMarkerFlag, inputFormatFlag, columnsFlag, skipBadFlag} {
 		if name := f.Names()[0]; c.IsSet(name) { // with =, since what follows --columns and a space is redacted
 			command += fmt.Sprintf(" --%s=%s", name, workload.ShellWord(fmt.Sprint(c.Value(name))))

@@ -211,7 +211,7 @@ func eachLine(c *cli.Context, options workload.Options, encode func(string) ([]b
 		if err != nil {
 			problem := fmt.Sprintf("%s:%d: key %s: %v", name, number, reports.Quote(text), err)
 			if skipped == options.SkipBad {
-				return fmt.Errorf("%s; --key-encoding is %v, and bad lines can be skipped with --skip-bad N", problem, c.String(keyEncodingFlag.Name))
+				return fmt.Errorf("%s; --key-encoding is %v", problem, c.String(keyEncodingFlag.Name))
 			}
 			skipped++
 			notes(c)(problem + "; skipped")

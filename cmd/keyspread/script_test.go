@@ -28,8 +28,9 @@ func TestMain(m *testing.M) {
 // session with its expected output.
 func TestScripts(t *testing.T) {
 	testscript.Run(t, testscript.Params{
-		Dir:           "testdata/script",
-		UpdateScripts: *update,
+		Dir:             "testdata/script",
+		UpdateScripts:   *update,
+		ContinueOnError: true,
 		Setup: func(env *testscript.Env) error {
 			journal, err := filepath.Abs("../../bench/deadletter/testdata/payments.journal")
 			env.Setenv("JOURNAL", journal)
