@@ -210,6 +210,9 @@ func (d *delimited) row() *ReadError {
 		if err.Field == keyColumn {
 			return d.wrong(d.key, err)
 		}
+		if err.Field == timeColumn {
+			return d.wrong(d.time, err)
+		}
 		err.Field = ""
 		return d.wrong(max(d.count, 0), err)
 	}

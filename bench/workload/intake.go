@@ -16,6 +16,7 @@ type intake struct {
 	guessed    bool   // the format, by the content
 	layout     string // what is being read, in words
 	header     bool   // a header was read, so that no keys means no rows
+	unixTimes  bool   // a time was read that cannot be mistaken for a date
 	positional bool   // the second column is the count because it is the second
 
 	counter *Counter
@@ -89,7 +90,7 @@ func (in *intake) add(r row) *ReadError {
 		return nil
 	}
 	key, wrong := in.keyBytes(r)
-	if wrong != nil {
+	if wrong = cmp.Or(wrong, in.checkTime(r.at)); wrong != nil {
 		return wrong
 	}
 	if in.trace != nil {
@@ -122,7 +123,7 @@ func (in *intake) addSoon(r row) *ReadError {
 		return in.add(r)
 	}
 	key, wrong := in.keyBytes(r)
-	if wrong != nil {
+	if wrong = cmp.Or(wrong, in.checkTime(r.at)); wrong != nil {
 		return wrong
 	}
 	if !in.queue.push(in.counter, key, r) {

@@ -34,7 +34,7 @@ func TestParseTime(t *testing.T) {
 		{"1796130000123456789", 1796130000, 123456789},
 		{"1796130000.25", 1796130000, 250e6},
 	} {
-		want := moment{row.second, row.nano, true}
+		want := moment{second: row.second, nano: row.nano, known: true}
 		if got, err := parseTime([]byte(row.text)); err != nil || got != want {
 			t.Errorf("%q: %+v, %v, want %+v", row.text, got, err, want)
 		}

@@ -3,6 +3,7 @@ package workload
 import (
 	"bytes"
 	"errors"
+	"slices"
 	"time"
 )
 
@@ -20,6 +21,8 @@ type moment struct {
 	second int64 // since 1970-01-01T00:00:00Z
 	nano   int32 // of the second, 0 to 999999999
 	known  bool
+
+	ambiguous bool // the number could also be a date, such as 20240101
 }
 
 // parseTime parses the time of a record. The moment is not known if the text says
@@ -29,24 +32,27 @@ type moment struct {
 // in UTC if it names no zone; or a number since 1970, a whole one of zero or more or
 // a decimal one of seconds. What a whole number counts is told by its size: below
 // 10^11 seconds (up to the year 5138), below 10^14 milliseconds (from March 1973 on),
-// below 10^17 microseconds, else nanoseconds.
+// below 10^17 microseconds, else nanoseconds. A valid yyyyMMddHHmmss[SSS] is that date,
+// because as a number it would be after the year 2500.
 func parseTime(text []byte) (moment, error) {
 	text = bytes.Trim(text, " ")
 	if len(text) == 0 || string(text) == "-1" {
 		return moment{}, nil
 	}
 	if n, ok := parseWhole(text); ok {
-		switch {
-		case n < 1e11:
-			return since1970(n, 1)
-		case n < 1e14:
-			return since1970(n, 1e3)
-		case n < 1e17:
-			return since1970(n, 1e6)
+		if t, ok := parseCompactDate(text); ok && len(text) >= len(compactDate) {
+			return newMoment(t.Unix(), int64(nanos(text[len(compactDate):])))
+		} else if ok {
+			m, err := since1970(n, unitsPerSecond(n))
+			m.ambiguous = true
+			return m, err
 		}
-		return since1970(n, 1e9)
+		return since1970(n, unitsPerSecond(n))
 	}
 	if whole, fraction, ok := bytes.Cut(text, []byte{'.'}); ok && isDigits(fraction) {
+		if t, ok := parseCompactDate(whole); ok && len(whole) == len(compactDate) {
+			return newMoment(t.Unix(), int64(nanos(fraction)))
+		}
 		if n, ok := parseWhole(whole); ok {
 			m, err := since1970(n, 1)
 			m.nano = nanos(fraction)
@@ -54,6 +60,43 @@ func parseTime(text []byte) (moment, error) {
 		}
 	}
 	return parseDate(text)
+}
+
+// unitsPerSecond infers the unit of a Unix time from its magnitude.
+func unitsPerSecond(n int64) int64 {
+	switch {
+	case n < 1e11:
+		return 1
+	case n < 1e14:
+		return 1e3
+	case n < 1e17:
+		return 1e6
+	}
+	return 1e9
+}
+
+const compactDate = "20060102150405"
+
+// parseCompactDate parses yyyyMMdd[HH[mm[ss[SSS]]]] in the years 1900 to 2099. It ignores SSS.
+func parseCompactDate(digits []byte) (time.Time, bool) {
+	if !slices.Contains([]int{8, 10, 12, 14, 17}, len(digits)) || string(digits[:2]) != "19" && string(digits[:2]) != "20" {
+		return time.Time{}, false
+	}
+	n := min(len(digits), len(compactDate))
+	t, err := time.Parse(compactDate[:n], string(digits[:n]))
+	return t, err == nil
+}
+
+// checkTime refuses ambiguous times, unless an earlier row has shown that they are Unix times.
+func (in *intake) checkTime(m moment) *ReadError {
+	if m.ambiguous && !in.unixTimes {
+		return &ReadError{
+			Field: timeColumn, Problem: "this could be a date or a Unix time",
+			Fix: "write a date as 2024-01-31T12:00:00Z or 20240131120000, and Unix seconds with a decimal point",
+		}
+	}
+	in.unixTimes = in.unixTimes || m.known
+	return nil
 }
 
 // since1970 returns the moment of a number of units since 1970, of which there are
