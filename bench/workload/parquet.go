@@ -235,7 +235,11 @@ func (p *parquetReader) group(group parquet.RowGroup, m *parquetformat.RowGroup,
 			}
 			n = min(n, c.left)
 		}
+		before := p.in.counter.table.text
 		if err := p.rows(int(n)); err != nil {
+			return err
+		}
+		if err := p.in.checkMemory(int(n), int(p.in.counter.table.text-before)); err != nil {
 			return err
 		}
 		rows -= n

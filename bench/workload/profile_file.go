@@ -624,13 +624,7 @@ func (s *source) rest(most int64) ([]byte, error) {
 	text := bytes.Clone(s.window())
 	s.pos = s.end
 	if s.err == nil {
-		var b bytes.Buffer
-		b.Write(text)
-		_, err := b.ReadFrom(io.LimitReader(s.r, most+1))
-		text, s.err = b.Bytes(), io.EOF
-		if err != nil {
-			s.err = err
-		}
+		text, s.err = io.ReadAll(io.MultiReader(bytes.NewReader(text), io.LimitReader(s.memory.Reader(s.r), most+1)))
 	}
 	if err := s.failure(); err != nil {
 		return nil, err
@@ -732,6 +726,9 @@ func (p *profileReader) row(r *blockRow) error {
 		return fmt.Errorf("the block has %d bytes of digests for key %d: want %d", len(r.key), s.keys, p.digests)
 	}
 	in := p.in
+	if err := in.checkMemory(1, len(r.key)+len(r.tenant)); err != nil {
+		return err
+	}
 	wrong := in.addSoon(row{key: r.key, null: r.key == nil, records: r.records, bytes: r.bytes, tenant: r.tenant})
 	if wrong != nil {
 		wrong.Name, wrong.Line, wrong.Text = in.name, s.keys, quote(r.key)

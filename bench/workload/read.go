@@ -35,6 +35,9 @@ type Options struct {
 	// adapts it to the times that occur, see [NewTimeline]. Only [ReadProfile] has one.
 	Bucket time.Duration
 
+	// Memory limits the memory used for reading. Nil means no limit.
+	Memory *MemoryLimit
+
 	// Note, unless nil, is told in one line each what the user should know at once,
 	// such as the format that was detected.
 	Note func(string)
@@ -122,6 +125,7 @@ func readEither(src *source, name string, o Options) (*partition.KeyTable, []Par
 // begin chooses the format of an input and returns an intake for it.
 func begin(src *source, name string, o Options, choose func(Format, string, *source) (format, string, error)) (*intake, format, error) {
 	in := newIntake(src.name, o)
+	src.memory = o.Memory
 	if src.start(); isUTF16(src.sample(len(utf16LittleEndian)).text) {
 		in.warn("starts with the byte-order mark of UTF-16, whose bytes are taken as they are; convert it to UTF-8 first: iconv -f UTF-16 -t UTF-8")
 	}

@@ -22,6 +22,7 @@ var byteOrderMark = []byte("\xEF\xBB\xBF")
 type source struct {
 	r        io.Reader
 	name     string // as messages show it
+	memory   *MemoryLimit
 	buf      []byte
 	pos, end int   // the window: buf[pos:end]
 	err      error // of the reader, io.EOF at the end; no more bytes will come
@@ -72,7 +73,7 @@ func (s *source) room() {
 func (s *source) read() {
 	const emptyReads = 100 // as bufio: a reader that returns nothing so often never will
 	for range emptyReads {
-		n, err := s.r.Read(s.buf[s.end:])
+		n, err := limitedReader{s.r, s.memory}.Read(s.buf[s.end:])
 		s.end += n
 		s.err = err
 		if n > 0 || err != nil {

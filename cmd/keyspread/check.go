@@ -68,7 +68,7 @@ Strimzi, a topic of topicctl, or a file that plan wrote.
 			&cli.StringFlag{Name: "topic", Usage: "only the contract of the topic `NAME`, of a file with several"},
 			&cli.BoolFlag{Name: "warn-only", Usage: "exit with 0 where a limit is broken, and say so"},
 			&cli.BoolFlag{Name: "github", Usage: "annotate the contract in GitHub Actions and append Markdown to the job summary"},
-			nullMarkerFlag, inputFormatFlag, columnsFlag, skipBadFlag, keySeedFlag,
+			nullMarkerFlag, inputFormatFlag, columnsFlag, skipBadFlag, memoryFlag, keySeedFlag,
 			formatFlag("text, markdown, csv, json or junit"), outputFlag,
 		},
 		Action: check,

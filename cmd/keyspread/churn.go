@@ -59,7 +59,7 @@ lost while records wait, and what it costs to keep it.`,
 			scenarioFlag,
 			nullMarkerFlag,
 			inputFormatFlag, columnsFlag,
-			skipBadFlag, keySeedFlag,
+			skipBadFlag, memoryFlag, keySeedFlag,
 			&cli.StringFlag{Name: "partitions", Aliases: []string{"p"}, Hidden: true}, // of other commands: see newChurnPlan
 			formatFlag("text, markdown, csv, json or bench (Go benchmark format, for benchstat)"), outputFlag,
 			&cli.StringFlag{Name: "figures", Usage: "draw the flow of each change to `DIR`, as SVG and PNG"},

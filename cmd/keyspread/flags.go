@@ -47,6 +47,10 @@ var (
 		Name:  "skip-bad",
 		Usage: "leave out up to `N` bad lines, each with a warning",
 	}
+	memoryFlag = &cli.StringFlag{
+		Name: "memory", Value: "2GiB",
+		Usage: "stop with an error if reading the input needs more than about `SIZE` of memory",
+	}
 	outputFlag = &cli.StringFlag{
 		Name: "output", Aliases: []string{"o"},
 		Usage: "write to `FILE` instead of standard output",
@@ -111,6 +115,9 @@ func readOptions(c *cli.Context) (workload.Options, error) {
 		return o, usagef("--skip-bad: %d is negative", o.SkipBad)
 	}
 	var err error
+	if o.Memory, err = memoryLimit(c); err != nil {
+		return o, err
+	}
 	if o.Format, err = workload.ParseFormat(c.String(inputFormatFlag.Name)); err != nil {
 		return o, usagef("--input-format: %w", err)
 	}
@@ -123,4 +130,18 @@ func readOptions(c *cli.Context) (workload.Options, error) {
 		}
 	}
 	return o, nil
+}
+
+// memoryLimit returns the limit of --memory, which all inputs of a command share.
+func memoryLimit(c *cli.Context) (*workload.MemoryLimit, error) {
+	if limit, ok := c.App.Metadata[memoryFlag.Name].(*workload.MemoryLimit); ok {
+		return limit, nil
+	}
+	size, err := parseBytes(c.String(memoryFlag.Name))
+	if err != nil {
+		return nil, usagef("--memory: %q: %w", c.String(memoryFlag.Name), err)
+	}
+	limit := workload.NewMemoryLimit(int64(size))
+	c.App.Metadata[memoryFlag.Name] = limit
+	return limit, nil
 }

@@ -14,9 +14,11 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-// maxSyntheticKeys is how many keys a distribution may have on the command line:
-// each takes about 50 bytes of memory.
+// maxSyntheticKeys is how many keys a distribution may have on the command line.
 const maxSyntheticKeys = 100_000_000
+
+// syntheticKeyBytes is the approximate memory use of one synthetic key.
+const syntheticKeyBytes = 50
 
 // sourceHelp is what a FILE may be, for the help of commands.
 const sourceHelp = `FILE
@@ -132,6 +134,13 @@ func synthetic(c *cli.Context, text string, encoding partition.KeyEncoding) (*pa
 	}
 	if d.KeyCount > maxSyntheticKeys {
 		return nil, usagef("%s: %v has %d keys: up to %d are drawn, which takes 5 GB", c.Command.Name, text, d.KeyCount, maxSyntheticKeys)
+	}
+	limit, err := memoryLimit(c)
+	if err != nil {
+		return nil, err
+	}
+	if err := limit.Fits(int64(d.KeyCount) * syntheticKeyBytes); err != nil {
+		return nil, fmt.Errorf("%s: %w", text, err)
 	}
 	seed := c.Uint64(randomSeedFlag.Name)
 	notes(c)(fmt.Sprintf("drawing %v with random seed %d", d, seed))

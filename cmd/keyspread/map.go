@@ -35,7 +35,7 @@ encodings may be left open; --key-encoding takes a list here.
   kcat -C -e -t orders -f '%p %k\n' | keyspread map --detect -p 12
   rpk topic consume orders -o :end | keyspread map --detect`,
 		Flags: []cli.Flag{
-			clientFlag, partitionsFlag, keyEncodingFlag, nullMarkerFlag, inputFormatFlag, columnsFlag, skipBadFlag, formatFlag("text, markdown, csv or json"), outputFlag,
+			clientFlag, partitionsFlag, keyEncodingFlag, nullMarkerFlag, inputFormatFlag, columnsFlag, skipBadFlag, memoryFlag, formatFlag("text, markdown, csv or json"), outputFlag,
 			&cli.BoolFlag{Name: "only-different", Usage: "only keys that not all of the clients put on the same partition"},
 			&cli.BoolFlag{Name: "clients", Usage: "list the presets and what each does"},
 			&cli.BoolFlag{Name: "detect", Usage: "say which clients wrote observed key,partition pairs"},
@@ -204,7 +204,7 @@ func eachLine(c *cli.Context, options workload.Options, encode func(string) ([]b
 		return err
 	}
 	defer r.Close()
-	lines, empty, skipped := workload.NewLines(r, name, notes(c)), true, 0
+	lines, empty, skipped := workload.NewLines(options.Memory.Reader(r), name, notes(c)), true, 0
 	for number, line := range lines.All() {
 		text := string(line)
 		key, err := encode(text)

@@ -45,7 +45,7 @@ readers' eyes, not from somebody who wants them.
 				Name: "hashes", Value: "murmur2,crc32",
 				Usage: "with --redact: the hashes to keep, `NAME[,NAME…]` of hashes or of client presets that use them",
 			},
-			keyEncodingFlag, nullMarkerFlag, inputFormatFlag, columnsFlag, skipBadFlag, keySeedFlag,
+			keyEncodingFlag, nullMarkerFlag, inputFormatFlag, columnsFlag, skipBadFlag, memoryFlag, keySeedFlag,
 			format, outputFlag,
 		},
 		Action: merge,

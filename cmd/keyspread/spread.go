@@ -37,7 +37,7 @@ the heaviest are listed with how many partitions they reach, but not in a sweep.
 		Flags: []cli.Flag{
 			withDefault(clientFlag, "java"), withDefault(partitionsFlag, "12"), keyEncodingFlag, nullMarkerFlag,
 			inputFormatFlag, columnsFlag,
-			skipBadFlag,
+			skipBadFlag, memoryFlag,
 			randomSeedFlag, byFlag,
 			formatFlag("text, markdown, csv, json or bench (Go benchmark format, for benchstat)"), outputFlag,
 			&cli.StringFlag{Name: "figures", Usage: "write a figure of each result, or one of more than 16 counts, to `DIR`, as SVG and PNG"},

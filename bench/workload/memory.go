@@ -1,0 +1,89 @@
+package workload
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"runtime"
+	runtimemetrics "runtime/metrics"
+)
+
+// ErrMemory reports that an input does not fit a [MemoryLimit].
+var ErrMemory = errors.New("the input does not fit in memory")
+
+// A MemoryLimit stops reading before the process uses too much memory. It measures the
+// growth of the whole Go heap, so it covers every format and all inputs that share it.
+// The limit is approximate. A nil limit allows everything. It is not safe for concurrent use.
+type MemoryLimit struct {
+	bytes   int64
+	maxHeap int64
+	nextGC  int64 // heap size at which to measure the live heap
+	pending int   // bytes read since the last measurement
+}
+
+// NewMemoryLimit returns a limit of the given number of bytes. Inputs may fill half of
+// it. The other half is for building the key table and for garbage.
+func NewMemoryLimit(bytes int64) *MemoryLimit {
+	maxHeap := heapBytes() + bytes/2
+	return &MemoryLimit{bytes: bytes, maxHeap: maxHeap, nextGC: maxHeap}
+}
+
+func heapBytes() int64 {
+	sample := []runtimemetrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}}
+	runtimemetrics.Read(sample)
+	return int64(sample[0].Value.Uint64())
+}
+
+// Fits returns an error that wraps [ErrMemory] if the given number of bytes exceeds the limit.
+func (m *MemoryLimit) Fits(bytes int64) error {
+	if m == nil || bytes <= m.bytes {
+		return nil
+	}
+	return fmt.Errorf("%w: the limit is %.0f MiB; use a smaller sample, or raise the limit, for example with --memory %dGiB",
+		ErrMemory, float64(m.bytes)/(1<<20), bytes>>30+1)
+}
+
+// check is called after n bytes of input have been read or decompressed.
+func (m *MemoryLimit) check(n int) error {
+	if m == nil {
+		return nil
+	}
+	if m.pending += n; m.pending < 64<<10 {
+		return nil
+	}
+	m.pending = 0
+	if heapBytes() <= m.nextGC {
+		return nil
+	}
+	runtime.GC()
+	live := heapBytes()
+	if live > m.maxHeap {
+		return m.Fits(4*m.bytes - 1) // The real size is unknown.
+	}
+	m.nextGC = max(m.maxHeap, live+m.bytes/8) // Avoid constant collections just below the limit.
+	return nil
+}
+
+// Reader returns a reader of r that fails with [ErrMemory] once the limit is exceeded.
+func (m *MemoryLimit) Reader(r io.Reader) io.Reader { return limitedReader{r, m} }
+
+type limitedReader struct {
+	r     io.Reader
+	limit *MemoryLimit
+}
+
+func (l limitedReader) Read(p []byte) (int, error) {
+	n, err := l.r.Read(p)
+	return n, cmp.Or(l.limit.check(n), err)
+}
+
+// checkMemory checks the limit in formats that decompress their own data. It is called
+// with the number of rows just decoded and the size of their keys.
+func (in *intake) checkMemory(rows, bytes int) error {
+	const rowBytes = 32
+	if err := in.Memory.check(rows*rowBytes + bytes); err != nil {
+		in.stopped = fmt.Errorf("%s: %w", in.name, err)
+	}
+	return in.stopped
+}
