@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"fmt"
 	"math"
 	"slices"
 
@@ -26,7 +27,9 @@ func ObservedSpread(loads []Load, by Weight) *Spread {
 	r.Judge()
 	if r.Verdict != nil {
 		_, _, warning := r.judgeLoads(load)
-		r.Warnings = append(r.Warnings, warning)
+		if warning != "" {
+			r.Warnings = append(r.Warnings, warning)
+		}
 	}
 	return r
 }
@@ -37,6 +40,9 @@ func ObservedSpread(loads []Load, by Weight) *Spread {
 func (r *Spread) Judge() {
 	if r.Imbalance == nil {
 		r.Verdict, r.Reason = nil, "no record is placed by its key"
+		if r.By == Lag {
+			r.Reason = "there is no lag"
+		}
 		if r.By == Bytes && r.Bytes == 0 && r.Records > 0 {
 			r.Reason = "the bytes are unknown"
 		}
@@ -57,6 +63,11 @@ func (r *Spread) Judge() {
 
 // judgeLoads judges loads without keys.
 func (r *Spread) judgeLoads(load []int64) (v metrics.Verdict, reason, warning string) {
+	if r.By == Lag { // Like bytes, lag has no distribution to test against.
+		v, _, _ = metrics.JudgeBytes(r.Unit, load)
+		share := float64(slices.Max(load)) / float64(sum(load))
+		return v, fmt.Sprintf("%s %d has %s of the lag", r.Unit, heaviest(load), metrics.Percent(share)), ""
+	}
 	if r.By == Bytes {
 		return metrics.JudgeBytes(r.Unit, load)
 	}

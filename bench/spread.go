@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -60,7 +61,36 @@ type Spread struct {
 	Tenants         []TenantSpread   `json:"tenants,omitempty"`     // heaviest first, up to TopTenants, or left out: see Compact
 	Load            []Load           `json:"load"`                  // one entry a partition, or left out: see Compact
 	Undecided       []Undecided      `json:"undecided"`             // records that the client does not place by key
+	Consumers       []ConsumerLag    `json:"consumers,omitempty"`   // if By is Lag and the input names consumers
 	Warnings        []string         `json:"warnings"`
+}
+
+// A ConsumerLag is the total lag of one member of a consumer group.
+type ConsumerLag struct {
+	Consumer   string `json:"consumer"` // empty for unassigned partitions
+	Partitions []int  `json:"partitions"`
+	Lag        int64  `json:"lag"` // in records
+}
+
+// ConsumerLags sums the lag of each consumer, largest first. It returns nil if no
+// partition has a consumer.
+func ConsumerLags(loads []workload.PartitionLoad) []ConsumerLag {
+	var lags []ConsumerLag
+	index := map[string]int{}
+	for _, l := range loads {
+		i, ok := index[l.Consumer]
+		if !ok {
+			i, index[l.Consumer] = len(lags), len(lags)
+			lags = append(lags, ConsumerLag{Consumer: l.Consumer})
+		}
+		lags[i].Partitions = append(lags[i].Partitions, l.Partition)
+		lags[i].Lag += l.Lag
+	}
+	if len(lags) == 1 && lags[0].Consumer == "" {
+		return nil
+	}
+	slices.SortStableFunc(lags, func(a, b ConsumerLag) int { return cmp.Compare(b.Lag, a.Lag) })
+	return lags
 }
 
 // A PlacementTest says how an imbalance was compared with random placements, so

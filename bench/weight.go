@@ -9,18 +9,19 @@ type Weight string
 const (
 	Records Weight = "records"
 	Bytes   Weight = "bytes"
+	Lag     Weight = "lag" // only for observed loads, whose record counts are then the consumer lag
 
 	Partitions Weight = "partitions" // of [Assignments] only, where nothing else is known
 )
 
 // ParseWeight returns the weight with the given name.
 func ParseWeight(name string) (Weight, error) {
-	for _, w := range []Weight{Records, Bytes} {
+	for _, w := range []Weight{Records, Bytes, Lag} {
 		if name == string(w) {
 			return w, nil
 		}
 	}
-	return "", fmt.Errorf("unknown weight %q: want %s or %s", name, Records, Bytes)
+	return "", fmt.Errorf("unknown weight %q: want %s, %s or %s", name, Records, Bytes, Lag)
 }
 
 // Of returns the one of two amounts that counts.

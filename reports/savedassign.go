@@ -28,7 +28,7 @@ func loadAssignments(text []byte) (Result, error) {
 	if err := json.Unmarshal(text, r); err != nil {
 		return nil, err
 	}
-	if !slices.Contains([]bench.Weight{bench.Records, bench.Bytes, bench.Partitions}, r.By) {
+	if !slices.Contains([]bench.Weight{bench.Records, bench.Bytes, bench.Lag, bench.Partitions}, r.By) {
 		return nil, unknown("by", string(r.By))
 	}
 	if len(r.Topics) == 0 || len(r.Assignments) == 0 {

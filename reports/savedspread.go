@@ -50,7 +50,7 @@ func loadSpreads(text []byte) (Result, error) {
 		if err := checkSpread(r); err != nil {
 			return nil, prefix(fmt.Sprintf("results[%d].", i), err)
 		}
-		if r.By != saved.Results[0].By {
+		if r.By != saved.Results[0].By && r.Keys > 0 {
 			return nil, fmt.Errorf("results[%d].by is %s, which is not that of results[0]", i, r.By)
 		}
 		if r.Compact() != saved.Results[0].Compact() {
@@ -306,8 +306,8 @@ func (s SavedSpreads) heading() string {
 	if encoding := s[0].KeyEncoding; encoding != "" && encoding != "raw" {
 		title += ", " + encoding + " keys"
 	}
-	if s[0].By == bench.Bytes {
-		return "Balance of bytes: " + title
+	if s[0].By != bench.Records {
+		return "Balance of " + string(s[0].By) + ": " + title
 	}
 	return "Balance: " + title
 }
@@ -341,8 +341,8 @@ func (s SavedSpreads) summary() []string {
 			said += r.Reason
 		} else {
 			said += fmt.Sprintf("%s, imbalance %s", *r.Verdict, Ratio(*r.Imbalance))
-			if r.By == bench.Bytes {
-				said += " of bytes"
+			if r.By != bench.Records {
+				said += " of " + string(r.By)
 			}
 			if chance := noiseOrReal(r); chance != isUnknown {
 				said += " (" + chance + ")"

@@ -58,6 +58,9 @@ func Spreads(w io.Writer, f Format, results []*bench.Spread) error {
 		// A client that ignores keys has no load by key to show.
 		if len(results) <= detailedResults && r.Imbalance != nil {
 			tables = append(tables, spreadDetail(r, f))
+			if len(r.Consumers) > 0 {
+				tables = append(tables, consumerLags(r, f))
+			}
 		}
 	}
 	if len(results) <= topKeyResults && len(results[0].TopKeys) > 0 {
@@ -161,6 +164,9 @@ func SpreadTitle(r *bench.Spread) string {
 			what += " in " + Plural(r.Records, "record")
 		}
 	}
+	if r.By == bench.Lag {
+		what = "lag of " + what
+	}
 	title := what + ", keys unknown"
 	if r.Keys > 0 {
 		title = fmt.Sprintf("%s in %s", what, Plural(int64(r.Keys), "key"))
@@ -233,6 +239,9 @@ func spreadDetail(r *bench.Spread, f Format) *Table {
 		t.Notes = []string{fmt.Sprintf("the %d heaviest of %s %ss; --format csv lists all", heaviestLoads, f.Count(int64(r.Partitions)), r.Unit)}
 	}
 	t.Columns[2].Name = r.Unit
+	if r.By == bench.Lag {
+		t.Columns[3].Name = "lag"
+	}
 	for _, name := range []string{"client", "partitions", "by"} {
 		dropColumn(t, name)
 	}
@@ -248,6 +257,20 @@ func spreadDetail(r *bench.Spread, f Format) *Table {
 	}
 	if r.Keys == 0 {
 		dropColumn(t, "keys")
+	}
+	return t
+}
+
+// consumerLags has one row for each member of the consumer group.
+func consumerLags(r *bench.Spread, f Format) *Table {
+	t := &Table{
+		Title:   "lag per consumer",
+		Columns: []Column{{Name: "consumer"}, {Name: "partitions", Right: true}, {Name: "lag", Right: true}, {Name: "share", Right: true}},
+	}
+	for _, c := range r.Consumers {
+		t.Rows = append(t.Rows, []string{
+			cmp.Or(c.Consumer, "(unassigned)"), f.Count(int64(len(c.Partitions))), f.Count(c.Lag), f.Percent(placedShare(r, c.Lag)),
+		})
 	}
 	return t
 }

@@ -37,19 +37,22 @@ func groupRemark(line []byte) bool {
 
 // groupTable says which column of a table is what, -1 if none is.
 type groupTable struct {
-	group, topic, partition, end, lag int
+	group, topic, partition, end, lag, consumer int
 
 	width int // columns needed
 }
 
 // groupColumns finds the columns by a header.
 func groupColumns(line []byte) (t groupTable, ok bool) {
-	t = groupTable{-1, -1, -1, -1, -1, 0}
+	t = groupTable{-1, -1, -1, -1, -1, -1, 0}
 	if !bytes.Contains(line, []byte("PARTITION")) {
 		return t, false
 	}
 	used := map[string]*int{"GROUP": &t.group, "TOPIC": &t.topic, "PARTITION": &t.partition, "LOG-END-OFFSET": &t.end, "LAG": &t.lag}
 	for i, name := range bytes.Fields(line) {
+		if string(name) == "CONSUMER-ID" {
+			t.consumer = i
+		}
 		if column := used[string(name)]; column != nil && *column < 0 {
 			*column = i
 			t.width = i + 1
@@ -98,7 +101,12 @@ func (t *groupTable) row(in *intake, line []byte) *ReadError {
 			return unknownLoad
 		}
 		var value int64
-		if value, wrong = parseLoad(nil, fields[column], field, "records"); wrong != nil {
+		if column == t.lag {
+			value, wrong = in.loads.parseLag(fields[column])
+		} else {
+			value, wrong = parseLoad(nil, fields[column], field, "records")
+		}
+		if wrong != nil {
 			wrong.Column = 0
 		}
 		return value
@@ -119,6 +127,9 @@ func (t *groupTable) row(in *intake, line []byte) *ReadError {
 		return &ReadError{Problem: "this partition of the group is there twice", Fix: "give the output of one call"}
 	}
 	l.end, l.lag = end, lag
+	if t.consumer >= 0 && t.consumer < len(fields) && string(fields[t.consumer]) != none {
+		l.consumer = string(fields[t.consumer])
+	}
 	in.sum.Rows++
 	return nil
 }

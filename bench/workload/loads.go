@@ -29,7 +29,9 @@ type PartitionLoad struct {
 	Records int64
 
 	Bytes int64 // of the largest replica
-	Lag   int64 // records that the group has not consumed
+	Lag   int64 // records that the group has not consumed; negative lag counts as 0
+
+	Consumer string // ID of the assigned group member, or empty
 }
 
 // ReadLoads reads an input that has partitions and no keys to its end: what
@@ -68,14 +70,18 @@ const maxLoads = 1_000_000
 
 // A loadTable collects the loads of partitions.
 type loadTable struct {
-	topics     map[loadKey]map[int]*load
-	partitions int // in all of them
+	topics       map[loadKey]map[int]*load
+	partitions   int // in all of them
+	negativeLags int
 }
 
 type loadKey struct{ topic, group string }
 
 // A load is what is known of a partition; unknown is -1.
-type load struct{ start, end, bytes, lag int64 }
+type load struct {
+	start, end, bytes, lag int64
+	consumer               string
+}
 
 const unknownLoad = -1
 
@@ -111,7 +117,7 @@ func (t *loadTable) partition(topic, group []byte, partition int) (l *load, isNe
 		byNumber = map[int]*load{}
 		t.topics[loadKey{string(topic), string(group)}] = byNumber
 	}
-	l = &load{unknownLoad, unknownLoad, unknownLoad, unknownLoad}
+	l = &load{unknownLoad, unknownLoad, unknownLoad, unknownLoad, ""}
 	byNumber[partition] = l
 	return l, true
 }
@@ -137,6 +143,7 @@ func (t *loadTable) finish(in *intake) ([]PartitionLoads, error) {
 				Records:   max(l.end, 0) - min(max(l.start, 0), max(l.end, 0)),
 				Bytes:     max(l.bytes, 0),
 				Lag:       max(l.lag, 0),
+				Consumer:  l.consumer,
 			})
 		}
 		slices.SortFunc(p.Partitions, func(a, b PartitionLoad) int { return cmp.Compare(a.Partition, b.Partition) })
@@ -148,6 +155,9 @@ func (t *loadTable) finish(in *intake) ([]PartitionLoads, error) {
 	for _, p := range all {
 		in.sum.HasBytes = in.sum.HasBytes || p.HasBytes
 		t.doubt(in, p)
+	}
+	if t.negativeLags > 0 {
+		in.warn("negative lag counts as 0 on %s", plural(t.negativeLags, "partition"))
 	}
 	if t.sinceEver() {
 		in.warn("end offsets count every record ever written; with retention, compaction or transactions a partition holds fewer: " +
@@ -230,6 +240,16 @@ func parseLoad(line, text []byte, field, things string) (int64, *ReadError) {
 		return 0, &ReadError{Column: offset(line, text) + 1, Field: field, Text: quote(text), Problem: problem, Fix: fix}
 	}
 	return n, nil
+}
+
+// parseLag parses a lag. Tools report a negative one when the committed offset is
+// ahead of the end offset that they fetched. It counts as 0.
+func (t *loadTable) parseLag(text []byte) (int64, *ReadError) {
+	if isInteger(text) && text[0] == '-' {
+		t.negativeLags++
+		return 0, nil
+	}
+	return parseLoad(text, text, "lag", "records")
 }
 
 // isTopic reports whether text is a legal name of a topic.

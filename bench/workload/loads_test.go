@@ -92,10 +92,12 @@ func TestReadLoads(t *testing.T) {
 		{"topics-describe, old", TopicsDescribe, TopicsDescribe, "Topic:orders\tPartitionCount:1\tReplicationFactor:1\tConfigs:\n\tTopic: orders\tPartition: 0\tLeader: 1\tReplicas: 1\tIsr: 1\n", []string{"orders/ 0:,,,"}, nil},
 		{"log-dirs", LogDirs, LogDirs, logDirsOutput, []string{"my-topic/ 1:,5,,", "orders/ 0:,1000,,"}, []string{`x: of topic "my-topic" the last partition is 1, and 1 before it are not there`}},
 		{"log-dirs, the JSON alone", LogDirs, LogDirs, logDirsOutput[strings.Index(logDirsOutput, "{"):], []string{"my-topic/ 1:,5,,", "orders/ 0:,1000,,"}, []string{`x: of topic "my-topic" the last partition is 1, and 1 before it are not there`}},
-		{"prometheus", Prometheus, Prometheus, prometheusOutput, []string{`orders/ 0:250,4096,, 3:1250,0,,`, "orders/billing 3:,,250,", `p"q\/ 0:7,,,`}, []string{
+		{"prometheus", Prometheus, Prometheus, prometheusOutput, []string{`orders/ 0:250,4096,, 3:1250,0,,`, "orders/audit 3:,,0,", "orders/billing 3:,,250,", `p"q\/ 0:7,,,`}, []string{
 			`x: of topic "orders" the last partition is 3, and 2 before it are not there`,
 			`x: partitions of topic "orders" without a known size, which counts as 0: 1`,
 			`x: of topic "orders" the last partition is 3, and 3 before it are not there`,
+			`x: of topic "orders" the last partition is 3, and 3 before it are not there`,
+			"x: negative lag counts as 0 on 1 partition",
 			everWritten,
 		}},
 	} {

@@ -181,8 +181,12 @@ func readPrometheus(src *source, in *intake) error {
 			return wrong
 		}
 		value, _ := strconv.ParseFloat(string(m.value), 64)
-		if math.IsNaN(value) || value < 0 {
-			return nil // an exporter's way of saying that it does not know
+		switch {
+		case value < 0 && q == consumerLag:
+			in.loads.negativeLags++
+			value = 0
+		case value < 0 || math.IsNaN(value): // The partition exists, but the exporter has no value.
+			value = unknownLoad
 		}
 		if value >= 1<<63 {
 			return &ReadError{Text: quote(m.value), Problem: "too large"}

@@ -198,8 +198,8 @@ func (g *group) loadedTopics(c *cli.Context) error {
 			if err := replays(c, path, keys, client, encoding); err != nil {
 				return err
 			}
-			if _, bytes := keys.Total(); by == bench.Bytes && bytes == 0 {
-				return usagef("--by bytes: %s says nothing of bytes: want a column bytes, as in key,count,bytes", path)
+			if err := checkWeight(by, keys, path); err != nil {
+				return err
 			}
 			n := partitions[min(placed, len(partitions)-1)]
 			if err := client.Allows(n); err != nil {

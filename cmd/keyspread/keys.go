@@ -147,6 +147,17 @@ func synthetic(c *cli.Context, text string, encoding partition.KeyEncoding) (*pa
 	return d.Keys(seed)
 }
 
+// checkWeight returns an error if the keys cannot be weighted as --by asks.
+func checkWeight(by bench.Weight, keys *partition.KeyTable, path string) error {
+	if by == bench.Lag {
+		return usagef("--by lag: %s has no lag; use the output of kafka-consumer-groups --describe", path)
+	}
+	if _, bytes := keys.Total(); by == bench.Bytes && bytes == 0 {
+		return usagef("--by bytes: %s says nothing of bytes: want a column bytes, as in key,count,bytes", path)
+	}
+	return nil
+}
+
 // observedSpreads judges loads that were counted, one topic after another: by what
 // --by says, or else by the records if they are known.
 func observedSpreads(c *cli.Context, loads []workload.PartitionLoads) ([]*bench.Spread, error) {
@@ -156,18 +167,33 @@ func observedSpreads(c *cli.Context, loads []workload.PartitionLoads) ([]*bench.
 		return nil, fmt.Errorf("the input says which partitions topic %q has, and not what is in them: give what kafka-get-offsets or kafka-log-dirs --describe prints; "+
 			"how keys would spread over them tells keyspread spread KEYS -p %d", topic.Topic, topic.Partitions[len(topic.Partitions)-1].Partition+1)
 	}
+	// Exporters report offsets, sizes and lag together. Keep the series that --by selects.
+	wanted := bench.Weight(c.String(byFlag.Name))
+	if c.IsSet(byFlag.Name) {
+		first := loads[0].Topic
+		loads = slices.DeleteFunc(loads, func(l workload.PartitionLoads) bool {
+			return !map[bench.Weight]bool{bench.Records: l.HasRecords, bench.Bytes: l.HasBytes, bench.Lag: l.HasLag}[wanted]
+		})
+		if len(loads) == 0 {
+			return nil, usagef("--by %s: the input does not count %[1]s of topic %q", wanted, first)
+		}
+	}
+	if wanted == bench.Lag {
+		for i := range loads {
+			loads[i].HasRecords = false // Groups share a topic's records, but each has its own lag.
+		}
+	}
 	topics := perTopic(loads)
 	names := observedNames(topics)
 	for i, topic := range topics {
 		by := bench.Records
 		switch {
 		case c.IsSet(byFlag.Name):
-			by = bench.Weight(c.String(byFlag.Name))
-			if !map[bench.Weight]bool{bench.Records: topic.HasRecords || topic.HasLag, bench.Bytes: topic.HasBytes}[by] {
-				return nil, usagef("--by %s: the input does not count %[1]s of topic %q", by, topic.Topic)
-			}
+			by = wanted
 		case !topic.HasRecords && topic.HasBytes:
 			by = bench.Bytes
+		case !topic.HasRecords && topic.HasLag:
+			by = bench.Lag
 		}
 		last := topic.Partitions[len(topic.Partitions)-1].Partition
 		if last >= maxLoads {
@@ -176,7 +202,7 @@ func observedSpreads(c *cli.Context, loads []workload.PartitionLoads) ([]*bench.
 		loads := make([]bench.Load, last+1)
 		var records, bytes int64
 		for _, l := range topic.Partitions {
-			if !topic.HasRecords && by == bench.Records {
+			if by == bench.Lag {
 				l.Records = l.Lag
 			}
 			for what, left := range map[string]int64{"records": math.MaxInt64 - records - l.Records, "bytes": math.MaxInt64 - bytes - l.Bytes} {
@@ -189,8 +215,8 @@ func observedSpreads(c *cli.Context, loads []workload.PartitionLoads) ([]*bench.
 		}
 		r := bench.ObservedSpread(loads, by)
 		r.Client, r.Input = names[i], topic.input()
-		if !topic.HasRecords && topic.HasLag && by == bench.Records {
-			r.Warnings = append(r.Warnings, "the input counts records of lag, which stand where records are written here")
+		if by == bench.Lag {
+			r.Consumers = bench.ConsumerLags(topic.Partitions)
 		} else {
 			r.Warnings = append(r.Warnings, topic.lags...)
 		}
@@ -212,5 +238,5 @@ func unusedLag(partitions []workload.PartitionLoad) string {
 	if worst.Lag == 0 {
 		return "not used: lag, of which there is none"
 	}
-	return fmt.Sprintf("not used: lag, %.0f records in all, %d of them on partition %d", total, worst.Lag, worst.Partition)
+	return fmt.Sprintf("not used: lag, %.0f records in all, %d of them on partition %d; --by lag shows it", total, worst.Lag, worst.Partition)
 }

@@ -49,7 +49,7 @@ the heaviest are listed with how many partitions they reach, but not in a sweep.
 // byFlag says what spread weighs keys by.
 var byFlag = &cli.StringFlag{
 	Name: "by", Value: string(bench.Records),
-	Usage: "what the load of a partition is made of: `WHAT` is records or bytes; all figures are of that",
+	Usage: "measure the load of a partition in `UNIT`: records, bytes or lag",
 }
 
 func spread(c *cli.Context) error {
@@ -94,8 +94,8 @@ func spread(c *cli.Context) error {
 		chosen = nil
 	} else if chosen, err = replayable(c, path, keys, chosen, encoding); err != nil {
 		return err
-	} else if _, bytes := keys.Total(); by == bench.Bytes && bytes == 0 {
-		return usagef("--by bytes: %s says nothing of bytes: want a column bytes, as in key,count,bytes", path)
+	} else if err := checkWeight(by, keys, path); err != nil {
+		return err
 	}
 	for _, client := range chosen {
 		spreader := bench.NewSpreader(keys, client, encoding)

@@ -69,8 +69,8 @@ func Spreads(results []*bench.Spread) []Named {
 	}
 	first := results[0]
 	by := "" // in names: figures of records and of bytes may stand in one directory
-	if first.By == bench.Bytes {
-		by = "bytes"
+	if first.By != bench.Records {
+		by = string(first.By)
 	}
 	if compact || len(counts) > bench.TestedCounts {
 		f, ok := Sweep(results)
