@@ -172,6 +172,23 @@ func (t *KeyTable) WithRecords(records []int64) (*KeyTable, error) {
 	return &view, nil
 }
 
+// Encode returns a read-only view of the table in which the text of every key is replaced
+// by its bytes in encoding e. Indexes do not change. It fails if a key is not valid in e.
+func (t *KeyTable) Encode(e KeyEncoding) (*KeyTable, error) {
+	view := *t
+	view.arena, view.ends = []byte{}, make([]int, t.Len())
+	for i := range view.ends {
+		if key := t.Key(i); key != nil {
+			var err error
+			if view.arena, err = e.AppendKey(view.arena, string(key)); err != nil {
+				return nil, fmt.Errorf("key %.60q: %w", key, err)
+			}
+		}
+		view.ends[i] = len(view.arena)
+	}
+	return &view, nil
+}
+
 // SetTenants gives the names of the tenants that [KeyTable.Add] numbered.
 func (t *KeyTable) SetTenants(names []string) { t.tenants = names }
 

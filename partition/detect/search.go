@@ -67,8 +67,8 @@ type writer struct {
 // up to two more writers.
 //
 // If no encodings were given and the texts themselves explain nothing, the other
-// encodings without a parameter are tried, and taken if one writer then explains
-// everything.
+// encodings without a parameter are tried, and taken if they explain 99% of the
+// pairs.
 func (d *Detector) Verdict() Detection {
 	verdict := d.verdict()
 	if !d.anyEncoding || verdict.Finding != NoMatch {
@@ -76,12 +76,8 @@ func (d *Detector) Verdict() Detection {
 	}
 	other := *d
 	other.encodings = otherEncodings
-	// Clients that hash an object see a number as itself: numbers that count up
-	// would "fit" any round robin.
-	other.clients = slices.DeleteFunc(slices.Clone(d.clients), func(c *partition.Client) bool {
-		return c.ForEncoding(partition.Int64) != c
-	})
-	if second := other.verdict(); second.Finding == OneWriter {
+	other.clients = slices.DeleteFunc(slices.Clone(d.clients), hashesObjects)
+	if second := other.verdict(); len(second.Writers) > 0 && second.Unexplained*100 <= second.Pairs {
 		return second
 	}
 	d.encodings = append([]partition.KeyEncoding{partition.Raw}, otherEncodings...)
@@ -91,7 +87,9 @@ func (d *Detector) Verdict() Detection {
 }
 
 // otherEncodings are tried when texts do not explain what was seen.
-var otherEncodings = []partition.KeyEncoding{partition.Int64, partition.Int32, partition.UUIDBinary, partition.JSON}
+var otherEncodings = []partition.KeyEncoding{
+	partition.Int64, partition.Int32, partition.UUIDBinary, partition.JSON, partition.Hex, partition.Base64,
+}
 
 func (d *Detector) verdict() Detection {
 	s := &search{Detector: d, mappings: d.mappings()}
