@@ -172,16 +172,9 @@ func writtenKeys(texts *partition.KeyTable, encoding partition.KeyEncoding) (*pa
 	if texts.Hidden() != nil {
 		return nil, fmt.Errorf("topic.keyEncoding %s: of these keys only hashes are known, in the encoding in which the profile was made: leave keyEncoding out", encoding)
 	}
-	keys := new(partition.KeyTable)
-	var key []byte
-	for i := range texts.Len() {
-		var err error
-		if key, err = encoding.AppendKey(key[:0], string(texts.Key(i))); err != nil {
-			return nil, fmt.Errorf("key encoding %s: %w", encoding, err)
-		}
-		if _, err := keys.Add(key, 0, 0, 0); err != nil {
-			return nil, err
-		}
+	keys, err := texts.Encode(encoding)
+	if err != nil {
+		return nil, fmt.Errorf("key encoding %s: %w", encoding, err)
 	}
 	return keys, nil
 }

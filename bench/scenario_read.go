@@ -249,6 +249,29 @@ func (s *Scenario) load(d *strictyaml.Document, o ReadOptions) error {
 	}
 	s.client = client.ForEncoding(s.encoding)
 
+	// resolve takes the settings that the scenario leaves out from the partitions in its input.
+	resolve := func(summary workload.Summary, name string) *workload.Topic {
+		var stated workload.Settings
+		if d.At("topic.client") != nil {
+			stated.Clients = []*partition.Client{client}
+		}
+		if d.At("topic.keyEncoding") != nil {
+			stated.Encoding = &s.encoding
+		}
+		if d.At("topic.partitions") != nil {
+			stated.Partitions = s.Topic.Partitions
+		}
+		topic := workload.ResolveTopic(summary.Observed, stated)
+		topic.Notify(name, o.Note)
+		if topic.Observed != nil {
+			s.client, s.encoding = topic.Clients[0].ForEncoding(topic.Encoding), topic.Encoding
+			s.Topic.Client, s.Topic.KeyEncoding = ClientName(s.client.Name), s.encoding.String()
+			if stated.Partitions == nil {
+				s.Topic.Partitions = []int{topic.Partitions}
+			}
+		}
+		return topic
+	}
 	read := func(path, name string, use func(io.Reader, string, workload.Options) error) error {
 		if name == "" {
 			return nil
@@ -286,7 +309,10 @@ func (s *Scenario) load(d *strictyaml.Document, o ReadOptions) error {
 			s.inputs.trace, summary, err = workload.ReadTrace(r, name, o)
 			s.inputs.hasBytes, s.inputs.hasNull = summary.HasBytes, summary.HasNull
 			tell(o, summary)
-			return err
+			if err != nil {
+				return err
+			}
+			return s.inputs.trace.Encode(resolve(summary, name))
 		}); err != nil {
 			return err
 		}
@@ -302,6 +328,9 @@ func (s *Scenario) load(d *strictyaml.Document, o ReadOptions) error {
 		s.inputs.profile, summary, err = workload.Read(r, name, o)
 		s.inputs.hasBytes, s.inputs.hasNull = summary.HasBytes, summary.HasNull
 		tell(o, summary)
+		if err == nil {
+			s.inputs.profile, err = resolve(summary, name).Encode(s.inputs.profile)
+		}
 		return err
 	})
 }

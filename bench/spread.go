@@ -25,7 +25,7 @@ const (
 
 // A Spread is how one client spreads a key source over a number of partitions.
 // It is modelled: the client's mapping applied to the keys, no broker asked; or,
-// from [ObservedSpread], measured: loads that were counted, their keys unknown.
+// from [ObservedSpread] or [Spreader.Topic], measured.
 // Figures that do not exist are null.
 type Spread struct {
 	Input           string           `json:"input"`  // name of the key source, for whoever reads the result later
@@ -153,6 +153,11 @@ type Spreader struct {
 	// unless it is nil.
 	Progress func()
 
+	// Topic, if set, supplies measured loads for the client and partition count that wrote
+	// the input. Sweeps do not use it.
+	Topic *workload.Topic
+
+	client     *partition.Client
 	keys       *partition.KeyTable
 	encoding   partition.KeyEncoding
 	by         Weight
@@ -172,6 +177,7 @@ type Spreader struct {
 // replayed, see [partition.KeyTable.Replays].
 func NewSpreader(keys *partition.KeyTable, client *partition.Client, encoding partition.KeyEncoding) *Spreader {
 	return &Spreader{
+		client:     client,
 		keys:       keys,
 		encoding:   encoding,
 		digests:    partition.NewDigests(keys, client.ForEncoding(encoding)),
@@ -272,6 +278,9 @@ func (s *Spreader) Spread(n int) *Spread {
 		p := heaviest(load)
 		result.HotKey = s.hotKey(int(heaviestOf[p]-1), n, load[p])
 	}
+	if s.Topic != nil && s.Topic.IsObserved(s.client, n) {
+		s.observe(result)
+	}
 	result.Judge()
 	return result
 }
@@ -325,7 +334,7 @@ func (s *Spreader) measure(r *Spread, meter *metrics.Meter, load, keys, bytes []
 // determined by the random seed. Nothing happens to a spread without load, a compact
 // one, or one of more than [metrics.PlacementPartitionsMax] partitions.
 func (s *Spreader) Test(r *Spread, seed uint64) {
-	if r.Imbalance == nil || r.Compact() {
+	if r.Imbalance == nil || r.Compact() || r.Basis == "measured" && len(s.undecided) > 0 {
 		return
 	}
 	load, _ := r.loads()

@@ -134,6 +134,9 @@ func checkSummary(v *plan.Verdict, f Format) *Table {
 // whatIsChecked says what the rules looked at.
 func whatIsChecked(v *plan.Verdict) string {
 	client, basis := v.Client, ". Modelled from the keys, not measured on a cluster."
+	if v.Basis == "measured" {
+		basis = ". The imbalance is measured from the partitions in the input."
+	}
 	if v.Assumed {
 		client += " (assumed: the file states no client)"
 	}

@@ -198,6 +198,9 @@ func checkLoad(r *bench.Spread) error {
 		sum   sum
 		value int64
 	}{{"records", records, r.Records}, {"bytes", size, r.Bytes}, {"keys", keys, int64(r.Keys)}} {
+		if total.name == "keys" && r.Basis == "measured" {
+			continue // A key may have been read from several partitions.
+		}
 		if total.sum.overflow || total.sum.value != total.value {
 			return fmt.Errorf("%s is %d, which is not what load and undecided add up to", total.name, total.value)
 		}
@@ -323,7 +326,10 @@ func (s SavedSpreads) facts() []string {
 			break
 		}
 	}
-	return append(facts, s[0].Basis)
+	for _, r := range s {
+		facts = append(facts, r.Basis)
+	}
+	return unique(facts)
 }
 
 func (s SavedSpreads) summary() []string {

@@ -104,7 +104,7 @@ func spreadSummary(results []*bench.Spread, f Format) *Table {
 		for _, warning := range r.Warnings { // most are the same at every count
 			warnings = append(warnings, r.Client+": "+warning)
 		}
-		if r.HotKey != nil && r.PlacementTest == nil {
+		if r.HotKey != nil && r.PlacementTest == nil && r.Basis != "measured" {
 			untested++
 		}
 	}
@@ -118,7 +118,7 @@ func spreadSummary(results []*bench.Spread, f Format) *Table {
 	if !showsBytes(results) {
 		dropColumn(t, "of bytes")
 	}
-	t.Notes = append(reasons, imbalanceNote(first)+"; by chance: the CV that hashing these keys at random gives; "+noiseNote+". "+basis(first))
+	t.Notes = append(reasons, imbalanceNote(first)+"; by chance: the CV that hashing these keys at random gives; "+noiseNote+". "+basis(results...))
 	if len(results) > detailedResults {
 		warnings = append(warnings, fmt.Sprintf("loads per partition are shown for up to %d results; --format csv has them all", detailedResults))
 	}
@@ -201,12 +201,21 @@ func imbalanceNote(r *bench.Spread) string {
 	return note
 }
 
-// basis says where the figures come from.
-func basis(r *bench.Spread) string {
-	if r.Basis == "modelled" {
-		return "Modelled from the keys, not measured on a cluster."
+// basis says which results are measured and which are modelled.
+func basis(results ...*bench.Spread) string {
+	var measured []string
+	for _, r := range results {
+		if r.Basis != "modelled" {
+			measured = append(measured, fmt.Sprintf("%s/%d", r.Client, r.Partitions))
+		}
 	}
-	return "Records as counted, not modelled."
+	switch len(measured) {
+	case 0:
+		return "Modelled from the keys, not measured on a cluster."
+	case len(results):
+		return "Measured from the partitions in the input."
+	}
+	return "Measured from the partitions in the input: " + commas(measured) + ". The other rows are modelled."
 }
 
 // topShare returns the share of the heaviest key that the client places, among

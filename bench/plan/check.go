@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -37,6 +38,9 @@ type Options struct {
 	Partitions int
 	Client     *partition.Client
 
+	// Topic, if set, describes the partitions that the keys were read from.
+	Topic *workload.Topic
+
 	// Former is the contract's former revision, nil: it is not compared.
 	Former *Former
 
@@ -48,8 +52,8 @@ type Options struct {
 	ShowKey func(partition.KeyText) partition.KeyText
 }
 
-// A Verdict is whether keys keep a contract, and why. It is modelled: the
-// client's mapping applied to the keys, no broker asked.
+// A Verdict is whether keys keep a contract, and why. The imbalance is
+// measured if the sample has partitions, and modelled otherwise.
 type Verdict struct {
 	Topic       string         `json:"topic"`
 	Contract    string         `json:"contract"`                // the contract's file
@@ -60,7 +64,7 @@ type Verdict struct {
 	Unit        string         `json:"unit"`                    // what is counted: partition, shard, node, subtask
 	Present     Side           `json:"present"`                 // what the contract says the topic is
 	KeyEncoding string         `json:"keyEncoding"`             // how key texts became bytes
-	Basis       string         `json:"basis"`                   // modelled
+	Basis       string         `json:"basis"`                   // modelled or measured
 	NoKeys      bool           `json:"noKeys,omitempty"`        // there was no sample, and limits on keys were not checked
 	Assumed     bool           `json:"clientAssumed,omitempty"` // the file does not speak of clients
 	Records     int64          `json:"records"`                 // placed by their key; the figures are of these
@@ -206,12 +210,14 @@ type checker struct {
 	spread  *bench.Spread // at the count that is checked
 	verdict *Verdict
 
+	topic      *workload.Topic
 	former     *Former
 	simulation *Simulation
 }
 
 func newChecker(c *Contract, keys *partition.KeyTable, o Options) *checker {
 	k := &checker{Contract: c, keys: keys, client: cmp.Or(o.Client, c.Client), showKey: o.ShowKey, former: o.Former, simulation: o.Simulation}
+	k.topic = o.Topic
 	if keys == nil {
 		k.keys = new(partition.KeyTable)
 	}
@@ -225,13 +231,17 @@ func newChecker(c *Contract, keys *partition.KeyTable, o Options) *checker {
 
 func (k *checker) check(sampled bool) *Verdict {
 	spreader := bench.NewSpreader(k.keys, k.client, k.KeyEncoding)
+	spreader.Topic = k.observedTopic()
 	k.spread = spreader.Spread(k.checked.Partitions)
 	k.verdict = &Verdict{
 		Topic: k.Topic, Contract: k.Name, Line: k.Line,
 		Client: k.checked.Client, Partitions: k.checked.Partitions, Unit: k.spread.Unit,
 		Present: Side{k.Client.Name, k.Contract.Partitions}, KeyEncoding: k.KeyEncoding.String(), Assumed: k.ClientAssumed,
-		Basis: "modelled", NoKeys: !sampled, Records: k.sample.records, Keys: k.sample.keys, Kept: true,
+		Basis: k.spread.Basis, NoKeys: !sampled, Records: k.sample.records, Keys: k.sample.keys, Kept: true,
 		Growth: k.growth(spreader), Clients: []ClientResult{}, Warnings: slices.Clone(k.spread.Warnings),
+	}
+	if k.topic != nil {
+		k.verdict.Warnings = append(k.verdict.Warnings, k.topic.Warnings...)
 	}
 	if k.former != nil {
 		k.verdict.Change = k.change()

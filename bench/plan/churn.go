@@ -15,6 +15,9 @@ func (k *checker) proposed() partition.Side {
 // does not speak of clients only counts are compared.
 func (k *checker) sideOf(other *Contract) partition.Side {
 	side := other.side()
+	if k.encodingDetected && !other.statesEncoding() {
+		side.Encoding = k.KeyEncoding
+	}
 	if other.ClientAssumed || k.ClientAssumed {
 		side.Mapping = k.proposed().Mapping
 	}

@@ -127,6 +127,8 @@ type Contract struct {
 	// and topicctl do not, and Client is [AssumedClient].
 	ClientAssumed bool
 
+	encodingDetected bool // KeyEncoding comes from a sample, not from the file
+
 	// Placement is how a plan places keys that Client does not; nil: there are none.
 	Placement *deploy.Plan
 

@@ -22,9 +22,9 @@ const headerlessWidth = 4
 
 // columns says which field of a record is what, -1 if none is.
 type columns struct {
-	key, count, bytes, tenant int
+	key, count, bytes, tenant, partition int
 
-	time, partition int // only if a profile is collected
+	time int // only if a profile is collected
 
 	width int // number of fields of every record
 }
@@ -63,7 +63,7 @@ func (s *splitter) namedColumns(names Columns) (columns, *ReadError) {
 	if s.width > maxFields {
 		return c, &ReadError{Field: "header", Problem: fmt.Sprintf("%d columns, and at most %d are read", s.width, maxFields)}
 	}
-	used := map[role]*int{keyRole: &c.key, countRole: &c.count, bytesRole: &c.bytes, tenantRole: &c.tenant}
+	used := map[role]*int{keyRole: &c.key, countRole: &c.count, bytesRole: &c.bytes, tenantRole: &c.tenant, partitionRole: &c.partition}
 	for i, f := range s.fields {
 		r, _ := names.role(columnName(f.text))
 		column := used[r]
@@ -81,27 +81,20 @@ func (s *splitter) namedColumns(names Columns) (columns, *ReadError) {
 	return c, names.missing(s.texts())
 }
 
-// collected finds the columns by the names in a header that only a profile needs.
-func (s *splitter) collected(c *columns, names Columns) *ReadError {
-	rank := len(timeNames) // of the time column
+// findTime finds the time column in a header.
+func (s *splitter) findTime(c *columns, names Columns) *ReadError {
+	best := names.timeRank(s.texts())
 	for i, f := range s.fields {
-		r, at := names.role(columnName(f.text))
-		column, better := &c.partition, r == partitionRole
-		if r == timeRole && at <= rank {
-			if column, better = &c.time, true; at < rank {
-				rank, c.time = at, -1
-			}
-		}
-		if !better {
+		if r, rank := names.role(columnName(f.text)); r != timeRole || rank != best {
 			continue
 		}
-		if *column >= 0 {
+		if c.time >= 0 {
 			return &ReadError{
 				Field: "header", Text: quote(f.text), Problem: "this column is there twice",
 				Fix: "rename the one that is not meant",
 			}
 		}
-		*column = i
+		c.time = i
 	}
 	return nil
 }

@@ -123,8 +123,8 @@ func readDelimited(src *source, in *intake, separator byte) error {
 	}
 }
 
-// plainRows counts the rows that follow, as far as they are plain. A profile needs
-// those with a time or a partition one by one.
+// plainRows counts the rows that follow, as far as they are plain. Rows with a time
+// or a partition are read one by one.
 func (d *delimited) plainRows() {
 	if d.time < 0 && d.partition < 0 {
 		d.bulk()
@@ -152,7 +152,7 @@ func (d *delimited) start() error {
 		d.columns, wrong = d.positionalColumns(in.Columns)
 	}
 	if wrong == nil && in.header && in.collect != nil {
-		wrong = d.collected(&d.columns, in.Columns)
+		wrong = d.findTime(&d.columns, in.Columns)
 	}
 	if wrong != nil {
 		wrong.Name, wrong.Line = d.src.name, d.line

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"io"
+	"reflect"
 	"runtime"
 	"slices"
 	"strings"
@@ -62,7 +63,7 @@ func FuzzRows(f *testing.F) {
 		if (err == nil) != (err2 == nil) || err != nil && err.Error() != err2.Error() {
 			t.Fatalf("errors %v and %v", err, err2)
 		}
-		if diff := cmp.Diff(sum, sum2); diff != "" {
+		if diff := cmp.Diff(sum, sum2, cmp.Exporter(func(reflect.Type) bool { return true })); diff != "" {
 			t.Fatalf("summaries differ:\n%s", diff)
 		}
 		var samples int64
@@ -180,7 +181,7 @@ func FuzzLoads(f *testing.F) {
 		if diff := cmp.Diff(loads, again); diff != "" {
 			t.Fatalf("loads differ:\n%s", diff)
 		}
-		if diff := cmp.Diff(sum, sum2); diff != "" {
+		if diff := cmp.Diff(sum, sum2, cmp.Exporter(func(reflect.Type) bool { return true })); diff != "" {
 			t.Fatalf("summaries differ:\n%s", diff)
 		}
 		partitions := 0

@@ -30,6 +30,10 @@ type intake struct {
 	hidden  *partition.Hidden // what is known of the keys if they are hidden
 	encoded []byte            // scratch: the bytes of the current key
 
+	totals   partitionTotals
+	placed   keyPartitions
+	producer *Producer // saved in a profile
+
 	firstBad *ReadError // first bad line beyond SkipBad
 	badLines int        // bad lines beyond SkipBad
 
@@ -55,7 +59,7 @@ type row struct {
 }
 
 func newIntake(name string, o Options) *intake {
-	return &intake{Options: o, name: name, counter: NewCounter()}
+	return &intake{Options: o, name: name, counter: NewCounter(), totals: partitionTotals{}}
 }
 
 // note tells the user one line.
@@ -96,12 +100,18 @@ func (in *intake) add(r row) *ReadError {
 	if in.trace != nil {
 		if wrong = in.trace.take(key, &r); wrong == nil {
 			in.sum.Rows++
+			if r.observed > 0 {
+				in.notePartition(int(in.trace.key[len(in.trace.key)-1]), &r)
+			}
 		}
 		return wrong
 	}
 	in.queue.flush(in.counter)
 	if err := in.counter.add(key, r.records, r.bytes, r.tenant); err != nil {
 		return &ReadError{Problem: err.Error(), Err: err}
+	}
+	if r.observed > 0 {
+		in.notePartition(in.counter.index(key), &r)
 	}
 	in.counted(&r)
 	return nil
@@ -110,8 +120,8 @@ func (in *intake) add(r row) *ReadError {
 // counted notes a row that was counted.
 func (in *intake) counted(r *row) {
 	in.sum.Rows++
-	if in.collect != nil {
-		if err := in.collect.note(r); err != nil {
+	if in.collect != nil && r.at.known {
+		if err := in.collect.timeline.Add(r.at.second, r.records, r.bytes); err != nil {
 			in.stopped = fmt.Errorf("%s: %w", in.name, err)
 		}
 	}
@@ -119,7 +129,7 @@ func (in *intake) counted(r *row) {
 
 // addSoon is add for many rows, which it collects and counts together.
 func (in *intake) addSoon(r row) *ReadError {
-	if in.use != nil || in.trace != nil || r.null {
+	if in.use != nil || in.trace != nil || r.null || r.observed > 0 {
 		return in.add(r)
 	}
 	key, wrong := in.keyBytes(r)
@@ -221,6 +231,7 @@ func (in *intake) finish() (*partition.KeyTable, error) {
 	if in.hidden != nil {
 		table.Hide(in.hidden)
 	}
+	in.sum.Observed = in.observed(table, c.records)
 	return table, nil
 }
 
@@ -255,9 +266,6 @@ func (in *intake) doubtCounts() {
 			rows, plural(in.sum.Keys, "key"))
 	}
 }
-
-// wantsPartitions reports whether somebody wants to know which partition rows are of.
-func (in *intake) wantsPartitions() bool { return in.collect != nil || in.use != nil }
 
 // nothing returns the error of an input in which there was nothing to find.
 func (in *intake) nothing(problem string) error {

@@ -42,9 +42,6 @@ func readJSON(src *source, in *intake, flavour jsonFlavour) error {
 	if in.collect != nil {
 		j.roles = append(slices.Clip(j.roles), j.times...)
 	}
-	if !in.wantsPartitions() {
-		j.roles = slices.DeleteFunc(slices.Clone(j.roles), func(m jsonMember) bool { return m.role == jsonPartition })
-	}
 	if err := j.read(); err != nil {
 		return err
 	}
@@ -281,7 +278,7 @@ func (j *jsonReader) row(object []byte) *ReadError {
 		return wrong
 	}
 	if at := j.members[jsonPartition]; at.to > 0 && string(object[at.from:at.to]) != "null" {
-		n, wrong := parsePartition(object[at.from:at.to])
+		n, wrong := parsePartition(bytes.Trim(object[at.from:at.to], `"`))
 		if wrong != nil {
 			return j.where(object, at.from, wrong)
 		}

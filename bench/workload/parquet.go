@@ -166,7 +166,7 @@ func (p *parquetReader) columns(root *parquet.Column) *ReadError {
 	for _, c := range root.Columns() {
 		name := columnName([]byte(c.Name()))
 		role, rank := p.in.Columns.role(name)
-		if role == unused || role == partitionRole && !p.in.wantsPartitions() || role == timeRole && (p.in.collect == nil || rank != timeRank) {
+		if role == unused || role == timeRole && (p.in.collect == nil || rank != timeRank) {
 			others = append(others, c.Name())
 			continue
 		}
@@ -284,7 +284,7 @@ func (p *parquetReader) rows(n int) error {
 
 // plain reports whether the rows hold no surprise.
 func (p *parquetReader) plain(n int) bool {
-	if p.in.use != nil || p.in.Encoding != partition.Raw || p.in.collect != nil && (p.by[timeRole] != nil || p.by[partitionRole] != nil) {
+	if p.in.use != nil || p.in.Encoding != partition.Raw || p.by[timeRole] != nil || p.by[partitionRole] != nil {
 		return false
 	}
 	for i := range n {

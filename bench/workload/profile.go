@@ -1,12 +1,10 @@
 package workload
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"math"
-	"slices"
 	"strings"
 	"time"
 
@@ -33,6 +31,8 @@ type Profile struct {
 	// written, nil if it does not say of any.
 	Partitions []PartitionTotal
 	Timeline   *Timeline
+
+	Producer *Producer // detected from the partitions; nil if unknown
 
 	Sources []Source // what it was made from
 
@@ -87,6 +87,10 @@ func ReadProfile(r io.Reader, name string, o Options) (*Profile, Summary, error)
 	}
 	p := in.collect.profile(keys, name)
 	p.Encoding = o.Encoding
+	if observed := in.sum.Observed; observed != nil {
+		p.Partitions = observed.Totals
+		p.Producer, _ = observed.producer(o.Encoding)
+	}
 	if h := keys.Hidden(); h != nil {
 		p.Encoding = h.Encoding
 	}
@@ -95,43 +99,11 @@ func ReadProfile(r io.Reader, name string, o Options) (*Profile, Summary, error)
 
 // A collector takes what a profile has beside keys.
 type collector struct {
-	timeline   *Timeline
-	partitions map[int]*PartitionTotal
-	sources    []Source
-	secret     string
-	errors     []int64 // by index in the counter, as far as there are any
-	inDoubt    int64   // sum of errors
-}
-
-// note takes a row that was counted.
-func (c *collector) note(r *row) error {
-	if r.at.known {
-		if err := c.timeline.Add(r.at.second, r.records, r.bytes); err != nil {
-			return err
-		}
-	}
-	if r.observed == 0 {
-		return nil
-	}
-	return c.observe(PartitionTotal{r.observed - 1, r.records, r.bytes})
-}
-
-// observe adds what was read from a partition.
-func (c *collector) observe(t PartitionTotal) error {
-	total := c.partitions[t.Partition]
-	if total == nil {
-		if len(c.partitions) == maxLoads {
-			return fmt.Errorf("more than %d partitions", maxLoads)
-		}
-		if c.partitions == nil {
-			c.partitions = map[int]*PartitionTotal{}
-		}
-		total = &PartitionTotal{Partition: t.Partition}
-		c.partitions[t.Partition] = total
-	}
-	total.Records += t.Records
-	total.Bytes += t.Bytes
-	return nil
+	timeline *Timeline
+	sources  []Source
+	secret   string
+	errors   []int64 // by index in the counter, as far as there are any
+	inDoubt  int64   // sum of errors
 }
 
 // doubt notes that the count of key i may be too high.
@@ -156,10 +128,6 @@ func (c *collector) profile(keys *partition.KeyTable, name string) *Profile {
 	if c.timeline != nil && len(c.timeline.Records) > 0 {
 		p.Timeline = c.timeline
 	}
-	for _, total := range c.partitions {
-		p.Partitions = append(p.Partitions, *total)
-	}
-	slices.SortFunc(p.Partitions, func(a, b PartitionTotal) int { return cmp.Compare(a.Partition, b.Partition) })
 	if c.inDoubt > 0 {
 		c.errors = append(c.errors, make([]int64, keys.Len()-len(c.errors))...)
 		p.Errors = c.errors
@@ -185,8 +153,10 @@ type Merger struct {
 	names    map[string]string // of digests, as shown
 	encoding partition.KeyEncoding
 	collect  collector
-	dropped  bool // a hash that not all have
-	mixed    bool // names redacted with several secrets
+	totals   partitionTotals
+	producer *Producer // nil unless all profiles have the same one
+	dropped  bool      // a hash that not all have
+	mixed    bool      // names redacted with several secrets
 }
 
 // mixedSecret stands for names that were redacted with several secrets.
@@ -199,7 +169,7 @@ func NewMerger(bucket time.Duration) (*Merger, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Merger{collect: collector{timeline: timeline}}, nil
+	return &Merger{totals: partitionTotals{}, collect: collector{timeline: timeline}}, nil
 }
 
 // Add adds a profile, which must not be changed afterwards. After an error the
@@ -212,7 +182,7 @@ func (m *Merger) Add(p *Profile) error {
 	case m.counter == nil:
 		first := m.only
 		m.only, m.counter, m.encoding = nil, NewCounter(), first.Encoding
-		m.collect.secret = first.Secret
+		m.collect.secret, m.producer = first.Secret, first.Producer
 		if h := first.Keys.Hidden(); h != nil {
 			m.hidden = h.Common(h)
 			m.names = map[string]string{}
@@ -314,9 +284,12 @@ func (m *Merger) add(p *Profile) error {
 		return err
 	}
 	for _, t := range p.Partitions {
-		if err := m.collect.observe(t); err != nil {
+		if err := m.totals.add(t); err != nil {
 			return err
 		}
+	}
+	if m.producer != nil && (p.Producer == nil || *p.Producer != *m.producer) {
+		m.producer = nil
 	}
 	m.collect.sources = append(m.collect.sources, p.Sources...)
 	if p.Timeline == nil {
@@ -387,6 +360,6 @@ func (m *Merger) Profile() (*Profile, []string, error) {
 		keys.Hide(m.hidden)
 	}
 	p := m.collect.profile(keys, "")
-	p.Encoding = m.encoding
+	p.Encoding, p.Partitions, p.Producer = m.encoding, m.totals.sorted(), m.producer
 	return p, warnings, nil
 }

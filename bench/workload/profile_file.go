@@ -57,6 +57,8 @@ type ProfileFile struct {
 	Timeline   *TimelineFile    `json:"timeline"`   // null if no time is known
 	Sources    []Source         `json:"sources"`
 
+	Producer *Producer `json:"producer,omitempty"` // detected from the partitions
+
 	Checksum   string `json:"checksum"`   // of all other fields, see [ProfileFile.sum]
 	BlockBytes int64  `json:"blockBytes"` // of the block before compression
 	Block      []byte `json:"block"`      // every key, see profile_block.go
@@ -133,7 +135,7 @@ func (t *TimelineFile) Timeline() (*Timeline, error) {
 func (p *Profile) File(topKeys int) (*ProfileFile, error) {
 	records, size := p.Keys.Total()
 	f := &ProfileFile{
-		Schema: ProfileSchema, Basis: "measured", Records: records, Keys: p.Keys.Len(), Bytes: size,
+		Schema: ProfileSchema, Basis: "measured", Records: records, Keys: p.Keys.Len(), Bytes: size, Producer: p.Producer,
 		Partitions: append([]PartitionTotal{}, p.Partitions...), Sources: append([]Source{}, p.Sources...),
 	}
 	for i := range f.Sources {
@@ -491,6 +493,11 @@ func (f *ProfileFile) checkKeys() error {
 }
 
 func (f *ProfileFile) checkPartitions() error {
+	if f.Producer != nil {
+		if _, err := f.Producer.side(); err != nil {
+			return fmt.Errorf("producer: %w", err)
+		}
+	}
 	records, size := f.Records, f.Bytes
 	for i, p := range f.Partitions {
 		switch {
@@ -707,6 +714,10 @@ func (p *profileReader) read() error {
 	if p.RecordsError > 0 {
 		in.warn("counts of keys are upper bounds: up to %d of %d records (%.2g %%) are in doubt", p.RecordsError, p.Records, 100*float64(p.RecordsError)/float64(p.Records))
 	}
+	in.producer = p.Producer
+	for _, t := range p.Partitions {
+		in.totals[t.Partition] = t
+	}
 	if c := in.collect; c != nil {
 		return p.collect(c)
 	}
@@ -786,11 +797,6 @@ func (p *profileReader) collect(c *collector) error {
 	c.sources = append([]Source{}, p.Sources...)
 	if p.Redacted != nil {
 		c.secret = p.Redacted.Secret
-	}
-	for _, t := range p.Partitions {
-		if err := c.observe(t); err != nil {
-			return err
-		}
 	}
 	if p.Timeline == nil {
 		return nil

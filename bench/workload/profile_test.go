@@ -237,7 +237,11 @@ func TestReadProfileBadLines(t *testing.T) {
 		if err != nil || p.Keys.Len() != 1 || sum.Skipped != 1 || len(sum.Warnings) != 1 {
 			t.Errorf("%q skipped: %v, %+v", row.text, err, sum)
 		}
-		if table, _, err := Read(strings.NewReader(row.text), "x", Options{}); err != nil || table.Len() != 2 {
+		if strings.Contains(row.want, "not a partition") {
+			if _, _, err := Read(strings.NewReader(row.text), "x", Options{}); err == nil || err.Error() != row.want {
+				t.Errorf("%q, keys alone: %v", row.text, err)
+			}
+		} else if table, _, err := Read(strings.NewReader(row.text), "x", Options{}); err != nil || table.Len() != 2 {
 			t.Errorf("%q, keys alone: %v", row.text, err)
 		}
 	}

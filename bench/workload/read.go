@@ -62,6 +62,9 @@ type Summary struct {
 	// text, which the key encoding then turned into bytes.
 	IntegerKeys bool
 
+	// Observed holds the partitions of the records. It is nil if the input has none.
+	Observed *Observed
+
 	// Warnings are doubts about the figures, one sentence each.
 	Warnings []string
 }

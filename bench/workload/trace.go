@@ -29,6 +29,12 @@ func (t *Trace) Len() int { return len(t.time) }
 // Keys returns the number of distinct keys.
 func (t *Trace) Keys() int { return t.keys.Len() }
 
+// Encode converts the keys of the trace to the topic's encoding. See [Topic.Encode].
+func (t *Trace) Encode(topic *Topic) (err error) {
+	t.keys, err = topic.Encode(t.keys)
+	return err
+}
+
 // ReadTrace reads r to its end and returns its records in the order of their times.
 // Each row is a record and needs a time, in a column or member named time,
 // timestamp or ts, beside key and, if they are there, tenant and bytes; formats are
@@ -67,6 +73,7 @@ func ReadTrace(r io.Reader, name string, o Options) (*Trace, Summary, error) {
 		return nil, in.summary(), &ReadError{Name: src.name, Problem: err.Error(), Fix: "replay a part of it"}
 	}
 	in.sum.Keys, in.sum.HasNull = trace.keys.Len(), t.nulls
+	in.sum.Observed = in.observed(trace.keys, int64(trace.Len()))
 	in.doubts()
 	return trace, in.summary(), nil
 }

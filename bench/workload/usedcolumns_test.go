@@ -32,8 +32,8 @@ func TestUsedColumns(t *testing.T) {
 		hint   string   // the column that may be the count
 	}{
 		"others": {
-			[]string{"key,size,time,partition\na,1,noon,-1\n", `{"key":"a","size":1,"time":"noon","partition":-1}`, parquetOf(t, []sized{{"a", 1, "noon", -1}})},
-			`key (each row counts 1); not used: "size", "partition"`, "",
+			[]string{"key,size,time,partition\na,1,noon,1\n", `{"key":"a","size":1,"time":"noon","partition":1}`, parquetOf(t, []sized{{"a", 1, "noon", 1}})},
+			`key, partition (each row counts 1); not used: "size"`, "",
 		},
 		"cnt":             {[]string{"key,cnt\na,5\n", `{"key":"a","cnt":5}` + "\n" + `{"key":"a","cnt":6,"x":1}`, parquetOf(t, []counted{{"a", 5}})}, `key (each row counts 1); not used: "cnt"`, "cnt"},
 		"count and n":     {[]string{"count,n,key\n1,2,a\n", `{"count":1,"n":2,"key":"a"}`, parquetOf(t, []whole{{1, 2, "a"}})}, `key, count; not used: "n"`, ""},

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -190,27 +191,35 @@ func (g *group) loadedTopics(c *cli.Context) error {
 	}
 	placed := 0 // files whose keys were placed
 	for _, path := range c.Args().Slice() {
-		keys, spreads, err := readKeysOrLoads(c, path, encoding)
+		n := partitions[min(placed, len(partitions)-1)]
+		in, err := readInput(c, path, statedSettings(c, []*partition.Client{client}, encoding, []int{n}), readKeysOrLoads)
 		if err != nil {
 			return err
 		}
-		if keys != nil {
+		var spreads []*bench.Spread
+		if in.keys != nil {
+			keys, client, encoding := in.keys, in.topic.Clients[0], in.topic.Encoding
 			if err := replays(c, path, keys, client, encoding); err != nil {
 				return err
 			}
 			if err := checkWeight(by, keys, path); err != nil {
 				return err
 			}
-			n := partitions[min(placed, len(partitions)-1)]
+			if !c.IsSet(partitionsFlag.Name) {
+				n = cmp.Or(in.topic.Partitions, n)
+			}
 			if err := client.Allows(n); err != nil {
 				return usagef("assign: %w", err)
 			}
 			spreader := bench.NewSpreader(keys, client, encoding)
 			spreader.WeighBy(by)
+			spreader.Topic = in.topic
 			spreads = []*bench.Spread{spreader.Spread(n)}
 			placed++
+		} else if spreads, err = observedSpreads(c, in.loads); err != nil {
+			return err
 		} else if c.NArg() == 1 {
-			if err := nothingPlaced(c, path); err != nil {
+			if err := nothingPlaced(c, path, spreads...); err != nil {
 				return err
 			}
 		}

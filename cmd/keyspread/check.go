@@ -114,9 +114,11 @@ func check(c *cli.Context) error {
 	}
 	var keys *partition.KeyTable
 	if source != "" {
-		if keys, err = readSample(c, source, contracts[0].KeyEncoding); err != nil {
+		in, err := readSample(c, source, contracts)
+		if err != nil {
 			return err
 		}
+		keys, options.Topic = in.keys, in.topic
 	}
 	var verdicts []*plan.Verdict
 	for _, contract := range contracts {
@@ -316,13 +318,20 @@ func isFile(path string) bool {
 	return err == nil && !info.IsDir()
 }
 
-// readSample reads the keys of a sample.
-func readSample(c *cli.Context, path string, encoding partition.KeyEncoding) (*partition.KeyTable, error) {
-	keys, err := readKeys(c, path, encoding)
-	if wrong := (*workload.ReadError)(nil); errors.As(err, &wrong) && encoding != partition.Raw {
+// readSample reads the keys of a sample. If it has partitions, they supply the client and
+// key encoding of contracts that state none.
+func readSample(c *cli.Context, path string, contracts []*plan.Contract) (*input, error) {
+	in, err := readInput(c, path, plan.Settings(contracts), readKeys)
+	if wrong := (*workload.ReadError)(nil); errors.As(err, &wrong) && contracts[0].KeyEncoding != partition.Raw {
 		err = fmt.Errorf("%w (the key encoding is the contract's keyEncoding)", err)
 	}
-	return keys, err
+	if err != nil {
+		return nil, err
+	}
+	for _, contract := range contracts {
+		contract.UseDetected(in.topic)
+	}
+	return in, nil
 }
 
 // tellGitHub annotates the contract, and appends the verdicts to the job summary

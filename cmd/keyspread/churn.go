@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/figures"
@@ -98,7 +99,7 @@ func churn(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	keys, err := readKeys(c, path, partition.Raw) // each side encodes the texts itself
+	keys, err := plan.read(c, path)
 	if err != nil {
 		return err
 	}
@@ -156,6 +157,42 @@ func churn(c *cli.Context) error {
 	}
 	return writeOutput(c, func(w io.Writer) error { return reports.Churns(w, plan.format, changes, sweep) })
 }
+
+// read returns the texts of the keys, which each side encodes itself. It applies the
+// detected client and key encoding to every side for which no flag sets them.
+func (p *churnPlan) read(c *cli.Context, path string) (*partition.KeyTable, error) {
+	isSet := func(side, flag string) bool { return c.IsSet(ownFlag(c, side, flag)) }
+	from := p.sides[0].from
+	stated := workload.Settings{Partitions: []int{from.Partitions}}
+	if isSet("from", "key-encoding") {
+		stated.Encoding = &from.Encoding
+	}
+	if isSet("from", "client") {
+		for _, s := range p.sides {
+			stated.Clients = append(stated.Clients, s.from.Client)
+		}
+	}
+	in, err := readEncoded(c, path, partition.Raw, stated, readKeys)
+	if err != nil {
+		return nil, err
+	}
+	for i := range p.sides {
+		for side, m := range map[string]*partition.Mapping{"from": &p.sides[i].from.Mapping, "to": &p.sides[i].to} {
+			if stated.Clients == nil && !isSet(side, "client") {
+				m.Client = in.topic.Clients[0]
+			}
+			if stated.Encoding == nil && !isSet(side, "key-encoding") {
+				m.Encoding = in.topic.Encoding
+			}
+		}
+	}
+	if p.sweep == 0 && !c.IsSet("to") && p.sides[0].from.Mapping == p.sides[0].to {
+		return nil, errNoChange
+	}
+	return in.keys, nil
+}
+
+var errNoChange = usagef("churn: nothing changes: give --to M, another --to-client or --to-key-encoding, or --sweep MAX")
 
 // encodingFix adds to the error of a key that has no form in an encoding what to
 // do about it.
@@ -309,10 +346,10 @@ func churnTargets(c *cli.Context, p churnPlan) (targets []int, sweep int, err er
 		if targets, err = counts(c, "to", maxLoads); err != nil {
 			return nil, 0, err
 		}
-	case p.sides[0].from.Mapping != p.sides[0].to && sweep == 0:
+	case sweep == 0 && (p.sides[0].from.Mapping != p.sides[0].to || c.IsSet("to-client") || c.IsSet("to-key-encoding")):
 		targets = []int{p.sides[0].from.Partitions}
 	case sweep == 0:
-		return nil, 0, usagef("churn: nothing changes: give --to M, another --to-client or --to-key-encoding, or --sweep MAX")
+		return nil, 0, errNoChange
 	}
 	if sweep > 0 && len(targets) > 0 && p.format == reports.CSV {
 		return nil, 0, usagef("churn: --format csv holds one table: give --to or --sweep")

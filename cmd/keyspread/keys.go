@@ -1,11 +1,14 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
+	"time"
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/scenarios"
@@ -38,68 +41,107 @@ func oneSource(c *cli.Context) (string, error) {
 	return c.Args().First(), nil
 }
 
-// readKeys reads the keys of a source: a file, standard input, an embedded input or
-// a distribution.
-func readKeys(c *cli.Context, path string, encoding partition.KeyEncoding) (*partition.KeyTable, error) {
-	if workload.IsDistribution(path) {
-		return synthetic(c, path, encoding)
-	}
-	var keys *partition.KeyTable
-	err := readSource(c, path, encoding, func(r io.Reader, name string, o workload.Options) (sum workload.Summary, err error) {
-		keys, sum, err = workload.Read(r, name, o)
-		return sum, err
-	})
-	return keys, err
+// An input holds the keys of a source or, if it has none, its partition loads.
+type input struct {
+	keys    *partition.KeyTable
+	topic   *workload.Topic
+	profile *workload.Profile // only from profileReader
+	loads   []workload.PartitionLoads
 }
 
-// readKeysOrLoads reads the keys of a source or, if it has partitions and no keys,
-// their loads as measured spreads, one a topic.
-func readKeysOrLoads(c *cli.Context, path string, encoding partition.KeyEncoding) (*partition.KeyTable, []*bench.Spread, error) {
+// An inputReader fills an input from an open source.
+type inputReader func(in *input, r io.Reader, name string, o workload.Options) (workload.Summary, error)
+
+func readKeys(in *input, r io.Reader, name string, o workload.Options) (sum workload.Summary, err error) {
+	in.keys, sum, err = workload.Read(r, name, o)
+	return sum, err
+}
+
+func readKeysOrLoads(in *input, r io.Reader, name string, o workload.Options) (sum workload.Summary, err error) {
+	in.keys, in.loads, sum, err = workload.ReadEither(r, name, o)
+	return sum, err
+}
+
+// profileReader also reads times, in buckets of the given width.
+func profileReader(bucket time.Duration) inputReader {
+	return func(in *input, r io.Reader, name string, o workload.Options) (sum workload.Summary, err error) {
+		o.Bucket = bucket
+		if in.profile, sum, err = workload.ReadProfile(r, name, o); err == nil {
+			in.keys = in.profile.Keys
+		}
+		return sum, err
+	}
+}
+
+// statedSettings returns the values of those flags that the user has set.
+func statedSettings(c *cli.Context, clients []*partition.Client, encoding partition.KeyEncoding, partitions []int) (s workload.Settings) {
+	if c.IsSet(clientFlag.Name) {
+		s.Clients = clients
+	}
+	if c.IsSet(keyEncodingFlag.Name) {
+		s.Encoding = &encoding
+	}
+	if c.IsSet(partitionsFlag.Name) {
+		s.Partitions = partitions
+	}
+	return s
+}
+
+// readInput reads a file, standard input, an example or a distribution, and encodes its
+// keys. Settings that are not stated are detected from the partitions in the input.
+func readInput(c *cli.Context, path string, stated workload.Settings, read inputReader) (*input, error) {
+	in, err := readEncoded(c, path, *cmp.Or(stated.Encoding, &partition.Raw), stated, read)
+	if err != nil {
+		return nil, err
+	}
+	if in.keys, err = in.topic.Encode(in.keys); err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return in, nil
+}
+
+// readEncoded is like readInput, but the keys have the given encoding whatever the topic's is.
+func readEncoded(c *cli.Context, path string, encoding partition.KeyEncoding, stated workload.Settings, read inputReader) (*input, error) {
+	in := new(input)
 	if workload.IsDistribution(path) {
 		keys, err := synthetic(c, path, encoding)
-		return keys, nil, err
+		return &input{keys: keys, topic: workload.ResolveTopic(nil, stated)}, err
 	}
-	var keys *partition.KeyTable
-	var loads []workload.PartitionLoads
-	err := readSource(c, path, encoding, func(r io.Reader, name string, o workload.Options) (sum workload.Summary, err error) {
-		keys, loads, sum, err = workload.ReadEither(r, name, o)
-		return sum, err
-	})
-	if err != nil || keys != nil {
-		return keys, nil, err
-	}
-	observed, err := observedSpreads(c, loads)
-	return nil, observed, err
-}
-
-// nothingPlaced refuses flags that say how keys are placed, for a source without keys.
-func nothingPlaced(c *cli.Context, path string) error {
-	if c.IsSet(clientFlag.Name) || c.IsSet(partitionsFlag.Name) {
-		return usagef("%s: %s has partitions and no keys, so there is nothing to place: leave --client and --partitions out", c.Command.Name, path)
-	}
-	return nil
-}
-
-// readSource opens a source, lets read read it and tells what it warns of.
-func readSource(c *cli.Context, path string, encoding partition.KeyEncoding, read func(io.Reader, string, workload.Options) (workload.Summary, error)) error {
 	options, err := readOptions(c)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	options.Encoding = encoding
 	r, name, err := open(c, path)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer r.Close()
-	summary, err := read(r, name, options)
+	summary, err := read(in, r, name, options)
 	for _, warning := range summary.Warnings {
 		notes(c)(warning)
 	}
-	if summary.IntegerKeys && encoding == partition.Raw && err == nil {
+	if err != nil {
+		return nil, err
+	}
+	in.topic = workload.ResolveTopic(summary.Observed, stated)
+	in.topic.Notify(name, notes(c))
+	if summary.IntegerKeys && encoding == partition.Raw && in.topic.Detected == "" {
 		tellIntegerKeys(c, name)
 	}
-	return err
+	return in, nil
+}
+
+// nothingPlaced refuses --client and --partitions for a source without keys, unless
+// --partitions only repeats the observed count.
+func nothingPlaced(c *cli.Context, path string, observed ...*bench.Spread) error {
+	repeated := len(observed) > 0 && !slices.ContainsFunc(observed, func(r *bench.Spread) bool {
+		return strconv.Itoa(r.Partitions) != c.String(partitionsFlag.Name)
+	})
+	if c.IsSet(clientFlag.Name) || c.IsSet(partitionsFlag.Name) && !repeated {
+		return usagef("%s: %s has partitions and no keys, so there is nothing to place: leave --client and --partitions out", c.Command.Name, path)
+	}
+	return nil
 }
 
 // tellIntegerKeys says that integers are not the bytes that most producers write

@@ -1,11 +1,13 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"strings"
 
+	"github.com/keyspread/keyspread/bench/scenarios"
 	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
@@ -148,25 +150,20 @@ func readProfile(c *cli.Context, path string, redaction *workload.Redaction) (*w
 	if err != nil {
 		return nil, err
 	}
-	var p *workload.Profile
-	if workload.IsDistribution(path) {
-		keys, err := synthetic(c, path, encoding)
-		if err != nil {
-			return nil, err
+	in, err := readEncoded(c, path, encoding, statedSettings(c, nil, encoding, nil), profileReader(c.Duration("bucket")))
+	if err != nil {
+		return nil, err
+	}
+	p := cmp.Or(in.profile, &workload.Profile{Keys: in.keys})
+	if in.profile == nil || strings.HasPrefix(path, scenarios.Prefix) {
+		records, _ := p.Keys.Total()
+		p.Sources = []workload.Source{{Name: path, Records: records}}
+	}
+	if encoding = in.topic.Encoding; redaction != nil && p.Keys.Hidden() == nil { // The hashes must be of the real key bytes.
+		if p.Keys, err = in.topic.Encode(p.Keys); err != nil {
+			return nil, fmt.Errorf("%s: %w", path, err)
 		}
-		records, _ := keys.Total()
-		p = &workload.Profile{Keys: keys, Sources: []workload.Source{{Name: path, Records: records}}}
-	} else {
-		err = readSource(c, path, encoding, func(r io.Reader, name string, o workload.Options) (sum workload.Summary, err error) {
-			o.Bucket = c.Duration("bucket")
-			if p, sum, err = workload.ReadProfile(r, name, o); err == nil && sum.Format != workload.ProfileFormat && path != "-" {
-				p.Sources[0].Name = strings.ToValidUTF8(path, "\uFFFD") // example:npm, not the file of it
-			}
-			return sum, err
-		})
-		if err != nil {
-			return nil, err
-		}
+		p.Encoding = encoding
 	}
 	if h := p.Keys.Hidden(); redaction != nil && h != nil && h.Encoding != encoding {
 		return nil, usagef("%s: its keys were hashed with key encoding %v: give --key-encoding %[2]v", path, h.Encoding)

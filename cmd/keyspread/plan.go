@@ -93,9 +93,15 @@ func planTopic(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	if source.Keys, err = planKeys(c, path, source.Encoding, &demand); err != nil {
+	stated := statedSettings(c, []*partition.Client{source.Client}, source.Encoding, nil)
+	if demand.From > 0 {
+		stated.Partitions = []int{demand.From}
+	}
+	in, err := planKeys(c, path, stated, &demand)
+	if err != nil {
 		return err
 	}
+	source.Keys, source.Client, source.Encoding = in.keys, in.topic.Clients[0], in.topic.Encoding
 	if err := replays(c, path, source.Keys, source.Client, source.Encoding); err != nil {
 		return err
 	}
@@ -139,23 +145,20 @@ func topicOf(c *cli.Context, path string) string {
 }
 
 // planKeys reads the keys, and with them the rate if it is not given.
-func planKeys(c *cli.Context, path string, encoding partition.KeyEncoding, d *plan.Demand) (*partition.KeyTable, error) {
+func planKeys(c *cli.Context, path string, stated workload.Settings, d *plan.Demand) (*input, error) {
 	if c.IsSet("rate") || workload.IsDistribution(path) {
 		if !c.IsSet("rate") {
 			return nil, usagef("plan: --rate is missing: %s has no times that would tell it", path)
 		}
-		return readKeys(c, path, encoding)
+		return readInput(c, path, stated, readKeys)
 	}
-	var p *workload.Profile
-	if err := readSource(c, path, encoding, func(r io.Reader, name string, o workload.Options) (sum workload.Summary, err error) {
-		o.Bucket = c.Duration("peak")
-		p, sum, err = workload.ReadProfile(r, name, o)
-		return sum, err
-	}); errors.Is(err, workload.ErrBuckets) {
+	in, err := readInput(c, path, stated, profileReader(c.Duration("peak")))
+	if errors.Is(err, workload.ErrBuckets) {
 		return nil, usagef("--peak %v: %w", bench.Duration(c.Duration("peak")), err)
 	} else if err != nil {
 		return nil, err
 	}
+	p := in.profile
 	if p.Timeline == nil {
 		return nil, usagef("plan: --rate is missing: %s has no times that would tell it", path)
 	}
@@ -169,7 +172,7 @@ func planKeys(c *cli.Context, path string, encoding partition.KeyEncoding, d *pl
 	}
 	d.Rate = float64(amount) / float64(p.Timeline.Width)
 	notes(c)(fmt.Sprintf("the busiest %v begins at %s: %s", bench.Duration(c.Duration("peak")), p.Timeline.Start(at).Format(time.RFC3339), d.Amount(d.Rate)))
-	return p.Keys, nil
+	return in, nil
 }
 
 // newDemand reads the flags.

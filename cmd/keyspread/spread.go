@@ -83,12 +83,23 @@ func spread(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	keys, results, err := readKeysOrLoads(c, path, encoding)
+	in, err := readInput(c, path, statedSettings(c, chosen, encoding, partitions), readKeysOrLoads)
 	if err != nil {
 		return err
 	}
+	keys, chosen, encoding := in.keys, in.topic.Clients, in.topic.Encoding
+	if !c.IsSet(partitionsFlag.Name) && in.topic.Partitions > 0 {
+		partitions = []int{in.topic.Partitions}
+		if chosen, err = withinLimits(c, chosen, partitions); err != nil {
+			return err
+		}
+	}
+	var results []*bench.Spread
 	if keys == nil {
-		if err := nothingPlaced(c, path); err != nil {
+		if results, err = observedSpreads(c, in.loads); err != nil {
+			return err
+		}
+		if err := nothingPlaced(c, path, results...); err != nil {
 			return err
 		}
 		chosen = nil
@@ -101,7 +112,7 @@ func spread(c *cli.Context) error {
 		spreader := bench.NewSpreader(keys, client, encoding)
 		spreader.WeighBy(by)
 		bar := newProgress(c, client.Name+": partition counts", len(partitions))
-		spreader.Progress = bar.step
+		spreader.Progress, spreader.Topic = bar.step, in.topic
 		spreads, err := spreader.Spreads(c.Context, partitions, c.Uint64(randomSeedFlag.Name))
 		bar.close()
 		if err != nil {
@@ -125,6 +136,9 @@ func spread(c *cli.Context) error {
 				}
 			}
 		}
+	}
+	for _, r := range results {
+		r.Warnings = append(r.Warnings, in.topic.Warnings...)
 	}
 	if _, err := saveFigures(c, figures.Spreads(results)); err != nil {
 		return err
