@@ -334,7 +334,7 @@ func (s *Spreader) measure(r *Spread, meter *metrics.Meter, load, keys, bytes []
 // determined by the random seed. Nothing happens to a spread without load, a compact
 // one, or one of more than [metrics.PlacementPartitionsMax] partitions.
 func (s *Spreader) Test(r *Spread, seed uint64) {
-	if r.Imbalance == nil || r.Compact() || r.Basis == "measured" && len(s.undecided) > 0 {
+	if r.Imbalance == nil || r.Compact() || r.Basis == "measured" && (r.HotKey == nil || len(s.undecided) > 0) {
 		return
 	}
 	load, _ := r.loads()

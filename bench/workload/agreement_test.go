@@ -232,7 +232,7 @@ func TestDetection(t *testing.T) {
 		"partition and key":                 {"3 user-7\n0 user-8\n", Keys},
 		"redis keys":                        {"100:48069\n100:48070\n", Keys},
 		"redis keys, three parts":           {"user:17:3\nuser:18:4\n", Keys},
-		"kcat -K":                           {"user-7:{\"amount\":10}\n", Keys},
+		"kcat -K":                           {"user-7:{\"amount\":10}\n", ConsoleConsumer},
 		"JSON keys":                         {`{"id":7}` + "\n" + `{"id":8}` + "\n", Keys},
 		"JSON strings":                      {"\"user-7\"\n\"user-8\"\n", Keys},
 		"counts without padding":            {"812 user-7\n1 user-8\n", Keys},
@@ -262,7 +262,7 @@ func TestDetection(t *testing.T) {
 			if s.want == Parquet && how != "" {
 				continue
 			}
-			f, why, err := choose(Auto, "-", newSource(strings.NewReader(text), "-", bufferSize))
+			f, why, err := detectFormat(newSource(strings.NewReader(text), "-", bufferSize).sample(sampleSize), extension("-"))
 			if err != nil || f.name != s.want || why == "" {
 				t.Errorf("%s%s: detected %s (%s, %v), want %s", what, how, f.name, why, err, s.want)
 			}

@@ -1,8 +1,10 @@
 package workload
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 )
 
@@ -11,7 +13,8 @@ import (
 // and time, timestamp or ts. An empty one stands for the standard name. Names are
 // compared without regard to case and to spaces around them.
 //
-// A column that is named here must be there, in a header, and is used for nothing
+// A number selects a column by position, starting at 1, and needs no header. The name "-"
+// selects no column. A selected column must exist, and is used for nothing
 // else. A column that has the standard name instead is not used.
 type Columns struct {
 	Key, Count, Bytes, Tenant, Time, Partition string
@@ -26,6 +29,30 @@ var roleNames = [...]string{
 // given reports whether a column is named.
 func (c Columns) given() bool { return c != Columns{} }
 
+// noColumn is the name that turns a role off.
+const noColumn = "-"
+
+// columnNumber returns the position that a name stands for, or 0 if it is not a number.
+func columnNumber(name string) int {
+	n, _ := strconv.Atoi(name)
+	return max(n, 0)
+}
+
+// byPosition reports whether columns are selected, and all of them by position.
+func (c Columns) byPosition() bool {
+	return len(c.roles()) > 0 && every(c.roles(), func(r role) bool { return columnNumber(*c.of(r)) > 0 })
+}
+
+// resolve replaces positions by the names in a header.
+func (c Columns) resolve(header []string) Columns {
+	for _, r := range c.roles() {
+		if n := columnNumber(*c.of(r)); n > 0 && n <= len(header) {
+			*c.of(r) = cmp.Or(header[n-1], " ") // An empty name would mean the default. Spaces are ignored.
+		}
+	}
+	return c
+}
+
 // of returns where the name for a role stands.
 func (c *Columns) of(r role) *string {
 	return [...]*string{
@@ -37,7 +64,7 @@ func (c *Columns) of(r role) *string {
 // roles returns those for which a column is named.
 func (c Columns) roles() (list []role) {
 	for r := keyRole; r <= timeRole; r++ {
-		if *c.of(r) != "" {
+		if name := *c.of(r); name != "" && name != noColumn {
 			list = append(list, r)
 		}
 	}
@@ -124,6 +151,8 @@ func (c *Columns) name(word, name string) error {
 		switch {
 		case strings.TrimSpace(name) == "":
 			return fmt.Errorf("%s= has no name behind it: want for instance %[1]s=order_id", roleNames[r])
+		case strings.TrimSpace(name) == "0":
+			return fmt.Errorf("%s=0: positions start at 1, so the first column is %[1]s=1", roleNames[r])
 		case *c.of(r) != "":
 			return fmt.Errorf("%s is given twice, as %s and %s: give it once", roleNames[r], quote([]byte(*c.of(r))), quote([]byte(name)))
 		}
@@ -147,8 +176,11 @@ func (c Columns) check() error {
 // String writes the columns as [ParseColumns] takes them.
 func (c Columns) String() string {
 	var list []string
-	for _, r := range c.roles() {
+	for r := keyRole; r <= timeRole; r++ {
 		name := *c.of(r)
+		if name == "" {
+			continue
+		}
 		if strings.Contains(name, ",") || strings.HasPrefix(name, `"`) {
 			name = `"` + strings.ReplaceAll(name, `"`, `""`) + `"`
 		}

@@ -2,7 +2,7 @@ package workload
 
 import (
 	"bytes"
-	"fmt"
+	"cmp"
 	"slices"
 	"strings"
 )
@@ -58,78 +58,50 @@ func columnName(text []byte) string {
 }
 
 // namedColumns finds the columns by the names in a header.
-func (s *splitter) namedColumns(names Columns) (columns, *ReadError) {
-	c := columns{key: -1, count: -1, bytes: -1, tenant: -1, time: -1, partition: -1, width: s.width}
-	if s.width > maxFields {
-		return c, &ReadError{Field: "header", Problem: fmt.Sprintf("%d columns, and at most %d are read", s.width, maxFields)}
-	}
+func namedColumns(header []string, names Columns, withTime bool) (columns, *ReadError) {
+	c := columns{key: -1, count: -1, bytes: -1, tenant: -1, time: -1, partition: -1, width: len(header)}
 	used := map[role]*int{keyRole: &c.key, countRole: &c.count, bytesRole: &c.bytes, tenantRole: &c.tenant, partitionRole: &c.partition}
-	for i, f := range s.fields {
-		r, _ := names.role(columnName(f.text))
+	if withTime {
+		used[timeRole] = &c.time
+	}
+	timeRank := names.timeRank(header)
+	for i, name := range header {
+		r, rank := names.role(columnName([]byte(name)))
 		column := used[r]
-		if column == nil {
+		if column == nil || r == timeRole && rank != timeRank {
 			continue
 		}
 		if *column >= 0 {
 			return c, &ReadError{
-				Field: "header", Text: quote(f.text), Problem: "this column is there twice",
+				Field: "header", Text: quote([]byte(name)), Problem: "this column is there twice",
 				Fix: "rename the one that is not meant",
 			}
 		}
 		*column = i
 	}
-	return c, names.missing(s.texts())
-}
-
-// findTime finds the time column in a header.
-func (s *splitter) findTime(c *columns, names Columns) *ReadError {
-	best := names.timeRank(s.texts())
-	for i, f := range s.fields {
-		if r, rank := names.role(columnName(f.text)); r != timeRole || rank != best {
-			continue
-		}
-		if c.time >= 0 {
-			return &ReadError{
-				Field: "header", Text: quote(f.text), Problem: "this column is there twice",
-				Fix: "rename the one that is not meant",
-			}
-		}
-		c.time = i
+	if wrong := names.missing(header); wrong != nil || c.key >= 0 {
+		return c, wrong
 	}
-	return nil
+	return c, names.noKey(header)
 }
 
 // positionalColumns finds the columns of a list without a header by its first
 // record, which it takes for a header without a key if its second field is not a
 // number.
-func (s *splitter) positionalColumns(names Columns) (columns, *ReadError) {
+func (s *splitter) positionalColumns(names Columns, t table) (columns, *ReadError) {
 	if s.isTrace() && !names.given() {
 		c := columns{time: 0, key: 1, tenant: 2, bytes: 3, count: -1, partition: -1, width: s.width}
 		c.leaveOutMissing()
 		return c, nil
 	}
 	c := columns{key: 0, count: 1, bytes: 2, tenant: 3, time: -1, partition: -1, width: s.width}
-	if s.width == 1 {
-		if other := s.otherSeparator(names); other != "" {
-			return c, &ReadError{
-				Field: "header", Text: quote(s.fields[0].text),
-				Problem: fmt.Sprintf("separated by %ss, not by %ss", other, separatorName(s.separator)),
-				Fix:     "change the separator, or choose --input-format csv (commas) or tsv (tabs)",
-			}
+	if names.given() || s.width > 1 && !isInteger(s.fields[1].text) || s.width > headerlessWidth {
+		if t.hasHeader() || names.given() && !slices.ContainsFunc(s.texts(), isNumberOrTime) {
+			return c, cmp.Or(names.missing(s.texts()), names.noKey(s.texts()))
 		}
-	}
-	if names.given() {
-		return c, s.notNamed(names)
-	}
-	if s.width > 1 && !isInteger(s.fields[1].text) {
-		wrong := names.noKey(s.texts())
-		wrong.Fix += ", or leave the header out and have key,count[,bytes][,tenant]"
-		return c, wrong
-	}
-	if s.width > headerlessWidth {
 		return c, &ReadError{
-			Field: "header", Problem: fmt.Sprintf("%d columns and no header, the first row is %s", s.width, listed(s.texts(), shownColumns)),
-			Fix: "put a header above that names the column of keys key, or have key,count[,bytes][,tenant]",
+			Problem: "no header names the key column, the first row is " + listed(s.texts(), shownColumns),
+			Fix:     "choose it by position, as in " + t.suggestColumns(),
 		}
 	}
 	c.leaveOutMissing()
@@ -143,37 +115,6 @@ func (c *columns) leaveOutMissing() {
 			*column = -1
 		}
 	}
-}
-
-// otherSeparator returns the name of the character that separates a header which
-// the splitter's own left in one piece, empty if it is none.
-func (s *splitter) otherSeparator(names Columns) string {
-	for _, separator := range []byte{',', '\t', ';'} {
-		header := bytes.Split(s.fields[0].text, []byte{separator})
-		if separator == s.separator || len(header) == 1 {
-			continue
-		}
-		for _, column := range header {
-			if r, _ := names.role(columnName(bytes.Trim(column, `"`))); r == keyRole {
-				return separatorName(separator)
-			}
-		}
-	}
-	return ""
-}
-
-// notNamed returns the error of a first record that has no column for the keys, where
-// the user has named columns.
-func (s *splitter) notNamed(names Columns) *ReadError {
-	if s.isTrace() || s.isKeyList() {
-		return noHeader(s.texts())
-	}
-	wrong := names.missing(s.texts())
-	if wrong == nil {
-		wrong = names.noKey(s.texts())
-	}
-	wrong.Fix += ", or, if that is no header, put one above or leave --columns out"
-	return wrong
 }
 
 // texts returns the fields, of a header for instance.

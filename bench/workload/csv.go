@@ -2,6 +2,7 @@ package workload
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"strings"
 )
@@ -10,28 +11,64 @@ var csvFormat = format{
 	name:       CSV,
 	columns:    true,
 	extensions: []string{".csv"},
-	sniff:      func(s sample) (string, bool) { return sniffDelimited(s, ',') },
-	read:       func(src *source, in *intake) error { return readDelimited(src, in, ',') },
-	samples:    func(src *source, in *intake) error { return readPairs(src, in, ',') },
+	sniff:      sniffCSV,
+	read:       readDelimited,
+	samples:    true,
 }
 
 var tsvFormat = format{
 	name:       TSV,
 	columns:    true,
 	extensions: []string{".tsv"},
-	sniff:      func(s sample) (string, bool) { return sniffDelimited(s, '\t') },
-	read:       func(src *source, in *intake) error { return readDelimited(src, in, '\t') },
-	samples:    func(src *source, in *intake) error { return readPairs(src, in, '\t') },
+	sniff:      sniffTSV,
+	read:       readDelimited,
+	samples:    true,
 }
 
 // nullText is, without quotes, the null key in CSV and TSV, as the dumps of
 // databases and warehouses write it.
 const nullText = `\N`
 
+// mustBeTable is the reason for reading a table when the caller needs columns.
+const mustBeTable = "because columns are required"
+
+func sniffTSV(s sample) (why string, ok bool) {
+	if t, _ := s.table(); t.separator != '\t' {
+		return "", false
+	}
+	why, ok = sniffDelimited(s, '\t')
+	return cmp.Or(why, mustBeTable), ok || s.names.given() || s.observed
+}
+
+func sniffCSV(s sample) (why string, ok bool) {
+	if excelSeparator.Match(s.text) {
+		return "because the first line names the separator", true
+	}
+	separator := s.tableOr(',').separator
+	if separator == '\t' {
+		return "", false
+	}
+	why, ok = sniffDelimited(s, separator)
+	return cmp.Or(why, mustBeTable), ok || s.names.given() || s.observed
+}
+
+// tableOr splits the sample at separator, unless the header or the user's columns show
+// that it has another one. Without those, a line such as a|7 may be one key.
+func (s sample) tableOr(separator byte) table {
+	t, ok := s.table()
+	if !ok {
+		return s.split(separator)
+	}
+	if _, named := s.names.find(t.first(), keyRole); named && t.hasHeader() || s.names.given() || excelSeparator.Match(s.text) {
+		return t
+	}
+	return s.split(separator)
+}
+
 // sniffDelimited recognises records by a header, which there must be if the user has
 // named columns, or, without one, by every line
-// having the same few fields with a number in the second, or a time in the first. So
-// `3 user-7` and `100:48069` stay bare keys. In a longer list one line in ten may be
+// having the same few fields with a number in the second, or a time in the first.
+// In a longer list one line in ten may be
 // bad: it is an error then, where to read every line as a key would be a silent one.
 func sniffDelimited(s sample, separator byte) (why string, ok bool) {
 	cut := splitter{separator: separator}
@@ -85,12 +122,29 @@ type delimited struct {
 	in *intake
 }
 
-func readDelimited(src *source, in *intake, separator byte) error {
-	d := &delimited{in: in, recordReader: recordReader{src: src, splitter: splitter{separator: separator}}}
-	doubt := ""
-	if in.why != "" {
-		doubt = doubtKeys(src.sample(sampleSize), keyThenCount)
+func readDelimited(src *source, in *intake) error {
+	s := src.sample(sampleSize)
+	s.names = in.Columns
+	separator := byte(',')
+	if in.sum.Format == TSV {
+		separator = '\t'
 	}
+	t := s.tableOr(separator)
+	if in.why == "" && t.separator != separator {
+		found := t.separator
+		if t = s.split(separator); len(t.first()) == 1 {
+			problem := fmt.Sprintf("separated by %ss, not by %ss", separatorName(found), separatorName(separator))
+			return src.refuse(s.errorAt(s.firstLine(), problem, "leave --input-format out"))
+		}
+	}
+	// A file name does not prove that a single unquoted column holds keys.
+	if _, named := in.Columns.find(t.first(), keyRole); in.why != "" && len(t.first()) == 1 && !named && !in.Columns.given() && s.text[0] != '"' {
+		if wrong := s.checkKeys(); wrong != nil {
+			return src.refuse(wrong)
+		}
+	}
+	src.skipExcelSeparator()
+	d := &delimited{in: in, recordReader: recordReader{src: src, splitter: splitter{separator: t.separator}}}
 	started := false
 	for {
 		ok, err := d.next()
@@ -105,11 +159,8 @@ func readDelimited(src *source, in *intake, separator byte) error {
 		}
 		if !started {
 			started = true
-			if err := d.start(); err != nil {
+			if err := d.start(t); err != nil {
 				return err
-			}
-			if d.columns.width == 1 && !in.header && doubt != "" {
-				in.warn("%s", doubt)
 			}
 			if in.header {
 				d.plainRows()
@@ -142,25 +193,15 @@ func (s *splitter) blank() bool {
 func (d *delimited) blankIsNull() bool { return d.columns.width == 1 && d.in.isNull(nil) }
 
 // start finds the columns by the first record, and says what they are.
-func (d *delimited) start() error {
+func (d *delimited) start(t table) error {
 	in := d.in
-	in.header = d.isHeader(in.Columns)
-	var wrong *ReadError
-	if in.header {
-		d.columns, wrong = d.namedColumns(in.Columns)
-	} else {
-		d.columns, wrong = d.positionalColumns(in.Columns)
-	}
-	if wrong == nil && in.header && in.collect != nil {
-		wrong = d.findTime(&d.columns, in.Columns)
-	}
+	wrong := d.findColumns(t)
 	if wrong != nil {
 		wrong.Name, wrong.Line = d.src.name, d.line
 		return wrong
 	}
 	d.bulkReader = newBulkReader(d.columns, d.separator)
 	in.sum.HasBytes, in.sum.HasTenant = d.bytes >= 0, d.tenant >= 0
-	in.positional = !in.header && d.count >= 0
 	with := "without"
 	if in.header {
 		with = "with"
@@ -169,6 +210,42 @@ func (d *delimited) start() error {
 	in.announce()
 	if in.collect == nil {
 		d.time = -1
+	}
+	return nil
+}
+
+// findColumns sets the columns from the header, from the user's positions or by default.
+func (d *delimited) findColumns(t table) (wrong *ReadError) {
+	in := d.in
+	if in.use != nil && !in.Columns.given() && len(d.fields) == 2 && isInteger(d.fields[1].text) {
+		in.Columns = Columns{Key: "1", Partition: "2"}
+	}
+	header := d.texts()
+	isData := in.Columns.byPosition() && !t.hasHeader()
+	if isData {
+		header = columnNumbers(len(header))
+	}
+	in.Columns = in.Columns.resolve(header)
+	_, hasKey := in.Columns.find(header, keyRole)
+	if _, ok := in.Columns.find(header, partitionRole); in.use != nil && !(ok && hasKey) {
+		return cmp.Or(in.Columns.missing(header), in.Columns.noPair(header))
+	}
+	if !hasKey && !isData {
+		if d.columns, wrong = d.positionalColumns(in.Columns, t); wrong == nil && d.count >= 0 && in.why != "" {
+			return t.checkKeyList()
+		}
+		return wrong
+	}
+	in.header = !isData
+	if d.splitter.width > maxFields {
+		return &ReadError{Field: "header", Problem: fmt.Sprintf("%d columns, and at most %d are read", d.splitter.width, maxFields)}
+	}
+	if d.columns, wrong = namedColumns(header, in.Columns, in.collect != nil); wrong != nil {
+		return wrong
+	}
+	padded := func(cell string) bool { return cell != strings.TrimSpace(cell) }
+	if cells := t.column(d.key); len(cells) > 1 && every(cells[1:], padded) {
+		in.warn("every key starts or ends with a space, which is read as part of the key")
 	}
 	return nil
 }
@@ -287,6 +364,10 @@ func separatorName(separator byte) string {
 	switch separator {
 	case '\t':
 		return "tab"
+	case '|':
+		return "vertical bar"
+	case ' ':
+		return "space"
 	case ';':
 		return "semicolon"
 	}

@@ -29,7 +29,8 @@ const (
 	KcatJSON        Format = "kcat-json"        // kcat -J
 	RpkJSON         Format = "rpk-json"         // rpk topic consume, its default
 	ProfileFormat   Format = "profile"          // keyspread/profile/v1, which keyspread merge writes
-	ConsoleConsumer Format = "console-consumer" // kafka-console-consumer with print.partition and print.key
+	ConsoleConsumer Format = "console-consumer" // kafka-console-consumer with print.key
+	DumpLog         Format = "dump-log"         // kafka-dump-log --print-data-log
 )
 
 // The formats with partitions and no keys, which [ReadLoads] reads.
@@ -39,6 +40,7 @@ const (
 	TopicsDescribe Format = "topics-describe" // kafka-topics --describe
 	LogDirs        Format = "log-dirs"        // kafka-log-dirs --describe
 	Prometheus     Format = "prometheus"      // metrics of exporters, in text
+	LoadTable      Format = "partition-loads" // CSV or TSV with partition and count, bytes or lag
 )
 
 // A format is a way of writing keys: what recognises it and what reads it. To
@@ -60,19 +62,17 @@ type format struct {
 	loadsOnly bool // it has partitions and no keys
 	columns   bool // it has columns or members, whose names Options.Columns may give
 
-	// samples reads src like read, for those who want to know where each key was
-	// read. It is nil if the format does not say.
-	samples func(src *source, in *intake) error
+	samples bool // it can say which partition each key was read from
 }
 
 // formats lists every format, in the order in which they are tried: those that are
 // hard to mistake first.
 var formats = []format{
-	parquetFormat, profileFormat,
+	parquetFormat, dumpLogFormat, consoleFormat, profileFormat,
 	kcatJSONFormat, rpkJSONFormat, ndjsonFormat,
 	logDirsFormat, consumerGroupsFormat, topicsDescribeFormat, prometheusFormat,
-	consoleFormat, uniqFormat, kcatPOKSFormat, getOffsetsFormat, kcatPKFormat,
-	csvFormat, tsvFormat, keysFormat,
+	uniqFormat, kcatPOKSFormat, getOffsetsFormat, kcatPKFormat,
+	loadTableFormat, tsvFormat, csvFormat, keysFormat,
 }
 
 // FormatNames lists what [ParseFormat] takes besides auto, for usage texts.
@@ -121,12 +121,14 @@ type sample struct {
 	names    Columns
 }
 
-// lines yields the lines of the sample that are complete, without their ends.
+// lines yields the lines of the sample without line ends and status messages. It
+// yields a truncated line only if that is most of the sample.
 func (s sample) lines() iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		for rest := s.text; len(rest) > 0; {
 			line, after, ended := bytes.Cut(rest, newlineByte)
-			if !ended && !s.whole || !yield(dropCR(line)) {
+			truncated := !ended && !s.whole && len(rest) < len(s.text)/2
+			if line = dropCR(line); truncated || !isToolMessage(line) && !yield(line) {
 				return
 			}
 			rest = after
@@ -137,114 +139,53 @@ func (s sample) lines() iter.Seq[[]byte] {
 // byName is why a format was chosen by its extension.
 const byName = "because of its name"
 
-// choose returns the format of the input and why it was chosen; why is empty if
-// the caller chose.
-func choose(want Format, name string, src *source) (f format, why string, err error) {
-	if want != Auto && want != "" {
-		f, err := formatNamed(want)
-		return f, "", err
+// firstLine returns the first line that is not empty.
+func (s sample) firstLine() []byte {
+	for line := range s.lines() {
+		if len(line) > 0 {
+			return line
+		}
 	}
-	s, ext := src.sample(sampleSize), extension(name)
-	for _, f := range formats {
+	return nil
+}
+
+// detectFormat returns the format of an input with the given file extension, and the reason.
+func detectFormat(s sample, ext string) (f format, why string, wrong *ReadError) {
+	named := s.names.given()
+	for _, f = range formats {
+		if named && (f.name == KcatJSON || f.name == RpkJSON) {
+			continue // Their members can be chosen as NDJSON.
+		}
+		if f.name == LoadTable { // The remaining formats are recognised by weaker signs.
+			if why, ok := sniffDocument(s); ok || named && isJSON(bytes.TrimSpace(s.firstLine())) {
+				return ndjsonFormat, why, nil
+			}
+			if wrong = s.checkText(); wrong != nil {
+				return f, "", wrong
+			}
+		}
+		if (f.name == Keys || f.name == LoadTable && s.observed) && ext == ".json" {
+			return ndjsonFormat, byName, nil
+		}
 		if f.named(ext) {
 			return f, byName, nil
 		}
-		if f.name == CSV && tsvFormat.named(ext) {
+		why, ok := f.sniff(s)
+		if !ok || s.names.byPosition() && f.name == KcatPOKS {
 			continue
 		}
-		if f.name == Keys {
-			if why, ok := document(s, ext); ok {
-				return ndjsonFormat, why, nil
-			}
+		if named && !f.columns {
+			return f, "", &ReadError{Line: 1, Problem: noColumns(f.shown())}
 		}
-		if why, ok := f.sniff(s); ok {
-			return f, why, nil
-		}
+		return f, why, nil
 	}
-	return keysFormat, "", nil // not reached: bare keys fit everything
-}
-
-// document reports whether an input that no format recognises is JSON, and so is
-// not to be taken for bare keys, and why.
-func document(s sample, ext string) (why string, ok bool) {
-	if why, ok := sniffDocument(s); ok {
-		return why, true
-	}
-	if ext == ".json" {
-		return byName, true
-	}
-	return "", false
+	return keysFormat, "", nil // not reached: bare keys come last and always match
 }
 
 // named reports whether files with the extension are of the format. What kcat or
 // uniq -c printed is still that if somebody calls it .tsv or .csv: these formats
 // are tried before.
 func (f format) named(ext string) bool { return ext != "" && slices.Contains(f.extensions, ext) }
-
-// chooseSamples is choose for an input whose keys come with partitions.
-func chooseSamples(want Format, name string, src *source) (f format, why string, err error) {
-	if want == Auto || want == "" {
-		s := src.sample(sampleSize)
-		s.observed = true
-		ext := extension(name)
-		for _, f := range formats {
-			if f.named(ext) {
-				want, why = f.name, byName
-				break
-			}
-			if f.name == CSV { // it and what follows are told apart by less
-				var ok bool
-				if why, ok = document(s, ext); ok {
-					want = NDJSON
-				} else if want = sampleSeparator(s); tsvFormat.named(ext) {
-					want = TSV
-				}
-				break
-			}
-			if because, ok := f.sniff(s); ok {
-				want, why = f.name, because
-				break
-			}
-		}
-	}
-	f, err = formatNamed(want)
-	return f, why, err
-}
-
-// choose is choose and chooseSamples for an input whose columns the user has named. The
-// members that kcat and rpk print can be named as well, so that it is JSON then.
-func (c Columns) choose(want Format, name string, src *source) (f format, why string, err error) {
-	if want != Auto && want != "" {
-		return choose(want, name, src)
-	}
-	s, ext := src.sample(sampleSize), extension(name)
-	s.names = c
-	for _, f := range formats {
-		if !f.columns || f.name == CSV && tsvFormat.named(ext) {
-			continue
-		}
-		if f.named(ext) {
-			return f, byName, nil
-		}
-		if why, ok := f.sniff(s); ok {
-			return f, why, nil
-		}
-	}
-	// The key's column is not there. What can have none is refused as what it is.
-	for _, f := range formats {
-		if f.columns || f.name == KcatJSON || f.name == RpkJSON || f.name == Keys {
-			continue
-		}
-		if _, ok := f.sniff(s); ok {
-			return f, "", &ReadError{Name: src.name, Line: 1, Problem: noColumns(f.shown())}
-		}
-	}
-	_, ok := document(s, ext)
-	if text := bytes.TrimLeft(s.text, jsonSpace); ok || len(text) > 0 && text[0] == '{' {
-		return ndjsonFormat, "", nil
-	}
-	return choose(sampleSeparator(s), name, src)
-}
 
 // shown returns the format for a message.
 func (f format) shown() string {

@@ -44,7 +44,7 @@ func TestFormats(t *testing.T) {
 		{"uniq -c", Uniq, Uniq, "    812 user-7\n", `"user-7" 812 0`},
 		{"uniq -c, spaces in keys", Uniq, Uniq, "      1 a b\n      2  c\n      3 \n1234567 d \n12345678 e\n", `"a b" 1 0 | " c" 2 0 | "" 3 0 | "d " 1234567 0 | "e" 12345678 0`},
 		{"uniq -c of BSD", Uniq, Uniq, "   2 a\r\n   1 b\r\n", `"a" 2 0 | "b" 1 0`},
-		{"uniq -c, padding cut off", Uniq, Keys, "812 user-7\n", `"user-7" 812 0`},
+		{"uniq -c, padding cut off", Uniq, "", "812 user-7\n", `"user-7" 812 0`},
 		{"uniq -c of keys with commas", Uniq, Uniq, "      2 a,1\n      1 b,2\n", `"a,1" 2 0 | "b,2" 1 0`},
 		{"uniq -c, quotes and \\N", Uniq, Uniq, "\xEF\xBB\xBF      2 \\N\n      1 \"q\"\n", `"\\N" 2 0 | "\"q\"" 1 0`},
 
@@ -59,13 +59,13 @@ func TestFormats(t *testing.T) {
 		{"ndjson over lines", NDJSON, NDJSON, "{\n \"key\": \"a\",\n \"count\": 2\n}\n\n{\"key\":\"b\"}", `"a" 2 0 | "b" 1 0`},
 		{"JSON that is keys", Keys, Keys, `{"id":7}` + "\n", `"{\"id\":7}" 1 0`},
 
-		{"kcat %p %k", KcatPK, Keys, "3 user-7\n0 a b\n0 user-7\n", `"user-7" 2 0 | "a b" 1 0`},
+		{"kcat %p %k", KcatPK, "", "3 user-7\n0 a b\n0 user-7\n", `"user-7" 2 0 | "a b" 1 0`},
 		{"kcat, tabs", KcatPOKS, KcatPOKS, "3\t1042\tuser-7\t512\n", `"user-7" 1 512`},
 		{"kcat, tabs in keys, tombstones", KcatPOKS, KcatPOKS, "3\t1042\ta\tb\t512\n3\t1043\t\t-1\n", `"a\tb" 1 512 | "" 1 0`},
 		{"kcat, tabs, numeric keys", KcatPOKS, KcatPOKS, kcatOutput, `"77" 2 513 | "78" 1 512 | "80" 1 1`},
 		{"kcat, tabs, or a key list", KcatPOKS, TSV, "3\t1042\t77\t512\n", `"77" 1 512`},
-		{"kcat -K:", "kcat-key:", Keys, `user-7:{"amount":10}` + "\n:x\n", `"user-7" 1 0 | "" 1 0`},
-		{"kcat -K and a tab", `kcat-key\t`, Keys, "user-7\t{\"amount\":10}\n", `"user-7" 1 0`},
+		{"kcat -K:", "kcat-key:", "", `user-7:{"amount":10}` + "\n:x\n", `"user-7" 1 0 | "" 1 0`},
+		{"kcat -K and a tab", `kcat-key\t`, ConsoleConsumer, "user-7\t{\"amount\":10}\n", `"user-7" 1 0`},
 		{"kcat -K::", "kcat-key::", Keys, "a:b::c\n", `"a:b" 1 0`},
 		{"kcat -J", KcatJSON, KcatJSON, `{"topic":"t","partition":3,"offset":1042,"ts":1767225600000,"key":"user-7","payload":"x"}` + "\n" +
 			`{"topic":"t","partition":0,"offset":7,"tstype":"create","ts":1767225600000,"broker":1,"headers":["key","v"],"key":null,"payload":null}` + "\n", `"user-7" 1 0 | null 1 0`},
@@ -95,6 +95,9 @@ func TestFormats(t *testing.T) {
 				}
 			}
 			table, sum, err := Read(strings.NewReader(test.input), "-", Options{})
+			if test.detected == "" && err != nil { // It is ambiguous.
+				return
+			}
 			if err != nil || sum.Format != test.detected {
 				t.Fatalf("detected %s (%v), want %s", sum.Format, err, test.detected)
 			}
@@ -142,8 +145,8 @@ func TestFormatErrors(t *testing.T) {
 		{"kcat tabs, offset", Options{Format: KcatPOKS}, "3\tx\ta\t1\n", `x:1:3: offset "x": not a whole number of records; write digits only`},
 		{"kcat tabs, size", Options{Format: KcatPOKS}, "3\t7\ta\t1x\n", `x:1:7: bytes "1x": not a whole number of bytes; write digits only`},
 		{"kcat -K", Options{Format: "kcat-key:"}, "a:1\nb\n", `x:2:1: "b": there is no ":" between key and value; name kcat's -K separator behind kcat-key, or skip bad lines with --skip-bad 1`},
-		{"console, no prefix", Options{Format: ConsoleConsumer}, "Partition:3\ta\tb\nc\n", `x:2:1: "c": does not begin with Partition:, CreateTime: or Offset:, so which field is the key?; print them with --property print.partition=true, or name the separator between key and value, as in --input-format kcat-key\t, or skip bad lines with --skip-bad 1`},
-		{"console, no key", Options{Format: ConsoleConsumer}, "Partition:3\n", `x:1:1: "Partition:3": there is no key; print it with --property print.key=true`},
+		{"console, stray line", Options{Format: ConsoleConsumer}, "c\nPartition:3\ta\tb\n", `x:1:1: "c": the fields differ from those of the first records; ` + consoleFix + ", or skip bad lines with --skip-bad 1"},
+		{"console, no key", Options{Format: ConsoleConsumer}, "Partition:3\n", `x:1: "Partition:3": the line has no key; ` + consoleFix},
 		{"console, partition", Options{Format: ConsoleConsumer}, "Partition:-3\ta\tb\n", `x:1:11: partition "-3": not a partition; want a whole number from 0`},
 
 		{"nothing", Options{Format: NDJSON}, "\n \n", `no keys in x; the input is empty`},
@@ -190,7 +193,7 @@ func TestFormatWarnings(t *testing.T) {
 		{"topics", Options{}, `{"topic":"t","partition":3,"offset":1,"ts":1,"key":"a"}{"topic":"u","partition":3,"offset":1,"ts":1,"key":"a"}`, 2, []string{`x: there are records of topic t and of others, taken together`}},
 		{"kcat", Options{Format: KcatPK}, "3 \n3 a\n", 2, []string{`x: rows with an empty key, which is how kcat and rpk print a null key, too: 1; --null-marker '' takes them for null, and kcat -J tells the two apart`}},
 		{"kcat, marker", Options{Format: KcatPK, HasNullMarker: true}, "3 \n3 a\n", 2, nil},
-		{"console", Options{}, "Partition:3\ta\n", 1, []string{`x: lines with one field behind the partition, taken for the key: 1; if it is the value, print the key with --property print.key=true`}},
+		{"console", Options{}, "Partition:3\ta\tb\nc\n", 1, []string{`x: treated 1 line without labels as part of multi-line values`}},
 	} {
 		t.Run(test.what, func(t *testing.T) {
 			for how, r := range map[string]io.Reader{
@@ -212,7 +215,7 @@ func TestFormatWarnings(t *testing.T) {
 func TestParseFormat(t *testing.T) {
 	for name, want := range map[string]string{
 		"": "", "auto": "", "kcat-key:": "", `kcat-key\t`: "", "kcat-key||": "", "parquet": "",
-		"kcat-key":   `input format kcat-key needs kcat's separator behind it, as in kcat-key: for kcat -K: or kcat-key\t for tabs`,
+		"kcat-key":   `input format kcat-key needs kcat's separator behind it, as in kcat-key: for kcat -K: or 'kcat-key\t' for tabs`,
 		`kcat-key\n`: "the separator of input format kcat-key must not hold a line end",
 	} {
 		_, err := ParseFormat(name)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"math/big"
+	"regexp"
 	"strings"
 	"testing"
 	"testing/iotest"
@@ -49,6 +50,14 @@ func FuzzRead(f *testing.F) {
 		}
 		if sum.Format == Auto {
 			t.Error("the format is auto")
+		}
+		// The slow reader is an oracle for parsing. It knows nothing of detection or partitions.
+		if sum.Format == CSV || sum.Format == TSV || sum.Format == Keys {
+			o.Format = sum.Format
+			table, _, err = read(fuzzReader(data, false, size), "x", o)
+		}
+		if regexp.MustCompile(`(?i)partition|sep=`).Match(data) || err != nil && strings.Contains(err.Error(), "s, not by ") {
+			return
 		}
 		var want []string
 		var ok bool
@@ -286,9 +295,6 @@ func slowRead(data []byte, separator byte, o Options) ([]string, bool) {
 		if len(first) > 1 && (len(first) > 4 || !strings.ContainsAny(first[1].text, "0123456789")) {
 			return nil, false // the exact condition is that the second field is a number, which rows need anyway
 		}
-		if len(first) == 1 && separatesKey(first[0].text, separator) {
-			return nil, false
-		}
 	}
 	var y tally
 	for _, record := range records {
@@ -320,18 +326,4 @@ func slowRead(data []byte, separator byte, o Options) ([]string, bool) {
 		y.add(shown, records, size, tenant)
 	}
 	return y.content()
-}
-
-// separatesKey reports whether the text is a header that another separator cuts.
-func separatesKey(text string, separator byte) bool {
-	for _, other := range ",\t;" {
-		if names := strings.Split(text, string(other)); byte(other) != separator && len(names) > 1 {
-			for _, name := range names {
-				if strings.ToLower(strings.TrimSpace(strings.Trim(name, `"`))) == "key" {
-					return true
-				}
-			}
-		}
-	}
-	return false
 }

@@ -3,6 +3,7 @@ package workload
 import (
 	"cmp"
 	"fmt"
+	"strings"
 
 	"github.com/keyspread/keyspread/partition"
 )
@@ -11,13 +12,12 @@ import (
 // keeps the account of what happened.
 type intake struct {
 	Options
-	name       string // of the input, as messages show it
-	why        string // the format was chosen; empty if the user chose it
-	guessed    bool   // the format, by the content
-	layout     string // what is being read, in words
-	header     bool   // a header was read, so that no keys means no rows
-	unixTimes  bool   // a time was read that cannot be mistaken for a date
-	positional bool   // the second column is the count because it is the second
+	name      string // of the input, as messages show it
+	why       string // the format was chosen; empty if the user chose it
+	guessed   bool   // the format, by the content
+	layout    string // what is being read, in words
+	header    bool   // a header was read, so that no keys means no rows
+	unixTimes bool   // a time was read that cannot be mistaken for a date
 
 	counter *Counter
 	loads   loadTable          // instead, if there are no keys
@@ -41,7 +41,6 @@ type intake struct {
 	noBytes    int // rows whose bytes are not known
 	quotedNull int // quoted texts that would be null without the quotes
 	emptyKeys  int // rows whose key may be null or empty
-	oneField   int // rows of which the key may be the value
 	doubted    int // topics of which doubts were told
 	without    int // rows without a partition, if that is wanted
 }
@@ -186,6 +185,11 @@ func (in *intake) run(src *source, f format) error {
 	if in.firstBad == nil {
 		return err
 	}
+	if in.sum.Rows == 0 && in.firstBad.Field == partitionColumn && in.use == nil && f.columns && !f.loadsOnly && f.name != ConsoleConsumer {
+		names := in.Columns
+		names.Partition = noColumn
+		in.firstBad.Fix = "if the column is not a Kafka partition, ignore it with --columns " + ShellWord(names.String())
+	}
 	bad := in.sum.Skipped + in.badLines
 	few := int64(bad) <= (in.sum.Rows+9)/10
 	if err == nil && few && !f.loadsOnly { // Skipping a partition would change the imbalance.
@@ -223,11 +227,11 @@ func (in *intake) finish() (*partition.KeyTable, error) {
 	in.queue.flush(c)
 	in.sum.Keys, in.sum.HasNull, in.sum.SharedKeys = c.Len(), c.null > 0, c.SharedKeys()
 	in.doubts()
-	in.doubtCounts()
 	if c.Len() == 0 {
 		return nil, in.nothing("no keys")
 	}
 	table := c.take()
+	in.warnOfPartitionNumbers(table)
 	if in.hidden != nil {
 		table.Hide(in.hidden)
 	}
@@ -257,13 +261,20 @@ func (in *intake) doubts() {
 	}
 }
 
-// doubtCounts warns of numbers that are taken for counts only because they stand in
-// the second column, if keys come again as they do among records.
-func (in *intake) doubtCounts() {
-	const many, again = 100, 2
-	if rows := in.sum.Rows; in.positional && rows >= many && rows >= again*int64(in.sum.Keys) {
-		in.warn("%d rows of %s: a key list has each key once; if the second column is the partition, put a header above that says so, as key,partition, and each row counts 1; if it is a count, as key,count",
-			rows, plural(in.sum.Keys, "key"))
+// warnOfPartitionNumbers warns if the keys are exactly 0 to n-1, as in the output of kcat -f '%p\n'.
+func (in *intake) warnOfPartitionNumbers(keys *partition.KeyTable) {
+	const maxPartitions = 1000
+	records, _ := keys.Total()
+	n := keys.Len()
+	if in.why == "" || in.header || in.Columns.given() || len(in.totals) > 0 || n < 2 || n > maxPartitions || records <= int64(n) {
+		return
+	}
+	var texts []string
+	for i := range n {
+		texts = append(texts, strings.TrimPrefix(string(keys.Key(i)), "Partition:"))
+	}
+	if isSequence(texts) {
+		in.warn("the keys are the numbers 0 to %d; if they are partitions, the results are wrong: use a table with the header partition,count", n-1)
 	}
 }
 

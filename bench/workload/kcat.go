@@ -18,7 +18,7 @@ var kcatPKFormat = format{
 	layout:  "lines of kcat or rpk: partition, key",
 	sniff:   sniffKcatPK,
 	read:    func(src *source, in *intake) error { return readKcat(src, in, in.parseKcatPK) },
-	samples: func(src *source, in *intake) error { return readKcat(src, in, in.parseKcatPK) },
+	samples: true,
 }
 
 func sniffKcatPK(s sample) (why string, ok bool) {
@@ -54,7 +54,7 @@ var kcatPOKSFormat = format{
 	layout:  "lines of kcat: partition, offset, key, bytes of the value",
 	sniff:   sniffKcatPOKS,
 	read:    func(src *source, in *intake) error { return readKcat(src, in, in.parseKcatPOKS) },
-	samples: func(src *source, in *intake) error { return readKcat(src, in, in.parseKcatPOKS) },
+	samples: true,
 }
 
 // sniffKcatPOKS tells these lines from a key list (key, count, bytes, tenant) by
@@ -137,13 +137,17 @@ func kcatKeyFormat(name Format, separator string) (format, error) {
 	}
 	switch {
 	case separator == "":
-		return format{}, fmt.Errorf("input format %s needs kcat's separator behind it, as in %s for kcat -K: or %s for tabs", KcatKey, kcatKeyName(":"), kcatKeyName(`\t`))
+		return format{}, fmt.Errorf("input format %s needs kcat's separator behind it, as in %s for kcat -K: or %s for tabs", KcatKey, kcatKeyName(":"), ShellWord(kcatKeyName(`\t`)))
+	case separator == "t": // The shell has removed the backslash.
+		return format{}, fmt.Errorf("input format %s would split at the letter t; for tabs use --input-format %s", name, ShellWord(kcatKeyName(`\t`)))
 	case strings.ContainsAny(separator, "\r\n"):
 		return format{}, errors.New("the separator of input format kcat-key must not hold a line end")
 	}
 	parse := func(in *intake) lineParser {
 		return func(line []byte, r *row) (bool, *ReadError) {
-			key, _, ok := bytes.Cut(line, []byte(separator))
+			skip := jsonLength(line) // A JSON key may contain the separator.
+			key, _, ok := bytes.Cut(line[skip:], []byte(separator))
+			key = line[:skip+len(key)]
 			if !ok {
 				return false, &ReadError{
 					Column: 1, Problem: fmt.Sprintf("there is no %q between key and value", separator),

@@ -1,8 +1,9 @@
 package workload
 
-// keysFormat is bare keys, one a line. Every line is a key as it stands:
-// `3 user-7` and `100:48069` are keys, too. If nobody said so, what does not look
-// like keys is warned of.
+import "bytes"
+
+// keysFormat is one key per line. It is only detected if the lines look like keys; see
+// [sample.checkKeys]. When the user selects it, every line is a key.
 var keysFormat = format{
 	name:   Keys,
 	layout: "bare keys, one a line",
@@ -11,21 +12,45 @@ var keysFormat = format{
 }
 
 func readKeys(src *source, in *intake) error {
-	in.announce()
-	if in.why != "" {
-		if doubt := doubtKeys(src.sample(sampleSize), keyShapes...); doubt != "" {
-			in.warn("%s", doubt)
+	detected := in.why != ""
+	if detected {
+		s := src.sample(sampleSize)
+		if wrong := s.checkKeys(); wrong != nil {
+			return src.refuse(wrong)
+		}
+		if warning := s.keysWarning(); warning != "" {
+			in.warn("%s", warning)
 		}
 	}
+	in.announce()
 	lines := linesOf(src, in.note)
+	nullTexts := 0
 	for number, text := range lines.All() {
-		err := in.add(row{key: text, null: in.isNull(text), records: 1})
+		var err *ReadError
+		switch {
+		case detected && isToolMessage(text):
+		case detected && bytes.IndexByte(text, '\t') >= 0:
+			err = &ReadError{Problem: "the line has several fields", Fix: bareKeysFix}
+		default:
+			err = in.add(row{key: text, null: in.isNull(text), records: 1})
+		}
+		if detected && !in.HasNullMarker && string(text) == "null" {
+			nullTexts++
+		}
 		if err != nil {
 			err.Name, err.Line, err.Column, err.Text = src.name, number, 1, quote(text)
 		}
 		if err := in.tolerate(err); err != nil {
 			return err
 		}
+	}
+	// Values, or keys joined to values by a character such as a hyphen, look like keys.
+	const minLines = 20
+	if detected && in.sum.Rows >= minLines && int64(in.counter.Len()) == in.sum.Rows {
+		in.warn("no line repeats, so this input cannot show a hot key; check that the lines hold only keys, without values")
+	}
+	if nullTexts > 0 {
+		in.warn("the text null is read as a key on %s; if it means no key, use --null-marker null", plural(nullTexts, "line"))
 	}
 	return lines.Err()
 }

@@ -2,165 +2,169 @@ package workload
 
 import (
 	"bytes"
-	"fmt"
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
 )
 
-// This file looks for what bare keys may be instead. A line such as `3 user-7` is a
-// key, and stays one; but an input full of them gives figures that look right and
-// are of other keys than the topic's, so it is warned of.
+// This file decides whether lines that no format has recognised are bare keys. Reading
+// whole records as keys makes every key distinct, which hides hot keys.
 
-// A keyShape is what lines may look like that are read as bare keys.
-type keyShape struct {
-	// find returns, for a line of the shape, what it has in common with the others: a
-	// separator or, if the shape has none, 1. It is 0 for other lines.
-	find func(line []byte) byte
+const bareKeysFix = "if each whole line is one key, use --input-format keys"
 
-	// warning says how the lines look, of which it is given the first, and what to do if
-	// they are not keys.
-	warning func(separator byte, line []byte) string
+var (
+	// toolMessage matches the status lines that Kafka's tools and kcat print among records.
+	toolMessage = regexp.MustCompile(`^(Option --[\w.-]+ is deprecated|Warning: --[\w.-]+ is deprecated|(\^C)?Processed a total of \d+ messages|` +
+		`The consumer rebalance protocol \(KIP-848\)|% (Reached end of topic|Auto-selecting)|SLF4J(\(.\))?: |` +
+		`\[\d{4}-\d\d-\d\d [\d:,]+\] (INFO|WARN|ERROR) .*\([\w.$]+\)$|org\.apache\.kafka\.common\.errors\.TimeoutException)`)
+
+	tableRule    = regexp.MustCompile(`^[-+|=: \x{2500}-\x{257F}]*(---|===|[\x{2500}-\x{257F}]{3})[-+|=: \x{2500}-\x{257F}]*$`)
+	severalCells = regexp.MustCompile(`\t|  |^ +\S|.\{"|\r|\\t|\w<[A-Z]+>\w|^<.*>$`)
+	numberAndKey = regexp.MustCompile(`^ *\d+ \S+$`)
+	offsetLine   = regexp.MustCompile(`^[\w.-]+:\d+:\d*$`)
+)
+
+func isToolMessage(line []byte) bool {
+	// Most lines are keys, and these tests are much faster than the pattern.
+	return len(line) > 20 && strings.IndexByte("OW^PT%S[o", line[0]) >= 0 && toolMessage.Match(line)
 }
 
-// keyShapes are tried in this order.
-var keyShapes = []keyShape{
-	{numberFirst, func(separator byte, _ []byte) string {
-		if separator == ' ' {
-			return "lines begin with a number and a space, and each is read as one key: if the number is a partition, say --input-format kcat-pk; " +
-				"if it is a count, --input-format uniq; if it is part of the key, --input-format keys"
-		}
-		between := map[byte]string{',': ",", '\t': `\t`}[separator]
-		return fmt.Sprintf("lines begin with a number and a %s, and each is read as one key: if the number is a partition, put the header partition%skey above; "+
-			"if it is a count, count%[2]skey; if it is part of the key, say --input-format keys", separatorName(separator), between)
-	}},
-	{keyThenJSON, func(separator byte, _ []byte) string {
-		text := string(separator)
-		if separator == '\t' {
-			text = `\t`
-		}
-		return fmt.Sprintf("lines are a text, a separator and a value in JSON, and each is read as one key: if the text is the key, as kcat -K or kafka-console-consumer print it, say --input-format '%s'; "+
-			"if the line is, --input-format keys", kcatKeyName(text))
-	}},
-	{objectLine, func(_ byte, line []byte) string {
-		return "lines are JSON objects without a member key, and each is read as one key: if they are records, say which member is the key, as in " +
-			Columns{}.suggestKey(memberNames(bytes.TrimSpace(line))) +
-			"; if they are keys, say --input-format keys"
-	}},
-	{offsetLine, func(byte, []byte) string {
-		return "lines are a text and two numbers with colons between, and each is read as one key: if they are topic:partition:offset, as kafka-get-offsets prints them, " +
-			"say --input-format get-offsets; if they are keys, --input-format keys"
-	}},
-	keyThenCount,
-	{quotedLine, func(byte, []byte) string {
-		return "lines are in double quotes, which are taken for part of each key: if they are not, leave them out, as jq -r does; " +
-			"if they are, say --input-format keys"
-	}},
+// hasControl reports whether text has a control character that text files do not use.
+func hasControl(text []byte) bool {
+	return slices.ContainsFunc(text, func(c byte) bool { return c < ' ' && !strings.ContainsRune("\t\n\r\a\x1b", rune(c)) })
 }
 
-// keyThenCount is the one that lines of CSV with a single column may have, too.
-var keyThenCount = keyShape{numberLast, func(separator byte, _ []byte) string {
-	if separator == '|' {
-		return "lines are a text, a bar and a number, and each is read as one key: if the number is a count, have commas between them, as psql --csv writes; " +
-			"if it is part of the key, say --input-format keys"
+// find returns the first line that matches, if at least the given percentage of the
+// non-empty lines do.
+func (s sample) find(percent int, match func(line []byte) bool) (first []byte) {
+	lines, matches := 0, 0
+	for line := range s.lines() {
+		if len(line) == 0 {
+			continue
+		}
+		if lines++; match(line) {
+			if matches++; first == nil {
+				first = line
+			}
+		}
 	}
-	return "lines are a text, a semicolon and a number, and each is read as one key: if the number is a count, have commas between them, as from tr ';' ','; " +
-		"if it is part of the key, say --input-format keys"
-}}
+	if matches*100 < lines*percent {
+		return nil
+	}
+	return first
+}
 
-// shapedLines is how many lines in a hundred must have one shape.
-const shapedLines = 95
+// errorAt returns an error about a line of the sample, without the input's name.
+func (s sample) errorAt(line []byte, problem, fix string) *ReadError {
+	number, _ := position(s.text, offset(s.text, line))
+	return &ReadError{Line: 1 + number, Text: quote(line), Problem: problem, Fix: fix}
+}
 
-// doubtKeys returns the warning for bare keys that look like something else, empty
-// if they do not.
-func doubtKeys(s sample, shapes ...keyShape) string {
-	for _, shape := range shapes {
-		lines, found, first := 0, map[byte]int{}, map[byte][]byte{}
-		for line := range s.lines() {
-			if len(bytes.TrimSpace(line)) == 0 {
-				continue
-			}
-			lines++
-			if separator := shape.find(line); separator != 0 {
-				if found[separator]++; found[separator] == 1 {
-					first[separator] = line
-				}
-			}
+// checkText refuses binary data and tables that are drawn for a terminal.
+func (s sample) checkText() *ReadError {
+	for _, c := range compressions {
+		if c.begins(s.text) {
+			return &ReadError{Line: 1, Problem: "the data is compressed twice", Fix: "decompress it once first"}
 		}
-		for separator, n := range found {
-			if n*100 >= lines*shapedLines {
-				return shape.warning(separator, first[separator])
-			}
+	}
+	t, _ := s.table()
+	if _, named := s.names.find(t.first(), keyRole); !named {
+		if line := s.find(10, hasControl); line != nil {
+			return s.errorAt(line, "this is binary data", "export the keys as text, for example with kcat -C -e -J")
 		}
+	}
+	if line := s.find(0, tableRule.Match); line != nil {
+		if wrong := s.errorAt(line, "this table is formatted for display", "export it as CSV with a header"); wrong.Line <= 5 {
+			return wrong
+		}
+	}
+	return nil
+}
+
+// checkKeys returns an error unless the lines look like bare keys.
+func (s sample) checkKeys() *ReadError {
+	if line := s.find(90, isJSON); line != nil {
+		return s.checkJSONKeys(line)
+	}
+	if line := s.find(90, numberAndKey.Match); line != nil {
+		return s.errorAt(line, "the lines start with a number",
+			"if it is a partition, use --input-format kcat-pk; if it is a count, use --input-format uniq; "+bareKeysFix)
+	}
+	if line := s.find(90, offsetLine.Match); line != nil && s.distinctShare(withoutLastColon) == 1 {
+		return s.errorAt(line, "the lines could be topic:partition:offset", "if so, use --input-format get-offsets; "+bareKeysFix)
+	}
+	line := s.find(5, func(line []byte) bool { return !isJSON(line) && severalCells.Match(line) })
+	if line == nil {
+		line = s.find(60, func(line []byte) bool { return bytes.ContainsAny(bytes.TrimSpace(line), ",;| ") })
+	}
+	if line == nil {
+		return nil
+	}
+	fix := "export the keys as CSV with a header, or with kcat -C -e -J"
+	if t, ok := s.table(); ok && len(t.rows) > 1 {
+		fix = "choose the key column, as in " + t.suggestColumns()
+	}
+	if s.find(100, func(line []byte) bool { return bytes.Count(line, tabByte) == 1 }) != nil && !s.split('\t').hasHeader() {
+		fix = "if they are key and value, use --input-format console-consumer --columns key=1; otherwise " + fix
+	}
+	return s.errorAt(line, "the lines have several fields in an unknown format", fix+"; "+bareKeysFix)
+}
+
+// checkJSONKeys tells JSON keys from JSON records. Records have several members and rarely repeat.
+func (s sample) checkJSONKeys(line []byte) *ReadError {
+	names := memberNames(line)
+	if len(names) <= 1 || s.distinctShare(bytes.TrimSpace) < 0.9 {
+		return nil
+	}
+	fix := bareKeysFix
+	if (Columns{}).likely(names, keyRole) != "" {
+		fix = "if one member is the key, name it, as in " + Columns{}.suggestKey(names) + "; " + fix
+	}
+	return s.errorAt(line, "the lines look like JSON records without a member named key", fix)
+}
+
+// distinctShare returns the number of distinct values of part, divided by the number of lines.
+func (s sample) distinctShare(part func(line []byte) []byte) float64 {
+	var values []string
+	for line := range s.lines() {
+		values = append(values, string(part(line)))
+	}
+	return float64(distinct(values)) / float64(len(values))
+}
+
+func withoutLastColon(line []byte) []byte { return line[:bytes.LastIndexByte(line, ':')+1] }
+
+// keysWarning returns a warning for lines that are valid keys but may be something else.
+func (s sample) keysWarning() string {
+	if s.find(90, func(line []byte) bool { return len(line) > 1 && line[0] == '"' && line[len(line)-1] == '"' }) != nil {
+		return "the double quotes are read as part of each key; if they are not, remove them, as jq -r does"
+	}
+	if line := s.find(90, isJSON); line != nil && (Columns{}).likely(memberNames(line), keyRole) != "" {
+		return "each JSON object is read as one key; if one member is the key, name it, as in " + Columns{}.suggestKey(memberNames(line))
+	}
+	prefixes := map[string]bool{}
+	line := s.find(100, func(line []byte) bool {
+		prefix, _, found := bytes.Cut(line, []byte(":"))
+		prefixes[string(prefix)] = true
+		return found
+	})
+	if line != nil && len(prefixes) > 2 {
+		return "each whole line is read as one key; if the lines are key:value, use --input-format kcat-key:"
 	}
 	return ""
 }
 
-// numberFirst finds a whole number, padded on the left or not, a separator and a
-// text: `%p %k` of kcat, `uniq -c` without its padding, a list with the count first.
-func numberFirst(line []byte) byte {
-	digits, rest := cutNumber(bytes.TrimLeft(line, " "))
-	if len(digits) == 0 || len(rest) < 2 {
-		return 0
+// CheckKeys returns a [*ReadError] if text, the start of the named input, looks like a
+// table, a tool's output or binary data instead of one key per line.
+func CheckKeys(text []byte, name string) error {
+	s := sample{text: text, whole: true}
+	wrong := cmp.Or(s.checkText(), s.checkKeys())
+	if wrong == nil {
+		return nil
 	}
-	switch rest[0] {
-	case ' ', '\t', ',':
-		return rest[0]
-	}
-	return 0
-}
-
-// keyThenJSON finds a key, a separator and a value that is a JSON object or empty,
-// which a tombstone is.
-func keyThenJSON(line []byte) byte {
-	at := bytes.IndexAny(line, ":\t|;,=")
-	if at <= 0 || line[0] == '{' || line[0] == '[' || line[0] == '"' {
-		return 0
-	}
-	value := line[at+1:]
-	if len(value) == 0 || string(value) == "NULL" || string(value) == "null" || value[0] == '{' && value[len(value)-1] == '}' {
-		return line[at]
-	}
-	return 0
-}
-
-// objectLine finds a JSON object.
-func objectLine(line []byte) byte {
-	line = bytes.TrimSpace(line)
-	if n, wrong := (jsonScanner{line}).object(func([]byte, int, int) {}); wrong != nil || n != len(line) {
-		return 0
-	}
-	return 1
-}
-
-// offsetLine finds what kafka-get-offsets prints of some of a topic's partitions; all
-// of them are recognised as its output.
-func offsetLine(line []byte) byte {
-	topic, partition, offset := cutGetOffsets(line)
-	if !isTopic(topic) || !isDigits(partition) || !isDigits(offset) {
-		return 0
-	}
-	return 1
-}
-
-// numberLast finds a text and a whole number with a semicolon between, as spreadsheets
-// write lists where the comma is the decimal point, or a bar with spaces, as psql does.
-// A bar without them is one of a composite key.
-func numberLast(line []byte) byte {
-	before := bytes.TrimRight(line, "0123456789")
-	switch {
-	case len(before) == len(line):
-	case len(before) > 1 && before[len(before)-1] == ';':
-		return ';'
-	case bytes.HasSuffix(bytes.TrimRight(before, " "), []byte(" |")):
-		return '|'
-	}
-	return 0
-}
-
-// quotedLine finds a text in double quotes.
-func quotedLine(line []byte) byte {
-	if len(line) < 2 || line[0] != '"' || line[len(line)-1] != '"' {
-		return 0
-	}
-	return 1
+	wrong.Name, wrong.Fix = shownName(name), ""
+	return wrong
 }
 
 // sniffDocument recognises JSON whose lines are no keys: an array of objects, and

@@ -48,7 +48,7 @@ func ReadLoads(r io.Reader, name string, o Options) ([]PartitionLoads, Summary, 
 }
 
 func readLoads(src *source, name string, o Options) ([]PartitionLoads, Summary, error) {
-	in, f, err := begin(src, name, o, choose)
+	in, f, err := begin(src, name, o, nil)
 	if err != nil {
 		return nil, Summary{}, err
 	}
@@ -214,7 +214,7 @@ func readLoadLines(src *source, in *intake, parse func(line []byte) *ReadError) 
 	in.announce()
 	lines := linesOf(src, nil)
 	for number, line := range lines.All() {
-		if len(line) == 0 {
+		if len(line) == 0 || isToolMessage(line) {
 			continue
 		}
 		wrong := parse(line)

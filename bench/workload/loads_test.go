@@ -125,7 +125,11 @@ func TestReadLoads(t *testing.T) {
 			if sum.Format != test.detected {
 				t.Errorf("detected %s, want %s", sum.Format, test.detected)
 			}
-			if (err == nil) != (test.detected == Keys) || err != nil && !strings.Contains(err.Error(), "no keys in x; it has ") {
+			want := "no keys in x; it has "
+			if test.detected == Keys {
+				want = "use --input-format get-offsets"
+			}
+			if err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("reading keys: error %v", err)
 			}
 		})
@@ -211,7 +215,7 @@ func TestOddOffsets(t *testing.T) {
 		"a bad partition":      {lines(12, odd("orders:x:5", 7)), `x:8:8: partition "x": not a partition`},
 		"two of twelve":        {lines(12, odd("hello", 3, 5)), ""},
 		"one of nine":          {lines(9, odd("hello", 3)), ""},
-		"keys with two colons": {lines(40, func(i int, line string) string { return fmt.Sprintf("user:%d:%d", i*7, i) }), ""},
+		"keys with two colons": {lines(40, func(i int, line string) string { return fmt.Sprintf("user:%d:%d", i*7, i) }), `x:1: "user:0:0": the lines could be topic:partition:offset`},
 		"equal numbers":        {lines(40, func(i int, line string) string { return fmt.Sprintf("user:17:%d", i) }), ""},
 	} {
 		keys, loads, _, err := ReadEither(strings.NewReader(test.input), "x", Options{})

@@ -55,14 +55,6 @@ func (c Columns) noPair(header []string) *ReadError {
 	}
 }
 
-// noHeader returns the error of a first row that is no header, where columns are named.
-func noHeader(row []string) *ReadError {
-	return &ReadError{
-		Field: "header", Problem: "there is none, the first row is " + listed(row, shownColumns),
-		Fix: "put a header above that has the names given with --columns, or leave --columns out and have key,count[,bytes][,tenant]",
-	}
-}
-
 // suggest returns the flag --columns with columns that the header has: those named
 // already, and for each of the roles one that looks like it.
 func (c Columns) suggest(header []string, roles ...role) string {

@@ -88,7 +88,7 @@ const (
 func newJSONFormat(f format, flavour jsonFlavour) format {
 	f.sniff = flavour.sniff
 	f.read = func(src *source, in *intake) error { return readJSON(src, in, flavour) }
-	f.samples = f.read
+	f.samples = true
 	return f
 }
 

@@ -32,9 +32,9 @@ const longestMagic = 16
 // foreign are formats whose bytes would otherwise pass for strange keys. Each magic
 // has bytes or a length that no list of keys begins with by accident.
 var foreign = []struct{ name, magic, fix string }{
-	{"xz data", "\xFD7zXZ\x00", "decompress it: xz -dc FILE | keyspread … -"},
-	{"bzip2 data", "BZh91AY&SY", "decompress it: bzip2 -dc FILE | keyspread … -"},
-	{"lz4 data", "\x04\x22\x4D\x18", "decompress it: lz4 -dc FILE | keyspread … -"},
+	{"xz data", "\xFD7zXZ\x00", "decompress it with xz -dc"},
+	{"bzip2 data", "BZh91AY&SY", "decompress it with bzip2 -dc"},
+	{"lz4 data", "\x04\x22\x4D\x18", "decompress it with lz4 -dc"},
 	{"a zip file (.zip, .xlsx)", "PK\x03\x04", "unpack it, and save a spreadsheet as CSV"},
 	{"a 7z file", "7z\xBC\xAF\x27\x1C", "unpack it"},
 	{"an Avro file", "Obj\x01", "export it as CSV or NDJSON"},

@@ -27,7 +27,7 @@ var parquetFormat = format{
 		return "because it begins as Parquet does", bytes.HasPrefix(s.text, parquetMagic)
 	},
 	read:    readParquet,
-	samples: readParquet,
+	samples: true,
 }
 
 var parquetMagic = []byte("PAR1")
@@ -162,6 +162,7 @@ func (p *parquetReader) columns(root *parquet.Column) *ReadError {
 	for _, c := range root.Columns() {
 		header = append(header, c.Name())
 	}
+	p.in.Columns = p.in.Columns.resolve(header)
 	timeRank := p.in.Columns.timeRank(header)
 	for _, c := range root.Columns() {
 		name := columnName([]byte(c.Name()))

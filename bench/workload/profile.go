@@ -70,7 +70,7 @@ func ReadProfile(r io.Reader, name string, o Options) (*Profile, Summary, error)
 		return nil, Summary{}, err
 	}
 	src := newSource(r, name, bufferSize)
-	in, f, err := begin(src, name, o, choose)
+	in, f, err := begin(src, name, o, nil)
 	if err != nil {
 		return nil, Summary{}, err
 	}

@@ -122,7 +122,7 @@ func TestReadProfile(t *testing.T) {
 		},
 		"console consumer": {
 			text:  "CreateTime:1796130000123\tPartition:3\ta\tvalue\n",
-			timed: true, partitioned: true, records: 1, layout: "lines of kafka-console-consumer: partition, key, value",
+			timed: true, partitioned: true, records: 1, layout: "lines of kafka-console-consumer or kcat -K",
 		},
 		"kcat -f": {
 			text: "3 a\n", options: Options{Format: KcatPK}, partitioned: true, records: 1, layout: "lines of kcat or rpk: partition, key",
@@ -711,8 +711,8 @@ func TestDamagedProfileIsNoKeys(t *testing.T) {
 		"an object":             {"{}\n", "schema is missing"},
 		"a list":                {"[]", `schema is missing, and the { of a profile before it in x; the first line is "[]": want keyspread/profile/v1: make`},
 		"null":                  {" null\r\n", `the first line is "null": want keyspread/profile/v1`},
-		"UTF-16, little":        {"\xff\xfe" + wide(good, 0), "JSON as UTF-16 text in x; the > of Windows PowerShell writes it"},
-		"UTF-16, big":           {"\xfe\xff" + wide(good, 1), "JSON as UTF-16 text in x; the > of Windows PowerShell writes it"},
+		"UTF-16, little":        {"\xff\xfe" + wide(good, 0), "this is UTF-16 text"},
+		"UTF-16, big":           {"\xfe\xff" + wide(good, 1), "this is UTF-16 text"},
 		"UTF-16 without a mark": {wide("\n"+short, 0), "JSON as UTF-16 text in x; the > of Windows PowerShell writes it"},
 		"big without a mark":    {wide(short, 1), "JSON as UTF-16 text in x; the > of Windows PowerShell writes it"},
 	} {
@@ -727,7 +727,7 @@ func TestDamagedProfileIsNoKeys(t *testing.T) {
 	for _, keys := range []string{
 		"{}\n{}\n", "null\nnull\n", "[]\n[]\n", "user \"topKeys\": x\n", `{"schema":"x","a":1}` + "\n" + `{"schema":"x","a":2}` + "\n", "{\x00}\n{a}\n",
 	} {
-		if _, sum, err := Read(strings.NewReader(keys), "x", Options{}); err != nil || sum.Format != Keys {
+		if _, sum, err := Read(strings.NewReader(keys), "x", Options{}); sum.Format == ProfileFormat {
 			t.Errorf("%q: read as %s, %v", keys, sum.Format, err)
 		}
 	}

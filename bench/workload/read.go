@@ -110,7 +110,7 @@ func ReadEither(r io.Reader, name string, o Options) (*partition.KeyTable, []Par
 }
 
 func readEither(src *source, name string, o Options) (*partition.KeyTable, []PartitionLoads, Summary, error) {
-	in, f, err := begin(src, name, o, choose)
+	in, f, err := begin(src, name, o, nil)
 	if err != nil {
 		return nil, nil, Summary{}, err
 	}
@@ -125,25 +125,34 @@ func readEither(src *source, name string, o Options) (*partition.KeyTable, []Par
 	return keys, nil, in.summary(), err
 }
 
-// begin chooses the format of an input and returns an intake for it.
-func begin(src *source, name string, o Options, choose func(Format, string, *source) (format, string, error)) (*intake, format, error) {
-	in := newIntake(src.name, o)
-	src.memory = o.Memory
-	if src.start(); isUTF16(src.sample(len(utf16LittleEndian)).text) {
-		in.warn("starts with the byte-order mark of UTF-16, whose bytes are taken as they are; convert it to UTF-8 first: iconv -f UTF-16 -t UTF-8")
-	}
+// begin chooses the format of an input and returns an intake for it. If use is not nil,
+// it receives each key and partition instead of the counter.
+func begin(src *source, name string, o Options, use func(Sample) error) (*intake, format, error) {
 	if err := o.Check(); err != nil {
 		return nil, format{}, err
 	}
-	if o.Columns.given() {
-		choose = o.Columns.choose
+	in := newIntake(src.name, o)
+	in.use, src.memory = use, o.Memory
+	if src.start(); isUTF16(src.sample(len(utf16LittleEndian)).text) {
+		fix := "convert it to UTF-8: iconv -f UTF-16 -t UTF-8"
+		return nil, format{}, &ReadError{Name: src.name, Line: 1, Problem: "this is UTF-16 text", Fix: fix}
 	}
-	f, why, err := choose(o.Format, name, src)
-	if err != nil {
-		return nil, format{}, err
+	var f format
+	if o.Format == Auto || o.Format == "" {
+		s := src.sample(sampleSize)
+		s.names, s.observed = o.Columns, use != nil
+		var wrong *ReadError
+		if f, in.why, wrong = detectFormat(s, extension(name)); wrong != nil {
+			return nil, f, src.refuse(wrong)
+		}
+	} else {
+		var err error
+		if f, err = formatNamed(o.Format); err != nil {
+			return nil, f, err
+		}
 	}
-	in.sum.Format, in.layout, in.why = f.name, f.layout, why
-	in.guessed = why != "" && why != byName
+	in.sum.Format, in.layout = f.name, f.layout
+	in.guessed = in.why != "" && in.why != byName
 	return in, f, nil
 }
 

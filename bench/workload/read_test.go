@@ -53,23 +53,23 @@ func TestRead(t *testing.T) {
 		{what: "bare keys", input: "a\nb\na\n", format: Keys, want: `"a" 2 0 | "b" 1 0`},
 		{what: "last line without newline", input: "a\nb", format: Keys, want: `"a" 1 0 | "b" 1 0`},
 		{what: "CR LF", input: "a\r\nb\r\n", format: Keys, want: `"a" 1 0 | "b" 1 0`},
-		{what: "CR within and before the end of input", input: "a\rb\nc\r", format: Keys, want: `"a\rb" 1 0 | "c" 1 0`},
+		{what: "CR within and before the end of input", options: as(Keys), input: "a\rb\nc\r", format: Keys, want: `"a\rb" 1 0 | "c" 1 0`},
 		{what: "byte-order mark", input: "\xEF\xBB\xBFa\na\n", format: Keys, want: `"a" 2 0`},
 		{what: "empty lines are empty keys", input: "a\n\n\n", format: Keys, want: `"a" 1 0 | "" 2 0`},
 		{what: "a newline alone is one empty key", input: "\n", format: Keys, want: `"" 1 0`},
-		{what: "kcat's `%p %k`", input: "3 user-7\n3 user-8\n", format: Keys, want: `"3 user-7" 1 0 | "3 user-8" 1 0`},
+		{what: "kcat's `%p %k`", options: as(Keys), input: "3 user-7\n3 user-8\n", format: Keys, want: `"3 user-7" 1 0 | "3 user-8" 1 0`},
 		{what: "redis keys", input: "100:48069\n", format: Keys, want: `"100:48069" 1 0`},
-		{what: "NUL and invalid UTF-8", input: "a\x00b\n\xff\xfea\n", format: Keys, want: `"a\x00b" 1 0 | "\xff\xfea" 1 0`},
-		{what: "spaces are part of a key", input: " a\na \n", format: Keys, want: `" a" 1 0 | "a " 1 0`},
+		{what: "NUL and invalid UTF-8", options: as(Keys), input: "a\x00b\n\xff\xfea\n", format: Keys, want: `"a\x00b" 1 0 | "\xff\xfea" 1 0`},
+		{what: "spaces are part of a key", options: as(Keys), input: " a\na \n", format: Keys, want: `" a" 1 0 | "a " 1 0`},
 		{what: "quotes are part of a bare key", input: "\"a\"\n", format: Keys, want: `"\"a\"" 1 0`},
 		{what: "backslash N is a bare key", input: "\\N\n", format: Keys, want: `"\\N" 1 0`},
 		{what: "null marker", options: marker("NULL"), input: "a\nNULL\nNULL\nnull\n", format: Keys, want: `"a" 1 0 | null 2 0 | "null" 1 0`},
 		{what: "empty null marker", options: marker(""), input: "a\n\n", format: Keys, want: `"a" 1 0 | null 1 0`},
-		{what: "commas without numbers", input: "a,b\nc,d\n", format: Keys, want: `"a,b" 1 0 | "c,d" 1 0`},
-		{what: "half of the lines do not fit", input: "a,1\nb,x\n", format: Keys, want: `"a,1" 1 0 | "b,x" 1 0`},
-		{what: "negative second field", input: "a,1\nb,-1\n", format: Keys, want: `"a,1" 1 0 | "b,-1" 1 0`},
-		{what: "field numbers differ", input: "a,1\nb,1,2\n", format: Keys, want: `"a,1" 1 0 | "b,1,2" 1 0`},
-		{what: "five fields", input: "a,1,2,3,4\n", format: Keys, want: `"a,1,2,3,4" 1 0`},
+		{what: "commas without numbers", options: as(Keys), input: "a,b\nc,d\n", format: Keys, want: `"a,b" 1 0 | "c,d" 1 0`},
+		{what: "half of the lines do not fit", options: as(Keys), input: "a,1\nb,x\n", format: Keys, want: `"a,1" 1 0 | "b,x" 1 0`},
+		{what: "negative second field", options: as(Keys), input: "a,1\nb,-1\n", format: Keys, want: `"a,1" 1 0 | "b,-1" 1 0`},
+		{what: "field numbers differ", options: as(Keys), input: "a,1\nb,1,2\n", format: Keys, want: `"a,1" 1 0 | "b,1,2" 1 0`},
+		{what: "five fields", options: as(Keys), input: "a,1,2,3,4\n", format: Keys, want: `"a,1,2,3,4" 1 0`},
 		{what: "chosen", options: as(Keys), input: "key,count\na,1\n", format: Keys, want: `"key,count" 1 0 | "a,1" 1 0`},
 
 		// With a header.
@@ -104,6 +104,8 @@ func TestRead(t *testing.T) {
 		{what: "invalid UTF-8", input: "key,count\n\xff\x00,1\n\"\xfe\",1\n", format: CSV, want: `"\xff\x00" 1 0 | "\xfe" 1 0`},
 		{what: "named .csv.gz", name: "a/orders.CSV.gz", input: "key,count\na,1\n", format: CSV, want: `"a" 1 0`},
 		{what: "named .tsv.zst", name: "orders.tsv.zst", input: "key\tcount\na\t1\n", format: TSV, want: `"a" 1 0`},
+
+		{what: "tabs in .csv", name: "x.csv", input: "\"key\"\t\"count\"\na\t1\n", format: TSV, want: `"a" 1 0`},
 
 		// Without a header.
 		{what: "key and count", input: "user-7,812\nuser-8,1\n", format: CSV, want: `"user-7" 812 0 | "user-8" 1 0`},
@@ -177,7 +179,7 @@ func TestReadErrors(t *testing.T) {
 		{what: "bytes", input: "key,bytes\na,x\n", want: `orders.csv:2:3: bytes "x": not a whole number of bytes; write digits only`},
 		{what: "too few fields", input: "key,count\na\n", want: `orders.csv:2: "a": 1 field, but the header has 2`},
 		{what: "too many fields", input: "key,count\na,b,1\r\n", want: `orders.csv:2: "a,b,1": 3 fields, but the header has 2; put a key that holds a comma in double quotes`},
-		{what: "too many fields without a header", name: "-", input: strings.Repeat("a,1\n", 20000) + "a,1,2\n", want: `standard input:20001: "a,1,2": 3 fields, but the first row has 2; put a key that holds a comma in double quotes, or read whole lines as keys with --input-format keys, or skip bad lines with --skip-bad 1`},
+		{what: "too many fields without a header", name: "-", input: manyLines(20000, func(i int) string { return fmt.Sprintf("a%d,1", i) }) + "a,1,2\n", want: `standard input:20001: "a,1,2": 3 fields, but the first row has 2; put a key that holds a comma in double quotes, or read whole lines as keys with --input-format keys, or skip bad lines with --skip-bad 1`},
 		{what: "tabs where keys hold them", name: "a.tsv", input: "key\tcount\na\tb\t1\n", want: `a.tsv:2: "a\tb\t1": 3 fields, but the header has 2; put a key that holds a tab in double quotes`},
 		{what: "line numbers after quoted newlines", input: "key,count\n\"a\n\nb\",1\n\"c\n\",x\n", want: `orders.csv:6:3: count "x": not a whole number of records; write digits only, or skip bad lines with --skip-bad 1`},
 		{what: "unclosed quote", input: "key,count\nb,1\na,\"1\nc,2\n", want: `orders.csv:3:3: "\"1": the quote that opens here is never closed; close it, or read whole lines as keys with --input-format keys`},
@@ -186,12 +188,11 @@ func TestReadErrors(t *testing.T) {
 		{what: "key for the encoding", options: encoded(t, "int32"), input: "key,count\n7,1\nx7,1\n", want: `orders.csv:3:1: key "x7": not a decimal integer, so not an int32; --key-encoding is int32: name the one in which the keys are written, or skip bad lines with --skip-bad 1`},
 		{what: "bare key for the encoding", name: "-", options: encoded(t, "int32"), input: "7\n\n", want: `standard input:2:1: key "": not a decimal integer, so not an int32; --key-encoding is int32: name the one in which the keys are written, or skip bad lines with --skip-bad 1`},
 		{what: "long text", input: "key,count\na," + long + "\n", want: `orders.csv:2:3: count "` + long[:60] + `…": not a whole number of records; write digits only`},
-		{what: "no key column", input: "id,total\na,1\n", want: `orders.csv:1: header: no column is named key, the columns are "id", "total"; say which one is the key, as in --columns key=id,count=total, or leave the header out and have key,count[,bytes][,tenant]`},
+		{what: "no key column", input: "id,total\na,1\n", want: `orders.csv:1: header: no column is named key, the columns are "id", "total"; say which one is the key, as in --columns key=id,count=total`},
 		{what: "two key columns", input: "key,count,Key\na,1,b\n", want: `orders.csv:1: header "Key": this column is there twice; rename the one that is not meant`},
-		{what: "five columns without a header", input: "a,1,2,3,4\n", want: `orders.csv:1: header: 5 columns and no header, the first row is "a", "1", "2", "3", "4"; put a header above that names the column of keys key, or have key,count[,bytes][,tenant]`},
-		{what: "semicolons", input: "key;count\na;1\n", want: `orders.csv:1: header "key;count": separated by semicolons, not by commas; change the separator, or choose --input-format csv (commas) or tsv (tabs)`},
-		{what: "tabs in .csv", input: "\"key\"\t\"count\"\na\t1\n", want: `orders.csv:1:6: "\t\"count\"": text after the closing quote of a field; a quote within a quoted field is written twice`},
-		{what: "commas in .tsv", name: "a.tsv", input: "key,count\na,1\n", want: `a.tsv:1: header "key,count": separated by commas, not by tabs; change the separator, or choose --input-format csv (commas) or tsv (tabs)`},
+		{what: "five columns without a header", input: "a,1,2,3,4\n", want: `orders.csv:1: no header names the key column, the first row is "a", "1", "2", "3", "4"; choose it by position, as in --columns key=1`},
+		{what: "semicolons", options: Options{Format: CSV}, input: "key;count\na;1\n", want: `orders.csv:1: "key;count": separated by semicolons, not by commas; leave --input-format out`},
+		{what: "commas in .tsv", options: Options{Format: TSV}, name: "a.tsv", input: "key,count\na,1\n", want: `a.tsv:1: "key,count": separated by commas, not by tabs; leave --input-format out`},
 		{what: "empty", input: "", want: `no keys in orders.csv; the input is empty`},
 		{what: "empty standard input", name: "-", input: "", want: `no keys in standard input; the input is empty`},
 		{what: "byte-order mark alone", name: "-", input: "\xEF\xBB\xBF", want: `no keys in standard input; the input is empty`},
@@ -222,7 +223,7 @@ func TestReadErrors(t *testing.T) {
 
 func TestReadUnknownFormat(t *testing.T) {
 	_, _, err := Read(strings.NewReader("a\n"), "-", Options{Format: "xlsx"})
-	if err == nil || err.Error() != `unknown input format "xlsx": want auto|console-consumer|consumer-groups|csv|get-offsets|kcat-json|kcat-key:|kcat-pk|kcat-poks|keys|log-dirs|ndjson|parquet|profile|prometheus|rpk-json|topics-describe|tsv|uniq` {
+	if err == nil || err.Error() != `unknown input format "xlsx": want auto|console-consumer|consumer-groups|csv|dump-log|get-offsets|kcat-json|kcat-key:|kcat-pk|kcat-poks|keys|log-dirs|ndjson|parquet|partition-loads|profile|prometheus|rpk-json|topics-describe|tsv|uniq` {
 		t.Errorf("error %v", err)
 	}
 }
@@ -301,7 +302,7 @@ func TestSummary(t *testing.T) {
 	}
 
 	_, sum, err = Read(strings.NewReader("\xFF\xFEa\x00\n\x00"), "-", Options{})
-	if err != nil || len(sum.Warnings) != 1 || !strings.Contains(sum.Warnings[0], "UTF-16") {
+	if err == nil || !strings.Contains(err.Error(), "UTF-16") {
 		t.Errorf("UTF-16: %v, %q", err, sum.Warnings)
 	}
 	_, sum, err = Read(strings.NewReader("key\na\n\n\nb\n"), "-", Options{})

@@ -210,7 +210,7 @@ func TestTraceFormats(t *testing.T) {
 		"no header": "2026-03-01T12:00:00.125Z,a\n2026-03-01T12:00:00.375Z,b\n2026-03-01T12:00:00.625Z,a\n",
 		"tsv":       "time\tkey\n2026-03-01T12:00:00.125Z\ta\n2026-03-01 12:00:00.375\tb\n1772366400.625\ta\n",
 		"ndjson":    `{"ts":1772366400125,"key":"a"}` + "\n" + `{"ts":1772366400375,"key":"b"}` + "\n" + `{"ts":1772366400625,"key":"a"}` + "\n",
-		"console":   "CreateTime:1772366400125\tPartition:0\ta\nCreateTime:1772366400375\tPartition:1\tb\nCreateTime:1772366400625\tPartition:0\ta\n",
+		"console":   "CreateTime:1772366400125\tPartition:0\ta\tv\nCreateTime:1772366400375\tPartition:1\tb\tv\nCreateTime:1772366400625\tPartition:0\ta\tv\n",
 	} {
 		trace, _ := readTrace(t, text)
 		if got := flowOf(t, Traffic{Replay: &Replay{Trace: trace}}, 1); got.seen() != want {

@@ -11,7 +11,7 @@ func readRows(src *source, in *intake, parse lineParser) error {
 	lines := linesOf(src, nil)
 	var r row
 	for number, line := range lines.All() {
-		if len(line) == 0 {
+		if len(line) == 0 || isToolMessage(line) {
 			continue
 		}
 		r = row{records: 1}

@@ -40,7 +40,7 @@ func TestSamplesRefused(t *testing.T) {
 		"a,1\nb,x\n":           `s.csv:2:3: partition "x": not a partition`,
 		"a,1\nb,-1\n":          `s.csv:2:3: partition "-1": not a partition`,
 		"a,1\nb,2147483648\n":  "not a partition",
-		"a,1\nb,c,2\n":         "s.csv:2: \"b,c,2\": 3 fields, the first row has 2",
+		"a,1\nb,c,2\n":         "s.csv:2: \"b,c,2\": 3 fields, but the first row has 2",
 		"key,partition\n\"a,1": "never closed",
 	} {
 		_, err := workload.Samples(strings.NewReader(text), "s.csv", workload.Options{}, func(workload.Sample) error { return nil })

@@ -2,6 +2,7 @@ package workload_test
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -12,7 +13,10 @@ import (
 // its place, and that skipping it leaves the counts of the others; without a name
 // that says CSV, too.
 func TestOneBadLine(t *testing.T) {
-	text := strings.Repeat("a,1\n", 20) + "b,x\n" + strings.Repeat("c,2\n", 20)
+	text := "b,x\n"
+	for i := range 20 {
+		text = fmt.Sprintf("a%d,1\n%sc%[1]d,2\n", i, text)
+	}
 	_, _, err := workload.Read(strings.NewReader(text), "-", workload.Options{})
 	var bad *workload.ReadError
 	if !errors.As(err, &bad) || bad.Line != 21 || bad.Field != "count" {

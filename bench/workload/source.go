@@ -2,6 +2,7 @@ package workload
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -128,5 +129,21 @@ func (s *source) tooLong() error {
 		Name: s.name, Line: s.line, Text: quote(s.window()),
 		Problem: fmt.Sprintf("the line is longer than %d MiB", MaxLine>>20),
 		Fix:     "is this a text file with one key a line?",
+	}
+}
+
+// refuse completes an error found in a sample. A read error takes precedence, because it
+// may have truncated the sample.
+func (s *source) refuse(wrong *ReadError) error {
+	wrong.Name = s.name
+	s.line += bytes.Count(s.window(), newlineByte)
+	return cmp.Or(s.failure(), error(wrong))
+}
+
+// skipExcelSeparator consumes a first line such as "sep=;". The source must have been sampled.
+func (s *source) skipExcelSeparator() {
+	if line := excelSeparator.Find(s.window()); line != nil {
+		s.pos += len(line)
+		s.line++
 	}
 }

@@ -50,7 +50,7 @@ func ReadTrace(r io.Reader, name string, o Options) (*Trace, Summary, error) {
 		return nil, Summary{}, err
 	}
 	src := newSource(r, name, bufferSize)
-	in, f, err := begin(src, name, o, choose)
+	in, f, err := begin(src, name, o, nil)
 	if err != nil {
 		return nil, Summary{}, err
 	}

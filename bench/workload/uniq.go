@@ -46,6 +46,9 @@ func (in *intake) parseUniq(line []byte, r *row) (bool, *ReadError) {
 		problem, fix := wholeProblem(digits, "records")
 		return false, &ReadError{Column: offset(line, digits) + 1, Field: countColumn, Text: quote(digits), Problem: problem, Fix: fix}
 	}
+	if in.guessed && bytes.IndexByte(key, '\t') >= 0 {
+		return false, &ReadError{Problem: "the line has several fields after the count", Fix: "give uniq -c only the keys"}
+	}
 	r.key, r.records = key[1:], count
 	r.null = in.isNull(r.key)
 	return true, nil

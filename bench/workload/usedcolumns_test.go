@@ -74,42 +74,6 @@ func TestUsedColumns(t *testing.T) {
 	}
 }
 
-// TestPositionalCounts: key,partition without a header looks like key,count, but for
-// the keys that come again and again.
-func TestPositionalCounts(t *testing.T) {
-	pairs := func(rows, keys int, separator string) string {
-		return manyLines(rows, func(i int) string { return fmt.Sprintf("user-%d%s%d", i%keys, separator, i%keys%12) })
-	}
-	for what, test := range map[string]struct {
-		input   string
-		records int64
-		want    string // in a warning
-	}{
-		"pairs":                   {pairs(100, 50, ","), 530, "x: 100 rows of 50 keys: a key list has each key once; if the second column is the partition, put a header above that says so, as key,partition, and each row counts 1; if it is a count, as key,count"},
-		"pairs and sizes":         {strings.ReplaceAll(pairs(1000, 10, ","), "\n", ",7\n"), 4500, "1000 rows of 10 keys"},
-		"tabs":                    {pairs(400, 1, "\t"), 0, "400 rows of 1 key:"},
-		"too few rows":            {pairs(99, 9, ","), 396, ""},
-		"too many keys":           {pairs(100, 51, ","), 0, ""},
-		"each key once":           {manyLines(200, func(i int) string { return fmt.Sprintf("user-%d,1", i) }), 200, ""},
-		"with a header":           {"key,partition\n" + pairs(100, 50, ","), 100, ""},
-		"with a header and tabs":  {"key\tpartition\n" + pairs(100, 50, "\t"), 100, ""},
-		"with a header of counts": {"key,count\n" + pairs(100, 50, ","), 530, ""},
-	} {
-		table, sum, err := Read(strings.NewReader(test.input), "x", Options{})
-		if err != nil {
-			t.Errorf("%s: %v", what, err)
-			continue
-		}
-		text := strings.Join(sum.Warnings, "\n")
-		if !strings.Contains(text, test.want) || test.want == "" && text != "" || len(sum.Warnings) > 1 {
-			t.Errorf("%s: warnings %q, want %q", what, sum.Warnings, test.want)
-		}
-		if records, _ := table.Total(); test.records > 0 && records != test.records {
-			t.Errorf("%s: %d records, want %d", what, records, test.records)
-		}
-	}
-}
-
 func TestIntegerKeys(t *testing.T) {
 	type integers struct {
 		Key int64 `parquet:"key"`

@@ -36,8 +36,8 @@ var (
 	}
 	columnsFlag = &cli.StringFlag{
 		Name: "columns",
-		Usage: "columns of CSV, TSV, NDJSON and Parquet that have other names: `ROLE=NAME[,ROLE=NAME…]`, as in key=order_id,count=events; " +
-			"roles are key, count, bytes, tenant, time and partition, and a name with a comma stands in double quotes",
+		Usage: "choose columns by name or by position from 1: `ROLE=COLUMN[,…]`, as in key=order_id,count=3; " +
+			"roles are key, count, bytes, tenant, time and partition; partition=- ignores that column",
 	}
 	randomSeedFlag = &cli.Uint64Flag{
 		Name: "random-seed", Value: 1,

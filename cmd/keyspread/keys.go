@@ -26,9 +26,9 @@ const syntheticKeyBytes = 50
 // sourceHelp is what a FILE may be, for the help of commands.
 const sourceHelp = `FILE
 is a list of key,count[,bytes][,tenant], a trace time,key[,tenant][,bytes], bare keys
-one a line, what sort | uniq -c, kcat -J, rpk or kafka-console-consumer print, or a
-profile of merge (kcat -f '%p %k\n' needs --input-format kcat-pk, and kcat -K:
-needs kcat-key:); CSV, TSV, NDJSON and Parquet, whose columns --columns can name,
+one a line, what sort | uniq -c, kcat -J, rpk, kafka-console-consumer or
+kafka-dump-log print, or a profile of merge (kcat -f '%p %k\n' needs
+--input-format kcat-pk); CSV, TSV, NDJSON and Parquet, whose columns --columns can name,
 .gz and .zst are read directly, - is standard input, example:npm and example:flights
 are real inputs that come with keyspread, and zipf:1.05,keys=1e6,records=1e9
 (uniform, zipf:S, lognormal:MU,SIGMA, pareto:A or hotset:20,80) are synthetic keys`

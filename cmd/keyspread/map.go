@@ -163,6 +163,9 @@ func eachKey(c *cli.Context, encoding partition.KeyEncoding, use func(text strin
 	if c.IsSet(columnsFlag.Name) {
 		return usagef("map: --columns goes with --detect: other keys are arguments or whole lines, which have no columns")
 	}
+	if options.Format != workload.Auto && options.Format != workload.Keys {
+		return usagef("map: --input-format %s needs --detect; without it, each whole line is one key", options.Format)
+	}
 	encode := func(text string) ([]byte, error) {
 		if options.HasNullMarker && text == options.NullMarker {
 			return nil, nil
@@ -205,7 +208,11 @@ func eachLine(c *cli.Context, options workload.Options, encode func(string) ([]b
 	}
 	defer r.Close()
 	lines, empty, skipped := workload.NewLines(options.Memory.Reader(r), name, notes(c)), true, 0
+	var start []byte // Lines are printed as they arrive, so their shape is checked at the end.
 	for number, line := range lines.All() {
+		if len(start) < 64<<10 {
+			start = append(append(start, line...), '\n')
+		}
 		text := string(line)
 		key, err := encode(text)
 		if err != nil {
@@ -221,6 +228,9 @@ func eachLine(c *cli.Context, options workload.Options, encode func(string) ([]b
 			return err
 		}
 		empty = false
+	}
+	if err := workload.CheckKeys(start, name); err != nil && options.Format != workload.Keys {
+		notes(c)(fmt.Sprintf("%v; map has read each whole line as one key", err))
 	}
 	if empty && lines.Err() == nil {
 		return errors.New("no keys: standard input has none")

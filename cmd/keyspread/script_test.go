@@ -34,6 +34,12 @@ func TestScripts(t *testing.T) {
 		Setup: func(env *testscript.Env) error {
 			journal, err := filepath.Abs("../../bench/deadletter/testdata/payments.journal")
 			env.Setenv("JOURNAL", journal)
+			if err != nil {
+				return err
+			}
+			dir, err := filepath.Abs(inputs)
+			env.Setenv("INPUTS", dir)
+			env.Setenv("CAPTURED", filepath.Join(dir, captured))
 			return err
 		},
 	})

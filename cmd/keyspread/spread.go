@@ -24,6 +24,8 @@ func spreadCommand() *cli.Command {
 		Description: `Reads keys with their weights and says what each partition would receive. ` + sourceHelp + `.
 What has partitions and no keys (kafka-get-offsets, kafka-consumer-groups,
 kafka-log-dirs, Prometheus) gets a verdict on its loads as they are.
+If the records have partitions, their loads are measured, and the defaults of
+--client, --key-encoding and --partitions are detected from them.
 
   keyspread spread keys.csv -p 12
   keyspread spread example:flights --client java,librdkafka -p 6,12,24

@@ -1,0 +1,136 @@
+package main
+
+import (
+	"bytes"
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/keyspread/keyspread/reports"
+)
+
+const (
+	inputs   = "testdata/inputs/"
+	captured = "../../../../bench/workload/testdata/kafka/captured/" // relative to inputs
+)
+
+// spreadOf runs spread and summarises its first result, which is empty if it fails.
+func spreadOf(t *testing.T, stdin, args string) (summary, stderr string) {
+	t.Helper()
+	var out, errs bytes.Buffer
+	if run(t.Context(), strings.Fields("spread --format json "+args), strings.NewReader(stdin), &out, &errs) != exitOK {
+		return "", errs.String()
+	}
+	saved, err := reports.Load(&out, "result")
+	if err != nil {
+		t.Fatalf("%s: %v", args, err)
+	}
+	r := saved[0].Result.(reports.SavedSpreads)[0]
+	return fmt.Sprintf("%d records, %d keys, %s/%d %s %.2f %s", r.Records, r.Keys, r.Client, r.Partitions, r.Basis, *r.Imbalance, *r.Verdict), errs.String()
+}
+
+func TestToolOutput(t *testing.T) {
+	const orders = "3000 records, 260 keys, java/6 measured 1.82 hot-key"
+	for _, c := range []struct{ args, want, stderr string }{
+		{"console-property-flag.txt.gz -p 6", orders, ""},
+		{"console-headers.txt.gz -p 6", orders, ""},
+		{"console-epoch.txt.gz", orders, ""},
+		{"console-epoch.txt.gz -c franz-go", "3000 records, 260 keys, franz-go/6 measured 1.82", ""},
+		{"console-epoch.txt.gz -p 12", "3000 records, 260 keys, java/12 modelled", "6 partitions, not 12"},
+		{"dump-log.txt.gz -p 6", orders, ""},
+		{"console-key.txt.gz -p 6", "3000 records, 260 keys, java/6 modelled 1.82 hot-key", ""},
+		{"kcat-J-kcat.txt.gz -p 6", "3000 records, 260 keys, librdkafka/6 measured 2.17", ""},
+		{"kcat-J-kcat.txt.gz -c java", "3000 records, 260 keys, java/6 modelled 1.82", "contradicts"},
+		{"console-longs.txt.gz -p 6", "3000 records, 260 keys, java/6 measured 1.78", "int64"},
+		{"console-longs.txt.gz --key-encoding raw", "3000 records, 260 keys, java/6 modelled 2.14", "contradicts"},
+		{"kcat-c1000.txt.gz", "1000 records", "covers only 2 of 6 partitions"},
+		{"json-keys.txt -p 12", "240 records, 121 keys, java/12 modelled 6.45", ""},
+		{"sep.csv", "100 records, 2 keys", ""},
+		{"pipe.csv", "100 records, 2 keys", ""},
+		{"twice.csv.gz", "", "compressed twice"},
+		{"no-header.csv -p 12 --columns key=2", "300 records, 113 keys, java/12 modelled 5.44", ""},
+		{"uuid-keys.csv --key-encoding uuid", "24 records, 24 keys, java/12 measured", ""},
+		{"negative-lag.txt", "544100 records, 0 keys, observed/4 measured 1.00", ""},
+		{"negative-lag.prom", "900 records, 0 keys, observed/4 measured 4.00", "negative lag counts as 0 on 2"},
+		{"uneven-lag.txt --by lag", "38780000 records, 0 keys, observed/6 measured 1.99", ""},
+
+		{captured + "console-pretty.txt", "60 records, 41 keys, java/6 measured", "multi-line"},
+		{captured + "dump-pretty.txt", "60 records, 41 keys, java/6 measured", ""},
+		{captured + "console-custom.txt", "60 records, 41 keys, observed/6 measured 2.00", "cannot identify"},
+		{captured + "console-grown.txt", "120 records, 41 keys, observed/8 measured", "has grown"},
+		{captured + "console-keys-only.txt -p 6", "60 records, 41 keys, java/6 modelled 3.00", ""},
+		{captured + "kcat-K.txt -p 6", "60 records, 41 keys, java/6 modelled 3.00", ""},
+		{captured + "kcat-longs.txt", "60 records, 41 keys, java/6 measured", ""},
+		{captured + "kcat-partition-0.txt -p 6", "5 records", "covers only 1 of 6"},
+		{captured + "kcat-fields.txt --columns key=4,partition=2", "60 records, 41 keys, java/6 measured 3.00", ""},
+		{captured + "groups.txt", "60 records, 0 keys, observed/6 measured 3.00", ""},
+		{captured + "groups.txt --by lag", "55 records", "negative lag"},
+		{captured + "kcat-fields.txt", "", "--columns key=4"},
+		{captured + "console-longs.txt", "", "binary keys"},
+		{captured + "dump-longs.txt", "", "binary keys"},
+		{captured + "dump-no-keys.txt", "", "--print-data-log"},
+		{captured + "console-one-line.txt", "", "several records"},
+		{captured + "groups-state.txt", "", "unknown format"},
+		{captured + "kcat-metadata.txt", "", "unknown format"},
+		{captured + "segment.bin", "", "binary data"},
+	} {
+		got, stderr := spreadOf(t, "", inputs+c.args)
+		if !strings.HasPrefix(got, c.want) || c.want == "" && got != "" || !strings.Contains(stderr, c.stderr) {
+			t.Errorf("%s:\ngot  %q, %s\nwant %q, %s", c.args, got, stderr, c.want, c.stderr)
+		}
+	}
+}
+
+func TestTables(t *testing.T) {
+	const loads = "100 records, 0 keys, observed/2 measured 1.80"
+	for _, c := range []struct{ input, args, want string }{
+		{"partition,count\n0,90\n1,10\n", "-p 2", loads},
+		{"topic\tpartition\tmessages\nt\t1\t10\nt\t0\t90\n", "", loads},
+		{"partition;bytes\n0;90\n1;10\n", "", "0 records, 0 keys, observed/2 measured 1.80"},
+		{"partition,lag\n0,90\n1,-4\n", "", "90 records, 0 keys, observed/2 measured 2.00"},
+		{"name,n\na,90\nb,10\n", "--columns key=1,count=2", "100 records, 2 keys"},
+		{"key,partition\n\\N,0\n\\N,1\n\\N,1\na,1\n", "", "4 records, 2 keys, observed/2 measured 1.50"},
+		{" key | count\n-----+------\n a   |    90\n", "", ""},
+		{" key \n-----\n a\n(1 row)\n", "", ""},
+		{"a,90\n", "--columns key=0", ""},
+		{"a,90\n", "--columns key=3", ""},
+		{"a\tx\n", "--input-format kcat-keyt", ""},
+	} {
+		if got, stderr := spreadOf(t, c.input, "- "+c.args); !strings.HasPrefix(got, c.want) || c.want == "" && got != "" {
+			t.Errorf("%q %s: got %q, want %q\n%s", c.input, c.args, got, c.want, stderr)
+		}
+	}
+}
+
+// TestHintsWork pastes the first flags that an error suggests. The pattern allows only
+// characters that a shell leaves alone.
+func TestHintsWork(t *testing.T) {
+	hint := regexp.MustCompile(`((?: --(?:columns|input-format|skip-bad) [\w=,:-]+)+)[ ;\n]`)
+	for input, want := range map[string]string{
+		"3 a\n0 b\n3 a\n":                                     "3 records, 2 keys",
+		"3,a\n0,b\n3,a\n":                                     "3 records, 2 keys",
+		"a\tx\nb\ty z\na\tw\n":                                "3 records, 2 keys",
+		"u:1\t{}\nu:2\t{}\nu:1\t{}\n":                         "3 records, 2 keys",
+		"Offset:1\ta\nOffset:2\tb\nOffset:3\ta\n":             "3 records, 2 keys",
+		"1700000000000,7\n1700000000001,8\n1700000000002,7\n": "3 records, 2 keys",
+		"a,1700000000000\nb,1700000000001\na,1700000000002\n": "3 records, 2 keys",
+		"key,partition\na,eu\nb,us\na,eu\n":                   "3 records, 2 keys",
+		`{"id":"a","n":90}` + "\n" + `{"id":"b","n":10}`:      "100 records, 2 keys",
+		"a;90\nb;10\n":                                        "100 records, 2 keys",
+		"a 90\nb 10\n":                                        "100 records, 2 keys",
+		"order_id|events\na|90\nb|10\n":                       "100 records, 2 keys",
+		"key,count\na,90\nc,x\nb,10\n":                        "100 records, 2 keys",
+		strings.Repeat("a,3\nb,5\n", 50):                      "100 records, 2 keys",
+		"0,90\n1,10\n":                                        "100 records, 0 keys",
+		"t:1:90\nt:2:10\n":                                    "100 records, 0 keys",
+	} {
+		got, stderr := spreadOf(t, input, "-")
+		m := hint.FindStringSubmatch(stderr[max(0, strings.Index(stderr, "keyspread: ")):])
+		if got != "" || m == nil {
+			t.Errorf("%q: got %q, want an error with a hint\n%s", input, got, stderr)
+		} else if got, stderr := spreadOf(t, input, "-"+m[1]); !strings.HasPrefix(got, want) {
+			t.Errorf("%q with%s: got %q, want %q\n%s", input, m[1], got, want, stderr)
+		}
+	}
+}
