@@ -7,6 +7,9 @@ COUNT    ?= 6
 GATE     ?= 0.7
 ROUNDS   ?= 3
 
+# The seed of all randomised tests. The value 0 selects a random seed.
+export RAPID_SEED ?= 1
+
 # Packages in which things happen at the same time: the race detector has nothing to
 # find in others.
 CONCURRENT = $$($(GO) list -f '{{.ImportPath}} {{.Imports}} {{.TestImports}} {{.XTestImports}}' ./... | \
@@ -18,7 +21,7 @@ SEQUENTIAL = ^Test(Scripts$$|Redacted|Load|Outcome|Expected|PoorCount$$|Sweep$$)
 
 .DEFAULT_GOAL := help
 
-.PHONY: help demo build test test-long race fuzz bench measure-dedup bench-dedup bench-dedup-gate peers vectors golden lint speed
+.PHONY: help demo build test test-random test-long race fuzz bench measure-dedup bench-dedup bench-dedup-gate peers vectors golden lint speed
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -55,6 +58,9 @@ build: ## the command, as bin/keyspread
 
 test: ## all tests, two to three minutes on two cores
 	$(GO) test ./...
+
+test-random: ## all tests with random seeds; repeat a failure with RAPID_SEED=N go test -count 1
+	RAPID_SEED=0 $(GO) test -count 1 ./...
 
 test-long: ## what takes longer: race detector, queues with 10 M records, 500 kills of consumers and 100 of writers, portable code, other platforms, every fuzz target for a while
 	$(GO) test -race -short -skip '$(SEQUENTIAL)' -timeout 40m $(CONCURRENT)

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/deadletter"
+	"github.com/keyspread/keyspread/bench/internal/testseed"
 )
 
 // killedJournal names the journal of a child process that is to be killed.
@@ -28,9 +29,10 @@ func TestKilledWriter(t *testing.T) {
 	}
 	const together = 4 // on a journal, which is read again after each
 	dir, torn, records := t.TempDir(), 0, 0
+	rng := rand.New(rand.NewPCG(testseed.Get(t), 0))
 	for kill := range kills {
 		path := filepath.Join(dir, fmt.Sprint("journal-", kill/together))
-		acknowledged := killWriter(t, path)
+		acknowledged := killWriter(t, path, time.Duration(rng.IntN(5000))*time.Microsecond)
 		file, err := os.Open(path)
 		if err != nil {
 			t.Fatal(err)
@@ -63,7 +65,7 @@ func TestKilledWriter(t *testing.T) {
 
 // killWriter starts a writer, kills it once its journal grows beyond what it said last,
 // and returns how many records it said are safe.
-func killWriter(t *testing.T, path string) (acknowledged int) {
+func killWriter(t *testing.T, path string, delay time.Duration) (acknowledged int) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
@@ -84,7 +86,7 @@ func killWriter(t *testing.T, path string) (acknowledged int) {
 			t.Fatalf("the writer says %q", lines.Text())
 		}
 		if acknowledged == 0 {
-			go killInWrite(ctx, child.Process, path)
+			go killInWrite(ctx, child.Process, path, delay)
 		}
 		acknowledged = n
 	}
@@ -96,8 +98,8 @@ func killWriter(t *testing.T, path string) (acknowledged int) {
 }
 
 // killInWrite waits until a file grows, and kills the process that writes it.
-func killInWrite(ctx context.Context, writer *os.Process, path string) {
-	time.Sleep(time.Duration(rand.IntN(5000)) * time.Microsecond)
+func killInWrite(ctx context.Context, writer *os.Process, path string, delay time.Duration) {
+	time.Sleep(delay)
 	before, err := os.Stat(path)
 	for err == nil && ctx.Err() == nil {
 		var now os.FileInfo
@@ -121,8 +123,9 @@ func TestWriterProcess(t *testing.T) {
 		t.Fatal(err)
 	}
 	next := 1 + len(slices.Collect(queue.All()))
+	rng := rand.New(rand.NewPCG(testseed.Get(t), uint64(next)))
 	for until := time.Now().Add(10 * time.Second); time.Now().Before(until); {
-		last := next + rand.IntN(2)*rand.IntN(5_000)
+		last := next + rng.IntN(2)*rng.IntN(5_000)
 		var entries []deadletter.Entry
 		for ; next <= last; next++ {
 			entries = append(entries, deadletter.Arrival(strconv.Itoa(next), 1, "writer", deadletter.Failure{

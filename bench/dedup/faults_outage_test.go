@@ -13,6 +13,7 @@ import (
 	"github.com/keyspread/keyspread/bench/dedup/filter"
 	"github.com/keyspread/keyspread/bench/dedup/hot"
 	"github.com/keyspread/keyspread/bench/dedup/service"
+	"github.com/keyspread/keyspread/bench/internal/testseed"
 )
 
 // during lets a consumer work on new keys while fault does its damage, and then on
@@ -60,7 +61,7 @@ func TestOutage(t *testing.T) {
 	}
 	for _, store := range []string{"redis", "postgres"} {
 		t.Run(store, func(t *testing.T) {
-			seed := faultSeed(t)
+			seed := testseed.Get(t)
 			var server *service.Server
 			if store == "redis" {
 				server = service.NewRedis(t, "--appendonly", "yes", "--appendfsync", "always")
@@ -114,7 +115,7 @@ func openBolt(t *testing.T, path string) *bolt.Store {
 
 func newHot(t *testing.T) *hot.Table {
 	t.Helper()
-	table, err := hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: leisure, TTL: leisure}})
+	table, err := hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: leisure, TTL: leisure}, Secret: [16]byte{1}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -124,7 +125,7 @@ func newHot(t *testing.T) *hot.Table {
 // TestHotFlush empties the hot tier again and again while consumers work: the
 // durable tier remembers, and every effect is applied once.
 func TestHotFlush(t *testing.T) {
-	seed := faultSeed(t)
+	seed := testseed.Get(t)
 	table := newHot(t)
 	store, err := dedup.NewTwoTier(table, openBolt(t, filepath.Join(t.TempDir(), "claims")), dedup.TwoTierOptions{
 		Claims: dedup.ClaimsDurable, Promotion: dedup.PromotionRefreshes, HotTTL: leisure, WhenDown: dedup.FailClosed,
@@ -146,12 +147,12 @@ func TestHotFlush(t *testing.T) {
 // and the filter, and starts it on the same file: what was completed stays so, with
 // a filter that is rebuilt and with one that is not yet.
 func TestHotOwnerRestart(t *testing.T) {
-	seed := faultSeed(t)
+	seed := testseed.Get(t)
 	durable := openBolt(t, filepath.Join(t.TempDir(), "claims"))
 	r := newRecord(leisure)
 	next := 0
 	for restart := range 6 {
-		set, err := filter.NewBloom(filter.BloomOptions{Keys: 100_000, Rate: 0.01})
+		set, err := filter.NewBloom(filter.BloomOptions{Keys: 100_000, Rate: 0.01, Seed: [16]byte{1}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -200,7 +201,7 @@ func TestClockBackwards(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			seed := faultSeed(t)
+			seed := testseed.Get(t)
 			var back atomic.Int64
 			r := newRecord(leisure)
 			c := &consumer{store: open(t), now: func() dedup.Time { return wallClock() - dedup.Time(back.Load()) }}

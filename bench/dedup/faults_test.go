@@ -9,7 +9,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"testing"
 	"time"
 
@@ -19,24 +18,11 @@ import (
 	"github.com/keyspread/keyspread/bench/dedup/bolt"
 	"github.com/keyspread/keyspread/bench/dedup/postgres"
 	"github.com/keyspread/keyspread/bench/dedup/service"
+	"github.com/keyspread/keyspread/bench/internal/testseed"
 )
 
 // long tells whether this is make test-long.
 func long() bool { return os.Getenv("KEYSPREAD_LONG") == "1" }
-
-// faultSeed is random unless KEYSPREAD_FAULT_SEED repeats a run: its kills come at
-// the same delays, though not at the same instructions.
-func faultSeed(t *testing.T) uint64 {
-	seed := rand.Uint64()
-	if given := os.Getenv("KEYSPREAD_FAULT_SEED"); given != "" {
-		var err error
-		if seed, err = strconv.ParseUint(given, 10, 64); err != nil {
-			t.Fatal(err)
-		}
-	}
-	t.Logf("KEYSPREAD_FAULT_SEED=%d repeats this", seed)
-	return seed
-}
 
 // TestKills kills consumer processes with SIGKILL at random moments while they claim,
 // apply and complete, 500 of them in make test-long: nothing completed is lost, and
@@ -49,7 +35,7 @@ func TestKills(t *testing.T) {
 	}
 	for _, store := range []string{"bolt", "postgres", "postgres-tx", "redis"} {
 		t.Run(store, func(t *testing.T) {
-			seed := faultSeed(t)
+			seed := testseed.Get(t)
 			var address string
 			switch store {
 			case "bolt":

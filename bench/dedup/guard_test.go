@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/dedup"
+	"github.com/keyspread/keyspread/bench/internal/testseed"
 )
 
 // A watchedGuard is a guard on ticks that the test moves.
@@ -72,7 +73,7 @@ func never(t testing.TB) dedup.Effect {
 // TestE2Redeliveries, and with it E1: a message that comes n times has the effect of
 // one that comes once, for each of the three causes.
 func TestE2Redeliveries(t *testing.T) {
-	seed := rand.Uint64()
+	seed := testseed.Get(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	guard := newGuard(t, newReference(t, dedup.Lifetimes{Lease: 3, TTL: 1 << 20}), dedup.FailClosed)
 	causes := map[string]int{}

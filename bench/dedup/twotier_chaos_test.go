@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"strconv"
 	"testing"
 
 	"github.com/keyspread/keyspread/bench/dedup"
+	"github.com/keyspread/keyspread/bench/internal/testseed"
 )
 
 // The chaos test lets consumers work on tiers whose calls fail at random, before they are
@@ -351,16 +351,9 @@ func runChaos(t testing.TB, of chaosCase, seed uint64, spoil func(dedup.Cache) d
 // TestTwoTierChaos: what is promised holds whichever calls fail, before they are made or
 // after.
 func TestTwoTierChaos(t *testing.T) {
-	first, runs := rand.Uint64(), 60
+	first, runs := testseed.Get(t), 60
 	if long() {
 		runs = 3000
-	}
-	if text := os.Getenv("KEYSPREAD_CHAOS_SEED"); text != "" {
-		seed, err := strconv.ParseUint(text, 10, 64)
-		if err != nil {
-			t.Fatal(err)
-		}
-		first, runs = seed, 1
 	}
 	for _, of := range chaosCases() {
 		t.Run(of.String(), func(t *testing.T) {
@@ -368,7 +361,7 @@ func TestTwoTierChaos(t *testing.T) {
 			for seed := first; seed < first+uint64(runs); seed++ {
 				c := runChaos(t, of, seed, nil)
 				for _, broken := range c.check() {
-					t.Errorf("random seed %d (KEYSPREAD_CHAOS_SEED=%d): %s", seed, seed, broken)
+					t.Errorf("RAPID_SEED=%d: %s", seed, broken)
 				}
 				if t.Failed() {
 					for _, h := range c.holdings {
@@ -389,7 +382,7 @@ func TestTwoTierChaos(t *testing.T) {
 				}
 			}
 			t.Logf("%d claims, %d completed, %d lost, %d faults", claims, done, lost, faults)
-			if faults < runs || claims < 10*runs || runs > 1 && lost == 0 {
+			if faults < runs || claims < 10*runs || lost == 0 {
 				t.Errorf("%d claims, %d lost, %d faults: the test tests nothing", claims, lost, faults)
 			}
 		})

@@ -37,7 +37,7 @@ func hotLifetimes(durable dedup.Lifetimes, ttl time.Duration) dedup.Lifetimes {
 
 func newTable(t testing.TB, lifetimes dedup.Lifetimes) *hot.Table {
 	t.Helper()
-	table, err := hot.New(hot.Options{Lifetimes: lifetimes, Resolution: 1})
+	table, err := hot.New(hot.Options{Lifetimes: lifetimes, Resolution: 1, Secret: [16]byte{1}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -47,7 +47,7 @@ func newTable(t testing.TB, lifetimes dedup.Lifetimes) *hot.Table {
 // newRounding has ends in milliseconds, as in programs.
 func newRounding(t testing.TB, lifetimes dedup.Lifetimes) *hot.Table {
 	t.Helper()
-	table, err := hot.New(hot.Options{Lifetimes: lifetimes})
+	table, err := hot.New(hot.Options{Lifetimes: lifetimes, Secret: [16]byte{1}})
 	if err != nil {
 		t.Fatal(err)
 	}

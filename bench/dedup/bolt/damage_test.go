@@ -18,6 +18,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/dedup"
 	"github.com/keyspread/keyspread/bench/dedup/bolt"
+	"github.com/keyspread/keyspread/bench/internal/testseed"
 )
 
 // Layout of a bolt file, as far as the tests damage it on purpose: bbolt's
@@ -210,7 +211,7 @@ func use(t testing.TB, store *bolt.Store, now dedup.Time) (failed, wrong int) {
 // error, if only of Check.
 func TestDamagedFile(t *testing.T) {
 	whole := sample(t)
-	seed := rand.Uint64()
+	seed := testseed.Get(t)
 	rng := rand.New(rand.NewPCG(seed, 1))
 	refused, failed, lived := 0, 0, 0
 	for round := range 150 {
@@ -523,7 +524,7 @@ func TestDamagedKey(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	seed := rand.Uint64()
+	seed := testseed.Get(t)
 	rng := rand.New(rand.NewPCG(seed, 1))
 	missed, told := 0, 0
 	for range 40 {

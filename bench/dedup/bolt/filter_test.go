@@ -13,7 +13,7 @@ import (
 // turnovers of the window. It never overflows, so deletions and additions balance.
 func TestFilterFollowsStore(t *testing.T) {
 	const window, batch, total = 2000, 100, 12_000
-	set, err := filter.NewCuckoo(filter.CuckooOptions{Keys: window + 2*batch})
+	set, err := filter.NewCuckoo(filter.CuckooOptions{Keys: window + 2*batch, Seed: [16]byte{1}})
 	if err != nil {
 		t.Fatal(err)
 	}

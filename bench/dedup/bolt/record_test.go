@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/keyspread/keyspread/bench/dedup"
+	"github.com/keyspread/keyspread/bench/internal/testseed"
 )
 
 // FuzzRecord: bytes are either refused or are exactly what the record they are read
@@ -83,7 +84,7 @@ func TestRecordChecksum(t *testing.T) {
 			}
 		}
 	}
-	seed := rand.Uint64()
+	seed := testseed.Get(t)
 	rng := rand.New(rand.NewPCG(seed, 1))
 	for range 100_000 {
 		noise := make([]byte, rng.IntN(60))

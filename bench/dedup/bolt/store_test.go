@@ -16,6 +16,7 @@ import (
 	"github.com/keyspread/keyspread/bench/dedup"
 	"github.com/keyspread/keyspread/bench/dedup/bolt"
 	"github.com/keyspread/keyspread/bench/dedup/storetest"
+	"github.com/keyspread/keyspread/bench/internal/testseed"
 )
 
 // TestStore runs the suite of all stores.
@@ -75,7 +76,7 @@ var (
 func TestAgainstReference(t *testing.T) {
 	for _, lifetimes := range []dedup.Lifetimes{short, {Lease: 10}, {Lease: 10, TTL: 30, Sliding: true}} {
 		t.Run(fmt.Sprintf("%+v", lifetimes), func(t *testing.T) {
-			seed := rand.Uint64()
+			seed := testseed.Get(t)
 			rng := rand.New(rand.NewPCG(seed, 1))
 			store, path := create(t, bolt.Options{Lifetimes: lifetimes})
 			want, err := dedup.NewReference(lifetimes)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/dedup"
 	"github.com/keyspread/keyspread/bench/dedup/bolt"
+	"github.com/keyspread/keyspread/bench/internal/testseed"
 )
 
 // fill completes keys at instants from 0 on, one a tick.
@@ -117,7 +118,7 @@ func TestSweepBesideClaims(t *testing.T) {
 	if err := store.ClaimBatch(ctx, keys, 0, claims); err != nil {
 		t.Fatal(err)
 	}
-	seed := rand.Uint64()
+	seed := testseed.Get(t)
 	rng := rand.New(rand.NewPCG(seed, 1))
 	again := rng.Perm(len(keys))[:1000]
 	var wg sync.WaitGroup

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/keyspread/keyspread/bench/dedup"
+	"github.com/keyspread/keyspread/bench/internal/testseed"
 )
 
 func newCuckoo(t testing.TB, keys, bits, seed int) *Cuckoo {
@@ -135,9 +136,9 @@ func TestP11RollingWindow(t *testing.T) {
 // and none that is two windows old, however irregularly they are advanced.
 func TestP11RotatingWindow(t *testing.T) {
 	const window = 100
-	seed := rand.Uint64()
+	seed := testseed.Get(t)
 	rng := rand.New(rand.NewPCG(seed, 1))
-	r, err := NewRotating(RotatingOptions{Window: window, Keys: 300, Rate: 0.001}, 0)
+	r, err := NewRotating(RotatingOptions{Window: window, Keys: 300, Rate: 0.001, Seed: fixed(1)}, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -327,7 +328,7 @@ func FuzzCuckoo(f *testing.F) {
 
 // TestFind compares the search of all slots at once with the obvious one.
 func TestFind(t *testing.T) {
-	seed := rand.Uint64()
+	seed := testseed.Get(t)
 	rng := rand.New(rand.NewPCG(seed, 1))
 	for _, bits := range []int{12, 16} {
 		c := newCuckoo(t, 10, bits, 1)

@@ -28,17 +28,17 @@ func fixed(i int) (s [16]byte) {
 // sets makes one of each kind for some keys.
 func sets(t testing.TB, keys int) map[string]Set {
 	t.Helper()
-	bloom, err := NewBloom(BloomOptions{Keys: keys, Rate: 0.01})
+	bloom, err := NewBloom(BloomOptions{Keys: keys, Rate: 0.01, Seed: fixed(1)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	rotating, err := NewRotating(RotatingOptions{Window: 100, Keys: keys, Rate: 0.01}, 0)
+	rotating, err := NewRotating(RotatingOptions{Window: 100, Keys: keys, Rate: 0.01, Seed: fixed(1)}, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
 	made := map[string]Set{"bloom": bloom, "rotating": rotating}
 	for _, bits := range []int{12, 16} {
-		cuckoo, err := NewCuckoo(CuckooOptions{Keys: keys, FingerprintBits: bits})
+		cuckoo, err := NewCuckoo(CuckooOptions{Keys: keys, FingerprintBits: bits, Seed: fixed(1)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -83,7 +83,7 @@ func TestP10NoFalseNegatives(t *testing.T) {
 		rapid.Check(t, func(t *rapid.T) {
 			keys := rapid.SliceOfNDistinct(rapid.SliceOfN(rapid.Byte(), 1, 40), 1, 200, func(k []byte) string { return string(k) }).Draw(t, "keys")
 			capacity := rapid.IntRange(1, 300).Draw(t, "capacity")
-			bloom, err := NewBloom(BloomOptions{Keys: capacity, Rate: rapid.Float64Range(MinRate, MaxRate).Draw(t, "rate")})
+			bloom, err := NewBloom(BloomOptions{Keys: capacity, Rate: rapid.Float64Range(MinRate, MaxRate).Draw(t, "rate"), Seed: fixed(1)})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -250,7 +250,7 @@ func TestBloomStats(t *testing.T) {
 			t.Errorf("%d keys: rate %g, want %g", keys, s.Rate, want)
 		}
 	}
-	full, err := NewBloom(BloomOptions{Keys: 1, Rate: 0.5})
+	full, err := NewBloom(BloomOptions{Keys: 1, Rate: 0.5, Seed: fixed(1)})
 	if err != nil {
 		t.Fatal(err)
 	}

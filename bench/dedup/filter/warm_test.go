@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/keyspread/keyspread/bench/dedup"
+	"github.com/keyspread/keyspread/bench/internal/testseed"
 )
 
 // A tier is a durable store with a filter before it, as one consumer uses them: a
@@ -143,7 +144,7 @@ func TestP10NoFalseNegativesWhileWarm(t *testing.T) {
 // effects twice.
 func TestP12FilterIsNotTheTruth(t *testing.T) {
 	const keys, wipes = 6000, 5
-	seed := rand.Uint64()
+	seed := testseed.Get(t)
 	run := func(wipe func(d *tier), rebuild func(d *tier), filter interface {
 		MayContain(dedup.Key) bool
 		Add(dedup.Key)

@@ -29,7 +29,7 @@ func newTable(t testing.TB, o Options) *Table {
 // TestCollidingPlaces: keys that agree in segment, tag and both blocks, and differ in
 // one bit of the rest of the fingerprint, are told apart.
 func TestCollidingPlaces(t *testing.T) {
-	table := newTable(t, Options{Shards: 1})
+	table := newTable(t, Options{Shards: 1, Secret: [16]byte{1}})
 	in, err := table.instant(0)
 	if err != nil {
 		t.Fatal(err)
@@ -75,7 +75,7 @@ func TestCollidingPlaces(t *testing.T) {
 // TestCrowded: more fingerprints for two blocks than they have slots, which only the
 // secret can bring about, is an error, not a table that grows without end.
 func TestCrowded(t *testing.T) {
-	table := newTable(t, Options{Shards: 1})
+	table := newTable(t, Options{Shards: 1, Secret: [16]byte{1}})
 	in, _ := table.instant(0)
 	var claim dedup.Claim
 	for i := range uint64(16) {
@@ -139,7 +139,7 @@ func TestCraftedIDs(t *testing.T) {
 			t.Fatalf("not twins under seed %d: %x %x, %x %x", seed, a1, a2, b1, b2)
 		}
 	}
-	table := newTable(t, Options{})
+	table := newTable(t, Options{Secret: [16]byte{1}})
 	ctx := context.Background()
 	for _, key := range [][]byte{a, b} {
 		if claim, err := table.Claim(ctx, key, 0); err != nil || claim.Outcome != dedup.Claimed {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/dedup"
 	"github.com/keyspread/keyspread/bench/dedup/hot"
+	"github.com/keyspread/keyspread/bench/internal/testseed"
 )
 
 // A pair plays the same on a table and on the reference.
@@ -148,8 +149,7 @@ func TestTableIsTheReference(t *testing.T) {
 // TestClockOfManyMinds: callers whose clocks differ, forwards and back. What the table
 // holds, the reference holds, too; what it misses had expired for one of them.
 func TestClockOfManyMinds(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := testseed.Get(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	table := open(t, hot.Options{Lifetimes: dedup.Lifetimes{Lease: 40, TTL: 40}, Resolution: 1, Shards: 1})
 	ends := map[int]dedup.Time{}

@@ -18,6 +18,7 @@ import (
 	"github.com/keyspread/keyspread/bench/dedup"
 	"github.com/keyspread/keyspread/bench/dedup/hot"
 	"github.com/keyspread/keyspread/bench/dedup/storetest"
+	"github.com/keyspread/keyspread/bench/internal/testseed"
 )
 
 func TestStore(t *testing.T) {
@@ -44,6 +45,7 @@ var ctx = context.Background()
 
 func open(t testing.TB, o hot.Options) *hot.Table {
 	t.Helper()
+	o.Secret = [16]byte{1}
 	table, err := hot.New(o)
 	if err != nil {
 		t.Fatal(err)
@@ -118,8 +120,7 @@ func TestOneWinnerWhileGrowing(t *testing.T) {
 	if raceEnabled {
 		keys = 4_000
 	}
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := testseed.Get(t)
 	wins := make([]atomic.Int32, keys)
 	tokens := make([]atomic.Uint64, keys)
 	var working, sweeping sync.WaitGroup

@@ -12,7 +12,7 @@ import (
 
 // TestHotConstant: what was measured of the hot table is still so.
 func TestHotConstant(t *testing.T) {
-	table, err := hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: 1000, TTL: 1000}, Resolution: 1})
+	table, err := hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: 1000, TTL: 1000}, Resolution: 1, Secret: [16]byte{1}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/keyspread/keyspread/bench/dedup/postgres"
 	"github.com/keyspread/keyspread/bench/dedup/service"
 	"github.com/keyspread/keyspread/bench/dedup/storetest"
+	"github.com/keyspread/keyspread/bench/internal/testseed"
 )
 
 // TestStore does without waiting for the disk; TestE7 does not.
@@ -109,15 +110,17 @@ func TestBatchesDoNotDeadlock(t *testing.T) {
 	store, _ := open(t, dedup.Lifetimes{Lease: 1, TTL: 1, Sliding: true})
 	const workers, keys, rounds = 6, 40, 15
 	wins := make([][]int, rounds)
+	rng := rand.New(rand.NewPCG(testseed.Get(t), 0))
 	var lock sync.Mutex
 	for round := range rounds {
 		wins[round] = make([]int, keys)
 		now := dedup.Time(round * 10)
 		var group sync.WaitGroup
 		for range workers {
+			order := rng.Perm(keys)
 			group.Go(func() {
 				batch := make([]dedup.Key, keys)
-				for i, k := range rand.Perm(keys) {
+				for i, k := range order {
 					batch[i] = key(k)
 				}
 				claims := make([]dedup.Claim, keys)

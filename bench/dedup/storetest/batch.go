@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/keyspread/keyspread/bench/dedup"
+	"github.com/keyspread/keyspread/bench/internal/testseed"
 )
 
 // batch: a batch is its claims in order, equal keys included.
@@ -78,7 +79,7 @@ func batchRace(t *testing.T, subject Subject) {
 	if !ok {
 		t.Skip("the store takes no batches")
 	}
-	seed := rand.Uint64()
+	seed := testseed.Get(t)
 	perRound := 256
 	for round := range max(4, min(subject.Rounds/25, 20)) {
 		gate := make(chan struct{})

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/keyspread/keyspread/bench/dedup"
+	"github.com/keyspread/keyspread/bench/internal/testseed"
 )
 
 // racers is how many consumers want the same key at once.
@@ -85,7 +86,7 @@ func (t *trial) race(key, how string) {
 // every moment a key has one holder at most, and what is done stays done.
 func concurrentMixed(t *testing.T, subject Subject) {
 	const consumers, keys = 16, 24
-	seed := rand.Uint64()
+	seed := testseed.Get(t)
 	s := start(t, subject, long, long)
 	var holders, completions [keys]atomic.Int32
 	var done [keys]atomic.Bool
