@@ -66,7 +66,7 @@ test-long: ## what takes longer: race detector, queues with 10 M records, 500 ki
 	$(GO) test -race -short -skip '$(SEQUENTIAL)' -timeout 40m $(CONCURRENT)
 	KEYSPREAD_LONG=1 $(GO) test -run 'MM1|MD1|MG1|Reseq|Unlimited' ./bench/sim
 	KEYSPREAD_LONG=1 $(GO) test -run 'TestStore' ./bench/dedup/redis ./bench/dedup/postgres
-	KEYSPREAD_LONG=1 $(GO) test -run 'TestKills|TestOutage' -count 1 -v -timeout 10m ./bench/dedup
+	KEYSPREAD_LONG=1 $(GO) test -run 'TestKills|TestOutage|TestTwoTierChaos$$' -count 1 -v -timeout 10m ./bench/dedup
 	KEYSPREAD_LONG=1 $(GO) test -run 'TestKilledWriter' -count 1 -v -timeout 10m ./bench/deadletter
 	$(GO) test -tags purego ./partition/... ./bench/workload
 	GOOS=windows GOARCH=386 $(GO) vet ./... # neither Unix, nor 64 bits, nor our assembly

@@ -28,6 +28,12 @@ import (
 // of claims that were made in the other tier, because that one was down. Each claim is
 // completed and given back in the tier that made it.
 //
+// Under [FailClosed] and [DurableOnly], a completed key is not claimed again within the durable TTL.
+// Under [FailOpen] the guarantee is weaker while the durable tier is down. If a key was completed within
+// its lease and no other claim overlapped that lease, this process does not claim it again for HotTTL,
+// provided that the hot tier keeps its data. The time counts from the first completion of the key. If the
+// durable tier does not report [Claim].Written, it may count from the start of a concurrent Claim call.
+//
 // A durable tier that works within a transaction cannot have a hot one before it: that
 // would know completions which are rolled back. [TwoTier.DoInTx] is for effects that
 // commit with their claim.
@@ -296,7 +302,7 @@ func (t *TwoTier) certainlyNew(key Key) bool {
 // promote copies a completion of the durable tier to the hot one, so that it lives
 // there no longer than it does in the durable tier. That the copy fails costs a read.
 func (t *TwoTier) promote(ctx context.Context, key Key, record Record, now Time) {
-	from := now
+	from := max(now, record.Written) // The key may have been completed after this call began.
 	if t.options.Promotion == PromotionKeepsTime {
 		from = record.Written
 	}

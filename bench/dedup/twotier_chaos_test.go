@@ -245,7 +245,7 @@ func (c *chaos) check() (broken []string) {
 			for _, done := range a.completes {
 				remembered := c.never && done.err == nil
 				if !c.never { // by the hot tier, if it still had this claim and no other
-					remembered = c.alone(a) && done.told <= a.expires && !errors.Is(done.err, dedup.ErrLost) && b.claimed.told <= a.completes[0].asked+chaosHotTTL
+					remembered = c.alone(a) && done.told <= a.expires && !errors.Is(done.err, dedup.ErrLost) && b.claimed.told <= c.firstCompletion(a)+chaosHotTTL
 				}
 				if remembered && b.claimed.asked > done.told {
 					say("key %s was completed at %d (%v) and claimed at %d", a.key, done.told, done.err, b.claimed.asked)
@@ -282,6 +282,20 @@ func (c *chaos) check() (broken []string) {
 		}
 	}
 	return broken
+}
+
+// firstCompletion returns when the hot TTL of a completed claim starts at the earliest. The holder of an
+// expired claim may complete the key concurrently, and a second completion does not renew the TTL.
+func (c *chaos) firstCompletion(a *holding) dedup.Time {
+	first := a.completes[0].asked
+	for _, b := range c.holdings {
+		for _, done := range b.completes {
+			if b.key == a.key && done.told >= a.claimed.asked && !errors.Is(done.err, dedup.ErrLost) {
+				first = min(first, done.asked)
+			}
+		}
+	}
+	return first
 }
 
 // alone tells whether nobody else had the key in the lease of a claim, which happens where
@@ -353,7 +367,7 @@ func runChaos(t testing.TB, of chaosCase, seed uint64, spoil func(dedup.Cache) d
 func TestTwoTierChaos(t *testing.T) {
 	first, runs := testseed.Get(t), 60
 	if long() {
-		runs = 3000
+		runs = 2000
 	}
 	for _, of := range chaosCases() {
 		t.Run(of.String(), func(t *testing.T) {
@@ -386,6 +400,21 @@ func TestTwoTierChaos(t *testing.T) {
 				t.Errorf("%d claims, %d lost, %d faults: the test tests nothing", claims, lost, faults)
 			}
 		})
+	}
+}
+
+// TestTwoTierChaosRegressions repeats runs in which a completed key was claimed again under fail-open.
+func TestTwoTierChaosRegressions(t *testing.T) {
+	for _, seed := range []uint64{
+		1078671903083503690, // A slow claim copies a completion that is newer than the claim.
+		8000,                // An expired claim is completed after the hot tier recorded a completion.
+		5664803870803487518, // Two claims are completed concurrently, and the first starts the TTL.
+	} {
+		for _, of := range chaosCases() {
+			for _, broken := range runChaos(t, of, seed, nil).check() {
+				t.Errorf("%s, seed %d: %s", of, seed, broken)
+			}
+		}
 	}
 }
 

@@ -45,7 +45,8 @@ func (t *TwoTier) completeDurable(ctx context.Context, key Key, token Token, res
 	}
 	switch {
 	case hangs:
-	case ok && held.Token == token:
+	case ok && held.Token == token, t.options.WhenDown == FailOpen:
+		// Under FailOpen the hot tier decides alone during an outage, so it must not drop a completion.
 		t.copy(ctx, key, Record{
 			Outcome: Done, Token: token, Expires: now.Add(t.options.HotTTL), Written: now,
 			Result: result, HasResult: len(result) > 0,
