@@ -54,13 +54,16 @@ func openPayments(journal string, claims dedup.Store, clock func() deadletter.Ti
 	return &payments{claims: claims, guard: guard, queue: queue, replayer: replayer, clock: clock}, nil
 }
 
-// consume deals with a delivery whose retries are over if it fails.
+// consume charges or quarantines a payment. If it returns an error, the payment must be delivered again.
 func (c *payments) consume(ctx context.Context, place string, p payment) error {
-	_, _, err := c.guard.Do(ctx, dedup.Key(p.ID), func(context.Context, dedup.Token) ([]byte, error) {
+	verdict, _, err := c.guard.Do(ctx, dedup.Key(p.ID), func(context.Context, dedup.Token) ([]byte, error) {
 		return nil, c.provider(p.Amount)
 	})
-	if err == nil {
+	switch {
+	case verdict.Acknowledge():
 		return nil
+	case errors.Is(err, dedup.ErrInProgress):
+		return err
 	}
 	err = c.queue.Move(deadletter.Arrival(place, c.clock(), "payments consumer", deadletter.Failure{
 		Class: classes.Classify(err), Service: "payments", Error: err.Error(),

@@ -189,7 +189,7 @@ func (p *Replayer) replay(id string, m Message, apply func(Fit) outcome) (Dispos
 		return f.alreadyDone()
 	case found.bounced != nil:
 		return f.bounced(found.bounced)
-	case found.verdict == dedup.Wait && found.err == nil:
+	case errors.Is(found.err, dedup.ErrInProgress):
 		return 0, fmt.Errorf("record %q: %w", id, ErrBusy)
 	case found.verdict == dedup.Wait:
 		return 0, fmt.Errorf("record %q: %w", id, found.err)

@@ -21,10 +21,10 @@ import (
 // # Waiting
 //
 // A message with the verdict Wait is not acknowledged: it is delivered again, and the
-// messages of its key that come after it wait too. Where the error is nil somebody else
+// messages of its key that come after it wait too. With [ErrInProgress] somebody else
 // is at it, or crashed at it, and by the end of that claim's lease everything is known:
 // Record.Expires of the store's Peek. Asking each second costs little and learns sooner
-// if the other one finishes. After an error the pause is a matter of load only.
+// if the other one finishes. After other errors the pause is a matter of load only.
 //
 // # When a store is down
 //
@@ -81,6 +81,10 @@ type Guard struct {
 type Effect func(ctx context.Context, token Token) (result []byte, err error)
 
 var (
+	// ErrInProgress means that another consumer holds the claim, or crashed while holding it.
+	// The message is not processed. Do not acknowledge it; deliver it again later.
+	ErrInProgress = errors.New("another consumer holds the claim: deliver the message again later")
+
 	// ErrMaybeApplied is what an effect wraps if it does not know whether it
 	// happened: the claim is then not given back, and others wait until its lease
 	// ends.
@@ -162,11 +166,12 @@ func NewGuard(store Store, whenDown WhenDown, clock func() Time) (*Guard, error)
 func Now() Time { return Time(time.Now().UnixNano()) }
 
 // Do applies the effect of a delivery unless it was applied before, and returns what
-// became of the delivery with the result of the effect. Where it waits, a nil error
-// says that somebody else is at it, and [ErrStoreDown] that the store is down; other
-// errors are the effect's, [ErrLate], or the context's. A verdict that acknowledges may
-// come with an error too, so look at the verdict first: of a claim or a record that could
-// not be written, a result that is too long to keep, or a claim that was lost.
+// became of the delivery with the result of the effect.
+//
+// A nil error means that the effect was applied, now or earlier, and the message can be acknowledged.
+// The verdict Wait always has an error: [ErrInProgress], [ErrStoreDown], [ErrLate], or that of the effect
+// or the context. Other verdicts have an error if the effect was applied but the completion could not be
+// written, the result was too long, or the claim was lost. [Verdict.Acknowledge] identifies those.
 //
 // A context that ends before the effect begins leaves it alone. Afterwards it is the
 // effect's to heed; its end is recorded in any case, see [FinishTimeout]. A panic of the
@@ -190,7 +195,7 @@ func (g *Guard) Do(ctx context.Context, key Key, effect Effect) (Verdict, []byte
 	case Done:
 		return Skipped, claim.Result, nil
 	case InProgress:
-		return Wait, nil, nil
+		return Wait, nil, fmt.Errorf("apply %x: %w", shortKey(key), ErrInProgress)
 	}
 	if err := g.mayBegin(ctx, claim, began); err != nil {
 		err = fmt.Errorf("apply %x: %w", shortKey(key), err)

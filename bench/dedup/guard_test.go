@@ -34,12 +34,16 @@ func newGuard(t testing.TB, store dedup.Store, whenDown dedup.WhenDown) *watched
 	return w
 }
 
-// do delivers a message and fails the test on an error.
+// do delivers a message and expects ErrInProgress with Wait, and no error otherwise.
 func (w *watchedGuard) do(key dedup.Key, effect dedup.Effect) (dedup.Verdict, []byte) {
 	w.t.Helper()
 	verdict, result, err := w.Do(w.t.Context(), key, effect)
-	if err != nil {
-		w.t.Fatalf("deliver %q: %v", key, err)
+	var want error
+	if verdict == dedup.Wait {
+		want = dedup.ErrInProgress
+	}
+	if !errors.Is(err, want) {
+		w.t.Fatalf("deliver %q: %s with error %v, want %v", key, verdict, err, want)
 	}
 	return verdict, result
 }
@@ -129,7 +133,7 @@ func TestE1OnceAmongMany(t *testing.T) {
 		for range 32 {
 			group.Go(func() {
 				verdict, _, err := guard.Do(t.Context(), dedup.Key(fmt.Sprint("k", round)), applies(func() { effects.Add(1) }))
-				if err != nil {
+				if (verdict == dedup.Wait) != errors.Is(err, dedup.ErrInProgress) || verdict != dedup.Wait && err != nil {
 					t.Error(err)
 				}
 				if verdict == dedup.Applied {

@@ -169,6 +169,7 @@ func Expired(expires, now Time) bool { return now > expires }
 type Store interface {
 	// Claim takes the key if nobody holds it and it is not done, in one atomic
 	// step: of any number of concurrent callers exactly one gets Claimed.
+	// It applies no effect, so a nil error is no reason to acknowledge a message. Consumers use a [Guard].
 	Claim(ctx context.Context, key Key, now Time) (Claim, error)
 
 	// Complete records that the effect of a claim was applied, with a result for

@@ -460,7 +460,7 @@ func TestResultGone(t *testing.T) {
 			t.Errorf("claims %s: at the TTL's end: %s, %q, %v", claims, verdict, result, err)
 		}
 		guard.now++
-		if verdict, result, err := match(never(t)); verdict != dedup.Wait || result != "" || err != nil {
+		if verdict, result, err := match(never(t)); verdict != dedup.Wait || result != "" || !errors.Is(err, dedup.ErrInProgress) {
 			t.Errorf("claims %s: after it: %s, %q, %v, want wait", claims, verdict, result, err)
 		}
 		if record, ok, err := store.Peek(t.Context(), dedup.Key("k"), guard.now); ok || err != nil {

@@ -1,6 +1,7 @@
 package dedup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -24,6 +25,7 @@ var ErrNotCommitted = errors.New("the transaction is said to have applied its ef
 // has returned: what was rolled back, by whatever mistake, is not there to be read. That
 // costs a read of one record for each new message. A verdict that acknowledges although
 // the read finds no completion is turned into Wait with [ErrNotCommitted].
+// As with [Guard.Do], Wait always has an error.
 //
 // Claims must be [ClaimsDurable], and the durable tier the store outside of the
 // transaction, on the same table.
@@ -42,13 +44,13 @@ func (t *TwoTier) DoInTx(ctx context.Context, key Key, now Time, transaction fun
 	if ok && record.Outcome == Done {
 		there, err := t.fetchResult(ctx, key, &record, now)
 		if err != nil || !there { // see met
-			return Wait, nil, err
+			return Wait, nil, cmp.Or(err, ErrInProgress)
 		}
 		return Skipped, record.Result, nil
 	}
 	verdict, result, err := transaction(ctx)
 	if !verdict.Acknowledge() {
-		return Wait, nil, err
+		return Wait, nil, cmp.Or(err, ErrInProgress)
 	}
 	after, cancel := context.WithTimeout(context.WithoutCancel(ctx), FinishTimeout)
 	defer cancel()

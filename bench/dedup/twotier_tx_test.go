@@ -95,11 +95,11 @@ func TestDoInTx(t *testing.T) {
 	failed := errors.New("commit failed")
 	for name, row := range map[string]struct {
 		transaction func(context.Context) (dedup.Verdict, []byte, error)
-		want        error // nil is none
+		want        error
 	}{
 		"rolled back, and says applied":   {says(dedup.Applied, nil), dedup.ErrNotCommitted},
 		"commit failed, and says applied": {says(dedup.Applied, failed), failed},
-		"waits":                           {says(dedup.Wait, nil), nil},
+		"waits":                           {says(dedup.Wait, nil), dedup.ErrInProgress},
 		"failed":                          {says(dedup.Wait, failed), failed},
 		"no verdict":                      {says(0, failed), failed},
 	} {
@@ -164,6 +164,21 @@ func TestDoInTxDown(t *testing.T) {
 		}
 		if _, ok, _ := p.hotReference.Peek(t.Context(), dedup.Key("p2"), 0); ok {
 			t.Errorf("%s: the hot tier knows what nobody could look up", policy)
+		}
+	}
+}
+
+func TestDoInTxWaitIsAnError(t *testing.T) {
+	p := newPair(t, dedup.ClaimsDurable)
+	stale := dedup.Record{Outcome: dedup.Done, Token: 1, Expires: 5, HasResult: true}
+	if err := p.hotReference.Remember(t.Context(), dedup.Key("only in the hot tier"), stale, 0); err != nil {
+		t.Fatal(err)
+	}
+	waits := func(context.Context) (dedup.Verdict, []byte, error) { return dedup.Wait, nil, nil }
+	for _, key := range []string{"new", "only in the hot tier"} {
+		verdict, _, err := p.DoInTx(t.Context(), dedup.Key(key), 0, waits)
+		if verdict != dedup.Wait || !errors.Is(err, dedup.ErrInProgress) {
+			t.Errorf("%s: got %s, %v; want wait and ErrInProgress", key, verdict, err)
 		}
 	}
 }

@@ -19,7 +19,7 @@ type Effect func(ctx context.Context, tx pgx.Tx, token dedup.Token) (result []by
 // applied before: it claims, applies, completes and commits, and returns what became of
 // the delivery once that is certain. The verdict is Applied or Skipped, or Wait where
 // nothing is committed, and in the last case the error says why: somebody else is at it
-// (nil), the effect's own error, or a failed commit. If the connection broke during the
+// ([dedup.ErrInProgress]), the effect's own error, or a failed commit. If the connection broke during the
 // commit it may have happened; the next delivery finds out.
 //
 // The clock is that of all consumers of the store: [dedup.Now] in programs.

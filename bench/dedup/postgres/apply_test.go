@@ -209,3 +209,12 @@ func TestHotTierBeforeTransactions(t *testing.T) {
 		}
 	}
 }
+
+func TestApplyInProgressIsAnError(t *testing.T) {
+	store, _ := open(t, dedup.Lifetimes{Lease: 10})
+	claim(t, store, key(1), 0, dedup.Claimed)
+	verdict, _, err := store.Apply(t.Context(), key(1), at(1), pays(key(1)))
+	if verdict != dedup.Wait || !errors.Is(err, dedup.ErrInProgress) {
+		t.Errorf("got %s, %v; want wait and ErrInProgress", verdict, err)
+	}
+}
