@@ -275,9 +275,9 @@ func TestInterrupted(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	got, err := d.replayer.Replay(ctx, "a", m, func(ctx context.Context, _ []byte, _ dedup.Token) ([]byte, error) {
 		cancel()
-		return nil, ctx.Err()
+		return nil, errProvider
 	})
-	if got != 0 || !errors.Is(err, context.Canceled) || d.state("a") != deadletter.SchemaCheck {
+	if got != 0 || !errors.Is(err, errProvider) || d.state("a") != deadletter.SchemaCheck {
 		t.Errorf("%s, %v, now %s", got, err, d.state("a"))
 	}
 	calls := 0

@@ -75,9 +75,9 @@ type Guard struct {
 // and nothing to fence with. A receiver that refuses tokens smaller than one it has seen
 // would refuse it, and one that takes 0 for "no check" is not fenced meanwhile.
 //
-// An error says that nothing happened, and the next delivery tries again at once. If
-// it may have happened (a timeout, a broken connection) the error wraps
-// [ErrMaybeApplied].
+// An error means that nothing happened, and the next delivery tries again at once. If the effect may have
+// happened, as after a broken connection, the error must wrap [ErrMaybeApplied]. Timeouts, context
+// cancellation and panics are treated that way automatically.
 type Effect func(ctx context.Context, token Token) (result []byte, err error)
 
 var (
@@ -174,9 +174,10 @@ func Now() Time { return Time(time.Now().UnixNano()) }
 // written, the result was too long, or the claim was lost. [Verdict.Acknowledge] identifies those.
 //
 // A context that ends before the effect begins leaves it alone. Afterwards it is the
-// effect's to heed; its end is recorded in any case, see [FinishTimeout]. A panic of the
-// effect gives the claim back, unless it is an error that wraps [ErrMaybeApplied], and
-// goes on.
+// effect's to heed; its end is recorded in any case, see [FinishTimeout].
+//
+// Do takes over an expired claim and applies the effect. If the effect then fails, the claim is kept until
+// its lease ends, so that the store still shows that an earlier attempt has an unknown outcome.
 func (g *Guard) Do(ctx context.Context, key Key, effect Effect) (Verdict, []byte, error) {
 	if err := CheckKey(key); err != nil {
 		return Wait, nil, err
@@ -199,9 +200,9 @@ func (g *Guard) Do(ctx context.Context, key Key, effect Effect) (Verdict, []byte
 	}
 	if err := g.mayBegin(ctx, claim, began); err != nil {
 		err = fmt.Errorf("apply %x: %w", shortKey(key), err)
-		return Wait, nil, errors.Join(err, g.release(context.WithoutCancel(ctx), key, claim.Token))
+		return Wait, nil, errors.Join(err, g.release(context.WithoutCancel(ctx), key, claim))
 	}
-	return g.apply(ctx, key, claim.Token, effect)
+	return g.apply(ctx, key, claim, effect)
 }
 
 // mayBegin tells whether the effect of a claim that was asked for at began may begin:
@@ -229,51 +230,46 @@ func (g *Guard) unprotected(ctx context.Context, key Key, effect Effect, down er
 	if err != nil {
 		return Wait, nil, errors.Join(fmt.Errorf("apply %x without a claim: %w", shortKey(key), err), down)
 	}
-	return Unprotected, result, fmt.Errorf("applied %x without a claim: %w", shortKey(key), down)
+	err = fmt.Errorf("applied %x without a claim: %w", shortKey(key), down)
+	return Unprotected, result, unrecorded{err}
 }
 
 // apply applies an effect under a claim. What follows the effect must reach the store
 // although the caller may be going: a record that is not written is an effect that is
 // repeated.
-func (g *Guard) apply(ctx context.Context, key Key, token Token, effect Effect) (Verdict, []byte, error) {
+func (g *Guard) apply(ctx context.Context, key Key, claim Claim, effect Effect) (Verdict, []byte, error) {
 	after := context.WithoutCancel(ctx)
-	returned := false
-	defer func() {
-		if returned {
-			return
-		}
-		failed := recover() // nil at the end of the goroutine
-		if err, is := failed.(error); !is || !errors.Is(err, ErrMaybeApplied) {
-			_ = g.release(after, key, token)
-		}
-		if failed != nil {
-			panic(failed)
-		}
-	}()
-	result, err := effect(ctx, token)
-	returned = true
+	result, err := effect(ctx, claim.Token)
 	if err != nil {
 		err = fmt.Errorf("apply %x: %w", shortKey(key), err)
-		if errors.Is(err, ErrMaybeApplied) {
+		if errors.Is(err, ErrMaybeApplied) || errors.Is(err, context.Canceled) || isTimeout(err) {
 			return Wait, nil, err
 		}
-		return Wait, nil, errors.Join(err, g.release(after, key, token))
+		return Wait, nil, errors.Join(err, g.release(after, key, claim))
 	}
 	kept, tooLong := result, error(nil)
 	if len(kept) > MaxResultBytes {
 		kept, tooLong = nil, fmt.Errorf("applied %x: its result of %d bytes is not kept, the longest is %d: keep a reference to it", shortKey(key), len(result), MaxResultBytes)
 	}
-	switch err := g.complete(after, key, token, kept); {
+	switch err := g.complete(after, key, claim.Token, kept); {
 	case errors.Is(err, ErrLost):
-		return Overtaken, result, fmt.Errorf("applied %x: %w", shortKey(key), err)
+		err = fmt.Errorf("applied %x: %w", shortKey(key), err)
+		return Overtaken, result, unrecorded{err}
 	case err != nil:
 		if g.inTx { // which has failed, and takes the effect back
 			return Wait, nil, fmt.Errorf("apply %x: %w: %w", shortKey(key), ErrStoreDown, err)
 		}
-		return Unprotected, result, fmt.Errorf("applied %x, which is not recorded: %w: %w", shortKey(key), ErrStoreDown, err)
+		err = fmt.Errorf("applied %x, which is not recorded: %w: %w", shortKey(key), ErrStoreDown, err)
+		return Unprotected, result, unrecorded{err}
 	}
 	return Applied, result, tooLong
 }
+
+// unrecorded is the error of an effect that was applied without a completion. It matches ErrMaybeApplied,
+// so an enclosing effect that returns it keeps its own claim.
+type unrecorded struct{ error }
+
+func (e unrecorded) Unwrap() []error { return []error{e.error, ErrMaybeApplied} }
 
 // FinishTimeout bounds the call to the store that follows an effect, which the caller's
 // context does not: the effect was applied, and a record that is not written is an
@@ -289,10 +285,13 @@ func (g *Guard) complete(ctx context.Context, key Key, token Token, result []byt
 // release gives a claim back. That somebody else has the key by now is no matter, and
 // within a transaction neither is an error: it has failed, and the rollback frees the
 // key.
-func (g *Guard) release(ctx context.Context, key Key, token Token) error {
+func (g *Guard) release(ctx context.Context, key Key, claim Claim) error {
+	if claim.TookOver {
+		return nil // This claim is the only evidence that the previous holder may have applied the effect.
+	}
 	ctx, cancel := context.WithTimeout(ctx, FinishTimeout)
 	defer cancel()
-	if err := g.store.Release(ctx, key, token, g.clock()); err != nil && !errors.Is(err, ErrLost) && !g.inTx {
+	if err := g.store.Release(ctx, key, claim.Token, g.clock()); err != nil && !errors.Is(err, ErrLost) && !g.inTx {
 		return fmt.Errorf("give the claim back, which now ends with its lease: %w", err)
 	}
 	return nil

@@ -350,44 +350,38 @@ func TestGuardFailedEffect(t *testing.T) {
 	}
 }
 
-// TestGuardPanic: a panic gives the claim back and is not swallowed.
-func TestGuardPanic(t *testing.T) {
-	guard := newGuard(t, newReference(t, dedup.Lifetimes{Lease: 5, TTL: 100}), dedup.FailClosed)
-	func() {
-		defer func() {
-			if r := recover(); r != "out of coffee" {
+// TestGuardKeepsUncertainClaim checks that the claim is kept whenever the effect may have been applied.
+func TestGuardKeepsUncertainClaim(t *testing.T) {
+	lifetimes := dedup.Lifetimes{Lease: 5, TTL: 100}
+	for name, effect := range map[string]func() error{
+		"panic":        func() error { panic("out of coffee") },
+		"Goexit":       func() error { runtime.Goexit(); return nil },
+		"timeout":      func() error { return fmt.Errorf("charge: %w", context.DeadlineExceeded) },
+		"cancellation": func() error { return context.Canceled },
+		"unrecorded step": func() error {
+			store := &flaky{Cache: newReference(t, lifetimes)}
+			step := applies(func() { store.down.Store(true) })
+			_, _, err := newGuard(t, store, dedup.FailClosed).Do(t.Context(), dedup.Key("p1/charge"), step)
+			return err
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			guard := newGuard(t, newReference(t, lifetimes), dedup.FailClosed)
+			recovered := make(chan any)
+			go func() {
+				defer func() { recovered <- recover() }()
+				_, _, _ = guard.Do(t.Context(), dedup.Key("p1"), func(context.Context, dedup.Token) ([]byte, error) {
+					return nil, effect()
+				})
+			}()
+			if r := <-recovered; (r == "out of coffee") != (name == "panic") {
 				t.Errorf("recovered %v", r)
 			}
-		}()
-		_, _, _ = guard.Do(t.Context(), dedup.Key("p1"), applies(func() { panic("out of coffee") }))
-	}()
-	guard.want("p1", dedup.Applied, applies(func() {}))
-}
-
-// TestGuardPanicMaybe: a panic that says that the effect may have been applied keeps the
-// claim, as the error does; the end of the goroutine gives it back.
-func TestGuardPanicMaybe(t *testing.T) {
-	guard := newGuard(t, newReference(t, dedup.Lifetimes{Lease: 5, TTL: 100}), dedup.FailClosed)
-	timeout := fmt.Errorf("no answer from the bank: %w", dedup.ErrMaybeApplied)
-	func() {
-		defer func() {
-			if r := recover(); r != timeout {
-				t.Errorf("recovered %v", r)
-			}
-		}()
-		_, _, _ = guard.Do(t.Context(), dedup.Key("p1"), applies(func() { panic(timeout) }))
-	}()
-	guard.want("p1", dedup.Wait, never(t))
-	guard.now = 6
-	guard.want("p1", dedup.Applied, applies(func() {}))
-
-	ended := make(chan struct{})
-	go func() {
-		defer close(ended)
-		_, _, _ = guard.Do(context.Background(), dedup.Key("p2"), applies(runtime.Goexit))
-	}()
-	<-ended
-	guard.want("p2", dedup.Applied, applies(func() {}))
+			guard.want("p1", dedup.Wait, never(t))
+			guard.now = 6
+			guard.want("p1", dedup.Applied, applies(func() {}))
+		})
+	}
 }
 
 // TestGuardLongResult: a result that is too long to keep does not make the effect
