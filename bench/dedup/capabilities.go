@@ -6,6 +6,7 @@ package dedup
 //	Lifetimes() Lifetimes   what the store was made with: two tiers compare theirs
 //	Transactional() bool    the store works within a transaction of the caller, and
 //	                        what it answers is true only if that commits
+//	Retention() Duration    how long no record can be lost: see [Guard.Retention]
 //	Unwrap() Store          a wrapper, which is looked through for the methods above
 type (
 	limited       interface{ Lifetimes() Lifetimes }

@@ -78,7 +78,7 @@ func (c *transfers) handle(ctx context.Context, p transfer) (acknowledge bool) {
 }
 
 // sweep gives the room of what is over back, until the context ends. The file of this
-// consumer keeps completions for ever, and loses claims that nobody finished.
+// consumer keeps completions and unfinished claims for ever, because it has no TTL.
 func (c *transfers) sweep(ctx context.Context, every time.Duration) {
 	ticker := time.NewTicker(every)
 	defer ticker.Stop()

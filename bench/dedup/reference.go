@@ -221,13 +221,13 @@ func (r *Reference) Len() int {
 	return len(r.records)
 }
 
-// Sweep drops expired records and returns how many there were.
+// Sweep drops the records that are [Lifetimes.Sweepable] and returns how many there were.
 func (r *Reference) Sweep(now Time) int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	before := len(r.records)
 	for key, record := range r.records {
-		if Expired(record.Expires, now) {
+		if r.lifetimes.Sweepable(record, now) {
 			delete(r.records, key)
 		}
 	}

@@ -152,6 +152,15 @@ func (l Lifetimes) TTLEnd(now Time) Time {
 	return now.Add(l.TTL)
 }
 
+// Sweepable reports whether a sweep may delete the record. An unfinished claim is kept for the TTL after
+// its lease ends, because its effect may have been applied.
+func (l Lifetimes) Sweepable(r Record, now Time) bool {
+	if r.Outcome == InProgress {
+		return Expired(l.TTLEnd(r.Expires), now)
+	}
+	return Expired(r.Expires, now)
+}
+
 // Expired tells whether a record is over: strictly after its last valid instant, so
 // that one written at w with lifetime d is valid at w+d and expired at w+d+1.
 func Expired(expires, now Time) bool { return now > expires }

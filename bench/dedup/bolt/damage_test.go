@@ -447,7 +447,8 @@ func TestDamagedRecord(t *testing.T) {
 	}
 	broken["key 20x"] = nil
 	var told []string
-	store = reopen(t, path, bolt.Options{Lifetimes: short, NoSync: true, Swept: func(key dedup.Key) { told = append(told, string(key)) }})
+	lifetimes := dedup.Lifetimes{Lease: 20, TTL: 1} // Only the old claims can be swept at 12.
+	store = reopen(t, path, bolt.Options{Lifetimes: lifetimes, NoSync: true, Swept: func(key dedup.Key) { told = append(told, string(key)) }})
 
 	for key := range broken {
 		_, err := store.Claim(ctx, dedup.Key(key), 1)
@@ -496,7 +497,7 @@ func TestDamagedRecord(t *testing.T) {
 	if walked != len(keys)+2 || walkErr == nil || !strings.Contains(walkErr.Error(), "6 records cannot be read") {
 		t.Errorf("%d keys and then %v, want %d and 6 that cannot be read", walked, walkErr, len(keys)+2)
 	}
-	n, err := store.Sweep(ctx, 11, 0)
+	n, err := store.Sweep(ctx, 12, 0)
 	want := len(keys) - 5 - 1 // and one is under another key
 	if n != want || len(told) != want || err == nil || !strings.Contains(err.Error(), "6 records cannot be read") {
 		t.Errorf("swept %d and told of %d: %v; want %d and 6 that cannot be read", n, len(told), err, want)

@@ -18,7 +18,7 @@ func TestFilterFollowsStore(t *testing.T) {
 		t.Fatal(err)
 	}
 	warm := filter.NewWarm(set)
-	store, path := create(t, bolt.Options{Lifetimes: dedup.Lifetimes{Lease: window}})
+	store, path := create(t, bolt.Options{Lifetimes: dedup.Lifetimes{Lease: 1, TTL: window - 1}})
 	keys := ids(total)
 	claim := func(store *bolt.Store, from int) {
 		t.Helper()
@@ -33,7 +33,7 @@ func TestFilterFollowsStore(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	store = reopen(t, path, bolt.Options{Lifetimes: dedup.Lifetimes{Lease: window}, NoSync: true, Swept: func(key dedup.Key) {
+	store = reopen(t, path, bolt.Options{Lifetimes: dedup.Lifetimes{Lease: 1, TTL: window - 1}, NoSync: true, Swept: func(key dedup.Key) {
 		if err := warm.Forget(key); err != nil {
 			t.Error(err)
 		}

@@ -2,9 +2,11 @@ package bolt
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"go.etcd.io/bbolt"
 
@@ -15,6 +17,15 @@ var errReadOnly = errors.New("the dedup store was opened to be read only: it can
 
 // Lifetimes returns those the store was opened with.
 func (s *Store) Lifetimes() dedup.Lifetimes { return s.lifetimes }
+
+// Retention returns the TTL, or [dedup.Forever] if there is none. See [dedup.Guard.Retention].
+// It returns 0 with NoSync, because a machine crash can then lose records.
+func (s *Store) Retention() time.Duration {
+	if s.db.NoSync {
+		return 0
+	}
+	return cmp.Or(s.lifetimes.TTL, dedup.Forever)
+}
 
 // Claim implements [dedup.Store]. It returns once the claim is on disk. A context
 // that ends before the claim is taken up leaves no claim behind; afterwards the

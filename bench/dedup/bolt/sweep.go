@@ -24,6 +24,7 @@ const (
 // and returns how many it deleted. It goes on where the sweep before it stopped, and
 // ends when it is back there. Claims go on meanwhile. A context that ends stops it
 // between transactions; what was deleted stays deleted.
+// An unfinished claim is kept for the TTL after its lease ends; see [dedup.Lifetimes.Sweepable].
 //
 // Records that cannot be read stay, and do not keep it from the others: their number
 // and the first of them are the error then.
@@ -52,7 +53,7 @@ func (s *Store) Sweep(ctx context.Context, now dedup.Time, limit int) (deleted i
 			switch {
 			case err != nil:
 				bad.add(key, err)
-			case dedup.Expired(r.Expires, now):
+			case s.lifetimes.Sweepable(r, now):
 				over = append(over, bytes.Clone(key))
 			}
 			return len(over) < batch
@@ -105,7 +106,7 @@ func (s *Store) deleteExpired(ctx context.Context, over []dedup.Key, now dedup.T
 	err := s.write(ctx, func(records *bbolt.Bucket) error {
 		for _, key := range over {
 			r, there, err := get(records, key)
-			if err != nil || !there || !dedup.Expired(r.Expires, now) {
+			if err != nil || !there || !s.lifetimes.Sweepable(r, now) {
 				continue // what became unreadable meanwhile is the next sweep's to report
 			}
 			if err := remove(records, key); err != nil {

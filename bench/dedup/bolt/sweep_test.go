@@ -112,7 +112,7 @@ func TestSweepLimitBelowZero(t *testing.T) {
 // TestSweepBesideClaims: a key that is claimed anew while the sweep runs stays, and
 // an abandoned claim is swept like a completion.
 func TestSweepBesideClaims(t *testing.T) {
-	store, _ := create(t, bolt.Options{Lifetimes: dedup.Lifetimes{Lease: 100, TTL: 100}})
+	store, _ := create(t, bolt.Options{Lifetimes: dedup.Lifetimes{Lease: 50, TTL: 50}})
 	keys := ids(4000)
 	claims := make([]dedup.Claim, len(keys))
 	if err := store.ClaimBatch(ctx, keys, 0, claims); err != nil {
@@ -156,7 +156,7 @@ func TestSweepStops(t *testing.T) {
 	cancelled, cancel := context.WithCancel(ctx)
 	swept := 0
 	store, _ := create(t, bolt.Options{
-		Lifetimes: dedup.Lifetimes{Lease: 10},
+		Lifetimes: dedup.Lifetimes{Lease: 5, TTL: 5},
 		Swept: func(dedup.Key) {
 			if swept++; swept == 600 {
 				cancel()
@@ -174,6 +174,25 @@ func TestSweepStops(t *testing.T) {
 	rest, err := store.Sweep(ctx, 11, 0)
 	if err != nil || n+rest != 3000 || store.Len() != 0 {
 		t.Errorf("swept %d and %d, %d left: %v", n, rest, store.Len(), err)
+	}
+}
+
+func TestSweepKeepsUnfinishedClaims(t *testing.T) {
+	for _, row := range []struct {
+		ttl  time.Duration
+		now  dedup.Time
+		kept bool
+	}{{100, 11, true}, {100, 110, true}, {100, 111, false}, {0, 1 << 60, true}} {
+		store, _ := create(t, bolt.Options{Lifetimes: dedup.Lifetimes{Lease: 10, TTL: row.ttl}})
+		if _, err := store.Claim(t.Context(), dedup.Key("k"), 0); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := store.Sweep(t.Context(), row.now, 0); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := store.Claim(t.Context(), dedup.Key("k"), row.now); err != nil || got.TookOver != row.kept {
+			t.Errorf("%+v: got %+v, %v", row, got, err)
+		}
 	}
 }
 
@@ -222,7 +241,7 @@ func BenchmarkFileSize(b *testing.B) {
 	b.Run("window=100000", func(b *testing.B) {
 		const window, batch = 100_000, 1000
 		for b.Loop() {
-			store, _ := create(b, bolt.Options{Lifetimes: dedup.Lifetimes{Lease: window}})
+			store, _ := create(b, bolt.Options{Lifetimes: dedup.Lifetimes{Lease: 1, TTL: window - 1}})
 			keys := ids(3 * window)
 			claims := make([]dedup.Claim, batch)
 			for i := 0; i < len(keys); i += batch {

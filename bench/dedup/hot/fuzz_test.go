@@ -101,7 +101,13 @@ func (p *pair) play(op, n, step byte) {
 		case op < 128:
 			p.table.Sweep(p.now)
 			p.reference.Sweep(p.now)
-			if got, want := p.table.Len(), p.reference.Len(); got != want {
+			want := 0 // The reference also keeps expired claims, so count its live records.
+			for i := range 256 {
+				if _, ok, _ := p.reference.Peek(ctx, key(i), p.now); ok {
+					want++
+				}
+			}
+			if got := p.table.Len(); got != want {
 				p.t.Fatalf("at %d: %d records after a sweep, want %d", p.now, got, want)
 			}
 		default:

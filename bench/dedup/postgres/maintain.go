@@ -42,6 +42,7 @@ const sweepMax = 10_000
 // first, and returns how many it deleted. Each transaction deletes 10,000 at most, so
 // that it is short; a context that ends stops the sweep between two, and what was deleted
 // stays deleted. Several processes may sweep at once.
+// An unfinished claim is kept for the TTL after its lease ends; see [dedup.Lifetimes.Sweepable].
 //
 // The space is used again after the next vacuum. A table that is swept each hour
 // holds up to an hour's records more than those alive.
@@ -54,7 +55,7 @@ func (s *Store) Sweep(ctx context.Context, now dedup.Time, limit int) (deleted i
 		if limit > 0 {
 			batch = min(batch, limit-deleted)
 		}
-		tag, err := s.db.Exec(ctx, s.sql.sweep, int64(batch), s.clock(now))
+		tag, err := s.db.Exec(ctx, s.sql.sweep, int64(batch), s.clock(now), int64(s.Retention()))
 		if err != nil {
 			return deleted, s.explain("sweep", err)
 		}

@@ -173,13 +173,14 @@ WITH {clock}
 SELECT t.done, t.token, t.expires, t.result FROM {table} AS t
 WHERE t.key = $1::bytea AND t.expires >= (SELECT now FROM clock)`
 
-// sweepSQL; $1 is the size of a batch. The literal bound lets the partial index
+// sweepSQL; $1 is the size of a batch, $3 the retention. The literal bound lets the partial index
 // serve. A row that is being claimed is skipped: it is not expired any more.
 const sweepSQL = `
 WITH {clock}
 DELETE FROM {table} WHERE ctid = ANY (ARRAY(
 	SELECT t.ctid FROM {table} AS t
 	WHERE t.expires < (SELECT now FROM clock) AND t.expires < {max}
+		AND (t.done OR t.expires < (SELECT now FROM clock) - $3::bigint)
 	ORDER BY t.expires LIMIT $1::bigint
 	FOR UPDATE SKIP LOCKED
 ))`

@@ -2,12 +2,14 @@ package postgres
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"math"
 	"slices"
 	"sort"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
@@ -96,6 +98,10 @@ func (s *Store) Transactional() bool {
 
 // Lifetimes returns those the store was made with.
 func (s *Store) Lifetimes() dedup.Lifetimes { return s.lifetimes }
+
+// Retention returns the TTL, or [dedup.Forever] if there is none. See [dedup.Guard.Retention].
+// It assumes that the server does not lose committed transactions.
+func (s *Store) Retention() time.Duration { return cmp.Or(s.lifetimes.TTL, dedup.Forever) }
 
 // Claim implements [dedup.Store].
 func (s *Store) Claim(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {

@@ -3,6 +3,7 @@ package postgres_test
 import (
 	"context"
 	"testing"
+	"time"
 
 	"github.com/keyspread/keyspread/bench/dedup"
 )
@@ -27,5 +28,24 @@ func TestSweepLimit(t *testing.T) {
 	cancel()
 	if n, err := store.Sweep(stopped, rows+1, 0); n != 0 || err == nil {
 		t.Errorf("stopped: %d, %v", n, err)
+	}
+}
+
+func TestSweepKeepsUnfinishedClaims(t *testing.T) {
+	for _, row := range []struct {
+		ttl  time.Duration
+		now  dedup.Time
+		kept bool
+	}{{100, 11, true}, {100, 110, true}, {100, 111, false}, {0, 1 << 60, true}} {
+		store, _ := open(t, dedup.Lifetimes{Lease: 10, TTL: row.ttl})
+		if _, err := store.Claim(t.Context(), dedup.Key("k"), 0); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := store.Sweep(t.Context(), row.now, 0); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := store.Claim(t.Context(), dedup.Key("k"), row.now); err != nil || got.TookOver != row.kept {
+			t.Errorf("%+v: got %+v, %v", row, got, err)
+		}
 	}
 }

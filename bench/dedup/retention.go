@@ -1,0 +1,39 @@
+package dedup
+
+import (
+	"math"
+	"time"
+)
+
+// Forever is the retention of a durable store without a TTL.
+const Forever time.Duration = math.MaxInt64
+
+// Retention returns how long the store is certain to keep evidence of an effect that the guard may have
+// applied. During that time a claim of the key is refused or has TookOver set. Afterwards a missing record
+// proves nothing.
+//
+// A store declares its retention with a method Retention() time.Duration, as the bolt and postgres stores
+// do. The result is 0 for other stores: in-memory stores lose records in a restart, and Redis deletes
+// expired claims. It is also 0 under [FailOpen], which applies effects without a record.
+func (g *Guard) Retention() time.Duration {
+	if g.whenDown == FailOpen {
+		return 0
+	}
+	return retention(g.store)
+}
+
+// Retention returns the retention of the durable tier; see [Guard.Retention]. It returns 0 with
+// [ClaimsHot] or [FailOpen], because the durable tier then does not see every claim.
+func (t *TwoTier) Retention() time.Duration {
+	if t.options.Claims == ClaimsHot || t.options.WhenDown == FailOpen {
+		return 0
+	}
+	return retention(t.durableTier.store)
+}
+
+func retention(store Store) time.Duration {
+	if s, ok := capability[interface{ Retention() time.Duration }](store); ok {
+		return s.Retention()
+	}
+	return 0
+}
