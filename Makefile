@@ -68,6 +68,7 @@ test-long: ## what takes longer: race detector, queues with 10 M records, 500 ki
 	KEYSPREAD_LONG=1 $(GO) test -run 'TestStore' ./bench/dedup/redis ./bench/dedup/postgres
 	KEYSPREAD_LONG=1 $(GO) test -run 'TestKills|TestOutage|TestTwoTierChaos$$' -count 1 -v -timeout 10m ./bench/dedup
 	KEYSPREAD_LONG=1 $(GO) test -run 'TestKilledWriter' -count 1 -v -timeout 10m ./bench/deadletter
+	$(GO) test -run 'TestReplaySafety' ./bench/deadletter -rapid.checks 2000
 	$(GO) test -tags purego ./partition/... ./bench/workload
 	GOOS=windows GOARCH=386 $(GO) vet ./... # neither Unix, nor 64 bits, nor our assembly
 	GOOS=darwin GOARCH=arm64 $(GO) vet ./bench/dedup/service # Unix, but not Linux

@@ -14,6 +14,15 @@
 // that there are, as data: [Order.Edges] and [Order.Extensions]. A [Replayer] does both
 // checks, the second by a claim in the store that the consumer claims with.
 //
+// A missing dedup record proves that an effect was not applied only if the store cannot have forgotten
+// one. The message must be within the retention (see Origin and Retention of [Failure]), and no earlier
+// claim may have an unknown outcome. Otherwise the record is archived as [Unsafe], whoever approved it.
+// No policy selects such a record. A person asks the receiver and calls [Replayer.ReplayUnsafe] or
+// [Queue.ConfirmApplied].
+//
+// The proof assumes that all consumers and sweepers of the store use the same TTL and failure policy,
+// and that the store was not replaced or restored from a backup.
+//
 // What is worth knowing before production:
 //
 //   - Each call of [Queue.Move] waits for the disk. Quarantine what failed of a poll in one
@@ -22,7 +31,7 @@
 //   - A journal belongs to one process at a time, and only grows. All its records are in
 //     memory, some hundred bytes each. Begin a new one once all are final.
 //   - A crash between an effect and its last step leaves the record where it was. The next
-//     replay finds the effect in the store and archives the record as [AlreadyDone].
+//     replay archives it as [AlreadyDone] if the completion was stored, and otherwise as [Unsafe].
 //   - The chain of hashes shows changes to everybody who has an old end of it. Who can
 //     write the file can write all of it anew: keep [Tail].Chain elsewhere.
 //

@@ -3,6 +3,7 @@ package deadletter
 import (
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/keyspread/keyspread/bench/dedup"
 )
@@ -32,9 +33,17 @@ type Failure struct {
 	Class   Class  `json:"class"`             // required: a policy and a person decide by it
 	Service string `json:"service,omitempty"` // that failed, such as payments
 	Error   string `json:"error,omitempty"`   // as it was raised
-	Origin  Time   `json:"-"`                 // when the message was first sent; 0 if unknown
 	Parent  string `json:"parent,omitempty"`  // the record whose replay failed, if this one comes from that
 	Message string `json:"message,omitempty"` // where the message is, unless the record's ID says it
+
+	// Origin is the earliest time at which the effect could have been applied: when the first message
+	// with this dedup key was produced. Use the creation time of the event, minus any clock skew, and not
+	// the timestamp of a retry. It is 0 if unknown.
+	Origin Time `json:"-"`
+	// Retention is the [dedup.Guard.Retention] of the consumer. Later than Origin plus Retention, a
+	// message without a dedup record is [Unsafe]. The journal stores the value because raising the TTL
+	// afterwards does not restore deleted records.
+	Retention time.Duration `json:"retentionNanos,omitempty"`
 }
 
 // A Check is what one of the two checks found.
@@ -59,7 +68,8 @@ const (
 	AlreadyDone
 	// Incompatible: the present schema cannot take it. The note says what to do by hand.
 	Incompatible
-	// Unsafe: its effect may have been applied, and nobody can tell.
+	// Unsafe: its effect may have been applied. A person decides with [Replayer.ReplayUnsafe],
+	// [Replayer.ResendUnsafe] or [Queue.ConfirmApplied].
 	Unsafe
 	// PastRetention: nobody decided in time.
 	PastRetention

@@ -11,6 +11,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/deadletter"
 	"github.com/keyspread/keyspread/bench/dedup"
+	"github.com/keyspread/keyspread/bench/dedup/bolt"
 )
 
 // A payment is a message of the topic. Version 1 had no currency.
@@ -18,6 +19,7 @@ type payment struct {
 	ID      string
 	Version int
 	Amount  string
+	Created deadletter.Time
 }
 
 // A payments consumer charges each payment once. What fails goes to the dead-letter queue,
@@ -31,7 +33,8 @@ type payments struct {
 	provider func(amount string) error
 }
 
-var errDown = errors.New("the payment provider does not answer")
+// errDown means that nothing was charged. An error that leaves this open must wrap dedup.ErrMaybeApplied.
+var errDown = errors.New("the payment provider refuses connections")
 
 var classes = deadletter.Classifier{{Err: errDown, Class: deadletter.DependencyDown}}
 
@@ -67,6 +70,7 @@ func (c *payments) consume(ctx context.Context, place string, p payment) error {
 	}
 	err = c.queue.Move(deadletter.Arrival(place, c.clock(), "payments consumer", deadletter.Failure{
 		Class: classes.Classify(err), Service: "payments", Error: err.Error(),
+		Origin: p.Created, Retention: c.guard.Retention(),
 	}))
 	if errors.Is(err, deadletter.ErrKnown) { // delivered again before it was acknowledged
 		return nil
@@ -105,10 +109,12 @@ func outageOfPayments(journal string) error {
 	ctx := context.Background()
 	now := time.Date(2026, 3, 1, 10, 0, 0, 0, time.UTC) // dedup.Now in production
 	clock := func() deadletter.Time { return deadletter.Time(now.UnixNano()) }
-	claims, err := dedup.NewReference(dedup.Lifetimes{Lease: time.Minute}) // a durable store in production
+	lifetimes := dedup.Lifetimes{Lease: time.Minute, TTL: 24 * time.Hour}
+	claims, err := bolt.Open(filepath.Join(filepath.Dir(journal), "claims.db"), bolt.Options{Lifetimes: lifetimes})
 	if err != nil {
 		return err
 	}
+	defer claims.Close()
 	c, err := openPayments(journal, claims, clock)
 	if err != nil {
 		return err
@@ -116,7 +122,10 @@ func outageOfPayments(journal string) error {
 	defer c.queue.Close()
 
 	c.provider = func(string) error { return errDown }
-	batch := []payment{{"p-1", 2, "EUR 12"}, {"p-2", 2, "EUR 7"}, {"p-3", 1, "30"}, {"p-4", 2, "USD 5"}}
+	batch := []payment{
+		{"p-1", 2, "EUR 12", clock()}, {"p-2", 2, "EUR 7", clock()},
+		{"p-3", 1, "30", clock()}, {"p-4", 2, "USD 5", clock()},
+	}
 	for i, p := range batch {
 		now = now.Add(time.Minute)
 		if err := c.consume(ctx, fmt.Sprintf("payments.dlt/0/%d", i), p); err != nil {
@@ -141,7 +150,8 @@ func outageOfPayments(journal string) error {
 	for i, place := range approved {
 		now = now.Add(time.Second)
 		disposition, err := c.redrive(ctx, place, batch[i])
-		if err != nil {
+		// Unsafe and incompatible records are archived for a person, so the others can continue.
+		if err != nil && !errors.Is(err, deadletter.ErrUnsafe) && !errors.Is(err, deadletter.ErrIncompatible) {
 			return err
 		}
 		fmt.Printf("%s: %s\n", place, disposition)

@@ -10,12 +10,14 @@ import (
 type finish struct {
 	replayer *Replayer
 	record   *Record
-	fit      Fit    // what the schema check found
-	free     string // what the idempotency check found, if it passed
+	fit      Fit       // what the schema check found
+	free     string    // what the idempotency check found, if it passed
+	decision *Decision // nil unless a person replays an unsafe record
+	reason   string    // why the replay was allowed
 }
 
 func (f *finish) incompatible() (Disposition, error) {
-	return f.write(Entry{
+	return f.unprocessed(ErrIncompatible, Entry{
 		Disposition: Incompatible, Reason: "the present schema cannot take it", Note: "to be handled by hand: " + f.fit.Found,
 		Check: &Check{Of: SchemaCheck, Found: f.fit.Found},
 	})
@@ -28,16 +30,39 @@ func (f *finish) alreadyDone() (Disposition, error) {
 	})
 }
 
-func (f *finish) unsafe() (Disposition, error) {
-	return f.write(Entry{
-		Disposition: Unsafe, Reason: "its effect may have been applied", Note: "to be handled by hand: ask the receiver whether it was",
-		Check: &Check{Of: IdempotencyCheck, Found: "an earlier claim ended without a word"},
+func (f *finish) unsafe(why string) (Disposition, error) {
+	return f.unprocessed(ErrUnsafe, Entry{
+		Disposition: Unsafe, Reason: why, Note: "ask the receiver whether the effect was applied",
+		Check: &Check{Of: IdempotencyCheck, Found: why},
 	})
+}
+
+// unprocessed archives the record and returns an error, so that the caller cannot mistake it for success.
+func (f *finish) unprocessed(kind error, last Entry) (Disposition, error) {
+	disposition, err := f.write(last)
+	if err != nil {
+		return 0, err
+	}
+	return disposition, fmt.Errorf("record %q: %w: %s", f.record.ID, kind, last.Check.Found)
+}
+
+// reopen journals the decision about an unsafe record, unless there is none or it is journaled already.
+func (f *finish) reopen() error {
+	if f.record.State != Archived {
+		return nil
+	}
+	queue := f.replayer.queue
+	first, _ := queue.order.Checks()
+	err := queue.decide(f.record.ID, *f.decision, f.replayer.o.Clock(), Entry{To: first, ApprovedBy: f.decision.By})
+	if err == nil {
+		f.record.State = first
+	}
+	return err
 }
 
 // replayed ends a record that was handled again; wrong is what went wrong besides.
 func (f *finish) replayed(wrong error) (Disposition, error) {
-	last := Entry{Disposition: Reprocessed, Reason: "both checks passed"}
+	last := Entry{Disposition: Reprocessed, Reason: f.reason}
 	if f.fit.Converted > 0 {
 		last.Disposition = Transformed
 	}
@@ -58,13 +83,16 @@ func (f *finish) bounced(why error) (Disposition, error) {
 	}
 	next := Arrival(fmt.Sprintf("%s~%d", failure.Message, r.Replays+1), 0, f.replayer.o.Actor, failure)
 	next.Reason = "its replay failed"
-	disposition, err := f.write(Entry{Disposition: Bounced, Reason: "both checks passed, and it failed again"}, next)
+	disposition, err := f.write(Entry{Disposition: Bounced, Reason: f.reason + ", and it failed again"}, next)
 	return disposition, errors.Join(why, err)
 }
 
 // write takes the record through the checks that passed to its last step, and what comes
 // after that.
 func (f *finish) write(last Entry, more ...Entry) (Disposition, error) {
+	if err := f.reopen(); err != nil {
+		return 0, err
+	}
 	found := map[State]string{SchemaCheck: f.fit.Found, IdempotencyCheck: f.free}
 	first, second := f.replayer.queue.order.Checks()
 	at := f.record.State

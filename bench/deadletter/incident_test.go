@@ -82,7 +82,7 @@ func (in incident) run(t *testing.T) tally {
 	var ids []string
 	for i := range messages {
 		ids = append(ids, name(i))
-		move(t, queue, deadletter.Arrival(name(i), 1, "consumer", deadletter.Failure{Class: deadletter.DependencyDown}))
+		move(t, queue, deadletter.Arrival(name(i), 1, "consumer", providerDown))
 	}
 	if err := queue.Approve(ids, "on-call", "the provider is back", 2); err != nil {
 		t.Fatal(err)
@@ -97,7 +97,7 @@ func (in incident) run(t *testing.T) tally {
 		disposition, err := replayer.Replay(ctx, id, m, func(_ context.Context, payload []byte, _ dedup.Token) ([]byte, error) {
 			return charge(id, payload)
 		})
-		if err != nil && disposition != deadletter.Bounced {
+		if !errors.Is(err, errorOf[disposition]) && disposition != deadletter.Bounced {
 			t.Fatalf("%s: %v", id, err)
 		}
 		got.by[disposition]++
@@ -127,8 +127,23 @@ func newStore(t testing.TB) dedup.Store {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return store
+	return retaining{store, dedup.Forever}
 }
+
+// retaining declares a retention for a store that loses nothing during a test.
+type retaining struct {
+	dedup.Store
+	retention time.Duration
+}
+
+func (r retaining) Retention() time.Duration { return r.retention }
+
+// errorOf holds the errors that Replay returns for archived records.
+var errorOf = map[deadletter.Disposition]error{
+	deadletter.Unsafe: deadletter.ErrUnsafe, deadletter.Incompatible: deadletter.ErrIncompatible,
+}
+
+var providerDown = deadletter.Failure{Class: deadletter.DependencyDown, Service: "payments", Retention: dedup.Forever}
 
 func move(t testing.TB, queue *deadletter.Queue, entries ...deadletter.Entry) {
 	t.Helper()

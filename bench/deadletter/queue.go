@@ -111,6 +111,8 @@ func (b *batch) add(e Entry) error {
 			return e.refused(fmt.Errorf("%w: its parent %q was not replayed", ErrEvidence, r.Failure.Parent))
 		}
 		parent.Disposition = Bounced
+		r.Failure.Origin = parent.Failure.Origin
+		r.Failure.Retention = min(r.Failure.Retention, parent.Failure.Retention)
 		r.Quarantined, r.Replays = min(parent.Quarantined, r.Quarantined), parent.Replays+1
 	}
 	b.moved[e.ID] = r

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/keyspread/keyspread/bench/deadletter"
+	"github.com/keyspread/keyspread/bench/dedup"
 	"pgregory.net/rapid"
 )
 
@@ -18,6 +19,7 @@ func step(id string, from, to deadletter.State, order deadletter.Order) deadlett
 	first, _ := order.Checks()
 	if from == deadletter.Start {
 		e.Failure = &deadletter.Failure{Class: deadletter.DependencyDown, Service: "payments", Error: errProvider.Error(), Origin: 3}
+		e.Failure.Retention = dedup.Forever
 	}
 	if from == deadletter.UnderReview && to == first {
 		e.ApprovedBy = "on-call"
@@ -67,6 +69,7 @@ func TestStepsOfAQueue(t *testing.T) {
 				reach(t, queue, "a", from)
 				err := queue.Move(step("a", from, to, order))
 				drawn := slices.ContainsFunc(edges, func(e deadletter.Edge) bool { return e.From == from && e.To == to })
+				drawn = drawn && from != deadletter.Archived // Only unsafe records can be reopened.
 				if (err == nil) != drawn || err != nil && !errors.Is(err, deadletter.ErrNotAllowed) {
 					t.Errorf("%s: %s to %s: %v, drawn %v", order, from, to, err, drawn)
 				}

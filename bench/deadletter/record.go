@@ -27,13 +27,18 @@ type Record struct {
 func (r *Record) Passed(check State) bool { return check < End && r.passed[check] }
 
 // undecided tells whether nobody has approved the record, nor archived it.
-func (r *Record) undecided() bool { return r.State == Quarantined || r.State == UnderReview }
+func (r *Record) undecided() bool {
+	return r.ApprovedBy == "" && (r.State == Quarantined || r.State == UnderReview)
+}
 
 // step takes a record one step on, or says why not. It is the whole state machine:
 // [Queue.Move] and the reader of journals both go through it.
 func (o Order) step(r *Record, e Entry) error {
 	if e.From != r.State {
 		return fmt.Errorf("%w: it is in %s", ErrMoved, r.State)
+	}
+	if e.From == Archived && r.Disposition != Unsafe {
+		return fmt.Errorf("%w: %s is final", ErrNotAllowed, Archived)
 	}
 	if err := Allows(allowed[o], e.From, e.To); err != nil {
 		return err
@@ -43,6 +48,9 @@ func (o Order) step(r *Record, e Entry) error {
 	}
 	if e.From == Start {
 		r.ID, r.Failure, r.Quarantined = e.ID, *e.Failure, e.Time
+	}
+	if e.From == Archived {
+		clear(r.passed[:])
 	}
 	if e.ApprovedBy != "" {
 		r.ApprovedBy = e.ApprovedBy

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"time"
 
 	"github.com/keyspread/keyspread/bench/dedup"
 )
@@ -27,6 +28,8 @@ type Replayer struct {
 	store dedup.Store
 	o     ReplayerOptions
 
+	retention time.Duration // of the store
+
 	mu   sync.Mutex
 	busy map[string]bool // records that are being replayed
 }
@@ -38,10 +41,8 @@ type ReplayerOptions struct {
 	Clock      func() Time // of the store: [dedup.Now] in programs
 	Classifier Classifier  // of failed replays; without one they are [Unclassified]
 
-	// RepeatsAreSafe says that the receiver of the effects drops one whose key it has had.
-	// Without it a message whose effect may have been applied, since its consumer crashed
-	// or got no answer ([dedup.ErrMaybeApplied]), is archived as [Unsafe] for a person to
-	// look after. Stores that forget expired claims cannot tell: see [dedup.Claim].
+	// RepeatsAreSafe declares that the effect is idempotent, however late it is repeated. No record is
+	// then archived as [Unsafe]. Do not set it if the receiver's idempotency keys expire.
 	RepeatsAreSafe bool
 }
 
@@ -55,10 +56,14 @@ func NewReplayer(queue *Queue, store dedup.Store, o ReplayerOptions) (*Replayer,
 	case o.Schemas == nil || len(o.Schemas.Versions) == 0:
 		return nil, errors.New("replayer: no schema: give its versions, at least one")
 	}
-	if _, err := dedup.NewGuard(store, dedup.FailClosed, o.Clock); err != nil {
+	guard, err := dedup.NewGuard(store, dedup.FailClosed, o.Clock)
+	if err != nil {
 		return nil, fmt.Errorf("replayer: %w", err)
 	}
-	return &Replayer{queue: queue, store: store, o: o, busy: map[string]bool{}}, nil
+	if guard.Transactional() {
+		return nil, errors.New("replayer: a rollback would undo journaled replays: pass the store without InTx")
+	}
+	return &Replayer{queue: queue, store: store, o: o, retention: guard.Retention(), busy: map[string]bool{}}, nil
 }
 
 var (
@@ -67,6 +72,10 @@ var (
 	// ErrBusy: somebody else has the claim of the message, or replays the record. Try
 	// again when the lease is over.
 	ErrBusy = errors.New("somebody else is at it")
+	// ErrUnsafe means that the record was archived as [Unsafe] and needs a person's decision.
+	ErrUnsafe = errors.New("the replay is unsafe and needs a person's decision")
+	// ErrIncompatible means that the record was archived as [Incompatible].
+	ErrIncompatible = errors.New("the message is incompatible with the current schema")
 )
 
 // A Handler is how the consumer handles a message, see [dedup.Effect].
@@ -76,59 +85,82 @@ type Handler func(ctx context.Context, payload []byte, token dedup.Token) (resul
 // fails the message has bounced: the record is final, and a new one, which names it as its
 // parent, waits for the next fix.
 //
-// An error without a disposition leaves the record where it is: try again. With one it
-// says what else went wrong: why the message bounced, or that its effect is not recorded.
+// A nil error means that the effect was applied, now or earlier. An error without a disposition leaves
+// the record unfinished: try again. With a disposition the error is [ErrUnsafe], [ErrIncompatible], the
+// handler's error, or a failure to record the applied effect.
 func (p *Replayer) Replay(ctx context.Context, id string, m Message, handle Handler) (Disposition, error) {
-	return p.replay(id, m, func(fit Fit) outcome {
+	return p.replay(id, m, nil, p.handling(ctx, m.Key, handle))
+}
+
+func (p *Replayer) handling(ctx context.Context, key dedup.Key, handle Handler) func(*finish) outcome {
+	return func(f *finish) outcome {
 		var found outcome
-		found.verdict, found.err = p.claim(ctx, m.Key, fit, func(ctx context.Context, token dedup.Token) ([]byte, error) {
-			found.free = fmt.Sprintf("not applied yet, claimed with token %d", token)
-			result, err := handle(ctx, fit.Payload, token)
+		found.verdict, found.err = p.claim(ctx, key, f, func(ctx context.Context, token dedup.Token) ([]byte, error) {
+			f.free += fmt.Sprintf(", claimed with token %d", token)
+			result, err := handle(ctx, f.fit.Payload, token)
 			if err != nil && ctx.Err() == nil {
 				found.bounced = err
 			}
 			return result, err
 		})
 		return found
-	})
+	}
 }
+
+// A Sender produces a message to its original topic.
+type Sender func(ctx context.Context, payload []byte) error
 
 // Resend sends a message to its topic again, unless a check says no. The consumer there
 // claims it, so the claim of the check is given back before. If it fails there it comes
 // back as a record whose [Failure] names this one as its parent. Errors are as those of
-// Replay.
-func (p *Replayer) Resend(ctx context.Context, id string, m Message, send func(ctx context.Context, payload []byte) error) (Disposition, error) {
-	return p.replay(id, m, func(fit Fit) outcome {
-		verdict, err := p.claim(ctx, m.Key, fit, func(context.Context, dedup.Token) ([]byte, error) { return nil, errFree })
+// Replay, except that a nil error means that the message was sent or already applied.
+func (p *Replayer) Resend(ctx context.Context, id string, m Message, send Sender) (Disposition, error) {
+	return p.replay(id, m, nil, p.sending(ctx, m.Key, send))
+}
+
+func (p *Replayer) sending(ctx context.Context, key dedup.Key, send Sender) func(*finish) outcome {
+	return func(f *finish) outcome {
+		verdict, err := p.claim(ctx, key, f, func(context.Context, dedup.Token) ([]byte, error) { return nil, errFree })
 		if errors.Is(err, errFree) {
-			if err = send(ctx, fit.Payload); err == nil {
+			if err = send(ctx, f.fit.Payload); err == nil {
 				verdict = dedup.Applied
 			}
 		}
-		return outcome{verdict: verdict, free: "not applied yet", err: err}
-	})
+		return outcome{verdict: verdict, err: err}
+	}
 }
 
 // What a claim ends with that is not used for an effect.
 var (
-	errUnfit  = errors.New("the schema check has not passed")
-	errUnsafe = fmt.Errorf("an earlier claim ended without a word: %w", dedup.ErrMaybeApplied) // which keeps the claim
-	errFree   = errors.New("the key is free")
+	errUnfit = errors.New("the schema check has not passed")
+	errFree  = errors.New("the key is free")
 )
 
 // claim is the idempotency check, and what is done under its claim if both checks pass.
-func (p *Replayer) claim(ctx context.Context, key dedup.Key, fit Fit, effect dedup.Effect) (dedup.Verdict, error) {
+func (p *Replayer) claim(ctx context.Context, key dedup.Key, f *finish, effect dedup.Effect) (dedup.Verdict, error) {
 	store := &witness{Store: p.store}
 	guard, err := dedup.NewGuard(store, dedup.FailClosed, p.o.Clock) // a replay can wait
 	if err != nil {
 		return dedup.Wait, err
 	}
 	verdict, _, err := guard.Do(ctx, key, func(ctx context.Context, token dedup.Token) ([]byte, error) {
-		switch {
-		case store.tookOver && !p.o.RepeatsAreSafe:
-			return nil, errUnsafe
-		case !fit.Fits:
+		switch doubt := p.provenAbsent(f.record, store.tookOver); {
+		case f.decision != nil:
+			f.reason = f.decision.By + " confirmed that the effect was not applied"
+			f.free = f.reason
+		case doubt == nil:
+			f.reason, f.free = "both checks passed", "not applied yet"
+		case p.o.RepeatsAreSafe:
+			f.reason = "the effect is declared idempotent"
+			f.free = doubt.Error() + ", but " + f.reason
+		default:
+			return nil, doubt
+		}
+		if !f.fit.Fits {
 			return nil, errUnfit
+		}
+		if err := f.reopen(); err != nil {
+			return nil, err
 		}
 		return effect(ctx, token)
 	})
@@ -153,13 +185,12 @@ func (w *witness) Unwrap() dedup.Store { return w.Store }
 // An outcome is what the idempotency check, and what followed under its claim, came to.
 type outcome struct {
 	verdict dedup.Verdict
-	free    string // what the check found, if it passed
-	bounced error  // why the handler failed
+	bounced error // why the handler failed
 	err     error
 }
 
 // replay checks and applies, and writes all steps of the record at once.
-func (p *Replayer) replay(id string, m Message, apply func(Fit) outcome) (Disposition, error) {
+func (p *Replayer) replay(id string, m Message, d *Decision, apply func(*finish) outcome) (Disposition, error) {
 	if !p.begin(id) {
 		return 0, fmt.Errorf("record %q: %w", id, ErrBusy)
 	}
@@ -168,23 +199,29 @@ func (p *Replayer) replay(id string, m Message, apply func(Fit) outcome) (Dispos
 	switch {
 	case !ok:
 		return 0, fmt.Errorf("record %q: %w", id, ErrUnknown)
+	case d != nil:
+		if r.Disposition != Unsafe {
+			return 0, fmt.Errorf("record %q: %w: it is not archived as unsafe", id, ErrMoved)
+		}
+		if d.By == "" || d.Reason == "" {
+			return 0, fmt.Errorf("record %q: %w: set By and Reason of the decision", id, ErrEvidence)
+		}
 	case r.State.Final():
 		return 0, fmt.Errorf("record %q: %w: it is %s", id, ErrMoved, r.State)
 	case r.State != SchemaCheck && r.State != IdempotencyCheck:
 		return 0, fmt.Errorf("record %q is %s: %w", id, r.State, ErrNotApproved)
 	}
-	f := finish{replayer: p, record: &r, fit: p.o.Schemas.Check(m.Version, m.Payload)}
+	f := finish{replayer: p, record: &r, decision: d, fit: p.o.Schemas.Check(m.Version, m.Payload)}
 	if !f.fit.Fits && p.queue.order == SchemaFirst {
 		return f.incompatible()
 	}
-	found := apply(f.fit)
-	f.free = found.free
+	found := apply(&f)
+	var doubt unsafeError
 	switch {
 	case errors.Is(found.err, errUnfit):
-		f.free = "not applied yet"
 		return f.incompatible()
-	case errors.Is(found.err, errUnsafe):
-		return f.unsafe()
+	case errors.As(found.err, &doubt):
+		return f.unsafe(doubt.Error())
 	case found.verdict == dedup.Skipped:
 		return f.alreadyDone()
 	case found.bounced != nil:

@@ -42,7 +42,7 @@ var oneVersion = &deadletter.Schemas{Versions: make([]deadletter.Version, 1)}
 // arrive puts a message into the queue and approves it.
 func (d *desk) arrive(t *testing.T, id string) deadletter.Message {
 	t.Helper()
-	move(t, d.queue, deadletter.Arrival(id, d.now, "consumer", deadletter.Failure{Class: deadletter.DependencyDown, Service: "payments"}))
+	move(t, d.queue, deadletter.Arrival(id, d.now, "consumer", providerDown))
 	if err := d.queue.Approve([]string{id}, "on-call", "the provider is back", d.now); err != nil {
 		t.Fatal(err)
 	}
@@ -128,7 +128,7 @@ func TestBounce(t *testing.T) {
 		}
 		next, ok := d.queue.Get("a~1")
 		if !ok || next.State != deadletter.Quarantined || next.Quarantined != 100 || next.Since != 200 || next.Replays != 1 ||
-			next.Failure != (deadletter.Failure{Class: deadletter.DependencyDown, Service: "payments", Error: errProvider.Error(), Parent: "a", Message: "a"}) {
+			next.Failure != (deadletter.Failure{Class: deadletter.DependencyDown, Service: "payments", Error: errProvider.Error(), Parent: "a", Message: "a", Retention: dedup.Forever}) {
 			t.Fatalf("%s: the next record is %+v", order, next)
 		}
 		policy := outage()
@@ -187,7 +187,7 @@ func TestConversion(t *testing.T) {
 				}
 				return nil, nil
 			})
-			if r, _ := d.queue.Get("a"); got != row.want || err != nil || !strings.Contains(r.Note, row.note) {
+			if r, _ := d.queue.Get("a"); got != row.want || !errors.Is(err, errorOf[got]) || !strings.Contains(r.Note, row.note) {
 				t.Errorf("%s: version %d of %q: %s, %v, note %q; want %s, %q", order, row.version, row.payload, got, err, r.Note, row.want, row.note)
 			}
 			if claim, err := d.claims.Claim(t.Context(), m.Key, d.now); err != nil || (claim.Outcome == dedup.Claimed) != (row.want == deadletter.Incompatible) {
@@ -260,7 +260,7 @@ func TestResume(t *testing.T) {
 					want = deadletter.AlreadyDone
 				}
 				calls := 0
-				if got, err := d.replayer.Replay(t.Context(), "a", m, count(&calls, nil)); got != want || err != nil || (calls == 1) != (want == deadletter.Reprocessed) {
+				if got, err := d.replayer.Replay(t.Context(), "a", m, count(&calls, nil)); got != want || !errors.Is(err, errorOf[got]) || (calls == 1) != (want == deadletter.Reprocessed) {
 					t.Errorf("%s, done %v, version %d: %s, %v, %d calls; want %s", order, done, version, got, err, calls, want)
 				}
 			}
@@ -397,7 +397,7 @@ func TestMaybeApplied(t *testing.T) {
 			if safe {
 				want = deadletter.Reprocessed
 			}
-			if got, err := replayer.Replay(t.Context(), "a~1", m, count(&calls, nil)); got != want || err != nil || (calls == 2) != safe {
+			if got, err := replayer.Replay(t.Context(), "a~1", m, count(&calls, nil)); got != want || !errors.Is(err, errorOf[got]) || (calls == 2) != safe {
 				t.Errorf("%s, safe %v: %s, %v, %d calls", order, safe, got, err, calls)
 			}
 		}
@@ -434,7 +434,7 @@ func TestNothingTwice(t *testing.T) {
 					places++
 					id = fmt.Sprintf("dlt/0/%d", places)
 					record[message] = id
-					move(t, d.queue, deadletter.Arrival(id, d.now, "consumer", deadletter.Failure{Class: deadletter.DependencyDown}))
+					move(t, d.queue, deadletter.Arrival(id, d.now, "consumer", providerDown))
 				}
 			case 1:
 				if d.state(id) == deadletter.Quarantined {

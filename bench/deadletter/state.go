@@ -41,7 +41,8 @@ var stateNames = [...]string{
 // String returns the name that journals have.
 func (s State) String() string { return nameOf(stateNames[:], int(s), "state") }
 
-// Final tells whether a record stays in the state for ever.
+// Final tells whether a record stays in the state for ever. The exception is an [Unsafe] record,
+// which a person can reopen.
 func (s State) Final() bool { return s == Replayed || s == Archived }
 
 // MarshalText implements encoding.TextMarshaler.
@@ -128,6 +129,7 @@ func (o Order) Extensions() []Edge {
 		{UnderReview, Archived, "refused, or past its retention"},
 		{SchemaCheck, afterSchema, "incompatible, and converted"},
 		{Start, Quarantined, "its replay failed: a new record that names its parent"},
+		{Archived, UnderReview, "unsafe, and a person decides"},
 	}
 }
 

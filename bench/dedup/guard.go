@@ -162,6 +162,10 @@ func NewGuard(store Store, whenDown WhenDown, clock func() Time) (*Guard, error)
 	return &Guard{store: store, whenDown: whenDown, clock: clock, inTx: inTx}, nil
 }
 
+// Transactional reports whether the store works in the caller's transaction. A verdict then holds only
+// after the commit.
+func (g *Guard) Transactional() bool { return g.inTx }
+
 // Now is the time of day of this machine.
 func Now() Time { return Time(time.Now().UnixNano()) }
 

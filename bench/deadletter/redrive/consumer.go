@@ -43,7 +43,15 @@ func (r *run) openConsumer() error {
 }
 
 // newStore returns a store of claims that forgets nothing.
-func newStore() (dedup.Store, error) { return dedup.NewReference(dedup.Lifetimes{Lease: time.Minute}) }
+func newStore() (dedup.Store, error) {
+	store, err := dedup.NewReference(dedup.Lifetimes{Lease: time.Minute})
+	return durable{store}, err
+}
+
+// durable models a durable store without a TTL. A simulation has no restarts that could lose records.
+type durable struct{ dedup.Store }
+
+func (durable) Retention() time.Duration { return dedup.Forever }
 
 func (r *run) clock() deadletter.Time { return clock(r.now) }
 

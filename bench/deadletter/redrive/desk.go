@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/deadletter"
+	"github.com/keyspread/keyspread/bench/dedup"
 )
 
 // A letter is one record of the queue.
@@ -99,7 +100,10 @@ func (r *run) quarantine(d delivery, why error) error {
 		r.desk.cause[m.key] = why
 	}
 	l := &letter{id: fmt.Sprint(d.message), message: d.message, since: r.now}
-	failure := deadletter.Failure{Class: r.consumer.classifier.Classify(why), Error: why.Error(), Origin: clock(int(m.tick))}
+	failure := deadletter.Failure{
+		Class: r.consumer.classifier.Classify(why), Error: why.Error(),
+		Origin: clock(int(m.tick)), Retention: dedup.Forever,
+	}
 	if i := slices.IndexFunc(r.consumer.failures, func(failure error) bool { return errors.Is(why, failure) }); i >= 0 {
 		failure.Service = r.Failures[i].Service
 	}
@@ -257,7 +261,7 @@ func (r *run) resend(l *letter) (bool, error) {
 		r.desk.open[m.key]++
 		return nil
 	})
-	if err != nil {
+	if err != nil && disposition != deadletter.Incompatible {
 		return false, err
 	}
 	switch disposition {

@@ -17,4 +17,6 @@
 //
 // Left out: rebalances, batches, the time that a check takes, and more than one consumer
 // for a partition. What a partition can handle is a number and never varies.
+//
+// The simulated dedup store has no TTL and consumers do not crash, so no replay is [deadletter.Unsafe].
 package redrive
