@@ -43,7 +43,7 @@ type Result struct {
 	UtilisationMax     float64  `json:"utilisationMax"` // of the busiest server within the run, 0…1
 	LoadMax            float64  `json:"loadMax"`        // work that the most loaded server is given / what it can do in the run, slow and stopped times counted; above 1 it cannot keep up
 
-	LagMax        int64   `json:"lagMax"`        // records of the worst partition at any sample
+	LagMax        int64   `json:"lagMax"`        // records of the worst partition at any time
 	AgeMaxSeconds float64 `json:"ageMaxSeconds"` // longest that a record, of the warm-up too, is there until it is done
 	DrainSeconds  float64 `json:"drainSeconds"`  // from the end of the run until the last record is done
 

@@ -170,7 +170,7 @@ func (c *cell) collect(duration int64) (list []sim.Observer, err error) {
 	}
 	c.latency = metrics.NewLatency(warmup)
 	c.loads = metrics.NewLoads(c.since, max(1, (duration+windowsPerRun-1)/windowsPerRun))
-	c.lag = metrics.NewLag(len(c.since), metrics.LagStep(duration), duration)
+	c.lag = metrics.NewLag(len(c.since), metrics.LagStep(duration), duration).LastArrival(duration)
 	if c.fair {
 		c.lag.AnyOrder()
 	}

@@ -1,6 +1,8 @@
 package metrics
 
 import (
+	"slices"
+
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -8,16 +10,16 @@ import (
 // those in work included, and how old the oldest of them is. It is an observer of
 // a simulation.
 //
-// What is done within the time between two samples is known when records arrive,
-// often long before; each slot keeps what a sample needs to know of it only for
-// the samples at which it differs, so that memory grows with the records that
-// wait, not with the time until they are done.
+// The maximum is exact: it is updated at every arrival. That takes 8 bytes for each
+// record that is waiting and will be done before the last arrival.
 type Lag struct {
 	step, end int64
 	slots     []slotLag
 	next      int64 // time of the next sample
 	samples   []LagSample
 	last      int64 // when the last record is done
+	horizon   int64 // no record arrives after it
+	peak      int64 // largest lag of a slot since the last sample
 	most      LagPeak
 	oldest    LagPeak
 
@@ -28,6 +30,7 @@ type Lag struct {
 type LagSample struct {
 	Time  int64 // ns since the start of the run
 	Worst int64 // records, of the slot with most
+	Peak  int64 // records, the largest lag of a slot from the previous sample to this one
 	Total int64 // records, of all slots
 	Age   int64 // ns since the oldest record of any slot arrived, 0 if nothing waits
 }
@@ -47,6 +50,24 @@ type slotLag struct {
 	aside   int64 // when the first one without a time arrived; unknown if there is none
 	heads   []head
 	taken   int // heads that samples are through with
+
+	done    []int64 // completion times of consecutive records, in ascending order
+	dropped int64   // number of records before done[0]
+}
+
+// exceeds reports whether more than n records are waiting. Records complete in order, so
+// only the one that arrived n records before the latest has to be checked.
+func (s *slotLag) exceeds(n, now int64) bool {
+	i := s.arrived - 1 - n - s.dropped
+	return i >= 0 && (i >= int64(len(s.done)) || s.done[i] > now)
+}
+
+// compact drops the records that are done by now and makes room for more.
+func (s *slotLag) compact(now int64) {
+	n, _ := slices.BinarySearch(s.done, now+1)
+	s.dropped += int64(n)
+	s.done = s.done[:copy(s.done, s.done[n:])]
+	s.done = slices.Grow(s.done, max(64, len(s.done)/8))
 }
 
 // A head is the record that is the first not done at some samples.
@@ -76,11 +97,25 @@ func LagStep(duration int64) int64 {
 // multiple of the step that makes no more than 10,000 samples: when arrivals have
 // ended lag only falls.
 func NewLag(slots int, step, duration int64) *Lag {
-	l := &Lag{step: step, end: duration, slots: make([]slotLag, slots), next: step}
+	l := &Lag{step: step, end: duration, slots: make([]slotLag, slots), next: step, horizon: unknown - 1}
 	for i := range l.slots {
 		l.slots[i].border, l.slots[i].aside = step, unknown
 	}
 	return l
+}
+
+// LastArrival promises that no record arrives after t, in ns, and returns l. This saves
+// memory when consumers are overloaded.
+func (l *Lag) LastArrival(t int64) *Lag {
+	l.horizon = t
+	return l
+}
+
+// raise records that the lag of a slot exceeds the peak since the last sample by one.
+func (l *Lag) raise(slot int32, now int64) {
+	if l.peak++; l.peak > l.most.Value {
+		l.most = LagPeak{l.peak, int(slot), now}
+	}
 }
 
 // Arrive implements the observer.
@@ -113,15 +148,26 @@ func (l *Lag) arrive(times []int64, slots []int32, done []int64) {
 		s.arrived++
 		end := done[i]
 		if l.unordered != nil {
-			if end > l.next {
-				l.unordered.arrive(slot, times[i], end)
+			if l.unordered.arrive(slot, times[i], end) > l.peak {
+				l.raise(slot, times[i])
 			}
-		} else if end > s.border {
-			if end == unknown {
-				s.aside = min(s.aside, times[i])
-				continue
+		} else {
+			if s.exceeds(l.peak, times[i]) {
+				l.raise(slot, times[i])
 			}
-			l.cross(s, times[i], end)
+			if end <= l.horizon {
+				if len(s.done) == cap(s.done) {
+					s.compact(times[i])
+				}
+				s.done = append(s.done, end)
+			}
+			if end > s.border {
+				if end == unknown {
+					s.aside = min(s.aside, times[i])
+					continue
+				}
+				l.cross(s, times[i], end)
+			}
 		}
 		if age := end - times[i]; age > oldest {
 			oldest = age
@@ -153,6 +199,9 @@ func (l *Lag) Settle(b *partition.Batch, slots []int32, _, done []int64) {
 		if done[i] == unknown {
 			s.aside = min(s.aside, b.Time[i])
 			continue
+		}
+		if done[i] <= l.horizon {
+			s.done = append(s.done, done[i])
 		}
 		if done[i] > s.border {
 			l.cross(s, b.Time[i], done[i])
@@ -187,7 +236,7 @@ func (l *Lag) Finish() {
 // sample takes the next sample, when all that has arrived by then is known.
 func (l *Lag) sample() {
 	now := l.next
-	sample := LagSample{Time: now}
+	sample := LagSample{Time: now, Peak: l.peak}
 	if l.unordered != nil {
 		sample.Age = now - l.unordered.advance(now)
 	}
@@ -210,10 +259,8 @@ func (l *Lag) sample() {
 		}
 		sample.Worst = max(sample.Worst, lag)
 		sample.Age = max(sample.Age, now-since)
-		if lag > l.most.Value {
-			l.most = LagPeak{lag, i, now}
-		}
 	}
+	l.peak = sample.Worst
 	l.samples = append(l.samples, sample)
 	l.next += l.step
 }
@@ -224,7 +271,7 @@ func (l *Lag) Step() int64 { return l.step }
 // Samples returns the samples in rising order of time.
 func (l *Lag) Samples() []LagSample { return l.samples }
 
-// Max returns the largest lag of a slot at any sample, in records.
+// Max returns the largest lag of a slot at any time, in records.
 func (l *Lag) Max() LagPeak { return l.most }
 
 // AgeMax returns the largest age in ns that a record reaches until it is done, and
@@ -244,17 +291,21 @@ type LagSpells struct {
 
 // Spells returns when more than so many records waited on the worst slot. A spell
 // begins at the first sample with more and ends at the first with no more than half
-// of that: what goes up and down around the limit is one spell.
+// of that: what goes up and down around the limit is one spell. A spell between two
+// samples lasts from one to the other.
 func (l *Lag) Spells(above int64) (s LagSpells) {
 	from, lags := int64(0), false
 	for _, sample := range l.samples {
-		switch {
-		case !lags && sample.Worst > above:
+		if !lags && sample.Peak > above {
 			lags, from = true, sample.Time
+			if sample.Worst <= above/2 {
+				from -= l.step
+			}
 			if s.Count++; s.Count == 1 {
 				s.From = from
 			}
-		case lags && sample.Worst <= above/2:
+		}
+		if lags && sample.Worst <= above/2 {
 			lags = false
 			s.Until = sample.Time
 			s.Total += sample.Time - from

@@ -3,7 +3,7 @@ package metrics
 import "container/heap"
 
 // unordered is what [Lag] knows of slots that do not do their records in the order in
-// which they arrive: each record that is not done at the next sample.
+// which they arrive: each record that is not done.
 type unordered struct {
 	waiting []int64     // records of each slot
 	pending completions // of them, by slot instead of entity
@@ -18,8 +18,9 @@ func (l *Lag) AnyOrder() *Lag {
 	return l
 }
 
-// arrive takes in a record that is there at the next sample.
-func (u *unordered) arrive(slot int32, time, done int64) {
+// arrive adds a record and returns the lag of its slot.
+func (u *unordered) arrive(slot int32, time, done int64) int64 {
+	u.advance(time)
 	u.waiting[slot]++
 	heap.Push(&u.pending, completion{done: done, entity: slot})
 	if u.taken > 64 && u.taken > len(u.oldest)/2 {
@@ -27,6 +28,7 @@ func (u *unordered) arrive(slot int32, time, done int64) {
 		u.taken = 0
 	}
 	u.oldest = append(u.oldest, head{until: done, time: time})
+	return u.waiting[slot]
 }
 
 // advance forgets what is done by a time, and returns when the oldest record arrived that

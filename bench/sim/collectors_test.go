@@ -23,7 +23,7 @@ func TestCollectorsAgainstReference(t *testing.T) {
 		step := rapid.Int64Range(1, 500).Draw(t, "step")
 		warmup := rapid.Int64Range(0, longest).Draw(t, "warmup")
 		order := metrics.NewOrder(3, n, split)
-		lag := metrics.NewLag(n, step, s.config.Duration)
+		lag := metrics.NewLag(n, step, s.config.Duration).LastArrival(slices.Max(s.batch.Time))
 		latency := metrics.NewLatency(warmup).WithWait()
 		loads := metrics.NewLoads(s.config.Since(), step)
 		changeover := metrics.NewChangeover(rapid.Int64Range(1, longest).Draw(t, "changeover"))
@@ -158,12 +158,19 @@ func checkLag(t *rapid.T, s *scenario, got *metrics.Lag) {
 		if at%got.Step() != 0 || at <= before || at-before > got.Step() && (before < s.config.Duration-got.Step() || last-s.config.Duration < 10_000*got.Step()) {
 			t.Fatalf("a sample at %d after that at %d, in steps of %d", at, before, got.Step())
 		}
+		peak, _, _ := lagAt(s.records, s.last.Slots(), before)
+		for _, r := range s.records {
+			if before < r.time && r.time <= at {
+				lag, _, _ := lagAt(s.records, s.last.Slots(), r.time)
+				peak = max(peak, lag)
+			}
+		}
 		before = at
 		worst, total, age := lagAt(s.records, s.last.Slots(), at)
-		if want := (metrics.LagSample{Time: at, Worst: worst, Total: total, Age: age}); sample != want {
+		if want := (metrics.LagSample{Time: at, Worst: worst, Peak: peak, Total: total, Age: age}); sample != want {
 			t.Fatalf("lag %+v, want %+v", sample, want)
 		}
-		most = max(most, worst)
+		most = max(most, peak)
 	}
 	for _, r := range s.records {
 		oldest = max(oldest, r.done-r.time)

@@ -49,5 +49,5 @@ func Example() {
 	}
 	worst := lag.Max()
 	fmt.Printf("partition %d: %d records behind after %v\n", worst.Slot, worst.Value, time.Duration(worst.Time))
-	// Output: partition 3: 6591 records behind after 40s
+	// Output: partition 3: 6592 records behind after 39.9965s
 }

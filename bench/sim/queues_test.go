@@ -262,8 +262,9 @@ func TestLagArithmetic(t *testing.T) {
 	if err := s.Finish(); err != nil {
 		t.Fatal(err)
 	}
-	if p := lag.Max(); p != (metrics.LagPeak{Value: 120_000, Time: 600 * second}) {
-		t.Errorf("largest lag %+v, want 120000 after 600 s", p)
+	// When record 719,996 arrives, 599,995 are done.
+	if p := lag.Max(); p != (metrics.LagPeak{Value: 120_001, Time: 719_995 * second / 1200}) {
+		t.Errorf("largest lag %+v, want 120001 just before 600 s", p)
 	}
 	// The oldest record is then one of the last that came at 1200/s.
 	if p := lag.AgeMax(); p.Time != 720*second || math.Abs(float64(p.Value)-120*second) > second/700 {
