@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math"
 
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -14,6 +15,10 @@ type gate struct {
 	*Admission
 	heldUp *heldUp
 	nobody int32 // tenant without a name, who has no quota
+
+	// missed is called for a record that does not enter within the run. It would have to
+	// wait for so many ns, or [metrics.Never].
+	missed func(tenant int32, sent, wait int64)
 
 	waiting lateRecords
 	next    int64 // when the first of them enters
@@ -47,6 +52,7 @@ func (g *gate) pass(b *partition.Batch, enter func(*partition.Batch)) {
 	enterUpTo := func(to int) {
 		if to > from {
 			g.part = b.Part(from, to)
+			g.part.Sent = g.part.Time
 			enter(&g.part)
 		}
 		from = to
@@ -79,14 +85,20 @@ func (g *gate) admit(b *partition.Batch, i int) (at int64, ok bool) {
 
 // holdUp keeps record i until it enters, if it does within the run.
 func (g *gate) holdUp(b *partition.Batch, i int, at int64, ok bool) {
-	if g.heldUp.count(b.Tenant[i], b.Time[i], at, ok) {
+	switch {
+	case g.heldUp.count(b.Tenant[i], b.Time[i], at, ok):
 		g.late++
 		if g.late == 1 {
 			one := b.Part(i, i+1)
 			g.one.set(&one)
+			g.one.Sent = make([]int64, 1)
 		}
 		heap.Push(&g.waiting, newLateRecord(b, i, at, g.late))
 		g.next = g.waiting[0].at
+	case ok:
+		g.missed(b.Tenant[i], b.Time[i], at-b.Time[i])
+	default:
+		g.missed(b.Tenant[i], b.Time[i], metrics.Never)
 	}
 }
 
@@ -108,8 +120,8 @@ func (g *gate) close(enter func(*partition.Batch)) { g.release(g.heldUp.end, ent
 
 // A lateRecord enters after it was sent.
 type lateRecord struct {
-	at     int64
-	number int64 // among late records, in the order in which they were sent
+	sent, at int64
+	number   int64 // among late records, in the order in which they were sent
 
 	slice                              int64
 	first                              int
@@ -124,7 +136,7 @@ func newLateRecord(b *partition.Batch, i int, at, number int64) *lateRecord {
 		return column[i]
 	}
 	return &lateRecord{
-		at: at, number: number, slice: b.Slice, first: b.First + i,
+		sent: b.Time[i], at: at, number: number, slice: b.Slice, first: b.First + i,
 		key: b.Key[i], entity: of(b.Entity), tenant: b.Tenant[i], bytes: of(b.Bytes), source: of(b.Source),
 	}
 }
@@ -137,6 +149,7 @@ func (r *lateRecord) fill(b *partition.Batch) {
 		}
 	}
 	b.Slice, b.First, b.Time[0], b.Key[0], b.Tenant[0] = r.slice, r.first, r.at, r.key, r.tenant
+	b.Sent[0] = r.sent
 	set(b.Entity, r.entity)
 	set(b.Bytes, r.bytes)
 	set(b.Source, r.source)

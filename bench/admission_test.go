@@ -2,6 +2,8 @@ package bench_test
 
 import (
 	"fmt"
+	"math"
+	"slices"
 	"strings"
 	"testing"
 
@@ -219,5 +221,47 @@ func TestThrottleWindow(t *testing.T) {
 	}
 	if *shorter.QuotaDelayMaxSeconds == *silent.QuotaDelayMaxSeconds {
 		t.Errorf("at most %g s whatever the window is", *silent.QuotaDelayMaxSeconds)
+	}
+}
+
+// Tenant x sends 100 records at once. At 1/s, record i enters the topic after i seconds.
+func TestLatencyIncludesThrottling(t *testing.T) {
+	send := func(ms int) []string {
+		switch {
+		case ms == 0:
+			return strings.Fields(strings.Repeat("a,x ", 100))
+		case ms%2000 == 0:
+			return []string{"b,y"}
+		}
+		return nil
+	}
+	for _, c := range []struct {
+		name, shared, more string
+		seconds            int
+		max                float64 // 0: null
+		breaches           int
+	}{
+		{"delayed", "quota: {rate: 1/s}", "", 200, 99.1, 0},
+		{"fair", "fair: true, quota: {rate: 1/s}", "", 200, 99.1, 0},
+		{"rebalance", "quota: {rate: 1/s}", ", changes: [{at: 90s, member: 0, stop: true, until: 150s, sessionTimeout: 20s}]", 200, 151, 0},
+		{"held", "quota: {rate: 1/s}", "", 10, 99, 3},
+		{"rejected", "quota: {rate: 1/s, over: reject}", "", 200, 0, 3},
+	} {
+		s := replay(t, c.seconds, send, fmt.Sprintf(`
+consumers: {members: 1, threads: per-partition, service: {rate: 10/s}%s}
+strategies: [shared: {%s}]
+victims: {of: ["y"]}
+assert: ["p99 <= 1h", "latencyMaxSeconds <= 1h", "tenantP99MaxSeconds <= 1h"]`, c.more, c.shared))
+		results := run(t, s, bench.RunOptions{})
+		r := results[0]
+		x := r.TenantLoads[slices.IndexFunc(r.TenantLoads, func(l bench.TenantLoad) bool { return l.Tenant == "x" })]
+		for _, got := range []*float64{r.LatencyMaxSeconds, x.LatencyMaxSeconds} {
+			if (got == nil) != (c.max == 0) || got != nil && math.Abs(*got-c.max) > 1e-6 {
+				t.Errorf("%s: maximum latency %s, want %g", c.name, asJSON(t, got), c.max)
+			}
+		}
+		if got := s.Breaches(results); len(got) != c.breaches {
+			t.Errorf("%s: breaches %v, want %d", c.name, got, c.breaches)
+		}
 	}
 }

@@ -58,14 +58,20 @@ type Result struct {
 	LagTotalSeconds   float64  `json:"lagTotalSeconds"`   // all of them together
 	LagLongestSeconds float64  `json:"lagLongestSeconds"` // of one of them
 
+	// Latency runs from the application's send to completion, so it includes throttling. A
+	// record that still waits at the producer when the run ends counts with its full quota
+	// delay. A rejected record counts as infinite, and an infinite latency is null.
 	LatencyMeanSeconds *float64 `json:"latencyMeanSeconds"`
-	LatencyP50Seconds  *float64 `json:"latencyP50Seconds"` // arrival to completion
+	LatencyP50Seconds  *float64 `json:"latencyP50Seconds"`
 	LatencyP99Seconds  *float64 `json:"latencyP99Seconds"`
 	LatencyMaxSeconds  *float64 `json:"latencyMaxSeconds"`
+	// IncompleteLatencies names the latencies that depend on records that did not enter the
+	// topic, in any of the runs. They satisfy no upper limit.
+	IncompleteLatencies []string `json:"incompleteLatencies,omitempty"`
 
 	// Records that quotas hold up, see TenantQuota; null without quotas. At producers they
-	// are no part of Records unless they enter within the run, and latencies begin when
-	// they do. At consumers they are in the topic, and latencies have the wait.
+	// are no part of Records unless they enter within the run. At consumers they are in
+	// the topic.
 	QuotaDelayed          *int          `json:"quotaDelayed"`  // that enter later
 	QuotaRejected         *int          `json:"quotaRejected"` // that never enter
 	QuotaHeld             *int          `json:"quotaHeld"`     // that still wait when the run ends
@@ -319,6 +325,9 @@ func median(runs []*Result) *Result {
 	for _, f := range figures {
 		var values []float64
 		for _, r := range runs {
+			if slices.Contains(r.IncompleteLatencies, f.name) && !slices.Contains(m.IncompleteLatencies, f.name) {
+				m.IncompleteLatencies = append(m.IncompleteLatencies, f.name)
+			}
 			if x := f.get(r); x != nil {
 				values = append(values, *x)
 			}

@@ -25,7 +25,7 @@ type TenantLoad struct {
 	Partitions        int      `json:"partitions"`        // that its records go to
 	LagMean           float64  `json:"lagMean"`           // records that are there on average
 	LagEnd            int64    `json:"lagEnd"`            // records that are not done when the traffic ends
-	LatencyP50Seconds *float64 `json:"latencyP50Seconds"` // null if all records are of the warm-up
+	LatencyP50Seconds *float64 `json:"latencyP50Seconds"` // null if all records are of the warm-up, or if it depends on rejected records
 	LatencyP99Seconds *float64 `json:"latencyP99Seconds"`
 	LatencyMaxSeconds *float64 `json:"latencyMaxSeconds"`
 
@@ -167,7 +167,7 @@ func (c *cell) tenantLoad(s tenantShare, above float64) TenantLoad {
 	}
 	if h := &l.Latency; h.Count() > 0 {
 		t.LatencyP50Seconds, t.LatencyP99Seconds = pointer(seconds(h.Quantile(0.5))), pointer(seconds(h.Quantile(0.99)))
-		t.LatencyMaxSeconds = pointer(seconds(h.Max()))
+		t.LatencyMaxSeconds = maxLatency(h)
 	}
 	if s.without != nil {
 		t.Noisy, t.CalmP99Seconds = c.of.tenants.Names[s.without.job.without], pointer(seconds(s.without.p99(s.tenant)))

@@ -30,16 +30,17 @@ type source struct {
 // A cell plays the stream through one strategy at one partition count, with or without
 // a noisy tenant.
 type cell struct {
-	scenario *Scenario
-	job      cellJob
-	of       *source
-	hotKeys  *int
-	detected *detection               // nil unless producers detect hot keys
-	lookout  *lookout                 // nil unless the router looks at lag
-	heldUp   *heldUp                  // nil unless there are quotas
-	gate     *gate                    // nil unless they hold at producers
-	fair     bool                     // consumers take turns between tenants
-	weight   func(tenant int32) int64 // of their turns; nil: all are equal
+	scenario   *Scenario
+	job        cellJob
+	of         *source
+	hotKeys    *int
+	detected   *detection               // nil unless producers detect hot keys
+	lookout    *lookout                 // nil unless the router looks at lag
+	heldUp     *heldUp                  // nil unless there are quotas
+	gate       *gate                    // nil unless they hold at producers
+	unfinished []int64                  // by tenant: records after the warm-up that wait at the gate when the run ends
+	fair       bool                     // consumers take turns between tenants
+	weight     func(tenant int32) int64 // of their turns; nil: all are equal
 
 	phases []routed
 	now    int   // index of the phase
@@ -107,6 +108,9 @@ func (s *Scenario) cell(job cellJob, of *source, seed uint64) (*cell, error) {
 	}
 	if c.gate, err = newGate(job.parameters, facts, c.heldUp, s.hasSizes()); err != nil {
 		return nil, wrong(err)
+	}
+	if c.gate != nil {
+		c.gate.missed, c.unfinished = c.missed, make([]int64, len(of.tenants.Names))
 	}
 	config := s.simulation(job.partitions, seed, duration)
 	if err := discipline(&config, job.parameters, facts, c.heldUp, s.hasSizes()); err != nil {
@@ -282,6 +286,7 @@ func (c *cell) finish(calm []*cell) (*Result, error) {
 		c.fairness(r, calm)
 	}
 	c.warn(r)
+	c.incompleteLatencies(r)
 	return r, nil
 }
 
@@ -373,9 +378,9 @@ func (c *cell) existing() []int {
 
 func seconds[T int64 | float64](ns T) float64 { return float64(ns) / 1e9 }
 
-// pointer returns nil for a figure that does not exist.
+// pointer returns nil for a figure that does not exist or is unbounded.
 func pointer(x float64) *float64 {
-	if math.IsNaN(x) {
+	if math.IsNaN(x) || math.IsInf(x, 0) {
 		return nil
 	}
 	return &x
@@ -393,7 +398,7 @@ func (c *cell) delays(r *Result) {
 	r.LagMax, r.AgeMaxSeconds = c.lag.Max().Value, seconds(c.lag.AgeMax().Value)
 	r.DrainSeconds = seconds(max(0, c.lag.Drained()-c.of.Duration()))
 	if h := &c.latency.Total; h.Count() > 0 {
-		r.LatencyMeanSeconds, r.LatencyMaxSeconds = pointer(seconds(h.Mean())), pointer(seconds(h.Max()))
+		r.LatencyMeanSeconds, r.LatencyMaxSeconds = pointer(seconds(h.Mean())), maxLatency(h)
 		r.LatencyP50Seconds, r.LatencyP99Seconds = pointer(seconds(h.Quantile(0.5))), pointer(seconds(h.Quantile(0.99)))
 	}
 	c.lags(r)

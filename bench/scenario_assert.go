@@ -219,10 +219,15 @@ type Breach struct {
 	Value      *float64 `json:"value"` // null if the result has no such figure
 	Operator   string   `json:"operator"`
 	Limit      float64  `json:"limit"`
+	Incomplete bool     `json:"incomplete,omitempty"` // the limit fails only because of [Result.IncompleteLatencies]
 }
 
 // String returns the breach in a sentence.
 func (b Breach) String() string {
+	if b.Incomplete {
+		return fmt.Sprintf("%s over %d partitions: %s depends on records that the quota keeps out of the topic",
+			b.Label, b.Partitions, b.Figure)
+	}
 	value := "not known"
 	if b.Value != nil {
 		value = fmt.Sprintf("%.6g", *b.Value)
@@ -239,10 +244,12 @@ func (s *Scenario) Breaches(results []*Result) (list []Breach) {
 				continue
 			}
 			value := r.Figure(l.Figure)
-			if value != nil && l.keeps(*value) {
+			exceeded := value != nil && !l.keeps(*value)
+			incomplete := !exceeded && l.Operator[0] == '<' && slices.Contains(r.IncompleteLatencies, l.Figure)
+			if value != nil && !exceeded && !incomplete {
 				continue
 			}
-			list = append(list, Breach{l.Text, r.Label, r.Partitions, l.Figure, value, l.Operator, l.Value})
+			list = append(list, Breach{l.Text, r.Label, r.Partitions, l.Figure, value, l.Operator, l.Value, incomplete})
 		}
 	}
 	return list

@@ -16,6 +16,7 @@ type Batch struct {
 	Slice  int64   // number of the time slice, from 0
 	First  int     // index of the first record in the slice
 	Time   []int64 // when each record is sent, in nanoseconds since the start of the run; never falls
+	Sent   []int64 // when the application sent each record, if a quota may have delayed it until Time; nil: Time
 	Key    []int32 // index in the stream's key table, or NullKey
 	Entity []int32 // whose order matters, such as the user where the key is a session, -1 for nobody; nil: the key
 	Tenant []int32 // index of the tenant; nil if there are none
@@ -33,6 +34,7 @@ func (b *Batch) Part(from, to int) Batch {
 		Slice:  b.Slice,
 		First:  b.First + from,
 		Time:   b.Time[from:to],
+		Sent:   cut(b.Sent, from, to),
 		Key:    b.Key[from:to],
 		Entity: cut(b.Entity, from, to),
 		Tenant: cut(b.Tenant, from, to),
@@ -42,7 +44,7 @@ func (b *Batch) Part(from, to int) Batch {
 }
 
 // cut returns a part of a column that may be missing.
-func cut(column []int32, from, to int) []int32 {
+func cut[T any](column []T, from, to int) []T {
 	if column == nil {
 		return nil
 	}
@@ -55,4 +57,13 @@ func (b *Batch) Entities() []int32 {
 		return b.Key
 	}
 	return b.Entity
+}
+
+// SendTimes returns when the application sent each record, in nanoseconds since the start
+// of the run. Unlike Time, the column need not be sorted.
+func (b *Batch) SendTimes() []int64 {
+	if b.Sent == nil {
+		return b.Time
+	}
+	return b.Sent
 }

@@ -8,7 +8,7 @@ type HeldUp struct {
 	Delayed  int64 // enter later
 	Rejected int64 // never enter
 	Held     int64 // had not entered when the run ended
-	Longest  int64 // that one was delayed, ns
+	Longest  int64 // that one was delayed or held, ns
 
 	delay wide // of all that were, ns
 }

@@ -17,7 +17,12 @@ type Histogram struct {
 	sum    wide
 	least  int64
 	most   int64
+	never  bool
 }
+
+// Never is the latency of a record that is never processed. Histograms rank it above all
+// other values, and a quantile or mean that depends on it is +Inf.
+const Never = -1
 
 const (
 	subBits = 7
@@ -37,14 +42,18 @@ func bounds(i int) (low, high int64) {
 	return low, low + 1<<shift - 1
 }
 
-// Add counts a number, 0 or more.
+// Add counts a number, 0 or more, or [Never].
 func (h *Histogram) Add(x int64) {
 	if h.counts == nil {
 		h.counts = make([]int64, buckets)
-		h.least = x
+		h.least = math.MaxInt64
+	}
+	h.n++
+	if x == Never {
+		h.never = true
+		return
 	}
 	h.counts[bucket(x)]++
-	h.n++
 	h.sum.add(uint64(x))
 	h.least = min(h.least, x)
 	h.most = max(h.most, x)
@@ -78,11 +87,14 @@ func (h *Histogram) AddDifferences(from, to []int64) {
 // Count returns how many numbers were counted.
 func (h *Histogram) Count() int64 { return h.n }
 
-// Max returns the largest number, 0 if there are none.
+// Max returns the largest number other than [Never], 0 if there are none.
 func (h *Histogram) Max() int64 { return h.most }
 
 // Mean returns the mean, NaN if there are no numbers.
 func (h *Histogram) Mean() float64 {
+	if h.never {
+		return math.Inf(1)
+	}
 	return h.sum.float() / float64(h.n)
 }
 
@@ -100,7 +112,7 @@ func (h *Histogram) Quantile(q float64) float64 {
 			return float64(low) + float64(high-low)/2
 		}
 	}
-	return float64(h.most)
+	return math.Inf(1)
 }
 
 // ShareUpTo returns the share of numbers that do not exceed x, to the width of a

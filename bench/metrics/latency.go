@@ -2,7 +2,6 @@ package metrics
 
 import (
 	"math"
-	"slices"
 
 	"github.com/keyspread/keyspread/partition"
 )
@@ -10,14 +9,14 @@ import (
 // Latency collects how long records take, in ns. It is an observer of a
 // simulation.
 type Latency struct {
-	Total Histogram // from arrival until done
-	Wait  Histogram // from arrival until begun; empty unless asked for
+	Total Histogram // from the application's send until done
+	Wait  Histogram // from the application's send until begun; empty unless asked for
 
 	warmup int64
 	waits  bool
 }
 
-// NewLatency returns a collector that leaves out records that arrive before
+// NewLatency returns a collector that leaves out records that are sent before
 // warmup.
 func NewLatency(warmup int64) *Latency { return &Latency{warmup: warmup} }
 
@@ -29,12 +28,7 @@ func (l *Latency) WithWait() *Latency {
 
 // Arrive implements the observer.
 func (l *Latency) Arrive(b *partition.Batch, _ []int32, begun, done []int64) {
-	times := b.Time
-	if times[0] < l.warmup {
-		from, _ := slices.BinarySearch(times, l.warmup)
-		times, begun, done = times[from:], begun[from:], done[from:]
-	}
-	l.add(times, begun, done)
+	l.add(b.SendTimes(), begun, done)
 }
 
 // Settle implements the observer.
@@ -45,14 +39,14 @@ func (l *Latency) Settle(b *partition.Batch, slots []int32, begun, done []int64)
 // Finish implements the observer.
 func (l *Latency) Finish() {}
 
-// add counts records that have a time; unknown ones come again.
+// add counts records after the warm-up that have a time; unknown ones come again.
 func (l *Latency) add(times, begun, done []int64) {
 	for len(times) > 0 {
 		known, rest := 0, 0
-		for known < len(times) && done[known] != unknown {
+		for known < len(times) && done[known] != unknown && times[known] >= l.warmup {
 			known++
 		}
-		for rest = known; rest < len(times) && done[rest] == unknown; rest++ {
+		for rest = known; rest < len(times) && (done[rest] == unknown || times[rest] < l.warmup); rest++ {
 		}
 		l.Total.AddDifferences(times[:known], done[:known])
 		if l.waits {

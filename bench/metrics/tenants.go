@@ -27,13 +27,13 @@ type TenantLoad struct {
 	Bytes   int64 // 0 if unknown
 	Work    int64 // how long consumers were at them, ns
 	Late    int64 // records that were not done when the traffic ended
-	Latency Rough // from arrival until done, ns, without the warm-up
+	Latency Rough // from the application's send until done, ns, without the warm-up
 
 	there wide // how long its records were there within the run, ns
 }
 
 // NewTenants returns a collector for so many tenants and slots. Latencies leave out
-// records that arrive before warmup; the traffic ends at duration.
+// records that are sent before warmup; the traffic ends at duration.
 func NewTenants(tenants, slots int, warmup, duration int64) *Tenants {
 	words := (slots + 63) / 64
 	return &Tenants{
@@ -65,7 +65,7 @@ func (t *Tenants) Arrive(b *partition.Batch, slots []int32, begun, done []int64)
 		if done[i] > t.end {
 			l.Late++
 		}
-		t.add(l, b.Time[i], begun[i], done[i])
+		t.add(l, b.SendTimes()[i], b.Time[i], begun[i], done[i])
 	}
 	if t.row == nil {
 		return
@@ -78,14 +78,14 @@ func (t *Tenants) Arrive(b *partition.Batch, slots []int32, begun, done []int64)
 }
 
 // add counts a record that has a time; others come again.
-func (t *Tenants) add(l *TenantLoad, time, begun, done int64) {
+func (t *Tenants) add(l *TenantLoad, sent, time, begun, done int64) {
 	if done == unknown {
 		return
 	}
 	l.Work += done - begun
 	l.there.add(uint64(min(done, t.end) - min(time, t.end)))
-	if time >= t.warmup {
-		l.Latency.Add(done - time)
+	if sent >= t.warmup {
+		l.Latency.Add(done - sent)
 	}
 }
 
@@ -96,7 +96,7 @@ func (t *Tenants) Settle(b *partition.Batch, _ []int32, begun, done []int64) {
 		if done[i] <= t.end {
 			l.Late-- // it was counted as one that waits
 		}
-		t.add(l, b.Time[i], begun[i], done[i])
+		t.add(l, b.SendTimes()[i], b.Time[i], begun[i], done[i])
 	}
 }
 
@@ -147,16 +147,19 @@ type Rough struct {
 
 const roughBits = 4
 
-// Add counts a number, 0 or more.
+// Add counts a number, 0 or more, or [Never].
 func (r *Rough) Add(x int64) {
+	r.n++
+	r.most = max(r.most, x)
+	if x == Never {
+		return
+	}
 	shift := max(bits.Len64(uint64(x))-roughBits-1, 0)
 	at := shift<<roughBits + int(x>>uint(shift)) - r.first
 	if uint(at) >= uint(len(r.counts)) {
 		at = r.makeRoom(at + r.first)
 	}
 	r.counts[at]++
-	r.n++
-	r.most = max(r.most, x)
 }
 
 // makeRoom makes room for a bucket and those of its power of two, and returns where
@@ -178,7 +181,7 @@ func (r *Rough) makeRoom(bucket int) int {
 // Count returns how many numbers were counted.
 func (r *Rough) Count() int64 { return r.n }
 
-// Max returns the largest number, 0 if there are none.
+// Max returns the largest number other than [Never], 0 if there are none.
 func (r *Rough) Max() int64 { return r.most }
 
 // Quantile returns the smallest number that at least a share q, in (0, 1], of all do
@@ -197,5 +200,5 @@ func (r *Rough) Quantile(q float64) float64 {
 			return float64(low) + float64(high-low)/2
 		}
 	}
-	return float64(r.most)
+	return math.Inf(1)
 }

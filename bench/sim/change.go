@@ -23,6 +23,7 @@ func (a *aside) len() int { return len(a.slots) }
 func (a *aside) add(b *partition.Batch, i int, slot int32, work, from int64) {
 	to := &a.batch
 	to.Time = append(to.Time, b.Time[i])
+	to.Sent = appendOf(to.Sent, b.Sent, i)
 	to.Key = append(to.Key, b.Key[i])
 	to.Entity = appendOf(to.Entity, b.Entity, i)
 	to.Tenant = appendOf(to.Tenant, b.Tenant, i)
@@ -34,7 +35,7 @@ func (a *aside) add(b *partition.Batch, i int, slot int32, work, from int64) {
 }
 
 // appendOf appends value i of a column that may be missing.
-func appendOf(to, column []int32, i int) []int32 {
+func appendOf[T any](to, column []T, i int) []T {
 	if column == nil {
 		return to
 	}
@@ -45,6 +46,7 @@ func appendOf(to, column []int32, i int) []int32 {
 func (a *aside) keep(done []int64) {
 	b := &a.batch
 	b.Time = later(b.Time, done)
+	b.Sent = later(b.Sent, done)
 	b.Key = later(b.Key, done)
 	b.Entity = later(b.Entity, done)
 	b.Tenant = later(b.Tenant, done)

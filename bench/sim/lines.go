@@ -159,6 +159,7 @@ func (f *lines) keep(b *partition.Batch, slots []int32) *sentBatch {
 	n := b.Len()
 	of.Slice, of.First, of.open = b.Slice, b.First, n
 	of.Time, of.slots = append(of.Time[:0], b.Time...), append(of.slots[:0], slots...)
+	of.Sent = append(of.Sent[:0], b.Sent...)
 	of.begun, of.done = resize(of.begun, n), resize(of.done, n)
 	for _, column := range []struct {
 		to   *[]int32
