@@ -40,7 +40,7 @@ type Result struct {
 	// WindowImbalanceP50 and P99 are quantiles over windows of a hundredth of the run.
 	WindowImbalanceP50 *float64 `json:"windowImbalanceP50"`
 	WindowImbalanceP99 *float64 `json:"windowImbalanceP99"`
-	UtilisationMax     float64  `json:"utilisationMax"` // of the busiest server within the run, 0…1
+	UtilisationMax     float64  `json:"utilisationMax"` // highest of any server in any window, see sim.Peak; at least LoadMax
 	LoadMax            float64  `json:"loadMax"`        // work that the most loaded server is given / what it can do in the run, slow and stopped times counted; above 1 it cannot keep up
 
 	LagMax        int64   `json:"lagMax"`        // records of the worst partition at any time

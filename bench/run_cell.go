@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -322,7 +323,7 @@ func (c *cell) balance(r *Result) {
 		r.Windows = append(r.Windows, WindowLoad{seconds(w.Start), w.Records, w.Imbalance, w.Slot})
 	}
 	for _, server := range c.sim.Servers() {
-		r.UtilisationMax = max(r.UtilisationMax, float64(server.Busy)/float64(c.of.Duration()))
+		r.UtilisationMax = max(r.UtilisationMax, server.Load(c.of.Duration()), server.Peak.Utilisation)
 	}
 	r.LoadMax, _ = c.busiest()
 }
@@ -484,16 +485,22 @@ func (c *cell) entityName(i int) partition.KeyText {
 func (c *cell) warn(r *Result) {
 	r.Warnings = []string{}
 	add := func(format string, values ...any) { r.Warnings = append(r.Warnings, fmt.Sprintf(format, values...)) }
+	who := "member"
+	if c.scenario.Consumers.Threads == "per-partition" {
+		who = "partition"
+	}
+	peak := slices.MaxFunc(c.sim.Servers(), func(a, b sim.ServerLoad) int {
+		return cmp.Compare(a.Peak.LowerBound, b.Peak.LowerBound)
+	}).Peak
 	if r.LoadMax > 1 {
-		who := "member"
-		if c.scenario.Consumers.Threads == "per-partition" {
-			who = "partition"
-		}
 		slow := ""
 		if _, capacity := c.busiest(); capacity < 1 {
 			slow = fmt.Sprintf(", in which it does %s of what one at normal speed does that is there all along", metrics.Percent(capacity))
 		}
 		add("the busiest %s is given more work than it can do in the run%s: the longer the traffic lasts, the larger are lag and latencies", who, slow)
+	} else if peak.LowerBound > 1 {
+		add("a %s is overloaded for part of the run: its utilisation is %s from %v to %v",
+			who, metrics.Percent(peak.Utilisation), Duration(peak.From), Duration(peak.To))
 	}
 	if r.HotKeys != nil && *r.HotKeys == 0 {
 		add("no key is hot by what the strategy %s: it does what the client does", map[bool]string{false: "is told", true: "detects"}[c.detected != nil])

@@ -3,6 +3,7 @@ package bench_test
 import (
 	"fmt"
 	"io"
+	"math"
 	"strings"
 	"testing"
 
@@ -54,5 +55,61 @@ assert: ["lag <= 10"]`)
 	}
 	if got := s.Breaches(results); len(got) != 2 {
 		t.Errorf("breaches %v, want 2", got)
+	}
+}
+
+// warns reports whether a warning of r contains text.
+func warns(r *bench.Result, text string) bool {
+	return strings.Contains(strings.Join(r.Warnings, "\n"), text)
+}
+
+// botBurst sends 20 records/s of 1,000 users. A bot adds 40/s during the sixth minute.
+func botBurst(ms int) (rows []string) {
+	if ms%50 == 0 {
+		rows = append(rows, fmt.Sprintf("u%d,users", ms/50%1000))
+	}
+	if ms%25 == 0 && ms/60_000 == 5 {
+		rows = append(rows, "bot,bots")
+	}
+	return rows
+}
+
+// steady loads four consumers to 50%.
+const steady = `
+name: steady
+workload: {duration: 60s, rate: 2000/s, users: {count: 1000}, sizes: {fixed: 1kB}}
+topic: {partitions: [4]}
+consumers: {service: {rate: 1000/s, distribution: exponential}}
+strategies: [round-robin]
+assert: ["busiest <= 100 %"]
+`
+
+const bursts = "workload.arrivals={bursts: {onShare: 0.2, period: 10s}}"
+
+func TestPeakUtilisation(t *testing.T) {
+	const slowed = "consumers.changes=[{at: 10s, member: 1, speed: 0.25, until: 20s}]"
+	for name, c := range map[string]struct {
+		scenario *bench.Scenario
+		want     float64
+	}{
+		"steady": {read(t, steady), 0.5},
+		"noisy": {read(t, steady, "workload.duration=2h", "workload.rate=9/s", "topic.partitions=[1]",
+			"consumers.service.rate=10/s"), 0.9},
+		"bursts":      {read(t, steady, bursts), 2.5},
+		"bytes":       {read(t, steady, bursts, "consumers.service.rate=1MB/s"), 2.5},
+		"diurnal":     {read(t, steady, "workload.arrivals={diurnal: {amplitude: 0.8, day: 1m}}"), 0.9},
+		"slow member": {read(t, steady, slowed), 2},
+		"slow thread": {read(t, steady, slowed, "consumers.threads=per-partition"), 2},
+		"trace":       {replay(t, 1800, botBurst, "consumers: {service: {rate: 20/s}}\nassert: [busiest <= 1]"), (40 + 20.0/6) / 20},
+	} {
+		results := run(t, c.scenario, bench.RunOptions{SkipVictims: true})
+		r := results[0]
+		if math.Abs(r.UtilisationMax/c.want-1) > 0.05 {
+			t.Errorf("%s: peak utilisation %.3f, want %.3f", name, r.UtilisationMax, c.want)
+		}
+		breaches := c.scenario.Breaches(results)
+		if over := c.want > 1; warns(r, "overloaded") != over || len(breaches) > 0 != over {
+			t.Errorf("%s: warnings %q, breaches %v", name, r.Warnings, breaches)
+		}
 	}
 }

@@ -117,7 +117,7 @@ func TestRunConserves(t *testing.T) {
 		if loads != r.Records || windows != r.Records || bytes != r.Bytes || bytes == 0 {
 			t.Errorf("%s: %d records, of which %d in loads and %d in windows; %d of %d bytes", r.Label, r.Records, loads, windows, bytes, r.Bytes)
 		}
-		if *r.Imbalance < 1 || r.UtilisationMax > 1+1e-9 || r.OrderedKeyShare > 1 || r.ReorderedRecords > r.Records || r.FanOutMax > len(r.Load) || *r.LatencyP50Seconds > *r.LatencyP99Seconds || *r.LatencyP99Seconds > *r.LatencyMaxSeconds {
+		if *r.Imbalance < 1 || r.UtilisationMax < r.LoadMax || r.OrderedKeyShare > 1 || r.ReorderedRecords > r.Records || r.FanOutMax > len(r.Load) || *r.LatencyP50Seconds > *r.LatencyP99Seconds || *r.LatencyP99Seconds > *r.LatencyMaxSeconds {
 			t.Errorf("%s: %s", r.Label, asJSON(t, r))
 		}
 		if want := map[string]int{"isolated": 10}[r.Strategy]; want == 0 {

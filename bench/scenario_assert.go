@@ -36,7 +36,7 @@ const limitFix = `write for example "salted: imbalance <= 1.5" or "reorderedShar
 
 // tableWords are the words of tables of results for figures.
 var tableWords = map[string]string{
-	"busiest": "loadMax", "lag": "lagMax", "latency p50": "latencyP50Seconds", "p50": "latencyP50Seconds", "latency p99": "latencyP99Seconds", "p99": "latencyP99Seconds",
+	"busiest": "utilisationMax", "lag": "lagMax", "latency p50": "latencyP50Seconds", "p50": "latencyP50Seconds", "latency p99": "latencyP99Seconds", "p99": "latencyP99Seconds",
 	"reordered": "reorderedShare", "fan-out": "fanOutMax", "state": "fanOutMean", "unsplit keys": "orderedKeyShare", "unsplit users": "orderedKeyShare", "unsplit tenants": "orderedKeyShare",
 }
 

@@ -467,7 +467,7 @@ func TestIndependentErrors(t *testing.T) {
 // TestAssertionWords asserts that the words of tables name figures.
 func TestAssertionWords(t *testing.T) {
 	for word, figure := range map[string]string{
-		"busiest <= 90 %": "loadMax", "lag < 500": "lagMax", "p99 <= 250ms": "latencyP99Seconds", "latency p50 <= 1s": "latencyP50Seconds", "reordered <= 0.1 %": "reorderedShare",
+		"busiest <= 90 %": "utilisationMax", "lag < 500": "lagMax", "p99 <= 250ms": "latencyP99Seconds", "latency p50 <= 1s": "latencyP50Seconds", "reordered <= 0.1 %": "reorderedShare",
 		"salted: fan-out <= 8": "fanOutMax", "unsplit keys >= 99 %": "orderedKeyShare", "latencyP99Seconds <= 0.25": "latencyP99Seconds",
 	} {
 		s := read(t, strings.Replace(designExample, "salted: imbalance <= 1.5", word, 1))

@@ -62,7 +62,7 @@ func outcomeTable(o *bench.Outcome) *Table {
 	}
 	for _, r := range o.Results {
 		t.Rows = append(t.Rows, []string{
-			r.Label, PartitionsText(r), interval(r, "imbalance", Ratio), Ratio(value(r.ImbalanceFloor)), interval(r, "bytesImbalance", Ratio), loadCell(r.LoadMax), Count(r.LagMax),
+			r.Label, PartitionsText(r), interval(r, "imbalance", Ratio), Ratio(value(r.ImbalanceFloor)), interval(r, "bytesImbalance", Ratio), loadCell(r.UtilisationMax), Count(r.LagMax),
 			Latency(value(r.LatencyP50Seconds)), interval(r, "latencyP99Seconds", Latency),
 			interval(r, "reorderedShare", Percent), Count(int64(r.FanOutMax)), stateCell(r), Percent(r.OrderedKeyShare), paretoCell(r),
 			interval(r, "fairness", fairness), interval(r, "victims", victims),
@@ -186,7 +186,7 @@ func PartitionsText(r *bench.Result) string {
 
 // outcomeNote explains the columns.
 func outcomeNote(o *bench.Outcome, entity string) string {
-	note := "imbalance: heaviest partition / its even share, in records; busiest: work of the busiest consumer / what it can do in the run, where it is slow or stopped too; " +
+	note := "imbalance: heaviest partition / its even share, in records; busiest: peak utilisation of any consumer, in windows of 1 s or more; " +
 		"lag: most records of the worst partition, and in words the time in which it has more than " + lagLimit(o) + "; reordered: records that a later one of their " + entity + " overtook (RFC 4737); " +
 		"fan-out: partitions that one " + entity + " reaches; state: how many of them hold something of it on average; unsplit " + entity + "s: those on one partition"
 	if skewSwept(o) {

@@ -210,7 +210,7 @@ func TestImpossibleFigures(t *testing.T) {
 		{simulated, "results.0.imbalance", "1.0", "results[0].imbalance is 1, but from load follows"},
 		{simulated, "results.0.windowImbalanceP99", "0.5", "windowImbalanceP99 is 0.5: want 1 to 4"},
 		{simulated, "results.0.windowImbalanceP50", "null", "windowImbalanceP50 is null, but imbalance is not"},
-		{simulated, "results.0.utilisationMax", "3", "utilisationMax is 3: want 0 to 1"},
+		{simulated, "results.0.utilisationMax", "-3", "utilisationMax is -3"},
 		{simulated, "results.0.orderedKeyShare", "1.1", "orderedKeyShare is 1.1: want 0 to 1"},
 		{simulated, "results.0.records", "7", "results[0].records is 7, which is not what load adds up to"},
 		{simulated, "results.1.reorderedRecords", "99999", "results[1].reorderedRecords is 99999: want up to"},

@@ -140,7 +140,7 @@ func checkTenant(t bench.TenantLoad, r *bench.Result) error {
 func checkRanges(r *bench.Result) error {
 	most := func(name string) float64 {
 		switch lower := strings.ToLower(name); {
-		case strings.HasSuffix(lower, "share"), strings.HasSuffix(lower, "fairness"), name == "utilisationMax":
+		case strings.HasSuffix(lower, "share"), strings.HasSuffix(lower, "fairness"):
 			return 1
 		case strings.Contains(lower, "imbalance"):
 			return float64(max(len(r.Load), 1))

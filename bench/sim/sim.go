@@ -20,7 +20,8 @@ type Sim struct {
 	change  int64   // when the next one begins
 	server  []int32 // of each slot
 	servers []server
-	handed  []int64 // when the last record of each slot that has a time is done; nil unless partitions change hands
+	meters  []peakMeter // of each server
+	handed  []int64     // when the last record of each slot that has a time is done; nil unless partitions change hands
 
 	lines    *lines // nil if servers take records as they arrive
 	aside    aside
@@ -89,6 +90,7 @@ func New(c Config, observers ...Observer) (*Sim, error) {
 		}
 		return nil, wrong(field, "partitions or members change during the run, and what waits for its turn cannot change hands: leave one of them out")
 	}
+	s.meters = make([]peakMeter, len(s.servers))
 	s.enter(0)
 	return s, nil
 }
@@ -153,6 +155,7 @@ func (s *Sim) Finish() error {
 		s.enter(s.now + 1)
 	}
 	for i := range s.servers {
+		s.closeMeter(i)
 		if v := &s.servers[i]; !v.closed {
 			v.close(v.work + v.excess)
 		}
@@ -169,6 +172,7 @@ func (s *Sim) Finish() error {
 func (s *Sim) arrive(b *partition.Batch, slots []int32) {
 	if s.lines != nil {
 		s.lineUp(b, slots, s.clock.times(b))
+		s.meter(b, slots)
 		return
 	}
 	n := b.Len()
@@ -187,6 +191,7 @@ func (s *Sim) arrive(b *partition.Batch, slots []int32) {
 	} else {
 		s.serve(b, slots, s.clock.times(b))
 	}
+	s.meter(b, slots)
 	s.waitedFor(b)
 	for _, o := range s.observers {
 		o.Arrive(b, slots, s.begun, s.done)

@@ -7,6 +7,7 @@ type ServerLoad struct {
 	Work     int64 // how long its records take at normal speed, ns
 	Busy     int64 // how long it was at work within the run, ns
 	Capacity int64 // how much work it could have done within the run: less than the run where it is slow, stopped or not there yet, ns
+	Peak     Peak  // zero unless its lower bound exceeds the load over the whole run
 }
 
 // Load returns its work in relation to what it could do within the run: above 1 it
@@ -27,9 +28,10 @@ func (s *Sim) Servers() []ServerLoad {
 		l := ServerLoad{Member: int(v.member), Slot: -1, Work: v.work, Busy: v.busy}
 		if s.config.Threads == PerPartition {
 			l.Slot = i
-			l.Capacity = s.slotCapacity(i)
-		} else {
-			l.Capacity = capacity(s.speeds[v.member], 0, s.config.Duration)
+		}
+		l.Capacity = s.overOwners(i, 0, s.config.Duration, capacity)
+		if peak := s.meters[i].peak; peak.LowerBound > l.Load(s.config.Duration) {
+			l.Peak = peak
 		}
 		loads = append(loads, l)
 	}
@@ -51,17 +53,19 @@ func atWork(stretches []stretch, from, to int64) int64 {
 	return sum
 }
 
-// slotCapacity returns how much work can be done on a slot within the run by those
-// who own it.
-func (s *Sim) slotCapacity(slot int) int64 {
+// overOwners sums f over the members that run a server from one time to another.
+func (s *Sim) overOwners(server int, from, to int64, f func(speeds []stretch, from, to int64) int64) int64 {
+	if s.config.Threads == PerMember {
+		return f(s.speeds[server], from, to)
+	}
 	var sum int64
 	for i, p := range s.phases {
-		to := s.config.Duration
+		until := to
 		if i+1 < len(s.phases) {
-			to = min(to, s.phases[i+1].from)
+			until = min(to, s.phases[i+1].from)
 		}
-		if owner := p.owner[slot]; owner != nobody {
-			sum += capacity(s.speeds[owner], p.from, to)
+		if owner := p.owner[server]; owner != nobody {
+			sum += f(s.speeds[owner], max(from, p.from), until)
 		}
 	}
 	return sum
