@@ -18,6 +18,11 @@ func overloaded(r *bench.Result) *bench.Result {
 	return r
 }
 
+func withP99(r *bench.Result, seconds float64) *bench.Result {
+	r.LatencyP99Seconds = &seconds
+	return r
+}
+
 // TestParetoByHand marks rows whose order is easy to see.
 func TestParetoByHand(t *testing.T) {
 	rows := []struct {
@@ -32,6 +37,11 @@ func TestParetoByHand(t *testing.T) {
 		{"the same", traded(12, 1.33, 0.037, 1), true},
 		{"worse in all", traded(12, 1.44, 0.071, 1.01), false},
 		{"worse, at another count", traded(24, 3, 0.2, 2), true},
+		{"least reordering", withP99(traded(8, 1.33, 0.037, 1), 16), true},
+		{"worse in all but latency", withP99(traded(8, 1.44, 0.071, 1), 1.6), true},
+		{"worse in latency only", withP99(traded(8, 1.44, 0.071, 1), 3), false},
+		{"lower latency by chance", withP99(traded(8, 1.5, 0.071, 1), 1.55), false},
+		{"rejects records", traded(8, 1.33, 0.037, 1), false},
 		{"without records", &bench.Result{Partitions: 6}, true},
 		{"best in all, but its consumers do not keep up", overloaded(traded(12, 1, 0, 1)), false},
 	}

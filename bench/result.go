@@ -121,7 +121,7 @@ type Result struct {
 	OrderedRecordShare float64 `json:"orderedRecordShare"` // of the records of such keys
 
 	// ParetoOptimal says that no other strategy of the run has, at this partition count,
-	// less imbalance, reordered records or mean fan-out without more of the others. Only
+	// less imbalance, p99 latency, reordered records or mean fan-out without more of the others. Only
 	// those whose consumers keep up are compared.
 	ParetoOptimal bool `json:"paretoOptimal"`
 

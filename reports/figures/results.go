@@ -60,17 +60,23 @@ func tradeoffs(o *bench.Outcome) (list []Named) {
 		}
 		f := Tradeoff{
 			Title: fmt.Sprintf("what strategies lose over %s partitions", reports.Count(int64(n))), Subtitle: subtitleOf(o),
-			Losses: []Loss{{"imbalance", 1, reports.Ratio}, {"records overtaken", 0, reports.Percent}, {"state: partitions a " + o.Head().Entity(), 1, reports.Ratio}},
+			Losses: []Loss{{"imbalance", 1, reports.Ratio}, {"records overtaken", 0, reports.Percent}, {"state per " + o.Head().Entity(), 1, reports.Ratio}},
 		}
 		for _, r := range counts[n] {
 			f.Rows = append(f.Rows, TradeoffRow{r.Label, []float64{*r.Imbalance, r.ReorderedShare, r.FanOutMean}, r.ParetoOptimal})
+		}
+		if !slices.ContainsFunc(counts[n], func(r *bench.Result) bool { return r.LatencyP99Seconds == nil }) {
+			f.Losses = append(f.Losses, Loss{"p99 latency", 0, reports.Latency})
+			for i, r := range counts[n] {
+				f.Rows[i].Values = append(f.Rows[i].Values, *r.LatencyP99Seconds)
+			}
 		}
 		slices.SortStableFunc(f.Rows, func(a, b TradeoffRow) int { return cmp.Compare(b.Values[0], a.Values[0]) })
 		name := ""
 		if len(counts) > 1 {
 			name = fmt.Sprint(n)
 		}
-		list = append(list, Named{"tradeoff", o.Head().Name, name, captioned(o.Head().Name, f.Title+": imbalance, order and state"), f})
+		list = append(list, Named{"tradeoff", o.Head().Name, name, captioned(o.Head().Name, f.Title+": imbalance, order, state and latency"), f})
 	}
 	return list
 }
