@@ -91,6 +91,14 @@ func TestSourcesAgreeWithRankingAllKeys(t *testing.T) {
 				Rate: float64(rapid.IntRange(0, 5).Draw(t, "more")),
 			})
 		}
+		ends := make([]int64, n)
+		for range rapid.IntRange(0, 6).Draw(t, "overrides") {
+			key := rapid.Int32Range(0, int32(n-1)).Draw(t, "key")
+			from := ends[key] + rapid.Int64Range(0, 5).Draw(t, "gap")
+			ends[key] = from + rapid.Int64Range(1, 20).Draw(t, "length")
+			rate := float64(rapid.IntRange(0, 9).Draw(t, "override"))
+			r.Overrides = append(r.Overrides, hotkeys.Window{Key: key, From: from, To: ends[key], Rate: rate})
+		}
 		at := func(now int64) (rates []float64, total float64) {
 			rates = slices.Clone(r.Base)
 			for _, w := range r.Windows {
@@ -100,6 +108,11 @@ func TestSourcesAgreeWithRankingAllKeys(t *testing.T) {
 			}
 			for _, rate := range rates {
 				total += rate
+			}
+			for _, w := range r.Overrides {
+				if w.From <= now && now < w.To {
+					rates[w.Key] += w.Rate - r.Base[w.Key]
+				}
 			}
 			return rates, total
 		}

@@ -1,6 +1,8 @@
 package hotkeys
 
 import (
+	"cmp"
+	"container/heap"
 	"fmt"
 	"math"
 	"slices"
@@ -11,6 +13,10 @@ import (
 type Rates struct {
 	Base    []float64 // of each key of the stream's table, 0 or more
 	Windows []Window
+
+	// Overrides replace the base rate of a key for a time. Those of one key must not overlap.
+	// They do not change the total that [AboveShare] refers to.
+	Overrides []Window
 }
 
 // A Window adds to the rate of a key for a time.
@@ -30,7 +36,7 @@ func (r Rates) Check() error {
 			return fmt.Errorf("rate of key %d is %v: want a number of records/s, 0 or more", k, rate)
 		}
 	}
-	for i, w := range r.Windows {
+	for i, w := range slices.Concat(r.Windows, r.Overrides) {
 		switch {
 		case w.Key < 0 || int(w.Key) >= len(r.Base):
 			return fmt.Errorf("window %d: key %d is out of range: there are %d", i, w.Key, len(r.Base))
@@ -57,9 +63,7 @@ func Top(r Rates, n int) (Source, error) {
 	if n < 1 {
 		return nil, fmt.Errorf("top %d keys: want 1 or more", n)
 	}
-	return r.schedule(func(rates []keyRate, _ float64) int {
-		return min(n, len(rates))
-	})
+	return r.schedule(func(rank int, _, _ float64) bool { return rank < n })
 }
 
 // AboveShare returns a source of the keys that have more than a share of all
@@ -68,7 +72,7 @@ func AboveShare(r Rates, share float64) (Source, error) {
 	if !(share >= 0 && share < 1) {
 		return nil, fmt.Errorf("share %v is out of range: want 0 to less than 1", share)
 	}
-	return r.above(func(total float64) float64 { return share * total })
+	return r.schedule(func(_ int, rate, total float64) bool { return rate > share*total })
 }
 
 // AboveRate returns a source of the keys that have more than a rate in records/s
@@ -77,104 +81,117 @@ func AboveRate(r Rates, rate float64) (Source, error) {
 	if !(rate >= 0) {
 		return nil, fmt.Errorf("rate %v is out of range: want a number of records/s, 0 or more", rate)
 	}
-	return r.above(func(float64) float64 { return rate })
+	return r.schedule(func(_ int, own, _ float64) bool { return own > rate })
 }
 
-func (r Rates) above(threshold func(total float64) float64) (Source, error) {
-	return r.schedule(func(rates []keyRate, total float64) int {
-		limit := threshold(total)
-		n, _ := slices.BinarySearchFunc(rates, limit, func(k keyRate, limit float64) int {
-			if k.rate > limit {
-				return -1
-			}
-			return 1
-		})
-		return n
-	})
+// A ranking is a heap of all keys. The highest rate comes first, and then the lowest key.
+type ranking struct {
+	keys  []int32
+	index []int32   // of each key in keys
+	rates []float64 // of each key
 }
 
-// A keyRate is the rate of one key.
-type keyRate struct {
-	key  int32
-	rate float64
-}
-
-// higher orders rates from the highest down, equal ones by key.
-func higher(a, b keyRate) int {
-	switch {
-	case a.rate > b.rate:
-		return -1
-	case a.rate < b.rate:
-		return 1
+func newRanking(rates []float64) *ranking {
+	h := &ranking{keys: make([]int32, len(rates)), rates: slices.Clone(rates)}
+	for k := range h.keys {
+		h.keys[k] = int32(k)
 	}
-	return int(a.key) - int(b.key)
+	h.index = slices.Clone(h.keys)
+	heap.Init(h)
+	return h
 }
 
-// schedule makes the source of the keys that count selects at each time: the first
-// few of the rates in falling order, all above 0. Windows only raise rates, so a key
-// without a window is selected only if it is selected at base rates too, and few
-// keys need to be looked at in each phase.
-func (r Rates) schedule(count func(rates []keyRate, total float64) int) (Source, error) {
+func (h *ranking) Len() int { return len(h.keys) }
+
+func (h *ranking) Less(i, j int) bool {
+	a, b := h.keys[i], h.keys[j]
+	return h.rates[a] > h.rates[b] || h.rates[a] == h.rates[b] && a < b
+}
+
+func (h *ranking) Swap(i, j int) {
+	h.keys[i], h.keys[j] = h.keys[j], h.keys[i]
+	h.index[h.keys[i]], h.index[h.keys[j]] = int32(i), int32(j)
+}
+
+func (h *ranking) Push(key any) {
+	h.index[key.(int32)] = int32(len(h.keys))
+	h.keys = append(h.keys, key.(int32))
+}
+
+func (h *ranking) Pop() any {
+	key := h.keys[len(h.keys)-1]
+	h.keys = h.keys[:len(h.keys)-1]
+	return key
+}
+
+// schedule returns the source of the keys that isHot selects. At each change of rates, isHot
+// is asked about the keys with a rate above 0, from rank 0 down, until it returns false.
+func (r Rates) schedule(isHot func(rank int, rate, total float64) bool) (Source, error) {
 	if err := r.Check(); err != nil {
 		return nil, err
 	}
-	base, baseTotal := r.ranked()
-	candidates := base[:count(base, baseTotal)]
-
+	baseTotal := 0.0
+	for _, rate := range r.Base {
+		baseTotal += rate
+	}
+	base, ranked := slices.Clone(r.Base), newRanking(r.Base)
+	changes := r.changes()
 	var phases schedule
-	var rates []keyRate
-	for _, from := range r.changes() {
-		more := make(map[int32]float64)
-		total := baseTotal
+	for now := int64(0); ; now = changes[0].at {
+		more, total := map[int32]float64{}, baseTotal
 		for _, w := range r.Windows { // in their order, so that sums are the same each time
-			if w.From <= from && from < w.To {
+			if w.From <= now && now < w.To {
 				more[w.Key] += w.Rate
 				total += w.Rate
 			}
 		}
-		rates = rates[:0]
-		for _, k := range candidates {
-			if _, rises := more[k.key]; !rises {
-				rates = append(rates, k)
+		for ; len(changes) > 0 && changes[0].at == now; changes = changes[1:] {
+			c := changes[0]
+			if c.setsBase {
+				base[c.key] = c.base
 			}
+			ranked.rates[c.key] = base[c.key] + more[c.key]
+			heap.Fix(ranked, int(ranked.index[c.key]))
 		}
-		for k, rate := range more {
-			if rate += r.Base[k]; rate > 0 {
-				rates = append(rates, keyRate{k, rate})
+		hot := []int32{}
+		for ranked.Len() > 0 {
+			if rate := ranked.rates[ranked.keys[0]]; rate == 0 || !isHot(len(hot), rate, total) {
+				break
 			}
+			hot = append(hot, heap.Pop(ranked).(int32))
 		}
-		slices.SortFunc(rates, higher)
-		hot := make([]int32, count(rates, total))
-		for i := range hot {
-			hot[i] = rates[i].key
+		for _, key := range hot {
+			heap.Push(ranked, key)
 		}
 		slices.Sort(hot)
-		if n := len(phases); n > 0 && slices.Equal(phases[n-1].hot, hot) {
-			continue
+		if n := len(phases); n == 0 || !slices.Equal(phases[n-1].hot, hot) {
+			phases = append(phases, phase{now, hot})
 		}
-		phases = append(phases, phase{from, hot})
-	}
-	return phases, nil
-}
-
-// ranked returns the base rates above 0 in falling order, and their sum.
-func (r Rates) ranked() (rates []keyRate, total float64) {
-	for k, rate := range r.Base {
-		total += rate
-		if rate > 0 {
-			rates = append(rates, keyRate{int32(k), rate})
+		if len(changes) == 0 {
+			return phases, nil
 		}
 	}
-	slices.SortFunc(rates, higher)
-	return rates, total
 }
 
-// changes returns the times at which rates change, from 0 on.
-func (r Rates) changes() []int64 {
-	times := []int64{0}
+// A change is the start or the end of a window or an override.
+type change struct {
+	at       int64
+	key      int32
+	setsBase bool
+	base     float64
+}
+
+// changes returns all changes by time. An override ends before the next one starts.
+func (r Rates) changes() (list []change) {
 	for _, w := range r.Windows {
-		times = append(times, w.From, w.To)
+		list = append(list, change{at: w.From, key: w.Key}, change{at: w.To, key: w.Key})
 	}
-	slices.Sort(times)
-	return slices.Compact(times)
+	for _, w := range r.Overrides {
+		list = append(list, change{w.To, w.Key, true, r.Base[w.Key]})
+	}
+	for _, w := range r.Overrides {
+		list = append(list, change{w.From, w.Key, true, w.Rate})
+	}
+	slices.SortStableFunc(list, func(a, b change) int { return cmp.Compare(a.at, b.at) })
+	return list
 }
