@@ -131,6 +131,9 @@ func peaks(r *workload.Rates, share float64) []peak {
 		}
 	}
 	if least > 0 {
+		for _, w := range r.ShareWindows(share) {
+			most[w.Key] = max(most[w.Key], min(1, w.Rate/least))
+		}
 		for k, rate := range r.Base {
 			if rate/least >= share { // windows hold others' records, too
 				most[int32(k)] = max(most[int32(k)], rate/least)

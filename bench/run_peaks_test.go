@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"math/rand/v2"
 	"strings"
 	"testing"
 
@@ -111,5 +112,76 @@ func TestPeakUtilisation(t *testing.T) {
 		if over := c.want > 1; warns(r, "overloaded") != over || len(breaches) > 0 != over {
 			t.Errorf("%s: warnings %q, breaches %v", name, r.Warnings, breaches)
 		}
+	}
+}
+
+func TestHotKeysPerWindow(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	// poisson has 10 keys whose rates per second depend on the time.
+	poisson := func(rate func(key, second int) float64) func(int) []string {
+		return func(ms int) (rows []string) {
+			for key := range 10 {
+				if random.Float64() < rate(key, ms/1000)/1000 {
+					rows = append(rows, fmt.Sprintf("k%d,x", key))
+				}
+			}
+			return rows
+		}
+	}
+	either := func(is bool, yes, no float64) float64 {
+		if is {
+			return yes
+		}
+		return no
+	}
+	noise := poisson(func(_, _ int) float64 { return 8 })
+	small := poisson(func(key, s int) float64 { return either(key == 0 && s/60 == 4, 13, 8) })
+	periodic := poisson(func(key, s int) float64 { return either(key == 0 && s%20 < 2, 40, 1) })
+	together := poisson(func(_, s int) float64 { return either(s/60 == 4, 30, 1) })
+	trace := func(send func(int) []string, above string) *bench.Scenario {
+		return replay(t, 600, send, "consumers: {service: {rate: 20/s}}\nstrategies: [salted: {above: "+above+"}]")
+	}
+	synthetic := func(set ...string) *bench.Scenario { // 20/s per key
+		return read(t, steady, append(set, "workload.rate=200/s", "workload.users.count=10",
+			"strategies=[salted: {above: 30/s}]")...)
+	}
+	for name, c := range map[string]struct {
+		scenario *bench.Scenario
+		want     int
+	}{
+		"bot by rate":            {trace(botBurst, "10/s"), 1},
+		"bot below the rate":     {trace(botBurst, "41/s"), 0},
+		"bot by share":           {trace(botBurst, "60%"), 1},
+		"noise by rate":          {trace(noise, "10/s"), 0},
+		"noise by share":         {trace(noise, "12%"), 0},
+		"small rise":             {trace(small, "10/s"), 1},
+		"periodic":               {trace(periodic, "10/s"), 1},
+		"all keys by rate":       {trace(together, "10/s"), 10},
+		"all keys by share":      {trace(together, "15%"), 0},
+		"poisson":                {synthetic(), 0},
+		"bursts":                 {synthetic(bursts), 10},
+		"bursts within a second": {synthetic("workload.arrivals={bursts: {onShare: 0.2, period: 10ms}}"), 0},
+		"diurnal":                {synthetic("workload.arrivals={diurnal: {amplitude: 0.8, day: 1m}}"), 10},
+		"sessions": {synthetic("workload.key=session", "workload.sessions={duration: 1h}",
+			"workload.hot=[{key: bot, rate: 100/s, from: 10s, to: 15s}]"), 1},
+	} {
+		if got := *run(t, c.scenario, bench.RunOptions{SkipVictims: true})[0].HotKeys; got != c.want {
+			t.Errorf("%s: %d hot keys, want %d", name, got, c.want)
+		}
+	}
+}
+
+func TestBurstInRepeatedTrace(t *testing.T) {
+	s := replay(t, 1800, botBurst, "consumers: {service: {rate: 20/s}}\nstrategies: [isolated: {above: 10/s}]",
+		"workload.replay.repeat=true", "workload.duration=40m")
+	r := run(t, s, bench.RunOptions{})[0]
+	if got := r.Load[5].Records; got != 2*2400 {
+		t.Errorf("%d records are isolated, want both bursts of 2400", got)
+	}
+	if len(r.HeavyKeys) != 1 || math.Abs(r.HeavyKeys[0].PeakShare-2.0/3) > 0.01 {
+		t.Errorf("heavy keys %s, want bot with two thirds", asJSON(t, r.HeavyKeys))
+	}
+	if got := r.NoisyTenants[0].Tenant; got != "bots" {
+		t.Errorf("the noisy tenant is %s, want bots", got)
 	}
 }

@@ -13,8 +13,8 @@ import (
 )
 
 // A HotSelection says which keys are hot: one of above, top and keys, or nothing for
-// those that weigh on a partition by themselves. Rates are known, as the scenario
-// states them, or each producer detects which keys are above a threshold.
+// those that weigh on a partition by themselves. Rates are known per time window, from
+// the scenario or its trace, or each producer detects which keys are above a threshold.
 type HotSelection struct {
 	Above *Threshold `json:"above,omitempty" jsonschema_description:"Keys above a rate (500/s) or a share of all records (1 %). Default, unless top or keys are given: half of the even share of a partition."`
 	Top   int        `json:"top,omitempty" jsonschema:"minimum=1,example=10" jsonschema_description:"The so many keys with the highest rates."`
@@ -138,11 +138,8 @@ func (h HotSelection) detect(s StreamFacts, truth hotkeys.Source) (hotkeys.Onlin
 
 // peakRate returns the largest mean rate of all keys together at any time.
 func peakRate(r *workload.Rates) float64 {
-	total, most := 0.0, 0.0
-	for _, rate := range r.Base {
-		total += rate
-	}
-	most = total
+	total := r.BasePeak()
+	most := total
 	for _, at := range r.Windows {
 		now := total
 		for _, w := range r.Windows {
@@ -156,19 +153,28 @@ func peakRate(r *workload.Rates) float64 {
 }
 
 func (h HotSelection) find(s StreamFacts) (hotkeys.Source, error) {
-	known := hotkeys.Rates{Base: s.Rates.Base}
-	for _, w := range s.Rates.Windows {
-		known.Windows = append(known.Windows, hotkeys.Window(w))
+	known := func(overrides []workload.Window) hotkeys.Rates {
+		r := hotkeys.Rates{Base: s.Rates.Base}
+		for _, w := range s.Rates.Windows {
+			r.Windows = append(r.Windows, hotkeys.Window(w))
+		}
+		for _, w := range overrides {
+			if w.To >= s.Rates.Duration { // or the key would return to its mean rate after the run
+				w.To = hotkeys.Forever
+			}
+			r.Overrides = append(r.Overrides, hotkeys.Window(w))
+		}
+		return r
 	}
 	if h.Top > 0 {
-		return hotkeys.Top(known, h.Top)
+		return hotkeys.Top(known(s.Rates.ShareWindows(0)), h.Top)
 	}
 	if h.Keys == nil {
 		above := h.threshold(s)
 		if above.Share > 0 {
-			return hotkeys.AboveShare(known, above.Share)
+			return hotkeys.AboveShare(known(s.Rates.ShareWindows(above.Share)), above.Share)
 		}
-		return hotkeys.AboveRate(known, above.Rate)
+		return hotkeys.AboveRate(known(s.Rates.RateWindows(above.Rate)), above.Rate)
 	}
 	list, err := keysNamed(s.Keys, s.Encoding, h.Keys)
 	if err != nil {

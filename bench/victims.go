@@ -76,10 +76,12 @@ func (s *Scenario) noisy(f *TenantFacts, rates *workload.Rates) ([]int32, error)
 	return list, nil
 }
 
-// noisiest returns the tenant with the highest rate at any time, as far as the
-// scenario states it.
+// noisiest returns the tenant with the highest rate at any time.
 func noisiest(f *TenantFacts, rates *workload.Rates) int32 {
 	peak := slices.Clone(f.Rates)
+	for tenant, rate := range rates.TenantPeaks() {
+		peak[tenant] = max(peak[tenant], rate)
+	}
 	for _, w := range rates.Windows {
 		if tenant, ok := f.Owner(int(w.Key)); ok {
 			outside := 1 - float64(w.To-w.From)/float64(rates.Duration) // of the window, which the mean counts in

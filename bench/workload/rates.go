@@ -3,17 +3,18 @@ package workload
 import (
 	"math"
 	"slices"
-
-	"github.com/keyspread/keyspread/partition"
 )
 
 // Rates are the mean rates of the keys of a stream, as far as its parameters tell
-// them: share times rate, and windows in which hot keys have more. What arrivals do
-// besides, such as bursts, is not in them.
+// them: share times rate, and windows in which hot keys have more. [Rates.RateWindows] and
+// [Rates.ShareWindows] tell how base rates vary during the run.
 type Rates struct {
 	Base     []float64 // records/s of each key outside of its windows
 	Windows  []Window  // in the order of the hot keys they come from
 	Duration int64     // of the run, ns
+
+	arrivals varying // nil unless the arrival process changes its rate
+	counts   *counts // nil unless keys come from a trace or are sessions
 }
 
 // A Window is a time in which a key has more records than its base rate. Windows
@@ -53,8 +54,21 @@ func (r *Rates) Share() []float64 {
 func (s *Stream) Rates() *Rates {
 	r := &Rates{Base: make([]float64, s.keys.Len()), Duration: s.run}
 	if s.traffic.key() == BySession {
-		s.sessionRates(r)
+		r.counts = s.count(s.run)
+		for key, bins := range r.counts.keys {
+			for _, b := range bins {
+				r.Base[key] += float64(b.records)
+			}
+			r.Base[key] *= second / float64(s.run)
+		}
 		return r
+	}
+	if replay := s.traffic.Replay; replay != nil {
+		base := *s.scene
+		base.hot = nil
+		r.counts = base.count(min(s.run, replay.length()))
+	} else {
+		r.arrivals, _ = s.traffic.arrivals().(varying)
 	}
 	for _, h := range s.hot {
 		r.Windows = append(r.Windows, h.Window)
@@ -99,23 +113,4 @@ func (p *people) rates(s *Stream) []float64 {
 		rates[i] = w / total * keyed * s.traffic.Rate
 	}
 	return rates
-}
-
-// sessionRates counts the records of every session.
-func (s *Stream) sessionRates(r *Rates) {
-	st, err := s.From(0)
-	if err != nil {
-		panic(err) // a stream can always begin at the beginning
-	}
-	var b partition.Batch
-	for st.Next(&b) {
-		for _, k := range b.Key {
-			if k >= 0 {
-				r.Base[k]++
-			}
-		}
-	}
-	for i := range r.Base {
-		r.Base[i] *= second / float64(r.Duration)
-	}
 }
