@@ -59,6 +59,9 @@ type cell struct {
 	slots        []int32
 	others       partition.Batch // records that are not of a tenant that is left out
 
+	rerouted   bool // a record was placed differently than the client would
+	plainSlots []int32
+
 	keyLoads *metrics.KeyLoads
 	service  sim.Service
 }
@@ -68,6 +71,7 @@ type routed struct {
 	from       int64
 	partitions int
 	router     partition.Router
+	plain      partition.Router // of the client, while it is compared with router
 	records    int64
 	bytes      int64
 }
@@ -127,6 +131,11 @@ func (s *Scenario) cell(job cellJob, of *source, seed uint64) (*cell, error) {
 		p := &c.phases[i]
 		if p.router, err = build(of.keys, p.partitions); err != nil {
 			return nil, wrong(err)
+		}
+		if job.without == nobody && !c.isBaseline() {
+			if p.plain, err = facts.Plain()(of.keys, p.partitions); err != nil {
+				return nil, wrong(err)
+			}
 		}
 		layout := partition.LayoutOf(p.router, p.partitions)
 		if i == 0 {
@@ -199,6 +208,9 @@ func (c *cell) collect(duration int64) (list []sim.Observer, err error) {
 func (c *cell) enter(phase int) {
 	if phase > 0 {
 		partition.PassOn(c.phases[c.now].router, c.phases[phase].router)
+		if plain := c.phases[phase].plain; plain != nil {
+			partition.PassOn(c.phases[c.now].plain, plain)
+		}
 	}
 	c.now, c.until = phase, math.MaxInt64
 	if phase+1 < len(c.phases) {
@@ -250,6 +262,7 @@ func (c *cell) route(b *partition.Batch) {
 		}
 		slots := c.slots[:to]
 		p.router.Route(&part, slots)
+		c.compareWithClient(&part, slots)
 		p.records += int64(to)
 		for _, bytes := range part.Bytes {
 			p.bytes += int64(bytes)
@@ -502,9 +515,7 @@ func (c *cell) warn(r *Result) {
 		add("a %s is overloaded for part of the run: its utilisation is %s from %v to %v",
 			who, metrics.Percent(peak.Utilisation), Duration(peak.From), Duration(peak.To))
 	}
-	if r.HotKeys != nil && *r.HotKeys == 0 {
-		add("no key is hot by what the strategy %s: it does what the client does", map[bool]string{false: "is told", true: "detects"}[c.detected != nil])
-	}
+	r.Warnings = append(r.Warnings, c.ineffective(r)...)
 	if f, is := c.job.parameters.(forgetful); is && len(c.phases) > 1 {
 		add("%s", f.forgets())
 	}

@@ -138,6 +138,7 @@ func TestOneSaltIsTheClient(t *testing.T) {
 	results := run(t, s, bench.RunOptions{})
 	plain, salted := results[0], results[1]
 	salted.Strategy, salted.Label, salted.Parameters, salted.HotKeys = plain.Strategy, plain.Label, plain.Parameters, nil
+	salted.Warnings = slices.DeleteFunc(salted.Warnings, func(w string) bool { return strings.Contains(w, "no effect") })
 	if asJSON(t, plain) != asJSON(t, salted) {
 		t.Error(cmp.Diff(asJSON(t, plain), asJSON(t, salted)))
 	}

@@ -15,6 +15,9 @@ type lines struct {
 	free    []*sentBatch // to be used again
 	records int          // in sent
 	patient int          // how many there were after the last look at all servers
+
+	arrived   int64 // number of records so far
+	reordered bool
 }
 
 // A line is what waits for a server.
@@ -22,6 +25,7 @@ type line struct {
 	*fairqueue.Queue[waitingRecord]
 	fair   bool   // between tenants; else the queue knows only one
 	since  int64  // when the first record came since there was none
+	last   int64  // number of the record that was begun last
 	intake *inlet // nil if all records come in when they arrive
 }
 
@@ -49,7 +53,8 @@ type sentBatch struct {
 	partition.Batch
 	slots       []int32
 	begun, done []int64
-	open        int // records without a time
+	first       int64 // number of its first record, in arrival order
+	open        int   // records without a time
 }
 
 // newLines returns those of servers, nil if they take records as they arrive.
@@ -71,6 +76,9 @@ func newLines(turns *fairqueue.Options, intake *Intake, servers int) *lines {
 	}
 	return f
 }
+
+// Reordered reports whether fair queuing made a server take records out of arrival order.
+func (s *Sim) Reordered() bool { return s.lines != nil && s.lines.reordered }
 
 // lineUp lets records wait.
 func (s *Sim) lineUp(b *partition.Batch, slots []int32, works []int64) {
@@ -125,6 +133,9 @@ func (s *Sim) workUntil(server int32, now int64) {
 			return
 		}
 		r, _ := l.Pop()
+		number := r.of.first + int64(r.i)
+		s.lines.reordered = s.lines.reordered || number < l.last
+		l.last = number
 		end := start + r.work
 		if end > v.calm {
 			start, end = s.serveSlowly(v, start, r.work)
@@ -170,6 +181,8 @@ func (f *lines) keep(b *partition.Batch, slots []int32) *sentBatch {
 		}
 	}
 	f.sent = append(f.sent, of)
+	of.first = f.arrived
+	f.arrived += int64(n)
 	f.records += n
 	return of
 }
