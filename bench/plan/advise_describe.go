@@ -144,13 +144,14 @@ func (a *adviser) placement(p *Proposal) *deploy.Plan {
 // ContractFields are a [Contract] as a plan file has it, with the names of a
 // contract's file.
 type ContractFields struct {
-	Topic           string  `json:"topic"`
-	Client          string  `json:"client"`
-	Partitions      int     `json:"partitions"`
-	KeyEncoding     string  `json:"keyEncoding"`
-	MaxImbalance    float64 `json:"maxImbalance"`
-	MaxKeyShare     float64 `json:"maxKeyShare"`
-	MinDistinctKeys int     `json:"minDistinctKeys"`
+	Topic           string       `json:"topic"`
+	Client          string       `json:"client"`
+	Partitions      int          `json:"partitions"`
+	KeyEncoding     string       `json:"keyEncoding"`
+	By              bench.Weight `json:"by"`
+	MaxImbalance    float64      `json:"maxImbalance"`
+	MaxKeyShare     float64      `json:"maxKeyShare"`
+	MinDistinctKeys int          `json:"minDistinctKeys"`
 }
 
 // contract returns limits within which a plan holds: loads of partitions and keys
@@ -158,7 +159,7 @@ type ContractFields struct {
 func (a *adviser) contract(p *Proposal) *ContractFields {
 	d, n := a.demand, p.Partitions
 	c := &ContractFields{
-		Client: a.Client.Name, Partitions: n, KeyEncoding: a.Encoding.String(),
+		Client: a.Client.Name, Partitions: n, KeyEncoding: a.Encoding.String(), By: a.loads.by,
 		MaxImbalance:    min(roundUp(d.partitionOf(n)/d.design()*float64(n)), float64(n)),
 		MaxKeyShare:     min(1, roundUp(d.partitionOf(n)/d.design()*float64(max(1, p.way.salts)))),
 		MinDistinctKeys: 10 * n,

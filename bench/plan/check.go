@@ -146,9 +146,9 @@ type Difference struct {
 // encoding, with the contract, as if what is proposed had been accepted. Each rule
 // that is stated gives one result, in a fixed order:
 //
-//   - maxImbalance: the imbalance of the records is at most the limit.
+//   - maxImbalance: the imbalance of the load, in the contract's unit, is at most the limit.
 //
-//   - maxKeyShare: so is the heaviest key's share of the records.
+//   - maxKeyShare: so is the heaviest key's share of the load.
 //
 //   - minDistinctKeys: there are at least so many distinct keys.
 //
@@ -225,13 +225,14 @@ func newChecker(c *Contract, keys *partition.KeyTable, o Options) *checker {
 		k.showKey = func(key partition.KeyText) partition.KeyText { return key }
 	}
 	k.checked = Side{k.client.Name, cmp.Or(o.Partitions, c.Partitions)}
-	k.sample = newSample(k.keys, k.client.ForEncoding(c.KeyEncoding))
+	k.sample = newSample(k.keys, k.client.ForEncoding(c.KeyEncoding), c.By)
 	return k
 }
 
 func (k *checker) check(sampled bool) *Verdict {
 	spreader := bench.NewSpreader(k.keys, k.client, k.KeyEncoding)
 	spreader.Topic = k.observedTopic()
+	spreader.WeighBy(cmp.Or(k.By, bench.Records))
 	k.spread = spreader.Spread(k.checked.Partitions)
 	k.verdict = &Verdict{
 		Topic: k.Topic, Contract: k.Name, Line: k.Line,
@@ -291,10 +292,12 @@ func (k *checker) tellUnchecked() {
 type sample struct {
 	keys    int
 	records int64 // of all keys that are on some partition
-	top     int   // the heaviest key, the first of several; -1 if there is none
+	load    int64 // of the same keys, in the contract's unit
+	topLoad int64
+	top     int // the heaviest key, the first of several; -1 if there is none
 }
 
-func newSample(keys *partition.KeyTable, client *partition.Client) sample {
+func newSample(keys *partition.KeyTable, client *partition.Client, by bench.Weight) sample {
 	s := sample{top: -1}
 	for i := range keys.Len() {
 		rule := keys.RuleOf(i, client)
@@ -303,8 +306,10 @@ func newSample(keys *partition.KeyTable, client *partition.Client) sample {
 		}
 		s.keys++
 		s.records += keys.Records(i)
-		if s.top < 0 || keys.Records(i) > keys.Records(s.top) {
-			s.top = i
+		load := by.Of(keys.Records(i), keys.Bytes(i))
+		s.load += load
+		if load > s.topLoad {
+			s.top, s.topLoad = i, load
 		}
 	}
 	return s

@@ -23,6 +23,7 @@
 package plan
 
 import (
+	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
 )
@@ -37,6 +38,7 @@ const MaxPartitions = 1_000_000
 //	client: java                        # required
 //	partitions: 12                      # required
 //	keyEncoding: raw
+//	by: records                         # or bytes
 //	maxImbalance: 1.5
 //	maxKeyShare: 20 %
 //	minDistinctKeys: 1000
@@ -51,7 +53,7 @@ const MaxPartitions = 1_000_000
 //	offsetAsVersion: true
 //	acknowledged: {from: 12, to: 18, because: "consumers are drained first"}
 //
-// The first four say what the topic is, the others are limits and rules, of which
+// The first five say what the topic is, the others are limits and rules, of which
 // each may be left out. Every limit is inclusive: what is equal to it keeps the
 // contract.
 type Contract struct {
@@ -70,11 +72,15 @@ type Contract struct {
 	// KeyEncoding is how the texts of keys become bytes; raw unless stated.
 	KeyEncoding partition.KeyEncoding
 
-	// MaxImbalance is the largest load of a partition in records, as a multiple of
+	// By is the unit of load for MaxImbalance and MaxKeyShare: [bench.Records] or
+	// [bench.Bytes]. Empty means records.
+	By bench.Weight
+
+	// MaxImbalance is the largest load of a partition, as a multiple of
 	// the mean load: 1 or more, 0 if not stated.
 	MaxImbalance float64
 
-	// MaxKeyShare is the largest share of the records that one key may have, in
+	// MaxKeyShare is the largest share of the load that one key may have, in
 	// (0, 1]; 0 if not stated. In YAML it is 0.2 or 20 %.
 	MaxKeyShare float64
 

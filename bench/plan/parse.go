@@ -11,6 +11,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/strictyaml"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -20,6 +21,7 @@ const (
 	topicField       = "topic"
 	clientField      = "client"
 	keyEncodingField = "keyEncoding"
+	byField          = "by"
 
 	scenarioField     = "scenario"
 	strategyField     = "strategy"
@@ -98,6 +100,12 @@ var decoders = []decoder{
 		return err
 	}},
 	{keyEncodingField, (*contractFile).keyEncoding},
+	{byField, func(f *contractFile, c *Contract, field string, v *strictyaml.Node) (err error) {
+		if c.By, err = bench.ParseWeight(v.Text); err != nil {
+			return f.WrongAt(v, field, v.Shown()+" is not a unit of load", "write records or bytes")
+		}
+		return nil
+	}},
 	{RuleMaxImbalance, (*contractFile).imbalance},
 	{RuleMaxKeyShare, func(f *contractFile, c *Contract, field string, v *strictyaml.Node) (err error) {
 		c.MaxKeyShare, err = f.share(field, v)

@@ -96,7 +96,7 @@ func TestParseErrors(t *testing.T) {
 		start + "maxImbalence: 1.5\n":                        `orders.yaml:4:1: unknown field "maxImbalence"; did you mean maxImbalance?`,
 		start + "max-key-share: 1\n":                         "did you mean maxKeyShare?",
 		start + "AllowedClients: []\n":                       "did you mean allowedClients?",
-		start + "retention: 7d\n":                            `unknown field "retention"; there are topic, client, partitions, keyEncoding, maxImbalance, maxKeyShare, minDistinctKeys, allowedGrowth, allowedClients, maxReorderedShare, scenario, strategy, coPartitionedWith, deadLetterOf, workers, offsetAsVersion, acknowledged`,
+		start + "retention: 7d\n":                            `unknown field "retention"; there are topic, client, partitions, keyEncoding, by, maxImbalance, maxKeyShare, minDistinctKeys, allowedGrowth, allowedClients, maxReorderedShare, scenario, strategy, coPartitionedWith, deadLetterOf, workers, offsetAsVersion, acknowledged`,
 		start + "partitions: 24\n":                           "orders.yaml:4:1: partitions: given on line 3 already",
 		start + "maxImbalance:\n":                            "orders.yaml:4:1: maxImbalance: has no value",
 		start + "maxImbalance: 0.9\n":                        "orders.yaml:4:15: maxImbalance: 0.9 is below 1; write 1 or more, as in 1.5",

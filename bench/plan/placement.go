@@ -41,7 +41,7 @@ func (f *contractFile) plan() (*Contract, error) {
 func (k *checker) plannedImbalance(r *RuleResult) bool {
 	p := *k.Placement
 	p.Client, p.Partitions = k.client.Name, k.checked.Partitions
-	loads, err := p.Loads(k.keys)
+	loads, err := k.plannedLoads(&p)
 	if err != nil {
 		k.warn("the plan treats hot keys in a way of their own, and imbalance is judged without it: %v", err)
 		return false
@@ -72,7 +72,20 @@ func (k *checker) plannedImbalance(r *RuleResult) bool {
 	if len(p.Tenants) > 0 {
 		placed = "tenants"
 	}
-	r.Message = fmt.Sprintf("imbalance %s %s %s: %s %d of %s has %s of the records, with %s placed as the plan says",
-		observed, sign, limit, k.spread.Unit, heaviest, count(len(loads)), metrics.Percent(share), placed)
+	r.Message = fmt.Sprintf("imbalance %s %s %s: %s %d of %s has %s of the %s, with %s placed as the plan says",
+		observed, sign, limit, k.spread.Unit, heaviest, count(len(loads)), metrics.Percent(share), k.spread.By, placed)
 	return true
+}
+
+// plannedLoads returns the load of each partition in the contract's unit.
+func (k *checker) plannedLoads(p *deploy.Plan) ([]float64, error) {
+	weights := make([]int64, k.keys.Len())
+	for i := range weights {
+		weights[i] = k.By.Of(k.keys.Records(i), k.keys.Bytes(i))
+	}
+	weighted, err := k.keys.WithRecords(weights)
+	if err != nil {
+		return nil, err
+	}
+	return p.Loads(weighted)
 }

@@ -24,6 +24,9 @@ func (k *checker) unmeasured() string {
 	if records, _ := k.keys.Total(); records == 0 {
 		return "cannot be measured: there are no records"
 	}
+	if k.sample.records > 0 && k.sample.load == 0 {
+		return "cannot be measured: the contract is in bytes, and the sample has no sizes; add a bytes column"
+	}
 	if k.client.IgnoresKey() {
 		return fmt.Sprintf("cannot be measured: %s ignores the key (%s)", k.client.Name, k.client.Keyed)
 	}
@@ -49,19 +52,22 @@ func (k *checker) maxImbalance() *RuleResult {
 	r.Passed = *r.Observed <= *r.Limit
 	heaviest := k.spread.Load[0]
 	for _, l := range k.spread.Load {
-		if l.Records > heaviest.Records {
+		if k.By.Of(l.Records, l.Bytes) > k.By.Of(heaviest.Records, heaviest.Bytes) {
 			heaviest = l
 		}
 	}
 	observed, limit := apart(*r.Observed, *r.Limit, 1, "×")
-	share := metrics.Percent(float64(heaviest.Records) / float64(k.sample.records))
+	share := metrics.Percent(float64(k.By.Of(heaviest.Records, heaviest.Bytes)) / float64(k.sample.load))
 	if r.Passed {
-		r.Message = fmt.Sprintf("imbalance %s ≤ %s: %s %d, the heaviest of %s, has %s of the records", observed, limit, k.spread.Unit, heaviest.Partition, count(k.checked.Partitions), share)
+		r.Message = fmt.Sprintf("imbalance %s ≤ %s: %s %d, the heaviest of %s, has %s of the %s",
+			observed, limit, k.spread.Unit, heaviest.Partition, count(k.checked.Partitions), share, k.spread.By)
 		return r
 	}
-	r.Message = fmt.Sprintf("imbalance %s > %s: %s %d of %s has %s of the records", observed, limit, k.spread.Unit, heaviest.Partition, count(k.checked.Partitions), share)
+	r.Message = fmt.Sprintf("imbalance %s > %s: %s %d of %s has %s of the %s",
+		observed, limit, k.spread.Unit, heaviest.Partition, count(k.checked.Partitions), share, k.spread.By)
 	if hot := k.spread.HotKey; hot != nil {
-		r.Message += fmt.Sprintf(", key %s alone %s", k.showKey(hot.KeyText).Name(), metrics.Percent(float64(hot.Records)/float64(k.sample.records)))
+		r.Message += fmt.Sprintf(", key %s alone %s", k.showKey(hot.KeyText).Name(),
+			metrics.Percent(float64(k.By.Of(hot.Records, hot.TopKey.Bytes))/float64(k.sample.load)))
 	}
 	return r
 }
@@ -76,7 +82,7 @@ func (k *checker) maxKeyShare() *RuleResult {
 		r.Message = "the heaviest key's share " + k.unmeasured()
 		return r
 	}
-	share := float64(k.keys.Records(k.sample.top)) / float64(k.sample.records)
+	share := float64(k.sample.topLoad) / float64(k.sample.load)
 	r.Observed, r.Passed = &share, share <= k.MaxKeyShare
 	observed, limit := apart(share, k.MaxKeyShare, 100, " %")
 	sign := "≤"
@@ -84,7 +90,8 @@ func (k *checker) maxKeyShare() *RuleResult {
 		sign = ">"
 	}
 	name := k.showKey(k.keys.Text(k.sample.top, k.KeyEncoding)).Name()
-	r.Message = fmt.Sprintf("share %s %s %s: key %s has %s of %s", observed, sign, limit, name, metrics.Count(k.keys.Records(k.sample.top)), metrics.Plural(k.sample.records, "record"))
+	r.Message = fmt.Sprintf("share %s %s %s: key %s has %s of %s", observed, sign, limit, name,
+		metrics.Count(k.sample.topLoad), metrics.Plural(k.sample.load, strings.TrimSuffix(string(k.spread.By), "s")))
 	return r
 }
 

@@ -32,8 +32,9 @@ states, and exits with 3 if one is broken. CONTRACT is YAML:
   client: java                        # preset of the client that writes it
   partitions: 12                      # its present count
   keyEncoding: raw                    # how key texts become bytes
-  maxImbalance: 1.5                   # heaviest partition / mean, in records
-  maxKeyShare: 20 %                   # of the records, for the heaviest key
+  by: records                         # unit of load: records (default) or bytes
+  maxImbalance: 1.5                   # heaviest partition / mean load
+  maxKeyShare: 20 %                   # of the load, for the heaviest key
   minDistinctKeys: 1000
   allowedGrowth: [24, 48]             # counts that the topic may grow to
   allowedClients: [franz-go, kafkajs] # must place every key as client does
