@@ -126,7 +126,9 @@ func check(c *cli.Context) error {
 		if err := c.Context.Err(); err != nil {
 			return err
 		}
-		options.Former = before.former(contract)
+		if options.Former, err = before.former(c, contract); err != nil {
+			return err
+		}
 		if keys != nil {
 			if err := contract.Replays(keys, options); err != nil {
 				return usagef("check: %s is a redacted profile: %w", source, err)

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/plan"
@@ -62,18 +63,83 @@ func readRevision(c *cli.Context, paths []string) (*revision, error) {
 	return r, nil
 }
 
-// former returns what a contract was in the revision, nil if there is none.
-func (r *revision) former(contract *plan.Contract) *plan.Former {
+// former returns what a contract was in the revision, or nil without a revision. Contracts
+// are matched by topic name. The contract's own file comes first, since a repository may
+// define the same topic for several clusters.
+func (r *revision) former(c *cli.Context, contract *plan.Contract) (*plan.Former, error) {
 	if r == nil {
-		return nil
+		return nil, nil
 	}
-	f := &plan.Former{Name: r.name}
-	for _, old := range r.contracts[contract.Name] {
-		if old.Topic == contract.Topic {
-			f.Contract = old
+	if old := ofTopic(r.contracts[contract.Name], contract.Topic); old != nil || isFile(r.name) {
+		return &plan.Former{Name: r.name, Contract: old}, nil
+	}
+	found, err := r.search(c, contract)
+	if err != nil {
+		return nil, usagef("--from %s: %w", r.name, err)
+	}
+	if len(found) == 0 {
+		return &plan.Former{Name: r.name}, nil
+	}
+	old := found[0]
+	for _, other := range found[1:] {
+		if other.Partitions != old.Partitions || other.Client.Name != old.Client.Name ||
+			other.KeyEncoding != old.KeyEncoding || !slices.Equal(other.AllowedGrowth, old.AllowedGrowth) {
+			return nil, usagef("%s:%d: topic %s differs between %s and %s: "+
+				"save the right one with git show, and pass that file to --from",
+				contract.Name, contract.Line, contract.Topic, old.Name, other.Name)
 		}
 	}
-	return f
+	notes(c)(fmt.Sprintf("topic %s is compared with %s", contract.Topic, old.Name))
+	return &plan.Former{Name: r.name, Contract: old}, nil
+}
+
+func ofTopic(contracts []*plan.Contract, topic string) *plan.Contract {
+	for _, contract := range contracts {
+		if contract.Topic == topic {
+			return contract
+		}
+	}
+	return nil
+}
+
+// search returns the contracts of a topic in all files of the git revision. If the topic has
+// left some of these files since, it has moved, and only those count.
+func (r *revision) search(c *cli.Context, contract *plan.Contract) ([]*plan.Contract, error) {
+	top, err := runGit(c.Context, filepath.Dir(contract.Name), "rev-parse", "--show-toplevel")
+	if err != nil {
+		return nil, err
+	}
+	root := strings.TrimSuffix(string(top), "\n")
+	names, err := runGit(c.Context, root, "grep", "--no-color", "-lzIF", "--all-match", "-e", contract.Topic,
+		"-e", "partitions", r.name, "--", ":(icase)*.yaml", ":(icase)*.yml", "*.json", "*"+filepath.Ext(contract.Name))
+	if exit := (*exec.ExitError)(nil); errors.As(err, &exit) && exit.ExitCode() == 1 { // no match
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	var all, moved []*plan.Contract
+	for name := range strings.SplitSeq(strings.TrimSuffix(string(names), "\x00"), "\x00") {
+		text, err := runGit(c.Context, root, "show", "--no-textconv", name)
+		if err != nil {
+			return nil, err
+		}
+		// A file that cannot be read or parsed today defines no topic.
+		today, _ := os.ReadFile(filepath.Join(root, strings.TrimPrefix(name, r.name+":")))
+		current, _ := plan.Parse(bytes.NewReader(today), name)
+		contracts, err := plan.Parse(bytes.NewReader(text), name)
+		if err != nil && !bytes.Contains(today, []byte(contract.Topic)) {
+			notes(c)(fmt.Sprintf("%s mentions %s, but is not a valid contract and is not compared", name, contract.Topic))
+		}
+		if old := ofTopic(contracts, contract.Topic); old != nil {
+			if all = append(all, old); ofTopic(current, contract.Topic) == nil {
+				moved = append(moved, old)
+			}
+		}
+	}
+	if len(moved) > 0 {
+		return moved, nil
+	}
+	return all, nil
 }
 
 // tellGone tells of topics that the revision has and today's files have not.
@@ -105,18 +171,7 @@ func gitFile(ctx context.Context, revision, path string) ([]byte, error) {
 		return nil, errors.New("there is no such file, and no git to read it as a revision")
 	}
 	folder, name := filepath.Split(path)
-	git := func(args ...string) ([]byte, error) {
-		var stdout, stderr bytes.Buffer
-		command := exec.CommandContext(ctx, "git", args...)
-		command.Dir, command.Stdout, command.Stderr = folder, &stdout, &stderr
-		if err := command.Run(); err != nil {
-			if said, _, _ := strings.Cut(strings.TrimSpace(stderr.String()), "\n"); said != "" {
-				err = errors.New(said)
-			}
-			return nil, fmt.Errorf("git %s: %w", args[0], err)
-		}
-		return stdout.Bytes(), nil
-	}
+	git := func(args ...string) ([]byte, error) { return runGit(ctx, folder, args...) }
 	if _, err := git("rev-parse", "--git-dir"); err != nil {
 		return nil, fmt.Errorf("there is no such file, and %s is in no git repository: %w", path, err)
 	}
@@ -129,7 +184,7 @@ func gitFile(ctx context.Context, revision, path string) ([]byte, error) {
 		}
 		return git("show", "--no-textconv", revision+":./"+name)
 	}
-	// A file that was moved must not pass for a new one.
+	// A rename tells which of several files with the same topic this one was.
 	today, err := git("ls-files", "--full-name", "-z", "--", name)
 	if err != nil {
 		return nil, err
@@ -145,4 +200,18 @@ func gitFile(ctx context.Context, revision, path string) ([]byte, error) {
 		}
 	}
 	return nil, fs.ErrNotExist
+}
+
+// runGit runs git in a folder and returns its standard output.
+func runGit(ctx context.Context, folder string, args ...string) ([]byte, error) {
+	var stdout, stderr bytes.Buffer
+	command := exec.CommandContext(ctx, "git", args...)
+	command.Dir, command.Stdout, command.Stderr = folder, &stdout, &stderr
+	if err := command.Run(); err != nil {
+		if said, _, _ := strings.Cut(strings.TrimSpace(stderr.String()), "\n"); said != "" {
+			err = errors.New(said)
+		}
+		return nil, fmt.Errorf("git %s: %w", args[0], err)
+	}
+	return stdout.Bytes(), nil
 }
