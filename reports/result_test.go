@@ -268,6 +268,29 @@ func TestLoadBenchmarks(t *testing.T) {
 	}
 }
 
+func TestBenchmarkConfigurationsStayApart(t *testing.T) {
+	const x, x2 = "BenchmarkX 1 100 ns/op\n", "BenchmarkX-2 1 50 ns/op\n"
+	for text, want := range map[string][]string{
+		x + x2 + x:                          {"X/gomaxprocs=1", "X/gomaxprocs=2"},
+		"pkg: m/a\n" + x + "pkg: m/b\n" + x: {"X/pkg=m_a", "X/pkg=m_b"},
+		"cpu: A 1\n" + x + "cpu: B\n" + x:   {"X/cpu=A_1", "X/cpu=B"},
+		x + "commit: f\n" + x:               {"X/commit=", "X/commit=f"},
+		"pkg: a\n" + x2 + "pkg: b\nBenchmarkY 1 1 ns/op\npkg: a\n" + x2: {"X", "Y"},
+	} {
+		saved, err := reports.Load(strings.NewReader(text), "bench.txt")
+		if err != nil {
+			t.Fatal(err)
+		}
+		var got []string
+		for _, b := range saved[0].Result.(*reports.SavedBenchmarks).Results {
+			got = append(got, b.Name)
+		}
+		if !cmp.Equal(got, want) {
+			t.Errorf("%q: rows %q, want %q", text, got, want)
+		}
+	}
+}
+
 // FuzzLoadOutcome asserts that whatever is accepted can be rendered and drawn.
 func FuzzLoadOutcome(f *testing.F) {
 	f.Add([]byte(`{"schema": "keyspread/result/v1", "scenario": {"name": "x"}, "results": [{"strategy": "key-hash", "label": "key-hash", "basis": "modelled", "partitions": 3, "imbalance": 1.5, "load": [{"partition": 0, "records": 5}], "series": [{"seconds": 1, "lagMax": 2}]}]}`))

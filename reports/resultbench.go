@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"math"
 	"regexp"
 	"slices"
@@ -68,18 +69,21 @@ func benchmarks(text []byte, name string) (*Saved, error) {
 	values := map[string]map[string][]float64{} // by benchmark and unit
 	units := map[string][]string{}
 	r := benchfmt.NewReader(bytes.NewReader(text), name)
+	var results []*benchfmt.Result
 	for r.Scan() {
-		result, ok := r.Result().(*benchfmt.Result)
-		if !ok {
-			continue
+		if result, ok := r.Result().(*benchfmt.Result); ok {
+			results = append(results, result.Clone())
 		}
+	}
+	names := benchmarkNames(results)
+	for i, result := range results {
 		for _, c := range result.Config {
 			entry := BenchmarkConfig{c.Key, string(c.Value)}
 			if c.File && !slices.Contains(s.Config, entry) {
 				s.Config = append(s.Config, entry)
 			}
 		}
-		full := processors.ReplaceAllString(string(result.Name), "")
+		full := names[i]
 		if values[full] == nil {
 			values[full] = map[string][]float64{}
 			summary := BenchmarkSummary{Name: full}
@@ -121,6 +125,40 @@ func benchmarks(text []byte, name string) (*Saved, error) {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
 	return &Saved{Name: name, Schema: BenchmarkSchema, JSON: json.RawMessage(bytes.TrimSpace(b.Bytes())), Result: s}, nil
+}
+
+// benchmarkNames returns the row of each result. Where results of one benchmark function
+// differ in GOMAXPROCS or a configuration line, that becomes a part of their names, as in
+// X/gomaxprocs=2. So they are neither merged nor compared as if they were alike.
+func benchmarkNames(results []*benchfmt.Result) []string {
+	names, configs := make([]string, len(results)), make([]map[string]string, len(results))
+	functions := map[string][]int{}
+	for i, r := range results {
+		suffix := string(processors.Find(r.Name))
+		names[i] = strings.TrimSuffix(string(r.Name), suffix)
+		configs[i] = map[string]string{"gomaxprocs": or(suffix, "-1")[1:]}
+		for _, c := range r.Config {
+			if c.File && c.Key != reachKey && !strings.HasPrefix(c.Key, noteKey) {
+				configs[i][c.Key] = string(c.Value)
+			}
+		}
+		base, _, _ := strings.Cut(names[i], "/")
+		functions[base] = append(functions[base], i)
+	}
+	for _, group := range functions {
+		last := map[string]string{}
+		for _, i := range group {
+			maps.Copy(last, configs[i])
+		}
+		for _, key := range slices.Sorted(maps.Keys(last)) {
+			if slices.ContainsFunc(group, func(i int) bool { return configs[i][key] != last[key] }) {
+				for _, i := range group {
+					names[i] += "/" + benchName(key) + "=" + benchName(configs[i][key])
+				}
+			}
+		}
+	}
+	return names
 }
 
 // loadBenchmarks reads benchmarks from a saved report.
@@ -281,13 +319,15 @@ func benchmarkNumber(x float64, unit string) string {
 	return fmt.Sprintf("%.4g", x)
 }
 
+// config returns all values of a configuration key.
 func (s *SavedBenchmarks) config(key string) string {
+	var values []string
 	for _, c := range s.Config {
 		if c.Key == key {
-			return c.Value
+			values = append(values, c.Value)
 		}
 	}
-	return ""
+	return strings.Join(values, " and ")
 }
 
 func (s *SavedBenchmarks) heading() string {
