@@ -9,7 +9,7 @@ import (
 
 // WriteCSV writes a header (Key, or Name where there is none) and the rows as
 // RFC 4180 with LF line ends, without title and notes. Cells of columns that are
-// not Verbatim have been through [EscapeCSV]; otherwise bytes are left as they
+// not Verbatim have been through [EscapeControls] and [EscapeCSV]; otherwise bytes are left as they
 // are, whatever their encoding. The error is a malformed row or w's.
 func (t *Table) WriteCSV(w io.Writer) error {
 	if err := t.check(); err != nil {
@@ -34,7 +34,7 @@ func (t *Table) WriteCSV(w io.Writer) error {
 		if c.Key != "" {
 			record[i] = c.Key
 		}
-		record[i] = EscapeCSV(record[i])
+		record[i] = EscapeCSV(EscapeControls(record[i]))
 	}
 	if err := write(record); err != nil {
 		return err
@@ -42,7 +42,7 @@ func (t *Table) WriteCSV(w io.Writer) error {
 	for _, row := range t.Rows {
 		for i, cell := range row {
 			if !t.Columns[i].Verbatim {
-				cell = EscapeCSV(cell)
+				cell = EscapeCSV(EscapeControls(cell))
 			}
 			record[i] = cell
 		}

@@ -55,7 +55,7 @@ func TestWriteCSVVerbatim(t *testing.T) {
 	}
 }
 
-// A reader of CSV gets the cells that were written, but for the apostrophe.
+// A reader of CSV gets the cells that were written, but for the apostrophe and control characters.
 func FuzzWriteCSV(f *testing.F) {
 	for _, s := range []string{"", "a,b", "\"", "=1", "\n", "\r\n", "'", " ", `\.`, "\xff"} {
 		f.Add(s, "tenant")
@@ -79,7 +79,8 @@ func FuzzWriteCSV(f *testing.F) {
 			Columns: []reports.Column{{Name: "k", Verbatim: true}, {Name: "e"}},
 			Rows:    [][]string{{a, b}, {b, a}},
 		})
-		want := [][]string{{lf(a), lf(reports.EscapeCSV(b))}, {lf(b), lf(reports.EscapeCSV(a))}}
+		escaped := func(s string) string { return reports.EscapeCSV(reports.EscapeControls(s)) }
+		want := [][]string{{lf(a), escaped(b)}, {lf(b), escaped(a)}}
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("-want +got:\n%s", diff)
 		}

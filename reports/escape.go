@@ -27,6 +27,26 @@ import (
 // letters of different scripts are different to the program only.
 func EscapeText(s string) string { return escape(s, false) }
 
+// EscapeControls escapes only what can control a terminal, in the notation of [EscapeText]:
+// control characters other than TAB and LF, and bidirectional controls. It does not change
+// text that is escaped already.
+func EscapeControls(s string) string {
+	var b strings.Builder
+	copied := 0
+	for i := 0; i < len(s); {
+		r, size := utf8.DecodeRuneInString(s[i:])
+		if size == 1 {
+			r = rune(s[i]) // a byte that is not UTF-8 may be an 8-bit control
+		}
+		if unicode.IsControl(r) && r != '\t' && r != '\n' || size > 1 && unicode.Is(unicode.Bidi_Control, r) {
+			b.WriteString(s[copied:i] + EscapeText(s[i:i+size]))
+			copied = i + size
+		}
+		i += size
+	}
+	return b.String() + s[copied:]
+}
+
 // escape is EscapeText; with collapse set it also escapes a space after a
 // space, for formats whose renderer joins runs of spaces.
 func escape(s string, collapse bool) string {

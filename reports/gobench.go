@@ -76,7 +76,7 @@ func (b *benchFile) comment(text string) {
 func (b *benchFile) write(w io.Writer) error {
 	var out bytes.Buffer
 	for _, line := range append(unique(b.units), b.lines...) {
-		out.WriteString(line + "\n")
+		out.WriteString(EscapeControls(line) + "\n")
 	}
 	_, err := w.Write(out.Bytes())
 	return err

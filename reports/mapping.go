@@ -312,6 +312,7 @@ func newMappingCSV(w io.Writer) mappingCSV {
 }
 
 func (c mappingCSV) write(text string, placed []placedKey) error {
+	text = EscapeControls(text)
 	for _, p := range placed {
 		partition := ""
 		if p.placement.Decided() {

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/reports"
 	"github.com/urfave/cli/v2"
 )
 
@@ -43,7 +44,7 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 	if ctx.Err() != nil && errors.Is(err, context.Canceled) {
 		err = errors.New("interrupted")
 	}
-	fmt.Fprintf(stderr, "keyspread: %v\n", err)
+	fmt.Fprintf(stderr, "keyspread: %s\n", reports.EscapeControls(err.Error()))
 	if usage := (usageError{}); errors.As(err, &usage) {
 		return exitUsage
 	}
@@ -61,7 +62,7 @@ func newApp(stdin io.Reader, stdout, stderr io.Writer) *cli.App {
 		Version:         version(),
 		Reader:          stdin,
 		Writer:          stdout,
-		ErrWriter:       stderr,
+		ErrWriter:       escapingWriter{stderr},
 		HideHelpCommand: true,
 
 		DisableSliceFlagSeparator: true, // a value may have commas

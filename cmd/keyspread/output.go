@@ -50,3 +50,13 @@ func notInput(c *cli.Context, input string) error {
 	}
 	return nil
 }
+
+// An escapingWriter keeps control characters in keys and file names away from the terminal.
+type escapingWriter struct{ raw io.Writer }
+
+func (w escapingWriter) Write(p []byte) (int, error) {
+	if _, err := io.WriteString(w.raw, reports.EscapeControls(string(p))); err != nil {
+		return 0, err
+	}
+	return len(p), nil
+}

@@ -31,7 +31,8 @@ type progress struct {
 // newProgress returns a bar on standard error; nil, which shows nothing, if that is
 // no terminal.
 func newProgress(c *cli.Context, what string, total int) *progress {
-	file, ok := c.App.ErrWriter.(*os.File)
+	stderr, _ := c.App.ErrWriter.(escapingWriter)
+	file, ok := stderr.raw.(*os.File)
 	if !ok || !term.IsTerminal(int(file.Fd())) {
 		return nil
 	}

@@ -78,7 +78,7 @@ func TestNoProgress(t *testing.T) {
 	defer r.Close()
 	defer w.Close()
 	for _, out := range []io.Writer{io.Discard, w} {
-		c := cli.NewContext(&cli.App{ErrWriter: out}, nil, nil)
+		c := cli.NewContext(&cli.App{ErrWriter: escapingWriter{out}}, nil, nil)
 		p := newProgress(c, "x", 3)
 		if p != nil {
 			t.Errorf("%T is taken for a terminal", out)

@@ -1,0 +1,54 @@
+package main
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+)
+
+// No command prints control characters from its input, in any format or on standard error.
+func TestNoControlCharacters(t *testing.T) {
+	const controls = "\x1b\a\u009b\u202e"
+	t.Chdir(t.TempDir())
+	t.Setenv("GITHUB_STEP_SUMMARY", "")
+	keys := "time,key,tenant\n"
+	for i := range int64(100) {
+		keys += fmt.Sprintf("%d,k%s%d,t%[2]s%[4]d\n", 1_700_000_000_000+i, controls, max(i, 50), i/51)
+	}
+	for name, text := range map[string]string{
+		"keys.csv": keys,
+		"c.yaml":   `{topic: "t\e\a", client: java, partitions: 4, maxKeyShare: 0.1, minDistinctKeys: 2}`,
+		"s.yaml": `{name: "s\e\a", workload: {replay: {trace: keys.csv}}, consumers: {service: {rate: 9/s}},
+  strategies: [salted, isolated: {topic: "h\e\a"}]}`,
+		"bench.txt": "cpu: c" + controls + "\nBenchmarkX" + controls + " 1 5 u" + controls + "\n",
+	} {
+		if err := os.WriteFile(name, []byte(text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, c := range []struct {
+		command, formats string
+		exit             int
+	}{
+		{"map -c java -p 4 k" + controls, "", exitOK},
+		{"spread keys.csv -p 4", "bench", exitOK},
+		{"churn keys.csv --from 4 --to 6", "bench", exitOK},
+		{"assign keys.csv -p 4 -m 2", "", exitOK},
+		{"plan keys.csv --rate 10/s --consumer-rate 5/s", "", exitOK},
+		{"simulate s.yaml", "bench", exitOK},
+		{"check c.yaml keys.csv --github", "junit", exitBroken},
+		{"report bench.txt", "bench", exitOK},
+		{"simulate missing" + controls + ".yaml", "", exitFailure},
+	} {
+		for format := range strings.FieldsSeq("text markdown csv json " + c.formats) {
+			var out bytes.Buffer
+			args := append(strings.Fields(c.command), "--format", format)
+			exit := run(t.Context(), args, strings.NewReader(""), &out, &out)
+			if exit != c.exit || bytes.ContainsAny(out.Bytes(), controls) {
+				t.Errorf("%q: exit code %d, output %q", args, exit, &out)
+			}
+		}
+	}
+}
