@@ -25,6 +25,8 @@ func RunAll(ctx context.Context, scenarios []*Scenario, o RunOptions) (*Outcome,
 	}
 	text = bytes.ReplaceAll(text, []byte("$"), []byte("$$")) // as a scenario writes it: $NAME is a variable there
 	out := &Outcome{Schema: ResultSchema, Scenario: text, RandomSeed: uint64(first.RandomSeed), Results: []*Result{}, Breaches: []Breach{}}
+	o.estimate(scenarios...)
+	o.Estimate = nil
 	for _, s := range scenarios {
 		results, err := Run(ctx, s, o)
 		if err != nil {

@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"runtime"
@@ -15,6 +16,10 @@ type RunOptions struct {
 	Runs     int    // random seeds, of which results are medians; 0: 1
 	Workers  int    // goroutines; 0: GOMAXPROCS
 	Progress func() // called a hundred times for each of Passes, from several goroutines; may be nil
+
+	// Estimate is called once before the work starts, unless it is nil. It gets the number of
+	// records over all rows and runs, and a rough running time in seconds.
+	Estimate func(records, seconds float64)
 
 	SkipVictims bool // does not look for victims of noisy tenants, which takes as long as all else
 }
@@ -32,6 +37,33 @@ func Passes(s *Scenario, o RunOptions) int {
 	return max(1, o.Runs) * ((rows + rowsPerPass - 1) / rowsPerPass)
 }
 
+// recordsPerSecond is a typical throughput of one worker.
+const recordsPerSecond = 15e6
+
+// estimate calls o.Estimate for the scenarios together.
+func (o RunOptions) estimate(scenarios ...*Scenario) {
+	if o.Estimate == nil {
+		return
+	}
+	var records, seconds float64
+	for _, s := range scenarios {
+		t, _, err := s.traffic()
+		if err != nil {
+			return // the run reports it
+		}
+		cells := max(1, o.Runs) * len(s.Topic.Partitions) * len(s.rows)
+		if s.Victims != nil && !o.SkipVictims {
+			cells *= 1 + max(1, len(s.Victims.Of))
+		} else if s.Workload.Tenants != nil && !o.SkipVictims {
+			cells *= 2
+		}
+		n := t.Records() * float64(cells)
+		records += n
+		seconds += n / recordsPerSecond / float64(min(cells, cmp.Or(o.Workers, runtime.GOMAXPROCS(0))))
+	}
+	o.Estimate(records, seconds)
+}
+
 // Run plays the traffic of a scenario through each of its strategies at each of its
 // partition counts, and returns a result for each, by count and then in the order
 // of the strategies. They are determined by the scenario to the byte.
@@ -39,6 +71,7 @@ func Passes(s *Scenario, o RunOptions) int {
 // Errors are those of keys that a client cannot take, and of consumers so slow that
 // times are out of range.
 func Run(ctx context.Context, s *Scenario, o RunOptions) ([]*Result, error) {
+	o.estimate(s)
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	var jobs []cellJob

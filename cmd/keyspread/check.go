@@ -304,7 +304,8 @@ func simulateContract(c *cli.Context, contract *plan.Contract, keys *partition.K
 	}
 	bar := newProgress(c, contract.Scenario, 100)
 	defer bar.close()
-	simulation, err := contract.Simulate(c.Context, file, keys, o, read, bench.RunOptions{Progress: bar.step})
+	run := bench.RunOptions{Progress: bar.step, Estimate: announce(c)}
+	simulation, err := contract.Simulate(c.Context, file, keys, o, read, run)
 	if err != nil {
 		return nil, scenarioOf(c, contract, err)
 	}

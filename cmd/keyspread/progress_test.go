@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"io"
 	"os"
 	"strings"
@@ -80,10 +81,42 @@ func TestNoProgress(t *testing.T) {
 	for _, out := range []io.Writer{io.Discard, w} {
 		c := cli.NewContext(&cli.App{ErrWriter: escapingWriter{out}}, nil, nil)
 		p := newProgress(c, "x", 3)
-		if p != nil {
+		if p.out != nil {
 			t.Errorf("%T is taken for a terminal", out)
 		}
 		p.step()
 		p.close()
+	}
+}
+
+func TestTimeLeftWithoutTerminal(t *testing.T) {
+	for total, want := range map[int]string{50: "", 155: ": x: estimated time left: 2 min 30 s\n"} {
+		var stderr bytes.Buffer
+		p := newProgress(cli.NewContext(&cli.App{ErrWriter: &stderr}, nil, nil), "x", total)
+		p.now = func() time.Time { return p.started.Add(time.Duration(p.done) * time.Second) }
+		for range total {
+			p.step()
+		}
+		if stderr.String() != want {
+			t.Errorf("%d steps: %q, want %q", total, &stderr, want)
+		}
+	}
+}
+
+// The context is cancelled, so the estimate must come before any work.
+func TestEstimateComesFirst(t *testing.T) {
+	const scenario = "{name: s, workload: {duration: 1s, rate: 1e6/s, users: {count: 9}}, consumers: {service: {rate: 1e6/s}}}"
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	for flags, want := range map[string]string{
+		"":                            "",
+		"--set workload.duration=30d": "simulating 2,592,000 million records; estimated time",
+		"--sweep workload.duration=1s,999s --runs 1000 -p 2,3": "simulating 2,000,000 million records; estimated time",
+	} {
+		var stderr bytes.Buffer
+		run(ctx, strings.Fields("simulate - "+flags), strings.NewReader(scenario), io.Discard, &stderr)
+		if got := stderr.String(); !strings.Contains(got, want) || strings.Count(got, "estimated") != min(1, len(want)) {
+			t.Errorf("%q: %q, want %q", flags, got, want)
+		}
 	}
 }

@@ -100,7 +100,7 @@ func simulate(c *cli.Context) error {
 	if err != nil {
 		return scenarioError(c, err)
 	}
-	options := bench.RunOptions{Runs: c.Int("runs")}
+	options := bench.RunOptions{Runs: c.Int("runs"), Estimate: announce(c)}
 	passes := 0
 	for _, s := range list {
 		passes += bench.Passes(s, options)
