@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"runtime"
 	"sync"
+	"time"
 
 	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
@@ -20,6 +21,9 @@ type RunOptions struct {
 	// Estimate is called once before the work starts, unless it is nil. It gets the number of
 	// records over all rows and runs, and a rough running time in seconds.
 	Estimate func(records, seconds float64)
+
+	// Memory stops a run that exceeds the limit, as an ever-growing backlog does. Nil means no limit.
+	Memory *workload.MemoryLimit
 
 	SkipVictims bool // does not look for victims of noisy tenants, which takes as long as all else
 }
@@ -185,7 +189,7 @@ func (s *Scenario) run(ctx context.Context, jobs []cellJob, seed uint64, workers
 		}); err != nil {
 			return nil, err
 		}
-		if err := play(ctx, stream, cells, workers, o.Progress); err != nil {
+		if err := play(ctx, stream, cells, workers, o); err != nil {
 			return nil, err
 		}
 		more := make([]*Result, len(part))
@@ -214,7 +218,7 @@ func writtenKeys(texts *partition.KeyTable, encoding partition.KeyEncoding) (*pa
 
 // play sends the records of a stream to all cells. The next records are made while
 // cells work on some.
-func play(ctx context.Context, stream *workload.Stream, cells []*cell, workers int, progress func()) error {
+func play(ctx context.Context, stream *workload.Stream, cells []*cell, workers int, o RunOptions) error {
 	own, err := stream.From(0)
 	if err != nil {
 		return err
@@ -240,7 +244,7 @@ func play(ctx context.Context, stream *workload.Stream, cells []*cell, workers i
 			}
 		}
 	})
-	steps := stepper{progress, stream.Duration(), 0}
+	steps := stepper{o.Progress, stream.Duration(), 0}
 	for b := range full {
 		if err := inParallel(workers, len(cells), func(i int) error {
 			for j := range b.batches[:b.n] {
@@ -252,6 +256,9 @@ func play(ctx context.Context, stream *workload.Stream, cells []*cell, workers i
 		}
 		steps.at(b.until)
 		free <- b
+		if err := o.Memory.CheckLive(); err != nil {
+			return fmt.Errorf("after %v of simulated time: %w", time.Duration(b.until).Round(time.Second), err)
+		}
 		if err := ctx.Err(); err != nil {
 			return err
 		}

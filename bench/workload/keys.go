@@ -46,7 +46,7 @@ func readKeys(src *source, in *intake) error {
 	}
 	// Values, or keys joined to values by a character such as a hyphen, look like keys.
 	const minLines = 20
-	if detected && in.sum.Rows >= minLines && int64(in.counter.Len()) == in.sum.Rows {
+	if detected && lines.Err() == nil && in.sum.Rows >= minLines && int64(in.counter.Len()) == in.sum.Rows {
 		in.warn("no line repeats, so this input cannot show a hot key; check that the lines hold only keys, without values")
 	}
 	if nullTexts > 0 {

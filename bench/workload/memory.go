@@ -10,7 +10,7 @@ import (
 )
 
 // ErrMemory reports that an input does not fit a [MemoryLimit].
-var ErrMemory = errors.New("the input does not fit in memory")
+var ErrMemory = errors.New("the data does not fit in memory")
 
 // A MemoryLimit stops reading before the process uses too much memory. It measures the
 // growth of the whole Go heap, so it covers every format and all inputs that share it.
@@ -29,8 +29,10 @@ func NewMemoryLimit(bytes int64) *MemoryLimit {
 	return &MemoryLimit{bytes: bytes, maxHeap: maxHeap, nextGC: maxHeap}
 }
 
-func heapBytes() int64 {
-	sample := []runtimemetrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}}
+func heapBytes() int64 { return readMetric("/memory/classes/heap/objects:bytes") }
+
+func readMetric(name string) int64 {
+	sample := []runtimemetrics.Sample{{Name: name}}
 	runtimemetrics.Read(sample)
 	return int64(sample[0].Value.Uint64())
 }
@@ -40,9 +42,21 @@ func (m *MemoryLimit) Fits(bytes int64) error {
 	if m == nil || bytes <= m.bytes {
 		return nil
 	}
-	return fmt.Errorf("%w: the limit is %.0f MiB; use a smaller sample, or raise the limit, for example with --memory %dGiB",
+	return fmt.Errorf("%w: the limit is %.0f MiB; use less data, or raise the limit, for example with --memory %dGiB",
 		ErrMemory, float64(m.bytes)/(1<<20), bytes>>30+1)
 }
+
+// CheckLive returns an error that wraps [ErrMemory] if the last garbage collection left
+// more than the whole limit in use. It is for work after reading, and is safe for concurrent use.
+func (m *MemoryLimit) CheckLive() error {
+	if m == nil || readMetric("/gc/heap/live:bytes") <= m.maxHeap+m.bytes/2 {
+		return nil
+	}
+	return m.exceeded()
+}
+
+// exceeded returns the error for data whose full size is unknown.
+func (m *MemoryLimit) exceeded() error { return m.Fits(4*m.bytes - 1) }
 
 // check is called after n bytes of input have been read or decompressed.
 func (m *MemoryLimit) check(n int) error {
@@ -59,7 +73,7 @@ func (m *MemoryLimit) check(n int) error {
 	runtime.GC()
 	live := heapBytes()
 	if live > m.maxHeap {
-		return m.Fits(4*m.bytes - 1) // The real size is unknown.
+		return m.exceeded()
 	}
 	m.nextGC = max(m.maxHeap, live+m.bytes/8) // Avoid constant collections just below the limit.
 	return nil

@@ -304,7 +304,7 @@ func simulateContract(c *cli.Context, contract *plan.Contract, keys *partition.K
 	}
 	bar := newProgress(c, contract.Scenario, 100)
 	defer bar.close()
-	run := bench.RunOptions{Progress: bar.step, Estimate: announce(c)}
+	run := bench.RunOptions{Memory: read.Files.Memory, Progress: bar.step, Estimate: announce(c)}
 	simulation, err := contract.Simulate(c.Context, file, keys, o, read, run)
 	if err != nil {
 		return nil, scenarioOf(c, contract, err)

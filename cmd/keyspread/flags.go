@@ -49,7 +49,7 @@ var (
 	}
 	memoryFlag = &cli.StringFlag{
 		Name: "memory", Value: "2GiB",
-		Usage: "stop with an error if reading the input needs more than about `SIZE` of memory",
+		Usage: "stop with an error if the input or a simulation needs more than about `SIZE` of memory",
 	}
 	outputFlag = &cli.StringFlag{
 		Name: "output", Aliases: []string{"o"},

@@ -101,6 +101,9 @@ func simulate(c *cli.Context) error {
 		return scenarioError(c, err)
 	}
 	options := bench.RunOptions{Runs: c.Int("runs"), Estimate: announce(c)}
+	if options.Memory, err = memoryLimit(c); err != nil {
+		return err
+	}
 	passes := 0
 	for _, s := range list {
 		passes += bench.Passes(s, options)
