@@ -111,7 +111,7 @@ func dedupRuns(r *model.SimulateResult, f Format) *Table {
 		Columns: []Column{
 			{Name: "run"}, {Name: "effects", Right: true}, {Name: "once", Right: true}, {Name: "twice", Right: true}, {Name: "lost", Right: true}, {Name: "stuck", Right: true},
 			{Name: "missed duplicates", Right: true}, {Name: "false merges", Right: true},
-			{Name: "waited", Right: true}, {Name: "longest", Right: true}, {Name: "late by up to", Right: true}, {Name: "durable reads", Right: true}, {Name: "peak hot", Right: true}, {Name: "dedup latency", Right: true},
+			{Name: "waited", Right: true}, {Name: "longest", Right: true}, {Name: "late by up to", Right: true}, {Name: "durable reads", Right: true}, {Name: "sampled peak", Right: true}, {Name: "dedup latency", Right: true},
 		},
 	}
 	for _, run := range r.Runs {
@@ -297,9 +297,9 @@ func dedupSlip(r *model.SimulateResult, f Format) *Table {
 		Title: title,
 		Columns: []Column{
 			{Name: "ttl", Key: "ttlSeconds", Right: true}, {Name: "redeliveries", Right: true}, {Name: "slip through", Key: "slipped", Right: true}, {Name: "share", Right: true},
-			{Name: "expected", Right: true}, {Name: "with a durable tier", Key: "withDurable", Right: true}, {Name: "peak hot", Key: "peakEntries", Right: true},
+			{Name: "expected", Right: true}, {Name: "with a durable tier", Key: "withDurable", Right: true}, {Name: "sampled peak", Key: "peakEntries", Right: true},
 		},
-		Notes: []string{"expected: chance by the distribution of the delay that a redelivery is later than the ttl; peak hot: most records in the hot tier at once. " + capital(modelledNote("each ttl is played on the stores in ticks, with the hot tier alone and with a durable tier behind it"))},
+		Notes: []string{"expected: chance by the distribution of the delay that a redelivery is later than the ttl; sampled peak: the largest of 128 samples of the hot tier's size. " + capital(modelledNote("each ttl is played on the stores in ticks, with the hot tier alone and with a durable tier behind it"))},
 	}
 	for _, p := range r.Slip {
 		ttl := p.TTL.String()

@@ -171,7 +171,7 @@ func TestNotesInWords(t *testing.T) {
 	for i, want := range []string{
 		"key-hash: heaviest is partition 3 of topic vip with user-0 (31.0 % of it); lag from 16 s until 1 min 23 s; drained at 1 min 22 s, 22 s after the end of the traffic; the order of every key is kept",
 		"two-choices: imbalance 2.25× as with key-hash, p99 30 s as with key-hash; tenant-0 is not split over 12: its two choices are the same partition (1 key in 12 by chance); lag 6 times from 16 s until 1 min 23 s, for 8 s at longest and 30 s in all; the order of every key is kept",
-		"salted: imbalance 2.25× as with key-hash, p99 30 s as with key-hash; in the first run heaviest is partition 0; in the first run user-8831: 8 salts reach 5 partitions; in the first run user-1 is not split: all of its 8 salts hash to the same partition; no lag; the order of every key is kept",
+		"salted: imbalance 2.25× as with key-hash, p99 30 s as with key-hash; in the first run heaviest is partition 0; in the first run user-8831: 8 salts reach 5 partitions; in the first run user-1 is not split: all of its 8 salts hash to the same partition; no sustained lag; the order of every key is kept",
 		"isolated: imbalance 2.25× as with key-hash, p99 30 s as with key-hash; order within user-2 is lost: 33.3 % of its records were overtaken; a re-sequencer needs room for 4 records only, since few later records overtook a long backlog, and delays a record by 1.0 ms on average over all, by 16 s at worst",
 	} {
 		if got := reports.CostInWords(o, o.Results[i]); got != want {

@@ -135,7 +135,7 @@ func lagInWords(r *bench.Result) string {
 	if r.LagAbove <= 0 {
 		return "" // saved before that was known
 	}
-	text := "no lag"
+	text := "no sustained lag"
 	if r.LagSpells > 0 && r.LagFromSeconds != nil && r.LagUntilSeconds != nil {
 		text = fmt.Sprintf("lag from %s until %s", Seconds(*r.LagFromSeconds), Seconds(*r.LagUntilSeconds))
 		if r.LagSpells > 1 {
