@@ -36,6 +36,9 @@ func (s *Spreader) observe(r *Spread) {
 				hot, hotIndex = part, i
 			}
 		}
+		if s.keys.Key(i) == nil && s.keys.Records(i) > 0 {
+			r.Warnings = append(r.Warnings, "the loads include "+metrics.Plural(s.keys.Records(i), "record")+" without a key")
+		}
 		if len(parts) > 0 {
 			s.placements[i] = partition.Placement(parts[0].Partition)
 		}

@@ -42,6 +42,8 @@ func noiseOrReal(r *bench.Spread) string {
 		return isReal
 	case oneKey(r):
 		return isRealKey
+	case r.Basis == "measured" && r.Keys > 0 && r.Floor == nil: // The tests assume that a hash placed every record.
+		return isUnknown
 	case tested:
 		return isNoise
 	}
@@ -51,5 +53,6 @@ func noiseOrReal(r *bench.Spread) string {
 // oneKey reports whether the imbalance is that of a key which exceeds the mean load
 // by itself. A lighter key is heavy only by the company it has.
 func oneKey(r *bench.Spread) bool {
-	return *r.Imbalance > metrics.UnevenImbalance && r.HotKey != nil && value(r.HotKey.ExcessShare) >= metrics.HotKeyExcess && value(r.Floor) > 1
+	return *r.Imbalance > metrics.UnevenImbalance && r.HotKey != nil && value(r.HotKey.ExcessShare) >= metrics.HotKeyExcess &&
+		(value(r.Floor) > 1 || r.Floor == nil && r.HotKey.Share*float64(r.Partitions) > 1)
 }

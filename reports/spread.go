@@ -222,7 +222,7 @@ func basis(results ...*bench.Spread) string {
 // the records that it places.
 func topShare(r *bench.Spread) float64 {
 	for _, k := range r.TopKeys {
-		if k.Partition != nil {
+		if k.Partition != nil || r.Basis == "measured" && k.Key != nil {
 			return placedShare(r, r.Of(k.Records, k.Bytes))
 		}
 	}

@@ -50,14 +50,15 @@ func (k *checker) maxImbalance() *RuleResult {
 		return r
 	}
 	r.Passed = *r.Observed <= *r.Limit
-	heaviest := k.spread.Load[0]
+	heaviest, total := k.spread.Load[0], 0.0
 	for _, l := range k.spread.Load {
+		total += float64(k.By.Of(l.Records, l.Bytes))
 		if k.By.Of(l.Records, l.Bytes) > k.By.Of(heaviest.Records, heaviest.Bytes) {
 			heaviest = l
 		}
 	}
 	observed, limit := apart(*r.Observed, *r.Limit, 1, "×")
-	share := metrics.Percent(float64(k.By.Of(heaviest.Records, heaviest.Bytes)) / float64(k.sample.load))
+	share := metrics.Percent(float64(k.By.Of(heaviest.Records, heaviest.Bytes)) / total)
 	if r.Passed {
 		r.Message = fmt.Sprintf("imbalance %s ≤ %s: %s %d, the heaviest of %s, has %s of the %s",
 			observed, limit, k.spread.Unit, heaviest.Partition, count(k.checked.Partitions), share, k.spread.By)
@@ -67,7 +68,7 @@ func (k *checker) maxImbalance() *RuleResult {
 		observed, limit, k.spread.Unit, heaviest.Partition, count(k.checked.Partitions), share, k.spread.By)
 	if hot := k.spread.HotKey; hot != nil {
 		r.Message += fmt.Sprintf(", key %s alone %s", k.showKey(hot.KeyText).Name(),
-			metrics.Percent(float64(k.By.Of(hot.Records, hot.TopKey.Bytes))/float64(k.sample.load)))
+			metrics.Percent(float64(k.By.Of(hot.Records, hot.TopKey.Bytes))/total))
 	}
 	return r
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"slices"
 	"strings"
 	"time"
 
@@ -147,16 +148,16 @@ var ErrHidden = errors.New("one holds the texts of keys, the other only hashes o
 // profiles keys are equal if all digests that both have are equal; the result has
 // these hashes.
 type Merger struct {
-	only     *Profile // the first, as long as there is no second
-	counter  *Counter
-	hidden   *partition.Hidden
-	names    map[string]string // of digests, as shown
-	encoding partition.KeyEncoding
-	collect  collector
-	totals   partitionTotals
-	producer *Producer // nil unless all profiles have the same one
-	dropped  bool      // a hash that not all have
-	mixed    bool      // names redacted with several secrets
+	only      *Profile // the first, as long as there is no second
+	counter   *Counter
+	hidden    *partition.Hidden
+	names     map[string]string // of digests, as shown
+	encoding  partition.KeyEncoding
+	collect   collector
+	totals    partitionTotals
+	producers []Producer
+	dropped   bool // a hash that not all have
+	mixed     bool // names redacted with several secrets
 }
 
 // mixedSecret stands for names that were redacted with several secrets.
@@ -182,7 +183,7 @@ func (m *Merger) Add(p *Profile) error {
 	case m.counter == nil:
 		first := m.only
 		m.only, m.counter, m.encoding = nil, NewCounter(), first.Encoding
-		m.collect.secret, m.producer = first.Secret, first.Producer
+		m.collect.secret = first.Secret
 		if h := first.Keys.Hidden(); h != nil {
 			m.hidden = h.Common(h)
 			m.names = map[string]string{}
@@ -288,8 +289,8 @@ func (m *Merger) add(p *Profile) error {
 			return err
 		}
 	}
-	if m.producer != nil && (p.Producer == nil || *p.Producer != *m.producer) {
-		m.producer = nil
+	if p.Producer != nil { // A small input may not identify its producer.
+		m.producers = append(m.producers, *p.Producer)
 	}
 	m.collect.sources = append(m.collect.sources, p.Sources...)
 	if p.Timeline == nil {
@@ -360,6 +361,9 @@ func (m *Merger) Profile() (*Profile, []string, error) {
 		keys.Hide(m.hidden)
 	}
 	p := m.collect.profile(keys, "")
-	p.Encoding, p.Partitions, p.Producer = m.encoding, m.totals.sorted(), m.producer
+	p.Encoding, p.Partitions = m.encoding, m.totals.sorted()
+	if len(slices.Compact(m.producers)) == 1 {
+		p.Producer = &m.producers[0]
+	}
 	return p, warnings, nil
 }

@@ -27,7 +27,7 @@ type Topic struct {
 	Warnings []string
 
 	// WhatIf reports that a client or key encoding was stated. If it contradicts the
-	// input, results are simulated for it instead of measured.
+	// input, results are modelled for it instead of measured.
 	WhatIf bool
 
 	producer *partition.Side // nil if none was detected
@@ -59,15 +59,18 @@ func ResolveTopic(o *Observed, s Settings) *Topic {
 		t.assumeProducer(s)
 	}
 	if len(s.Partitions) > 0 && !slices.Contains(s.Partitions, t.Partitions) {
-		t.warn("the input comes from a topic with %s, not %d; results for other counts are simulated",
+		t.warn("the records were written for %s, not %d; other counts are modelled",
 			plural(t.Partitions, "partition"), s.Partitions[0])
 	}
 	if len(o.Totals) < t.Partitions {
 		t.warn("the sample covers only %d of %d partitions; unless the others are empty, the results are wrong: sample every partition",
 			len(o.Totals), t.Partitions)
 	}
+	if t.Partitions == 1 {
+		t.warn("every record is on partition 0; if the topic has more partitions, state their number")
+	}
 	if !o.Complete {
-		t.warn("some records have no partition, so all results are simulated")
+		t.warn("some records have no partition, so all results are modelled")
 	}
 	return t
 }
@@ -83,12 +86,12 @@ func (t *Topic) useProducer(p *Producer, evidence string, s Settings) {
 		t.Encoding = side.Encoding
 	}
 	if !p.Exact {
-		t.warn("no single client explains the observed partitions (%s), so simulated results differ from them; %s",
+		t.warn("no single client explains the observed partitions (%s), so modelled results differ from them; %s",
 			t.imbalance(), cmp.Or(evidence, "the best match is "+p.Client))
 	}
 	if !slices.ContainsFunc(t.Clients, t.matches) {
-		t.warn("client %s with key encoding %v contradicts the observed partitions (%s), which match client %s with key encoding %s",
-			t.Clients[0].Name, t.Encoding, t.imbalance(), p.Client, p.KeyEncoding)
+		t.warn("the input contradicts client %s with %v keys: it was written by %s with %s keys (%s)",
+			t.Clients[0].Name, t.Encoding, p.Client, p.KeyEncoding, t.imbalance())
 	}
 }
 
@@ -96,7 +99,9 @@ func (t *Topic) useProducer(p *Producer, evidence string, s Settings) {
 func (t *Topic) assumeProducer(s Settings) {
 	least := t.Partitions
 	counts := slices.DeleteFunc(slices.Sorted(slices.Values(s.Partitions)), func(n int) bool { return n < least })
-	counts = append(counts, least)
+	if least > 1 || len(counts) == 0 { // With one partition every client fits.
+		counts = append(counts, least)
+	}
 	for _, t.Partitions = range counts {
 		if t.exact = slices.ContainsFunc(t.Clients, t.matches); t.exact {
 			return
@@ -104,7 +109,7 @@ func (t *Topic) assumeProducer(s Settings) {
 	}
 	t.Partitions = counts[0]
 	t.warn("cannot identify the client from the observed partitions (%s): the partitioner or key encoding is unknown, "+
-		"or there are too few keys; simulated results assume client %s with key encoding %v", t.imbalance(), t.Clients[0].Name, t.Encoding)
+		"or there are too few keys; modelled results assume client %s with key encoding %v", t.imbalance(), t.Clients[0].Name, t.Encoding)
 }
 
 // Explains reports whether the client, with t.Encoding, reproduces the observed partitions.

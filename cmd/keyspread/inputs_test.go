@@ -89,6 +89,8 @@ func TestTables(t *testing.T) {
 		{"topic\tpartition\tmessages\nt\t1\t10\nt\t0\t90\n", "", loads},
 		{"partition;bytes\n0;90\n1;10\n", "", "0 records, 0 keys, observed/2 measured 1.80"},
 		{"partition,lag\n0,90\n1,-4\n", "", "90 records, 0 keys, observed/2 measured 2.00"},
+		{"partition,count\n0,50\n1,50\n", "-p 4", "100 records, 0 keys, observed/4 measured 2.00"},
+		{"key,partition\na,0\nb,0\nc,0\n", "-p 6", "3 records, 3 keys, observed/6 measured 6.00"},
 		{"name,n\na,90\nb,10\n", "--columns key=1,count=2", "100 records, 2 keys"},
 		{"key,partition\n\\N,0\n\\N,1\n\\N,1\na,1\n", "", "4 records, 2 keys, observed/2 measured 1.50"},
 		{" key | count\n-----+------\n a   |    90\n", "", ""},

@@ -125,7 +125,12 @@ func readEncoded(c *cli.Context, path string, encoding partition.KeyEncoding, st
 		return nil, err
 	}
 	in.topic = workload.ResolveTopic(summary.Observed, stated)
-	in.topic.Notify(name, notes(c))
+	if c.Command.Name != "merge" { // Its inputs are parts. Commands that read the profile check the whole.
+		in.topic.Notify(name, notes(c))
+	}
+	if summary.Format == workload.LoadTable && len(stated.Partitions) == 1 {
+		in.addEmptyPartitions(stated.Partitions[0], notes(c))
+	}
 	if summary.IntegerKeys && encoding == partition.Raw && in.topic.Detected == "" {
 		tellIntegerKeys(c, name)
 	}
@@ -142,6 +147,16 @@ func nothingPlaced(c *cli.Context, path string, observed ...*bench.Spread) error
 		return usagef("%s: %s has partitions and no keys, so there is nothing to place: leave --client and --partitions out", c.Command.Name, path)
 	}
 	return nil
+}
+
+// addEmptyPartitions extends the loads to n partitions, because GROUP BY leaves out empty ones.
+func (in *input) addEmptyPartitions(n int, note func(string)) {
+	for i, l := range in.loads {
+		if next := l.Partitions[len(l.Partitions)-1].Partition + 1; next < n {
+			note(fmt.Sprintf("partitions %d to %d are not in the table and count as empty", next, n-1))
+			in.loads[i].Partitions = append(l.Partitions, workload.PartitionLoad{Partition: n - 1})
+		}
+	}
 }
 
 // tellIntegerKeys says that integers are not the bytes that most producers write
