@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -25,6 +26,9 @@ var roleNames = [...]string{
 	keyRole: keyColumn, countRole: countColumn, bytesRole: bytesColumn, tenantRole: tenantColumn,
 	partitionRole: partitionColumn, timeRole: timeColumn,
 }
+
+// partitionNames are other names that exports give the partition column.
+var partitionNames = []string{"partition_id", "partitionid", "kafka_partition", "_partition", "rowpartition"}
 
 // given reports whether a column is named.
 func (c Columns) given() bool { return c != Columns{} }
@@ -92,6 +96,9 @@ func (c *Columns) role(name string) (r role, rank int) {
 		if roleNames[r] == name && *c.of(r) == "" {
 			return r, 0
 		}
+	}
+	if c.Partition == "" && slices.Contains(partitionNames, name) {
+		return partitionRole, 0
 	}
 	for rank, standard := range timeNames {
 		if standard == name && c.Time == "" {

@@ -115,7 +115,7 @@ func (l *consoleLine) get(r fieldRange) ([]byte, bool) {
 
 func sniffConsole(s sample) (why string, ok bool) {
 	if _, ok := separatorAfterLabel(s); ok {
-		return "because the lines start with its labels", true
+		return "because the lines start with labels such as Partition or Offset", true
 	}
 	separator := separatorBeforeJSON(s)
 	if separator == nil || s.names.given() && s.names != (Columns{Key: strconv.Itoa(columnNumber(s.names.Key))}) {

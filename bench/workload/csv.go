@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -237,6 +238,9 @@ func (d *delimited) findColumns(t table) (wrong *ReadError) {
 		return wrong
 	}
 	in.header = !isData
+	if i := slices.Index(header, topicMember); i >= 0 && distinct(t.column(i)) > 2 && in.Columns.named(topicMember) == unused {
+		in.warn("records of several topics are counted together")
+	}
 	if d.splitter.width > maxFields {
 		return &ReadError{Field: "header", Problem: fmt.Sprintf("%d columns, and at most %d are read", d.splitter.width, maxFields)}
 	}
@@ -246,6 +250,9 @@ func (d *delimited) findColumns(t table) (wrong *ReadError) {
 	padded := func(cell string) bool { return cell != strings.TrimSpace(cell) }
 	if cells := t.column(d.key); len(cells) > 1 && every(cells[1:], padded) {
 		in.warn("every key starts or ends with a space, which is read as part of the key")
+	}
+	if in.why != "" && in.use == nil {
+		return t.checkUnusedCount(header, d.key, in.Columns)
 	}
 	return nil
 }

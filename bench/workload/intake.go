@@ -12,12 +12,13 @@ import (
 // keeps the account of what happened.
 type intake struct {
 	Options
-	name      string // of the input, as messages show it
-	why       string // the format was chosen; empty if the user chose it
-	guessed   bool   // the format, by the content
-	layout    string // what is being read, in words
-	header    bool   // a header was read, so that no keys means no rows
-	unixTimes bool   // a time was read that cannot be mistaken for a date
+	name         string // of the input, as messages show it
+	why          string // the format was chosen; empty if the user chose it
+	guessed      bool   // the format, by the content
+	layout       string // what is being read, in words
+	header       bool   // a header was read, so that no keys means no rows
+	mayHaveCount bool   // there are unused columns and no count
+	unixTimes    bool   // a time was read that cannot be mistaken for a date
 
 	counter *Counter
 	loads   loadTable          // instead, if there are no keys
@@ -232,6 +233,9 @@ func (in *intake) finish() (*partition.KeyTable, error) {
 	}
 	table := c.take()
 	in.warnOfPartitionNumbers(table)
+	if in.mayHaveCount && table.Len() >= minRows && int64(table.Len()) == in.sum.Rows {
+		in.warn("no key repeats and each row counts 1, so this input cannot show a hot key; if a column holds counts, choose it with --columns")
+	}
 	if in.hidden != nil {
 		table.Hide(in.hidden)
 	}

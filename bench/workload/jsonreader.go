@@ -42,6 +42,11 @@ func readJSON(src *source, in *intake, flavour jsonFlavour) error {
 	if in.collect != nil {
 		j.roles = append(slices.Clip(j.roles), j.times...)
 	}
+	for _, name := range partitionNames {
+		if r, _ := in.Columns.role(name); r == partitionRole && in.sum.Format == NDJSON {
+			j.roles = append(slices.Clip(j.roles), jsonMember{name, jsonPartition})
+		}
+	}
 	if err := j.read(); err != nil {
 		return err
 	}

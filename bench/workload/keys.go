@@ -1,6 +1,10 @@
 package workload
 
-import "bytes"
+import (
+	"bytes"
+	"maps"
+	"slices"
+)
 
 // keysFormat is one key per line. It is only detected if the lines look like keys; see
 // [sample.checkKeys]. When the user selects it, every line is a key.
@@ -24,7 +28,7 @@ func readKeys(src *source, in *intake) error {
 	}
 	in.announce()
 	lines := linesOf(src, in.note)
-	nullTexts := 0
+	nullTexts := map[string]int{}
 	for number, text := range lines.All() {
 		var err *ReadError
 		switch {
@@ -34,8 +38,8 @@ func readKeys(src *source, in *intake) error {
 		default:
 			err = in.add(row{key: text, null: in.isNull(text), records: 1})
 		}
-		if detected && !in.HasNullMarker && string(text) == "null" {
-			nullTexts++
+		if detected && !in.HasNullMarker && (len(text) == 0 || string(text) == "null" || string(text) == "NULL") {
+			nullTexts[string(text)]++
 		}
 		if err != nil {
 			err.Name, err.Line, err.Column, err.Text = src.name, number, 1, quote(text)
@@ -45,12 +49,11 @@ func readKeys(src *source, in *intake) error {
 		}
 	}
 	// Values, or keys joined to values by a character such as a hyphen, look like keys.
-	const minLines = 20
-	if detected && lines.Err() == nil && in.sum.Rows >= minLines && int64(in.counter.Len()) == in.sum.Rows {
+	if detected && lines.Err() == nil && in.sum.Rows >= minRows && int64(in.counter.Len()) == in.sum.Rows {
 		in.warn("no line repeats, so this input cannot show a hot key; check that the lines hold only keys, without values")
 	}
-	if nullTexts > 0 {
-		in.warn("the text null is read as a key on %s; if it means no key, use --null-marker null", plural(nullTexts, "line"))
+	for _, text := range slices.Sorted(maps.Keys(nullTexts)) {
+		in.warn("%s is read as a key on %s; if it means no key, use --null-marker %[1]s", ShellWord(text), plural(nullTexts[text], "line"))
 	}
 	return lines.Err()
 }

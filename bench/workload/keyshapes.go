@@ -21,6 +21,7 @@ var (
 
 	tableRule    = regexp.MustCompile(`^[-+|=: \x{2500}-\x{257F}]*(---|===|[\x{2500}-\x{257F}]{3})[-+|=: \x{2500}-\x{257F}]*$`)
 	severalCells = regexp.MustCompile(`\t|  |^ +\S|.\{"|\r|\\t|\w<[A-Z]+>\w|^<.*>$`)
+	keyColonText = regexp.MustCompile(`^[\w.@-]*:(.*[^\d:].*)?$`)
 	numberAndKey = regexp.MustCompile(`^ *\d+ \S+$`)
 	offsetLine   = regexp.MustCompile(`^[\w.-]+:\d+:\d*$`)
 )
@@ -93,6 +94,13 @@ func (s sample) checkKeys() *ReadError {
 	}
 	if line := s.find(90, offsetLine.Match); line != nil && s.distinctShare(withoutLastColon) == 1 {
 		return s.errorAt(line, "the lines could be topic:partition:offset", "if so, use --input-format get-offsets; "+bareKeysFix)
+	}
+	if line := s.find(100, keyColonText.Match); line != nil && s.distinctShare(bytes.TrimSpace) == 1 {
+		// Many prefixes that repeat, in lines that never do, are what kcat -K: prints.
+		share := s.distinctShare(func(line []byte) []byte { return line[:bytes.IndexByte(line, ':')+1] })
+		if share < 0.9 && share*float64(bytes.Count(s.text, newlineByte)) >= minRows {
+			return s.errorAt(line, "the lines could be key:value", "if so, use --input-format kcat-key: and "+bareKeysFix)
+		}
 	}
 	line := s.find(5, func(line []byte) bool { return !isJSON(line) && severalCells.Match(line) })
 	if line == nil {

@@ -42,7 +42,7 @@ func findLoadColumns(t table, names Columns) (c loadColumns, ok bool) {
 		return func(name string) bool { return slices.Contains(list, columnName([]byte(name))) }
 	}
 	c = loadColumns{
-		topic: index(unused, called("topic")), partition: index(partitionRole, called("partition_id")),
+		topic: index(unused, called("topic")), partition: index(partitionRole, called()),
 		count: index(countRole, looksLikeCount), bytes: index(bytesRole, called("size", "size_bytes")),
 		lag: index(unused, called("lag")), hasHeader: !isData,
 	}

@@ -92,7 +92,7 @@ func (c Columns) likely(header []string, r role) string {
 		keyRole: {
 			func(name string) bool { return strings.HasSuffix(name, "key") },
 			func(name string) bool { return strings.HasSuffix(name, "id") },
-			func(name string) bool { return !looksLikeCount(name) },
+			func(name string) bool { return !looksLikeCount(name) && !strings.Contains(name, "offset") },
 		},
 		countRole:     {looksLikeCount},
 		partitionRole: {func(name string) bool { return strings.Contains(name, "part") }},

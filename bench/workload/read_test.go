@@ -190,7 +190,7 @@ func TestReadErrors(t *testing.T) {
 		{what: "long text", input: "key,count\na," + long + "\n", want: `orders.csv:2:3: count "` + long[:60] + `…": not a whole number of records; write digits only`},
 		{what: "no key column", input: "id,total\na,1\n", want: `orders.csv:1: header: no column is named key, the columns are "id", "total"; say which one is the key, as in --columns key=id,count=total`},
 		{what: "two key columns", input: "key,count,Key\na,1,b\n", want: `orders.csv:1: header "Key": this column is there twice; rename the one that is not meant`},
-		{what: "five columns without a header", input: "a,1,2,3,4\n", want: `orders.csv:1: no header names the key column, the first row is "a", "1", "2", "3", "4"; choose it by position, as in --columns key=1`},
+		{what: "five columns without a header", input: "a,1,2,3,4\n", want: `orders.csv:1: no header names the key column, the first row is "a", "1", "2", "3", "4"; choose it by position, as in --columns key=1 if the first key is "a"`},
 		{what: "semicolons", options: Options{Format: CSV}, input: "key;count\na;1\n", want: `orders.csv:1: "key;count": separated by semicolons, not by commas; leave --input-format out`},
 		{what: "commas in .tsv", options: Options{Format: TSV}, name: "a.tsv", input: "key,count\na,1\n", want: `a.tsv:1: "key,count": separated by commas, not by tabs; leave --input-format out`},
 		{what: "empty", input: "", want: `no keys in orders.csv; the input is empty`},

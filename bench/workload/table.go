@@ -130,7 +130,7 @@ func columnNumbers(n int) (names []string) {
 
 // suggestColumns returns a --columns flag that selects the most likely key column.
 func (t table) suggestColumns() string {
-	if t.hasHeader() {
+	if t.hasHeader() || len(t.rows) == 0 {
 		return Columns{}.suggestKey(t.first())
 	}
 	key := max(0, slices.IndexFunc(t.first(), func(cell string) bool { return !isNumberOrTime(cell) }))
@@ -145,7 +145,36 @@ func (t table) suggestColumns() string {
 	if len(t.first()) == 2 && key == 0 && every(t.column(1), isCount) && distinct(t.column(0)) == len(t.rows) {
 		c.Count = "2"
 	}
-	return "--columns " + c.String()
+	return fmt.Sprintf("--columns %v if the first key is %s", c, quote([]byte(t.first()[key])))
+}
+
+// minRows is the number of rows from which repeated keys, or their absence, mean something.
+const minRows = 20
+
+// checkUnusedCount returns an error if a table of distinct keys has an unused column of
+// whole numbers. That is how the result of GROUP BY key looks.
+func (t table) checkUnusedCount(header []string, key int, names Columns) *ReadError {
+	_, counted := names.find(header, countRole)
+	_, timed := names.find(header, timeRole)
+	if counted || timed || names.Count == noColumn || len(t.rows) < minRows || distinct(t.column(key)) < len(t.rows) {
+		return nil
+	}
+	for i, name := range header {
+		plain := columnName([]byte(name))
+		isCount := func(row []string) bool {
+			return i < len(row) && isDigits([]byte(row[i])) && !unixTime.MatchString(row[i])
+		}
+		if r, _ := names.role(plain); r != unused || plain == "" || strings.Contains(plain, "offset") || !t.mostRows(isCount) {
+			continue
+		}
+		with, without := names, names
+		with.Count, without.Count = strconv.Itoa(i+1), noColumn
+		return &ReadError{
+			Problem: fmt.Sprintf("no key repeats, so column %s may be the record count", quote([]byte(name))),
+			Fix:     fmt.Sprintf("if it is, use --columns %s; otherwise use --columns %s", ShellWord(with.String()), ShellWord(without.String())),
+		}
+	}
+	return nil
 }
 
 var unixTime = regexp.MustCompile(`^1[5-9]\d{8}(\d{3})*(\.\d+)?$`)
@@ -153,7 +182,6 @@ var unixTime = regexp.MustCompile(`^1[5-9]\d{8}(\d{3})*(\.\d+)?$`)
 // checkKeyList returns an error if a table without a header may be something other than
 // key,count[,bytes][,tenant].
 func (t table) checkKeyList() *ReadError {
-	const minRows = 20
 	var problem, other string
 	switch first := t.column(0); {
 	case len(first) < 2:

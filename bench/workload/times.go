@@ -128,7 +128,8 @@ func nanos(fraction []byte) (n int32) {
 }
 
 // dateLayouts are the ways to write a date, tried in this order.
-var dateLayouts = []string{time.RFC3339, "2006-01-02 15:04:05Z07:00", "2006-01-02T15:04:05", "2006-01-02 15:04:05", "2006-01-02 15:04:05 UTC", time.DateOnly}
+var dateLayouts = []string{time.RFC3339, "2006-01-02 15:04:05Z07:00", "2006-01-02T15:04:05", "2006-01-02 15:04:05", "2006-01-02 15:04:05 UTC",
+	"2006-01-02 15:04:05Z07", "2006-01-02T15:04:05Z0700", time.DateOnly}
 
 func parseDate(text []byte) (moment, error) {
 	const longest = 40

@@ -34,6 +34,7 @@ func (in *intake) describe(used []usedColumn, others []string) string {
 			continue // of a trace, whose times only some look at
 		}
 		unused = append(unused, name)
+		in.mayHaveCount = !counted && in.Columns.Count != noColumn
 		if !counted && in.trace == nil && looksLikeCount(name) {
 			in.warn("no column is named count, so that each row counts 1: if %s is the number of records, say %s", quote([]byte(name)), in.Columns.suggest([]string{name}, countRole))
 		}
@@ -60,7 +61,7 @@ func listed(names []string, shown int) string {
 // countNames are names that people and databases give a count of records, besides
 // those that have the word count in them.
 var countNames = []string{
-	"n", "cnt", "num", "total", "records", "recordcount", "numrecords", "nrecords", "messages", "messagecount", "msgs",
+	"n", "cnt", "num", "total", "records", "recordcount", "numrecords", "nrecords", "messages", "nummessages", "messagecount", "msgs",
 	"events", "eventcount", "rows", "rowcount", "hits", "occurrences", "freq", "frequency", "qty", "quantity", "counts",
 }
 

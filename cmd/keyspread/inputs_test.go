@@ -91,6 +91,7 @@ func TestTables(t *testing.T) {
 		{"partition,lag\n0,90\n1,-4\n", "", "90 records, 0 keys, observed/2 measured 2.00"},
 		{"partition,count\n0,50\n1,50\n", "-p 4", "100 records, 0 keys, observed/4 measured 2.00"},
 		{"key,partition\na,0\nb,0\nc,0\n", "-p 6", "3 records, 3 keys, observed/6 measured 6.00"},
+		{"kafka_partition,count\n0,90\n1,10\n", "", loads},
 		{"name,n\na,90\nb,10\n", "--columns key=1,count=2", "100 records, 2 keys"},
 		{"key,partition\n\\N,0\n\\N,1\n\\N,1\na,1\n", "", "4 records, 2 keys, observed/2 measured 1.50"},
 		{" key | count\n-----+------\n a   |    90\n", "", ""},
@@ -109,23 +110,30 @@ func TestTables(t *testing.T) {
 // characters that a shell leaves alone.
 func TestHintsWork(t *testing.T) {
 	hint := regexp.MustCompile(`((?: --(?:columns|input-format|skip-bad) [\w=,:-]+)+)[ ;\n]`)
+	grouped, keyValue := "key,f0_\n", ""
+	for i := range 25 {
+		grouped += fmt.Sprintf("u%d,4\n", i)
+		keyValue += fmt.Sprintf("u%d:a\nu%[1]d:b,c\n", i)
+	}
 	for input, want := range map[string]string{
-		"3 a\n0 b\n3 a\n":                                     "3 records, 2 keys",
-		"3,a\n0,b\n3,a\n":                                     "3 records, 2 keys",
-		"a\tx\nb\ty z\na\tw\n":                                "3 records, 2 keys",
-		"u:1\t{}\nu:2\t{}\nu:1\t{}\n":                         "3 records, 2 keys",
+		grouped:                       "100 records, 25 keys",
+		keyValue:                      "50 records, 25 keys",
+		"3 a\n0 b\n3 a\n":             "3 records, 2 keys",
+		"3,a\n0,b\n3,a\n":             "3 records, 2 keys",
+		"a\tx\nb\ty z\na\tw\n":        "3 records, 2 keys",
+		"u:1\t{}\nu:2\t{}\nu:1\t{}\n": "3 records, 2 keys",
 		"Offset:1\ta\nOffset:2\tb\nOffset:3\ta\n":             "3 records, 2 keys",
 		"1700000000000,7\n1700000000001,8\n1700000000002,7\n": "3 records, 2 keys",
 		"a,1700000000000\nb,1700000000001\na,1700000000002\n": "3 records, 2 keys",
 		"key,partition\na,eu\nb,us\na,eu\n":                   "3 records, 2 keys",
 		`{"id":"a","n":90}` + "\n" + `{"id":"b","n":10}`:      "100 records, 2 keys",
-		"a;90\nb;10\n":                                        "100 records, 2 keys",
-		"a 90\nb 10\n":                                        "100 records, 2 keys",
-		"order_id|events\na|90\nb|10\n":                       "100 records, 2 keys",
-		"key,count\na,90\nc,x\nb,10\n":                        "100 records, 2 keys",
-		strings.Repeat("a,3\nb,5\n", 50):                      "100 records, 2 keys",
-		"0,90\n1,10\n":                                        "100 records, 0 keys",
-		"t:1:90\nt:2:10\n":                                    "100 records, 0 keys",
+		"a;90\nb;10\n":                   "100 records, 2 keys",
+		"a 90\nb 10\n":                   "100 records, 2 keys",
+		"order_id|events\na|90\nb|10\n":  "100 records, 2 keys",
+		"key,count\na,90\nc,x\nb,10\n":   "100 records, 2 keys",
+		strings.Repeat("a,3\nb,5\n", 50): "100 records, 2 keys",
+		"0,90\n1,10\n":                   "100 records, 0 keys",
+		"t:1:90\nt:2:10\n":               "100 records, 0 keys",
 	} {
 		got, stderr := spreadOf(t, input, "-")
 		m := hint.FindStringSubmatch(stderr[max(0, strings.Index(stderr, "keyspread: ")):])
