@@ -101,6 +101,9 @@ func planTopic(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	if demand.From == 0 && in.topic.Detected != "" && !c.Bool("per-tenant") {
+		notes(c)(fmt.Sprintf("planning a new topic; to grow the existing one, use --from %d", in.topic.Partitions))
+	}
 	source.Keys, source.Client, source.Encoding = in.keys, in.topic.Clients[0], in.topic.Encoding
 	if err := replays(c, path, source.Keys, source.Client, source.Encoding); err != nil {
 		return err
@@ -169,6 +172,9 @@ func planKeys(c *cli.Context, path string, stated workload.Settings, d *plan.Dem
 	}
 	if amount == 0 {
 		return nil, usagef("plan: %s has no bytes: give --rate, or rates in records", path)
+	}
+	if len(p.Timeline.Records) <= 2 {
+		notes(c)("the input may cover less than one --peak window, which makes the rate too low; use a longer input or set --rate")
 	}
 	d.Rate = float64(amount) / float64(p.Timeline.Width)
 	notes(c)(fmt.Sprintf("the busiest %v begins at %s: %s", bench.Duration(c.Duration("peak")), p.Timeline.Start(at).Format(time.RFC3339), d.Amount(d.Rate)))
