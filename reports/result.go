@@ -193,7 +193,7 @@ func outcomeNote(o *bench.Outcome, entity string) string {
 		note += "; floor: imbalance that the heaviest key makes alone, evenly spread over the partitions that it reaches"
 	}
 	if paretoTells(o) {
-		note += "; Pareto: of the rows whose consumers keep up, optimal is what no other has less imbalance, p99 latency, reordered records or state than, without more of the others"
+		note += "; Pareto: a row is optimal if its consumers keep up and no other row improves imbalance, p99 latency, reordering or state without making another of them worse"
 	}
 	if hasTenants(o) {
 		note += "; " + fairnessNote(o)

@@ -186,6 +186,9 @@ func (k *checker) sinceFormer() *RuleResult {
 		advice = fmt.Sprintf("%s allows growth to %s", c.Since, cmp.Or(join(countNames(allowed), "or"), "no other count"))
 	}
 	r.Message = fmt.Sprintf("%s; %s, or write acknowledged: {from: %s, to: %s, because: …}", what, advice, open[0].from, open[0].to)
+	if k.manifest {
+		r.Message = fmt.Sprintf("%s; %s, or accept it with --warn-only", what, advice)
+	}
 	return r
 }
 

@@ -133,6 +133,7 @@ type Contract struct {
 	// and topicctl do not, and Client is [AssumedClient].
 	ClientAssumed bool
 
+	manifest         bool // the file belongs to another tool and cannot acknowledge a change
 	encodingDetected bool // KeyEncoding comes from a sample, not from the file
 
 	// Placement is how a plan places keys that Client does not; nil: there are none.

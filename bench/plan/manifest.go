@@ -41,7 +41,7 @@ func (f *contractFile) manifest(names ...string) (*Contract, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Contract{Client: client, ClientAssumed: true, Strategy: DefaultStrategy, Name: f.Name, Line: f.Root.Line, lines: map[string]int{}}
+	c := &Contract{Client: client, ClientAssumed: true, manifest: true, Strategy: DefaultStrategy, Name: f.Name, Line: f.Root.Line, lines: map[string]int{}}
 	for _, field := range names {
 		if v := f.At(field); v != nil && v.Kind != strictyaml.Null {
 			if c.Topic, err = f.name(field, v, "a topic", "orders"); err != nil {
