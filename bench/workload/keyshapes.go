@@ -99,7 +99,7 @@ func (s sample) checkKeys() *ReadError {
 		// Many prefixes that repeat, in lines that never do, are what kcat -K: prints.
 		share := s.distinctShare(func(line []byte) []byte { return line[:bytes.IndexByte(line, ':')+1] })
 		if share < 0.9 && share*float64(bytes.Count(s.text, newlineByte)) >= minRows {
-			return s.errorAt(line, "the lines could be key:value", "if so, use --input-format kcat-key: and "+bareKeysFix)
+			return s.errorAt(line, "the lines could be key:value", "use --input-format kcat-key: if they are; "+bareKeysFix)
 		}
 	}
 	line := s.find(5, func(line []byte) bool { return !isJSON(line) && severalCells.Match(line) })

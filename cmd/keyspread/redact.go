@@ -65,7 +65,12 @@ func (e redactedError) Unwrap() error { return e.err }
 // file's name shifts the others; names that are redacted already stay. Without quotes
 // is only what to give --columns, where a first row that is no header may stand.
 func withoutQuotes(message string) string {
-	message = namedColumns.ReplaceAllString(message, "--columns key=NAME")
+	message = namedColumns.ReplaceAllStringFunc(message, func(flag string) string {
+		if numberedColumns.MatchString(flag) {
+			return flag
+		}
+		return "--columns key=NAME"
+	})
 	return quoted.ReplaceAllStringFunc(message, func(text string) string {
 		if redactedName.MatchString(text) {
 			return text
@@ -75,7 +80,8 @@ func withoutQuotes(message string) string {
 }
 
 var (
-	namedColumns = regexp.MustCompile(`--columns (?:'(?:[^']|'\\'')*'|[a-z]+=\S*[^\s,;])`)
-	quoted       = regexp.MustCompile(`(?s)".*"`)
-	redactedName = regexp.MustCompile(`^"(key|tenant)-[0-9a-f]{16}"$`)
+	namedColumns    = regexp.MustCompile(`--columns (?:'(?:[^']|'\\'')*'|[a-z]+=\S*[^\s,;])`)
+	numberedColumns = regexp.MustCompile(`^--columns ([a-z]+=(\d\d?|-),?)+$`)
+	quoted          = regexp.MustCompile(`(?s)".*"`)
+	redactedName    = regexp.MustCompile(`^"(key|tenant)-[0-9a-f]{16}"$`)
 )
