@@ -6,9 +6,10 @@
 //	fields, err := dedup.ParseFields("payment_id")
 //	guard, err := dedup.NewGuard(store, dedup.FailClosed, dedup.Now)
 //	key, err := fields.Key(message.Get)
-//	verdict, receipt, err := guard.Do(ctx, key, func(ctx context.Context, token dedup.Token) ([]byte, error) {
+//	effect := func(ctx context.Context, token dedup.Token) ([]byte, error) {
 //		return charge(ctx, payment, token)
-//	})
+//	}
+//	verdict, receipt, err := guard.DoAtMostOnce(ctx, key, payment.Created, effect) // Do is at-least-once.
 //
 // A [Store] is the contract. Its implementations are packages of their own, so that
 // a program links only the ones it uses:

@@ -29,7 +29,7 @@ type transfers struct {
 
 // openTransfers remembers payments for ever in a file, and those of the last half hour in
 // memory as well. A charge ends within ten seconds, so that a lease of a minute leaves
-// room, and a payment whose consumer crashed is taken up again after that minute.
+// room, and a payment whose consumer crashed is quarantined after that minute.
 func openTransfers(file string) (*transfers, error) {
 	const lease, recent = time.Minute, 30 * time.Minute
 	key, err := dedup.ParseFields("payment_id")
@@ -64,12 +64,17 @@ func (c *transfers) handle(ctx context.Context, p transfer) (acknowledge bool) {
 		fmt.Println("quarantine:", err) // delivering it again does not help
 		return true
 	}
-	verdict, receipt, err := c.guard.Do(ctx, key, func(ctx context.Context, token dedup.Token) ([]byte, error) {
+	// The store has no TTL, so the origin of the message is not needed.
+	verdict, receipt, err := c.guard.DoAtMostOnce(ctx, key, 0, func(ctx context.Context, token dedup.Token) ([]byte, error) {
 		ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 		defer cancel()
 		receipt, err := c.charge(ctx, p, token)
 		return []byte(receipt), err
 	})
+	if errors.Is(err, dedup.ErrUnknownOutcome) {
+		fmt.Println("quarantine:", err) // See package deadletter.
+		return true
+	}
 	fmt.Printf("%s: %s %q\n", p.ID, verdict, receipt)
 	if err != nil { // also beside a verdict that acknowledges: somebody should know
 		fmt.Println("  error:", err)

@@ -10,13 +10,13 @@ import (
 // A Guard ties claim and effect together: it claims a key, applies the effect if
 // nobody else has, and records that it was applied.
 //
-// What it gives is at most one effect per claim, and one claim at a time. That makes
-// one effect in all unless a consumer stops between the effect and its record, or
-// works for longer than its lease: then another one applies the effect again. No store
-// can prevent that from outside. It is prevented where the effect is made, in one of
-// two ways: the effect and the record share a transaction (dedup/postgres), or the
-// receiver refuses what it has had, by the key or by a token smaller than one it has
-// seen, for as long as redeliveries come.
+// If a consumer crashes during an effect or exceeds its lease, the store cannot tell whether the effect
+// was applied. The same is true after the TTL. The two methods differ in what they do then:
+//
+//   - [Guard.Do] applies the effect again (at-least-once). Use it if a repeat is acceptable, as for e-mail.
+//     Also use it if the effect shares a transaction with the store (dedup/postgres), or if the receiver
+//     rejects repeats by key or token.
+//   - [Guard.DoAtMostOnce] returns [ErrUnknownOutcome]. Use it if a repeat does harm, as for a payment.
 //
 // # Waiting
 //
@@ -90,6 +90,10 @@ var (
 	// ends.
 	ErrMaybeApplied = errors.New("the effect may have been applied")
 
+	// ErrUnknownOutcome means that [Guard.DoAtMostOnce] refused an effect that may have been applied before.
+	// Redelivery does not help. Quarantine the message, so that a person can check with the receiver.
+	ErrUnknownOutcome = errors.New("the effect may have been applied before")
+
 	// ErrStoreDown: the store could not be asked. The store's error is wrapped too.
 	ErrStoreDown = errors.New("the dedup store cannot be asked")
 
@@ -104,7 +108,7 @@ type Verdict uint8
 const (
 	// Wait: the effect was not applied by this delivery, and it may never have been:
 	// somebody else is at it, the effect failed, or the store is down or slow. Do not
-	// acknowledge; deliver again.
+	// acknowledge; deliver again, or quarantine after [ErrUnknownOutcome].
 	Wait Verdict = iota + 1
 	// Applied: the effect was applied, and that is recorded.
 	Applied
@@ -183,6 +187,24 @@ func Now() Time { return Time(time.Now().UnixNano()) }
 // Do takes over an expired claim and applies the effect. If the effect then fails, the claim is kept until
 // its lease ends, so that the store still shows that an earlier attempt has an unknown outcome.
 func (g *Guard) Do(ctx context.Context, key Key, effect Effect) (Verdict, []byte, error) {
+	return g.do(ctx, key, effect, nil)
+}
+
+// DoAtMostOnce is like [Guard.Do], but applies the effect only if the store proves that it was never applied.
+// It returns Wait and [ErrUnknownOutcome] if an earlier claim expired unfinished, or if the key has no
+// completion and the message is older than [Guard.Retention]. Refusing an expired claim renews it for one lease.
+//
+// Origin is when the first message with this key was created, minus any clock skew. Do not pass the timestamp
+// of a retry. It may be 0 if the store has no TTL.
+//
+// With Redis, an in-memory store or [FailOpen] the retention is 0, so no effect is ever applied. The guarantee
+// assumes that the store was not replaced or restored, and that its TTL was not raised, since origin.
+func (g *Guard) DoAtMostOnce(ctx context.Context, key Key, origin Time, effect Effect) (Verdict, []byte, error) {
+	return g.do(ctx, key, effect, func(claim Claim) error { return g.checkNeverApplied(claim, origin) })
+}
+
+// do applies the effect. If check is not nil, the effect needs a claim that check accepts.
+func (g *Guard) do(ctx context.Context, key Key, effect Effect, check func(Claim) error) (Verdict, []byte, error) {
 	if err := CheckKey(key); err != nil {
 		return Wait, nil, err
 	}
@@ -191,7 +213,7 @@ func (g *Guard) Do(ctx context.Context, key Key, effect Effect) (Verdict, []byte
 	switch {
 	case err != nil && ctx.Err() != nil:
 		return Wait, nil, err
-	case err != nil && g.whenDown == FailOpen:
+	case err != nil && g.whenDown == FailOpen && check == nil:
 		return g.unprotected(ctx, key, effect, err)
 	case err != nil:
 		return Wait, nil, fmt.Errorf("%w, and nothing is applied meanwhile (%s): %w", ErrStoreDown, g.whenDown, err)
@@ -201,6 +223,11 @@ func (g *Guard) Do(ctx context.Context, key Key, effect Effect) (Verdict, []byte
 		return Skipped, claim.Result, nil
 	case InProgress:
 		return Wait, nil, fmt.Errorf("apply %x: %w", shortKey(key), ErrInProgress)
+	}
+	if check != nil {
+		if err := check(claim); err != nil {
+			return Wait, nil, errors.Join(err, g.release(context.WithoutCancel(ctx), key, claim))
+		}
 	}
 	if err := g.mayBegin(ctx, claim, began); err != nil {
 		err = fmt.Errorf("apply %x: %w", shortKey(key), err)

@@ -22,7 +22,7 @@ const digestBytes = 16
 //
 // A digest of the parameters is kept before the result, so the store has to keep
 // results, and all who use a key must use DoMatching. While an effect is in progress its
-// parameters are not known and the second caller waits.
+// parameters are not known and the second caller waits. Like Do, DoMatching is at-least-once.
 func (g *Guard) DoMatching(ctx context.Context, key Key, parameters []byte, effect Effect) (Verdict, []byte, error) {
 	sum := sha256.Sum256(parameters)
 	digest := sum[:digestBytes]

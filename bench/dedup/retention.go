@@ -1,6 +1,7 @@
 package dedup
 
 import (
+	"fmt"
 	"math"
 	"time"
 )
@@ -20,6 +21,25 @@ func (g *Guard) Retention() time.Duration {
 		return 0
 	}
 	return retention(g.store)
+}
+
+// checkNeverApplied returns nil if a successful claim proves that the effect was never applied.
+// It reads the clock after the claim, because a record can expire or be swept until then.
+func (g *Guard) checkNeverApplied(claim Claim, origin Time) error {
+	retention, age := g.Retention(), time.Duration(g.clock()-origin)
+	switch {
+	case claim.TookOver:
+		return fmt.Errorf("%w: an earlier claim expired unfinished", ErrUnknownOutcome)
+	case retention <= 0:
+		return fmt.Errorf("%w: the dedup store can lose entries or fails open (see dedup.Guard.Retention)", ErrUnknownOutcome)
+	case retention == Forever:
+		return nil
+	case origin <= 0:
+		return fmt.Errorf("%w: dedup entries expire and the origin of the message is not set", ErrUnknownOutcome)
+	case age > retention:
+		return fmt.Errorf("%w: the message is %s old and dedup entries are kept for %s", ErrUnknownOutcome, age, retention)
+	}
+	return nil
 }
 
 // Retention returns the retention of the durable tier; see [Guard.Retention]. It returns 0 with
