@@ -14,11 +14,12 @@
 // that there are, as data: [Order.Edges] and [Order.Extensions]. A [Replayer] does both
 // checks, the second by a claim in the store that the consumer claims with.
 //
-// A missing dedup record proves that an effect was not applied only if the store cannot have forgotten
+// A missing dedup entry proves that an effect was not applied only if the store cannot have forgotten
 // one. The message must be within the retention (see Origin and Retention of [Failure]), and no earlier
 // claim may have an unknown outcome. Otherwise the record is archived as [Unsafe], whoever approved it.
 // No policy selects such a record. A person asks the receiver and calls [Replayer.ReplayUnsafe] or
-// [Queue.ConfirmApplied].
+// [Replayer.ConfirmApplied]. The consumer applies the same rule with [dedup.Guard.DoAtMostOnce] and
+// quarantines what that refuses. A consumer that calls [dedup.Guard.Do] can repeat an effect.
 //
 // The proof assumes that all consumers and sweepers of the store use the same TTL and failure policy,
 // and that the store was not replaced or restored from a backup.

@@ -68,8 +68,8 @@ const (
 	AlreadyDone
 	// Incompatible: the present schema cannot take it. The note says what to do by hand.
 	Incompatible
-	// Unsafe: its effect may have been applied. A person decides with [Replayer.ReplayUnsafe],
-	// [Replayer.ResendUnsafe] or [Queue.ConfirmApplied].
+	// Unsafe: its effect may have been applied. A person decides with [Replayer.ReplayUnsafe]
+	// or [Replayer.ConfirmApplied].
 	Unsafe
 	// PastRetention: nobody decided in time.
 	PastRetention

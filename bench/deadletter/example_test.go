@@ -36,7 +36,11 @@ type payments struct {
 // errDown means that nothing was charged. An error that leaves this open must wrap dedup.ErrMaybeApplied.
 var errDown = errors.New("the payment provider refuses connections")
 
-var classes = deadletter.Classifier{{Err: errDown, Class: deadletter.DependencyDown}}
+var classes = deadletter.Classifier{
+	{Err: errDown, Class: deadletter.DependencyDown},
+	{Err: dedup.ErrMaybeApplied, Class: "unknown-outcome"},
+	{Err: dedup.ErrUnknownOutcome, Class: "unknown-outcome"},
+}
 
 func openPayments(journal string, claims dedup.Store, clock func() deadletter.Time) (*payments, error) {
 	guard, err := dedup.NewGuard(claims, dedup.FailClosed, clock)
@@ -59,15 +63,15 @@ func openPayments(journal string, claims dedup.Store, clock func() deadletter.Ti
 
 // consume charges or quarantines a payment. If it returns an error, the payment must be delivered again.
 func (c *payments) consume(ctx context.Context, place string, p payment) error {
-	verdict, _, err := c.guard.Do(ctx, dedup.Key(p.ID), func(context.Context, dedup.Token) ([]byte, error) {
-		return nil, c.provider(p.Amount)
-	})
+	charge := func(context.Context, dedup.Token) ([]byte, error) { return nil, c.provider(p.Amount) }
+	verdict, _, err := c.guard.DoAtMostOnce(ctx, dedup.Key(p.ID), p.Created, charge)
 	switch {
 	case verdict.Acknowledge():
 		return nil
 	case errors.Is(err, dedup.ErrInProgress):
 		return err
 	}
+	// After dedup.ErrUnknownOutcome the replay does not charge either. It archives the record as unsafe.
 	err = c.queue.Move(deadletter.Arrival(place, c.clock(), "payments consumer", deadletter.Failure{
 		Class: classes.Classify(err), Service: "payments", Error: err.Error(),
 		Origin: p.Created, Retention: c.guard.Retention(),

@@ -26,9 +26,8 @@ type Message struct {
 type Replayer struct {
 	queue *Queue
 	store dedup.Store
+	guard *dedup.Guard
 	o     ReplayerOptions
-
-	retention time.Duration // of the store
 
 	mu   sync.Mutex
 	busy map[string]bool // records that are being replayed
@@ -63,15 +62,15 @@ func NewReplayer(queue *Queue, store dedup.Store, o ReplayerOptions) (*Replayer,
 	if guard.Transactional() {
 		return nil, errors.New("replayer: a rollback would undo journaled replays: pass the store without InTx")
 	}
-	return &Replayer{queue: queue, store: store, o: o, retention: guard.Retention(), busy: map[string]bool{}}, nil
+	return &Replayer{queue: queue, store: store, guard: guard, o: o, busy: map[string]bool{}}, nil
 }
 
 var (
 	// ErrNotApproved: the record waits for somebody to decide.
 	ErrNotApproved = errors.New("nobody approved the record for replay")
-	// ErrBusy: somebody else has the claim of the message, or replays the record. Try
-	// again when the lease is over.
-	ErrBusy = errors.New("somebody else is at it")
+	// ErrBusy means that the dedup key is claimed, or that another call is working on the record. The check
+	// that finds an expired claim also holds the key for one lease. Try again when the lease has ended.
+	ErrBusy = errors.New("the record cannot be processed yet")
 	// ErrUnsafe means that the record was archived as [Unsafe] and needs a person's decision.
 	ErrUnsafe = errors.New("the replay is unsafe and needs a person's decision")
 	// ErrIncompatible means that the record was archived as [Incompatible].
@@ -89,7 +88,7 @@ type Handler func(ctx context.Context, payload []byte, token dedup.Token) (resul
 // the record unfinished: try again. With a disposition the error is [ErrUnsafe], [ErrIncompatible], the
 // handler's error, or a failure to record the applied effect.
 func (p *Replayer) Replay(ctx context.Context, id string, m Message, handle Handler) (Disposition, error) {
-	return p.replay(id, m, nil, p.handling(ctx, m.Key, handle))
+	return p.replay(ctx, id, m, nil, p.handling(ctx, m.Key, handle))
 }
 
 func (p *Replayer) handling(ctx context.Context, key dedup.Key, handle Handler) func(*finish) outcome {
@@ -114,20 +113,19 @@ type Sender func(ctx context.Context, payload []byte) error
 // claims it, so the claim of the check is given back before. If it fails there it comes
 // back as a record whose [Failure] names this one as its parent. Errors are as those of
 // Replay, except that a nil error means that the message was sent or already applied.
+//
+// The check does not cover the time until the copy is consumed. A consumer that must not repeat the effect
+// has to call [dedup.Guard.DoAtMostOnce] with the origin of the first message.
 func (p *Replayer) Resend(ctx context.Context, id string, m Message, send Sender) (Disposition, error) {
-	return p.replay(id, m, nil, p.sending(ctx, m.Key, send))
-}
-
-func (p *Replayer) sending(ctx context.Context, key dedup.Key, send Sender) func(*finish) outcome {
-	return func(f *finish) outcome {
-		verdict, err := p.claim(ctx, key, f, func(context.Context, dedup.Token) ([]byte, error) { return nil, errFree })
+	return p.replay(ctx, id, m, nil, func(f *finish) outcome {
+		verdict, err := p.claim(ctx, m.Key, f, func(context.Context, dedup.Token) ([]byte, error) { return nil, errFree })
 		if errors.Is(err, errFree) {
 			if err = send(ctx, f.fit.Payload); err == nil {
 				verdict = dedup.Applied
 			}
 		}
 		return outcome{verdict: verdict, err: err}
-	}
+	})
 }
 
 // What a claim ends with that is not used for an effect.
@@ -138,24 +136,7 @@ var (
 
 // claim is the idempotency check, and what is done under its claim if both checks pass.
 func (p *Replayer) claim(ctx context.Context, key dedup.Key, f *finish, effect dedup.Effect) (dedup.Verdict, error) {
-	store := &witness{Store: p.store}
-	guard, err := dedup.NewGuard(store, dedup.FailClosed, p.o.Clock) // a replay can wait
-	if err != nil {
-		return dedup.Wait, err
-	}
-	verdict, _, err := guard.Do(ctx, key, func(ctx context.Context, token dedup.Token) ([]byte, error) {
-		switch doubt := p.provenAbsent(f.record, store.tookOver); {
-		case f.decision != nil:
-			f.reason = f.decision.By + " confirmed that the effect was not applied"
-			f.free = f.reason
-		case doubt == nil:
-			f.reason, f.free = "both checks passed", "not applied yet"
-		case p.o.RepeatsAreSafe:
-			f.reason = "the effect is declared idempotent"
-			f.free = doubt.Error() + ", but " + f.reason
-		default:
-			return nil, doubt
-		}
+	apply := func(ctx context.Context, token dedup.Token) ([]byte, error) {
 		if !f.fit.Fits {
 			return nil, errUnfit
 		}
@@ -163,24 +144,20 @@ func (p *Replayer) claim(ctx context.Context, key dedup.Key, f *finish, effect d
 			return nil, err
 		}
 		return effect(ctx, token)
-	})
+	}
+	switch {
+	case f.decision != nil:
+		f.reason = f.decision.By + " confirmed that the effect was not applied"
+	case p.o.RepeatsAreSafe:
+		f.reason = "the effect is declared idempotent"
+	default:
+		f.reason, f.free = "both checks passed", "not applied yet"
+		return p.atMostOnce(ctx, key, f.record, apply)
+	}
+	f.free = f.reason
+	verdict, _, err := p.guard.Do(ctx, key, apply)
 	return verdict, err
 }
-
-// A witness remembers whether a claim took another one over.
-type witness struct {
-	dedup.Store
-	tookOver bool
-}
-
-func (w *witness) Claim(ctx context.Context, key dedup.Key, now Time) (dedup.Claim, error) {
-	claim, err := w.Store.Claim(ctx, key, now)
-	w.tookOver = claim.TookOver
-	return claim, err
-}
-
-// Unwrap lets the guard see what kind of store it is.
-func (w *witness) Unwrap() dedup.Store { return w.Store }
 
 // An outcome is what the idempotency check, and what followed under its claim, came to.
 type outcome struct {
@@ -190,58 +167,79 @@ type outcome struct {
 }
 
 // replay checks and applies, and writes all steps of the record at once.
-func (p *Replayer) replay(id string, m Message, d *Decision, apply func(*finish) outcome) (Disposition, error) {
-	if !p.begin(id) {
-		return 0, fmt.Errorf("record %q: %w", id, ErrBusy)
+func (p *Replayer) replay(
+	ctx context.Context, id string, m Message, d *Decision, apply func(*finish) outcome,
+) (Disposition, error) {
+	if err := p.begin(id); err != nil {
+		return 0, err
 	}
 	defer p.end(id)
-	r, ok := p.queue.Get(id)
-	switch {
-	case !ok:
-		return 0, fmt.Errorf("record %q: %w", id, ErrUnknown)
-	case d != nil:
-		if r.Disposition != Unsafe {
-			return 0, fmt.Errorf("record %q: %w: it is not archived as unsafe", id, ErrMoved)
-		}
-		if d.By == "" || d.Reason == "" {
-			return 0, fmt.Errorf("record %q: %w: set By and Reason of the decision", id, ErrEvidence)
-		}
-	case r.State.Final():
-		return 0, fmt.Errorf("record %q: %w: it is %s", id, ErrMoved, r.State)
-	case r.State != SchemaCheck && r.State != IdempotencyCheck:
-		return 0, fmt.Errorf("record %q is %s: %w", id, r.State, ErrNotApproved)
+	r, err := p.eligible(id, d)
+	if err != nil {
+		return 0, err
 	}
 	f := finish{replayer: p, record: &r, decision: d, fit: p.o.Schemas.Check(m.Version, m.Payload)}
 	if !f.fit.Fits && p.queue.order == SchemaFirst {
 		return f.incompatible()
 	}
 	found := apply(&f)
-	var doubt unsafeError
 	switch {
 	case errors.Is(found.err, errUnfit):
 		return f.incompatible()
-	case errors.As(found.err, &doubt):
-		return f.unsafe(doubt.Error())
 	case found.verdict == dedup.Skipped:
 		return f.alreadyDone()
 	case found.bounced != nil:
 		return f.bounced(found.bounced)
-	case errors.Is(found.err, dedup.ErrInProgress):
-		return 0, fmt.Errorf("record %q: %w", id, ErrBusy)
+	case errors.Is(found.err, dedup.ErrUnknownOutcome):
+		return f.unsafe(found.err.Error())
 	case found.verdict == dedup.Wait:
-		return 0, fmt.Errorf("record %q: %w", id, found.err)
+		return 0, p.unfinished(ctx, id, m.Key, found.err)
 	}
 	return f.replayed(found.err)
 }
 
-func (p *Replayer) begin(id string) bool {
+// eligible returns the record if it is approved or, given a decision, if it is unsafe.
+func (p *Replayer) eligible(id string, d *Decision) (Record, error) {
+	r, ok := p.queue.Get(id)
+	switch {
+	case !ok:
+		return r, fmt.Errorf("record %q: %w", id, ErrUnknown)
+	case d != nil:
+		if r.Disposition != Unsafe {
+			return r, fmt.Errorf("record %q: %w: it is not archived as unsafe", id, ErrMoved)
+		}
+		if d.By == "" || d.Reason == "" {
+			return r, fmt.Errorf("record %q: %w: set By and Reason of the decision", id, ErrEvidence)
+		}
+	case r.State.Final():
+		return r, fmt.Errorf("record %q: %w: it is %s", id, ErrMoved, r.State)
+	case r.State != SchemaCheck && r.State != IdempotencyCheck:
+		return r, fmt.Errorf("record %q is %s: %w", id, r.State, ErrNotApproved)
+	}
+	return r, nil
+}
+
+// unfinished describes an error of the guard after which the call can be repeated.
+func (p *Replayer) unfinished(ctx context.Context, id string, key dedup.Key, err error) error {
+	if !errors.Is(err, dedup.ErrInProgress) {
+		return fmt.Errorf("record %q: %w", id, err)
+	}
+	now, wait := p.o.Clock(), "when the lease has ended"
+	if held, ok, err := p.store.Peek(ctx, key, now); err == nil && ok && held.Outcome == dedup.InProgress {
+		wait = fmt.Sprint("in ", time.Duration(held.Expires-now).Truncate(time.Second)+time.Second)
+	}
+	return fmt.Errorf("record %q: %w: the last attempt or idempotency check still has a lease on its dedup key: "+
+		"try again %s", id, ErrBusy, wait)
+}
+
+func (p *Replayer) begin(id string) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.busy[id] {
-		return false
+		return fmt.Errorf("record %q: %w: another call is working on it", id, ErrBusy)
 	}
 	p.busy[id] = true
-	return true
+	return nil
 }
 
 func (p *Replayer) end(id string) {

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -49,6 +48,7 @@ type system struct {
 	store   *bolt.Store
 	now     deadletter.Time
 	charges map[string]int
+	offset  int // of the last duplicate
 }
 
 func newSystem(t rapid.TB, dir string, ttl time.Duration) *system {
@@ -127,10 +127,27 @@ func (s *system) deliver(p payment, f fault) error {
 	return s.inject(f, p, func() error { return s.consume(context.Background(), p.ID, p) })
 }
 
+// duplicate delivers a copy of the payment at a new offset, and returns the ID that its record would have.
+func (s *system) duplicate(p payment, f fault) (id string, err error) {
+	s.offset++
+	id = fmt.Sprintf("%s/%d", p.ID, s.offset)
+	return id, s.inject(f, p, func() error { return s.consume(context.Background(), id, p) })
+}
+
+func (s *system) resend(id string, p payment) {
+	s.approve()
+	_, err := s.replayer.Resend(context.Background(), id, message(p), func(context.Context, []byte) error { return nil })
+	s.must(err)
+}
+
+func (s *system) confirm(p payment, d deadletter.Decision) error {
+	return s.replayer.ConfirmApplied(context.Background(), s.record(p).ID, d, dedup.Key(p.ID))
+}
+
 // record returns the newest record of a payment.
 func (s *system) record(p payment) (last deadletter.Record) {
 	for r := range s.queue.All() {
-		if cmp.Or(r.Failure.Message, r.ID) == p.ID {
+		if strings.HasPrefix(cmp.Or(r.Failure.Message, r.ID), p.ID) {
 			last = r
 		}
 	}
@@ -175,7 +192,7 @@ func TestReplayNeedsProof(t *testing.T) {
 	for name, row := range map[string]struct {
 		ttl        time.Duration
 		deliveries []fault
-		pause      time.Duration // after each delivery
+		pause      time.Duration // before the replay
 		want       deadletter.Disposition
 		charges    int
 	}{
@@ -195,13 +212,16 @@ func TestReplayNeedsProof(t *testing.T) {
 			s := newSystem(t, t.TempDir(), row.ttl)
 			defer s.close()
 			p := payment{ID: "p", Version: 2, Created: s.now}
-			for _, f := range row.deliveries {
+			for i, f := range row.deliveries {
+				if i > 0 {
+					s.sweepAfter(time.Hour)
+				}
 				if err := s.deliver(p, f); err != errCrash {
 					s.must(err)
 				}
 				s.approve()
-				s.sweepAfter(row.pause)
 			}
+			s.sweepAfter(row.pause)
 			s.want(p, s.replay(p, succeeds), errorOf[row.want], row.want, row.charges)
 		})
 	}
@@ -232,6 +252,12 @@ func TestUnsafeReasons(t *testing.T) {
 		"origin unknown": {func(s *system, p payment) {
 			p.Created = 0
 			s.must(s.deliver(p, refuses))
+		}, "origin of the message is not set"},
+		"origin unknown and TTL removed": {func(s *system, p payment) {
+			p.Created = 0
+			s.must(s.deliver(p, refuses))
+			s.ttl = 0
+			s.restart()
 		}, "Failure.Origin"},
 		"origin in the future": {func(s *system, p payment) {
 			p.Created = s.now.Add(9 * day)
@@ -243,20 +269,18 @@ func TestUnsafeReasons(t *testing.T) {
 			s.guard, err = dedup.NewGuard(s.store, dedup.FailOpen, s.clock)
 			s.must(err)
 			s.must(s.deliver(p, refuses))
-		}, "fails open"},
+		}, "consumer fails open"},
 		"in-memory store": {func(s *system, p payment) {
 			store, err := dedup.NewReference(dedup.Lifetimes{Lease: time.Minute})
 			s.must(errors.Join(err, s.queue.Close()))
 			s.payments, err = openPayments(filepath.Join(s.dir, "journal"), store, s.clock)
 			s.must(err)
 			s.must(s.deliver(p, refuses))
-		}, "can lose records"},
+		}, "can lose entries"},
 		"quarantined again with a new timestamp": {func(s *system, p payment) {
 			s.sweepAfter(day)
 			s.must(s.deliver(p, refuses))
-			s.approve()
-			_, err := s.replayer.Resend(t.Context(), p.ID, message(p), func(context.Context, []byte) error { return nil })
-			s.must(err)
+			s.resend(p.ID, p)
 			s.sweepAfter(time.Hour)
 			failure := providerDown
 			failure.Parent, failure.Message, failure.Origin = p.ID, p.ID, s.now
@@ -284,7 +308,50 @@ func TestRedeliveryAfterCrash(t *testing.T) {
 	s.want(p, s.deliver(p, crashesBeforeCharge), errCrash, 0, 0)
 	s.want(p, s.deliver(p, succeeds), dedup.ErrInProgress, 0, 0)
 	s.sweepAfter(2 * time.Minute)
-	s.want(p, s.deliver(p, succeeds), nil, 0, 1)
+	s.want(p, s.deliver(p, succeeds), nil, 0, 0)
+	s.sweepAfter(2 * time.Minute)
+	s.want(p, s.replay(p, succeeds), deadletter.ErrUnsafe, deadletter.Unsafe, 0)
+	s.sweepAfter(2 * time.Minute)
+	s.want(p, s.replayUnsafe(p, alice, succeeds), nil, deadletter.Reprocessed, 1)
+}
+
+// Each case charges once and leaves no completion in the store. A duplicate must then reach a person.
+func TestDuplicateAfterUnknownOutcome(t *testing.T) {
+	for name, charge := range map[string]func(*system, payment){
+		"lost response": func(s *system, p payment) { s.must(s.deliver(p, losesResponse)) },
+		"crash":         func(s *system, p payment) { s.want(p, s.deliver(p, crashesAfterCharge), errCrash, 0, 1) },
+		"resent twice": func(s *system, p payment) {
+			for range 2 {
+				id, err := s.duplicate(p, refuses)
+				s.must(err)
+				s.resend(id, p)
+			}
+			s.must(s.deliver(p, losesResponse))
+		},
+		"resent copy arrives after the TTL": func(s *system, p payment) {
+			s.must(s.deliver(p, refuses))
+			s.resend(p.ID, p)
+			s.must(s.deliver(p, succeeds))
+			s.sweepAfter(day)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newSystem(t, t.TempDir(), day)
+			defer s.close()
+			p := payment{ID: "p", Version: 2, Created: s.now}
+			charge(s, p)
+			s.sweepAfter(time.Hour)
+			_, err := s.duplicate(p, succeeds)
+			s.want(p, err, nil, 0, 1)
+			s.sweepAfter(time.Hour)
+			s.want(p, s.replay(p, succeeds), deadletter.ErrUnsafe, deadletter.Unsafe, 1)
+			s.sweepAfter(time.Hour)
+			s.must(s.confirm(p, alice))
+			s.sweepAfter(time.Hour)
+			_, err = s.duplicate(p, succeeds) // It is skipped, so there is no new record.
+			s.want(p, err, nil, deadletter.AlreadyDone, 1)
+		})
+	}
 }
 
 type inTransaction struct{ dedup.Store }
@@ -304,21 +371,27 @@ func TestDecision(t *testing.T) {
 			s.want(p, s.replayUnsafe(p, alice, succeeds), nil, deadletter.Reprocessed, 1)
 			s.want(p, s.replayUnsafe(p, alice, succeeds), deadletter.ErrMoved, deadletter.Reprocessed, 1)
 		},
-		"resend": func(s *system, p payment) {
-			sent := false
-			send := func(context.Context, []byte) error { sent = true; return nil }
-			if _, err := s.replayer.ResendUnsafe(t.Context(), p.ID, alice, message(p), send); err != nil || !sent {
-				s.t.Fatalf("sent %v, error %v", sent, err)
-			}
-			s.sweepAfter(time.Hour)
-			s.want(p, s.deliver(p, succeeds), nil, deadletter.Reprocessed, 1)
-		},
 		"confirm applied": func(s *system, p payment) {
-			s.want(p, s.queue.ConfirmApplied(p.ID, alice, s.now), nil, deadletter.AlreadyDone, 0)
-			s.want(p, s.queue.ConfirmApplied(p.ID, alice, s.now), deadletter.ErrNotAllowed, deadletter.AlreadyDone, 0)
+			s.want(p, s.confirm(p, alice), nil, deadletter.AlreadyDone, 0)
+			s.want(p, s.confirm(p, alice), deadletter.ErrMoved, deadletter.AlreadyDone, 0)
 		},
-		"applied meanwhile": func(s *system, p payment) {
-			s.must(s.deliver(p, succeeds))
+		"confirm again after a failure": func(s *system, p payment) {
+			s.must(s.store.Close())
+			s.want(p, s.confirm(p, alice), dedup.ErrStoreDown, deadletter.Unsafe, 0)
+			s.restart()
+			s.must(s.queue.Close())
+			if s.confirm(p, alice) == nil {
+				s.t.Fatal("confirmed without a journal")
+			}
+			s.restart()
+			s.want(p, s.confirm(p, alice), nil, deadletter.AlreadyDone, 0)
+		},
+		"applied meanwhile by an at-least-once consumer": func(s *system, p payment) {
+			_, _, err := s.guard.Do(t.Context(), dedup.Key(p.ID), func(context.Context, dedup.Token) ([]byte, error) {
+				s.charges[p.ID]++
+				return nil, nil
+			})
+			s.must(err)
 			s.want(p, s.replayUnsafe(p, alice, succeeds), nil, deadletter.AlreadyDone, 1)
 		},
 		"incompatible": func(s *system, p payment) {
@@ -339,8 +412,15 @@ func TestDecision(t *testing.T) {
 			s.must(s.deliver(p, losesRequest))
 			s.sweepAfter(time.Hour)
 			s.want(p, s.replay(p, succeeds), deadletter.ErrUnsafe, deadletter.Unsafe, 0)
-			s.want(p, s.replayUnsafe(p, alice, succeeds), deadletter.ErrBusy, deadletter.Unsafe, 0)
-			s.sweepAfter(time.Hour)
+			s.sweepAfter(20 * time.Second)
+			for _, err := range []error{s.replayUnsafe(p, alice, succeeds), s.confirm(p, alice)} {
+				s.want(p, err, deadletter.ErrBusy, deadletter.Unsafe, 0)
+				if want := "check still has a lease on its dedup key: try again in 41s"; !strings.Contains(err.Error(), want) {
+					t.Errorf("got %q, want %q", err, want)
+				}
+			}
+			s.sweepAfter(41 * time.Second)
+			s.want(p, s.confirm(p, deadletter.Decision{}), deadletter.ErrEvidence, deadletter.Unsafe, 0)
 			s.want(p, s.replay(p, succeeds), deadletter.ErrMoved, deadletter.Unsafe, 0)
 			s.want(p, s.replayUnsafe(p, deadletter.Decision{}, succeeds), deadletter.ErrEvidence, deadletter.Unsafe, 0)
 			decide(s, p)
@@ -354,70 +434,101 @@ func TestDecision(t *testing.T) {
 	}
 }
 
-// TestReplaySafety mixes deliveries, replays, decisions, crashes, sweeps and delays. A replay must never
-// repeat a charge, and every payment must be charged in the end. Ordinary redelivery is at-least-once
-// after a crash or the TTL, so it may repeat a charge.
+// TestReplaySafety mixes redeliveries, duplicates, replays, resends, decisions, crashes, sweeps and delays.
+// In the end every payment must be charged exactly once, and every record must be finished.
 func TestReplaySafety(t *testing.T) {
 	ttls := rapid.SampledFrom([]time.Duration{day, 0, time.Hour, 30 * time.Second, 7 * day})
 	delays := rapid.SampledFrom([]time.Duration{2 * time.Minute, 2 * time.Hour, 3 * day, 0, time.Minute, day})
 	faults := rapid.OneOf(rapid.Just(int(refuses)), rapid.IntRange(0, int(failsJournal)))
-	seen := map[deadletter.Disposition]int{}
+	seen := map[string]int{}
 	rapid.Check(t, func(rt *rapid.T) {
 		s := newSystem(rt, t.TempDir(), ttls.Draw(rt, "ttl"))
 		defer s.close()
-		all := []payment{{ID: "a", Version: 2, Created: s.now}, {ID: "b", Version: 2, Created: s.now}}
-		acknowledged := map[string]bool{}
-		deliver := func(p payment, f fault) {
-			if s.deliver(p, f) != nil {
-				return
-			}
-			acknowledged[p.ID] = true
-			if s.charges[p.ID] == 0 && s.record(p).ID == "" {
-				rt.Fatalf("%s is acknowledged, but neither charged nor quarantined", p.ID)
+		ctx, p := t.Context(), payment{ID: "p", Version: 2, Created: s.now}
+		var topic []string // The copies whose offsets are not committed.
+		produce := func(context.Context, []byte) error {
+			s.offset++
+			topic = append(topic, fmt.Sprint("p/", s.offset))
+			return nil
+		}
+		deliver := func(f fault, commit bool) {
+			if s.inject(f, p, func() error { return s.consume(ctx, topic[0], p) }) == nil && commit {
+				topic = topic[1:]
 			}
 		}
-		redrive := func(p payment, f fault) {
-			before := s.charges[p.ID]
-			var err error
-			switch r := s.record(p); {
-			case r.Disposition != deadletter.Unsafe:
-				err = s.replay(p, f)
-				seen[s.record(p).Disposition]++
-			case before == 0:
-				err = s.replayUnsafe(p, alice, f)
-			default:
-				s.must(s.queue.ConfirmApplied(r.ID, alice, s.now))
+		unfinished := func() (ids []string) {
+			for r := range s.queue.All() {
+				if !r.State.Final() || r.Disposition == deadletter.Unsafe {
+					ids = append(ids, r.ID)
+				}
 			}
-			if after := s.charges[p.ID]; after > max(before, 1) || err == nil && after == 0 {
-				rt.Fatalf("%s has %d charges before the replay and %d after it, error %v", p.ID, before, after, err)
+			return ids
+		}
+		charge := func(context.Context, []byte, dedup.Token) ([]byte, error) { return nil, s.provider(p.Amount) }
+		redrive := func(id string, f fault, resend bool) {
+			s.approve()
+			var call string
+			err := s.inject(f, p, func() (err error) {
+				switch r, _ := s.queue.Get(id); {
+				case r.Disposition == deadletter.Unsafe && s.charges[p.ID] > 0:
+					call, err = "ConfirmApplied", s.replayer.ConfirmApplied(ctx, id, alice, dedup.Key(p.ID))
+				case r.Disposition == deadletter.Unsafe:
+					call = "ReplayUnsafe"
+					_, err = s.replayer.ReplayUnsafe(ctx, id, alice, message(p), charge)
+				case resend:
+					call = "Resend"
+					_, err = s.replayer.Resend(ctx, id, message(p), produce)
+				default:
+					call = "Replay"
+					_, err = s.redrive(ctx, id, p)
+				}
+				return err
+			})
+			if err == nil && call != "Resend" && s.charges[p.ID] == 0 {
+				rt.Fatalf("%s of %s succeeded without a charge", call, id)
 			}
+			r, _ := s.queue.Get(id)
+			seen[call+" "+r.Disposition.String()]++
 		}
 		for range rapid.IntRange(6, 16).Draw(rt, "steps") {
-			p, f := rapid.SampledFrom(all).Draw(rt, "payment"), fault(faults.Draw(rt, "fault"))
-			if s.record(p).ID != "" && rapid.Bool().Draw(rt, "replay") {
-				redrive(p, f)
+			f := fault(faults.Draw(rt, "fault"))
+			if ids := unfinished(); len(ids) > 0 && rapid.IntRange(0, 2).Draw(rt, "action") < 2 {
+				redrive(rapid.SampledFrom(ids).Draw(rt, "record"), f, rapid.Bool().Draw(rt, "resend"))
 			} else {
-				deliver(p, f)
+				if len(topic) == 0 {
+					s.must(produce(ctx, nil))
+				}
+				deliver(f, rapid.IntRange(0, 3).Draw(rt, "commit") < 3)
+			}
+			// A later duplicate would hide a drop, so this is checked after every step.
+			if s.charges[p.ID]+len(topic)+len(unfinished()) == 0 {
+				rt.Fatal("the payment was dropped")
 			}
 			s.now = s.now.Add(delays.Draw(rt, "delay"))
 			if rapid.Bool().Draw(rt, "sweep") {
 				s.sweepAfter(0)
 			}
 		}
-		for _, p := range slices.Repeat(all, 2) { // The second round decides the unsafe records.
-			s.sweepAfter(2 * time.Minute)
-			if !acknowledged[p.ID] {
-				deliver(p, succeeds)
-			}
-			redrive(p, succeeds)
+		for range len(topic) {
+			s.now = s.now.Add(2 * time.Minute)
+			deliver(succeeds, true)
 		}
-		for _, p := range all {
-			if s.charges[p.ID] == 0 {
-				rt.Fatalf("%s was dropped: %+v", p.ID, s.record(p))
+		for range 2 { // The second round decides the unsafe records.
+			for _, id := range unfinished() {
+				s.now = s.now.Add(2 * time.Minute)
+				redrive(id, succeeds, false)
 			}
+		}
+		if s.charges[p.ID] != 1 || len(topic)+len(unfinished()) > 0 {
+			rt.Fatalf("%d charges, unconsumed copies %v, unfinished records %v", s.charges[p.ID], topic, unfinished())
 		}
 	})
-	if seen[deadletter.Reprocessed] == 0 || seen[deadletter.AlreadyDone] == 0 || seen[deadletter.Unsafe] == 0 {
-		t.Errorf("some dispositions were not reached: %v", seen)
+	for _, want := range []string{
+		"Replay reprocessed", "Replay already-done", "Replay unsafe", "Resend reprocessed", "Resend unsafe",
+		"ReplayUnsafe reprocessed", "ConfirmApplied already-done",
+	} {
+		if seen[want] == 0 {
+			t.Errorf("%q was not reached: %v", want, seen)
+		}
 	}
 }
