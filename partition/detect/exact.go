@@ -12,7 +12,7 @@ const unseenPartitions = 1024
 
 // Exact returns a client, key encoding and partition count that place every key where it
 // was seen. It reports false if there is none, or if the fit could be chance (see [Alpha]).
-// Of equivalent clients it returns the first. It ignores the counts given to [New].
+// Of equivalent clients it prefers a default. It ignores the counts given to [New].
 //
 // Unlike [Detector.Verdict], it finds the partition count even if the sample covers only
 // one partition. It does not find a mix of clients.
@@ -24,11 +24,19 @@ func (d *Detector) Exact() (best partition.Side, found bool) {
 	if d.anyEncoding {
 		encodings = slices.Concat(encodings, otherEncodings)
 	}
+	var defaults, others []*partition.Client
+	for _, c := range d.clients {
+		if c.Default {
+			defaults = append(defaults, c)
+		} else {
+			others = append(others, c)
+		}
+	}
 	// A wrong mapping to n partitions fits k keys with probability n^-k.
 	required := math.Log(float64(len(d.clients)*len(encodings)) * unseenPartitions / Alpha)
 	for _, encoding := range encodings {
 		keys := d.encode(encoding)
-		for _, client := range d.clients {
+		for _, client := range slices.Concat(defaults, others) {
 			if keys == nil || hashesObjects(client) {
 				continue
 			}
