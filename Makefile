@@ -17,7 +17,7 @@ CONCURRENT = $$($(GO) list -f '{{.ImportPath}} {{.Imports}} {{.TestImports}} {{.
 
 # Long tests of theirs in which little or nothing happens at the same time: make test has
 # them, and make race.
-SEQUENTIAL = ^Test(Scripts$$|Redacted|Load|Outcome|Expected|PoorCount$$|Sweep$$)
+SEQUENTIAL = ^Test(Scripts$$|Redacted|Load|Outcome|Expected|PoorCount$$|Sweep$$|BytesPerEntry$$)
 
 .DEFAULT_GOAL := help
 

@@ -553,10 +553,7 @@ func TestBatch(t *testing.T) {
 // TestBytesPerEntry measures what the runtime holds at a million records: after they
 // came in one by one, and after two turns of the TTL.
 func TestBytesPerEntry(t *testing.T) {
-	n := 1_000_000
-	if testing.Short() || raceEnabled {
-		n = 100_000
-	}
+	const n = 1_000_000
 	heap := func() float64 {
 		runtime.GC()
 		var m runtime.MemStats
