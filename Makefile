@@ -65,13 +65,13 @@ test-random: ## all tests with random seeds; repeat a failure with RAPID_SEED=N 
 test-long: ## what takes longer: race detector, queues with 10 M records, 500 kills of consumers and 100 of writers, portable code, other platforms, every fuzz target for a while
 	$(GO) test -race -short -skip '$(SEQUENTIAL)' -timeout 40m $(CONCURRENT)
 	KEYSPREAD_LONG=1 $(GO) test -run 'MM1|MD1|MG1|Reseq|Unlimited' ./bench/sim
-	KEYSPREAD_LONG=1 $(GO) test -run 'TestStore' ./bench/dedup/redis ./bench/dedup/postgres
-	KEYSPREAD_LONG=1 $(GO) test -run 'TestKills|TestOutage|TestTwoTierChaos$$' -count 1 -v -timeout 10m ./bench/dedup
-	KEYSPREAD_LONG=1 $(GO) test -run 'TestKilledWriter' -count 1 -v -timeout 10m ./bench/deadletter
-	$(GO) test -run 'TestReplaySafety' ./bench/deadletter -rapid.checks 2000
+	KEYSPREAD_LONG=1 $(GO) test -run 'TestStore' ./bench/consumer/dedup/redis ./bench/consumer/dedup/postgres
+	KEYSPREAD_LONG=1 $(GO) test -run 'TestKills|TestOutage|TestTwoTierChaos$$' -count 1 -v -timeout 10m ./bench/consumer/dedup
+	KEYSPREAD_LONG=1 $(GO) test -run 'TestKilledWriter' -count 1 -v -timeout 10m ./bench/consumer/deadletter
+	$(GO) test -run 'TestReplaySafety' ./bench/consumer/deadletter -rapid.checks 2000
 	$(GO) test -tags purego ./partition/... ./bench/workload
 	GOOS=windows GOARCH=386 $(GO) vet ./... # neither Unix, nor 64 bits, nor our assembly
-	GOOS=darwin GOARCH=arm64 $(GO) vet ./bench/dedup/service # Unix, but not Linux
+	GOOS=darwin GOARCH=arm64 $(GO) vet ./bench/internal/testserver # Unix, but not Linux
 	$(MAKE) fuzz FUZZTIME=5s
 
 race: ## all tests of what is concurrent with the race detector
@@ -89,17 +89,17 @@ speed: ## how fast the decisive loops are, beside peers, ROUNDS times in turn: b
 	$(GO) run ./cmd/keyspread report bench/speed/bench.txt --title 'How fast is keyspread?' --format markdown -o bench/speed/README.md
 
 measure-dedup: ## bytes per entry of a million records in Redis and Postgres, where they are installed
-	KEYSPREAD_MEASURE=1 $(GO) test -count 1 -v -timeout 30m -run 'BytesPerEntry' ./bench/dedup/redis ./bench/dedup/postgres
+	KEYSPREAD_MEASURE=1 $(GO) test -count 1 -v -timeout 30m -run 'BytesPerEntry' ./bench/consumer/dedup/redis ./bench/consumer/dedup/postgres
 
 bench-dedup: ## claims of every dedup store and its peers, COUNT times in turn, in out/bench-dedup.txt
 	@mkdir -p out
-	@$(GO) test -c -o bin/dedup.test ./bench/dedup
+	@$(GO) test -c -o bin/dedup.test ./bench/consumer/dedup
 	@: > out/bench-dedup.txt
-	@for i in $$(seq $(COUNT)); do (cd bench/dedup && ../../bin/dedup.test -test.run '^$$' -test.bench 'Claim|Path' -test.cpu 1,2 -test.timeout 60m) | tee -a out/bench-dedup.txt || exit 1; done
+	@for i in $$(seq $(COUNT)); do (cd bench/consumer/dedup && ../../../bin/dedup.test -test.run '^$$' -test.bench 'Claim|Path' -test.cpu 1,2 -test.timeout 60m) | tee -a out/bench-dedup.txt || exit 1; done
 	$(GO) tool benchstat -filter '.name:Claim' -col /store out/bench-dedup.txt
 
 bench-dedup-gate: ## fails if a claim of the hot table takes more than GATE of otter's processor time
-	$(GO) test -count 1 -v -run TestRatioGate ./bench/dedup -gate $(GATE)
+	$(GO) test -count 1 -v -run TestRatioGate ./bench/consumer/dedup -gate $(GATE)
 
 peers: ## reading speed beside DuckDB, in one run; needs a C compiler, see bench/peers
 	cd bench/peers && $(GO) test -run '^$$' -bench ReadRatio -count 3
@@ -108,7 +108,7 @@ vectors: ## golden vectors from the real clients; needs their languages' tools
 	partition/testdata/clients/generate.sh
 
 golden: ## regenerate expected output of tests; read the diff before committing
-	$(GO) test . ./cmd/keyspread ./reports/... ./bench/deadletter -update
+	$(GO) test . ./cmd/keyspread ./reports/... ./bench/consumer/deadletter -update
 
 lint: ## gofmt, go vet, staticcheck, and whether bench/peers would still build
 	@unformatted=$$(gofmt -l .); if [ -n "$$unformatted" ]; then echo "gofmt -w these files:"; echo "$$unformatted"; exit 1; fi

@@ -60,21 +60,21 @@ func TestImportRules(t *testing.T) {
 		{"cmd/keyspread", "github.com/jackc/pgx/v5", false},
 		{"cmd/keyspread", "github.com/redis/rueidis", false},
 		{"cmd/keyspread", "go.etcd.io/bbolt", false},
-		{"bench/dedup", "github.com/jackc/pgx/v5/pgxpool", false},
-		{"bench/dedup/postgres", "github.com/jackc/pgx/v5/pgconn", true},
-		{"bench/dedup/service", "github.com/jackc/pgx/v5", true},
-		{"bench/dedup/redis", "github.com/redis/rueidis", true},
-		{"bench/dedup/redis", "go.etcd.io/bbolt", false},
-		{"bench/dedup/bolt", "go.etcd.io/bbolt", true},
-		{"cmd/keyspread", module + "/bench/dedup/postgres", false},
-		{"bench/dedup/model", module + "/bench/dedup/redis", false},
-		{"bench/dedup/redis", module + "/bench/dedup/service", false},
-		{"cmd/keyspread", module + "/bench/dedup/model", true},
-		{"bench/dedup/model", module + "/bench/dedup", true},
-		{"bench/deadletter", module + "/bench/dedup", true},
-		{"bench/deadletter", module + "/bench", false},
-		{"bench/deadletter/redrive", module + "/bench", true},
-		{"bench/dedup", module + "/bench/deadletter", false},
+		{"bench/consumer/dedup", "github.com/jackc/pgx/v5/pgxpool", false},
+		{"bench/consumer/dedup/postgres", "github.com/jackc/pgx/v5/pgconn", true},
+		{"bench/internal/testserver", "github.com/jackc/pgx/v5", true},
+		{"bench/consumer/dedup/redis", "github.com/redis/rueidis", true},
+		{"bench/consumer/dedup/redis", "go.etcd.io/bbolt", false},
+		{"bench/consumer/dedup/bolt", "go.etcd.io/bbolt", true},
+		{"cmd/keyspread", module + "/bench/consumer/dedup/postgres", false},
+		{"bench/study/dedupsim", module + "/bench/consumer/dedup/redis", false},
+		{"bench/consumer/dedup/redis", module + "/bench/internal/testserver", false},
+		{"cmd/keyspread", module + "/bench/study/dedupsim", true},
+		{"bench/study/dedupsim", module + "/bench/consumer/dedup", true},
+		{"bench/consumer/deadletter", module + "/bench/consumer/dedup", true},
+		{"bench/consumer/deadletter", module + "/bench", false},
+		{"bench/study/redrive", module + "/bench", true},
+		{"bench/consumer/dedup", module + "/bench/consumer/deadletter", false},
 	} {
 		if why := forbidden(row.importer, row.imported); (why == "") != row.allowed {
 			t.Errorf("%s imports %s: allowed %v (%s), want %v", row.importer, row.imported, why == "", why, row.allowed)
@@ -95,8 +95,8 @@ func forbidden(importer, imported string) string {
 	case isOwn && below(own, "reports") && below(importer, "bench"):
 		return "results do not know their reports"
 	case isOwn && importer == "bench" && below(own, "bench") &&
-		!slices.Contains([]string{"bench/workload", "bench/sim", "bench/metrics", "bench/strictyaml"}, own):
-		return "bench imports only workload, sim, metrics and strictyaml of its children"
+		!slices.Contains([]string{"bench/workload", "bench/sim", "bench/metrics", "bench/config"}, own):
+		return "bench imports only workload, sim, metrics and config of its children"
 	case below(imported, "github.com/urfave/cli/v2") && !below(importer, "cmd"):
 		return "command-line parsing belongs to the command"
 	case below(imported, "gonum.org/v1/plot") && importer != "reports/figures":
@@ -104,19 +104,19 @@ func forbidden(importer, imported string) string {
 	case below(imported, "github.com/twmb/franz-go") &&
 		!slices.Contains([]string{"bench/scan", "partition/assignor", "partition/deploy"}, importer):
 		return "a Kafka client belongs to bench/scan, partition/assignor and partition/deploy"
-	case below(imported, "github.com/jackc/pgx/v5") && !slices.Contains([]string{"bench/dedup/postgres", "bench/dedup/service"}, importer):
-		return "a client of Postgres belongs to bench/dedup/postgres, and to bench/dedup/service for tests"
-	case below(imported, "github.com/redis/rueidis") && !slices.Contains([]string{"bench/dedup/redis", "bench/dedup/service"}, importer):
-		return "a client of Redis belongs to bench/dedup/redis, and to bench/dedup/service for tests"
-	case below(imported, "go.etcd.io/bbolt") && importer != "bench/dedup/bolt":
-		return "bbolt belongs to bench/dedup/bolt"
-	case isOwn && own != importer && slices.Contains([]string{"bench/dedup/postgres", "bench/dedup/redis", "bench/dedup/bolt"}, own):
+	case below(imported, "github.com/jackc/pgx/v5") && !slices.Contains([]string{"bench/consumer/dedup/postgres", "bench/internal/testserver"}, importer):
+		return "a client of Postgres belongs to bench/consumer/dedup/postgres, and to bench/internal/testserver for tests"
+	case below(imported, "github.com/redis/rueidis") && !slices.Contains([]string{"bench/consumer/dedup/redis", "bench/internal/testserver"}, importer):
+		return "a client of Redis belongs to bench/consumer/dedup/redis, and to bench/internal/testserver for tests"
+	case below(imported, "go.etcd.io/bbolt") && importer != "bench/consumer/dedup/bolt":
+		return "bbolt belongs to bench/consumer/dedup/bolt"
+	case isOwn && own != importer && slices.Contains([]string{"bench/consumer/dedup/postgres", "bench/consumer/dedup/redis", "bench/consumer/dedup/bolt"}, own):
 		return "who uses a store of claims chooses and links it: the command and the models do without"
-	case isOwn && importer == "bench/deadletter" && !slices.Contains([]string{"bench/dedup", "bench/strictyaml"}, own):
+	case isOwn && importer == "bench/consumer/deadletter" && !slices.Contains([]string{"bench/consumer/dedup", "bench/config"}, own):
 		return "consumers link the dead-letter queue: it brings the store of claims along, and no pipeline"
-	case isOwn && below(own, "bench/deadletter") && below(importer, "bench/dedup"):
+	case isOwn && below(own, "bench/consumer/deadletter") && below(importer, "bench/consumer/dedup"):
 		return "claims do not know what becomes of messages that fail"
-	case isOwn && own == "bench/dedup/service":
+	case isOwn && own == "bench/internal/testserver":
 		return "only tests start servers"
 	}
 	return ""

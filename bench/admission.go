@@ -8,7 +8,7 @@ import (
 
 	"github.com/invopop/jsonschema"
 
-	"github.com/keyspread/keyspread/bench/strictyaml"
+	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/tenancy"
 )
 
@@ -67,7 +67,7 @@ const (
 	overThrottle OverQuota = "throttle"
 )
 
-// Names implements strictyaml.Enum.
+// Names implements config.Enum.
 func (OverQuota) Names() []string {
 	return []string{string(overDelay), string(overReject), string(overThrottle)}
 }
@@ -83,7 +83,7 @@ const (
 	atConsumers QuotaPlace = "consumers"
 )
 
-// Names implements strictyaml.Enum.
+// Names implements config.Enum.
 func (QuotaPlace) Names() []string { return []string{string(atProducers), string(atConsumers)} }
 
 // JSONSchema lists the names.
@@ -92,27 +92,27 @@ func (n QuotaPlace) JSONSchema() *jsonschema.Schema { return enumSchema(n.Names(
 // defaultBurst is TenantQuota.Burst where it is not given.
 const defaultBurst = Duration(1e9)
 
-// Check implements strictyaml.Checker.
-func (q *TenantQuota) Check() (string, *strictyaml.Problem) {
+// Check implements config.Checker.
+func (q *TenantQuota) Check() (string, *config.Problem) {
 	if q.Over == overThrottle && q.Burst != 0 {
-		return "burst", strictyaml.Problemf("leave it out", "Kafka's throttle has no burst: it looks at the mean over a window")
+		return "burst", config.Problemf("leave it out", "Kafka's throttle has no burst: it looks at the mean over a window")
 	}
 	if q.Over != overThrottle && q.Window != nil {
-		return "window", strictyaml.Problemf("write over: throttle", "only Kafka's throttle looks at a mean")
+		return "window", config.Problemf("write over: throttle", "only Kafka's throttle looks at a mean")
 	}
 	if q.Over == overReject && q.At == atConsumers {
-		return "over", strictyaml.Problemf("write delay, or reject at producers", "a consumer cannot reject what is in the topic")
+		return "over", config.Problemf("write delay, or reject at producers", "a consumer cannot reject what is in the topic")
 	}
 	if problem := quotaProblem(q.Rate); problem != nil {
 		return "rate", problem
 	}
 	for i, o := range q.Overrides {
-		path := strictyaml.Item("overrides", i) + ".rate"
+		path := config.Item("overrides", i) + ".rate"
 		if problem := quotaProblem(o.Rate); problem != nil {
 			return path, problem
 		}
 		if o.Rate.Bytes != q.Rate.Bytes {
-			return path, strictyaml.Problemf("give both in records or both in bytes", "%s and %s cannot be compared", o.Rate, q.Rate)
+			return path, config.Problemf("give both in records or both in bytes", "%s and %s cannot be compared", o.Rate, q.Rate)
 		}
 	}
 	return "", nil
@@ -135,9 +135,9 @@ func (TenantQuota) JSONSchemaExtend(s *jsonschema.Schema) {
 	}}
 }
 
-func quotaProblem(w WorkRate) *strictyaml.Problem {
+func quotaProblem(w WorkRate) *config.Problem {
 	if w.PerSecond != math.Trunc(w.PerSecond) || w.PerSecond > 1e12 {
-		return strictyaml.Problemf("write for example 5/s", "%s is not a whole number up to 1e12 a second", w)
+		return config.Problemf("write for example 5/s", "%s is not a whole number up to 1e12 a second", w)
 	}
 	return nil
 }

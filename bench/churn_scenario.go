@@ -9,8 +9,8 @@ import (
 	"strings"
 	"text/template"
 
+	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/metrics"
-	"github.com/keyspread/keyspread/bench/strictyaml"
 	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -83,7 +83,7 @@ func (r *Churn) Scenario(source string) (string, error) {
 		return "", err
 	}
 	if _, err := ReadScenario(bytes.NewReader(text.Bytes()), "scenario", ReadOptions{Profile: &any}); err != nil {
-		if wrong := (*strictyaml.Error)(nil); errors.As(err, &wrong) { // nobody has its lines
+		if wrong := (*config.Error)(nil); errors.As(err, &wrong) { // nobody has its lines
 			err = fmt.Errorf("it would have %s: %s", wrong.Field, wrong.Problem)
 		}
 		return "", err

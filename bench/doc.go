@@ -32,7 +32,7 @@
 //	           deadletter  messages that failed: states, checks, replays, journal
 //	           rebuild     read models: how long a replay takes, what a changefeed can build
 //	inputs     scenarios   real key sources and scenarios, embedded
-//	           strictyaml  YAML in which every mistake has a line and a fix
+//	           config  YAML in which every mistake has a line and a fix
 //	measuring  peers       our readers against other programs
 //
 // Left out: brokers. What is written is there at once, and no fetch, commit or

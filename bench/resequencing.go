@@ -3,8 +3,8 @@ package bench
 import (
 	"time"
 
+	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/metrics"
-	"github.com/keyspread/keyspread/bench/strictyaml"
 	"github.com/keyspread/keyspread/salting/resequence"
 )
 
@@ -15,10 +15,10 @@ type Resequencer struct {
 	Wait    *Duration `json:"wait,omitempty" positive:"true" jsonschema:"example=2s" jsonschema_description:"Longest that a record waits for an earlier one. Default: no limit."`
 }
 
-// Check implements strictyaml.Checker.
-func (r Resequencer) Check() (field string, problem *strictyaml.Problem) {
+// Check implements config.Checker.
+func (r Resequencer) Check() (field string, problem *config.Problem) {
 	if r.Records == 0 && r.Wait == nil {
-		return "", strictyaml.Problemf("write records: 10000, wait: 2s, or both; what one without limits takes is in every result", "nothing limits it")
+		return "", config.Problemf("write records: 10000, wait: 2s, or both; what one without limits takes is in every result", "nothing limits it")
 	}
 	return "", nil
 }

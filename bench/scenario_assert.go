@@ -11,7 +11,7 @@ import (
 
 	"github.com/invopop/jsonschema"
 
-	"github.com/keyspread/keyspread/bench/strictyaml"
+	"github.com/keyspread/keyspread/bench/config"
 )
 
 // An Assertion is a limit as it is written: salted: imbalance <= 1.5.
@@ -90,19 +90,19 @@ func (Assertion) JSONSchema() *jsonschema.Schema {
 }
 
 // parseLimit reads an assertion; of which strategy it is, is not looked at.
-func parseLimit(text string) (Limit, *strictyaml.Problem) {
+func parseLimit(text string) (Limit, *config.Problem) {
 	parts := limitForm.FindStringSubmatch(strings.TrimSpace(text))
 	if parts == nil {
-		return Limit{}, strictyaml.Problemf(limitFix, "%s is not an assertion", strictyaml.Quote(text))
+		return Limit{}, config.Problemf(limitFix, "%s is not an assertion", config.Quote(text))
 	}
 	l := Limit{Text: text, Strategy: parts[1], Figure: parts[2], Operator: parts[3]}
 	if l.Operator == "=" || l.Operator == "==" {
-		return l, strictyaml.Problemf(limitFix, "%s compares for equality, which no measured figure has", strictyaml.Quote(text))
+		return l, config.Problemf(limitFix, "%s compares for equality, which no measured figure has", config.Quote(text))
 	}
 	if figure, ok := tableWords[l.Figure]; ok {
 		l.Figure = figure
 	} else if !slices.Contains(FigureNames(), l.Figure) {
-		return l, strictyaml.Problemf(strictyaml.Nearest(l.Figure, limitWords()), "unknown figure %s", strictyaml.Quote(l.Figure))
+		return l, config.Problemf(config.Nearest(l.Figure, limitWords()), "unknown figure %s", config.Quote(l.Figure))
 	}
 	kind := kindOf(l.Figure)
 	if !regexp.MustCompile(`^(?:` + kind.form + `)$`).MatchString(parts[4]) {
@@ -110,11 +110,11 @@ func parseLimit(text string) (Limit, *strictyaml.Problem) {
 		if strings.Contains(strings.ToLower(l.Figure), "imbalance") {
 			example = "1.5"
 		}
-		return l, strictyaml.Problemf(fmt.Sprintf("write for example %s %s %s", parts[2], l.Operator, example), "%s is not %s, which %s is", strictyaml.Quote(parts[4]), kind.name, l.Figure)
+		return l, config.Problemf(fmt.Sprintf("write for example %s %s %s", parts[2], l.Operator, example), "%s is not %s, which %s is", config.Quote(parts[4]), kind.name, l.Figure)
 	}
 	value, ok := limitValue(parts[4])
 	if !ok {
-		return l, strictyaml.Problemf(limitFix, "%s is too large", strictyaml.Quote(parts[4]))
+		return l, config.Problemf(limitFix, "%s is too large", config.Quote(parts[4]))
 	}
 	l.Value = value
 	return l, nil
@@ -139,14 +139,14 @@ func limitValue(text string) (float64, bool) {
 // checkAsserts finds the strategies of the assertions. With only some strategies of
 // a scenario the assertions about others are left out, and a sweep may replace the
 // parameters that a label names.
-func (s *Scenario) checkAsserts(o ReadOptions, swept bool) (string, *strictyaml.Problem) {
+func (s *Scenario) checkAsserts(o ReadOptions, swept bool) (string, *config.Problem) {
 	s.limits = nil
 	var labels []string
 	differing := differing(s.Strategies)
 	for i, text := range s.Assert {
 		l, problem := parseLimit(string(text))
 		if problem != nil {
-			return strictyaml.Item("assert", i), problem
+			return config.Item("assert", i), problem
 		}
 		known := l.Strategy == ""
 		for _, strategy := range s.Strategies {
@@ -182,7 +182,7 @@ func (s *Scenario) checkAsserts(o ReadOptions, swept bool) (string, *strictyaml.
 		}
 		if !known {
 			slices.Sort(labels)
-			return strictyaml.Item("assert", i), strictyaml.Problemf(strictyaml.Nearest(l.Strategy, slices.Compact(labels)), "no strategy of the scenario is %s", strictyaml.Quote(l.Strategy))
+			return config.Item("assert", i), config.Problemf(config.Nearest(l.Strategy, slices.Compact(labels)), "no strategy of the scenario is %s", config.Quote(l.Strategy))
 		}
 		s.limits = append(s.limits, l)
 	}

@@ -6,8 +6,8 @@ import (
 
 	"github.com/invopop/jsonschema"
 
+	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/sim"
-	"github.com/keyspread/keyspread/bench/strictyaml"
 	"github.com/keyspread/keyspread/partition/assignor"
 )
 
@@ -25,10 +25,10 @@ func (m Migration) simulated() sim.Migration {
 	return sim.Migration(max(0, slices.Index(m.Names(), string(m))))
 }
 
-// Check implements strictyaml.Checker.
-func (c *TopicChange) Check() (string, *strictyaml.Problem) {
+// Check implements config.Checker.
+func (c *TopicChange) Check() (string, *config.Problem) {
 	if c.Partitions == 0 && c.Members == 0 && c.Assignor == "" {
-		return "", strictyaml.Problemf("write partitions, members or assignor", "it does not say what changes")
+		return "", config.Problemf("write partitions, members or assignor", "it does not say what changes")
 	}
 	return "", nil
 }
@@ -61,23 +61,23 @@ func (s *Scenario) mostPartitions() int {
 
 // checkChanges checks what a topic of n partitions, the largest count, and its group
 // become.
-func (s *Scenario) checkChanges(n int) (string, *strictyaml.Problem) {
+func (s *Scenario) checkChanges(n int) (string, *config.Problem) {
 	at, members, assignor := Duration(0), s.Consumers.Members, s.Consumers.Assignor
 	if members == 0 {
 		members = n
 	}
 	grows := false
 	for i, c := range s.Changes {
-		path := strictyaml.Item("changes", i)
+		path := config.Item("changes", i)
 		switch {
 		case c.At <= at:
-			return path + ".at", strictyaml.Problemf("write changes in the order of their times", "%s is not after %s", c.At, at)
+			return path + ".at", config.Problemf("write changes in the order of their times", "%s is not after %s", c.At, at)
 		case s.duration() > 0 && c.At >= s.duration():
-			return path + ".at", strictyaml.Problemf("write a time before "+s.duration().String(), "%s is not within the run, which lasts %s", c.At, s.duration())
+			return path + ".at", config.Problemf("write a time before "+s.duration().String(), "%s is not within the run, which lasts %s", c.At, s.duration())
 		case c.Members == members:
-			return path + ".members", strictyaml.Problemf("write another number, or leave it out", "the group has %d members already", members)
+			return path + ".members", config.Problemf("write another number, or leave it out", "the group has %d members already", members)
 		case c.Assignor != "" && c.Assignor == assignor:
-			return path + ".assignor", strictyaml.Problemf("write another one, or leave it out", "the group uses %s already", assignor)
+			return path + ".assignor", config.Problemf("write another one, or leave it out", "the group uses %s already", assignor)
 		}
 		at = c.At
 		if c.Members > 0 {
@@ -95,21 +95,21 @@ func (s *Scenario) checkChanges(n int) (string, *strictyaml.Problem) {
 		n, grows = c.Partitions, true
 	}
 	if len(s.Migrations) > 0 && !grows {
-		return "migrations", strictyaml.Problemf("write for example changes: [{at: 5m, partitions: 24}]", "no change adds partitions")
+		return "migrations", config.Problemf("write for example changes: [{at: 5m, partitions: 24}]", "no change adds partitions")
 	}
 	return "", nil
 }
 
 // checkGrowth checks whether a topic of n partitions can have so many.
-func (s *Scenario) checkGrowth(n, grown int) *strictyaml.Problem {
+func (s *Scenario) checkGrowth(n, grown int) *config.Problem {
 	switch {
 	case grown < n:
-		return strictyaml.Problemf(fmt.Sprintf("write more than %d", n), "the topic would shrink from %d to %d partitions, which Kafka does not do", n, grown)
+		return config.Problemf(fmt.Sprintf("write more than %d", n), "the topic would shrink from %d to %d partitions, which Kafka does not do", n, grown)
 	case grown == n:
-		return strictyaml.Problemf("write a larger count", "the topic has %d partitions already", n)
+		return config.Problemf("write a larger count", "the topic has %d partitions already", n)
 	}
 	if err := s.client.Allows(grown); err != nil {
-		return strictyaml.Problemf("", "%v", err)
+		return config.Problemf("", "%v", err)
 	}
 	return nil
 }

@@ -7,19 +7,19 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/sim"
-	"github.com/keyspread/keyspread/bench/strictyaml"
 	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
 )
 
 // check returns what makes the scenario impossible, with its place: the first of
 // each part.
-func (s *Scenario) check(d *strictyaml.Document, o ReadOptions, swept bool) error {
-	var wrong strictyaml.Errors
-	for _, check := range []func() (path string, problem *strictyaml.Problem){
-		s.checkTraffic, s.checkNames, s.checkListed, s.checkTopic, func() (string, *strictyaml.Problem) { return s.checkStrategies(swept) }, s.checkConsumers,
-		func() (string, *strictyaml.Problem) { return s.checkAsserts(o, swept) },
+func (s *Scenario) check(d *config.Document, o ReadOptions, swept bool) error {
+	var wrong config.Errors
+	for _, check := range []func() (path string, problem *config.Problem){
+		s.checkTraffic, s.checkNames, s.checkListed, s.checkTopic, func() (string, *config.Problem) { return s.checkStrategies(swept) }, s.checkConsumers,
+		func() (string, *config.Problem) { return s.checkAsserts(o, swept) },
 	} {
 		if path, problem := check(); problem != nil {
 			wrong.Add(d.Wrong(path, problem.Text, problem.Fix))
@@ -31,37 +31,37 @@ func (s *Scenario) check(d *strictyaml.Document, o ReadOptions, swept bool) erro
 	return wrong.Err()
 }
 
-func (s *Scenario) checkTraffic() (string, *strictyaml.Problem) {
+func (s *Scenario) checkTraffic() (string, *config.Problem) {
 	if s.keysAreBytes() && s.encoding != partition.Raw && s.Workload.Key != KeyScope(workload.ByUser) {
-		return "topic.keyEncoding", strictyaml.Problemf("write raw, or key: user", "keys that are made of those of a file have no other encoding than raw")
+		return "topic.keyEncoding", config.Problemf("write raw, or key: user", "keys that are made of those of a file have no other encoding than raw")
 	}
 	if s.Workload.Replay == nil {
 		if s.Workload.Duration == 0 {
-			return "workload.duration", strictyaml.Problemf("write for example 10m", "is missing")
+			return "workload.duration", config.Problemf("write for example 10m", "is missing")
 		}
 		if s.Workload.Rate == 0 {
-			return "workload.rate", strictyaml.Problemf("write for example 50000/s", "is missing: no records come")
+			return "workload.rate", config.Problemf("write for example 50000/s", "is missing: no records come")
 		}
 	}
 	if (s.Workload.NullShare > 0 || s.inputs.hasNull) && s.client.Null == partition.Refused {
-		return "workload.nullShare", strictyaml.Problemf("write another client, or no records without a key", "client %s cannot send records without a key", s.client.Name)
+		return "workload.nullShare", config.Problemf("write another client, or no records without a key", "client %s cannot send records without a key", s.client.Name)
 	}
 	t, path, err := s.traffic()
 	if err != nil {
 		if law := (*workload.DistributionError)(nil); errors.As(err, &law) {
-			return path, strictyaml.Problemf(law.Fix, "%s: %s", strictyaml.Quote(law.Value), law.Problem)
+			return path, config.Problemf(law.Fix, "%s: %s", config.Quote(law.Value), law.Problem)
 		}
-		return path, strictyaml.Problemf("", "%v", err)
+		return path, config.Problemf("", "%v", err)
 	}
 	err = t.Validate()
 	if wrong := (*workload.TrafficError)(nil); errors.As(err, &wrong) {
-		return s.trafficPath(wrong.Field), &strictyaml.Problem{Text: wrong.Problem, Fix: wrong.Fix}
+		return s.trafficPath(wrong.Field), &config.Problem{Text: wrong.Problem, Fix: wrong.Fix}
 	}
 	if err != nil {
-		return "workload", strictyaml.Problemf("", "%v", err)
+		return "workload", config.Problemf("", "%v", err)
 	}
 	if run := s.Workload.Duration; run > 0 && s.Workload.Warmup >= run {
-		return "workload.warmup", strictyaml.Problemf("write a shorter one", "%s is not shorter than the run, %s", s.Workload.Warmup, run)
+		return "workload.warmup", config.Problemf("write a shorter one", "%s is not shorter than the run, %s", s.Workload.Warmup, run)
 	}
 	return "", nil
 }
@@ -91,18 +91,18 @@ func (s *Scenario) trafficPath(field string) string {
 // that counts what each producer sent to each partition takes 8 bytes for each.
 const maxProducerCounts = 100_000_000
 
-func (s *Scenario) checkTopic() (string, *strictyaml.Problem) {
+func (s *Scenario) checkTopic() (string, *config.Problem) {
 	for i, n := range s.Topic.Partitions {
-		path := strictyaml.Item("topic.partitions", i)
+		path := config.Item("topic.partitions", i)
 		if err := s.client.Allows(n); err != nil {
-			return path, strictyaml.Problemf("", "%v", err)
+			return path, config.Problemf("", "%v", err)
 		}
 	}
 	if path, problem := s.checkChanges(slices.Max(s.Topic.Partitions)); problem != nil {
 		return path, problem
 	}
 	if largest := s.mostPartitions(); s.Workload.Producers > maxProducerCounts/largest {
-		return "workload.producers", strictyaml.Problemf(fmt.Sprintf("write up to %d", maxProducerCounts/largest),
+		return "workload.producers", config.Problemf(fmt.Sprintf("write up to %d", maxProducerCounts/largest),
 			"some strategies count for each producer and partition, and %d times %d are too many", s.Workload.Producers, largest)
 	}
 	if p := s.Topic.Producer; p != nil {
@@ -113,21 +113,21 @@ func (s *Scenario) checkTopic() (string, *strictyaml.Problem) {
 	return "", nil
 }
 
-func (s *Scenario) checkStrategies(swept bool) (string, *strictyaml.Problem) {
+func (s *Scenario) checkStrategies(swept bool) (string, *config.Problem) {
 	for i, strategy := range s.Strategies {
-		path := strictyaml.Item("strategies", i)
+		path := config.Item("strategies", i)
 		if isolated, ok := strategy.parameters.(*Isolated); ok && isolated.Topic == "" {
 			if least := slices.Min(s.Topic.Partitions); isolated.Partitions >= least {
 				fix := "name a topic of their own, as in topic: hot"
 				if least > 1 {
 					fix = fmt.Sprintf("write at most %d, or ", least-1) + fix
 				}
-				return strictyaml.Join(path, "isolated.partitions"), strictyaml.Problemf(fix, "%d of %d partitions for hot keys leave none for others", isolated.Partitions, least)
+				return config.Join(path, "isolated.partitions"), config.Problemf(fix, "%d of %d partitions for hot keys leave none for others", isolated.Partitions, least)
 			}
 		}
 		for _, other := range s.Strategies[:i] {
 			if other.same(strategy) && !swept {
-				return path, strictyaml.Problemf("leave one out", "%s is listed twice", strategy.Label())
+				return path, config.Problemf("leave one out", "%s is listed twice", strategy.Label())
 			}
 		}
 	}
@@ -135,34 +135,34 @@ func (s *Scenario) checkStrategies(swept bool) (string, *strictyaml.Problem) {
 }
 
 // checkConsumers asks the simulator what it refuses, for every partition count.
-func (s *Scenario) checkConsumers() (string, *strictyaml.Problem) {
+func (s *Scenario) checkConsumers() (string, *config.Problem) {
 	c := s.Consumers
 	switch {
 	case c.Service.Rate != nil && c.Service.Rate.Bytes && !s.hasSizes():
-		return "consumers.service.rate", strictyaml.Problemf("write workload.sizes, or a rate in records", "%s counts bytes, and records have no sizes", *c.Service.Rate)
+		return "consumers.service.rate", config.Problemf("write workload.sizes, or a rate in records", "%s counts bytes, and records have no sizes", *c.Service.Rate)
 	}
 	for i, m := range c.Changes {
-		path := strictyaml.Item("consumers.changes", i)
+		path := config.Item("consumers.changes", i)
 		run := s.duration()
 		switch {
 		case run > 0 && m.At >= run:
-			return path + ".at", strictyaml.Problemf("write a time before "+run.String(), "%s is not within the run, which lasts %s", m.At, run)
+			return path + ".at", config.Problemf("write a time before "+run.String(), "%s is not within the run, which lasts %s", m.At, run)
 		case m.Until != nil && run > 0 && *m.Until > run:
-			return path + ".until", strictyaml.Problemf("write a time up to "+run.String()+", or leave it out for never", "%s is after the run, which lasts %s", *m.Until, run)
+			return path + ".until", config.Problemf("write a time up to "+run.String()+", or leave it out for never", "%s is after the run, which lasts %s", *m.Until, run)
 		case m.Until != nil && *m.Until <= m.At:
-			return path + ".until", strictyaml.Problemf("write a later time", "%s is not after %s", *m.Until, m.At)
+			return path + ".until", config.Problemf("write a later time", "%s is not after %s", *m.Until, m.At)
 		}
 	}
 	for _, n := range s.Topic.Partitions {
-		config := s.simulation(n, 0, 1<<40)
-		config.Layout = partition.Layout{{Partitions: n}}
-		config.Growths = nil
-		_, err := sim.New(config)
+		simConfig := s.simulation(n, 0, 1<<40)
+		simConfig.Layout = partition.Layout{{Partitions: n}}
+		simConfig.Growths = nil
+		_, err := sim.New(simConfig)
 		if wrong := (*sim.ConfigError)(nil); errors.As(err, &wrong) {
-			return s.simulationPath(wrong.Field), strictyaml.Problemf("", "%s", wrong.Problem)
+			return s.simulationPath(wrong.Field), config.Problemf("", "%s", wrong.Problem)
 		}
 		if err != nil {
-			return "consumers", strictyaml.Problemf("", "%v", err)
+			return "consumers", config.Problemf("", "%v", err)
 		}
 	}
 	return "", nil
@@ -224,7 +224,7 @@ func (s *Scenario) simulationPath(field string) string {
 				continue
 			}
 			if index == 0 || list == "Speeds" && index == 1 && m.Until != nil {
-				return strings.TrimSuffix(strictyaml.Item("consumers.changes", i)+"."+names[name], ".")
+				return strings.TrimSuffix(config.Item("consumers.changes", i)+"."+names[name], ".")
 			}
 			index--
 			if list == "Speeds" && m.Until != nil {

@@ -84,10 +84,10 @@ var arrivalsOptions = []option[arrivalsOption]{
 	{"diurnal", "More by day than by night.", func() arrivalsOption { return &diurnalArrivals{Amplitude: 0.6, Day: Duration(24 * 3600e9)} }},
 }
 
-// Names implements strictyaml.Choice.
+// Names implements config.Choice.
 func (a *ArrivalsOf) Names() []string { return namesOf(arrivalsOptions) }
 
-// Choose implements strictyaml.Choice.
+// Choose implements config.Choice.
 func (a *ArrivalsOf) Choose(name string) any { return a.choose(arrivalsOptions, name) }
 
 // JSONSchema describes it.
@@ -129,10 +129,10 @@ var sizesOptions = []option[sizesOption]{
 	{"quantiles", "As monitoring shows them: {0: 100B, 0.5: 400B, 1: 1MB}.", func() sizesOption { return new(sizeQuantiles) }},
 }
 
-// Names implements strictyaml.Choice.
+// Names implements config.Choice.
 func (s *SizesOf) Names() []string { return namesOf(sizesOptions) }
 
-// Choose implements strictyaml.Choice.
+// Choose implements config.Choice.
 func (s *SizesOf) Choose(name string) any { return s.choose(sizesOptions, name) }
 
 // JSONSchema describes it.
@@ -161,7 +161,7 @@ func (l *logNormalSizes) sizes() workload.Sizes {
 }
 func (q *sizeQuantiles) sizes() workload.Sizes { return workload.Quantiles(*q) }
 
-// SetEntry implements strictyaml.Entries.
+// SetEntry implements config.Entries.
 func (q *sizeQuantiles) SetEntry(name, value string) error {
 	share, err := quantileName(name)
 	if err != nil {

@@ -3,19 +3,19 @@ package bench
 import (
 	"github.com/invopop/jsonschema"
 
-	"github.com/keyspread/keyspread/bench/strictyaml"
+	"github.com/keyspread/keyspread/bench/config"
 )
 
 // What fields of one struct say together is checked when they are decoded, and the
 // schema says it, too.
 
-// Check implements strictyaml.Checker.
-func (s *Service) Check() (string, *strictyaml.Problem) {
+// Check implements config.Checker.
+func (s *Service) Check() (string, *config.Problem) {
 	switch {
 	case s.Rate == nil && len(s.Quantiles) == 0:
-		return "rate", strictyaml.Problemf("write for example rate: 6000/s", "is missing")
+		return "rate", config.Problemf("write for example rate: 6000/s", "is missing")
 	case s.Rate != nil && len(s.Quantiles) > 0:
-		return "quantiles", strictyaml.Problemf("leave out one of rate and quantiles", "the rate says already how long records take")
+		return "quantiles", config.Problemf("leave out one of rate and quantiles", "the rate says already how long records take")
 	}
 	return "", nil
 }
@@ -25,17 +25,17 @@ func (Service) JSONSchemaExtend(s *jsonschema.Schema) {
 	s.OneOf = []*jsonschema.Schema{{Required: []string{"rate"}}, {Required: []string{"quantiles"}}}
 }
 
-// Check implements strictyaml.Checker.
-func (m *MemberChange) Check() (string, *strictyaml.Problem) {
+// Check implements config.Checker.
+func (m *MemberChange) Check() (string, *config.Problem) {
 	switch {
 	case m.Stop && m.Speed != nil:
-		return "", strictyaml.Problemf("leave out one of them", "a member that stops has no speed")
+		return "", config.Problemf("leave out one of them", "a member that stops has no speed")
 	case !m.Stop && m.Speed == nil:
-		return "", strictyaml.Problemf("write stop: true or speed: 0.5", "it does not say what changes")
+		return "", config.Problemf("write stop: true or speed: 0.5", "it does not say what changes")
 	case m.SessionTimeout != nil && !m.Stop:
-		return "sessionTimeout", strictyaml.Problemf("write stop: true", "only a member that stops leaves its group")
+		return "sessionTimeout", config.Problemf("write stop: true", "only a member that stops leaves its group")
 	case m.Stop && m.Until == nil && m.SessionTimeout == nil:
-		return "until", strictyaml.Problemf("write for example until: 2m, or sessionTimeout: 10s for a group that notices", "member %d never returns, so that nobody reads its partitions", m.Member)
+		return "until", config.Problemf("write for example until: 2m, or sessionTimeout: 10s for a group that notices", "member %d never returns, so that nobody reads its partitions", m.Member)
 	}
 	return "", nil
 }
@@ -76,10 +76,10 @@ func (Workload) JSONSchemaExtend(s *jsonschema.Schema) {
 	needs("group", "groups")
 }
 
-// Check implements strictyaml.Checker.
-func (l *logNormalSizes) Check() (string, *strictyaml.Problem) {
+// Check implements config.Checker.
+func (l *logNormalSizes) Check() (string, *config.Problem) {
 	if l.Max > 0 && l.Max < l.Median {
-		return "max", strictyaml.Problemf("write the larger number as max", "%s is below the median, %s", l.Max, l.Median)
+		return "max", config.Problemf("write the larger number as max", "%s is below the median, %s", l.Max, l.Median)
 	}
 	return "", nil
 }

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench/strictyaml"
+	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -62,7 +62,7 @@ func meantName(name string, populations map[string]int) string {
 	if digits := name[len(word):]; digits != "" {
 		for prefix, count := range populations {
 			n, err := strconv.Atoi(digits)
-			if err == nil && n < count && word != prefix && strictyaml.Near(word, prefix) {
+			if err == nil && n < count && word != prefix && config.Near(word, prefix) {
 				return prefix + strconv.Itoa(n)
 			}
 		}
@@ -71,7 +71,7 @@ func meantName(name string, populations map[string]int) string {
 }
 
 // checkNames finds counts that cannot be and names of keys that nobody has.
-func (s *Scenario) checkNames() (string, *strictyaml.Problem) {
+func (s *Scenario) checkNames() (string, *config.Problem) {
 	w := s.Workload
 	if w.Users == nil {
 		return "", nil
@@ -81,13 +81,13 @@ func (s *Scenario) checkNames() (string, *strictyaml.Problem) {
 		*Population
 	}{{"tenants", w.Tenants}, {"groups", w.Groups.population()}} {
 		if p.Population != nil && p.Count > w.Users.Count {
-			return "workload." + p.field + ".count", strictyaml.Problemf(fmt.Sprintf("write at most %d", w.Users.Count), "%d %s of %d users: some would have none", p.Count, p.field, w.Users.Count)
+			return "workload." + p.field + ".count", config.Problemf(fmt.Sprintf("write at most %d", w.Users.Count), "%d %s of %d users: some would have none", p.Count, p.field, w.Users.Count)
 		}
 	}
 	populations := s.populations()
 	for i, h := range w.Hot {
 		if meant := meantName(h.Key, populations); meant != "" && !isSynthetic(h.Key, populations) {
-			return strictyaml.Item("workload.hot", i) + ".key", strictyaml.Problemf("did you mean "+meant+"?", "%s is none of the users", strictyaml.Quote(h.Key))
+			return config.Item("workload.hot", i) + ".key", config.Problemf("did you mean "+meant+"?", "%s is none of the users", config.Quote(h.Key))
 		}
 	}
 	return "", nil
@@ -95,7 +95,7 @@ func (s *Scenario) checkNames() (string, *strictyaml.Problem) {
 
 // checkListed finds keys in strategies that no record has. Unless all are users, whose
 // names are known, it makes the table of the run's keys.
-func (s *Scenario) checkListed() (string, *strictyaml.Problem) {
+func (s *Scenario) checkListed() (string, *config.Problem) {
 	var keys *partition.KeyTable
 	encoding := partition.Raw
 	if s.keysAreBytes() {
@@ -117,17 +117,17 @@ func (s *Scenario) checkListed() (string, *strictyaml.Problem) {
 			}
 			keys = stream.Keys()
 		}
-		path := strictyaml.Join(strictyaml.Item("strategies", i), strategy.name+".keys")
+		path := config.Join(config.Item("strategies", i), strategy.name+".keys")
 		numbers, err := keysNamed(keys, encoding, of.listed())
 		if err != nil {
-			return path, strictyaml.Problemf("", "%v", err)
+			return path, config.Problemf("", "%v", err)
 		}
 		if j := slices.Index(numbers, -1); j >= 0 {
 			fix := "write one of the run's keys"
 			if s.Workload.Users != nil {
 				fix += ", each of which is a " + string(s.Workload.Key)
 			}
-			return strictyaml.Item(path, j), strictyaml.Problemf(fix, "no record has the key %s", strictyaml.Quote(of.listed()[j]))
+			return config.Item(path, j), config.Problemf(fix, "no record has the key %s", config.Quote(of.listed()[j]))
 		}
 	}
 	return "", nil
@@ -150,7 +150,7 @@ func (s *Scenario) noteNewKeys(note func(string)) {
 	populations := s.populations()
 	for i, h := range s.Workload.Hot {
 		if populations != nil && !isSynthetic(h.Key, populations) && workload.Scope(s.Workload.Key) != workload.ByTenantUser && workload.Scope(s.Workload.Key) != workload.BySession {
-			note(fmt.Sprintf("workload.hot[%d].key: hot key %s is none of the users: it is added", i, strictyaml.Quote(h.Key)))
+			note(fmt.Sprintf("workload.hot[%d].key: hot key %s is none of the users: it is added", i, config.Quote(h.Key)))
 		}
 	}
 }

@@ -22,7 +22,7 @@ type (
 	ClientName          string // a preset of package partition
 )
 
-// Names implement strictyaml.Enum.
+// Names implement config.Enum.
 func (KeyScope) Names() []string {
 	return []string{string(workload.ByUser), string(workload.BySession), string(workload.ByTenant), string(workload.ByTenantUser), string(workload.ByGroup)}
 }

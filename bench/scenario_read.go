@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/keyspread/keyspread/bench/strictyaml"
+	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -54,7 +54,7 @@ type ReadOptions struct {
 
 // ReadScenario reads a scenario, which is the only document of a file; name is the
 // file's, for messages. What is missing has its default afterwards. The error is a
-// [*strictyaml.Error] that names line, problem and fix, unless a file cannot be
+// [*config.Error] that names line, problem and fix, unless a file cannot be
 // read.
 func ReadScenario(r io.Reader, name string, o ReadOptions) (*Scenario, error) {
 	file, err := ParseScenario(r, name)
@@ -66,16 +66,16 @@ func ReadScenario(r io.Reader, name string, o ReadOptions) (*Scenario, error) {
 
 // A ScenarioFile is a scenario that is not decoded yet, so that several can be made
 // of it that differ in some values.
-type ScenarioFile struct{ document *strictyaml.Document }
+type ScenarioFile struct{ document *config.Document }
 
 // ParseScenario reads the YAML of a scenario.
 func ParseScenario(r io.Reader, name string) (*ScenarioFile, error) {
-	documents, err := strictyaml.Parse(r, name)
+	documents, err := config.Parse(r, name)
 	if err != nil {
 		return nil, err
 	}
 	if len(documents) == 0 {
-		return nil, &strictyaml.Error{Name: name, Problem: "no scenario in it", Fix: "write at least name, workload and consumers (keyspread simulate --list names examples)"}
+		return nil, &config.Error{Name: name, Problem: "no scenario in it", Fix: "write at least name, workload and consumers (keyspread simulate --list names examples)"}
 	}
 	if len(documents) > 1 {
 		return nil, documents[1].Wrong("", "a second document", "write one scenario a file")
@@ -98,7 +98,7 @@ func (f *ScenarioFile) scenario(o ReadOptions, more []change, swept bool) (*Scen
 	for _, text := range o.Set {
 		path, value, found := strings.Cut(text, "=")
 		if !found {
-			return nil, &strictyaml.Error{Name: "--set " + text, Problem: "no value", Fix: "write PATH=VALUE, as in workload.rate=80000/s"}
+			return nil, &config.Error{Name: "--set " + text, Problem: "no value", Fix: "write PATH=VALUE, as in workload.rate=80000/s"}
 		}
 		changes = append(changes, change{strings.TrimSpace(path), value, "--set " + text})
 	}
@@ -163,10 +163,10 @@ func forTenants(name string) bool {
 }
 
 // lists reports whether a scenario has a strategy, with parameters or without.
-func lists(d *strictyaml.Document, name string) bool {
+func lists(d *config.Document, name string) bool {
 	for _, f := range d.Root.Fields {
 		if f.Name == "strategies" {
-			return slices.ContainsFunc(f.Value.Items, func(item *strictyaml.Node) bool {
+			return slices.ContainsFunc(f.Value.Items, func(item *config.Node) bool {
 				return item.Text == name || len(item.Fields) == 1 && item.Fields[0].Name == name
 			})
 		}
@@ -175,7 +175,7 @@ func lists(d *strictyaml.Document, name string) bool {
 }
 
 // only leaves some strategies in a scenario.
-func only(d *strictyaml.Document, names []string) error {
+func only(d *config.Document, names []string) error {
 	if names == nil {
 		return nil
 	}
@@ -188,13 +188,13 @@ func only(d *strictyaml.Document, names []string) error {
 	}
 	for i, name := range names {
 		problem := func(text, fix string) error {
-			return &strictyaml.Error{Name: "--strategy " + strings.Join(names, ","), Problem: text, Fix: fix}
+			return &config.Error{Name: "--strategy " + strings.Join(names, ","), Problem: text, Fix: fix}
 		}
 		if name == EveryStrategy {
 			return problem("all strategies and others", "write --strategy "+EveryStrategy)
 		}
 		if !slices.Contains(known, name) {
-			return problem("unknown strategy "+strictyaml.Quote(name), strictyaml.Nearest(name, append(known, EveryStrategy)))
+			return problem("unknown strategy "+config.Quote(name), config.Nearest(name, append(known, EveryStrategy)))
 		}
 		if slices.Contains(names[:i], name) {
 			return problem(name+" is named twice", "leave one out")
@@ -238,7 +238,7 @@ func tell(o workload.Options, summary workload.Summary) {
 }
 
 // load reads the files that a scenario refers to.
-func (s *Scenario) load(d *strictyaml.Document, o ReadOptions) error {
+func (s *Scenario) load(d *config.Document, o ReadOptions) error {
 	var err error
 	if s.encoding, err = partition.ParseKeyEncoding(s.Topic.KeyEncoding); err != nil {
 		return d.Wrong("topic.keyEncoding", err.Error(), "")
@@ -291,7 +291,7 @@ func (s *Scenario) load(d *strictyaml.Document, o ReadOptions) error {
 		defer r.Close()
 		in := bufio.NewReaderSize(r, 1<<10)
 		if start, _ := in.Peek(1 << 10); path == tracePath && profileStart.Match(start) {
-			return d.Wrong(path, strictyaml.Quote(name)+" is a profile, which has keys and no times", "write workload.profile instead of replay, with duration and rate")
+			return d.Wrong(path, config.Quote(name)+" is a profile, which has keys and no times", "write workload.profile instead of replay, with duration and rate")
 		}
 		options := o.Files
 		options.Encoding, options.Note = s.encoding, o.Note

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/keyspread/keyspread/bench/strictyaml"
+	"github.com/keyspread/keyspread/bench/config"
 )
 
 // differing returns, of each strategy that stands in a scenario more than once, the
@@ -73,10 +73,10 @@ func (s *Scenario) AddStrategy(name string, strategy Strategy) error {
 	case name == "" || strategy == nil:
 		return fmt.Errorf("scenario %s: a strategy needs a name and a value", s.Name)
 	case slices.Contains(known, name):
-		return fmt.Errorf("scenario %s: there is a strategy %s already: choose another name", s.Name, strictyaml.Quote(name))
+		return fmt.Errorf("scenario %s: there is a strategy %s already: choose another name", s.Name, config.Quote(name))
 	}
 	if _, err := parametersJSON(strategy, nil); err != nil {
-		return fmt.Errorf("scenario %s: strategy %s: %w", s.Name, strictyaml.Quote(name), err)
+		return fmt.Errorf("scenario %s: strategy %s: %w", s.Name, config.Quote(name), err)
 	}
 	of := StrategyOf{chosen[Strategy]{name: name, parameters: strategy}}
 	s.Strategies = append(s.Strategies, of)

@@ -8,7 +8,7 @@ import (
 
 	"github.com/invopop/jsonschema"
 
-	"github.com/keyspread/keyspread/bench/strictyaml"
+	"github.com/keyspread/keyspread/bench/config"
 )
 
 // ScenarioSchema returns the JSON schema of scenarios, for editors. What depends on
@@ -52,7 +52,7 @@ func limitFields(s *jsonschema.Schema, t reflect.Type) {
 		if !ok || f.Anonymous {
 			continue
 		}
-		limits := strictyaml.LimitsOf(f)
+		limits := config.LimitsOf(f)
 		if limits.Positive {
 			field.Pattern = positivePattern(field.Pattern)
 		}

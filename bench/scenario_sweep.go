@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench/strictyaml"
+	"github.com/keyspread/keyspread/bench/config"
 )
 
 // A Sweep are values that one parameter takes in turn: a parameter of strategies,
@@ -27,7 +27,7 @@ func ParseSweep(text string) (Sweep, error) {
 	path, list, found := strings.Cut(text, "=")
 	path = strings.TrimSpace(path)
 	if !found || path == "" {
-		return Sweep{}, strictyaml.Problemf(fix, "%s names no parameter with values", strictyaml.Quote(text))
+		return Sweep{}, config.Problemf(fix, "%s names no parameter with values", config.Quote(text))
 	}
 	s := Sweep{Path: path}
 	for _, v := range joinLaws(splitValues(list)) {
@@ -39,10 +39,10 @@ func ParseSweep(text string) (Sweep, error) {
 	}
 	for i, v := range s.Values {
 		if v == "" {
-			return Sweep{}, strictyaml.Problemf(fix, "a value of %s is empty", strictyaml.Quote(text))
+			return Sweep{}, config.Problemf(fix, "a value of %s is empty", config.Quote(text))
 		}
 		if slices.Contains(s.Values[:i], v) {
-			return Sweep{}, strictyaml.Problemf("leave one out", "%s has %s twice", strictyaml.Quote(text), v)
+			return Sweep{}, config.Problemf("leave one out", "%s has %s twice", config.Quote(text), v)
 		}
 	}
 	return s, nil
@@ -67,9 +67,9 @@ func expandRange(value string) ([]string, error) {
 	from, to := whole(m[2]), whole(m[4])
 	switch {
 	case to < from:
-		return nil, strictyaml.Problemf("write "+m[1]+m[4]+".."+m[2]+m[6], "%s runs backwards", strictyaml.Quote(value))
+		return nil, config.Problemf("write "+m[1]+m[4]+".."+m[2]+m[6], "%s runs backwards", config.Quote(value))
 	case to-from >= maxSweep:
-		return nil, strictyaml.Problemf("sweep fewer values", "%s stands for more than %d", strictyaml.Quote(value), maxSweep)
+		return nil, config.Problemf("sweep fewer values", "%s stands for more than %d", config.Quote(value), maxSweep)
 	}
 	var list []string
 	for i := from; i <= to; i++ {
@@ -141,15 +141,15 @@ func (f *ScenarioFile) Sweep(o ReadOptions, sweeps []Sweep) ([]*Scenario, error)
 	var outside, within []Sweep
 	for i, s := range sweeps {
 		if slices.ContainsFunc(sweeps[:i], func(other Sweep) bool { return other.Path == s.Path }) {
-			return nil, &strictyaml.Error{Name: "--sweep " + s.Path, Problem: "given twice", Fix: "give all values at once"}
+			return nil, &config.Error{Name: "--sweep " + s.Path, Problem: "given twice", Fix: "give all values at once"}
 		}
 		if strings.ContainsAny(s.Path, ".[") || s.Path == "randomSeed" { // the only value without a dot in its path that strategies do not have
 			outside = append(outside, s)
 			continue
 		}
 		if names := plain.parameterNames(); !slices.Contains(names, s.Path) {
-			return nil, &strictyaml.Error{Name: "--sweep " + s.Path, Problem: "no strategy of the scenario has such a parameter",
-				Fix: strictyaml.Nearest(s.Path, names) + "; other values are named by their path, such as workload.rate"}
+			return nil, &config.Error{Name: "--sweep " + s.Path, Problem: "no strategy of the scenario has such a parameter",
+				Fix: config.Nearest(s.Path, names) + "; other values are named by their path, such as workload.rate"}
 		}
 		within = append(within, s)
 	}
@@ -198,7 +198,7 @@ func (f *ScenarioFile) Sweep(o ReadOptions, sweeps []Sweep) ([]*Scenario, error)
 }
 
 func tooManyRows() error {
-	return &strictyaml.Error{Name: "--sweep", Problem: fmt.Sprintf("more than %d rows", maxSweep), Fix: "sweep fewer values"}
+	return &config.Error{Name: "--sweep", Problem: fmt.Sprintf("more than %d rows", maxSweep), Fix: "sweep fewer values"}
 }
 
 // product returns how many combinations sweeps have; beyond maxSweep any larger
@@ -256,5 +256,5 @@ func (s StrategyOf) parameterNames() []string {
 	if !hasFields(s.parameters) {
 		return nil
 	}
-	return strictyaml.Fields(s.parameters)
+	return config.Fields(s.parameters)
 }

@@ -15,8 +15,8 @@ import (
 	validator "github.com/santhosh-tekuri/jsonschema/v6"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/scenarios"
-	"github.com/keyspread/keyspread/bench/strictyaml"
 	"github.com/keyspread/keyspread/bench/workload"
 )
 
@@ -183,7 +183,7 @@ func TestScenarioErrors(t *testing.T) {
 		}
 		text := strings.Replace(designExample, row.old, row.new, 1)
 		_, err := bench.ReadScenario(strings.NewReader(text), "t.yaml", bench.ReadOptions{Open: openEmbedded})
-		wrong := (*strictyaml.Error)(nil)
+		wrong := (*config.Error)(nil)
 		if !errors.As(err, &wrong) {
 			t.Errorf("%s: %v", row.new, err)
 			continue
@@ -449,7 +449,7 @@ func TestSchemaVariables(t *testing.T) {
 func TestIndependentErrors(t *testing.T) {
 	text := strings.NewReplacer("duration: 10m", "duraton: 10m", "rate: 6000/s", "rate: 6000", "salts: 8", "salts: 0", "partitions: [12],", "partitions: [0, 3, 3],").Replace(designExample)
 	_, err := bench.ReadScenario(strings.NewReader(text), "t.yaml", bench.ReadOptions{})
-	var several strictyaml.Errors
+	var several config.Errors
 	if !errors.As(err, &several) || len(several) != 4 {
 		t.Fatalf("%v", err)
 	}

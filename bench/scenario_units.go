@@ -13,8 +13,8 @@ import (
 
 	"github.com/invopop/jsonschema"
 
+	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/sim"
-	"github.com/keyspread/keyspread/bench/strictyaml"
 	"github.com/keyspread/keyspread/bench/workload"
 )
 
@@ -59,7 +59,7 @@ type Duration time.Duration
 func (d *Duration) UnmarshalText(text []byte) error {
 	const fix = "write for example 10m, 90s or 250ms"
 	if !durationForm.Match(text) {
-		return strictyaml.Problemf(fix, "%s is not a time with a unit", strictyaml.Quote(string(text)))
+		return config.Problemf(fix, "%s is not a time with a unit", config.Quote(string(text)))
 	}
 	total := 0.0
 	for _, part := range durationPart.FindAllStringSubmatch(string(text), -1) {
@@ -69,7 +69,7 @@ func (d *Duration) UnmarshalText(text []byte) error {
 		total += plainNumber(part[1]) * float64(unit)
 	}
 	if total > math.MaxInt64/2 {
-		return strictyaml.Problemf(fix, "%s is longer than 100 years", strictyaml.Quote(string(text)))
+		return config.Problemf(fix, "%s is longer than 100 years", config.Quote(string(text)))
 	}
 	*d = Duration(math.Round(total))
 	return nil
@@ -99,7 +99,7 @@ type RecordRate float64
 // UnmarshalText implements encoding.TextUnmarshaler.
 func (r *RecordRate) UnmarshalText(text []byte) error {
 	if !rateForm.Match(text) {
-		return strictyaml.Problemf(rateFix(text, "50000/s"), "%s is not a rate in records", strictyaml.Quote(string(text)))
+		return config.Problemf(rateFix(text, "50000/s"), "%s is not a rate in records", config.Quote(string(text)))
 	}
 	*r = RecordRate(plainNumber(strings.TrimSuffix(string(text), "/s")))
 	return nil
@@ -147,11 +147,11 @@ type Size int64
 func (s *Size) UnmarshalText(text []byte) error {
 	const fix = "write for example 512B, 16KiB or 2MB"
 	if !sizeForm.Match(text) {
-		return strictyaml.Problemf(fix, "%s is not a size with a unit", strictyaml.Quote(string(text)))
+		return config.Problemf(fix, "%s is not a size with a unit", config.Quote(string(text)))
 	}
 	n, _ := bytesOf(string(text))
 	if n > 1<<53 {
-		return strictyaml.Problemf(fix, "%s is too large", strictyaml.Quote(string(text)))
+		return config.Problemf(fix, "%s is too large", config.Quote(string(text)))
 	}
 	*s = Size(math.Round(n))
 	return nil
@@ -182,7 +182,7 @@ type Law string
 func (l *Law) UnmarshalText(text []byte) error {
 	_, err := workload.ParseLaw(string(text))
 	if wrong := (*workload.DistributionError)(nil); errors.As(err, &wrong) {
-		return strictyaml.Problemf(wrong.Fix, "%s: %s", strictyaml.Quote(wrong.Value), wrong.Problem)
+		return config.Problemf(wrong.Fix, "%s: %s", config.Quote(wrong.Value), wrong.Problem)
 	}
 	*l = Law(text)
 	return err
@@ -207,7 +207,7 @@ type WorkRate struct {
 // UnmarshalText implements encoding.TextUnmarshaler.
 func (w *WorkRate) UnmarshalText(text []byte) error {
 	if !workForm.Match(text) {
-		return strictyaml.Problemf(rateFix(text, "6000/s")+", or 20MB/s", "%s is not a rate", strictyaml.Quote(string(text)))
+		return config.Problemf(rateFix(text, "6000/s")+", or 20MB/s", "%s is not a rate", config.Quote(string(text)))
 	}
 	w.PerSecond, w.Bytes = bytesOf(strings.TrimSpace(strings.TrimSuffix(string(text), "/s")))
 	return nil
@@ -238,13 +238,13 @@ type Share float64
 // UnmarshalText implements encoding.TextUnmarshaler: a text is a percentage.
 func (s *Share) UnmarshalText(text []byte) error {
 	if !percentForm.Match(text) {
-		return strictyaml.Problemf("write 0.1 or 10 %", "%s is not a share", strictyaml.Quote(string(text)))
+		return config.Problemf("write 0.1 or 10 %", "%s is not a share", config.Quote(string(text)))
 	}
 	*s = Share(percent(string(text)))
 	return nil
 }
 
-// OrNumber implements strictyaml.OrNumber.
+// OrNumber implements config.OrNumber.
 func (Share) OrNumber() {}
 
 // percent reads 10 %. The exponent keeps it exact: 33.3 / 100 is not 0.333.
@@ -271,7 +271,7 @@ func (t *Threshold) UnmarshalText(text []byte) error {
 	case percentForm.Match(text):
 		*t = Threshold{Share: percent(string(text))}
 	default:
-		return strictyaml.Problemf(rateFix(text, "500/s")+", or 1 %", "%s is neither a rate nor a share", strictyaml.Quote(string(text)))
+		return config.Problemf(rateFix(text, "500/s")+", or 1 %", "%s is neither a rate nor a share", config.Quote(string(text)))
 	}
 	return nil
 }
@@ -292,7 +292,7 @@ func (Threshold) JSONSchema() *jsonschema.Schema { return textSchema(thresholdPa
 // ServiceQuantiles are service times by the share of records that take no longer.
 type ServiceQuantiles []sim.Quantile
 
-// SetEntry implements strictyaml.Entries.
+// SetEntry implements config.Entries.
 func (q *ServiceQuantiles) SetEntry(name, value string) error {
 	share, err := quantileName(name)
 	if err != nil {
@@ -327,7 +327,7 @@ var quantileNameForm = regexp.MustCompile(quantileNamePattern)
 
 func quantileName(name string) (float64, error) {
 	if !quantileNameForm.MatchString(name) {
-		return 0, strictyaml.Problemf("write for example 0.99", "%s is not a share from 0 to 1", strictyaml.Quote(name))
+		return 0, config.Problemf("write for example 0.99", "%s is not a share from 0 to 1", config.Quote(name))
 	}
 	return plainNumber(name), nil
 }

@@ -8,7 +8,7 @@ import (
 
 	"github.com/invopop/jsonschema"
 
-	"github.com/keyspread/keyspread/bench/strictyaml"
+	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
@@ -20,7 +20,7 @@ import (
 // one of another package is compared with [Scenario.AddStrategy].
 //
 // To add one here write a file with the struct and a line in strategies. A
-// [strictyaml.Checker] says what is wrong with its parameters.
+// [config.Checker] says what is wrong with its parameters.
 type Strategy interface {
 	// Builder returns the Builder of its router for a stream. The error says why the
 	// strategy cannot route it.
@@ -121,7 +121,7 @@ func NewStrategy(name string) (StrategyOf, error) {
 			return s, nil
 		}
 	}
-	return s, fmt.Errorf("unknown strategy %s: %s", strictyaml.Quote(name), strictyaml.Nearest(name, s.Names()))
+	return s, fmt.Errorf("unknown strategy %s: %s", config.Quote(name), config.Nearest(name, s.Names()))
 }
 
 // Strategies lists the names of all strategies with what each does in a sentence.
@@ -132,10 +132,10 @@ func Strategies() (list [][2]string) {
 	return list
 }
 
-// Names implements strictyaml.Choice.
+// Names implements config.Choice.
 func (s *StrategyOf) Names() []string { return namesOf(strategies) }
 
-// Choose implements strictyaml.Choice.
+// Choose implements config.Choice.
 func (s *StrategyOf) Choose(name string) any { return s.choose(strategies, name) }
 
 // JSONSchema describes it.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/invopop/jsonschema"
 
-	"github.com/keyspread/keyspread/bench/strictyaml"
+	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
 )
@@ -30,7 +30,7 @@ const (
 	headKnown    HeadKnowledge = "known"
 )
 
-// Names implements strictyaml.Enum.
+// Names implements config.Enum.
 func (HeadKnowledge) Names() []string { return []string{string(headDetected), string(headKnown)} }
 
 // JSONSchema lists the names.
@@ -44,13 +44,13 @@ func newHeads(way salting.HeadWay) func() Strategy {
 // it a producer counts ten times as many keys as can have it.
 const leastShare = 1e-5
 
-// Check implements strictyaml.Checker.
-func (h *Heads) Check() (string, *strictyaml.Problem) {
+// Check implements config.Checker.
+func (h *Heads) Check() (string, *config.Problem) {
 	switch {
 	case h.Above != nil && !(*h.Above >= leastShare && *h.Above < 1):
-		return "above", strictyaml.Problemf("write for example 1 %", "%s is not from %s to less than 100 %%", decimal(float64(*h.Above)), decimal(leastShare))
+		return "above", config.Problemf("write for example 1 %", "%s is not from %s to less than 100 %%", decimal(float64(*h.Above)), decimal(leastShare))
 	case h.Window != nil && h.Head == headKnown:
-		return "window", strictyaml.Problemf("write head: detected", "known keys need no window to detect them")
+		return "window", config.Problemf("write head: detected", "known keys need no window to detect them")
 	}
 	return "", nil
 }
@@ -115,7 +115,7 @@ const (
 	loadOfAll      LoadScope = "all"
 )
 
-// Names implements strictyaml.Enum.
+// Names implements config.Enum.
 func (LoadScope) Names() []string { return []string{string(loadOfProducer), string(loadOfAll)} }
 
 // JSONSchema lists the names.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/invopop/jsonschema"
 
-	"github.com/keyspread/keyspread/bench/strictyaml"
+	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting/hotkeys"
@@ -33,7 +33,7 @@ const (
 	hotOnline HotDetection = "online"
 )
 
-// Names implements strictyaml.Enum.
+// Names implements config.Enum.
 func (HotDetection) Names() []string { return []string{string(hotKnown), string(hotOnline)} }
 
 // JSONSchema lists the names.
@@ -42,8 +42,8 @@ func (n HotDetection) JSONSchema() *jsonschema.Schema { return enumSchema(n.Name
 // online reports whether producers detect hot keys.
 func (h HotSelection) online() bool { return h.Detect == hotOnline }
 
-// Check implements strictyaml.Checker.
-func (h HotSelection) Check() (field string, problem *strictyaml.Problem) {
+// Check implements config.Checker.
+func (h HotSelection) Check() (field string, problem *config.Problem) {
 	const fix = "write above: 500/s, above: 1 %, top: 10 or keys: [user-8831]"
 	given := 0
 	for _, is := range []bool{h.Above != nil, h.Top != 0, h.Keys != nil} {
@@ -53,19 +53,19 @@ func (h HotSelection) Check() (field string, problem *strictyaml.Problem) {
 	}
 	switch {
 	case given > 1:
-		return "", strictyaml.Problemf(fix, "above, top and keys exclude each other")
+		return "", config.Problemf(fix, "above, top and keys exclude each other")
 	case h.Above != nil && h.Above.Share >= 1:
-		return "above", strictyaml.Problemf("write for example 1 %", "no key has more than %s of the records", h.Above)
+		return "above", config.Problemf("write for example 1 %", "no key has more than %s of the records", h.Above)
 	case !h.online() && h.Window != nil:
-		return "window", strictyaml.Problemf("write detect: online", "what is known needs no window")
+		return "window", config.Problemf("write detect: online", "what is known needs no window")
 	case !h.online() && h.Cool != nil:
-		return "cool", strictyaml.Problemf("write detect: online", "what is known needs no hysteresis")
+		return "cool", config.Problemf("write detect: online", "what is known needs no hysteresis")
 	case h.online() && h.Above == nil && given > 0:
-		return "detect", strictyaml.Problemf("write for example above: 500/s", "producers detect only what is above a threshold")
+		return "detect", config.Problemf("write for example above: 500/s", "producers detect only what is above a threshold")
 	case h.online() && h.Above != nil && h.Above.Share == 0 && h.Above.Rate == 0:
-		return "above", strictyaml.Problemf("write for example 500/s", "every key is above %s", h.Above)
+		return "above", config.Problemf("write for example 500/s", "every key is above %s", h.Above)
 	case h.Cool != nil && (*h.Cool <= 0 || *h.Cool > 1):
-		return "cool", strictyaml.Problemf("write for example 80 %", "%s is not from above 0 to 100 %%", decimal(float64(*h.Cool)))
+		return "cool", config.Problemf("write for example 80 %", "%s is not from above 0 to 100 %%", decimal(float64(*h.Cool)))
 	}
 	return "", nil
 }
@@ -181,7 +181,7 @@ func (h HotSelection) find(s StreamFacts) (hotkeys.Source, error) {
 		return nil, err
 	}
 	if i := slices.Index(list, -1); i >= 0 { // with another random seed than the one that was checked
-		return nil, fmt.Errorf("keys[%d]: no record has the key %s", i, strictyaml.Quote(h.Keys[i]))
+		return nil, fmt.Errorf("keys[%d]: no record has the key %s", i, config.Quote(h.Keys[i]))
 	}
 	return hotkeys.List(list...), nil
 }

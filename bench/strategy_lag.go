@@ -1,7 +1,7 @@
 package bench
 
 import (
-	"github.com/keyspread/keyspread/bench/strictyaml"
+	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
 )
@@ -22,10 +22,10 @@ const (
 	leastLagEvery = Duration(1e6)
 )
 
-// Check implements strictyaml.Checker.
-func (l *LagChoices) Check() (string, *strictyaml.Problem) {
+// Check implements config.Checker.
+func (l *LagChoices) Check() (string, *config.Problem) {
 	if l.Every < leastLagEvery {
-		return "every", strictyaml.Problemf("write for example 1s", "%s is less than %s", l.Every, leastLagEvery)
+		return "every", config.Problemf("write for example 1s", "%s is less than %s", l.Every, leastLagEvery)
 	}
 	return "", nil
 }

@@ -1,7 +1,7 @@
 package bench
 
 import (
-	"github.com/keyspread/keyspread/bench/strictyaml"
+	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -27,8 +27,8 @@ type Sticky struct {
 	Linger *Duration   `json:"linger,omitempty" jsonschema_description:"linger.ms. Default: as the topic's producers."`
 }
 
-// Check implements strictyaml.Checker.
-func (s *Sticky) Check() (string, *strictyaml.Problem) {
+// Check implements config.Checker.
+func (s *Sticky) Check() (string, *config.Problem) {
 	return producerProblem(ProducerSpec{Sticky: s.Until, Batch: s.Batch, Linger: s.Linger})
 }
 
@@ -54,9 +54,9 @@ func (p ProducerSpec) over(u partition.Unkeyed) partition.Unkeyed {
 	return u
 }
 
-func producerProblem(p ProducerSpec) (string, *strictyaml.Problem) {
+func producerProblem(p ProducerSpec) (string, *config.Problem) {
 	if p.Batch != nil && (*p.Batch < 1 || *p.Batch > 1<<31-1) {
-		return "batch", strictyaml.Problemf("write for example 16KiB", "%s is not from 1B to 2147483647B", *p.Batch)
+		return "batch", config.Problemf("write for example 16KiB", "%s is not from 1B to 2147483647B", *p.Batch)
 	}
 	return "", nil
 }

@@ -3,7 +3,7 @@ package bench
 import (
 	"github.com/invopop/jsonschema"
 
-	"github.com/keyspread/keyspread/bench/strictyaml"
+	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
 	"github.com/keyspread/keyspread/salting/hotkeys"
@@ -28,7 +28,7 @@ var (
 	saltPlaces  = map[SaltPlace]salting.Place{"hashed": salting.Hashed, "placed": salting.Placed}
 )
 
-// Names implement strictyaml.Enum.
+// Names implement config.Enum.
 func (SaltBy) Names() []string    { return []string{"random", "turn", "record"} }
 func (SaltPlace) Names() []string { return []string{"hashed", "placed"} }
 
@@ -60,21 +60,21 @@ type Isolated struct {
 // IsolatedPlace says how hot keys are placed among their partitions.
 type IsolatedPlace string
 
-// Names implements strictyaml.Enum.
+// Names implements config.Enum.
 func (IsolatedPlace) Names() []string { return []string{"hashed", "turn"} }
 
 // JSONSchema lists the names.
 func (n IsolatedPlace) JSONSchema() *jsonschema.Schema { return enumSchema(n.Names()) }
 
-// Check implements strictyaml.Checker.
-func (s *Isolated) Check() (string, *strictyaml.Problem) {
+// Check implements config.Checker.
+func (s *Isolated) Check() (string, *config.Problem) {
 	switch {
 	case s.Members > 0 && s.Topic == "":
-		return "members", strictyaml.Problemf("name a topic of their own, as in topic: hot", "consumers of their own need a topic of their own")
+		return "members", config.Problemf("name a topic of their own, as in topic: hot", "consumers of their own need a topic of their own")
 	case s.online() && s.Place == "turn":
-		return "place", strictyaml.Problemf("write place: hashed", "producers that detect hot keys by themselves cannot agree on their turns")
+		return "place", config.Problemf("write place: hashed", "producers that detect hot keys by themselves cannot agree on their turns")
 	case s.Salts > 1 && s.Place == "turn":
-		return "salts", strictyaml.Problemf("write place: hashed", "keys that are placed in turn cannot be split")
+		return "salts", config.Problemf("write place: hashed", "keys that are placed in turn cannot be split")
 	}
 	return s.HotSelection.Check()
 }

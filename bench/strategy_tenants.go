@@ -8,7 +8,7 @@ import (
 
 	"github.com/invopop/jsonschema"
 
-	"github.com/keyspread/keyspread/bench/strictyaml"
+	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/tenancy"
 )
@@ -31,10 +31,10 @@ type TenantSelection struct {
 	Tenants []string `json:"tenants,omitempty" jsonschema:"minItems=1,example=tenant-0" jsonschema_description:"Tenants by name."`
 }
 
-// Check implements strictyaml.Checker.
-func (s TenantSelection) Check() (field string, problem *strictyaml.Problem) {
+// Check implements config.Checker.
+func (s TenantSelection) Check() (field string, problem *config.Problem) {
 	if (s.Top == 0) == (s.Tenants == nil) {
-		return "", strictyaml.Problemf("write top: 3 or tenants: [tenant-0], not both", "it is not clear which tenants are meant")
+		return "", config.Problemf("write top: 3 or tenants: [tenant-0], not both", "it is not clear which tenants are meant")
 	}
 	return "", nil
 }
@@ -64,9 +64,9 @@ func (s TenantSelection) find(f *TenantFacts, of []int32) ([]int32, error) {
 		tenant := slices.Index(f.Names, name)
 		switch {
 		case tenant < 0:
-			return nil, fmt.Errorf("tenants[%d]: there is no tenant %s", i, strictyaml.Quote(name))
+			return nil, fmt.Errorf("tenants[%d]: there is no tenant %s", i, config.Quote(name))
 		case of[tenant] != tenancy.Shared || slices.Contains(found, int32(tenant)):
-			return nil, fmt.Errorf("tenants[%d]: %s is among the tenants before: name each once", i, strictyaml.Quote(name))
+			return nil, fmt.Errorf("tenants[%d]: %s is among the tenants before: name each once", i, config.Quote(name))
 		}
 		found = append(found, int32(tenant))
 	}
@@ -82,10 +82,10 @@ type Dedicated struct {
 	Sharing
 }
 
-// Check implements strictyaml.Checker.
-func (d *Dedicated) Check() (string, *strictyaml.Problem) {
+// Check implements config.Checker.
+func (d *Dedicated) Check() (string, *config.Problem) {
 	if d.Members > 0 && !d.Topics {
-		return "members", strictyaml.Problemf("write topics: true", "consumers of their own need topics of their own")
+		return "members", config.Problemf("write topics: true", "consumers of their own need topics of their own")
 	}
 	if field, problem := d.Sharing.Check(); problem != nil {
 		return field, problem
@@ -120,11 +120,11 @@ type Tiered struct {
 	Sharing
 }
 
-// Check implements strictyaml.Checker.
-func (t *Tiered) Check() (string, *strictyaml.Problem) {
+// Check implements config.Checker.
+func (t *Tiered) Check() (string, *config.Problem) {
 	for i, tier := range t.Tiers {
 		if tier.Topic != "" && slices.ContainsFunc(t.Tiers[:i], func(before Tier) bool { return before.Topic == tier.Topic }) {
-			return strictyaml.Item("tiers", i) + ".topic", strictyaml.Problemf("name another topic, or make one tier of both", "%s is that of another tier", strictyaml.Quote(tier.Topic))
+			return config.Item("tiers", i) + ".topic", config.Problemf("name another topic, or make one tier of both", "%s is that of another tier", config.Quote(tier.Topic))
 		}
 	}
 	return t.Sharing.Check()
@@ -138,10 +138,10 @@ type Tier struct {
 	Members    int    `json:"members,omitempty" jsonschema:"minimum=1,example=2" jsonschema_description:"Consumers of that topic, in a group of their own. Default: the consumers of the first topic."`
 }
 
-// Check implements strictyaml.Checker.
-func (t Tier) Check() (string, *strictyaml.Problem) {
+// Check implements config.Checker.
+func (t Tier) Check() (string, *config.Problem) {
 	if t.Members > 0 && t.Topic == "" {
-		return "members", strictyaml.Problemf("name a topic of their own, as in topic: gold", "consumers of their own need a topic of their own")
+		return "members", config.Problemf("name a topic of their own, as in topic: gold", "consumers of their own need a topic of their own")
 	}
 	return t.TenantSelection.Check()
 }
@@ -198,10 +198,10 @@ type Sharing struct {
 	Weights []TenantWeight `json:"weights,omitempty" jsonschema:"minItems=1" jsonschema_description:"Tenants with longer turns, with fair."`
 }
 
-// Check implements strictyaml.Checker.
-func (s Sharing) Check() (string, *strictyaml.Problem) {
+// Check implements config.Checker.
+func (s Sharing) Check() (string, *config.Problem) {
 	if s.Weights != nil && !s.Fair {
-		return "weights", strictyaml.Problemf("write fair: true", "tenants take no turns")
+		return "weights", config.Problemf("write fair: true", "tenants take no turns")
 	}
 	return "", nil
 }

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/keyspread/keyspread/bench"
-	"github.com/keyspread/keyspread/bench/strictyaml"
+	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -98,7 +98,7 @@ strategies: [{salted: {keys: [%s], place: placed}}]
 			t.Errorf("%s: %d hot keys on %d partitions", row.right, *r.HotKeys, r.FanOutMax)
 		}
 		_, err := bench.ReadScenario(strings.NewReader(fmt.Sprintf(form, row.workload, row.right+", "+row.wrong)), "t.yaml", bench.ReadOptions{Open: openEmbedded})
-		wrong := (*strictyaml.Error)(nil)
+		wrong := (*config.Error)(nil)
 		if !errors.As(err, &wrong) || wrong.Line != 5 || wrong.Field != "strategies[0].salted.keys[1]" || wrong.Fix != row.fix {
 			t.Errorf("%s: error %v", row.wrong, err)
 		}

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/keyspread/keyspread/bench/strictyaml"
+	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/tenancy"
@@ -23,10 +23,10 @@ const defaultVictimsAbove = 2
 // mostNoisy is how many noisy tenants there may be: each costs as much as a row.
 const mostNoisy = 10
 
-// Check implements strictyaml.Checker.
-func (v Victims) Check() (string, *strictyaml.Problem) {
+// Check implements config.Checker.
+func (v Victims) Check() (string, *config.Problem) {
 	if len(v.Of) > mostNoisy {
-		return "of", strictyaml.Problemf(fmt.Sprintf("name up to %d", mostNoisy), "%d tenants are too many: the traffic is played once more without each", len(v.Of))
+		return "of", config.Problemf(fmt.Sprintf("name up to %d", mostNoisy), "%d tenants are too many: the traffic is played once more without each", len(v.Of))
 	}
 	return "", nil
 }
@@ -69,7 +69,7 @@ func (s *Scenario) noisy(f *TenantFacts, rates *workload.Rates) ([]int32, error)
 	for i, name := range s.Victims.Of {
 		tenant := slices.Index(f.Names, name)
 		if tenant < 0 {
-			return nil, fmt.Errorf("victims.of[%d]: there is no tenant %s", i, strictyaml.Quote(name))
+			return nil, fmt.Errorf("victims.of[%d]: there is no tenant %s", i, config.Quote(name))
 		}
 		list = append(list, int32(tenant))
 	}

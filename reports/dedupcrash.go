@@ -6,13 +6,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench/dedup/model"
+	"github.com/keyspread/keyspread/bench/study/dedupsim"
 )
 
 // DedupCrash writes what becomes of a message whose first delivery crashes: a row for
 // each run, a column for each policy, the story of each run that ends badly, and which
 // store survives what. CSV has a row for each run of each policy.
-func DedupCrash(w io.Writer, f Format, r *model.CrashResult) error {
+func DedupCrash(w io.Writer, f Format, r *dedupsim.CrashResult) error {
 	switch f {
 	case JSON:
 		return WriteJSON(w, r)
@@ -36,14 +36,14 @@ func DedupCrash(w io.Writer, f Format, r *model.CrashResult) error {
 
 // crashPolicies returns the policies and, after them, what a lease that outlives all
 // deliveries does to one of them.
-func crashPolicies(r *model.CrashResult) []model.CrashPolicy {
+func crashPolicies(r *dedupsim.CrashResult) []dedupsim.CrashPolicy {
 	if r.LongLease.Runs == 0 {
 		return r.Policies
 	}
 	return append(slices.Clone(r.Policies), r.LongLease)
 }
 
-func dedupPolicies(r *model.CrashResult, f Format) *Table {
+func dedupPolicies(r *dedupsim.CrashResult, f Format) *Table {
 	c := r.Parameters
 	t := &Table{
 		Title: fmt.Sprintf("one message is delivered at tick 0 and crashes; TTL %d and lease %d ticks: each holds to the end of its last tick and is over after it, not at it", c.TTL, c.Lease),
@@ -66,12 +66,12 @@ type crashCell struct {
 	hotLost               bool
 }
 
-func crashCellOf(c model.CrashRun) crashCell {
+func crashCellOf(c dedupsim.CrashRun) crashCell {
 	return crashCell{c.CrashAt, tickList(c.Redeliveries), c.HotLost}
 }
 
 // dedupMatrix has the runs of all policies side by side.
-func dedupMatrix(r *model.CrashResult, f Format) *Table {
+func dedupMatrix(r *dedupsim.CrashResult, f Format) *Table {
 	t := &Table{
 		Title:   "what becomes of the message",
 		Columns: []Column{{Name: "crashes"}, {Name: "comes again at"}, {Name: "hot tier"}},
@@ -122,7 +122,7 @@ func capital(s string) string { return strings.ToUpper(s[:1]) + s[1:] }
 
 // dedupStories tells the runs that do not end well, of those that crash at one step
 // and end alike the first.
-func dedupStories(p model.CrashPolicy) []string {
+func dedupStories(p dedupsim.CrashPolicy) []string {
 	type kind struct{ verdict, crashAt string }
 	var lines []string
 	var kinds []kind
@@ -145,7 +145,7 @@ func dedupStories(p model.CrashPolicy) []string {
 	return lines
 }
 
-func countCells(cells []model.CrashRun, verdict, crashAt string) int {
+func countCells(cells []dedupsim.CrashRun, verdict, crashAt string) int {
 	n := 0
 	for _, c := range cells {
 		if c.Verdict == verdict && c.CrashAt == crashAt {
@@ -156,7 +156,7 @@ func countCells(cells []model.CrashRun, verdict, crashAt string) int {
 }
 
 // dedupChoices has a row for each danger and a column for each store.
-func dedupChoices(r *model.CrashResult) *Table {
+func dedupChoices(r *dedupsim.CrashResult) *Table {
 	t := &Table{Title: "which store survives what", Columns: []Column{{Name: "danger"}}}
 	var dangers []string
 	for _, choice := range r.Choices {
@@ -169,7 +169,7 @@ func dedupChoices(r *model.CrashResult) *Table {
 	for _, danger := range unique(dangers) {
 		row := []string{danger}
 		for _, choice := range r.Choices {
-			at := slices.IndexFunc(choice.Survives, func(s model.Survival) bool { return s.Danger == danger })
+			at := slices.IndexFunc(choice.Survives, func(s dedupsim.Survival) bool { return s.Danger == danger })
 			if at < 0 {
 				row = append(row, "·")
 				continue
@@ -187,7 +187,7 @@ func dedupChoices(r *model.CrashResult) *Table {
 }
 
 // dedupCrashRuns has a row for each run of each policy.
-func dedupCrashRuns(r *model.CrashResult) *Table {
+func dedupCrashRuns(r *dedupsim.CrashResult) *Table {
 	t := &Table{Columns: []Column{
 		{Name: "policy"}, {Name: "crashAt"}, {Name: "redeliveries"}, {Name: "hotLost"}, {Name: "verdict"}, {Name: "applied"}, {Name: "ackedAt"},
 	}}

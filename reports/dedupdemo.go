@@ -6,12 +6,12 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench/dedup/model"
+	"github.com/keyspread/keyspread/bench/study/dedupsim"
 )
 
 // DedupDemo writes the example of the e-mail consumer: a table for each of its
 // sections, of calls and answers. CSV has all calls in one.
-func DedupDemo(w io.Writer, f Format, r *model.DemoResult) error {
+func DedupDemo(w io.Writer, f Format, r *dedupsim.DemoResult) error {
 	switch f {
 	case JSON:
 		return WriteJSON(w, r)
@@ -28,7 +28,7 @@ func DedupDemo(w io.Writer, f Format, r *model.DemoResult) error {
 	return p.write(w)
 }
 
-func dedupSection(r *model.DemoResult, i int, s model.DemoSection) *Table {
+func dedupSection(r *dedupsim.DemoResult, i int, s dedupsim.DemoSection) *Table {
 	t := &Table{
 		Title:   fmt.Sprintf("%d. %s (tick %d)", i+1, s.Title, s.Tick),
 		Columns: []Column{{Name: "call"}, {Name: "answer"}},
@@ -55,7 +55,7 @@ func dedupSection(r *model.DemoResult, i int, s model.DemoSection) *Table {
 }
 
 // dedupCalls has a row for each call.
-func dedupCalls(r *model.DemoResult) *Table {
+func dedupCalls(r *dedupsim.DemoResult) *Table {
 	t := &Table{Columns: []Column{{Name: "section"}, {Name: "tick"}, {Name: "call"}, {Name: "answer"}}}
 	for i, s := range r.Sections {
 		for _, line := range s.Lines {

@@ -6,12 +6,12 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench/dedup/model"
+	"github.com/keyspread/keyspread/bench/study/dedupsim"
 )
 
 // DedupRace writes in how many orders of their steps consumers of one message apply
 // its effect more than once, and one such order. CSV has a row for each protocol.
-func DedupRace(w io.Writer, f Format, r *model.RaceResult) error {
+func DedupRace(w io.Writer, f Format, r *dedupsim.RaceResult) error {
 	switch f {
 	case JSON:
 		return WriteJSON(w, r)
@@ -31,7 +31,7 @@ func DedupRace(w io.Writer, f Format, r *model.RaceResult) error {
 	return p.write(w)
 }
 
-func dedupRaceTable(r *model.RaceResult, f Format) *Table {
+func dedupRaceTable(r *dedupsim.RaceResult, f Format) *Table {
 	t := &Table{
 		Title: fmt.Sprintf("one message, %s: %s", Plural(int64(r.Parameters.Consumers), "consumer"), Plural(r.Interleavings, "order")+" of their steps"),
 		Columns: []Column{
@@ -56,7 +56,7 @@ func dedupRaceTable(r *model.RaceResult, f Format) *Table {
 }
 
 // dedupInterleaving has a row for each step of an order.
-func dedupInterleaving(p model.RaceProtocol) *Table {
+func dedupInterleaving(p dedupsim.RaceProtocol) *Table {
 	t := &Table{
 		Title:   fmt.Sprintf("%s: an order in which the effect happens %s", p.Name, times(p.Example.Applied)),
 		Columns: []Column{{Name: "step", Right: true}, {Name: "consumer"}, {Name: "what it does"}},

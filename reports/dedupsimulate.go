@@ -7,14 +7,14 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench/dedup/model"
+	"github.com/keyspread/keyspread/bench/study/dedupsim"
 )
 
 // DedupSimulation writes what became of messages that come again: a row for each run,
 // why effects happened again or never, how often each tier was asked, what an outage
 // did, and the slip curve if there is one. CSV has the slip curve if there is one,
 // else a row for each run.
-func DedupSimulation(w io.Writer, f Format, r *model.SimulateResult) error {
+func DedupSimulation(w io.Writer, f Format, r *dedupsim.SimulateResult) error {
 	switch f {
 	case JSON:
 		return WriteJSON(w, r)
@@ -48,16 +48,16 @@ func DedupSimulation(w io.Writer, f Format, r *model.SimulateResult) error {
 }
 
 // withoutReasons returns the warnings without those that the table of reasons has.
-func withoutReasons(r *model.SimulateResult) []string {
+func withoutReasons(r *dedupsim.SimulateResult) []string {
 	return slices.DeleteFunc(slices.Clone(r.Warnings), func(warning string) bool {
-		return slices.ContainsFunc(r.Runs, func(run *model.Run) bool {
-			return slices.ContainsFunc(run.Why, func(why model.Reason) bool { return why.Text != "" && strings.HasSuffix(warning, why.Text) })
+		return slices.ContainsFunc(r.Runs, func(run *dedupsim.Run) bool {
+			return slices.ContainsFunc(run.Why, func(why dedupsim.Reason) bool { return why.Text != "" && strings.HasSuffix(warning, why.Text) })
 		})
 	})
 }
 
 // dedupTraffic says what was played.
-func dedupTraffic(p model.SimulateParameters) string {
+func dedupTraffic(p dedupsim.SimulateParameters) string {
 	if len(p.Trace) > 0 {
 		return "a trace of " + plural(int64(len(p.Trace)), "delivery", "deliveries")
 	}
@@ -71,7 +71,7 @@ func dedupTraffic(p model.SimulateParameters) string {
 }
 
 // delayInWords says how late redeliveries come.
-func delayInWords(d model.Delay) string {
+func delayInWords(d dedupsim.Delay) string {
 	switch d.Kind {
 	case "uniform":
 		if len(d.Spans) == 2 {
@@ -94,7 +94,7 @@ func plural(n int64, one, several string) string {
 }
 
 // runLabel names a run in a row of its own table.
-func runLabel(r *model.SimulateResult, run *model.Run) string {
+func runLabel(r *dedupsim.SimulateResult, run *dedupsim.Run) string {
 	if run.Label != "" {
 		return run.Label
 	}
@@ -104,7 +104,7 @@ func runLabel(r *model.SimulateResult, run *model.Run) string {
 	return fmt.Sprintf("run %d", slices.Index(r.Runs, run)+1)
 }
 
-func dedupRuns(r *model.SimulateResult, f Format) *Table {
+func dedupRuns(r *dedupsim.SimulateResult, f Format) *Table {
 	first := r.Runs[0]
 	t := &Table{
 		Title: dedupTraffic(first.Parameters),
@@ -125,24 +125,24 @@ func dedupRuns(r *model.SimulateResult, f Format) *Table {
 				runLabel(r, run), plural(run.FilterAsked, "time", "times"), plural(run.FilterMaybe, "time", "times"), Count(run.FilterFalse),
 				f.rareShare(value(run.FalsePositive)), plural(run.FilterDropped, "first delivery", "first deliveries")))
 		}
-		if p := run.Parameters; p.Filter == model.FilterAhead && len(p.FlushHot) > 0 {
+		if p := run.Parameters; p.Filter == dedupsim.FilterAhead && len(p.FlushHot) > 0 {
 			t.Notes = append(t.Notes, fmt.Sprintf("%s: the filter lost its keys with the hot tier and was rebuilt from the durable one %s, %s later (all of it maybe until then)",
 				runLabel(r, run), plural(run.FilterRebuilds, "time", "times"), p.FilterRebuild))
 		}
 	}
-	if !slices.ContainsFunc(r.Runs, func(run *model.Run) bool { return run.FalseMerges > 0 }) {
+	if !slices.ContainsFunc(r.Runs, func(run *dedupsim.Run) bool { return run.FalseMerges > 0 }) {
 		dropColumn(t, "false merges")
 	}
-	if !slices.ContainsFunc(r.Runs, func(run *model.Run) bool { return run.Waited > 0 }) {
+	if !slices.ContainsFunc(r.Runs, func(run *dedupsim.Run) bool { return run.Waited > 0 }) {
 		dropColumn(t, "waited")
 		dropColumn(t, "longest")
 	}
-	if late := func(run *model.Run) bool { return run.Outage != nil && run.Outage.Delayed > 0 }; slices.ContainsFunc(r.Runs, late) {
+	if late := func(run *dedupsim.Run) bool { return run.Outage != nil && run.Outage.Delayed > 0 }; slices.ContainsFunc(r.Runs, late) {
 		t.Notes = append(t.Notes, "late by up to: longest time that a delivery waited for the tier that was down, or behind others that did")
 	} else {
 		dropColumn(t, "late by up to")
 	}
-	if slices.ContainsFunc(r.Runs, func(run *model.Run) bool { return run.Waited > 0 }) {
+	if slices.ContainsFunc(r.Runs, func(run *dedupsim.Run) bool { return run.Waited > 0 }) {
 		t.Notes = append(t.Notes, "waited: effects of which a delivery met the unfinished claim of another one, which had died or was at work, and came again; longest: until it happened or was acknowledged")
 	}
 	t.Notes = append(t.Notes,
@@ -152,7 +152,7 @@ func dedupRuns(r *model.SimulateResult, f Format) *Table {
 }
 
 // lateness is how late a delivery was because of an outage.
-func lateness(run *model.Run) string {
+func lateness(run *dedupsim.Run) string {
 	if run.Outage == nil {
 		return "·"
 	}
@@ -160,7 +160,7 @@ func lateness(run *model.Run) string {
 }
 
 // dedupReasons says why effects happened again or never.
-func dedupReasons(r *model.SimulateResult, f Format) *Table {
+func dedupReasons(r *dedupsim.SimulateResult, f Format) *Table {
 	t := &Table{
 		Title:   "why",
 		Columns: []Column{{Name: "run"}, {Name: "what"}, {Name: "count", Right: true}, {Name: "reason"}},
@@ -179,7 +179,7 @@ func dedupReasons(r *model.SimulateResult, f Format) *Table {
 }
 
 // dedupTiers says how often each tier was asked.
-func dedupTiers(r *model.SimulateResult, f Format) *Table {
+func dedupTiers(r *dedupsim.SimulateResult, f Format) *Table {
 	t := &Table{
 		Title: "what each tier did",
 		Columns: []Column{
@@ -210,7 +210,7 @@ func perDelivery(n, deliveries int64) string {
 }
 
 // dedupOutages compares what an outage did with what arithmetic expects.
-func dedupOutages(r *model.SimulateResult, f Format) *Table {
+func dedupOutages(r *dedupsim.SimulateResult, f Format) *Table {
 	t := &Table{
 		Title: "while a tier was down: what was applied again",
 		Columns: []Column{
@@ -248,7 +248,7 @@ func wholeOrNone(x *float64) string {
 
 // dedupWaits says what waited because of an outage, and how late it was. It has no rows
 // where nothing waited.
-func dedupWaits(r *model.SimulateResult, f Format) *Table {
+func dedupWaits(r *dedupsim.SimulateResult, f Format) *Table {
 	t := &Table{
 		Title: "while a tier was down: what waited",
 		Columns: []Column{
@@ -257,7 +257,7 @@ func dedupWaits(r *model.SimulateResult, f Format) *Table {
 		},
 		Notes: []string{"backlog: deliveries that waited when the tier was back; drained in: from then until none did; late: deliveries that were taken after they had come, in the outage or behind its backlog; n/a: see what to look at"},
 	}
-	span := func(s *model.Span, waited bool) string {
+	span := func(s *dedupsim.Span, waited bool) string {
 		switch {
 		case s == nil && !waited:
 			return "·"
@@ -288,7 +288,7 @@ func dedupWaits(r *model.SimulateResult, f Format) *Table {
 }
 
 // dedupSlip has a row for each TTL.
-func dedupSlip(r *model.SimulateResult, f Format) *Table {
+func dedupSlip(r *dedupsim.SimulateResult, f Format) *Table {
 	title := "what slips through the hot tier, by its ttl"
 	if len(r.Runs) > 0 {
 		title = dedupTraffic(r.Runs[0].Parameters) + ": " + title
@@ -314,9 +314,9 @@ func dedupSlip(r *model.SimulateResult, f Format) *Table {
 }
 
 // dedupRunsCSV has a row for each run.
-func dedupRunsCSV(r *model.SimulateResult) *Table {
+func dedupRunsCSV(r *dedupsim.SimulateResult) *Table {
 	t := &Table{}
-	outages := slices.ContainsFunc(r.Runs, func(run *model.Run) bool { return run.Outage != nil })
+	outages := slices.ContainsFunc(r.Runs, func(run *dedupsim.Run) bool { return run.Outage != nil })
 	column := func(name string) { t.Columns = append(t.Columns, Column{Name: name}) }
 	column("run")
 	for i, run := range r.Runs {
@@ -345,8 +345,8 @@ func dedupRunsCSV(r *model.SimulateResult) *Table {
 		count("filterFalse", run.FilterFalse)
 		count("filterDropped", run.FilterDropped)
 		for _, tier := range []string{"hot", "durable"} {
-			use := model.TierUse{}
-			if at := slices.IndexFunc(run.Tiers, func(u model.TierUse) bool { return strings.EqualFold(u.Tier, tier) }); at >= 0 {
+			use := dedupsim.TierUse{}
+			if at := slices.IndexFunc(run.Tiers, func(u dedupsim.TierUse) bool { return strings.EqualFold(u.Tier, tier) }); at >= 0 {
 				use = run.Tiers[at]
 			}
 			count(tier+"Reads", use.Reads)
@@ -364,14 +364,14 @@ func dedupRunsCSV(r *model.SimulateResult) *Table {
 }
 
 // addOutage adds the columns of an outage, empty for a run without one.
-func addOutage(run *model.Run, add func(name, cell string)) {
+func addOutage(run *dedupsim.Run, add func(name, cell string)) {
 	o, policy := run.Outage, ""
 	if o == nil {
-		o = &model.OutageUse{}
+		o = &dedupsim.OutageUse{}
 	} else if run.Parameters.WhenDown != 0 {
 		policy = run.Parameters.WhenDown.String()
 	}
-	span := func(s *model.Span) string {
+	span := func(s *dedupsim.Span) string {
 		if s == nil {
 			return ""
 		}

@@ -6,13 +6,13 @@ import (
 	"math"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench/dedup/model"
+	"github.com/keyspread/keyspread/bench/study/dedupsim"
 )
 
 // DedupSize writes how large a dedup store gets: what the entries take, in real stores
 // too, what a filter takes, what makes it smaller, and what deleting by age costs. CSV
 // has one table of all sizes, JSON the result itself.
-func DedupSize(w io.Writer, f Format, r *model.SizeResult) error {
+func DedupSize(w io.Writer, f Format, r *dedupsim.SizeResult) error {
 	switch f {
 	case JSON:
 		return WriteJSON(w, r)
@@ -47,7 +47,7 @@ func withoutTTL(lines []string) []string {
 }
 
 // dedupSizeTitle says what is remembered.
-func dedupSizeTitle(r *model.SizeResult) string {
+func dedupSizeTitle(r *dedupsim.SizeResult) string {
 	return fmt.Sprintf("%s remembered for %s: %s", perSecond(r.Parameters.Rate), r.Parameters.TTL, Plural(r.Keys, "key"))
 }
 
@@ -61,7 +61,7 @@ func sizeCells(f Format, bytes int64) []string {
 	return []string{f.Count(bytes), f.number(float64(bytes) / 1e9), f.number(float64(bytes) / (1 << 30))}
 }
 
-func dedupReadings(r *model.SizeResult, f Format) *Table {
+func dedupReadings(r *dedupsim.SizeResult, f Format) *Table {
 	t := &Table{
 		Title:   dedupSizeTitle(r),
 		Columns: append([]Column{{Name: fmt.Sprintf("an entry of %s B", Count(r.Parameters.EntryBytes))}, {Name: "takes", Right: true}}, bytesColumns()...),
@@ -73,7 +73,7 @@ func dedupReadings(r *model.SizeResult, f Format) *Table {
 	return t
 }
 
-func dedupStores(r *model.SizeResult, f Format) *Table {
+func dedupStores(r *dedupsim.SizeResult, f Format) *Table {
 	t := &Table{
 		Title: "the same keys in real stores",
 		Columns: append(append([]Column{{Name: "store"}, {Name: "tier"}, {Name: "B an entry", Right: true}, {Name: "range", Right: true}}, bytesColumns()...),
@@ -109,15 +109,15 @@ func dedupStores(r *model.SizeResult, f Format) *Table {
 }
 
 // dedupLoads says whether each store keeps up.
-func dedupLoads(r *model.SizeResult, f Format) *Table {
-	batched := fmt.Sprintf("in batches of %d", model.ClaimBatch)
+func dedupLoads(r *dedupsim.SizeResult, f Format) *Table {
+	batched := fmt.Sprintf("in batches of %d", dedupsim.ClaimBatch)
 	t := &Table{
 		Title: fmt.Sprintf("does a store keep up with %s?", perSecond(r.Parameters.Rate)),
 		Columns: []Column{
 			{Name: "store"}, {Name: "claims/s one by one", Right: true}, {Name: "load", Right: true},
 			{Name: batched, Right: true}, {Name: "load", Key: "batchLoad", Right: true}, {Name: "basis"},
 		},
-		Notes: []string{"load: rate / claims a second, of which 100 % is all that was measured on " + model.ClaimsCaveat + "; each message takes a completion besides its claim, and redeliveries come on top"},
+		Notes: []string{"load: rate / claims a second, of which 100 % is all that was measured on " + dedupsim.ClaimsCaveat + "; each message takes a completion besides its claim, and redeliveries come on top"},
 	}
 	claims := func(x float64) string {
 		if x == 0 {
@@ -135,7 +135,7 @@ func dedupLoads(r *model.SizeResult, f Format) *Table {
 	return t
 }
 
-func dedupPartitions(r *model.SizeResult, f Format) *Table {
+func dedupPartitions(r *dedupsim.SizeResult, f Format) *Table {
 	p := r.Partitions
 	return &Table{
 		Title:   fmt.Sprintf("kept by the consumers of %s", Plural(int64(p.Count), "partition")),
@@ -159,7 +159,7 @@ func shortRate(x float64) float64 {
 	return math.Round(x)
 }
 
-func dedupWaysOut(r *model.SizeResult, f Format) *Table {
+func dedupWaysOut(r *dedupsim.SizeResult, f Format) *Table {
 	t := &Table{
 		Title:   "ways to make it smaller",
 		Columns: append(append([]Column{{Name: "way"}, {Name: "keys", Right: true}}, bytesColumns()...), Column{Name: "saved", Right: true}, Column{Name: "durable GB", Right: true}),
@@ -176,14 +176,14 @@ func dedupWaysOut(r *model.SizeResult, f Format) *Table {
 	return t
 }
 
-func dedupFilters(r *model.SizeResult, f Format) *Table {
+func dedupFilters(r *dedupsim.SizeResult, f Format) *Table {
 	t := &Table{
 		Title: "a filter before the durable tier",
 		Columns: []Column{
 			{Name: "filter"}, {Name: "wanted", Right: true}, {Name: "real rate", Right: true}, {Name: "bits a key", Right: true}, {Name: "a key sets"}, {Name: "MB", Right: true},
-			{Name: "two generations", Right: true}, {Name: "deletes"}, {Name: "dropped in a ttl if maybe = seen", Right: true}, {Name: "in bench/dedup/filter"},
+			{Name: "two generations", Right: true}, {Name: "deletes"}, {Name: "dropped in a ttl if maybe = seen", Right: true}, {Name: "in bench/consumer/dedup/filter"},
 		},
-		Notes: []string{"in bench/dedup/filter: what makes it there; no: for reference, such as the classic Bloom filter that others are compared with. Real rate: of false positives at whole numbers of hashes and bits, of cuckoo the bound; two generations: a rolling window, of which the older is still asked; MB: 10⁶ bytes"},
+		Notes: []string{"in bench/consumer/dedup/filter: what makes it there; no: for reference, such as the classic Bloom filter that others are compared with. Real rate: of false positives at whole numbers of hashes and bits, of cuckoo the bound; two generations: a rolling window, of which the older is still asked; MB: 10⁶ bytes"},
 	}
 	for _, filter := range r.Filters {
 		sets, deletes := fmt.Sprintf("%d bits", filter.Hashes), "no"
@@ -209,7 +209,7 @@ func megabytes(bytes int64) string {
 	return Count(int64(math.Round(float64(bytes) / 1e6)))
 }
 
-func dedupSweep(r *model.SizeResult, f Format) *Table {
+func dedupSweep(r *dedupsim.SizeResult, f Format) *Table {
 	p, s := r.Parameters, r.Sweep
 	t := &Table{
 		Title: fmt.Sprintf("a table that is swept every %s, rows kept for %s", p.SweepInterval, p.Retention),
@@ -224,7 +224,7 @@ func dedupSweep(r *model.SizeResult, f Format) *Table {
 }
 
 // dedupSizes has every size in one table.
-func dedupSizes(r *model.SizeResult) *Table {
+func dedupSizes(r *dedupsim.SizeResult) *Table {
 	t := &Table{Columns: []Column{{Name: "part"}, {Name: "name"}, {Name: "bytesPerEntry"}, {Name: "keys"}, {Name: "bytes"}}}
 	add := func(part, name string, perEntry float64, keys int64, bytes *int64) {
 		size := ""

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/keyspread/keyspread/bench/dedup"
-	"github.com/keyspread/keyspread/bench/dedup/model"
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/study/dedupsim"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/figures"
 )
@@ -15,12 +15,12 @@ import (
 // TestFailClosedIsNotFree: the report, its summary and a figure say what waits and how
 // late it is.
 func TestFailClosedIsNotFree(t *testing.T) {
-	p := model.DefaultSimulation()
+	p := dedupsim.DefaultSimulation()
 	p.Messages, p.Rate, p.TTL = 36_000, 10, hour/4
-	p.Delay = model.Delay{Kind: "fixed", Spans: []model.Span{hour / 60}}
-	p.Outage = &model.StoreOutage{From: hour / 6, Until: hour / 3, Tier: model.TierHot}
+	p.Delay = dedupsim.Delay{Kind: "fixed", Spans: []dedupsim.Span{hour / 60}}
+	p.Outage = &dedupsim.StoreOutage{From: hour / 6, Until: hour / 3, Tier: dedupsim.TierHot}
 	p.WhenDown, p.Capacity = dedup.FailClosed, 20
-	r, err := model.SimulateAll(context.Background(), []model.SimulateParameters{p}, model.SimulateOptions{})
+	r, err := dedupsim.SimulateAll(context.Background(), []dedupsim.SimulateParameters{p}, dedupsim.SimulateOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}

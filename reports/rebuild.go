@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/keyspread/keyspread/bench/rebuild"
+	"github.com/keyspread/keyspread/bench/study/rebuild"
 )
 
 // errNoRebuildBench is what writing a rebuild as [Bench] gives.

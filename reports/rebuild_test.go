@@ -8,7 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/keyspread/keyspread/bench/rebuild"
+	"github.com/keyspread/keyspread/bench/study/rebuild"
 	"github.com/keyspread/keyspread/reports"
 )
 

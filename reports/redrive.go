@@ -6,7 +6,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench/deadletter"
+	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 )
 
 // errNoRedriveBench is what writing such a result as [Bench] gives.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench/deadletter/redrive"
+	"github.com/keyspread/keyspread/bench/study/redrive"
 )
 
 // RedriveSimulation writes what came of each redrive: what became of the records, what

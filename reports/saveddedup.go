@@ -7,21 +7,21 @@ import (
 	"io"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench/dedup/model"
+	"github.com/keyspread/keyspread/bench/study/dedupsim"
 )
 
 // Saved results of the dedup models.
 type (
 	// SavedDedupSize is how large a dedup store gets.
-	SavedDedupSize struct{ *model.SizeResult }
+	SavedDedupSize struct{ *dedupsim.SizeResult }
 	// SavedDedupSimulation is what became of messages that come again.
-	SavedDedupSimulation struct{ *model.SimulateResult }
+	SavedDedupSimulation struct{ *dedupsim.SimulateResult }
 	// SavedDedupRace is in how many orders consumers of one message fail.
-	SavedDedupRace struct{ *model.RaceResult }
+	SavedDedupRace struct{ *dedupsim.RaceResult }
 	// SavedDedupCrash is what becomes of a message whose first delivery crashes.
-	SavedDedupCrash struct{ *model.CrashResult }
+	SavedDedupCrash struct{ *dedupsim.CrashResult }
 	// SavedDedupDemo is the example of the e-mail consumer.
-	SavedDedupDemo struct{ *model.DemoResult }
+	SavedDedupDemo struct{ *dedupsim.DemoResult }
 )
 
 // Write renders the sizes, see [DedupSize].
@@ -72,11 +72,11 @@ func loadDedup[R any](check func(*R) error, wrap func(*R) Result) func(text []by
 }
 
 var (
-	loadDedupSize       = loadDedup(checkDedupSize, func(r *model.SizeResult) Result { return SavedDedupSize{r} })
-	loadDedupSimulation = loadDedup(checkDedupSimulation, func(r *model.SimulateResult) Result { return SavedDedupSimulation{r} })
-	loadDedupRace       = loadDedup(checkDedupRace, func(r *model.RaceResult) Result { return SavedDedupRace{r} })
-	loadDedupCrash      = loadDedup(checkDedupCrash, func(r *model.CrashResult) Result { return SavedDedupCrash{r} })
-	loadDedupDemo       = loadDedup(checkDedupDemo, func(r *model.DemoResult) Result { return SavedDedupDemo{r} })
+	loadDedupSize       = loadDedup(checkDedupSize, func(r *dedupsim.SizeResult) Result { return SavedDedupSize{r} })
+	loadDedupSimulation = loadDedup(checkDedupSimulation, func(r *dedupsim.SimulateResult) Result { return SavedDedupSimulation{r} })
+	loadDedupRace       = loadDedup(checkDedupRace, func(r *dedupsim.RaceResult) Result { return SavedDedupRace{r} })
+	loadDedupCrash      = loadDedup(checkDedupCrash, func(r *dedupsim.CrashResult) Result { return SavedDedupCrash{r} })
+	loadDedupDemo       = loadDedup(checkDedupDemo, func(r *dedupsim.DemoResult) Result { return SavedDedupDemo{r} })
 )
 
 func checkModelled(basis string) error {
@@ -87,7 +87,7 @@ func checkModelled(basis string) error {
 }
 
 // checkDedupDemo returns what is wrong with an example.
-func checkDedupDemo(r *model.DemoResult) error {
+func checkDedupDemo(r *dedupsim.DemoResult) error {
 	if err := first(checkModelled(r.Basis), notNegative(amount{"parameters.ttlTicks", r.Parameters.TTL})); err != nil {
 		return err
 	}
@@ -155,13 +155,13 @@ func (s SavedDedupSimulation) summary() []string {
 }
 
 // outageInWords says what an outage did to a run; empty without one.
-func outageInWords(run *model.Run) string {
+func outageInWords(run *dedupsim.Run) string {
 	o, p := run.Outage, run.Parameters.Outage
 	if o == nil || p == nil {
 		return ""
 	}
 	tier := "the " + p.Tier + " tier"
-	if p.Tier == model.TierAll {
+	if p.Tier == dedupsim.TierAll {
 		tier = "all tiers"
 	}
 	text := fmt.Sprintf("; %s down from %s until %s, %s: ", tier, p.From, p.Until, run.Parameters.WhenDown)

@@ -11,8 +11,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/keyspread/keyspread/bench/dedup"
-	"github.com/keyspread/keyspread/bench/dedup/model"
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/study/dedupsim"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -24,19 +24,19 @@ func TestLoadRandomSimulations(t *testing.T) {
 	played, outages, slips, waits := 0, 0, 0, 0
 	for round := range rounds {
 		random := rand.New(rand.NewPCG(seed, uint64(round)))
-		var sets []model.SimulateParameters
+		var sets []dedupsim.SimulateParameters
 		for want := 1 + random.IntN(2); len(sets) < want; {
 			if p := randomSimulation(random); p.Validate() == nil {
 				sets = append(sets, p)
 			}
 		}
-		r, err := model.SimulateAll(ctx, sets, model.SimulateOptions{})
+		r, err := dedupsim.SimulateAll(ctx, sets, dedupsim.SimulateOptions{})
 		if err != nil {
 			t.Errorf("random seed %d, round %d: %v\n%+v", seed, round, err, sets)
 			continue
 		}
-		if random.IntN(8) == 0 && sets[0].Tick == model.Span(time.Second) {
-			r.Slip, err = model.SlipCurve(ctx, sets[0], []model.Span{0, 40e9, 3600e9}, model.SimulateOptions{})
+		if random.IntN(8) == 0 && sets[0].Tick == dedupsim.Span(time.Second) {
+			r.Slip, err = dedupsim.SlipCurve(ctx, sets[0], []dedupsim.Span{0, 40e9, 3600e9}, dedupsim.SimulateOptions{})
 			if err != nil {
 				t.Fatalf("random seed %d, round %d: %v\n%+v", seed, round, err, sets)
 			}
@@ -71,21 +71,21 @@ func TestLoadRandomSimulations(t *testing.T) {
 }
 
 // randomSimulation draws parameters, some of which do not go together.
-func randomSimulation(r *rand.Rand) model.SimulateParameters {
+func randomSimulation(r *rand.Rand) dedupsim.SimulateParameters {
 	pick := func(words ...string) string { return words[r.IntN(len(words))] }
-	span := func(list ...model.Span) model.Span { return list[r.IntN(len(list))] }
-	p := model.DefaultSimulation()
+	span := func(list ...dedupsim.Span) dedupsim.Span { return list[r.IntN(len(list))] }
+	p := dedupsim.DefaultSimulation()
 	p.Seed, p.Messages = r.Uint64N(1000), 1+r.Int64N(400)
 	p.Rate = []float64{0.1, 1, 7, 250}[r.IntN(4)]
 	p.Redelivered = []float64{0, 0.01, 0.3, 1}[r.IntN(4)]
 	p.Chain = 1 + r.IntN(3)
-	p.Delay = []model.Delay{
-		{Kind: "fixed", Spans: []model.Span{30e9}}, {Kind: "exponential", Spans: []model.Span{90e9}},
-		{Kind: "uniform", Spans: []model.Span{0, 600e9}}, {Kind: "list", Spans: []model.Span{1e9, 70e9, 4000e9}},
+	p.Delay = []dedupsim.Delay{
+		{Kind: "fixed", Spans: []dedupsim.Span{30e9}}, {Kind: "exponential", Spans: []dedupsim.Span{90e9}},
+		{Kind: "uniform", Spans: []dedupsim.Span{0, 600e9}}, {Kind: "list", Spans: []dedupsim.Span{1e9, 70e9, 4000e9}},
 	}[r.IntN(4)]
 	weight := func() float64 { return float64(r.IntN(3)) }
-	p.Causes = model.Causes{Crash: weight(), Blip: weight(), Retry: weight()}
-	p.Causes.CrashAt = model.CrashAt{BeforeClaim: weight(), AfterClaim: weight(), AfterEffect: weight(), AfterMark: weight()}
+	p.Causes = dedupsim.Causes{Crash: weight(), Blip: weight(), Retry: weight()}
+	p.Causes.CrashAt = dedupsim.CrashAt{BeforeClaim: weight(), AfterClaim: weight(), AfterEffect: weight(), AfterMark: weight()}
 	p.Tick = span(1e9, 1e9, 1e6, 250e6)
 	p.EffectTime = span(0, 1e9, 1, 123456789)
 	p.SlowShare, p.SlowTime = []float64{0, 0.2, 1}[r.IntN(3)], span(5e9, 120e9)
@@ -96,25 +96,25 @@ func randomSimulation(r *rand.Rand) model.SimulateParameters {
 	p.TTL, p.Lease = span(0, 30e9, hour, 20_000*hour+1e6), span(1e9, 60e9)
 	p.Sliding = r.IntN(4) == 0
 	p.DurableTTL = span(0, 0, hour, 30_000*hour+1e6)
-	p.Claims, p.Promotion = pick(model.ClaimsHot, model.ClaimsDurable), pick(model.PromotionRefreshes, model.PromotionKeepsTime)
-	p.InProgress = pick(model.InProgressWait, model.InProgressWait, model.InProgressSkip)
-	p.Filter = pick(model.FilterNone, model.FilterNone, model.FilterAhead, model.FilterBlind, model.FilterCertain)
+	p.Claims, p.Promotion = pick(dedupsim.ClaimsHot, dedupsim.ClaimsDurable), pick(dedupsim.PromotionRefreshes, dedupsim.PromotionKeepsTime)
+	p.InProgress = pick(dedupsim.InProgressWait, dedupsim.InProgressWait, dedupsim.InProgressSkip)
+	p.Filter = pick(dedupsim.FilterNone, dedupsim.FilterNone, dedupsim.FilterAhead, dedupsim.FilterBlind, dedupsim.FilterCertain)
 	p.FalsePositives = []float64{0.01, 0.3}[r.IntN(2)]
 	p.FilterKeys = []int64{0, 10}[r.IntN(2)]
 	for range r.IntN(3) {
-		p.FlushHot = append(p.FlushHot, model.Span(r.Int64N(400e9)))
+		p.FlushHot = append(p.FlushHot, dedupsim.Span(r.Int64N(400e9)))
 	}
 	if r.IntN(2) == 0 {
-		from := model.Span(r.Int64N(300e9))
-		p.Outage = &model.StoreOutage{From: from, Until: from + 1 + model.Span(r.Int64N(200e9)), Tier: pick(model.TierAll, model.TierHot, model.TierDurable)}
+		from := dedupsim.Span(r.Int64N(300e9))
+		p.Outage = &dedupsim.StoreOutage{From: from, Until: from + 1 + dedupsim.Span(r.Int64N(200e9)), Tier: pick(dedupsim.TierAll, dedupsim.TierHot, dedupsim.TierDurable)}
 		p.WhenDown = []dedup.WhenDown{dedup.FailOpen, dedup.FailClosed, dedup.DurableOnly}[r.IntN(3)]
 	}
 	p.Capacity = []float64{0, 0.5, 3, 400}[r.IntN(4)]
 	if r.IntN(8) == 0 {
-		at := model.Span(0)
+		at := dedupsim.Span(0)
 		for i := range r.Int64N(60) {
-			at += model.Span(r.Int64N(5)) * 1e9
-			d := model.Delivery{At: at, Effect: r.Int64N(20), Crash: pick("", "", "before-claim", "after-claim", "after-effect", "after-mark"), Fields: map[string]string{}}
+			at += dedupsim.Span(r.Int64N(5)) * 1e9
+			d := dedupsim.Delivery{At: at, Effect: r.Int64N(20), Crash: pick("", "", "before-claim", "after-claim", "after-effect", "after-mark"), Fields: map[string]string{}}
 			for _, field := range strings.Split(p.Key, "+") {
 				d.Fields[field] = fmt.Sprint(i % 25)
 			}

@@ -11,13 +11,13 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/keyspread/keyspread/bench/dedup"
-	"github.com/keyspread/keyspread/bench/dedup/model"
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/study/dedupsim"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/figures"
 )
 
-const hour = model.Span(time.Hour)
+const hour = dedupsim.Span(time.Hour)
 
 // dedupResults returns a result of each model as the command writes it.
 func dedupResults(t testing.TB) map[string]writer {
@@ -29,33 +29,33 @@ func dedupResults(t testing.TB) map[string]writer {
 			t.Fatal(err)
 		}
 	}
-	size, err := model.Size(model.SizeParameters{
+	size, err := dedupsim.Size(dedupsim.SizeParameters{
 		Rate: 500, TTL: 24 * hour, EntryBytes: 150, LongestRedelivery: 12 * hour, Partitions: 12, HottestShare: 0.2, MemoryBytes: 4e9, Retention: 48 * hour,
 	})
 	must(err)
-	plain, err := model.Size(model.SizeParameters{Rate: 0.1, TTL: 3 * hour, EntryBytes: 1})
+	plain, err := dedupsim.Size(dedupsim.SizeParameters{Rate: 0.1, TTL: 3 * hour, EntryBytes: 1})
 	must(err)
-	race, err := model.Race(ctx, model.RaceParameters{Consumers: 3})
+	race, err := dedupsim.Race(ctx, dedupsim.RaceParameters{Consumers: 3})
 	must(err)
-	crash, err := model.CrashMatrix(ctx, model.DefaultCrash())
+	crash, err := dedupsim.CrashMatrix(ctx, dedupsim.DefaultCrash())
 	must(err)
-	demo, err := model.Demo(ctx)
+	demo, err := dedupsim.Demo(ctx)
 	must(err)
 
-	p := model.DefaultSimulation()
+	p := dedupsim.DefaultSimulation()
 	p.Messages, p.Redelivered = 300, 0.2
-	p.Delay = model.Delay{Kind: "uniform", Spans: []model.Span{hour, 24 * hour}}
-	slip, err := model.SimulateAll(ctx, []model.SimulateParameters{p}, model.SimulateOptions{})
+	p.Delay = dedupsim.Delay{Kind: "uniform", Spans: []dedupsim.Span{hour, 24 * hour}}
+	slip, err := dedupsim.SimulateAll(ctx, []dedupsim.SimulateParameters{p}, dedupsim.SimulateOptions{})
 	must(err)
-	slip.Slip, err = model.SlipCurve(ctx, p, []model.Span{0, 6 * hour, 24 * hour}, model.SimulateOptions{})
+	slip.Slip, err = dedupsim.SlipCurve(ctx, p, []dedupsim.Span{0, 6 * hour, 24 * hour}, dedupsim.SimulateOptions{})
 	must(err)
 	open := p
-	open.Outage, open.WhenDown, open.Capacity = &model.StoreOutage{From: 60e9, Until: 120e9, Tier: "all"}, dedup.FailOpen, 3
+	open.Outage, open.WhenDown, open.Capacity = &dedupsim.StoreOutage{From: 60e9, Until: 120e9, Tier: "all"}, dedup.FailOpen, 3
 	closed := open
 	closed.WhenDown = dedup.FailClosed
 	filtered := p
 	filtered.Filter, filtered.Key = "prefilter", "user_id"
-	runs, err := model.SimulateAll(ctx, []model.SimulateParameters{p, open, filtered, closed}, model.SimulateOptions{})
+	runs, err := dedupsim.SimulateAll(ctx, []dedupsim.SimulateParameters{p, open, filtered, closed}, dedupsim.SimulateOptions{})
 	must(err)
 	return map[string]writer{
 		"size":  func(w io.Writer, f reports.Format) error { return reports.DedupSize(w, f, size) },

@@ -6,17 +6,17 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/keyspread/keyspread/bench/dedup/model"
+	"github.com/keyspread/keyspread/bench/study/dedupsim"
 )
 
 // checkDedupRace returns what is wrong with races, beginning with the field.
-func checkDedupRace(r *model.RaceResult) error {
+func checkDedupRace(r *dedupsim.RaceResult) error {
 	n := r.Parameters.Consumers
 	if err := checkModelled(r.Basis); err != nil {
 		return err
 	}
-	if n < 2 || n > model.MaxRaceConsumers {
-		return fmt.Errorf("parameters.consumers is %d: want 2 to %d", n, model.MaxRaceConsumers)
+	if n < 2 || n > dedupsim.MaxRaceConsumers {
+		return fmt.Errorf("parameters.consumers is %d: want 2 to %d", n, dedupsim.MaxRaceConsumers)
 	}
 	if want := orders(n); r.Interleavings != want {
 		return fmt.Errorf("interleavings is %d, but %d consumers have %d", r.Interleavings, n, want)
@@ -24,7 +24,7 @@ func checkDedupRace(r *model.RaceResult) error {
 	if len(r.Protocols) == 0 {
 		return errors.New("protocols is empty")
 	}
-	played, err := model.Race(context.Background(), r.Parameters) // at most 113,400 orders
+	played, err := dedupsim.Race(context.Background(), r.Parameters) // at most 113,400 orders
 	if err != nil {
 		return err
 	}
@@ -44,7 +44,7 @@ func checkDedupRace(r *model.RaceResult) error {
 
 // samePlayed holds a protocol to the same one played again: how many orders there are
 // is a matter of counting.
-func samePlayed(p, want model.RaceProtocol) error {
+func samePlayed(p, want dedupsim.RaceProtocol) error {
 	for k, count := range p.AppliedTimes {
 		if count != want.AppliedTimes[k] {
 			return fmt.Errorf("appliedTimes[%d] is %d, but %s has %d", k, count, p.Name, want.AppliedTimes[k])
@@ -68,7 +68,7 @@ func orders(n int) int64 {
 	return product
 }
 
-func checkRaceProtocol(r *model.RaceResult, p model.RaceProtocol) error {
+func checkRaceProtocol(r *dedupsim.RaceResult, p dedupsim.RaceProtocol) error {
 	n := r.Parameters.Consumers
 	if p.Interleavings != r.Interleavings {
 		return fmt.Errorf("interleavings is %d of %d", p.Interleavings, r.Interleavings)
@@ -129,7 +129,7 @@ func checkRaceProtocol(r *model.RaceResult, p model.RaceProtocol) error {
 var crashVerdicts = []string{"once", "lost", "duplicate", "stuck"}
 
 // checkDedupCrash returns what is wrong with a matrix, beginning with the field.
-func checkDedupCrash(r *model.CrashResult) error {
+func checkDedupCrash(r *dedupsim.CrashResult) error {
 	if err := first(checkModelled(r.Basis), notNegative(amount{"parameters.ttlTicks", r.Parameters.TTL}, amount{"parameters.leaseTicks", r.Parameters.Lease})); err != nil {
 		return err
 	}
@@ -147,7 +147,7 @@ func checkDedupCrash(r *model.CrashResult) error {
 	return prefix("longLease.", checkCrashPolicy(r.LongLease, r.Parameters))
 }
 
-func checkCrashPolicy(p model.CrashPolicy, parameters model.CrashParameters) error {
+func checkCrashPolicy(p dedupsim.CrashPolicy, parameters dedupsim.CrashParameters) error {
 	found := map[string]int{}
 	for i, run := range p.Cells {
 		if err := checkCrashRun(run, parameters); err != nil {
@@ -181,7 +181,7 @@ func checkCrashPolicy(p model.CrashPolicy, parameters model.CrashParameters) err
 
 // checkCrashRun holds a run to its deliveries: one at tick 0 and those after it until
 // the message is acknowledged, each of which the story tells.
-func checkCrashRun(run model.CrashRun, parameters model.CrashParameters) error {
+func checkCrashRun(run dedupsim.CrashRun, parameters dedupsim.CrashParameters) error {
 	if !slices.ContainsFunc(parameters.Redeliveries, func(schedule []int64) bool { return slices.Equal(schedule, run.Redeliveries) }) {
 		return fmt.Errorf("redeliveriesTicks is %v, which is none of parameters.redeliveriesTicks", run.Redeliveries)
 	}

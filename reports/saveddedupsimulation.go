@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/keyspread/keyspread/bench/dedup/model"
+	"github.com/keyspread/keyspread/bench/study/dedupsim"
 )
 
 // checkDedupSimulation returns what is wrong with runs and a slip curve, beginning
 // with the field.
-func checkDedupSimulation(r *model.SimulateResult) error {
+func checkDedupSimulation(r *dedupsim.SimulateResult) error {
 	if err := checkModelled(r.Basis); err != nil {
 		return err
 	}
@@ -43,7 +43,7 @@ func checkDedupSimulation(r *model.SimulateResult) error {
 }
 
 // checkDedupRun holds a run to its parameters and its figures to each other.
-func checkDedupRun(run *model.Run) error {
+func checkDedupRun(run *dedupsim.Run) error {
 	return first(
 		prefix("parameters: ", checkRunParameters(&run.Parameters)),
 		checkRunEffects(run), checkDeliveries(run), checkWaits(run), checkWhy(run), checkCauses(run),
@@ -51,13 +51,13 @@ func checkDedupRun(run *model.Run) error {
 	)
 }
 
-func checkRunParameters(p *model.SimulateParameters) error {
+func checkRunParameters(p *dedupsim.SimulateParameters) error {
 	return first(p.Validate(), shares(figure{"redelivered", &p.Redelivered}, figure{"falsePositives", &p.FalsePositives}))
 }
 
 // messagesOf returns how many effects and redeliveries parameters have: least and most
 // are the same for a trace, which says so.
-func messagesOf(p *model.SimulateParameters) (effects, least, most int64) {
+func messagesOf(p *dedupsim.SimulateParameters) (effects, least, most int64) {
 	if len(p.Trace) > 0 {
 		seen := map[int64]struct{}{}
 		for _, d := range p.Trace {
@@ -77,7 +77,7 @@ func messagesOf(p *model.SimulateParameters) (effects, least, most int64) {
 	return p.Messages, 0, all
 }
 
-func checkRunEffects(run *model.Run) error {
+func checkRunEffects(run *dedupsim.Run) error {
 	var effects sum
 	for _, part := range []amount{{"once", run.Once}, {"twice", run.Twice}, {"lost", run.Lost}, {"stuck", run.Stuck}} {
 		if err := notNegative(part); err != nil {
@@ -104,7 +104,7 @@ func checkRunEffects(run *model.Run) error {
 	return nil
 }
 
-func checkDeliveries(run *model.Run) error {
+func checkDeliveries(run *dedupsim.Run) error {
 	effects, least, most := messagesOf(&run.Parameters)
 	if run.Redeliveries < least || run.Redeliveries > most {
 		return fmt.Errorf("redeliveries is %d, but parameters have %d to %d", run.Redeliveries, least, most)
@@ -116,7 +116,7 @@ func checkDeliveries(run *model.Run) error {
 	return upTo(run.Deliveries, amount{"peakEntries", run.PeakEntries}, amount{"applications", run.Applications})
 }
 
-func checkWaits(run *model.Run) error {
+func checkWaits(run *dedupsim.Run) error {
 	if err := first(
 		upTo(run.Effects, amount{"waited", run.Waited}), upTo(run.Deliveries, amount{"stuckFor", run.StuckFor}),
 		notNegative(amount{"waitMaxSeconds", int64(run.WaitMax)}),
@@ -141,7 +141,7 @@ const (
 )
 
 // reasonCount returns how often a reason was given.
-func reasonCount(run *model.Run, reason string) int64 {
+func reasonCount(run *dedupsim.Run, reason string) int64 {
 	for _, why := range run.Why {
 		if why.Reason == reason {
 			return why.Count
@@ -150,7 +150,7 @@ func reasonCount(run *model.Run, reason string) int64 {
 	return 0
 }
 
-func checkWhy(run *model.Run) error {
+func checkWhy(run *dedupsim.Run) error {
 	var duplicates, losses sum
 	seen := map[string]bool{}
 	for i, why := range run.Why {
@@ -185,7 +185,7 @@ func checkWhy(run *model.Run) error {
 	return nil
 }
 
-func checkCauses(run *model.Run) error {
+func checkCauses(run *dedupsim.Run) error {
 	var redeliveries, missed sum
 	for i, c := range run.Causes {
 		if err := first(notNegative(amount{"redeliveries", c.Redeliveries}), upTo(c.Redeliveries, amount{"missedDuplicates", c.Missed})); err != nil {
@@ -204,16 +204,16 @@ func checkCauses(run *model.Run) error {
 }
 
 // checkTiers holds the calls of tiers to the tiers that there are.
-func checkTiers(run *model.Run) error {
+func checkTiers(run *dedupsim.Run) error {
 	p := &run.Parameters
-	certain := p.Filter == model.FilterCertain
+	certain := p.Filter == dedupsim.FilterCertain
 	var names []string
 	calls := map[string]int64{}
 	if p.Hot && p.TTL > 0 && !certain {
-		names = append(names, model.TierHot)
+		names = append(names, dedupsim.TierHot)
 	}
 	if p.Durable && !certain {
-		names = append(names, model.TierDurable)
+		names = append(names, dedupsim.TierDurable)
 	}
 	if len(run.Tiers) != len(names) {
 		return fmt.Errorf("tiers has %d entries, but parameters have %d tiers", len(run.Tiers), len(names))
@@ -244,7 +244,7 @@ func checkTiers(run *model.Run) error {
 			return prefix(path, err)
 		}
 		calls[t.Tier] = t.Calls
-		if t.Tier == model.TierDurable {
+		if t.Tier == dedupsim.TierDurable {
 			reads = t.Reads
 			if run.Deliveries > 0 {
 				rate = float64(reads) / float64(run.Deliveries)
@@ -254,18 +254,18 @@ func checkTiers(run *model.Run) error {
 	switch {
 	case run.DurableReads != reads:
 		return fmt.Errorf("durableReads is %d, but the durable tier in tiers has %d", run.DurableReads, reads)
-	case len(names) == 0 || names[0] != model.TierHot:
+	case len(names) == 0 || names[0] != dedupsim.TierHot:
 		if run.PeakEntries != 0 {
 			return fmt.Errorf("peakEntries is %d without a hot tier", run.PeakEntries)
 		}
 	}
-	perDelivery := func(tier string, each model.Span) float64 {
+	perDelivery := func(tier string, each dedupsim.Span) float64 {
 		if run.Deliveries == 0 {
 			return 0
 		}
 		return float64(calls[tier]) * each.Seconds() / float64(run.Deliveries)
 	}
-	hot, durable := perDelivery(model.TierHot, p.HotLatency), perDelivery(model.TierDurable, p.DurableLatency)
+	hot, durable := perDelivery(dedupsim.TierHot, p.HotLatency), perDelivery(dedupsim.TierDurable, p.DurableLatency)
 	const from = "the calls in tiers and the latencies in parameters"
 	return first(
 		follows(figure{"durableReadRate", run.DurableReadRate}, rate, "the reads of a durable tier and deliveries"),
@@ -275,9 +275,9 @@ func checkTiers(run *model.Run) error {
 	)
 }
 
-func checkFilter(run *model.Run) error {
+func checkFilter(run *dedupsim.Run) error {
 	rebuilds := int64(0)
-	if run.Parameters.Filter == model.FilterAhead {
+	if run.Parameters.Filter == dedupsim.FilterAhead {
 		rebuilds = int64(len(run.Parameters.FlushHot))
 	}
 	if err := first(
@@ -287,7 +287,7 @@ func checkFilter(run *model.Run) error {
 	); err != nil {
 		return err
 	}
-	if run.Parameters.Filter == model.FilterNone && run.FilterAsked > 0 {
+	if run.Parameters.Filter == dedupsim.FilterNone && run.FilterAsked > 0 {
 		return fmt.Errorf("filterAsked is %d without a filter", run.FilterAsked)
 	}
 	rate := math.NaN()
@@ -299,7 +299,7 @@ func checkFilter(run *model.Run) error {
 
 // checkDedupOutage holds what an outage did to the run, and what is expected of it to
 // the messages that there are.
-func checkDedupOutage(run *model.Run) error {
+func checkDedupOutage(run *dedupsim.Run) error {
 	switch {
 	case (run.Outage == nil) != (run.Parameters.Outage == nil):
 		return errors.New("outage does not match parameters.outage: both are null or neither")
@@ -309,7 +309,7 @@ func checkDedupOutage(run *model.Run) error {
 	return prefix("outage.", checkOutageUse(run, run.Outage))
 }
 
-func checkOutageUse(run *model.Run, o *model.OutageUse) error {
+func checkOutageUse(run *dedupsim.Run, o *dedupsim.OutageUse) error {
 	p := &run.Parameters
 	came := run.Effects + run.Redeliveries
 	again, all := math.Inf(1), math.Inf(1)
@@ -342,10 +342,10 @@ func checkOutageUse(run *model.Run, o *model.OutageUse) error {
 	return nil
 }
 
-func checkDrains(run *model.Run, o *model.OutageUse) error {
+func checkDrains(run *dedupsim.Run, o *dedupsim.OutageUse) error {
 	for _, drain := range []struct {
 		name string
-		span *model.Span
+		span *dedupsim.Span
 		from string
 		none bool
 	}{
@@ -363,7 +363,7 @@ func checkDrains(run *model.Run, o *model.OutageUse) error {
 	return nil
 }
 
-func checkWaiting(run *model.Run, o *model.OutageUse) error {
+func checkWaiting(run *dedupsim.Run, o *dedupsim.OutageUse) error {
 	from, until := run.Parameters.Outage.From, run.Parameters.Outage.Until
 	for i, p := range o.Waiting {
 		path := fmt.Sprintf("waiting[%d].", i)

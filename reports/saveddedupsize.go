@@ -5,16 +5,16 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/keyspread/keyspread/bench/dedup/model"
+	"github.com/keyspread/keyspread/bench/study/dedupsim"
 )
 
 // checkDedupSize returns what is wrong with sizes, beginning with the field. What is
 // arithmetic is computed again from the parameters.
-func checkDedupSize(r *model.SizeResult) error {
+func checkDedupSize(r *dedupsim.SizeResult) error {
 	if err := checkModelled(r.Basis); err != nil {
 		return err
 	}
-	want, err := model.Size(r.Parameters)
+	want, err := dedupsim.Size(r.Parameters)
 	if err != nil {
 		return prefix("parameters: ", err)
 	}
@@ -87,7 +87,7 @@ func inUnits(path string, bytes int64, gb, gib *float64) error {
 // nodesFor returns how many nodes of so much memory hold the bytes.
 func nodesFor(bytes, memory int64) int64 { return (bytes-1)/memory + 1 }
 
-func checkDedupStores(r *model.SizeResult) error {
+func checkDedupStores(r *dedupsim.SizeResult) error {
 	for i, s := range r.Stores {
 		path := fmt.Sprintf("stores[%d].", i)
 		if err := figures(figure{"bytesPerEntry", &s.BytesPerEntry}, figure{"claimsPerSecond", &s.ClaimsPerSecond}, figure{"load", s.Load},
@@ -128,7 +128,7 @@ func checkDedupStores(r *model.SizeResult) error {
 	return nil
 }
 
-func checkNodes(s model.StoreSize, memory int64) error {
+func checkNodes(s dedupsim.StoreSize, memory int64) error {
 	known := s.Bytes != nil && s.InMemory && memory > 0
 	switch {
 	case known != (s.Nodes != nil):
@@ -142,7 +142,7 @@ func checkNodes(s model.StoreSize, memory int64) error {
 // largestBlock is the most bytes to which the size of a filter is rounded up.
 const largestBlock = 64
 
-func checkDedupFilters(r *model.SizeResult) error {
+func checkDedupFilters(r *dedupsim.SizeResult) error {
 	for i, f := range r.Filters {
 		err := first(
 			shares(figure{"target", &f.Target}, figure{"falsePositive", &f.FalsePositive}),
@@ -163,7 +163,7 @@ func checkDedupFilters(r *model.SizeResult) error {
 	return nil
 }
 
-func checkDedupWaysOut(r *model.SizeResult) error {
+func checkDedupWaysOut(r *dedupsim.SizeResult) error {
 	for i, way := range r.WaysOut {
 		bytes := float64(way.Keys) * float64(r.Parameters.EntryBytes)
 		err := first(

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/keyspread/keyspread/bench/rebuild"
+	"github.com/keyspread/keyspread/bench/study/rebuild"
 )
 
 // Saved results of rebuilds.

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"io"
 
-	"github.com/keyspread/keyspread/bench/deadletter"
+	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 )
 
 // Saved results of redrive that are no simulation.

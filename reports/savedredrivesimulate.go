@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/keyspread/keyspread/bench/deadletter/redrive"
+	"github.com/keyspread/keyspread/bench/study/redrive"
 )
 
 // SavedRedriveSimulation is what came of redrives.

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/metrics"
-	"github.com/keyspread/keyspread/bench/strictyaml"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -27,14 +27,14 @@ type Former struct {
 // or a list of them. From and To are partition counts, clients or key encodings.
 type Acknowledgement struct{ From, To, Because string }
 
-func (f *contractFile) acknowledged(c *Contract, field string, v *strictyaml.Node) error {
-	items := []*strictyaml.Node{v}
-	if v.Kind == strictyaml.List {
+func (f *contractFile) acknowledged(c *Contract, field string, v *config.Node) error {
+	items := []*config.Node{v}
+	if v.Kind == config.List {
 		items = v.Items
 	}
 	const fix = `write for example {from: 12, to: 18, because: "consumers are drained first"}`
 	for _, item := range items {
-		if item.Kind != strictyaml.Map {
+		if item.Kind != config.Map {
 			return f.WrongAt(item, field, item.Shown()+" does not say what is changed", fix)
 		}
 		var a Acknowledgement
@@ -42,10 +42,10 @@ func (f *contractFile) acknowledged(c *Contract, field string, v *strictyaml.Nod
 		for _, entry := range item.Fields {
 			to := parts[entry.Name]
 			if to == nil {
-				return f.WrongAt(entry.Key(), field, "unknown field "+strictyaml.Quote(entry.Name), strictyaml.Nearest(entry.Name, []string{"from", "to", "because"}))
+				return f.WrongAt(entry.Key(), field, "unknown field "+config.Quote(entry.Name), config.Nearest(entry.Name, []string{"from", "to", "because"}))
 			}
-			if entry.Value.Kind != strictyaml.Text && entry.Value.Kind != strictyaml.Number || strings.TrimSpace(entry.Value.Text) == "" {
-				return f.WrongAt(entry.Value, strictyaml.Join(field, entry.Name), entry.Value.Shown()+" says nothing", fix)
+			if entry.Value.Kind != config.Text && entry.Value.Kind != config.Number || strings.TrimSpace(entry.Value.Text) == "" {
+				return f.WrongAt(entry.Value, config.Join(field, entry.Name), entry.Value.Shown()+" says nothing", fix)
 			}
 			*to = entry.Value.Text
 		}

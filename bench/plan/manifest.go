@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench/strictyaml"
+	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
 )
@@ -18,7 +18,7 @@ func (f *contractFile) read() (*Contract, error) {
 	case f.TextOf("schema") == deploy.Schema:
 		return f.plan()
 	case strings.HasPrefix(f.TextOf("schema"), "keyspread/"):
-		return nil, f.Wrong("schema", fmt.Sprintf("%s is neither a contract nor a plan that this keyspread reads", strictyaml.Quote(f.TextOf("schema"))),
+		return nil, f.Wrong("schema", fmt.Sprintf("%s is neither a contract nor a plan that this keyspread reads", config.Quote(f.TextOf("schema"))),
 			"give a contract, or a plan of "+deploy.Schema+" (keyspread plan --format json)")
 	case f.At("apiVersion") != nil && f.At("kind") != nil:
 		if f.TextOf("kind") != "KafkaTopic" { // another resource of Kubernetes
@@ -43,7 +43,7 @@ func (f *contractFile) manifest(names ...string) (*Contract, error) {
 	}
 	c := &Contract{Client: client, ClientAssumed: true, manifest: true, Strategy: DefaultStrategy, Name: f.Name, Line: f.Root.Line, lines: map[string]int{}}
 	for _, field := range names {
-		if v := f.At(field); v != nil && v.Kind != strictyaml.Null {
+		if v := f.At(field); v != nil && v.Kind != config.Null {
 			if c.Topic, err = f.name(field, v, "a topic", "orders"); err != nil {
 				return nil, err
 			}
@@ -56,7 +56,7 @@ func (f *contractFile) manifest(names ...string) (*Contract, error) {
 	}
 	const count = "spec.partitions"
 	v := f.At(count)
-	if v == nil || v.Kind == strictyaml.Null {
+	if v == nil || v.Kind == config.Null {
 		return nil, f.Wrong(count, "is missing: the broker's default decides, and nobody sees when it changes", "write the partition count")
 	}
 	if c.Partitions, err = f.whole(count, v, MaxPartitions); err != nil {

@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/keyspread/keyspread/bench/strictyaml"
+	"github.com/keyspread/keyspread/bench/config"
 )
 
-func (f *contractFile) offsetAsVersion(c *Contract, field string, v *strictyaml.Node) error {
-	if v.Kind != strictyaml.Bool || v.Text != "true" && v.Text != "false" {
+func (f *contractFile) offsetAsVersion(c *Contract, field string, v *config.Node) error {
+	if v.Kind != config.Bool || v.Text != "true" && v.Text != "false" {
 		return f.WrongAt(v, field, v.Shown()+" is neither true nor false", "write true if consumers take the offset for the version of a key")
 	}
 	c.OffsetAsVersion = v.Text == "true"

@@ -12,7 +12,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/keyspread/keyspread/bench"
-	"github.com/keyspread/keyspread/bench/strictyaml"
+	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -30,7 +30,7 @@ const (
 
 // A ContractError says what is wrong with a contract, where, and what to do about
 // it.
-type ContractError = strictyaml.Error
+type ContractError = config.Error
 
 const notYAMLFix = "a contract is YAML, and is named before the file of keys"
 
@@ -46,8 +46,8 @@ const notYAMLFix = "a contract is YAML, and is named before the file of keys"
 // contract is read.
 func Parse(r io.Reader, name string) ([]*Contract, error) {
 	var text bytes.Buffer
-	documents, err := strictyaml.Parse(io.TeeReader(r, &text), name)
-	if wrong := (*strictyaml.Error)(nil); errors.As(err, &wrong) && strings.HasPrefix(wrong.Problem, "not YAML") {
+	documents, err := config.Parse(io.TeeReader(r, &text), name)
+	if wrong := (*config.Error)(nil); errors.As(err, &wrong) && strings.HasPrefix(wrong.Problem, "not YAML") {
 		wrong.Fix = notYAMLFix
 	}
 	if err != nil {
@@ -64,7 +64,7 @@ func Parse(r io.Reader, name string) ([]*Contract, error) {
 		}
 		for _, other := range contracts {
 			if other.Topic == c.Topic {
-				return nil, d.WrongLine(c.LineOf(topicField), topicField, fmt.Sprintf("%s has a contract on line %d already", strictyaml.Quote(c.Topic), other.Line), "keep one of them")
+				return nil, d.WrongLine(c.LineOf(topicField), topicField, fmt.Sprintf("%s has a contract on line %d already", config.Quote(c.Topic), other.Line), "keep one of them")
 			}
 		}
 		contracts = append(contracts, c)
@@ -78,56 +78,56 @@ func Parse(r io.Reader, name string) ([]*Contract, error) {
 
 // A contractFile is a document that is being decoded.
 type contractFile struct {
-	*strictyaml.Document
+	*config.Document
 	text []byte // of the whole file
 }
 
 // A decoder takes the value of a field of a contract.
 type decoder struct {
 	field  string
-	decode func(f *contractFile, c *Contract, field string, value *strictyaml.Node) error
+	decode func(f *contractFile, c *Contract, field string, value *config.Node) error
 }
 
 // decoders are in the order in which the documentation lists the fields.
 var decoders = []decoder{
-	{topicField, func(f *contractFile, c *Contract, field string, v *strictyaml.Node) (err error) {
+	{topicField, func(f *contractFile, c *Contract, field string, v *config.Node) (err error) {
 		c.Topic, err = f.name(field, v, "a topic", "orders")
 		return err
 	}},
 	{clientField, (*contractFile).client},
-	{RulePartitions, func(f *contractFile, c *Contract, field string, v *strictyaml.Node) (err error) {
+	{RulePartitions, func(f *contractFile, c *Contract, field string, v *config.Node) (err error) {
 		c.Partitions, err = f.whole(field, v, MaxPartitions)
 		return err
 	}},
 	{keyEncodingField, (*contractFile).keyEncoding},
-	{byField, func(f *contractFile, c *Contract, field string, v *strictyaml.Node) (err error) {
+	{byField, func(f *contractFile, c *Contract, field string, v *config.Node) (err error) {
 		if c.By, err = bench.ParseWeight(v.Text); err != nil {
 			return f.WrongAt(v, field, v.Shown()+" is not a unit of load", "write records or bytes")
 		}
 		return nil
 	}},
 	{RuleMaxImbalance, (*contractFile).imbalance},
-	{RuleMaxKeyShare, func(f *contractFile, c *Contract, field string, v *strictyaml.Node) (err error) {
+	{RuleMaxKeyShare, func(f *contractFile, c *Contract, field string, v *config.Node) (err error) {
 		c.MaxKeyShare, err = f.share(field, v)
 		return err
 	}},
-	{RuleMinDistinctKeys, func(f *contractFile, c *Contract, field string, v *strictyaml.Node) (err error) {
+	{RuleMinDistinctKeys, func(f *contractFile, c *Contract, field string, v *config.Node) (err error) {
 		c.MinDistinctKeys, err = f.whole(field, v, partition.MaxKeys)
 		return err
 	}},
 	{RuleAllowedGrowth, (*contractFile).growth},
 	{RuleAllowedClients, (*contractFile).clients},
-	{RuleMaxReorderedShare, func(f *contractFile, c *Contract, field string, v *strictyaml.Node) (err error) {
+	{RuleMaxReorderedShare, func(f *contractFile, c *Contract, field string, v *config.Node) (err error) {
 		c.MaxReorderedShare, err = f.share(field, v)
 		return err
 	}},
-	{scenarioField, func(f *contractFile, c *Contract, field string, v *strictyaml.Node) (err error) {
+	{scenarioField, func(f *contractFile, c *Contract, field string, v *config.Node) (err error) {
 		c.Scenario, err = f.name(field, v, "a scenario", "peak.yaml")
 		return err
 	}},
 	{strategyField, (*contractFile).strategy},
 	{RuleCoPartitionedWith, (*contractFile).coPartitionedWith},
-	{RuleDeadLetterOf, func(f *contractFile, c *Contract, field string, v *strictyaml.Node) (err error) {
+	{RuleDeadLetterOf, func(f *contractFile, c *Contract, field string, v *config.Node) (err error) {
 		c.DeadLetterOf, err = f.name(field, v, "a topic", "orders")
 		return err
 	}},
@@ -138,9 +138,9 @@ var decoders = []decoder{
 
 // contract decodes the document.
 func (f *contractFile) contract() (*Contract, error) {
-	if f.Root.Kind != strictyaml.Map {
+	if f.Root.Kind != config.Map {
 		fix := "write fields, such as topic: orders; the contract is named before the file of keys"
-		if f.Root.Kind == strictyaml.List {
+		if f.Root.Kind == config.List {
 			fix = "write several contracts as documents, with --- on a line between them"
 		}
 		return nil, f.WrongAt(f.Root, "", "not a contract", fix)
@@ -150,13 +150,13 @@ func (f *contractFile) contract() (*Contract, error) {
 		field := entry.Name
 		at := slices.IndexFunc(decoders, func(d decoder) bool { return d.field == field })
 		if at < 0 {
-			return nil, f.WrongAt(entry.Key(), "", "unknown field "+strictyaml.Quote(field), strictyaml.Nearest(field, fieldNames()))
+			return nil, f.WrongAt(entry.Key(), "", "unknown field "+config.Quote(field), config.Nearest(field, fieldNames()))
 		}
 		c.lines[field] = entry.Line
 		if c.Line == 0 {
 			c.Line = entry.Line
 		}
-		if entry.Value.Kind == strictyaml.Null {
+		if entry.Value.Kind == config.Null {
 			return nil, f.WrongAt(entry.Key(), field, "has no value", "write one, or leave the field out")
 		}
 		if err := decoders[at].decode(f, c, field, entry.Value); err != nil {
@@ -183,7 +183,7 @@ func (f *contractFile) together(c *Contract) error {
 		topics []string
 	}{{RuleCoPartitionedWith, c.CoPartitionedWith}, {RuleDeadLetterOf, []string{c.DeadLetterOf}}} {
 		if slices.Contains(row.topics, c.Topic) {
-			return f.WrongLine(c.lines[row.field], row.field, strictyaml.Quote(c.Topic)+" is the topic itself", "name another topic")
+			return f.WrongLine(c.lines[row.field], row.field, config.Quote(c.Topic)+" is the topic itself", "name another topic")
 		}
 	}
 	return nil
@@ -197,22 +197,22 @@ func fieldNames() (names []string) {
 }
 
 // name returns the name of something, such as a topic.
-func (f *contractFile) name(field string, v *strictyaml.Node, of, example string) (string, error) {
-	isName := v.Kind == strictyaml.Text || v.Kind == strictyaml.Number // a topic may be called 2024
+func (f *contractFile) name(field string, v *config.Node, of, example string) (string, error) {
+	isName := v.Kind == config.Text || v.Kind == config.Number // a topic may be called 2024
 	if !isName || v.Text == "" || !utf8.ValidString(v.Text) {
 		return "", f.WrongAt(v, field, v.Shown()+" is not the name of "+of, "write a name, as in "+example)
 	}
 	return v.Text, nil
 }
 
-func (f *contractFile) client(c *Contract, field string, v *strictyaml.Node) (err error) {
+func (f *contractFile) client(c *Contract, field string, v *config.Node) (err error) {
 	c.Client, err = f.preset(field, v)
 	return err
 }
 
 // preset returns the client of a name.
-func (f *contractFile) preset(field string, v *strictyaml.Node) (*partition.Client, error) {
-	if v.Kind != strictyaml.Text {
+func (f *contractFile) preset(field string, v *config.Node) (*partition.Client, error) {
+	if v.Kind != config.Text {
 		return nil, f.WrongAt(v, field, v.Shown()+" is not the name of a client", "write a preset, as in java (keyspread map --clients lists them)")
 	}
 	client, err := partition.Lookup(v.Text)
@@ -222,8 +222,8 @@ func (f *contractFile) preset(field string, v *strictyaml.Node) (*partition.Clie
 	return client, nil
 }
 
-func (f *contractFile) keyEncoding(c *Contract, field string, v *strictyaml.Node) error {
-	if v.Kind != strictyaml.Text {
+func (f *contractFile) keyEncoding(c *Contract, field string, v *config.Node) error {
+	if v.Kind != config.Text {
 		return f.WrongAt(v, field, v.Shown()+" is not a key encoding", "write one of "+partition.KeyEncodingNames)
 	}
 	encoding, err := partition.ParseKeyEncoding(v.Text)
@@ -236,10 +236,10 @@ func (f *contractFile) keyEncoding(c *Contract, field string, v *strictyaml.Node
 
 // whole returns a number from 1 to most in plain digits: 012 and 1e3 have several
 // meanings.
-func (f *contractFile) whole(field string, v *strictyaml.Node, most int) (int, error) {
+func (f *contractFile) whole(field string, v *config.Node, most int) (int, error) {
 	fix := fmt.Sprintf("write a whole number from 1 to %d", most)
 	switch n, err := strconv.Atoi(v.Text); {
-	case v.Kind == strictyaml.Number && err == nil && strconv.Itoa(n) == v.Text:
+	case v.Kind == config.Number && err == nil && strconv.Itoa(n) == v.Text:
 		if n >= 1 && n <= most {
 			return n, nil
 		}
@@ -247,19 +247,19 @@ func (f *contractFile) whole(field string, v *strictyaml.Node, most int) (int, e
 			return 0, f.WrongAt(v, field, fmt.Sprintf("%d is below 1", n), fix)
 		}
 		return 0, f.WrongAt(v, field, fmt.Sprintf("%d is above %d", n, most), fix)
-	case v.Kind == strictyaml.Number:
+	case v.Kind == config.Number:
 		if x, ok := number(v); ok && x >= 1 && x <= float64(most) && x == math.Trunc(x) && strings.Contains(v.Text, ".") {
 			fix = fmt.Sprintf("write %.0f", x)
 		}
-	case v.Kind == strictyaml.Text && err == nil && n >= 1 && n <= most:
+	case v.Kind == config.Text && err == nil && n >= 1 && n <= most:
 		fix = fmt.Sprintf("write %d, without quotes", n)
 	}
 	return 0, f.WrongAt(v, field, v.Shown()+" is not a whole number in plain digits", fix)
 }
 
 // number returns a finite number of 0 or more in plain digits.
-func number(v *strictyaml.Node) (float64, bool) {
-	if v.Kind == strictyaml.Number {
+func number(v *config.Node) (float64, bool) {
+	if v.Kind == config.Number {
 		return plainNumber(v.Text)
 	}
 	return 0, false
@@ -275,7 +275,7 @@ func plainNumber(text string) (float64, bool) {
 	return x, err == nil
 }
 
-func (f *contractFile) imbalance(c *Contract, field string, v *strictyaml.Node) error {
+func (f *contractFile) imbalance(c *Contract, field string, v *config.Node) error {
 	const fix = "write 1 or more, as in 1.5: the heaviest partition's load / the mean load"
 	x, ok := number(v)
 	if !ok {
@@ -289,10 +289,10 @@ func (f *contractFile) imbalance(c *Contract, field string, v *strictyaml.Node) 
 }
 
 // share returns a share above 0.
-func (f *contractFile) share(field string, v *strictyaml.Node) (float64, error) {
+func (f *contractFile) share(field string, v *config.Node) (float64, error) {
 	const fix = "write a share above 0, up to 1 or 100 %, as in 0.2 or 20 %"
 	x, ok := number(v)
-	if v.Kind == strictyaml.Text {
+	if v.Kind == config.Text {
 		if percent, isPercent := strings.CutSuffix(v.Text, "%"); isPercent {
 			// The exponent keeps the share exact: 33.3 / 100 is not 0.333.
 			if percent = strings.TrimSpace(percent); percent != "" {
@@ -313,9 +313,9 @@ func (f *contractFile) share(field string, v *strictyaml.Node) (float64, error) 
 	return x, nil
 }
 
-func (f *contractFile) growth(c *Contract, field string, v *strictyaml.Node) error {
+func (f *contractFile) growth(c *Contract, field string, v *config.Node) error {
 	c.AllowedGrowth = []int{}
-	return f.each(field, v, "[24, 48]", func(item *strictyaml.Node) error {
+	return f.each(field, v, "[24, 48]", func(item *config.Node) error {
 		n, err := f.whole(field, item, MaxPartitions)
 		if err != nil {
 			return err
@@ -328,9 +328,9 @@ func (f *contractFile) growth(c *Contract, field string, v *strictyaml.Node) err
 	})
 }
 
-func (f *contractFile) clients(c *Contract, field string, v *strictyaml.Node) error {
+func (f *contractFile) clients(c *Contract, field string, v *config.Node) error {
 	c.AllowedClients = []*partition.Client{}
-	return f.each(field, v, "[java, franz-go]", func(item *strictyaml.Node) error {
+	return f.each(field, v, "[java, franz-go]", func(item *config.Node) error {
 		client, err := f.preset(field, item)
 		if err != nil {
 			return err
@@ -344,8 +344,8 @@ func (f *contractFile) clients(c *Contract, field string, v *strictyaml.Node) er
 }
 
 // each calls use with every item of a list.
-func (f *contractFile) each(field string, v *strictyaml.Node, example string, use func(*strictyaml.Node) error) error {
-	if v.Kind != strictyaml.List {
+func (f *contractFile) each(field string, v *config.Node, example string, use func(*config.Node) error) error {
+	if v.Kind != config.List {
 		return f.WrongAt(v, field, v.Shown()+" is not a list", "write a list, as in "+example)
 	}
 	for _, item := range v.Items {

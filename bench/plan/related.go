@@ -5,15 +5,15 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/metrics"
-	"github.com/keyspread/keyspread/bench/strictyaml"
 	"github.com/keyspread/keyspread/partition"
 )
 
 // Rules about two topics, whose contracts are linked.
 
-func (f *contractFile) coPartitionedWith(c *Contract, field string, v *strictyaml.Node) error {
-	return f.each(field, v, "[payments]", func(item *strictyaml.Node) error {
+func (f *contractFile) coPartitionedWith(c *Contract, field string, v *config.Node) error {
+	return f.each(field, v, "[payments]", func(item *config.Node) error {
 		topic, err := f.name(field, item, "a topic", "payments")
 		if err != nil {
 			return err

@@ -7,21 +7,21 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/metrics"
-	"github.com/keyspread/keyspread/bench/strictyaml"
 	"github.com/keyspread/keyspread/partition"
 )
 
 // DefaultStrategy is the one of a scenario that a contract is judged by.
 const DefaultStrategy = "key-hash"
 
-func (f *contractFile) strategy(c *Contract, field string, v *strictyaml.Node) (err error) {
+func (f *contractFile) strategy(c *Contract, field string, v *config.Node) (err error) {
 	var known []string
 	for _, s := range bench.Strategies() {
 		known = append(known, s[0])
 	}
 	if c.Strategy, err = f.name(field, v, "a strategy", DefaultStrategy); err == nil && !slices.Contains(known, c.Strategy) {
-		err = f.WrongAt(v, field, "unknown strategy "+v.Shown(), strictyaml.Nearest(c.Strategy, known))
+		err = f.WrongAt(v, field, "unknown strategy "+v.Shown(), config.Nearest(c.Strategy, known))
 	}
 	return err
 }

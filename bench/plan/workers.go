@@ -3,8 +3,8 @@ package plan
 import (
 	"fmt"
 
+	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/metrics"
-	"github.com/keyspread/keyspread/bench/strictyaml"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -20,25 +20,25 @@ type Workers struct {
 // MaxWorkers is how many workers a consumer may have.
 const MaxWorkers = 100_000
 
-func (f *contractFile) workers(c *Contract, field string, v *strictyaml.Node) (err error) {
+func (f *contractFile) workers(c *Contract, field string, v *config.Node) (err error) {
 	const fix = "write for example {count: 8, hash: murmur2}"
-	if v.Kind != strictyaml.Map {
+	if v.Kind != config.Map {
 		return f.WrongAt(v, field, v.Shown()+" does not say by which hash", fix)
 	}
 	c.Workers = new(Workers)
 	for _, entry := range v.Fields {
-		path := strictyaml.Join(field, entry.Name)
+		path := config.Join(field, entry.Name)
 		switch entry.Name {
 		case "count":
 			c.Workers.Count, err = f.whole(path, entry.Value, MaxWorkers)
 		case "hash":
 			if c.Workers.Hash, err = f.name(path, entry.Value, "a hash", "murmur2"); err == nil {
 				if c.Workers.client = hashed(c.Workers.Hash); c.Workers.client == nil {
-					err = f.WrongAt(entry.Value, path, "unknown hash "+entry.Value.Shown(), strictyaml.Nearest(c.Workers.Hash, hashNames()))
+					err = f.WrongAt(entry.Value, path, "unknown hash "+entry.Value.Shown(), config.Nearest(c.Workers.Hash, hashNames()))
 				}
 			}
 		default:
-			err = f.WrongAt(entry.Key(), field, "unknown field "+strictyaml.Quote(entry.Name), strictyaml.Nearest(entry.Name, []string{"count", "hash"}))
+			err = f.WrongAt(entry.Key(), field, "unknown field "+config.Quote(entry.Name), config.Nearest(entry.Name, []string{"count", "hash"}))
 		}
 		if err != nil {
 			return err

@@ -5,13 +5,13 @@ import (
 	"io"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench/strictyaml"
+	"github.com/keyspread/keyspread/bench/config"
 )
 
 //go:embed *.yaml
 var files embed.FS
 
-var library = strictyaml.Library{Files: files}
+var library = config.Library{Files: files}
 
 // Names lists the embedded scenarios, in alphabetical order.
 func Names() []string { return library.Names() }

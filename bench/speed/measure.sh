@@ -45,7 +45,7 @@ echo "repeat: make speed"
 cat << 'END'
 note-keys: each record looks some of a million keys up at random, workload.Alias.At in 8 MB: where other programs use the caches, too, it waits for memory, and figures are lower than on an idle machine
 note-memory: B/key is what each strategy holds; names and weights of the keys, B/key-known, are held once for all; of those that split keys 24 B are for their order, 16 B more for neighbours of those that lose it, and 2 B for two choices
-note-claims: why a single claim takes what it does is told, with its profile, in bench/dedup/claim_bench_test.go
+note-claims: why a single claim takes what it does is told, with its profile, in bench/consumer/dedup/claim_bench_test.go
 END
 profile bench/sim 'Events/plain/constant' 3000x startEvents
 profile bench/sim 'Events/salted-1$/constant' 3000x startEvents
@@ -83,7 +83,7 @@ for _ in $(seq "$rounds"); do
   echo 'reach: memory of counting 1 M keys of 23 bytes: B/key <= 90'
   run bench/workload 'CounterMemory/1000000$' -test.benchtime 1x
   echo 'reach: claim a message among 1 M, beside otter: x-otter <= 0.35'
-  run bench/dedup 'ClaimRatio' -test.benchtime 1x -test.cpu 1
+  run bench/consumer/dedup 'ClaimRatio' -test.benchtime 1x -test.cpu 1
   echo 'reach: memory of a claim: B/entry <= 36; allocs/op <= 0'
-  run bench/dedup 'Claim/store=hot/n=1e6/dup=10/keys=uniform/batch=1$' -test.cpu 1
+  run bench/consumer/dedup 'Claim/store=hot/n=1e6/dup=10/keys=uniform/batch=1$' -test.cpu 1
 done

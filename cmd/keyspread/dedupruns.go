@@ -4,7 +4,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench/dedup/model"
+	"github.com/keyspread/keyspread/bench/study/dedupsim"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/urfave/cli/v2"
 )
@@ -21,7 +21,7 @@ sees of the difference.
   keyspread dedup race
   keyspread dedup race -n 4 --format json`,
 		Flags: dedupFlags(
-			&cli.StringFlag{Name: "consumers", Aliases: []string{"n"}, Value: "2", Usage: "`N` consumers, 2 to " + strconv.Itoa(model.MaxRaceConsumers)},
+			&cli.StringFlag{Name: "consumers", Aliases: []string{"n"}, Value: "2", Usage: "`N` consumers, 2 to " + strconv.Itoa(dedupsim.MaxRaceConsumers)},
 		),
 		Action: func(c *cli.Context) error {
 			f, err := dedupFormat(c)
@@ -29,10 +29,10 @@ sees of the difference.
 				return err
 			}
 			n, err := strconv.Atoi(c.String("consumers"))
-			if err != nil || n < 2 || n > model.MaxRaceConsumers {
-				return usagef("--consumers: %q: want a whole number from 2 to %d: every order of their steps is played", c.String("consumers"), model.MaxRaceConsumers)
+			if err != nil || n < 2 || n > dedupsim.MaxRaceConsumers {
+				return usagef("--consumers: %q: want a whole number from 2 to %d: every order of their steps is played", c.String("consumers"), dedupsim.MaxRaceConsumers)
 			}
-			r, err := model.Race(c.Context, model.RaceParameters{Consumers: n})
+			r, err := dedupsim.Race(c.Context, dedupsim.RaceParameters{Consumers: n})
 			if err != nil {
 				return err
 			}
@@ -64,7 +64,7 @@ what a delivery does that meets an unfinished claim.
 			if err != nil {
 				return err
 			}
-			p := model.DefaultCrash()
+			p := dedupsim.DefaultCrash()
 			r := &flagReader{c: c}
 			r.count("ttl", &p.TTL)
 			r.count("lease", &p.Lease)
@@ -76,7 +76,7 @@ what a delivery does that meets an unfinished claim.
 					return err
 				}
 			}
-			result, err := model.CrashMatrix(c.Context, p)
+			result, err := dedupsim.CrashMatrix(c.Context, p)
 			if err != nil {
 				if c.Context.Err() == nil {
 					err = usageError{err}
@@ -121,7 +121,7 @@ a redelivery after the hot tier has forgotten, and a new message.
 			if err != nil {
 				return err
 			}
-			r, err := model.Demo(c.Context)
+			r, err := dedupsim.Demo(c.Context)
 			if err != nil {
 				return err
 			}

@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench/dedup"
-	"github.com/keyspread/keyspread/bench/dedup/model"
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/study/dedupsim"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/figures"
 	"github.com/urfave/cli/v2"
@@ -18,7 +18,7 @@ const maxDedupRuns = 64
 
 func dedupSimulateCommand() *cli.Command {
 	one := func(name, usage string) *cli.StringFlag { return &cli.StringFlag{Name: name, Usage: usage} }
-	d := model.DefaultSimulation()
+	d := dedupsim.DefaultSimulation()
 	otherwise := func(text string) string { return " (" + text + " unless given)" }
 	return &cli.Command{
 		Name:      "simulate",
@@ -49,7 +49,7 @@ A store that is down answers with an error at once; one that hangs is not modell
 			one("retry-after", "when a delivery that must wait comes again, as in `10s`"+otherwise(d.RetryAfter.String())),
 			one("stuck-for", "a wait that people call stuck, as in `1h`"+otherwise(d.StuckFor.String())),
 			one("drain", "how long the run goes on after the last delivery, as in `24h`"+otherwise(d.Drain.String())),
-			one("key", "dedup keys `FIELDS[,FIELDS…]`, each of fields joined by +, of "+strings.Join(model.MessageFields(), ", ")+otherwise(d.Key)),
+			one("key", "dedup keys `FIELDS[,FIELDS…]`, each of fields joined by +, of "+strings.Join(dedupsim.MessageFields(), ", ")+otherwise(d.Key)),
 			one("users", "`N` users that messages belong to"+otherwise(reports.Count(d.Users))),
 			one("amounts", "`N` different amounts"+otherwise(fmt.Sprint(d.Amounts))),
 			one("recipients", "`N` messages share an email_id"+otherwise(fmt.Sprint(d.Recipients))),
@@ -91,11 +91,11 @@ func dedupSimulate(c *cli.Context) error {
 	}
 	claimDurably(c, sets)
 	ttls := slipTTLs(sets)
-	bar := newProgress(c, "messages", 100*model.Plays(len(sets), len(ttls)))
-	options := model.SimulateOptions{Progress: bar.step}
-	r, err := model.SimulateAll(c.Context, sets, options)
+	bar := newProgress(c, "messages", 100*dedupsim.Plays(len(sets), len(ttls)))
+	options := dedupsim.SimulateOptions{Progress: bar.step}
+	r, err := dedupsim.SimulateAll(c.Context, sets, options)
 	if err == nil && len(ttls) > 1 {
-		r.Slip, err = model.SlipCurve(c.Context, sets[0], ttls, options)
+		r.Slip, err = dedupsim.SlipCurve(c.Context, sets[0], ttls, options)
 	}
 	bar.close()
 	if err != nil {
@@ -113,20 +113,20 @@ func dedupSimulate(c *cli.Context) error {
 
 // claimDurably lets all runs claim in the durable tier if one of them goes on with that
 // alone, unless it was said where they claim: so they differ in the policy only.
-func claimDurably(c *cli.Context, sets []model.SimulateParameters) {
-	needs := func(p model.SimulateParameters) bool { return p.WhenDown == dedup.DurableOnly && p.Hot && p.Durable }
+func claimDurably(c *cli.Context, sets []dedupsim.SimulateParameters) {
+	needs := func(p dedupsim.SimulateParameters) bool { return p.WhenDown == dedup.DurableOnly && p.Hot && p.Durable }
 	if c.IsSet("claims") || !slices.ContainsFunc(sets, needs) {
 		return
 	}
 	for i := range sets {
-		sets[i].Claims = model.ClaimsDurable
+		sets[i].Claims = dedupsim.ClaimsDurable
 	}
 	notes(c)("claims are made in the durable tier in all runs, as durable-only needs; --claims sets where")
 }
 
 // slipTTLs returns the TTLs of sets that differ in nothing else; nil if they do.
-func slipTTLs(sets []model.SimulateParameters) []model.Span {
-	var ttls []model.Span
+func slipTTLs(sets []dedupsim.SimulateParameters) []dedupsim.Span {
+	var ttls []dedupsim.Span
 	for _, s := range sets {
 		if slices.Contains(ttls, s.TTL) {
 			return nil
@@ -139,8 +139,8 @@ func slipTTLs(sets []model.SimulateParameters) []model.Span {
 
 // dedupSets reads the flags: a set of parameters for each combination of listed
 // values.
-func dedupSets(c *cli.Context) ([]model.SimulateParameters, error) {
-	p := model.DefaultSimulation()
+func dedupSets(c *cli.Context) ([]dedupsim.SimulateParameters, error) {
+	p := dedupsim.DefaultSimulation()
 	p.Seed, p.Sliding = c.Uint64("random-seed"), c.Bool("sliding")
 	r := &flagReader{c: c}
 	r.count("messages", &p.Messages)
@@ -152,7 +152,7 @@ func dedupSets(c *cli.Context) ([]model.SimulateParameters, error) {
 		return err
 	})
 	r.read("delay", func(text string) (err error) {
-		p.Delay, err = model.ParseDelay(text)
+		p.Delay, err = dedupsim.ParseDelay(text)
 		return err
 	})
 	r.weights("causes", map[string]*float64{"crash": &p.Causes.Crash, "blip": &p.Causes.Blip, "retry": &p.Causes.Retry})
@@ -200,9 +200,9 @@ func dedupSets(c *cli.Context) ([]model.SimulateParameters, error) {
 }
 
 // combinations returns a set for each combination of the flags that take lists.
-func (r *flagReader) combinations(p model.SimulateParameters) ([]model.SimulateParameters, error) {
-	sets := []model.SimulateParameters{p}
-	vary := func(flag string, set func(p *model.SimulateParameters, value string) error) {
+func (r *flagReader) combinations(p dedupsim.SimulateParameters) ([]dedupsim.SimulateParameters, error) {
+	sets := []dedupsim.SimulateParameters{p}
+	vary := func(flag string, set func(p *dedupsim.SimulateParameters, value string) error) {
 		var values []string
 		r.each(flag, func(part string) error {
 			if slices.Contains(values, part) {
@@ -218,7 +218,7 @@ func (r *flagReader) combinations(p model.SimulateParameters) ([]model.SimulateP
 			r.err = usagef("dedup simulate: the lists have more than %d combinations: give shorter ones", maxDedupRuns)
 			return
 		}
-		var more []model.SimulateParameters
+		var more []dedupsim.SimulateParameters
 		for _, s := range sets {
 			for _, value := range values {
 				s := s
@@ -231,34 +231,34 @@ func (r *flagReader) combinations(p model.SimulateParameters) ([]model.SimulateP
 		}
 		sets = more
 	}
-	span := func(of func(p *model.SimulateParameters) *model.Span) func(*model.SimulateParameters, string) error {
-		return func(p *model.SimulateParameters, value string) (err error) {
+	span := func(of func(p *dedupsim.SimulateParameters) *dedupsim.Span) func(*dedupsim.SimulateParameters, string) error {
+		return func(p *dedupsim.SimulateParameters, value string) (err error) {
 			*of(p), err = parseSpan(value)
 			return err
 		}
 	}
-	word := func(of func(p *model.SimulateParameters) *string) func(*model.SimulateParameters, string) error {
-		return func(p *model.SimulateParameters, value string) error {
+	word := func(of func(p *dedupsim.SimulateParameters) *string) func(*dedupsim.SimulateParameters, string) error {
+		return func(p *dedupsim.SimulateParameters, value string) error {
 			*of(p) = value
 			return nil
 		}
 	}
-	vary("key", word(func(p *model.SimulateParameters) *string { return &p.Key }))
+	vary("key", word(func(p *dedupsim.SimulateParameters) *string { return &p.Key }))
 	vary("tiers", setTiers)
-	vary("claims", word(func(p *model.SimulateParameters) *string { return &p.Claims }))
-	vary("promotion", word(func(p *model.SimulateParameters) *string { return &p.Promotion }))
-	vary("in-progress", word(func(p *model.SimulateParameters) *string { return &p.InProgress }))
-	vary("filter", word(func(p *model.SimulateParameters) *string { return &p.Filter }))
-	vary("when-down", func(p *model.SimulateParameters, value string) (err error) {
+	vary("claims", word(func(p *dedupsim.SimulateParameters) *string { return &p.Claims }))
+	vary("promotion", word(func(p *dedupsim.SimulateParameters) *string { return &p.Promotion }))
+	vary("in-progress", word(func(p *dedupsim.SimulateParameters) *string { return &p.InProgress }))
+	vary("filter", word(func(p *dedupsim.SimulateParameters) *string { return &p.Filter }))
+	vary("when-down", func(p *dedupsim.SimulateParameters, value string) (err error) {
 		p.WhenDown, err = dedup.ParseWhenDown(value)
 		return err
 	})
-	vary("lease", span(func(p *model.SimulateParameters) *model.Span { return &p.Lease }))
-	vary("ttl", span(func(p *model.SimulateParameters) *model.Span { return &p.TTL }))
+	vary("lease", span(func(p *dedupsim.SimulateParameters) *dedupsim.Span { return &p.Lease }))
+	vary("ttl", span(func(p *dedupsim.SimulateParameters) *dedupsim.Span { return &p.TTL }))
 	return sets, r.err
 }
 
-func setTiers(p *model.SimulateParameters, value string) error {
+func setTiers(p *dedupsim.SimulateParameters, value string) error {
 	switch value {
 	case "both":
 		p.Hot, p.Durable = true, true
@@ -275,15 +275,15 @@ func setTiers(p *model.SimulateParameters, value string) error {
 }
 
 // parseOutage reads 10m..20m.
-func parseOutage(text string) (*model.StoreOutage, error) {
+func parseOutage(text string) (*dedupsim.StoreOutage, error) {
 	from, until, ok := strings.Cut(text, "..")
 	if !ok {
 		return nil, fmt.Errorf("want FROM..UNTIL as in 10m..20m")
 	}
-	o := &model.StoreOutage{Tier: "all"}
+	o := &dedupsim.StoreOutage{Tier: "all"}
 	for _, end := range []struct {
 		text string
-		to   *model.Span
+		to   *dedupsim.Span
 	}{{from, &o.From}, {until, &o.Until}} {
 		span, err := parseSpan(end.text)
 		if err != nil {

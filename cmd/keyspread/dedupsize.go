@@ -3,7 +3,7 @@ package main
 import (
 	"errors"
 
-	"github.com/keyspread/keyspread/bench/dedup/model"
+	"github.com/keyspread/keyspread/bench/study/dedupsim"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/figures"
 	"github.com/urfave/cli/v2"
@@ -54,7 +54,7 @@ func dedupSize(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	r, err := model.Size(parameters)
+	r, err := dedupsim.Size(parameters)
 	if err != nil {
 		return usageError{err}
 	}
@@ -65,7 +65,7 @@ func dedupSize(c *cli.Context) error {
 	return writeDedup(c, f, r, reports.DedupSize)
 }
 
-func dedupSizeParameters(c *cli.Context) (p model.SizeParameters, err error) {
+func dedupSizeParameters(c *cli.Context) (p dedupsim.SizeParameters, err error) {
 	r := &flagReader{c: c}
 	r.required("rate", "the new keys a second", "500/s")
 	if !c.IsSet("redelivery") {
@@ -78,7 +78,7 @@ func dedupSizeParameters(c *cli.Context) (p model.SizeParameters, err error) {
 	r.bytes("overhead", &p.OverheadBytes)
 	r.spanAbove0("redelivery", &p.LongestRedelivery)
 	if c.IsSet("margin") { // 0 is a margin, too
-		p.Margin = new(model.Span)
+		p.Margin = new(dedupsim.Span)
 		r.span("margin", p.Margin)
 	}
 	r.spanAbove0("hot-window", &p.HotWindow)

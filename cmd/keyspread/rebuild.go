@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/keyspread/keyspread/bench/rebuild"
+	"github.com/keyspread/keyspread/bench/study/rebuild"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/figures"
 	"github.com/urfave/cli/v2"

@@ -5,8 +5,8 @@ import (
 	"io"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench/deadletter"
-	"github.com/keyspread/keyspread/bench/dedup"
+	"github.com/keyspread/keyspread/bench/consumer/deadletter"
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/urfave/cli/v2"
 )
@@ -28,7 +28,7 @@ schema and its idempotency were checked, and a journal says who decided what, an
   simulate   what does a replay do to the messages, to their order, to live traffic?
              keyspread redrive simulate incident
 
-Consumers write such journals with the package bench/deadletter.`,
+Consumers write such journals with the package bench/consumer/deadletter.`,
 		Subcommands: []*cli.Command{redriveStatesCommand(), redriveVerifyCommand(), redriveLintCommand(), redriveSimulateCommand()},
 		Action:      subcommandMissing,
 	}

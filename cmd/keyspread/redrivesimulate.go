@@ -4,7 +4,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench/deadletter/redrive"
+	"github.com/keyspread/keyspread/bench/study/redrive"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/figures"
 	"github.com/urfave/cli/v2"

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/keyspread/keyspread/bench/deadletter/redrive"
+	"github.com/keyspread/keyspread/bench/study/redrive"
 )
 
 // TestRedriveHelp plays the scenario that the help shows with a tenth of its traffic, and

@@ -38,7 +38,7 @@ Figures are linked from Markdown with paths relative to the document. json holds
 the results as they were saved and can be given to report again. csv takes one
 result. What go test -bench printed is a result, too, and marked as measured:
 
-  go test -run '^$' -bench 'Claim/store=(hot|otter)/n=1e6' -benchtime 2000x ./bench/dedup > bench.txt
+  go test -run '^$' -bench 'Claim/store=(hot|otter)/n=1e6' -benchtime 2000x ./bench/consumer/dedup > bench.txt
   keyspread report bench.txt --compare store=otter --figures figures
 
 bench prints what benchstat compares:

@@ -32,7 +32,7 @@ func TestScripts(t *testing.T) {
 		UpdateScripts:   *update,
 		ContinueOnError: true,
 		Setup: func(env *testscript.Env) error {
-			journal, err := filepath.Abs("../../bench/deadletter/testdata/payments.journal")
+			journal, err := filepath.Abs("../../bench/consumer/deadletter/testdata/payments.journal")
 			env.Setenv("JOURNAL", journal)
 			if err != nil {
 				return err

@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/scenarios"
-	"github.com/keyspread/keyspread/bench/strictyaml"
 	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/figures"
@@ -191,7 +191,7 @@ func openAmong(c *cli.Context, path string, names []string, embedded func(name s
 	}
 	file, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) && !strings.ContainsAny(path, `/\.`) {
-		return nil, "", usagef("no file %q, and no embedded scenario of this name: %s", path, strictyaml.Nearest(path, names))
+		return nil, "", usagef("no file %q, and no embedded scenario of this name: %s", path, config.Nearest(path, names))
 	}
 	if err != nil {
 		return nil, "", err
@@ -280,7 +280,7 @@ func sweepsOf(c *cli.Context) (sweeps []bench.Sweep, err error) {
 // use of the command, unless a file that it names cannot be read, and leaves out the
 // lines of a file whose names are not to be shown.
 func scenarioError(c *cli.Context, err error) error {
-	var all strictyaml.Errors
+	var all config.Errors
 	if all.Add(err); len(all) == 0 {
 		return err
 	}

@@ -5,17 +5,17 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/keyspread/keyspread/bench/dedup/model"
+	"github.com/keyspread/keyspread/bench/study/dedupsim"
 	"github.com/keyspread/keyspread/reports"
 )
 
 // DedupSize returns the figures of a store's size: memory against rate · ttl, and how
 // many claims a second each store was measured to do.
-func DedupSize(r *model.SizeResult) []Named { return append(memory(r), claims(r)...) }
+func DedupSize(r *dedupsim.SizeResult) []Named { return append(memory(r), claims(r)...) }
 
 // memory has a line for each reading of an entry's size and each store whose entries
 // were measured.
-func memory(r *model.SizeResult) []Named {
+func memory(r *dedupsim.SizeResult) []Named {
 	unit, bytes := memoryUnit(float64(r.Readings[len(r.Readings)-1].Bytes))
 	f := Trend{
 		Title:    "memory against rate × ttl",
@@ -56,8 +56,8 @@ func memory(r *model.SizeResult) []Named {
 
 // claims has a row for each store whose claims were timed, one by one and in batches,
 // and one for the rate that they must keep up with.
-func claims(r *model.SizeResult) []Named {
-	f := Dots{Title: "claims by store", Subtitle: "measured: " + model.ClaimsCaveat, XLabel: "claims a second"}
+func claims(r *dedupsim.SizeResult) []Named {
+	f := Dots{Title: "claims by store", Subtitle: "measured: " + dedupsim.ClaimsCaveat, XLabel: "claims a second"}
 	row := func(name string, perSecond float64, note string) {
 		if perSecond >= 1e-12 && perSecond <= largestTrend && len(f.Rows) < MaxDots {
 			f.Rows = append(f.Rows, Dot{Name: name, Value: perSecond, Low: perSecond, High: perSecond, Note: note})
@@ -65,7 +65,7 @@ func claims(r *model.SizeResult) []Named {
 	}
 	for _, s := range r.Stores {
 		row(s.Store, s.ClaimsPerSecond, "")
-		row(fmt.Sprintf("%s, batches of %d", s.Store, model.ClaimBatch), s.BatchClaimsPerSecond, "")
+		row(fmt.Sprintf("%s, batches of %d", s.Store, dedupsim.ClaimBatch), s.BatchClaimsPerSecond, "")
 	}
 	if len(f.Rows) == 0 {
 		return nil
@@ -90,15 +90,15 @@ func memoryUnit(bytes float64) (name string, size float64) {
 
 // DedupSimulation returns the slip curve and what waits because of an outage, as far
 // as a simulation has them.
-func DedupSimulation(r *model.SimulateResult) []Named {
+func DedupSimulation(r *dedupsim.SimulateResult) []Named {
 	return append(slip(r), waiting(r)...)
 }
 
 // waiting returns the deliveries that wait over time, a line for each run in which
 // some do.
-func waiting(r *model.SimulateResult) []Named {
+func waiting(r *dedupsim.SimulateResult) []Named {
 	begin, end := 0.0, 0.0
-	var runs []*model.Run
+	var runs []*dedupsim.Run
 	for _, run := range r.Runs {
 		if run.Outage == nil || len(run.Outage.Waiting) < 2 || run.Outage.Backlog == 0 || len(runs) == trendLimit {
 			continue
@@ -132,7 +132,7 @@ func waiting(r *model.SimulateResult) []Named {
 }
 
 // slip returns the share that slips through by TTL.
-func slip(r *model.SimulateResult) []Named {
+func slip(r *dedupsim.SimulateResult) []Named {
 	if len(r.Slip) == 0 {
 		return nil
 	}

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/keyspread/keyspread/bench/dedup/model"
+	"github.com/keyspread/keyspread/bench/study/dedupsim"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/figures"
 )
@@ -124,8 +124,8 @@ func TestBenchmarkFigures(t *testing.T) {
 
 // TestDedupFigures asserts the points of memory and of the slip curve.
 func TestDedupFigures(t *testing.T) {
-	hour := model.Span(3600e9)
-	size, err := model.Size(model.SizeParameters{Rate: 500, TTL: 24 * hour, EntryBytes: 150, MemoryBytes: 4e9})
+	hour := dedupsim.Span(3600e9)
+	size, err := dedupsim.Size(dedupsim.SizeParameters{Rate: 500, TTL: 24 * hour, EntryBytes: 150, MemoryBytes: 4e9})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -164,7 +164,7 @@ func TestDedupFigures(t *testing.T) {
 		}
 	}
 
-	r := &model.SimulateResult{Slip: []model.SlipPoint{
+	r := &dedupsim.SimulateResult{Slip: []dedupsim.SlipPoint{
 		{TTL: 24 * hour, Redeliveries: 200, Slipped: 0}, {TTL: 6 * hour, Redeliveries: 200, Slipped: 150, Share: 0.75, Expected: 0.7, WithDurable: 2},
 	}}
 	slip := figures.DedupSimulation(r)[0].Figure.(figures.Trend)
@@ -176,7 +176,7 @@ func TestDedupFigures(t *testing.T) {
 			t.Errorf("line %s: %v", slip.Lines[i].Name, p)
 		}
 	}
-	if list := figures.DedupSimulation(&model.SimulateResult{}); list != nil {
+	if list := figures.DedupSimulation(&dedupsim.SimulateResult{}); list != nil {
 		t.Errorf("%v of nothing", list)
 	}
 }

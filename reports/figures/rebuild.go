@@ -3,7 +3,7 @@ package figures
 import (
 	"fmt"
 
-	"github.com/keyspread/keyspread/bench/rebuild"
+	"github.com/keyspread/keyspread/bench/study/rebuild"
 	"github.com/keyspread/keyspread/reports"
 )
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/keyspread/keyspread/bench/deadletter/redrive"
+	"github.com/keyspread/keyspread/bench/study/redrive"
 )
 
 // Redrive returns what to watch of a dead-letter queue over time, success against what was

@@ -1,0 +1,32 @@
+package config
+
+import (
+	"errors"
+	"strings"
+	"testing"
+)
+
+// TestDepth nests as deep as is allowed and one deeper; 50,000 deep must be refused
+// before the parser, whose memory grows with the square of it, sees them.
+func TestDepth(t *testing.T) {
+	brackets := func(n int) string { return "a: " + strings.Repeat("[", n) + strings.Repeat("]", n) + "\n" }
+	braces := func(n int) string { return "a: " + strings.Repeat("{b: ", n) + "1" + strings.Repeat("}", n) + "\n" }
+	dashes := func(n int) string { return "a:\n  " + strings.Repeat("- ", n) + "x\n" }
+	for _, row := range []struct {
+		text string
+		deep bool
+	}{
+		{brackets(maxDepth), false}, {brackets(maxDepth + 1), true}, {brackets(50_000), true},
+		{braces(maxDepth), false}, {braces(maxDepth + 1), true}, {braces(50_000), true},
+		{dashes(maxDepth), false}, {dashes(50_000), true},
+	} {
+		_, err := Parse(strings.NewReader(row.text), "deep.yaml")
+		var wrong *Error
+		if deep := errors.As(err, &wrong) && strings.Contains(wrong.Problem, "nested more than"); deep != row.deep {
+			t.Errorf("%.20s…, %d bytes: %v", row.text, len(row.text), err)
+		}
+		if row.deep && wrong != nil && (wrong.Line == 0 || wrong.Column == 0 || wrong.Fix == "") {
+			t.Errorf("%.20s…: no place or no fix in %v", row.text, wrong)
+		}
+	}
+}

@@ -1,0 +1,304 @@
+package deadletter_test
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/keyspread/keyspread/bench/consumer/deadletter"
+)
+
+// written returns a journal with steps of one and of several lines, and the queue after
+// each, by how many bytes the journal had then.
+func written(t testing.TB) (text []byte, after map[int][]deadletter.Record) {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "journal")
+	queue, err := deadletter.Open(path, deadletter.SchemaFirst)
+	if err != nil {
+		t.Fatal(err)
+	}
+	after = map[int][]deadletter.Record{}
+	note := func() {
+		if text, err = os.ReadFile(path); err != nil {
+			t.Fatal(err)
+		}
+		after[len(text)] = slices.Collect(queue.All())
+	}
+	note()
+	for _, e := range []deadletter.Entry{
+		step("a", deadletter.Start, deadletter.Quarantined, deadletter.SchemaFirst),
+		step("b \xe2\x80\xa8<\"\\n", deadletter.Start, deadletter.Quarantined, deadletter.SchemaFirst),
+	} {
+		e.Failure.Error = "not UTF-8: \xff" + strings.Repeat("é", 10)
+		move(t, queue, e)
+		note()
+	}
+	if err := queue.Approve([]string{"a", "b \xe2\x80\xa8<\"\\n"}, "on-call", "fixed", 7); err != nil {
+		t.Fatal(err)
+	}
+	note()
+	move(t, queue, step("a", deadletter.SchemaCheck, deadletter.Archived, deadletter.SchemaFirst))
+	note()
+	if err := queue.Close(); err != nil {
+		t.Fatal(err)
+	}
+	return text, after
+}
+
+// TestTornJournal cuts a journal off after every byte: what is left are the steps that
+// were complete, and the next one follows them.
+func TestTornJournal(t *testing.T) {
+	text, after := written(t)
+	whole := 0
+	for size := range len(text) + 1 {
+		if _, ok := after[size]; ok {
+			whole = size
+		}
+		queue, tail, err := deadletter.Read(bytes.NewReader(text[:size]), "torn")
+		if err != nil || tail.Bytes != int64(whole) || tail.Torn != int64(size-whole) {
+			t.Fatalf("after %d bytes: %+v, %v", size, tail, err)
+		}
+		if queue != nil && !slices.Equal(slices.Collect(queue.All()), after[whole]) {
+			t.Fatalf("after %d bytes: %+v\nwant %+v", size, slices.Collect(queue.All()), after[whole])
+		}
+		if size%97 == 0 || size-whole < 2 {
+			continueTorn(t, text[:size], after[whole])
+		}
+	}
+}
+
+// continueTorn opens a torn journal and takes one more step.
+func continueTorn(t *testing.T, text []byte, want []deadletter.Record) {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "torn")
+	if err := os.WriteFile(path, text, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	queue, err := deadletter.Open(path, deadletter.SchemaFirst)
+	if err != nil {
+		t.Fatalf("after %d bytes: %v", len(text), err)
+	}
+	if got := slices.Collect(queue.All()); !slices.Equal(got, want) {
+		t.Fatalf("after %d bytes: %+v\nwant %+v", len(text), got, want)
+	}
+	move(t, queue, step("next", deadletter.Start, deadletter.Quarantined, deadletter.SchemaFirst))
+	if err := queue.Close(); err != nil {
+		t.Fatal(err)
+	}
+	again, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, tail, err := deadletter.Read(bytes.NewReader(again), path); err != nil || tail.Torn != 0 || tail.Bytes != int64(len(again)) {
+		t.Fatalf("after %d bytes and one more step: %+v, %v", len(text), tail, err)
+	}
+}
+
+// TestChangedJournal changes every byte of a journal: the error names its line.
+func TestChangedJournal(t *testing.T) {
+	text, _ := written(t)
+	for at := range len(text) - 1 { // without the last line end the line is torn
+		changed := slices.Clone(text)
+		changed[at] ^= 1
+		_, _, err := deadletter.Read(bytes.NewReader(changed), "orders.journal")
+		var wrong *deadletter.JournalError
+		line := 1 + bytes.Count(text[:at], []byte("\n"))
+		if !errors.As(err, &wrong) || wrong.Line != line || line > 1 && !errors.Is(err, deadletter.ErrChain) {
+			t.Fatalf("byte %d changed in line %d: %v", at, line, err)
+		}
+	}
+}
+
+// TestMissingLines drops and swaps lines.
+func TestMissingLines(t *testing.T) {
+	text, _ := written(t)
+	lines := bytes.SplitAfter(text, []byte("\n"))
+	for at := range len(lines) - 2 { // nothing follows the last one that could tell
+		without := slices.Delete(slices.Clone(lines), at, at+1)
+		swapped := slices.Clone(lines)
+		swapped[at], swapped[at+1] = swapped[at+1], swapped[at]
+		for _, changed := range [][][]byte{without, swapped} {
+			_, _, err := deadletter.Read(bytes.NewReader(bytes.Join(changed, nil)), "orders.journal")
+			if wrong := (*deadletter.JournalError)(nil); !errors.As(err, &wrong) || wrong.Line != at+1 {
+				t.Errorf("line %d: %v", at+1, err)
+			}
+		}
+	}
+}
+
+// TestSecondWriter opens a journal twice, and writes to it behind the queue's back.
+func TestSecondWriter(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "journal")
+	queue, err := deadletter.Open(path, deadletter.SchemaFirst)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer queue.Close()
+	if _, err := deadletter.Open(path, deadletter.SchemaFirst); err == nil {
+		t.Error("a journal was opened twice")
+	}
+	if err := os.WriteFile(path, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for range 2 {
+		if err := queue.Move(step("a", deadletter.Start, deadletter.Quarantined, deadletter.SchemaFirst)); err == nil {
+			t.Error("a step was written to a changed file")
+		}
+	}
+	if len(slices.Collect(queue.All())) != 0 {
+		t.Error("a step that was not written counts")
+	}
+	if err := queue.Close(); err != nil {
+		t.Error(err)
+	}
+	if err := queue.Move(step("a", deadletter.Start, deadletter.Quarantined, deadletter.SchemaFirst)); !errors.Is(err, os.ErrClosed) {
+		t.Errorf("a step on a closed queue: %v", err)
+	}
+}
+
+// TestOrderOfAJournal opens a journal with the other order of checks.
+func TestOrderOfAJournal(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "journal")
+	for i, order := range []deadletter.Order{deadletter.SchemaFirst, deadletter.IdempotencyFirst, deadletter.SchemaFirst, 0} {
+		queue, err := deadletter.Open(path, order)
+		if (err == nil) != (i%2 == 0) {
+			t.Errorf("%s: %v", order, err)
+		}
+		if err == nil {
+			queue.Close()
+		}
+	}
+}
+
+// rechain gives lines their chain anew, as the format is described.
+func rechain(bodies [][]byte) []byte {
+	var text, chain []byte
+	for _, body := range bodies {
+		sum := sha256.Sum256(append(slices.Clone(chain), body...))
+		chain = sum[:]
+		text = append(append(append(text, body...), `,"chain":"`...), hex.EncodeToString(chain)...)
+		text = append(text, "\"}\n"...)
+	}
+	return text
+}
+
+// bodies are the lines of a journal up to their chain.
+func bodies(text []byte) (list [][]byte) {
+	for line := range bytes.Lines(text) {
+		list = append(list, line[:bytes.LastIndex(line, []byte(`,"chain":`))])
+	}
+	return list
+}
+
+// TestChainAsDescribed makes the chain of a journal by other means.
+func TestChainAsDescribed(t *testing.T) {
+	text, _ := written(t)
+	if again := rechain(bodies(text)); !bytes.Equal(text, again) {
+		t.Errorf("%s\nwant %s", text, again)
+	}
+}
+
+// FuzzRead reads what may be a journal, as it is and with a chain that is right: whatever
+// is accepted has no replay without its checks.
+func FuzzRead(f *testing.F) {
+	text, _ := written(f)
+	f.Add(text)
+	f.Add(text[:len(text)-10])
+	f.Add(bytes.Join(bodies(text), []byte("\n")))
+	f.Add([]byte("{\"schema\":\"keyspread/journal/v1\",\"order\":\"idempotency-first\"\n{}"))
+	f.Fuzz(func(t *testing.T, text []byte) {
+		for _, text := range [][]byte{text, rechain(bytes.Split(text, []byte("\n")))} {
+			queue, tail, err := deadletter.Read(bytes.NewReader(text), "fuzz")
+			if err != nil {
+				continue
+			}
+			if tail.Bytes+tail.Torn != int64(len(text)) {
+				t.Errorf("%+v of %d bytes", tail, len(text))
+			}
+			if queue == nil {
+				continue
+			}
+			for r := range queue.All() {
+				if r.State == deadletter.Replayed && (!r.Passed(deadletter.SchemaCheck) || !r.Passed(deadletter.IdempotencyCheck)) {
+					t.Errorf("%+v was replayed unchecked", r)
+				}
+			}
+		}
+	})
+}
+
+// TestLongTexts moves a record with the longest texts that there are, and longer ones.
+func TestLongTexts(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "journal")
+	queue, err := deadletter.Open(path, deadletter.SchemaFirst)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer queue.Close()
+	id := strings.Repeat("\x01", 2<<10)
+	long := strings.Repeat("\x01", 1<<20)
+	move(t, queue, step("parent", deadletter.Start, deadletter.Quarantined, deadletter.SchemaFirst))
+	move(t, queue, deadletter.Entry{
+		ID: id, To: deadletter.Quarantined, Actor: long, Reason: long, Note: long,
+		Failure: &deadletter.Failure{Class: deadletter.Class(long), Service: long, Error: long, Message: id},
+	})
+	if err := queue.Move(step(id+"a", deadletter.Start, deadletter.Quarantined, deadletter.SchemaFirst)); err == nil {
+		t.Error("an ID that is too long was taken")
+	}
+	if err := queue.Move(step("\xff", deadletter.Start, deadletter.Quarantined, deadletter.SchemaFirst)); err == nil {
+		t.Error("an ID that is not UTF-8 was taken")
+	}
+	text, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	again, _, err := deadletter.Read(bytes.NewReader(text), path)
+	if err != nil || !slices.Equal(slices.Collect(again.All()), slices.Collect(queue.All())) {
+		t.Errorf("read again: %v", err)
+	}
+}
+
+// TestOtherFile opens what is no journal: it stays as it is.
+func TestOtherFile(t *testing.T) {
+	for _, text := range []string{"key", "key,count\n", "{\"schema\":\"keyspread/journal/v1\",\"order\":\"schema-first\"}\n", "{\"schema\":\"keyspread/spread/v1\""} {
+		path := filepath.Join(t.TempDir(), "other")
+		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := deadletter.Open(path, deadletter.SchemaFirst); err == nil {
+			t.Errorf("%q was opened", text)
+		}
+		if after, err := os.ReadFile(path); err != nil || string(after) != text {
+			t.Errorf("%q became %q, %v", text, after, err)
+		}
+	}
+}
+
+// TestEmptyAudit: a list without anything is a list in JSON, too.
+func TestEmptyAudit(t *testing.T) {
+	text, _ := written(t)
+	header, _, _ := bytes.Cut(text, []byte("\n"))
+	audit, err := deadletter.ReadAudit(bytes.NewReader(append(header, '\n')), "new.journal")
+	if err != nil || audit.Lines != 1 || audit.Counts == nil || len(audit.Counts) != 0 {
+		t.Errorf("%+v, %v", audit, err)
+	}
+}
+
+// TestConvertedJournal: who opened it in an editor learns what happened.
+func TestConvertedJournal(t *testing.T) {
+	text, _ := written(t)
+	converted := bytes.ReplaceAll(text, []byte("\n"), []byte("\r\n"))
+	_, _, err := deadletter.Read(bytes.NewReader(converted), "journal")
+	if wrong := (*deadletter.JournalError)(nil); !errors.As(err, &wrong) || wrong.Line != 1 || !strings.Contains(err.Error(), "CR LF") {
+		t.Errorf("error %v", err)
+	}
+	if _, _, err := deadletter.Read(strings.NewReader("something else\r\n"), "text"); err == nil || strings.Contains(err.Error(), "CR LF") {
+		t.Errorf("error %v", err)
+	}
+}

@@ -1,0 +1,163 @@
+package deadletter_test
+
+import (
+	"errors"
+	"slices"
+	"testing"
+
+	"github.com/keyspread/keyspread/bench/consumer/deadletter"
+)
+
+// outage is a policy as it should be: of what was quarantined from 50 to 150.
+func outage() deadletter.Policy {
+	return deadletter.Policy{
+		Name: "payments-down", ApprovedBy: "on-call",
+		Service: "payments", Class: deadletter.DependencyDown, From: 50, To: 150, Max: 3,
+	}
+}
+
+// TestNarrowPolicy: D14, each limit is required, and D21, age alone is refused.
+func TestNarrowPolicy(t *testing.T) {
+	narrow := outage()
+	if err := narrow.Validate(); err != nil {
+		t.Fatal(err)
+	}
+	for field, spoil := range map[string]func(p *deadletter.Policy){
+		"name":       func(p *deadletter.Policy) { p.Name = "" },
+		"approvedBy": func(p *deadletter.Policy) { p.ApprovedBy = "" },
+		"service":    func(p *deadletter.Policy) { p.Service = "" },
+		"class":      func(p *deadletter.Policy) { p.Class = "" },
+		"from":       func(p *deadletter.Policy) { p.From = 0 },
+		"to":         func(p *deadletter.Policy) { p.To = 49 },
+		"max":        func(p *deadletter.Policy) { p.Max = 0 },
+		"olderThan":  func(p *deadletter.Policy) { p.OlderThan = 10 },
+	} {
+		p := outage()
+		spoil(&p)
+		var wrong *deadletter.PolicyError
+		if err := p.Validate(); !errors.As(err, &wrong) || wrong.Field != field || !errors.Is(err, deadletter.ErrBroad) {
+			t.Errorf("%s: %v", field, err)
+		}
+		if _, err := newQueue(t, deadletter.SchemaFirst).ApproveBy(&p, 200); !errors.Is(err, deadletter.ErrBroad) {
+			t.Errorf("%s: approved: %v", field, err)
+		}
+	}
+	broad := deadletter.Policy{Name: "old", ApprovedBy: "on-call", OlderThan: 10}
+	if err := broad.Validate(); !errors.Is(err, deadletter.ErrBroad) {
+		t.Errorf("age alone: %v", err)
+	}
+	if broad.Unsafe = true; broad.Validate() != nil {
+		t.Error(broad.Validate())
+	}
+}
+
+// TestLintNames: a policy with a misspelled name takes nothing, and is told why.
+func TestLintNames(t *testing.T) {
+	queue := newQueue(t, deadletter.SchemaFirst)
+	move(t, queue, deadletter.Arrival("first", 60, "consumer", deadletter.Failure{Class: deadletter.DependencyDown, Service: "payments"}))
+	right, wrong := outage(), outage()
+	wrong.Service, wrong.Class = "payment", "dependancy-down"
+	lint := deadletter.LintPolicies([]*deadletter.Policy{&right, &wrong}, queue, "journal", 200)
+	if warnings := lint.Policies[0].Warnings; len(warnings) > 0 {
+		t.Errorf("warnings %q", warnings)
+	}
+	want := []string{`no record has service "payment"; there are payments`, `no record has class "dependancy-down"; there are dependency-down`}
+	if got := lint.Policies[1].Warnings; !slices.Equal(got, want) {
+		t.Errorf("warnings %q, want %q", got, want)
+	}
+}
+
+// TestSelection: a policy takes what it speaks of, not more than it was approved for, and
+// nothing that comes later.
+func TestSelection(t *testing.T) {
+	queue := newQueue(t, deadletter.SchemaFirst)
+	arrive := func(id string, at deadletter.Time, service string, class deadletter.Class) {
+		move(t, queue, deadletter.Arrival(id, at, "consumer", deadletter.Failure{Class: class, Service: service}))
+	}
+	arrive("early", 49, "payments", deadletter.DependencyDown)
+	arrive("first", 50, "payments", deadletter.DependencyDown)
+	arrive("other service", 60, "mail", deadletter.DependencyDown)
+	arrive("other class", 60, "payments", deadletter.Defect)
+	arrive("last", 150, "payments", deadletter.DependencyDown)
+	arrive("late", 151, "payments", deadletter.DependencyDown)
+	policy := outage()
+	want := []string{"first", "last"}
+	if got, err := queue.ApproveBy(&policy, 200); err != nil || !slices.Equal(got, want) {
+		t.Fatalf("%v, %v, want %v", got, err, want)
+	}
+	for r := range queue.All() {
+		if state := r.State; (state == deadletter.SchemaCheck) != slices.Contains(want, r.ID) {
+			t.Errorf("%s is %s", r.ID, state)
+		}
+	}
+	if r, _ := queue.Get("first"); r.ApprovedBy != "policy payments-down of on-call" {
+		t.Errorf("approved by %q", r.ApprovedBy)
+	}
+
+	// Its maximum counts what it approved before.
+	arrive("third", 70, "payments", deadletter.DependencyDown)
+	arrive("fourth", 70, "payments", deadletter.DependencyDown)
+	if got, err := queue.ApproveBy(&policy, 200); !errors.Is(err, deadletter.ErrBroad) || len(got) != 0 {
+		t.Errorf("beyond its maximum: %v, %v", got, err)
+	}
+	broad := deadletter.Policy{Name: "old", ApprovedBy: "on-call", OlderThan: 100, Unsafe: true}
+	if got, err := queue.Select(&broad, 161); err != nil || !slices.Equal(got, []string{"early", "other service", "other class"}) {
+		t.Errorf("older than 100 at 161: %v, %v", got, err)
+	}
+
+	// A queue of years has many that are decided, and no policy looks at them again.
+	if got := queue.Undecided(); got != 6 {
+		t.Errorf("policies look at %d records, want 6 of 8", got)
+	}
+}
+
+// TestFrozenSelection: what was chosen is approved as a whole, or not at all.
+func TestFrozenSelection(t *testing.T) {
+	queue := newQueue(t, deadletter.SchemaFirst)
+	for _, id := range []string{"a", "b", "c"} {
+		reach(t, queue, id, deadletter.Quarantined)
+	}
+	chosen := []string{"a", "b"}
+	move(t, queue, step("b", deadletter.Quarantined, deadletter.Archived, deadletter.SchemaFirst)) // by somebody else
+	if err := queue.Approve(chosen, "on-call", "fixed", 9); !errors.Is(err, deadletter.ErrMoved) {
+		t.Errorf("%v, want %v", err, deadletter.ErrMoved)
+	}
+	for r := range queue.All() {
+		if r.ApprovedBy != "" {
+			t.Errorf("%s was approved", r.ID)
+		}
+	}
+	if err := queue.Approve([]string{"a", "z"}, "on-call", "fixed", 9); !errors.Is(err, deadletter.ErrUnknown) {
+		t.Errorf("%v, want %v", err, deadletter.ErrUnknown)
+	}
+}
+
+// TestRetention: D13, what is past its retention is archived, unless it was approved.
+func TestRetention(t *testing.T) {
+	queue := newQueue(t, deadletter.SchemaFirst)
+	for id, state := range map[string]deadletter.State{"a": deadletter.Quarantined, "b": deadletter.UnderReview, "c": deadletter.SchemaCheck} {
+		reach(t, queue, id, state)
+	}
+	for _, row := range []struct {
+		now  deadletter.Time
+		want int
+	}{{105, 0}, {106, 2}, {107, 0}} { // they arrived at 5
+		if got, err := queue.Expire(100, row.now); got != row.want || err != nil {
+			t.Errorf("at %d: %d, %v, want %d", row.now, got, err, row.want)
+		}
+	}
+	if r, _ := queue.Get("a"); r.State != deadletter.Archived || r.Disposition != deadletter.PastRetention || r.Reason == "" {
+		t.Errorf("%+v", r)
+	}
+}
+
+// TestClassifier: D12, an error has the class of the first rule that it is, or wraps.
+func TestClassifier(t *testing.T) {
+	classes := deadletter.Classifier{{Err: errProvider, Class: deadletter.DependencyDown}}
+	if got := classes.Classify(errors.Join(errors.New("charge"), errProvider)); got != deadletter.DependencyDown {
+		t.Errorf("%s", got)
+	}
+	if got := classes.Classify(errors.New("charge")); got != deadletter.Unclassified {
+		t.Errorf("%s", got)
+	}
+}

@@ -1,0 +1,249 @@
+package deadletter
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+)
+
+// A Message is what the dead-letter topic has of a record.
+type Message struct {
+	Key     dedup.Key // of its effect, as the consumer makes it
+	Version int       // of its schema, from 1
+	Payload []byte
+}
+
+// A Replayer takes approved records through both checks to their final state. No record
+// gets past it without them, whoever approved it.
+//
+// It claims with the very store of the normal consumer. That nothing was applied is true
+// only for as long as the claim lasts: a delayed retry may land between a look and the
+// replay.
+type Replayer struct {
+	queue *Queue
+	store dedup.Store
+	guard *dedup.Guard
+	o     ReplayerOptions
+
+	mu   sync.Mutex
+	busy map[string]bool // records that are being replayed
+}
+
+// ReplayerOptions say how a [Replayer] works. Those without a default are required.
+type ReplayerOptions struct {
+	Actor      string      // who the journal names
+	Schemas    *Schemas    // of the messages
+	Clock      func() Time // of the store: [dedup.Now] in programs
+	Classifier Classifier  // of failed replays; without one they are [Unclassified]
+
+	// RepeatsAreSafe declares that the effect is idempotent, however late it is repeated. No record is
+	// then archived as [Unsafe]. Do not set it if the receiver's idempotency keys expire.
+	RepeatsAreSafe bool
+}
+
+// NewReplayer returns a replayer. The store is the one that the consumer claims with.
+func NewReplayer(queue *Queue, store dedup.Store, o ReplayerOptions) (*Replayer, error) {
+	switch {
+	case queue == nil:
+		return nil, errors.New("replayer: no queue")
+	case o.Actor == "":
+		return nil, errors.New("replayer: no actor: say who the journal names")
+	case o.Schemas == nil || len(o.Schemas.Versions) == 0:
+		return nil, errors.New("replayer: no schema: give its versions, at least one")
+	}
+	guard, err := dedup.NewGuard(store, dedup.FailClosed, o.Clock)
+	if err != nil {
+		return nil, fmt.Errorf("replayer: %w", err)
+	}
+	if guard.Transactional() {
+		return nil, errors.New("replayer: a rollback would undo journaled replays: pass the store without InTx")
+	}
+	return &Replayer{queue: queue, store: store, guard: guard, o: o, busy: map[string]bool{}}, nil
+}
+
+var (
+	// ErrNotApproved: the record waits for somebody to decide.
+	ErrNotApproved = errors.New("nobody approved the record for replay")
+	// ErrBusy means that the dedup key is claimed, or that another call is working on the record. The check
+	// that finds an expired claim also holds the key for one lease. Try again when the lease has ended.
+	ErrBusy = errors.New("the record cannot be processed yet")
+	// ErrUnsafe means that the record was archived as [Unsafe] and needs a person's decision.
+	ErrUnsafe = errors.New("the replay is unsafe and needs a person's decision")
+	// ErrIncompatible means that the record was archived as [Incompatible].
+	ErrIncompatible = errors.New("the message is incompatible with the current schema")
+)
+
+// A Handler is how the consumer handles a message, see [dedup.Effect].
+type Handler func(ctx context.Context, payload []byte, token dedup.Token) (result []byte, err error)
+
+// Replay handles a message again, under its claim, unless a check says no. If the handler
+// fails the message has bounced: the record is final, and a new one, which names it as its
+// parent, waits for the next fix.
+//
+// A nil error means that the effect was applied, now or earlier. An error without a disposition leaves
+// the record unfinished: try again. With a disposition the error is [ErrUnsafe], [ErrIncompatible], the
+// handler's error, or a failure to record the applied effect.
+func (p *Replayer) Replay(ctx context.Context, id string, m Message, handle Handler) (Disposition, error) {
+	return p.replay(ctx, id, m, nil, p.handling(ctx, m.Key, handle))
+}
+
+func (p *Replayer) handling(ctx context.Context, key dedup.Key, handle Handler) func(*finish) outcome {
+	return func(f *finish) outcome {
+		var found outcome
+		found.verdict, found.err = p.claim(ctx, key, f, func(ctx context.Context, token dedup.Token) ([]byte, error) {
+			f.free += fmt.Sprintf(", claimed with token %d", token)
+			result, err := handle(ctx, f.fit.Payload, token)
+			if err != nil && ctx.Err() == nil {
+				found.bounced = err
+			}
+			return result, err
+		})
+		return found
+	}
+}
+
+// A Sender produces a message to its original topic.
+type Sender func(ctx context.Context, payload []byte) error
+
+// Resend sends a message to its topic again, unless a check says no. The consumer there
+// claims it, so the claim of the check is given back before. If it fails there it comes
+// back as a record whose [Failure] names this one as its parent. Errors are as those of
+// Replay, except that a nil error means that the message was sent or already applied.
+//
+// The check does not cover the time until the copy is consumed. A consumer that must not repeat the effect
+// has to call [dedup.Guard.DoAtMostOnce] with the origin of the first message.
+func (p *Replayer) Resend(ctx context.Context, id string, m Message, send Sender) (Disposition, error) {
+	return p.replay(ctx, id, m, nil, func(f *finish) outcome {
+		verdict, err := p.claim(ctx, m.Key, f, func(context.Context, dedup.Token) ([]byte, error) { return nil, errFree })
+		if errors.Is(err, errFree) {
+			if err = send(ctx, f.fit.Payload); err == nil {
+				verdict = dedup.Applied
+			}
+		}
+		return outcome{verdict: verdict, err: err}
+	})
+}
+
+// What a claim ends with that is not used for an effect.
+var (
+	errUnfit = errors.New("the schema check has not passed")
+	errFree  = errors.New("the key is free")
+)
+
+// claim is the idempotency check, and what is done under its claim if both checks pass.
+func (p *Replayer) claim(ctx context.Context, key dedup.Key, f *finish, effect dedup.Effect) (dedup.Verdict, error) {
+	apply := func(ctx context.Context, token dedup.Token) ([]byte, error) {
+		if !f.fit.Fits {
+			return nil, errUnfit
+		}
+		if err := f.reopen(); err != nil {
+			return nil, err
+		}
+		return effect(ctx, token)
+	}
+	switch {
+	case f.decision != nil:
+		f.reason = f.decision.By + " confirmed that the effect was not applied"
+	case p.o.RepeatsAreSafe:
+		f.reason = "the effect is declared idempotent"
+	default:
+		f.reason, f.free = "both checks passed", "not applied yet"
+		return p.atMostOnce(ctx, key, f.record, apply)
+	}
+	f.free = f.reason
+	verdict, _, err := p.guard.Do(ctx, key, apply)
+	return verdict, err
+}
+
+// An outcome is what the idempotency check, and what followed under its claim, came to.
+type outcome struct {
+	verdict dedup.Verdict
+	bounced error // why the handler failed
+	err     error
+}
+
+// replay checks and applies, and writes all steps of the record at once.
+func (p *Replayer) replay(
+	ctx context.Context, id string, m Message, d *Decision, apply func(*finish) outcome,
+) (Disposition, error) {
+	if err := p.begin(id); err != nil {
+		return 0, err
+	}
+	defer p.end(id)
+	r, err := p.eligible(id, d)
+	if err != nil {
+		return 0, err
+	}
+	f := finish{replayer: p, record: &r, decision: d, fit: p.o.Schemas.Check(m.Version, m.Payload)}
+	if !f.fit.Fits && p.queue.order == SchemaFirst {
+		return f.incompatible()
+	}
+	found := apply(&f)
+	switch {
+	case errors.Is(found.err, errUnfit):
+		return f.incompatible()
+	case found.verdict == dedup.Skipped:
+		return f.alreadyDone()
+	case found.bounced != nil:
+		return f.bounced(found.bounced)
+	case errors.Is(found.err, dedup.ErrUnknownOutcome):
+		return f.unsafe(found.err.Error())
+	case found.verdict == dedup.Wait:
+		return 0, p.unfinished(ctx, id, m.Key, found.err)
+	}
+	return f.replayed(found.err)
+}
+
+// eligible returns the record if it is approved or, given a decision, if it is unsafe.
+func (p *Replayer) eligible(id string, d *Decision) (Record, error) {
+	r, ok := p.queue.Get(id)
+	switch {
+	case !ok:
+		return r, fmt.Errorf("record %q: %w", id, ErrUnknown)
+	case d != nil:
+		if r.Disposition != Unsafe {
+			return r, fmt.Errorf("record %q: %w: it is not archived as unsafe", id, ErrMoved)
+		}
+		if d.By == "" || d.Reason == "" {
+			return r, fmt.Errorf("record %q: %w: set By and Reason of the decision", id, ErrEvidence)
+		}
+	case r.State.Final():
+		return r, fmt.Errorf("record %q: %w: it is %s", id, ErrMoved, r.State)
+	case r.State != SchemaCheck && r.State != IdempotencyCheck:
+		return r, fmt.Errorf("record %q is %s: %w", id, r.State, ErrNotApproved)
+	}
+	return r, nil
+}
+
+// unfinished describes an error of the guard after which the call can be repeated.
+func (p *Replayer) unfinished(ctx context.Context, id string, key dedup.Key, err error) error {
+	if !errors.Is(err, dedup.ErrInProgress) {
+		return fmt.Errorf("record %q: %w", id, err)
+	}
+	now, wait := p.o.Clock(), "when the lease has ended"
+	if held, ok, err := p.store.Peek(ctx, key, now); err == nil && ok && held.Outcome == dedup.InProgress {
+		wait = fmt.Sprint("in ", time.Duration(held.Expires-now).Truncate(time.Second)+time.Second)
+	}
+	return fmt.Errorf("record %q: %w: the last attempt or idempotency check still has a lease on its dedup key: "+
+		"try again %s", id, ErrBusy, wait)
+}
+
+func (p *Replayer) begin(id string) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.busy[id] {
+		return fmt.Errorf("record %q: %w: another call is working on it", id, ErrBusy)
+	}
+	p.busy[id] = true
+	return nil
+}
+
+func (p *Replayer) end(id string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	delete(p.busy, id)
+}

@@ -1,0 +1,78 @@
+package deadletter
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+)
+
+// atMostOnce adds one condition to those of the guard: the retention at the time of the failure must also
+// cover the message. It may have been shorter than the current retention.
+func (p *Replayer) atMostOnce(ctx context.Context, key dedup.Key, r *Record, e dedup.Effect) (dedup.Verdict, error) {
+	origin, retention := min(r.Failure.Origin, r.Quarantined), r.Failure.Retention
+	verdict, _, err := p.guard.DoAtMostOnce(ctx, key, origin, func(ctx context.Context, t dedup.Token) ([]byte, error) {
+		var why string
+		switch age := time.Duration(p.o.Clock() - origin); {
+		case retention <= 0:
+			why = "the consumer fails open or did not set Failure.Retention"
+		case retention != dedup.Forever && origin <= 0:
+			why = "the consumer did not set Failure.Origin"
+		case age > retention:
+			why = fmt.Sprintf("the message is %s old and dedup entries were kept for %s", age, retention)
+		default:
+			return e(ctx, t)
+		}
+		return nil, fmt.Errorf("%w: %s", dedup.ErrUnknownOutcome, why)
+	})
+	return verdict, err
+}
+
+// A Decision is a person's finding about an [Unsafe] record. Both fields are required and are journaled.
+// The finding must be newer than the last attempt for the dedup key, including attempts for other records.
+type Decision struct {
+	By     string // the person
+	Reason string // the evidence, such as "the provider lists no charge for p-17"
+}
+
+// ReplayUnsafe replays an [Unsafe] record after a person has confirmed that its effect was not applied.
+// The schema check still applies, and a completion in the store still gives [AlreadyDone].
+// An unsafe record cannot be resent, because the consumer would not know the decision.
+//
+// The decision is journaled before the handler runs and covers only this call. After a crash or a bounce,
+// [Replayer.Replay] checks the record again. After [ErrBusy] the record is still unsafe; wait for the lease
+// to end and confirm again. Errors are those of Replay, [ErrEvidence] if the decision is incomplete, and
+// [ErrMoved] if the record is not unsafe.
+func (p *Replayer) ReplayUnsafe(ctx context.Context, id string, d Decision, m Message, h Handler) (Disposition, error) {
+	return p.replay(ctx, id, m, &d, p.handling(ctx, m.Key, h))
+}
+
+// ConfirmApplied changes an [Unsafe] record to [AlreadyDone] after a person has confirmed that its effect
+// was applied. It first stores a completion with an empty result, so consumers skip duplicates for one TTL.
+//
+// After [ErrBusy], or an error of the store or the journal, the record is still unsafe and the call can be
+// repeated. The other errors are [ErrUnknown], [ErrEvidence] and [ErrMoved], as for [Replayer.ReplayUnsafe].
+func (p *Replayer) ConfirmApplied(ctx context.Context, id string, d Decision, key dedup.Key) error {
+	if err := p.begin(id); err != nil {
+		return err
+	}
+	defer p.end(id)
+	if _, err := p.eligible(id, &d); err != nil {
+		return err
+	}
+	noEffect := func(context.Context, dedup.Token) ([]byte, error) { return nil, nil }
+	if _, _, err := p.guard.Do(ctx, key, noEffect); err != nil {
+		return p.unfinished(ctx, id, key, err)
+	}
+	return p.queue.decide(id, d, p.o.Clock(), Entry{
+		To: Archived, Disposition: AlreadyDone,
+		Check: &Check{Of: IdempotencyCheck, Found: d.By + " confirmed that the effect was applied"},
+	})
+}
+
+// decide reopens an unsafe record and takes the next step in the same journal write.
+func (q *Queue) decide(id string, d Decision, now Time, next Entry) error {
+	next.Time, next.ID, next.From, next.Actor, next.Reason = now, id, UnderReview, d.By, d.Reason
+	return q.Move(Entry{Time: now, ID: id, From: Archived, To: UnderReview, Actor: d.By, Reason: d.Reason}, next)
+}

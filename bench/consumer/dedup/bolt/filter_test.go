@@ -1,0 +1,64 @@
+package bolt_test
+
+import (
+	"testing"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/bolt"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/filter"
+)
+
+// TestFilterFollowsStore: a cuckoo filter is rebuilt from the keys of a file, follows
+// its sweeps, and says "certainly not" of no key that the file has, over several
+// turnovers of the window. It never overflows, so deletions and additions balance.
+func TestFilterFollowsStore(t *testing.T) {
+	const window, batch, total = 2000, 100, 12_000
+	set, err := filter.NewCuckoo(filter.CuckooOptions{Keys: window + 2*batch, Seed: [16]byte{1}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	warm := filter.NewWarm(set)
+	store, path := create(t, bolt.Options{Lifetimes: dedup.Lifetimes{Lease: 1, TTL: window - 1}})
+	keys := ids(total)
+	claim := func(store *bolt.Store, from int) {
+		t.Helper()
+		if err := store.ClaimBatch(ctx, keys[from:from+batch], dedup.Time(from), make([]dedup.Claim, batch)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for i := 0; i < window; i += batch {
+		claim(store, i)
+	}
+	if err := store.Close(); err != nil {
+		t.Fatal(err)
+	}
+
+	store = reopen(t, path, bolt.Options{Lifetimes: dedup.Lifetimes{Lease: 1, TTL: window - 1}, NoSync: true, Swept: func(key dedup.Key) {
+		if err := warm.Forget(key); err != nil {
+			t.Error(err)
+		}
+	}})
+	if err := warm.Rebuild(t.Context(), store.Keys(ctx)); err != nil {
+		t.Fatal(err)
+	}
+	for i := window; i < total; i += batch {
+		for _, key := range keys[i : i+batch] {
+			warm.Add(key)
+		}
+		claim(store, i)
+		if _, err := store.Sweep(ctx, dedup.Time(i), 0); err != nil {
+			t.Fatal(err)
+		}
+		for key, err := range store.Keys(ctx) {
+			if err != nil {
+				t.Fatal(err)
+			}
+			if !warm.MayContain(key) {
+				t.Fatalf("at %d the filter says of %s that it is certainly new", i, key)
+			}
+		}
+	}
+	if !warm.Trusted() || set.Len() != store.Len() {
+		t.Errorf("trusted %v, %d keys in the filter, %d in the store", warm.Trusted(), set.Len(), store.Len())
+	}
+}

@@ -1,0 +1,158 @@
+//go:build linux
+
+package bolt_test
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"os/signal"
+	"path/filepath"
+	"syscall"
+	"testing"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/bolt"
+)
+
+// fullFolder names a folder to the test below when it runs in a process of its own.
+const fullFolder = "KEYSPREAD_BOLT_FULL"
+
+// TestFullDisk claims and completes until there is no space, in a process whose files
+// may have no more than 512 KiB. Then both are errors, what was answered before is
+// still known, and when there is space again what was applied is completed and the
+// store goes on.
+func TestFullDisk(t *testing.T) {
+	if folder := os.Getenv(fullFolder); folder != "" {
+		signal.Ignore(syscall.SIGXFSZ)
+		limit := func(bytes uint64) {
+			all := syscall.Rlimit{}
+			if err := syscall.Getrlimit(syscall.RLIMIT_FSIZE, &all); err != nil {
+				t.Fatal(err)
+			}
+			all.Cur = min(bytes, all.Max)
+			if err := syscall.Setrlimit(syscall.RLIMIT_FSIZE, &all); err != nil {
+				t.Fatal(err)
+			}
+		}
+		fillDisk(t, filepath.Join(folder, "claims"), func() { limit(512 << 10) }, func() { limit(1 << 40) })
+		return
+	}
+	child := exec.Command(os.Args[0], "-test.run", "^TestFullDisk$", "-test.v")
+	child.Env = append(os.Environ(), fullFolder+"="+t.TempDir())
+	out, err := child.CombinedOutput()
+	if err != nil {
+		t.Errorf("%v\n%s", err, out)
+	}
+	t.Logf("%s", out)
+}
+
+// TestFullFileSystem is TestFullDisk on a file system of 512 KiB, where this process
+// may mount one.
+func TestFullFileSystem(t *testing.T) {
+	folder := t.TempDir()
+	if err := syscall.Mount("tmpfs", folder, "tmpfs", 0, "size=512k"); err != nil {
+		t.Skipf("this process may not mount a small file system: %v", err)
+	}
+	t.Cleanup(func() { _ = syscall.Unmount(folder, syscall.MNT_DETACH) })
+	fillDisk(t, filepath.Join(folder, "claims"), func() {}, func() {
+		if err := syscall.Mount("tmpfs", folder, "tmpfs", syscall.MS_REMOUNT, "size=64m"); err != nil {
+			t.Fatal(err)
+		}
+	})
+}
+
+func fillDisk(t *testing.T, path string, scarce, ample func()) {
+	store := reopen(t, path, bolt.Options{Lifetimes: short, NoSync: true})
+	won := make(map[string]dedup.Token)
+	owed := make(map[string]dedup.Token) // applied, and not completed for want of space
+	var failure error
+	next := 0
+	for ; next < 20; next++ { // held while the disk fills up
+		claim, err := store.Claim(ctx, paymentID(uint64(next)), 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		won[string(paymentID(uint64(next)))] = claim.Token
+		owed[string(paymentID(uint64(next)))] = claim.Token
+	}
+	scarce()
+	for failures := 0; failures < 20; next++ {
+		if next == 100_000 {
+			t.Fatal("there was always space")
+		}
+		key := paymentID(uint64(next))
+		claim, err := store.Claim(ctx, key, 0)
+		switch {
+		case err != nil:
+			failures++
+			failure = err
+			if claim.Outcome != 0 || claim.Token != 0 {
+				t.Errorf("%v, but also %+v", err, claim)
+			}
+		case claim.Outcome != dedup.Claimed:
+			t.Fatalf("%s: %+v", key, claim)
+		default:
+			won[string(key)] = claim.Token
+			if err := store.Complete(ctx, key, claim.Token, []byte("receipt"), 0); err != nil {
+				failures++
+				owed[string(key)] = claim.Token
+			}
+		}
+	}
+	if len(won) == 20 {
+		t.Fatal("nothing was claimed")
+	}
+	large := make([]byte, 1<<19)
+	for i := range uint64(20) {
+		key := paymentID(i)
+		if err := store.Complete(ctx, key, owed[string(key)], large, 0); err == nil {
+			t.Error("a result of 512 KiB found space")
+		}
+	}
+	if !errors.Is(failure, syscall.ENOSPC) && !errors.Is(failure, syscall.EFBIG) {
+		t.Logf("bbolt hides the cause: %v", failure)
+	}
+	check := func(when string) {
+		for i := range next {
+			key := paymentID(uint64(i))
+			r, ok, err := store.Peek(ctx, key, 0)
+			if err != nil || ok != (won[string(key)] != 0) || r.Token != won[string(key)] {
+				t.Fatalf("%s, key %d: %+v, %v, %v; want token %d", when, i, r, ok, err, won[string(key)])
+			}
+			want := dedup.Done
+			if owed[string(key)] != 0 {
+				want = dedup.InProgress
+			}
+			if ok && r.Outcome != want {
+				t.Fatalf("%s, key %d: %s, want %s", when, i, r.Outcome, want)
+			}
+		}
+	}
+	check("full")
+	if n := store.Len(); n != len(won) {
+		t.Errorf("full: %d records, want %d", n, len(won))
+	}
+	ample()
+	for i := range 500 {
+		key := dedup.Key(fmt.Sprint("later ", i))
+		if claim, err := store.Claim(ctx, key, 0); err != nil || claim.Outcome != dedup.Claimed {
+			t.Fatalf("with space again: %+v, %v", claim, err)
+		}
+	}
+	check("space again")
+	late := len(owed)
+	for key, token := range owed {
+		if err := store.Complete(ctx, dedup.Key(key), token, []byte("receipt"), 0); err != nil {
+			t.Fatal(err)
+		}
+		delete(owed, key)
+	}
+	if err := store.Close(); err != nil {
+		t.Fatal(err)
+	}
+	store = reopen(t, path, bolt.Options{Lifetimes: short})
+	check("opened again")
+	t.Logf("%d claims, %d completed once there was space again, until: %v", len(won), late, failure)
+}

@@ -1,0 +1,271 @@
+package bolt
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"go.etcd.io/bbolt"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+)
+
+var errReadOnly = errors.New("the dedup store was opened to be read only: it cannot claim, complete or release")
+
+// Lifetimes returns those the store was opened with.
+func (s *Store) Lifetimes() dedup.Lifetimes { return s.lifetimes }
+
+// Retention returns the TTL, or [dedup.Forever] if there is none. See [dedup.Guard.Retention].
+// It returns 0 with NoSync, because a machine crash can then lose records.
+func (s *Store) Retention() time.Duration {
+	if s.db.NoSync {
+		return 0
+	}
+	return cmp.Or(s.lifetimes.TTL, dedup.Forever)
+}
+
+// Claim implements [dedup.Store]. It returns once the claim is on disk. A context
+// that ends before the claim is taken up leaves no claim behind; afterwards the
+// answer is awaited.
+func (s *Store) Claim(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
+	if err := ctx.Err(); err != nil {
+		return dedup.Claim{}, err
+	}
+	if err := errors.Join(dedup.CheckKey(key), dedup.CheckTime(now)); err != nil {
+		return dedup.Claim{}, err
+	}
+	claim, settled, err := s.meet(key, now)
+	if err != nil || settled {
+		return claim, err
+	}
+	err = s.write(ctx, func(records *bbolt.Bucket) (err error) {
+		claim, err = s.claim(records, key, now)
+		return err
+	})
+	if err != nil {
+		return dedup.Claim{}, err
+	}
+	return claim, nil
+}
+
+// ClaimBatch implements [dedup.BatchStore]: one transaction for all that no live
+// record answers. A key whose record cannot be read has no answer and does not keep
+// the others from theirs.
+func (s *Store) ClaimBatch(ctx context.Context, keys []dedup.Key, now dedup.Time, claims []dedup.Claim) error {
+	clear(claims)
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	if err := errors.Join(dedup.CheckBatch(keys, claims), dedup.CheckTime(now)); err != nil {
+		return err
+	}
+	var refused refusals
+	open := make([]int, 0, len(keys)) // those that need a write
+	err := s.view(func(records *bbolt.Bucket) error {
+		for i, key := range keys {
+			r, there, err := get(records, key)
+			switch {
+			case err != nil:
+				refused.add(err)
+			case s.settles(r, there, now):
+				claims[i] = answer(r)
+			default:
+				open = append(open, i)
+			}
+		}
+		return nil
+	})
+	if err != nil || len(open) == 0 {
+		return errors.Join(err, refused.of(len(keys)))
+	}
+	answers := make([]dedup.Claim, len(open)) // its own, as a transaction that hangs may still write to them
+	var late refusals
+	err = s.write(ctx, func(records *bbolt.Bucket) error {
+		for n, i := range open {
+			claim, err := s.claim(records, keys[i], now)
+			if err != nil {
+				late.add(err)
+				continue
+			}
+			answers[n] = claim
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	for n, i := range open {
+		claims[i] = answers[n]
+	}
+	refused.n += late.n
+	if refused.first == nil {
+		refused.first = late.first
+	}
+	return refused.of(len(keys))
+}
+
+// refusals are the errors of some keys of a batch.
+type refusals struct {
+	n     int
+	first error
+}
+
+func (r *refusals) add(err error) {
+	if r.n++; r.n == 1 {
+		r.first = err
+	}
+}
+
+// of is the error of a batch of so many keys; nil if none was refused.
+func (r *refusals) of(keys int) error {
+	if r.n == 0 {
+		return nil
+	}
+	return fmt.Errorf("claim %d keys in a batch, of which %d failed: %w", keys, r.n, r.first)
+}
+
+// meet answers a claim from a live record, without waiting for the disk. What it
+// reads may be so fresh that it is not on disk yet; a crash of the machine then
+// forgets it together with what was told to the one who wrote it, which is nothing.
+func (s *Store) meet(key dedup.Key, now dedup.Time) (claim dedup.Claim, settled bool, err error) {
+	err = s.view(func(records *bbolt.Bucket) error {
+		r, there, err := get(records, key)
+		if err != nil {
+			return err
+		}
+		if settled = s.settles(r, there, now); settled {
+			claim = answer(r)
+		}
+		return nil
+	})
+	return claim, settled, err
+}
+
+// settles tells whether a claim that meets a record changes nothing.
+func (s *Store) settles(r dedup.Record, there bool, now dedup.Time) bool {
+	if !there || dedup.Expired(r.Expires, now) {
+		return false
+	}
+	return r.Outcome != dedup.Done || !s.lifetimes.Sliding || r.Expires >= s.lifetimes.TTLEnd(now)
+}
+
+// claim is a claim within a transaction.
+func (s *Store) claim(records *bbolt.Bucket, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
+	r, there, err := get(records, key)
+	if err != nil {
+		return dedup.Claim{}, err
+	}
+	if there && !dedup.Expired(r.Expires, now) {
+		if !s.settles(r, there, now) {
+			r.Expires = s.lifetimes.TTLEnd(now)
+			if err := put(records, key, r, there); err != nil {
+				return dedup.Claim{}, err
+			}
+		}
+		return answer(r), nil
+	}
+	token, err := nextToken(records, r)
+	if err != nil {
+		return dedup.Claim{}, err
+	}
+	claimed := dedup.Record{Outcome: dedup.InProgress, Token: token, Expires: s.lifetimes.LeaseEnd(now), Written: now}
+	if err := put(records, key, claimed, there); err != nil {
+		return dedup.Claim{}, err
+	}
+	return dedup.Claim{
+		Outcome: dedup.Claimed, Token: claimed.Token, Expires: claimed.Expires,
+		TookOver: there && r.Outcome == dedup.InProgress,
+	}, nil
+}
+
+// Complete implements [dedup.Store]. It returns once the completion is on disk.
+func (s *Store) Complete(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	if err := errors.Join(dedup.CheckCompletion(key, token, result), dedup.CheckTime(now)); err != nil {
+		return err
+	}
+	return s.write(ctx, func(records *bbolt.Bucket) error {
+		r, there, err := get(records, key)
+		if err != nil {
+			return err
+		}
+		if there && !dedup.Expired(r.Expires, now) {
+			switch {
+			case r.Token != token:
+				return dedup.ErrLost
+			case r.Outcome == dedup.Done:
+				return nil
+			}
+		}
+		if uint64(token) > records.Sequence() { // of a hot tier that gave the claim
+			if err := records.SetSequence(uint64(token)); err != nil {
+				return err
+			}
+		}
+		return put(records, key, dedup.Record{
+			Outcome: dedup.Done, Token: token, Expires: s.lifetimes.TTLEnd(now), Written: now, Result: result,
+		}, there)
+	})
+}
+
+// Release implements [dedup.Store].
+func (s *Store) Release(ctx context.Context, key dedup.Key, token dedup.Token, now dedup.Time) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	if err := errors.Join(dedup.CheckCompletion(key, token, nil), dedup.CheckTime(now)); err != nil {
+		return err
+	}
+	return s.write(ctx, func(records *bbolt.Bucket) error {
+		r, there, err := get(records, key)
+		switch {
+		case err != nil:
+			return err
+		case !there || dedup.Expired(r.Expires, now):
+			return nil
+		case r.Token != token || r.Outcome == dedup.Done:
+			return dedup.ErrLost
+		}
+		return remove(records, key)
+	})
+}
+
+// Peek implements [dedup.Store].
+func (s *Store) Peek(ctx context.Context, key dedup.Key, now dedup.Time) (record dedup.Record, ok bool, err error) {
+	if err := ctx.Err(); err != nil {
+		return dedup.Record{}, false, err
+	}
+	if err := dedup.CheckTime(now); err != nil {
+		return dedup.Record{}, false, err
+	}
+	err = s.view(func(records *bbolt.Bucket) error {
+		r, there, err := get(records, key)
+		if err != nil || !there || dedup.Expired(r.Expires, now) {
+			return err
+		}
+		r.Result = bytes.Clone(r.Result)
+		record, ok = r, true
+		return nil
+	})
+	return record, ok, err
+}
+
+// write runs do in the next transaction and returns when that is on disk.
+func (s *Store) write(ctx context.Context, do func(records *bbolt.Bucket) error) error {
+	switch {
+	case s.readOnly:
+		return errReadOnly
+	case s.usable() != nil:
+		return s.usable()
+	}
+	err := s.group.submit(ctx, do)
+	if errors.Is(err, errHangs) {
+		return s.usable()
+	}
+	return err
+}

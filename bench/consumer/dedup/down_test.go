@@ -1,0 +1,398 @@
+package dedup_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"testing"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+)
+
+// errDown is what a store answers that is down.
+var errDown = errors.New("connection refused")
+
+// A flaky store is one that the test can take down, and that writes its calls down.
+type flaky struct {
+	dedup.Cache
+	name  string
+	down  atomic.Bool
+	calls *[]string // nil for concurrent tests
+	while func()    // happens while the store is asked; may be nil
+}
+
+func (f *flaky) call(name string) error {
+	if f.calls != nil {
+		*f.calls = append(*f.calls, f.name+" "+name)
+	}
+	if f.while != nil {
+		f.while()
+	}
+	if f.down.Load() {
+		return errDown
+	}
+	return nil
+}
+
+func (f *flaky) Claim(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
+	if err := f.call("claim"); err != nil {
+		return dedup.Claim{}, err
+	}
+	return f.Cache.Claim(ctx, key, now)
+}
+
+func (f *flaky) Complete(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
+	if err := f.call("complete"); err != nil {
+		return err
+	}
+	return f.Cache.Complete(ctx, key, token, result, now)
+}
+
+func (f *flaky) Release(ctx context.Context, key dedup.Key, token dedup.Token, now dedup.Time) error {
+	if err := f.call("release"); err != nil {
+		return err
+	}
+	return f.Cache.Release(ctx, key, token, now)
+}
+
+func (f *flaky) Peek(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Record, bool, error) {
+	if err := f.call("peek"); err != nil {
+		return dedup.Record{}, false, err
+	}
+	return f.Cache.Peek(ctx, key, now)
+}
+
+func (f *flaky) Remember(ctx context.Context, key dedup.Key, record dedup.Record, now dedup.Time) error {
+	if err := f.call("remember"); err != nil {
+		return err
+	}
+	return f.Cache.Remember(ctx, key, record, now)
+}
+
+func (f *flaky) Forget(ctx context.Context, key dedup.Key) error {
+	if err := f.call("forget"); err != nil {
+		return err
+	}
+	return f.Cache.Forget(ctx, key)
+}
+
+// TestP22NoDefault: what happens when a store is down must be chosen; unset is an
+// error that names the choices.
+func TestP22NoDefault(t *testing.T) {
+	store := newReference(t, dedup.Lifetimes{Lease: 5, TTL: 5})
+	var unset dedup.WhenDown
+	if err := unset.Validate(); err == nil {
+		t.Error("the zero value is valid")
+	}
+	if _, err := dedup.NewGuard(store, unset, dedup.Now); err == nil {
+		t.Error("a guard has a default")
+	}
+	if _, err := dedup.NewTwoTier(newReference(t, dedup.Lifetimes{Lease: 5, TTL: 5}), store, dedup.TwoTierOptions{
+		Claims: dedup.ClaimsDurable, Promotion: dedup.PromotionRefreshes, HotTTL: 5,
+	}); err == nil {
+		t.Error("two tiers have a default")
+	}
+	for _, text := range []string{"", "Fail-Open", "open", "fail-open "} {
+		if policy, err := dedup.ParseWhenDown(text); err == nil {
+			t.Errorf("%q is %s", text, policy)
+		}
+	}
+	for _, text := range []string{"fail-open", "fail-closed", "durable-only"} {
+		policy, err := dedup.ParseWhenDown(text)
+		if err != nil || policy.String() != text || policy.Validate() != nil {
+			t.Errorf("%q is %s, %v", text, policy, err)
+		}
+		var again dedup.WhenDown
+		if out, err := policy.MarshalText(); err != nil || again.UnmarshalText(out) != nil || again != policy {
+			t.Errorf("%q is written as %q and read as %s", text, out, again)
+		}
+	}
+	if _, err := unset.MarshalText(); err == nil {
+		t.Error("the zero value can be written")
+	}
+	if _, err := dedup.NewGuard(store, 9, dedup.Now); err == nil {
+		t.Error("policy 9 is accepted")
+	}
+	if _, err := dedup.NewGuard(nil, dedup.FailOpen, dedup.Now); err == nil {
+		t.Error("no store is accepted")
+	}
+	if _, err := dedup.NewGuard(store, dedup.FailOpen, nil); err == nil {
+		t.Error("no clock is accepted")
+	}
+}
+
+// TestGuardStoreDown: before the effect the policy decides; after it, the effect cannot
+// be taken back and the message is acknowledged, with an error that says what is
+// missing.
+func TestGuardStoreDown(t *testing.T) {
+	for _, row := range []struct {
+		policy  dedup.WhenDown
+		effects int
+		verdict dedup.Verdict
+	}{
+		{dedup.FailOpen, 1, dedup.Unprotected},
+		{dedup.FailClosed, 0, dedup.Wait},
+		{dedup.DurableOnly, 0, dedup.Wait},
+	} {
+		t.Run(row.policy.String(), func(t *testing.T) {
+			store := &flaky{Cache: newReference(t, dedup.Lifetimes{Lease: 5, TTL: 100})}
+			guard := newGuard(t, store, row.policy)
+			store.down.Store(true)
+			effects := 0
+			verdict, result, err := guard.Do(t.Context(), dedup.Key("p1"), func(_ context.Context, token dedup.Token) ([]byte, error) {
+				effects++
+				if token != 0 {
+					t.Errorf("token %d without a claim", token)
+				}
+				return []byte("ch_1"), nil
+			})
+			if effects != row.effects || verdict != row.verdict {
+				t.Errorf("%d effects, %s, want %d, %s", effects, verdict, row.effects, row.verdict)
+			}
+			if !errors.Is(err, dedup.ErrStoreDown) || !errors.Is(err, errDown) {
+				t.Errorf("error %v, want ErrStoreDown and its cause", err)
+			}
+			if row.effects == 1 && string(result) != "ch_1" {
+				t.Errorf("result %q", result)
+			}
+			store.down.Store(false)
+			// T21: failing open has left no record, so it is applied once more.
+			guard.want("p1", dedup.Applied, applies(func() { effects++ }))
+			if want := row.effects + 1; effects != want {
+				t.Errorf("%d effects after the outage, want %d", effects, want)
+			}
+
+			verdict, result, err = guard.Do(t.Context(), dedup.Key("p2"), func(context.Context, dedup.Token) ([]byte, error) {
+				store.down.Store(true)
+				return []byte("ch_2"), nil
+			})
+			if verdict != dedup.Unprotected || string(result) != "ch_2" || !errors.Is(err, dedup.ErrStoreDown) || !errors.Is(err, errDown) {
+				t.Errorf("down after the effect: %s with %q, %v, want unprotected and an error", verdict, result, err)
+			}
+			store.down.Store(false)
+
+			failed := errors.New("refused")
+			verdict, _, err = guard.Do(t.Context(), dedup.Key("p3"), func(context.Context, dedup.Token) ([]byte, error) {
+				store.down.Store(true)
+				return nil, failed
+			})
+			if verdict != dedup.Wait || !errors.Is(err, failed) || !errors.Is(err, errDown) {
+				t.Errorf("down after a failed effect: %s, %v, want wait and both errors", verdict, err)
+			}
+			verdict, _, err = guard.Do(t.Context(), dedup.Key("p4"), func(context.Context, dedup.Token) ([]byte, error) { return nil, failed })
+			if verdict != dedup.Wait || (row.policy == dedup.FailOpen) != errors.Is(err, failed) || !errors.Is(err, errDown) {
+				t.Errorf("failed effect while down: %s, %v", verdict, err)
+			}
+		})
+	}
+}
+
+// TestTwoTierDown: what a claim of a new key, of one that is done in both tiers, and of
+// one that is done in the durable tier only gets while a tier is down; and whether a
+// completion is recorded.
+func TestTwoTierDown(t *testing.T) {
+	const claimed, done, refused = "claimed", "done", "error"
+	type answers struct{ fresh, both, durableOnly string }
+	for _, row := range []struct {
+		claims   dedup.Claims
+		down     string
+		policy   dedup.WhenDown
+		want     answers
+		complete string // of a claim made before the outage
+	}{
+		{dedup.ClaimsDurable, "hot", dedup.FailClosed, answers{refused, refused, refused}, "recorded"},
+		{dedup.ClaimsDurable, "hot", dedup.DurableOnly, answers{claimed, done, done}, "recorded"},
+		{dedup.ClaimsDurable, "hot", dedup.FailOpen, answers{claimed, done, done}, "recorded"},
+		{dedup.ClaimsDurable, "durable", dedup.FailClosed, answers{refused, done, refused}, refused},
+		{dedup.ClaimsDurable, "durable", dedup.DurableOnly, answers{refused, done, refused}, refused},
+		{dedup.ClaimsDurable, "durable", dedup.FailOpen, answers{claimed, done, claimed}, "hot only"},
+		{dedup.ClaimsDurable, "both", dedup.FailOpen, answers{refused, refused, refused}, refused},
+		{dedup.ClaimsDurable, "both", dedup.FailClosed, answers{refused, refused, refused}, refused},
+		{dedup.ClaimsHot, "hot", dedup.FailClosed, answers{refused, refused, refused}, "recorded"},
+		{dedup.ClaimsHot, "hot", dedup.FailOpen, answers{claimed, done, done}, "recorded"},
+		{dedup.ClaimsHot, "durable", dedup.FailClosed, answers{refused, done, refused}, refused},
+		{dedup.ClaimsHot, "durable", dedup.FailOpen, answers{claimed, done, claimed}, "hot only"},
+		{dedup.ClaimsHot, "both", dedup.FailOpen, answers{refused, refused, refused}, refused},
+	} {
+		t.Run(fmt.Sprintf("claims=%s/down=%s/%s", row.claims, row.down, row.policy), func(t *testing.T) {
+			lifetimes := dedup.Lifetimes{Lease: 50, TTL: 100}
+			fast := &flaky{Cache: newReference(t, lifetimes)}
+			durable := &flaky{Cache: newReference(t, lifetimes)}
+			store := tiers(t, fast, durable, dedup.TwoTierOptions{Claims: row.claims, HotTTL: 100, WhenDown: row.policy})
+			finish := func(key string) {
+				t.Helper()
+				claim, err := store.Claim(t.Context(), dedup.Key(key), 0)
+				if err != nil || claim.Outcome != dedup.Claimed {
+					t.Fatalf("%s: %+v, %v", key, claim, err)
+				}
+				if err := store.Complete(t.Context(), dedup.Key(key), claim.Token, []byte(key), 0); err != nil {
+					t.Fatal(err)
+				}
+			}
+			finish("both")
+			finish("durable")
+			if err := fast.Forget(t.Context(), dedup.Key("durable")); err != nil {
+				t.Fatal(err)
+			}
+			held, err := store.Claim(t.Context(), dedup.Key("held"), 0)
+			if err != nil {
+				t.Fatal(err)
+			}
+
+			fast.down.Store(row.down != "durable")
+			durable.down.Store(row.down != "hot")
+			for key, want := range map[string]string{"fresh": row.want.fresh, "both": row.want.both, "durable": row.want.durableOnly} {
+				claim, err := store.Claim(t.Context(), dedup.Key(key), 1)
+				got := claim.Outcome.String()
+				if err != nil {
+					got = refused
+					if !errors.Is(err, errDown) {
+						t.Errorf("%s: error %v does not wrap its cause", key, err)
+					}
+				}
+				if got != want {
+					t.Errorf("claim of %s: %s (%v), want %s", key, got, err, want)
+				}
+				if want == done && string(claim.Result) != key {
+					t.Errorf("claim of %s: result %q", key, claim.Result)
+				}
+				if want == claimed { // and not by a second consumer of this process
+					if again, err := store.Claim(t.Context(), dedup.Key(key), 1); err != nil || again.Outcome != dedup.InProgress || again.Token != claim.Token {
+						t.Errorf("second claim of %s: %+v, %v, want in progress", key, again, err)
+					}
+				}
+			}
+			unprotected := store.Stats().Unprotected
+			if protected := row.policy != dedup.FailOpen || row.down != "durable"; protected != (unprotected == 0) {
+				t.Errorf("%d claims are counted as unprotected", unprotected)
+			}
+
+			err = store.Complete(t.Context(), dedup.Key("held"), held.Token, []byte("r"), 2)
+			if (row.complete == "recorded") != (err == nil) || err != nil && !errors.Is(err, errDown) {
+				t.Errorf("complete: %v, want it %s", err, row.complete)
+			}
+			fast.down.Store(false)
+			durable.down.Store(false)
+			if claim, err := store.Claim(t.Context(), dedup.Key("fresh"), 3); row.want.fresh == refused && (err != nil || claim.Outcome != dedup.Claimed) {
+				t.Errorf("a claim that failed in the outage holds the key after it: %+v, %v", claim, err)
+			}
+			_, inDurable, _ := durable.Peek(t.Context(), dedup.Key("held"), 3)
+			record, ok, err := store.Peek(t.Context(), dedup.Key("held"), 3)
+			if err != nil {
+				t.Fatal(err)
+			}
+			isDone := ok && record.Outcome == dedup.Done
+			switch row.complete {
+			case "recorded":
+				record, _, _ := durable.Peek(t.Context(), dedup.Key("held"), 3)
+				if record.Outcome != dedup.Done {
+					t.Errorf("the durable tier has %+v", record)
+				}
+			case "hot only":
+				if !isDone || inDurable && row.claims == dedup.ClaimsHot {
+					t.Errorf("%+v, found %v, in the durable tier %v, want done in the hot tier", record, ok, inDurable)
+				}
+			case refused:
+				if isDone {
+					t.Errorf("done, although completing failed: %+v", record)
+				}
+			}
+			// Completing again makes up for it.
+			if err := store.Complete(t.Context(), dedup.Key("held"), held.Token, []byte("r"), 3); err != nil {
+				t.Errorf("complete after the outage: %v", err)
+			}
+			if record, ok, _ := durable.Peek(t.Context(), dedup.Key("held"), 3); !ok || record.Outcome != dedup.Done {
+				t.Errorf("the durable tier has %+v after the outage", record)
+			}
+		})
+	}
+}
+
+// TestTwoTierLostIsNotDown: a lost claim is the caller's to know under every policy, and
+// a caller that has gone is no outage.
+func TestTwoTierLostIsNotDown(t *testing.T) {
+	for _, claims := range []dedup.Claims{dedup.ClaimsDurable, dedup.ClaimsHot} {
+		for _, policy := range []dedup.WhenDown{dedup.FailOpen, dedup.FailClosed, dedup.DurableOnly} {
+			if claims == dedup.ClaimsHot && policy == dedup.DurableOnly {
+				continue // refused
+			}
+			lifetimes := dedup.Lifetimes{Lease: 2, TTL: 100}
+			fast := &flaky{Cache: newReference(t, lifetimes)}
+			durable := &flaky{Cache: newReference(t, lifetimes)}
+			store := tiers(t, fast, durable, dedup.TwoTierOptions{Claims: claims, HotTTL: 100, WhenDown: policy})
+			zombie, _ := store.Claim(t.Context(), dedup.Key("k"), 0)
+			heir, err := store.Claim(t.Context(), dedup.Key("k"), 3)
+			if err != nil || heir.Outcome != dedup.Claimed || !heir.TookOver {
+				t.Fatalf("%s, %s: heir %+v, %v", claims, policy, heir, err)
+			}
+			if err := store.Complete(t.Context(), dedup.Key("k"), zombie.Token, nil, 3); !errors.Is(err, dedup.ErrLost) {
+				t.Errorf("%s, %s: %v, want ErrLost", claims, policy, err)
+			}
+			if claims == dedup.ClaimsDurable { // also without the hot tier
+				fast.down.Store(true)
+				if err := store.Complete(t.Context(), dedup.Key("k"), zombie.Token, nil, 3); !errors.Is(err, dedup.ErrLost) {
+					t.Errorf("%s, %s without hot tier: %v, want ErrLost", claims, policy, err)
+				}
+				fast.down.Store(false)
+			}
+			gone, cancel := context.WithCancel(t.Context())
+			cancel()
+			if claim, err := store.Claim(gone, dedup.Key("new"), 3); !errors.Is(err, context.Canceled) {
+				t.Errorf("%s, %s: claim of a caller that is gone: %+v, %v", claims, policy, claim, err)
+			}
+			// The same while the durable tier is asked; nothing may stay claimed.
+			going, cancel := context.WithCancel(t.Context())
+			durable.while = cancel
+			if claim, err := store.Claim(going, dedup.Key("new"), 3); !errors.Is(err, context.Canceled) {
+				t.Errorf("%s, %s: claim of a caller that goes: %+v, %v", claims, policy, claim, err)
+			}
+			durable.while = nil
+			if claim, err := store.Claim(t.Context(), dedup.Key("new"), 3); err != nil || claim.Outcome != dedup.Claimed {
+				t.Errorf("%s, %s: a caller that went holds the key: %+v, %v", claims, policy, claim, err)
+			}
+			if n := store.Stats().Unprotected; n != 0 {
+				t.Errorf("%s, %s: %d claims without protection", claims, policy, n)
+			}
+		}
+	}
+}
+
+// TestTwoTierHotBackAgain: a claim that was made in the durable tier while the hot one
+// was down is met when it is back, filter or not.
+func TestTwoTierHotBackAgain(t *testing.T) {
+	for _, filter := range []dedup.Prefilter{nil, newStub(true)} {
+		lifetimes := dedup.Lifetimes{Lease: 50, TTL: 100}
+		fast := &flaky{Cache: newReference(t, lifetimes)}
+		store := tiers(t, fast, newReference(t, lifetimes), dedup.TwoTierOptions{
+			Claims: dedup.ClaimsHot, HotTTL: 100, WhenDown: dedup.FailOpen, Filter: filter,
+		})
+		fast.down.Store(true)
+		claim, err := store.Claim(t.Context(), dedup.Key("k"), 0)
+		if err != nil || claim.Outcome != dedup.Claimed {
+			t.Fatalf("%+v, %v", claim, err)
+		}
+		fast.down.Store(false)
+		if again, err := store.Claim(t.Context(), dedup.Key("k"), 1); err != nil || again.Outcome != dedup.InProgress || again.Token != claim.Token {
+			t.Errorf("%+v, %v, want in progress by token %d", again, err, claim.Token)
+		}
+		if err := store.Release(t.Context(), dedup.Key("k"), claim.Token, 2); err != nil {
+			t.Error(err)
+		}
+		claim, err = store.Claim(t.Context(), dedup.Key("k"), 2)
+		if err != nil || claim.Outcome != dedup.Claimed {
+			t.Errorf("after the release: %+v, %v", claim, err)
+		}
+		if err := store.Complete(t.Context(), dedup.Key("k"), claim.Token, nil, 2); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
+// callsOf returns what the tiers were asked during do.
+func callsOf(calls *[]string, do func()) []string {
+	*calls = nil
+	do()
+	return slices.Clone(*calls)
+}

@@ -1,0 +1,128 @@
+package dedup_test
+
+import (
+	"context"
+	"fmt"
+	"log"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/hot"
+)
+
+// An e-mail consumer with two tiers: the hot one remembers for five ticks, the durable
+// one for ever. In programs the clock is dedup.Now and the durable tier a store of
+// dedup/bolt, dedup/postgres or dedup/redis.
+func ExampleTwoTier_email() {
+	fast, err := hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: 5, TTL: 5}, Resolution: 1})
+	if err != nil {
+		log.Fatal(err)
+	}
+	durable, err := dedup.NewReference(dedup.Lifetimes{Lease: 5})
+	if err != nil {
+		log.Fatal(err)
+	}
+	store, err := dedup.NewTwoTier(fast, durable, dedup.TwoTierOptions{
+		Claims: dedup.ClaimsDurable, HotTTL: 5, Promotion: dedup.PromotionRefreshes, WhenDown: dedup.DurableOnly,
+	})
+	if err != nil {
+		log.Fatal(err)
+	}
+	var tick dedup.Time
+	guard, err := dedup.NewGuard(store, dedup.FailClosed, func() dedup.Time { return tick })
+	if err != nil {
+		log.Fatal(err)
+	}
+	fields, err := dedup.ParseFields("email_id+recipient")
+	if err != nil {
+		log.Fatal(err)
+	}
+
+	var sendLog []string
+	consume := func(message map[string]string) string {
+		key, err := fields.Key(func(name string) (string, bool) {
+			value, ok := message[name]
+			return value, ok
+		})
+		if err != nil {
+			return err.Error() // quarantine it: redelivery does not help
+		}
+		verdict, _, err := guard.Do(context.Background(), key, func(context.Context, dedup.Token) ([]byte, error) {
+			sendLog = append(sendLog, message["email_id"])
+			return nil, nil
+		})
+		if err != nil { // which does not say that it was not sent
+			log.Print(err)
+		}
+		switch {
+		case verdict == dedup.Skipped:
+			return "skipped_duplicate"
+		case verdict.Acknowledge():
+			return "sent"
+		}
+		return "not acknowledged"
+	}
+
+	e100 := map[string]string{"email_id": "welcome-e100", "recipient": "a@example.com", "template": "welcome_v2"}
+	e101 := map[string]string{"email_id": "welcome-e101", "recipient": "b@example.com", "template": "welcome_v2"}
+	fmt.Println(consume(e100))
+	tick = 1
+	fmt.Println(consume(e100)) // the hot tier knows it
+	tick = 7
+	fmt.Println(consume(e100)) // the durable tier does
+	fmt.Println(consume(e101))
+	fmt.Println(consume(map[string]string{"email_id": "welcome-e102"}))
+	fmt.Println(sendLog)
+	// Output:
+	// sent
+	// skipped_duplicate
+	// skipped_duplicate
+	// sent
+	// the message has no field recipient, which is part of its dedup key: without it different effects would be one
+	// [welcome-e100 welcome-e101]
+}
+
+// A payment is charged once, a redelivery gets the first receipt, and the same payment
+// with another amount is an error rather than a second charge or a silent skip.
+func ExampleGuard_DoMatching() {
+	store, err := dedup.NewReference(dedup.Lifetimes{Lease: 30 * time.Second, TTL: 24 * time.Hour})
+	if err != nil {
+		log.Fatal(err)
+	}
+	guard, err := dedup.NewGuard(store, dedup.FailClosed, dedup.Now)
+	if err != nil {
+		log.Fatal(err)
+	}
+	charges := 0
+	pay := func(id, amount string) {
+		verdict, receipt, err := guard.DoMatching(context.Background(), dedup.Key(id), []byte(amount),
+			func(_ context.Context, token dedup.Token) ([]byte, error) {
+				charges++ // a receiver that keeps the largest token refuses late workers
+				return fmt.Appendf(nil, "receipt %d", charges), nil
+			})
+		fmt.Printf("%s %s: %s, acknowledge %v, %q, error %v\n", id, amount, verdict, verdict.Acknowledge(), receipt, err)
+	}
+	pay("p1", "10.00 EUR")
+	pay("p1", "10.00 EUR")
+	pay("p2", "10.00 EUR")
+	pay("p1", "99.00 EUR")
+	// Output:
+	// p1 10.00 EUR: applied, acknowledge true, "receipt 1", error <nil>
+	// p1 10.00 EUR: skipped, acknowledge true, "receipt 1", error <nil>
+	// p2 10.00 EUR: applied, acknowledge true, "receipt 2", error <nil>
+	// p1 99.00 EUR: wait, acknowledge false, "", error key 7031: the same dedup key was used for other parameters
+}
+
+// The fields that name an effect make the key; fields that name a delivery do not.
+func ExampleParseFields() {
+	_, err := dedup.ParseFields("payment_id+delivery_id")
+	fmt.Println(err)
+	fields, err := dedup.ParseFields("payment_id")
+	fmt.Println(fields, err)
+	fields, err = dedup.ParseFields("message_id!")
+	fmt.Println(fields, err)
+	// Output:
+	// key fields "payment_id+delivery_id": delivery_id is a new one with each delivery, so that every redelivery would look new: use the identifier of the effect itself, or write delivery_id! if this field is that
+	// payment_id <nil>
+	// message_id! <nil>
+}

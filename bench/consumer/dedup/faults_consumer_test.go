@@ -1,0 +1,289 @@
+package dedup_test
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/bolt"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/redis"
+)
+
+// faultLease is short, so that what a killed consumer held is taken over soon, and
+// longer than a consumer needs for one message on a machine that is busy. If it is
+// not, effects are repeated that need not be, and counted.
+const faultLease = 250 * time.Millisecond
+
+// An assignment is what a consumer process is started with.
+type assignment struct {
+	Store   string // bolt, postgres, postgres-tx or redis; or memory, which forgets
+	Address string
+	Seed    uint64
+	Open    []string // delivered, not acknowledged
+	Acked   []string // to be delivered once more now and then
+	Next    int      // number of the first new key
+	Drain   bool     // end when all of Open is acknowledged
+}
+
+// A consumer applies each message once, as far as its store can promise.
+type consumer struct {
+	store   dedup.Store
+	pool    *pgxpool.Pool // set where effects are rows that commit with the claim
+	now     func() dedup.Time
+	report  func(event)
+	patient bool // tries to complete until it can
+}
+
+func wallClock() dedup.Time { return dedup.Time(time.Now().UnixNano()) }
+
+// receipt is the result of an effect: it tells which claim it belongs to.
+func receipt(key string, token dedup.Token) string { return fmt.Sprintf("%s/%d", key, token) }
+
+// handle handles one delivery and tells whether to acknowledge it.
+func (c *consumer) handle(ctx context.Context, rng *rand.Rand, key string) (ack bool) {
+	if c.pool != nil {
+		return c.handleInTx(ctx, rng, key)
+	}
+	asked := time.Now().UnixNano()
+	tell := func(kind eventKind, token dedup.Token) {
+		c.report(event{kind: kind, key: key, token: uint64(token), asked: asked, at: time.Now().UnixNano()})
+	}
+	claim, err := c.store.Claim(ctx, dedup.Key(key), c.now())
+	switch {
+	case err != nil:
+		tell(failed, 0)
+		return false
+	case claim.Outcome == dedup.InProgress:
+		return false
+	case claim.Outcome == dedup.Done:
+		if claim.HasResult && claim.Result != nil && string(claim.Result) != receipt(key, claim.Token) {
+			tell(corrupt, claim.Token)
+		}
+		tell(skipped, claim.Token)
+		return true
+	}
+	tell(claimed, claim.Token)
+	dawdle(rng)
+	tell(applied, claim.Token)
+	dawdle(rng)
+	for {
+		err = c.store.Complete(ctx, dedup.Key(key), claim.Token, []byte(receipt(key, claim.Token)), c.now())
+		if err == nil || errors.Is(err, dedup.ErrLost) || !c.patient || ctx.Err() != nil {
+			break
+		}
+		tell(failed, claim.Token)
+		time.Sleep(5 * time.Millisecond)
+	}
+	switch {
+	case errors.Is(err, dedup.ErrLost):
+		tell(lost, claim.Token)
+	case err != nil:
+		tell(failed, claim.Token)
+	default:
+		tell(completed, claim.Token)
+	}
+	return err == nil
+}
+
+// handleInTx is handle where the effect is a row of the same database.
+func (c *consumer) handleInTx(ctx context.Context, rng *rand.Rand, key string) (ack bool) {
+	asked := time.Now().UnixNano()
+	tell := func(kind eventKind, token dedup.Token) {
+		c.report(event{kind: kind, key: key, token: uint64(token), asked: asked, at: time.Now().UnixNano()})
+	}
+	ack, err := func() (bool, error) {
+		tx, err := c.pool.Begin(ctx)
+		if err != nil {
+			return false, err
+		}
+		defer func() { _ = tx.Rollback(ctx) }()
+		claims := c.store.(*postgres.Store).InTx(tx)
+		claim, err := claims.Claim(ctx, dedup.Key(key), c.now())
+		if err != nil || claim.Outcome == dedup.InProgress {
+			return false, err
+		}
+		if claim.Outcome == dedup.Done {
+			tell(skipped, claim.Token)
+			return true, nil
+		}
+		dawdle(rng)
+		if _, err := tx.Exec(ctx, "INSERT INTO ledger (key, token) VALUES ($1, $2)", key, int64(claim.Token)); err != nil {
+			return false, err
+		}
+		dawdle(rng)
+		if err := claims.Complete(ctx, dedup.Key(key), claim.Token, []byte(receipt(key, claim.Token)), c.now()); err != nil {
+			return false, err
+		}
+		if err := tx.Commit(ctx); err != nil {
+			return false, err
+		}
+		tell(completed, claim.Token)
+		return true, nil
+	}()
+	if err != nil {
+		tell(failed, 0)
+	}
+	return ack
+}
+
+// dawdle takes up to 3 ms, half of the time, so that kills find every place.
+func dawdle(rng *rand.Rand) {
+	if rng.IntN(2) == 0 {
+		time.Sleep(time.Duration(rng.IntN(3000)) * time.Microsecond)
+	}
+}
+
+// A queue delivers messages until they are acknowledged, some of them twice at once,
+// and acknowledged ones now and then again.
+type queue struct {
+	mu    sync.Mutex
+	rng   *rand.Rand
+	open  []string
+	acked []string
+	next  int
+	limit int // no new keys from this number on
+	busy  int
+
+	report func(event)
+}
+
+func (q *queue) take() (key string, again, more bool) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if len(q.acked) > 0 && q.rng.IntN(8) == 0 {
+		return q.acked[q.rng.IntN(len(q.acked))], true, true
+	}
+	if len(q.open) < 8 && q.next < q.limit {
+		key := fmt.Sprintf("payment-%d", q.next)
+		q.next++
+		q.report(event{kind: delivered, key: key})
+		q.open = append(q.open, key)
+		if q.rng.IntN(4) == 0 {
+			q.open = append(q.open, key) // the producer's retry
+		}
+	}
+	if len(q.open) == 0 {
+		return "", false, q.busy > 0
+	}
+	key, q.open = q.open[0], q.open[1:]
+	q.busy++
+	return key, false, true
+}
+
+func (q *queue) put(key string, ack bool) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.busy--
+	if ack {
+		q.acked = append(q.acked, key)
+	} else {
+		q.open = append(q.open, key)
+	}
+}
+
+// workers is how many messages a consumer handles at a time.
+const workers = 4
+
+// work lets goroutines handle the queue until it is empty or the context ends.
+func (c *consumer) work(ctx context.Context, q *queue, seed uint64) {
+	var wg sync.WaitGroup
+	for w := range workers {
+		wg.Go(func() {
+			rng := rand.New(rand.NewPCG(seed, uint64(w)))
+			for ctx.Err() == nil {
+				key, again, more := q.take()
+				if !more {
+					return
+				}
+				ack := false
+				if key != "" {
+					ack = c.handle(ctx, rng, key)
+					if !again {
+						q.put(key, ack)
+					}
+				}
+				if !ack {
+					time.Sleep(2 * time.Millisecond)
+				}
+			}
+		})
+	}
+	wg.Wait()
+}
+
+// openConsumer opens the store of an assignment.
+func openConsumer(ctx context.Context, a assignment) (*consumer, error) {
+	c := &consumer{now: wallClock}
+	var err error
+	switch a.Store {
+	case "bolt":
+		c.store, err = bolt.Open(a.Address, bolt.Options{Lifetimes: dedup.Lifetimes{Lease: faultLease}, LockTimeout: 20 * time.Second})
+	case "redis":
+		client, dialErr := redis.Dial(a.Address)
+		if dialErr != nil {
+			return nil, dialErr
+		}
+		c.store, err = redis.New(client, redis.Options{Lifetimes: dedup.Lifetimes{Lease: faultLease, TTL: time.Hour}})
+	case "postgres", "postgres-tx":
+		pool, poolErr := pgxpool.New(ctx, a.Address)
+		if poolErr != nil {
+			return nil, poolErr
+		}
+		c.store, err = postgres.New(pool, postgres.Options{Lifetimes: dedup.Lifetimes{Lease: faultLease}})
+		if a.Store == "postgres-tx" {
+			c.pool = pool
+		}
+	case "memory":
+		c.store, err = dedup.NewReference(dedup.Lifetimes{Lease: faultLease})
+	default:
+		err = fmt.Errorf("store %q", a.Store)
+	}
+	return c, err
+}
+
+// consumerProcess marks a process of this test binary that is a consumer.
+const consumerProcess = "KEYSPREAD_DEDUP_CONSUMER"
+
+// TestConsumerProcess is the main function of consumer processes: it reads its
+// assignment from standard input, reports to standard output, and works until it is
+// killed.
+func TestConsumerProcess(t *testing.T) {
+	if os.Getenv(consumerProcess) == "" {
+		t.Skip("runs as a process of its own, started by the fault tests")
+	}
+	var a assignment
+	if err := json.NewDecoder(os.Stdin).Decode(&a); err != nil {
+		t.Fatal(err)
+	}
+	c, err := openConsumer(t.Context(), a)
+	if err != nil {
+		t.Fatal(err)
+	}
+	// One write to a pipe is there as a whole or not at all.
+	c.report = func(e event) { _, _ = os.Stdout.WriteString(e.String()) }
+	q := &queue{rng: rand.New(rand.NewPCG(a.Seed, 99)), open: a.Open, acked: a.Acked, next: a.Next, limit: 1 << 30, report: c.report}
+	if a.Drain {
+		q.limit, q.acked = 0, nil
+	}
+	var connecting sync.WaitGroup
+	for range workers { // each its connection, so that kills do not find only those
+		connecting.Go(func() {
+			if _, _, err := c.store.Peek(t.Context(), dedup.Key("-"), wallClock()); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	connecting.Wait()
+	c.report(event{kind: ready, key: "-"})
+	c.work(t.Context(), q, a.Seed)
+}

@@ -1,0 +1,127 @@
+package dedup_test
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/redis"
+	"github.com/keyspread/keyspread/bench/internal/testserver"
+)
+
+// TestHang stops a server in its tracks under consumers whose context has no deadline.
+// Each message then takes about a timeout, decided by the policy, and not what a client
+// would wait for; when the server goes on, so do they.
+func TestHang(t *testing.T) {
+	const timeout = 200 * time.Millisecond
+	lifetimes := dedup.Lifetimes{Lease: time.Hour, TTL: time.Hour}
+	bound := func(t *testing.T, store dedup.Store) dedup.Store {
+		t.Helper()
+		store, err := dedup.WithTimeout(store, timeout)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return store
+	}
+	openRedis := func(t *testing.T) (*testserver.Server, *redis.Store) {
+		t.Helper()
+		server := testserver.NewRedis(t)
+		client, err := redis.Dial(server.Address())
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(client.Close)
+		store, err := redis.New(client, redis.Options{Lifetimes: lifetimes})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return server, store
+	}
+	for name, row := range map[string]struct {
+		open    func(t *testing.T) (*testserver.Server, dedup.Store)
+		policy  dedup.WhenDown // of the guard
+		verdict dedup.Verdict
+		limit   time.Duration // of one message
+	}{
+		"redis": {func(t *testing.T) (*testserver.Server, dedup.Store) {
+			server, store := openRedis(t)
+			return server, bound(t, store)
+		}, dedup.FailClosed, dedup.Wait, 5 * timeout},
+		"redis, fail-open": {func(t *testing.T) (*testserver.Server, dedup.Store) {
+			server, store := openRedis(t)
+			return server, bound(t, store)
+		}, dedup.FailOpen, dedup.Unprotected, 5 * timeout},
+		"redis as it is dialled": {func(t *testing.T) (*testserver.Server, dedup.Store) {
+			return openRedis(t)
+		}, dedup.FailClosed, dedup.Wait, 3*redis.DefaultTimeout + time.Second},
+		"redis as the hot tier": {func(t *testing.T) (*testserver.Server, dedup.Store) {
+			server, fast := openRedis(t)
+			return server, tiers(t, fast, openBolt(t, t.TempDir()+"/claims"), dedup.TwoTierOptions{
+				Claims: dedup.ClaimsDurable, HotTTL: lifetimes.TTL, WhenDown: dedup.DurableOnly, HotTimeout: timeout,
+			})
+		}, dedup.FailClosed, dedup.Applied, 5 * timeout},
+		"postgres": {func(t *testing.T) (*testserver.Server, dedup.Store) {
+			server := testserver.NewPostgres(t)
+			migrate(t, server.Address())
+			pool, err := pgxpool.New(t.Context(), server.Address())
+			if err != nil {
+				t.Fatal(err)
+			}
+			t.Cleanup(pool.Close)
+			store, err := postgres.New(pool, postgres.Options{Lifetimes: lifetimes})
+			if err != nil {
+				t.Fatal(err)
+			}
+			return server, bound(t, store)
+		}, dedup.FailClosed, dedup.Wait, 5 * timeout},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			server, store := row.open(t)
+			guard, err := dedup.NewGuard(store, row.policy, dedup.Now)
+			if err != nil {
+				t.Fatal(err)
+			}
+			do := func(key string) (dedup.Verdict, error) {
+				verdict, _, err := guard.Do(context.Background(), dedup.Key(key), applies(func() {}))
+				return verdict, err
+			}
+			if verdict, err := do("before"); verdict != dedup.Applied || err != nil {
+				t.Fatal(verdict, err)
+			}
+			server.Pause()
+			var took []time.Duration
+			for _, key := range []string{"a", "b"} {
+				began := time.Now()
+				verdict, err := do(key)
+				took = append(took, time.Since(began))
+				if verdict != row.verdict || (verdict != dedup.Applied) != errors.Is(err, dedup.ErrStoreDown) {
+					t.Errorf("%s while the server hangs: %s, %v, want %s", key, verdict, err, row.verdict)
+				}
+			}
+			server.Resume()
+			t.Logf("messages took %s", took)
+			if longest := slices.Max(took); longest > row.limit {
+				t.Errorf("a message took %s, at most %s", longest, row.limit)
+			}
+			for deadline := time.Now().Add(20 * time.Second); ; time.Sleep(20 * time.Millisecond) {
+				verdict, err := do("after")
+				if verdict == dedup.Applied || verdict == dedup.Skipped {
+					break
+				}
+				if time.Now().After(deadline) {
+					t.Fatalf("20 s after the server goes on: %s, %v", verdict, err)
+				}
+			}
+			if verdict, err := do("before"); verdict != dedup.Skipped || err != nil {
+				t.Errorf("what was completed before: %s, %v", verdict, err)
+			}
+		})
+	}
+}

@@ -1,0 +1,217 @@
+package dedup_test
+
+import (
+	"context"
+	"math/rand/v2"
+	"path/filepath"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/bolt"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/filter"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/hot"
+	"github.com/keyspread/keyspread/bench/internal/testseed"
+	"github.com/keyspread/keyspread/bench/internal/testserver"
+)
+
+// during lets a consumer work on new keys while fault does its damage, and then on
+// what is left until all is acknowledged. It returns what happened.
+func during(t *testing.T, c *consumer, r *record, seed uint64, fault func(rng *rand.Rand)) {
+	t.Helper()
+	c.report, c.patient = r.add, true
+	working, stop := context.WithCancel(t.Context())
+	q := &queue{rng: rand.New(rand.NewPCG(seed, 99)), limit: 1 << 30, report: c.report}
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		c.work(working, q, seed)
+	}()
+	fault(rand.New(rand.NewPCG(seed, 1)))
+	q.mu.Lock()
+	q.limit = 0
+	q.acked = nil
+	q.mu.Unlock()
+	select {
+	case <-ended: // the queue is empty
+	case <-time.After(time.Minute):
+		t.Error("a minute after the fault messages are still not acknowledged")
+	}
+	stop()
+	<-ended
+	if open, _ := r.split(); len(open) > 0 {
+		t.Errorf("%d keys are never acknowledged, %s for one", len(open), open[0])
+	}
+	r.check(t)
+	t.Logf("%d keys, %d completed, %d duplicates told, %d calls failed, %d claims lost, %d effects repeated after a lease",
+		len(r.keys), r.counts[completed], r.counts[skipped], r.counts[failed], r.counts[lost], r.repeats)
+	if r.counts[completed] == 0 {
+		t.Error("nothing was completed: the test tests nothing")
+	}
+}
+
+// TestOutage kills the server under a consumer that fails closed, and starts it
+// again: what was answered before is still known, calls in between are errors, and
+// in the end everything is applied.
+func TestOutage(t *testing.T) {
+	outages := 1
+	if long() {
+		outages = 4
+	}
+	for _, store := range []string{"redis", "postgres"} {
+		t.Run(store, func(t *testing.T) {
+			seed := testseed.Get(t)
+			var server *testserver.Server
+			if store == "redis" {
+				server = testserver.NewRedis(t, "--appendonly", "yes", "--appendfsync", "always")
+			} else {
+				server = testserver.NewPostgres(t)
+				migrate(t, server.Address())
+			}
+			a := assignment{Store: store, Address: server.Address()}
+			c, err := openConsumer(t.Context(), a)
+			if err != nil {
+				t.Fatal(err)
+			}
+			r := newRecord(faultLease)
+			during(t, c, r, seed, func(rng *rand.Rand) {
+				for range outages {
+					time.Sleep(time.Duration(20+rng.IntN(80)) * time.Millisecond)
+					server.Kill()
+					time.Sleep(time.Duration(10+rng.IntN(50)) * time.Millisecond)
+					server.Restart()
+				}
+				time.Sleep(50 * time.Millisecond)
+			})
+			if r.counts[failed] == 0 {
+				t.Error("no call met the outage: the test tests nothing")
+			}
+			verify(t, a, r)
+		})
+	}
+}
+
+// leisure is a lease that no consumer outlives: then an effect is applied once.
+const leisure = time.Hour
+
+// once fails the test if an effect was repeated at all.
+func once(t *testing.T, r *record) {
+	t.Helper()
+	if r.repeats != 0 || r.counts[lost] != 0 {
+		t.Errorf("%d effects repeated, %d claims lost", r.repeats, r.counts[lost])
+	}
+}
+
+func openBolt(t *testing.T, path string) *bolt.Store {
+	t.Helper()
+	store, err := bolt.Open(path, bolt.Options{Lifetimes: dedup.Lifetimes{Lease: leisure}, NoSync: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = store.Close() })
+	return store
+}
+
+func newHot(t *testing.T) *hot.Table {
+	t.Helper()
+	table, err := hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: leisure, TTL: leisure}, Secret: [16]byte{1}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return table
+}
+
+// TestHotFlush empties the hot tier again and again while consumers work: the
+// durable tier remembers, and every effect is applied once.
+func TestHotFlush(t *testing.T) {
+	seed := testseed.Get(t)
+	table := newHot(t)
+	store, err := dedup.NewTwoTier(table, openBolt(t, filepath.Join(t.TempDir(), "claims")), dedup.TwoTierOptions{
+		Claims: dedup.ClaimsDurable, Promotion: dedup.PromotionRefreshes, HotTTL: leisure, WhenDown: dedup.FailClosed,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := newRecord(leisure)
+	during(t, &consumer{store: store, now: wallClock}, r, seed, func(rng *rand.Rand) {
+		for range 40 {
+			time.Sleep(time.Duration(rng.IntN(10)) * time.Millisecond)
+			table.Flush()
+		}
+	})
+	once(t, r)
+}
+
+// TestHotOwnerRestart stops a consumer whose hot tier owns the claims, loses that tier
+// and the filter, and starts it on the same file: what was completed stays so, with
+// a filter that is rebuilt and with one that is not yet.
+func TestHotOwnerRestart(t *testing.T) {
+	seed := testseed.Get(t)
+	durable := openBolt(t, filepath.Join(t.TempDir(), "claims"))
+	r := newRecord(leisure)
+	next := 0
+	for restart := range 6 {
+		set, err := filter.NewBloom(filter.BloomOptions{Keys: 100_000, Rate: 0.01, Seed: [16]byte{1}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		warm := filter.NewWarm(set)
+		if restart%2 == 0 {
+			if err := warm.Rebuild(t.Context(), durable.Keys(t.Context())); err != nil {
+				t.Fatal(err)
+			}
+		}
+		store, err := dedup.NewTwoTier(newHot(t), durable, dedup.TwoTierOptions{
+			Claims: dedup.ClaimsHot, Promotion: dedup.PromotionRefreshes, HotTTL: leisure, Filter: warm, WhenDown: dedup.FailClosed,
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		c := &consumer{store: store, now: wallClock, report: r.add}
+		_, acked := r.split()
+		q := &queue{rng: rand.New(rand.NewPCG(seed, uint64(restart))), acked: acked, next: next, limit: next + 200, report: r.add}
+		// New keys, and all of the old ones once more.
+		q.open = append(q.open, acked...)
+		c.work(t.Context(), q, seed)
+		next += 200
+	}
+	r.check(t)
+	once(t, r)
+	if open, acked := r.split(); len(open) != 0 || len(acked) != next {
+		t.Errorf("%d keys open, %d acknowledged, want 0 and %d", len(open), len(acked), next)
+	}
+}
+
+// TestClockBackwards sets the consumers' clock back, by up to an hour at a time, while
+// they work: nobody's lease or completion ends early, so every effect is applied
+// once. What was claimed before a step is held for longer.
+func TestClockBackwards(t *testing.T) {
+	for name, open := range map[string]func(t *testing.T) dedup.Store{
+		"bolt": func(t *testing.T) dedup.Store { return openBolt(t, filepath.Join(t.TempDir(), "claims")) },
+		"hot":  func(t *testing.T) dedup.Store { return newHot(t) },
+		"two tiers": func(t *testing.T) dedup.Store {
+			store, err := dedup.NewTwoTier(newHot(t), openBolt(t, filepath.Join(t.TempDir(), "claims")), dedup.TwoTierOptions{
+				Claims: dedup.ClaimsDurable, Promotion: dedup.PromotionRefreshes, HotTTL: leisure, WhenDown: dedup.FailClosed,
+			})
+			if err != nil {
+				t.Fatal(err)
+			}
+			return store
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			seed := testseed.Get(t)
+			var back atomic.Int64
+			r := newRecord(leisure)
+			c := &consumer{store: open(t), now: func() dedup.Time { return wallClock() - dedup.Time(back.Load()) }}
+			during(t, c, r, seed, func(rng *rand.Rand) {
+				for range 30 {
+					time.Sleep(time.Duration(rng.IntN(8)) * time.Millisecond)
+					back.Add(rng.Int64N(int64(time.Hour)))
+				}
+			})
+			once(t, r)
+		})
+	}
+}

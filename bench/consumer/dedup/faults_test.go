@@ -1,0 +1,223 @@
+package dedup_test
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"math/rand/v2"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/bolt"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
+	"github.com/keyspread/keyspread/bench/internal/testseed"
+	"github.com/keyspread/keyspread/bench/internal/testserver"
+)
+
+// long tells whether this is make test-long.
+func long() bool { return os.Getenv("KEYSPREAD_LONG") == "1" }
+
+// TestKills kills consumer processes with SIGKILL at random moments while they claim,
+// apply and complete, 500 of them in make test-long: nothing completed is lost, and
+// nothing is done twice within a lease. Where the claim commits with its effect,
+// nothing is done twice at all.
+func TestKills(t *testing.T) {
+	kills := 4
+	if long() {
+		kills = 125
+	}
+	for _, store := range []string{"bolt", "postgres", "postgres-tx", "redis"} {
+		t.Run(store, func(t *testing.T) {
+			seed := testseed.Get(t)
+			var address string
+			switch store {
+			case "bolt":
+				address = filepath.Join(t.TempDir(), "claims")
+			case "redis":
+				address = testserver.Redis(t)
+			default:
+				address = testserver.Postgres(t)
+				migrate(t, address)
+			}
+			kill(t, assignment{Store: store, Address: address}, kills, seed)
+		})
+	}
+}
+
+func kill(t *testing.T, a assignment, kills int, seed uint64) {
+	rng := rand.New(rand.NewPCG(seed, 1))
+	r := newRecord(faultLease)
+	r.inTx = a.Store == "postgres-tx"
+	began := time.Now()
+	notApplied, notCompleted := 0, 0 // kills that left such claims behind
+	for round := range kills {
+		open, acked := r.split()
+		slices.Sort(open)
+		slices.Sort(acked)
+		rng.Shuffle(len(acked), func(i, j int) { acked[i], acked[j] = acked[j], acked[i] })
+		a.Seed, a.Open, a.Acked, a.Next = rng.Uint64(), open, acked[:min(len(acked), 100)], round*1_000_000
+		life := time.Duration(rng.IntN(150_000)) * time.Microsecond
+		run(t, a, r, round, func(process *os.Process) {
+			time.Sleep(life)
+			_ = process.Kill()
+		})
+		x, y := r.unfinished(round)
+		notApplied += min(x, 1)
+		notCompleted += min(y, 1)
+		if len(r.violations) > 0 {
+			break
+		}
+	}
+	killed := time.Since(began)
+
+	// One that lives: everything is acknowledged in the end.
+	a.Open, _ = r.split()
+	a.Acked, a.Drain = nil, true
+	run(t, a, r, kills, func(*os.Process) {})
+	if open, _ := r.split(); len(open) > 0 {
+		t.Errorf("%d keys are never acknowledged, %s for one", len(open), open[0])
+	}
+	r.check(t)
+	rows := verify(t, a, r)
+	t.Logf("%d kills in %s: %d keys, %d completed, %d duplicates told, %d claims lost, %d effects repeated after a lease; "+
+		"%d kills between claim and effect, %d between effect and completion; %d ledger rows",
+		kills, killed.Round(time.Millisecond), len(r.keys), r.counts[completed], r.counts[skipped], r.counts[lost], r.repeats, notApplied, notCompleted, rows)
+	if r.counts[completed] == 0 || r.counts[skipped] == 0 && kills > 20 {
+		t.Error("nothing was completed, or no duplicate met: the test tests nothing")
+	}
+	if kills > 50 && !r.inTx && (notApplied == 0 || notCompleted == 0) {
+		t.Error("no kill came between claim and effect, or none between effect and completion")
+	}
+}
+
+// TestKillsFind: a store that forgets when its process is killed does not pass.
+func TestKillsFind(t *testing.T) {
+	r := newRecord(faultLease)
+	for round := range 20 {
+		open, acked := r.split()
+		run(t, assignment{Store: "memory", Seed: uint64(round), Open: open, Acked: acked, Next: round * 1000}, r, round, func(process *os.Process) {
+			time.Sleep(50 * time.Millisecond)
+			_ = process.Kill()
+		})
+		if len(r.violations) > 0 {
+			t.Logf("found after %d kills: %s", round+1, r.violations[0])
+			return
+		}
+	}
+	t.Error("20 kills did not show that the store forgets")
+}
+
+// run starts a consumer process, calls during once it works, and waits for its end.
+func run(t *testing.T, a assignment, r *record, holder int, during func(*os.Process)) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	defer cancel()
+	input, err := json.Marshal(a)
+	if err != nil {
+		t.Fatal(err)
+	}
+	child := exec.CommandContext(ctx, os.Args[0], "-test.run", "^TestConsumerProcess$")
+	child.Env = append(os.Environ(), consumerProcess+"=1")
+	child.Stdin = bytes.NewReader(input)
+	var trouble bytes.Buffer
+	child.Stderr = &trouble
+	output, err := child.StdoutPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := child.Start(); err != nil {
+		t.Fatal(err)
+	}
+	isReady, ended := make(chan struct{}), make(chan struct{})
+	var other string
+	var readErr error
+	go func() {
+		defer close(ended)
+		other, readErr = r.read(output, holder, func() { close(isReady) })
+	}()
+	select {
+	case <-isReady:
+		during(child.Process)
+		<-ended
+	case <-ended:
+		t.Fatalf("consumer ended at once: %v, %v\n%s%s", child.Wait(), readErr, other, trouble.String())
+	}
+	if err := child.Wait(); err != nil && a.Drain {
+		t.Fatalf("consumer: %v\n%s%s", err, other, trouble.String())
+	}
+	if readErr != nil {
+		t.Fatal(readErr)
+	}
+}
+
+// verify asks the store itself whether it has everything that was completed, and
+// counts the rows of the ledger: one per key.
+func verify(t *testing.T, a assignment, r *record) (rows int) {
+	ctx := t.Context()
+	c, err := openConsumer(ctx, a)
+	if err != nil {
+		t.Fatal(err)
+	}
+	missing := 0
+	for key, k := range r.keys {
+		if !k.acked {
+			continue
+		}
+		got, ok, err := c.store.Peek(ctx, dedup.Key(key), wallClock())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !ok || got.Outcome != dedup.Done || string(got.Result) != receipt(key, got.Token) {
+			missing++
+			t.Logf("key %s was acknowledged and is %+v, %v", key, got, ok)
+		}
+	}
+	if missing > 0 {
+		t.Errorf("%d completions are missing", missing)
+	}
+	if store, ok := c.store.(*bolt.Store); ok {
+		if err := store.Close(); err != nil {
+			t.Error(err)
+		}
+	}
+	if c.pool == nil {
+		return 0
+	}
+	var keys int
+	if err := c.pool.QueryRow(ctx, "SELECT count(*), count(DISTINCT key) FROM ledger").Scan(&rows, &keys); err != nil {
+		t.Fatal(err)
+	}
+	if rows != keys || keys != len(r.keys) {
+		t.Errorf("the ledger has %d rows of %d keys, want one of each of %d", rows, keys, len(r.keys))
+	}
+	c.pool.Close()
+	return rows
+}
+
+// migrate makes the tables of consumers and of their effects.
+func migrate(t *testing.T, dsn string) {
+	t.Helper()
+	ctx := t.Context()
+	pool, err := pgxpool.New(ctx, dsn)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer pool.Close()
+	store, err := postgres.New(pool, postgres.Options{Lifetimes: dedup.Lifetimes{Lease: faultLease}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := store.Migrate(ctx); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := pool.Exec(ctx, "CREATE TABLE ledger (key text NOT NULL, token bigint NOT NULL)"); err != nil {
+		t.Fatal(err)
+	}
+}

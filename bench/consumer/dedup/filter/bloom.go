@@ -1,0 +1,158 @@
+package filter
+
+import (
+	"fmt"
+	"math"
+	"math/bits"
+	"sync/atomic"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+)
+
+// BloomOptions size a [Bloom].
+type BloomOptions struct {
+	// Keys is how many distinct keys the filter is to hold, at least 1. More may be
+	// added; the rate rises then.
+	Keys int
+	// Rate of false positives at that many keys, from [MinRate] to [MaxRate].
+	Rate float64
+	// Seed of the hash, for tests; 0 draws one at random.
+	Seed [16]byte
+}
+
+// Rates that a split-block filter is good for: below, its eight bits a key need far
+// more space than a cuckoo filter, and its blocks are chosen by 32 bits only.
+const (
+	MinRate = 1e-6
+	MaxRate = 0.5
+)
+
+const (
+	laneBits   = 32
+	laneCount  = 8
+	blockBytes = laneBits * laneCount / 8
+	maxBlocks  = 1 << 32
+)
+
+// salts make the position of a key's bit in each lane: odd numbers by which the hash
+// is multiplied, of which the top five bits count. They are those of the Parquet
+// format (https://github.com/apache/parquet-format/blob/master/BloomFilter.md).
+var salts = [laneCount]uint32{
+	0x47b6137b, 0x44974d91, 0x8824ad5b, 0xa2b7289d, 0x705495c7, 0x2df1424b, 0x9efc4947, 0x5c6bfb31,
+}
+
+// A Bloom is a split-block Bloom filter (Putze, Sanders and Singler, "Cache-, Hash-
+// and Space-Efficient Bloom Filters", WEA 2007; the split into lanes as in Parquet):
+// a key has one block of 256 bits, and one bit in each of the block's eight lanes of
+// 32. A lookup touches half a cache line. It differs from Parquet's in its hash and
+// in that two lanes share a word, so that they are read and set atomically.
+type Bloom struct {
+	seed   seed
+	blocks [][laneCount / 2]atomic.Uint64
+}
+
+var _ Set = (*Bloom)(nil)
+
+// NewBloom returns an empty filter.
+func NewBloom(o BloomOptions) (*Bloom, error) {
+	if o.Keys < 1 {
+		return nil, fmt.Errorf("bloom filter for %d keys: give the number it is to hold, at least 1", o.Keys)
+	}
+	if !(o.Rate >= MinRate && o.Rate <= MaxRate) {
+		return nil, fmt.Errorf("bloom filter with a false-positive rate of %g: give one from %g to %g", o.Rate, float64(MinRate), MaxRate)
+	}
+	blocks := BloomBlocks(o.Keys, o.Rate)
+	if int64(blocks) > maxBlocks {
+		return nil, fmt.Errorf("bloom filter for %d keys at %g: it would take %d bytes, the most is %d: split the keys", o.Keys, o.Rate, int64(blocks)*blockBytes, int64(maxBlocks)*blockBytes)
+	}
+	seed, err := newSeed(o.Seed)
+	if err != nil {
+		return nil, err
+	}
+	return &Bloom{seed: seed, blocks: make([][laneCount / 2]atomic.Uint64, blocks)}, nil
+}
+
+// place returns the block of a hash and the hash that sets its bits. The block is
+// taken from the upper half by multiplication (Lemire), the bits from the lower.
+func place(h uint64, blocks int) (block uint64, lanes uint32) {
+	return (h >> 32) * uint64(blocks) >> 32, uint32(h)
+}
+
+// mask returns the bits of word w of a block: one in each of its two lanes.
+func mask(lanes uint32, w int) uint64 {
+	return 1<<(lanes*salts[2*w]>>27) | 1<<(32+lanes*salts[2*w+1]>>27)
+}
+
+// Add implements [Set]; its error is always nil.
+func (b *Bloom) Add(key dedup.Key) error {
+	h, _ := b.seed.hash(key)
+	b.add(h)
+	return nil
+}
+
+func (b *Bloom) add(h uint64) {
+	at, lanes := place(h, len(b.blocks))
+	block := &b.blocks[at]
+	for w := range block {
+		// Read first: a key that is in already costs no write to a shared line.
+		if m := mask(lanes, w); block[w].Load()&m != m {
+			block[w].Or(m)
+		}
+	}
+}
+
+// MayContain implements [Set].
+func (b *Bloom) MayContain(key dedup.Key) bool {
+	h, _ := b.seed.hash(key)
+	return b.mayContain(h)
+}
+
+func (b *Bloom) mayContain(h uint64) bool {
+	at, lanes := place(h, len(b.blocks))
+	block := &b.blocks[at]
+	for w := range block {
+		if m := mask(lanes, w); block[w].Load()&m != m {
+			return false
+		}
+	}
+	return true
+}
+
+// Union adds all keys of another filter, which must have the same size and seed.
+func (b *Bloom) Union(other *Bloom) error {
+	if len(b.blocks) != len(other.blocks) || b.seed != other.seed {
+		return fmt.Errorf("union of bloom filters of %d and %d bytes: make both with the same options and the same seed", b.Bytes(), other.Bytes())
+	}
+	for i := range b.blocks {
+		for w := range b.blocks[i] {
+			if m := other.blocks[i][w].Load(); m != 0 {
+				b.blocks[i][w].Or(m)
+			}
+		}
+	}
+	return nil
+}
+
+// Bytes returns the memory of the bits.
+func (b *Bloom) Bytes() int64 { return int64(len(b.blocks)) * blockBytes }
+
+// BloomStats are estimates from the bits that are set.
+type BloomStats struct {
+	Fill float64 // share of bits that are set
+	Keys float64 // distinct keys added
+	Rate float64 // false positives now
+}
+
+// Stats reads the whole filter. Of n keys in blocks that hold λ on average, a bit is
+// set with probability 1 − exp(−λ/32), which is solved for λ.
+func (b *Bloom) Stats() BloomStats {
+	set := 0
+	for i := range b.blocks {
+		for w := range b.blocks[i] {
+			set += bits.OnesCount64(b.blocks[i][w].Load())
+		}
+	}
+	fill := float64(set) / float64(len(b.blocks)*laneBits*laneCount)
+	keys := -laneBits * math.Log1p(-fill) * float64(len(b.blocks))
+	return BloomStats{Fill: fill, Keys: keys, Rate: rateOf(keys, len(b.blocks))}
+}

@@ -1,0 +1,355 @@
+package filter
+
+import (
+	"errors"
+	"math/rand/v2"
+	"sync"
+	"testing"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/internal/testseed"
+)
+
+func newCuckoo(t testing.TB, keys, bits, seed int) *Cuckoo {
+	t.Helper()
+	c, err := NewCuckoo(CuckooOptions{Keys: keys, FingerprintBits: bits, Seed: fixed(seed)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return c
+}
+
+// TestCuckooHoldsItsKeys: as many keys as it was made for go in, at any size.
+func TestCuckooHoldsItsKeys(t *testing.T) {
+	for _, keys := range []int{1, 2, 3, 10, 100, 1000, 50_000} {
+		for _, bits := range []int{12, 16} {
+			for r := range max(1, min(20, 100_000/keys)) {
+				c := newCuckoo(t, keys, bits, r)
+				for i := range uint64(keys) {
+					if err := c.Add(numbered(i)); err != nil {
+						t.Fatalf("%d keys of %d bits, seed %d: key %d at load %.3f: %v", keys, bits, r, i, c.Load(), err)
+					}
+				}
+				if c.Len() != keys {
+					t.Errorf("%d keys: holds %d", keys, c.Len())
+				}
+			}
+		}
+	}
+	if bitsPerKey := float64(newCuckoo(t, 1_000_000, 12, 1).Bytes()) * 8 / 1_000_000; bitsPerKey < 12.63 || bitsPerKey > 12.64 {
+		t.Errorf("%.3f bits a key, want 12.632", bitsPerKey)
+	}
+}
+
+// TestCuckooFull: a key that finds no place is an error and changes not one bit.
+func TestCuckooFull(t *testing.T) {
+	for _, bits := range []int{12, 16} {
+		c := newCuckoo(t, 2000, bits, 1)
+		var in []uint64
+		refused := 0
+		for i := uint64(0); refused < 20; i++ {
+			before := make([]uint64, len(c.words))
+			for w := range c.words {
+				before[w] = c.words[w].Load()
+			}
+			switch err := c.Add(numbered(i)); {
+			case errors.Is(err, ErrFull):
+				refused++
+				for w := range c.words {
+					if c.words[w].Load() != before[w] {
+						t.Fatalf("%d bits: word %d changed with an addition that was refused", bits, w)
+					}
+				}
+			case err != nil:
+				t.Fatal(err)
+			default:
+				in = append(in, i)
+			}
+			if i > 10_000 {
+				t.Fatal("it is never full")
+			}
+		}
+		if load := c.Load(); load < CuckooLoad || c.Len() != len(in) {
+			t.Errorf("%d bits: full at load %.3f, %d keys of %d", bits, load, c.Len(), len(in))
+		}
+		for _, i := range in {
+			if !c.MayContain(numbered(i)) {
+				t.Fatalf("key %d is missing", i)
+			}
+		}
+	}
+}
+
+// TestCuckooOther: the other bucket of the other bucket is the first.
+func TestCuckooOther(t *testing.T) {
+	for _, keys := range []int{1, 7, 1000, 43_200_000} {
+		c := &Cuckoo{buckets: uint64(CuckooBuckets(keys)), slot: 1<<12 - 1, seed: seed{1, 2}}
+		for i := range uint64(2000) {
+			fingerprint, first := c.locate(numbered(i))
+			second := c.other(fingerprint, first)
+			if fingerprint == 0 || fingerprint > c.slot || first >= c.buckets || second >= c.buckets || c.other(fingerprint, second) != first {
+				t.Fatalf("%d buckets, key %d: fingerprint %d, buckets %d and %d", c.buckets, i, fingerprint, first, second)
+			}
+		}
+	}
+}
+
+// TestP11RollingWindow: a cuckoo filter follows a window by deleting what leaves it:
+// over many times its size nothing in the window is missing, and it ends as full as
+// it began, empty when all is deleted.
+func TestP11RollingWindow(t *testing.T) {
+	const window, total = 2000, 40_000
+	c := newCuckoo(t, window, 12, 1)
+	for i := range uint64(total) {
+		if i >= window && !c.Delete(numbered(i-window)) {
+			t.Fatalf("key %d was not there to delete", i-window)
+		}
+		if err := c.Add(numbered(i)); err != nil {
+			t.Fatal(err)
+		}
+		for _, age := range []uint64{0, 1, window / 2, window - 1} {
+			if age <= i && !c.MayContain(numbered(i-age)) {
+				t.Fatalf("after key %d: key %d is missing", i, i-age)
+			}
+		}
+	}
+	old := 0
+	for i := range uint64(total - window) {
+		if c.MayContain(numbered(i)) {
+			old++
+		}
+	}
+	if limit := 2 * CuckooRate(12, 1) * (total - window); c.Len() != window || float64(old) > limit {
+		t.Errorf("holds %d keys, want %d; remembers %d old ones, want at most %.0f", c.Len(), window, old, limit)
+	}
+	for i := range uint64(window) {
+		c.Delete(numbered(total - window + i))
+	}
+	for w := range c.words {
+		if c.words[w].Load() != 0 {
+			t.Fatal("bits are left in an empty filter")
+		}
+	}
+}
+
+// TestP11RotatingWindow: two generations remember every key for at least a window,
+// and none that is two windows old, however irregularly they are advanced.
+func TestP11RotatingWindow(t *testing.T) {
+	const window = 100
+	seed := testseed.Get(t)
+	rng := rand.New(rand.NewPCG(seed, 1))
+	r, err := NewRotating(RotatingOptions{Window: window, Keys: 300, Rate: 0.001, Seed: fixed(1)}, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	added := make(map[uint64]dedup.Time)
+	now, latest := dedup.Time(0), dedup.Time(0)
+	rotations := 0
+	for i := range uint64(20_000) {
+		if rng.IntN(2000) == 0 {
+			now += window * 3
+		}
+		now += dedup.Time(rng.IntN(2))
+		if now-latest > dedup.Time(rng.IntN(20)) { // at times late
+			if r.Advance(now) {
+				rotations++
+			}
+			latest = now
+		}
+		_ = r.Add(numbered(i))
+		added[i] = now
+		if back := i - min(i, uint64(rng.IntN(250))); now-added[back] <= window && !r.MayContain(numbered(back)) {
+			t.Fatalf("seed %d: key %d of age %d is missing", seed, back, now-added[back])
+		}
+	}
+	if rotations < 50 {
+		t.Fatalf("seed %d: only %d rotations", seed, rotations)
+	}
+	r.Advance(now + window + 1)
+	r.Advance(now + 2*(window+1))
+	kept := 0
+	for i := range uint64(20_000) {
+		if r.MayContain(numbered(i)) {
+			kept++
+		}
+	}
+	if kept != 0 {
+		t.Errorf("seed %d: %d keys after two windows", seed, kept)
+	}
+	if r.Advance(0) {
+		t.Error("a clock that went back rotated")
+	}
+}
+
+// TestRotatingRate: both generations full, the rate is the wanted one.
+func TestRotatingRate(t *testing.T) {
+	const keys, rate = 5_000, 0.01
+	mean, bound := falsePositives(func(i int) Set {
+		r, err := NewRotating(RotatingOptions{Window: 10, Keys: keys / 2, Rate: rate, Seed: fixed(i)}, 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return &halfway{Rotating: r, left: keys / 2}
+	}, keys, 20_000)
+	if mean > rate+bound || mean < 0.97*rate-bound {
+		t.Errorf("measured %g ± %g, want just below %g", mean, bound, rate)
+	}
+}
+
+// halfway rotates after some additions.
+type halfway struct {
+	*Rotating
+	left int
+}
+
+func (h *halfway) Add(key dedup.Key) error {
+	if h.left == 0 {
+		h.Advance(11)
+	}
+	h.left--
+	return h.Rotating.Add(key)
+}
+
+// TestCuckooBesideWriters: while others add, kick and delete, keys that stay in are
+// found by every lookup.
+func TestCuckooBesideWriters(t *testing.T) {
+	const stay, churn = 3000, 800
+	c := newCuckoo(t, stay+churn, 12, 1)
+	for i := range uint64(stay) {
+		if err := c.Add(numbered(i)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	stop := make(chan struct{})
+	var writer, readers sync.WaitGroup
+	writer.Go(func() {
+		for round := uint64(1); ; round++ {
+			for i := range uint64(churn) {
+				if err := c.Add(numbered(round<<32 + i)); err != nil {
+					t.Error(err)
+				}
+			}
+			for i := range uint64(churn) {
+				if !c.Delete(numbered(round<<32 + i)) {
+					t.Error("a key was not there to delete")
+				}
+			}
+			select {
+			case <-stop:
+				return
+			default:
+			}
+		}
+	})
+	for range 3 {
+		readers.Go(func() {
+			for i := range uint64(40_000) {
+				if !c.MayContain(numbered(i % stay)) {
+					t.Errorf("key %d is missing", i%stay)
+					return
+				}
+			}
+		})
+	}
+	readers.Wait()
+	close(stop)
+	writer.Wait()
+}
+
+// hasRoom reports whether a slot is empty in one of the buckets of a key.
+func (c *Cuckoo) hasRoom(key dedup.Key) bool {
+	fingerprint, bucket := c.locate(key)
+	_, first := c.find(c.load(bucket), 0)
+	_, second := c.find(c.load(c.other(fingerprint, bucket)), 0)
+	return first || second
+}
+
+// FuzzCuckoo compares a small filter with a multiset of keys: each byte adds or
+// deletes one of 100 keys.
+func FuzzCuckoo(f *testing.F) {
+	f.Add([]byte("addition and deletion"), true)
+	f.Add([]byte{0, 0, 0, 0, 0, 0, 0, 0, 0, 128, 0}, false)
+	all := make([]byte, 300)
+	for i := range all {
+		all[i] = byte(i * 7)
+	}
+	f.Add(all, true)
+	f.Add([]byte("\a\a\a\a\a\a\a\aB\x00\x02\x00\x00\n"), true) // one key fills the buckets of another
+	f.Fuzz(func(t *testing.T, program []byte, wide bool) {
+		bits := 12
+		if wide {
+			bits = 16
+		}
+		c := newCuckoo(t, 60, bits, 5)
+		count, total := make(map[byte]int), 0
+		for step, op := range program {
+			key := op & 127 % 100
+			switch k := numbered(uint64(key)); {
+			case op < 128:
+				err := c.Add(k)
+				if err == nil {
+					count[key]++
+					total++
+				} else if !errors.Is(err, ErrFull) {
+					t.Fatal(err)
+				} else if c.hasRoom(k) {
+					t.Fatalf("step %d: full, but key %d has an empty slot", step, key)
+				}
+			case count[key] > 0: // only what is in
+				if !c.Delete(k) {
+					t.Fatalf("step %d: key %d was not there to delete", step, key)
+				}
+				count[key]--
+				total--
+			}
+			if c.Len() != total {
+				t.Fatalf("step %d: %d keys, want %d", step, c.Len(), total)
+			}
+		}
+		for key, n := range count {
+			if n > 0 && !c.MayContain(numbered(uint64(key))) {
+				t.Fatalf("key %d, added %d times, is missing", key, n)
+			}
+		}
+		for key, n := range count {
+			for range n {
+				if !c.Delete(numbered(uint64(key))) {
+					t.Fatalf("key %d was not there to delete", key)
+				}
+			}
+		}
+		for w := range c.words {
+			if c.words[w].Load() != 0 {
+				t.Fatal("bits are left in an empty filter")
+			}
+		}
+	})
+}
+
+// TestFind compares the search of all slots at once with the obvious one.
+func TestFind(t *testing.T) {
+	seed := testseed.Get(t)
+	rng := rand.New(rand.NewPCG(seed, 1))
+	for _, bits := range []int{12, 16} {
+		c := newCuckoo(t, 10, bits, 1)
+		for range 50_000 {
+			var b uint64
+			slots := make([]uint64, bucketSlots)
+			for i := range slots {
+				slots[i] = rng.Uint64() & c.slot >> rng.IntN(bits+1)
+				b |= slots[i] << (i * bits)
+			}
+			wanted := slots[rng.IntN(bucketSlots)] ^ uint64(rng.IntN(2))
+			want := -1
+			for i := bucketSlots - 1; i >= 0; i-- {
+				if slots[i] == wanted {
+					want = i
+				}
+			}
+			slot, ok := c.find(b, wanted)
+			if ok != (want >= 0) || ok && int(slot) != want {
+				t.Fatalf("seed %d: %x in %x: %d %v, want %d", seed, wanted, b, slot, ok, want)
+			}
+		}
+	}
+}

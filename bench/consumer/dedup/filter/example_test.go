@@ -1,0 +1,71 @@
+package filter_test
+
+import (
+	"context"
+	"fmt"
+	"log"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/bolt"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/filter"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/hot"
+)
+
+// A filter before a file spares the look-up of messages that are new, which most are.
+// After each start it is rebuilt from the file, in the background if that takes long:
+// until then it answers "maybe", which costs reads and nothing else.
+func Example() {
+	folder, err := os.MkdirTemp("", "claims")
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer os.RemoveAll(folder)
+	ctx, now := context.Background(), dedup.Now()
+	durable, err := bolt.Open(filepath.Join(folder, "claims.db"), bolt.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute}})
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer durable.Close()
+	fast, err := hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute, TTL: time.Hour}})
+	if err != nil {
+		log.Fatal(err)
+	}
+	set, err := filter.NewBloom(filter.BloomOptions{Keys: 1_000_000, Rate: 0.01})
+	if err != nil {
+		log.Fatal(err)
+	}
+	warm := filter.NewWarm(set)
+	tiers, err := dedup.NewTwoTier(fast, durable, dedup.TwoTierOptions{
+		Claims: dedup.ClaimsHot, HotTTL: time.Hour, Promotion: dedup.PromotionRefreshes, Filter: warm, WhenDown: dedup.FailClosed,
+	})
+	if err != nil {
+		log.Fatal(err)
+	}
+	apply := func(id string) {
+		claim, err := tiers.Claim(ctx, dedup.Key(id), now)
+		if err == nil && claim.Outcome == dedup.Claimed {
+			err = tiers.Complete(ctx, dedup.Key(id), claim.Token, nil, now)
+		}
+		if err != nil {
+			log.Fatal(err)
+		}
+		stats := tiers.Stats()
+		fmt.Printf("%s %s: trusted %v, %d reads, %d saved\n", id, claim.Outcome, warm.Trusted(), stats.Durable.Reads, stats.FilterSaved)
+	}
+	apply("p1")
+	if err := warm.Rebuild(ctx, durable.Keys(ctx)); err != nil {
+		log.Fatal(err)
+	}
+	apply("p2")
+	apply("p3")
+	fast.Flush() // as a restart does
+	apply("p1")
+	// Output:
+	// p1 claimed: trusted false, 1 reads, 0 saved
+	// p2 claimed: trusted true, 1 reads, 1 saved
+	// p3 claimed: trusted true, 1 reads, 2 saved
+	// p1 done: trusted true, 2 reads, 2 saved
+}

@@ -1,0 +1,395 @@
+package filter
+
+import (
+	"encoding/binary"
+	"fmt"
+	"math"
+	"sync"
+	"testing"
+
+	"gonum.org/v1/gonum/stat"
+	"gonum.org/v1/gonum/stat/distuv"
+	"pgregory.net/rapid"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+)
+
+// numbered is a key of 16 bytes; different numbers are different keys.
+func numbered(i uint64) dedup.Key {
+	return binary.LittleEndian.AppendUint64([]byte("payment-"), i)
+}
+
+// fixed is the seed of filter i of a test that repeats exactly.
+func fixed(i int) (s [16]byte) {
+	binary.LittleEndian.PutUint64(s[:], uint64(i)+1)
+	return s
+}
+
+// sets makes one of each kind for some keys.
+func sets(t testing.TB, keys int) map[string]Set {
+	t.Helper()
+	bloom, err := NewBloom(BloomOptions{Keys: keys, Rate: 0.01, Seed: fixed(1)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	rotating, err := NewRotating(RotatingOptions{Window: 100, Keys: keys, Rate: 0.01, Seed: fixed(1)}, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	made := map[string]Set{"bloom": bloom, "rotating": rotating}
+	for _, bits := range []int{12, 16} {
+		cuckoo, err := NewCuckoo(CuckooOptions{Keys: keys, FingerprintBits: bits, Seed: fixed(1)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		made[fmt.Sprintf("cuckoo%d", bits)] = cuckoo
+	}
+	return made
+}
+
+// TestP10NoFalseNegatives: whatever was added, in any number and from any number of
+// goroutines, is never "certainly not", neither meanwhile nor afterwards.
+func TestP10NoFalseNegatives(t *testing.T) {
+	const goroutines, each = 4, 5000
+	for name, set := range sets(t, goroutines*each) {
+		t.Run(name, func(t *testing.T) {
+			var wg sync.WaitGroup
+			for g := range uint64(goroutines) {
+				wg.Go(func() {
+					for i := range uint64(each) {
+						if err := set.Add(numbered(g*each + i)); err != nil {
+							t.Error(err)
+							return
+						}
+						// Its own last key, and one from long ago that others' kicks move.
+						for _, key := range []uint64{g*each + i, g*each + i*7919%(i+1)} {
+							if !set.MayContain(numbered(key)) {
+								t.Errorf("key %d is missing after %d", key, i)
+								return
+							}
+						}
+					}
+				})
+			}
+			wg.Wait()
+			for i := range uint64(goroutines * each) {
+				if !set.MayContain(numbered(i)) {
+					t.Fatalf("key %d is missing", i)
+				}
+			}
+		})
+	}
+	t.Run("any keys", func(t *testing.T) {
+		rapid.Check(t, func(t *rapid.T) {
+			keys := rapid.SliceOfNDistinct(rapid.SliceOfN(rapid.Byte(), 1, 40), 1, 200, func(k []byte) string { return string(k) }).Draw(t, "keys")
+			capacity := rapid.IntRange(1, 300).Draw(t, "capacity")
+			bloom, err := NewBloom(BloomOptions{Keys: capacity, Rate: rapid.Float64Range(MinRate, MaxRate).Draw(t, "rate"), Seed: fixed(1)})
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, key := range keys {
+				_ = bloom.Add(key)
+			}
+			for _, key := range keys {
+				if !bloom.MayContain(key) {
+					t.Fatalf("%x is missing", key)
+				}
+			}
+		})
+	})
+}
+
+// falsePositives measures the rate among keys that were not added, over filters with
+// different seeds, and returns its mean and the bound of its error at α = 1e-6. The
+// filters are the sample, not the keys asked of each: those share its accidents.
+func falsePositives(build func(replication int) Set, keys, asked int) (mean, bound float64) {
+	const replications = 24
+	rates := make([]float64, replications)
+	for r := range rates {
+		set := build(r)
+		for i := range uint64(keys) {
+			_ = set.Add(numbered(i))
+		}
+		hits := 0
+		for i := range uint64(asked) {
+			if set.MayContain(numbered(1<<40 + i)) {
+				hits++
+			}
+		}
+		rates[r] = float64(hits) / float64(asked)
+	}
+	mean, deviation := stat.MeanStdDev(rates, nil)
+	t := distuv.StudentsT{Mu: 0, Sigma: 1, Nu: replications - 1}.Quantile(1 - 1e-6/2)
+	return mean, t * deviation / math.Sqrt(replications)
+}
+
+// TestFalsePositives compares measured rates with the formulas, and shows that the
+// comparison can fail.
+func TestFalsePositives(t *testing.T) {
+	for _, row := range []struct {
+		keys int
+		rate float64
+	}{{500, 0.1}, {4_000, 0.01}, {4_000, 0.001}, {300, 0.3}} {
+		bloomOf := func(wrong bool) func(int) Set {
+			return func(r int) Set {
+				b, err := NewBloom(BloomOptions{Keys: row.keys, Rate: row.rate, Seed: fixed(r)})
+				if err != nil {
+					t.Fatal(err)
+				}
+				if wrong {
+					return sevenLanes{b}
+				}
+				return b
+			}
+		}
+		blocks := BloomBlocks(row.keys, row.rate)
+		want := BloomRate(row.keys, blocks)
+		if want > row.rate || blocks > 1 && BloomRate(row.keys, blocks-1) <= row.rate {
+			t.Errorf("%d blocks for %d keys at %g: not the fewest that do", blocks, row.keys, row.rate)
+		}
+		mean, bound := falsePositives(bloomOf(false), row.keys, 15_000)
+		t.Logf("bloom, %d keys: measured %.4g ± %.1g, want %.4g", row.keys, mean, bound, want)
+		if math.Abs(mean-want) > bound {
+			t.Errorf("bloom, %d keys: measured %g, want %g ± %g", row.keys, mean, want, bound)
+		}
+		if row.rate != 0.01 {
+			continue
+		}
+		classic := math.Pow(1-math.Exp(-8*float64(row.keys)/float64(256*blocks)), 8)
+		if math.Abs(mean-classic) <= bound {
+			t.Errorf("bloom, %d keys: the classic formula passes with %g", row.keys, classic)
+		}
+		wrong, bound := falsePositives(bloomOf(true), row.keys, 15_000)
+		if math.Abs(wrong-want) <= bound {
+			t.Errorf("bloom, %d keys: seven lanes pass with %g ± %g", row.keys, wrong, bound)
+		}
+	}
+	for _, bits := range []int{12, 16} {
+		const keys = 5_000
+		load := float64(keys) / float64(bucketSlots*CuckooBuckets(keys))
+		mean, bound := falsePositives(func(r int) Set {
+			c, err := NewCuckoo(CuckooOptions{Keys: keys, FingerprintBits: bits, Seed: fixed(r)})
+			if err != nil {
+				t.Fatal(err)
+			}
+			return c
+		}, keys, 50_000)
+		// Each of the 8 slots, if filled, has one of 2^bits − 1 fingerprints.
+		want := -math.Expm1(2 * bucketSlots * load * math.Log1p(-1/(math.Pow(2, float64(bits))-1)))
+		t.Logf("cuckoo, %d bits: measured %.4g ± %.1g, want %.4g", bits, mean, bound, want)
+		if math.Abs(mean-want) > bound {
+			t.Errorf("cuckoo, %d bits: measured %g, want %g ± %g", bits, mean, want, bound)
+		}
+		if limit := CuckooRate(bits, 1); mean > limit+bound {
+			t.Errorf("cuckoo, %d bits: measured %g, above the paper's limit %g", bits, mean, limit)
+		}
+	}
+}
+
+// sevenLanes is a filter that forgets to look at one of its eight lanes.
+type sevenLanes struct{ *Bloom }
+
+func (s sevenLanes) MayContain(key dedup.Key) bool {
+	h, _ := s.seed.hash(key)
+	at, lanes := place(h, len(s.blocks))
+	for w := range s.blocks[at] {
+		m := mask(lanes, w)
+		if w == 3 {
+			m &= 1<<32 - 1
+		}
+		if s.blocks[at][w].Load()&m != m {
+			return false
+		}
+	}
+	return true
+}
+
+// TestBloomRate compares the formula with the sum over the binomial that it stands
+// for, and with the bits per key that it asks for.
+func TestBloomRate(t *testing.T) {
+	for _, row := range []struct{ keys, blocks int }{{1, 1}, {10, 1}, {300, 10}, {20_000, 823}, {1_000_000, 41_130}} {
+		load := distuv.Binomial{N: float64(row.keys), P: 1 / float64(row.blocks)}
+		sum := 0.0
+		for i := range min(row.keys, 400) + 1 {
+			sum += load.Prob(float64(i)) * math.Pow(1-math.Pow(31.0/32, float64(i)), 8)
+		}
+		if row.blocks == 1 {
+			sum = math.Pow(1-math.Pow(31.0/32, float64(row.keys)), 8)
+		}
+		if got := BloomRate(row.keys, row.blocks); math.Abs(got-sum) > 1e-9+1e-6*sum {
+			t.Errorf("%d keys in %d blocks: %g, summed %g", row.keys, row.blocks, got, sum)
+		}
+	}
+	for _, row := range []struct{ rate, bits float64 }{{0.01, 10.529}, {0.001, 16.890}} {
+		if got := BloomBits(43_200_000, row.rate); math.Abs(got-row.bits) > 0.0005 {
+			t.Errorf("%g: %.4f bits a key, want %.3f", row.rate, got, row.bits)
+		}
+	}
+	// The classic sizes are too small for a split filter.
+	if rate := BloomRate(43_200_000, 43_200_000*9585/256_000); rate < 0.015 || rate > 0.016 {
+		t.Errorf("9.585 bits a key: %g", rate)
+	}
+}
+
+// TestBloomStats: the estimates from set bits are near the truth, over-filled, too.
+func TestBloomStats(t *testing.T) {
+	for _, keys := range []int{0, 1000, 20_000, 60_000} {
+		b, err := NewBloom(BloomOptions{Keys: 20_000, Rate: 0.01, Seed: fixed(1)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for i := range uint64(keys) {
+			_ = b.Add(numbered(i))
+			_ = b.Add(numbered(i)) // once more counts nothing
+		}
+		s := b.Stats()
+		if math.Abs(s.Keys-float64(keys)) > 0.02*float64(keys) {
+			t.Errorf("%d keys: estimated %g", keys, s.Keys)
+		}
+		if want := BloomRate(keys, len(b.blocks)); math.Abs(s.Rate-want) > 0.1*want+1e-12 {
+			t.Errorf("%d keys: rate %g, want %g", keys, s.Rate, want)
+		}
+	}
+	full, err := NewBloom(BloomOptions{Keys: 1, Rate: 0.5, Seed: fixed(1)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i := range uint64(10_000) {
+		_ = full.Add(numbered(i))
+	}
+	if s := full.Stats(); s.Fill != 1 || s.Rate != 1 {
+		t.Errorf("full: %+v", s)
+	}
+}
+
+// TestUnion: the union has what either has, and only filters that agree have one.
+func TestUnion(t *testing.T) {
+	bloom := func(seed, keys int) *Bloom {
+		b, err := NewBloom(BloomOptions{Keys: keys, Rate: 0.01, Seed: fixed(seed)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return b
+	}
+	a, b, both := bloom(1, 1000), bloom(1, 1000), bloom(1, 1000)
+	for i := range uint64(500) {
+		_, _ = a.Add(numbered(i)), b.Add(numbered(i+500))
+		_, _ = both.Add(numbered(i)), both.Add(numbered(i+500))
+	}
+	if err := a.Union(b); err != nil {
+		t.Fatal(err)
+	}
+	for i := range uint64(100_000) {
+		if a.MayContain(numbered(i)) != both.MayContain(numbered(i)) {
+			t.Fatalf("key %d differs", i)
+		}
+	}
+	for _, other := range []*Bloom{bloom(2, 1000), bloom(1, 2000)} {
+		if a.Union(other) == nil {
+			t.Error("a filter with another seed or size was taken in")
+		}
+	}
+}
+
+// TestRandomSeeds: two filters of one size answer differently unless told otherwise,
+// so that false positives of one are not those of all.
+func TestRandomSeeds(t *testing.T) {
+	seeds := make(map[seed]bool)
+	for range 3 {
+		b, err := NewBloom(BloomOptions{Keys: 10, Rate: 0.1})
+		if err != nil {
+			t.Fatal(err)
+		}
+		seeds[b.seed] = true
+	}
+	if len(seeds) != 3 {
+		t.Errorf("%d seeds in three filters", len(seeds))
+	}
+}
+
+// TestOptions: what cannot be is an error that names the value.
+func TestOptions(t *testing.T) {
+	for _, o := range []BloomOptions{{Keys: 0, Rate: 0.01}, {Keys: -1, Rate: 0.01}, {Keys: 1}, {Keys: 1, Rate: 0.9}, {Keys: 1, Rate: math.NaN()}, {Keys: 1, Rate: 1e-9}} {
+		if _, err := NewBloom(o); err == nil {
+			t.Errorf("bloom %+v was made", o)
+		}
+		if _, err := NewRotating(RotatingOptions{Window: 1, Keys: o.Keys, Rate: o.Rate}, 0); err == nil {
+			t.Errorf("rotating %+v was made", o)
+		}
+	}
+	if _, err := NewRotating(RotatingOptions{Keys: 1, Rate: 0.01}, 0); err == nil {
+		t.Error("a window of 0 was taken")
+	}
+	for _, o := range []CuckooOptions{{}, {Keys: -1}, {Keys: 1, FingerprintBits: 8}} {
+		if _, err := NewCuckoo(o); err == nil {
+			t.Errorf("cuckoo %+v was made", o)
+		}
+	}
+}
+
+// BenchmarkSets times each set at a million keys, beside the hash alone.
+func BenchmarkSets(b *testing.B) {
+	const n = 1 << 20
+	keys := make([]dedup.Key, 2*n)
+	for i := range keys {
+		keys[i] = dedup.Key(fmt.Sprintf("%08x-0000-4000-8000-%012x", uint32(i)*2654435761, i))
+	}
+	s, err := newSeed([16]byte{})
+	if err != nil {
+		b.Fatal(err)
+	}
+	var sink uint64
+	b.Run("set=murmur3-only", func(b *testing.B) {
+		b.ReportAllocs()
+		for i := 0; b.Loop(); i++ {
+			h, _ := s.hash(keys[i%len(keys)])
+			sink += h
+		}
+	})
+	for name, set := range sets(b, n) {
+		b.Run("set="+name+"/op=add", func(b *testing.B) {
+			b.ReportAllocs()
+			i := 0
+			for ; b.Loop(); i++ {
+				_ = set.Add(keys[i%n])
+				if i%n == n-1 && name != "bloom" && name != "rotating" {
+					b.StopTimer() // a cuckoo filter would be full
+					set = sets(b, n)[name]
+					b.StartTimer()
+				}
+			}
+			for ; i < n; i++ {
+				_ = set.Add(keys[i])
+			}
+		})
+		b.Run("set="+name+"/op=hit", func(b *testing.B) {
+			b.ReportAllocs()
+			for i := 0; b.Loop(); i++ {
+				set.MayContain(keys[i%n])
+			}
+		})
+		b.Run("set="+name+"/op=miss", func(b *testing.B) {
+			b.ReportAllocs()
+			for i := 0; b.Loop(); i++ {
+				set.MayContain(keys[n+i%n])
+			}
+		})
+	}
+	_ = sink
+}
+
+// TestNoAllocations: neither a lookup nor an addition allocates.
+func TestNoAllocations(t *testing.T) {
+	for name, set := range sets(t, 100_000) {
+		warm := NewWarm(set)
+		if err := warm.Rebuild(t.Context(), none); err != nil {
+			t.Fatal(err)
+		}
+		key := numbered(7)
+		if n := testing.AllocsPerRun(1000, func() { warm.Add(key); key[8]++; warm.MayContain(key) }); n != 0 {
+			t.Errorf("%s: %g allocations", name, n)
+		}
+	}
+}
+
+func none(func(dedup.Key, error) bool) {}

@@ -1,0 +1,441 @@
+package filter
+
+import (
+	"context"
+	"errors"
+	"iter"
+	"math"
+	"math/rand/v2"
+	"sync"
+	"testing"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/internal/testseed"
+)
+
+// A tier is a durable store with a filter before it, as one consumer uses them: a
+// delivery that the filter calls new is not looked up, every effect is claimed and
+// completed in the store, and then added. It counts what a filter can change, the
+// reads, and what it must not, the effects.
+type tier struct {
+	store  *dedup.Reference
+	filter interface {
+		MayContain(dedup.Key) bool
+		Add(dedup.Key)
+	}
+	takesMaybeForSeen bool
+
+	deliveries, reads, dropped int
+	effects                    map[string]int
+}
+
+func newTier(t testing.TB, filter interface {
+	MayContain(dedup.Key) bool
+	Add(dedup.Key)
+}) *tier {
+	store, err := dedup.NewReference(dedup.Lifetimes{Lease: 10})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return &tier{store: store, filter: filter, effects: make(map[string]int)}
+}
+
+func (d *tier) deliver(t testing.TB, key dedup.Key) {
+	t.Helper()
+	ctx := context.Background()
+	d.deliveries++
+	if d.filter.MayContain(key) {
+		if d.takesMaybeForSeen {
+			if d.effects[string(key)] == 0 {
+				d.dropped++
+			}
+			return
+		}
+		d.reads++
+		if _, seen, err := d.store.Peek(ctx, key, 0); err != nil {
+			t.Fatal(err)
+		} else if seen {
+			return
+		}
+	}
+	// The key is new, says the filter or the store, and is not asked for again:
+	// this is where a filter that lacks a key does its damage.
+	d.effects[string(key)]++
+	if err := d.store.Complete(ctx, key, 1, nil, 0); err != nil {
+		t.Fatal(err)
+	}
+	d.filter.Add(key)
+}
+
+// keys are those of a store's, as a rebuild takes them.
+func (d *tier) keys() iter.Seq2[dedup.Key, error] {
+	return func(yield func(dedup.Key, error) bool) {
+		for key := range d.effects {
+			if !yield(dedup.Key(key), nil) {
+				return
+			}
+		}
+	}
+}
+
+// rawBloom is a set that is believed whatever became of it.
+type rawBloom struct{ *Bloom }
+
+func (r rawBloom) Add(key dedup.Key) { _ = r.Bloom.Add(key) }
+
+func newBloom(t testing.TB, keys int, rate float64, seed int) *Bloom {
+	t.Helper()
+	b, err := NewBloom(BloomOptions{Keys: keys, Rate: rate, Seed: fixed(seed)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return b
+}
+
+func warmed(t testing.TB, set Set) *Warm {
+	t.Helper()
+	w := NewWarm(set)
+	if err := w.Rebuild(t.Context(), none); err != nil {
+		t.Fatal(err)
+	}
+	return w
+}
+
+// TestP10NoFalseNegativesWhileWarm: with a filter that was rebuilt, every repeat is
+// recognised; and "maybe" goes to the store, since taken for "seen" it drops first
+// deliveries, as many as the rate says.
+func TestP10NoFalseNegativesWhileWarm(t *testing.T) {
+	const keys = 20_000
+	d := newTier(t, warmed(t, newBloom(t, keys, 0.01, 1)))
+	for i := range uint64(keys) {
+		d.deliver(t, numbered(i))
+		d.deliver(t, numbered(i/2)) // a repeat, of the same moment or long ago
+	}
+	for key, n := range d.effects {
+		if n != 1 {
+			t.Fatalf("%q: %d effects", key, n)
+		}
+	}
+	if len(d.effects) != keys {
+		t.Errorf("%d effects, want %d", len(d.effects), keys)
+	}
+	if d.reads < keys || d.reads > keys+keys/50 {
+		t.Errorf("%d reads for %d repeats", d.reads, keys)
+	}
+
+	certain := newTier(t, warmed(t, newBloom(t, keys, 0.01, 1)))
+	certain.takesMaybeForSeen = true
+	for i := range uint64(keys) {
+		certain.deliver(t, numbered(i))
+	}
+	// The filter fills as it goes, so the rate is that of each fill, summed; the
+	// bound is five deviations.
+	want, blocks := 0.0, BloomBlocks(keys, 0.01)
+	for i := range keys {
+		want += BloomRate(i, blocks)
+	}
+	if got := float64(certain.dropped); math.Abs(got-want) > 5*math.Sqrt(want) || want < 20 {
+		t.Errorf("%g first deliveries dropped, expected %.1f", got, want)
+	}
+}
+
+// TestP12FilterIsNotTheTruth wipes the filter now and then: reads become more,
+// effects stay the same. The same wipes of a set that is believed all the same apply
+// effects twice.
+func TestP12FilterIsNotTheTruth(t *testing.T) {
+	const keys, wipes = 6000, 5
+	seed := testseed.Get(t)
+	run := func(wipe func(d *tier), rebuild func(d *tier), filter interface {
+		MayContain(dedup.Key) bool
+		Add(dedup.Key)
+	}) *tier {
+		rng := rand.New(rand.NewPCG(seed, 1))
+		d := newTier(t, filter)
+		for i := range uint64(keys) {
+			switch i % (keys / wipes) {
+			case 500:
+				wipe(d)
+			case 900:
+				rebuild(d)
+			}
+			d.deliver(t, numbered(i))
+			if rng.IntN(3) == 0 {
+				d.deliver(t, numbered(rng.Uint64N(i+1)))
+			}
+		}
+		return d
+	}
+	nothing := func(*tier) {}
+	kept := run(nothing, nothing, warmed(t, newBloom(t, keys, 0.01, 1)))
+	wiped := run(
+		func(d *tier) { d.filter.(*Warm).Replace(newBloom(t, keys, 0.01, 2)) },
+		func(d *tier) {
+			if err := d.filter.(*Warm).Rebuild(t.Context(), d.keys()); err != nil {
+				t.Fatal(err)
+			}
+		}, warmed(t, newBloom(t, keys, 0.01, 1)))
+	never := run(nothing, nothing, NewWarm(newBloom(t, keys, 0.01, 1)))
+	believed := run(func(d *tier) { d.filter = rawBloom{newBloom(t, keys, 0.01, 2)} }, nothing, rawBloom{newBloom(t, keys, 0.01, 1)})
+
+	twice := func(d *tier) (n int) {
+		for _, effects := range d.effects {
+			if effects > 1 {
+				n++
+			}
+		}
+		return n
+	}
+	for name, d := range map[string]*tier{"kept": kept, "wiped": wiped, "never trusted": never} {
+		if len(d.effects) != keys || twice(d) != 0 {
+			t.Errorf("seed %d, %s: %d keys, %d twice; want %d and 0", seed, name, len(d.effects), twice(d), keys)
+		}
+	}
+	if kept.reads >= wiped.reads || wiped.reads >= never.reads || never.reads != never.deliveries {
+		t.Errorf("seed %d: reads %d kept, %d wiped, %d of %d never trusted", seed, kept.reads, wiped.reads, never.reads, never.deliveries)
+	}
+	if twice(believed) == 0 {
+		t.Errorf("seed %d: a wiped set that is believed did no harm: the test tests nothing", seed)
+	}
+}
+
+// TestWE8PrefilterReads: of deliveries of which 1 % are repeats, a filter with 1 %
+// false positives sends 0.01 + 0.99 × 0.01 = 1.99 % to the store.
+func TestWE8PrefilterReads(t *testing.T) {
+	const keys, fresh = 40_000, 99_000
+	if want := 0.01 + 0.99*0.01; math.Abs(want-0.0199) > 1e-15 {
+		t.Fatal(want)
+	}
+	rate := BloomRate(keys, BloomBlocks(keys, 0.01))
+	if math.Abs(rate-0.01) > 5e-5 {
+		t.Fatalf("sized for 1 %%, the rate is %g", rate)
+	}
+	// The filter holds what it was made for throughout: deliveries are asked, and
+	// not added. Errors of the rate by 24 filters, as everywhere.
+	mean, bound := falsePositives(func(r int) Set { return newBloom(t, keys, 0.01, r) }, keys, 30_000)
+	reads := 0.01 + 0.99*mean
+	if math.Abs(reads-0.0199) > 0.99*bound+5e-5 {
+		t.Errorf("reads %.4f %% of deliveries, want 1.99 %% ± %.4f", 100*reads, 99*bound)
+	}
+	// And one run, counted: each hundredth delivery a repeat.
+	filter := warmed(t, newBloom(t, keys, 0.01, 1))
+	for i := range uint64(keys) {
+		filter.Add(numbered(i))
+	}
+	count := 0
+	for i := range uint64(fresh) {
+		if filter.MayContain(numbered(1<<50 + i)) {
+			count++
+		}
+		if i%99 == 0 && filter.MayContain(numbered(i%keys)) {
+			count++ // always: no false negatives
+		}
+	}
+	if share := float64(count) / (fresh + fresh/99); math.Abs(share-0.0199) > 0.002 {
+		t.Errorf("%.3f %% of deliveries were looked up, want 1.99 %%", 100*share)
+	}
+}
+
+// TestT8NoIsNotAClaim: two consumers may both be told "certainly not", and only the
+// store's claim lets one of them through.
+func TestT8NoIsNotAClaim(t *testing.T) {
+	w := warmed(t, newBloom(t, 100, 0.01, 1))
+	store, err := dedup.NewReference(dedup.Lifetimes{Lease: 10})
+	if err != nil {
+		t.Fatal(err)
+	}
+	key := numbered(1)
+	for consumer := range 2 {
+		if w.MayContain(key) {
+			t.Fatalf("consumer %d was told maybe", consumer)
+		}
+	}
+	won := 0
+	for range 2 { // neither read the store: both were told "no"
+		claim, err := store.Claim(t.Context(), key, 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if claim.Outcome == dedup.Claimed {
+			won++
+			w.Add(key)
+		}
+	}
+	if won != 1 || !w.MayContain(key) {
+		t.Errorf("%d won; the filter knows the key: %v", won, w.MayContain(key))
+	}
+}
+
+// TestT8EmptyAfterRestart: a new filter lacks what the store has, and says "maybe"
+// until a rebuild is complete.
+func TestT8EmptyAfterRestart(t *testing.T) {
+	d := newTier(t, warmed(t, newBloom(t, 1000, 0.01, 1)))
+	for i := range uint64(1000) {
+		d.deliver(t, numbered(i))
+	}
+	w := NewWarm(newBloom(t, 1000, 0.01, 2))
+	d.filter = w
+	broken := errors.New("the store went away")
+	half := func(yield func(dedup.Key, error) bool) {
+		n := 0
+		for key := range d.keys() {
+			if n++; n == 500 {
+				yield(nil, broken)
+				return
+			}
+			if !yield(key, nil) {
+				return
+			}
+		}
+	}
+	if err := w.Rebuild(t.Context(), half); !errors.Is(err, broken) {
+		t.Errorf("rebuild that breaks off: %v", err)
+	}
+	cancelled, cancel := context.WithCancel(t.Context())
+	cancel()
+	if err := w.Rebuild(cancelled, d.keys()); !errors.Is(err, context.Canceled) {
+		t.Errorf("rebuild whose context ended: %v", err)
+	}
+	if w.Trusted() || !w.MayContain(numbered(1<<40)) {
+		t.Error("trusted after half a rebuild")
+	}
+	if err := w.Rebuild(t.Context(), d.keys()); err != nil || !w.Trusted() {
+		t.Fatal(err)
+	}
+	for i := range uint64(1000) {
+		d.deliver(t, numbered(i))
+		if d.effects[string(numbered(i))] != 1 {
+			t.Fatalf("key %d was applied again", i)
+		}
+	}
+	w.Distrust()
+	if w.Trusted() || !w.MayContain(numbered(1<<40)) {
+		t.Error("trusted after distrust")
+	}
+}
+
+// TestT8DeleteOfNonMember: deleting a key that is not in takes the fingerprint of one
+// that is, if they are equal, and that one is then missing. A Warm stops trusting
+// the filter as soon as it can see such a deletion.
+func TestT8DeleteOfNonMember(t *testing.T) {
+	c := newCuckoo(t, 1000, 12, 1)
+	member := numbered(0)
+	if err := c.Add(member); err != nil {
+		t.Fatal(err)
+	}
+	fingerprint, first := c.locate(member)
+	twin := uint64(1)
+	for ; twin < 1<<30; twin++ {
+		if f, b := c.locate(numbered(twin)); f == fingerprint && (b == first || b == c.other(fingerprint, first)) {
+			break
+		}
+	}
+	if !c.MayContain(numbered(twin)) {
+		t.Fatal("the twin is no twin")
+	}
+	if !c.Delete(numbered(twin)) || c.MayContain(member) {
+		t.Error("deleting a twin left the member in: the trap is not shown")
+	}
+
+	w := warmed(t, newCuckoo(t, 1000, 12, 1))
+	for i := range uint64(500) {
+		w.Add(numbered(i))
+	}
+	if err := w.Forget(numbered(7)); err != nil || !w.Trusted() {
+		t.Fatal(err)
+	}
+	if err := w.Forget(numbered(1 << 40)); err == nil || w.Trusted() || !w.MayContain(numbered(1<<41)) {
+		t.Errorf("a stranger was forgotten: %v, trusted %v", err, w.Trusted())
+	}
+	if err := warmed(t, newBloom(t, 10, 0.1, 1)).Forget(member); err == nil {
+		t.Error("a Bloom filter forgot a key")
+	}
+}
+
+// TestFullIsNotTrusted: when a key finds no place, every key is "maybe", and a larger
+// set that is rebuilt is trusted again.
+func TestFullIsNotTrusted(t *testing.T) {
+	w := warmed(t, newCuckoo(t, 50, 12, 1))
+	var keys []dedup.Key
+	for i := uint64(0); w.Trusted(); i++ {
+		if i == 1000 {
+			t.Fatal("it is never full")
+		}
+		keys = append(keys, numbered(i))
+		w.Add(keys[i])
+		if !w.MayContain(keys[i]) {
+			t.Fatalf("key %d is missing", i)
+		}
+	}
+	all := func(yield func(dedup.Key, error) bool) {
+		for _, key := range keys {
+			if !yield(key, nil) {
+				return
+			}
+		}
+	}
+	w.Replace(newCuckoo(t, 20, 12, 1))
+	if err := w.Rebuild(t.Context(), all); !errors.Is(err, ErrFull) || w.Trusted() {
+		t.Errorf("rebuilt into too small a set: %v", err)
+	}
+	w.Replace(newCuckoo(t, 200, 12, 1))
+	if err := w.Rebuild(t.Context(), all); err != nil || !w.Trusted() {
+		t.Fatal(err)
+	}
+	for i, key := range keys {
+		if !w.MayContain(key) {
+			t.Errorf("key %d is missing", i)
+		}
+	}
+}
+
+// TestRebuildMeanwhile: keys that are added during a rebuild stay, and a rebuild
+// during which the set was distrusted or replaced does not count.
+func TestRebuildMeanwhile(t *testing.T) {
+	const old, each = 5000, 5000
+	w := NewWarm(newBloom(t, old+2*each, 0.01, 1))
+	var wg sync.WaitGroup
+	for g := range uint64(2) {
+		wg.Go(func() {
+			for i := range uint64(each) {
+				key := numbered(1<<40 + g<<20 + i)
+				w.Add(key)
+				if !w.MayContain(key) {
+					t.Errorf("key %d of %d is missing", i, g)
+					return
+				}
+			}
+		})
+	}
+	err := w.Rebuild(t.Context(), func(yield func(dedup.Key, error) bool) {
+		for i := range uint64(old) {
+			if !yield(numbered(i), nil) {
+				return
+			}
+		}
+	})
+	wg.Wait()
+	if err != nil || !w.Trusted() {
+		t.Fatal(err)
+	}
+	for i := range uint64(old) {
+		if !w.MayContain(numbered(i)) {
+			t.Fatalf("key %d is missing", i)
+		}
+	}
+	for g := range uint64(2) {
+		for i := range uint64(each) {
+			if !w.MayContain(numbered(1<<40 + g<<20 + i)) {
+				t.Fatalf("key %d of %d is missing", i, g)
+			}
+		}
+	}
+	for name, meddle := range map[string]func(){
+		"distrust": w.Distrust,
+		"replace":  func() { w.Replace(newBloom(t, 10, 0.1, 1)) },
+	} {
+		err := w.Rebuild(t.Context(), func(func(dedup.Key, error) bool) { meddle() })
+		if !errors.Is(err, errMeanwhile) || w.Trusted() {
+			t.Errorf("%s during a rebuild: %v, trusted %v", name, err, w.Trusted())
+		}
+	}
+}

@@ -1,0 +1,166 @@
+package dedup_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+)
+
+// A slow store takes its time before it answers a claim that it made at once.
+type slow struct {
+	dedup.Store
+	during  func()
+	ownTime dedup.Time // ahead of the caller's, where the store has a clock of its own
+	lease   time.Duration
+}
+
+func (s *slow) Claim(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
+	claim, err := s.Store.Claim(ctx, key, now)
+	if claim.Outcome == dedup.Claimed {
+		s.during()
+		claim.Lease = s.lease
+		claim.Expires = claim.Expires.Add(time.Duration(s.ownTime))
+	}
+	return claim, err
+}
+
+// TestGuardLate: an effect is begun only while half of the lease is left, whatever took
+// the rest of it; the claim is given back, and never that of an heir.
+func TestGuardLate(t *testing.T) {
+	const lease = 10
+	for _, row := range []struct {
+		name    string
+		took    dedup.Time
+		ownTime dedup.Time
+		applied bool
+	}{
+		{"at once", 0, 0, true},
+		{"half of the lease", 5, 0, true},
+		{"more than half", 6, 0, false},
+		{"all of it", 10, 0, false},
+		{"more than it", 11, 0, false},
+		{"half, by a clock that is ahead", 5, 1000, true},
+		{"more than half, by a clock that is ahead", 6, 1000, false},
+		{"half, by a clock that is behind", 5, -90, true},
+		{"more than it, by a clock that is behind", 11, -90, false},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			store := &slow{Store: newReference(t, dedup.Lifetimes{Lease: lease, TTL: 100}), ownTime: row.ownTime}
+			if row.ownTime != 0 {
+				store.lease = lease
+			}
+			guard := newGuard(t, store, dedup.FailClosed)
+			guard.now = 100
+			store.during = func() { guard.now += row.took }
+			effects := 0
+			verdict, _, err := guard.Do(t.Context(), dedup.Key("p1"), applies(func() { effects++ }))
+			if row.applied {
+				if verdict != dedup.Applied || err != nil || effects != 1 {
+					t.Errorf("%s, %v, %d effects, want applied", verdict, err, effects)
+				}
+				return
+			}
+			if verdict != dedup.Wait || !errors.Is(err, dedup.ErrLate) || effects != 0 {
+				t.Errorf("%s, %v, %d effects, want wait and ErrLate", verdict, err, effects)
+			}
+			store.during = func() {}
+			guard.want("p1", dedup.Applied, applies(func() { effects++ })) // at once: it was given back
+			if effects != 1 {
+				t.Errorf("%d effects", effects)
+			}
+		})
+	}
+}
+
+// TestGuardLateLeavesTheHeir: while a claim took longer than its lease somebody else has
+// taken the key over. Nothing is applied twice, and the heir keeps its claim.
+func TestGuardLateLeavesTheHeir(t *testing.T) {
+	reference := newReference(t, dedup.Lifetimes{Lease: 10, TTL: 100})
+	store := &slow{Store: reference}
+	guard := newGuard(t, store, dedup.FailClosed)
+	var heir dedup.Claim
+	store.during = func() {
+		guard.now += 11
+		var err error
+		if heir, err = reference.Claim(t.Context(), dedup.Key("p1"), guard.now); err != nil || heir.Outcome != dedup.Claimed {
+			t.Fatal(heir, err)
+		}
+	}
+	if verdict, _, err := guard.Do(t.Context(), dedup.Key("p1"), never(t)); verdict != dedup.Wait || !errors.Is(err, dedup.ErrLate) {
+		t.Errorf("%s, %v, want wait and ErrLate", verdict, err)
+	}
+	if record, ok, err := reference.Peek(t.Context(), dedup.Key("p1"), guard.now); !ok || err != nil || record.Token != heir.Token || record.Outcome != dedup.InProgress {
+		t.Errorf("%+v, %v, %v, want the heir's claim", record, ok, err)
+	}
+}
+
+// TestGuardCallerGoesDuringClaim: a caller who goes while the store answers leaves no
+// effect and no claim behind.
+func TestGuardCallerGoesDuringClaim(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	store := &slow{Store: newReference(t, dedup.Lifetimes{Lease: 10, TTL: 100}), during: cancel}
+	guard := newGuard(t, store, dedup.FailOpen)
+	if verdict, _, err := guard.Do(ctx, dedup.Key("p1"), never(t)); verdict != dedup.Wait || !errors.Is(err, context.Canceled) {
+		t.Errorf("%s, %v, want wait and the context's end", verdict, err)
+	}
+	guard.want("p1", dedup.Applied, applies(func() {}))
+}
+
+// TestGuardOverTwoTiers is the table in the documentation of Guard: for both policies,
+// with a tier down, the verdicts for a new key and for one that the hot tier has as done.
+func TestGuardOverTwoTiers(t *testing.T) {
+	const wait, skip, unprotected, applied = dedup.Wait, dedup.Skipped, dedup.Unprotected, dedup.Applied
+	type verdicts struct{ fresh, done dedup.Verdict }
+	for _, row := range []struct {
+		guard, tiers       dedup.WhenDown
+		hot, durable, both verdicts
+	}{
+		{dedup.FailClosed, dedup.FailClosed, verdicts{wait, wait}, verdicts{wait, skip}, verdicts{wait, wait}},
+		{dedup.FailClosed, dedup.DurableOnly, verdicts{applied, skip}, verdicts{wait, skip}, verdicts{wait, wait}},
+		{dedup.FailClosed, dedup.FailOpen, verdicts{applied, skip}, verdicts{unprotected, skip}, verdicts{wait, wait}},
+		{dedup.FailOpen, dedup.FailClosed, verdicts{unprotected, unprotected}, verdicts{unprotected, skip}, verdicts{unprotected, unprotected}},
+		{dedup.FailOpen, dedup.DurableOnly, verdicts{applied, skip}, verdicts{unprotected, skip}, verdicts{unprotected, unprotected}},
+		{dedup.FailOpen, dedup.FailOpen, verdicts{applied, skip}, verdicts{unprotected, skip}, verdicts{unprotected, unprotected}},
+		{dedup.DurableOnly, dedup.DurableOnly, verdicts{applied, skip}, verdicts{wait, skip}, verdicts{wait, wait}},
+	} {
+		for down, want := range map[string]verdicts{"hot": row.hot, "durable": row.durable, "both": row.both} {
+			for _, claims := range bothClaims {
+				if claims == dedup.ClaimsHot && row.tiers == dedup.DurableOnly {
+					continue // refused
+				}
+				t.Run(fmt.Sprintf("guard=%s/tiers=%s/down=%s/claims=%s", row.guard, row.tiers, down, claims), func(t *testing.T) {
+					p := newPair(t, claims, func(o *dedup.TwoTierOptions) { o.WhenDown = row.tiers })
+					guard := newGuard(t, p.TwoTier, row.guard)
+					guard.want("done", applied, applies(func() {}))
+					p.hot.down.Store(down != "durable")
+					p.durable.down.Store(down != "hot")
+					for key, want := range map[string]dedup.Verdict{"fresh": want.fresh, "done": want.done} {
+						effects, token := 0, dedup.Token(0)
+						verdict, _, err := guard.Do(t.Context(), dedup.Key(key), func(_ context.Context, got dedup.Token) ([]byte, error) {
+							effects++
+							token = got
+							return nil, nil
+						})
+						if verdict != want {
+							t.Errorf("%s: %s (%v), want %s", key, verdict, err, want)
+						}
+						if (verdict == wait || verdict == unprotected) != errors.Is(err, errDown) || errors.Is(err, errDown) != errors.Is(err, dedup.ErrStoreDown) {
+							t.Errorf("%s: %s with error %v", key, verdict, err)
+						}
+						if wantEffects := map[dedup.Verdict]int{applied: 1, unprotected: 1}[want]; effects != wantEffects {
+							t.Errorf("%s: %d effects", key, effects)
+						}
+						hotDecides := row.tiers == dedup.FailOpen && down == "durable"
+						if verdict == unprotected && (token == 0) == hotDecides {
+							t.Errorf("%s: token %d, decided by the hot tier: %v", key, token, hotDecides)
+						}
+					}
+				})
+			}
+		}
+	}
+}

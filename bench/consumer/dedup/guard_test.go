@@ -1,0 +1,432 @@
+package dedup_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"runtime"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/internal/testseed"
+)
+
+// A watchedGuard is a guard on ticks that the test moves.
+type watchedGuard struct {
+	*dedup.Guard
+	t   testing.TB
+	now dedup.Time
+}
+
+func newGuard(t testing.TB, store dedup.Store, whenDown dedup.WhenDown) *watchedGuard {
+	t.Helper()
+	w := &watchedGuard{t: t}
+	guard, err := dedup.NewGuard(store, whenDown, func() dedup.Time { return w.now })
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.Guard = guard
+	return w
+}
+
+// do delivers a message and expects ErrInProgress with Wait, and no error otherwise.
+func (w *watchedGuard) do(key dedup.Key, effect dedup.Effect) (dedup.Verdict, []byte) {
+	w.t.Helper()
+	verdict, result, err := w.Do(w.t.Context(), key, effect)
+	var want error
+	if verdict == dedup.Wait {
+		want = dedup.ErrInProgress
+	}
+	if !errors.Is(err, want) {
+		w.t.Fatalf("deliver %q: %s with error %v, want %v", key, verdict, err, want)
+	}
+	return verdict, result
+}
+
+// want delivers a message and checks the verdict.
+func (w *watchedGuard) want(key string, want dedup.Verdict, effect dedup.Effect) []byte {
+	w.t.Helper()
+	verdict, result := w.do(dedup.Key(key), effect)
+	if verdict != want {
+		w.t.Fatalf("deliver %q at %d: %s, want %s", key, w.now, verdict, want)
+	}
+	return result
+}
+
+// applies is an effect that cannot fail.
+func applies(apply func()) dedup.Effect {
+	return func(context.Context, dedup.Token) ([]byte, error) {
+		apply()
+		return nil, nil
+	}
+}
+
+// never is an effect that must not happen.
+func never(t testing.TB) dedup.Effect {
+	return applies(func() {
+		t.Helper()
+		t.Error("the effect was applied again")
+	})
+}
+
+// TestE2Redeliveries, and with it E1: a message that comes n times has the effect of
+// one that comes once, for each of the three causes.
+func TestE2Redeliveries(t *testing.T) {
+	seed := testseed.Get(t)
+	random := rand.New(rand.NewPCG(seed, 0))
+	guard := newGuard(t, newReference(t, dedup.Lifetimes{Lease: 3, TTL: 1 << 20}), dedup.FailClosed)
+	causes := map[string]int{}
+	for id := range 500 {
+		key := dedup.Key(fmt.Sprintf("payment-%d", id))
+		effects, acknowledged := 0, false
+		charge := func(context.Context, dedup.Token) ([]byte, error) {
+			effects++
+			return fmt.Appendf(nil, "receipt-%d", id), nil
+		}
+		copies := 1
+		for copies > 0 {
+			copies--
+			for delivered := false; !delivered; {
+				guard.now += dedup.Time(random.IntN(3))
+				verdict, result := guard.do(key, charge)
+				if want := fmt.Sprintf("receipt-%d", id); string(result) != want {
+					t.Fatalf("random seed %d: verdict %s with %q, want %q", seed, verdict, result, want)
+				}
+				if !verdict.Acknowledge() {
+					t.Fatalf("random seed %d: %s", seed, verdict)
+				}
+				switch random.IntN(6) {
+				case 0:
+					causes["crash between processing and acknowledging"]++
+				case 1:
+					causes["network blip that loses the acknowledgement"]++
+				case 2:
+					causes["producer retry"]++ // another copy of the message
+					copies++
+					delivered = true
+				default:
+					delivered, acknowledged = true, true
+				}
+			}
+		}
+		if effects != 1 || !acknowledged {
+			t.Fatalf("random seed %d: message %d was applied %d times, acknowledged %v", seed, id, effects, acknowledged)
+		}
+	}
+	if len(causes) != 3 {
+		t.Errorf("random seed %d: causes %v, want three", seed, causes)
+	}
+}
+
+// TestE1OnceAmongMany: consumers that get one message at once apply it once; the
+// others wait or skip.
+func TestE1OnceAmongMany(t *testing.T) {
+	guard := newGuard(t, newReference(t, dedup.Lifetimes{Lease: 5, TTL: 5}), dedup.FailClosed)
+	for round := range 100 {
+		var effects, applied atomic.Int32
+		var group sync.WaitGroup
+		for range 32 {
+			group.Go(func() {
+				verdict, _, err := guard.Do(t.Context(), dedup.Key(fmt.Sprint("k", round)), applies(func() { effects.Add(1) }))
+				if (verdict == dedup.Wait) != errors.Is(err, dedup.ErrInProgress) || verdict != dedup.Wait && err != nil {
+					t.Error(err)
+				}
+				if verdict == dedup.Applied {
+					applied.Add(1)
+				}
+			})
+		}
+		group.Wait()
+		if effects.Load() != 1 || applied.Load() != 1 {
+			t.Fatalf("%d effects, %d consumers that say so, want 1 and 1", effects.Load(), applied.Load())
+		}
+	}
+}
+
+// TestP6PriorResult: a key that exists is skipped, acknowledged, and answered with the
+// first result; a new one is claimed, processed, marked and then acknowledged, with the
+// TTL counted from the mark.
+func TestP6PriorResult(t *testing.T) {
+	store := newReference(t, dedup.Lifetimes{Lease: 2, TTL: 5})
+	guard := newGuard(t, store, dedup.FailClosed)
+	result := guard.want("p1", dedup.Applied, func(_ context.Context, token dedup.Token) ([]byte, error) {
+		record, ok, err := store.Peek(t.Context(), dedup.Key("p1"), guard.now)
+		if err != nil || !ok || record.Outcome != dedup.InProgress || record.Token != token || token == 0 {
+			t.Errorf("during the charge: %+v, %v, %v, token %d, want a claim", record, ok, err, token)
+		}
+		guard.now += 2 // the charge takes its time
+		return []byte("ch_1"), nil
+	})
+	if string(result) != "ch_1" {
+		t.Errorf("result %q, want ch_1", result)
+	}
+	for guard.now = 3; guard.now <= 7; guard.now++ {
+		if got := guard.want("p1", dedup.Skipped, never(t)); string(got) != "ch_1" {
+			t.Errorf("result at %d is %q, want the first one", guard.now, got)
+		}
+	}
+	for verdict, acknowledges := range map[dedup.Verdict]bool{
+		dedup.Applied: true, dedup.Skipped: true, dedup.Unprotected: true, dedup.Overtaken: true, dedup.Wait: false, 0: false,
+	} {
+		if verdict.Acknowledge() != acknowledges {
+			t.Errorf("%s: acknowledges %v", verdict, verdict.Acknowledge())
+		}
+	}
+	effects := 0
+	guard.want("p1", dedup.Applied, applies(func() { effects++ })) // at 8: the TTL is over
+	if effects != 1 {
+		t.Errorf("%d effects after the TTL", effects)
+	}
+}
+
+// TestP7RedeliveryIsNormal: that everything comes twice changes nothing but the work.
+func TestP7RedeliveryIsNormal(t *testing.T) {
+	guard := newGuard(t, newReference(t, dedup.Lifetimes{Lease: 2, TTL: 100}), dedup.FailClosed)
+	effects := map[string]int{}
+	for range 2 {
+		for id := range 50 {
+			key := fmt.Sprint("p", id)
+			if verdict, _ := guard.do(dedup.Key(key), applies(func() { effects[key]++ })); !verdict.Acknowledge() {
+				t.Fatalf("%s: %s", key, verdict)
+			}
+		}
+	}
+	for key, n := range effects {
+		if n != 1 {
+			t.Errorf("%s: %d effects", key, n)
+		}
+	}
+	if len(effects) != 50 {
+		t.Errorf("%d effects, want 50", len(effects))
+	}
+}
+
+// TestT1CrashAfterClaim: who crashes after the claim leaves a message that others must
+// not acknowledge, and that is applied once the lease is over.
+func TestT1CrashAfterClaim(t *testing.T) {
+	store := newReference(t, dedup.Lifetimes{Lease: 5, TTL: 100})
+	guard := newGuard(t, store, dedup.FailClosed)
+	if _, err := store.Claim(t.Context(), dedup.Key("e100"), 0); err != nil { // and then the process ends
+		t.Fatal(err)
+	}
+	for guard.now = 1; guard.now <= 5; guard.now++ {
+		guard.want("e100", dedup.Wait, never(t))
+	}
+	effects := 0
+	guard.want("e100", dedup.Applied, applies(func() { effects++ }))
+	guard.want("e100", dedup.Skipped, never(t))
+	if effects != 1 {
+		t.Errorf("%d effects, want 1: the message was lost", effects)
+	}
+}
+
+// TestT2LeaseApartFromLifetime: a crash blocks a payment for the lease. If that is as
+// long as the TTL of a day, the payment is stuck for a day.
+func TestT2LeaseApartFromLifetime(t *testing.T) {
+	const second = 1
+	const day = 24 * 60 * 60 * second
+	for lease, stuck := range map[int]dedup.Time{30 * second: 31, day: day + 1} {
+		store := newReference(t, dedup.Lifetimes{Lease: time.Duration(lease), TTL: day})
+		guard := newGuard(t, store, dedup.FailClosed)
+		if _, err := store.Claim(t.Context(), dedup.Key("p1"), 0); err != nil {
+			t.Fatal(err)
+		}
+		for verdict := dedup.Wait; verdict == dedup.Wait; {
+			guard.now++
+			verdict, _ = guard.do(dedup.Key("p1"), applies(func() {}))
+		}
+		if guard.now != stuck {
+			t.Errorf("lease %d: stuck for %d, want %d", lease, guard.now, stuck)
+		}
+	}
+}
+
+// TestT4SlowWorker: a worker that is slower than its lease is overtaken, and the effect
+// happens twice unless the receiver refuses the older token.
+func TestT4SlowWorker(t *testing.T) {
+	for _, receiverFences := range []bool{false, true} {
+		guard := newGuard(t, newReference(t, dedup.Lifetimes{Lease: 2, TTL: 100}), dedup.FailClosed)
+		charges, newest := 0, dedup.Token(0)
+		receive := func(token dedup.Token) {
+			if receiverFences && token < newest {
+				return
+			}
+			newest = max(newest, token)
+			charges++
+		}
+		verdict, result, err := guard.Do(t.Context(), dedup.Key("p1"), func(_ context.Context, token dedup.Token) ([]byte, error) {
+			guard.now = 3 // longer than the lease
+			guard.want("p1", dedup.Applied, func(_ context.Context, heir dedup.Token) ([]byte, error) {
+				if heir <= token {
+					t.Errorf("the heir's token %d is not above %d", heir, token)
+				}
+				receive(heir)
+				return []byte("heir"), nil
+			})
+			receive(token)
+			return []byte("slow"), nil
+		})
+		if verdict != dedup.Overtaken || !errors.Is(err, dedup.ErrLost) || string(result) != "slow" {
+			t.Errorf("%s with %q, %v, want overtaken and ErrLost", verdict, result, err)
+		}
+		want := 2
+		if receiverFences {
+			want = 1
+		}
+		if charges != want {
+			t.Errorf("receiver fences %v: %d charges, want %d", receiverFences, charges, want)
+		}
+		// T7: the late completion has not overwritten the heir's.
+		if got := guard.want("p1", dedup.Skipped, never(t)); string(got) != "heir" {
+			t.Errorf("result %q, want the heir's", got)
+		}
+	}
+}
+
+// TestT7NoOverwriting: completing late while the heir is still at it leaves its claim.
+func TestT7NoOverwriting(t *testing.T) {
+	store := newReference(t, dedup.Lifetimes{Lease: 2, TTL: 100})
+	guard := newGuard(t, store, dedup.FailClosed)
+	var heir dedup.Claim
+	verdict, _, err := guard.Do(t.Context(), dedup.Key("p1"), func(context.Context, dedup.Token) (_ []byte, err error) {
+		guard.now = 3
+		heir, err = store.Claim(t.Context(), dedup.Key("p1"), guard.now)
+		return nil, err
+	})
+	if verdict != dedup.Overtaken || !errors.Is(err, dedup.ErrLost) {
+		t.Fatalf("%s, %v, want overtaken", verdict, err)
+	}
+	record, ok, err := store.Peek(t.Context(), dedup.Key("p1"), guard.now)
+	if err != nil || !ok || record.Outcome != dedup.InProgress || record.Token != heir.Token {
+		t.Errorf("%+v, %v, %v, want the heir's claim", record, ok, err)
+	}
+}
+
+// TestGuardFailedEffect: an effect that says it did not happen gives its claim back, at
+// once and although the caller is going; one that does not know keeps it.
+func TestGuardFailedEffect(t *testing.T) {
+	store := newReference(t, dedup.Lifetimes{Lease: 5, TTL: 100})
+	guard := newGuard(t, store, dedup.FailClosed)
+	refused := errors.New("card refused")
+	ctx, cancel := context.WithCancel(t.Context())
+	verdict, result, err := guard.Do(ctx, dedup.Key("p1"), func(context.Context, dedup.Token) ([]byte, error) {
+		cancel()
+		return []byte("unused"), refused
+	})
+	if verdict != dedup.Wait || !errors.Is(err, refused) || result != nil {
+		t.Errorf("%s with %q, %v, want wait and the effect's error", verdict, result, err)
+	}
+	guard.want("p1", dedup.Applied, applies(func() {}))
+
+	timeout := fmt.Errorf("no answer from the bank: %w", dedup.ErrMaybeApplied)
+	verdict, _, err = guard.Do(t.Context(), dedup.Key("p2"), func(context.Context, dedup.Token) ([]byte, error) { return nil, timeout })
+	if verdict != dedup.Wait || !errors.Is(err, timeout) {
+		t.Errorf("%s, %v, want wait and the effect's error", verdict, err)
+	}
+	guard.want("p2", dedup.Wait, never(t))
+	guard.now = 6
+	guard.want("p2", dedup.Applied, applies(func() {}))
+
+	ctx, cancel = context.WithCancel(t.Context())
+	verdict, _, err = guard.Do(ctx, dedup.Key("p3"), applies(cancel)) // applied, and the caller is going
+	if verdict != dedup.Applied || err != nil {
+		t.Errorf("%s, %v: the record of an effect was not written since the caller was going", verdict, err)
+	}
+	guard.want("p3", dedup.Skipped, never(t))
+
+	verdict, _, err = guard.Do(ctx, dedup.Key("p4"), never(t))
+	if verdict != dedup.Wait || !errors.Is(err, context.Canceled) {
+		t.Errorf("%s, %v, want wait: the caller is gone", verdict, err)
+	}
+	for _, key := range []string{"", strings.Repeat("k", dedup.MaxKeyBytes+1)} {
+		if verdict, _, err := guard.Do(t.Context(), dedup.Key(key), never(t)); verdict != dedup.Wait || err == nil {
+			t.Errorf("key of %d bytes: %s, %v", len(key), verdict, err)
+		}
+	}
+}
+
+// TestGuardKeepsUncertainClaim checks that the claim is kept whenever the effect may have been applied.
+func TestGuardKeepsUncertainClaim(t *testing.T) {
+	lifetimes := dedup.Lifetimes{Lease: 5, TTL: 100}
+	for name, effect := range map[string]func() error{
+		"panic":        func() error { panic("out of coffee") },
+		"Goexit":       func() error { runtime.Goexit(); return nil },
+		"timeout":      func() error { return fmt.Errorf("charge: %w", context.DeadlineExceeded) },
+		"cancellation": func() error { return context.Canceled },
+		"unrecorded step": func() error {
+			store := &flaky{Cache: newReference(t, lifetimes)}
+			step := applies(func() { store.down.Store(true) })
+			_, _, err := newGuard(t, store, dedup.FailClosed).Do(t.Context(), dedup.Key("p1/charge"), step)
+			return err
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			guard := newGuard(t, newReference(t, lifetimes), dedup.FailClosed)
+			recovered := make(chan any)
+			go func() {
+				defer func() { recovered <- recover() }()
+				_, _, _ = guard.Do(t.Context(), dedup.Key("p1"), func(context.Context, dedup.Token) ([]byte, error) {
+					return nil, effect()
+				})
+			}()
+			if r := <-recovered; (r == "out of coffee") != (name == "panic") {
+				t.Errorf("recovered %v", r)
+			}
+			guard.want("p1", dedup.Wait, never(t))
+			guard.now = 6
+			guard.want("p1", dedup.Applied, applies(func() {}))
+		})
+	}
+}
+
+// TestGuardLongResult: a result that is too long to keep does not make the effect
+// unrecorded.
+func TestGuardLongResult(t *testing.T) {
+	guard := newGuard(t, newReference(t, dedup.Lifetimes{Lease: 5, TTL: 100}), dedup.FailClosed)
+	long := make([]byte, dedup.MaxResultBytes+1)
+	verdict, result, err := guard.Do(t.Context(), dedup.Key("p1"), func(context.Context, dedup.Token) ([]byte, error) { return long, nil })
+	if verdict != dedup.Applied || len(result) != len(long) || err == nil || errors.Is(err, dedup.ErrStoreDown) {
+		t.Errorf("%s with %d bytes, %v, want applied with an error on the result", verdict, len(result), err)
+	}
+	guard.want("p1", dedup.Skipped, never(t))
+}
+
+// TestDoMatching: the same key with other parameters is neither applied nor skipped.
+func TestDoMatching(t *testing.T) {
+	guard := newGuard(t, newReference(t, dedup.Lifetimes{Lease: 5, TTL: 100}), dedup.FailClosed)
+	for _, result := range []string{"", "ch_1", strings.Repeat("r", dedup.MaxResultBytes-16)} {
+		key := dedup.Key(fmt.Sprint("p", len(result)))
+		verdict, got, err := guard.DoMatching(t.Context(), key, []byte("10.00 EUR"), func(context.Context, dedup.Token) ([]byte, error) {
+			return []byte(result), nil
+		})
+		if verdict != dedup.Applied || string(got) != result || err != nil {
+			t.Errorf("first: %s with %.20q, %v", verdict, got, err)
+		}
+		verdict, got, err = guard.DoMatching(t.Context(), key, []byte("10.00 EUR"), never(t))
+		if verdict != dedup.Skipped || string(got) != result || err != nil {
+			t.Errorf("again: %s with %.20q, %v", verdict, got, err)
+		}
+		verdict, got, err = guard.DoMatching(t.Context(), key, []byte("99.00 EUR"), never(t))
+		if verdict != dedup.Wait || got != nil || !errors.Is(err, dedup.ErrMismatch) {
+			t.Errorf("other amount: %s with %.20q, %v, want ErrMismatch", verdict, got, err)
+		}
+	}
+	long := strings.Repeat("r", dedup.MaxResultBytes)
+	verdict, got, err := guard.DoMatching(t.Context(), dedup.Key("long"), nil, func(context.Context, dedup.Token) ([]byte, error) { return []byte(long), nil })
+	if verdict != dedup.Applied || string(got) != long || err == nil {
+		t.Errorf("long result: %s with %d bytes, %v", verdict, len(got), err)
+	}
+	if verdict, _, err := guard.DoMatching(t.Context(), dedup.Key("long"), nil, never(t)); verdict != dedup.Skipped || err != nil {
+		t.Errorf("long result again: %s, %v", verdict, err)
+	}
+
+	guard.want("plain", dedup.Applied, applies(func() {}))
+	if verdict, _, err := guard.DoMatching(t.Context(), dedup.Key("plain"), nil, never(t)); verdict != dedup.Wait || err == nil {
+		t.Errorf("completed without parameters: %s, %v", verdict, err)
+	}
+}

@@ -1,0 +1,354 @@
+package hot
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+)
+
+// Claim implements [dedup.Store]. It allocates nothing but to grow, and a claim that
+// meets a record writes nothing either, unless it renews a TTL.
+func (t *Table) Claim(ctx context.Context, key dedup.Key, now dedup.Time) (claim dedup.Claim, err error) {
+	if err := ctx.Err(); err != nil {
+		return dedup.Claim{}, err
+	}
+	if err := dedup.CheckKey(key); err != nil {
+		return dedup.Claim{}, err
+	}
+	in, err := t.instant(now)
+	if err != nil {
+		return dedup.Claim{}, err
+	}
+	err = t.claim(t.secret.fingerprint(key), in, &claim)
+	return claim, err
+}
+
+// batch is how many keys ClaimBatch looks for at once: enough to keep the memory
+// busy, few enough for the lines to be still in the cache when they are used.
+const batch = 16
+
+// ClaimBatch implements [dedup.BatchStore]. It is faster than single claims where the
+// table is larger than the processor's caches, since it waits for many lines of
+// memory at once.
+func (t *Table) ClaimBatch(ctx context.Context, keys []dedup.Key, now dedup.Time, claims []dedup.Claim) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	if len(keys) != len(claims) {
+		return fmt.Errorf("%d keys and room for %d claims: give as many", len(keys), len(claims))
+	}
+	for _, key := range keys {
+		if err := dedup.CheckKey(key); err != nil {
+			return err
+		}
+	}
+	in, err := t.instant(now)
+	if err != nil {
+		return err
+	}
+	var fingerprints [batch]fingerprint
+	for len(keys) > 0 {
+		n := min(len(keys), batch)
+		for i, key := range keys[:n] {
+			fingerprints[i] = t.secret.fingerprint(key)
+		}
+		d := t.directory.Load()
+		for i := range n {
+			d.segment(fingerprints[i].hi).touch(fingerprints[i])
+		}
+		for i := range n {
+			if err := t.claim(fingerprints[i], in, &claims[i]); err != nil {
+				return err
+			}
+		}
+		keys, claims = keys[n:], claims[n:]
+	}
+	return nil
+}
+
+// claim is Claim for a fingerprint.
+func (t *Table) claim(f fingerprint, in instant, claim *dedup.Claim) error {
+	s := t.directory.Load().segment(f.hi)
+	v := s.version.Load()
+	if v&(locked|dead) == 0 {
+		p, found := s.find(f)
+		if found {
+			w, token := p.state(), p.token()
+			if !over(w, in.at) && !t.renews(w, in) && s.version.Load() == v {
+				*claim = t.met(w, token)
+				return nil
+			}
+		}
+		// Locked at the same version, what was found holds.
+		if s.version.CompareAndSwap(v, v|locked) {
+			if done, err := t.claimLocked(s, v, p, found, f, in, claim); done || err != nil {
+				return err
+			}
+		}
+	}
+	for {
+		s, v := t.lock(f.hi)
+		p, found := s.find(f)
+		if done, err := t.claimLocked(s, v, p, found, f, in, claim); done || err != nil {
+			return err
+		}
+	}
+}
+
+// claimLocked claims in a locked segment, where the fingerprint was found or not, and
+// unlocks it. It is false if the caller must try again.
+func (t *Table) claimLocked(s *segment, v uint64, p place, found bool, f fingerprint, in instant, claim *dedup.Claim) (bool, error) {
+	tookOver := false
+	if found {
+		w := p.state()
+		if !over(w, in.at) {
+			*claim = t.met(w, p.token())
+			if !t.renews(w, in) {
+				s.unlockUnchanged(v)
+				return true, nil
+			}
+			w = w&^endMask | t.end(t.lifetimes.TTLEnd(in.now))
+			p.setState(w)
+			claim.Expires = t.expires(w)
+			s.unlock(v)
+			return true, nil
+		}
+		tookOver = w&statusMask == statusInProgress
+	}
+	expires := t.lifetimes.LeaseEnd(in.now)
+	token, ok, err := t.write(s, v, p, found, f, statusInProgress|t.end(expires), 0, in)
+	if ok {
+		*claim = dedup.Claim{Outcome: dedup.Claimed, Token: dedup.Token(token), Expires: expires, TookOver: tookOver}
+	}
+	return ok, err
+}
+
+// read returns the record of a fingerprint without a lock. It is false if there is
+// none, and also if the segment changed meanwhile: the caller then takes the lock.
+func (t *Table) read(f fingerprint, at uint64) (w, token uint64, ok bool) {
+	s := t.directory.Load().segment(f.hi)
+	v := s.version.Load()
+	if v&(locked|dead) != 0 {
+		return 0, 0, false
+	}
+	p, found := s.find(f)
+	if !found {
+		return 0, 0, false
+	}
+	w, token = p.state(), p.token()
+	return w, token, !over(w, at) && s.version.Load() == v
+}
+
+// renews tells whether a claim that meets a record prolongs it.
+func (t *Table) renews(w uint64, in instant) bool {
+	return t.lifetimes.Sliding && w&statusMask == statusDone && t.end(t.lifetimes.TTLEnd(in.now)) > w&endMask
+}
+
+// met is the answer to a claim that met a record.
+func (t *Table) met(w, token uint64) dedup.Claim {
+	return dedup.Claim{
+		Outcome: dedup.Outcome(w&statusMask>>statusShift) + 1,
+		Token:   dedup.Token(token), Expires: t.expires(w), HasResult: w&resultBit != 0,
+	}
+}
+
+// write puts a record into a locked segment and unlocks it: into the slot where the
+// fingerprint was found, or into any with room. Token 0 takes the next one. It is
+// false if there was no room and the segment has been replaced: the caller tries
+// again.
+func (t *Table) write(s *segment, v uint64, p place, found bool, f fingerprint, w, token uint64, in instant) (uint64, bool, error) {
+	if !found {
+		if !t.full.take() {
+			s.unlockUnchanged(v)
+			if !t.reclaim(in.at) {
+				return 0, false, dedup.ErrFull
+			}
+			return 0, false, nil
+		}
+		var empty, ok bool
+		p, empty, ok = s.room(f, in.at)
+		if empty {
+			s.used++
+		} else {
+			t.full.give(1)
+		}
+		if !ok {
+			err := t.grow(s, v, in.at)
+			if err != nil {
+				s.unlockUnchanged(v)
+			}
+			return 0, false, err
+		}
+	}
+	if token == 0 {
+		token = t.token.Add(1)
+	}
+	p.put(f, w, token)
+	t.full.ends(w & endMask)
+	if !s.crowded(in.at) || t.grow(s, v, in.at) != nil {
+		s.unlock(v)
+	}
+	return token, true, nil
+}
+
+// Complete implements [dedup.Store]. Of the result only that there is one is kept.
+func (t *Table) Complete(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	if err := dedup.CheckCompletion(key, token, result); err != nil {
+		return err
+	}
+	in, err := t.instant(now)
+	if err != nil {
+		return err
+	}
+	done := statusDone | t.end(t.lifetimes.TTLEnd(now))
+	if len(result) > 0 {
+		done |= resultBit
+	}
+	f := t.secret.fingerprint(key)
+	for {
+		s, v := t.lock(f.hi)
+		p, found := s.find(f)
+		if found {
+			if w := p.state(); !over(w, in.at) {
+				switch {
+				case p.token() != uint64(token):
+					s.unlockUnchanged(v)
+					return dedup.ErrLost
+				case w&statusMask == statusDone:
+					s.unlockUnchanged(v)
+					return nil
+				}
+				p.setState(f.lo&tagMask | done)
+				t.full.ends(done & endMask)
+				s.unlock(v)
+				return nil
+			}
+		}
+		t.raiseToken(uint64(token))
+		if _, ok, err := t.write(s, v, p, found, f, done, uint64(token), in); ok || err != nil {
+			return err
+		}
+	}
+}
+
+// Release implements [dedup.Store].
+func (t *Table) Release(ctx context.Context, key dedup.Key, token dedup.Token, now dedup.Time) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	if err := dedup.CheckCompletion(key, token, nil); err != nil {
+		return err
+	}
+	in, err := t.instant(now)
+	if err != nil {
+		return err
+	}
+	f := t.secret.fingerprint(key)
+	s, v := t.lock(f.hi)
+	p, found := s.find(f)
+	switch {
+	case !found || over(p.state(), in.at):
+		s.unlockUnchanged(v)
+		return nil
+	case p.token() != uint64(token) || p.state()&statusMask == statusDone:
+		s.unlockUnchanged(v)
+		return dedup.ErrLost
+	}
+	t.drop(s, v, p)
+	return nil
+}
+
+// drop empties a slot of a locked segment and unlocks it.
+func (t *Table) drop(s *segment, v uint64, p place) {
+	p.setState(0)
+	s.used--
+	s.unlock(v)
+	t.full.give(1)
+}
+
+// Peek implements [dedup.Store].
+func (t *Table) Peek(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Record, bool, error) {
+	if err := ctx.Err(); err != nil {
+		return dedup.Record{}, false, err
+	}
+	if err := dedup.CheckKey(key); err != nil {
+		return dedup.Record{}, false, err
+	}
+	in, err := t.instant(now)
+	if err != nil {
+		return dedup.Record{}, false, err
+	}
+	f := t.secret.fingerprint(key)
+	w, token, ok := t.read(f, in.at)
+	if !ok {
+		s, v := t.lock(f.hi)
+		p, found := s.find(f)
+		if found {
+			w, token = p.state(), p.token()
+		}
+		s.unlockUnchanged(v)
+		if !found || over(w, in.at) {
+			return dedup.Record{}, false, nil
+		}
+	}
+	met := t.met(w, token)
+	return dedup.Record{Outcome: met.Outcome, Token: met.Token, Expires: met.Expires, HasResult: met.HasResult}, true, nil
+}
+
+// Remember implements [dedup.Cache].
+func (t *Table) Remember(ctx context.Context, key dedup.Key, record dedup.Record, now dedup.Time) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	if err := dedup.CheckCompletion(key, record.Token, record.Result); err != nil {
+		return err
+	}
+	if record.Outcome != dedup.InProgress && record.Outcome != dedup.Done {
+		return fmt.Errorf("record with the outcome %q: only those in progress or done can be remembered", record.Outcome)
+	}
+	in, err := t.instant(now)
+	if err != nil {
+		return err
+	}
+	w := uint64(record.Outcome-1)<<statusShift | t.end(record.Expires)
+	if record.HasResult {
+		w |= resultBit
+	}
+	f := t.secret.fingerprint(key)
+	for {
+		s, v := t.lock(f.hi)
+		p, found := s.find(f)
+		if found {
+			if own := p.state(); !over(own, in.at) && (p.token() > uint64(record.Token) || own&statusMask == statusDone) {
+				s.unlockUnchanged(v)
+				return nil
+			}
+		}
+		t.raiseToken(uint64(record.Token))
+		if _, ok, err := t.write(s, v, p, found, f, w, uint64(record.Token), in); ok || err != nil {
+			return err
+		}
+	}
+}
+
+// Forget implements [dedup.Cache].
+func (t *Table) Forget(ctx context.Context, key dedup.Key) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	if err := dedup.CheckKey(key); err != nil {
+		return err
+	}
+	f := t.secret.fingerprint(key)
+	s, v := t.lock(f.hi)
+	if p, found := s.find(f); found {
+		t.drop(s, v, p)
+		return nil
+	}
+	s.unlockUnchanged(v)
+	return nil
+}

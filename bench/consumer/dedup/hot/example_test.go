@@ -1,0 +1,47 @@
+package hot_test
+
+import (
+	"context"
+	"fmt"
+	"log"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/hot"
+)
+
+// A table alone, where a restart may forget: for cache invalidations, say, or log lines.
+// Its first token is the time of day, so that a process which starts again gives out
+// larger ones than the process before it.
+func Example() {
+	table, err := hot.New(hot.Options{
+		Lifetimes:  dedup.Lifetimes{Lease: 30 * time.Second, TTL: time.Hour},
+		MaxEntries: 10_000_000, // at 31 to 35 bytes each
+		FirstToken: dedup.Token(dedup.Now()),
+	})
+	if err != nil {
+		log.Fatal(err)
+	}
+	guard, err := dedup.NewGuard(table, dedup.FailClosed, dedup.Now)
+	if err != nil {
+		log.Fatal(err)
+	}
+	for range 2 {
+		verdict, _, err := guard.Do(context.Background(), dedup.Key("page-7"), func(context.Context, dedup.Token) ([]byte, error) {
+			fmt.Println("invalidate page 7")
+			return nil, nil
+		})
+		if err != nil {
+			log.Fatal(err)
+		}
+		fmt.Println(verdict)
+	}
+	fmt.Println(table.Len(), "remembered")
+	fmt.Println(table.Sweep(dedup.Now().Add(2*time.Hour)), "swept two hours later")
+	// Output:
+	// invalidate page 7
+	// applied
+	// skipped
+	// 1 remembered
+	// 1 swept two hours later
+}

@@ -1,0 +1,161 @@
+package hot
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"math/bits"
+	"math/rand/v2"
+	"testing"
+
+	"github.com/twmb/murmur3"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+)
+
+func newTable(t testing.TB, o Options) *Table {
+	t.Helper()
+	if o.Lifetimes.Lease == 0 {
+		o.Lifetimes = dedup.Lifetimes{Lease: 100, TTL: 100}
+	}
+	o.Resolution = 1
+	table, err := New(o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return table
+}
+
+// TestCollidingPlaces: keys that agree in segment, tag and both blocks, and differ in
+// one bit of the rest of the fingerprint, are told apart.
+func TestCollidingPlaces(t *testing.T) {
+	table := newTable(t, Options{Shards: 1, Secret: [16]byte{1}})
+	in, err := table.instant(0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	const base = uint64(0x5a5a_5a5a_0000_1111)
+	lo := uint64(0x3ff5_0000_2222_3333)
+	for i := range 16 {
+		f := fingerprint{base ^ 1<<(32+i), lo}
+		var claim dedup.Claim
+		if err := table.claim(f, in, &claim); err != nil || claim.Outcome != dedup.Claimed || claim.Token != dedup.Token(i+1) {
+			t.Fatalf("claim %d: %+v, %v", i, claim, err)
+		}
+		if err := table.claim(f, in, &claim); err != nil || claim.Outcome != dedup.InProgress || claim.Token != dedup.Token(i+1) {
+			t.Fatalf("claim %d again: %+v, %v", i, claim, err)
+		}
+	}
+	// Each bit that is kept tells two keys apart, in whatever part it is.
+	kept := 0
+	for bit := range 128 {
+		table.Flush()
+		var claim dedup.Claim
+		if err := table.claim(fingerprint{base, lo}, in, &claim); err != nil {
+			t.Fatal(err)
+		}
+		f := fingerprint{base, lo}
+		if bit < 64 {
+			f.hi ^= 1 << bit
+		} else {
+			f.lo ^= 1 << (bit - 64)
+		}
+		if err := table.claim(f, in, &claim); err != nil {
+			t.Fatal(err)
+		}
+		if claim.Outcome == dedup.Claimed {
+			kept++
+		}
+	}
+	if kept != 114 {
+		t.Errorf("%d bits tell keys apart, want 114", kept)
+	}
+}
+
+// TestCrowded: more fingerprints for two blocks than they have slots, which only the
+// secret can bring about, is an error, not a table that grows without end.
+func TestCrowded(t *testing.T) {
+	table := newTable(t, Options{Shards: 1, Secret: [16]byte{1}})
+	in, _ := table.instant(0)
+	var claim dedup.Claim
+	for i := range uint64(16) {
+		if err := table.claim(fingerprint{1 | i<<40, 1}, in, &claim); err != nil {
+			t.Fatal(i, err)
+		}
+	}
+	for i := range uint64(16) {
+		err := table.claim(fingerprint{1 | (16+i)<<40, 1}, in, &claim)
+		if !errors.Is(err, dedup.ErrFull) || !errors.Is(err, errCrowded) {
+			t.Fatalf("claim %d: %v", i, err)
+		}
+	}
+	if table.Bytes() > 1<<20 {
+		t.Errorf("%d bytes", table.Bytes())
+	}
+	for i := range uint64(16) {
+		if err := table.claim(fingerprint{1 | i<<40, 1}, in, &claim); err != nil || claim.Outcome != dedup.InProgress {
+			t.Fatal(i, claim, err)
+		}
+	}
+}
+
+// twins returns two keys of 32 bytes that murmur3 maps to the same 128 bits under
+// every seed: words are mixed before they meet the seed, so that one bit of a mixed word
+// can be changed, and the change undone two words later. See J.-P. Aumasson and D. J. Bernstein,
+// "Hash-flooding DoS reloaded", 2012, on the 32-bit and 64-bit variants.
+func twins() (a, b []byte) {
+	const c1, c2 = 0x87c37b91114253d5, 0x4cf5ad432745937f
+	unmul := func(x, odd uint64) uint64 { // x divided by an odd number, modulo 2^64
+		inverse := odd
+		for range 6 {
+			inverse *= 2 - odd*inverse
+		}
+		return x * inverse
+	}
+	first := func(k uint64) uint64 { return unmul(bits.RotateLeft64(unmul(k, c2), -31), c1) }
+	second := func(k uint64) uint64 { return unmul(bits.RotateLeft64(unmul(k, c1), -33), c2) }
+	block := func(k1, k2 uint64) []byte {
+		return binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(nil, first(k1)), second(k2))
+	}
+	// Into h1 goes k1, rotated by 27, plus h2, times 5: bit 36 of k1 becomes the top
+	// bit, which no carry leaves. Into h2 goes k2, rotated by 31, plus h1: bit 32 of
+	// k2 becomes the top bit and meets that of h1. A block later the top bit of k1
+	// meets what is left in h1.
+	a = append(block(0, 0), block(0, 0)...)
+	b = append(block(1<<36, 1<<32), block(1<<63, 0)...)
+	return a, b
+}
+
+// TestCraftedIDs: keys that collide under murmur3 whatever its seed, so that a client
+// could have another's payment skipped, are two keys here.
+func TestCraftedIDs(t *testing.T) {
+	a, b := twins()
+	random := rand.New(rand.NewPCG(3, 4))
+	for range 100 {
+		seed := random.Uint64()
+		a1, a2 := murmur3.SeedSum128(seed, seed, a)
+		b1, b2 := murmur3.SeedSum128(seed, seed, b)
+		if a1 != b1 || a2 != b2 {
+			t.Fatalf("not twins under seed %d: %x %x, %x %x", seed, a1, a2, b1, b2)
+		}
+	}
+	table := newTable(t, Options{Secret: [16]byte{1}})
+	ctx := context.Background()
+	for _, key := range [][]byte{a, b} {
+		if claim, err := table.Claim(ctx, key, 0); err != nil || claim.Outcome != dedup.Claimed {
+			t.Errorf("claim of %x: %+v, %v", key, claim, err)
+		}
+	}
+}
+
+// TestSecretsDiffer: tables do not share a secret unless told to.
+func TestSecretsDiffer(t *testing.T) {
+	one, two := newTable(t, Options{}), newTable(t, Options{})
+	if one.secret == two.secret {
+		t.Error("two tables have the same secret")
+	}
+	own := newTable(t, Options{Secret: [16]byte{1}})
+	if own.secret != (secret{k0: 1}) {
+		t.Errorf("secret %+v", own.secret)
+	}
+}

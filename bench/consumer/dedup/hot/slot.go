@@ -1,0 +1,105 @@
+package hot
+
+import (
+	"math/bits"
+	"sync/atomic"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+)
+
+// The state of a slot is one word, so that a probe decides on the eight of a block
+// without looking further at most of them:
+//
+//	63 … 46  tag: the upper 18 bits of fingerprint.lo
+//	45 … 44  status: 0 empty, else dedup.InProgress or dedup.Done, less one
+//	43       the completion had a result
+//	42 …  0  end: the last unit of time in which the record is valid, plus one; all
+//	         ones if there is none
+//
+// An empty slot is 0, whose end is before every time.
+const (
+	tagShift         = 46
+	statusShift      = 44
+	statusInProgress = uint64(dedup.InProgress-1) << statusShift
+	statusDone       = uint64(dedup.Done-1) << statusShift
+	statusMask       = uint64(3) << statusShift
+	resultBit        = uint64(1) << 43
+	endMask          = resultBit - 1
+	never            = endMask
+	tagMask          = uint64(1<<18-1) << tagShift
+)
+
+const (
+	blockSlots = 8
+	// blockBytes is four cache lines or less, wherever a block begins, and 28 bytes
+	// a slot.
+	blockBytes = blockSlots * (8 + 16 + 4)
+)
+
+// A block is a bucket of slots. Its words are written by the holder of the segment's
+// lock only, and read by anybody: always through sync/atomic once it is in the table.
+type block struct {
+	states [blockSlots]uint64
+	bodies [blockSlots]body
+	rests  [blockSlots]uint32
+}
+
+// A body is what a probe looks at once the tag agrees.
+type body struct {
+	hi    uint64 // fingerprint.hi
+	token uint64
+}
+
+// A place is one slot of a block.
+type place struct {
+	b *block
+	i uint32
+}
+
+func (p place) stateWord() *uint64 { return &p.b.states[p.i&(blockSlots-1)] }
+func (p place) state() uint64      { return atomic.LoadUint64(p.stateWord()) }
+func (p place) setState(w uint64)  { atomic.StoreUint64(p.stateWord(), w) }
+func (p place) hi() uint64         { return atomic.LoadUint64(&p.b.bodies[p.i&(blockSlots-1)].hi) }
+func (p place) rest() uint32       { return atomic.LoadUint32(&p.b.rests[p.i&(blockSlots-1)]) }
+func (p place) token() uint64      { return atomic.LoadUint64(&p.b.bodies[p.i&(blockSlots-1)].token) }
+
+// put writes a whole slot; w has no tag yet.
+func (p place) put(f fingerprint, w, token uint64) {
+	atomic.StoreUint64(&p.b.bodies[p.i&(blockSlots-1)].hi, f.hi)
+	atomic.StoreUint64(&p.b.bodies[p.i&(blockSlots-1)].token, token)
+	atomic.StoreUint32(&p.b.rests[p.i&(blockSlots-1)], uint32(f.lo))
+	p.setState(f.lo&tagMask | w)
+}
+
+// touch has all lines of a block fetched, so that memory answers once instead of once
+// after the other: each wait is some hundred instructions long.
+func (b *block) touch() {
+	atomic.LoadUint64(&b.states[0])
+	atomic.LoadUint64(&b.bodies[0].hi)
+	atomic.LoadUint64(&b.bodies[4].hi)
+	atomic.LoadUint32(&b.rests[0])
+}
+
+// matches returns a bit for each slot of a block that has the tag of lo. One of
+// about 33,000 others has it by chance.
+func (b *block) matches(lo uint64) (mask uint32) {
+	want := lo & tagMask
+	for i := range b.states {
+		// Without a branch: the borrow is 1 where only bits below the tag differ.
+		_, same := bits.Sub64(atomic.LoadUint64(&b.states[i])^want, 1<<tagShift, 0)
+		mask |= uint32(same) << i
+	}
+	return mask
+}
+
+// free returns a bit for each slot of a block that is empty or over.
+func (b *block) free(at uint64) (mask uint32) {
+	for i := range b.states {
+		_, over := bits.Sub64(atomic.LoadUint64(&b.states[i])&endMask, at, 0)
+		mask |= uint32(over) << i
+	}
+	return mask
+}
+
+// over tells whether a slot is empty or its record has expired.
+func over(w, at uint64) bool { return w&endMask < at }

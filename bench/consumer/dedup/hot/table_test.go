@@ -1,0 +1,601 @@
+package hot_test
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"runtime"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/hot"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/storetest"
+	"github.com/keyspread/keyspread/bench/internal/testseed"
+)
+
+func TestStore(t *testing.T) {
+	storetest.Run(t, storetest.Subject{
+		Open: func(t testing.TB, l dedup.Lifetimes) dedup.Store {
+			return open(t, hot.Options{Lifetimes: l, Resolution: 1})
+		},
+		Latest: hot.MaxUnits, NeedsTTL: true, ForgetsResults: true, ForgetsExpired: true,
+	})
+}
+
+// TestStoreOfOneShard has the suite meet a table that grows from 16 slots and counts
+// in milliseconds, as programs do.
+func TestStoreOfOneShard(t *testing.T) {
+	storetest.Run(t, storetest.Subject{
+		Open: func(t testing.TB, l dedup.Lifetimes) dedup.Store {
+			return open(t, hot.Options{Lifetimes: l, Shards: 1})
+		},
+		Tick: time.Millisecond, NeedsTTL: true, ForgetsResults: true, ForgetsExpired: true,
+	})
+}
+
+var ctx = context.Background()
+
+func open(t testing.TB, o hot.Options) *hot.Table {
+	t.Helper()
+	o.Secret = [16]byte{1}
+	table, err := hot.New(o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return table
+}
+
+// ticks are the lifetimes of most tests here.
+var ticks = dedup.Lifetimes{Lease: 3, TTL: 5}
+
+func key(n int) dedup.Key { return binary.LittleEndian.AppendUint64(nil, uint64(n)) }
+
+func mustClaim(t testing.TB, s dedup.Store, k dedup.Key, now dedup.Time, want dedup.Outcome) dedup.Claim {
+	t.Helper()
+	claim, err := s.Claim(ctx, k, now)
+	if err != nil || claim.Outcome != want {
+		t.Fatalf("claim of %x at %d: %v, %v, want %v", k, now, claim.Outcome, err, want)
+	}
+	return claim
+}
+
+func TestOptions(t *testing.T) {
+	for _, o := range []hot.Options{
+		{},
+		{Lifetimes: dedup.Lifetimes{Lease: 1}},
+		{Lifetimes: ticks, Resolution: -1},
+		{Lifetimes: ticks, MaxEntries: -1},
+		{Lifetimes: ticks, Shards: -1},
+		{Lifetimes: ticks, Shards: 1<<16 + 1},
+	} {
+		if _, err := hot.New(o); err == nil {
+			t.Errorf("%+v: no error", o)
+		}
+	}
+}
+
+// TestE12OneWinner: of 64 goroutines that claim one key at once, one gets it, a
+// thousand times over.
+func TestE12OneWinner(t *testing.T) {
+	table := open(t, hot.Options{Lifetimes: ticks, Resolution: 1})
+	const goroutines, rounds = 64, 1000
+	for round := range rounds {
+		var winners atomic.Int32
+		var start, done sync.WaitGroup
+		start.Add(1)
+		for range goroutines {
+			done.Go(func() {
+				start.Wait()
+				claim, err := table.Claim(ctx, key(round), 7)
+				if err != nil {
+					t.Error(err)
+				}
+				if claim.Outcome == dedup.Claimed {
+					winners.Add(1)
+				}
+			})
+		}
+		start.Done()
+		done.Wait()
+		if n := winners.Load(); n != 1 {
+			t.Fatalf("round %d: %d winners, want 1", round, n)
+		}
+	}
+}
+
+// TestOneWinnerWhileGrowing has 64 goroutines claim the same keys in orders of their
+// own, while the table grows from one segment to dozens, is swept, and readers ask.
+func TestOneWinnerWhileGrowing(t *testing.T) {
+	table := open(t, hot.Options{Lifetimes: ticks, Resolution: 1, Shards: 1})
+	const goroutines = 64
+	keys := 20_000
+	if raceEnabled {
+		keys = 4_000
+	}
+	seed := testseed.Get(t)
+	wins := make([]atomic.Int32, keys)
+	tokens := make([]atomic.Uint64, keys)
+	var working, sweeping sync.WaitGroup
+	stop := make(chan struct{})
+	sweeping.Go(func() {
+		for {
+			select {
+			case <-stop:
+				return
+			default:
+				table.Sweep(0)
+				table.Len()
+				table.Bytes()
+			}
+		}
+	})
+	for g := range goroutines {
+		working.Go(func() {
+			random := rand.New(rand.NewPCG(seed, uint64(g)))
+			n, step := random.IntN(keys), 2*random.IntN(keys/2)+1
+			for step%5 == 0 {
+				step += 2 // prime to keys
+			}
+			for range keys / 4 {
+				n = (n + step) % keys
+				claim, err := table.Claim(ctx, key(n), 0)
+				switch {
+				case err != nil:
+					t.Error(err)
+					return
+				case claim.Outcome == dedup.Claimed:
+					wins[n].Add(1)
+					tokens[n].Store(uint64(claim.Token))
+				case claim.Token == 0:
+					t.Errorf("key %d: held with token 0", n)
+				}
+				record, ok, err := table.Peek(ctx, key(n), 0)
+				if token := tokens[n].Load(); !ok || err != nil || token != 0 && record.Token != dedup.Token(token) {
+					t.Errorf("key %d: peek %v, %v, %v after token %d", n, record, ok, err, token)
+				}
+			}
+		})
+	}
+	working.Wait()
+	close(stop)
+	sweeping.Wait()
+	claimed := 0
+	for n := range wins {
+		if w := wins[n].Load(); w > 1 {
+			t.Errorf("key %d: %d winners", n, w)
+		} else {
+			claimed += int(w)
+		}
+	}
+	if claimed != table.Len() {
+		t.Errorf("%d keys claimed, %d held", claimed, table.Len())
+	}
+}
+
+// TestE15StrictExpiry: written at 0 with TTL 5, a record is valid at 5 and over at 6,
+// in units of the resolution; between two units it lives on to the next.
+func TestE15StrictExpiry(t *testing.T) {
+	for _, resolution := range []dedup.Time{1, 7, 1e6} {
+		table := open(t, hot.Options{
+			Lifetimes:  dedup.Lifetimes{Lease: 3 * time.Duration(resolution), TTL: 5 * time.Duration(resolution)},
+			Resolution: time.Duration(resolution),
+		})
+		for n, written := range []dedup.Time{0, 100 * resolution} {
+			claim := mustClaim(t, table, key(n), written, dedup.Claimed)
+			if want := written + 3*resolution; claim.Expires != want {
+				t.Errorf("lease ends at %d, want %d", claim.Expires, want)
+			}
+			mustClaim(t, table, key(n), written+3*resolution, dedup.InProgress)
+			again := mustClaim(t, table, key(n), written+4*resolution, dedup.Claimed)
+			if !again.TookOver {
+				t.Error("takeover not told")
+			}
+			written += 4 * resolution
+			if err := table.Complete(ctx, key(n), again.Token, nil, written); err != nil {
+				t.Fatal(err)
+			}
+			if met := mustClaim(t, table, key(n), written+5*resolution, dedup.Done); met.Expires != written+5*resolution {
+				t.Errorf("ttl ends at %d, want %d", met.Expires, written+5*resolution)
+			}
+			if claim := mustClaim(t, table, key(n), written+6*resolution, dedup.Claimed); claim.TookOver {
+				t.Error("a completion was taken for a claim")
+			}
+		}
+	}
+}
+
+// TestExpiryIsNeverEarly: with a coarse resolution a record lives at least its
+// lifetime, and less than two units longer.
+func TestExpiryIsNeverEarly(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		resolution := rapid.Int64Range(1, 1000).Draw(t, "resolution")
+		lease := rapid.Int64Range(1, 5000).Draw(t, "lease")
+		written := dedup.Time(rapid.Int64Range(0, 1<<40).Draw(t, "written"))
+		table, err := hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: time.Duration(lease), TTL: 1}, Resolution: time.Duration(resolution), Shards: 1})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if claim, err := table.Claim(ctx, key(1), written); err != nil || claim.Outcome != dedup.Claimed {
+			t.Fatal(claim, err)
+		}
+		end := written + dedup.Time(lease)
+		if _, ok, _ := table.Peek(ctx, key(1), end); !ok {
+			t.Fatal("expired early")
+		}
+		if record, ok, _ := table.Peek(ctx, key(1), end+dedup.Time(2*resolution)); ok {
+			t.Fatalf("still there: %+v", record)
+		}
+	})
+}
+
+// TestE19NewIDIsNotCaught: a new id is never taken for an old one, not even among half
+// a million.
+func TestE19NewIDIsNotCaught(t *testing.T) {
+	table := open(t, hot.Options{Lifetimes: dedup.Lifetimes{Lease: 5, TTL: 5}, Resolution: 1})
+	old := mustClaim(t, table, dedup.Key("welcome-e100"), 0, dedup.Claimed)
+	if err := table.Complete(ctx, dedup.Key("welcome-e100"), old.Token, nil, 0); err != nil {
+		t.Fatal(err)
+	}
+	mustClaim(t, table, dedup.Key("welcome-e100"), 1, dedup.Done)
+	mustClaim(t, table, dedup.Key("welcome-e101"), 1, dedup.Claimed)
+	keys := 500_000
+	if raceEnabled {
+		keys /= 10
+	}
+	for n := range keys {
+		mustClaim(t, table, key(n), 1, dedup.Claimed)
+	}
+}
+
+// TestP4ClaimThenProcessThenDone: claim and check are one step, the effect comes
+// between claim and completion, and what the next one meets says which.
+func TestP4ClaimThenProcessThenDone(t *testing.T) {
+	table := open(t, hot.Options{Lifetimes: ticks, Resolution: 1})
+	payment := dedup.Key("payment-1")
+	charges := 0
+	deliver := func(now dedup.Time) dedup.Outcome {
+		claim, err := table.Claim(ctx, payment, now)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if claim.Outcome == dedup.Claimed {
+			if next := mustClaim(t, table, payment, now, dedup.InProgress); next.Token != claim.Token {
+				t.Errorf("held with token %d, want %d", next.Token, claim.Token)
+			}
+			charges++
+			if err := table.Complete(ctx, payment, claim.Token, []byte("receipt"), now); err != nil {
+				t.Fatal(err)
+			}
+		}
+		return claim.Outcome
+	}
+	if o := deliver(0); o != dedup.Claimed {
+		t.Errorf("first delivery: %v", o)
+	}
+	if o := deliver(1); o != dedup.Done {
+		t.Errorf("second delivery: %v", o)
+	}
+	if met := mustClaim(t, table, payment, 2, dedup.Done); !met.HasResult || met.Result != nil {
+		t.Errorf("prior result: %+v, want only that there is one", met)
+	}
+	if charges != 1 {
+		t.Errorf("%d charges, want 1", charges)
+	}
+}
+
+// TestFull: nothing that is remembered makes room for something new.
+func TestFull(t *testing.T) {
+	table := open(t, hot.Options{Lifetimes: dedup.Lifetimes{Lease: 3, TTL: 100}, Resolution: 1, MaxEntries: 10_000})
+	tokens := make([]dedup.Token, 10_000)
+	for n := range tokens {
+		tokens[n] = mustClaim(t, table, key(n), 0, dedup.Claimed).Token
+	}
+	for n := range 100 {
+		if _, err := table.Claim(ctx, key(20_000+n), 3); !errors.Is(err, dedup.ErrFull) {
+			t.Fatalf("claim %d of a full table: %v", n, err)
+		}
+	}
+	for n, token := range tokens {
+		if err := table.Complete(ctx, key(n), token, nil, 0); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if _, err := table.Claim(ctx, key(20_000), 100); !errors.Is(err, dedup.ErrFull) {
+		t.Fatalf("claim of a full table: %v", err)
+	}
+	for n := range tokens {
+		mustClaim(t, table, key(n), 100, dedup.Done)
+	}
+	if err := table.Forget(ctx, key(77)); err != nil {
+		t.Fatal(err)
+	}
+	claim := mustClaim(t, table, key(20_000), 100, dedup.Claimed)
+	if err := table.Release(ctx, key(20_000), claim.Token, 100); err != nil {
+		t.Fatal(err)
+	}
+	mustClaim(t, table, key(20_001), 100, dedup.Claimed)
+	if _, err := table.Claim(ctx, key(20_002), 100); !errors.Is(err, dedup.ErrFull) {
+		t.Fatalf("claim of a full table: %v", err)
+	}
+	// All but one have expired: as many again find room, and no more.
+	for n := range len(tokens) - 1 {
+		mustClaim(t, table, key(30_000+n), 101, dedup.Claimed)
+	}
+	if _, err := table.Claim(ctx, key(50_000), 101); !errors.Is(err, dedup.ErrFull) {
+		t.Fatalf("claim of a full table: %v", err)
+	}
+	if n := table.Len(); n != len(tokens) {
+		t.Errorf("%d records, want %d", n, len(tokens))
+	}
+	table.Flush()
+	for n := range tokens {
+		mustClaim(t, table, key(60_000+n), 101, dedup.Claimed)
+	}
+	if _, err := table.Claim(ctx, key(80_000), 101); !errors.Is(err, dedup.ErrFull) {
+		t.Fatalf("claim of a full table: %v", err)
+	}
+}
+
+// TestFullUnderRace: concurrent claims of new keys never exceed the maximum, and what
+// a record that is remembered with an early end frees is found.
+func TestFullUnderRace(t *testing.T) {
+	const limit = 2_000
+	table := open(t, hot.Options{Lifetimes: dedup.Lifetimes{Lease: 50, TTL: 50}, Resolution: 1, MaxEntries: limit})
+	for now := range dedup.Time(300) {
+		var claimed atomic.Int32
+		var all sync.WaitGroup
+		for g := range 8 {
+			all.Go(func() {
+				for n := range 20 {
+					_, err := table.Claim(ctx, key(int(now)*1000+g*100+n), now)
+					switch {
+					case err == nil:
+						claimed.Add(1)
+					case !errors.Is(err, dedup.ErrFull):
+						t.Error(err)
+					}
+				}
+			})
+		}
+		all.Wait()
+		if n := table.Len(); n > limit {
+			t.Fatalf("at %d: %d records, at most %d", now, n, limit)
+		}
+	}
+	if table.Len() < limit*9/10 {
+		t.Errorf("%d records after 48,000 claims, want about %d", table.Len(), limit)
+	}
+}
+
+// TestTokens: they grow with each claim, above the first and those from elsewhere.
+func TestTokens(t *testing.T) {
+	table := open(t, hot.Options{Lifetimes: ticks, Resolution: 1, FirstToken: 1 << 60})
+	last := dedup.Token(1<<60 - 1)
+	for n := range 1000 {
+		claim := mustClaim(t, table, key(n), 0, dedup.Claimed)
+		if claim.Token <= last {
+			t.Fatalf("token %d after %d", claim.Token, last)
+		}
+		last = claim.Token
+	}
+	if err := table.Remember(ctx, key(5000), dedup.Record{Outcome: dedup.Done, Token: math.MaxUint64 - 9, Expires: 4}, 0); err != nil {
+		t.Fatal(err)
+	}
+	if met := mustClaim(t, table, key(5000), 4, dedup.Done); met.Token != math.MaxUint64-9 {
+		t.Errorf("token %d", met.Token)
+	}
+	if claim := mustClaim(t, table, key(5000), 5, dedup.Claimed); claim.Token != math.MaxUint64-8 {
+		t.Errorf("token %d", claim.Token)
+	}
+}
+
+// TestTimes: what a slot cannot keep is refused or lives for ever, never shorter.
+func TestTimes(t *testing.T) {
+	table := open(t, hot.Options{Lifetimes: dedup.Lifetimes{Lease: math.MaxInt64, TTL: math.MaxInt64}, Resolution: 1})
+	for _, now := range []dedup.Time{-1, hot.MaxUnits + 1, dedup.MaxTime} {
+		if claim, err := table.Claim(ctx, key(1), now); err == nil {
+			t.Errorf("time %d: %v", now, claim)
+		}
+	}
+	mustClaim(t, table, key(1), 5, dedup.Claimed)
+	if met := mustClaim(t, table, key(1), hot.MaxUnits, dedup.InProgress); met.Expires != dedup.MaxTime {
+		t.Errorf("expires at %d", met.Expires)
+	}
+	// With the resolution of a program, all times of this and the next centuries.
+	table = open(t, hot.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute, TTL: 24 * time.Hour}})
+	now := dedup.Time(time.Date(2247, 1, 1, 0, 0, 0, 1, time.UTC).UnixNano())
+	mustClaim(t, table, key(1), now, dedup.Claimed)
+	mustClaim(t, table, key(1), now.Add(time.Minute), dedup.InProgress)
+	mustClaim(t, table, key(1), now.Add(time.Minute+2*time.Millisecond), dedup.Claimed)
+}
+
+// TestClockStepsBack: no record is missing that had not expired at the latest time.
+func TestClockStepsBack(t *testing.T) {
+	table := open(t, hot.Options{Lifetimes: dedup.Lifetimes{Lease: 100, TTL: 100}, Resolution: 1})
+	for n := range 5000 {
+		mustClaim(t, table, key(n), dedup.Time(n), dedup.Claimed)
+	}
+	for n := 4900; n < 5000; n++ {
+		mustClaim(t, table, key(n), 0, dedup.InProgress)
+	}
+	mustClaim(t, table, key(9000), 0, dedup.Claimed)
+	mustClaim(t, table, key(9000), 100, dedup.InProgress)
+}
+
+// TestSliding: a claim that meets a completion renews it, and never shortens it.
+func TestSliding(t *testing.T) {
+	table := open(t, hot.Options{Lifetimes: dedup.Lifetimes{Lease: 3, TTL: 5, Sliding: true}, Resolution: 1})
+	claim := mustClaim(t, table, key(1), 10, dedup.Claimed)
+	if err := table.Complete(ctx, key(1), claim.Token, nil, 10); err != nil {
+		t.Fatal(err)
+	}
+	for now := dedup.Time(14); now < 40; now += 4 {
+		if met := mustClaim(t, table, key(1), now, dedup.Done); met.Expires != now+5 {
+			t.Fatalf("at %d: expires at %d", now, met.Expires)
+		}
+	}
+	if met := mustClaim(t, table, key(1), 12, dedup.Done); met.Expires != 38+5 {
+		t.Fatalf("expires at %d after the clock stepped back", met.Expires)
+	}
+	mustClaim(t, table, key(1), 44, dedup.Claimed)
+}
+
+// TestE6ZeroAllocations: a claim that meets a record, one in place of an expired one,
+// and a batch of them allocate nothing.
+func TestE6ZeroAllocations(t *testing.T) {
+	table := open(t, hot.Options{Lifetimes: dedup.Lifetimes{Lease: 1, TTL: 1}, Resolution: 1})
+	k := key(1)
+	now := dedup.Time(0)
+	var keys []dedup.Key
+	for n := range 64 {
+		keys = append(keys, key(n))
+	}
+	claims := make([]dedup.Claim, len(keys))
+	mustClaim(t, table, k, 0, dedup.Claimed)
+	if err := table.ClaimBatch(ctx, keys, now, claims); err != nil {
+		t.Fatal(err)
+	}
+	for name, do := range map[string]func(){
+		"hit":     func() { table.Claim(ctx, k, now) },
+		"expired": func() { now += 2; table.Claim(ctx, k, now) },
+		"done": func() {
+			now += 2
+			claim, _ := table.Claim(ctx, k, now)
+			table.Complete(ctx, k, claim.Token, nil, now)
+			table.Peek(ctx, k, now)
+			table.Claim(ctx, k, now)
+		},
+		"batch": func() {
+			now += 2
+			table.ClaimBatch(ctx, keys, now, claims)
+			table.ClaimBatch(ctx, keys, now, claims)
+		},
+	} {
+		if n := testing.AllocsPerRun(200, do); n != 0 {
+			t.Errorf("%s: %v allocations", name, n)
+		}
+	}
+}
+
+// TestSweepGivesMemoryBack: joined and shrunk segments hold what is left, and can grow
+// again.
+func TestSweepGivesMemoryBack(t *testing.T) {
+	table := open(t, hot.Options{Lifetimes: dedup.Lifetimes{Lease: 10, TTL: 10}, Resolution: 1, Shards: 4})
+	const n = 100_000
+	for i := range n {
+		now := dedup.Time(0)
+		if i%100 == 0 {
+			now = 5
+		}
+		mustClaim(t, table, key(i), now, dedup.Claimed)
+	}
+	full := table.Bytes()
+	if got := table.Sweep(11); got != n*99/100 {
+		t.Errorf("swept %d, want %d", got, n*99/100)
+	}
+	for range 8 {
+		table.Sweep(11) // each joins what is left of two
+	}
+	if got := table.Bytes(); got > full/20 {
+		t.Errorf("%d of %d bytes left for a hundredth of the records", got, full)
+	}
+	if table.Len() != n/100 {
+		t.Errorf("%d left, want %d", table.Len(), n/100)
+	}
+	for i := range n {
+		want := dedup.Claimed
+		if i%100 == 0 {
+			want = dedup.InProgress
+		}
+		mustClaim(t, table, key(i), 11, want)
+	}
+}
+
+// TestBatch: a batch answers as single claims do, equal keys in order.
+func TestBatch(t *testing.T) {
+	table := open(t, hot.Options{Lifetimes: ticks, Resolution: 1})
+	single, err := dedup.NewReference(ticks)
+	if err != nil {
+		t.Fatal(err)
+	}
+	random := rand.New(rand.NewPCG(1, 2))
+	for now := range dedup.Time(200) {
+		keys := make([]dedup.Key, random.IntN(100))
+		for i := range keys {
+			keys[i] = key(random.IntN(300))
+		}
+		claims := make([]dedup.Claim, len(keys))
+		if err := table.ClaimBatch(ctx, keys, now, claims); err != nil {
+			t.Fatal(err)
+		}
+		for i, k := range keys {
+			if want, _ := single.Claim(ctx, k, now); claims[i].Outcome != want.Outcome || claims[i].Token != want.Token {
+				t.Fatalf("at %d, key %x: %+v, want %+v", now, k, claims[i], want)
+			}
+		}
+	}
+	if err := table.ClaimBatch(ctx, []dedup.Key{key(1)}, 0, nil); err == nil {
+		t.Error("no error for a batch without room for its claims")
+	}
+	if err := table.ClaimBatch(ctx, []dedup.Key{key(1), nil}, 0, make([]dedup.Claim, 2)); err == nil {
+		t.Error("no error for an empty key")
+	}
+}
+
+// TestBytesPerEntry measures what the runtime holds at a million records: after they
+// came in one by one, and after two turns of the TTL.
+func TestBytesPerEntry(t *testing.T) {
+	const n = 1_000_000
+	heap := func() float64 {
+		runtime.GC()
+		var m runtime.MemStats
+		runtime.ReadMemStats(&m)
+		return float64(m.HeapAlloc)
+	}
+	before := heap()
+	ttl := n
+	table := open(t, hot.Options{Lifetimes: dedup.Lifetimes{Lease: time.Duration(ttl), TTL: time.Duration(ttl)}, Resolution: 1})
+	k := key(0)
+	for turn := range 3 {
+		for i := range n {
+			now := turn*n + i
+			binary.LittleEndian.PutUint64(k, uint64(now))
+			if claim, err := table.Claim(ctx, k, dedup.Time(now)); err != nil || claim.Outcome != dedup.Claimed {
+				t.Fatal(claim, err)
+			}
+		}
+		used := heap() - before
+		perEntry, own := used/float64(n), float64(table.Bytes())/float64(n)
+		t.Logf("turn %d: %.1f B per record by the runtime, %.1f by Bytes", turn, perEntry, own)
+		if perEntry > 36 {
+			t.Errorf("turn %d: %.1f B per record, at most 36", turn, perEntry)
+		}
+		if math.Abs(own-perEntry) > 0.04*perEntry {
+			t.Errorf("turn %d: Bytes tells %.2f B per record, the runtime %.2f", turn, own, perEntry)
+		}
+	}
+	runtime.KeepAlive(table)
+}
+
+func ExampleTable() {
+	table, err := hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: 30 * time.Second, TTL: 24 * time.Hour}})
+	if err != nil {
+		panic(err)
+	}
+	now := dedup.Time(time.Date(2026, 5, 1, 12, 0, 0, 0, time.UTC).UnixNano())
+	payment := dedup.Key("payment-77")
+	first, _ := table.Claim(ctx, payment, now)
+	second, _ := table.Claim(ctx, payment, now)
+	err = table.Complete(ctx, payment, first.Token, nil, now)
+	third, _ := table.Claim(ctx, payment, now)
+	fmt.Println(first.Outcome, second.Outcome, err, third.Outcome)
+	// Output: claimed in progress <nil> done
+}

@@ -1,0 +1,358 @@
+package dedup_test
+
+import (
+	"encoding/binary"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"pgregory.net/rapid"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+)
+
+func fields(t testing.TB, text string) dedup.Fields {
+	t.Helper()
+	f, err := dedup.ParseFieldsForced(text)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return f
+}
+
+// values looks fields up in a message.
+func values(message map[string]string) func(string) (string, bool) {
+	return func(name string) (string, bool) {
+		text, ok := message[name]
+		return text, ok
+	}
+}
+
+func keyOf(t testing.TB, f dedup.Fields, message map[string]string) dedup.Key {
+	t.Helper()
+	key, err := f.Key(values(message))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return key
+}
+
+func TestParseFields(t *testing.T) {
+	f := fields(t, " email_id + recipient")
+	if got := f.String(); got != "email_id+recipient" {
+		t.Errorf("String: %q", got)
+	}
+	if got := fields(t, "recipient+email_id").Names(); !slices.Equal(got, []string{"email_id", "recipient"}) {
+		t.Errorf("Names: %q", got)
+	}
+	forced, err := dedup.ParseFields("message_id!+recipient")
+	if err != nil || forced.String() != "message_id!+recipient" || !slices.Equal(forced.Names(), []string{"message_id", "recipient"}) {
+		t.Errorf("forced: %q, %q, %v", forced, forced.Names(), err)
+	}
+	for _, row := range []struct{ text, says string }{
+		{"", "name those"}, {"  ", "name those"}, {"a+", "missing"}, {"+a", "missing"}, {"a++b", "missing"}, {"!", "missing"},
+		{"a+a", "twice"}, {"a!+a", "twice"}, {"a b", "character"}, {"a\x00", "character"}, {"a!b", "character"}, {"\xff", "character"},
+	} {
+		if _, err := dedup.ParseFieldsForced(row.text); err == nil || !strings.Contains(err.Error(), row.says) {
+			t.Errorf("%q: %v, want an error that says %q", row.text, err, row.says)
+		}
+	}
+}
+
+// TestE22DeliveryIDsRefused: a key that is made per delivery sees no redelivery, so it
+// is refused with the reason, in any spelling, unless it is forced.
+func TestE22DeliveryIDsRefused(t *testing.T) {
+	for _, name := range []string{
+		"delivery_id", "deliveryId", "DELIVERY-ID", "Delivery.Id", "headers.delivery-id", "meta/deliveryId", "delivery_tag", "receipt_handle",
+		"ReceiptHandle", "attempt", "retry_count", "offset", "partition", "topic", "broker_id", "message_id", "messageId", "ackId", "lock_token",
+		"payment_id+offset", "email_id + attempt", "received_at", "redelivered", "kafka.offset", "leader_epoch",
+	} {
+		_, err := dedup.ParseFields(name)
+		if err == nil {
+			t.Errorf("%s is accepted", name)
+			continue
+		}
+		if !strings.Contains(err.Error(), "!") || !strings.Contains(err.Error(), "would look new") && !strings.Contains(err.Error(), "change") {
+			t.Errorf("%s: the error gives no reason or no way out: %v", name, err)
+		}
+		if _, err := dedup.ParseFieldsForced(name); err != nil {
+			t.Errorf("%s forced: %v", name, err)
+		}
+		if !strings.ContainsAny(name, "+ ") {
+			if _, err := dedup.ParseFields(name + "!"); err != nil {
+				t.Errorf("%s!: %v", name, err)
+			}
+		}
+	}
+	for _, name := range []string{
+		"payment_id", "paymentId", "email_id", "recipient", "order_id", "user_id", "event_id", "idempotency_key", "aggregate_id+sequence",
+		"delivery_address_id", "shipment_delivery", "partition_key", "topic_title", "offset_account", "tenant+invoice", "größe",
+	} {
+		if _, err := dedup.ParseFields(name); err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+// TestE4NaturalKey: email_id where it stands for one send, else with the recipient;
+// the order in which fields are written is no matter, and a missing one is an error.
+func TestE4NaturalKey(t *testing.T) {
+	message := map[string]string{"email_id": "welcome-e100", "recipient": "a@example.com", "template": "welcome_v2"}
+	one := keyOf(t, fields(t, "email_id"), message)
+	both := keyOf(t, fields(t, "email_id+recipient"), message)
+	if string(one) != "\x0cwelcome-e100" || string(both) != "\x0cwelcome-e100\x0da@example.com" {
+		t.Errorf("keys %q and %q", one, both)
+	}
+	if swapped := keyOf(t, fields(t, "recipient+email_id"), message); string(swapped) != string(both) {
+		t.Errorf("the order of fields makes another key: %q", swapped)
+	}
+	for _, row := range []struct {
+		change func(map[string]string)
+		says   []string
+	}{
+		{func(m map[string]string) { delete(m, "recipient") }, []string{"no field recipient"}},
+		{func(m map[string]string) { m["recipient"] = "" }, []string{"recipient is empty"}},
+		{func(m map[string]string) { m["recipient"] = strings.Repeat("r", 1025) }, []string{"recipient", "1025"}},
+		{func(m map[string]string) { m["recipient"] = strings.Repeat("r", 1010) }, []string{"email_id+recipient", "1025"}},
+	} {
+		changed := map[string]string{"email_id": "welcome-e100", "recipient": "a@example.com"}
+		row.change(changed)
+		dst := []byte("before")
+		got, err := fields(t, "email_id+recipient").AppendKey(dst, values(changed))
+		if err == nil || string(got) != "before" {
+			t.Fatalf("%v: key %q, error %v", changed, got, err)
+		}
+		for _, says := range row.says {
+			if !strings.Contains(err.Error(), says) {
+				t.Errorf("error %q does not say %q", err, says)
+			}
+		}
+	}
+	if _, err := (dedup.Fields{}).Key(values(message)); err == nil {
+		t.Error("no fields make a key")
+	}
+}
+
+// TestAppendKeyAllocates: nothing, with room in dst.
+func TestAppendKeyAllocates(t *testing.T) {
+	f := fields(t, "email_id+recipient")
+	value := func(name string) (string, bool) { return name, true }
+	dst := make([]byte, 0, 64)
+	if n := testing.AllocsPerRun(100, func() {
+		if _, err := f.AppendKey(dst, value); err != nil {
+			t.Fatal(err)
+		}
+	}); n != 0 {
+		t.Errorf("%v allocations per key", n)
+	}
+}
+
+// decode is the inverse of a key's encoding, written apart from it.
+func decode(t testing.TB, key []byte) []string {
+	t.Helper()
+	var texts []string
+	for len(key) > 0 {
+		n, size := binary.Uvarint(key)
+		if size <= 0 || uint64(len(key)-size) < n {
+			t.Fatalf("key %q cannot be read", key)
+		}
+		texts = append(texts, string(key[size:size+int(n)]))
+		key = key[size+int(n):]
+	}
+	return texts
+}
+
+// FuzzFieldsKey: a key gives back its values, so that no two messages share one,
+// however their values run into each other.
+func FuzzFieldsKey(f *testing.F) {
+	f.Add("a", "b", "c", uint8(1))
+	f.Add("ab", "c", "\x01", uint8(2))
+	f.Add("\x01a", "\x00", strings.Repeat("x", 127), uint8(127))
+	f.Add("\xff\xfe", strings.Repeat("\x80", 128), "+", uint8(128))
+	f.Fuzz(func(t *testing.T, a, b, c string, cut uint8) {
+		three := fields(t, "a+b+c")
+		message := map[string]string{"a": a, "b": b, "c": c}
+		key, err := three.Key(values(message))
+		if bad := a == "" || b == "" || c == "" || len(a)+len(b)+len(c) > dedup.MaxKeyBytes; err != nil {
+			if !bad && len(a)+len(b)+len(c) < dedup.MaxKeyBytes-6 {
+				t.Fatalf("%q: %v", message, err)
+			}
+			return
+		} else if bad {
+			t.Fatalf("%q has key %q", message, key)
+		}
+		if got := decode(t, key); !slices.Equal(got, []string{a, b, c}) {
+			t.Fatalf("key of %q, %q, %q gives back %q", a, b, c, got)
+		}
+		// The same bytes, cut in another place, and in fewer fields.
+		all := a + b + c
+		for _, other := range [][]string{
+			{all[:int(cut)%len(all)], all[int(cut)%len(all):], c}, {b, a, c}, {c, b, a}, {a + b, c, "x"},
+		} {
+			if slices.Contains(other, "") || slices.Equal(other, []string{a, b, c}) {
+				continue
+			}
+			again, err := three.Key(values(map[string]string{"a": other[0], "b": other[1], "c": other[2]}))
+			if err == nil && string(again) == string(key) {
+				t.Fatalf("%q and %q, %q, %q share key %q", other, a, b, c, key)
+			}
+		}
+		if two, err := fields(t, "a+b").Key(values(map[string]string{"a": a + b, "b": c})); err == nil && string(two) == string(key) {
+			t.Fatalf("two fields and three share key %q", key)
+		}
+	})
+}
+
+// TestE24AnyNaturalKey: which fields make the key is a parameter, and nothing else
+// changes with it.
+func TestE24AnyNaturalKey(t *testing.T) {
+	rapid.Check(t, func(r *rapid.T) {
+		names := rapid.SliceOfNDistinct(rapid.StringMatching(`[a-z]{1,8}_id`), 1, 4, rapid.ID[string]).Draw(r, "fields")
+		f := fields(t, strings.Join(names, "+"))
+		message := map[string]string{}
+		for _, name := range names {
+			message[name] = rapid.StringN(1, 10, 40).Draw(r, name)
+		}
+		store := newReference(t, dedup.Lifetimes{Lease: 5, TTL: 5})
+		first, err := store.Claim(t.Context(), keyOf(t, f, message), 0)
+		if err != nil || first.Outcome != dedup.Claimed {
+			r.Fatalf("first claim: %+v, %v", first, err)
+		}
+		message["attempt"] = "2" // what is not in the key is no matter
+		again, err := store.Claim(t.Context(), keyOf(t, f, message), 0)
+		if err != nil || again.Outcome != dedup.InProgress {
+			r.Fatalf("second claim: %+v, %v", again, err)
+		}
+		changed := rapid.SampledFrom(names).Draw(r, "changed")
+		message[changed] += "x"
+		other, err := store.Claim(t.Context(), keyOf(t, f, message), 0)
+		if err != nil || other.Outcome != dedup.Claimed {
+			r.Fatalf("claim with another %s: %+v, %v", changed, other, err)
+		}
+	})
+}
+
+// payment is a delivery of the example of W-P5.
+type payment map[string]string
+
+func payments() []payment {
+	return []payment{
+		{"payment_id": "p1", "user_id": "u1", "amount": "10.00", "currency": "EUR", "timestamp": "100", "delivery_id": "d1"},
+		{"payment_id": "p1", "user_id": "u1", "amount": "10.00", "currency": "EUR", "timestamp": "101", "delivery_id": "d2"},
+		{"payment_id": "p2", "user_id": "u1", "amount": "10.00", "currency": "EUR", "timestamp": "100", "delivery_id": "d3"},
+	}
+}
+
+// charged are the charges of a list of deliveries under a key, those of a payment that
+// was charged before, and payments that were never charged.
+type charged struct{ Charges, MissedDuplicates, FalseMerges int }
+
+func charge(t testing.TB, key string, deliveries []payment) charged {
+	t.Helper()
+	f := fields(t, key)
+	store := newReference(t, dedup.Lifetimes{Lease: 5, TTL: 1000})
+	guard, err := dedup.NewGuard(store, dedup.FailClosed, func() dedup.Time { return 0 })
+	if err != nil {
+		t.Fatal(err)
+	}
+	var counts charged
+	charges, all := map[string]int{}, map[string]bool{}
+	for _, p := range deliveries {
+		all[p["payment_id"]] = true
+		if _, _, err := guard.Do(t.Context(), keyOf(t, f, p), applies(func() { charges[p["payment_id"]]++ })); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for id := range all {
+		counts.Charges += charges[id]
+		counts.MissedDuplicates += max(charges[id]-1, 0)
+		if charges[id] == 0 {
+			counts.FalseMerges++
+		}
+	}
+	return counts
+}
+
+// TestWP5Keys: what each choice of a payment's key does to two payments of one user,
+// the first of which comes twice.
+func TestWP5Keys(t *testing.T) {
+	deliveries := payments()
+	for _, p := range deliveries { // the payload as it was serialised
+		p["payload"] = p["payment_id"] + p["user_id"] + p["amount"] + p["currency"] + p["timestamp"]
+	}
+	for key, want := range map[string]charged{
+		"payment_id":               {2, 0, 0},
+		"user_id":                  {1, 0, 1},
+		"user_id+amount+timestamp": {2, 1, 1},
+		"payload":                  {3, 1, 0},
+		"delivery_id":              {3, 1, 0},
+	} {
+		if got := charge(t, key, deliveries); got != want {
+			t.Errorf("key %s: %+v, want %+v", key, got, want)
+		}
+	}
+}
+
+// TestP1PaymentID: of a payment's fields only payment_id stands for one charge.
+func TestP1PaymentID(t *testing.T) {
+	if got := charge(t, "payment_id", payments()); got != (charged{Charges: 2}) {
+		t.Errorf("%+v, want two charges", got)
+	}
+	f, err := dedup.ParseFields("payment_id")
+	if err != nil || len(f.Warnings()) != 0 {
+		t.Errorf("payment_id: %v, %v", f.Warnings(), err)
+	}
+	for _, brokers := range []string{"message_id", "topic+partition+offset", "receipt_handle"} {
+		if _, err := dedup.ParseFields(brokers); err == nil {
+			t.Errorf("%s, which a broker gives, is accepted", brokers)
+		}
+	}
+}
+
+// TestP2UserIDIsWrong: two payments of one user are one under user_id, and the parser
+// says so.
+func TestP2UserIDIsWrong(t *testing.T) {
+	if got := charge(t, "user_id", payments()[1:]); got != (charged{Charges: 1, FalseMerges: 1}) {
+		t.Errorf("%+v, want one charge for two payments", got)
+	}
+	for text, warnings := range map[string]int{
+		"user_id": 1, "user_id+payment_id": 0, "user_id+amount+timestamp": 1, "payload_hash": 1, "createdAt+body": 2, "email_id+recipient": 0,
+	} {
+		if got := fields(t, text).Warnings(); len(got) != warnings {
+			t.Errorf("%s: warnings %q, want %d", text, got, warnings)
+		}
+	}
+}
+
+// TestP8SamePaymentID: every redelivery carries the same payment_id, and so makes the
+// same key, whatever else is new in it.
+func TestP8SamePaymentID(t *testing.T) {
+	f := fields(t, "payment_id")
+	rapid.Check(t, func(r *rapid.T) {
+		first := payments()[0]
+		want := keyOf(t, f, first)
+		for _, name := range []string{"timestamp", "delivery_id", "amount", "attempt"} {
+			first[name] = rapid.String().Draw(r, name)
+		}
+		if diff := cmp.Diff(want, keyOf(t, f, first)); diff != "" {
+			r.Fatalf("another key (-want +got):\n%s", diff)
+		}
+	})
+}
+
+// TestWE5CompositeKey: one e-mail to three recipients.
+func TestWE5CompositeKey(t *testing.T) {
+	for key, want := range map[string]int{"email_id": 1, "email_id+recipient": 3} {
+		f := fields(t, key)
+		guard := newGuard(t, newReference(t, dedup.Lifetimes{Lease: 5, TTL: 5}), dedup.FailClosed)
+		sends := 0
+		for _, recipient := range []string{"a@example.com", "b@example.com", "c@example.com"} {
+			message := map[string]string{"email_id": "welcome-e100", "recipient": recipient}
+			guard.do(keyOf(t, f, message), applies(func() { sends++ }))
+		}
+		if sends != want {
+			t.Errorf("key %s: %d sends, want %d", key, sends, want)
+		}
+	}
+}

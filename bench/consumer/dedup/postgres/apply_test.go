@@ -1,0 +1,220 @@
+package postgres_test
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/hot"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
+)
+
+// at is a clock that stands still.
+func at(now dedup.Time) func() dedup.Time { return func() dedup.Time { return now } }
+
+// pays inserts a payment into the ledger.
+func pays(payment dedup.Key) postgres.Effect {
+	return func(ctx context.Context, tx pgx.Tx, token dedup.Token) ([]byte, error) {
+		_, err := tx.Exec(ctx, "insert into ledger (payment) values ($1)", []byte(payment))
+		return []byte("receipt"), err
+	}
+}
+
+// TestApply: applied once with its claim; a failed effect leaves neither a row nor a
+// claim, and is told as what it is, not as an aborted transaction.
+func TestApply(t *testing.T) {
+	ctx := t.Context()
+	store, pool := open(t, lifetimes)
+	ledger := newLedger(t, pool)
+
+	refused := errors.New("no such account")
+	verdict, _, err := store.Apply(ctx, key(1), at(0), func(ctx context.Context, tx pgx.Tx, _ dedup.Token) ([]byte, error) {
+		if _, err := pays(key(1))(ctx, tx, 0); err != nil {
+			return nil, err
+		}
+		return nil, refused
+	})
+	if verdict != dedup.Wait || !errors.Is(err, refused) || ledger.charges(key(1)) != 0 {
+		t.Errorf("refused: %s, %v, %d charges", verdict, err, ledger.charges(key(1)))
+	}
+	verdict, _, err = store.Apply(ctx, key(1), at(0), func(ctx context.Context, tx pgx.Tx, _ dedup.Token) ([]byte, error) {
+		_, err := tx.Exec(ctx, "insert into nowhere values (1)") // aborts the transaction
+		return nil, err
+	})
+	if verdict != dedup.Wait || err == nil || contains(err, "25P02") || contains(err, "give the claim back") || !contains(err, "42P01") {
+		t.Errorf("aborted: %s, %v, want the effect's error alone", verdict, err)
+	}
+	verdict, _, err = store.Apply(ctx, key(1), at(0), func(ctx context.Context, tx pgx.Tx, _ dedup.Token) ([]byte, error) {
+		_, _ = tx.Exec(ctx, "insert into nowhere values (1)")
+		return nil, nil // it has not noticed
+	})
+	if verdict != dedup.Wait || !errors.Is(err, dedup.ErrStoreDown) {
+		t.Errorf("aborted and not noticed: %s, %v, want wait", verdict, err)
+	}
+	for i, want := range []dedup.Verdict{dedup.Applied, dedup.Skipped, dedup.Skipped} {
+		verdict, receipt, err := store.Apply(ctx, key(1), at(dedup.Time(i)), pays(key(1)))
+		if verdict != want || err != nil || string(receipt) != "receipt" || ledger.charges(key(1)) != 1 {
+			t.Errorf("delivery %d: %s with %q, %v, %d charges, want %s", i, verdict, receipt, err, ledger.charges(key(1)), want)
+		}
+	}
+
+	// The caller goes once the effect has begun: it is finished.
+	going, cancel := context.WithCancel(ctx)
+	verdict, _, err = store.Apply(going, key(2), at(0), func(ctx context.Context, tx pgx.Tx, token dedup.Token) ([]byte, error) {
+		defer cancel()
+		return pays(key(2))(ctx, tx, token)
+	})
+	if verdict != dedup.Applied || err != nil || ledger.charges(key(2)) != 1 {
+		t.Errorf("caller goes: %s, %v", verdict, err)
+	}
+
+	// Deferred constraints fail at the commit: nothing is acknowledged.
+	if _, err := pool.Exec(ctx, "create table once (payment bytea unique deferrable initially deferred)"); err != nil {
+		t.Fatal(err)
+	}
+	verdict, receipt, err := store.Apply(ctx, key(3), at(0), func(ctx context.Context, tx pgx.Tx, _ dedup.Token) ([]byte, error) {
+		_, err := tx.Exec(ctx, "insert into once values ('x'), ('x')")
+		return []byte("receipt"), err
+	})
+	if verdict != dedup.Wait || receipt != nil || !contains(err, "23505") {
+		t.Errorf("commit fails: %s with %q, %v", verdict, receipt, err)
+	}
+	if _, ok, err := store.Peek(ctx, key(3), 0); ok || err != nil {
+		t.Errorf("commit failed, and the claim is there: %v", err)
+	}
+
+	tx, err := pool.Begin(ctx)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer tx.Rollback(ctx)
+	if verdict, _, err := store.InTx(tx).Apply(ctx, key(4), at(0), pays(key(4))); verdict != dedup.Wait || err == nil {
+		t.Errorf("within a transaction: %s, %v", verdict, err)
+	}
+}
+
+// TestApplyWaitsForAnother: two consumers get a payment at once. The second waits for the
+// first's transaction, for longer than a lease here, and then skips or applies.
+func TestApplyWaitsForAnother(t *testing.T) {
+	ctx := t.Context()
+	store, pool := open(t, dedup.Lifetimes{Lease: 50 * time.Millisecond, TTL: time.Hour})
+	ledger := newLedger(t, pool)
+	for i, commit := range []bool{true, false} {
+		tx, _, err := charge(ctx, store, pool, key(i), dedup.Now())
+		if err != nil {
+			t.Fatal(err)
+		}
+		verdicts := make(chan dedup.Verdict)
+		go func() {
+			verdict, _, err := store.Apply(ctx, key(i), dedup.Now, pays(key(i)))
+			if err != nil {
+				t.Error(err)
+			}
+			verdicts <- verdict
+		}()
+		time.Sleep(100 * time.Millisecond)
+		end, want := tx.Rollback, dedup.Applied
+		if commit {
+			end, want = tx.Commit, dedup.Skipped
+		}
+		if err := end(ctx); err != nil {
+			t.Fatal(err)
+		}
+		if verdict := <-verdicts; verdict != want || ledger.charges(key(i)) != 1 {
+			t.Errorf("commit %v: %s, %d charges, want %s and 1", commit, verdict, ledger.charges(key(i)), want)
+		}
+	}
+}
+
+// TestHotTierBeforeTransactions: a hot tier over a store within a transaction lost
+// payments that were rolled back: it is refused. Before the transaction it does no harm.
+func TestHotTierBeforeTransactions(t *testing.T) {
+	ctx := t.Context()
+	store, pool := open(t, dedup.Lifetimes{Lease: time.Minute, TTL: time.Hour})
+	ledger := newLedger(t, pool)
+	table, err := hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute, TTL: time.Minute}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	options := dedup.TwoTierOptions{Claims: dedup.ClaimsDurable, HotTTL: time.Minute, Promotion: dedup.PromotionRefreshes, WhenDown: dedup.DurableOnly}
+	tx, err := pool.Begin(ctx)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer tx.Rollback(ctx)
+	if _, err := dedup.NewTwoTier(table, store.InTx(tx), options); err == nil {
+		t.Error("a store within a transaction is accepted as a tier")
+	}
+	if _, err := dedup.NewGuard(store.InTx(tx), dedup.FailOpen, dedup.Now); err == nil {
+		t.Error("a guard that fails open within a transaction is accepted")
+	}
+	if store.Transactional() || !store.InTx(tx).Transactional() {
+		t.Error("transactional is the wrong one of both")
+	}
+
+	tiers, err := dedup.NewTwoTier(table, store, options)
+	if err != nil {
+		t.Fatal(err)
+	}
+	// By hand: a guard within the transaction, which is rolled back after all.
+	for _, commit := range []bool{false, true} {
+		verdict, receipt, err := tiers.DoInTx(ctx, key(1), dedup.Now(), func(ctx context.Context) (dedup.Verdict, []byte, error) {
+			tx, err := pool.Begin(ctx)
+			if err != nil {
+				return dedup.Wait, nil, err
+			}
+			defer tx.Rollback(ctx)
+			guard, err := dedup.NewGuard(store.InTx(tx), dedup.FailClosed, dedup.Now)
+			if err != nil {
+				return dedup.Wait, nil, err
+			}
+			verdict, result, err := guard.Do(ctx, key(1), func(ctx context.Context, token dedup.Token) ([]byte, error) {
+				return pays(key(1))(ctx, tx, token)
+			})
+			if commit && err == nil {
+				err = tx.Commit(ctx)
+			}
+			return verdict, result, err
+		})
+		want, charges := dedup.Wait, 0
+		if commit {
+			want, charges = dedup.Applied, 1
+		}
+		if verdict != want || ledger.charges(key(1)) != charges || commit == errors.Is(err, dedup.ErrNotCommitted) {
+			t.Errorf("commit %v: %s with %q, %v, %d charges", commit, verdict, receipt, err, ledger.charges(key(1)))
+		}
+		_, known, err := table.Peek(ctx, key(1), dedup.Now())
+		if known != commit || err != nil {
+			t.Errorf("commit %v: known to the hot tier: %v, %v", commit, known, err)
+		}
+	}
+	for i := range 3 {
+		before := tiers.Stats().Durable
+		verdict, receipt, err := tiers.DoInTx(ctx, key(2), dedup.Now(), func(ctx context.Context) (dedup.Verdict, []byte, error) {
+			return store.Apply(ctx, key(2), dedup.Now, pays(key(2)))
+		})
+		want := dedup.Skipped
+		if i == 0 {
+			want = dedup.Applied
+		}
+		if verdict != want || string(receipt) != "receipt" || err != nil || ledger.charges(key(2)) != 1 {
+			t.Errorf("delivery %d: %s with %q, %v, %d charges", i, verdict, receipt, err, ledger.charges(key(2)))
+		}
+		if got := tiers.Stats().Durable.Reads - before.Reads; got != 1 { // the completion, or the receipt
+			t.Errorf("delivery %d: %d reads of the durable tier, want 1", i, got)
+		}
+	}
+}
+
+func TestApplyInProgressIsAnError(t *testing.T) {
+	store, _ := open(t, dedup.Lifetimes{Lease: 10})
+	claim(t, store, key(1), 0, dedup.Claimed)
+	verdict, _, err := store.Apply(t.Context(), key(1), at(1), pays(key(1)))
+	if verdict != dedup.Wait || !errors.Is(err, dedup.ErrInProgress) {
+		t.Errorf("got %s, %v; want wait and ErrInProgress", verdict, err)
+	}
+}

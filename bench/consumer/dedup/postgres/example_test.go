@@ -1,0 +1,85 @@
+package postgres_test
+
+import (
+	"context"
+	"fmt"
+	"log"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/hot"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
+)
+
+// Effects outside of the database: a guard over the table, with a second for each answer
+// of the server.
+func Example() {
+	ctx := context.Background()
+	pool, err := pgxpool.New(ctx, "postgres://payments@db/payments?connect_timeout=2")
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer pool.Close()
+	claims, err := postgres.New(pool, postgres.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute, TTL: 48 * time.Hour}})
+	if err != nil {
+		log.Fatal(err)
+	}
+	if err := claims.Migrate(ctx); err != nil { // once, or at each start
+		log.Fatal(err)
+	}
+	store, err := dedup.WithTimeout(claims, time.Second)
+	if err != nil {
+		log.Fatal(err)
+	}
+	guard, err := dedup.NewGuard(store, dedup.FailClosed, dedup.Now)
+	if err != nil {
+		log.Fatal(err)
+	}
+	verdict, receipt, err := guard.Do(ctx, dedup.Key("payment-1"), func(ctx context.Context, token dedup.Token) ([]byte, error) {
+		return []byte("receipt"), nil // ask the bank
+	})
+	fmt.Println(verdict, receipt, err)
+
+	if _, err := claims.Sweep(ctx, dedup.Now(), 0); err != nil { // each minute or each hour
+		log.Fatal(err)
+	}
+}
+
+// Effects in the same database commit with their claim. A hot tier spares duplicates of
+// the last minutes the transaction.
+func ExampleStore_Apply() {
+	ctx := context.Background()
+	pool, err := pgxpool.New(ctx, "postgres://payments@db/payments")
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer pool.Close()
+	claims, err := postgres.New(pool, postgres.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute, TTL: 48 * time.Hour}})
+	if err != nil {
+		log.Fatal(err)
+	}
+	fast, err := hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute, TTL: 10 * time.Minute}})
+	if err != nil {
+		log.Fatal(err)
+	}
+	tiers, err := dedup.NewTwoTier(fast, claims, dedup.TwoTierOptions{
+		Claims: dedup.ClaimsDurable, HotTTL: 10 * time.Minute, Promotion: dedup.PromotionRefreshes,
+		WhenDown: dedup.DurableOnly, DurableTimeout: time.Second,
+	})
+	if err != nil {
+		log.Fatal(err)
+	}
+	key := dedup.Key("payment-1")
+	verdict, receipt, err := tiers.DoInTx(ctx, key, dedup.Now(), func(ctx context.Context) (dedup.Verdict, []byte, error) {
+		ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+		defer cancel()
+		return claims.Apply(ctx, key, dedup.Now, func(ctx context.Context, tx pgx.Tx, token dedup.Token) ([]byte, error) {
+			_, err := tx.Exec(ctx, "INSERT INTO ledger (payment, cents) VALUES ($1, $2)", "payment-1", 1000)
+			return []byte("receipt"), err
+		})
+	})
+	fmt.Println(verdict.Acknowledge(), receipt, err)
+}

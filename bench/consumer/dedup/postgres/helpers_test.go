@@ -1,0 +1,82 @@
+package postgres_test
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
+	"github.com/keyspread/keyspread/bench/internal/testserver"
+)
+
+// lifetimes of tests that do not say otherwise, in ticks.
+var lifetimes = dedup.Lifetimes{Lease: 10, TTL: 100}
+
+func openPool(t testing.TB, dsn string) *pgxpool.Pool {
+	t.Helper()
+	pool, err := pgxpool.New(context.Background(), dsn)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(pool.Close)
+	return pool
+}
+
+func newStore(t testing.TB, db postgres.DB, options postgres.Options) *postgres.Store {
+	t.Helper()
+	store, err := postgres.New(db, options)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := store.Migrate(context.Background()); err != nil {
+		t.Fatal(err)
+	}
+	return store
+}
+
+// open returns an empty store with a pool of its own, which does not wait for the
+// disk: for tests in which nothing crashes.
+func open(t testing.TB, lifetimes dedup.Lifetimes) (*postgres.Store, *pgxpool.Pool) {
+	t.Helper()
+	pool := openPool(t, testserver.Postgres(t)+" synchronous_commit=off")
+	return newStore(t, pool, postgres.Options{Lifetimes: lifetimes}), pool
+}
+
+func key(i int) dedup.Key { return fmt.Appendf(nil, "payment-%06d", i) }
+
+func claim(t testing.TB, store dedup.Store, key dedup.Key, now dedup.Time, want dedup.Outcome) dedup.Claim {
+	t.Helper()
+	c, err := store.Claim(context.Background(), key, now)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if c.Outcome != want {
+		t.Fatalf("claim of %q at %d: %s, want %s", key, now, c.Outcome, want)
+	}
+	return c
+}
+
+func complete(t testing.TB, store dedup.Store, key dedup.Key, token dedup.Token, result string, now dedup.Time) {
+	t.Helper()
+	if err := store.Complete(context.Background(), key, token, []byte(result), now); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// eventually waits for something that another process does.
+func eventually(t testing.TB, what string, is func() bool) {
+	t.Helper()
+	for deadline := time.Now().Add(30 * time.Second); !is(); time.Sleep(5 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			t.Fatalf("not within 30 s: %s", what)
+		}
+	}
+}
+
+// contains tells whether an error says something.
+func contains(err error, what string) bool { return err != nil && strings.Contains(err.Error(), what) }

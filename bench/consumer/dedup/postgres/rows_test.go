@@ -1,0 +1,315 @@
+package postgres_test
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
+	"github.com/keyspread/keyspread/bench/internal/testserver"
+)
+
+// TestP5RebalanceRace: a rebalance hands a partition on while its old consumer still
+// works on the last batch, so that both process the same messages. Claims give each
+// to one of them. Reading first and writing then charges all of them twice.
+func TestP5RebalanceRace(t *testing.T) {
+	const messages = 200
+	ctx := context.Background()
+	dsn := testserver.Postgres(t) + " synchronous_commit=off"
+	consumers := make([]*postgres.Store, 2)
+	pools := make([]*pgxpool.Pool, 2)
+	for i := range consumers {
+		pools[i] = openPool(t, dsn)
+		consumers[i] = newStore(t, pools[i], postgres.Options{Lifetimes: lifetimes})
+	}
+	var lock sync.Mutex
+	charges := make(map[int]int)
+	charge := func(i int) {
+		lock.Lock()
+		defer lock.Unlock()
+		charges[i]++
+	}
+
+	var group sync.WaitGroup
+	for _, store := range consumers {
+		group.Go(func() {
+			for i := range messages {
+				c, err := store.Claim(ctx, key(i), 0)
+				if err != nil {
+					t.Error(err)
+				}
+				if c.Outcome == dedup.Claimed {
+					charge(i)
+				}
+			}
+		})
+	}
+	group.Wait()
+	for i := range messages {
+		if charges[i] != 1 {
+			t.Errorf("message %d: %d charges, want 1", i, charges[i])
+		}
+	}
+
+	clear(charges)
+	if _, err := pools[0].Exec(ctx, "create table seen (key bytea)"); err != nil {
+		t.Fatal(err)
+	}
+	for i := range messages {
+		var looked, wrote sync.WaitGroup
+		looked.Add(len(pools))
+		for _, pool := range pools {
+			wrote.Go(func() {
+				var seen bool
+				err := pool.QueryRow(ctx, "select exists (select from seen where key = $1)", []byte(key(i))).Scan(&seen)
+				looked.Done()
+				looked.Wait() // both have looked before one of them writes
+				if err == nil && !seen {
+					charge(i)
+					_, err = pool.Exec(ctx, "insert into seen values ($1)", []byte(key(i)))
+				}
+				if err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		wrote.Wait()
+	}
+	for i := range messages {
+		if charges[i] != 2 {
+			t.Errorf("message %d, looked up first: %d charges, want 2", i, charges[i])
+		}
+	}
+}
+
+// fill inserts n completions whose TTL ends at 1, 2, … n, shuffled on disk.
+func fill(t testing.TB, pool *pgxpool.Pool, n int) {
+	t.Helper()
+	if _, err := pool.Exec(context.Background(), `
+		insert into dedup_claims (key, token, expires, done)
+		select convert_to('k' || i, 'UTF8'), i, i, true from generate_series(1, $1::bigint) as i order by hashint8(i)`, n); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := pool.Exec(context.Background(), "analyze dedup_claims"); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// TestWP4SweepBatches is the sweep of W-P4 on a table a thousandth of its size: 500
+// rows/s kept for 24 h and swept each whole hour in batches of 10,000. Just before a
+// sweep there are 25 hours of rows, and the sweep takes one hour's in 180 batches.
+func TestWP4SweepBatches(t *testing.T) {
+	const (
+		scale   = 1000
+		perHour = 500 * 3600 / scale
+		batch   = 10_000 / scale
+		hours   = 25
+	)
+	ctx := context.Background()
+	store, pool := open(t, dedup.Lifetimes{Lease: 1, TTL: 24 * perHour})
+	fill(t, pool, hours*perHour) // a row a tick; the last hour's have just been written
+	if sizes, err := store.Measure(ctx); err != nil || sizes.Records*scale != 45_000_000 {
+		t.Errorf("%d rows before the sweep, %v", sizes.Records*scale, err)
+	}
+	rows, batches := 0, 0
+	for {
+		n, err := store.Sweep(ctx, perHour+1, batch) // the first hour has expired
+		if err != nil {
+			t.Fatal(err)
+		}
+		if n > batch {
+			t.Fatalf("a batch of %d, want at most %d", n, batch)
+		}
+		if n > 0 {
+			rows, batches = rows+n, batches+1
+		}
+		if n < batch {
+			break
+		}
+	}
+	if rows*scale != 1_800_000 || batches != 180 {
+		t.Errorf("%d rows in %d batches, want 1,800,000 in 180", rows*scale, batches)
+	}
+	var oldest int64
+	if err := pool.QueryRow(ctx, "select min(expires) from dedup_claims").Scan(&oldest); err != nil || oldest != perHour+1 {
+		t.Errorf("the oldest row left expires at %d (%v), want %d, which is valid for this instant", oldest, err, perHour+1)
+	}
+}
+
+// TestP15TheTableGrowsUntilItIsSwept: nothing expires by itself. Expired rows count
+// as absent, take room, and go with the sweep; claimed ones and those that last for
+// ever stay.
+func TestP15TheTableGrowsUntilItIsSwept(t *testing.T) {
+	ctx := context.Background()
+	store, pool := open(t, dedup.Lifetimes{Lease: 1000, TTL: 10})
+	const rows = 500
+	fill(t, pool, rows)
+	claim(t, store, key(1), 0, dedup.Claimed)
+	complete(t, store, key(1), 1<<40, "", dedup.MaxTime-5) // lasts for ever
+	records := func() int64 {
+		t.Helper()
+		sizes, err := store.Measure(ctx)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return sizes.Records
+	}
+	if _, ok, err := store.Peek(ctx, []byte("k1"), rows+1); ok || err != nil {
+		t.Errorf("an expired row is found: %v", err)
+	}
+	if n := records(); n != rows+1 {
+		t.Errorf("%d rows after they expired, want %d: nothing deletes them", n, rows+1)
+	}
+	if n, err := store.Sweep(ctx, rows+1, 10*rows); err != nil || n != rows {
+		t.Errorf("swept %d, %v, want %d", n, err, rows)
+	}
+	if n := records(); n != 1 {
+		t.Errorf("%d rows after the sweep, want 1", n)
+	}
+	if n, err := store.Sweep(ctx, dedup.MaxTime, 10); err != nil || n != 0 {
+		t.Errorf("swept %d of what never expires, %v", n, err)
+	}
+
+	// Two sweepers do not wait for each other, nor for a consumer that holds a row.
+	fill(t, pool, rows)
+	tx, err := pool.Begin(ctx)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer tx.Rollback(ctx)
+	if n, err := store.InTx(tx).Sweep(ctx, rows+1, rows/2); err != nil || n != rows/2 {
+		t.Fatalf("swept %d, %v", n, err)
+	}
+	if n, err := store.Sweep(ctx, rows+1, rows); err != nil || n != rows-rows/2 {
+		t.Errorf("the second sweeper swept %d, %v, want the other %d", n, err, rows-rows/2)
+	}
+}
+
+// TestSweepAndClaimUseTheirIndexes: the plans that Postgres chooses must not read the
+// whole table.
+func TestSweepAndClaimUseTheirIndexes(t *testing.T) {
+	ctx := context.Background()
+	store, pool := open(t, lifetimes)
+	fill(t, pool, 20_000)
+	during := func(work func(*postgres.Store)) (before, after map[string]int64) {
+		t.Helper()
+		tx, err := pool.Begin(ctx)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer tx.Rollback(ctx)
+		before = scans(t, tx)
+		work(store.InTx(tx))
+		return before, scans(t, tx)
+	}
+	read := func(what, index string, work func(*postgres.Store)) {
+		t.Helper()
+		before, after := during(work)
+		if n := after["table"] - before["table"]; n != 0 {
+			t.Errorf("%s read the whole table %d times", what, n)
+		}
+		if after[index] == before[index] {
+			t.Errorf("%s did not use %s: %v", what, index, after)
+		}
+	}
+	if before, after := during(func(s *postgres.Store) { s.Measure(ctx) }); after["table"] == before["table"] {
+		t.Errorf("a scan of the whole table was not counted: %v", after)
+	}
+	read("a sweep", "dedup_claims_expires", func(s *postgres.Store) {
+		if n, err := s.Sweep(ctx, 5000, 100); err != nil || n != 100 {
+			t.Fatal(n, err)
+		}
+	})
+	read("a batch of claims", "dedup_claims_pkey", func(s *postgres.Store) {
+		keys := make([]dedup.Key, 500)
+		for i := range keys {
+			keys[i] = fmt.Appendf(nil, "k%d", 2*i)
+		}
+		if err := s.ClaimBatch(ctx, keys, 300, make([]dedup.Claim, len(keys))); err != nil {
+			t.Fatal(err)
+		}
+	})
+	read("a completion", "dedup_claims_pkey", func(s *postgres.Store) { complete(t, s, []byte("k3"), 1<<40, "", 300) })
+}
+
+// scans counts, within a transaction, the scans of the table and of its indexes.
+func scans(t testing.TB, tx pgx.Tx) map[string]int64 {
+	t.Helper()
+	var text []byte
+	if err := tx.QueryRow(context.Background(), `
+		select json_object_agg(name, n) from (
+			select 'table' as name, pg_stat_get_xact_numscans('dedup_claims'::regclass) as n
+			union all
+			select indexrelid::regclass::text, pg_stat_get_xact_numscans(indexrelid) from pg_index where indrelid = 'dedup_claims'::regclass
+		) as s`).Scan(&text); err != nil {
+		t.Fatal(err)
+	}
+	counts := make(map[string]int64)
+	if err := json.Unmarshal(text, &counts); err != nil {
+		t.Fatal(err)
+	}
+	return counts
+}
+
+// TestE7SystemOfRecord: the durable tier survives what a cache does not. Completions
+// and claims that were answered are there after the server was killed, with results,
+// tokens and lifetimes. Latencies are reported as measured, and not judged.
+func TestE7SystemOfRecord(t *testing.T) {
+	ctx := context.Background()
+	server := testserver.NewPostgres(t)
+	pool := openPool(t, server.Address())
+	store := newStore(t, pool, postgres.Options{Lifetimes: lifetimes})
+	const n = 60
+	var claims, duplicates, completions []time.Duration
+	timed := func(into *[]time.Duration, work func()) {
+		start := time.Now()
+		work()
+		*into = append(*into, time.Since(start))
+	}
+	tokens := make([]dedup.Token, n)
+	for i := range n {
+		timed(&claims, func() { tokens[i] = claim(t, store, key(i), 0, dedup.Claimed).Token })
+		timed(&duplicates, func() { claim(t, store, key(i), 1, dedup.InProgress) })
+		if i%2 == 0 {
+			timed(&completions, func() { complete(t, store, key(i), tokens[i], fmt.Sprint(i), 1) })
+		}
+	}
+	server.Kill()
+	server.Restart()
+	pool.Reset()
+	for i := range n {
+		record, ok, err := store.Peek(ctx, key(i), 2)
+		if err != nil {
+			t.Fatal(err)
+		}
+		want := dedup.Record{Outcome: dedup.InProgress, Token: tokens[i], Expires: 10}
+		if i%2 == 0 {
+			want = dedup.Record{Outcome: dedup.Done, Token: tokens[i], Expires: 101, HasResult: true}
+		}
+		if !ok || record.Outcome != want.Outcome || record.Token != want.Token || record.Expires != want.Expires || record.HasResult != want.HasResult ||
+			want.HasResult && string(record.Result) != fmt.Sprint(i) {
+			t.Errorf("key %d after a crash: %+v (%v), want %+v", i, record, ok, want)
+		}
+	}
+	if c := claim(t, store, key(1), 11, dedup.Claimed); !c.TookOver || c.Token <= slices.Max(tokens) {
+		t.Errorf("%+v, want a takeover and a token above %d", c, slices.Max(tokens))
+	}
+	var report strings.Builder
+	for _, row := range []struct {
+		name string
+		of   []time.Duration
+	}{{"new", claims}, {"duplicate", duplicates}, {"complete", completions}} {
+		slices.Sort(row.of)
+		fmt.Fprintf(&report, " %s p50 %s p90 %s;", row.name, row.of[len(row.of)/2].Round(time.Microsecond), row.of[len(row.of)*9/10].Round(time.Microsecond))
+	}
+	t.Logf("measured on this machine, Unix socket, one connection:%s", report.String())
+}

@@ -1,0 +1,430 @@
+package postgres_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/storetest"
+	"github.com/keyspread/keyspread/bench/internal/testseed"
+	"github.com/keyspread/keyspread/bench/internal/testserver"
+)
+
+// TestStore does without waiting for the disk; TestE7 does not.
+func TestStore(t *testing.T) {
+	const withoutWaiting = " synchronous_commit=off"
+	rounds := 10
+	if os.Getenv("KEYSPREAD_LONG") == "1" {
+		rounds = 300
+	}
+	var servers sync.Map // of stores
+	open := func(t testing.TB, dsn string, options postgres.Options) dedup.Store {
+		store := newStore(t, openPool(t, dsn), options)
+		servers.Store(store, dsn)
+		return store
+	}
+	t.Run("caller's clock", func(t *testing.T) {
+		storetest.Run(t, storetest.Subject{
+			Open: func(t testing.TB, l dedup.Lifetimes) dedup.Store {
+				return open(t, testserver.Postgres(t)+withoutWaiting, postgres.Options{Lifetimes: l})
+			},
+			Reopen: func(t testing.TB, store dedup.Store, l dedup.Lifetimes) dedup.Store {
+				dsn, _ := servers.Load(store)
+				return open(t, dsn.(string), postgres.Options{Lifetimes: l})
+			},
+			Rounds: rounds,
+		})
+	})
+	t.Run("server's clock", func(t *testing.T) {
+		storetest.Run(t, storetest.Subject{
+			Open: func(t testing.TB, l dedup.Lifetimes) dedup.Store {
+				return open(t, testserver.Postgres(t)+withoutWaiting, postgres.Options{Lifetimes: l, ServerClock: true})
+			},
+			OwnClock: true, Tick: time.Microsecond, Rounds: rounds,
+		})
+	})
+}
+
+// TestTokensGrowAlsoAfterATokenFromElsewhere: a hot tier that owns the claims
+// completes here with tokens that the sequence has not reached.
+func TestTokensGrowAlsoAfterATokenFromElsewhere(t *testing.T) {
+	store, _ := open(t, lifetimes)
+	complete(t, store, key(1), 1_000_000, "", 0)
+	if c := claim(t, store, key(1), 101, dedup.Claimed); c.Token <= 1_000_000 {
+		t.Errorf("token %d after 1,000,000", c.Token)
+	}
+	if err := store.Complete(context.Background(), key(2), 1<<63, nil, 0); err == nil {
+		t.Error("a token that the column cannot hold was accepted")
+	}
+}
+
+// TestTokensGrowOverTakeovers lets eight consumers take over one key that expires at
+// once, so that all of them wait for each other: tokens must grow in the order in
+// which the claims were made, which their times give.
+func TestTokensGrowOverTakeovers(t *testing.T) {
+	ctx := context.Background()
+	store, pool := open(t, dedup.Lifetimes{Lease: 1, TTL: 1})
+	if _, err := pool.Exec(ctx, `
+		create table history (n serial, token bigint);
+		create function remember() returns trigger language plpgsql as
+			$$begin insert into history (token) values (new.token); return new; end$$;
+		create trigger remember after insert or update on dedup_claims for each row execute function remember()`); err != nil {
+		t.Fatal(err)
+	}
+	var group sync.WaitGroup
+	for worker := range 8 {
+		group.Go(func() {
+			for i := range 40 {
+				// Each claim is two ticks after the one before it, whoever makes it.
+				if _, err := store.Claim(ctx, key(1), dedup.Time(2*(8*i+worker))); err != nil {
+					t.Error(err)
+				}
+			}
+		})
+	}
+	group.Wait()
+	var claims, unordered int
+	if err := pool.QueryRow(ctx, `select count(*), count(*) filter (where token <= before)
+		from (select token, lag(token) over (order by n) as before from history) as h`).Scan(&claims, &unordered); err != nil {
+		t.Fatal(err)
+	}
+	if unordered != 0 || claims < 2 {
+		t.Errorf("%d of %d tokens are not larger than the one before", unordered, claims)
+	}
+}
+
+// TestBatchesDoNotDeadlock claims the same keys, some of them expired, in batches of
+// opposite orders.
+func TestBatchesDoNotDeadlock(t *testing.T) {
+	ctx := context.Background()
+	store, _ := open(t, dedup.Lifetimes{Lease: 1, TTL: 1, Sliding: true})
+	const workers, keys, rounds = 6, 40, 15
+	wins := make([][]int, rounds)
+	rng := rand.New(rand.NewPCG(testseed.Get(t), 0))
+	var lock sync.Mutex
+	for round := range rounds {
+		wins[round] = make([]int, keys)
+		now := dedup.Time(round * 10)
+		var group sync.WaitGroup
+		for range workers {
+			order := rng.Perm(keys)
+			group.Go(func() {
+				batch := make([]dedup.Key, keys)
+				for i, k := range order {
+					batch[i] = key(k)
+				}
+				claims := make([]dedup.Claim, keys)
+				if err := store.ClaimBatch(ctx, batch, now, claims); err != nil {
+					t.Error(err)
+					return
+				}
+				lock.Lock()
+				defer lock.Unlock()
+				for i, c := range claims {
+					if c.Outcome == dedup.Claimed {
+						var k int
+						fmt.Sscanf(string(batch[i]), "payment-%d", &k)
+						wins[round][k]++
+					}
+				}
+			})
+		}
+		group.Wait()
+		for k, n := range wins[round] {
+			if n != 1 {
+				t.Fatalf("round %d: key %d has %d winners", round, k, n)
+			}
+		}
+		for k := range keys / 2 {
+			record, _, err := store.Peek(ctx, key(k), now)
+			if err != nil {
+				t.Fatal(err)
+			}
+			complete(t, store, key(k), record.Token, "r", now)
+		}
+	}
+}
+
+// TestADuplicateWritesNothing: a claim that meets a record takes no transaction
+// number, which is what lets the server answer without a write to its log.
+func TestADuplicateWritesNothing(t *testing.T) {
+	ctx := context.Background()
+	store, pool := open(t, lifetimes)
+	held := claim(t, store, key(1), 0, dedup.Claimed)
+	done := claim(t, store, key(2), 0, dedup.Claimed)
+	complete(t, store, key(2), done.Token, "receipt", 0)
+	written := func(claims func(*postgres.Store)) bool {
+		tx, err := pool.Begin(ctx)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer tx.Rollback(ctx)
+		claims(store.InTx(tx))
+		var number *string
+		if err := tx.QueryRow(ctx, "select pg_current_xact_id_if_assigned()::text").Scan(&number); err != nil {
+			t.Fatal(err)
+		}
+		return number != nil
+	}
+	if written(func(s *postgres.Store) {
+		if c := claim(t, s, key(1), 1, dedup.InProgress); c.Token != held.Token {
+			t.Errorf("token %d, want the holder's %d", c.Token, held.Token)
+		}
+		if c := claim(t, s, key(2), 1, dedup.Done); string(c.Result) != "receipt" {
+			t.Errorf("result %q", c.Result)
+		}
+	}) {
+		t.Error("duplicates wrote to the database")
+	}
+	if !written(func(s *postgres.Store) { claim(t, s, key(3), 1, dedup.Claimed) }) {
+		t.Error("the check sees no write at all")
+	}
+}
+
+// TestNamesAreQuoted uses names that would end a statement, were they not quoted.
+func TestNamesAreQuoted(t *testing.T) {
+	ctx := context.Background()
+	pool := openPool(t, testserver.Postgres(t))
+	schema := fmt.Sprintf(`odd "schema' %d`, time.Now().UnixNano())
+	quoted := `"` + strings.ReplaceAll(schema, `"`, `""`) + `"`
+	if _, err := pool.Exec(ctx, "create schema "+quoted); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { pool.Exec(ctx, "drop schema "+quoted+" cascade") })
+	for _, options := range []postgres.Options{
+		{Schema: schema, Table: `a"b'c; drop table x --`},
+		{Table: `a"b'c; drop table x --`},
+		{Table: strings.Repeat("t", postgres.MaxTableBytes)},
+		{Table: "select"},
+	} {
+		options.Lifetimes = lifetimes
+		store := newStore(t, pool, options)
+		if err := store.Migrate(ctx); err != nil {
+			t.Errorf("a second time: %v", err)
+		}
+		c := claim(t, store, key(1), 0, dedup.Claimed)
+		complete(t, store, key(1), c.Token, "r", 0)
+		claim(t, store, key(1), 1, dedup.Done)
+		if sizes, err := store.Measure(ctx); err != nil || sizes.Records != 1 || sizes.Heap == 0 || sizes.Indexes == 0 {
+			t.Errorf("%q: %+v, %v", options.Table, sizes, err)
+		}
+	}
+	for _, options := range []postgres.Options{
+		{Lifetimes: lifetimes, Table: strings.Repeat("t", postgres.MaxTableBytes+1)},
+		{Lifetimes: lifetimes, Table: "a\x00b"},
+		{Table: "t"},
+	} {
+		if _, err := postgres.New(pool, options); err == nil {
+			t.Errorf("%+v was accepted", options)
+		}
+	}
+}
+
+func TestMigrateAtTheSameTime(t *testing.T) {
+	dsn := testserver.Postgres(t)
+	var group sync.WaitGroup
+	for range 8 {
+		pool := openPool(t, dsn)
+		group.Go(func() {
+			store, err := postgres.New(pool, postgres.Options{Lifetimes: lifetimes})
+			if err == nil {
+				err = store.Migrate(context.Background())
+			}
+			if err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	group.Wait()
+}
+
+// TestClocks: the caller's clock is the caller's to the tick; the server's ignores it.
+func TestClocks(t *testing.T) {
+	ctx := context.Background()
+	pool := openPool(t, testserver.Postgres(t))
+	l := dedup.Lifetimes{Lease: time.Minute, TTL: time.Hour}
+	server := newStore(t, pool, postgres.Options{Lifetimes: l, ServerClock: true, Table: "server"})
+	before := dedup.Time(time.Now().UnixNano())
+	c := claim(t, server, key(1), 0, dedup.Claimed)
+	if lease := time.Duration(c.Expires - before); lease < time.Minute-time.Second || lease > time.Minute+10*time.Second {
+		t.Errorf("the lease ends %s after now", lease)
+	}
+	// The caller's clock is past every lifetime, and does not matter.
+	if claimed := claim(t, server, key(1), dedup.MaxTime, dedup.InProgress); claimed.Token != c.Token {
+		t.Errorf("token %d, want %d", claimed.Token, c.Token)
+	}
+	complete(t, server, key(1), c.Token, "", 0)
+	if record, ok, err := server.Peek(ctx, key(1), dedup.MaxTime); err != nil || !ok || record.Expires-c.Expires < dedup.Time(58*time.Minute) {
+		t.Errorf("%+v, %v, %v", record, ok, err)
+	}
+	caller := newStore(t, pool, postgres.Options{Lifetimes: lifetimes, Table: "caller"})
+	c = claim(t, caller, key(1), 5, dedup.Claimed)
+	if c.Expires != 15 {
+		t.Errorf("the lease ends at %d, want 15", c.Expires)
+	}
+	claim(t, caller, key(1), 15, dedup.InProgress)
+	if c := claim(t, caller, key(1), 16, dedup.Claimed); !c.TookOver {
+		t.Error("a takeover that was not told")
+	}
+	// At the end of time nothing overflows.
+	if c := claim(t, caller, key(2), dedup.MaxTime-3, dedup.Claimed); c.Expires != dedup.MaxTime {
+		t.Errorf("the lease ends at %d", c.Expires)
+	}
+}
+
+// TestErrors: each says what was attempted, and where there is something to do, what.
+func TestErrors(t *testing.T) {
+	ctx := context.Background()
+	dsn := testserver.Postgres(t)
+	pool := openPool(t, dsn)
+	store := newStore(t, pool, postgres.Options{Lifetimes: lifetimes})
+
+	t.Run("no table", func(t *testing.T) {
+		missing, err := postgres.New(pool, postgres.Options{Lifetimes: lifetimes, Table: "missing"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, err = missing.Claim(ctx, key(1), 0)
+		wantError(t, err, `claim in table "missing"`, "call Migrate")
+		_, err = missing.Sweep(ctx, 0, -1)
+		wantError(t, err, "at most -1")
+	})
+	t.Run("blocked by a transaction", func(t *testing.T) {
+		tx, err := pool.Begin(ctx)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer tx.Rollback(ctx)
+		claim(t, store.InTx(tx), key(2), 0, dedup.Claimed)
+		impatient, err := postgres.New(openPool(t, dsn+" lock_timeout=50"), postgres.Options{Lifetimes: lifetimes})
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, err = impatient.Claim(ctx, key(2), 0)
+		wantError(t, err, "claim in table", "lock_timeout")
+		bounded, err := postgres.New(openPool(t, dsn+" statement_timeout=50"), postgres.Options{Lifetimes: lifetimes})
+		if err != nil {
+			t.Fatal(err)
+		}
+		err = bounded.ClaimBatch(ctx, []dedup.Key{key(1), key(2)}, 0, make([]dedup.Claim, 2))
+		wantError(t, err, "claim in table", "statement_timeout")
+		// The batch claimed all or nothing.
+		if _, ok, err := store.Peek(ctx, key(1), 0); ok || err != nil {
+			t.Errorf("key 1 was claimed by a batch that failed: %v", err)
+		}
+		soon, cancel := context.WithTimeout(ctx, 50*time.Millisecond)
+		defer cancel()
+		_, err = store.Claim(soon, key(2), 0)
+		wantError(t, err, "claim in table")
+		if !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("%v is no exceeded deadline", err)
+		}
+	})
+	t.Run("serialization", func(t *testing.T) {
+		tx, err := pool.Begin(ctx)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer tx.Rollback(ctx)
+		if _, err := tx.Exec(ctx, "set transaction isolation level repeatable read"); err != nil {
+			t.Fatal(err)
+		}
+		within := store.InTx(tx)
+		claim(t, within, key(3), 0, dedup.Claimed) // takes the snapshot
+		claim(t, store, key(4), 0, dedup.Claimed)
+		_, err = within.Claim(ctx, key(4), 0)
+		wantError(t, err, "claim in table", "run this transaction again", "40001")
+		_, err = within.Claim(ctx, key(5), 0)
+		wantError(t, err, "roll it back")
+	})
+	t.Run("deadlock", func(t *testing.T) {
+		first, err := pool.Begin(ctx)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer first.Rollback(ctx)
+		second, err := pool.Begin(ctx)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer second.Rollback(ctx)
+		claim(t, store.InTx(first), key(6), 0, dedup.Claimed)
+		claim(t, store.InTx(second), key(7), 0, dedup.Claimed)
+		ends := make(chan error, 2)
+		go func() {
+			_, err := store.InTx(first).Claim(ctx, key(7), 0)
+			first.Rollback(ctx)
+			ends <- err
+		}()
+		go func() {
+			_, err := store.InTx(second).Claim(ctx, key(6), 0)
+			second.Rollback(ctx)
+			ends <- err
+		}()
+		err = errors.Join(<-ends, <-ends) // one of them is the victim
+		wantError(t, err, "different orders", "40P01")
+	})
+	t.Run("no connection left", func(t *testing.T) {
+		config, err := pgxpool.ParseConfig(dsn)
+		if err != nil {
+			t.Fatal(err)
+		}
+		config.MaxConns = 1
+		small, err := pgxpool.NewWithConfig(ctx, config)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer small.Close()
+		tx, err := small.Begin(ctx)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer tx.Rollback(ctx)
+		soon, cancel := context.WithTimeout(ctx, 50*time.Millisecond)
+		defer cancel()
+		exhausted, err := postgres.New(small, postgres.Options{Lifetimes: lifetimes})
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, err = exhausted.Claim(soon, key(8), 0)
+		wantError(t, err, "claim in table")
+		if !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("%v is no exceeded deadline", err)
+		}
+	})
+	t.Run("closed", func(t *testing.T) {
+		closed, err := pgxpool.New(ctx, dsn)
+		if err != nil {
+			t.Fatal(err)
+		}
+		closed.Close()
+		store, err := postgres.New(closed, postgres.Options{Lifetimes: lifetimes})
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, err = store.Claim(ctx, key(9), 0)
+		wantError(t, err, "claim in table", "closed pool")
+	})
+}
+
+func wantError(t *testing.T, err error, parts ...string) {
+	t.Helper()
+	if err == nil {
+		t.Fatalf("no error, want one with %q", parts)
+	}
+	for _, part := range parts {
+		if !strings.Contains(err.Error(), part) {
+			t.Errorf("error %q says nothing of %q", err, part)
+		}
+	}
+}

@@ -1,0 +1,52 @@
+package dedup_test
+
+import (
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/bolt"
+)
+
+func TestRetention(t *testing.T) {
+	lifetimes := dedup.Lifetimes{Lease: 5, TTL: 100}
+	open := func(options bolt.Options) dedup.Store {
+		store, err := bolt.Open(filepath.Join(t.TempDir(), "claims"), options)
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { store.Close() })
+		return store
+	}
+	durable := open(bolt.Options{Lifetimes: lifetimes})
+	bounded, err := dedup.WithTimeout(durable, time.Second)
+	if err != nil {
+		t.Fatal(err)
+	}
+	twoTier := func(claims dedup.Claims, whenDown dedup.WhenDown) dedup.Store {
+		options := dedup.TwoTierOptions{Claims: claims, HotTTL: 10, WhenDown: whenDown}
+		return tiers(t, newTable(t, dedup.Lifetimes{Lease: 5, TTL: 10}), durable, options)
+	}
+	for name, row := range map[string]struct {
+		store dedup.Store
+		want  time.Duration
+	}{
+		"bolt":            {durable, 100},
+		"no TTL":          {open(bolt.Options{Lifetimes: dedup.Lifetimes{Lease: 5}}), dedup.Forever},
+		"NoSync":          {open(bolt.Options{Lifetimes: lifetimes, NoSync: true}), 0},
+		"timeout":         {bounded, 100},
+		"reference":       {newReference(t, lifetimes), 0},
+		"hot":             {newTable(t, lifetimes), 0},
+		"two tiers":       {twoTier(dedup.ClaimsDurable, dedup.DurableOnly), 100},
+		"hot claims":      {twoTier(dedup.ClaimsHot, dedup.FailClosed), 0},
+		"fail-open tiers": {twoTier(dedup.ClaimsDurable, dedup.FailOpen), 0},
+	} {
+		if got := newGuard(t, row.store, dedup.FailClosed).Retention(); got != row.want {
+			t.Errorf("%s: retention %s, want %s", name, got, row.want)
+		}
+		if got := newGuard(t, row.store, dedup.FailOpen).Retention(); got != 0 {
+			t.Errorf("%s: retention %s under fail-open, want 0", name, got)
+		}
+	}
+}

@@ -1,0 +1,71 @@
+package storetest
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+)
+
+// badArguments: what no store takes is an error, changes nothing, and leaves the
+// store usable.
+func badArguments(t *testing.T, subject Subject) {
+	s := start(t, subject, long, long)
+	token := s.wins("held")
+	tooLong := dedup.Key(strings.Repeat("k", dedup.MaxKeyBytes+1))
+	refused := func(what string, err error) {
+		t.Helper()
+		switch {
+		case err == nil:
+			t.Errorf("%s: no error", what)
+		case errors.Is(err, dedup.ErrLost), errors.Is(err, dedup.ErrFull):
+			t.Errorf("%s: %v, which is what becomes of a claim, not a refusal", what, err)
+		}
+		s.holds("held", dedup.InProgress, token)
+	}
+	for name, key := range map[string]dedup.Key{"nil key": nil, "empty key": {}, "long key": tooLong} {
+		_, err := s.store.Claim(t.Context(), key, s.now)
+		refused("claim of "+name, err)
+		refused("complete of "+name, s.store.Complete(t.Context(), key, token, nil, s.now))
+		refused("release of "+name, s.store.Release(t.Context(), key, token, s.now))
+		if record, ok, _ := s.store.Peek(t.Context(), key, s.now); ok {
+			t.Errorf("peek of %s: %+v", name, record)
+		}
+	}
+	held := dedup.Key("held")
+	refused("complete with token 0", s.store.Complete(t.Context(), held, 0, nil, s.now))
+	refused("release with token 0", s.store.Release(t.Context(), held, 0, s.now))
+	refused("huge result", s.store.Complete(t.Context(), held, token, make([]byte, dedup.MaxResultBytes+1), s.now))
+
+	cancelled, cancel := context.WithCancel(t.Context())
+	cancel()
+	_, err := s.store.Claim(cancelled, dedup.Key("new"), s.now)
+	refused("claim after the context ended", err)
+	refused("complete after the context ended", s.store.Complete(cancelled, held, token, nil, s.now))
+	refused("release after the context ended", s.store.Release(cancelled, held, token, s.now))
+	_, _, err = s.store.Peek(cancelled, held, s.now)
+	refused("peek after the context ended", err)
+
+	if store, ok := s.store.(dedup.BatchStore); ok {
+		claims := make([]dedup.Claim, 2)
+		refused("batch with an empty key", store.ClaimBatch(t.Context(), []dedup.Key{dedup.Key("in batch"), nil}, s.now, claims))
+		if record, ok := s.peek("in batch"); (claims[0].Outcome != 0) != ok {
+			t.Errorf("batch with an empty key: outcome of the first is %d, the store has %+v", claims[0].Outcome, record)
+		}
+		refused("batch with room for fewer claims", store.ClaimBatch(t.Context(), []dedup.Key{dedup.Key("b1"), dedup.Key("b2"), dedup.Key("b3")}, s.now, claims))
+		s.absent("b1")
+		refused("batch after the context ended", store.ClaimBatch(cancelled, []dedup.Key{dedup.Key("b1"), dedup.Key("b2")}, s.now, claims))
+		s.absent("b1")
+	}
+
+	s.wins("new") // was not claimed
+	s.complete("held", token, nil)
+	s.meets("held", dedup.Done)
+	if store, ok := s.store.(dedup.BatchStore); ok {
+		if err := store.ClaimBatch(t.Context(), nil, s.now, nil); err != nil {
+			t.Errorf("batch of nothing: %v", err)
+		}
+	}
+}

@@ -1,0 +1,132 @@
+package storetest
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"sync"
+	"testing"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/internal/testseed"
+)
+
+// batch: a batch is its claims in order, equal keys included.
+func batch(t *testing.T, subject Subject) {
+	s := start(t, subject, 4, long)
+	store, ok := s.store.(dedup.BatchStore)
+	if !ok {
+		t.Skip("the store takes no batches")
+	}
+	crashed := s.wins("crashed")
+	s.wait(5)
+	s.mark()
+	held := s.wins("held")
+	done := s.wins("done")
+	s.complete("done", done, []byte("r"))
+	given := s.wins("given back")
+	s.release("given back", given)
+
+	names := []string{"new", "held", "new", "done", "crashed", "given back", "other", "new", "crashed", "done"}
+	want := []dedup.Outcome{
+		dedup.Claimed, dedup.InProgress, dedup.InProgress, dedup.Done, dedup.Claimed, dedup.Claimed, dedup.Claimed,
+		dedup.InProgress, dedup.InProgress, dedup.Done,
+	}
+	keys := make([]dedup.Key, len(names))
+	claims := make([]dedup.Claim, len(names))
+	for i, name := range names {
+		keys[i] = dedup.Key(name)
+		claims[i] = dedup.Claim{Outcome: 99, Token: 99, Expires: 99, Result: []byte("old"), HasResult: true, TookOver: true}
+	}
+	if err := store.ClaimBatch(t.Context(), keys, s.now, claims); err != nil {
+		t.Fatal(err)
+	}
+	s.inTime(4)
+	tokens := map[string]dedup.Token{"held": held, "done": done}
+	for i, claim := range claims {
+		if claim.Outcome != want[i] {
+			t.Errorf("claim %d of %q: %s, want %s", i, names[i], claim.Outcome, want[i])
+			continue
+		}
+		if claim.Outcome == dedup.Claimed {
+			tokens[names[i]] = claim.Token
+			s.expires(claim.Expires, s.after(4))
+		}
+		if claim.Token == 0 || claim.Token != tokens[names[i]] {
+			t.Errorf("claim %d of %q has token %d, want %d", i, names[i], claim.Token, tokens[names[i]])
+		}
+		if takes := names[i] == "crashed" && claim.Outcome == dedup.Claimed; claim.TookOver != takes && (claim.TookOver || !subject.ForgetsExpired) {
+			t.Errorf("claim %d of %q took over: %v", i, names[i], claim.TookOver)
+		}
+		if isDone := names[i] == "done"; claim.HasResult != isDone {
+			t.Errorf("claim %d of %q has a result: %v", i, names[i], claim.HasResult)
+		} else if result := string(claim.Result); isDone && !subject.ForgetsResults && result != "r" || !isDone && claim.Result != nil {
+			t.Errorf("claim %d of %q has result %q", i, names[i], result)
+		}
+	}
+	if tokens["crashed"] <= crashed {
+		t.Errorf("token %d after %d of a claim that was taken over", tokens["crashed"], crashed)
+	}
+	s.complete("new", tokens["new"], nil)
+	s.meets("new", dedup.Done)
+}
+
+// batchRace: consumers that claim the same keys at once, in different orders, share
+// them out, and none waits for another for ever.
+func batchRace(t *testing.T, subject Subject) {
+	const consumers = 8
+	s := start(t, subject, long, long)
+	store, ok := s.store.(dedup.BatchStore)
+	if !ok {
+		t.Skip("the store takes no batches")
+	}
+	seed := testseed.Get(t)
+	perRound := 256
+	for round := range max(4, min(subject.Rounds/25, 20)) {
+		gate := make(chan struct{})
+		winners := make([][]dedup.Token, consumers)
+		errs := make([]error, consumers)
+		var group sync.WaitGroup
+		for c := range consumers {
+			winners[c] = make([]dedup.Token, perRound)
+			group.Go(func() {
+				stream := uint64(round * consumers)
+				if round%2 == 1 { // else all have the same order, and meet at each key
+					stream += uint64(c)
+				}
+				order := rand.New(rand.NewPCG(seed, stream)).Perm(perRound)
+				keys := make([]dedup.Key, perRound)
+				claims := make([]dedup.Claim, perRound)
+				for i, k := range order {
+					keys[i] = dedup.Key(fmt.Sprintf("%d/%d", round, k))
+				}
+				<-gate
+				errs[c] = store.ClaimBatch(t.Context(), keys, s.now, claims)
+				for i, k := range order {
+					if claims[i].Outcome == dedup.Claimed {
+						winners[c][k] = claims[i].Token
+					}
+				}
+			})
+		}
+		close(gate)
+		group.Wait()
+		for k := range perRound {
+			n, token := 0, dedup.Token(0)
+			for c := range consumers {
+				if errs[c] != nil {
+					t.Fatalf("consumer %d (random seed %d): %v", c, seed, errs[c])
+				}
+				if winners[c][k] != 0 {
+					n++
+					token = winners[c][k]
+				}
+			}
+			if n != 1 {
+				t.Fatalf("%d consumers won key %d of round %d (random seed %d), want 1", n, k, round, seed)
+			}
+			if k%16 == 0 {
+				s.holds(fmt.Sprintf("%d/%d", round, k), dedup.InProgress, token)
+			}
+		}
+	}
+}

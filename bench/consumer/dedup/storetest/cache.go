@@ -1,0 +1,96 @@
+package storetest
+
+import (
+	"testing"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+)
+
+// cache: what a store takes over from another counts like its own.
+func cache(t *testing.T, subject Subject) {
+	s := start(t, subject, 4, 4)
+	store, ok := s.store.(dedup.Cache)
+	if !ok {
+		t.Skip("the store is no cache")
+	}
+	remember := func(key string, record dedup.Record) {
+		t.Helper()
+		if err := store.Remember(t.Context(), dedup.Key(key), record, s.now); err != nil {
+			t.Fatalf("remember %q: %v", key, err)
+		}
+	}
+	until := func(n int) dedup.Time {
+		if subject.OwnClock {
+			return dedup.MaxTime
+		}
+		return s.after(n)
+	}
+
+	// A completion is met with its token, its expiry and its result.
+	remember("done", dedup.Record{Outcome: dedup.Done, Token: 1000, Expires: until(9), Result: []byte("r"), HasResult: true})
+	claim := s.meets("done", dedup.Done)
+	if claim.Token != 1000 || !claim.HasResult || (!subject.ForgetsResults && string(claim.Result) != "r") {
+		t.Errorf("%+v, want token 1000 and result r", claim)
+	}
+	s.expires(claim.Expires, until(9))
+	s.losesComplete("done", 999)
+	s.complete("done", 1000, []byte("other")) // already completed
+
+	// A result that is only known to be there stays known to be there.
+	remember("has result", dedup.Record{Outcome: dedup.Done, Token: 7, Expires: until(9), HasResult: true})
+	if claim := s.meets("has result", dedup.Done); !claim.HasResult || claim.Result != nil {
+		t.Errorf("%+v, want HasResult and no result", claim)
+	}
+
+	// A claim is met, completed with its token, and fenced.
+	remember("held", dedup.Record{Outcome: dedup.InProgress, Token: 2000, Expires: until(9)})
+	if claim := s.meets("held", dedup.InProgress); claim.Token != 2000 {
+		t.Errorf("token %d, want 2000", claim.Token)
+	}
+	s.losesComplete("held", 1)
+	s.complete("held", 2000, nil)
+	s.holds("held", dedup.Done, 2000)
+
+	// Later claims have larger tokens than anything remembered.
+	remember("high", dedup.Record{Outcome: dedup.InProgress, Token: 1 << 40, Expires: until(9)})
+	s.release("high", 1<<40)
+	if token := s.wins("high"); token <= 1<<40 {
+		t.Errorf("token %d after a remembered one of %d", token, uint64(1)<<40)
+	}
+
+	// The newer claim stays, and what is done stays.
+	s.release("newer", s.wins("newer")) // so that there is a smaller token
+	newer := s.wins("newer")
+	remember("newer", dedup.Record{Outcome: dedup.Done, Token: newer - 1, Expires: until(9)})
+	s.holds("newer", dedup.InProgress, newer)
+	remember("newer", dedup.Record{Outcome: dedup.Done, Token: newer, Expires: until(9)})
+	s.holds("newer", dedup.Done, newer)
+	remember("newer", dedup.Record{Outcome: dedup.InProgress, Token: newer + 1, Expires: until(9)})
+	s.holds("newer", dedup.Done, newer)
+	older := s.wins("older")
+	remember("older", dedup.Record{Outcome: dedup.InProgress, Token: older + 5, Expires: until(9)})
+	s.holds("older", dedup.InProgress, older+5)
+
+	// Forgetting drops whatever there is.
+	for _, key := range []string{"done", "newer", "older", "never seen"} {
+		if err := store.Forget(t.Context(), dedup.Key(key)); err != nil {
+			t.Fatalf("forget %q: %v", key, err)
+		}
+		s.absent(key)
+	}
+	s.wins("done")
+
+	if subject.OwnClock {
+		return
+	}
+	// Remembered records expire strictly, like others, and give way once they are.
+	remember("short", dedup.Record{Outcome: dedup.Done, Token: 3, Expires: until(2)})
+	remember("over", dedup.Record{Outcome: dedup.Done, Token: 3, Expires: s.now - dedup.Time(subject.Tick)})
+	s.absent("over")
+	s.wait(2)
+	s.holds("short", dedup.Done, 3)
+	s.wait(1)
+	s.absent("short")
+	remember("short", dedup.Record{Outcome: dedup.Done, Token: 2, Expires: until(2)})
+	s.holds("short", dedup.Done, 2)
+}

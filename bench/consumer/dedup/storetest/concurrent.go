@@ -1,0 +1,157 @@
+package storetest
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"runtime"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/internal/testseed"
+)
+
+// racers is how many consumers want the same key at once.
+const racers = 64
+
+// oneWinner: of many consumers of one message exactly one may apply it, whether the
+// key is new, given back, or its record has just expired.
+func oneWinner(t *testing.T, subject Subject) {
+	s := start(t, subject, 2, 3)
+	for round := range subject.Rounds {
+		key := fmt.Sprintf("round-%d", round)
+		how := "new"
+		if !subject.OwnClock {
+			switch round % 4 {
+			case 1:
+				how = "crashed"
+				s.wins(key)
+				s.wait(3)
+			case 2:
+				how = "completed and expired"
+				s.complete(key, s.wins(key), nil)
+				s.wait(4)
+			}
+		}
+		if round%4 == 3 {
+			how = "released"
+			s.release(key, s.wins(key))
+		}
+		s.race(key, how)
+		if t.Failed() {
+			return
+		}
+	}
+}
+
+// race lets all racers claim a key that is free.
+func (t *trial) race(key, how string) {
+	t.Helper()
+	claims := make([]dedup.Claim, racers)
+	errs := make([]error, racers)
+	gate := make(chan struct{})
+	var group sync.WaitGroup
+	t.mark()
+	for i := range racers {
+		group.Go(func() {
+			<-gate
+			claims[i], errs[i] = t.store.Claim(t.Context(), dedup.Key(key), t.now)
+		})
+	}
+	close(gate)
+	group.Wait()
+	t.inTime(2)
+	winners, token := 0, dedup.Token(0)
+	for i, claim := range claims {
+		if errs[i] != nil {
+			t.Fatalf("claim of %s (%s): %v", key, how, errs[i])
+		}
+		if claim.Outcome == dedup.Claimed {
+			winners++
+			token = claim.Token
+		}
+	}
+	if winners != 1 {
+		t.Fatalf("%d consumers won %s (%s), want 1", winners, key, how)
+	}
+	for _, claim := range claims {
+		if claim.Token != token || (claim.Outcome != dedup.Claimed && claim.Outcome != dedup.InProgress) {
+			t.Fatalf("a loser of %s (%s) got %s with token %d, want in progress with the winner's %d", key, how, claim.Outcome, claim.Token, token)
+		}
+	}
+}
+
+// concurrentMixed: consumers claim, look, give back and complete in any order; at
+// every moment a key has one holder at most, and what is done stays done.
+func concurrentMixed(t *testing.T, subject Subject) {
+	const consumers, keys = 16, 24
+	seed := testseed.Get(t)
+	s := start(t, subject, long, long)
+	var holders, completions [keys]atomic.Int32
+	var done [keys]atomic.Bool
+	name := func(k int) dedup.Key { return dedup.Key(fmt.Sprintf("mixed-%d", k)) }
+	steps := min(4*subject.Rounds, 1500)
+	consume := func(random *rand.Rand) error {
+		for range steps {
+			k := random.IntN(keys)
+			doneBefore := done[k].Load()
+			if random.IntN(4) == 0 {
+				record, ok, err := s.store.Peek(t.Context(), name(k), s.now)
+				if err != nil {
+					return fmt.Errorf("peek: %w", err)
+				}
+				if doneBefore && (!ok || record.Outcome != dedup.Done) {
+					return fmt.Errorf("key %d was done, and a look finds %+v, %v", k, record, ok)
+				}
+				continue
+			}
+			claim, err := s.store.Claim(t.Context(), name(k), s.now)
+			if err != nil {
+				return fmt.Errorf("claim: %w", err)
+			}
+			if doneBefore && claim.Outcome != dedup.Done {
+				return fmt.Errorf("key %d was done, and a claim gets %s", k, claim.Outcome)
+			}
+			if claim.Outcome == dedup.Done && !subject.ForgetsResults && string(claim.Result) != string(name(k)) {
+				return fmt.Errorf("key %d has result %q", k, claim.Result)
+			}
+			if claim.Outcome != dedup.Claimed {
+				continue
+			}
+			if n := holders[k].Add(1); n != 1 {
+				return fmt.Errorf("key %d has %d holders", k, n)
+			}
+			runtime.Gosched() // for as long as it works, others try to get the key
+			finish := random.IntN(50) == 0
+			holders[k].Add(-1) // before the call: the next holder may come while it returns
+			if finish {
+				if err := s.store.Complete(t.Context(), name(k), claim.Token, name(k), s.now); err != nil {
+					return fmt.Errorf("complete: %w", err)
+				}
+				completions[k].Add(1)
+				done[k].Store(true)
+			} else if err := s.store.Release(t.Context(), name(k), claim.Token, s.now); err != nil {
+				return fmt.Errorf("release: %w", err)
+			}
+		}
+		return nil
+	}
+	var group sync.WaitGroup
+	for c := range consumers {
+		group.Go(func() {
+			if err := consume(rand.New(rand.NewPCG(seed, uint64(c)))); err != nil {
+				t.Errorf("consumer %d of random seed %d: %v", c, seed, err)
+			}
+		})
+	}
+	group.Wait()
+	for k := range keys {
+		switch n := completions[k].Load(); {
+		case n > 1:
+			t.Errorf("key %d was completed by %d consumers (random seed %d)", k, n, seed)
+		case n == 0:
+			s.absent(string(name(k)))
+		}
+	}
+}

@@ -1,0 +1,236 @@
+package storetest
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+)
+
+// strictExpiry: a record with lifetime d is live d ticks after it was written and
+// over one tick later, at the beginning of time and in our days.
+func strictExpiry(t *testing.T, subject Subject) {
+	epochs := []dedup.Time{0}
+	if now := subject.epoch(); now != 0 {
+		epochs = append(epochs, now)
+	}
+	if subject.OwnClock {
+		epochs = epochs[:1]
+	}
+	for _, epoch := range epochs {
+		for _, lifetime := range []int{1, 5, 60} {
+			if subject.OwnClock && lifetime != 5 {
+				continue
+			}
+			t.Run(fmt.Sprintf("lease=%d/at=%d", lifetime, epoch), func(t *testing.T) {
+				leaseExpires(start(t, subject, lifetime, long), epoch, lifetime)
+			})
+			t.Run(fmt.Sprintf("ttl=%d/at=%d", lifetime, epoch), func(t *testing.T) {
+				ttlExpires(start(t, subject, long, lifetime), epoch, lifetime)
+			})
+		}
+	}
+}
+
+// edge waits until the last valid instant of a lifetime; with a clock that the test
+// does not hold, until well before it.
+func (t *trial) edge(lifetime int) (rest int) {
+	if t.subject.OwnClock {
+		t.wait(1)
+		return lifetime
+	}
+	t.wait(lifetime)
+	return 1
+}
+
+func leaseExpires(t *trial, epoch dedup.Time, lifetime int) {
+	if !t.subject.OwnClock {
+		t.now = epoch
+	}
+	t.mark()
+	first := t.meets("k", dedup.Claimed)
+	t.expires(first.Expires, t.after(lifetime))
+	written := t.now
+	rest := t.edge(lifetime)
+	second := t.claim("k")
+	record, ok := t.peek("k")
+	t.inTime(lifetime)
+	if second.Outcome != dedup.InProgress || second.Token != first.Token {
+		t.Fatalf("on the last instant of the lease: %s with token %d, want in progress with %d", second.Outcome, second.Token, first.Token)
+	}
+	t.expires(second.Expires, written.Add(t.subject.units(lifetime)))
+	if !ok || record.Outcome != dedup.InProgress || record.Token != first.Token {
+		t.Fatalf("on the last instant of the lease: peek gives %+v, %v", record, ok)
+	}
+	t.expires(record.Expires, written.Add(t.subject.units(lifetime)))
+	t.wait(rest)
+	t.absent("k")
+	t.meets("k", dedup.Claimed)
+}
+
+func ttlExpires(t *trial, epoch dedup.Time, lifetime int) {
+	if !t.subject.OwnClock {
+		t.now = epoch
+	}
+	token := t.wins("k")
+	t.wait(1) // the TTL starts with the completion
+	t.mark()
+	t.complete("k", token, []byte("r"))
+	written := t.now
+	rest := t.edge(lifetime)
+	second := t.claim("k")
+	record, ok := t.peek("k")
+	t.inTime(lifetime)
+	if second.Outcome != dedup.Done || second.Token != token {
+		t.Fatalf("on the last instant of the ttl: %s with token %d, want done with %d", second.Outcome, second.Token, token)
+	}
+	t.expires(second.Expires, written.Add(t.subject.units(lifetime)))
+	if !ok || record.Outcome != dedup.Done || record.Token != token {
+		t.Fatalf("on the last instant of the ttl: peek gives %+v, %v", record, ok)
+	}
+	t.expires(record.Expires, written.Add(t.subject.units(lifetime)))
+	t.wait(rest)
+	t.absent("k")
+	t.meets("k", dedup.Claimed)
+}
+
+// leaseAndTTLApart: neither clock stands in for the other.
+func leaseAndTTLApart(t *testing.T, subject Subject) {
+	t.Run("lease<ttl", func(t *testing.T) {
+		s := start(t, subject, 2, 8)
+		s.wins("k")
+		s.wait(3)
+		token := s.wins("k") // a crash blocks the key for the lease, not for the TTL
+		s.mark()
+		s.complete("k", token, nil)
+		s.wait(4)
+		claim := s.claim("k")
+		s.inTime(8)
+		if claim.Outcome != dedup.Done {
+			t.Fatalf("a completion ended with the lease: %s", claim.Outcome)
+		}
+		s.wait(5)
+		s.wins("k")
+	})
+	t.Run("lease>ttl", func(t *testing.T) {
+		s := start(t, subject, 8, 2)
+		s.mark()
+		token := s.wins("k")
+		s.wait(4)
+		claim := s.claim("k")
+		s.inTime(8)
+		if claim.Outcome != dedup.InProgress {
+			t.Fatalf("a claim ended with the ttl: %s", claim.Outcome)
+		}
+		s.mark()
+		s.complete("k", token, nil)
+		claim = s.claim("k")
+		s.inTime(2)
+		if claim.Outcome != dedup.Done {
+			t.Fatalf("the ttl began before the completion: %s", claim.Outcome)
+		}
+		s.wait(3)
+		s.wins("k") // the completion does not last as long as a lease
+	})
+}
+
+// forever: a TTL of 0 never ends; a lease still does.
+func forever(t *testing.T, subject Subject) {
+	if subject.NeedsTTL {
+		t.Skip("the store refuses a ttl of 0")
+	}
+	s := start(t, subject, 2, 0)
+	token := s.wins("k")
+	s.complete("k", token, nil)
+	s.wins("crashed")
+	if subject.OwnClock {
+		s.wait(4)
+	} else {
+		s.wait(long * 1000)
+	}
+	claim := s.meets("k", dedup.Done)
+	record := s.holds("k", dedup.Done, token)
+	if !subject.EarlyExpires && (claim.Expires != dedup.MaxTime || record.Expires != dedup.MaxTime) {
+		t.Errorf("expires at %d, or by peek at %d, want MaxTime", claim.Expires, record.Expires)
+	}
+	s.wins("crashed")
+}
+
+// sliding: each claim that meets a completion renews it; a look does not.
+func sliding(t *testing.T, subject Subject) {
+	if subject.NoSliding {
+		t.Skip("the store renews no ttl")
+	}
+	s := start(t, subject, long, 5, func(l *dedup.Lifetimes) { l.Sliding = true })
+	token := s.wins("k")
+	s.complete("k", token, []byte("r"))
+	for range 3 {
+		s.mark()
+		s.wait(3)
+		claim := s.claim("k")
+		s.inTime(5)
+		if claim.Outcome != dedup.Done {
+			t.Fatalf("%s, want done: each claim renews the ttl", claim.Outcome)
+		}
+		s.expires(claim.Expires, s.after(5))
+	}
+	s.wait(3)
+	s.peek("k")
+	s.wait(3)
+	s.absent("k")
+	s.wins("k")
+
+	// The lease does not slide: a crash must not block a key that is asked for often.
+	s = start(t, subject, 5, long, func(l *dedup.Lifetimes) { l.Sliding = true })
+	s.mark()
+	s.wins("k")
+	s.wait(3)
+	claim := s.claim("k")
+	s.inTime(5)
+	if claim.Outcome != dedup.InProgress {
+		t.Fatalf("%s, want in progress", claim.Outcome)
+	}
+	s.wait(3)
+	s.wins("k")
+
+}
+
+// fixed: without the option nothing is renewed.
+func fixed(t *testing.T, subject Subject) {
+	s := start(t, subject, long, 5)
+	s.mark()
+	s.complete("k", s.wins("k"), nil)
+	s.wait(3)
+	claim := s.claim("k")
+	s.inTime(5)
+	if claim.Outcome != dedup.Done {
+		t.Fatalf("%s, want done", claim.Outcome)
+	}
+	s.wait(3)
+	s.wins("k")
+}
+
+// expiredThenClaimedOnce is case D08: of deliveries at 0, ttl+1 and ttl+2 the second
+// is new again, and the third is not.
+func expiredThenClaimedOnce(t *testing.T, subject Subject) {
+	const ttl = 6
+	s := start(t, subject, long, ttl)
+	var news []bool
+	deliver := func() {
+		claim := s.claim("k")
+		if claim.Outcome == dedup.Claimed {
+			s.complete("k", claim.Token, nil)
+		}
+		news = append(news, claim.Outcome == dedup.Claimed)
+	}
+	deliver()
+	s.wait(ttl + 1)
+	s.mark()
+	deliver()
+	s.wait(1)
+	deliver()
+	s.inTime(ttl)
+	if fmt.Sprint(news) != "[true true false]" {
+		t.Fatalf("new: %v, want [true true false]", news)
+	}
+}

@@ -1,0 +1,143 @@
+package storetest
+
+import (
+	"testing"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+)
+
+// takeover: after the lease another consumer gets the key, and what the first one
+// does late is refused and changes nothing.
+func takeover(t *testing.T, subject Subject) {
+	s := start(t, subject, 2, long)
+	zombie := s.meets("k", dedup.Claimed)
+	if zombie.TookOver {
+		t.Error("the first claim took over")
+	}
+	s.wait(3)
+	s.mark()
+	heir := s.meets("k", dedup.Claimed)
+	if !heir.TookOver && !subject.ForgetsExpired {
+		t.Errorf("took over: %v", heir.TookOver)
+	}
+	if heir.Token <= zombie.Token {
+		t.Errorf("token %d after token %d: a receiver could not tell who is late", heir.Token, zombie.Token)
+	}
+	lateComplete := s.store.Complete(t.Context(), dedup.Key("k"), zombie.Token, []byte("late"), s.now)
+	lateRelease := s.store.Release(t.Context(), dedup.Key("k"), zombie.Token, s.now)
+	held := s.claim("k")
+	s.inTime(2)
+	if lateComplete == nil || lateRelease == nil {
+		t.Fatalf("late complete: %v, late release: %v, want ErrLost", lateComplete, lateRelease)
+	}
+	if held.Outcome != dedup.InProgress || held.Token != heir.Token {
+		t.Fatalf("the late consumer changed the claim of its heir: %s with token %d", held.Outcome, held.Token)
+	}
+	s.complete("k", heir.Token, []byte("heir"))
+	s.losesComplete("k", zombie.Token)
+	s.losesRelease("k", zombie.Token)
+	done := s.meets("k", dedup.Done)
+	if done.Token != heir.Token || (!subject.ForgetsResults && string(done.Result) != "heir") {
+		t.Errorf("done by token %d with %q, want the heir's", done.Token, done.Result)
+	}
+
+	// The same where the heir gave the key back and a third consumer has it.
+	first := s.wins("third")
+	s.wait(3)
+	second := s.wins("third")
+	s.release("third", second)
+	s.mark()
+	third := s.wins("third")
+	lateComplete = s.store.Complete(t.Context(), dedup.Key("third"), first, nil, s.now)
+	lateRelease = s.store.Release(t.Context(), dedup.Key("third"), second, s.now)
+	held = s.claim("third")
+	s.inTime(2)
+	if lateComplete == nil || lateRelease == nil || held.Outcome != dedup.InProgress || held.Token != third {
+		t.Fatalf("late complete: %v, late release: %v, key %s with token %d, want ErrLost twice and in progress with %d",
+			lateComplete, lateRelease, held.Outcome, held.Token, third)
+	}
+
+	// What was done is not a takeover.
+	s = start(t, subject, 2, 2)
+	s.complete("k", s.wins("k"), nil)
+	s.wait(3)
+	if s.meets("k", dedup.Claimed).TookOver {
+		t.Error("took over a completion that expired")
+	}
+}
+
+// completeAfterLeaseUntaken: late, but nobody else was there.
+func completeAfterLeaseUntaken(t *testing.T, subject Subject) {
+	s := start(t, subject, 2, 6)
+	token := s.wins("k")
+	s.wait(4)
+	s.mark()
+	s.complete("k", token, []byte("late"))
+	s.wait(3) // the TTL counts from the completion
+	claim := s.claim("k")
+	s.inTime(6)
+	if claim.Outcome != dedup.Done || claim.Token != token {
+		t.Fatalf("%s with token %d, want done with %d", claim.Outcome, claim.Token, token)
+	}
+
+	token = s.wins("given back")
+	s.wait(4)
+	s.release("given back", token) // nothing to give back, and no error
+	s.wins("given back")
+}
+
+// tokensIncrease: of two claims of a key the later has the larger token, whatever
+// ended the first.
+func tokensIncrease(t *testing.T, subject Subject) {
+	s := start(t, subject, 2, 2)
+	last := dedup.Token(0)
+	next := func(how string) dedup.Token {
+		t.Helper()
+		token := s.wins("k")
+		if token <= last {
+			t.Fatalf("token %d after %d, where the one before %s", token, last, how)
+		}
+		last = token
+		return token
+	}
+	next("was none")
+	s.wait(3)
+	s.release("k", next("crashed"))
+	s.complete("k", next("was released"), nil)
+	s.wait(3)
+	next("was completed and expired")
+	s.wait(3)
+	s.complete("k", last, nil)
+	s.wait(3)
+	next("was completed late and expired")
+	for range 20 { // other keys in between
+		s.wins("k2")
+		s.wait(3)
+		if subject.OwnClock {
+			break
+		}
+	}
+	next("crashed while others claimed")
+}
+
+// releaseFrees: a claim that was given back leaves nothing.
+func releaseFrees(t *testing.T, subject Subject) {
+	s := start(t, subject, long, long)
+	token := s.wins("k")
+	s.meets("k", dedup.InProgress)
+	s.holds("k", dedup.InProgress, token)
+	s.release("k", token)
+	s.absent("k")
+	s.release("k", token) // gone already
+	again := s.meets("k", dedup.Claimed)
+	if again.TookOver {
+		t.Error("a claim that was given back was taken over")
+	}
+	s.losesRelease("k", token)
+	s.holds("k", dedup.InProgress, again.Token)
+	s.complete("k", again.Token, nil)
+	s.losesRelease("k", again.Token) // what is done stays done
+	s.holds("k", dedup.Done, again.Token)
+	s.release("never seen", again.Token)
+	s.absent("never seen")
+}

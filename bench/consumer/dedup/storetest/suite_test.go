@@ -1,0 +1,121 @@
+package storetest_test
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/storetest"
+)
+
+// inChild marks the process in which the suite runs on wrong stores and fails.
+const inChild = "KEYSPREAD_WRONG_STORES"
+
+// TestSuiteRejectsWrongStores shows that the suite can fail: for each mistake the
+// tests that are there to find it do, and a store without a mistake passes.
+func TestSuiteRejectsWrongStores(t *testing.T) {
+	if os.Getenv(inChild) != "" {
+		for _, w := range wrongStores {
+			t.Run(w.name, func(t *testing.T) { storetest.Run(t, storetest.Only(w.subject(), w.fails)) })
+		}
+		return
+	}
+	command := exec.Command(os.Args[0], "-test.run=^TestSuiteRejectsWrongStores$", "-test.v", "-test.timeout=2m",
+		"-rapid.seed=1", "-rapid.nofailfile", "-rapid.shrinktime=1ms")
+	command.Env = append(os.Environ(), inChild+"=1")
+	out, err := command.CombinedOutput()
+	if err == nil {
+		t.Fatalf("the suite passes wrong stores:\n%s", out)
+	}
+	if strings.Contains(string(out), "panic:") || strings.Contains(string(out), "DATA RACE") {
+		t.Fatalf("the suite does not fail but breaks off:\n%s", out)
+	}
+	failed := map[string]bool{}
+	for _, match := range regexp.MustCompile(`(?m)^ *--- FAIL: TestSuiteRejectsWrongStores/(\S+)`).FindAllStringSubmatch(string(out), -1) {
+		failed[match[1]] = true
+	}
+	for _, w := range wrongStores {
+		if w.fails == "" {
+			if failed[rewritten(w.name)] {
+				t.Errorf("%s: the suite rejects a store that is right", w.name)
+			}
+			continue
+		}
+		for test := range strings.FieldsSeq(w.fails) {
+			if !failed[rewritten(w.name)+"/"+test] {
+				t.Errorf("%s: %s does not notice", w.name, test)
+			}
+		}
+	}
+	if t.Failed() {
+		for line := range strings.Lines(string(out)) {
+			if !strings.Contains(line, "--- PASS") && !strings.Contains(line, "=== ") {
+				t.Log(strings.TrimSuffix(line, "\n"))
+			}
+		}
+	}
+}
+
+// rewritten is a name as the output of tests has it.
+func rewritten(name string) string { return strings.ReplaceAll(name, " ", "_") }
+
+// TestSuiteWithOwnClock runs the suite on a store that has its own clock, tells
+// only milliseconds apart, keeps no results and forgets expired claims: the suite
+// must not ask more of it.
+func TestSuiteWithOwnClock(t *testing.T) {
+	storetest.Run(t, storetest.Subject{
+		Open: func(t testing.TB, lifetimes dedup.Lifetimes) dedup.Store {
+			reference, err := dedup.NewReference(lifetimes)
+			if err != nil {
+				t.Fatal(err)
+			}
+			return &ownClock{store: reference, began: time.Now()}
+		},
+		OwnClock: true, Tick: time.Millisecond, ForgetsResults: true, ForgetsExpired: true, NeedsTTL: true, Rounds: 100,
+	})
+}
+
+// ownClock is the least that a store may be.
+type ownClock struct {
+	store *dedup.Reference
+	began time.Time
+}
+
+func (o *ownClock) now() dedup.Time {
+	return dedup.Time(time.Since(o.began)).Truncate(time.Millisecond)
+}
+
+func (o *ownClock) Claim(ctx context.Context, key dedup.Key, _ dedup.Time) (dedup.Claim, error) {
+	claim, err := o.store.Claim(ctx, key, o.now())
+	claim.Result, claim.TookOver = nil, false
+	return claim, err
+}
+
+func (o *ownClock) Complete(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, _ dedup.Time) error {
+	return o.store.Complete(ctx, key, token, result, o.now())
+}
+
+func (o *ownClock) Release(ctx context.Context, key dedup.Key, token dedup.Token, _ dedup.Time) error {
+	return o.store.Release(ctx, key, token, o.now())
+}
+
+func (o *ownClock) Peek(ctx context.Context, key dedup.Key, _ dedup.Time) (dedup.Record, bool, error) {
+	record, ok, err := o.store.Peek(ctx, key, o.now())
+	record.Result = nil
+	return record, ok, err
+}
+
+// open makes the reference of a store that is wrong in one way.
+func open(t testing.TB, lifetimes dedup.Lifetimes) *dedup.Reference {
+	reference, err := dedup.NewReference(lifetimes)
+	if err != nil {
+		t.Fatal(fmt.Errorf("open the reference: %w", err))
+	}
+	return reference
+}

@@ -1,0 +1,527 @@
+package storetest_test
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/storetest"
+)
+
+// A wrongStore has one mistake. fails are the tests of the suite that must notice;
+// none for a store that is right.
+type wrongStore struct {
+	name   string
+	fails  string
+	open   func(reference *dedup.Reference, lifetimes dedup.Lifetimes) dedup.Store
+	reopen func(store dedup.Store) dedup.Store
+}
+
+func (w wrongStore) subject() storetest.Subject {
+	subject := storetest.Subject{
+		Rounds: 40,
+		Open: func(t testing.TB, lifetimes dedup.Lifetimes) dedup.Store {
+			return w.open(open(t, lifetimes), lifetimes)
+		},
+	}
+	if w.reopen != nil {
+		subject.Reopen = func(_ testing.TB, store dedup.Store, _ dedup.Lifetimes) dedup.Store { return w.reopen(store) }
+	}
+	return subject
+}
+
+// A changed store is the reference with some of its calls replaced.
+type changed struct {
+	*dedup.Reference
+	key      func(dedup.Key) dedup.Key
+	claim    func(context.Context, dedup.Key, dedup.Time) (dedup.Claim, error)
+	batch    func(context.Context, []dedup.Key, dedup.Time, []dedup.Claim) error
+	complete func(context.Context, dedup.Key, dedup.Token, []byte, dedup.Time) error
+	release  func(context.Context, dedup.Key, dedup.Token, dedup.Time) error
+	peek     func(context.Context, dedup.Key, dedup.Time) (dedup.Record, bool, error)
+	remember func(context.Context, dedup.Key, dedup.Record, dedup.Time) error
+	forget   func(context.Context, dedup.Key) error
+}
+
+func (c *changed) mapped(key dedup.Key) dedup.Key {
+	if c.key == nil || dedup.CheckKey(key) != nil {
+		return key
+	}
+	return c.key(key)
+}
+
+func (c *changed) Claim(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
+	if c.claim != nil {
+		return c.claim(ctx, key, now)
+	}
+	return c.Reference.Claim(ctx, c.mapped(key), now)
+}
+
+func (c *changed) ClaimBatch(ctx context.Context, keys []dedup.Key, now dedup.Time, claims []dedup.Claim) error {
+	if c.batch != nil {
+		return c.batch(ctx, keys, now, claims)
+	}
+	return c.Reference.ClaimBatch(ctx, keys, now, claims)
+}
+
+func (c *changed) Complete(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
+	if c.complete != nil {
+		return c.complete(ctx, key, token, result, now)
+	}
+	return c.Reference.Complete(ctx, c.mapped(key), token, result, now)
+}
+
+func (c *changed) Release(ctx context.Context, key dedup.Key, token dedup.Token, now dedup.Time) error {
+	if c.release != nil {
+		return c.release(ctx, key, token, now)
+	}
+	return c.Reference.Release(ctx, c.mapped(key), token, now)
+}
+
+func (c *changed) Peek(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Record, bool, error) {
+	if c.peek != nil {
+		return c.peek(ctx, key, now)
+	}
+	return c.Reference.Peek(ctx, c.mapped(key), now)
+}
+
+func (c *changed) Remember(ctx context.Context, key dedup.Key, record dedup.Record, now dedup.Time) error {
+	if c.remember != nil {
+		return c.remember(ctx, key, record, now)
+	}
+	return c.Reference.Remember(ctx, key, record, now)
+}
+
+func (c *changed) Forget(ctx context.Context, key dedup.Key) error {
+	if c.forget != nil {
+		return c.forget(ctx, key)
+	}
+	return c.Reference.Forget(ctx, key)
+}
+
+// wrong makes a store of the reference with a change.
+func wrong(name, fails string, change func(c *changed, lifetimes dedup.Lifetimes)) wrongStore {
+	return wrongStore{name: name, fails: fails, open: func(reference *dedup.Reference, lifetimes dedup.Lifetimes) dedup.Store {
+		c := &changed{Reference: reference}
+		change(c, lifetimes)
+		return c
+	}}
+}
+
+// wrongKeys makes a store that takes some keys for one another.
+func wrongKeys(name string, key func(dedup.Key) dedup.Key) wrongStore {
+	return wrong(name, "NoOverMatching", func(c *changed, _ dedup.Lifetimes) { c.key = key })
+}
+
+// wrongLifetimes makes a store that misreads its settings.
+func wrongLifetimes(name, fails string, change func(l *dedup.Lifetimes)) wrongStore {
+	return wrong(name, fails, func(c *changed, lifetimes dedup.Lifetimes) {
+		change(&lifetimes)
+		if reference, err := dedup.NewReference(lifetimes); err == nil {
+			c.Reference = reference
+		}
+	})
+}
+
+// errRefused is what some wrong stores answer.
+var errRefused = errors.New("refused")
+
+// unbounded is a lifetime that the suite never lets end.
+const unbounded = 1 << 40 * time.Nanosecond
+
+var wrongStores = []wrongStore{
+	wrong("right", "", func(*changed, dedup.Lifetimes) {}),
+
+	// One step that is two.
+	wrong("check-then-set", "OneWinner ConcurrentMixed", func(c *changed, _ dedup.Lifetimes) {
+		c.claim = func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
+			if _, there, err := c.Peek(ctx, key, now); there || err != nil {
+				return c.Reference.Claim(ctx, key, now)
+			}
+			time.Sleep(time.Microsecond)
+			if err := dedup.CheckKey(key); err == nil {
+				_ = c.Reference.Forget(ctx, key)
+			}
+			return c.Reference.Claim(ctx, key, now)
+		}
+	}),
+	wrong("batch of check-then-set", "BatchRace", func(c *changed, _ dedup.Lifetimes) {
+		c.batch = func(ctx context.Context, keys []dedup.Key, now dedup.Time, claims []dedup.Claim) error {
+			if err := dedup.CheckBatch(keys, claims); err != nil {
+				return err
+			}
+			for i, key := range keys {
+				_, there, err := c.Peek(ctx, key, now)
+				if err != nil {
+					return err
+				}
+				time.Sleep(time.Microsecond)
+				if !there {
+					_ = c.Reference.Forget(ctx, key)
+				}
+				if claims[i], err = c.Reference.Claim(ctx, key, now); err != nil {
+					return err
+				}
+			}
+			return nil
+		}
+	}),
+	wrong("last of equal keys in a batch wins", "Batch History", func(c *changed, _ dedup.Lifetimes) {
+		c.batch = func(ctx context.Context, keys []dedup.Key, now dedup.Time, claims []dedup.Claim) error {
+			if err := dedup.CheckBatch(keys, claims); err != nil {
+				return err
+			}
+			for i := len(keys) - 1; i >= 0; i-- {
+				var err error
+				if claims[i], err = c.Reference.Claim(ctx, keys[i], now); err != nil {
+					return err
+				}
+			}
+			return nil
+		}
+	}),
+	wrong("batch leaves old answers", "Batch", func(c *changed, _ dedup.Lifetimes) {
+		c.batch = func(ctx context.Context, keys []dedup.Key, now dedup.Time, claims []dedup.Claim) error {
+			fresh := make([]dedup.Claim, len(claims))
+			if err := c.Reference.ClaimBatch(ctx, keys, now, fresh); err != nil {
+				return err
+			}
+			for i := range fresh {
+				claims[i].Outcome, claims[i].Token, claims[i].Expires = fresh[i].Outcome, fresh[i].Token, fresh[i].Expires
+			}
+			return nil
+		}
+	}),
+
+	// The clocks.
+	wrongLifetimes("one tick too long", "StrictExpiry Sliding History", func(l *dedup.Lifetimes) {
+		l.Lease++
+		if l.TTL > 0 {
+			l.TTL++
+		}
+	}),
+	wrong("expiry not strict", "StrictExpiry History", func(c *changed, _ dedup.Lifetimes) {
+		c.claim = func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
+			if record, there, _ := c.Reference.Peek(ctx, key, now); there && record.Expires == now && ctx.Err() == nil {
+				_ = c.Reference.Forget(ctx, key)
+			}
+			return c.Reference.Claim(ctx, key, now)
+		}
+	}),
+	wrong("a look sees what expired", "StrictExpiry ReleaseFrees", func(c *changed, _ dedup.Lifetimes) {
+		var mu sync.Mutex
+		last := map[string]dedup.Record{}
+		c.peek = func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Record, bool, error) {
+			mu.Lock()
+			defer mu.Unlock()
+			record, there, err := c.Reference.Peek(ctx, key, now)
+			if there {
+				last[string(key)] = record
+			} else if old, ok := last[string(key)]; ok && err == nil {
+				return old, true, nil
+			}
+			return record, there, err
+		}
+	}),
+	wrongLifetimes("the lease lasts as long as the ttl", "LeaseAndTTLApart StrictExpiry Takeover", func(l *dedup.Lifetimes) {
+		if l.TTL > 0 {
+			l.Lease = l.TTL
+		}
+	}),
+	wrongLifetimes("the ttl is as short as the lease", "LeaseAndTTLApart StrictExpiry Forever", func(l *dedup.Lifetimes) { l.TTL = l.Lease }),
+	wrongLifetimes("nothing expires", "StrictExpiry LeaseAndTTLApart ExpiredThenClaimedOnce Takeover History",
+		func(l *dedup.Lifetimes) { l.Lease, l.TTL = unbounded, unbounded }),
+	wrongLifetimes("for ever is a long time", "Forever", func(l *dedup.Lifetimes) {
+		if l.TTL == 0 {
+			l.TTL = 1e6
+		}
+	}),
+	wrongLifetimes("always sliding", "Fixed StrictExpiry History", func(l *dedup.Lifetimes) { l.Sliding = l.TTL > 0 }),
+	wrongLifetimes("never sliding", "Sliding History", func(l *dedup.Lifetimes) { l.Sliding = false }),
+	wrong("a look renews", "Sliding", func(c *changed, l dedup.Lifetimes) {
+		c.peek = func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Record, bool, error) {
+			record, there, err := c.Reference.Peek(ctx, key, now)
+			if there && record.Outcome == dedup.Done && l.Sliding {
+				_, err = c.Reference.Claim(ctx, key, now)
+			}
+			return record, there, err
+		}
+	}),
+	wrong("the ttl starts with the claim", "StrictExpiry LeaseAndTTLApart CompleteAfterLeaseUntaken History", func(c *changed, _ dedup.Lifetimes) {
+		var mu sync.Mutex
+		claimed := map[string]dedup.Time{}
+		c.claim = func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
+			claim, err := c.Reference.Claim(ctx, key, now)
+			if claim.Outcome == dedup.Claimed {
+				mu.Lock()
+				claimed[string(key)] = now
+				mu.Unlock()
+			}
+			return claim, err
+		}
+		c.complete = func(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
+			mu.Lock()
+			at, ok := claimed[string(key)]
+			mu.Unlock()
+			if record, there, _ := c.Reference.Peek(ctx, key, now); ok && there && record.Token == token || !there && ok {
+				now = at
+			}
+			return c.Reference.Complete(ctx, key, token, result, now)
+		}
+	}),
+	wrong("after the ttl every delivery is new", "ExpiredThenClaimedOnce", func(c *changed, _ dedup.Lifetimes) {
+		var mu sync.Mutex
+		completed := map[string]bool{}
+		c.complete = func(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
+			mu.Lock()
+			defer mu.Unlock()
+			if completed[string(key)] { // the entry is never written again
+				_ = c.Reference.Forget(ctx, key)
+				return nil
+			}
+			completed[string(key)] = true
+			return c.Reference.Complete(ctx, key, token, result, now)
+		}
+	}),
+
+	// Fencing.
+	wrong("complete without a look at the token", "Takeover History", func(c *changed, _ dedup.Lifetimes) {
+		c.complete = func(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
+			if record, there, _ := c.Reference.Peek(ctx, key, now); there && token != 0 {
+				token = record.Token
+			}
+			return c.Reference.Complete(ctx, key, token, result, now)
+		}
+	}),
+	wrong("release without a look at the token", "Takeover ReleaseFrees", func(c *changed, _ dedup.Lifetimes) {
+		c.release = func(ctx context.Context, key dedup.Key, token dedup.Token, now dedup.Time) error {
+			if record, there, _ := c.Reference.Peek(ctx, key, now); there && token != 0 && record.Outcome == dedup.InProgress {
+				token = record.Token
+			}
+			return c.Reference.Release(ctx, key, token, now)
+		}
+	}),
+	wrong("release of what is done", "ReleaseFrees", func(c *changed, _ dedup.Lifetimes) {
+		c.release = func(ctx context.Context, key dedup.Key, token dedup.Token, now dedup.Time) error {
+			if record, there, _ := c.Reference.Peek(ctx, key, now); there && record.Outcome == dedup.Done && record.Token == token {
+				return c.Reference.Forget(ctx, key)
+			}
+			return c.Reference.Release(ctx, key, token, now)
+		}
+	}),
+	wrong("release does nothing", "ReleaseFrees OneWinner", func(c *changed, _ dedup.Lifetimes) {
+		c.release = func(ctx context.Context, key dedup.Key, token dedup.Token, _ dedup.Time) error {
+			if err := dedup.CheckCompletion(key, token, nil); err != nil {
+				return err
+			}
+			return ctx.Err()
+		}
+	}),
+	wrong("a late completion is refused though untaken", "CompleteAfterLeaseUntaken History", func(c *changed, _ dedup.Lifetimes) {
+		c.complete = func(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
+			if _, there, _ := c.Reference.Peek(ctx, key, now); !there && ctx.Err() == nil && dedup.CheckCompletion(key, token, result) == nil {
+				return dedup.ErrLost
+			}
+			return c.Reference.Complete(ctx, key, token, result, now)
+		}
+	}),
+	wrong("tokens count down", "TokensIncrease Takeover History", func(c *changed, _ dedup.Lifetimes) {
+		const top = dedup.Token(1 << 50)
+		c.claim = func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
+			claim, err := c.Reference.Claim(ctx, key, now)
+			claim.Token = top - claim.Token
+			return claim, err
+		}
+		c.complete = func(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
+			if token != 0 {
+				token = top - token
+			}
+			return c.Reference.Complete(ctx, key, token, result, now)
+		}
+	}),
+	wrong("took over says nothing", "Takeover Batch History", func(c *changed, _ dedup.Lifetimes) {
+		c.claim = func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
+			claim, err := c.Reference.Claim(ctx, key, now)
+			claim.TookOver = false
+			return claim, err
+		}
+		c.batch = func(ctx context.Context, keys []dedup.Key, now dedup.Time, claims []dedup.Claim) error {
+			err := c.Reference.ClaimBatch(ctx, keys, now, claims)
+			for i := range claims {
+				claims[i].TookOver = false
+			}
+			return err
+		}
+	}),
+	wrong("took over whatever was there", "Takeover", func(c *changed, _ dedup.Lifetimes) {
+		var mu sync.Mutex
+		seen := map[string]bool{}
+		c.claim = func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
+			mu.Lock()
+			defer mu.Unlock()
+			claim, err := c.Reference.Claim(ctx, key, now)
+			claim.TookOver = claim.Outcome == dedup.Claimed && seen[string(key)]
+			seen[string(key)] = true
+			return claim, err
+		}
+	}),
+
+	// Results.
+	wrong("results are lost", "DoneReturnsResult ManyKeys NoOverMatching", func(c *changed, _ dedup.Lifetimes) {
+		c.complete = func(ctx context.Context, key dedup.Key, token dedup.Token, _ []byte, now dedup.Time) error {
+			return c.Reference.Complete(ctx, key, token, nil, now)
+		}
+	}),
+	wrong("results end at a zero byte", "DoneReturnsResult", func(c *changed, _ dedup.Lifetimes) {
+		c.complete = func(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
+			result, _, _ = bytes.Cut(result, []byte{0})
+			return c.Reference.Complete(ctx, key, token, result, now)
+		}
+	}),
+	wrong("completing again overwrites", "CompleteAgain", func(c *changed, _ dedup.Lifetimes) {
+		c.complete = func(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
+			if record, there, _ := c.Reference.Peek(ctx, key, now); there && record.Token == token {
+				_ = c.Reference.Forget(ctx, key)
+			}
+			return c.Reference.Complete(ctx, key, token, result, now)
+		}
+	}),
+	wrong("the caller's buffer is kept", "BuffersReused", func(c *changed, _ dedup.Lifetimes) {
+		var mu sync.Mutex
+		kept := map[string][]byte{}
+		c.complete = func(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
+			mu.Lock()
+			defer mu.Unlock()
+			err := c.Reference.Complete(ctx, key, token, result, now)
+			if err == nil {
+				kept[string(key)] = result
+			}
+			return err
+		}
+		c.claim = func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
+			mu.Lock()
+			defer mu.Unlock()
+			claim, err := c.Reference.Claim(ctx, key, now)
+			if result, ok := kept[string(key)]; ok && claim.HasResult {
+				claim.Result = result
+			}
+			return claim, err
+		}
+	}),
+
+	// Keys.
+	wrongKeys("keys of 64 bytes", func(k dedup.Key) dedup.Key { return k[:min(len(k), 64)] }),
+	wrongKeys("keys of 1,023 bytes", func(k dedup.Key) dedup.Key { return k[:min(len(k), 1023)] }),
+	wrongKeys("keys end at a zero byte", func(k dedup.Key) dedup.Key {
+		cut, _, _ := bytes.Cut(k, []byte{0})
+		return append(dedup.Key("="), cut...)
+	}),
+	wrongKeys("keys without case", func(k dedup.Key) dedup.Key { return bytes.ToLower(k) }),
+	wrongKeys("keys as text", func(k dedup.Key) dedup.Key { return dedup.Key(strings.ToValidUTF8(string(k), "\ufffd")) }),
+	wrongKeys("keys without space around", func(k dedup.Key) dedup.Key { return append(dedup.Key("="), bytes.TrimSpace(k)...) }),
+	wrongKeys("keys by a hash of 8 bits", func(k dedup.Key) dedup.Key {
+		var sum byte
+		for _, b := range k {
+			sum = sum*31 + b
+		}
+		return dedup.Key{sum}
+	}),
+	wrong("old entries make room", "ManyKeys", func(c *changed, _ dedup.Lifetimes) {
+		var mu sync.Mutex
+		var order []string
+		c.claim = func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
+			mu.Lock()
+			defer mu.Unlock()
+			claim, err := c.Reference.Claim(ctx, key, now)
+			if claim.Outcome == dedup.Claimed {
+				order = append(order, string(key))
+			}
+			if len(order) > 600 {
+				_ = c.Reference.Forget(ctx, dedup.Key(order[0]))
+				order = order[1:]
+			}
+			return claim, err
+		}
+	}),
+
+	// Arguments.
+	wrong("an empty key is a key", "BadArguments", func(c *changed, _ dedup.Lifetimes) {
+		c.claim = func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
+			if len(key) == 0 {
+				key = dedup.Key("\x00empty")
+			}
+			return c.Reference.Claim(ctx, key, now)
+		}
+	}),
+	wrong("a cancelled claim is made", "BadArguments", func(c *changed, _ dedup.Lifetimes) {
+		c.claim = func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
+			claim, err := c.Reference.Claim(context.WithoutCancel(ctx), key, now)
+			if ctx.Err() != nil {
+				return dedup.Claim{}, ctx.Err()
+			}
+			return claim, err
+		}
+	}),
+	wrong("token 0 counts", "BadArguments", func(c *changed, _ dedup.Lifetimes) {
+		c.complete = func(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
+			if token == 0 {
+				if record, there, _ := c.Reference.Peek(ctx, key, now); there {
+					token = record.Token
+				}
+			}
+			return c.Reference.Complete(ctx, key, token, result, now)
+		}
+	}),
+	wrong("a refused batch is half made", "BadArguments", func(c *changed, _ dedup.Lifetimes) {
+		c.batch = func(ctx context.Context, keys []dedup.Key, now dedup.Time, claims []dedup.Claim) error {
+			for i, key := range keys {
+				claim, err := c.Reference.Claim(ctx, key, now)
+				if err != nil {
+					clear(claims) // and nobody knows of the claims that were made
+					return err
+				}
+				if i >= len(claims) {
+					return errRefused
+				}
+				claims[i] = claim
+			}
+			return nil
+		}
+	}),
+
+	// What is taken over from another store.
+	wrong("what is remembered overwrites", "Cache", func(c *changed, _ dedup.Lifetimes) {
+		c.remember = func(ctx context.Context, key dedup.Key, record dedup.Record, now dedup.Time) error {
+			_ = c.Reference.Forget(ctx, key)
+			return c.Reference.Remember(ctx, key, record, now)
+		}
+	}),
+	wrong("what is remembered gets the own ttl", "Cache", func(c *changed, l dedup.Lifetimes) {
+		c.remember = func(ctx context.Context, key dedup.Key, record dedup.Record, now dedup.Time) error {
+			record.Expires = l.TTLEnd(now)
+			return c.Reference.Remember(ctx, key, record, now)
+		}
+	}),
+	wrong("forgets only what is in progress", "Cache", func(c *changed, _ dedup.Lifetimes) {
+		c.forget = func(ctx context.Context, key dedup.Key) error {
+			if record, there, _ := c.Reference.Peek(ctx, key, 0); there && record.Outcome == dedup.Done {
+				return nil
+			}
+			return c.Reference.Forget(ctx, key)
+		}
+	}),
+
+	// A new process.
+	{name: "right after a restart", open: unchanged, reopen: func(store dedup.Store) dedup.Store { return store }},
+	{name: "empty after a restart", fails: "Restart", open: unchanged, reopen: func(store dedup.Store) dedup.Store {
+		store.(*dedup.Reference).Flush()
+		return store
+	}},
+}
+
+func unchanged(reference *dedup.Reference, _ dedup.Lifetimes) dedup.Store { return reference }

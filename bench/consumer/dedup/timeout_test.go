@@ -1,0 +1,264 @@
+package dedup_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+)
+
+// A hanging store does not answer while it hangs, and heeds contexts.
+type hanging struct {
+	dedup.Cache
+	hangs atomic.Bool
+	asked []string // while it hung
+}
+
+func (h *hanging) wait(ctx context.Context, call string) error {
+	if !h.hangs.Load() {
+		return nil
+	}
+	h.asked = append(h.asked, call)
+	<-ctx.Done()
+	return fmt.Errorf("read: %w", ctx.Err())
+}
+
+func (h *hanging) Claim(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
+	if err := h.wait(ctx, "claim"); err != nil {
+		return dedup.Claim{}, err
+	}
+	return h.Cache.Claim(ctx, key, now)
+}
+
+func (h *hanging) Complete(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
+	if err := h.wait(ctx, "complete"); err != nil {
+		return err
+	}
+	return h.Cache.Complete(ctx, key, token, result, now)
+}
+
+func (h *hanging) Release(ctx context.Context, key dedup.Key, token dedup.Token, now dedup.Time) error {
+	if err := h.wait(ctx, "release"); err != nil {
+		return err
+	}
+	return h.Cache.Release(ctx, key, token, now)
+}
+
+func (h *hanging) Peek(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Record, bool, error) {
+	if err := h.wait(ctx, "peek"); err != nil {
+		return dedup.Record{}, false, err
+	}
+	return h.Cache.Peek(ctx, key, now)
+}
+
+func (h *hanging) Remember(ctx context.Context, key dedup.Key, record dedup.Record, now dedup.Time) error {
+	if err := h.wait(ctx, "remember"); err != nil {
+		return err
+	}
+	return h.Cache.Remember(ctx, key, record, now)
+}
+
+func (h *hanging) Forget(ctx context.Context, key dedup.Key) error {
+	if err := h.wait(ctx, "forget"); err != nil {
+		return err
+	}
+	return h.Cache.Forget(ctx, key)
+}
+
+// soon is the timeout of stores that hang here; patience is far longer, so that whoever
+// waits for the caller's context instead is found out.
+const (
+	soon     = 5 * time.Millisecond
+	patience = time.Minute
+)
+
+// TestWithTimeout: each call to a store that hangs ends in time, says why, and is the
+// store's failure; a caller that goes is not.
+func TestWithTimeout(t *testing.T) {
+	inner := &hanging{Cache: newReference(t, dedup.Lifetimes{Lease: 50, TTL: 100})}
+	store, err := dedup.WithTimeout(inner, soon)
+	if err != nil {
+		t.Fatal(err)
+	}
+	patient, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	key := dedup.Key("k")
+	calls := map[string]func(ctx context.Context) error{
+		"claim":    func(ctx context.Context) error { _, err := store.Claim(ctx, key, 0); return err },
+		"peek":     func(ctx context.Context) error { _, _, err := store.Peek(ctx, key, 0); return err },
+		"complete": func(ctx context.Context) error { return store.Complete(ctx, key, 1, nil, 0) },
+		"release":  func(ctx context.Context) error { return store.Release(ctx, key, 1, 0) },
+	}
+	for _, name := range []string{"claim", "peek", "complete"} {
+		if err := calls[name](patient); err != nil {
+			t.Errorf("%s of a store that answers: %v", name, err)
+		}
+	}
+	if err := calls["release"](patient); !errors.Is(err, dedup.ErrLost) {
+		t.Errorf("release of what is done: %v, want ErrLost as it is", err)
+	}
+	inner.hangs.Store(true)
+	for name, call := range calls {
+		for _, ctx := range []context.Context{t.Context(), patient} {
+			if err := call(ctx); !errors.Is(err, context.DeadlineExceeded) || ctx.Err() != nil {
+				t.Errorf("%s: %v", name, err)
+			} else if got, want := err.Error(), "no answer within 5ms: read: context deadline exceeded"; got != want {
+				t.Errorf("%s: %q, want %q", name, got, want)
+			}
+		}
+		gone, cancel := context.WithCancel(t.Context())
+		cancel()
+		if err := call(gone); !errors.Is(err, context.Canceled) || err.Error() != "read: context canceled" {
+			t.Errorf("%s of a caller that is gone: %v", name, err)
+		}
+	}
+
+	for _, row := range []struct {
+		policy  dedup.WhenDown
+		verdict dedup.Verdict
+	}{{dedup.FailOpen, dedup.Unprotected}, {dedup.FailClosed, dedup.Wait}} {
+		guard := newGuard(t, store, row.policy)
+		verdict, _, err := guard.Do(patient, dedup.Key("p1"), applies(func() {}))
+		if verdict != row.verdict || !errors.Is(err, dedup.ErrStoreDown) || !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("%s: %s, %v, want %s", row.policy, verdict, err, row.verdict)
+		}
+	}
+	// After the effect, too, the policy's timeout counts and not FinishTimeout.
+	inner.hangs.Store(false)
+	began := time.Now()
+	verdict, _, err := newGuard(t, store, dedup.FailClosed).Do(patient, dedup.Key("p2"), applies(func() { inner.hangs.Store(true) }))
+	if took := time.Since(began); verdict != dedup.Unprotected || !errors.Is(err, context.DeadlineExceeded) || took > dedup.FinishTimeout/2 {
+		t.Errorf("%s after %s, %v", verdict, took, err)
+	}
+
+	for _, bad := range []time.Duration{0, -1} {
+		if _, err := dedup.WithTimeout(inner, bad); err == nil {
+			t.Errorf("timeout %s is accepted", bad)
+		}
+	}
+	if _, err := dedup.WithTimeout(nil, soon); err == nil {
+		t.Error("no store is accepted")
+	}
+}
+
+// TestWithTimeoutKeepsAbilities: batches, and what a store tells of itself, are there
+// behind a timeout.
+func TestWithTimeoutKeepsAbilities(t *testing.T) {
+	reference := newReference(t, dedup.Lifetimes{Lease: 5, TTL: 5})
+	store, err := dedup.WithTimeout(reference, time.Minute)
+	if err != nil {
+		t.Fatal(err)
+	}
+	claims := make([]dedup.Claim, 2)
+	if err := store.(dedup.BatchStore).ClaimBatch(t.Context(), []dedup.Key{dedup.Key("a"), dedup.Key("b")}, 0, claims); err != nil || claims[1].Outcome != dedup.Claimed {
+		t.Errorf("%+v, %v", claims, err)
+	}
+	if _, err := dedup.NewTwoTier(newReference(t, dedup.Lifetimes{Lease: 5, TTL: 6}), store, dedup.TwoTierOptions{
+		Claims: dedup.ClaimsDurable, HotTTL: 6, Promotion: dedup.PromotionRefreshes, WhenDown: dedup.FailClosed,
+	}); err == nil {
+		t.Error("a hot tier that outlives the durable one behind a timeout is accepted")
+	}
+	plain, err := dedup.WithTimeout(&hanging{Cache: reference}, time.Minute)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, ok := plain.(dedup.BatchStore); ok {
+		t.Error("a store without batches has them behind a timeout")
+	}
+	within, err := dedup.WithTimeout(inTransaction{reference}, time.Minute)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := dedup.NewGuard(within, dedup.FailOpen, dedup.Now); err == nil {
+		t.Error("a store in a transaction is not known as one behind a timeout")
+	}
+}
+
+// TestTwoTierHangs: a tier that hangs is down after its timeout, and is asked once when a
+// message is claimed and once when it is completed.
+func TestTwoTierHangs(t *testing.T) {
+	for _, row := range []struct {
+		claims     dedup.Claims
+		hangs      string
+		policy     dedup.WhenDown
+		claimed    bool
+		claimAsks  []string // of the tier that hangs
+		finishAsks []string
+	}{
+		{dedup.ClaimsDurable, "hot", dedup.DurableOnly, true, []string{"peek"}, []string{"peek"}},
+		{dedup.ClaimsDurable, "hot", dedup.FailOpen, true, []string{"peek"}, []string{"peek"}},
+		{dedup.ClaimsDurable, "hot", dedup.FailClosed, false, []string{"peek"}, []string{"peek"}},
+		{dedup.ClaimsDurable, "durable", dedup.FailOpen, true, []string{"claim"}, []string{"complete"}},
+		{dedup.ClaimsDurable, "durable", dedup.DurableOnly, false, []string{"claim"}, []string{"complete"}},
+		{dedup.ClaimsHot, "hot", dedup.FailOpen, true, []string{"claim"}, []string{"peek"}},
+		{dedup.ClaimsHot, "hot", dedup.FailClosed, false, []string{"claim"}, []string{"peek"}},
+		{dedup.ClaimsHot, "durable", dedup.FailOpen, true, []string{"peek"}, []string{"complete"}},
+		{dedup.ClaimsHot, "durable", dedup.FailClosed, false, []string{"peek"}, []string{"complete"}},
+	} {
+		t.Run(fmt.Sprintf("claims=%s/hangs=%s/%s", row.claims, row.hangs, row.policy), func(t *testing.T) {
+			lifetimes := dedup.Lifetimes{Lease: 50, TTL: 100}
+			fast := &hanging{Cache: newReference(t, lifetimes)}
+			durable := &hanging{Cache: newReference(t, lifetimes)}
+			store := tiers(t, fast, durable, dedup.TwoTierOptions{
+				Claims: row.claims, HotTTL: 100, WhenDown: row.policy, HotTimeout: soon, DurableTimeout: soon,
+			})
+			tier := fast
+			if row.hangs == "durable" {
+				tier = durable
+			}
+			held, err := store.Claim(t.Context(), dedup.Key("held"), 0)
+			if err != nil || held.Outcome != dedup.Claimed {
+				t.Fatal(held, err)
+			}
+			tier.hangs.Store(true)
+			claim, err := store.Claim(t.Context(), dedup.Key("new"), 0)
+			if (claim.Outcome == dedup.Claimed) != row.claimed || row.claimed != (err == nil) || err != nil && !errors.Is(err, context.DeadlineExceeded) {
+				t.Errorf("%s, %v, want claimed %v", claim.Outcome, err, row.claimed)
+			}
+			if !slices.Equal(tier.asked, row.claimAsks) {
+				t.Errorf("a claim asks the tier that hangs for %v, want %v", tier.asked, row.claimAsks)
+			}
+			tier.asked = nil
+			err = store.Complete(t.Context(), dedup.Key("held"), held.Token, nil, 0)
+			if (row.hangs == "hot") != (err == nil) {
+				t.Errorf("complete: %v", err)
+			}
+			if !slices.Equal(tier.asked, row.finishAsks) {
+				t.Errorf("a completion asks the tier that hangs for %v, want %v", tier.asked, row.finishAsks)
+			}
+			tier.hangs.Store(false)
+			if err := store.Complete(t.Context(), dedup.Key("held"), held.Token, nil, 0); err != nil {
+				t.Errorf("complete again: %v", err)
+			}
+			if claim, err := store.Claim(t.Context(), dedup.Key("held"), 51); err != nil || claim.Outcome != dedup.Done {
+				t.Errorf("in the end: %s, %v", claim.Outcome, err)
+			}
+		})
+	}
+}
+
+// TestTwoTierHitAllocates: a duplicate that the hot tier knows costs no allocation where
+// there is no timeout, in either mode.
+func TestTwoTierHitAllocates(t *testing.T) {
+	for _, claims := range bothClaims {
+		lifetimes := dedup.Lifetimes{Lease: 50, TTL: 100}
+		store := tiers(t, newTable(t, lifetimes), newReference(t, lifetimes), dedup.TwoTierOptions{Claims: claims, HotTTL: 100})
+		key := dedup.Key("k")
+		claim, err := store.Claim(t.Context(), key, 0)
+		if err == nil {
+			err = store.Complete(t.Context(), key, claim.Token, nil, 0)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		ctx := t.Context()
+		if n := testing.AllocsPerRun(100, func() { claim, err = store.Claim(ctx, key, 1) }); n != 0 || err != nil || claim.Outcome != dedup.Done {
+			t.Errorf("claims %s: %s, %v, %v allocations", claims, claim.Outcome, err, n)
+		}
+	}
+}

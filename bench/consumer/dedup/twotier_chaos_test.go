@@ -1,0 +1,458 @@
+package dedup_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"strconv"
+	"testing"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/internal/testseed"
+)
+
+// The chaos test lets consumers work on tiers whose calls fail at random, before they are
+// made or after, and takes turns between them at each call of a tier. One consumer runs at
+// a time and time is counted in ticks, so a random seed repeats a run exactly.
+
+const (
+	chaosLease  = 10
+	chaosHotTTL = 15
+	// chaosCall is how long a call of the two tiers takes at most, with all its calls of
+	// a tier: half of the lease, which is what a completion holds a key for.
+	chaosCall = chaosLease / 2
+)
+
+// A chaosCase says what fails and what is promised nevertheless.
+type chaosCase struct {
+	claims     dedup.Claims
+	policy     dedup.WhenDown
+	fails      string // hot, durable or both
+	exclusive  bool   // one claim of a key at a time
+	never      bool   // what is completed is never claimed again; else not while the hot tier has it
+	rightful   bool   // no claim is lost within its lease
+	increasing bool   // tokens
+}
+
+func (c chaosCase) String() string {
+	return fmt.Sprintf("claims=%s/%s/fails=%s", c.claims, c.policy, c.fails)
+}
+
+func chaosCases() (cases []chaosCase) {
+	for _, fails := range []string{"hot", "durable", "both"} {
+		for _, policy := range []dedup.WhenDown{dedup.FailClosed, dedup.DurableOnly} {
+			cases = append(cases, chaosCase{dedup.ClaimsDurable, policy, fails, true, true, true, true})
+		}
+		cases = append(cases, chaosCase{dedup.ClaimsHot, dedup.FailClosed, fails, true, true, true, true})
+	}
+	return append(cases,
+		chaosCase{dedup.ClaimsHot, dedup.FailOpen, "durable", true, false, true, true},
+		chaosCase{dedup.ClaimsDurable, dedup.FailOpen, "durable", false, false, false, false},
+		// Both policies give up exclusion where the tier with the claims fails; what is
+		// left is that no claim is freed by another one, which TestFailOpen… pin down.
+		chaosCase{dedup.ClaimsHot, dedup.FailOpen, "hot", false, true, false, false},
+	)
+}
+
+// A stretch is a call of the two tiers: what it was asked at, and when it answered.
+type stretch struct {
+	asked, told dedup.Time
+	err         error
+}
+
+// A holding is a claim that was won, and what became of it.
+type holding struct {
+	key       string
+	claimed   stretch
+	token     dedup.Token
+	expires   dedup.Time
+	completes []stretch
+	release   *stretch // nil without; told is 0 while it is under way
+}
+
+// A sighting is a claim that was not won.
+type sighting struct {
+	key     string
+	asked   dedup.Time
+	outcome dedup.Outcome
+	token   dedup.Token
+}
+
+// A turn is a consumer that waits to go on.
+type turn struct {
+	resume chan struct{}
+	began  dedup.Time // of its call; -1 between calls
+	wakes  dedup.Time
+	over   bool
+}
+
+// A chaos is one run.
+type chaos struct {
+	chaosCase
+	rng      *rand.Rand
+	clock    dedup.Time
+	turns    []*turn
+	current  *turn
+	yielded  chan struct{}
+	holdings []*holding
+	sights   []sighting
+	faults   int
+}
+
+// yield lets others go on, until at least the given time.
+func (c *chaos) yield(until dedup.Time) {
+	me := c.current
+	me.wakes = until
+	c.yielded <- struct{}{}
+	<-me.resume
+}
+
+// hook is what happens around the calls of a tier.
+func (c *chaos) hook(cache dedup.Cache, fails bool) *faulty {
+	fault := func() error {
+		if fails && c.rng.IntN(20) == 0 {
+			c.faults++
+			return errDown
+		}
+		return nil
+	}
+	return &faulty{Cache: cache,
+		before: func(string) error { c.yield(0); return fault() },
+		after:  func(string) error { return fault() },
+	}
+}
+
+// run lets consumers work, and returns when all have ended.
+func (c *chaos) run(consumers, rounds int, stores []*dedup.TwoTier, flush func()) {
+	c.yielded = make(chan struct{})
+	for i := range consumers {
+		t := &turn{resume: make(chan struct{}), began: -1}
+		c.turns = append(c.turns, t)
+		go func() {
+			<-t.resume
+			for range rounds {
+				c.consume(stores[i%len(stores)])
+			}
+			t.over = true
+			c.yielded <- struct{}{}
+		}()
+	}
+	for {
+		var ready []*turn
+		latest, wakes := dedup.MaxTime, dedup.MaxTime
+		for _, t := range c.turns {
+			switch {
+			case t.over:
+				continue
+			case t.wakes <= c.clock:
+				ready = append(ready, t)
+			default:
+				wakes = min(wakes, t.wakes)
+			}
+			if t.began >= 0 {
+				latest = min(latest, t.began+chaosCall)
+			}
+		}
+		if len(ready) == 0 {
+			if wakes == dedup.MaxTime {
+				return
+			}
+			c.clock = wakes
+			continue
+		}
+		if c.rng.IntN(4) == 0 {
+			c.clock = max(c.clock, min(latest, c.clock+dedup.Time(c.rng.IntN(4))))
+		}
+		if c.rng.IntN(300) == 0 && flush != nil {
+			flush()
+		}
+		c.current = ready[c.rng.IntN(len(ready))]
+		c.current.resume <- struct{}{}
+		<-c.yielded
+	}
+}
+
+// call is one call of the two tiers.
+func (c *chaos) call(do func(now dedup.Time) error) stretch {
+	me := c.current
+	asked := c.clock
+	me.began = asked
+	err := do(asked)
+	me.began = -1
+	return stretch{asked, c.clock, err}
+}
+
+const chaosKeys = 12
+
+// consume handles one message.
+func (c *chaos) consume(store *dedup.TwoTier) {
+	ctx := context.Background()
+	name := strconv.Itoa(c.rng.IntN(chaosKeys))
+	key := dedup.Key(name)
+	var claim dedup.Claim
+	claimed := c.call(func(now dedup.Time) (err error) { claim, err = store.Claim(ctx, key, now); return err })
+	if claimed.err != nil {
+		return
+	}
+	if claim.Outcome != dedup.Claimed {
+		c.sights = append(c.sights, sighting{name, claimed.asked, claim.Outcome, claim.Token})
+		return
+	}
+	h := &holding{key: name, claimed: claimed, token: claim.Token, expires: claim.Expires}
+	c.holdings = append(c.holdings, h)
+	if c.rng.IntN(2) == 0 {
+		c.yield(c.clock + dedup.Time(c.rng.IntN(2*chaosLease)))
+	}
+	switch c.rng.IntN(4) {
+	case 0: // it crashes
+	case 1:
+		h.release = &stretch{asked: c.clock}
+		*h.release = c.call(func(now dedup.Time) error { return store.Release(ctx, key, claim.Token, now) })
+	default:
+		for range 1 + c.rng.IntN(3) {
+			done := c.call(func(now dedup.Time) error { return store.Complete(ctx, key, claim.Token, nil, now) })
+			h.completes = append(h.completes, done)
+			if done.err == nil || errors.Is(done.err, dedup.ErrLost) {
+				break
+			}
+		}
+	}
+}
+
+// check returns what was promised and not kept.
+func (c *chaos) check() (broken []string) {
+	say := func(format string, args ...any) { broken = append(broken, fmt.Sprintf(format, args...)) }
+	for i, a := range c.holdings {
+		for j, b := range c.holdings {
+			if i == j || a.key != b.key {
+				continue
+			}
+			if a.token == b.token && c.increasing {
+				say("two claims of key %s have token %d", a.key, a.token)
+			}
+			if c.increasing && a.claimed.told < b.claimed.asked && a.token > b.token {
+				say("key %s: token %d and later %d", a.key, a.token, b.token)
+			}
+			free := a.release != nil && a.release.asked <= b.claimed.told
+			for _, done := range a.completes {
+				free = free || errors.Is(done.err, dedup.ErrLost) && done.asked <= b.claimed.told
+			}
+			if c.exclusive && i < j && b.claimed.told <= a.expires && a.claimed.told <= b.expires && !free {
+				say("key %s is claimed twice: from %d till %d with token %d, and from %d till %d with token %d",
+					a.key, a.claimed.told, a.expires, a.token, b.claimed.told, b.expires, b.token)
+			}
+			for _, done := range a.completes {
+				remembered := c.never && done.err == nil
+				if !c.never { // by the hot tier, if it still had this claim and no other
+					remembered = c.alone(a) && done.told <= a.expires && !errors.Is(done.err, dedup.ErrLost) && b.claimed.told <= c.firstCompletion(a)+chaosHotTTL
+				}
+				if remembered && b.claimed.asked > done.told {
+					say("key %s was completed at %d (%v) and claimed at %d", a.key, done.told, done.err, b.claimed.asked)
+				}
+			}
+		}
+		if c.rightful {
+			if a.release != nil && errors.Is(a.release.err, dedup.ErrLost) && a.release.told <= a.expires {
+				say("key %s, token %d: the release at %d is lost, the lease ends at %d", a.key, a.token, a.release.told, a.expires)
+			}
+			for _, done := range a.completes {
+				if errors.Is(done.err, dedup.ErrLost) && done.told <= a.expires && !c.late(a) {
+					say("key %s, token %d: the completion at %d is lost, the lease ends at %d", a.key, a.token, done.told, a.expires)
+				}
+			}
+		}
+	}
+	for _, s := range c.sights {
+		known := false
+		for _, h := range c.holdings {
+			if h.key != s.key || h.token != s.token {
+				continue
+			}
+			known = true
+			if r := h.release; r != nil && r.err == nil && r.told < s.asked && s.outcome == dedup.InProgress && c.policy == dedup.FailClosed {
+				say("key %s is in progress at %d with token %d, which was released at %d", s.key, s.asked, s.token, r.told)
+			}
+			if s.outcome == dedup.Done && len(h.completes) == 0 && c.policy != dedup.FailOpen {
+				say("key %s is done with token %d, which was not completed", s.key, s.token)
+			}
+		}
+		if s.outcome == dedup.Done && !known && c.policy != dedup.FailOpen {
+			say("key %s is done with token %d, which nobody had", s.key, s.token)
+		}
+	}
+	return broken
+}
+
+// firstCompletion returns when the hot TTL of a completed claim starts at the earliest. The holder of an
+// expired claim may complete the key concurrently, and a second completion does not renew the TTL.
+func (c *chaos) firstCompletion(a *holding) dedup.Time {
+	first := a.completes[0].asked
+	for _, b := range c.holdings {
+		for _, done := range b.completes {
+			if b.key == a.key && done.told >= a.claimed.asked && !errors.Is(done.err, dedup.ErrLost) {
+				first = min(first, done.asked)
+			}
+		}
+	}
+	return first
+}
+
+// alone tells whether nobody else had the key in the lease of a claim, which happens where
+// exclusion is given up.
+func (c *chaos) alone(a *holding) bool {
+	for _, b := range c.holdings {
+		if b != a && b.key == a.key && b.claimed.asked <= a.expires && b.expires >= a.claimed.asked {
+			return false
+		}
+	}
+	return true
+}
+
+// late tells whether a claim may be lost within its lease: if the policy let it be made
+// although another one had been completed, or if another one was completed when its lease
+// was nearly over, with a hot tier that fails: that is recorded although nobody knows
+// whether it still has the key, since its effect was applied.
+func (c *chaos) late(a *holding) bool {
+	open := c.policy == dedup.FailOpen
+	if !open && (c.claims != dedup.ClaimsHot || c.fails == "durable") {
+		return false
+	}
+	for _, b := range c.holdings {
+		if b == a || b.key != a.key {
+			continue
+		}
+		for _, done := range b.completes {
+			if !errors.Is(done.err, dedup.ErrLost) && (open || done.told > b.expires-chaosCall) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// runChaos runs one seed; spoil may put something around the durable tier.
+func runChaos(t testing.TB, of chaosCase, seed uint64, spoil func(dedup.Cache) dedup.Cache) *chaos {
+	c := &chaos{chaosCase: of, rng: rand.New(rand.NewPCG(seed, 0))}
+	lifetimes := dedup.Lifetimes{Lease: chaosLease, TTL: chaosHotTTL}
+	var durable dedup.Cache = newReference(t, dedup.Lifetimes{Lease: chaosLease})
+	if spoil != nil {
+		durable = spoil(durable)
+	}
+	processes := 1
+	if of.claims == dedup.ClaimsDurable && of.policy != dedup.FailOpen {
+		processes = 2
+	}
+	var stores []*dedup.TwoTier
+	var flush func()
+	for range processes {
+		var fast dedup.Cache = newTable(t, lifetimes)
+		if seed%2 == 0 {
+			reference := newReference(t, lifetimes)
+			fast = reference
+			if of.claims == dedup.ClaimsDurable && of.policy != dedup.FailOpen {
+				flush = reference.Flush
+			}
+		}
+		stores = append(stores, tiers(t, c.hook(fast, of.fails != "durable"), c.hook(durable, of.fails != "hot"), dedup.TwoTierOptions{
+			Claims: of.claims, HotTTL: chaosHotTTL, WhenDown: of.policy,
+		}))
+	}
+	c.run(6, 30, stores, flush)
+	return c
+}
+
+// TestTwoTierChaos: what is promised holds whichever calls fail, before they are made or
+// after.
+func TestTwoTierChaos(t *testing.T) {
+	first, runs := testseed.Get(t), 60
+	if long() {
+		runs = 2000
+	}
+	for _, of := range chaosCases() {
+		t.Run(of.String(), func(t *testing.T) {
+			var claims, lost, faults, done int
+			for seed := first; seed < first+uint64(runs); seed++ {
+				c := runChaos(t, of, seed, nil)
+				for _, broken := range c.check() {
+					t.Errorf("RAPID_SEED=%d: %s", seed, broken)
+				}
+				if t.Failed() {
+					for _, h := range c.holdings {
+						t.Logf("key %s token %d: claimed %+v till %d, completes %+v, release %+v", h.key, h.token, h.claimed, h.expires, h.completes, h.release)
+					}
+					return
+				}
+				claims += len(c.holdings)
+				faults += c.faults
+				for _, h := range c.holdings {
+					for _, s := range h.completes {
+						if errors.Is(s.err, dedup.ErrLost) {
+							lost++
+						} else if s.err == nil {
+							done++
+						}
+					}
+				}
+			}
+			t.Logf("%d claims, %d completed, %d lost, %d faults", claims, done, lost, faults)
+			if faults < runs || claims < 10*runs || lost == 0 {
+				t.Errorf("%d claims, %d lost, %d faults: the test tests nothing", claims, lost, faults)
+			}
+		})
+	}
+}
+
+// TestTwoTierChaosRegressions repeats runs in which a completed key was claimed again under fail-open.
+func TestTwoTierChaosRegressions(t *testing.T) {
+	for _, seed := range []uint64{
+		1078671903083503690, // A slow claim copies a completion that is newer than the claim.
+		8000,                // An expired claim is completed after the hot tier recorded a completion.
+		5664803870803487518, // Two claims are completed concurrently, and the first starts the TTL.
+	} {
+		for _, of := range chaosCases() {
+			for _, broken := range runChaos(t, of, seed, nil).check() {
+				t.Errorf("%s, seed %d: %s", of, seed, broken)
+			}
+		}
+	}
+}
+
+// A careless tier does not write completions, or frees claims of others.
+type careless struct {
+	dedup.Cache
+	what string
+}
+
+func (c careless) Complete(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
+	switch c.what {
+	case "drops completions":
+		return nil
+	case "completes for anybody":
+		if record, ok, _ := c.Peek(ctx, key, now); ok {
+			token = record.Token
+		}
+	}
+	return c.Cache.Complete(ctx, key, token, result, now)
+}
+
+func (c careless) Release(ctx context.Context, key dedup.Key, token dedup.Token, now dedup.Time) error {
+	if c.what == "releases for anybody" {
+		return c.Forget(ctx, key)
+	}
+	return c.Cache.Release(ctx, key, token, now)
+}
+
+// TestTwoTierChaosFinds: the checks see tiers that are wrong.
+func TestTwoTierChaosFinds(t *testing.T) {
+	for _, what := range []string{"drops completions", "completes for anybody", "releases for anybody"} {
+		found := 0
+		for seed := range uint64(40) {
+			c := runChaos(t, chaosCases()[0], seed, func(cache dedup.Cache) dedup.Cache { return careless{cache, what} })
+			found += len(c.check())
+		}
+		if found == 0 {
+			t.Errorf("a durable tier that %s is not noticed", what)
+		}
+	}
+}

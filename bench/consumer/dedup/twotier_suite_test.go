@@ -1,0 +1,109 @@
+package dedup_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/hot"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/storetest"
+)
+
+// tiers makes a store of two tiers whose hot one remembers for hotTTL.
+func tiers(t testing.TB, fast dedup.Cache, durable dedup.Store, options dedup.TwoTierOptions) *dedup.TwoTier {
+	t.Helper()
+	if options.Promotion == 0 {
+		options.Promotion = dedup.PromotionRefreshes
+	}
+	if options.WhenDown == 0 {
+		options.WhenDown = dedup.FailClosed
+	}
+	store, err := dedup.NewTwoTier(fast, durable, options)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return store
+}
+
+// hotLifetimes are those of a hot tier that forgets after ttl, and no later than the
+// durable tier does.
+func hotLifetimes(durable dedup.Lifetimes, ttl time.Duration) dedup.Lifetimes {
+	if durable.Forever() || durable.TTL > ttl {
+		durable.TTL = ttl
+	}
+	return durable
+}
+
+func newTable(t testing.TB, lifetimes dedup.Lifetimes) *hot.Table {
+	t.Helper()
+	table, err := hot.New(hot.Options{Lifetimes: lifetimes, Resolution: 1, Secret: [16]byte{1}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return table
+}
+
+// newRounding has ends in milliseconds, as in programs.
+func newRounding(t testing.TB, lifetimes dedup.Lifetimes) *hot.Table {
+	t.Helper()
+	table, err := hot.New(hot.Options{Lifetimes: lifetimes, Secret: [16]byte{1}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return table
+}
+
+// TestTwoTier runs the shared suite in both claim modes, on hot tiers that keep
+// results and that do not, for as long as the durable one and for one tick, so that
+// nearly everything has to be promoted.
+func TestTwoTier(t *testing.T) {
+	const refresh, keep = dedup.PromotionRefreshes, dedup.PromotionKeepsTime
+	for _, row := range []struct {
+		claims    dedup.Claims
+		kind      string
+		ttl       time.Duration
+		promotion dedup.Promotion
+	}{
+		{dedup.ClaimsDurable, "reference", 1 << 40, refresh},
+		{dedup.ClaimsDurable, "table", 1, refresh},
+		{dedup.ClaimsDurable, "table", 1 << 40, keep},
+		{dedup.ClaimsHot, "reference", 1, keep},
+		{dedup.ClaimsHot, "table", 1 << 40, refresh},
+		{dedup.ClaimsHot, "table", 2, refresh},
+	} {
+		t.Run(fmt.Sprintf("claims=%s/hot=%s/ttl=%d", row.claims, row.kind, row.ttl), func(t *testing.T) {
+			twoTierSuite(t, row.claims, row.kind, row.ttl, row.promotion)
+		})
+	}
+}
+
+func twoTierSuite(t *testing.T, claims dedup.Claims, kind string, ttl time.Duration, promotion dedup.Promotion) {
+	compose := func(t testing.TB, durable dedup.Store, lifetimes dedup.Lifetimes) dedup.Store {
+		fast := hotLifetimes(lifetimes, ttl)
+		options := dedup.TwoTierOptions{Claims: claims, HotTTL: fast.TTL, Promotion: promotion}
+		if kind == "table" {
+			return recorded{tiers(t, newTable(t, fast), durable, options), durable}
+		}
+		return recorded{tiers(t, newReference(t, fast), durable, options), durable}
+	}
+	subject := storetest.Subject{
+		Open: func(t testing.TB, lifetimes dedup.Lifetimes) dedup.Store {
+			return compose(t, newReference(t, lifetimes), lifetimes)
+		},
+		NoSliding: true, EarlyExpires: true, ForgetsExpired: kind == "table" && claims == dedup.ClaimsHot,
+		Rounds: 50, Latest: 1 << 40,
+	}
+	if claims == dedup.ClaimsDurable { // claims in the hot tier end with their process
+		subject.Reopen = func(t testing.TB, store dedup.Store, lifetimes dedup.Lifetimes) dedup.Store {
+			return compose(t, store.(recorded).durable, lifetimes)
+		}
+	}
+	storetest.Run(t, subject)
+}
+
+// recorded is a store that knows its durable tier.
+type recorded struct {
+	*dedup.TwoTier
+	durable dedup.Store
+}

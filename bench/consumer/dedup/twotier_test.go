@@ -1,0 +1,544 @@
+package dedup_test
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+)
+
+// stub is a filter that makes no mistakes.
+type stub struct {
+	mu      sync.Mutex
+	keys    map[string]bool
+	trusted bool
+}
+
+func newStub(trusted bool) *stub { return &stub{keys: map[string]bool{}, trusted: trusted} }
+
+func (s *stub) MayContain(key dedup.Key) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.keys[string(key)]
+}
+
+func (s *stub) Add(key dedup.Key) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.keys[string(key)] = true
+}
+
+func (s *stub) Trusted() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.trusted
+}
+
+// wipe empties the filter, as a restart does; it is not trusted until it is rebuilt.
+func (s *stub) wipe() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	clear(s.keys)
+	s.trusted = false
+}
+
+// A pair is two tiers that the test sees into.
+type pair struct {
+	*dedup.TwoTier
+	t            testing.TB
+	hotReference *dedup.Reference
+	hot, durable *flaky
+	calls        []string
+}
+
+// newPair has a hot tier that remembers for 5 ticks and a durable one that never
+// forgets.
+func newPair(t testing.TB, claims dedup.Claims, change ...func(*dedup.TwoTierOptions)) *pair {
+	t.Helper()
+	p := &pair{t: t, hotReference: newReference(t, dedup.Lifetimes{Lease: 5, TTL: 5})}
+	p.hot = &flaky{Cache: p.hotReference, name: "hot", calls: &p.calls}
+	p.durable = &flaky{Cache: newReference(t, dedup.Lifetimes{Lease: 5}), name: "durable", calls: &p.calls}
+	options := dedup.TwoTierOptions{Claims: claims, HotTTL: 5}
+	for _, set := range change {
+		set(&options)
+	}
+	p.TwoTier = tiers(t, p.hot, p.durable, options)
+	return p
+}
+
+func (p *pair) claim(key string, now dedup.Time) dedup.Claim {
+	p.t.Helper()
+	claim, err := p.Claim(p.t.Context(), dedup.Key(key), now)
+	if err != nil {
+		p.t.Fatalf("claim %s at %d: %v", key, now, err)
+	}
+	return claim
+}
+
+// consume sends an e-mail unless it was sent, in the words of the example.
+func (p *pair) consume(key string, now dedup.Time, sent *[]string) string {
+	p.t.Helper()
+	claim := p.claim(key, now)
+	switch claim.Outcome {
+	case dedup.Done:
+		return "skipped_duplicate"
+	case dedup.InProgress:
+		return "wait"
+	}
+	*sent = append(*sent, key)
+	if err := p.Complete(p.t.Context(), dedup.Key(key), claim.Token, nil, now); err != nil {
+		p.t.Fatal(err)
+	}
+	return "sent"
+}
+
+var bothClaims = []dedup.Claims{dedup.ClaimsDurable, dedup.ClaimsHot}
+
+// TestWE1Script: the five steps of the e-mail example on real tiers: a hot TTL of 5 and
+// a durable tier that does not forget.
+func TestWE1Script(t *testing.T) {
+	for _, claims := range bothClaims {
+		var sent []string
+		p := newPair(t, claims)
+		step := func(now dedup.Time, key, want string, log int) {
+			t.Helper()
+			if got := p.consume(key, now, &sent); got != want || len(sent) != log {
+				t.Errorf("claims %s: %s at %d: %s, log %v, want %s and %d entries", claims, key, now, got, sent, want, log)
+			}
+		}
+		step(0, "welcome-e100", "sent", 1)
+		step(1, "welcome-e100", "skipped_duplicate", 1)
+		fresh := newPair(t, claims)
+		if first, second := fresh.claim("race-1", 0), fresh.claim("race-1", 0); first.Outcome != dedup.Claimed || second.Outcome == dedup.Claimed {
+			t.Errorf("claims %s: two claims of race-1: %s and %s", claims, first.Outcome, second.Outcome)
+		}
+		for tick, want := range map[dedup.Time]bool{5: true, 6: false} {
+			if _, ok, err := p.hotReference.Peek(t.Context(), dedup.Key("welcome-e100"), tick); ok != want || err != nil {
+				t.Errorf("claims %s: in the hot tier at %d: %v, %v", claims, tick, ok, err)
+			}
+		}
+		step(6, "welcome-e100", "skipped_duplicate", 1)
+		step(6, "welcome-e101", "sent", 2)
+	}
+}
+
+// TestE3ConsultedBeforeEverySend: no send without a claim that was won, whatever the
+// hot tier remembers; and the durable tier decides on everything the hot one does not
+// know.
+func TestE3ConsultedBeforeEverySend(t *testing.T) {
+	for _, claims := range bothClaims {
+		p := newPair(t, claims)
+		var sent []string
+		for now := dedup.Time(0); now < 200; now++ {
+			p.consume(fmt.Sprint("e", now%20), now, &sent)
+			if now%7 == 0 {
+				p.hotReference.Flush()
+			}
+		}
+		if len(sent) != 20 {
+			t.Errorf("claims %s: %d sends of 20 e-mails", claims, len(sent))
+		}
+	}
+}
+
+// TestE5RecordHolds: status, and when it was written.
+func TestE5RecordHolds(t *testing.T) {
+	for _, claims := range bothClaims {
+		p := newPair(t, claims)
+		claim := p.claim("e100", 7)
+		record, ok, err := p.Peek(t.Context(), dedup.Key("e100"), 8)
+		if err != nil || !ok || record.Outcome != dedup.InProgress || record.Written != 7 {
+			t.Errorf("claims %s: after the claim at 7: %+v, %v, %v", claims, record, ok, err)
+		}
+		if err := p.Complete(t.Context(), dedup.Key("e100"), claim.Token, nil, 9); err != nil {
+			t.Fatal(err)
+		}
+		for _, now := range []dedup.Time{9, 14, 15, 1000} { // from the hot tier, then from the durable one
+			record, ok, err = p.Peek(t.Context(), dedup.Key("e100"), now)
+			if err != nil || !ok || record.Outcome != dedup.Done || record.Written != 9 {
+				t.Errorf("claims %s: at %d after the mark at 9: %+v, %v, %v", claims, now, record, ok, err)
+			}
+		}
+	}
+}
+
+// TestE8DurableBeforeNew: a hot miss asks the durable tier before the message counts as
+// new, and a hot hit does not.
+func TestE8DurableBeforeNew(t *testing.T) {
+	for claims, want := range map[dedup.Claims][]string{
+		dedup.ClaimsDurable: {"hot peek", "durable claim", "hot remember"},
+		dedup.ClaimsHot:     {"hot claim", "durable peek"},
+	} {
+		p := newPair(t, claims)
+		if got := callsOf(&p.calls, func() { p.claim("new", 0) }); !slices.Equal(got, want) {
+			t.Errorf("claims %s: a new key asks %v, want %v", claims, got, want)
+		}
+		if got := callsOf(&p.calls, func() { p.claim("new", 0) }); len(got) != 1 {
+			t.Errorf("claims %s: a key in progress asks %v, want the hot tier only", claims, got)
+		}
+	}
+}
+
+// TestE10TwoLifetimes: the hot TTL is one setting and the durable retention another:
+// the same hot tier before one that keeps for ever, for 20 ticks, or for 5.
+func TestE10TwoLifetimes(t *testing.T) {
+	for _, claims := range bothClaims {
+		for retention, until := range map[dedup.Time]dedup.Time{0: 1 << 40, 20: 20, 5: 5} {
+			durable := newReference(t, dedup.Lifetimes{Lease: 5, TTL: time.Duration(retention)})
+			fast := newReference(t, dedup.Lifetimes{Lease: 5, TTL: 5})
+			p := &pair{t: t, TwoTier: tiers(t, fast, durable, dedup.TwoTierOptions{Claims: claims, HotTTL: 5})}
+			var sent []string
+			p.consume("e100", 0, &sent)
+			if _, ok, _ := fast.Peek(t.Context(), dedup.Key("e100"), 6); ok {
+				t.Errorf("claims %s: in the hot tier after its ttl", claims)
+			}
+			if got := p.consume("e100", until, &sent); got != "skipped_duplicate" {
+				t.Errorf("claims %s, retention %d: at %d %s", claims, retention, until, got)
+			}
+			if retention > 0 {
+				// The copy that was just made does not outlive what it is a copy of.
+				if got := p.consume("e100", until+1, &sent); got != "sent" {
+					t.Errorf("claims %s, retention %d: at %d %s", claims, retention, until+1, got)
+				}
+			}
+		}
+	}
+	durable := newReference(t, dedup.Lifetimes{Lease: 5, TTL: 4})
+	if _, err := dedup.NewTwoTier(newReference(t, dedup.Lifetimes{Lease: 5, TTL: 5}), durable, dedup.TwoTierOptions{
+		Claims: dedup.ClaimsDurable, HotTTL: 5, Promotion: dedup.PromotionRefreshes, WhenDown: dedup.FailClosed,
+	}); err == nil {
+		t.Error("a hot tier that outlives the durable one is accepted")
+	}
+}
+
+// TestE13LongOutage: after the hot tier was emptied, or has let everything expire, a
+// redelivery is not new.
+func TestE13LongOutage(t *testing.T) {
+	for _, claims := range bothClaims {
+		p := newPair(t, claims)
+		var sent []string
+		for i := range 50 {
+			p.consume(fmt.Sprint("e", i), dedup.Time(i%5), &sent)
+		}
+		p.hotReference.Flush()
+		for i := range 50 {
+			if got := p.consume(fmt.Sprint("e", i), 5, &sent); got != "skipped_duplicate" {
+				t.Errorf("claims %s: e%d after a flush: %s", claims, i, got)
+			}
+			if got := p.consume(fmt.Sprint("e", i), 10_000, &sent); got != "skipped_duplicate" {
+				t.Errorf("claims %s: e%d after a long outage: %s", claims, i, got)
+			}
+		}
+		if len(sent) != 50 {
+			t.Errorf("claims %s: %d sends", claims, len(sent))
+		}
+	}
+}
+
+// TestE16ClaimOrder: expire; a hot hit is no; a durable hit is copied to hot and is no;
+// else "in progress" is written, and it is yes.
+func TestE16ClaimOrder(t *testing.T) {
+	for claims, want := range map[dedup.Claims]struct{ hit, promoted []string }{
+		dedup.ClaimsDurable: {[]string{"hot peek"}, []string{"hot peek", "durable claim", "hot remember"}},
+		dedup.ClaimsHot:     {[]string{"hot claim"}, []string{"hot claim", "durable peek", "hot release", "hot remember"}},
+	} {
+		p := newPair(t, claims)
+		var sent []string
+		p.consume("e100", 0, &sent)
+		ask := func(now dedup.Time, outcome dedup.Outcome, calls []string) {
+			t.Helper()
+			got := callsOf(&p.calls, func() {
+				if claim := p.claim("e100", now); claim.Outcome != outcome {
+					t.Errorf("claims %s: at %d %s, want %s", claims, now, claim.Outcome, outcome)
+				}
+			})
+			if !slices.Equal(got, calls) {
+				t.Errorf("claims %s: at %d the tiers are asked %v, want %v", claims, now, got, calls)
+			}
+		}
+		ask(5, dedup.Done, want.hit)      // the last instant of the hot copy
+		ask(6, dedup.Done, want.promoted) // expired there
+		ask(11, dedup.Done, want.hit)     // the copy, for another 5 ticks
+		ask(12, dedup.Done, want.promoted)
+	}
+}
+
+// TestE17MarkWritesBoth: marking writes durable, then hot; the status comes from hot,
+// then durable, then none.
+func TestE17MarkWritesBoth(t *testing.T) {
+	for _, claims := range bothClaims {
+		p := newPair(t, claims)
+		claim := p.claim("e100", 0)
+		calls := callsOf(&p.calls, func() {
+			if err := p.Complete(t.Context(), dedup.Key("e100"), claim.Token, nil, 0); err != nil {
+				t.Fatal(err)
+			}
+		})
+		if len(calls) != 3 || calls[1] != "durable complete" || calls[2] != "hot remember" && calls[2] != "hot complete" {
+			t.Errorf("claims %s: marking asks %v", claims, calls)
+		}
+		for now, want := range map[dedup.Time][]string{1: {"hot peek"}, 6: {"hot peek", "durable peek"}} {
+			calls := callsOf(&p.calls, func() {
+				record, ok, err := p.Peek(t.Context(), dedup.Key("e100"), now)
+				if err != nil || !ok || record.Outcome != dedup.Done {
+					t.Errorf("claims %s: status at %d: %+v, %v, %v", claims, now, record, ok, err)
+				}
+			})
+			if !slices.Equal(calls, want) {
+				t.Errorf("claims %s: status at %d asks %v, want %v", claims, now, calls, want)
+			}
+		}
+		if _, ok, err := p.Peek(t.Context(), dedup.Key("e101"), 1); ok || err != nil {
+			t.Errorf("claims %s: status of an unknown key: %v, %v", claims, ok, err)
+		}
+		// The durable tier refuses: nothing is marked in the hot one.
+		claim = p.claim("e102", 0)
+		p.durable.down.Store(true)
+		if err := p.Complete(t.Context(), dedup.Key("e102"), claim.Token, nil, 0); !errors.Is(err, errDown) {
+			t.Errorf("claims %s: %v", claims, err)
+		}
+		if record, ok, _ := p.hotReference.Peek(t.Context(), dedup.Key("e102"), 0); ok && record.Outcome == dedup.Done {
+			t.Errorf("claims %s: done in the hot tier only", claims)
+		}
+	}
+}
+
+// TestTwoTierCompleteAgain: repeating a completion leaves the hot copy where it is.
+func TestTwoTierCompleteAgain(t *testing.T) {
+	for _, claims := range bothClaims {
+		p := newPair(t, claims)
+		claim := p.claim("e100", 0)
+		for range 2 {
+			if err := p.Complete(t.Context(), dedup.Key("e100"), claim.Token, nil, 1); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if got := callsOf(&p.calls, func() { p.claim("e100", 2) }); len(got) != 1 {
+			t.Errorf("claims %s: after completing twice a claim asks %v, want the hot tier only", claims, got)
+		}
+	}
+}
+
+// TestWE4Promotion: sent and marked at tick 0, hot TTL 5, redelivered at 6, 7, 8, 9.
+// Whether a copy keeps the old time or gets a new one is 4 durable reads or 1.
+func TestWE4Promotion(t *testing.T) {
+	for _, claims := range bothClaims {
+		for promotion, want := range map[dedup.Promotion]uint64{dedup.PromotionKeepsTime: 4, dedup.PromotionRefreshes: 1} {
+			p := newPair(t, claims, func(o *dedup.TwoTierOptions) { o.Promotion = promotion })
+			var sent []string
+			p.consume("e100", 0, &sent)
+			before := p.Stats().Durable
+			for now := dedup.Time(6); now <= 9; now++ {
+				p.consume("e100", now, &sent)
+			}
+			after := p.Stats().Durable
+			if got := after.Reads + after.Claims - before.Reads - before.Claims; got != want || len(sent) != 1 {
+				t.Errorf("claims %s, promotion %s: %d durable reads, %d sends, want %d and 1", claims, promotion, got, len(sent), want)
+			}
+		}
+		// A copy that keeps its time is of use after a flush only.
+		p := newPair(t, claims, func(o *dedup.TwoTierOptions) { o.Promotion = dedup.PromotionKeepsTime })
+		var sent []string
+		p.consume("e100", 0, &sent)
+		p.hotReference.Flush()
+		p.consume("e100", 2, &sent)
+		for now, want := range map[dedup.Time]bool{5: true, 6: false} {
+			if _, ok, _ := p.hotReference.Peek(t.Context(), dedup.Key("e100"), now); ok != want {
+				t.Errorf("claims %s: the copy is there at %d: %v", claims, now, ok)
+			}
+		}
+	}
+}
+
+// TestP12FilterIsNotTheTruth: with a filter, without one, with one that is wiped and
+// with one that is never trusted, the outcomes are the same and the reads are not.
+func TestP12FilterIsNotTheTruth(t *testing.T) {
+	const messages = 400
+	run := func(filter *stub, wipe bool) (sent []string, stats dedup.TwoTierStats) {
+		p := newPair(t, dedup.ClaimsHot, func(o *dedup.TwoTierOptions) {
+			if filter != nil {
+				o.Filter = filter
+			}
+		})
+		for i := range messages {
+			now := dedup.Time(i)
+			p.consume(fmt.Sprint("e", i), now, &sent)
+			p.consume(fmt.Sprint("e", i*7%(i+1)), now, &sent) // an earlier one again
+			if wipe && i == messages/2 {
+				filter.wipe()
+			}
+		}
+		return sent, p.Stats()
+	}
+	want, plain := run(nil, false)
+	if len(want) != messages {
+		t.Fatalf("%d sends of %d messages", len(want), messages)
+	}
+	reads := map[string]uint64{"none": plain.Durable.Reads}
+	for name, row := range map[string]struct {
+		filter *stub
+		wipe   bool
+	}{"warm": {newStub(true), false}, "wiped": {newStub(true), true}, "untrusted": {newStub(false), false}} {
+		got, stats := run(row.filter, row.wipe)
+		if diff := cmp.Diff(want, got); diff != "" {
+			t.Errorf("filter %s changes the outcome (-none +%s):\n%s", name, name, diff)
+		}
+		if stats.Durable.Reads+stats.FilterSaved != plain.Durable.Reads {
+			t.Errorf("filter %s: %d reads and %d saved, want %d in all", name, stats.Durable.Reads, stats.FilterSaved, plain.Durable.Reads)
+		}
+		reads[name] = stats.Durable.Reads
+	}
+	p := newPair(t, dedup.ClaimsHot, func(o *dedup.TwoTierOptions) { o.Filter = newStub(true) })
+	if got := callsOf(&p.calls, func() { _, _, _ = p.Peek(t.Context(), dedup.Key("new"), 0) }); !slices.Equal(got, []string{"hot peek"}) {
+		t.Errorf("a look at a new key asks %v, want the hot tier only", got)
+	}
+	if reads["untrusted"] != reads["none"] || !(reads["warm"] < reads["wiped"] && reads["wiped"] < reads["none"]) {
+		t.Errorf("durable reads %v, want warm < wiped < none = untrusted", reads)
+	}
+	if reads["warm"] != plain.Durable.Reads-messages {
+		t.Errorf("%d durable reads with a warm filter, want one for each of %d new messages less than %d", reads["warm"], messages, plain.Durable.Reads)
+	}
+}
+
+// TestTwoTierFetchesResults: a hot tier that keeps no results has them fetched, and only
+// where there is one.
+func TestTwoTierFetchesResults(t *testing.T) {
+	for _, claims := range bothClaims {
+		durable := newReference(t, dedup.Lifetimes{Lease: 5})
+		p := &pair{t: t, TwoTier: tiers(t, newTable(t, dedup.Lifetimes{Lease: 5, TTL: 5}), durable, dedup.TwoTierOptions{Claims: claims, HotTTL: 5})}
+		for _, result := range []string{"", "ch_1"} {
+			key := "k" + result
+			claim := p.claim(key, 0)
+			if err := p.Complete(t.Context(), dedup.Key(key), claim.Token, []byte(result), 0); err != nil {
+				t.Fatal(err)
+			}
+			before := p.Stats().Durable.Reads
+			if claim := p.claim(key, 1); claim.Outcome != dedup.Done || string(claim.Result) != result {
+				t.Errorf("claims %s: %s with %q, want done with %q", claims, claim.Outcome, claim.Result, result)
+			}
+			if got, want := p.Stats().Durable.Reads-before, uint64(min(len(result), 1)); got != want {
+				t.Errorf("claims %s: %d durable reads for result %q, want %d", claims, got, result, want)
+			}
+		}
+	}
+}
+
+// TestTwoTierForgetfulHot: many consumers, and a hot tier that forgets what is done at
+// once: each key is applied once.
+func TestTwoTierForgetfulHot(t *testing.T) {
+	for _, claims := range bothClaims {
+		const keys, consumers = 60, 16
+		fast := newTable(t, dedup.Lifetimes{Lease: 1 << 30, TTL: 1})
+		durable := newReference(t, dedup.Lifetimes{Lease: 1 << 30})
+		store := tiers(t, fast, durable, dedup.TwoTierOptions{Claims: claims, HotTTL: 1})
+		var clock atomic.Int64
+		var effects [keys]atomic.Int32
+		var group sync.WaitGroup
+		for c := range consumers {
+			group.Go(func() {
+				for step := range keys * 8 {
+					k := (step*7 + c) % keys
+					now := dedup.Time(clock.Add(1))
+					key := dedup.Key(fmt.Sprint(k))
+					claim, err := store.Claim(t.Context(), key, now)
+					if err != nil {
+						t.Error(err)
+						return
+					}
+					if claim.Outcome != dedup.Claimed {
+						continue
+					}
+					if step%3 == 0 {
+						err = store.Release(t.Context(), key, claim.Token, now)
+					} else {
+						effects[k].Add(1)
+						err = store.Complete(t.Context(), key, claim.Token, []byte("r"), now)
+					}
+					if err != nil {
+						t.Error(err)
+						return
+					}
+					fast.Sweep(now)
+				}
+			})
+		}
+		group.Wait()
+		for k := range keys {
+			if n := effects[k].Load(); n != 1 {
+				t.Errorf("claims %s: key %d was applied %d times", claims, k, n)
+			}
+		}
+	}
+}
+
+// TestTwoTierProcesses: with ClaimsDurable, processes with hot tiers of their own share
+// out the keys, and one sees at once what another gave back.
+func TestTwoTierProcesses(t *testing.T) {
+	durable := newReference(t, dedup.Lifetimes{Lease: 5})
+	process := func() *pair {
+		return &pair{t: t, TwoTier: tiers(t, newReference(t, dedup.Lifetimes{Lease: 5, TTL: 5}), durable, dedup.TwoTierOptions{Claims: dedup.ClaimsDurable, HotTTL: 5})}
+	}
+	a, b := process(), process()
+	first := a.claim("k", 0)
+	if claim := b.claim("k", 0); claim.Outcome != dedup.InProgress || claim.Token != first.Token {
+		t.Errorf("the other process gets %+v", claim)
+	}
+	if err := a.Release(t.Context(), dedup.Key("k"), first.Token, 1); err != nil {
+		t.Fatal(err)
+	}
+	second := b.claim("k", 1)
+	if second.Outcome != dedup.Claimed || second.Token <= first.Token {
+		t.Errorf("after the release: %+v", second)
+	}
+	if err := b.Complete(t.Context(), dedup.Key("k"), second.Token, []byte("r"), 1); err != nil {
+		t.Fatal(err)
+	}
+	if claim := a.claim("k", 1); claim.Outcome != dedup.Done || string(claim.Result) != "r" {
+		t.Errorf("after the completion: %+v", claim)
+	}
+	if err := a.Complete(t.Context(), dedup.Key("k"), first.Token, nil, 1); !errors.Is(err, dedup.ErrLost) {
+		t.Errorf("the first process completes late: %v, want ErrLost", err)
+	}
+}
+
+// TestNewTwoTierRefuses: settings that are missing or contradict each other.
+func TestNewTwoTierRefuses(t *testing.T) {
+	lifetimes := dedup.Lifetimes{Lease: 5, TTL: 5}
+	good := dedup.TwoTierOptions{Claims: dedup.ClaimsHot, HotTTL: 5, Promotion: dedup.PromotionRefreshes, WhenDown: dedup.FailClosed}
+	if _, err := dedup.NewTwoTier(newReference(t, lifetimes), newReference(t, lifetimes), good); err != nil {
+		t.Fatal(err)
+	}
+	for name, change := range map[string]func(*dedup.TwoTierOptions){
+		"no claims":                  func(o *dedup.TwoTierOptions) { o.Claims = 0 },
+		"claims 9":                   func(o *dedup.TwoTierOptions) { o.Claims = 9 },
+		"no promotion":               func(o *dedup.TwoTierOptions) { o.Promotion = 0 },
+		"no hot ttl":                 func(o *dedup.TwoTierOptions) { o.HotTTL = 0 },
+		"no policy":                  func(o *dedup.TwoTierOptions) { o.WhenDown = 0 },
+		"durable-only, claims hot":   func(o *dedup.TwoTierOptions) { o.WhenDown = dedup.DurableOnly },
+		"filter with ClaimsDurable":  func(o *dedup.TwoTierOptions) { o.Claims, o.Filter = dedup.ClaimsDurable, newStub(true) },
+		"hot ttl above the durables": func(o *dedup.TwoTierOptions) { o.HotTTL = 6 },
+		"hot ttl below the hot tier": func(o *dedup.TwoTierOptions) { o.HotTTL = 4 },
+		"timeouts below 0":           func(o *dedup.TwoTierOptions) { o.HotTimeout, o.DurableTimeout = time.Second, -1 },
+	} {
+		options := good
+		change(&options)
+		if _, err := dedup.NewTwoTier(newReference(t, lifetimes), newReference(t, lifetimes), options); err == nil {
+			t.Errorf("%s: accepted", name)
+		}
+	}
+	sliding := lifetimes
+	sliding.Sliding = true
+	if _, err := dedup.NewTwoTier(newReference(t, lifetimes), newReference(t, sliding), good); err == nil {
+		t.Error("a sliding durable tier is accepted")
+	}
+	if _, err := dedup.NewTwoTier(nil, newReference(t, lifetimes), good); err == nil {
+		t.Error("no hot tier is accepted")
+	}
+}

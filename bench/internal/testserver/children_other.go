@@ -1,0 +1,25 @@
+//go:build unix && !linux
+
+package testserver
+
+import (
+	"fmt"
+	"os/exec"
+	"strings"
+)
+
+// children returns the processes whose parent is a process.
+func children(parent int) []int {
+	out, err := exec.Command("ps", "-A", "-o", "pid=,ppid=").Output()
+	if err != nil {
+		return nil
+	}
+	var found []int
+	for line := range strings.Lines(string(out)) {
+		var pid, of int
+		if _, err := fmt.Sscan(line, &pid, &of); err == nil && of == parent {
+			found = append(found, pid)
+		}
+	}
+	return found
+}

@@ -1,0 +1,126 @@
+//go:build unix
+
+package testserver
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+)
+
+var sharedPostgres struct {
+	once   sync.Once
+	server *Server
+	why    error // not found
+	err    error // found, but did not start
+	next   atomic.Int64
+}
+
+// Postgres returns the DSN of an empty schema on the server of this test binary,
+// which syncs commits to disk, as production does. The schema is first in the search
+// path, and dropped at the end of the test.
+func Postgres(tb testing.TB) (dsn string) {
+	tb.Helper()
+	s := &sharedPostgres
+	s.once.Do(func() { s.server, s.why, s.err = startPostgres() })
+	failed(tb, s.why, s.err)
+	schema := fmt.Sprintf("test_%d", s.next.Add(1))
+	if err := postgresCommand(s.server.address, "create schema "+schema); err != nil {
+		tb.Fatal(err)
+	}
+	tb.Cleanup(func() {
+		if err := postgresCommand(s.server.address, "drop schema "+schema+" cascade"); err != nil {
+			tb.Error(err)
+		}
+	})
+	return s.server.address + " search_path=" + schema
+}
+
+// NewPostgres starts a server for one test, with settings such as "fsync=off".
+func NewPostgres(tb testing.TB, settings ...string) *Server {
+	tb.Helper()
+	server, why, err := startPostgres(settings...)
+	failed(tb, why, err)
+	server.own(tb)
+	return server
+}
+
+// postgresSocket is the name that the server gives its socket on the port that it
+// would have.
+const postgresSocket = ".s.PGSQL.5432"
+
+func startPostgres(settings ...string) (server *Server, why, err error) {
+	path, why := find("postgres")
+	if why != nil {
+		return nil, why, nil
+	}
+	initdb, why := besides(path, "initdb")
+	if why != nil {
+		return nil, why, nil
+	}
+	owner, why := unprivileged()
+	if why != nil {
+		return nil, why, nil
+	}
+	server = new(Server)
+	if err := server.place(owner, postgresSocket); err != nil {
+		return nil, nil, err
+	}
+	folder := server.folder
+	data := filepath.Join(folder, "data")
+	server.address = fmt.Sprintf("host=%s user=keyspread dbname=postgres", folder)
+	args := []string{
+		"-D", data, "-c", "listen_addresses=", "-c", "unix_socket_directories=" + folder, "-c", "port=5432",
+		// Nothing outside of the folder: a killed server leaves nothing behind.
+		"-c", "dynamic_shared_memory_type=mmap",
+		"-c", "max_connections=200", "-c", "shared_buffers=128MB",
+	}
+	for _, setting := range settings {
+		args = append(args, "-c", setting)
+	}
+	server.program = program{
+		name: "postgres", path: path, args: args, account: owner,
+		stop: syscall.SIGINT, orphan: syscall.SIGQUIT, // fast and immediate shutdown
+		ready: func() error { return postgresCommand(server.address, "select 1") },
+	}
+	if err := initialise(initdb, folder, data, owner); err != nil {
+		return nil, nil, errors.Join(err, server.discard())
+	}
+	return server, nil, server.begin()
+}
+
+// initialise makes an empty cluster, which only the owner of the folder reaches.
+func initialise(initdb, folder, data string, owner *account) error {
+	command := exec.Command(initdb, "-D", data, "-U", "keyspread", "-A", "trust", "-E", "UTF8", "--locale=C", "--no-sync")
+	command.Dir = folder
+	command.Env = append(os.Environ(), "LC_ALL=C", "LANG=C")
+	command.SysProcAttr = attributes(owner, syscall.SIGKILL)
+	if out, err := command.CombinedOutput(); err != nil {
+		return fmt.Errorf("%s: %w\n%s", initdb, err, out)
+	}
+	return nil
+}
+
+func postgresCommand(dsn, sql string) error {
+	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
+	defer cancel()
+	conn, err := pgx.Connect(ctx, dsn)
+	if err != nil {
+		return fmt.Errorf("postgres: %w", err)
+	}
+	defer conn.Close(ctx)
+	if _, err := conn.Exec(ctx, sql); err != nil {
+		return fmt.Errorf("postgres: %s: %w", sql, err)
+	}
+	return nil
+}

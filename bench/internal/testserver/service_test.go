@@ -1,0 +1,232 @@
+//go:build unix
+
+package testserver
+
+import (
+	"bufio"
+	"context"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+)
+
+// TestRedisKeepsItsDataOverAKill: what was acknowledged is there after SIGKILL.
+func TestRedisKeepsItsDataOverAKill(t *testing.T) {
+	server := NewRedis(t, "--appendonly", "yes", "--appendfsync", "always")
+	if _, err := redisCommand(server.socket(), "SET k v"); err != nil {
+		t.Fatal(err)
+	}
+	server.Kill()
+	if _, err := redisCommand(server.socket(), "PING"); err == nil {
+		t.Fatal("a killed server answers")
+	}
+	server.Restart()
+	// RENAME succeeds only if the key is there.
+	if _, err := redisCommand(server.socket(), "RENAME k l"); err != nil {
+		t.Fatal(err)
+	}
+	server.Stop()
+	server.Restart()
+	if _, err := redisCommand(server.socket(), "RENAME l m"); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// TestPostgresKeepsItsDataOverAKill holds a connection open while the server is
+// killed: its backend delays the restart, which waits for it.
+func TestPostgresKeepsItsDataOverAKill(t *testing.T) {
+	server := NewPostgres(t)
+	ctx := context.Background()
+	conn, err := pgx.Connect(ctx, server.Address())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close(ctx)
+	if _, err := conn.Exec(ctx, "create table t (k int); insert into t values (7)"); err != nil {
+		t.Fatal(err)
+	}
+	server.Kill()
+	if err := postgresCommand(server.address, "select 1"); err == nil {
+		t.Fatal("a killed server answers")
+	}
+	for range 2 {
+		server.Restart()
+		var k int
+		again, err := pgx.Connect(ctx, server.Address())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := again.QueryRow(ctx, "select k from t").Scan(&k); err != nil || k != 7 {
+			t.Fatalf("after a restart: %d, %v", k, err)
+		}
+		again.Close(ctx)
+		server.Stop()
+	}
+}
+
+// TestPause: a paused server says nothing, on old connections and on new ones, and goes
+// on where it was; one that is still paused can be ended.
+func TestPause(t *testing.T) {
+	redis, postgres := NewRedis(t), NewPostgres(t)
+	ctx := context.Background()
+	conn, err := pgx.Connect(ctx, postgres.Address())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close(ctx)
+	answers := func() chan string {
+		answered := make(chan string, 3)
+		go func() {
+			if _, err := redisCommand(redis.socket(), "PING"); err == nil {
+				answered <- "redis"
+			}
+		}()
+		go func() {
+			if _, err := conn.Exec(ctx, "select 1"); err == nil { // by a process of its own
+				answered <- "postgres"
+			}
+		}()
+		return answered
+	}
+	redis.Pause()
+	postgres.Pause()
+	answered := answers()
+	time.Sleep(200 * time.Millisecond)
+	if len(answered) != 0 {
+		t.Fatalf("%s answers although it is paused", <-answered)
+	}
+	redis.Resume()
+	postgres.Resume()
+	for range 2 {
+		select {
+		case <-answered:
+		case <-time.After(10 * time.Second):
+			t.Fatal("a server that goes on does not answer")
+		}
+	}
+	redis.Pause()
+	postgres.Pause()
+	began := time.Now()
+	redis.Stop()
+	postgres.Stop()
+	if took := time.Since(began); took > stopTimeout {
+		t.Errorf("stopping paused servers took %s", took)
+	}
+}
+
+// TestSharedServersGiveEveryTestItsOwn: two tests never meet each other's data.
+func TestSharedServersGiveEveryTestItsOwn(t *testing.T) {
+	if a, b := Redis(t), Redis(t); a == b {
+		t.Errorf("two tests got %s", a)
+	}
+	a, b := Postgres(t), Postgres(t)
+	if err := postgresCommand(a, "create table t ()"); err != nil {
+		t.Fatal(err)
+	}
+	if err := postgresCommand(b, "create table t ()"); err != nil {
+		t.Errorf("the second schema is not empty: %v", err)
+	}
+}
+
+// TestServersEndWithTheTestBinary starts servers in a child process that ends without
+// any cleanup: they must end, and their folders go, too.
+func TestServersEndWithTheTestBinary(t *testing.T) {
+	if os.Getenv("KEYSPREAD_SERVICE_CHILD") != "" {
+		redis, postgres := Redis(t), Postgres(t)
+		os.Stdout.WriteString("\n" + redis + "\n" + postgres + "\n")
+		if os.Getenv("KEYSPREAD_SERVICE_CHILD") == "panic" {
+			go panic("on purpose")
+		}
+		select {}
+	}
+	if _, err := find("redis-server"); err != nil {
+		missing(t, err.Error())
+	}
+	if _, err := find("postgres"); err != nil {
+		missing(t, err.Error())
+	}
+	for _, end := range []string{"kill", "panic"} {
+		t.Run(end, func(t *testing.T) {
+			t.Parallel()
+			child := exec.Command(os.Args[0], "-test.run=^"+strings.Split(t.Name(), "/")[0]+"$")
+			child.Env = append(os.Environ(), "KEYSPREAD_SERVICE_CHILD="+end)
+			out, err := child.StdoutPipe()
+			if err != nil {
+				t.Fatal(err)
+			}
+			if err := child.Start(); err != nil {
+				t.Fatal(err)
+			}
+			var places []string
+			for scanner := bufio.NewScanner(out); len(places) < 2 && scanner.Scan(); {
+				line := scanner.Text()
+				if path, is := strings.CutPrefix(line, "unix://"); is {
+					places = append(places, filepath.Dir(path))
+				} else if path, is := strings.CutPrefix(line, "host="); is {
+					path, _, _ = strings.Cut(path, " ")
+					places = append(places, path)
+				}
+			}
+			if len(places) != 2 {
+				child.Process.Kill()
+				t.Fatalf("the child started %d servers: %v", len(places), child.Wait())
+			}
+			if end == "kill" {
+				if err := child.Process.Signal(syscall.SIGKILL); err != nil {
+					t.Fatal(err)
+				}
+			}
+			child.Wait() // an error: it was killed, or panicked
+			for _, place := range places {
+				for deadline := time.Now().Add(20 * time.Second); ; time.Sleep(20 * time.Millisecond) {
+					if _, err := os.Stat(place); os.IsNotExist(err) {
+						break
+					}
+					if time.Now().After(deadline) {
+						t.Fatalf("%s is still there", place)
+					}
+				}
+			}
+		})
+	}
+}
+
+func TestAMissingProgramSkipsUnlessRequired(t *testing.T) {
+	if os.Getenv("KEYSPREAD_SERVICE_CHILD") != "" {
+		if _, err := find("keyspread-no-such-server"); err != nil {
+			missing(t, err.Error())
+		}
+		return
+	}
+	for _, row := range []struct{ required, want string }{
+		{"", "--- SKIP"},
+		{"required", "--- FAIL"},
+	} {
+		child := exec.Command(os.Args[0], "-test.v", "-test.run=^"+t.Name()+"$")
+		child.Env = append(os.Environ(), "KEYSPREAD_SERVICE_CHILD=1", requiredVariable+"="+row.required)
+		out, _ := child.CombinedOutput()
+		if !strings.Contains(string(out), row.want) || !strings.Contains(string(out), "keyspread-no-such-server not found") {
+			t.Errorf("%s=%q: no %q in\n%s", requiredVariable, row.required, row.want, out)
+		}
+	}
+}
+
+func TestVersionOfAFolder(t *testing.T) {
+	for _, row := range []struct {
+		folder string
+		want   int
+	}{
+		{"/usr/lib/postgresql/15/bin", 15}, {"/usr/lib/postgresql/9/bin", 9}, {"/usr/pgsql-16/bin", 16},
+		{"/opt/homebrew/opt/postgresql@17/bin", 17}, {"/usr/bin", 0},
+	} {
+		if got := version(row.folder); got != row.want {
+			t.Errorf("version(%q) = %d, want %d", row.folder, got, row.want)
+		}
+	}
+}

@@ -1,0 +1,64 @@
+package dedupsim
+
+// An event is something that happens at an instant of a simulation.
+type event struct {
+	at   Span
+	turn int64 // events of one instant happen in the order in which they were added
+	kind eventKind
+	delivery
+	work work
+}
+
+type eventKind uint8
+
+const (
+	arrives eventKind = iota // a delivery reaches the consumers
+	serves                   // the consumers take the first delivery that waits for them
+	ends                     // an effect is over
+	marks                    // a store is back and takes a completion
+)
+
+// An agenda is a binary heap of events.
+type agenda struct {
+	events []event
+	turns  int64
+}
+
+func (a *agenda) before(i, j int) bool {
+	x, y := &a.events[i], &a.events[j]
+	return x.at < y.at || x.at == y.at && x.turn < y.turn
+}
+
+func (a *agenda) add(e event) {
+	a.turns++
+	e.turn = a.turns
+	a.events = append(a.events, e)
+	for i := len(a.events) - 1; i > 0; {
+		parent := (i - 1) / 2
+		if !a.before(i, parent) {
+			return
+		}
+		a.events[i], a.events[parent] = a.events[parent], a.events[i]
+		i = parent
+	}
+}
+
+func (a *agenda) next() event {
+	first := a.events[0]
+	last := len(a.events) - 1
+	a.events[0] = a.events[last]
+	a.events = a.events[:last]
+	for i := 0; ; {
+		least := i
+		for child := 2*i + 1; child <= 2*i+2 && child < last; child++ {
+			if a.before(child, least) {
+				least = child
+			}
+		}
+		if least == i {
+			return first
+		}
+		a.events[i], a.events[least] = a.events[least], a.events[i]
+		i = least
+	}
+}

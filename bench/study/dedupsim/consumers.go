@@ -1,0 +1,261 @@
+package dedupsim
+
+import (
+	"context"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+)
+
+// A claimRun is one run of a simulation.
+type claimRun struct {
+	ctx   context.Context
+	p     *SimulateParameters
+	r     *Run
+	msgs  messages
+	keys  keyMaker
+	tiers *stack // nil where nothing is remembered
+	maybe *filterProbe
+
+	agenda    agenda
+	now       Span
+	scheduled int64 // first deliveries and redeliveries that are still to come
+	lastDue   Span  // of those that were there so far
+	numbers   int64 // deliveries so far
+	arrived   int64 // messages so far
+
+	fates      []fate
+	owners     map[string]int64 // which effect claimed a key last
+	works      int64
+	flushes    []Span // that are still to come
+	rebuildAt  Span   // when the filter is complete again; below 0 for never
+	generation int    // flushes so far
+
+	// What waits for consumers of limited capacity, or for a store that is down.
+	queue     []event
+	busyUntil Span
+	serving   bool
+	outage    *outageWatch
+
+	progress func() // may be nil
+	steps    int    // of progress so far
+
+	reasons map[reason]int64
+	causes  [len(causeNames)]Cause
+	sampler sampler
+}
+
+// A fate is what became of an effect so far.
+type fate struct {
+	applications int32
+	acknowledged bool
+	skipped      loss // why it was acknowledged without having happened
+	waited       bool // at some time
+	waits        bool // now
+	waitsSince   Span
+	latest       work  // the work that applied it last
+	begun        int64 // number of the work that began last
+}
+
+// A work is an effect that a consumer was allowed to apply.
+type work struct {
+	number     int64
+	token      dedup.Token // 0 without a claim
+	marked     bool        // that it happened was recorded
+	died       bool        // between effect and mark
+	lost       bool        // another consumer had taken the key over
+	unsure     bool        // it began while the tier that knows was down
+	begun      Span
+	applied    Span
+	generation int // flushes before it was marked
+	key        string
+}
+
+func newClaimRun(ctx context.Context, p *SimulateParameters) (*claimRun, error) {
+	c := &claimRun{
+		ctx: ctx, p: p, msgs: messages{p}, reasons: map[reason]int64{},
+		r:       &Run{Parameters: *p, Why: []Reason{}, Tiers: []TierUse{}, Causes: []Cause{}},
+		flushes: p.FlushHot, rebuildAt: -1,
+	}
+	var err error
+	if c.keys, err = newKeyMaker(p); err != nil {
+		return nil, err
+	}
+	if !c.keys.ofOneEffect() || len(p.Trace) > 0 {
+		c.owners = map[string]int64{}
+	}
+	if p.Filter != FilterNone {
+		if c.maybe, err = newFilterProbe(ctx, p); err != nil {
+			return nil, err
+		}
+	}
+	hot := p.Hot && p.TTL > 0
+	if (hot || p.Durable) && p.Filter != FilterCertain {
+		o := stackOptions{
+			hot: hot, durable: p.Durable, claims: p.Claims, promotion: p.Promotion,
+			hotLifetimes:     dedup.Lifetimes{Lease: p.ticks(p.Lease), TTL: p.ticks(p.TTL), Sliding: p.Sliding},
+			durableLifetimes: dedup.Lifetimes{Lease: p.ticks(p.Lease), TTL: p.ticks(p.DurableTTL), Sliding: p.Sliding && p.DurableTTL > 0 && !hot},
+			whenDown:         p.WhenDown,
+		}
+		if c.maybe != nil {
+			o.filter = c.maybe
+		}
+		if c.tiers, err = newStack(o); err != nil {
+			return nil, err
+		}
+	}
+	c.r.Effects = p.Messages
+	if len(p.Trace) > 0 {
+		c.r.Effects = c.addTrace()
+	}
+	c.fates = make([]fate, c.r.Effects)
+	for i := range c.causes {
+		c.causes[i] = Cause{Cause: causeNames[i], Text: causeTexts[i]}
+	}
+	c.outage = newOutageWatch(p)
+	c.sampler = newSampler(p, c.tiers)
+	return c, nil
+}
+
+// run plays all deliveries.
+func (c *claimRun) run() error {
+	for turn := 0; ; turn++ {
+		if turn%4096 == 0 {
+			if err := c.ctx.Err(); err != nil {
+				return err
+			}
+		}
+		// The next message comes by itself; everything else is on the agenda.
+		if len(c.p.Trace) == 0 && c.arrived < c.p.Messages {
+			if at := c.msgs.arrival(c.arrived); len(c.agenda.events) == 0 || at <= c.agenda.events[0].at {
+				d := delivery{effect: c.arrived, row: -1, due: at, stamp: at}
+				c.arrived++
+				c.proceed(c.arrived * steps / c.p.Messages)
+				if err := c.handle(event{at: at, kind: arrives, delivery: d}); err != nil {
+					return err
+				}
+				continue
+			}
+		}
+		if len(c.agenda.events) == 0 {
+			break
+		}
+		e := c.agenda.next()
+		if e.kind == arrives && e.waited && c.scheduled == 0 && c.arrivedAll() && e.at > c.lastDue+c.p.Drain {
+			continue // the books are closed: it stays stuck
+		}
+		if err := c.handle(e); err != nil {
+			return err
+		}
+	}
+	c.close()
+	c.proceed(steps)
+	return nil
+}
+
+// proceed tells of so many steps in all.
+func (c *claimRun) proceed(to int64) {
+	for ; c.progress != nil && int64(c.steps) < to; c.steps++ {
+		c.progress()
+	}
+}
+
+func (c *claimRun) arrivedAll() bool { return len(c.p.Trace) > 0 || c.arrived == c.p.Messages }
+
+// addTrace puts a trace on the agenda and returns how many effects it has, which it
+// numbers anew.
+func (c *claimRun) addTrace() int64 {
+	type place struct{ index, again int }
+	seen := map[int64]place{}
+	for row, d := range c.p.Trace {
+		at, known := seen[d.Effect]
+		if !known {
+			at.index = len(seen)
+		}
+		e := event{at: d.At, kind: arrives, delivery: delivery{
+			effect: int64(at.index), row: row, again: at.again, due: d.At, stamp: d.At, crash: crashNamed(d.Crash),
+		}}
+		if at.again > 0 {
+			e.cause = causeTrace
+		}
+		at.again++
+		seen[d.Effect] = at
+		c.scheduled++
+		c.agenda.add(e)
+	}
+	return int64(len(seen))
+}
+
+func (c *claimRun) handle(e event) error {
+	if err := c.advance(e.at); err != nil {
+		return err
+	}
+	switch e.kind {
+	case arrives:
+		return c.arrive(e)
+	case serves:
+		return c.serve()
+	case marks:
+		return c.mark(e)
+	}
+	return c.end(e)
+}
+
+// advance moves the clock, and the stores to what they are at that time.
+func (c *claimRun) advance(to Span) error {
+	for {
+		flush := len(c.flushes) > 0 && c.flushes[0] <= to
+		rebuild := c.rebuildAt >= 0 && c.rebuildAt <= to
+		if !flush && !rebuild {
+			break
+		}
+		var err error
+		if rebuild && (!flush || c.rebuildAt <= c.flushes[0]) {
+			err = c.rebuildFilter()
+		} else {
+			err = c.flushNext()
+		}
+		if err != nil {
+			return err
+		}
+	}
+	c.sampler.until(to)
+	c.now = to
+	c.outage.look(to, len(c.queue))
+	if c.tiers != nil {
+		c.outage.apply(c.tiers, to)
+	}
+	return nil
+}
+
+// tick is what the stores take for the time.
+func (c *claimRun) tick() dedup.Time { return dedup.Time(c.now / c.p.Tick) }
+
+// flushNext lets the hot tier and the filter lose what they have.
+func (c *claimRun) flushNext() error {
+	at := c.flushes[0]
+	c.flushes = c.flushes[1:]
+	if c.tiers != nil && c.tiers.hot != nil {
+		c.tiers.flushHot()
+	}
+	c.generation++
+	if c.maybe == nil {
+		return nil
+	}
+	if c.p.Filter == FilterAhead {
+		c.rebuildAt = at + c.p.FilterRebuild
+	}
+	return c.maybe.wipe(c.ctx)
+}
+
+// rebuildFilter completes the rebuild that is due, unless the durable tier is down:
+// then it does so when that is back.
+func (c *claimRun) rebuildFilter() error {
+	at := c.rebuildAt
+	if o := c.p.Outage; c.outage.down(at) && o.Tier != TierHot {
+		c.rebuildAt = o.Until
+		return nil
+	}
+	c.rebuildAt = -1
+	c.r.FilterRebuilds++
+	return c.maybe.rebuild(c.ctx, c.tiers.durable.Cache, dedup.Time(at/c.p.Tick))
+}

@@ -1,0 +1,185 @@
+package dedupsim
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+)
+
+func defaultCrashes(t *testing.T) *CrashResult {
+	t.Helper()
+	r, err := CrashMatrix(context.Background(), DefaultCrash())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+// cells names the runs of a policy that have a verdict.
+func cells(p CrashPolicy, verdict string) []string {
+	var names []string
+	for _, c := range p.Cells {
+		if c.Verdict == verdict {
+			hot := "kept"
+			if c.HotLost {
+				hot = "lost"
+			}
+			names = append(names, fmt.Sprintf("%s %v hot %s", c.CrashAt, c.Redeliveries, hot))
+		}
+	}
+	return names
+}
+
+func TestWE3CrashMatrix(t *testing.T) {
+	r := defaultCrashes(t)
+	want := map[string][4]int{ // once, lost, duplicate, stuck
+		"script": {12, 1, 3, 0}, "defer": {12, 0, 4, 0}, "transaction": {16, 0, 0, 0}, "downstream-key": {16, 0, 0, 0},
+	}
+	for _, p := range r.Policies {
+		if got := [4]int{p.Once, p.Lost, p.Duplicate, p.Stuck}; got != want[p.Name] || p.Runs != 16 || len(p.Cells) != 16 {
+			t.Errorf("%s: %v of %d runs, want %v", p.Name, got, p.Runs, want[p.Name])
+		}
+		delete(want, p.Name)
+	}
+	if len(want) > 0 {
+		t.Errorf("policies missing: %v", want)
+	}
+	script, deferred := r.Policies[0], r.Policies[1]
+	if got, want := cells(script, "lost"), []string{"after-claim [1 6 7] hot kept"}; !slices.Equal(got, want) {
+		t.Errorf("script loses %q, want %q", got, want)
+	}
+	afterEffect := []string{
+		"after-effect [1 6 7] hot kept", "after-effect [1 6 7] hot lost",
+		"after-effect [6 7] hot kept", "after-effect [6 7] hot lost",
+	}
+	if got := cells(script, "duplicate"); !slices.Equal(got, afterEffect[1:]) {
+		t.Errorf("script duplicates %q, want %q", got, afterEffect[1:])
+	}
+	if got := cells(deferred, "duplicate"); !slices.Equal(got, afterEffect) {
+		t.Errorf("defer duplicates %q, want %q", got, afterEffect)
+	}
+}
+
+// TestT1MarkFirstLoses tells the story of the lost message.
+func TestT1MarkFirstLoses(t *testing.T) {
+	for _, c := range defaultCrashes(t).Policies[0].Cells {
+		if c.Verdict != "lost" {
+			continue
+		}
+		want := []string{
+			"tick 0: claimed; the consumer dies after the claim, before the effect: the claim stays until its lease ends",
+			"tick 1: a record is there, of the consumer that died: taken for a duplicate and acknowledged, and the effect never happens",
+		}
+		if !slices.Equal(c.Story, want) || c.Applied != 0 || c.AckedAt == nil || *c.AckedAt != 1 {
+			t.Errorf("%+v", c)
+		}
+	}
+}
+
+// TestT2LongLease: with a lease that outlives the deliveries, the runs are stuck in
+// which somebody died with a claim in a hot tier that was kept.
+func TestT2LongLease(t *testing.T) {
+	r := defaultCrashes(t)
+	want := []string{
+		"after-claim [1 6 7] hot kept", "after-claim [6 7] hot kept",
+		"after-effect [1 6 7] hot kept", "after-effect [6 7] hot kept",
+	}
+	if got := cells(r.LongLease, "stuck"); !slices.Equal(got, want) {
+		t.Errorf("stuck: %q, want %q", got, want)
+	}
+	if r.Policies[1].Stuck != 0 {
+		t.Errorf("%d runs are stuck with a short lease", r.Policies[1].Stuck)
+	}
+	p := DefaultCrash()
+	p.Lease = 1000
+	long, err := CrashMatrix(context.Background(), p)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if long.Policies[1].Stuck != 4 || !strings.Contains(strings.Join(long.Warnings, "\n"), "defer: 4 of 16 runs never acknowledge") {
+		t.Errorf("%d stuck; %q", long.Policies[1].Stuck, long.Warnings)
+	}
+}
+
+// TestT3MarkAtTheEnd: a crash between effect and mark applies again unless both
+// commit together or the receiver knows the key.
+func TestT3MarkAtTheEnd(t *testing.T) {
+	for _, p := range defaultCrashes(t).Policies {
+		for _, c := range p.Cells {
+			if c.CrashAt != crashAfterEffect {
+				continue
+			}
+			if safe := p.Name == "transaction" || p.Name == "downstream-key"; safe && c.Applied != 1 {
+				t.Errorf("%s applied %d times: %q", p.Name, c.Applied, c.Story)
+			}
+			if p.Name == "defer" && c.Applied != 2 {
+				t.Errorf("defer applied %d times: %q", c.Applied, c.Story)
+			}
+		}
+	}
+}
+
+// TestCrashStories: each delivery has a sentence, and none comes after the
+// acknowledgement.
+func TestCrashStories(t *testing.T) {
+	r := defaultCrashes(t)
+	for _, p := range append(r.Policies, r.LongLease) {
+		for _, c := range p.Cells {
+			deliveries := 1 + len(c.Redeliveries)
+			if c.AckedAt != nil {
+				deliveries = 2 + slices.Index(c.Redeliveries, *c.AckedAt)
+			}
+			if len(c.Story) != deliveries {
+				t.Errorf("%s, %s: %d sentences for %d deliveries: %q", p.Name, c.CrashAt, len(c.Story), deliveries, c.Story)
+			}
+			for _, s := range c.Story {
+				if strings.HasSuffix(s, "dies ") {
+					t.Errorf("%s: %q", p.Name, s)
+				}
+			}
+		}
+	}
+}
+
+// TestP9StoreChoices: each store answers each danger, and each policy that it can
+// reach is one of the matrix.
+func TestP9StoreChoices(t *testing.T) {
+	r := defaultCrashes(t)
+	var stores []string
+	for _, c := range r.Choices {
+		stores = append(stores, c.Store)
+		if len(c.Survives) != len(r.Choices[0].Survives) {
+			t.Errorf("%s answers %d dangers", c.Store, len(c.Survives))
+		}
+		for i, s := range c.Survives {
+			if s.Danger != r.Choices[0].Survives[i].Danger || s.Answer == "" || s.Why == "" {
+				t.Errorf("%s: %+v", c.Store, s)
+			}
+		}
+		policy, _, _ := strings.Cut(c.Policy, ",")
+		if !slices.ContainsFunc(r.Policies, func(p CrashPolicy) bool { return p.Name == policy }) {
+			t.Errorf("%s: no policy %q in the matrix", c.Store, c.Policy)
+		}
+	}
+	if !slices.Equal(stores, []string{"in memory", "redis", "relational"}) {
+		t.Errorf("stores %q", stores)
+	}
+}
+
+func TestCrashRefuses(t *testing.T) {
+	for want, p := range map[string]CrashParameters{
+		"ttl of 0 ticks":      {Lease: 1, Redeliveries: [][]int64{{1}}},
+		"lease of 0 ticks":    {TTL: 1, Redeliveries: [][]int64{{1}}},
+		"no redeliveries":     {TTL: 1, Lease: 1},
+		"an empty schedule":   {TTL: 1, Lease: 1, Redeliveries: [][]int64{{}}},
+		"ticks that rise":     {TTL: 1, Lease: 1, Redeliveries: [][]int64{{2, 2}}},
+		"ticks that rise, fr": {TTL: 1, Lease: 1, Redeliveries: [][]int64{{0}}},
+		"give at most":        {TTL: 1, Lease: 1 << 40, Redeliveries: [][]int64{{1}}},
+	} {
+		if _, err := CrashMatrix(context.Background(), p); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%+v: %v, want %q", p, err, want)
+		}
+	}
+}

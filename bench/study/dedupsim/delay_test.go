@@ -1,0 +1,147 @@
+package dedupsim
+
+import (
+	"encoding/json"
+	"math"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+)
+
+func TestParseDelay(t *testing.T) {
+	for text, want := range map[string]string{
+		"6h":                 "6h",
+		"fixed:90s":          "1m30s",
+		"uniform:1h..24h":    "uniform:1h..24h",
+		"uniform:30m..1d":    "uniform:30m..24h",
+		"exponential:6h":     "exponential:6h",
+		"list:1h, 2h30m,10s": "list:1h,2h30m,10s",
+		"0s":                 "0s",
+	} {
+		d, err := ParseDelay(text)
+		if err != nil || d.String() != want {
+			t.Errorf("%q: %q, %v", text, d, err)
+			continue
+		}
+		again, err := ParseDelay(d.String())
+		if err != nil || again.String() != want {
+			t.Errorf("%q is not read back: %q, %v", want, again, err)
+		}
+	}
+	for text, want := range map[string]string{
+		"":                "not a time with a unit",
+		"6":               "not a time with a unit",
+		"uniform:1h":      "write",
+		"uniform:2h..1h":  "least time is first",
+		"pareto:1h":       "no distribution",
+		"-1h":             "before the delivery",
+		"exponential:0s":  "above 0",
+		"list:":           "not a time with a unit",
+		"fixed:2000000h":  "100 years",
+		"99999999999999d": "not a time with a unit",
+	} {
+		if _, err := ParseDelay(text); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: %v, want %q", text, err, want)
+		}
+	}
+}
+
+// TestDelayDraws: what is drawn follows LaterThan, at each TTL, and a draw that is a
+// tick longer does not.
+func TestDelayDraws(t *testing.T) {
+	const n = 20_000
+	for _, text := range []string{"uniform:1h..24h", "exponential:6h", "uniform:90s..10m"} {
+		d, err := ParseDelay(text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, tick := range []Span{Span(time.Second), Span(time.Minute), hour} {
+			for _, ttl := range []Span{0, tick, 5 * tick, 12 * tick} {
+				later, wrong := int64(0), int64(0)
+				for i := int64(0); i < n; i++ {
+					random := randomAt(1, 77, i)
+					drawn := d.draw(tick, i, &random)
+					if drawn%tick != 0 {
+						t.Fatalf("%s: drawn %s is no whole number of ticks", text, drawn)
+					}
+					if drawn > ttl {
+						later++
+					}
+					if drawn+tick > ttl {
+						wrong++
+					}
+				}
+				share := d.LaterThan(ttl, tick)
+				if !within(later, n, share) {
+					t.Errorf("%s, tick %s: %d of %d later than %s, expected %g", text, tick, later, n, ttl, share)
+				}
+				if coarse := d.LaterThan(ttl-tick, tick) - share; ttl > 0 && coarse > 0.02 && within(wrong, n, share) {
+					t.Errorf("%s, tick %s: draws that are a tick too long pass for ttl %s", text, tick, ttl)
+				}
+			}
+		}
+	}
+}
+
+func TestSpanJSON(t *testing.T) {
+	for _, s := range []Span{0, 1, Span(1500 * time.Millisecond), 24 * hour, maxSpan} {
+		text, err := json.Marshal(s)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var back Span
+		if err := json.Unmarshal(text, &back); err != nil || math.Abs(float64(back-s)) > float64(s)/1e15 {
+			t.Errorf("%s: %s, %s, %v", s, text, back, err)
+		}
+	}
+	var s Span
+	if err := json.Unmarshal([]byte("1e11"), &s); err == nil {
+		t.Error("3,000 years fit")
+	}
+	if err := json.Unmarshal([]byte(`"1h"`), &s); err == nil {
+		t.Error("a text is a number")
+	}
+}
+
+func TestParametersReadBack(t *testing.T) {
+	p := DefaultSimulation()
+	p.Outage = &StoreOutage{hour, 2 * hour, TierAll}
+	p.WhenDown = dedup.FailClosed
+	text, err := json.Marshal(p)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var back SimulateParameters
+	if err := json.Unmarshal(text, &back); err != nil {
+		t.Fatal(err)
+	}
+	again, err := json.Marshal(back)
+	if err != nil || string(again) != string(text) {
+		t.Errorf("%v\n%s\n%s", err, text, again)
+	}
+}
+
+func FuzzParseDelay(f *testing.F) {
+	for _, text := range []string{"6h", "uniform:1h..24h", "exponential:6h", "list:1h,2h", "fixed:1.5d", ":", "uniform:..", "list:,"} {
+		f.Add(text)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		d, err := ParseDelay(text)
+		if err != nil {
+			return
+		}
+		again, err := ParseDelay(d.String())
+		if err != nil || again.String() != d.String() {
+			t.Fatalf("%q is %q, which is not read back: %v", text, d, err)
+		}
+		random := randomAt(1, 1, 1)
+		if drawn := d.draw(Span(time.Second), 0, &random); drawn < 0 {
+			t.Fatalf("%q draws %s", text, drawn)
+		}
+		if share := d.LaterThan(hour, Span(time.Second)); !(share >= 0 && share <= 1) {
+			t.Fatalf("%q: share %g", text, share)
+		}
+	})
+}

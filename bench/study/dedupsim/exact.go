@@ -1,0 +1,58 @@
+package dedupsim
+
+import (
+	"fmt"
+	"math"
+	"math/big"
+	"strconv"
+)
+
+// Figures of size are exact: a rate is what its decimal text says, times are whole
+// nanoseconds, and what does not fit into an int64 is refused.
+
+// decimal returns the number that a person wrote: 0.1 is a tenth, not the float
+// beside it.
+func decimal(x float64) *big.Rat {
+	r, _ := new(big.Rat).SetString(strconv.FormatFloat(x, 'g', -1, 64))
+	return r
+}
+
+// during returns how many happen within a span, rounded up.
+func during(rate float64, span Span) *big.Int {
+	r := decimal(rate)
+	r.Mul(r, big.NewRat(int64(span), 1e9))
+	return ceilRat(r)
+}
+
+func ceilRat(r *big.Rat) *big.Int {
+	n := new(big.Int).Add(r.Num(), new(big.Int).Sub(r.Denom(), big.NewInt(1)))
+	return n.Div(n, r.Denom())
+}
+
+func times(n *big.Int, factor int64) *big.Int { return new(big.Int).Mul(n, big.NewInt(factor)) }
+
+// fit returns a number that JSON readers can hold, or an error that says what is too
+// large and why.
+func fit(what string, n *big.Int) (int64, error) {
+	if !n.IsInt64() {
+		return 0, fmt.Errorf("%s: %.3g is more than 2⁶³: check the units of the rate, the times and the sizes", what, approx(n))
+	}
+	return n.Int64(), nil
+}
+
+func approx(n *big.Int) float64 {
+	x, _ := new(big.Float).SetInt(n).Float64()
+	return x
+}
+
+func gb(bytes int64) float64  { return float64(bytes) / 1e9 }
+func gib(bytes int64) float64 { return float64(bytes) / (1 << 30) }
+func mb(bytes int64) float64  { return float64(bytes) / 1e6 }
+
+// share returns x · n rounded up, exactly.
+func share(n int64, x float64) int64 {
+	r := new(big.Rat).Mul(decimal(x), new(big.Rat).SetInt64(n))
+	return ceilRat(r).Int64()
+}
+
+func ceilOf(x float64) int64 { return int64(math.Ceil(x)) }

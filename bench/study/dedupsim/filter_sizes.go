@@ -1,0 +1,111 @@
+package dedupsim
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup/filter"
+)
+
+// A cuckoo filter has buckets of four fingerprints, usually of 12 bits each.
+const (
+	cuckooBucket = 4
+	cuckooUsual  = 12
+)
+
+// bloomSize sizes a Bloom filter for n keys at a rate p of false positives (Bloom,
+// 1970; Broder and Mitzenmacher, 2004):
+//
+//	bits per key b = −ln p / ln²2      k = round(b · ln 2) hashes
+//	rate at whole k = (1 − e^(−k/b))ᵏ
+func bloomSize(n int64, p float64) FilterSize {
+	bits := -math.Log(p) / (math.Ln2 * math.Ln2)
+	k := max(1, int(math.Round(bits*math.Ln2)))
+	return FilterSize{
+		Kind: "bloom", Target: p, BitsPerKey: bits, Hashes: k,
+		FalsePositive: math.Pow(-math.Expm1(-float64(k)/bits), float64(k)),
+		Formula:       "for reference: b = −ln p / ln²2 bits a key, k = round(b·ln 2), rate (1 − e^(−k/b))ᵏ",
+	}.sized(n, 2)
+}
+
+// blockBits is the length of a block of the split-block filter.
+const blockBits = 256
+
+// splitBlockSize sizes the split-block Bloom filter of package filter: a lookup
+// reads one cache line, for some more bits. Bits per key hardly depend on the number
+// of keys, so they are computed for at most 2³⁰.
+func splitBlockSize(n int64, p float64) FilterSize {
+	keys := int(min(n, 1<<30))
+	blocks := filter.BloomBlocks(keys, p)
+	f := FilterSize{
+		Kind: "split-block-bloom", Target: p, Hashes: splitBlockLanes,
+		BitsPerKey: filter.BloomBits(keys, p), FalsePositive: filter.BloomRate(keys, blocks),
+		Constructor: "NewBloom",
+		Formula:     "Σⱼ C(8,j) (−1)ʲ (1 − (1 − (31/32)ʲ)/blocks)ᵏᵉʸˢ",
+	}.sized(n, 2)
+	const block = blockBits / 8
+	f.Bytes = (f.Bytes + block - 1) / block * block
+	f.TwoGenerationsBytes = 2 * f.Bytes
+	f.MB, f.TwoGenerationsMB = mb(f.Bytes), mb(f.TwoGenerationsBytes)
+	return f
+}
+
+// splitBlockLanes is how many bits a key sets.
+const splitBlockLanes = 8
+
+// cuckooSize sizes a cuckoo filter with fingerprints of so many bits.
+//
+//	bits per key = f / load      rate ≤ 2 · 4 / 2ᶠ
+func cuckooSize(n int64, target float64, fingerprint int) FilterSize {
+	f := FilterSize{
+		Kind: "cuckoo", Target: target, BitsPerKey: float64(fingerprint) / filter.CuckooLoad, Fingerprint: fingerprint,
+		FalsePositive: 2 * cuckooBucket / math.Exp2(float64(fingerprint)), CanDelete: true,
+		Formula: fmt.Sprintf("f/%g bits a key, rate ≤ 2·%d/2ᶠ", filter.CuckooLoad, cuckooBucket),
+	}
+	if slices.Contains(cuckooBuilt, fingerprint) {
+		f.Constructor = "NewCuckoo"
+	}
+	f = f.sized(n, 1)
+	f.DroppedPerTTL = float64(n) * min(f.FalsePositive, target)
+	return f
+}
+
+// cuckooBuilt are the fingerprints that package filter can build.
+var cuckooBuilt = []int{cuckooUsual, 16}
+
+// cuckooBits returns the fewest bits of a fingerprint for a rate: of those that can be
+// built if there is one, else by arithmetic.
+func cuckooBits(p float64) int {
+	bits := int(math.Ceil(math.Log2(2 * cuckooBucket / p)))
+	for _, built := range cuckooBuilt {
+		if built >= bits {
+			return built
+		}
+	}
+	return bits
+}
+
+// sized fills in what follows from bits per key.
+func (f FilterSize) sized(n int64, generations int64) FilterSize {
+	f.Bytes = ceilOf(float64(n) * f.BitsPerKey / 8)
+	f.TwoGenerationsBytes = generations * f.Bytes
+	f.MB, f.TwoGenerationsMB = mb(f.Bytes), mb(f.TwoGenerationsBytes)
+	f.DroppedPerTTL = float64(n) * f.Target
+	return f
+}
+
+// filterSizes returns the filters for each rate, the classic Bloom filter first, and
+// last the cuckoo filter that is usual if no rate asks for it.
+func filterSizes(n int64, rates []float64) []FilterSize {
+	var sizes []FilterSize
+	usual := false
+	for _, p := range rates {
+		sizes = append(sizes, bloomSize(n, p), splitBlockSize(n, p), cuckooSize(n, p, cuckooBits(p)))
+		usual = usual || cuckooBits(p) == cuckooUsual
+	}
+	if !usual {
+		sizes = append(sizes, cuckooSize(n, 2*cuckooBucket/math.Exp2(cuckooUsual), cuckooUsual))
+	}
+	return sizes
+}

@@ -1,0 +1,203 @@
+package dedupsim
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"strings"
+	"testing"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+)
+
+// expected tells whether a count is as expected: all of it where arithmetic gives 0,
+// else within 4.9 standard deviations of a Poisson number (α = 1e-6).
+func expected(got int64, want *float64) bool {
+	return want != nil && math.Abs(float64(got)-*want) <= 4.9*math.Sqrt(*want)+0.5
+}
+
+// TestExpectedFollowsTierAndPolicy: what is expected of an outage is what happens, for
+// each tier, policy, shape of delays and place of claims, early in a run, and with
+// crashes, which would have been applied again without the outage.
+func TestExpectedFollowsTierAndPolicy(t *testing.T) {
+	for _, delay := range []string{"uniform:1m..2h", "exponential:30m", "20m", "list:5m,40m,90m"} {
+		for _, tier := range []string{TierHot, TierDurable, TierAll} {
+			for _, policy := range []dedup.WhenDown{dedup.FailOpen, dedup.FailClosed, dedup.DurableOnly} {
+				for _, claims := range []string{ClaimsHot, ClaimsDurable} {
+					if claims == ClaimsHot && policy == dedup.DurableOnly {
+						continue // refused
+					}
+					p := DefaultSimulation()
+					p.Messages, p.Rate, p.Redelivered = 5000, 1, 0.5
+					p.TTL, p.Claims = 30*60*tick, claims
+					p.Outage, p.WhenDown = &StoreOutage{40 * 60 * tick, 60 * 60 * tick, tier}, policy
+					var err error
+					if p.Delay, err = ParseDelay(delay); err != nil {
+						t.Fatal(err)
+					}
+					r := simulate(t, p)
+					o := r.Outage
+					if !expected(o.Duplicates, o.ExpectedDuplicates) || !expected(o.LaterDuplicates, o.ExpectedLaterDuplicates) || !expected(o.Backlog, o.ExpectedBacklog) {
+						t.Errorf("%s, %s tier down, %s, claims %s: %d duplicates (expected %s), %d later (%s), backlog %d (%s)", delay, tier, policy, claims,
+							o.Duplicates, figure(o.ExpectedDuplicates), o.LaterDuplicates, figure(o.ExpectedLaterDuplicates), o.Backlog, figure(o.ExpectedBacklog))
+					}
+					if o.Duplicates != r.reasonCount("outage") || o.LaterDuplicates != r.reasonCount("unrecorded") {
+						t.Errorf("%+v, but %+v", o, r.Why)
+					}
+				}
+			}
+		}
+	}
+}
+
+func figure(x *float64) string {
+	if x == nil {
+		return "none"
+	}
+	return fmt.Sprintf("%.4g", *x)
+}
+
+// TestExpectedOfOneTier: of a hot tier alone, which forgets what comes too late with or
+// without an outage, and of chains without crashes.
+func TestExpectedOfOneTier(t *testing.T) {
+	alone := DefaultSimulation()
+	alone.Messages, alone.Rate, alone.Redelivered = 20_000, 4, 0.5
+	alone.Durable, alone.TTL = false, 30*60*tick
+	alone.Delay, alone.WhenDown = Delay{"uniform", []Span{60 * tick, hour}}, dedup.FailOpen
+	alone.Outage = &StoreOutage{50 * 60 * tick, 70 * 60 * tick, TierHot}
+	o := simulate(t, alone).Outage
+	if !expected(o.Duplicates, o.ExpectedDuplicates) || !expected(o.LaterDuplicates, o.ExpectedLaterDuplicates) || o.Duplicates < 100 {
+		t.Errorf("hot alone: %d (%s), %d later (%s)", o.Duplicates, figure(o.ExpectedDuplicates), o.LaterDuplicates, figure(o.ExpectedLaterDuplicates))
+	}
+	chain := alone
+	chain.Durable, chain.Chain, chain.Causes = true, 3, Causes{Blip: 1}
+	chain.Outage = &StoreOutage{40 * 60 * tick, 60 * 60 * tick, TierAll}
+	o = simulate(t, chain).Outage
+	// Three redeliveries of one message are not independent: three times the variance.
+	if o.ExpectedDuplicates == nil || math.Abs(float64(o.Duplicates)-*o.ExpectedDuplicates) > 4.9*math.Sqrt(3**o.ExpectedDuplicates) ||
+		!expected(o.LaterDuplicates, o.ExpectedLaterDuplicates) {
+		t.Errorf("chain: %d (%s), %d later (%s)", o.Duplicates, figure(o.ExpectedDuplicates), o.LaterDuplicates, figure(o.ExpectedLaterDuplicates))
+	}
+	for want, change := range map[string]func(*SimulateParameters){
+		"does not stand for one effect": func(p *SimulateParameters) { p.Key = "user_id" },
+		"in a chain":                    func(p *SimulateParameters) { p.Chain = 2 },
+		"loses its records":             func(p *SimulateParameters) { p.FlushHot = []Span{hour} },
+		"lifetimes that slide":          func(p *SimulateParameters) { p.Sliding = true },
+		"a trace has no rate":           func(p *SimulateParameters) { p.Trace = once(0, 3010) },
+	} {
+		p := alone
+		change(&p)
+		if o := simulate(t, p).Outage; o.ExpectedDuplicates != nil || !strings.Contains(strings.Join(o.Notes, "\n"), want) {
+			t.Errorf("%s: expected %s, notes %q", want, figure(o.ExpectedDuplicates), o.Notes)
+		}
+	}
+}
+
+// TestExpectedAtASteadyRate: once the longest delay has passed the forecast for a
+// steady rate is what is expected.
+func TestExpectedAtASteadyRate(t *testing.T) {
+	p := plain()
+	p.Messages, p.Rate, p.Redelivered, p.Delay = 60_000, 10, 0.01, Delay{"uniform", []Span{60 * tick, 1200 * tick}}
+	p.Outage, p.WhenDown, p.Capacity = &StoreOutage{2000 * tick, 2900 * tick, TierAll}, dedup.FailOpen, 12
+	f, err := ForecastOutage(10.1, 0.1/10.1, 900*tick, 12)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if o := simulate(t, p).Outage; math.Abs(*o.ExpectedDuplicates-f.OpenDuplicates) > 1e-6*f.OpenDuplicates {
+		t.Errorf("%g expected, %g at a steady rate", *o.ExpectedDuplicates, f.OpenDuplicates)
+	}
+	p.WhenDown = dedup.FailClosed
+	o := simulate(t, p).Outage
+	if math.Abs(*o.ExpectedBacklog-f.ClosedBacklog) > 1e-6*f.ClosedBacklog || math.Abs((*o.ExpectedDrain-*f.ClosedDrain).Seconds()) > 1e-3 {
+		t.Errorf("backlog %g and drain %s expected, %g and %s at a steady rate", *o.ExpectedBacklog, o.ExpectedDrain, f.ClosedBacklog, f.ClosedDrain)
+	}
+}
+
+// TestDelayOfFailingClosed: what waits is late, by up to the whole outage, and the
+// drain of what waits adds to that.
+func TestDelayOfFailingClosed(t *testing.T) {
+	p := plain()
+	p.Messages, p.Rate, p.Redelivered = 6000, 10, 0
+	p.Outage, p.WhenDown = &StoreOutage{100 * tick, 200 * tick, TierAll}, dedup.FailClosed
+	o := simulate(t, p).Outage
+	// A second's ten deliveries come at its beginning: 100 s, 99 s … 1 s late.
+	if o.Delayed != 1000 || o.DelayMax != 100*tick || o.DelayMean.Seconds() != 50.5 || o.Backlog != 1000 {
+		t.Errorf("%+v", o)
+	}
+	if o.Drain != nil || o.ExpectedDrain != nil || len(o.Notes) != 1 || !strings.Contains(o.Notes[0], "without a capacity") {
+		t.Errorf("without a capacity: drained in %v, expected %v, %q", o.Drain, o.ExpectedDrain, o.Notes)
+	}
+	p.Capacity = 20
+	o = simulate(t, p).Outage
+	if o.Drain == nil || math.Abs((*o.Drain-100*tick).Seconds()) > 2 || o.Delayed < 1990 || o.DelayMax < 99*tick || o.DelayMax > 101*tick || o.DelayMean < 40*tick {
+		t.Errorf("capacity 20/s: %+v, drained in %v", o, o.Drain)
+	}
+	peak := int64(0)
+	for i, w := range o.Waiting {
+		peak = max(peak, w.Deliveries)
+		if i > 0 && w.At <= o.Waiting[i-1].At {
+			t.Errorf("points at %s and %s", o.Waiting[i-1].At, w.At)
+		}
+	}
+	if last := o.Waiting[len(o.Waiting)-1]; peak != o.Backlog || last.Deliveries != 0 || len(o.Waiting) > maxWaitingPoints {
+		t.Errorf("%d points, peak %d of a backlog of %d, last %+v", len(o.Waiting), peak, o.Backlog, last)
+	}
+	// Nobody waits where the durable tier answers.
+	p.WhenDown, p.Outage.Tier, p.Claims = dedup.DurableOnly, TierHot, ClaimsDurable
+	if o := simulate(t, p).Outage; o.Delayed != 0 || o.DelayMax != 0 || o.Backlog > 20 {
+		t.Errorf("durable-only: %+v", o)
+	}
+}
+
+// TestDrainIsNoArtefact: that messages end drains nothing.
+func TestDrainIsNoArtefact(t *testing.T) {
+	p := plain()
+	p.Messages, p.Rate, p.Redelivered = 4000, 10, 0.1
+	p.Delay = Delay{"fixed", []Span{10 * tick}}
+	p.Outage, p.WhenDown = &StoreOutage{100 * tick, 200 * tick, TierAll}, dedup.FailClosed
+	for capacity, want := range map[float64]string{
+		9:  "they fall behind with or without an outage",
+		11: "never gone while messages come", // 10/s and one redelivery a second
+		12: "the messages end before the backlog is gone",
+	} {
+		p.Capacity = capacity
+		o := simulate(t, p).Outage
+		if o.Drain != nil || (o.ExpectedDrain != nil) != (capacity > 11) || !strings.Contains(strings.Join(o.Notes, "\n"), want) {
+			t.Errorf("capacity %g: drained in %v, expected %v, %q", capacity, o.Drain, o.ExpectedDrain, o.Notes)
+		}
+		if capacity == 12 && (math.Abs(o.ExpectedDrain.Seconds()-1100) > 1 || !strings.Contains(o.Notes[0], "13,000 messages, until 21m40s")) {
+			t.Errorf("%v, %q", o.ExpectedDrain, o.Notes)
+		}
+	}
+}
+
+// TestOutageWarnings: an outage after or at the end of the messages, and a run that is
+// too short, are said.
+func TestOutageWarnings(t *testing.T) {
+	base := plain()
+	base.Messages, base.Rate, base.Redelivered, base.TTL = 600, 1, 0.5, 300*tick
+	base.Delay, base.WhenDown = Delay{"fixed", []Span{100 * tick}}, dedup.FailOpen
+	for want, change := range map[string]func(*SimulateParameters){
+		"nothing comes in that time":            func(p *SimulateParameters) { p.Outage = &StoreOutage{hour, 2 * hour, TierAll} },
+		"the last message comes before, at 10m": func(p *SimulateParameters) { p.Outage = &StoreOutage{620 * tick, 660 * tick, TierAll} },
+		"the last message comes within it":      func(p *SimulateParameters) { p.Outage = &StoreOutage{500 * tick, 660 * tick, TierAll} },
+		"less than the ttl of 1h":               func(p *SimulateParameters) { p.TTL, p.WhenDown = hour, 0 },
+		"more than the 20,000,000 messages":     func(p *SimulateParameters) { p.Rate, p.TTL, p.WhenDown = 2000, 24*hour, 0 },
+		"redeliveries up to 11m40s later":       func(p *SimulateParameters) { p.Delay.Spans[0], p.WhenDown = 700*tick, 0 },
+	} {
+		p := base
+		p.Delay.Spans = []Span{100 * tick}
+		change(&p)
+		r, err := SimulateAll(context.Background(), []SimulateParameters{p}, SimulateOptions{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if text := strings.Join(r.Warnings, "\n"); !strings.Contains(text, want) {
+			t.Errorf("no %q in %q", want, text)
+		}
+	}
+	r, err := SimulateAll(context.Background(), []SimulateParameters{base}, SimulateOptions{})
+	if err != nil || len(r.Warnings) != 0 {
+		t.Errorf("a run that is long enough: %q, %v", r.Warnings, err)
+	}
+}

@@ -1,0 +1,64 @@
+package dedupsim
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+)
+
+// TestP22OutageOfOneTier: who goes on, who waits, and who applies again.
+func TestP22OutageOfOneTier(t *testing.T) {
+	for _, row := range []struct {
+		tier       string
+		policy     dedup.WhenDown
+		waits      bool
+		duplicates bool
+	}{
+		{TierHot, dedup.DurableOnly, false, false},
+		{TierHot, dedup.FailOpen, false, false},
+		{TierHot, dedup.FailClosed, true, false},
+		{TierDurable, dedup.DurableOnly, true, false},
+		{TierDurable, dedup.FailClosed, true, false},
+		{TierDurable, dedup.FailOpen, false, true},
+		{TierAll, dedup.DurableOnly, true, false},
+		{TierAll, dedup.FailOpen, false, true},
+	} {
+		for _, claims := range []string{ClaimsHot, ClaimsDurable} {
+			if claims == ClaimsHot && row.policy == dedup.DurableOnly {
+				continue // refused: the hot tier alone knows who holds a key
+			}
+			p := plain()
+			p.Claims = claims
+			p.EffectTime = 2 * tick // some are under way when it begins
+			p.Messages, p.Rate, p.Redelivered, p.Delay = 3000, 5, 0.3, Delay{"fixed", []Span{50 * tick}}
+			p.TTL, p.WhenDown = 20*tick, row.policy
+			p.Outage = &StoreOutage{From: 200 * tick, Until: 300 * tick, Tier: row.tier}
+			r := simulate(t, p)
+			if (r.Outage.Backlog > 0) != row.waits || (r.MissedDuplicates > 0) != row.duplicates {
+				t.Errorf("%s tier down, %s, claims %s: backlog %d, %d duplicates: %+v", row.tier, row.policy, claims, r.Outage.Backlog, r.MissedDuplicates, r.Why)
+			}
+			if !row.duplicates && r.Once != r.Effects {
+				t.Errorf("%s tier down, %s, claims %s: %d of %d once, %d lost, %d stuck", row.tier, row.policy, claims, r.Once, r.Effects, r.Lost, r.Stuck)
+			}
+			for _, why := range r.Why {
+				if why.Reason != "outage" && why.Reason != "unrecorded" {
+					t.Errorf("%s tier down, %s, claims %s: %+v", row.tier, row.policy, claims, why)
+				}
+			}
+		}
+	}
+}
+
+func TestForecastRefuses(t *testing.T) {
+	for want, row := range map[string][4]float64{
+		"rate 0":         {0, 0.01, 1, 1},
+		"repeat share 2": {1, 2, 1, 1},
+		"how long":       {1, 0.5, 0, 1},
+		"capacity -1":    {1, 0.5, 1, -1},
+	} {
+		if _, err := ForecastOutage(row[0], row[1], Span(row[2]), row[3]); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%v: %v, want %q", row, err, want)
+		}
+	}
+}

@@ -1,0 +1,209 @@
+package dedupsim
+
+import (
+	"fmt"
+	"math"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+)
+
+// An outageWatch takes a tier down for a while and counts what that does.
+type outageWatch struct {
+	p               *SimulateParameters
+	arrived         int64
+	duplicates      int64
+	laterDuplicates int64
+
+	isOver  bool
+	backlog int64
+	empty   bool // nothing waits any more
+	ended   bool // it became empty after the last message had come
+	drain   Span
+
+	delayed  int64
+	delaySum float64 // seconds
+	delayMax Span
+
+	waiting []WaitingPoint
+	every   Span // between points
+	next    Span
+	last    Span // when messages end, and with them what a curve would say
+}
+
+func newOutageWatch(p *SimulateParameters) *outageWatch {
+	o := &outageWatch{p: p}
+	if p.Outage != nil {
+		o.last = math.MaxInt64
+		if length := (flow{p: p}).length(); len(p.Trace) == 0 && p.Outage.Until < length {
+			o.last = length
+		}
+		o.next, o.every = p.Outage.From, max((p.Outage.Until-p.Outage.From)/32, 1)
+	}
+	return o
+}
+
+// down tells whether a tier is down.
+func (o *outageWatch) down(now Span) bool {
+	return o.p.Outage != nil && now >= o.p.Outage.From && now < o.p.Outage.Until
+}
+
+// blind tells whether the tier that would know everything is down.
+func (o *outageWatch) blind(now Span) bool {
+	return o.down(now) && (o.p.Outage.Tier != TierHot || !o.p.Durable)
+}
+
+// apply takes tiers down or brings them back.
+func (o *outageWatch) apply(s *stack, now Span) {
+	if o.p.Outage == nil {
+		return
+	}
+	down := o.down(now)
+	if s.hot != nil {
+		s.hot.down = down && o.p.Outage.Tier != TierDurable
+	}
+	if s.durable != nil {
+		s.durable.down = down && o.p.Outage.Tier != TierHot
+	}
+}
+
+// maxWaitingPoints is how many points a run keeps; beyond that every second is dropped.
+const maxWaitingPoints = 256
+
+// look sees how many deliveries wait when the clock moves on.
+func (o *outageWatch) look(now Span, waiting int) {
+	if o.p.Outage == nil || o.empty {
+		return
+	}
+	if !o.isOver && now >= o.p.Outage.Until {
+		o.isOver, o.backlog = true, int64(waiting)
+		o.point(o.p.Outage.Until, waiting)
+		if waiting == 0 {
+			o.empty = true
+			return
+		}
+	}
+	if now >= o.next {
+		o.point(now, waiting)
+		o.next = now + o.every
+	}
+}
+
+func (o *outageWatch) point(at Span, waiting int) {
+	if at > o.last {
+		return
+	}
+	if n := len(o.waiting); n > 0 && o.waiting[n-1].At >= at {
+		o.waiting = o.waiting[:n-1]
+	}
+	o.waiting = append(o.waiting, WaitingPoint{at, int64(waiting)})
+	if len(o.waiting) <= maxWaitingPoints {
+		return
+	}
+	kept := o.waiting[:0]
+	for i, p := range o.waiting {
+		if i%2 == 0 || p.At == o.p.Outage.Until {
+			kept = append(kept, p)
+		}
+	}
+	o.waiting, o.every = kept, 2*o.every
+}
+
+// due counts a delivery that comes.
+func (o *outageWatch) due(at Span) {
+	if o.down(at) {
+		o.arrived++
+	}
+}
+
+// served notes how late a delivery is taken.
+func (o *outageWatch) served(now, due Span) {
+	if !o.isOver || o.empty || now == due {
+		return
+	}
+	o.delayed++
+	o.delaySum += (now - due).Seconds()
+	o.delayMax = max(o.delayMax, now-due)
+}
+
+// drained notes when nothing waits any more; ended tells that the last message has
+// come.
+func (o *outageWatch) drained(now Span, ended bool) {
+	if o.isOver && !o.empty {
+		o.empty, o.ended, o.drain = true, ended, now-o.p.Outage.Until
+		o.point(now, 0)
+	}
+}
+
+func (o *outageWatch) duplicate(why reason) {
+	switch why {
+	case duplicateOutage:
+		o.duplicates++
+	case duplicateUnrecorded:
+		o.laterDuplicates++
+	}
+}
+
+// use sets the run beside what is expected; null without an outage.
+func (o *outageWatch) use(c *claimRun) *OutageUse {
+	p := o.p
+	if p.Outage == nil {
+		return nil
+	}
+	u := &OutageUse{
+		Arrived: o.arrived, Duplicates: o.duplicates, LaterDuplicates: o.laterDuplicates,
+		Backlog: o.backlog, Delayed: o.delayed, DelayMax: o.delayMax, Waiting: append([]WaitingPoint{}, o.waiting...), Notes: []string{},
+	}
+	if o.delayed > 0 {
+		u.DelayMean = Span(o.delaySum / float64(o.delayed) * 1e9)
+	}
+	u.expect(c)
+	if o.backlog == 0 || outcomeOf(p) != outageWaits {
+		return u
+	}
+	switch {
+	case p.Capacity == 0:
+		u.Notes = append(u.Notes, "drain: without a capacity what waited is taken at once when the store is back, and delays end there: give the deliveries a second that the consumers can handle")
+	case len(p.Trace) == 0 && u.ExpectedDrain == nil: // never, as a note says
+	case o.ended && len(p.Trace) == 0:
+		until := p.Outage.Until + *u.ExpectedDrain
+		u.Notes = append(u.Notes, fmt.Sprintf("drain: the messages end before the backlog is gone, which is gone sooner for that: the run needs about %s messages, until %s",
+			thousands(ceilOf(p.Rate*until.Seconds())), roundSpan(until)))
+	default:
+		u.Drain = new(o.drain)
+	}
+	return u
+}
+
+// An outageOutcome is what becomes of deliveries while a tier is down.
+type outageOutcome uint8
+
+const (
+	outageNothing outageOutcome = iota // the tier that is up answers, or no tier was asked
+	outageHotOnly                      // the hot tier answers for itself; the durable one is missed
+	outageBlind                        // everything is applied without a claim
+	outageWaits                        // nothing is applied, and nothing acknowledged
+)
+
+// outcomeOf returns what the policy makes of the tier that is down.
+func outcomeOf(p *SimulateParameters) outageOutcome {
+	hot := p.Hot && p.TTL > 0
+	if !hot && !p.Durable || p.Filter == FilterCertain {
+		return outageNothing
+	}
+	hotDown := hot && p.Outage.Tier != TierDurable
+	durableDown := p.Durable && p.Outage.Tier != TierHot
+	hotUp, durableUp := hot && !hotDown, p.Durable && !durableDown
+	switch {
+	case !hotDown && !durableDown:
+		return outageNothing
+	case p.WhenDown == dedup.FailClosed:
+		return outageWaits
+	case durableUp:
+		return outageNothing
+	case p.WhenDown == dedup.DurableOnly:
+		return outageWaits
+	case hotUp:
+		return outageHotOnly
+	}
+	return outageBlind
+}

@@ -1,0 +1,50 @@
+package dedupsim
+
+import "github.com/keyspread/keyspread/bench/consumer/dedup"
+
+// samples of the size of the hot tier per run, evenly over the arrivals.
+const samples = 128
+
+// A sampler looks how many live records the hot tier has.
+type sampler struct {
+	tiers *stack
+	tick  Span
+	every Span
+	next  Span
+	last  Span
+	peak  int64
+}
+
+func newSampler(p *SimulateParameters, tiers *stack) sampler {
+	length := Span(float64(p.Messages) / max(p.Rate, 1e-9) * 1e9)
+	if len(p.Trace) > 0 {
+		length = p.Trace[len(p.Trace)-1].At
+	}
+	return sampler{tiers: tiers, tick: p.Tick, every: max(length/samples, 1)}
+}
+
+// until takes the samples that are due before an instant.
+func (s *sampler) until(now Span) {
+	if s.tiers == nil || s.tiers.hot == nil {
+		return
+	}
+	s.last = max(s.last, now)
+	if now < s.next {
+		return
+	}
+	s.look(now)
+	s.next = now/s.every*s.every + s.every
+}
+
+func (s *sampler) look(now Span) {
+	at := dedup.Time(now / s.tick)
+	s.tiers.sweep(at)
+	s.peak = max(s.peak, int64(s.tiers.table.Len()))
+}
+
+func (s *sampler) end() int64 {
+	if s.tiers != nil && s.tiers.hot != nil {
+		s.look(s.last)
+	}
+	return s.peak
+}

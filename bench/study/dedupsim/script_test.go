@@ -1,0 +1,161 @@
+package dedupsim
+
+import (
+	"context"
+	"slices"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+)
+
+var (
+	e100 = DemoMail{"welcome-e100", "a@example.com", "welcome_v2"}
+	e101 = DemoMail{"welcome-e101", "b@example.com", "welcome_v2"}
+)
+
+// TestE18Outcomes: the five scenes of W-E1, which "dedup demo" prints, word for word.
+func TestE18Outcomes(t *testing.T) {
+	r, err := Demo(context.Background())
+	if err != nil {
+		t.Fatal(err)
+	}
+	type section struct {
+		tick    int64
+		answers []string
+		log     []DemoMail
+	}
+	want := []section{
+		{0, []string{"sent"}, []DemoMail{e100}},
+		{1, []string{"skipped_duplicate"}, []DemoMail{e100}},
+		{0, []string{"true", "false"}, []DemoMail{}},
+		{6, []string{"done", "true", "none", "skipped_duplicate"}, []DemoMail{e100}},
+		{6, []string{"sent"}, []DemoMail{e100, e101}},
+	}
+	var got []section
+	for _, s := range r.Sections {
+		var answers []string
+		for _, l := range s.Lines {
+			answers = append(answers, l.Answer)
+		}
+		got = append(got, section{s.Tick, answers, s.SendLog})
+	}
+	if diff := cmp.Diff(want, got, cmp.AllowUnexported(section{})); diff != "" {
+		t.Error(diff)
+	}
+	if r.Parameters.TTL != 5 {
+		t.Errorf("ttl %d ticks", r.Parameters.TTL)
+	}
+}
+
+func newTestMailer(t *testing.T) *mailer {
+	t.Helper()
+	m, err := newMailer(context.Background())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return m
+}
+
+func (m *mailer) mustConsume(t *testing.T, mail DemoMail, now dedup.Time) string {
+	t.Helper()
+	answer, err := m.consume(mail, now)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return answer
+}
+
+func (m *mailer) inHot(t *testing.T, mail DemoMail, now dedup.Time) bool {
+	t.Helper()
+	_, there, err := m.tiers.hot.Cache.Peek(m.ctx, dedup.Key(mail.EmailID), now)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return there
+}
+
+// TestE15StrictExpiry: live at tick 5, expired at tick 6.
+func TestE15StrictExpiry(t *testing.T) {
+	m := newTestMailer(t)
+	m.mustConsume(t, e100, 0)
+	if !m.inHot(t, e100, 5) || m.inHot(t, e100, 6) {
+		t.Errorf("in the hot tier at 5: %v, at 6: %v", m.inHot(t, e100, 5), m.inHot(t, e100, 6))
+	}
+}
+
+// TestE16ClaimOrder: a hot hit asks nobody else; a durable hit is copied; only then
+// is a message new.
+func TestE16ClaimOrder(t *testing.T) {
+	m := newTestMailer(t)
+	m.mustConsume(t, e100, 0)
+	asked := m.tiers.durable.use.Reads
+	if asked != 1 {
+		t.Errorf("a new message asked the durable tier %d times, want once", asked)
+	}
+	m.mustConsume(t, e100, 1)
+	if m.tiers.durable.use.Reads != asked {
+		t.Error("a hot hit asked the durable tier")
+	}
+	if m.mustConsume(t, e100, 6) != "skipped_duplicate" || m.tiers.durable.use.Reads != asked+1 || !m.inHot(t, e100, 6) {
+		t.Errorf("at tick 6: %d durable reads, copied %v", m.tiers.durable.use.Reads-asked, m.inHot(t, e100, 6))
+	}
+}
+
+// TestE17MarkWritesBoth, and status asks hot, then durable, then says none.
+func TestE17MarkWritesBoth(t *testing.T) {
+	m := newTestMailer(t)
+	m.mustConsume(t, e100, 0)
+	for _, tier := range []*probe{m.tiers.hot, m.tiers.durable} {
+		record, there, err := tier.Cache.Peek(m.ctx, dedup.Key(e100.EmailID), 0)
+		if err != nil || !there || record.Outcome != dedup.Done {
+			t.Errorf("%s: %+v, %v, %v", tier.tier, record, there, err)
+		}
+	}
+	for _, row := range []struct {
+		mail  DemoMail
+		now   dedup.Time
+		there bool
+	}{{e100, 5, true}, {e100, 6, true}, {e101, 6, false}} {
+		if _, there, err := m.tiers.store.Peek(m.ctx, dedup.Key(row.mail.EmailID), row.now); err != nil || there != row.there {
+			t.Errorf("status of %s at %d: %v, %v", row.mail.EmailID, row.now, there, err)
+		}
+	}
+}
+
+// TestE19NewIDs: a new id is never caught by an old one, also not by a prefix of it.
+func TestE19NewIDs(t *testing.T) {
+	m := newTestMailer(t)
+	ids := []string{"welcome-e1", "welcome-e10", "welcome-e100", "welcome-e", "Welcome-e1", "welcome-e1 "}
+	for _, id := range ids {
+		if got := m.mustConsume(t, DemoMail{EmailID: id}, 0); got != "sent" {
+			t.Errorf("%q: %s", id, got)
+		}
+	}
+	if len(m.log) != len(ids) {
+		t.Errorf("%d sent of %d", len(m.log), len(ids))
+	}
+}
+
+// TestE14NoSleep: the same sections each time, and no clock but the ticks.
+func TestE14NoSleep(t *testing.T) {
+	first, err := Demo(context.Background())
+	if err != nil {
+		t.Fatal(err)
+	}
+	second, err := Demo(context.Background())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if diff := cmp.Diff(first, second); diff != "" {
+		t.Error(diff)
+	}
+	ticks := []int64{}
+	for _, s := range first.Sections {
+		ticks = append(ticks, s.Tick)
+	}
+	if !slices.Equal(ticks, []int64{0, 1, 0, 6, 6}) {
+		t.Errorf("ticks %v", ticks)
+	}
+}

@@ -1,0 +1,23 @@
+package dedupsim
+
+import (
+	"context"
+	"testing"
+	"time"
+)
+
+// BenchmarkSimulate plays a day of a message per second, hot and durable.
+func BenchmarkSimulate(b *testing.B) {
+	p := DefaultSimulation()
+	p.Redelivered = 0.1
+	var deliveries int64
+	start := time.Now()
+	for b.Loop() {
+		r, err := Simulate(context.Background(), p)
+		if err != nil {
+			b.Fatal(err)
+		}
+		deliveries += r.Deliveries
+	}
+	b.ReportMetric(float64(time.Since(start).Nanoseconds())/float64(deliveries), "ns/delivery")
+}

@@ -1,0 +1,146 @@
+package dedupsim
+
+import (
+	"context"
+	"fmt"
+	"strings"
+)
+
+// Simulate plays one set of parameters.
+func Simulate(ctx context.Context, p SimulateParameters) (*Run, error) {
+	return play(ctx, p, SimulateOptions{})
+}
+
+// SimulateOptions say how runs are played, which changes no figure.
+type SimulateOptions struct {
+	// Progress is called 100 times for each run that is played, by several goroutines.
+	Progress func()
+}
+
+// Plays is the number of runs that [SimulateAll] and, with more than one TTL,
+// [SlipCurve] play for so many sets of parameters and TTLs.
+func Plays(sets, ttls int) int {
+	if ttls > 1 {
+		return sets + 2*ttls
+	}
+	return sets
+}
+
+// SimulateAll plays several sets of parameters, on as many processors as there are,
+// and labels each run with those in which they differ.
+func SimulateAll(ctx context.Context, sets []SimulateParameters, o SimulateOptions) (*SimulateResult, error) {
+	r := &SimulateResult{
+		Schema: SimulateSchema, Basis: "modelled",
+		Runs: []*Run{}, Slip: []SlipPoint{}, Warnings: []string{}, Advice: []string{},
+	}
+	labels := differences(sets)
+	runs, failed, err := playAll(ctx, sets, o)
+	if err != nil {
+		if failed >= 0 && labels[failed] != "" {
+			return nil, fmt.Errorf("%s: %w", labels[failed], err)
+		}
+		return nil, err
+	}
+	for i, run := range runs {
+		run.Label = labels[i]
+		r.Runs = append(r.Runs, run)
+	}
+	for _, run := range r.Runs {
+		run.advise(r)
+	}
+	return r, nil
+}
+
+// A setting is a parameter by which runs are told apart.
+type setting struct {
+	name string
+	text func(p *SimulateParameters) string
+}
+
+var settings = []setting{
+	{"random-seed", func(p *SimulateParameters) string { return fmt.Sprint(p.Seed) }},
+	{"key", func(p *SimulateParameters) string { return p.Key }},
+	{"messages", func(p *SimulateParameters) string { return fmt.Sprint(p.Messages) }},
+	{"rate", func(p *SimulateParameters) string { return fmt.Sprintf("%g/s", p.Rate) }},
+	{"redelivered", func(p *SimulateParameters) string { return fmt.Sprintf("%g%%", 100*p.Redelivered) }},
+	{"chain", func(p *SimulateParameters) string { return fmt.Sprint(p.Chain) }},
+	{"delay", func(p *SimulateParameters) string { return p.Delay.String() }},
+	{"ttl", func(p *SimulateParameters) string { return p.TTL.String() }},
+	{"lease", func(p *SimulateParameters) string { return p.Lease.String() }},
+	{"sliding", func(p *SimulateParameters) string { return fmt.Sprint(p.Sliding) }},
+	{"tiers", func(p *SimulateParameters) string { return tiersOf(p.Hot, p.Durable) }},
+	{"durable-ttl", func(p *SimulateParameters) string { return p.DurableTTL.String() }},
+	{"claims", func(p *SimulateParameters) string { return p.Claims }},
+	{"promotion", func(p *SimulateParameters) string { return p.Promotion }},
+	{"in-progress", func(p *SimulateParameters) string { return p.InProgress }},
+	{"filter", func(p *SimulateParameters) string { return p.Filter }},
+	{"false-positives", func(p *SimulateParameters) string { return fmt.Sprint(p.FalsePositives) }},
+	{"when-down", func(p *SimulateParameters) string {
+		if p.Outage == nil {
+			return ""
+		}
+		return p.WhenDown.String()
+	}},
+	{"capacity", func(p *SimulateParameters) string {
+		if p.Capacity == 0 {
+			return "none"
+		}
+		return fmt.Sprintf("%g/s", p.Capacity)
+	}},
+	{"effect", func(p *SimulateParameters) string { return p.EffectTime.String() }},
+	{"slow", func(p *SimulateParameters) string { return fmt.Sprintf("%g%%", 100*p.SlowShare) }},
+	{"outage", func(p *SimulateParameters) string {
+		if p.Outage == nil {
+			return "none"
+		}
+		return fmt.Sprintf("%s..%s", p.Outage.From, p.Outage.Until)
+	}},
+	{"outage-tier", func(p *SimulateParameters) string {
+		if p.Outage == nil {
+			return "none"
+		}
+		return p.Outage.Tier
+	}},
+	{"flush", func(p *SimulateParameters) string { return spans(p.FlushHot) }},
+	{"filter-rebuild", func(p *SimulateParameters) string { return p.FilterRebuild.String() }},
+}
+
+// differences returns the label of each set: the settings that are not the same in
+// all of them.
+func differences(sets []SimulateParameters) []string {
+	labels := make([]string, len(sets))
+	for _, s := range settings {
+		differ := false
+		for i := range sets {
+			differ = differ || s.text(&sets[i]) != s.text(&sets[0])
+		}
+		for i := range sets {
+			if differ {
+				labels[i] = strings.TrimSpace(labels[i] + " " + s.name + "=" + s.text(&sets[i]))
+			}
+		}
+	}
+	return labels
+}
+
+// tiersOf names the tiers that there are.
+func tiersOf(hot, durable bool) string {
+	switch {
+	case hot && durable:
+		return "both"
+	case hot:
+		return "hot"
+	case durable:
+		return "durable"
+	}
+	return "none"
+}
+
+// spans lists times.
+func spans(list []Span) string {
+	var texts []string
+	for _, s := range list {
+		texts = append(texts, s.String())
+	}
+	return strings.Join(texts, ",")
+}

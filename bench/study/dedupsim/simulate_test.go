@@ -1,0 +1,832 @@
+package dedupsim
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+)
+
+const (
+	tick = Span(time.Second)
+	hour = Span(time.Hour)
+)
+
+func simulate(t *testing.T, p SimulateParameters) *Run {
+	t.Helper()
+	run, err := Simulate(context.Background(), p)
+	if err != nil {
+		t.Fatal(err)
+	}
+	check(t, run)
+	return run
+}
+
+// check holds what is true of every run.
+func check(t *testing.T, r *Run) {
+	t.Helper()
+	if r.Once+r.Twice+r.Lost+r.Stuck != r.Effects {
+		t.Errorf("%d once + %d twice + %d lost + %d stuck are not %d effects", r.Once, r.Twice, r.Lost, r.Stuck, r.Effects)
+	}
+	why := map[string]int64{}
+	for _, w := range r.Why {
+		why[w.Kind] += w.Count
+	}
+	if why["duplicate"] != r.MissedDuplicates || why["loss"] != r.Lost {
+		t.Errorf("reasons %v, want %d duplicates and %d losses", why, r.MissedDuplicates, r.Lost)
+	}
+	if applied := r.Effects - r.Lost - r.Stuck; r.Applications != applied+r.MissedDuplicates {
+		t.Errorf("%d applications of %d effects that were applied, %d missed duplicates", r.Applications, applied, r.MissedDuplicates)
+	}
+}
+
+// reasonCount returns how often a reason occurs.
+func (r *Run) reasonCount(word string) int64 {
+	for _, w := range r.Why {
+		if w.Reason == word {
+			return w.Count
+		}
+	}
+	return 0
+}
+
+func (r *Run) tier(name string) TierUse {
+	for _, u := range r.Tiers {
+		if u.Tier == name {
+			return u
+		}
+	}
+	return TierUse{}
+}
+
+// once is a trace of one effect that comes at each of some ticks.
+func once(ticks ...int64) []Delivery {
+	var trace []Delivery
+	for _, at := range ticks {
+		trace = append(trace, Delivery{At: Span(at) * tick, Effect: 0, Fields: map[string]string{"payment_id": "p1"}})
+	}
+	return trace
+}
+
+// plain has no random causes: the acknowledgement is lost, and effects take no time.
+func plain() SimulateParameters {
+	p := DefaultSimulation()
+	p.Causes = Causes{Blip: 1}
+	p.EffectTime = 0
+	return p
+}
+
+// short is a run of two hours instead of a day.
+func short(p SimulateParameters) SimulateParameters {
+	p.Messages = 7200
+	return p
+}
+
+// shortTTL counts ticks with a hot tier that remembers 5.
+func shortTTL() SimulateParameters {
+	p := plain()
+	p.TTL, p.Lease = 5*tick, 5*tick
+	return p
+}
+
+// within tells whether a count of a binomial is as expected, at α = 1e-6 in both
+// directions together (4.9 standard deviations).
+func within(got int64, n, share float64) bool {
+	return math.Abs(float64(got)-n*share) <= 4.9*math.Sqrt(n*share*(1-share))+1
+}
+
+func TestWE4Promotion(t *testing.T) {
+	for promotion, want := range map[string]int64{PromotionKeepsTime: 4, PromotionRefreshes: 1} {
+		p := shortTTL()
+		p.Promotion = promotion
+		p.Trace = once(0, 6, 7, 8, 9)
+		r := simulate(t, p)
+		// The first delivery asks the durable tier, too: it is new.
+		if got := r.DurableReads - 1; got != want || r.Applications != 1 {
+			t.Errorf("%s: %d durable reads, want %d; %d sent", promotion, got, want, r.Applications)
+		}
+	}
+}
+
+// TestT5PromotedCopyExpires is W-E4 once more: with the old time the copy is over
+// when it is made.
+func TestT5PromotedCopyExpires(t *testing.T) {
+	p := shortTTL()
+	p.Promotion = PromotionKeepsTime
+	p.Trace = once(0, 6, 6, 6)
+	if r := simulate(t, p); r.DurableReads != 4 {
+		t.Errorf("%d durable reads, want 4: one for each delivery", r.DurableReads)
+	}
+}
+
+func TestWE6NotSliding(t *testing.T) {
+	for sliding, want := range map[bool]int64{false: 3, true: 1} {
+		p := shortTTL()
+		p.Durable, p.Sliding = false, sliding
+		p.Trace = once(0, 4, 8, 12, 16)
+		if r := simulate(t, p); r.Applications != want {
+			t.Errorf("sliding %v: %d effects, want %d", sliding, r.Applications, want)
+		}
+	}
+}
+
+// TestT6Chain: each redelivery comes within the TTL of the one before, and yet the
+// effect happens again.
+func TestT6Chain(t *testing.T) {
+	p := plain()
+	p.Durable = false
+	p.Messages, p.Redelivered, p.Chain = 1000, 1, 4
+	p.Delay = Delay{"fixed", []Span{50 * 60 * tick}}
+	r := simulate(t, p)
+	// At 0, 50, 100, 150, 200 minutes: applied at 0, 100 and 200.
+	if r.Applications != 3000 || r.reasonCount("forgotten") != 2000 {
+		t.Errorf("%d applications, %+v", r.Applications, r.Why)
+	}
+	p.Sliding = true
+	if r := simulate(t, p); r.Applications != 1000 {
+		t.Errorf("sliding: %d applications", r.Applications)
+	}
+}
+
+// hours is one message for each of the 24 delays of W-E7.
+func hours() SimulateParameters {
+	p := plain()
+	p.Tick, p.RetryAfter, p.Lease = hour, hour, hour
+	p.Messages, p.Rate, p.Redelivered = 24, 1, 1
+	p.Delay = Delay{Kind: "list"}
+	for h := Span(1); h <= 24; h++ {
+		p.Delay.Spans = append(p.Delay.Spans, h*hour)
+	}
+	return p
+}
+
+func TestWE7SlipCurve(t *testing.T) {
+	want := map[Span]int64{0: 24, 6: 18, 12: 12, 18: 6, 23: 1, 24: 0}
+	var ttls []Span
+	for h := range want {
+		ttls = append(ttls, h*hour)
+	}
+	points, err := SlipCurve(context.Background(), hours(), ttls, SimulateOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, p := range points {
+		if p.Slipped != want[p.TTL/hour] || p.Redeliveries != 24 || p.WithDurable != 0 {
+			t.Errorf("ttl %s: %d of %d slipped, %d with a durable tier, want %d", p.TTL, p.Slipped, p.Redeliveries, p.WithDurable, want[p.TTL/hour])
+		}
+		if math.Abs(p.Expected-p.Share) > 1e-12 {
+			t.Errorf("ttl %s: share %g, expected %g", p.TTL, p.Share, p.Expected)
+		}
+	}
+}
+
+// TestE9HotLifetime: simulated slips follow the distribution, for each shape.
+func TestE9HotLifetime(t *testing.T) {
+	for _, text := range []string{"uniform:1h..24h", "exponential:6h", "6h", "list:1h,5h,20h"} {
+		delay, err := ParseDelay(text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		p := plain()
+		p.Tick, p.Lease, p.RetryAfter = Span(time.Minute), Span(time.Minute), Span(time.Minute)
+		p.Messages, p.Rate, p.Redelivered, p.Delay = 1500, 1, 1, delay
+		points, err := SlipCurve(context.Background(), p, []Span{0, hour, 6 * hour, 12 * hour, 24 * hour}, SimulateOptions{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		last := int64(math.MaxInt64)
+		for _, point := range points {
+			if !within(point.Slipped, float64(point.Redeliveries), point.Expected) {
+				t.Errorf("%s, ttl %s: %d of %d slipped, expected %g", text, point.TTL, point.Slipped, point.Redeliveries, point.Expected)
+			}
+			if point.Slipped > last {
+				t.Errorf("%s: a longer ttl of %s lets more through", text, point.TTL)
+			}
+			last = point.Slipped
+		}
+	}
+}
+
+// TestP14TTLIsNotHistory: beyond the longest redelivery a longer TTL catches nothing
+// more, and the hot tier grows.
+func TestP14TTLIsNotHistory(t *testing.T) {
+	p := hours()
+	p.Messages, p.Rate = 2400, 1.0/360 // ten an hour
+	points, err := SlipCurve(context.Background(), p, []Span{24 * hour, 120 * hour}, SimulateOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if points[0].Slipped != 0 || points[1].Slipped != 0 {
+		t.Errorf("%+v", points)
+	}
+	if points[1].PeakEntries < 3*points[0].PeakEntries {
+		t.Errorf("peak entries %d with 24 h, %d with 120 h", points[0].PeakEntries, points[1].PeakEntries)
+	}
+}
+
+func TestWE8PrefilterReads(t *testing.T) {
+	p := plain()
+	p.Messages, p.Rate = 40_000, 100
+	p.Redelivered = 1.0 / 99 // 1 % of the deliveries
+	p.TTL, p.Delay = 60*tick, Delay{"fixed", []Span{100 * tick}}
+	p.Filter, p.FalsePositives = FilterAhead, 0.01
+	r := simulate(t, p)
+	// The filter fills up to its rate, so that the mean false positives are fewer.
+	fp := *r.FalsePositive
+	want := 0.01 + 0.99*fp
+	if got := *r.DurableReadRate; math.Abs(got-want) > 0.002 || fp > 0.0125 {
+		t.Errorf("durable reads %.4f of the deliveries, want %.4f; false positives %.4f", got, want, fp)
+	}
+	if r.MissedDuplicates != 0 || r.Lost != 0 {
+		t.Errorf("%d duplicates, %d lost", r.MissedDuplicates, r.Lost)
+	}
+	p.Filter = FilterNone
+	if r := simulate(t, p); r.DurableReads != r.Deliveries {
+		t.Errorf("without a filter %d reads of %d deliveries", r.DurableReads, r.Deliveries)
+	}
+}
+
+// TestP12FilterIsNotTheTruth: wiping it changes cost, not outcome.
+func TestP12FilterIsNotTheTruth(t *testing.T) {
+	p := DefaultSimulation()
+	p.Messages, p.Redelivered = 10_000, 0.2
+	var outcomes, reads []int64
+	for _, row := range []struct {
+		filter string
+		wipes  []Span
+	}{{FilterNone, nil}, {FilterAhead, nil}, {FilterAhead, []Span{hour / 2, hour}}} {
+		p.Filter, p.FlushHot = row.filter, row.wipes
+		r := simulate(t, p)
+		outcomes = append(outcomes, r.reasonCount("forgotten")+r.reasonCount("flushed")+r.Lost)
+		reads = append(reads, r.DurableReads)
+	}
+	if !slices.Equal(outcomes, []int64{0, 0, 0}) {
+		t.Errorf("slipped or lost: %v", outcomes)
+	}
+	if !(reads[1] < reads[2] && reads[2] < reads[0]) {
+		t.Errorf("durable reads %v, want fewest with the filter, more after a wipe", reads)
+	}
+}
+
+// TestT8FilterIsEmptyAfterRestart: its "new" may not be believed until it was rebuilt.
+func TestT8FilterIsEmptyAfterRestart(t *testing.T) {
+	p := plain()
+	p.Messages, p.Rate, p.Redelivered = 10_000, 1, 0.5
+	p.FlushHot = []Span{5000 * tick}
+	p.Filter = FilterBlind
+	blind := simulate(t, p)
+	if blind.reasonCount("blind-filter") == 0 || blind.MissedDuplicates != blind.reasonCount("blind-filter") {
+		t.Errorf("blind: %+v", blind.Why)
+	}
+	p.Filter = FilterAhead
+	if r := simulate(t, p); r.MissedDuplicates != 0 {
+		t.Errorf("prefilter: %+v", r.Why)
+	}
+}
+
+// TestP10MaybeIsNotYes: a filter that is believed drops first deliveries.
+func TestP10MaybeIsNotYes(t *testing.T) {
+	p := plain()
+	p.Messages, p.Rate, p.Redelivered = 20_000, 100, 0
+	p.Filter, p.FalsePositives = FilterCertain, 0.01
+	r := simulate(t, p)
+	if r.FilterDropped == 0 || r.Lost != r.FilterDropped || r.FilterDropped != r.FilterFalse {
+		t.Errorf("%d dropped, %d lost, %d false", r.FilterDropped, r.Lost, r.FilterFalse)
+	}
+	p.Filter = FilterAhead
+	if r := simulate(t, p); r.Lost != 0 || r.FilterFalse == 0 {
+		t.Errorf("prefilter: %d lost, %d false positives", r.Lost, r.FilterFalse)
+	}
+}
+
+func TestE13FlushIsNotNew(t *testing.T) {
+	p := plain()
+	p.Messages, p.Rate, p.Redelivered = 5000, 1, 0.5
+	p.Delay, p.TTL = Delay{"fixed", []Span{600 * tick}}, hour
+	p.FlushHot = []Span{2500 * tick}
+	if r := simulate(t, p); r.MissedDuplicates != 0 || r.Once != r.Effects {
+		t.Errorf("with a durable tier: %+v", r.Why)
+	}
+	p.Durable = false
+	r := simulate(t, p)
+	if r.reasonCount("flushed") == 0 || r.MissedDuplicates != r.reasonCount("flushed") {
+		t.Errorf("memory alone: %+v", r.Why)
+	}
+	// Those of the 600 s before the flush that come again: about half of 600.
+	if !within(r.MissedDuplicates, 600, 0.5) {
+		t.Errorf("%d duplicates", r.MissedDuplicates)
+	}
+}
+
+// TestE20MemoryOnly: duplicates after a restart and after the TTL.
+func TestE20MemoryOnly(t *testing.T) {
+	p := plain()
+	p.Durable = false
+	p.Trace = once(0, 10)
+	p.FlushHot = []Span{5 * tick}
+	if r := simulate(t, p); r.Applications != 2 || r.reasonCount("flushed") != 1 {
+		t.Errorf("restart: %+v", r.Why)
+	}
+	p.FlushHot, p.TTL = nil, 9*tick
+	if r := simulate(t, p); r.Applications != 2 || r.reasonCount("forgotten") != 1 {
+		t.Errorf("ttl: %+v", r.Why)
+	}
+}
+
+func TestE23TwoConcerns(t *testing.T) {
+	r := simulate(t, short(DefaultSimulation()))
+	hot, durable := r.tier("hot"), r.tier("durable")
+	if !strings.HasPrefix(hot.Concern, "latency") || !strings.HasPrefix(durable.Concern, "correctness") || hot.Calls == 0 || durable.Calls == 0 {
+		t.Errorf("%+v", r.Tiers)
+	}
+}
+
+// TestE2Causes: a crash, a blip and a producer's retry all bring messages back, and
+// crashes between effect and mark are the only ones that a store cannot catch.
+func TestE2Causes(t *testing.T) {
+	p := DefaultSimulation()
+	p.Messages, p.Redelivered = 30_000, 0.3
+	r := simulate(t, p)
+	if len(r.Causes) != 3 {
+		t.Fatalf("%+v", r.Causes)
+	}
+	for _, c := range r.Causes {
+		if !within(c.Redeliveries, float64(r.Redeliveries), 1.0/3) {
+			t.Errorf("%+v of %d", c, r.Redeliveries)
+		}
+		if (c.Missed > 0) != (c.Cause == "crash") {
+			t.Errorf("%+v", c)
+		}
+	}
+	if r.MissedDuplicates != r.reasonCount("crash") || r.Lost != 0 || r.Stuck != 0 || !within(r.MissedDuplicates, float64(r.Causes[0].Redeliveries), 0.25) {
+		t.Errorf("%+v", r.Why)
+	}
+}
+
+// TestP7RedeliveryIsOn by default.
+func TestP7RedeliveryIsOn(t *testing.T) {
+	if r := simulate(t, short(DefaultSimulation())); r.Redeliveries == 0 {
+		t.Error("the default simulation has no redeliveries")
+	}
+}
+
+// TestT1SkipInProgress: taking an unfinished claim for done loses the message.
+func TestT1SkipInProgress(t *testing.T) {
+	p := shortTTL()
+	p.InProgress = InProgressSkip
+	p.Trace = once(0, 1)
+	p.Trace[0].Crash = crashAfterClaim
+	if r := simulate(t, p); r.Lost != 1 || r.reasonCount("in-progress") != 1 {
+		t.Errorf("skip: %+v", r.Why)
+	}
+	p.InProgress = InProgressWait
+	if r := simulate(t, p); r.Once != 1 || r.Waited != 1 {
+		t.Errorf("wait: %d once, %d waited", r.Once, r.Waited)
+	}
+}
+
+// TestT2LeaseAsLongAsTTL: a crashed claim waits for a day, or for ever.
+func TestT2LeaseAsLongAsTTL(t *testing.T) {
+	p := plain()
+	p.Trace = once(0, 60)
+	p.Trace[0].Crash = crashAfterClaim
+	p.TTL, p.Lease, p.Drain = 24*hour, 24*hour, 48*hour
+	r := simulate(t, p)
+	if r.Once != 1 || r.StuckFor != 1 || r.WaitMax < 23*hour {
+		t.Errorf("%d once, %d for long, wait %s", r.Once, r.StuckFor, r.WaitMax)
+	}
+	p.Lease = 1000 * 24 * hour
+	if r := simulate(t, p); r.Stuck != 1 {
+		t.Errorf("%d stuck", r.Stuck)
+	}
+	p.Lease = 60 * tick
+	if r := simulate(t, p); r.Once != 1 || r.WaitMax > 20*tick {
+		t.Errorf("short lease: %d once, wait %s", r.Once, r.WaitMax)
+	}
+}
+
+// TestT4Zombie: a slow consumer finishes after another has taken over.
+func TestT4Zombie(t *testing.T) {
+	p := plain()
+	p.EffectTime, p.Lease = 100*tick, 60*tick
+	p.Trace = once(0, 70)
+	if r := simulate(t, p); r.Applications != 2 || r.reasonCount("takeover") != 1 {
+		t.Errorf("%d applications, %+v", r.Applications, r.Why)
+	}
+}
+
+// TestWP5Keys: three deliveries, two payments.
+func TestWP5Keys(t *testing.T) {
+	payment := func(id, stamp string) map[string]string {
+		return map[string]string{"payment_id": id, "user_id": "u1", "amount": "10.00", "currency": "EUR", "timestamp": stamp}
+	}
+	trace := []Delivery{
+		{At: 100 * tick, Effect: 0, Fields: payment("p1", "100")},
+		{At: 101 * tick, Effect: 0, Fields: payment("p1", "101")},
+		{At: 102 * tick, Effect: 1, Fields: payment("p2", "100")},
+	}
+	for key, want := range map[string][3]int64{
+		"payment_id":               {2, 0, 0},
+		"user_id":                  {1, 0, 1},
+		"user_id+amount+timestamp": {2, 1, 1},
+		"payload_hash":             {3, 1, 0},
+		"delivery_id":              {3, 1, 0},
+	} {
+		p := plain()
+		p.Key, p.Trace = key, trace
+		r := simulate(t, p)
+		if got := [3]int64{r.Applications, r.MissedDuplicates, r.FalseMerges}; got != want {
+			t.Errorf("%s: charges, missed duplicates, false merges %v, want %v", key, got, want)
+		}
+	}
+}
+
+// keyed runs payments of few users, of which some are sent again with a new
+// timestamp.
+func keyed(t *testing.T, key string) *Run {
+	p := plain()
+	p.Messages, p.Rate, p.Redelivered = 5000, 20, 0.2
+	p.Causes = Causes{Blip: 1, Retry: 1}
+	p.Users, p.Amounts = 50, 5
+	p.Key = key
+	return simulate(t, p)
+}
+
+// TestP2UserIDMerges two real payments of one user.
+func TestP2UserIDMerges(t *testing.T) {
+	if r := keyed(t, "user_id"); r.FalseMerges != 5000-50 || r.MissedDuplicates != 0 {
+		t.Errorf("%d false merges, %d missed", r.FalseMerges, r.MissedDuplicates)
+	}
+	if r := keyed(t, "payment_id"); r.Once != r.Effects {
+		t.Errorf("payment_id: %+v", r.Why)
+	}
+}
+
+// TestP3CompositeKeyFailsBothWays: missed duplicates and false merges.
+func TestP3CompositeKeyFailsBothWays(t *testing.T) {
+	r := keyed(t, "user_id+amount+timestamp")
+	if r.MissedDuplicates == 0 || r.FalseMerges == 0 || r.reasonCount("other-key") != r.MissedDuplicates {
+		t.Errorf("%d missed, %d false merges: %+v", r.MissedDuplicates, r.FalseMerges, r.Why)
+	}
+}
+
+// TestP20PayloadHash misses what a producer serialises again.
+func TestP20PayloadHash(t *testing.T) {
+	r := keyed(t, "payload_hash")
+	retries := r.Causes[1].Redeliveries
+	if r.Causes[1].Cause != "retry" || r.MissedDuplicates != retries || r.Causes[0].Missed != 0 {
+		t.Errorf("%d missed of %d retries", r.MissedDuplicates, retries)
+	}
+}
+
+// TestE22DeliveryID: duplicates equal redeliveries.
+func TestE22DeliveryID(t *testing.T) {
+	if r := keyed(t, "delivery_id"); r.MissedDuplicates != r.Redeliveries || r.Redeliveries == 0 {
+		t.Errorf("%d missed of %d redeliveries", r.MissedDuplicates, r.Redeliveries)
+	}
+}
+
+func TestWE5CompositeKey(t *testing.T) {
+	for key, want := range map[string]int64{"email_id": 1, "email_id+recipient": 3} {
+		p := plain()
+		p.Messages, p.Recipients, p.Redelivered, p.Key = 3, 3, 0, key
+		if r := simulate(t, p); r.Applications != want || r.Lost != 3-want {
+			t.Errorf("%s: %d sends, %d lost", key, r.Applications, r.Lost)
+		}
+	}
+}
+
+// TestD05DelayedBacklog: a TTL of an hour and redeliveries after 3,000 and 4,000 s.
+func TestD05DelayedBacklog(t *testing.T) {
+	for delay, want := range map[int64]int64{3000: 0, 4000: 1} {
+		p := plain()
+		p.TTL, p.Durable = 3600*tick, false
+		p.Trace = once(0, delay)
+		if r := simulate(t, p); r.MissedDuplicates != want {
+			t.Errorf("delay %d s: %d duplicates, want %d", delay, r.MissedDuplicates, want)
+		}
+	}
+}
+
+// TestD08ExpiredThenFirst: after the TTL one delivery is first again, not each.
+func TestD08ExpiredThenFirst(t *testing.T) {
+	p := plain()
+	p.TTL, p.Durable = 300*tick, false
+	p.Trace = once(0, 301, 302)
+	if r := simulate(t, p); r.Applications != 2 {
+		t.Errorf("applied %d times, want 2: at 0 and 301 s", r.Applications)
+	}
+}
+
+// TestP22NoDefault: what to do in an outage must be said.
+func TestP22NoDefault(t *testing.T) {
+	p := DefaultSimulation()
+	if p.WhenDown != 0 {
+		t.Errorf("the default is %s", p.WhenDown)
+	}
+	p.Outage = &StoreOutage{From: hour, Until: 2 * hour, Tier: TierAll}
+	if _, err := Simulate(context.Background(), p); err == nil || !strings.Contains(err.Error(), "has no default") {
+		t.Error(err)
+	}
+}
+
+func TestWP2Forecast(t *testing.T) {
+	f, err := ForecastOutage(500, 0.01, 600*tick, 750)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if f.OpenDuplicates != 3000 || f.ClosedBacklog != 300_000 || f.ClosedDrain == nil || *f.ClosedDrain != 1200*tick {
+		t.Errorf("%+v", f)
+	}
+	if f, err := ForecastOutage(500, 0.01, 600*tick, 500); err != nil || f.ClosedDrain != nil {
+		t.Errorf("%+v, %v: it never drains", f, err)
+	}
+}
+
+// outage is W-P2 at a twentieth of the rate.
+func outage(policy dedup.WhenDown) SimulateParameters {
+	p := plain()
+	p.Rate, p.Redelivered = 24.75, 1.0/99 // 25 deliveries/s, 1 % of them repeats
+	p.Messages = 24.75 * (100 + 600 + 1300)
+	p.Delay = Delay{"fixed", []Span{50 * tick}}
+	p.Outage = &StoreOutage{From: 100 * tick, Until: 700 * tick, Tier: TierAll}
+	p.WhenDown, p.Capacity = policy, 37.5
+	return p
+}
+
+func TestWP2FailOpen(t *testing.T) {
+	r := simulate(t, outage(dedup.FailOpen))
+	o := r.Outage
+	if math.Abs(*o.ExpectedDuplicates-150) > 1e-9 || !within(o.Duplicates, 24.75*600, 1.0/99) {
+		t.Errorf("%d duplicates during the outage, %g expected", o.Duplicates, *o.ExpectedDuplicates)
+	}
+	if o.Backlog > 1 {
+		t.Errorf("backlog %d", o.Backlog)
+	}
+}
+
+// TestT21FailOpenLeavesNoRecords: what was first applied in the outage is a duplicate
+// after it, too.
+func TestT21FailOpenLeavesNoRecords(t *testing.T) {
+	r := simulate(t, outage(dedup.FailOpen))
+	// Those of the last 50 s of the outage come again after it.
+	if o := r.Outage; o.LaterDuplicates == 0 || !within(o.LaterDuplicates, 24.75*50, 1.0/99) || o.LaterDuplicates != r.reasonCount("unrecorded") {
+		t.Errorf("%d later duplicates: %+v", o.LaterDuplicates, r.Why)
+	}
+}
+
+func TestWP2FailClosed(t *testing.T) {
+	r := simulate(t, outage(dedup.FailClosed))
+	o := r.Outage
+	if o.Duplicates != 0 || r.MissedDuplicates != 0 || r.Once != r.Effects {
+		t.Errorf("%d duplicates, %+v", o.Duplicates, r.Why)
+	}
+	if math.Abs(*o.ExpectedBacklog-15_000) > 1e-6 || math.Abs(float64(o.Backlog)-15_000) > 150 {
+		t.Errorf("backlog %d, expected %g", o.Backlog, *o.ExpectedBacklog)
+	}
+	if o.Drain == nil || o.ExpectedDrain == nil || math.Abs(o.ExpectedDrain.Seconds()-1200) > 1e-6 || math.Abs(o.Drain.Seconds()-1200) > 60 {
+		t.Errorf("drained after %v, expected %v", o.Drain, o.ExpectedDrain)
+	}
+}
+
+// TestE7Latency: the model is calls times a constant, per tier.
+func TestE7Latency(t *testing.T) {
+	p := short(DefaultSimulation())
+	r := simulate(t, p)
+	hot, durable := r.tier("hot"), r.tier("durable")
+	want := (float64(hot.Calls)*p.HotLatency.Seconds() + float64(durable.Calls)*p.DurableLatency.Seconds()) / float64(r.Deliveries)
+	if math.Abs(r.Latency.MeanSeconds-want) > 1e-12 || r.Latency.DurableSeconds <= r.Latency.HotSeconds {
+		t.Errorf("%+v, want %g", r.Latency, want)
+	}
+	p.Durable = false
+	if fast := simulate(t, p); fast.Latency.DurableSeconds != 0 || fast.Latency.MeanSeconds >= r.Latency.MeanSeconds/100 {
+		t.Errorf("memory alone: %+v, with a durable tier %+v", fast.Latency, r.Latency)
+	}
+}
+
+// TestE11MemoryAgainstDisk: capacity, loss at restart and latency of the two tiers.
+func TestE11MemoryAgainstDisk(t *testing.T) {
+	p := plain()
+	p.Messages, p.Rate, p.Redelivered = 20_000, 1, 0.1
+	p.FlushHot = []Span{10_000 * tick}
+	p.Delay = Delay{"fixed", []Span{2 * hour}}
+	memory, disk := p, p
+	memory.Durable, disk.Hot = false, false
+	m, d := simulate(t, memory), simulate(t, disk)
+	if m.MissedDuplicates == 0 || d.MissedDuplicates != 0 {
+		t.Errorf("memory misses %d, disk %d", m.MissedDuplicates, d.MissedDuplicates)
+	}
+	// A ttl of 3,600 s at 1/s, and the redeliveries that were recorded once more.
+	if m.PeakEntries < 3600 || m.PeakEntries > 3600+3600/10+100 {
+		t.Errorf("memory holds %d records at most", m.PeakEntries)
+	}
+	if !(m.Latency.MeanSeconds < d.Latency.MeanSeconds/1000) {
+		t.Errorf("memory %g s, disk %g s", m.Latency.MeanSeconds, d.Latency.MeanSeconds)
+	}
+}
+
+// TestDeterminism: one seed gives the same bytes, another seed others.
+func TestDeterminism(t *testing.T) {
+	text := func(seed uint64) string {
+		p := DefaultSimulation()
+		p.Seed, p.Messages, p.Redelivered, p.SlowShare = seed, 5000, 0.3, 0.05
+		p.FlushHot = []Span{hour}
+		b, err := json.Marshal(simulate(t, p))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return string(b)
+	}
+	if first := text(7); first != text(7) || first == text(8) {
+		t.Error("the seed does not determine the run")
+	}
+}
+
+// TestNoDuplicatesWithoutDanger is a property: with a durable tier, a key that stands
+// for the effect, short effects and no crash between effect and mark, every effect
+// happens exactly once, whatever the rest.
+func TestNoDuplicatesWithoutDanger(t *testing.T) {
+	for seed := uint64(1); seed <= 60; seed++ {
+		random := randomAt(seed, 99, 0)
+		p := DefaultSimulation()
+		p.Seed, p.Messages, p.Rate = seed, 300, 1+random.float()*20
+		p.Redelivered, p.Chain = random.float(), 1+int(random.below(4))
+		p.Causes.CrashAt.AfterEffect = 0
+		p.Delay = Delay{"exponential", []Span{Span(1+random.below(7200)) * tick}}
+		p.TTL = Span(1+random.below(3600)) * tick
+		p.Lease = Span(2+random.below(100)) * tick
+		p.EffectTime = Span(random.below(int64(p.Lease/tick))) * tick
+		p.Sliding = random.below(2) == 0
+		p.Claims = []string{ClaimsHot, ClaimsDurable}[random.below(2)]
+		p.Promotion = []string{PromotionRefreshes, PromotionKeepsTime}[random.below(2)]
+		if p.Claims == ClaimsHot {
+			p.Filter = []string{FilterNone, FilterAhead}[random.below(2)]
+		} else {
+			p.FlushHot = []Span{Span(random.below(600)) * tick}
+		}
+		r := simulate(t, p)
+		if r.Once != r.Effects {
+			t.Errorf("seed %d: %d of %d once, %d twice, %d lost, %d stuck: %+v\n%+v", seed, r.Once, r.Effects, r.Twice, r.Lost, r.Stuck, r.Why, p)
+		}
+	}
+}
+
+func TestSimulateAllLabels(t *testing.T) {
+	a := plain()
+	a.Messages = 100
+	b := a
+	b.TTL, b.Key = 2*hour, "user_id"
+	r, err := SimulateAll(context.Background(), []SimulateParameters{a, b}, SimulateOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := []string{r.Runs[0].Label, r.Runs[1].Label}; !slices.Equal(got, []string{"key=payment_id ttl=1h", "key=user_id ttl=2h"}) {
+		t.Errorf("%q", got)
+	}
+}
+
+func TestSimulateRefuses(t *testing.T) {
+	for want, change := range map[string]func(*SimulateParameters){
+		"tick 0s":                func(p *SimulateParameters) { p.Tick = 0 },
+		"0 messages":             func(p *SimulateParameters) { p.Messages = 0 },
+		"rate NaN":               func(p *SimulateParameters) { p.Rate = math.NaN() },
+		"redelivered 1.5":        func(p *SimulateParameters) { p.Redelivered = 1.5 },
+		"chain of 0":             func(p *SimulateParameters) { p.Chain = 0 },
+		"causes":                 func(p *SimulateParameters) { p.Causes = Causes{} },
+		"crash steps":            func(p *SimulateParameters) { p.Causes.CrashAt = CrashAt{} },
+		"ttl 1.5s: give a whole": func(p *SimulateParameters) { p.TTL = Span(1500 * time.Millisecond) },
+		"lease 0s":               func(p *SimulateParameters) { p.Lease = 0 },
+		`claims "both"`:          func(p *SimulateParameters) { p.Claims = "both" },
+		`filter "x"`:             func(p *SimulateParameters) { p.Filter = "x" },
+		"set both tiers":         func(p *SimulateParameters) { p.Filter, p.Durable = FilterAhead, false },
+		"when down 9":            func(p *SimulateParameters) { p.WhenDown = 9 },
+		"outage of the durable tier": func(p *SimulateParameters) {
+			p.Durable, p.WhenDown, p.Outage = false, dedup.FailOpen, &StoreOutage{0, tick, TierDurable}
+		},
+		"set claims durable, or fail-closed": func(p *SimulateParameters) {
+			p.WhenDown, p.Outage = dedup.DurableOnly, &StoreOutage{0, tick, TierHot}
+		},
+		"outage from 2s until 1s": func(p *SimulateParameters) {
+			p.WhenDown, p.Outage = dedup.FailOpen, &StoreOutage{2 * tick, tick, TierAll}
+		},
+		"no distribution":   func(p *SimulateParameters) { p.Delay.Kind = "pareto" },
+		"order of time":     func(p *SimulateParameters) { p.Trace = append(once(5), once(4)...) },
+		`crash "often"`:     func(p *SimulateParameters) { p.Trace = once(1); p.Trace[0].Crash = "often" },
+		"colour":            func(p *SimulateParameters) { p.Key = "colour" },
+		"retry after 0s":    func(p *SimulateParameters) { p.RetryAfter = 0 },
+		"capacity -1":       func(p *SimulateParameters) { p.Capacity = -1 },
+		"100 years":         func(p *SimulateParameters) { p.Rate = 1e-9 },
+		"flush at -1s":      func(p *SimulateParameters) { p.FlushHot = []Span{-tick} },
+		"false positives 0": func(p *SimulateParameters) { p.Filter, p.FalsePositives = FilterAhead, 0 },
+		"0 users":           func(p *SimulateParameters) { p.Users = 0 },
+		"durable ttl 30m":   func(p *SimulateParameters) { p.DurableTTL = hour / 2 },
+		"slow share 2":      func(p *SimulateParameters) { p.SlowShare = 2 },
+	} {
+		p := DefaultSimulation()
+		change(&p)
+		if _, err := Simulate(context.Background(), p); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v", want, err)
+		}
+	}
+	cancelled, cancel := context.WithCancel(context.Background())
+	cancel()
+	if _, err := Simulate(cancelled, DefaultSimulation()); err == nil {
+		t.Error("a cancelled simulation goes on")
+	}
+}
+
+func Example() {
+	size, err := Size(SizeParameters{Rate: 500, TTL: Span(24 * time.Hour), EntryBytes: 150})
+	if err != nil {
+		panic(err)
+	}
+	fmt.Println(size.Keys, size.Bytes)
+	// Output: 43200000 6480000000
+}
+
+// TestTrace: effects may have any numbers, and fields any names.
+func TestTrace(t *testing.T) {
+	p := plain()
+	p.Key = "invoice"
+	p.Trace = []Delivery{
+		{At: 0, Effect: 700, Fields: map[string]string{"invoice": "a"}},
+		{At: tick, Effect: -3, Fields: map[string]string{"invoice": "b"}},
+		{At: 2 * tick, Effect: 700, Fields: map[string]string{"invoice": "a"}},
+	}
+	r := simulate(t, p)
+	if r.Effects != 2 || r.Once != 2 || r.Redeliveries != 1 || r.Causes[0].Cause != "trace" {
+		t.Errorf("%+v", r)
+	}
+	p.Trace[2].Fields = nil
+	if _, err := Simulate(context.Background(), p); err == nil || !strings.Contains(err.Error(), "trace, delivery 3") {
+		t.Error(err)
+	}
+}
+
+// TestSimulateAdvises: what a run shows is said in words.
+func TestSimulateAdvises(t *testing.T) {
+	memory := func(delay string, ttl Span) SimulateParameters {
+		p := short(plain())
+		p.Redelivered, p.Durable, p.TTL = 0.1, false, ttl
+		var err error
+		if p.Delay, err = ParseDelay(delay); err != nil {
+			t.Fatal(err)
+		}
+		return p
+	}
+	crashed := short(DefaultSimulation())
+	crashed.Redelivered, crashed.Lease, crashed.Drain = 0.1, 1000*hour, hour
+	crashed.RetryAfter = 10 * 60 * tick
+	wrongKey := short(plain())
+	wrongKey.Key = "delivery_id"
+	for want, p := range map[string]SimulateParameters{
+		"a ttl of 2h or more":          memory("uniform:1h..2h", hour),
+		"the ttl is exactly":           memory("1h", hour),
+		"delays have no longest":       memory("exponential:1h", hour),
+		"the record had expired":       memory("2h", hour),
+		"still wait at the end":        crashed,
+		"is a new one with each deliv": wrongKey,
+	} {
+		r, err := SimulateAll(context.Background(), []SimulateParameters{p}, SimulateOptions{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if text := strings.Join(slices.Concat(r.Warnings, r.Advice), "\n"); !strings.Contains(text, want) {
+			t.Errorf("no %q in %q", want, text)
+		}
+	}
+}
+
+// TestFilterIsRebuilt: a prefilter that lost its keys is not trusted until it has been
+// rebuilt from the durable tier, and saves reads again from then on.
+func TestFilterIsRebuilt(t *testing.T) {
+	p := plain()
+	p.Messages, p.Rate, p.Redelivered, p.TTL = 20_000, 1, 0.2, 600*tick
+	p.Delay = Delay{"fixed", []Span{2000 * tick}} // after the hot tier has forgotten
+	p.Filter, p.FlushHot = FilterAhead, []Span{10_000 * tick}
+	var reads []int64
+	for _, after := range []Span{0, 1000 * tick, 5000 * tick, 20 * hour} {
+		p.FilterRebuild = after
+		r := simulate(t, p)
+		if want := int64(1); (after < 20*hour) != (r.FilterRebuilds == want) || r.MissedDuplicates != 0 || r.Lost != 0 {
+			t.Errorf("rebuilt after %s: %d rebuilds, %d duplicates, %d lost", after, r.FilterRebuilds, r.MissedDuplicates, r.Lost)
+		}
+		reads = append(reads, r.DurableReads)
+	}
+	// Each second without a filter costs a read of what is new.
+	if !(reads[1]-reads[0] > 700 && reads[2]-reads[1] > 2800 && reads[3] > reads[2]) || reads[1]-reads[0] > 1100 {
+		t.Errorf("durable reads %v", reads)
+	}
+	// The durable tier cannot be read while it is down.
+	p.FilterRebuild = 1000 * tick
+	p.Outage, p.WhenDown = &StoreOutage{10_500 * tick, 12_000 * tick, TierDurable}, dedup.FailOpen
+	if r := simulate(t, p); r.FilterRebuilds != 1 || r.reasonCount("outage") == 0 || r.MissedDuplicates != r.reasonCount("outage")+r.reasonCount("unrecorded") {
+		t.Errorf("%d rebuilds, %+v", r.FilterRebuilds, r.Why)
+	}
+}

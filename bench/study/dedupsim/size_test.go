@@ -1,0 +1,341 @@
+package dedupsim
+
+import (
+	"encoding/json"
+	"math"
+	"math/big"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+)
+
+func size(t *testing.T, p SizeParameters) *SizeResult {
+	t.Helper()
+	r, err := Size(p)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+// payments are the example: 500 a second, remembered for a day.
+func payments() SizeParameters {
+	return SizeParameters{Rate: 500, TTL: 24 * hour, EntryBytes: 150}
+}
+
+func near(got, want, tolerance float64) bool { return math.Abs(got-want) <= tolerance }
+
+func TestWP1Size(t *testing.T) {
+	for _, row := range []struct {
+		ttl         Span
+		keys, bytes int64
+		gb, gib     float64
+	}{
+		{24 * hour, 43_200_000, 6_480_000_000, 6.48, 6.035},
+		{12 * hour, 21_600_000, 3_240_000_000, 3.24, 3.017},
+	} {
+		p := payments()
+		p.TTL = row.ttl
+		r := size(t, p)
+		if r.Keys != row.keys || r.Bytes != row.bytes || !near(r.GB, row.gb, 1e-9) || !near(r.GiB, row.gib, 0.0005) {
+			t.Errorf("%s: %d keys, %d B, %g GB, %g GiB", row.ttl, r.Keys, r.Bytes, r.GB, r.GiB)
+		}
+	}
+}
+
+// TestT27AmbiguousEntry shows both readings, all included first.
+func TestT27AmbiguousEntry(t *testing.T) {
+	r := size(t, payments())
+	all, payload := r.Readings[0], r.Readings[1]
+	if all.Bytes != r.Bytes || all.EntryBytes != 150 || payload.EntryBytes != 262 {
+		t.Errorf("%+v", r.Readings)
+	}
+	if !near(payload.GB, 11.318, 0.0005) || !near(payload.GiB, 10.541, 0.0005) {
+		t.Errorf("payload plus overhead: %g GB, %g GiB", payload.GB, payload.GiB)
+	}
+	if len(r.Warnings) == 0 || !strings.Contains(r.Warnings[len(r.Warnings)-1], "11.32 GB") {
+		t.Errorf("%q", r.Warnings)
+	}
+}
+
+func TestP16P17P18Size(t *testing.T) {
+	text, err := json.Marshal(size(t, payments()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{`"schema":"keyspread/dedup-size/v1"`, `"basis":"modelled"`, `"keys":43200000`, `"bytes":6480000000`} {
+		if !strings.Contains(string(text), want) {
+			t.Errorf("no %s in %s", want, text)
+		}
+	}
+}
+
+func TestWP3Filters(t *testing.T) {
+	r := size(t, payments())
+	find := func(kind string, target float64) FilterSize {
+		for _, f := range r.Filters {
+			if f.Kind == kind && f.Target == target {
+				return f
+			}
+		}
+		t.Fatalf("no %s for %g", kind, target)
+		return FilterSize{}
+	}
+	one, tenth := find("bloom", 0.01), find("bloom", 0.001)
+	if !near(one.BitsPerKey, 9.585, 0.0005) || one.Hashes != 7 || !near(one.MB, 51.76, 0.005) || !near(one.TwoGenerationsMB, 103.52, 0.005) {
+		t.Errorf("1 %%: %+v", one)
+	}
+	if !near(one.FalsePositive, 0.01004, 0.000005) {
+		t.Errorf("real rate at 7 hashes: %g", one.FalsePositive)
+	}
+	if !near(tenth.BitsPerKey, 14.378, 0.0005) || tenth.Hashes != 10 || !near(tenth.MB, 77.64, 0.005) {
+		t.Errorf("0.1 %%: %+v", tenth)
+	}
+	cuckoo := find("cuckoo", 0.01)
+	if cuckoo.Kind != "cuckoo" || cuckoo.Fingerprint != 12 || !near(cuckoo.BitsPerKey, 12.632, 0.0005) || !near(cuckoo.MB, 68.21, 0.005) || !near(cuckoo.FalsePositive, 0.00195, 0.00001) {
+		t.Errorf("%+v", cuckoo)
+	}
+	if !near(one.DroppedPerTTL, 432_000, 1e-6) {
+		t.Errorf("%g first payments dropped a day, want 432,000", one.DroppedPerTTL)
+	}
+}
+
+// TestSplitBlockRate compares with the mean over a Poisson number of keys in a block
+// of 256 bits, which is another way to the same figure.
+func TestSplitBlockRate(t *testing.T) {
+	for _, p := range []float64{0.1, 0.01, 0.001} {
+		f := splitBlockSize(43_200_000, p)
+		mean := 256 / f.BitsPerKey
+		sum := 0.0
+		for i := 1; i < 400; i++ {
+			logFactorial, _ := math.Lgamma(float64(i) + 1)
+			sum += math.Exp(float64(i)*math.Log(mean)-mean-logFactorial) * math.Pow(1-math.Pow(31.0/32, float64(i)), 8)
+		}
+		if !near(sum, p, p/1000) || !near(f.FalsePositive, p, p/1000) {
+			t.Errorf("%g: by Poisson %g, stated %g, at %g bits a key", p, sum, f.FalsePositive, f.BitsPerKey)
+		}
+		if bloom := bloomSize(43_200_000, p); f.BitsPerKey <= bloom.BitsPerKey {
+			t.Errorf("%g: a split block of %g bits beats the classic %g", p, f.BitsPerKey, bloom.BitsPerKey)
+		}
+	}
+}
+
+func TestWP4Sweep(t *testing.T) {
+	r := size(t, payments())
+	s := r.Sweep
+	if s.PeakRows != 45_000_000 || s.RowsPerSweep != 1_800_000 || s.Batches != 180 {
+		t.Errorf("%+v", s)
+	}
+	p := payments()
+	p.Retention = 365 * 24 * hour
+	long := size(t, p)
+	if long.Sweep.RetainedRows != 15_768_000_000 || long.Sweep.OverRetention != 365 || long.Sweep.Rows != 43_200_000 {
+		t.Errorf("%+v", long.Sweep)
+	}
+}
+
+// TestWP4SweepOnAStore runs the sweeps of W-P4 at a thousandth of the rate: 1,800
+// rows an hour, on a store that deletes by age.
+func TestWP4SweepOnAStore(t *testing.T) {
+	store, err := dedup.NewReference(dedup.Lifetimes{Lease: 1, TTL: 86_400})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var key [8]byte
+	peak, most := 0, 0
+	for second := int64(0); second < 36*3600; second++ {
+		if second%3600 == 0 {
+			peak = max(peak, store.Len())
+			if swept := store.Sweep(dedup.Time(second)); second >= 26*3600 {
+				most = max(most, swept)
+				if swept != 1800 {
+					t.Fatalf("%d rows at second %d", swept, second)
+				}
+			}
+		}
+		if second%2 == 0 {
+			for i := range key {
+				key[i] = byte(second >> (8 * i))
+			}
+			claim, err := store.Claim(t.Context(), key[:], dedup.Time(second))
+			if err != nil {
+				t.Fatal(err)
+			}
+			if err := store.Complete(t.Context(), key[:], claim.Token, nil, dedup.Time(second)); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	p := payments()
+	p.Rate = 0.5
+	if s := size(t, p).Sweep; int64(peak) != s.PeakRows || int64(most) != s.RowsPerSweep {
+		t.Errorf("peak %d and %d rows a sweep on a store, %d and %d by arithmetic", peak, most, s.PeakRows, s.RowsPerSweep)
+	}
+}
+
+// TestP15RelationalNeedsSweep: who expires by itself, and who does not, is said.
+func TestP15RelationalNeedsSweep(t *testing.T) {
+	r := size(t, payments())
+	expires := map[string]string{}
+	for _, s := range r.Stores {
+		expires[s.Store] = s.Expires
+	}
+	if !strings.Contains(expires["redis"], "by itself") || !strings.Contains(expires["postgres"], "sweep") {
+		t.Errorf("%v", expires)
+	}
+}
+
+// TestP23OverRetention warns where cleanup is sized by history.
+func TestP23OverRetention(t *testing.T) {
+	p := payments()
+	p.Retention = 365 * 24 * hour
+	if text := strings.Join(size(t, p).Warnings, "\n"); !strings.Contains(text, "365 times the 43,200,000") {
+		t.Errorf("%q", text)
+	}
+	if text := strings.Join(size(t, payments()).Warnings, "\n"); strings.Contains(text, "retention") {
+		t.Errorf("a warning of a retention that is the ttl: %q", text)
+	}
+}
+
+// TestP13TTLCoversRedelivery, with T26: equality is enough with one clock only.
+func TestP13TTLCoversRedelivery(t *testing.T) {
+	for _, row := range []struct {
+		ttl, longest, margin Span
+		verdict              string
+	}{
+		{12 * hour, 0, 0, "unknown"},
+		{11 * hour, 12 * hour, 0, "short"},
+		{12*hour - 1, 12 * hour, 0, "short"},
+		{12 * hour, 12 * hour, 0, "no-margin"},
+		{13 * hour, 12 * hour, 2 * hour, "no-margin"},
+		{14 * hour, 12 * hour, 2 * hour, "enough"},
+		{24 * hour, 12 * hour, 0, "enough"},
+		{14 * 24 * hour, 12 * hour, 0, "long"},
+	} {
+		p := payments()
+		p.TTL, p.LongestRedelivery = row.ttl, row.longest
+		if row.margin > 0 {
+			p.Margin = new(row.margin)
+		}
+		r := size(t, p)
+		if r.TTL.Verdict != row.verdict {
+			t.Errorf("ttl %s, longest %s, margin %s: %s, want %s", row.ttl, row.longest, row.margin, r.TTL.Verdict, row.verdict)
+		}
+		warned := strings.Contains(strings.Join(r.Warnings, "\n"), "ttl:")
+		if warned != (row.verdict == "short" || row.verdict == "no-margin") {
+			t.Errorf("%s: %q", row.verdict, r.Warnings)
+		}
+	}
+}
+
+func TestP19WaysOut(t *testing.T) {
+	p := payments()
+	p.LongestRedelivery, p.Margin = 10*hour, new(2*hour)
+	p.MemoryBytes = 2_000_000_000
+	p.HotWindow = hour
+	r := size(t, p)
+	want := map[string][2]int64{ // keys, bytes
+		"shard":       {10_800_000, 1_620_000_000}, // 4 nodes of 2 GB
+		"shorter ttl": {21_600_000, 3_240_000_000}, // 12 h
+		"two tiers":   {1_800_000, 270_000_000},
+	}
+	for _, w := range r.WaysOut {
+		if got := [2]int64{w.Keys, w.Bytes}; got != want[w.Name] || !near(w.Saved, 1-float64(w.Bytes)/float64(r.Bytes), 1e-12) || w.Text == "" {
+			t.Errorf("%+v, want %v", w, want[w.Name])
+		}
+		if w.Name == "two tiers" && w.DurableBytes != r.Bytes {
+			t.Errorf("the durable tier holds %d", w.DurableBytes)
+		}
+		delete(want, w.Name)
+	}
+	if len(want) > 0 {
+		t.Errorf("missing: %v", want)
+	}
+}
+
+// TestD01LargeWindow: 100,000/s for a day, 100 B a key, ten partitions.
+func TestD01LargeWindow(t *testing.T) {
+	r := size(t, SizeParameters{Rate: 100_000, TTL: 24 * hour, EntryBytes: 100, Partitions: 10})
+	if r.Keys != 8_640_000_000 || r.GB != 864 || r.Partitions.MeanGB != 86.4 || r.Partitions.HottestGB != 86.4 {
+		t.Errorf("%d keys, %g GB, %+v", r.Keys, r.GB, r.Partitions)
+	}
+	r = size(t, SizeParameters{Rate: 100_000, TTL: 24 * hour, EntryBytes: 100, Partitions: 10, HottestShare: 0.25})
+	if r.Partitions.HottestKeys != 2_160_000_000 || r.Partitions.HottestGB != 216 || r.Partitions.HottestRate != 25_000 {
+		t.Errorf("%+v", r.Partitions)
+	}
+}
+
+// TestSegmentScale: four weeks, about 60 billion keys of 25 B in 1.5 TB.
+func TestSegmentScale(t *testing.T) {
+	r := size(t, SizeParameters{Rate: 60e9 / (28 * 86_400), TTL: 28 * 24 * hour, EntryBytes: 25})
+	if !near(float64(r.Keys), 60e9, 1e3) || !near(r.GB, 1500, 0.001) {
+		t.Errorf("%d keys, %g GB", r.Keys, r.GB)
+	}
+	for _, f := range r.Filters {
+		if f.Bytes <= 0 || f.FalsePositive > f.Target*1.02 {
+			t.Errorf("%+v", f)
+		}
+	}
+}
+
+// TestSizeExact compares with fractions of whole numbers.
+func TestSizeExact(t *testing.T) {
+	for seed := int64(1); seed <= 300; seed++ {
+		random := randomAt(uint64(seed), 5, 0)
+		hundredths := 1 + random.below(1e9)
+		ttl := Span(1 + random.below(int64(400*24*time.Hour)))
+		r := size(t, SizeParameters{Rate: float64(hundredths) / 100, TTL: ttl, EntryBytes: 1})
+		want := new(big.Int).Mul(big.NewInt(hundredths), big.NewInt(int64(ttl)))
+		want.Add(want, big.NewInt(1e11-1)).Div(want, big.NewInt(1e11))
+		if r.Keys != want.Int64() {
+			t.Errorf("seed %d: %d/100 a second for %d ns: %d keys, want %d", seed, hundredths, ttl, r.Keys, want)
+		}
+	}
+	if r := size(t, SizeParameters{Rate: 0.1, TTL: 24 * hour, EntryBytes: 1}); r.Keys != 8640 {
+		t.Errorf("a tenth a second: %d keys, want 8640", r.Keys)
+	}
+}
+
+func TestStoreSizes(t *testing.T) {
+	for _, s := range size(t, payments()).Stores {
+		if (s.Bytes == nil) != (s.BytesPerEntry == 0) || (s.Basis == "not measured") != (s.BytesPerEntry == 0) || s.Source == "" {
+			t.Errorf("%+v", s)
+		}
+		if s.Store == "redis, keys with empty values" && (!near(s.BytesPerEntry, 87.8, 0.05) || !near(*s.GB, 3.79, 0.005)) {
+			t.Errorf("%+v", s)
+		}
+	}
+}
+
+func TestSizeRefuses(t *testing.T) {
+	for want, change := range map[string]func(*SizeParameters){
+		"rate 0":                   func(p *SizeParameters) { p.Rate = 0 },
+		"rate NaN":                 func(p *SizeParameters) { p.Rate = math.NaN() },
+		"rate +Inf":                func(p *SizeParameters) { p.Rate = math.Inf(1) },
+		"ttl 0s":                   func(p *SizeParameters) { p.TTL = 0 },
+		"entry of 0 bytes":         func(p *SizeParameters) { p.EntryBytes = 0 },
+		"overhead of -1":           func(p *SizeParameters) { p.OverheadBytes = -1 },
+		"more than 2⁶³":            func(p *SizeParameters) { p.Rate = 1e300 },
+		"more than 10¹⁵":           func(p *SizeParameters) { p.Rate = 1e12 },
+		"bytes = keys · entry":     func(p *SizeParameters) { p.Rate, p.EntryBytes = 1e9, 1<<40 },
+		"hot window 25h":           func(p *SizeParameters) { p.HotWindow = 25 * hour },
+		"has at least an even":     func(p *SizeParameters) { p.Partitions, p.HottestShare = 4, 0.2 },
+		"without partitions":       func(p *SizeParameters) { p.HottestShare = 0.2 },
+		"hottest share 1.1":        func(p *SizeParameters) { p.Partitions, p.HottestShare = 4, 1.1 },
+		"false-positive rate 1":    func(p *SizeParameters) { p.FalsePositives = []float64{1} },
+		"shorter than the ttl":     func(p *SizeParameters) { p.Retention = hour },
+		"sweep batch of -1":        func(p *SizeParameters) { p.SweepBatch = -1 },
+		"-1 partitions":            func(p *SizeParameters) { p.Partitions = -1 },
+		"margin -1s":               func(p *SizeParameters) { p.Margin = new(-tick) },
+		"memory of -1":             func(p *SizeParameters) { p.MemoryBytes = -1 },
+		"the sum is more than 292": func(p *SizeParameters) { p.LongestRedelivery, p.Margin = math.MaxInt64, new(Span(1)) },
+	} {
+		p := payments()
+		change(&p)
+		if _, err := Size(p); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v", want, err)
+		}
+	}
+}

@@ -1,0 +1,44 @@
+package dedupsim
+
+import (
+	"fmt"
+	"math/big"
+)
+
+// sweep sets what deleting by age costs. Just before a sweep the rows of the
+// retention and of the interval since the last sweep are there:
+//
+//	peak      = rate · (retention + interval)
+//	per sweep = rate · interval        batches = ⌈per sweep / batch⌉
+func (r *SizeResult) sweep() error {
+	p := r.Parameters
+	s := &r.Sweep
+	for _, figure := range []struct {
+		name string
+		n    *big.Int
+		to   *int64
+	}{
+		{"peak rows = rate · (retention + sweep interval)", during2(p.Rate, p.Retention, p.SweepInterval), &s.PeakRows},
+		{"rows = rate · retention", during(p.Rate, p.Retention), &s.RetainedRows},
+		{"rows per sweep = rate · sweep interval", during(p.Rate, p.SweepInterval), &s.RowsPerSweep},
+	} {
+		var err error
+		if *figure.to, err = fit(figure.name, figure.n); err != nil {
+			return err
+		}
+	}
+	s.Rows = r.Keys
+	s.Batches = (s.RowsPerSweep-1)/p.SweepBatch + 1
+	s.DeletesPerSec = p.Rate
+	s.OverRetention = float64(p.Retention) / float64(p.TTL)
+	s.Text = fmt.Sprintf("each %s, %s rows in %s statements of %s: Redis and the hot table need no sweep, bolt and Postgres do",
+		p.SweepInterval, thousands(s.RowsPerSweep), thousands(s.Batches), thousands(p.SweepBatch))
+	return nil
+}
+
+// during2 returns how many happen within two spans, whose sum may not fit into one.
+func during2(rate float64, a, b Span) *big.Int {
+	sum := new(big.Int).Add(big.NewInt(int64(a)), big.NewInt(int64(b)))
+	r := decimal(rate)
+	return ceilRat(r.Mul(r, new(big.Rat).SetFrac(sum, big.NewInt(1e9))))
+}

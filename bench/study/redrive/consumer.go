@@ -1,0 +1,198 @@
+package redrive
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/consumer/deadletter"
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+)
+
+// A consumer handles messages, each step under a claim if anybody claims.
+type consumer struct {
+	store      dedup.Store
+	guard      *dedup.Guard // nil where nobody claims
+	failures   []error      // of each failure of the scenario
+	classifier deadletter.Classifier
+}
+
+var errUndecodable = errors.New("the payload is not of the present schema")
+
+func (r *run) openConsumer() error {
+	c := &r.consumer
+	var err error
+	if c.store, err = newStore(); err != nil {
+		return err
+	}
+	if r.redrive.Checks != SchemaOnly && r.redrive.Checks != NoCheck {
+		if c.guard, err = dedup.NewGuard(c.store, dedup.FailClosed, r.clock); err != nil {
+			return err
+		}
+	}
+	c.classifier = deadletter.Classifier{{Err: errUndecodable, Class: deadletter.Undecodable}}
+	for _, f := range r.Failures {
+		failed := fmt.Errorf("%s does not answer", or(f.Service, "something"))
+		c.failures = append(c.failures, failed)
+		if f.Class != "" {
+			c.classifier = append(c.classifier, deadletter.Rule{Err: failed, Class: f.Class})
+		}
+	}
+	return nil
+}
+
+// newStore returns a store of claims that forgets nothing.
+func newStore() (dedup.Store, error) {
+	store, err := dedup.NewReference(dedup.Lifetimes{Lease: time.Minute})
+	return durable{store}, err
+}
+
+// durable models a durable store without a TTL. A simulation has no restarts that could lose records.
+type durable struct{ dedup.Store }
+
+func (durable) Retention() time.Duration { return dedup.Forever }
+
+func (r *run) clock() deadletter.Time { return clock(r.now) }
+
+// done is how a message was handled.
+type done uint8
+
+const (
+	doneNow done = iota
+	doneBefore
+	doneWrong // it was misread, and nobody noticed
+)
+
+// take handles a delivery, and sees to what becomes of it.
+func (r *run) take(d delivery) error {
+	m := &r.messages[d.message]
+	if d.letter != nil {
+		r.desk.open[m.key]--
+	}
+	switch {
+	case d.letter == nil && r.redrive.Keys == HoldKey && r.desk.open[m.key] > 0:
+		return r.quarantine(d, fmt.Errorf("it waits behind a message of its key: %w", r.desk.cause[m.key]))
+	case d.letter != nil && r.redrive.Keys == SequenceGuard && r.order.passed(m.key, m.sequence):
+		r.result.Superseded++
+		return nil
+	}
+	how, err := r.handle(&d)
+	switch {
+	case r.ctx.Err() != nil:
+		return r.ctx.Err()
+	case errors.Is(err, errUndecodable):
+		return r.quarantine(d, err) // no retry helps
+	case err != nil:
+		if r.again(d) {
+			if d.letter != nil {
+				r.desk.open[m.key]++
+			}
+			return nil
+		}
+		return r.quarantine(d, err)
+	}
+	if how != doneBefore {
+		r.order.add(m.key, m.sequence)
+	}
+	r.count(d, how)
+	return nil
+}
+
+// count notes what became of a message that was handled.
+func (r *run) count(d delivery, how done) {
+	m := &r.messages[d.message]
+	m.replayed = d.letter != nil
+	switch {
+	case d.letter == nil:
+		r.result.Live++
+		if how == doneWrong {
+			r.result.LiveMisread++
+		}
+	case how == doneBefore:
+		r.result.DoneMeanwhile++
+	case how == doneWrong:
+		r.result.Misread++
+	case d.version != m.version:
+		r.result.Transformed++
+	default:
+		r.result.Reprocessed++
+	}
+}
+
+// handle decodes a message and applies its effects.
+func (r *run) handle(d *delivery) (done, error) {
+	how := doneNow
+	if !r.reads(d.version) {
+		if !r.Schema.Lenient {
+			return how, errUndecodable
+		}
+		how = doneWrong
+	}
+	if r.consumer.guard == nil {
+		return how, r.apply(r.ctx, d)
+	}
+	verdict, _, err := r.consumer.guard.Do(r.ctx, messageKey(d.message), func(ctx context.Context, _ dedup.Token) ([]byte, error) {
+		return nil, r.apply(ctx, d)
+	})
+	if verdict == dedup.Skipped {
+		how = doneBefore
+	}
+	return how, err
+}
+
+// apply applies the effects one after another, until one fails.
+func (r *run) apply(ctx context.Context, d *delivery) error {
+	m := &r.messages[d.message]
+	for i, step := range r.steps() {
+		if err := r.failing(d, i, step); err != nil {
+			return err
+		}
+		effect := func(context.Context, dedup.Token) ([]byte, error) {
+			m.applied[i] = min(m.applied[i], 254) + 1
+			return nil, nil
+		}
+		if r.consumer.guard == nil || r.redrive.Claims == WholeMessage || len(r.steps()) == 1 {
+			_, _ = effect(ctx, 0) // it cannot fail
+			continue
+		}
+		if _, _, err := r.consumer.guard.Do(ctx, fmt.Appendf(nil, "%d/%d", d.message, i), effect); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func messageKey(message int) dedup.Key { return fmt.Appendf(nil, "%d", message) }
+
+// failing returns why a step fails now, nil if it does not.
+func (r *run) failing(d *delivery, i int, step string) error {
+	for n, f := range r.Failures {
+		switch {
+		case r.now < f.From || r.now > f.To:
+		case f.Step != step && !(f.Step == "" && i == 0):
+		case f.Passing && d.letter != nil:
+		case f.PerTick > 0 && r.messages[d.message].failure != int8(n+1):
+		default:
+			return r.consumer.failures[n]
+		}
+	}
+	return nil
+}
+
+// reads tells whether the present consumer reads a version as it is.
+func (r *run) reads(version byte) bool {
+	for i, c := range r.Schema.Changes {
+		if i+1 >= int(version) && c.At <= r.now && c.Kind != Compatible {
+			return false
+		}
+	}
+	return true
+}
+
+func or(s, otherwise string) string {
+	if s == "" {
+		return otherwise
+	}
+	return s
+}

@@ -1,0 +1,43 @@
+package redrive
+
+import (
+	"embed"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/keyspread/keyspread/bench/config"
+)
+
+//go:embed *.yaml
+var embedded embed.FS
+
+var library = config.Library{Files: embedded}
+
+// Names lists the scenarios that come with the package, in alphabetical order.
+func Names() []string { return library.Names() }
+
+// Embedded returns the YAML of one of them and its file name.
+func Embedded(name string) (content io.Reader, file string, err error) { return library.Open(name) }
+
+// Read reads a scenario from YAML. Every mistake is a [*config.Error] that names its
+// line. Name is the file's, for messages; for unsafe see [Scenario].
+func Read(r io.Reader, name string, unsafe bool) (*Scenario, error) {
+	documents, err := config.Parse(r, name)
+	if err != nil {
+		return nil, err
+	}
+	if len(documents) != 1 {
+		return nil, &config.Error{Name: name, Problem: fmt.Sprintf("%d documents where one scenario is expected", len(documents)), Fix: "look at one that comes with keyspread"}
+	}
+	s := &Scenario{Unsafe: unsafe}
+	if err := documents[0].Decode(s); err != nil {
+		return nil, err
+	}
+	if wrong := (*FieldError)(nil); errors.As(s.Validate(), &wrong) {
+		e := documents[0].Wrong(wrong.Field, wrong.Problem, wrong.Fix)
+		e.Err = wrong.Err
+		return nil, e
+	}
+	return s, nil
+}
