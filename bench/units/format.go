@@ -1,0 +1,159 @@
+package units
+
+import (
+	"math"
+	"strconv"
+	"strings"
+)
+
+// A Kind is the unit of a reported value. It determines how the value is formatted.
+type Kind string
+
+// The supported kinds.
+const (
+	KindNumber  Kind = "number"
+	KindCount   Kind = "count"
+	KindShare   Kind = "share"
+	KindRatio   Kind = "ratio"
+	KindSeconds Kind = "seconds"
+	KindBytes   Kind = "bytes"
+	KindRate    Kind = "records/s"
+)
+
+// Format formats x with the Format function for the kind. Like those functions, it returns "n/a" for NaN.
+func (k Kind) Format(x float64) string {
+	switch k {
+	case KindCount:
+		return fixed(x, 0)
+	case KindShare:
+		return FormatPercent(x)
+	case KindRatio:
+		return FormatRatio(x)
+	case KindSeconds:
+		return FormatSeconds(x)
+	case KindBytes:
+		return FormatBytes(x)
+	case KindRate:
+		return FormatRate(x)
+	}
+	return FormatNumber(x)
+}
+
+const notAvailable = "n/a"
+
+// FormatCount formats n with thousands separators: "79,046".
+func FormatCount(n int64) string { return groupThousands(strconv.FormatInt(n, 10)) }
+
+// Plural formats a count with a regular English noun: "1 key", "1,200 keys", "2 entries".
+func Plural[N ~int | ~int32 | ~int64 | ~uint32 | ~uint64](n N, noun string) string {
+	switch stem, endsInY := strings.CutSuffix(noun, "y"); {
+	case n == 1:
+	case endsInY && strings.TrimRight(stem, "aeiou") == stem:
+		noun = stem + "ies"
+	case strings.HasSuffix(noun, "s"), strings.HasSuffix(noun, "ch"), strings.HasSuffix(noun, "sh"):
+		noun += "es"
+	default:
+		noun += "s"
+	}
+	return FormatCount(int64(n)) + " " + noun
+}
+
+// FormatNumber rounds x to three significant digits but keeps all integer digits: "0.0123", "2.5", "79,046".
+func FormatNumber(x float64) string { return significant(x, 3) }
+
+// FormatRate formats a rate per second: "2,500/s".
+func FormatRate(perSecond float64) string { return withUnit(FormatNumber(perSecond), "/s") }
+
+// FormatPercent formats a fraction as a percentage: "7.1%". Values just above 0 or just
+// below 1 become "<0.1%" and ">99.9%", so that they are not mistaken for none or all.
+func FormatPercent(share float64) string {
+	text := fixed(100*share, 1)
+	switch {
+	case share > 0 && text == "0.0":
+		return "<0.1%"
+	case share < 1 && text == "100.0":
+		return ">99.9%"
+	}
+	return withUnit(text, "%")
+}
+
+// FormatRatio formats a multiplier: "2.10×", "12.0×", "1,200×".
+func FormatRatio(x float64) string {
+	decimals := 0
+	if math.Abs(x) < 9.995 {
+		decimals = 2
+	} else if math.Abs(x) < 99.95 {
+		decimals = 1
+	}
+	return withUnit(fixed(x, decimals), "×")
+}
+
+// FormatSeconds formats a duration to about two significant digits: "6.9 ms", "30 s", "2.5 h", "7 d".
+func FormatSeconds(s float64) string {
+	if s == 0 {
+		return "0 s"
+	}
+	for _, unit := range []struct {
+		name  string
+		limit float64 // values that round to the limit use the next unit
+	}{{"ns", 1000}, {"µs", 1000}, {"ms", 1000}, {"s", 120}, {"min", 120}, {"h", 48}, {"d", 730}} {
+		if x := s / timeUnits[unit.name].Seconds(); math.Round(math.Abs(x)) < unit.limit {
+			return significant(x, 2) + " " + unit.name
+		}
+	}
+	return withUnit(significant(s/Year.Seconds(), 2), " y")
+}
+
+// FormatBytes formats a size in decimal units: "512 B", "1.5 MB". Exact multiples of a binary
+// unit are usually configured values and keep that unit: "16 KiB".
+func FormatBytes(n float64) string {
+	for _, unit := range []string{"TiB", "GiB", "MiB", "KiB"} {
+		x := n / float64(sizeUnits[unit])
+		if x >= 1 && x < 1024 && x == math.Trunc(x) && math.Mod(n, 1000) != 0 {
+			return FormatNumber(x) + " " + unit
+		}
+	}
+	names := []string{"B", "kB", "MB", "GB", "TB", "PB"}
+	for math.Abs(n) >= 999.5 && len(names) > 1 {
+		n, names = n/1000, names[1:]
+	}
+	return withUnit(FormatNumber(n), " "+names[0])
+}
+
+func withUnit(number, unit string) string {
+	if number == notAvailable {
+		return number
+	}
+	return number + unit
+}
+
+// significant rounds the fractional part of x to a total number of digits and drops trailing zeros.
+func significant(x float64, digits int) string {
+	size := math.Abs(x)
+	if !(size > 0 && size < math.Pow10(digits-1)) {
+		return fixed(x, 0)
+	}
+	return strconv.FormatFloat(x, 'g', digits, 64)
+}
+
+func fixed(x float64, decimals int) string {
+	switch {
+	case math.IsNaN(x):
+		return notAvailable
+	case math.Abs(x) >= 1e18:
+		return strings.TrimPrefix(strconv.FormatFloat(x, 'g', 3, 64), "+")
+	}
+	text := strconv.FormatFloat(x, 'f', decimals, 64)
+	if strings.Trim(text, "-0.") == "" {
+		text = strings.TrimPrefix(text, "-")
+	}
+	return groupThousands(text)
+}
+
+func groupThousands(number string) string {
+	whole, _, _ := strings.Cut(number, ".")
+	for i := len(whole) - 3; i > 0 && number[i-1] != '-'; i -= 3 {
+		number = number[:i] + "," + number[i:]
+	}
+	return number
+}

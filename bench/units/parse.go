@@ -1,0 +1,187 @@
+// Package units parses and formats durations, sizes, rates, counts and percentages.
+//
+// The types, such as [Duration] and [Rate], implement flag.Value and encoding.TextUnmarshaler,
+// so flags and files accept the same spellings. Their String methods are exact and can be
+// parsed again. The Format functions round values for display.
+//
+// Every parser accepts zero, rejects negative values, and returns an [*Error] on failure.
+package units
+
+import (
+	"fmt"
+	"math"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// Calendar units. They ignore leap years and daylight saving time.
+const (
+	Day  = 24 * time.Hour
+	Year = 365 * Day
+)
+
+const (
+	number   = `(?:(?:[0-9]{1,3}(?:,[0-9]{3})+|[0-9]+(?:_[0-9]+)*)(?:\.[0-9]*)?|\.[0-9]+)(?:[eE][+-]?[0-9]+)?`
+	timeUnit = `(?:ns|us|µs|μs|ms|min|mo|s|m|h|d|w|y)`
+	sizeUnit = `(?:[kKMGTP]|[KMGTP]i)?B`
+)
+
+// Regular expressions for the accepted spellings, for use in JSON schemas.
+const (
+	DurationPattern   = `^(?:0|(?:` + number + ` *` + timeUnit + ` *)+)$`
+	SizePattern       = `^(?:0|` + number + ` *` + sizeUnit + `)$`
+	RatePattern       = `^` + number + ` *(?:` + sizeUnit + `)? *(?:/` + timeUnit + `)?$`
+	RecordRatePattern = `^` + number + ` *(?:/` + timeUnit + `)?$`
+	SharePattern      = `^` + number + ` *%?$`
+)
+
+var (
+	numberRE       = regexp.MustCompile(`^[+-]?` + number + `$`)
+	durationRE     = regexp.MustCompile(DurationPattern)
+	durationPartRE = regexp.MustCompile(`(` + number + `) *(` + timeUnit + `)`)
+	sizeRE         = regexp.MustCompile(`^(` + number + `) *(` + sizeUnit + `)$`)
+	separators     = strings.NewReplacer("_", "", ",", "")
+)
+
+var timeUnits = map[string]time.Duration{
+	"ns": time.Nanosecond, "us": time.Microsecond, "µs": time.Microsecond, "μs": time.Microsecond,
+	"ms": time.Millisecond, "s": time.Second, "m": time.Minute, "min": time.Minute, "h": time.Hour,
+	"d": Day, "w": 7 * Day, "mo": Year / 12, "y": Year,
+}
+
+var sizeUnits = map[string]int64{
+	"B": 1, "kB": 1e3, "KB": 1e3, "MB": 1e6, "GB": 1e9, "TB": 1e12, "PB": 1e15,
+	"KiB": 1 << 10, "MiB": 1 << 20, "GiB": 1 << 30, "TiB": 1 << 40, "PiB": 1 << 50,
+}
+
+// An Error describes a value that could not be parsed.
+type Error struct {
+	Problem string // includes the quoted value
+	Fix     string // gives examples of valid values
+}
+
+func (e *Error) Error() string { return e.Problem + "; " + e.Fix }
+
+func invalid(text, problem, examples string) error {
+	return &Error{fmt.Sprintf("%.60q %s", text, problem), "use a value such as " + examples}
+}
+
+// ParseNumber parses a finite decimal number such as 2.5, 1e6, 1_000 or 1,000.
+// Unlike the other parsers, it accepts negative values.
+func ParseNumber(text string) (float64, error) {
+	text = strings.TrimSpace(text)
+	x, err := strconv.ParseFloat(separators.Replace(text), 64)
+	if err != nil || !numberRE.MatchString(text) {
+		return 0, invalid(text, "is not a number", "2.5 or 1e6")
+	}
+	return x, nil
+}
+
+// ParseCount parses a whole number such as 10000, 10,000 or 1e6.
+func ParseCount(text string) (int64, error) {
+	if x, err := ParseNumber(text); err == nil && x >= 0 {
+		// A float64 would round integers above 2^53.
+		if n, err := strconv.ParseInt(separators.Replace(strings.TrimSpace(text)), 10, 64); err == nil {
+			return n, nil
+		}
+		if x == math.Trunc(x) && x <= 1<<53 {
+			return int64(x), nil
+		}
+	}
+	return 0, invalid(text, "is not a count", "10000 or 1e6")
+}
+
+// ParseDuration parses a duration such as 250ms, 1.5h or 1d12h. The units are ns, us, ms, s,
+// m or min, h, d, w, mo and y. Only 0 may omit the unit. The maximum is about 146 years, so
+// the sum of two durations cannot overflow.
+func ParseDuration(text string) (time.Duration, error) {
+	const examples = "250ms, 10m or 1d12h"
+	text = strings.TrimSpace(text)
+	if !durationRE.MatchString(strings.TrimPrefix(text, "+")) {
+		return 0, invalid(text, "is not a duration", examples)
+	}
+	var total time.Duration
+	for _, part := range durationPartRE.FindAllStringSubmatch(text, -1) {
+		x, err := ParseNumber(part[1])
+		x *= float64(timeUnits[part[2]])
+		if err != nil || float64(total)+x >= math.MaxInt64/2 {
+			return 0, invalid(text, "is too long", examples)
+		}
+		total += time.Duration(math.Round(x))
+	}
+	return total, nil
+}
+
+// ParseSize parses a size such as 512B, 2MB or 2.5GiB and returns bytes. Only 0 may omit the unit.
+func ParseSize(text string) (int64, error) {
+	const examples = "512B, 16KiB or 2GB"
+	x, hasUnit, ok := parseAmount(text)
+	switch {
+	case !ok:
+		return 0, invalid(text, "is not a size", examples)
+	case !hasUnit && x != 0:
+		return 0, invalid(text, "has no unit", examples)
+	case x >= math.MaxInt64/2:
+		return 0, invalid(text, "is too large", examples)
+	}
+	return int64(math.Round(x)), nil
+}
+
+// parseAmount parses a non-negative number with an optional size unit.
+func parseAmount(text string) (x float64, hasUnit, ok bool) {
+	scale := int64(1)
+	if m := sizeRE.FindStringSubmatch(strings.TrimSpace(text)); m != nil {
+		text, scale, hasUnit = m[1], sizeUnits[m[2]], true
+	}
+	x, err := ParseNumber(text)
+	return x * float64(scale), hasUnit, err == nil && x >= 0
+}
+
+// ParseRate parses a rate in records (5000/s, 300/min) or bytes (20MB/s).
+// A value without a period is per second.
+func ParseRate(text string) (Rate, error) {
+	amount, unit, hasPeriod := strings.Cut(text, "/")
+	period := time.Second
+	if hasPeriod {
+		period = timeUnits[strings.TrimSpace(unit)]
+	}
+	x, bytes, ok := parseAmount(amount)
+	if x /= period.Seconds(); !ok || period == 0 || math.IsInf(x, 0) {
+		return Rate{}, invalid(text, "is not a rate", "5000/s, 300/min or 20MB/s")
+	}
+	return Rate{x, bytes}, nil
+}
+
+// ParseRecordRate is like [ParseRate] but rejects byte rates. It returns records per second.
+func ParseRecordRate(text string) (float64, error) {
+	r, err := ParseRate(text)
+	if err != nil || r.Bytes {
+		return 0, invalid(text, "is not a record rate", "5000/s or 300/min")
+	}
+	return r.PerSecond, nil
+}
+
+// ParseFactor parses a multiplier written as a number (1.5) or a percentage (150%).
+func ParseFactor(text string) (float64, error) {
+	digits, percent := strings.CutSuffix(strings.TrimSpace(text), "%")
+	x, err := ParseNumber(digits)
+	if err != nil || x < 0 {
+		return 0, invalid(text, "is not a non-negative number or percentage", "0.5 or 50%")
+	}
+	if percent {
+		// Shift the decimal point, because 33.3 / 100 is not 0.333 in floating point.
+		return ParseNumber(decimal(x) + "e-2")
+	}
+	return x, nil
+}
+
+// ParseShare parses a fraction from 0 to 1 written as a number (0.8) or a percentage (80%).
+func ParseShare(text string) (float64, error) {
+	x, err := ParseFactor(text)
+	if err != nil || x > 1 {
+		return 0, invalid(text, "is not a share from 0 to 100%", "0.2 or 20%")
+	}
+	return x, nil
+}

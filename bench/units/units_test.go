@@ -1,0 +1,74 @@
+package units
+
+import (
+	"encoding/json"
+	"errors"
+	"flag"
+	"math"
+	"strings"
+	"testing"
+)
+
+func TestParse(t *testing.T) {
+	for _, test := range []struct {
+		value   flag.Value
+		valid   map[string]string // input to canonical form
+		invalid []string
+	}{
+		{new(Duration), map[string]string{
+			"1d12h": "36h", "1.5d": "36h", "90s": "1m30s", "5min": "5m", "2 h 30 min": "2h30m", "7µs": "7us",
+			"0": "0s", "1y": "8760h", "6mo": "4380h", "2w": "336h", "1_000ms": "1s", "100y1ns": "876000h0m0.000000001s",
+		}, []string{"5", "-1s", "1x", "200y", "1e999s", "h"}},
+		{new(Size), map[string]string{"512B": "512B", "2.5GiB": "2560MiB", "2 MB": "2MB", "1KB": "1kB", "0": "0B"},
+			[]string{"512", "-1B", "1mb", "1e30B"}},
+		{new(Rate), map[string]string{"300/min": "5/s", "5000": "5000/s", "1e6/s": "1000000/s", "20MB": "20MB/s"},
+			[]string{"5/", "0/x", "-5/s", "1e308PB/s"}},
+		{new(RecordRate), map[string]string{"7200 /h": "2/s", "2,500/s": "2500/s"}, []string{"20MB/s"}},
+		{new(Count), map[string]string{"1e6": "1000000", "10,000": "10000", "9007199254740993": "9007199254740993"},
+			[]string{"1.5", "-1", "1,5", "0x10", "1e30"}},
+		{new(Share), map[string]string{"80%": "0.8", "33.3 %": "0.333", ".5": "0.5", "1e-3%": "0.00001"},
+			[]string{"80", "101%", "-1%"}},
+		{new(Factor), map[string]string{"150%": "1.5", "2": "2"}, []string{"-1"}},
+	} {
+		for input, want := range test.valid {
+			if err := test.value.Set(input); err != nil || test.value.String() != want {
+				t.Errorf("%T.Set(%q) = %v, %v; want %s", test.value, input, test.value, err, want)
+			}
+			data, _ := json.Marshal(test.value)
+			if err := json.Unmarshal(data, test.value); err != nil || test.value.String() != want {
+				t.Errorf("%T: decoding %s gave %v, %v; want %s", test.value, data, test.value, err, want)
+			}
+		}
+		for _, input := range append(test.invalid, "", "NaN", "Inf") {
+			if e, ok := errors.AsType[*Error](test.value.Set(input)); !ok || !strings.Contains(e.Problem, input) {
+				t.Errorf("%T.Set(%q) = %v, want an error that quotes the input", test.value, input, e)
+			}
+		}
+	}
+}
+
+func TestFormat(t *testing.T) {
+	for kind, tests := range map[Kind]map[float64]string{
+		KindCount:   {0: "0", 999: "999", -123456: "-123,456", 1079826: "1,079,826"},
+		KindNumber:  {0: "0", 0.012345: "0.0123", 2.5: "2.5", 99.99: "100", 79046.2: "79,046", math.Inf(1): "Inf"},
+		KindShare:   {0: "0.0%", 1e-9: "<0.1%", -1e-9: "0.0%", 0.071: "7.1%", 0.99999: ">99.9%", 1: "100.0%"},
+		KindRatio:   {2.1: "2.10×", 9.996: "10.0×", 1200: "1,200×"},
+		KindSeconds: {0: "0 s", 0.0069: "6.9 ms", 0.9999: "1 s", 9.99: "10 s", 9000: "2.5 h", 604800: "7 d"},
+		KindBytes:   {0: "0 B", 999.9: "1 kB", 1.5e6: "1.5 MB", 16384: "16 KiB", 128e3: "128 kB"},
+		KindRate:    {2500: "2,500/s"},
+	} {
+		tests[math.NaN()] = "n/a"
+		for x, want := range tests {
+			if got := kind.Format(x); got != want {
+				t.Errorf("%s: Format(%v) = %q, want %q", kind, x, got, want)
+			}
+		}
+	}
+}
+
+func TestPlural(t *testing.T) {
+	got := strings.Join([]string{Plural(1, "key"), Plural(1200, "key"), Plural(0, "entry"), Plural(2, "crash")}, "; ")
+	if want := "1 key; 1,200 keys; 0 entries; 2 crashes"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -1,0 +1,170 @@
+package units
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// A Duration is a time.Duration that is written with units, such as 10m or 1d12h.
+type Duration time.Duration
+
+// Seconds returns the duration in seconds.
+func (d Duration) Seconds() float64 { return time.Duration(d).Seconds() }
+
+func (d Duration) String() string {
+	text := strings.ReplaceAll(time.Duration(d).String(), "µs", "us")
+	if strings.HasSuffix(text, "m0s") {
+		text = strings.TrimSuffix(text, "0s")
+	}
+	if strings.HasSuffix(text, "h0m") {
+		text = strings.TrimSuffix(text, "0m")
+	}
+	return text
+}
+
+// Set implements flag.Value using [ParseDuration].
+func (d *Duration) Set(text string) error {
+	value, err := ParseDuration(text)
+	*d = Duration(value)
+	return err
+}
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (d *Duration) UnmarshalText(text []byte) error { return d.Set(string(text)) }
+
+// MarshalText implements encoding.TextMarshaler.
+func (d Duration) MarshalText() ([]byte, error) { return []byte(d.String()), nil }
+
+// A Size is a number of bytes that is written with a unit, such as 512B or 2MiB.
+type Size int64
+
+func (s Size) String() string {
+	for _, unit := range []string{"GiB", "MiB", "KiB", "GB", "MB", "kB"} {
+		if scale := sizeUnits[unit]; s > 0 && int64(s)%scale == 0 {
+			return fmt.Sprintf("%d%s", int64(s)/scale, unit)
+		}
+	}
+	return fmt.Sprintf("%dB", int64(s))
+}
+
+// Set implements flag.Value using [ParseSize].
+func (s *Size) Set(text string) error {
+	value, err := ParseSize(text)
+	*s = Size(value)
+	return err
+}
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (s *Size) UnmarshalText(text []byte) error { return s.Set(string(text)) }
+
+// MarshalText implements encoding.TextMarshaler.
+func (s Size) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
+
+// A Rate is a throughput in records or bytes, such as 5000/s or 20MB/s.
+type Rate struct {
+	PerSecond float64
+	Bytes     bool // PerSecond counts bytes instead of records
+}
+
+// IsZero reports whether the rate is zero in either unit.
+func (r Rate) IsZero() bool { return r.PerSecond == 0 }
+
+func (r Rate) String() string {
+	switch size := Size(r.PerSecond); {
+	case r.Bytes && float64(size) == r.PerSecond:
+		return size.String() + "/s"
+	case r.Bytes:
+		return decimal(r.PerSecond) + "B/s"
+	}
+	return decimal(r.PerSecond) + "/s"
+}
+
+// Set implements flag.Value using [ParseRate].
+func (r *Rate) Set(text string) error {
+	value, err := ParseRate(text)
+	*r = value
+	return err
+}
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (r *Rate) UnmarshalText(text []byte) error { return r.Set(string(text)) }
+
+// MarshalText implements encoding.TextMarshaler.
+func (r Rate) MarshalText() ([]byte, error) { return []byte(r.String()), nil }
+
+// A RecordRate is a throughput in records per second, for settings that cannot be in bytes.
+type RecordRate float64
+
+func (r RecordRate) String() string { return decimal(float64(r)) + "/s" }
+
+// Set implements flag.Value using [ParseRecordRate].
+func (r *RecordRate) Set(text string) error {
+	value, err := ParseRecordRate(text)
+	*r = RecordRate(value)
+	return err
+}
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (r *RecordRate) UnmarshalText(text []byte) error { return r.Set(string(text)) }
+
+// MarshalText implements encoding.TextMarshaler.
+func (r RecordRate) MarshalText() ([]byte, error) { return []byte(r.String()), nil }
+
+// A Count is a whole number, such as 10000 or 1e6. It is encoded as a JSON number.
+type Count int64
+
+func (c Count) String() string { return strconv.FormatInt(int64(c), 10) }
+
+// Set implements flag.Value using [ParseCount].
+func (c *Count) Set(text string) error {
+	value, err := ParseCount(text)
+	*c = Count(value)
+	return err
+}
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (c *Count) UnmarshalText(text []byte) error { return c.Set(string(text)) }
+
+// UnmarshalJSON accepts a number or a string.
+func (c *Count) UnmarshalJSON(data []byte) error { return c.Set(strings.Trim(string(data), `"`)) }
+
+// A Share is a fraction from 0 to 1, such as 0.8 or 80%. It is encoded as a JSON number.
+type Share float64
+
+func (s Share) String() string { return decimal(float64(s)) }
+
+// Set implements flag.Value using [ParseShare].
+func (s *Share) Set(text string) error {
+	value, err := ParseShare(text)
+	*s = Share(value)
+	return err
+}
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (s *Share) UnmarshalText(text []byte) error { return s.Set(string(text)) }
+
+// UnmarshalJSON accepts a number or a string.
+func (s *Share) UnmarshalJSON(data []byte) error { return s.Set(strings.Trim(string(data), `"`)) }
+
+// A Factor is like a [Share] but may exceed 1, such as 1.5 or 150%.
+type Factor float64
+
+func (f Factor) String() string { return decimal(float64(f)) }
+
+// Set implements flag.Value using [ParseFactor].
+func (f *Factor) Set(text string) error {
+	value, err := ParseFactor(text)
+	*f = Factor(value)
+	return err
+}
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (f *Factor) UnmarshalText(text []byte) error { return f.Set(string(text)) }
+
+// UnmarshalJSON accepts a number or a string.
+func (f *Factor) UnmarshalJSON(data []byte) error { return f.Set(strings.Trim(string(data), `"`)) }
+
+// decimal formats x exactly and without an exponent.
+func decimal(x float64) string { return strconv.FormatFloat(x, 'f', -1, 64) }
