@@ -102,7 +102,7 @@ func parseLimit(text string) (Limit, *config.Problem) {
 	if figure, ok := tableWords[l.Figure]; ok {
 		l.Figure = figure
 	} else if !slices.Contains(FigureNames(), l.Figure) {
-		return l, config.Problemf(config.Nearest(l.Figure, limitWords()), "unknown figure %s", config.Quote(l.Figure))
+		return l, config.Problemf(config.Suggest(l.Figure, limitWords()), "unknown figure %s", config.Quote(l.Figure))
 	}
 	kind := kindOf(l.Figure)
 	if !regexp.MustCompile(`^(?:` + kind.form + `)$`).MatchString(parts[4]) {
@@ -182,7 +182,7 @@ func (s *Scenario) checkAsserts(o ReadOptions, swept bool) (string, *config.Prob
 		}
 		if !known {
 			slices.Sort(labels)
-			return config.Item("assert", i), config.Problemf(config.Nearest(l.Strategy, slices.Compact(labels)), "no strategy of the scenario is %s", config.Quote(l.Strategy))
+			return config.Item("assert", i), config.Problemf(config.Suggest(l.Strategy, slices.Compact(labels)), "no strategy of the scenario is %s", config.Quote(l.Strategy))
 		}
 		s.limits = append(s.limits, l)
 	}

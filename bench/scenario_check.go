@@ -22,7 +22,7 @@ func (s *Scenario) check(d *config.Document, o ReadOptions, swept bool) error {
 		func() (string, *config.Problem) { return s.checkAsserts(o, swept) },
 	} {
 		if path, problem := check(); problem != nil {
-			wrong.Add(d.Wrong(path, problem.Text, problem.Fix))
+			wrong.Add(d.ErrorAt(path, problem.Text, problem.Fix))
 		}
 	}
 	if len(wrong) == 0 && o.Note != nil {

@@ -62,7 +62,7 @@ func meantName(name string, populations map[string]int) string {
 	if digits := name[len(word):]; digits != "" {
 		for prefix, count := range populations {
 			n, err := strconv.Atoi(digits)
-			if err == nil && n < count && word != prefix && config.Near(word, prefix) {
+			if err == nil && n < count && word != prefix && config.IsTypo(word, prefix) {
 				return prefix + strconv.Itoa(n)
 			}
 		}

@@ -78,7 +78,7 @@ func ParseScenario(r io.Reader, name string) (*ScenarioFile, error) {
 		return nil, &config.Error{Name: name, Problem: "no scenario in it", Fix: "write at least name, workload and consumers (keyspread simulate --list names examples)"}
 	}
 	if len(documents) > 1 {
-		return nil, documents[1].Wrong("", "a second document", "write one scenario a file")
+		return nil, documents[1].ErrorAt("", "a second document", "write one scenario a file")
 	}
 	return &ScenarioFile{documents[0]}, nil
 }
@@ -194,7 +194,7 @@ func only(d *config.Document, names []string) error {
 			return problem("all strategies and others", "write --strategy "+EveryStrategy)
 		}
 		if !slices.Contains(known, name) {
-			return problem("unknown strategy "+config.Quote(name), config.Nearest(name, append(known, EveryStrategy)))
+			return problem("unknown strategy "+config.Quote(name), config.Suggest(name, append(known, EveryStrategy)))
 		}
 		if slices.Contains(names[:i], name) {
 			return problem(name+" is named twice", "leave one out")
@@ -241,11 +241,11 @@ func tell(o workload.Options, summary workload.Summary) {
 func (s *Scenario) load(d *config.Document, o ReadOptions) error {
 	var err error
 	if s.encoding, err = partition.ParseKeyEncoding(s.Topic.KeyEncoding); err != nil {
-		return d.Wrong("topic.keyEncoding", err.Error(), "")
+		return d.ErrorAt("topic.keyEncoding", err.Error(), "")
 	}
 	client, err := partition.Lookup(string(s.Topic.Client))
 	if err != nil {
-		return d.Wrong("topic.client", err.Error(), "")
+		return d.ErrorAt("topic.client", err.Error(), "")
 	}
 	s.client = client.ForEncoding(s.encoding)
 
@@ -277,10 +277,10 @@ func (s *Scenario) load(d *config.Document, o ReadOptions) error {
 			return nil
 		}
 		if o.Open == nil {
-			return d.Wrong(path, "files cannot be read here", "")
+			return d.ErrorAt(path, "files cannot be read here", "")
 		}
 		failed := func(err error, fix string) error {
-			wrong := d.Wrong(path, err.Error(), fix)
+			wrong := d.ErrorAt(path, err.Error(), fix)
 			wrong.Err = err
 			return wrong
 		}
@@ -291,7 +291,7 @@ func (s *Scenario) load(d *config.Document, o ReadOptions) error {
 		defer r.Close()
 		in := bufio.NewReaderSize(r, 1<<10)
 		if start, _ := in.Peek(1 << 10); path == tracePath && profileStart.Match(start) {
-			return d.Wrong(path, config.Quote(name)+" is a profile, which has keys and no times", "write workload.profile instead of replay, with duration and rate")
+			return d.ErrorAt(path, config.Quote(name)+" is a profile, which has keys and no times", "write workload.profile instead of replay, with duration and rate")
 		}
 		options := o.Files
 		options.Encoding, options.Note = s.encoding, o.Note

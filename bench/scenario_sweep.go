@@ -149,7 +149,7 @@ func (f *ScenarioFile) Sweep(o ReadOptions, sweeps []Sweep) ([]*Scenario, error)
 		}
 		if names := plain.parameterNames(); !slices.Contains(names, s.Path) {
 			return nil, &config.Error{Name: "--sweep " + s.Path, Problem: "no strategy of the scenario has such a parameter",
-				Fix: config.Nearest(s.Path, names) + "; other values are named by their path, such as workload.rate"}
+				Fix: config.Suggest(s.Path, names) + "; other values are named by their path, such as workload.rate"}
 		}
 		within = append(within, s)
 	}

@@ -121,7 +121,7 @@ func NewStrategy(name string) (StrategyOf, error) {
 			return s, nil
 		}
 	}
-	return s, fmt.Errorf("unknown strategy %s: %s", config.Quote(name), config.Nearest(name, s.Names()))
+	return s, fmt.Errorf("unknown strategy %s: %s", config.Quote(name), config.Suggest(name, s.Names()))
 }
 
 // Strategies lists the names of all strategies with what each does in a sentence.

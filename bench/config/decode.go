@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/keyspread/keyspread/bench/units"
 )
 
 // A Choice is one of several named things: written as its name alone, or as a
@@ -71,7 +73,7 @@ func (d *Document) decode(n *Node, path string, v reflect.Value) error {
 		return d.decode(n, path, v.Elem())
 	}
 	if n.Kind == Null {
-		return d.WrongAt(n, path, "has no value", "write one, or leave the field out")
+		return d.ErrorAtNode(n, path, "has no value", "write one, or leave the field out")
 	}
 	switch to := v.Addr().Interface().(type) {
 	case Choice:
@@ -83,13 +85,13 @@ func (d *Document) decode(n *Node, path string, v reflect.Value) error {
 			return d.scalar(n, path, v)
 		}
 		if n.Kind != Text && n.Kind != Number {
-			return d.WrongAt(n, path, n.Shown()+" is not a value with a unit", "")
+			return d.ErrorAtNode(n, path, n.Shown()+" is not a value with a unit", "")
 		}
 		if err := to.UnmarshalText([]byte(n.Text)); err != nil {
 			return d.problem(n, path, err)
 		}
-		if n.Kind == Number { // it was accepted, and yet is no text
-			return d.WrongAt(n, path, n.Shown()+" is a number", "put it in quotes")
+		if n.Kind == Number && v.Kind() == reflect.String {
+			return d.ErrorAtNode(n, path, n.Shown()+" is a number", "put it in quotes")
 		}
 		return nil
 	}
@@ -98,7 +100,7 @@ func (d *Document) decode(n *Node, path string, v reflect.Value) error {
 		return d.object(n, path, v)
 	case reflect.Slice:
 		if n.Kind != List {
-			return d.WrongAt(n, path, n.Shown()+" is not a list", "write it in brackets, as in [a, b]")
+			return d.ErrorAtNode(n, path, n.Shown()+" is not a list", "write it in brackets, as in [a, b]")
 		}
 		v.Set(reflect.MakeSlice(v.Type(), len(n.Items), len(n.Items)))
 		var wrong Errors
@@ -113,9 +115,12 @@ func (d *Document) decode(n *Node, path string, v reflect.Value) error {
 // problem gives the error of a type its place.
 func (d *Document) problem(n *Node, path string, err error) error {
 	if p := (*Problem)(nil); errors.As(err, &p) {
-		return d.WrongAt(n, path, p.Text, p.Fix)
+		return d.ErrorAtNode(n, path, p.Text, p.Fix)
 	}
-	return d.WrongAt(n, path, err.Error(), "")
+	if e, ok := errors.AsType[*units.Error](err); ok {
+		return d.ErrorAtNode(n, path, e.Problem, e.Fix)
+	}
+	return d.ErrorAtNode(n, path, err.Error(), "")
 }
 
 // fieldsOf returns the names of the fields of a struct with their indices, those of
@@ -145,13 +150,13 @@ func (d *Document) object(n *Node, path string, v reflect.Value) error {
 		if len(names) > 0 {
 			fix = "write fields below it, such as " + names[0]
 		}
-		return d.WrongAt(n, path, n.Shown()+" is not a mapping of fields", fix)
+		return d.ErrorAtNode(n, path, n.Shown()+" is not a mapping of fields", fix)
 	}
 	for _, f := range n.Fields {
 		at, known := index[f.Name]
 		if !known {
 			unknown = true
-			wrong.Add(d.WrongAt(f.Key(), path, "unknown field "+Quote(f.Name), Nearest(f.Name, names)))
+			wrong.Add(d.ErrorAtNode(f.Key(), path, "unknown field "+Quote(f.Name), Suggest(f.Name, names)))
 			continue
 		}
 		err := d.decode(f.Value, Join(path, f.Name), v.FieldByIndex(at))
@@ -162,7 +167,7 @@ func (d *Document) object(n *Node, path string, v reflect.Value) error {
 	}
 	for _, name := range required {
 		if n.field(name) == nil && !unknown { // else it may be the one with another name
-			wrong.Add(d.Wrong(Join(path, name), "is missing", missingFix(name, v.Type().FieldByIndex(index[name]))))
+			wrong.Add(d.ErrorAt(Join(path, name), "is missing", missingFix(name, v.Type().FieldByIndex(index[name]))))
 		}
 	}
 	if c, ok := v.Addr().Interface().(Checker); ok && len(wrong) == 0 {
@@ -170,7 +175,7 @@ func (d *Document) object(n *Node, path string, v reflect.Value) error {
 			if field != "" {
 				path = Join(path, field)
 			}
-			return d.Wrong(path, problem.Text, problem.Fix)
+			return d.ErrorAt(path, problem.Text, problem.Fix)
 		}
 	}
 	return wrong.Err()
@@ -205,18 +210,18 @@ func (d *Document) choice(n *Node, path string, c Choice) error {
 		f := n.Fields[0]
 		at, name, parameters = f.Key(), f.Name, f.Value
 	case n.Kind == Map:
-		return d.WrongAt(n, path, fmt.Sprintf("%d names where one is chosen", len(n.Fields)), "write one, with its parameters below it")
+		return d.ErrorAtNode(n, path, fmt.Sprintf("%d names where one is chosen", len(n.Fields)), "write one, with its parameters below it")
 	default:
-		return d.WrongAt(n, path, n.Shown()+" is none of "+strings.Join(names, ", "), "")
+		return d.ErrorAtNode(n, path, n.Shown()+" is none of "+strings.Join(names, ", "), "")
 	}
 	if !slices.Contains(names, name) {
-		return d.WrongAt(at, path, "unknown "+Quote(name), Nearest(name, names))
+		return d.ErrorAtNode(at, path, "unknown "+Quote(name), Suggest(name, names))
 	}
 	to := reflect.ValueOf(c.Choose(name))
 	if parameters == nil {
 		parameters = &Node{Kind: Map, Line: n.Line, Column: n.Column, Origin: n.Origin}
 		if takesValue(to) {
-			return d.WrongAt(n, path, name+" has no value", "write it behind the name, as in {"+name+": …}")
+			return d.ErrorAtNode(n, path, name+" has no value", "write it behind the name, as in {"+name+": …}")
 		}
 	}
 	return d.decode(parameters, Join(path, name), to.Elem())
@@ -233,14 +238,14 @@ func takesValue(v reflect.Value) bool {
 
 func (d *Document) entries(n *Node, path string, to Entries) error {
 	if n.Kind != Map {
-		return d.WrongAt(n, path, n.Shown()+" is not a mapping", "write it in braces")
+		return d.ErrorAtNode(n, path, n.Shown()+" is not a mapping", "write it in braces")
 	}
 	if len(n.Fields) == 0 {
-		return d.WrongAt(n, path, "the mapping is empty", "")
+		return d.ErrorAtNode(n, path, "the mapping is empty", "")
 	}
 	for _, f := range n.Fields {
 		if f.Value.Kind != Text && f.Value.Kind != Number {
-			return d.WrongAt(f.Value, Join(path, f.Name), f.Value.Shown()+" is not a value with a unit", "")
+			return d.ErrorAtNode(f.Value, Join(path, f.Name), f.Value.Shown()+" is not a value with a unit", "")
 		}
 		if err := to.SetEntry(f.Name, f.Value.Text); err != nil {
 			return d.problem(f.Value, path, err)
@@ -254,36 +259,36 @@ func (d *Document) scalar(n *Node, path string, v reflect.Value) error {
 	switch v.Kind() {
 	case reflect.String:
 		if n.Kind != Text {
-			return d.WrongAt(n, path, n.Shown()+" is not a text", "put it in quotes")
+			return d.ErrorAtNode(n, path, n.Shown()+" is not a text", "put it in quotes")
 		}
 		if e, ok := v.Addr().Interface().(Enum); ok {
 			if names := e.Names(); !slices.Contains(names, n.Text) {
-				return d.WrongAt(n, path, "unknown "+Quote(n.Text), Nearest(n.Text, names))
+				return d.ErrorAtNode(n, path, "unknown "+Quote(n.Text), Suggest(n.Text, names))
 			}
 		}
 		v.SetString(n.Text)
 		return nil
 	case reflect.Bool:
 		if n.Kind != Bool || n.Text != "true" && n.Text != "false" {
-			return d.WrongAt(n, path, n.Shown()+" is neither true nor false", "write true or false, without quotes")
+			return d.ErrorAtNode(n, path, n.Shown()+" is neither true nor false", "write true or false, without quotes")
 		}
 		v.SetBool(n.Text == "true")
 		return nil
 	}
 	const fix = "write a number, without quotes"
 	if n.Kind != Number {
-		return d.WrongAt(n, path, n.Shown()+" is not a number", fix)
+		return d.ErrorAtNode(n, path, n.Shown()+" is not a number", fix)
 	}
 	x, plain := parseNumber(n.Text)
 	if !plain {
-		return d.WrongAt(n, path, n.Shown()+" is not a finite number in plain digits", fix)
+		return d.ErrorAtNode(n, path, n.Shown()+" is not a finite number in plain digits", fix)
 	}
 	if v.Kind() == reflect.Float64 {
 		v.SetFloat(x)
 		return nil
 	}
 	if x != math.Trunc(x) {
-		return d.WrongAt(n, path, n.Shown()+" is not a whole number", fmt.Sprintf("write %.0f", x))
+		return d.ErrorAtNode(n, path, n.Shown()+" is not a whole number", fmt.Sprintf("write %.0f", x))
 	}
 	digits := strings.ReplaceAll(n.Text, "_", "")
 	if strings.ContainsAny(digits, ".eE") {
@@ -293,13 +298,13 @@ func (d *Document) scalar(n *Node, path string, v reflect.Value) error {
 	case reflect.Uint64:
 		u, err := strconv.ParseUint(digits, 10, 64)
 		if err != nil {
-			return d.WrongAt(n, path, n.Shown()+" is out of range", "write a whole number from 0 to 18446744073709551615")
+			return d.ErrorAtNode(n, path, n.Shown()+" is out of range", "write a whole number from 0 to 18446744073709551615")
 		}
 		v.SetUint(u)
-	case reflect.Int:
+	case reflect.Int, reflect.Int64:
 		i, err := strconv.ParseInt(digits, 10, 64)
 		if err != nil {
-			return d.WrongAt(n, path, n.Shown()+" is out of range", "write a smaller number")
+			return d.ErrorAtNode(n, path, n.Shown()+" is out of range", "write a smaller number")
 		}
 		v.SetInt(i)
 	default:

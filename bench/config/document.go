@@ -42,7 +42,7 @@ func Parse(r io.Reader, name string) ([]*Document, error) {
 	for _, tokens := range documents(string(text)) {
 		d := &Document{Name: name, text: text}
 		if deep := tooDeep(tokens); deep != nil {
-			return nil, d.WrongAt(&Node{Line: deep.Position.Line, Column: deep.Position.Column}, "",
+			return nil, d.ErrorAtNode(&Node{Line: deep.Position.Line, Column: deep.Position.Column}, "",
 				fmt.Sprintf("nested more than %d deep", maxDepth), "close the brackets before it, or indent less")
 		}
 		body, err := d.parse(tokens)
@@ -135,9 +135,9 @@ func (d *Document) syntax(err error) *Error {
 		}
 		if column := d.tabIndent(at.Line); column > 0 {
 			at.Column = column
-			return d.WrongAt(at, "", "not YAML: the line is indented with a tab", "indent with spaces")
+			return d.ErrorAtNode(at, "", "not YAML: the line is indented with a tab", "indent with spaces")
 		}
-		return d.WrongAt(at, "", "not YAML: "+printable(syntax.GetMessage()), syntaxFix(syntax.GetMessage()))
+		return d.ErrorAtNode(at, "", "not YAML: "+printable(syntax.GetMessage()), syntaxFix(syntax.GetMessage()))
 	}
 	problem, _, _ := strings.Cut(err.Error(), "\n")
 	return &Error{Name: d.Name, Problem: "not YAML: " + printable(problem)}
@@ -168,11 +168,11 @@ func (d *Document) tabIndent(line int) int {
 	return bytes.IndexByte(indent, '\t') + 1
 }
 
-// Wrong returns an error about a value, which is named by its path, such as
+// ErrorAt returns an error about a value, which is named by its path, such as
 // workload.hot[0].from, or about the nearest value around it if it is not there.
-func (d *Document) Wrong(path, problem, fix string) *Error {
+func (d *Document) ErrorAt(path, problem, fix string) *Error {
 	at, exact := d.find(path)
-	e := d.WrongAt(at, path, problem, fix)
+	e := d.ErrorAtNode(at, path, problem, fix)
 	if !exact && e.Line > 0 { // it is about something that is missing there
 		e.Column = 0
 		e.Excerpt = excerpt(d.text, e.Line, 0)
@@ -214,13 +214,13 @@ func (d *Document) find(path string) (at *Node, exact bool) {
 	return at, true
 }
 
-// WrongLine returns an error about a whole line.
-func (d *Document) WrongLine(line int, field, problem, fix string) *Error {
+// ErrorAtLine returns an error about a whole line.
+func (d *Document) ErrorAtLine(line int, field, problem, fix string) *Error {
 	return &Error{Name: d.Name, Line: line, Field: field, Problem: problem, Fix: fix, Excerpt: excerpt(d.text, line, 0)}
 }
 
-// WrongAt returns an error about a node.
-func (d *Document) WrongAt(at *Node, field, problem, fix string) *Error {
+// ErrorAtNode returns an error about a node.
+func (d *Document) ErrorAtNode(at *Node, field, problem, fix string) *Error {
 	if at.Origin != "" {
 		return &Error{Name: at.Origin, Field: field, Problem: problem, Fix: fix}
 	}

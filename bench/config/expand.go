@@ -27,7 +27,7 @@ func (d *Document) expand(n *Node, path string, lookup func(string) (string, boo
 	}
 	text, problem := expanded(n.Text, lookup)
 	if problem != nil {
-		return d.WrongAt(n, path, problem.Text, problem.Fix)
+		return d.ErrorAtNode(n, path, problem.Text, problem.Fix)
 	}
 	n.Text = text
 	if n.Quoted {

@@ -51,7 +51,7 @@ func (d *Document) limit(n *Node, path string, l Limits, v reflect.Value) error 
 	}
 	if v.Kind() == reflect.Slice {
 		if n.Kind == List && v.Len() < l.MinItems {
-			return d.Wrong(path, "the list is empty", l.fix())
+			return d.ErrorAt(path, "the list is empty", l.fix())
 		}
 		items := l
 		items.MinItems = 0
@@ -64,14 +64,14 @@ func (d *Document) limit(n *Node, path string, l Limits, v reflect.Value) error 
 			}
 			for j := range i {
 				if l.UniqueItems && v.Index(i).Equal(v.Index(j)) {
-					return d.Wrong(Item(path, i), n.Items[i].Text+" is listed twice", "leave one out")
+					return d.ErrorAt(Item(path, i), n.Items[i].Text+" is listed twice", "leave one out")
 				}
 			}
 		}
 		return nil
 	}
 	if problem := l.problem(n, v); problem != "" {
-		return d.WrongAt(n, path, problem, l.fix())
+		return d.ErrorAtNode(n, path, problem, l.fix())
 	}
 	return nil
 }

@@ -7,15 +7,15 @@ import (
 	"github.com/xrash/smetrics"
 )
 
-// Near reports whether one text is probably another one with a slip in it: up to
+// IsTypo reports whether one text is probably another one with a slip in it: up to
 // two letters, or the case or hyphens.
-func Near(written, name string) bool {
+func IsTypo(written, name string) bool {
 	plain := func(s string) string { return strings.ToLower(strings.NewReplacer("-", "", "_", "").Replace(s)) }
 	return len(written) <= len(name)+2 && smetrics.WagnerFischer(plain(written), plain(name), 1, 1, 1) <= min(2, len(name)/3)
 }
 
-// Nearest says which of some names was probably meant, or lists them all.
-func Nearest(written string, names []string) string {
+// Suggest says which of some names was probably meant, or lists them all.
+func Suggest(written string, names []string) string {
 	plain := func(s string) string { return strings.ToLower(strings.NewReplacer("-", "", "_", "").Replace(s)) }
 	best, distance := "", math.MaxInt
 	written = plain(written)

@@ -35,23 +35,23 @@ func (f *contractFile) acknowledged(c *Contract, field string, v *config.Node) e
 	const fix = `write for example {from: 12, to: 18, because: "consumers are drained first"}`
 	for _, item := range items {
 		if item.Kind != config.Map {
-			return f.WrongAt(item, field, item.Shown()+" does not say what is changed", fix)
+			return f.ErrorAtNode(item, field, item.Shown()+" does not say what is changed", fix)
 		}
 		var a Acknowledgement
 		parts := map[string]*string{"from": &a.From, "to": &a.To, "because": &a.Because}
 		for _, entry := range item.Fields {
 			to := parts[entry.Name]
 			if to == nil {
-				return f.WrongAt(entry.Key(), field, "unknown field "+config.Quote(entry.Name), config.Nearest(entry.Name, []string{"from", "to", "because"}))
+				return f.ErrorAtNode(entry.Key(), field, "unknown field "+config.Quote(entry.Name), config.Suggest(entry.Name, []string{"from", "to", "because"}))
 			}
 			if entry.Value.Kind != config.Text && entry.Value.Kind != config.Number || strings.TrimSpace(entry.Value.Text) == "" {
-				return f.WrongAt(entry.Value, config.Join(field, entry.Name), entry.Value.Shown()+" says nothing", fix)
+				return f.ErrorAtNode(entry.Value, config.Join(field, entry.Name), entry.Value.Shown()+" says nothing", fix)
 			}
 			*to = entry.Value.Text
 		}
 		for _, name := range []string{"from", "to", "because"} {
 			if *parts[name] == "" {
-				return f.WrongAt(item, field, name+" is missing", fix)
+				return f.ErrorAtNode(item, field, name+" is missing", fix)
 			}
 		}
 		c.Acknowledged = append(c.Acknowledged, a)

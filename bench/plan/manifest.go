@@ -18,7 +18,7 @@ func (f *contractFile) read() (*Contract, error) {
 	case f.TextOf("schema") == deploy.Schema:
 		return f.plan()
 	case strings.HasPrefix(f.TextOf("schema"), "keyspread/"):
-		return nil, f.Wrong("schema", fmt.Sprintf("%s is neither a contract nor a plan that this keyspread reads", config.Quote(f.TextOf("schema"))),
+		return nil, f.ErrorAt("schema", fmt.Sprintf("%s is neither a contract nor a plan that this keyspread reads", config.Quote(f.TextOf("schema"))),
 			"give a contract, or a plan of "+deploy.Schema+" (keyspread plan --format json)")
 	case f.At("apiVersion") != nil && f.At("kind") != nil:
 		if f.TextOf("kind") != "KafkaTopic" { // another resource of Kubernetes
@@ -52,12 +52,12 @@ func (f *contractFile) manifest(names ...string) (*Contract, error) {
 		}
 	}
 	if c.Topic == "" {
-		return nil, f.Wrong(names[len(names)-1], "is missing", "write the name of the topic")
+		return nil, f.ErrorAt(names[len(names)-1], "is missing", "write the name of the topic")
 	}
 	const count = "spec.partitions"
 	v := f.At(count)
 	if v == nil || v.Kind == config.Null {
-		return nil, f.Wrong(count, "is missing: the broker's default decides, and nobody sees when it changes", "write the partition count")
+		return nil, f.ErrorAt(count, "is missing: the broker's default decides, and nobody sees when it changes", "write the partition count")
 	}
 	if c.Partitions, err = f.whole(count, v, MaxPartitions); err != nil {
 		return nil, err

@@ -9,7 +9,7 @@ import (
 
 func (f *contractFile) offsetAsVersion(c *Contract, field string, v *config.Node) error {
 	if v.Kind != config.Bool || v.Text != "true" && v.Text != "false" {
-		return f.WrongAt(v, field, v.Shown()+" is neither true nor false", "write true if consumers take the offset for the version of a key")
+		return f.ErrorAtNode(v, field, v.Shown()+" is neither true nor false", "write true if consumers take the offset for the version of a key")
 	}
 	c.OffsetAsVersion = v.Text == "true"
 	return nil

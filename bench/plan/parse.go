@@ -64,7 +64,7 @@ func Parse(r io.Reader, name string) ([]*Contract, error) {
 		}
 		for _, other := range contracts {
 			if other.Topic == c.Topic {
-				return nil, d.WrongLine(c.LineOf(topicField), topicField, fmt.Sprintf("%s has a contract on line %d already", config.Quote(c.Topic), other.Line), "keep one of them")
+				return nil, d.ErrorAtLine(c.LineOf(topicField), topicField, fmt.Sprintf("%s has a contract on line %d already", config.Quote(c.Topic), other.Line), "keep one of them")
 			}
 		}
 		contracts = append(contracts, c)
@@ -102,7 +102,7 @@ var decoders = []decoder{
 	{keyEncodingField, (*contractFile).keyEncoding},
 	{byField, func(f *contractFile, c *Contract, field string, v *config.Node) (err error) {
 		if c.By, err = bench.ParseWeight(v.Text); err != nil {
-			return f.WrongAt(v, field, v.Shown()+" is not a unit of load", "write records or bytes")
+			return f.ErrorAtNode(v, field, v.Shown()+" is not a unit of load", "write records or bytes")
 		}
 		return nil
 	}},
@@ -143,21 +143,21 @@ func (f *contractFile) contract() (*Contract, error) {
 		if f.Root.Kind == config.List {
 			fix = "write several contracts as documents, with --- on a line between them"
 		}
-		return nil, f.WrongAt(f.Root, "", "not a contract", fix)
+		return nil, f.ErrorAtNode(f.Root, "", "not a contract", fix)
 	}
 	c := &Contract{Name: f.Name, lines: map[string]int{}}
 	for _, entry := range f.Root.Fields {
 		field := entry.Name
 		at := slices.IndexFunc(decoders, func(d decoder) bool { return d.field == field })
 		if at < 0 {
-			return nil, f.WrongAt(entry.Key(), "", "unknown field "+config.Quote(field), config.Nearest(field, fieldNames()))
+			return nil, f.ErrorAtNode(entry.Key(), "", "unknown field "+config.Quote(field), config.Suggest(field, fieldNames()))
 		}
 		c.lines[field] = entry.Line
 		if c.Line == 0 {
 			c.Line = entry.Line
 		}
 		if entry.Value.Kind == config.Null {
-			return nil, f.WrongAt(entry.Key(), field, "has no value", "write one, or leave the field out")
+			return nil, f.ErrorAtNode(entry.Key(), field, "has no value", "write one, or leave the field out")
 		}
 		if err := decoders[at].decode(f, c, field, entry.Value); err != nil {
 			return nil, err
@@ -165,7 +165,7 @@ func (f *contractFile) contract() (*Contract, error) {
 	}
 	for _, field := range []string{topicField, clientField, RulePartitions} {
 		if c.lines[field] == 0 {
-			return nil, f.WrongLine(c.Line, "", field+" is missing", "a contract states topic, client and partitions")
+			return nil, f.ErrorAtLine(c.Line, "", field+" is missing", "a contract states topic, client and partitions")
 		}
 	}
 	return c, f.together(c)
@@ -175,7 +175,7 @@ func (f *contractFile) contract() (*Contract, error) {
 func (f *contractFile) together(c *Contract) error {
 	for _, row := range [][2]string{{RuleMaxReorderedShare, scenarioField}, {scenarioField, RuleMaxReorderedShare}, {strategyField, scenarioField}} {
 		if c.lines[row[0]] > 0 && c.lines[row[1]] == 0 {
-			return f.WrongLine(c.lines[row[0]], row[0], "there is no "+row[1], "write maxReorderedShare and scenario, as in maxReorderedShare: 0.1 % and scenario: peak.yaml")
+			return f.ErrorAtLine(c.lines[row[0]], row[0], "there is no "+row[1], "write maxReorderedShare and scenario, as in maxReorderedShare: 0.1 % and scenario: peak.yaml")
 		}
 	}
 	for _, row := range []struct {
@@ -183,7 +183,7 @@ func (f *contractFile) together(c *Contract) error {
 		topics []string
 	}{{RuleCoPartitionedWith, c.CoPartitionedWith}, {RuleDeadLetterOf, []string{c.DeadLetterOf}}} {
 		if slices.Contains(row.topics, c.Topic) {
-			return f.WrongLine(c.lines[row.field], row.field, config.Quote(c.Topic)+" is the topic itself", "name another topic")
+			return f.ErrorAtLine(c.lines[row.field], row.field, config.Quote(c.Topic)+" is the topic itself", "name another topic")
 		}
 	}
 	return nil
@@ -200,7 +200,7 @@ func fieldNames() (names []string) {
 func (f *contractFile) name(field string, v *config.Node, of, example string) (string, error) {
 	isName := v.Kind == config.Text || v.Kind == config.Number // a topic may be called 2024
 	if !isName || v.Text == "" || !utf8.ValidString(v.Text) {
-		return "", f.WrongAt(v, field, v.Shown()+" is not the name of "+of, "write a name, as in "+example)
+		return "", f.ErrorAtNode(v, field, v.Shown()+" is not the name of "+of, "write a name, as in "+example)
 	}
 	return v.Text, nil
 }
@@ -213,22 +213,22 @@ func (f *contractFile) client(c *Contract, field string, v *config.Node) (err er
 // preset returns the client of a name.
 func (f *contractFile) preset(field string, v *config.Node) (*partition.Client, error) {
 	if v.Kind != config.Text {
-		return nil, f.WrongAt(v, field, v.Shown()+" is not the name of a client", "write a preset, as in java (keyspread map --clients lists them)")
+		return nil, f.ErrorAtNode(v, field, v.Shown()+" is not the name of a client", "write a preset, as in java (keyspread map --clients lists them)")
 	}
 	client, err := partition.Lookup(v.Text)
 	if err != nil {
-		return nil, f.WrongAt(v, field, err.Error(), "")
+		return nil, f.ErrorAtNode(v, field, err.Error(), "")
 	}
 	return client, nil
 }
 
 func (f *contractFile) keyEncoding(c *Contract, field string, v *config.Node) error {
 	if v.Kind != config.Text {
-		return f.WrongAt(v, field, v.Shown()+" is not a key encoding", "write one of "+partition.KeyEncodingNames)
+		return f.ErrorAtNode(v, field, v.Shown()+" is not a key encoding", "write one of "+partition.KeyEncodingNames)
 	}
 	encoding, err := partition.ParseKeyEncoding(v.Text)
 	if err != nil {
-		return f.WrongAt(v, field, err.Error(), "")
+		return f.ErrorAtNode(v, field, err.Error(), "")
 	}
 	c.KeyEncoding = encoding
 	return nil
@@ -244,9 +244,9 @@ func (f *contractFile) whole(field string, v *config.Node, most int) (int, error
 			return n, nil
 		}
 		if n < 1 {
-			return 0, f.WrongAt(v, field, fmt.Sprintf("%d is below 1", n), fix)
+			return 0, f.ErrorAtNode(v, field, fmt.Sprintf("%d is below 1", n), fix)
 		}
-		return 0, f.WrongAt(v, field, fmt.Sprintf("%d is above %d", n, most), fix)
+		return 0, f.ErrorAtNode(v, field, fmt.Sprintf("%d is above %d", n, most), fix)
 	case v.Kind == config.Number:
 		if x, ok := number(v); ok && x >= 1 && x <= float64(most) && x == math.Trunc(x) && strings.Contains(v.Text, ".") {
 			fix = fmt.Sprintf("write %.0f", x)
@@ -254,7 +254,7 @@ func (f *contractFile) whole(field string, v *config.Node, most int) (int, error
 	case v.Kind == config.Text && err == nil && n >= 1 && n <= most:
 		fix = fmt.Sprintf("write %d, without quotes", n)
 	}
-	return 0, f.WrongAt(v, field, v.Shown()+" is not a whole number in plain digits", fix)
+	return 0, f.ErrorAtNode(v, field, v.Shown()+" is not a whole number in plain digits", fix)
 }
 
 // number returns a finite number of 0 or more in plain digits.
@@ -279,10 +279,10 @@ func (f *contractFile) imbalance(c *Contract, field string, v *config.Node) erro
 	const fix = "write 1 or more, as in 1.5: the heaviest partition's load / the mean load"
 	x, ok := number(v)
 	if !ok {
-		return f.WrongAt(v, field, v.Shown()+" is not a number in plain digits", fix)
+		return f.ErrorAtNode(v, field, v.Shown()+" is not a number in plain digits", fix)
 	}
 	if x < 1 {
-		return f.WrongAt(v, field, v.Shown()+" is below 1", fix)
+		return f.ErrorAtNode(v, field, v.Shown()+" is below 1", fix)
 	}
 	c.MaxImbalance = x
 	return nil
@@ -304,11 +304,11 @@ func (f *contractFile) share(field string, v *config.Node) (float64, error) {
 	}
 	switch {
 	case !ok:
-		return 0, f.WrongAt(v, field, v.Shown()+" is not a share", fix)
+		return 0, f.ErrorAtNode(v, field, v.Shown()+" is not a share", fix)
 	case x > 1 && x <= 100:
-		return 0, f.WrongAt(v, field, v.Shown()+" is above 1", fmt.Sprintf("write %s %%, if that is meant", strconv.FormatFloat(x, 'f', -1, 64)))
+		return 0, f.ErrorAtNode(v, field, v.Shown()+" is above 1", fmt.Sprintf("write %s %%, if that is meant", strconv.FormatFloat(x, 'f', -1, 64)))
 	case x <= 0 || x > 1:
-		return 0, f.WrongAt(v, field, v.Shown()+" is out of range", fix)
+		return 0, f.ErrorAtNode(v, field, v.Shown()+" is out of range", fix)
 	}
 	return x, nil
 }
@@ -321,7 +321,7 @@ func (f *contractFile) growth(c *Contract, field string, v *config.Node) error {
 			return err
 		}
 		if slices.Contains(c.AllowedGrowth, n) {
-			return f.WrongAt(item, field, fmt.Sprintf("%d is listed twice", n), "leave one out")
+			return f.ErrorAtNode(item, field, fmt.Sprintf("%d is listed twice", n), "leave one out")
 		}
 		c.AllowedGrowth = append(c.AllowedGrowth, n)
 		return nil
@@ -336,7 +336,7 @@ func (f *contractFile) clients(c *Contract, field string, v *config.Node) error 
 			return err
 		}
 		if slices.Contains(c.AllowedClients, client) {
-			return f.WrongAt(item, field, item.Shown()+" is listed twice", "leave one out")
+			return f.ErrorAtNode(item, field, item.Shown()+" is listed twice", "leave one out")
 		}
 		c.AllowedClients = append(c.AllowedClients, client)
 		return nil
@@ -346,7 +346,7 @@ func (f *contractFile) clients(c *Contract, field string, v *config.Node) error 
 // each calls use with every item of a list.
 func (f *contractFile) each(field string, v *config.Node, example string, use func(*config.Node) error) error {
 	if v.Kind != config.List {
-		return f.WrongAt(v, field, v.Shown()+" is not a list", "write a list, as in "+example)
+		return f.ErrorAtNode(v, field, v.Shown()+" is not a list", "write a list, as in "+example)
 	}
 	for _, item := range v.Items {
 		if err := use(item); err != nil {

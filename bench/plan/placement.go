@@ -14,7 +14,7 @@ import (
 func (f *contractFile) plan() (*Contract, error) {
 	contract := f.At("contract")
 	if contract == nil {
-		return nil, f.Wrong("contract", "the plan has none, since none of its plans is feasible", "see plans[0].because")
+		return nil, f.ErrorAt("contract", "the plan has none, since none of its plans is feasible", "see plans[0].because")
 	}
 	part := *f.Document
 	part.Root = contract

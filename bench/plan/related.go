@@ -19,7 +19,7 @@ func (f *contractFile) coPartitionedWith(c *Contract, field string, v *config.No
 			return err
 		}
 		if slices.Contains(c.CoPartitionedWith, topic) {
-			return f.WrongAt(item, field, item.Shown()+" is listed twice", "leave one out")
+			return f.ErrorAtNode(item, field, item.Shown()+" is listed twice", "leave one out")
 		}
 		c.CoPartitionedWith = append(c.CoPartitionedWith, topic)
 		return nil

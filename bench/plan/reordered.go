@@ -21,7 +21,7 @@ func (f *contractFile) strategy(c *Contract, field string, v *config.Node) (err 
 		known = append(known, s[0])
 	}
 	if c.Strategy, err = f.name(field, v, "a strategy", DefaultStrategy); err == nil && !slices.Contains(known, c.Strategy) {
-		err = f.WrongAt(v, field, "unknown strategy "+v.Shown(), config.Nearest(c.Strategy, known))
+		err = f.ErrorAtNode(v, field, "unknown strategy "+v.Shown(), config.Suggest(c.Strategy, known))
 	}
 	return err
 }

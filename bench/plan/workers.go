@@ -23,7 +23,7 @@ const MaxWorkers = 100_000
 func (f *contractFile) workers(c *Contract, field string, v *config.Node) (err error) {
 	const fix = "write for example {count: 8, hash: murmur2}"
 	if v.Kind != config.Map {
-		return f.WrongAt(v, field, v.Shown()+" does not say by which hash", fix)
+		return f.ErrorAtNode(v, field, v.Shown()+" does not say by which hash", fix)
 	}
 	c.Workers = new(Workers)
 	for _, entry := range v.Fields {
@@ -34,18 +34,18 @@ func (f *contractFile) workers(c *Contract, field string, v *config.Node) (err e
 		case "hash":
 			if c.Workers.Hash, err = f.name(path, entry.Value, "a hash", "murmur2"); err == nil {
 				if c.Workers.client = hashed(c.Workers.Hash); c.Workers.client == nil {
-					err = f.WrongAt(entry.Value, path, "unknown hash "+entry.Value.Shown(), config.Nearest(c.Workers.Hash, hashNames()))
+					err = f.ErrorAtNode(entry.Value, path, "unknown hash "+entry.Value.Shown(), config.Suggest(c.Workers.Hash, hashNames()))
 				}
 			}
 		default:
-			err = f.WrongAt(entry.Key(), field, "unknown field "+config.Quote(entry.Name), config.Nearest(entry.Name, []string{"count", "hash"}))
+			err = f.ErrorAtNode(entry.Key(), field, "unknown field "+config.Quote(entry.Name), config.Suggest(entry.Name, []string{"count", "hash"}))
 		}
 		if err != nil {
 			return err
 		}
 	}
 	if c.Workers.Count == 0 {
-		return f.WrongAt(v, field, "count is missing", fix)
+		return f.ErrorAtNode(v, field, "count is missing", fix)
 	}
 	return nil
 }

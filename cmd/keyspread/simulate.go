@@ -191,7 +191,7 @@ func openAmong(c *cli.Context, path string, names []string, embedded func(name s
 	}
 	file, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) && !strings.ContainsAny(path, `/\.`) {
-		return nil, "", usagef("no file %q, and no embedded scenario of this name: %s", path, config.Nearest(path, names))
+		return nil, "", usagef("no file %q, and no embedded scenario of this name: %s", path, config.Suggest(path, names))
 	}
 	if err != nil {
 		return nil, "", err

@@ -88,12 +88,12 @@ func ReadPolicies(r io.Reader, name string, unsafe bool) ([]*Policy, error) {
 		p := f.policy()
 		p.Unsafe = unsafe
 		if wrong := (*PolicyError)(nil); errors.As(p.Validate(), &wrong) {
-			e := d.Wrong(wrong.Field, wrong.Problem, wrong.Fix)
+			e := d.ErrorAt(wrong.Field, wrong.Problem, wrong.Fix)
 			e.Err = wrong
 			return nil, e
 		}
 		if names[p.Name] {
-			return nil, d.Wrong("name", config.Quote(p.Name)+" is there twice", "the journal tells policies apart by it: choose another")
+			return nil, d.ErrorAt("name", config.Quote(p.Name)+" is there twice", "the journal tells policies apart by it: choose another")
 		}
 		names[p.Name] = true
 		policies = append(policies, &p)

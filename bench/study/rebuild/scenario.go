@@ -123,16 +123,16 @@ func (s *Scenario) complete(d *config.Document) error {
 		m.At = h.Length
 	}
 	if m.At > h.Length {
-		return d.Wrong("readModels.at", "the history is over by then", "write a time up to its length")
+		return d.ErrorAt("readModels.at", "the history is over by then", "write a time up to its length")
 	}
 	if s.GrowTo > 0 && s.GrowTo <= s.Partitions {
-		return d.Wrong("growTo", fmt.Sprintf("%d is not above the %d partitions there are", s.GrowTo, s.Partitions), "a topic can only grow")
+		return d.ErrorAt("growTo", fmt.Sprintf("%d is not above the %d partitions there are", s.GrowTo, s.Partitions), "a topic can only grow")
 	}
 	if len(h.Versions) == 0 {
 		h.Versions = []Version{{Fields: []Field{{Name: "id"}}}}
 	}
 	if field, err := checkLog(h.Intents, h.Versions); err != nil {
-		return d.Wrong("history."+field, err.Error(), "")
+		return d.ErrorAt("history."+field, err.Error(), "")
 	}
 	if h.Entities.Distribution == "" {
 		h.Entities.Distribution = "uniform"

@@ -35,7 +35,7 @@ func Read(r io.Reader, name string, unsafe bool) (*Scenario, error) {
 		return nil, err
 	}
 	if wrong := (*FieldError)(nil); errors.As(s.Validate(), &wrong) {
-		e := documents[0].Wrong(wrong.Field, wrong.Problem, wrong.Fix)
+		e := documents[0].ErrorAt(wrong.Field, wrong.Problem, wrong.Fix)
 		e.Err = wrong.Err
 		return nil, e
 	}

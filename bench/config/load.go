@@ -1,0 +1,86 @@
+// Package config loads YAML files into structs. Errors give the file, line, value and a fix.
+//
+//	scenario, doc, err := config.Load(file, "orders.yaml", Scenario{Seed: 1})
+//	...
+//	return doc.ErrorAt("workload.warmup", "10m is longer than the run", "use a shorter warm-up")
+//
+// Field names come from json tags. A field is required unless it has omitempty or omitzero,
+// and unknown fields are errors. Types customise decoding by implementing
+// [encoding.TextUnmarshaler], [Choice], [Enum], [Entries] or [Checker].
+//
+// YAML anchors, aliases, tags and merge keys are rejected, because they make files hard to review.
+package config
+
+import (
+	"io"
+	"strings"
+)
+
+// An Edit changes a document before it is decoded.
+type Edit func(*Document) error
+
+// Overrides returns an Edit that applies --set flags of the form PATH=VALUE.
+func Overrides(assignments []string) Edit {
+	return func(d *Document) error {
+		for _, text := range assignments {
+			path, value, found := strings.Cut(text, "=")
+			if !found {
+				return &Error{Name: "--set " + text, Problem: "missing value", Fix: "use PATH=VALUE"}
+			}
+			if err := d.Set(strings.TrimSpace(path), value, "--set "+text); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+}
+
+// Load decodes a file with exactly one YAML document on top of defaults. The name appears in
+// errors. Use the returned Document to report further errors with their position.
+// Invalid input yields an [*Error] or [Errors].
+func Load[T any](r io.Reader, name string, defaults T, edits ...Edit) (*T, *Document, error) {
+	docs, err := parseNonEmpty(r, name)
+	if err != nil {
+		return nil, nil, err
+	}
+	if len(docs) > 1 {
+		return nil, nil, docs[1].ErrorAt("", "unexpected second document", "move it to its own file")
+	}
+	if err := docs[0].load(&defaults, edits); err != nil {
+		return nil, nil, err
+	}
+	return &defaults, docs[0], nil
+}
+
+// LoadAll is like [Load] for a file with one or more documents. The returned slices are parallel.
+func LoadAll[T any](r io.Reader, name string, edits ...Edit) ([]*T, []*Document, error) {
+	docs, err := parseNonEmpty(r, name)
+	if err != nil {
+		return nil, nil, err
+	}
+	values := make([]*T, len(docs))
+	for i, d := range docs {
+		values[i] = new(T)
+		if err := d.load(values[i], edits); err != nil {
+			return nil, nil, err
+		}
+	}
+	return values, docs, nil
+}
+
+func parseNonEmpty(r io.Reader, name string) ([]*Document, error) {
+	docs, err := Parse(r, name)
+	if err == nil && len(docs) == 0 {
+		return nil, &Error{Name: name, Problem: "the file is empty", Fix: "add a YAML document"}
+	}
+	return docs, err
+}
+
+func (d *Document) load(v any, edits []Edit) error {
+	for _, edit := range edits {
+		if err := edit(d); err != nil {
+			return err
+		}
+	}
+	return d.Decode(v)
+}
