@@ -312,7 +312,7 @@ func (s *Scenario) load(d *config.Document, o ReadOptions) error {
 			if err != nil {
 				return err
 			}
-			return s.inputs.trace.Encode(resolve(summary, name))
+			return s.inputs.trace.Encode(resolve(summary, name).Encode)
 		}); err != nil {
 			return err
 		}

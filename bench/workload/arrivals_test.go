@@ -6,8 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/keyspread/keyspread/partition"
 	"gonum.org/v1/gonum/stat/distuv"
+
+	"github.com/keyspread/keyspread/partition"
 )
 
 // arrivalsOf returns the arrival times of a process from 0 to run, slice by slice

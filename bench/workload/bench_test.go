@@ -8,7 +8,6 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strconv"
 	"testing"
 
@@ -159,35 +158,4 @@ func benchmarkText(tb testing.TB, f Format, text []byte) []byte {
 		return []byte(parquetOf(tb, records, parquet.Compression(&parquet.Snappy)))
 	}
 	return b.Bytes()
-}
-
-// BenchmarkCounterMemory reports the live bytes per distinct key of 23 bytes, the
-// table included.
-func BenchmarkCounterMemory(b *testing.B) {
-	for _, keys := range []int{800_000, 1_000_000, 1_600_000} {
-		b.Run(strconv.Itoa(keys), func(b *testing.B) {
-			for b.Loop() {
-				b.ReportMetric(bytesPerKey(b, keys), "B/key")
-			}
-		})
-	}
-}
-
-// bytesPerKey fills a counter and returns the live bytes per key.
-func bytesPerKey(tb testing.TB, keys int) float64 {
-	var before, after runtime.MemStats
-	runtime.GC()
-	runtime.ReadMemStats(&before)
-	c := NewCounter()
-	key := make([]byte, 0, 23)
-	for i := range keys {
-		key = fmt.Appendf(key[:0], "user-%018d", i)
-		if err := c.Add(key, 1, 0, ""); err != nil {
-			tb.Fatal(err)
-		}
-	}
-	runtime.GC()
-	runtime.ReadMemStats(&after)
-	runtime.KeepAlive(c)
-	return float64(after.HeapAlloc-before.HeapAlloc) / float64(keys)
 }

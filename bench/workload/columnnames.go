@@ -217,3 +217,16 @@ func noColumns(what string) string {
 	}
 	return fmt.Sprintf("%s: this format has no columns that can be named, as csv, tsv, ndjson and parquet have: %s", what, fix)
 }
+
+// A role is the meaning of a column.
+type role uint8
+
+const (
+	unused role = iota
+	keyRole
+	countRole
+	bytesRole
+	tenantRole
+	partitionRole
+	timeRole
+)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 func TestParseColumns(t *testing.T) {
@@ -115,14 +116,14 @@ func TestNamedTimes(t *testing.T) {
 		"Parquet": parquetOf(t, []export{{7, "noon", "a", 2}, {8, "noon", "b", 0}}),
 	} {
 		trace, sum, err := ReadTrace(strings.NewReader(input), "x", Options{Columns: names})
-		if err != nil || trace.Len() != 2 || trace.time[1] != 1e9 {
+		if err != nil || trace.Len() != 2 || (Traffic{Replay: &Replay{Trace: trace}}).Length() != 2*time.Second {
 			t.Errorf("%s: trace: %v", what, err)
 		}
 		if want := `"user" as key, "created_at" as time, "part" as partition (each row counts 1); not used: "time"`; !strings.HasSuffix(sum.Layout, want) {
 			t.Errorf("%s: layout %q, want %q", what, sum.Layout, want)
 		}
-		profile, _, err := ReadProfile(strings.NewReader(input), "x", Options{Columns: names})
-		if err != nil || profile.Timeline == nil || len(profile.Partitions) != 2 {
+		p, _, err := ReadProfile(strings.NewReader(input), "x", Options{Columns: names})
+		if err != nil || p.Timeline == nil || len(p.Partitions) != 2 {
 			t.Errorf("%s: profile: %v", what, err)
 		}
 		var places []int

@@ -6,8 +6,10 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"runtime"
+	"strconv"
+
 	"github.com/google/go-cmp/cmp"
-	"pgregory.net/rapid"
 )
 
 func TestCounter(t *testing.T) {
@@ -50,9 +52,6 @@ func TestCounterRefusal(t *testing.T) {
 	if diff := cmp.Diff([]string{`"a" 9223372036854775807 0`}, content(c.Table())); diff != "" || c.SharedKeys() != 0 {
 		t.Errorf("changed by what was refused (-want +got):\n%s", diff)
 	}
-	if c.addBatch([]entry{{key: []byte("b"), records: 1}}) || c.Len() != 1 {
-		t.Error("a batch over the limit was counted")
-	}
 }
 
 // TestCounterAgainstMap counts many keys, far beyond the first size of the index,
@@ -60,8 +59,7 @@ func TestCounterRefusal(t *testing.T) {
 func TestCounterAgainstMap(t *testing.T) {
 	random := rand.New(rand.NewPCG(5, 6))
 	want := map[string]int64{}
-	single, batched := NewCounter(), NewCounter()
-	var batch []entry
+	single := NewCounter()
 	for range 200_000 {
 		key := fmt.Sprint(random.IntN(1 << random.IntN(18)))
 		n := random.Int64N(100)
@@ -69,18 +67,6 @@ func TestCounterAgainstMap(t *testing.T) {
 		if err := single.Add([]byte(key), n, 1, ""); err != nil {
 			t.Fatal(err)
 		}
-		if batch = append(batch, entry{key: []byte(key), records: n, bytes: 1}); len(batch) > random.IntN(batchRows) {
-			if !batched.addBatch(batch) {
-				t.Fatal("refused")
-			}
-			batch = batch[:0]
-		}
-	}
-	if !batched.addBatch(batch) {
-		t.Fatal("refused")
-	}
-	if diff := cmp.Diff(content(single.Table()), content(batched.Table())); diff != "" {
-		t.Errorf("batches differ (-single +batched):\n%s", diff)
 	}
 	table := single.Table()
 	if table.Len() != len(want) {
@@ -99,7 +85,7 @@ func TestCounterEqualHashes(t *testing.T) {
 	for round := range 2 {
 		for i := range 2000 {
 			key := fmt.Append(nil, i)
-			if err := c.addHashed(key, math.MaxUint32, 1, 0, nil); err != nil {
+			if err := c.add(key, math.MaxUint32, 1, 0, ""); err != nil {
 				t.Fatal(err)
 			}
 			if i >= c.Len() || string(c.table.Key(i)) != string(key) || c.table.Records(i) != int64(1+round) {
@@ -119,26 +105,33 @@ func TestCounterMemory(t *testing.T) {
 	}
 }
 
-func TestParseWhole(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		n := rapid.Int64Range(0, math.MaxInt64).Draw(t, "n") >> rapid.IntRange(0, 63).Draw(t, "shift")
-		zeros := rapid.IntRange(0, 3).Draw(t, "zeros")
-		text := fmt.Sprintf("%0*d", zeros+len(fmt.Sprint(n)), n)
-		if got, ok := parseWhole([]byte(text)); !ok || got != n {
-			t.Errorf("parseWhole(%q) = %d, %t", text, got, ok)
-		}
-		rest := rapid.StringMatching("[^0-9](?s:.){16}").Draw(t, "rest")
-		got, digits := leadingNumber([]byte(text + rest))
-		switch {
-		case len(text) > 15 && digits != 0:
-			t.Errorf("leadingNumber(%q) = %d digits, want a refusal", text+rest, digits)
-		case len(text) <= 15 && (got != n || digits != len(text)):
-			t.Errorf("leadingNumber(%q) = %d, %d digits", text+rest, got, digits)
-		}
-	})
-	for _, text := range []string{"", " ", "-1", "+1", "1 2", "1e3", "\t1", "1\t", "0x1", "1_0", "９", "9223372036854775808"} {
-		if n, ok := parseWhole([]byte(text)); ok {
-			t.Errorf("parseWhole(%q) = %d", text, n)
+// BenchmarkCounterMemory reports the live bytes per distinct key of 23 bytes, the
+// table included.
+func BenchmarkCounterMemory(b *testing.B) {
+	for _, keys := range []int{800_000, 1_000_000, 1_600_000} {
+		b.Run(strconv.Itoa(keys), func(b *testing.B) {
+			for b.Loop() {
+				b.ReportMetric(bytesPerKey(b, keys), "B/key")
+			}
+		})
+	}
+}
+
+// bytesPerKey fills a counter and returns the live bytes per key.
+func bytesPerKey(tb testing.TB, keys int) float64 {
+	var before, after runtime.MemStats
+	runtime.GC()
+	runtime.ReadMemStats(&before)
+	c := NewCounter()
+	key := make([]byte, 0, 23)
+	for i := range keys {
+		key = fmt.Appendf(key[:0], "user-%018d", i)
+		if err := c.Add(key, 1, 0, ""); err != nil {
+			tb.Fatal(err)
 		}
 	}
+	runtime.GC()
+	runtime.ReadMemStats(&after)
+	runtime.KeepAlive(c)
+	return float64(after.HeapAlloc-before.HeapAlloc) / float64(keys)
 }

@@ -119,7 +119,6 @@ func sniffDelimited(s sample, separator byte) (why string, ok bool) {
 type delimited struct {
 	recordReader
 	columns
-	bulkReader
 	in *intake
 }
 
@@ -164,22 +163,12 @@ func readDelimited(src *source, in *intake) error {
 				return err
 			}
 			if in.header {
-				d.plainRows()
 				continue
 			}
 		}
 		if err := in.tolerate(d.row()); err != nil {
 			return err
 		}
-		d.plainRows()
-	}
-}
-
-// plainRows counts the rows that follow, as far as they are plain. Rows with a time
-// or a partition are read one by one.
-func (d *delimited) plainRows() {
-	if d.time < 0 && d.partition < 0 {
-		d.bulk()
 	}
 }
 
@@ -201,7 +190,6 @@ func (d *delimited) start(t table) error {
 		wrong.Name, wrong.Line = d.src.name, d.line
 		return wrong
 	}
-	d.bulkReader = newBulkReader(d.columns, d.separator)
 	in.sum.HasBytes, in.sum.HasTenant = d.bytes >= 0, d.tenant >= 0
 	with := "without"
 	if in.header {

@@ -45,9 +45,9 @@ type DistributionError struct {
 //	distribution "zipf:0": column 6, "0": S is not above 0; write for example zipf:1.05
 func (e *DistributionError) Error() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "distribution %s: ", quote([]byte(e.Text)))
+	fmt.Fprintf(&b, "distribution %.60q: ", e.Text)
 	if e.Column > 0 {
-		fmt.Fprintf(&b, "column %d, %s: ", e.Column, quote([]byte(e.Value)))
+		fmt.Fprintf(&b, "column %d, %.60q: ", e.Column, e.Value)
 	}
 	fmt.Fprintf(&b, "%s; %s", e.Problem, e.Fix)
 	return b.String()

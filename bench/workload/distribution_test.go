@@ -8,8 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/keyspread/keyspread/partition"
 	"pgregory.net/rapid"
+
+	"github.com/keyspread/keyspread/partition"
 )
 
 func TestParseDistribution(t *testing.T) {

@@ -1,6 +1,7 @@
 package workload
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"strings"
@@ -25,9 +26,8 @@ type intake struct {
 	use     func(Sample) error // instead, if the rows are wanted one by one
 	stopped error              // what use returned
 	sum     Summary
-	queue   queue
-	collect *collector        // what else a profile has; nil if only keys are wanted
-	trace   *tracer           // takes the rows, which are not counted, if there is one
+	collect *Profile          // what else a profile has; nil if only keys are wanted
+	trace   *TraceBuilder     // takes the rows, which are not counted, if there is one
 	hidden  *partition.Hidden // what is known of the keys if they are hidden
 	encoded []byte            // scratch: the bytes of the current key
 
@@ -54,8 +54,9 @@ type row struct {
 	bytes   int64
 	tenant  []byte // only if Summary.HasTenant
 
-	observed int    // 1 + the partition that the record was read from, 0 if unknown
-	at       moment // only if a profile is collected
+	observed  int    // 1 + the partition that the record was read from, 0 if unknown
+	overcount int64  // error bound of records, from a profile
+	at        moment // only if a profile is collected
 }
 
 func newIntake(name string, o Options) *intake {
@@ -98,21 +99,15 @@ func (in *intake) add(r row) *ReadError {
 		return wrong
 	}
 	if in.trace != nil {
-		if wrong = in.trace.take(key, &r); wrong == nil {
-			in.sum.Rows++
-			if r.observed > 0 {
-				in.notePartition(int(in.trace.key[len(in.trace.key)-1]), &r)
-			}
-		}
-		return wrong
+		return in.addToTrace(key, &r)
 	}
-	in.queue.flush(in.counter)
-	if err := in.counter.add(key, r.records, r.bytes, r.tenant); err != nil {
+	if err := in.counter.Add(key, r.records, r.bytes, string(r.tenant)); err != nil {
 		return &ReadError{Problem: err.Error(), Err: err}
 	}
 	if r.observed > 0 {
-		in.notePartition(in.counter.index(key), &r)
+		in.notePartition(in.counter.Index(key), &r)
 	}
+	in.counter.AddError(key, r.overcount)
 	in.counted(&r)
 	return nil
 }
@@ -121,26 +116,10 @@ func (in *intake) add(r row) *ReadError {
 func (in *intake) counted(r *row) {
 	in.sum.Rows++
 	if in.collect != nil && r.at.known {
-		if err := in.collect.timeline.Add(r.at.second, r.records, r.bytes); err != nil {
+		if err := in.collect.Timeline.Add(r.at.second, r.records, r.bytes); err != nil {
 			in.stopped = fmt.Errorf("%s: %w", in.name, err)
 		}
 	}
-}
-
-// addSoon is add for many rows, which it collects and counts together.
-func (in *intake) addSoon(r row) *ReadError {
-	if in.use != nil || in.trace != nil || r.null || r.observed > 0 {
-		return in.add(r)
-	}
-	key, wrong := in.keyBytes(r)
-	if wrong = cmp.Or(wrong, in.checkTime(r.at)); wrong != nil {
-		return wrong
-	}
-	if !in.queue.push(in.counter, key, r) {
-		return in.add(r)
-	}
-	in.counted(&r)
-	return nil
 }
 
 // keyBytes returns the bytes of a row's key, nil if it is null.
@@ -225,13 +204,12 @@ func (in *intake) tolerate(err *ReadError) error {
 // finish returns the keys taken in.
 func (in *intake) finish() (*partition.KeyTable, error) {
 	c := in.counter
-	in.queue.flush(c)
-	in.sum.Keys, in.sum.HasNull, in.sum.SharedKeys = c.Len(), c.null > 0, c.SharedKeys()
+	in.sum.Keys, in.sum.HasNull, in.sum.SharedKeys = c.Len(), c.Index(nil) >= 0, c.SharedKeys()
 	in.doubts()
 	if c.Len() == 0 {
 		return nil, in.nothing("no keys")
 	}
-	table := c.take()
+	table := c.Table()
 	in.warnOfPartitionNumbers(table)
 	if in.mayHaveCount && table.Len() >= minRows && int64(table.Len()) == in.sum.Rows {
 		in.warn("no key repeats and each row counts 1, so this input cannot show a hot key; if a column holds counts, choose it with --columns")
@@ -239,7 +217,8 @@ func (in *intake) finish() (*partition.KeyTable, error) {
 	if in.hidden != nil {
 		table.Hide(in.hidden)
 	}
-	in.sum.Observed = in.observed(table, c.records)
+	records, _ := table.Total()
+	in.sum.Observed = in.observed(table, records)
 	return table, nil
 }
 
@@ -292,4 +271,30 @@ func (in *intake) nothing(problem string) error {
 		err.Fix = "it has a header and no rows"
 	}
 	return err
+}
+
+// setField parses the text of a column into the row. The caller adds the position to the error.
+func (in *intake) setField(r *row, column role, text []byte, null bool) (wrong *ReadError) {
+	switch {
+	case column == keyRole:
+		r.key, r.null = text, null
+	case column == countRole:
+		r.records, wrong = parseCount(text, countColumn, "records")
+	case column == bytesRole && (null || len(text) == 0):
+		in.noBytes++
+	case null:
+	case column == bytesRole:
+		r.bytes, wrong = parseCount(text, bytesColumn, "bytes")
+	case column == tenantRole:
+		r.tenant = text
+	case column == partitionRole && len(bytes.TrimSpace(text)) > 0:
+		r.observed, wrong = parsePartition(text)
+		r.observed++
+	case column == timeRole:
+		var err error
+		if r.at, err = parseTime(text); err != nil {
+			return timeProblem(text, err)
+		}
+	}
+	return wrong
 }

@@ -294,7 +294,7 @@ func (j *jsonReader) row(object []byte) *ReadError {
 			return wrong
 		}
 	}
-	if err := j.in.addSoon(r); err != nil {
+	if err := j.in.add(r); err != nil {
 		if err.Field == keyColumn {
 			err.Text = quote(r.key)
 		}

@@ -65,9 +65,6 @@ func readLoads(src *source, name string, o Options) ([]PartitionLoads, Summary, 
 	return loads, in.summary(), err
 }
 
-// maxLoads bounds the partitions of one input: five times what a cluster holds.
-const maxLoads = 1_000_000
-
 // A loadTable collects the loads of partitions.
 type loadTable struct {
 	topics       map[loadKey]map[int]*load
@@ -106,7 +103,7 @@ func (t *loadTable) partition(topic, group []byte, partition int) (l *load, isNe
 	if l := byNumber[partition]; l != nil {
 		return l, false
 	}
-	if t.partitions == maxLoads {
+	if t.partitions == MaxPartitions {
 		return nil, false
 	}
 	t.partitions++
@@ -124,7 +121,7 @@ func (t *loadTable) partition(topic, group []byte, partition int) (l *load, isNe
 
 // tooMany is the error of more partitions than a table holds.
 func tooMany() *ReadError {
-	return &ReadError{Problem: fmt.Sprintf("more than %d partitions", maxLoads), Fix: "choose the topics that matter"}
+	return &ReadError{Problem: fmt.Sprintf("more than %d partitions", MaxPartitions), Fix: "choose the topics that matter"}
 }
 
 // finish returns the loads.

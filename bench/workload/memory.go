@@ -93,10 +93,10 @@ func (l limitedReader) Read(p []byte) (int, error) {
 }
 
 // checkMemory checks the limit in formats that decompress their own data. It is called
-// with the number of rows just decoded and the size of their keys.
-func (in *intake) checkMemory(rows, bytes int) error {
+// for each row with the size of its key.
+func (in *intake) checkMemory(bytes int) error {
 	const rowBytes = 32
-	if err := in.Memory.check(rows*rowBytes + bytes); err != nil {
+	if err := in.Memory.check(rowBytes + bytes); err != nil {
 		in.stopped = fmt.Errorf("%s: %w", in.name, err)
 	}
 	return in.stopped

@@ -23,11 +23,11 @@ func TestMemoryLimit(t *testing.T) {
 		fmt.Fprintf(&ndjson, "{\"key\":%q}\n", key)
 		records = append(records, record{key})
 	}
-	profile, _, err := ReadProfile(strings.NewReader(csv.String()), "x", Options{})
+	p, _, err := ReadProfile(strings.NewReader(csv.String()), "x", Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	file, err := profile.File(1)
+	file, err := p.File(1)
 	if err != nil {
 		t.Fatal(err)
 	}

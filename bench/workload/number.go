@@ -74,3 +74,13 @@ func wholeProblem(text []byte, things string) (problem, fix string) {
 	}
 	return problem, "write digits only"
 }
+
+// parseCount parses a non-negative integer. The field name and unit appear in the error.
+func parseCount(text []byte, field, unit string) (int64, *ReadError) {
+	n, ok := parseWhole(text)
+	if !ok {
+		problem, fix := wholeProblem(text, unit)
+		return 0, &ReadError{Field: field, Text: quote(text), Problem: problem, Fix: fix}
+	}
+	return n, nil
+}

@@ -1,10 +1,8 @@
 package workload
 
 import (
-	"cmp"
 	"fmt"
 	"hash/crc32"
-	"maps"
 	"slices"
 
 	"github.com/keyspread/keyspread/partition"
@@ -49,8 +47,6 @@ func (k *keyPartitions) add(key int, t PartitionTotal) {
 	list[i].Bytes += t.Bytes
 }
 
-func byPartition(a, b PartitionTotal) int { return cmp.Compare(a.Partition, b.Partition) }
-
 // HasKeys reports whether the partitions of individual keys are known. A profile only has totals.
 func (o *Observed) HasKeys() bool { return len(o.placed.first) > 0 }
 
@@ -60,7 +56,7 @@ func (o *Observed) AppendKey(dst []PartitionTotal, i int) []PartitionTotal {
 	if i >= len(o.placed.first) || o.placed.first[i] == 0 {
 		return dst
 	}
-	first := PartitionTotal{int(o.placed.first[i]) - 1, o.keys.Records(i), o.keys.Bytes(i)}
+	first := PartitionTotal{Partition: int(o.placed.first[i]) - 1, Records: o.keys.Records(i), Bytes: o.keys.Bytes(i)}
 	for _, t := range o.placed.others[i] {
 		first.Records -= t.Records
 		first.Bytes -= t.Bytes
@@ -90,30 +86,10 @@ func (o *Observed) sample(yield func(int, string) bool) {
 	}
 }
 
-// A Producer is the detected configuration of the producer that wrote a topic.
-type Producer struct {
-	Client      string `json:"client"` // name of a preset
-	KeyEncoding string `json:"keyEncoding"`
-	Partitions  int    `json:"partitions"`
-	Exact       bool   `json:"exact"` // it explains at least 99% of the sampled keys
-}
-
-func (p *Producer) side() (s partition.Side, err error) {
-	s.Partitions = p.Partitions
-	if s.Client, err = partition.Lookup(p.Client); err != nil {
-		return s, err
-	}
-	if p.Partitions < 1 || p.Partitions > maxLoads {
-		return s, fmt.Errorf("%d is not a partition count", p.Partitions)
-	}
-	s.Encoding, err = partition.ParseKeyEncoding(p.KeyEncoding)
-	return s, err
-}
-
 // producer detects the producer and describes the evidence. It returns nil if no known
 // client fits. The likely encoding is tried first.
 func (o *Observed) producer(likely partition.KeyEncoding) (*Producer, string) {
-	if !o.HasKeys() || o.minPartitions() > maxLoads {
+	if !o.HasKeys() || o.minPartitions() > MaxPartitions {
 		return o.saved, ""
 	}
 	attempts := [][]partition.KeyEncoding{{likely}, nil}
@@ -127,14 +103,14 @@ func (o *Observed) producer(likely partition.KeyEncoding) (*Producer, string) {
 				_ = detector.Add(text, false, t.Partition) // The reader has checked the range.
 			}
 		}
-		if s, ok := detector.Exact(); ok && s.Partitions >= o.minPartitions() && s.Partitions <= maxLoads {
-			return &Producer{s.Client.Name, s.Encoding.String(), s.Partitions, true}, ""
+		if s, ok := detector.Exact(); ok && s.Partitions >= o.minPartitions() && s.Partitions <= MaxPartitions {
+			return &Producer{Client: s.Client.Name, KeyEncoding: s.Encoding.String(), Partitions: s.Partitions, Exact: true}, ""
 		}
 		d := detector.Verdict()
 		for _, w := range d.Writers { // If the topic has grown, the latest count applies.
-			if w.Partitions == d.Partitions && w.Partitions <= maxLoads {
+			if w.Partitions == d.Partitions && w.Partitions <= MaxPartitions {
 				exact := len(d.Writers) == 1 && d.Unexplained*100 <= d.Pairs && w.Partitions >= o.minPartitions()
-				return &Producer{w.Clients[0], w.Encoding.String(), w.Partitions, exact}, d.Conclusion
+				return &Producer{Client: w.Clients[0], KeyEncoding: w.Encoding.String(), Partitions: w.Partitions, Exact: exact}, d.Conclusion
 			}
 		}
 	}
@@ -143,7 +119,7 @@ func (o *Observed) producer(likely partition.KeyEncoding) (*Producer, string) {
 
 // notePartition records the partition of a row whose key has the given index, or -1 for none.
 func (in *intake) notePartition(key int, r *row) {
-	t := PartitionTotal{r.observed - 1, r.records, r.bytes}
+	t := PartitionTotal{Partition: r.observed - 1, Records: r.records, Bytes: r.bytes}
 	if err := in.totals.add(t); err != nil {
 		in.stopped = fmt.Errorf("%s: %w", in.name, err)
 	}
@@ -163,20 +139,4 @@ func (in *intake) observed(keys *partition.KeyTable, records int64) *Observed {
 	}
 	o.Complete = records == 0
 	return o
-}
-
-// partitionTotals sums records and bytes by partition.
-type partitionTotals map[int]PartitionTotal
-
-func (p partitionTotals) add(t PartitionTotal) error {
-	sum, ok := p[t.Partition]
-	if !ok && len(p) == maxLoads {
-		return fmt.Errorf("more than %d partitions", maxLoads)
-	}
-	p[t.Partition] = PartitionTotal{t.Partition, sum.Records + t.Records, sum.Bytes + t.Bytes}
-	return nil
-}
-
-func (p partitionTotals) sorted() []PartitionTotal {
-	return slices.SortedFunc(maps.Values(p), byPartition)
 }

@@ -137,7 +137,7 @@ func TestParquetErrors(t *testing.T) {
 		{"lists", parquetOf(t, []repeated{{[]string{"a"}}}), Options{}, `column key is repeated or nested in x; cast it to a string or an integer when exporting`},
 		{"count in text", parquetOf(t, []textCount{{"a", "1"}}), Options{}, `column count is a STRING in x; cast it to a BIGINT when exporting`},
 		{"fraction", parquetOf(t, []counts{{"a", ptr(1.0)}, {"b", ptr(1.5)}}), Options{}, `x:2: count "1.5": not a whole number of records; write digits only, or skip bad lines with --skip-bad 1`},
-		{"null count", parquetOf(t, []counts{{"a", nil}}), Options{}, `x:1: count: null, so not a number of records; write 0 if there are none`},
+		{"null count", parquetOf(t, []counts{{"a", nil}}), Options{}, `x:1: count "null": not a whole number of records; write digits only`},
 		{"encoding", good, encoded(t, "int32"), `x:1: key "a": not a decimal integer, so not an int32; --key-encoding is int32: name the one in which the keys are written`},
 		{"total", parquetOf(t, []struct {
 			Key   string `parquet:"key"`

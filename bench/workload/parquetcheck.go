@@ -64,9 +64,7 @@ type pageHeader struct {
 	uncompressed, compressed int64 // bytes of the page
 	values                   int64
 	encoding                 parquetformat.Encoding
-	version                  int // of a data page; 0 for other pages
-	dictionary               bool
-	runLevels                bool  // levels are in the run-length hybrid
+	version                  int   // of a data page; 0 for other pages
 	levels                   int64 // bytes before the compressed ones, in version 2
 	plain                    bool  // not compressed, in version 2
 }
@@ -140,10 +138,6 @@ func readPageHeader(file io.ReaderAt, at, end int64, buf *[]byte) (h pageHeader,
 			case (outer == 5 || outer == 7 || outer == 8) && id == 1:
 				h.values = max(h.values, value)
 				h.version = map[int16]int{5: 1, 7: 0, 8: 2}[outer]
-				h.dictionary = outer == 7
-				h.runLevels = h.runLevels || outer == 8
-			case outer == 5 && id == 3:
-				h.runLevels = parquetformat.Encoding(value) == parquetformat.RLE
 			case outer == 5 && id == 2 || outer == 8 && id == 4:
 				h.encoding = parquetformat.Encoding(value)
 			case outer == 8 && (id == 5 || id == 6):
@@ -163,50 +157,44 @@ func readPageHeader(file io.ReaderAt, at, end int64, buf *[]byte) (h pageHeader,
 	}
 }
 
-// page checks that the page at an offset does not decompress to more than it says,
-// and has no more values.
-func (k *chunkChecker) page(at int64, codec parquetformat.CompressionCodec, h pageHeader, optional bool) error {
-	_, _, err := k.load(at, codec, h, optional, h.version > 0 && (optional || h.encoding != parquetformat.Plain))
-	return err
-}
-
 // load checks a page and returns its definition levels and what follows them: the
 // values, decompressed if that is wanted. Both are valid until the next call.
-func (k *chunkChecker) load(at int64, codec parquetformat.CompressionCodec, h pageHeader, optional, decompress bool) (levels, body []byte, err error) {
+func (k *chunkChecker) page(at int64, codec parquetformat.CompressionCodec, h pageHeader, optional bool) error {
 	if h.levels < 0 || h.levels > h.compressed {
-		return nil, nil, errors.New("has a page that is shorter than its levels")
+		return errors.New("has a page that is shorter than its levels")
 	}
 	k.compressed = slices.Grow(k.compressed[:0], int(h.compressed))[:h.compressed]
 	if _, err := k.file.ReadAt(k.compressed, at); err != nil && err != io.EOF {
-		return nil, nil, err
+		return err
 	}
-	levels, body = k.compressed[:h.levels], k.compressed[h.levels:]
+	levels, body := k.compressed[:h.levels], k.compressed[h.levels:]
 	if !h.plain && codec != parquetformat.Uncompressed && len(body) > 0 {
 		if err := checkCompressed(body, codec, h); err != nil {
-			return nil, nil, err
+			return err
 		}
-		if decompress {
+		if h.version > 0 && (optional || h.encoding != parquetformat.Plain) {
+			var err error
 			k.decompressed = slices.Grow(k.decompressed[:0], int(h.uncompressed))
 			if k.decompressed, err = parquet.LookupCompressionCodec(codec).Decode(k.decompressed[:h.uncompressed], body); err != nil {
-				return nil, nil, err
+				return err
 			}
 			body = k.decompressed
 		}
 	} else if h.uncompressed > h.compressed {
-		return nil, nil, errors.New("has a page that is not compressed and shorter than it says")
+		return errors.New("has a page that is not compressed and shorter than it says")
 	}
 	if h.version == 0 {
-		return nil, body, nil
+		return nil
 	}
 	if h.version == 1 && optional {
 		const length = 4
 		if len(body) < length || int64(binary.LittleEndian.Uint32(body)) > int64(len(body)-length) {
-			return nil, nil, errors.New("has a page that is shorter than its levels")
+			return errors.New("has a page that is shorter than its levels")
 		}
 		end := length + int(binary.LittleEndian.Uint32(body))
 		levels, body = body[length:end], body[end:]
 	}
-	return levels, body, errors.Join(checkRuns(levels, 1, h.values), checkValues(body, h))
+	return errors.Join(checkRuns(levels, 1, h.values), checkValues(body, h))
 }
 
 // checkValues checks how many values a page's encoding says that there are.

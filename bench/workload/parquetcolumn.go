@@ -1,12 +1,12 @@
 package workload
 
 import (
-	"errors"
+	"cmp"
 	"fmt"
 	"io"
-	"math"
 	"strconv"
 
+	"github.com/google/uuid"
 	"github.com/parquet-go/parquet-go"
 	parquetformat "github.com/parquet-go/parquet-go/format"
 )
@@ -22,18 +22,10 @@ type parquetColumn struct {
 	uuid     bool
 	unit     int64 // of a time: so many in a second, 0 if the values tell
 
-	plain    *plainPages  // the chunk, if it is read here
-	reuse    plainPages   // for it
-	fallBack func() error // has the library read the rest of the chunk
-
-	pages  parquet.Pages
-	page   parquet.Page
-	reader parquet.ValueReader
-	left   int64 // values of the page not read yet
-	values [batchRows]parquet.Value
-	text   []byte // scratch: integers of the batch in decimal
-
-	known []int32 // 1 + index in the counter of each key of the plain chunk's dictionary, 0 as long as it is not counted
+	reader  parquet.ColumnChunkValueReader
+	values  []parquet.Value // unread part of buffer
+	buffer  [256]parquet.Value
+	scratch []byte
 }
 
 // newParquetColumn checks that a column can be read in its role.
@@ -83,98 +75,65 @@ func newParquetColumn(c *parquet.Column, r role) (*parquetColumn, *ReadError) {
 // integer reports whether the values are whole numbers.
 func (c *parquetColumn) integer() bool { return c.kind == parquet.Int32 || c.kind == parquet.Int64 }
 
-// ready makes sure that the column has a page with values left.
-func (c *parquetColumn) ready() error {
-	for c.left == 0 {
-		if c.plain != nil {
-			if err := c.readyPlain(); err != nil {
-				return err
-			}
-			continue
+// next returns the next value, which is valid until the following call.
+func (c *parquetColumn) next() (parquet.Value, error) {
+	if len(c.values) == 0 {
+		n, err := c.reader.ReadValues(c.buffer[:])
+		if n == 0 {
+			return parquet.Value{}, fmt.Errorf("fewer values than rows: %w", cmp.Or(err, io.ErrNoProgress))
 		}
-		parquet.Release(c.page)
-		c.page = nil
-		page, err := c.pages.ReadPage()
-		if err != nil {
-			if errors.Is(err, io.EOF) {
-				return errors.New("has fewer values than the file has rows")
-			}
-			return err
-		}
-		c.page, c.reader, c.left = page, page.Values(), page.NumValues()
+		c.values = c.buffer[:n]
 	}
-	return nil
+	v := c.values[0]
+	c.values = c.values[1:]
+	return v, nil
 }
 
-// readyPlain is ready for pages that are read here.
-func (c *parquetColumn) readyPlain() error {
-	n, err := c.plain.next()
+// set stores a value of the column in the row.
+func (c *parquetColumn) set(in *intake, r *row, v parquet.Value) *ReadError {
+	if v.IsNull() {
+		return in.setField(r, c.role, []byte("null"), true)
+	}
+	text := c.text(v)
+	if len(text) > MaxLine {
+		return &ReadError{Field: c.name, Text: quote(text), Problem: fmt.Sprintf("longer than %d MiB", MaxLine>>20)}
+	}
+	var err error
 	switch {
-	case err == io.EOF:
-		return errors.New("has fewer values than the file has rows")
-	case err == errOtherEncoding:
-		return c.fallBack()
-	case err != nil:
-		return err
-	}
-	c.left = int64(n)
-	if c.role == keyRole && c.plain.indexed && len(c.known) != c.plain.size {
-		c.known = make([]int32, c.plain.size)
-	}
-	return nil
-}
-
-func (c *parquetColumn) close() {
-	parquet.Release(c.page)
-	if c.pages != nil {
-		c.pages.Close()
-	}
-	c.pages, c.page, c.left, c.plain = nil, nil, 0, nil
-	c.known = nil
-}
-
-// read reads n values, which stay valid until the page ends.
-func (c *parquetColumn) read(n int) error {
-	if c.plain != nil {
-		c.left -= int64(n)
-		return c.plain.take(c.values[:n])
-	}
-	for done := 0; done < n; {
-		m, err := c.reader.ReadValues(c.values[done:n])
-		if done += m; done < n && (err != nil || m == 0) {
-			return fmt.Errorf("has a page that ends too early: %w", errors.Join(err, io.ErrUnexpectedEOF))
-		}
-	}
-	c.left -= int64(n)
-	return nil
-}
-
-// number returns a value as a whole number of zero or more, and its text for a
-// message.
-func (c *parquetColumn) number(v *parquet.Value) (n int64, shown string, ok bool) {
-	switch c.kind {
-	case parquet.Int32:
-		n = int64(v.Int32())
-		if c.unsigned {
-			n = int64(v.Uint32())
-		}
-	case parquet.Int64:
-		n = v.Int64()
-		if c.unsigned && n < 0 {
-			return 0, strconv.FormatUint(v.Uint64(), 10), false
-		}
+	case c.unit == 0:
+		return in.setField(r, c.role, text, false)
+	case c.unit == perDay:
+		r.at, err = newMoment(int64(v.Int32())*-perDay, 0)
 	default:
-		f := v.Double()
-		if c.kind == parquet.Float {
-			f = float64(v.Float())
-		}
-		if f < 0 || f > 1<<53 || f != math.Trunc(f) {
-			return 0, strconv.FormatFloat(f, 'g', -1, 64), false
-		}
-		n = int64(f)
+		r.at, err = since1970(v.Int64(), c.unit)
 	}
-	if n < 0 {
-		return 0, strconv.FormatInt(n, 10), false
+	if err != nil {
+		return timeProblem(text, err)
 	}
-	return n, "", true
+	return nil
+}
+
+// text formats a value as it would appear in a CSV file.
+func (c *parquetColumn) text(v parquet.Value) []byte {
+	b := c.scratch[:0]
+	switch {
+	case c.uuid:
+		b = append(b, uuid.UUID(v.ByteArray()).String()...)
+	case c.kind == parquet.Int32 && c.unsigned:
+		b = strconv.AppendUint(b, uint64(v.Uint32()), 10)
+	case c.kind == parquet.Int32:
+		b = strconv.AppendInt(b, int64(v.Int32()), 10)
+	case c.kind == parquet.Int64 && c.unsigned:
+		b = strconv.AppendUint(b, v.Uint64(), 10)
+	case c.kind == parquet.Int64:
+		b = strconv.AppendInt(b, v.Int64(), 10)
+	case c.kind == parquet.Float:
+		b = strconv.AppendFloat(b, float64(v.Float()), 'f', -1, 64)
+	case c.kind == parquet.Double:
+		b = strconv.AppendFloat(b, v.Double(), 'f', -1, 64)
+	default:
+		return v.ByteArray()
+	}
+	c.scratch = b
+	return b
 }

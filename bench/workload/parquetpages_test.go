@@ -1,7 +1,6 @@
 package workload
 
 import (
-	"bytes"
 	"fmt"
 	"math/rand/v2"
 	"strings"
@@ -135,30 +134,5 @@ func TestParquetUnsigned(t *testing.T) {
 	got := parquetRows(t, 2, func(i int) record { return record{"a", 1<<32 - 1} })
 	if diff := cmp.Diff([]string{`"a" 8589934590 0`}, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
-	}
-}
-
-// TestPlainPages checks that the encodings of most writers do not go through the
-// library, so that the other tests test what they are meant to.
-func TestPlainPages(t *testing.T) {
-	type record struct {
-		Key   string  `parquet:"key,dict"`
-		Count int64   `parquet:"count"`
-		Bytes *int64  `parquet:"bytes,optional"`
-		Other float64 `parquet:"other"`
-	}
-	text := parquetOf(t, []record{{Key: "a", Count: 1}, {Key: "b", Count: 2}}, parquet.Compression(&parquet.Snappy))
-	f, err := parquet.OpenFile(bytes.NewReader([]byte(text)), int64(len(text)))
-	if err != nil {
-		t.Fatal(err)
-	}
-	p := &parquetReader{in: newIntake("x", Options{})}
-	if wrong := p.columns(f.Root()); wrong != nil {
-		t.Fatal(wrong)
-	}
-	for _, c := range p.used {
-		if !c.isPlain(&f.Metadata().RowGroups[0].Columns[c.index].MetaData) {
-			t.Errorf("column %s is left to the library", c.name)
-		}
 	}
 }

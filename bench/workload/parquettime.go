@@ -1,9 +1,7 @@
 package workload
 
 import (
-	"errors"
 	"fmt"
-	"strconv"
 
 	"github.com/parquet-go/parquet-go"
 	"github.com/parquet-go/parquet-go/deprecated"
@@ -74,43 +72,4 @@ func perSecond(unit parquetformat.TimeUnit) int64 {
 		return 1e9
 	}
 	return 0
-}
-
-// moments takes the values as times.
-func (p *parquetReader) moments(c *parquetColumn, n int) {
-	for i := range n {
-		p.times[i] = moment{}
-		v := &c.values[i]
-		if v.IsNull() {
-			continue
-		}
-		var err error
-		var text []byte
-		switch {
-		case c.kind == parquet.ByteArray:
-			text = v.ByteArray()
-			p.times[i], err = parseTime(text)
-		default:
-			number := v.Int64()
-			if c.kind == parquet.Int32 {
-				number = int64(v.Int32())
-			}
-			text = strconv.AppendInt(nil, number, 10)
-			switch {
-			case c.unit == perDay:
-				p.times[i], err = newMoment(number*-perDay, 0)
-			case c.unit > 0 && number == -1:
-				p.times[i], err = newMoment(-1, (c.unit-1)*(1e9/c.unit))
-			case c.unit > 0:
-				p.times[i], err = since1970(number, c.unit)
-			case number < -1:
-				err = errors.New("not a time after 1970")
-			default:
-				p.times[i], err = parseTime(text)
-			}
-		}
-		if err != nil && p.bad[i] == nil {
-			p.bad[i] = timeProblem(text, err)
-		}
-	}
 }

@@ -139,7 +139,7 @@ func readBlock(block []byte, size int64, shape blockShape, use func(row *blockRo
 	if size < 0 || size > blockFree+blockRatio*int64(len(block)) {
 		return fmt.Errorf("blockBytes is %d for a block of %d: want 0 to %d times that", size, len(block), blockRatio)
 	}
-	z, err := zstd.NewReader(bytes.NewReader(block), zstd.WithDecoderMaxWindow(zstdWindow), zstd.WithDecoderConcurrency(1))
+	z, err := zstd.NewReader(bytes.NewReader(block), zstd.WithDecoderMaxWindow(128<<20), zstd.WithDecoderConcurrency(1))
 	if err != nil {
 		return fmt.Errorf("block: %w", err)
 	}
@@ -296,7 +296,7 @@ func (b *blockReader) newTenants(n int64) error {
 	if m > 0 && !b.shape.tenants {
 		return errors.New("tenants, of which the profile has none")
 	}
-	total, err := b.list(int(m), "the length of a tenant", MaxLine)
+	total, err := b.list(int(m), "the length of a tenant", MaxKeySize)
 	if err != nil {
 		return err
 	}
@@ -314,7 +314,7 @@ func (b *blockReader) newTenants(n int64) error {
 
 // keys reads the n keys of a page.
 func (b *blockReader) keys(n int64) error {
-	total, err := b.list(int(n), "the length of a key", 1+MaxLine)
+	total, err := b.list(int(n), "the length of a key", 1+MaxKeySize)
 	if err != nil {
 		return err
 	}

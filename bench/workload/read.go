@@ -3,6 +3,7 @@ package workload
 import (
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	"github.com/keyspread/keyspread/partition"
@@ -134,8 +135,7 @@ func begin(src *source, name string, o Options, use func(Sample) error) (*intake
 	in := newIntake(src.name, o)
 	in.use, src.memory = use, o.Memory
 	if src.start(); isUTF16(src.sample(len(utf16LittleEndian)).text) {
-		fix := "convert it to UTF-8: iconv -f UTF-16 -t UTF-8"
-		return nil, format{}, &ReadError{Name: src.name, Line: 1, Problem: "this is UTF-16 text", Fix: fix}
+		return nil, format{}, &ReadError{Name: src.name, Line: 1, Problem: "this is UTF-16 text", Fix: utf16Fix}
 	}
 	var f format
 	if o.Format == Auto || o.Format == "" {
@@ -166,10 +166,60 @@ func noKeys(name string, sum Summary) error {
 }
 
 const (
+	utf16Fix          = "convert it to UTF-8: iconv -f UTF-16 -t UTF-8"
 	utf16LittleEndian = "\xFF\xFE"
 	utf16BigEndian    = "\xFE\xFF"
 )
 
 func isUTF16(start []byte) bool {
 	return string(start) == utf16LittleEndian || string(start) == utf16BigEndian
+}
+
+// ReadProfile reads r to its end like [Read], and returns all that a profile holds.
+// Beside what Read looks at, the columns and members partition and time, timestamp
+// or ts are read: a time is RFC 3339 (with a space for the T, without a zone, or a
+// date alone, if need be), or a number since 1970, of seconds below 10^11, of
+// milliseconds below 10^14, of microseconds below 10^17, else of nanoseconds. What
+// kcat, rpk and kafka-console-consumer print of times is read, too. An empty time
+// and -1 are none; any other text is a bad line.
+//
+// An open profile is made of texts, whose encoding is chosen by whoever reads it, so
+// read with the encoding Raw, unless the profile is to be redacted.
+func ReadProfile(r io.Reader, name string, o Options) (*Profile, Summary, error) {
+	timeline, err := NewTimeline(o.Bucket)
+	if err != nil {
+		return nil, Summary{}, err
+	}
+	src := newSource(r, name, bufferSize)
+	in, f, err := begin(src, name, o, nil)
+	if err != nil {
+		return nil, Summary{}, err
+	}
+	in.collect = &Profile{Timeline: timeline}
+	if err := in.run(src, f); err != nil {
+		return nil, in.summary(), err
+	}
+	if f.loadsOnly {
+		return nil, in.summary(), noKeys(src.name, in.summary())
+	}
+	keys, err := in.finish()
+	if err != nil {
+		return nil, in.summary(), err
+	}
+	p := in.collect
+	p.Keys, p.Errors, p.Encoding = keys, in.counter.Errors(), o.Encoding
+	if records, _ := keys.Total(); p.Sources == nil {
+		p.Sources = []Source{{Name: strings.ToValidUTF8(name, "\uFFFD"), Records: records}}
+	}
+	if len(p.Timeline.Records) == 0 {
+		p.Timeline = nil
+	}
+	if observed := in.sum.Observed; observed != nil {
+		p.Partitions = observed.Totals
+		p.Producer, _ = observed.producer(o.Encoding)
+	}
+	if h := keys.Hidden(); h != nil {
+		p.Encoding = h.Encoding
+	}
+	return p, in.summary(), nil
 }

@@ -35,7 +35,6 @@ func (p *Profile) Redact(r Redaction) (redacted *Profile, warnings []string, err
 	h := &partition.Hidden{Hashes: r.Hashes, Encoding: p.Encoding, UTF8: true, Names: map[int]string{}}
 	counter := NewCounter()
 	tenants := map[string]string{"": ""}
-	collect := collector{}
 	var digests []byte
 	for i := range p.Keys.Len() {
 		key := p.Keys.Key(i)
@@ -52,13 +51,11 @@ func (p *Profile) Redact(r Redaction) (redacted *Profile, warnings []string, err
 		if err := counter.Add(key, p.Keys.Records(i), p.Keys.Bytes(i), tenant); err != nil {
 			return nil, nil, err
 		}
-		if p.Errors != nil && p.Errors[i] > 0 {
-			collect.doubt(counter.index(key), p.Errors[i])
-		}
+		counter.AddError(key, p.ErrorOf(i))
 	}
-	for _, i := range heaviestKeys(p.Keys, r.Named) {
+	for _, i := range largest(r.Named, p.Keys.Len(), p.Keys.Records) {
 		if key := p.Keys.Key(i); len(key) > 0 {
-			h.Names[counter.indexOf(h.AppendDigests(digests[:0], key))] = validText(r.Key(p.Encoding.Text(key)))
+			h.Names[counter.Index(h.AppendDigests(digests[:0], key))] = validText(r.Key(p.Encoding.Text(key)))
 		}
 	}
 	if warning := p.recoverable(h); warning != "" {
@@ -68,9 +65,9 @@ func (p *Profile) Redact(r Redaction) (redacted *Profile, warnings []string, err
 		warnings = append(warnings, fmt.Sprintf("keys that have all hashes for %s of another key, with which they count: %d; redact with more hashes to tell them apart", hashNames(h), lost))
 	}
 	copied := *p
-	copied.Keys = counter.take()
+	copied.Keys = counter.Table()
 	copied.Keys.Hide(h)
-	copied.Errors = padded(collect.errors, copied.Keys.Len())
+	copied.Errors = counter.Errors()
 	copied.Secret = r.Secret
 	return &copied, warnings, nil
 }
@@ -102,20 +99,4 @@ func (p *Profile) recoverable(h *partition.Hidden) string {
 	return fmt.Sprintf("%s, which can be computed from their hashes for %s: %d of %d; give the file to nobody who must not know them, "+
 		"or replace the keys before, as by an HMAC, which places them elsewhere; a single hash, as with --hashes murmur2, still gives keys of up to 4 bytes and small numbers away",
 		kind, hashNames(h), short, keys)
-}
-
-// heaviestKeys returns the indexes of the n keys with the most records, the
-// heaviest first; among equals the one seen first.
-func heaviestKeys(keys *partition.KeyTable, n int) []int {
-	top := newTopList(n)
-	for i := range keys.Len() {
-		if top.takes(keys.Records(i)) {
-			top.add(topEntry{index: i, records: keys.Records(i)})
-		}
-	}
-	var indexes []int
-	for _, e := range top.sorted() {
-		indexes = append(indexes, e.index)
-	}
-	return indexes
 }

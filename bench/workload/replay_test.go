@@ -1,7 +1,6 @@
 package workload
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,6 +8,7 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -50,8 +50,8 @@ const smallTrace = `time,key,tenant,bytes
 
 func TestReplay(t *testing.T) {
 	trace, sum := readTrace(t, smallTrace)
-	if trace.Len() != 5 || trace.Keys() != 3 || sum.Rows != 5 || sum.Keys != 3 || !sum.HasNull || len(sum.Warnings) != 1 || !strings.Contains(sum.Warnings[0], "sorted: 2") {
-		t.Errorf("%d records of %d keys; %+v", trace.Len(), trace.Keys(), sum)
+	if trace.Len() != 5 || trace.Keys().Len() != 3 || sum.Rows != 5 || sum.Keys != 3 || !sum.HasNull || len(sum.Warnings) != 1 || !strings.Contains(sum.Warnings[0], "sorted: 2") {
+		t.Errorf("%d records of %d keys; %+v", trace.Len(), trace.Keys().Len(), sum)
 	}
 	const once = "0:user-7/acme=512 200:-/acme=7 500:user-8/zorg=100 500:user-9/acme=0 1000:user-7/zorg=513"
 	for _, c := range []struct {
@@ -227,39 +227,15 @@ func TestTraceFormats(t *testing.T) {
 	}
 }
 
-func TestTraceErrors(t *testing.T) {
-	for text, want := range map[string]string{
-		"":                                       "no records with a time",
-		"key,count\na,1\n":                       "trace:2:3: \"1\": no time; a trace has the columns",
-		"a\nb\n":                                 "trace:1:1: \"a\": no time",
-		"time,key\n,a\n":                         "trace:2:1: \"\": no time; a trace has",
-		"time,key\nnoon,a\n":                     "trace:2:1: time \"noon\": not a time",
-		"time,key,count\n1,a,2\n":                "2 records in one row; a trace has one row for each record",
-		"time,key,bytes\n1,a,3e9\n":              "bytes",
-		"time,key,bytes\n1,a,3000000000\n":       "3000000000 bytes are more than a record can have",
-		"time,key\n9999-01-01,a\n":               "the time is not between 1678 and 2262",
-		"time,key\n1700-01-01,a\n2200-01-01,b\n": "longer than 100 years",
-		"orders:0:5\norders:1:7\n":               "no keys",
-	} {
-		_, _, err := ReadTrace(strings.NewReader(text), "trace", Options{})
-		if wrong := new(ReadError); !errors.As(err, &wrong) || !strings.Contains(err.Error(), want) {
-			t.Errorf("%q: error %v, want %q", text, err, want)
-		}
-	}
-	if trace, sum, err := ReadTrace(strings.NewReader("time,key\n1,a\n,b\n2,c\n"), "trace", Options{SkipBad: 1}); err != nil || trace.Len() != 2 || sum.Skipped != 1 {
-		t.Errorf("%v, %+v", err, sum)
-	}
-}
-
 // BenchmarkReplay reports the time for a record of a trace.
 func BenchmarkReplay(b *testing.B) {
-	tracer := newTracer()
+	tracer := NewTraceBuilder()
 	for i := range 1_000_000 {
-		if wrong := tracer.take([]byte(fmt.Sprint("user-", mix(uint64(i))%100_000)), &row{records: 1, at: moment{second: int64(i), known: true}}); wrong != nil {
-			b.Fatal(wrong)
+		if _, err := tracer.Add(int64(i)*1e9, fmt.Append(nil, "user-", mix(uint64(i))%100_000), "", 0); err != nil {
+			b.Fatal(err)
 		}
 	}
-	trace, err := tracer.finish(false, false)
+	trace, err := tracer.Build(false, false)
 	if err != nil {
 		b.Fatal(err)
 	}

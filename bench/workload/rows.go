@@ -17,7 +17,7 @@ func readRows(src *source, in *intake, parse lineParser) error {
 		r = row{records: 1}
 		ok, wrong := parse(line, &r)
 		if ok && wrong == nil {
-			if wrong = in.addSoon(r); wrong != nil {
+			if wrong = in.add(r); wrong != nil {
 				wrong.Column, wrong.Text = offset(line, r.key)+1, quote(r.key)
 			}
 		}

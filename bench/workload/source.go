@@ -10,7 +10,7 @@ import (
 
 // MaxLine is the longest line, or record of several lines in quotes, that is
 // read, in bytes without the line end.
-const MaxLine = 16 << 20
+const MaxLine = MaxKeySize
 
 // bufferSize is the initial size of a source's buffer, in bytes. It grows when a
 // line does not fit, to twice MaxLine at most.

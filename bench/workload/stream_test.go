@@ -11,9 +11,10 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/keyspread/keyspread/partition"
 	"gonum.org/v1/gonum/stat/distuv"
 	"pgregory.net/rapid"
+
+	"github.com/keyspread/keyspread/partition"
 )
 
 // A flow is all that a stream makes, in one piece.

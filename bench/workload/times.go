@@ -102,11 +102,9 @@ func (in *intake) checkTime(m moment) *ReadError {
 // since1970 returns the moment of a number of units since 1970, of which there are
 // so many in a second; -1 is none.
 func since1970(n, perSecond int64) (moment, error) {
-	if n == -1 {
-		return moment{}, nil
-	}
-	second := floorDiv(n, perSecond)
-	return newMoment(second, (n-second*perSecond)*(1e9/perSecond))
+	second, nano := n/perSecond, n%perSecond*(1e9/perSecond)
+	t := time.Unix(second, nano)
+	return newMoment(t.Unix(), int64(t.Nanosecond()))
 }
 
 func newMoment(second, nano int64) (moment, error) {

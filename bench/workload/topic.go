@@ -48,7 +48,7 @@ func ResolveTopic(o *Observed, s Settings) *Topic {
 	if o == nil {
 		return t
 	}
-	if o.minPartitions() > maxLoads {
+	if o.minPartitions() > MaxPartitions {
 		t.warn("the partition column is ignored, because %d is too large for a Kafka partition", o.minPartitions()-1)
 		return t
 	}

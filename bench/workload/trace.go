@@ -3,10 +3,8 @@ package workload
 import (
 	"cmp"
 	"fmt"
-	"io"
 	"math"
 	"slices"
-	"time"
 
 	"github.com/keyspread/keyspread/partition"
 )
@@ -27,130 +25,71 @@ type Trace struct {
 func (t *Trace) Len() int { return len(t.time) }
 
 // Keys returns the number of distinct keys.
-func (t *Trace) Keys() int { return t.keys.Len() }
+func (t *Trace) Keys() *partition.KeyTable { return t.keys }
 
 // Encode converts the keys of the trace to the topic's encoding. See [Topic.Encode].
-func (t *Trace) Encode(topic *Topic) (err error) {
-	t.keys, err = topic.Encode(t.keys)
+func (t *Trace) Encode(encode func(*partition.KeyTable) (*partition.KeyTable, error)) (err error) {
+	t.keys, err = encode(t.keys)
 	return err
 }
 
-// ReadTrace reads r to its end and returns its records in the order of their times.
-// Each row is a record and needs a time, in a column or member named time,
-// timestamp or ts, beside key and, if they are there, tenant and bytes; formats are
-// those of [Read], and what kcat, rpk and
-// kafka-console-consumer print with times. Times are written as in [ReadProfile].
-//
-// Rows may come in any order; those of equal times stay in theirs, and how many are
-// late is in the Summary's warnings. An input that cannot be read, and one without
-// times, gives a [*ReadError].
-func ReadTrace(r io.Reader, name string, o Options) (*Trace, Summary, error) {
-	timeline, err := NewTimeline(o.Bucket)
-	if err != nil {
-		return nil, Summary{}, err
-	}
-	src := newSource(r, name, bufferSize)
-	in, f, err := begin(src, name, o, nil)
-	if err != nil {
-		return nil, Summary{}, err
-	}
-	if f.loadsOnly {
-		return nil, in.summary(), noKeys(src.name, in.summary())
-	}
-	in.collect, in.trace = &collector{timeline: timeline}, newTracer()
-	if err := in.run(src, f); err != nil {
-		return nil, in.summary(), err
-	}
-	t := in.trace
-	if len(t.time) == 0 {
-		return nil, in.summary(), &ReadError{Name: src.name, Problem: "no records with a time", Fix: traceFix}
-	}
-	if t.late > 0 {
-		in.warn("rows that came after one of a later time, and were sorted: %d", t.late)
-	}
-	trace, err := t.finish(in.sum.HasTenant, in.sum.HasBytes)
-	if err != nil {
-		return nil, in.summary(), &ReadError{Name: src.name, Problem: err.Error(), Fix: "replay a part of it"}
-	}
-	in.sum.Keys, in.sum.HasNull = trace.keys.Len(), t.nulls
-	in.sum.Observed = in.observed(trace.keys, int64(trace.Len()))
-	in.doubts()
-	return trace, in.summary(), nil
-}
+// A TraceBuilder collects the records of a [Trace] in any order.
+type TraceBuilder struct {
+	Late int // number of records that were added after one with a later time
 
-const traceFix = "a trace has the columns time,key[,tenant][,bytes], named by a header or by --columns unless each time is a date with a time of day"
-
-// A tracer takes the records of a trace in any order.
-type tracer struct {
-	Trace
-	number  map[string]int32 // of each key
-	tenants map[string]int32 // number of each
-	late    int              // records after one of a later time
+	trace   Trace
+	keys    *Counter
+	tenants map[string]int32
 	latest  int64
-	nulls   bool
 }
 
-func newTracer() *tracer {
-	return &tracer{Trace: Trace{keys: new(partition.KeyTable)}, number: map[string]int32{}, tenants: map[string]int32{}, latest: math.MinInt64}
+// NewTraceBuilder returns an empty builder.
+func NewTraceBuilder() *TraceBuilder {
+	return &TraceBuilder{keys: NewCounter(), tenants: map[string]int32{}, latest: math.MinInt64}
 }
 
-// take takes in a row with the bytes of its key, nil if it is null. The error says
-// what is wrong with it but not where.
-func (t *tracer) take(key []byte, r *row) *ReadError {
-	const lastSecond = math.MaxInt64/int64(time.Second) - 1 // the year 2262
-	at := r.at.second*int64(time.Second) + int64(r.at.nano)
-	switch {
-	case !r.at.known:
-		return &ReadError{Problem: "no time", Fix: traceFix}
-	case r.at.second > lastSecond || r.at.second < -lastSecond:
-		return &ReadError{Problem: "the time is not between 1678 and 2262"}
-	case r.records != 1:
-		return &ReadError{Problem: fmt.Sprintf("%d records in one row", r.records), Fix: "a trace has one row for each record: leave the column count out, or repeat the row"}
-	case r.bytes > MaxSize:
-		return &ReadError{Problem: fmt.Sprintf("%d bytes are more than a record can have", r.bytes)}
-	case len(t.time) == math.MaxInt32:
-		return &ReadError{Problem: fmt.Sprintf("more than %d records", math.MaxInt32), Fix: "replay a part of the trace"}
+// Add adds a record with a time in nanoseconds. It returns the index of the key, or [partition.NullKey] for a nil
+// key. It fails if the record exceeds [MaxSize] or the trace is full.
+func (b *TraceBuilder) Add(at int64, key []byte, tenant string, bytes int64) (int, error) {
+	t := &b.trace
+	if bytes > MaxSize {
+		return 0, fmt.Errorf("%d bytes exceed the maximum record size", bytes)
 	}
-	number := int32(partition.NullKey)
-	if key == nil {
-		t.nulls = true
-	} else {
-		var known bool
-		if number, known = t.number[string(key)]; !known {
-			i, err := t.keys.Add(key, 0, 0, 0)
-			if err != nil {
-				return &ReadError{Problem: err.Error(), Err: err}
-			}
-			number = int32(i)
-			t.number[string(key)] = number
+	if t.Len() == math.MaxInt32 {
+		return 0, fmt.Errorf("more than %d records; replay a part of the trace", math.MaxInt32)
+	}
+	index := int(partition.NullKey)
+	if key != nil {
+		if err := b.keys.Add(key, 0, 0, ""); err != nil {
+			return 0, err
 		}
+		index = b.keys.Index(key)
 	}
-	tenant, known := t.tenants[string(r.tenant)]
-	if !known {
-		tenant = int32(len(t.Trace.tenants))
-		name := string(r.tenant)
-		t.Trace.tenants = append(t.Trace.tenants, name)
-		t.tenants[name] = tenant
+	if _, known := b.tenants[tenant]; !known {
+		b.tenants[tenant] = int32(len(t.tenants))
+		t.tenants = append(t.tenants, tenant)
 	}
-	if at < t.latest {
-		t.late++
+	if at < b.latest {
+		b.Late++
 	}
-	t.latest = max(t.latest, at)
-	t.time, t.key = append(t.time, at), append(t.key, number)
-	t.tenant, t.bytes = append(t.tenant, tenant), append(t.bytes, int32(r.bytes))
-	return nil
+	b.latest = max(b.latest, at)
+	t.time, t.key = append(t.time, at), append(t.key, int32(index))
+	t.tenant, t.bytes = append(t.tenant, b.tenants[tenant]), append(t.bytes, int32(bytes))
+	return index, nil
 }
 
 // finish returns the records in the order of their times; those of equal times
 // stay in the order in which they came.
-func (t *tracer) finish(hasTenant, hasBytes bool) (*Trace, error) {
+func (b *TraceBuilder) Build(hasTenant, hasBytes bool) (*Trace, error) {
+	t := b.trace
+	t.keys = b.keys.Table()
 	if !hasTenant {
-		t.Trace.tenant, t.Trace.tenants = nil, nil
+		t.tenant, t.tenants = nil, nil
 	}
 	if !hasBytes {
 		t.bytes = nil
 	}
-	if t.late > 0 {
+	if b.Late > 0 {
 		order := make([]int32, len(t.time))
 		for i := range order {
 			order[i] = int32(i)
@@ -168,7 +107,7 @@ func (t *tracer) finish(hasTenant, hasBytes bool) (*Trace, error) {
 			t.time[i] -= first
 		}
 	}
-	return &t.Trace, nil
+	return &t, nil
 }
 
 // permuted returns the elements of a column in an order, nil if it is nil.

@@ -4,8 +4,9 @@ import (
 	"math"
 	"testing"
 
-	"github.com/keyspread/keyspread/partition"
 	"gonum.org/v1/gonum/stat/distuv"
+
+	"github.com/keyspread/keyspread/partition"
 )
 
 // TestZigguratCloses checks the paper's constants: all layers have the same area
