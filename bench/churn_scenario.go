@@ -97,14 +97,14 @@ const longestWait = 365 * 24 * 3600 * 1000 / 2
 
 // scenarioUsers returns the field of a workload that has the keys of a source.
 func scenarioUsers(source string) (string, error) {
-	if !workload.IsDistribution(source) {
+	if !workload.IsKeySpace(source) {
 		return "profile: " + quoted(source), nil
 	}
-	d, err := workload.ParseDistribution(source)
+	d, err := workload.ParseKeySpace(source)
 	if err != nil {
 		return "", err
 	}
-	return fmt.Sprintf("users: {count: %d, distribution: %s}", d.KeyCount, quoted(d.Law.String())), nil
+	return fmt.Sprintf("users: {count: %d, distribution: %s}", d.KeyCount, quoted(d.Distribution.String())), nil
 }
 
 // quoted returns a text as a scenario writes it, where $NAME is a variable.

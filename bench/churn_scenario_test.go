@@ -83,7 +83,7 @@ func TestChurnScenarioNames(t *testing.T) {
 			opened = name
 			return io.NopCloser(strings.NewReader("key,count\nk,5\n")), name, nil
 		}})
-		if err != nil || opened != source && !workload.IsDistribution(source) {
+		if err != nil || opened != source && !workload.IsKeySpace(source) {
 			t.Errorf("%s: opened %s, %v", source, opened, err)
 		}
 	}

@@ -152,9 +152,9 @@ type (
 	sizeQuantiles []workload.Quantile
 )
 
-func (f *fixedSize) sizes() workload.Sizes { return workload.Fixed(f.Size) }
+func (f *fixedSize) sizes() workload.Sizes { return workload.FixedSize(f.Size) }
 func (u *uniformSizes) sizes() workload.Sizes {
-	return workload.Between{Min: int(u.Min), Max: int(u.Max)}
+	return workload.UniformSizes{Min: int(u.Min), Max: int(u.Max)}
 }
 func (l *logNormalSizes) sizes() workload.Sizes {
 	return workload.LogNormalSizes{Median: float64(l.Median), Sigma: l.Sigma, Max: int(l.Max)}

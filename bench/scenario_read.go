@@ -367,13 +367,13 @@ func (s *Scenario) traffic() (workload.Traffic, string, error) {
 			continue
 		}
 		p.to.Count = p.from.Count
-		p.to.Law = workload.Uniform{}
+		p.to.Distribution = workload.Uniform{}
 		if p.from.Distribution != "" {
-			law, err := workload.ParseLaw(string(p.from.Distribution))
+			law, err := workload.ParseDistribution(string(p.from.Distribution))
 			if err != nil {
 				return t, "workload." + p.path + ".distribution", err
 			}
-			p.to.Law = law
+			p.to.Distribution = law
 		}
 	}
 	if w.Groups != nil {
@@ -384,7 +384,7 @@ func (s *Scenario) traffic() (workload.Traffic, string, error) {
 		if err != nil {
 			return t, fmt.Sprintf("workload.hot[%d].key", i), err
 		}
-		t.Hot = append(t.Hot, workload.Hot{Key: key, Rate: float64(h.Rate), From: goDuration(h.From), To: goDuration(h.To)})
+		t.Hot = append(t.Hot, workload.HotKey{Key: key, Rate: float64(h.Rate), From: goDuration(h.From), To: goDuration(h.To)})
 	}
 	return t, "", nil
 }

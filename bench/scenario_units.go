@@ -180,7 +180,7 @@ type Law string
 
 // UnmarshalText implements encoding.TextUnmarshaler.
 func (l *Law) UnmarshalText(text []byte) error {
-	_, err := workload.ParseLaw(string(text))
+	_, err := workload.ParseDistribution(string(text))
 	if wrong := (*workload.DistributionError)(nil); errors.As(err, &wrong) {
 		return config.Problemf(wrong.Fix, "%s: %s", config.Quote(wrong.Value), wrong.Problem)
 	}

@@ -21,7 +21,7 @@ const (
 // Profile writes a profile: in JSON all of it, which every command takes for keys;
 // in text and Markdown its totals, the heaviest keys and tenants, the tail, the
 // partitions and when records were written; in CSV the keys that it lists.
-func Profile(w io.Writer, f Format, p *workload.ProfileFile) error {
+func Profile(w io.Writer, f Format, p *workload.File) error {
 	switch f {
 	case JSON:
 		return WriteJSON(w, p)
@@ -48,7 +48,7 @@ func Profile(w io.Writer, f Format, p *workload.ProfileFile) error {
 }
 
 // ProfileTitle says how much there is: "keys.csv: 100 records in 4 keys".
-func ProfileTitle(p *workload.ProfileFile) string {
+func ProfileTitle(p *workload.File) string {
 	title := fmt.Sprintf("%s in %s", Plural(p.Records, "record"), Plural(int64(p.Keys), "key"))
 	if p.Bytes > 0 {
 		title += ", " + Bytes(p.Bytes)
@@ -67,7 +67,7 @@ func ProfileTitle(p *workload.ProfileFile) string {
 }
 
 // profileTop has the heaviest keys and, as far as they are not all shown, the rest.
-func profileTop(p *workload.ProfileFile, f Format, most int) *Table {
+func profileTop(p *workload.File, f Format, most int) *Table {
 	t := &Table{
 		Title:   ProfileTitle(p),
 		Columns: []Column{{Name: "key"}, {Name: "records", Key: "count", Right: true}, {Name: "share", Right: true}},
@@ -131,7 +131,7 @@ func part(n, of int64) float64 {
 	return float64(n) / float64(of)
 }
 
-func profileTenantTable(p *workload.ProfileFile, f Format) *Table {
+func profileTenantTable(p *workload.File, f Format) *Table {
 	t := &Table{
 		Title:   "tenants",
 		Columns: []Column{{Name: "tenant"}, {Name: "keys", Right: true}, {Name: "records", Right: true}, {Name: "share", Right: true}},
@@ -150,7 +150,7 @@ func profileTenantTable(p *workload.ProfileFile, f Format) *Table {
 }
 
 // profilePartitionTable has what was read from each partition, of many the heaviest.
-func profilePartitionTable(p *workload.ProfileFile, f Format) *Table {
+func profilePartitionTable(p *workload.File, f Format) *Table {
 	t := &Table{
 		Title:   "partitions that records were read from",
 		Columns: []Column{{Name: "partition", Right: true}, {Name: "records", Right: true}, {Name: "share", Right: true}},
@@ -183,7 +183,7 @@ func profilePartitionTable(p *workload.ProfileFile, f Format) *Table {
 }
 
 // profileTimes says when records were written.
-func profileTimes(p *workload.ProfileFile, line *workload.Timeline, f Format) *Table {
+func profileTimes(p *workload.File, line *workload.Timeline, f Format) *Table {
 	width := time.Duration(line.Width) * time.Second
 	peak, known := 0, int64(0)
 	for i, records := range line.Records {
@@ -240,26 +240,26 @@ func TimeWidth(seconds int64) string {
 }
 
 // SavedProfile is a profile, which is a key source and a result in one.
-type SavedProfile struct{ *workload.ProfileFile }
+type SavedProfile struct{ *workload.File }
 
 // Write renders the profile, see [Profile].
 func (s SavedProfile) Write(w io.Writer, f Format) error {
 	if f == JSON {
 		return errOriginal
 	}
-	return Profile(w, f, s.ProfileFile)
+	return Profile(w, f, s.File)
 }
 
 // loadProfile reads a profile, and refuses what other commands refuse.
 func loadProfile(text []byte) (Result, error) {
-	p, err := workload.ParseProfile(text)
+	p, err := workload.Parse(text)
 	if err != nil {
 		return nil, explainedError{fmt.Errorf("%w: the file was changed or damaged: make it again with keyspread merge", err)}
 	}
 	return SavedProfile{p}, nil
 }
 
-func (s SavedProfile) heading() string { return "Keys: " + ProfileTitle(s.ProfileFile) }
+func (s SavedProfile) heading() string { return "Keys: " + ProfileTitle(s.File) }
 
 func (s SavedProfile) facts() []string {
 	var names []string
@@ -274,7 +274,7 @@ func (s SavedProfile) facts() []string {
 }
 
 func (s SavedProfile) summary() []string {
-	said := ProfileTitle(s.ProfileFile)
+	said := ProfileTitle(s.File)
 	if len(s.TopKeys) > 0 && s.Records > 0 {
 		said += fmt.Sprintf("; the heaviest key has %s of the records", Percent(part(s.TopKeys[0].Records, s.Records)))
 	}

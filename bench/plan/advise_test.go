@@ -322,7 +322,7 @@ func TestPlanIsDeployed(t *testing.T) {
 // TestDistributionIsChance: for keys that are not known yet there is a probability with
 // an interval, and the plan has it at 95 %.
 func TestDistributionIsChance(t *testing.T) {
-	d, err := workload.ParseDistribution("zipf:1.05,keys=10000")
+	d, err := workload.ParseKeySpace("zipf:1.05,keys=10000")
 	if err != nil {
 		t.Fatal(err)
 	}

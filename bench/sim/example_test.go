@@ -14,8 +14,8 @@ import (
 func Example() {
 	traffic := workload.Traffic{
 		Duration: time.Minute, Rate: 10_000, Arrivals: workload.Constant{},
-		Users: workload.Population{Count: 100_000, Law: workload.Uniform{}},
-		Hot:   []workload.Hot{{Key: "user-8831", Rate: 500, From: 20 * time.Second, To: 40 * time.Second}},
+		Users: workload.Population{Count: 100_000, Distribution: workload.Uniform{}},
+		Hot:   []workload.HotKey{{Key: "user-8831", Rate: 500, From: 20 * time.Second, To: 40 * time.Second}},
 	}
 	stream, err := traffic.Open(42)
 	if err != nil {

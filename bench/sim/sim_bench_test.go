@@ -53,7 +53,7 @@ func benchRouter(b *testing.B, keys *partition.KeyTable, strategy string) partit
 func benchStream(b *testing.B) *workload.Stream {
 	traffic := workload.Traffic{
 		Duration: 100 * time.Hour, Rate: benchRate,
-		Users: workload.Population{Count: benchKeys, Law: workload.Zipf{S: 1}},
+		Users: workload.Population{Count: benchKeys, Distribution: workload.Zipf{S: 1}},
 	}
 	stream, err := traffic.Open(1)
 	if err != nil {

@@ -89,22 +89,6 @@ func (a *Alias) Len() int { return len(a.cells) }
 // Draw takes one word from random.
 func (a *Alias) Draw(random rand.Source) int { return a.At(random.Uint64()) }
 
-// DrawBatch does what Draw does for each element. It is faster since the table's
-// cells are looked up at the same time instead of one after another.
-func (a *Alias) DrawBatch(keys []int32, random rand.Source) {
-	var words [256]uint64
-	for len(keys) > 0 {
-		n := min(len(keys), len(words))
-		for i := range words[:n] {
-			words[i] = random.Uint64()
-		}
-		for i, word := range words[:n] {
-			keys[i] = int32(a.At(word))
-		}
-		keys = keys[n:]
-	}
-}
-
 // At returns the key that one random word selects: its product with the number
 // of keys has the cell in the high half and the fraction in the low half.
 func (a *Alias) At(word uint64) int {

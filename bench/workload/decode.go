@@ -12,8 +12,8 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// ParseProfile parses and verifies a profile file, like [Decode], and returns its fields.
-func ParseProfile(text []byte) (*ProfileFile, error) {
+// Parse parses and verifies a profile file, like [Decode], and returns its fields.
+func Parse(text []byte) (*File, error) {
 	_, f, err := Decode(text, func(int) error { return nil })
 	return f, err
 }
@@ -21,7 +21,7 @@ func ParseProfile(text []byte) (*ProfileFile, error) {
 // Decode parses a profile file and verifies its keys, summary and checksum. It calls reserve with the size of each
 // key in bytes, so that the caller can enforce a memory limit, and returns any error from it. JSON of another kind
 // or version causes a [*SchemaError].
-func Decode(text []byte, reserve func(bytes int) error) (*Profile, *ProfileFile, error) {
+func Decode(text []byte, reserve func(bytes int) error) (*Profile, *File, error) {
 	f, err := parseHead(text)
 	if err != nil {
 		return nil, nil, err
@@ -44,7 +44,7 @@ func Decode(text []byte, reserve func(bytes int) error) (*Profile, *ProfileFile,
 	return p, f, nil
 }
 
-func (f *ProfileFile) readKeys(p *Profile, reserve func(bytes int) error) error {
+func (f *File) readKeys(p *Profile, reserve func(bytes int) error) error {
 	c := NewCounter()
 	err := readBlock(f.Block, f.BlockBytes, f.shape(), func(r *blockRow) error {
 		n := c.Len()
@@ -62,7 +62,7 @@ func (f *ProfileFile) readKeys(p *Profile, reserve func(bytes int) error) error 
 }
 
 // restoreRedaction marks the keys as digests and takes their pseudonyms from the list of top keys.
-func (f *ProfileFile) restoreRedaction(p *Profile) error {
+func (f *File) restoreRedaction(p *Profile) error {
 	h, err := f.Redacted.hidden()
 	if err != nil {
 		return err
@@ -83,7 +83,7 @@ func (f *ProfileFile) restoreRedaction(p *Profile) error {
 }
 
 // verify checks the checksum, and then the summary, because anyone can compute a valid checksum.
-func (f *ProfileFile) verify(p *Profile) error {
+func (f *File) verify(p *Profile) error {
 	if sum, err := f.sum(); err != nil || sum != f.Checksum {
 		return cmp.Or(err, errors.New("the checksum does not match"))
 	}
@@ -98,15 +98,15 @@ func (f *ProfileFile) verify(p *Profile) error {
 
 // parseHead reads a profile's JSON without looking into its block, and checks that
 // what it says of itself adds up.
-func parseHead(text []byte) (*ProfileFile, error) {
-	f := &ProfileFile{}
+func parseHead(text []byte) (*File, error) {
+	f := &File{}
 	err := json.Unmarshal(text, f)
 	if syntax := (*json.SyntaxError)(nil); errors.As(err, &syntax) {
 		return nil, err
 	}
 	// What does not fit in here may fit in the version that the schema names.
 	if wrongType := (*json.UnmarshalTypeError)(nil); f.Schema == "" && errors.As(err, &wrongType) && wrongType.Field == "schema" {
-		return nil, &schemaError{fmt.Sprintf("schema is a %s and not a text", wrongType.Value), schemaFix}
+		return nil, &SchemaError{fmt.Sprintf("schema is a %s and not a text", wrongType.Value), schemaFix}
 	}
 	if err := checkSchema(f.Schema); err != nil {
 		return nil, err
@@ -117,13 +117,13 @@ func parseHead(text []byte) (*ProfileFile, error) {
 	return f, f.check()
 }
 
-// A schemaError says that an input is no profile of this version, and what to do.
-type schemaError struct{ Problem, Fix string }
+// A SchemaError says that an input is no profile of this version, and what to do.
+type SchemaError struct{ Problem, Fix string }
 
-func (e *schemaError) Error() string { return e.Problem + ": " + e.Fix }
+func (e *SchemaError) Error() string { return e.Problem + ": " + e.Fix }
 
 // schemaFix is what can be done about an input without a schema of keyspread.
-const schemaFix = "want " + ProfileSchema + ": make the profile again with keyspread merge, or, if every line is a key, say --input-format keys"
+const schemaFix = "want " + Schema + ": make the profile again with keyspread merge, or, if every line is a key, say --input-format keys"
 
 // schemaPrefix begins the schema of what keyspread saves.
 const schemaPrefix = "keyspread/"
@@ -134,19 +134,19 @@ func checkSchema(schema string) error {
 	n, err := strconv.ParseUint(version, 10, 31)
 	switch {
 	case schema == "":
-		return &schemaError{"schema is missing", schemaFix}
+		return &SchemaError{"schema is missing", schemaFix}
 	case !ok || err != nil || n == 0 || version != strconv.FormatUint(n, 10) || !strings.HasPrefix(schema, schemaPrefix):
-		return &schemaError{fmt.Sprintf("schema %.60q is not one of keyspread", schema), schemaFix}
+		return &SchemaError{fmt.Sprintf("schema %.60q is not one of keyspread", schema), schemaFix}
 	case kind != "profile":
-		return &schemaError{fmt.Sprintf("schema %.60q is a result, not keys", schema), "render it with keyspread report, and give this command the keys that it was made from"}
+		return &SchemaError{fmt.Sprintf("schema %.60q is a result, not keys", schema), "render it with keyspread report, and give this command the keys that it was made from"}
 	case n > profileVersion:
-		return &schemaError{fmt.Sprintf("schema %.60q is newer than this keyspread, which reads up to v%d", schema, profileVersion), "update it"}
+		return &SchemaError{fmt.Sprintf("schema %.60q is newer than this keyspread, which reads up to v%d", schema, profileVersion), "update it"}
 	}
 	return nil
 }
 
 // check returns what is wrong with the parts of a file beside the block.
-func (f *ProfileFile) check() error {
+func (f *File) check() error {
 	if f.Keys < 1 {
 		return fmt.Errorf("keys is %d: want 1 or more", f.Keys)
 	}
@@ -165,9 +165,9 @@ func (f *ProfileFile) check() error {
 	return nil
 }
 
-func (f *ProfileFile) checkPartitions() error {
+func (f *File) checkPartitions() error {
 	if f.Producer != nil {
-		if _, err := f.Producer.side(); err != nil {
+		if _, err := f.Producer.Side(); err != nil {
 			return fmt.Errorf("producer: %w", err)
 		}
 	}

@@ -11,14 +11,14 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A Distribution is a synthetic key source: how many keys there are, how many
+// A KeySpace is a synthetic key source: how many keys there are, how many
 // records they have together, and how unequally. [ParseDistribution] reads one
 // from text, the same in a flag and in a file; [Distribution.Keys] draws a table
 // of keys from it, [Distribution.Weights] returns what is expected of each key.
-type Distribution struct {
-	Law      Law   // how the weights of the keys fall with their rank
-	KeyCount int   // number of keys that may occur, 1 to [partition.MaxKeys]
-	Records  int64 // records of all keys together, 0 to [MaxRecords]
+type KeySpace struct {
+	Distribution Distribution // how the weights of the keys fall with their rank
+	KeyCount     int          // number of keys that may occur, 1 to [partition.MaxKeys]
+	Records      int64        // records of all keys together, 0 to [MaxRecords]
 }
 
 // What [ParseDistribution] assumes where the text does not say.
@@ -31,12 +31,12 @@ const (
 // to there every count is a float64, too, so that drawing stays exact.
 const MaxRecords = 1<<53 - 1
 
-// A Law says how the weights of n keys fall with their rank. The laws are
+// A Distribution says how the weights of n keys fall with their rank. The laws are
 // [Uniform], [Zipf], [LogNormal], [Pareto] and [HotSet]; their values compare
 // with ==.
 //
 // To add one write a file that implements it, and list it in laws.
-type Law interface {
+type Distribution interface {
 	// String returns the law as ParseDistribution reads it, such as zipf:1.05.
 	fmt.Stringer
 
@@ -54,22 +54,22 @@ type Law interface {
 //	zipf:1.05,keys=1000000,records=1000000000
 //
 // ParseDistribution returns the same distribution from it.
-func (d Distribution) String() string {
+func (d KeySpace) String() string {
 	law := "?"
-	if d.Law != nil {
-		law = d.Law.String()
+	if d.Distribution != nil {
+		law = d.Distribution.String()
 	}
 	return fmt.Sprintf("%s,%s=%d,%s=%d", law, keysOption, d.KeyCount, recordsOption, d.Records)
 }
 
 // Validate returns a [*DistributionError] if a parameter is out of its range.
-func (d Distribution) Validate() error {
+func (d KeySpace) Validate() error {
 	e := &DistributionError{Text: d.String()}
-	if d.Law == nil {
+	if d.Distribution == nil {
 		e.Problem, e.Fix = "no law is given", "name one of "+lawNames()
 		return e
 	}
-	if _, what, fix := d.Law.problem(); what != "" {
+	if _, what, fix := d.Distribution.problem(); what != "" {
 		e.Problem, e.Fix = what, fix
 		return e
 	}
@@ -88,7 +88,7 @@ func (d Distribution) Validate() error {
 // rank order: index 0 is the heaviest. They add up to 1; each is exact but for
 // rounding, about 1e-15 of it for Zipf and hot sets and 1e-13 for the others.
 // The error is that of [Distribution.Validate].
-func (d Distribution) Weights() ([]float64, error) {
+func (d KeySpace) Weights() ([]float64, error) {
 	if err := d.Validate(); err != nil {
 		return nil, err
 	}
@@ -96,7 +96,7 @@ func (d Distribution) Weights() ([]float64, error) {
 	blocks := blocksOf(len(w))
 	parallel(blocks, func(b int) {
 		start, end := blockBounds(b, len(w))
-		d.Law.fill(w[start:end], start+1, d.KeyCount)
+		d.Distribution.fill(w[start:end], start+1, d.KeyCount)
 	})
 	total := pairwiseSum(w)
 	parallel(blocks, func(b int) {

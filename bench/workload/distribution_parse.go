@@ -18,16 +18,16 @@ type lawForm struct {
 	name       string
 	parameters []string // their names, in order
 	example    string   // for messages
-	make       func(v []float64) Law
+	make       func(v []float64) Distribution
 }
 
 // laws lists every law that [ParseDistribution] reads.
 var laws = []lawForm{
-	{"uniform", nil, "uniform", func([]float64) Law { return Uniform{} }},
-	{"zipf", []string{"S"}, "zipf:1.05", func(v []float64) Law { return Zipf{v[0]} }},
-	{"lognormal", []string{"MU", "SIGMA"}, "lognormal:0,1.5", func(v []float64) Law { return LogNormal{v[0], v[1]} }},
-	{"pareto", []string{"A"}, "pareto:1.16", func(v []float64) Law { return Pareto{v[0]} }},
-	{"hotset", []string{"KEYS%", "RECORDS%"}, "hotset:20,80", func(v []float64) Law { return HotSet{v[0], v[1]} }},
+	{"uniform", nil, "uniform", func([]float64) Distribution { return Uniform{} }},
+	{"zipf", []string{"S"}, "zipf:1.05", func(v []float64) Distribution { return Zipf{v[0]} }},
+	{"lognormal", []string{"MU", "SIGMA"}, "lognormal:0,1.5", func(v []float64) Distribution { return LogNormal{v[0], v[1]} }},
+	{"pareto", []string{"A"}, "pareto:1.16", func(v []float64) Distribution { return Pareto{v[0]} }},
+	{"hotset", []string{"KEYS%", "RECORDS%"}, "hotset:20,80", func(v []float64) Distribution { return HotSet{v[0], v[1]} }},
 }
 
 // A DistributionError says what is wrong with the text of a distribution, where,
@@ -53,7 +53,7 @@ func (e *DistributionError) Error() string {
 	return b.String()
 }
 
-// ParseDistribution reads a distribution in the one grammar that flags and files
+// ParseKeySpace reads a distribution in the one grammar that flags and files
 // share: a law, its numbers after a colon, then options, all separated by
 // commas.
 //
@@ -73,19 +73,19 @@ func (e *DistributionError) Error() string {
 // a comma, a colon or an equals sign are skipped.
 //
 // The error is a [*DistributionError].
-func ParseDistribution(text string) (Distribution, error) {
-	d := Distribution{KeyCount: DefaultKeyCount, Records: DefaultRecords}
+func ParseKeySpace(text string) (KeySpace, error) {
+	d := KeySpace{KeyCount: DefaultKeyCount, Records: DefaultRecords}
 	parts := splitDistribution(text)
 	law, options, err := parseLaw(text, parts)
 	if err != nil {
-		return Distribution{}, err
+		return KeySpace{}, err
 	}
-	d.Law = law
+	d.Distribution = law
 	seen := map[string]bool{}
 	for _, f := range options {
 		name, value, found := f.cut("=")
 		if !found {
-			return Distribution{}, f.fail(text, "neither a number of the law nor an option", "write keys=… or records=…")
+			return KeySpace{}, f.fail(text, "neither a number of the law nor an option", "write keys=… or records=…")
 		}
 		r := keysRange
 		switch name.text {
@@ -93,15 +93,15 @@ func ParseDistribution(text string) (Distribution, error) {
 		case recordsOption:
 			r = recordsRange
 		default:
-			return Distribution{}, name.fail(text, "unknown option", "the options are keys=… and records=…")
+			return KeySpace{}, name.fail(text, "unknown option", "the options are keys=… and records=…")
 		}
 		if seen[name.text] {
-			return Distribution{}, f.fail(text, "given twice", "remove one of the two")
+			return KeySpace{}, f.fail(text, "given twice", "remove one of the two")
 		}
 		seen[name.text] = true
 		n, err := value.whole(text, r)
 		if err != nil {
-			return Distribution{}, err
+			return KeySpace{}, err
 		}
 		if name.text == keysOption {
 			d.KeyCount = int(n)
@@ -112,9 +112,9 @@ func ParseDistribution(text string) (Distribution, error) {
 	return d, nil
 }
 
-// ParseLaw reads the law alone, as in zipf:1.05, for those who know the number of
+// ParseDistribution reads the law alone, as in zipf:1.05, for those who know the number of
 // keys and records from elsewhere. The error is a [*DistributionError].
-func ParseLaw(text string) (Law, error) {
+func ParseDistribution(text string) (Distribution, error) {
 	law, options, err := parseLaw(text, splitDistribution(text))
 	if err != nil {
 		return nil, err
@@ -125,14 +125,14 @@ func ParseLaw(text string) (Law, error) {
 	return law, nil
 }
 
-// IsDistribution reports whether text is meant to be a distribution rather than
+// IsKeySpace reports whether text is meant to be a distribution rather than
 // the name of a file: it begins with the name of a law that a colon or a comma
 // follows. Whether it is a valid one [ParseDistribution] says.
 //
 // A file of such a name, which hardly anybody has and some systems forbid, is
 // reached as ./zipf:1.05. The word uniform alone is a file's name; the
 // distribution is uniform,keys=1e6 then.
-func IsDistribution(text string) bool {
+func IsKeySpace(text string) bool {
 	at := strings.IndexAny(text, ":,")
 	if at < 0 {
 		return false
@@ -141,9 +141,9 @@ func IsDistribution(text string) bool {
 	return ok
 }
 
-// Hint returns what to write instead of a file name that does not exist, if it is
+// SuggestKeySpace returns what to write instead of a file name that does not exist, if it is
 // the name of a law alone: uniform,keys=1e6 for uniform. Else it is empty.
-func Hint(text string) string {
+func SuggestKeySpace(text string) string {
 	l, ok := lawNamed(strings.ToLower(text))
 	if !ok {
 		return ""
@@ -206,7 +206,7 @@ func splitDistribution(text string) []part {
 }
 
 // parseLaw reads the law from the first parts and returns the others.
-func parseLaw(text string, parts []part) (law Law, options []part, err error) {
+func parseLaw(text string, parts []part) (law Distribution, options []part, err error) {
 	name, first, hasNumbers := parts[0].cut(":")
 	form, known := lawNamed(name.text)
 	if !known {

@@ -16,30 +16,30 @@ import (
 func TestParseDistribution(t *testing.T) {
 	for _, c := range []struct {
 		text string
-		want Distribution
+		want KeySpace
 	}{
-		{"uniform", Distribution{Uniform{}, DefaultKeyCount, DefaultRecords}},
-		{"uniform,keys=1", Distribution{Uniform{}, 1, DefaultRecords}},
-		{"zipf:1.05", Distribution{Zipf{1.05}, DefaultKeyCount, DefaultRecords}},
-		{"zipf:1.05,keys=1e6,records=1e9", Distribution{Zipf{1.05}, 1e6, 1e9}},
-		{"zipf:0.99,records=0,keys=10_000", Distribution{Zipf{0.99}, 10_000, 0}},
-		{" zipf : 1 , keys = 2.5e3 ", Distribution{Zipf{1}, 2500, DefaultRecords}},
-		{"zipf:1E-3,keys=2147483647,records=9_007_199_254_740_991", Distribution{Zipf{0.001}, partition.MaxKeys, MaxRecords}},
-		{"lognormal:0,1.5", Distribution{LogNormal{0, 1.5}, DefaultKeyCount, DefaultRecords}},
-		{"lognormal:-2.5,0,keys=7", Distribution{LogNormal{-2.5, 0}, 7, DefaultRecords}},
-		{"pareto:1.16,records=12", Distribution{Pareto{1.16}, DefaultKeyCount, 12}},
-		{"hotset:20,80", Distribution{HotSet{20, 80}, DefaultKeyCount, DefaultRecords}},
-		{"hotset:20%,80 %", Distribution{HotSet{20, 80}, DefaultKeyCount, DefaultRecords}},
-		{"hotset:0.1,100,keys=1e3", Distribution{HotSet{0.1, 100}, 1000, DefaultRecords}},
-		{"hotset:100,100", Distribution{HotSet{100, 100}, DefaultKeyCount, DefaultRecords}},
+		{"uniform", KeySpace{Uniform{}, DefaultKeyCount, DefaultRecords}},
+		{"uniform,keys=1", KeySpace{Uniform{}, 1, DefaultRecords}},
+		{"zipf:1.05", KeySpace{Zipf{1.05}, DefaultKeyCount, DefaultRecords}},
+		{"zipf:1.05,keys=1e6,records=1e9", KeySpace{Zipf{1.05}, 1e6, 1e9}},
+		{"zipf:0.99,records=0,keys=10_000", KeySpace{Zipf{0.99}, 10_000, 0}},
+		{" zipf : 1 , keys = 2.5e3 ", KeySpace{Zipf{1}, 2500, DefaultRecords}},
+		{"zipf:1E-3,keys=2147483647,records=9_007_199_254_740_991", KeySpace{Zipf{0.001}, partition.MaxKeys, MaxRecords}},
+		{"lognormal:0,1.5", KeySpace{LogNormal{0, 1.5}, DefaultKeyCount, DefaultRecords}},
+		{"lognormal:-2.5,0,keys=7", KeySpace{LogNormal{-2.5, 0}, 7, DefaultRecords}},
+		{"pareto:1.16,records=12", KeySpace{Pareto{1.16}, DefaultKeyCount, 12}},
+		{"hotset:20,80", KeySpace{HotSet{20, 80}, DefaultKeyCount, DefaultRecords}},
+		{"hotset:20%,80 %", KeySpace{HotSet{20, 80}, DefaultKeyCount, DefaultRecords}},
+		{"hotset:0.1,100,keys=1e3", KeySpace{HotSet{0.1, 100}, 1000, DefaultRecords}},
+		{"hotset:100,100", KeySpace{HotSet{100, 100}, DefaultKeyCount, DefaultRecords}},
 	} {
-		got, err := ParseDistribution(c.text)
+		got, err := ParseKeySpace(c.text)
 		if err != nil || got != c.want {
 			t.Errorf("%q: got %+v, %v, want %+v", c.text, got, err, c.want)
 		}
 		if bare := !strings.Contains(c.text, "="); bare {
-			law, err := ParseLaw(c.text)
-			if err != nil || law != c.want.Law {
+			law, err := ParseDistribution(c.text)
+			if err != nil || law != c.want.Distribution {
 				t.Errorf("law %q: got %v, %v", c.text, law, err)
 			}
 		}
@@ -90,7 +90,7 @@ func TestParseDistributionErrors(t *testing.T) {
 		{"hotset:80,20", `column 11, "20": 80 % of the keys have less than their share, so that the others are hot; write hotset:20,80`},
 		{"hotset:100,80", `column 12, "80": all keys have all records, 100 %; write hotset:100,100 or uniform`},
 	} {
-		_, err := ParseDistribution(c.text)
+		_, err := ParseKeySpace(c.text)
 		var e *DistributionError
 		if !errors.As(err, &e) {
 			t.Errorf("%q: error %v is not a DistributionError", c.text, err)
@@ -100,13 +100,13 @@ func TestParseDistributionErrors(t *testing.T) {
 			t.Errorf("got  %s\nwant %s", err, want)
 		}
 	}
-	if _, err := ParseLaw("zipf:1,keys=3"); err == nil || !strings.Contains(err.Error(), `column 8, "keys=3": not a number of the law`) {
+	if _, err := ParseDistribution("zipf:1,keys=3"); err == nil || !strings.Contains(err.Error(), `column 8, "keys=3": not a number of the law`) {
 		t.Errorf("law with an option: %v", err)
 	}
 }
 
 func TestValidate(t *testing.T) {
-	for _, d := range []Distribution{{}, {Zipf{0}, 1, 1}, {Zipf{1}, 0, 1}, {Zipf{1}, 1, -1}, {Uniform{}, 1, MaxRecords + 1}, {LogNormal{math.NaN(), 1}, 1, 1}} {
+	for _, d := range []KeySpace{{}, {Zipf{0}, 1, 1}, {Zipf{1}, 0, 1}, {Zipf{1}, 1, -1}, {Uniform{}, 1, MaxRecords + 1}, {LogNormal{math.NaN(), 1}, 1, 1}} {
 		if d.Validate() == nil {
 			t.Errorf("%v: no error", d)
 		}
@@ -119,7 +119,7 @@ func TestValidate(t *testing.T) {
 	}
 }
 
-func drawLaw(t *rapid.T) Law {
+func drawLaw(t *rapid.T) Distribution {
 	switch rapid.IntRange(0, 4).Draw(t, "law") {
 	case 0:
 		return Uniform{}
@@ -137,16 +137,16 @@ func drawLaw(t *rapid.T) Law {
 // TestDistributionRoundTrip reads back what String writes.
 func TestDistributionRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		want := Distribution{
-			Law:      drawLaw(t),
-			KeyCount: rapid.IntRange(1, partition.MaxKeys).Draw(t, "n"),
-			Records:  rapid.Int64Range(0, MaxRecords).Draw(t, "m"),
+		want := KeySpace{
+			Distribution: drawLaw(t),
+			KeyCount:     rapid.IntRange(1, partition.MaxKeys).Draw(t, "n"),
+			Records:      rapid.Int64Range(0, MaxRecords).Draw(t, "m"),
 		}
-		got, err := ParseDistribution(want.String())
+		got, err := ParseKeySpace(want.String())
 		if err != nil || got != want {
 			t.Errorf("%s: got %v, %v", want, got, err)
 		}
-		if _, err := ParseLaw(want.Law.String()); err != nil || !IsDistribution(want.String()) {
+		if _, err := ParseDistribution(want.Distribution.String()); err != nil || !IsKeySpace(want.String()) {
 			t.Errorf("%s: not recognised, %v", want, err)
 		}
 	})
@@ -157,7 +157,7 @@ func FuzzParseDistribution(f *testing.F) {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		d, err := ParseDistribution(text)
+		d, err := ParseKeySpace(text)
 		if err != nil {
 			var e *DistributionError
 			if !errors.As(err, &e) || e.Column < 1 || e.Column > len(text)+1 || !strings.HasPrefix(text[e.Column-1:], e.Value) {
@@ -165,7 +165,7 @@ func FuzzParseDistribution(f *testing.F) {
 			}
 			return
 		}
-		if again, err := ParseDistribution(d.String()); err != nil || again != d || d.Validate() != nil {
+		if again, err := ParseKeySpace(d.String()); err != nil || again != d || d.Validate() != nil {
 			t.Errorf("%q: %v is read back as %v, %v", text, d, again, err)
 		}
 	})
@@ -178,7 +178,7 @@ func TestIsDistribution(t *testing.T) {
 		"": false, "uniform": false, "zipf": false, "./zipf:1": false, "zipf.csv": false, "zipf-1,2.csv": false,
 		"example:npm": false, "-": false, "orders:1": false, "dir/uniform,keys=3": false, `C:\zipf`: false, ":": false,
 	} {
-		if got := IsDistribution(text); got != want {
+		if got := IsKeySpace(text); got != want {
 			t.Errorf("%q: %t", text, got)
 		}
 	}
@@ -250,7 +250,7 @@ func gini(w []float64) float64 {
 func TestTopShares(t *testing.T) {
 	type share struct{ part, share float64 }
 	for _, c := range []struct {
-		law, wrong Law
+		law, wrong Distribution
 		shares     []share
 		gini       float64
 	}{
@@ -265,11 +265,11 @@ func TestTopShares(t *testing.T) {
 	} {
 		const digits = 5.1e-6 // as printed
 		for _, n := range []int{100, 10_000, 200_000} {
-			w, err := Distribution{c.law, n, 0}.Weights()
+			w, err := KeySpace{c.law, n, 0}.Weights()
 			if err != nil {
 				t.Fatal(err)
 			}
-			wrong, err := Distribution{c.wrong, n, 0}.Weights()
+			wrong, err := KeySpace{c.wrong, n, 0}.Weights()
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -310,7 +310,7 @@ func TestQuantilesWouldNotDo(t *testing.T) {
 // and their partial sums are the law's shares to many digits, also where one
 // formula takes over from another.
 func TestWeights(t *testing.T) {
-	lawShare := map[Law]func(i, n int) float64{}
+	lawShare := map[Distribution]func(i, n int) float64{}
 	for _, a := range []float64{1.01, 1.16, 2, 3, 40} {
 		lawShare[Pareto{a}] = func(i, n int) float64 { return math.Pow(float64(i)/float64(n), 1-1/a) }
 	}
@@ -327,7 +327,7 @@ func TestWeights(t *testing.T) {
 	lawShare[HotSet{99.9999, 100}] = nil
 	for law, share := range lawShare {
 		for _, n := range []int{1, 2, 3, 100, 127, 128, 129, 130, 2047, 2048, 2049, 20_000} {
-			w, err := Distribution{law, n, 0}.Weights()
+			w, err := KeySpace{law, n, 0}.Weights()
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -358,7 +358,7 @@ func TestWeights(t *testing.T) {
 // only, and do not depend on where a block begins.
 func TestWeightsMany(t *testing.T) {
 	const n = partition.MaxKeys
-	for _, law := range []Law{Zipf{0.99}, LogNormal{0, 1.5}, LogNormal{0, 0.3}, Pareto{1.16}, Pareto{3}} {
+	for _, law := range []Distribution{Zipf{0.99}, LogNormal{0, 1.5}, LogNormal{0, 0.3}, Pareto{1.16}, Pareto{3}} {
 		for _, first := range []int{1, 1 << 20, n / 3, n/2 - 1000, n - 20_000} {
 			w := make([]float64, 20_000)
 			law.fill(w, first, n)
@@ -390,7 +390,7 @@ func TestHotSet(t *testing.T) {
 		{HotSet{20, 80}, 1, 1, 1}, {HotSet{100, 100}, 10, 10, 1}, {HotSet{20, 100}, 10, 2, 1},
 		{HotSet{60, 62}, 3, 1, 0.38}, // rounding makes the one cold key the heaviest
 	} {
-		w, err := Distribution{c.law, c.n, 0}.Weights()
+		w, err := KeySpace{c.law, c.n, 0}.Weights()
 		if err != nil {
 			t.Fatal(err)
 		}

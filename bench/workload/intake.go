@@ -31,7 +31,7 @@ type intake struct {
 	hidden  *partition.Hidden // what is known of the keys if they are hidden
 	encoded []byte            // scratch: the bytes of the current key
 
-	totals   partitionTotals
+	totals   Totals
 	placed   keyPartitions
 	producer *Producer // saved in a profile
 
@@ -60,7 +60,7 @@ type row struct {
 }
 
 func newIntake(name string, o Options) *intake {
-	return &intake{Options: o, name: name, counter: NewCounter(), totals: partitionTotals{}}
+	return &intake{Options: o, name: name, counter: NewCounter(), totals: Totals{}}
 }
 
 // note tells the user one line.
@@ -168,7 +168,7 @@ func (in *intake) run(src *source, f format) error {
 	if in.sum.Rows == 0 && in.firstBad.Field == partitionColumn && in.use == nil && f.columns && !f.loadsOnly && f.name != ConsoleConsumer {
 		names := in.Columns
 		names.Partition = noColumn
-		in.firstBad.Fix = "if the column is not a Kafka partition, ignore it with --columns " + ShellWord(names.String())
+		in.firstBad.Fix = "if the column is not a Kafka partition, ignore it with --columns " + ShellQuote(names.String())
 	}
 	bad := in.sum.Skipped + in.badLines
 	few := int64(bad) <= (in.sum.Rows+9)/10

@@ -137,9 +137,9 @@ func kcatKeyFormat(name Format, separator string) (format, error) {
 	}
 	switch {
 	case separator == "":
-		return format{}, fmt.Errorf("input format %s needs kcat's separator behind it, as in %s for kcat -K: or %s for tabs", KcatKey, kcatKeyName(":"), ShellWord(kcatKeyName(`\t`)))
+		return format{}, fmt.Errorf("input format %s needs kcat's separator behind it, as in %s for kcat -K: or %s for tabs", KcatKey, kcatKeyName(":"), ShellQuote(kcatKeyName(`\t`)))
 	case separator == "t": // The shell has removed the backslash.
-		return format{}, fmt.Errorf("input format %s would split at the letter t; for tabs use --input-format %s", name, ShellWord(kcatKeyName(`\t`)))
+		return format{}, fmt.Errorf("input format %s would split at the letter t; for tabs use --input-format %s", name, ShellQuote(kcatKeyName(`\t`)))
 	case strings.ContainsAny(separator, "\r\n"):
 		return format{}, errors.New("the separator of input format kcat-key must not hold a line end")
 	}

@@ -53,7 +53,7 @@ func readKeys(src *source, in *intake) error {
 		in.warn("no line repeats, so this input cannot show a hot key; check that the lines hold only keys, without values")
 	}
 	for _, text := range slices.Sorted(maps.Keys(nullTexts)) {
-		in.warn("%s is read as a key on %s; if it means no key, use --null-marker %[1]s", ShellWord(text), plural(nullTexts[text], "line"))
+		in.warn("%s is read as a key on %s; if it means no key, use --null-marker %[1]s", ShellQuote(text), plural(nullTexts[text], "line"))
 	}
 	return lines.Err()
 }

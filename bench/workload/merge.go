@@ -10,8 +10,8 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// ErrHidden is what merging keys with digests of keys gives, in either order.
-var ErrHidden = errors.New("one holds the texts of keys, the other only hashes of them")
+// ErrMixedRedaction is what merging keys with digests of keys gives, in either order.
+var ErrMixedRedaction = errors.New("one holds the texts of keys, the other only hashes of them")
 
 // A Merger adds profiles up to one. The result does not depend on the order in
 // which they are added, nor on whether some were merged before, but for the order of
@@ -30,7 +30,7 @@ type Merger struct {
 	timeline  *Timeline
 	sources   []Source
 	secret    string
-	totals    partitionTotals
+	totals    Totals
 	producers []Producer
 	dropped   bool // a hash that not all have
 	mixed     bool // names redacted with several secrets
@@ -46,7 +46,7 @@ func NewMerger(bucket time.Duration) (*Merger, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Merger{totals: partitionTotals{}, timeline: timeline}, nil
+	return &Merger{totals: Totals{}, timeline: timeline}, nil
 }
 
 // Add adds a profile, which must not be changed afterwards. After an error the
@@ -73,7 +73,7 @@ func (m *Merger) Add(p *Profile) error {
 	}
 	h := p.Keys.Hidden()
 	if (h == nil) != (m.hidden == nil) {
-		return ErrHidden
+		return ErrMixedRedaction
 	}
 	if h != nil {
 		if err := m.align(h); err != nil {
@@ -153,7 +153,7 @@ func (m *Merger) add(p *Profile) error {
 		return err
 	}
 	for _, t := range p.Partitions {
-		if err := m.totals.add(t); err != nil {
+		if err := m.totals.Add(t); err != nil {
 			return err
 		}
 	}
@@ -222,7 +222,7 @@ func (m *Merger) Profile() (*Profile, []string, error) {
 	if len(m.timeline.Records) > 0 {
 		p.Timeline = m.timeline
 	}
-	p.Encoding, p.Partitions = m.encoding, m.totals.sorted()
+	p.Encoding, p.Partitions = m.encoding, m.totals.Sorted()
 	if len(slices.Compact(m.producers)) == 1 {
 		p.Producer = &m.producers[0]
 	}

@@ -65,7 +65,7 @@ func (c Columns) suggest(header []string, roles ...role) string {
 		}
 		*c.of(r) = cmp.Or(name, "NAME")
 	}
-	return "--columns " + ShellWord(c.String())
+	return "--columns " + ShellQuote(c.String())
 }
 
 // suggestKey is suggest for the key, and for the count if a column looks like one.
@@ -109,8 +109,8 @@ func (c Columns) likely(header []string, r role) string {
 	return ""
 }
 
-// ShellWord returns a word as a shell takes it: in single quotes if it needs them.
-func ShellWord(word string) string {
+// ShellQuote returns a word as a shell takes it: in single quotes if it needs them.
+func ShellQuote(word string) string {
 	plain := func(c rune) bool {
 		return c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || strings.ContainsRune("_-=,.:/+@%", c)
 	}

@@ -120,7 +120,7 @@ func (o *Observed) producer(likely partition.KeyEncoding) (*Producer, string) {
 // notePartition records the partition of a row whose key has the given index, or -1 for none.
 func (in *intake) notePartition(key int, r *row) {
 	t := PartitionTotal{Partition: r.observed - 1, Records: r.records, Bytes: r.bytes}
-	if err := in.totals.add(t); err != nil {
+	if err := in.totals.Add(t); err != nil {
 		in.stopped = fmt.Errorf("%s: %w", in.name, err)
 	}
 	if key >= 0 {
@@ -133,7 +133,7 @@ func (in *intake) observed(keys *partition.KeyTable, records int64) *Observed {
 	if len(in.totals) == 0 {
 		return nil
 	}
-	o := &Observed{Totals: in.totals.sorted(), keys: keys, encoding: in.Encoding, placed: in.placed, saved: in.producer}
+	o := &Observed{Totals: in.totals.Sorted(), keys: keys, encoding: in.Encoding, placed: in.placed, saved: in.producer}
 	for _, t := range o.Totals {
 		records -= t.Records
 	}

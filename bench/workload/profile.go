@@ -63,7 +63,7 @@ type Producer struct {
 	Exact       bool   `json:"exact"` // it explains at least 99% of the sampled keys
 }
 
-func (p *Producer) side() (s partition.Side, err error) {
+func (p *Producer) Side() (s partition.Side, err error) {
 	s.Partitions = p.Partitions
 	if s.Client, err = partition.Lookup(p.Client); err != nil {
 		return s, err
@@ -75,10 +75,10 @@ func (p *Producer) side() (s partition.Side, err error) {
 	return s, err
 }
 
-// partitionTotals sums records and bytes by partition.
-type partitionTotals map[int]PartitionTotal
+// Totals sums records and bytes by partition.
+type Totals map[int]PartitionTotal
 
-func (p partitionTotals) add(t PartitionTotal) error {
+func (p Totals) Add(t PartitionTotal) error {
 	sum, ok := p[t.Partition]
 	if !ok && len(p) == MaxPartitions {
 		return fmt.Errorf("more than %d partitions", MaxPartitions)
@@ -87,7 +87,7 @@ func (p partitionTotals) add(t PartitionTotal) error {
 	return nil
 }
 
-func (p partitionTotals) sorted() []PartitionTotal {
+func (p Totals) Sorted() []PartitionTotal {
 	return slices.SortedFunc(maps.Values(p), byPartition)
 }
 

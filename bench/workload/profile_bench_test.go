@@ -8,7 +8,7 @@ import (
 // BenchmarkProfile writes and reads profiles of a million synthetic keys, and reports
 // their size.
 func BenchmarkProfile(b *testing.B) {
-	d, err := ParseDistribution("zipf:1.0,keys=1e6,records=1e9")
+	d, err := ParseKeySpace("zipf:1.0,keys=1e6,records=1e9")
 	if err != nil {
 		b.Fatal(err)
 	}

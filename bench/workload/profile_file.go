@@ -13,8 +13,8 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// ProfileSchema names the form of profiles in files.
-const ProfileSchema = "keyspread/profile/v1"
+// Schema names the form of profiles in files.
+const Schema = "keyspread/profile/v1"
 
 // profileVersion is the newest version that is read.
 const profileVersion = 1
@@ -27,11 +27,11 @@ const MaxTopKeys = 1_000_000
 
 const topTenants = 100
 
-// A ProfileFile is a [Profile] as a file has it: JSON of what a reader wants to see,
+// A File is a [Profile] as a file has it: JSON of what a reader wants to see,
 // and a block of all keys. What it lists beside the block follows from the block and
 // must agree with it; the checksum binds all the rest to it, so that a file that was
 // edited by hand is refused. It is no signature: whoever makes files can make any.
-type ProfileFile struct {
+type File struct {
 	Schema       string `json:"schema"`       // ProfileSchema
 	Basis        string `json:"basis"`        // measured
 	Records      int64  `json:"records"`      // of all keys
@@ -42,9 +42,9 @@ type ProfileFile struct {
 
 	Redacted *RedactedFile `json:"redacted"` // null if the texts of keys are there
 
-	TopKeys    []ProfileKey     `json:"topKeys"`    // heaviest first
-	Tail       ProfileTail      `json:"tail"`       // the other keys
-	TopTenants []ProfileTenant  `json:"topTenants"` // heaviest first, up to 100, keys without one as one without a name
+	TopKeys    []Key            `json:"topKeys"`    // heaviest first
+	Tail       Tail             `json:"tail"`       // the other keys
+	TopTenants []Tenant         `json:"topTenants"` // heaviest first, up to 100, keys without one as one without a name
 	Partitions []PartitionTotal `json:"partitions"` // in rising order, as far as they are known
 	Timeline   *TimelineFile    `json:"timeline"`   // null if no time is known
 	Sources    []Source         `json:"sources"`
@@ -73,8 +73,8 @@ type HashFile struct {
 	Bits int    `json:"bits"`
 }
 
-// A ProfileKey is one of the heaviest keys.
-type ProfileKey struct {
+// A Key is one of the heaviest keys.
+type Key struct {
 	partition.KeyText
 	Records      int64   `json:"records"`
 	RecordsError int64   `json:"recordsError"` // records may be up to so many too high
@@ -83,16 +83,16 @@ type ProfileKey struct {
 	Tenant       string  `json:"tenant,omitempty"`
 }
 
-// A ProfileTail is the keys that are not listed.
-type ProfileTail struct {
+// A Tail is the keys that are not listed.
+type Tail struct {
 	Keys       int   `json:"keys"`
 	Records    int64 `json:"records"`
 	Bytes      int64 `json:"bytes"`
 	RecordsMax int64 `json:"recordsMax"` // of the heaviest of them
 }
 
-// A ProfileTenant is one of the heaviest tenants.
-type ProfileTenant struct {
+// A Tenant is one of the heaviest tenants.
+type Tenant struct {
 	Tenant  string  `json:"tenant"` // valid UTF-8
 	Keys    int     `json:"keys"`
 	Records int64   `json:"records"`
@@ -124,9 +124,9 @@ func (t *TimelineFile) Timeline() (*Timeline, error) {
 // File returns the profile in the form that files have, with so many of the heaviest
 // keys listed, up to 1,000,000. The texts of keys must not be encoded unless they
 // are hidden.
-func (p *Profile) File(topKeys int) (*ProfileFile, error) {
-	f := &ProfileFile{
-		Schema: ProfileSchema, Basis: "measured", Producer: p.Producer,
+func (p *Profile) File(topKeys int) (*File, error) {
+	f := &File{
+		Schema: Schema, Basis: "measured", Producer: p.Producer,
 		Partitions: append([]PartitionTotal{}, p.Partitions...), Sources: append([]Source{}, p.Sources...),
 	}
 	for i := range f.Sources {
@@ -160,7 +160,7 @@ func (p *Profile) File(topKeys int) (*ProfileFile, error) {
 // them, in their order, with an empty checksum and without the block, of a line end
 // and of the block before base64. It does not depend on how the JSON is laid out,
 // nor on fields that this version does not know.
-func (f *ProfileFile) sum() (string, error) {
+func (f *File) sum() (string, error) {
 	rest := *f
 	rest.Checksum, rest.Block = "", nil
 	h := sha256.New()
@@ -172,21 +172,21 @@ func (f *ProfileFile) sum() (string, error) {
 }
 
 // shape says what there is in the block.
-func (f *ProfileFile) shape() blockShape {
+func (f *File) shape() blockShape {
 	return blockShape{bytes: f.Bytes > 0, errors: f.RecordsError > 0, tenants: f.Tenants > 0}
 }
 
 func validText(text string) string { return strings.ToValidUTF8(text, "\uFFFD") }
 
 // summarise sets the fields that are derived from the keys.
-func (f *ProfileFile) summarise(p *Profile, topKeys int) {
+func (f *File) summarise(p *Profile, topKeys int) {
 	keys := p.Keys
 	f.Keys = keys.Len()
 	f.Records, f.Bytes = keys.Total()
 	for _, n := range p.Errors {
 		f.RecordsError += n
 	}
-	f.TopKeys, f.Tail = []ProfileKey{}, ProfileTail{Keys: f.Keys, Records: f.Records, Bytes: f.Bytes}
+	f.TopKeys, f.Tail = []Key{}, Tail{Keys: f.Keys, Records: f.Records, Bytes: f.Bytes}
 	for rank, i := range largest(topKeys+1, keys.Len(), keys.Records) {
 		if rank == topKeys {
 			f.Tail.RecordsMax = keys.Records(i)
@@ -195,7 +195,7 @@ func (f *ProfileFile) summarise(p *Profile, topKeys int) {
 		f.Tail.Keys--
 		f.Tail.Records -= keys.Records(i)
 		f.Tail.Bytes -= keys.Bytes(i)
-		f.TopKeys = append(f.TopKeys, ProfileKey{
+		f.TopKeys = append(f.TopKeys, Key{
 			KeyText: keys.Text(i, partition.Raw), Records: keys.Records(i), RecordsError: p.ErrorOf(i),
 			Bytes: keys.Bytes(i), Share: f.share(keys.Records(i)), Tenant: validText(keys.Tenant(i)),
 		})
@@ -203,14 +203,14 @@ func (f *ProfileFile) summarise(p *Profile, topKeys int) {
 	f.summariseTenants(keys)
 }
 
-func (f *ProfileFile) summariseTenants(keys *partition.KeyTable) {
-	var tenants []*ProfileTenant
-	byName := map[string]*ProfileTenant{}
+func (f *File) summariseTenants(keys *partition.KeyTable) {
+	var tenants []*Tenant
+	byName := map[string]*Tenant{}
 	for i := range keys.Len() {
 		name := keys.Tenant(i)
 		t := byName[name]
 		if t == nil {
-			t = &ProfileTenant{Tenant: validText(name)}
+			t = &Tenant{Tenant: validText(name)}
 			byName[name], tenants = t, append(tenants, t)
 		}
 		t.Keys++
@@ -218,7 +218,7 @@ func (f *ProfileFile) summariseTenants(keys *partition.KeyTable) {
 		t.Bytes += keys.Bytes(i)
 	}
 	delete(byName, "")
-	f.Tenants, f.TopTenants = len(byName), []ProfileTenant{}
+	f.Tenants, f.TopTenants = len(byName), []Tenant{}
 	if f.Tenants == 0 {
 		return
 	}
@@ -228,7 +228,7 @@ func (f *ProfileFile) summariseTenants(keys *partition.KeyTable) {
 	}
 }
 
-func (f *ProfileFile) share(records int64) float64 {
+func (f *File) share(records int64) float64 {
 	return float64(records) / float64(max(f.Records, 1))
 }
 

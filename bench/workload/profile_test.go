@@ -344,8 +344,8 @@ func TestMergeConflicts(t *testing.T) {
 			t.Errorf("%v, want %s", err, want)
 		}
 	}
-	refuse(ErrHidden.Error(), open, redactedWith(t, open, "s", "murmur2"))
-	refuse(ErrHidden.Error(), redactedWith(t, open, "s", "murmur2"), open)
+	refuse(ErrMixedRedaction.Error(), open, redactedWith(t, open, "s", "murmur2"))
+	refuse(ErrMixedRedaction.Error(), redactedWith(t, open, "s", "murmur2"), open)
 	refuse("it has hashes for crc32 and those before for murmur2: none in common", redactedWith(t, open, "s", "murmur2"), redactedWith(t, open, "s", "crc32"))
 	numbers := profileOf(t, "1\n2\n", Options{Encoding: partition.Int64})
 	refuse("read with key encoding int64, those before with raw", redactedWith(t, open, "s", "murmur2"), redactedWith(t, numbers, "s", "murmur2"))
@@ -372,7 +372,7 @@ func TestRedactHides(t *testing.T) {
 		h.Names[i] = fmt.Sprintf("%x", name)
 	}
 	text := string(fileOf(t, redacted, 100))
-	var f ProfileFile
+	var f File
 	if err := json.Unmarshal([]byte(text), &f); err != nil {
 		t.Fatal(err)
 	}
@@ -453,7 +453,7 @@ func TestDamagedProfiles(t *testing.T) {
 	p := profileOf(t, rowHeader+"a,5,9,x,1796130000,1\nb,7,1,y,1796130001,2\n\\N,1,1,x,,\n", Options{})
 	good := string(fileOf(t, p, 2))
 	redacted := string(fileOf(t, redactedWith(t, p, "s", "murmur2", "crc32"), 2))
-	var f ProfileFile
+	var f File
 	if err := json.Unmarshal([]byte(good), &f); err != nil {
 		t.Fatal(err)
 	}
@@ -528,7 +528,7 @@ func TestDamagedProfiles(t *testing.T) {
 		if wrong := (*ReadError)(nil); !errors.As(err, &wrong) {
 			t.Errorf("%v is no ReadError", err)
 		}
-		if _, err := ParseProfile([]byte(text)); err == nil {
+		if _, err := Parse([]byte(text)); err == nil {
 			t.Errorf("%s for %s: ParseProfile takes it", row.new, row.old)
 		}
 	}
@@ -647,7 +647,7 @@ func TestDamagedProfileIsNoKeys(t *testing.T) {
 }
 
 // sealed returns a file as JSON with the checksum that fits.
-func sealed(t testing.TB, f ProfileFile) []byte {
+func sealed(t testing.TB, f File) []byte {
 	t.Helper()
 	var err error
 	if f.Checksum, err = f.sum(); err != nil {
@@ -663,8 +663,8 @@ func sealed(t testing.TB, f ProfileFile) []byte {
 // pagedFile returns a file whose block holds the page, which may say anything.
 func pagedFile(t testing.TB, page []byte, keys int, records int64) string {
 	t.Helper()
-	f := ProfileFile{Schema: ProfileSchema, Records: records, Keys: keys, Tail: ProfileTail{Keys: keys, Records: records, RecordsMax: records}, BlockBytes: int64(len(page))}
-	f.TopKeys, f.TopTenants = []ProfileKey{}, []ProfileTenant{}
+	f := File{Schema: Schema, Records: records, Keys: keys, Tail: Tail{Keys: keys, Records: records, RecordsMax: records}, BlockBytes: int64(len(page))}
+	f.TopKeys, f.TopTenants = []Key{}, []Tenant{}
 	f.Block = zstandard(t, string(page))
 	return string(sealed(t, f))
 }
@@ -713,7 +713,7 @@ func TestHostileBlocks(t *testing.T) {
 		}
 	}
 	// A gigabyte of zeros in a few kilobytes.
-	f := ProfileFile{Schema: ProfileSchema, Keys: 1 << 29, Tail: ProfileTail{Keys: 1 << 29}, BlockBytes: 1 << 30, Block: zstandard(t, strings.Repeat("\x00", 1<<20))}
+	f := File{Schema: Schema, Keys: 1 << 29, Tail: Tail{Keys: 1 << 29}, BlockBytes: 1 << 30, Block: zstandard(t, strings.Repeat("\x00", 1<<20))}
 	if _, _, err := Read(bytes.NewReader(sealed(t, f)), "x", Options{}); err == nil || !strings.Contains(err.Error(), "blockBytes is 1073741824") {
 		t.Errorf("a bomb: %v", err)
 	}
@@ -747,7 +747,7 @@ func FuzzProfile(f *testing.F) {
 			p = redactedWith(f, p, "s", "murmur2", "crc32")
 		}
 		text := fileOf(f, p, 5)
-		var file ProfileFile
+		var file File
 		if err := json.Unmarshal(text, &file); err != nil {
 			f.Fatal(err)
 		}
@@ -757,7 +757,7 @@ func FuzzProfile(f *testing.F) {
 		f.Add(text, []byte{1, 0, 2, 'a', 5})
 	}
 	f.Fuzz(func(t *testing.T, text, page []byte) {
-		var file ProfileFile
+		var file File
 		if json.Unmarshal(text, &file) == nil && file.Checksum != "" { // whatever it says, the checksum fits
 			if len(page) > 0 { // the block has any content, well compressed
 				file.Block, file.BlockBytes = zstandard(t, string(page)), int64(len(page))
@@ -769,7 +769,7 @@ func FuzzProfile(f *testing.F) {
 			checkMessage(t, err)
 			return
 		}
-		parsed, err := ParseProfile(text)
+		parsed, err := Parse(text)
 		if err != nil {
 			t.Fatal(err)
 		}

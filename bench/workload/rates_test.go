@@ -32,7 +32,7 @@ func TestRates(t *testing.T) {
 func TestStreamRates(t *testing.T) {
 	traffic := Traffic{
 		Duration: 100 * time.Second, Rate: 2000, Users: Population{40, Zipf{1}}, Tenants: Population{6, Zipf{1}}, Groups: Population{4, nil}, NullShare: 0.25,
-		Hot: []Hot{{"user-3", 500, 20 * time.Second, 70 * time.Second}, {"bot", 100, 0, 0}},
+		Hot: []HotKey{{"user-3", 500, 20 * time.Second, 70 * time.Second}, {"bot", 100, 0, 0}},
 	}
 	for _, key := range []Scope{ByUser, ByTenant, ByTenantUser, ByGroup, BySession} {
 		traffic.Key, traffic.Sessions = key, Sessions{}

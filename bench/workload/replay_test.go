@@ -100,7 +100,7 @@ func TestReplayKeys(t *testing.T) {
 		want    string
 	}{
 		{"tenant", Traffic{Key: ByTenant, Order: ByUser}, "0:acme/acme=512 200:acme/acme=7 500:zorg/zorg=100 500:acme/acme=0 1000:zorg/zorg=513"},
-		{"tenant+user", Traffic{Key: ByTenantUser, Sizes: Fixed(1)}, "0:acme/user-7/acme=1 200:-/acme=1 500:zorg/user-8/zorg=1 500:acme/user-9/acme=1 1000:acme/user-7/zorg=1"},
+		{"tenant+user", Traffic{Key: ByTenantUser, Sizes: FixedSize(1)}, "0:acme/user-7/acme=1 200:-/acme=1 500:zorg/user-8/zorg=1 500:acme/user-9/acme=1 1000:acme/user-7/zorg=1"},
 		{"session", Traffic{Key: BySession, Sessions: Sessions{Duration: time.Second}, Tenants: Population{Count: 1}},
 			"0:user-7/s0/tenant-0=512 200:-/tenant-0=7 500:user-8/s0/tenant-0=100 500:user-9/s0/tenant-0=0 1000:user-7/s1/tenant-0=513"},
 		{"group", Traffic{Key: ByGroup, Groups: Population{Count: 1}}, "0:country-0/acme=512 200:-/acme=7 500:country-0/zorg=100 500:country-0/acme=0 1000:country-0/zorg=513"},
@@ -117,7 +117,7 @@ func TestReplayKeys(t *testing.T) {
 		}
 	}
 
-	f := flowOf(t, Traffic{Replay: r, Hot: []Hot{{"user-8", 2000, 300 * time.Millisecond, 0}, {"bot", 1000, 0, 200 * time.Millisecond}}}, 1)
+	f := flowOf(t, Traffic{Replay: r, Hot: []HotKey{{"user-8", 2000, 300 * time.Millisecond, 0}, {"bot", 1000, 0, 200 * time.Millisecond}}}, 1)
 	f.check(t)
 	counts := countBy(f.Key[:1], 4)
 	rest := &flow{Stream: f.Stream}

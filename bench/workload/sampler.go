@@ -2,20 +2,6 @@ package workload
 
 import "math/rand/v2"
 
-// A Sampler draws keys, one after another: independent, and each with its
-// weight. The caller owns the randomness. Draws do not allocate, and a sampler
-// that is only drawn from may be shared by goroutines.
-//
-// [Alias] takes any weights and is the faster one as long as its table stays in
-// the cache; [ZipfSampler] needs no table.
-type Sampler interface {
-	// Draw returns the index of a key, its rank in order of weight from 0.
-	Draw(random rand.Source) int
-
-	// DrawBatch sets every element to a key, the same as Draw would one by one.
-	DrawBatch(keys []int32, random rand.Source)
-}
-
 // stream returns the random stream of one piece of work. Pieces that differ in
 // any of the three numbers have streams that are independent of each other, even
 // where the numbers are neighbours.

@@ -3,32 +3,27 @@ package workload
 import (
 	"fmt"
 	"math"
+	"math/bits"
 	"math/rand/v2"
 	"slices"
 	"testing"
-
-	"github.com/keyspread/keyspread/partition"
 )
 
 var oracleExponents = []float64{0.5, 0.99, 1, 1.2, 2}
 
 func zipfWeights(t testing.TB, s float64, n int) []float64 {
 	t.Helper()
-	w, err := Distribution{Zipf{s}, n, 0}.Weights()
+	w, err := KeySpace{Zipf{s}, n, 0}.Weights()
 	if err != nil {
 		t.Fatal(err)
 	}
 	return w
 }
 
-func drawCounts(s Sampler, random rand.Source, n, draws int) []int64 {
+func drawCounts(s *Alias, random rand.Source, n, draws int) []int64 {
 	counts := make([]int64, n)
-	batch := make([]int32, 1000)
-	for ; draws > 0; draws -= len(batch) {
-		s.DrawBatch(batch, random)
-		for _, k := range batch {
-			counts[k]++
-		}
+	for range draws {
+		counts[s.Draw(random)]++
 	}
 	return counts
 }
@@ -50,115 +45,13 @@ func TestSamplersFitZipf(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			zipf, err := NewZipfSampler(s, n)
-			if err != nil {
-				t.Fatal(err)
-			}
 			shifted := append(slices.Clone(weights[1:]), weights[0])
-			for name, sampler := range map[string]Sampler{"alias": alias, "rejection": zipf} {
-				name := fmt.Sprintf("%s s=%g n=%d", name, s, n)
-				counts := drawCounts(sampler, rand.NewPCG(7, uint64(n)), n, draws)
-				if n == 50 {
-					wantFit(t, name, counts, weights, zipfWeights(t, s*off, n))
-				}
-				wantFit(t, name, counts, weights, shifted)
+			name := fmt.Sprintf("s=%g n=%d", s, n)
+			counts := drawCounts(alias, rand.NewPCG(7, uint64(n)), n, draws)
+			if n == 50 {
+				wantFit(t, name, counts, weights, zipfWeights(t, s*off, n))
 			}
-		}
-	}
-}
-
-// TestZipfSamplerTrials counts trials: 1.001 to 1.014 a draw at 50 keys, and no
-// more at many.
-func TestZipfSamplerTrials(t *testing.T) {
-	const draws = 200_000
-	for _, s := range oracleExponents {
-		for _, n := range []int{50, 1_000_000, partition.MaxKeys} {
-			z, err := NewZipfSampler(s, n)
-			if err != nil {
-				t.Fatal(err)
-			}
-			random := rand.NewPCG(8, 9)
-			trials := 0
-			for range draws {
-				for accepted := false; !accepted; trials++ {
-					_, accepted = z.trial(unit(random))
-				}
-			}
-			perDraw := float64(trials) / draws
-			if perDraw > 1.0145 || n == 50 && perDraw < 1.0005 {
-				t.Errorf("s=%g n=%d: %.4f trials per draw, want 1.001 to 1.014", s, n, perDraw)
-			}
-		}
-	}
-}
-
-// TestZipfSamplerMany draws from as many keys as there can be and compares how
-// many draws fall between powers of two. Sums of 1,024 terms and more are
-// integrals there, within 1e-7.
-func TestZipfSamplerMany(t *testing.T) {
-	const draws = 400_000
-	for _, s := range []float64{0.3, 0.9, 0.99, 0.9999999, 1, 1.0000001, 1.01, 1.5, 3} {
-		z, err := NewZipfSampler(s, partition.MaxKeys)
-		if err != nil {
-			t.Fatal(err)
-		}
-		counts := make([]int64, 32)
-		random := rand.NewPCG(10, 11)
-		for range draws {
-			counts[int(math.Log2(float64(z.Draw(random)+1)))]++
-		}
-		buckets := func(s float64) []float64 {
-			w := make([]float64, 32)
-			for b := range w {
-				low, high := math.Exp2(float64(b)), math.Min(math.Exp2(float64(b+1)), partition.MaxKeys+1)
-				if b < 10 {
-					for i := low; i < high; i++ {
-						w[b] += math.Pow(i, -s)
-					}
-					continue
-				}
-				low, high = low-0.5, high-0.5
-				if s == 1 {
-					w[b] = math.Log(high / low)
-				} else {
-					w[b] = math.Pow(low, 1-s) * math.Expm1((1-s)*math.Log(high/low)) / (1 - s)
-				}
-			}
-			return w
-		}
-		wantFit(t, fmt.Sprintf("s=%g", s), counts, buckets(s), buckets(s*1.03))
-	}
-}
-
-func TestZipfSamplerEdges(t *testing.T) {
-	random := rand.NewPCG(1, 1)
-	for _, s := range []float64{1e-9, 1, 5, 50, 1000, 1e300} {
-		for _, n := range []int{1, 2, 3} {
-			z, err := NewZipfSampler(s, n)
-			if err != nil {
-				t.Fatal(err)
-			}
-			counts := make([]int64, n)
-			for range 30_000 {
-				counts[z.Draw(random)]++
-			}
-			if weights := zipfWeights(t, s, n); n > 1 && s < 10 {
-				if p := chiSquareP(counts, weights); !fits(p) {
-					t.Errorf("s=%g n=%d: %v, chi-square p = %g", s, n, counts, p)
-				}
-			}
-			if s > 49 && counts[0] != 30_000 {
-				t.Errorf("s=%g n=%d: %v, want only the first key", s, n, counts)
-			}
-		}
-	}
-	beyond := uint64(partition.MaxKeys) + 1 // negative where int has 32 bits
-	for _, bad := range []struct {
-		s float64
-		n int
-	}{{0, 1}, {-1, 1}, {math.NaN(), 1}, {math.Inf(1), 1}, {1, 0}, {1, -1}, {1, int(beyond)}} {
-		if _, err := NewZipfSampler(bad.s, bad.n); err == nil {
-			t.Errorf("no error for s=%g n=%d", bad.s, bad.n)
+			wantFit(t, name, counts, weights, shifted)
 		}
 	}
 }
@@ -226,35 +119,6 @@ func TestAliasRefusal(t *testing.T) {
 	}
 }
 
-// TestDrawBatch checks that batches are the same draws, without allocation.
-func TestDrawBatch(t *testing.T) {
-	const n = 10_000
-	alias, err := NewAlias(zipfWeights(t, 0.8, n))
-	if err != nil {
-		t.Fatal(err)
-	}
-	zipf, err := NewZipfSampler(0.8, n)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for name, sampler := range map[string]Sampler{"alias": alias, "rejection": zipf} {
-		single, batched := rand.NewPCG(1, 2), rand.NewPCG(1, 2)
-		for _, length := range []int{0, 1, 255, 256, 257, 1000} {
-			batch := make([]int32, length)
-			sampler.DrawBatch(batch, batched)
-			for i, got := range batch {
-				if want := sampler.Draw(single); int(got) != want {
-					t.Fatalf("%s: draw %d of %d is %d, want %d", name, i, length, got, want)
-				}
-			}
-		}
-		batch := make([]int32, 300)
-		if allocs := testing.AllocsPerRun(10, func() { sampler.Draw(single); sampler.DrawBatch(batch, single) }); allocs != 0 {
-			t.Errorf("%s: %g allocations", name, allocs)
-		}
-	}
-}
-
 // TestStreams checks that streams whose numbers are neighbours have nothing in
 // common: the bits in which their first words differ are binomial.
 func TestStreams(t *testing.T) {
@@ -270,7 +134,7 @@ func TestStreams(t *testing.T) {
 				}
 				seen[word] = true
 				if index > 0 {
-					differing[popCount(word^previous)]++
+					differing[bits.OnesCount64(word^previous)]++
 				}
 				previous = word
 			}
@@ -282,11 +146,4 @@ func TestStreams(t *testing.T) {
 		wrong[k] = exactBinomial(k, 64, 0.51)
 	}
 	wantFit(t, "bits", differing[:], weights, wrong)
-}
-
-func popCount(x uint64) (n int) {
-	for ; x != 0; x &= x - 1 {
-		n++
-	}
-	return n
 }

@@ -137,7 +137,7 @@ func damagedProfile(name string, text []byte, err error) error {
 		}
 	} else if wrongType := (*json.UnmarshalTypeError)(nil); errors.As(err, &wrongType) {
 		at, e.Problem = wrongType.Offset-1, fmt.Sprintf("%s is a %s, which it cannot be", wrongType.Field, escaped(wrongType.Value))
-	} else if foreign := (*schemaError)(nil); errors.As(err, &foreign) {
+	} else if foreign := (*SchemaError)(nil); errors.As(err, &foreign) {
 		e.Problem, e.Fix = foreign.Problem, foreign.Fix
 	}
 	if at >= 0 {

@@ -36,27 +36,27 @@ func sizeProblem(parameter string, size int) (string, string, string) {
 	return "", "", ""
 }
 
-// Fixed is one size for all, in bytes, 0 to [MaxSize].
-type Fixed int
+// FixedSize is one size for all, in bytes, 0 to [MaxSize].
+type FixedSize int
 
-func (f Fixed) String() string { return fmt.Sprintf("fixed:%d", int(f)) }
+func (f FixedSize) String() string { return fmt.Sprintf("fixed:%d", int(f)) }
 
-func (f Fixed) problem() (parameter, what, fix string) { return sizeProblem("fixed", int(f)) }
+func (f FixedSize) problem() (parameter, what, fix string) { return sizeProblem("fixed", int(f)) }
 
-func (f Fixed) filler() filler { return f }
+func (f FixedSize) filler() filler { return f }
 
-func (f Fixed) fill(column, _ []int32, _ uint64, _ int) {
+func (f FixedSize) fill(column, _ []int32, _ uint64, _ int) {
 	for i := range column {
 		column[i] = int32(f)
 	}
 }
 
-// Between is any whole number of bytes from Min to Max, all equally likely.
-type Between struct{ Min, Max int }
+// UniformSizes is any whole number of bytes from Min to Max, all equally likely.
+type UniformSizes struct{ Min, Max int }
 
-func (b Between) String() string { return fmt.Sprintf("uniform:%d,%d", b.Min, b.Max) }
+func (b UniformSizes) String() string { return fmt.Sprintf("uniform:%d,%d", b.Min, b.Max) }
 
-func (b Between) problem() (parameter, what, fix string) {
+func (b UniformSizes) problem() (parameter, what, fix string) {
 	if parameter, what, fix = sizeProblem("min", b.Min); what != "" {
 		return parameter, what, fix
 	}
@@ -66,9 +66,9 @@ func (b Between) problem() (parameter, what, fix string) {
 	return parameter, what, fix
 }
 
-func (b Between) filler() filler { return b }
+func (b UniformSizes) filler() filler { return b }
 
-func (b Between) fill(column, _ []int32, base uint64, first int) {
+func (b UniformSizes) fill(column, _ []int32, base uint64, first int) {
 	for i := range column {
 		above, _ := bits.Mul64(partition.DrawAt(base, first+i), uint64(b.Max-b.Min+1))
 		column[i] = int32(b.Min + int(above))

@@ -85,7 +85,7 @@ func (s *scene) findPeople() (err error) {
 	if t.Sizes != nil {
 		s.sizes = t.Sizes.filler()
 	}
-	law := t.Users.Law
+	law := t.Users.Distribution
 	switch {
 	case t.Profile != nil:
 		var null float64

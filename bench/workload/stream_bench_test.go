@@ -28,7 +28,7 @@ func BenchmarkStream(b *testing.B) {
 	shared := filler(anyOf{alias})
 	rivals := []rival{{}, {unit: "x-alias", pass: func() {
 		for n := 0; n < records; n += len(keys) {
-			alias.DrawBatch(keys, random)
+			anyOf{alias}.fill(keys, nil, random.Uint64(), 0)
 		}
 	}}}
 	for _, c := range []struct {
@@ -44,7 +44,7 @@ func BenchmarkStream(b *testing.B) {
 		{"x-country", func(t *Traffic) { t.Groups, t.Key, t.Order = Population{30, nil}, ByGroup, ByUser }},
 		{"x-bursts", func(t *Traffic) { t.Arrivals = Bursts{0.2, time.Second, false} }},
 		{"x-diurnal", func(t *Traffic) { t.Arrivals = Diurnal{0.6, time.Hour, 0} }},
-		{"x-hot", func(t *Traffic) { t.Hot = []Hot{{"user-8831", 5000, 0, 0}} }},
+		{"x-hot", func(t *Traffic) { t.Hot = []HotKey{{"user-8831", 5000, 0, 0}} }},
 		{"x-null", func(t *Traffic) { t.NullShare = 0.1 }},
 		{"x-producers", func(t *Traffic) { t.Producers = 5 }},
 		{"x-lognormal", func(t *Traffic) { t.Sizes = LogNormalSizes{Median: 800, Sigma: 1} }},

@@ -157,7 +157,7 @@ func drawTraffic(r *rapid.T) Traffic {
 		Duration: time.Duration(rapid.Int64Range(1, 3e9).Draw(r, "duration")),
 		Rate:     rapid.Float64Range(1, 3000).Draw(r, "rate"),
 		Arrivals: rapid.SampledFrom([]Arrivals{nil, Poisson{}, Constant{}, Bursts{0.3, 100 * time.Millisecond, false}, Bursts{0.1, 300 * time.Millisecond, true}, Diurnal{1, time.Second, 0}}).Draw(r, "arrivals"),
-		Users:    Population{rapid.IntRange(1, 50).Draw(r, "users"), rapid.SampledFrom([]Law{nil, Zipf{1.05}, HotSet{20, 80}}).Draw(r, "law")},
+		Users:    Population{rapid.IntRange(1, 50).Draw(r, "users"), rapid.SampledFrom([]Distribution{nil, Zipf{1.05}, HotSet{20, 80}}).Draw(r, "law")},
 		Tenants:  Population{rapid.IntRange(1, 60).Draw(r, "tenants"), Zipf{1.2}},
 		Groups:   Population{rapid.IntRange(1, 5).Draw(r, "groups"), nil},
 		Key:      rapid.SampledFrom([]Scope{"", ByUser, BySession, ByTenant, ByTenantUser, ByGroup}).Draw(r, "key"),
@@ -165,14 +165,14 @@ func drawTraffic(r *rapid.T) Traffic {
 
 		NullShare: rapid.SampledFrom([]float64{0, 0.1, 1}).Draw(r, "nullShare"),
 		Producers: rapid.IntRange(0, 3).Draw(r, "producers"),
-		Sizes:     rapid.SampledFrom([]Sizes{nil, Fixed(100), Between{1, 9}, LogNormalSizes{Median: 800, Sigma: 1.2}}).Draw(r, "sizes"),
+		Sizes:     rapid.SampledFrom([]Sizes{nil, FixedSize(100), UniformSizes{1, 9}, LogNormalSizes{Median: 800, Sigma: 1.2}}).Draw(r, "sizes"),
 	}
 	if t.Key == BySession {
 		t.Sessions = rapid.SampledFrom([]Sessions{{Records: 3}, {Duration: 50 * time.Millisecond}}).Draw(r, "sessions")
 	}
 	for range rapid.IntRange(0, 4).Draw(r, "hot") {
 		from := rapid.Int64Range(0, int64(t.Duration)-1).Draw(r, "from")
-		t.Hot = append(t.Hot, Hot{
+		t.Hot = append(t.Hot, HotKey{
 			Key:  rapid.SampledFrom([]string{"user-0", "user-3", "bot", "tenant-1", "tenant-59", "country-1"}).Draw(r, "hotKey"),
 			Rate: rapid.Float64Range(1, 2000).Draw(r, "hotRate"),
 			From: time.Duration(from), To: time.Duration(rapid.Int64Range(from+1, int64(t.Duration)).Draw(r, "to")),
@@ -200,7 +200,7 @@ func TestBatchSize(t *testing.T) {
 func TestFrom(t *testing.T) {
 	traffic := plainTraffic
 	traffic.Duration, traffic.Rate, traffic.Producers, traffic.NullShare = 11*time.Second, 10_001, 3, 0.2
-	traffic.Hot = []Hot{{"user-3", 3000, time.Second, 3500 * time.Millisecond}, {"bot", 4000, 2 * time.Second, 9 * time.Second}}
+	traffic.Hot = []HotKey{{"user-3", 3000, time.Second, 3500 * time.Millisecond}, {"bot", 4000, 2 * time.Second, 9 * time.Second}}
 	for _, a := range []Arrivals{Poisson{}, Constant{}, Bursts{0.2, 700 * time.Millisecond, false}, Bursts{0.2, 700 * time.Millisecond, true}, Diurnal{0.5, 10 * time.Second, 0}} {
 		traffic.Arrivals = a
 		whole := openTraffic(t, traffic, 9)
@@ -243,7 +243,7 @@ func TestFrom(t *testing.T) {
 func TestFromTogether(t *testing.T) {
 	traffic := plainTraffic
 	traffic.Duration, traffic.Rate, traffic.Tenants = 8*time.Second, 10_001, Population{10, Zipf{1}}
-	traffic.Sizes, traffic.Hot = Quantiles{{0, 1}, {1, 100}}, []Hot{{"tenant-2", 500, 0, 0}}
+	traffic.Sizes, traffic.Hot = Quantiles{{0, 1}, {1, 100}}, []HotKey{{"tenant-2", 500, 0, 0}}
 	traffic.Key = ByTenant
 	whole := openTraffic(t, traffic, 9)
 	var wait sync.WaitGroup
@@ -270,8 +270,8 @@ func TestFromTogether(t *testing.T) {
 func TestStreamGolden(t *testing.T) {
 	traffic := Traffic{
 		Duration: 2 * time.Second, Rate: 1000, Users: Population{1000, Zipf{1.05}}, Tenants: Population{20, Zipf{1.2}}, Groups: Population{5, Zipf{1}},
-		NullShare: 0.1, Producers: 5, Sizes: Between{100, 1000},
-		Hot: []Hot{{"user-7", 300, time.Second, 1500 * time.Millisecond}},
+		NullShare: 0.1, Producers: 5, Sizes: UniformSizes{100, 1000},
+		Hot: []HotKey{{"user-7", 300, time.Second, 1500 * time.Millisecond}},
 	}
 	for _, c := range []struct {
 		name   string
@@ -307,11 +307,11 @@ func TestStreamGolden(t *testing.T) {
 // TestHotLeavesBase: a hot key adds records and changes none.
 func TestHotLeavesBase(t *testing.T) {
 	traffic := plainTraffic
-	traffic.Producers, traffic.Sizes, traffic.NullShare, traffic.Tenants = 4, Between{1, 1000}, 0.05, Population{10, Zipf{1}}
+	traffic.Producers, traffic.Sizes, traffic.NullShare, traffic.Tenants = 4, UniformSizes{1, 1000}, 0.05, Population{10, Zipf{1}}
 	for _, a := range []Arrivals{Poisson{}, Constant{}, Bursts{0.5, time.Second, false}} {
 		traffic.Arrivals, traffic.Hot = a, nil
 		base := flowOf(t, traffic, 5)
-		traffic.Hot = []Hot{{"bot", 500, 2 * time.Second, 5 * time.Second}, {"bot", 20_000, 3 * time.Second, 4 * time.Second}}
+		traffic.Hot = []HotKey{{"bot", 500, 2 * time.Second, 5 * time.Second}, {"bot", 20_000, 3 * time.Second, 4 * time.Second}}
 		hot := flowOf(t, traffic, 5)
 		hot.check(t)
 		bot := int32(1000)
@@ -338,7 +338,7 @@ func TestHotLeavesBase(t *testing.T) {
 // twentieth more.
 func TestHotCounts(t *testing.T) {
 	traffic := plainTraffic
-	traffic.Hot = []Hot{
+	traffic.Hot = []HotKey{
 		{"user-0", 5000, 2 * time.Second, 12 * time.Second},
 		{"user-900", 8000, 5 * time.Second, 15 * time.Second},
 		{"bot", 4000, 0, 0},
@@ -381,7 +381,7 @@ func TestHotGroups(t *testing.T) {
 	traffic := plainTraffic
 	traffic.Users = Population{40, Zipf{1}}
 	traffic.Tenants, traffic.Key, traffic.Order = Population{4, nil}, ByTenant, ByUser
-	traffic.Hot = []Hot{{"tenant-2", 50_000, 0, 0}, {"whale", 1000, 0, 0}, {"user-0", 2000, 0, 0}}
+	traffic.Hot = []HotKey{{"tenant-2", 50_000, 0, 0}, {"whale", 1000, 0, 0}, {"user-0", 2000, 0, 0}}
 	f := flowOf(t, traffic, 7)
 	f.check(t)
 	if f.Keys().Len() != 5 || f.Stream.Entities() != 41 || f.EntityName(40) != "whale" || f.EntityName(3) != "user-3" || string(f.Keys().Key(4)) != "whale" {
@@ -422,7 +422,7 @@ func TestHotTenantWithoutUsers(t *testing.T) {
 	traffic := plainTraffic
 	traffic.Users = Population{3, nil}
 	traffic.Tenants, traffic.Key = Population{10, nil}, ByTenant
-	traffic.Hot = []Hot{{"tenant-9", 100, 0, 0}}
+	traffic.Hot = []HotKey{{"tenant-9", 100, 0, 0}}
 	f := flowOf(t, traffic, 7)
 	f.check(t)
 	if n := countBy(f.Key, 10)[9]; !fitMean(int(n), 2000) {
@@ -434,8 +434,8 @@ func TestHotTenantWithoutUsers(t *testing.T) {
 func TestUsersFit(t *testing.T) {
 	traffic := plainTraffic
 	traffic.Rate = 30_000
-	for _, law := range []Law{Zipf{1.05}, nil} {
-		traffic.Users.Law = law
+	for _, law := range []Distribution{Zipf{1.05}, nil} {
+		traffic.Users.Distribution = law
 		weights, wrong := ones(1000), ones(1000)
 		for i := range 300 {
 			wrong[i] = 1.06
@@ -453,7 +453,7 @@ func TestUsersFit(t *testing.T) {
 func TestColumnsFit(t *testing.T) {
 	traffic := plainTraffic
 	traffic.Rate, traffic.Users.Count = 25_000, 10
-	traffic.NullShare, traffic.Producers, traffic.Sizes = 0.3, 5, Between{11, 20}
+	traffic.NullShare, traffic.Producers, traffic.Sizes = 0.3, 5, UniformSizes{11, 20}
 	f := flowOf(t, traffic, 10)
 	f.check(t)
 	null := make([]int64, 2)
@@ -561,7 +561,7 @@ func TestGroups(t *testing.T) {
 func TestSessions(t *testing.T) {
 	traffic := plainTraffic
 	traffic.Key, traffic.NullShare = BySession, 0.1
-	traffic.Hot = []Hot{{"user-5", 300, time.Second, 9 * time.Second}, {"bot", 50, 0, 0}}
+	traffic.Hot = []HotKey{{"user-5", 300, time.Second, 9 * time.Second}, {"bot", 50, 0, 0}}
 	for _, c := range []Sessions{{Records: 7}, {Duration: time.Second}, {Records: 1}} {
 		traffic.Sessions = c
 		f := flowOf(t, traffic, 12)
@@ -719,7 +719,7 @@ func TestHiddenProfile(t *testing.T) {
 	if err := traffic.Validate(); err == nil || !strings.HasPrefix(err.Error(), "key: the names of users are hidden") {
 		t.Error(err)
 	}
-	traffic.Key, traffic.Sessions, traffic.Hot = "", Sessions{}, []Hot{{"a", 1, 0, 0}}
+	traffic.Key, traffic.Sessions, traffic.Hot = "", Sessions{}, []HotKey{{"a", 1, 0, 0}}
 	if err := traffic.Validate(); err == nil || !strings.HasPrefix(err.Error(), "hot[0].key: the keys of the profile are hidden") {
 		t.Error(err)
 	}
@@ -780,14 +780,14 @@ func TestSizesFit(t *testing.T) {
 		wantFit(t, c.String(), counts, weights, wrong)
 	}
 	for sizes, want := range map[Sizes][2]int32{
-		Fixed(7): {7, 7}, Between{3, 4}: {3, 4}, LogNormalSizes{Median: 100, Sigma: 0}: {100, 100},
+		FixedSize(7): {7, 7}, UniformSizes{3, 4}: {3, 4}, LogNormalSizes{Median: 100, Sigma: 0}: {100, 100},
 		LogNormalSizes{Median: 100, Sigma: 400, Max: 1000}: {0, 1000}, LogNormalSizes{Median: 100, Sigma: 400}: {0, MaxSize},
-		LogNormalSizes{Median: MaxSize}: {MaxSize, MaxSize}, Between{0, MaxSize}: {0, MaxSize},
+		LogNormalSizes{Median: MaxSize}: {MaxSize, MaxSize}, UniformSizes{0, MaxSize}: {0, MaxSize},
 	} {
 		column := make([]int32, 1000)
 		sizes.filler().fill(column, nil, 1, 0)
 		low, high := slices.Min(column), slices.Max(column)
-		if (sizes == Between{0, MaxSize}) {
+		if (sizes == UniformSizes{0, MaxSize}) {
 			if low < 0 || low > MaxSize/50 || high < MaxSize-MaxSize/50 {
 				t.Errorf("%v: from %d to %d", sizes, low, high)
 			}
@@ -807,7 +807,7 @@ func TestNextAllocates(t *testing.T) {
 	traffic := plainTraffic
 	traffic.Duration, traffic.BatchSize = 60*time.Second, 256
 	traffic.Tenants, traffic.Producers, traffic.NullShare, traffic.Sizes = Population{5, nil}, 3, 0.1, LogNormalSizes{Median: 800, Sigma: 1}
-	traffic.Hot = []Hot{{"user-1", 1000, 0, 0}, {"user-2", 1000, 20 * time.Second, 0}, {"user-3", 100, 0, 0}}
+	traffic.Hot = []HotKey{{"user-1", 1000, 0, 0}, {"user-2", 1000, 20 * time.Second, 0}, {"user-3", 100, 0, 0}}
 	for _, key := range []Scope{ByUser, ByTenant, BySession} {
 		traffic.Key, traffic.Sessions = key, Sessions{}
 		if key == BySession {

@@ -21,7 +21,7 @@ const keyPrefix = "user-"
 // The table is a function of the distribution and the seed. The error is that of
 // [Distribution.Validate]. Beside the table it takes 16 bytes for each of
 // d.KeyCount keys while it runs.
-func (d Distribution) Keys(seed uint64) (*partition.KeyTable, error) {
+func (d KeySpace) Keys(seed uint64) (*partition.KeyTable, error) {
 	weights, err := d.Weights()
 	if err != nil {
 		return nil, err

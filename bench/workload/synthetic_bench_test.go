@@ -58,7 +58,7 @@ func BenchmarkSamplers(b *testing.B) {
 		for _, s := range []float64{0.5, 0.99, 1, 1.05, 2} {
 			b.Run(fmt.Sprintf("keys=%d/s=%g", keys, s), func(b *testing.B) {
 				random := rand.NewPCG(1, 2)
-				weights, err := Distribution{Zipf{s}, keys, 0}.Weights()
+				weights, err := KeySpace{Zipf{s}, keys, 0}.Weights()
 				if err != nil {
 					b.Fatal(err)
 				}
@@ -66,25 +66,16 @@ func BenchmarkSamplers(b *testing.B) {
 				if err != nil {
 					b.Fatal(err)
 				}
-				zipf, err := NewZipfSampler(s, keys)
-				if err != nil {
-					b.Fatal(err)
-				}
 				categorical := distuv.NewCategorical(weights, random)
 				rivals := []rival{
 					{unit: "draw", pass: func() {
 						for range draws / len(batch) {
-							alias.DrawBatch(batch, random)
+							anyOf{alias}.fill(batch, nil, random.Uint64(), 0)
 						}
 					}},
 					{unit: "x-single", pass: func() {
 						for range draws {
 							sink += alias.Draw(random)
-						}
-					}},
-					{unit: "x-rejection", pass: func() {
-						for range draws / len(batch) {
-							zipf.DrawBatch(batch, random)
 						}
 					}},
 					{unit: "x-categorical", pass: func() {
@@ -139,10 +130,10 @@ func BenchmarkBinomial(b *testing.B) {
 // How it compares with gonum's binomials is what [BenchmarkShare] tells.
 func BenchmarkMultinomial(b *testing.B) {
 	const keys = 10_000_000
-	for _, law := range []Law{Uniform{}, Zipf{1.05}, LogNormal{0, 1.5}, Pareto{1.16}} {
+	for _, law := range []Distribution{Uniform{}, Zipf{1.05}, LogNormal{0, 1.5}, Pareto{1.16}} {
 		for _, records := range []int64{1e9, 1e10, 1e12} {
 			b.Run(fmt.Sprintf("%v/records=%.0e", law, float64(records)), func(b *testing.B) {
-				d := Distribution{law, keys, records}
+				d := KeySpace{law, keys, records}
 				weights, err := d.Weights()
 				if err != nil {
 					b.Fatal(err)
@@ -172,8 +163,8 @@ func BenchmarkMultinomial(b *testing.B) {
 // is what a goroutine of [Multinomial] does, beside gonum's binomials in turn.
 func BenchmarkShare(b *testing.B) {
 	const keys = 10_000_000
-	for _, law := range []Law{Uniform{}, Zipf{1.05}, LogNormal{0, 1.5}, Pareto{1.16}} {
-		weights, err := Distribution{law, keys, 0}.Weights()
+	for _, law := range []Distribution{Uniform{}, Zipf{1.05}, LogNormal{0, 1.5}, Pareto{1.16}} {
+		weights, err := KeySpace{law, keys, 0}.Weights()
 		if err != nil {
 			b.Fatal(err)
 		}

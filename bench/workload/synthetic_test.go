@@ -11,7 +11,7 @@ import (
 
 func syntheticKeys(t testing.TB, text string, seed uint64) []string {
 	t.Helper()
-	d, err := ParseDistribution(text)
+	d, err := ParseKeySpace(text)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -65,7 +65,7 @@ func TestKeysDeterministic(t *testing.T) {
 // TestKeysLeavesOut checks that keys without a record are left out, and that the
 // others keep the names of their ranks.
 func TestKeysLeavesOut(t *testing.T) {
-	d := Distribution{Uniform{}, 1000, 300}
+	d := KeySpace{Uniform{}, 1000, 300}
 	table, err := d.Keys(1)
 	if err != nil {
 		t.Fatal(err)

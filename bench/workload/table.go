@@ -171,7 +171,7 @@ func (t table) checkUnusedCount(header []string, key int, names Columns) *ReadEr
 		with.Count, without.Count = strconv.Itoa(i+1), noColumn
 		return &ReadError{
 			Problem: fmt.Sprintf("no key repeats, so column %s may be the record count", quote([]byte(name))),
-			Fix:     fmt.Sprintf("if it is, use --columns %s; otherwise use --columns %s", ShellWord(with.String()), ShellWord(without.String())),
+			Fix:     fmt.Sprintf("if it is, use --columns %s; otherwise use --columns %s", ShellQuote(with.String()), ShellQuote(without.String())),
 		}
 	}
 	return nil

@@ -44,7 +44,7 @@ func TestTenantOf(t *testing.T) {
 func TestTenantRates(t *testing.T) {
 	traffic := plainTraffic
 	traffic.Tenants = Population{10, Zipf{1}}
-	traffic.Hot = []Hot{{"user-3", 3000, time.Second, 6 * time.Second}}
+	traffic.Hot = []HotKey{{"user-3", 3000, time.Second, 6 * time.Second}}
 	f := flowOf(t, traffic, 3)
 	counts := make([]float64, 10)
 	for _, tenant := range f.Tenant {

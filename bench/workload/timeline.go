@@ -33,7 +33,7 @@ type Timeline struct {
 var widths = func() []int64 {
 	const minute, hour, day = 60, 3600, 86400
 	list := []int64{1, 5, 15, minute, 5 * minute, 15 * minute, hour, 6 * hour, day, 7 * day}
-	for list[len(list)-1] < (lastSecond-firstSecond)/(MaxBuckets-1) {
+	for list[len(list)-1] < (MaxSecond-MinSecond)/(MaxBuckets-1) {
 		list = append(list, 4*list[len(list)-1])
 	}
 	return list
@@ -41,12 +41,12 @@ var widths = func() []int64 {
 
 // Times that are read, in seconds since 1970: those of four digits for the year.
 var (
-	firstSecond = time.Date(1000, 1, 1, 0, 0, 0, 0, time.UTC).Unix()
-	lastSecond  = time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC).Unix()
+	MinSecond = time.Date(1000, 1, 1, 0, 0, 0, 0, time.UTC).Unix()
+	MaxSecond = time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC).Unix()
 )
 
-// ErrBuckets is the error of times that were counted in wider buckets than are asked for.
-var ErrBuckets = errors.New("choose a multiple")
+// ErrBucketWidth is the error of times that were counted in wider buckets than are asked for.
+var ErrBucketWidth = errors.New("choose a multiple")
 
 // NewTimeline returns an empty timeline whose buckets have a width of whole
 // seconds, or, if that is 0, of 1 s, 5 s, 15 s, 1 min, 5 min, 15 min, 1 h, 6 h, 1 day,
@@ -153,7 +153,7 @@ func (t *Timeline) Merge(other *Timeline) error {
 	width := t.Width
 	if t.Fixed {
 		if width%other.Width != 0 {
-			return fmt.Errorf("buckets of %v do not fit into buckets of %v: %w", seconds(other.Width), seconds(width), ErrBuckets)
+			return fmt.Errorf("buckets of %v do not fit into buckets of %v: %w", seconds(other.Width), seconds(width), ErrBucketWidth)
 		}
 	} else if width = joint(t.Width, other.Width); width == 0 {
 		return fmt.Errorf("buckets of %v and of %v do not fit into each other: choose the width of buckets", seconds(t.Width), seconds(other.Width))
@@ -216,7 +216,7 @@ func (t *Timeline) check(records, bytes int64) error {
 		return fmt.Errorf("records has %d buckets: want 1 to %d", len(t.Records), MaxFixedBuckets)
 	case len(t.Bytes) != len(t.Records):
 		return fmt.Errorf("bytes has %d buckets, records %d", len(t.Bytes), len(t.Records))
-	case t.First*t.Width < firstSecond-t.Width || t.Start(len(t.Records)-1).Unix() > lastSecond:
+	case t.First*t.Width < MinSecond-t.Width || t.Start(len(t.Records)-1).Unix() > MaxSecond:
 		return fmt.Errorf("start is %s: want a year of four digits, up to the last bucket", timeText(t.First*t.Width))
 	}
 	if err := sumUpTo("records", t.Records, records); err != nil {

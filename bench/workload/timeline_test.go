@@ -14,11 +14,11 @@ type event struct{ second, records, bytes int64 }
 
 // someEvents draws events that lie close together or far apart.
 func someEvents(t *rapid.T) []event {
-	from := rapid.Int64Range(firstSecond, lastSecond).Draw(t, "from")
+	from := rapid.Int64Range(MinSecond, MaxSecond).Draw(t, "from")
 	span := rapid.SampledFrom([]int64{1, 100, 3000, 100_000, 1e7, 1e10, 1e12}).Draw(t, "span")
 	return rapid.SliceOfN(rapid.Custom(func(t *rapid.T) event {
 		second := from + rapid.Int64Range(0, span).Draw(t, "second")
-		return event{min(second, lastSecond), rapid.Int64Range(0, 100).Draw(t, "records"), rapid.Int64Range(0, 9).Draw(t, "bytes")}
+		return event{min(second, MaxSecond), rapid.Int64Range(0, 100).Draw(t, "records"), rapid.Int64Range(0, 9).Draw(t, "bytes")}
 	}), 1, 60).Draw(t, "events")
 }
 

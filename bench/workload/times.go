@@ -108,7 +108,7 @@ func since1970(n, perSecond int64) (moment, error) {
 }
 
 func newMoment(second, nano int64) (moment, error) {
-	if second < firstSecond || second > lastSecond {
+	if second < MinSecond || second > MaxSecond {
 		return moment{}, errors.New("not a time in a year of four digits")
 	}
 	return moment{second: second, nano: int32(nano), known: true}, nil

@@ -76,7 +76,7 @@ func ResolveTopic(o *Observed, s Settings) *Topic {
 }
 
 func (t *Topic) useProducer(p *Producer, evidence string, s Settings) {
-	side, _ := p.side() // It was detected, or checked when the profile was read.
+	side, _ := p.Side() // It was detected, or checked when the profile was read.
 	t.producer, t.exact, t.Partitions = &side, p.Exact, max(t.Partitions, p.Partitions)
 	t.Detected = fmt.Sprintf("detected client %s, key encoding %s and %s", p.Client, p.KeyEncoding, plural(t.Partitions, "partition"))
 	if s.Clients == nil {

@@ -31,10 +31,10 @@ type Traffic struct {
 	Order    Scope    // whose records must keep their order: ByUser, ByTenant, or ByKey; empty: ByKey, but ByUser for sessions
 	Sessions Sessions // how long sessions last, if Key is BySession
 
-	Hot       []Hot   // keys that come and go
-	NullShare float64 // share of the records that are sent without a key, 0 to 1; those of hot keys are not
-	Producers int     // independent producers, of which each record is sent by any; 0: one
-	Sizes     Sizes   // of records; nil: those of Profile (the mean of the key) or Replay, else unknown
+	Hot       []HotKey // keys that come and go
+	NullShare float64  // share of the records that are sent without a key, 0 to 1; those of hot keys are not
+	Producers int      // independent producers, of which each record is sent by any; 0: one
+	Sizes     Sizes    // of records; nil: those of Profile (the mean of the key) or Replay, else unknown
 
 	BatchSize int // records in a [partition.Batch] at most; 0: [DefaultBatchSize]. It changes no record
 }
@@ -52,20 +52,20 @@ const (
 // A Population is a number of users, tenants or groups and the law of how
 // unequal they are. A Count of 0 is none.
 type Population struct {
-	Count int
-	Law   Law // nil: [Uniform]
+	Count        int
+	Distribution Distribution // nil: [Uniform]
 }
 
-func (p Population) law() Law {
-	if p.Law == nil {
+func (p Population) law() Distribution {
+	if p.Distribution == nil {
 		return Uniform{}
 	}
-	return p.Law
+	return p.Distribution
 }
 
 // weights returns the shares, in rank order.
 func (p Population) weights() ([]float64, error) {
-	return Distribution{p.law(), p.Count, 0}.Weights()
+	return KeySpace{p.law(), p.Count, 0}.Weights()
 }
 
 // A Scope is what a key, or an order, is of.
@@ -88,12 +88,12 @@ type Sessions struct {
 	Records  int           // 0: any; one of the two must be given
 }
 
-// A Hot is a key that comes and goes.
+// A HotKey is a key that comes and goes.
 //
 // The key is one of the run's, such as tenant-2 where keys are tenants, or a
 // user. Another name becomes one more key, with a user of its own. Where the key
 // stands for many users, the records are theirs in proportion to their weights.
-type Hot struct {
+type HotKey struct {
 	Key  string
 	Rate float64       // records/s on top of what the key has anyhow, MinRate to MaxRate
 	From time.Duration // since the start of the run

@@ -25,7 +25,7 @@ func TestTrafficErrors(t *testing.T) {
 	replay := func(t *Traffic, r Replay) {
 		*t = Traffic{Replay: &r}
 	}
-	hot := func(t *Traffic, h Hot) { t.Hot = []Hot{{"user-1", 5, 0, 0}, h} }
+	hot := func(t *Traffic, h HotKey) { t.Hot = []HotKey{{"user-1", 5, 0, 0}, h} }
 	for _, c := range []struct {
 		want   string // beginning of the message, with the field
 		change func(*Traffic)
@@ -55,9 +55,9 @@ func TestTrafficErrors(t *testing.T) {
 		{"users.count: 0 is not from 1", func(t *Traffic) { t.Users.Count = 0 }},
 		{"users.count: -1 ", func(t *Traffic) { t.Users.Count = -1 }},
 		{"users.count: 2147483648 ", func(t *Traffic) { t.Users.Count = int(beyondInt32) }},
-		{"users.distribution: zipf:0: S is not above 0; write", func(t *Traffic) { t.Users.Law = Zipf{0} }},
-		{"users.distribution: zipf:-1: ", func(t *Traffic) { t.Users.Law = Zipf{-1} }},
-		{"tenants.count: 0 ", func(t *Traffic) { t.Tenants.Law = Zipf{1} }},
+		{"users.distribution: zipf:0: S is not above 0; write", func(t *Traffic) { t.Users.Distribution = Zipf{0} }},
+		{"users.distribution: zipf:-1: ", func(t *Traffic) { t.Users.Distribution = Zipf{-1} }},
+		{"tenants.count: 0 ", func(t *Traffic) { t.Tenants.Distribution = Zipf{1} }},
 		{"tenants.distribution: pareto:1: ", func(t *Traffic) { t.Tenants = Population{5, Pareto{1}} }},
 		{"groups.count: -5 ", func(t *Traffic) { t.Groups.Count = -5 }},
 		{`key: "users" is unknown; write user, session`, func(t *Traffic) { t.Key = "users" }},
@@ -69,24 +69,24 @@ func TestTrafficErrors(t *testing.T) {
 		{"sessions: -1s and 0 records", func(t *Traffic) { t.Key, t.Sessions.Duration = BySession, -time.Second }},
 		{`order: "session" is unknown`, func(t *Traffic) { t.Order = BySession }},
 		{"order: there are no tenants", func(t *Traffic) { t.Order = ByTenant }},
-		{"hot[1].key: ", func(t *Traffic) { hot(t, Hot{"", 5, 0, 0}) }},
-		{"hot[1].rate: 0 ", func(t *Traffic) { hot(t, Hot{"a", 0, 0, 0}) }},
-		{"hot[1].rate: -1 ", func(t *Traffic) { hot(t, Hot{"a", -1, 0, 0}) }},
-		{"hot[1].rate: 1e+09 records/s for 8760h0m0s ", func(t *Traffic) { t.Duration = 365 * 24 * time.Hour; hot(t, Hot{"a", 1e9, 0, 0}) }},
-		{"hot[1].from: -1s is before the start", func(t *Traffic) { hot(t, Hot{"a", 1, -time.Second, 0}) }},
-		{"hot[1].from: 20s is not within the run, which lasts 20s", func(t *Traffic) { hot(t, Hot{"a", 1, 20 * time.Second, 0}) }},
-		{"hot[1].to: 21s is after the run, which lasts 20s", func(t *Traffic) { hot(t, Hot{"a", 1, 0, 21 * time.Second}) }},
-		{"hot[1].to: 2s is not after from, 3s", func(t *Traffic) { hot(t, Hot{"a", 1, 3 * time.Second, 2 * time.Second}) }},
-		{"hot[1].to: -1s is not after from, 0s", func(t *Traffic) { hot(t, Hot{"a", 1, 0, -time.Second}) }},
+		{"hot[1].key: ", func(t *Traffic) { hot(t, HotKey{"", 5, 0, 0}) }},
+		{"hot[1].rate: 0 ", func(t *Traffic) { hot(t, HotKey{"a", 0, 0, 0}) }},
+		{"hot[1].rate: -1 ", func(t *Traffic) { hot(t, HotKey{"a", -1, 0, 0}) }},
+		{"hot[1].rate: 1e+09 records/s for 8760h0m0s ", func(t *Traffic) { t.Duration = 365 * 24 * time.Hour; hot(t, HotKey{"a", 1e9, 0, 0}) }},
+		{"hot[1].from: -1s is before the start", func(t *Traffic) { hot(t, HotKey{"a", 1, -time.Second, 0}) }},
+		{"hot[1].from: 20s is not within the run, which lasts 20s", func(t *Traffic) { hot(t, HotKey{"a", 1, 20 * time.Second, 0}) }},
+		{"hot[1].to: 21s is after the run, which lasts 20s", func(t *Traffic) { hot(t, HotKey{"a", 1, 0, 21 * time.Second}) }},
+		{"hot[1].to: 2s is not after from, 3s", func(t *Traffic) { hot(t, HotKey{"a", 1, 3 * time.Second, 2 * time.Second}) }},
+		{"hot[1].to: -1s is not after from, 0s", func(t *Traffic) { hot(t, HotKey{"a", 1, 0, -time.Second}) }},
 		{"nullShare: -0.1 ", func(t *Traffic) { t.NullShare = -0.1 }},
 		{"nullShare: 1.1 ", func(t *Traffic) { t.NullShare = 1.1 }},
 		{"nullShare: NaN ", func(t *Traffic) { t.NullShare = math.NaN() }},
 		{"producers: -1 ", func(t *Traffic) { t.Producers = -1 }},
 		{"batchSize: -1 ", func(t *Traffic) { t.BatchSize = -1 }},
-		{"bytes.fixed: -1 ", func(t *Traffic) { t.Sizes = Fixed(-1) }},
-		{"bytes.min: -1 ", func(t *Traffic) { t.Sizes = Between{-1, 4} }},
-		{"bytes.max: 2147483648 ", func(t *Traffic) { t.Sizes = Between{1, int(beyondInt32)} }},
-		{"bytes.max: 4 is below min, 5", func(t *Traffic) { t.Sizes = Between{5, 4} }},
+		{"bytes.fixed: -1 ", func(t *Traffic) { t.Sizes = FixedSize(-1) }},
+		{"bytes.min: -1 ", func(t *Traffic) { t.Sizes = UniformSizes{-1, 4} }},
+		{"bytes.max: 2147483648 ", func(t *Traffic) { t.Sizes = UniformSizes{1, int(beyondInt32)} }},
+		{"bytes.max: 4 is below min, 5", func(t *Traffic) { t.Sizes = UniformSizes{5, 4} }},
 		{"bytes.median: 0 ", func(t *Traffic) { t.Sizes = LogNormalSizes{Median: 0, Sigma: 1} }},
 		{"bytes.sigma: -1 ", func(t *Traffic) { t.Sizes = LogNormalSizes{Median: 1, Sigma: -1} }},
 		{"bytes.max: -1 ", func(t *Traffic) { t.Sizes = LogNormalSizes{Median: 1, Sigma: 1, Max: -1} }},
@@ -104,7 +104,7 @@ func TestTrafficErrors(t *testing.T) {
 		{"speed: at 1e+09 the trace has more than 1e+09 records/s", func(t *Traffic) { replay(t, Replay{Trace: trace, Speed: 1e9}) }},
 		{"duration: 2s is longer than the trace, which lasts 1.25s", func(t *Traffic) { replay(t, Replay{Trace: trace}); t.Duration = 2 * time.Second }},
 		{"duration: -1s ", func(t *Traffic) { replay(t, Replay{Trace: trace}); t.Duration = -time.Second }},
-		{"hot[0].from: 2s is not within the run, which lasts 1.25s", func(t *Traffic) { replay(t, Replay{Trace: trace}); t.Hot = []Hot{{"a", 1, 2 * time.Second, 0}} }},
+		{"hot[0].from: 2s is not within the run, which lasts 1.25s", func(t *Traffic) { replay(t, Replay{Trace: trace}); t.Hot = []HotKey{{"a", 1, 2 * time.Second, 0}} }},
 	} {
 		traffic := plainTraffic
 		c.change(&traffic)
@@ -129,7 +129,7 @@ func TestTrafficExtremes(t *testing.T) {
 		"a nanosecond":  {Duration: 1, Rate: MaxRate, Users: one},
 		"a century":     {Duration: MaxDuration, Rate: MinRate, Users: one},
 		"constant":      {Duration: MaxDuration, Rate: MinRate, Users: one, Arrivals: Constant{}},
-		"fast":          {Duration: 200 * time.Microsecond, Rate: MaxRate, Users: one, Hot: []Hot{{"user-0", MaxRate, 0, 0}}},
+		"fast":          {Duration: 200 * time.Microsecond, Rate: MaxRate, Users: one, Hot: []HotKey{{"user-0", MaxRate, 0, 0}}},
 		"fast constant": {Duration: 200 * time.Microsecond, Rate: MaxRate, Users: one, Arrivals: Constant{}},
 		"rare bursts":   {Duration: MaxDuration, Rate: MinRate, Users: one, Arrivals: Bursts{1e-9, MaxDuration / 2, false}},
 		"long bursts":   {Duration: time.Second, Rate: 100, Users: one, Arrivals: Bursts{0.5, MaxDuration, true}},

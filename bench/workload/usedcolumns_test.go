@@ -55,7 +55,7 @@ func TestUsedColumns(t *testing.T) {
 			}
 			var want []string
 			if test.hint != "" {
-				want = []string{fmt.Sprintf(noCount, test.hint, ShellWord("count="+test.hint))}
+				want = []string{fmt.Sprintf(noCount, test.hint, ShellQuote("count="+test.hint))}
 			}
 			if !slices.Equal(sum.Warnings, want) {
 				t.Errorf("%s, input %d: warnings %q, want %q", what, i, sum.Warnings, want)

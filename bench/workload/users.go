@@ -82,7 +82,7 @@ func (p *people) add(name string, random *generator) (int32, *TrafficError) {
 }
 
 // who returns the filler that draws users of the base traffic.
-func (p *people) who(law Law) (filler, error) {
+func (p *people) who(law Distribution) (filler, error) {
 	if law == (Uniform{}) {
 		return oneOf(p.base), nil
 	}

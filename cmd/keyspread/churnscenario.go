@@ -39,10 +39,10 @@ func writeChurnScenario(c *cli.Context, source string, changes []*bench.Churn) e
 	}); err != nil {
 		return err
 	}
-	command := "keyspread simulate " + workload.ShellWord(file)
+	command := "keyspread simulate " + workload.ShellQuote(file)
 	for _, f := range []cli.Flag{nullMarkerFlag, inputFormatFlag, columnsFlag, skipBadFlag} {
 		if name := f.Names()[0]; c.IsSet(name) { // with =, since what follows --columns and a space is redacted
-			command += fmt.Sprintf(" --%s=%s", name, workload.ShellWord(fmt.Sprint(c.Value(name))))
+			command += fmt.Sprintf(" --%s=%s", name, workload.ShellQuote(fmt.Sprint(c.Value(name))))
 		}
 	}
 	notes(c)("to simulate this change: " + command)
@@ -55,7 +55,7 @@ func sourceFrom(file, source string) (string, error) {
 	switch {
 	case source == "-":
 		return "", fmt.Errorf("standard input cannot be named in a scenario: name a file")
-	case strings.HasPrefix(source, scenarios.Prefix), workload.IsDistribution(source), filepath.IsAbs(source):
+	case strings.HasPrefix(source, scenarios.Prefix), workload.IsKeySpace(source), filepath.IsAbs(source):
 		return source, nil
 	}
 	if named, err := filepath.Rel(filepath.Dir(file), source); err == nil {

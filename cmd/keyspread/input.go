@@ -30,7 +30,7 @@ func open(c *cli.Context, path string) (io.ReadCloser, string, error) {
 		return nil, "", err
 	}
 	r, err := workload.Open(path, stdin)
-	if hint := workload.Hint(path); hint != "" && errors.Is(err, fs.ErrNotExist) {
+	if hint := workload.SuggestKeySpace(path); hint != "" && errors.Is(err, fs.ErrNotExist) {
 		return nil, "", fmt.Errorf("%w; for synthetic keys write %s", err, hint)
 	}
 	if err != nil {

@@ -103,7 +103,7 @@ func readInput(c *cli.Context, path string, stated workload.Settings, read input
 // readEncoded is like readInput, but the keys have the given encoding whatever the topic's is.
 func readEncoded(c *cli.Context, path string, encoding partition.KeyEncoding, stated workload.Settings, read inputReader) (*input, error) {
 	in := new(input)
-	if workload.IsDistribution(path) {
+	if workload.IsKeySpace(path) {
 		keys, err := synthetic(c, path, encoding)
 		return &input{keys: keys, topic: workload.ResolveTopic(nil, stated)}, err
 	}
@@ -179,7 +179,7 @@ func tellIntegerKeys(c *cli.Context, name string) {
 
 // synthetic draws the keys of a distribution.
 func synthetic(c *cli.Context, text string, encoding partition.KeyEncoding) (*partition.KeyTable, error) {
-	d, err := workload.ParseDistribution(text)
+	d, err := workload.ParseKeySpace(text)
 	if err != nil {
 		return nil, usagef("%s: %w", c.Command.Name, err)
 	}

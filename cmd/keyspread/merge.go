@@ -91,7 +91,7 @@ func merge(c *cli.Context) error {
 			return err
 		}
 		switch err := merger.Add(p); {
-		case errors.Is(err, workload.ErrHidden):
+		case errors.Is(err, workload.ErrMixedRedaction):
 			return usagef("%s cannot be merged with what is before it: %w; give --redact-secret with the secret of the redacted ones, so that the others are redacted alike", path, err)
 		case err != nil:
 			return fmt.Errorf("%s: %w", path, err)

@@ -82,7 +82,7 @@ func planTopic(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	source := plan.Source{RandomSeed: c.Uint64(randomSeedFlag.Name), Random: workload.IsDistribution(path)}
+	source := plan.Source{RandomSeed: c.Uint64(randomSeedFlag.Name), Random: workload.IsKeySpace(path)}
 	if source.Client, err = partition.Lookup(c.String("client")); err != nil {
 		return usagef("--client: %w", err)
 	}
@@ -140,7 +140,7 @@ func topicOf(c *cli.Context, path string) string {
 	if c.IsSet("topic") {
 		return c.String("topic")
 	}
-	if path == "-" || workload.IsDistribution(path) {
+	if path == "-" || workload.IsKeySpace(path) {
 		return "topic"
 	}
 	name, _, _ := strings.Cut(filepath.Base(path), ".")
@@ -149,14 +149,14 @@ func topicOf(c *cli.Context, path string) string {
 
 // planKeys reads the keys, and with them the rate if it is not given.
 func planKeys(c *cli.Context, path string, stated workload.Settings, d *plan.Demand) (*input, error) {
-	if c.IsSet("rate") || workload.IsDistribution(path) {
+	if c.IsSet("rate") || workload.IsKeySpace(path) {
 		if !c.IsSet("rate") {
 			return nil, usagef("plan: --rate is missing: %s has no times that would tell it", path)
 		}
 		return readInput(c, path, stated, readKeys)
 	}
 	in, err := readInput(c, path, stated, profileReader(c.Duration("peak")))
-	if errors.Is(err, workload.ErrBuckets) {
+	if errors.Is(err, workload.ErrBucketWidth) {
 		return nil, usagef("--peak %v: %w", bench.Duration(c.Duration("peak")), err)
 	} else if err != nil {
 		return nil, err

@@ -238,7 +238,7 @@ func drawingsOf(result reports.Result) ([]figures.Named, error) {
 	case reports.SavedAssignments:
 		return figures.Assignments(r.Assignments), nil
 	case reports.SavedProfile:
-		return figures.Profile(r.ProfileFile)
+		return figures.Profile(r.File)
 	case reports.SavedDedupSize:
 		return figures.DedupSize(r.SizeResult), nil
 	case reports.SavedDedupSimulation:

@@ -138,7 +138,7 @@ func TestTimeline(t *testing.T) {
 			t.Error("empty")
 		}
 	}
-	if list, err := figures.Profile(&workload.ProfileFile{}); err != nil || list != nil {
+	if list, err := figures.Profile(&workload.File{}); err != nil || list != nil {
 		t.Errorf("a profile without times: %+v, %v", list, err)
 	}
 }

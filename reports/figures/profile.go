@@ -14,7 +14,7 @@ const timelinePoints = 1000
 
 // Profile returns the figures of a profile: when its records were written, none if
 // it has no times.
-func Profile(p *workload.ProfileFile) ([]Named, error) {
+func Profile(p *workload.File) ([]Named, error) {
 	if p.Timeline == nil {
 		return nil, nil
 	}

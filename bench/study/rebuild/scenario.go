@@ -164,9 +164,9 @@ func (s *Scenario) entities() (*partition.KeyTable, error) {
 	if s.backlog() == 0 {
 		return nil, errors.New("no event is replayed: read models reach back for less time than lies between two events")
 	}
-	law, err := workload.ParseLaw(string(s.History.Entities.Distribution))
+	law, err := workload.ParseDistribution(string(s.History.Entities.Distribution))
 	if err != nil {
 		return nil, err
 	}
-	return workload.Distribution{Law: law, KeyCount: s.History.Entities.Count, Records: s.backlog()}.Keys(uint64(s.RandomSeed))
+	return workload.KeySpace{Distribution: law, KeyCount: s.History.Entities.Count, Records: s.backlog()}.Keys(uint64(s.RandomSeed))
 }

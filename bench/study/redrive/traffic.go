@@ -31,11 +31,11 @@ func newTraffic(s *Scenario) (*traffic, error) {
 	if s.Messages.Law == "" {
 		return t, nil
 	}
-	law, err := workload.ParseLaw(s.Messages.Law)
+	law, err := workload.ParseDistribution(s.Messages.Law)
 	if err != nil {
 		return nil, err
 	}
-	if t.weights, err = (workload.Distribution{Law: law, KeyCount: s.Messages.Keys}).Weights(); err != nil {
+	if t.weights, err = (workload.KeySpace{Distribution: law, KeyCount: s.Messages.Keys}).Weights(); err != nil {
 		return nil, err
 	}
 	t.law, err = workload.NewAlias(t.weights)

@@ -55,7 +55,7 @@ func (s *Scenario) checkSize() *FieldError {
 
 func (s *Scenario) checkTraffic() *FieldError {
 	if s.Messages.Law != "" {
-		if _, err := workload.ParseLaw(s.Messages.Law); err != nil {
+		if _, err := workload.ParseDistribution(s.Messages.Law); err != nil {
 			return &FieldError{Field: "messages.distribution", Problem: err.Error(), Fix: "write for example zipf:1.05, or leave it out"}
 		}
 	}
