@@ -69,7 +69,7 @@ test-long: ## what takes longer: race detector, queues with 10 M records, 500 ki
 	KEYSPREAD_LONG=1 $(GO) test -run 'TestKills|TestOutage|TestTwoTierChaos$$' -count 1 -v -timeout 10m ./bench/consumer/dedup
 	KEYSPREAD_LONG=1 $(GO) test -run 'TestKilledWriter' -count 1 -v -timeout 10m ./bench/consumer/deadletter
 	$(GO) test -run 'TestReplaySafety' ./bench/consumer/deadletter -rapid.checks 2000
-	$(GO) test -tags purego ./partition/... ./bench/workload
+	$(GO) test -tags purego ./partition/...
 	GOOS=windows GOARCH=386 $(GO) vet ./... # neither Unix, nor 64 bits, nor our assembly
 	GOOS=darwin GOARCH=arm64 $(GO) vet ./bench/internal/testserver # Unix, but not Linux
 	$(MAKE) fuzz FUZZTIME=5s

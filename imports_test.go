@@ -95,7 +95,7 @@ func forbidden(importer, imported string) string {
 	case isOwn && below(own, "reports") && below(importer, "bench"):
 		return "results do not know their reports"
 	case isOwn && importer == "bench" && below(own, "bench") &&
-		!slices.Contains([]string{"bench/workload", "bench/sim", "bench/metrics", "bench/config"}, own):
+		!slices.Contains([]string{"bench/workload", "bench/ingest", "bench/profile", "bench/sim", "bench/metrics", "bench/config"}, own):
 		return "bench imports only workload, sim, metrics and config of its children"
 	case below(imported, "github.com/urfave/cli/v2") && !below(importer, "cmd"):
 		return "command-line parsing belongs to the command"

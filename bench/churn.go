@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/metrics"
-	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -196,7 +196,7 @@ func encode(texts *partition.KeyTable, encoding partition.KeyEncoding) (*partiti
 
 // merge returns a table of the encoded keys with the weights of their texts.
 func merge(texts *partition.KeyTable, encoding partition.KeyEncoding) (*partition.KeyTable, error) {
-	counter := workload.NewCounter()
+	counter := profile.NewCounter()
 	err := encoded(texts, encoding, func(i int, key []byte) error {
 		return counter.Add(key, texts.Records(i), texts.Bytes(i), texts.Tenant(i))
 	})

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/scenarios"
 	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
@@ -21,12 +22,12 @@ func TestChurnScenario(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	in, err := workload.Open("-", content)
+	in, err := ingest.Open("-", content)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer in.Close()
-	keys, _, err := workload.Read(in, file, workload.Options{})
+	keys, _, err := ingest.Read(in, file, ingest.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

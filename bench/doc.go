@@ -4,7 +4,7 @@
 // Without time, [NewSpreader] says how balanced keys are over partition counts and
 // [NewChurner] what a change of count, client or key encoding moves:
 //
-//	keys, _, err := workload.Read(file, "keys.csv", workload.Options{})
+//	keys, _, err := ingest.Read(file, "keys.csv", ingest.Options{})
 //	client, err := partition.Lookup("java")
 //	result := bench.NewSpreader(keys, client, partition.Raw).Spread(12)
 //	fmt.Println(*result.Imbalance) // heaviest partition / mean

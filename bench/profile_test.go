@@ -10,10 +10,12 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/keyspread/keyspread/bench"
-	"github.com/keyspread/keyspread/bench/workload"
-	"github.com/keyspread/keyspread/partition"
 	"pgregory.net/rapid"
+
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/ingest"
+	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/partition"
 )
 
 // keyList draws a CSV of keys with counts, bytes and tenants.
@@ -39,7 +41,7 @@ func keyList(t *rapid.T, key *rapid.Generator[string]) string {
 }
 
 // saved returns the profile as a file has it.
-func saved(t *rapid.T, p *workload.Profile) string {
+func saved(t *rapid.T, p *profile.Profile) string {
 	file, err := p.File(rapid.IntRange(0, 100).Draw(t, "top keys"))
 	if err != nil {
 		t.Fatal(err)
@@ -52,7 +54,7 @@ func saved(t *rapid.T, p *workload.Profile) string {
 }
 
 func readKeys(t *rapid.T, text string, e partition.KeyEncoding) *partition.KeyTable {
-	keys, _, err := workload.Read(strings.NewReader(text), "-", workload.Options{Encoding: e})
+	keys, _, err := ingest.Read(strings.NewReader(text), "-", ingest.Options{Encoding: e})
 	if err != nil {
 		t.Fatalf("%v\n%s", err, text)
 	}
@@ -119,7 +121,7 @@ func TestProfileGivesTheSame(t *testing.T) {
 			e, key = partition.Int64, rapid.OneOf(rapid.StringMatching(`0?[1-9]`), rapid.StringMatching(`-?[1-9][0-9]{0,17}`))
 		}
 		list := keyList(t, key)
-		p, _, err := workload.ReadProfile(strings.NewReader(list), "-", workload.Options{})
+		p, _, err := ingest.ReadProfile(strings.NewReader(list), "-", ingest.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -157,11 +159,11 @@ func TestRedactedProfileGivesTheSame(t *testing.T) {
 		}
 		list := keyList(t, key)
 		list = strings.NewReplacer(",acme\n", ",tenant-acme\n", ",umbrella\n", ",tenant-umbrella\n", ",µ\n", ",tenant-µ\n").Replace(list)
-		p, _, err := workload.ReadProfile(strings.NewReader(strings.ReplaceAll(list, ",tenant-", ",")), "-", workload.Options{Encoding: e})
+		p, _, err := ingest.ReadProfile(strings.NewReader(strings.ReplaceAll(list, ",tenant-", ",")), "-", ingest.Options{Encoding: e})
 		if err != nil {
 			t.Fatal(err)
 		}
-		r := workload.Redaction{Key: name, Tenant: func(s string) string { return "tenant-" + s }, Named: 100}
+		r := profile.Redaction{Key: name, Tenant: func(s string) string { return "tenant-" + s }, Named: 100}
 		for _, hash := range []string{"murmur2", "crc32"} {
 			h, err := partition.HashNamed(hash, e)
 			if err != nil {

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -23,7 +24,7 @@ type RunOptions struct {
 	Estimate func(records, seconds float64)
 
 	// Memory stops a run that exceeds the limit, as an ever-growing backlog does. Nil means no limit.
-	Memory *workload.MemoryLimit
+	Memory *ingest.MemoryLimit
 
 	SkipVictims bool // does not look for victims of noisy tenants, which takes as long as all else
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -46,7 +47,7 @@ type ReadOptions struct {
 
 	// Files says how traces and profiles are read; its encoding and notes are those of
 	// the scenario.
-	Files workload.Options
+	Files ingest.Options
 
 	// Note, unless nil, is told what the user should know at once.
 	Note func(string)
@@ -229,7 +230,7 @@ const tracePath = "workload.replay.trace"
 var profileStart = regexp.MustCompile(`^\s*\{\s*"schema"\s*:\s*"keyspread/profile/`)
 
 // tell passes the warnings of a reader on.
-func tell(o workload.Options, summary workload.Summary) {
+func tell(o ingest.Options, summary ingest.Summary) {
 	for _, warning := range summary.Warnings {
 		if o.Note != nil {
 			o.Note(warning)
@@ -250,8 +251,8 @@ func (s *Scenario) load(d *config.Document, o ReadOptions) error {
 	s.client = client.ForEncoding(s.encoding)
 
 	// resolve takes the settings that the scenario leaves out from the partitions in its input.
-	resolve := func(summary workload.Summary, name string) *workload.Topic {
-		var stated workload.Settings
+	resolve := func(summary ingest.Summary, name string) *ingest.Topic {
+		var stated ingest.Settings
 		if d.At("topic.client") != nil {
 			stated.Clients = []*partition.Client{client}
 		}
@@ -261,7 +262,7 @@ func (s *Scenario) load(d *config.Document, o ReadOptions) error {
 		if d.At("topic.partitions") != nil {
 			stated.Partitions = s.Topic.Partitions
 		}
-		topic := workload.ResolveTopic(summary.Observed, stated)
+		topic := ingest.ResolveTopic(summary.Observed, stated)
 		topic.Notify(name, o.Note)
 		if topic.Observed != nil {
 			s.client, s.encoding = topic.Clients[0].ForEncoding(topic.Encoding), topic.Encoding
@@ -272,7 +273,7 @@ func (s *Scenario) load(d *config.Document, o ReadOptions) error {
 		}
 		return topic
 	}
-	read := func(path, name string, use func(io.Reader, string, workload.Options) error) error {
+	read := func(path, name string, use func(io.Reader, string, ingest.Options) error) error {
 		if name == "" {
 			return nil
 		}
@@ -304,9 +305,9 @@ func (s *Scenario) load(d *config.Document, o ReadOptions) error {
 		return nil
 	}
 	if replay := s.Workload.Replay; replay != nil {
-		if err := read(tracePath, replay.Trace, func(r io.Reader, name string, o workload.Options) (err error) {
-			var summary workload.Summary
-			s.inputs.trace, summary, err = workload.ReadTrace(r, name, o)
+		if err := read(tracePath, replay.Trace, func(r io.Reader, name string, o ingest.Options) (err error) {
+			var summary ingest.Summary
+			s.inputs.trace, summary, err = ingest.ReadTrace(r, name, o)
 			s.inputs.hasBytes, s.inputs.hasNull = summary.HasBytes, summary.HasNull
 			tell(o, summary)
 			if err != nil {
@@ -323,9 +324,9 @@ func (s *Scenario) load(d *config.Document, o ReadOptions) error {
 		s.inputs.hasBytes, s.inputs.hasNull = bytes > 0, o.Profile.HasNull()
 		return nil
 	}
-	return read("workload.profile", s.Workload.Profile, func(r io.Reader, name string, o workload.Options) (err error) {
-		var summary workload.Summary
-		s.inputs.profile, summary, err = workload.Read(r, name, o)
+	return read("workload.profile", s.Workload.Profile, func(r io.Reader, name string, o ingest.Options) (err error) {
+		var summary ingest.Summary
+		s.inputs.profile, summary, err = ingest.Read(r, name, o)
 		s.inputs.hasBytes, s.inputs.hasNull = summary.HasBytes, summary.HasNull
 		tell(o, summary)
 		if err == nil {

@@ -16,8 +16,8 @@ import (
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/scenarios"
-	"github.com/keyspread/keyspread/bench/workload"
 )
 
 // designExample is the scenario that the design document shows.
@@ -56,7 +56,7 @@ func openEmbedded(name string) (io.ReadCloser, string, error) {
 	if err != nil {
 		return nil, "", err
 	}
-	r, err := workload.Open("-", content)
+	r, err := ingest.Open("-", content)
 	return r, file, err
 }
 

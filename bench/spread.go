@@ -7,8 +7,8 @@ import (
 	"math"
 	"slices"
 
+	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/metrics"
-	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -74,7 +74,7 @@ type ConsumerLag struct {
 
 // ConsumerLags sums the lag of each consumer, largest first. It returns nil if no
 // partition has a consumer.
-func ConsumerLags(loads []workload.PartitionLoad) []ConsumerLag {
+func ConsumerLags(loads []ingest.PartitionLoad) []ConsumerLag {
 	var lags []ConsumerLag
 	index := map[string]int{}
 	for _, l := range loads {
@@ -155,7 +155,7 @@ type Spreader struct {
 
 	// Topic, if set, supplies measured loads for the client and partition count that wrote
 	// the input. Sweeps do not use it.
-	Topic *workload.Topic
+	Topic *ingest.Topic
 
 	client     *partition.Client
 	keys       *partition.KeyTable

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/metrics"
-	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -22,13 +22,13 @@ func (s *Spreader) observe(r *Spread) {
 	load, _ := r.loads()
 	busiest := heaviest(load)
 
-	var parts []workload.PartitionTotal
-	var hot workload.PartitionTotal // the largest key's load on the busiest partition
+	var parts []profile.PartitionTotal
+	var hot profile.PartitionTotal // the largest key's load on the busiest partition
 	hotIndex := -1
 	for i := range s.keys.Len() {
 		parts = observed.AppendKey(parts[:0], i)
 		if p, ok := s.placements[i].Partition(); ok && explained && !observed.HasKeys() {
-			parts = append(parts, workload.PartitionTotal{Partition: p, Records: s.keys.Records(i), Bytes: s.keys.Bytes(i)})
+			parts = append(parts, profile.PartitionTotal{Partition: p, Records: s.keys.Records(i), Bytes: s.keys.Bytes(i)})
 		}
 		for _, part := range parts {
 			r.Load[part.Partition].Keys++

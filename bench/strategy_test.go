@@ -10,7 +10,8 @@ import (
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/config"
-	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/keyspread/keyspread/bench/ingest"
+	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -107,7 +108,7 @@ strategies: [{salted: {keys: [%s], place: placed}}]
 
 // TestListedHiddenKeys finds a key by its name in a profile that holds only hashes.
 func TestListedHiddenKeys(t *testing.T) {
-	p, _, err := workload.ReadProfile(strings.NewReader("key,count\nuser-1042,10\nuser-8831,500\n"), "-", workload.Options{})
+	p, _, err := ingest.ReadProfile(strings.NewReader("key,count\nuser-1042,10\nuser-8831,500\n"), "-", ingest.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -116,7 +117,7 @@ func TestListedHiddenKeys(t *testing.T) {
 		t.Fatal(err)
 	}
 	hide := func(string) string { return "key-0" }
-	redacted, _, err := p.Redact(workload.Redaction{Key: hide, Tenant: hide, Hashes: []partition.Hash{murmur2}})
+	redacted, _, err := p.Redact(profile.Redaction{Key: hide, Tenant: hide, Hashes: []partition.Hash{murmur2}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,7 +15,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/plan"
-	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/assignor"
 	"github.com/keyspread/keyspread/partition/detect"
@@ -125,10 +125,10 @@ func realResults(t *testing.T, r *rand.Rand) map[string]writer {
 	found := detector.Verdict()
 	results["detect"] = func(w io.Writer, f reports.Format) error { return reports.Detection(w, f, found) }
 
-	profile, err := (&workload.Profile{
-		Keys: keys, Sources: []workload.Source{{Name: "keys | of <b>.csv", Records: 1}},
-		Partitions: []workload.PartitionTotal{{Partition: 1}, {Partition: 3}},
-		Timeline:   &workload.Timeline{Width: 5, First: 7, Records: []int64{0, 0}, Bytes: []int64{0, 0}},
+	profile, err := (&profile.Profile{
+		Keys: keys, Sources: []profile.Source{{Name: "keys | of <b>.csv", Records: 1}},
+		Partitions: []profile.PartitionTotal{{Partition: 1}, {Partition: 3}},
+		Timeline:   &profile.Timeline{Width: 5, First: 7, Records: []int64{0, 0}, Bytes: []int64{0, 0}},
 	}).File(r.IntN(20))
 	if err != nil {
 		t.Fatal(err)

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/keyspread/keyspread/bench/profile"
 )
 
 // Limits of what a page for people shows of a profile.
@@ -21,7 +21,7 @@ const (
 // Profile writes a profile: in JSON all of it, which every command takes for keys;
 // in text and Markdown its totals, the heaviest keys and tenants, the tail, the
 // partitions and when records were written; in CSV the keys that it lists.
-func Profile(w io.Writer, f Format, p *workload.File) error {
+func Profile(w io.Writer, f Format, p *profile.File) error {
 	switch f {
 	case JSON:
 		return WriteJSON(w, p)
@@ -48,7 +48,7 @@ func Profile(w io.Writer, f Format, p *workload.File) error {
 }
 
 // ProfileTitle says how much there is: "keys.csv: 100 records in 4 keys".
-func ProfileTitle(p *workload.File) string {
+func ProfileTitle(p *profile.File) string {
 	title := fmt.Sprintf("%s in %s", Plural(p.Records, "record"), Plural(int64(p.Keys), "key"))
 	if p.Bytes > 0 {
 		title += ", " + Bytes(p.Bytes)
@@ -67,7 +67,7 @@ func ProfileTitle(p *workload.File) string {
 }
 
 // profileTop has the heaviest keys and, as far as they are not all shown, the rest.
-func profileTop(p *workload.File, f Format, most int) *Table {
+func profileTop(p *profile.File, f Format, most int) *Table {
 	t := &Table{
 		Title:   ProfileTitle(p),
 		Columns: []Column{{Name: "key"}, {Name: "records", Key: "count", Right: true}, {Name: "share", Right: true}},
@@ -131,7 +131,7 @@ func part(n, of int64) float64 {
 	return float64(n) / float64(of)
 }
 
-func profileTenantTable(p *workload.File, f Format) *Table {
+func profileTenantTable(p *profile.File, f Format) *Table {
 	t := &Table{
 		Title:   "tenants",
 		Columns: []Column{{Name: "tenant"}, {Name: "keys", Right: true}, {Name: "records", Right: true}, {Name: "share", Right: true}},
@@ -150,7 +150,7 @@ func profileTenantTable(p *workload.File, f Format) *Table {
 }
 
 // profilePartitionTable has what was read from each partition, of many the heaviest.
-func profilePartitionTable(p *workload.File, f Format) *Table {
+func profilePartitionTable(p *profile.File, f Format) *Table {
 	t := &Table{
 		Title:   "partitions that records were read from",
 		Columns: []Column{{Name: "partition", Right: true}, {Name: "records", Right: true}, {Name: "share", Right: true}},
@@ -161,7 +161,7 @@ func profilePartitionTable(p *workload.File, f Format) *Table {
 	}
 	if len(list) > profilePartitions {
 		list = slices.Clone(list)
-		slices.SortStableFunc(list, func(a, b workload.PartitionTotal) int {
+		slices.SortStableFunc(list, func(a, b profile.PartitionTotal) int {
 			switch {
 			case a.Records > b.Records:
 				return -1
@@ -183,7 +183,7 @@ func profilePartitionTable(p *workload.File, f Format) *Table {
 }
 
 // profileTimes says when records were written.
-func profileTimes(p *workload.File, line *workload.Timeline, f Format) *Table {
+func profileTimes(p *profile.File, line *profile.Timeline, f Format) *Table {
 	width := time.Duration(line.Width) * time.Second
 	peak, known := 0, int64(0)
 	for i, records := range line.Records {
@@ -240,7 +240,7 @@ func TimeWidth(seconds int64) string {
 }
 
 // SavedProfile is a profile, which is a key source and a result in one.
-type SavedProfile struct{ *workload.File }
+type SavedProfile struct{ *profile.File }
 
 // Write renders the profile, see [Profile].
 func (s SavedProfile) Write(w io.Writer, f Format) error {
@@ -252,7 +252,7 @@ func (s SavedProfile) Write(w io.Writer, f Format) error {
 
 // loadProfile reads a profile, and refuses what other commands refuse.
 func loadProfile(text []byte) (Result, error) {
-	p, err := workload.Parse(text)
+	p, err := profile.Parse(text)
 	if err != nil {
 		return nil, explainedError{fmt.Errorf("%w: the file was changed or damaged: make it again with keyspread merge", err)}
 	}

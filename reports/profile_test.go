@@ -5,26 +5,26 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/reports"
 )
 
 // TestProfile asserts what a page shows of a profile with doubts and of many
 // partitions: the heaviest of these, and what is not known.
 func TestProfile(t *testing.T) {
-	counter := workload.NewCounter()
+	counter := profile.NewCounter()
 	for _, key := range []string{"a|b", "\x1b[31mred", ""} {
 		if err := counter.Add([]byte(key), int64(100*len(key)), 0, ""); err != nil {
 			t.Fatal(err)
 		}
 	}
-	p := &workload.Profile{
+	p := &profile.Profile{
 		Keys: counter.Table(), Errors: []int64{5, 0, 0},
-		Sources:  []workload.Source{{Name: "a.csv", Records: 1000}, {Name: "b.csv", Records: 100}},
-		Timeline: &workload.Timeline{Width: 60, First: 29935500, Records: []int64{10, 600}, Bytes: []int64{0, 0}},
+		Sources:  []profile.Source{{Name: "a.csv", Records: 1000}, {Name: "b.csv", Records: 100}},
+		Timeline: &profile.Timeline{Width: 60, First: 29935500, Records: []int64{10, 600}, Bytes: []int64{0, 0}},
 	}
 	for n := range 30 {
-		p.Partitions = append(p.Partitions, workload.PartitionTotal{Partition: n, Records: int64(n)})
+		p.Partitions = append(p.Partitions, profile.PartitionTotal{Partition: n, Records: int64(n)})
 	}
 	file, err := p.File(2)
 	if err != nil {
@@ -65,11 +65,11 @@ func TestProfile(t *testing.T) {
 // TestProfileRates asserts that as many records as there can be, in one second, are
 // not fewer than none.
 func TestProfileRates(t *testing.T) {
-	counter := workload.NewCounter()
+	counter := profile.NewCounter()
 	if err := counter.Add([]byte("a"), math.MaxInt64, 0, ""); err != nil {
 		t.Fatal(err)
 	}
-	p := &workload.Profile{Keys: counter.Table(), Timeline: &workload.Timeline{Width: 1, First: 1796130000, Records: []int64{math.MaxInt64}, Bytes: []int64{0}}}
+	p := &profile.Profile{Keys: counter.Table(), Timeline: &profile.Timeline{Width: 1, First: 1796130000, Records: []int64{math.MaxInt64}, Bytes: []int64{0}}}
 	file, err := p.File(1)
 	if err != nil {
 		t.Fatal(err)

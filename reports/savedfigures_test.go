@@ -11,8 +11,9 @@ import (
 	"testing"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/plan"
-	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/assignor"
 	"github.com/keyspread/keyspread/partition/detect"
@@ -226,7 +227,7 @@ func TestImpossibleFigures(t *testing.T) {
 
 // TestLoadProfileErrors asserts that report refuses what readers of keys refuse.
 func TestLoadProfileErrors(t *testing.T) {
-	p, _, err := workload.ReadProfile(strings.NewReader("key,count\nuser-1,5\nuser-2,7\nuser-3,1\n"), "keys.csv", workload.Options{})
+	p, _, err := ingest.ReadProfile(strings.NewReader("key,count\nuser-1,5\nuser-2,7\nuser-3,1\n"), "keys.csv", ingest.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -235,11 +236,11 @@ func TestLoadProfileErrors(t *testing.T) {
 		t.Fatal(err)
 	}
 	name := func(s string) string { return "x-" + s }
-	redacted, _, err := p.Redact(workload.Redaction{Hashes: []partition.Hash{murmur2}, Key: name, Tenant: name})
+	redacted, _, err := p.Redact(profile.Redaction{Hashes: []partition.Hash{murmur2}, Key: name, Tenant: name})
 	if err != nil {
 		t.Fatal(err)
 	}
-	saved := func(p *workload.Profile, top int) string {
+	saved := func(p *profile.Profile, top int) string {
 		file, err := p.File(top)
 		if err != nil {
 			t.Fatal(err)
@@ -255,7 +256,7 @@ func TestLoadProfileErrors(t *testing.T) {
 	} {
 		text := set(t, row.text, row.path, row.value)
 		_, err := reports.Load(strings.NewReader(text), "x.json")
-		_, _, keysErr := workload.Read(bytes.NewReader([]byte(text)), "x.json", workload.Options{})
+		_, _, keysErr := ingest.Read(bytes.NewReader([]byte(text)), "x.json", ingest.Options{})
 		if err == nil || keysErr == nil || !strings.Contains(err.Error(), "make it again with keyspread merge") {
 			t.Errorf("%s set to %s: report %v, readers of keys %v", row.path, row.value, err, keysErr)
 		}

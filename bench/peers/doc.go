@@ -7,7 +7,7 @@
 //	cd bench/peers && go test -bench . -rows 10000000
 //
 // BenchmarkRead/FORMAT/KEYS/PEER counts records by key: keyspread with
-// [workload.Read], DuckDB with SELECT key, sum(count) … GROUP BY key, its whole
+// [ingest.Read], DuckDB with SELECT key, sum(count) … GROUP BY key, its whole
 // result in memory. Compare rows/s of two peers of one input. A peer's name says how
 // many threads it may use: 1, and for keyspread that is GOMAXPROCS=1, so that even
 // the garbage collector has no other; or as many as there are processors.

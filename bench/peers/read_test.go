@@ -15,7 +15,7 @@ import (
 	duckdb "github.com/duckdb/duckdb-go-bindings"
 	"github.com/parquet-go/parquet-go"
 
-	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -71,12 +71,12 @@ func rewrite(tb testing.TB, db *database, from, to string) {
 
 // readKeys counts the records of a file with keyspread.
 func readKeys(tb testing.TB, path string) *partition.KeyTable {
-	in, err := workload.Open(path, nil)
+	in, err := ingest.Open(path, nil)
 	if err != nil {
 		tb.Fatal(err)
 	}
 	defer in.Close()
-	table, _, err := workload.Read(in, path, workload.Options{})
+	table, _, err := ingest.Read(in, path, ingest.Options{})
 	if err != nil {
 		tb.Fatal(err)
 	}

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench"
-	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -39,7 +39,7 @@ type Options struct {
 	Client     *partition.Client
 
 	// Topic, if set, describes the partitions that the keys were read from.
-	Topic *workload.Topic
+	Topic *ingest.Topic
 
 	// Former is the contract's former revision, nil: it is not compared.
 	Former *Former
@@ -210,7 +210,7 @@ type checker struct {
 	spread  *bench.Spread // at the count that is checked
 	verdict *Verdict
 
-	topic      *workload.Topic
+	topic      *ingest.Topic
 	former     *Former
 	simulation *Simulation
 }

@@ -11,7 +11,7 @@
 // contract said before:
 //
 //	contracts, err := plan.Parse(file, "orders.yaml")
-//	keys, _, err := workload.Read(sample, "orders.csv", workload.Options{Encoding: contracts[0].KeyEncoding})
+//	keys, _, err := ingest.Read(sample, "orders.csv", ingest.Options{Encoding: contracts[0].KeyEncoding})
 //	verdict := contracts[0].Check(keys, plan.Options{})
 //	fmt.Println(verdict.Kept)
 //

@@ -1,12 +1,12 @@
 package plan
 
 import (
-	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/partition"
 )
 
 // Settings returns what the contracts state about the topic of a sample.
-func Settings(contracts []*Contract) (s workload.Settings) {
+func Settings(contracts []*Contract) (s ingest.Settings) {
 	for _, c := range contracts {
 		s.Partitions = append(s.Partitions, c.Partitions)
 		if !c.ClientAssumed {
@@ -24,7 +24,7 @@ func (c *Contract) statesEncoding() bool {
 }
 
 // UseDetected takes the client and key encoding from the topic if the contract states none.
-func (c *Contract) UseDetected(t *workload.Topic) {
+func (c *Contract) UseDetected(t *ingest.Topic) {
 	if t.Detected == "" {
 		return
 	}
@@ -39,7 +39,7 @@ func (c *Contract) UseDetected(t *workload.Topic) {
 // observedTopic returns the topic whose measured loads the check uses, or nil. A contract
 // describes the real topic, so measurements apply even if it names the wrong client.
 // Only a proposed change is simulated.
-func (k *checker) observedTopic() *workload.Topic {
+func (k *checker) observedTopic() *ingest.Topic {
 	if k.topic == nil || k.Placement != nil {
 		return nil
 	}

@@ -4,10 +4,10 @@
 // Call [Open] for a file or standard input, then [Read] to turn it into a table
 // of distinct keys with exact counts:
 //
-//	in, err := workload.Open("orders.csv.gz", os.Stdin)
+//	in, err := ingest.Open("orders.csv.gz", os.Stdin)
 //	...
 //	defer in.Close()
-//	keys, summary, err := workload.Read(in, "orders.csv.gz", workload.Options{})
+//	keys, summary, err := ingest.Read(in, "orders.csv.gz", ingest.Options{})
 //
 // The format is detected, or named in the options: bare keys (one a line), CSV and
 // TSV with or without a header, JSON objects, Parquet, and what uniq -c, kcat, rpk

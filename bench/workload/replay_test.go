@@ -1,4 +1,4 @@
-package workload
+package workload_test
 
 import (
 	"fmt"
@@ -8,13 +8,15 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/parquet-go/parquet-go"
 
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/bench/ingest"
+	"github.com/keyspread/keyspread/bench/workload"
 )
 
-func readTrace(t testing.TB, text string) (*Trace, Summary) {
+func readTrace(t testing.TB, text string) (*workload.Trace, ingest.Summary) {
 	t.Helper()
-	trace, sum, err := ReadTrace(strings.NewReader(text), "trace", Options{})
+	trace, sum, err := ingest.ReadTrace(strings.NewReader(text), "trace", ingest.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -22,7 +24,7 @@ func readTrace(t testing.TB, text string) (*Trace, Summary) {
 }
 
 // seen returns what a flow has, one record after another: ms, key, tenant, bytes.
-func (f *flow) seen() string {
+func describe(f *workload.Recording) string {
 	var b strings.Builder
 	for i, at := range f.Time {
 		key := "-"
@@ -56,26 +58,26 @@ func TestReplay(t *testing.T) {
 	const once = "0:user-7/acme=512 200:-/acme=7 500:user-8/zorg=100 500:user-9/acme=0 1000:user-7/zorg=513"
 	for _, c := range []struct {
 		name string
-		Replay
+		workload.Replay
 		duration, lasts time.Duration
 		want            string
 	}{
-		{"once", Replay{}, 0, 1250 * time.Millisecond, once},
-		{"twice as fast", Replay{Speed: 2}, 0, 625 * time.Millisecond, "0:user-7/acme=512 100:-/acme=7 250:user-8/zorg=100 250:user-9/acme=0 500:user-7/zorg=513"},
-		{"slower", Replay{Speed: 0.1}, 3 * time.Second, 3 * time.Second, "0:user-7/acme=512 2000:-/acme=7"},
-		{"cut", Replay{}, 500*time.Millisecond + 1, 500*time.Millisecond + 1, "0:user-7/acme=512 200:-/acme=7 500:user-8/zorg=100 500:user-9/acme=0"},
-		{"repeated", Replay{Repeat: true}, 1500 * time.Millisecond, 1500 * time.Millisecond, once + " 1250:user-7/acme=512 1450:-/acme=7"},
-		{"repeated and faster", Replay{Speed: 10, Repeat: true}, 300 * time.Millisecond, 300 * time.Millisecond,
+		{"once", workload.Replay{}, 0, 1250 * time.Millisecond, once},
+		{"twice as fast", workload.Replay{Speed: 2}, 0, 625 * time.Millisecond, "0:user-7/acme=512 100:-/acme=7 250:user-8/zorg=100 250:user-9/acme=0 500:user-7/zorg=513"},
+		{"slower", workload.Replay{Speed: 0.1}, 3 * time.Second, 3 * time.Second, "0:user-7/acme=512 2000:-/acme=7"},
+		{"cut", workload.Replay{}, 500*time.Millisecond + 1, 500*time.Millisecond + 1, "0:user-7/acme=512 200:-/acme=7 500:user-8/zorg=100 500:user-9/acme=0"},
+		{"repeated", workload.Replay{Repeat: true}, 1500 * time.Millisecond, 1500 * time.Millisecond, once + " 1250:user-7/acme=512 1450:-/acme=7"},
+		{"repeated and faster", workload.Replay{Speed: 10, Repeat: true}, 300 * time.Millisecond, 300 * time.Millisecond,
 			"0:user-7/acme=512 20:-/acme=7 50:user-8/zorg=100 50:user-9/acme=0 100:user-7/zorg=513 125:user-7/acme=512 145:-/acme=7 175:user-8/zorg=100 175:user-9/acme=0 225:user-7/zorg=513 250:user-7/acme=512 270:-/acme=7"},
 	} {
 		r := c.Replay
 		r.Trace = trace
-		f := flowOf(t, Traffic{Replay: &r, Duration: c.duration}, 1)
-		f.check(t)
-		if got := f.seen(); got != c.want || f.Duration() != int64(c.lasts) {
+		f := workload.Record(t, workload.Traffic{Replay: &r, Duration: c.duration}, 1)
+		f.Check(t)
+		if got := describe(f); got != c.want || f.Duration() != int64(c.lasts) {
 			t.Errorf("%s: %v of\n%s, want\n%s", c.name, time.Duration(f.Duration()), got, c.want)
 		}
-		if got := strings.Join(content(f.Keys()), ", "); !strings.HasPrefix(got, `"user-7" 0 0`) || f.Keys().Len() != 3 {
+		if got := strings.Join(workload.Content(f.Keys()), ", "); !strings.HasPrefix(got, `"user-7" 0 0`) || f.Keys().Len() != 3 {
 			t.Errorf("%s: keys %s", c.name, got)
 		}
 		counts := make([]float64, 3)
@@ -84,7 +86,7 @@ func TestReplay(t *testing.T) {
 				counts[k] += 1 / c.lasts.Seconds()
 			}
 		}
-		if diff := cmp.Diff(counts, f.Rates().Base, near); diff != "" {
+		if diff := cmp.Diff(counts, f.Rates().Base, workload.Near); diff != "" {
 			t.Errorf("%s: rates differ (-want +got):\n%s", c.name, diff)
 		}
 	}
@@ -93,23 +95,23 @@ func TestReplay(t *testing.T) {
 // TestReplayKeys changes what keys are, and adds a hot key.
 func TestReplayKeys(t *testing.T) {
 	trace, _ := readTrace(t, smallTrace)
-	r := &Replay{Trace: trace}
+	r := &workload.Replay{Trace: trace}
 	for _, c := range []struct {
 		name    string
-		traffic Traffic
+		traffic workload.Traffic
 		want    string
 	}{
-		{"tenant", Traffic{Key: ByTenant, Order: ByUser}, "0:acme/acme=512 200:acme/acme=7 500:zorg/zorg=100 500:acme/acme=0 1000:zorg/zorg=513"},
-		{"tenant+user", Traffic{Key: ByTenantUser, Sizes: FixedSize(1)}, "0:acme/user-7/acme=1 200:-/acme=1 500:zorg/user-8/zorg=1 500:acme/user-9/acme=1 1000:acme/user-7/zorg=1"},
-		{"session", Traffic{Key: BySession, Sessions: Sessions{Duration: time.Second}, Tenants: Population{Count: 1}},
+		{"tenant", workload.Traffic{Key: workload.ByTenant, Order: workload.ByUser}, "0:acme/acme=512 200:acme/acme=7 500:zorg/zorg=100 500:acme/acme=0 1000:zorg/zorg=513"},
+		{"tenant+user", workload.Traffic{Key: workload.ByTenantUser, Sizes: workload.FixedSize(1)}, "0:acme/user-7/acme=1 200:-/acme=1 500:zorg/user-8/zorg=1 500:acme/user-9/acme=1 1000:acme/user-7/zorg=1"},
+		{"session", workload.Traffic{Key: workload.BySession, Sessions: workload.Sessions{Duration: time.Second}, Tenants: workload.Population{Count: 1}},
 			"0:user-7/s0/tenant-0=512 200:-/tenant-0=7 500:user-8/s0/tenant-0=100 500:user-9/s0/tenant-0=0 1000:user-7/s1/tenant-0=513"},
-		{"group", Traffic{Key: ByGroup, Groups: Population{Count: 1}}, "0:country-0/acme=512 200:-/acme=7 500:country-0/zorg=100 500:country-0/acme=0 1000:country-0/zorg=513"},
-		{"null", Traffic{NullShare: 1}, "0:-/acme=512 200:-/acme=7 500:-/zorg=100 500:-/acme=0 1000:-/zorg=513"},
+		{"group", workload.Traffic{Key: workload.ByGroup, Groups: workload.Population{Count: 1}}, "0:country-0/acme=512 200:-/acme=7 500:country-0/zorg=100 500:country-0/acme=0 1000:country-0/zorg=513"},
+		{"null", workload.Traffic{NullShare: 1}, "0:-/acme=512 200:-/acme=7 500:-/zorg=100 500:-/acme=0 1000:-/zorg=513"},
 	} {
 		c.traffic.Replay = r
-		f := flowOf(t, c.traffic, 1)
-		f.check(t)
-		if got := f.seen(); got != c.want {
+		f := workload.Record(t, c.traffic, 1)
+		f.Check(t)
+		if got := describe(f); got != c.want {
 			t.Errorf("%s:\n%s, want\n%s", c.name, got, c.want)
 		}
 		if (f.Entity != nil) != (c.name == "tenant" || c.name == "session") || f.Entity != nil && !slices.Equal(f.Entity, []int32{0, -1, 1, 2, 0}) {
@@ -117,10 +119,12 @@ func TestReplayKeys(t *testing.T) {
 		}
 	}
 
-	f := flowOf(t, Traffic{Replay: r, Hot: []HotKey{{"user-8", 2000, 300 * time.Millisecond, 0}, {"bot", 1000, 0, 200 * time.Millisecond}}}, 1)
-	f.check(t)
-	counts := countBy(f.Key[:1], 4)
-	rest := &flow{Stream: f.Stream}
+	f := workload.Record(t, workload.Traffic{Replay: r, Hot: []workload.HotKey{
+		{Key: "user-8", Rate: 2000, From: 300 * time.Millisecond}, {Key: "bot", Rate: 1000, To: 200 * time.Millisecond},
+	}}, 1)
+	f.Check(t)
+	counts := workload.CountBy(f.Key[:1], 4)
+	rest := &workload.Recording{Stream: f.Stream}
 	sizes := 0
 	for i, k := range f.Key {
 		if k >= 0 {
@@ -134,10 +138,10 @@ func TestReplayKeys(t *testing.T) {
 			rest.Time, rest.Key, rest.Tenant, rest.Bytes = append(rest.Time, f.Time[i]), append(rest.Key, k), append(rest.Tenant, f.Tenant[i]), append(rest.Bytes, f.Bytes[i])
 		}
 	}
-	if got := rest.seen(); !strings.HasPrefix(got, "0:user-7/acme=512 200:-/acme=7 500:user-8/zorg=100 ") || len(rest.Time) != 5 {
+	if got := describe(rest); !strings.HasPrefix(got, "0:user-7/acme=512 200:-/acme=7 500:user-8/zorg=100 ") || len(rest.Time) != 5 {
 		t.Errorf("beside the hot keys: %s", got)
 	}
-	if !fitMean(int(counts[1]), 2000*0.95) || !fitMean(int(counts[3]), 200) || sizes != 100*int(counts[1]-1) {
+	if !workload.FitMean(int(counts[1]), 2000*0.95) || !workload.FitMean(int(counts[3]), 200) || sizes != 100*int(counts[1]-1) {
 		t.Errorf("%d records, of the first hot key %d bytes", counts, sizes)
 	}
 }
@@ -146,34 +150,34 @@ func TestReplayKeys(t *testing.T) {
 // times as fast, and from the middle.
 func TestReplayFlights(t *testing.T) {
 	const path = "../scenarios/flights-2001.csv.zst"
-	in, err := Open(path, nil)
+	in, err := ingest.Open(path, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer in.Close()
-	trace, sum, err := ReadTrace(in, path, Options{})
+	trace, sum, err := ingest.ReadTrace(in, path, ingest.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if trace.Len() != 25_000 || len(sum.Warnings) > 0 {
 		t.Fatalf("%d records, warnings %q", trace.Len(), sum.Warnings)
 	}
-	again, err := Open(path, nil)
+	again, err := ingest.Open(path, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer again.Close()
-	table, _, err := Read(again, path, Options{})
+	table, _, err := ingest.Read(again, path, ingest.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, traffic := range []Traffic{
-		{Replay: &Replay{Trace: trace}},
-		{Replay: &Replay{Trace: trace, Speed: 10_000}, BatchSize: 100},
+	for _, traffic := range []workload.Traffic{
+		{Replay: &workload.Replay{Trace: trace}},
+		{Replay: &workload.Replay{Trace: trace, Speed: 10_000}, BatchSize: 100},
 	} {
-		f := flowOf(t, traffic, 1)
-		f.check(t)
-		counts := countBy(f.Key, f.Keys().Len())
+		f := workload.Record(t, traffic, 1)
+		f.Check(t)
+		counts := workload.CountBy(f.Key, f.Keys().Len())
 		var bytes [2]int64
 		for i, k := range f.Key {
 			bytes[0] += int64(f.Bytes[i])
@@ -195,8 +199,8 @@ func TestReplayFlights(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		at, _ := slices.BinarySearch(f.slice, middle)
-		if got := drain(t, later); !slices.Equal(got.Time, f.Time[at:]) || !slices.Equal(got.Key, f.Key[at:]) || !slices.Equal(got.Bytes, f.Bytes[at:]) {
+		at, _ := slices.BinarySearch(f.SliceNumbers(), middle)
+		if got := workload.Drain(t, later); !slices.Equal(got.Time, f.Time[at:]) || !slices.Equal(got.Key, f.Key[at:]) || !slices.Equal(got.Bytes, f.Bytes[at:]) {
 			t.Errorf("from slice %d on records differ", middle)
 		}
 	}
@@ -213,41 +217,21 @@ func TestTraceFormats(t *testing.T) {
 		"console":   "CreateTime:1772366400125\tPartition:0\ta\tv\nCreateTime:1772366400375\tPartition:1\tb\tv\nCreateTime:1772366400625\tPartition:0\ta\tv\n",
 	} {
 		trace, _ := readTrace(t, text)
-		if got := flowOf(t, Traffic{Replay: &Replay{Trace: trace}}, 1); got.seen() != want {
-			t.Errorf("%s: %s, want %s", name, got.seen(), want)
+		if got := workload.Record(t, workload.Traffic{Replay: &workload.Replay{Trace: trace}}, 1); describe(got) != want {
+			t.Errorf("%s: %s, want %s", name, describe(got), want)
 		}
 	}
 	type record struct {
 		Key  string `parquet:"key"`
 		Time int64  `parquet:"time,timestamp(millisecond)"`
 	}
-	trace, _ := readTrace(t, parquetOf(t, []record{{"a", 1772366400125}, {"b", 1772366400375}, {"a", 1772366400625}}))
-	if got := flowOf(t, Traffic{Replay: &Replay{Trace: trace}}, 1); got.seen() != want {
-		t.Errorf("parquet: %s, want %s", got.seen(), want)
+	var file strings.Builder
+	rows := []record{{"a", 1772366400125}, {"b", 1772366400375}, {"a", 1772366400625}}
+	if err := parquet.Write(&file, rows); err != nil {
+		t.Fatal(err)
 	}
-}
-
-// BenchmarkReplay reports the time for a record of a trace.
-func BenchmarkReplay(b *testing.B) {
-	tracer := NewTraceBuilder()
-	for i := range 1_000_000 {
-		if _, err := tracer.Add(int64(i)*1e9, fmt.Append(nil, "user-", mix(uint64(i))%100_000), "", 0); err != nil {
-			b.Fatal(err)
-		}
+	trace, _ := readTrace(t, file.String())
+	if got := workload.Record(t, workload.Traffic{Replay: &workload.Replay{Trace: trace}}, 1); describe(got) != want {
+		t.Errorf("parquet: %s, want %s", describe(got), want)
 	}
-	trace, err := tracer.Build(false, false)
-	if err != nil {
-		b.Fatal(err)
-	}
-	s := openTraffic(b, Traffic{Replay: &Replay{Trace: trace, Speed: 10}}, 1)
-	records := 0
-	takeTurns(b, 100_000, "record", rival{pass: func() {
-		var batch partition.Batch
-		for n := 0; n < 100_000; n += batch.Len() {
-			if !s.Next(&batch) {
-				s.slice = 0
-			}
-			records += batch.Len()
-		}
-	}})
 }

@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"fmt"
+
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -70,4 +72,29 @@ func BenchmarkStream(b *testing.B) {
 		}
 	}
 	takeTurns(b, records, "record", rivals...)
+}
+
+// BenchmarkReplay reports the time for a record of a trace.
+func BenchmarkReplay(b *testing.B) {
+	tracer := NewTraceBuilder()
+	for i := range 1_000_000 {
+		if _, err := tracer.Add(int64(i)*1e9, fmt.Append(nil, "user-", mix(uint64(i))%100_000), "", 0); err != nil {
+			b.Fatal(err)
+		}
+	}
+	trace, err := tracer.Build(false, false)
+	if err != nil {
+		b.Fatal(err)
+	}
+	s := openTraffic(b, Traffic{Replay: &Replay{Trace: trace, Speed: 10}}, 1)
+	records := 0
+	takeTurns(b, 100_000, "record", rival{pass: func() {
+		var batch partition.Batch
+		for n := 0; n < 100_000; n += batch.Len() {
+			if !s.Next(&batch) {
+				s.slice = 0
+			}
+			records += batch.Len()
+		}
+	}})
 }

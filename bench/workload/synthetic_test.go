@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/keyspread/keyspread/partition"
 )
 
 func syntheticKeys(t testing.TB, text string, seed uint64) []string {
@@ -84,4 +86,16 @@ func TestKeysLeavesOut(t *testing.T) {
 	if keys := syntheticKeys(t, "zipf:1,records=0", 1); len(keys) > 0 {
 		t.Errorf("%d keys without records", len(keys))
 	}
+}
+
+func content(t *partition.KeyTable) []string {
+	var lines []string
+	for i := range t.Len() {
+		key := "null"
+		if k := t.Key(i); k != nil {
+			key = fmt.Sprintf("%q", k)
+		}
+		lines = append(lines, strings.TrimRight(fmt.Sprintf("%s %d %d %s", key, t.Records(i), t.Bytes(i), t.Tenant(i)), " "))
+	}
+	return lines
 }

@@ -2,7 +2,6 @@ package workload
 
 import (
 	"math"
-	"strings"
 	"testing"
 	"time"
 )
@@ -23,10 +22,7 @@ func TestTenantOf(t *testing.T) {
 			}
 		}
 	}
-	trace, _, err := ReadTrace(strings.NewReader("time,key,tenant\n0,a,x\n1,b,x\n2,a,y\n3,b,x\n"), "trace.csv", Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	trace := traceOf(t, "a/x", "b/x", "a/y", "b/x")
 	f := flowOf(t, Traffic{Replay: &Replay{Trace: trace}}, 1)
 	f.check(t)
 	if _, ok := f.TenantOf(0); ok {

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -38,14 +39,14 @@ type TraceBuilder struct {
 	Late int // number of records that were added after one with a later time
 
 	trace   Trace
-	keys    *Counter
+	keys    *profile.Counter
 	tenants map[string]int32
 	latest  int64
 }
 
 // NewTraceBuilder returns an empty builder.
 func NewTraceBuilder() *TraceBuilder {
-	return &TraceBuilder{keys: NewCounter(), tenants: map[string]int32{}, latest: math.MinInt64}
+	return &TraceBuilder{keys: profile.NewCounter(), tenants: map[string]int32{}, latest: math.MinInt64}
 }
 
 // Add adds a record with a time in nanoseconds. It returns the index of the key, or [partition.NullKey] for a nil

@@ -16,8 +16,8 @@ var beyondInt32 int64 = 1 << 31
 
 // TestTrafficErrors: every parameter that is out of its range is named.
 func TestTrafficErrors(t *testing.T) {
-	trace, _ := readTrace(t, smallTrace)
-	nullTrace, _ := readTrace(t, "time,key\n1,\\N\n")
+	trace := traceOf(t, "a", "b", "a", "c", "a")
+	nullTrace := traceOf(t, "")
 	table := new(partition.KeyTable)
 	if _, err := table.Add([]byte("a"), 1, 0, 0); err != nil {
 		t.Fatal(err)
@@ -145,4 +145,20 @@ func TestTrafficExtremes(t *testing.T) {
 			t.Errorf("%s: %d records, want about %g", name, len(f.Time), expected)
 		}
 	}
+}
+
+// traceOf builds a trace with one record every 250 ms. A record is key[/tenant], and an empty key is null.
+func traceOf(t *testing.T, records ...string) *Trace {
+	b := NewTraceBuilder()
+	for i, record := range records {
+		key, tenant, _ := strings.Cut(record, "/")
+		if _, err := b.Add(int64(i)*250e6, append([]byte(nil), key...), tenant, 0); err != nil {
+			t.Fatal(err)
+		}
+	}
+	trace, err := b.Build(true, false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return trace
 }

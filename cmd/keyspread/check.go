@@ -11,13 +11,14 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/urfave/cli/v2"
+
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/scenarios"
-	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
-	"github.com/urfave/cli/v2"
 )
 
 func checkCommand() *cli.Command {
@@ -326,7 +327,7 @@ func isFile(path string) bool {
 // key encoding of contracts that state none.
 func readSample(c *cli.Context, path string, contracts []*plan.Contract) (*input, error) {
 	in, err := readInput(c, path, plan.Settings(contracts), readKeys)
-	if wrong := (*workload.ReadError)(nil); errors.As(err, &wrong) && contracts[0].KeyEncoding != partition.Raw {
+	if wrong := (*ingest.ReadError)(nil); errors.As(err, &wrong) && contracts[0].KeyEncoding != partition.Raw {
 		err = fmt.Errorf("%w (the key encoding is the contract's keyEncoding)", err)
 	}
 	if err != nil {

@@ -8,12 +8,13 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/urfave/cli/v2"
+
 	"github.com/keyspread/keyspread/bench"
-	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/figures"
-	"github.com/urfave/cli/v2"
 )
 
 // maxSweep is the largest count that a sweep looks at: each costs a pass over the
@@ -163,7 +164,7 @@ func churn(c *cli.Context) error {
 func (p *churnPlan) read(c *cli.Context, path string) (*partition.KeyTable, error) {
 	isSet := func(side, flag string) bool { return c.IsSet(ownFlag(c, side, flag)) }
 	from := p.sides[0].from
-	stated := workload.Settings{Partitions: []int{from.Partitions}}
+	stated := ingest.Settings{Partitions: []int{from.Partitions}}
 	if isSet("from", "key-encoding") {
 		stated.Encoding = &from.Encoding
 	}

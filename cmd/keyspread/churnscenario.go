@@ -6,11 +6,13 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/urfave/cli/v2"
+
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/scenarios"
 	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/reports"
-	"github.com/urfave/cli/v2"
 )
 
 var scenarioFlag = &cli.StringFlag{
@@ -39,10 +41,10 @@ func writeChurnScenario(c *cli.Context, source string, changes []*bench.Churn) e
 	}); err != nil {
 		return err
 	}
-	command := "keyspread simulate " + workload.ShellQuote(file)
+	command := "keyspread simulate " + ingest.ShellQuote(file)
 	for _, f := range []cli.Flag{nullMarkerFlag, inputFormatFlag, columnsFlag, skipBadFlag} {
 		if name := f.Names()[0]; c.IsSet(name) { // with =, since what follows --columns and a space is redacted
-			command += fmt.Sprintf(" --%s=%s", name, workload.ShellQuote(fmt.Sprint(c.Value(name))))
+			command += fmt.Sprintf(" --%s=%s", name, ingest.ShellQuote(fmt.Sprint(c.Value(name))))
 		}
 	}
 	notes(c)("to simulate this change: " + command)

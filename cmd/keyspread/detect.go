@@ -5,11 +5,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/urfave/cli/v2"
+
+	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/detect"
 	"github.com/keyspread/keyspread/reports"
-	"github.com/urfave/cli/v2"
 )
 
 // detectClients says which clients wrote observed key,partition pairs.
@@ -39,7 +40,7 @@ func detectClients(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	summary, err := workload.Samples(r, name, options, func(s workload.Sample) error {
+	summary, err := ingest.Samples(r, name, options, func(s ingest.Sample) error {
 		return detector.Add(s.Key, s.Null, s.Partition)
 	})
 	for _, warning := range summary.Warnings {

@@ -4,10 +4,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/urfave/cli/v2"
+
+	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
-	"github.com/urfave/cli/v2"
 )
 
 // Flags that several commands share.
@@ -30,8 +31,8 @@ var (
 		Usage: "a key spelled `TEXT` is the null key",
 	}
 	inputFormatFlag = &cli.StringFlag{
-		Name: "input-format", Value: string(workload.Auto),
-		Usage: "`FORMAT` of the input: auto, or one of " + strings.ReplaceAll(workload.FormatNames(), "|", ", ") +
+		Name: "input-format", Value: string(ingest.Auto),
+		Usage: "`FORMAT` of the input: auto, or one of " + strings.ReplaceAll(ingest.FormatNames(), "|", ", ") +
 			" (kcat-pk is what kcat -f '%p %k\\n' prints, kcat-key: what kcat -K: prints; any separator may stand in the place of its colon)",
 	}
 	columnsFlag = &cli.StringFlag{
@@ -106,8 +107,8 @@ func keyEncoding(c *cli.Context) (partition.KeyEncoding, error) {
 }
 
 // readOptions returns how an input is read, as far as the shared flags say it.
-func readOptions(c *cli.Context) (workload.Options, error) {
-	o := workload.Options{
+func readOptions(c *cli.Context) (ingest.Options, error) {
+	o := ingest.Options{
 		NullMarker: c.String(nullMarkerFlag.Name), HasNullMarker: c.IsSet(nullMarkerFlag.Name),
 		SkipBad: c.Int(skipBadFlag.Name), Note: notes(c),
 	}
@@ -118,11 +119,11 @@ func readOptions(c *cli.Context) (workload.Options, error) {
 	if o.Memory, err = memoryLimit(c); err != nil {
 		return o, err
 	}
-	if o.Format, err = workload.ParseFormat(c.String(inputFormatFlag.Name)); err != nil {
+	if o.Format, err = ingest.ParseFormat(c.String(inputFormatFlag.Name)); err != nil {
 		return o, usagef("--input-format: %w", err)
 	}
 	if c.IsSet(columnsFlag.Name) {
-		if o.Columns, err = workload.ParseColumns(c.String(columnsFlag.Name)); err == nil {
+		if o.Columns, err = ingest.ParseColumns(c.String(columnsFlag.Name)); err == nil {
 			err = o.Check()
 		}
 		if err != nil {
@@ -133,15 +134,15 @@ func readOptions(c *cli.Context) (workload.Options, error) {
 }
 
 // memoryLimit returns the limit of --memory, which all inputs of a command share.
-func memoryLimit(c *cli.Context) (*workload.MemoryLimit, error) {
-	if limit, ok := c.App.Metadata[memoryFlag.Name].(*workload.MemoryLimit); ok {
+func memoryLimit(c *cli.Context) (*ingest.MemoryLimit, error) {
+	if limit, ok := c.App.Metadata[memoryFlag.Name].(*ingest.MemoryLimit); ok {
 		return limit, nil
 	}
 	size, err := parseBytes(c.String(memoryFlag.Name))
 	if err != nil {
 		return nil, usagef("--memory: %q: %w", c.String(memoryFlag.Name), err)
 	}
-	limit := workload.NewMemoryLimit(int64(size))
+	limit := ingest.NewMemoryLimit(int64(size))
 	c.App.Metadata[memoryFlag.Name] = limit
 	return limit, nil
 }

@@ -8,12 +8,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/keyspread/keyspread/bench/ingest"
 )
 
 // Observed loads are what is judged as one: a topic, or the lag of one group.
 type observedLoads struct {
-	workload.PartitionLoads
+	ingest.PartitionLoads
 	groups []string // that the input says it of
 	lags   []string // what lag there is beside the loads, a sentence for each group
 }
@@ -22,7 +22,7 @@ type observedLoads struct {
 // end offsets are the topic's own, so that each group shows them again, as they
 // were a moment earlier or later, of the partitions that it reads. Of each
 // partition the greatest counts. Lag is a group's own and stays apart.
-func perTopic(loads []workload.PartitionLoads) []observedLoads {
+func perTopic(loads []ingest.PartitionLoads) []observedLoads {
 	var list []observedLoads
 	joined := map[string]int{} // topics with records to their place in the list
 	for _, l := range loads {
@@ -56,13 +56,13 @@ func perTopic(loads []workload.PartitionLoads) []observedLoads {
 
 // join adds what another group says of the same topic.
 func (o *observedLoads) join(other observedLoads) {
-	byNumber := map[int]workload.PartitionLoad{}
+	byNumber := map[int]ingest.PartitionLoad{}
 	for _, l := range slices.Concat(o.Partitions, other.Partitions) {
 		known := byNumber[l.Partition]
 		l.Records, l.Bytes = max(l.Records, known.Records), max(l.Bytes, known.Bytes)
 		byNumber[l.Partition] = l
 	}
-	o.Partitions = slices.SortedFunc(maps.Values(byNumber), func(a, b workload.PartitionLoad) int { return cmp.Compare(a.Partition, b.Partition) })
+	o.Partitions = slices.SortedFunc(maps.Values(byNumber), func(a, b ingest.PartitionLoad) int { return cmp.Compare(a.Partition, b.Partition) })
 	o.HasBytes, o.Group = o.HasBytes || other.HasBytes, ""
 	o.groups, o.lags = append(o.groups, other.groups...), append(o.lags, other.lags...)
 }

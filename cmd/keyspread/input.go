@@ -7,9 +7,11 @@ import (
 	"io/fs"
 	"strings"
 
+	"github.com/urfave/cli/v2"
+
+	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/scenarios"
 	"github.com/keyspread/keyspread/bench/workload"
-	"github.com/urfave/cli/v2"
 )
 
 // open opens a key source: a file, - for standard input, or an embedded one
@@ -29,7 +31,7 @@ func open(c *cli.Context, path string) (io.ReadCloser, string, error) {
 	if err := notInput(c, path); err != nil {
 		return nil, "", err
 	}
-	r, err := workload.Open(path, stdin)
+	r, err := ingest.Open(path, stdin)
 	if hint := workload.SuggestKeySpace(path); hint != "" && errors.Is(err, fs.ErrNotExist) {
 		return nil, "", fmt.Errorf("%w; for synthetic keys write %s", err, hint)
 	}

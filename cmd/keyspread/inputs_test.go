@@ -12,7 +12,7 @@ import (
 
 const (
 	inputs   = "testdata/inputs/"
-	captured = "../../../../bench/workload/testdata/kafka/captured/" // relative to inputs
+	captured = "../../../../bench/ingest/testdata/kafka/captured/" // relative to inputs
 )
 
 // spreadOf runs spread and summarises its first result, which is empty if it fails.

@@ -10,11 +10,14 @@ import (
 	"strings"
 	"time"
 
+	"github.com/urfave/cli/v2"
+
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/ingest"
+	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/bench/scenarios"
 	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/urfave/cli/v2"
 )
 
 // maxSyntheticKeys is how many keys a distribution may have on the command line.
@@ -44,29 +47,29 @@ func oneSource(c *cli.Context) (string, error) {
 // An input holds the keys of a source or, if it has none, its partition loads.
 type input struct {
 	keys    *partition.KeyTable
-	topic   *workload.Topic
-	profile *workload.Profile // only from profileReader
-	loads   []workload.PartitionLoads
+	topic   *ingest.Topic
+	profile *profile.Profile // only from profileReader
+	loads   []ingest.PartitionLoads
 }
 
 // An inputReader fills an input from an open source.
-type inputReader func(in *input, r io.Reader, name string, o workload.Options) (workload.Summary, error)
+type inputReader func(in *input, r io.Reader, name string, o ingest.Options) (ingest.Summary, error)
 
-func readKeys(in *input, r io.Reader, name string, o workload.Options) (sum workload.Summary, err error) {
-	in.keys, sum, err = workload.Read(r, name, o)
+func readKeys(in *input, r io.Reader, name string, o ingest.Options) (sum ingest.Summary, err error) {
+	in.keys, sum, err = ingest.Read(r, name, o)
 	return sum, err
 }
 
-func readKeysOrLoads(in *input, r io.Reader, name string, o workload.Options) (sum workload.Summary, err error) {
-	in.keys, in.loads, sum, err = workload.ReadEither(r, name, o)
+func readKeysOrLoads(in *input, r io.Reader, name string, o ingest.Options) (sum ingest.Summary, err error) {
+	in.keys, in.loads, sum, err = ingest.ReadEither(r, name, o)
 	return sum, err
 }
 
 // profileReader also reads times, in buckets of the given width.
 func profileReader(bucket time.Duration) inputReader {
-	return func(in *input, r io.Reader, name string, o workload.Options) (sum workload.Summary, err error) {
+	return func(in *input, r io.Reader, name string, o ingest.Options) (sum ingest.Summary, err error) {
 		o.Bucket = bucket
-		if in.profile, sum, err = workload.ReadProfile(r, name, o); err == nil {
+		if in.profile, sum, err = ingest.ReadProfile(r, name, o); err == nil {
 			in.keys = in.profile.Keys
 		}
 		return sum, err
@@ -74,7 +77,7 @@ func profileReader(bucket time.Duration) inputReader {
 }
 
 // statedSettings returns the values of those flags that the user has set.
-func statedSettings(c *cli.Context, clients []*partition.Client, encoding partition.KeyEncoding, partitions []int) (s workload.Settings) {
+func statedSettings(c *cli.Context, clients []*partition.Client, encoding partition.KeyEncoding, partitions []int) (s ingest.Settings) {
 	if c.IsSet(clientFlag.Name) {
 		s.Clients = clients
 	}
@@ -89,7 +92,7 @@ func statedSettings(c *cli.Context, clients []*partition.Client, encoding partit
 
 // readInput reads a file, standard input, an example or a distribution, and encodes its
 // keys. Settings that are not stated are detected from the partitions in the input.
-func readInput(c *cli.Context, path string, stated workload.Settings, read inputReader) (*input, error) {
+func readInput(c *cli.Context, path string, stated ingest.Settings, read inputReader) (*input, error) {
 	in, err := readEncoded(c, path, *cmp.Or(stated.Encoding, &partition.Raw), stated, read)
 	if err != nil {
 		return nil, err
@@ -101,11 +104,11 @@ func readInput(c *cli.Context, path string, stated workload.Settings, read input
 }
 
 // readEncoded is like readInput, but the keys have the given encoding whatever the topic's is.
-func readEncoded(c *cli.Context, path string, encoding partition.KeyEncoding, stated workload.Settings, read inputReader) (*input, error) {
+func readEncoded(c *cli.Context, path string, encoding partition.KeyEncoding, stated ingest.Settings, read inputReader) (*input, error) {
 	in := new(input)
 	if workload.IsKeySpace(path) {
 		keys, err := synthetic(c, path, encoding)
-		return &input{keys: keys, topic: workload.ResolveTopic(nil, stated)}, err
+		return &input{keys: keys, topic: ingest.ResolveTopic(nil, stated)}, err
 	}
 	options, err := readOptions(c)
 	if err != nil {
@@ -124,11 +127,11 @@ func readEncoded(c *cli.Context, path string, encoding partition.KeyEncoding, st
 	if err != nil {
 		return nil, err
 	}
-	in.topic = workload.ResolveTopic(summary.Observed, stated)
+	in.topic = ingest.ResolveTopic(summary.Observed, stated)
 	if c.Command.Name != "merge" { // Its inputs are parts. Commands that read the profile check the whole.
 		in.topic.Notify(name, notes(c))
 	}
-	if summary.Format == workload.LoadTable && len(stated.Partitions) == 1 {
+	if summary.Format == ingest.LoadTable && len(stated.Partitions) == 1 {
 		in.addEmptyPartitions(stated.Partitions[0], notes(c))
 	}
 	if summary.IntegerKeys && encoding == partition.Raw && in.topic.Detected == "" {
@@ -154,7 +157,7 @@ func (in *input) addEmptyPartitions(n int, note func(string)) {
 	for i, l := range in.loads {
 		if next := l.Partitions[len(l.Partitions)-1].Partition + 1; next < n {
 			note(fmt.Sprintf("partitions %d to %d are not in the table and count as empty", next, n-1))
-			in.loads[i].Partitions = append(l.Partitions, workload.PartitionLoad{Partition: n - 1})
+			in.loads[i].Partitions = append(l.Partitions, ingest.PartitionLoad{Partition: n - 1})
 		}
 	}
 }
@@ -217,9 +220,9 @@ func checkWeight(by bench.Weight, keys *partition.KeyTable, path string) error {
 
 // observedSpreads judges loads that were counted, one topic after another: by what
 // --by says, or else by the records if they are known.
-func observedSpreads(c *cli.Context, loads []workload.PartitionLoads) ([]*bench.Spread, error) {
+func observedSpreads(c *cli.Context, loads []ingest.PartitionLoads) ([]*bench.Spread, error) {
 	var results []*bench.Spread
-	if !slices.ContainsFunc(loads, func(l workload.PartitionLoads) bool { return l.HasRecords || l.HasBytes || l.HasLag }) {
+	if !slices.ContainsFunc(loads, func(l ingest.PartitionLoads) bool { return l.HasRecords || l.HasBytes || l.HasLag }) {
 		topic := loads[0]
 		return nil, fmt.Errorf("the input says which partitions topic %q has, and not what is in them: give what kafka-get-offsets or kafka-log-dirs --describe prints; "+
 			"how keys would spread over them tells keyspread spread KEYS -p %d", topic.Topic, topic.Partitions[len(topic.Partitions)-1].Partition+1)
@@ -228,7 +231,7 @@ func observedSpreads(c *cli.Context, loads []workload.PartitionLoads) ([]*bench.
 	wanted := bench.Weight(c.String(byFlag.Name))
 	if c.IsSet(byFlag.Name) {
 		first := loads[0].Topic
-		loads = slices.DeleteFunc(loads, func(l workload.PartitionLoads) bool {
+		loads = slices.DeleteFunc(loads, func(l ingest.PartitionLoads) bool {
 			return !map[bench.Weight]bool{bench.Records: l.HasRecords, bench.Bytes: l.HasBytes, bench.Lag: l.HasLag}[wanted]
 		})
 		if len(loads) == 0 {
@@ -283,7 +286,7 @@ func observedSpreads(c *cli.Context, loads []workload.PartitionLoads) ([]*bench.
 }
 
 // unusedLag says what lag there is of loads that were judged by something else.
-func unusedLag(partitions []workload.PartitionLoad) string {
+func unusedLag(partitions []ingest.PartitionLoad) string {
 	var total float64 // of many partitions it may exceed an int64
 	worst := partitions[0]
 	for _, l := range partitions {

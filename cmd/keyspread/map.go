@@ -7,10 +7,11 @@ import (
 	"os"
 	"slices"
 
-	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/urfave/cli/v2"
+
+	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
-	"github.com/urfave/cli/v2"
 )
 
 func mapCommand() *cli.Command {
@@ -163,7 +164,7 @@ func eachKey(c *cli.Context, encoding partition.KeyEncoding, use func(text strin
 	if c.IsSet(columnsFlag.Name) {
 		return usagef("map: --columns goes with --detect: other keys are arguments or whole lines, which have no columns")
 	}
-	if options.Format != workload.Auto && options.Format != workload.Keys {
+	if options.Format != ingest.Auto && options.Format != ingest.Keys {
 		return usagef("map: --input-format %s needs --detect; without it, each whole line is one key", options.Format)
 	}
 	encode := func(text string) ([]byte, error) {
@@ -201,13 +202,13 @@ func eachArgument(c *cli.Context, args []string, encode func(string) ([]byte, er
 	return nil
 }
 
-func eachLine(c *cli.Context, options workload.Options, encode func(string) ([]byte, error), use func(string, []byte) error) error {
+func eachLine(c *cli.Context, options ingest.Options, encode func(string) ([]byte, error), use func(string, []byte) error) error {
 	r, name, err := open(c, "-")
 	if err != nil {
 		return err
 	}
 	defer r.Close()
-	lines, empty, skipped := workload.NewLines(options.Memory.Reader(r), name, notes(c)), true, 0
+	lines, empty, skipped := ingest.NewLines(options.Memory.Reader(r), name, notes(c)), true, 0
 	var start []byte // Lines are printed as they arrive, so their shape is checked at the end.
 	for number, line := range lines.All() {
 		if len(start) < 64<<10 {
@@ -229,7 +230,7 @@ func eachLine(c *cli.Context, options workload.Options, encode func(string) ([]b
 		}
 		empty = false
 	}
-	if err := workload.CheckKeys(start, name); err != nil && options.Format != workload.Keys {
+	if err := ingest.CheckKeys(start, name); err != nil && options.Format != ingest.Keys {
 		notes(c)(fmt.Sprintf("%v; map has read each whole line as one key", err))
 	}
 	if empty && lines.Err() == nil {

@@ -7,11 +7,12 @@ import (
 	"io"
 	"strings"
 
+	"github.com/urfave/cli/v2"
+
+	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/bench/scenarios"
-	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
-	"github.com/urfave/cli/v2"
 )
 
 func mergeCommand() *cli.Command {
@@ -41,7 +42,7 @@ readers' eyes, not from somebody who wants them.
   keyspread merge orders.csv --redact -o contracts/orders.json
   keyspread check contracts/orders.yaml contracts/orders.json`,
 		Flags: []cli.Flag{
-			&cli.IntFlag{Name: "top", Value: workload.DefaultTopKeys, Usage: "list the `N` heaviest keys for readers"},
+			&cli.IntFlag{Name: "top", Value: profile.DefaultTopKeys, Usage: "list the `N` heaviest keys for readers"},
 			&cli.DurationFlag{Name: "bucket", Usage: "`WIDTH` of the timeline's buckets, as in 1m; by default as narrow as 2,000 of them allow"},
 			&cli.StringFlag{
 				Name: "hashes", Value: "murmur2,crc32",
@@ -74,7 +75,7 @@ func merge(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	merger, err := workload.NewMerger(c.Duration("bucket"))
+	merger, err := profile.NewMerger(c.Duration("bucket"))
 	if err != nil {
 		return usagef("--bucket: %w", err)
 	}
@@ -91,7 +92,7 @@ func merge(c *cli.Context) error {
 			return err
 		}
 		switch err := merger.Add(p); {
-		case errors.Is(err, workload.ErrMixedRedaction):
+		case errors.Is(err, profile.ErrMixedRedaction):
 			return usagef("%s cannot be merged with what is before it: %w; give --redact-secret with the secret of the redacted ones, so that the others are redacted alike", path, err)
 		case err != nil:
 			return fmt.Errorf("%s: %w", path, err)
@@ -112,9 +113,9 @@ func merge(c *cli.Context) error {
 }
 
 // mergeRedaction returns how profiles are redacted, nil if they are not to be.
-func mergeRedaction(c *cli.Context) (*workload.Redaction, error) {
-	if n := c.Int("top"); n < 0 || n > workload.MaxTopKeys {
-		return nil, usagef("--top: %d is not a number of keys to list: want 0 to %d", n, workload.MaxTopKeys)
+func mergeRedaction(c *cli.Context) (*profile.Redaction, error) {
+	if n := c.Int("top"); n < 0 || n > profile.MaxTopKeys {
+		return nil, usagef("--top: %d is not a number of keys to list: want 0 to %d", n, profile.MaxTopKeys)
 	}
 	r := redactor(c)
 	if r == nil {
@@ -129,7 +130,7 @@ func mergeRedaction(c *cli.Context) (*workload.Redaction, error) {
 	if err != nil {
 		return nil, err
 	}
-	redaction := &workload.Redaction{Key: r.Name, Tenant: r.Tenant, Named: c.Int("top"), Secret: r.Name("")}
+	redaction := &profile.Redaction{Key: r.Name, Tenant: r.Tenant, Named: c.Int("top"), Secret: r.Name("")}
 	seen := map[string]bool{}
 	for _, name := range strings.Split(c.String("hashes"), ",") {
 		hash, err := partition.HashNamed(strings.TrimSpace(name), encoding)
@@ -145,7 +146,7 @@ func mergeRedaction(c *cli.Context) (*workload.Redaction, error) {
 }
 
 // readProfile reads a source, and redacts it if there is a redaction.
-func readProfile(c *cli.Context, path string, redaction *workload.Redaction) (*workload.Profile, error) {
+func readProfile(c *cli.Context, path string, redaction *profile.Redaction) (*profile.Profile, error) {
 	encoding, err := keyEncoding(c)
 	if err != nil {
 		return nil, err
@@ -154,10 +155,10 @@ func readProfile(c *cli.Context, path string, redaction *workload.Redaction) (*w
 	if err != nil {
 		return nil, err
 	}
-	p := cmp.Or(in.profile, &workload.Profile{Keys: in.keys})
+	p := cmp.Or(in.profile, &profile.Profile{Keys: in.keys})
 	if in.profile == nil || strings.HasPrefix(path, scenarios.Prefix) {
 		records, _ := p.Keys.Total()
-		p.Sources = []workload.Source{{Name: path, Records: records}}
+		p.Sources = []profile.Source{{Name: path, Records: records}}
 	}
 	if encoding = in.topic.Encoding; redaction != nil && p.Keys.Hidden() == nil { // The hashes must be of the real key bytes.
 		if p.Keys, err = in.topic.Encode(p.Keys); err != nil {

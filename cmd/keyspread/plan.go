@@ -8,13 +8,16 @@ import (
 	"strings"
 	"time"
 
+	"github.com/urfave/cli/v2"
+
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/figures"
-	"github.com/urfave/cli/v2"
 )
 
 func planCommand() *cli.Command {
@@ -148,7 +151,7 @@ func topicOf(c *cli.Context, path string) string {
 }
 
 // planKeys reads the keys, and with them the rate if it is not given.
-func planKeys(c *cli.Context, path string, stated workload.Settings, d *plan.Demand) (*input, error) {
+func planKeys(c *cli.Context, path string, stated ingest.Settings, d *plan.Demand) (*input, error) {
 	if c.IsSet("rate") || workload.IsKeySpace(path) {
 		if !c.IsSet("rate") {
 			return nil, usagef("plan: --rate is missing: %s has no times that would tell it", path)
@@ -156,7 +159,7 @@ func planKeys(c *cli.Context, path string, stated workload.Settings, d *plan.Dem
 		return readInput(c, path, stated, readKeys)
 	}
 	in, err := readInput(c, path, stated, profileReader(c.Duration("peak")))
-	if errors.Is(err, workload.ErrBucketWidth) {
+	if errors.Is(err, profile.ErrBucketWidth) {
 		return nil, usagef("--peak %v: %w", bench.Duration(c.Duration("peak")), err)
 	} else if err != nil {
 		return nil, err

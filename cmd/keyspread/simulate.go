@@ -10,13 +10,14 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/urfave/cli/v2"
+
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/scenarios"
-	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/figures"
-	"github.com/urfave/cli/v2"
 )
 
 // maxRuns is how many random seeds a simulation is run with at most.
@@ -327,7 +328,7 @@ func scenarioOptions(c *cli.Context, path string) (bench.ReadOptions, error) {
 				if err != nil {
 					return nil, "", err
 				}
-				r, err := workload.Open("-", content)
+				r, err := ingest.Open("-", content)
 				return r, file, err
 			}
 			if path != "-" && !filepath.IsAbs(name) {
@@ -336,7 +337,7 @@ func scenarioOptions(c *cli.Context, path string) (bench.ReadOptions, error) {
 			if err := notInput(c, name); err != nil {
 				return nil, "", err
 			}
-			r, err := workload.Open(name, nil)
+			r, err := ingest.Open(name, nil)
 			return r, name, err
 		},
 	}, nil

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench"
-	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/reports/figures"
 )
 
@@ -115,7 +115,7 @@ func TestTimeline(t *testing.T) {
 		{1000, 1000, 3600, "days since 2026-12-01T13:00:00Z", "records in 1 hour"},
 		{2500, 834, 1, "minutes since 2026-12-01T13:00:00Z", "records in 1 second, mean of 3 seconds"},
 	} {
-		line := &workload.Timeline{Width: row.width, First: start / row.width, Records: make([]int64, row.buckets), Bytes: make([]int64, row.buckets)}
+		line := &profile.Timeline{Width: row.width, First: start / row.width, Records: make([]int64, row.buckets), Bytes: make([]int64, row.buckets)}
 		var want float64
 		for i := range line.Records {
 			line.Records[i] = int64(i % 7)
@@ -138,7 +138,7 @@ func TestTimeline(t *testing.T) {
 			t.Error("empty")
 		}
 	}
-	if list, err := figures.Profile(&workload.File{}); err != nil || list != nil {
+	if list, err := figures.Profile(&profile.File{}); err != nil || list != nil {
 		t.Errorf("a profile without times: %+v, %v", list, err)
 	}
 }

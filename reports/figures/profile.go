@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -14,7 +14,7 @@ const timelinePoints = 1000
 
 // Profile returns the figures of a profile: when its records were written, none if
 // it has no times.
-func Profile(p *workload.File) ([]Named, error) {
+func Profile(p *profile.File) ([]Named, error) {
 	if p.Timeline == nil {
 		return nil, nil
 	}
@@ -35,7 +35,7 @@ func Profile(p *workload.File) ([]Named, error) {
 
 // Timeline returns the figure of a timeline, which has a bucket at least: the
 // records of each bucket, or, of very many, the means of neighbours.
-func Timeline(line *workload.Timeline, subtitle string) Trend {
+func Timeline(line *profile.Timeline, subtitle string) Trend {
 	n := len(line.Records)
 	joined := (n + timelinePoints - 1) / timelinePoints
 	unit := timeUnit(int64(n) * line.Width)

@@ -1,0 +1,215 @@
+package ingest
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/workload"
+)
+
+func TestParseColumns(t *testing.T) {
+	for text, want := range map[string]Columns{
+		"key=order_id":                          {Key: "order_id"},
+		"key=order_id,count=events":             {Key: "order_id", Count: "events"},
+		" KEY = Order ID ,tenant= t":            {Key: "Order ID", Tenant: "t"},
+		`key="order, id",count=n`:               {Key: "order, id", Count: "n"},
+		`key="a ""quoted"" one"`:                {Key: `a "quoted" one`},
+		"key=a=b,count=count(*)":                {Key: "a=b", Count: "count(*)"},
+		`key=the "id"`:                          {Key: `the "id"`},
+		"key=count,count=key":                   {Key: "count", Count: "key"},
+		"bytes=b,time=at,partition=p,key=Größe": {Key: "Größe", Bytes: "b", Time: "at", Partition: "p"},
+	} {
+		got, err := ParseColumns(text)
+		if err != nil || got != want {
+			t.Errorf("%s: %+v, %v; want %+v", text, got, err, want)
+		}
+		if again, err := ParseColumns(got.String()); err != nil || again != want {
+			t.Errorf("%s: written as %s, which is %+v, %v", text, got, again, err)
+		}
+	}
+	for text, want := range map[string]string{
+		"":                  `"": want ROLE=NAME`,
+		"order_id":          `"order_id": want ROLE=NAME`,
+		"key=a,":            `"": want ROLE=NAME`,
+		"key=a,b,count=c":   `"b,count=c": want ROLE=NAME`,
+		"key=":              "key= has no name behind it",
+		"key=a,key=b":       `key is given twice, as "a" and "b"`,
+		"key=a,count= A":    `column "A" is given for key and for count`,
+		"user=a":            `"user" is nothing that a column is used for: want key, count, bytes, tenant, time or partition`,
+		`key="a`:            "want a name in double quotes",
+		`key="a"b`:          "want a name in double quotes",
+		"timestamp=created": `"timestamp" is nothing`,
+	} {
+		if _, err := ParseColumns(text); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: error %v, want %s", text, err, want)
+		}
+	}
+}
+
+// TestNamedColumns: columns are found by the names given in every format that has
+// some, in the same words.
+func TestNamedColumns(t *testing.T) {
+	type export struct {
+		ID     string `parquet:"Order ID"`
+		Key    string `parquet:"key"`
+		Events int64  `parquet:"events"`
+		Count  int64  `parquet:"count"`
+		Shop   string `parquet:"shop"`
+	}
+	inputs := map[Format]string{
+		CSV:     "\"Order ID\",key,events,count,shop\na,x,3,1,s\nb,y,4,1,s\na,z,5,1,s\n",
+		TSV:     "Order ID\tkey\tevents\tcount\tshop\na\tx\t3\t1\ts\nb\ty\t4\t1\ts\na\tz\t5\t1\ts\n",
+		NDJSON:  `{"Order ID":"a","key":"x","events":3,"count":1,"shop":"s"}{"Order\u0020ID":"b","key":"y","events":4,"count":1,"shop":"s"}{"Order ID":"a","key":"z","events":5,"count":1,"shop":"s"}`,
+		Parquet: parquetOf(t, []export{{"a", "x", 3, 1, "s"}, {"b", "y", 4, 1, "s"}, {"a", "z", 5, 1, "s"}}),
+	}
+	for text, test := range map[string]struct {
+		layout string
+		want   []string
+	}{
+		"key=order id,count=events":        {`"order id" as key, "events" as count; not used: "key", "count", "shop"`, []string{`"a" 8 0`, `"b" 4 0`}},
+		"key=Order ID,tenant=shop":         {`"Order ID" as key, count, "shop" as tenant; not used: "key", "events"`, []string{`"a" 2 0 s`, `"b" 1 0 s`}},
+		"count=events":                     {`key, "events" as count; not used: "Order ID", "count", "shop"`, []string{`"x" 3 0`, `"y" 4 0`, `"z" 5 0`}},
+		"key=shop,bytes=count,count=Count": {"", nil},
+		"key=count,bytes=events":           {`"count" as key, "events" as bytes (each row counts 1); not used: "Order ID", "key", "shop"`, []string{`"1" 3 12`}},
+		"key=KEY":                          {`key, count; not used: "Order ID", "events", "shop"`, []string{`"x" 1 0`, `"y" 1 0`, `"z" 1 0`}},
+	} {
+		names, err := ParseColumns(text)
+		if test.want == nil {
+			if err == nil {
+				t.Errorf("%s: no error", text)
+			}
+			continue
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		for f, input := range inputs {
+			for _, format := range []Format{Auto, f} {
+				table, sum, err := Read(strings.NewReader(input), "-", Options{Columns: names, Format: format})
+				if err != nil {
+					t.Errorf("%s, %s: %v", text, f, err)
+					continue
+				}
+				if _, layout, _ := strings.Cut(sum.Layout, ": "); layout != test.layout || sum.Format != f {
+					t.Errorf("%s, %s: layout %q, want %q", text, f, sum.Layout, test.layout)
+				}
+				if got := content(table); !slices.Equal(got, test.want) {
+					t.Errorf("%s, %s: %q, want %q", text, f, got, test.want)
+				}
+			}
+		}
+	}
+}
+
+// TestNamedTimes: so are those that only traces, profiles and pairs have.
+func TestNamedTimes(t *testing.T) {
+	type export struct {
+		At   int64  `parquet:"created_at"`
+		Time string `parquet:"time"`
+		User string `parquet:"user"`
+		Part int32  `parquet:"part"`
+	}
+	names := Columns{Key: "user", Time: "created_at", Partition: "part"}
+	for what, input := range map[string]string{
+		"CSV":     "created_at,time,user,part\n7,noon,a,2\n8,noon,b,0\n",
+		"NDJSON":  `{"created_at":7,"time":"noon","user":"a","part":2}{"created_at":8,"time":"noon","user":"b","part":0}`,
+		"Parquet": parquetOf(t, []export{{7, "noon", "a", 2}, {8, "noon", "b", 0}}),
+	} {
+		trace, sum, err := ReadTrace(strings.NewReader(input), "x", Options{Columns: names})
+		if err != nil || trace.Len() != 2 || (workload.Traffic{Replay: &workload.Replay{Trace: trace}}).Length() != 2*time.Second {
+			t.Errorf("%s: trace: %v", what, err)
+		}
+		if want := `"user" as key, "created_at" as time, "part" as partition (each row counts 1); not used: "time"`; !strings.HasSuffix(sum.Layout, want) {
+			t.Errorf("%s: layout %q, want %q", what, sum.Layout, want)
+		}
+		p, _, err := ReadProfile(strings.NewReader(input), "x", Options{Columns: names})
+		if err != nil || p.Timeline == nil || len(p.Partitions) != 2 {
+			t.Errorf("%s: profile: %v", what, err)
+		}
+		var places []int
+		if _, err := Samples(strings.NewReader(input), "x", Options{Columns: names}, func(s Sample) error {
+			places = append(places, s.Partition)
+			return nil
+		}); err != nil || !slices.Equal(places, []int{2, 0}) {
+			t.Errorf("%s: partitions %v, %v", what, places, err)
+		}
+		// Who does not look at times does not need them to be right, but there.
+		if _, _, err := Read(strings.NewReader(input), "x", Options{Columns: Columns{Key: "user", Time: "at"}}); err == nil || !strings.Contains(err.Error(), `no column is named "at"`) {
+			t.Errorf("%s: error %v for a time that is not there", what, err)
+		}
+	}
+}
+
+func TestNamedColumnsRefused(t *testing.T) {
+	type export struct {
+		ID    string `parquet:"order_id"`
+		Total int64  `parquet:"total"`
+	}
+	table := parquetOf(t, []export{{"a", 1}})
+	for what, test := range map[string]struct {
+		names string
+		o     Options
+		input string
+		want  string
+	}{
+		"no such key":             {"key=id", Options{}, "order_id,total\na,1\n", `x:1: header: no column is named "id", the columns are "order_id", "total"; name the one that is the key, as in --columns key=order_id`},
+		"no such key, one column": {"key=id", Options{}, "order_id\na\nb\n", `x:1: header: no column is named "id", the columns are "order_id"; name the one`},
+		"no such key in TSV":      {"key=id", Options{}, "order_id\ttotal\na\t1\n", `x:1: header: no column is named "id", the columns are "order_id", "total"`},
+		"no such key in JSON":     {"key=id", Options{}, `{"order_id":"a","total":1}`, `x:1:1: "{\"order_id\":\"a\",\"total\":1}": the object has no member "id"; say which member is the key, as in --columns key=order_id,count=total, write "id":null for the null key`},
+		"no such key in Parquet":  {"key=id", Options{}, table, `no column is named "id", the columns are "order_id", "total" in x; name the one that is the key, as in --columns key=order_id`},
+		"no such count":           {"key=order_id,count=n", Options{}, "order_id,total\na,1\n", `no column is named "n", the columns are "order_id", "total"; name the one that is the count, as in --columns key=order_id,count=total`},
+		"an object as key":        {"key=id", Options{}, `{"id":{"a":1}}`, `write it as a string, for instance with jq -c '.["id"] |= tojson'`},
+		"an array":                {"key=id", Options{}, `[{"id":1}]`, `write the objects of an array one a line, with jq -c '.[]'`},
+		"no such count in JSON":   {"key=order_id,count=n", Options{}, `{"order_id":"a","total":1}{"order_id":"b"}`, `no column is named "n", the columns are "order_id", "total" in x; name the one that is the count, as in --columns key=order_id,count=total`},
+		"no such tenant":          {"key=order_id,tenant=t", Options{}, table, `no column is named "t", the columns are "order_id", "total" in x; name the one that is the tenant, as in --columns key=order_id,tenant=NAME`},
+		"no key":                  {"count=total", Options{}, "order_id,total\na,1\n", `x:1: header: no column is named key, the columns are "order_id", "total"; say which one is the key, as in --columns key=order_id,count=total`},
+		"no header":               {"key=order_id", Options{}, "a,1\nb,2\n", `x:1: no header names the key column, the first row is "a", "1"; choose it by position, as in --columns key=1,count=2`},
+		"no header, a trace":      {"key=order_id", Options{}, "2026-03-01T12:00:00Z,a\n", `choose it by position, as in --columns key=2`},
+		"semicolons":              {"key=order_id", Options{Format: CSV}, "order_id;total\na;1\n", `separated by semicolons, not by commas`},
+		"bare keys":               {"key=order_id", Options{Format: Keys}, "order_id\na\n", `keys: this format has no columns that can be named, as csv, tsv, ndjson and parquet have: leave --columns out`},
+		"uniq":                    {"key=order_id", Options{}, "   80 a\n    3 b\n", `x:1: lines of uniq -c: this format has no columns`},
+		"kcat":                    {"key=key", Options{Format: KcatJSON}, "{}", `kcat-json: this format has no columns that can be named, as csv, tsv, ndjson and parquet have: leave --columns out, or choose --input-format ndjson`},
+		"profile":                 {"key=order_id", Options{}, `{"schema":"keyspread/profile/v1"}`, `a profile of keyspread: this format has no columns`},
+		"two roles":               {"", Options{Columns: Columns{Key: "a", Count: "A "}}, "a\nb\n", `column "A " is given for key and for count`},
+	} {
+		if test.names != "" {
+			names, err := ParseColumns(test.names)
+			if err != nil {
+				t.Fatal(err)
+			}
+			test.o.Columns = names
+		}
+		if _, _, err := Read(strings.NewReader(test.input), "x", test.o); err == nil || !strings.Contains(err.Error(), test.want) {
+			t.Errorf("%s: error\n%v, want\n%s", what, err, test.want)
+		}
+	}
+}
+
+// TestNamedColumnsDetected: a header with the key's column is enough, whatever the
+// rows below look like.
+func TestNamedColumnsDetected(t *testing.T) {
+	for input, want := range map[string]Format{
+		"order_id\na\nb\n":                     CSV,
+		"\xEF\xBB\xBF\"order_id\"\r\na\r\n":    CSV,
+		"Order_ID \norders:0:97\norders:1:7\n": CSV,
+		"\"x, y\",order_id\n1,a\n":             CSV,
+		"x\torder_id\n1\ta\n":                  TSV,
+		`{"topic":"t","partition":0,"offset":1,"timestamp":1767225600000,"key":"k","order_id":7}`: NDJSON,
+	} {
+		if _, sum, err := Read(strings.NewReader(input), "-", Options{Columns: Columns{Key: "order_id"}}); err != nil || sum.Format != want {
+			t.Errorf("%q: read as %s, %v, want %s", input, sum.Format, err, want)
+		}
+	}
+}
+
+func TestShellWord(t *testing.T) {
+	for word, want := range map[string]string{
+		"key=order_id": "key=order_id", "count=count(*)": "'count=count(*)'", `key="a, b"`: `'key="a, b"'`, "it's": `'it'\''s'`, "": "''",
+	} {
+		if got := ShellQuote(word); got != want {
+			t.Errorf("%s: %s, want %s", word, got, want)
+		}
+	}
+}

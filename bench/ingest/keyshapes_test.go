@@ -1,0 +1,99 @@
+package ingest
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"testing/iotest"
+)
+
+// lines returns n lines, each made by line from its number.
+func manyLines(n int, line func(i int) string) string {
+	var b strings.Builder
+	for i := range n {
+		b.WriteString(line(i) + "\n")
+	}
+	return b.String()
+}
+
+func TestBareKeysAreAccepted(t *testing.T) {
+	for _, input := range []string{
+		"user-7\nuser-8\n", "77\n78\n", "100:48069\nuser:17:3\n", "{user1}.a\n{user2}.b\n", "a@example.com\n/a/b?c=d\n",
+		"Paris\nNew York\nZ\xfcrich\n", `{"id": 1}` + "\n" + `{"id": 2}` + "\n", strings.Repeat(`{"db":1,"id":2}`+"\n", 3),
+	} {
+		_, sum, err := Read(iotest.HalfReader(strings.NewReader(input)), "x", Options{})
+		if err != nil || sum.Format != Keys || sum.Rows != int64(strings.Count(input, "\n")) {
+			t.Errorf("%q: %d rows as %s, %v", input, sum.Rows, sum.Format, err)
+		}
+	}
+}
+
+func TestDoubtfulKeysGetAWarning(t *testing.T) {
+	for input, want := range map[string]string{
+		"\"a\"\n\"b\"\n":         "jq -r",
+		`{"user_id":7}`:          "--columns key=user_id",
+		"a:x\nb:y\nc:z\n":        "--input-format kcat-key:",
+		"a\nNULL\n":              "--null-marker NULL",
+		"a\n\n":                  "--null-marker ''",
+		"topic,key\nt,a\nu,a\n":  "several topics",
+		"a\nnull\n":              "--null-marker null",
+		"     90 0\n     10 1\n": "if they are partitions",
+		"time, key\n1, a\n":      "starts or ends with a space",
+		manyLines(20, func(i int) string { return fmt.Sprint("a-value", i) }): "no line repeats",
+	} {
+		_, sum, err := Read(strings.NewReader(input), "x", Options{})
+		if err != nil || len(sum.Warnings) != 1 || !strings.Contains(sum.Warnings[0], want) {
+			t.Errorf("%q: %v, warnings %q, want %q", input, err, sum.Warnings, want)
+		}
+	}
+}
+
+// TestDocuments: JSON that is not one key a line is never taken for keys, unless the
+// user says so.
+func TestDocuments(t *testing.T) {
+	const array = `not a JSON object; write the objects of an array one a line, with jq -c '.[]'; if every line is a key, say --input-format keys`
+	big := "[\n" + manyLines(5000, func(i int) string { return fmt.Sprintf(`  {"key": "user-%d", "count": 1},`, i) })
+	for what, test := range map[string]struct{ name, input, want string }{
+		"an array":                     {"-", `[{"key":"a"},{"key":"b"}]` + "\n", "standard input:1:1: \"[{\\\"key\\\":\\\"a\\\"},{\\\"key\\\":\\\"b\\\"}]\": " + array},
+		"an array over lines":          {"-", "[\n{\"key\":\"a\"},\n{\"key\":\"b\"}\n]\n", array},
+		"spaces and a mark before it":  {"-", "\xEF\xBB\xBF\n [ { \"key\":\"a\"} ]", array},
+		"a large one":                  {"-", big, array},
+		"a damaged one":                {"-", `[{"key":"a"},oops`, array},
+		"an array of texts over lines": {"-", "[\n  \"a\",\n  \"b\"\n]\n", array},
+		"no key, over lines":           {"-", "{\n  \"id\": \"a\"\n}\n", "the object has no key; say which member is the key"},
+		"cut off, over lines":          {"-", "{\n  \"id\": \"a\",\n", "the JSON ends in the middle of a value; check whether the input was truncated"},
+		".json, an array":              {"x.json", `[{"key":"a"}]`, array},
+		".json, an array of texts":     {"x.JSON.gz", `["a","b"]`, array},
+		".json, objects without a key": {"x.json", `{"id":"a"}` + "\n" + `{"id":"b"}`, "the object has no key; say which member is the key"},
+		".json, keys":                  {"x.json", "user-7\n", "not a JSON object; if every line is a key, say --input-format keys"},
+	} {
+		_, sum, err := Read(iotest.HalfReader(strings.NewReader(test.input)), test.name, Options{})
+		if err == nil || !strings.Contains(err.Error(), test.want) || sum.Format != NDJSON {
+			t.Errorf("%s: read as %s, error %v, want %s", what, sum.Format, err, test.want)
+		}
+		table, _, err := Read(strings.NewReader(test.input), test.name, Options{Format: Keys})
+		if err != nil || table.Len() == 0 {
+			t.Errorf("%s, as keys: %v", what, err)
+		}
+		_, err = Samples(strings.NewReader(test.input), test.name, Options{}, func(Sample) error { return nil })
+		if err == nil || !strings.Contains(err.Error(), test.want) {
+			t.Errorf("%s, for pairs: error %v, want %s", what, err, test.want)
+		}
+	}
+	// These are one key a line, or read as they are.
+	for what, test := range map[string]struct {
+		name, input string
+		format      Format
+	}{
+		"brackets":           {"-", "[abc]\n[2026-12-01] x\n", Keys},
+		"arrays, one a line": {"-", "[1,2]\n[3,4]\n", Keys},
+		"an empty array":     {"-", "[]\n[]\n", Keys},
+		"a bracket":          {"-", "{", Keys},
+		"objects with keys":  {"x.json", "{\n\"key\": 1\n}\n{\"key\":2}\n", NDJSON},
+		"a list called JSON": {"x.json", "key,count\na,1\n", CSV},
+	} {
+		if _, sum, err := Read(strings.NewReader(test.input), test.name, Options{}); err != nil || sum.Format != test.format {
+			t.Errorf("%s: read as %s, error %v, want %s", what, sum.Format, err, test.format)
+		}
+	}
+}

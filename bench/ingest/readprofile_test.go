@@ -1,0 +1,137 @@
+package ingest
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/profile"
+)
+
+// TestReadProfileParquet reads times of every type that tools export.
+func TestReadProfileParquet(t *testing.T) {
+	when := time.Date(2026, 12, 1, 13, 0, 0, 123456789, time.UTC)
+	type row[T any] struct {
+		Key       string `parquet:"key"`
+		Time      T      `parquet:"time"`
+		Partition int32  `parquet:"partition"`
+	}
+	type millis struct {
+		Key  string    `parquet:"key"`
+		Time time.Time `parquet:"time,timestamp(millisecond)"`
+	}
+	type micros struct {
+		Key  string    `parquet:"key"`
+		Time time.Time `parquet:"time,timestamp(microsecond)"`
+	}
+	type optional struct {
+		Key  string     `parquet:"key"`
+		Time *time.Time `parquet:"TS,optional,timestamp(nanosecond)"`
+	}
+	files := map[string]string{
+		"text": parquetFile(t, row[string]{"a", "2026-12-01T13:00:00Z", 3}), "seconds": parquetFile(t, row[int64]{"a", when.Unix(), 3}),
+		"milliseconds": parquetFile(t, row[int64]{"a", when.UnixMilli(), 3}), "nanoseconds": parquetFile(t, row[int64]{"a", when.UnixNano(), 3}),
+		"TIMESTAMP(ms)": parquetFile(t, millis{"a", when}), "TIMESTAMP(µs)": parquetFile(t, micros{"a", when}), "TIMESTAMP(ns)": parquetFile(t, optional{"a", &when}),
+	}
+	for name, file := range files {
+		p := profileOf(t, file, Options{})
+		if p.Timeline == nil || p.Timeline.First != when.Unix() || p.Timeline.Width != 1 {
+			t.Errorf("%s: %+v, want second %d", name, p.Timeline, when.Unix())
+		}
+		if !strings.HasPrefix(name, "TIMESTAMP") && !slices.Equal(p.Partitions, []profile.PartitionTotal{{Partition: 3, Records: 1}}) {
+			t.Errorf("%s: partitions %v", name, p.Partitions)
+		}
+	}
+	if p := profileOf(t, parquetFile(t, optional{"a", nil}), Options{}); p.Timeline != nil {
+		t.Errorf("a null is %+v", p.Timeline)
+	}
+	if _, _, err := ReadProfile(strings.NewReader(parquetFile(t, row[bool]{"a", true, 3})), "x", Options{}); err == nil || !strings.Contains(err.Error(), "column time is a BOOLEAN, not a time") {
+		t.Errorf("a boolean: %v", err)
+	}
+	if _, _, err := ReadProfile(strings.NewReader(parquetFile(t, row[string]{"a", "noon", 3})), "x", Options{}); err == nil || !strings.Contains(err.Error(), `x:1: time "noon": not a time`) {
+		t.Errorf("noon: %v", err)
+	}
+	// Who wants keys only does not look at times.
+	if _, _, err := Read(strings.NewReader(parquetFile(t, row[string]{"a", "noon", 3})), "x", Options{}); err != nil {
+		t.Errorf("keys alone: %v", err)
+	}
+}
+
+// parquetFile writes one row to a file in memory.
+func parquetFile[T any](t testing.TB, row T) string { return parquetOf(t, []T{row}) }
+
+// TestReadProfileBadLines asserts that what is wrong with a time or a partition is a
+// bad line of a profile, and nothing to who wants keys only.
+func TestReadProfileBadLines(t *testing.T) {
+	type place struct {
+		Key       string `parquet:"key"`
+		Partition int32  `parquet:"partition"`
+	}
+	for _, row := range []struct{ text, want string }{
+		{"key,time\na,noon\nb,\n", `x:2:3: time "noon": not a time; want RFC 3339 as in 2026-12-01T13:00:00Z, or seconds, milliseconds, microseconds or nanoseconds since 1970, or skip bad lines with --skip-bad 1`},
+		{"key,partition\na,-1\nb,1\n", `x:2:3: partition "-1": not a partition; want a whole number from 0, or skip bad lines with --skip-bad 1`},
+		{"{\"key\":\"a\",\"time\":[]}\n{\"key\":\"b\"}", `x:1:19: time "[]": not a time; want RFC 3339 as in 2026-12-01T13:00:00Z, or seconds, milliseconds, microseconds or nanoseconds since 1970, or skip bad lines with --skip-bad 1`},
+		{`{"key":1,"partition":-1}{"key":2}`, `x:1:22: partition "-1": not a partition; want a whole number from 0, or skip bad lines with --skip-bad 1`},
+		{parquetOf(t, []place{{"a", -1}, {"b", 1}}), `x:1: partition "-1": not a partition; want a whole number from 0, or skip bad lines with --skip-bad 1`},
+		{"CreateTime:-5\tPartition:1\ta\tv\nCreateTime:-1\tPartition:1\tb\tv\n", `x:1:12: time "-5": not a time; skip bad lines with --skip-bad 1`},
+	} {
+		_, _, err := ReadProfile(strings.NewReader(row.text), "x", Options{})
+		if err == nil || err.Error() != row.want {
+			t.Errorf("%q: %v\nwant %s", row.text, err, row.want)
+		}
+		p, sum, err := ReadProfile(strings.NewReader(row.text), "x", Options{SkipBad: 1})
+		if err != nil || p.Keys.Len() != 1 || sum.Skipped != 1 || len(sum.Warnings) != 1 {
+			t.Errorf("%q skipped: %v, %+v", row.text, err, sum)
+		}
+		if strings.Contains(row.want, "not a partition") {
+			if _, _, err := Read(strings.NewReader(row.text), "x", Options{}); err == nil || err.Error() != row.want {
+				t.Errorf("%q, keys alone: %v", row.text, err)
+			}
+		} else if table, _, err := Read(strings.NewReader(row.text), "x", Options{}); err != nil || table.Len() != 2 {
+			t.Errorf("%q, keys alone: %v", row.text, err)
+		}
+	}
+	if _, _, err := ReadProfile(strings.NewReader("key,time\na,0\nb,2000-01-01\n"), "x", Options{Bucket: time.Second}); err == nil || !strings.Contains(err.Error(), "are 946684801 buckets of 1s: at most 1000000 are kept") {
+		t.Errorf("too many buckets: %v", err)
+	}
+	for _, text := range []string{"key,time,time\na,1,1\n", "partition,key,Partition\n1,a,1\n"} {
+		if _, _, err := ReadProfile(strings.NewReader(text), "x", Options{}); err == nil || !strings.Contains(err.Error(), "this column is there twice") {
+			t.Errorf("%q: %v", text, err)
+		}
+	}
+}
+
+func TestTraceErrors(t *testing.T) {
+	for text, want := range map[string]string{
+		"":                                       "no records with a time",
+		"key,count\na,1\n":                       "trace:2:3: \"1\": no time; a trace has the columns",
+		"a\nb\n":                                 "trace:1:1: \"a\": no time",
+		"time,key\n,a\n":                         "trace:2:1: \"\": no time; a trace has",
+		"time,key\nnoon,a\n":                     "trace:2:1: time \"noon\": not a time",
+		"time,key,count\n1,a,2\n":                "2 records in one row; a trace has one row for each record",
+		"time,key,bytes\n1,a,3e9\n":              "bytes",
+		"time,key,bytes\n1,a,3000000000\n":       "3000000000 bytes exceed the maximum record size",
+		"time,key\n9999-01-01,a\n":               "the time is not between 1678 and 2262",
+		"time,key\n1700-01-01,a\n2200-01-01,b\n": "longer than 100 years",
+		"orders:0:5\norders:1:7\n":               "no keys",
+	} {
+		_, _, err := ReadTrace(strings.NewReader(text), "trace", Options{})
+		if wrong := new(ReadError); !errors.As(err, &wrong) || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: error %v, want %q", text, err, want)
+		}
+	}
+	if trace, sum, err := ReadTrace(strings.NewReader("time,key\n1,a\n,b\n2,c\n"), "trace", Options{SkipBad: 1}); err != nil || trace.Len() != 2 || sum.Skipped != 1 {
+		t.Errorf("%v, %+v", err, sum)
+	}
+}
+
+func profileOf(t testing.TB, text string, o Options) *profile.Profile {
+	t.Helper()
+	p, _, err := ReadProfile(strings.NewReader(text), "x", o)
+	if err != nil {
+		t.Fatalf("%v\n%s", err, text)
+	}
+	return p
+}

@@ -1,0 +1,215 @@
+package ingest
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/profile"
+)
+
+// jsonSpace is what JSON has between values.
+const jsonSpace = " \t\r\n"
+
+// isWideText reports whether a text is JSON in UTF-16, of either order, with or
+// without a byte-order mark: a bracket first and ASCII alone at the beginning.
+func isWideText(text []byte) bool {
+	const looked = 2 // characters
+	text = bytes.TrimPrefix(bytes.TrimPrefix(text, []byte(utf16LittleEndian)), []byte(utf16BigEndian))
+	for low := range 2 {
+		var characters []byte
+		for at := 0; at+1 < len(text) && len(characters) < looked; at += 2 {
+			c, high := text[at+low], text[at+1-low]
+			if high != 0 || c == 0 || c > '~' {
+				break
+			}
+			if len(characters) > 0 || !bytes.ContainsRune([]byte(jsonSpace), rune(c)) {
+				characters = append(characters, c)
+			}
+		}
+		if len(characters) == looked && (characters[0] == '{' || characters[0] == '[') {
+			return true
+		}
+	}
+	return false
+}
+
+// profileFormat is what keyspread merge writes.
+var profileFormat = format{
+	name:   ProfileFormat,
+	layout: "a profile of keyspread",
+	sniff:  sniffProfile,
+	read:   readProfile,
+}
+
+// sniffProfile recognises everything that keyspread saves, so that a result is
+// refused and not taken for keys, and what is left of a profile that was damaged:
+// its keys are not lines, so that every figure would be wrong without a word. So are
+// those of an input that is nothing but {}, [] or null, and of JSON in UTF-16.
+func sniffProfile(s sample) (why string, ok bool) {
+	if isWideText(s.text) {
+		return "because it is JSON in UTF-16", true
+	}
+	text := bytes.Trim(s.text, jsonSpace)
+	if s.whole && slices.Contains([]string{"{}", "[]", "null"}, string(text)) {
+		return "because it is empty JSON", true
+	}
+	if len(text) == 0 || text[0] != '{' {
+		return "because of its members", hasProfileLine(text)
+	}
+	members := map[string]bool{}
+	length, _ := jsonScanner{text}.object(func(name []byte, from, to int) {
+		members[string(name)] = true
+		ok = ok || string(name) == "schema" && bytes.HasPrefix(text[from:to], []byte(`"keyspread/`))
+	})
+	if ok {
+		return "because of its schema", true
+	}
+	if members[keyColumn] {
+		return "", false
+	}
+	own := 0 // members that only profiles have
+	for _, name := range profileMembers {
+		if members[name] {
+			own++
+		}
+	}
+	switch {
+	case own > 1, own > 0 && length == 0, hasProfileLine(text):
+		return "because of its members", true
+	}
+	return "because it has a schema", s.whole && length == len(text) && members["schema"]
+}
+
+// profileMembers are members of a profile that nothing else has.
+var profileMembers = []string{"recordsError", "topKeys", "topTenants", "blockBytes", "block"}
+
+// hasProfileLine reports whether a line begins as one of a profile that merge wrote.
+func hasProfileLine(text []byte) bool {
+	for _, name := range profileMembers {
+		for rest := text; ; {
+			at := bytes.Index(rest, []byte(`"`+name+`":`))
+			if at < 0 {
+				break
+			}
+			before := bytes.TrimRight(rest[:at], " \t")
+			if len(before) == 0 || before[len(before)-1] == '\n' {
+				return true
+			}
+			rest = rest[at+len(name):]
+		}
+	}
+	return false
+}
+
+// rest returns all that is left of the source, up to a number of bytes.
+func (s *source) rest(most int64) ([]byte, error) {
+	text := bytes.Clone(s.window())
+	s.pos = s.end
+	if s.err == nil {
+		text, s.err = io.ReadAll(io.MultiReader(bytes.NewReader(text), io.LimitReader(s.memory.Reader(s.r), most+1)))
+	}
+	if err := s.failure(); err != nil {
+		return nil, err
+	}
+	if int64(len(text)) > most {
+		return nil, &ReadError{Name: s.name, Problem: fmt.Sprintf("more than %d GiB of JSON", most>>30), Fix: "profile fewer keys, or several parts of them"}
+	}
+	return text, nil
+}
+
+// damagedProfile explains why a profile cannot be read.
+func damagedProfile(name string, text []byte, err error) error {
+	e := &ReadError{Name: name, Problem: err.Error(), Err: err, Fix: "the file was changed or damaged: make it again with keyspread merge"}
+	at := int64(-1)
+	if syntax := (*json.SyntaxError)(nil); errors.As(err, &syntax) {
+		at, e.Problem = syntax.Offset-1, "not JSON: "+err.Error()
+		var value json.RawMessage
+		switch d := json.NewDecoder(bytes.NewReader(text)); d.Decode(&value) {
+		case nil:
+			at, e.Problem = d.InputOffset(), "there is more text behind the JSON of the profile"
+			at += int64(len(text[at:]) - len(bytes.TrimLeft(text[at:], jsonSpace)))
+			e.Fix = "several profiles are several files, which keyspread merge makes one of; if something was added, make the profile again"
+		case io.ErrUnexpectedEOF:
+			e.Problem, e.Fix = "the JSON ends in the middle", "the file was cut off: make it again with keyspread merge"
+		}
+	} else if wrongType := (*json.UnmarshalTypeError)(nil); errors.As(err, &wrongType) {
+		at, e.Problem = wrongType.Offset-1, fmt.Sprintf("%s is a %s, which it cannot be", wrongType.Field, escaped(wrongType.Value))
+	} else if foreign := (*profile.SchemaError)(nil); errors.As(err, &foreign) {
+		e.Problem, e.Fix = foreign.Problem, foreign.Fix
+	}
+	if at >= 0 {
+		line, column := position(text, int(min(at, int64(len(text)))))
+		e.Line, e.Column = 1+line, column
+	}
+	return e
+}
+
+func readProfile(src *source, in *intake) error {
+	text, err := src.rest(4 << 30)
+	if err != nil {
+		return err
+	}
+	if isWideText(text) {
+		return &ReadError{Name: in.name, Line: 1, Problem: "this is UTF-16 text", Fix: utf16Fix}
+	}
+	if s := (sample{text: text, whole: true}); !bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")) {
+		return &ReadError{
+			Name: in.name, Line: 1, Text: quote(s.firstLine()), Problem: "a profile must start with {",
+			Fix: "recreate it with keyspread merge; " + bareKeysFix,
+		}
+	}
+	p, f, err := profile.Decode(text, in.checkMemory)
+	if err != nil {
+		return cmp.Or(in.stopped, damagedProfile(in.name, text, err))
+	}
+	in.layout = "a profile of " + plural(f.Keys, "key")
+	if f.Redacted != nil {
+		in.layout = "a redacted profile of " + plural(f.Keys, "key")
+	}
+	in.announce()
+	in.sum.HasBytes, in.sum.HasTenant = f.Bytes > 0, f.Tenants > 0
+	if f.RecordsError > 0 {
+		in.warn("key counts are upper bounds: up to %d of %d records may be overcounted", f.RecordsError, f.Records)
+	}
+	return in.addProfile(p)
+}
+
+// addProfile adds the keys one by one, because the key encoding may reject or merge some of them.
+func (in *intake) addProfile(p *profile.Profile) error {
+	keys := p.Keys
+	in.hidden, in.producer = keys.Hidden(), p.Producer
+	for i := range keys.Len() {
+		key := keys.Key(i)
+		wrong := in.add(row{
+			key: key, null: key == nil, records: keys.Records(i), bytes: keys.Bytes(i),
+			tenant: []byte(keys.Tenant(i)), overcount: p.ErrorOf(i),
+		})
+		if wrong != nil {
+			wrong.Name, wrong.Line, wrong.Text = in.name, i+1, quote(key)
+		}
+		if err := in.tolerate(wrong); err != nil {
+			return err
+		}
+	}
+	for _, t := range p.Partitions {
+		in.totals[t.Partition] = t
+	}
+	if in.collect == nil {
+		return nil
+	}
+	in.collect.Sources, in.collect.Secret = p.Sources, p.Secret
+	if p.Timeline == nil {
+		return nil
+	}
+	if !in.collect.Timeline.Fixed {
+		in.collect.Timeline = p.Timeline
+	} else if err := in.collect.Timeline.Merge(p.Timeline); err != nil {
+		return fmt.Errorf("%s: %w", in.name, err)
+	}
+	return nil
+}

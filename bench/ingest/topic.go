@@ -1,0 +1,191 @@
+package ingest
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// Settings are what the user has stated about a topic, in flags or in a file.
+// A nil field is not stated.
+type Settings struct {
+	Clients    []*partition.Client
+	Encoding   *partition.KeyEncoding
+	Partitions []int
+}
+
+// A Topic combines the user's [Settings] with the partitions observed in the input.
+type Topic struct {
+	Clients    []*partition.Client   // stated, else detected, else java
+	Encoding   partition.KeyEncoding // stated, else detected, else raw
+	Partitions int                   // of the topic that the input came from; 0 if unknown
+
+	Observed *Observed // nil if the input has no partitions
+	Detected string    // a sentence that names the detected producer, or empty
+	Warnings []string
+
+	// WhatIf reports that a client or key encoding was stated. If it contradicts the
+	// input, results are modelled for it instead of measured.
+	WhatIf bool
+
+	producer *partition.Side // nil if none was detected
+	exact    bool            // see Producer.Exact
+}
+
+// ResolveTopic fills in the settings that are not stated, using the observed partitions
+// if o is not nil. Stated settings always win, with a warning if o contradicts them.
+func ResolveTopic(o *Observed, s Settings) *Topic {
+	java, _ := partition.Lookup("java")
+	t := &Topic{Clients: []*partition.Client{java}, WhatIf: s.Clients != nil || s.Encoding != nil}
+	if s.Encoding != nil {
+		t.Encoding = *s.Encoding
+	}
+	if s.Clients != nil {
+		t.Clients = s.Clients
+	}
+	if o == nil {
+		return t
+	}
+	if o.minPartitions() > profile.MaxPartitions {
+		t.warn("the partition column is ignored, because %d is too large for a Kafka partition", o.minPartitions()-1)
+		return t
+	}
+	t.Observed, t.Partitions = o, o.minPartitions()
+	if p, evidence := o.producer(t.Encoding); p != nil {
+		t.useProducer(p, evidence, s)
+	} else {
+		t.assumeProducer(s)
+	}
+	if len(s.Partitions) > 0 && !slices.Contains(s.Partitions, t.Partitions) {
+		t.warn("the records were written for %s, not %d; other counts are modelled",
+			plural(t.Partitions, "partition"), s.Partitions[0])
+	}
+	if len(o.Totals) < t.Partitions {
+		t.warn("the sample covers only %d of %d partitions; unless the others are empty, the results are wrong: sample every partition",
+			len(o.Totals), t.Partitions)
+	}
+	if t.Partitions == 1 {
+		t.warn("every record is on partition 0; if the topic has more partitions, state their number")
+	}
+	if !o.Complete {
+		t.warn("some records have no partition, so all results are modelled")
+	}
+	return t
+}
+
+func (t *Topic) useProducer(p *profile.Producer, evidence string, s Settings) {
+	side, _ := p.Side() // It was detected, or checked when the profile was read.
+	t.producer, t.exact, t.Partitions = &side, p.Exact, max(t.Partitions, p.Partitions)
+	t.Detected = fmt.Sprintf("detected client %s, key encoding %s and %s", p.Client, p.KeyEncoding, plural(t.Partitions, "partition"))
+	if s.Clients == nil {
+		t.Clients = []*partition.Client{side.Client}
+	}
+	if s.Encoding == nil {
+		t.Encoding = side.Encoding
+	}
+	if !p.Exact {
+		t.warn("no single client explains the observed partitions (%s), so modelled results differ from them; %s",
+			t.imbalance(), cmp.Or(evidence, "the best match is "+p.Client))
+	}
+	if !slices.ContainsFunc(t.Clients, t.matches) {
+		t.warn("the input contradicts client %s with %v keys: it was written by %s with %s keys (%s)",
+			t.Clients[0].Name, t.Encoding, p.Client, p.KeyEncoding, t.imbalance())
+	}
+}
+
+// assumeProducer handles a custom partitioner, and a sample too small to identify the client.
+func (t *Topic) assumeProducer(s Settings) {
+	least := t.Partitions
+	counts := slices.DeleteFunc(slices.Sorted(slices.Values(s.Partitions)), func(n int) bool { return n < least })
+	if least > 1 || len(counts) == 0 { // With one partition every client fits.
+		counts = append(counts, least)
+	}
+	for _, t.Partitions = range counts {
+		if t.exact = slices.ContainsFunc(t.Clients, t.matches); t.exact {
+			return
+		}
+	}
+	t.Partitions = counts[0]
+	t.warn("cannot identify the client from the observed partitions (%s): the partitioner or key encoding is unknown, "+
+		"or there are too few keys; modelled results assume client %s with key encoding %v", t.imbalance(), t.Clients[0].Name, t.Encoding)
+}
+
+// Explains reports whether the client, with t.Encoding, reproduces the observed partitions.
+func (t *Topic) Explains(client *partition.Client) bool { return t.exact && t.matches(client) }
+
+// IsObserved reports whether the observed loads answer the question for this client and
+// partition count. They do unless the user has asked about a different configuration.
+func (t *Topic) IsObserved(client *partition.Client, partitions int) bool {
+	return t.Observed != nil && t.Observed.Complete && partitions == t.Partitions && (!t.WhatIf || t.matches(client))
+}
+
+// matches reports whether the client places sampled keys like the detected producer or,
+// if there is none, on the partitions they were read from.
+func (t *Topic) matches(client *partition.Client) bool {
+	if client.NeedsLoads() || client.Allows(t.Partitions) != nil {
+		return false
+	}
+	o := t.Observed
+	if o.keys.Hidden() != nil {
+		p := t.producer
+		return p != nil && p.Encoding == t.Encoding && p.Client.Hash.Name == client.Hash.Name && p.Client.Reduction.Name == client.Reduction.Name
+	}
+	for i, text := range o.sample {
+		got := t.place(partition.Mapping{Client: client, Encoding: t.Encoding}, text)
+		if t.producer != nil {
+			if got != t.place(t.producer.Mapping, text) {
+				return false
+			}
+		} else if !o.HasKeys() || slices.ContainsFunc(o.AppendKey(nil, i), func(p profile.PartitionTotal) bool { return p.Partition != got }) {
+			return false
+		}
+	}
+	return true
+}
+
+// place returns the partition of a key, or -1 if the mapping does not determine one.
+func (t *Topic) place(m partition.Mapping, text string) int {
+	if key, err := m.Encoding.AppendKey(nil, text); err == nil {
+		if p, ok := m.Client.ForEncoding(m.Encoding).Place(key, t.Partitions).Partition(); ok {
+			return p
+		}
+	}
+	return -1
+}
+
+// Encode returns the input's keys in t.Encoding. The keys must have been read with the
+// stated encoding, or as raw if none was stated. It fails if a key does not fit a detected encoding.
+func (t *Topic) Encode(keys *partition.KeyTable) (*partition.KeyTable, error) {
+	if t.Observed == nil || t.Observed.encoding == t.Encoding || keys.Hidden() != nil {
+		return keys, nil
+	}
+	encoded, err := keys.Encode(t.Encoding)
+	if err != nil {
+		return nil, fmt.Errorf("most keys match key encoding %v, but %w; remove such keys from the input", t.Encoding, err)
+	}
+	return encoded, nil
+}
+
+// Notify passes the detected producer and the warnings to note, prefixed with the input's name.
+func (t *Topic) Notify(name string, note func(string)) {
+	for _, line := range append([]string{t.Detected}, t.Warnings...) {
+		if line != "" && note != nil {
+			note(shownName(name) + ": " + line)
+		}
+	}
+}
+
+func (t *Topic) imbalance() string {
+	var sum, most int64
+	for _, p := range t.Observed.Totals {
+		sum, most = sum+p.Records, max(most, p.Records)
+	}
+	return fmt.Sprintf("measured imbalance %.2f×", float64(most)*float64(t.Partitions)/float64(max(sum, 1)))
+}
+
+func (t *Topic) warn(format string, args ...any) {
+	t.Warnings = append(t.Warnings, fmt.Sprintf(format, args...))
+}

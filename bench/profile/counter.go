@@ -1,0 +1,139 @@
+package profile
+
+import (
+	"bytes"
+	"hash/maphash"
+	"strings"
+
+	"github.com/keyspread/keyspread/partition"
+)
+
+// A Counter counts records by key, exactly. It needs about 40 bytes per distinct key, plus the key itself.
+type Counter struct {
+	table   *partition.KeyTable
+	null    int            // index of the null key, or -1
+	names   []string       // tenant names in order of first use
+	tenants map[string]int // index into names
+	shared  map[int]bool   // keys that occurred under several tenants
+	errors  []int64        // see Profile.Errors; may be shorter than the table
+
+	// slots is a hash index with linear probing. A Go map would need a second copy of every key.
+	slots []slot
+	seed  maphash.Seed
+}
+
+type slot struct {
+	hash uint32
+	key  int32 // 1 + index in the table, or 0 if the slot is free
+}
+
+// NewCounter returns an empty counter.
+func NewCounter() *Counter {
+	return &Counter{
+		table: new(partition.KeyTable), null: -1, tenants: map[string]int{}, shared: map[int]bool{},
+		slots: make([]slot, 1024), seed: maphash.MakeSeed(),
+	}
+}
+
+// Add adds records and their total bytes to a key, which it copies. A nil key is the null key. A key keeps the
+// tenant that it was first added with.
+//
+// Add fails without counting if a number is negative, a total overflows or the keys exceed [partition.MaxKeys].
+func (c *Counter) Add(key []byte, records, bytes int64, tenant string) error {
+	return c.add(key, c.hash(key), records, bytes, tenant)
+}
+
+func (c *Counter) hash(key []byte) uint32 { return uint32(maphash.Bytes(c.seed, key)) }
+
+func (c *Counter) add(key []byte, hash uint32, records, size int64, tenant string) error {
+	i, free := c.find(key, hash)
+	if i >= 0 {
+		err := c.table.Count(i, records, size)
+		if err == nil && c.table.Tenant(i) != tenant {
+			c.shared[i] = true
+		}
+		return err
+	}
+	number, known := c.tenants[tenant]
+	if !known {
+		number = len(c.names)
+	}
+	i, err := c.table.Add(key, records, size, number)
+	if err != nil {
+		return err
+	}
+	if !known {
+		name := strings.Clone(tenant)
+		c.tenants[name], c.names = number, append(c.names, name)
+		c.table.SetTenants(c.names)
+	}
+	if key == nil {
+		c.null = i
+	} else {
+		*free = slot{hash, int32(i + 1)}
+	}
+	if c.Len() > len(c.slots)/4*3 {
+		c.grow()
+	}
+	return nil
+}
+
+// find returns the index of a key, or -1 and the free slot for it. The null key has no slot.
+func (c *Counter) find(key []byte, hash uint32) (int, *slot) {
+	if key == nil {
+		return c.null, nil
+	}
+	for at := int(hash); ; at++ {
+		s := &c.slots[at&(len(c.slots)-1)]
+		if i := int(s.key) - 1; i < 0 || s.hash == hash && bytes.Equal(c.table.Key(i), key) {
+			return i, s
+		}
+	}
+}
+
+func (c *Counter) grow() {
+	old := c.slots
+	c.slots = make([]slot, 2*len(old))
+	mask := len(c.slots) - 1
+	for _, s := range old {
+		if s.key == 0 {
+			continue
+		}
+		at := int(s.hash)
+		for c.slots[at&mask].key != 0 {
+			at++
+		}
+		c.slots[at&mask] = s
+	}
+}
+
+// Index returns the index of a key in the table, or -1 if it has not been added.
+func (c *Counter) Index(key []byte) int {
+	i, _ := c.find(key, c.hash(key))
+	return i
+}
+
+// Len returns the number of distinct keys, including the null key.
+func (c *Counter) Len() int { return c.table.Len() }
+
+// SharedKeys returns the number of keys that were added under several tenants.
+func (c *Counter) SharedKeys() int { return len(c.shared) }
+
+// Table returns the keys in the order in which they were first added. Later calls to Add modify the table.
+func (c *Counter) Table() *partition.KeyTable { return c.table }
+
+// AddError records that the count of a key, which must have been added, may be up to n too high.
+func (c *Counter) AddError(key []byte, n int64) {
+	if n > 0 {
+		c.errors = append(c.errors, make([]int64, c.Len()-len(c.errors))...)
+		c.errors[c.Index(key)] += n
+	}
+}
+
+// Errors returns the error bound of each key, or nil if all counts are exact.
+func (c *Counter) Errors() []int64 {
+	if c.errors == nil {
+		return nil
+	}
+	return append(c.errors, make([]int64, c.Len()-len(c.errors))...)
+}

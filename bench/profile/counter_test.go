@@ -1,0 +1,152 @@
+package profile
+
+import (
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"strings"
+	"testing"
+
+	"runtime"
+	"strconv"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/keyspread/keyspread/partition"
+)
+
+func TestCounter(t *testing.T) {
+	c := NewCounter()
+	for _, add := range []struct {
+		key            []byte
+		records, bytes int64
+		tenant         string
+	}{
+		{[]byte("a"), 1, 10, "x"},
+		{nil, 2, 0, "y"},
+		{[]byte{}, 3, 0, "x"},
+		{[]byte("a"), 4, 5, "z"},
+		{nil, 5, 1, "y"},
+		{[]byte("a"), 0, 0, "y"},
+	} {
+		if err := c.Add(add.key, add.records, add.bytes, add.tenant); err != nil {
+			t.Fatal(err)
+		}
+	}
+	want := []string{`"a" 5 15 x`, `null 7 1 y`, `"" 3 0 x`}
+	if diff := cmp.Diff(want, content(c.Table())); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
+	}
+	if c.Len() != 3 || c.SharedKeys() != 1 {
+		t.Errorf("%d keys, %d shared, want 3 and 1", c.Len(), c.SharedKeys())
+	}
+}
+
+func TestCounterRefusal(t *testing.T) {
+	c := NewCounter()
+	if err := c.Add([]byte("a"), math.MaxInt64, 0, ""); err != nil {
+		t.Fatal(err)
+	}
+	for _, key := range []string{"a", "b"} {
+		if err := c.Add([]byte(key), 1, 0, "x"); err == nil {
+			t.Errorf("%s: no error", key)
+		}
+	}
+	if diff := cmp.Diff([]string{`"a" 9223372036854775807 0`}, content(c.Table())); diff != "" || c.SharedKeys() != 0 {
+		t.Errorf("changed by what was refused (-want +got):\n%s", diff)
+	}
+}
+
+// TestCounterAgainstMap counts many keys, far beyond the first size of the index,
+// one by one and in batches, and compares with a map.
+func TestCounterAgainstMap(t *testing.T) {
+	random := rand.New(rand.NewPCG(5, 6))
+	want := map[string]int64{}
+	single := NewCounter()
+	for range 200_000 {
+		key := fmt.Sprint(random.IntN(1 << random.IntN(18)))
+		n := random.Int64N(100)
+		want[key] += n
+		if err := single.Add([]byte(key), n, 1, ""); err != nil {
+			t.Fatal(err)
+		}
+	}
+	table := single.Table()
+	if table.Len() != len(want) {
+		t.Errorf("%d keys, want %d", table.Len(), len(want))
+	}
+	for i := range table.Len() {
+		if key := string(table.Key(i)); table.Records(i) != want[key] {
+			t.Errorf("key %s: %d records, want %d", key, table.Records(i), want[key])
+		}
+	}
+}
+
+// TestCounterEqualHashes forces every key to the same hash.
+func TestCounterEqualHashes(t *testing.T) {
+	c := NewCounter()
+	for round := range 2 {
+		for i := range 2000 {
+			key := fmt.Append(nil, i)
+			if err := c.add(key, math.MaxUint32, 1, 0, ""); err != nil {
+				t.Fatal(err)
+			}
+			if i >= c.Len() || string(c.table.Key(i)) != string(key) || c.table.Records(i) != int64(1+round) {
+				t.Fatalf("round %d: key %d was not counted as itself", round, i)
+			}
+		}
+	}
+}
+
+func TestCounterMemory(t *testing.T) {
+	if testing.Short() {
+		t.Skip("fills 40 MB")
+	}
+	const most = 90 // bytes; 500,000 keys leave the index nearly as empty as it gets
+	if got := bytesPerKey(t, 500_000); got > most {
+		t.Errorf("%.1f bytes per key, want at most %d", got, most)
+	}
+}
+
+// BenchmarkCounterMemory reports the live bytes per distinct key of 23 bytes, the
+// table included.
+func BenchmarkCounterMemory(b *testing.B) {
+	for _, keys := range []int{800_000, 1_000_000, 1_600_000} {
+		b.Run(strconv.Itoa(keys), func(b *testing.B) {
+			for b.Loop() {
+				b.ReportMetric(bytesPerKey(b, keys), "B/key")
+			}
+		})
+	}
+}
+
+// bytesPerKey fills a counter and returns the live bytes per key.
+func bytesPerKey(tb testing.TB, keys int) float64 {
+	var before, after runtime.MemStats
+	runtime.GC()
+	runtime.ReadMemStats(&before)
+	c := NewCounter()
+	key := make([]byte, 0, 23)
+	for i := range keys {
+		key = fmt.Appendf(key[:0], "user-%018d", i)
+		if err := c.Add(key, 1, 0, ""); err != nil {
+			tb.Fatal(err)
+		}
+	}
+	runtime.GC()
+	runtime.ReadMemStats(&after)
+	runtime.KeepAlive(c)
+	return float64(after.HeapAlloc-before.HeapAlloc) / float64(keys)
+}
+
+func content(t *partition.KeyTable) []string {
+	var lines []string
+	for i := range t.Len() {
+		key := "null"
+		if k := t.Key(i); k != nil {
+			key = fmt.Sprintf("%q", k)
+		}
+		lines = append(lines, strings.TrimRight(fmt.Sprintf("%s %d %d %s", key, t.Records(i), t.Bytes(i), t.Tenant(i)), " "))
+	}
+	return lines
+}

@@ -1,0 +1,218 @@
+package profile
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"reflect"
+	"strconv"
+	"strings"
+
+	"github.com/keyspread/keyspread/partition"
+)
+
+// Parse parses and verifies a profile file, like [Decode], and returns its fields.
+func Parse(text []byte) (*File, error) {
+	_, f, err := Decode(text, func(int) error { return nil })
+	return f, err
+}
+
+// Decode parses a profile file and verifies its keys, summary and checksum. It calls reserve with the size of each
+// key in bytes, so that the caller can enforce a memory limit, and returns any error from it. JSON of another kind
+// or version causes a [*SchemaError].
+func Decode(text []byte, reserve func(bytes int) error) (*Profile, *File, error) {
+	f, err := parseHead(text)
+	if err != nil {
+		return nil, nil, err
+	}
+	p := &Profile{Partitions: f.Partitions, Producer: f.Producer, Sources: f.Sources}
+	if f.Timeline != nil {
+		p.Timeline, _ = f.Timeline.Timeline() // Parsing has validated it.
+	}
+	if err := f.readKeys(p, reserve); err != nil {
+		return nil, nil, err
+	}
+	if f.Redacted != nil {
+		if err := f.restoreRedaction(p); err != nil {
+			return nil, nil, err
+		}
+	}
+	if err := f.verify(p); err != nil {
+		return nil, nil, err
+	}
+	return p, f, nil
+}
+
+func (f *File) readKeys(p *Profile, reserve func(bytes int) error) error {
+	c := NewCounter()
+	err := readBlock(f.Block, f.BlockBytes, f.shape(), func(r *blockRow) error {
+		n := c.Len()
+		if err := c.Add(r.key, r.records, r.bytes, string(r.tenant)); err != nil {
+			return err
+		}
+		if c.Len() == n {
+			return fmt.Errorf("key %d of the block is a duplicate", n+1)
+		}
+		c.AddError(r.key, r.errors)
+		return reserve(len(r.key) + len(r.tenant))
+	})
+	p.Keys, p.Errors = c.Table(), c.Errors()
+	return err
+}
+
+// restoreRedaction marks the keys as digests and takes their pseudonyms from the list of top keys.
+func (f *File) restoreRedaction(p *Profile) error {
+	h, err := f.Redacted.hidden()
+	if err != nil {
+		return err
+	}
+	for i := range p.Keys.Len() {
+		if n := len(p.Keys.Key(i)); n != 0 && n != h.Len() {
+			return fmt.Errorf("the block has %d bytes of digests for key %d: want %d", n, i+1, h.Len())
+		}
+	}
+	for rank, i := range largest(len(f.TopKeys), p.Keys.Len(), p.Keys.Records) {
+		if key, name := p.Keys.Key(i), f.TopKeys[rank].Key; len(key) > 0 && name != nil && *name != h.Short(key) {
+			h.Names[i] = *name
+		}
+	}
+	p.Keys.Hide(h)
+	p.Encoding, p.Secret = h.Encoding, f.Redacted.Secret
+	return nil
+}
+
+// verify checks the checksum, and then the summary, because anyone can compute a valid checksum.
+func (f *File) verify(p *Profile) error {
+	if sum, err := f.sum(); err != nil || sum != f.Checksum {
+		return cmp.Or(err, errors.New("the checksum does not match"))
+	}
+	want := *f
+	want.RecordsError = 0
+	want.summarise(p, len(f.TopKeys))
+	if !reflect.DeepEqual(f, &want) {
+		return errors.New("the summary does not match the block")
+	}
+	return nil
+}
+
+// parseHead reads a profile's JSON without looking into its block, and checks that
+// what it says of itself adds up.
+func parseHead(text []byte) (*File, error) {
+	f := &File{}
+	err := json.Unmarshal(text, f)
+	if syntax := (*json.SyntaxError)(nil); errors.As(err, &syntax) {
+		return nil, err
+	}
+	// What does not fit in here may fit in the version that the schema names.
+	if wrongType := (*json.UnmarshalTypeError)(nil); f.Schema == "" && errors.As(err, &wrongType) && wrongType.Field == "schema" {
+		return nil, &SchemaError{fmt.Sprintf("schema is a %s and not a text", wrongType.Value), schemaFix}
+	}
+	if err := checkSchema(f.Schema); err != nil {
+		return nil, err
+	}
+	if err != nil {
+		return nil, err
+	}
+	return f, f.check()
+}
+
+// A SchemaError says that an input is no profile of this version, and what to do.
+type SchemaError struct{ Problem, Fix string }
+
+func (e *SchemaError) Error() string { return e.Problem + ": " + e.Fix }
+
+// schemaFix is what can be done about an input without a schema of keyspread.
+const schemaFix = "want " + Schema + ": make the profile again with keyspread merge, or, if every line is a key, say --input-format keys"
+
+// schemaPrefix begins the schema of what keyspread saves.
+const schemaPrefix = "keyspread/"
+
+// checkSchema returns an error unless a schema is that of a profile of this version.
+func checkSchema(schema string) error {
+	kind, version, ok := strings.Cut(strings.TrimPrefix(schema, schemaPrefix), "/v")
+	n, err := strconv.ParseUint(version, 10, 31)
+	switch {
+	case schema == "":
+		return &SchemaError{"schema is missing", schemaFix}
+	case !ok || err != nil || n == 0 || version != strconv.FormatUint(n, 10) || !strings.HasPrefix(schema, schemaPrefix):
+		return &SchemaError{fmt.Sprintf("schema %.60q is not one of keyspread", schema), schemaFix}
+	case kind != "profile":
+		return &SchemaError{fmt.Sprintf("schema %.60q is a result, not keys", schema), "render it with keyspread report, and give this command the keys that it was made from"}
+	case n > profileVersion:
+		return &SchemaError{fmt.Sprintf("schema %.60q is newer than this keyspread, which reads up to v%d", schema, profileVersion), "update it"}
+	}
+	return nil
+}
+
+// check returns what is wrong with the parts of a file beside the block.
+func (f *File) check() error {
+	if f.Keys < 1 {
+		return fmt.Errorf("keys is %d: want 1 or more", f.Keys)
+	}
+	if err := f.checkPartitions(); err != nil {
+		return err
+	}
+	if f.Timeline != nil {
+		t, err := f.Timeline.Timeline()
+		if err != nil {
+			return err
+		}
+		if err := t.check(f.Records, f.Bytes); err != nil {
+			return fmt.Errorf("timeline.%w", err)
+		}
+	}
+	return nil
+}
+
+func (f *File) checkPartitions() error {
+	if f.Producer != nil {
+		if _, err := f.Producer.Side(); err != nil {
+			return fmt.Errorf("producer: %w", err)
+		}
+	}
+	records, size := f.Records, f.Bytes
+	for i, p := range f.Partitions {
+		switch {
+		case p.Partition < 0 || p.Partition >= partition.MaxPartitions || i > 0 && p.Partition <= f.Partitions[i-1].Partition:
+			return fmt.Errorf("partitions[%d].partition is %d: want 0 or more, rising", i, p.Partition)
+		case p.Records < 0 || p.Records > records || p.Bytes < 0 || p.Bytes > size:
+			return fmt.Errorf("partitions[%d] has %d records and %d bytes: want 0 or more, and up to %d and %d together", i, p.Records, p.Bytes, f.Records, f.Bytes)
+		}
+		records, size = records-p.Records, size-p.Bytes
+	}
+	for i, s := range f.Sources {
+		if s.Records < 0 {
+			return fmt.Errorf("sources[%d].records is %d: want 0 or more", i, s.Records)
+		}
+	}
+	return nil
+}
+
+// hidden returns what is known of the keys.
+func (r *RedactedFile) hidden() (*partition.Hidden, error) {
+	e, err := partition.ParseKeyEncoding(r.KeyEncoding)
+	if err != nil {
+		return nil, fmt.Errorf("redacted.keyEncoding: %w", err)
+	}
+	if r.RunesMax < 0 || r.RunesMax > MaxKeySize || r.Size < 0 || r.Size > MaxKeySize {
+		return nil, fmt.Errorf("redacted.runesMax is %d and size %d: want 0 to %d", r.RunesMax, r.Size, MaxKeySize)
+	}
+	h := &partition.Hidden{Encoding: e, UTF8: r.UTF8, RunesMax: r.RunesMax, Size: r.Size, Names: map[int]string{}}
+	seen := map[string]bool{}
+	for i, file := range r.Hashes {
+		hash := partition.Hash{Name: file.Name, Bits: file.Bits}
+		if known, err := partition.HashNamed(file.Name, e); err == nil && known.Name == file.Name {
+			hash = known
+		}
+		if file.Name == "" || seen[file.Name] || file.Bits < 1 || file.Bits > 128 || hash.Bits != file.Bits {
+			return nil, fmt.Errorf("redacted.hashes[%d] is %.60q with %d bits: want names, each once, with the bits of their hash", i, file.Name, file.Bits)
+		}
+		seen[file.Name] = true
+		h.Hashes = append(h.Hashes, hash)
+	}
+	if len(h.Hashes) == 0 {
+		return nil, errors.New("redacted.hashes is empty")
+	}
+	return h, nil
+}

@@ -1,0 +1,47 @@
+package profile_test
+
+import (
+	"bytes"
+	"testing"
+
+	"github.com/keyspread/keyspread/bench/ingest"
+	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/bench/workload"
+)
+
+// BenchmarkProfile writes and reads profiles of a million synthetic keys, and reports
+// their size.
+func BenchmarkProfile(b *testing.B) {
+	d, err := workload.ParseKeySpace("zipf:1.0,keys=1e6,records=1e9")
+	if err != nil {
+		b.Fatal(err)
+	}
+	keys, err := d.Keys(1)
+	if err != nil {
+		b.Fatal(err)
+	}
+	open := &profile.Profile{Keys: keys}
+	for name, p := range map[string]*profile.Profile{"open": open, "redacted": redactedWith(b, open, "s", "murmur2", "crc32")} {
+		text := fileOf(b, p, profile.DefaultTopKeys)
+		perKey := func(b *testing.B) {
+			b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/float64(keys.Len()), "ns/key")
+			b.ReportMetric(float64(len(text))/float64(keys.Len()), "B/key")
+		}
+		b.Run(name+"/write", func(b *testing.B) {
+			for b.Loop() {
+				if _, err := p.File(profile.DefaultTopKeys); err != nil {
+					b.Fatal(err)
+				}
+			}
+			perKey(b)
+		})
+		b.Run(name+"/read", func(b *testing.B) {
+			for b.Loop() {
+				if _, _, err := ingest.Read(bytes.NewReader(text), "x", ingest.Options{}); err != nil {
+					b.Fatal(err)
+				}
+			}
+			perKey(b)
+		})
+	}
+}

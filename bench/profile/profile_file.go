@@ -1,0 +1,251 @@
+package profile
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/keyspread/keyspread/partition"
+)
+
+// Schema names the form of profiles in files.
+const Schema = "keyspread/profile/v1"
+
+// profileVersion is the newest version that is read.
+const profileVersion = 1
+
+// DefaultTopKeys is how many keys a [ProfileFile] lists unless told otherwise.
+const DefaultTopKeys = 100
+
+// MaxTopKeys is how many keys a [ProfileFile] lists at most.
+const MaxTopKeys = 1_000_000
+
+const topTenants = 100
+
+// A File is a [Profile] as a file has it: JSON of what a reader wants to see,
+// and a block of all keys. What it lists beside the block follows from the block and
+// must agree with it; the checksum binds all the rest to it, so that a file that was
+// edited by hand is refused. It is no signature: whoever makes files can make any.
+type File struct {
+	Schema       string `json:"schema"`       // ProfileSchema
+	Basis        string `json:"basis"`        // measured
+	Records      int64  `json:"records"`      // of all keys
+	Keys         int    `json:"keys"`         // distinct
+	Bytes        int64  `json:"bytes"`        // of all records, 0 if the source does not say
+	RecordsError int64  `json:"recordsError"` // so many of the records may not have been there; 0 if all counts are exact
+	Tenants      int    `json:"tenants"`      // distinct; 0 if the source does not say
+
+	Redacted *RedactedFile `json:"redacted"` // null if the texts of keys are there
+
+	TopKeys    []Key            `json:"topKeys"`    // heaviest first
+	Tail       Tail             `json:"tail"`       // the other keys
+	TopTenants []Tenant         `json:"topTenants"` // heaviest first, up to 100, keys without one as one without a name
+	Partitions []PartitionTotal `json:"partitions"` // in rising order, as far as they are known
+	Timeline   *TimelineFile    `json:"timeline"`   // null if no time is known
+	Sources    []Source         `json:"sources"`
+
+	Producer *Producer `json:"producer,omitempty"` // detected from the partitions
+
+	Checksum   string `json:"checksum"`   // of all other fields, see [ProfileFile.sum]
+	BlockBytes int64  `json:"blockBytes"` // of the block before compression
+	Block      []byte `json:"block"`      // every key, see profile_block.go
+}
+
+// A RedactedFile says what a redacted profile holds of its keys, see
+// [partition.Hidden].
+type RedactedFile struct {
+	KeyEncoding string     `json:"keyEncoding"` // with which texts became bytes, before they were hashed
+	Hashes      []HashFile `json:"hashes"`      // in the order of the block
+	UTF8        bool       `json:"utf8"`        // every key is valid UTF-8
+	RunesMax    int        `json:"runesMax"`    // longest key in characters
+	Size        int        `json:"size"`        // bytes of every key, 0 if they differ
+	Secret      string     `json:"secret"`      // the same for names that were redacted with the same secret
+}
+
+// A HashFile is a hash of a redacted profile.
+type HashFile struct {
+	Name string `json:"name"`
+	Bits int    `json:"bits"`
+}
+
+// A Key is one of the heaviest keys.
+type Key struct {
+	partition.KeyText
+	Records      int64   `json:"records"`
+	RecordsError int64   `json:"recordsError"` // records may be up to so many too high
+	Bytes        int64   `json:"bytes"`
+	Share        float64 `json:"share"` // of all records
+	Tenant       string  `json:"tenant,omitempty"`
+}
+
+// A Tail is the keys that are not listed.
+type Tail struct {
+	Keys       int   `json:"keys"`
+	Records    int64 `json:"records"`
+	Bytes      int64 `json:"bytes"`
+	RecordsMax int64 `json:"recordsMax"` // of the heaviest of them
+}
+
+// A Tenant is one of the heaviest tenants.
+type Tenant struct {
+	Tenant  string  `json:"tenant"` // valid UTF-8
+	Keys    int     `json:"keys"`
+	Records int64   `json:"records"`
+	Bytes   int64   `json:"bytes"`
+	Share   float64 `json:"share"` // of all records
+}
+
+// A TimelineFile is a [Timeline] as a file has it.
+type TimelineFile struct {
+	Start         string  `json:"start"` // of the first bucket, RFC 3339
+	BucketSeconds int64   `json:"bucketSeconds"`
+	Records       []int64 `json:"records"` // of each bucket
+	Bytes         []int64 `json:"bytes"`   // of each bucket
+}
+
+// Timeline returns the timeline. The error says what is wrong with its start or its
+// buckets.
+func (t *TimelineFile) Timeline() (*Timeline, error) {
+	if t.BucketSeconds < 1 {
+		return nil, fmt.Errorf("timeline.bucketSeconds is %d: want 1 or more", t.BucketSeconds)
+	}
+	start, err := time.Parse(time.RFC3339, t.Start)
+	if err != nil || start.Unix()%t.BucketSeconds != 0 || t.Start != timeText(start.Unix()) {
+		return nil, fmt.Errorf("timeline.start is %.60q: want a multiple of bucketSeconds %d since 1970, as in 2026-12-01T13:00:00Z", t.Start, t.BucketSeconds)
+	}
+	return &Timeline{Width: t.BucketSeconds, First: start.Unix() / t.BucketSeconds, Records: t.Records, Bytes: t.Bytes}, nil
+}
+
+// File returns the profile in the form that files have, with so many of the heaviest
+// keys listed, up to 1,000,000. The texts of keys must not be encoded unless they
+// are hidden.
+func (p *Profile) File(topKeys int) (*File, error) {
+	f := &File{
+		Schema: Schema, Basis: "measured", Producer: p.Producer,
+		Partitions: append([]PartitionTotal{}, p.Partitions...), Sources: append([]Source{}, p.Sources...),
+	}
+	for i := range f.Sources {
+		f.Sources[i].Name = validText(f.Sources[i].Name)
+	}
+	switch h := p.Keys.Hidden(); {
+	case topKeys < 0 || topKeys > MaxTopKeys:
+		return nil, fmt.Errorf("%d top keys: want 0 to %d", topKeys, MaxTopKeys)
+	case h != nil:
+		f.Redacted = &RedactedFile{KeyEncoding: h.Encoding.String(), UTF8: h.UTF8, RunesMax: h.RunesMax, Size: h.Size, Secret: p.Secret}
+		for _, hash := range h.Hashes {
+			f.Redacted.Hashes = append(f.Redacted.Hashes, HashFile{hash.Name, hash.Bits})
+		}
+	case p.Encoding != partition.Raw:
+		return nil, fmt.Errorf("the keys were read with key encoding %v: a profile holds their texts, so read them with %v", p.Encoding, partition.Raw)
+	}
+	if t := p.Timeline; t != nil {
+		f.Timeline = &TimelineFile{Start: timeText(t.First * t.Width), BucketSeconds: t.Width, Records: t.Records, Bytes: t.Bytes}
+	}
+
+	f.summarise(p, topKeys)
+	var err error
+	if f.Block, f.BlockBytes, err = appendBlock(p, f.shape()); err != nil {
+		return nil, err
+	}
+	f.Checksum, err = f.sum()
+	return f, err
+}
+
+// sum returns the checksum of the file: SHA-256 of its fields as encoding/json writes
+// them, in their order, with an empty checksum and without the block, of a line end
+// and of the block before base64. It does not depend on how the JSON is laid out,
+// nor on fields that this version does not know.
+func (f *File) sum() (string, error) {
+	rest := *f
+	rest.Checksum, rest.Block = "", nil
+	h := sha256.New()
+	if err := json.NewEncoder(h).Encode(&rest); err != nil {
+		return "", err
+	}
+	h.Write(f.Block)
+	return "sha256:" + hex.EncodeToString(h.Sum(nil)), nil
+}
+
+// shape says what there is in the block.
+func (f *File) shape() blockShape {
+	return blockShape{bytes: f.Bytes > 0, errors: f.RecordsError > 0, tenants: f.Tenants > 0}
+}
+
+func validText(text string) string { return strings.ToValidUTF8(text, "\uFFFD") }
+
+// summarise sets the fields that are derived from the keys.
+func (f *File) summarise(p *Profile, topKeys int) {
+	keys := p.Keys
+	f.Keys = keys.Len()
+	f.Records, f.Bytes = keys.Total()
+	for _, n := range p.Errors {
+		f.RecordsError += n
+	}
+	f.TopKeys, f.Tail = []Key{}, Tail{Keys: f.Keys, Records: f.Records, Bytes: f.Bytes}
+	for rank, i := range largest(topKeys+1, keys.Len(), keys.Records) {
+		if rank == topKeys {
+			f.Tail.RecordsMax = keys.Records(i)
+			break
+		}
+		f.Tail.Keys--
+		f.Tail.Records -= keys.Records(i)
+		f.Tail.Bytes -= keys.Bytes(i)
+		f.TopKeys = append(f.TopKeys, Key{
+			KeyText: keys.Text(i, partition.Raw), Records: keys.Records(i), RecordsError: p.ErrorOf(i),
+			Bytes: keys.Bytes(i), Share: f.share(keys.Records(i)), Tenant: validText(keys.Tenant(i)),
+		})
+	}
+	f.summariseTenants(keys)
+}
+
+func (f *File) summariseTenants(keys *partition.KeyTable) {
+	var tenants []*Tenant
+	byName := map[string]*Tenant{}
+	for i := range keys.Len() {
+		name := keys.Tenant(i)
+		t := byName[name]
+		if t == nil {
+			t = &Tenant{Tenant: validText(name)}
+			byName[name], tenants = t, append(tenants, t)
+		}
+		t.Keys++
+		t.Records += keys.Records(i)
+		t.Bytes += keys.Bytes(i)
+	}
+	delete(byName, "")
+	f.Tenants, f.TopTenants = len(byName), []Tenant{}
+	if f.Tenants == 0 {
+		return
+	}
+	for _, i := range largest(topTenants, len(tenants), func(i int) int64 { return tenants[i].Records }) {
+		tenants[i].Share = f.share(tenants[i].Records)
+		f.TopTenants = append(f.TopTenants, *tenants[i])
+	}
+}
+
+func (f *File) share(records int64) float64 {
+	return float64(records) / float64(max(f.Records, 1))
+}
+
+// largest returns the k indexes below n with the largest weights, in descending order. Ties go to the lower index.
+func largest(k, n int, weight func(i int) int64) []int {
+	var top []int
+	trim := func() {
+		slices.SortFunc(top, func(a, b int) int { return cmp.Or(cmp.Compare(weight(b), weight(a)), a-b) })
+		top = top[:min(k, len(top))]
+	}
+	for i := 0; i < n && k > 0; i++ {
+		if len(top) < k || weight(i) > weight(top[k-1]) {
+			if top = append(top, i); len(top) == k || len(top) == 2*k {
+				trim()
+			}
+		}
+	}
+	trim()
+	return top
+}

@@ -1,0 +1,817 @@
+package profile_test
+
+import (
+	"bytes"
+	"encoding/base64"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"unicode"
+
+	"github.com/google/go-cmp/cmp"
+	"pgregory.net/rapid"
+
+	"github.com/klauspost/compress/zstd"
+
+	"github.com/keyspread/keyspread/bench/ingest"
+	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// profileOf reads a text as a profile.
+func profileOf(t testing.TB, text string, o ingest.Options) *profile.Profile {
+	t.Helper()
+	p, _, err := ingest.ReadProfile(strings.NewReader(text), "x", o)
+	if err != nil {
+		t.Fatalf("%v\n%s", err, text)
+	}
+	return p
+}
+
+// fileOf returns a profile as a file has it.
+func fileOf(t testing.TB, p *profile.Profile, topKeys int) []byte {
+	t.Helper()
+	f, err := p.File(topKeys)
+	if err != nil {
+		t.Fatal(err)
+	}
+	text, err := json.Marshal(f)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return text
+}
+
+// A plainKey is a key of a table, for comparing.
+type plainKey struct {
+	Key                    []byte
+	Null                   bool
+	Records, Bytes, Errors int64
+	Tenant                 string
+}
+
+func plainKeys(p *profile.Profile) []plainKey {
+	var list []plainKey
+	for i := range p.Keys.Len() {
+		k := plainKey{p.Keys.Key(i), p.Keys.Key(i) == nil, p.Keys.Records(i), p.Keys.Bytes(i), 0, p.Keys.Tenant(i)}
+		if p.Errors != nil {
+			k.Errors = p.Errors[i]
+		}
+		list = append(list, k)
+	}
+	return list
+}
+
+// sameProfiles returns how two profiles differ beside their sources.
+func sameProfiles(want, got *profile.Profile) string {
+	names := func(p *profile.Profile) any {
+		if h := p.Keys.Hidden(); h != nil {
+			return []any{profile.HashNames(h), h.Encoding.String(), h.UTF8, h.RunesMax, h.Size, len(h.Names)}
+		}
+		return p.Encoding.String()
+	}
+	return cmp.Diff([]any{plainKeys(want), want.Partitions, want.Timeline, names(want), want.Secret},
+		[]any{plainKeys(got), got.Partitions, got.Timeline, names(got), got.Secret})
+}
+
+// TestReadProfile reads one record with a time and a partition in every format that
+// has one of them.
+func TestReadProfile(t *testing.T) {
+	const second = 1796130000 // 2026-12-01T13:00:00Z
+	for name, row := range map[string]struct {
+		text                string
+		options             ingest.Options
+		timed, partitioned  bool
+		records, size       int64
+		layout, unlikeTable string
+	}{
+		"CSV": {
+			text:  "partition,time,key,bytes\n3,2026-12-01T13:00:00Z,a,7\n",
+			timed: true, partitioned: true, records: 1, size: 7, layout: "csv with a header: key, bytes, time, partition (each row counts 1)",
+		},
+		"CSV with counts": {
+			text:  "key,count,TS,x\na,5,1796130000,\n",
+			timed: true, records: 5, layout: `csv with a header: key, count, time; not used: "x"`,
+		},
+		"CSV with two times": {
+			text:  "ts,key,timestamp\nfirst try,a,1796130000123\n",
+			timed: true, records: 1, layout: `csv with a header: key, time (each row counts 1); not used: "ts"`,
+		},
+		"TSV, unknown time and partition": {
+			text: "key\tpartition\ttime\na\t\t\\N\n", records: 1, layout: "tsv with a header: key, time, partition (each row counts 1)",
+		},
+		"NDJSON": {
+			text:  `{"key":"a","timestamp":"2026-12-01T13:00:00Z","partition":3,"bytes":7}`,
+			timed: true, partitioned: true, records: 1, size: 7, layout: "JSON objects: key, bytes, timestamp, partition (each row counts 1)",
+		},
+		"NDJSON with two times": {
+			text:  `{"ts":"never","key":"a","time":1796130000.5,"count":4}`,
+			timed: true, records: 4, layout: `JSON objects: key, count, time; not used: "ts"`,
+		},
+		"kcat -J": {
+			text:  `{"topic":"t","partition":3,"offset":1,"tstype":"create","ts":1796130000123,"broker":1,"key":"a","payload":"p"}`,
+			timed: true, partitioned: true, records: 1, layout: "JSON of kcat: key, partition",
+		},
+		"kcat -J without a time": {
+			text:        `{"topic":"t","partition":3,"offset":1,"tstype":"create","ts":-1,"broker":1,"key":"a","payload":"p"}`,
+			partitioned: true, records: 1, layout: "JSON of kcat: key, partition",
+		},
+		"rpk": {
+			text:  `{"topic":"t","key":"a","value":"v","timestamp":1796130000123,"partition":3,"offset":1}`,
+			timed: true, partitioned: true, records: 1, layout: "JSON of rpk: key, partition",
+		},
+		"console consumer": {
+			text:  "CreateTime:1796130000123\tPartition:3\ta\tvalue\n",
+			timed: true, partitioned: true, records: 1, layout: "lines of kafka-console-consumer or kcat -K",
+		},
+		"kcat -f": {
+			text: "3 a\n", options: ingest.Options{Format: ingest.KcatPK}, partitioned: true, records: 1, layout: "lines of kcat or rpk: partition, key",
+		},
+		"bare keys": {text: "a\n", records: 1, layout: "bare keys, one a line"},
+	} {
+		p, sum, err := ingest.ReadProfile(strings.NewReader(row.text), "x", row.options)
+		if err != nil {
+			t.Errorf("%s: %v", name, err)
+			continue
+		}
+		want := &profile.Profile{Keys: counted(t, []byte("a"), row.records, row.size)}
+		if row.timed {
+			want.Timeline = &profile.Timeline{Width: 1, First: second, Records: []int64{row.records}, Bytes: []int64{row.size}}
+		}
+		if row.partitioned {
+			want.Partitions = []profile.PartitionTotal{{Partition: 3, Records: row.records, Bytes: row.size}}
+		}
+		if diff := sameProfiles(want, p); diff != "" {
+			t.Errorf("%s (-want +got):\n%s", name, diff)
+		}
+		if sum.Layout != row.layout {
+			t.Errorf("%s: layout %q, want %q", name, sum.Layout, row.layout)
+		}
+		if diff := cmp.Diff([]profile.Source{{Name: "x", Records: row.records}}, p.Sources); diff != "" {
+			t.Errorf("%s: sources\n%s", name, diff)
+		}
+	}
+}
+
+func counted(t testing.TB, key []byte, records, size int64) *partition.KeyTable {
+	t.Helper()
+	c := profile.NewCounter()
+	if err := c.Add(key, records, size, ""); err != nil {
+		t.Fatal(err)
+	}
+	return c.Table()
+}
+
+// someRows draws records of few keys, with times and partitions.
+func someRows(t *rapid.T) []string {
+	return rapid.SliceOfN(rapid.Custom(func(t *rapid.T) string {
+		key := rapid.OneOf(rapid.StringMatching(`[a-f]{1,2}`), rapid.SampledFrom([]string{`""`, `\N`, `"a,""b"`, "\xff"})).Draw(t, "key")
+		second := rapid.SampledFrom([]string{"", "1796130000", "1796130001", "1796199999", "1800000000"}).Draw(t, "time")
+		at := rapid.SampledFrom([]string{"", "0", "1", "7"}).Draw(t, "partition")
+		n := rapid.Int64Range(0, 20).Draw(t, "count")
+		return fmt.Sprintf("%s,%d,%d,%s,%s,%s\n", key, n, 2*n, "t"+key[:1], second, at) // a key has one tenant
+	}), 1, 40).Draw(t, "rows")
+}
+
+const rowHeader = "key,count,bytes,tenant,time,partition\n"
+
+func redactedWith(t testing.TB, p *profile.Profile, secret string, hashes ...string) *profile.Profile {
+	t.Helper()
+	r := profile.Redaction{Key: func(s string) string { return secret + "-key-" + s }, Tenant: func(s string) string { return "tenant-" + s }, Named: 1000, Secret: secret}
+	for _, name := range hashes {
+		hash, err := partition.HashNamed(name, p.Encoding)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r.Hashes = append(r.Hashes, hash)
+	}
+	redacted, _, err := p.Redact(r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return redacted
+}
+
+// TestProfileFile asserts that a profile read from its file is the profile.
+func TestProfileFile(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		p := profileOf(t, rowHeader+strings.Join(someRows(rt), ""), ingest.Options{})
+		if rapid.Bool().Draw(rt, "errors") {
+			p.Errors = make([]int64, p.Keys.Len())
+			for i := range p.Errors {
+				p.Errors[i] = rapid.Int64Range(0, p.Keys.Records(i)).Draw(rt, "error")
+			}
+			if slices.Max(p.Errors) == 0 {
+				p.Errors = nil
+			}
+		}
+		if rapid.Bool().Draw(rt, "redacted") {
+			p = redactedWith(t, p, "s", "murmur2", "crc32", "md5")
+		}
+		text := fileOf(t, p, 1000)
+		again, sum, err := ingest.ReadProfile(bytes.NewReader(text), "x", ingest.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if diff := sameProfiles(p, again); diff != "" {
+			t.Fatalf("(-written +read):\n%s", diff)
+		}
+		if diff := cmp.Diff(p.Sources, again.Sources); diff != "" {
+			t.Fatal(diff)
+		}
+		if sum.Format != ingest.ProfileFormat || (len(sum.Warnings) == 1) != (p.Errors != nil) {
+			t.Fatalf("%+v", sum)
+		}
+		if once := fileOf(t, again, 1000); !bytes.Equal(once, text) {
+			t.Fatalf("written again:\n%s\nwas\n%s", once, text)
+		}
+	})
+}
+
+// sortedKeys are the keys of a profile in an order of their own.
+func sortedKeys(p *profile.Profile) []plainKey {
+	list := plainKeys(p)
+	slices.SortFunc(list, func(a, b plainKey) int {
+		if a.Null != b.Null {
+			return map[bool]int{true: -1, false: 1}[a.Null]
+		}
+		return bytes.Compare(a.Key, b.Key)
+	})
+	return list
+}
+
+func merged(t testing.TB, list ...*profile.Profile) *profile.Profile {
+	t.Helper()
+	m, err := profile.NewMerger(0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, p := range list {
+		if err := m.Add(p); err != nil {
+			t.Fatal(err)
+		}
+	}
+	p, _, err := m.Profile()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return p
+}
+
+// TestMerge asserts that merging the profiles of parts gives the profile of the
+// whole, in order even byte for byte, and in another order or grouping the same but
+// for the order of keys. Redacted profiles need not have the same hashes.
+func TestMerge(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		rows := someRows(rt)
+		one := rapid.IntRange(0, len(rows)).Draw(rt, "cut")
+		two := rapid.IntRange(one, len(rows)).Draw(rt, "second cut")
+		var parts []*profile.Profile
+		for _, part := range [][]string{rows[:one], rows[one:two], rows[two:]} {
+			if len(part) > 0 {
+				parts = append(parts, profileOf(t, rowHeader+strings.Join(part, ""), ingest.Options{}))
+			}
+		}
+		whole := profileOf(t, rowHeader+strings.Join(rows, ""), ingest.Options{})
+		if rapid.Bool().Draw(rt, "redacted") {
+			same := rapid.Bool().Draw(rt, "the same hashes")
+			for i, p := range parts {
+				hashes := []string{"murmur2", "crc32", "md5"}
+				if !same {
+					hashes = [][]string{{"murmur2", "crc32", "md5"}, {"crc32", "murmur2"}, {"murmur2", "fnv1a", "crc32"}}[i]
+				}
+				parts[i] = redactedWith(t, p, "s", hashes...)
+			}
+			switch {
+			case same || len(parts) == 1:
+				whole = redactedWith(t, whole, "s", "murmur2", "crc32", "md5")
+			default:
+				whole = redactedWith(t, whole, "s", "murmur2", "crc32")
+			}
+		}
+		if diff := sameProfiles(whole, merged(t, parts...)); diff != "" {
+			rt.Fatalf("in order (-whole +merged):\n%s", diff)
+		}
+		if len(parts) < 3 {
+			return
+		}
+		a, b, c := parts[0], parts[1], parts[2]
+		for name, got := range map[string]*profile.Profile{
+			"(a b) c": merged(t, merged(t, a, b), c), "a (b c)": merged(t, a, merged(t, b, c)), "c a b": merged(t, c, a, b), "(c b) a": merged(t, merged(t, c, b), a),
+		} {
+			keys := func(p *profile.Profile) []plainKey {
+				if h := p.Keys.Hidden(); h != nil { // in one order of hashes
+					p = merged(t, whole, p)
+				}
+				return sortedKeys(p)
+			}
+			want := sortedKeys(whole)
+			if whole.Keys.Hidden() != nil {
+				want = sortedKeys(merged(t, whole, whole))
+			}
+			if diff := cmp.Diff(want, keys(got)); diff != "" {
+				rt.Fatalf("%s (-whole +merged):\n%s", name, diff)
+			}
+			if diff := cmp.Diff([]any{whole.Partitions, whole.Timeline}, []any{got.Partitions, got.Timeline}); diff != "" {
+				rt.Fatalf("%s (-whole +merged):\n%s", name, diff)
+			}
+		}
+	})
+}
+
+// TestMergeErrors asserts that the doubts of counts add up.
+func TestMergeErrors(t *testing.T) {
+	a, b := profileOf(t, "key,count\na,5\nb,7\n", ingest.Options{}), profileOf(t, "key,count\nc,1\na,2\n", ingest.Options{})
+	a.Errors, b.Errors = []int64{1, 0}, []int64{0, 2}
+	want := []plainKey{{Key: []byte("a"), Records: 7, Errors: 3}, {Key: []byte("b"), Records: 7}, {Key: []byte("c"), Records: 1}}
+	if diff := cmp.Diff(want, plainKeys(merged(t, a, b))); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
+	}
+}
+
+func TestMergeConflicts(t *testing.T) {
+	open := profileOf(t, "a\nb\n", ingest.Options{})
+	refuse := func(want string, list ...*profile.Profile) {
+		t.Helper()
+		m, err := profile.NewMerger(0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, p := range list {
+			err = m.Add(p)
+		}
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%v, want %s", err, want)
+		}
+	}
+	refuse(profile.ErrMixedRedaction.Error(), open, redactedWith(t, open, "s", "murmur2"))
+	refuse(profile.ErrMixedRedaction.Error(), redactedWith(t, open, "s", "murmur2"), open)
+	refuse("it has hashes for crc32 and those before for murmur2: none in common", redactedWith(t, open, "s", "murmur2"), redactedWith(t, open, "s", "crc32"))
+	numbers := profileOf(t, "1\n2\n", ingest.Options{Encoding: partition.Int64})
+	refuse("read with key encoding int64, those before with raw", redactedWith(t, open, "s", "murmur2"), redactedWith(t, numbers, "s", "murmur2"))
+
+	m, _ := profile.NewMerger(0)
+	for _, p := range []*profile.Profile{redactedWith(t, open, "s", "murmur2", "crc32"), redactedWith(t, open, "u", "crc32", "fnv1a")} {
+		if err := m.Add(p); err != nil {
+			t.Fatal(err)
+		}
+	}
+	p, warnings, err := m.Profile()
+	if err != nil || p.Keys.Len() != 2 || p.Secret != profile.MixedSecret || len(warnings) != 2 ||
+		!strings.Contains(warnings[0], "hashes for crc32 in common") || !strings.Contains(warnings[1], "different secrets") {
+		t.Errorf("%v, %q", err, warnings)
+	}
+}
+
+// TestRedactHides asserts that no text of a key or tenant is in a redacted file.
+func TestRedactHides(t *testing.T) {
+	p := profileOf(t, "key,count,tenant\nhush-one,5,acme\n,3,acme\n\\N,2,umbrella\nhush-two,1,\n", ingest.Options{})
+	redacted := redactedWith(t, p, "s", "murmur2", "crc32")
+	h := redacted.Keys.Hidden()
+	for i, name := range h.Names {
+		h.Names[i] = fmt.Sprintf("%x", name)
+	}
+	text := string(fileOf(t, redacted, 100))
+	var f profile.File
+	if err := json.Unmarshal([]byte(text), &f); err != nil {
+		t.Fatal(err)
+	}
+	var b bytes.Buffer
+	err := f.ReadBlock(func(key, tenant []byte) { fmt.Fprintf(&b, "%s %s\n", key, tenant) })
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, hidden := range []string{"hush", "one", "two"} {
+		if strings.Contains(text+b.String(), hidden) {
+			t.Errorf("%q is in\n%s", hidden, text+b.String())
+		}
+	}
+	if !strings.Contains(b.String(), "tenant-acme") || f.TopKeys[2].Key != nil {
+		t.Errorf("tenants and the null key:\n%s\n%s", b.String(), text)
+	}
+	// Keys that share a digest count as one. murmur2 of the two texts is equal.
+	one, two := collision(t)
+	p = profileOf(t, "key,count\n"+one+",5\n"+two+",7\n", ingest.Options{})
+	redacted = redactedWith(t, p, "s", "murmur2")
+	if redacted.Keys.Len() != 1 || redacted.Keys.Records(0) != 12 {
+		t.Errorf("%d keys", redacted.Keys.Len())
+	}
+	if redacted := redactedWith(t, p, "s", "murmur2", "crc32"); redacted.Keys.Len() != 2 {
+		t.Errorf("%d keys with a second hash", redacted.Keys.Len())
+	}
+}
+
+// TestRedactWarns asserts that whoever redacts keys which their digests give away is
+// told how many they are.
+func TestRedactWarns(t *testing.T) {
+	for _, row := range []struct {
+		list     string
+		encoding partition.KeyEncoding
+		want     string
+	}{
+		{"key-number-one\nkey-two\neightbyt\nninebytes\n\n", partition.Raw, "keys of up to 8 bytes, which can be computed from their hashes for murmur2, crc32: 2 of 4; "},
+		{"1\n-7\n9000000000000000000\n", partition.Int64, "int64 keys, which can be computed from their hashes for murmur2, crc32: 3 of 3; "},
+		{"7\n", partition.Int32, "int32 keys, which can be computed"},
+		{"ninebytes\n", partition.Raw, ""},
+		{"abc\n", partition.JSON, "keys of up to 8 bytes, which"}, // "abc" with quotes
+	} {
+		p := profileOf(t, row.list, ingest.Options{Format: ingest.Keys, Encoding: row.encoding})
+		r := profile.Redaction{Key: func(s string) string { return "x" }, Tenant: func(s string) string { return s }}
+		for _, name := range []string{"murmur2", "crc32"} {
+			hash, err := partition.HashNamed(name, row.encoding)
+			if err != nil {
+				t.Fatal(err)
+			}
+			r.Hashes = append(r.Hashes, hash)
+		}
+		_, warnings, err := p.Redact(r)
+		if got := strings.Join(warnings, "\n"); err != nil || !strings.HasPrefix(got, row.want) || (got == "") != (row.want == "") {
+			t.Errorf("%q as %v: %q, %v, want %q", row.list, row.encoding, got, err, row.want)
+		}
+	}
+}
+
+// collision returns two texts with the same murmur2.
+func collision(t testing.TB) (string, string) {
+	seen := map[uint32]int{}
+	for i := range 1_000_000 {
+		h := partition.Murmur2(fmt.Append(nil, "k", i))
+		if j, ok := seen[h]; ok {
+			return fmt.Sprint("k", j), fmt.Sprint("k", i)
+		}
+		seen[h] = i
+	}
+	t.Fatal("no two of a million texts have the same murmur2")
+	return "", ""
+}
+
+// TestDamagedProfiles changes a good file in one place each.
+func TestDamagedProfiles(t *testing.T) {
+	p := profileOf(t, rowHeader+"a,5,9,x,1796130000,1\nb,7,1,y,1796130001,2\n\\N,1,1,x,,\n", ingest.Options{})
+	good := string(fileOf(t, p, 2))
+	redacted := string(fileOf(t, redactedWith(t, p, "s", "murmur2", "crc32"), 2))
+	var f profile.File
+	if err := json.Unmarshal([]byte(good), &f); err != nil {
+		t.Fatal(err)
+	}
+	block := base64.StdEncoding.EncodeToString(f.Block)
+	const changed = `the checksum does not match in x; the file was changed or damaged: make it again`
+	for _, row := range []struct{ file, old, new, want string }{
+		{good, `profile/v1`, `profile/v2`, `schema "keyspread/profile/v2" is newer than this keyspread, which reads up to v1 in x; update it`},
+		{good, `profile/v1`, `profile/one`, `schema "keyspread/profile/one" is not one of keyspread in x; want keyspread/profile/v1`},
+		{good, `profile/v1`, `spread/v1`, `is a result, not keys in x; render it with keyspread report`},
+		{good, `profile/v1`, `profile/v01`, `schema "keyspread/profile/v01" is not one of keyspread in x; want keyspread/profile/v1`},
+		{good, `"schema":"keyspread/profile/v1"`, `"schema":1`, `schema is a number and not a text in x; want keyspread/profile/v1: make the profile again`},
+		{good, `"schema":"keyspread/profile/v1",`, ``, `schema is missing in x; want keyspread/profile/v1`},
+		{good, `"records":13`, `"records":14`, changed},
+		{good, `"records":13`, `"records":-13`, `up to -13`},
+		{good, `"records":13`, `"records":"13"`, `x:1:66: records is a string, which it cannot be`},
+		{good, `"records":13`, `"records":1e300`, `records is a number 1e300, which it cannot be`},
+		{good, `"keys":3`, `"keys":0`, `keys is 0: want 1 or more`},
+		{good, `"keys":3`, `"keys":3000000000`, changed},
+		{good, `"keys":3,"bytes":11`, `"keys":4,"bytes":11`, changed},
+		{good, `"tail":{"keys":1,"records":1,"bytes":1,"recordsMax":1}`, `"tail":{"keys":1,"records":1,"bytes":1,"recordsMax":0}`, changed},
+		{good, `"tenants":2`, `"tenants":1`, changed},
+		{good, `"tenants":2`, `"tenants":0`, `tenants`},
+		{good, `"key":"a"`, `"key":"c"`, changed},
+		{good, `"recordsError":0,"tenants"`, `"recordsError":5,"tenants"`, `block, `},
+		{good, `"blockBytes":`, `"blockBytes":99999999`, `want 0 to 1000 times that`},
+		{good, `"blockBytes":2`, `"blockBytes":1`, `block`},
+		{good, `"start":"2026-12-01T13:00:00Z"`, `"start":"2026-12-01T13:00:00.5Z"`, `timeline.start is "2026-12-01T13:00:00.5Z": want a multiple`},
+		{good, `"start":"2026-12-01T13:00:00Z"`, `"start":"noon"`, `timeline.start is "noon": want a multiple`},
+		{good, `"start":"2026-12-01T13:00:00Z"`, `"start":"2026-12-01T13:00:00+00:60"`, `timeline.start is "2026-12-01T13:00:00+00:60": want a multiple`},
+		{good, `"start":"2026-12-01T13:00:00Z"`, `"start":"2026-12-01T14:00:00+01:00"`, `timeline.start is`},
+		{good, `"bucketSeconds":1`, `"bucketSeconds":0`, `timeline.bucketSeconds is 0: want 1 or more`},
+		{good, `"bucketSeconds":1`, `"bucketSeconds":9999999999`, `timeline.start is`},
+		{good, `"records":[5,7]`, `"records":[5,9]`, `timeline.records add up to more than the profile's 13`},
+		{good, `"records":[5,7]`, `"records":[5]`, `timeline.bytes has 2 buckets, records 1`},
+		{good, `"records":[5,7]`, `"records":[5,-7]`, `timeline.records[1] is -7: want 0 or more`},
+		{good, `{"partition":2,`, `{"partition":1,`, `partitions[1].partition is 1: want 0 or more, rising`},
+		{good, `{"partition":2,"records":7`, `{"partition":2,"records":9`, `partitions[1] has 9 records`},
+		{good, `"block":"` + block[:9], `"block":"AAAAAAAAA`, `block`},
+		{good, block, block[:len(block)/2/4*4], `block`},
+		{good, `"block":"` + block, `"block":"`, `block, `},
+		{good, `,"block"`, ``, `not JSON`},
+		{good, good[len(good)/2:], ``, `the JSON ends in the middle`},
+		{redacted, `"hashes":[{"name":"murmur2","bits":32}`, `"hashes":[{"name":"murmur2","bits":16}`, `redacted.hashes[0] is "murmur2" with 16 bits`},
+		{redacted, `,{"name":"crc32","bits":32}`, ``, `the block has 8 bytes of digests for key`},
+		{redacted, `"keyEncoding":"raw"`, `"keyEncoding":"rot13"`, `redacted.keyEncoding: unknown key encoding`},
+		{redacted, `{"name":"murmur2","bits":32},{"name":"crc32","bits":32}`, `{"name":"crc32","bits":32},{"name":"murmur2","bits":32}`, changed},
+		{redacted, `"size":1`, `"size":2`, changed},
+		{redacted, `"runesMax":1`, `"runesMax":9`, changed},
+		{redacted, `"utf8":true`, `"utf8":false`, changed},
+		{redacted, `"secret":"s"`, `"secret":"t"`, changed},
+		{redacted, `"keyEncoding":"raw"`, `"keyEncoding":"json"`, changed},
+		{redacted, `"key":"s-key-a"`, `"key":"s-key-c"`, changed},
+		{good, `"basis":"measured"`, `"basis":"guessed"`, changed},
+		{good, `"share":0.53`, `"share":0.35`, changed},
+		{good, `"sources":[{"name":"x"`, `"sources":[{"name":"y"`, changed},
+		{good, `"start":"2026-12-01T13:00:00Z"`, `"start":"2026-12-01T13:00:01Z"`, changed},
+		{good, `{"partition":2,`, `{"partition":3,`, changed},
+		{good, `"checksum":"sha256:`, `"checksum":"sha256:0`, changed},
+		{good, `"checksum":`, `"checksun":`, changed},
+		{good, `"block":"` + block + `"}`, `"block":"` + block + `"} x`, `:1:` + fmt.Sprint(len(good)+2) + `: there is more text behind the JSON of the profile; several profiles are several files`},
+		{good, `"block":"` + block + `"}`, `"block":"` + block + `"}{}`, `there is more text behind the JSON of the profile`},
+		{redacted, `"redacted":{`, `"redacted":null,"x":{`, changed},
+	} {
+		if !strings.Contains(row.file, row.old) {
+			t.Fatalf("%s is not in %s", row.old, row.file)
+		}
+		text := strings.Replace(row.file, row.old, row.new, 1)
+		_, _, err := ingest.Read(strings.NewReader(text), "x", ingest.Options{})
+		if err == nil || !strings.Contains(err.Error(), row.want) {
+			t.Errorf("%s for %s: %v\nwant %s", row.new, row.old, err, row.want)
+		}
+		if wrong := (*ingest.ReadError)(nil); !errors.As(err, &wrong) {
+			t.Errorf("%v is no ReadError", err)
+		}
+		if _, err := profile.Parse([]byte(text)); err == nil {
+			t.Errorf("%s for %s: ParseProfile takes it", row.new, row.old)
+		}
+	}
+	// Without listed keys nothing but the checksum tells that keys are hashes.
+	hashes := string(fileOf(t, redactedWith(t, p, "s", "murmur2"), 0))
+	at, end := strings.Index(hashes, `"redacted":`), strings.Index(hashes, `,"topKeys"`)
+	if _, _, err := ingest.Read(strings.NewReader(hashes[:at]+`"redacted":null`+hashes[end:]), "x", ingest.Options{}); err == nil || !strings.Contains(err.Error(), changed) {
+		t.Errorf("without redacted: %v", err)
+	}
+}
+
+// TestProfileLaidOut asserts that a formatter, and a field of a later version, leave
+// a profile what it is.
+func TestProfileLaidOut(t *testing.T) {
+	p := profileOf(t, rowHeader+"<a>,5,9,x,1796130000,1\n\xff,1,1,x,,\n\u2028,7,1,y,1796130001,2\n", ingest.Options{})
+	for _, p := range []*profile.Profile{p, redactedWith(t, p, "s", "murmur2", "crc32")} {
+		text := fileOf(t, p, 3)
+		var fields map[string]any
+		numbers := json.NewDecoder(bytes.NewReader(text))
+		numbers.UseNumber()
+		if err := numbers.Decode(&fields); err != nil {
+			t.Fatal(err)
+		}
+		fields["later"] = 7
+		var b bytes.Buffer
+		encoder := json.NewEncoder(&b) // with members by name
+		encoder.SetEscapeHTML(false)
+		encoder.SetIndent("\t", "   ")
+		if err := encoder.Encode(fields); err != nil {
+			t.Fatal(err)
+		}
+		again, _, err := ingest.ReadProfile(&b, "x", ingest.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if diff := sameProfiles(p, again); diff != "" {
+			t.Errorf("(-written +read):\n%s", diff)
+		}
+	}
+}
+
+// TestDamagedProfileIsNoKeys asserts that what is left of a profile is never taken
+// for keys, and that keys which look a little like one are.
+func TestDamagedProfileIsNoKeys(t *testing.T) {
+	list := "key,count\n"
+	for i := range 4000 {
+		list += fmt.Sprintf("user-%d,%d\n", i, i)
+	}
+	file, err := profileOf(t, list, ingest.Options{}).File(3000)
+	if err != nil {
+		t.Fatal(err)
+	}
+	text, err := json.MarshalIndent(file, "", "  ")
+	if err != nil {
+		t.Fatal(err)
+	}
+	good := string(text)
+	short := string(fileOf(t, profileOf(t, "a\nb\n", ingest.Options{}), 100))
+	without := func(text, member string) string {
+		at := strings.Index(text, member)
+		end := at + strings.IndexByte(text[at:], ',') + 1
+		return text[:at] + text[end:]
+	}
+	cutLines := func(n int) string { return strings.SplitN(good, "\n", n+1)[n] }
+	wide := func(text string, low int) string {
+		b := make([]byte, 0, 2*len(text))
+		for _, c := range []byte(text) {
+			pair := [2]byte{}
+			pair[low] = c
+			b = append(b, pair[:]...)
+		}
+		return string(b)
+	}
+	for what, row := range map[string]struct{ text, want string }{
+		"no schema":             {without(good, `"schema"`), "schema is missing in x; want keyspread/profile/v1: make the profile again with keyspread merge, or, if every line is a key, say --input-format keys"},
+		"no schema, short":      {without(short, `"schema"`), "schema is missing"},
+		"schema 1":              {strings.Replace(good, `"keyspread/profile/v1"`, `1`, 1), "schema is a number and not a text"},
+		"schema 1, short":       {strings.Replace(short, `"keyspread/profile/v1"`, `1`, 1), "schema is a number and not a text"},
+		"schema alone":          {`{"schema": 1}`, "schema is a number and not a text"},
+		"of something else":     {`{"schema": "x", "a": 1}` + "\n", `schema "x" is not one of keyspread`},
+		"the first line":        {cutLines(1), "a profile must start with {"},
+		"the first two":         {cutLines(2), "a profile must start with {"},
+		"the first nine":        {cutLines(9), "a profile must start with {"},
+		"cut off":               {good[:len(good)/2], "the JSON ends in the middle"},
+		"cut off, no schema":    {without(good, `"schema"`)[:1000], "the JSON ends in the middle"},
+		"a broken line":         {strings.Replace(good, `"basis":`, `"basis"`, 1), "not JSON"},
+		"an object":             {"{}\n", "schema is missing"},
+		"a list":                {"[]", "a profile must start with {"},
+		"null":                  {" null\r\n", "a profile must start with {"},
+		"UTF-16, little":        {"\xff\xfe" + wide(good, 0), "this is UTF-16 text"},
+		"UTF-16, big":           {"\xfe\xff" + wide(good, 1), "this is UTF-16 text"},
+		"UTF-16 without a mark": {wide("\n"+short, 0), "this is UTF-16 text"},
+		"big without a mark":    {wide(short, 1), "this is UTF-16 text"},
+	} {
+		_, sum, err := ingest.Read(strings.NewReader(row.text), "x", ingest.Options{})
+		if err == nil || !strings.Contains(err.Error(), row.want) {
+			t.Errorf("%s: read as %s, %v, want %s", what, sum.Format, err, row.want)
+		}
+	}
+	if _, _, err := ingest.Read(strings.NewReader("\xef\xbb\xbf"+good), "x", ingest.Options{}); err != nil {
+		t.Errorf("with a byte-order mark: %v", err)
+	}
+	for _, keys := range []string{
+		"{}\n{}\n", "null\nnull\n", "[]\n[]\n", "user \"topKeys\": x\n", `{"schema":"x","a":1}` + "\n" + `{"schema":"x","a":2}` + "\n", "{\x00}\n{a}\n",
+	} {
+		if _, sum, err := ingest.Read(strings.NewReader(keys), "x", ingest.Options{}); sum.Format == ingest.ProfileFormat {
+			t.Errorf("%q: read as %s, %v", keys, sum.Format, err)
+		}
+	}
+	if _, sum, err := ingest.Read(strings.NewReader(`{"key":"a","block":1,"topKeys":2,"schema":3}`), "x", ingest.Options{}); err != nil || sum.Format != ingest.NDJSON {
+		t.Errorf("an object with a key: read as %s, %v", sum.Format, err)
+	}
+	if _, _, err := ingest.Read(strings.NewReader("null"), "x", ingest.Options{Format: ingest.Keys}); err != nil {
+		t.Errorf("null, a key: %v", err)
+	}
+}
+
+// sealed returns a file as JSON with the checksum that fits.
+func sealed(t testing.TB, f profile.File) []byte {
+	t.Helper()
+	var err error
+	if f.Checksum, err = f.Sum(); err != nil {
+		t.Fatal(err)
+	}
+	text, err := json.Marshal(f)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return text
+}
+
+// pagedFile returns a file whose block holds the page, which may say anything.
+func pagedFile(t testing.TB, page []byte, keys int, records int64) string {
+	t.Helper()
+	f := profile.File{Schema: profile.Schema, Records: records, Keys: keys, Tail: profile.Tail{Keys: keys, Records: records, RecordsMax: records}, BlockBytes: int64(len(page))}
+	f.TopKeys, f.TopTenants = []profile.Key{}, []profile.Tenant{}
+	f.Block = zstandard(t, string(page))
+	return string(sealed(t, f))
+}
+
+// TestHostileBlocks reads blocks that contradict themselves or want much memory.
+func TestHostileBlocks(t *testing.T) {
+	numbers := func(list ...uint64) (page []byte) {
+		for _, n := range list {
+			page = binary.AppendUvarint(page, n)
+		}
+		return page
+	}
+	for name, row := range map[string]struct {
+		page    []byte
+		keys    int
+		records int64
+		want    string
+	}{
+		"good":            {append(numbers(1, 0, 2), 'a', 5), 1, 5, ""},
+		"a key twice":     {append(numbers(2, 0, 2, 2), 'a', 'a', 5, 6), 2, 11, "key 2 of the block is a duplicate"},
+		"null twice":      {numbers(2, 0, 0, 0, 5, 6), 2, 11, "key 2 of the block is a duplicate"},
+		"no keys":         {numbers(0, 0), 1, 5, "a page without keys"},
+		"many keys":       {numbers(1<<16+1, 0), 1, 5, "keys of a page is 65537"},
+		"a long key":      {append(numbers(1, 0, 2+profile.MaxKeySize), 'a', 5), 1, 5, "the length of a key is 16777218"},
+		"a missing key":   {numbers(1, 0, 1000, 5), 1, 5, "999 bytes of text where 1 are left"},
+		"too few keys":    {append(numbers(1, 0, 2), 'a', 5), 2, 5, "the summary does not match"},
+		"too many keys":   {append(numbers(2, 0, 2, 1), 'a', 5, 0), 1, 5, "the summary does not match"},
+		"other records":   {append(numbers(1, 0, 2), 'a', 6), 1, 5, "the summary does not match"},
+		"huge records":    {append(append(numbers(1, 0, 2), 'a'), numbers(1<<63)...), 1, 5, "records is"},
+		"overflow":        {append(append(numbers(1, 0, 2), 'a'), bytes.Repeat([]byte{0xff}, 11)...), 1, 5, "records: binary: varint overflows a 64-bit integer"},
+		"tenants":         {append(numbers(1, 1, 1), 'x', 2, 'a', 5), 1, 5, "tenants, of which the profile has none"},
+		"text afterwards": {append(numbers(1, 0, 2), 'a', 5, 7), 1, 5, "keys of a page is 7"},
+	} {
+		_, _, err := ingest.Read(strings.NewReader(pagedFile(t, row.page, row.keys, row.records)), "x", ingest.Options{})
+		if row.want == "" {
+			if err != nil {
+				t.Errorf("%s: %v", name, err)
+			}
+			continue
+		}
+		if name == "text afterwards" {
+			row.want = "block"
+		}
+		if err == nil || !strings.Contains(err.Error(), row.want) {
+			t.Errorf("%s: %v, want %s", name, err, row.want)
+		}
+	}
+	// A gigabyte of zeros in a few kilobytes.
+	f := profile.File{Schema: profile.Schema, Keys: 1 << 29, Tail: profile.Tail{Keys: 1 << 29}, BlockBytes: 1 << 30, Block: zstandard(t, strings.Repeat("\x00", 1<<20))}
+	if _, _, err := ingest.Read(bytes.NewReader(sealed(t, f)), "x", ingest.Options{}); err == nil || !strings.Contains(err.Error(), "blockBytes is 1073741824") {
+		t.Errorf("a bomb: %v", err)
+	}
+}
+
+// TestProfileEncodings reads an open profile with other encodings than raw.
+func TestProfileEncodings(t *testing.T) {
+	p := profileOf(t, "key,count\n7,5\nx,1\n07,3\n", ingest.Options{})
+	text := fileOf(t, p, 100)
+	_, _, err := ingest.Read(bytes.NewReader(text), "x", ingest.Options{Encoding: partition.Int64})
+	if want := `x:2: key "x": not a decimal integer, so not an int64; --key-encoding is int64`; err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("%v, want %s", err, want)
+	}
+	keys, sum, err := ingest.Read(bytes.NewReader(text), "x", ingest.Options{Encoding: partition.Int64, SkipBad: 1})
+	if err != nil || keys.Len() != 1 || keys.Records(0) != 8 || !bytes.Equal(keys.Key(0), []byte{7: 7}) || sum.Skipped != 1 {
+		t.Errorf("%v, %+v", err, sum)
+	}
+}
+
+// FuzzProfile changes profiles: what is read keeps what it says, and is written and
+// read again as the same.
+func FuzzProfile(f *testing.F) {
+	r := rand.New(rand.NewPCG(1, 2))
+	for i := range 4 {
+		list := rowHeader
+		for range 1 + r.IntN(30) {
+			list += fmt.Sprintf("k%d,%d,%d,t%d,17961%05d,%d\n", r.IntN(20), r.IntN(9), r.IntN(9), r.IntN(3), r.IntN(90_000), r.IntN(4))
+		}
+		p := profileOf(f, list, ingest.Options{})
+		if i&1 == 1 {
+			p = redactedWith(f, p, "s", "murmur2", "crc32")
+		}
+		text := fileOf(f, p, 5)
+		var file profile.File
+		if err := json.Unmarshal(text, &file); err != nil {
+			f.Fatal(err)
+		}
+		page := []byte{}
+		file.Tenants, file.Bytes, file.RecordsError = 0, 0, 0
+		f.Add(text, page)
+		f.Add(text, []byte{1, 0, 2, 'a', 5})
+	}
+	f.Fuzz(func(t *testing.T, text, page []byte) {
+		var file profile.File
+		if json.Unmarshal(text, &file) == nil && file.Checksum != "" { // whatever it says, the checksum fits
+			if len(page) > 0 { // the block has any content, well compressed
+				file.Block, file.BlockBytes = zstandard(t, string(page)), int64(len(page))
+			}
+			text = sealed(t, file)
+		}
+		p, sum, err := ingest.ReadProfile(bytes.NewReader(text), "x", ingest.Options{Format: ingest.ProfileFormat})
+		if err != nil {
+			checkMessage(t, err)
+			return
+		}
+		parsed, err := profile.Parse(text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		file = *parsed
+		if records, size := p.Keys.Total(); records != file.Records || size != file.Bytes || p.Keys.Len() != file.Keys || sum.Keys != file.Keys {
+			t.Fatalf("%d keys, %d records, %d bytes of %s", p.Keys.Len(), records, size, text)
+		}
+		again := profileOf(t, string(fileOf(t, p, len(file.TopKeys))), ingest.Options{})
+		if diff := sameProfiles(p, again); diff != "" {
+			t.Fatalf("(-read +again):\n%s", diff)
+		}
+	})
+}
+
+func zstandard(t testing.TB, text string) []byte {
+	t.Helper()
+	var b bytes.Buffer
+	w, err := zstd.NewWriter(&b)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := io.WriteString(w, text); err != nil {
+		t.Fatal(err)
+	}
+	if err := w.Close(); err != nil {
+		t.Fatal(err)
+	}
+	return b.Bytes()
+}
+
+func checkMessage(t *testing.T, err error) {
+	t.Helper()
+	var e *ingest.ReadError
+	if !errors.As(err, &e) {
+		t.Errorf("error %v is not a ReadError", err)
+	}
+	for _, r := range err.Error() {
+		if !unicode.IsPrint(r) {
+			t.Errorf("message %q is not fit for a terminal", err)
+		}
+	}
+}

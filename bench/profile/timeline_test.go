@@ -1,0 +1,118 @@
+package profile
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+	"pgregory.net/rapid"
+)
+
+// An event is records at a second.
+type event struct{ second, records, bytes int64 }
+
+// someEvents draws events that lie close together or far apart.
+func someEvents(t *rapid.T) []event {
+	from := rapid.Int64Range(MinSecond, MaxSecond).Draw(t, "from")
+	span := rapid.SampledFrom([]int64{1, 100, 3000, 100_000, 1e7, 1e10, 1e12}).Draw(t, "span")
+	return rapid.SliceOfN(rapid.Custom(func(t *rapid.T) event {
+		second := from + rapid.Int64Range(0, span).Draw(t, "second")
+		return event{min(second, MaxSecond), rapid.Int64Range(0, 100).Draw(t, "records"), rapid.Int64Range(0, 9).Draw(t, "bytes")}
+	}), 1, 60).Draw(t, "events")
+}
+
+// slowTimeline is what a timeline must be, written for being obvious.
+func slowTimeline(events []event) *Timeline {
+	var seconds []int64
+	for _, e := range events {
+		seconds = append(seconds, e.second)
+	}
+	from, to := slices.Min(seconds), slices.Max(seconds)
+	for _, width := range widths {
+		first := floorDiv(from, width)
+		n := floorDiv(to, width) - first + 1
+		if n > MaxBuckets {
+			continue
+		}
+		t := &Timeline{Width: width, First: first, Records: make([]int64, n), Bytes: make([]int64, n)}
+		for _, e := range events {
+			t.Records[floorDiv(e.second, width)-first] += e.records
+			t.Bytes[floorDiv(e.second, width)-first] += e.bytes
+		}
+		return t
+	}
+	panic("no width has all times")
+}
+
+func timelineOf(t *rapid.T, events []event) *Timeline {
+	line := &Timeline{}
+	for _, e := range events {
+		if err := line.Add(e.second, e.records, e.bytes); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return line
+}
+
+// TestTimeline asserts that a timeline has the narrowest buckets that it may have,
+// in any order of events, and that merging parts is adding all events to one.
+func TestTimeline(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		events := someEvents(t)
+		want := slowTimeline(events)
+		if diff := cmp.Diff(want, timelineOf(t, events)); diff != "" {
+			t.Fatalf("added (-want +got):\n%s", diff)
+		}
+		cut := rapid.IntRange(0, len(events)).Draw(t, "cut")
+		cut2 := rapid.IntRange(cut, len(events)).Draw(t, "second cut")
+		a, b, c := timelineOf(t, events[:cut]), timelineOf(t, events[cut:cut2]), timelineOf(t, events[cut2:])
+		merge := func(into *Timeline, others ...*Timeline) *Timeline {
+			into = into.Clone()
+			for _, other := range others {
+				if err := into.Merge(other); err != nil {
+					t.Fatal(err)
+				}
+			}
+			return into
+		}
+		for name, got := range map[string]*Timeline{
+			"(a b) c": merge(a, b, c), "a (b c)": merge(a, merge(b, c)), "c (b a)": merge(c, merge(b, a)), "all into none": merge(&Timeline{}, c, a, b),
+		} {
+			if diff := cmp.Diff(want, got); diff != "" {
+				t.Fatalf("merged as %s (-want +got):\n%s", name, diff)
+			}
+		}
+	})
+}
+
+func TestFixedTimeline(t *testing.T) {
+	line, err := NewTimeline(7 * time.Second)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, second := range []int64{-1, 0, 6, 7, 30_000} {
+		if err := line.Add(second, 1, 2); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if line.Width != 7 || line.First != -1 || len(line.Records) != 30_000/7+2 || line.Records[0] != 1 || line.Records[1] != 2 || line.Records[2] != 1 || line.Bytes[1] != 4 {
+		t.Errorf("buckets of %d from %d: %v…", line.Width, line.First, line.Records[:4])
+	}
+	if err := line.Add(7*MaxFixedBuckets, 1, 1); err == nil {
+		t.Error("more buckets than may be are there")
+	}
+	if err := line.Merge(&Timeline{Width: 5, Records: []int64{1}, Bytes: []int64{0}}); err == nil {
+		t.Error("5 s fit into 7 s")
+	}
+	// Without a fixed width, 5 s and 7 s meet at a week.
+	open := &Timeline{Width: 7, First: 1, Records: []int64{3}, Bytes: []int64{0}}
+	if err := open.Merge(&Timeline{Width: 5, Records: []int64{1}, Bytes: []int64{0}}); err != nil || open.Width != 7*86400 || open.Records[0] != 4 {
+		t.Errorf("%v, %+v", err, open)
+	}
+	for _, width := range []time.Duration{-time.Second, time.Millisecond, 1500 * time.Millisecond, 1e18} {
+		if _, err := NewTimeline(width); err == nil {
+			t.Errorf("buckets of %v", width)
+		}
+	}
+}

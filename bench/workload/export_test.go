@@ -1,0 +1,19 @@
+package workload
+
+import "testing"
+
+// The replay tests are external because they import ingest, which imports this package.
+
+type Recording = flow
+
+var (
+	Record  = flowOf
+	Drain   = drain
+	CountBy = countBy
+	FitMean = fitMean
+	Content = content
+	Near    = near
+)
+
+func (f *flow) Check(t testing.TB)    { f.check(t) }
+func (f *flow) SliceNumbers() []int64 { return f.slice }
