@@ -6,33 +6,33 @@ import (
 	"slices"
 )
 
-// AuditSchema names the JSON form of an [Audit].
+// AuditSchema identifies the JSON format of an [Audit].
 const AuditSchema = "keyspread/redrive-verify/v1"
 
-// An Audit is what a journal tells, after its chain was found whole.
+// An Audit summarises a journal whose hash chain has been verified.
 type Audit struct {
 	Schema  string `json:"schema"`
-	Basis   string `json:"basis"` // measured: counted in the journal
+	Basis   string `json:"basis"` // always "measured"
 	Journal string `json:"journal"`
 	Order   Order  `json:"order"`
 
 	Lines     int    `json:"lines"`
 	Bytes     int64  `json:"bytes"`
-	TornBytes int64  `json:"tornBytes"` // of steps that a crash cut off, or that are being written
-	Chain     string `json:"chain"`     // of the last line
+	TornBytes int64  `json:"tornBytes"` // size of an incomplete write at the end of the file
+	Chain     string `json:"chain"`     // chain hash of the last line
 
-	Counts  []Count       `json:"counts"`  // by state and disposition, in the order of the states; their sum is the number of records
-	Records []AuditRecord `json:"records"` // as they arrived
+	Counts  []Count       `json:"counts"`  // sorted by state, then disposition
+	Records []AuditRecord `json:"records"` // in arrival order
 }
 
-// A Count is how many records have one state and disposition.
+// A Count is the number of records with a given state and disposition.
 type Count struct {
 	State       State       `json:"state"`
 	Disposition Disposition `json:"disposition,omitempty"`
 	Records     int64       `json:"records"`
 }
 
-// An AuditRecord is a [Record] for people.
+// An AuditRecord is the JSON form of a [Record].
 type AuditRecord struct {
 	ID          string      `json:"id"`
 	State       State       `json:"state"`
@@ -41,16 +41,16 @@ type AuditRecord struct {
 	Service     string      `json:"service,omitempty"`
 	Error       string      `json:"error,omitempty"`
 	Parent      string      `json:"parent,omitempty"`
-	Replays     int         `json:"replays"`     // of its ancestors
-	Quarantined Instant     `json:"quarantined"` // when the first of them arrived
+	Replays     int         `json:"replays"` // earlier replays of the same message
+	Quarantined Instant     `json:"quarantined"`
 	Since       Instant     `json:"since"`
 	ApprovedBy  string      `json:"approvedBy,omitempty"`
-	Actor       string      `json:"actor"` // of the last step, as reason and note
+	Actor       string      `json:"actor"` // Actor, Reason and Note describe the last transition
 	Reason      string      `json:"reason"`
 	Note        string      `json:"note,omitempty"`
 }
 
-// ReadAudit reads a journal to its end, and writes nothing. Errors are those of [Read].
+// ReadAudit verifies and summarises a journal. It fails if [Read] fails or the journal is empty.
 func ReadAudit(r io.Reader, name string) (*Audit, error) {
 	queue, tail, err := Read(r, name)
 	if err != nil {

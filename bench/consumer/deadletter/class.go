@@ -2,30 +2,30 @@ package deadletter
 
 import "errors"
 
-// A Class is the kind of failure that put a message into the queue, in the words that
-// the consumer's metrics and alerts use for it, too.
+// A Class categorises the failure that sent a message to the queue. Use the same names as in the
+// consumer's metrics and alerts.
 type Class string
 
-// Classes that most consumers have.
+// Common failure classes.
 const (
-	DependencyDown Class = "dependency-down" // a service that the consumer needs did not answer
-	Undecodable    Class = "undecodable"     // the payload cannot be read
-	Rejected       Class = "rejected"        // a rule of the business says no
-	Defect         Class = "defect"          // the consumer itself is wrong
-	// Unclassified is what no rule knows. No policy replays it.
+	DependencyDown Class = "dependency-down" // a required service was unavailable
+	Undecodable    Class = "undecodable"     // the payload cannot be decoded
+	Rejected       Class = "rejected"        // a business rule rejected the message
+	Defect         Class = "defect"          // the consumer has a bug
+	// Unclassified is the class of errors that match no rule. A policy cannot name it.
 	Unclassified Class = "unclassified"
 )
 
-// A Classifier says which class an error is of. The first rule that matches decides.
+// A Classifier maps errors to classes. The first matching rule wins.
 type Classifier []Rule
 
-// A Rule gives a class to errors that are, or wrap, Err.
+// A Rule assigns Class to errors that match Err, as reported by [errors.Is].
 type Rule struct {
 	Err   error
 	Class Class
 }
 
-// Classify returns the class of an error, [Unclassified] if no rule knows it.
+// Classify returns the class of err, or [Unclassified] if no rule matches.
 func (c Classifier) Classify(err error) Class {
 	for _, rule := range c {
 		if errors.Is(err, rule.Err) {

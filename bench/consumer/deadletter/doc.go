@@ -1,41 +1,45 @@
-// Package deadletter moves quarantined messages through explicit states, so that none
-// is replayed before two checks have passed: the consumer's present schema reads it, and
-// its effect was not applied already.
+// Package deadletter tracks dead-lettered messages in a journaled state machine. A message is
+// replayed only after two checks: it is compatible with the current schema, and its effect has not
+// been applied yet.
 //
 //	queue, err := deadletter.Open("orders.journal", deadletter.IdempotencyFirst)
-//	replayer, err := deadletter.NewReplayer(queue, claims, deadletter.ReplayerOptions{…})
+//	replayer, err := deadletter.NewReplayer(queue, store, deadletter.ReplayerOptions{…})
+//	err = queue.Move(deadletter.Arrival(id, now, "orders consumer", failure))
+//	approved, err := queue.ApproveBy(policy, now)
+//	disposition, err := replayer.Replay(ctx, approved[0], message, handle)
 //
-//	err = queue.Move(deadletter.Arrival(place, now, "orders consumer", failure)) // retries are exhausted
-//	approved, err := queue.ApproveBy(policy, now)                               // or queue.Approve, by a person
-//	disposition, err := replayer.Replay(ctx, place, message, handle)            // for each of them
+// [Queue.Move] validates each transition and journals it before it takes effect. [Order.Edges] and
+// [Order.Extensions] list the legal transitions. A [Replayer] runs both checks. It checks
+// idempotency by claiming the key in the consumer's own dedup store.
 //
-// Start with [Open], and with the example. [Queue.Move] is the state machine: it takes a
-// step only with its evidence, and writes it to the journal before it counts. The steps
-// that there are, as data: [Order.Edges] and [Order.Extensions]. A [Replayer] does both
-// checks, the second by a claim in the store that the consumer claims with.
+// # Replay safety
 //
-// A missing dedup entry proves that an effect was not applied only if the store cannot have forgotten
-// one. The message must be within the retention (see Origin and Retention of [Failure]), and no earlier
-// claim may have an unknown outcome. Otherwise the record is archived as [Unsafe], whoever approved it.
-// No policy selects such a record. A person asks the receiver and calls [Replayer.ReplayUnsafe] or
-// [Replayer.ConfirmApplied]. The consumer applies the same rule with [dedup.Guard.DoAtMostOnce] and
-// quarantines what that refuses. A consumer that calls [dedup.Guard.Do] can repeat an effect.
+// A missing dedup entry proves that an effect was not applied only if the entry cannot have
+// expired. The message must be within the retention (see Origin and Retention of [Failure]), and
+// no earlier claim may have an unknown outcome. Otherwise the record is archived as [Unsafe], even
+// if it was approved. No policy selects such a record. An operator checks with the receiver and
+// calls [Replayer.ReplayUnsafe] or [Replayer.ConfirmApplied].
 //
-// The proof assumes that all consumers and sweepers of the store use the same TTL and failure policy,
-// and that the store was not replaced or restored from a backup.
+// The consumer applies the same rule with [dedup.Guard.DoAtMostOnce] and quarantines the messages
+// that it refuses. A consumer that calls [dedup.Guard.Do] can repeat an effect. The guarantee
+// assumes that all consumers and sweepers of the store use the same TTL and failure policy, and
+// that the store was not replaced or restored from a backup.
 //
-// What is worth knowing before production:
+// # Operation
 //
-//   - Each call of [Queue.Move] waits for the disk. Quarantine what failed of a poll in one
-//     call, before its offsets are committed. After a crash in between the messages come
-//     again, and the queue says [ErrKnown].
-//   - A journal belongs to one process at a time, and only grows. All its records are in
-//     memory, some hundred bytes each. Begin a new one once all are final.
-//   - A crash between an effect and its last step leaves the record where it was. The next
-//     replay archives it as [AlreadyDone] if the completion was stored, and otherwise as [Unsafe].
-//   - The chain of hashes shows changes to everybody who has an old end of it. Who can
-//     write the file can write all of it anew: keep [Tail].Chain elsewhere.
+// Each [Queue.Move] syncs the journal. Quarantine all failures of a poll in one call, then commit
+// the offsets. After a crash between the two, Move returns [ErrDuplicate] for the redelivered
+// messages.
 //
-// Left out: payloads and keys. They stay in the dead-letter topic, since a journal that
-// only grows could never forget them; its retention must be longer than that of [Queue.Expire].
+// Only one process can open a journal. The file is append-only, and each record uses a few hundred
+// bytes of memory. Start a new journal once all records are final.
+//
+// A crash between an effect and its journal entry leaves the record unchanged. The next replay
+// archives it as [AlreadyDone] if the completion was stored, and otherwise as [Unsafe].
+//
+// Anyone who can write the journal can recompute its hash chain. To detect that, store
+// [Tail].Chain elsewhere.
+//
+// The journal holds no payloads or keys, because it could never delete them. They stay in the
+// dead-letter topic, whose retention must exceed the retention passed to [Queue.Expire].
 package deadletter

@@ -8,33 +8,33 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// A Time is an instant of the caller's clock, the one of its dedup store.
+// Time is a timestamp on the same clock as the dedup store.
 type Time = dedup.Time
 
-// An Entry is one step of one record with its evidence, and one line of the journal.
+// An Entry is one state transition of a record, and one line of the journal.
 type Entry struct {
 	Time Time
-	ID   string // of the record
-	From State  // where the record is: if it is elsewhere by now, nothing happens
+	ID   string
+	From State // must equal the record's current state
 	To   State
 
-	Actor  string // who or what did it: a person, a service, a policy; required
-	Reason string // why; required
-	Note   string // what is left to do by hand; required for [Incompatible]
+	Actor  string // the responsible person, service or policy; required
+	Reason string // required
+	Note   string // manual follow-up; required for [Incompatible]
 
-	Failure     *Failure    // of a record that arrives, nil of all others
-	ApprovedBy  string      // who said that the record may be replayed, on the step to the first check
-	Check       *Check      // what a check found, on the step that follows from it
-	Disposition Disposition // what became of the message, on the step to a final state
+	Failure     *Failure    // set only on arrival
+	ApprovedBy  string      // set only on the transition to the first check
+	Check       *Check      // set when the transition results from a check
+	Disposition Disposition // set only on the transition to a final state
 }
 
-// A Failure is why a message is in the queue.
+// A Failure describes why a message was dead-lettered.
 type Failure struct {
-	Class   Class  `json:"class"`             // required: a policy and a person decide by it
-	Service string `json:"service,omitempty"` // that failed, such as payments
-	Error   string `json:"error,omitempty"`   // as it was raised
-	Parent  string `json:"parent,omitempty"`  // the record whose replay failed, if this one comes from that
-	Message string `json:"message,omitempty"` // where the message is, unless the record's ID says it
+	Class   Class  `json:"class"`             // required
+	Service string `json:"service,omitempty"` // the failed service, e.g. payments
+	Error   string `json:"error,omitempty"`
+	Parent  string `json:"parent,omitempty"`  // ID of the record whose replay failed, if any
+	Message string `json:"message,omitempty"` // location of the message, if different from the record ID
 
 	// Origin is the earliest time at which the effect could have been applied: when the first message
 	// with this dedup key was produced. Use the creation time of the event, minus any clock skew, and not
@@ -46,36 +46,36 @@ type Failure struct {
 	Retention time.Duration `json:"retentionNanos,omitempty"`
 }
 
-// A Check is what one of the two checks found.
+// A Check is the result of the schema check or the idempotency check.
 type Check struct {
 	Of     State  `json:"of"` // SchemaCheck or IdempotencyCheck
 	Passed bool   `json:"passed"`
-	Found  string `json:"found"` // in words; required
+	Found  string `json:"found"` // human-readable; required
 }
 
-// A Disposition is what became of a message, which its final state alone does not say.
+// A Disposition is the detailed outcome of a record in a final state.
 type Disposition uint8
 
 const (
-	// Reprocessed: it was handled again, or sent to its topic for that.
+	// Reprocessed means that the message was handled again or resent to its topic.
 	Reprocessed Disposition = iota + 1
-	// Transformed is Reprocessed after a conversion to the present schema.
+	// Transformed means that the message was converted to the current schema and reprocessed.
 	Transformed
-	// Bounced: it was replayed and failed again. A new record has it now.
+	// Bounced means that the replay failed. A new record tracks the message.
 	Bounced
 
-	// AlreadyDone: its effect had been applied.
+	// AlreadyDone means that the effect had already been applied.
 	AlreadyDone
-	// Incompatible: the present schema cannot take it. The note says what to do by hand.
+	// Incompatible means that the message failed the schema check and needs manual handling.
 	Incompatible
-	// Unsafe: its effect may have been applied. A person decides with [Replayer.ReplayUnsafe]
-	// or [Replayer.ConfirmApplied].
+	// Unsafe means that the effect may have been applied. An operator resolves the record with
+	// [Replayer.ReplayUnsafe] or [Replayer.ConfirmApplied].
 	Unsafe
-	// PastRetention: nobody decided in time.
+	// PastRetention means that the record expired before it was approved.
 	PastRetention
-	// Refused by a person.
+	// Refused means that an operator rejected the replay.
 	Refused
-	// Superseded: a later message of its key makes it pointless, or harmful.
+	// Superseded means that a later message with the same key made the replay obsolete.
 	Superseded
 )
 
@@ -93,7 +93,7 @@ func Dispositions() []Disposition {
 	return all
 }
 
-// State returns the final state of a message with the disposition.
+// State returns the final state that corresponds to d.
 func (d Disposition) State() State {
 	if d <= Bounced {
 		return Replayed
@@ -101,7 +101,7 @@ func (d Disposition) State() State {
 	return Archived
 }
 
-// String returns the name that journals have.
+// String returns the name used in journals.
 func (d Disposition) String() string { return nameOf(dispositionNames[:], int(d), "disposition") }
 
 // MarshalText implements encoding.TextMarshaler.
@@ -114,26 +114,26 @@ func (d *Disposition) UnmarshalText(text []byte) error {
 	return unmarshalName(d, dispositionNames[:], text, "disposition")
 }
 
-// Arrival returns the entry of a message whose retries are exhausted.
+// Arrival returns the entry that quarantines a message after its retries are exhausted.
 func Arrival(id string, now Time, actor string, failure Failure) Entry {
 	return Entry{Time: now, ID: id, To: Quarantined, Actor: actor, Reason: "retries are exhausted", Failure: &failure}
 }
 
 var (
-	// ErrEvidence is a step without what it needs to be understood later.
+	// ErrEvidence means that an entry lacks a field that the audit trail requires.
 	ErrEvidence = errors.New("evidence is missing")
-	// ErrUnchecked is a replay, or a step to the next check, without a passed check.
+	// ErrUnchecked means that a transition requires a check that has not passed.
 	ErrUnchecked = errors.New("a check has not passed")
-	// ErrMoved: the record is not where the entry says it is.
-	ErrMoved = errors.New("the record has moved")
-	// ErrUnknown: no record has the ID.
+	// ErrStateChanged means that the record is not in the expected state.
+	ErrMoved = errors.New("the record's state has changed")
+	// ErrNotFound means that no record has the given ID.
 	ErrUnknown = errors.New("no such record")
-	// ErrKnown: a record has the ID already. A dead-letter queue may get a message
-	// twice: its consumer goes on to the next.
-	ErrKnown = errors.New("the record is known")
+	// ErrDuplicate means that a record with the ID exists. This is normal after a redelivery, and
+	// the consumer can continue with the next message.
+	ErrKnown = errors.New("the record already exists")
 )
 
-// A StepError says which step was refused. It wraps one of the errors above.
+// A TransitionError reports a rejected transition and wraps the cause.
 type StepError struct {
 	ID       string
 	From, To State
@@ -144,7 +144,6 @@ func (e *StepError) Error() string {
 	return fmt.Sprintf("record %q, from %s to %s: %v", e.ID, e.From, e.To, e.Err)
 }
 
-// Unwrap returns why.
 func (e *StepError) Unwrap() error { return e.Err }
 
 func (e *Entry) refused(why error) error { return &StepError{e.ID, e.From, e.To, why} }

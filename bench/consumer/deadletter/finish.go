@@ -5,28 +5,28 @@ import (
 	"fmt"
 )
 
-// A finish is the last steps of a record, which are written together: a crash before that
-// leaves the record where it was, and the next replay learns from the store what happened.
+// An attempt is one replay of a record. Its transitions are journaled in a single write, so a
+// crash leaves the record unchanged and the next attempt reads the outcome from the dedup store.
 type finish struct {
 	replayer *Replayer
 	record   *Record
-	fit      Fit       // what the schema check found
-	free     string    // what the idempotency check found, if it passed
+	fit      Fit
+	free     string    // finding of the idempotency check, if it passed
 	decision *Decision // nil unless a person replays an unsafe record
 	reason   string    // why the replay was allowed
 }
 
 func (f *finish) incompatible() (Disposition, error) {
 	return f.unprocessed(ErrIncompatible, Entry{
-		Disposition: Incompatible, Reason: "the present schema cannot take it", Note: "to be handled by hand: " + f.fit.Found,
+		Disposition: Incompatible, Reason: "incompatible with the current schema", Note: "needs manual handling: " + f.fit.Found,
 		Check: &Check{Of: SchemaCheck, Found: f.fit.Found},
 	})
 }
 
 func (f *finish) alreadyDone() (Disposition, error) {
 	return f.write(Entry{
-		Disposition: AlreadyDone, Reason: "its effect was applied already",
-		Check: &Check{Of: IdempotencyCheck, Found: "applied already"},
+		Disposition: AlreadyDone, Reason: "the effect was already applied",
+		Check: &Check{Of: IdempotencyCheck, Found: "already applied"},
 	})
 }
 
@@ -60,7 +60,8 @@ func (f *finish) reopen() error {
 	return err
 }
 
-// replayed ends a record that was handled again; wrong is what went wrong besides.
+// replayed journals a successful replay. storeErr is the error, if any, from recording the
+// completion.
 func (f *finish) replayed(wrong error) (Disposition, error) {
 	last := Entry{Disposition: Reprocessed, Reason: f.reason}
 	if f.fit.Converted > 0 {
@@ -73,7 +74,7 @@ func (f *finish) replayed(wrong error) (Disposition, error) {
 	return disposition, errors.Join(wrong, err)
 }
 
-// bounced ends a record whose message failed again, and begins the next one.
+// bounced journals a failed replay and quarantines the message as a new record.
 func (f *finish) bounced(why error) (Disposition, error) {
 	r := f.record
 	failure := r.Failure
@@ -82,13 +83,12 @@ func (f *finish) bounced(why error) (Disposition, error) {
 		failure.Message = r.ID
 	}
 	next := Arrival(fmt.Sprintf("%s~%d", failure.Message, r.Replays+1), 0, f.replayer.o.Actor, failure)
-	next.Reason = "its replay failed"
-	disposition, err := f.write(Entry{Disposition: Bounced, Reason: f.reason + ", and it failed again"}, next)
+	next.Reason = "replay failed"
+	disposition, err := f.write(Entry{Disposition: Bounced, Reason: f.reason + ", but the handler failed"}, next)
 	return disposition, errors.Join(why, err)
 }
 
-// write takes the record through the checks that passed to its last step, and what comes
-// after that.
+// write journals the passed checks, the final transition and any further entries atomically.
 func (f *finish) write(last Entry, more ...Entry) (Disposition, error) {
 	if err := f.reopen(); err != nil {
 		return 0, err

@@ -8,16 +8,16 @@ import (
 	"runtime"
 )
 
-// A journal is the file of a queue, open for appending.
+// A journal is a queue's append-only file.
 type journal struct {
 	file *os.File
-	size int64 // up to the end of the last complete line
+	size int64 // offset after the last complete line
 	last chain
-	dead error // why nothing more is written
+	dead error // once set, all writes fail
 }
 
-// Open returns the queue of a journal, which it creates if there is none. A last line
-// that a crash cut off is removed. One process at a time has a journal open.
+// Open loads a queue from the journal at path, creating the file if necessary. It truncates an
+// incomplete last write. It fails if another process has the journal open.
 func Open(path string, order Order) (*Queue, error) {
 	queue, err := New(order)
 	if err != nil {
@@ -38,8 +38,7 @@ func Open(path string, order Order) (*Queue, error) {
 	return queue, nil
 }
 
-// load reads the file and leaves it ready for the next line. Fresh is the queue of a
-// journal that has no line yet.
+// load reads the journal and prepares it for appending. It returns fresh if the journal is empty.
 func (j *journal) load(fresh *Queue) (*Queue, error) {
 	path := j.file.Name()
 	queue, tail, err := Read(j.file, path)
@@ -49,7 +48,7 @@ func (j *journal) load(fresh *Queue) (*Queue, error) {
 	j.size, j.last = tail.Bytes, tail.last
 	if tail.Torn > 0 {
 		if err := j.file.Truncate(j.size); err != nil {
-			return nil, fmt.Errorf("journal: cut off the torn last line: %w", err)
+			return nil, fmt.Errorf("journal: truncate incomplete write: %w", err)
 		}
 	}
 	if queue == nil {
@@ -59,12 +58,11 @@ func (j *journal) load(fresh *Queue) (*Queue, error) {
 		return fresh, syncDir(filepath.Dir(path))
 	}
 	if queue.order != fresh.order {
-		return nil, fmt.Errorf("journal %s has its checks %s, not %s: open it so, or begin another one", path, queue.order, fresh.order)
+		return nil, fmt.Errorf("journal %s uses check order %s, not %s: use the same order or start a new journal", path, queue.order, fresh.order)
 	}
 	return queue, nil
 }
 
-// append writes entries in one go.
 func (j *journal) append(entries []Entry) error {
 	values := make([]any, len(entries))
 	for i := range entries {
@@ -75,10 +73,10 @@ func (j *journal) append(entries []Entry) error {
 	return j.write(values...)
 }
 
-// write appends values as lines, which are on the disk when it returns nil.
+// write appends one line per value and syncs the file.
 func (j *journal) write(values ...any) error {
 	if j.dead != nil {
-		return fmt.Errorf("journal: closed after an error, open it again: %w", j.dead)
+		return fmt.Errorf("journal: closed; reopen it: %w", j.dead)
 	}
 	var text []byte
 	last := j.last
@@ -89,14 +87,14 @@ func (j *journal) write(values ...any) error {
 		}
 	}
 	if info, err := j.file.Stat(); err != nil || info.Size() != j.size {
-		j.dead = errors.Join(fmt.Errorf("journal: the file is not as this process left it, with %d bytes: only one may write to it", j.size), err)
+		j.dead = errors.Join(fmt.Errorf("journal: modified by another process (expected %d bytes)", j.size), err)
 		return j.dead
 	}
 	if _, err := j.file.WriteAt(text, j.size); err != nil {
 		return j.undo(fmt.Errorf("journal: %w", err))
 	}
 	if err := j.file.Sync(); err != nil {
-		j.dead = fmt.Errorf("journal: whether the last lines are on the disk is unknown: %w", err)
+		j.dead = fmt.Errorf("journal: sync failed, so the last entries may be lost: %w", err)
 		return j.dead
 	}
 	j.size += int64(len(text))
@@ -104,7 +102,7 @@ func (j *journal) write(values ...any) error {
 	return nil
 }
 
-// undo removes what a failed write left, so that the next line begins where it should.
+// undo truncates a partial write and returns its error.
 func (j *journal) undo(failed error) error {
 	if err := j.file.Truncate(j.size); err != nil {
 		j.dead = errors.Join(failed, err)
@@ -123,7 +121,7 @@ func (q *Queue) Close() error {
 	return q.journal.file.Close()
 }
 
-// syncDir makes the name of a new file last, where a directory can be synced.
+// syncDir makes a new directory entry durable. Windows cannot sync directories.
 func syncDir(path string) error {
 	if runtime.GOOS == "windows" {
 		return nil

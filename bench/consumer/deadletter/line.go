@@ -11,27 +11,23 @@ import (
 	"time"
 )
 
-// A journal is lines of JSON. The first names the format and the order of the checks,
-// each other one is an [Entry]. The last field of every line is the chain: the SHA-256 of
-// the chain before it (nothing, in the first line) and the line up to that field. Who
-// changes, drops or adds a line has to write all that follow anew.
+// A journal is a JSON Lines file: a header followed by one [Entry] per line. The last field of
+// each line is its chain hash, the SHA-256 of the previous hash and the line up to that field.
+// Changing, adding or removing a line invalidates all later hashes.
 
-// Schema names the format of journals.
 const Schema = "keyspread/journal/v1"
 
-// Bounds in bytes: of a text, so that any step can be written, and of a line, so that a
-// damaged file cannot fill the memory. A line holds all texts of a step with every byte
-// of them escaped.
+// Size limits in bytes. maxLine bounds memory use on a corrupt file. It is large enough for an
+// entry whose strings all have maxText bytes and are fully escaped.
 const (
 	maxText = 2 << 10
 	maxLine = 256 << 10
 )
 
-// A chain is what a line adds to all lines before it.
+// A chain is the hash of a line and all lines before it.
 type chain [sha256.Size]byte
 
-// chainField is what stands before the chain in a line, and chainBytes what the field
-// takes with the end of the object.
+// chainBytes is the length of a line's suffix, from chainField to the closing brace.
 const (
 	chainField = `,"chain":"`
 	chainBytes = len(chainField) + 2*sha256.Size + len(`"}`)
@@ -39,8 +35,8 @@ const (
 
 func (c chain) String() string { return hex.EncodeToString(c[:]) }
 
-// next returns the chain after a line, of which body is all before its chain field. Before
-// the first line it is zero, and counts as nothing.
+// next returns the hash of the next line, given the line up to its chain field. The zero chain
+// precedes the header and is not hashed.
 func (c chain) next(body []byte) (next chain) {
 	h := sha256.New()
 	if c != (chain{}) {
@@ -51,13 +47,13 @@ func (c chain) next(body []byte) (next chain) {
 	return next
 }
 
-// A header is the first line.
+// A header is the first line of a journal.
 type header struct {
 	Schema string `json:"schema"`
 	Order  Order  `json:"order"`
 }
 
-// A line is an entry as journals have it.
+// A line is the JSON form of an [Entry].
 type line struct {
 	Time        Instant      `json:"time"`
 	ID          string       `json:"id"`
@@ -71,7 +67,7 @@ type line struct {
 	Check       *Check       `json:"check,omitempty"`
 	Disposition Disposition  `json:"disposition,omitempty"`
 
-	// More: the next line belongs to this one, and without it neither counts.
+	// More is set on every line of a batch except the last. Readers ignore an incomplete batch.
 	More bool `json:"more,omitempty"`
 }
 
@@ -80,10 +76,10 @@ type failureLine struct {
 	Origin Instant `json:"origin,omitzero"`
 }
 
-// An Instant is a [Time] as people read it: 2026-01-31T12:00:00Z, to the nanosecond.
+// A Timestamp is a [Time] that is encoded in RFC 3339 format with nanosecond precision.
 type Instant Time
 
-// String returns the text of the instant.
+// String formats t in UTC.
 func (t Instant) String() string { return time.Unix(0, int64(t)).UTC().Format(time.RFC3339Nano) }
 
 // MarshalText implements encoding.TextMarshaler.
@@ -93,15 +89,15 @@ func (t Instant) MarshalText() ([]byte, error) { return []byte(t.String()), nil 
 func (t *Instant) UnmarshalText(text []byte) error {
 	read, err := time.Parse(time.RFC3339Nano, string(text))
 	if err != nil {
-		return fmt.Errorf("time %q: want one as in 2026-01-31T12:00:00Z", text)
+		return fmt.Errorf("invalid time %q: use the format 2026-01-31T12:00:00Z", text)
 	}
 	if *t = Instant(read.UnixNano()); *t < 0 || !read.Equal(time.Unix(0, int64(*t))) {
-		return fmt.Errorf("time %q: journals hold 1970 to 2262", text)
+		return fmt.Errorf("time %q is outside the years 1970 to 2262", text)
 	}
 	return nil
 }
 
-// appendLine appends a value with its chain as one line, and returns the chain.
+// appendLine appends value as a journal line and returns the line's chain hash.
 func appendLine(to []byte, before chain, value any) ([]byte, chain, error) {
 	text, err := json.Marshal(value)
 	if err != nil {
@@ -113,13 +109,12 @@ func appendLine(to []byte, before chain, value any) ([]byte, chain, error) {
 	return append(to, "\"}\n"...), after, nil
 }
 
-// errEmpty is a file without a line.
-var errEmpty = errors.New("empty: a journal has at least its first line")
+var errEmpty = errors.New("the journal is empty")
 
-// ErrChain is a line that does not continue the line before it.
-var ErrChain = errors.New("the chain is broken: this line, or one before it, was changed, dropped or added")
+// ErrChain means that a line's chain hash is wrong.
+var ErrChain = errors.New("broken hash chain: this or an earlier line was changed, added or removed")
 
-// readLine decodes a line, without its end, after its chain was found right.
+// readLine verifies the chain hash of text, which has no newline, and decodes it into value.
 func readLine(text []byte, before chain, value any) (chain, error) {
 	at := len(text) - chainBytes
 	if at < 1 {
@@ -132,10 +127,10 @@ func readLine(text []byte, before chain, value any) (chain, error) {
 	decoder := json.NewDecoder(io.MultiReader(bytes.NewReader(text[:at]), bytes.NewReader([]byte("}"))))
 	decoder.DisallowUnknownFields()
 	if err := decoder.Decode(value); err != nil {
-		return before, fmt.Errorf("not a line of a journal: %w", err)
+		return before, fmt.Errorf("invalid journal line: %w", err)
 	}
 	if _, err := decoder.Token(); !errors.Is(err, io.EOF) {
-		return before, errors.New("not a line of a journal: more than one object")
+		return before, errors.New("invalid journal line: more than one object")
 	}
 	return after, nil
 }

@@ -8,42 +8,43 @@ import (
 	"time"
 )
 
-// LintSchema names the JSON form of a [Lint].
+// LintSchema identifies the JSON format of a [Lint].
 const LintSchema = "keyspread/redrive-lint/v1"
 
-// A Lint is what policies would do.
+// A Lint is the result of [LintPolicies].
 type Lint struct {
 	Schema   string       `json:"schema"`
-	Basis    string       `json:"basis"`             // measured: counted in the journal, if there is one
-	Journal  string       `json:"journal,omitempty"` // whose records were looked at; empty for none
+	Basis    string       `json:"basis"`             // always "measured"
+	Journal  string       `json:"journal,omitempty"` // file name; empty if no journal was given
 	Policies []PolicyLint `json:"policies"`
 }
 
-// A PolicyLint is what one policy would do.
+// A PolicyLint holds the findings for one policy.
 type PolicyLint struct {
 	Policy   Policy   `json:"policy"`
 	Warnings []string `json:"warnings"`
-	// Matches are the records that it would approve now, and Approved those that it
-	// approved before; null without a journal.
+	// Matches counts the records that the policy matches now, and Approved the records that it
+	// approved earlier. Both are nil without a journal.
 	Matches  *int64 `json:"matches"`
 	Approved *int64 `json:"approved"`
-	// Exceeded tells that they are more than the policy allows: it approves none.
+	// Exceeded reports that Matches plus Approved exceeds the policy's Max, so it approves
+	// nothing.
 	Exceeded bool `json:"exceeded"`
 }
 
-// longWindow is the length from which the window of a policy is doubted.
+// A policy window longer than longWindow probably spans several incidents.
 const longWindow = 24 * time.Hour
 
-// LintPolicies looks at valid policies, and at what they would take of a queue at a time;
-// nil for none. Journal is the queue's, for the result.
+// LintPolicies warns about valid but risky policies. If queue is not nil, it also counts the
+// records that each policy matches at now. journal is the queue's file name.
 func LintPolicies(policies []*Policy, queue *Queue, journal string, now Time) *Lint {
 	l := &Lint{Schema: LintSchema, Basis: "measured", Journal: journal}
 	for _, p := range policies {
 		one := PolicyLint{Policy: *p, Warnings: []string{}}
 		if p.OlderThan > 0 {
-			one.Warnings = append(one.Warnings, "takes every failure of that age, also those whose cause is not gone; allowed by --unsafe only")
+			one.Warnings = append(one.Warnings, "The policy selects records by age, even if their cause is not fixed. It requires --unsafe.")
 		} else if window := time.Duration(p.To - p.From); window > longWindow {
-			one.Warnings = append(one.Warnings, fmt.Sprintf("a window of %.0f hours holds more than one incident: cut it down to when %s was down", window.Hours(), p.Service))
+			one.Warnings = append(one.Warnings, fmt.Sprintf("A window of %.0f hours probably spans several incidents. Narrow it to the outage of %s.", window.Hours(), p.Service))
 		}
 		if queue != nil {
 			ids, before := queue.matching(p, now)
@@ -56,8 +57,8 @@ func LintPolicies(policies []*Policy, queue *Queue, journal string, now Time) *L
 	return l
 }
 
-// unknown says which names of a policy no record of the queue has: a misspelled one takes
-// nothing, and looks as if all were done.
+// unknownNames warns if no record has the policy's service or class. A misspelled name would
+// otherwise look like a finished redrive.
 func (q *Queue) unknown(p *Policy) (warnings []string) {
 	services, classes := map[string]bool{}, map[string]bool{}
 	for r := range q.All() {
@@ -69,7 +70,7 @@ func (q *Queue) unknown(p *Policy) (warnings []string) {
 	}{{"service", p.Service, services}, {"class", string(p.Class), classes}} {
 		if named.name != "" && len(named.known) > 0 && !named.known[named.name] {
 			delete(named.known, "")
-			warnings = append(warnings, fmt.Sprintf("no record has %s %q; there are %s", named.what, named.name, or(strings.Join(slices.Sorted(maps.Keys(named.known)), ", "), "none")))
+			warnings = append(warnings, fmt.Sprintf("No record has %s %q. The journal contains: %s.", named.what, named.name, or(strings.Join(slices.Sorted(maps.Keys(named.known)), ", "), "none")))
 		}
 	}
 	return warnings

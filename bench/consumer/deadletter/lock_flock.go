@@ -7,7 +7,7 @@ import (
 	"syscall"
 )
 
-// lock takes the file for this process, until it is closed or the process ends.
+// lock takes an exclusive lock that lasts until the file is closed.
 func lock(file *os.File) error {
 	raw, err := file.SyscallConn()
 	if err != nil {

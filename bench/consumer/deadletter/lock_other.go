@@ -4,6 +4,6 @@ package deadletter
 
 import "os"
 
-// lock does nothing where there is no flock. A second writer is noticed by the size of
-// the file, see [journal.write].
+// lock does nothing on systems without flock. [journal.write] detects a second writer from the
+// file size.
 func lock(*os.File) error { return nil }

@@ -6,8 +6,6 @@ import (
 	"strings"
 )
 
-// The states, orders and outcomes are small numbers in memory and names in journals.
-
 func nameOf(names []string, i int, kind string) string {
 	if i < len(names) && names[i] != "" {
 		return names[i]
@@ -17,7 +15,7 @@ func nameOf(names []string, i int, kind string) string {
 
 func marshalName(names []string, i int, kind string) ([]byte, error) {
 	if i >= len(names) || names[i] == "" {
-		return nil, fmt.Errorf("%s %d has no name: use one of the constants", kind, i)
+		return nil, fmt.Errorf("invalid %s %d: use one of the constants", kind, i)
 	}
 	return []byte(names[i]), nil
 }
@@ -26,7 +24,7 @@ func unmarshalName[T ~uint8](to *T, names []string, text []byte, kind string) er
 	i := slices.Index(names, string(text))
 	if i < 0 || len(text) == 0 {
 		known := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return name == "" })
-		return fmt.Errorf("unknown %s %q: there are %s", kind, text, strings.Join(known, ", "))
+		return fmt.Errorf("unknown %s %q: use one of %s", kind, text, strings.Join(known, ", "))
 	}
 	*to = T(i)
 	return nil

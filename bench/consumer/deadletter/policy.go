@@ -7,28 +7,27 @@ import (
 	"unicode/utf8"
 )
 
-// A Policy lets records be replayed without a person who looks at each: those of one
-// kind, from one service, that arrived in one window, and not more than were expected.
-// It replaces the approval and no check.
+// A Policy automatically approves a limited number of records with a given service, failure class
+// and time window. The records must still pass both checks. All fields up to Max are required.
 type Policy struct {
-	Name       string // the journal has it as who approved; required
-	ApprovedBy string // who answers for the policy; required
+	Name       string // journaled as the approver
+	ApprovedBy string // the person responsible for the policy
 
-	Service  string // that failed; required
-	Class    Class  // of the failures; required, and not [Unclassified]
-	From, To Time   // when the records arrived, both included; required
-	Max      int    // records in all, however often the policy is applied; required
+	Service  string // the failed service
+	Class    Class  // must not be [Unclassified]
+	From, To Time   // quarantine time, inclusive
+	Max      int    // total approvals over all uses of the policy
 
-	// OlderThan takes whatever is that old, of any kind: the rule that brings the
-	// incident back. It stands instead of the five above, and only with Unsafe.
+	// OlderThan selects records by age alone, and replaces Service, Class, From, To and Max. It
+	// requires Unsafe, because it also replays messages whose cause has not been fixed.
 	OlderThan time.Duration
 	Unsafe    bool
 }
 
-// ErrBroad is a policy that says too little about what it replays.
+// ErrBroad means that a policy is invalid or matches more records than its Max.
 var ErrBroad = errors.New("the policy is too broad")
 
-// A PolicyError says which field of a policy is wrong.
+// A PolicyError reports an invalid field of a policy.
 type PolicyError struct {
 	Field   string
 	Problem string
@@ -37,48 +36,48 @@ type PolicyError struct {
 
 func (e *PolicyError) Error() string { return e.Field + ": " + e.Problem + "; " + e.Fix }
 
-// Is makes every mistake in a policy an [ErrBroad]: what is not said is not limited.
+// Is reports whether target is [ErrBroad].
 func (e *PolicyError) Is(target error) bool { return target == ErrBroad }
 
-// Validate returns a [*PolicyError] for the first field that is missing or wrong.
+// Validate returns a [*PolicyError] for the first missing or invalid field.
 func (p *Policy) Validate() error {
 	wrong := func(field, problem, fix string) error { return &PolicyError{field, problem, fix} }
 	switch {
 	case p.Name == "":
-		return wrong("name", "is missing", "the journal names the policy by it")
+		return wrong("name", "is missing", "add a name to identify the policy in the journal")
 	case p.ApprovedBy == "":
-		return wrong("approvedBy", "is missing", "name who answers for replays that nobody looks at")
+		return wrong("approvedBy", "is missing", "name the person responsible for the policy")
 	case len(p.approver()) > maxText || !utf8.ValidString(p.approver()):
-		return wrong("name", "is too long for the journal, or not UTF-8", "write a short one")
+		return wrong("name", "is too long for the journal, or not UTF-8", "use a shorter name")
 	case p.OlderThan < 0:
-		return wrong("olderThan", "is below 0", "leave it out")
+		return wrong("olderThan", "is negative", "remove it")
 	case p.OlderThan > 0 && !p.Unsafe:
-		return wrong("olderThan", "replays whatever is that old, whether or not its cause is gone",
-			"say instead what was down and when (service, class, from, to, max), or insist with --unsafe")
+		return wrong("olderThan", "selects records by age, even if their cause is not fixed",
+			"set service, class, from, to and max instead, or pass --unsafe")
 	case p.OlderThan > 0 && (p.Service != "" || p.Class != "" || p.From != 0 || p.To != 0 || p.Max != 0):
-		return wrong("olderThan", "stands beside other limits", "leave one or the other out")
+		return wrong("olderThan", "cannot be combined with other limits", "remove olderThan or the other limits")
 	case p.OlderThan > 0:
 		return nil
 	case p.Service == "":
-		return wrong("service", "is missing", "name the one that was down")
+		return wrong("service", "is missing", "name the failed service")
 	case p.Class == "":
-		return wrong("class", "is missing", "name the kind of failure, as in "+string(DependencyDown))
+		return wrong("class", "is missing", "set the failure class, e.g. "+string(DependencyDown))
 	case p.Class == Unclassified:
-		return wrong("class", "is that of failures nobody knows", "let a person look at them")
+		return wrong("class", "must not be unclassified", "review unclassified failures manually")
 	case p.From <= 0:
-		return wrong("from", "is missing", "write when the failures began")
+		return wrong("from", "is missing", "set the start of the incident")
 	case p.To <= 0:
-		return wrong("to", "is missing", "write when they ended")
+		return wrong("to", "is missing", "set the end of the incident")
 	case p.To < p.From:
-		return wrong("to", "is before from", "write when the failures ended")
+		return wrong("to", "is before from", "set the end of the incident")
 	case p.Max < 1:
-		return wrong("max", "is missing", "write how many records are expected at most: more are another incident")
+		return wrong("max", "is missing", "set the maximum number of records to replay")
 	}
 	return nil
 }
 
-// matches tells whether the policy speaks of a record that nobody approved. One that has
-// bounced shows that the fix did not work: that is for a person.
+// matches reports whether p selects r. A bounced record shows that the fix did not work, so it
+// needs manual review.
 func (p *Policy) matches(r *Record, now Time) bool {
 	if p.OlderThan > 0 {
 		return now-r.Quarantined > Time(p.OlderThan)
@@ -87,21 +86,20 @@ func (p *Policy) matches(r *Record, now Time) bool {
 		p.From <= r.Quarantined && r.Quarantined <= p.To
 }
 
-// Select returns the IDs of the records that a policy would approve now, as they arrived.
-// More than its maximum are an error, and none is taken: a part of them would be chosen
-// by chance.
+// Select returns the IDs of the records that p would approve at now, in arrival order. If they
+// exceed p.Max, it returns [ErrBroad] rather than an arbitrary subset.
 func (q *Queue) Select(p *Policy, now Time) ([]string, error) {
 	if err := p.Validate(); err != nil {
 		return nil, fmt.Errorf("policy %q: %w", p.Name, err)
 	}
 	ids, before := q.matching(p, now)
 	if p.exceeded(len(ids) + before) {
-		return nil, fmt.Errorf("policy %q: %w: %d records match and %d were approved before, but it allows %d: look whether it is one incident", p.Name, ErrBroad, len(ids), before, p.Max)
+		return nil, fmt.Errorf("policy %q: %w: %d records match and %d were approved before, but max is %d: narrow the window or raise max", p.Name, ErrBroad, len(ids), before, p.Max)
 	}
 	return ids, nil
 }
 
-// matching returns the records that a policy speaks of, and how many it approved before.
+// matching returns the unapproved records that match p and the number that p approved earlier.
 func (q *Queue) matching(p *Policy, now Time) (ids []string, before int) {
 	for _, r := range q.find(func(r *Record) bool { return p.matches(r, now) }) {
 		ids = append(ids, r.ID)
@@ -115,17 +113,17 @@ func (p *Policy) exceeded(records int) bool { return p.OlderThan == 0 && records
 
 func (p *Policy) approver() string { return "policy " + p.Name + " of " + p.ApprovedBy }
 
-// ApproveBy approves what a policy selects now, and returns the IDs.
+// ApproveBy approves the records that [Queue.Select] returns, and returns their IDs.
 func (q *Queue) ApproveBy(p *Policy, now Time) ([]string, error) {
 	ids, err := q.Select(p, now)
 	if err != nil || len(ids) == 0 {
 		return nil, err
 	}
-	return ids, q.Approve(ids, p.approver(), "the policy speaks of it", now)
+	return ids, q.Approve(ids, p.approver(), "matches the policy", now)
 }
 
-// Approve lets records be replayed: exactly these, and none that arrives later. If one
-// has moved since it was chosen, none is approved.
+// Approve approves the given records for replay. If any of them is no longer awaiting approval, it
+// approves none.
 func (q *Queue) Approve(ids []string, by, reason string, now Time) error {
 	first, _ := q.order.Checks()
 	var entries []Entry
@@ -135,15 +133,14 @@ func (q *Queue) Approve(ids []string, by, reason string, now Time) error {
 			return fmt.Errorf("approve %q: %w", id, ErrUnknown)
 		}
 		if r.State == Quarantined {
-			entries = append(entries, Entry{Time: now, ID: id, From: Quarantined, To: UnderReview, Actor: by, Reason: "chosen for replay"})
+			entries = append(entries, Entry{Time: now, ID: id, From: Quarantined, To: UnderReview, Actor: by, Reason: "selected for replay"})
 		}
 		entries = append(entries, Entry{Time: now, ID: id, From: UnderReview, To: first, Actor: by, Reason: reason, ApprovedBy: by})
 	}
 	return q.Move(entries...)
 }
 
-// Expire archives what arrived more than the retention ago and was never approved, and
-// returns how many records that are.
+// Expire archives unapproved records older than retention and returns their number.
 func (q *Queue) Expire(retention time.Duration, now Time) (int, error) {
 	var entries []Entry
 	for _, r := range q.find(func(r *Record) bool { return now-r.Quarantined > Time(retention) }) {

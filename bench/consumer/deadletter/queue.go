@@ -10,35 +10,32 @@ import (
 	"unicode/utf8"
 )
 
-// A Queue is the records of one dead-letter queue and where each of them stands. It is
-// safe for concurrent use.
+// A Queue holds the state of every record of one dead-letter queue. It is safe for concurrent use.
 type Queue struct {
 	order Order
 
 	mu      sync.RWMutex
 	records map[string]*Record
-	ids     []string // as they arrived
-	journal *journal // nil in memory
+	ids     []string // in arrival order
+	journal *journal // nil for an in-memory queue
 
-	// Policies and the retention look at these again and again, however many records are
-	// final by then.
-	undecided []string       // of those that nobody approved, and some that moved since
-	approvals map[string]int // records by who approved them
+	// These indexes save policies and Expire from scanning final records.
+	undecided []string       // IDs awaiting approval; find removes stale IDs
+	approvals map[string]int // record count by approver
 }
 
-// New returns a queue that is only in memory: for models and tests.
+// New returns an in-memory queue for simulations and tests.
 func New(order Order) (*Queue, error) {
 	if _, err := order.MarshalText(); err != nil {
-		return nil, fmt.Errorf("order of the checks: %w", err)
+		return nil, fmt.Errorf("check order: %w", err)
 	}
 	return &Queue{order: order, records: make(map[string]*Record), approvals: make(map[string]int)}, nil
 }
 
-// Order returns which check comes first.
 func (q *Queue) Order() Order { return q.order }
 
-// Move takes steps, all or none, whatever crashes. When it returns nil they are in the
-// journal and on the disk. Errors are a [*StepError], or the journal's.
+// Move applies the entries atomically and syncs the journal. It returns a [*TransitionError] if an
+// entry is invalid, or an I/O error.
 func (q *Queue) Move(entries ...Entry) error {
 	if len(entries) == 0 {
 		return nil
@@ -66,16 +63,16 @@ func (q *Queue) Move(entries ...Entry) error {
 	return nil
 }
 
-// A batch is steps that are taken together.
+// A batch stages transitions until they are committed together.
 type batch struct {
 	queue *Queue
-	moved map[string]*Record // as they will be
-	ids   []string           // of those that arrive
+	moved map[string]*Record // modified copies
+	ids   []string           // new records
 }
 
 func (q *Queue) batch() *batch { return &batch{queue: q, moved: map[string]*Record{}} }
 
-// find returns a record that the batch may change, nil if there is none.
+// find returns the batch's copy of a record, or nil if the ID is unknown.
 func (b *batch) find(id string) *Record {
 	if b.moved[id] == nil {
 		r := b.queue.records[id]
@@ -88,7 +85,6 @@ func (b *batch) find(id string) *Record {
 	return b.moved[id]
 }
 
-// add takes one more step.
 func (b *batch) add(e Entry) error {
 	r := b.find(e.ID)
 	switch {
@@ -132,7 +128,7 @@ func (b *batch) commit() {
 	q.undecided = append(q.undecided, b.ids...)
 }
 
-// find returns the records that nobody approved and that match, as they arrived.
+// find returns the matching records that await approval, in arrival order.
 func (q *Queue) find(match func(*Record) bool) (found []Record) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -149,7 +145,6 @@ func (q *Queue) find(match func(*Record) bool) (found []Record) {
 	return found
 }
 
-// Get returns a record.
 func (q *Queue) Get(id string) (Record, bool) {
 	q.mu.RLock()
 	defer q.mu.RUnlock()
@@ -159,8 +154,7 @@ func (q *Queue) Get(id string) (Record, bool) {
 	return Record{}, false
 }
 
-// All returns the records as they arrived, those in final states too. It does not lock
-// the queue while the caller looks at one.
+// All yields every record in arrival order. The queue is not locked while the loop body runs.
 func (q *Queue) All() iter.Seq[Record] {
 	return func(yield func(Record) bool) {
 		q.mu.RLock()
@@ -174,13 +168,13 @@ func (q *Queue) All() iter.Seq[Record] {
 	}
 }
 
-// clean makes of texts what a journal can hold: an error message may be long, and have
-// bytes that are not UTF-8. A name is refused instead, since it would be another one.
+// sanitize truncates long strings and replaces invalid UTF-8. It rejects such IDs instead, because
+// a changed ID would name a different record.
 func (e *Entry) clean() error {
 	names := []string{e.ID}
 	texts := []*string{&e.Actor, &e.Reason, &e.Note, &e.ApprovedBy}
 	if e.Failure != nil {
-		f := *e.Failure // the caller's stays as it is
+		f := *e.Failure // do not modify the caller's value
 		e.Failure = &f
 		names = append(names, f.Parent, f.Message)
 		texts = append(texts, &f.Service, &f.Error, (*string)(&f.Class))
@@ -192,7 +186,7 @@ func (e *Entry) clean() error {
 	}
 	for _, name := range names {
 		if !utf8.ValidString(name) || len(name) > maxText {
-			return e.refused(fmt.Errorf("an ID of %d bytes: want up to %d of UTF-8, such as topic/partition/offset", len(name), maxText))
+			return e.refused(fmt.Errorf("invalid ID of %d bytes: use at most %d bytes of UTF-8, e.g. topic/partition/offset", len(name), maxText))
 		}
 	}
 	for _, text := range texts {

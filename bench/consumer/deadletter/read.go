@@ -8,35 +8,33 @@ import (
 	"io"
 )
 
-// A JournalError says which line of a journal is wrong.
+// A JournalError reports an invalid line of a journal.
 type JournalError struct {
-	Name string // of the file
-	Line int    // from 1
+	Name string // file name
+	Line int    // 1-based
 	Err  error
 }
 
 func (e *JournalError) Error() string { return fmt.Sprintf("%s:%d: %v", e.Name, e.Line, e.Err) }
 
-// Unwrap returns what is wrong with the line.
 func (e *JournalError) Unwrap() error { return e.Err }
 
-// A Tail is where a journal ends.
+// A Tail describes the end of a journal.
 type Tail struct {
-	Lines int    // that count
-	Bytes int64  // that they take
-	Torn  int64  // bytes after them, which a crash cut off and which never counted
-	Chain string // of the last line: who keeps it elsewhere sees later whether the past was changed
+	Lines int    // committed lines
+	Bytes int64  // size of the committed lines
+	Torn  int64  // size of an incomplete write after them
+	Chain string // hash of the last line; store it elsewhere to detect tampering
 	last  chain
 }
 
-// Read returns the queue that a journal tells of, in memory, and where the journal ends.
-// The queue is nil if there is no line. What a crash left of the last steps is left out:
-// nobody was told that they were taken. Any other mistake is a [*JournalError]. Name is
-// the file's, for messages.
+// Read loads a journal into an in-memory queue, which is nil if the journal is empty. It ignores
+// an incomplete last batch, since that write was never acknowledged. It reports other damage as a
+// [*JournalError] with the given file name.
 func Read(r io.Reader, name string) (*Queue, Tail, error) {
 	var (
 		queue *Queue
-		open  *batch // whose last line is yet to come
+		open  *batch // the batch being read
 		tail  Tail
 		last  chain
 		lines = bufio.NewReaderSize(r, maxLine)
@@ -53,7 +51,7 @@ func Read(r io.Reader, name string) (*Queue, Tail, error) {
 			tail.Chain = tail.last.String()
 			return queue, tail, nil
 		case errors.Is(err, bufio.ErrBufferFull):
-			err = fmt.Errorf("longer than %d bytes: not a line of a journal", maxLine)
+			err = fmt.Errorf("invalid journal line: longer than %d bytes", maxLine)
 		case err != nil:
 			return nil, tail, fmt.Errorf("%s: %w", name, err)
 		case bytes.HasSuffix(text, []byte("\r\n")) && (queue != nil || beginsHeader(text)):
@@ -79,12 +77,12 @@ func Read(r io.Reader, name string) (*Queue, Tail, error) {
 	}
 }
 
-var errConverted = errors.New("its line ends are CR LF, not LF: somebody converted the file, so take the original")
+var errConverted = errors.New("line endings were converted to CRLF: use the original file")
 
-var errNoJournal = errors.New("not a journal: its first line has another form")
+var errNoJournal = errors.New("not a journal: invalid header")
 
-// beginsHeader tells whether a text without its end may be of a header: what is not must
-// not be taken for a torn journal, and cut off.
+// beginsHeader reports whether text could be the start of a header. It keeps Open from truncating
+// an unrelated file.
 func beginsHeader(text []byte) bool {
 	const begin = `{"schema":"` + Schema + `"`
 	n := min(len(text), len(begin))
@@ -100,13 +98,13 @@ func readHeader(text []byte) (*Queue, chain, error) {
 	case err != nil:
 		return nil, after, err
 	case h.Schema != Schema:
-		return nil, after, fmt.Errorf("schema %q: this reads %s: update keyspread", h.Schema, Schema)
+		return nil, after, fmt.Errorf("unsupported schema %q, want %s: update keyspread", h.Schema, Schema)
 	}
 	queue, err := New(h.Order)
 	return queue, after, err
 }
 
-// read takes the step of a line, and tells whether the next line belongs to it.
+// read adds a line to the batch and reports whether the batch continues.
 func (b *batch) read(text []byte, before chain) (after chain, more bool, err error) {
 	var l line
 	if after, err = readLine(text, before, &l); err != nil {

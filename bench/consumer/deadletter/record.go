@@ -2,37 +2,37 @@ package deadletter
 
 import "fmt"
 
-// A Record is what the entries of one message come to.
+// A Record is the current state of a dead-lettered message. Actor, Reason and Note describe its
+// last transition.
 type Record struct {
 	ID      string
 	Failure Failure
 
-	// Quarantined is when the message first came into the queue: a replay that fails
-	// does not make it younger.
+	// Quarantined is when the message first entered the queue. A failed replay does not reset it.
 	Quarantined Time
-	// Replays is how often it was replayed before this record.
+	// Replays counts earlier replays of the same message.
 	Replays int
 
 	State       State
-	Since       Time // when the state began
+	Since       Time // time of the last transition
 	ApprovedBy  string
-	Disposition Disposition // of a final state
+	Disposition Disposition // set in final states
 
-	Actor, Reason, Note string // of the last step
+	Actor, Reason, Note string
 
-	passed [End]bool // by the state of the check
+	passed [End]bool // indexed by SchemaCheck and IdempotencyCheck
 }
 
-// Passed tells whether the record has passed a check.
+// Passed reports whether the record has passed the given check.
 func (r *Record) Passed(check State) bool { return check < End && r.passed[check] }
 
-// undecided tells whether nobody has approved the record, nor archived it.
+// undecided reports whether the record awaits approval.
 func (r *Record) undecided() bool {
 	return r.ApprovedBy == "" && (r.State == Quarantined || r.State == UnderReview)
 }
 
-// step takes a record one step on, or says why not. It is the whole state machine:
-// [Queue.Move] and the reader of journals both go through it.
+// transition validates e and applies it to r. [Queue.Move] and [Read] both use it, so journals
+// obey the same rules as live changes.
 func (o Order) step(r *Record, e Entry) error {
 	if e.From != r.State {
 		return fmt.Errorf("%w: it is in %s", ErrMoved, r.State)
@@ -63,7 +63,7 @@ func (o Order) step(r *Record, e Entry) error {
 	return nil
 }
 
-// evidence says what an entry lacks.
+// validate checks that e has the fields that its transition requires.
 func (o Order) evidence(r *Record, e Entry) error {
 	missing := func(what string, values ...any) error {
 		return fmt.Errorf("%w: %s", ErrEvidence, fmt.Sprintf(what, values...))
@@ -71,23 +71,23 @@ func (o Order) evidence(r *Record, e Entry) error {
 	first, _ := o.Checks()
 	switch {
 	case e.ID == "":
-		return missing("an ID that tells the record from all others")
+		return missing("ID is required")
 	case e.Time < 0:
-		return missing("time: it is never negative")
+		return missing("time must not be negative")
 	case e.Actor == "":
-		return missing("actor: who or what did this?")
+		return missing("actor is required")
 	case e.Reason == "":
-		return missing("reason: why?")
+		return missing("reason is required")
 	case (e.From == Start) != (e.Failure != nil):
-		return missing("failure: an arrival has one, no other step does")
+		return missing("failure must be set on arrival, and only then")
 	case e.From == Start && e.Failure.Class == "":
-		return missing("failure class: why is the message here?")
+		return missing("failure class is required")
 	case (e.To == first && e.From == UnderReview) != (e.ApprovedBy != ""):
-		return missing("approvedBy: the step to the first check has it, no other does")
+		return missing("approvedBy must be set on entering the first check, and only then")
 	case e.To.Final() != (e.Disposition != 0):
-		return missing("disposition: a final step has one, no other does")
+		return missing("disposition must be set on entering a final state, and only then")
 	case e.To.Final() && e.Disposition.State() != e.To:
-		return missing("%s is no disposition of %s", e.Disposition, e.To)
+		return missing("disposition %s is invalid in state %s", e.Disposition, e.To)
 	}
 	if err := checked(e); err != nil {
 		return err
@@ -102,7 +102,7 @@ func (o Order) evidence(r *Record, e Entry) error {
 	return nil
 }
 
-// checked says what the result of a check lacks.
+// validateCheck checks that e.Check is consistent with the transition.
 func checked(e Entry) error {
 	c := e.Check
 	forward := (e.From == SchemaCheck || e.From == IdempotencyCheck) && e.To != Archived
@@ -111,15 +111,15 @@ func checked(e Entry) error {
 	case c != nil && c.Of != SchemaCheck && c.Of != IdempotencyCheck:
 		return fmt.Errorf("%w: %s is not a check", ErrEvidence, c.Of)
 	case c != nil && c.Found == "":
-		return fmt.Errorf("%w: what the %s found", ErrEvidence, c.Of)
+		return fmt.Errorf("%w: the %s has no finding", ErrEvidence, c.Of)
 	case forward && (c == nil || c.Of != e.From || !c.Passed):
 		return fmt.Errorf("%w: %s", ErrUnchecked, e.From)
 	case !forward && c != nil && c.Passed:
-		return fmt.Errorf("%w: a check that passed leads on, not to %s", ErrEvidence, e.To)
+		return fmt.Errorf("%w: a passed check cannot lead to %s", ErrEvidence, e.To)
 	case e.Disposition == Incompatible && (!failed(SchemaCheck) || e.Note == ""):
-		return fmt.Errorf("%w: what the schema check found, and a note that says what to do by hand", ErrEvidence)
+		return fmt.Errorf("%w: a failed schema check and a note are required", ErrEvidence)
 	case (e.Disposition == AlreadyDone || e.Disposition == Unsafe) && !failed(IdempotencyCheck):
-		return fmt.Errorf("%w: what the idempotency check found", ErrEvidence)
+		return fmt.Errorf("%w: a failed idempotency check is required", ErrEvidence)
 	}
 	return nil
 }

@@ -10,19 +10,17 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// A Message is what the dead-letter topic has of a record.
+// A Message is the content of a record, read from the dead-letter topic.
 type Message struct {
-	Key     dedup.Key // of its effect, as the consumer makes it
-	Version int       // of its schema, from 1
+	Key     dedup.Key // the dedup key that the consumer uses
+	Version int       // schema version, starting at 1
 	Payload []byte
 }
 
-// A Replayer takes approved records through both checks to their final state. No record
-// gets past it without them, whoever approved it.
+// A Replayer runs both checks on approved records and replays the records that pass.
 //
-// It claims with the very store of the normal consumer. That nothing was applied is true
-// only for as long as the claim lasts: a delayed retry may land between a look and the
-// replay.
+// It claims the key in the consumer's dedup store. A lookup would not be enough, because a delayed
+// retry could apply the effect between the lookup and the replay.
 type Replayer struct {
 	queue *Queue
 	store dedup.Store
@@ -33,27 +31,27 @@ type Replayer struct {
 	busy map[string]bool // records that are being replayed
 }
 
-// ReplayerOptions say how a [Replayer] works. Those without a default are required.
+// ReplayerOptions configures a [Replayer]. Actor, Schemas and Clock are required.
 type ReplayerOptions struct {
-	Actor      string      // who the journal names
-	Schemas    *Schemas    // of the messages
-	Clock      func() Time // of the store: [dedup.Now] in programs
-	Classifier Classifier  // of failed replays; without one they are [Unclassified]
+	Actor      string // name written to the journal
+	Schemas    *Schemas
+	Clock      func() Time // the store's clock, normally [dedup.Now]
+	Classifier Classifier  // classifies failed replays; the default is [Unclassified]
 
 	// RepeatsAreSafe declares that the effect is idempotent, however late it is repeated. No record is
 	// then archived as [Unsafe]. Do not set it if the receiver's idempotency keys expire.
 	RepeatsAreSafe bool
 }
 
-// NewReplayer returns a replayer. The store is the one that the consumer claims with.
+// NewReplayer returns a replayer for queue. store must be the consumer's dedup store.
 func NewReplayer(queue *Queue, store dedup.Store, o ReplayerOptions) (*Replayer, error) {
 	switch {
 	case queue == nil:
-		return nil, errors.New("replayer: no queue")
+		return nil, errors.New("replayer: queue is required")
 	case o.Actor == "":
-		return nil, errors.New("replayer: no actor: say who the journal names")
+		return nil, errors.New("replayer: Actor is required")
 	case o.Schemas == nil || len(o.Schemas.Versions) == 0:
-		return nil, errors.New("replayer: no schema: give its versions, at least one")
+		return nil, errors.New("replayer: Schemas needs at least one version")
 	}
 	guard, err := dedup.NewGuard(store, dedup.FailClosed, o.Clock)
 	if err != nil {
@@ -66,8 +64,8 @@ func NewReplayer(queue *Queue, store dedup.Store, o ReplayerOptions) (*Replayer,
 }
 
 var (
-	// ErrNotApproved: the record waits for somebody to decide.
-	ErrNotApproved = errors.New("nobody approved the record for replay")
+	// ErrNotApproved means that the record still awaits approval.
+	ErrNotApproved = errors.New("the record is not approved for replay")
 	// ErrBusy means that the dedup key is claimed, or that another call is working on the record. The check
 	// that finds an expired claim also holds the key for one lease. Try again when the lease has ended.
 	ErrBusy = errors.New("the record cannot be processed yet")
@@ -77,16 +75,15 @@ var (
 	ErrIncompatible = errors.New("the message is incompatible with the current schema")
 )
 
-// A Handler is how the consumer handles a message, see [dedup.Effect].
+// A Handler processes a message. See [dedup.Effect].
 type Handler func(ctx context.Context, payload []byte, token dedup.Token) (result []byte, err error)
 
-// Replay handles a message again, under its claim, unless a check says no. If the handler
-// fails the message has bounced: the record is final, and a new one, which names it as its
-// parent, waits for the next fix.
+// Replay runs both checks and, if they pass, calls handle while holding the claim. If handle
+// fails, the record becomes [Bounced] and the message is quarantined as a new record.
 //
-// A nil error means that the effect was applied, now or earlier. An error without a disposition leaves
-// the record unfinished: try again. With a disposition the error is [ErrUnsafe], [ErrIncompatible], the
-// handler's error, or a failure to record the applied effect.
+// A nil error means that the effect was applied, now or earlier. An error without a disposition
+// leaves the record unfinished: try again. With a disposition the error is [ErrUnsafe],
+// [ErrIncompatible], the handler's error, or a failure to record the applied effect.
 func (p *Replayer) Replay(ctx context.Context, id string, m Message, handle Handler) (Disposition, error) {
 	return p.replay(ctx, id, m, nil, p.handling(ctx, m.Key, handle))
 }
@@ -109,13 +106,13 @@ func (p *Replayer) handling(ctx context.Context, key dedup.Key, handle Handler) 
 // A Sender produces a message to its original topic.
 type Sender func(ctx context.Context, payload []byte) error
 
-// Resend sends a message to its topic again, unless a check says no. The consumer there
-// claims it, so the claim of the check is given back before. If it fails there it comes
-// back as a record whose [Failure] names this one as its parent. Errors are as those of
-// Replay, except that a nil error means that the message was sent or already applied.
+// Resend runs both checks and, if they pass, sends the message to its original topic. It releases
+// the claim first, so that the consumer can take it. If the consumer fails again, it should
+// quarantine the message with id as the Parent of its [Failure]. Errors are the same as for
+// Replay, except that nil means that the message was sent or already applied.
 //
-// The check does not cover the time until the copy is consumed. A consumer that must not repeat the effect
-// has to call [dedup.Guard.DoAtMostOnce] with the origin of the first message.
+// The check does not cover the time until the copy is consumed. A consumer that must not repeat
+// the effect has to call [dedup.Guard.DoAtMostOnce] with the origin of the first message.
 func (p *Replayer) Resend(ctx context.Context, id string, m Message, send Sender) (Disposition, error) {
 	return p.replay(ctx, id, m, nil, func(f *finish) outcome {
 		verdict, err := p.claim(ctx, m.Key, f, func(context.Context, dedup.Token) ([]byte, error) { return nil, errFree })
@@ -128,13 +125,13 @@ func (p *Replayer) Resend(ctx context.Context, id string, m Message, send Sender
 	})
 }
 
-// What a claim ends with that is not used for an effect.
+// These errors make the guard release a claim without applying an effect.
 var (
 	errUnfit = errors.New("the schema check has not passed")
 	errFree  = errors.New("the key is free")
 )
 
-// claim is the idempotency check, and what is done under its claim if both checks pass.
+// claim runs the idempotency check. If both checks pass, it runs effect while holding the claim.
 func (p *Replayer) claim(ctx context.Context, key dedup.Key, f *finish, effect dedup.Effect) (dedup.Verdict, error) {
 	apply := func(ctx context.Context, token dedup.Token) ([]byte, error) {
 		if !f.fit.Fits {
@@ -159,14 +156,14 @@ func (p *Replayer) claim(ctx context.Context, key dedup.Key, f *finish, effect d
 	return verdict, err
 }
 
-// An outcome is what the idempotency check, and what followed under its claim, came to.
+// An outcome is the result of the idempotency check and the handler.
 type outcome struct {
 	verdict dedup.Verdict
-	bounced error // why the handler failed
+	bounced error // the handler's error
 	err     error
 }
 
-// replay checks and applies, and writes all steps of the record at once.
+// replay implements Replay, Resend and ReplayUnsafe.
 func (p *Replayer) replay(
 	ctx context.Context, id string, m Message, d *Decision, apply func(*finish) outcome,
 ) (Disposition, error) {

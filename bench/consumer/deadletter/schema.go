@@ -2,38 +2,38 @@ package deadletter
 
 import "fmt"
 
-// Schemas are the versions that a payload has had, and the check that the consumer of
-// today can read a message of any of them.
+// Schemas describes a payload's schema history for the schema check.
 type Schemas struct {
-	// Versions are in order: the first is version 1, the last is the present one.
+	// Versions runs from version 1 to the current version.
 	Versions []Version
-	// Decode is the consumer's own decoder, nil if the versions are all there is to go
-	// by. It should be strict: a lenient one finds its fields empty and says nothing.
+	// Decode optionally validates a payload with the consumer's decoder. Use a strict decoder,
+	// because a lenient one accepts missing fields.
 	Decode func(payload []byte) error
 }
 
-// A Version is what changed in it. The zero value is a break: payloads of the version
-// before cannot be read, nor converted.
+// A Version describes how a schema version relates to the previous one. The zero value is a
+// breaking change.
 type Version struct {
-	// Compatible: its readers read payloads of the version before as they are.
+	// Compatible means that payloads of the previous version can be read unchanged.
 	Compatible bool
-	// Upcast converts a payload of the version before, or says why this one cannot be:
-	// what the old version did not have must not be made up.
+	// Upcast converts a payload of the previous version. It must return an error rather than
+	// invent missing data.
 	Upcast func(payload []byte) ([]byte, error)
 }
 
-// A Fit is whether and how a message fits the present schema.
+// A SchemaResult is the result of [Schemas.Check].
 type Fit struct {
 	Fits      bool
-	Payload   []byte // as the present consumer takes it
-	Converted int    // versions over which it was converted
-	Found     string // in words
+	Payload   []byte // converted to the current schema
+	Converted int    // number of upcasts
+	Found     string // human-readable
 }
 
-// Check fits a payload of a version, from 1, into the present schema.
+// Check reports whether a payload is compatible with the current schema, converting it if
+// necessary. Versions start at 1.
 func (s *Schemas) Check(version int, payload []byte) Fit {
 	if version < 1 || version > len(s.Versions) {
-		return Fit{Found: fmt.Sprintf("version %d is none of the %d that are known", version, len(s.Versions))}
+		return Fit{Found: fmt.Sprintf("unknown version %d (the latest is %d)", version, len(s.Versions))}
 	}
 	fit := Fit{Payload: payload}
 	for to := version + 1; to <= len(s.Versions); to++ {
@@ -42,18 +42,18 @@ func (s *Schemas) Check(version int, payload []byte) Fit {
 			continue
 		}
 		if next.Upcast == nil {
-			return Fit{Found: fmt.Sprintf("version %d, which version %d broke with", version, to)}
+			return Fit{Found: fmt.Sprintf("version %d is incompatible with version %d", version, to)}
 		}
 		converted, err := next.Upcast(fit.Payload)
 		if err != nil {
-			return Fit{Found: fmt.Sprintf("version %d cannot become version %d: %v", version, to, err)}
+			return Fit{Found: fmt.Sprintf("cannot convert version %d to version %d: %v", version, to, err)}
 		}
 		fit.Payload = converted
 		fit.Converted++
 	}
 	if s.Decode != nil {
 		if err := s.Decode(fit.Payload); err != nil {
-			return Fit{Found: fmt.Sprintf("version %d is not what the consumer reads: %v", version, err)}
+			return Fit{Found: fmt.Sprintf("the consumer cannot decode version %d: %v", version, err)}
 		}
 	}
 	fit.Fits = true
@@ -61,9 +61,9 @@ func (s *Schemas) Check(version int, payload []byte) Fit {
 	case fit.Converted > 0:
 		fit.Found = fmt.Sprintf("version %d, converted to version %d", version, len(s.Versions))
 	case version == len(s.Versions):
-		fit.Found = fmt.Sprintf("version %d, the present one", version)
+		fit.Found = fmt.Sprintf("version %d is current", version)
 	default:
-		fit.Found = fmt.Sprintf("version %d, which version %d reads", version, len(s.Versions))
+		fit.Found = fmt.Sprintf("version %d is compatible with version %d", version, len(s.Versions))
 	}
 	return fit
 }

@@ -6,25 +6,25 @@ import (
 	"strings"
 )
 
-// A State is where a quarantined message stands.
+// A State is a stage in the life of a record.
 type State uint8
 
 const (
-	// Start is before the queue: where a record comes from that arrives.
+	// Start is the pseudo-state before a record arrives.
 	Start State = iota
-	// Quarantined: retries are exhausted, and nobody has looked yet.
+	// Quarantined means that retries are exhausted and the record awaits review.
 	Quarantined
-	// UnderReview: somebody, or a policy, decides whether it is replayed.
+	// UnderReview means that an operator or a policy is deciding whether to replay.
 	UnderReview
-	// SchemaCheck: does the present consumer read it?
+	// SchemaCheck tests whether the current consumer can read the message.
 	SchemaCheck
-	// IdempotencyCheck: was its effect applied already?
+	// IdempotencyCheck tests whether the effect was already applied.
 	IdempotencyCheck
-	// Replayed is final: both checks passed and the message was handled again.
+	// Replayed is the final state of a message that passed both checks and was handled again.
 	Replayed
-	// Archived is final: the message is not replayed, and the journal says why.
+	// Archived is the final state of a message that is not replayed.
 	Archived
-	// End is behind the queue: no record is in it.
+	// End is a pseudo-state that appears only in diagrams.
 	End
 )
 
@@ -38,11 +38,10 @@ var stateNames = [...]string{
 	IdempotencyCheck: "idempotency-check", Replayed: "replayed", Archived: "archived", End: "end",
 }
 
-// String returns the name that journals have.
+// String returns the name used in journals.
 func (s State) String() string { return nameOf(stateNames[:], int(s), "state") }
 
-// Final tells whether a record stays in the state for ever. The exception is an [Unsafe] record,
-// which a person can reopen.
+// Final reports whether s is a final state. Only an [Unsafe] record can leave a final state.
 func (s State) Final() bool { return s == Replayed || s == Archived }
 
 // MarshalText implements encoding.TextMarshaler.
@@ -53,15 +52,14 @@ func (s *State) UnmarshalText(text []byte) error {
 	return unmarshalName(s, stateNames[:], text, "state")
 }
 
-// An Order says which of the two checks comes first. It changes what a message is
-// archived for that fails both: schema first may hand one to people that was applied
-// long ago, and that they apply again.
+// An Order selects which check runs first. It matters for a message that fails both.
 type Order uint8
 
 const (
-	// SchemaFirst is the order of the diagram.
+	// SchemaFirst archives such a message as incompatible. An operator may then apply it a second
+	// time.
 	SchemaFirst Order = iota + 1
-	// IdempotencyFirst never asks anybody about a message that is already done.
+	// IdempotencyFirst archives such a message as already done.
 	IdempotencyFirst
 )
 
@@ -70,7 +68,7 @@ var orderNames = [...]string{SchemaFirst: "schema-first", IdempotencyFirst: "ide
 // Orders returns both.
 func Orders() []Order { return []Order{SchemaFirst, IdempotencyFirst} }
 
-// String returns the name that journals have.
+// String returns the name used in journals.
 func (o Order) String() string { return nameOf(orderNames[:], int(o), "order") }
 
 // MarshalText implements encoding.TextMarshaler.
@@ -81,7 +79,7 @@ func (o *Order) UnmarshalText(text []byte) error {
 	return unmarshalName(o, orderNames[:], text, "order")
 }
 
-// Checks returns the states of the checks as they follow each other.
+// Checks returns the two check states in order.
 func (o Order) Checks() (first, second State) {
 	if o == IdempotencyFirst {
 		return IdempotencyCheck, SchemaCheck
@@ -89,65 +87,64 @@ func (o Order) Checks() (first, second State) {
 	return SchemaCheck, IdempotencyCheck
 }
 
-// An Edge is a step that a record can take.
+// An Edge is a legal transition.
 type Edge struct {
 	From State  `json:"from"`
 	To   State  `json:"to"`
 	When string `json:"when"`
 }
 
-// Outcomes of a check, by its state.
+// Edge labels for passed and failed checks.
 var (
 	passes = map[State]string{SchemaCheck: "compatible", IdempotencyCheck: "not applied yet"}
 	fails  = map[State]string{SchemaCheck: "incompatible", IdempotencyCheck: "already applied, or unsafe"}
 )
 
-// Edges returns the nine steps of the diagram.
+// Edges returns the nine transitions of the basic workflow.
 func (o Order) Edges() []Edge {
 	first, second := o.Checks()
 	return []Edge{
 		{Start, Quarantined, "retries are exhausted"},
-		{Quarantined, UnderReview, "on-call or automation looks at it"},
-		{UnderReview, first, "approved as a candidate for replay"},
+		{Quarantined, UnderReview, "review starts"},
+		{UnderReview, first, "approved for replay"},
 		{first, second, passes[first]},
 		{first, Archived, fails[first]},
 		{second, Replayed, passes[second]},
 		{second, Archived, fails[second]},
-		{Replayed, End, "handled again"},
-		{Archived, End, "kept with its reason"},
+		{Replayed, End, "reprocessed"},
+		{Archived, End, "kept with a reason"},
 	}
 }
 
-// Extensions returns the steps that real queues need and the diagram lacks.
+// Extensions returns the additional transitions for expiry, refusal, conversion, failed replays
+// and unsafe records.
 func (o Order) Extensions() []Edge {
 	afterSchema := IdempotencyCheck
 	if _, second := o.Checks(); second == SchemaCheck {
 		afterSchema = Replayed
 	}
 	return []Edge{
-		{Quarantined, Archived, "past its retention"},
-		{UnderReview, Archived, "refused, or past its retention"},
-		{SchemaCheck, afterSchema, "incompatible, and converted"},
-		{Start, Quarantined, "its replay failed: a new record that names its parent"},
-		{Archived, UnderReview, "unsafe, and a person decides"},
+		{Quarantined, Archived, "retention expired"},
+		{UnderReview, Archived, "refused, or retention expired"},
+		{SchemaCheck, afterSchema, "converted to the current schema"},
+		{Start, Quarantined, "replay failed; creates a child record"},
+		{Archived, UnderReview, "an operator resolves an unsafe record"},
 	}
 }
 
-// ErrNotAllowed is a step that no edge has.
-var ErrNotAllowed = errors.New("no such step")
+// ErrNotAllowed means that the state machine has no such transition.
+var ErrNotAllowed = errors.New("transition not allowed")
 
-// allowed are the edges and extensions of each order.
 var allowed = [...][]Edge{
 	SchemaFirst:      append(SchemaFirst.Edges(), SchemaFirst.Extensions()...),
 	IdempotencyFirst: append(IdempotencyFirst.Edges(), IdempotencyFirst.Extensions()...),
 }
 
-// Allows returns nil if one of the edges leads from one state to the other, else an
-// error that wraps [ErrNotAllowed] and says where the state leads.
+// checkEdge returns an error wrapping [ErrNotAllowed] unless edges contains the transition.
 func Allows(edges []Edge, from, to State) error {
 	var ways []string
 	for _, e := range edges {
-		if e.From != from || e.To == End { // which is drawn, and where no record is
+		if e.From != from || e.To == End { // records never enter End
 			continue
 		}
 		if e.To == to {

@@ -1,9 +1,9 @@
 package dedupsim
 
-// An event is something that happens at an instant of a simulation.
+// An event is a scheduled step of the simulation.
 type event struct {
 	at   Span
-	turn int64 // events of one instant happen in the order in which they were added
+	turn int64 // insertion order, which breaks ties in time
 	kind eventKind
 	delivery
 	work work
@@ -13,9 +13,9 @@ type eventKind uint8
 
 const (
 	arrives eventKind = iota // a delivery reaches the consumers
-	serves                   // the consumers take the first delivery that waits for them
-	ends                     // an effect is over
-	marks                    // a store is back and takes a completion
+	serves                   // the consumers take the next queued delivery
+	ends                     // an effect finishes
+	marks                    // a completion is retried after an outage
 )
 
 // An agenda is a binary heap of events.

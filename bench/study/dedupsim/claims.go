@@ -7,7 +7,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// take hands a delivery to a consumer now.
+// consume processes a delivery at the current time.
 func (c *claimRun) take(e event) error {
 	if c.p.Capacity > 0 {
 		c.busyUntil = c.now + Span(math.Round(1e9/c.p.Capacity))
@@ -52,7 +52,7 @@ func (c *claimRun) take(e event) error {
 		c.delivered(&e)
 		return c.begin(d, work{key: string(key), unsure: true})
 	case err != nil:
-		// Not acknowledged: the consumer waits with everything behind it.
+		// Fail closed: block this and all later deliveries until the outage ends.
 		c.busyUntil = c.p.Outage.Until
 		c.queue = append([]event{e}, c.queue...)
 		c.serveAt(c.busyUntil)
@@ -78,21 +78,19 @@ func (c *claimRun) take(e event) error {
 	return nil
 }
 
-// delivered counts a delivery that a consumer deals with.
 func (c *claimRun) delivered(e *event) {
 	c.r.Deliveries++
 	c.outage.served(c.now, e.at)
 }
 
-// own notes which effect has claimed a key.
+// setOwner records which effect claimed a key, to detect false merges.
 func (c *claimRun) own(key dedup.Key, effect int64) {
 	if c.owners != nil {
 		c.owners[string(key)] = effect
 	}
 }
 
-// lossOf says why an effect that has not happened is skipped: another one has its
-// key, or what else.
+// lossReason returns lossFalseMerge if another effect owns the key, or else the given reason.
 func (c *claimRun) lossOf(d *delivery, key dedup.Key, otherwise loss) loss {
 	if owner, known := c.owners[string(key)]; known && owner != d.effect {
 		return lossFalseMerge
@@ -100,7 +98,7 @@ func (c *claimRun) lossOf(d *delivery, key dedup.Key, otherwise loss) loss {
 	return otherwise
 }
 
-// skip acknowledges a delivery without an effect.
+// skip acknowledges a delivery without applying its effect.
 func (c *claimRun) skip(d *delivery, why loss) {
 	f := &c.fates[d.effect]
 	if f.applications == 0 && f.skipped == lossNone {
@@ -115,7 +113,7 @@ func (c *claimRun) acknowledge(d *delivery) {
 	c.endWait(f)
 }
 
-// wait sends the delivery back, to come again.
+// wait schedules a retry of a delivery whose key is claimed.
 func (c *claimRun) wait(e event) {
 	f := &c.fates[e.effect]
 	if !f.waits {
@@ -129,7 +127,7 @@ func (c *claimRun) wait(e event) {
 	c.agenda.add(e)
 }
 
-// endWait closes the wait of an effect that happened or was acknowledged.
+// endWait records how long an effect waited for a claim.
 func (c *claimRun) endWait(f *fate) {
 	if !f.waits {
 		return

@@ -6,67 +6,67 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// A claimRun is one run of a simulation.
+// A simulation holds the state of one run.
 type claimRun struct {
 	ctx   context.Context
 	p     *SimulateParameters
 	r     *Run
 	msgs  messages
 	keys  keyMaker
-	tiers *stack // nil where nothing is remembered
+	tiers *stack // nil if the run has no store
 	maybe *filterProbe
 
 	agenda    agenda
 	now       Span
-	scheduled int64 // first deliveries and redeliveries that are still to come
-	lastDue   Span  // of those that were there so far
+	scheduled int64 // pending deliveries, excluding retries after a wait
+	lastDue   Span  // time of the latest such delivery
 	numbers   int64 // deliveries so far
 	arrived   int64 // messages so far
 
 	fates      []fate
-	owners     map[string]int64 // which effect claimed a key last
+	owners     map[string]int64 // the last effect to claim each key
 	works      int64
-	flushes    []Span // that are still to come
-	rebuildAt  Span   // when the filter is complete again; below 0 for never
+	flushes    []Span // pending flush times
+	rebuildAt  Span   // when the filter rebuild finishes; negative if none is pending
 	generation int    // flushes so far
 
-	// What waits for consumers of limited capacity, or for a store that is down.
+	// queue holds deliveries delayed by consumer capacity or an outage.
 	queue     []event
 	busyUntil Span
 	serving   bool
 	outage    *outageWatch
 
-	progress func() // may be nil
-	steps    int    // of progress so far
+	progress func()
+	steps    int // progress calls so far
 
 	reasons map[reason]int64
 	causes  [len(causeNames)]Cause
 	sampler sampler
 }
 
-// A fate is what became of an effect so far.
+// An effectState tracks one effect across all its deliveries.
 type fate struct {
 	applications int32
 	acknowledged bool
-	skipped      loss // why it was acknowledged without having happened
-	waited       bool // at some time
-	waits        bool // now
+	skipped      loss // why it was acknowledged but not applied
+	waited       bool
+	waits        bool
 	waitsSince   Span
-	latest       work  // the work that applied it last
-	begun        int64 // number of the work that began last
+	latest       work  // the last attempt that applied it
+	begun        int64 // number of the last attempt that started
 }
 
-// A work is an effect that a consumer was allowed to apply.
+// An attempt is one execution of an effect by a consumer.
 type work struct {
 	number     int64
 	token      dedup.Token // 0 without a claim
-	marked     bool        // that it happened was recorded
-	died       bool        // between effect and mark
-	lost       bool        // another consumer had taken the key over
-	unsure     bool        // it began while the tier that knows was down
+	marked     bool        // the completion was stored
+	died       bool        // the consumer crashed between effect and completion
+	lost       bool        // another consumer took over the claim
+	unsure     bool        // started while the authoritative tier was down
 	begun      Span
 	applied    Span
-	generation int // flushes before it was marked
+	generation int // number of flushes before the completion
 	key        string
 }
 
@@ -116,7 +116,6 @@ func newClaimRun(ctx context.Context, p *SimulateParameters) (*claimRun, error) 
 	return c, nil
 }
 
-// run plays all deliveries.
 func (c *claimRun) run() error {
 	for turn := 0; ; turn++ {
 		if turn%4096 == 0 {
@@ -124,7 +123,7 @@ func (c *claimRun) run() error {
 				return err
 			}
 		}
-		// The next message comes by itself; everything else is on the agenda.
+		// First deliveries are generated on demand to keep the event queue small.
 		if len(c.p.Trace) == 0 && c.arrived < c.p.Messages {
 			if at := c.msgs.arrival(c.arrived); len(c.agenda.events) == 0 || at <= c.agenda.events[0].at {
 				d := delivery{effect: c.arrived, row: -1, due: at, stamp: at}
@@ -141,7 +140,7 @@ func (c *claimRun) run() error {
 		}
 		e := c.agenda.next()
 		if e.kind == arrives && e.waited && c.scheduled == 0 && c.arrivedAll() && e.at > c.lastDue+c.p.Drain {
-			continue // the books are closed: it stays stuck
+			continue // the drain period is over, so the effect counts as stuck
 		}
 		if err := c.handle(e); err != nil {
 			return err
@@ -152,7 +151,7 @@ func (c *claimRun) run() error {
 	return nil
 }
 
-// proceed tells of so many steps in all.
+// reportProgress advances the progress count to the given step.
 func (c *claimRun) proceed(to int64) {
 	for ; c.progress != nil && int64(c.steps) < to; c.steps++ {
 		c.progress()
@@ -161,8 +160,7 @@ func (c *claimRun) proceed(to int64) {
 
 func (c *claimRun) arrivedAll() bool { return len(c.p.Trace) > 0 || c.arrived == c.p.Messages }
 
-// addTrace puts a trace on the agenda and returns how many effects it has, which it
-// numbers anew.
+// addTrace schedules the trace, renumbers its effects from 0 and returns their count.
 func (c *claimRun) addTrace() int64 {
 	type place struct{ index, again int }
 	seen := map[int64]place{}
@@ -200,7 +198,7 @@ func (c *claimRun) handle(e event) error {
 	return c.end(e)
 }
 
-// advance moves the clock, and the stores to what they are at that time.
+// advance moves the clock forward and applies any flushes, rebuilds and outages that are due.
 func (c *claimRun) advance(to Span) error {
 	for {
 		flush := len(c.flushes) > 0 && c.flushes[0] <= to
@@ -227,10 +225,10 @@ func (c *claimRun) advance(to Span) error {
 	return nil
 }
 
-// tick is what the stores take for the time.
+// tick returns the current time on the stores' clock.
 func (c *claimRun) tick() dedup.Time { return dedup.Time(c.now / c.p.Tick) }
 
-// flushNext lets the hot tier and the filter lose what they have.
+// flushNext empties the hot tier and the filter.
 func (c *claimRun) flushNext() error {
 	at := c.flushes[0]
 	c.flushes = c.flushes[1:]
@@ -247,8 +245,7 @@ func (c *claimRun) flushNext() error {
 	return c.maybe.wipe(c.ctx)
 }
 
-// rebuildFilter completes the rebuild that is due, unless the durable tier is down:
-// then it does so when that is back.
+// rebuildFilter finishes the pending rebuild, or postpones it while the durable tier is down.
 func (c *claimRun) rebuildFilter() error {
 	at := c.rebuildAt
 	if o := c.p.Outage; c.outage.down(at) && o.Tier != TierHot {

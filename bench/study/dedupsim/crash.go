@@ -1,36 +1,35 @@
 package dedupsim
 
-// CrashSchema is the schema of a saved [CrashResult].
+// CrashSchema identifies the JSON format of a [CrashResult].
 const CrashSchema = "keyspread/dedup-crash/v1"
 
-// CrashParameters are the clock and the deliveries of the matrix; all are ticks.
-// [DefaultCrash] returns those of the example.
+// CrashParameters configures [CrashMatrix]. Times are in ticks. Start from [DefaultCrash].
 type CrashParameters struct {
-	TTL   int64 `json:"ttlTicks"`   // of a completion in the hot tier
-	Lease int64 `json:"leaseTicks"` // of an unfinished claim
-	// Redeliveries are the schedules: ticks after 0 at which the message returns
-	// until it is acknowledged.
+	TTL   int64 `json:"ttlTicks"`   // lifetime of a completion in the hot tier
+	Lease int64 `json:"leaseTicks"` // lifetime of an unfinished claim
+	// Redeliveries lists the schedules to test. Each holds the ticks at which an unacknowledged
+	// message is redelivered.
 	Redeliveries [][]int64 `json:"redeliveriesTicks"`
 }
 
-// A CrashResult is what becomes of one message whose first delivery crashes.
+// A CrashResult shows the outcomes for a message whose first consumer crashes.
 type CrashResult struct {
 	Schema     string          `json:"schema"`
-	Basis      string          `json:"basis"` // modelled
+	Basis      string          `json:"basis"`
 	Parameters CrashParameters `json:"parameters"`
 	Policies   []CrashPolicy   `json:"policies"`
-	// LongLease is defer with a lease that outlives all deliveries, as one has it who
-	// takes the dedup lifetime for the lease.
+	// LongLease is the defer policy with a lease that outlasts all deliveries. It shows the cost
+	// of using the TTL as the lease.
 	LongLease CrashPolicy   `json:"longLease"`
-	Choices   []StoreChoice `json:"choices"` // which store survives what
+	Choices   []StoreChoice `json:"choices"`
 	Warnings  []string      `json:"warnings"`
 	Advice    []string      `json:"advice"`
 }
 
-// A CrashPolicy is one way to handle a delivery, in every run.
+// A CrashPolicy holds all runs of one delivery-handling policy.
 type CrashPolicy struct {
 	Name      string     `json:"name"` // script, defer, transaction, downstream-key
-	Rule      string     `json:"rule"` // in words
+	Rule      string     `json:"rule"`
 	Runs      int        `json:"runs"`
 	Once      int        `json:"once"`
 	Lost      int        `json:"lost"`
@@ -39,36 +38,35 @@ type CrashPolicy struct {
 	Cells     []CrashRun `json:"cells"`
 }
 
-// A CrashRun is one cell of the matrix.
+// A CrashRun is one combination of crash point, redelivery schedule and hot tier loss.
 type CrashRun struct {
 	CrashAt      string  `json:"crashAt"` // before-claim, after-claim, after-effect, after-mark
 	Redeliveries []int64 `json:"redeliveriesTicks"`
-	HotLost      bool    `json:"hotLost"` // the hot tier is empty from just before the first redelivery on
-	// Verdict is once, lost (acknowledged, never applied), duplicate, or stuck: not
-	// acknowledged at the last delivery.
+	HotLost      bool    `json:"hotLost"` // the hot tier is flushed before the first redelivery
+	// Verdict is once, duplicate, lost (acknowledged but not applied) or stuck (never
+	// acknowledged).
 	Verdict   string   `json:"verdict"`
 	Applied   int      `json:"applied"`
 	AppliedAt []int64  `json:"appliedAtTicks"`
-	AckedAt   *int64   `json:"ackedAtTick"` // null if it never was
+	AckedAt   *int64   `json:"ackedAtTick"` // nil if never acknowledged
 	Story     []string `json:"story"`       // one sentence per delivery
 }
 
-// A StoreChoice is one place for dedup records: what it survives and what it costs.
+// A StoreChoice describes the trade-offs of one kind of dedup store.
 type StoreChoice struct {
 	Store string `json:"store"` // in memory, redis, relational
-	// Survives tells which of the dangers the store stands, by name of the danger:
-	// yes, no, or the condition.
+	// Survives lists how the store handles each kind of failure.
 	Survives []Survival `json:"survives"`
 	Latency  string     `json:"latency"`
 	Expiry   string     `json:"expiry"`
 	UseWhen  string     `json:"useWhen"`
-	// Policy is the row of the matrix that this store can have at best.
+	// Policy names the best [CrashPolicy] that the store supports.
 	Policy string `json:"policy"`
 }
 
-// A Survival says what a store does in one danger.
+// A Survival states whether deduplication survives a failure.
 type Survival struct {
 	Danger string `json:"danger"`
-	Answer string `json:"answer"` // yes, no, or on a condition
+	Answer string `json:"answer"` // yes, no, or a condition
 	Why    string `json:"why"`
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// Steps at which the consumer of the first delivery dies.
+// Points at which a consumer can crash.
 const (
 	crashBeforeClaim = "before-claim"
 	crashAfterClaim  = "after-claim"
@@ -18,31 +18,29 @@ const (
 	crashAfterMark   = "after-mark"
 )
 
-// crashSteps are in the order in which a consumer takes them.
+// crashSteps returns the crash points in processing order.
 func crashSteps() []string {
 	return []string{crashBeforeClaim, crashAfterClaim, crashAfterEffect, crashAfterMark}
 }
 
 var crashWords = map[string]string{
-	crashBeforeClaim: "before it claims",
-	crashAfterClaim:  "after the claim, before the effect",
-	crashAfterEffect: "after the effect, before the mark",
-	crashAfterMark:   "after the mark, before it acknowledges",
+	crashBeforeClaim: "before the claim",
+	crashAfterClaim:  "between claim and effect",
+	crashAfterEffect: "between effect and completion",
+	crashAfterMark:   "between completion and acknowledgement",
 }
 
-// DefaultCrash is the matrix on a few ticks: a time to live of 5, which an unfinished
-// claim has too, and redeliveries within it and after it, or only after it.
+// DefaultCrash returns a TTL and lease of 5 ticks and two schedules. The first redelivery is
+// within the lease in one schedule and after it in the other.
 func DefaultCrash() CrashParameters {
 	return CrashParameters{TTL: 5, Lease: 5, Redeliveries: [][]int64{{1, 6, 7}, {6, 7}}}
 }
 
-// longLease is how many times the last redelivery the lease is in the run that shows
-// what such a lease does.
+// longLease is the lease of [CrashResult.LongLease], as a multiple of the last redelivery time.
 const longLease = 100
 
-// CrashMatrix runs one message through each policy, each step at which its first
-// consumer can crash, each schedule of redeliveries, and a hot tier that is kept or
-// lost, on real stores.
+// CrashMatrix delivers one message under every combination of policy, crash point, redelivery
+// schedule and hot tier loss.
 func CrashMatrix(ctx context.Context, p CrashParameters) (*CrashResult, error) {
 	if err := p.Validate(); err != nil {
 		return nil, fmt.Errorf("dedup crash: %w", err)
@@ -73,49 +71,49 @@ func CrashMatrix(ctx context.Context, p CrashParameters) (*CrashResult, error) {
 	return r, nil
 }
 
-// Validate reports parameters that make no sense.
+// Validate returns an error for the first invalid parameter.
 func (p CrashParameters) Validate() error {
 	switch {
 	case p.TTL < 1:
-		return fmt.Errorf("ttl of %d ticks: give 1 or more", p.TTL)
+		return fmt.Errorf("ttl of %d ticks: must be at least 1", p.TTL)
 	case p.Lease < 1:
-		return fmt.Errorf("lease of %d ticks: give 1 or more", p.Lease)
+		return fmt.Errorf("lease of %d ticks: must be at least 1", p.Lease)
 	case len(p.Redeliveries) == 0:
-		return errors.New("no redeliveries: give at least one schedule of ticks, such as 1, 6, 7")
+		return errors.New("no redeliveries: add a schedule of ticks, e.g. 1,6,7")
 	}
-	const most = 1 << 32 // ticks; a long lease is some times as many
+	const most = 1 << 32 // leaves room to multiply by longLease
 	for _, schedule := range p.Redeliveries {
 		last := int64(0)
 		for _, at := range schedule {
 			if at <= last || at > most {
-				return fmt.Errorf("redeliveries %v: give ticks that rise, from 1 to %d", schedule, int64(most))
+				return fmt.Errorf("redeliveries %v: ticks must increase and be between 1 and %d", schedule, int64(most))
 			}
 			last = at
 		}
 		if last == 0 {
-			return errors.New("an empty schedule of redeliveries: give at least one tick")
+			return errors.New("empty redelivery schedule: add at least one tick")
 		}
 	}
 	if p.TTL > most || p.Lease > most {
-		return fmt.Errorf("ttl %d and lease %d: give at most %d ticks", p.TTL, p.Lease, int64(most))
+		return fmt.Errorf("ttl %d and lease %d: must be at most %d ticks", p.TTL, p.Lease, int64(most))
 	}
 	return nil
 }
 
-// A crashRule is how a consumer handles deliveries.
+// A crashRule defines the behaviour of a [CrashPolicy].
 type crashRule struct {
 	name, rule string
-	skipOpen   bool // acknowledges what is in progress
-	oneCommit  bool // claim, effect and mark are one transaction of a durable store
+	skipOpen   bool // acknowledge a message whose claim is in progress
+	oneCommit  bool // claim, effect and completion share a transaction
 	receiver   bool // the receiver drops a repeated key
 }
 
 func crashRules() []crashRule {
 	return []crashRule{
-		{name: "script", skipOpen: true, rule: "any record of the key means duplicate: skip and acknowledge"},
-		{name: "defer", rule: "in progress means wait for the next delivery; done means skip and acknowledge"},
-		{name: "transaction", oneCommit: true, rule: "dedup row and effect commit together in one database; no hot tier"},
-		{name: "downstream-key", receiver: true, rule: "as defer, and the receiver drops a key that it has seen, for ever"},
+		{name: "script", skipOpen: true, rule: "skip the message if its key has any record"},
+		{name: "defer", rule: "wait if the key is in progress; skip if it is done"},
+		{name: "transaction", oneCommit: true, rule: "commit the dedup row and the effect in one transaction"},
+		{name: "downstream-key", receiver: true, rule: "like defer, but the receiver also drops repeated keys"},
 	}
 }
 
@@ -150,13 +148,12 @@ func (c *CrashPolicy) add(run *CrashRun) {
 	c.Cells = append(c.Cells, *run)
 }
 
-// A crashPlay is one run of the matrix.
 type crashPlay struct {
 	CrashRun
 	ctx   context.Context
 	rule  crashRule
 	store dedup.Store
-	seen  bool // by the receiver
+	seen  bool // the receiver has seen the key
 }
 
 var crashKey = dedup.Key("message")
@@ -202,15 +199,14 @@ func playCrash(ctx context.Context, rule crashRule, p CrashParameters, run Crash
 	return &c.CrashRun, nil
 }
 
-// deliver hands the message to a consumer, which may crash, and adds a sentence to
-// the story.
+// deliver processes one delivery, crashing at the given point if set, and logs what happened.
 func (c *crashPlay) deliver(now dedup.Time, crash string) error {
 	say := func(format string, args ...any) {
 		c.Story = append(c.Story, fmt.Sprintf("tick %d: ", now)+fmt.Sprintf(format, args...))
 	}
-	died := "; the consumer dies " + crashWords[crash]
+	died := "; the consumer crashes " + crashWords[crash]
 	if crash == crashBeforeClaim {
-		say("the consumer dies %s: nothing happened", crashWords[crash])
+		say("the consumer crashes %s", crashWords[crash])
 		return nil
 	}
 	claim, err := c.store.Claim(c.ctx, crashKey, now)
@@ -220,14 +216,14 @@ func (c *crashPlay) deliver(now dedup.Time, crash string) error {
 	switch {
 	case claim.Outcome == dedup.Done:
 		c.ack(now)
-		say("done already: skipped and acknowledged")
+		say("already done: skipped and acknowledged")
 		return nil
 	case claim.Outcome == dedup.InProgress && c.rule.skipOpen:
 		c.ack(now)
 		if len(c.AppliedAt) == 0 {
-			say("a record is there, of the consumer that died: taken for a duplicate and acknowledged, and the effect never happens")
+			say("the abandoned claim is treated as a duplicate: acknowledged, but never applied")
 		} else {
-			say("a record is there, of the consumer that died: taken for a duplicate and acknowledged; by luck the effect had happened")
+			say("the abandoned claim is treated as a duplicate: acknowledged, and applied before the crash")
 		}
 		return nil
 	case claim.Outcome == dedup.InProgress:
@@ -237,38 +233,38 @@ func (c *crashPlay) deliver(now dedup.Time, crash string) error {
 
 	how := "claimed"
 	if claim.TookOver {
-		how = "the lease is over, taken over"
+		how = "took over the expired claim"
 	}
 	if crash == crashAfterClaim {
 		if c.rule.oneCommit {
-			say("%s%s: the transaction is undone, no row is left", how, died)
+			say("%s%s: the transaction rolls back", how, died)
 			return c.store.Release(c.ctx, crashKey, claim.Token, now)
 		}
 		say("%s%s: the claim stays until its lease ends", how, died)
 		return nil
 	}
 	if crash == crashAfterEffect && c.rule.oneCommit {
-		say("%s, applied%s: the transaction undoes both, row and effect", how, died)
+		say("%s, applied%s: the row and the effect roll back", how, died)
 		return c.store.Release(c.ctx, crashKey, claim.Token, now)
 	}
 	how += c.apply(now)
 	if crash == crashAfterEffect {
-		say("%s%s: the effect happened and no tier has it as done", how, died)
+		say("%s%s: the effect is not recorded", how, died)
 		return nil
 	}
 	if err := c.store.Complete(c.ctx, crashKey, claim.Token, nil, now); err != nil {
 		return err
 	}
 	if crash == crashAfterMark {
-		say("%s, marked%s", how, died)
+		say("%s, completed%s", how, died)
 		return nil
 	}
 	c.ack(now)
-	say("%s, marked and acknowledged", how)
+	say("%s, completed and acknowledged", how)
 	return nil
 }
 
-// apply lets the effect happen, unless the receiver knows the key, and says which.
+// apply applies the effect unless the receiver drops it, and returns a phrase for the log.
 func (c *crashPlay) apply(now dedup.Time) string {
 	if c.rule.receiver && c.seen {
 		return ", sent, and the receiver drops the repeated key"
@@ -286,22 +282,21 @@ func (c *crashPlay) ack(now dedup.Time) {
 	c.AckedAt = &at
 }
 
-// advise names what the matrix shows.
 func (r *CrashResult) advise() {
 	for _, p := range r.Policies {
 		if p.Lost > 0 {
-			r.Warnings = append(r.Warnings, fmt.Sprintf("%s: %d of %d runs lose the message: a record in progress is no proof that the effect happened", p.Name, p.Lost, p.Runs))
+			r.Warnings = append(r.Warnings, fmt.Sprintf("%s: %d of %d runs lose the message, because an unfinished claim is treated as done.", p.Name, p.Lost, p.Runs))
 		}
 		if p.Duplicate > 0 {
-			r.Warnings = append(r.Warnings, fmt.Sprintf("%s: %d of %d runs apply the effect twice: the crash came between effect and mark", p.Name, p.Duplicate, p.Runs))
+			r.Warnings = append(r.Warnings, fmt.Sprintf("%s: %d of %d runs apply the effect twice, after a crash between effect and completion.", p.Name, p.Duplicate, p.Runs))
 		}
 		if p.Stuck > 0 {
-			r.Warnings = append(r.Warnings, fmt.Sprintf("%s: %d of %d runs never acknowledge the message: the lease outlives the last delivery", p.Name, p.Stuck, p.Runs))
+			r.Warnings = append(r.Warnings, fmt.Sprintf("%s: %d of %d runs are stuck, because the lease outlasts the last delivery.", p.Name, p.Stuck, p.Runs))
 		}
 	}
 	r.Advice = append(r.Advice,
-		"effects in a database: commit the dedup row and the effect in one transaction",
-		"effects elsewhere: send the dedup key along, to a receiver that honours it for as long as redelivery can happen",
-		"a lease is as long as an effect takes, not as long as a completion is remembered: with a lease that outlives the deliveries "+
-			fmt.Sprintf("%d of %d runs are stuck", r.LongLease.Stuck, r.LongLease.Runs))
+		"For database effects, commit the dedup row and the effect in one transaction.",
+		"For external effects, send an idempotency key that the receiver keeps for the whole redelivery window.",
+		"Size the lease by the processing time. With a lease that outlasts all deliveries, "+
+			fmt.Sprintf("%d of %d runs are stuck.", r.LongLease.Stuck, r.LongLease.Runs))
 }

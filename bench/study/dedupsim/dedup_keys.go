@@ -8,8 +8,8 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// A keyMaker makes the dedup key of a delivery from fields of its message. Fields of
-// a delivery are not refused: what they do is to be seen.
+// A keyBuilder builds dedup keys from message fields. It accepts unsafe fields, such as
+// delivery_id, so that their consequences can be simulated.
 type keyMaker struct {
 	fields dedup.Fields
 	buffer []byte
@@ -25,7 +25,7 @@ func newKeyMaker(p *SimulateParameters) (keyMaker, error) {
 	}
 	for _, name := range fields.Names() {
 		if !slices.Contains(MessageFields(), name) {
-			return keyMaker{}, fmt.Errorf("key %s: generated messages have no field %s: use %s", p.Key, name, strings.Join(MessageFields(), ", "))
+			return keyMaker{}, fmt.Errorf("key %s: unknown field %s: use %s", p.Key, name, strings.Join(MessageFields(), ", "))
 		}
 	}
 	return keyMaker{fields: fields}, nil
@@ -41,7 +41,7 @@ func (k *keyMaker) key(m messages, d *delivery) (dedup.Key, error) {
 	return k.buffer, err
 }
 
-// ofOneEffect tells whether no two effects of generated messages can have one key.
+// unique reports whether different generated effects always have different keys.
 func (k *keyMaker) ofOneEffect() bool {
 	names := k.fields.Names()
 	return slices.Contains(names, "payment_id") || slices.Contains(names, "delivery_id")

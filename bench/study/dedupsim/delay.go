@@ -10,21 +10,21 @@ import (
 	"time"
 )
 
-// A Delay is the distribution of the time between a delivery and the next one of
-// the same message. Its text form, which JSON has too, is one of
+// A Delay is the distribution of the time between two deliveries of a message. Its text form is
+// one of:
 //
-//	6h                  always
-//	uniform:1h..24h     evenly between, both ends included
-//	exponential:6h      with this mean
-//	list:1h,2h,6h       these in turn, and again from the first
+//	6h               fixed
+//	uniform:1h..24h  uniform, inclusive
+//	exponential:6h   exponential with this mean
+//	list:1h,2h,6h    these values, repeated in order
 type Delay struct {
 	Kind  string // fixed, uniform, exponential, list
-	Spans []Span // the value; least and most; the mean; the list
+	Spans []Span // the durations of the text form
 }
 
-// ParseDelay reads the text form.
+// ParseDelay parses the text form of a [Delay].
 func ParseDelay(text string) (Delay, error) {
-	const fix = "write 6h, uniform:1h..24h, exponential:6h or list:1h,2h,6h"
+	const fix = "use 6h, uniform:1h..24h, exponential:6h or list:1h,2h,6h"
 	kind, rest, named := strings.Cut(text, ":")
 	if !named {
 		kind, rest = "fixed", text
@@ -42,7 +42,7 @@ func ParseDelay(text string) (Delay, error) {
 	case "list":
 		parts = strings.Split(rest, ",")
 	default:
-		return Delay{}, fmt.Errorf("delay %q: no distribution %q: %s", text, kind, fix)
+		return Delay{}, fmt.Errorf("delay %q: unknown distribution %q: %s", text, kind, fix)
 	}
 	d := Delay{Kind: kind}
 	for _, part := range parts {
@@ -75,23 +75,22 @@ func ParseSpan(text string) (Span, error) {
 	return Span(d), nil
 }
 
-// Validate reports a delay that cannot be drawn.
 func (d Delay) Validate() error {
 	want := map[string]int{"fixed": 1, "exponential": 1, "uniform": 2, "list": len(d.Spans)}
 	n, known := want[d.Kind]
 	switch {
 	case !known:
-		return fmt.Errorf("no distribution %q: give fixed, uniform, exponential or list", d.Kind)
+		return fmt.Errorf("unknown distribution %q: use fixed, uniform, exponential or list", d.Kind)
 	case len(d.Spans) != n || n == 0:
-		return fmt.Errorf("%s delay of %d times", d.Kind, len(d.Spans))
+		return fmt.Errorf("%s delay cannot have %d values", d.Kind, len(d.Spans))
 	case slices.Min(d.Spans) < 0:
-		return fmt.Errorf("%s is before the delivery: give 0s or more", slices.Min(d.Spans))
+		return fmt.Errorf("%s is negative", slices.Min(d.Spans))
 	case slices.Max(d.Spans) > Span(100*365*24*time.Hour):
 		return fmt.Errorf("%s is more than 100 years", slices.Max(d.Spans))
 	case d.Kind == "uniform" && d.Spans[0] > d.Spans[1]:
-		return errors.New("the least time is first")
+		return errors.New("the minimum must come first")
 	case d.Kind == "exponential" && d.Spans[0] == 0:
-		return errors.New("a mean above 0 is needed")
+		return errors.New("the mean must be positive")
 	}
 	return nil
 }
@@ -130,8 +129,8 @@ func (d *Delay) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// Longest returns the longest delay there is; bounded is false if there is none,
-// and the result then is one that a redelivery in a million exceeds.
+// longest returns the maximum delay. For an unbounded distribution it returns the 99.9999th
+// percentile and false.
 func (d Delay) Longest() (longest Span, bounded bool) {
 	if d.Kind == "exponential" {
 		return Span(float64(d.Spans[0]) * -math.Log(1e-6)), false
@@ -139,12 +138,11 @@ func (d Delay) Longest() (longest Span, bounded bool) {
 	return slices.Max(d.Spans), true
 }
 
-// LaterThan returns the chance that a delay is longer than ttl, in ticks as the
-// stores count them: a delay is rounded up to whole ticks.
+// laterThan returns the probability that a delay, rounded up to whole ticks, exceeds ttl.
 func (d Delay) LaterThan(ttl, tick Span) float64 {
 	switch d.Kind {
 	case "uniform":
-		// Whole ticks from the least to the most are equally likely.
+		// All whole ticks in the range are equally likely.
 		least, most := ceilDiv(d.Spans[0], tick), ceilDiv(d.Spans[1], tick)
 		later := most - max(ceilDiv(ttl+1, tick)-1, least-1)
 		return float64(min(max(later, 0), most-least+1)) / float64(most-least+1)
@@ -163,8 +161,7 @@ func (d Delay) LaterThan(ttl, tick Span) float64 {
 
 func ceilDiv(a, b Span) int64 { return int64((a + b - 1) / b) }
 
-// draw returns the delay of one redelivery, in whole ticks: turn counts the
-// redeliveries that were drawn before.
+// draw returns a delay rounded up to whole ticks. index selects the value of a list.
 func (d Delay) draw(tick Span, turn int64, random *generator) Span {
 	switch d.Kind {
 	case "uniform":

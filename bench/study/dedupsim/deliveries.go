@@ -1,6 +1,6 @@
 package dedupsim
 
-// arrive puts a delivery before the consumers, and its successor on the agenda.
+// arrive schedules the next redelivery, then consumes or queues this delivery.
 func (c *claimRun) arrive(e event) error {
 	d := &e.delivery
 	if !d.waited {
@@ -27,7 +27,7 @@ func (c *claimRun) arrive(e event) error {
 	return c.take(e)
 }
 
-// scheduleNext draws whether, why and when the message comes again.
+// scheduleNext schedules the message's next redelivery, if it has one.
 func (c *claimRun) scheduleNext(d *delivery) {
 	n := c.msgs.next(d.effect, d.again)
 	if !n.comes {

@@ -7,7 +7,6 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// begin starts an effect.
 func (c *claimRun) begin(d *delivery, w work) error {
 	c.works++
 	w.number, w.begun = c.works, c.now
@@ -27,7 +26,7 @@ func (c *claimRun) begin(d *delivery, w work) error {
 	return nil
 }
 
-// end applies an effect and marks it.
+// end applies an effect and completes its claim, unless the consumer crashes in between.
 func (c *claimRun) end(e event) error {
 	e.work.applied = c.now
 	c.apply(&e.delivery, &e.work)
@@ -39,7 +38,7 @@ func (c *claimRun) end(e event) error {
 	return c.mark(e)
 }
 
-// apply lets the effect happen and says why, if it had happened before.
+// apply counts an application of the effect and classifies it if it is a duplicate.
 func (c *claimRun) apply(d *delivery, w *work) {
 	f := &c.fates[d.effect]
 	f.applications++
@@ -55,7 +54,7 @@ func (c *claimRun) apply(d *delivery, w *work) {
 	c.outage.duplicate(why)
 }
 
-// mark completes the claim of an effect that happened, and acknowledges.
+// complete stores the completion and acknowledges the delivery.
 func (c *claimRun) mark(e event) error {
 	w := &e.work
 	f := &c.fates[e.effect]
@@ -68,7 +67,7 @@ func (c *claimRun) mark(e event) error {
 			return fmt.Errorf("complete at %s: %w", c.now, err)
 		case err != nil && c.p.WhenDown != dedup.FailOpen:
 			f.latest = *w
-			e.at, e.kind = c.p.Outage.Until, marks // it holds the message until the store is back
+			e.at, e.kind = c.p.Outage.Until, marks // retry when the store recovers
 			c.agenda.add(e)
 			return nil
 		default:

@@ -7,11 +7,9 @@ import (
 	"strconv"
 )
 
-// Figures of size are exact: a rate is what its decimal text says, times are whole
-// nanoseconds, and what does not fit into an int64 is refused.
+// Sizes use exact rational arithmetic, because rounding up a float product could add a key.
 
-// decimal returns the number that a person wrote: 0.1 is a tenth, not the float
-// beside it.
+// decimal converts x by its shortest decimal form, so 0.1 becomes exactly 1/10.
 func decimal(x float64) *big.Rat {
 	r, _ := new(big.Rat).SetString(strconv.FormatFloat(x, 'g', -1, 64))
 	return r
@@ -31,11 +29,10 @@ func ceilRat(r *big.Rat) *big.Int {
 
 func times(n *big.Int, factor int64) *big.Int { return new(big.Int).Mul(n, big.NewInt(factor)) }
 
-// fit returns a number that JSON readers can hold, or an error that says what is too
-// large and why.
+// toInt64 converts n, or returns an overflow error that names the quantity.
 func fit(what string, n *big.Int) (int64, error) {
 	if !n.IsInt64() {
-		return 0, fmt.Errorf("%s: %.3g is more than 2⁶³: check the units of the rate, the times and the sizes", what, approx(n))
+		return 0, fmt.Errorf("%s: %.3g is more than 2⁶³: check the units", what, approx(n))
 	}
 	return n.Int64(), nil
 }

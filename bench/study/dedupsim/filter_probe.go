@@ -9,15 +9,15 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup/filter"
 )
 
-// A filterProbe counts what a filter answers and knows the truth.
+// A filterProbe wraps a filter and counts false positives by tracking the exact key set.
 type filterProbe struct {
 	*filter.Warm
 	p     *SimulateParameters
-	added map[string]struct{} // since it lost its keys last
-	lost  map[string]struct{} // added before that
+	added map[string]struct{} // keys added since the last wipe
+	lost  map[string]struct{} // keys added before the last wipe
 	asked int64
 	maybe int64
-	wrong int64 // maybe of a filter that is trusted, and never added
+	wrong int64 // false positives while the filter was trusted
 }
 
 func newFilterProbe(ctx context.Context, p *SimulateParameters) (*filterProbe, error) {
@@ -27,21 +27,20 @@ func newFilterProbe(ctx context.Context, p *SimulateParameters) (*filterProbe, e
 		return nil, err
 	}
 	f.Warm = filter.NewWarm(set)
-	return f, f.Rebuild(ctx, noKeys) // of a store that is still empty: complete
+	return f, f.Rebuild(ctx, noKeys) // the store starts empty, so the filter can be trusted
 }
 
 func (f *filterProbe) empty() (filter.Set, error) {
 	var seed [16]byte
 	binary.LittleEndian.PutUint64(seed[:], f.p.Seed)
-	seed[15] = 1 // zero would draw one
+	seed[15] = 1 // a zero seed would be replaced by a random one
 	return filter.NewBloom(filter.BloomOptions{Keys: int(f.p.FilterKeys), Rate: f.p.FalsePositives, Seed: seed})
 }
 
-// noKeys yields nothing.
 func noKeys(func(dedup.Key, error) bool) {}
 
-// wipe loses what was added, as a restart does. Nothing is trusted then, unless the
-// parameters want to see what happens if it is.
+// wipe empties the filter, as a restart does. A prefilter is then untrusted until rebuilt. The
+// unsafe modes keep trusting the empty filter.
 func (f *filterProbe) wipe(ctx context.Context) error {
 	set, err := f.empty()
 	if err != nil {
@@ -56,8 +55,8 @@ func (f *filterProbe) wipe(ctx context.Context) error {
 	return f.Rebuild(ctx, noKeys)
 }
 
-// rebuild adds the keys of which the durable tier has a record, and trusts the filter
-// again. Every key of the durable tier was added before it came there.
+// rebuild restores the wiped keys that are still in the durable tier and marks the filter as
+// trusted.
 func (f *filterProbe) rebuild(ctx context.Context, durable dedup.Store, now dedup.Time) error {
 	return f.Rebuild(ctx, func(yield func(dedup.Key, error) bool) {
 		for key := range f.lost {

@@ -25,16 +25,15 @@ func bloomSize(n int64, p float64) FilterSize {
 	return FilterSize{
 		Kind: "bloom", Target: p, BitsPerKey: bits, Hashes: k,
 		FalsePositive: math.Pow(-math.Expm1(-float64(k)/bits), float64(k)),
-		Formula:       "for reference: b = −ln p / ln²2 bits a key, k = round(b·ln 2), rate (1 − e^(−k/b))ᵏ",
+		Formula:       "b = −ln p / ln²2 bits/key, k = round(b·ln 2), rate (1 − e^(−k/b))ᵏ",
 	}.sized(n, 2)
 }
 
 // blockBits is the length of a block of the split-block filter.
 const blockBits = 256
 
-// splitBlockSize sizes the split-block Bloom filter of package filter: a lookup
-// reads one cache line, for some more bits. Bits per key hardly depend on the number
-// of keys, so they are computed for at most 2³⁰.
+// splitBlockSize sizes the split-block Bloom filter of package filter. Bits per key barely depend
+// on the key count, so they are computed for at most 2³⁰ keys.
 func splitBlockSize(n int64, p float64) FilterSize {
 	keys := int(min(n, 1<<30))
 	blocks := filter.BloomBlocks(keys, p)
@@ -51,17 +50,18 @@ func splitBlockSize(n int64, p float64) FilterSize {
 	return f
 }
 
-// splitBlockLanes is how many bits a key sets.
+// splitBlockLanes is the number of bits set per key.
 const splitBlockLanes = 8
 
-// cuckooSize sizes a cuckoo filter with fingerprints of so many bits.
+// cuckooSize sizes a cuckoo filter with f-bit fingerprints:
 //
-//	bits per key = f / load      rate ≤ 2 · 4 / 2ᶠ
+//	bits per key = f / load
+//	rate ≤ 2 · 4 / 2ᶠ
 func cuckooSize(n int64, target float64, fingerprint int) FilterSize {
 	f := FilterSize{
 		Kind: "cuckoo", Target: target, BitsPerKey: float64(fingerprint) / filter.CuckooLoad, Fingerprint: fingerprint,
 		FalsePositive: 2 * cuckooBucket / math.Exp2(float64(fingerprint)), CanDelete: true,
-		Formula: fmt.Sprintf("f/%g bits a key, rate ≤ 2·%d/2ᶠ", filter.CuckooLoad, cuckooBucket),
+		Formula: fmt.Sprintf("f/%g bits/key, rate ≤ 2·%d/2ᶠ", filter.CuckooLoad, cuckooBucket),
 	}
 	if slices.Contains(cuckooBuilt, fingerprint) {
 		f.Constructor = "NewCuckoo"
@@ -71,11 +71,11 @@ func cuckooSize(n int64, target float64, fingerprint int) FilterSize {
 	return f
 }
 
-// cuckooBuilt are the fingerprints that package filter can build.
+// cuckooWidths lists the fingerprint sizes that package filter supports.
 var cuckooBuilt = []int{cuckooUsual, 16}
 
-// cuckooBits returns the fewest bits of a fingerprint for a rate: of those that can be
-// built if there is one, else by arithmetic.
+// cuckooBits returns the smallest fingerprint size that achieves rate p, preferring supported
+// sizes.
 func cuckooBits(p float64) int {
 	bits := int(math.Ceil(math.Log2(2 * cuckooBucket / p)))
 	for _, built := range cuckooBuilt {
@@ -86,7 +86,6 @@ func cuckooBits(p float64) int {
 	return bits
 }
 
-// sized fills in what follows from bits per key.
 func (f FilterSize) sized(n int64, generations int64) FilterSize {
 	f.Bytes = ceilOf(float64(n) * f.BitsPerKey / 8)
 	f.TwoGenerationsBytes = generations * f.Bytes
@@ -95,8 +94,8 @@ func (f FilterSize) sized(n int64, generations int64) FilterSize {
 	return f
 }
 
-// filterSizes returns the filters for each rate, the classic Bloom filter first, and
-// last the cuckoo filter that is usual if no rate asks for it.
+// filterSizes sizes each kind of filter for each rate. The result always includes the common
+// 12-bit cuckoo filter.
 func filterSizes(n int64, rates []float64) []FilterSize {
 	var sizes []FilterSize
 	usual := false

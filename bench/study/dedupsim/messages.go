@@ -7,20 +7,19 @@ import (
 	"strconv"
 )
 
-// A delivery hands one message to a consumer.
+// A delivery is one arrival of a message at a consumer.
 type delivery struct {
-	effect int64 // index: what should happen once
-	number int64 // of all deliveries, from 0: its delivery id
-	row    int   // of the trace; -1 without one
-	again  int   // redeliveries of the message before this one
-	due    Span  // when it first came
+	effect int64 // index of the effect
+	number int64 // delivery ID, from 0
+	row    int   // index in the trace, or -1
+	again  int   // 0 for the first delivery
+	due    Span  // scheduled time, before any waiting
 	stamp  Span  // timestamp in the message
-	cause  cause // why it came again
-	crash  crash // where its consumer dies
-	waited bool  // it came back because it had to wait
+	cause  cause // reason for the redelivery
+	crash  crash // where the consumer crashes
+	waited bool  // this is a retry after finding the key claimed
 }
 
-// A cause of a redelivery.
 type cause uint8
 
 const (
@@ -35,14 +34,13 @@ var causeNames = [...]string{"", "crash", "blip", "retry", "trace"}
 
 var causeTexts = [...]string{
 	"",
-	"the consumer died before it acknowledged",
-	"the acknowledgement was lost on its way",
-	"the producer did not hear back and sent the message again, with a new timestamp",
-	"the trace has it",
+	"the consumer crashed before acknowledging",
+	"the acknowledgement was lost",
+	"the producer resent the message with a new timestamp",
+	"listed in the trace",
 }
 
-// A crash is the step at which a consumer dies: one after that of the same index in
-// crashSteps, 0 for none.
+// A crash is a 1-based index into crashSteps, or 0 for no crash.
 type crash uint8
 
 const (
@@ -53,7 +51,7 @@ const (
 	diesAfterMark
 )
 
-// Streams of random numbers: one message's fate never depends on another's.
+// Each kind of random decision has its own stream, so changing one does not affect the others.
 const (
 	streamFate uint64 = iota + 1
 	streamFields
@@ -61,26 +59,26 @@ const (
 	streamExpected
 )
 
-// messages generates deliveries and what is in them.
+// messages generates deliveries and their fields.
 type messages struct {
 	p *SimulateParameters
 }
 
-// arrival returns when message i comes first, at a whole tick.
+// arrival returns the first delivery time of message i, rounded down to a tick.
 func (m messages) arrival(i int64) Span {
 	at := float64(i) / m.p.Rate * 1e9
 	return Span(at) / m.p.Tick * m.p.Tick
 }
 
-// A nextDelivery is why and when a message comes again after one of its deliveries.
+// A nextDelivery describes whether, when and why a message is redelivered.
 type nextDelivery struct {
 	comes bool
 	after Span
 	cause cause
-	crash crash // of the delivery before
+	crash crash // crash point of the preceding delivery
 }
 
-// next draws what follows the k-th delivery of message i, counted from 0.
+// next draws the redelivery that follows delivery k of message i. Both count from 0.
 func (m messages) next(i int64, k int) nextDelivery {
 	if k >= m.p.Chain {
 		return nextDelivery{}
@@ -105,7 +103,6 @@ func (m messages) next(i int64, k int) nextDelivery {
 	return n
 }
 
-// field returns a field of the message in a delivery.
 func (m messages) field(d *delivery, name string) (string, bool) {
 	if d.row >= 0 {
 		return m.traceField(d, name)
@@ -135,7 +132,8 @@ func (m messages) field(d *delivery, name string) (string, bool) {
 	return "", false
 }
 
-// traceField returns a field of a trace, which may leave the last two out.
+// traceField returns a field of a trace row. It derives delivery_id and payload_hash if they are
+// missing.
 func (m messages) traceField(d *delivery, name string) (string, bool) {
 	if value, there := m.p.Trace[d.row].Fields[name]; there {
 		return value, true
@@ -149,7 +147,7 @@ func (m messages) traceField(d *delivery, name string) (string, bool) {
 	return "", false
 }
 
-// payloadHash hashes what a producer serialises: all fields but those of transport.
+// payloadHash hashes all fields except transport metadata.
 func (m messages) payloadHash(d *delivery) string {
 	h := sha256.New()
 	for _, name := range payloadFields {

@@ -6,18 +6,16 @@ import (
 	"slices"
 )
 
-// expect sets what arithmetic expects of an outage, from the distribution of the
-// delays and not from what was drawn. Messages come evenly until the last one at L; a
-// redelivery of one that came at t is due at t + S, so that of those with a delay S
+// expect computes the expected impact of the outage analytically. Messages arrive at a constant
+// rate until time L. The number of redeliveries with delay S that arrive between A and B is
 //
 //	rate · redelivered · |[A − S, B − S) ∩ [0, L)|
 //
-// come between A and B: long after the first message that is the steady rate, and in
-// the beginning, while longer delays have not passed, it is less.
+// This is below the steady state early in the run, when long delays have not elapsed yet.
 func (u *OutageUse) expect(c *claimRun) {
 	p := c.p
 	if len(p.Trace) > 0 {
-		u.Notes = append(u.Notes, "expected: a trace has no rate and no distribution of delays")
+		u.Notes = append(u.Notes, "Expected values are not available for a trace.")
 		return
 	}
 	flow := newFlow(p)
@@ -36,22 +34,20 @@ func (u *OutageUse) expectDuplicates(c *claimRun, flow flow) {
 	forgets := !p.Durable || p.DurableTTL > 0
 	switch {
 	case !c.keys.ofStableEffect(p):
-		u.Notes = append(u.Notes, fmt.Sprintf("expected duplicates: the key %s does not stand for one effect in all its deliveries", p.Key))
+		u.Notes = append(u.Notes, fmt.Sprintf("Expected duplicates are not available, because key %s does not identify an effect.", p.Key))
 		return
 	case p.Chain > 1 && (hasCrash || forgets || outcome == outageHotOnly):
-		u.Notes = append(u.Notes, "expected duplicates: in a chain of redeliveries they depend on what became of those before, which is left to the run")
+		u.Notes = append(u.Notes, "Expected duplicates are not available with several redeliveries per message.")
 		return
 	case len(p.FlushHot) > 0 && (!p.Durable || outcome == outageHotOnly):
-		u.Notes = append(u.Notes, "expected duplicates: the hot tier loses its records in the run, which arithmetic leaves to the run")
+		u.Notes = append(u.Notes, "Expected duplicates are not available when the hot tier is flushed.")
 		return
 	case p.Sliding && (!p.Durable || outcome == outageHotOnly):
-		u.Notes = append(u.Notes, "expected duplicates: lifetimes that slide are left to the run")
+		u.Notes = append(u.Notes, "Expected duplicates are not available with a sliding TTL.")
 		return
 	}
-	// A redelivery counts if the effect was applied by the delivery before (no crash
-	// ahead of it), which did not die before its mark (it would be applied again
-	// anyway), if it is in time for the records that there would be, and too late for
-	// those that there are.
+	// Count only redeliveries that a healthy store would have caught: the previous delivery
+	// completed, and its record is unexpired but is in no tier that is still up.
 	counts := 1 - p.Causes.unapplied() - p.Causes.unmarked()
 	least, most := Span(-1), Span(math.MaxInt64)
 	switch {
@@ -72,7 +68,7 @@ func (u *OutageUse) expectDuplicates(c *claimRun, flow flow) {
 			}
 			during += overlap(from-s, until-s, 0, last) / float64(len(delays))
 			if k == len(flow.sums)-1 {
-				// First applied in the outage, and back after it.
+				// First applied during the outage and redelivered after it.
 				later += overlap(max(from-p.EffectTime, until-s), until, 0, last) / float64(len(delays))
 			}
 		}
@@ -85,7 +81,7 @@ func (u *OutageUse) expectBacklog(p *SimulateParameters, flow flow) {
 	steady := p.Rate * (1 + p.Redelivered*float64(p.Chain))
 	if p.Capacity > 0 && p.Capacity <= steady {
 		u.Notes = append(u.Notes, fmt.Sprintf(
-			"expected backlog and drain: up to %s deliveries a second come, of which the consumers handle %s: they fall behind with or without an outage, and what waits is never gone while messages come",
+			"Up to %s deliveries/s arrive, but consumers handle only %s. The backlog never drains, even without an outage.",
 			rounded(steady), rounded(p.Capacity)))
 		return
 	}
@@ -98,8 +94,7 @@ func (u *OutageUse) expectBacklog(p *SimulateParameters, flow flow) {
 	if p.Capacity == 0 {
 		return
 	}
-	// The first instant at which what has come is what could be handled, while
-	// messages go on; what is left at an instant only falls.
+	// Bisect for the time at which the backlog reaches zero, assuming that messages keep arriving.
 	const forever = Span(math.MaxInt64)
 	least, most := 0.0, *u.ExpectedBacklog/(p.Capacity-steady)
 	if most*1e9 > float64(maxSpan) {
@@ -116,16 +111,15 @@ func (u *OutageUse) expectBacklog(p *SimulateParameters, flow flow) {
 	u.ExpectedDrain = new(Span(math.Round(most * 1e9)))
 }
 
-// A flow is what comes when, by distribution.
+// A flow is the analytical model of deliveries over time.
 type flow struct {
 	p    *SimulateParameters
-	last Span // end of the first deliveries
-	// sums are samples of the time from a message to each of its redeliveries, as
-	// many for each; all weigh the same.
+	last Span // when first deliveries stop
+	// sums[k] holds equally weighted samples of the time from a message to its redelivery k.
 	sums [][]Span
 }
 
-// flowSamples is how many samples stand for a continuous distribution.
+// flowSamples is the number of quantiles that approximate a continuous distribution.
 const flowSamples = 4096
 
 func newFlow(p *SimulateParameters) flow {
@@ -138,7 +132,7 @@ func newFlow(p *SimulateParameters) flow {
 	for k := range p.Chain {
 		sum := p.Delay.samples(p.Tick, k, p.Chain)
 		if k > 0 {
-			if p.Delay.Kind != "list" { // in another order, so that they are independent
+			if p.Delay.Kind != "list" { // shuffle to make successive delays independent
 				for i := len(sum) - 1; i > 0; i-- {
 					j := random.below(int64(i + 1))
 					sum[i], sum[j] = sum[j], sum[i]
@@ -153,8 +147,7 @@ func newFlow(p *SimulateParameters) flow {
 	return f
 }
 
-// between returns how many deliveries come between two instants if the messages end
-// at last.
+// between returns the expected deliveries in [from, until) if first deliveries stop at last.
 func (f flow) between(from, until, last Span) float64 {
 	n := overlap(from, until, 0, last)
 	for _, delays := range f.sums {
@@ -165,13 +158,11 @@ func (f flow) between(from, until, last Span) float64 {
 	return n * f.p.Rate
 }
 
-// overlap returns how long two times overlap, in seconds.
 func overlap(a, b, from, until Span) float64 {
 	return max(min(b, until)-max(a, from), 0).Seconds()
 }
 
-// samples returns delays that stand for the distribution, each as likely as the others:
-// of a list what the messages in turn get as their redelivery k.
+// samples returns equally likely values for the delay of redelivery k.
 func (d Delay) samples(tick Span, k, chain int) []Span {
 	var list []Span
 	switch d.Kind {
@@ -203,8 +194,7 @@ func (d Delay) samples(tick Span, k, chain int) []Span {
 	return list
 }
 
-// share returns the part of the redeliveries before which the consumer died at a step
-// of that weight.
+// share converts the weight of a crash point to a fraction of all redeliveries.
 func (c Causes) share(step float64) float64 {
 	steps := c.CrashAt.BeforeClaim + c.CrashAt.AfterClaim + c.CrashAt.AfterEffect + c.CrashAt.AfterMark
 	if c.Crash == 0 || steps == 0 {
@@ -213,14 +203,13 @@ func (c Causes) share(step float64) float64 {
 	return c.Crash / (c.Crash + c.Blip + c.Retry) * step / steps
 }
 
-// unapplied is the share of redeliveries of an effect that has not happened.
+// unapplied returns the fraction of redeliveries whose effect has not been applied.
 func (c Causes) unapplied() float64 { return c.share(c.CrashAt.BeforeClaim + c.CrashAt.AfterClaim) }
 
-// unmarked is the share of those of an effect that happened and was not marked.
+// unrecorded returns the fraction of redeliveries whose effect was applied but not completed.
 func (c Causes) unmarked() float64 { return c.share(c.CrashAt.AfterEffect) }
 
-// ofStableEffect tells whether the key of generated messages stands for one effect and
-// is the same in all its deliveries.
+// identifiesEffect reports whether the key is unique to an effect and stable across redeliveries.
 func (k *keyMaker) ofStableEffect(p *SimulateParameters) bool {
 	names := k.fields.Names()
 	for _, name := range names {

@@ -7,7 +7,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// An outageWatch takes a tier down for a while and counts what that does.
+// An outageTracker injects the outage and measures its impact.
 type outageWatch struct {
 	p               *SimulateParameters
 	arrived         int64
@@ -16,8 +16,8 @@ type outageWatch struct {
 
 	isOver  bool
 	backlog int64
-	empty   bool // nothing waits any more
-	ended   bool // it became empty after the last message had come
+	empty   bool // the backlog has drained
+	ended   bool // it drained only after the last message arrived
 	drain   Span
 
 	delayed  int64
@@ -25,9 +25,9 @@ type outageWatch struct {
 	delayMax Span
 
 	waiting []WaitingPoint
-	every   Span // between points
+	every   Span // sampling interval
 	next    Span
-	last    Span // when messages end, and with them what a curve would say
+	last    Span // sampling stops here, when first deliveries end
 }
 
 func newOutageWatch(p *SimulateParameters) *outageWatch {
@@ -42,17 +42,15 @@ func newOutageWatch(p *SimulateParameters) *outageWatch {
 	return o
 }
 
-// down tells whether a tier is down.
 func (o *outageWatch) down(now Span) bool {
 	return o.p.Outage != nil && now >= o.p.Outage.From && now < o.p.Outage.Until
 }
 
-// blind tells whether the tier that would know everything is down.
+// authorityDown reports whether the authoritative tier is down.
 func (o *outageWatch) blind(now Span) bool {
 	return o.down(now) && (o.p.Outage.Tier != TierHot || !o.p.Durable)
 }
 
-// apply takes tiers down or brings them back.
 func (o *outageWatch) apply(s *stack, now Span) {
 	if o.p.Outage == nil {
 		return
@@ -66,10 +64,10 @@ func (o *outageWatch) apply(s *stack, now Span) {
 	}
 }
 
-// maxWaitingPoints is how many points a run keeps; beyond that every second is dropped.
+// maxWaitingPoints limits the backlog series. Its resolution is halved when it is full.
 const maxWaitingPoints = 256
 
-// look sees how many deliveries wait when the clock moves on.
+// observe samples the backlog when the clock advances.
 func (o *outageWatch) look(now Span, waiting int) {
 	if o.p.Outage == nil || o.empty {
 		return
@@ -108,14 +106,13 @@ func (o *outageWatch) point(at Span, waiting int) {
 	o.waiting, o.every = kept, 2*o.every
 }
 
-// due counts a delivery that comes.
 func (o *outageWatch) due(at Span) {
 	if o.down(at) {
 		o.arrived++
 	}
 }
 
-// served notes how late a delivery is taken.
+// served records the queueing delay of a delivery.
 func (o *outageWatch) served(now, due Span) {
 	if !o.isOver || o.empty || now == due {
 		return
@@ -125,8 +122,7 @@ func (o *outageWatch) served(now, due Span) {
 	o.delayMax = max(o.delayMax, now-due)
 }
 
-// drained notes when nothing waits any more; ended tells that the last message has
-// come.
+// drained records that the backlog is empty. ended is true if all messages have arrived.
 func (o *outageWatch) drained(now Span, ended bool) {
 	if o.isOver && !o.empty {
 		o.empty, o.ended, o.drain = true, ended, now-o.p.Outage.Until
@@ -143,7 +139,7 @@ func (o *outageWatch) duplicate(why reason) {
 	}
 }
 
-// use sets the run beside what is expected; null without an outage.
+// stats returns the simulated and expected impact, or nil without an outage.
 func (o *outageWatch) use(c *claimRun) *OutageUse {
 	p := o.p
 	if p.Outage == nil {
@@ -162,11 +158,11 @@ func (o *outageWatch) use(c *claimRun) *OutageUse {
 	}
 	switch {
 	case p.Capacity == 0:
-		u.Notes = append(u.Notes, "drain: without a capacity what waited is taken at once when the store is back, and delays end there: give the deliveries a second that the consumers can handle")
-	case len(p.Trace) == 0 && u.ExpectedDrain == nil: // never, as a note says
+		u.Notes = append(u.Notes, "Consumer throughput is unlimited, so the backlog drains instantly. Set --capacity for a drain time.")
+	case len(p.Trace) == 0 && u.ExpectedDrain == nil: // never drains; expectBacklog added a note
 	case o.ended && len(p.Trace) == 0:
 		until := p.Outage.Until + *u.ExpectedDrain
-		u.Notes = append(u.Notes, fmt.Sprintf("drain: the messages end before the backlog is gone, which is gone sooner for that: the run needs about %s messages, until %s",
+		u.Notes = append(u.Notes, fmt.Sprintf("The run ends before the backlog drains. A drain time needs about %s messages (%s).",
 			thousands(ceilOf(p.Rate*until.Seconds())), roundSpan(until)))
 	default:
 		u.Drain = new(o.drain)
@@ -174,17 +170,17 @@ func (o *outageWatch) use(c *claimRun) *OutageUse {
 	return u
 }
 
-// An outageOutcome is what becomes of deliveries while a tier is down.
+// An outageOutcome is how deliveries are handled during the outage.
 type outageOutcome uint8
 
 const (
-	outageNothing outageOutcome = iota // the tier that is up answers, or no tier was asked
-	outageHotOnly                      // the hot tier answers for itself; the durable one is missed
-	outageBlind                        // everything is applied without a claim
-	outageWaits                        // nothing is applied, and nothing acknowledged
+	outageNothing outageOutcome = iota // no impact
+	outageHotOnly                      // only the hot tier deduplicates
+	outageBlind                        // effects are applied without a claim
+	outageWaits                        // consumers block
 )
 
-// outcomeOf returns what the policy makes of the tier that is down.
+// outcomeOf combines the failure policy with the unavailable tiers.
 func outcomeOf(p *SimulateParameters) outageOutcome {
 	hot := p.Hot && p.TTL > 0
 	if !hot && !p.Durable || p.Filter == FilterCertain {

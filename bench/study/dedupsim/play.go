@@ -8,10 +8,9 @@ import (
 	"sync"
 )
 
-// steps is how often a run tells of its progress.
+// progressSteps is the number of progress calls per run.
 const steps = 100
 
-// play plays one set of parameters.
 func play(ctx context.Context, p SimulateParameters, o SimulateOptions) (*Run, error) {
 	if err := p.check(); err != nil {
 		return nil, fmt.Errorf("dedup simulate: %w", err)
@@ -68,8 +67,8 @@ func playAll(ctx context.Context, sets []SimulateParameters, o SimulateOptions) 
 	return runs, -1, nil
 }
 
-// parallel returns how many sets are played at a time: all processors, if all runs
-// together are no larger than the largest that may be.
+// parallel returns the number of concurrent runs. To bound memory, they hold at most maxMessages
+// in total.
 func parallel(sets []SimulateParameters) int {
 	largest := int64(1)
 	for i := range sets {

@@ -7,8 +7,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// A probe counts the calls to a tier and refuses them while the tier is down. The
-// yardstick is apart from the stores, so that none counts its own reads.
+// A probe wraps a tier to count its calls and to fail them during an outage.
 type probe struct {
 	dedup.Cache
 	tier string
@@ -16,7 +15,7 @@ type probe struct {
 	down bool
 }
 
-// ask counts a call that reaches a tier, or reports that it is down.
+// call counts a call and returns an error if the tier is down.
 func (p *probe) ask() error {
 	if p.down {
 		p.use.Errors++

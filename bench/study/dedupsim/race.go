@@ -8,23 +8,22 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// RaceSchema is the schema of a saved [RaceResult].
+// RaceSchema identifies the JSON format of a [RaceResult].
 const RaceSchema = "keyspread/dedup-race/v1"
 
-// RaceParameters say what is enumerated.
+// RaceParameters configures [Race].
 type RaceParameters struct {
-	Consumers int `json:"consumers"` // 2…[MaxRaceConsumers], all of which were given the same message
+	Consumers int `json:"consumers"` // consumers with the same message, 2 to [MaxRaceConsumers]
 }
 
 // MaxRaceConsumers is the largest number of consumers: 5 have 113,400 interleavings,
 // 6 would have 7,484,400.
 const MaxRaceConsumers = 5
 
-// A RaceResult holds all orders in which consumers of one message can take their
-// steps.
+// A RaceResult compares two protocols over all interleavings of the consumers' steps.
 type RaceResult struct {
 	Schema        string         `json:"schema"`
-	Basis         string         `json:"basis"` // modelled
+	Basis         string         `json:"basis"`
 	Parameters    RaceParameters `json:"parameters"`
 	Interleavings int64          `json:"interleavings"` // (2n)! / 2ⁿ
 	Protocols     []RaceProtocol `json:"protocols"`     // get-then-set, atomic-claim
@@ -32,36 +31,36 @@ type RaceResult struct {
 	Advice        []string       `json:"advice"`
 }
 
-// A RaceProtocol is one way to ask whether a message is new, in every order.
+// A RaceProtocol holds the results for one way of detecting duplicates.
 type RaceProtocol struct {
 	Name          string   `json:"name"`
-	Steps         []string `json:"steps"` // of each consumer, in words
+	Steps         []string `json:"steps"` // descriptions of each consumer's steps
 	Interleavings int64    `json:"interleavings"`
 	// AppliedTimes[k-1] is the number of interleavings in which the effect happens
 	// k times.
 	AppliedTimes []int64 `json:"appliedTimes"`
-	Failing      int64   `json:"failing"`      // more than once, or never
-	FailingShare float64 `json:"failingShare"` // of the interleavings
-	// Sequential is what a test in one thread sees: one consumer after the other,
-	// in each order.
+	Failing      int64   `json:"failing"`      // interleavings that do not apply the effect exactly once
+	FailingShare float64 `json:"failingShare"` // Failing / Interleavings
+	// Sequential counts the interleavings without overlap, which are all that a single-threaded
+	// test covers.
 	Sequential        int64 `json:"sequential"`
 	SequentialFailing int64 `json:"sequentialFailing"`
-	// Example is a failing interleaving; null if none fails.
+	// Example is the first failing interleaving, or nil.
 	Example *Interleaving `json:"example"`
 }
 
 // An Interleaving is one order of all steps.
 type Interleaving struct {
-	Consumers []int    `json:"consumers"` // who takes each step, from 1
-	Steps     []string `json:"steps"`     // in words
-	Applied   int      `json:"applied"`   // times the effect happened
+	Consumers []int    `json:"consumers"` // the consumer of each step, numbered from 1
+	Steps     []string `json:"steps"`
+	Applied   int      `json:"applied"` // number of times the effect was applied
 }
 
-// Race plays every order of the steps of n consumers that hold the same message,
-// each order on a real store, and counts how often its effect happens.
+// Race runs every interleaving of consumers that received the same message, and counts how often
+// the effect is applied.
 func Race(ctx context.Context, p RaceParameters) (*RaceResult, error) {
 	if p.Consumers < 2 || p.Consumers > MaxRaceConsumers {
-		return nil, fmt.Errorf("dedup race: %d consumers: give 2 to %d; 6 would have 7,484,400 interleavings", p.Consumers, MaxRaceConsumers)
+		return nil, fmt.Errorf("dedup race: %d consumers: must be between 2 and %d", p.Consumers, MaxRaceConsumers)
 	}
 	r := &RaceResult{
 		Schema: RaceSchema, Basis: "modelled", Parameters: p,
@@ -76,10 +75,10 @@ func Race(ctx context.Context, p RaceParameters) (*RaceResult, error) {
 	}
 	if unsafe := r.Protocols[0]; unsafe.SequentialFailing == 0 {
 		r.Warnings = append(r.Warnings, fmt.Sprintf(
-			"get-then-set: all %d orders of one consumer after the other pass, and %d of %d interleavings fail: a test in one thread cannot see it",
+			"get-then-set passes all %d sequential orders but fails %d of %d interleavings. A single-threaded test misses this.",
 			unsafe.Sequential, unsafe.Failing, unsafe.Interleavings))
 	}
-	r.Advice = append(r.Advice, "ask and claim in one atomic step: insert if absent (SET NX, ON CONFLICT DO NOTHING, Store.Claim), then apply the effect")
+	r.Advice = append(r.Advice, "Check and claim in one atomic step (SET NX, ON CONFLICT DO NOTHING or Store.Claim), then apply the effect.")
 	return r, nil
 }
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// A reason is why an effect happened again, or never.
+// A reason explains why an effect was duplicated or lost.
 type reason uint8
 
 const (
@@ -27,25 +27,24 @@ const (
 	lossInProgress
 )
 
-// loss is a reason for which an effect never happened.
 type loss = reason
 
 var reasonTexts = map[reason]Reason{
-	duplicateForgotten:  {"duplicate", "forgotten", 0, "the record had expired: a ttl of the longest redelivery with a margin, or a durable tier, catches these"},
-	duplicateFlushed:    {"duplicate", "flushed", 0, "the hot tier had lost its records: a durable tier behind it catches these"},
-	duplicateOutage:     {"duplicate", "outage", 0, "applied without a claim while the store was down: failing closed waits instead"},
-	duplicateUnrecorded: {"duplicate", "unrecorded", 0, "first applied while the store was down, so nothing remembers it: failing open costs duplicates after the outage, too"},
-	duplicateOtherKey:   {"duplicate", "other-key", 0, "the redelivery had another dedup key: use a field that stands for the effect and never changes"},
-	duplicateCrash:      {"duplicate", "crash", 0, "the consumer died between effect and mark: commit both in one transaction, or send the key to a receiver that honours it"},
-	duplicateTakeover:   {"duplicate", "takeover", 0, "the lease ended while the effect was on its way: a longer lease, or a receiver that checks the fencing token"},
-	duplicateBlind:      {"duplicate", "blind-filter", 0, "a filter that had lost its keys said new and was believed: trust its no only after it was rebuilt from the durable tier"},
-	duplicateNoStore:    {"duplicate", "no-store", 0, "nothing remembers what was applied"},
-	lossFalseMerge:      {"loss", "false-merge", 0, "another effect has the same dedup key: use a key that stands for one effect"},
-	lossFilter:          {"loss", "filter", 0, "a filter said maybe and was believed: ask the store"},
-	lossInProgress:      {"loss", "in-progress", 0, "the consumer died with the claim, and its record was taken for done: wait instead"},
+	duplicateForgotten:  {"duplicate", "forgotten", 0, "The record had expired. Use a longer TTL or add a durable tier."},
+	duplicateFlushed:    {"duplicate", "flushed", 0, "The hot tier was flushed. Add a durable tier."},
+	duplicateOutage:     {"duplicate", "outage", 0, "The store was down, so the message was not checked. Fail closed to wait instead."},
+	duplicateUnrecorded: {"duplicate", "unrecorded", 0, "The first delivery was not recorded because the store was down. Fail closed to wait instead."},
+	duplicateOtherKey:   {"duplicate", "other-key", 0, "The redelivery had a different dedup key. Use a stable business ID."},
+	duplicateCrash:      {"duplicate", "crash", 0, "The consumer crashed between effect and completion. Use one transaction or an idempotency key."},
+	duplicateTakeover:   {"duplicate", "takeover", 0, "The lease expired during processing. Use a longer lease or check the fencing token."},
+	duplicateBlind:      {"duplicate", "blind-filter", 0, "An emptied filter reported the key as new. Rebuild the filter before trusting it."},
+	duplicateNoStore:    {"duplicate", "no-store", 0, "No dedup store is configured."},
+	lossFalseMerge:      {"loss", "false-merge", 0, "Another effect has the same dedup key. Use a unique key."},
+	lossFilter:          {"loss", "filter", 0, "A filter false positive was treated as a duplicate. Confirm matches with the store."},
+	lossInProgress:      {"loss", "in-progress", 0, "A crashed consumer's claim was treated as done. Wait for claims in progress."},
 }
 
-// duplicateOf says why an effect that had happened happens again.
+// duplicateReason explains why attempt w repeats an effect.
 func (c *claimRun) duplicateOf(f *fate, w *work) reason {
 	before := &f.latest
 	unrecorded := before.unsure && !before.marked
@@ -78,13 +77,12 @@ func (c *claimRun) duplicateOf(f *fate, w *work) reason {
 	return duplicateForgotten
 }
 
-// lostAnyway tells that a flush has taken the record of an effect, or would have if no
-// outage had kept it from being written.
+// flushedAnyway reports whether a flush would have removed the record even without the outage.
 func (c *claimRun) lostAnyway(before, w *work) bool {
 	return c.tiers != nil && c.tiers.durable == nil && slices.ContainsFunc(c.p.FlushHot, func(at Span) bool { return before.applied < at && at <= w.begun })
 }
 
-// overAnyway tells the same of a record that has expired.
+// expiredAnyway reports whether the record would have expired even without the outage.
 func (c *claimRun) overAnyway(before, w *work) bool {
 	if c.tiers == nil || c.p.Sliding {
 		return false
@@ -96,7 +94,7 @@ func (c *claimRun) overAnyway(before, w *work) bool {
 	return !(c.tiers.durable != nil && ttl == 0) && w.begun > before.applied+ttl
 }
 
-// close counts what became of each effect.
+// finish computes the run's totals.
 func (c *claimRun) close() {
 	r := c.r
 	for i := range c.fates {
@@ -136,7 +134,7 @@ func (c *claimRun) close() {
 	r.Outage = c.outage.use(c)
 }
 
-// closeTiers sets how often each tier was asked, and what that takes.
+// finishTiers computes call counts and latency per tier.
 func (c *claimRun) closeTiers() {
 	if c.tiers == nil {
 		return
@@ -149,12 +147,12 @@ func (c *claimRun) closeTiers() {
 		return float64(calls) * each.Seconds() / float64(r.Deliveries)
 	}
 	if p := c.tiers.hot; p != nil {
-		p.use.Tier, p.use.Concern = "hot", "latency: what came lately is answered in memory"
+		p.use.Tier, p.use.Concern = "hot", "latency: serves recent keys from memory"
 		r.Tiers = append(r.Tiers, p.use)
 		r.Latency.HotSeconds = perDelivery(p.use.Calls, c.p.HotLatency)
 	}
 	if p := c.tiers.durable; p != nil {
-		p.use.Tier, p.use.Concern = "durable", "correctness: what came before a restart or a long outage is not new"
+		p.use.Tier, p.use.Concern = "durable", "correctness: keeps keys across restarts"
 		r.Tiers = append(r.Tiers, p.use)
 		r.Latency.DurableSeconds = perDelivery(p.use.Calls, c.p.DurableLatency)
 		r.DurableReads = p.use.Reads
@@ -172,7 +170,7 @@ func (c *claimRun) closeFilter() {
 	c.r.FalsePositive = ratio(m.wrong, m.asked-m.maybe+m.wrong)
 }
 
-// ratio is null where there is nothing to divide by.
+// ratio returns a/b, or nil if b is 0.
 func ratio(a, b int64) *float64 {
 	if b == 0 {
 		return nil

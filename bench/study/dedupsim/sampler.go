@@ -2,10 +2,10 @@ package dedupsim
 
 import "github.com/keyspread/keyspread/bench/consumer/dedup"
 
-// samples of the size of the hot tier per run, evenly over the arrivals.
+// samples is the number of hot tier size samples taken while messages arrive.
 const samples = 128
 
-// A sampler looks how many live records the hot tier has.
+// A sampler tracks the peak number of live records in the hot tier.
 type sampler struct {
 	tiers *stack
 	tick  Span
@@ -23,7 +23,7 @@ func newSampler(p *SimulateParameters, tiers *stack) sampler {
 	return sampler{tiers: tiers, tick: p.Tick, every: max(length/samples, 1)}
 }
 
-// until takes the samples that are due before an instant.
+// until takes a sample if one is due at now.
 func (s *sampler) until(now Span) {
 	if s.tiers == nil || s.tiers.hot == nil {
 		return

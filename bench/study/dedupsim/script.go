@@ -8,58 +8,58 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// DemoSchema is the schema of a saved [DemoResult].
+// DemoSchema identifies the JSON format of a [DemoResult].
 const DemoSchema = "keyspread/dedup-demo/v1"
 
-// A DemoResult is the e-mail consumer with two tiers on a handful of ticks.
+// A DemoResult is a call-by-call trace of an e-mail consumer with a two-tier store.
 type DemoResult struct {
 	Schema     string         `json:"schema"`
-	Basis      string         `json:"basis"` // modelled
+	Basis      string         `json:"basis"`
 	Parameters DemoParameters `json:"parameters"`
 	Sections   []DemoSection  `json:"sections"`
 	Warnings   []string       `json:"warnings"`
 	Advice     []string       `json:"advice"`
 }
 
-// DemoParameters are the clock of the example.
+// DemoParameters holds the hot tier's TTL in the demo.
 type DemoParameters struct {
-	TTL int64 `json:"ttlTicks"` // of the hot tier
+	TTL int64 `json:"ttlTicks"`
 }
 
-// A DemoSection is one step of the example: what is called, and what comes out.
+// A DemoSection is one step of the demo.
 type DemoSection struct {
 	Title string     `json:"title"`
 	Tick  int64      `json:"tick"`
 	Lines []DemoLine `json:"lines"`
-	// SendLog are the e-mails sent so far, in order.
+	// SendLog lists the e-mails sent so far.
 	SendLog []DemoMail `json:"sendLog"`
 	Why     string     `json:"why"`
 }
 
-// A DemoLine is one call and its answer.
+// A DemoLine is one call and its result.
 type DemoLine struct {
 	Call   string `json:"call"`
 	Answer string `json:"answer"` // sent, skipped_duplicate, true, false, in progress, done, none
 }
 
-// A DemoMail is a message of the example.
+// A DemoMail is a request to send an e-mail.
 type DemoMail struct {
 	EmailID   string `json:"emailId"` // the dedup key
 	Recipient string `json:"recipient"`
 	Template  string `json:"template"`
 }
 
-// DemoTTL is how many ticks the hot tier of the example remembers.
+// demoTTL is the hot tier's TTL in ticks.
 const DemoTTL = 5
 
-// Demo plays the example: a first delivery, a redelivery, a race, a redelivery after
-// the hot tier has forgotten, and a new message. It is the rule of the script, by
-// which any record means duplicate; [CrashMatrix] shows what that loses.
+// Demo traces a first delivery, a redelivery, a race, a redelivery after the hot TTL and a new
+// message. Its consumer treats any record as a duplicate. [CrashMatrix] shows how that can lose
+// messages.
 func Demo(ctx context.Context) (*DemoResult, error) {
 	r := &DemoResult{
 		Schema: DemoSchema, Basis: "modelled", Parameters: DemoParameters{TTL: DemoTTL},
-		Warnings: []string{"a consumer that dies between claim and send leaves a record in progress, which this example takes for a duplicate: the e-mail is lost if it returns within the ttl; see the crash matrix"},
-		Advice:   []string{"treat in progress as wait, and done as skip"},
+		Warnings: []string{"This consumer treats an unfinished claim as a duplicate, so a crash before sending can lose the e-mail. See keyspread dedup crash."},
+		Advice:   []string{"Wait if a key is in progress, and skip it only if it is done."},
 	}
 	if err := r.play(ctx); err != nil {
 		return nil, fmt.Errorf("dedup demo: %w", err)
@@ -87,15 +87,15 @@ func (r *DemoResult) play(ctx context.Context) error {
 		why   string
 		calls []mailCall
 	}{
-		{"first delivery", 0, consumer, "no tier knows the id: it is claimed, sent, and marked in both tiers",
+		{"first delivery", 0, consumer, "The ID is new, so the e-mail is sent and recorded in both tiers.",
 			[]mailCall{consume(e100)}},
-		{"redelivery shortly after", 1, consumer, "the hot tier knows it",
+		{"redelivery within the TTL", 1, consumer, "The hot tier has the ID.",
 			[]mailCall{consume(e100)}},
-		{"two consumers race for one message, with a fresh store whose ticks begin at 0 again", 0, fresh, "the claim is one atomic step: one of them wins; the scenes after this one go on with the first store",
+		{"two consumers race for one message (separate store)", 0, fresh, "The claim is atomic, so exactly one consumer wins.",
 			[]mailCall{claim("race-1"), claim("race-1")}},
-		{"redelivery after the hot tier has forgotten", later, consumer, "the durable tier is asked before anything counts as new, and its answer is copied to the hot tier",
+		{"redelivery after the hot TTL", later, consumer, "The durable tier still has the ID, and the record is copied to the hot tier.",
 			[]mailCall{hotStatus(e100, DemoTTL), expire(e100), hotStatus(e100, later), consume(e100)}},
-		{"a new message", later, consumer, "an old id never catches a new one",
+		{"a new message", later, consumer, "A different ID is not affected by earlier records.",
 			[]mailCall{consume(e101)}},
 	} {
 		section := DemoSection{Title: step.title, Tick: step.tick, Why: step.why, Lines: []DemoLine{}}
@@ -112,7 +112,7 @@ func (r *DemoResult) play(ctx context.Context) error {
 	return nil
 }
 
-// A mailer is the consumer of the example with its two tiers.
+// A mailer is the demo's consumer.
 type mailer struct {
 	ctx   context.Context
 	tiers *stack
@@ -131,7 +131,7 @@ func newMailer(ctx context.Context) (*mailer, error) {
 	return &mailer{ctx: ctx, tiers: tiers}, nil
 }
 
-// consume claims, sends and marks, or skips.
+// consume sends the e-mail unless its ID has a record.
 func (m *mailer) consume(mail DemoMail, now dedup.Time) (string, error) {
 	key := dedup.Key(mail.EmailID)
 	claim, err := m.tiers.store.Claim(m.ctx, key, now)
@@ -145,7 +145,7 @@ func (m *mailer) consume(mail DemoMail, now dedup.Time) (string, error) {
 	return "sent", m.tiers.store.Complete(m.ctx, key, claim.Token, nil, now)
 }
 
-// A mailCall is one call of the example, in words and as it is made.
+// A mailCall is a demo call and its display text.
 type mailCall struct {
 	text string
 	run  func(m *mailer, now dedup.Time) (string, error)
@@ -168,7 +168,7 @@ func claim(id string) mailCall {
 	}
 }
 
-// hotStatus asks the hot tier alone, at a tick of its own.
+// hotStatus looks up the e-mail in the hot tier at the given tick.
 func hotStatus(mail DemoMail, tick dedup.Time) mailCall {
 	return mailCall{
 		fmt.Sprintf("hot tier at tick %d: status(%s)", tick, mail.EmailID),
@@ -182,7 +182,7 @@ func hotStatus(mail DemoMail, tick dedup.Time) mailCall {
 	}
 }
 
-// expire drops what is over from the hot tier, and says whether the key was.
+// expire sweeps the hot tier and reports whether it removed a record.
 func expire(mail DemoMail) mailCall {
 	return mailCall{
 		fmt.Sprintf("expire(%s)", mail.EmailID),

@@ -1,139 +1,131 @@
 package dedupsim
 
-// SimulateSchema is the schema of a saved [SimulateResult].
+// SimulateSchema identifies the JSON format of a [SimulateResult].
 const SimulateSchema = "keyspread/dedup-simulate/v1"
 
-// A SimulateResult holds one run per set of parameters, in the order given, and
-// perhaps a slip curve.
+// A SimulateResult holds one run per parameter set, in the order given.
 type SimulateResult struct {
 	Schema   string      `json:"schema"`
-	Basis    string      `json:"basis"` // modelled
+	Basis    string      `json:"basis"`
 	Runs     []*Run      `json:"runs"`
-	Slip     []SlipPoint `json:"slip"` // by TTL; empty unless asked for
+	Slip     []SlipPoint `json:"slip"` // filled in by the caller from [SweepTTL]
 	Warnings []string    `json:"warnings"`
 	Advice   []string    `json:"advice"`
 }
 
-// A Run is what became of the messages. Counts of effects say what became of each
-// thing that should happen once; counts of deliveries say what consumers did.
+// A Run is the result of one simulation. Each effect should be applied exactly once, however often
+// its message is delivered.
 type Run struct {
-	Label      string             `json:"label"` // the parameters in which runs differ
+	Label      string             `json:"label"` // the parameters that differ between runs
 	Parameters SimulateParameters `json:"parameters"`
 
-	Effects      int64 `json:"effects"`      // that should happen once each
-	Deliveries   int64 `json:"deliveries"`   // first ones, redeliveries and retries after a wait
-	Redeliveries int64 `json:"redeliveries"` // without retries after a wait
+	Effects      int64 `json:"effects"`
+	Deliveries   int64 `json:"deliveries"`   // includes redeliveries and retries after a wait
+	Redeliveries int64 `json:"redeliveries"` // excludes retries after a wait
 
 	// Once + Twice + Lost + Stuck = Effects.
 	Once  int64 `json:"once"`
-	Twice int64 `json:"twice"` // happened twice or more often
-	Lost  int64 `json:"lost"`  // acknowledged and never happened
-	Stuck int64 `json:"stuck"` // never happened and still waits at the end
+	Twice int64 `json:"twice"` // applied more than once
+	Lost  int64 `json:"lost"`  // acknowledged but never applied
+	Stuck int64 `json:"stuck"` // neither applied nor acknowledged by the end
 
-	// Waited are the effects of which a delivery met the unfinished claim of somebody
-	// else and had to come again; WaitMax is the longest time until one of them
-	// happened or was acknowledged, or until the end. StuckFor are those that waited
-	// for at least the parameter of that name, whatever became of them. What waits for
-	// a store that is down is not among them: see OutageUse.
+	// Waited counts effects that had to wait for another consumer's claim, and WaitMax is the
+	// longest such wait. StuckFor counts waits of at least Parameters.StuckFor. Waiting for an
+	// unavailable store is reported in Outage instead.
 	Waited   int64 `json:"waited"`
 	WaitMax  Span  `json:"waitMaxSeconds"`
 	StuckFor int64 `json:"stuckFor"`
 
-	Applications     int64 `json:"applications"`     // times that anything happened: charges, sends
+	Applications     int64 `json:"applications"`     // effects applied, including duplicates
 	MissedDuplicates int64 `json:"missedDuplicates"` // applications beyond the first of an effect
 	FalseMerges      int64 `json:"falseMerges"`      // effects skipped because another has the same key
 
-	Why   []Reason  `json:"why"`   // of each missed duplicate and each loss, most frequent first
-	Tiers []TierUse `json:"tiers"` // hot and durable, as far as there are
+	Why   []Reason  `json:"why"` // causes of duplicates and losses, most frequent first
+	Tiers []TierUse `json:"tiers"`
 
 	FilterAsked     int64    `json:"filterAsked"`
-	FilterMaybe     int64    `json:"filterMaybe"`     // keys that may have been there, false positives included
-	FilterFalse     int64    `json:"filterFalse"`     // false positives: maybe, and never added
-	FalsePositive   *float64 `json:"falsePositive"`   // filterFalse / keys asked for that were never added; null without
-	FilterDropped   int64    `json:"filterDropped"`   // effects lost because maybe was taken for seen
-	FilterRebuilds  int64    `json:"filterRebuilds"`  // from the durable tier, after the filter had lost its keys
-	DurableReads    int64    `json:"durableReads"`    // lookups that claim nothing; a claim there is a call too, see Tiers
-	DurableReadRate *float64 `json:"durableReadRate"` // of the deliveries; null without deliveries or without a durable tier
+	FilterMaybe     int64    `json:"filterMaybe"`     // matches, including false positives
+	FilterFalse     int64    `json:"filterFalse"`     // false positives
+	FalsePositive   *float64 `json:"falsePositive"`   // FilterFalse / lookups of new keys; nil if none
+	FilterDropped   int64    `json:"filterDropped"`   // effects lost to false positives
+	FilterRebuilds  int64    `json:"filterRebuilds"`  // rebuilds after a flush
+	DurableReads    int64    `json:"durableReads"`    // lookups, excluding claims
+	DurableReadRate *float64 `json:"durableReadRate"` // per delivery; nil without a durable tier
 
-	// PeakEntries is the largest number of records in the hot tier that are not
-	// expired, of 128 samples; without a hot tier it is 0.
+	// PeakEntries is the largest sampled number of live records in the hot tier.
 	PeakEntries int64 `json:"peakEntries"`
 
 	Latency LatencyUse `json:"latency"`
-	Outage  *OutageUse `json:"outage"` // null without an outage
-	Causes  []Cause    `json:"causes"` // of redeliveries
+	Outage  *OutageUse `json:"outage"` // nil without an outage
+	Causes  []Cause    `json:"causes"`
 }
 
-// A Reason is why effects happened again or never.
+// A Reason counts the duplicates or losses with one cause.
 type Reason struct {
 	Kind   string `json:"kind"`   // duplicate or loss
-	Reason string `json:"reason"` // a word, such as forgotten or false-merge
+	Reason string `json:"reason"` // identifier, e.g. forgotten or false-merge
 	Count  int64  `json:"count"`
-	Text   string `json:"text"` // the reason in words, and what helps
+	Text   string `json:"text"` // explanation and remedy
 }
 
-// A TierUse is how often a tier was asked.
+// TierStats counts the calls to one tier.
 type TierUse struct {
 	Tier    string `json:"tier"`    // hot or durable
-	Concern string `json:"concern"` // what the tier is there for
-	Calls   int64  `json:"calls"`   // of every kind
-	Reads   int64  `json:"reads"`   // lookups that claim nothing
+	Concern string `json:"concern"` // purpose of the tier
+	Calls   int64  `json:"calls"`
+	Reads   int64  `json:"reads"` // lookups, excluding claims
 	Claims  int64  `json:"claims"`
-	Hits    int64  `json:"hits"`   // reads and claims that met a record
-	Writes  int64  `json:"writes"` // claims that won, completions, releases and copies
+	Hits    int64  `json:"hits"`   // reads and claims that found a record
+	Writes  int64  `json:"writes"` // successful claims, completions, releases and promotions
 	Errors  int64  `json:"errors"` // calls while the tier was down
 }
 
-// LatencyUse is what the dedup calls cost a delivery, from one constant per call
-// and tier. It is modelled: no queue, no network beyond the constant.
+// LatencyStats is the mean store latency per delivery, assuming a constant time per call.
+// MeanSeconds is the sum over both tiers.
 type LatencyUse struct {
-	MeanSeconds    float64 `json:"meanSeconds"`    // hot and durable together, per delivery
-	HotSeconds     float64 `json:"hotSeconds"`     // per delivery
-	DurableSeconds float64 `json:"durableSeconds"` // per delivery
+	MeanSeconds    float64 `json:"meanSeconds"`
+	HotSeconds     float64 `json:"hotSeconds"`
+	DurableSeconds float64 `json:"durableSeconds"`
 }
 
-// An OutageUse is what an outage did, as arithmetic expects it and as the run had
-// it. Expectations follow the tier that is down, the policy, and how many of the
-// redeliveries have come by then; they are null where arithmetic cannot tell, and
-// Notes say why.
+// OutageStats holds the simulated impact of an outage and its analytical expectation. An Expected
+// field is nil if no formula applies.
 type OutageUse struct {
 	Arrived int64 `json:"arrived"` // deliveries due while the tier was down
 
-	// Duplicates are effects applied again because the tier was down, and not those
-	// that would have been applied again anyway, such as after a crash.
+	// Duplicates counts the duplicates caused during the outage. It excludes duplicates with other
+	// causes, such as a crash.
 	Duplicates         int64    `json:"duplicates"`
 	ExpectedDuplicates *float64 `json:"expectedDuplicates"`
-	// LaterDuplicates happen after the outage, to effects that first happened in
-	// it: failing open leaves no records.
+	// LaterDuplicates counts duplicates after the outage, caused by effects that were not recorded
+	// during it.
 	LaterDuplicates         int64    `json:"laterDuplicates"`
 	ExpectedLaterDuplicates *float64 `json:"expectedLaterDuplicates"`
 
-	// Backlog are the deliveries that wait when the tier is back.
+	// Backlog is the number of queued deliveries when the outage ends.
 	Backlog         int64    `json:"backlog"`
 	ExpectedBacklog *float64 `json:"expectedBacklog"`
-	// Drain is the time after the outage until nothing waits any more while messages
-	// go on coming; null where nothing waited, where it never ends, without a
-	// capacity, and if the messages end before.
+	// Drain is the time from the end of the outage until the backlog is empty. It is nil without a
+	// backlog or a capacity limit, and if messages stop arriving first.
 	Drain         *Span `json:"drainSeconds"`
 	ExpectedDrain *Span `json:"expectedDrainSeconds"`
 
-	// Delayed are the deliveries that were taken later than they came, because of the
-	// outage or of the backlog that it left; DelayMean and DelayMax are by how much.
+	// Delayed counts the deliveries that queued because of the outage or its backlog.
 	Delayed   int64 `json:"delayed"`
 	DelayMean Span  `json:"delayMeanSeconds"`
 	DelayMax  Span  `json:"delayMaxSeconds"`
 
-	Waiting []WaitingPoint `json:"waiting"` // from the beginning of the outage until nothing waits, or messages end
-	Notes   []string       `json:"notes"`   // what is null, and why
+	Waiting []WaitingPoint `json:"waiting"` // backlog over time
+	Notes   []string       `json:"notes"`   // explanations for nil fields
 }
 
-// A WaitingPoint is how many deliveries wait at an instant.
+// A BacklogPoint is one sample of the backlog.
 type WaitingPoint struct {
 	At         Span  `json:"atSeconds"`
 	Deliveries int64 `json:"deliveries"`
 }
 
-// A Cause of redeliveries.
+// A Cause counts the redeliveries and resulting duplicates with one cause.
 type Cause struct {
 	Cause        string `json:"cause"` // crash, blip, retry, trace
 	Redeliveries int64  `json:"redeliveries"`
@@ -141,17 +133,15 @@ type Cause struct {
 	Text         string `json:"text"`
 }
 
-// A SlipPoint is the share of redeliveries that come when the hot tier has
-// forgotten the first delivery.
+// A TTLPoint is the duplicate rate at one hot tier TTL.
 type SlipPoint struct {
 	TTL          Span    `json:"ttlSeconds"`
 	Redeliveries int64   `json:"redeliveries"`
-	Slipped      int64   `json:"slipped"` // simulated with the hot tier alone
+	Slipped      int64   `json:"slipped"` // duplicates with only the hot tier
 	Share        float64 `json:"share"`
-	// Expected is the chance by the distribution of the delay that a redelivery is
-	// later than the TTL.
+	// Expected is the probability that the redelivery delay exceeds the TTL.
 	Expected float64 `json:"expected"`
-	// WithDurable is what slips with a durable tier behind.
+	// WithDurable counts the duplicates when a durable tier is added.
 	WithDurable int64 `json:"withDurable"`
 	PeakEntries int64 `json:"peakEntries"`
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// advise adds what a run shows to the result.
+// advise adds the run's warnings and advice to r.
 func (run *Run) advise(r *SimulateResult) {
 	prefix := ""
 	if run.Label != "" {
@@ -17,14 +17,14 @@ func (run *Run) advise(r *SimulateResult) {
 		r.Warnings = append(r.Warnings, fmt.Sprintf("%s%v", prefix, err))
 	}
 	for _, why := range run.Why {
-		what := "applied again"
+		what := "duplicated"
 		if why.Kind == "loss" {
-			what = "never applied"
+			what = "lost"
 		}
 		r.Warnings = append(r.Warnings, fmt.Sprintf("%s%s %s: %s", prefix, thousands(why.Count), what, why.Text))
 	}
 	if run.Stuck > 0 {
-		r.Warnings = append(r.Warnings, fmt.Sprintf("%s%s still wait at the end: the lease of %s keeps a crashed claim for too long", prefix, thousands(run.Stuck), run.Parameters.Lease))
+		r.Warnings = append(r.Warnings, fmt.Sprintf("%s%s effects are stuck behind crashed claims. Shorten the lease of %s.", prefix, thousands(run.Stuck), run.Parameters.Lease))
 	}
 	p := &run.Parameters
 	run.adviseLength(r)
@@ -35,23 +35,23 @@ func (run *Run) advise(r *SimulateResult) {
 	longest, bounded := p.Delay.Longest()
 	switch {
 	case !bounded:
-		r.Advice = append(r.Advice, fmt.Sprintf("%sdelays have no longest: %.3g of the redeliveries come after a ttl of %s; a durable tier catches them",
+		r.Advice = append(r.Advice, fmt.Sprintf("%s%s of redeliveries arrive after the TTL of %s. Add a durable tier to catch them.",
 			prefix, p.Delay.LaterThan(p.TTL, p.Tick), p.TTL))
 	case p.TTL < longest:
-		r.Advice = append(r.Advice, fmt.Sprintf("%sa ttl of %s or more, with a margin for clocks that differ, or a durable tier, covers every redelivery", prefix, longest))
+		r.Advice = append(r.Advice, fmt.Sprintf("%sTo catch every redelivery, use a TTL of %s plus a margin, or add a durable tier.", prefix, longest))
 	case p.TTL == longest:
-		r.Advice = append(r.Advice, fmt.Sprintf("%sthe ttl is exactly the longest redelivery: enough with one clock, and not with several", prefix))
+		r.Advice = append(r.Advice, fmt.Sprintf("%sThe TTL equals the longest redelivery delay. Add a margin for clock skew.", prefix))
 	}
 }
 
-// warnOnce adds a warning that several runs have in common.
+// warnOnce adds a warning unless another run already added it.
 func (r *SimulateResult) warnOnce(text string) {
 	if !slices.Contains(r.Warnings, text) {
 		r.Warnings = append(r.Warnings, text)
 	}
 }
 
-// adviseLength warns of a run that ends before it shows what it would show later on.
+// adviseLength warns if the run is too short to reach a steady state.
 func (run *Run) adviseLength(r *SimulateResult) {
 	p := &run.Parameters
 	if len(p.Trace) > 0 {
@@ -59,22 +59,22 @@ func (run *Run) adviseLength(r *SimulateResult) {
 	}
 	length := flow{p: p}.length()
 	if p.Hot && length < p.TTL {
-		text := fmt.Sprintf("the messages come for %s, less than the ttl of %s: the hot tier does not fill, and its peak is not what remembering costs (rate · ttl, %s records); ",
+		text := fmt.Sprintf("The run (%s) is shorter than the TTL (%s), so the hot tier stays below its full %s records. ",
 			length, p.TTL, thousands(ceilOf(p.Rate*p.TTL.Seconds())))
 		if needed := p.Rate * p.TTL.Seconds(); needed > maxMessages {
-			text += fmt.Sprintf("that takes more than the %s messages of a run: give a lower rate over a longer time, which has the same shares", thousands(maxMessages))
+			text += fmt.Sprintf("Lower --rate; a run is limited to %s messages.", thousands(maxMessages))
 		} else {
-			text += "give more messages, or as many at a lower rate, which has the same shares"
+			text += "Raise --messages or lower --rate."
 		}
 		r.warnOnce(text)
 	}
 	if late := p.Delay.late(); p.Redelivered > 0 && length < late {
-		r.warnOnce(fmt.Sprintf("the messages come for %s, and redeliveries up to %s later: while messages come, fewer of the deliveries are repeats than later on; give more messages, or as many at a lower rate",
+		r.warnOnce(fmt.Sprintf("The run (%s) is shorter than the redelivery delay (up to %s), so it does not reach a steady state. Raise --messages or lower --rate.",
 			length, late))
 	}
 }
 
-// adviseOutage warns of an outage that meets no messages.
+// adviseOutage warns if the outage extends beyond the traffic.
 func (run *Run) adviseOutage(r *SimulateResult, prefix string) {
 	p := &run.Parameters
 	if p.Outage == nil {
@@ -83,13 +83,13 @@ func (run *Run) adviseOutage(r *SimulateResult, prefix string) {
 	length := flow{p: p}.length()
 	switch {
 	case run.Outage.Arrived == 0:
-		r.warnOnce(fmt.Sprintf("outage from %s until %s: nothing comes in that time, and it changes nothing", p.Outage.From, p.Outage.Until))
+		r.warnOnce(fmt.Sprintf("No deliveries arrive during the outage from %s to %s.", p.Outage.From, p.Outage.Until))
 	case len(p.Trace) > 0:
 	case p.Outage.From >= length:
-		r.warnOnce(fmt.Sprintf("outage from %s until %s: the last message comes before, at %s: it meets %s redeliveries and no first delivery; give more messages or an earlier outage",
+		r.warnOnce(fmt.Sprintf("The outage from %s to %s starts after the last message (%s) and affects only %s redeliveries. Raise --messages or start it earlier.",
 			p.Outage.From, p.Outage.Until, length, thousands(run.Outage.Arrived)))
 	case p.Outage.Until > length:
-		r.warnOnce(fmt.Sprintf("outage from %s until %s: the last message comes within it, at %s: what follows the outage is not what it would be in production; give more messages or a shorter outage",
+		r.warnOnce(fmt.Sprintf("The outage from %s to %s outlasts the last message (%s), so recovery is too fast. Raise --messages or shorten it.",
 			p.Outage.From, p.Outage.Until, length))
 	}
 	for _, note := range run.Outage.Notes {
@@ -97,13 +97,12 @@ func (run *Run) adviseOutage(r *SimulateResult, prefix string) {
 	}
 }
 
-// length is how long messages come, in whole ticks.
+// length returns the period of first deliveries, rounded down to a tick.
 func (f flow) length() Span {
 	return Span(float64(f.p.Messages)/f.p.Rate*1e9) / f.p.Tick * f.p.Tick
 }
 
-// late is a delay that few exceed: the longest, or of those without a longest one that
-// one in twenty exceeds.
+// late returns the maximum delay, or the 95th percentile if the delay is unbounded.
 func (d Delay) late() Span {
 	if d.Kind == "exponential" {
 		return 3 * d.Spans[0]

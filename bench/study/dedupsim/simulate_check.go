@@ -12,15 +12,14 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup/filter"
 )
 
-// Limits of a run: a message takes some hundred bytes.
+// These limits bound memory use. Each message needs a few hundred bytes.
 const (
 	maxMessages   = 20_000_000
 	maxFilterKeys = 1 << 30
 )
 
-// DefaultSimulation is a payment consumer over a day with a message per second: 1
-// in 100 comes again, an hour later on average, for each of the three causes as
-// often. The hot tier remembers an hour, the durable one for ever.
+// DefaultSimulation returns one day of payments at one message per second. 1% are redelivered,
+// after an hour on average. The hot TTL is one hour, and durable records never expire.
 func DefaultSimulation() SimulateParameters {
 	return SimulateParameters{
 		Seed: 1, Tick: Span(time.Second),
@@ -39,14 +38,13 @@ func DefaultSimulation() SimulateParameters {
 	}
 }
 
-// ticks returns a span as the stores count it.
+// ticks converts a duration to the stores' clock, which counts one nanosecond per tick.
 func (p *SimulateParameters) ticks(s Span) time.Duration { return time.Duration(s / p.Tick) }
 
-// Validate reports parameters that make no sense, or that do not go together.
+// Validate returns an error if a parameter is invalid or conflicts with another.
 func (p SimulateParameters) Validate() error { return p.check() }
 
-// check reports parameters that make no sense, and fills in those that follow from
-// others.
+// check validates p and fills in derived values.
 func (p *SimulateParameters) check() error {
 	for _, part := range []func() error{p.checkMessages, p.checkTrace, p.checkStores, p.checkOutage} {
 		if err := part(); err != nil {
@@ -73,39 +71,39 @@ func (p *SimulateParameters) checkMessages() error {
 	c := p.Causes
 	switch {
 	case p.Tick <= 0:
-		return fmt.Errorf("tick %s: give the time that the stores count in, such as 1s", p.Tick)
+		return fmt.Errorf("tick %s: must be positive, e.g. 1s", p.Tick)
 	case p.RetryAfter < p.Tick:
-		return fmt.Errorf("retry after %s: give at least one tick, %s", p.RetryAfter, p.Tick)
+		return fmt.Errorf("retry after %s: must be at least one tick (%s)", p.RetryAfter, p.Tick)
 	case p.EffectTime < 0 || p.SlowTime < 0 || p.StuckFor < 0 || p.Drain < 0:
-		return errors.New("effect, slow, stuck-for and drain times are 0 or more")
+		return errors.New("processing, slow, stuck-for and drain times must not be negative")
 	case !isShare(p.SlowShare):
-		return fmt.Errorf("slow share %g: give the share of the effects that are slow, 0 to 1", p.SlowShare)
+		return fmt.Errorf("slow share %g: must be between 0 and 1", p.SlowShare)
 	case len(p.Trace) > 0:
 		return nil
 	case p.Messages < 1 || p.Messages > maxMessages:
-		return fmt.Errorf("%s messages: give 1 to %s; a lower rate over the same time has the same shares", thousands(p.Messages), thousands(maxMessages))
+		return fmt.Errorf("%s messages: must be between 1 and %s; lower the rate to cover more time", thousands(p.Messages), thousands(maxMessages))
 	case !(p.Rate > 0) || math.IsInf(p.Rate, 0):
-		return fmt.Errorf("rate %g: give messages per second, above 0", p.Rate)
+		return fmt.Errorf("rate %g: must be positive", p.Rate)
 	case float64(p.Messages)/p.Rate > maxSpan.Seconds():
 		return fmt.Errorf("%d messages at %g/s take more than 100 years", p.Messages, p.Rate)
 	case !isShare(p.Redelivered):
-		return fmt.Errorf("redelivered %g: give the share of the messages that come again, 0 to 1", p.Redelivered)
+		return fmt.Errorf("redelivered %g: must be between 0 and 1", p.Redelivered)
 	case p.Redelivered > 0 && (p.Chain < 1 || p.Chain > 1000):
-		return fmt.Errorf("chain of %d redeliveries: give 1 to 1000", p.Chain)
+		return fmt.Errorf("%d redeliveries per message: must be between 1 and 1000", p.Chain)
 	case !isWeight(c.Crash, c.Blip, c.Retry) || p.Redelivered > 0 && c.Crash+c.Blip+c.Retry == 0:
-		return errors.New("causes: give weights of 0 or more for crash, blip and retry, one of them above 0")
+		return errors.New("causes: weights for crash, blip and retry must be non-negative and not all zero")
 	case !isWeight(c.CrashAt.BeforeClaim, c.CrashAt.AfterClaim, c.CrashAt.AfterEffect, c.CrashAt.AfterMark) ||
 		p.Redelivered > 0 && c.Crash > 0 && c.CrashAt == CrashAt{}:
-		return errors.New("crash steps: give weights of 0 or more, one of them above 0")
+		return errors.New("crash steps: weights must be non-negative and not all zero")
 	case p.Users < 1 || p.Amounts < 1 || p.Recipients < 1:
-		return fmt.Errorf("%d users, %d amounts, %d recipients: give 1 or more of each", p.Users, p.Amounts, p.Recipients)
+		return fmt.Errorf("%d users, %d amounts, %d recipients: each must be at least 1", p.Users, p.Amounts, p.Recipients)
 	}
 	if p.Redelivered > 0 {
 		if err := p.Delay.Validate(); err != nil {
 			return fmt.Errorf("delay: %w", err)
 		}
 		if longest, _ := p.Delay.Longest(); float64(longest)*float64(p.Chain) > float64(maxSpan) {
-			return fmt.Errorf("delay %s: a chain of %d lasts more than 100 years", p.Delay, p.Chain)
+			return fmt.Errorf("delay %s: %d redeliveries take more than 100 years", p.Delay, p.Chain)
 		}
 	}
 	return nil
@@ -115,30 +113,29 @@ const maxSpan = Span(100 * 365 * 24 * time.Hour)
 
 func (p *SimulateParameters) checkTrace() error {
 	if len(p.Trace) > maxMessages {
-		return fmt.Errorf("trace of %d deliveries: give %d at most", len(p.Trace), maxMessages)
+		return fmt.Errorf("trace of %d deliveries: the limit is %d", len(p.Trace), maxMessages)
 	}
 	last := Span(0)
 	for i, d := range p.Trace {
 		switch {
 		case d.At < last || d.At > maxSpan:
-			return fmt.Errorf("trace, delivery %d at %s: deliveries are in order of time, from 0s to 100 years", i+1, d.At)
+			return fmt.Errorf("trace, delivery %d at %s: times must be sorted and between 0s and 100 years", i+1, d.At)
 		case d.Crash != "" && !slices.Contains(crashSteps(), d.Crash):
-			return fmt.Errorf("trace, delivery %d: crash %q: give %s, or nothing", i+1, d.Crash, strings.Join(crashSteps(), ", "))
+			return fmt.Errorf("trace, delivery %d: crash %q: use one of %s", i+1, d.Crash, strings.Join(crashSteps(), ", "))
 		}
 		last = d.At
 	}
 	return nil
 }
 
-// crashNamed returns the step of a name of [crashSteps]; none for the empty one.
+// crashNamed converts a name from [crashSteps]. The empty name gives noCrash.
 func crashNamed(name string) crash { return crash(1 + slices.Index(crashSteps(), name)) }
 
-// oneOf reports a word that is none of those that there are.
 func oneOf(what, word string, words ...string) error {
 	if slices.Contains(words, word) {
 		return nil
 	}
-	return fmt.Errorf("%s %q: give %s", what, word, strings.Join(words, ", "))
+	return fmt.Errorf("%s %q: use one of %s", what, word, strings.Join(words, ", "))
 }
 
 func (p *SimulateParameters) checkStores() error {
@@ -147,33 +144,33 @@ func (p *SimulateParameters) checkStores() error {
 		span Span
 	}{{"ttl", p.TTL}, {"lease", p.Lease}, {"durable ttl", p.DurableTTL}} {
 		if s.span < 0 || s.span%p.Tick != 0 {
-			return fmt.Errorf("%s %s: give a whole number of ticks of %s", s.name, s.span, p.Tick)
+			return fmt.Errorf("%s %s: must be a non-negative multiple of the tick (%s)", s.name, s.span, p.Tick)
 		}
 	}
 	if p.Lease == 0 && (p.Hot || p.Durable) {
-		return errors.New("lease 0s: an unfinished claim must end some time: give at least one tick")
+		return errors.New("lease 0s: must be at least one tick")
 	}
 	if p.Hot && p.Durable && p.DurableTTL > 0 && p.DurableTTL < p.TTL {
-		return fmt.Errorf("durable ttl %s: give one that is not shorter than the hot ttl %s, or 0 for ever", p.DurableTTL, p.TTL)
+		return fmt.Errorf("durable ttl %s: must be at least the hot ttl %s, or 0 for no expiry", p.DurableTTL, p.TTL)
 	}
 	for _, flush := range p.FlushHot {
 		if flush < 0 {
-			return fmt.Errorf("flush at %s: give a time of 0 or more", flush)
+			return fmt.Errorf("flush at %s: must not be negative", flush)
 		}
 	}
 	if p.Filter != FilterNone {
 		if !(p.FalsePositives >= filter.MinRate && p.FalsePositives <= filter.MaxRate) {
-			return fmt.Errorf("false positives %g: give a rate from %g to %g", p.FalsePositives, filter.MinRate, filter.MaxRate)
+			return fmt.Errorf("false positives %g: must be between %g and %g", p.FalsePositives, filter.MinRate, filter.MaxRate)
 		}
 		if p.FilterRebuild < 0 {
-			return fmt.Errorf("filter rebuilt after %s: give a time of 0 or more", p.FilterRebuild)
+			return fmt.Errorf("filter rebuild time %s: must not be negative", p.FilterRebuild)
 		}
 		if p.FilterKeys < 0 || p.FilterKeys > maxFilterKeys {
-			return fmt.Errorf("filter of %d keys: give 1 to %d", p.FilterKeys, maxFilterKeys)
+			return fmt.Errorf("filter of %d keys: must be between 1 and %d", p.FilterKeys, maxFilterKeys)
 		}
 	}
 	if (p.Filter == FilterAhead || p.Filter == FilterBlind) && !(p.Hot && p.TTL > 0 && p.Durable && p.Claims == ClaimsHot) {
-		return fmt.Errorf("filter %s: it saves reads of a durable tier behind a hot one that claims: set both tiers and claims %s", p.Filter, ClaimsHot)
+		return fmt.Errorf("filter %s: requires both tiers and claims %s", p.Filter, ClaimsHot)
 	}
 	return errors.Join(
 		oneOf("claims", p.Claims, ClaimsHot, ClaimsDurable),
@@ -191,22 +188,22 @@ func (p *SimulateParameters) checkOutage() error {
 		}
 	}
 	if p.WhenDown == dedup.DurableOnly && p.Hot && p.TTL > 0 && p.Durable && p.Claims == ClaimsHot {
-		return fmt.Errorf("when down %s with claims %s: without the hot tier nobody knows who holds a key: set claims %s, or %s", p.WhenDown, p.Claims, ClaimsDurable, dedup.FailClosed)
+		return fmt.Errorf("failure policy %s cannot be used with claims %s: use claims %s or policy %s", p.WhenDown, p.Claims, ClaimsDurable, dedup.FailClosed)
 	}
 	if !(p.Capacity >= 0) || math.IsInf(p.Capacity, 0) {
-		return fmt.Errorf("capacity %g: give the deliveries per second that the consumers can handle, or 0 for no limit", p.Capacity)
+		return fmt.Errorf("capacity %g: must be positive, or 0 for no limit", p.Capacity)
 	}
 	if o == nil {
 		return nil
 	}
 	if o.From < 0 || o.Until <= o.From || o.Until > maxSpan {
-		return fmt.Errorf("outage from %s until %s: give a time that begins at 0s or later and ends after that", o.From, o.Until)
+		return fmt.Errorf("outage from %s until %s: must start at 0s or later and end after it starts", o.From, o.Until)
 	}
-	if err := oneOf("outage of tier", o.Tier, TierHot, TierDurable, TierAll); err != nil {
+	if err := oneOf("outage tier", o.Tier, TierHot, TierDurable, TierAll); err != nil {
 		return err
 	}
 	if o.Tier == TierHot && !(p.Hot && p.TTL > 0) || o.Tier == TierDurable && !p.Durable {
-		return fmt.Errorf("outage of the %s tier: there is none", o.Tier)
+		return fmt.Errorf("outage of the %s tier: the tier is not enabled", o.Tier)
 	}
 	return nil
 }

@@ -11,14 +11,13 @@ func Simulate(ctx context.Context, p SimulateParameters) (*Run, error) {
 	return play(ctx, p, SimulateOptions{})
 }
 
-// SimulateOptions say how runs are played, which changes no figure.
+// SimulateOptions holds settings that do not affect results.
 type SimulateOptions struct {
-	// Progress is called 100 times for each run that is played, by several goroutines.
+	// Progress, if set, is called 100 times per run, possibly concurrently.
 	Progress func()
 }
 
-// Plays is the number of runs that [SimulateAll] and, with more than one TTL,
-// [SlipCurve] play for so many sets of parameters and TTLs.
+// RunCount returns the total number of runs of [Simulate] and, if ttls > 1, [SweepTTL].
 func Plays(sets, ttls int) int {
 	if ttls > 1 {
 		return sets + 2*ttls
@@ -26,8 +25,8 @@ func Plays(sets, ttls int) int {
 	return sets
 }
 
-// SimulateAll plays several sets of parameters, on as many processors as there are,
-// and labels each run with those in which they differ.
+// Simulate runs the parameter sets in parallel. It labels each run with the parameters that differ
+// between sets.
 func SimulateAll(ctx context.Context, sets []SimulateParameters, o SimulateOptions) (*SimulateResult, error) {
 	r := &SimulateResult{
 		Schema: SimulateSchema, Basis: "modelled",
@@ -51,7 +50,7 @@ func SimulateAll(ctx context.Context, sets []SimulateParameters, o SimulateOptio
 	return r, nil
 }
 
-// A setting is a parameter by which runs are told apart.
+// A setting is a parameter that can appear in a run's label.
 type setting struct {
 	name string
 	text func(p *SimulateParameters) string
@@ -105,8 +104,7 @@ var settings = []setting{
 	{"filter-rebuild", func(p *SimulateParameters) string { return p.FilterRebuild.String() }},
 }
 
-// differences returns the label of each set: the settings that are not the same in
-// all of them.
+// differences returns a label for each set, listing the settings that vary.
 func differences(sets []SimulateParameters) []string {
 	labels := make([]string, len(sets))
 	for _, s := range settings {
@@ -123,7 +121,6 @@ func differences(sets []SimulateParameters) []string {
 	return labels
 }
 
-// tiersOf names the tiers that there are.
 func tiersOf(hot, durable bool) string {
 	switch {
 	case hot && durable:
@@ -136,7 +133,6 @@ func tiersOf(hot, durable bool) string {
 	return "none"
 }
 
-// spans lists times.
 func spans(list []Span) string {
 	var texts []string
 	for _, s := range list {

@@ -11,80 +11,75 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup/filter"
 )
 
-// SizeSchema is the schema of a saved [SizeResult].
+// SizeSchema identifies the JSON format of a [SizeResult].
 const SizeSchema = "keyspread/dedup-size/v1"
 
-// SizeParameters say what a store must remember. Rate, EntryBytes and TTL or
-// LongestRedelivery are required; 0 leaves the others out unless stated otherwise.
+// SizeParameters configures [Size]. Rate, EntryBytes and either TTL or LongestRedelivery are
+// required.
 type SizeParameters struct {
 	Rate       float64 `json:"rate"`       // new keys per second
-	TTL        Span    `json:"ttlSeconds"` // how long a completion is remembered; 0 is LongestRedelivery and Margin
-	EntryBytes int64   `json:"entryBytes"` // of one key
+	TTL        Span    `json:"ttlSeconds"` // defaults to LongestRedelivery + Margin
+	EntryBytes int64   `json:"entryBytes"`
 
-	// OverheadBytes is what a store adds if EntryBytes is the payload alone; 0 is
-	// [DefaultOverheadBytes].
+	// OverheadBytes is the store's overhead per entry, in case EntryBytes covers only the payload.
+	// It defaults to [DefaultOverheadBytes].
 	OverheadBytes int64 `json:"overheadBytes"`
 
-	// LongestRedelivery is the longest time between a delivery of a message and
-	// its last redelivery; Margin is for clocks that differ and for restarts, nil
-	// is a tenth of LongestRedelivery.
+	// LongestRedelivery is the maximum time from a first delivery to a redelivery. Margin allows
+	// for clock skew and restarts, and defaults to a tenth of it.
 	LongestRedelivery Span  `json:"longestRedeliverySeconds"`
 	Margin            *Span `json:"marginSeconds"`
 
-	// HotWindow is how long the hot one of two tiers remembers; 0 is a
-	// twenty-fourth of the TTL.
+	// HotWindow is the hot TTL of a two-tier store. It defaults to TTL/24.
 	HotWindow Span `json:"hotWindowSeconds"`
 
-	// Partitions of the topic, whose consumers keep what they claim apart, and the
-	// share of the records on the hottest of them, 0…1; 0 is an even share.
+	// Partitions enables sizing one store per partition. HottestShare is the fraction of records
+	// on the hottest partition, and defaults to an even share.
 	Partitions   int     `json:"partitions"`
 	HottestShare float64 `json:"hottestShare"`
 
-	// MemoryBytes is what one node has for the store: how many shards are needed?
+	// MemoryBytes is the memory available per node.
 	MemoryBytes int64 `json:"memoryBytes"`
 
-	// Shards is the number of nodes that share the keys; 0 is as many as MemoryBytes
-	// asks for, or 4.
+	// Shards is the number of nodes. By default it is derived from MemoryBytes, or else 4.
 	Shards int64 `json:"shards"`
 
-	// FalsePositives are the rates for which filters are sized, from 10⁻⁶ to 0.5; none
-	// is 1 % and 0.1 %.
+	// FalsePositives lists target rates for filters, from 10⁻⁶ to 0.5. The default is 1% and
+	// 0.1%.
 	FalsePositives []float64 `json:"falsePositives"`
 
-	// Retention is how long a relational table keeps a row, 0 is the TTL. A sweep
-	// runs each SweepInterval (0 is an hour) and deletes SweepBatch rows (0 is
-	// 10,000) in one statement.
+	// Retention is how long a relational table keeps a row (default TTL). A sweep runs every
+	// SweepInterval (default 1h) and deletes SweepBatch rows per statement (default 10,000).
 	Retention     Span  `json:"retentionSeconds"`
 	SweepInterval Span  `json:"sweepIntervalSeconds"`
 	SweepBatch    int64 `json:"sweepBatch"`
 }
 
-// A SizeResult says how large a dedup store gets, by arithmetic. Parameters have
-// their defaults filled in.
+// A SizeResult is the computed size of a dedup store. Parameters includes the defaults.
 type SizeResult struct {
 	Schema     string         `json:"schema"`
-	Basis      string         `json:"basis"` // modelled
+	Basis      string         `json:"basis"`
 	Parameters SizeParameters `json:"parameters"`
 
-	Keys  int64   `json:"keys"`  // that are remembered at any time: rate · TTL, rounded up
-	Bytes int64   `json:"bytes"` // keys · entryBytes, all included
+	Keys  int64   `json:"keys"`  // live keys: rate · TTL, rounded up
+	Bytes int64   `json:"bytes"` // Keys · EntryBytes
 	GB    float64 `json:"gb"`    // 10⁹ bytes
 	GiB   float64 `json:"gib"`   // 2³⁰ bytes
 
-	Readings   []Reading       `json:"readings"`   // what entryBytes can mean, all included first
-	Stores     []StoreSize     `json:"stores"`     // the same keys in real stores
-	Filters    []FilterSize    `json:"filters"`    // before the durable tier
-	Partitions *PartitionSizes `json:"partitions"` // null without partitions
-	WaysOut    []WayOut        `json:"waysOut"`    // how to make it smaller
-	Sweep      SweepSize       `json:"sweep"`      // of a relational table
+	Readings   []Reading       `json:"readings"` // without and with OverheadBytes
+	Stores     []StoreSize     `json:"stores"`   // sizes in real stores
+	Filters    []FilterSize    `json:"filters"`
+	Partitions *PartitionSizes `json:"partitions"` // nil without partitions
+	WaysOut    []WayOut        `json:"waysOut"`
+	Sweep      SweepSize       `json:"sweep"`
 	TTL        TTLVerdict      `json:"ttl"`
 	Warnings   []string        `json:"warnings"`
 	Advice     []string        `json:"advice"`
 }
 
-// A Reading is one meaning of the size of an entry.
+// An Estimate is the total size under one interpretation of EntryBytes.
 type Reading struct {
-	Name       string  `json:"name"` // all included, payload plus overhead
+	Name       string  `json:"name"` // "all included" or "payload plus overhead"
 	Formula    string  `json:"formula"`
 	EntryBytes int64   `json:"entryBytes"`
 	Bytes      int64   `json:"bytes"`
@@ -92,49 +87,46 @@ type Reading struct {
 	GiB        float64 `json:"gib"`
 }
 
-// A StoreSize is what the keys take in one store. Its figures other than the
-// constants are null where an entry was not measured.
+// A StoreSize is the space that the keys need in one store. Fields are nil where no measurement
+// exists.
 type StoreSize struct {
 	StoreConstant
 	Bytes *int64   `json:"bytes"`
 	GB    *float64 `json:"gb"`
 	GiB   *float64 `json:"gib"`
-	// Load is the rate / the claims per second, one call each or in batches: 1 is all
-	// that the store was measured to do; null if that was not measured. Completions
-	// and redeliveries come on top.
+	// Load and BatchLoad are the key rate divided by the measured claim throughput, for single
+	// calls and batches. They exclude completions and redeliveries.
 	Load      *float64 `json:"load"`
 	BatchLoad *float64 `json:"batchLoad"`
-	// Nodes is how many of MemoryBytes hold the keys; null of a store on disk, and
-	// where MemoryBytes is 0.
+	// Nodes is the number of nodes needed. It is nil for disk stores and without MemoryBytes.
 	Nodes *int64 `json:"nodes"`
 }
 
-// A FilterSize is a filter for the keys. MB are 10⁶ bytes.
+// A FilterSize is the size of a filter that holds all keys. One MB is 10⁶ bytes.
 type FilterSize struct {
 	Kind          string  `json:"kind"`   // bloom, split-block-bloom, cuckoo
-	Target        float64 `json:"target"` // wanted rate of false positives
+	Target        float64 `json:"target"` // target false-positive rate
 	BitsPerKey    float64 `json:"bitsPerKey"`
-	Hashes        int     `json:"hashes"`        // bits that a key sets; 0 for cuckoo
+	Hashes        int     `json:"hashes"`        // bits set per key; 0 for cuckoo
 	Fingerprint   int     `json:"fingerprint"`   // bits; 0 unless cuckoo
-	FalsePositive float64 `json:"falsePositive"` // rate at the whole numbers above; of cuckoo the bound
+	FalsePositive float64 `json:"falsePositive"` // rate after rounding; an upper bound for cuckoo
 	Bytes         int64   `json:"bytes"`
 	MB            float64 `json:"mb"`
-	// TwoGenerations is the memory of a rolling window: one filter fills while the
-	// one before it is still asked. A cuckoo filter deletes instead: the same as
-	// Bytes.
+	// TwoGenerationsBytes is the size of a rolling window of two filters. It equals Bytes for a
+	// cuckoo filter, which can delete keys.
 	TwoGenerationsBytes int64   `json:"twoGenerationsBytes"`
 	TwoGenerationsMB    float64 `json:"twoGenerationsMb"`
 	CanDelete           bool    `json:"canDelete"`
-	// DroppedPerTTL is how many first deliveries per TTL would be dropped, on
-	// average, if "maybe" were taken for "seen": why it must not be.
+	// DroppedPerTTL is the expected number of messages lost per TTL if matches were not confirmed
+	// with the store.
 	DroppedPerTTL float64 `json:"droppedPerTtl"`
-	// Constructor makes it in package bench/consumer/dedup/filter; empty of a filter that
-	// stands here for reference, which the package has not.
+	// Constructor names the function in package filter, or is empty if the filter is listed only
+	// for comparison.
 	Constructor string `json:"constructor"`
 	Formula     string `json:"formula"`
 }
 
-// PartitionSizes are the sizes where each partition's consumer keeps its own keys.
+// PartitionSizes holds the sizes with one store per partition.
 type PartitionSizes struct {
 	Count        int     `json:"count"`
 	MeanKeys     int64   `json:"meanKeys"`
@@ -144,60 +136,56 @@ type PartitionSizes struct {
 	HottestKeys  int64   `json:"hottestKeys"`
 	HottestBytes int64   `json:"hottestBytes"`
 	HottestGB    float64 `json:"hottestGb"`
-	HottestRate  float64 `json:"hottestRate"` // claims per second of new keys
+	HottestRate  float64 `json:"hottestRate"` // new keys per second
 }
 
-// A WayOut makes the store that is asked for each message smaller.
+// A Mitigation is a way to reduce the memory needed per node.
 type WayOut struct {
 	Name  string  `json:"name"` // shard, shorter ttl, two tiers
-	Text  string  `json:"text"` // what to do, and what it costs
-	Keys  int64   `json:"keys"` // in one shard, or in the hot tier
+	Text  string  `json:"text"` // the change and its trade-off
+	Keys  int64   `json:"keys"` // per shard, or in the hot tier
 	Bytes int64   `json:"bytes"`
 	GB    float64 `json:"gb"`
 	GiB   float64 `json:"gib"`
-	// Saved is the share of Bytes of the result that this node or tier no longer
-	// holds, 0…1.
+	// Saved is the reduction as a fraction of the original size.
 	Saved float64 `json:"saved"`
-	// DurableBytes is what the durable tier holds; 0 without one.
+	// DurableBytes is the size of the durable tier, if any.
 	DurableBytes int64 `json:"durableBytes"`
 }
 
-// A SweepSize says what deleting by age costs in a store that does not expire rows
-// by itself.
+// A SweepSize is the cost of deleting expired rows from a relational table.
 type SweepSize struct {
-	Rows          int64   `json:"rows"`          // that are needed: within the TTL
+	Rows          int64   `json:"rows"`          // rows within the TTL
 	PeakRows      int64   `json:"peakRows"`      // just before a sweep
 	RowsPerSweep  int64   `json:"rowsPerSweep"`  //
 	Batches       int64   `json:"batches"`       // statements per sweep
 	DeletesPerSec float64 `json:"deletesPerSec"` // on average
-	OverRetention float64 `json:"overRetention"` // retention / TTL: 1 if rows go when they may
+	OverRetention float64 `json:"overRetention"` // retention / TTL
 	RetainedRows  int64   `json:"retainedRows"`  // rate · retention
 	Text          string  `json:"text"`
 }
 
 // A TTLVerdict compares the TTL with the longest redelivery.
 type TTLVerdict struct {
-	// Verdict is enough, short (redeliveries get through), no-margin (enough only
-	// if no clock differs), long (sized by history, not by redelivery), or unknown
-	// (no longest redelivery was given).
+	// Verdict is enough, short (duplicates get through), no-margin (no allowance for clock skew),
+	// long (far more than needed) or unknown (LongestRedelivery is not set).
 	Verdict  string `json:"verdict"`
 	Required Span   `json:"requiredSeconds"` // longest redelivery + margin; 0 if unknown
 	Text     string `json:"text"`
 }
 
-// DefaultOverheadBytes is what a store with text keys adds to the payload of an
-// entry: 64 for the key and 48 for its expiry, which with an id of 36 bytes gives 148
-// in all.
+// DefaultOverheadBytes is a typical overhead per entry: 64 bytes for a string key and 48 for its
+// expiry.
 const DefaultOverheadBytes = 112
 
-// Limits of what is sized: beyond them somebody has mistaken a unit.
+// Values above these limits almost certainly have the wrong unit.
 const (
 	maxKeys       int64 = 1e15
 	maxEntryBytes int64 = 1 << 40
 )
 
-// Size computes how large a dedup store gets. It fails if a parameter makes no sense
-// or a figure does not fit into 63 bits.
+// Size computes the size of a dedup store. It returns an error if a parameter is invalid or a
+// result overflows int64.
 func Size(p SizeParameters) (*SizeResult, error) {
 	if err := p.complete(); err != nil {
 		return nil, fmt.Errorf("dedup size: %w", err)
@@ -219,7 +207,7 @@ func Size(p SizeParameters) (*SizeResult, error) {
 	return r, nil
 }
 
-// complete fills in defaults and reports what makes no sense.
+// complete validates p and fills in defaults.
 func (p *SizeParameters) complete() error {
 	if p.Margin == nil {
 		p.Margin = new(p.LongestRedelivery / 10)
@@ -231,35 +219,35 @@ func (p *SizeParameters) complete() error {
 		wrong bool
 		what  string
 	}{
-		{!(p.Rate > 0) || math.IsInf(p.Rate, 0), fmt.Sprintf("rate %g: give the new keys per second, above 0", p.Rate)},
-		{p.TTL <= 0, fmt.Sprintf("ttl %s: give how long a completion is remembered, above 0", p.TTL)},
-		{p.EntryBytes <= 0 || p.EntryBytes > maxEntryBytes, fmt.Sprintf("entry of %d bytes: give the size of one entry, 1 to %d", p.EntryBytes, maxEntryBytes)},
-		{p.OverheadBytes < 0 || p.OverheadBytes > maxEntryBytes, fmt.Sprintf("overhead of %d bytes: give 0 to %d", p.OverheadBytes, maxEntryBytes)},
-		{p.LongestRedelivery < 0, fmt.Sprintf("longest redelivery %s: give a time of 0 or more", p.LongestRedelivery)},
-		{*p.Margin < 0, fmt.Sprintf("margin %s: give a time of 0 or more", *p.Margin)},
-		{p.HotWindow < 0 || p.HotWindow > p.TTL, fmt.Sprintf("hot window %s: give a time within the ttl %s", p.HotWindow, p.TTL)},
-		{p.Partitions < 0, fmt.Sprintf("%d partitions: give 1 or more, or 0 to leave them out", p.Partitions)},
-		{!(p.HottestShare >= 0 && p.HottestShare <= 1), fmt.Sprintf("hottest share %g: give the hottest partition's share of the records, 0 to 1", p.HottestShare)},
-		{p.MemoryBytes < 0, fmt.Sprintf("memory of %d bytes: give 0 or more", p.MemoryBytes)},
-		{p.Shards < 0, fmt.Sprintf("%d shards: give 1 or more", p.Shards)},
-		{p.Retention < 0, fmt.Sprintf("retention %s: give a time of 0 or more", p.Retention)},
-		{p.SweepInterval < 0, fmt.Sprintf("sweep interval %s: give a time above 0", p.SweepInterval)},
-		{p.SweepBatch < 0, fmt.Sprintf("sweep batch of %d rows: give 1 or more", p.SweepBatch)},
+		{!(p.Rate > 0) || math.IsInf(p.Rate, 0), fmt.Sprintf("rate %g: must be positive", p.Rate)},
+		{p.TTL <= 0, fmt.Sprintf("ttl %s: must be positive", p.TTL)},
+		{p.EntryBytes <= 0 || p.EntryBytes > maxEntryBytes, fmt.Sprintf("entry of %d bytes: must be between 1 and %d", p.EntryBytes, maxEntryBytes)},
+		{p.OverheadBytes < 0 || p.OverheadBytes > maxEntryBytes, fmt.Sprintf("overhead of %d bytes: must be between 0 and %d", p.OverheadBytes, maxEntryBytes)},
+		{p.LongestRedelivery < 0, fmt.Sprintf("longest redelivery %s: must not be negative", p.LongestRedelivery)},
+		{*p.Margin < 0, fmt.Sprintf("margin %s: must not be negative", *p.Margin)},
+		{p.HotWindow < 0 || p.HotWindow > p.TTL, fmt.Sprintf("hot window %s: must be between 0 and the ttl %s", p.HotWindow, p.TTL)},
+		{p.Partitions < 0, fmt.Sprintf("%d partitions: must not be negative", p.Partitions)},
+		{!(p.HottestShare >= 0 && p.HottestShare <= 1), fmt.Sprintf("hottest share %g: must be between 0 and 1", p.HottestShare)},
+		{p.MemoryBytes < 0, fmt.Sprintf("memory of %d bytes: must not be negative", p.MemoryBytes)},
+		{p.Shards < 0, fmt.Sprintf("%d shards: must be positive", p.Shards)},
+		{p.Retention < 0, fmt.Sprintf("retention %s: must not be negative", p.Retention)},
+		{p.SweepInterval < 0, fmt.Sprintf("sweep interval %s: must be positive", p.SweepInterval)},
+		{p.SweepBatch < 0, fmt.Sprintf("sweep batch of %d rows: must be positive", p.SweepBatch)},
 	} {
 		if check.wrong {
 			return errors.New(check.what)
 		}
 	}
 	if p.Partitions > 0 && p.HottestShare > 0 && p.HottestShare < 1/float64(p.Partitions)*(1-1e-9) {
-		return fmt.Errorf("hottest share %g of %d partitions: the hottest has at least an even share, %.4g",
+		return fmt.Errorf("hottest share %g of %d partitions: must be at least an even share, %.4g",
 			p.HottestShare, p.Partitions, 1/float64(p.Partitions))
 	}
 	if p.HottestShare > 0 && p.Partitions == 0 {
-		return fmt.Errorf("hottest share %g without partitions: give their number", p.HottestShare)
+		return fmt.Errorf("hottest share %g without partitions: set the partition count", p.HottestShare)
 	}
 	for _, rate := range p.FalsePositives {
 		if !(rate >= filter.MinRate && rate <= filter.MaxRate) {
-			return fmt.Errorf("false-positive rate %g: give one from %g to %g, such as 0.01", rate, filter.MinRate, filter.MaxRate)
+			return fmt.Errorf("false-positive rate %g: must be between %g and %g", rate, filter.MinRate, filter.MaxRate)
 		}
 	}
 	orElse(&p.OverheadBytes, DefaultOverheadBytes)
@@ -268,7 +256,7 @@ func (p *SizeParameters) complete() error {
 	orElse(&p.SweepInterval, Span(time.Hour))
 	orElse(&p.SweepBatch, 10_000)
 	if p.Retention < p.TTL {
-		return fmt.Errorf("retention %s is shorter than the ttl %s: rows would go while they are needed", p.Retention, p.TTL)
+		return fmt.Errorf("retention %s is shorter than the ttl %s: raise the retention", p.Retention, p.TTL)
 	}
 	if p.Partitions > 0 && p.HottestShare == 0 {
 		p.HottestShare = 1 / float64(p.Partitions)
@@ -287,7 +275,6 @@ func orElse[T int64 | Span](value *T, fallback T) {
 	}
 }
 
-// count sets the keys and what they take.
 func (r *SizeResult) count() error {
 	p := r.Parameters
 	var err error
@@ -311,7 +298,6 @@ func (r *SizeResult) count() error {
 	return nil
 }
 
-// stores sets what the keys take in real stores.
 func (r *SizeResult) stores() error {
 	for _, c := range storeConstants {
 		s := StoreSize{StoreConstant: c}
@@ -339,7 +325,6 @@ func (r *SizeResult) stores() error {
 	return nil
 }
 
-// perPartition sets the sizes of consumers that keep their own keys.
 func (r *SizeResult) perPartition() error {
 	p := r.Parameters
 	if p.Partitions == 0 {

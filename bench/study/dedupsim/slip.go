@@ -2,17 +2,15 @@ package dedupsim
 
 import "context"
 
-// SlipCurve plays the parameters with each TTL, once with the hot tier alone and once
-// with a durable tier behind it, which remembers for ever. Every redelivery is of a
-// message whose acknowledgement was lost, and no store is down or loses its memory:
-// what those do is not a matter of the TTL.
+// SweepTTL simulates each TTL with and without a durable tier. To isolate the effect of the TTL,
+// it disables crashes, outages, flushes and filters.
 func SlipCurve(ctx context.Context, p SimulateParameters, ttls []Span, o SimulateOptions) ([]SlipPoint, error) {
 	var sets []SimulateParameters
 	for _, ttl := range ttls {
 		alone := p
 		alone.Hot, alone.Durable, alone.TTL = true, false, ttl
 		alone.Filter = FilterNone
-		alone.Causes = Causes{Blip: 1} // only what was applied and marked can be forgotten
+		alone.Causes = Causes{Blip: 1}
 		alone.Outage, alone.WhenDown, alone.FlushHot = nil, 0, nil
 		both := alone
 		both.Durable, both.DurableTTL = true, 0
@@ -40,7 +38,7 @@ func SlipCurve(ctx context.Context, p SimulateParameters, ttls []Span, o Simulat
 	return points, nil
 }
 
-// forgotten are the duplicates that a longer memory would have caught.
+// expired returns the number of duplicates caused by expired records.
 func (run *Run) forgotten() int64 {
 	for _, why := range run.Why {
 		if why.Reason == reasonTexts[duplicateForgotten].Reason {

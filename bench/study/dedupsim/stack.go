@@ -5,29 +5,27 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup/hot"
 )
 
-// stackOptions say which tiers there are. Lifetimes count ticks.
+// stackOptions configures the tiers. Lifetimes are in ticks.
 type stackOptions struct {
 	hot, durable                   bool
 	hotLifetimes, durableLifetimes dedup.Lifetimes
-	claims, promotion              string // words, see ClaimsHot and PromotionRefreshes
+	claims, promotion              string
 	filter                         dedup.Prefilter
-	whenDown                       dedup.WhenDown // 0 where no tier is ever down
+	whenDown                       dedup.WhenDown // may be 0 without an outage
 }
 
-// A stack is a store of one or two tiers, each behind a probe.
+// A stack is a store of one or two tiers, each wrapped in a probe.
 type stack struct {
 	store   dedup.Store
-	hot     *probe // nil without
-	durable *probe // nil without
+	hot     *probe // nil if disabled
+	durable *probe // nil if disabled
 	table   *hot.Table
 }
 
-// modelSecret keys the fingerprints of hot tables, so that a run can be repeated.
+// fixedSecret makes the hot table's fingerprints reproducible.
 var modelSecret = [16]byte{15: 1}
 
-// newStack returns the real stores that the options name: the hot table, the
-// reference as the durable tier, since it loses nothing while a model runs, and two
-// tiers where there are both.
+// newStack builds the stores. The in-memory reference store acts as the durable tier.
 func newStack(o stackOptions) (*stack, error) {
 	s := &stack{}
 	var err error
@@ -68,8 +66,6 @@ func newStack(o stackOptions) (*stack, error) {
 	return s, err
 }
 
-// flushHot empties the hot tier, as a restart does.
 func (s *stack) flushHot() { s.table.Flush() }
 
-// sweep drops what is over from the hot tier and returns how many records those were.
 func (s *stack) sweep(now dedup.Time) int { return s.table.Sweep(now) }

@@ -5,11 +5,7 @@ import (
 	"math/big"
 )
 
-// sweep sets what deleting by age costs. Just before a sweep the rows of the
-// retention and of the interval since the last sweep are there:
-//
-//	peak      = rate · (retention + interval)
-//	per sweep = rate · interval        batches = ⌈per sweep / batch⌉
+// sweep computes the cost of deleting expired rows. The table is largest just before a sweep.
 func (r *SizeResult) sweep() error {
 	p := r.Parameters
 	s := &r.Sweep
@@ -31,12 +27,12 @@ func (r *SizeResult) sweep() error {
 	s.Batches = (s.RowsPerSweep-1)/p.SweepBatch + 1
 	s.DeletesPerSec = p.Rate
 	s.OverRetention = float64(p.Retention) / float64(p.TTL)
-	s.Text = fmt.Sprintf("each %s, %s rows in %s statements of %s: Redis and the hot table need no sweep, bolt and Postgres do",
+	s.Text = fmt.Sprintf("Every %s, a sweep deletes %s rows in %s batches of %s. Only bolt and Postgres need sweeps.",
 		p.SweepInterval, thousands(s.RowsPerSweep), thousands(s.Batches), thousands(p.SweepBatch))
 	return nil
 }
 
-// during2 returns how many happen within two spans, whose sum may not fit into one.
+// countIn returns rate times the sum of the durations, rounded up.
 func during2(rate float64, a, b Span) *big.Int {
 	sum := new(big.Int).Add(big.NewInt(int64(a)), big.NewInt(int64(b)))
 	r := decimal(rate)

@@ -5,24 +5,23 @@ import (
 	"strings"
 )
 
-// waysOut sets how the store that every message asks gets smaller: spread it,
-// remember for a shorter time, or keep only the redelivery window in memory.
+// mitigations sizes three options: sharding, a shorter TTL and two tiers.
 func (r *SizeResult) waysOut() error {
 	p := r.Parameters
 	shards, text := p.Shards, ""
 	switch {
 	case shards > 0 || p.MemoryBytes == 0:
 		orElse(&shards, 4)
-		text = fmt.Sprintf("shard by the dedup key: each of %s nodes has its part; a key always asks the same node, so growing moves keys", thousands(shards))
+		text = fmt.Sprintf("Shard by dedup key over %s nodes. Adding nodes later moves keys.", thousands(shards))
 		if shards == 1 {
-			text = "one node holds all of it"
+			text = "One node holds all keys."
 		}
 	default:
 		shards = (r.Bytes-1)/p.MemoryBytes + 1
-		text = fmt.Sprintf("shard by the dedup key: %s nodes of %.4g GB hold all of it; a key always asks the same node, so growing moves keys",
+		text = fmt.Sprintf("Shard by dedup key over %s nodes of %.4g GB. Adding nodes later moves keys.",
 			thousands(shards), gb(p.MemoryBytes))
 		if shards == 1 {
-			text = fmt.Sprintf("one node of %.4g GB holds all of it", gb(p.MemoryBytes))
+			text = fmt.Sprintf("One node of %.4g GB holds all keys.", gb(p.MemoryBytes))
 		}
 	}
 	r.addWay("shard", text, (r.Keys-1)/shards+1, 0)
@@ -32,14 +31,14 @@ func (r *SizeResult) waysOut() error {
 		if err != nil {
 			return err
 		}
-		r.addWay("shorter ttl", fmt.Sprintf("remember for %s, the longest redelivery with its margin; nothing later comes", required), keys, 0)
+		r.addWay("shorter ttl", fmt.Sprintf("Use a TTL of %s, the longest redelivery delay plus the margin.", required), keys, 0)
 	} else if required == 0 {
 		half := p.TTL / 2
 		keys, err := fit("keys of a shorter ttl", during(p.Rate, half))
 		if err != nil {
 			return err
 		}
-		r.addWay("half the ttl, for scale", fmt.Sprintf("what a ttl of %s would take, which is no advice: how late redeliveries come is not known here, and what comes after the ttl is applied again", half), keys, 0)
+		r.addWay("half the ttl, for scale", fmt.Sprintf("A TTL of %s is shown for comparison only. Later redeliveries would be applied twice.", half), keys, 0)
 	}
 
 	if p.HotWindow < p.TTL {
@@ -48,7 +47,7 @@ func (r *SizeResult) waysOut() error {
 			return err
 		}
 		r.addWay("two tiers", fmt.Sprintf(
-			"keep %s in memory and settled records in the durable store: a later redelivery costs a read there, and so does each new key unless a filter says that it is new",
+			"Keep %s in memory and the rest in a durable store. Late redeliveries and unfiltered new keys each cost a durable read.",
 			p.HotWindow), keys, r.Bytes)
 	}
 	return nil
@@ -62,7 +61,7 @@ func (r *SizeResult) addWay(name, text string, keys, durable int64) {
 	})
 }
 
-// advise adds what a reader should do, the worst first.
+// advise adds warnings and advice, most important first.
 func (r *SizeResult) advise() {
 	p := r.Parameters
 	switch r.TTL.Verdict {
@@ -73,21 +72,21 @@ func (r *SizeResult) advise() {
 	}
 	if r.Sweep.OverRetention > 1 {
 		r.Warnings = append(r.Warnings, fmt.Sprintf(
-			"retention: %s keeps %s rows, %.4g times the %s that the ttl of %s needs: history belongs in a table that the claim does not search",
+			"A retention of %s keeps %s rows, %.4g times the %s needed for a TTL of %s. Move history to a separate table.",
 			p.Retention, thousands(r.Sweep.RetainedRows), r.Sweep.OverRetention, thousands(r.Keys), p.TTL))
 	}
 	r.adviseMemory()
 	r.Warnings = append(r.Warnings, fmt.Sprintf(
-		"entry: if %s B is the payload alone and the store adds %s B, it takes %.4g GB (%.4g GiB)",
+		"If %s B is only the payload and the store adds %s B per entry, the total is %.4g GB (%.4g GiB).",
 		thousands(p.EntryBytes), thousands(p.OverheadBytes), r.Readings[1].GB, r.Readings[1].GiB))
 	for _, s := range r.Stores {
 		if s.Load == nil || *s.Load <= 1 {
 			continue
 		}
-		text := fmt.Sprintf("%s: %s claims a second are more than the %s that were measured one by one (%s)", s.Store, rounded(p.Rate), thousands(ceilOf(s.ClaimsPerSecond)), ClaimsCaveat)
+		text := fmt.Sprintf("%s: %s claims/s exceeds the measured %s/s (%s).", s.Store, rounded(p.Rate), thousands(ceilOf(s.ClaimsPerSecond)), ClaimsCaveat)
 		switch {
 		case s.BatchLoad != nil && *s.BatchLoad <= 1:
-			text += fmt.Sprintf("; batches of %d reach %s", ClaimBatch, thousands(ceilOf(s.BatchClaimsPerSecond)))
+			text += fmt.Sprintf(" Batches of %d reach %s/s.", ClaimBatch, thousands(ceilOf(s.BatchClaimsPerSecond)))
 		case s.BatchLoad != nil:
 			text += fmt.Sprintf(", and than the %s in batches of %d", thousands(ceilOf(s.BatchClaimsPerSecond)), ClaimBatch)
 		}
@@ -95,12 +94,12 @@ func (r *SizeResult) advise() {
 	}
 	if s := r.Partitions; s != nil && s.HottestKeys > s.MeanKeys {
 		r.Advice = append(r.Advice, fmt.Sprintf(
-			"partitions: the consumer of the hottest holds %s keys, %.2f times the mean: size for that one", thousands(s.HottestKeys), float64(s.HottestKeys)/float64(s.MeanKeys)))
+			"The hottest partition holds %s keys, %.2f times the mean. Size every consumer for it.", thousands(s.HottestKeys), float64(s.HottestKeys)/float64(s.MeanKeys)))
 	}
-	r.Advice = append(r.Advice, "filter: it saves durable reads of new keys; its maybe must be asked of the store, or first deliveries are dropped")
+	r.Advice = append(r.Advice, "A filter saves durable reads for new keys. Confirm every match with the store, or messages will be lost.")
 }
 
-// adviseMemory says what does not fit into one node, and what does.
+// adviseMemory reports whether the keys fit on one node.
 func (r *SizeResult) adviseMemory() {
 	memory := r.Parameters.MemoryBytes
 	if memory == 0 {
@@ -118,14 +117,14 @@ func (r *SizeResult) adviseMemory() {
 	}
 	stores := ""
 	if len(fit) > 0 {
-		stores += "; the same keys fit in " + strings.Join(fit, ", ")
+		stores += " Fits: " + strings.Join(fit, ", ")
 	}
 	if len(not) > 0 {
-		stores += "; they do not in " + strings.Join(not, ", ")
+		stores += " Too large: " + strings.Join(not, ", ")
 	}
 	if r.Bytes > memory {
-		r.Warnings = append(r.Warnings, fmt.Sprintf("memory: at %s B an entry, %.4g GB do not fit into %.4g GB%s", thousands(r.Parameters.EntryBytes), r.GB, gb(memory), stores))
+		r.Warnings = append(r.Warnings, fmt.Sprintf("At %s B/entry, %.4g GB does not fit in %.4g GB.%s", thousands(r.Parameters.EntryBytes), r.GB, gb(memory), stores))
 		return
 	}
-	r.Advice = append(r.Advice, fmt.Sprintf("memory: at %s B an entry, %.4g GB fit into %.4g GB%s", thousands(r.Parameters.EntryBytes), r.GB, gb(memory), stores))
+	r.Advice = append(r.Advice, fmt.Sprintf("At %s B/entry, %.4g GB fits in %.4g GB.%s", thousands(r.Parameters.EntryBytes), r.GB, gb(memory), stores))
 }

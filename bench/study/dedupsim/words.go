@@ -1,32 +1,32 @@
 package dedupsim
 
-// Where two tiers claim.
+// Values of SimulateParameters.Claims, the tier that arbitrates claims.
 const (
-	ClaimsDurable = "durable" // right for several processes
+	ClaimsDurable = "durable" // safe for several processes
 	ClaimsHot     = "hot"     // one process owns the key; the durable tier is written at completion
 )
 
-// What a copy from the durable tier to the hot one gets.
+// Values of SimulateParameters.Promotion, the TTL of a record copied to the hot tier.
 const (
-	PromotionRefreshes = "refreshes"  // a TTL from now on
-	PromotionKeepsTime = "keeps-time" // what is left of a TTL since completion
+	PromotionRefreshes = "refreshes"  // the TTL restarts
+	PromotionKeepsTime = "keeps-time" // the TTL counts from the completion
 )
 
-// What a delivery does that meets an unfinished claim.
+// Values of SimulateParameters.InProgress, the response to an unfinished claim.
 const (
-	InProgressWait = "wait" // come again
-	InProgressSkip = "skip" // acknowledge, as if it were done
+	InProgressWait = "wait" // retry later
+	InProgressSkip = "skip" // acknowledge as a duplicate
 )
 
-// What a filter before the durable tier is used for.
+// Values of SimulateParameters.Filter.
 const (
 	FilterNone    = "none"
-	FilterAhead   = "prefilter" // its no saves a durable read; it is not trusted after a wipe
-	FilterBlind   = "blind"     // as prefilter, but trusted although it lost everything
-	FilterCertain = "certain"   // its maybe is taken for seen
+	FilterAhead   = "prefilter" // a miss saves a durable read; rebuilt after a flush
+	FilterBlind   = "blind"     // unsafe: trusted after a flush without a rebuild
+	FilterCertain = "certain"   // unsafe: every match is treated as a duplicate
 )
 
-// Which tier an outage takes.
+// Values of StoreOutage.Tier.
 const (
 	TierHot     = "hot"
 	TierDurable = "durable"

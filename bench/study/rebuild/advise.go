@@ -6,44 +6,44 @@ import (
 	"github.com/keyspread/keyspread/bench/metrics"
 )
 
-// AdviceSchema names the JSON form of an [Advice].
+// AdviceSchema identifies the JSON format of an [Advice].
 const AdviceSchema = "keyspread/rebuild-advice/v1"
 
-// What an [Advice] may name.
+// The architectures that [Advise] can recommend.
 const (
 	EventLog   = "event log"
 	ChangeFeed = "changefeed"
 )
 
-// An Advice names what fits a scenario. It is modelled.
+// Advice recommends an event log or a changefeed for a scenario.
 type Advice struct {
 	Schema   string     `json:"schema"`
-	Basis    string     `json:"basis"` // modelled
+	Basis    string     `json:"basis"`
 	Scenario string     `json:"scenario"`
 	Fits     string     `json:"fits"`     // EventLog or ChangeFeed
-	Rules    []Rule     `json:"rules"`    // that fired
-	Remedies []string   `json:"remedies"` // what a changefeed would need to do as well; none if it does
+	Rules    []Rule     `json:"rules"`    // the rules that apply
+	Remedies []string   `json:"remedies"` // changes that would make a changefeed sufficient
 	Costs    Costs      `json:"costs"`
 	Feed     FeedResult `json:"feed"`
 }
 
-// A Rule is a reason for one of the two.
+// A Rule is an argument for one of the architectures.
 type Rule struct {
 	For     string `json:"for"`
 	Because string `json:"because"`
 }
 
-// Costs are what each of the two asks of those who run it.
+// Costs holds the quantities that drive operating cost.
 type Costs struct {
 	ReadModels   int     `json:"readModels"`
 	BackDays     float64 `json:"backDays"`
-	Rebuilds     float64 `json:"rebuilds"`     // in that time
-	StoredEvents int64   `json:"storedEvents"` // for ever
+	Rebuilds     float64 `json:"rebuilds"`     // expected rebuilds within BackDays
+	StoredEvents int64   `json:"storedEvents"` // events that a log must keep indefinitely
 	Upcasters    int     `json:"upcasters"`
 }
 
-// Advise returns which of the two fits. An event log needs a reason that a changefeed
-// cannot meet, and people with time for it; the word audit alone is none.
+// Advise recommends an event log only if a changefeed cannot meet a requirement and the team has
+// time to maintain a log.
 func Advise(s *Scenario) (*Advice, error) {
 	keys, err := s.entities()
 	if err != nil {
@@ -57,43 +57,43 @@ func Advise(s *Scenario) (*Advice, error) {
 			StoredEvents: int64(s.History.Events), Upcasters: len(s.History.Versions) - 1,
 		},
 	}
-	var gaps []string // what a changefeed cannot meet
+	var gaps []string // requirements that a changefeed cannot meet
 	if h := feed.Coverage.History; h >= 1 {
-		a.rule(ChangeFeed, "it keeps changes for %s, as long as anybody looks back", s.Changefeed.Retention)
+		a.rule(ChangeFeed, "The changefeed retention of %s covers all required history.", s.Changefeed.Retention)
 	} else if m.Changes > 0 || m.Audit != "none" {
-		gaps = append(gaps, fmt.Sprintf("read models reach %s back; a changefeed of %s has %s of that", s.reach(), s.Changefeed.Retention, metrics.Percent(h)))
-		a.Remedies = append(a.Remedies, fmt.Sprintf("keep all its changes for %s", m.Back))
+		gaps = append(gaps, fmt.Sprintf("Read models need %s of history, but a retention of %s covers only %s.", s.reach(), s.Changefeed.Retention, metrics.Percent(h)))
+		a.Remedies = append(a.Remedies, fmt.Sprintf("Raise the retention to %s.", m.Back))
 	}
 	if lost := feed.Intents.Lost; m.Audit == "why" && lost > 0 {
-		gaps = append(gaps, fmt.Sprintf("somebody must know why; %s of the events do not tell in the rows they change", metrics.Percent(float64(lost)/float64(feed.Intents.Events))))
+		gaps = append(gaps, fmt.Sprintf("The audit needs the reason for each change, but row changes lose it for %s of events.", metrics.Percent(float64(lost)/float64(feed.Intents.Events))))
 		if feed.Intents.Visible > feed.Intents.Recovered {
-			a.Remedies = append(a.Remedies, "write a reason into each row that changes")
+			a.Remedies = append(a.Remedies, "Add a reason column.")
 		}
 		if feed.Intents.Events > feed.Intents.Visible {
-			a.Remedies = append(a.Remedies, "write a row for each event that changes none")
+			a.Remedies = append(a.Remedies, "Write a row for events that change no data.")
 		}
 	}
 	for _, gap := range gaps {
 		a.rule(EventLog, "%s", gap)
 	}
 	if m.Count >= manyReadModels && m.Changes >= 1 {
-		a.rule(EventLog, "%d read models, and %g a year change: each is one more replay of the same log", m.Count, m.Changes)
+		a.rule(EventLog, "All %d read models (%g changes per year) can be rebuilt from the same log.", m.Count, m.Changes)
 	}
 	if feed.Broken > 0 {
-		a.rule(EventLog, "changes of the table break %s of a changefeed", metrics.Plural(int64(feed.Broken), "consumer"))
+		a.rule(EventLog, "Schema changes break %s of the changefeed.", metrics.Plural(int64(feed.Broken), "consumer"))
 	}
 	if m.Audit == "none" {
-		a.rule(ChangeFeed, "nobody must look up what changed, or why")
+		a.rule(ChangeFeed, "No audit trail is required.")
 	}
 	if m.Team == "short-of-time" {
-		a.rule(ChangeFeed, "nobody has time for versions of events, snapshots, checkpoints and a second store")
+		a.rule(ChangeFeed, "The team has no time to maintain event versions, snapshots, checkpoints and a second store.")
 	} else if len(gaps) > 0 {
 		a.Fits = EventLog
 	}
 	return a, nil
 }
 
-// manyReadModels is from how many on a change of them speaks for replays.
+// manyReadModels is the count at which frequently changing read models favour an event log.
 const manyReadModels = 3
 
 func (a *Advice) rule(fits, format string, values ...any) {

@@ -6,16 +6,16 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// An AsOf is what became of the question what rows looked like some days ago. A log of
-// events answers it always.
+// An AsOf counts a changefeed's results for point-in-time queries, one per row. An event log can
+// answer all of them.
 type AsOf struct {
 	DaysAgo     float64 `json:"daysAgo"`
-	Answered    int     `json:"answered"` // by the changefeed
+	Answered    int     `json:"answered"`
 	Unavailable int     `json:"unavailable"`
-	Wrong       int     `json:"wrong"` // answers that are not what the events say
+	Wrong       int     `json:"wrong"` // answers that differ from the event log
 }
 
-// asOf asks a changefeed about times within its window, and before it.
+// asOf queries the changefeed at one time inside its retention and, if possible, one outside.
 func (s *Scenario) asOf(keys *partition.KeyTable) ([]AsOf, error) {
 	keys, err := some(keys, MaxReplayed)
 	if err != nil {
@@ -57,9 +57,8 @@ func (s *Scenario) asOf(keys *partition.KeyTable) ([]AsOf, error) {
 	return list, nil
 }
 
-// some returns entities with their events, of these about as many as wanted at the most:
-// how much of a row's past is left depends on how often the row changes. Those that alone
-// have more than a twentieth of that have a twentieth, which is often enough.
+// sampleEntities selects entities with roughly the given number of events in total. It keeps each
+// entity's event count, which determines its coverage, but caps it at 5% of the sample.
 func some(keys *partition.KeyTable, events int64) (*partition.KeyTable, error) {
 	if total, _ := keys.Total(); total <= events {
 		return keys, nil

@@ -1,7 +1,6 @@
-# A product catalogue: rows are edited, a search index and a cache follow. Nobody asks
-# what a product was called last year, or why it was renamed.
+# A product catalogue feeds a search index and a cache. It needs no history or audit trail.
 name: catalog
-question: Two views follow the rows of a shop. Is a log of events worth its price?
+question: Does a product catalogue with two read models need an event log?
 randomSeed: 42
 readModels: {back: 14d, count: 2, changes: 0.5/y, team: short-of-time}
 history:

@@ -5,27 +5,25 @@ import (
 	"sort"
 )
 
-// ErrUnavailable is what a [Changefeed] answers to what it no longer holds. It never
-// guesses.
-var ErrUnavailable = errors.New("unavailable: the changefeed no longer holds it")
+// errUnavailable means that the changefeed lacks the data to answer a query.
+var ErrUnavailable = errors.New("not retained by the changefeed")
 
-// A Change is a row that became another. Why is not in it.
+// A rowChange holds a row before and after an event, without the event's intent.
 type Change struct {
-	Number        int // of the event that made it, which is its time
+	Number        int // index of the event
 	Before, After Row
 }
 
-// A Changefeed is what a database tells of the rows that a [Log] changes: all changes
-// from some event on, or of a compacted one the last of each row that still exists.
+// A changefeed holds the retained row changes of a log. If compacted, it holds only the last
+// change of each existing row.
 type Changefeed struct {
-	from      int // changes before this event are gone
+	from      int // index of the oldest retained event
 	compacted bool
 	changes   map[int32][]Change // by entity, oldest first
-	snapshot  map[int32]Row      // rows as they are now; nil: none was taken
+	snapshot  map[int32]Row      // current rows; nil without a snapshot
 }
 
-// Changefeed returns the changes that are still there after the log, which had its
-// last event just now, of those from an event on.
+// changefeed derives a changefeed that retains the changes from the given event onwards.
 func (l *Log) Changefeed(from int, compacted, snapshot bool) *Changefeed {
 	c := &Changefeed{from: from, compacted: compacted, changes: map[int32][]Change{}}
 	rows := map[int32]Row{}
@@ -52,13 +50,12 @@ func (l *Log) Changefeed(from int, compacted, snapshot bool) *Changefeed {
 	return c
 }
 
-// AsOf returns the row of an entity as it was after the first so many events, or
-// [ErrUnavailable].
+// asOf returns an entity's row after the given number of events, or errUnavailable.
 func (c *Changefeed) AsOf(entity int32, events int) (Row, error) {
 	changes := c.changes[entity]
 	later := sort.Search(len(changes), func(i int) bool { return changes[i].Number >= events })
 	switch {
-	case c.compacted && later == 1: // nothing came after the last change
+	case c.compacted && later == 1: // the query is after the last change
 		return changes[0].After, nil
 	case c.compacted || events < c.from:
 		return Row{}, ErrUnavailable
@@ -66,7 +63,7 @@ func (c *Changefeed) AsOf(entity int32, events int) (Row, error) {
 		return changes[later].Before, nil
 	case later > 0:
 		return changes[later-1].After, nil
-	case c.snapshot != nil: // it has not changed since
+	case c.snapshot != nil: // the row did not change within the retention
 		return c.snapshot[entity], nil
 	}
 	return Row{}, ErrUnavailable

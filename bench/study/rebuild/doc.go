@@ -1,17 +1,13 @@
-// Package rebuild answers how long a read model takes to rebuild, and whether it can
-// be rebuilt at all: from a log of events, which is replayed, or from a changefeed,
-// which ships the rows of a database as they change (change data capture).
+// Package rebuild compares rebuilding a read model from an event log and from a changefeed (change
+// data capture).
 //
 //	scenario, err := rebuild.Read(file, "ledger.yaml", nil)
 //	result, err := rebuild.Simulate(ctx, scenario, time.Now)
 //	advice, err := rebuild.Advise(scenario)
 //
-// [Simulate] counts the whole history per partition, whose hottest bounds the time,
-// and replays a part of it in this process: a [Log] on a [Topic] into a [ReadModel],
-// whose [Digest] says whether two replays built the same. A [Changefeed] of the same
-// log answers what it can, and [ErrUnavailable] to the rest. [Advise] names which of
-// the two fits, with the rules that say so.
+// [Simulate] computes the rebuild time, which the hottest partition determines. It also replays a
+// sample of the history in several ways and compares the resulting read models. [Advise]
+// recommends one of the two architectures.
 //
-// Left out: the database that a read model is written to. How many events a second it
-// takes is the rate of the scenario; what is measured here is the replay in memory.
+// The read model's database is not simulated. Its write rate is a scenario parameter.
 package rebuild

@@ -6,34 +6,33 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A FeedResult is what a changefeed has left of the history that a new read model
-// needs.
+// A FeedResult describes how much of the required history a changefeed retains.
 type FeedResult struct {
 	RetentionDays float64        `json:"retentionDays"`
-	Window        float64        `json:"window"`       // share of the time that it still holds
-	WindowEvents  int64          `json:"windowEvents"` // events in it
+	Window        float64        `json:"window"`       // fraction of the required period
+	WindowEvents  int64          `json:"windowEvents"` // events within the retention
 	Coverage      Coverage       `json:"coverage"`
-	Intents       IntentLoss     `json:"intents"` // of all events, were the changes kept for ever
+	Intents       IntentLoss     `json:"intents"` // assuming unlimited retention
 	ByRetention   []RetainedPart `json:"byRetention"`
 	SchemaChanges []BrokenFeed   `json:"schemaChanges"`
-	Broken        int            `json:"broken"` // consumers to mend: one for each change that breaks it
+	Broken        int            `json:"broken"` // broken consumers, summed over schema changes
 }
 
-// A RetainedPart is the coverage of another retention.
+// A RetentionPoint is the coverage at one retention.
 type RetainedPart struct {
 	RetentionDays float64 `json:"retentionDays"`
 	Coverage
 }
 
-// A BrokenFeed is what a change of the table does.
+// A SchemaImpact is the effect of a schema change on changefeed consumers.
 type BrokenFeed struct {
 	AtDays    float64 `json:"atDays"`
 	Change    string  `json:"change"`
 	Column    string  `json:"column"`
-	Consumers int     `json:"consumers"` // broken
+	Consumers int     `json:"consumers"` // number of broken consumers
 }
 
-// feed returns what the changefeed of a scenario can do; keys are its entities.
+// feed evaluates the scenario's changefeed for the given entities.
 func (s *Scenario) feed(keys *partition.KeyTable) FeedResult {
 	events := split(s.backlog(), weightsOf(s.History.Intents, Intent.weight))
 	loss := LoseIntents(s.History.Intents, events, s.Changefeed.Reason)
@@ -66,8 +65,8 @@ func (s *Scenario) feed(keys *partition.KeyTable) FeedResult {
 	return f
 }
 
-// retentions returns those that are compared, from none to all that read models need: that
-// of the scenario, even steps, and smaller ones at first, where most rows are won.
+// retentions returns the retentions to compare. Steps are finer near zero, where coverage rises
+// fastest.
 func (s *Scenario) retentions() []Days {
 	const steps = 10
 	reach := s.reach()

@@ -2,20 +2,20 @@ package rebuild
 
 import "math"
 
-// An Intent is why something changed, as an event says it: moved, or address
-// corrected. A changefeed has only the column that became another.
+// An Intent is the business meaning of an event, such as "moved" or "address corrected". A
+// changefeed shows only which column changed.
 type Intent struct {
 	Name    string  `json:"name" jsonschema:"minLength=1,example=deposited"`
-	Changes string  `json:"changes,omitempty" jsonschema_description:"The column of the entity's row that becomes another; without it no row changes."`
+	Changes string  `json:"changes,omitempty" jsonschema_description:"The column that the event changes, if any."`
 	Deletes bool    `json:"deletes,omitempty" jsonschema_description:"The entity's row is deleted."`
-	Effect  bool    `json:"effect,omitempty" jsonschema_description:"Something happens outside, such as an e-mail, which a rebuild must not repeat."`
-	Weight  float64 `json:"weight,omitempty" jsonschema:"exclusiveMinimum=0,example=3" jsonschema_description:"How many events have it, relative to the others. Default 1."`
+	Effect  bool    `json:"effect,omitempty" jsonschema_description:"Has a side effect that a rebuild must not repeat."`
+	Weight  float64 `json:"weight,omitempty" jsonschema:"exclusiveMinimum=0,example=3" jsonschema_description:"Relative frequency. Default 1."`
 }
 
-// deleted is the change of rows that are deleted, which no column is called.
+// deleted is a pseudo-column that represents a row deletion.
 const deleted = "\x00"
 
-// change returns what a changefeed sees of an intent, nothing if no row changes.
+// change returns the column that the intent changes, or "" if it leaves the row unchanged.
 func (i Intent) change() string {
 	if i.Deletes {
 		return deleted
@@ -23,18 +23,18 @@ func (i Intent) change() string {
 	return i.Changes
 }
 
-// An IntentLoss is what the changes of rows do not tell of why they were made.
+// IntentLoss measures how much intent cannot be inferred from row changes.
 type IntentLoss struct {
 	Events    int64   `json:"events"`
 	Visible   int64   `json:"visible"`   // events that changed a row
-	Kinds     int     `json:"kinds"`     // of changes that can be told apart
+	Kinds     int     `json:"kinds"`     // distinguishable kinds of change
 	Bits      float64 `json:"bits"`      // H(intent | change) over the visible events
-	Recovered int64   `json:"recovered"` // events whose intent the likeliest guess finds, or the reason column tells
-	Lost      int64   `json:"lost"`      // the others
+	Recovered int64   `json:"recovered"` // events whose intent is recorded or is the most likely guess
+	Lost      int64   `json:"lost"`      // Events − Recovered
 }
 
-// LoseIntents returns what is lost of events, of which each intent has some; a reason
-// column tells the intent of each change.
+// intentLoss computes the loss, given the event count of each intent. If reason is set, every row
+// change records its intent.
 //
 //	H(intent | change) = Σ n(intent) / visible · log₂( n(change) / n(intent) )
 func LoseIntents(intents []Intent, events []int64, reason bool) IntentLoss {
@@ -64,7 +64,7 @@ func LoseIntents(intents []Intent, events []int64, reason bool) IntentLoss {
 	return loss
 }
 
-// split divides a total by weights into whole numbers that add up to it.
+// split divides total into integers proportional to weights, preserving the sum.
 func split(total int64, weights []float64) []int64 {
 	sum := 0.0
 	for _, w := range weights {

@@ -10,43 +10,43 @@ import (
 )
 
 const (
-	maxFields  = 8 // of an event
-	maxColumns = 8 // of a row
-	sessions   = 8 // of an entity, whose events come in any of them
+	maxFields  = 8 // per event
+	maxColumns = 8 // per row
+	sessions   = 8 // per entity
 )
 
 // client places events on partitions.
 var client, _ = partition.Lookup("java")
 
-// An Event is an entry of a [Log]. Its number in the log is its time, too, since
-// events arrive evenly.
+// An event is an entry of an eventLog. Events arrive at a constant rate, so the index also serves
+// as the time.
 type Event struct {
 	Entity  int32 // index in the log's keys
-	Value   int32 // what the column becomes that the intent changes
+	Value   int32 // new value of the changed column
 	Intent  uint8 // index in the log's intents
 	Version uint8 // index in the log's versions
 	Session uint8
-	Fields  [maxFields]int32 // in the order of the version
+	Fields  [maxFields]int32 // ordered as in the event's version
 }
 
-// A Log is the history of entities, oldest event first.
+// An eventLog is the history of all entities, oldest event first.
 type Log struct {
-	Keys     *partition.KeyTable // the entities, with how many events each has in the whole history
+	Keys     *partition.KeyTable // entities and their event counts in the full history
 	Intents  []Intent
 	Versions []Version
 	Events   []Event
 
-	columns []int8 // of each intent: index of the column it changes; unchanged or removed
+	columns []int8 // per intent: a column index, unchanged or removed
 }
 
-// What an intent does besides changing a column.
+// Special values of eventLog.columns.
 const (
 	unchanged = -1
 	removed   = -2
 )
 
-// NewLog draws some events. Entities have their share of them by the records of the
-// keys, in any order; intents come at random by their weight, versions one after another.
+// newLog generates a shuffled log in which entities appear in proportion to their record counts.
+// Intents are drawn by weight, and versions follow each other in order.
 func NewLog(keys *partition.KeyTable, intents []Intent, versions []Version, events int, seed uint64) (*Log, error) {
 	if _, err := checkLog(intents, versions); err != nil {
 		return nil, err
@@ -55,7 +55,7 @@ func NewLog(keys *partition.KeyTable, intents []Intent, versions []Version, even
 	l.columns, _ = columnsOf(intents)
 	intent, err := workload.NewAlias(weightsOf(intents, Intent.weight))
 	if err != nil {
-		return nil, fmt.Errorf("intents of a log: %w", err)
+		return nil, fmt.Errorf("intents: %w", err)
 	}
 	entities := make([]float64, keys.Len())
 	for i := range entities {
@@ -85,21 +85,21 @@ func NewLog(keys *partition.KeyTable, intents []Intent, versions []Version, even
 	return l, nil
 }
 
-// checkLog returns what a log has no room for, and which of the two it is.
+// checkLog validates intents and versions. On error, field names the invalid list.
 func checkLog(intents []Intent, versions []Version) (field string, err error) {
-	const most = 1 << 8 // a byte counts them
+	const most = 1 << 8 // indexes are stored in a byte
 	if n := len(intents); n < 1 || n > most {
-		return "intents", fmt.Errorf("there are %d: want 1 to %d", n, most)
+		return "intents", fmt.Errorf("has %d entries, want 1 to %d", n, most)
 	}
 	if _, columns := columnsOf(intents); columns > maxColumns {
-		return "intents", fmt.Errorf("they change %d columns: want up to %d", columns, maxColumns)
+		return "intents", fmt.Errorf("%d columns are changed, want at most %d", columns, maxColumns)
 	}
 	if n := len(versions); n < 1 || n > most {
-		return "versions", fmt.Errorf("there are %d: want 1 to %d", n, most)
+		return "versions", fmt.Errorf("has %d entries, want 1 to %d", n, most)
 	}
 	for i, v := range versions {
 		if n := len(v.Fields); n > maxFields {
-			return "versions", fmt.Errorf("version %d has %d fields: want up to %d", i+1, n, maxFields)
+			return "versions", fmt.Errorf("version %d has %d fields, want at most %d", i+1, n, maxFields)
 		}
 		for k, f := range v.Fields {
 			if v.has(f.Name) < k {
@@ -110,7 +110,7 @@ func checkLog(intents []Intent, versions []Version) (field string, err error) {
 	return "", nil
 }
 
-// columnsOf numbers the columns that intents change, and counts them.
+// columnsOf returns the column index of each intent and the number of columns.
 func columnsOf(intents []Intent) (of []int8, columns int) {
 	number := map[string]int8{}
 	for _, i := range intents {
@@ -132,7 +132,7 @@ func columnsOf(intents []Intent) (of []int8, columns int) {
 func (i Intent) weight() float64  { return i.Weight }
 func (v Version) weight() float64 { return v.Weight }
 
-// weightsOf returns weights, of which those not given are 1.
+// weightsOf returns the weight of each element, defaulting to 1.
 func weightsOf[T any](list []T, weight func(T) float64) []float64 {
 	weights := make([]float64, len(list))
 	for i, x := range list {
@@ -143,20 +143,20 @@ func weightsOf[T any](list []T, weight func(T) float64) []float64 {
 	return weights
 }
 
-// Until returns the log as it was after the first so many events.
+// until returns a prefix of the log.
 func (l *Log) Until(events int) *Log {
 	until := *l
 	until.Events = l.Events[:events]
 	return &until
 }
 
-// A Row is what a database holds of an entity.
+// A tableRow is an entity's row in the source database.
 type Row struct {
 	Exists  bool
 	Columns [maxColumns]int32
 }
 
-// apply changes a row as an event says, and reports whether it did.
+// apply applies e to r and reports whether it changed the row.
 func (l *Log) apply(r *Row, e *Event) bool {
 	switch column := l.columns[e.Intent]; column {
 	case unchanged:
@@ -171,8 +171,7 @@ func (l *Log) apply(r *Row, e *Event) bool {
 	}
 }
 
-// AsOf returns the rows by entity as they were after the first so many events. An
-// entity that had none by then may be left out.
+// asOf returns the rows after the given number of events.
 func (l *Log) AsOf(events int) map[int32]Row {
 	rows := map[int32]Row{}
 	for i := range l.Events[:events] {

@@ -10,33 +10,32 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A State is what a read model holds of an entity. The order of events matters: the
-// last one decides a column.
+// An entityState is one entity in a read model. It depends on event order, because the last write
+// to a column wins.
 type State struct {
-	Events int64            // applied
-	Totals [maxFields]int64 // of each field of the events
+	Events int64
+	Totals [maxFields]int64 // sum of each event field
 	Row    Row
 }
 
-// A ReadModel is what replays build. Each partition has a store of its own, as its
-// worker has.
+// A readModel is the output of a replay, with one store per partition.
 type ReadModel struct {
-	Projection int // version of the code that made it
-	Position   int // events with lower numbers are in it
+	Projection int // version of the projection code
+	Position   int // index of the first event not yet applied
 	stores     []store
 }
 
-// A store holds entities by their index.
+// A store maps entity indexes to their state.
 type store map[int32]*State
 
-// A Snapshot is a read model from which a replay can go on.
+// A modelSnapshot is a saved read model from which a replay can resume.
 type Snapshot struct {
 	Projection int
 	Position   int
 	states     store
 }
 
-// Snapshot returns the read model as one store.
+// snapshot merges the stores of all partitions.
 func (m *ReadModel) Snapshot() *Snapshot {
 	s := &Snapshot{m.Projection, m.Position, store{}}
 	for _, part := range m.stores {
@@ -47,19 +46,17 @@ func (m *ReadModel) Snapshot() *Snapshot {
 	return s
 }
 
-// A SnapshotError says that a snapshot has nothing to say to a projection: another
-// version of the code would have made other states of the same events.
+// A snapshotError reports a snapshot made by a different projection version.
 type SnapshotError struct{ Made, Wanted int }
 
 func (e *SnapshotError) Error() string {
 	return fmt.Sprintf("a snapshot of projection version %d cannot seed version %d: replay from the start", e.Made, e.Wanted)
 }
 
-// A Digest is of a whole read model: Σ SHA-256(entity, state) modulo 2^256, whatever
-// the order of entities and stores.
+// A digest is an order-independent hash of a read model: Σ SHA-256(entity, state) modulo 2^256.
 type Digest [4]uint64 // lowest word first
 
-// String returns the beginning, which is enough to compare by eye.
+// String returns the top 64 bits in hexadecimal.
 func (d Digest) String() string {
 	var b [8]byte
 	binary.BigEndian.PutUint64(b[:], d[3])
@@ -73,7 +70,7 @@ func (d *Digest) add(sum [sha256.Size]byte) {
 	}
 }
 
-// Digest returns the digest of the read model; keys are those of its log.
+// digest hashes the read model. keys must be the log's key table.
 func (m *ReadModel) Digest(keys *partition.KeyTable) Digest {
 	var d Digest
 	var text []byte
@@ -89,8 +86,7 @@ func (m *ReadModel) Digest(keys *partition.KeyTable) Digest {
 	return d
 }
 
-// Wrong returns how many entities are not as in another read model, those that are in
-// several stores among them.
+// mismatches counts the entities that differ from the reference or are split across stores.
 func (m *ReadModel) Wrong(right *ReadModel) (entities int) {
 	stores := map[int32]int{}
 	for _, part := range m.stores {

@@ -5,17 +5,16 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A Repartition is what another number of partitions forces on a log that is replayed.
-// Old events stay where they are, and new ones of moved entities go elsewhere: so the
-// log is copied, and what is kept by partition is built again.
+// A Repartition is the cost of adding partitions to an event log. Moved entities would have events
+// on two partitions, so the log must be copied and the read models rebuilt.
 type Repartition struct {
 	From          int     `json:"from"`
 	To            int     `json:"to"`
 	Entities      int     `json:"entities"`
 	EntitiesMoved int     `json:"entitiesMoved"`
 	EventsCopied  int64   `json:"eventsCopied"`
-	ReadModels    int     `json:"readModels"` // that are rebuilt
-	Seconds       float64 `json:"seconds"`    // for each of them
+	ReadModels    int     `json:"readModels"` // number to rebuild
+	Seconds       float64 `json:"seconds"`    // per read model
 }
 
 func (s *Scenario) repartition(keys *partition.KeyTable, c *replayClock) (*Repartition, error) {

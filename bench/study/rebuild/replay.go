@@ -6,31 +6,29 @@ import (
 	"sync/atomic"
 )
 
-// A Replay says how the events of a [Topic] are turned into a [ReadModel]. The zero
-// value replays them from the start, one worker after the other.
+// replayOptions configures a replay. The zero value replays from the start with one worker.
 type Replay struct {
-	Workers    int        // that work at once, each on one partition at a time; 0 is 1
-	Projection int        // version of the code
-	From       *Snapshot  // nil: from the start
-	Upcasters  []Upcaster // nil: none is needed
-	Redeliver  int        // every n'th event of the log is delivered twice, 0: none
+	Workers    int        // partitions replayed concurrently
+	Projection int        // version of the projection code
+	From       *Snapshot  // optional starting point
+	Upcasters  []Upcaster // indexed by source version
+	Redeliver  int        // if n > 0, every nth event is delivered twice
 
-	// Checkpoint stores with the states how far they are, and leaves out what comes
-	// again.
+	// Checkpoint tracks the position in each partition and skips redelivered events.
 	Checkpoint bool
 
-	// Effect does what an event does outside; workers call it at once. It is nil in a
-	// rebuild, so that nothing happens again.
+	// Effect performs an event's side effect and may be called concurrently. A rebuild leaves it
+	// nil.
 	Effect func(*Event)
 }
 
-// Counts are what a [Replay] did.
+// Counts holds the event counts of a replay.
 type Counts struct {
 	Applied    int64 `json:"applied"`
-	Repeated   int64 `json:"repeated"`   // came again and were left out
-	Unreadable int64 `json:"unreadable"` // for want of an upcaster
-	Upcasts    int64 `json:"upcasts"`    // steps from a version to the next
-	Suppressed int64 `json:"suppressed"` // effects that would have happened again
+	Repeated   int64 `json:"repeated"`   // redeliveries skipped by the checkpoint
+	Unreadable int64 `json:"unreadable"` // events with a missing upcaster
+	Upcasts    int64 `json:"upcasts"`    // single-version conversions
+	Suppressed int64 `json:"suppressed"` // side effects that were not repeated
 }
 
 func (c *Counts) add(o Counts) {
@@ -41,8 +39,8 @@ func (c *Counts) add(o Counts) {
 	c.Suppressed += o.Suppressed
 }
 
-// Replay builds a read model. The result does not depend on the number of workers. The
-// error is that of the context, or a [*SnapshotError].
+// replay builds a read model. The result does not depend on the number of workers. It returns a
+// *snapshotError or the context's error.
 func (t *Topic) Replay(ctx context.Context, r Replay) (*ReadModel, Counts, error) {
 	if r.From != nil && r.From.Projection != r.Projection {
 		return nil, Counts{}, &SnapshotError{r.From.Projection, r.Projection}
@@ -76,7 +74,7 @@ func (t *Topic) Replay(ctx context.Context, r Replay) (*ReadModel, Counts, error
 	return m, all, nil
 }
 
-// untouched returns the states of entities that no event came to after the snapshot.
+// untouched returns the entities that have no events after the snapshot.
 func (s *Snapshot) untouched(stores []store) store {
 	rest := store{}
 next:
@@ -91,10 +89,9 @@ next:
 	return rest
 }
 
-// replay is the work of one worker on one partition.
 func (t *Topic) replay(p int, r Replay) (store, Counts) {
 	states, counts := store{}, Counts{}
-	position := int32(0) // up to which events are in the states
+	position := int32(0) // the checkpoint
 	if r.From != nil {
 		position = int32(r.From.Position)
 	}

@@ -8,36 +8,36 @@ import (
 	"time"
 )
 
-// A Replayed is one way to rebuild a read model, compared with the first: from the
-// start, by one worker.
+// A ReplayResult compares one rebuild method with the reference, a single-worker replay from the
+// start.
 type Replayed struct {
 	Name    string `json:"name"`
-	Refused string `json:"refused"` // why it was not done; empty: it was
-	Digest  string `json:"digest"`  // its beginning, of the whole read model
-	Wrong   int    `json:"wrong"`   // entities that are not as of the first
+	Refused string `json:"refused"` // why the replay was rejected, if it was
+	Digest  string `json:"digest"`  // hash prefix of the read model
+	Wrong   int    `json:"wrong"`   // entities that differ from the reference
 	Counts
 }
 
-// A Timed is how long a replay in memory took. It is measured; what is told of the
-// whole backlog is modelled from it.
+// A Timing is the measured duration of an in-memory replay. BacklogSeconds extrapolates it to the
+// full backlog.
 type Timed struct {
 	Workers        int     `json:"workers"`
-	Processors     int     `json:"processors"` // that they share
+	Processors     int     `json:"processors"` // GOMAXPROCS
 	Events         int64   `json:"events"`
 	Seconds        float64 `json:"seconds"`
 	BacklogSeconds float64 `json:"backlogSeconds"`
 }
 
-// A way is how a read model is rebuilt.
+// A method is one way to rebuild a read model.
 type way struct {
 	name   string
 	topic  *Topic
 	replay Replay
 }
 
-// ways returns right ways and wrong ones. The first two are timed.
+// methods returns correct and deliberately faulty rebuild methods. The first is the reference.
 func (s *Scenario) ways(ctx context.Context, log *Log) ([]way, error) {
-	const projection, twice = 2, 100 // every 100th event
+	const projection, twice = 2, 100 // redeliver every 100th event
 	n, other := s.Partitions, 2*s.Partitions
 	if s.GrowTo > 0 {
 		other = s.GrowTo
@@ -55,14 +55,14 @@ func (s *Scenario) ways(ctx context.Context, log *Log) ([]way, error) {
 
 	list := []way{
 		{"from the start, one worker", right, Replay{}},
-		{"a worker for each partition", right, Replay{Workers: n}},
-		{"from a snapshot of half of it", right, Replay{Workers: n, From: snapshot}},
+		{"one worker per partition", right, Replay{Workers: n}},
+		{"from a halfway snapshot", right, Replay{Workers: n, From: snapshot}},
 		{"from a snapshot of an older projection", right, Replay{Workers: n, From: &older}},
 		{fmt.Sprintf("copied to a topic of %d partitions", other), log.Topic(other, log.ByEntity(other)), Replay{Workers: other}},
-		{fmt.Sprintf("%d partitions from halfway on, not copied", other), log.Topic(max(n, other), Grown(log.ByEntity(n), log.ByEntity(other), half)), Replay{Workers: other}},
+		{fmt.Sprintf("grown to %d partitions without copying", other), log.Topic(max(n, other), Grown(log.ByEntity(n), log.ByEntity(other), half)), Replay{Workers: other}},
 		{"keyed by session instead of entity", log.Topic(n, log.BySession(n)), Replay{Workers: n}},
-		{"1 % delivered twice, with a checkpoint", right, Replay{Workers: n, Redeliver: twice, Checkpoint: true}},
-		{"1 % delivered twice, without one", right, Replay{Workers: n, Redeliver: twice}},
+		{"1% redelivered, with a checkpoint", right, Replay{Workers: n, Redeliver: twice, Checkpoint: true}},
+		{"1% redelivered, without a checkpoint", right, Replay{Workers: n, Redeliver: twice}},
 	}
 	for i := range list {
 		list[i].replay.Projection, list[i].replay.Upcasters = projection, upcasters
@@ -74,8 +74,7 @@ func (s *Scenario) ways(ctx context.Context, log *Log) ([]way, error) {
 	return list, nil
 }
 
-// replay rebuilds the read model of a log in every way, and times the first two if
-// there is a clock.
+// replay runs every method. If clock is not nil, it times the first two.
 func (r *Result) replay(ctx context.Context, s *Scenario, log *Log, clock func() time.Time) error {
 	ways, err := s.ways(ctx, log)
 	if err != nil {

@@ -13,8 +13,8 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A Scenario is a history and the read models that are made of it, written in YAML;
-// the json tags are the names of the fields there.
+// A Scenario describes an event history and its read models. The json tags give the YAML field
+// names.
 type Scenario struct {
 	Name       string     `json:"name" jsonschema:"minLength=1,example=ledger"`
 	Question   string     `json:"question,omitempty"`
@@ -25,53 +25,51 @@ type Scenario struct {
 	Changefeed Feed       `json:"changefeed"`
 
 	Partitions int              `json:"partitions" jsonschema:"minimum=1,maximum=10000,example=12"`
-	GrowTo     int              `json:"growTo,omitempty" jsonschema:"minimum=1,maximum=10000,example=24"` // 0: no change is planned
-	Rate       bench.RecordRate `json:"rate" positive:"true" jsonschema:"example=5000/s"`                 // events that one worker writes to its read model
-	Live       bench.RecordRate `json:"live,omitempty"`                                                   // new events meanwhile; as the history has them unless given
+	GrowTo     int              `json:"growTo,omitempty" jsonschema:"minimum=1,maximum=10000,example=24"` // planned partition count; optional
+	Rate       bench.RecordRate `json:"rate" positive:"true" jsonschema:"example=5000/s"`                 // write throughput of one worker
+	Live       bench.RecordRate `json:"live,omitempty"`                                                   // event rate during the rebuild; defaults to the historical mean
 }
 
-// ReadModels are what a rebuild is for. Without how far back, how many and how often
-// they change nobody can say whether a history is worth its price.
+// ReadModels states the requirements. Back is the length of history that a read model needs.
 type ReadModels struct {
 	Back    Days    `json:"back" positive:"true" jsonschema:"example=7y"`
 	Count   int     `json:"count" jsonschema:"minimum=1,maximum=10000,example=3"`
-	Changes PerYear `json:"changes" jsonschema:"example=2/y"` // how often one is added or changed, so that it is rebuilt
+	Changes PerYear `json:"changes" jsonschema:"example=2/y"` // how often a read model is added or changed
 
-	At    Days  `json:"at,omitempty" positive:"true" jsonschema:"example=5y"` // since the history began, when a new one comes; at its end unless given
+	At    Days  `json:"at,omitempty" positive:"true" jsonschema:"example=5y"` // age of the history at the rebuild; defaults to its length
 	Audit Audit `json:"audit,omitempty"`
 	Team  Team  `json:"team,omitempty"`
 }
 
-// Audit is what somebody must be able to look up later: nothing, what changed, or why, too.
+// Audit is the required audit trail: none, what changed, or also why it changed.
 type Audit string
 
 // Names implements config.Enum.
 func (Audit) Names() []string { return []string{"none", "what", "why"} }
 
-// Team is how much time there is to look after events.
+// Team states whether the team has time to maintain an event log.
 type Team string
 
 // Names implements config.Enum.
 func (Team) Names() []string { return []string{"short-of-time", "has-time"} }
 
-// A History is what happened, evenly over its length.
+// A History describes events that arrive at a constant rate.
 type History struct {
 	Events   int              `json:"events" jsonschema:"minimum=1,maximum=1000000000000,example=40000000"`
 	Length   Days             `json:"length" positive:"true" jsonschema:"example=7y"`
 	Entities bench.Population `json:"entities"`
 	Intents  []Intent         `json:"intents" jsonschema:"minItems=1"`
-	Versions []Version        `json:"versions,omitempty"` // oldest first; one that never changed unless given
+	Versions []Version        `json:"versions,omitempty"` // oldest first; defaults to a single version
 }
 
-// EventsPerDay returns how many happen on average.
 func (h History) EventsPerDay() float64 { return float64(h.Events) / float64(h.Length) }
 
-// A Feed is how changes of rows are kept.
+// A Feed configures the changefeed.
 type Feed struct {
 	Retention     Days           `json:"retention" positive:"true" jsonschema:"example=30d"`
-	Snapshot      bool           `json:"snapshot,omitempty"`  // all rows are read before the changes
-	Compacted     bool           `json:"compacted,omitempty"` // the last change of each row is kept for ever, whatever the retention
-	Reason        bool           `json:"reason,omitempty"`    // a column says why the row changed
+	Snapshot      bool           `json:"snapshot,omitempty"`  // the feed starts with a snapshot of all rows
+	Compacted     bool           `json:"compacted,omitempty"` // the last change of each row is kept indefinitely
+	Reason        bool           `json:"reason,omitempty"`    // a column records the intent of each change
 	SchemaChanges []SchemaChange `json:"schemaChanges,omitempty"`
 }
 
@@ -86,8 +84,8 @@ func Names() []string { return library.Names() }
 // Embedded returns the YAML of an embedded scenario and its file name.
 func Embedded(name string) (content io.Reader, file string, err error) { return library.Open(name) }
 
-// Read reads a scenario; name is the file's, for messages. Each of set replaces a value,
-// as in changefeed.retention=7y. The error is a [*config.Error] or several.
+// Read parses a YAML scenario. name is the file name for errors, which wrap [*config.Error]. set
+// holds overrides such as changefeed.retention=7y.
 func Read(r io.Reader, name string, set []string) (*Scenario, error) {
 	documents, err := config.Parse(r, name)
 	if err != nil {
@@ -116,17 +114,17 @@ func Read(r io.Reader, name string, set []string) (*Scenario, error) {
 	return s, nil
 }
 
-// complete checks what fields say together, and sets those not given.
+// complete checks constraints between fields and fills in defaults.
 func (s *Scenario) complete(d *config.Document) error {
 	h, m := &s.History, &s.ReadModels
 	if m.At == 0 {
 		m.At = h.Length
 	}
 	if m.At > h.Length {
-		return d.ErrorAt("readModels.at", "the history is over by then", "write a time up to its length")
+		return d.Wrong("readModels.at", "is after the end of the history", "use at most history.length")
 	}
 	if s.GrowTo > 0 && s.GrowTo <= s.Partitions {
-		return d.ErrorAt("growTo", fmt.Sprintf("%d is not above the %d partitions there are", s.GrowTo, s.Partitions), "a topic can only grow")
+		return d.Wrong("growTo", fmt.Sprintf("%d is not above the current %d partitions", s.GrowTo, s.Partitions), "a topic can only grow")
 	}
 	if len(h.Versions) == 0 {
 		h.Versions = []Version{{Fields: []Field{{Name: "id"}}}}
@@ -156,13 +154,13 @@ func (s *Scenario) backlog() int64 {
 	return Backlog(int64(s.History.Events), s.History.Length, s.ReadModels.At, s.ReadModels.Back)
 }
 
-// reach returns how far back a new read model reaches: not beyond the beginning.
+// lookback returns the length of history that a new read model replays.
 func (s *Scenario) reach() Days { return min(s.ReadModels.Back, s.ReadModels.At) }
 
-// entities draws how many events of the backlog each entity has.
+// entities distributes the backlog over the entities.
 func (s *Scenario) entities() (*partition.KeyTable, error) {
 	if s.backlog() == 0 {
-		return nil, errors.New("no event is replayed: read models reach back for less time than lies between two events")
+		return nil, errors.New("no events to replay: increase readModels.back or history.events")
 	}
 	law, err := workload.ParseDistribution(string(s.History.Entities.Distribution))
 	if err != nil {

@@ -1,13 +1,13 @@
 package rebuild
 
-// A SchemaChange is a change of the table that a changefeed reads.
+// A SchemaChange alters the changefeed's source table.
 type SchemaChange struct {
 	At     Days       `json:"at" jsonschema:"example=3y" jsonschema_description:"Since the history began."`
 	Change ChangeKind `json:"change" jsonschema:"example=rename"`
 	Column string     `json:"column" jsonschema:"minLength=1,example=address"`
 }
 
-// A ChangeKind is what happens to a column.
+// A ChangeKind is a kind of column change.
 type ChangeKind string
 
 // Kinds of [SchemaChange].
@@ -15,7 +15,7 @@ const (
 	AddNullable ChangeKind = "add-nullable"
 	Rename      ChangeKind = "rename"
 	ChangeType  ChangeKind = "type"
-	Restructure ChangeKind = "restructure" // into other tables
+	Restructure ChangeKind = "restructure" // the column moves to another table
 )
 
 // Names implements config.Enum.
@@ -23,6 +23,6 @@ func (ChangeKind) Names() []string {
 	return []string{string(AddNullable), string(Rename), string(ChangeType), string(Restructure)}
 }
 
-// Breaks reports whether consumers of a changefeed break, each of which maps columns
-// by name and type. Those of events do not read the table.
+// breaks reports whether the change breaks changefeed consumers, which map columns by name and
+// type.
 func (k ChangeKind) Breaks() bool { return k != AddNullable }

@@ -7,43 +7,43 @@ import (
 	"time"
 )
 
-// Schema names the JSON form of a [Result].
+// Schema identifies the JSON format of a [Result].
 const Schema = "keyspread/rebuild/v1"
 
-// MaxReplayed is how many events of a history are really replayed.
+// maxReplayed limits the number of events replayed in memory.
 const MaxReplayed = 200_000
 
-// A Result is what rebuilding a read model takes, and what can be rebuilt. All of it is
-// modelled, but for Timed.
+// A Result holds the duration and coverage of a rebuild. Timings are measured; everything else is
+// simulated.
 type Result struct {
 	Schema       string  `json:"schema"`
-	Basis        string  `json:"basis"` // modelled
+	Basis        string  `json:"basis"`
 	Scenario     string  `json:"scenario"`
 	Question     string  `json:"question"`
 	RandomSeed   uint64  `json:"randomSeed"`
-	Events       int64   `json:"events"`  // of the whole history
-	Backlog      int64   `json:"backlog"` // of these, what a new read model replays
+	Events       int64   `json:"events"`  // in the whole history
+	Backlog      int64   `json:"backlog"` // events that a new read model must replay
 	BackDays     float64 `json:"backDays"`
 	EventsPerDay float64 `json:"eventsPerDay"`
 	Partitions   int     `json:"partitions"`
-	Rate         float64 `json:"rate"` // events/s that one worker writes
-	Live         float64 `json:"live"` // events/s that come meanwhile
+	Rate         float64 `json:"rate"` // events/s per worker
+	Live         float64 `json:"live"` // new events/s during the rebuild
 
 	HottestEntity string  `json:"hottestEntity"`
 	HottestShare  float64 `json:"hottestShare"`
 
 	Times       []Time       `json:"times"`
-	Replayed    int          `json:"replayed"` // events of each replay, a sample unless it is the backlog
+	Replayed    int          `json:"replayed"` // sample size of each replay
 	Replays     []Replayed   `json:"replays"`
 	AsOf        []AsOf       `json:"asOf"`
 	Feed        FeedResult   `json:"feed"`
-	Repartition *Repartition `json:"repartition"` // null unless a change is planned
+	Repartition *Repartition `json:"repartition"` // nil unless GrowTo is set
 	Timed       []Timed      `json:"timed"`       // measured; empty without a clock
 	Warnings    []string     `json:"warnings"`
 }
 
-// Simulate rebuilds a read model of a scenario. Without a clock nothing is timed, and
-// one random seed gives one result.
+// Simulate evaluates a scenario. If clock is nil, nothing is timed and the result is
+// deterministic.
 func Simulate(ctx context.Context, s *Scenario, clock func() time.Time) (*Result, error) {
 	keys, err := s.entities()
 	if err != nil {
@@ -81,15 +81,15 @@ func Simulate(ctx context.Context, s *Scenario, clock func() time.Time) (*Result
 	}
 	for _, transitive := range []bool{false, true} {
 		if err := Compatible(s.History.Versions, transitive); err != nil {
-			r.Warnings = append(r.Warnings, fmt.Sprintf("%v: a rebuild needs its upcasters", err))
+			r.Warnings = append(r.Warnings, fmt.Sprintf("A rebuild needs upcasters, because %v.", err))
 			break
 		}
 	}
 	return r, nil
 }
 
-// counts returns the partition counts that are compared: those of the scenario, the
-// doubles of the present one, to which a topic grows best, and powers of two.
+// counts returns the partition counts to compare: the planned count, doublings of the current
+// count and powers of two.
 func (s *Scenario) counts() []int {
 	var list []int
 	if s.GrowTo > 0 {

@@ -7,17 +7,14 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// Backlog returns how many of a history's events are replayed by a read model that
-// begins at some time and reaches so far back, events having arrived evenly. A read
-// model that comes in year 5 replays 5 years, not all that there will be.
+// backlogAt returns the number of events replayed by a read model that is added at time at and
+// needs back days of history.
 func Backlog(events int64, length, at, back Days) int64 {
 	return int64(math.Round(float64(events) * float64(min(at, back)/length)))
 }
 
-// CatchUp returns the seconds until a rebuild has caught up with live traffic, rates
-// in events/s; never, and ok is false, unless it is faster.
-//
-//	seconds = backlog / (rate − live)
+// catchUp returns the seconds until a rebuild catches up with live traffic, or false if it never
+// does. Rates are in events/s.
 func CatchUp(backlog int64, rate, live float64) (seconds float64, ok bool) {
 	if rate <= live {
 		return math.Inf(1), false
@@ -25,30 +22,30 @@ func CatchUp(backlog int64, rate, live float64) (seconds float64, ok bool) {
 	return float64(backlog) / (rate - live), true
 }
 
-// A Time is how long a rebuild takes with one worker for each partition.
+// A Time is the duration of a rebuild with one worker per partition.
 type Time struct {
 	Partitions     int      `json:"partitions"`
-	Hottest        int      `json:"hottest"`        // the partition that is done last
-	HottestEvents  int64    `json:"hottestEvents"`  // what its worker replays
-	SpeedUp        float64  `json:"speedUp"`        // over one worker: events / hottestEvents
+	Hottest        int      `json:"hottest"`        // the partition that finishes last
+	HottestEvents  int64    `json:"hottestEvents"`  // events on that partition
+	SpeedUp        float64  `json:"speedUp"`        // relative to a single worker
 	SpeedUpBound   float64  `json:"speedUpBound"`   // min(partitions, 1 / share of the hottest entity)
 	Seconds        float64  `json:"seconds"`        // hottestEvents / rate of a worker
-	CatchUpSeconds *float64 `json:"catchUpSeconds"` // the same beside live traffic; null: never
+	CatchUpSeconds *float64 `json:"catchUpSeconds"` // duration with live traffic; nil if it never catches up
 }
 
-// A replayClock says how long replays of some keys take.
+// An estimator computes rebuild times.
 type replayClock struct {
-	keys       *partition.KeyTable // entities with their events
+	keys       *partition.KeyTable // event counts by entity
 	spreader   *bench.Spreader
-	rate, live float64 // events/s: of one worker, and new ones of all entities
+	rate, live float64 // worker throughput and live traffic, in events/s
 }
 
 func newReplayClock(keys *partition.KeyTable, rate, live float64) *replayClock {
 	return &replayClock{keys, bench.NewSpreader(keys, client, partition.Raw), rate, live}
 }
 
-// time returns the time on n partitions: the hottest bounds it, since the order of an
-// entity's events leaves each partition to one worker.
+// time returns the rebuild time on n partitions. Ordering allows only one worker per partition, so
+// the hottest partition determines it.
 func (c *replayClock) time(n int) Time {
 	events, _ := c.keys.Total()
 	t := Time{Partitions: n, SpeedUp: 1, SpeedUpBound: float64(n)}

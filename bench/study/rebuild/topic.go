@@ -2,13 +2,13 @@ package rebuild
 
 import "github.com/keyspread/keyspread/partition"
 
-// A Topic is a log as partitions hold it.
+// A topic is a partitioned event log.
 type Topic struct {
 	log        *Log
-	partitions [][]int32 // numbers of the events on each, ascending
+	partitions [][]int32 // ascending event indexes per partition
 }
 
-// A Placement says on which partition the event with a number is.
+// A partitioner maps an event index to a partition.
 type Placement func(number int) int
 
 // Topic spreads the log over n partitions.
@@ -21,15 +21,14 @@ func (l *Log) Topic(n int, place Placement) *Topic {
 	return t
 }
 
-// ByEntity places all events of an entity on one of n partitions.
+// byEntity keys events by entity.
 func (l *Log) ByEntity(n int) Placement {
 	places := make([]partition.Placement, l.Keys.Len())
 	partition.NewDigests(l.Keys, client).Place(places, n)
 	return func(number int) int { return int(places[l.Events[number].Entity]) }
 }
 
-// BySession places all events of a session of an entity on one of n partitions: those
-// of the entity are on several.
+// bySession keys events by session, which spreads an entity over several partitions.
 func (l *Log) BySession(n int) Placement {
 	return func(number int) int {
 		e := &l.Events[number]
@@ -38,8 +37,7 @@ func (l *Log) BySession(n int) Placement {
 	}
 }
 
-// Grown places events as before up to a number, and from it on as after: what a topic
-// holds to which partitions were added.
+// grown switches partitioners at event from, as happens when partitions are added.
 func Grown(before, after Placement, from int) Placement {
 	return func(number int) int {
 		if number < from {

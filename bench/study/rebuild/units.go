@@ -12,11 +12,10 @@ import (
 	"github.com/keyspread/keyspread/bench/config"
 )
 
-// Days are written as in 30d, 12h or 7y, a year having 365 days.
+// Days is a duration in days, written like 30d, 12h or 7y.
 type Days float64
 
-// DaysPerYear is how a year is counted: the example of 40 million events in 7 years is
-// 15,656 a day so, and 15,645 with leap years.
+// daysPerYear ignores leap years.
 const DaysPerYear = 365
 
 var years = regexp.MustCompile(`^[0-9]+(\.[0-9]+)?y$`)
@@ -44,7 +43,7 @@ func (d Days) String() string {
 	return strconv.FormatFloat(math.Round(float64(d)*100)/100, 'f', -1, 64) + "d"
 }
 
-// PerYear is how often something happens, written as in 2/y.
+// PerYear is a yearly frequency, written like 2/y.
 type PerYear float64
 
 // UnmarshalText implements encoding.TextUnmarshaler.
@@ -52,7 +51,7 @@ func (p *PerYear) UnmarshalText(text []byte) error {
 	number, found := strings.CutSuffix(string(text), "/y")
 	n, err := strconv.ParseFloat(strings.TrimSpace(number), 64)
 	if !found || err != nil || !(n >= 0 && n <= 1e6) {
-		return config.Problemf("write for example 2/y, or 0.5/y for every other year", "%s is not how often a year", config.Quote(string(text)))
+		return config.Problemf("use e.g. 2/y or 0.5/y", "%s is not a yearly frequency", config.Quote(string(text)))
 	}
 	*p = PerYear(n)
 	return nil

@@ -9,43 +9,42 @@ import (
 	"github.com/keyspread/keyspread/bench/config"
 )
 
-// A Version is the shape that events had for a while.
+// A Version is one version of the event schema.
 type Version struct {
-	Fields []Field `json:"fields" jsonschema:"minItems=1,maxItems=8,example=id" jsonschema_description:"Names of the fields, those with a default as in amount=0."`
-	Weight float64 `json:"weight,omitempty" jsonschema:"exclusiveMinimum=0,example=3" jsonschema_description:"How many events have it, relative to the others. Default 1."`
+	Fields []Field `json:"fields" jsonschema:"minItems=1,maxItems=8,example=id" jsonschema_description:"Field names with optional defaults, e.g. amount=0."`
+	Weight float64 `json:"weight,omitempty" jsonschema:"exclusiveMinimum=0,example=3" jsonschema_description:"Relative frequency. Default 1."`
 }
 
-// A Field is a number in an event. Readers take the default where it is missing.
+// A Field is an integer field of an event.
 type Field struct {
 	Name    string
-	Default *int32 // nil: none
+	Default *int32 // used when the field is missing; optional
 }
 
-// UnmarshalText reads id or amount=0.
+// UnmarshalText parses a name with an optional default, such as id or amount=0.
 func (f *Field) UnmarshalText(text []byte) error {
 	name, value, found := strings.Cut(string(text), "=")
 	if f.Name = strings.TrimSpace(name); f.Name == "" {
-		return config.Problemf("write a name, as in id, or amount=0 with a default", "%s has no name", config.Quote(string(text)))
+		return config.Problemf("use e.g. id or amount=0", "%s has no name", config.Quote(string(text)))
 	}
 	if !found {
 		return nil
 	}
 	n, err := strconv.ParseInt(strings.TrimSpace(value), 10, 32)
 	if err != nil {
-		return config.Problemf("write a whole number, as in amount=0", "the default of %s is %s", f.Name, config.Quote(value))
+		return config.Problemf("use an integer, e.g. amount=0", "the default of %s is %s", f.Name, config.Quote(value))
 	}
 	value32 := int32(n)
 	f.Default = &value32
 	return nil
 }
 
-// has returns where a version has a field, -1 if it does not.
+// index returns the position of the named field, or -1.
 func (v Version) has(name string) int {
 	return slices.IndexFunc(v.Fields, func(f Field) bool { return f.Name == name })
 }
 
-// reads returns an error if who knows version v cannot read events of another as they
-// are: a field is missing there and has no default.
+// reads returns an error if v requires a field that other lacks.
 func (v Version) reads(other Version) error {
 	for _, f := range v.Fields {
 		if other.has(f.Name) < 0 && f.Default == nil {
@@ -55,9 +54,8 @@ func (v Version) reads(other Version) error {
 	return nil
 }
 
-// Compatible returns an error if the last of some versions cannot read events of the
-// one before, which schema registries call BACKWARD, or with transitive of any
-// before, BACKWARD_TRANSITIVE. A rebuild reads them all.
+// checkCompatible checks that the latest version can read the previous one (BACKWARD in a schema
+// registry) or, if transitive, all earlier ones (BACKWARD_TRANSITIVE).
 func Compatible(versions []Version, transitive bool) error {
 	last := len(versions) - 1
 	for i := last - 1; i >= 0; i-- {
@@ -71,16 +69,16 @@ func Compatible(versions []Version, transitive bool) error {
 	return nil
 }
 
-// An Upcaster turns an event of a version into one of the next.
+// An upcaster converts an event to the next version.
 type Upcaster func(*Event)
 
-// Upcasters returns one from each version to the next: fields keep their values, new
-// ones get their default, or 0.
+// newUpcasters returns an upcaster for each version except the last. New fields get their default,
+// or 0.
 func Upcasters(versions []Version) []Upcaster {
 	var list []Upcaster
 	for i := 1; i < len(versions); i++ {
 		old, next := versions[i-1], versions[i]
-		from := make([]int, len(next.Fields)) // where each field was
+		from := make([]int, len(next.Fields)) // position of each field in the old version
 		for k, f := range next.Fields {
 			from[k] = old.has(f.Name)
 		}
@@ -101,7 +99,7 @@ func Upcasters(versions []Version) []Upcaster {
 	return list
 }
 
-// upcast brings an event to the last version; ok is false if an upcaster is missing.
+// upcast converts e to the latest version. It returns false if an upcaster is missing.
 func upcast(e *Event, by []Upcaster) (steps int64, ok bool) {
 	for int(e.Version) < len(by) {
 		step := by[e.Version]

@@ -1,9 +1,9 @@
 package redrive
 
-// ages counts waiting records by the tick since which they wait, to know the oldest.
+// ages tracks the age of the oldest waiting record.
 type ages struct {
-	counts []int // by tick
-	oldest int   // no record is older
+	counts []int // waiting records by start tick
+	oldest int   // lower bound on the oldest start tick
 }
 
 func (a *ages) add(tick int) {
@@ -13,7 +13,7 @@ func (a *ages) add(tick int) {
 
 func (a *ages) remove(tick int) { a.counts[tick]-- }
 
-// at returns the age of the oldest, 0 if there is none.
+// at returns the age of the oldest record, or 0 if none is waiting.
 func (a *ages) at(now int) int {
 	for a.oldest < now && a.counts[a.oldest] == 0 {
 		a.oldest++

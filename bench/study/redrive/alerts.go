@@ -2,13 +2,13 @@ package redrive
 
 import "math"
 
-// An Alert is a limit that is watched.
+// An Alert reports when a threshold was first crossed.
 type Alert struct {
 	Name string `json:"name"` // depth, age, success or arrivals
-	Tick *int   `json:"tick"` // at whose end it fired first; null if never
+	Tick *int   `json:"tick"` // nil if the alert never fired
 }
 
-// order sorts alerts by when they fired.
+// order returns a sort key that puts alerts that never fired last.
 func (a Alert) order() int {
 	if a.Tick == nil {
 		return math.MaxInt32
@@ -16,7 +16,7 @@ func (a Alert) order() int {
 	return *a.Tick
 }
 
-// watched returns the alerts that have a limit.
+// enabled returns the alerts that have a threshold.
 func (a Alerts) watched() []Alert {
 	list := []Alert{}
 	for _, one := range []struct {
@@ -30,7 +30,7 @@ func (a Alerts) watched() []Alert {
 	return list
 }
 
-// look lets those fire whose limit is broken at the end of a tick.
+// evaluate fires the alerts whose threshold p crosses.
 func (a Alerts) look(list []Alert, p *Point, tick int) {
 	broken := map[string]bool{
 		"depth": p.Depth > int64(a.Depth), "age": p.Oldest > a.Age, "success": p.Success != nil && *p.Success < a.Success,

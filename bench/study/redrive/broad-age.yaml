@@ -1,7 +1,7 @@
-# Whatever is older than ten ticks is replayed, without a check, while payments are still
-# down. The narrow policy waits for the end of the outage, and takes nothing else.
+# The broad policy replays all records older than ten ticks, unchecked, while payments are still down.
+# The narrow policy replays only the records of the outage, after it ends.
 name: broad-age
-question: What does a rule do that replays everything of a certain age?
+question: What happens when a policy replays records by age alone?
 ticks: 200
 messages: {perTick: 20, keys: 40}
 topic: {partitions: 6, capacity: 8}

@@ -10,15 +10,15 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// A consumer handles messages, each step under a claim if anybody claims.
+// A consumer holds the simulated consumer's dedup store and errors.
 type consumer struct {
 	store      dedup.Store
-	guard      *dedup.Guard // nil where nobody claims
-	failures   []error      // of each failure of the scenario
+	guard      *dedup.Guard // nil if deduplication is off
+	failures   []error      // indexed like Scenario.Failures
 	classifier deadletter.Classifier
 }
 
-var errUndecodable = errors.New("the payload is not of the present schema")
+var errUndecodable = errors.New("the payload does not match the current schema")
 
 func (r *run) openConsumer() error {
 	c := &r.consumer
@@ -33,7 +33,7 @@ func (r *run) openConsumer() error {
 	}
 	c.classifier = deadletter.Classifier{{Err: errUndecodable, Class: deadletter.Undecodable}}
 	for _, f := range r.Failures {
-		failed := fmt.Errorf("%s does not answer", or(f.Service, "something"))
+		failed := fmt.Errorf("%s is unavailable", or(f.Service, "something"))
 		c.failures = append(c.failures, failed)
 		if f.Class != "" {
 			c.classifier = append(c.classifier, deadletter.Rule{Err: failed, Class: f.Class})
@@ -42,7 +42,7 @@ func (r *run) openConsumer() error {
 	return nil
 }
 
-// newStore returns a store of claims that forgets nothing.
+// newStore returns a dedup store without a TTL.
 func newStore() (dedup.Store, error) {
 	store, err := dedup.NewReference(dedup.Lifetimes{Lease: time.Minute})
 	return durable{store}, err
@@ -55,16 +55,16 @@ func (durable) Retention() time.Duration { return dedup.Forever }
 
 func (r *run) clock() deadletter.Time { return clock(r.now) }
 
-// done is how a message was handled.
+// A handleResult is the outcome of handling a message without an error.
 type done uint8
 
 const (
 	doneNow done = iota
 	doneBefore
-	doneWrong // it was misread, and nobody noticed
+	doneWrong // a lenient decoder misread the message
 )
 
-// take handles a delivery, and sees to what becomes of it.
+// process handles a delivery, and retries or quarantines it on failure.
 func (r *run) take(d delivery) error {
 	m := &r.messages[d.message]
 	if d.letter != nil {
@@ -72,7 +72,7 @@ func (r *run) take(d delivery) error {
 	}
 	switch {
 	case d.letter == nil && r.redrive.Keys == HoldKey && r.desk.open[m.key] > 0:
-		return r.quarantine(d, fmt.Errorf("it waits behind a message of its key: %w", r.desk.cause[m.key]))
+		return r.quarantine(d, fmt.Errorf("held behind an earlier message with the same key: %w", r.desk.cause[m.key]))
 	case d.letter != nil && r.redrive.Keys == SequenceGuard && r.order.passed(m.key, m.sequence):
 		r.result.Superseded++
 		return nil
@@ -82,7 +82,7 @@ func (r *run) take(d delivery) error {
 	case r.ctx.Err() != nil:
 		return r.ctx.Err()
 	case errors.Is(err, errUndecodable):
-		return r.quarantine(d, err) // no retry helps
+		return r.quarantine(d, err) // retrying cannot help
 	case err != nil:
 		if r.again(d) {
 			if d.letter != nil {
@@ -99,7 +99,6 @@ func (r *run) take(d delivery) error {
 	return nil
 }
 
-// count notes what became of a message that was handled.
 func (r *run) count(d delivery, how done) {
 	m := &r.messages[d.message]
 	m.replayed = d.letter != nil
@@ -165,7 +164,7 @@ func (r *run) apply(ctx context.Context, d *delivery) error {
 
 func messageKey(message int) dedup.Key { return fmt.Appendf(nil, "%d", message) }
 
-// failing returns why a step fails now, nil if it does not.
+// injectedError returns the scenario's failure for this step at the current tick, or nil.
 func (r *run) failing(d *delivery, i int, step string) error {
 	for n, f := range r.Failures {
 		switch {
@@ -180,7 +179,7 @@ func (r *run) failing(d *delivery, i int, step string) error {
 	return nil
 }
 
-// reads tells whether the present consumer reads a version as it is.
+// reads reports whether the current consumer can decode a version without conversion.
 func (r *run) reads(version byte) bool {
 	for i, c := range r.Schema.Changes {
 		if i+1 >= int(version) && c.At <= r.now && c.Kind != Compatible {

@@ -11,31 +11,31 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// A letter is one record of the queue.
+// A letter is a record in the dead-letter queue.
 type letter struct {
 	id      string
 	message int
-	since   int // tick in which the message first came into the queue
-	replays int // of the message, before this record
+	since   int // tick of the message's first quarantine
+	replays int // earlier replays of the message
 }
 
-// A desk is the queue with those who decide about it.
+// triage holds the dead-letter queue and the state of approval and replay.
 type desk struct {
 	queue    *deadletter.Queue
 	replayer *deadletter.Replayer
-	schemas  *deadletter.Schemas // as the check has them now
+	schemas  *deadletter.Schemas // versions up to the current tick
 	versions []deadletter.Version
-	policy   *deadletter.Policy // nil where a person approves
+	policy   *deadletter.Policy // nil for manual approval
 
-	letters  int       // in all
-	waiting  []*letter // for approval, as they arrived
-	approved []*letter // to be sent, as they arrived
-	backlog  []int     // how many of these each partition gets
-	credit   float64   // messages that may be sent by now
+	letters  int       // total records created
+	waiting  []*letter // awaiting approval, in arrival order
+	approved []*letter // awaiting replay, in arrival order
+	backlog  []int     // approved records per partition
+	credit   float64   // rate limiter tokens
 	rate     Rate
 
-	open             []int   // records of each key that wait, approved or not, or are sent and not handled yet
-	cause            []error // of the first of them
+	open             []int   // per key: records that are queued or in flight
+	cause            []error // per key: the error of the first such record
 	quarantined, age ages    // since quarantine, and since the message arrived
 }
 
@@ -61,7 +61,7 @@ func (r *run) open() error {
 		return err
 	}
 	store := r.consumer.store
-	if r.consumer.guard == nil { // the check asks a store that knows nothing
+	if r.consumer.guard == nil { // an empty store disables the idempotency check
 		if store, err = newStore(); err != nil {
 			return err
 		}
@@ -70,8 +70,8 @@ func (r *run) open() error {
 	return err
 }
 
-// versions returns the schema's versions as the check has them. One that is left out takes
-// all of them for compatible. The payload of a message is its version.
+// versions builds the schema history. If checked is false, all versions count as compatible. A
+// simulated payload is one byte that holds its version.
 func versions(changes []Change, checked bool) []deadletter.Version {
 	list := make([]deadletter.Version, 1+len(changes))
 	for i, c := range changes {
@@ -84,7 +84,7 @@ func versions(changes []Change, checked bool) []deadletter.Version {
 	return list
 }
 
-// migrate brings the schema of the tick.
+// migrate applies the schema changes due by the current tick.
 func (r *run) migrate() error {
 	r.desk.schemas.Versions = r.desk.versions[:r.version(r.now)]
 	return nil
@@ -93,7 +93,7 @@ func (r *run) migrate() error {
 // quarantine puts a message into the queue.
 func (r *run) quarantine(d delivery, why error) error {
 	if r.desk.letters++; r.desk.letters > MaxLetters {
-		return fmt.Errorf("more than %d records: the replay brings the same messages back again and again", MaxLetters)
+		return fmt.Errorf("more than %d dead letters: the redrive keeps replaying messages that fail", MaxLetters)
 	}
 	m := &r.messages[d.message]
 	if r.desk.open[m.key] == 0 {
@@ -125,7 +125,7 @@ func (r *run) quarantine(d delivery, why error) error {
 	return nil
 }
 
-// leave takes a record out of what waits.
+// leave removes a record from the per-key and age counters.
 func (r *run) leave(l *letter) {
 	m := &r.messages[l.message]
 	r.desk.open[m.key]--
@@ -133,7 +133,7 @@ func (r *run) leave(l *letter) {
 	r.desk.age.remove(int(m.tick))
 }
 
-// replay is a tick of the redrive: retention, approval, and what is sent.
+// replay expires, approves and resends records for one tick.
 func (r *run) replay() error {
 	if err := r.expire(); err != nil {
 		return err
@@ -146,7 +146,7 @@ func (r *run) replay() error {
 	return r.sendApproved()
 }
 
-// expire archives what nobody approved in time.
+// expire archives unapproved records older than the retention.
 func (r *run) expire() error {
 	d := &r.desk
 	if r.redrive.Retention == 0 || len(d.waiting) == 0 || d.quarantined.at(r.now) <= r.redrive.Retention {
@@ -168,7 +168,7 @@ func (r *run) expire() error {
 	return nil
 }
 
-// approve chooses what is replayed: what is there now, and nothing that arrives later.
+// approve approves waiting records, by policy or manually.
 func (r *run) approve() error {
 	d := &r.desk
 	if r.result.Begin == nil {
@@ -178,7 +178,7 @@ func (r *run) approve() error {
 	var err error
 	if d.policy != nil {
 		ids, err = d.queue.ApproveBy(d.policy, r.clock())
-		if errors.Is(err, deadletter.ErrBroad) { // more than it allows are for a person
+		if errors.Is(err, deadletter.ErrBroad) { // the records stay queued for manual review
 			r.result.Refused++
 			return nil
 		}
@@ -186,7 +186,7 @@ func (r *run) approve() error {
 		for _, l := range d.waiting {
 			ids = append(ids, l.id)
 		}
-		err = d.queue.Approve(ids, "on-call", "the cause is gone", r.clock())
+		err = d.queue.Approve(ids, "on-call", "the cause is fixed", r.clock())
 	}
 	if err != nil {
 		return err
@@ -206,8 +206,7 @@ func (r *run) approve() error {
 	return nil
 }
 
-// plan computes what the approved messages do to live traffic, and the safe rate if that
-// is asked for.
+// plan estimates how the approved backlog drains and updates the safe rate.
 func (r *run) plan() {
 	drain := r.drain(r.desk.backlog)
 	if r.result.Drain == nil && len(r.desk.approved) > 0 {
@@ -221,7 +220,6 @@ func (r *run) plan() {
 	}
 }
 
-// placeOf returns the partition of a record's message.
 func (r *run) placeOf(l *letter) int32 { return r.places[r.messages[l.message].key] }
 
 // sendApproved checks approved records and sends as many as the rate allows.
@@ -230,7 +228,7 @@ func (r *run) sendApproved() error {
 	if d.credit += float64(d.rate); len(d.approved) == 0 {
 		d.credit = 0
 	}
-	const almost = 1 - 1e-9 // ten times 0.1 is less than 1
+	const almost = 1 - 1e-9 // tolerates floating-point rounding
 	for len(d.approved) > 0 && (d.rate == Unlimited || d.credit >= almost) {
 		last := len(d.approved) - 1
 		next, rest := d.approved[0], d.approved[1:]
@@ -249,7 +247,7 @@ func (r *run) sendApproved() error {
 	return nil
 }
 
-// resend takes one record through its checks, and tells whether its message was sent.
+// resend checks a record and reports whether its message was sent.
 func (r *run) resend(l *letter) (bool, error) {
 	m := &r.messages[l.message]
 	r.leave(l)
@@ -265,7 +263,7 @@ func (r *run) resend(l *letter) (bool, error) {
 		return false, err
 	}
 	switch disposition {
-	case deadletter.Reprocessed, deadletter.Transformed: // what the consumer says of it counts
+	case deadletter.Reprocessed, deadletter.Transformed: // the consumer counts the final outcome
 		r.result.Sent++
 		r.point().Sent++
 		return true, nil
@@ -274,7 +272,7 @@ func (r *run) resend(l *letter) (bool, error) {
 	case deadletter.Incompatible:
 		r.result.Incompatible++
 		m.lost = true
-	default: // a claim whose end nobody knows, which the model has not
+	default: // Unsafe cannot occur without crashes or expiry
 		return false, fmt.Errorf("record %s is %s", l.id, disposition)
 	}
 	return false, nil

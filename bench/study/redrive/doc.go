@@ -1,22 +1,16 @@
-// Package redrive answers what replaying a dead-letter queue does: to the messages, to
-// the order of their keys, and to the live traffic that it meets again.
+// Package redrive simulates replaying a dead-letter queue. It reports duplicates, reordering and
+// the lag added to live traffic.
 //
 //	scenario, err := redrive.Read(file, "incident.yaml", false)
 //	result, err := redrive.Simulate(ctx, scenario)
 //
-// Start with [Read], or with the scenarios that come with the package: [Names] and [Open].
-// A scenario is traffic, what of it fails, and several ways to replay that; [Simulate]
-// plays it once for each of them.
+// A scenario describes traffic, failures and the redrives to compare. [Names] lists the embedded
+// examples. Failed messages go through the real queue, policies and replayer of package
+// deadletter.
 //
-// It is a model in ticks, and its queue is a real one: every message that fails goes
-// through the states of package deadletter, is approved by its policies, and is checked
-// by its [deadletter.Replayer], with a store of claims that the consumer has, too. In a
-// tick, in this order: retries come again, new messages arrive, each partition handles as
-// much as it can, and the redrive sends what was approved to the end of its partitions.
-// What it sends is handled in the next tick, before the messages that arrive then.
+// Time advances in ticks. In each tick, due retries run, new messages arrive, each partition is
+// consumed up to its capacity, and approved records are appended to their partitions.
 //
-// Left out: rebalances, batches, the time that a check takes, and more than one consumer
-// for a partition. What a partition can handle is a number and never varies.
-//
-// The simulated dedup store has no TTL and consumers do not crash, so no replay is [deadletter.Unsafe].
+// Rebalances, batching and the duration of checks are not simulated. The dedup store has no TTL
+// and consumers do not crash, so no replay is [deadletter.Unsafe].
 package redrive

@@ -4,28 +4,26 @@ import (
 	"math"
 )
 
-// A Drain is what a backlog does to live traffic that goes on, as arithmetic has it: with
-// means, and parts of messages.
+// A Drain estimates, from mean rates, how a replayed backlog drains alongside live traffic.
 type Drain struct {
 	Partitions []PartitionDrain `json:"partitions"`
-	// SafeRate is how many messages a tick can be sent so that no partition gets more than
-	// it can handle: the least headroom ÷ share of the backlog. Null without a capacity; 0
-	// if live traffic alone is too much.
+	// SafeRate is the highest replay rate, in messages per tick, that overloads no partition. It
+	// is nil without a capacity, and 0 if live traffic leaves no headroom.
 	SafeRate  *float64 `json:"safeRate"`
-	SafeTicks *float64 `json:"safeTicks"` // until all is sent at that rate; null if never
+	SafeTicks *float64 `json:"safeTicks"` // replay duration at SafeRate; nil if unbounded
 }
 
-// A PartitionDrain is the part of one partition. Sent at once the backlog is its lag.
+// A PartitionDrain is the estimate for one partition.
 type PartitionDrain struct {
 	Partition int      `json:"partition"`
 	Keys      int      `json:"keys"`
 	Backlog   int      `json:"backlog"`
-	Live      float64  `json:"live"`     // new messages a tick
-	Headroom  *float64 `json:"headroom"` // that it can handle besides; null without a capacity
-	Ticks     *float64 `json:"ticks"`    // until a backlog that is sent at once is gone; null if never, or without a capacity
+	Live      float64  `json:"live"`     // new messages per tick
+	Headroom  *float64 `json:"headroom"` // capacity minus Live; nil without a capacity
+	Ticks     *float64 `json:"ticks"`    // Backlog / Headroom; nil if undefined
 }
 
-// drain looks at messages that are to be sent, by how many each partition gets.
+// drain computes the estimate from the backlog of each partition.
 func (t *traffic) drain(backlog []int) Drain {
 	var d Drain
 	all := 0

@@ -1,7 +1,7 @@
-# Payments are down for ten ticks, and 200 messages end in the queue. 12 of them are done
-# by a forgotten retry, and 3 were written before the schema changed.
+# A payments outage of ten ticks dead-letters 200 messages. Late retries apply 12 of them,
+# and 3 use an incompatible schema.
 name: incident
-question: What do the two checks keep from happening when an outage is replayed?
+question: What do the schema and idempotency checks prevent in a replay?
 ticks: 160
 messages: {perTick: 20, keys: 40}
 topic: {partitions: 6, capacity: 8}

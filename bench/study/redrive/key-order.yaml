@@ -1,7 +1,7 @@
-# After an outage the keys that have a record in the queue go on, wait behind it, or go on
-# and drop what comes too late.
+# Compares three ways to handle a key that has a dead letter: continue, hold its later messages,
+# or continue and drop the stale replay.
 name: key-order
-question: What becomes of the order of keys, and what does it cost to keep it?
+question: How does a replay affect per-key order, and what does keeping it cost?
 ticks: 160
 messages: {perTick: 20, keys: 40}
 topic: {partitions: 6, capacity: 8}

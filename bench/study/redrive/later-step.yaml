@@ -1,4 +1,4 @@
-# The charge succeeds and the e-mail after it fails. A replay begins at the top.
+# The charge succeeds, but the e-mail fails. A replay starts again from the first step.
 name: later-step
 question: The second of two effects failed. Does the replay repeat the first?
 ticks: 140

@@ -7,25 +7,25 @@ import (
 	"strings"
 )
 
-// Texts that are one of several names. Where one is missing the first is meant.
+// Enumerations used in scenarios.
 type (
-	ChangeKind string // what becomes of messages of the version before
-	Checks     string // what a replay has to pass
-	Claims     string // what one claim stands for
-	Direction  string // which records are sent first
-	KeyPolicy  string // what becomes of the order of a key that has a record in the queue
+	ChangeKind string // compatibility of a schema change
+	Checks     string // checks that run before a replay
+	Claims     string // scope of a dedup claim
+	Direction  string // replay order
+	KeyPolicy  string // handling of keys that have a dead letter
 )
 
-// Their values.
+// The first value of each optional enumeration is its default.
 const (
-	Compatible ChangeKind = "compatible" // the present consumer reads them
-	Converts   ChangeKind = "converts"   // a check can convert them
-	Breaks     ChangeKind = "breaks"     // neither
+	Compatible ChangeKind = "compatible" // old messages remain readable
+	Converts   ChangeKind = "converts"   // old messages can be converted
+	Breaks     ChangeKind = "breaks"     // old messages are unusable
 
 	BothChecks  Checks = "both"
 	SchemaOnly  Checks = "schema"
-	Idempotency Checks = "idempotency" // the redrive asks the store in which the consumer claims
-	NoCheck     Checks = "none"        // without the one above nobody claims anything
+	Idempotency Checks = "idempotency"
+	NoCheck     Checks = "none" // like SchemaOnly, also disables dedup in the consumer
 
 	EachStep     Claims = "step"
 	WholeMessage Claims = "message" // a replay repeats the steps that had succeeded
@@ -33,12 +33,12 @@ const (
 	FIFO Direction = "fifo"
 	LIFO Direction = "lifo"
 
-	SkipAhead     KeyPolicy = "skip-ahead"     // later messages are handled as if nothing was missing
-	HoldKey       KeyPolicy = "hold"           // they queue behind it
-	SequenceGuard KeyPolicy = "sequence-guard" // a replay is dropped if a later one was handled: right for states, wrong for amounts
+	SkipAhead     KeyPolicy = "skip-ahead"     // later messages are processed immediately
+	HoldKey       KeyPolicy = "hold"           // later messages are dead-lettered too
+	SequenceGuard KeyPolicy = "sequence-guard" // stale replays are dropped; unsafe for deltas such as payments
 )
 
-// Names implement config.Enum.
+// Names implements config.Enum.
 func (ChangeKind) Names() []string { return names(Compatible, Converts, Breaks) }
 func (Checks) Names() []string     { return names(BothChecks, SchemaOnly, Idempotency, NoCheck) }
 func (Claims) Names() []string     { return names(EachStep, WholeMessage) }
@@ -52,13 +52,13 @@ func names[T ~string](all ...T) (list []string) {
 	return list
 }
 
-// A Rate is how many messages a redrive sends in a tick.
+// A Rate is a replay rate in messages per tick.
 type Rate float64
 
-// Rates that have a name. Not given is unlimited, too.
+// Special rates. The zero Rate is also unlimited.
 const (
 	Unlimited Rate = math.MaxFloat64
-	// Safe is what every partition can take beside its live traffic, see [Drain].
+	// Safe selects [Drain.SafeRate].
 	Safe Rate = math.SmallestNonzeroFloat64
 )
 
@@ -88,14 +88,14 @@ func (r *Rate) UnmarshalText(text []byte) error {
 	default:
 		x, err := strconv.ParseFloat(string(text), 64)
 		if err != nil || !(x > 0 && x <= MaxMessages) {
-			return fmt.Errorf("%q is no rate: want unlimited, safe, or messages a tick, as in 20", text)
+			return fmt.Errorf("invalid rate %q: use unlimited, safe, or messages per tick, e.g. 20", text)
 		}
 		*r = Rate(x)
 	}
 	return nil
 }
 
-// A Span is messages by their numbers, both included: 2000..2011.
+// A Range is an inclusive range of message numbers, written like 2000..2011.
 type Span struct{ First, Last int }
 
 // MarshalText implements encoding.TextMarshaler.
@@ -107,7 +107,7 @@ func (s *Span) UnmarshalText(text []byte) error {
 	a, err := strconv.Atoi(first)
 	b, wrong := strconv.Atoi(last)
 	if err != nil || wrong != nil || a < 0 || b < a {
-		return fmt.Errorf("%q is no span of messages: want the first and the last, as in 2000..2011", text)
+		return fmt.Errorf("invalid message range %q: use FIRST..LAST, e.g. 2000..2011", text)
 	}
 	*s = Span{a, b}
 	return nil

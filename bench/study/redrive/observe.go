@@ -2,7 +2,7 @@ package redrive
 
 import "slices"
 
-// point returns the point of the present tick.
+// point returns the sample for the current tick.
 func (r *run) point() *Point {
 	if len(r.result.Series) <= r.now {
 		r.result.Series = append(r.result.Series, Point{})
@@ -10,8 +10,8 @@ func (r *run) point() *Point {
 	return &r.result.Series[r.now]
 }
 
-// observe looks at the end of a tick. What lies in which place is counted there, so that
-// the sum shows whether a message was forgotten.
+// observe samples the end of a tick. It counts each location independently, so [Run.Check] can
+// detect a lost message.
 func (r *run) observe() {
 	p, d, out := r.point(), &r.desk, r.result
 	p.Messages, p.Retrying, p.Depth = int64(len(r.messages)), int64(len(r.retrying)), int64(len(d.waiting)+len(d.approved))
@@ -32,12 +32,12 @@ func (r *run) observe() {
 	r.Alerts.look(out.Alerts, p, r.now)
 }
 
-// handled returns how many replays the consumer has taken.
+// handled returns the number of replays that the consumer has processed.
 func (out *Run) handled() int64 {
 	return out.Reprocessed + out.Transformed + out.Misread + out.Superseded + out.DoneMeanwhile + out.Bounced
 }
 
-// finish counts what is known only in the end.
+// finish computes the run's totals.
 func (r *run) finish() {
 	out := r.result
 	last := out.Series[len(out.Series)-1]
@@ -61,10 +61,11 @@ func (r *run) finish() {
 	slices.SortStableFunc(out.Alerts, func(a, b Alert) int { return a.order() - b.order() })
 }
 
-// gaps counts messages that were handled without an earlier one of their key.
+// gaps counts messages that were applied although an earlier message with the same key was
+// archived.
 func (r *run) gaps() {
 	last := len(r.steps()) - 1
-	lost := make([]int32, r.Messages.Keys) // the first of each key
+	lost := make([]int32, r.Messages.Keys) // first lost sequence number per key
 	for _, m := range r.messages {
 		if m.lost && m.applied[last] == 0 && lost[m.key] == 0 {
 			lost[m.key] = m.sequence
@@ -78,7 +79,7 @@ func (r *run) gaps() {
 	}
 }
 
-// addLag compares the lag with that of a run without the replay.
+// addLag computes the lag added relative to a baseline run without a replay.
 func (out *Run) addLag(without *Run) {
 	for tick := range out.Series {
 		p := &out.Series[tick]

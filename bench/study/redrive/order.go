@@ -2,14 +2,13 @@ package redrive
 
 import "slices"
 
-// order watches in which order the messages of each key are handled.
+// A reorderTracker measures per-key reordering.
 type order struct {
 	handled    [][]int32 // sequence numbers of each key, sorted
 	inversions int64     // pairs in the wrong order
-	reordered  int64     // messages for which a later one came before (RFC 4737)
+	reordered  int64     // messages handled after a later message (RFC 4737)
 }
 
-// add notes that a message of a key was handled.
 func (o *order) add(key, sequence int32) {
 	list := o.handled[key]
 	at, _ := slices.BinarySearch(list, sequence+1)
@@ -20,7 +19,7 @@ func (o *order) add(key, sequence int32) {
 	o.handled[key] = slices.Insert(list, at, sequence)
 }
 
-// passed tells whether a later message of the key was handled.
+// superseded reports whether a later message with this key has been handled.
 func (o *order) passed(key, sequence int32) bool {
 	list := o.handled[key]
 	return len(list) > 0 && list[len(list)-1] > sequence

@@ -14,14 +14,14 @@ var embedded embed.FS
 
 var library = config.Library{Files: embedded}
 
-// Names lists the scenarios that come with the package, in alphabetical order.
+// Names lists the embedded scenarios in alphabetical order.
 func Names() []string { return library.Names() }
 
-// Embedded returns the YAML of one of them and its file name.
+// Embedded returns the YAML and file name of an embedded scenario.
 func Embedded(name string) (content io.Reader, file string, err error) { return library.Open(name) }
 
-// Read reads a scenario from YAML. Every mistake is a [*config.Error] that names its
-// line. Name is the file's, for messages; for unsafe see [Scenario].
+// Read parses and validates a YAML scenario. name is the file name for errors, which wrap
+// [*config.Error]. unsafe sets [Scenario.Unsafe].
 func Read(r io.Reader, name string, unsafe bool) (*Scenario, error) {
 	documents, err := config.Parse(r, name)
 	if err != nil {

@@ -1,7 +1,7 @@
-# A service is gone for six ticks. Retries outlast that: in the partition, where all behind
-# them waits, or in a retry topic, where others pass them.
+# Retries outlast an outage of six ticks. Blocking retries stall the partition,
+# and a retry topic reorders messages.
 name: retries
-question: Retries that block, or a retry topic?
+question: Should retries block the partition or use a retry topic?
 ticks: 200
 messages: {perTick: 20, keys: 40}
 topic: {partitions: 6, capacity: 8}

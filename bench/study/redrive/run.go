@@ -5,37 +5,37 @@ import (
 	"fmt"
 )
 
-// maxSteps is how many effects a message can have.
+// maxSteps limits the number of effects per message.
 const maxSteps = 8
 
-// A message is one that was sent once, whatever becomes of it.
+// A message holds the state shared by all deliveries of one produced message.
 type message struct {
 	key      int32
 	sequence int32 // within its key, from 1
-	tick     int32 // in which it arrived
-	version  byte  // of its schema
-	failure  int8  // the leak that hits it, from 1; 0 for none
+	tick     int32 // arrival time
+	version  byte  // schema version
+	failure  int8  // 1-based index of its partial failure, or 0
 	applied  [maxSteps]uint8
-	lost     bool // archived, so that nobody will apply it
+	lost     bool // archived without a replay
 	replayed bool
 }
 
 // A delivery is a message on its way to the consumer.
 type delivery struct {
 	message  int
-	letter   *letter // whose replay this is; nil on the first way
-	version  byte    // of the schema in which it was sent
-	attempts int     // that failed
-	due      int     // tick of the next one
+	letter   *letter // the replayed record; nil for live traffic
+	version  byte    // schema version after any conversion
+	attempts int     // failed attempts
+	due      int     // tick of the next attempt
 }
 
-// A lane is one partition: what waits in it, the oldest first.
+// A partitionQueue holds a partition's unconsumed messages, oldest first.
 type lane struct {
 	waiting []delivery
-	stopped int // until this tick a retry blocks it
+	stopped int // a blocking retry pauses the partition until this tick
 }
 
-// A run is one redrive that is played.
+// A run holds the simulation state for one redrive.
 type run struct {
 	*traffic
 	ctx     context.Context
@@ -46,7 +46,7 @@ type run struct {
 	messages []message
 	last     []int32 // sequence number of each key
 	lanes    []lane
-	retrying []delivery // in the retry topic, by when they are due
+	retrying []delivery // the retry topic, ordered by due time
 
 	consumer consumer
 	desk     desk
@@ -54,7 +54,7 @@ type run struct {
 	result   *Run
 }
 
-// Simulate plays each redrive of a scenario. The same scenario gives the same result.
+// Simulate runs each redrive of a scenario. The result is deterministic.
 func Simulate(ctx context.Context, s *Scenario) (*Result, error) {
 	if err := s.Validate(); err != nil {
 		return nil, fmt.Errorf("redrive scenario: %w", err)
@@ -71,8 +71,8 @@ func Simulate(ctx context.Context, s *Scenario) (*Result, error) {
 		if err != nil {
 			return nil, fmt.Errorf("redrive %q: %w", r.Name, err)
 		}
-		// What the replay adds to the lag is the difference to a run without it, which
-		// has the same lag for all that treat live traffic alike.
+		// Added lag is relative to a run without a replay. Redrives that treat live traffic the
+		// same share that baseline.
 		alike := Redrive{Name: "no replay", At: s.Ticks, Keys: r.Keys, Retries: r.Retries, Retention: r.Retention}
 		if without[alike] == nil {
 			if without[alike], err = play(ctx, t, &alike); err != nil {
@@ -86,7 +86,6 @@ func Simulate(ctx context.Context, s *Scenario) (*Result, error) {
 	return result, nil
 }
 
-// play plays one redrive.
 func play(ctx context.Context, t *traffic, redrive *Redrive) (*Run, error) {
 	r := &run{
 		traffic: t, ctx: ctx, redrive: redrive, result: &Run{Name: redrive.Name, Alerts: t.Alerts.watched()},
@@ -110,7 +109,6 @@ func play(ctx context.Context, t *traffic, redrive *Redrive) (*Run, error) {
 	return r.result, r.result.Check()
 }
 
-// arrive brings the new messages of the tick.
 func (r *run) arrive() error {
 	if r.now > r.lastMessages() {
 		return nil
@@ -134,7 +132,7 @@ func (r *run) arrive() error {
 	return nil
 }
 
-// leak returns the failure that hits only some messages of the tick, and how many.
+// partialFailure returns the 1-based index and PerTick of the active partial failure, or zeros.
 func (r *run) leak() (failure int8, messages int) {
 	for i, f := range r.Failures {
 		if f.PerTick > 0 && f.From <= r.now && r.now <= f.To {
@@ -150,8 +148,7 @@ func (r *run) send(d delivery) {
 	l.waiting = append(l.waiting, d)
 }
 
-// comeAgain brings what comes neither new nor from the queue: retries that are due, and
-// those that were forgotten.
+// runRetries processes the retry topic and the late retries due in this tick.
 func (r *run) comeAgain() error {
 	for len(r.retrying) > 0 && r.retrying[0].due <= r.now {
 		d := r.retrying[0]
@@ -168,8 +165,7 @@ func (r *run) comeAgain() error {
 		if !within(r.LateRetries.Messages, i) {
 			continue
 		}
-		// It was decoded when it was new, and nobody waits for it: if it fails nothing
-		// comes of it.
+		// A late retry is already decoded, and its failure is ignored.
 		m := &r.messages[i]
 		if done, err := r.handle(&delivery{message: i, version: byte(r.version(r.now))}); err == nil && done != doneBefore {
 			r.order.add(m.key, m.sequence)
@@ -181,7 +177,7 @@ func (r *run) comeAgain() error {
 	return nil
 }
 
-// consume lets each partition handle what it can.
+// consume processes each partition up to its capacity.
 func (r *run) consume() error {
 	for p := range r.lanes {
 		l := &r.lanes[p]
@@ -189,7 +185,7 @@ func (r *run) consume() error {
 			if err := r.take(l.waiting[0]); err != nil {
 				return err
 			}
-			if l.stopped > r.now { // by a retry of it
+			if l.stopped > r.now { // a blocking retry keeps the message at the head
 				break
 			}
 			l.waiting = l.waiting[1:]
@@ -198,13 +194,13 @@ func (r *run) consume() error {
 	return nil
 }
 
-// again gives a delivery that failed another attempt, unless it had all of them.
+// retry schedules another attempt. It returns false if retries are exhausted.
 func (r *run) again(d delivery) bool {
 	if d.attempts == r.retries.Attempts {
 		return false
 	}
 	d.attempts++
-	d.due = r.now + min(max(1, r.retries.Every), r.Ticks) // which is after the run
+	d.due = r.now + min(max(1, r.retries.Every), r.Ticks) // capped to avoid overflow
 	if !r.retries.Blocking {
 		r.retrying = append(r.retrying, d)
 		return true

@@ -4,27 +4,26 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 )
 
-// Limits of a scenario, so that a run takes seconds and not hours.
+// These limits keep a run within seconds.
 const (
 	MaxTicks    = 10_000
 	MaxMessages = 1_000_000
-	MaxLetters  = 1_000_000 // that one redrive makes: a broad rule brings them back for ever
+	MaxLetters  = 1_000_000 // per redrive; a broad policy can loop indefinitely
 	maxLags     = 1_000_000 // ticks × partitions
-	maxList     = 100       // failures, and changes of the schema
+	maxList     = 100       // failures or schema changes
 )
 
-// A Scenario is traffic, what fails of it, and the redrives that are compared. It is
-// written in YAML, see [Read]. Times are ticks from 0, and a last one is included.
-// Messages are numbered from 0 as they arrive.
+// A Scenario describes traffic, failures and the redrives to compare. Ticks and messages are
+// numbered from 0, and ranges are inclusive.
 type Scenario struct {
 	Name       string `json:"name" jsonschema:"minLength=1,example=incident"`
 	Question   string `json:"question,omitempty"`
-	RandomSeed uint64 `json:"randomSeed,omitempty"` // draws the keys, unless they come in turn
+	RandomSeed uint64 `json:"randomSeed,omitempty"` // used with Messages.Distribution
 	Ticks      int    `json:"ticks" jsonschema:"minimum=1,maximum=10000,example=200"`
 
 	Messages    Messages  `json:"messages"`
 	Topic       Topic     `json:"topic,omitempty"`
-	Steps       []string  `json:"steps,omitempty" jsonschema:"minItems=1,minLength=1,uniqueItems=true,example=charge"` // of handling a message, each an effect; one unless given
+	Steps       []string  `json:"steps,omitempty" jsonschema:"minItems=1,minLength=1,uniqueItems=true,example=charge"` // effects per message; default one
 	Failures    []Failure `json:"failures" jsonschema:"minItems=1"`
 	Retries     Retries   `json:"retries,omitempty"`
 	LateRetries Late      `json:"lateRetries,omitempty"`
@@ -32,99 +31,99 @@ type Scenario struct {
 	Alerts      Alerts    `json:"alerts,omitempty"`
 	Redrives    []Redrive `json:"redrives" jsonschema:"minItems=1"`
 
-	// Unsafe allows redrives that go by age alone.
+	// Unsafe allows redrives that select records only by age.
 	Unsafe bool `json:"-"`
 }
 
-// Messages are the live traffic.
+// Messages describes the live traffic.
 type Messages struct {
 	PerTick int    `json:"perTick" jsonschema:"minimum=1,maximum=1000000,example=20"`
-	Until   int    `json:"until,omitempty" jsonschema:"minimum=0"` // last tick with new ones; that of the run unless given
+	Until   int    `json:"until,omitempty" jsonschema:"minimum=0"` // last tick with traffic; default the whole run
 	Keys    int    `json:"keys" jsonschema:"minimum=1,maximum=1000000,example=40"`
-	Law     string `json:"distribution,omitempty" jsonschema:"example=zipf:1.05"` // of the keys; they come in turn unless given
+	Law     string `json:"distribution,omitempty" jsonschema:"example=zipf:1.05"` // default round-robin
 }
 
-// A Topic is where messages wait.
+// A Topic describes the source topic.
 type Topic struct {
-	Partitions int    `json:"partitions,omitempty" jsonschema:"minimum=1,maximum=1000,example=6"` // 1 unless given
-	Client     string `json:"client,omitempty"`                                                   // whose mapping places keys; java unless given
-	Capacity   int    `json:"capacity,omitempty" jsonschema:"minimum=1,example=8"`                // messages that a partition can handle in a tick; no limit unless given
+	Partitions int    `json:"partitions,omitempty" jsonschema:"minimum=1,maximum=1000,example=6"` // default 1
+	Client     string `json:"client,omitempty"`                                                   // selects the partitioner; default java
+	Capacity   int    `json:"capacity,omitempty" jsonschema:"minimum=1,example=8"`                // messages per tick and partition; default unlimited
 }
 
-// A Failure is why messages are not handled for a time.
+// A Failure makes processing fail during a range of ticks.
 type Failure struct {
 	From int `json:"from" jsonschema:"minimum=0,example=100"`
 	To   int `json:"to" jsonschema:"minimum=0,example=109"`
-	// PerTick limits it to the first few messages that arrive in a tick: a leak. Without
-	// it whatever is handled in that time fails: an outage.
+	// PerTick, if set, makes the failure partial: only the first PerTick new messages of each tick
+	// fail.
 	PerTick int `json:"perTick,omitempty" jsonschema:"minimum=1,example=2"`
-	// Passing causes are gone when a message is replayed, even if others still meet them.
+	// Transient means that the failure does not affect replayed messages.
 	Passing bool             `json:"passing,omitempty"`
-	Step    string           `json:"step,omitempty"`    // that fails, after those before it succeeded; the first unless given
-	Service string           `json:"service,omitempty"` // that does not answer
-	Class   deadletter.Class `json:"class,omitempty"`   // of the error at arrival; unclassified unless given
+	Step    string           `json:"step,omitempty"`    // the failing step; default the first
+	Service string           `json:"service,omitempty"` // the unavailable service
+	Class   deadletter.Class `json:"class,omitempty"`   // default unclassified
 }
 
-// Retries come before quarantine.
+// Retries configures retries before a message is dead-lettered.
 type Retries struct {
-	Attempts int  `json:"attempts,omitempty" jsonschema:"minimum=0,maximum=100,example=3"` // after the first
-	Every    int  `json:"every,omitempty" jsonschema:"minimum=1,example=5"`                // ticks between them; 1 unless given
-	Blocking bool `json:"blocking,omitempty"`                                              // the partition waits; else a retry topic takes the message and others pass it
+	Attempts int  `json:"attempts,omitempty" jsonschema:"minimum=0,maximum=100,example=3"` // excluding the first
+	Every    int  `json:"every,omitempty" jsonschema:"minimum=1,example=5"`                // ticks between attempts; default 1
+	Blocking bool `json:"blocking,omitempty"`                                              // block the partition instead of using a retry topic
 }
 
-// Late are messages of which a forgotten retry comes again, whatever became of them: it
-// is how a message in quarantine may be done already.
+// LateRetries lists messages that are delivered again after a delay. Such a retry can apply a
+// message that is already dead-lettered.
 type Late struct {
 	Messages []Span `json:"messages,omitempty"`
-	After    int    `json:"after,omitempty" jsonschema:"minimum=1,example=10"` // ticks since they arrived
+	After    int    `json:"after,omitempty" jsonschema:"minimum=1,example=10"` // ticks after arrival
 }
 
-// A Schema changes while messages wait.
+// A Schema describes how the message schema evolves.
 type Schema struct {
 	Changes []Change `json:"changes,omitempty"`
-	Old     []Span   `json:"old,omitempty"` // messages written one version behind
-	// Lenient decoders find the fields empty that they do not know; strict ones fail.
+	Old     []Span   `json:"old,omitempty"` // messages produced with the previous version
+	// Lenient makes the decoder misread incompatible messages instead of failing.
 	Lenient bool `json:"lenient,omitempty"`
 }
 
-// A Change makes a new version of the schema.
+// A Change introduces a new schema version.
 type Change struct {
-	At   int        `json:"at" jsonschema:"minimum=0,example=120"` // 0 is before the run
+	At   int        `json:"at" jsonschema:"minimum=0,example=120"` // 0 means before the run
 	Kind ChangeKind `json:"kind" jsonschema:"example=breaks"`
 }
 
-// Alerts are limits that are watched after each tick; those that are 0 are not.
+// Alerts holds thresholds that are evaluated after each tick. Zero disables an alert.
 type Alerts struct {
-	Depth    int     `json:"depth,omitempty" jsonschema:"minimum=1,example=100"`           // more records than that wait
-	Age      int     `json:"age,omitempty" jsonschema:"minimum=1,example=50"`              // ticks since the oldest was quarantined
-	Success  float64 `json:"success,omitempty" jsonschema:"minimum=0,maximum=1"`           // share of replays that did not bounce, below that
-	Baseline float64 `json:"baseline,omitempty" jsonschema:"minimum=0,example=2"`          // records that a tick usually brings
-	Arrivals float64 `json:"arrivals,omitempty" jsonschema:"exclusiveMinimum=0,example=3"` // more than so many times the baseline
+	Depth    int     `json:"depth,omitempty" jsonschema:"minimum=1,example=100"`           // maximum queued records
+	Age      int     `json:"age,omitempty" jsonschema:"minimum=1,example=50"`              // maximum age in ticks
+	Success  float64 `json:"success,omitempty" jsonschema:"minimum=0,maximum=1"`           // minimum replay success rate
+	Baseline float64 `json:"baseline,omitempty" jsonschema:"minimum=0,example=2"`          // normal dead letters per tick
+	Arrivals float64 `json:"arrivals,omitempty" jsonschema:"exclusiveMinimum=0,example=3"` // maximum multiple of Baseline
 }
 
-// A Redrive is one way to replay what is in the queue.
+// A Redrive is one strategy for replaying the queue.
 type Redrive struct {
 	Name string `json:"name" jsonschema:"minLength=1,example=both checks"`
 
-	// At is when records are approved, and again Every so many ticks. Those that arrive
-	// later are not among them. Without a policy a person approves all that are there.
+	// At is the tick of the first approval, and Every the interval between further approvals.
+	// Without Policy or OlderThan, all waiting records are approved.
 	At        int     `json:"at" jsonschema:"minimum=0,example=120"`
 	Every     int     `json:"every,omitempty" jsonschema:"minimum=1"`
 	Policy    *Policy `json:"policy,omitempty"`
-	OlderThan int     `json:"olderThan,omitempty" jsonschema:"minimum=1"` // whatever is that old; needs Unsafe
+	OlderThan int     `json:"olderThan,omitempty" jsonschema:"minimum=1"` // selects by age; requires Unsafe
 
-	Retries *Retries `json:"retries,omitempty"` // before quarantine, instead of the scenario's
+	Retries *Retries `json:"retries,omitempty"` // overrides Scenario.Retries
 
-	Checks    Checks           `json:"checks,omitempty"`                                          // both unless given
-	Order     deadletter.Order `json:"order,omitempty"`                                           // of the checks; schema-first unless given
-	Claims    Claims           `json:"claims,omitempty"`                                          // step unless given
-	Rate      Rate             `json:"rate,omitempty" jsonschema:"exclusiveMinimum=0,example=20"` // messages a tick, unlimited or safe; unlimited unless given
+	Checks    Checks           `json:"checks,omitempty"`                                          // default both
+	Order     deadletter.Order `json:"order,omitempty"`                                           // default schema-first
+	Claims    Claims           `json:"claims,omitempty"`                                          // default step
+	Rate      Rate             `json:"rate,omitempty" jsonschema:"exclusiveMinimum=0,example=20"` // default unlimited
 	Direction Direction        `json:"direction,omitempty"`
 	Keys      KeyPolicy        `json:"keys,omitempty"`
-	Retention int              `json:"retention,omitempty" jsonschema:"minimum=1"` // ticks until a record is archived that nobody approved; for ever unless given
+	Retention int              `json:"retention,omitempty" jsonschema:"minimum=1"` // ticks until an unapproved record expires; default never
 }
 
-// A Policy approves what it names, see [deadletter.Policy].
+// A Policy is a [deadletter.Policy] with times in ticks.
 type Policy struct {
 	Service string           `json:"service,omitempty"`
 	Class   deadletter.Class `json:"class,omitempty"`

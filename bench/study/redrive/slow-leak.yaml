@@ -1,7 +1,7 @@
-# Every tick a few messages fail for a reason that passes, and as many are replayed, the
-# newest first. Five old ones stay, and the depth never tells.
+# Transient failures arrive as fast as they are replayed. Replaying the newest first leaves
+# five old records in the queue, which a depth alert misses.
 name: slow-leak
-question: The queue is never deep. Is it healthy?
+question: Is a dead-letter queue healthy if its depth stays low?
 ticks: 101
 messages: {perTick: 10, keys: 40}
 failures:

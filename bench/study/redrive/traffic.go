@@ -8,7 +8,7 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// traffic says which key each message has, and where the keys are.
+// traffic assigns keys to messages and partitions to keys.
 type traffic struct {
 	*Scenario
 	places  []int32   // partition of each key
@@ -42,7 +42,6 @@ func newTraffic(s *Scenario) (*traffic, error) {
 	return t, err
 }
 
-// keyOf returns the key of a message.
 func (t *traffic) keyOf(message int) int {
 	if t.law == nil {
 		return message % t.Messages.Keys

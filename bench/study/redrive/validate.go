@@ -12,20 +12,19 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A FieldError says which field of a scenario is wrong.
+// A fieldError reports an invalid scenario field.
 type FieldError struct {
-	Field   string // as in redrives[1].policy
+	Field   string // e.g. redrives[1].policy
 	Problem string
 	Fix     string
-	Err     error // what is wrong with a policy, else nil
+	Err     error // the underlying policy error, if any
 }
 
 func (e *FieldError) Error() string { return e.Field + ": " + e.Problem + "; " + e.Fix }
 
-// Unwrap returns what is wrong with a policy.
 func (e *FieldError) Unwrap() error { return e.Err }
 
-// Validate returns a [*FieldError] for the first field that does not go with the others.
+// Validate returns an error for the first invalid field.
 func (s *Scenario) Validate() error {
 	for _, check := range []func() *FieldError{s.checkSize, s.checkTraffic, s.checkFailures, s.checkSchema, s.checkRedrives} {
 		if wrong := check(); wrong != nil {
@@ -38,36 +37,36 @@ func (s *Scenario) Validate() error {
 func (s *Scenario) checkSize() *FieldError {
 	switch {
 	case s.Ticks < 1 || s.Ticks > MaxTicks:
-		return &FieldError{Field: "ticks", Problem: fmt.Sprintf("%d is not from 1 to %d", s.Ticks, MaxTicks), Fix: "let a tick stand for more time"}
+		return &FieldError{Field: "ticks", Problem: fmt.Sprintf("%d is not between 1 and %d", s.Ticks, MaxTicks), Fix: "use fewer, longer ticks"}
 	case s.Messages.PerTick < 1 || s.Messages.PerTick > MaxMessages/(s.lastMessages()+1):
-		return &FieldError{Field: "messages.perTick", Problem: fmt.Sprintf("%d in each of %d ticks are not from 1 to %d messages", s.Messages.PerTick, s.lastMessages()+1, MaxMessages), Fix: "take a sample of the traffic"}
+		return &FieldError{Field: "messages.perTick", Problem: fmt.Sprintf("%d per tick for %d ticks is not between 1 and %d messages", s.Messages.PerTick, s.lastMessages()+1, MaxMessages), Fix: "scale down the traffic"}
 	case s.Messages.Until < 0:
-		return &FieldError{Field: "messages.until", Problem: "is below 0", Fix: "leave it out"}
+		return &FieldError{Field: "messages.until", Problem: "is negative", Fix: "remove it"}
 	case s.Messages.Keys < 1 || s.Messages.Keys > MaxMessages:
-		return &FieldError{Field: "messages.keys", Problem: fmt.Sprintf("%d is not from 1 to %d", s.Messages.Keys, MaxMessages), Fix: "write how many keys there are"}
+		return &FieldError{Field: "messages.keys", Problem: fmt.Sprintf("%d is not between 1 and %d", s.Messages.Keys, MaxMessages), Fix: "set the number of distinct keys"}
 	case s.Topic.Partitions < 0 || s.partitions()*s.Ticks > maxLags:
-		return &FieldError{Field: "topic.partitions", Problem: fmt.Sprintf("%d partitions in %d ticks are more than %d numbers", s.Topic.Partitions, s.Ticks, maxLags), Fix: "let a tick stand for more time"}
+		return &FieldError{Field: "topic.partitions", Problem: fmt.Sprintf("%d partitions × %d ticks exceeds %d samples", s.Topic.Partitions, s.Ticks, maxLags), Fix: "use fewer, longer ticks"}
 	case s.Topic.Capacity < 0:
-		return &FieldError{Field: "topic.capacity", Problem: "is below 0", Fix: "leave it out"}
+		return &FieldError{Field: "topic.capacity", Problem: "is negative", Fix: "remove it"}
 	}
 	return nil
 }
 
 func (s *Scenario) checkTraffic() *FieldError {
 	if s.Messages.Law != "" {
-		if _, err := workload.ParseDistribution(s.Messages.Law); err != nil {
-			return &FieldError{Field: "messages.distribution", Problem: err.Error(), Fix: "write for example zipf:1.05, or leave it out"}
+		if _, err := workload.ParseLaw(s.Messages.Law); err != nil {
+			return &FieldError{Field: "messages.distribution", Problem: err.Error(), Fix: "use e.g. zipf:1.05, or remove it"}
 		}
 	}
 	client, err := s.client()
 	if err != nil {
-		return &FieldError{Field: "topic.client", Problem: err.Error(), Fix: "write for example java"}
+		return &FieldError{Field: "topic.client", Problem: err.Error(), Fix: "use e.g. java"}
 	}
 	if err := client.Allows(s.partitions()); err != nil {
-		return &FieldError{Field: "topic.partitions", Problem: err.Error(), Fix: "take another number, or another client"}
+		return &FieldError{Field: "topic.partitions", Problem: err.Error(), Fix: "change the partition count or the client"}
 	}
 	if !client.Place([]byte(keyName(0)), s.partitions()).Decided() {
-		return &FieldError{Field: "topic.client", Problem: client.Name + " does not place messages by their key", Fix: "write for example java"}
+		return &FieldError{Field: "topic.client", Problem: client.Name + " does not partition by key", Fix: "use e.g. java"}
 	}
 	return nil
 }
@@ -77,35 +76,35 @@ func (s *Scenario) checkFailures() *FieldError {
 		field := fmt.Sprintf("failures[%d].", i)
 		switch {
 		case f.From < 0 || f.To < f.From:
-			return &FieldError{Field: field + "to", Problem: fmt.Sprintf("%d..%d is no time", f.From, f.To), Fix: "write the first tick and the last"}
+			return &FieldError{Field: field + "to", Problem: fmt.Sprintf("%d..%d is not a valid range", f.From, f.To), Fix: "set the first and last tick"}
 		case f.Step != "" && !slices.Contains(s.steps(), f.Step):
-			return &FieldError{Field: field + "step", Problem: fmt.Sprintf("%q is none of the steps", f.Step), Fix: "name it in steps, in its order"}
+			return &FieldError{Field: field + "step", Problem: fmt.Sprintf("unknown step %q", f.Step), Fix: "add it to steps"}
 		}
 	}
 	if len(s.Failures) > maxList {
-		return &FieldError{Field: "failures", Problem: fmt.Sprintf("%d are more than %d", len(s.Failures), maxList), Fix: "join some of them"}
+		return &FieldError{Field: "failures", Problem: fmt.Sprintf("%d entries exceed the limit of %d", len(s.Failures), maxList), Fix: "merge some failures"}
 	}
 	if len(s.steps()) > maxSteps {
-		return &FieldError{Field: "steps", Problem: fmt.Sprintf("%d are more than %d", len(s.steps()), maxSteps), Fix: "leave out what never fails"}
+		return &FieldError{Field: "steps", Problem: fmt.Sprintf("%d entries exceed the limit of %d", len(s.steps()), maxSteps), Fix: "remove steps that never fail"}
 	}
 	if len(s.LateRetries.Messages) > 0 && s.LateRetries.After < 1 {
-		return &FieldError{Field: "lateRetries.after", Problem: "is missing", Fix: "write how many ticks later they come again"}
+		return &FieldError{Field: "lateRetries.after", Problem: "is missing", Fix: "set the delay in ticks"}
 	}
 	return nil
 }
 
 func (s *Scenario) checkSchema() *FieldError {
 	if n := len(s.Schema.Changes); n > maxList {
-		return &FieldError{Field: "schema.changes", Problem: fmt.Sprintf("%d are more than %d", n, maxList), Fix: "leave out compatible ones"}
+		return &FieldError{Field: "schema.changes", Problem: fmt.Sprintf("%d entries exceed the limit of %d", n, maxList), Fix: "remove compatible changes"}
 	}
 	for i, c := range s.Schema.Changes {
 		if i > 0 && c.At < s.Schema.Changes[i-1].At {
-			return &FieldError{Field: fmt.Sprintf("schema.changes[%d].at", i), Problem: "comes before the change above it", Fix: "write them in their order"}
+			return &FieldError{Field: fmt.Sprintf("schema.changes[%d].at", i), Problem: "is earlier than the previous change", Fix: "sort the changes by time"}
 		}
 	}
 	for i, old := range s.Schema.Old {
 		if s.version(old.First/s.Messages.PerTick) < 2 {
-			return &FieldError{Field: fmt.Sprintf("schema.old[%d]", i), Problem: "there is no older version by then", Fix: "write a change before it, as in changes: [{at: 0, kind: breaks}]"}
+			return &FieldError{Field: fmt.Sprintf("schema.old[%d]", i), Problem: "no older version exists at that time", Fix: "add an earlier change, e.g. changes: [{at: 0, kind: breaks}]"}
 		}
 	}
 	return nil
@@ -116,13 +115,13 @@ func (s *Scenario) checkRedrives() *FieldError {
 		r := &s.Redrives[i]
 		field := fmt.Sprintf("redrives[%d]", i)
 		if slices.ContainsFunc(s.Redrives[:i], func(before Redrive) bool { return before.Name == r.Name }) {
-			return &FieldError{Field: field + ".name", Problem: "another one is called that", Fix: "choose another name"}
+			return &FieldError{Field: field + ".name", Problem: "is used twice", Fix: "choose another name"}
 		}
 		if r.Rate != Unlimited && !(r.Rate >= 0 && r.Rate <= MaxMessages) {
-			return &FieldError{Field: field + ".rate", Problem: fmt.Sprintf("%g is not above 0 and up to %d messages a tick", float64(r.Rate), MaxMessages), Fix: "write for example 20, or unlimited"}
+			return &FieldError{Field: field + ".rate", Problem: fmt.Sprintf("%g is not between 0 and %d messages per tick", float64(r.Rate), MaxMessages), Fix: "use e.g. 20 or unlimited"}
 		}
 		if r.Policy != nil && r.OlderThan > 0 {
-			return &FieldError{Field: field + ".olderThan", Problem: "stands beside a policy", Fix: "leave one or the other out"}
+			return &FieldError{Field: field + ".olderThan", Problem: "cannot be combined with policy", Fix: "remove one of them"}
 		}
 		policy := s.policy(r)
 		if policy == nil {
@@ -138,7 +137,7 @@ func (s *Scenario) checkRedrives() *FieldError {
 	return nil
 }
 
-// policy returns the policy that approves, nil where a person does.
+// policy returns the redrive's approval policy, or nil for manual approval.
 func (s *Scenario) policy(r *Redrive) *deadletter.Policy {
 	p := &deadletter.Policy{Name: r.Name, ApprovedBy: "the scenario", Unsafe: s.Unsafe}
 	switch {
@@ -153,7 +152,7 @@ func (s *Scenario) policy(r *Redrive) *deadletter.Policy {
 	return p
 }
 
-// clock is a tick as the queue and the store have it: 0 means there that no time is given.
+// clock converts a tick to a timestamp. It adds 1 because a zero timestamp means unset.
 func clock(tick int) deadletter.Time { return deadletter.Time(tick + 1) }
 
 func (s *Scenario) client() (*partition.Client, error) {
@@ -165,7 +164,7 @@ func (s *Scenario) client() (*partition.Client, error) {
 
 func (s *Scenario) partitions() int { return max(1, s.Topic.Partitions) }
 
-// lastMessages is the last tick in which new messages arrive.
+// lastArrival returns the last tick with new messages.
 func (s *Scenario) lastMessages() int {
 	if s.Messages.Until > 0 {
 		return min(s.Messages.Until, s.Ticks-1)
@@ -173,7 +172,6 @@ func (s *Scenario) lastMessages() int {
 	return s.Ticks - 1
 }
 
-// steps are the effects of a message.
 func (s *Scenario) steps() []string {
 	if len(s.Steps) == 0 {
 		return []string{"effect"}
