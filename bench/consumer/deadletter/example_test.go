@@ -22,8 +22,8 @@ type payment struct {
 	Created deadletter.Time
 }
 
-// A payments consumer charges each payment once. What fails goes to the dead-letter queue,
-// and comes back through the same handler and the same claims.
+// payments is a consumer that charges each payment once. Replays use the same handler and dedup
+// store.
 type payments struct {
 	claims   dedup.Store
 	guard    *dedup.Guard
@@ -53,7 +53,7 @@ func openPayments(journal string, claims dedup.Store, clock func() deadletter.Ti
 	}
 	replayer, err := deadletter.NewReplayer(queue, claims, deadletter.ReplayerOptions{
 		Actor: "redrive", Clock: clock, Classifier: classes,
-		Schemas: &deadletter.Schemas{Versions: []deadletter.Version{{}, {}}}, // 2 broke with 1
+		Schemas: &deadletter.Schemas{Versions: []deadletter.Version{{}, {}}}, // version 2 is a breaking change
 	})
 	if err != nil {
 		return nil, errors.Join(err, queue.Close())
@@ -90,8 +90,7 @@ func (c *payments) redrive(ctx context.Context, place string, p payment) (deadle
 	})
 }
 
-// A consumer goes through an outage of what it depends on, and replays afterwards what
-// nobody has to look at.
+// This example quarantines payments during a provider outage, then replays them under a policy.
 func Example() {
 	dir, err := os.MkdirTemp("", "")
 	if err != nil {
@@ -139,7 +138,7 @@ func outageOfPayments(journal string) error {
 
 	c.provider = func(string) error { return nil }
 	now = now.Add(time.Hour)
-	if err := c.consume(ctx, "", batch[1]); err != nil { // a retry that was on its way
+	if err := c.consume(ctx, "", batch[1]); err != nil { // a delayed retry
 		return err
 	}
 	down := time.Date(2026, 3, 1, 10, 0, 0, 0, time.UTC)

@@ -1,6 +1,6 @@
 package deadletter
 
-// Undecided returns how many records policies and the retention look at.
+// Undecided returns the size of the index of unapproved records.
 func (q *Queue) Undecided() int {
 	q.find(func(*Record) bool { return false })
 	return len(q.undecided)

@@ -10,8 +10,7 @@ import (
 
 var update = flag.Bool("update", false, "rewrite testdata/payments.journal")
 
-// TestJournalFormat writes the journal of the example: a change of the format would leave
-// consumers with journals that nobody reads. The README shows the file, too.
+// The journal format must stay stable, so that existing journals remain readable.
 func TestJournalFormat(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "payments.journal")
 	if err := outageOfPayments(path); err != nil {

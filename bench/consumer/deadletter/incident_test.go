@@ -13,18 +13,17 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// An incident is 200 messages in the queue, of which some were applied on a delayed retry
-// and some are older than a change of their schema: version 1 has its amount in "amount",
-// version 2 in "cents".
+// An incident has 200 dead letters. Some were applied by a delayed retry, and some use schema
+// version 1, which has "amount" instead of "cents".
 type incident struct {
 	applied, old []int
 	order        deadletter.Order
 
-	skipIdempotency, skipSchema bool // as a replay does that asks nobody
-	lenient                     bool // the consumer's decoder
+	skipIdempotency, skipSchema bool // disable a check
+	lenient                     bool // the decoder ignores unknown fields
 }
 
-// A tally is what came of it.
+// A tally counts the outcomes of an incident.
 type tally struct {
 	replayed, twice, bounced, misread int
 	by                                map[deadletter.Disposition]int
@@ -57,7 +56,7 @@ func (in incident) run(t *testing.T) tally {
 		}
 		return nil, nil
 	}
-	for _, i := range in.applied { // by the normal consumer, through its own guard
+	for _, i := range in.applied { // applied by the live consumer
 		guard, err := dedup.NewGuard(claims, dedup.FailClosed, now)
 		if err != nil {
 			t.Fatal(err)
@@ -152,7 +151,7 @@ func move(t testing.TB, queue *deadletter.Queue, entries ...deadletter.Entry) {
 	}
 }
 
-// span returns the numbers from the first to the last.
+// span returns the integers from first to last, inclusive.
 func span(first, last int) (all []int) {
 	for i := first; i <= last; i++ {
 		all = append(all, i)
@@ -160,8 +159,8 @@ func span(first, last int) (all []int) {
 	return all
 }
 
-// TestWD2Ablation leaves out each check and both, with either kind of decoder.
-func TestWD2Ablation(t *testing.T) {
+// This disables each check in turn, with a strict and a lenient decoder.
+func TestAblation(t *testing.T) {
 	for _, row := range []struct {
 		name                              string
 		skipSchema, skipIdempotency       bool
@@ -190,8 +189,7 @@ func TestWD2Ablation(t *testing.T) {
 	}
 }
 
-// TestWD3Incident is the worked incident: 200 = 12 + 3 + 185.
-func TestWD3Incident(t *testing.T) {
+func TestIncident(t *testing.T) {
 	got := incident{applied: span(0, 11), old: span(12, 14), order: deadletter.SchemaFirst}.run(t)
 	if got.by[deadletter.AlreadyDone] != 12 || got.by[deadletter.Incompatible] != 3 || got.by[deadletter.Reprocessed] != 185 {
 		t.Errorf("dispositions %v, want 12 already done, 3 incompatible, 185 reprocessed", got.by)
@@ -201,8 +199,8 @@ func TestWD3Incident(t *testing.T) {
 	}
 }
 
-// TestWD4Overlap has a message that both checks would stop: the first of them does.
-func TestWD4Overlap(t *testing.T) {
+// A message that fails both checks is archived by whichever runs first.
+func TestOverlap(t *testing.T) {
 	for order, want := range map[deadletter.Order][2]int{deadletter.SchemaFirst: {3, 11}, deadletter.IdempotencyFirst: {2, 12}} {
 		got := incident{applied: span(0, 11), old: []int{0, 12, 13}, order: order}.run(t)
 		if got.by[deadletter.Incompatible] != want[0] || got.by[deadletter.AlreadyDone] != want[1] || got.by[deadletter.Reprocessed] != 186 {
@@ -211,4 +209,4 @@ func TestWD4Overlap(t *testing.T) {
 	}
 }
 
-var errProvider = errors.New("the provider does not answer")
+var errProvider = errors.New("provider unavailable")

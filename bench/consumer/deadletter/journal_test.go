@@ -14,8 +14,8 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 )
 
-// written returns a journal with steps of one and of several lines, and the queue after
-// each, by how many bytes the journal had then.
+// written returns a journal with single-line and multi-line batches. after maps the file size
+// after each batch to the records at that point.
 func written(t testing.TB) (text []byte, after map[int][]deadletter.Record) {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "journal")
@@ -51,8 +51,7 @@ func written(t testing.TB) (text []byte, after map[int][]deadletter.Record) {
 	return text, after
 }
 
-// TestTornJournal cuts a journal off after every byte: what is left are the steps that
-// were complete, and the next one follows them.
+// A journal truncated at any byte must keep its complete batches and accept new entries.
 func TestTornJournal(t *testing.T) {
 	text, after := written(t)
 	whole := 0
@@ -73,7 +72,7 @@ func TestTornJournal(t *testing.T) {
 	}
 }
 
-// continueTorn opens a torn journal and takes one more step.
+// continueTorn opens a truncated journal and appends an entry.
 func continueTorn(t *testing.T, text []byte, want []deadletter.Record) {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "torn")
@@ -100,10 +99,10 @@ func continueTorn(t *testing.T, text []byte, want []deadletter.Record) {
 	}
 }
 
-// TestChangedJournal changes every byte of a journal: the error names its line.
+// Changing any byte must give an error that names the line.
 func TestChangedJournal(t *testing.T) {
 	text, _ := written(t)
-	for at := range len(text) - 1 { // without the last line end the line is torn
+	for at := range len(text) - 1 { // changing the final newline looks like a truncated write
 		changed := slices.Clone(text)
 		changed[at] ^= 1
 		_, _, err := deadletter.Read(bytes.NewReader(changed), "orders.journal")
@@ -119,7 +118,7 @@ func TestChangedJournal(t *testing.T) {
 func TestMissingLines(t *testing.T) {
 	text, _ := written(t)
 	lines := bytes.SplitAfter(text, []byte("\n"))
-	for at := range len(lines) - 2 { // nothing follows the last one that could tell
+	for at := range len(lines) - 2 { // removing the last line is undetectable
 		without := slices.Delete(slices.Clone(lines), at, at+1)
 		swapped := slices.Clone(lines)
 		swapped[at], swapped[at+1] = swapped[at+1], swapped[at]
@@ -132,7 +131,7 @@ func TestMissingLines(t *testing.T) {
 	}
 }
 
-// TestSecondWriter opens a journal twice, and writes to it behind the queue's back.
+// Both a second Open and an external write must be detected.
 func TestSecondWriter(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "journal")
 	queue, err := deadletter.Open(path, deadletter.SchemaFirst)
@@ -152,7 +151,7 @@ func TestSecondWriter(t *testing.T) {
 		}
 	}
 	if len(slices.Collect(queue.All())) != 0 {
-		t.Error("a step that was not written counts")
+		t.Error("an unwritten entry took effect")
 	}
 	if err := queue.Close(); err != nil {
 		t.Error(err)
@@ -162,8 +161,8 @@ func TestSecondWriter(t *testing.T) {
 	}
 }
 
-// TestOrderOfAJournal opens a journal with the other order of checks.
-func TestOrderOfAJournal(t *testing.T) {
+// A journal cannot be reopened with a different check order.
+func TestJournalCheckOrder(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "journal")
 	for i, order := range []deadletter.Order{deadletter.SchemaFirst, deadletter.IdempotencyFirst, deadletter.SchemaFirst, 0} {
 		queue, err := deadletter.Open(path, order)
@@ -176,7 +175,7 @@ func TestOrderOfAJournal(t *testing.T) {
 	}
 }
 
-// rechain gives lines their chain anew, as the format is described.
+// rechain is an independent implementation of the hash chain.
 func rechain(bodies [][]byte) []byte {
 	var text, chain []byte
 	for _, body := range bodies {
@@ -188,7 +187,7 @@ func rechain(bodies [][]byte) []byte {
 	return text
 }
 
-// bodies are the lines of a journal up to their chain.
+// bodies returns each line without its chain field.
 func bodies(text []byte) (list [][]byte) {
 	for line := range bytes.Lines(text) {
 		list = append(list, line[:bytes.LastIndex(line, []byte(`,"chain":`))])
@@ -196,16 +195,15 @@ func bodies(text []byte) (list [][]byte) {
 	return list
 }
 
-// TestChainAsDescribed makes the chain of a journal by other means.
-func TestChainAsDescribed(t *testing.T) {
+func TestHashChain(t *testing.T) {
 	text, _ := written(t)
 	if again := rechain(bodies(text)); !bytes.Equal(text, again) {
 		t.Errorf("%s\nwant %s", text, again)
 	}
 }
 
-// FuzzRead reads what may be a journal, as it is and with a chain that is right: whatever
-// is accepted has no replay without its checks.
+// FuzzRead checks that no accepted journal contains an unchecked replay. It also repairs the hash
+// chain, to reach the state machine.
 func FuzzRead(f *testing.F) {
 	text, _ := written(f)
 	f.Add(text)
@@ -233,8 +231,8 @@ func FuzzRead(f *testing.F) {
 	})
 }
 
-// TestLongTexts moves a record with the longest texts that there are, and longer ones.
-func TestLongTexts(t *testing.T) {
+// Entries with the longest possible strings must fit in a line.
+func TestLongStrings(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "journal")
 	queue, err := deadletter.Open(path, deadletter.SchemaFirst)
 	if err != nil {
@@ -249,10 +247,10 @@ func TestLongTexts(t *testing.T) {
 		Failure: &deadletter.Failure{Class: deadletter.Class(long), Service: long, Error: long, Message: id},
 	})
 	if err := queue.Move(step(id+"a", deadletter.Start, deadletter.Quarantined, deadletter.SchemaFirst)); err == nil {
-		t.Error("an ID that is too long was taken")
+		t.Error("accepted an oversized ID")
 	}
 	if err := queue.Move(step("\xff", deadletter.Start, deadletter.Quarantined, deadletter.SchemaFirst)); err == nil {
-		t.Error("an ID that is not UTF-8 was taken")
+		t.Error("accepted an ID with invalid UTF-8")
 	}
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -264,7 +262,7 @@ func TestLongTexts(t *testing.T) {
 	}
 }
 
-// TestOtherFile opens what is no journal: it stays as it is.
+// Open must not modify a file that is not a journal.
 func TestOtherFile(t *testing.T) {
 	for _, text := range []string{"key", "key,count\n", "{\"schema\":\"keyspread/journal/v1\",\"order\":\"schema-first\"}\n", "{\"schema\":\"keyspread/spread/v1\""} {
 		path := filepath.Join(t.TempDir(), "other")
@@ -280,7 +278,7 @@ func TestOtherFile(t *testing.T) {
 	}
 }
 
-// TestEmptyAudit: a list without anything is a list in JSON, too.
+// Empty counts must be encoded as [], not null.
 func TestEmptyAudit(t *testing.T) {
 	text, _ := written(t)
 	header, _, _ := bytes.Cut(text, []byte("\n"))
@@ -290,15 +288,15 @@ func TestEmptyAudit(t *testing.T) {
 	}
 }
 
-// TestConvertedJournal: who opened it in an editor learns what happened.
+// CRLF line endings get a specific error.
 func TestConvertedJournal(t *testing.T) {
 	text, _ := written(t)
 	converted := bytes.ReplaceAll(text, []byte("\n"), []byte("\r\n"))
 	_, _, err := deadletter.Read(bytes.NewReader(converted), "journal")
-	if wrong := (*deadletter.JournalError)(nil); !errors.As(err, &wrong) || wrong.Line != 1 || !strings.Contains(err.Error(), "CR LF") {
+	if wrong := (*deadletter.JournalError)(nil); !errors.As(err, &wrong) || wrong.Line != 1 || !strings.Contains(err.Error(), "CRLF") {
 		t.Errorf("error %v", err)
 	}
-	if _, _, err := deadletter.Read(strings.NewReader("something else\r\n"), "text"); err == nil || strings.Contains(err.Error(), "CR LF") {
+	if _, _, err := deadletter.Read(strings.NewReader("something else\r\n"), "text"); err == nil || strings.Contains(err.Error(), "CRLF") {
 		t.Errorf("error %v", err)
 	}
 }

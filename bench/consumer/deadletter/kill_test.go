@@ -17,17 +17,16 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/testseed"
 )
 
-// killedJournal names the journal of a child process that is to be killed.
+// killedJournal is the environment variable that passes the journal path to the child process.
 const killedJournal = "KEYSPREAD_KILLED_JOURNAL"
 
-// TestKilledWriter kills a process while it writes, again and again on a journal: every
-// step that was told to be taken is there, and of the last ones all or none.
+// After a writer is killed, the journal must hold every acknowledged entry and no partial batch.
 func TestKilledWriter(t *testing.T) {
 	kills := 3
 	if os.Getenv("KEYSPREAD_LONG") == "1" {
 		kills = 100
 	}
-	const together = 4 // on a journal, which is read again after each
+	const together = 4 // kills per journal
 	dir, torn, records := t.TempDir(), 0, 0
 	rng := rand.New(rand.NewPCG(testseed.Get(t), 0))
 	for kill := range kills {
@@ -57,14 +56,14 @@ func TestKilledWriter(t *testing.T) {
 			t.Fatalf("%d records after %d were acknowledged", records, acknowledged)
 		}
 		if last := all[records-1]; last.Failure.Message != last.ID {
-			t.Fatalf("the journal ends with record %s of steps that go to %s", last.ID, last.Failure.Message)
+			t.Fatalf("the journal ends at record %s, inside a batch that ends at %s", last.ID, last.Failure.Message)
 		}
 	}
 	t.Logf("%d kills, %d of them within a write; %d records in the last journal", kills, torn, records)
 }
 
-// killWriter starts a writer, kills it once its journal grows beyond what it said last,
-// and returns how many records it said are safe.
+// killWriter starts a writer, kills it during a write and returns the number of acknowledged
+// records.
 func killWriter(t *testing.T, path string, delay time.Duration) (acknowledged int) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
@@ -83,7 +82,7 @@ func killWriter(t *testing.T, path string, delay time.Duration) (acknowledged in
 	for lines.Scan() {
 		n, err := strconv.Atoi(lines.Text())
 		if err != nil {
-			t.Fatalf("the writer says %q", lines.Text())
+			t.Fatalf("unexpected writer output %q", lines.Text())
 		}
 		if acknowledged == 0 {
 			go killInWrite(ctx, child.Process, path, delay)
@@ -111,8 +110,8 @@ func killInWrite(ctx context.Context, writer *os.Process, path string, delay tim
 	_ = writer.Kill()
 }
 
-// TestWriterProcess is the child: it adds records, some at a time, and prints how many
-// there are once they are safe.
+// TestWriterProcess is the child of TestKilledWriter. It appends batches and prints the record
+// count after each.
 func TestWriterProcess(t *testing.T) {
 	path := os.Getenv(killedJournal)
 	if path == "" {

@@ -8,7 +8,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 )
 
-// outage is a policy as it should be: of what was quarantined from 50 to 150.
+// outage returns a valid policy for times 50 to 150.
 func outage() deadletter.Policy {
 	return deadletter.Policy{
 		Name: "payments-down", ApprovedBy: "on-call",
@@ -16,7 +16,7 @@ func outage() deadletter.Policy {
 	}
 }
 
-// TestNarrowPolicy: D14, each limit is required, and D21, age alone is refused.
+// Every limit is required, and selecting by age alone requires Unsafe.
 func TestNarrowPolicy(t *testing.T) {
 	narrow := outage()
 	if err := narrow.Validate(); err != nil {
@@ -51,7 +51,7 @@ func TestNarrowPolicy(t *testing.T) {
 	}
 }
 
-// TestLintNames: a policy with a misspelled name takes nothing, and is told why.
+// Lint must warn about a misspelled service or class.
 func TestLintNames(t *testing.T) {
 	queue := newQueue(t, deadletter.SchemaFirst)
 	move(t, queue, deadletter.Arrival("first", 60, "consumer", deadletter.Failure{Class: deadletter.DependencyDown, Service: "payments"}))
@@ -61,14 +61,13 @@ func TestLintNames(t *testing.T) {
 	if warnings := lint.Policies[0].Warnings; len(warnings) > 0 {
 		t.Errorf("warnings %q", warnings)
 	}
-	want := []string{`no record has service "payment"; there are payments`, `no record has class "dependancy-down"; there are dependency-down`}
+	want := []string{`No record has service "payment". The journal contains: payments.`, `No record has class "dependancy-down". The journal contains: dependency-down.`}
 	if got := lint.Policies[1].Warnings; !slices.Equal(got, want) {
 		t.Errorf("warnings %q, want %q", got, want)
 	}
 }
 
-// TestSelection: a policy takes what it speaks of, not more than it was approved for, and
-// nothing that comes later.
+// A policy approves only matching records, up to its maximum.
 func TestSelection(t *testing.T) {
 	queue := newQueue(t, deadletter.SchemaFirst)
 	arrive := func(id string, at deadletter.Time, service string, class deadletter.Class) {
@@ -94,7 +93,7 @@ func TestSelection(t *testing.T) {
 		t.Errorf("approved by %q", r.ApprovedBy)
 	}
 
-	// Its maximum counts what it approved before.
+	// Earlier approvals count towards the maximum.
 	arrive("third", 70, "payments", deadletter.DependencyDown)
 	arrive("fourth", 70, "payments", deadletter.DependencyDown)
 	if got, err := queue.ApproveBy(&policy, 200); !errors.Is(err, deadletter.ErrBroad) || len(got) != 0 {
@@ -105,20 +104,20 @@ func TestSelection(t *testing.T) {
 		t.Errorf("older than 100 at 161: %v, %v", got, err)
 	}
 
-	// A queue of years has many that are decided, and no policy looks at them again.
+	// Approved records must leave the index that policies scan.
 	if got := queue.Undecided(); got != 6 {
 		t.Errorf("policies look at %d records, want 6 of 8", got)
 	}
 }
 
-// TestFrozenSelection: what was chosen is approved as a whole, or not at all.
+// Approval is all or nothing.
 func TestFrozenSelection(t *testing.T) {
 	queue := newQueue(t, deadletter.SchemaFirst)
 	for _, id := range []string{"a", "b", "c"} {
 		reach(t, queue, id, deadletter.Quarantined)
 	}
 	chosen := []string{"a", "b"}
-	move(t, queue, step("b", deadletter.Quarantined, deadletter.Archived, deadletter.SchemaFirst)) // by somebody else
+	move(t, queue, step("b", deadletter.Quarantined, deadletter.Archived, deadletter.SchemaFirst)) // a concurrent change
 	if err := queue.Approve(chosen, "on-call", "fixed", 9); !errors.Is(err, deadletter.ErrMoved) {
 		t.Errorf("%v, want %v", err, deadletter.ErrMoved)
 	}
@@ -132,7 +131,7 @@ func TestFrozenSelection(t *testing.T) {
 	}
 }
 
-// TestRetention: D13, what is past its retention is archived, unless it was approved.
+// Only unapproved records expire.
 func TestRetention(t *testing.T) {
 	queue := newQueue(t, deadletter.SchemaFirst)
 	for id, state := range map[string]deadletter.State{"a": deadletter.Quarantined, "b": deadletter.UnderReview, "c": deadletter.SchemaCheck} {
@@ -151,7 +150,6 @@ func TestRetention(t *testing.T) {
 	}
 }
 
-// TestClassifier: D12, an error has the class of the first rule that it is, or wraps.
 func TestClassifier(t *testing.T) {
 	classes := deadletter.Classifier{{Err: errProvider, Class: deadletter.DependencyDown}}
 	if got := classes.Classify(errors.Join(errors.New("charge"), errProvider)); got != deadletter.DependencyDown {

@@ -13,7 +13,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// step returns an entry with all the evidence that it can need.
+// step returns an entry with all fields that the transition requires.
 func step(id string, from, to deadletter.State, order deadletter.Order) deadletter.Entry {
 	e := deadletter.Entry{Time: 5, ID: id, From: from, To: to, Actor: "test", Reason: "why not", Note: "by hand"}
 	first, _ := order.Checks()
@@ -40,7 +40,7 @@ func step(id string, from, to deadletter.State, order deadletter.Order) deadlett
 	return e
 }
 
-// reach takes a record to a state.
+// reach creates a record and advances it to state.
 func reach(t *testing.T, queue *deadletter.Queue, id string, state deadletter.State) {
 	t.Helper()
 	first, second := queue.Order().Checks()
@@ -57,9 +57,8 @@ func reach(t *testing.T, queue *deadletter.Queue, id string, state deadletter.St
 	}
 }
 
-// TestStepsOfAQueue tries all ordered pairs of states on a queue, where the extensions
-// count, too.
-func TestStepsOfAQueue(t *testing.T) {
+// This tries every pair of states on a real queue, which also allows the extensions.
+func TestTransitions(t *testing.T) {
 	for _, order := range deadletter.Orders() {
 		edges := append(order.Edges(), order.Extensions()...)
 		allowed := 0
@@ -85,13 +84,13 @@ func TestStepsOfAQueue(t *testing.T) {
 				}
 			}
 		}
-		if allowed != 8 { // 6 of the diagram, and 2 of the extensions that are pairs of their own
+		if allowed != 8 { // 6 basic transitions and 2 extensions
 			t.Errorf("%s: %d pairs are allowed, want 8", order, allowed)
 		}
 	}
 }
 
-// TestEvidence leaves out what each step must have.
+// Each case invalidates one field of a valid entry.
 func TestEvidence(t *testing.T) {
 	const (
 		start, quarantined, review, schema = deadletter.Start, deadletter.Quarantined, deadletter.UnderReview, deadletter.SchemaCheck
@@ -105,20 +104,20 @@ func TestEvidence(t *testing.T) {
 	}{
 		{"no actor", quarantined, review, func(e *deadletter.Entry) { e.Actor = "" }, deadletter.ErrEvidence},
 		{"no reason", quarantined, review, func(e *deadletter.Entry) { e.Reason = "" }, deadletter.ErrEvidence},
-		{"a time before all", quarantined, review, func(e *deadletter.Entry) { e.Time = -1 }, deadletter.ErrEvidence},
+		{"negative time", quarantined, review, func(e *deadletter.Entry) { e.Time = -1 }, deadletter.ErrEvidence},
 		{"no failure", start, quarantined, func(e *deadletter.Entry) { e.Failure = nil }, deadletter.ErrEvidence},
 		{"no class", start, quarantined, func(e *deadletter.Entry) { e.Failure.Class = "" }, deadletter.ErrEvidence},
 		{"no ID", start, quarantined, func(e *deadletter.Entry) { e.ID = "" }, deadletter.ErrEvidence},
-		{"a parent nobody knows", start, quarantined, func(e *deadletter.Entry) { e.Failure.Parent = "b" }, deadletter.ErrEvidence},
-		{"a failure of an old record", quarantined, review, func(e *deadletter.Entry) { e.Failure = &deadletter.Failure{Class: "x"} }, deadletter.ErrEvidence},
+		{"unknown parent", start, quarantined, func(e *deadletter.Entry) { e.Failure.Parent = "b" }, deadletter.ErrEvidence},
+		{"failure after arrival", quarantined, review, func(e *deadletter.Entry) { e.Failure = &deadletter.Failure{Class: "x"} }, deadletter.ErrEvidence},
 		{"not approved", review, schema, func(e *deadletter.Entry) { e.ApprovedBy = "" }, deadletter.ErrEvidence},
 		{"no schema check", schema, idempotency, func(e *deadletter.Entry) { e.Check = nil }, deadletter.ErrUnchecked},
 		{"a failed schema check", schema, idempotency, func(e *deadletter.Entry) { e.Check.Passed = false }, deadletter.ErrUnchecked},
 		{"no idempotency check", idempotency, replayed, func(e *deadletter.Entry) { e.Check = nil }, deadletter.ErrUnchecked},
 		{"a failed idempotency check", idempotency, replayed, func(e *deadletter.Entry) { e.Check.Passed = false }, deadletter.ErrUnchecked},
 		{"the other check", idempotency, replayed, func(e *deadletter.Entry) { e.Check.Of = schema }, deadletter.ErrUnchecked},
-		{"a check that is none", idempotency, replayed, func(e *deadletter.Entry) { e.Check.Of = archived }, deadletter.ErrEvidence},
-		{"nothing found", schema, idempotency, func(e *deadletter.Entry) { e.Check.Found = "" }, deadletter.ErrEvidence},
+		{"invalid check", idempotency, replayed, func(e *deadletter.Entry) { e.Check.Of = archived }, deadletter.ErrEvidence},
+		{"no finding", schema, idempotency, func(e *deadletter.Entry) { e.Check.Found = "" }, deadletter.ErrEvidence},
 		{"archived after a passed check", schema, archived, func(e *deadletter.Entry) { e.Check.Passed = true }, deadletter.ErrEvidence},
 		{"incompatible without a note", schema, archived, func(e *deadletter.Entry) { e.Note = "" }, deadletter.ErrEvidence},
 		{"incompatible without a check", schema, archived, func(e *deadletter.Entry) { e.Check = nil }, deadletter.ErrEvidence},
@@ -147,7 +146,7 @@ func TestEvidence(t *testing.T) {
 	}
 }
 
-// anyEntry draws steps of three records, most of them right.
+// anyEntry draws a mostly valid entry for one of three records.
 func anyEntry(t *rapid.T, queue *deadletter.Queue) deadletter.Entry {
 	id := rapid.SampledFrom([]string{"a", "b", "c"}).Draw(t, "id")
 	r, _ := queue.Get(id)
@@ -182,7 +181,7 @@ func anyEntry(t *rapid.T, queue *deadletter.Queue) deadletter.Entry {
 	return e
 }
 
-// checkUndecided compares what a policy selects with all that nobody approved.
+// checkUndecided compares the index of unapproved records with a full scan.
 func checkUndecided(t *rapid.T, queue *deadletter.Queue) {
 	all := deadletter.Policy{Name: "all", ApprovedBy: "on-call", OlderThan: 1, Unsafe: true}
 	var want []string
@@ -196,8 +195,8 @@ func checkUndecided(t *rapid.T, queue *deadletter.Queue) {
 	}
 }
 
-// TestRandomHistories tries random steps on a queue with a journal: nothing is replayed
-// without both checks, final states stay, and the journal comes to the same as memory.
+// Under random entries, no record is replayed unchecked or leaves a final state, and the journal
+// matches memory.
 func TestRandomHistories(t *testing.T) {
 	dir := t.TempDir()
 	replayed, histories := 0, 0

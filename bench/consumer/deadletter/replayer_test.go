@@ -15,7 +15,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// A desk is a queue with a replayer beside the normal consumer's store.
+// A fixture is a queue, a replayer and the consumer's dedup store.
 type desk struct {
 	queue    *deadletter.Queue
 	claims   dedup.Store
@@ -54,7 +54,7 @@ func (d *desk) state(id string) deadletter.State {
 	return r.State
 }
 
-// count returns a handler that counts its calls and gives the error.
+// count returns a handler that counts its calls and returns err.
 func count(calls *int, err error) func(context.Context, []byte, dedup.Token) ([]byte, error) {
 	return func(context.Context, []byte, dedup.Token) ([]byte, error) {
 		*calls++
@@ -62,7 +62,6 @@ func count(calls *int, err error) func(context.Context, []byte, dedup.Token) ([]
 	}
 }
 
-// TestWithoutApproval: D16, a record that nobody approved stays under review.
 func TestWithoutApproval(t *testing.T) {
 	d := newDesk(t, deadletter.SchemaFirst, oneVersion)
 	reach(t, d.queue, "a", deadletter.UnderReview)
@@ -76,8 +75,7 @@ func TestWithoutApproval(t *testing.T) {
 	}
 }
 
-// TestSameStore: D6 and D7, what the consumer claims is seen by the replay, and the other
-// way round. A delayed retry lands after the approval.
+// The consumer and the replayer must see each other's claims.
 func TestSameStore(t *testing.T) {
 	for _, order := range deadletter.Orders() {
 		d := newDesk(t, order, oneVersion)
@@ -88,7 +86,7 @@ func TestSameStore(t *testing.T) {
 			t.Fatal(claim, err)
 		}
 		if _, err := d.replayer.Replay(t.Context(), "a", m, count(&calls, nil)); !errors.Is(err, deadletter.ErrBusy) || d.state("a").Final() {
-			t.Errorf("%s: while the consumer is at it: %v, now %s", order, err, d.state("a"))
+			t.Errorf("%s: while the consumer holds the claim: %v, now %s", order, err, d.state("a"))
 		}
 		if err := d.claims.Complete(t.Context(), m.Key, claim.Token, nil, d.now); err != nil {
 			t.Fatal(err)
@@ -101,7 +99,7 @@ func TestSameStore(t *testing.T) {
 		_, err = d.replayer.Replay(t.Context(), "b", m, func(ctx context.Context, _ []byte, token dedup.Token) ([]byte, error) {
 			claim, err := d.claims.Claim(ctx, m.Key, d.now)
 			if err != nil || claim.Outcome != dedup.InProgress || claim.Token != token {
-				t.Errorf("%s: the consumer meets %+v, %v during the replay", order, claim, err)
+				t.Errorf("%s: Claim during the replay = %+v, %v", order, claim, err)
 			}
 			return nil, nil
 		})
@@ -109,13 +107,12 @@ func TestSameStore(t *testing.T) {
 			t.Error(err)
 		}
 		if claim, err := d.claims.Claim(t.Context(), m.Key, d.now); err != nil || claim.Outcome != dedup.Done {
-			t.Errorf("%s: the consumer meets %+v, %v after the replay", order, claim, err)
+			t.Errorf("%s: Claim after the replay = %+v, %v", order, claim, err)
 		}
 	}
 }
 
-// TestBounce: a replay that fails again makes a new record, which is as old as the first
-// and for a person to decide on.
+// A failed replay creates a record that keeps its age and needs manual approval.
 func TestBounce(t *testing.T) {
 	for _, order := range deadletter.Orders() {
 		d := newDesk(t, order, oneVersion)
@@ -147,7 +144,6 @@ func TestBounce(t *testing.T) {
 	}
 }
 
-// TestConversion: D10, what can be converted is replayed as the present version.
 func TestConversion(t *testing.T) {
 	schemas := &deadletter.Schemas{
 		Versions: []deadletter.Version{{}, {Upcast: func(payload []byte) ([]byte, error) {
@@ -170,12 +166,12 @@ func TestConversion(t *testing.T) {
 		note    string
 	}{
 		{1, "EUR 1200", deadletter.Transformed, ""},
-		{1, "1200", deadletter.Incompatible, "version 1 cannot become version 2: its currency is unknown"},
+		{1, "1200", deadletter.Incompatible, "cannot convert version 1 to version 2: its currency is unknown"},
 		{2, "1200 cents", deadletter.Reprocessed, ""},
 		{3, "1200 cents", deadletter.Reprocessed, ""},
-		{3, "1200", deadletter.Incompatible, "version 3 is not what the consumer reads: no amount in cents"},
-		{4, "1200 cents", deadletter.Incompatible, "version 4 is none of the 3 that are known"},
-		{0, "1200 cents", deadletter.Incompatible, "version 0 is none"},
+		{3, "1200", deadletter.Incompatible, "cannot decode version 3: no amount in cents"},
+		{4, "1200 cents", deadletter.Incompatible, "unknown version 4"},
+		{0, "1200 cents", deadletter.Incompatible, "unknown version 0"},
 	} {
 		for _, order := range deadletter.Orders() {
 			d := newDesk(t, order, schemas)
@@ -217,7 +213,7 @@ func TestResend(t *testing.T) {
 				return nil, nil
 			})
 			if verdict != dedup.Applied {
-				t.Errorf("%s: the consumer says %s", order, verdict)
+				t.Errorf("%s: consumer verdict %s", order, verdict)
 			}
 			return err
 		}
@@ -225,7 +221,7 @@ func TestResend(t *testing.T) {
 			t.Errorf("%s: %s, %v, %d effects", order, got, err, effects)
 		}
 
-		// It may fail there again, and come back by itself.
+		// The consumer may quarantine the resent message again.
 		move(t, d.queue, deadletter.Arrival("dlt/0/17", d.now, "consumer", deadletter.Failure{Class: deadletter.Defect, Parent: "a"}))
 		if r, _ := d.queue.Get("a"); r.Disposition != deadletter.Bounced {
 			t.Errorf("%s: its parent is %s", order, r.Disposition)
@@ -268,7 +264,7 @@ func TestResume(t *testing.T) {
 	}
 }
 
-// TestInterrupted ends the context within a handler: that is no failure of the message.
+// Cancellation during the handler must not bounce the record.
 func TestInterrupted(t *testing.T) {
 	d := newDesk(t, deadletter.SchemaFirst, oneVersion)
 	m := d.arrive(t, "a")
@@ -286,7 +282,6 @@ func TestInterrupted(t *testing.T) {
 	}
 }
 
-// TestConcurrentReplays has several operators with the same idea.
 func TestConcurrentReplays(t *testing.T) {
 	d := newDesk(t, deadletter.SchemaFirst, oneVersion)
 	for i := range 50 {
@@ -319,9 +314,8 @@ func TestConcurrentReplays(t *testing.T) {
 	}
 }
 
-// TestLaterStep: D5, the charge succeeded and the e-mail after it did not. A replay begins
-// at the top: with one key for the whole message the charge happens again, with a key for
-// each step only what is missing does.
+// The charge succeeds and the e-mail fails. A replay repeats the charge unless each step has its
+// own dedup key.
 func TestLaterStep(t *testing.T) {
 	for _, keyForEach := range []bool{false, true} {
 		d := newDesk(t, deadletter.SchemaFirst, oneVersion)
@@ -369,8 +363,7 @@ func TestLaterStep(t *testing.T) {
 	}
 }
 
-// TestMaybeApplied: the provider did not answer, so nobody knows whether it charged. The
-// message is replayed only where the provider drops a repeated key.
+// After an unknown outcome, a message is replayed only if RepeatsAreSafe is set.
 func TestMaybeApplied(t *testing.T) {
 	for _, order := range deadletter.Orders() {
 		for _, safe := range []bool{false, true} {
@@ -404,10 +397,9 @@ func TestMaybeApplied(t *testing.T) {
 	}
 }
 
-// TestNothingTwice mixes deliveries, delayed retries, approvals and replays of three
-// messages, of which any may fail: no effect is applied twice, and what is reprocessed
-// was applied.
-func TestNothingTwice(t *testing.T) {
+// Under random deliveries, approvals, replays and failures, no effect is applied twice and every
+// finished record was applied.
+func TestNoDuplicates(t *testing.T) {
 	seen := map[deadletter.Disposition]int{}
 	rapid.Check(t, func(rt *rapid.T) {
 		d := newDesk(t, rapid.SampledFrom(deadletter.Orders()).Draw(rt, "order"), oneVersion)
@@ -429,7 +421,7 @@ func TestNothingTwice(t *testing.T) {
 			}
 			id := record[message]
 			switch rapid.IntRange(0, 2).Draw(rt, "step") {
-			case 0: // a delivery, or a retry that was on its way
+			case 0: // a delivery or delayed retry
 				if _, _, err := consumer.Do(t.Context(), dedup.Key(message), effect); err != nil && id == "" {
 					places++
 					id = fmt.Sprintf("dlt/0/%d", places)
@@ -459,6 +451,6 @@ func TestNothingTwice(t *testing.T) {
 		}
 	})
 	if seen[deadletter.Reprocessed] == 0 || seen[deadletter.AlreadyDone] == 0 || seen[deadletter.Bounced] == 0 {
-		t.Errorf("not all was tried: %v", seen)
+		t.Errorf("some dispositions were not reached: %v", seen)
 	}
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 )
 
-// TestWD1States tries all ordered pairs of the six states on the edges of the diagram.
-func TestWD1States(t *testing.T) {
+// This tries every pair of states against the basic workflow.
+func TestStates(t *testing.T) {
 	legal := map[[2]deadletter.State]bool{
 		{deadletter.Quarantined, deadletter.UnderReview}:      true,
 		{deadletter.UnderReview, deadletter.SchemaCheck}:      true,

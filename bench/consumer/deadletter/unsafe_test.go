@@ -154,7 +154,7 @@ func (s *system) record(p payment) (last deadletter.Record) {
 	return last
 }
 
-// approve applies the broadest policy there is.
+// approve approves all waiting records by policy.
 func (s *system) approve() {
 	_, err := s.queue.ApproveBy(&deadletter.Policy{Name: "all", ApprovedBy: "bob", OlderThan: 1, Unsafe: true}, s.now+2)
 	s.must(err)

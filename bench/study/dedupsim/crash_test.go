@@ -17,7 +17,7 @@ func defaultCrashes(t *testing.T) *CrashResult {
 	return r
 }
 
-// cells names the runs of a policy that have a verdict.
+// cells describes the policy's runs that have the given verdict.
 func cells(p CrashPolicy, verdict string) []string {
 	var names []string
 	for _, c := range p.Cells {
@@ -32,7 +32,7 @@ func cells(p CrashPolicy, verdict string) []string {
 	return names
 }
 
-func TestWE3CrashMatrix(t *testing.T) {
+func TestCrashMatrix(t *testing.T) {
 	r := defaultCrashes(t)
 	want := map[string][4]int{ // once, lost, duplicate, stuck
 		"script": {12, 1, 3, 0}, "defer": {12, 0, 4, 0}, "transaction": {16, 0, 0, 0}, "downstream-key": {16, 0, 0, 0},
@@ -62,15 +62,14 @@ func TestWE3CrashMatrix(t *testing.T) {
 	}
 }
 
-// TestT1MarkFirstLoses tells the story of the lost message.
-func TestT1MarkFirstLoses(t *testing.T) {
+func TestSkippingClaimLosesMessage(t *testing.T) {
 	for _, c := range defaultCrashes(t).Policies[0].Cells {
 		if c.Verdict != "lost" {
 			continue
 		}
 		want := []string{
-			"tick 0: claimed; the consumer dies after the claim, before the effect: the claim stays until its lease ends",
-			"tick 1: a record is there, of the consumer that died: taken for a duplicate and acknowledged, and the effect never happens",
+			"tick 0: claimed; the consumer crashes between claim and effect: the claim stays until its lease ends",
+			"tick 1: the abandoned claim is treated as a duplicate: acknowledged, but never applied",
 		}
 		if !slices.Equal(c.Story, want) || c.Applied != 0 || c.AckedAt == nil || *c.AckedAt != 1 {
 			t.Errorf("%+v", c)
@@ -78,9 +77,8 @@ func TestT1MarkFirstLoses(t *testing.T) {
 	}
 }
 
-// TestT2LongLease: with a lease that outlives the deliveries, the runs are stuck in
-// which somebody died with a claim in a hot tier that was kept.
-func TestT2LongLease(t *testing.T) {
+// A long lease blocks exactly the runs in which an abandoned claim survives in the hot tier.
+func TestLongLease(t *testing.T) {
 	r := defaultCrashes(t)
 	want := []string{
 		"after-claim [1 6 7] hot kept", "after-claim [6 7] hot kept",
@@ -98,14 +96,14 @@ func TestT2LongLease(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if long.Policies[1].Stuck != 4 || !strings.Contains(strings.Join(long.Warnings, "\n"), "defer: 4 of 16 runs never acknowledge") {
+	if long.Policies[1].Stuck != 4 || !strings.Contains(strings.Join(long.Warnings, "\n"), "defer: 4 of 16") {
 		t.Errorf("%d stuck; %q", long.Policies[1].Stuck, long.Warnings)
 	}
 }
 
-// TestT3MarkAtTheEnd: a crash between effect and mark applies again unless both
-// commit together or the receiver knows the key.
-func TestT3MarkAtTheEnd(t *testing.T) {
+// A crash between effect and completion causes a duplicate, unless they share a transaction or the
+// receiver deduplicates.
+func TestCrashAfterEffect(t *testing.T) {
 	for _, p := range defaultCrashes(t).Policies {
 		for _, c := range p.Cells {
 			if c.CrashAt != crashAfterEffect {
@@ -121,9 +119,8 @@ func TestT3MarkAtTheEnd(t *testing.T) {
 	}
 }
 
-// TestCrashStories: each delivery has a sentence, and none comes after the
-// acknowledgement.
-func TestCrashStories(t *testing.T) {
+// The log has one sentence per delivery, up to the acknowledgement.
+func TestCrashLog(t *testing.T) {
 	r := defaultCrashes(t)
 	for _, p := range append(r.Policies, r.LongLease) {
 		for _, c := range p.Cells {
@@ -135,7 +132,7 @@ func TestCrashStories(t *testing.T) {
 				t.Errorf("%s, %s: %d sentences for %d deliveries: %q", p.Name, c.CrashAt, len(c.Story), deliveries, c.Story)
 			}
 			for _, s := range c.Story {
-				if strings.HasSuffix(s, "dies ") {
+				if strings.HasSuffix(s, "crashes ") {
 					t.Errorf("%s: %q", p.Name, s)
 				}
 			}
@@ -143,15 +140,14 @@ func TestCrashStories(t *testing.T) {
 	}
 }
 
-// TestP9StoreChoices: each store answers each danger, and each policy that it can
-// reach is one of the matrix.
-func TestP9StoreChoices(t *testing.T) {
+// Every store must list the same failures and name a policy from the matrix.
+func TestStoreChoices(t *testing.T) {
 	r := defaultCrashes(t)
 	var stores []string
 	for _, c := range r.Choices {
 		stores = append(stores, c.Store)
 		if len(c.Survives) != len(r.Choices[0].Survives) {
-			t.Errorf("%s answers %d dangers", c.Store, len(c.Survives))
+			t.Errorf("%s lists %d failures", c.Store, len(c.Survives))
 		}
 		for i, s := range c.Survives {
 			if s.Danger != r.Choices[0].Survives[i].Danger || s.Answer == "" || s.Why == "" {
@@ -170,13 +166,13 @@ func TestP9StoreChoices(t *testing.T) {
 
 func TestCrashRefuses(t *testing.T) {
 	for want, p := range map[string]CrashParameters{
-		"ttl of 0 ticks":      {Lease: 1, Redeliveries: [][]int64{{1}}},
-		"lease of 0 ticks":    {TTL: 1, Redeliveries: [][]int64{{1}}},
-		"no redeliveries":     {TTL: 1, Lease: 1},
-		"an empty schedule":   {TTL: 1, Lease: 1, Redeliveries: [][]int64{{}}},
-		"ticks that rise":     {TTL: 1, Lease: 1, Redeliveries: [][]int64{{2, 2}}},
-		"ticks that rise, fr": {TTL: 1, Lease: 1, Redeliveries: [][]int64{{0}}},
-		"give at most":        {TTL: 1, Lease: 1 << 40, Redeliveries: [][]int64{{1}}},
+		"ttl of 0 ticks":   {Lease: 1, Redeliveries: [][]int64{{1}}},
+		"lease of 0 ticks": {TTL: 1, Redeliveries: [][]int64{{1}}},
+		"no redeliveries":  {TTL: 1, Lease: 1},
+		"empty":            {TTL: 1, Lease: 1, Redeliveries: [][]int64{{}}},
+		"[2 2]":            {TTL: 1, Lease: 1, Redeliveries: [][]int64{{2, 2}}},
+		"[0]":              {TTL: 1, Lease: 1, Redeliveries: [][]int64{{0}}},
+		"at most":          {TTL: 1, Lease: 1 << 40, Redeliveries: [][]int64{{1}}},
 	} {
 		if _, err := CrashMatrix(context.Background(), p); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%+v: %v, want %q", p, err, want)

@@ -27,20 +27,20 @@ func TestParseDelay(t *testing.T) {
 		}
 		again, err := ParseDelay(d.String())
 		if err != nil || again.String() != want {
-			t.Errorf("%q is not read back: %q, %v", want, again, err)
+			t.Errorf("%q does not round-trip: %q, %v", want, again, err)
 		}
 	}
 	for text, want := range map[string]string{
-		"":                "not a time with a unit",
-		"6":               "not a time with a unit",
+		"":                "duration",
+		"6":               "duration",
 		"uniform:1h":      "write",
-		"uniform:2h..1h":  "least time is first",
-		"pareto:1h":       "no distribution",
-		"-1h":             "before the delivery",
-		"exponential:0s":  "above 0",
-		"list:":           "not a time with a unit",
-		"fixed:2000000h":  "100 years",
-		"99999999999999d": "not a time with a unit",
+		"uniform:2h..1h":  "minimum",
+		"pareto:1h":       "unknown distribution",
+		"-1h":             "-1h",
+		"exponential:0s":  "positive",
+		"list:":           "duration",
+		"fixed:2000000h":  "years",
+		"99999999999999d": "duration",
 	} {
 		if _, err := ParseDelay(text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %q", text, err, want)
@@ -48,8 +48,7 @@ func TestParseDelay(t *testing.T) {
 	}
 }
 
-// TestDelayDraws: what is drawn follows LaterThan, at each TTL, and a draw that is a
-// tick longer does not.
+// Drawn delays must match laterThan. As a control, delays that are one tick too long must not.
 func TestDelayDraws(t *testing.T) {
 	const n = 20_000
 	for _, text := range []string{"uniform:1h..24h", "exponential:6h", "uniform:90s..10m"} {
@@ -64,7 +63,7 @@ func TestDelayDraws(t *testing.T) {
 					random := randomAt(1, 77, i)
 					drawn := d.draw(tick, i, &random)
 					if drawn%tick != 0 {
-						t.Fatalf("%s: drawn %s is no whole number of ticks", text, drawn)
+						t.Fatalf("%s: delay %s is not a multiple of the tick", text, drawn)
 					}
 					if drawn > ttl {
 						later++
@@ -85,7 +84,7 @@ func TestDelayDraws(t *testing.T) {
 	}
 }
 
-func TestSpanJSON(t *testing.T) {
+func TestDurationJSON(t *testing.T) {
 	for _, s := range []Span{0, 1, Span(1500 * time.Millisecond), 24 * hour, maxSpan} {
 		text, err := json.Marshal(s)
 		if err != nil {
@@ -98,14 +97,14 @@ func TestSpanJSON(t *testing.T) {
 	}
 	var s Span
 	if err := json.Unmarshal([]byte("1e11"), &s); err == nil {
-		t.Error("3,000 years fit")
+		t.Error("accepted 3,000 years")
 	}
 	if err := json.Unmarshal([]byte(`"1h"`), &s); err == nil {
-		t.Error("a text is a number")
+		t.Error("accepted a string")
 	}
 }
 
-func TestParametersReadBack(t *testing.T) {
+func TestParametersRoundTrip(t *testing.T) {
 	p := DefaultSimulation()
 	p.Outage = &StoreOutage{hour, 2 * hour, TierAll}
 	p.WhenDown = dedup.FailClosed
@@ -134,7 +133,7 @@ func FuzzParseDelay(f *testing.F) {
 		}
 		again, err := ParseDelay(d.String())
 		if err != nil || again.String() != d.String() {
-			t.Fatalf("%q is %q, which is not read back: %v", text, d, err)
+			t.Fatalf("%q formats as %q, which does not round-trip: %v", text, d, err)
 		}
 		random := randomAt(1, 1, 1)
 		if drawn := d.draw(Span(time.Second), 0, &random); drawn < 0 {

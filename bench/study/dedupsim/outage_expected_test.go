@@ -10,22 +10,20 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// expected tells whether a count is as expected: all of it where arithmetic gives 0,
-// else within 4.9 standard deviations of a Poisson number (α = 1e-6).
+// expected reports whether got is within 4.9 standard deviations of a Poisson mean (α = 1e-6).
 func expected(got int64, want *float64) bool {
 	return want != nil && math.Abs(float64(got)-*want) <= 4.9*math.Sqrt(*want)+0.5
 }
 
-// TestExpectedFollowsTierAndPolicy: what is expected of an outage is what happens, for
-// each tier, policy, shape of delays and place of claims, early in a run, and with
-// crashes, which would have been applied again without the outage.
+// Simulated and expected values must agree even before the steady state, and when crashes cause
+// unrelated duplicates.
 func TestExpectedFollowsTierAndPolicy(t *testing.T) {
 	for _, delay := range []string{"uniform:1m..2h", "exponential:30m", "20m", "list:5m,40m,90m"} {
 		for _, tier := range []string{TierHot, TierDurable, TierAll} {
 			for _, policy := range []dedup.WhenDown{dedup.FailOpen, dedup.FailClosed, dedup.DurableOnly} {
 				for _, claims := range []string{ClaimsHot, ClaimsDurable} {
 					if claims == ClaimsHot && policy == dedup.DurableOnly {
-						continue // refused
+						continue // invalid combination
 					}
 					p := DefaultSimulation()
 					p.Messages, p.Rate, p.Redelivered = 5000, 1, 0.5
@@ -57,8 +55,7 @@ func figure(x *float64) string {
 	return fmt.Sprintf("%.4g", *x)
 }
 
-// TestExpectedOfOneTier: of a hot tier alone, which forgets what comes too late with or
-// without an outage, and of chains without crashes.
+// This covers a store with only a hot tier, repeated redeliveries, and cases that have no formula.
 func TestExpectedOfOneTier(t *testing.T) {
 	alone := DefaultSimulation()
 	alone.Messages, alone.Rate, alone.Redelivered = 20_000, 4, 0.5
@@ -79,11 +76,11 @@ func TestExpectedOfOneTier(t *testing.T) {
 		t.Errorf("chain: %d (%s), %d later (%s)", o.Duplicates, figure(o.ExpectedDuplicates), o.LaterDuplicates, figure(o.ExpectedLaterDuplicates))
 	}
 	for want, change := range map[string]func(*SimulateParameters){
-		"does not stand for one effect": func(p *SimulateParameters) { p.Key = "user_id" },
-		"in a chain":                    func(p *SimulateParameters) { p.Chain = 2 },
-		"loses its records":             func(p *SimulateParameters) { p.FlushHot = []Span{hour} },
-		"lifetimes that slide":          func(p *SimulateParameters) { p.Sliding = true },
-		"a trace has no rate":           func(p *SimulateParameters) { p.Trace = once(0, 3010) },
+		"key user_id":          func(p *SimulateParameters) { p.Key = "user_id" },
+		"several redeliveries": func(p *SimulateParameters) { p.Chain = 2 },
+		"flushed":              func(p *SimulateParameters) { p.FlushHot = []Span{hour} },
+		"sliding":              func(p *SimulateParameters) { p.Sliding = true },
+		"trace":                func(p *SimulateParameters) { p.Trace = once(0, 3010) },
 	} {
 		p := alone
 		change(&p)
@@ -93,8 +90,11 @@ func TestExpectedOfOneTier(t *testing.T) {
 	}
 }
 
-// TestExpectedAtASteadyRate: once the longest delay has passed the forecast for a
-// steady rate is what is expected.
+// After the longest delay, expected values must match the steady-state formulas:
+//
+//	duplicates = repeats/s · outage
+//	backlog    = deliveries/s · outage
+//	drain      = backlog / (capacity − deliveries/s)
 func TestExpectedAtASteadyRate(t *testing.T) {
 	p := plain()
 	p.Messages, p.Rate, p.Redelivered, p.Delay = 60_000, 10, 0.01, Delay{"uniform", []Span{60 * tick, 1200 * tick}}
@@ -113,18 +113,17 @@ func TestExpectedAtASteadyRate(t *testing.T) {
 	}
 }
 
-// TestDelayOfFailingClosed: what waits is late, by up to the whole outage, and the
-// drain of what waits adds to that.
+// Failing closed delays deliveries by up to the length of the outage.
 func TestDelayOfFailingClosed(t *testing.T) {
 	p := plain()
 	p.Messages, p.Rate, p.Redelivered = 6000, 10, 0
 	p.Outage, p.WhenDown = &StoreOutage{100 * tick, 200 * tick, TierAll}, dedup.FailClosed
 	o := simulate(t, p).Outage
-	// A second's ten deliveries come at its beginning: 100 s, 99 s … 1 s late.
+	// Ten deliveries arrive at the start of each second, so they wait 100 s, 99 s, …, 1 s.
 	if o.Delayed != 1000 || o.DelayMax != 100*tick || o.DelayMean.Seconds() != 50.5 || o.Backlog != 1000 {
 		t.Errorf("%+v", o)
 	}
-	if o.Drain != nil || o.ExpectedDrain != nil || len(o.Notes) != 1 || !strings.Contains(o.Notes[0], "without a capacity") {
+	if o.Drain != nil || o.ExpectedDrain != nil || len(o.Notes) != 1 || !strings.Contains(o.Notes[0], "--capacity") {
 		t.Errorf("without a capacity: drained in %v, expected %v, %q", o.Drain, o.ExpectedDrain, o.Notes)
 	}
 	p.Capacity = 20
@@ -142,48 +141,46 @@ func TestDelayOfFailingClosed(t *testing.T) {
 	if last := o.Waiting[len(o.Waiting)-1]; peak != o.Backlog || last.Deliveries != 0 || len(o.Waiting) > maxWaitingPoints {
 		t.Errorf("%d points, peak %d of a backlog of %d, last %+v", len(o.Waiting), peak, o.Backlog, last)
 	}
-	// Nobody waits where the durable tier answers.
+	// Nothing queues while the durable tier can serve claims.
 	p.WhenDown, p.Outage.Tier, p.Claims = dedup.DurableOnly, TierHot, ClaimsDurable
 	if o := simulate(t, p).Outage; o.Delayed != 0 || o.DelayMax != 0 || o.Backlog > 20 {
 		t.Errorf("durable-only: %+v", o)
 	}
 }
 
-// TestDrainIsNoArtefact: that messages end drains nothing.
-func TestDrainIsNoArtefact(t *testing.T) {
+// A backlog that empties only because traffic stops has no drain time.
+func TestDrainNeedsTraffic(t *testing.T) {
 	p := plain()
 	p.Messages, p.Rate, p.Redelivered = 4000, 10, 0.1
 	p.Delay = Delay{"fixed", []Span{10 * tick}}
 	p.Outage, p.WhenDown = &StoreOutage{100 * tick, 200 * tick, TierAll}, dedup.FailClosed
 	for capacity, want := range map[float64]string{
-		9:  "they fall behind with or without an outage",
-		11: "never gone while messages come", // 10/s and one redelivery a second
-		12: "the messages end before the backlog is gone",
+		9:  "never drains",
+		11: "never drains", // 10/s and one redelivery a second
+		12: "run ends before",
 	} {
 		p.Capacity = capacity
 		o := simulate(t, p).Outage
 		if o.Drain != nil || (o.ExpectedDrain != nil) != (capacity > 11) || !strings.Contains(strings.Join(o.Notes, "\n"), want) {
 			t.Errorf("capacity %g: drained in %v, expected %v, %q", capacity, o.Drain, o.ExpectedDrain, o.Notes)
 		}
-		if capacity == 12 && (math.Abs(o.ExpectedDrain.Seconds()-1100) > 1 || !strings.Contains(o.Notes[0], "13,000 messages, until 21m40s")) {
+		if capacity == 12 && (math.Abs(o.ExpectedDrain.Seconds()-1100) > 1 || !strings.Contains(o.Notes[0], "13,000 messages (21m40s)")) {
 			t.Errorf("%v, %q", o.ExpectedDrain, o.Notes)
 		}
 	}
 }
 
-// TestOutageWarnings: an outage after or at the end of the messages, and a run that is
-// too short, are said.
 func TestOutageWarnings(t *testing.T) {
 	base := plain()
 	base.Messages, base.Rate, base.Redelivered, base.TTL = 600, 1, 0.5, 300*tick
 	base.Delay, base.WhenDown = Delay{"fixed", []Span{100 * tick}}, dedup.FailOpen
 	for want, change := range map[string]func(*SimulateParameters){
-		"nothing comes in that time":            func(p *SimulateParameters) { p.Outage = &StoreOutage{hour, 2 * hour, TierAll} },
-		"the last message comes before, at 10m": func(p *SimulateParameters) { p.Outage = &StoreOutage{620 * tick, 660 * tick, TierAll} },
-		"the last message comes within it":      func(p *SimulateParameters) { p.Outage = &StoreOutage{500 * tick, 660 * tick, TierAll} },
-		"less than the ttl of 1h":               func(p *SimulateParameters) { p.TTL, p.WhenDown = hour, 0 },
-		"more than the 20,000,000 messages":     func(p *SimulateParameters) { p.Rate, p.TTL, p.WhenDown = 2000, 24*hour, 0 },
-		"redeliveries up to 11m40s later":       func(p *SimulateParameters) { p.Delay.Spans[0], p.WhenDown = 700*tick, 0 },
+		"No deliveries":                func(p *SimulateParameters) { p.Outage = &StoreOutage{hour, 2 * hour, TierAll} },
+		"after the last message (10m)": func(p *SimulateParameters) { p.Outage = &StoreOutage{620 * tick, 660 * tick, TierAll} },
+		"outlasts":                     func(p *SimulateParameters) { p.Outage = &StoreOutage{500 * tick, 660 * tick, TierAll} },
+		"TTL (1h)":                     func(p *SimulateParameters) { p.TTL, p.WhenDown = hour, 0 },
+		"20,000,000":                   func(p *SimulateParameters) { p.Rate, p.TTL, p.WhenDown = 2000, 24*hour, 0 },
+		"up to 11m40s":                 func(p *SimulateParameters) { p.Delay.Spans[0], p.WhenDown = 700*tick, 0 },
 	} {
 		p := base
 		p.Delay.Spans = []Span{100 * tick}

@@ -7,8 +7,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// TestP22OutageOfOneTier: who goes on, who waits, and who applies again.
-func TestP22OutageOfOneTier(t *testing.T) {
+func TestOutageOfOneTier(t *testing.T) {
 	for _, row := range []struct {
 		tier       string
 		policy     dedup.WhenDown
@@ -26,11 +25,11 @@ func TestP22OutageOfOneTier(t *testing.T) {
 	} {
 		for _, claims := range []string{ClaimsHot, ClaimsDurable} {
 			if claims == ClaimsHot && row.policy == dedup.DurableOnly {
-				continue // refused: the hot tier alone knows who holds a key
+				continue // invalid combination
 			}
 			p := plain()
 			p.Claims = claims
-			p.EffectTime = 2 * tick // some are under way when it begins
+			p.EffectTime = 2 * tick // so that some effects are running when the outage starts
 			p.Messages, p.Rate, p.Redelivered, p.Delay = 3000, 5, 0.3, Delay{"fixed", []Span{50 * tick}}
 			p.TTL, p.WhenDown = 20*tick, row.policy
 			p.Outage = &StoreOutage{From: 200 * tick, Until: 300 * tick, Tier: row.tier}

@@ -9,9 +9,8 @@ import (
 	"testing"
 )
 
-// TestParallelRunsAlike: how many runs are played at a time changes no byte, and each
-// tells of its progress as often.
-func TestParallelRunsAlike(t *testing.T) {
+// Neither the results nor the progress count may depend on parallelism.
+func TestParallelRunsAreDeterministic(t *testing.T) {
 	var sets []SimulateParameters
 	for seed := uint64(1); seed <= 7; seed++ {
 		p := DefaultSimulation()
@@ -45,7 +44,7 @@ func TestParallelRunsAlike(t *testing.T) {
 	}
 }
 
-// TestParallelBounded: runs that are as large as a run may be are played alone.
+// Large runs use fewer goroutines to bound memory.
 func TestParallelBounded(t *testing.T) {
 	before := runtime.GOMAXPROCS(8)
 	defer runtime.GOMAXPROCS(before)
@@ -56,9 +55,8 @@ func TestParallelBounded(t *testing.T) {
 	}
 }
 
-// TestPlayAllErrors: the first set that is wrong is named, and a context that is done
-// ends all.
-func TestPlayAllErrors(t *testing.T) {
+// An error names the invalid set, and cancellation stops all runs.
+func TestRunAllErrors(t *testing.T) {
 	good := short(plain())
 	bad := good
 	bad.TTL = -tick
@@ -69,11 +67,10 @@ func TestPlayAllErrors(t *testing.T) {
 	within, cancel := context.WithCancel(context.Background())
 	o := SimulateOptions{Progress: cancel}
 	if _, err := SimulateAll(within, []SimulateParameters{good, good}, o); err == nil || !strings.Contains(err.Error(), context.Canceled.Error()) {
-		t.Errorf("cancelled while it plays: %v", err)
+		t.Errorf("got %v, want context.Canceled", err)
 	}
 }
 
-// TestTiersLabel: runs are labelled by what people write.
 func TestTiersLabel(t *testing.T) {
 	var sets []SimulateParameters
 	for _, tiers := range [][2]bool{{true, true}, {true, false}, {false, true}, {false, false}} {
@@ -90,8 +87,7 @@ func TestTiersLabel(t *testing.T) {
 	}
 }
 
-// TestSpanText: what is written is what people write, and is read again.
-func TestSpanText(t *testing.T) {
+func TestDurationText(t *testing.T) {
 	for span, want := range map[Span]string{
 		24 * hour: "24h", 48 * hour: "2d", 90 * 24 * hour: "90d", 49 * hour: "49h", 90 * 60 * tick: "1h30m", 0: "0s", tick / 4: "250ms", 36 * hour: "36h",
 	} {

@@ -7,8 +7,7 @@ import (
 	"testing"
 )
 
-// TestWE2Races: every interleaving counts once.
-func TestWE2Races(t *testing.T) {
+func TestRaces(t *testing.T) {
 	for _, row := range []struct {
 		n             int
 		interleavings int64
@@ -39,9 +38,8 @@ func TestWE2Races(t *testing.T) {
 	}
 }
 
-// TestWE2ClosedForm: an order of get-then-set is safe exactly if one consumer takes
-// both steps before any other looks, and the others go as they like.
-func TestWE2ClosedForm(t *testing.T) {
+// An interleaving of get-then-set is safe only if one consumer finishes before any other starts.
+func TestClosedForm(t *testing.T) {
 	for n := 2; n <= MaxRaceConsumers; n++ {
 		r, err := Race(context.Background(), RaceParameters{Consumers: n})
 		if err != nil {
@@ -53,8 +51,7 @@ func TestWE2ClosedForm(t *testing.T) {
 	}
 }
 
-// TestE21CheckThenSet lists a failing interleaving in words.
-func TestE21CheckThenSet(t *testing.T) {
+func TestCheckThenSet(t *testing.T) {
 	r, err := Race(context.Background(), RaceParameters{Consumers: 2})
 	if err != nil {
 		t.Fatal(err)
@@ -71,8 +68,7 @@ func TestE21CheckThenSet(t *testing.T) {
 	}
 }
 
-// TestP21SingleThreadPasses: each sequential order passes, the interleavings fail.
-func TestP21SingleThreadPasses(t *testing.T) {
+func TestSingleThreadPasses(t *testing.T) {
 	factorial := int64(1)
 	for n := 2; n <= 4; n++ {
 		factorial *= int64(n)
@@ -87,8 +83,7 @@ func TestP21SingleThreadPasses(t *testing.T) {
 	}
 }
 
-// TestE12OneWinner: no interleaving of atomic claims has none or two winners.
-func TestE12OneWinner(t *testing.T) {
+func TestOneWinner(t *testing.T) {
 	for n := 2; n <= 4; n++ {
 		r, err := Race(context.Background(), RaceParameters{Consumers: n})
 		if err != nil {
@@ -100,8 +95,8 @@ func TestE12OneWinner(t *testing.T) {
 	}
 }
 
-// TestP5RebalanceRace: two consumers that both own the partition for a moment.
-func TestP5RebalanceRace(t *testing.T) {
+// During a rebalance, two consumers can briefly own the same partition.
+func TestRebalanceRace(t *testing.T) {
 	r, err := Race(context.Background(), RaceParameters{Consumers: 2})
 	if err != nil {
 		t.Fatal(err)
@@ -113,13 +108,13 @@ func TestP5RebalanceRace(t *testing.T) {
 
 func TestRaceRefuses(t *testing.T) {
 	for _, n := range []int{-1, 0, 1, MaxRaceConsumers + 1} {
-		if _, err := Race(context.Background(), RaceParameters{Consumers: n}); err == nil || !strings.Contains(err.Error(), "give 2 to 5") {
+		if _, err := Race(context.Background(), RaceParameters{Consumers: n}); err == nil || !strings.Contains(err.Error(), "between 2 and 5") {
 			t.Errorf("%d consumers: %v", n, err)
 		}
 	}
 	cancelled, cancel := context.WithCancel(context.Background())
 	cancel()
 	if _, err := Race(cancelled, RaceParameters{Consumers: 2}); err == nil {
-		t.Error("a cancelled race goes on")
+		t.Error("cancellation was ignored")
 	}
 }

@@ -15,8 +15,7 @@ var (
 	e101 = DemoMail{"welcome-e101", "b@example.com", "welcome_v2"}
 )
 
-// TestE18Outcomes: the five scenes of W-E1, which "dedup demo" prints, word for word.
-func TestE18Outcomes(t *testing.T) {
+func TestDemo(t *testing.T) {
 	r, err := Demo(context.Background())
 	if err != nil {
 		t.Fatal(err)
@@ -76,8 +75,7 @@ func (m *mailer) inHot(t *testing.T, mail DemoMail, now dedup.Time) bool {
 	return there
 }
 
-// TestE15StrictExpiry: live at tick 5, expired at tick 6.
-func TestE15StrictExpiry(t *testing.T) {
+func TestStrictExpiry(t *testing.T) {
 	m := newTestMailer(t)
 	m.mustConsume(t, e100, 0)
 	if !m.inHot(t, e100, 5) || m.inHot(t, e100, 6) {
@@ -85,26 +83,25 @@ func TestE15StrictExpiry(t *testing.T) {
 	}
 }
 
-// TestE16ClaimOrder: a hot hit asks nobody else; a durable hit is copied; only then
-// is a message new.
-func TestE16ClaimOrder(t *testing.T) {
+// A claim checks the hot tier first, then the durable tier, and promotes a durable hit.
+func TestClaimOrder(t *testing.T) {
 	m := newTestMailer(t)
 	m.mustConsume(t, e100, 0)
 	asked := m.tiers.durable.use.Reads
 	if asked != 1 {
-		t.Errorf("a new message asked the durable tier %d times, want once", asked)
+		t.Errorf("a new message caused %d durable reads, want 1", asked)
 	}
 	m.mustConsume(t, e100, 1)
 	if m.tiers.durable.use.Reads != asked {
-		t.Error("a hot hit asked the durable tier")
+		t.Error("a hot hit caused a durable read")
 	}
 	if m.mustConsume(t, e100, 6) != "skipped_duplicate" || m.tiers.durable.use.Reads != asked+1 || !m.inHot(t, e100, 6) {
 		t.Errorf("at tick 6: %d durable reads, copied %v", m.tiers.durable.use.Reads-asked, m.inHot(t, e100, 6))
 	}
 }
 
-// TestE17MarkWritesBoth, and status asks hot, then durable, then says none.
-func TestE17MarkWritesBoth(t *testing.T) {
+// Completion writes both tiers, and Peek falls back to the durable tier.
+func TestCompleteWritesBothTiers(t *testing.T) {
 	m := newTestMailer(t)
 	m.mustConsume(t, e100, 0)
 	for _, tier := range []*probe{m.tiers.hot, m.tiers.durable} {
@@ -124,8 +121,8 @@ func TestE17MarkWritesBoth(t *testing.T) {
 	}
 }
 
-// TestE19NewIDs: a new id is never caught by an old one, also not by a prefix of it.
-func TestE19NewIDs(t *testing.T) {
+// Similar IDs, such as prefixes, must not be treated as duplicates.
+func TestNewIDs(t *testing.T) {
 	m := newTestMailer(t)
 	ids := []string{"welcome-e1", "welcome-e10", "welcome-e100", "welcome-e", "Welcome-e1", "welcome-e1 "}
 	for _, id := range ids {
@@ -138,8 +135,7 @@ func TestE19NewIDs(t *testing.T) {
 	}
 }
 
-// TestE14NoSleep: the same sections each time, and no clock but the ticks.
-func TestE14NoSleep(t *testing.T) {
+func TestDemoIsDeterministic(t *testing.T) {
 	first, err := Demo(context.Background())
 	if err != nil {
 		t.Fatal(err)

@@ -6,7 +6,6 @@ import (
 	"time"
 )
 
-// BenchmarkSimulate plays a day of a message per second, hot and durable.
 func BenchmarkSimulate(b *testing.B) {
 	p := DefaultSimulation()
 	p.Redelivered = 0.1

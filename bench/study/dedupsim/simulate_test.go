@@ -28,7 +28,7 @@ func simulate(t *testing.T, p SimulateParameters) *Run {
 	return run
 }
 
-// check holds what is true of every run.
+// check verifies the invariants of a run.
 func check(t *testing.T, r *Run) {
 	t.Helper()
 	if r.Once+r.Twice+r.Lost+r.Stuck != r.Effects {
@@ -46,7 +46,6 @@ func check(t *testing.T, r *Run) {
 	}
 }
 
-// reasonCount returns how often a reason occurs.
 func (r *Run) reasonCount(word string) int64 {
 	for _, w := range r.Why {
 		if w.Reason == word {
@@ -65,7 +64,7 @@ func (r *Run) tier(name string) TierUse {
 	return TierUse{}
 }
 
-// once is a trace of one effect that comes at each of some ticks.
+// once returns a trace that delivers one message at each of the given ticks.
 func once(ticks ...int64) []Delivery {
 	var trace []Delivery
 	for _, at := range ticks {
@@ -74,7 +73,7 @@ func once(ticks ...int64) []Delivery {
 	return trace
 }
 
-// plain has no random causes: the acknowledgement is lost, and effects take no time.
+// plain returns parameters with instant effects and only lost acknowledgements.
 func plain() SimulateParameters {
 	p := DefaultSimulation()
 	p.Causes = Causes{Blip: 1}
@@ -82,41 +81,39 @@ func plain() SimulateParameters {
 	return p
 }
 
-// short is a run of two hours instead of a day.
+// short reduces a run to two hours.
 func short(p SimulateParameters) SimulateParameters {
 	p.Messages = 7200
 	return p
 }
 
-// shortTTL counts ticks with a hot tier that remembers 5.
+// shortTTL returns parameters with a hot TTL of 5 ticks.
 func shortTTL() SimulateParameters {
 	p := plain()
 	p.TTL, p.Lease = 5*tick, 5*tick
 	return p
 }
 
-// within tells whether a count of a binomial is as expected, at α = 1e-6 in both
-// directions together (4.9 standard deviations).
+// within reports whether got is within 4.9 standard deviations of a binomial mean (α = 1e-6).
 func within(got int64, n, share float64) bool {
 	return math.Abs(float64(got)-n*share) <= 4.9*math.Sqrt(n*share*(1-share))+1
 }
 
-func TestWE4Promotion(t *testing.T) {
+func TestPromotion(t *testing.T) {
 	for promotion, want := range map[string]int64{PromotionKeepsTime: 4, PromotionRefreshes: 1} {
 		p := shortTTL()
 		p.Promotion = promotion
 		p.Trace = once(0, 6, 7, 8, 9)
 		r := simulate(t, p)
-		// The first delivery asks the durable tier, too: it is new.
+		// Subtract the read caused by the first delivery.
 		if got := r.DurableReads - 1; got != want || r.Applications != 1 {
 			t.Errorf("%s: %d durable reads, want %d; %d sent", promotion, got, want, r.Applications)
 		}
 	}
 }
 
-// TestT5PromotedCopyExpires is W-E4 once more: with the old time the copy is over
-// when it is made.
-func TestT5PromotedCopyExpires(t *testing.T) {
+// A promoted record that keeps its original time is already expired.
+func TestPromotedCopyExpires(t *testing.T) {
 	p := shortTTL()
 	p.Promotion = PromotionKeepsTime
 	p.Trace = once(0, 6, 6, 6)
@@ -125,7 +122,7 @@ func TestT5PromotedCopyExpires(t *testing.T) {
 	}
 }
 
-func TestWE6NotSliding(t *testing.T) {
+func TestNotSliding(t *testing.T) {
 	for sliding, want := range map[bool]int64{false: 3, true: 1} {
 		p := shortTTL()
 		p.Durable, p.Sliding = false, sliding
@@ -136,9 +133,9 @@ func TestWE6NotSliding(t *testing.T) {
 	}
 }
 
-// TestT6Chain: each redelivery comes within the TTL of the one before, and yet the
-// effect happens again.
-func TestT6Chain(t *testing.T) {
+// A fixed TTL counts from the completion, so duplicates occur even if every gap is shorter than
+// the TTL.
+func TestRepeatedRedeliveries(t *testing.T) {
 	p := plain()
 	p.Durable = false
 	p.Messages, p.Redelivered, p.Chain = 1000, 1, 4
@@ -154,7 +151,7 @@ func TestT6Chain(t *testing.T) {
 	}
 }
 
-// hours is one message for each of the 24 delays of W-E7.
+// hours returns 24 messages with redelivery delays of 1 to 24 hours.
 func hours() SimulateParameters {
 	p := plain()
 	p.Tick, p.RetryAfter, p.Lease = hour, hour, hour
@@ -166,7 +163,7 @@ func hours() SimulateParameters {
 	return p
 }
 
-func TestWE7SlipCurve(t *testing.T) {
+func TestSweepTTL(t *testing.T) {
 	want := map[Span]int64{0: 24, 6: 18, 12: 12, 18: 6, 23: 1, 24: 0}
 	var ttls []Span
 	for h := range want {
@@ -178,7 +175,7 @@ func TestWE7SlipCurve(t *testing.T) {
 	}
 	for _, p := range points {
 		if p.Slipped != want[p.TTL/hour] || p.Redeliveries != 24 || p.WithDurable != 0 {
-			t.Errorf("ttl %s: %d of %d slipped, %d with a durable tier, want %d", p.TTL, p.Slipped, p.Redeliveries, p.WithDurable, want[p.TTL/hour])
+			t.Errorf("ttl %s: %d of %d duplicated, %d with a durable tier, want %d", p.TTL, p.Slipped, p.Redeliveries, p.WithDurable, want[p.TTL/hour])
 		}
 		if math.Abs(p.Expected-p.Share) > 1e-12 {
 			t.Errorf("ttl %s: share %g, expected %g", p.TTL, p.Share, p.Expected)
@@ -186,8 +183,8 @@ func TestWE7SlipCurve(t *testing.T) {
 	}
 }
 
-// TestE9HotLifetime: simulated slips follow the distribution, for each shape.
-func TestE9HotLifetime(t *testing.T) {
+// The simulated duplicate rate must match the tail of each delay distribution.
+func TestHotLifetime(t *testing.T) {
 	for _, text := range []string{"uniform:1h..24h", "exponential:6h", "6h", "list:1h,5h,20h"} {
 		delay, err := ParseDelay(text)
 		if err != nil {
@@ -203,7 +200,7 @@ func TestE9HotLifetime(t *testing.T) {
 		last := int64(math.MaxInt64)
 		for _, point := range points {
 			if !within(point.Slipped, float64(point.Redeliveries), point.Expected) {
-				t.Errorf("%s, ttl %s: %d of %d slipped, expected %g", text, point.TTL, point.Slipped, point.Redeliveries, point.Expected)
+				t.Errorf("%s, ttl %s: %d of %d duplicated, expected share %g", text, point.TTL, point.Slipped, point.Redeliveries, point.Expected)
 			}
 			if point.Slipped > last {
 				t.Errorf("%s: a longer ttl of %s lets more through", text, point.TTL)
@@ -213,9 +210,8 @@ func TestE9HotLifetime(t *testing.T) {
 	}
 }
 
-// TestP14TTLIsNotHistory: beyond the longest redelivery a longer TTL catches nothing
-// more, and the hot tier grows.
-func TestP14TTLIsNotHistory(t *testing.T) {
+// A TTL beyond the longest delay only uses more memory.
+func TestExcessTTL(t *testing.T) {
 	p := hours()
 	p.Messages, p.Rate = 2400, 1.0/360 // ten an hour
 	points, err := SlipCurve(context.Background(), p, []Span{24 * hour, 120 * hour}, SimulateOptions{})
@@ -230,14 +226,14 @@ func TestP14TTLIsNotHistory(t *testing.T) {
 	}
 }
 
-func TestWE8PrefilterReads(t *testing.T) {
+func TestPrefilterReads(t *testing.T) {
 	p := plain()
 	p.Messages, p.Rate = 40_000, 100
-	p.Redelivered = 1.0 / 99 // 1 % of the deliveries
+	p.Redelivered = 1.0 / 99 // 1% of deliveries
 	p.TTL, p.Delay = 60*tick, Delay{"fixed", []Span{100 * tick}}
 	p.Filter, p.FalsePositives = FilterAhead, 0.01
 	r := simulate(t, p)
-	// The filter fills up to its rate, so that the mean false positives are fewer.
+	// The filter reaches its target rate only when full, so the mean rate is lower.
 	fp := *r.FalsePositive
 	want := 0.01 + 0.99*fp
 	if got := *r.DurableReadRate; math.Abs(got-want) > 0.002 || fp > 0.0125 {
@@ -252,8 +248,8 @@ func TestWE8PrefilterReads(t *testing.T) {
 	}
 }
 
-// TestP12FilterIsNotTheTruth: wiping it changes cost, not outcome.
-func TestP12FilterIsNotTheTruth(t *testing.T) {
+// Wiping a prefilter adds durable reads but causes no duplicates or losses.
+func TestPrefilterDoesNotChangeOutcomes(t *testing.T) {
 	p := DefaultSimulation()
 	p.Messages, p.Redelivered = 10_000, 0.2
 	var outcomes, reads []int64
@@ -267,15 +263,15 @@ func TestP12FilterIsNotTheTruth(t *testing.T) {
 		reads = append(reads, r.DurableReads)
 	}
 	if !slices.Equal(outcomes, []int64{0, 0, 0}) {
-		t.Errorf("slipped or lost: %v", outcomes)
+		t.Errorf("duplicated or lost: %v", outcomes)
 	}
 	if !(reads[1] < reads[2] && reads[2] < reads[0]) {
 		t.Errorf("durable reads %v, want fewest with the filter, more after a wipe", reads)
 	}
 }
 
-// TestT8FilterIsEmptyAfterRestart: its "new" may not be believed until it was rebuilt.
-func TestT8FilterIsEmptyAfterRestart(t *testing.T) {
+// Trusting an emptied filter before it is rebuilt causes duplicates.
+func TestFilterIsEmptyAfterRestart(t *testing.T) {
 	p := plain()
 	p.Messages, p.Rate, p.Redelivered = 10_000, 1, 0.5
 	p.FlushHot = []Span{5000 * tick}
@@ -290,8 +286,7 @@ func TestT8FilterIsEmptyAfterRestart(t *testing.T) {
 	}
 }
 
-// TestP10MaybeIsNotYes: a filter that is believed drops first deliveries.
-func TestP10MaybeIsNotYes(t *testing.T) {
+func TestUnconfirmedMatchesLoseMessages(t *testing.T) {
 	p := plain()
 	p.Messages, p.Rate, p.Redelivered = 20_000, 100, 0
 	p.Filter, p.FalsePositives = FilterCertain, 0.01
@@ -305,7 +300,7 @@ func TestP10MaybeIsNotYes(t *testing.T) {
 	}
 }
 
-func TestE13FlushIsNotNew(t *testing.T) {
+func TestFlush(t *testing.T) {
 	p := plain()
 	p.Messages, p.Rate, p.Redelivered = 5000, 1, 0.5
 	p.Delay, p.TTL = Delay{"fixed", []Span{600 * tick}}, hour
@@ -318,14 +313,13 @@ func TestE13FlushIsNotNew(t *testing.T) {
 	if r.reasonCount("flushed") == 0 || r.MissedDuplicates != r.reasonCount("flushed") {
 		t.Errorf("memory alone: %+v", r.Why)
 	}
-	// Those of the 600 s before the flush that come again: about half of 600.
+	// About half of the 600 messages before the flush are redelivered after it.
 	if !within(r.MissedDuplicates, 600, 0.5) {
 		t.Errorf("%d duplicates", r.MissedDuplicates)
 	}
 }
 
-// TestE20MemoryOnly: duplicates after a restart and after the TTL.
-func TestE20MemoryOnly(t *testing.T) {
+func TestMemoryOnly(t *testing.T) {
 	p := plain()
 	p.Durable = false
 	p.Trace = once(0, 10)
@@ -339,7 +333,7 @@ func TestE20MemoryOnly(t *testing.T) {
 	}
 }
 
-func TestE23TwoConcerns(t *testing.T) {
+func TestTierPurposes(t *testing.T) {
 	r := simulate(t, short(DefaultSimulation()))
 	hot, durable := r.tier("hot"), r.tier("durable")
 	if !strings.HasPrefix(hot.Concern, "latency") || !strings.HasPrefix(durable.Concern, "correctness") || hot.Calls == 0 || durable.Calls == 0 {
@@ -347,9 +341,8 @@ func TestE23TwoConcerns(t *testing.T) {
 	}
 }
 
-// TestE2Causes: a crash, a blip and a producer's retry all bring messages back, and
-// crashes between effect and mark are the only ones that a store cannot catch.
-func TestE2Causes(t *testing.T) {
+// Of all causes of redelivery, only a crash between effect and completion defeats the store.
+func TestCauses(t *testing.T) {
 	p := DefaultSimulation()
 	p.Messages, p.Redelivered = 30_000, 0.3
 	r := simulate(t, p)
@@ -369,15 +362,13 @@ func TestE2Causes(t *testing.T) {
 	}
 }
 
-// TestP7RedeliveryIsOn by default.
-func TestP7RedeliveryIsOn(t *testing.T) {
+func TestRedeliveryIsOn(t *testing.T) {
 	if r := simulate(t, short(DefaultSimulation())); r.Redeliveries == 0 {
 		t.Error("the default simulation has no redeliveries")
 	}
 }
 
-// TestT1SkipInProgress: taking an unfinished claim for done loses the message.
-func TestT1SkipInProgress(t *testing.T) {
+func TestSkipInProgress(t *testing.T) {
 	p := shortTTL()
 	p.InProgress = InProgressSkip
 	p.Trace = once(0, 1)
@@ -391,8 +382,8 @@ func TestT1SkipInProgress(t *testing.T) {
 	}
 }
 
-// TestT2LeaseAsLongAsTTL: a crashed claim waits for a day, or for ever.
-func TestT2LeaseAsLongAsTTL(t *testing.T) {
+// A crashed consumer's claim blocks the message for the whole lease.
+func TestLeaseAsLongAsTTL(t *testing.T) {
 	p := plain()
 	p.Trace = once(0, 60)
 	p.Trace[0].Crash = crashAfterClaim
@@ -411,8 +402,8 @@ func TestT2LeaseAsLongAsTTL(t *testing.T) {
 	}
 }
 
-// TestT4Zombie: a slow consumer finishes after another has taken over.
-func TestT4Zombie(t *testing.T) {
+// A slow consumer finishes after another consumer has taken over its claim.
+func TestZombie(t *testing.T) {
 	p := plain()
 	p.EffectTime, p.Lease = 100*tick, 60*tick
 	p.Trace = once(0, 70)
@@ -421,8 +412,9 @@ func TestT4Zombie(t *testing.T) {
 	}
 }
 
-// TestWP5Keys: three deliveries, two payments.
-func TestWP5Keys(t *testing.T) {
+// The trace has a payment, its retry with a new timestamp, and a second payment of the same
+// amount.
+func TestKeys(t *testing.T) {
 	payment := func(id, stamp string) map[string]string {
 		return map[string]string{"payment_id": id, "user_id": "u1", "amount": "10.00", "currency": "EUR", "timestamp": stamp}
 	}
@@ -447,8 +439,7 @@ func TestWP5Keys(t *testing.T) {
 	}
 }
 
-// keyed runs payments of few users, of which some are sent again with a new
-// timestamp.
+// keyed simulates payments from few users, with producer retries, using the given dedup key.
 func keyed(t *testing.T, key string) *Run {
 	p := plain()
 	p.Messages, p.Rate, p.Redelivered = 5000, 20, 0.2
@@ -458,8 +449,7 @@ func keyed(t *testing.T, key string) *Run {
 	return simulate(t, p)
 }
 
-// TestP2UserIDMerges two real payments of one user.
-func TestP2UserIDMerges(t *testing.T) {
+func TestUserIDMerges(t *testing.T) {
 	if r := keyed(t, "user_id"); r.FalseMerges != 5000-50 || r.MissedDuplicates != 0 {
 		t.Errorf("%d false merges, %d missed", r.FalseMerges, r.MissedDuplicates)
 	}
@@ -468,16 +458,15 @@ func TestP2UserIDMerges(t *testing.T) {
 	}
 }
 
-// TestP3CompositeKeyFailsBothWays: missed duplicates and false merges.
-func TestP3CompositeKeyFailsBothWays(t *testing.T) {
+func TestCompositeKeyFailsBothWays(t *testing.T) {
 	r := keyed(t, "user_id+amount+timestamp")
 	if r.MissedDuplicates == 0 || r.FalseMerges == 0 || r.reasonCount("other-key") != r.MissedDuplicates {
 		t.Errorf("%d missed, %d false merges: %+v", r.MissedDuplicates, r.FalseMerges, r.Why)
 	}
 }
 
-// TestP20PayloadHash misses what a producer serialises again.
-func TestP20PayloadHash(t *testing.T) {
+// A producer retry has a new timestamp and therefore a new payload hash.
+func TestPayloadHash(t *testing.T) {
 	r := keyed(t, "payload_hash")
 	retries := r.Causes[1].Redeliveries
 	if r.Causes[1].Cause != "retry" || r.MissedDuplicates != retries || r.Causes[0].Missed != 0 {
@@ -485,14 +474,13 @@ func TestP20PayloadHash(t *testing.T) {
 	}
 }
 
-// TestE22DeliveryID: duplicates equal redeliveries.
-func TestE22DeliveryID(t *testing.T) {
+func TestDeliveryID(t *testing.T) {
 	if r := keyed(t, "delivery_id"); r.MissedDuplicates != r.Redeliveries || r.Redeliveries == 0 {
 		t.Errorf("%d missed of %d redeliveries", r.MissedDuplicates, r.Redeliveries)
 	}
 }
 
-func TestWE5CompositeKey(t *testing.T) {
+func TestCompositeKey(t *testing.T) {
 	for key, want := range map[string]int64{"email_id": 1, "email_id+recipient": 3} {
 		p := plain()
 		p.Messages, p.Recipients, p.Redelivered, p.Key = 3, 3, 0, key
@@ -502,8 +490,8 @@ func TestWE5CompositeKey(t *testing.T) {
 	}
 }
 
-// TestD05DelayedBacklog: a TTL of an hour and redeliveries after 3,000 and 4,000 s.
-func TestD05DelayedBacklog(t *testing.T) {
+// With a TTL of 3,600 s, a redelivery after 3,000 s is caught and one after 4,000 s is not.
+func TestDelayedBacklog(t *testing.T) {
 	for delay, want := range map[int64]int64{3000: 0, 4000: 1} {
 		p := plain()
 		p.TTL, p.Durable = 3600*tick, false
@@ -514,8 +502,8 @@ func TestD05DelayedBacklog(t *testing.T) {
 	}
 }
 
-// TestD08ExpiredThenFirst: after the TTL one delivery is first again, not each.
-func TestD08ExpiredThenFirst(t *testing.T) {
+// The first delivery after expiry creates a new record, which catches the next one.
+func TestExpiredThenFirst(t *testing.T) {
 	p := plain()
 	p.TTL, p.Durable = 300*tick, false
 	p.Trace = once(0, 301, 302)
@@ -524,8 +512,7 @@ func TestD08ExpiredThenFirst(t *testing.T) {
 	}
 }
 
-// TestP22NoDefault: what to do in an outage must be said.
-func TestP22NoDefault(t *testing.T) {
+func TestFailurePolicyIsRequired(t *testing.T) {
 	p := DefaultSimulation()
 	if p.WhenDown != 0 {
 		t.Errorf("the default is %s", p.WhenDown)
@@ -536,7 +523,7 @@ func TestP22NoDefault(t *testing.T) {
 	}
 }
 
-func TestWP2Forecast(t *testing.T) {
+func TestForecast(t *testing.T) {
 	f, err := ForecastOutage(500, 0.01, 600*tick, 750)
 	if err != nil {
 		t.Fatal(err)
@@ -549,10 +536,10 @@ func TestWP2Forecast(t *testing.T) {
 	}
 }
 
-// outage is W-P2 at a twentieth of the rate.
+// outage returns a 600 s outage with 25 deliveries/s and a capacity of 37.5/s.
 func outage(policy dedup.WhenDown) SimulateParameters {
 	p := plain()
-	p.Rate, p.Redelivered = 24.75, 1.0/99 // 25 deliveries/s, 1 % of them repeats
+	p.Rate, p.Redelivered = 24.75, 1.0/99 // 1% of deliveries are repeats
 	p.Messages = 24.75 * (100 + 600 + 1300)
 	p.Delay = Delay{"fixed", []Span{50 * tick}}
 	p.Outage = &StoreOutage{From: 100 * tick, Until: 700 * tick, Tier: TierAll}
@@ -560,7 +547,7 @@ func outage(policy dedup.WhenDown) SimulateParameters {
 	return p
 }
 
-func TestWP2FailOpen(t *testing.T) {
+func TestFailOpen(t *testing.T) {
 	r := simulate(t, outage(dedup.FailOpen))
 	o := r.Outage
 	if math.Abs(*o.ExpectedDuplicates-150) > 1e-9 || !within(o.Duplicates, 24.75*600, 1.0/99) {
@@ -571,17 +558,16 @@ func TestWP2FailOpen(t *testing.T) {
 	}
 }
 
-// TestT21FailOpenLeavesNoRecords: what was first applied in the outage is a duplicate
-// after it, too.
-func TestT21FailOpenLeavesNoRecords(t *testing.T) {
+// Effects applied during a fail-open outage leave no record, so they can be duplicated afterwards.
+func TestFailOpenLeavesNoRecords(t *testing.T) {
 	r := simulate(t, outage(dedup.FailOpen))
-	// Those of the last 50 s of the outage come again after it.
+	// Messages from the last 50 s of the outage are redelivered after it.
 	if o := r.Outage; o.LaterDuplicates == 0 || !within(o.LaterDuplicates, 24.75*50, 1.0/99) || o.LaterDuplicates != r.reasonCount("unrecorded") {
 		t.Errorf("%d later duplicates: %+v", o.LaterDuplicates, r.Why)
 	}
 }
 
-func TestWP2FailClosed(t *testing.T) {
+func TestFailClosed(t *testing.T) {
 	r := simulate(t, outage(dedup.FailClosed))
 	o := r.Outage
 	if o.Duplicates != 0 || r.MissedDuplicates != 0 || r.Once != r.Effects {
@@ -595,8 +581,7 @@ func TestWP2FailClosed(t *testing.T) {
 	}
 }
 
-// TestE7Latency: the model is calls times a constant, per tier.
-func TestE7Latency(t *testing.T) {
+func TestLatency(t *testing.T) {
 	p := short(DefaultSimulation())
 	r := simulate(t, p)
 	hot, durable := r.tier("hot"), r.tier("durable")
@@ -610,8 +595,7 @@ func TestE7Latency(t *testing.T) {
 	}
 }
 
-// TestE11MemoryAgainstDisk: capacity, loss at restart and latency of the two tiers.
-func TestE11MemoryAgainstDisk(t *testing.T) {
+func TestMemoryAgainstDisk(t *testing.T) {
 	p := plain()
 	p.Messages, p.Rate, p.Redelivered = 20_000, 1, 0.1
 	p.FlushHot = []Span{10_000 * tick}
@@ -622,7 +606,7 @@ func TestE11MemoryAgainstDisk(t *testing.T) {
 	if m.MissedDuplicates == 0 || d.MissedDuplicates != 0 {
 		t.Errorf("memory misses %d, disk %d", m.MissedDuplicates, d.MissedDuplicates)
 	}
-	// A ttl of 3,600 s at 1/s, and the redeliveries that were recorded once more.
+	// The tier holds 3,600 s of messages at 1/s, plus the duplicates that it recorded again.
 	if m.PeakEntries < 3600 || m.PeakEntries > 3600+3600/10+100 {
 		t.Errorf("memory holds %d records at most", m.PeakEntries)
 	}
@@ -631,7 +615,6 @@ func TestE11MemoryAgainstDisk(t *testing.T) {
 	}
 }
 
-// TestDeterminism: one seed gives the same bytes, another seed others.
 func TestDeterminism(t *testing.T) {
 	text := func(seed uint64) string {
 		p := DefaultSimulation()
@@ -648,10 +631,9 @@ func TestDeterminism(t *testing.T) {
 	}
 }
 
-// TestNoDuplicatesWithoutDanger is a property: with a durable tier, a key that stands
-// for the effect, short effects and no crash between effect and mark, every effect
-// happens exactly once, whatever the rest.
-func TestNoDuplicatesWithoutDanger(t *testing.T) {
+// Every effect is applied exactly once given a durable tier, a unique key, processing within the
+// lease and no crash between effect and completion.
+func TestExactlyOnce(t *testing.T) {
 	for seed := uint64(1); seed <= 60; seed++ {
 		random := randomAt(seed, 99, 0)
 		p := DefaultSimulation()
@@ -693,40 +675,40 @@ func TestSimulateAllLabels(t *testing.T) {
 
 func TestSimulateRefuses(t *testing.T) {
 	for want, change := range map[string]func(*SimulateParameters){
-		"tick 0s":                func(p *SimulateParameters) { p.Tick = 0 },
-		"0 messages":             func(p *SimulateParameters) { p.Messages = 0 },
-		"rate NaN":               func(p *SimulateParameters) { p.Rate = math.NaN() },
-		"redelivered 1.5":        func(p *SimulateParameters) { p.Redelivered = 1.5 },
-		"chain of 0":             func(p *SimulateParameters) { p.Chain = 0 },
-		"causes":                 func(p *SimulateParameters) { p.Causes = Causes{} },
-		"crash steps":            func(p *SimulateParameters) { p.Causes.CrashAt = CrashAt{} },
-		"ttl 1.5s: give a whole": func(p *SimulateParameters) { p.TTL = Span(1500 * time.Millisecond) },
-		"lease 0s":               func(p *SimulateParameters) { p.Lease = 0 },
-		`claims "both"`:          func(p *SimulateParameters) { p.Claims = "both" },
-		`filter "x"`:             func(p *SimulateParameters) { p.Filter = "x" },
-		"set both tiers":         func(p *SimulateParameters) { p.Filter, p.Durable = FilterAhead, false },
-		"when down 9":            func(p *SimulateParameters) { p.WhenDown = 9 },
+		"tick 0s":         func(p *SimulateParameters) { p.Tick = 0 },
+		"0 messages":      func(p *SimulateParameters) { p.Messages = 0 },
+		"rate NaN":        func(p *SimulateParameters) { p.Rate = math.NaN() },
+		"redelivered 1.5": func(p *SimulateParameters) { p.Redelivered = 1.5 },
+		"0 redeliveries":  func(p *SimulateParameters) { p.Chain = 0 },
+		"causes":          func(p *SimulateParameters) { p.Causes = Causes{} },
+		"crash steps":     func(p *SimulateParameters) { p.Causes.CrashAt = CrashAt{} },
+		"ttl 1.5s":        func(p *SimulateParameters) { p.TTL = Span(1500 * time.Millisecond) },
+		"lease 0s":        func(p *SimulateParameters) { p.Lease = 0 },
+		`claims "both"`:   func(p *SimulateParameters) { p.Claims = "both" },
+		`filter "x"`:      func(p *SimulateParameters) { p.Filter = "x" },
+		"both tiers":      func(p *SimulateParameters) { p.Filter, p.Durable = FilterAhead, false },
+		" 9":              func(p *SimulateParameters) { p.WhenDown = 9 },
 		"outage of the durable tier": func(p *SimulateParameters) {
 			p.Durable, p.WhenDown, p.Outage = false, dedup.FailOpen, &StoreOutage{0, tick, TierDurable}
 		},
-		"set claims durable, or fail-closed": func(p *SimulateParameters) {
+		"claims durable": func(p *SimulateParameters) {
 			p.WhenDown, p.Outage = dedup.DurableOnly, &StoreOutage{0, tick, TierHot}
 		},
 		"outage from 2s until 1s": func(p *SimulateParameters) {
 			p.WhenDown, p.Outage = dedup.FailOpen, &StoreOutage{2 * tick, tick, TierAll}
 		},
-		"no distribution":   func(p *SimulateParameters) { p.Delay.Kind = "pareto" },
-		"order of time":     func(p *SimulateParameters) { p.Trace = append(once(5), once(4)...) },
-		`crash "often"`:     func(p *SimulateParameters) { p.Trace = once(1); p.Trace[0].Crash = "often" },
-		"colour":            func(p *SimulateParameters) { p.Key = "colour" },
-		"retry after 0s":    func(p *SimulateParameters) { p.RetryAfter = 0 },
-		"capacity -1":       func(p *SimulateParameters) { p.Capacity = -1 },
-		"100 years":         func(p *SimulateParameters) { p.Rate = 1e-9 },
-		"flush at -1s":      func(p *SimulateParameters) { p.FlushHot = []Span{-tick} },
-		"false positives 0": func(p *SimulateParameters) { p.Filter, p.FalsePositives = FilterAhead, 0 },
-		"0 users":           func(p *SimulateParameters) { p.Users = 0 },
-		"durable ttl 30m":   func(p *SimulateParameters) { p.DurableTTL = hour / 2 },
-		"slow share 2":      func(p *SimulateParameters) { p.SlowShare = 2 },
+		"unknown distribution": func(p *SimulateParameters) { p.Delay.Kind = "pareto" },
+		"sorted":               func(p *SimulateParameters) { p.Trace = append(once(5), once(4)...) },
+		`crash "often"`:        func(p *SimulateParameters) { p.Trace = once(1); p.Trace[0].Crash = "often" },
+		"colour":               func(p *SimulateParameters) { p.Key = "colour" },
+		"retry after 0s":       func(p *SimulateParameters) { p.RetryAfter = 0 },
+		"capacity -1":          func(p *SimulateParameters) { p.Capacity = -1 },
+		"100 years":            func(p *SimulateParameters) { p.Rate = 1e-9 },
+		"flush at -1s":         func(p *SimulateParameters) { p.FlushHot = []Span{-tick} },
+		"false positives 0":    func(p *SimulateParameters) { p.Filter, p.FalsePositives = FilterAhead, 0 },
+		"0 users":              func(p *SimulateParameters) { p.Users = 0 },
+		"durable ttl 30m":      func(p *SimulateParameters) { p.DurableTTL = hour / 2 },
+		"slow share 2":         func(p *SimulateParameters) { p.SlowShare = 2 },
 	} {
 		p := DefaultSimulation()
 		change(&p)
@@ -737,7 +719,7 @@ func TestSimulateRefuses(t *testing.T) {
 	cancelled, cancel := context.WithCancel(context.Background())
 	cancel()
 	if _, err := Simulate(cancelled, DefaultSimulation()); err == nil {
-		t.Error("a cancelled simulation goes on")
+		t.Error("cancellation was ignored")
 	}
 }
 
@@ -750,7 +732,7 @@ func Example() {
 	// Output: 43200000 6480000000
 }
 
-// TestTrace: effects may have any numbers, and fields any names.
+// A trace may use arbitrary effect numbers and field names.
 func TestTrace(t *testing.T) {
 	p := plain()
 	p.Key = "invoice"
@@ -769,7 +751,6 @@ func TestTrace(t *testing.T) {
 	}
 }
 
-// TestSimulateAdvises: what a run shows is said in words.
 func TestSimulateAdvises(t *testing.T) {
 	memory := func(delay string, ttl Span) SimulateParameters {
 		p := short(plain())
@@ -786,12 +767,12 @@ func TestSimulateAdvises(t *testing.T) {
 	wrongKey := short(plain())
 	wrongKey.Key = "delivery_id"
 	for want, p := range map[string]SimulateParameters{
-		"a ttl of 2h or more":          memory("uniform:1h..2h", hour),
-		"the ttl is exactly":           memory("1h", hour),
-		"delays have no longest":       memory("exponential:1h", hour),
-		"the record had expired":       memory("2h", hour),
-		"still wait at the end":        crashed,
-		"is a new one with each deliv": wrongKey,
+		"TTL of 2h":   memory("uniform:1h..2h", hour),
+		"TTL equals":  memory("1h", hour),
+		"36.8%":       memory("exponential:1h", hour),
+		"expired":     memory("2h", hour),
+		"stuck":       crashed,
+		"delivery_id": wrongKey,
 	} {
 		r, err := SimulateAll(context.Background(), []SimulateParameters{p}, SimulateOptions{})
 		if err != nil {
@@ -803,12 +784,11 @@ func TestSimulateAdvises(t *testing.T) {
 	}
 }
 
-// TestFilterIsRebuilt: a prefilter that lost its keys is not trusted until it has been
-// rebuilt from the durable tier, and saves reads again from then on.
+// A flushed prefilter saves reads again once it has been rebuilt.
 func TestFilterIsRebuilt(t *testing.T) {
 	p := plain()
 	p.Messages, p.Rate, p.Redelivered, p.TTL = 20_000, 1, 0.2, 600*tick
-	p.Delay = Delay{"fixed", []Span{2000 * tick}} // after the hot tier has forgotten
+	p.Delay = Delay{"fixed", []Span{2000 * tick}} // longer than the hot TTL
 	p.Filter, p.FlushHot = FilterAhead, []Span{10_000 * tick}
 	var reads []int64
 	for _, after := range []Span{0, 1000 * tick, 5000 * tick, 20 * hour} {
@@ -819,7 +799,7 @@ func TestFilterIsRebuilt(t *testing.T) {
 		}
 		reads = append(reads, r.DurableReads)
 	}
-	// Each second without a filter costs a read of what is new.
+	// Until the rebuild, each new message costs one durable read.
 	if !(reads[1]-reads[0] > 700 && reads[2]-reads[1] > 2800 && reads[3] > reads[2]) || reads[1]-reads[0] > 1100 {
 		t.Errorf("durable reads %v", reads)
 	}

@@ -8,7 +8,6 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup/filter"
 )
 
-// TestTTLFollowsFromRedelivery: who knows how late messages come again need not know the ttl.
 func TestTTLFollowsFromRedelivery(t *testing.T) {
 	p := SizeParameters{Rate: 500, EntryBytes: 150, LongestRedelivery: 10 * hour}
 	r, err := Size(p)
@@ -20,11 +19,11 @@ func TestTTLFollowsFromRedelivery(t *testing.T) {
 	}
 }
 
-// TestMarginOfZero: a margin of 0 is one that was asked for.
+// An explicit margin of 0 must not be replaced by the default.
 func TestMarginOfZero(t *testing.T) {
 	p := payments()
 	p.TTL, p.LongestRedelivery, p.Margin = 12*hour, 12*hour, new(Span(0))
-	if r := size(t, p); r.TTL.Required != 12*hour || r.TTL.Verdict != "enough" || !strings.Contains(r.TTL.Text, "with one clock") {
+	if r := size(t, p); r.TTL.Required != 12*hour || r.TTL.Verdict != "enough" || !strings.Contains(r.TTL.Text, "clock skew") {
 		t.Errorf("%+v", r.TTL)
 	}
 	p.TTL = 12*hour - 1
@@ -33,7 +32,6 @@ func TestMarginOfZero(t *testing.T) {
 	}
 }
 
-// TestStoreLoad: does the store keep up, one by one and in batches?
 func TestStoreLoad(t *testing.T) {
 	p := payments()
 	p.Rate = 2000
@@ -53,18 +51,18 @@ func TestStoreLoad(t *testing.T) {
 		}
 	}
 	text := strings.Join(r.Warnings, "\n")
-	for store, warned := range map[string]bool{"postgres: 2,000 claims a second are more than": true, "bolt: 2,000 claims": true, "redis: 2,000 claims": false, "hot: 2,000 claims": false} {
+	for store, warned := range map[string]bool{"postgres: 2,000 claims": true, "bolt: 2,000 claims": true, "redis: 2,000 claims": false, "hot: 2,000 claims": false} {
 		if strings.Contains(text, store) != warned {
 			t.Errorf("%s: warned %v, want %v: %q", store, !warned, warned, text)
 		}
 	}
 	p.Rate = 30_000
-	if text := strings.Join(size(t, p).Warnings, "\n"); !strings.Contains(text, "postgres: 30,000 claims a second are more than the 501 that were measured one by one") || !strings.Contains(text, "and than the 21,093 in batches of 64") {
+	if text := strings.Join(size(t, p).Warnings, "\n"); !strings.Contains(text, "postgres: 30,000 claims/s exceeds the measured 501/s") || !strings.Contains(text, "21,093") {
 		t.Errorf("%q", text)
 	}
 }
 
-// TestMemoryPerStore: what does not fit at the size that was given may fit in a store.
+// A compact store may fit even if the given entry size does not.
 func TestMemoryPerStore(t *testing.T) {
 	p := payments()
 	p.MemoryBytes = 4e9
@@ -79,22 +77,22 @@ func TestMemoryPerStore(t *testing.T) {
 		t.Errorf("%v", nodes)
 	}
 	text := strings.Join(r.Warnings, "\n")
-	if !strings.Contains(text, "memory: at 150 B an entry, 6.48 GB do not fit into 4 GB; the same keys fit in hot (1.486 GB)") || !strings.Contains(text, "they do not in redis (6.255 GB)") {
+	if !strings.Contains(text, "6.48 GB does not fit in 4 GB. Fits: hot (1.486 GB)") || !strings.Contains(text, "Too large: redis (6.255 GB)") {
 		t.Errorf("%q", text)
 	}
 	p.MemoryBytes = 64e9
 	r = size(t, p)
-	if text := strings.Join(r.Warnings, "\n"); strings.Contains(text, "memory") || !strings.Contains(strings.Join(r.Advice, "\n"), "fit into 64 GB") {
+	if text := strings.Join(r.Warnings, "\n"); strings.Contains(text, "memory") || !strings.Contains(strings.Join(r.Advice, "\n"), "fits in 64 GB") {
 		t.Errorf("%q, %q", text, r.Advice)
 	}
 	for _, s := range size(t, payments()).Stores {
 		if s.Nodes != nil {
-			t.Errorf("%s: %d nodes of no size", s.Store, *s.Nodes)
+			t.Errorf("%s: %d nodes without a memory limit", s.Store, *s.Nodes)
 		}
 	}
 }
 
-// TestFiltersThatCanBeBuilt: those that name a constructor are built by it.
+// A filter names a constructor exactly when package filter can build it.
 func TestFiltersThatCanBeBuilt(t *testing.T) {
 	p := payments()
 	p.FalsePositives = []float64{0.01, 0.001, 0.0001, 0.00001}
@@ -112,7 +110,7 @@ func TestFiltersThatCanBeBuilt(t *testing.T) {
 					t.Errorf("%+v can be built", f)
 				}
 			} else if f.Kind != "bloom" {
-				t.Errorf("%+v: not said to be built", f)
+				t.Errorf("%+v: no constructor", f)
 			}
 		default:
 			t.Errorf("%+v", f)
@@ -130,8 +128,8 @@ func TestFiltersThatCanBeBuilt(t *testing.T) {
 	}
 }
 
-// TestWaysOutInWords: nothing is advised that is not known, and one node is no shard.
-func TestWaysOutInWords(t *testing.T) {
+// A shorter TTL must not be recommended when the redelivery delay is unknown.
+func TestMitigationText(t *testing.T) {
 	p := payments()
 	p.Shards = 1
 	r := size(t, p)
@@ -139,14 +137,14 @@ func TestWaysOutInWords(t *testing.T) {
 	for _, w := range r.WaysOut {
 		names, texts = append(names, w.Name), append(texts, w.Text)
 	}
-	if text := strings.Join(texts, "\n"); strings.Contains(text, "1 nodes") || !strings.Contains(text, "no advice") || slices.Contains(names, "shorter ttl") {
+	if text := strings.Join(texts, "\n"); strings.Contains(text, "1 nodes") || !strings.Contains(text, "comparison only") || slices.Contains(names, "shorter ttl") {
 		t.Errorf("%q, %q", names, texts)
 	}
 	p.Retention = 90 * 24 * hour
-	if text := strings.Join(size(t, p).Warnings, "\n"); !strings.Contains(text, "retention: 90d keeps 3,888,000,000 rows") {
+	if text := strings.Join(size(t, p).Warnings, "\n"); !strings.Contains(text, "90d keeps 3,888,000,000 rows") {
 		t.Errorf("%q", text)
 	}
-	if text := size(t, p).Sweep.Text; !strings.Contains(text, "1,800,000 rows in 180 statements of 10,000") {
+	if text := size(t, p).Sweep.Text; !strings.Contains(text, "1,800,000 rows in 180 batches of 10,000") {
 		t.Error(text)
 	}
 }

@@ -20,14 +20,14 @@ func size(t *testing.T, p SizeParameters) *SizeResult {
 	return r
 }
 
-// payments are the example: 500 a second, remembered for a day.
+// payments returns 500 keys/s with a TTL of one day.
 func payments() SizeParameters {
 	return SizeParameters{Rate: 500, TTL: 24 * hour, EntryBytes: 150}
 }
 
 func near(got, want, tolerance float64) bool { return math.Abs(got-want) <= tolerance }
 
-func TestWP1Size(t *testing.T) {
+func TestSize(t *testing.T) {
 	for _, row := range []struct {
 		ttl         Span
 		keys, bytes int64
@@ -45,8 +45,7 @@ func TestWP1Size(t *testing.T) {
 	}
 }
 
-// TestT27AmbiguousEntry shows both readings, all included first.
-func TestT27AmbiguousEntry(t *testing.T) {
+func TestAmbiguousEntry(t *testing.T) {
 	r := size(t, payments())
 	all, payload := r.Readings[0], r.Readings[1]
 	if all.Bytes != r.Bytes || all.EntryBytes != 150 || payload.EntryBytes != 262 {
@@ -60,7 +59,7 @@ func TestT27AmbiguousEntry(t *testing.T) {
 	}
 }
 
-func TestP16P17P18Size(t *testing.T) {
+func TestSizeJSON(t *testing.T) {
 	text, err := json.Marshal(size(t, payments()))
 	if err != nil {
 		t.Fatal(err)
@@ -72,7 +71,7 @@ func TestP16P17P18Size(t *testing.T) {
 	}
 }
 
-func TestWP3Filters(t *testing.T) {
+func TestFilters(t *testing.T) {
 	r := size(t, payments())
 	find := func(kind string, target float64) FilterSize {
 		for _, f := range r.Filters {
@@ -102,8 +101,7 @@ func TestWP3Filters(t *testing.T) {
 	}
 }
 
-// TestSplitBlockRate compares with the mean over a Poisson number of keys in a block
-// of 256 bits, which is another way to the same figure.
+// The reference value averages over a Poisson number of keys per 256-bit block.
 func TestSplitBlockRate(t *testing.T) {
 	for _, p := range []float64{0.1, 0.01, 0.001} {
 		f := splitBlockSize(43_200_000, p)
@@ -122,7 +120,7 @@ func TestSplitBlockRate(t *testing.T) {
 	}
 }
 
-func TestWP4Sweep(t *testing.T) {
+func TestSweep(t *testing.T) {
 	r := size(t, payments())
 	s := r.Sweep
 	if s.PeakRows != 45_000_000 || s.RowsPerSweep != 1_800_000 || s.Batches != 180 {
@@ -136,9 +134,8 @@ func TestWP4Sweep(t *testing.T) {
 	}
 }
 
-// TestWP4SweepOnAStore runs the sweeps of W-P4 at a thousandth of the rate: 1,800
-// rows an hour, on a store that deletes by age.
-func TestWP4SweepOnAStore(t *testing.T) {
+// The sweep formulas must match a real store that receives 1,800 rows per hour.
+func TestSweepOnAStore(t *testing.T) {
 	store, err := dedup.NewReference(dedup.Lifetimes{Lease: 1, TTL: 86_400})
 	if err != nil {
 		t.Fatal(err)
@@ -175,32 +172,29 @@ func TestWP4SweepOnAStore(t *testing.T) {
 	}
 }
 
-// TestP15RelationalNeedsSweep: who expires by itself, and who does not, is said.
-func TestP15RelationalNeedsSweep(t *testing.T) {
+func TestRelationalNeedsSweep(t *testing.T) {
 	r := size(t, payments())
 	expires := map[string]string{}
 	for _, s := range r.Stores {
 		expires[s.Store] = s.Expires
 	}
-	if !strings.Contains(expires["redis"], "by itself") || !strings.Contains(expires["postgres"], "sweep") {
+	if !strings.Contains(expires["redis"], "automatic") || !strings.Contains(expires["postgres"], "sweep") {
 		t.Errorf("%v", expires)
 	}
 }
 
-// TestP23OverRetention warns where cleanup is sized by history.
-func TestP23OverRetention(t *testing.T) {
+func TestOverRetention(t *testing.T) {
 	p := payments()
 	p.Retention = 365 * 24 * hour
 	if text := strings.Join(size(t, p).Warnings, "\n"); !strings.Contains(text, "365 times the 43,200,000") {
 		t.Errorf("%q", text)
 	}
 	if text := strings.Join(size(t, payments()).Warnings, "\n"); strings.Contains(text, "retention") {
-		t.Errorf("a warning of a retention that is the ttl: %q", text)
+		t.Errorf("unexpected retention warning: %q", text)
 	}
 }
 
-// TestP13TTLCoversRedelivery, with T26: equality is enough with one clock only.
-func TestP13TTLCoversRedelivery(t *testing.T) {
+func TestTTLCoversRedelivery(t *testing.T) {
 	for _, row := range []struct {
 		ttl, longest, margin Span
 		verdict              string
@@ -230,7 +224,7 @@ func TestP13TTLCoversRedelivery(t *testing.T) {
 	}
 }
 
-func TestP19WaysOut(t *testing.T) {
+func TestMitigations(t *testing.T) {
 	p := payments()
 	p.LongestRedelivery, p.Margin = 10*hour, new(2*hour)
 	p.MemoryBytes = 2_000_000_000
@@ -255,8 +249,7 @@ func TestP19WaysOut(t *testing.T) {
 	}
 }
 
-// TestD01LargeWindow: 100,000/s for a day, 100 B a key, ten partitions.
-func TestD01LargeWindow(t *testing.T) {
+func TestLargeWindow(t *testing.T) {
 	r := size(t, SizeParameters{Rate: 100_000, TTL: 24 * hour, EntryBytes: 100, Partitions: 10})
 	if r.Keys != 8_640_000_000 || r.GB != 864 || r.Partitions.MeanGB != 86.4 || r.Partitions.HottestGB != 86.4 {
 		t.Errorf("%d keys, %g GB, %+v", r.Keys, r.GB, r.Partitions)
@@ -267,7 +260,7 @@ func TestD01LargeWindow(t *testing.T) {
 	}
 }
 
-// TestSegmentScale: four weeks, about 60 billion keys of 25 B in 1.5 TB.
+// Segment reports about 60 billion keys in 1.5 TB for a four-week window.
 func TestSegmentScale(t *testing.T) {
 	r := size(t, SizeParameters{Rate: 60e9 / (28 * 86_400), TTL: 28 * 24 * hour, EntryBytes: 25})
 	if !near(float64(r.Keys), 60e9, 1e3) || !near(r.GB, 1500, 0.001) {
@@ -280,7 +273,7 @@ func TestSegmentScale(t *testing.T) {
 	}
 }
 
-// TestSizeExact compares with fractions of whole numbers.
+// The reference values use integer arithmetic.
 func TestSizeExact(t *testing.T) {
 	for seed := int64(1); seed <= 300; seed++ {
 		random := randomAt(uint64(seed), 5, 0)
@@ -294,7 +287,7 @@ func TestSizeExact(t *testing.T) {
 		}
 	}
 	if r := size(t, SizeParameters{Rate: 0.1, TTL: 24 * hour, EntryBytes: 1}); r.Keys != 8640 {
-		t.Errorf("a tenth a second: %d keys, want 8640", r.Keys)
+		t.Errorf("rate 0.1/s: %d keys, want 8640", r.Keys)
 	}
 }
 
@@ -321,7 +314,7 @@ func TestSizeRefuses(t *testing.T) {
 		"more than 10¹⁵":           func(p *SizeParameters) { p.Rate = 1e12 },
 		"bytes = keys · entry":     func(p *SizeParameters) { p.Rate, p.EntryBytes = 1e9, 1<<40 },
 		"hot window 25h":           func(p *SizeParameters) { p.HotWindow = 25 * hour },
-		"has at least an even":     func(p *SizeParameters) { p.Partitions, p.HottestShare = 4, 0.2 },
+		"at least an even":         func(p *SizeParameters) { p.Partitions, p.HottestShare = 4, 0.2 },
 		"without partitions":       func(p *SizeParameters) { p.HottestShare = 0.2 },
 		"hottest share 1.1":        func(p *SizeParameters) { p.Partitions, p.HottestShare = 4, 1.1 },
 		"false-positive rate 1":    func(p *SizeParameters) { p.FalsePositives = []float64{1} },

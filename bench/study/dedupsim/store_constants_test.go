@@ -10,7 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup/hot"
 )
 
-// TestHotConstant: what was measured of the hot table is still so.
+// The published entry size must still match the hot table.
 func TestHotConstant(t *testing.T) {
 	table, err := hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: 1000, TTL: 1000}, Resolution: 1, Secret: [16]byte{1}})
 	if err != nil {
@@ -34,8 +34,7 @@ func TestHotConstant(t *testing.T) {
 	}
 }
 
-// TestStoreConstants: each figure has a source with its date or place, and lies in its
-// range.
+// Every constant must lie within its range and cite a source.
 func TestStoreConstants(t *testing.T) {
 	for _, c := range storeConstants {
 		if !(c.BytesPerEntryLeast > 0 && c.BytesPerEntryLeast <= c.BytesPerEntry && c.BytesPerEntry <= c.BytesPerEntryMost) {
@@ -44,7 +43,7 @@ func TestStoreConstants(t *testing.T) {
 		if timed := c.ClaimsPerSecond > 0; timed != (c.ClaimsSource != "") || timed != (c.Basis == "measured") {
 			t.Errorf("%s: %g claims a second, %s, source %q", c.Store, c.ClaimsPerSecond, c.Basis, c.ClaimsSource)
 		}
-		if c.Basis == "measured" && !(strings.Contains(c.Source, "2026-") && strings.Contains(c.Source, "make ") || strings.Contains(c.Source, "go test ")) {
+		if c.Basis == "measured" && !(strings.Contains(c.Source, "2026-") && strings.Contains(c.Source, "make ") || strings.Contains(c.Source, "Benchmark")) {
 			t.Errorf("%s: source %q has no date or no command", c.Store, c.Source)
 		}
 	}

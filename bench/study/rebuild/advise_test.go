@@ -12,13 +12,13 @@ func TestAdvise(t *testing.T) {
 		remedies  int
 		because   string
 	}{
-		{"ledger", "", EventLog, 3, "somebody must know why"},
-		{"ledger", "readModels.team=short-of-time", ChangeFeed, 3, "nobody has time"},
-		{"ledger", "readModels.audit=what", EventLog, 1, "read models reach 5y back; a changefeed of 30d has 1.6 % of that"},
-		{"ledger", "readModels.audit=what changefeed.retention=7y", ChangeFeed, 0, "it keeps changes for 7y"},
-		{"ledger", "changefeed.retention=7y changefeed.reason=true", EventLog, 1, "3.2 % of the events do not tell"},
-		{"ledger", "readModels.audit=none readModels.changes=0/y", ChangeFeed, 0, "nobody must look up"},
-		{"catalog", "", ChangeFeed, 0, "nobody must look up"},
+		{"ledger", "", EventLog, 3, "audit needs the reason"},
+		{"ledger", "readModels.team=short-of-time", ChangeFeed, 3, "no time"},
+		{"ledger", "readModels.audit=what", EventLog, 1, "5y of history, but a retention of 30d covers only 1.6%"},
+		{"ledger", "readModels.audit=what changefeed.retention=7y", ChangeFeed, 0, "retention of 7y"},
+		{"ledger", "changefeed.retention=7y changefeed.reason=true", EventLog, 1, "3.2%"},
+		{"ledger", "readModels.audit=none readModels.changes=0/y", ChangeFeed, 0, "No audit"},
+		{"catalog", "", ChangeFeed, 0, "No audit"},
 	} {
 		a, err := Advise(read(t, row.name, strings.Fields(row.set)...))
 		if err != nil {

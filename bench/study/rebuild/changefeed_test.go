@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestAsOf: a changefeed answers what the events say, or that it cannot.
+// A changefeed must either agree with the event log or return errUnavailable.
 func TestAsOf(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		log := testLog(rt, rapid.IntRange(1, 300).Draw(rt, "events"), rapid.Uint64().Draw(rt, "seed"), 20, 5, 2, 1, 1)
@@ -35,7 +35,7 @@ func TestAsOf(t *testing.T) {
 	})
 }
 
-// TestCoverage sets what is expected beside what changefeeds of logs really hold.
+// The coverage formula must match changefeeds built from random logs.
 func TestCoverage(t *testing.T) {
 	const logs = 20
 	counts := make([]int64, 400)
@@ -64,8 +64,7 @@ func TestCoverage(t *testing.T) {
 	}
 }
 
-// held returns which share of all changes a changefeed holds, and of how many of the
-// rows that exist it knows the last.
+// held returns the actual history and current-state coverage of a changefeed.
 func held(log *Log, from int, compacted bool) (history, current float64) {
 	all, feed := log.Changefeed(0, false, false), log.Changefeed(from, compacted, false)
 	changes, kept, rows, known := 0, 0, 0, 0
@@ -82,7 +81,7 @@ func held(log *Log, from int, compacted bool) (history, current float64) {
 	return float64(kept) / float64(changes), float64(known) / float64(rows)
 }
 
-// TestRetention: more retention never covers less.
+// Coverage never decreases with a longer retention.
 func TestRetention(t *testing.T) {
 	for _, set := range []string{"changefeed.snapshot=true", "changefeed.snapshot=false", "changefeed.compacted=true"} {
 		s := read(t, "catalog", set, "readModels.back=3y")
@@ -103,8 +102,7 @@ func TestRetention(t *testing.T) {
 	}
 }
 
-// TestRetentions: the curve goes through what the table says of the scenario's retention,
-// which is often far below the first even step.
+// The curve must include the scenario's own retention.
 func TestRetentions(t *testing.T) {
 	s := read(t, "ledger", "changefeed.snapshot=false", "changefeed.retention=7d")
 	keys, err := s.entities()
@@ -117,7 +115,6 @@ func TestRetentions(t *testing.T) {
 	}
 }
 
-// TestCounts: a topic grows best to a multiple of what it has.
 func TestCounts(t *testing.T) {
 	s := read(t, "ledger", "partitions=6", "growTo=24")
 	if got, want := s.counts(), []int{1, 2, 4, 6, 8, 12, 16, 24, 32, 48, 64, 96}; !slices.Equal(got, want) {
@@ -125,18 +122,17 @@ func TestCounts(t *testing.T) {
 	}
 }
 
-// TestAsOfShares: of how many rows the past is known follows from how often each
-// changes, also where only a part of the history is played.
+// Sampling the history must not change the fraction of answerable queries.
 func TestAsOfShares(t *testing.T) {
 	for _, row := range []struct {
 		set      string
 		entities string
-		least    int       // rows that are asked for
-		want     []float64 // of them: within the window, and before it
+		least    int       // minimum number of queries
+		want     []float64 // fraction answered, inside and outside the retention
 	}{
 		{"changefeed.snapshot=true", "100000", 500, []float64{1, 0}},
 		{"changefeed.snapshot=false", "100000", 500, []float64{1 - math.Pow(1-20.0/1825, 300), 0}},
-		{"changefeed.snapshot=false", "1000", 15, []float64{1, 0}}, // each with more events than can be played of it
+		{"changefeed.snapshot=false", "1000", 15, []float64{1, 0}}, // each entity exceeds the sample cap
 		{"changefeed.snapshot=false", "3", 3, []float64{1, 0}},
 	} {
 		s := read(t, "ledger", row.set, "changefeed.retention=20d", "history.entities.count="+row.entities, "history.entities.distribution=uniform", "history.events=42000000",

@@ -24,8 +24,7 @@ func testLog(t interface{ Fatal(...any) }, events int, seed uint64, counts ...in
 	return log
 }
 
-// TestDigest: however a log is replayed that is keyed by entity, the read model is the
-// same.
+// Every replay of a log keyed by entity must build the same read model.
 func TestDigest(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		log := testLog(rt, rapid.IntRange(1, 2000).Draw(rt, "events"), rapid.Uint64().Draw(rt, "seed"), 50, 20, 10, 5, 3, 2, 1, 1)
@@ -48,8 +47,7 @@ func TestDigest(t *testing.T) {
 	})
 }
 
-// TestOrder: what a read model holds depends on the order of an entity's events, so
-// that a digest which ignored it would prove nothing.
+// The digest must depend on event order, or TestDigest would prove nothing.
 func TestOrder(t *testing.T) {
 	log := testLog(t, 100, 1, 1)
 	right, _ := replay(t, log.Topic(1, log.ByEntity(1)), Replay{})
@@ -60,11 +58,11 @@ func TestOrder(t *testing.T) {
 	log.Events[0], log.Events[last] = log.Events[last], log.Events[0]
 	swapped, _ := replay(t, log.Topic(1, log.ByEntity(1)), Replay{})
 	if right.Digest(log.Keys) == swapped.Digest(log.Keys) {
-		t.Error("two events change places, and the digest stays")
+		t.Error("swapping two events did not change the digest")
 	}
 }
 
-// TestEffects holds T24: a replay repeats what happened outside, unless it is a rebuild.
+// A rebuild must suppress side effects.
 func TestEffects(t *testing.T) {
 	log := testLog(t, 1000, 1, 3, 2, 1)
 	topic := log.Topic(4, log.ByEntity(4))
@@ -78,11 +76,10 @@ func TestEffects(t *testing.T) {
 	_, live := replay(t, topic, Replay{Workers: 4, Effect: func(*Event) { sent.Add(1) }})
 	_, rebuild := replay(t, topic, Replay{Workers: 4})
 	if sent.Load() != want || live.Suppressed != 0 || rebuild.Suppressed != want {
-		t.Errorf("of %d effects %d happen and %d are held back; in a rebuild %d", want, sent.Load(), live.Suppressed, rebuild.Suppressed)
+		t.Errorf("%d effects: live ran %d and suppressed %d, rebuild suppressed %d", want, sent.Load(), live.Suppressed, rebuild.Suppressed)
 	}
 }
 
-// TestSnapshotOfAnotherProjection holds T15.
 func TestSnapshotOfAnotherProjection(t *testing.T) {
 	log := testLog(t, 10, 1, 1)
 	topic := log.Topic(1, log.ByEntity(1))

@@ -121,10 +121,10 @@ func (s *Scenario) complete(d *config.Document) error {
 		m.At = h.Length
 	}
 	if m.At > h.Length {
-		return d.Wrong("readModels.at", "is after the end of the history", "use at most history.length")
+		return d.ErrorAt("readModels.at", "is after the end of the history", "use at most history.length")
 	}
 	if s.GrowTo > 0 && s.GrowTo <= s.Partitions {
-		return d.Wrong("growTo", fmt.Sprintf("%d is not above the current %d partitions", s.GrowTo, s.Partitions), "a topic can only grow")
+		return d.ErrorAt("growTo", fmt.Sprintf("%d is not above the current %d partitions", s.GrowTo, s.Partitions), "a topic can only grow")
 	}
 	if len(h.Versions) == 0 {
 		h.Versions = []Version{{Fields: []Field{{Name: "id"}}}}

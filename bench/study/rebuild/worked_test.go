@@ -9,7 +9,7 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// The tests here are the worked examples W-S1 to W-S10 of the requirements.
+// Expected values in this file were calculated independently of the implementation.
 
 func about(t *testing.T, what string, got, want, tolerance float64) {
 	t.Helper()
@@ -18,7 +18,7 @@ func about(t *testing.T, what string, got, want, tolerance float64) {
 	}
 }
 
-// read returns an embedded scenario with some values set.
+// read loads an embedded scenario with overrides.
 func read(t *testing.T, name string, set ...string) *Scenario {
 	t.Helper()
 	content, file, err := Embedded(name)
@@ -32,7 +32,7 @@ func read(t *testing.T, name string, set ...string) *Scenario {
 	return s
 }
 
-func TestWS1(t *testing.T) {
+func TestEventsPerDay(t *testing.T) {
 	for length, want := range map[string]float64{"7y": 15_655.6, "2556.75d": 15_644.9} {
 		got := read(t, "ledger", "history.length="+length).History.EventsPerDay()
 		about(t, "events a day in "+length, got, want, 0.05)
@@ -40,7 +40,7 @@ func TestWS1(t *testing.T) {
 	}
 }
 
-func TestWS2(t *testing.T) {
+func TestBacklog(t *testing.T) {
 	if got := read(t, "ledger").backlog(); got != 28_571_429 {
 		t.Errorf("a read model of year 5 replays %d events", got)
 	}
@@ -49,7 +49,7 @@ func TestWS2(t *testing.T) {
 	}
 }
 
-func TestWS3(t *testing.T) {
+func TestRebuildTime(t *testing.T) {
 	for _, row := range []struct{ rate, seconds, tolerance float64 }{
 		{33_000, 1212.1, 0.05}, {40_000, 1000, 0}, {2e6 / 382, 7640, 1e-6}, {750, 53_333, 0.5}, {1e6 / (12 * 3600), 1_728_000, 1e-6},
 	} {
@@ -58,7 +58,7 @@ func TestWS3(t *testing.T) {
 	}
 }
 
-// entities returns a table of entities with so many events each.
+// entities returns a key table with the given event counts.
 func entities(t interface{ Fatal(...any) }, events ...int64) *partition.KeyTable {
 	keys := new(partition.KeyTable)
 	for i, n := range events {
@@ -69,7 +69,7 @@ func entities(t interface{ Fatal(...any) }, events ...int64) *partition.KeyTable
 	return keys
 }
 
-func TestWS4(t *testing.T) {
+func TestHotEntityLimitsSpeedUp(t *testing.T) {
 	// One entity has 200,000 events, and others fill each of 8 partitions with 100,000.
 	events, filled := []int64{200_000}, [8]int64{}
 	for total := int64(200_000); total < 1_000_000; {
@@ -89,7 +89,7 @@ func TestWS4(t *testing.T) {
 	about(t, "seconds", got.Seconds, 300, 1e-9)
 }
 
-func TestWS5(t *testing.T) {
+func TestRetentionWindow(t *testing.T) {
 	for _, row := range []struct {
 		retention, at string
 		percent       float64
@@ -106,7 +106,7 @@ func TestWS5(t *testing.T) {
 	}
 }
 
-func TestWS6(t *testing.T) {
+func TestIntentLoss(t *testing.T) {
 	intents := []Intent{{Changes: "plan"}, {Changes: "plan"}, {Changes: "plan"}, {Changes: "address"}, {Changes: "address"}, {}}
 	events := []int64{100, 100, 100, 100, 100, 100}
 	got := LoseIntents(intents, events, false)
@@ -120,7 +120,7 @@ func TestWS6(t *testing.T) {
 	}
 }
 
-func TestWS7(t *testing.T) {
+func TestUpcasting(t *testing.T) {
 	zero := int32(0)
 	versions := []Version{
 		{Weight: 5, Fields: []Field{{Name: "id"}}},
@@ -158,7 +158,7 @@ func replay(t *testing.T, topic *Topic, r Replay) (*ReadModel, Counts) {
 	return m, counts
 }
 
-func TestWS8(t *testing.T) {
+func TestCatchUp(t *testing.T) {
 	seconds, ok := CatchUp(1_000_000, 5000, 1000)
 	if about(t, "catching up", seconds, 250, 0); !ok {
 		t.Error("it never catches up")
@@ -170,7 +170,7 @@ func TestWS8(t *testing.T) {
 	}
 }
 
-func TestWS9(t *testing.T) {
+func TestCheckpoint(t *testing.T) {
 	log, err := NewLog(entities(t, 1000), []Intent{{Changes: "balance"}}, []Version{{}}, 1000, 1)
 	if err != nil {
 		t.Fatal(err)
@@ -180,24 +180,24 @@ func TestWS9(t *testing.T) {
 		if got := m.stores[0][0].Events; got != want {
 			t.Errorf("checkpoint %v: %d events are counted, want %d", checkpoint, got, want)
 		}
-		several := log.Topic(8, func(number int) int { return number % 7 }) // however the events are spread
+		several := log.Topic(8, func(number int) int { return number % 7 }) // the partitioning must not matter
 		if _, counts := replay(t, several, Replay{Redeliver: 100, Checkpoint: checkpoint}); counts.Applied != want {
 			t.Errorf("checkpoint %v: %d events of several partitions are counted, want %d", checkpoint, counts.Applied, want)
 		}
 	}
 }
 
-func TestWS10(t *testing.T) {
+func TestRebuildMethods(t *testing.T) {
 	s := read(t, "ledger", "history.events=100000", "history.entities.count=3000")
 	r, err := Simulate(context.Background(), s, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	same := map[string]bool{
-		"from the start, one worker": true, "a worker for each partition": true, "from a snapshot of half of it": true,
-		"copied to a topic of 18 partitions": true, "1 % delivered twice, with a checkpoint": true,
-		"18 partitions from halfway on, not copied": false, "keyed by session instead of entity": false,
-		"1 % delivered twice, without one": false, "without the upcaster of version 1": false,
+		"from the start, one worker": true, "one worker per partition": true, "from a halfway snapshot": true,
+		"copied to a topic of 18 partitions": true, "1% redelivered, with a checkpoint": true,
+		"grown to 18 partitions without copying": false, "keyed by session instead of entity": false,
+		"1% redelivered, without a checkpoint": false, "without the upcaster of version 1": false,
 	}
 	refused := 0
 	for _, x := range r.Replays {
@@ -208,7 +208,7 @@ func TestWS10(t *testing.T) {
 		case !known:
 			t.Errorf("%s: not expected", x.Name)
 		case (x.Digest == r.Replays[0].Digest) != want || (x.Wrong == 0) != want:
-			t.Errorf("%s: digest %s beside %s, %d wrong entities", x.Name, x.Digest, r.Replays[0].Digest, x.Wrong)
+			t.Errorf("%s: digest %s, reference %s, %d wrong entities", x.Name, x.Digest, r.Replays[0].Digest, x.Wrong)
 		}
 	}
 	if refused != 1 || len(r.Replays) != len(same)+1 {

@@ -11,22 +11,21 @@ import (
 	"github.com/keyspread/keyspread/bench/study/redrive"
 )
 
-// TestFrozenSelection: T20, what arrives after the approval is not replayed with it.
+// Records that arrive after an approval are not part of it.
 func TestFrozenSelection(t *testing.T) {
 	s := outage(redrive.Redrive{Name: "slow", At: 105, Rate: 5}, redrive.Redrive{Name: "again", At: 105, Every: 10, Rate: redrive.Unlimited})
 	s.LateRetries, s.Schema = redrive.Late{}, redrive.Schema{}
 	s.Failures[0].Passing = true
 	r := simulate(t, s)
-	// By tick 105 six ticks of 20 are there; the other four wait for somebody.
+	// Only the records present at tick 105 are approved.
 	if once, again := r.Runs[0], r.Runs[1]; once.Sent != 100 || once.Waiting != 100 || again.Waiting != 0 {
 		t.Errorf("once: %d sent, %d wait; again: %d wait", once.Sent, once.Waiting, again.Waiting)
 	}
 }
 
-// TestPolicyInTheModel: D14 and D16, a policy takes its own window and class, or nothing
-// if there is more than it allows. The rest waits for a person, and past its retention is
-// archived: D13.
-func TestPolicyInTheModel(t *testing.T) {
+// A policy approves only its window and class, and nothing if its maximum is exceeded. Unapproved
+// records expire.
+func TestPolicy(t *testing.T) {
 	policy := func(to, most int) *redrive.Policy {
 		return &redrive.Policy{Service: "payments", Class: deadletter.DependencyDown, From: 100, To: to, Max: most}
 	}
@@ -48,15 +47,14 @@ func TestPolicyInTheModel(t *testing.T) {
 	}
 }
 
-// TestHeldKeysGrow: a queue that holds keys takes in their new messages, and never ends if
-// they come faster than it sends.
+// With held keys, the queue grows unless the replay is faster than live traffic.
 func TestHeldKeysGrow(t *testing.T) {
 	slow := redrive.Redrive{Name: "slow", Rate: 5, Keys: redrive.HoldKey}
 	fast := redrive.Redrive{Name: "fast", Rate: 30, Keys: redrive.HoldKey, Every: 1}
 	s := outage(slow, fast)
 	s.LateRetries, s.Schema, s.Ticks, s.Messages.Until = redrive.Late{}, redrive.Schema{}, 200, 0
 	r := simulate(t, s)
-	if len(r.Warnings) != 1 || !strings.HasPrefix(r.Warnings[0], "slow: the queue grows") || !strings.Contains(r.Warnings[0], "more than the 20 messages") {
+	if len(r.Warnings) != 1 || !strings.HasPrefix(r.Warnings[0], "slow: held keys") || !strings.Contains(r.Warnings[0], "20 messages") {
 		t.Errorf("warnings %q", r.Warnings)
 	}
 	if fast := r.Runs[1]; fast.Waiting != 0 {
@@ -64,8 +62,8 @@ func TestHeldKeysGrow(t *testing.T) {
 	}
 }
 
-// TestRetryBetweenCheckAndReplay: T11, that nothing was applied yet was true when it was
-// checked. The replays of tick 120 are handled in tick 121, behind the late retries.
+// Records are checked at tick 120 and consumed at tick 121, after the late retries. Only the
+// consumer's own claim prevents duplicates.
 func TestRetryBetweenCheckAndReplay(t *testing.T) {
 	s := outage(redrive.Redrive{Name: "claims"}, redrive.Redrive{Name: "no claims", Checks: redrive.NoCheck})
 	s.LateRetries.After, s.Schema = 21, redrive.Schema{}
@@ -78,7 +76,7 @@ func TestRetryBetweenCheckAndReplay(t *testing.T) {
 	}
 }
 
-// TestBouncedAge: T19, a replay that fails does not make a record younger.
+// A failed replay does not reset a record's age.
 func TestBouncedAge(t *testing.T) {
 	s := outage(redrive.Redrive{Name: "too early", At: 105})
 	s.LateRetries, s.Schema = redrive.Late{}, redrive.Schema{}
@@ -88,8 +86,7 @@ func TestBouncedAge(t *testing.T) {
 	}
 }
 
-// TestSchemaChanges: D8 and D10, what waits is older than the schema by the time of its
-// replay.
+// The schema changes while the records are queued.
 func TestSchemaChanges(t *testing.T) {
 	for kind, want := range map[redrive.ChangeKind][3]int64{
 		redrive.Compatible: {200, 0, 0}, redrive.Converts: {0, 200, 0}, redrive.Breaks: {0, 0, 200},
@@ -102,7 +99,7 @@ func TestSchemaChanges(t *testing.T) {
 	}
 }
 
-// TestBroadRule: D21, age alone is refused unless somebody insists.
+// Selecting by age alone requires Unsafe.
 func TestBroadRule(t *testing.T) {
 	s := outage(redrive.Redrive{Name: "old", OlderThan: 10})
 	if _, err := redrive.Simulate(t.Context(), s); !errors.Is(err, deadletter.ErrBroad) || !strings.Contains(err.Error(), "redrives[0].olderThan") {
@@ -112,7 +109,6 @@ func TestBroadRule(t *testing.T) {
 	simulate(t, s)
 }
 
-// TestInterrupted ends a run with its context.
 func TestInterrupted(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -121,7 +117,7 @@ func TestInterrupted(t *testing.T) {
 	}
 }
 
-// TestSlowRate: parts of messages add up, though ten times 0.1 is less than 1 in binary.
+// A rate of 0.1 must send every tenth tick despite floating-point rounding.
 func TestSlowRate(t *testing.T) {
 	s := outage(redrive.Redrive{Name: "slow", Rate: 0.1})
 	s.LateRetries, s.Schema, s.Ticks = redrive.Late{}, redrive.Schema{}, 150
@@ -136,7 +132,7 @@ func TestSlowRate(t *testing.T) {
 	}
 }
 
-// TestFarTicks: what lies beyond the run never comes, however far it is.
+// Very large tick values must not overflow.
 func TestFarTicks(t *testing.T) {
 	s := outage(
 		redrive.Redrive{Name: "retries", Retries: &redrive.Retries{Attempts: 1, Every: math.MaxInt}},
@@ -152,7 +148,7 @@ func TestFarTicks(t *testing.T) {
 	}
 }
 
-// TestRates: a result could not be read again with a rate that its text does not allow.
+// Validate must reject rates that UnmarshalText rejects, or saved results would not load.
 func TestRates(t *testing.T) {
 	for _, rate := range []redrive.Rate{-1, 2 * redrive.MaxMessages, 1e30, redrive.Rate(math.NaN()), redrive.Rate(math.Inf(1))} {
 		if err := outage(redrive.Redrive{Name: "rate", Rate: rate}).Validate(); err == nil || !strings.Contains(err.Error(), "redrives[0].rate") {

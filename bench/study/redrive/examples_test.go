@@ -7,9 +7,8 @@ import (
 	"github.com/keyspread/keyspread/bench/study/redrive"
 )
 
-// outage is the traffic of W-D5: 20 messages a tick in turn over 40 keys until tick 119,
-// of which the 200 of ticks 100 to 109 fail. The first 12 of those are applied by a late
-// retry, the next 3 are older than the present schema.
+// outage returns 20 messages per tick over 40 keys until tick 119. The 200 messages of ticks 100
+// to 109 fail. Late retries apply the first 12, and the next 3 have an old schema.
 func outage(redrives ...redrive.Redrive) *redrive.Scenario {
 	for i := range redrives {
 		if redrives[i].At == 0 {
@@ -36,8 +35,8 @@ func simulate(t *testing.T, s *redrive.Scenario) *redrive.Result {
 	return r
 }
 
-// TestWD2Ablation leaves out each check and both, with either kind of decoder.
-func TestWD2Ablation(t *testing.T) {
+// This disables each check in turn, with a strict and a lenient decoder.
+func TestAblation(t *testing.T) {
 	for _, row := range []struct {
 		lenient                       bool
 		checks                        redrive.Checks
@@ -63,16 +62,15 @@ func TestWD2Ablation(t *testing.T) {
 	}
 }
 
-// TestWD3Incident: 200 = 12 + 3 + 185.
-func TestWD3Incident(t *testing.T) {
+func TestIncident(t *testing.T) {
 	run := simulate(t, outage(redrive.Redrive{Name: "both"})).Runs[0]
 	if run.Letters != 200 || run.AlreadyDone != 12 || run.Incompatible != 3 || run.Reprocessed != 185 {
 		t.Errorf("%+v", run)
 	}
 }
 
-// TestWD4Overlap has a message that both checks would stop: the first of them does.
-func TestWD4Overlap(t *testing.T) {
+// A message that fails both checks is archived by whichever runs first.
+func TestOverlap(t *testing.T) {
 	s := outage(redrive.Redrive{Name: "schema first", Order: deadletter.SchemaFirst}, redrive.Redrive{Name: "idempotency first", Order: deadletter.IdempotencyFirst})
 	s.Schema.Old = []redrive.Span{{2000, 2000}, {2012, 2013}}
 	r := simulate(t, s)
@@ -83,8 +81,7 @@ func TestWD4Overlap(t *testing.T) {
 	}
 }
 
-// TestWD5Order: a replay behind later messages of its keys.
-func TestWD5Order(t *testing.T) {
+func TestOrder(t *testing.T) {
 	r := simulate(t, outage(redrive.Redrive{Name: "fifo"}, redrive.Redrive{Name: "lifo", Direction: redrive.LIFO}))
 	for i, inversions := range []int64{925, 1265} {
 		run := r.Runs[i]
@@ -97,8 +94,7 @@ func TestWD5Order(t *testing.T) {
 	}
 }
 
-// TestWD5bHoldKey lets later messages of a key queue behind it.
-func TestWD5bHoldKey(t *testing.T) {
+func TestHoldKey(t *testing.T) {
 	r := simulate(t, outage(redrive.Redrive{Name: "fifo", Keys: redrive.HoldKey}, redrive.Redrive{Name: "lifo", Keys: redrive.HoldKey, Direction: redrive.LIFO}))
 	for i, want := range [][2]int64{{0, 0}, {345, 1665}} {
 		run := r.Runs[i]
@@ -108,16 +104,16 @@ func TestWD5bHoldKey(t *testing.T) {
 	}
 }
 
-// TestWD5cGaps: what follows a message that was archived runs without it.
-func TestWD5cGaps(t *testing.T) {
+// Messages that follow an archived message of the same key count as gaps.
+func TestGaps(t *testing.T) {
 	run := simulate(t, outage(redrive.Redrive{Name: "both"})).Runs[0]
 	if run.GapsReplayed != 12 || run.Gaps != 27 {
 		t.Errorf("%d gaps in the batch, %d in all; want 12, 27", run.GapsReplayed, run.Gaps)
 	}
 }
 
-// TestWD6SlowLeak keeps the depth low and lets five records grow old.
-func TestWD6SlowLeak(t *testing.T) {
+// LIFO replay keeps the depth low while five records keep ageing.
+func TestSlowLeak(t *testing.T) {
 	s := &redrive.Scenario{
 		Name: "leak", Ticks: 101, Messages: redrive.Messages{PerTick: 10, Keys: 40},
 		Failures: []redrive.Failure{{From: 0, To: 0, PerTick: 5}, {From: 1, To: 100, Passing: true}},
@@ -143,8 +139,8 @@ func TestWD6SlowLeak(t *testing.T) {
 	}
 }
 
-// TestWD7Drain: what the 185 replays of W-D5 do to live traffic that goes on.
-func TestWD7Drain(t *testing.T) {
+// The incident's 185 replays compete with live traffic.
+func TestDrain(t *testing.T) {
 	s := outage(redrive.Redrive{Name: "unlimited"}, redrive.Redrive{Name: "safe", Rate: redrive.Safe})
 	s.Topic.Capacity, s.Messages.Until, s.Ticks = 8, 0, 160
 	var replays []int
@@ -168,7 +164,7 @@ func TestWD7Drain(t *testing.T) {
 		t.Errorf("safe rate %g for %g ticks, want 20 for 9.25", *drain.SafeRate, *drain.SafeTicks)
 	}
 
-	// The simulation, which has whole messages only, agrees.
+	// The simulation must agree with the estimate.
 	r := simulate(t, s)
 	unlimited, safe := r.Runs[0], r.Runs[1]
 	for p, added := range unlimited.AddedLag {

@@ -1,6 +1,6 @@
 package redrive
 
-// DrainOf returns what messages of a scenario do if they are sent again.
+// DrainOf returns the drain estimate for replaying the given messages.
 func DrainOf(s *Scenario, messages []int) (Drain, error) {
 	t, err := newTraffic(s)
 	if err != nil {

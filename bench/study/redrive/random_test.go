@@ -10,8 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/study/redrive"
 )
 
-// anyScenario draws a small scenario with everything that a scenario can have, and one
-// redrive.
+// anyScenario draws a small random scenario with one redrive.
 func anyScenario(t *rapid.T) *redrive.Scenario {
 	number := func(name string, from, to int) int { return rapid.IntRange(from, to).Draw(t, name) }
 	yes := func(name string) bool { return rapid.Bool().Draw(t, name) }
@@ -51,8 +50,7 @@ func anyScenario(t *rapid.T) *redrive.Scenario {
 	return s
 }
 
-// TestBothChecks: whatever happens, nothing is applied twice that both checks look after.
-// That no message is lost from sight at any tick is checked by Simulate itself.
+// With both checks, no effect is applied twice. Simulate itself verifies that no message is lost.
 func TestBothChecks(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := anyScenario(t)
@@ -71,7 +69,7 @@ func TestBothChecks(t *testing.T) {
 	})
 }
 
-// TestAnyChecks leaves out checks: the sums hold all the same.
+// Simulate's counts must also add up when checks are disabled.
 func TestAnyChecks(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := anyScenario(t)
@@ -82,8 +80,8 @@ func TestAnyChecks(t *testing.T) {
 	})
 }
 
-// TestSequenceGuard: no replay overtakes what came after it. Retry topics and late retries
-// do, which no guard of replays sees.
+// The sequence guard prevents reordering by replays. Retry topics and late retries bypass it, so
+// they are disabled.
 func TestSequenceGuard(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := anyScenario(t)
@@ -98,8 +96,7 @@ func TestSequenceGuard(t *testing.T) {
 	})
 }
 
-// TestHeldKeys: a key that is held until its replays are handled keeps its order however
-// far partitions lag, if these pass and are sent as they came.
+// Holding keys preserves order at any lag, provided that replays are FIFO and succeed.
 func TestHeldKeys(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := anyScenario(t)
