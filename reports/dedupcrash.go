@@ -128,7 +128,7 @@ func dedupStories(p dedupsim.CrashPolicy) []string {
 	var kinds []kind
 	for i, run := range p.Cells {
 		k := kind{run.Verdict, run.CrashAt}
-		if run.Verdict == "once" || len(run.Story) == 0 || slices.Contains(kinds, k) {
+		if run.Verdict == "once" || len(run.Log) == 0 || slices.Contains(kinds, k) {
 			continue
 		}
 		kinds = append(kinds, k)
@@ -140,7 +140,7 @@ func dedupStories(p dedupsim.CrashPolicy) []string {
 			more = fmt.Sprintf(" (and %s like it)", Plural(int64(n), "run"))
 		}
 		lines = append(lines, fmt.Sprintf("%s, crashes %s, again at %s, %s%s: %s",
-			run.Verdict, stepInWords(run.CrashAt), tickList(run.Redeliveries), hot, more, strings.Join(run.Story, "; ")))
+			run.Verdict, stepInWords(run.CrashAt), tickList(run.Redeliveries), hot, more, strings.Join(run.Log, "; ")))
 	}
 	return lines
 }
@@ -162,14 +162,14 @@ func dedupChoices(r *dedupsim.CrashResult) *Table {
 	for _, choice := range r.Choices {
 		t.Columns = append(t.Columns, Column{Name: choice.Store})
 		for _, s := range choice.Survives {
-			dangers = append(dangers, s.Danger)
+			dangers = append(dangers, s.Failure)
 		}
 		t.Notes = append(t.Notes, fmt.Sprintf("%s: for %s; latency: %s; expires: %s", choice.Store, choice.UseWhen, choice.Latency, choice.Expiry))
 	}
 	for _, danger := range unique(dangers) {
 		row := []string{danger}
 		for _, choice := range r.Choices {
-			at := slices.IndexFunc(choice.Survives, func(s dedupsim.Survival) bool { return s.Danger == danger })
+			at := slices.IndexFunc(choice.Survives, func(s dedupsim.Survival) bool { return s.Failure == danger })
 			if at < 0 {
 				row = append(row, "·")
 				continue

@@ -21,13 +21,13 @@ func DedupSimulation(w io.Writer, f Format, r *dedupsim.SimulateResult) error {
 	case Bench:
 		return errNoDedupBench
 	case CSV:
-		if len(r.Slip) > 0 {
+		if len(r.ByTTL) > 0 {
 			return dedupSlip(r, f).Write(w, f)
 		}
 		return dedupRunsCSV(r).Write(w, f)
 	}
 	p := page{f: f}
-	if len(r.Slip) > 0 {
+	if len(r.ByTTL) > 0 {
 		p.table(dedupSlip(r, f))
 	}
 	if len(r.Runs) > 0 {
@@ -51,7 +51,7 @@ func DedupSimulation(w io.Writer, f Format, r *dedupsim.SimulateResult) error {
 func withoutReasons(r *dedupsim.SimulateResult) []string {
 	return slices.DeleteFunc(slices.Clone(r.Warnings), func(warning string) bool {
 		return slices.ContainsFunc(r.Runs, func(run *dedupsim.Run) bool {
-			return slices.ContainsFunc(run.Why, func(why dedupsim.Reason) bool { return why.Text != "" && strings.HasSuffix(warning, why.Text) })
+			return slices.ContainsFunc(run.Reasons, func(why dedupsim.Reason) bool { return why.Text != "" && strings.HasSuffix(warning, why.Text) })
 		})
 	})
 }
@@ -64,8 +64,8 @@ func dedupTraffic(p dedupsim.SimulateParameters) string {
 	again := fmt.Sprintf("%s come again after %s", Percent(p.Redelivered), delayInWords(p.Delay))
 	if p.Redelivered == 0 {
 		again = "none comes again"
-	} else if p.Chain > 1 {
-		again += fmt.Sprintf(", %d times one after the other", p.Chain)
+	} else if p.Redeliveries > 1 {
+		again += fmt.Sprintf(", %d times one after the other", p.Redeliveries)
 	}
 	return fmt.Sprintf("%s at %s, %s", Plural(p.Messages, "message"), perSecond(p.Rate), again)
 }
@@ -74,12 +74,12 @@ func dedupTraffic(p dedupsim.SimulateParameters) string {
 func delayInWords(d dedupsim.Delay) string {
 	switch d.Kind {
 	case "uniform":
-		if len(d.Spans) == 2 {
-			return fmt.Sprintf("%s to %s", d.Spans[0], d.Spans[1])
+		if len(d.Values) == 2 {
+			return fmt.Sprintf("%s to %s", d.Values[0], d.Values[1])
 		}
 	case "exponential":
-		if len(d.Spans) == 1 {
-			return fmt.Sprintf("%s on average (exponential)", d.Spans[0])
+		if len(d.Values) == 1 {
+			return fmt.Sprintf("%s on average (exponential)", d.Values[0])
 		}
 	}
 	return d.String()
@@ -125,7 +125,7 @@ func dedupRuns(r *dedupsim.SimulateResult, f Format) *Table {
 				runLabel(r, run), plural(run.FilterAsked, "time", "times"), plural(run.FilterMaybe, "time", "times"), Count(run.FilterFalse),
 				f.rareShare(value(run.FalsePositive)), plural(run.FilterDropped, "first delivery", "first deliveries")))
 		}
-		if p := run.Parameters; p.Filter == dedupsim.FilterAhead && len(p.FlushHot) > 0 {
+		if p := run.Parameters; p.Filter == dedupsim.FilterPrefilter && len(p.FlushHot) > 0 {
 			t.Notes = append(t.Notes, fmt.Sprintf("%s: the filter lost its keys with the hot tier and was rebuilt from the durable one %s, %s later (all of it maybe until then)",
 				runLabel(r, run), plural(run.FilterRebuilds, "time", "times"), p.FilterRebuild))
 		}
@@ -166,7 +166,7 @@ func dedupReasons(r *dedupsim.SimulateResult, f Format) *Table {
 		Columns: []Column{{Name: "run"}, {Name: "what"}, {Name: "count", Right: true}, {Name: "reason"}},
 	}
 	for _, run := range r.Runs {
-		for _, why := range run.Why {
+		for _, why := range run.Reasons {
 			t.Rows = append(t.Rows, []string{runLabel(r, run), why.Kind, f.Count(why.Count), why.Reason})
 			t.Notes = append(t.Notes, why.Reason+": "+why.Text)
 		}
@@ -191,7 +191,7 @@ func dedupTiers(r *dedupsim.SimulateResult, f Format) *Table {
 	for _, run := range r.Runs {
 		for _, tier := range run.Tiers {
 			t.Rows = append(t.Rows, []string{
-				runLabel(r, run), tier.Tier, f.Count(tier.Calls), perDelivery(tier.Calls, run.Deliveries), f.Count(tier.Reads), f.Count(tier.Claims), f.Count(tier.Hits), f.Count(tier.Writes), f.Count(tier.Errors), tier.Concern,
+				runLabel(r, run), tier.Tier, f.Count(tier.Calls), perDelivery(tier.Calls, run.Deliveries), f.Count(tier.Reads), f.Count(tier.Claims), f.Count(tier.Hits), f.Count(tier.Writes), f.Count(tier.Errors), tier.Purpose,
 			})
 		}
 	}
@@ -225,7 +225,7 @@ func dedupOutages(r *dedupsim.SimulateResult, f Format) *Table {
 			continue
 		}
 		t.Rows = append(t.Rows, []string{
-			runLabel(r, run), p.WhenDown.String(), p.Outage.From.String(), p.Outage.Until.String(), p.Outage.Tier, f.Count(o.Arrived), f.Count(o.Duplicates), wholeOrNone(o.ExpectedDuplicates),
+			runLabel(r, run), p.FailurePolicy.String(), p.Outage.From.String(), p.Outage.Until.String(), p.Outage.Tier, f.Count(o.Arrived), f.Count(o.Duplicates), wholeOrNone(o.ExpectedDuplicates),
 			f.Count(o.LaterDuplicates), wholeOrNone(o.ExpectedLaterDuplicates),
 		})
 	}
@@ -257,7 +257,7 @@ func dedupWaits(r *dedupsim.SimulateResult, f Format) *Table {
 		},
 		Notes: []string{"backlog: deliveries that waited when the tier was back; drained in: from then until none did; late: deliveries that were taken after they had come, in the outage or behind its backlog; n/a: see what to look at"},
 	}
-	span := func(s *dedupsim.Span, waited bool) string {
+	span := func(s *dedupsim.Duration, waited bool) string {
 		switch {
 		case s == nil && !waited:
 			return "·"
@@ -274,7 +274,7 @@ func dedupWaits(r *dedupsim.SimulateResult, f Format) *Table {
 		}
 		any = any || o.Delayed > 0 || o.Backlog > 0 || o.ExpectedBacklog != nil && *o.ExpectedBacklog > 0
 		t.Rows = append(t.Rows, []string{
-			runLabel(r, run), p.WhenDown.String(), f.Count(o.Backlog), wholeOrNone(o.ExpectedBacklog), span(o.Drain, o.Backlog > 0), span(o.ExpectedDrain, o.Backlog > 0),
+			runLabel(r, run), p.FailurePolicy.String(), f.Count(o.Backlog), wholeOrNone(o.ExpectedBacklog), span(o.Drain, o.Backlog > 0), span(o.ExpectedDrain, o.Backlog > 0),
 			f.Count(o.Delayed), Seconds(o.DelayMean.Seconds()), Seconds(o.DelayMax.Seconds()),
 		})
 	}
@@ -301,13 +301,13 @@ func dedupSlip(r *dedupsim.SimulateResult, f Format) *Table {
 		},
 		Notes: []string{"expected: chance by the distribution of the delay that a redelivery is later than the ttl; sampled peak: the largest of 128 samples of the hot tier's size. " + capital(modelledNote("each ttl is played on the stores in ticks, with the hot tier alone and with a durable tier behind it"))},
 	}
-	for _, p := range r.Slip {
+	for _, p := range r.ByTTL {
 		ttl := p.TTL.String()
 		if f == CSV {
 			ttl = bare(p.TTL.Seconds())
 		}
 		t.Rows = append(t.Rows, []string{
-			ttl, f.Count(p.Redeliveries), f.Count(p.Slipped), f.Percent(p.Share), f.Percent(p.Expected), f.Count(p.WithDurable), f.Count(p.PeakEntries),
+			ttl, f.Count(p.Redeliveries), f.Count(p.Duplicates), f.Percent(p.Share), f.Percent(p.Expected), f.Count(p.WithDurable), f.Count(p.PeakEntries),
 		})
 	}
 	return t
@@ -345,8 +345,8 @@ func dedupRunsCSV(r *dedupsim.SimulateResult) *Table {
 		count("filterFalse", run.FilterFalse)
 		count("filterDropped", run.FilterDropped)
 		for _, tier := range []string{"hot", "durable"} {
-			use := dedupsim.TierUse{}
-			if at := slices.IndexFunc(run.Tiers, func(u dedupsim.TierUse) bool { return strings.EqualFold(u.Tier, tier) }); at >= 0 {
+			use := dedupsim.TierStats{}
+			if at := slices.IndexFunc(run.Tiers, func(u dedupsim.TierStats) bool { return strings.EqualFold(u.Tier, tier) }); at >= 0 {
 				use = run.Tiers[at]
 			}
 			count(tier+"Reads", use.Reads)
@@ -367,11 +367,11 @@ func dedupRunsCSV(r *dedupsim.SimulateResult) *Table {
 func addOutage(run *dedupsim.Run, add func(name, cell string)) {
 	o, policy := run.Outage, ""
 	if o == nil {
-		o = &dedupsim.OutageUse{}
-	} else if run.Parameters.WhenDown != 0 {
-		policy = run.Parameters.WhenDown.String()
+		o = &dedupsim.OutageStats{}
+	} else if run.Parameters.FailurePolicy != 0 {
+		policy = run.Parameters.FailurePolicy.String()
 	}
-	span := func(s *dedupsim.Span) string {
+	span := func(s *dedupsim.Duration) string {
 		if s == nil {
 			return ""
 		}

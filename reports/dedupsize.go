@@ -67,7 +67,7 @@ func dedupReadings(r *dedupsim.SizeResult, f Format) *Table {
 		Columns: append([]Column{{Name: fmt.Sprintf("an entry of %s B", Count(r.Parameters.EntryBytes))}, {Name: "takes", Right: true}}, bytesColumns()...),
 		Notes:   []string{"keys = rate · ttl; GB: 10⁹ bytes, GiB: 2³⁰ bytes. Modelled: arithmetic, no store was filled."},
 	}
-	for _, reading := range r.Readings {
+	for _, reading := range r.Estimates {
 		t.Rows = append(t.Rows, append([]string{reading.Name, Count(reading.EntryBytes) + " B"}, sizeCells(f, reading.Bytes)...))
 	}
 	return t
@@ -92,8 +92,8 @@ func dedupStores(r *dedupsim.SizeResult, f Format) *Table {
 		if s.Bytes != nil {
 			tenth := func(x float64) string { return f.number(math.Round(x*10) / 10) }
 			row[2] = tenth(s.BytesPerEntry)
-			if s.BytesPerEntryLeast != s.BytesPerEntryMost {
-				row[3] = tenth(s.BytesPerEntryLeast) + "–" + tenth(s.BytesPerEntryMost)
+			if s.BytesPerEntryMin != s.BytesPerEntryMax {
+				row[3] = tenth(s.BytesPerEntryMin) + "–" + tenth(s.BytesPerEntryMax)
 			}
 			copy(row[4:], sizeCells(f, *s.Bytes))
 			t.Notes = append(t.Notes, fmt.Sprintf("%s: %s: %s", s.Store, s.Basis, s.Source))
@@ -165,7 +165,7 @@ func dedupWaysOut(r *dedupsim.SizeResult, f Format) *Table {
 		Columns: append(append([]Column{{Name: "way"}, {Name: "keys", Right: true}}, bytesColumns()...), Column{Name: "saved", Right: true}, Column{Name: "durable GB", Right: true}),
 		Notes:   []string{"keys: of one shard, or of the tier in memory; durable: what the tier behind it keeps on disk"},
 	}
-	for _, way := range r.WaysOut {
+	for _, way := range r.Mitigations {
 		durable := "·"
 		if way.DurableBytes > 0 {
 			durable = f.number(float64(way.DurableBytes) / 1e9)
@@ -233,7 +233,7 @@ func dedupSizes(r *dedupsim.SizeResult) *Table {
 		}
 		t.Rows = append(t.Rows, []string{part, name, bare(perEntry), CSV.Count(keys), size})
 	}
-	for _, reading := range r.Readings {
+	for _, reading := range r.Estimates {
 		add("reading", reading.Name, float64(reading.EntryBytes), r.Keys, &reading.Bytes)
 	}
 	for _, s := range r.Stores {
@@ -248,7 +248,7 @@ func dedupSizes(r *dedupsim.SizeResult) *Table {
 		add("partition", "mean", entry, p.MeanKeys, &p.MeanBytes)
 		add("partition", "hottest", entry, p.HottestKeys, &p.HottestBytes)
 	}
-	for _, way := range r.WaysOut {
+	for _, way := range r.Mitigations {
 		add("way out", way.Name, entry, way.Keys, &way.Bytes)
 	}
 	for _, filter := range r.Filters {

@@ -17,9 +17,9 @@ import (
 func TestFailClosedIsNotFree(t *testing.T) {
 	p := dedupsim.DefaultSimulation()
 	p.Messages, p.Rate, p.TTL = 36_000, 10, hour/4
-	p.Delay = dedupsim.Delay{Kind: "fixed", Spans: []dedupsim.Span{hour / 60}}
+	p.Delay = dedupsim.Delay{Kind: "fixed", Values: []dedupsim.Duration{hour / 60}}
 	p.Outage = &dedupsim.StoreOutage{From: hour / 6, Until: hour / 3, Tier: dedupsim.TierHot}
-	p.WhenDown, p.Capacity = dedup.FailClosed, 20
+	p.FailurePolicy, p.Capacity = dedup.FailClosed, 20
 	r, err := dedupsim.SimulateAll(context.Background(), []dedupsim.SimulateParameters{p}, dedupsim.SimulateOptions{})
 	if err != nil {
 		t.Fatal(err)

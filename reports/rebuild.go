@@ -28,7 +28,7 @@ func Rebuild(w io.Writer, f Format, r *rebuild.Result) error {
 	p.table(rebuildWays(r, f))
 	p.table(rebuildSources(&r.Feed, r.AsOf, f))
 	p.list("what to look at", rebuildConcerns(r))
-	if len(r.Timed) > 0 {
+	if len(r.Timings) > 0 {
 		p.table(rebuildTimed(r, f))
 	}
 	return p.write(w)
@@ -164,7 +164,7 @@ func rebuildTimed(r *rebuild.Result, f Format) *Table {
 		Title:   "measured: the same replay in memory, without a database",
 		Columns: []Column{{Name: "workers", Right: true}, {Name: "processors", Right: true}, {Name: "events", Right: true}, {Name: "time", Right: true}, {Name: "all events, modelled from it", Right: true}},
 	}
-	for _, x := range r.Timed {
+	for _, x := range r.Timings {
 		t.Rows = append(t.Rows, []string{f.Count(int64(x.Workers)), f.Count(int64(x.Processors)), f.Count(x.Events), Seconds(x.Seconds), Seconds(x.BacklogSeconds)})
 	}
 	return t

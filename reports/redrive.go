@@ -174,7 +174,7 @@ func RedriveLint(w io.Writer, f Format, l *deadletter.Lint) error {
 		if p.OlderThan > 0 {
 			row[5], broad = TimeWidth(int64(p.OlderThan.Seconds())), true
 		} else {
-			row[3], row[4], row[6] = deadletter.Instant(p.From).String(), deadletter.Instant(p.To).String(), f.Count(int64(p.Max))
+			row[3], row[4], row[6] = deadletter.Timestamp(p.From).String(), deadletter.Timestamp(p.To).String(), f.Count(int64(p.Max))
 		}
 		t.Rows = append(t.Rows, row)
 		for _, warning := range one.Warnings {

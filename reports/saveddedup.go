@@ -148,7 +148,7 @@ func (s SavedDedupSimulation) summary() []string {
 		list = append(list, fmt.Sprintf("%s: of %s, %s once, %s twice or more, %s lost, %s stuck%s",
 			name, Plural(run.Effects, "effect"), Count(run.Once), Count(run.Twice), Count(run.Lost), Count(run.Stuck), outageInWords(run)))
 	}
-	for _, p := range s.Slip {
+	for _, p := range s.ByTTL {
 		list = append(list, fmt.Sprintf("dedup: with a ttl of %s alone %s of the redeliveries slip through", p.TTL, Percent(p.Share)))
 	}
 	return list
@@ -164,7 +164,7 @@ func outageInWords(run *dedupsim.Run) string {
 	if p.Tier == dedupsim.TierAll {
 		tier = "all tiers"
 	}
-	text := fmt.Sprintf("; %s down from %s until %s, %s: ", tier, p.From, p.Until, run.Parameters.WhenDown)
+	text := fmt.Sprintf("; %s down from %s until %s, %s: ", tier, p.From, p.Until, run.Parameters.FailurePolicy)
 	var did []string
 	if o.Duplicates+o.LaterDuplicates > 0 {
 		did = append(did, fmt.Sprintf("%s applied again in it and %s after it", Count(o.Duplicates), Count(o.LaterDuplicates)))

@@ -17,7 +17,7 @@ import (
 	"github.com/keyspread/keyspread/reports/figures"
 )
 
-const hour = dedupsim.Span(time.Hour)
+const hour = dedupsim.Duration(time.Hour)
 
 // dedupResults returns a result of each model as the command writes it.
 func dedupResults(t testing.TB) map[string]writer {
@@ -44,15 +44,15 @@ func dedupResults(t testing.TB) map[string]writer {
 
 	p := dedupsim.DefaultSimulation()
 	p.Messages, p.Redelivered = 300, 0.2
-	p.Delay = dedupsim.Delay{Kind: "uniform", Spans: []dedupsim.Span{hour, 24 * hour}}
+	p.Delay = dedupsim.Delay{Kind: "uniform", Values: []dedupsim.Duration{hour, 24 * hour}}
 	slip, err := dedupsim.SimulateAll(ctx, []dedupsim.SimulateParameters{p}, dedupsim.SimulateOptions{})
 	must(err)
-	slip.Slip, err = dedupsim.SlipCurve(ctx, p, []dedupsim.Span{0, 6 * hour, 24 * hour}, dedupsim.SimulateOptions{})
+	slip.ByTTL, err = dedupsim.SweepTTL(ctx, p, []dedupsim.Duration{0, 6 * hour, 24 * hour}, dedupsim.SimulateOptions{})
 	must(err)
 	open := p
-	open.Outage, open.WhenDown, open.Capacity = &dedupsim.StoreOutage{From: 60e9, Until: 120e9, Tier: "all"}, dedup.FailOpen, 3
+	open.Outage, open.FailurePolicy, open.Capacity = &dedupsim.StoreOutage{From: 60e9, Until: 120e9, Tier: "all"}, dedup.FailOpen, 3
 	closed := open
-	closed.WhenDown = dedup.FailClosed
+	closed.FailurePolicy = dedup.FailClosed
 	filtered := p
 	filtered.Filter, filtered.Key = "prefilter", "user_id"
 	runs, err := dedupsim.SimulateAll(ctx, []dedupsim.SimulateParameters{p, open, filtered, closed}, dedupsim.SimulateOptions{})

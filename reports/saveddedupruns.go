@@ -186,10 +186,10 @@ func checkCrashRun(run dedupsim.CrashRun, parameters dedupsim.CrashParameters) e
 		return fmt.Errorf("redeliveriesTicks is %v, which is none of parameters.redeliveriesTicks", run.Redeliveries)
 	}
 	deliveries := append([]int64{0}, run.Redeliveries...)
-	if len(run.Story) < 1 || len(run.Story) > len(deliveries) || run.AckedAt == nil && len(run.Story) != len(deliveries) {
-		return fmt.Errorf("story tells of %d deliveries, of which there are %d", len(run.Story), len(deliveries))
+	if len(run.Log) < 1 || len(run.Log) > len(deliveries) || run.AckedAt == nil && len(run.Log) != len(deliveries) {
+		return fmt.Errorf("story tells of %d deliveries, of which there are %d", len(run.Log), len(deliveries))
 	}
-	deliveries = deliveries[:len(run.Story)]
+	deliveries = deliveries[:len(run.Log)]
 	if last := deliveries[len(deliveries)-1]; run.AckedAt != nil && (*run.AckedAt != last || last == 0) {
 		return fmt.Errorf("ackedAtTick is %d, but the last delivery of the story is at tick %d and the first one is never acknowledged", *run.AckedAt, last)
 	}

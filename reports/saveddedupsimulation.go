@@ -14,7 +14,7 @@ func checkDedupSimulation(r *dedupsim.SimulateResult) error {
 	if err := checkModelled(r.Basis); err != nil {
 		return err
 	}
-	if len(r.Runs) == 0 && len(r.Slip) == 0 {
+	if len(r.Runs) == 0 && len(r.ByTTL) == 0 {
 		return errors.New("there are neither runs nor a slip curve")
 	}
 	for i, run := range r.Runs {
@@ -25,14 +25,14 @@ func checkDedupSimulation(r *dedupsim.SimulateResult) error {
 			return prefix(fmt.Sprintf("runs[%d].", i), err)
 		}
 	}
-	for i, p := range r.Slip {
+	for i, p := range r.ByTTL {
 		share := 0.0
 		if p.Redeliveries > 0 {
-			share = float64(p.Slipped) / float64(p.Redeliveries)
+			share = float64(p.Duplicates) / float64(p.Redeliveries)
 		}
 		err := first(
 			notNegative(amount{"ttlSeconds", int64(p.TTL)}, amount{"redeliveries", p.Redeliveries}, amount{"peakEntries", p.PeakEntries}),
-			upTo(p.Redeliveries, amount{"slipped", p.Slipped}, amount{"withDurable", p.WithDurable}),
+			upTo(p.Redeliveries, amount{"slipped", p.Duplicates}, amount{"withDurable", p.WithDurable}),
 			follows(figure{"share", &p.Share}, share, "slipped and redeliveries"), shares(figure{"expected", &p.Expected}),
 		)
 		if err != nil {
@@ -67,7 +67,7 @@ func messagesOf(p *dedupsim.SimulateParameters) (effects, least, most int64) {
 		again := int64(len(p.Trace)) - effects
 		return effects, again, again
 	}
-	all := p.Messages * int64(p.Chain) // both have limits
+	all := p.Messages * int64(p.Redeliveries) // both have limits
 	switch p.Redelivered {
 	case 0:
 		return p.Messages, 0, 0
@@ -142,7 +142,7 @@ const (
 
 // reasonCount returns how often a reason was given.
 func reasonCount(run *dedupsim.Run, reason string) int64 {
-	for _, why := range run.Why {
+	for _, why := range run.Reasons {
 		if why.Reason == reason {
 			return why.Count
 		}
@@ -153,7 +153,7 @@ func reasonCount(run *dedupsim.Run, reason string) int64 {
 func checkWhy(run *dedupsim.Run) error {
 	var duplicates, losses sum
 	seen := map[string]bool{}
-	for i, why := range run.Why {
+	for i, why := range run.Reasons {
 		err := notNegative(amount{"count", why.Count})
 		switch {
 		case err != nil:
@@ -259,7 +259,7 @@ func checkTiers(run *dedupsim.Run) error {
 			return fmt.Errorf("peakEntries is %d without a hot tier", run.PeakEntries)
 		}
 	}
-	perDelivery := func(tier string, each dedupsim.Span) float64 {
+	perDelivery := func(tier string, each dedupsim.Duration) float64 {
 		if run.Deliveries == 0 {
 			return 0
 		}
@@ -277,7 +277,7 @@ func checkTiers(run *dedupsim.Run) error {
 
 func checkFilter(run *dedupsim.Run) error {
 	rebuilds := int64(0)
-	if run.Parameters.Filter == dedupsim.FilterAhead {
+	if run.Parameters.Filter == dedupsim.FilterPrefilter {
 		rebuilds = int64(len(run.Parameters.FlushHot))
 	}
 	if err := first(
@@ -309,12 +309,12 @@ func checkDedupOutage(run *dedupsim.Run) error {
 	return prefix("outage.", checkOutageUse(run, run.Outage))
 }
 
-func checkOutageUse(run *dedupsim.Run, o *dedupsim.OutageUse) error {
+func checkOutageUse(run *dedupsim.Run, o *dedupsim.OutageStats) error {
 	p := &run.Parameters
 	came := run.Effects + run.Redeliveries
 	again, all := math.Inf(1), math.Inf(1)
 	if len(p.Trace) == 0 {
-		again = float64(p.Messages) * p.Redelivered * float64(p.Chain)
+		again = float64(p.Messages) * p.Redelivered * float64(p.Redeliveries)
 		all = float64(p.Messages) + again
 		again, all = again*(1+slack), all*(1+slack)
 	}
@@ -342,10 +342,10 @@ func checkOutageUse(run *dedupsim.Run, o *dedupsim.OutageUse) error {
 	return nil
 }
 
-func checkDrains(run *dedupsim.Run, o *dedupsim.OutageUse) error {
+func checkDrains(run *dedupsim.Run, o *dedupsim.OutageStats) error {
 	for _, drain := range []struct {
 		name string
-		span *dedupsim.Span
+		span *dedupsim.Duration
 		from string
 		none bool
 	}{
@@ -363,7 +363,7 @@ func checkDrains(run *dedupsim.Run, o *dedupsim.OutageUse) error {
 	return nil
 }
 
-func checkWaiting(run *dedupsim.Run, o *dedupsim.OutageUse) error {
+func checkWaiting(run *dedupsim.Run, o *dedupsim.OutageStats) error {
 	from, until := run.Parameters.Outage.From, run.Parameters.Outage.Until
 	for i, p := range o.Waiting {
 		path := fmt.Sprintf("waiting[%d].", i)

@@ -18,15 +18,15 @@ func checkDedupSize(r *dedupsim.SizeResult) error {
 	if err != nil {
 		return prefix("parameters: ", err)
 	}
-	if len(r.Readings) != len(want.Readings) {
-		return fmt.Errorf("readings has %d entries: want %d", len(r.Readings), len(want.Readings))
+	if len(r.Estimates) != len(want.Estimates) {
+		return fmt.Errorf("readings has %d entries: want %d", len(r.Estimates), len(want.Estimates))
 	}
 	sizes := []sameAmount{{"keys", r.Keys, want.Keys}, {"bytes", r.Bytes, want.Bytes}}
 	units := inUnits("", r.Bytes, &r.GB, &r.GiB)
-	for i, reading := range r.Readings {
+	for i, reading := range r.Estimates {
 		path := fmt.Sprintf("readings[%d].", i)
 		units = first(units, inUnits(path, reading.Bytes, &reading.GB, &reading.GiB))
-		sizes = append(sizes, sameAmount{path + "entryBytes", reading.EntryBytes, want.Readings[i].EntryBytes}, sameAmount{path + "bytes", reading.Bytes, want.Readings[i].Bytes})
+		sizes = append(sizes, sameAmount{path + "entryBytes", reading.EntryBytes, want.Estimates[i].EntryBytes}, sameAmount{path + "bytes", reading.Bytes, want.Estimates[i].Bytes})
 	}
 	sizes = append(sizes,
 		sameAmount{"sweep.rows", r.Sweep.Rows, want.Sweep.Rows}, sameAmount{"sweep.retainedRows", r.Sweep.RetainedRows, want.Sweep.RetainedRows},
@@ -91,7 +91,7 @@ func checkDedupStores(r *dedupsim.SizeResult) error {
 	for i, s := range r.Stores {
 		path := fmt.Sprintf("stores[%d].", i)
 		if err := figures(figure{"bytesPerEntry", &s.BytesPerEntry}, figure{"claimsPerSecond", &s.ClaimsPerSecond}, figure{"load", s.Load},
-			figure{"batchClaimsPerSecond", &s.BatchClaimsPerSecond}, figure{"batchLoad", s.BatchLoad}, figure{"bytesPerEntryLeast", &s.BytesPerEntryLeast}, figure{"bytesPerEntryMost", &s.BytesPerEntryMost}); err != nil {
+			figure{"batchClaimsPerSecond", &s.BatchClaimsPerSecond}, figure{"batchLoad", s.BatchLoad}, figure{"bytesPerEntryLeast", &s.BytesPerEntryMin}, figure{"bytesPerEntryMost", &s.BytesPerEntryMax}); err != nil {
 			return prefix(path, err)
 		}
 		var bytes *float64
@@ -164,7 +164,7 @@ func checkDedupFilters(r *dedupsim.SizeResult) error {
 }
 
 func checkDedupWaysOut(r *dedupsim.SizeResult) error {
-	for i, way := range r.WaysOut {
+	for i, way := range r.Mitigations {
 		bytes := float64(way.Keys) * float64(r.Parameters.EntryBytes)
 		err := first(
 			upTo(r.Keys, amount{"keys", way.Keys}), notNegative(amount{"durableBytes", way.DurableBytes}),

@@ -95,7 +95,7 @@ func (r *flagReader) required(flag, meaning, example string) {
 	}
 }
 
-func (r *flagReader) span(flag string, to *dedupsim.Span) {
+func (r *flagReader) span(flag string, to *dedupsim.Duration) {
 	r.read(flag, func(text string) (err error) {
 		*to, err = parseSpan(text)
 		return err
@@ -103,7 +103,7 @@ func (r *flagReader) span(flag string, to *dedupsim.Span) {
 }
 
 // spanAbove0 is span where 0 makes no sense.
-func (r *flagReader) spanAbove0(flag string, to *dedupsim.Span) {
+func (r *flagReader) spanAbove0(flag string, to *dedupsim.Duration) {
 	r.read(flag, func(text string) (err error) {
 		if *to, err = parseSpan(text); err == nil && *to == 0 {
 			err = errors.New("want a time above 0, as in 24h, 90m, 30s or 7d")
@@ -162,7 +162,7 @@ func (r *flagReader) each(flag string, parse func(part string) error) {
 }
 
 // parseSpan returns a time of 0 or more with its unit: 24h, 90m, 7d.
-func parseSpan(text string) (dedupsim.Span, error) {
+func parseSpan(text string) (dedupsim.Duration, error) {
 	text = strings.TrimSpace(text)
 	if _, err := positive(text); err == nil {
 		return 0, fmt.Errorf("the unit is missing: want %s with one, as in %[1]sh or %[1]ss", text)

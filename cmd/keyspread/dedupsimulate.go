@@ -39,11 +39,11 @@ A store that is down answers with an error at once; one that hangs is not modell
 			one("messages", fmt.Sprintf("`N` messages, as in 1e6 (%s unless given)", reports.Count(d.Messages))),
 			one("rate", "messages a second, as in `500/s`"+otherwise(fmt.Sprintf("%g/s", d.Rate))),
 			one("redelivered", "share of the messages that come again, as in `1%`"+otherwise(fmt.Sprintf("%g%%", 100*d.Redelivered))),
-			one("chain", "how many times `N` such a message comes again, one delay after the other"+otherwise(fmt.Sprint(d.Chain))),
+			one("chain", "how many times `N` such a message comes again, one delay after the other"+otherwise(fmt.Sprint(d.Redeliveries))),
 			one("delay", "time until it comes again: `DELAY` is 6h, uniform:1h..24h, exponential:6h or list:1h,2h,6h"+otherwise(d.Delay.String())),
 			one("causes", "weights of why messages come again, `crash=1,blip=1,retry=1`; a retry has a new timestamp"),
 			one("crash-at", "weights of where a consumer crashes, `before-claim=1,after-claim=1,after-effect=1,after-mark=1`"),
-			one("effect", "how long an effect takes, as in `1s`"+otherwise(d.EffectTime.String())),
+			one("effect", "how long an effect takes, as in `1s`"+otherwise(d.ProcessingTime.String())),
 			one("slow", "share of the effects that take --slow-effect instead, as in `1%`"),
 			one("slow-effect", "how long a slow effect takes, as in `2m`"+otherwise(d.SlowTime.String())),
 			one("retry-after", "when a delivery that must wait comes again, as in `10s`"+otherwise(d.RetryAfter.String())),
@@ -91,11 +91,11 @@ func dedupSimulate(c *cli.Context) error {
 	}
 	claimDurably(c, sets)
 	ttls := slipTTLs(sets)
-	bar := newProgress(c, "messages", 100*dedupsim.Plays(len(sets), len(ttls)))
+	bar := newProgress(c, "messages", 100*dedupsim.RunCount(len(sets), len(ttls)))
 	options := dedupsim.SimulateOptions{Progress: bar.step}
 	r, err := dedupsim.SimulateAll(c.Context, sets, options)
 	if err == nil && len(ttls) > 1 {
-		r.Slip, err = dedupsim.SlipCurve(c.Context, sets[0], ttls, options)
+		r.ByTTL, err = dedupsim.SweepTTL(c.Context, sets[0], ttls, options)
 	}
 	bar.close()
 	if err != nil {
@@ -114,7 +114,9 @@ func dedupSimulate(c *cli.Context) error {
 // claimDurably lets all runs claim in the durable tier if one of them goes on with that
 // alone, unless it was said where they claim: so they differ in the policy only.
 func claimDurably(c *cli.Context, sets []dedupsim.SimulateParameters) {
-	needs := func(p dedupsim.SimulateParameters) bool { return p.WhenDown == dedup.DurableOnly && p.Hot && p.Durable }
+	needs := func(p dedupsim.SimulateParameters) bool {
+		return p.FailurePolicy == dedup.DurableOnly && p.Hot && p.Durable
+	}
 	if c.IsSet("claims") || !slices.ContainsFunc(sets, needs) {
 		return
 	}
@@ -125,8 +127,8 @@ func claimDurably(c *cli.Context, sets []dedupsim.SimulateParameters) {
 }
 
 // slipTTLs returns the TTLs of sets that differ in nothing else; nil if they do.
-func slipTTLs(sets []dedupsim.SimulateParameters) []dedupsim.Span {
-	var ttls []dedupsim.Span
+func slipTTLs(sets []dedupsim.SimulateParameters) []dedupsim.Duration {
+	var ttls []dedupsim.Duration
 	for _, s := range sets {
 		if slices.Contains(ttls, s.TTL) {
 			return nil
@@ -148,19 +150,19 @@ func dedupSets(c *cli.Context) ([]dedupsim.SimulateParameters, error) {
 	r.share("redelivered", &p.Redelivered)
 	r.read("chain", func(text string) error {
 		n, err := parseCount(text)
-		p.Chain = int(min(n, 1<<30))
+		p.Redeliveries = int(min(n, 1<<30))
 		return err
 	})
 	r.read("delay", func(text string) (err error) {
 		p.Delay, err = dedupsim.ParseDelay(text)
 		return err
 	})
-	r.weights("causes", map[string]*float64{"crash": &p.Causes.Crash, "blip": &p.Causes.Blip, "retry": &p.Causes.Retry})
+	r.weights("causes", map[string]*float64{"crash": &p.Causes.Crash, "blip": &p.Causes.LostAck, "retry": &p.Causes.Retry})
 	r.weights("crash-at", map[string]*float64{
 		"before-claim": &p.Causes.CrashAt.BeforeClaim, "after-claim": &p.Causes.CrashAt.AfterClaim,
-		"after-effect": &p.Causes.CrashAt.AfterEffect, "after-mark": &p.Causes.CrashAt.AfterMark,
+		"after-effect": &p.Causes.CrashAt.AfterEffect, "after-mark": &p.Causes.CrashAt.AfterComplete,
 	})
-	r.span("effect", &p.EffectTime)
+	r.span("effect", &p.ProcessingTime)
 	r.share("slow", &p.SlowShare)
 	r.span("slow-effect", &p.SlowTime)
 	r.span("retry-after", &p.RetryAfter)
@@ -231,7 +233,7 @@ func (r *flagReader) combinations(p dedupsim.SimulateParameters) ([]dedupsim.Sim
 		}
 		sets = more
 	}
-	span := func(of func(p *dedupsim.SimulateParameters) *dedupsim.Span) func(*dedupsim.SimulateParameters, string) error {
+	span := func(of func(p *dedupsim.SimulateParameters) *dedupsim.Duration) func(*dedupsim.SimulateParameters, string) error {
 		return func(p *dedupsim.SimulateParameters, value string) (err error) {
 			*of(p), err = parseSpan(value)
 			return err
@@ -250,11 +252,11 @@ func (r *flagReader) combinations(p dedupsim.SimulateParameters) ([]dedupsim.Sim
 	vary("in-progress", word(func(p *dedupsim.SimulateParameters) *string { return &p.InProgress }))
 	vary("filter", word(func(p *dedupsim.SimulateParameters) *string { return &p.Filter }))
 	vary("when-down", func(p *dedupsim.SimulateParameters, value string) (err error) {
-		p.WhenDown, err = dedup.ParseWhenDown(value)
+		p.FailurePolicy, err = dedup.ParseWhenDown(value)
 		return err
 	})
-	vary("lease", span(func(p *dedupsim.SimulateParameters) *dedupsim.Span { return &p.Lease }))
-	vary("ttl", span(func(p *dedupsim.SimulateParameters) *dedupsim.Span { return &p.TTL }))
+	vary("lease", span(func(p *dedupsim.SimulateParameters) *dedupsim.Duration { return &p.Lease }))
+	vary("ttl", span(func(p *dedupsim.SimulateParameters) *dedupsim.Duration { return &p.TTL }))
 	return sets, r.err
 }
 
@@ -283,7 +285,7 @@ func parseOutage(text string) (*dedupsim.StoreOutage, error) {
 	o := &dedupsim.StoreOutage{Tier: "all"}
 	for _, end := range []struct {
 		text string
-		to   *dedupsim.Span
+		to   *dedupsim.Duration
 	}{{from, &o.From}, {until, &o.Until}} {
 		span, err := parseSpan(end.text)
 		if err != nil {

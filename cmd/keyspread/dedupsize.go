@@ -78,7 +78,7 @@ func dedupSizeParameters(c *cli.Context) (p dedupsim.SizeParameters, err error) 
 	r.bytes("overhead", &p.OverheadBytes)
 	r.spanAbove0("redelivery", &p.LongestRedelivery)
 	if c.IsSet("margin") { // 0 is a margin, too
-		p.Margin = new(dedupsim.Span)
+		p.Margin = new(dedupsim.Duration)
 		r.span("margin", p.Margin)
 	}
 	r.spanAbove0("hot-window", &p.HotWindow)

@@ -16,7 +16,7 @@ func DedupSize(r *dedupsim.SizeResult) []Named { return append(memory(r), claims
 // memory has a line for each reading of an entry's size and each store whose entries
 // were measured.
 func memory(r *dedupsim.SizeResult) []Named {
-	unit, bytes := memoryUnit(float64(r.Readings[len(r.Readings)-1].Bytes))
+	unit, bytes := memoryUnit(float64(r.Estimates[len(r.Estimates)-1].Bytes))
 	f := Trend{
 		Title:    "memory against rate × ttl",
 		Subtitle: fmt.Sprintf("the middle is %s/s for %s: %s", reports.Count(int64(r.Parameters.Rate)), r.Parameters.TTL, reports.Plural(r.Keys, "key")),
@@ -35,7 +35,7 @@ func memory(r *dedupsim.SizeResult) []Named {
 			f.Lines = append(f.Lines, l)
 		}
 	}
-	for _, reading := range r.Readings {
+	for _, reading := range r.Estimates {
 		line(fmt.Sprintf("%d B: %s", reading.EntryBytes, reading.Name), float64(reading.EntryBytes))
 	}
 	for _, s := range r.Stores {
@@ -114,8 +114,8 @@ func waiting(r *dedupsim.SimulateResult) []Named {
 	f := Trend{Title: "deliveries that wait for a store that is down", Subtitle: "modelled", XLabel: unit + " since the outage began", YLabel: "deliveries"}
 	for _, run := range runs {
 		l := TrendLine{Name: or(run.Label, run.Parameters.Key)}
-		if run.Parameters.WhenDown != 0 {
-			l.Name = or(run.Label, run.Parameters.WhenDown.String())
+		if run.Parameters.FailurePolicy != 0 {
+			l.Name = or(run.Label, run.Parameters.FailurePolicy.String())
 		}
 		for _, p := range run.Outage.Waiting {
 			l.Points = append(l.Points, XY{max(p.At.Seconds()-begin, 0) / seconds, float64(p.Deliveries)})
@@ -133,16 +133,16 @@ func waiting(r *dedupsim.SimulateResult) []Named {
 
 // slip returns the share that slips through by TTL.
 func slip(r *dedupsim.SimulateResult) []Named {
-	if len(r.Slip) == 0 {
+	if len(r.ByTTL) == 0 {
 		return nil
 	}
 	end := 0.0
-	for _, p := range r.Slip {
+	for _, p := range r.ByTTL {
 		end = max(end, p.TTL.Seconds())
 	}
 	unit, seconds := axisUnit(end)
 	lines := []TrendLine{{Name: "hot tier alone"}, {Name: "expected from the delays"}, {Name: "with a durable tier"}}
-	for _, p := range r.Slip {
+	for _, p := range r.ByTTL {
 		x := p.TTL.Seconds() / seconds
 		durable := 0.0
 		if p.Redeliveries > 0 {
@@ -162,7 +162,7 @@ func slip(r *dedupsim.SimulateResult) []Named {
 	f := Trend{
 		Title: "redeliveries that slip through, by ttl", XLabel: "ttl of the hot tier, " + unit, YLabel: "% of redeliveries", Marks: true, Lines: lines,
 	}
-	if n := r.Slip[0].Redeliveries; n > 0 {
+	if n := r.ByTTL[0].Redeliveries; n > 0 {
 		f.Subtitle = reports.Plural(n, "redelivery")
 		if n > 1 {
 			f.Subtitle = reports.Count(n) + " redeliveries, modelled"

@@ -124,7 +124,7 @@ func TestBenchmarkFigures(t *testing.T) {
 
 // TestDedupFigures asserts the points of memory and of the slip curve.
 func TestDedupFigures(t *testing.T) {
-	hour := dedupsim.Span(3600e9)
+	hour := dedupsim.Duration(3600e9)
 	size, err := dedupsim.Size(dedupsim.SizeParameters{Rate: 500, TTL: 24 * hour, EntryBytes: 150, MemoryBytes: 4e9})
 	if err != nil {
 		t.Fatal(err)
@@ -164,8 +164,8 @@ func TestDedupFigures(t *testing.T) {
 		}
 	}
 
-	r := &dedupsim.SimulateResult{Slip: []dedupsim.SlipPoint{
-		{TTL: 24 * hour, Redeliveries: 200, Slipped: 0}, {TTL: 6 * hour, Redeliveries: 200, Slipped: 150, Share: 0.75, Expected: 0.7, WithDurable: 2},
+	r := &dedupsim.SimulateResult{ByTTL: []dedupsim.TTLPoint{
+		{TTL: 24 * hour, Redeliveries: 200, Duplicates: 0}, {TTL: 6 * hour, Redeliveries: 200, Duplicates: 150, Share: 0.75, Expected: 0.7, WithDurable: 2},
 	}}
 	slip := figures.DedupSimulation(r)[0].Figure.(figures.Trend)
 	if slip.XLabel != "ttl of the hot tier, hours" || slip.Subtitle != "200 redeliveries, modelled" {

@@ -42,8 +42,8 @@ type AuditRecord struct {
 	Error       string      `json:"error,omitempty"`
 	Parent      string      `json:"parent,omitempty"`
 	Replays     int         `json:"replays"` // earlier replays of the same message
-	Quarantined Instant     `json:"quarantined"`
-	Since       Instant     `json:"since"`
+	Quarantined Timestamp   `json:"quarantined"`
+	Since       Timestamp   `json:"since"`
 	ApprovedBy  string      `json:"approvedBy,omitempty"`
 	Actor       string      `json:"actor"` // Actor, Reason and Note describe the last transition
 	Reason      string      `json:"reason"`
@@ -68,7 +68,7 @@ func ReadAudit(r io.Reader, name string) (*Audit, error) {
 		counts[Count{State: r.State, Disposition: r.Disposition}]++
 		a.Records = append(a.Records, AuditRecord{
 			ID: r.ID, State: r.State, Disposition: r.Disposition, Class: r.Failure.Class, Service: r.Failure.Service,
-			Error: r.Failure.Error, Parent: r.Failure.Parent, Replays: r.Replays, Quarantined: Instant(r.Quarantined), Since: Instant(r.Since),
+			Error: r.Failure.Error, Parent: r.Failure.Parent, Replays: r.Replays, Quarantined: Timestamp(r.Quarantined), Since: Timestamp(r.Since),
 			ApprovedBy: r.ApprovedBy, Actor: r.Actor, Reason: r.Reason, Note: r.Note,
 		})
 	}

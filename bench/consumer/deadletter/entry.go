@@ -48,9 +48,9 @@ type Failure struct {
 
 // A Check is the result of the schema check or the idempotency check.
 type Check struct {
-	Of     State  `json:"of"` // SchemaCheck or IdempotencyCheck
-	Passed bool   `json:"passed"`
-	Found  string `json:"found"` // human-readable; required
+	Of      State  `json:"of"` // SchemaCheck or IdempotencyCheck
+	Passed  bool   `json:"passed"`
+	Finding string `json:"found"` // human-readable; required
 }
 
 // A Disposition is the detailed outcome of a record in a final state.
@@ -125,25 +125,25 @@ var (
 	// ErrUnchecked means that a transition requires a check that has not passed.
 	ErrUnchecked = errors.New("a check has not passed")
 	// ErrStateChanged means that the record is not in the expected state.
-	ErrMoved = errors.New("the record's state has changed")
+	ErrStateChanged = errors.New("the record's state has changed")
 	// ErrNotFound means that no record has the given ID.
-	ErrUnknown = errors.New("no such record")
+	ErrNotFound = errors.New("no such record")
 	// ErrDuplicate means that a record with the ID exists. This is normal after a redelivery, and
 	// the consumer can continue with the next message.
-	ErrKnown = errors.New("the record already exists")
+	ErrDuplicate = errors.New("the record already exists")
 )
 
 // A TransitionError reports a rejected transition and wraps the cause.
-type StepError struct {
+type TransitionError struct {
 	ID       string
 	From, To State
 	Err      error
 }
 
-func (e *StepError) Error() string {
+func (e *TransitionError) Error() string {
 	return fmt.Sprintf("record %q, from %s to %s: %v", e.ID, e.From, e.To, e.Err)
 }
 
-func (e *StepError) Unwrap() error { return e.Err }
+func (e *TransitionError) Unwrap() error { return e.Err }
 
-func (e *Entry) refused(why error) error { return &StepError{e.ID, e.From, e.To, why} }
+func (e *Entry) refused(why error) error { return &TransitionError{e.ID, e.From, e.To, why} }

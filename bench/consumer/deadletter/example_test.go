@@ -76,7 +76,7 @@ func (c *payments) consume(ctx context.Context, place string, p payment) error {
 		Class: classes.Classify(err), Service: "payments", Error: err.Error(),
 		Origin: p.Created, Retention: c.guard.Retention(),
 	}))
-	if errors.Is(err, deadletter.ErrKnown) { // delivered again before it was acknowledged
+	if errors.Is(err, deadletter.ErrDuplicate) { // delivered again before it was acknowledged
 		return nil
 	}
 	return err

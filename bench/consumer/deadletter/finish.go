@@ -7,47 +7,47 @@ import (
 
 // An attempt is one replay of a record. Its transitions are journaled in a single write, so a
 // crash leaves the record unchanged and the next attempt reads the outcome from the dedup store.
-type finish struct {
-	replayer *Replayer
-	record   *Record
-	fit      Fit
-	free     string    // finding of the idempotency check, if it passed
-	decision *Decision // nil unless a person replays an unsafe record
-	reason   string    // why the replay was allowed
+type attempt struct {
+	replayer    *Replayer
+	record      *Record
+	schema      SchemaResult
+	idempotency string    // finding of the idempotency check, if it passed
+	decision    *Decision // nil unless a person replays an unsafe record
+	reason      string    // why the replay was allowed
 }
 
-func (f *finish) incompatible() (Disposition, error) {
+func (f *attempt) incompatible() (Disposition, error) {
 	return f.unprocessed(ErrIncompatible, Entry{
-		Disposition: Incompatible, Reason: "incompatible with the current schema", Note: "needs manual handling: " + f.fit.Found,
-		Check: &Check{Of: SchemaCheck, Found: f.fit.Found},
+		Disposition: Incompatible, Reason: "incompatible with the current schema", Note: "needs manual handling: " + f.schema.Finding,
+		Check: &Check{Of: SchemaCheck, Finding: f.schema.Finding},
 	})
 }
 
-func (f *finish) alreadyDone() (Disposition, error) {
+func (f *attempt) alreadyDone() (Disposition, error) {
 	return f.write(Entry{
 		Disposition: AlreadyDone, Reason: "the effect was already applied",
-		Check: &Check{Of: IdempotencyCheck, Found: "already applied"},
+		Check: &Check{Of: IdempotencyCheck, Finding: "already applied"},
 	})
 }
 
-func (f *finish) unsafe(why string) (Disposition, error) {
+func (f *attempt) unsafe(why string) (Disposition, error) {
 	return f.unprocessed(ErrUnsafe, Entry{
 		Disposition: Unsafe, Reason: why, Note: "ask the receiver whether the effect was applied",
-		Check: &Check{Of: IdempotencyCheck, Found: why},
+		Check: &Check{Of: IdempotencyCheck, Finding: why},
 	})
 }
 
 // unprocessed archives the record and returns an error, so that the caller cannot mistake it for success.
-func (f *finish) unprocessed(kind error, last Entry) (Disposition, error) {
+func (f *attempt) unprocessed(kind error, last Entry) (Disposition, error) {
 	disposition, err := f.write(last)
 	if err != nil {
 		return 0, err
 	}
-	return disposition, fmt.Errorf("record %q: %w: %s", f.record.ID, kind, last.Check.Found)
+	return disposition, fmt.Errorf("record %q: %w: %s", f.record.ID, kind, last.Check.Finding)
 }
 
 // reopen journals the decision about an unsafe record, unless there is none or it is journaled already.
-func (f *finish) reopen() error {
+func (f *attempt) reopen() error {
 	if f.record.State != Archived {
 		return nil
 	}
@@ -62,9 +62,9 @@ func (f *finish) reopen() error {
 
 // replayed journals a successful replay. storeErr is the error, if any, from recording the
 // completion.
-func (f *finish) replayed(wrong error) (Disposition, error) {
+func (f *attempt) replayed(wrong error) (Disposition, error) {
 	last := Entry{Disposition: Reprocessed, Reason: f.reason}
-	if f.fit.Converted > 0 {
+	if f.schema.Converted > 0 {
 		last.Disposition = Transformed
 	}
 	if wrong != nil {
@@ -75,7 +75,7 @@ func (f *finish) replayed(wrong error) (Disposition, error) {
 }
 
 // bounced journals a failed replay and quarantines the message as a new record.
-func (f *finish) bounced(why error) (Disposition, error) {
+func (f *attempt) bounced(why error) (Disposition, error) {
 	r := f.record
 	failure := r.Failure
 	failure.Class, failure.Error, failure.Parent = f.replayer.o.Classifier.Classify(why), why.Error(), r.ID
@@ -89,24 +89,24 @@ func (f *finish) bounced(why error) (Disposition, error) {
 }
 
 // write journals the passed checks, the final transition and any further entries atomically.
-func (f *finish) write(last Entry, more ...Entry) (Disposition, error) {
+func (f *attempt) write(last Entry, more ...Entry) (Disposition, error) {
 	if err := f.reopen(); err != nil {
 		return 0, err
 	}
-	found := map[State]string{SchemaCheck: f.fit.Found, IdempotencyCheck: f.free}
+	found := map[State]string{SchemaCheck: f.schema.Finding, IdempotencyCheck: f.idempotency}
 	first, second := f.replayer.queue.order.Checks()
 	at := f.record.State
 	var entries []Entry
 	if at == first && (last.Check == nil || last.Check.Of != first) {
 		entries = append(entries, Entry{
 			ID: f.record.ID, From: first, To: second, Reason: "passed",
-			Check: &Check{Of: first, Passed: true, Found: found[first]},
+			Check: &Check{Of: first, Passed: true, Finding: found[first]},
 		})
 		at = second
 	}
 	last.ID, last.From, last.To = f.record.ID, at, last.Disposition.State()
 	if last.Check == nil {
-		last.Check = &Check{Of: at, Passed: true, Found: found[at]}
+		last.Check = &Check{Of: at, Passed: true, Finding: found[at]}
 	}
 	entries = append(append(entries, last), more...)
 	now := f.replayer.o.Clock()

@@ -13,7 +13,7 @@ type journal struct {
 	file *os.File
 	size int64 // offset after the last complete line
 	last chain
-	dead error // once set, all writes fail
+	err  error // once set, all writes fail
 }
 
 // Open loads a queue from the journal at path, creating the file if necessary. It truncates an
@@ -75,8 +75,8 @@ func (j *journal) append(entries []Entry) error {
 
 // write appends one line per value and syncs the file.
 func (j *journal) write(values ...any) error {
-	if j.dead != nil {
-		return fmt.Errorf("journal: closed; reopen it: %w", j.dead)
+	if j.err != nil {
+		return fmt.Errorf("journal: closed; reopen it: %w", j.err)
 	}
 	var text []byte
 	last := j.last
@@ -87,15 +87,15 @@ func (j *journal) write(values ...any) error {
 		}
 	}
 	if info, err := j.file.Stat(); err != nil || info.Size() != j.size {
-		j.dead = errors.Join(fmt.Errorf("journal: modified by another process (expected %d bytes)", j.size), err)
-		return j.dead
+		j.err = errors.Join(fmt.Errorf("journal: modified by another process (expected %d bytes)", j.size), err)
+		return j.err
 	}
 	if _, err := j.file.WriteAt(text, j.size); err != nil {
 		return j.undo(fmt.Errorf("journal: %w", err))
 	}
 	if err := j.file.Sync(); err != nil {
-		j.dead = fmt.Errorf("journal: sync failed, so the last entries may be lost: %w", err)
-		return j.dead
+		j.err = fmt.Errorf("journal: sync failed, so the last entries may be lost: %w", err)
+		return j.err
 	}
 	j.size += int64(len(text))
 	j.last = last
@@ -105,7 +105,7 @@ func (j *journal) write(values ...any) error {
 // undo truncates a partial write and returns its error.
 func (j *journal) undo(failed error) error {
 	if err := j.file.Truncate(j.size); err != nil {
-		j.dead = errors.Join(failed, err)
+		j.err = errors.Join(failed, err)
 	}
 	return failed
 }
@@ -114,10 +114,10 @@ func (j *journal) undo(failed error) error {
 func (q *Queue) Close() error {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if q.journal == nil || errors.Is(q.journal.dead, os.ErrClosed) {
+	if q.journal == nil || errors.Is(q.journal.err, os.ErrClosed) {
 		return nil
 	}
-	q.journal.dead = os.ErrClosed
+	q.journal.err = os.ErrClosed
 	return q.journal.file.Close()
 }
 

@@ -55,7 +55,7 @@ type header struct {
 
 // A line is the JSON form of an [Entry].
 type line struct {
-	Time        Instant      `json:"time"`
+	Time        Timestamp    `json:"time"`
 	ID          string       `json:"id"`
 	From        State        `json:"from"`
 	To          State        `json:"to"`
@@ -73,25 +73,25 @@ type line struct {
 
 type failureLine struct {
 	Failure
-	Origin Instant `json:"origin,omitzero"`
+	Origin Timestamp `json:"origin,omitzero"`
 }
 
 // A Timestamp is a [Time] that is encoded in RFC 3339 format with nanosecond precision.
-type Instant Time
+type Timestamp Time
 
 // String formats t in UTC.
-func (t Instant) String() string { return time.Unix(0, int64(t)).UTC().Format(time.RFC3339Nano) }
+func (t Timestamp) String() string { return time.Unix(0, int64(t)).UTC().Format(time.RFC3339Nano) }
 
 // MarshalText implements encoding.TextMarshaler.
-func (t Instant) MarshalText() ([]byte, error) { return []byte(t.String()), nil }
+func (t Timestamp) MarshalText() ([]byte, error) { return []byte(t.String()), nil }
 
 // UnmarshalText implements encoding.TextUnmarshaler.
-func (t *Instant) UnmarshalText(text []byte) error {
+func (t *Timestamp) UnmarshalText(text []byte) error {
 	read, err := time.Parse(time.RFC3339Nano, string(text))
 	if err != nil {
 		return fmt.Errorf("invalid time %q: use the format 2026-01-31T12:00:00Z", text)
 	}
-	if *t = Instant(read.UnixNano()); *t < 0 || !read.Equal(time.Unix(0, int64(*t))) {
+	if *t = Timestamp(read.UnixNano()); *t < 0 || !read.Equal(time.Unix(0, int64(*t))) {
 		return fmt.Errorf("time %q is outside the years 1970 to 2262", text)
 	}
 	return nil
@@ -137,11 +137,11 @@ func readLine(text []byte, before chain, value any) (chain, error) {
 
 func (e *Entry) line() line {
 	l := line{
-		Time: Instant(e.Time), ID: e.ID, From: e.From, To: e.To, Actor: e.Actor, Reason: e.Reason, Note: e.Note,
+		Time: Timestamp(e.Time), ID: e.ID, From: e.From, To: e.To, Actor: e.Actor, Reason: e.Reason, Note: e.Note,
 		ApprovedBy: e.ApprovedBy, Check: e.Check, Disposition: e.Disposition,
 	}
 	if e.Failure != nil {
-		l.Failure = &failureLine{*e.Failure, Instant(e.Failure.Origin)}
+		l.Failure = &failureLine{*e.Failure, Timestamp(e.Failure.Origin)}
 	}
 	return l
 }

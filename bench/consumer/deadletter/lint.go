@@ -50,7 +50,7 @@ func LintPolicies(policies []*Policy, queue *Queue, journal string, now Time) *L
 			ids, before := queue.matching(p, now)
 			matches, approved := int64(len(ids)), int64(before)
 			one.Matches, one.Approved, one.Exceeded = &matches, &approved, p.exceeded(len(ids)+before)
-			one.Warnings = append(one.Warnings, queue.unknown(p)...)
+			one.Warnings = append(one.Warnings, queue.unknownNames(p)...)
 		}
 		l.Policies = append(l.Policies, one)
 	}
@@ -59,7 +59,7 @@ func LintPolicies(policies []*Policy, queue *Queue, journal string, now Time) *L
 
 // unknownNames warns if no record has the policy's service or class. A misspelled name would
 // otherwise look like a finished redrive.
-func (q *Queue) unknown(p *Policy) (warnings []string) {
+func (q *Queue) unknownNames(p *Policy) (warnings []string) {
 	services, classes := map[string]bool{}, map[string]bool{}
 	for r := range q.All() {
 		services[r.Failure.Service], classes[string(r.Failure.Class)] = true, true

@@ -130,7 +130,7 @@ func (q *Queue) Approve(ids []string, by, reason string, now Time) error {
 	for _, id := range ids {
 		r, ok := q.Get(id)
 		if !ok {
-			return fmt.Errorf("approve %q: %w", id, ErrUnknown)
+			return fmt.Errorf("approve %q: %w", id, ErrNotFound)
 		}
 		if r.State == Quarantined {
 			entries = append(entries, Entry{Time: now, ID: id, From: Quarantined, To: UnderReview, Actor: by, Reason: "selected for replay"})

@@ -12,14 +12,14 @@ import (
 
 // A policyFile is a policy as files and results have it.
 type policyFile struct {
-	Name       string   `json:"name,omitempty"`
-	ApprovedBy string   `json:"approvedBy,omitempty"`
-	Service    string   `json:"service,omitempty"`
-	Class      Class    `json:"class,omitempty"`
-	From       Instant  `json:"from,omitzero"`
-	To         Instant  `json:"to,omitzero"`
-	Max        int      `json:"max,omitempty"`
-	OlderThan  duration `json:"olderThan,omitempty"`
+	Name       string    `json:"name,omitempty"`
+	ApprovedBy string    `json:"approvedBy,omitempty"`
+	Service    string    `json:"service,omitempty"`
+	Class      Class     `json:"class,omitempty"`
+	From       Timestamp `json:"from,omitzero"`
+	To         Timestamp `json:"to,omitzero"`
+	Max        int       `json:"max,omitempty"`
+	OlderThan  duration  `json:"olderThan,omitempty"`
 }
 
 // A duration is written as Go does: 90m, 36h.
@@ -38,7 +38,7 @@ func (d *duration) UnmarshalText(text []byte) error {
 
 // MarshalJSON writes the policy with the fields of its file.
 func (p Policy) MarshalJSON() ([]byte, error) {
-	return json.Marshal(policyFile{p.Name, p.ApprovedBy, p.Service, p.Class, Instant(p.From), Instant(p.To), p.Max, duration(p.OlderThan)})
+	return json.Marshal(policyFile{p.Name, p.ApprovedBy, p.Service, p.Class, Timestamp(p.From), Timestamp(p.To), p.Max, duration(p.OlderThan)})
 }
 
 // UnmarshalJSON reads what MarshalJSON writes. Unsafe is not in it: whoever applies a

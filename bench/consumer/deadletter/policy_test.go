@@ -118,16 +118,16 @@ func TestFrozenSelection(t *testing.T) {
 	}
 	chosen := []string{"a", "b"}
 	move(t, queue, step("b", deadletter.Quarantined, deadletter.Archived, deadletter.SchemaFirst)) // a concurrent change
-	if err := queue.Approve(chosen, "on-call", "fixed", 9); !errors.Is(err, deadletter.ErrMoved) {
-		t.Errorf("%v, want %v", err, deadletter.ErrMoved)
+	if err := queue.Approve(chosen, "on-call", "fixed", 9); !errors.Is(err, deadletter.ErrStateChanged) {
+		t.Errorf("%v, want %v", err, deadletter.ErrStateChanged)
 	}
 	for r := range queue.All() {
 		if r.ApprovedBy != "" {
 			t.Errorf("%s was approved", r.ID)
 		}
 	}
-	if err := queue.Approve([]string{"a", "z"}, "on-call", "fixed", 9); !errors.Is(err, deadletter.ErrUnknown) {
-		t.Errorf("%v, want %v", err, deadletter.ErrUnknown)
+	if err := queue.Approve([]string{"a", "z"}, "on-call", "fixed", 9); !errors.Is(err, deadletter.ErrNotFound) {
+		t.Errorf("%v, want %v", err, deadletter.ErrNotFound)
 	}
 }
 

@@ -42,7 +42,7 @@ func (q *Queue) Move(entries ...Entry) error {
 	}
 	entries = slices.Clone(entries)
 	for i := range entries {
-		if err := entries[i].clean(); err != nil {
+		if err := entries[i].sanitize(); err != nil {
 			return err
 		}
 	}
@@ -89,13 +89,13 @@ func (b *batch) add(e Entry) error {
 	r := b.find(e.ID)
 	switch {
 	case r == nil && e.From != Start:
-		return e.refused(ErrUnknown)
+		return e.refused(ErrNotFound)
 	case r != nil && e.From == Start:
-		return e.refused(ErrKnown)
+		return e.refused(ErrDuplicate)
 	case r == nil:
 		r = &Record{}
 	}
-	if err := b.queue.order.step(r, e); err != nil {
+	if err := b.queue.order.transition(r, e); err != nil {
 		return e.refused(err)
 	}
 	if e.From != Start {
@@ -170,7 +170,7 @@ func (q *Queue) All() iter.Seq[Record] {
 
 // sanitize truncates long strings and replaces invalid UTF-8. It rejects such IDs instead, because
 // a changed ID would name a different record.
-func (e *Entry) clean() error {
+func (e *Entry) sanitize() error {
 	names := []string{e.ID}
 	texts := []*string{&e.Actor, &e.Reason, &e.Note, &e.ApprovedBy}
 	if e.Failure != nil {
@@ -182,7 +182,7 @@ func (e *Entry) clean() error {
 	if e.Check != nil {
 		c := *e.Check
 		e.Check = &c
-		texts = append(texts, &c.Found)
+		texts = append(texts, &c.Finding)
 	}
 	for _, name := range names {
 		if !utf8.ValidString(name) || len(name) > maxText {

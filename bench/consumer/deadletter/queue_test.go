@@ -25,7 +25,7 @@ func step(id string, from, to deadletter.State, order deadletter.Order) deadlett
 		e.ApprovedBy = "on-call"
 	}
 	if from == deadletter.SchemaCheck || from == deadletter.IdempotencyCheck {
-		e.Check = &deadletter.Check{Of: from, Passed: to != deadletter.Archived, Found: "as it is"}
+		e.Check = &deadletter.Check{Of: from, Passed: to != deadletter.Archived, Finding: "as it is"}
 	}
 	switch {
 	case to == deadletter.Replayed:
@@ -72,7 +72,7 @@ func TestTransitions(t *testing.T) {
 				if (err == nil) != drawn || err != nil && !errors.Is(err, deadletter.ErrNotAllowed) {
 					t.Errorf("%s: %s to %s: %v, drawn %v", order, from, to, err, drawn)
 				}
-				var refused *deadletter.StepError
+				var refused *deadletter.TransitionError
 				if err != nil && (!errors.As(err, &refused) || refused.ID != "a" || refused.From != from || refused.To != to) {
 					t.Errorf("%v does not name its step", err)
 				}
@@ -117,7 +117,7 @@ func TestEvidence(t *testing.T) {
 		{"a failed idempotency check", idempotency, replayed, func(e *deadletter.Entry) { e.Check.Passed = false }, deadletter.ErrUnchecked},
 		{"the other check", idempotency, replayed, func(e *deadletter.Entry) { e.Check.Of = schema }, deadletter.ErrUnchecked},
 		{"invalid check", idempotency, replayed, func(e *deadletter.Entry) { e.Check.Of = archived }, deadletter.ErrEvidence},
-		{"no finding", schema, idempotency, func(e *deadletter.Entry) { e.Check.Found = "" }, deadletter.ErrEvidence},
+		{"no finding", schema, idempotency, func(e *deadletter.Entry) { e.Check.Finding = "" }, deadletter.ErrEvidence},
 		{"archived after a passed check", schema, archived, func(e *deadletter.Entry) { e.Check.Passed = true }, deadletter.ErrEvidence},
 		{"incompatible without a note", schema, archived, func(e *deadletter.Entry) { e.Note = "" }, deadletter.ErrEvidence},
 		{"incompatible without a check", schema, archived, func(e *deadletter.Entry) { e.Check = nil }, deadletter.ErrEvidence},
@@ -125,9 +125,9 @@ func TestEvidence(t *testing.T) {
 		{"no disposition", idempotency, archived, func(e *deadletter.Entry) { e.Disposition = 0 }, deadletter.ErrEvidence},
 		{"the wrong disposition", idempotency, replayed, func(e *deadletter.Entry) { e.Disposition = deadletter.Refused }, deadletter.ErrEvidence},
 		{"an early disposition", quarantined, review, func(e *deadletter.Entry) { e.Disposition = deadletter.Refused }, deadletter.ErrEvidence},
-		{"elsewhere", review, schema, func(e *deadletter.Entry) { e.From, e.To = quarantined, review }, deadletter.ErrMoved},
-		{"unknown", quarantined, review, func(e *deadletter.Entry) { e.ID = "b" }, deadletter.ErrUnknown},
-		{"known", quarantined, review, func(e *deadletter.Entry) { *e = step("a", start, quarantined, deadletter.SchemaFirst) }, deadletter.ErrKnown},
+		{"elsewhere", review, schema, func(e *deadletter.Entry) { e.From, e.To = quarantined, review }, deadletter.ErrStateChanged},
+		{"unknown", quarantined, review, func(e *deadletter.Entry) { e.ID = "b" }, deadletter.ErrNotFound},
+		{"known", quarantined, review, func(e *deadletter.Entry) { *e = step("a", start, quarantined, deadletter.SchemaFirst) }, deadletter.ErrDuplicate},
 	} {
 		queue := newQueue(t, deadletter.SchemaFirst)
 		reach(t, queue, "a", row.from)
@@ -168,7 +168,7 @@ func anyEntry(t *rapid.T, queue *deadletter.Queue) deadletter.Entry {
 	case 1:
 		e.Check = nil
 	case 2:
-		e.Check = &deadletter.Check{Of: rapid.SampledFrom(states).Draw(t, "of"), Passed: rapid.Bool().Draw(t, "passed"), Found: "something"}
+		e.Check = &deadletter.Check{Of: rapid.SampledFrom(states).Draw(t, "of"), Passed: rapid.Bool().Draw(t, "passed"), Finding: "something"}
 	case 3:
 		e.Disposition = rapid.SampledFrom(deadletter.Dispositions()).Draw(t, "disposition")
 	case 4:

@@ -55,7 +55,7 @@ func Read(r io.Reader, name string) (*Queue, Tail, error) {
 		case err != nil:
 			return nil, tail, fmt.Errorf("%s: %w", name, err)
 		case bytes.HasSuffix(text, []byte("\r\n")) && (queue != nil || beginsHeader(text)):
-			err = errConverted
+			err = errCRLF
 		case queue == nil:
 			queue, last, err = readHeader(text[:len(text)-1])
 		default:
@@ -77,7 +77,7 @@ func Read(r io.Reader, name string) (*Queue, Tail, error) {
 	}
 }
 
-var errConverted = errors.New("line endings were converted to CRLF: use the original file")
+var errCRLF = errors.New("line endings were converted to CRLF: use the original file")
 
 var errNoJournal = errors.New("not a journal: invalid header")
 

@@ -33,9 +33,9 @@ func (r *Record) undecided() bool {
 
 // transition validates e and applies it to r. [Queue.Move] and [Read] both use it, so journals
 // obey the same rules as live changes.
-func (o Order) step(r *Record, e Entry) error {
+func (o Order) transition(r *Record, e Entry) error {
 	if e.From != r.State {
-		return fmt.Errorf("%w: it is in %s", ErrMoved, r.State)
+		return fmt.Errorf("%w: it is in %s", ErrStateChanged, r.State)
 	}
 	if e.From == Archived && r.Disposition != Unsafe {
 		return fmt.Errorf("%w: %s is final", ErrNotAllowed, Archived)
@@ -43,7 +43,7 @@ func (o Order) step(r *Record, e Entry) error {
 	if err := Allows(allowed[o], e.From, e.To); err != nil {
 		return err
 	}
-	if err := o.evidence(r, e); err != nil {
+	if err := o.validate(r, e); err != nil {
 		return err
 	}
 	if e.From == Start {
@@ -64,7 +64,7 @@ func (o Order) step(r *Record, e Entry) error {
 }
 
 // validate checks that e has the fields that its transition requires.
-func (o Order) evidence(r *Record, e Entry) error {
+func (o Order) validate(r *Record, e Entry) error {
 	missing := func(what string, values ...any) error {
 		return fmt.Errorf("%w: %s", ErrEvidence, fmt.Sprintf(what, values...))
 	}
@@ -89,7 +89,7 @@ func (o Order) evidence(r *Record, e Entry) error {
 	case e.To.Final() && e.Disposition.State() != e.To:
 		return missing("disposition %s is invalid in state %s", e.Disposition, e.To)
 	}
-	if err := checked(e); err != nil {
+	if err := validateCheck(e); err != nil {
 		return err
 	}
 	if e.To == Replayed {
@@ -103,14 +103,14 @@ func (o Order) evidence(r *Record, e Entry) error {
 }
 
 // validateCheck checks that e.Check is consistent with the transition.
-func checked(e Entry) error {
+func validateCheck(e Entry) error {
 	c := e.Check
 	forward := (e.From == SchemaCheck || e.From == IdempotencyCheck) && e.To != Archived
 	failed := func(check State) bool { return c != nil && c.Of == check && !c.Passed }
 	switch {
 	case c != nil && c.Of != SchemaCheck && c.Of != IdempotencyCheck:
 		return fmt.Errorf("%w: %s is not a check", ErrEvidence, c.Of)
-	case c != nil && c.Found == "":
+	case c != nil && c.Finding == "":
 		return fmt.Errorf("%w: the %s has no finding", ErrEvidence, c.Of)
 	case forward && (c == nil || c.Of != e.From || !c.Passed):
 		return fmt.Errorf("%w: %s", ErrUnchecked, e.From)

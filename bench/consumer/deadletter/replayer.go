@@ -88,12 +88,12 @@ func (p *Replayer) Replay(ctx context.Context, id string, m Message, handle Hand
 	return p.replay(ctx, id, m, nil, p.handling(ctx, m.Key, handle))
 }
 
-func (p *Replayer) handling(ctx context.Context, key dedup.Key, handle Handler) func(*finish) outcome {
-	return func(f *finish) outcome {
+func (p *Replayer) handling(ctx context.Context, key dedup.Key, handle Handler) func(*attempt) outcome {
+	return func(f *attempt) outcome {
 		var found outcome
 		found.verdict, found.err = p.claim(ctx, key, f, func(ctx context.Context, token dedup.Token) ([]byte, error) {
-			f.free += fmt.Sprintf(", claimed with token %d", token)
-			result, err := handle(ctx, f.fit.Payload, token)
+			f.idempotency += fmt.Sprintf(", claimed with token %d", token)
+			result, err := handle(ctx, f.schema.Payload, token)
 			if err != nil && ctx.Err() == nil {
 				found.bounced = err
 			}
@@ -114,10 +114,10 @@ type Sender func(ctx context.Context, payload []byte) error
 // The check does not cover the time until the copy is consumed. A consumer that must not repeat
 // the effect has to call [dedup.Guard.DoAtMostOnce] with the origin of the first message.
 func (p *Replayer) Resend(ctx context.Context, id string, m Message, send Sender) (Disposition, error) {
-	return p.replay(ctx, id, m, nil, func(f *finish) outcome {
+	return p.replay(ctx, id, m, nil, func(f *attempt) outcome {
 		verdict, err := p.claim(ctx, m.Key, f, func(context.Context, dedup.Token) ([]byte, error) { return nil, errFree })
 		if errors.Is(err, errFree) {
-			if err = send(ctx, f.fit.Payload); err == nil {
+			if err = send(ctx, f.schema.Payload); err == nil {
 				verdict = dedup.Applied
 			}
 		}
@@ -127,15 +127,15 @@ func (p *Replayer) Resend(ctx context.Context, id string, m Message, send Sender
 
 // These errors make the guard release a claim without applying an effect.
 var (
-	errUnfit = errors.New("the schema check has not passed")
-	errFree  = errors.New("the key is free")
+	errSchemaFailed = errors.New("the schema check has not passed")
+	errFree         = errors.New("the key is free")
 )
 
 // claim runs the idempotency check. If both checks pass, it runs effect while holding the claim.
-func (p *Replayer) claim(ctx context.Context, key dedup.Key, f *finish, effect dedup.Effect) (dedup.Verdict, error) {
+func (p *Replayer) claim(ctx context.Context, key dedup.Key, f *attempt, effect dedup.Effect) (dedup.Verdict, error) {
 	apply := func(ctx context.Context, token dedup.Token) ([]byte, error) {
-		if !f.fit.Fits {
-			return nil, errUnfit
+		if !f.schema.Compatible {
+			return nil, errSchemaFailed
 		}
 		if err := f.reopen(); err != nil {
 			return nil, err
@@ -148,10 +148,10 @@ func (p *Replayer) claim(ctx context.Context, key dedup.Key, f *finish, effect d
 	case p.o.RepeatsAreSafe:
 		f.reason = "the effect is declared idempotent"
 	default:
-		f.reason, f.free = "both checks passed", "not applied yet"
+		f.reason, f.idempotency = "both checks passed", "not applied yet"
 		return p.atMostOnce(ctx, key, f.record, apply)
 	}
-	f.free = f.reason
+	f.idempotency = f.reason
 	verdict, _, err := p.guard.Do(ctx, key, apply)
 	return verdict, err
 }
@@ -165,7 +165,7 @@ type outcome struct {
 
 // replay implements Replay, Resend and ReplayUnsafe.
 func (p *Replayer) replay(
-	ctx context.Context, id string, m Message, d *Decision, apply func(*finish) outcome,
+	ctx context.Context, id string, m Message, d *Decision, apply func(*attempt) outcome,
 ) (Disposition, error) {
 	if err := p.begin(id); err != nil {
 		return 0, err
@@ -175,13 +175,13 @@ func (p *Replayer) replay(
 	if err != nil {
 		return 0, err
 	}
-	f := finish{replayer: p, record: &r, decision: d, fit: p.o.Schemas.Check(m.Version, m.Payload)}
-	if !f.fit.Fits && p.queue.order == SchemaFirst {
+	f := attempt{replayer: p, record: &r, decision: d, schema: p.o.Schemas.Check(m.Version, m.Payload)}
+	if !f.schema.Compatible && p.queue.order == SchemaFirst {
 		return f.incompatible()
 	}
 	found := apply(&f)
 	switch {
-	case errors.Is(found.err, errUnfit):
+	case errors.Is(found.err, errSchemaFailed):
 		return f.incompatible()
 	case found.verdict == dedup.Skipped:
 		return f.alreadyDone()
@@ -200,16 +200,16 @@ func (p *Replayer) eligible(id string, d *Decision) (Record, error) {
 	r, ok := p.queue.Get(id)
 	switch {
 	case !ok:
-		return r, fmt.Errorf("record %q: %w", id, ErrUnknown)
+		return r, fmt.Errorf("record %q: %w", id, ErrNotFound)
 	case d != nil:
 		if r.Disposition != Unsafe {
-			return r, fmt.Errorf("record %q: %w: it is not archived as unsafe", id, ErrMoved)
+			return r, fmt.Errorf("record %q: %w: it is not archived as unsafe", id, ErrStateChanged)
 		}
 		if d.By == "" || d.Reason == "" {
 			return r, fmt.Errorf("record %q: %w: set By and Reason of the decision", id, ErrEvidence)
 		}
 	case r.State.Final():
-		return r, fmt.Errorf("record %q: %w: it is %s", id, ErrMoved, r.State)
+		return r, fmt.Errorf("record %q: %w: it is %s", id, ErrStateChanged, r.State)
 	case r.State != SchemaCheck && r.State != IdempotencyCheck:
 		return r, fmt.Errorf("record %q is %s: %w", id, r.State, ErrNotApproved)
 	}

@@ -70,7 +70,7 @@ func TestWithoutApproval(t *testing.T) {
 	if !errors.Is(err, deadletter.ErrNotApproved) || calls != 0 || d.state("a") != deadletter.UnderReview {
 		t.Errorf("%v, %d calls, now %s", err, calls, d.state("a"))
 	}
-	if _, err := d.replayer.Replay(t.Context(), "b", deadletter.Message{Key: dedup.Key("b"), Version: 1}, count(&calls, nil)); !errors.Is(err, deadletter.ErrUnknown) {
+	if _, err := d.replayer.Replay(t.Context(), "b", deadletter.Message{Key: dedup.Key("b"), Version: 1}, count(&calls, nil)); !errors.Is(err, deadletter.ErrNotFound) {
 		t.Errorf("unknown record: %v", err)
 	}
 }
@@ -302,7 +302,7 @@ func TestConcurrentReplays(t *testing.T) {
 				defer mu.Unlock()
 				if got == deadletter.Reprocessed {
 					replayed++
-				} else if !errors.Is(err, deadletter.ErrBusy) && !errors.Is(err, deadletter.ErrMoved) {
+				} else if !errors.Is(err, deadletter.ErrBusy) && !errors.Is(err, deadletter.ErrStateChanged) {
 					t.Errorf("%s, %v", got, err)
 				}
 			})

@@ -22,48 +22,48 @@ type Version struct {
 }
 
 // A SchemaResult is the result of [Schemas.Check].
-type Fit struct {
-	Fits      bool
-	Payload   []byte // converted to the current schema
-	Converted int    // number of upcasts
-	Found     string // human-readable
+type SchemaResult struct {
+	Compatible bool
+	Payload    []byte // converted to the current schema
+	Converted  int    // number of upcasts
+	Finding    string // human-readable
 }
 
 // Check reports whether a payload is compatible with the current schema, converting it if
 // necessary. Versions start at 1.
-func (s *Schemas) Check(version int, payload []byte) Fit {
+func (s *Schemas) Check(version int, payload []byte) SchemaResult {
 	if version < 1 || version > len(s.Versions) {
-		return Fit{Found: fmt.Sprintf("unknown version %d (the latest is %d)", version, len(s.Versions))}
+		return SchemaResult{Finding: fmt.Sprintf("unknown version %d (the latest is %d)", version, len(s.Versions))}
 	}
-	fit := Fit{Payload: payload}
+	fit := SchemaResult{Payload: payload}
 	for to := version + 1; to <= len(s.Versions); to++ {
 		next := s.Versions[to-1]
 		if next.Compatible {
 			continue
 		}
 		if next.Upcast == nil {
-			return Fit{Found: fmt.Sprintf("version %d is incompatible with version %d", version, to)}
+			return SchemaResult{Finding: fmt.Sprintf("version %d is incompatible with version %d", version, to)}
 		}
 		converted, err := next.Upcast(fit.Payload)
 		if err != nil {
-			return Fit{Found: fmt.Sprintf("cannot convert version %d to version %d: %v", version, to, err)}
+			return SchemaResult{Finding: fmt.Sprintf("cannot convert version %d to version %d: %v", version, to, err)}
 		}
 		fit.Payload = converted
 		fit.Converted++
 	}
 	if s.Decode != nil {
 		if err := s.Decode(fit.Payload); err != nil {
-			return Fit{Found: fmt.Sprintf("the consumer cannot decode version %d: %v", version, err)}
+			return SchemaResult{Finding: fmt.Sprintf("the consumer cannot decode version %d: %v", version, err)}
 		}
 	}
-	fit.Fits = true
+	fit.Compatible = true
 	switch {
 	case fit.Converted > 0:
-		fit.Found = fmt.Sprintf("version %d, converted to version %d", version, len(s.Versions))
+		fit.Finding = fmt.Sprintf("version %d, converted to version %d", version, len(s.Versions))
 	case version == len(s.Versions):
-		fit.Found = fmt.Sprintf("version %d is current", version)
+		fit.Finding = fmt.Sprintf("version %d is current", version)
 	default:
-		fit.Found = fmt.Sprintf("version %d is compatible with version %d", version, len(s.Versions))
+		fit.Finding = fmt.Sprintf("version %d is compatible with version %d", version, len(s.Versions))
 	}
 	return fit
 }

@@ -142,7 +142,7 @@ var allowed = [...][]Edge{
 
 // checkEdge returns an error wrapping [ErrNotAllowed] unless edges contains the transition.
 func Allows(edges []Edge, from, to State) error {
-	var ways []string
+	var targets []string
 	for _, e := range edges {
 		if e.From != from || e.To == End { // records never enter End
 			continue
@@ -150,10 +150,10 @@ func Allows(edges []Edge, from, to State) error {
 		if e.To == to {
 			return nil
 		}
-		ways = append(ways, e.To.String())
+		targets = append(targets, e.To.String())
 	}
-	if len(ways) == 0 {
+	if len(targets) == 0 {
 		return fmt.Errorf("%w: %s is final", ErrNotAllowed, from)
 	}
-	return fmt.Errorf("%w: %s leads to %s", ErrNotAllowed, from, strings.Join(ways, " or "))
+	return fmt.Errorf("%w: %s leads to %s", ErrNotAllowed, from, strings.Join(targets, " or "))
 }

@@ -67,7 +67,7 @@ func (p *Replayer) ConfirmApplied(ctx context.Context, id string, d Decision, ke
 	}
 	return p.queue.decide(id, d, p.o.Clock(), Entry{
 		To: Archived, Disposition: AlreadyDone,
-		Check: &Check{Of: IdempotencyCheck, Found: d.By + " confirmed that the effect was applied"},
+		Check: &Check{Of: IdempotencyCheck, Finding: d.By + " confirmed that the effect was applied"},
 	})
 }
 

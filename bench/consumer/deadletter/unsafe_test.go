@@ -369,11 +369,11 @@ func TestDecision(t *testing.T) {
 	for name, decide := range map[string]func(*system, payment){
 		"replay": func(s *system, p payment) {
 			s.want(p, s.replayUnsafe(p, alice, succeeds), nil, deadletter.Reprocessed, 1)
-			s.want(p, s.replayUnsafe(p, alice, succeeds), deadletter.ErrMoved, deadletter.Reprocessed, 1)
+			s.want(p, s.replayUnsafe(p, alice, succeeds), deadletter.ErrStateChanged, deadletter.Reprocessed, 1)
 		},
 		"confirm applied": func(s *system, p payment) {
 			s.want(p, s.confirm(p, alice), nil, deadletter.AlreadyDone, 0)
-			s.want(p, s.confirm(p, alice), deadletter.ErrMoved, deadletter.AlreadyDone, 0)
+			s.want(p, s.confirm(p, alice), deadletter.ErrStateChanged, deadletter.AlreadyDone, 0)
 		},
 		"confirm again after a failure": func(s *system, p payment) {
 			s.must(s.store.Close())
@@ -401,7 +401,7 @@ func TestDecision(t *testing.T) {
 		"covers one attempt": func(s *system, p payment) {
 			s.want(p, s.replayUnsafe(p, alice, crashesAfterCharge), errCrash, 0, 1)
 			s.sweepAfter(time.Hour)
-			s.want(p, s.replayUnsafe(p, alice, succeeds), deadletter.ErrMoved, 0, 1)
+			s.want(p, s.replayUnsafe(p, alice, succeeds), deadletter.ErrStateChanged, 0, 1)
 			s.want(p, s.replay(p, succeeds), deadletter.ErrUnsafe, deadletter.Unsafe, 1)
 		},
 	} {
@@ -421,7 +421,7 @@ func TestDecision(t *testing.T) {
 			}
 			s.sweepAfter(41 * time.Second)
 			s.want(p, s.confirm(p, deadletter.Decision{}), deadletter.ErrEvidence, deadletter.Unsafe, 0)
-			s.want(p, s.replay(p, succeeds), deadletter.ErrMoved, deadletter.Unsafe, 0)
+			s.want(p, s.replay(p, succeeds), deadletter.ErrStateChanged, deadletter.Unsafe, 0)
 			s.want(p, s.replayUnsafe(p, deadletter.Decision{}, succeeds), deadletter.ErrEvidence, deadletter.Unsafe, 0)
 			decide(s, p)
 			s.restart()

@@ -82,7 +82,7 @@ func (f *flaky) Forget(ctx context.Context, key dedup.Key) error {
 // error that names the choices.
 func TestP22NoDefault(t *testing.T) {
 	store := newReference(t, dedup.Lifetimes{Lease: 5, TTL: 5})
-	var unset dedup.WhenDown
+	var unset dedup.FailurePolicy
 	if err := unset.Validate(); err == nil {
 		t.Error("the zero value is valid")
 	}
@@ -104,7 +104,7 @@ func TestP22NoDefault(t *testing.T) {
 		if err != nil || policy.String() != text || policy.Validate() != nil {
 			t.Errorf("%q is %s, %v", text, policy, err)
 		}
-		var again dedup.WhenDown
+		var again dedup.FailurePolicy
 		if out, err := policy.MarshalText(); err != nil || again.UnmarshalText(out) != nil || again != policy {
 			t.Errorf("%q is written as %q and read as %s", text, out, again)
 		}
@@ -128,7 +128,7 @@ func TestP22NoDefault(t *testing.T) {
 // missing.
 func TestGuardStoreDown(t *testing.T) {
 	for _, row := range []struct {
-		policy  dedup.WhenDown
+		policy  dedup.FailurePolicy
 		effects int
 		verdict dedup.Verdict
 	}{
@@ -198,7 +198,7 @@ func TestTwoTierDown(t *testing.T) {
 	for _, row := range []struct {
 		claims   dedup.Claims
 		down     string
-		policy   dedup.WhenDown
+		policy   dedup.FailurePolicy
 		want     answers
 		complete string // of a claim made before the outage
 	}{
@@ -220,7 +220,7 @@ func TestTwoTierDown(t *testing.T) {
 			lifetimes := dedup.Lifetimes{Lease: 50, TTL: 100}
 			fast := &flaky{Cache: newReference(t, lifetimes)}
 			durable := &flaky{Cache: newReference(t, lifetimes)}
-			store := tiers(t, fast, durable, dedup.TwoTierOptions{Claims: row.claims, HotTTL: 100, WhenDown: row.policy})
+			store := tiers(t, fast, durable, dedup.TwoTierOptions{Claims: row.claims, HotTTL: 100, FailurePolicy: row.policy})
 			finish := func(key string) {
 				t.Helper()
 				claim, err := store.Claim(t.Context(), dedup.Key(key), 0)
@@ -314,14 +314,14 @@ func TestTwoTierDown(t *testing.T) {
 // a caller that has gone is no outage.
 func TestTwoTierLostIsNotDown(t *testing.T) {
 	for _, claims := range []dedup.Claims{dedup.ClaimsDurable, dedup.ClaimsHot} {
-		for _, policy := range []dedup.WhenDown{dedup.FailOpen, dedup.FailClosed, dedup.DurableOnly} {
+		for _, policy := range []dedup.FailurePolicy{dedup.FailOpen, dedup.FailClosed, dedup.DurableOnly} {
 			if claims == dedup.ClaimsHot && policy == dedup.DurableOnly {
 				continue // refused
 			}
 			lifetimes := dedup.Lifetimes{Lease: 2, TTL: 100}
 			fast := &flaky{Cache: newReference(t, lifetimes)}
 			durable := &flaky{Cache: newReference(t, lifetimes)}
-			store := tiers(t, fast, durable, dedup.TwoTierOptions{Claims: claims, HotTTL: 100, WhenDown: policy})
+			store := tiers(t, fast, durable, dedup.TwoTierOptions{Claims: claims, HotTTL: 100, FailurePolicy: policy})
 			zombie, _ := store.Claim(t.Context(), dedup.Key("k"), 0)
 			heir, err := store.Claim(t.Context(), dedup.Key("k"), 3)
 			if err != nil || heir.Outcome != dedup.Claimed || !heir.TookOver {
@@ -366,7 +366,7 @@ func TestTwoTierHotBackAgain(t *testing.T) {
 		lifetimes := dedup.Lifetimes{Lease: 50, TTL: 100}
 		fast := &flaky{Cache: newReference(t, lifetimes)}
 		store := tiers(t, fast, newReference(t, lifetimes), dedup.TwoTierOptions{
-			Claims: dedup.ClaimsHot, HotTTL: 100, WhenDown: dedup.FailOpen, Filter: filter,
+			Claims: dedup.ClaimsHot, HotTTL: 100, FailurePolicy: dedup.FailOpen, Filter: filter,
 		})
 		fast.down.Store(true)
 		claim, err := store.Claim(t.Context(), dedup.Key("k"), 0)

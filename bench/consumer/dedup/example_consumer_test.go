@@ -45,7 +45,7 @@ func openTransfers(file string) (*transfers, error) {
 		return nil, err
 	}
 	tiers, err := dedup.NewTwoTier(fast, durable, dedup.TwoTierOptions{
-		Claims: dedup.ClaimsDurable, HotTTL: recent, Promotion: dedup.PromotionRefreshes, WhenDown: dedup.DurableOnly,
+		Claims: dedup.ClaimsDurable, HotTTL: recent, Promotion: dedup.PromotionRefreshes, FailurePolicy: dedup.DurableOnly,
 	})
 	if err != nil {
 		return nil, errors.Join(err, durable.Close())

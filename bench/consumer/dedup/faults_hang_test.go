@@ -45,7 +45,7 @@ func TestHang(t *testing.T) {
 	}
 	for name, row := range map[string]struct {
 		open    func(t *testing.T) (*testserver.Server, dedup.Store)
-		policy  dedup.WhenDown // of the guard
+		policy  dedup.FailurePolicy // of the guard
 		verdict dedup.Verdict
 		limit   time.Duration // of one message
 	}{
@@ -63,7 +63,7 @@ func TestHang(t *testing.T) {
 		"redis as the hot tier": {func(t *testing.T) (*testserver.Server, dedup.Store) {
 			server, fast := openRedis(t)
 			return server, tiers(t, fast, openBolt(t, t.TempDir()+"/claims"), dedup.TwoTierOptions{
-				Claims: dedup.ClaimsDurable, HotTTL: lifetimes.TTL, WhenDown: dedup.DurableOnly, HotTimeout: timeout,
+				Claims: dedup.ClaimsDurable, HotTTL: lifetimes.TTL, FailurePolicy: dedup.DurableOnly, HotTimeout: timeout,
 			})
 		}, dedup.FailClosed, dedup.Applied, 5 * timeout},
 		"postgres": {func(t *testing.T) (*testserver.Server, dedup.Store) {

@@ -128,7 +128,7 @@ func TestHotFlush(t *testing.T) {
 	seed := testseed.Get(t)
 	table := newHot(t)
 	store, err := dedup.NewTwoTier(table, openBolt(t, filepath.Join(t.TempDir(), "claims")), dedup.TwoTierOptions{
-		Claims: dedup.ClaimsDurable, Promotion: dedup.PromotionRefreshes, HotTTL: leisure, WhenDown: dedup.FailClosed,
+		Claims: dedup.ClaimsDurable, Promotion: dedup.PromotionRefreshes, HotTTL: leisure, FailurePolicy: dedup.FailClosed,
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -163,7 +163,7 @@ func TestHotOwnerRestart(t *testing.T) {
 			}
 		}
 		store, err := dedup.NewTwoTier(newHot(t), durable, dedup.TwoTierOptions{
-			Claims: dedup.ClaimsHot, Promotion: dedup.PromotionRefreshes, HotTTL: leisure, Filter: warm, WhenDown: dedup.FailClosed,
+			Claims: dedup.ClaimsHot, Promotion: dedup.PromotionRefreshes, HotTTL: leisure, Filter: warm, FailurePolicy: dedup.FailClosed,
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -192,7 +192,7 @@ func TestClockBackwards(t *testing.T) {
 		"hot":  func(t *testing.T) dedup.Store { return newHot(t) },
 		"two tiers": func(t *testing.T) dedup.Store {
 			store, err := dedup.NewTwoTier(newHot(t), openBolt(t, filepath.Join(t.TempDir(), "claims")), dedup.TwoTierOptions{
-				Claims: dedup.ClaimsDurable, Promotion: dedup.PromotionRefreshes, HotTTL: leisure, WhenDown: dedup.FailClosed,
+				Claims: dedup.ClaimsDurable, Promotion: dedup.PromotionRefreshes, HotTTL: leisure, FailurePolicy: dedup.FailClosed,
 			})
 			if err != nil {
 				t.Fatal(err)

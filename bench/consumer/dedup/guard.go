@@ -62,7 +62,7 @@ import (
 // [TwoTier.DoInTx] puts a hot tier before it.
 type Guard struct {
 	store    Store
-	whenDown WhenDown
+	whenDown FailurePolicy
 	clock    func() Time
 	inTx     bool // the store works within a transaction of the caller
 }
@@ -149,7 +149,7 @@ func (v Verdict) Acknowledge() bool {
 
 // NewGuard returns a guard on a store. The clock is that of all consumers of the
 // store: [Now] in programs.
-func NewGuard(store Store, whenDown WhenDown, clock func() Time) (*Guard, error) {
+func NewGuard(store Store, whenDown FailurePolicy, clock func() Time) (*Guard, error) {
 	switch {
 	case store == nil:
 		return nil, errors.New("guard: no store")

@@ -116,7 +116,7 @@ func TestGuardOverTwoTiers(t *testing.T) {
 	const wait, skip, unprotected, applied = dedup.Wait, dedup.Skipped, dedup.Unprotected, dedup.Applied
 	type verdicts struct{ fresh, done dedup.Verdict }
 	for _, row := range []struct {
-		guard, tiers       dedup.WhenDown
+		guard, tiers       dedup.FailurePolicy
 		hot, durable, both verdicts
 	}{
 		{dedup.FailClosed, dedup.FailClosed, verdicts{wait, wait}, verdicts{wait, skip}, verdicts{wait, wait}},
@@ -133,7 +133,7 @@ func TestGuardOverTwoTiers(t *testing.T) {
 					continue // refused
 				}
 				t.Run(fmt.Sprintf("guard=%s/tiers=%s/down=%s/claims=%s", row.guard, row.tiers, down, claims), func(t *testing.T) {
-					p := newPair(t, claims, func(o *dedup.TwoTierOptions) { o.WhenDown = row.tiers })
+					p := newPair(t, claims, func(o *dedup.TwoTierOptions) { o.FailurePolicy = row.tiers })
 					guard := newGuard(t, p.TwoTier, row.guard)
 					guard.want("done", applied, applies(func() {}))
 					p.hot.down.Store(down != "durable")

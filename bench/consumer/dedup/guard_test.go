@@ -23,7 +23,7 @@ type watchedGuard struct {
 	now dedup.Time
 }
 
-func newGuard(t testing.TB, store dedup.Store, whenDown dedup.WhenDown) *watchedGuard {
+func newGuard(t testing.TB, store dedup.Store, whenDown dedup.FailurePolicy) *watchedGuard {
 	t.Helper()
 	w := &watchedGuard{t: t}
 	guard, err := dedup.NewGuard(store, whenDown, func() dedup.Time { return w.now })

@@ -58,7 +58,7 @@ func newPathFixture(b *testing.B, path string, shards, n int) *pathFixture {
 			b.Fatal(err)
 		}
 		if f.store, err = dedup.NewTwoTier(table, durable, dedup.TwoTierOptions{
-			Claims: dedup.ClaimsDurable, HotTTL: life, Promotion: dedup.PromotionRefreshes, WhenDown: dedup.FailClosed,
+			Claims: dedup.ClaimsDurable, HotTTL: life, Promotion: dedup.PromotionRefreshes, FailurePolicy: dedup.FailClosed,
 		}); err != nil {
 			b.Fatal(err)
 		}

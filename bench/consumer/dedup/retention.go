@@ -45,7 +45,7 @@ func (g *Guard) checkNeverApplied(claim Claim, origin Time) error {
 // Retention returns the retention of the durable tier; see [Guard.Retention]. It returns 0 with
 // [ClaimsHot] or [FailOpen], because the durable tier then does not see every claim.
 func (t *TwoTier) Retention() time.Duration {
-	if t.options.Claims == ClaimsHot || t.options.WhenDown == FailOpen {
+	if t.options.Claims == ClaimsHot || t.options.FailurePolicy == FailOpen {
 		return 0
 	}
 	return retention(t.durableTier.store)

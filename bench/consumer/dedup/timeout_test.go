@@ -119,7 +119,7 @@ func TestWithTimeout(t *testing.T) {
 	}
 
 	for _, row := range []struct {
-		policy  dedup.WhenDown
+		policy  dedup.FailurePolicy
 		verdict dedup.Verdict
 	}{{dedup.FailOpen, dedup.Unprotected}, {dedup.FailClosed, dedup.Wait}} {
 		guard := newGuard(t, store, row.policy)
@@ -159,7 +159,7 @@ func TestWithTimeoutKeepsAbilities(t *testing.T) {
 		t.Errorf("%+v, %v", claims, err)
 	}
 	if _, err := dedup.NewTwoTier(newReference(t, dedup.Lifetimes{Lease: 5, TTL: 6}), store, dedup.TwoTierOptions{
-		Claims: dedup.ClaimsDurable, HotTTL: 6, Promotion: dedup.PromotionRefreshes, WhenDown: dedup.FailClosed,
+		Claims: dedup.ClaimsDurable, HotTTL: 6, Promotion: dedup.PromotionRefreshes, FailurePolicy: dedup.FailClosed,
 	}); err == nil {
 		t.Error("a hot tier that outlives the durable one behind a timeout is accepted")
 	}
@@ -185,7 +185,7 @@ func TestTwoTierHangs(t *testing.T) {
 	for _, row := range []struct {
 		claims     dedup.Claims
 		hangs      string
-		policy     dedup.WhenDown
+		policy     dedup.FailurePolicy
 		claimed    bool
 		claimAsks  []string // of the tier that hangs
 		finishAsks []string
@@ -205,7 +205,7 @@ func TestTwoTierHangs(t *testing.T) {
 			fast := &hanging{Cache: newReference(t, lifetimes)}
 			durable := &hanging{Cache: newReference(t, lifetimes)}
 			store := tiers(t, fast, durable, dedup.TwoTierOptions{
-				Claims: row.claims, HotTTL: 100, WhenDown: row.policy, HotTimeout: soon, DurableTimeout: soon,
+				Claims: row.claims, HotTTL: 100, FailurePolicy: row.policy, HotTimeout: soon, DurableTimeout: soon,
 			})
 			tier := fast
 			if row.hangs == "durable" {

@@ -59,10 +59,10 @@ type TwoTierOptions struct {
 	// Filter saves reads of the durable tier for keys that are certainly new; nil is
 	// none. It needs ClaimsHot.
 	Filter Prefilter
-	// WhenDown says what happens while a tier cannot be asked. A tier that may hang
+	// FailurePolicy says what happens while a tier cannot be asked. A tier that may hang
 	// needs a timeout: where the caller's context has ended there is nobody left to
 	// decide for.
-	WhenDown WhenDown
+	FailurePolicy FailurePolicy
 	// HotTimeout and DurableTimeout bound each call to a tier, see [WithTimeout]; 0 is
 	// no bound, which is right for a tier in memory. A tier that hangs costs each new
 	// message one timeout when it is claimed and one when it is completed: some ten
@@ -198,12 +198,12 @@ func (o TwoTierOptions) validate() error {
 		return fmt.Errorf("hot ttl %s: give the time for which the hot tier remembers a completion", o.HotTTL)
 	case o.HotTimeout < 0 || o.DurableTimeout < 0:
 		return fmt.Errorf("timeouts %s and %s: give the time that a tier has for an answer, or 0 for no bound", o.HotTimeout, o.DurableTimeout)
-	case o.Claims == ClaimsHot && o.WhenDown == DurableOnly:
+	case o.Claims == ClaimsHot && o.FailurePolicy == DurableOnly:
 		return errors.New("durable-only with ClaimsHot: claims are in the hot tier only, and without it a key that somebody holds would be claimed again: choose fail-closed, or ClaimsDurable")
 	case o.Filter != nil && o.Claims == ClaimsDurable:
 		return errors.New("filter: with ClaimsDurable every new key is claimed in the durable tier, and other processes add keys that the filter does not know: leave it out, or use ClaimsHot")
 	}
-	return o.WhenDown.Validate()
+	return o.FailurePolicy.Validate()
 }
 
 // Claim implements [Store].
@@ -257,7 +257,7 @@ func (t *TwoTier) Peek(ctx context.Context, key Key, now Time) (Record, bool, er
 		return Record{}, false, err
 	}
 	record, ok, err := t.hotTier.peek(ctx, key, now)
-	if err != nil && (t.options.WhenDown == FailClosed || ctx.Err() != nil) {
+	if err != nil && (t.options.FailurePolicy == FailClosed || ctx.Err() != nil) {
 		return Record{}, false, err
 	}
 	if ok {
@@ -319,7 +319,7 @@ func (t *TwoTier) fetchResult(ctx context.Context, key Key, record *Record, now 
 	if record.Outcome != Done || !record.HasResult || record.Result != nil {
 		return true, nil
 	}
-	open := t.options.WhenDown == FailOpen
+	open := t.options.FailurePolicy == FailOpen
 	durable, ok, err := t.durableTier.peek(ctx, key, now)
 	switch {
 	case err != nil && open && ctx.Err() == nil:

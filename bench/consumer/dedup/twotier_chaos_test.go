@@ -27,7 +27,7 @@ const (
 // A chaosCase says what fails and what is promised nevertheless.
 type chaosCase struct {
 	claims     dedup.Claims
-	policy     dedup.WhenDown
+	policy     dedup.FailurePolicy
 	fails      string // hot, durable or both
 	exclusive  bool   // one claim of a key at a time
 	never      bool   // what is completed is never claimed again; else not while the hot tier has it
@@ -41,7 +41,7 @@ func (c chaosCase) String() string {
 
 func chaosCases() (cases []chaosCase) {
 	for _, fails := range []string{"hot", "durable", "both"} {
-		for _, policy := range []dedup.WhenDown{dedup.FailClosed, dedup.DurableOnly} {
+		for _, policy := range []dedup.FailurePolicy{dedup.FailClosed, dedup.DurableOnly} {
 			cases = append(cases, chaosCase{dedup.ClaimsDurable, policy, fails, true, true, true, true})
 		}
 		cases = append(cases, chaosCase{dedup.ClaimsHot, dedup.FailClosed, fails, true, true, true, true})
@@ -355,7 +355,7 @@ func runChaos(t testing.TB, of chaosCase, seed uint64, spoil func(dedup.Cache) d
 			}
 		}
 		stores = append(stores, tiers(t, c.hook(fast, of.fails != "durable"), c.hook(durable, of.fails != "hot"), dedup.TwoTierOptions{
-			Claims: of.claims, HotTTL: chaosHotTTL, WhenDown: of.policy,
+			Claims: of.claims, HotTTL: chaosHotTTL, FailurePolicy: of.policy,
 		}))
 	}
 	c.run(6, 30, stores, flush)

@@ -27,7 +27,7 @@ func (t *TwoTier) complete(ctx context.Context, key Key, token Token, result []b
 // goesOn tells whether a completion that the durable tier did not take is remembered in
 // the hot one at least.
 func (t *TwoTier) goesOn(ctx context.Context, err error) bool {
-	return t.options.WhenDown == FailOpen && ctx.Err() == nil && !errors.Is(err, ErrLost)
+	return t.options.FailurePolicy == FailOpen && ctx.Err() == nil && !errors.Is(err, ErrLost)
 }
 
 // completeDurable completes a claim of the durable tier, whose answer decides.
@@ -45,7 +45,7 @@ func (t *TwoTier) completeDurable(ctx context.Context, key Key, token Token, res
 	}
 	switch {
 	case hangs:
-	case ok && held.Token == token, t.options.WhenDown == FailOpen:
+	case ok && held.Token == token, t.options.FailurePolicy == FailOpen:
 		// Under FailOpen the hot tier decides alone during an outage, so it must not drop a completion.
 		t.copy(ctx, key, Record{
 			Outcome: Done, Token: token, Expires: now.Add(t.options.HotTTL), Written: now,

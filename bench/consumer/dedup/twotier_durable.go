@@ -10,7 +10,7 @@ import (
 // copied to it: nobody would tell it that they were released.
 func (t *TwoTier) claimDurable(ctx context.Context, key Key, now Time) (Claim, error) {
 	record, ok, hotErr := t.hotTier.peek(ctx, key, now)
-	if hotErr != nil && (t.options.WhenDown == FailClosed || ctx.Err() != nil) {
+	if hotErr != nil && (t.options.FailurePolicy == FailClosed || ctx.Err() != nil) {
 		return Claim{}, hotErr
 	}
 	if ok {
@@ -18,7 +18,7 @@ func (t *TwoTier) claimDurable(ctx context.Context, key Key, now Time) (Claim, e
 	}
 	claim, err := t.durableTier.claim(ctx, key, now)
 	if err != nil {
-		if t.options.WhenDown != FailOpen || ctx.Err() != nil || hotErr != nil {
+		if t.options.FailurePolicy != FailOpen || ctx.Err() != nil || hotErr != nil {
 			return Claim{}, errors.Join(err, hotErr)
 		}
 		return t.claimWithoutDurable(ctx, key, now, err)
@@ -67,7 +67,7 @@ func (t *TwoTier) releaseDurable(ctx context.Context, key Key, token Token, now 
 		return hotErr // and it is nobody's in the durable tier
 	case hotErr != nil && ctx.Err() != nil:
 		return hotErr
-	case errors.Is(hotErr, ErrLost), t.options.WhenDown != FailClosed:
+	case errors.Is(hotErr, ErrLost), t.options.FailurePolicy != FailClosed:
 		hotErr = nil
 	}
 	err := t.durableTier.release(ctx, key, token, now)

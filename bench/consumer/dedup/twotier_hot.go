@@ -12,7 +12,7 @@ import (
 func (t *TwoTier) claimHot(ctx context.Context, key Key, now Time) (Claim, error) {
 	claim, err := t.hotTier.claim(ctx, key, now)
 	if err != nil {
-		if t.options.WhenDown == FailClosed || ctx.Err() != nil {
+		if t.options.FailurePolicy == FailClosed || ctx.Err() != nil {
 			return Claim{}, err
 		}
 		return t.claimWithoutHot(ctx, key, now, err)
@@ -22,7 +22,7 @@ func (t *TwoTier) claimHot(ctx context.Context, key Key, now Time) (Claim, error
 	}
 	if err := t.liftFirst(ctx, key, &claim, now); err != nil {
 		err = errors.Join(err, t.giveBack(ctx, key, claim.Token, now))
-		if t.options.WhenDown == FailClosed || ctx.Err() != nil {
+		if t.options.FailurePolicy == FailClosed || ctx.Err() != nil {
 			return Claim{}, err
 		}
 		return t.claimWithoutHot(ctx, key, now, err)
@@ -36,7 +36,7 @@ func (t *TwoTier) claimHot(ctx context.Context, key Key, now Time) (Claim, error
 	}
 	record, ok, err := t.durableTier.peek(ctx, key, now)
 	switch {
-	case err != nil && t.options.WhenDown == FailOpen && ctx.Err() == nil:
+	case err != nil && t.options.FailurePolicy == FailOpen && ctx.Err() == nil:
 		t.unprotected.Add(1)
 		return claim, nil
 	case err != nil:

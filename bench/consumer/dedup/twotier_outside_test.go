@@ -91,7 +91,7 @@ func TestFailOpenFreesOnlyItsOwn(t *testing.T) {
 				}
 				link := &flaky{Cache: durable}
 				short := dedup.Lifetimes{Lease: 10, TTL: 100}
-				a := tiers(t, newHot(t, short), link, dedup.TwoTierOptions{Claims: dedup.ClaimsDurable, HotTTL: 100, WhenDown: dedup.FailOpen})
+				a := tiers(t, newHot(t, short), link, dedup.TwoTierOptions{Claims: dedup.ClaimsDurable, HotTTL: 100, FailurePolicy: dedup.FailOpen})
 				b := tiers(t, newHot(t, short), durable, dedup.TwoTierOptions{Claims: dedup.ClaimsDurable, HotTTL: 100})
 				if _, err := a.Claim(t.Context(), dedup.Key("warm"), 1); err != nil { // A has seen a token of the durable tier
 					t.Fatal(err)
@@ -142,7 +142,7 @@ func TestFailOpenAfterOutage(t *testing.T) {
 		for _, overtaken := range []bool{false, true} {
 			key := dedup.Key("k")
 			durable := &flaky{Cache: newReference(t, dedup.Lifetimes{Lease: 10, TTL: 1000})}
-			store := tiers(t, newHot(t, dedup.Lifetimes{Lease: 10, TTL: 100}), durable, dedup.TwoTierOptions{Claims: dedup.ClaimsDurable, HotTTL: 100, WhenDown: dedup.FailOpen})
+			store := tiers(t, newHot(t, dedup.Lifetimes{Lease: 10, TTL: 100}), durable, dedup.TwoTierOptions{Claims: dedup.ClaimsDurable, HotTTL: 100, FailurePolicy: dedup.FailOpen})
 			durable.down.Store(true)
 			claim, err := store.Claim(t.Context(), key, 1)
 			if err != nil || claim.Outcome != dedup.Claimed {
@@ -184,7 +184,7 @@ func TestFailOpenAfterOutage(t *testing.T) {
 func TestFailOpenLostAnswer(t *testing.T) {
 	for kind, newHot := range hots {
 		durable := &faulty{Cache: newReference(t, dedup.Lifetimes{Lease: 10, TTL: 1000}), after: failsOnce("claim")}
-		store := tiers(t, newHot(t, dedup.Lifetimes{Lease: 10, TTL: 100}), durable, dedup.TwoTierOptions{Claims: dedup.ClaimsDurable, HotTTL: 100, WhenDown: dedup.FailOpen})
+		store := tiers(t, newHot(t, dedup.Lifetimes{Lease: 10, TTL: 100}), durable, dedup.TwoTierOptions{Claims: dedup.ClaimsDurable, HotTTL: 100, FailurePolicy: dedup.FailOpen})
 		guard := newGuard(t, store, dedup.FailOpen)
 		guard.now = 1
 		var token dedup.Token
@@ -359,7 +359,7 @@ func TestClaimsHotFailOpen(t *testing.T) {
 					}
 				}
 				fast := &flaky{Cache: newHot(t, dedup.Lifetimes{Lease: 10, TTL: 100})}
-				store := tiers(t, fast, durable, dedup.TwoTierOptions{Claims: dedup.ClaimsHot, HotTTL: 100, WhenDown: dedup.FailOpen})
+				store := tiers(t, fast, durable, dedup.TwoTierOptions{Claims: dedup.ClaimsHot, HotTTL: 100, FailurePolicy: dedup.FailOpen})
 				a, err := store.Claim(t.Context(), key, 1)
 				if err != nil {
 					t.Fatal(err)
@@ -413,10 +413,10 @@ func TestTokensAreOfOneTier(t *testing.T) {
 // back, the consumers of this process wait for its lease. Under FailClosed that is an
 // error, and the same call gives it back.
 func TestReleaseSaysWhatStays(t *testing.T) {
-	for _, policy := range []dedup.WhenDown{dedup.FailClosed, dedup.DurableOnly, dedup.FailOpen} {
+	for _, policy := range []dedup.FailurePolicy{dedup.FailClosed, dedup.DurableOnly, dedup.FailOpen} {
 		fast := &faulty{Cache: newReference(t, dedup.Lifetimes{Lease: 10, TTL: 100})}
 		durable := newReference(t, dedup.Lifetimes{Lease: 10, TTL: 1000})
-		store := tiers(t, fast, durable, dedup.TwoTierOptions{Claims: dedup.ClaimsDurable, HotTTL: 100, WhenDown: policy})
+		store := tiers(t, fast, durable, dedup.TwoTierOptions{Claims: dedup.ClaimsDurable, HotTTL: 100, FailurePolicy: policy})
 		claim, err := store.Claim(t.Context(), dedup.Key("k"), 1)
 		if err != nil {
 			t.Fatal(err)

@@ -16,8 +16,8 @@ func tiers(t testing.TB, fast dedup.Cache, durable dedup.Store, options dedup.Tw
 	if options.Promotion == 0 {
 		options.Promotion = dedup.PromotionRefreshes
 	}
-	if options.WhenDown == 0 {
-		options.WhenDown = dedup.FailClosed
+	if options.FailurePolicy == 0 {
+		options.FailurePolicy = dedup.FailClosed
 	}
 	store, err := dedup.NewTwoTier(fast, durable, options)
 	if err != nil {

@@ -212,7 +212,7 @@ func TestE10TwoLifetimes(t *testing.T) {
 	}
 	durable := newReference(t, dedup.Lifetimes{Lease: 5, TTL: 4})
 	if _, err := dedup.NewTwoTier(newReference(t, dedup.Lifetimes{Lease: 5, TTL: 5}), durable, dedup.TwoTierOptions{
-		Claims: dedup.ClaimsDurable, HotTTL: 5, Promotion: dedup.PromotionRefreshes, WhenDown: dedup.FailClosed,
+		Claims: dedup.ClaimsDurable, HotTTL: 5, Promotion: dedup.PromotionRefreshes, FailurePolicy: dedup.FailClosed,
 	}); err == nil {
 		t.Error("a hot tier that outlives the durable one is accepted")
 	}
@@ -511,7 +511,7 @@ func TestTwoTierProcesses(t *testing.T) {
 // TestNewTwoTierRefuses: settings that are missing or contradict each other.
 func TestNewTwoTierRefuses(t *testing.T) {
 	lifetimes := dedup.Lifetimes{Lease: 5, TTL: 5}
-	good := dedup.TwoTierOptions{Claims: dedup.ClaimsHot, HotTTL: 5, Promotion: dedup.PromotionRefreshes, WhenDown: dedup.FailClosed}
+	good := dedup.TwoTierOptions{Claims: dedup.ClaimsHot, HotTTL: 5, Promotion: dedup.PromotionRefreshes, FailurePolicy: dedup.FailClosed}
 	if _, err := dedup.NewTwoTier(newReference(t, lifetimes), newReference(t, lifetimes), good); err != nil {
 		t.Fatal(err)
 	}
@@ -520,8 +520,8 @@ func TestNewTwoTierRefuses(t *testing.T) {
 		"claims 9":                   func(o *dedup.TwoTierOptions) { o.Claims = 9 },
 		"no promotion":               func(o *dedup.TwoTierOptions) { o.Promotion = 0 },
 		"no hot ttl":                 func(o *dedup.TwoTierOptions) { o.HotTTL = 0 },
-		"no policy":                  func(o *dedup.TwoTierOptions) { o.WhenDown = 0 },
-		"durable-only, claims hot":   func(o *dedup.TwoTierOptions) { o.WhenDown = dedup.DurableOnly },
+		"no policy":                  func(o *dedup.TwoTierOptions) { o.FailurePolicy = 0 },
+		"durable-only, claims hot":   func(o *dedup.TwoTierOptions) { o.FailurePolicy = dedup.DurableOnly },
 		"filter with ClaimsDurable":  func(o *dedup.TwoTierOptions) { o.Claims, o.Filter = dedup.ClaimsDurable, newStub(true) },
 		"hot ttl above the durables": func(o *dedup.TwoTierOptions) { o.HotTTL = 6 },
 		"hot ttl below the hot tier": func(o *dedup.TwoTierOptions) { o.HotTTL = 4 },

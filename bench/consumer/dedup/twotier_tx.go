@@ -38,7 +38,7 @@ func (t *TwoTier) DoInTx(ctx context.Context, key Key, now Time, transaction fun
 	}
 	record, ok, err := t.hotTier.peek(ctx, key, now)
 	hangs := isTimeout(err)
-	if err != nil && (t.options.WhenDown == FailClosed || ctx.Err() != nil) {
+	if err != nil && (t.options.FailurePolicy == FailClosed || ctx.Err() != nil) {
 		return Wait, nil, fmt.Errorf("%w: %w", ErrStoreDown, err)
 	}
 	if ok && record.Outcome == Done {

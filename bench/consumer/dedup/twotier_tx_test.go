@@ -20,7 +20,7 @@ func TestTransactionIsNoTier(t *testing.T) {
 	lifetimes := dedup.Lifetimes{Lease: 5, TTL: 5}
 	for _, claims := range bothClaims {
 		_, err := dedup.NewTwoTier(newReference(t, lifetimes), inTransaction{newReference(t, lifetimes)}, dedup.TwoTierOptions{
-			Claims: claims, HotTTL: 5, Promotion: dedup.PromotionRefreshes, WhenDown: dedup.FailClosed,
+			Claims: claims, HotTTL: 5, Promotion: dedup.PromotionRefreshes, FailurePolicy: dedup.FailClosed,
 		})
 		if err == nil || !strings.Contains(err.Error(), "DoInTx") {
 			t.Errorf("claims %s: %v", claims, err)
@@ -143,10 +143,10 @@ func TestDoInTx(t *testing.T) {
 // TestDoInTxDown: the tiers' policy decides about the hot tier; that the durable one
 // cannot be asked after the commit takes nothing back.
 func TestDoInTxDown(t *testing.T) {
-	for policy, want := range map[dedup.WhenDown]dedup.Verdict{
+	for policy, want := range map[dedup.FailurePolicy]dedup.Verdict{
 		dedup.FailClosed: dedup.Wait, dedup.DurableOnly: dedup.Applied, dedup.FailOpen: dedup.Applied,
 	} {
-		p := newPair(t, dedup.ClaimsDurable, func(o *dedup.TwoTierOptions) { o.WhenDown = policy })
+		p := newPair(t, dedup.ClaimsDurable, func(o *dedup.TwoTierOptions) { o.FailurePolicy = policy })
 		commits := func(context.Context) (dedup.Verdict, []byte, error) {
 			return dedup.Applied, nil, p.durable.Complete(t.Context(), dedup.Key("p1"), 1, nil, 0)
 		}

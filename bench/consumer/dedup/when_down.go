@@ -2,13 +2,13 @@ package dedup
 
 import "fmt"
 
-// WhenDown says what happens to a message while a store cannot be asked. There is no
+// FailurePolicy says what happens to a message while a store cannot be asked. There is no
 // default: applying effects twice and not applying them for a while are both damage,
 // and only the owner of the effect knows which is less. How that of a guard and that of
 // two tiers work together is a table in [Guard].
 //
 // A store that hangs is not down until somebody stops waiting for it: see [WithTimeout].
-type WhenDown uint8
+type FailurePolicy uint8
 
 const (
 	// FailOpen applies the effect without a claim. Redeliveries during the outage
@@ -16,7 +16,7 @@ const (
 	// during it, since there is no record of that. Of two tiers the one that is up
 	// decides alone. A guard passes token 0 to the effect: a receiver that fences by
 	// tokens has to know what to do with it.
-	FailOpen WhenDown = iota + 1
+	FailOpen FailurePolicy = iota + 1
 	// FailClosed applies nothing and acknowledges nothing until every store that is
 	// needed for an answer is back: messages wait.
 	FailClosed
@@ -30,20 +30,20 @@ const (
 var whenDownNames = [...]string{FailOpen: "fail-open", FailClosed: "fail-closed", DurableOnly: "durable-only"}
 
 // ParseWhenDown reads fail-open, fail-closed or durable-only.
-func ParseWhenDown(text string) (WhenDown, error) {
+func ParseWhenDown(text string) (FailurePolicy, error) {
 	for policy, name := range whenDownNames {
 		if name != "" && name == text {
-			return WhenDown(policy), nil
+			return FailurePolicy(policy), nil
 		}
 	}
 	if text == "" {
-		return 0, WhenDown(0).Validate()
+		return 0, FailurePolicy(0).Validate()
 	}
 	return 0, fmt.Errorf("when down %q: choose fail-open, fail-closed or durable-only", text)
 }
 
 // Validate reports a policy that was not chosen.
-func (w WhenDown) Validate() error {
+func (w FailurePolicy) Validate() error {
 	if w >= FailOpen && int(w) < len(whenDownNames) {
 		return nil
 	}
@@ -55,7 +55,7 @@ func (w WhenDown) Validate() error {
 }
 
 // String returns the name that ParseWhenDown reads.
-func (w WhenDown) String() string {
+func (w FailurePolicy) String() string {
 	if w.Validate() != nil {
 		return fmt.Sprintf("WhenDown(%d)", uint8(w))
 	}
@@ -63,7 +63,7 @@ func (w WhenDown) String() string {
 }
 
 // MarshalText implements encoding.TextMarshaler.
-func (w WhenDown) MarshalText() ([]byte, error) {
+func (w FailurePolicy) MarshalText() ([]byte, error) {
 	if err := w.Validate(); err != nil {
 		return nil, err
 	}
@@ -71,7 +71,7 @@ func (w WhenDown) MarshalText() ([]byte, error) {
 }
 
 // UnmarshalText implements encoding.TextUnmarshaler.
-func (w *WhenDown) UnmarshalText(text []byte) error {
+func (w *FailurePolicy) UnmarshalText(text []byte) error {
 	read, err := ParseWhenDown(string(text))
 	if err != nil {
 		return err

@@ -2,20 +2,20 @@ package dedupsim
 
 // An event is a scheduled step of the simulation.
 type event struct {
-	at   Span
-	turn int64 // insertion order, which breaks ties in time
+	at   Duration
+	seq  int64 // insertion order, which breaks ties in time
 	kind eventKind
 	delivery
-	work work
+	attempt attempt
 }
 
 type eventKind uint8
 
 const (
-	arrives eventKind = iota // a delivery reaches the consumers
-	serves                   // the consumers take the next queued delivery
-	ends                     // an effect finishes
-	marks                    // a completion is retried after an outage
+	eventArrive     eventKind = iota // a delivery reaches the consumers
+	eventServe                       // the consumers take the next queued delivery
+	eventEffectDone                  // an effect finishes
+	eventComplete                    // a completion is retried after an outage
 )
 
 // An agenda is a binary heap of events.
@@ -26,12 +26,12 @@ type agenda struct {
 
 func (a *agenda) before(i, j int) bool {
 	x, y := &a.events[i], &a.events[j]
-	return x.at < y.at || x.at == y.at && x.turn < y.turn
+	return x.at < y.at || x.at == y.at && x.seq < y.seq
 }
 
 func (a *agenda) add(e event) {
 	a.turns++
-	e.turn = a.turns
+	e.seq = a.turns
 	a.events = append(a.events, e)
 	for i := len(a.events) - 1; i > 0; {
 		parent := (i - 1) / 2
@@ -49,16 +49,16 @@ func (a *agenda) next() event {
 	a.events[0] = a.events[last]
 	a.events = a.events[:last]
 	for i := 0; ; {
-		least := i
+		lo := i
 		for child := 2*i + 1; child <= 2*i+2 && child < last; child++ {
-			if a.before(child, least) {
-				least = child
+			if a.before(child, lo) {
+				lo = child
 			}
 		}
-		if least == i {
+		if lo == i {
 			return first
 		}
-		a.events[i], a.events[least] = a.events[least], a.events[i]
-		i = least
+		a.events[i], a.events[lo] = a.events[lo], a.events[i]
+		i = lo
 	}
 }

@@ -8,9 +8,9 @@ import (
 )
 
 // consume processes a delivery at the current time.
-func (c *claimRun) take(e event) error {
+func (c *simulation) consume(e event) error {
 	if c.p.Capacity > 0 {
-		c.busyUntil = c.now + Span(math.Round(1e9/c.p.Capacity))
+		c.busyUntil = c.now + Duration(math.Round(1e9/c.p.Capacity))
 	}
 	d := &e.delivery
 	if d.crash == diesBeforeClaim {
@@ -24,23 +24,23 @@ func (c *claimRun) take(e event) error {
 	switch {
 	case c.p.Filter == FilterCertain:
 		c.delivered(&e)
-		if c.maybe.MayContain(key) {
+		if c.filter.MayContain(key) {
 			why := lossFilter
-			if c.maybe.has(key) {
-				why = c.lossOf(d, key, lossInProgress)
+			if c.filter.has(key) {
+				why = c.lossReason(d, key, lossInProgress)
 			}
 			c.skip(d, why)
 			return nil
 		}
-		c.maybe.Add(key)
-		c.own(key, d.effect)
+		c.filter.Add(key)
+		c.setOwner(key, d.effect)
 		if d.crash == diesAfterClaim {
 			return nil
 		}
-		return c.begin(d, work{key: string(key), marked: true})
+		return c.begin(d, attempt{key: string(key), completed: true})
 	case c.tiers == nil:
 		c.delivered(&e)
-		return c.begin(d, work{key: string(key)})
+		return c.begin(d, attempt{key: string(key)})
 	}
 	claim, err := c.tiers.store.Claim(c.ctx, key, c.tick())
 	switch {
@@ -48,9 +48,9 @@ func (c *claimRun) take(e event) error {
 		return err
 	case err != nil && !c.outage.down(c.now):
 		return fmt.Errorf("claim at %s: %w", c.now, err)
-	case err != nil && c.p.WhenDown == dedup.FailOpen:
+	case err != nil && c.p.FailurePolicy == dedup.FailOpen:
 		c.delivered(&e)
-		return c.begin(d, work{key: string(key), unsure: true})
+		return c.begin(d, attempt{key: string(key), unchecked: true})
 	case err != nil:
 		// Fail closed: block this and all later deliveries until the outage ends.
 		c.busyUntil = c.p.Outage.Until
@@ -61,37 +61,37 @@ func (c *claimRun) take(e event) error {
 	c.delivered(&e)
 	switch claim.Outcome {
 	case dedup.Done:
-		c.skip(d, c.lossOf(d, key, lossFalseMerge))
+		c.skip(d, c.lossReason(d, key, lossFalseMerge))
 	case dedup.InProgress:
 		if c.p.InProgress == InProgressSkip {
-			c.skip(d, c.lossOf(d, key, lossInProgress))
+			c.skip(d, c.lossReason(d, key, lossInProgress))
 			return nil
 		}
 		c.wait(e)
 	default:
-		c.own(key, d.effect)
+		c.setOwner(key, d.effect)
 		if d.crash == diesAfterClaim {
 			return nil
 		}
-		return c.begin(d, work{key: string(key), token: claim.Token, unsure: c.outage.blind(c.now)})
+		return c.begin(d, attempt{key: string(key), token: claim.Token, unchecked: c.outage.authorityDown(c.now)})
 	}
 	return nil
 }
 
-func (c *claimRun) delivered(e *event) {
+func (c *simulation) delivered(e *event) {
 	c.r.Deliveries++
 	c.outage.served(c.now, e.at)
 }
 
 // setOwner records which effect claimed a key, to detect false merges.
-func (c *claimRun) own(key dedup.Key, effect int64) {
+func (c *simulation) setOwner(key dedup.Key, effect int64) {
 	if c.owners != nil {
 		c.owners[string(key)] = effect
 	}
 }
 
 // lossReason returns lossFalseMerge if another effect owns the key, or else the given reason.
-func (c *claimRun) lossOf(d *delivery, key dedup.Key, otherwise loss) loss {
+func (c *simulation) lossReason(d *delivery, key dedup.Key, otherwise loss) loss {
 	if owner, known := c.owners[string(key)]; known && owner != d.effect {
 		return lossFalseMerge
 	}
@@ -99,23 +99,23 @@ func (c *claimRun) lossOf(d *delivery, key dedup.Key, otherwise loss) loss {
 }
 
 // skip acknowledges a delivery without applying its effect.
-func (c *claimRun) skip(d *delivery, why loss) {
-	f := &c.fates[d.effect]
+func (c *simulation) skip(d *delivery, why loss) {
+	f := &c.effects[d.effect]
 	if f.applications == 0 && f.skipped == lossNone {
 		f.skipped = why
 	}
 	c.acknowledge(d)
 }
 
-func (c *claimRun) acknowledge(d *delivery) {
-	f := &c.fates[d.effect]
+func (c *simulation) acknowledge(d *delivery) {
+	f := &c.effects[d.effect]
 	f.acknowledged = true
 	c.endWait(f)
 }
 
 // wait schedules a retry of a delivery whose key is claimed.
-func (c *claimRun) wait(e event) {
-	f := &c.fates[e.effect]
+func (c *simulation) wait(e event) {
+	f := &c.effects[e.effect]
 	if !f.waits {
 		f.waits, f.waitsSince = true, c.now
 	}
@@ -128,7 +128,7 @@ func (c *claimRun) wait(e event) {
 }
 
 // endWait records how long an effect waited for a claim.
-func (c *claimRun) endWait(f *fate) {
+func (c *simulation) endWait(f *effectState) {
 	if !f.waits {
 		return
 	}

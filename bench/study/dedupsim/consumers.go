@@ -7,34 +7,34 @@ import (
 )
 
 // A simulation holds the state of one run.
-type claimRun struct {
-	ctx   context.Context
-	p     *SimulateParameters
-	r     *Run
-	msgs  messages
-	keys  keyMaker
-	tiers *stack // nil if the run has no store
-	maybe *filterProbe
+type simulation struct {
+	ctx    context.Context
+	p      *SimulateParameters
+	r      *Run
+	msgs   messages
+	keys   keyBuilder
+	tiers  *stack // nil if the run has no store
+	filter *filterProbe
 
-	agenda    agenda
-	now       Span
-	scheduled int64 // pending deliveries, excluding retries after a wait
-	lastDue   Span  // time of the latest such delivery
-	numbers   int64 // deliveries so far
-	arrived   int64 // messages so far
+	agenda     agenda
+	now        Duration
+	scheduled  int64    // pending deliveries, excluding retries after a wait
+	lastDue    Duration // time of the latest such delivery
+	deliveries int64    // deliveries so far
+	arrived    int64    // messages so far
 
-	fates      []fate
+	effects    []effectState
 	owners     map[string]int64 // the last effect to claim each key
-	works      int64
-	flushes    []Span // pending flush times
-	rebuildAt  Span   // when the filter rebuild finishes; negative if none is pending
-	generation int    // flushes so far
+	attempts   int64
+	flushes    []Duration // pending flush times
+	rebuildAt  Duration   // when the filter rebuild finishes; negative if none is pending
+	generation int        // flushes so far
 
 	// queue holds deliveries delayed by consumer capacity or an outage.
 	queue     []event
-	busyUntil Span
+	busyUntil Duration
 	serving   bool
-	outage    *outageWatch
+	outage    *outageTracker
 
 	progress func()
 	steps    int // progress calls so far
@@ -45,46 +45,46 @@ type claimRun struct {
 }
 
 // An effectState tracks one effect across all its deliveries.
-type fate struct {
+type effectState struct {
 	applications int32
 	acknowledged bool
 	skipped      loss // why it was acknowledged but not applied
 	waited       bool
 	waits        bool
-	waitsSince   Span
-	latest       work  // the last attempt that applied it
-	begun        int64 // number of the last attempt that started
+	waitsSince   Duration
+	latest       attempt // the last attempt that applied it
+	begun        int64   // number of the last attempt that started
 }
 
 // An attempt is one execution of an effect by a consumer.
-type work struct {
+type attempt struct {
 	number     int64
 	token      dedup.Token // 0 without a claim
-	marked     bool        // the completion was stored
-	died       bool        // the consumer crashed between effect and completion
+	completed  bool        // the completion was stored
+	crashed    bool        // the consumer crashed between effect and completion
 	lost       bool        // another consumer took over the claim
-	unsure     bool        // started while the authoritative tier was down
-	begun      Span
-	applied    Span
+	unchecked  bool        // started while the authoritative tier was down
+	begun      Duration
+	applied    Duration
 	generation int // number of flushes before the completion
 	key        string
 }
 
-func newClaimRun(ctx context.Context, p *SimulateParameters) (*claimRun, error) {
-	c := &claimRun{
+func newSimulation(ctx context.Context, p *SimulateParameters) (*simulation, error) {
+	c := &simulation{
 		ctx: ctx, p: p, msgs: messages{p}, reasons: map[reason]int64{},
-		r:       &Run{Parameters: *p, Why: []Reason{}, Tiers: []TierUse{}, Causes: []Cause{}},
+		r:       &Run{Parameters: *p, Reasons: []Reason{}, Tiers: []TierStats{}, Causes: []Cause{}},
 		flushes: p.FlushHot, rebuildAt: -1,
 	}
 	var err error
-	if c.keys, err = newKeyMaker(p); err != nil {
+	if c.keys, err = newKeyBuilder(p); err != nil {
 		return nil, err
 	}
-	if !c.keys.ofOneEffect() || len(p.Trace) > 0 {
+	if !c.keys.unique() || len(p.Trace) > 0 {
 		c.owners = map[string]int64{}
 	}
 	if p.Filter != FilterNone {
-		if c.maybe, err = newFilterProbe(ctx, p); err != nil {
+		if c.filter, err = newFilterProbe(ctx, p); err != nil {
 			return nil, err
 		}
 	}
@@ -94,10 +94,10 @@ func newClaimRun(ctx context.Context, p *SimulateParameters) (*claimRun, error) 
 			hot: hot, durable: p.Durable, claims: p.Claims, promotion: p.Promotion,
 			hotLifetimes:     dedup.Lifetimes{Lease: p.ticks(p.Lease), TTL: p.ticks(p.TTL), Sliding: p.Sliding},
 			durableLifetimes: dedup.Lifetimes{Lease: p.ticks(p.Lease), TTL: p.ticks(p.DurableTTL), Sliding: p.Sliding && p.DurableTTL > 0 && !hot},
-			whenDown:         p.WhenDown,
+			failurePolicy:    p.FailurePolicy,
 		}
-		if c.maybe != nil {
-			o.filter = c.maybe
+		if c.filter != nil {
+			o.filter = c.filter
 		}
 		if c.tiers, err = newStack(o); err != nil {
 			return nil, err
@@ -107,16 +107,16 @@ func newClaimRun(ctx context.Context, p *SimulateParameters) (*claimRun, error) 
 	if len(p.Trace) > 0 {
 		c.r.Effects = c.addTrace()
 	}
-	c.fates = make([]fate, c.r.Effects)
+	c.effects = make([]effectState, c.r.Effects)
 	for i := range c.causes {
 		c.causes[i] = Cause{Cause: causeNames[i], Text: causeTexts[i]}
 	}
-	c.outage = newOutageWatch(p)
+	c.outage = newOutageTracker(p)
 	c.sampler = newSampler(p, c.tiers)
 	return c, nil
 }
 
-func (c *claimRun) run() error {
+func (c *simulation) run() error {
 	for turn := 0; ; turn++ {
 		if turn%4096 == 0 {
 			if err := c.ctx.Err(); err != nil {
@@ -128,8 +128,8 @@ func (c *claimRun) run() error {
 			if at := c.msgs.arrival(c.arrived); len(c.agenda.events) == 0 || at <= c.agenda.events[0].at {
 				d := delivery{effect: c.arrived, row: -1, due: at, stamp: at}
 				c.arrived++
-				c.proceed(c.arrived * steps / c.p.Messages)
-				if err := c.handle(event{at: at, kind: arrives, delivery: d}); err != nil {
+				c.reportProgress(c.arrived * progressSteps / c.p.Messages)
+				if err := c.handle(event{at: at, kind: eventArrive, delivery: d}); err != nil {
 					return err
 				}
 				continue
@@ -139,29 +139,29 @@ func (c *claimRun) run() error {
 			break
 		}
 		e := c.agenda.next()
-		if e.kind == arrives && e.waited && c.scheduled == 0 && c.arrivedAll() && e.at > c.lastDue+c.p.Drain {
+		if e.kind == eventArrive && e.waited && c.scheduled == 0 && c.arrivedAll() && e.at > c.lastDue+c.p.Drain {
 			continue // the drain period is over, so the effect counts as stuck
 		}
 		if err := c.handle(e); err != nil {
 			return err
 		}
 	}
-	c.close()
-	c.proceed(steps)
+	c.finish()
+	c.reportProgress(progressSteps)
 	return nil
 }
 
 // reportProgress advances the progress count to the given step.
-func (c *claimRun) proceed(to int64) {
+func (c *simulation) reportProgress(to int64) {
 	for ; c.progress != nil && int64(c.steps) < to; c.steps++ {
 		c.progress()
 	}
 }
 
-func (c *claimRun) arrivedAll() bool { return len(c.p.Trace) > 0 || c.arrived == c.p.Messages }
+func (c *simulation) arrivedAll() bool { return len(c.p.Trace) > 0 || c.arrived == c.p.Messages }
 
 // addTrace schedules the trace, renumbers its effects from 0 and returns their count.
-func (c *claimRun) addTrace() int64 {
+func (c *simulation) addTrace() int64 {
 	type place struct{ index, again int }
 	seen := map[int64]place{}
 	for row, d := range c.p.Trace {
@@ -169,8 +169,8 @@ func (c *claimRun) addTrace() int64 {
 		if !known {
 			at.index = len(seen)
 		}
-		e := event{at: d.At, kind: arrives, delivery: delivery{
-			effect: int64(at.index), row: row, again: at.again, due: d.At, stamp: d.At, crash: crashNamed(d.Crash),
+		e := event{at: d.At, kind: eventArrive, delivery: delivery{
+			effect: int64(at.index), row: row, redelivery: at.again, due: d.At, stamp: d.At, crash: crashNamed(d.Crash),
 		}}
 		if at.again > 0 {
 			e.cause = causeTrace
@@ -183,23 +183,23 @@ func (c *claimRun) addTrace() int64 {
 	return int64(len(seen))
 }
 
-func (c *claimRun) handle(e event) error {
+func (c *simulation) handle(e event) error {
 	if err := c.advance(e.at); err != nil {
 		return err
 	}
 	switch e.kind {
-	case arrives:
+	case eventArrive:
 		return c.arrive(e)
-	case serves:
+	case eventServe:
 		return c.serve()
-	case marks:
-		return c.mark(e)
+	case eventComplete:
+		return c.complete(e)
 	}
 	return c.end(e)
 }
 
 // advance moves the clock forward and applies any flushes, rebuilds and outages that are due.
-func (c *claimRun) advance(to Span) error {
+func (c *simulation) advance(to Duration) error {
 	for {
 		flush := len(c.flushes) > 0 && c.flushes[0] <= to
 		rebuild := c.rebuildAt >= 0 && c.rebuildAt <= to
@@ -218,7 +218,7 @@ func (c *claimRun) advance(to Span) error {
 	}
 	c.sampler.until(to)
 	c.now = to
-	c.outage.look(to, len(c.queue))
+	c.outage.observe(to, len(c.queue))
 	if c.tiers != nil {
 		c.outage.apply(c.tiers, to)
 	}
@@ -226,27 +226,27 @@ func (c *claimRun) advance(to Span) error {
 }
 
 // tick returns the current time on the stores' clock.
-func (c *claimRun) tick() dedup.Time { return dedup.Time(c.now / c.p.Tick) }
+func (c *simulation) tick() dedup.Time { return dedup.Time(c.now / c.p.Tick) }
 
 // flushNext empties the hot tier and the filter.
-func (c *claimRun) flushNext() error {
+func (c *simulation) flushNext() error {
 	at := c.flushes[0]
 	c.flushes = c.flushes[1:]
 	if c.tiers != nil && c.tiers.hot != nil {
 		c.tiers.flushHot()
 	}
 	c.generation++
-	if c.maybe == nil {
+	if c.filter == nil {
 		return nil
 	}
-	if c.p.Filter == FilterAhead {
+	if c.p.Filter == FilterPrefilter {
 		c.rebuildAt = at + c.p.FilterRebuild
 	}
-	return c.maybe.wipe(c.ctx)
+	return c.filter.wipe(c.ctx)
 }
 
 // rebuildFilter finishes the pending rebuild, or postpones it while the durable tier is down.
-func (c *claimRun) rebuildFilter() error {
+func (c *simulation) rebuildFilter() error {
 	at := c.rebuildAt
 	if o := c.p.Outage; c.outage.down(at) && o.Tier != TierHot {
 		c.rebuildAt = o.Until
@@ -254,5 +254,5 @@ func (c *claimRun) rebuildFilter() error {
 	}
 	c.rebuildAt = -1
 	c.r.FilterRebuilds++
-	return c.maybe.rebuild(c.ctx, c.tiers.durable.Cache, dedup.Time(at/c.p.Tick))
+	return c.filter.rebuild(c.ctx, c.tiers.durable.Cache, dedup.Time(at/c.p.Tick))
 }

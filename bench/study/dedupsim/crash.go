@@ -49,7 +49,7 @@ type CrashRun struct {
 	Applied   int      `json:"applied"`
 	AppliedAt []int64  `json:"appliedAtTicks"`
 	AckedAt   *int64   `json:"ackedAtTick"` // nil if never acknowledged
-	Story     []string `json:"story"`       // one sentence per delivery
+	Log       []string `json:"story"`       // one sentence per delivery
 }
 
 // A StoreChoice describes the trade-offs of one kind of dedup store.
@@ -66,7 +66,7 @@ type StoreChoice struct {
 
 // A Survival states whether deduplication survives a failure.
 type Survival struct {
-	Danger string `json:"danger"`
-	Answer string `json:"answer"` // yes, no, or a condition
-	Why    string `json:"why"`
+	Failure string `json:"danger"`
+	Answer  string `json:"answer"` // yes, no, or a condition
+	Why     string `json:"why"`
 }

@@ -12,22 +12,22 @@ import (
 
 // Points at which a consumer can crash.
 const (
-	crashBeforeClaim = "before-claim"
-	crashAfterClaim  = "after-claim"
-	crashAfterEffect = "after-effect"
-	crashAfterMark   = "after-mark"
+	crashBeforeClaim   = "before-claim"
+	crashAfterClaim    = "after-claim"
+	crashAfterEffect   = "after-effect"
+	crashAfterComplete = "after-mark"
 )
 
 // crashSteps returns the crash points in processing order.
 func crashSteps() []string {
-	return []string{crashBeforeClaim, crashAfterClaim, crashAfterEffect, crashAfterMark}
+	return []string{crashBeforeClaim, crashAfterClaim, crashAfterEffect, crashAfterComplete}
 }
 
-var crashWords = map[string]string{
-	crashBeforeClaim: "before the claim",
-	crashAfterClaim:  "between claim and effect",
-	crashAfterEffect: "between effect and completion",
-	crashAfterMark:   "between completion and acknowledgement",
+var crashDescriptions = map[string]string{
+	crashBeforeClaim:   "before the claim",
+	crashAfterClaim:    "between claim and effect",
+	crashAfterEffect:   "between effect and completion",
+	crashAfterComplete: "between completion and acknowledgement",
 }
 
 // DefaultCrash returns a TTL and lease of 5 ticks and two schedules. The first redelivery is
@@ -50,23 +50,23 @@ func CrashMatrix(ctx context.Context, p CrashParameters) (*CrashResult, error) {
 		Choices: storeChoices(), Warnings: []string{}, Advice: []string{},
 	}
 	for _, rules := range crashRules() {
-		played, err := playCrashes(ctx, rules, p)
+		result, err := runCrashPolicy(ctx, rules, p)
 		if err != nil {
 			return nil, fmt.Errorf("dedup crash: %s: %w", rules.name, err)
 		}
-		r.Policies = append(r.Policies, *played)
+		r.Policies = append(r.Policies, *result)
 	}
 	long := p
 	for _, schedule := range p.Redeliveries {
 		long.Lease = max(long.Lease, longLease*slices.Max(schedule))
 	}
-	played, err := playCrashes(ctx, crashRules()[1], long)
+	result, err := runCrashPolicy(ctx, crashRules()[1], long)
 	if err != nil {
 		return nil, fmt.Errorf("dedup crash: long lease: %w", err)
 	}
-	played.Name = "defer, long lease"
-	played.Rule += fmt.Sprintf("; the lease is %d ticks", long.Lease)
-	r.LongLease = *played
+	result.Name = "defer, long lease"
+	result.Rule += fmt.Sprintf("; the lease is %d ticks", long.Lease)
+	r.LongLease = *result
 	r.advise()
 	return r, nil
 }
@@ -117,12 +117,12 @@ func crashRules() []crashRule {
 	}
 }
 
-func playCrashes(ctx context.Context, rule crashRule, p CrashParameters) (*CrashPolicy, error) {
+func runCrashPolicy(ctx context.Context, rule crashRule, p CrashParameters) (*CrashPolicy, error) {
 	policy := &CrashPolicy{Name: rule.name, Rule: rule.rule}
 	for _, step := range crashSteps() {
 		for _, schedule := range p.Redeliveries {
 			for _, hotLost := range []bool{false, true} {
-				run, err := playCrash(ctx, rule, p, CrashRun{CrashAt: step, Redeliveries: slices.Clone(schedule), HotLost: hotLost})
+				run, err := runCrashTrial(ctx, rule, p, CrashRun{CrashAt: step, Redeliveries: slices.Clone(schedule), HotLost: hotLost})
 				if err != nil {
 					return nil, err
 				}
@@ -148,7 +148,7 @@ func (c *CrashPolicy) add(run *CrashRun) {
 	c.Cells = append(c.Cells, *run)
 }
 
-type crashPlay struct {
+type crashTrial struct {
 	CrashRun
 	ctx   context.Context
 	rule  crashRule
@@ -158,7 +158,7 @@ type crashPlay struct {
 
 var crashKey = dedup.Key("message")
 
-func playCrash(ctx context.Context, rule crashRule, p CrashParameters, run CrashRun) (*CrashRun, error) {
+func runCrashTrial(ctx context.Context, rule crashRule, p CrashParameters, run CrashRun) (*CrashRun, error) {
 	lease := time.Duration(p.Lease)
 	s, err := newStack(stackOptions{
 		hot: !rule.oneCommit, hotLifetimes: dedup.Lifetimes{Lease: lease, TTL: time.Duration(p.TTL)},
@@ -168,7 +168,7 @@ func playCrash(ctx context.Context, rule crashRule, p CrashParameters, run Crash
 	if err != nil {
 		return nil, err
 	}
-	c := &crashPlay{CrashRun: run, ctx: ctx, rule: rule, store: s.store}
+	c := &crashTrial{CrashRun: run, ctx: ctx, rule: rule, store: s.store}
 	c.AppliedAt = []int64{}
 	for i, tick := range append([]int64{0}, c.Redeliveries...) {
 		if i == 1 && c.HotLost && s.hot != nil {
@@ -200,13 +200,13 @@ func playCrash(ctx context.Context, rule crashRule, p CrashParameters, run Crash
 }
 
 // deliver processes one delivery, crashing at the given point if set, and logs what happened.
-func (c *crashPlay) deliver(now dedup.Time, crash string) error {
-	say := func(format string, args ...any) {
-		c.Story = append(c.Story, fmt.Sprintf("tick %d: ", now)+fmt.Sprintf(format, args...))
+func (c *crashTrial) deliver(now dedup.Time, crash string) error {
+	logf := func(format string, args ...any) {
+		c.Log = append(c.Log, fmt.Sprintf("tick %d: ", now)+fmt.Sprintf(format, args...))
 	}
-	died := "; the consumer crashes " + crashWords[crash]
+	died := "; the consumer crashes " + crashDescriptions[crash]
 	if crash == crashBeforeClaim {
-		say("the consumer crashes %s", crashWords[crash])
+		logf("the consumer crashes %s", crashDescriptions[crash])
 		return nil
 	}
 	claim, err := c.store.Claim(c.ctx, crashKey, now)
@@ -216,18 +216,18 @@ func (c *crashPlay) deliver(now dedup.Time, crash string) error {
 	switch {
 	case claim.Outcome == dedup.Done:
 		c.ack(now)
-		say("already done: skipped and acknowledged")
+		logf("already done: skipped and acknowledged")
 		return nil
 	case claim.Outcome == dedup.InProgress && c.rule.skipOpen:
 		c.ack(now)
 		if len(c.AppliedAt) == 0 {
-			say("the abandoned claim is treated as a duplicate: acknowledged, but never applied")
+			logf("the abandoned claim is treated as a duplicate: acknowledged, but never applied")
 		} else {
-			say("the abandoned claim is treated as a duplicate: acknowledged, and applied before the crash")
+			logf("the abandoned claim is treated as a duplicate: acknowledged, and applied before the crash")
 		}
 		return nil
 	case claim.Outcome == dedup.InProgress:
-		say("in progress until tick %d: not acknowledged, waits for the next delivery", claim.Expires)
+		logf("in progress until tick %d: not acknowledged, waits for the next delivery", claim.Expires)
 		return nil
 	}
 
@@ -237,35 +237,35 @@ func (c *crashPlay) deliver(now dedup.Time, crash string) error {
 	}
 	if crash == crashAfterClaim {
 		if c.rule.oneCommit {
-			say("%s%s: the transaction rolls back", how, died)
+			logf("%s%s: the transaction rolls back", how, died)
 			return c.store.Release(c.ctx, crashKey, claim.Token, now)
 		}
-		say("%s%s: the claim stays until its lease ends", how, died)
+		logf("%s%s: the claim stays until its lease ends", how, died)
 		return nil
 	}
 	if crash == crashAfterEffect && c.rule.oneCommit {
-		say("%s, applied%s: the row and the effect roll back", how, died)
+		logf("%s, applied%s: the row and the effect roll back", how, died)
 		return c.store.Release(c.ctx, crashKey, claim.Token, now)
 	}
 	how += c.apply(now)
 	if crash == crashAfterEffect {
-		say("%s%s: the effect is not recorded", how, died)
+		logf("%s%s: the effect is not recorded", how, died)
 		return nil
 	}
 	if err := c.store.Complete(c.ctx, crashKey, claim.Token, nil, now); err != nil {
 		return err
 	}
-	if crash == crashAfterMark {
-		say("%s, completed%s", how, died)
+	if crash == crashAfterComplete {
+		logf("%s, completed%s", how, died)
 		return nil
 	}
 	c.ack(now)
-	say("%s, completed and acknowledged", how)
+	logf("%s, completed and acknowledged", how)
 	return nil
 }
 
 // apply applies the effect unless the receiver drops it, and returns a phrase for the log.
-func (c *crashPlay) apply(now dedup.Time) string {
+func (c *crashTrial) apply(now dedup.Time) string {
 	if c.rule.receiver && c.seen {
 		return ", sent, and the receiver drops the repeated key"
 	}
@@ -277,7 +277,7 @@ func (c *crashPlay) apply(now dedup.Time) string {
 	return ", applied"
 }
 
-func (c *crashPlay) ack(now dedup.Time) {
+func (c *crashTrial) ack(now dedup.Time) {
 	at := int64(now)
 	c.AckedAt = &at
 }

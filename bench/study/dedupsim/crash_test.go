@@ -71,7 +71,7 @@ func TestSkippingClaimLosesMessage(t *testing.T) {
 			"tick 0: claimed; the consumer crashes between claim and effect: the claim stays until its lease ends",
 			"tick 1: the abandoned claim is treated as a duplicate: acknowledged, but never applied",
 		}
-		if !slices.Equal(c.Story, want) || c.Applied != 0 || c.AckedAt == nil || *c.AckedAt != 1 {
+		if !slices.Equal(c.Log, want) || c.Applied != 0 || c.AckedAt == nil || *c.AckedAt != 1 {
 			t.Errorf("%+v", c)
 		}
 	}
@@ -110,10 +110,10 @@ func TestCrashAfterEffect(t *testing.T) {
 				continue
 			}
 			if safe := p.Name == "transaction" || p.Name == "downstream-key"; safe && c.Applied != 1 {
-				t.Errorf("%s applied %d times: %q", p.Name, c.Applied, c.Story)
+				t.Errorf("%s applied %d times: %q", p.Name, c.Applied, c.Log)
 			}
 			if p.Name == "defer" && c.Applied != 2 {
-				t.Errorf("defer applied %d times: %q", c.Applied, c.Story)
+				t.Errorf("defer applied %d times: %q", c.Applied, c.Log)
 			}
 		}
 	}
@@ -128,10 +128,10 @@ func TestCrashLog(t *testing.T) {
 			if c.AckedAt != nil {
 				deliveries = 2 + slices.Index(c.Redeliveries, *c.AckedAt)
 			}
-			if len(c.Story) != deliveries {
-				t.Errorf("%s, %s: %d sentences for %d deliveries: %q", p.Name, c.CrashAt, len(c.Story), deliveries, c.Story)
+			if len(c.Log) != deliveries {
+				t.Errorf("%s, %s: %d sentences for %d deliveries: %q", p.Name, c.CrashAt, len(c.Log), deliveries, c.Log)
 			}
-			for _, s := range c.Story {
+			for _, s := range c.Log {
 				if strings.HasSuffix(s, "crashes ") {
 					t.Errorf("%s: %q", p.Name, s)
 				}
@@ -150,7 +150,7 @@ func TestStoreChoices(t *testing.T) {
 			t.Errorf("%s lists %d failures", c.Store, len(c.Survives))
 		}
 		for i, s := range c.Survives {
-			if s.Danger != r.Choices[0].Survives[i].Danger || s.Answer == "" || s.Why == "" {
+			if s.Failure != r.Choices[0].Survives[i].Failure || s.Answer == "" || s.Why == "" {
 				t.Errorf("%s: %+v", c.Store, s)
 			}
 		}

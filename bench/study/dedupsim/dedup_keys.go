@@ -10,29 +10,29 @@ import (
 
 // A keyBuilder builds dedup keys from message fields. It accepts unsafe fields, such as
 // delivery_id, so that their consequences can be simulated.
-type keyMaker struct {
+type keyBuilder struct {
 	fields dedup.Fields
 	buffer []byte
 }
 
-func newKeyMaker(p *SimulateParameters) (keyMaker, error) {
+func newKeyBuilder(p *SimulateParameters) (keyBuilder, error) {
 	fields, err := dedup.ParseFieldsForced(p.Key)
 	if err != nil {
-		return keyMaker{}, err
+		return keyBuilder{}, err
 	}
 	if len(p.Trace) > 0 {
-		return keyMaker{fields: fields}, nil
+		return keyBuilder{fields: fields}, nil
 	}
 	for _, name := range fields.Names() {
 		if !slices.Contains(MessageFields(), name) {
-			return keyMaker{}, fmt.Errorf("key %s: unknown field %s: use %s", p.Key, name, strings.Join(MessageFields(), ", "))
+			return keyBuilder{}, fmt.Errorf("key %s: unknown field %s: use %s", p.Key, name, strings.Join(MessageFields(), ", "))
 		}
 	}
-	return keyMaker{fields: fields}, nil
+	return keyBuilder{fields: fields}, nil
 }
 
 // key returns the key of a delivery, valid until the next call.
-func (k *keyMaker) key(m messages, d *delivery) (dedup.Key, error) {
+func (k *keyBuilder) key(m messages, d *delivery) (dedup.Key, error) {
 	var err error
 	k.buffer, err = k.fields.AppendKey(k.buffer[:0], func(name string) (string, bool) { return m.field(d, name) })
 	if err != nil && d.row >= 0 {
@@ -42,7 +42,7 @@ func (k *keyMaker) key(m messages, d *delivery) (dedup.Key, error) {
 }
 
 // unique reports whether different generated effects always have different keys.
-func (k *keyMaker) ofOneEffect() bool {
+func (k *keyBuilder) unique() bool {
 	names := k.fields.Names()
 	return slices.Contains(names, "payment_id") || slices.Contains(names, "delivery_id")
 }

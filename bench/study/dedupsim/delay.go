@@ -18,8 +18,8 @@ import (
 //	exponential:6h   exponential with this mean
 //	list:1h,2h,6h    these values, repeated in order
 type Delay struct {
-	Kind  string // fixed, uniform, exponential, list
-	Spans []Span // the durations of the text form
+	Kind   string     // fixed, uniform, exponential, list
+	Values []Duration // the durations of the text form
 }
 
 // ParseDelay parses the text form of a [Delay].
@@ -34,11 +34,11 @@ func ParseDelay(text string) (Delay, error) {
 	case "fixed", "exponential":
 		parts = []string{rest}
 	case "uniform":
-		least, most, ok := strings.Cut(rest, "..")
+		lo, most, ok := strings.Cut(rest, "..")
 		if !ok {
 			return Delay{}, fmt.Errorf("delay %q: %s", text, fix)
 		}
-		parts = []string{least, most}
+		parts = []string{lo, most}
 	case "list":
 		parts = strings.Split(rest, ",")
 	default:
@@ -50,46 +50,46 @@ func ParseDelay(text string) (Delay, error) {
 		if err != nil {
 			return Delay{}, fmt.Errorf("delay %q: %w: %s", text, err, fix)
 		}
-		d.Spans = append(d.Spans, span)
+		d.Values = append(d.Values, span)
 	}
-	if err := d.Validate(); err != nil {
+	if err := d.validate(); err != nil {
 		return Delay{}, fmt.Errorf("delay %q: %w", text, err)
 	}
 	return d, nil
 }
 
 // ParseSpan reads a time with its unit: 90s, 1h30m, 1.5d. Days stand alone.
-func ParseSpan(text string) (Span, error) {
+func ParseSpan(text string) (Duration, error) {
 	text = strings.TrimSpace(text)
 	if days, ok := strings.CutSuffix(text, "d"); ok {
 		n, err := strconv.ParseFloat(days, 64)
 		if err != nil || !(math.Abs(n) < 1e5) {
 			return 0, fmt.Errorf("%q is not a time with a unit", text)
 		}
-		return Span(math.Round(n * 24 * float64(time.Hour))), nil
+		return Duration(math.Round(n * 24 * float64(time.Hour))), nil
 	}
 	d, err := time.ParseDuration(text)
 	if err != nil {
 		return 0, fmt.Errorf("%q is not a time with a unit", text)
 	}
-	return Span(d), nil
+	return Duration(d), nil
 }
 
-func (d Delay) Validate() error {
-	want := map[string]int{"fixed": 1, "exponential": 1, "uniform": 2, "list": len(d.Spans)}
+func (d Delay) validate() error {
+	want := map[string]int{"fixed": 1, "exponential": 1, "uniform": 2, "list": len(d.Values)}
 	n, known := want[d.Kind]
 	switch {
 	case !known:
 		return fmt.Errorf("unknown distribution %q: use fixed, uniform, exponential or list", d.Kind)
-	case len(d.Spans) != n || n == 0:
-		return fmt.Errorf("%s delay cannot have %d values", d.Kind, len(d.Spans))
-	case slices.Min(d.Spans) < 0:
-		return fmt.Errorf("%s is negative", slices.Min(d.Spans))
-	case slices.Max(d.Spans) > Span(100*365*24*time.Hour):
-		return fmt.Errorf("%s is more than 100 years", slices.Max(d.Spans))
-	case d.Kind == "uniform" && d.Spans[0] > d.Spans[1]:
+	case len(d.Values) != n || n == 0:
+		return fmt.Errorf("%s delay cannot have %d values", d.Kind, len(d.Values))
+	case slices.Min(d.Values) < 0:
+		return fmt.Errorf("%s is negative", slices.Min(d.Values))
+	case slices.Max(d.Values) > Duration(100*365*24*time.Hour):
+		return fmt.Errorf("%s is more than 100 years", slices.Max(d.Values))
+	case d.Kind == "uniform" && d.Values[0] > d.Values[1]:
 		return errors.New("the minimum must come first")
-	case d.Kind == "exponential" && d.Spans[0] == 0:
+	case d.Kind == "exponential" && d.Values[0] == 0:
 		return errors.New("the mean must be positive")
 	}
 	return nil
@@ -97,8 +97,8 @@ func (d Delay) Validate() error {
 
 // String returns the text form.
 func (d Delay) String() string {
-	texts := make([]string, len(d.Spans))
-	for i, s := range d.Spans {
+	texts := make([]string, len(d.Values))
+	for i, s := range d.Values {
 		texts[i] = s.String()
 	}
 	switch d.Kind {
@@ -131,46 +131,46 @@ func (d *Delay) UnmarshalText(text []byte) error {
 
 // longest returns the maximum delay. For an unbounded distribution it returns the 99.9999th
 // percentile and false.
-func (d Delay) Longest() (longest Span, bounded bool) {
+func (d Delay) longest() (longest Duration, bounded bool) {
 	if d.Kind == "exponential" {
-		return Span(float64(d.Spans[0]) * -math.Log(1e-6)), false
+		return Duration(float64(d.Values[0]) * -math.Log(1e-6)), false
 	}
-	return slices.Max(d.Spans), true
+	return slices.Max(d.Values), true
 }
 
 // laterThan returns the probability that a delay, rounded up to whole ticks, exceeds ttl.
-func (d Delay) LaterThan(ttl, tick Span) float64 {
+func (d Delay) laterThan(ttl, tick Duration) float64 {
 	switch d.Kind {
 	case "uniform":
 		// All whole ticks in the range are equally likely.
-		least, most := ceilDiv(d.Spans[0], tick), ceilDiv(d.Spans[1], tick)
-		later := most - max(ceilDiv(ttl+1, tick)-1, least-1)
-		return float64(min(max(later, 0), most-least+1)) / float64(most-least+1)
+		lo, most := ceilDiv(d.Values[0], tick), ceilDiv(d.Values[1], tick)
+		later := most - max(ceilDiv(ttl+1, tick)-1, lo-1)
+		return float64(min(max(later, 0), most-lo+1)) / float64(most-lo+1)
 	case "exponential":
 		// P(ceil(X/tick) > k) = P(X > k·tick) for the whole number k of ticks in the TTL.
-		return math.Exp(-float64(ttl/tick*tick) / float64(d.Spans[0]))
+		return math.Exp(-float64(ttl/tick*tick) / float64(d.Values[0]))
 	}
 	later := 0
-	for _, s := range d.Spans {
+	for _, s := range d.Values {
 		if ceilDiv(s, tick) > int64(ttl/tick) {
 			later++
 		}
 	}
-	return float64(later) / float64(len(d.Spans))
+	return float64(later) / float64(len(d.Values))
 }
 
-func ceilDiv(a, b Span) int64 { return int64((a + b - 1) / b) }
+func ceilDiv(a, b Duration) int64 { return int64((a + b - 1) / b) }
 
 // draw returns a delay rounded up to whole ticks. index selects the value of a list.
-func (d Delay) draw(tick Span, turn int64, random *generator) Span {
+func (d Delay) draw(tick Duration, turn int64, random *generator) Duration {
 	switch d.Kind {
 	case "uniform":
-		least, most := ceilDiv(d.Spans[0], tick), ceilDiv(d.Spans[1], tick)
-		return Span(least+random.below(most-least+1)) * tick
+		lo, most := ceilDiv(d.Values[0], tick), ceilDiv(d.Values[1], tick)
+		return Duration(lo+random.below(most-lo+1)) * tick
 	case "exponential":
-		return Span(ceilDiv(Span(random.exponential()*float64(d.Spans[0])), tick)) * tick
+		return Duration(ceilDiv(Duration(random.exponential()*float64(d.Values[0])), tick)) * tick
 	case "list":
-		return Span(ceilDiv(d.Spans[turn%int64(len(d.Spans))], tick)) * tick
+		return Duration(ceilDiv(d.Values[turn%int64(len(d.Values))], tick)) * tick
 	}
-	return Span(ceilDiv(d.Spans[0], tick)) * tick
+	return Duration(ceilDiv(d.Values[0], tick)) * tick
 }

@@ -56,8 +56,8 @@ func TestDelayDraws(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, tick := range []Span{Span(time.Second), Span(time.Minute), hour} {
-			for _, ttl := range []Span{0, tick, 5 * tick, 12 * tick} {
+		for _, tick := range []Duration{Duration(time.Second), Duration(time.Minute), hour} {
+			for _, ttl := range []Duration{0, tick, 5 * tick, 12 * tick} {
 				later, wrong := int64(0), int64(0)
 				for i := int64(0); i < n; i++ {
 					random := randomAt(1, 77, i)
@@ -72,11 +72,11 @@ func TestDelayDraws(t *testing.T) {
 						wrong++
 					}
 				}
-				share := d.LaterThan(ttl, tick)
+				share := d.laterThan(ttl, tick)
 				if !within(later, n, share) {
 					t.Errorf("%s, tick %s: %d of %d later than %s, expected %g", text, tick, later, n, ttl, share)
 				}
-				if coarse := d.LaterThan(ttl-tick, tick) - share; ttl > 0 && coarse > 0.02 && within(wrong, n, share) {
+				if coarse := d.laterThan(ttl-tick, tick) - share; ttl > 0 && coarse > 0.02 && within(wrong, n, share) {
 					t.Errorf("%s, tick %s: draws that are a tick too long pass for ttl %s", text, tick, ttl)
 				}
 			}
@@ -85,17 +85,17 @@ func TestDelayDraws(t *testing.T) {
 }
 
 func TestDurationJSON(t *testing.T) {
-	for _, s := range []Span{0, 1, Span(1500 * time.Millisecond), 24 * hour, maxSpan} {
+	for _, s := range []Duration{0, 1, Duration(1500 * time.Millisecond), 24 * hour, maxDuration} {
 		text, err := json.Marshal(s)
 		if err != nil {
 			t.Fatal(err)
 		}
-		var back Span
+		var back Duration
 		if err := json.Unmarshal(text, &back); err != nil || math.Abs(float64(back-s)) > float64(s)/1e15 {
 			t.Errorf("%s: %s, %s, %v", s, text, back, err)
 		}
 	}
-	var s Span
+	var s Duration
 	if err := json.Unmarshal([]byte("1e11"), &s); err == nil {
 		t.Error("accepted 3,000 years")
 	}
@@ -107,7 +107,7 @@ func TestDurationJSON(t *testing.T) {
 func TestParametersRoundTrip(t *testing.T) {
 	p := DefaultSimulation()
 	p.Outage = &StoreOutage{hour, 2 * hour, TierAll}
-	p.WhenDown = dedup.FailClosed
+	p.FailurePolicy = dedup.FailClosed
 	text, err := json.Marshal(p)
 	if err != nil {
 		t.Fatal(err)
@@ -136,10 +136,10 @@ func FuzzParseDelay(f *testing.F) {
 			t.Fatalf("%q formats as %q, which does not round-trip: %v", text, d, err)
 		}
 		random := randomAt(1, 1, 1)
-		if drawn := d.draw(Span(time.Second), 0, &random); drawn < 0 {
+		if drawn := d.draw(Duration(time.Second), 0, &random); drawn < 0 {
 			t.Fatalf("%q draws %s", text, drawn)
 		}
-		if share := d.LaterThan(hour, Span(time.Second)); !(share >= 0 && share <= 1) {
+		if share := d.laterThan(hour, Duration(time.Second)); !(share >= 0 && share <= 1) {
 			t.Fatalf("%q: share %g", text, share)
 		}
 	})

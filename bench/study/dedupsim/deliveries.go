@@ -1,16 +1,16 @@
 package dedupsim
 
 // arrive schedules the next redelivery, then consumes or queues this delivery.
-func (c *claimRun) arrive(e event) error {
+func (c *simulation) arrive(e event) error {
 	d := &e.delivery
 	if !d.waited {
-		d.number = c.numbers
-		c.numbers++
+		d.number = c.deliveries
+		c.deliveries++
 		c.lastDue = max(c.lastDue, e.at)
-		if d.row >= 0 || d.again > 0 {
+		if d.row >= 0 || d.redelivery > 0 {
 			c.scheduled--
 		}
-		if d.again > 0 {
+		if d.redelivery > 0 {
 			c.r.Redeliveries++
 			c.causes[d.cause].Redeliveries++
 		}
@@ -24,41 +24,41 @@ func (c *claimRun) arrive(e event) error {
 		c.serveAt(c.busyUntil)
 		return nil
 	}
-	return c.take(e)
+	return c.consume(e)
 }
 
 // scheduleNext schedules the message's next redelivery, if it has one.
-func (c *claimRun) scheduleNext(d *delivery) {
-	n := c.msgs.next(d.effect, d.again)
+func (c *simulation) scheduleNext(d *delivery) {
+	n := c.msgs.next(d.effect, d.redelivery)
 	if !n.comes {
 		return
 	}
 	d.crash = n.crash
 	next := *d
-	next.again++
+	next.redelivery++
 	next.due, next.cause, next.crash = d.due+n.after, n.cause, noCrash
 	if n.cause == causeRetry {
 		next.stamp = next.due
 	}
 	c.scheduled++
-	c.agenda.add(event{at: next.due, kind: arrives, delivery: next})
+	c.agenda.add(event{at: next.due, kind: eventArrive, delivery: next})
 }
 
-func (c *claimRun) serveAt(at Span) {
+func (c *simulation) serveAt(at Duration) {
 	if !c.serving {
 		c.serving = true
-		c.agenda.add(event{at: max(at, c.now), kind: serves})
+		c.agenda.add(event{at: max(at, c.now), kind: eventServe})
 	}
 }
 
-func (c *claimRun) serve() error {
+func (c *simulation) serve() error {
 	c.serving = false
 	if len(c.queue) == 0 {
 		return nil
 	}
 	e := c.queue[0]
 	c.queue = c.queue[1:]
-	if err := c.take(e); err != nil {
+	if err := c.consume(e); err != nil {
 		return err
 	}
 	if len(c.queue) > 0 {

@@ -7,18 +7,18 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-func (c *claimRun) begin(d *delivery, w work) error {
-	c.works++
-	w.number, w.begun = c.works, c.now
-	c.fates[d.effect].begun = w.number
-	takes := c.p.EffectTime
+func (c *simulation) begin(d *delivery, w attempt) error {
+	c.attempts++
+	w.number, w.begun = c.attempts, c.now
+	c.effects[d.effect].begun = w.number
+	takes := c.p.ProcessingTime
 	if c.p.SlowShare > 0 {
 		random := randomAt(c.p.Seed, streamSlow, w.number)
 		if random.float() < c.p.SlowShare {
 			takes = c.p.SlowTime
 		}
 	}
-	e := event{at: c.now + takes, kind: ends, delivery: *d, work: w}
+	e := event{at: c.now + takes, kind: eventEffectDone, delivery: *d, attempt: w}
 	if takes == 0 {
 		return c.end(e)
 	}
@@ -27,20 +27,20 @@ func (c *claimRun) begin(d *delivery, w work) error {
 }
 
 // end applies an effect and completes its claim, unless the consumer crashes in between.
-func (c *claimRun) end(e event) error {
-	e.work.applied = c.now
-	c.apply(&e.delivery, &e.work)
+func (c *simulation) end(e event) error {
+	e.attempt.applied = c.now
+	c.apply(&e.delivery, &e.attempt)
 	if e.crash == diesAfterEffect {
-		e.work.died = true
-		c.fates[e.effect].latest = e.work
+		e.attempt.crashed = true
+		c.effects[e.effect].latest = e.attempt
 		return nil
 	}
-	return c.mark(e)
+	return c.complete(e)
 }
 
 // apply counts an application of the effect and classifies it if it is a duplicate.
-func (c *claimRun) apply(d *delivery, w *work) {
-	f := &c.fates[d.effect]
+func (c *simulation) apply(d *delivery, w *attempt) {
+	f := &c.effects[d.effect]
 	f.applications++
 	c.r.Applications++
 	c.endWait(f)
@@ -49,15 +49,15 @@ func (c *claimRun) apply(d *delivery, w *work) {
 	}
 	c.r.MissedDuplicates++
 	c.causes[d.cause].Missed++
-	why := c.duplicateOf(f, w)
+	why := c.duplicateReason(f, w)
 	c.reasons[why]++
 	c.outage.duplicate(why)
 }
 
 // complete stores the completion and acknowledges the delivery.
-func (c *claimRun) mark(e event) error {
-	w := &e.work
-	f := &c.fates[e.effect]
+func (c *simulation) complete(e event) error {
+	w := &e.attempt
+	f := &c.effects[e.effect]
 	if w.token != 0 {
 		err := c.tiers.store.Complete(c.ctx, dedup.Key(w.key), w.token, nil, c.tick())
 		switch {
@@ -65,18 +65,18 @@ func (c *claimRun) mark(e event) error {
 			w.lost = true
 		case err != nil && (c.ctx.Err() != nil || !c.outage.down(c.now)):
 			return fmt.Errorf("complete at %s: %w", c.now, err)
-		case err != nil && c.p.WhenDown != dedup.FailOpen:
+		case err != nil && c.p.FailurePolicy != dedup.FailOpen:
 			f.latest = *w
-			e.at, e.kind = c.p.Outage.Until, marks // retry when the store recovers
+			e.at, e.kind = c.p.Outage.Until, eventComplete // retry when the store recovers
 			c.agenda.add(e)
 			return nil
 		default:
-			w.marked = err == nil
+			w.completed = err == nil
 		}
 	}
 	w.generation = c.generation
 	f.latest = *w
-	if e.crash != diesAfterMark {
+	if e.crash != diesAfterComplete {
 		c.acknowledge(&e.delivery)
 	}
 	return nil

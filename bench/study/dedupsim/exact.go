@@ -16,7 +16,7 @@ func decimal(x float64) *big.Rat {
 }
 
 // during returns how many happen within a span, rounded up.
-func during(rate float64, span Span) *big.Int {
+func during(rate float64, span Duration) *big.Int {
 	r := decimal(rate)
 	r.Mul(r, big.NewRat(int64(span), 1e9))
 	return ceilRat(r)
@@ -30,7 +30,7 @@ func ceilRat(r *big.Rat) *big.Int {
 func times(n *big.Int, factor int64) *big.Int { return new(big.Int).Mul(n, big.NewInt(factor)) }
 
 // toInt64 converts n, or returns an overflow error that names the quantity.
-func fit(what string, n *big.Int) (int64, error) {
+func toInt64(what string, n *big.Int) (int64, error) {
 	if !n.IsInt64() {
 		return 0, fmt.Errorf("%s: %.3g is more than 2⁶³: check the units", what, approx(n))
 	}

@@ -12,12 +12,12 @@ import (
 // A filterProbe wraps a filter and counts false positives by tracking the exact key set.
 type filterProbe struct {
 	*filter.Warm
-	p     *SimulateParameters
-	added map[string]struct{} // keys added since the last wipe
-	lost  map[string]struct{} // keys added before the last wipe
-	asked int64
-	maybe int64
-	wrong int64 // false positives while the filter was trusted
+	p              *SimulateParameters
+	added          map[string]struct{} // keys added since the last wipe
+	lost           map[string]struct{} // keys added before the last wipe
+	lookups        int64
+	matches        int64
+	falsePositives int64 // false positives while the filter was trusted
 }
 
 func newFilterProbe(ctx context.Context, p *SimulateParameters) (*filterProbe, error) {
@@ -49,7 +49,7 @@ func (f *filterProbe) wipe(ctx context.Context) error {
 	maps.Copy(f.lost, f.added)
 	clear(f.added)
 	f.Replace(set)
-	if f.p.Filter == FilterAhead {
+	if f.p.Filter == FilterPrefilter {
 		return nil
 	}
 	return f.Rebuild(ctx, noKeys)
@@ -60,11 +60,11 @@ func (f *filterProbe) wipe(ctx context.Context) error {
 func (f *filterProbe) rebuild(ctx context.Context, durable dedup.Store, now dedup.Time) error {
 	return f.Rebuild(ctx, func(yield func(dedup.Key, error) bool) {
 		for key := range f.lost {
-			_, there, err := durable.Peek(ctx, dedup.Key(key), now)
-			if there {
+			_, found, err := durable.Peek(ctx, dedup.Key(key), now)
+			if found {
 				f.added[key] = struct{}{}
 			}
-			if (there || err != nil) && !yield(dedup.Key(key), err) {
+			if (found || err != nil) && !yield(dedup.Key(key), err) {
 				return
 			}
 		}
@@ -73,11 +73,11 @@ func (f *filterProbe) rebuild(ctx context.Context, durable dedup.Store, now dedu
 
 func (f *filterProbe) MayContain(key dedup.Key) bool {
 	maybe := f.Warm.MayContain(key)
-	f.asked++
+	f.lookups++
 	if maybe {
-		f.maybe++
+		f.matches++
 		if f.Trusted() && !f.has(key) {
-			f.wrong++
+			f.falsePositives++
 		}
 	}
 	return maybe
@@ -89,6 +89,6 @@ func (f *filterProbe) Add(key dedup.Key) {
 }
 
 func (f *filterProbe) has(key dedup.Key) bool {
-	_, there := f.added[string(key)]
-	return there
+	_, found := f.added[string(key)]
+	return found
 }

@@ -10,8 +10,8 @@ import (
 
 // A cuckoo filter has buckets of four fingerprints, usually of 12 bits each.
 const (
-	cuckooBucket = 4
-	cuckooUsual  = 12
+	cuckooBucket      = 4
+	cuckooDefaultBits = 12
 )
 
 // bloomSize sizes a Bloom filter for n keys at a rate p of false positives (Bloom,
@@ -63,7 +63,7 @@ func cuckooSize(n int64, target float64, fingerprint int) FilterSize {
 		FalsePositive: 2 * cuckooBucket / math.Exp2(float64(fingerprint)), CanDelete: true,
 		Formula: fmt.Sprintf("f/%g bits/key, rate ≤ 2·%d/2ᶠ", filter.CuckooLoad, cuckooBucket),
 	}
-	if slices.Contains(cuckooBuilt, fingerprint) {
+	if slices.Contains(cuckooWidths, fingerprint) {
 		f.Constructor = "NewCuckoo"
 	}
 	f = f.sized(n, 1)
@@ -72,13 +72,13 @@ func cuckooSize(n int64, target float64, fingerprint int) FilterSize {
 }
 
 // cuckooWidths lists the fingerprint sizes that package filter supports.
-var cuckooBuilt = []int{cuckooUsual, 16}
+var cuckooWidths = []int{cuckooDefaultBits, 16}
 
 // cuckooBits returns the smallest fingerprint size that achieves rate p, preferring supported
 // sizes.
 func cuckooBits(p float64) int {
 	bits := int(math.Ceil(math.Log2(2 * cuckooBucket / p)))
-	for _, built := range cuckooBuilt {
+	for _, built := range cuckooWidths {
 		if built >= bits {
 			return built
 		}
@@ -101,10 +101,10 @@ func filterSizes(n int64, rates []float64) []FilterSize {
 	usual := false
 	for _, p := range rates {
 		sizes = append(sizes, bloomSize(n, p), splitBlockSize(n, p), cuckooSize(n, p, cuckooBits(p)))
-		usual = usual || cuckooBits(p) == cuckooUsual
+		usual = usual || cuckooBits(p) == cuckooDefaultBits
 	}
 	if !usual {
-		sizes = append(sizes, cuckooSize(n, 2*cuckooBucket/math.Exp2(cuckooUsual), cuckooUsual))
+		sizes = append(sizes, cuckooSize(n, 2*cuckooBucket/math.Exp2(cuckooDefaultBits), cuckooDefaultBits))
 	}
 	return sizes
 }

@@ -9,15 +9,15 @@ import (
 
 // A delivery is one arrival of a message at a consumer.
 type delivery struct {
-	effect int64 // index of the effect
-	number int64 // delivery ID, from 0
-	row    int   // index in the trace, or -1
-	again  int   // 0 for the first delivery
-	due    Span  // scheduled time, before any waiting
-	stamp  Span  // timestamp in the message
-	cause  cause // reason for the redelivery
-	crash  crash // where the consumer crashes
-	waited bool  // this is a retry after finding the key claimed
+	effect     int64    // index of the effect
+	number     int64    // delivery ID, from 0
+	row        int      // index in the trace, or -1
+	redelivery int      // 0 for the first delivery
+	due        Duration // scheduled time, before any waiting
+	stamp      Duration // timestamp in the message
+	cause      cause    // reason for the redelivery
+	crash      crash    // where the consumer crashes
+	waited     bool     // this is a retry after finding the key claimed
 }
 
 type cause uint8
@@ -25,7 +25,7 @@ type cause uint8
 const (
 	causeNone cause = iota
 	causeCrash
-	causeBlip
+	causeLostAck
 	causeRetry
 	causeTrace
 )
@@ -48,12 +48,12 @@ const (
 	diesBeforeClaim
 	diesAfterClaim
 	diesAfterEffect
-	diesAfterMark
+	diesAfterComplete
 )
 
 // Each kind of random decision has its own stream, so changing one does not affect the others.
 const (
-	streamFate uint64 = iota + 1
+	streamRedelivery uint64 = iota + 1
 	streamFields
 	streamSlow
 	streamExpected
@@ -65,41 +65,41 @@ type messages struct {
 }
 
 // arrival returns the first delivery time of message i, rounded down to a tick.
-func (m messages) arrival(i int64) Span {
+func (m messages) arrival(i int64) Duration {
 	at := float64(i) / m.p.Rate * 1e9
-	return Span(at) / m.p.Tick * m.p.Tick
+	return Duration(at) / m.p.Tick * m.p.Tick
 }
 
 // A nextDelivery describes whether, when and why a message is redelivered.
 type nextDelivery struct {
 	comes bool
-	after Span
+	after Duration
 	cause cause
 	crash crash // crash point of the preceding delivery
 }
 
 // next draws the redelivery that follows delivery k of message i. Both count from 0.
 func (m messages) next(i int64, k int) nextDelivery {
-	if k >= m.p.Chain {
+	if k >= m.p.Redeliveries {
 		return nextDelivery{}
 	}
-	random := randomAt(m.p.Seed, streamFate, i)
+	random := randomAt(m.p.Seed, streamRedelivery, i)
 	if random.float() >= m.p.Redelivered {
 		return nextDelivery{}
 	}
-	random = randomAt(m.p.Seed+uint64(k)+1, streamFate, i)
+	random = randomAt(m.p.Seed+uint64(k)+1, streamRedelivery, i)
 	n := nextDelivery{comes: true}
 	c := m.p.Causes
-	switch random.choose(c.Crash, c.Blip, c.Retry) {
+	switch random.choose(c.Crash, c.LostAck, c.Retry) {
 	case 0:
 		n.cause = causeCrash
-		n.crash = diesBeforeClaim + crash(random.choose(c.CrashAt.BeforeClaim, c.CrashAt.AfterClaim, c.CrashAt.AfterEffect, c.CrashAt.AfterMark))
+		n.crash = diesBeforeClaim + crash(random.choose(c.CrashAt.BeforeClaim, c.CrashAt.AfterClaim, c.CrashAt.AfterEffect, c.CrashAt.AfterComplete))
 	case 1:
-		n.cause = causeBlip
+		n.cause = causeLostAck
 	case 2:
 		n.cause = causeRetry
 	}
-	n.after = m.p.Delay.draw(m.p.Tick, i*int64(m.p.Chain)+int64(k), &random)
+	n.after = m.p.Delay.draw(m.p.Tick, i*int64(m.p.Redeliveries)+int64(k), &random)
 	return n
 }
 
@@ -135,7 +135,7 @@ func (m messages) field(d *delivery, name string) (string, bool) {
 // traceField returns a field of a trace row. It derives delivery_id and payload_hash if they are
 // missing.
 func (m messages) traceField(d *delivery, name string) (string, bool) {
-	if value, there := m.p.Trace[d.row].Fields[name]; there {
+	if value, found := m.p.Trace[d.row].Fields[name]; found {
 		return value, true
 	}
 	switch name {

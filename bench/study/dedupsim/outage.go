@@ -13,18 +13,18 @@ import (
 //	              was first applied meanwhile is not remembered)
 //	fail closed   backlog = rate · down      drain = backlog / (capacity − rate)
 type OutageForecast struct {
-	Rate        float64 `json:"rate"`
-	RepeatShare float64 `json:"repeatShare"` // 0…1
-	Down        Span    `json:"downSeconds"`
-	Capacity    float64 `json:"capacity"` // deliveries per second; 0 is unknown
+	Rate        float64  `json:"rate"`
+	RepeatShare float64  `json:"repeatShare"` // 0…1
+	Down        Duration `json:"downSeconds"`
+	Capacity    float64  `json:"capacity"` // deliveries per second; 0 is unknown
 
-	OpenDuplicates float64 `json:"openDuplicates"`     // while it is down
-	ClosedBacklog  float64 `json:"closedBacklog"`      // deliveries
-	ClosedDrain    *Span   `json:"closedDrainSeconds"` // null if unknown, or if it never drains
+	OpenDuplicates float64   `json:"openDuplicates"`     // while it is down
+	ClosedBacklog  float64   `json:"closedBacklog"`      // deliveries
+	ClosedDrain    *Duration `json:"closedDrainSeconds"` // null if unknown, or if it never drains
 }
 
 // ForecastOutage computes the forecast from the first four fields.
-func ForecastOutage(rate, repeatShare float64, down Span, capacity float64) (OutageForecast, error) {
+func ForecastOutage(rate, repeatShare float64, down Duration, capacity float64) (OutageForecast, error) {
 	f := OutageForecast{Rate: rate, RepeatShare: repeatShare, Down: down, Capacity: capacity}
 	switch {
 	case !(rate > 0) || math.IsInf(rate, 0):
@@ -40,7 +40,7 @@ func ForecastOutage(rate, repeatShare float64, down Span, capacity float64) (Out
 	f.ClosedBacklog = rate * down.Seconds()
 	if capacity > rate {
 		if nanoseconds := f.ClosedBacklog / (capacity - rate) * 1e9; nanoseconds < math.MaxInt64 {
-			drain := Span(math.Round(nanoseconds))
+			drain := Duration(math.Round(nanoseconds))
 			f.ClosedDrain = &drain
 		}
 	}

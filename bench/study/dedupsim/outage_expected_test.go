@@ -20,7 +20,7 @@ func expected(got int64, want *float64) bool {
 func TestExpectedFollowsTierAndPolicy(t *testing.T) {
 	for _, delay := range []string{"uniform:1m..2h", "exponential:30m", "20m", "list:5m,40m,90m"} {
 		for _, tier := range []string{TierHot, TierDurable, TierAll} {
-			for _, policy := range []dedup.WhenDown{dedup.FailOpen, dedup.FailClosed, dedup.DurableOnly} {
+			for _, policy := range []dedup.FailurePolicy{dedup.FailOpen, dedup.FailClosed, dedup.DurableOnly} {
 				for _, claims := range []string{ClaimsHot, ClaimsDurable} {
 					if claims == ClaimsHot && policy == dedup.DurableOnly {
 						continue // invalid combination
@@ -28,7 +28,7 @@ func TestExpectedFollowsTierAndPolicy(t *testing.T) {
 					p := DefaultSimulation()
 					p.Messages, p.Rate, p.Redelivered = 5000, 1, 0.5
 					p.TTL, p.Claims = 30*60*tick, claims
-					p.Outage, p.WhenDown = &StoreOutage{40 * 60 * tick, 60 * 60 * tick, tier}, policy
+					p.Outage, p.FailurePolicy = &StoreOutage{40 * 60 * tick, 60 * 60 * tick, tier}, policy
 					var err error
 					if p.Delay, err = ParseDelay(delay); err != nil {
 						t.Fatal(err)
@@ -37,10 +37,10 @@ func TestExpectedFollowsTierAndPolicy(t *testing.T) {
 					o := r.Outage
 					if !expected(o.Duplicates, o.ExpectedDuplicates) || !expected(o.LaterDuplicates, o.ExpectedLaterDuplicates) || !expected(o.Backlog, o.ExpectedBacklog) {
 						t.Errorf("%s, %s tier down, %s, claims %s: %d duplicates (expected %s), %d later (%s), backlog %d (%s)", delay, tier, policy, claims,
-							o.Duplicates, figure(o.ExpectedDuplicates), o.LaterDuplicates, figure(o.ExpectedLaterDuplicates), o.Backlog, figure(o.ExpectedBacklog))
+							o.Duplicates, formatOptional(o.ExpectedDuplicates), o.LaterDuplicates, formatOptional(o.ExpectedLaterDuplicates), o.Backlog, formatOptional(o.ExpectedBacklog))
 					}
 					if o.Duplicates != r.reasonCount("outage") || o.LaterDuplicates != r.reasonCount("unrecorded") {
-						t.Errorf("%+v, but %+v", o, r.Why)
+						t.Errorf("%+v, but %+v", o, r.Reasons)
 					}
 				}
 			}
@@ -48,7 +48,7 @@ func TestExpectedFollowsTierAndPolicy(t *testing.T) {
 	}
 }
 
-func figure(x *float64) string {
+func formatOptional(x *float64) string {
 	if x == nil {
 		return "none"
 	}
@@ -60,32 +60,32 @@ func TestExpectedOfOneTier(t *testing.T) {
 	alone := DefaultSimulation()
 	alone.Messages, alone.Rate, alone.Redelivered = 20_000, 4, 0.5
 	alone.Durable, alone.TTL = false, 30*60*tick
-	alone.Delay, alone.WhenDown = Delay{"uniform", []Span{60 * tick, hour}}, dedup.FailOpen
+	alone.Delay, alone.FailurePolicy = Delay{"uniform", []Duration{60 * tick, hour}}, dedup.FailOpen
 	alone.Outage = &StoreOutage{50 * 60 * tick, 70 * 60 * tick, TierHot}
 	o := simulate(t, alone).Outage
 	if !expected(o.Duplicates, o.ExpectedDuplicates) || !expected(o.LaterDuplicates, o.ExpectedLaterDuplicates) || o.Duplicates < 100 {
-		t.Errorf("hot alone: %d (%s), %d later (%s)", o.Duplicates, figure(o.ExpectedDuplicates), o.LaterDuplicates, figure(o.ExpectedLaterDuplicates))
+		t.Errorf("hot alone: %d (%s), %d later (%s)", o.Duplicates, formatOptional(o.ExpectedDuplicates), o.LaterDuplicates, formatOptional(o.ExpectedLaterDuplicates))
 	}
 	chain := alone
-	chain.Durable, chain.Chain, chain.Causes = true, 3, Causes{Blip: 1}
+	chain.Durable, chain.Redeliveries, chain.Causes = true, 3, Causes{LostAck: 1}
 	chain.Outage = &StoreOutage{40 * 60 * tick, 60 * 60 * tick, TierAll}
 	o = simulate(t, chain).Outage
 	// Three redeliveries of one message are not independent: three times the variance.
 	if o.ExpectedDuplicates == nil || math.Abs(float64(o.Duplicates)-*o.ExpectedDuplicates) > 4.9*math.Sqrt(3**o.ExpectedDuplicates) ||
 		!expected(o.LaterDuplicates, o.ExpectedLaterDuplicates) {
-		t.Errorf("chain: %d (%s), %d later (%s)", o.Duplicates, figure(o.ExpectedDuplicates), o.LaterDuplicates, figure(o.ExpectedLaterDuplicates))
+		t.Errorf("chain: %d (%s), %d later (%s)", o.Duplicates, formatOptional(o.ExpectedDuplicates), o.LaterDuplicates, formatOptional(o.ExpectedLaterDuplicates))
 	}
 	for want, change := range map[string]func(*SimulateParameters){
 		"key user_id":          func(p *SimulateParameters) { p.Key = "user_id" },
-		"several redeliveries": func(p *SimulateParameters) { p.Chain = 2 },
-		"flushed":              func(p *SimulateParameters) { p.FlushHot = []Span{hour} },
+		"several redeliveries": func(p *SimulateParameters) { p.Redeliveries = 2 },
+		"flushed":              func(p *SimulateParameters) { p.FlushHot = []Duration{hour} },
 		"sliding":              func(p *SimulateParameters) { p.Sliding = true },
 		"trace":                func(p *SimulateParameters) { p.Trace = once(0, 3010) },
 	} {
 		p := alone
 		change(&p)
 		if o := simulate(t, p).Outage; o.ExpectedDuplicates != nil || !strings.Contains(strings.Join(o.Notes, "\n"), want) {
-			t.Errorf("%s: expected %s, notes %q", want, figure(o.ExpectedDuplicates), o.Notes)
+			t.Errorf("%s: expected %s, notes %q", want, formatOptional(o.ExpectedDuplicates), o.Notes)
 		}
 	}
 }
@@ -97,8 +97,8 @@ func TestExpectedOfOneTier(t *testing.T) {
 //	drain      = backlog / (capacity − deliveries/s)
 func TestExpectedAtASteadyRate(t *testing.T) {
 	p := plain()
-	p.Messages, p.Rate, p.Redelivered, p.Delay = 60_000, 10, 0.01, Delay{"uniform", []Span{60 * tick, 1200 * tick}}
-	p.Outage, p.WhenDown, p.Capacity = &StoreOutage{2000 * tick, 2900 * tick, TierAll}, dedup.FailOpen, 12
+	p.Messages, p.Rate, p.Redelivered, p.Delay = 60_000, 10, 0.01, Delay{"uniform", []Duration{60 * tick, 1200 * tick}}
+	p.Outage, p.FailurePolicy, p.Capacity = &StoreOutage{2000 * tick, 2900 * tick, TierAll}, dedup.FailOpen, 12
 	f, err := ForecastOutage(10.1, 0.1/10.1, 900*tick, 12)
 	if err != nil {
 		t.Fatal(err)
@@ -106,7 +106,7 @@ func TestExpectedAtASteadyRate(t *testing.T) {
 	if o := simulate(t, p).Outage; math.Abs(*o.ExpectedDuplicates-f.OpenDuplicates) > 1e-6*f.OpenDuplicates {
 		t.Errorf("%g expected, %g at a steady rate", *o.ExpectedDuplicates, f.OpenDuplicates)
 	}
-	p.WhenDown = dedup.FailClosed
+	p.FailurePolicy = dedup.FailClosed
 	o := simulate(t, p).Outage
 	if math.Abs(*o.ExpectedBacklog-f.ClosedBacklog) > 1e-6*f.ClosedBacklog || math.Abs((*o.ExpectedDrain-*f.ClosedDrain).Seconds()) > 1e-3 {
 		t.Errorf("backlog %g and drain %s expected, %g and %s at a steady rate", *o.ExpectedBacklog, o.ExpectedDrain, f.ClosedBacklog, f.ClosedDrain)
@@ -117,7 +117,7 @@ func TestExpectedAtASteadyRate(t *testing.T) {
 func TestDelayOfFailingClosed(t *testing.T) {
 	p := plain()
 	p.Messages, p.Rate, p.Redelivered = 6000, 10, 0
-	p.Outage, p.WhenDown = &StoreOutage{100 * tick, 200 * tick, TierAll}, dedup.FailClosed
+	p.Outage, p.FailurePolicy = &StoreOutage{100 * tick, 200 * tick, TierAll}, dedup.FailClosed
 	o := simulate(t, p).Outage
 	// Ten deliveries arrive at the start of each second, so they wait 100 s, 99 s, …, 1 s.
 	if o.Delayed != 1000 || o.DelayMax != 100*tick || o.DelayMean.Seconds() != 50.5 || o.Backlog != 1000 {
@@ -142,7 +142,7 @@ func TestDelayOfFailingClosed(t *testing.T) {
 		t.Errorf("%d points, peak %d of a backlog of %d, last %+v", len(o.Waiting), peak, o.Backlog, last)
 	}
 	// Nothing queues while the durable tier can serve claims.
-	p.WhenDown, p.Outage.Tier, p.Claims = dedup.DurableOnly, TierHot, ClaimsDurable
+	p.FailurePolicy, p.Outage.Tier, p.Claims = dedup.DurableOnly, TierHot, ClaimsDurable
 	if o := simulate(t, p).Outage; o.Delayed != 0 || o.DelayMax != 0 || o.Backlog > 20 {
 		t.Errorf("durable-only: %+v", o)
 	}
@@ -152,8 +152,8 @@ func TestDelayOfFailingClosed(t *testing.T) {
 func TestDrainNeedsTraffic(t *testing.T) {
 	p := plain()
 	p.Messages, p.Rate, p.Redelivered = 4000, 10, 0.1
-	p.Delay = Delay{"fixed", []Span{10 * tick}}
-	p.Outage, p.WhenDown = &StoreOutage{100 * tick, 200 * tick, TierAll}, dedup.FailClosed
+	p.Delay = Delay{"fixed", []Duration{10 * tick}}
+	p.Outage, p.FailurePolicy = &StoreOutage{100 * tick, 200 * tick, TierAll}, dedup.FailClosed
 	for capacity, want := range map[float64]string{
 		9:  "never drains",
 		11: "never drains", // 10/s and one redelivery a second
@@ -173,17 +173,17 @@ func TestDrainNeedsTraffic(t *testing.T) {
 func TestOutageWarnings(t *testing.T) {
 	base := plain()
 	base.Messages, base.Rate, base.Redelivered, base.TTL = 600, 1, 0.5, 300*tick
-	base.Delay, base.WhenDown = Delay{"fixed", []Span{100 * tick}}, dedup.FailOpen
+	base.Delay, base.FailurePolicy = Delay{"fixed", []Duration{100 * tick}}, dedup.FailOpen
 	for want, change := range map[string]func(*SimulateParameters){
 		"No deliveries":                func(p *SimulateParameters) { p.Outage = &StoreOutage{hour, 2 * hour, TierAll} },
 		"after the last message (10m)": func(p *SimulateParameters) { p.Outage = &StoreOutage{620 * tick, 660 * tick, TierAll} },
 		"outlasts":                     func(p *SimulateParameters) { p.Outage = &StoreOutage{500 * tick, 660 * tick, TierAll} },
-		"TTL (1h)":                     func(p *SimulateParameters) { p.TTL, p.WhenDown = hour, 0 },
-		"20,000,000":                   func(p *SimulateParameters) { p.Rate, p.TTL, p.WhenDown = 2000, 24*hour, 0 },
-		"up to 11m40s":                 func(p *SimulateParameters) { p.Delay.Spans[0], p.WhenDown = 700*tick, 0 },
+		"TTL (1h)":                     func(p *SimulateParameters) { p.TTL, p.FailurePolicy = hour, 0 },
+		"20,000,000":                   func(p *SimulateParameters) { p.Rate, p.TTL, p.FailurePolicy = 2000, 24*hour, 0 },
+		"up to 11m40s":                 func(p *SimulateParameters) { p.Delay.Values[0], p.FailurePolicy = 700*tick, 0 },
 	} {
 		p := base
-		p.Delay.Spans = []Span{100 * tick}
+		p.Delay.Values = []Duration{100 * tick}
 		change(&p)
 		r, err := SimulateAll(context.Background(), []SimulateParameters{p}, SimulateOptions{})
 		if err != nil {

@@ -10,7 +10,7 @@ import (
 func TestOutageOfOneTier(t *testing.T) {
 	for _, row := range []struct {
 		tier       string
-		policy     dedup.WhenDown
+		policy     dedup.FailurePolicy
 		waits      bool
 		duplicates bool
 	}{
@@ -29,18 +29,18 @@ func TestOutageOfOneTier(t *testing.T) {
 			}
 			p := plain()
 			p.Claims = claims
-			p.EffectTime = 2 * tick // so that some effects are running when the outage starts
-			p.Messages, p.Rate, p.Redelivered, p.Delay = 3000, 5, 0.3, Delay{"fixed", []Span{50 * tick}}
-			p.TTL, p.WhenDown = 20*tick, row.policy
+			p.ProcessingTime = 2 * tick // so that some effects are running when the outage starts
+			p.Messages, p.Rate, p.Redelivered, p.Delay = 3000, 5, 0.3, Delay{"fixed", []Duration{50 * tick}}
+			p.TTL, p.FailurePolicy = 20*tick, row.policy
 			p.Outage = &StoreOutage{From: 200 * tick, Until: 300 * tick, Tier: row.tier}
 			r := simulate(t, p)
 			if (r.Outage.Backlog > 0) != row.waits || (r.MissedDuplicates > 0) != row.duplicates {
-				t.Errorf("%s tier down, %s, claims %s: backlog %d, %d duplicates: %+v", row.tier, row.policy, claims, r.Outage.Backlog, r.MissedDuplicates, r.Why)
+				t.Errorf("%s tier down, %s, claims %s: backlog %d, %d duplicates: %+v", row.tier, row.policy, claims, r.Outage.Backlog, r.MissedDuplicates, r.Reasons)
 			}
 			if !row.duplicates && r.Once != r.Effects {
 				t.Errorf("%s tier down, %s, claims %s: %d of %d once, %d lost, %d stuck", row.tier, row.policy, claims, r.Once, r.Effects, r.Lost, r.Stuck)
 			}
-			for _, why := range r.Why {
+			for _, why := range r.Reasons {
 				if why.Reason != "outage" && why.Reason != "unrecorded" {
 					t.Errorf("%s tier down, %s, claims %s: %+v", row.tier, row.policy, claims, why)
 				}
@@ -56,7 +56,7 @@ func TestForecastRefuses(t *testing.T) {
 		"how long":       {1, 0.5, 0, 1},
 		"capacity -1":    {1, 0.5, 1, -1},
 	} {
-		if _, err := ForecastOutage(row[0], row[1], Span(row[2]), row[3]); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := ForecastOutage(row[0], row[1], Duration(row[2]), row[3]); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v: %v, want %q", row, err, want)
 		}
 	}

@@ -8,7 +8,7 @@ import (
 )
 
 // An outageTracker injects the outage and measures its impact.
-type outageWatch struct {
+type outageTracker struct {
 	p               *SimulateParameters
 	arrived         int64
 	duplicates      int64
@@ -18,20 +18,20 @@ type outageWatch struct {
 	backlog int64
 	empty   bool // the backlog has drained
 	ended   bool // it drained only after the last message arrived
-	drain   Span
+	drain   Duration
 
 	delayed  int64
 	delaySum float64 // seconds
-	delayMax Span
+	delayMax Duration
 
-	waiting []WaitingPoint
-	every   Span // sampling interval
-	next    Span
-	last    Span // sampling stops here, when first deliveries end
+	waiting []BacklogPoint
+	every   Duration // sampling interval
+	next    Duration
+	last    Duration // sampling stops here, when first deliveries end
 }
 
-func newOutageWatch(p *SimulateParameters) *outageWatch {
-	o := &outageWatch{p: p}
+func newOutageTracker(p *SimulateParameters) *outageTracker {
+	o := &outageTracker{p: p}
 	if p.Outage != nil {
 		o.last = math.MaxInt64
 		if length := (flow{p: p}).length(); len(p.Trace) == 0 && p.Outage.Until < length {
@@ -42,16 +42,16 @@ func newOutageWatch(p *SimulateParameters) *outageWatch {
 	return o
 }
 
-func (o *outageWatch) down(now Span) bool {
+func (o *outageTracker) down(now Duration) bool {
 	return o.p.Outage != nil && now >= o.p.Outage.From && now < o.p.Outage.Until
 }
 
 // authorityDown reports whether the authoritative tier is down.
-func (o *outageWatch) blind(now Span) bool {
+func (o *outageTracker) authorityDown(now Duration) bool {
 	return o.down(now) && (o.p.Outage.Tier != TierHot || !o.p.Durable)
 }
 
-func (o *outageWatch) apply(s *stack, now Span) {
+func (o *outageTracker) apply(s *stack, now Duration) {
 	if o.p.Outage == nil {
 		return
 	}
@@ -68,7 +68,7 @@ func (o *outageWatch) apply(s *stack, now Span) {
 const maxWaitingPoints = 256
 
 // observe samples the backlog when the clock advances.
-func (o *outageWatch) look(now Span, waiting int) {
+func (o *outageTracker) observe(now Duration, waiting int) {
 	if o.p.Outage == nil || o.empty {
 		return
 	}
@@ -86,14 +86,14 @@ func (o *outageWatch) look(now Span, waiting int) {
 	}
 }
 
-func (o *outageWatch) point(at Span, waiting int) {
+func (o *outageTracker) point(at Duration, waiting int) {
 	if at > o.last {
 		return
 	}
 	if n := len(o.waiting); n > 0 && o.waiting[n-1].At >= at {
 		o.waiting = o.waiting[:n-1]
 	}
-	o.waiting = append(o.waiting, WaitingPoint{at, int64(waiting)})
+	o.waiting = append(o.waiting, BacklogPoint{at, int64(waiting)})
 	if len(o.waiting) <= maxWaitingPoints {
 		return
 	}
@@ -106,14 +106,14 @@ func (o *outageWatch) point(at Span, waiting int) {
 	o.waiting, o.every = kept, 2*o.every
 }
 
-func (o *outageWatch) due(at Span) {
+func (o *outageTracker) due(at Duration) {
 	if o.down(at) {
 		o.arrived++
 	}
 }
 
 // served records the queueing delay of a delivery.
-func (o *outageWatch) served(now, due Span) {
+func (o *outageTracker) served(now, due Duration) {
 	if !o.isOver || o.empty || now == due {
 		return
 	}
@@ -123,14 +123,14 @@ func (o *outageWatch) served(now, due Span) {
 }
 
 // drained records that the backlog is empty. ended is true if all messages have arrived.
-func (o *outageWatch) drained(now Span, ended bool) {
+func (o *outageTracker) drained(now Duration, ended bool) {
 	if o.isOver && !o.empty {
 		o.empty, o.ended, o.drain = true, ended, now-o.p.Outage.Until
 		o.point(now, 0)
 	}
 }
 
-func (o *outageWatch) duplicate(why reason) {
+func (o *outageTracker) duplicate(why reason) {
 	switch why {
 	case duplicateOutage:
 		o.duplicates++
@@ -140,17 +140,17 @@ func (o *outageWatch) duplicate(why reason) {
 }
 
 // stats returns the simulated and expected impact, or nil without an outage.
-func (o *outageWatch) use(c *claimRun) *OutageUse {
+func (o *outageTracker) stats(c *simulation) *OutageStats {
 	p := o.p
 	if p.Outage == nil {
 		return nil
 	}
-	u := &OutageUse{
+	u := &OutageStats{
 		Arrived: o.arrived, Duplicates: o.duplicates, LaterDuplicates: o.laterDuplicates,
-		Backlog: o.backlog, Delayed: o.delayed, DelayMax: o.delayMax, Waiting: append([]WaitingPoint{}, o.waiting...), Notes: []string{},
+		Backlog: o.backlog, Delayed: o.delayed, DelayMax: o.delayMax, Waiting: append([]BacklogPoint{}, o.waiting...), Notes: []string{},
 	}
 	if o.delayed > 0 {
-		u.DelayMean = Span(o.delaySum / float64(o.delayed) * 1e9)
+		u.DelayMean = Duration(o.delaySum / float64(o.delayed) * 1e9)
 	}
 	u.expect(c)
 	if o.backlog == 0 || outcomeOf(p) != outageWaits {
@@ -163,7 +163,7 @@ func (o *outageWatch) use(c *claimRun) *OutageUse {
 	case o.ended && len(p.Trace) == 0:
 		until := p.Outage.Until + *u.ExpectedDrain
 		u.Notes = append(u.Notes, fmt.Sprintf("The run ends before the backlog drains. A drain time needs about %s messages (%s).",
-			thousands(ceilOf(p.Rate*until.Seconds())), roundSpan(until)))
+			thousands(ceilOf(p.Rate*until.Seconds())), roundToSecond(until)))
 	default:
 		u.Drain = new(o.drain)
 	}
@@ -192,11 +192,11 @@ func outcomeOf(p *SimulateParameters) outageOutcome {
 	switch {
 	case !hotDown && !durableDown:
 		return outageNothing
-	case p.WhenDown == dedup.FailClosed:
+	case p.FailurePolicy == dedup.FailClosed:
 		return outageWaits
 	case durableUp:
 		return outageNothing
-	case p.WhenDown == dedup.DurableOnly:
+	case p.FailurePolicy == dedup.DurableOnly:
 		return outageWaits
 	case hotUp:
 		return outageHotOnly

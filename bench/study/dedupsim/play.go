@@ -9,13 +9,13 @@ import (
 )
 
 // progressSteps is the number of progress calls per run.
-const steps = 100
+const progressSteps = 100
 
-func play(ctx context.Context, p SimulateParameters, o SimulateOptions) (*Run, error) {
+func runOne(ctx context.Context, p SimulateParameters, o SimulateOptions) (*Run, error) {
 	if err := p.check(); err != nil {
 		return nil, fmt.Errorf("dedup simulate: %w", err)
 	}
-	c, err := newClaimRun(ctx, &p)
+	c, err := newSimulation(ctx, &p)
 	if err != nil {
 		return nil, fmt.Errorf("dedup simulate: %w", err)
 	}
@@ -45,7 +45,7 @@ func playAll(ctx context.Context, sets []SimulateParameters, o SimulateOptions) 
 	for range parallel(sets) {
 		workers.Go(func() {
 			for i := range next {
-				if runs[i], errs[i] = play(within, sets[i], o); errs[i] != nil {
+				if runs[i], errs[i] = runOne(within, sets[i], o); errs[i] != nil {
 					stop()
 				}
 			}

@@ -24,13 +24,13 @@ func TestParallelRunsAreDeterministic(t *testing.T) {
 		o := SimulateOptions{Progress: func() { steps.Add(1) }}
 		r, err := SimulateAll(context.Background(), sets, o)
 		if err == nil {
-			r.Slip, err = SlipCurve(context.Background(), sets[0], []Span{0, hour, 2 * hour}, o)
+			r.ByTTL, err = SweepTTL(context.Background(), sets[0], []Duration{0, hour, 2 * hour}, o)
 		}
 		runtime.GOMAXPROCS(before)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if want := int64(100 * Plays(len(sets), 3)); steps.Load() != want {
+		if want := int64(100 * RunCount(len(sets), 3)); steps.Load() != want {
 			t.Errorf("%d steps of progress, want %d", steps.Load(), want)
 		}
 		text, err := json.Marshal(r)
@@ -81,14 +81,14 @@ func TestTiersLabel(t *testing.T) {
 	if got := strings.Join(differences(sets), ", "); got != "tiers=both, tiers=hot, tiers=durable, tiers=none" {
 		t.Error(got)
 	}
-	sets[1].FlushHot = []Span{hour, 48 * hour}
+	sets[1].FlushHot = []Duration{hour, 48 * hour}
 	if got := differences(sets[:2])[1]; got != "tiers=hot flush=1h,2d" {
 		t.Error(got)
 	}
 }
 
 func TestDurationText(t *testing.T) {
-	for span, want := range map[Span]string{
+	for span, want := range map[Duration]string{
 		24 * hour: "24h", 48 * hour: "2d", 90 * 24 * hour: "90d", 49 * hour: "49h", 90 * 60 * tick: "1h30m", 0: "0s", tick / 4: "250ms", 36 * hour: "36h",
 	} {
 		if got := span.String(); got != want {

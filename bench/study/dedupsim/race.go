@@ -67,11 +67,11 @@ func Race(ctx context.Context, p RaceParameters) (*RaceResult, error) {
 		Interleavings: interleavings(p.Consumers), Warnings: []string{}, Advice: []string{},
 	}
 	for _, protocol := range []raceProtocol{getThenSet{}, atomicClaim{}} {
-		played, err := playRace(ctx, protocol, p.Consumers)
+		result, err := playRace(ctx, protocol, p.Consumers)
 		if err != nil {
 			return nil, fmt.Errorf("dedup race: %s: %w", protocol.name(), err)
 		}
-		r.Protocols = append(r.Protocols, *played)
+		r.Protocols = append(r.Protocols, *result)
 	}
 	if unsafe := r.Protocols[0]; unsafe.SequentialFailing == 0 {
 		r.Warnings = append(r.Warnings, fmt.Sprintf(

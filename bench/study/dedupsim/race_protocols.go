@@ -40,11 +40,11 @@ func (getThenSet) steps() []string {
 }
 
 func (getThenSet) first(s raceStore, _ int) (raceState, string, error) {
-	_, there, err := s.store.Peek(s.ctx, s.key, 0)
+	_, found, err := s.store.Peek(s.ctx, s.key, 0)
 	if err != nil {
 		return raceState{}, "", err
 	}
-	if there {
+	if found {
 		return raceState{}, "GET finds a record", nil
 	}
 	return raceState{free: true}, "GET finds nothing", nil

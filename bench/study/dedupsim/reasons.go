@@ -12,7 +12,7 @@ type reason uint8
 const (
 	lossNone reason = iota
 
-	duplicateForgotten
+	duplicateExpired
 	duplicateFlushed
 	duplicateOutage
 	duplicateUnrecorded
@@ -30,7 +30,7 @@ const (
 type loss = reason
 
 var reasonTexts = map[reason]Reason{
-	duplicateForgotten:  {"duplicate", "forgotten", 0, "The record had expired. Use a longer TTL or add a durable tier."},
+	duplicateExpired:    {"duplicate", "forgotten", 0, "The record had expired. Use a longer TTL or add a durable tier."},
 	duplicateFlushed:    {"duplicate", "flushed", 0, "The hot tier was flushed. Add a durable tier."},
 	duplicateOutage:     {"duplicate", "outage", 0, "The store was down, so the message was not checked. Fail closed to wait instead."},
 	duplicateUnrecorded: {"duplicate", "unrecorded", 0, "The first delivery was not recorded because the store was down. Fail closed to wait instead."},
@@ -45,45 +45,45 @@ var reasonTexts = map[reason]Reason{
 }
 
 // duplicateReason explains why attempt w repeats an effect.
-func (c *claimRun) duplicateOf(f *fate, w *work) reason {
+func (c *simulation) duplicateReason(f *effectState, w *attempt) reason {
 	before := &f.latest
-	unrecorded := before.unsure && !before.marked
+	unrecorded := before.unchecked && !before.completed
 	switch {
 	case before.key != w.key:
 		return duplicateOtherKey
-	case before.died:
+	case before.crashed:
 		return duplicateCrash
-	case (w.unsure || unrecorded) && c.lostAnyway(before, w):
+	case (w.unchecked || unrecorded) && c.flushedAnyway(before, w):
 		return duplicateFlushed
-	case (w.unsure || unrecorded) && c.overAnyway(before, w):
-		return duplicateForgotten
-	case w.unsure:
+	case (w.unchecked || unrecorded) && c.expiredAnyway(before, w):
+		return duplicateExpired
+	case w.unchecked:
 		return duplicateOutage
 	case unrecorded:
 		return duplicateUnrecorded
 	case before.lost || f.begun > w.number:
 		return duplicateTakeover
-	case c.tiers == nil && c.maybe == nil && c.p.TTL == 0 && c.p.Hot:
-		return duplicateForgotten
-	case c.tiers == nil && c.maybe == nil:
+	case c.tiers == nil && c.filter == nil && c.p.TTL == 0 && c.p.Hot:
+		return duplicateExpired
+	case c.tiers == nil && c.filter == nil:
 		return duplicateNoStore
-	case !before.marked:
+	case !before.completed:
 		return duplicateUnrecorded
 	case before.generation < c.generation && (c.tiers == nil || c.tiers.durable == nil):
 		return duplicateFlushed
 	case before.generation < c.generation && c.p.Filter == FilterBlind:
 		return duplicateBlind
 	}
-	return duplicateForgotten
+	return duplicateExpired
 }
 
 // flushedAnyway reports whether a flush would have removed the record even without the outage.
-func (c *claimRun) lostAnyway(before, w *work) bool {
-	return c.tiers != nil && c.tiers.durable == nil && slices.ContainsFunc(c.p.FlushHot, func(at Span) bool { return before.applied < at && at <= w.begun })
+func (c *simulation) flushedAnyway(before, w *attempt) bool {
+	return c.tiers != nil && c.tiers.durable == nil && slices.ContainsFunc(c.p.FlushHot, func(at Duration) bool { return before.applied < at && at <= w.begun })
 }
 
 // expiredAnyway reports whether the record would have expired even without the outage.
-func (c *claimRun) overAnyway(before, w *work) bool {
+func (c *simulation) expiredAnyway(before, w *attempt) bool {
 	if c.tiers == nil || c.p.Sliding {
 		return false
 	}
@@ -95,10 +95,10 @@ func (c *claimRun) overAnyway(before, w *work) bool {
 }
 
 // finish computes the run's totals.
-func (c *claimRun) close() {
+func (c *simulation) finish() {
 	r := c.r
-	for i := range c.fates {
-		f := &c.fates[i]
+	for i := range c.effects {
+		f := &c.effects[i]
 		switch {
 		case f.applications == 1:
 			r.Once++
@@ -121,53 +121,53 @@ func (c *claimRun) close() {
 	}) {
 		text := reasonTexts[why]
 		text.Count = c.reasons[why]
-		r.Why = append(r.Why, text)
+		r.Reasons = append(r.Reasons, text)
 	}
 	for _, cause := range c.causes[1:] {
 		if cause.Redeliveries > 0 {
 			r.Causes = append(r.Causes, cause)
 		}
 	}
-	c.closeTiers()
-	c.closeFilter()
+	c.finishTiers()
+	c.finishFilter()
 	r.PeakEntries = c.sampler.end()
-	r.Outage = c.outage.use(c)
+	r.Outage = c.outage.stats(c)
 }
 
 // finishTiers computes call counts and latency per tier.
-func (c *claimRun) closeTiers() {
+func (c *simulation) finishTiers() {
 	if c.tiers == nil {
 		return
 	}
 	r := c.r
-	perDelivery := func(calls int64, each Span) float64 {
+	perDelivery := func(calls int64, each Duration) float64 {
 		if r.Deliveries == 0 {
 			return 0
 		}
 		return float64(calls) * each.Seconds() / float64(r.Deliveries)
 	}
 	if p := c.tiers.hot; p != nil {
-		p.use.Tier, p.use.Concern = "hot", "latency: serves recent keys from memory"
-		r.Tiers = append(r.Tiers, p.use)
-		r.Latency.HotSeconds = perDelivery(p.use.Calls, c.p.HotLatency)
+		p.stats.Tier, p.stats.Purpose = "hot", "latency: serves recent keys from memory"
+		r.Tiers = append(r.Tiers, p.stats)
+		r.Latency.HotSeconds = perDelivery(p.stats.Calls, c.p.HotLatency)
 	}
 	if p := c.tiers.durable; p != nil {
-		p.use.Tier, p.use.Concern = "durable", "correctness: keeps keys across restarts"
-		r.Tiers = append(r.Tiers, p.use)
-		r.Latency.DurableSeconds = perDelivery(p.use.Calls, c.p.DurableLatency)
-		r.DurableReads = p.use.Reads
-		r.DurableReadRate = ratio(p.use.Reads, r.Deliveries)
+		p.stats.Tier, p.stats.Purpose = "durable", "correctness: keeps keys across restarts"
+		r.Tiers = append(r.Tiers, p.stats)
+		r.Latency.DurableSeconds = perDelivery(p.stats.Calls, c.p.DurableLatency)
+		r.DurableReads = p.stats.Reads
+		r.DurableReadRate = ratio(p.stats.Reads, r.Deliveries)
 	}
 	r.Latency.MeanSeconds = r.Latency.HotSeconds + r.Latency.DurableSeconds
 }
 
-func (c *claimRun) closeFilter() {
-	if c.maybe == nil {
+func (c *simulation) finishFilter() {
+	if c.filter == nil {
 		return
 	}
-	m := c.maybe
-	c.r.FilterAsked, c.r.FilterMaybe, c.r.FilterFalse = m.asked, m.maybe, m.wrong
-	c.r.FalsePositive = ratio(m.wrong, m.asked-m.maybe+m.wrong)
+	m := c.filter
+	c.r.FilterAsked, c.r.FilterMaybe, c.r.FilterFalse = m.lookups, m.matches, m.falsePositives
+	c.r.FalsePositive = ratio(m.falsePositives, m.lookups-m.matches+m.falsePositives)
 }
 
 // ratio returns a/b, or nil if b is 0.

@@ -8,15 +8,15 @@ const samples = 128
 // A sampler tracks the peak number of live records in the hot tier.
 type sampler struct {
 	tiers *stack
-	tick  Span
-	every Span
-	next  Span
-	last  Span
+	tick  Duration
+	every Duration
+	next  Duration
+	last  Duration
 	peak  int64
 }
 
 func newSampler(p *SimulateParameters, tiers *stack) sampler {
-	length := Span(float64(p.Messages) / max(p.Rate, 1e-9) * 1e9)
+	length := Duration(float64(p.Messages) / max(p.Rate, 1e-9) * 1e9)
 	if len(p.Trace) > 0 {
 		length = p.Trace[len(p.Trace)-1].At
 	}
@@ -24,7 +24,7 @@ func newSampler(p *SimulateParameters, tiers *stack) sampler {
 }
 
 // until takes a sample if one is due at now.
-func (s *sampler) until(now Span) {
+func (s *sampler) until(now Duration) {
 	if s.tiers == nil || s.tiers.hot == nil {
 		return
 	}
@@ -32,11 +32,11 @@ func (s *sampler) until(now Span) {
 	if now < s.next {
 		return
 	}
-	s.look(now)
+	s.observe(now)
 	s.next = now/s.every*s.every + s.every
 }
 
-func (s *sampler) look(now Span) {
+func (s *sampler) observe(now Duration) {
 	at := dedup.Time(now / s.tick)
 	s.tiers.sweep(at)
 	s.peak = max(s.peak, int64(s.tiers.table.Len()))
@@ -44,7 +44,7 @@ func (s *sampler) look(now Span) {
 
 func (s *sampler) end() int64 {
 	if s.tiers != nil && s.tiers.hot != nil {
-		s.look(s.last)
+		s.observe(s.last)
 	}
 	return s.peak
 }

@@ -50,14 +50,14 @@ type DemoMail struct {
 }
 
 // demoTTL is the hot tier's TTL in ticks.
-const DemoTTL = 5
+const demoTTL = 5
 
 // Demo traces a first delivery, a redelivery, a race, a redelivery after the hot TTL and a new
 // message. Its consumer treats any record as a duplicate. [CrashMatrix] shows how that can lose
 // messages.
 func Demo(ctx context.Context) (*DemoResult, error) {
 	r := &DemoResult{
-		Schema: DemoSchema, Basis: "modelled", Parameters: DemoParameters{TTL: DemoTTL},
+		Schema: DemoSchema, Basis: "modelled", Parameters: DemoParameters{TTL: demoTTL},
 		Warnings: []string{"This consumer treats an unfinished claim as a duplicate, so a crash before sending can lose the e-mail. See keyspread dedup crash."},
 		Advice:   []string{"Wait if a key is in progress, and skip it only if it is done."},
 	}
@@ -78,7 +78,7 @@ func (r *DemoResult) play(ctx context.Context) error {
 	}
 	e100 := DemoMail{"welcome-e100", "a@example.com", "welcome_v2"}
 	e101 := DemoMail{"welcome-e101", "b@example.com", "welcome_v2"}
-	const later = DemoTTL + 1
+	const later = demoTTL + 1
 
 	for _, step := range []struct {
 		title string
@@ -94,7 +94,7 @@ func (r *DemoResult) play(ctx context.Context) error {
 		{"two consumers race for one message (separate store)", 0, fresh, "The claim is atomic, so exactly one consumer wins.",
 			[]mailCall{claim("race-1"), claim("race-1")}},
 		{"redelivery after the hot TTL", later, consumer, "The durable tier still has the ID, and the record is copied to the hot tier.",
-			[]mailCall{hotStatus(e100, DemoTTL), expire(e100), hotStatus(e100, later), consume(e100)}},
+			[]mailCall{hotStatus(e100, demoTTL), expire(e100), hotStatus(e100, later), consume(e100)}},
 		{"a new message", later, consumer, "A different ID is not affected by earlier records.",
 			[]mailCall{consume(e101)}},
 	} {
@@ -121,8 +121,8 @@ type mailer struct {
 
 func newMailer(ctx context.Context) (*mailer, error) {
 	tiers, err := newStack(stackOptions{
-		hot: true, hotLifetimes: dedup.Lifetimes{Lease: DemoTTL * time.Nanosecond, TTL: DemoTTL * time.Nanosecond},
-		durable: true, durableLifetimes: dedup.Lifetimes{Lease: DemoTTL * time.Nanosecond},
+		hot: true, hotLifetimes: dedup.Lifetimes{Lease: demoTTL * time.Nanosecond, TTL: demoTTL * time.Nanosecond},
+		durable: true, durableLifetimes: dedup.Lifetimes{Lease: demoTTL * time.Nanosecond},
 		claims: ClaimsHot, promotion: PromotionRefreshes,
 	})
 	if err != nil {
@@ -173,8 +173,8 @@ func hotStatus(mail DemoMail, tick dedup.Time) mailCall {
 	return mailCall{
 		fmt.Sprintf("hot tier at tick %d: status(%s)", tick, mail.EmailID),
 		func(m *mailer, _ dedup.Time) (string, error) {
-			record, there, err := m.tiers.hot.Peek(m.ctx, dedup.Key(mail.EmailID), tick)
-			if err != nil || !there {
+			record, found, err := m.tiers.hot.Peek(m.ctx, dedup.Key(mail.EmailID), tick)
+			if err != nil || !found {
 				return "none", err
 			}
 			return record.Outcome.String(), nil

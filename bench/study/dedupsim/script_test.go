@@ -68,11 +68,11 @@ func (m *mailer) mustConsume(t *testing.T, mail DemoMail, now dedup.Time) string
 
 func (m *mailer) inHot(t *testing.T, mail DemoMail, now dedup.Time) bool {
 	t.Helper()
-	_, there, err := m.tiers.hot.Cache.Peek(m.ctx, dedup.Key(mail.EmailID), now)
+	_, found, err := m.tiers.hot.Cache.Peek(m.ctx, dedup.Key(mail.EmailID), now)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return there
+	return found
 }
 
 func TestStrictExpiry(t *testing.T) {
@@ -87,16 +87,16 @@ func TestStrictExpiry(t *testing.T) {
 func TestClaimOrder(t *testing.T) {
 	m := newTestMailer(t)
 	m.mustConsume(t, e100, 0)
-	asked := m.tiers.durable.use.Reads
+	asked := m.tiers.durable.stats.Reads
 	if asked != 1 {
 		t.Errorf("a new message caused %d durable reads, want 1", asked)
 	}
 	m.mustConsume(t, e100, 1)
-	if m.tiers.durable.use.Reads != asked {
+	if m.tiers.durable.stats.Reads != asked {
 		t.Error("a hot hit caused a durable read")
 	}
-	if m.mustConsume(t, e100, 6) != "skipped_duplicate" || m.tiers.durable.use.Reads != asked+1 || !m.inHot(t, e100, 6) {
-		t.Errorf("at tick 6: %d durable reads, copied %v", m.tiers.durable.use.Reads-asked, m.inHot(t, e100, 6))
+	if m.mustConsume(t, e100, 6) != "skipped_duplicate" || m.tiers.durable.stats.Reads != asked+1 || !m.inHot(t, e100, 6) {
+		t.Errorf("at tick 6: %d durable reads, copied %v", m.tiers.durable.stats.Reads-asked, m.inHot(t, e100, 6))
 	}
 }
 
@@ -105,9 +105,9 @@ func TestCompleteWritesBothTiers(t *testing.T) {
 	m := newTestMailer(t)
 	m.mustConsume(t, e100, 0)
 	for _, tier := range []*probe{m.tiers.hot, m.tiers.durable} {
-		record, there, err := tier.Cache.Peek(m.ctx, dedup.Key(e100.EmailID), 0)
-		if err != nil || !there || record.Outcome != dedup.Done {
-			t.Errorf("%s: %+v, %v, %v", tier.tier, record, there, err)
+		record, found, err := tier.Cache.Peek(m.ctx, dedup.Key(e100.EmailID), 0)
+		if err != nil || !found || record.Outcome != dedup.Done {
+			t.Errorf("%s: %+v, %v, %v", tier.tier, record, found, err)
 		}
 	}
 	for _, row := range []struct {
@@ -115,8 +115,8 @@ func TestCompleteWritesBothTiers(t *testing.T) {
 		now   dedup.Time
 		there bool
 	}{{e100, 5, true}, {e100, 6, true}, {e101, 6, false}} {
-		if _, there, err := m.tiers.store.Peek(m.ctx, dedup.Key(row.mail.EmailID), row.now); err != nil || there != row.there {
-			t.Errorf("status of %s at %d: %v, %v", row.mail.EmailID, row.now, there, err)
+		if _, found, err := m.tiers.store.Peek(m.ctx, dedup.Key(row.mail.EmailID), row.now); err != nil || found != row.there {
+			t.Errorf("status of %s at %d: %v, %v", row.mail.EmailID, row.now, found, err)
 		}
 	}
 }

@@ -5,12 +5,12 @@ const SimulateSchema = "keyspread/dedup-simulate/v1"
 
 // A SimulateResult holds one run per parameter set, in the order given.
 type SimulateResult struct {
-	Schema   string      `json:"schema"`
-	Basis    string      `json:"basis"`
-	Runs     []*Run      `json:"runs"`
-	Slip     []SlipPoint `json:"slip"` // filled in by the caller from [SweepTTL]
-	Warnings []string    `json:"warnings"`
-	Advice   []string    `json:"advice"`
+	Schema   string     `json:"schema"`
+	Basis    string     `json:"basis"`
+	Runs     []*Run     `json:"runs"`
+	ByTTL    []TTLPoint `json:"slip"` // filled in by the caller from [SweepTTL]
+	Warnings []string   `json:"warnings"`
+	Advice   []string   `json:"advice"`
 }
 
 // A Run is the result of one simulation. Each effect should be applied exactly once, however often
@@ -32,16 +32,16 @@ type Run struct {
 	// Waited counts effects that had to wait for another consumer's claim, and WaitMax is the
 	// longest such wait. StuckFor counts waits of at least Parameters.StuckFor. Waiting for an
 	// unavailable store is reported in Outage instead.
-	Waited   int64 `json:"waited"`
-	WaitMax  Span  `json:"waitMaxSeconds"`
-	StuckFor int64 `json:"stuckFor"`
+	Waited   int64    `json:"waited"`
+	WaitMax  Duration `json:"waitMaxSeconds"`
+	StuckFor int64    `json:"stuckFor"`
 
 	Applications     int64 `json:"applications"`     // effects applied, including duplicates
 	MissedDuplicates int64 `json:"missedDuplicates"` // applications beyond the first of an effect
 	FalseMerges      int64 `json:"falseMerges"`      // effects skipped because another has the same key
 
-	Why   []Reason  `json:"why"` // causes of duplicates and losses, most frequent first
-	Tiers []TierUse `json:"tiers"`
+	Reasons []Reason    `json:"why"` // causes of duplicates and losses, most frequent first
+	Tiers   []TierStats `json:"tiers"`
 
 	FilterAsked     int64    `json:"filterAsked"`
 	FilterMaybe     int64    `json:"filterMaybe"`     // matches, including false positives
@@ -55,9 +55,9 @@ type Run struct {
 	// PeakEntries is the largest sampled number of live records in the hot tier.
 	PeakEntries int64 `json:"peakEntries"`
 
-	Latency LatencyUse `json:"latency"`
-	Outage  *OutageUse `json:"outage"` // nil without an outage
-	Causes  []Cause    `json:"causes"`
+	Latency LatencyStats `json:"latency"`
+	Outage  *OutageStats `json:"outage"` // nil without an outage
+	Causes  []Cause      `json:"causes"`
 }
 
 // A Reason counts the duplicates or losses with one cause.
@@ -69,9 +69,9 @@ type Reason struct {
 }
 
 // TierStats counts the calls to one tier.
-type TierUse struct {
+type TierStats struct {
 	Tier    string `json:"tier"`    // hot or durable
-	Concern string `json:"concern"` // purpose of the tier
+	Purpose string `json:"concern"` // purpose of the tier
 	Calls   int64  `json:"calls"`
 	Reads   int64  `json:"reads"` // lookups, excluding claims
 	Claims  int64  `json:"claims"`
@@ -82,7 +82,7 @@ type TierUse struct {
 
 // LatencyStats is the mean store latency per delivery, assuming a constant time per call.
 // MeanSeconds is the sum over both tiers.
-type LatencyUse struct {
+type LatencyStats struct {
 	MeanSeconds    float64 `json:"meanSeconds"`
 	HotSeconds     float64 `json:"hotSeconds"`
 	DurableSeconds float64 `json:"durableSeconds"`
@@ -90,7 +90,7 @@ type LatencyUse struct {
 
 // OutageStats holds the simulated impact of an outage and its analytical expectation. An Expected
 // field is nil if no formula applies.
-type OutageUse struct {
+type OutageStats struct {
 	Arrived int64 `json:"arrived"` // deliveries due while the tier was down
 
 	// Duplicates counts the duplicates caused during the outage. It excludes duplicates with other
@@ -107,22 +107,22 @@ type OutageUse struct {
 	ExpectedBacklog *float64 `json:"expectedBacklog"`
 	// Drain is the time from the end of the outage until the backlog is empty. It is nil without a
 	// backlog or a capacity limit, and if messages stop arriving first.
-	Drain         *Span `json:"drainSeconds"`
-	ExpectedDrain *Span `json:"expectedDrainSeconds"`
+	Drain         *Duration `json:"drainSeconds"`
+	ExpectedDrain *Duration `json:"expectedDrainSeconds"`
 
 	// Delayed counts the deliveries that queued because of the outage or its backlog.
-	Delayed   int64 `json:"delayed"`
-	DelayMean Span  `json:"delayMeanSeconds"`
-	DelayMax  Span  `json:"delayMaxSeconds"`
+	Delayed   int64    `json:"delayed"`
+	DelayMean Duration `json:"delayMeanSeconds"`
+	DelayMax  Duration `json:"delayMaxSeconds"`
 
-	Waiting []WaitingPoint `json:"waiting"` // backlog over time
+	Waiting []BacklogPoint `json:"waiting"` // backlog over time
 	Notes   []string       `json:"notes"`   // explanations for nil fields
 }
 
 // A BacklogPoint is one sample of the backlog.
-type WaitingPoint struct {
-	At         Span  `json:"atSeconds"`
-	Deliveries int64 `json:"deliveries"`
+type BacklogPoint struct {
+	At         Duration `json:"atSeconds"`
+	Deliveries int64    `json:"deliveries"`
 }
 
 // A Cause counts the redeliveries and resulting duplicates with one cause.
@@ -134,11 +134,11 @@ type Cause struct {
 }
 
 // A TTLPoint is the duplicate rate at one hot tier TTL.
-type SlipPoint struct {
-	TTL          Span    `json:"ttlSeconds"`
-	Redeliveries int64   `json:"redeliveries"`
-	Slipped      int64   `json:"slipped"` // duplicates with only the hot tier
-	Share        float64 `json:"share"`
+type TTLPoint struct {
+	TTL          Duration `json:"ttlSeconds"`
+	Redeliveries int64    `json:"redeliveries"`
+	Duplicates   int64    `json:"slipped"` // duplicates with only the hot tier
+	Share        float64  `json:"share"`
 	// Expected is the probability that the redelivery delay exceeds the TTL.
 	Expected float64 `json:"expected"`
 	// WithDurable counts the duplicates when a durable tier is added.

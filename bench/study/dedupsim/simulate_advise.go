@@ -16,7 +16,7 @@ func (run *Run) advise(r *SimulateResult) {
 	if _, err := dedup.ParseFields(run.Parameters.Key); err != nil {
 		r.Warnings = append(r.Warnings, fmt.Sprintf("%s%v", prefix, err))
 	}
-	for _, why := range run.Why {
+	for _, why := range run.Reasons {
 		what := "duplicated"
 		if why.Kind == "loss" {
 			what = "lost"
@@ -32,11 +32,11 @@ func (run *Run) advise(r *SimulateResult) {
 	if len(p.Trace) > 0 || p.Redelivered == 0 || !p.Hot || p.Durable {
 		return
 	}
-	longest, bounded := p.Delay.Longest()
+	longest, bounded := p.Delay.longest()
 	switch {
 	case !bounded:
 		r.Advice = append(r.Advice, fmt.Sprintf("%s%s of redeliveries arrive after the TTL of %s. Add a durable tier to catch them.",
-			prefix, p.Delay.LaterThan(p.TTL, p.Tick), p.TTL))
+			prefix, p.Delay.laterThan(p.TTL, p.Tick), p.TTL))
 	case p.TTL < longest:
 		r.Advice = append(r.Advice, fmt.Sprintf("%sTo catch every redelivery, use a TTL of %s plus a margin, or add a durable tier.", prefix, longest))
 	case p.TTL == longest:
@@ -98,15 +98,15 @@ func (run *Run) adviseOutage(r *SimulateResult, prefix string) {
 }
 
 // length returns the period of first deliveries, rounded down to a tick.
-func (f flow) length() Span {
-	return Span(float64(f.p.Messages)/f.p.Rate*1e9) / f.p.Tick * f.p.Tick
+func (f flow) length() Duration {
+	return Duration(float64(f.p.Messages)/f.p.Rate*1e9) / f.p.Tick * f.p.Tick
 }
 
 // late returns the maximum delay, or the 95th percentile if the delay is unbounded.
-func (d Delay) late() Span {
+func (d Delay) late() Duration {
 	if d.Kind == "exponential" {
-		return 3 * d.Spans[0]
+		return 3 * d.Values[0]
 	}
-	longest, _ := d.Longest()
+	longest, _ := d.longest()
 	return longest
 }

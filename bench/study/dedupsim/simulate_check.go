@@ -22,24 +22,24 @@ const (
 // after an hour on average. The hot TTL is one hour, and durable records never expire.
 func DefaultSimulation() SimulateParameters {
 	return SimulateParameters{
-		Seed: 1, Tick: Span(time.Second),
-		Messages: 86_400, Rate: 1, Redelivered: 0.01, Chain: 1,
-		Delay: Delay{Kind: "exponential", Spans: []Span{Span(time.Hour)}},
+		Seed: 1, Tick: Duration(time.Second),
+		Messages: 86_400, Rate: 1, Redelivered: 0.01, Redeliveries: 1,
+		Delay: Delay{Kind: "exponential", Values: []Duration{Duration(time.Hour)}},
 		Causes: Causes{
-			Crash: 1, CrashAt: CrashAt{BeforeClaim: 1, AfterClaim: 1, AfterEffect: 1, AfterMark: 1}, Blip: 1, Retry: 1,
+			Crash: 1, CrashAt: CrashAt{BeforeClaim: 1, AfterClaim: 1, AfterEffect: 1, AfterComplete: 1}, LostAck: 1, Retry: 1,
 		},
-		EffectTime: Span(time.Second), SlowTime: Span(2 * time.Minute),
-		RetryAfter: Span(10 * time.Second), StuckFor: Span(time.Hour), Drain: Span(24 * time.Hour),
+		ProcessingTime: Duration(time.Second), SlowTime: Duration(2 * time.Minute),
+		RetryAfter: Duration(10 * time.Second), StuckFor: Duration(time.Hour), Drain: Duration(24 * time.Hour),
 		Key: "payment_id", Users: 1000, Amounts: 10, Recipients: 1,
-		Hot: true, TTL: Span(time.Hour), Lease: Span(time.Minute), Durable: true,
+		Hot: true, TTL: Duration(time.Hour), Lease: Duration(time.Minute), Durable: true,
 		Claims: ClaimsHot, Promotion: PromotionRefreshes, InProgress: InProgressWait,
-		Filter: FilterNone, FalsePositives: 0.01, FilterRebuild: Span(10 * time.Minute),
-		HotLatency: Span(200 * time.Nanosecond), DurableLatency: Span(time.Millisecond),
+		Filter: FilterNone, FalsePositives: 0.01, FilterRebuild: Duration(10 * time.Minute),
+		HotLatency: Duration(200 * time.Nanosecond), DurableLatency: Duration(time.Millisecond),
 	}
 }
 
 // ticks converts a duration to the stores' clock, which counts one nanosecond per tick.
-func (p *SimulateParameters) ticks(s Span) time.Duration { return time.Duration(s / p.Tick) }
+func (p *SimulateParameters) ticks(s Duration) time.Duration { return time.Duration(s / p.Tick) }
 
 // Validate returns an error if a parameter is invalid or conflicts with another.
 func (p SimulateParameters) Validate() error { return p.check() }
@@ -51,7 +51,7 @@ func (p *SimulateParameters) check() error {
 			return err
 		}
 	}
-	orElse(&p.FilterKeys, max(p.Messages, int64(len(p.Trace)), 1))
+	setDefault(&p.FilterKeys, max(p.Messages, int64(len(p.Trace)), 1))
 	p.FlushHot = slices.Sorted(slices.Values(p.FlushHot))
 	return nil
 }
@@ -74,7 +74,7 @@ func (p *SimulateParameters) checkMessages() error {
 		return fmt.Errorf("tick %s: must be positive, e.g. 1s", p.Tick)
 	case p.RetryAfter < p.Tick:
 		return fmt.Errorf("retry after %s: must be at least one tick (%s)", p.RetryAfter, p.Tick)
-	case p.EffectTime < 0 || p.SlowTime < 0 || p.StuckFor < 0 || p.Drain < 0:
+	case p.ProcessingTime < 0 || p.SlowTime < 0 || p.StuckFor < 0 || p.Drain < 0:
 		return errors.New("processing, slow, stuck-for and drain times must not be negative")
 	case !isShare(p.SlowShare):
 		return fmt.Errorf("slow share %g: must be between 0 and 1", p.SlowShare)
@@ -84,41 +84,41 @@ func (p *SimulateParameters) checkMessages() error {
 		return fmt.Errorf("%s messages: must be between 1 and %s; lower the rate to cover more time", thousands(p.Messages), thousands(maxMessages))
 	case !(p.Rate > 0) || math.IsInf(p.Rate, 0):
 		return fmt.Errorf("rate %g: must be positive", p.Rate)
-	case float64(p.Messages)/p.Rate > maxSpan.Seconds():
+	case float64(p.Messages)/p.Rate > maxDuration.Seconds():
 		return fmt.Errorf("%d messages at %g/s take more than 100 years", p.Messages, p.Rate)
 	case !isShare(p.Redelivered):
 		return fmt.Errorf("redelivered %g: must be between 0 and 1", p.Redelivered)
-	case p.Redelivered > 0 && (p.Chain < 1 || p.Chain > 1000):
-		return fmt.Errorf("%d redeliveries per message: must be between 1 and 1000", p.Chain)
-	case !isWeight(c.Crash, c.Blip, c.Retry) || p.Redelivered > 0 && c.Crash+c.Blip+c.Retry == 0:
+	case p.Redelivered > 0 && (p.Redeliveries < 1 || p.Redeliveries > 1000):
+		return fmt.Errorf("%d redeliveries per message: must be between 1 and 1000", p.Redeliveries)
+	case !isWeight(c.Crash, c.LostAck, c.Retry) || p.Redelivered > 0 && c.Crash+c.LostAck+c.Retry == 0:
 		return errors.New("causes: weights for crash, blip and retry must be non-negative and not all zero")
-	case !isWeight(c.CrashAt.BeforeClaim, c.CrashAt.AfterClaim, c.CrashAt.AfterEffect, c.CrashAt.AfterMark) ||
+	case !isWeight(c.CrashAt.BeforeClaim, c.CrashAt.AfterClaim, c.CrashAt.AfterEffect, c.CrashAt.AfterComplete) ||
 		p.Redelivered > 0 && c.Crash > 0 && c.CrashAt == CrashAt{}:
 		return errors.New("crash steps: weights must be non-negative and not all zero")
 	case p.Users < 1 || p.Amounts < 1 || p.Recipients < 1:
 		return fmt.Errorf("%d users, %d amounts, %d recipients: each must be at least 1", p.Users, p.Amounts, p.Recipients)
 	}
 	if p.Redelivered > 0 {
-		if err := p.Delay.Validate(); err != nil {
+		if err := p.Delay.validate(); err != nil {
 			return fmt.Errorf("delay: %w", err)
 		}
-		if longest, _ := p.Delay.Longest(); float64(longest)*float64(p.Chain) > float64(maxSpan) {
-			return fmt.Errorf("delay %s: %d redeliveries take more than 100 years", p.Delay, p.Chain)
+		if longest, _ := p.Delay.longest(); float64(longest)*float64(p.Redeliveries) > float64(maxDuration) {
+			return fmt.Errorf("delay %s: %d redeliveries take more than 100 years", p.Delay, p.Redeliveries)
 		}
 	}
 	return nil
 }
 
-const maxSpan = Span(100 * 365 * 24 * time.Hour)
+const maxDuration = Duration(100 * 365 * 24 * time.Hour)
 
 func (p *SimulateParameters) checkTrace() error {
 	if len(p.Trace) > maxMessages {
 		return fmt.Errorf("trace of %d deliveries: the limit is %d", len(p.Trace), maxMessages)
 	}
-	last := Span(0)
+	last := Duration(0)
 	for i, d := range p.Trace {
 		switch {
-		case d.At < last || d.At > maxSpan:
+		case d.At < last || d.At > maxDuration:
 			return fmt.Errorf("trace, delivery %d at %s: times must be sorted and between 0s and 100 years", i+1, d.At)
 		case d.Crash != "" && !slices.Contains(crashSteps(), d.Crash):
 			return fmt.Errorf("trace, delivery %d: crash %q: use one of %s", i+1, d.Crash, strings.Join(crashSteps(), ", "))
@@ -141,7 +141,7 @@ func oneOf(what, word string, words ...string) error {
 func (p *SimulateParameters) checkStores() error {
 	for _, s := range []struct {
 		name string
-		span Span
+		span Duration
 	}{{"ttl", p.TTL}, {"lease", p.Lease}, {"durable ttl", p.DurableTTL}} {
 		if s.span < 0 || s.span%p.Tick != 0 {
 			return fmt.Errorf("%s %s: must be a non-negative multiple of the tick (%s)", s.name, s.span, p.Tick)
@@ -169,26 +169,26 @@ func (p *SimulateParameters) checkStores() error {
 			return fmt.Errorf("filter of %d keys: must be between 1 and %d", p.FilterKeys, maxFilterKeys)
 		}
 	}
-	if (p.Filter == FilterAhead || p.Filter == FilterBlind) && !(p.Hot && p.TTL > 0 && p.Durable && p.Claims == ClaimsHot) {
+	if (p.Filter == FilterPrefilter || p.Filter == FilterBlind) && !(p.Hot && p.TTL > 0 && p.Durable && p.Claims == ClaimsHot) {
 		return fmt.Errorf("filter %s: requires both tiers and claims %s", p.Filter, ClaimsHot)
 	}
 	return errors.Join(
 		oneOf("claims", p.Claims, ClaimsHot, ClaimsDurable),
 		oneOf("promotion", p.Promotion, PromotionRefreshes, PromotionKeepsTime),
 		oneOf("in progress", p.InProgress, InProgressWait, InProgressSkip),
-		oneOf("filter", p.Filter, FilterNone, FilterAhead, FilterBlind, FilterCertain),
+		oneOf("filter", p.Filter, FilterNone, FilterPrefilter, FilterBlind, FilterCertain),
 	)
 }
 
 func (p *SimulateParameters) checkOutage() error {
 	o := p.Outage
-	if o != nil || p.WhenDown != 0 {
-		if err := p.WhenDown.Validate(); err != nil {
+	if o != nil || p.FailurePolicy != 0 {
+		if err := p.FailurePolicy.Validate(); err != nil {
 			return err
 		}
 	}
-	if p.WhenDown == dedup.DurableOnly && p.Hot && p.TTL > 0 && p.Durable && p.Claims == ClaimsHot {
-		return fmt.Errorf("failure policy %s cannot be used with claims %s: use claims %s or policy %s", p.WhenDown, p.Claims, ClaimsDurable, dedup.FailClosed)
+	if p.FailurePolicy == dedup.DurableOnly && p.Hot && p.TTL > 0 && p.Durable && p.Claims == ClaimsHot {
+		return fmt.Errorf("failure policy %s cannot be used with claims %s: use claims %s or policy %s", p.FailurePolicy, p.Claims, ClaimsDurable, dedup.FailClosed)
 	}
 	if !(p.Capacity >= 0) || math.IsInf(p.Capacity, 0) {
 		return fmt.Errorf("capacity %g: must be positive, or 0 for no limit", p.Capacity)
@@ -196,7 +196,7 @@ func (p *SimulateParameters) checkOutage() error {
 	if o == nil {
 		return nil
 	}
-	if o.From < 0 || o.Until <= o.From || o.Until > maxSpan {
+	if o.From < 0 || o.Until <= o.From || o.Until > maxDuration {
 		return fmt.Errorf("outage from %s until %s: must start at 0s or later and end after it starts", o.From, o.Until)
 	}
 	if err := oneOf("outage tier", o.Tier, TierHot, TierDurable, TierAll); err != nil {

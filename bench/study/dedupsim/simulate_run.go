@@ -8,7 +8,7 @@ import (
 
 // Simulate plays one set of parameters.
 func Simulate(ctx context.Context, p SimulateParameters) (*Run, error) {
-	return play(ctx, p, SimulateOptions{})
+	return runOne(ctx, p, SimulateOptions{})
 }
 
 // SimulateOptions holds settings that do not affect results.
@@ -18,7 +18,7 @@ type SimulateOptions struct {
 }
 
 // RunCount returns the total number of runs of [Simulate] and, if ttls > 1, [SweepTTL].
-func Plays(sets, ttls int) int {
+func RunCount(sets, ttls int) int {
 	if ttls > 1 {
 		return sets + 2*ttls
 	}
@@ -30,7 +30,7 @@ func Plays(sets, ttls int) int {
 func SimulateAll(ctx context.Context, sets []SimulateParameters, o SimulateOptions) (*SimulateResult, error) {
 	r := &SimulateResult{
 		Schema: SimulateSchema, Basis: "modelled",
-		Runs: []*Run{}, Slip: []SlipPoint{}, Warnings: []string{}, Advice: []string{},
+		Runs: []*Run{}, ByTTL: []TTLPoint{}, Warnings: []string{}, Advice: []string{},
 	}
 	labels := differences(sets)
 	runs, failed, err := playAll(ctx, sets, o)
@@ -62,7 +62,7 @@ var settings = []setting{
 	{"messages", func(p *SimulateParameters) string { return fmt.Sprint(p.Messages) }},
 	{"rate", func(p *SimulateParameters) string { return fmt.Sprintf("%g/s", p.Rate) }},
 	{"redelivered", func(p *SimulateParameters) string { return fmt.Sprintf("%g%%", 100*p.Redelivered) }},
-	{"chain", func(p *SimulateParameters) string { return fmt.Sprint(p.Chain) }},
+	{"chain", func(p *SimulateParameters) string { return fmt.Sprint(p.Redeliveries) }},
 	{"delay", func(p *SimulateParameters) string { return p.Delay.String() }},
 	{"ttl", func(p *SimulateParameters) string { return p.TTL.String() }},
 	{"lease", func(p *SimulateParameters) string { return p.Lease.String() }},
@@ -78,7 +78,7 @@ var settings = []setting{
 		if p.Outage == nil {
 			return ""
 		}
-		return p.WhenDown.String()
+		return p.FailurePolicy.String()
 	}},
 	{"capacity", func(p *SimulateParameters) string {
 		if p.Capacity == 0 {
@@ -86,7 +86,7 @@ var settings = []setting{
 		}
 		return fmt.Sprintf("%g/s", p.Capacity)
 	}},
-	{"effect", func(p *SimulateParameters) string { return p.EffectTime.String() }},
+	{"effect", func(p *SimulateParameters) string { return p.ProcessingTime.String() }},
 	{"slow", func(p *SimulateParameters) string { return fmt.Sprintf("%g%%", 100*p.SlowShare) }},
 	{"outage", func(p *SimulateParameters) string {
 		if p.Outage == nil {
@@ -100,7 +100,7 @@ var settings = []setting{
 		}
 		return p.Outage.Tier
 	}},
-	{"flush", func(p *SimulateParameters) string { return spans(p.FlushHot) }},
+	{"flush", func(p *SimulateParameters) string { return joinDurations(p.FlushHot) }},
 	{"filter-rebuild", func(p *SimulateParameters) string { return p.FilterRebuild.String() }},
 }
 
@@ -133,7 +133,7 @@ func tiersOf(hot, durable bool) string {
 	return "none"
 }
 
-func spans(list []Span) string {
+func joinDurations(list []Duration) string {
 	var texts []string
 	for _, s := range list {
 		texts = append(texts, s.String())

@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	tick = Span(time.Second)
-	hour = Span(time.Hour)
+	tick = Duration(time.Second)
+	hour = Duration(time.Hour)
 )
 
 func simulate(t *testing.T, p SimulateParameters) *Run {
@@ -35,7 +35,7 @@ func check(t *testing.T, r *Run) {
 		t.Errorf("%d once + %d twice + %d lost + %d stuck are not %d effects", r.Once, r.Twice, r.Lost, r.Stuck, r.Effects)
 	}
 	why := map[string]int64{}
-	for _, w := range r.Why {
+	for _, w := range r.Reasons {
 		why[w.Kind] += w.Count
 	}
 	if why["duplicate"] != r.MissedDuplicates || why["loss"] != r.Lost {
@@ -47,7 +47,7 @@ func check(t *testing.T, r *Run) {
 }
 
 func (r *Run) reasonCount(word string) int64 {
-	for _, w := range r.Why {
+	for _, w := range r.Reasons {
 		if w.Reason == word {
 			return w.Count
 		}
@@ -55,20 +55,20 @@ func (r *Run) reasonCount(word string) int64 {
 	return 0
 }
 
-func (r *Run) tier(name string) TierUse {
+func (r *Run) tier(name string) TierStats {
 	for _, u := range r.Tiers {
 		if u.Tier == name {
 			return u
 		}
 	}
-	return TierUse{}
+	return TierStats{}
 }
 
 // once returns a trace that delivers one message at each of the given ticks.
 func once(ticks ...int64) []Delivery {
 	var trace []Delivery
 	for _, at := range ticks {
-		trace = append(trace, Delivery{At: Span(at) * tick, Effect: 0, Fields: map[string]string{"payment_id": "p1"}})
+		trace = append(trace, Delivery{At: Duration(at) * tick, Effect: 0, Fields: map[string]string{"payment_id": "p1"}})
 	}
 	return trace
 }
@@ -76,8 +76,8 @@ func once(ticks ...int64) []Delivery {
 // plain returns parameters with instant effects and only lost acknowledgements.
 func plain() SimulateParameters {
 	p := DefaultSimulation()
-	p.Causes = Causes{Blip: 1}
-	p.EffectTime = 0
+	p.Causes = Causes{LostAck: 1}
+	p.ProcessingTime = 0
 	return p
 }
 
@@ -138,12 +138,12 @@ func TestNotSliding(t *testing.T) {
 func TestRepeatedRedeliveries(t *testing.T) {
 	p := plain()
 	p.Durable = false
-	p.Messages, p.Redelivered, p.Chain = 1000, 1, 4
-	p.Delay = Delay{"fixed", []Span{50 * 60 * tick}}
+	p.Messages, p.Redelivered, p.Redeliveries = 1000, 1, 4
+	p.Delay = Delay{"fixed", []Duration{50 * 60 * tick}}
 	r := simulate(t, p)
 	// At 0, 50, 100, 150, 200 minutes: applied at 0, 100 and 200.
 	if r.Applications != 3000 || r.reasonCount("forgotten") != 2000 {
-		t.Errorf("%d applications, %+v", r.Applications, r.Why)
+		t.Errorf("%d applications, %+v", r.Applications, r.Reasons)
 	}
 	p.Sliding = true
 	if r := simulate(t, p); r.Applications != 1000 {
@@ -157,25 +157,25 @@ func hours() SimulateParameters {
 	p.Tick, p.RetryAfter, p.Lease = hour, hour, hour
 	p.Messages, p.Rate, p.Redelivered = 24, 1, 1
 	p.Delay = Delay{Kind: "list"}
-	for h := Span(1); h <= 24; h++ {
-		p.Delay.Spans = append(p.Delay.Spans, h*hour)
+	for h := Duration(1); h <= 24; h++ {
+		p.Delay.Values = append(p.Delay.Values, h*hour)
 	}
 	return p
 }
 
 func TestSweepTTL(t *testing.T) {
-	want := map[Span]int64{0: 24, 6: 18, 12: 12, 18: 6, 23: 1, 24: 0}
-	var ttls []Span
+	want := map[Duration]int64{0: 24, 6: 18, 12: 12, 18: 6, 23: 1, 24: 0}
+	var ttls []Duration
 	for h := range want {
 		ttls = append(ttls, h*hour)
 	}
-	points, err := SlipCurve(context.Background(), hours(), ttls, SimulateOptions{})
+	points, err := SweepTTL(context.Background(), hours(), ttls, SimulateOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, p := range points {
-		if p.Slipped != want[p.TTL/hour] || p.Redeliveries != 24 || p.WithDurable != 0 {
-			t.Errorf("ttl %s: %d of %d duplicated, %d with a durable tier, want %d", p.TTL, p.Slipped, p.Redeliveries, p.WithDurable, want[p.TTL/hour])
+		if p.Duplicates != want[p.TTL/hour] || p.Redeliveries != 24 || p.WithDurable != 0 {
+			t.Errorf("ttl %s: %d of %d duplicated, %d with a durable tier, want %d", p.TTL, p.Duplicates, p.Redeliveries, p.WithDurable, want[p.TTL/hour])
 		}
 		if math.Abs(p.Expected-p.Share) > 1e-12 {
 			t.Errorf("ttl %s: share %g, expected %g", p.TTL, p.Share, p.Expected)
@@ -191,21 +191,21 @@ func TestHotLifetime(t *testing.T) {
 			t.Fatal(err)
 		}
 		p := plain()
-		p.Tick, p.Lease, p.RetryAfter = Span(time.Minute), Span(time.Minute), Span(time.Minute)
+		p.Tick, p.Lease, p.RetryAfter = Duration(time.Minute), Duration(time.Minute), Duration(time.Minute)
 		p.Messages, p.Rate, p.Redelivered, p.Delay = 1500, 1, 1, delay
-		points, err := SlipCurve(context.Background(), p, []Span{0, hour, 6 * hour, 12 * hour, 24 * hour}, SimulateOptions{})
+		points, err := SweepTTL(context.Background(), p, []Duration{0, hour, 6 * hour, 12 * hour, 24 * hour}, SimulateOptions{})
 		if err != nil {
 			t.Fatal(err)
 		}
 		last := int64(math.MaxInt64)
 		for _, point := range points {
-			if !within(point.Slipped, float64(point.Redeliveries), point.Expected) {
-				t.Errorf("%s, ttl %s: %d of %d duplicated, expected share %g", text, point.TTL, point.Slipped, point.Redeliveries, point.Expected)
+			if !within(point.Duplicates, float64(point.Redeliveries), point.Expected) {
+				t.Errorf("%s, ttl %s: %d of %d duplicated, expected share %g", text, point.TTL, point.Duplicates, point.Redeliveries, point.Expected)
 			}
-			if point.Slipped > last {
+			if point.Duplicates > last {
 				t.Errorf("%s: a longer ttl of %s lets more through", text, point.TTL)
 			}
-			last = point.Slipped
+			last = point.Duplicates
 		}
 	}
 }
@@ -214,11 +214,11 @@ func TestHotLifetime(t *testing.T) {
 func TestExcessTTL(t *testing.T) {
 	p := hours()
 	p.Messages, p.Rate = 2400, 1.0/360 // ten an hour
-	points, err := SlipCurve(context.Background(), p, []Span{24 * hour, 120 * hour}, SimulateOptions{})
+	points, err := SweepTTL(context.Background(), p, []Duration{24 * hour, 120 * hour}, SimulateOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if points[0].Slipped != 0 || points[1].Slipped != 0 {
+	if points[0].Duplicates != 0 || points[1].Duplicates != 0 {
 		t.Errorf("%+v", points)
 	}
 	if points[1].PeakEntries < 3*points[0].PeakEntries {
@@ -230,8 +230,8 @@ func TestPrefilterReads(t *testing.T) {
 	p := plain()
 	p.Messages, p.Rate = 40_000, 100
 	p.Redelivered = 1.0 / 99 // 1% of deliveries
-	p.TTL, p.Delay = 60*tick, Delay{"fixed", []Span{100 * tick}}
-	p.Filter, p.FalsePositives = FilterAhead, 0.01
+	p.TTL, p.Delay = 60*tick, Delay{"fixed", []Duration{100 * tick}}
+	p.Filter, p.FalsePositives = FilterPrefilter, 0.01
 	r := simulate(t, p)
 	// The filter reaches its target rate only when full, so the mean rate is lower.
 	fp := *r.FalsePositive
@@ -255,8 +255,8 @@ func TestPrefilterDoesNotChangeOutcomes(t *testing.T) {
 	var outcomes, reads []int64
 	for _, row := range []struct {
 		filter string
-		wipes  []Span
-	}{{FilterNone, nil}, {FilterAhead, nil}, {FilterAhead, []Span{hour / 2, hour}}} {
+		wipes  []Duration
+	}{{FilterNone, nil}, {FilterPrefilter, nil}, {FilterPrefilter, []Duration{hour / 2, hour}}} {
 		p.Filter, p.FlushHot = row.filter, row.wipes
 		r := simulate(t, p)
 		outcomes = append(outcomes, r.reasonCount("forgotten")+r.reasonCount("flushed")+r.Lost)
@@ -274,15 +274,15 @@ func TestPrefilterDoesNotChangeOutcomes(t *testing.T) {
 func TestFilterIsEmptyAfterRestart(t *testing.T) {
 	p := plain()
 	p.Messages, p.Rate, p.Redelivered = 10_000, 1, 0.5
-	p.FlushHot = []Span{5000 * tick}
+	p.FlushHot = []Duration{5000 * tick}
 	p.Filter = FilterBlind
 	blind := simulate(t, p)
 	if blind.reasonCount("blind-filter") == 0 || blind.MissedDuplicates != blind.reasonCount("blind-filter") {
-		t.Errorf("blind: %+v", blind.Why)
+		t.Errorf("blind: %+v", blind.Reasons)
 	}
-	p.Filter = FilterAhead
+	p.Filter = FilterPrefilter
 	if r := simulate(t, p); r.MissedDuplicates != 0 {
-		t.Errorf("prefilter: %+v", r.Why)
+		t.Errorf("prefilter: %+v", r.Reasons)
 	}
 }
 
@@ -294,7 +294,7 @@ func TestUnconfirmedMatchesLoseMessages(t *testing.T) {
 	if r.FilterDropped == 0 || r.Lost != r.FilterDropped || r.FilterDropped != r.FilterFalse {
 		t.Errorf("%d dropped, %d lost, %d false", r.FilterDropped, r.Lost, r.FilterFalse)
 	}
-	p.Filter = FilterAhead
+	p.Filter = FilterPrefilter
 	if r := simulate(t, p); r.Lost != 0 || r.FilterFalse == 0 {
 		t.Errorf("prefilter: %d lost, %d false positives", r.Lost, r.FilterFalse)
 	}
@@ -303,15 +303,15 @@ func TestUnconfirmedMatchesLoseMessages(t *testing.T) {
 func TestFlush(t *testing.T) {
 	p := plain()
 	p.Messages, p.Rate, p.Redelivered = 5000, 1, 0.5
-	p.Delay, p.TTL = Delay{"fixed", []Span{600 * tick}}, hour
-	p.FlushHot = []Span{2500 * tick}
+	p.Delay, p.TTL = Delay{"fixed", []Duration{600 * tick}}, hour
+	p.FlushHot = []Duration{2500 * tick}
 	if r := simulate(t, p); r.MissedDuplicates != 0 || r.Once != r.Effects {
-		t.Errorf("with a durable tier: %+v", r.Why)
+		t.Errorf("with a durable tier: %+v", r.Reasons)
 	}
 	p.Durable = false
 	r := simulate(t, p)
 	if r.reasonCount("flushed") == 0 || r.MissedDuplicates != r.reasonCount("flushed") {
-		t.Errorf("memory alone: %+v", r.Why)
+		t.Errorf("memory alone: %+v", r.Reasons)
 	}
 	// About half of the 600 messages before the flush are redelivered after it.
 	if !within(r.MissedDuplicates, 600, 0.5) {
@@ -323,20 +323,20 @@ func TestMemoryOnly(t *testing.T) {
 	p := plain()
 	p.Durable = false
 	p.Trace = once(0, 10)
-	p.FlushHot = []Span{5 * tick}
+	p.FlushHot = []Duration{5 * tick}
 	if r := simulate(t, p); r.Applications != 2 || r.reasonCount("flushed") != 1 {
-		t.Errorf("restart: %+v", r.Why)
+		t.Errorf("restart: %+v", r.Reasons)
 	}
 	p.FlushHot, p.TTL = nil, 9*tick
 	if r := simulate(t, p); r.Applications != 2 || r.reasonCount("forgotten") != 1 {
-		t.Errorf("ttl: %+v", r.Why)
+		t.Errorf("ttl: %+v", r.Reasons)
 	}
 }
 
 func TestTierPurposes(t *testing.T) {
 	r := simulate(t, short(DefaultSimulation()))
 	hot, durable := r.tier("hot"), r.tier("durable")
-	if !strings.HasPrefix(hot.Concern, "latency") || !strings.HasPrefix(durable.Concern, "correctness") || hot.Calls == 0 || durable.Calls == 0 {
+	if !strings.HasPrefix(hot.Purpose, "latency") || !strings.HasPrefix(durable.Purpose, "correctness") || hot.Calls == 0 || durable.Calls == 0 {
 		t.Errorf("%+v", r.Tiers)
 	}
 }
@@ -358,7 +358,7 @@ func TestCauses(t *testing.T) {
 		}
 	}
 	if r.MissedDuplicates != r.reasonCount("crash") || r.Lost != 0 || r.Stuck != 0 || !within(r.MissedDuplicates, float64(r.Causes[0].Redeliveries), 0.25) {
-		t.Errorf("%+v", r.Why)
+		t.Errorf("%+v", r.Reasons)
 	}
 }
 
@@ -374,7 +374,7 @@ func TestSkipInProgress(t *testing.T) {
 	p.Trace = once(0, 1)
 	p.Trace[0].Crash = crashAfterClaim
 	if r := simulate(t, p); r.Lost != 1 || r.reasonCount("in-progress") != 1 {
-		t.Errorf("skip: %+v", r.Why)
+		t.Errorf("skip: %+v", r.Reasons)
 	}
 	p.InProgress = InProgressWait
 	if r := simulate(t, p); r.Once != 1 || r.Waited != 1 {
@@ -405,10 +405,10 @@ func TestLeaseAsLongAsTTL(t *testing.T) {
 // A slow consumer finishes after another consumer has taken over its claim.
 func TestZombie(t *testing.T) {
 	p := plain()
-	p.EffectTime, p.Lease = 100*tick, 60*tick
+	p.ProcessingTime, p.Lease = 100*tick, 60*tick
 	p.Trace = once(0, 70)
 	if r := simulate(t, p); r.Applications != 2 || r.reasonCount("takeover") != 1 {
-		t.Errorf("%d applications, %+v", r.Applications, r.Why)
+		t.Errorf("%d applications, %+v", r.Applications, r.Reasons)
 	}
 }
 
@@ -443,7 +443,7 @@ func TestKeys(t *testing.T) {
 func keyed(t *testing.T, key string) *Run {
 	p := plain()
 	p.Messages, p.Rate, p.Redelivered = 5000, 20, 0.2
-	p.Causes = Causes{Blip: 1, Retry: 1}
+	p.Causes = Causes{LostAck: 1, Retry: 1}
 	p.Users, p.Amounts = 50, 5
 	p.Key = key
 	return simulate(t, p)
@@ -454,14 +454,14 @@ func TestUserIDMerges(t *testing.T) {
 		t.Errorf("%d false merges, %d missed", r.FalseMerges, r.MissedDuplicates)
 	}
 	if r := keyed(t, "payment_id"); r.Once != r.Effects {
-		t.Errorf("payment_id: %+v", r.Why)
+		t.Errorf("payment_id: %+v", r.Reasons)
 	}
 }
 
 func TestCompositeKeyFailsBothWays(t *testing.T) {
 	r := keyed(t, "user_id+amount+timestamp")
 	if r.MissedDuplicates == 0 || r.FalseMerges == 0 || r.reasonCount("other-key") != r.MissedDuplicates {
-		t.Errorf("%d missed, %d false merges: %+v", r.MissedDuplicates, r.FalseMerges, r.Why)
+		t.Errorf("%d missed, %d false merges: %+v", r.MissedDuplicates, r.FalseMerges, r.Reasons)
 	}
 }
 
@@ -514,8 +514,8 @@ func TestExpiredThenFirst(t *testing.T) {
 
 func TestFailurePolicyIsRequired(t *testing.T) {
 	p := DefaultSimulation()
-	if p.WhenDown != 0 {
-		t.Errorf("the default is %s", p.WhenDown)
+	if p.FailurePolicy != 0 {
+		t.Errorf("the default is %s", p.FailurePolicy)
 	}
 	p.Outage = &StoreOutage{From: hour, Until: 2 * hour, Tier: TierAll}
 	if _, err := Simulate(context.Background(), p); err == nil || !strings.Contains(err.Error(), "has no default") {
@@ -537,13 +537,13 @@ func TestForecast(t *testing.T) {
 }
 
 // outage returns a 600 s outage with 25 deliveries/s and a capacity of 37.5/s.
-func outage(policy dedup.WhenDown) SimulateParameters {
+func outage(policy dedup.FailurePolicy) SimulateParameters {
 	p := plain()
 	p.Rate, p.Redelivered = 24.75, 1.0/99 // 1% of deliveries are repeats
 	p.Messages = 24.75 * (100 + 600 + 1300)
-	p.Delay = Delay{"fixed", []Span{50 * tick}}
+	p.Delay = Delay{"fixed", []Duration{50 * tick}}
 	p.Outage = &StoreOutage{From: 100 * tick, Until: 700 * tick, Tier: TierAll}
-	p.WhenDown, p.Capacity = policy, 37.5
+	p.FailurePolicy, p.Capacity = policy, 37.5
 	return p
 }
 
@@ -563,7 +563,7 @@ func TestFailOpenLeavesNoRecords(t *testing.T) {
 	r := simulate(t, outage(dedup.FailOpen))
 	// Messages from the last 50 s of the outage are redelivered after it.
 	if o := r.Outage; o.LaterDuplicates == 0 || !within(o.LaterDuplicates, 24.75*50, 1.0/99) || o.LaterDuplicates != r.reasonCount("unrecorded") {
-		t.Errorf("%d later duplicates: %+v", o.LaterDuplicates, r.Why)
+		t.Errorf("%d later duplicates: %+v", o.LaterDuplicates, r.Reasons)
 	}
 }
 
@@ -571,7 +571,7 @@ func TestFailClosed(t *testing.T) {
 	r := simulate(t, outage(dedup.FailClosed))
 	o := r.Outage
 	if o.Duplicates != 0 || r.MissedDuplicates != 0 || r.Once != r.Effects {
-		t.Errorf("%d duplicates, %+v", o.Duplicates, r.Why)
+		t.Errorf("%d duplicates, %+v", o.Duplicates, r.Reasons)
 	}
 	if math.Abs(*o.ExpectedBacklog-15_000) > 1e-6 || math.Abs(float64(o.Backlog)-15_000) > 150 {
 		t.Errorf("backlog %d, expected %g", o.Backlog, *o.ExpectedBacklog)
@@ -598,8 +598,8 @@ func TestLatency(t *testing.T) {
 func TestMemoryAgainstDisk(t *testing.T) {
 	p := plain()
 	p.Messages, p.Rate, p.Redelivered = 20_000, 1, 0.1
-	p.FlushHot = []Span{10_000 * tick}
-	p.Delay = Delay{"fixed", []Span{2 * hour}}
+	p.FlushHot = []Duration{10_000 * tick}
+	p.Delay = Delay{"fixed", []Duration{2 * hour}}
 	memory, disk := p, p
 	memory.Durable, disk.Hot = false, false
 	m, d := simulate(t, memory), simulate(t, disk)
@@ -619,7 +619,7 @@ func TestDeterminism(t *testing.T) {
 	text := func(seed uint64) string {
 		p := DefaultSimulation()
 		p.Seed, p.Messages, p.Redelivered, p.SlowShare = seed, 5000, 0.3, 0.05
-		p.FlushHot = []Span{hour}
+		p.FlushHot = []Duration{hour}
 		b, err := json.Marshal(simulate(t, p))
 		if err != nil {
 			t.Fatal(err)
@@ -638,23 +638,23 @@ func TestExactlyOnce(t *testing.T) {
 		random := randomAt(seed, 99, 0)
 		p := DefaultSimulation()
 		p.Seed, p.Messages, p.Rate = seed, 300, 1+random.float()*20
-		p.Redelivered, p.Chain = random.float(), 1+int(random.below(4))
+		p.Redelivered, p.Redeliveries = random.float(), 1+int(random.below(4))
 		p.Causes.CrashAt.AfterEffect = 0
-		p.Delay = Delay{"exponential", []Span{Span(1+random.below(7200)) * tick}}
-		p.TTL = Span(1+random.below(3600)) * tick
-		p.Lease = Span(2+random.below(100)) * tick
-		p.EffectTime = Span(random.below(int64(p.Lease/tick))) * tick
+		p.Delay = Delay{"exponential", []Duration{Duration(1+random.below(7200)) * tick}}
+		p.TTL = Duration(1+random.below(3600)) * tick
+		p.Lease = Duration(2+random.below(100)) * tick
+		p.ProcessingTime = Duration(random.below(int64(p.Lease/tick))) * tick
 		p.Sliding = random.below(2) == 0
 		p.Claims = []string{ClaimsHot, ClaimsDurable}[random.below(2)]
 		p.Promotion = []string{PromotionRefreshes, PromotionKeepsTime}[random.below(2)]
 		if p.Claims == ClaimsHot {
-			p.Filter = []string{FilterNone, FilterAhead}[random.below(2)]
+			p.Filter = []string{FilterNone, FilterPrefilter}[random.below(2)]
 		} else {
-			p.FlushHot = []Span{Span(random.below(600)) * tick}
+			p.FlushHot = []Duration{Duration(random.below(600)) * tick}
 		}
 		r := simulate(t, p)
 		if r.Once != r.Effects {
-			t.Errorf("seed %d: %d of %d once, %d twice, %d lost, %d stuck: %+v\n%+v", seed, r.Once, r.Effects, r.Twice, r.Lost, r.Stuck, r.Why, p)
+			t.Errorf("seed %d: %d of %d once, %d twice, %d lost, %d stuck: %+v\n%+v", seed, r.Once, r.Effects, r.Twice, r.Lost, r.Stuck, r.Reasons, p)
 		}
 	}
 }
@@ -679,23 +679,23 @@ func TestSimulateRefuses(t *testing.T) {
 		"0 messages":      func(p *SimulateParameters) { p.Messages = 0 },
 		"rate NaN":        func(p *SimulateParameters) { p.Rate = math.NaN() },
 		"redelivered 1.5": func(p *SimulateParameters) { p.Redelivered = 1.5 },
-		"0 redeliveries":  func(p *SimulateParameters) { p.Chain = 0 },
+		"0 redeliveries":  func(p *SimulateParameters) { p.Redeliveries = 0 },
 		"causes":          func(p *SimulateParameters) { p.Causes = Causes{} },
 		"crash steps":     func(p *SimulateParameters) { p.Causes.CrashAt = CrashAt{} },
-		"ttl 1.5s":        func(p *SimulateParameters) { p.TTL = Span(1500 * time.Millisecond) },
+		"ttl 1.5s":        func(p *SimulateParameters) { p.TTL = Duration(1500 * time.Millisecond) },
 		"lease 0s":        func(p *SimulateParameters) { p.Lease = 0 },
 		`claims "both"`:   func(p *SimulateParameters) { p.Claims = "both" },
 		`filter "x"`:      func(p *SimulateParameters) { p.Filter = "x" },
-		"both tiers":      func(p *SimulateParameters) { p.Filter, p.Durable = FilterAhead, false },
-		" 9":              func(p *SimulateParameters) { p.WhenDown = 9 },
+		"both tiers":      func(p *SimulateParameters) { p.Filter, p.Durable = FilterPrefilter, false },
+		" 9":              func(p *SimulateParameters) { p.FailurePolicy = 9 },
 		"outage of the durable tier": func(p *SimulateParameters) {
-			p.Durable, p.WhenDown, p.Outage = false, dedup.FailOpen, &StoreOutage{0, tick, TierDurable}
+			p.Durable, p.FailurePolicy, p.Outage = false, dedup.FailOpen, &StoreOutage{0, tick, TierDurable}
 		},
 		"claims durable": func(p *SimulateParameters) {
-			p.WhenDown, p.Outage = dedup.DurableOnly, &StoreOutage{0, tick, TierHot}
+			p.FailurePolicy, p.Outage = dedup.DurableOnly, &StoreOutage{0, tick, TierHot}
 		},
 		"outage from 2s until 1s": func(p *SimulateParameters) {
-			p.WhenDown, p.Outage = dedup.FailOpen, &StoreOutage{2 * tick, tick, TierAll}
+			p.FailurePolicy, p.Outage = dedup.FailOpen, &StoreOutage{2 * tick, tick, TierAll}
 		},
 		"unknown distribution": func(p *SimulateParameters) { p.Delay.Kind = "pareto" },
 		"sorted":               func(p *SimulateParameters) { p.Trace = append(once(5), once(4)...) },
@@ -704,8 +704,8 @@ func TestSimulateRefuses(t *testing.T) {
 		"retry after 0s":       func(p *SimulateParameters) { p.RetryAfter = 0 },
 		"capacity -1":          func(p *SimulateParameters) { p.Capacity = -1 },
 		"100 years":            func(p *SimulateParameters) { p.Rate = 1e-9 },
-		"flush at -1s":         func(p *SimulateParameters) { p.FlushHot = []Span{-tick} },
-		"false positives 0":    func(p *SimulateParameters) { p.Filter, p.FalsePositives = FilterAhead, 0 },
+		"flush at -1s":         func(p *SimulateParameters) { p.FlushHot = []Duration{-tick} },
+		"false positives 0":    func(p *SimulateParameters) { p.Filter, p.FalsePositives = FilterPrefilter, 0 },
 		"0 users":              func(p *SimulateParameters) { p.Users = 0 },
 		"durable ttl 30m":      func(p *SimulateParameters) { p.DurableTTL = hour / 2 },
 		"slow share 2":         func(p *SimulateParameters) { p.SlowShare = 2 },
@@ -724,7 +724,7 @@ func TestSimulateRefuses(t *testing.T) {
 }
 
 func Example() {
-	size, err := Size(SizeParameters{Rate: 500, TTL: Span(24 * time.Hour), EntryBytes: 150})
+	size, err := Size(SizeParameters{Rate: 500, TTL: Duration(24 * time.Hour), EntryBytes: 150})
 	if err != nil {
 		panic(err)
 	}
@@ -752,7 +752,7 @@ func TestTrace(t *testing.T) {
 }
 
 func TestSimulateAdvises(t *testing.T) {
-	memory := func(delay string, ttl Span) SimulateParameters {
+	memory := func(delay string, ttl Duration) SimulateParameters {
 		p := short(plain())
 		p.Redelivered, p.Durable, p.TTL = 0.1, false, ttl
 		var err error
@@ -788,10 +788,10 @@ func TestSimulateAdvises(t *testing.T) {
 func TestFilterIsRebuilt(t *testing.T) {
 	p := plain()
 	p.Messages, p.Rate, p.Redelivered, p.TTL = 20_000, 1, 0.2, 600*tick
-	p.Delay = Delay{"fixed", []Span{2000 * tick}} // longer than the hot TTL
-	p.Filter, p.FlushHot = FilterAhead, []Span{10_000 * tick}
+	p.Delay = Delay{"fixed", []Duration{2000 * tick}} // longer than the hot TTL
+	p.Filter, p.FlushHot = FilterPrefilter, []Duration{10_000 * tick}
 	var reads []int64
-	for _, after := range []Span{0, 1000 * tick, 5000 * tick, 20 * hour} {
+	for _, after := range []Duration{0, 1000 * tick, 5000 * tick, 20 * hour} {
 		p.FilterRebuild = after
 		r := simulate(t, p)
 		if want := int64(1); (after < 20*hour) != (r.FilterRebuilds == want) || r.MissedDuplicates != 0 || r.Lost != 0 {
@@ -805,8 +805,8 @@ func TestFilterIsRebuilt(t *testing.T) {
 	}
 	// The durable tier cannot be read while it is down.
 	p.FilterRebuild = 1000 * tick
-	p.Outage, p.WhenDown = &StoreOutage{10_500 * tick, 12_000 * tick, TierDurable}, dedup.FailOpen
+	p.Outage, p.FailurePolicy = &StoreOutage{10_500 * tick, 12_000 * tick, TierDurable}, dedup.FailOpen
 	if r := simulate(t, p); r.FilterRebuilds != 1 || r.reasonCount("outage") == 0 || r.MissedDuplicates != r.reasonCount("outage")+r.reasonCount("unrecorded") {
-		t.Errorf("%d rebuilds, %+v", r.FilterRebuilds, r.Why)
+		t.Errorf("%d rebuilds, %+v", r.FilterRebuilds, r.Reasons)
 	}
 }

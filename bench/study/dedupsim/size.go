@@ -17,9 +17,9 @@ const SizeSchema = "keyspread/dedup-size/v1"
 // SizeParameters configures [Size]. Rate, EntryBytes and either TTL or LongestRedelivery are
 // required.
 type SizeParameters struct {
-	Rate       float64 `json:"rate"`       // new keys per second
-	TTL        Span    `json:"ttlSeconds"` // defaults to LongestRedelivery + Margin
-	EntryBytes int64   `json:"entryBytes"`
+	Rate       float64  `json:"rate"`       // new keys per second
+	TTL        Duration `json:"ttlSeconds"` // defaults to LongestRedelivery + Margin
+	EntryBytes int64    `json:"entryBytes"`
 
 	// OverheadBytes is the store's overhead per entry, in case EntryBytes covers only the payload.
 	// It defaults to [DefaultOverheadBytes].
@@ -27,11 +27,11 @@ type SizeParameters struct {
 
 	// LongestRedelivery is the maximum time from a first delivery to a redelivery. Margin allows
 	// for clock skew and restarts, and defaults to a tenth of it.
-	LongestRedelivery Span  `json:"longestRedeliverySeconds"`
-	Margin            *Span `json:"marginSeconds"`
+	LongestRedelivery Duration  `json:"longestRedeliverySeconds"`
+	Margin            *Duration `json:"marginSeconds"`
 
 	// HotWindow is the hot TTL of a two-tier store. It defaults to TTL/24.
-	HotWindow Span `json:"hotWindowSeconds"`
+	HotWindow Duration `json:"hotWindowSeconds"`
 
 	// Partitions enables sizing one store per partition. HottestShare is the fraction of records
 	// on the hottest partition, and defaults to an even share.
@@ -50,9 +50,9 @@ type SizeParameters struct {
 
 	// Retention is how long a relational table keeps a row (default TTL). A sweep runs every
 	// SweepInterval (default 1h) and deletes SweepBatch rows per statement (default 10,000).
-	Retention     Span  `json:"retentionSeconds"`
-	SweepInterval Span  `json:"sweepIntervalSeconds"`
-	SweepBatch    int64 `json:"sweepBatch"`
+	Retention     Duration `json:"retentionSeconds"`
+	SweepInterval Duration `json:"sweepIntervalSeconds"`
+	SweepBatch    int64    `json:"sweepBatch"`
 }
 
 // A SizeResult is the computed size of a dedup store. Parameters includes the defaults.
@@ -66,19 +66,19 @@ type SizeResult struct {
 	GB    float64 `json:"gb"`    // 10⁹ bytes
 	GiB   float64 `json:"gib"`   // 2³⁰ bytes
 
-	Readings   []Reading       `json:"readings"` // without and with OverheadBytes
-	Stores     []StoreSize     `json:"stores"`   // sizes in real stores
-	Filters    []FilterSize    `json:"filters"`
-	Partitions *PartitionSizes `json:"partitions"` // nil without partitions
-	WaysOut    []WayOut        `json:"waysOut"`
-	Sweep      SweepSize       `json:"sweep"`
-	TTL        TTLVerdict      `json:"ttl"`
-	Warnings   []string        `json:"warnings"`
-	Advice     []string        `json:"advice"`
+	Estimates   []Estimate      `json:"readings"` // without and with OverheadBytes
+	Stores      []StoreSize     `json:"stores"`   // sizes in real stores
+	Filters     []FilterSize    `json:"filters"`
+	Partitions  *PartitionSizes `json:"partitions"` // nil without partitions
+	Mitigations []Mitigation    `json:"waysOut"`
+	Sweep       SweepSize       `json:"sweep"`
+	TTL         TTLVerdict      `json:"ttl"`
+	Warnings    []string        `json:"warnings"`
+	Advice      []string        `json:"advice"`
 }
 
 // An Estimate is the total size under one interpretation of EntryBytes.
-type Reading struct {
+type Estimate struct {
 	Name       string  `json:"name"` // "all included" or "payload plus overhead"
 	Formula    string  `json:"formula"`
 	EntryBytes int64   `json:"entryBytes"`
@@ -140,7 +140,7 @@ type PartitionSizes struct {
 }
 
 // A Mitigation is a way to reduce the memory needed per node.
-type WayOut struct {
+type Mitigation struct {
 	Name  string  `json:"name"` // shard, shorter ttl, two tiers
 	Text  string  `json:"text"` // the change and its trade-off
 	Keys  int64   `json:"keys"` // per shard, or in the hot tier
@@ -169,9 +169,9 @@ type SweepSize struct {
 type TTLVerdict struct {
 	// Verdict is enough, short (duplicates get through), no-margin (no allowance for clock skew),
 	// long (far more than needed) or unknown (LongestRedelivery is not set).
-	Verdict  string `json:"verdict"`
-	Required Span   `json:"requiredSeconds"` // longest redelivery + margin; 0 if unknown
-	Text     string `json:"text"`
+	Verdict  string   `json:"verdict"`
+	Required Duration `json:"requiredSeconds"` // longest redelivery + margin; 0 if unknown
+	Text     string   `json:"text"`
 }
 
 // DefaultOverheadBytes is a typical overhead per entry: 64 bytes for a string key and 48 for its
@@ -192,11 +192,11 @@ func Size(p SizeParameters) (*SizeResult, error) {
 	}
 	r := &SizeResult{
 		Schema: SizeSchema, Basis: "modelled", Parameters: p,
-		Stores: []StoreSize{}, Filters: []FilterSize{}, WaysOut: []WayOut{}, Warnings: []string{}, Advice: []string{},
+		Stores: []StoreSize{}, Filters: []FilterSize{}, Mitigations: []Mitigation{}, Warnings: []string{}, Advice: []string{},
 	}
 	for _, part := range []func(*SizeResult) error{
 		(*SizeResult).count, (*SizeResult).stores, (*SizeResult).perPartition, (*SizeResult).sweep,
-		(*SizeResult).judgeTTL, (*SizeResult).waysOut,
+		(*SizeResult).checkTTL, (*SizeResult).mitigations,
 	} {
 		if err := part(r); err != nil {
 			return nil, fmt.Errorf("dedup size: %w", err)
@@ -250,11 +250,11 @@ func (p *SizeParameters) complete() error {
 			return fmt.Errorf("false-positive rate %g: must be between %g and %g", rate, filter.MinRate, filter.MaxRate)
 		}
 	}
-	orElse(&p.OverheadBytes, DefaultOverheadBytes)
-	orElse(&p.HotWindow, max(p.TTL/24, 1))
-	orElse(&p.Retention, p.TTL)
-	orElse(&p.SweepInterval, Span(time.Hour))
-	orElse(&p.SweepBatch, 10_000)
+	setDefault(&p.OverheadBytes, DefaultOverheadBytes)
+	setDefault(&p.HotWindow, max(p.TTL/24, 1))
+	setDefault(&p.Retention, p.TTL)
+	setDefault(&p.SweepInterval, Duration(time.Hour))
+	setDefault(&p.SweepBatch, 10_000)
 	if p.Retention < p.TTL {
 		return fmt.Errorf("retention %s is shorter than the ttl %s: raise the retention", p.Retention, p.TTL)
 	}
@@ -269,7 +269,7 @@ func (p *SizeParameters) complete() error {
 	return nil
 }
 
-func orElse[T int64 | Span](value *T, fallback T) {
+func setDefault[T int64 | Duration](value *T, fallback T) {
 	if *value == 0 {
 		*value = fallback
 	}
@@ -278,23 +278,23 @@ func orElse[T int64 | Span](value *T, fallback T) {
 func (r *SizeResult) count() error {
 	p := r.Parameters
 	var err error
-	if r.Keys, err = fit("keys = rate · ttl", during(p.Rate, p.TTL)); err != nil {
+	if r.Keys, err = toInt64("keys = rate · ttl", during(p.Rate, p.TTL)); err != nil {
 		return err
 	}
 	if r.Keys > maxKeys {
 		return fmt.Errorf("keys = rate · ttl: %g/s · %s is more than 10¹⁵: check the units", p.Rate, p.TTL)
 	}
-	for _, reading := range []Reading{
+	for _, estimate := range []Estimate{
 		{Name: "all included", Formula: "keys · entry", EntryBytes: p.EntryBytes},
 		{Name: "payload plus overhead", Formula: "keys · (entry + overhead)", EntryBytes: p.EntryBytes + p.OverheadBytes},
 	} {
-		if reading.Bytes, err = fit("bytes = "+reading.Formula, times(big.NewInt(r.Keys), reading.EntryBytes)); err != nil {
+		if estimate.Bytes, err = toInt64("bytes = "+estimate.Formula, times(big.NewInt(r.Keys), estimate.EntryBytes)); err != nil {
 			return err
 		}
-		reading.GB, reading.GiB = gb(reading.Bytes), gib(reading.Bytes)
-		r.Readings = append(r.Readings, reading)
+		estimate.GB, estimate.GiB = gb(estimate.Bytes), gib(estimate.Bytes)
+		r.Estimates = append(r.Estimates, estimate)
 	}
-	r.Bytes, r.GB, r.GiB = r.Readings[0].Bytes, r.Readings[0].GB, r.Readings[0].GiB
+	r.Bytes, r.GB, r.GiB = r.Estimates[0].Bytes, r.Estimates[0].GB, r.Estimates[0].GiB
 	return nil
 }
 
@@ -303,7 +303,7 @@ func (r *SizeResult) stores() error {
 		s := StoreSize{StoreConstant: c}
 		if c.BytesPerEntry > 0 {
 			total := new(big.Rat).Mul(decimal(c.BytesPerEntry), new(big.Rat).SetInt64(r.Keys))
-			bytes, err := fit("bytes in "+c.Store, ceilRat(total))
+			bytes, err := toInt64("bytes in "+c.Store, ceilRat(total))
 			if err != nil {
 				return err
 			}

@@ -22,7 +22,7 @@ func TestTTLFollowsFromRedelivery(t *testing.T) {
 // An explicit margin of 0 must not be replaced by the default.
 func TestMarginOfZero(t *testing.T) {
 	p := payments()
-	p.TTL, p.LongestRedelivery, p.Margin = 12*hour, 12*hour, new(Span(0))
+	p.TTL, p.LongestRedelivery, p.Margin = 12*hour, 12*hour, new(Duration(0))
 	if r := size(t, p); r.TTL.Required != 12*hour || r.TTL.Verdict != "enough" || !strings.Contains(r.TTL.Text, "clock skew") {
 		t.Errorf("%+v", r.TTL)
 	}
@@ -134,7 +134,7 @@ func TestMitigationText(t *testing.T) {
 	p.Shards = 1
 	r := size(t, p)
 	var names, texts []string
-	for _, w := range r.WaysOut {
+	for _, w := range r.Mitigations {
 		names, texts = append(names, w.Name), append(texts, w.Text)
 	}
 	if text := strings.Join(texts, "\n"); strings.Contains(text, "1 nodes") || !strings.Contains(text, "comparison only") || slices.Contains(names, "shorter ttl") {

@@ -29,7 +29,7 @@ func near(got, want, tolerance float64) bool { return math.Abs(got-want) <= tole
 
 func TestSize(t *testing.T) {
 	for _, row := range []struct {
-		ttl         Span
+		ttl         Duration
 		keys, bytes int64
 		gb, gib     float64
 	}{
@@ -47,9 +47,9 @@ func TestSize(t *testing.T) {
 
 func TestAmbiguousEntry(t *testing.T) {
 	r := size(t, payments())
-	all, payload := r.Readings[0], r.Readings[1]
+	all, payload := r.Estimates[0], r.Estimates[1]
 	if all.Bytes != r.Bytes || all.EntryBytes != 150 || payload.EntryBytes != 262 {
-		t.Errorf("%+v", r.Readings)
+		t.Errorf("%+v", r.Estimates)
 	}
 	if !near(payload.GB, 11.318, 0.0005) || !near(payload.GiB, 10.541, 0.0005) {
 		t.Errorf("payload plus overhead: %g GB, %g GiB", payload.GB, payload.GiB)
@@ -196,7 +196,7 @@ func TestOverRetention(t *testing.T) {
 
 func TestTTLCoversRedelivery(t *testing.T) {
 	for _, row := range []struct {
-		ttl, longest, margin Span
+		ttl, longest, margin Duration
 		verdict              string
 	}{
 		{12 * hour, 0, 0, "unknown"},
@@ -235,7 +235,7 @@ func TestMitigations(t *testing.T) {
 		"shorter ttl": {21_600_000, 3_240_000_000}, // 12 h
 		"two tiers":   {1_800_000, 270_000_000},
 	}
-	for _, w := range r.WaysOut {
+	for _, w := range r.Mitigations {
 		if got := [2]int64{w.Keys, w.Bytes}; got != want[w.Name] || !near(w.Saved, 1-float64(w.Bytes)/float64(r.Bytes), 1e-12) || w.Text == "" {
 			t.Errorf("%+v, want %v", w, want[w.Name])
 		}
@@ -278,7 +278,7 @@ func TestSizeExact(t *testing.T) {
 	for seed := int64(1); seed <= 300; seed++ {
 		random := randomAt(uint64(seed), 5, 0)
 		hundredths := 1 + random.below(1e9)
-		ttl := Span(1 + random.below(int64(400*24*time.Hour)))
+		ttl := Duration(1 + random.below(int64(400*24*time.Hour)))
 		r := size(t, SizeParameters{Rate: float64(hundredths) / 100, TTL: ttl, EntryBytes: 1})
 		want := new(big.Int).Mul(big.NewInt(hundredths), big.NewInt(int64(ttl)))
 		want.Add(want, big.NewInt(1e11-1)).Div(want, big.NewInt(1e11))
@@ -323,7 +323,7 @@ func TestSizeRefuses(t *testing.T) {
 		"-1 partitions":            func(p *SizeParameters) { p.Partitions = -1 },
 		"margin -1s":               func(p *SizeParameters) { p.Margin = new(-tick) },
 		"memory of -1":             func(p *SizeParameters) { p.MemoryBytes = -1 },
-		"the sum is more than 292": func(p *SizeParameters) { p.LongestRedelivery, p.Margin = math.MaxInt64, new(Span(1)) },
+		"the sum is more than 292": func(p *SizeParameters) { p.LongestRedelivery, p.Margin = math.MaxInt64, new(Duration(1)) },
 	} {
 		p := payments()
 		change(&p)

@@ -4,14 +4,14 @@ import "context"
 
 // SweepTTL simulates each TTL with and without a durable tier. To isolate the effect of the TTL,
 // it disables crashes, outages, flushes and filters.
-func SlipCurve(ctx context.Context, p SimulateParameters, ttls []Span, o SimulateOptions) ([]SlipPoint, error) {
+func SweepTTL(ctx context.Context, p SimulateParameters, ttls []Duration, o SimulateOptions) ([]TTLPoint, error) {
 	var sets []SimulateParameters
 	for _, ttl := range ttls {
 		alone := p
 		alone.Hot, alone.Durable, alone.TTL = true, false, ttl
 		alone.Filter = FilterNone
-		alone.Causes = Causes{Blip: 1}
-		alone.Outage, alone.WhenDown, alone.FlushHot = nil, 0, nil
+		alone.Causes = Causes{LostAck: 1}
+		alone.Outage, alone.FailurePolicy, alone.FlushHot = nil, 0, nil
 		both := alone
 		both.Durable, both.DurableTTL = true, 0
 		sets = append(sets, alone, both)
@@ -20,18 +20,18 @@ func SlipCurve(ctx context.Context, p SimulateParameters, ttls []Span, o Simulat
 	if err != nil {
 		return nil, err
 	}
-	points := make([]SlipPoint, 0, len(ttls))
+	points := make([]TTLPoint, 0, len(ttls))
 	for i, ttl := range ttls {
 		one, two := runs[2*i], runs[2*i+1]
-		point := SlipPoint{
-			TTL: ttl, Redeliveries: one.Redeliveries, Slipped: one.forgotten(), WithDurable: two.forgotten(),
+		point := TTLPoint{
+			TTL: ttl, Redeliveries: one.Redeliveries, Duplicates: one.expired(), WithDurable: two.expired(),
 			PeakEntries: one.PeakEntries,
 		}
-		if s := ratio(point.Slipped, point.Redeliveries); s != nil {
+		if s := ratio(point.Duplicates, point.Redeliveries); s != nil {
 			point.Share = *s
 		}
 		if len(p.Trace) == 0 && p.Redelivered > 0 {
-			point.Expected = p.Delay.LaterThan(ttl, p.Tick)
+			point.Expected = p.Delay.laterThan(ttl, p.Tick)
 		}
 		points = append(points, point)
 	}
@@ -39,9 +39,9 @@ func SlipCurve(ctx context.Context, p SimulateParameters, ttls []Span, o Simulat
 }
 
 // expired returns the number of duplicates caused by expired records.
-func (run *Run) forgotten() int64 {
-	for _, why := range run.Why {
-		if why.Reason == reasonTexts[duplicateForgotten].Reason {
+func (run *Run) expired() int64 {
+	for _, why := range run.Reasons {
+		if why.Reason == reasonTexts[duplicateExpired].Reason {
 			return why.Count
 		}
 	}

@@ -9,19 +9,19 @@ import (
 	"time"
 )
 
-// A Span is a time in nanoseconds that JSON shows in seconds, as the names of its
+// A Duration is a time in nanoseconds that JSON shows in seconds, as the names of its
 // fields say.
-type Span time.Duration
+type Duration time.Duration
 
 // Duration returns the span as the standard library has it.
-func (s Span) Duration() time.Duration { return time.Duration(s) }
+func (s Duration) Duration() time.Duration { return time.Duration(s) }
 
 // Seconds returns the span in seconds.
-func (s Span) Seconds() float64 { return time.Duration(s).Seconds() }
+func (s Duration) Seconds() float64 { return time.Duration(s).Seconds() }
 
 // String writes the span as people do, and [ParseSpan] reads it: 24h, 1h30m, 250ms, and
 // whole days from two on, 90d.
-func (s Span) String() string {
+func (s Duration) String() string {
 	const day = 24 * time.Hour
 	d := time.Duration(s)
 	switch {
@@ -41,10 +41,10 @@ func (s Span) String() string {
 }
 
 // MarshalJSON writes seconds.
-func (s Span) MarshalJSON() ([]byte, error) { return json.Marshal(s.Seconds()) }
+func (s Duration) MarshalJSON() ([]byte, error) { return json.Marshal(s.Seconds()) }
 
 // UnmarshalJSON reads seconds.
-func (s *Span) UnmarshalJSON(text []byte) error {
+func (s *Duration) UnmarshalJSON(text []byte) error {
 	var seconds float64
 	if err := json.Unmarshal(text, &seconds); err != nil {
 		return fmt.Errorf("a time in seconds: %w", err)
@@ -56,9 +56,9 @@ func (s *Span) UnmarshalJSON(text []byte) error {
 	// milliseconds.
 	exact, _ := new(big.Rat).SetString(strconv.FormatFloat(seconds, 'f', -1, 64))
 	nanoseconds, _ := strconv.ParseInt(exact.Mul(exact, big.NewRat(1e9, 1)).FloatString(0), 10, 64)
-	*s = Span(nanoseconds)
+	*s = Duration(nanoseconds)
 	return nil
 }
 
-// roundSpan rounds to whole seconds, where people read it.
-func roundSpan(s Span) Span { return Span(time.Duration(s).Round(time.Second)) }
+// roundToSecond rounds to whole seconds, where people read it.
+func roundToSecond(s Duration) Duration { return Duration(time.Duration(s).Round(time.Second)) }

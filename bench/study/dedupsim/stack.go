@@ -11,7 +11,7 @@ type stackOptions struct {
 	hotLifetimes, durableLifetimes dedup.Lifetimes
 	claims, promotion              string
 	filter                         dedup.Prefilter
-	whenDown                       dedup.WhenDown // may be 0 without an outage
+	failurePolicy                  dedup.FailurePolicy // may be 0 without an outage
 }
 
 // A stack is a store of one or two tiers, each wrapped in a probe.
@@ -23,14 +23,14 @@ type stack struct {
 }
 
 // fixedSecret makes the hot table's fingerprints reproducible.
-var modelSecret = [16]byte{15: 1}
+var fixedSecret = [16]byte{15: 1}
 
 // newStack builds the stores. The in-memory reference store acts as the durable tier.
 func newStack(o stackOptions) (*stack, error) {
 	s := &stack{}
 	var err error
 	if o.hot {
-		if s.table, err = hot.New(hot.Options{Lifetimes: o.hotLifetimes, Resolution: 1, Secret: modelSecret, Shards: 1}); err != nil {
+		if s.table, err = hot.New(hot.Options{Lifetimes: o.hotLifetimes, Resolution: 1, Secret: fixedSecret, Shards: 1}); err != nil {
 			return nil, err
 		}
 		s.hot = &probe{Cache: s.table, tier: TierHot}
@@ -46,7 +46,7 @@ func newStack(o stackOptions) (*stack, error) {
 	case o.hot && o.durable:
 		options := dedup.TwoTierOptions{
 			Claims: dedup.ClaimsHot, Promotion: dedup.PromotionRefreshes,
-			HotTTL: o.hotLifetimes.TTL, Filter: o.filter, WhenDown: o.whenDown,
+			HotTTL: o.hotLifetimes.TTL, Filter: o.filter, FailurePolicy: o.failurePolicy,
 		}
 		if o.claims == ClaimsDurable {
 			options.Claims = dedup.ClaimsDurable
@@ -54,8 +54,8 @@ func newStack(o stackOptions) (*stack, error) {
 		if o.promotion == PromotionKeepsTime {
 			options.Promotion = dedup.PromotionKeepsTime
 		}
-		if options.WhenDown == 0 {
-			options.WhenDown = dedup.FailClosed
+		if options.FailurePolicy == 0 {
+			options.FailurePolicy = dedup.FailClosed
 		}
 		s.store, err = dedup.NewTwoTier(s.hot, s.durable, options)
 	case o.hot:

@@ -29,16 +29,16 @@ func TestHotConstant(t *testing.T) {
 		}
 	}
 	c := storeConstants[0]
-	if got := float64(table.Bytes()) / n; c.Store != "hot" || got < c.BytesPerEntryLeast || got > c.BytesPerEntryMost {
-		t.Errorf("%s: %.1f B a record, %g to %g in the table of constants: measure it again", c.Store, got, c.BytesPerEntryLeast, c.BytesPerEntryMost)
+	if got := float64(table.Bytes()) / n; c.Store != "hot" || got < c.BytesPerEntryMin || got > c.BytesPerEntryMax {
+		t.Errorf("%s: %.1f B a record, %g to %g in the table of constants: measure it again", c.Store, got, c.BytesPerEntryMin, c.BytesPerEntryMax)
 	}
 }
 
 // Every constant must lie within its range and cite a source.
 func TestStoreConstants(t *testing.T) {
 	for _, c := range storeConstants {
-		if !(c.BytesPerEntryLeast > 0 && c.BytesPerEntryLeast <= c.BytesPerEntry && c.BytesPerEntry <= c.BytesPerEntryMost) {
-			t.Errorf("%s: %g of %g to %g", c.Store, c.BytesPerEntry, c.BytesPerEntryLeast, c.BytesPerEntryMost)
+		if !(c.BytesPerEntryMin > 0 && c.BytesPerEntryMin <= c.BytesPerEntry && c.BytesPerEntry <= c.BytesPerEntryMax) {
+			t.Errorf("%s: %g of %g to %g", c.Store, c.BytesPerEntry, c.BytesPerEntryMin, c.BytesPerEntryMax)
 		}
 		if timed := c.ClaimsPerSecond > 0; timed != (c.ClaimsSource != "") || timed != (c.Basis == "measured") {
 			t.Errorf("%s: %g claims a second, %s, source %q", c.Store, c.ClaimsPerSecond, c.Basis, c.ClaimsSource)

@@ -9,7 +9,7 @@ import (
 func (r *SizeResult) sweep() error {
 	p := r.Parameters
 	s := &r.Sweep
-	for _, figure := range []struct {
+	for _, quantity := range []struct {
 		name string
 		n    *big.Int
 		to   *int64
@@ -19,7 +19,7 @@ func (r *SizeResult) sweep() error {
 		{"rows per sweep = rate · sweep interval", during(p.Rate, p.SweepInterval), &s.RowsPerSweep},
 	} {
 		var err error
-		if *figure.to, err = fit(figure.name, figure.n); err != nil {
+		if *quantity.to, err = toInt64(quantity.name, quantity.n); err != nil {
 			return err
 		}
 	}
@@ -33,7 +33,7 @@ func (r *SizeResult) sweep() error {
 }
 
 // countIn returns rate times the sum of the durations, rounded up.
-func during2(rate float64, a, b Span) *big.Int {
+func during2(rate float64, a, b Duration) *big.Int {
 	sum := new(big.Int).Add(big.NewInt(int64(a)), big.NewInt(int64(b)))
 	r := decimal(rate)
 	return ceilRat(r.Mul(r, new(big.Rat).SetFrac(sum, big.NewInt(1e9))))

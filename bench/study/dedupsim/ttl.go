@@ -7,7 +7,7 @@ const longTTL = 10
 
 // checkTTL compares the TTL with the longest redelivery delay. Without clock skew an equal TTL is
 // enough, because a record is still live at its expiry time.
-func (r *SizeResult) judgeTTL() error {
+func (r *SizeResult) checkTTL() error {
 	p := r.Parameters
 	v := &r.TTL
 	if p.LongestRedelivery == 0 {

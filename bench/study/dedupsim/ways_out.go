@@ -6,12 +6,12 @@ import (
 )
 
 // mitigations sizes three options: sharding, a shorter TTL and two tiers.
-func (r *SizeResult) waysOut() error {
+func (r *SizeResult) mitigations() error {
 	p := r.Parameters
 	shards, text := p.Shards, ""
 	switch {
 	case shards > 0 || p.MemoryBytes == 0:
-		orElse(&shards, 4)
+		setDefault(&shards, 4)
 		text = fmt.Sprintf("Shard by dedup key over %s nodes. Adding nodes later moves keys.", thousands(shards))
 		if shards == 1 {
 			text = "One node holds all keys."
@@ -24,38 +24,38 @@ func (r *SizeResult) waysOut() error {
 			text = fmt.Sprintf("One node of %.4g GB holds all keys.", gb(p.MemoryBytes))
 		}
 	}
-	r.addWay("shard", text, (r.Keys-1)/shards+1, 0)
+	r.addMitigation("shard", text, (r.Keys-1)/shards+1, 0)
 
 	if required := r.TTL.Required; required > 0 && required < p.TTL {
-		keys, err := fit("keys of a shorter ttl", during(p.Rate, required))
+		keys, err := toInt64("keys of a shorter ttl", during(p.Rate, required))
 		if err != nil {
 			return err
 		}
-		r.addWay("shorter ttl", fmt.Sprintf("Use a TTL of %s, the longest redelivery delay plus the margin.", required), keys, 0)
+		r.addMitigation("shorter ttl", fmt.Sprintf("Use a TTL of %s, the longest redelivery delay plus the margin.", required), keys, 0)
 	} else if required == 0 {
 		half := p.TTL / 2
-		keys, err := fit("keys of a shorter ttl", during(p.Rate, half))
+		keys, err := toInt64("keys of a shorter ttl", during(p.Rate, half))
 		if err != nil {
 			return err
 		}
-		r.addWay("half the ttl, for scale", fmt.Sprintf("A TTL of %s is shown for comparison only. Later redeliveries would be applied twice.", half), keys, 0)
+		r.addMitigation("half the ttl, for scale", fmt.Sprintf("A TTL of %s is shown for comparison only. Later redeliveries would be applied twice.", half), keys, 0)
 	}
 
 	if p.HotWindow < p.TTL {
-		keys, err := fit("keys of the hot window", during(p.Rate, p.HotWindow))
+		keys, err := toInt64("keys of the hot window", during(p.Rate, p.HotWindow))
 		if err != nil {
 			return err
 		}
-		r.addWay("two tiers", fmt.Sprintf(
+		r.addMitigation("two tiers", fmt.Sprintf(
 			"Keep %s in memory and the rest in a durable store. Late redeliveries and unfiltered new keys each cost a durable read.",
 			p.HotWindow), keys, r.Bytes)
 	}
 	return nil
 }
 
-func (r *SizeResult) addWay(name, text string, keys, durable int64) {
+func (r *SizeResult) addMitigation(name, text string, keys, durable int64) {
 	bytes := keys * r.Parameters.EntryBytes
-	r.WaysOut = append(r.WaysOut, WayOut{
+	r.Mitigations = append(r.Mitigations, Mitigation{
 		Name: name, Text: text, Keys: keys, Bytes: bytes, GB: gb(bytes), GiB: gib(bytes),
 		Saved: 1 - float64(bytes)/float64(r.Bytes), DurableBytes: durable,
 	})
@@ -78,7 +78,7 @@ func (r *SizeResult) advise() {
 	r.adviseMemory()
 	r.Warnings = append(r.Warnings, fmt.Sprintf(
 		"If %s B is only the payload and the store adds %s B per entry, the total is %.4g GB (%.4g GiB).",
-		thousands(p.EntryBytes), thousands(p.OverheadBytes), r.Readings[1].GB, r.Readings[1].GiB))
+		thousands(p.EntryBytes), thousands(p.OverheadBytes), r.Estimates[1].GB, r.Estimates[1].GiB))
 	for _, s := range r.Stores {
 		if s.Load == nil || *s.Load <= 1 {
 			continue

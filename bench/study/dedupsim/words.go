@@ -20,10 +20,10 @@ const (
 
 // Values of SimulateParameters.Filter.
 const (
-	FilterNone    = "none"
-	FilterAhead   = "prefilter" // a miss saves a durable read; rebuilt after a flush
-	FilterBlind   = "blind"     // unsafe: trusted after a flush without a rebuild
-	FilterCertain = "certain"   // unsafe: every match is treated as a duplicate
+	FilterNone      = "none"
+	FilterPrefilter = "prefilter" // a miss saves a durable read; rebuilt after a flush
+	FilterBlind     = "blind"     // unsafe: trusted after a flush without a rebuild
+	FilterCertain   = "certain"   // unsafe: every match is treated as a duplicate
 )
 
 // Values of StoreOutage.Tier.

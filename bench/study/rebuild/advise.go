@@ -53,7 +53,7 @@ func Advise(s *Scenario) (*Advice, error) {
 	a := &Advice{
 		Schema: AdviceSchema, Basis: "modelled", Scenario: s.Name, Fits: ChangeFeed, Rules: []Rule{}, Remedies: []string{}, Feed: feed,
 		Costs: Costs{
-			ReadModels: m.Count, BackDays: float64(m.Back), Rebuilds: float64(m.Changes) * float64(m.Back) / DaysPerYear,
+			ReadModels: m.Count, BackDays: float64(m.Back), Rebuilds: float64(m.Changes) * float64(m.Back) / daysPerYear,
 			StoredEvents: int64(s.History.Events), Upcasters: len(s.History.Versions) - 1,
 		},
 	}
@@ -61,7 +61,7 @@ func Advise(s *Scenario) (*Advice, error) {
 	if h := feed.Coverage.History; h >= 1 {
 		a.rule(ChangeFeed, "The changefeed retention of %s covers all required history.", s.Changefeed.Retention)
 	} else if m.Changes > 0 || m.Audit != "none" {
-		gaps = append(gaps, fmt.Sprintf("Read models need %s of history, but a retention of %s covers only %s.", s.reach(), s.Changefeed.Retention, metrics.Percent(h)))
+		gaps = append(gaps, fmt.Sprintf("Read models need %s of history, but a retention of %s covers only %s.", s.lookback(), s.Changefeed.Retention, metrics.Percent(h)))
 		a.Remedies = append(a.Remedies, fmt.Sprintf("Raise the retention to %s.", m.Back))
 	}
 	if lost := feed.Intents.Lost; m.Audit == "why" && lost > 0 {

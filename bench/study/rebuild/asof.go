@@ -17,21 +17,21 @@ type AsOf struct {
 
 // asOf queries the changefeed at one time inside its retention and, if possible, one outside.
 func (s *Scenario) asOf(keys *partition.KeyTable) ([]AsOf, error) {
-	keys, err := some(keys, MaxReplayed)
+	keys, err := sampleEntities(keys, maxReplayed)
 	if err != nil {
 		return nil, err
 	}
 	events, _ := keys.Total()
-	log, err := NewLog(keys, s.History.Intents, s.History.Versions, int(events), uint64(s.RandomSeed))
+	log, err := newLog(keys, s.History.Intents, s.History.Versions, int(events), uint64(s.RandomSeed))
 	if err != nil {
 		return nil, err
 	}
-	number := func(ago Days) int { return len(log.Events) - int(float64(events)*float64(ago/s.reach())) }
-	retention := min(s.Changefeed.Retention, s.reach())
-	feed := log.Changefeed(number(retention), s.Changefeed.Compacted, s.Changefeed.Snapshot)
+	number := func(ago Days) int { return len(log.Events) - int(float64(events)*float64(ago/s.lookback())) }
+	retention := min(s.Changefeed.Retention, s.lookback())
+	feed := log.changefeed(number(retention), s.Changefeed.Compacted, s.Changefeed.Snapshot)
 	times := []Days{retention / 2}
-	if retention < s.reach() {
-		times = append(times, (retention+s.reach())/2)
+	if retention < s.lookback() {
+		times = append(times, (retention+s.lookback())/2)
 	}
 	var list []AsOf
 	for _, ago := range times {
@@ -39,11 +39,11 @@ func (s *Scenario) asOf(keys *partition.KeyTable) ([]AsOf, error) {
 			ago = Days(math.Round(float64(ago)))
 		}
 		a := AsOf{DaysAgo: float64(ago)}
-		for entity, row := range log.AsOf(number(ago)) {
+		for entity, row := range log.asOf(number(ago)) {
 			if !row.Exists {
 				continue
 			}
-			switch answer, err := feed.AsOf(entity, number(ago)); {
+			switch answer, err := feed.asOf(entity, number(ago)); {
 			case err != nil:
 				a.Unavailable++
 			case answer != row:
@@ -59,7 +59,7 @@ func (s *Scenario) asOf(keys *partition.KeyTable) ([]AsOf, error) {
 
 // sampleEntities selects entities with roughly the given number of events in total. It keeps each
 // entity's event count, which determines its coverage, but caps it at 5% of the sample.
-func some(keys *partition.KeyTable, events int64) (*partition.KeyTable, error) {
+func sampleEntities(keys *partition.KeyTable, events int64) (*partition.KeyTable, error) {
 	if total, _ := keys.Total(); total <= events {
 		return keys, nil
 	}

@@ -15,14 +15,14 @@ func TestAsOf(t *testing.T) {
 		log := testLog(rt, rapid.IntRange(1, 300).Draw(rt, "events"), rapid.Uint64().Draw(rt, "seed"), 20, 5, 2, 1, 1)
 		from := rapid.IntRange(0, len(log.Events)).Draw(rt, "from")
 		compacted, snapshot := rapid.Bool().Draw(rt, "compacted"), rapid.Bool().Draw(rt, "snapshot")
-		feed := log.Changefeed(from, compacted, snapshot)
+		feed := log.changefeed(from, compacted, snapshot)
 		at := rapid.IntRange(0, len(log.Events)).Draw(rt, "at")
-		rows := log.AsOf(at)
+		rows := log.asOf(at)
 		for entity := range int32(log.Keys.Len()) {
 			want := rows[entity]
-			got, err := feed.AsOf(entity, at)
+			got, err := feed.asOf(entity, at)
 			switch {
-			case err != nil && !errors.Is(err, ErrUnavailable):
+			case err != nil && !errors.Is(err, errUnavailable):
 				rt.Errorf("entity %d: %v", entity, err)
 			case err == nil && got != want:
 				rt.Errorf("entity %d: %+v, want %+v", entity, got, want)
@@ -45,13 +45,13 @@ func TestCoverage(t *testing.T) {
 	keys := entities(t, counts...)
 	total, _ := keys.Total()
 	parts := split(total, weightsOf(testIntents, Intent.weight))
-	loss := LoseIntents(testIntents, parts, false)
+	loss := intentLoss(testIntents, parts, false)
 	for _, feed := range []Feed{{}, {Compacted: true}} {
 		for _, window := range []float64{0.02, 0.3, 1} {
 			want := cover(keys, loss, parts[4], feed, window)
 			var history, current float64
 			for seed := range uint64(logs) {
-				log, err := NewLog(keys, testIntents, testVersions, int(total), seed)
+				log, err := newLog(keys, testIntents, testVersions, int(total), seed)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -65,15 +65,15 @@ func TestCoverage(t *testing.T) {
 }
 
 // held returns the actual history and current-state coverage of a changefeed.
-func held(log *Log, from int, compacted bool) (history, current float64) {
-	all, feed := log.Changefeed(0, false, false), log.Changefeed(from, compacted, false)
+func held(log *eventLog, from int, compacted bool) (history, current float64) {
+	all, feed := log.changefeed(0, false, false), log.changefeed(from, compacted, false)
 	changes, kept, rows, known := 0, 0, 0, 0
-	for entity, row := range log.AsOf(len(log.Events)) {
+	for entity, row := range log.asOf(len(log.Events)) {
 		changes += len(all.changes[entity])
 		kept += len(feed.changes[entity])
 		if row.Exists {
 			rows++
-			if _, err := feed.AsOf(entity, len(log.Events)); err == nil {
+			if _, err := feed.asOf(entity, len(log.Events)); err == nil {
 				known++
 			}
 		}
@@ -110,7 +110,7 @@ func TestRetentions(t *testing.T) {
 		t.Fatal(err)
 	}
 	feed := s.feed(keys)
-	if !slices.ContainsFunc(feed.ByRetention, func(p RetainedPart) bool { return p.RetentionDays == 7 && p.Coverage == feed.Coverage }) {
+	if !slices.ContainsFunc(feed.ByRetention, func(p RetentionPoint) bool { return p.RetentionDays == 7 && p.Coverage == feed.Coverage }) {
 		t.Errorf("7 days cover %+v, and the curve has %+v", feed.Coverage, feed.ByRetention)
 	}
 }

@@ -15,7 +15,7 @@ type Coverage struct {
 }
 
 // retainedShare returns the fraction of the required history that the retention covers.
-func Window(retention, back Days) float64 { return min(1, float64(retention/back)) }
+func retainedShare(retention, back Days) float64 { return min(1, float64(retention/back)) }
 
 // cover returns the expected coverage of a changefeed that retains the fraction window of the
 // history. An entity has n evenly spread events, of which a fraction v change its row:

@@ -8,24 +8,24 @@ import (
 
 // A FeedResult describes how much of the required history a changefeed retains.
 type FeedResult struct {
-	RetentionDays float64        `json:"retentionDays"`
-	Window        float64        `json:"window"`       // fraction of the required period
-	WindowEvents  int64          `json:"windowEvents"` // events within the retention
-	Coverage      Coverage       `json:"coverage"`
-	Intents       IntentLoss     `json:"intents"` // assuming unlimited retention
-	ByRetention   []RetainedPart `json:"byRetention"`
-	SchemaChanges []BrokenFeed   `json:"schemaChanges"`
-	Broken        int            `json:"broken"` // broken consumers, summed over schema changes
+	RetentionDays float64          `json:"retentionDays"`
+	Window        float64          `json:"window"`       // fraction of the required period
+	WindowEvents  int64            `json:"windowEvents"` // events within the retention
+	Coverage      Coverage         `json:"coverage"`
+	Intents       IntentLoss       `json:"intents"` // assuming unlimited retention
+	ByRetention   []RetentionPoint `json:"byRetention"`
+	SchemaChanges []SchemaImpact   `json:"schemaChanges"`
+	Broken        int              `json:"broken"` // broken consumers, summed over schema changes
 }
 
 // A RetentionPoint is the coverage at one retention.
-type RetainedPart struct {
+type RetentionPoint struct {
 	RetentionDays float64 `json:"retentionDays"`
 	Coverage
 }
 
 // A SchemaImpact is the effect of a schema change on changefeed consumers.
-type BrokenFeed struct {
+type SchemaImpact struct {
 	AtDays    float64 `json:"atDays"`
 	Change    string  `json:"change"`
 	Column    string  `json:"column"`
@@ -35,7 +35,7 @@ type BrokenFeed struct {
 // feed evaluates the scenario's changefeed for the given entities.
 func (s *Scenario) feed(keys *partition.KeyTable) FeedResult {
 	events := split(s.backlog(), weightsOf(s.History.Intents, Intent.weight))
-	loss := LoseIntents(s.History.Intents, events, s.Changefeed.Reason)
+	loss := intentLoss(s.History.Intents, events, s.Changefeed.Reason)
 	deletes := int64(0)
 	for i, intent := range s.History.Intents {
 		if intent.Deletes {
@@ -43,20 +43,20 @@ func (s *Scenario) feed(keys *partition.KeyTable) FeedResult {
 		}
 	}
 	covers := func(retention Days) Coverage {
-		return cover(keys, loss, deletes, s.Changefeed, Window(retention, s.reach()))
+		return cover(keys, loss, deletes, s.Changefeed, retainedShare(retention, s.lookback()))
 	}
 	retention := s.Changefeed.Retention
 	f := FeedResult{
-		RetentionDays: float64(retention), Window: Window(retention, s.reach()),
-		WindowEvents: Backlog(int64(s.History.Events), s.History.Length, s.reach(), retention),
-		Coverage:     covers(retention), Intents: loss, SchemaChanges: []BrokenFeed{},
+		RetentionDays: float64(retention), Window: retainedShare(retention, s.lookback()),
+		WindowEvents: backlogAt(int64(s.History.Events), s.History.Length, s.lookback(), retention),
+		Coverage:     covers(retention), Intents: loss, SchemaChanges: []SchemaImpact{},
 	}
 	for _, d := range s.retentions() {
-		f.ByRetention = append(f.ByRetention, RetainedPart{float64(d), covers(d)})
+		f.ByRetention = append(f.ByRetention, RetentionPoint{float64(d), covers(d)})
 	}
 	for _, c := range s.Changefeed.SchemaChanges {
-		b := BrokenFeed{AtDays: float64(c.At), Change: string(c.Change), Column: c.Column}
-		if c.Change.Breaks() {
+		b := SchemaImpact{AtDays: float64(c.At), Change: string(c.Change), Column: c.Column}
+		if c.Change.breaks() {
 			b.Consumers = s.ReadModels.Count
 		}
 		f.Broken += b.Consumers
@@ -69,7 +69,7 @@ func (s *Scenario) feed(keys *partition.KeyTable) FeedResult {
 // fastest.
 func (s *Scenario) retentions() []Days {
 	const steps = 10
-	reach := s.reach()
+	reach := s.lookback()
 	list := []Days{min(s.Changefeed.Retention, reach), reach / (16 * steps), reach / (8 * steps), reach / (4 * steps), reach / (2 * steps)}
 	for i := range steps + 1 {
 		list = append(list, reach*Days(i)/steps)

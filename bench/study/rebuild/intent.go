@@ -37,7 +37,7 @@ type IntentLoss struct {
 // change records its intent.
 //
 //	H(intent | change) = Σ n(intent) / visible · log₂( n(change) / n(intent) )
-func LoseIntents(intents []Intent, events []int64, reason bool) IntentLoss {
+func intentLoss(intents []Intent, events []int64, reason bool) IntentLoss {
 	var loss IntentLoss
 	of, most := map[string]int64{}, map[string]int64{}
 	for i, intent := range intents {

@@ -20,7 +20,7 @@ var client, _ = partition.Lookup("java")
 
 // An event is an entry of an eventLog. Events arrive at a constant rate, so the index also serves
 // as the time.
-type Event struct {
+type event struct {
 	Entity  int32 // index in the log's keys
 	Value   int32 // new value of the changed column
 	Intent  uint8 // index in the log's intents
@@ -30,11 +30,11 @@ type Event struct {
 }
 
 // An eventLog is the history of all entities, oldest event first.
-type Log struct {
+type eventLog struct {
 	Keys     *partition.KeyTable // entities and their event counts in the full history
 	Intents  []Intent
 	Versions []Version
-	Events   []Event
+	Events   []event
 
 	columns []int8 // per intent: a column index, unchanged or removed
 }
@@ -47,11 +47,11 @@ const (
 
 // newLog generates a shuffled log in which entities appear in proportion to their record counts.
 // Intents are drawn by weight, and versions follow each other in order.
-func NewLog(keys *partition.KeyTable, intents []Intent, versions []Version, events int, seed uint64) (*Log, error) {
+func newLog(keys *partition.KeyTable, intents []Intent, versions []Version, events int, seed uint64) (*eventLog, error) {
 	if _, err := checkLog(intents, versions); err != nil {
 		return nil, err
 	}
-	l := &Log{Keys: keys, Intents: intents, Versions: versions, Events: make([]Event, events)}
+	l := &eventLog{Keys: keys, Intents: intents, Versions: versions, Events: make([]event, events)}
 	l.columns, _ = columnsOf(intents)
 	intent, err := workload.NewAlias(weightsOf(intents, Intent.weight))
 	if err != nil {
@@ -102,7 +102,7 @@ func checkLog(intents []Intent, versions []Version) (field string, err error) {
 			return "versions", fmt.Errorf("version %d has %d fields, want at most %d", i+1, n, maxFields)
 		}
 		for k, f := range v.Fields {
-			if v.has(f.Name) < k {
+			if v.index(f.Name) < k {
 				return "versions", fmt.Errorf("version %d has %s twice", i+1, config.Quote(f.Name))
 			}
 		}
@@ -144,26 +144,26 @@ func weightsOf[T any](list []T, weight func(T) float64) []float64 {
 }
 
 // until returns a prefix of the log.
-func (l *Log) Until(events int) *Log {
+func (l *eventLog) until(events int) *eventLog {
 	until := *l
 	until.Events = l.Events[:events]
 	return &until
 }
 
 // A tableRow is an entity's row in the source database.
-type Row struct {
+type tableRow struct {
 	Exists  bool
 	Columns [maxColumns]int32
 }
 
 // apply applies e to r and reports whether it changed the row.
-func (l *Log) apply(r *Row, e *Event) bool {
+func (l *eventLog) apply(r *tableRow, e *event) bool {
 	switch column := l.columns[e.Intent]; column {
 	case unchanged:
 		return false
 	case removed:
 		had := r.Exists
-		*r = Row{}
+		*r = tableRow{}
 		return had
 	default:
 		r.Exists, r.Columns[column] = true, e.Value
@@ -172,8 +172,8 @@ func (l *Log) apply(r *Row, e *Event) bool {
 }
 
 // asOf returns the rows after the given number of events.
-func (l *Log) AsOf(events int) map[int32]Row {
-	rows := map[int32]Row{}
+func (l *eventLog) asOf(events int) map[int32]tableRow {
+	rows := map[int32]tableRow{}
 	for i := range l.Events[:events] {
 		e := &l.Events[i]
 		if row := rows[e.Entity]; l.apply(&row, e) {

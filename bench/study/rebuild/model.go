@@ -12,32 +12,32 @@ import (
 
 // An entityState is one entity in a read model. It depends on event order, because the last write
 // to a column wins.
-type State struct {
+type entityState struct {
 	Events int64
 	Totals [maxFields]int64 // sum of each event field
-	Row    Row
+	Row    tableRow
 }
 
 // A readModel is the output of a replay, with one store per partition.
-type ReadModel struct {
+type readModel struct {
 	Projection int // version of the projection code
 	Position   int // index of the first event not yet applied
 	stores     []store
 }
 
 // A store maps entity indexes to their state.
-type store map[int32]*State
+type store map[int32]*entityState
 
 // A modelSnapshot is a saved read model from which a replay can resume.
-type Snapshot struct {
+type modelSnapshot struct {
 	Projection int
 	Position   int
 	states     store
 }
 
 // snapshot merges the stores of all partitions.
-func (m *ReadModel) Snapshot() *Snapshot {
-	s := &Snapshot{m.Projection, m.Position, store{}}
+func (m *readModel) snapshot() *modelSnapshot {
+	s := &modelSnapshot{m.Projection, m.Position, store{}}
 	for _, part := range m.stores {
 		for entity, state := range part {
 			s.states[entity] = state
@@ -47,23 +47,23 @@ func (m *ReadModel) Snapshot() *Snapshot {
 }
 
 // A snapshotError reports a snapshot made by a different projection version.
-type SnapshotError struct{ Made, Wanted int }
+type snapshotError struct{ Made, Wanted int }
 
-func (e *SnapshotError) Error() string {
+func (e *snapshotError) Error() string {
 	return fmt.Sprintf("a snapshot of projection version %d cannot seed version %d: replay from the start", e.Made, e.Wanted)
 }
 
 // A digest is an order-independent hash of a read model: Σ SHA-256(entity, state) modulo 2^256.
-type Digest [4]uint64 // lowest word first
+type digest [4]uint64 // lowest word first
 
 // String returns the top 64 bits in hexadecimal.
-func (d Digest) String() string {
+func (d digest) String() string {
 	var b [8]byte
 	binary.BigEndian.PutUint64(b[:], d[3])
 	return hex.EncodeToString(b[:])
 }
 
-func (d *Digest) add(sum [sha256.Size]byte) {
+func (d *digest) add(sum [sha256.Size]byte) {
 	var carry uint64
 	for i := range d {
 		d[i], carry = bits.Add64(d[i], binary.LittleEndian.Uint64(sum[8*i:]), carry)
@@ -71,8 +71,8 @@ func (d *Digest) add(sum [sha256.Size]byte) {
 }
 
 // digest hashes the read model. keys must be the log's key table.
-func (m *ReadModel) Digest(keys *partition.KeyTable) Digest {
-	var d Digest
+func (m *readModel) digest(keys *partition.KeyTable) digest {
+	var d digest
 	var text []byte
 	for _, part := range m.stores {
 		for entity, state := range part {
@@ -87,14 +87,14 @@ func (m *ReadModel) Digest(keys *partition.KeyTable) Digest {
 }
 
 // mismatches counts the entities that differ from the reference or are split across stores.
-func (m *ReadModel) Wrong(right *ReadModel) (entities int) {
+func (m *readModel) mismatches(reference *readModel) (entities int) {
 	stores := map[int32]int{}
 	for _, part := range m.stores {
 		for entity := range part {
 			stores[entity]++
 		}
 	}
-	mine, others := m.Snapshot().states, right.Snapshot().states
+	mine, others := m.snapshot().states, reference.snapshot().states
 	for entity, state := range others {
 		if own := mine[entity]; own == nil || *own != *state || stores[entity] > 1 {
 			entities++

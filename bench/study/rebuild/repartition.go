@@ -17,7 +17,7 @@ type Repartition struct {
 	Seconds       float64 `json:"seconds"`    // per read model
 }
 
-func (s *Scenario) repartition(keys *partition.KeyTable, c *replayClock) (*Repartition, error) {
+func (s *Scenario) repartition(keys *partition.KeyTable, c *estimator) (*Repartition, error) {
 	mapping := partition.Mapping{Client: client, Encoding: partition.Raw}
 	churner, err := bench.NewChurner(keys, partition.Side{Mapping: mapping, Partitions: s.Partitions}, mapping)
 	if err != nil {
@@ -26,6 +26,6 @@ func (s *Scenario) repartition(keys *partition.KeyTable, c *replayClock) (*Repar
 	churn := churner.Churn(s.GrowTo)
 	return &Repartition{
 		From: s.Partitions, To: s.GrowTo, Entities: churn.Keys, EntitiesMoved: churn.KeysMoved,
-		EventsCopied: Backlog(int64(s.History.Events), s.History.Length, s.ReadModels.At, s.ReadModels.At), ReadModels: s.ReadModels.Count, Seconds: c.time(s.GrowTo).Seconds,
+		EventsCopied: backlogAt(int64(s.History.Events), s.History.Length, s.ReadModels.At, s.ReadModels.At), ReadModels: s.ReadModels.Count, Seconds: c.time(s.GrowTo).Seconds,
 	}, nil
 }

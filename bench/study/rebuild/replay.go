@@ -7,19 +7,19 @@ import (
 )
 
 // replayOptions configures a replay. The zero value replays from the start with one worker.
-type Replay struct {
-	Workers    int        // partitions replayed concurrently
-	Projection int        // version of the projection code
-	From       *Snapshot  // optional starting point
-	Upcasters  []Upcaster // indexed by source version
-	Redeliver  int        // if n > 0, every nth event is delivered twice
+type replayOptions struct {
+	Workers    int            // partitions replayed concurrently
+	Projection int            // version of the projection code
+	From       *modelSnapshot // optional starting point
+	Upcasters  []upcaster     // indexed by source version
+	Redeliver  int            // if n > 0, every nth event is delivered twice
 
 	// Checkpoint tracks the position in each partition and skips redelivered events.
 	Checkpoint bool
 
 	// Effect performs an event's side effect and may be called concurrently. A rebuild leaves it
 	// nil.
-	Effect func(*Event)
+	Effect func(*event)
 }
 
 // Counts holds the event counts of a replay.
@@ -41,11 +41,11 @@ func (c *Counts) add(o Counts) {
 
 // replay builds a read model. The result does not depend on the number of workers. It returns a
 // *snapshotError or the context's error.
-func (t *Topic) Replay(ctx context.Context, r Replay) (*ReadModel, Counts, error) {
+func (t *topic) Replay(ctx context.Context, r replayOptions) (*readModel, Counts, error) {
 	if r.From != nil && r.From.Projection != r.Projection {
-		return nil, Counts{}, &SnapshotError{r.From.Projection, r.Projection}
+		return nil, Counts{}, &snapshotError{r.From.Projection, r.Projection}
 	}
-	m := &ReadModel{Projection: r.Projection, Position: len(t.log.Events), stores: make([]store, len(t.partitions))}
+	m := &readModel{Projection: r.Projection, Position: len(t.log.Events), stores: make([]store, len(t.partitions))}
 	counts := make([]Counts, len(t.partitions))
 	var next atomic.Int64
 	var workers sync.WaitGroup
@@ -56,7 +56,7 @@ func (t *Topic) Replay(ctx context.Context, r Replay) (*ReadModel, Counts, error
 				if p >= len(t.partitions) {
 					return
 				}
-				m.stores[p], counts[p] = t.replay(p, r)
+				m.stores[p], counts[p] = t.replayPartition(p, r)
 			}
 		})
 	}
@@ -75,7 +75,7 @@ func (t *Topic) Replay(ctx context.Context, r Replay) (*ReadModel, Counts, error
 }
 
 // untouched returns the entities that have no events after the snapshot.
-func (s *Snapshot) untouched(stores []store) store {
+func (s *modelSnapshot) untouched(stores []store) store {
 	rest := store{}
 next:
 	for entity, state := range s.states {
@@ -89,7 +89,7 @@ next:
 	return rest
 }
 
-func (t *Topic) replay(p int, r Replay) (store, Counts) {
+func (t *topic) replayPartition(p int, r replayOptions) (store, Counts) {
 	states, counts := store{}, Counts{}
 	position := int32(0) // the checkpoint
 	if r.From != nil {
@@ -117,7 +117,7 @@ func (t *Topic) replay(p int, r Replay) (store, Counts) {
 }
 
 // deliver applies an event to the state of its entity.
-func (t *Topic) deliver(number int32, states store, r Replay, counts *Counts) {
+func (t *topic) deliver(number int32, states store, r replayOptions, counts *Counts) {
 	e := t.log.Events[number]
 	steps, readable := upcast(&e, r.Upcasters)
 	counts.Upcasts += steps
@@ -127,7 +127,7 @@ func (t *Topic) deliver(number int32, states store, r Replay, counts *Counts) {
 	}
 	state := states[e.Entity]
 	if state == nil {
-		state = new(State)
+		state = new(entityState)
 		if r.From != nil && r.From.states[e.Entity] != nil {
 			*state = *r.From.states[e.Entity]
 		}

@@ -16,8 +16,8 @@ var (
 	testVersions = []Version{{Fields: []Field{{Name: "id"}}}, {Fields: []Field{{Name: "amount"}, {Name: "id"}}}}
 )
 
-func testLog(t interface{ Fatal(...any) }, events int, seed uint64, counts ...int64) *Log {
-	log, err := NewLog(entities(t, counts...), testIntents, testVersions, events, seed)
+func testLog(t interface{ Fatal(...any) }, events int, seed uint64, counts ...int64) *eventLog {
+	log, err := newLog(entities(t, counts...), testIntents, testVersions, events, seed)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -28,21 +28,21 @@ func testLog(t interface{ Fatal(...any) }, events int, seed uint64, counts ...in
 func TestDigest(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		log := testLog(rt, rapid.IntRange(1, 2000).Draw(rt, "events"), rapid.Uint64().Draw(rt, "seed"), 50, 20, 10, 5, 3, 2, 1, 1)
-		upcasters := Upcasters(log.Versions)
-		want, _ := replay(t, log.Topic(1, log.ByEntity(1)), Replay{Upcasters: upcasters})
+		upcasters := newUpcasters(log.Versions)
+		want, _ := replay(t, log.topic(1, log.byEntity(1)), replayOptions{Upcasters: upcasters})
 		n := rapid.IntRange(1, 40).Draw(rt, "partitions")
-		r := Replay{
+		r := replayOptions{
 			Workers: rapid.IntRange(0, 9).Draw(rt, "workers"), Upcasters: upcasters,
 			Redeliver: rapid.IntRange(0, 20).Draw(rt, "redeliver"), Checkpoint: true,
 		}
 		if part := rapid.IntRange(0, len(log.Events)).Draw(rt, "snapshot"); part > 0 {
-			before := log.Until(part)
-			m, _ := replay(t, before.Topic(3, before.ByEntity(3)), Replay{Upcasters: upcasters})
-			r.From = m.Snapshot()
+			before := log.until(part)
+			m, _ := replay(t, before.topic(3, before.byEntity(3)), replayOptions{Upcasters: upcasters})
+			r.From = m.snapshot()
 		}
-		got, counts := replay(t, log.Topic(n, log.ByEntity(n)), r)
-		if got.Digest(log.Keys) != want.Digest(log.Keys) || got.Wrong(want) != 0 {
-			rt.Errorf("%d of %d entities are wrong; %+v", got.Wrong(want), log.Keys.Len(), counts)
+		got, counts := replay(t, log.topic(n, log.byEntity(n)), r)
+		if got.digest(log.Keys) != want.digest(log.Keys) || got.mismatches(want) != 0 {
+			rt.Errorf("%d of %d entities are wrong; %+v", got.mismatches(want), log.Keys.Len(), counts)
 		}
 	})
 }
@@ -50,14 +50,14 @@ func TestDigest(t *testing.T) {
 // The digest must depend on event order, or TestDigest would prove nothing.
 func TestOrder(t *testing.T) {
 	log := testLog(t, 100, 1, 1)
-	right, _ := replay(t, log.Topic(1, log.ByEntity(1)), Replay{})
+	reference, _ := replay(t, log.topic(1, log.byEntity(1)), replayOptions{})
 	last := len(log.Events) - 1
 	for log.columns[log.Events[last].Intent] == unchanged {
 		last--
 	}
 	log.Events[0], log.Events[last] = log.Events[last], log.Events[0]
-	swapped, _ := replay(t, log.Topic(1, log.ByEntity(1)), Replay{})
-	if right.Digest(log.Keys) == swapped.Digest(log.Keys) {
+	swapped, _ := replay(t, log.topic(1, log.byEntity(1)), replayOptions{})
+	if reference.digest(log.Keys) == swapped.digest(log.Keys) {
 		t.Error("swapping two events did not change the digest")
 	}
 }
@@ -65,7 +65,7 @@ func TestOrder(t *testing.T) {
 // A rebuild must suppress side effects.
 func TestEffects(t *testing.T) {
 	log := testLog(t, 1000, 1, 3, 2, 1)
-	topic := log.Topic(4, log.ByEntity(4))
+	topic := log.topic(4, log.byEntity(4))
 	want := int64(0)
 	for _, e := range log.Events {
 		if log.Intents[e.Intent].Effect {
@@ -73,8 +73,8 @@ func TestEffects(t *testing.T) {
 		}
 	}
 	var sent atomic.Int64
-	_, live := replay(t, topic, Replay{Workers: 4, Effect: func(*Event) { sent.Add(1) }})
-	_, rebuild := replay(t, topic, Replay{Workers: 4})
+	_, live := replay(t, topic, replayOptions{Workers: 4, Effect: func(*event) { sent.Add(1) }})
+	_, rebuild := replay(t, topic, replayOptions{Workers: 4})
 	if sent.Load() != want || live.Suppressed != 0 || rebuild.Suppressed != want {
 		t.Errorf("%d effects: live ran %d and suppressed %d, rebuild suppressed %d", want, sent.Load(), live.Suppressed, rebuild.Suppressed)
 	}
@@ -82,10 +82,10 @@ func TestEffects(t *testing.T) {
 
 func TestSnapshotOfAnotherProjection(t *testing.T) {
 	log := testLog(t, 10, 1, 1)
-	topic := log.Topic(1, log.ByEntity(1))
-	m, _ := replay(t, topic, Replay{Projection: 1})
-	_, _, err := topic.Replay(t.Context(), Replay{Projection: 2, From: m.Snapshot()})
-	if wrong := (*SnapshotError)(nil); !errors.As(err, &wrong) || *wrong != (SnapshotError{Made: 1, Wanted: 2}) {
+	topic := log.topic(1, log.byEntity(1))
+	m, _ := replay(t, topic, replayOptions{Projection: 1})
+	_, _, err := topic.Replay(t.Context(), replayOptions{Projection: 2, From: m.snapshot()})
+	if wrong := (*snapshotError)(nil); !errors.As(err, &wrong) || *wrong != (snapshotError{Made: 1, Wanted: 2}) {
 		t.Errorf("got %v", err)
 	}
 }

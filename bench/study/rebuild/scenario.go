@@ -151,20 +151,20 @@ const secondsPerDay = 24 * 60 * 60
 
 // backlog returns how many events a new read model replays.
 func (s *Scenario) backlog() int64 {
-	return Backlog(int64(s.History.Events), s.History.Length, s.ReadModels.At, s.ReadModels.Back)
+	return backlogAt(int64(s.History.Events), s.History.Length, s.ReadModels.At, s.ReadModels.Back)
 }
 
 // lookback returns the length of history that a new read model replays.
-func (s *Scenario) reach() Days { return min(s.ReadModels.Back, s.ReadModels.At) }
+func (s *Scenario) lookback() Days { return min(s.ReadModels.Back, s.ReadModels.At) }
 
 // entities distributes the backlog over the entities.
 func (s *Scenario) entities() (*partition.KeyTable, error) {
 	if s.backlog() == 0 {
 		return nil, errors.New("no events to replay: increase readModels.back or history.events")
 	}
-	law, err := workload.ParseDistribution(string(s.History.Entities.Distribution))
+	distribution, err := workload.ParseDistribution(string(s.History.Entities.Distribution))
 	if err != nil {
 		return nil, err
 	}
-	return workload.KeySpace{Distribution: law, KeyCount: s.History.Entities.Count, Records: s.backlog()}.Keys(uint64(s.RandomSeed))
+	return workload.KeySpace{Distribution: distribution, KeyCount: s.History.Entities.Count, Records: s.backlog()}.Keys(uint64(s.RandomSeed))
 }

@@ -25,4 +25,4 @@ func (ChangeKind) Names() []string {
 
 // breaks reports whether the change breaks changefeed consumers, which map columns by name and
 // type.
-func (k ChangeKind) Breaks() bool { return k != AddNullable }
+func (k ChangeKind) breaks() bool { return k != AddNullable }

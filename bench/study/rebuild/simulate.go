@@ -11,7 +11,7 @@ import (
 const Schema = "keyspread/rebuild/v1"
 
 // maxReplayed limits the number of events replayed in memory.
-const MaxReplayed = 200_000
+const maxReplayed = 200_000
 
 // A Result holds the duration and coverage of a rebuild. Timings are measured; everything else is
 // simulated.
@@ -32,14 +32,14 @@ type Result struct {
 	HottestEntity string  `json:"hottestEntity"`
 	HottestShare  float64 `json:"hottestShare"`
 
-	Times       []Time       `json:"times"`
-	Replayed    int          `json:"replayed"` // sample size of each replay
-	Replays     []Replayed   `json:"replays"`
-	AsOf        []AsOf       `json:"asOf"`
-	Feed        FeedResult   `json:"feed"`
-	Repartition *Repartition `json:"repartition"` // nil unless GrowTo is set
-	Timed       []Timed      `json:"timed"`       // measured; empty without a clock
-	Warnings    []string     `json:"warnings"`
+	Times       []Time         `json:"times"`
+	Replayed    int            `json:"replayed"` // sample size of each replay
+	Replays     []ReplayResult `json:"replays"`
+	AsOf        []AsOf         `json:"asOf"`
+	Feed        FeedResult     `json:"feed"`
+	Repartition *Repartition   `json:"repartition"` // nil unless GrowTo is set
+	Timings     []Timing       `json:"timed"`       // measured; empty without a clock
+	Warnings    []string       `json:"warnings"`
 }
 
 // Simulate evaluates a scenario. If clock is nil, nothing is timed and the result is
@@ -51,25 +51,25 @@ func Simulate(ctx context.Context, s *Scenario, clock func() time.Time) (*Result
 	}
 	r := &Result{
 		Schema: Schema, Basis: "modelled", Scenario: s.Name, Question: s.Question, RandomSeed: uint64(s.RandomSeed),
-		Events: int64(s.History.Events), Backlog: s.backlog(), BackDays: float64(s.reach()),
+		Events: int64(s.History.Events), Backlog: s.backlog(), BackDays: float64(s.lookback()),
 		EventsPerDay: s.History.EventsPerDay(),
 		Partitions:   s.Partitions, Rate: float64(s.Rate), Live: float64(s.Live),
-		Feed: s.feed(keys), Timed: []Timed{}, Warnings: []string{},
+		Feed: s.feed(keys), Timings: []Timing{}, Warnings: []string{},
 	}
 	top := hottest(keys)
 	r.HottestEntity, r.HottestShare = string(keys.Key(top)), float64(keys.Records(top))/float64(r.Backlog)
 
-	clockOf := newReplayClock(keys, r.Rate, r.Live)
+	times := newEstimator(keys, r.Rate, r.Live)
 	for _, n := range s.counts() {
-		r.Times = append(r.Times, clockOf.time(n))
+		r.Times = append(r.Times, times.time(n))
 	}
 	if s.GrowTo > 0 {
-		if r.Repartition, err = s.repartition(keys, clockOf); err != nil {
+		if r.Repartition, err = s.repartition(keys, times); err != nil {
 			return nil, err
 		}
 	}
-	r.Replayed = int(min(r.Backlog, MaxReplayed))
-	log, err := NewLog(keys, s.History.Intents, s.History.Versions, r.Replayed, r.RandomSeed)
+	r.Replayed = int(min(r.Backlog, maxReplayed))
+	log, err := newLog(keys, s.History.Intents, s.History.Versions, r.Replayed, r.RandomSeed)
 	if err != nil {
 		return nil, err
 	}
@@ -80,7 +80,7 @@ func Simulate(ctx context.Context, s *Scenario, clock func() time.Time) (*Result
 		return nil, err
 	}
 	for _, transitive := range []bool{false, true} {
-		if err := Compatible(s.History.Versions, transitive); err != nil {
+		if err := checkCompatible(s.History.Versions, transitive); err != nil {
 			r.Warnings = append(r.Warnings, fmt.Sprintf("A rebuild needs upcasters, because %v.", err))
 			break
 		}

@@ -9,13 +9,13 @@ import (
 
 // backlogAt returns the number of events replayed by a read model that is added at time at and
 // needs back days of history.
-func Backlog(events int64, length, at, back Days) int64 {
+func backlogAt(events int64, length, at, back Days) int64 {
 	return int64(math.Round(float64(events) * float64(min(at, back)/length)))
 }
 
 // catchUp returns the seconds until a rebuild catches up with live traffic, or false if it never
 // does. Rates are in events/s.
-func CatchUp(backlog int64, rate, live float64) (seconds float64, ok bool) {
+func catchUp(backlog int64, rate, live float64) (seconds float64, ok bool) {
 	if rate <= live {
 		return math.Inf(1), false
 	}
@@ -34,19 +34,19 @@ type Time struct {
 }
 
 // An estimator computes rebuild times.
-type replayClock struct {
+type estimator struct {
 	keys       *partition.KeyTable // event counts by entity
 	spreader   *bench.Spreader
 	rate, live float64 // worker throughput and live traffic, in events/s
 }
 
-func newReplayClock(keys *partition.KeyTable, rate, live float64) *replayClock {
-	return &replayClock{keys, bench.NewSpreader(keys, client, partition.Raw), rate, live}
+func newEstimator(keys *partition.KeyTable, rate, live float64) *estimator {
+	return &estimator{keys, bench.NewSpreader(keys, client, partition.Raw), rate, live}
 }
 
 // time returns the rebuild time on n partitions. Ordering allows only one worker per partition, so
 // the hottest partition determines it.
-func (c *replayClock) time(n int) Time {
+func (c *estimator) time(n int) Time {
 	events, _ := c.keys.Total()
 	t := Time{Partitions: n, SpeedUp: 1, SpeedUpBound: float64(n)}
 	for _, l := range c.spreader.Spread(n).Load {
@@ -61,7 +61,7 @@ func (c *replayClock) time(n int) Time {
 	t.SpeedUp = 1 / share
 	t.SpeedUpBound = min(float64(n), float64(events)/float64(c.keys.Records(hottest(c.keys))))
 	t.Seconds = float64(t.HottestEvents) / c.rate
-	if seconds, ok := CatchUp(t.HottestEvents, c.rate, c.live*share); ok {
+	if seconds, ok := catchUp(t.HottestEvents, c.rate, c.live*share); ok {
 		t.CatchUpSeconds = &seconds
 	}
 	return t

@@ -3,17 +3,17 @@ package rebuild
 import "github.com/keyspread/keyspread/partition"
 
 // A topic is a partitioned event log.
-type Topic struct {
-	log        *Log
+type topic struct {
+	log        *eventLog
 	partitions [][]int32 // ascending event indexes per partition
 }
 
 // A partitioner maps an event index to a partition.
-type Placement func(number int) int
+type partitioner func(number int) int
 
-// Topic spreads the log over n partitions.
-func (l *Log) Topic(n int, place Placement) *Topic {
-	t := &Topic{l, make([][]int32, n)}
+// topic spreads the log over n partitions.
+func (l *eventLog) topic(n int, place partitioner) *topic {
+	t := &topic{l, make([][]int32, n)}
 	for i := range l.Events {
 		p := place(i)
 		t.partitions[p] = append(t.partitions[p], int32(i))
@@ -22,14 +22,14 @@ func (l *Log) Topic(n int, place Placement) *Topic {
 }
 
 // byEntity keys events by entity.
-func (l *Log) ByEntity(n int) Placement {
+func (l *eventLog) byEntity(n int) partitioner {
 	places := make([]partition.Placement, l.Keys.Len())
 	partition.NewDigests(l.Keys, client).Place(places, n)
 	return func(number int) int { return int(places[l.Events[number].Entity]) }
 }
 
 // bySession keys events by session, which spreads an entity over several partitions.
-func (l *Log) BySession(n int) Placement {
+func (l *eventLog) bySession(n int) partitioner {
 	return func(number int) int {
 		e := &l.Events[number]
 		key := append([]byte(nil), l.Keys.Key(int(e.Entity))...)
@@ -38,7 +38,7 @@ func (l *Log) BySession(n int) Placement {
 }
 
 // grown switches partitioners at event from, as happens when partitions are added.
-func Grown(before, after Placement, from int) Placement {
+func grown(before, after partitioner, from int) partitioner {
 	return func(number int) int {
 		if number < from {
 			return before(number)

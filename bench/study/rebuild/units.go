@@ -16,7 +16,7 @@ import (
 type Days float64
 
 // daysPerYear ignores leap years.
-const DaysPerYear = 365
+const daysPerYear = 365
 
 var years = regexp.MustCompile(`^[0-9]+(\.[0-9]+)?y$`)
 
@@ -24,7 +24,7 @@ var years = regexp.MustCompile(`^[0-9]+(\.[0-9]+)?y$`)
 func (d *Days) UnmarshalText(text []byte) error {
 	if years.Match(text) {
 		n, _ := strconv.ParseFloat(strings.TrimSuffix(string(text), "y"), 64)
-		*d = Days(n * DaysPerYear)
+		*d = Days(n * daysPerYear)
 		return nil
 	}
 	var duration bench.Duration
@@ -37,7 +37,7 @@ func (d *Days) UnmarshalText(text []byte) error {
 
 // String writes whole years and days as they are read.
 func (d Days) String() string {
-	if years := d / DaysPerYear; years >= 1 && years == Days(int64(years)) {
+	if years := d / daysPerYear; years >= 1 && years == Days(int64(years)) {
 		return fmt.Sprintf("%dy", int64(years))
 	}
 	return strconv.FormatFloat(math.Round(float64(d)*100)/100, 'f', -1, 64) + "d"

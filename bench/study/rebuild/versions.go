@@ -40,14 +40,14 @@ func (f *Field) UnmarshalText(text []byte) error {
 }
 
 // index returns the position of the named field, or -1.
-func (v Version) has(name string) int {
+func (v Version) index(name string) int {
 	return slices.IndexFunc(v.Fields, func(f Field) bool { return f.Name == name })
 }
 
 // reads returns an error if v requires a field that other lacks.
 func (v Version) reads(other Version) error {
 	for _, f := range v.Fields {
-		if other.has(f.Name) < 0 && f.Default == nil {
+		if other.index(f.Name) < 0 && f.Default == nil {
 			return fmt.Errorf("%s is missing and has no default", f.Name)
 		}
 	}
@@ -56,7 +56,7 @@ func (v Version) reads(other Version) error {
 
 // checkCompatible checks that the latest version can read the previous one (BACKWARD in a schema
 // registry) or, if transitive, all earlier ones (BACKWARD_TRANSITIVE).
-func Compatible(versions []Version, transitive bool) error {
+func checkCompatible(versions []Version, transitive bool) error {
 	last := len(versions) - 1
 	for i := last - 1; i >= 0; i-- {
 		if err := versions[last].reads(versions[i]); err != nil {
@@ -70,19 +70,19 @@ func Compatible(versions []Version, transitive bool) error {
 }
 
 // An upcaster converts an event to the next version.
-type Upcaster func(*Event)
+type upcaster func(*event)
 
 // newUpcasters returns an upcaster for each version except the last. New fields get their default,
 // or 0.
-func Upcasters(versions []Version) []Upcaster {
-	var list []Upcaster
+func newUpcasters(versions []Version) []upcaster {
+	var list []upcaster
 	for i := 1; i < len(versions); i++ {
 		old, next := versions[i-1], versions[i]
 		from := make([]int, len(next.Fields)) // position of each field in the old version
 		for k, f := range next.Fields {
-			from[k] = old.has(f.Name)
+			from[k] = old.index(f.Name)
 		}
-		list = append(list, func(e *Event) {
+		list = append(list, func(e *event) {
 			before := e.Fields
 			e.Fields = [maxFields]int32{}
 			for k, at := range from {
@@ -100,7 +100,7 @@ func Upcasters(versions []Version) []Upcaster {
 }
 
 // upcast converts e to the latest version. It returns false if an upcaster is missing.
-func upcast(e *Event, by []Upcaster) (steps int64, ok bool) {
+func upcast(e *event, by []upcaster) (steps int64, ok bool) {
 	for int(e.Version) < len(by) {
 		step := by[e.Version]
 		if step == nil {

@@ -53,7 +53,7 @@ func TestRebuildTime(t *testing.T) {
 	for _, row := range []struct{ rate, seconds, tolerance float64 }{
 		{33_000, 1212.1, 0.05}, {40_000, 1000, 0}, {2e6 / 382, 7640, 1e-6}, {750, 53_333, 0.5}, {1e6 / (12 * 3600), 1_728_000, 1e-6},
 	} {
-		got := newReplayClock(entities(t, 40_000_000), row.rate, 0).time(1)
+		got := newEstimator(entities(t, 40_000_000), row.rate, 0).time(1)
 		about(t, "seconds at "+strconv.FormatFloat(row.rate, 'f', 1, 64)+"/s", got.Seconds, row.seconds, row.tolerance)
 	}
 }
@@ -80,7 +80,7 @@ func TestHotEntityLimitsSpeedUp(t *testing.T) {
 		total += n
 	}
 	keys := entities(t, events...)
-	got := newReplayClock(keys, 1000, 0).time(8)
+	got := newEstimator(keys, 1000, 0).time(8)
 	if got.HottestEvents != 300_000 {
 		t.Errorf("the slowest worker has %d events", got.HottestEvents)
 	}
@@ -109,13 +109,13 @@ func TestRetentionWindow(t *testing.T) {
 func TestIntentLoss(t *testing.T) {
 	intents := []Intent{{Changes: "plan"}, {Changes: "plan"}, {Changes: "plan"}, {Changes: "address"}, {Changes: "address"}, {}}
 	events := []int64{100, 100, 100, 100, 100, 100}
-	got := LoseIntents(intents, events, false)
+	got := intentLoss(intents, events, false)
 	about(t, "bits", got.Bits, 1.35098, 0.000005)
 	about(t, "bits over all events", got.Bits*float64(got.Visible)/float64(got.Events), 1.12581, 0.000006)
 	if got.Bits = 0; got != (IntentLoss{Events: 600, Visible: 500, Kinds: 2, Recovered: 200, Lost: 400}) {
 		t.Errorf("got %+v", got)
 	}
-	if got := LoseIntents(intents, events, true); got != (IntentLoss{Events: 600, Visible: 500, Kinds: 2, Recovered: 500, Lost: 100}) {
+	if got := intentLoss(intents, events, true); got != (IntentLoss{Events: 600, Visible: 500, Kinds: 2, Recovered: 500, Lost: 100}) {
 		t.Errorf("with a reason column %+v", got)
 	}
 }
@@ -127,29 +127,29 @@ func TestUpcasting(t *testing.T) {
 		{Weight: 3, Fields: []Field{{Name: "id"}, {Name: "amount", Default: &zero}}},
 		{Weight: 2, Fields: []Field{{Name: "id"}, {Name: "amount"}}},
 	}
-	log, err := NewLog(entities(t, 600, 400), []Intent{{Changes: "plan"}}, versions, 1000, 1)
+	log, err := newLog(entities(t, 600, 400), []Intent{{Changes: "plan"}}, versions, 1000, 1)
 	if err != nil {
 		t.Fatal(err)
 	}
-	upcasters := Upcasters(versions)
-	_, got := replay(t, log.Topic(1, log.ByEntity(1)), Replay{Upcasters: upcasters})
+	upcasters := newUpcasters(versions)
+	_, got := replay(t, log.topic(1, log.byEntity(1)), replayOptions{Upcasters: upcasters})
 	if got != (Counts{Applied: 1000, Upcasts: 1300}) {
 		t.Errorf("got %+v", got)
 	}
 	upcasters[0] = nil
-	_, got = replay(t, log.Topic(1, log.ByEntity(1)), Replay{Upcasters: upcasters})
+	_, got = replay(t, log.topic(1, log.byEntity(1)), replayOptions{Upcasters: upcasters})
 	if got != (Counts{Applied: 500, Unreadable: 500, Upcasts: 300}) {
 		t.Errorf("without the first upcaster %+v", got)
 	}
-	if err := Compatible(versions, false); err != nil {
+	if err := checkCompatible(versions, false); err != nil {
 		t.Errorf("BACKWARD refuses: %v", err)
 	}
-	if Compatible(versions, true) == nil {
+	if checkCompatible(versions, true) == nil {
 		t.Error("BACKWARD_TRANSITIVE accepts")
 	}
 }
 
-func replay(t *testing.T, topic *Topic, r Replay) (*ReadModel, Counts) {
+func replay(t *testing.T, topic *topic, r replayOptions) (*readModel, Counts) {
 	t.Helper()
 	m, counts, err := topic.Replay(context.Background(), r)
 	if err != nil {
@@ -159,29 +159,29 @@ func replay(t *testing.T, topic *Topic, r Replay) (*ReadModel, Counts) {
 }
 
 func TestCatchUp(t *testing.T) {
-	seconds, ok := CatchUp(1_000_000, 5000, 1000)
+	seconds, ok := catchUp(1_000_000, 5000, 1000)
 	if about(t, "catching up", seconds, 250, 0); !ok {
 		t.Error("it never catches up")
 	}
 	for _, live := range []float64{5000, 6000} {
-		if seconds, ok := CatchUp(1_000_000, 5000, live); ok {
+		if seconds, ok := catchUp(1_000_000, 5000, live); ok {
 			t.Errorf("caught up with %v/s in %v s", live, seconds)
 		}
 	}
 }
 
 func TestCheckpoint(t *testing.T) {
-	log, err := NewLog(entities(t, 1000), []Intent{{Changes: "balance"}}, []Version{{}}, 1000, 1)
+	log, err := newLog(entities(t, 1000), []Intent{{Changes: "balance"}}, []Version{{}}, 1000, 1)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for checkpoint, want := range map[bool]int64{false: 1010, true: 1000} {
-		m, _ := replay(t, log.Topic(1, log.ByEntity(1)), Replay{Redeliver: 100, Checkpoint: checkpoint})
+		m, _ := replay(t, log.topic(1, log.byEntity(1)), replayOptions{Redeliver: 100, Checkpoint: checkpoint})
 		if got := m.stores[0][0].Events; got != want {
 			t.Errorf("checkpoint %v: %d events are counted, want %d", checkpoint, got, want)
 		}
-		several := log.Topic(8, func(number int) int { return number % 7 }) // the partitioning must not matter
-		if _, counts := replay(t, several, Replay{Redeliver: 100, Checkpoint: checkpoint}); counts.Applied != want {
+		several := log.topic(8, func(number int) int { return number % 7 }) // the partitioning must not matter
+		if _, counts := replay(t, several, replayOptions{Redeliver: 100, Checkpoint: checkpoint}); counts.Applied != want {
 			t.Errorf("checkpoint %v: %d events of several partitions are counted, want %d", checkpoint, counts.Applied, want)
 		}
 	}

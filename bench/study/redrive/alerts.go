@@ -17,7 +17,7 @@ func (a Alert) order() int {
 }
 
 // enabled returns the alerts that have a threshold.
-func (a Alerts) watched() []Alert {
+func (a Alerts) enabled() []Alert {
 	list := []Alert{}
 	for _, one := range []struct {
 		name    string
@@ -31,7 +31,7 @@ func (a Alerts) watched() []Alert {
 }
 
 // evaluate fires the alerts whose threshold p crosses.
-func (a Alerts) look(list []Alert, p *Point, tick int) {
+func (a Alerts) evaluate(list []Alert, p *Point, tick int) {
 	broken := map[string]bool{
 		"depth": p.Depth > int64(a.Depth), "age": p.Oldest > a.Age, "success": p.Success != nil && *p.Success < a.Success,
 		"arrivals": float64(p.Arrived) > a.Arrivals*a.Baseline,

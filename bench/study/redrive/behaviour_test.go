@@ -14,8 +14,8 @@ import (
 // Records that arrive after an approval are not part of it.
 func TestFrozenSelection(t *testing.T) {
 	s := outage(redrive.Redrive{Name: "slow", At: 105, Rate: 5}, redrive.Redrive{Name: "again", At: 105, Every: 10, Rate: redrive.Unlimited})
-	s.LateRetries, s.Schema = redrive.Late{}, redrive.Schema{}
-	s.Failures[0].Passing = true
+	s.LateRetries, s.Schema = redrive.LateRetries{}, redrive.Schema{}
+	s.Failures[0].Transient = true
 	r := simulate(t, s)
 	// Only the records present at tick 105 are approved.
 	if once, again := r.Runs[0], r.Runs[1]; once.Sent != 100 || once.Waiting != 100 || again.Waiting != 0 {
@@ -34,7 +34,7 @@ func TestPolicy(t *testing.T) {
 		redrive.Redrive{Name: "more than it allows", Policy: policy(109, 199)},
 		redrive.Redrive{Name: "retention", Policy: policy(104, 200), Retention: 21},
 	)
-	s.LateRetries, s.Schema, s.Ticks = redrive.Late{}, redrive.Schema{}, 140
+	s.LateRetries, s.Schema, s.Ticks = redrive.LateRetries{}, redrive.Schema{}, 140
 	r := simulate(t, s)
 	if half := r.Runs[0]; half.Reprocessed != 100 || half.Waiting != 100 {
 		t.Errorf("half: %+v", half)
@@ -52,7 +52,7 @@ func TestHeldKeysGrow(t *testing.T) {
 	slow := redrive.Redrive{Name: "slow", Rate: 5, Keys: redrive.HoldKey}
 	fast := redrive.Redrive{Name: "fast", Rate: 30, Keys: redrive.HoldKey, Every: 1}
 	s := outage(slow, fast)
-	s.LateRetries, s.Schema, s.Ticks, s.Messages.Until = redrive.Late{}, redrive.Schema{}, 200, 0
+	s.LateRetries, s.Schema, s.Ticks, s.Messages.Until = redrive.LateRetries{}, redrive.Schema{}, 200, 0
 	r := simulate(t, s)
 	if len(r.Warnings) != 1 || !strings.HasPrefix(r.Warnings[0], "slow: held keys") || !strings.Contains(r.Warnings[0], "20 messages") {
 		t.Errorf("warnings %q", r.Warnings)
@@ -79,7 +79,7 @@ func TestRetryBetweenCheckAndReplay(t *testing.T) {
 // A failed replay does not reset a record's age.
 func TestBouncedAge(t *testing.T) {
 	s := outage(redrive.Redrive{Name: "too early", At: 105})
-	s.LateRetries, s.Schema = redrive.Late{}, redrive.Schema{}
+	s.LateRetries, s.Schema = redrive.LateRetries{}, redrive.Schema{}
 	run := simulate(t, s).Runs[0]
 	if p := run.Series[119]; run.Bounced != 120 || p.Oldest != 19 || p.OldestOrigin != 19 {
 		t.Errorf("%d bounced, then %+v", run.Bounced, p)
@@ -92,7 +92,7 @@ func TestSchemaChanges(t *testing.T) {
 		redrive.Compatible: {200, 0, 0}, redrive.Converts: {0, 200, 0}, redrive.Breaks: {0, 0, 200},
 	} {
 		s := outage(redrive.Redrive{Name: "both"})
-		s.LateRetries, s.Schema = redrive.Late{}, redrive.Schema{Changes: []redrive.Change{{At: 115, Kind: kind}}}
+		s.LateRetries, s.Schema = redrive.LateRetries{}, redrive.Schema{Changes: []redrive.Change{{At: 115, Kind: kind}}}
 		if run := simulate(t, s).Runs[0]; run.Reprocessed != want[0] || run.Transformed != want[1] || run.Incompatible != want[2] {
 			t.Errorf("%s: %d reprocessed, %d transformed, %d incompatible; want %v", kind, run.Reprocessed, run.Transformed, run.Incompatible, want)
 		}
@@ -120,7 +120,7 @@ func TestInterrupted(t *testing.T) {
 // A rate of 0.1 must send every tenth tick despite floating-point rounding.
 func TestSlowRate(t *testing.T) {
 	s := outage(redrive.Redrive{Name: "slow", Rate: 0.1})
-	s.LateRetries, s.Schema, s.Ticks = redrive.Late{}, redrive.Schema{}, 150
+	s.LateRetries, s.Schema, s.Ticks = redrive.LateRetries{}, redrive.Schema{}, 150
 	for tick, p := range simulate(t, s).Runs[0].Series {
 		want := int64(0)
 		if tick == 129 || tick == 139 || tick == 149 {
@@ -138,7 +138,7 @@ func TestFarTicks(t *testing.T) {
 		redrive.Redrive{Name: "retries", Retries: &redrive.Retries{Attempts: 1, Every: math.MaxInt}},
 		redrive.Redrive{Name: "policy", Policy: &redrive.Policy{Service: "payments", Class: deadletter.DependencyDown, From: 100, To: math.MaxInt, Max: 200}},
 	)
-	s.LateRetries, s.Schema = redrive.Late{}, redrive.Schema{}
+	s.LateRetries, s.Schema = redrive.LateRetries{}, redrive.Schema{}
 	r := simulate(t, s)
 	if run := r.Runs[0]; run.Letters != 0 || run.Series[124].Retrying != 200 {
 		t.Errorf("retries: %d records, %d messages wait for a retry", run.Letters, run.Series[124].Retrying)

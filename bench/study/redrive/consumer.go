@@ -56,61 +56,61 @@ func (durable) Retention() time.Duration { return dedup.Forever }
 func (r *run) clock() deadletter.Time { return clock(r.now) }
 
 // A handleResult is the outcome of handling a message without an error.
-type done uint8
+type handleResult uint8
 
 const (
-	doneNow done = iota
+	doneNow handleResult = iota
 	doneBefore
-	doneWrong // a lenient decoder misread the message
+	doneMisread // a lenient decoder misread the message
 )
 
 // process handles a delivery, and retries or quarantines it on failure.
-func (r *run) take(d delivery) error {
+func (r *run) process(d delivery) error {
 	m := &r.messages[d.message]
 	if d.letter != nil {
-		r.desk.open[m.key]--
+		r.triage.open[m.key]--
 	}
 	switch {
-	case d.letter == nil && r.redrive.Keys == HoldKey && r.desk.open[m.key] > 0:
-		return r.quarantine(d, fmt.Errorf("held behind an earlier message with the same key: %w", r.desk.cause[m.key]))
-	case d.letter != nil && r.redrive.Keys == SequenceGuard && r.order.passed(m.key, m.sequence):
+	case d.letter == nil && r.redrive.Keys == HoldKey && r.triage.open[m.key] > 0:
+		return r.quarantine(d, fmt.Errorf("held behind an earlier message with the same key: %w", r.triage.cause[m.key]))
+	case d.letter != nil && r.redrive.Keys == SequenceGuard && r.order.superseded(m.key, m.sequence):
 		r.result.Superseded++
 		return nil
 	}
-	how, err := r.handle(&d)
+	result, err := r.handle(&d)
 	switch {
 	case r.ctx.Err() != nil:
 		return r.ctx.Err()
 	case errors.Is(err, errUndecodable):
 		return r.quarantine(d, err) // retrying cannot help
 	case err != nil:
-		if r.again(d) {
+		if r.retry(d) {
 			if d.letter != nil {
-				r.desk.open[m.key]++
+				r.triage.open[m.key]++
 			}
 			return nil
 		}
 		return r.quarantine(d, err)
 	}
-	if how != doneBefore {
+	if result != doneBefore {
 		r.order.add(m.key, m.sequence)
 	}
-	r.count(d, how)
+	r.count(d, result)
 	return nil
 }
 
-func (r *run) count(d delivery, how done) {
+func (r *run) count(d delivery, result handleResult) {
 	m := &r.messages[d.message]
 	m.replayed = d.letter != nil
 	switch {
 	case d.letter == nil:
 		r.result.Live++
-		if how == doneWrong {
+		if result == doneMisread {
 			r.result.LiveMisread++
 		}
-	case how == doneBefore:
+	case result == doneBefore:
 		r.result.DoneMeanwhile++
-	case how == doneWrong:
+	case result == doneMisread:
 		r.result.Misread++
 	case d.version != m.version:
 		r.result.Transformed++
@@ -120,31 +120,31 @@ func (r *run) count(d delivery, how done) {
 }
 
 // handle decodes a message and applies its effects.
-func (r *run) handle(d *delivery) (done, error) {
-	how := doneNow
+func (r *run) handle(d *delivery) (handleResult, error) {
+	result := doneNow
 	if !r.reads(d.version) {
 		if !r.Schema.Lenient {
-			return how, errUndecodable
+			return result, errUndecodable
 		}
-		how = doneWrong
+		result = doneMisread
 	}
 	if r.consumer.guard == nil {
-		return how, r.apply(r.ctx, d)
+		return result, r.apply(r.ctx, d)
 	}
 	verdict, _, err := r.consumer.guard.Do(r.ctx, messageKey(d.message), func(ctx context.Context, _ dedup.Token) ([]byte, error) {
 		return nil, r.apply(ctx, d)
 	})
 	if verdict == dedup.Skipped {
-		how = doneBefore
+		result = doneBefore
 	}
-	return how, err
+	return result, err
 }
 
 // apply applies the effects one after another, until one fails.
 func (r *run) apply(ctx context.Context, d *delivery) error {
 	m := &r.messages[d.message]
 	for i, step := range r.steps() {
-		if err := r.failing(d, i, step); err != nil {
+		if err := r.injectedError(d, i, step); err != nil {
 			return err
 		}
 		effect := func(context.Context, dedup.Token) ([]byte, error) {
@@ -165,12 +165,12 @@ func (r *run) apply(ctx context.Context, d *delivery) error {
 func messageKey(message int) dedup.Key { return fmt.Appendf(nil, "%d", message) }
 
 // injectedError returns the scenario's failure for this step at the current tick, or nil.
-func (r *run) failing(d *delivery, i int, step string) error {
+func (r *run) injectedError(d *delivery, i int, step string) error {
 	for n, f := range r.Failures {
 		switch {
 		case r.now < f.From || r.now > f.To:
 		case f.Step != step && !(f.Step == "" && i == 0):
-		case f.Passing && d.letter != nil:
+		case f.Transient && d.letter != nil:
 		case f.PerTick > 0 && r.messages[d.message].failure != int8(n+1):
 		default:
 			return r.consumer.failures[n]

@@ -20,7 +20,7 @@ type letter struct {
 }
 
 // triage holds the dead-letter queue and the state of approval and replay.
-type desk struct {
+type triage struct {
 	queue    *deadletter.Queue
 	replayer *deadletter.Replayer
 	schemas  *deadletter.Schemas // versions up to the current tick
@@ -43,7 +43,7 @@ func (r *run) open() error {
 	if err := r.openConsumer(); err != nil {
 		return err
 	}
-	d := &r.desk
+	d := &r.triage
 	d.open, d.cause = make([]int, r.Messages.Keys), make([]error, r.Messages.Keys)
 	d.backlog = make([]int, r.partitions())
 	d.quarantined.counts, d.age.counts = make([]int, r.Ticks), make([]int, r.Ticks)
@@ -86,25 +86,25 @@ func versions(changes []Change, checked bool) []deadletter.Version {
 
 // migrate applies the schema changes due by the current tick.
 func (r *run) migrate() error {
-	r.desk.schemas.Versions = r.desk.versions[:r.version(r.now)]
+	r.triage.schemas.Versions = r.triage.versions[:r.version(r.now)]
 	return nil
 }
 
 // quarantine puts a message into the queue.
-func (r *run) quarantine(d delivery, why error) error {
-	if r.desk.letters++; r.desk.letters > MaxLetters {
+func (r *run) quarantine(d delivery, cause error) error {
+	if r.triage.letters++; r.triage.letters > MaxLetters {
 		return fmt.Errorf("more than %d dead letters: the redrive keeps replaying messages that fail", MaxLetters)
 	}
 	m := &r.messages[d.message]
-	if r.desk.open[m.key] == 0 {
-		r.desk.cause[m.key] = why
+	if r.triage.open[m.key] == 0 {
+		r.triage.cause[m.key] = cause
 	}
 	l := &letter{id: fmt.Sprint(d.message), message: d.message, since: r.now}
 	failure := deadletter.Failure{
-		Class: r.consumer.classifier.Classify(why), Error: why.Error(),
+		Class: r.consumer.classifier.Classify(cause), Error: cause.Error(),
 		Origin: clock(int(m.tick)), Retention: dedup.Forever,
 	}
-	if i := slices.IndexFunc(r.consumer.failures, func(failure error) bool { return errors.Is(why, failure) }); i >= 0 {
+	if i := slices.IndexFunc(r.consumer.failures, func(failure error) bool { return errors.Is(cause, failure) }); i >= 0 {
 		failure.Service = r.Failures[i].Service
 	}
 	if d.letter != nil {
@@ -113,13 +113,13 @@ func (r *run) quarantine(d delivery, why error) error {
 		failure.Parent = d.letter.id
 		r.result.Bounced++
 	}
-	if err := r.desk.queue.Move(deadletter.Arrival(l.id, r.clock(), "consumer", failure)); err != nil {
+	if err := r.triage.queue.Move(deadletter.Arrival(l.id, r.clock(), "consumer", failure)); err != nil {
 		return err
 	}
-	r.desk.waiting = append(r.desk.waiting, l)
-	r.desk.open[m.key]++
-	r.desk.quarantined.add(l.since)
-	r.desk.age.add(int(m.tick))
+	r.triage.waiting = append(r.triage.waiting, l)
+	r.triage.open[m.key]++
+	r.triage.quarantined.add(l.since)
+	r.triage.age.add(int(m.tick))
 	r.result.Letters++
 	r.point().Arrived++
 	return nil
@@ -128,9 +128,9 @@ func (r *run) quarantine(d delivery, why error) error {
 // leave removes a record from the per-key and age counters.
 func (r *run) leave(l *letter) {
 	m := &r.messages[l.message]
-	r.desk.open[m.key]--
-	r.desk.quarantined.remove(l.since)
-	r.desk.age.remove(int(m.tick))
+	r.triage.open[m.key]--
+	r.triage.quarantined.remove(l.since)
+	r.triage.age.remove(int(m.tick))
 }
 
 // replay expires, approves and resends records for one tick.
@@ -148,7 +148,7 @@ func (r *run) replay() error {
 
 // expire archives unapproved records older than the retention.
 func (r *run) expire() error {
-	d := &r.desk
+	d := &r.triage
 	if r.redrive.Retention == 0 || len(d.waiting) == 0 || d.quarantined.at(r.now) <= r.redrive.Retention {
 		return nil
 	}
@@ -170,7 +170,7 @@ func (r *run) expire() error {
 
 // approve approves waiting records, by policy or manually.
 func (r *run) approve() error {
-	d := &r.desk
+	d := &r.triage
 	if r.result.Begin == nil {
 		r.result.Begin = &Begin{Tick: r.now, Depth: len(d.waiting), OldestTicks: d.quarantined.at(r.now)}
 	}
@@ -198,7 +198,7 @@ func (r *run) approve() error {
 	d.waiting = slices.DeleteFunc(d.waiting, func(l *letter) bool {
 		if chosen[l.id] {
 			d.approved = append(d.approved, l)
-			d.backlog[r.placeOf(l)]++
+			d.backlog[r.partitionOf(l)]++
 		}
 		return chosen[l.id]
 	})
@@ -208,23 +208,23 @@ func (r *run) approve() error {
 
 // plan estimates how the approved backlog drains and updates the safe rate.
 func (r *run) plan() {
-	drain := r.drain(r.desk.backlog)
-	if r.result.Drain == nil && len(r.desk.approved) > 0 {
+	drain := r.drain(r.triage.backlog)
+	if r.result.Drain == nil && len(r.triage.approved) > 0 {
 		r.result.Drain = &drain
 	}
 	if r.redrive.Rate == Safe {
-		r.desk.rate = Unlimited
+		r.triage.rate = Unlimited
 		if drain.SafeRate != nil {
-			r.desk.rate = Rate(*drain.SafeRate)
+			r.triage.rate = Rate(*drain.SafeRate)
 		}
 	}
 }
 
-func (r *run) placeOf(l *letter) int32 { return r.places[r.messages[l.message].key] }
+func (r *run) partitionOf(l *letter) int32 { return r.places[r.messages[l.message].key] }
 
 // sendApproved checks approved records and sends as many as the rate allows.
 func (r *run) sendApproved() error {
-	d := &r.desk
+	d := &r.triage
 	if d.credit += float64(d.rate); len(d.approved) == 0 {
 		d.credit = 0
 	}
@@ -251,12 +251,12 @@ func (r *run) sendApproved() error {
 func (r *run) resend(l *letter) (bool, error) {
 	m := &r.messages[l.message]
 	r.leave(l)
-	r.desk.backlog[r.placeOf(l)]--
-	disposition, err := r.desk.replayer.Resend(r.ctx, l.id, deadletter.Message{
+	r.triage.backlog[r.partitionOf(l)]--
+	disposition, err := r.triage.replayer.Resend(r.ctx, l.id, deadletter.Message{
 		Key: messageKey(l.message), Version: int(m.version), Payload: []byte{m.version},
 	}, func(_ context.Context, payload []byte) error {
 		r.send(delivery{message: l.message, letter: l, version: payload[0]})
-		r.desk.open[m.key]++
+		r.triage.open[m.key]++
 		return nil
 	})
 	if err != nil && disposition != deadletter.Incompatible {

@@ -20,8 +20,8 @@ func outage(redrives ...redrive.Redrive) *redrive.Scenario {
 		Messages:    redrive.Messages{PerTick: 20, Until: 119, Keys: 40},
 		Topic:       redrive.Topic{Partitions: 6},
 		Failures:    []redrive.Failure{{From: 100, To: 109, Service: "payments", Class: deadletter.DependencyDown}},
-		LateRetries: redrive.Late{Messages: []redrive.Span{{2000, 2011}}, After: 10},
-		Schema:      redrive.Schema{Changes: []redrive.Change{{At: 0, Kind: redrive.Breaks}}, Old: []redrive.Span{{2012, 2014}}},
+		LateRetries: redrive.LateRetries{Messages: []redrive.Range{{2000, 2011}}, After: 10},
+		Schema:      redrive.Schema{Changes: []redrive.Change{{At: 0, Kind: redrive.Breaks}}, Old: []redrive.Range{{2012, 2014}}},
 		Redrives:    redrives,
 	}
 }
@@ -72,7 +72,7 @@ func TestIncident(t *testing.T) {
 // A message that fails both checks is archived by whichever runs first.
 func TestOverlap(t *testing.T) {
 	s := outage(redrive.Redrive{Name: "schema first", Order: deadletter.SchemaFirst}, redrive.Redrive{Name: "idempotency first", Order: deadletter.IdempotencyFirst})
-	s.Schema.Old = []redrive.Span{{2000, 2000}, {2012, 2013}}
+	s.Schema.Old = []redrive.Range{{2000, 2000}, {2012, 2013}}
 	r := simulate(t, s)
 	for i, want := range [][2]int64{{3, 11}, {2, 12}} {
 		if run := r.Runs[i]; run.Incompatible != want[0] || run.AlreadyDone != want[1] || run.Reprocessed != 186 {
@@ -116,7 +116,7 @@ func TestGaps(t *testing.T) {
 func TestSlowLeak(t *testing.T) {
 	s := &redrive.Scenario{
 		Name: "leak", Ticks: 101, Messages: redrive.Messages{PerTick: 10, Keys: 40},
-		Failures: []redrive.Failure{{From: 0, To: 0, PerTick: 5}, {From: 1, To: 100, Passing: true}},
+		Failures: []redrive.Failure{{From: 0, To: 0, PerTick: 5}, {From: 1, To: 100, Transient: true}},
 		Alerts:   redrive.Alerts{Depth: 20, Age: 50},
 		Redrives: []redrive.Redrive{
 			{Name: "lifo", At: 1, Every: 1, Rate: 10, Direction: redrive.LIFO},

@@ -96,24 +96,24 @@ func (r *Rate) UnmarshalText(text []byte) error {
 }
 
 // A Range is an inclusive range of message numbers, written like 2000..2011.
-type Span struct{ First, Last int }
+type Range struct{ First, Last int }
 
 // MarshalText implements encoding.TextMarshaler.
-func (s Span) MarshalText() ([]byte, error) { return fmt.Appendf(nil, "%d..%d", s.First, s.Last), nil }
+func (s Range) MarshalText() ([]byte, error) { return fmt.Appendf(nil, "%d..%d", s.First, s.Last), nil }
 
 // UnmarshalText implements encoding.TextUnmarshaler.
-func (s *Span) UnmarshalText(text []byte) error {
+func (s *Range) UnmarshalText(text []byte) error {
 	first, last, _ := strings.Cut(string(text), "..")
 	a, err := strconv.Atoi(first)
-	b, wrong := strconv.Atoi(last)
-	if err != nil || wrong != nil || a < 0 || b < a {
+	b, invalid := strconv.Atoi(last)
+	if err != nil || invalid != nil || a < 0 || b < a {
 		return fmt.Errorf("invalid message range %q: use FIRST..LAST, e.g. 2000..2011", text)
 	}
-	*s = Span{a, b}
+	*s = Range{a, b}
 	return nil
 }
 
-func within(spans []Span, message int) bool {
+func within(spans []Range, message int) bool {
 	for _, s := range spans {
 		if s.First <= message && message <= s.Last {
 			return true

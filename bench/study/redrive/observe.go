@@ -13,12 +13,12 @@ func (r *run) point() *Point {
 // observe samples the end of a tick. It counts each location independently, so [Run.Check] can
 // detect a lost message.
 func (r *run) observe() {
-	p, d, out := r.point(), &r.desk, r.result
+	p, d, out := r.point(), &r.triage, r.result
 	p.Messages, p.Retrying, p.Depth = int64(len(r.messages)), int64(len(r.retrying)), int64(len(d.waiting)+len(d.approved))
-	for i := range r.lanes {
-		p.Lags = append(p.Lags, len(r.lanes[i].waiting))
-		p.Lag += int64(len(r.lanes[i].waiting))
-		out.LagMax = max(out.LagMax, len(r.lanes[i].waiting))
+	for i := range r.queues {
+		p.Lags = append(p.Lags, len(r.queues[i].waiting))
+		p.Lag += int64(len(r.queues[i].waiting))
+		out.LagMax = max(out.LagMax, len(r.queues[i].waiting))
 	}
 	handled := out.handled()
 	p.Done = out.Live + handled - out.Bounced + out.AlreadyDone
@@ -29,7 +29,7 @@ func (r *run) observe() {
 		p.Success = &success
 	}
 	out.DepthMax, out.OldestMax = max(out.DepthMax, int(p.Depth)), max(out.OldestMax, p.Oldest)
-	r.Alerts.look(out.Alerts, p, r.now)
+	r.Alerts.evaluate(out.Alerts, p, r.now)
 }
 
 // handled returns the number of replays that the consumer has processed.

@@ -3,13 +3,13 @@ package redrive
 import "slices"
 
 // A reorderTracker measures per-key reordering.
-type order struct {
+type reorderTracker struct {
 	handled    [][]int32 // sequence numbers of each key, sorted
 	inversions int64     // pairs in the wrong order
 	reordered  int64     // messages handled after a later message (RFC 4737)
 }
 
-func (o *order) add(key, sequence int32) {
+func (o *reorderTracker) add(key, sequence int32) {
 	list := o.handled[key]
 	at, _ := slices.BinarySearch(list, sequence+1)
 	if later := len(list) - at; later > 0 {
@@ -20,7 +20,7 @@ func (o *order) add(key, sequence int32) {
 }
 
 // superseded reports whether a later message with this key has been handled.
-func (o *order) passed(key, sequence int32) bool {
+func (o *reorderTracker) superseded(key, sequence int32) bool {
 	list := o.handled[key]
 	return len(list) > 0 && list[len(list)-1] > sequence
 }

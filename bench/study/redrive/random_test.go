@@ -16,20 +16,20 @@ func anyScenario(t *rapid.T) *redrive.Scenario {
 	yes := func(name string) bool { return rapid.Bool().Draw(t, name) }
 	s := &redrive.Scenario{
 		Name: "any", Unsafe: true, Ticks: 60, RandomSeed: uint64(number("seed", 0, 9)), Steps: []string{"charge", "e-mail"}[:number("steps", 1, 2)],
-		Messages:    redrive.Messages{PerTick: number("perTick", 1, 10), Until: number("until", 20, 59), Keys: number("keys", 1, 12), Law: rapid.SampledFrom([]string{"", "zipf:1.1"}).Draw(t, "law")},
+		Messages:    redrive.Messages{PerTick: number("perTick", 1, 10), Until: number("until", 20, 59), Keys: number("keys", 1, 12), Distribution: rapid.SampledFrom([]string{"", "zipf:1.1"}).Draw(t, "distribution")},
 		Topic:       redrive.Topic{Partitions: number("partitions", 1, 4), Capacity: number("capacity", 0, 8)},
 		Retries:     redrive.Retries{Attempts: number("attempts", 0, 3), Every: number("every", 1, 4), Blocking: yes("blocking")},
-		LateRetries: redrive.Late{Messages: []redrive.Span{{First: 20, Last: 20 + number("late", 0, 80)}}, After: number("after", 1, 30)},
+		LateRetries: redrive.LateRetries{Messages: []redrive.Range{{First: 20, Last: 20 + number("late", 0, 80)}}, After: number("after", 1, 30)},
 		Schema:      redrive.Schema{Lenient: yes("lenient")},
 	}
 	for at := range number("changes", 0, 3) {
 		s.Schema.Changes = append(s.Schema.Changes, redrive.Change{At: 15 * at, Kind: rapid.SampledFrom([]redrive.ChangeKind{redrive.Compatible, redrive.Converts, redrive.Breaks}).Draw(t, "kind")})
-		s.Schema.Old = []redrive.Span{{First: 30, Last: 50}}
+		s.Schema.Old = []redrive.Range{{First: 30, Last: 50}}
 	}
 	for range number("failures", 1, 3) {
 		from := number("from", 0, 40)
 		s.Failures = append(s.Failures, redrive.Failure{
-			From: from, To: from + number("length", 0, 15), PerTick: number("leak", 0, 3), Passing: yes("passing"),
+			From: from, To: from + number("length", 0, 15), PerTick: number("leak", 0, 3), Transient: yes("passing"),
 			Step: s.Steps[number("step", 1, len(s.Steps))-1], Service: "payments", Class: deadletter.DependencyDown,
 		})
 	}
@@ -85,7 +85,7 @@ func TestAnyChecks(t *testing.T) {
 func TestSequenceGuard(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := anyScenario(t)
-		s.LateRetries, s.Retries.Blocking, s.Redrives[0].Keys = redrive.Late{}, true, redrive.SequenceGuard
+		s.LateRetries, s.Retries.Blocking, s.Redrives[0].Keys = redrive.LateRetries{}, true, redrive.SequenceGuard
 		r, err := redrive.Simulate(context.Background(), s)
 		if err != nil {
 			t.Fatal(err)
@@ -100,9 +100,9 @@ func TestSequenceGuard(t *testing.T) {
 func TestHeldKeys(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := anyScenario(t)
-		s.LateRetries, s.Retries.Blocking, s.Schema = redrive.Late{}, true, redrive.Schema{}
+		s.LateRetries, s.Retries.Blocking, s.Schema = redrive.LateRetries{}, true, redrive.Schema{}
 		for i := range s.Failures {
-			s.Failures[i].Passing = true
+			s.Failures[i].Transient = true
 		}
 		r := &s.Redrives[0]
 		r.Keys, r.Direction, r.Policy, r.OlderThan = redrive.HoldKey, redrive.FIFO, nil, 0

@@ -34,9 +34,9 @@ func Read(r io.Reader, name string, unsafe bool) (*Scenario, error) {
 	if err := documents[0].Decode(s); err != nil {
 		return nil, err
 	}
-	if wrong := (*FieldError)(nil); errors.As(s.Validate(), &wrong) {
-		e := documents[0].ErrorAt(wrong.Field, wrong.Problem, wrong.Fix)
-		e.Err = wrong.Err
+	if invalid := (*fieldError)(nil); errors.As(s.Validate(), &invalid) {
+		e := documents[0].ErrorAt(invalid.Field, invalid.Problem, invalid.Fix)
+		e.Err = invalid.Err
 		return nil, e
 	}
 	return s, nil

@@ -30,9 +30,9 @@ type delivery struct {
 }
 
 // A partitionQueue holds a partition's unconsumed messages, oldest first.
-type lane struct {
-	waiting []delivery
-	stopped int // a blocking retry pauses the partition until this tick
+type partitionQueue struct {
+	waiting     []delivery
+	pausedUntil int // a blocking retry pauses the partition until this tick
 }
 
 // A run holds the simulation state for one redrive.
@@ -45,12 +45,12 @@ type run struct {
 
 	messages []message
 	last     []int32 // sequence number of each key
-	lanes    []lane
+	queues   []partitionQueue
 	retrying []delivery // the retry topic, ordered by due time
 
 	consumer consumer
-	desk     desk
-	order    order
+	triage   triage
+	order    reorderTracker
 	result   *Run
 }
 
@@ -67,29 +67,29 @@ func Simulate(ctx context.Context, s *Scenario) (*Result, error) {
 	result := &Result{Schema: ResultSchema, Basis: "modelled", Scenario: s, Warnings: []string{}}
 	for i := range s.Redrives {
 		r := &s.Redrives[i]
-		played, err := play(ctx, t, r)
+		out, err := runRedrive(ctx, t, r)
 		if err != nil {
 			return nil, fmt.Errorf("redrive %q: %w", r.Name, err)
 		}
 		// Added lag is relative to a run without a replay. Redrives that treat live traffic the
 		// same share that baseline.
-		alike := Redrive{Name: "no replay", At: s.Ticks, Keys: r.Keys, Retries: r.Retries, Retention: r.Retention}
-		if without[alike] == nil {
-			if without[alike], err = play(ctx, t, &alike); err != nil {
+		baseline := Redrive{Name: "no replay", At: s.Ticks, Keys: r.Keys, Retries: r.Retries, Retention: r.Retention}
+		if without[baseline] == nil {
+			if without[baseline], err = runRedrive(ctx, t, &baseline); err != nil {
 				return nil, fmt.Errorf("without replay: %w", err)
 			}
 		}
-		played.addLag(without[alike])
-		result.Runs = append(result.Runs, played)
+		out.addLag(without[baseline])
+		result.Runs = append(result.Runs, out)
 	}
 	result.warn()
 	return result, nil
 }
 
-func play(ctx context.Context, t *traffic, redrive *Redrive) (*Run, error) {
+func runRedrive(ctx context.Context, t *traffic, redrive *Redrive) (*Run, error) {
 	r := &run{
-		traffic: t, ctx: ctx, redrive: redrive, result: &Run{Name: redrive.Name, Alerts: t.Alerts.watched()},
-		last: make([]int32, t.Messages.Keys), lanes: make([]lane, t.partitions()), order: order{handled: make([][]int32, t.Messages.Keys)},
+		traffic: t, ctx: ctx, redrive: redrive, result: &Run{Name: redrive.Name, Alerts: t.Alerts.enabled()},
+		last: make([]int32, t.Messages.Keys), queues: make([]partitionQueue, t.partitions()), order: reorderTracker{handled: make([][]int32, t.Messages.Keys)},
 	}
 	if r.retries = t.Retries; redrive.Retries != nil {
 		r.retries = *redrive.Retries
@@ -98,7 +98,7 @@ func play(ctx context.Context, t *traffic, redrive *Redrive) (*Run, error) {
 		return nil, err
 	}
 	for r.now = range t.Ticks {
-		for _, step := range []func() error{ctx.Err, r.migrate, r.comeAgain, r.arrive, r.consume, r.replay} {
+		for _, step := range []func() error{ctx.Err, r.migrate, r.runRetries, r.arrive, r.consume, r.replay} {
 			if err := step(); err != nil {
 				return nil, fmt.Errorf("tick %d: %w", r.now, err)
 			}
@@ -110,10 +110,10 @@ func play(ctx context.Context, t *traffic, redrive *Redrive) (*Run, error) {
 }
 
 func (r *run) arrive() error {
-	if r.now > r.lastMessages() {
+	if r.now > r.lastArrival() {
 		return nil
 	}
-	leak, left := r.leak()
+	leak, left := r.partialFailure()
 	for range r.Messages.PerTick {
 		i := len(r.messages)
 		key := r.keyOf(i)
@@ -133,7 +133,7 @@ func (r *run) arrive() error {
 }
 
 // partialFailure returns the 1-based index and PerTick of the active partial failure, or zeros.
-func (r *run) leak() (failure int8, messages int) {
+func (r *run) partialFailure() (failure int8, messages int) {
 	for i, f := range r.Failures {
 		if f.PerTick > 0 && f.From <= r.now && r.now <= f.To {
 			return int8(i + 1), f.PerTick
@@ -144,16 +144,16 @@ func (r *run) leak() (failure int8, messages int) {
 
 // send puts a message at the end of its partition.
 func (r *run) send(d delivery) {
-	l := &r.lanes[r.places[r.messages[d.message].key]]
+	l := &r.queues[r.places[r.messages[d.message].key]]
 	l.waiting = append(l.waiting, d)
 }
 
 // runRetries processes the retry topic and the late retries due in this tick.
-func (r *run) comeAgain() error {
+func (r *run) runRetries() error {
 	for len(r.retrying) > 0 && r.retrying[0].due <= r.now {
 		d := r.retrying[0]
 		r.retrying = r.retrying[1:]
-		if err := r.take(d); err != nil {
+		if err := r.process(d); err != nil {
 			return err
 		}
 	}
@@ -179,13 +179,13 @@ func (r *run) comeAgain() error {
 
 // consume processes each partition up to its capacity.
 func (r *run) consume() error {
-	for p := range r.lanes {
-		l := &r.lanes[p]
-		for left := r.capacity(); left > 0 && len(l.waiting) > 0 && l.stopped <= r.now; left-- {
-			if err := r.take(l.waiting[0]); err != nil {
+	for p := range r.queues {
+		l := &r.queues[p]
+		for left := r.capacity(); left > 0 && len(l.waiting) > 0 && l.pausedUntil <= r.now; left-- {
+			if err := r.process(l.waiting[0]); err != nil {
 				return err
 			}
-			if l.stopped > r.now { // a blocking retry keeps the message at the head
+			if l.pausedUntil > r.now { // a blocking retry keeps the message at the head
 				break
 			}
 			l.waiting = l.waiting[1:]
@@ -195,7 +195,7 @@ func (r *run) consume() error {
 }
 
 // retry schedules another attempt. It returns false if retries are exhausted.
-func (r *run) again(d delivery) bool {
+func (r *run) retry(d delivery) bool {
 	if d.attempts == r.retries.Attempts {
 		return false
 	}
@@ -205,7 +205,7 @@ func (r *run) again(d delivery) bool {
 		r.retrying = append(r.retrying, d)
 		return true
 	}
-	l := &r.lanes[r.places[r.messages[d.message].key]]
-	l.waiting[0], l.stopped = d, d.due
+	l := &r.queues[r.places[r.messages[d.message].key]]
+	l.waiting[0], l.pausedUntil = d, d.due
 	return true
 }

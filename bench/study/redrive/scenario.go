@@ -21,15 +21,15 @@ type Scenario struct {
 	RandomSeed uint64 `json:"randomSeed,omitempty"` // used with Messages.Distribution
 	Ticks      int    `json:"ticks" jsonschema:"minimum=1,maximum=10000,example=200"`
 
-	Messages    Messages  `json:"messages"`
-	Topic       Topic     `json:"topic,omitempty"`
-	Steps       []string  `json:"steps,omitempty" jsonschema:"minItems=1,minLength=1,uniqueItems=true,example=charge"` // effects per message; default one
-	Failures    []Failure `json:"failures" jsonschema:"minItems=1"`
-	Retries     Retries   `json:"retries,omitempty"`
-	LateRetries Late      `json:"lateRetries,omitempty"`
-	Schema      Schema    `json:"schema,omitempty"`
-	Alerts      Alerts    `json:"alerts,omitempty"`
-	Redrives    []Redrive `json:"redrives" jsonschema:"minItems=1"`
+	Messages    Messages    `json:"messages"`
+	Topic       Topic       `json:"topic,omitempty"`
+	Steps       []string    `json:"steps,omitempty" jsonschema:"minItems=1,minLength=1,uniqueItems=true,example=charge"` // effects per message; default one
+	Failures    []Failure   `json:"failures" jsonschema:"minItems=1"`
+	Retries     Retries     `json:"retries,omitempty"`
+	LateRetries LateRetries `json:"lateRetries,omitempty"`
+	Schema      Schema      `json:"schema,omitempty"`
+	Alerts      Alerts      `json:"alerts,omitempty"`
+	Redrives    []Redrive   `json:"redrives" jsonschema:"minItems=1"`
 
 	// Unsafe allows redrives that select records only by age.
 	Unsafe bool `json:"-"`
@@ -37,10 +37,10 @@ type Scenario struct {
 
 // Messages describes the live traffic.
 type Messages struct {
-	PerTick int    `json:"perTick" jsonschema:"minimum=1,maximum=1000000,example=20"`
-	Until   int    `json:"until,omitempty" jsonschema:"minimum=0"` // last tick with traffic; default the whole run
-	Keys    int    `json:"keys" jsonschema:"minimum=1,maximum=1000000,example=40"`
-	Law     string `json:"distribution,omitempty" jsonschema:"example=zipf:1.05"` // default round-robin
+	PerTick      int    `json:"perTick" jsonschema:"minimum=1,maximum=1000000,example=20"`
+	Until        int    `json:"until,omitempty" jsonschema:"minimum=0"` // last tick with traffic; default the whole run
+	Keys         int    `json:"keys" jsonschema:"minimum=1,maximum=1000000,example=40"`
+	Distribution string `json:"distribution,omitempty" jsonschema:"example=zipf:1.05"` // default round-robin
 }
 
 // A Topic describes the source topic.
@@ -58,10 +58,10 @@ type Failure struct {
 	// fail.
 	PerTick int `json:"perTick,omitempty" jsonschema:"minimum=1,example=2"`
 	// Transient means that the failure does not affect replayed messages.
-	Passing bool             `json:"passing,omitempty"`
-	Step    string           `json:"step,omitempty"`    // the failing step; default the first
-	Service string           `json:"service,omitempty"` // the unavailable service
-	Class   deadletter.Class `json:"class,omitempty"`   // default unclassified
+	Transient bool             `json:"passing,omitempty"`
+	Step      string           `json:"step,omitempty"`    // the failing step; default the first
+	Service   string           `json:"service,omitempty"` // the unavailable service
+	Class     deadletter.Class `json:"class,omitempty"`   // default unclassified
 }
 
 // Retries configures retries before a message is dead-lettered.
@@ -73,15 +73,15 @@ type Retries struct {
 
 // LateRetries lists messages that are delivered again after a delay. Such a retry can apply a
 // message that is already dead-lettered.
-type Late struct {
-	Messages []Span `json:"messages,omitempty"`
-	After    int    `json:"after,omitempty" jsonschema:"minimum=1,example=10"` // ticks after arrival
+type LateRetries struct {
+	Messages []Range `json:"messages,omitempty"`
+	After    int     `json:"after,omitempty" jsonschema:"minimum=1,example=10"` // ticks after arrival
 }
 
 // A Schema describes how the message schema evolves.
 type Schema struct {
 	Changes []Change `json:"changes,omitempty"`
-	Old     []Span   `json:"old,omitempty"` // messages produced with the previous version
+	Old     []Range  `json:"old,omitempty"` // messages produced with the previous version
 	// Lenient makes the decoder misread incompatible messages instead of failing.
 	Lenient bool `json:"lenient,omitempty"`
 }

@@ -13,7 +13,7 @@ type traffic struct {
 	*Scenario
 	places  []int32   // partition of each key
 	weights []float64 // share of each key
-	law     *workload.Alias
+	sampler *workload.Alias
 }
 
 func keyName(key int) string { return fmt.Sprintf("user-%d", key) }
@@ -28,25 +28,25 @@ func newTraffic(s *Scenario) (*traffic, error) {
 		t.places = append(t.places, int32(client.Place([]byte(keyName(key)), s.partitions())))
 		t.weights = append(t.weights, 1/float64(s.Messages.Keys))
 	}
-	if s.Messages.Law == "" {
+	if s.Messages.Distribution == "" {
 		return t, nil
 	}
-	law, err := workload.ParseDistribution(s.Messages.Law)
+	distribution, err := workload.ParseDistribution(s.Messages.Distribution)
 	if err != nil {
 		return nil, err
 	}
-	if t.weights, err = (workload.KeySpace{Distribution: law, KeyCount: s.Messages.Keys}).Weights(); err != nil {
+	if t.weights, err = (workload.KeySpace{Distribution: distribution, KeyCount: s.Messages.Keys}).Weights(); err != nil {
 		return nil, err
 	}
-	t.law, err = workload.NewAlias(t.weights)
+	t.sampler, err = workload.NewAlias(t.weights)
 	return t, err
 }
 
 func (t *traffic) keyOf(message int) int {
-	if t.law == nil {
+	if t.sampler == nil {
 		return message % t.Messages.Keys
 	}
-	return t.law.At(partition.Draw(t.RandomSeed, 0, 0, message))
+	return t.sampler.At(partition.Draw(t.RandomSeed, 0, 0, message))
 }
 
 // capacity returns how many messages a partition can handle in a tick.

@@ -13,20 +13,20 @@ import (
 )
 
 // A fieldError reports an invalid scenario field.
-type FieldError struct {
+type fieldError struct {
 	Field   string // e.g. redrives[1].policy
 	Problem string
 	Fix     string
 	Err     error // the underlying policy error, if any
 }
 
-func (e *FieldError) Error() string { return e.Field + ": " + e.Problem + "; " + e.Fix }
+func (e *fieldError) Error() string { return e.Field + ": " + e.Problem + "; " + e.Fix }
 
-func (e *FieldError) Unwrap() error { return e.Err }
+func (e *fieldError) Unwrap() error { return e.Err }
 
 // Validate returns an error for the first invalid field.
 func (s *Scenario) Validate() error {
-	for _, check := range []func() *FieldError{s.checkSize, s.checkTraffic, s.checkFailures, s.checkSchema, s.checkRedrives} {
+	for _, check := range []func() *fieldError{s.checkSize, s.checkTraffic, s.checkFailures, s.checkSchema, s.checkRedrives} {
 		if wrong := check(); wrong != nil {
 			return wrong
 		}
@@ -34,94 +34,94 @@ func (s *Scenario) Validate() error {
 	return nil
 }
 
-func (s *Scenario) checkSize() *FieldError {
+func (s *Scenario) checkSize() *fieldError {
 	switch {
 	case s.Ticks < 1 || s.Ticks > MaxTicks:
-		return &FieldError{Field: "ticks", Problem: fmt.Sprintf("%d is not between 1 and %d", s.Ticks, MaxTicks), Fix: "use fewer, longer ticks"}
-	case s.Messages.PerTick < 1 || s.Messages.PerTick > MaxMessages/(s.lastMessages()+1):
-		return &FieldError{Field: "messages.perTick", Problem: fmt.Sprintf("%d per tick for %d ticks is not between 1 and %d messages", s.Messages.PerTick, s.lastMessages()+1, MaxMessages), Fix: "scale down the traffic"}
+		return &fieldError{Field: "ticks", Problem: fmt.Sprintf("%d is not between 1 and %d", s.Ticks, MaxTicks), Fix: "use fewer, longer ticks"}
+	case s.Messages.PerTick < 1 || s.Messages.PerTick > MaxMessages/(s.lastArrival()+1):
+		return &fieldError{Field: "messages.perTick", Problem: fmt.Sprintf("%d per tick for %d ticks is not between 1 and %d messages", s.Messages.PerTick, s.lastArrival()+1, MaxMessages), Fix: "scale down the traffic"}
 	case s.Messages.Until < 0:
-		return &FieldError{Field: "messages.until", Problem: "is negative", Fix: "remove it"}
+		return &fieldError{Field: "messages.until", Problem: "is negative", Fix: "remove it"}
 	case s.Messages.Keys < 1 || s.Messages.Keys > MaxMessages:
-		return &FieldError{Field: "messages.keys", Problem: fmt.Sprintf("%d is not between 1 and %d", s.Messages.Keys, MaxMessages), Fix: "set the number of distinct keys"}
+		return &fieldError{Field: "messages.keys", Problem: fmt.Sprintf("%d is not between 1 and %d", s.Messages.Keys, MaxMessages), Fix: "set the number of distinct keys"}
 	case s.Topic.Partitions < 0 || s.partitions()*s.Ticks > maxLags:
-		return &FieldError{Field: "topic.partitions", Problem: fmt.Sprintf("%d partitions × %d ticks exceeds %d samples", s.Topic.Partitions, s.Ticks, maxLags), Fix: "use fewer, longer ticks"}
+		return &fieldError{Field: "topic.partitions", Problem: fmt.Sprintf("%d partitions × %d ticks exceeds %d samples", s.Topic.Partitions, s.Ticks, maxLags), Fix: "use fewer, longer ticks"}
 	case s.Topic.Capacity < 0:
-		return &FieldError{Field: "topic.capacity", Problem: "is negative", Fix: "remove it"}
+		return &fieldError{Field: "topic.capacity", Problem: "is negative", Fix: "remove it"}
 	}
 	return nil
 }
 
-func (s *Scenario) checkTraffic() *FieldError {
-	if s.Messages.Law != "" {
-		if _, err := workload.ParseLaw(s.Messages.Law); err != nil {
-			return &FieldError{Field: "messages.distribution", Problem: err.Error(), Fix: "use e.g. zipf:1.05, or remove it"}
+func (s *Scenario) checkTraffic() *fieldError {
+	if s.Messages.Distribution != "" {
+		if _, err := workload.ParseDistribution(s.Messages.Distribution); err != nil {
+			return &fieldError{Field: "messages.distribution", Problem: err.Error(), Fix: "use e.g. zipf:1.05, or remove it"}
 		}
 	}
 	client, err := s.client()
 	if err != nil {
-		return &FieldError{Field: "topic.client", Problem: err.Error(), Fix: "use e.g. java"}
+		return &fieldError{Field: "topic.client", Problem: err.Error(), Fix: "use e.g. java"}
 	}
 	if err := client.Allows(s.partitions()); err != nil {
-		return &FieldError{Field: "topic.partitions", Problem: err.Error(), Fix: "change the partition count or the client"}
+		return &fieldError{Field: "topic.partitions", Problem: err.Error(), Fix: "change the partition count or the client"}
 	}
 	if !client.Place([]byte(keyName(0)), s.partitions()).Decided() {
-		return &FieldError{Field: "topic.client", Problem: client.Name + " does not partition by key", Fix: "use e.g. java"}
+		return &fieldError{Field: "topic.client", Problem: client.Name + " does not partition by key", Fix: "use e.g. java"}
 	}
 	return nil
 }
 
-func (s *Scenario) checkFailures() *FieldError {
+func (s *Scenario) checkFailures() *fieldError {
 	for i, f := range s.Failures {
 		field := fmt.Sprintf("failures[%d].", i)
 		switch {
 		case f.From < 0 || f.To < f.From:
-			return &FieldError{Field: field + "to", Problem: fmt.Sprintf("%d..%d is not a valid range", f.From, f.To), Fix: "set the first and last tick"}
+			return &fieldError{Field: field + "to", Problem: fmt.Sprintf("%d..%d is not a valid range", f.From, f.To), Fix: "set the first and last tick"}
 		case f.Step != "" && !slices.Contains(s.steps(), f.Step):
-			return &FieldError{Field: field + "step", Problem: fmt.Sprintf("unknown step %q", f.Step), Fix: "add it to steps"}
+			return &fieldError{Field: field + "step", Problem: fmt.Sprintf("unknown step %q", f.Step), Fix: "add it to steps"}
 		}
 	}
 	if len(s.Failures) > maxList {
-		return &FieldError{Field: "failures", Problem: fmt.Sprintf("%d entries exceed the limit of %d", len(s.Failures), maxList), Fix: "merge some failures"}
+		return &fieldError{Field: "failures", Problem: fmt.Sprintf("%d entries exceed the limit of %d", len(s.Failures), maxList), Fix: "merge some failures"}
 	}
 	if len(s.steps()) > maxSteps {
-		return &FieldError{Field: "steps", Problem: fmt.Sprintf("%d entries exceed the limit of %d", len(s.steps()), maxSteps), Fix: "remove steps that never fail"}
+		return &fieldError{Field: "steps", Problem: fmt.Sprintf("%d entries exceed the limit of %d", len(s.steps()), maxSteps), Fix: "remove steps that never fail"}
 	}
 	if len(s.LateRetries.Messages) > 0 && s.LateRetries.After < 1 {
-		return &FieldError{Field: "lateRetries.after", Problem: "is missing", Fix: "set the delay in ticks"}
+		return &fieldError{Field: "lateRetries.after", Problem: "is missing", Fix: "set the delay in ticks"}
 	}
 	return nil
 }
 
-func (s *Scenario) checkSchema() *FieldError {
+func (s *Scenario) checkSchema() *fieldError {
 	if n := len(s.Schema.Changes); n > maxList {
-		return &FieldError{Field: "schema.changes", Problem: fmt.Sprintf("%d entries exceed the limit of %d", n, maxList), Fix: "remove compatible changes"}
+		return &fieldError{Field: "schema.changes", Problem: fmt.Sprintf("%d entries exceed the limit of %d", n, maxList), Fix: "remove compatible changes"}
 	}
 	for i, c := range s.Schema.Changes {
 		if i > 0 && c.At < s.Schema.Changes[i-1].At {
-			return &FieldError{Field: fmt.Sprintf("schema.changes[%d].at", i), Problem: "is earlier than the previous change", Fix: "sort the changes by time"}
+			return &fieldError{Field: fmt.Sprintf("schema.changes[%d].at", i), Problem: "is earlier than the previous change", Fix: "sort the changes by time"}
 		}
 	}
 	for i, old := range s.Schema.Old {
 		if s.version(old.First/s.Messages.PerTick) < 2 {
-			return &FieldError{Field: fmt.Sprintf("schema.old[%d]", i), Problem: "no older version exists at that time", Fix: "add an earlier change, e.g. changes: [{at: 0, kind: breaks}]"}
+			return &fieldError{Field: fmt.Sprintf("schema.old[%d]", i), Problem: "no older version exists at that time", Fix: "add an earlier change, e.g. changes: [{at: 0, kind: breaks}]"}
 		}
 	}
 	return nil
 }
 
-func (s *Scenario) checkRedrives() *FieldError {
+func (s *Scenario) checkRedrives() *fieldError {
 	for i := range s.Redrives {
 		r := &s.Redrives[i]
 		field := fmt.Sprintf("redrives[%d]", i)
 		if slices.ContainsFunc(s.Redrives[:i], func(before Redrive) bool { return before.Name == r.Name }) {
-			return &FieldError{Field: field + ".name", Problem: "is used twice", Fix: "choose another name"}
+			return &fieldError{Field: field + ".name", Problem: "is used twice", Fix: "choose another name"}
 		}
 		if r.Rate != Unlimited && !(r.Rate >= 0 && r.Rate <= MaxMessages) {
-			return &FieldError{Field: field + ".rate", Problem: fmt.Sprintf("%g is not between 0 and %d messages per tick", float64(r.Rate), MaxMessages), Fix: "use e.g. 20 or unlimited"}
+			return &fieldError{Field: field + ".rate", Problem: fmt.Sprintf("%g is not between 0 and %d messages per tick", float64(r.Rate), MaxMessages), Fix: "use e.g. 20 or unlimited"}
 		}
 		if r.Policy != nil && r.OlderThan > 0 {
-			return &FieldError{Field: field + ".olderThan", Problem: "cannot be combined with policy", Fix: "remove one of them"}
+			return &fieldError{Field: field + ".olderThan", Problem: "cannot be combined with policy", Fix: "remove one of them"}
 		}
 		policy := s.policy(r)
 		if policy == nil {
@@ -131,7 +131,7 @@ func (s *Scenario) checkRedrives() *FieldError {
 			if r.Policy != nil {
 				field += ".policy"
 			}
-			return &FieldError{Field: field + "." + wrong.Field, Problem: wrong.Problem, Fix: wrong.Fix, Err: wrong}
+			return &fieldError{Field: field + "." + wrong.Field, Problem: wrong.Problem, Fix: wrong.Fix, Err: wrong}
 		}
 	}
 	return nil
@@ -165,7 +165,7 @@ func (s *Scenario) client() (*partition.Client, error) {
 func (s *Scenario) partitions() int { return max(1, s.Topic.Partitions) }
 
 // lastArrival returns the last tick with new messages.
-func (s *Scenario) lastMessages() int {
+func (s *Scenario) lastArrival() int {
 	if s.Messages.Until > 0 {
 		return min(s.Messages.Until, s.Ticks-1)
 	}

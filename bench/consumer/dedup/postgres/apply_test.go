@@ -140,7 +140,7 @@ func TestHotTierBeforeTransactions(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	options := dedup.TwoTierOptions{Claims: dedup.ClaimsDurable, HotTTL: time.Minute, Promotion: dedup.PromotionRefreshes, WhenDown: dedup.DurableOnly}
+	options := dedup.TwoTierOptions{Claims: dedup.ClaimsDurable, HotTTL: time.Minute, Promotion: dedup.PromotionRefreshes, FailurePolicy: dedup.DurableOnly}
 	tx, err := pool.Begin(ctx)
 	if err != nil {
 		t.Fatal(err)

@@ -67,7 +67,7 @@ func ExampleStore_Apply() {
 	}
 	tiers, err := dedup.NewTwoTier(fast, claims, dedup.TwoTierOptions{
 		Claims: dedup.ClaimsDurable, HotTTL: 10 * time.Minute, Promotion: dedup.PromotionRefreshes,
-		WhenDown: dedup.DurableOnly, DurableTimeout: time.Second,
+		FailurePolicy: dedup.DurableOnly, DurableTimeout: time.Second,
 	})
 	if err != nil {
 		log.Fatal(err)
