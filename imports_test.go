@@ -112,7 +112,7 @@ func forbidden(importer, imported string) string {
 		return "bbolt belongs to bench/consumer/dedup/bolt"
 	case isOwn && own != importer && slices.Contains([]string{"bench/consumer/dedup/postgres", "bench/consumer/dedup/redis", "bench/consumer/dedup/bolt"}, own):
 		return "who uses a store of claims chooses and links it: the command and the models do without"
-	case isOwn && importer == "bench/consumer/deadletter" && !slices.Contains([]string{"bench/consumer/dedup", "bench/config"}, own):
+	case isOwn && importer == "bench/consumer/deadletter" && !slices.Contains([]string{"bench/consumer/dedup", "bench/units"}, own):
 		return "consumers link the dead-letter queue: it brings the store of claims along, and no pipeline"
 	case isOwn && below(own, "bench/consumer/deadletter") && below(importer, "bench/consumer/dedup"):
 		return "claims do not know what becomes of messages that fail"

@@ -20,7 +20,7 @@ func TestFailClosedIsNotFree(t *testing.T) {
 	p.Delay = dedupsim.Delay{Kind: "fixed", Values: []dedupsim.Duration{hour / 60}}
 	p.Outage = &dedupsim.StoreOutage{From: hour / 6, Until: hour / 3, Tier: dedupsim.TierHot}
 	p.FailurePolicy, p.Capacity = dedup.FailClosed, 20
-	r, err := dedupsim.SimulateAll(context.Background(), []dedupsim.SimulateParameters{p}, dedupsim.SimulateOptions{})
+	r, err := dedupsim.Simulate(context.Background(), []dedupsim.SimulateParameters{p}, dedupsim.SimulateOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}

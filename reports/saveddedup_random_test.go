@@ -30,7 +30,7 @@ func TestLoadRandomSimulations(t *testing.T) {
 				sets = append(sets, p)
 			}
 		}
-		r, err := dedupsim.SimulateAll(ctx, sets, dedupsim.SimulateOptions{})
+		r, err := dedupsim.Simulate(ctx, sets, dedupsim.SimulateOptions{})
 		if err != nil {
 			t.Errorf("random seed %d, round %d: %v\n%+v", seed, round, err, sets)
 			continue

@@ -45,7 +45,7 @@ func dedupResults(t testing.TB) map[string]writer {
 	p := dedupsim.DefaultSimulation()
 	p.Messages, p.Redelivered = 300, 0.2
 	p.Delay = dedupsim.Delay{Kind: "uniform", Values: []dedupsim.Duration{hour, 24 * hour}}
-	slip, err := dedupsim.SimulateAll(ctx, []dedupsim.SimulateParameters{p}, dedupsim.SimulateOptions{})
+	slip, err := dedupsim.Simulate(ctx, []dedupsim.SimulateParameters{p}, dedupsim.SimulateOptions{})
 	must(err)
 	slip.ByTTL, err = dedupsim.SweepTTL(ctx, p, []dedupsim.Duration{0, 6 * hour, 24 * hour}, dedupsim.SimulateOptions{})
 	must(err)
@@ -55,7 +55,7 @@ func dedupResults(t testing.TB) map[string]writer {
 	closed.FailurePolicy = dedup.FailClosed
 	filtered := p
 	filtered.Filter, filtered.Key = "prefilter", "user_id"
-	runs, err := dedupsim.SimulateAll(ctx, []dedupsim.SimulateParameters{p, open, filtered, closed}, dedupsim.SimulateOptions{})
+	runs, err := dedupsim.Simulate(ctx, []dedupsim.SimulateParameters{p, open, filtered, closed}, dedupsim.SimulateOptions{})
 	must(err)
 	return map[string]writer{
 		"size":  func(w io.Writer, f reports.Format) error { return reports.DedupSize(w, f, size) },

@@ -167,7 +167,8 @@ func parseSpan(text string) (dedupsim.Duration, error) {
 	if _, err := positive(text); err == nil {
 		return 0, fmt.Errorf("the unit is missing: want %s with one, as in %[1]sh or %[1]ss", text)
 	}
-	span, err := dedupsim.ParseSpan(text)
+	var span dedupsim.Duration
+err := span.Set(text)
 	if err != nil || span < 0 {
 		return 0, fmt.Errorf("want a time with its unit, as in 24h, 90m, 30s or 7d")
 	}

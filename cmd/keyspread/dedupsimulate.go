@@ -93,7 +93,7 @@ func dedupSimulate(c *cli.Context) error {
 	ttls := slipTTLs(sets)
 	bar := newProgress(c, "messages", 100*dedupsim.RunCount(len(sets), len(ttls)))
 	options := dedupsim.SimulateOptions{Progress: bar.step}
-	r, err := dedupsim.SimulateAll(c.Context, sets, options)
+	r, err := dedupsim.Simulate(c.Context, sets, options)
 	if err == nil && len(ttls) > 1 {
 		r.ByTTL, err = dedupsim.SweepTTL(c.Context, sets[0], ttls, options)
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
+	"github.com/keyspread/keyspread/bench/consumer/deadletter/policyfile"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/urfave/cli/v2"
@@ -128,7 +129,7 @@ func redriveLint(c *cli.Context) error {
 		return err
 	}
 	defer r.Close()
-	policies, err := deadletter.ReadPolicies(r, name, c.Bool("unsafe"))
+	policies, err := policyfile.Read(r, name, c.Bool("unsafe"))
 	if err != nil {
 		return usageError{err}
 	}

@@ -84,15 +84,6 @@ var dispositionNames = [...]string{
 	AlreadyDone: "already-done", Incompatible: "incompatible", Unsafe: "unsafe", PastRetention: "past-retention", Refused: "refused", Superseded: "superseded",
 }
 
-// Dispositions returns all of them.
-func Dispositions() []Disposition {
-	var all []Disposition
-	for d := Reprocessed; d <= Superseded; d++ {
-		all = append(all, d)
-	}
-	return all
-}
-
 // State returns the final state that corresponds to d.
 func (d Disposition) State() State {
 	if d <= Bounced {

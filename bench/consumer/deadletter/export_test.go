@@ -5,3 +5,20 @@ func (q *Queue) Undecided() int {
 	q.find(func(*Record) bool { return false })
 	return len(q.undecided)
 }
+
+// States returns the six states that a record can be in.
+func States() []State {
+	return []State{Quarantined, UnderReview, SchemaCheck, IdempotencyCheck, Replayed, Archived}
+}
+
+func Orders() []Order { return []Order{SchemaFirst, IdempotencyFirst} }
+
+func Dispositions() []Disposition {
+	var all []Disposition
+	for d := Reprocessed; d <= Superseded; d++ {
+		all = append(all, d)
+	}
+	return all
+}
+
+var Allows = checkEdge

@@ -62,16 +62,16 @@ func (f *attempt) reopen() error {
 
 // replayed journals a successful replay. storeErr is the error, if any, from recording the
 // completion.
-func (f *attempt) replayed(wrong error) (Disposition, error) {
+func (f *attempt) replayed(storeErr error) (Disposition, error) {
 	last := Entry{Disposition: Reprocessed, Reason: f.reason}
 	if f.schema.Converted > 0 {
 		last.Disposition = Transformed
 	}
-	if wrong != nil {
-		last.Note = wrong.Error()
+	if storeErr != nil {
+		last.Note = storeErr.Error()
 	}
 	disposition, err := f.write(last)
-	return disposition, errors.Join(wrong, err)
+	return disposition, errors.Join(storeErr, err)
 }
 
 // bounced journals a failed replay and quarantines the message as a new record.

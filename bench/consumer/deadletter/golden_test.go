@@ -6,6 +6,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 )
 
 var update = flag.Bool("update", false, "rewrite testdata/payments.journal")
@@ -32,5 +34,17 @@ func TestJournalFormat(t *testing.T) {
 	}
 	if !bytes.Equal(got, want) {
 		t.Errorf("the journal is\n%s\nwant\n%s", got, want)
+	}
+}
+
+// earlier.journal was written by an earlier version and must never be regenerated.
+func TestReadEarlierJournal(t *testing.T) {
+	data, err := os.ReadFile("testdata/earlier.journal")
+	if err != nil {
+		t.Fatal(err)
+	}
+	audit, err := deadletter.ReadAudit(bytes.NewReader(data), "earlier.journal")
+	if err != nil || len(audit.Records) != 4 || audit.TornBytes != 0 {
+		t.Errorf("got %+v, %v", audit, err)
 	}
 }

@@ -52,7 +52,7 @@ func (j *journal) load(fresh *Queue) (*Queue, error) {
 		}
 	}
 	if queue == nil {
-		if err := j.write(header{Schema, fresh.order}); err != nil {
+		if err := j.write(header{journalSchema, fresh.order}); err != nil {
 			return nil, err
 		}
 		return fresh, syncDir(filepath.Dir(path))

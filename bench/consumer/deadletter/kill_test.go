@@ -23,7 +23,7 @@ const killedJournal = "KEYSPREAD_KILLED_JOURNAL"
 // After a writer is killed, the journal must hold every acknowledged entry and no partial batch.
 func TestKilledWriter(t *testing.T) {
 	kills := 3
-	if os.Getenv("KEYSPREAD_LONG") == "1" {
+	if !testing.Short() {
 		kills = 100
 	}
 	const together = 4 // kills per journal
@@ -115,7 +115,7 @@ func killInWrite(ctx context.Context, writer *os.Process, path string, delay tim
 func TestWriterProcess(t *testing.T) {
 	path := os.Getenv(killedJournal)
 	if path == "" {
-		t.Skip("only as a child of TestKilledWriter")
+		return
 	}
 	queue, err := deadletter.Open(path, deadletter.SchemaFirst)
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 // each line is its chain hash, the SHA-256 of the previous hash and the line up to that field.
 // Changing, adding or removing a line invalidates all later hashes.
 
-const Schema = "keyspread/journal/v1"
+const journalSchema = "keyspread/journal/v1"
 
 // Size limits in bytes. maxLine bounds memory use on a corrupt file. It is large enough for an
 // entry whose strings all have maxText bytes and are fully escaped.

@@ -1,6 +1,7 @@
 package deadletter
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -70,15 +71,8 @@ func (q *Queue) unknownNames(p *Policy) (warnings []string) {
 	}{{"service", p.Service, services}, {"class", string(p.Class), classes}} {
 		if named.name != "" && len(named.known) > 0 && !named.known[named.name] {
 			delete(named.known, "")
-			warnings = append(warnings, fmt.Sprintf("No record has %s %q. The journal contains: %s.", named.what, named.name, or(strings.Join(slices.Sorted(maps.Keys(named.known)), ", "), "none")))
+			warnings = append(warnings, fmt.Sprintf("No record has %s %q. The journal contains: %s.", named.what, named.name, cmp.Or(strings.Join(slices.Sorted(maps.Keys(named.known)), ", "), "none")))
 		}
 	}
 	return warnings
-}
-
-func or(s, otherwise string) string {
-	if s == "" {
-		return otherwise
-	}
-	return s
 }

@@ -5,23 +5,26 @@ import (
 	"fmt"
 	"time"
 	"unicode/utf8"
+
+	"github.com/keyspread/keyspread/bench/units"
 )
 
 // A Policy automatically approves a limited number of records with a given service, failure class
 // and time window. The records must still pass both checks. All fields up to Max are required.
 type Policy struct {
-	Name       string // journaled as the approver
-	ApprovedBy string // the person responsible for the policy
+	Name       string `json:"name,omitempty"`       // journaled as the approver
+	ApprovedBy string `json:"approvedBy,omitempty"` // the person responsible for the policy
 
-	Service  string // the failed service
-	Class    Class  // must not be [Unclassified]
-	From, To Time   // quarantine time, inclusive
-	Max      int    // total approvals over all uses of the policy
+	Service string    `json:"service,omitempty"` // the failed service
+	Class   Class     `json:"class,omitempty"`   // must not be [Unclassified]
+	From    Timestamp `json:"from,omitzero"`     // earliest quarantine time
+	To      Timestamp `json:"to,omitzero"`       // latest quarantine time, inclusive
+	Max     int       `json:"max,omitempty"`     // total approvals over all uses of the policy
 
 	// OlderThan selects records by age alone, and replaces Service, Class, From, To and Max. It
 	// requires Unsafe, because it also replays messages whose cause has not been fixed.
-	OlderThan time.Duration
-	Unsafe    bool
+	OlderThan units.Duration `json:"olderThan,omitempty" positive:"true"`
+	Unsafe    bool           `json:"-"` // cannot be set from a file
 }
 
 // ErrBroad means that a policy is invalid or matches more records than its Max.
@@ -41,37 +44,37 @@ func (e *PolicyError) Is(target error) bool { return target == ErrBroad }
 
 // Validate returns a [*PolicyError] for the first missing or invalid field.
 func (p *Policy) Validate() error {
-	wrong := func(field, problem, fix string) error { return &PolicyError{field, problem, fix} }
+	invalid := func(field, problem, fix string) error { return &PolicyError{field, problem, fix} }
 	switch {
 	case p.Name == "":
-		return wrong("name", "is missing", "add a name to identify the policy in the journal")
+		return invalid("name", "is missing", "add a name to identify the policy in the journal")
 	case p.ApprovedBy == "":
-		return wrong("approvedBy", "is missing", "name the person responsible for the policy")
+		return invalid("approvedBy", "is missing", "name the person responsible for the policy")
 	case len(p.approver()) > maxText || !utf8.ValidString(p.approver()):
-		return wrong("name", "is too long for the journal, or not UTF-8", "use a shorter name")
+		return invalid("name", "is too long for the journal, or not UTF-8", "use a shorter name")
 	case p.OlderThan < 0:
-		return wrong("olderThan", "is negative", "remove it")
+		return invalid("olderThan", "is negative", "remove it")
 	case p.OlderThan > 0 && !p.Unsafe:
-		return wrong("olderThan", "selects records by age, even if their cause is not fixed",
+		return invalid("olderThan", "selects records by age, even if their cause is not fixed",
 			"set service, class, from, to and max instead, or pass --unsafe")
 	case p.OlderThan > 0 && (p.Service != "" || p.Class != "" || p.From != 0 || p.To != 0 || p.Max != 0):
-		return wrong("olderThan", "cannot be combined with other limits", "remove olderThan or the other limits")
+		return invalid("olderThan", "cannot be combined with other limits", "remove olderThan or the other limits")
 	case p.OlderThan > 0:
 		return nil
 	case p.Service == "":
-		return wrong("service", "is missing", "name the failed service")
+		return invalid("service", "is missing", "name the failed service")
 	case p.Class == "":
-		return wrong("class", "is missing", "set the failure class, e.g. "+string(DependencyDown))
+		return invalid("class", "is missing", "set the failure class, e.g. "+string(DependencyDown))
 	case p.Class == Unclassified:
-		return wrong("class", "must not be unclassified", "review unclassified failures manually")
+		return invalid("class", "must not be unclassified", "review unclassified failures manually")
 	case p.From <= 0:
-		return wrong("from", "is missing", "set the start of the incident")
+		return invalid("from", "is missing", "set the start of the incident")
 	case p.To <= 0:
-		return wrong("to", "is missing", "set the end of the incident")
+		return invalid("to", "is missing", "set the end of the incident")
 	case p.To < p.From:
-		return wrong("to", "is before from", "set the end of the incident")
+		return invalid("to", "is before from", "set the end of the incident")
 	case p.Max < 1:
-		return wrong("max", "is missing", "set the maximum number of records to replay")
+		return invalid("max", "is missing", "set the maximum number of records to replay")
 	}
 	return nil
 }
@@ -83,7 +86,7 @@ func (p *Policy) matches(r *Record, now Time) bool {
 		return now-r.Quarantined > Time(p.OlderThan)
 	}
 	return r.Replays == 0 && r.Failure.Service == p.Service && r.Failure.Class == p.Class &&
-		p.From <= r.Quarantined && r.Quarantined <= p.To
+		Time(p.From) <= r.Quarantined && r.Quarantined <= Time(p.To)
 }
 
 // Select returns the IDs of the records that p would approve at now, in arrival order. If they

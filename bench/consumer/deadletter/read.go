@@ -84,7 +84,7 @@ var errNoJournal = errors.New("not a journal: invalid header")
 // beginsHeader reports whether text could be the start of a header. It keeps Open from truncating
 // an unrelated file.
 func beginsHeader(text []byte) bool {
-	const begin = `{"schema":"` + Schema + `"`
+	const begin = `{"schema":"` + journalSchema + `"`
 	n := min(len(text), len(begin))
 	return string(text[:n]) == begin[:n]
 }
@@ -97,8 +97,8 @@ func readHeader(text []byte) (*Queue, chain, error) {
 		return nil, after, errNoJournal
 	case err != nil:
 		return nil, after, err
-	case h.Schema != Schema:
-		return nil, after, fmt.Errorf("unsupported schema %q, want %s: update keyspread", h.Schema, Schema)
+	case h.Schema != journalSchema:
+		return nil, after, fmt.Errorf("unsupported schema %q, want %s: update keyspread", h.Schema, journalSchema)
 	}
 	queue, err := New(h.Order)
 	return queue, after, err

@@ -40,7 +40,7 @@ func (o Order) transition(r *Record, e Entry) error {
 	if e.From == Archived && r.Disposition != Unsafe {
 		return fmt.Errorf("%w: %s is final", ErrNotAllowed, Archived)
 	}
-	if err := Allows(allowed[o], e.From, e.To); err != nil {
+	if err := checkEdge(allowed[o], e.From, e.To); err != nil {
 		return err
 	}
 	if err := o.validate(r, e); err != nil {

@@ -16,16 +16,16 @@ import (
 )
 
 // A fixture is a queue, a replayer and the consumer's dedup store.
-type desk struct {
+type fixture struct {
 	queue    *deadletter.Queue
 	claims   dedup.Store
 	replayer *deadletter.Replayer
 	now      deadletter.Time
 }
 
-func newDesk(t *testing.T, order deadletter.Order, schemas *deadletter.Schemas) *desk {
+func newFixture(t *testing.T, order deadletter.Order, schemas *deadletter.Schemas) *fixture {
 	t.Helper()
-	d := &desk{queue: newQueue(t, order), claims: newStore(t), now: 100}
+	d := &fixture{queue: newQueue(t, order), claims: newStore(t), now: 100}
 	var err error
 	d.replayer, err = deadletter.NewReplayer(d.queue, d.claims, deadletter.ReplayerOptions{
 		Actor: "redrive", Schemas: schemas, Clock: func() deadletter.Time { return d.now },
@@ -40,7 +40,7 @@ func newDesk(t *testing.T, order deadletter.Order, schemas *deadletter.Schemas) 
 var oneVersion = &deadletter.Schemas{Versions: make([]deadletter.Version, 1)}
 
 // arrive puts a message into the queue and approves it.
-func (d *desk) arrive(t *testing.T, id string) deadletter.Message {
+func (d *fixture) arrive(t *testing.T, id string) deadletter.Message {
 	t.Helper()
 	move(t, d.queue, deadletter.Arrival(id, d.now, "consumer", providerDown))
 	if err := d.queue.Approve([]string{id}, "on-call", "the provider is back", d.now); err != nil {
@@ -49,7 +49,7 @@ func (d *desk) arrive(t *testing.T, id string) deadletter.Message {
 	return deadletter.Message{Key: dedup.Key(id), Version: 1}
 }
 
-func (d *desk) state(id string) deadletter.State {
+func (d *fixture) state(id string) deadletter.State {
 	r, _ := d.queue.Get(id)
 	return r.State
 }
@@ -63,7 +63,7 @@ func count(calls *int, err error) func(context.Context, []byte, dedup.Token) ([]
 }
 
 func TestWithoutApproval(t *testing.T) {
-	d := newDesk(t, deadletter.SchemaFirst, oneVersion)
+	d := newFixture(t, deadletter.SchemaFirst, oneVersion)
 	reach(t, d.queue, "a", deadletter.UnderReview)
 	calls := 0
 	_, err := d.replayer.Replay(t.Context(), "a", deadletter.Message{Key: dedup.Key("a"), Version: 1}, count(&calls, nil))
@@ -78,7 +78,7 @@ func TestWithoutApproval(t *testing.T) {
 // The consumer and the replayer must see each other's claims.
 func TestSameStore(t *testing.T) {
 	for _, order := range deadletter.Orders() {
-		d := newDesk(t, order, oneVersion)
+		d := newFixture(t, order, oneVersion)
 		m := d.arrive(t, "a")
 		calls := 0
 		claim, err := d.claims.Claim(t.Context(), m.Key, d.now) // by the consumer
@@ -115,7 +115,7 @@ func TestSameStore(t *testing.T) {
 // A failed replay creates a record that keeps its age and needs manual approval.
 func TestBounce(t *testing.T) {
 	for _, order := range deadletter.Orders() {
-		d := newDesk(t, order, oneVersion)
+		d := newFixture(t, order, oneVersion)
 		m := d.arrive(t, "a")
 		d.now = 200
 		calls := 0
@@ -174,7 +174,7 @@ func TestConversion(t *testing.T) {
 		{0, "1200 cents", deadletter.Incompatible, "unknown version 0"},
 	} {
 		for _, order := range deadletter.Orders() {
-			d := newDesk(t, order, schemas)
+			d := newFixture(t, order, schemas)
 			m := d.arrive(t, "a")
 			m.Version, m.Payload = row.version, []byte(row.payload)
 			got, err := d.replayer.Replay(t.Context(), "a", m, func(_ context.Context, payload []byte, _ dedup.Token) ([]byte, error) {
@@ -196,7 +196,7 @@ func TestConversion(t *testing.T) {
 // TestResend sends a message to its topic, where the normal consumer claims it.
 func TestResend(t *testing.T) {
 	for _, order := range deadletter.Orders() {
-		d := newDesk(t, order, oneVersion)
+		d := newFixture(t, order, oneVersion)
 		m := d.arrive(t, "a")
 		failed := errors.New("no broker")
 		if _, err := d.replayer.Resend(t.Context(), "a", m, func(context.Context, []byte) error { return failed }); !errors.Is(err, failed) || d.state("a").Final() {
@@ -235,7 +235,7 @@ func TestResume(t *testing.T) {
 	for _, order := range deadletter.Orders() {
 		for _, done := range []bool{false, true} {
 			for version := 1; version <= 2; version++ {
-				d := newDesk(t, order, two)
+				d := newFixture(t, order, two)
 				_, second := order.Checks()
 				reach(t, d.queue, "a", second)
 				m := deadletter.Message{Key: dedup.Key("a"), Version: version}
@@ -266,7 +266,7 @@ func TestResume(t *testing.T) {
 
 // Cancellation during the handler must not bounce the record.
 func TestInterrupted(t *testing.T) {
-	d := newDesk(t, deadletter.SchemaFirst, oneVersion)
+	d := newFixture(t, deadletter.SchemaFirst, oneVersion)
 	m := d.arrive(t, "a")
 	ctx, cancel := context.WithCancel(t.Context())
 	got, err := d.replayer.Replay(ctx, "a", m, func(ctx context.Context, _ []byte, _ dedup.Token) ([]byte, error) {
@@ -283,7 +283,7 @@ func TestInterrupted(t *testing.T) {
 }
 
 func TestConcurrentReplays(t *testing.T) {
-	d := newDesk(t, deadletter.SchemaFirst, oneVersion)
+	d := newFixture(t, deadletter.SchemaFirst, oneVersion)
 	for i := range 50 {
 		id := fmt.Sprint(i)
 		m := d.arrive(t, id)
@@ -318,7 +318,7 @@ func TestConcurrentReplays(t *testing.T) {
 // own dedup key.
 func TestLaterStep(t *testing.T) {
 	for _, keyForEach := range []bool{false, true} {
-		d := newDesk(t, deadletter.SchemaFirst, oneVersion)
+		d := newFixture(t, deadletter.SchemaFirst, oneVersion)
 		steps, err := dedup.NewGuard(d.claims, dedup.FailClosed, func() deadletter.Time { return d.now })
 		if err != nil {
 			t.Fatal(err)
@@ -367,7 +367,7 @@ func TestLaterStep(t *testing.T) {
 func TestMaybeApplied(t *testing.T) {
 	for _, order := range deadletter.Orders() {
 		for _, safe := range []bool{false, true} {
-			d := newDesk(t, order, oneVersion)
+			d := newFixture(t, order, oneVersion)
 			replayer, err := deadletter.NewReplayer(d.queue, d.claims, deadletter.ReplayerOptions{
 				Actor: "redrive", Schemas: oneVersion, Clock: func() deadletter.Time { return d.now }, RepeatsAreSafe: safe,
 			})
@@ -402,7 +402,7 @@ func TestMaybeApplied(t *testing.T) {
 func TestNoDuplicates(t *testing.T) {
 	seen := map[deadletter.Disposition]int{}
 	rapid.Check(t, func(rt *rapid.T) {
-		d := newDesk(t, rapid.SampledFrom(deadletter.Orders()).Draw(rt, "order"), oneVersion)
+		d := newFixture(t, rapid.SampledFrom(deadletter.Orders()).Draw(rt, "order"), oneVersion)
 		consumer, err := dedup.NewGuard(d.claims, dedup.FailClosed, func() deadletter.Time { return d.now })
 		if err != nil {
 			rt.Fatal(err)

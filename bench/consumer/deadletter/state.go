@@ -28,11 +28,6 @@ const (
 	End
 )
 
-// States returns the six states that a record can be in.
-func States() []State {
-	return []State{Quarantined, UnderReview, SchemaCheck, IdempotencyCheck, Replayed, Archived}
-}
-
 var stateNames = [...]string{
 	Start: "start", Quarantined: "quarantined", UnderReview: "under-review", SchemaCheck: "schema-check",
 	IdempotencyCheck: "idempotency-check", Replayed: "replayed", Archived: "archived", End: "end",
@@ -64,9 +59,6 @@ const (
 )
 
 var orderNames = [...]string{SchemaFirst: "schema-first", IdempotencyFirst: "idempotency-first"}
-
-// Orders returns both.
-func Orders() []Order { return []Order{SchemaFirst, IdempotencyFirst} }
 
 // String returns the name used in journals.
 func (o Order) String() string { return nameOf(orderNames[:], int(o), "order") }
@@ -141,7 +133,7 @@ var allowed = [...][]Edge{
 }
 
 // checkEdge returns an error wrapping [ErrNotAllowed] unless edges contains the transition.
-func Allows(edges []Edge, from, to State) error {
+func checkEdge(edges []Edge, from, to State) error {
 	var targets []string
 	for _, e := range edges {
 		if e.From != from || e.To == End { // records never enter End

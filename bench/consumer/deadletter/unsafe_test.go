@@ -527,7 +527,7 @@ func TestReplaySafety(t *testing.T) {
 		"Replay reprocessed", "Replay already-done", "Replay unsafe", "Resend reprocessed", "Resend unsafe",
 		"ReplayUnsafe reprocessed", "ConfirmApplied already-done",
 	} {
-		if seen[want] == 0 {
+		if seen[want] == 0 && !testing.Short() { // -short runs too few cases to reach them all
 			t.Errorf("%q was not reached: %v", want, seen)
 		}
 	}

@@ -91,7 +91,7 @@ func (c *simulation) setOwner(key dedup.Key, effect int64) {
 }
 
 // lossReason returns lossFalseMerge if another effect owns the key, or else the given reason.
-func (c *simulation) lossReason(d *delivery, key dedup.Key, otherwise loss) loss {
+func (c *simulation) lossReason(d *delivery, key dedup.Key, otherwise reason) reason {
 	if owner, known := c.owners[string(key)]; known && owner != d.effect {
 		return lossFalseMerge
 	}
@@ -99,7 +99,7 @@ func (c *simulation) lossReason(d *delivery, key dedup.Key, otherwise loss) loss
 }
 
 // skip acknowledges a delivery without applying its effect.
-func (c *simulation) skip(d *delivery, why loss) {
+func (c *simulation) skip(d *delivery, why reason) {
 	f := &c.effects[d.effect]
 	if f.applications == 0 && f.skipped == lossNone {
 		f.skipped = why
@@ -124,7 +124,7 @@ func (c *simulation) wait(e event) {
 		c.r.Waited++
 	}
 	e.at, e.waited = c.now+c.p.RetryAfter, true
-	c.agenda.add(e)
+	c.schedule(e)
 }
 
 // endWait records how long an effect waited for a claim.

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/internal/minheap"
 )
 
 // A simulation holds the state of one run.
@@ -16,7 +17,8 @@ type simulation struct {
 	tiers  *stack // nil if the run has no store
 	filter *filterProbe
 
-	agenda     agenda
+	events     minheap.Heap[event]
+	seq        int64
 	now        Duration
 	scheduled  int64    // pending deliveries, excluding retries after a wait
 	lastDue    Duration // time of the latest such delivery
@@ -48,7 +50,7 @@ type simulation struct {
 type effectState struct {
 	applications int32
 	acknowledged bool
-	skipped      loss // why it was acknowledged but not applied
+	skipped      reason // why it was acknowledged but not applied
 	waited       bool
 	waits        bool
 	waitsSince   Duration
@@ -75,6 +77,7 @@ func newSimulation(ctx context.Context, p *SimulateParameters) (*simulation, err
 		ctx: ctx, p: p, msgs: messages{p}, reasons: map[reason]int64{},
 		r:       &Run{Parameters: *p, Reasons: []Reason{}, Tiers: []TierStats{}, Causes: []Cause{}},
 		flushes: p.FlushHot, rebuildAt: -1,
+		events: minheap.Heap[event]{Less: (*event).before},
 	}
 	var err error
 	if c.keys, err = newKeyBuilder(p); err != nil {
@@ -125,7 +128,7 @@ func (c *simulation) run() error {
 		}
 		// First deliveries are generated on demand to keep the event queue small.
 		if len(c.p.Trace) == 0 && c.arrived < c.p.Messages {
-			if at := c.msgs.arrival(c.arrived); len(c.agenda.events) == 0 || at <= c.agenda.events[0].at {
+			if at := c.msgs.arrival(c.arrived); c.events.Len() == 0 || at <= c.events.Items[0].at {
 				d := delivery{effect: c.arrived, row: -1, due: at, stamp: at}
 				c.arrived++
 				c.reportProgress(c.arrived * progressSteps / c.p.Messages)
@@ -135,10 +138,10 @@ func (c *simulation) run() error {
 				continue
 			}
 		}
-		if len(c.agenda.events) == 0 {
+		if c.events.Len() == 0 {
 			break
 		}
-		e := c.agenda.next()
+		e := c.events.Pop()
 		if e.kind == eventArrive && e.waited && c.scheduled == 0 && c.arrivedAll() && e.at > c.lastDue+c.p.Drain {
 			continue // the drain period is over, so the effect counts as stuck
 		}
@@ -178,7 +181,7 @@ func (c *simulation) addTrace() int64 {
 		at.again++
 		seen[d.Effect] = at
 		c.scheduled++
-		c.agenda.add(e)
+		c.schedule(e)
 	}
 	return int64(len(seen))
 }
@@ -233,7 +236,7 @@ func (c *simulation) flushNext() error {
 	at := c.flushes[0]
 	c.flushes = c.flushes[1:]
 	if c.tiers != nil && c.tiers.hot != nil {
-		c.tiers.flushHot()
+		c.tiers.table.Flush()
 	}
 	c.generation++
 	if c.filter == nil {

@@ -156,7 +156,7 @@ type crashTrial struct {
 	seen  bool // the receiver has seen the key
 }
 
-var crashKey = dedup.Key("message")
+var messageKey = dedup.Key("message")
 
 func runCrashTrial(ctx context.Context, rule crashRule, p CrashParameters, run CrashRun) (*CrashRun, error) {
 	lease := time.Duration(p.Lease)
@@ -172,7 +172,7 @@ func runCrashTrial(ctx context.Context, rule crashRule, p CrashParameters, run C
 	c.AppliedAt = []int64{}
 	for i, tick := range append([]int64{0}, c.Redeliveries...) {
 		if i == 1 && c.HotLost && s.hot != nil {
-			s.flushHot()
+			s.table.Flush()
 		}
 		crash := ""
 		if i == 0 {
@@ -209,7 +209,7 @@ func (c *crashTrial) deliver(now dedup.Time, crash string) error {
 		logf("the consumer crashes %s", crashDescriptions[crash])
 		return nil
 	}
-	claim, err := c.store.Claim(c.ctx, crashKey, now)
+	claim, err := c.store.Claim(c.ctx, messageKey, now)
 	if err != nil {
 		return err
 	}
@@ -238,21 +238,21 @@ func (c *crashTrial) deliver(now dedup.Time, crash string) error {
 	if crash == crashAfterClaim {
 		if c.rule.oneCommit {
 			logf("%s%s: the transaction rolls back", how, died)
-			return c.store.Release(c.ctx, crashKey, claim.Token, now)
+			return c.store.Release(c.ctx, messageKey, claim.Token, now)
 		}
 		logf("%s%s: the claim stays until its lease ends", how, died)
 		return nil
 	}
 	if crash == crashAfterEffect && c.rule.oneCommit {
 		logf("%s, applied%s: the row and the effect roll back", how, died)
-		return c.store.Release(c.ctx, crashKey, claim.Token, now)
+		return c.store.Release(c.ctx, messageKey, claim.Token, now)
 	}
 	how += c.apply(now)
 	if crash == crashAfterEffect {
 		logf("%s%s: the effect is not recorded", how, died)
 		return nil
 	}
-	if err := c.store.Complete(c.ctx, crashKey, claim.Token, nil, now); err != nil {
+	if err := c.store.Complete(c.ctx, messageKey, claim.Token, nil, now); err != nil {
 		return err
 	}
 	if crash == crashAfterComplete {

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
+
+	"github.com/keyspread/keyspread/bench/units"
 )
 
 // A Delay is the distribution of the time between two deliveries of a message. Its text form is
@@ -46,33 +46,16 @@ func ParseDelay(text string) (Delay, error) {
 	}
 	d := Delay{Kind: kind}
 	for _, part := range parts {
-		span, err := ParseSpan(part)
+		span, err := units.ParseDuration(part)
 		if err != nil {
-			return Delay{}, fmt.Errorf("delay %q: %w: %s", text, err, fix)
+			return Delay{}, fmt.Errorf("delay %q: %w", text, err)
 		}
-		d.Values = append(d.Values, span)
+		d.Values = append(d.Values, Duration(span))
 	}
 	if err := d.validate(); err != nil {
 		return Delay{}, fmt.Errorf("delay %q: %w", text, err)
 	}
 	return d, nil
-}
-
-// ParseSpan reads a time with its unit: 90s, 1h30m, 1.5d. Days stand alone.
-func ParseSpan(text string) (Duration, error) {
-	text = strings.TrimSpace(text)
-	if days, ok := strings.CutSuffix(text, "d"); ok {
-		n, err := strconv.ParseFloat(days, 64)
-		if err != nil || !(math.Abs(n) < 1e5) {
-			return 0, fmt.Errorf("%q is not a time with a unit", text)
-		}
-		return Duration(math.Round(n * 24 * float64(time.Hour))), nil
-	}
-	d, err := time.ParseDuration(text)
-	if err != nil {
-		return 0, fmt.Errorf("%q is not a time with a unit", text)
-	}
-	return Duration(d), nil
 }
 
 func (d Delay) validate() error {
@@ -85,7 +68,7 @@ func (d Delay) validate() error {
 		return fmt.Errorf("%s delay cannot have %d values", d.Kind, len(d.Values))
 	case slices.Min(d.Values) < 0:
 		return fmt.Errorf("%s is negative", slices.Min(d.Values))
-	case slices.Max(d.Values) > Duration(100*365*24*time.Hour):
+	case slices.Max(d.Values) > maxDuration:
 		return fmt.Errorf("%s is more than 100 years", slices.Max(d.Values))
 	case d.Kind == "uniform" && d.Values[0] > d.Values[1]:
 		return errors.New("the minimum must come first")

@@ -33,14 +33,14 @@ func TestParseDelay(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                "duration",
 		"6":               "duration",
-		"uniform:1h":      "write",
+		"uniform:1h":      "uniform:1h..24h",
 		"uniform:2h..1h":  "minimum",
 		"pareto:1h":       "unknown distribution",
 		"-1h":             "-1h",
 		"exponential:0s":  "positive",
 		"list:":           "duration",
-		"fixed:2000000h":  "years",
-		"99999999999999d": "duration",
+		"fixed:1000000h":  "years",
+		"99999999999999d": "too long",
 	} {
 		if _, err := ParseDelay(text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %q", text, err, want)

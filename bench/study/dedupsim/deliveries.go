@@ -41,13 +41,13 @@ func (c *simulation) scheduleNext(d *delivery) {
 		next.stamp = next.due
 	}
 	c.scheduled++
-	c.agenda.add(event{at: next.due, kind: eventArrive, delivery: next})
+	c.schedule(event{at: next.due, kind: eventArrive, delivery: next})
 }
 
 func (c *simulation) serveAt(at Duration) {
 	if !c.serving {
 		c.serving = true
-		c.agenda.add(event{at: max(at, c.now), kind: eventServe})
+		c.schedule(event{at: max(at, c.now), kind: eventServe})
 	}
 }
 

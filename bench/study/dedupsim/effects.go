@@ -14,7 +14,7 @@ func (c *simulation) begin(d *delivery, w attempt) error {
 	takes := c.p.ProcessingTime
 	if c.p.SlowShare > 0 {
 		random := randomAt(c.p.Seed, streamSlow, w.number)
-		if random.float() < c.p.SlowShare {
+		if random.Float64() < c.p.SlowShare {
 			takes = c.p.SlowTime
 		}
 	}
@@ -22,7 +22,7 @@ func (c *simulation) begin(d *delivery, w attempt) error {
 	if takes == 0 {
 		return c.end(e)
 	}
-	c.agenda.add(e)
+	c.schedule(e)
 	return nil
 }
 
@@ -68,7 +68,7 @@ func (c *simulation) complete(e event) error {
 		case err != nil && c.p.FailurePolicy != dedup.FailOpen:
 			f.latest = *w
 			e.at, e.kind = c.p.Outage.Until, eventComplete // retry when the store recovers
-			c.agenda.add(e)
+			c.schedule(e)
 			return nil
 		default:
 			w.completed = err == nil

@@ -15,13 +15,6 @@ func decimal(x float64) *big.Rat {
 	return r
 }
 
-// during returns how many happen within a span, rounded up.
-func during(rate float64, span Duration) *big.Int {
-	r := decimal(rate)
-	r.Mul(r, big.NewRat(int64(span), 1e9))
-	return ceilRat(r)
-}
-
 func ceilRat(r *big.Rat) *big.Int {
 	n := new(big.Int).Add(r.Num(), new(big.Int).Sub(r.Denom(), big.NewInt(1)))
 	return n.Div(n, r.Denom())

@@ -84,7 +84,7 @@ func (m messages) next(i int64, k int) nextDelivery {
 		return nextDelivery{}
 	}
 	random := randomAt(m.p.Seed, streamRedelivery, i)
-	if random.float() >= m.p.Redelivered {
+	if random.Float64() >= m.p.Redelivered {
 		return nextDelivery{}
 	}
 	random = randomAt(m.p.Seed+uint64(k)+1, streamRedelivery, i)

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"math"
 	"slices"
+
+	"github.com/keyspread/keyspread/bench/units"
 )
 
 // expect computes the expected impact of the outage analytically. Messages arrive at a constant
@@ -82,7 +84,7 @@ func (u *OutageStats) expectBacklog(p *SimulateParameters, flow flow) {
 	if p.Capacity > 0 && p.Capacity <= steady {
 		u.Notes = append(u.Notes, fmt.Sprintf(
 			"Up to %s deliveries/s arrive, but consumers handle only %s. The backlog never drains, even without an outage.",
-			rounded(steady), rounded(p.Capacity)))
+			units.FormatNumber(steady), units.FormatNumber(p.Capacity)))
 		return
 	}
 	if outcomeOf(p) != outageWaits {

@@ -99,17 +99,15 @@ func TestExpectedAtASteadyRate(t *testing.T) {
 	p := plain()
 	p.Messages, p.Rate, p.Redelivered, p.Delay = 60_000, 10, 0.01, Delay{"uniform", []Duration{60 * tick, 1200 * tick}}
 	p.Outage, p.FailurePolicy, p.Capacity = &StoreOutage{2000 * tick, 2900 * tick, TierAll}, dedup.FailOpen, 12
-	f, err := ForecastOutage(10.1, 0.1/10.1, 900*tick, 12)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if o := simulate(t, p).Outage; math.Abs(*o.ExpectedDuplicates-f.OpenDuplicates) > 1e-6*f.OpenDuplicates {
-		t.Errorf("%g expected, %g at a steady rate", *o.ExpectedDuplicates, f.OpenDuplicates)
+	duplicates, backlog := 0.1*900, 10.1*900
+	drain := Duration(backlog / (12 - 10.1) * 1e9)
+	if o := simulate(t, p).Outage; math.Abs(*o.ExpectedDuplicates-duplicates) > 1e-6*duplicates {
+		t.Errorf("%g expected, %g at a steady rate", *o.ExpectedDuplicates, duplicates)
 	}
 	p.FailurePolicy = dedup.FailClosed
 	o := simulate(t, p).Outage
-	if math.Abs(*o.ExpectedBacklog-f.ClosedBacklog) > 1e-6*f.ClosedBacklog || math.Abs((*o.ExpectedDrain-*f.ClosedDrain).Seconds()) > 1e-3 {
-		t.Errorf("backlog %g and drain %s expected, %g and %s at a steady rate", *o.ExpectedBacklog, o.ExpectedDrain, f.ClosedBacklog, f.ClosedDrain)
+	if math.Abs(*o.ExpectedBacklog-backlog) > 1e-6*backlog || math.Abs((*o.ExpectedDrain-drain).Seconds()) > 1e-3 {
+		t.Errorf("backlog %g and drain %s expected, %g and %s at a steady rate", *o.ExpectedBacklog, o.ExpectedDrain, backlog, drain)
 	}
 }
 
@@ -185,7 +183,7 @@ func TestOutageWarnings(t *testing.T) {
 		p := base
 		p.Delay.Values = []Duration{100 * tick}
 		change(&p)
-		r, err := SimulateAll(context.Background(), []SimulateParameters{p}, SimulateOptions{})
+		r, err := Simulate(context.Background(), []SimulateParameters{p}, SimulateOptions{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -193,7 +191,7 @@ func TestOutageWarnings(t *testing.T) {
 			t.Errorf("no %q in %q", want, text)
 		}
 	}
-	r, err := SimulateAll(context.Background(), []SimulateParameters{base}, SimulateOptions{})
+	r, err := Simulate(context.Background(), []SimulateParameters{base}, SimulateOptions{})
 	if err != nil || len(r.Warnings) != 0 {
 		t.Errorf("a run that is long enough: %q, %v", r.Warnings, err)
 	}

@@ -1,7 +1,6 @@
 package dedupsim
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
@@ -45,19 +44,6 @@ func TestOutageOfOneTier(t *testing.T) {
 					t.Errorf("%s tier down, %s, claims %s: %+v", row.tier, row.policy, claims, why)
 				}
 			}
-		}
-	}
-}
-
-func TestForecastRefuses(t *testing.T) {
-	for want, row := range map[string][4]float64{
-		"rate 0":         {0, 0.01, 1, 1},
-		"repeat share 2": {1, 2, 1, 1},
-		"how long":       {1, 0.5, 0, 1},
-		"capacity -1":    {1, 0.5, 1, -1},
-	} {
-		if _, err := ForecastOutage(row[0], row[1], Duration(row[2]), row[3]); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%v: %v, want %q", row, err, want)
 		}
 	}
 }

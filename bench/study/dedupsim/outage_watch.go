@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/units"
 )
 
 // An outageTracker injects the outage and measures its impact.
@@ -163,7 +164,7 @@ func (o *outageTracker) stats(c *simulation) *OutageStats {
 	case o.ended && len(p.Trace) == 0:
 		until := p.Outage.Until + *u.ExpectedDrain
 		u.Notes = append(u.Notes, fmt.Sprintf("The run ends before the backlog drains. A drain time needs about %s messages (%s).",
-			thousands(ceilOf(p.Rate*until.Seconds())), roundToSecond(until)))
+			units.FormatCount(ceilOf(p.Rate*until.Seconds())), roundToSecond(until)))
 	default:
 		u.Drain = new(o.drain)
 	}

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+
+	"github.com/keyspread/keyspread/bench/units"
 )
 
 // Neither the results nor the progress count may depend on parallelism.
@@ -22,7 +24,7 @@ func TestParallelRunsAreDeterministic(t *testing.T) {
 		before := runtime.GOMAXPROCS(processors)
 		var steps atomic.Int64
 		o := SimulateOptions{Progress: func() { steps.Add(1) }}
-		r, err := SimulateAll(context.Background(), sets, o)
+		r, err := Simulate(context.Background(), sets, o)
 		if err == nil {
 			r.ByTTL, err = SweepTTL(context.Background(), sets[0], []Duration{0, hour, 2 * hour}, o)
 		}
@@ -60,13 +62,13 @@ func TestRunAllErrors(t *testing.T) {
 	good := short(plain())
 	bad := good
 	bad.TTL = -tick
-	_, err := SimulateAll(context.Background(), []SimulateParameters{good, bad, good}, SimulateOptions{})
+	_, err := Simulate(context.Background(), []SimulateParameters{good, bad, good}, SimulateOptions{})
 	if err == nil || !strings.HasPrefix(err.Error(), "ttl=-1s: dedup simulate: ttl -1s") {
 		t.Error(err)
 	}
 	within, cancel := context.WithCancel(context.Background())
 	o := SimulateOptions{Progress: cancel}
-	if _, err := SimulateAll(within, []SimulateParameters{good, good}, o); err == nil || !strings.Contains(err.Error(), context.Canceled.Error()) {
+	if _, err := Simulate(within, []SimulateParameters{good, good}, o); err == nil || !strings.Contains(err.Error(), context.Canceled.Error()) {
 		t.Errorf("got %v, want context.Canceled", err)
 	}
 }
@@ -94,13 +96,8 @@ func TestDurationText(t *testing.T) {
 		if got := span.String(); got != want {
 			t.Errorf("%d ns: %s, want %s", span, got, want)
 		}
-		if again, err := ParseSpan(want); err != nil || again != span {
+		if again, err := units.ParseDuration(want); err != nil || Duration(again) != span {
 			t.Errorf("%s is read as %d, %v", want, again, err)
-		}
-	}
-	for n, want := range map[int64]string{0: "0", 999: "999", 1000: "1,000", -43_200_000: "-43,200,000", 1 << 62: "4,611,686,018,427,387,904"} {
-		if got := thousands(n); got != want {
-			t.Errorf("%d: %s, want %s", n, got, want)
 		}
 	}
 }

@@ -3,6 +3,8 @@ package dedupsim
 import (
 	"context"
 	"fmt"
+	"slices"
+	"strconv"
 	"time"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
@@ -66,10 +68,10 @@ func Race(ctx context.Context, p RaceParameters) (*RaceResult, error) {
 		Schema: RaceSchema, Basis: "modelled", Parameters: p,
 		Interleavings: interleavings(p.Consumers), Warnings: []string{}, Advice: []string{},
 	}
-	for _, protocol := range []raceProtocol{getThenSet{}, atomicClaim{}} {
-		result, err := playRace(ctx, protocol, p.Consumers)
+	for _, protocol := range []protocol{getThenSet, atomicClaim} {
+		result, err := protocol.race(ctx, p.Consumers)
 		if err != nil {
-			return nil, fmt.Errorf("dedup race: %s: %w", protocol.name(), err)
+			return nil, fmt.Errorf("dedup race: %s: %w", protocol.name, err)
 		}
 		r.Protocols = append(r.Protocols, *result)
 	}
@@ -92,110 +94,122 @@ func interleavings(n int) int64 {
 	return count
 }
 
-// playRace plays all orders of a protocol.
-func playRace(ctx context.Context, protocol raceProtocol, n int) (*RaceProtocol, error) {
+// A protocol has two steps: check whether the message is new, and record it after applying the effect.
+type protocol struct {
+	name    string
+	steps   []string
+	applied string // describes the second step in an example
+	// check returns a token that is non-zero if the message is new, and a description of the step.
+	check  func(context.Context, dedup.Cache) (dedup.Token, string, error)
+	record func(context.Context, dedup.Cache, dedup.Token) error
+}
+
+var getThenSet = protocol{
+	name:    "get-then-set",
+	steps:   []string{"GET the record", "if it is missing, SET it and apply the effect"},
+	applied: "SETs the record and applies the effect",
+	check: func(ctx context.Context, store dedup.Cache) (dedup.Token, string, error) {
+		if _, found, err := store.Peek(ctx, messageKey, 0); found || err != nil {
+			return 0, "GET finds a record", err
+		}
+		return 1, "GET finds nothing", nil
+	},
+	record: func(ctx context.Context, store dedup.Cache, token dedup.Token) error {
+		return store.Remember(ctx, messageKey, dedup.Record{Outcome: dedup.Done, Token: token, Expires: dedup.MaxTime}, 0)
+	},
+}
+
+var atomicClaim = protocol{
+	name:    "atomic-claim",
+	steps:   []string{"claim the key atomically", "if the claim succeeds, apply the effect and complete it"},
+	applied: "applies the effect and completes",
+	check: func(ctx context.Context, store dedup.Cache) (dedup.Token, string, error) {
+		claim, err := store.Claim(ctx, messageKey, 0)
+		if claim.Outcome != dedup.Claimed {
+			return 0, "the claim fails", err
+		}
+		return claim.Token, "the claim succeeds", err
+	},
+	record: func(ctx context.Context, store dedup.Cache, token dedup.Token) error {
+		return store.Complete(ctx, messageKey, token, nil, 0)
+	},
+}
+
+// forEachOrder visits every extension of order in which consumer i appears left[i] more times.
+func forEachOrder(order, left []int, visit func([]int) error) error {
+	if slices.Max(left) == 0 {
+		return visit(order)
+	}
+	for i := range left {
+		if left[i] == 0 {
+			continue
+		}
+		left[i]--
+		if err := forEachOrder(append(order, i), left, visit); err != nil {
+			return err
+		}
+		left[i]++
+	}
+	return nil
+}
+
+// race runs all interleavings of n consumers.
+func (p protocol) race(ctx context.Context, n int) (*RaceProtocol, error) {
 	store, err := dedup.NewReference(dedup.Lifetimes{Lease: time.Hour})
 	if err != nil {
 		return nil, err
 	}
-	shared := raceStore{ctx: ctx, store: store, key: dedup.Key("message")}
-	r := &RaceProtocol{Name: protocol.name(), Steps: protocol.steps(), AppliedTimes: make([]int64, n)}
-	order := make([]int, 0, 2*n)
-	taken := make([]int, n)
-
-	var extend func() error
-	extend = func() error {
-		if len(order) == cap(order) {
-			applied, err := playOrder(shared, protocol, n, order, nil)
-			if err != nil {
-				return err
-			}
-			return r.count(shared, protocol, n, order, applied)
+	r := &RaceProtocol{Name: p.name, Steps: slices.Clone(p.steps), AppliedTimes: make([]int64, n)}
+	err = forEachOrder(nil, slices.Repeat([]int{2}, n), func(order []int) error {
+		run, err := p.run(ctx, store, order)
+		if err == nil {
+			r.add(run)
 		}
-		for consumer := range n {
-			if taken[consumer] == 2 {
-				continue
-			}
-			taken[consumer]++
-			order = append(order, consumer)
-			err := extend()
-			order = order[:len(order)-1]
-			taken[consumer]--
-			if err != nil {
-				return err
-			}
-		}
-		return nil
-	}
-	if err := extend(); err != nil {
-		return nil, err
-	}
+		return err
+	})
 	r.FailingShare = float64(r.Failing) / float64(r.Interleavings)
-	return r, nil
+	return r, err
 }
 
-// playOrder takes the steps in an order and returns how often the effect happened.
-// It adds the words of each step to words unless that is nil.
-func playOrder(shared raceStore, protocol raceProtocol, n int, order []int, words *[]string) (int, error) {
-	if err := shared.store.Forget(shared.ctx, shared.key); err != nil {
-		return 0, err
-	}
-	var states [MaxRaceConsumers]raceState
-	var begun [MaxRaceConsumers]bool
-	applied := 0
-	for _, consumer := range order {
-		var text string
-		var err error
-		if !begun[consumer] {
-			begun[consumer] = true
-			states[consumer], text, err = protocol.first(shared, consumer)
-		} else {
-			var did bool
-			did, text, err = protocol.second(shared, consumer, states[consumer])
-			if did {
-				applied++
-			}
-			if did && applied > 1 {
+// run executes one interleaving and then resets the store.
+func (p protocol) run(ctx context.Context, store dedup.Cache, order []int) (run Interleaving, err error) {
+	var tokens [MaxRaceConsumers]dedup.Token
+	for i, consumer := range order {
+		text := "skips"
+		if !slices.Contains(order[:i], consumer) {
+			tokens[consumer], text, err = p.check(ctx, store)
+		} else if tokens[consumer] != 0 {
+			text, err = p.applied, p.record(ctx, store, tokens[consumer])
+			if run.Applied++; run.Applied > 1 {
 				text += ", again"
 			}
 		}
 		if err != nil {
-			return 0, err
+			return run, err
 		}
-		if words != nil {
-			*words = append(*words, fmt.Sprintf("consumer %d: %s", consumer+1, text))
-		}
+		run.Consumers = append(run.Consumers, consumer+1)
+		run.Steps = append(run.Steps, "consumer "+strconv.Itoa(consumer+1)+": "+text)
 	}
-	return applied, nil
+	return run, store.Forget(ctx, messageKey)
 }
 
-// count adds one interleaving, and keeps the first failing one for people.
-func (r *RaceProtocol) count(shared raceStore, protocol raceProtocol, n int, order []int, applied int) error {
+func (r *RaceProtocol) add(run Interleaving) {
 	r.Interleavings++
-	failing := applied != 1
-	if applied > 0 {
-		r.AppliedTimes[applied-1]++
+	if run.Applied > 0 {
+		r.AppliedTimes[run.Applied-1]++
 	}
-	if failing {
-		r.Failing++
-	}
-	sequential := true
-	for i := 0; i < len(order); i += 2 {
-		sequential = sequential && order[i] == order[i+1]
-	}
+	sequential := len(slices.Compact(slices.Clone(run.Consumers))) == len(run.Consumers)/2
 	if sequential {
 		r.Sequential++
-		if failing {
-			r.SequentialFailing++
-		}
 	}
-	if !failing || r.Example != nil {
-		return nil
+	if run.Applied == 1 {
+		return
 	}
-	r.Example = &Interleaving{Applied: applied}
-	for _, consumer := range order {
-		r.Example.Consumers = append(r.Example.Consumers, consumer+1)
+	r.Failing++
+	if sequential {
+		r.SequentialFailing++
 	}
-	_, err := playOrder(shared, protocol, n, order, &r.Example.Steps)
-	return err
+	if r.Example == nil {
+		r.Example = &run
+	}
 }

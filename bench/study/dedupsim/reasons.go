@@ -27,8 +27,6 @@ const (
 	lossInProgress
 )
 
-type loss = reason
-
 var reasonTexts = map[reason]Reason{
 	duplicateExpired:    {"duplicate", "forgotten", 0, "The record had expired. Use a longer TTL or add a durable tier."},
 	duplicateFlushed:    {"duplicate", "flushed", 0, "The hot tier was flushed. Add a durable tier."},

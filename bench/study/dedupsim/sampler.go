@@ -38,7 +38,7 @@ func (s *sampler) until(now Duration) {
 
 func (s *sampler) observe(now Duration) {
 	at := dedup.Time(now / s.tick)
-	s.tiers.sweep(at)
+	s.tiers.table.Sweep(at)
 	s.peak = max(s.peak, int64(s.tiers.table.Len()))
 }
 

@@ -187,7 +187,7 @@ func expire(mail DemoMail) mailCall {
 	return mailCall{
 		fmt.Sprintf("expire(%s)", mail.EmailID),
 		func(m *mailer, now dedup.Time) (string, error) {
-			return fmt.Sprint(m.tiers.sweep(now) > 0), nil
+			return fmt.Sprint(m.tiers.table.Sweep(now) > 0), nil
 		},
 	}
 }

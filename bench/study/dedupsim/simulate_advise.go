@@ -5,14 +5,12 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/units"
 )
 
 // advise adds the run's warnings and advice to r.
 func (run *Run) advise(r *SimulateResult) {
-	prefix := ""
-	if run.Label != "" {
-		prefix = run.Label + ": "
-	}
+	prefix := labelPrefix(run.Label)
 	if _, err := dedup.ParseFields(run.Parameters.Key); err != nil {
 		r.Warnings = append(r.Warnings, fmt.Sprintf("%s%v", prefix, err))
 	}
@@ -21,10 +19,10 @@ func (run *Run) advise(r *SimulateResult) {
 		if why.Kind == "loss" {
 			what = "lost"
 		}
-		r.Warnings = append(r.Warnings, fmt.Sprintf("%s%s %s: %s", prefix, thousands(why.Count), what, why.Text))
+		r.Warnings = append(r.Warnings, fmt.Sprintf("%s%s %s. %s", prefix, units.FormatCount(why.Count), what, why.Text))
 	}
 	if run.Stuck > 0 {
-		r.Warnings = append(r.Warnings, fmt.Sprintf("%s%s effects are stuck behind crashed claims. Shorten the lease of %s.", prefix, thousands(run.Stuck), run.Parameters.Lease))
+		r.Warnings = append(r.Warnings, fmt.Sprintf("%s%s effects are stuck behind crashed claims. Shorten the lease of %s.", prefix, units.FormatCount(run.Stuck), run.Parameters.Lease))
 	}
 	p := &run.Parameters
 	run.adviseLength(r)
@@ -36,7 +34,7 @@ func (run *Run) advise(r *SimulateResult) {
 	switch {
 	case !bounded:
 		r.Advice = append(r.Advice, fmt.Sprintf("%s%s of redeliveries arrive after the TTL of %s. Add a durable tier to catch them.",
-			prefix, p.Delay.laterThan(p.TTL, p.Tick), p.TTL))
+			prefix, units.FormatPercent(p.Delay.laterThan(p.TTL, p.Tick)), p.TTL))
 	case p.TTL < longest:
 		r.Advice = append(r.Advice, fmt.Sprintf("%sTo catch every redelivery, use a TTL of %s plus a margin, or add a durable tier.", prefix, longest))
 	case p.TTL == longest:
@@ -60,9 +58,9 @@ func (run *Run) adviseLength(r *SimulateResult) {
 	length := flow{p: p}.length()
 	if p.Hot && length < p.TTL {
 		text := fmt.Sprintf("The run (%s) is shorter than the TTL (%s), so the hot tier stays below its full %s records. ",
-			length, p.TTL, thousands(ceilOf(p.Rate*p.TTL.Seconds())))
+			length, p.TTL, units.FormatCount(ceilOf(p.Rate*p.TTL.Seconds())))
 		if needed := p.Rate * p.TTL.Seconds(); needed > maxMessages {
-			text += fmt.Sprintf("Lower --rate; a run is limited to %s messages.", thousands(maxMessages))
+			text += fmt.Sprintf("Lower --rate; a run is limited to %s messages.", units.FormatCount(maxMessages))
 		} else {
 			text += "Raise --messages or lower --rate."
 		}
@@ -87,13 +85,13 @@ func (run *Run) adviseOutage(r *SimulateResult, prefix string) {
 	case len(p.Trace) > 0:
 	case p.Outage.From >= length:
 		r.warnOnce(fmt.Sprintf("The outage from %s to %s starts after the last message (%s) and affects only %s redeliveries. Raise --messages or start it earlier.",
-			p.Outage.From, p.Outage.Until, length, thousands(run.Outage.Arrived)))
+			p.Outage.From, p.Outage.Until, length, units.FormatCount(run.Outage.Arrived)))
 	case p.Outage.Until > length:
 		r.warnOnce(fmt.Sprintf("The outage from %s to %s outlasts the last message (%s), so recovery is too fast. Raise --messages or shorten it.",
 			p.Outage.From, p.Outage.Until, length))
 	}
 	for _, note := range run.Outage.Notes {
-		r.Warnings = append(r.Warnings, prefix+"outage: "+note)
+		r.Warnings = append(r.Warnings, prefix+note)
 	}
 }
 

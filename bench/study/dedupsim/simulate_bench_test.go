@@ -12,7 +12,7 @@ func BenchmarkSimulate(b *testing.B) {
 	var deliveries int64
 	start := time.Now()
 	for b.Loop() {
-		r, err := Simulate(context.Background(), p)
+		r, err := runOne(context.Background(), p, SimulateOptions{})
 		if err != nil {
 			b.Fatal(err)
 		}

@@ -1,6 +1,7 @@
 package dedupsim
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/filter"
+	"github.com/keyspread/keyspread/bench/units"
 )
 
 // These limits bound memory use. Each message needs a few hundred bytes.
@@ -51,7 +53,7 @@ func (p *SimulateParameters) check() error {
 			return err
 		}
 	}
-	setDefault(&p.FilterKeys, max(p.Messages, int64(len(p.Trace)), 1))
+	p.FilterKeys = cmp.Or(p.FilterKeys, max(p.Messages, int64(len(p.Trace)), 1))
 	p.FlushHot = slices.Sorted(slices.Values(p.FlushHot))
 	return nil
 }
@@ -81,7 +83,7 @@ func (p *SimulateParameters) checkMessages() error {
 	case len(p.Trace) > 0:
 		return nil
 	case p.Messages < 1 || p.Messages > maxMessages:
-		return fmt.Errorf("%s messages: must be between 1 and %s; lower the rate to cover more time", thousands(p.Messages), thousands(maxMessages))
+		return fmt.Errorf("%s messages: must be between 1 and %s; lower the rate to cover more time", units.FormatCount(p.Messages), units.FormatCount(maxMessages))
 	case !(p.Rate > 0) || math.IsInf(p.Rate, 0):
 		return fmt.Errorf("rate %g: must be positive", p.Rate)
 	case float64(p.Messages)/p.Rate > maxDuration.Seconds():

@@ -6,11 +6,6 @@ import (
 	"strings"
 )
 
-// Simulate plays one set of parameters.
-func Simulate(ctx context.Context, p SimulateParameters) (*Run, error) {
-	return runOne(ctx, p, SimulateOptions{})
-}
-
 // SimulateOptions holds settings that do not affect results.
 type SimulateOptions struct {
 	// Progress, if set, is called 100 times per run, possibly concurrently.
@@ -27,22 +22,14 @@ func RunCount(sets, ttls int) int {
 
 // Simulate runs the parameter sets in parallel. It labels each run with the parameters that differ
 // between sets.
-func SimulateAll(ctx context.Context, sets []SimulateParameters, o SimulateOptions) (*SimulateResult, error) {
-	r := &SimulateResult{
-		Schema: SimulateSchema, Basis: "modelled",
-		Runs: []*Run{}, ByTTL: []TTLPoint{}, Warnings: []string{}, Advice: []string{},
-	}
-	labels := differences(sets)
-	runs, failed, err := playAll(ctx, sets, o)
+func Simulate(ctx context.Context, sets []SimulateParameters, o SimulateOptions) (*SimulateResult, error) {
+	runs, err := runAll(ctx, sets, o)
 	if err != nil {
-		if failed >= 0 && labels[failed] != "" {
-			return nil, fmt.Errorf("%s: %w", labels[failed], err)
-		}
 		return nil, err
 	}
-	for i, run := range runs {
-		run.Label = labels[i]
-		r.Runs = append(r.Runs, run)
+	r := &SimulateResult{
+		Schema: SimulateSchema, Basis: "modelled", Runs: runs, ByTTL: []TTLPoint{},
+		Warnings: []string{}, Advice: []string{},
 	}
 	for _, run := range r.Runs {
 		run.advise(r)
@@ -62,7 +49,7 @@ var settings = []setting{
 	{"messages", func(p *SimulateParameters) string { return fmt.Sprint(p.Messages) }},
 	{"rate", func(p *SimulateParameters) string { return fmt.Sprintf("%g/s", p.Rate) }},
 	{"redelivered", func(p *SimulateParameters) string { return fmt.Sprintf("%g%%", 100*p.Redelivered) }},
-	{"chain", func(p *SimulateParameters) string { return fmt.Sprint(p.Redeliveries) }},
+	{"redeliveries", func(p *SimulateParameters) string { return fmt.Sprint(p.Redeliveries) }},
 	{"delay", func(p *SimulateParameters) string { return p.Delay.String() }},
 	{"ttl", func(p *SimulateParameters) string { return p.TTL.String() }},
 	{"lease", func(p *SimulateParameters) string { return p.Lease.String() }},
@@ -74,7 +61,7 @@ var settings = []setting{
 	{"in-progress", func(p *SimulateParameters) string { return p.InProgress }},
 	{"filter", func(p *SimulateParameters) string { return p.Filter }},
 	{"false-positives", func(p *SimulateParameters) string { return fmt.Sprint(p.FalsePositives) }},
-	{"when-down", func(p *SimulateParameters) string {
+	{"failure-policy", func(p *SimulateParameters) string {
 		if p.Outage == nil {
 			return ""
 		}
@@ -86,7 +73,7 @@ var settings = []setting{
 		}
 		return fmt.Sprintf("%g/s", p.Capacity)
 	}},
-	{"effect", func(p *SimulateParameters) string { return p.ProcessingTime.String() }},
+	{"processing-time", func(p *SimulateParameters) string { return p.ProcessingTime.String() }},
 	{"slow", func(p *SimulateParameters) string { return fmt.Sprintf("%g%%", 100*p.SlowShare) }},
 	{"outage", func(p *SimulateParameters) string {
 		if p.Outage == nil {

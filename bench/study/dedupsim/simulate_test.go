@@ -20,7 +20,7 @@ const (
 
 func simulate(t *testing.T, p SimulateParameters) *Run {
 	t.Helper()
-	run, err := Simulate(context.Background(), p)
+	run, err := runOne(context.Background(), p, SimulateOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -518,21 +518,8 @@ func TestFailurePolicyIsRequired(t *testing.T) {
 		t.Errorf("the default is %s", p.FailurePolicy)
 	}
 	p.Outage = &StoreOutage{From: hour, Until: 2 * hour, Tier: TierAll}
-	if _, err := Simulate(context.Background(), p); err == nil || !strings.Contains(err.Error(), "has no default") {
+	if _, err := runOne(context.Background(), p, SimulateOptions{}); err == nil || !strings.Contains(err.Error(), "has no default") {
 		t.Error(err)
-	}
-}
-
-func TestForecast(t *testing.T) {
-	f, err := ForecastOutage(500, 0.01, 600*tick, 750)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if f.OpenDuplicates != 3000 || f.ClosedBacklog != 300_000 || f.ClosedDrain == nil || *f.ClosedDrain != 1200*tick {
-		t.Errorf("%+v", f)
-	}
-	if f, err := ForecastOutage(500, 0.01, 600*tick, 500); err != nil || f.ClosedDrain != nil {
-		t.Errorf("%+v, %v: it never drains", f, err)
 	}
 }
 
@@ -637,8 +624,8 @@ func TestExactlyOnce(t *testing.T) {
 	for seed := uint64(1); seed <= 60; seed++ {
 		random := randomAt(seed, 99, 0)
 		p := DefaultSimulation()
-		p.Seed, p.Messages, p.Rate = seed, 300, 1+random.float()*20
-		p.Redelivered, p.Redeliveries = random.float(), 1+int(random.below(4))
+		p.Seed, p.Messages, p.Rate = seed, 300, 1+random.Float64()*20
+		p.Redelivered, p.Redeliveries = random.Float64(), 1+int(random.below(4))
 		p.Causes.CrashAt.AfterEffect = 0
 		p.Delay = Delay{"exponential", []Duration{Duration(1+random.below(7200)) * tick}}
 		p.TTL = Duration(1+random.below(3600)) * tick
@@ -664,7 +651,7 @@ func TestSimulateAllLabels(t *testing.T) {
 	a.Messages = 100
 	b := a
 	b.TTL, b.Key = 2*hour, "user_id"
-	r, err := SimulateAll(context.Background(), []SimulateParameters{a, b}, SimulateOptions{})
+	r, err := Simulate(context.Background(), []SimulateParameters{a, b}, SimulateOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -712,13 +699,13 @@ func TestSimulateRefuses(t *testing.T) {
 	} {
 		p := DefaultSimulation()
 		change(&p)
-		if _, err := Simulate(context.Background(), p); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := runOne(context.Background(), p, SimulateOptions{}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", want, err)
 		}
 	}
 	cancelled, cancel := context.WithCancel(context.Background())
 	cancel()
-	if _, err := Simulate(cancelled, DefaultSimulation()); err == nil {
+	if _, err := runOne(cancelled, DefaultSimulation(), SimulateOptions{}); err == nil {
 		t.Error("cancellation was ignored")
 	}
 }
@@ -746,7 +733,7 @@ func TestTrace(t *testing.T) {
 		t.Errorf("%+v", r)
 	}
 	p.Trace[2].Fields = nil
-	if _, err := Simulate(context.Background(), p); err == nil || !strings.Contains(err.Error(), "trace, delivery 3") {
+	if _, err := runOne(context.Background(), p, SimulateOptions{}); err == nil || !strings.Contains(err.Error(), "trace, delivery 3") {
 		t.Error(err)
 	}
 }
@@ -774,7 +761,7 @@ func TestSimulateAdvises(t *testing.T) {
 		"stuck":       crashed,
 		"delivery_id": wrongKey,
 	} {
-		r, err := SimulateAll(context.Background(), []SimulateParameters{p}, SimulateOptions{})
+		r, err := Simulate(context.Background(), []SimulateParameters{p}, SimulateOptions{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -808,5 +795,27 @@ func TestFilterIsRebuilt(t *testing.T) {
 	p.Outage, p.FailurePolicy = &StoreOutage{10_500 * tick, 12_000 * tick, TierDurable}, dedup.FailOpen
 	if r := simulate(t, p); r.FilterRebuilds != 1 || r.reasonCount("outage") == 0 || r.MissedDuplicates != r.reasonCount("outage")+r.reasonCount("unrecorded") {
 		t.Errorf("%d rebuilds, %+v", r.FilterRebuilds, r.Reasons)
+	}
+}
+
+// With 500 deliveries/s, 1% repeats and a capacity of 750/s, a 600 s outage causes 3,000 duplicates
+// when failing open, or a backlog of 300,000 that drains in 1,200 s when failing closed.
+func TestExpectedOutageAtFullRate(t *testing.T) {
+	expect := func(policy dedup.FailurePolicy) (stats OutageStats) {
+		p := outage(policy)
+		p.Rate, p.Capacity, p.Messages = 495, 750, 495*800
+		c, err := newSimulation(t.Context(), &p)
+		if err != nil {
+			t.Fatal(err)
+		}
+		stats.expect(c)
+		return stats
+	}
+	if got := *expect(dedup.FailOpen).ExpectedDuplicates; !near(got, 3000, 1e-6) {
+		t.Errorf("got %g duplicates, want 3000", got)
+	}
+	got := expect(dedup.FailClosed)
+	if !near(*got.ExpectedBacklog, 300_000, 1e-6) || !near(got.ExpectedDrain.Seconds(), 1200, 1e-6) {
+		t.Errorf("got backlog %g and drain %s", *got.ExpectedBacklog, got.ExpectedDrain)
 	}
 }

@@ -1,6 +1,7 @@
 package dedupsim
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -250,11 +251,11 @@ func (p *SizeParameters) complete() error {
 			return fmt.Errorf("false-positive rate %g: must be between %g and %g", rate, filter.MinRate, filter.MaxRate)
 		}
 	}
-	setDefault(&p.OverheadBytes, DefaultOverheadBytes)
-	setDefault(&p.HotWindow, max(p.TTL/24, 1))
-	setDefault(&p.Retention, p.TTL)
-	setDefault(&p.SweepInterval, Duration(time.Hour))
-	setDefault(&p.SweepBatch, 10_000)
+	p.OverheadBytes = cmp.Or(p.OverheadBytes, DefaultOverheadBytes)
+	p.HotWindow = cmp.Or(p.HotWindow, max(p.TTL/24, 1))
+	p.Retention = cmp.Or(p.Retention, p.TTL)
+	p.SweepInterval = cmp.Or(p.SweepInterval, Duration(time.Hour))
+	p.SweepBatch = cmp.Or(p.SweepBatch, 10_000)
 	if p.Retention < p.TTL {
 		return fmt.Errorf("retention %s is shorter than the ttl %s: raise the retention", p.Retention, p.TTL)
 	}
@@ -269,16 +270,10 @@ func (p *SizeParameters) complete() error {
 	return nil
 }
 
-func setDefault[T int64 | Duration](value *T, fallback T) {
-	if *value == 0 {
-		*value = fallback
-	}
-}
-
 func (r *SizeResult) count() error {
 	p := r.Parameters
 	var err error
-	if r.Keys, err = toInt64("keys = rate · ttl", during(p.Rate, p.TTL)); err != nil {
+	if r.Keys, err = toInt64("keys = rate · ttl", countIn(p.Rate, p.TTL)); err != nil {
 		return err
 	}
 	if r.Keys > maxKeys {

@@ -82,7 +82,7 @@ func TestMemoryPerStore(t *testing.T) {
 	}
 	p.MemoryBytes = 64e9
 	r = size(t, p)
-	if text := strings.Join(r.Warnings, "\n"); strings.Contains(text, "memory") || !strings.Contains(strings.Join(r.Advice, "\n"), "fits in 64 GB") {
+	if text := strings.Join(r.Warnings, "\n"); strings.Contains(text, "not fit") || !strings.Contains(strings.Join(r.Advice, "\n"), "fits in 64 GB") {
 		t.Errorf("%q, %q", text, r.Advice)
 	}
 	for _, s := range size(t, payments()).Stores {

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"math"
 	"math/big"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -217,7 +218,7 @@ func TestTTLCoversRedelivery(t *testing.T) {
 		if r.TTL.Verdict != row.verdict {
 			t.Errorf("ttl %s, longest %s, margin %s: %s, want %s", row.ttl, row.longest, row.margin, r.TTL.Verdict, row.verdict)
 		}
-		warned := strings.Contains(strings.Join(r.Warnings, "\n"), "ttl:")
+		warned := slices.Contains(r.Warnings, r.TTL.Text)
 		if warned != (row.verdict == "short" || row.verdict == "no-margin") {
 			t.Errorf("%s: %q", row.verdict, r.Warnings)
 		}

@@ -16,7 +16,7 @@ func SweepTTL(ctx context.Context, p SimulateParameters, ttls []Duration, o Simu
 		both.Durable, both.DurableTTL = true, 0
 		sets = append(sets, alone, both)
 	}
-	runs, _, err := playAll(ctx, sets, o)
+	runs, err := runAll(ctx, sets, o)
 	if err != nil {
 		return nil, err
 	}

@@ -7,37 +7,25 @@ import (
 	"math/big"
 	"strconv"
 	"time"
+
+	"github.com/keyspread/keyspread/bench/units"
 )
 
-// A Duration is a time in nanoseconds that JSON shows in seconds, as the names of its
-// fields say.
-type Duration time.Duration
+// A Duration is a [units.Duration] that is encoded in JSON as a number of seconds.
+type Duration units.Duration
 
-// Duration returns the span as the standard library has it.
-func (s Duration) Duration() time.Duration { return time.Duration(s) }
-
-// Seconds returns the span in seconds.
+// Seconds returns the duration in seconds.
 func (s Duration) Seconds() float64 { return time.Duration(s).Seconds() }
 
-// String writes the span as people do, and [ParseSpan] reads it: 24h, 1h30m, 250ms, and
-// whole days from two on, 90d.
+// Set implements flag.Value.
+func (s *Duration) Set(text string) error { return (*units.Duration)(s).Set(text) }
+
+// String formats the duration exactly, using days for two or more whole days.
 func (s Duration) String() string {
-	const day = 24 * time.Hour
-	d := time.Duration(s)
-	switch {
-	case d == 0:
-		return "0s"
-	case d >= 2*day && d%day == 0:
-		return strconv.FormatInt(int64(d/day), 10) + "d"
+	if d := time.Duration(s); d > units.Day && d%units.Day == 0 {
+		return fmt.Sprintf("%dd", d/units.Day)
 	}
-	text := d.String()
-	if len(text) > 2 && text[len(text)-2:] == "0s" && text[len(text)-3] == 'm' {
-		text = text[:len(text)-2]
-	}
-	if len(text) > 2 && text[len(text)-2:] == "0m" && text[len(text)-3] == 'h' {
-		text = text[:len(text)-2]
-	}
-	return text
+	return units.Duration(s).String()
 }
 
 // MarshalJSON writes seconds.
@@ -47,18 +35,16 @@ func (s Duration) MarshalJSON() ([]byte, error) { return json.Marshal(s.Seconds(
 func (s *Duration) UnmarshalJSON(text []byte) error {
 	var seconds float64
 	if err := json.Unmarshal(text, &seconds); err != nil {
-		return fmt.Errorf("a time in seconds: %w", err)
+		return fmt.Errorf("duration in seconds: %w", err)
 	}
 	if math.Abs(math.Round(seconds*1e9)) >= 1<<63 {
-		return fmt.Errorf("%g seconds: the longest time is 292 years", seconds)
+		return fmt.Errorf("%g seconds: the maximum is 292 years", seconds)
 	}
-	// Of the decimal digits, not of the binary fraction: 17,280,000.001 s are whole
-	// milliseconds.
-	exact, _ := new(big.Rat).SetString(strconv.FormatFloat(seconds, 'f', -1, 64))
+	// Scale the decimal value, so that 17280000.001 is a whole number of milliseconds.
+	exact := decimal(seconds)
 	nanoseconds, _ := strconv.ParseInt(exact.Mul(exact, big.NewRat(1e9, 1)).FloatString(0), 10, 64)
 	*s = Duration(nanoseconds)
 	return nil
 }
 
-// roundToSecond rounds to whole seconds, where people read it.
 func roundToSecond(s Duration) Duration { return Duration(time.Duration(s).Round(time.Second)) }

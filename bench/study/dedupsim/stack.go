@@ -65,7 +65,3 @@ func newStack(o stackOptions) (*stack, error) {
 	}
 	return s, err
 }
-
-func (s *stack) flushHot() { s.table.Flush() }
-
-func (s *stack) sweep(now dedup.Time) int { return s.table.Sweep(now) }

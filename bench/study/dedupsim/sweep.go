@@ -3,6 +3,8 @@ package dedupsim
 import (
 	"fmt"
 	"math/big"
+
+	"github.com/keyspread/keyspread/bench/units"
 )
 
 // sweep computes the cost of deleting expired rows. The table is largest just before a sweep.
@@ -14,9 +16,9 @@ func (r *SizeResult) sweep() error {
 		n    *big.Int
 		to   *int64
 	}{
-		{"peak rows = rate · (retention + sweep interval)", during2(p.Rate, p.Retention, p.SweepInterval), &s.PeakRows},
-		{"rows = rate · retention", during(p.Rate, p.Retention), &s.RetainedRows},
-		{"rows per sweep = rate · sweep interval", during(p.Rate, p.SweepInterval), &s.RowsPerSweep},
+		{"peak rows = rate · (retention + sweep interval)", countIn(p.Rate, p.Retention, p.SweepInterval), &s.PeakRows},
+		{"rows = rate · retention", countIn(p.Rate, p.Retention), &s.RetainedRows},
+		{"rows per sweep = rate · sweep interval", countIn(p.Rate, p.SweepInterval), &s.RowsPerSweep},
 	} {
 		var err error
 		if *quantity.to, err = toInt64(quantity.name, quantity.n); err != nil {
@@ -28,13 +30,16 @@ func (r *SizeResult) sweep() error {
 	s.DeletesPerSec = p.Rate
 	s.OverRetention = float64(p.Retention) / float64(p.TTL)
 	s.Text = fmt.Sprintf("Every %s, a sweep deletes %s rows in %s batches of %s. Only bolt and Postgres need sweeps.",
-		p.SweepInterval, thousands(s.RowsPerSweep), thousands(s.Batches), thousands(p.SweepBatch))
+		p.SweepInterval, units.FormatCount(s.RowsPerSweep), units.FormatCount(s.Batches), units.FormatCount(p.SweepBatch))
 	return nil
 }
 
 // countIn returns rate times the sum of the durations, rounded up.
-func during2(rate float64, a, b Duration) *big.Int {
-	sum := new(big.Int).Add(big.NewInt(int64(a)), big.NewInt(int64(b)))
+func countIn(rate float64, durations ...Duration) *big.Int {
+	sum := new(big.Int)
+	for _, d := range durations {
+		sum.Add(sum, big.NewInt(int64(d)))
+	}
 	r := decimal(rate)
 	return ceilRat(r.Mul(r, new(big.Rat).SetFrac(sum, big.NewInt(1e9))))
 }

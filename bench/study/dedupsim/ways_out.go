@@ -1,8 +1,11 @@
 package dedupsim
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
+
+	"github.com/keyspread/keyspread/bench/units"
 )
 
 // mitigations sizes three options: sharding, a shorter TTL and two tiers.
@@ -11,15 +14,15 @@ func (r *SizeResult) mitigations() error {
 	shards, text := p.Shards, ""
 	switch {
 	case shards > 0 || p.MemoryBytes == 0:
-		setDefault(&shards, 4)
-		text = fmt.Sprintf("Shard by dedup key over %s nodes. Adding nodes later moves keys.", thousands(shards))
+		shards = cmp.Or(shards, 4)
+		text = fmt.Sprintf("Shard by dedup key over %s nodes. Adding nodes later moves keys.", units.FormatCount(shards))
 		if shards == 1 {
 			text = "One node holds all keys."
 		}
 	default:
 		shards = (r.Bytes-1)/p.MemoryBytes + 1
 		text = fmt.Sprintf("Shard by dedup key over %s nodes of %.4g GB. Adding nodes later moves keys.",
-			thousands(shards), gb(p.MemoryBytes))
+			units.FormatCount(shards), gb(p.MemoryBytes))
 		if shards == 1 {
 			text = fmt.Sprintf("One node of %.4g GB holds all keys.", gb(p.MemoryBytes))
 		}
@@ -27,14 +30,14 @@ func (r *SizeResult) mitigations() error {
 	r.addMitigation("shard", text, (r.Keys-1)/shards+1, 0)
 
 	if required := r.TTL.Required; required > 0 && required < p.TTL {
-		keys, err := toInt64("keys of a shorter ttl", during(p.Rate, required))
+		keys, err := toInt64("keys of a shorter ttl", countIn(p.Rate, required))
 		if err != nil {
 			return err
 		}
 		r.addMitigation("shorter ttl", fmt.Sprintf("Use a TTL of %s, the longest redelivery delay plus the margin.", required), keys, 0)
 	} else if required == 0 {
 		half := p.TTL / 2
-		keys, err := toInt64("keys of a shorter ttl", during(p.Rate, half))
+		keys, err := toInt64("keys of a shorter ttl", countIn(p.Rate, half))
 		if err != nil {
 			return err
 		}
@@ -42,7 +45,7 @@ func (r *SizeResult) mitigations() error {
 	}
 
 	if p.HotWindow < p.TTL {
-		keys, err := toInt64("keys of the hot window", during(p.Rate, p.HotWindow))
+		keys, err := toInt64("keys of the hot window", countIn(p.Rate, p.HotWindow))
 		if err != nil {
 			return err
 		}
@@ -66,35 +69,32 @@ func (r *SizeResult) advise() {
 	p := r.Parameters
 	switch r.TTL.Verdict {
 	case "short", "no-margin":
-		r.Warnings = append(r.Warnings, "ttl: "+r.TTL.Text)
+		r.Warnings = append(r.Warnings, r.TTL.Text)
 	case "long", "unknown":
-		r.Advice = append(r.Advice, "ttl: "+r.TTL.Text)
+		r.Advice = append(r.Advice, r.TTL.Text)
 	}
 	if r.Sweep.OverRetention > 1 {
 		r.Warnings = append(r.Warnings, fmt.Sprintf(
 			"A retention of %s keeps %s rows, %.4g times the %s needed for a TTL of %s. Move history to a separate table.",
-			p.Retention, thousands(r.Sweep.RetainedRows), r.Sweep.OverRetention, thousands(r.Keys), p.TTL))
+			p.Retention, units.FormatCount(r.Sweep.RetainedRows), r.Sweep.OverRetention, units.FormatCount(r.Keys), p.TTL))
 	}
 	r.adviseMemory()
 	r.Warnings = append(r.Warnings, fmt.Sprintf(
 		"If %s B is only the payload and the store adds %s B per entry, the total is %.4g GB (%.4g GiB).",
-		thousands(p.EntryBytes), thousands(p.OverheadBytes), r.Estimates[1].GB, r.Estimates[1].GiB))
+		units.FormatCount(p.EntryBytes), units.FormatCount(p.OverheadBytes), r.Estimates[1].GB, r.Estimates[1].GiB))
 	for _, s := range r.Stores {
 		if s.Load == nil || *s.Load <= 1 {
 			continue
 		}
-		text := fmt.Sprintf("%s: %s claims/s exceeds the measured %s/s (%s).", s.Store, rounded(p.Rate), thousands(ceilOf(s.ClaimsPerSecond)), ClaimsCaveat)
-		switch {
-		case s.BatchLoad != nil && *s.BatchLoad <= 1:
-			text += fmt.Sprintf(" Batches of %d reach %s/s.", ClaimBatch, thousands(ceilOf(s.BatchClaimsPerSecond)))
-		case s.BatchLoad != nil:
-			text += fmt.Sprintf(", and than the %s in batches of %d", thousands(ceilOf(s.BatchClaimsPerSecond)), ClaimBatch)
+		text := fmt.Sprintf("%s: %s claims/s exceeds the measured %s/s (%s).", s.Store, units.FormatNumber(p.Rate), units.FormatCount(ceilOf(s.ClaimsPerSecond)), ClaimsCaveat)
+		if s.BatchLoad != nil {
+			text += fmt.Sprintf(" Batches of %d reach %s/s.", ClaimBatch, units.FormatCount(ceilOf(s.BatchClaimsPerSecond)))
 		}
 		r.Warnings = append(r.Warnings, text)
 	}
 	if s := r.Partitions; s != nil && s.HottestKeys > s.MeanKeys {
 		r.Advice = append(r.Advice, fmt.Sprintf(
-			"The hottest partition holds %s keys, %.2f times the mean. Size every consumer for it.", thousands(s.HottestKeys), float64(s.HottestKeys)/float64(s.MeanKeys)))
+			"The hottest partition holds %s keys, %.2f times the mean. Size every consumer for it.", units.FormatCount(s.HottestKeys), float64(s.HottestKeys)/float64(s.MeanKeys)))
 	}
 	r.Advice = append(r.Advice, "A filter saves durable reads for new keys. Confirm every match with the store, or messages will be lost.")
 }
@@ -117,14 +117,14 @@ func (r *SizeResult) adviseMemory() {
 	}
 	stores := ""
 	if len(fit) > 0 {
-		stores += " Fits: " + strings.Join(fit, ", ")
+		stores += " Fits: " + strings.Join(fit, ", ") + "."
 	}
 	if len(not) > 0 {
-		stores += " Too large: " + strings.Join(not, ", ")
+		stores += " Too large: " + strings.Join(not, ", ") + "."
 	}
 	if r.Bytes > memory {
-		r.Warnings = append(r.Warnings, fmt.Sprintf("At %s B/entry, %.4g GB does not fit in %.4g GB.%s", thousands(r.Parameters.EntryBytes), r.GB, gb(memory), stores))
+		r.Warnings = append(r.Warnings, fmt.Sprintf("At %s B/entry, %.4g GB does not fit in %.4g GB.%s", units.FormatCount(r.Parameters.EntryBytes), r.GB, gb(memory), stores))
 		return
 	}
-	r.Advice = append(r.Advice, fmt.Sprintf("At %s B/entry, %.4g GB fits in %.4g GB.%s", thousands(r.Parameters.EntryBytes), r.GB, gb(memory), stores))
+	r.Advice = append(r.Advice, fmt.Sprintf("At %s B/entry, %.4g GB fits in %.4g GB.%s", units.FormatCount(r.Parameters.EntryBytes), r.GB, gb(memory), stores))
 }

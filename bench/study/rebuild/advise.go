@@ -3,7 +3,7 @@ package rebuild
 import (
 	"fmt"
 
-	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/units"
 )
 
 // AdviceSchema identifies the JSON format of an [Advice].
@@ -61,11 +61,11 @@ func Advise(s *Scenario) (*Advice, error) {
 	if h := feed.Coverage.History; h >= 1 {
 		a.rule(ChangeFeed, "The changefeed retention of %s covers all required history.", s.Changefeed.Retention)
 	} else if m.Changes > 0 || m.Audit != "none" {
-		gaps = append(gaps, fmt.Sprintf("Read models need %s of history, but a retention of %s covers only %s.", s.lookback(), s.Changefeed.Retention, metrics.Percent(h)))
+		gaps = append(gaps, fmt.Sprintf("Read models need %s of history, but a retention of %s covers only %s.", s.lookback(), s.Changefeed.Retention, units.FormatPercent(h)))
 		a.Remedies = append(a.Remedies, fmt.Sprintf("Raise the retention to %s.", m.Back))
 	}
 	if lost := feed.Intents.Lost; m.Audit == "why" && lost > 0 {
-		gaps = append(gaps, fmt.Sprintf("The audit needs the reason for each change, but row changes lose it for %s of events.", metrics.Percent(float64(lost)/float64(feed.Intents.Events))))
+		gaps = append(gaps, fmt.Sprintf("The audit needs the reason for each change, but row changes lose it for %s of events.", units.FormatPercent(float64(lost)/float64(feed.Intents.Events))))
 		if feed.Intents.Visible > feed.Intents.Recovered {
 			a.Remedies = append(a.Remedies, "Add a reason column.")
 		}
@@ -80,7 +80,7 @@ func Advise(s *Scenario) (*Advice, error) {
 		a.rule(EventLog, "All %d read models (%g changes per year) can be rebuilt from the same log.", m.Count, m.Changes)
 	}
 	if feed.Broken > 0 {
-		a.rule(EventLog, "Schema changes break %s of the changefeed.", metrics.Plural(int64(feed.Broken), "consumer"))
+		a.rule(EventLog, "Schema changes break %s of the changefeed.", units.Plural(int64(feed.Broken), "consumer"))
 	}
 	if m.Audit == "none" {
 		a.rule(ChangeFeed, "No audit trail is required.")

@@ -3,8 +3,8 @@ package rebuild
 import (
 	"crypto/sha256"
 	"encoding/binary"
-	"encoding/hex"
 	"fmt"
+	"maps"
 	"math/bits"
 
 	"github.com/keyspread/keyspread/partition"
@@ -39,9 +39,7 @@ type modelSnapshot struct {
 func (m *readModel) snapshot() *modelSnapshot {
 	s := &modelSnapshot{m.Projection, m.Position, store{}}
 	for _, part := range m.stores {
-		for entity, state := range part {
-			s.states[entity] = state
-		}
+		maps.Copy(s.states, part)
 	}
 	return s
 }
@@ -58,9 +56,7 @@ type digest [4]uint64 // lowest word first
 
 // String returns the top 64 bits in hexadecimal.
 func (d digest) String() string {
-	var b [8]byte
-	binary.BigEndian.PutUint64(b[:], d[3])
-	return hex.EncodeToString(b[:])
+	return fmt.Sprintf("%016x", d[3])
 }
 
 func (d *digest) add(sum [sha256.Size]byte) {

@@ -2,8 +2,8 @@ package rebuild
 
 import (
 	"context"
-	"sync"
-	"sync/atomic"
+
+	"golang.org/x/sync/errgroup"
 )
 
 // replayOptions configures a replay. The zero value replays from the start with one worker.
@@ -41,27 +41,23 @@ func (c *Counts) add(o Counts) {
 
 // replay builds a read model. The result does not depend on the number of workers. It returns a
 // *snapshotError or the context's error.
-func (t *topic) Replay(ctx context.Context, r replayOptions) (*readModel, Counts, error) {
+func (t *topic) replay(ctx context.Context, r replayOptions) (*readModel, Counts, error) {
 	if r.From != nil && r.From.Projection != r.Projection {
 		return nil, Counts{}, &snapshotError{r.From.Projection, r.Projection}
 	}
 	m := &readModel{Projection: r.Projection, Position: len(t.log.Events), stores: make([]store, len(t.partitions))}
 	counts := make([]Counts, len(t.partitions))
-	var next atomic.Int64
-	var workers sync.WaitGroup
-	for range max(1, r.Workers) {
-		workers.Go(func() {
-			for ctx.Err() == nil {
-				p := int(next.Add(1)) - 1
-				if p >= len(t.partitions) {
-					return
-				}
+	var group errgroup.Group
+	group.SetLimit(max(1, r.Workers))
+	for p := range t.partitions {
+		group.Go(func() error {
+			if ctx.Err() == nil {
 				m.stores[p], counts[p] = t.replayPartition(p, r)
 			}
+			return ctx.Err()
 		})
 	}
-	workers.Wait()
-	if err := ctx.Err(); err != nil {
+	if err := group.Wait(); err != nil {
 		return nil, Counts{}, err
 	}
 	if r.From != nil {

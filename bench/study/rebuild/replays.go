@@ -45,7 +45,7 @@ func (s *Scenario) methods(ctx context.Context, log *eventLog) ([]method, error)
 	half := len(log.Events) / 2
 	upcasters := newUpcasters(log.Versions)
 	reference := log.topic(n, log.byEntity(n))
-	before, _, err := log.until(half).topic(n, log.byEntity(n)).Replay(ctx, replayOptions{Projection: projection, Upcasters: upcasters})
+	before, _, err := log.until(half).topic(n, log.byEntity(n)).replay(ctx, replayOptions{Projection: projection, Upcasters: upcasters})
 	if err != nil {
 		return nil, err
 	}
@@ -86,7 +86,7 @@ func (r *Result) replay(ctx context.Context, s *Scenario, log *eventLog, clock f
 		if clock != nil {
 			begun = clock()
 		}
-		m, counts, err := w.topic.Replay(ctx, w.replay)
+		m, counts, err := w.topic.replay(ctx, w.replay)
 		if refused := (*snapshotError)(nil); errors.As(err, &refused) {
 			r.Replays = append(r.Replays, ReplayResult{Name: w.name, Refused: refused.Error()})
 			continue

@@ -1,14 +1,15 @@
 package rebuild
 
 import (
+	"cmp"
 	"embed"
 	"errors"
 	"fmt"
 	"io"
-	"strings"
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -26,8 +27,8 @@ type Scenario struct {
 
 	Partitions int              `json:"partitions" jsonschema:"minimum=1,maximum=10000,example=12"`
 	GrowTo     int              `json:"growTo,omitempty" jsonschema:"minimum=1,maximum=10000,example=24"` // planned partition count; optional
-	Rate       bench.RecordRate `json:"rate" positive:"true" jsonschema:"example=5000/s"`                 // write throughput of one worker
-	Live       bench.RecordRate `json:"live,omitempty"`                                                   // event rate during the rebuild; defaults to the historical mean
+	Rate       units.RecordRate `json:"rate" positive:"true" jsonschema:"example=5000/s"`                 // write throughput of one worker
+	Live       units.RecordRate `json:"live,omitempty"`                                                   // event rate during the rebuild; defaults to the historical mean
 }
 
 // ReadModels states the requirements. Back is the length of history that a read model needs.
@@ -62,7 +63,7 @@ type History struct {
 	Versions []Version        `json:"versions,omitempty"` // oldest first; defaults to a single version
 }
 
-func (h History) EventsPerDay() float64 { return float64(h.Events) / float64(h.Length) }
+func (h History) eventsPerDay() float64 { return float64(h.Events) / float64(h.Length) }
 
 // A Feed configures the changefeed.
 type Feed struct {
@@ -87,25 +88,8 @@ func Embedded(name string) (content io.Reader, file string, err error) { return 
 // Read parses a YAML scenario. name is the file name for errors, which wrap [*config.Error]. set
 // holds overrides such as changefeed.retention=7y.
 func Read(r io.Reader, name string, set []string) (*Scenario, error) {
-	documents, err := config.Parse(r, name)
+	s, d, err := config.Load(r, name, Scenario{RandomSeed: 1}, config.Overrides(set))
 	if err != nil {
-		return nil, err
-	}
-	if len(documents) != 1 {
-		return nil, &config.Error{Name: name, Problem: fmt.Sprintf("%d scenarios in it", len(documents)), Fix: "write one a file (keyspread rebuild simulate --show ledger prints an example)"}
-	}
-	d := documents[0]
-	for _, text := range set {
-		path, value, found := strings.Cut(text, "=")
-		if !found {
-			return nil, &config.Error{Name: "--set " + text, Problem: "no value", Fix: "write PATH=VALUE, as in changefeed.retention=7y"}
-		}
-		if err := d.Set(strings.TrimSpace(path), value, "--set "+text); err != nil {
-			return nil, err
-		}
-	}
-	s := &Scenario{RandomSeed: 1}
-	if err := d.Decode(s); err != nil {
 		return nil, err
 	}
 	if err := s.complete(d); err != nil {
@@ -117,9 +101,7 @@ func Read(r io.Reader, name string, set []string) (*Scenario, error) {
 // complete checks constraints between fields and fills in defaults.
 func (s *Scenario) complete(d *config.Document) error {
 	h, m := &s.History, &s.ReadModels
-	if m.At == 0 {
-		m.At = h.Length
-	}
+	m.At = cmp.Or(m.At, h.Length)
 	if m.At > h.Length {
 		return d.ErrorAt("readModels.at", "is after the end of the history", "use at most history.length")
 	}
@@ -132,22 +114,12 @@ func (s *Scenario) complete(d *config.Document) error {
 	if field, err := checkLog(h.Intents, h.Versions); err != nil {
 		return d.ErrorAt("history."+field, err.Error(), "")
 	}
-	if h.Entities.Distribution == "" {
-		h.Entities.Distribution = "uniform"
-	}
-	if m.Audit == "" {
-		m.Audit = "none"
-	}
-	if m.Team == "" {
-		m.Team = "has-time"
-	}
-	if s.Live == 0 {
-		s.Live = bench.RecordRate(h.EventsPerDay() / secondsPerDay)
-	}
+	h.Entities.Distribution = cmp.Or(h.Entities.Distribution, "uniform")
+	m.Audit = cmp.Or(m.Audit, "none")
+	m.Team = cmp.Or(m.Team, "has-time")
+	s.Live = cmp.Or(s.Live, units.RecordRate(h.eventsPerDay()/units.Day.Seconds()))
 	return nil
 }
-
-const secondsPerDay = 24 * 60 * 60
 
 // backlog returns how many events a new read model replays.
 func (s *Scenario) backlog() int64 {

@@ -52,7 +52,7 @@ func Simulate(ctx context.Context, s *Scenario, clock func() time.Time) (*Result
 	r := &Result{
 		Schema: Schema, Basis: "modelled", Scenario: s.Name, Question: s.Question, RandomSeed: uint64(s.RandomSeed),
 		Events: int64(s.History.Events), Backlog: s.backlog(), BackDays: float64(s.lookback()),
-		EventsPerDay: s.History.EventsPerDay(),
+		EventsPerDay: s.History.eventsPerDay(),
 		Partitions:   s.Partitions, Rate: float64(s.Rate), Live: float64(s.Live),
 		Feed: s.feed(keys), Timings: []Timing{}, Warnings: []string{},
 	}

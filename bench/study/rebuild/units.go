@@ -3,13 +3,11 @@ package rebuild
 import (
 	"fmt"
 	"math"
-	"regexp"
 	"strconv"
 	"strings"
-	"time"
 
-	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/units"
 )
 
 // Days is a duration in days, written like 30d, 12h or 7y.
@@ -18,24 +16,14 @@ type Days float64
 // daysPerYear ignores leap years.
 const daysPerYear = 365
 
-var years = regexp.MustCompile(`^[0-9]+(\.[0-9]+)?y$`)
-
 // UnmarshalText implements encoding.TextUnmarshaler.
 func (d *Days) UnmarshalText(text []byte) error {
-	if years.Match(text) {
-		n, _ := strconv.ParseFloat(strings.TrimSuffix(string(text), "y"), 64)
-		*d = Days(n * daysPerYear)
-		return nil
-	}
-	var duration bench.Duration
-	if duration.UnmarshalText(text) != nil {
-		return config.Problemf("write for example 30d, 12h or 7y", "%s is not a time with a unit", config.Quote(string(text)))
-	}
-	*d = Days(time.Duration(duration).Hours() / 24)
-	return nil
+	duration, err := units.ParseDuration(string(text))
+	*d = Days(duration.Hours() / 24)
+	return err
 }
 
-// String writes whole years and days as they are read.
+// String formats d in whole years if possible, and otherwise in days.
 func (d Days) String() string {
 	if years := d / daysPerYear; years >= 1 && years == Days(int64(years)) {
 		return fmt.Sprintf("%dy", int64(years))

@@ -34,7 +34,7 @@ func read(t *testing.T, name string, set ...string) *Scenario {
 
 func TestEventsPerDay(t *testing.T) {
 	for length, want := range map[string]float64{"7y": 15_655.6, "2556.75d": 15_644.9} {
-		got := read(t, "ledger", "history.length="+length).History.EventsPerDay()
+		got := read(t, "ledger", "history.length="+length).History.eventsPerDay()
 		about(t, "events a day in "+length, got, want, 0.05)
 		about(t, "events a day in "+length, got, 15_600, 156)
 	}
@@ -151,7 +151,7 @@ func TestUpcasting(t *testing.T) {
 
 func replay(t *testing.T, topic *topic, r replayOptions) (*readModel, Counts) {
 	t.Helper()
-	m, counts, err := topic.Replay(context.Background(), r)
+	m, counts, err := topic.replay(context.Background(), r)
 	if err != nil {
 		t.Fatal(err)
 	}

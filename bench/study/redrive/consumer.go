@@ -1,6 +1,7 @@
 package redrive
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -33,7 +34,7 @@ func (r *run) openConsumer() error {
 	}
 	c.classifier = deadletter.Classifier{{Err: errUndecodable, Class: deadletter.Undecodable}}
 	for _, f := range r.Failures {
-		failed := fmt.Errorf("%s is unavailable", or(f.Service, "something"))
+		failed := fmt.Errorf("%s is unavailable", cmp.Or(f.Service, "a dependency"))
 		c.failures = append(c.failures, failed)
 		if f.Class != "" {
 			c.classifier = append(c.classifier, deadletter.Rule{Err: failed, Class: f.Class})
@@ -187,11 +188,4 @@ func (r *run) reads(version byte) bool {
 		}
 	}
 	return true
-}
-
-func or(s, otherwise string) string {
-	if s == "" {
-		return otherwise
-	}
-	return s
 }

@@ -1,6 +1,7 @@
 package redrive
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -47,17 +48,11 @@ func (r *run) open() error {
 	d.open, d.cause = make([]int, r.Messages.Keys), make([]error, r.Messages.Keys)
 	d.backlog = make([]int, r.partitions())
 	d.quarantined.counts, d.age.counts = make([]int, r.Ticks), make([]int, r.Ticks)
-	if d.policy, d.rate = r.policy(r.redrive), r.redrive.Rate; d.rate == 0 {
-		d.rate = Unlimited
-	}
+	d.policy, d.rate = r.policy(r.redrive), cmp.Or(r.redrive.Rate, Unlimited)
 	d.versions = versions(r.Schema.Changes, r.redrive.Checks == BothChecks || r.redrive.Checks == SchemaOnly || r.redrive.Checks == "")
 	d.schemas = &deadletter.Schemas{Versions: d.versions[:1]}
-	first := r.redrive.Order
-	if first == 0 {
-		first = deadletter.SchemaFirst
-	}
 	var err error
-	if d.queue, err = deadletter.New(first); err != nil {
+	if d.queue, err = deadletter.New(cmp.Or(r.redrive.Order, deadletter.SchemaFirst)); err != nil {
 		return err
 	}
 	store := r.consumer.store

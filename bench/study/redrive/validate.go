@@ -1,13 +1,14 @@
 package redrive
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
 	"slices"
-	"time"
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -142,10 +143,11 @@ func (s *Scenario) policy(r *Redrive) *deadletter.Policy {
 	p := &deadletter.Policy{Name: r.Name, ApprovedBy: "the scenario", Unsafe: s.Unsafe}
 	switch {
 	case r.OlderThan > 0:
-		p.OlderThan = time.Duration(r.OlderThan)
+		p.OlderThan = units.Duration(r.OlderThan)
 	case r.Policy != nil:
 		p.Service, p.Class, p.Max = r.Policy.Service, r.Policy.Class, r.Policy.Max
-		p.From, p.To = clock(r.Policy.From), clock(min(r.Policy.To, math.MaxInt-1))
+		p.From = deadletter.Timestamp(clock(r.Policy.From))
+		p.To = deadletter.Timestamp(clock(min(r.Policy.To, math.MaxInt-1)))
 	default:
 		return nil
 	}
@@ -156,10 +158,7 @@ func (s *Scenario) policy(r *Redrive) *deadletter.Policy {
 func clock(tick int) deadletter.Time { return deadletter.Time(tick + 1) }
 
 func (s *Scenario) client() (*partition.Client, error) {
-	if s.Topic.Client == "" {
-		return partition.Lookup("java")
-	}
-	return partition.Lookup(s.Topic.Client)
+	return partition.Lookup(cmp.Or(s.Topic.Client, "java"))
 }
 
 func (s *Scenario) partitions() int { return max(1, s.Topic.Partitions) }

@@ -1,0 +1,45 @@
+// Package policyfile reads replay policies from YAML. It is separate from package deadletter so
+// that consumers do not link a YAML parser.
+//
+// A file has one policy per document:
+//
+//	name: payments-down
+//	approvedBy: on-call lead
+//	service: payments
+//	class: dependency-down
+//	from: 2026-03-01T10:00:00Z
+//	to: 2026-03-01T11:30:00Z
+//	max: 500
+package policyfile
+
+import (
+	"errors"
+	"io"
+
+	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/consumer/deadletter"
+)
+
+// Read parses and validates the policies of a file. name is the file name for errors, and unsafe
+// allows policies that select by age. An invalid policy gives a [*config.Error] that wraps
+// [deadletter.ErrBroad].
+func Read(r io.Reader, name string, unsafe bool) ([]*deadletter.Policy, error) {
+	policies, docs, err := config.LoadAll[deadletter.Policy](r, name)
+	if err != nil {
+		return nil, err
+	}
+	seen := map[string]bool{}
+	for i, p := range policies {
+		p.Unsafe = unsafe
+		if invalid, ok := errors.AsType[*deadletter.PolicyError](p.Validate()); ok {
+			e := docs[i].ErrorAt(invalid.Field, invalid.Problem, invalid.Fix)
+			e.Err = invalid
+			return nil, e
+		}
+		if seen[p.Name] {
+			return nil, docs[i].ErrorAt("name", config.Quote(p.Name)+" is used twice", "give each policy its own name")
+		}
+		seen[p.Name] = true
+	}
+	return policies, nil
+}
