@@ -4,7 +4,14 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"math"
+	"math/bits"
+	"slices"
 	"strconv"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/internal/splitmix"
 )
 
 // A delivery is one arrival of a message at a consumer.
@@ -158,3 +165,81 @@ func (m messages) payloadHash(d *delivery) string {
 }
 
 var payloadFields = []string{"payment_id", "user_id", "amount", "currency", "timestamp", "email_id", "recipient"}
+
+// A keyBuilder builds dedup keys from message fields. It accepts unsafe fields, such as
+// delivery_id, so that their consequences can be simulated.
+type keyBuilder struct {
+	fields dedup.Fields
+	buffer []byte
+}
+
+func newKeyBuilder(p *SimulateParameters) (keyBuilder, error) {
+	fields, err := dedup.ParseFieldsForced(p.Key)
+	if err != nil {
+		return keyBuilder{}, err
+	}
+	if len(p.Trace) > 0 {
+		return keyBuilder{fields: fields}, nil
+	}
+	for _, name := range fields.Names() {
+		if !slices.Contains(MessageFields(), name) {
+			return keyBuilder{}, fmt.Errorf("key %s: unknown field %s: use %s", p.Key, name, strings.Join(MessageFields(), ", "))
+		}
+	}
+	return keyBuilder{fields: fields}, nil
+}
+
+// key returns the key of a delivery, valid until the next call.
+func (k *keyBuilder) key(m messages, d *delivery) (dedup.Key, error) {
+	var err error
+	k.buffer, err = k.fields.AppendKey(k.buffer[:0], func(name string) (string, bool) { return m.field(d, name) })
+	if err != nil && d.row >= 0 {
+		err = fmt.Errorf("trace, delivery %d: %w", d.row+1, err)
+	}
+	return k.buffer, err
+}
+
+// unique reports whether different generated effects always have different keys.
+func (k *keyBuilder) unique() bool {
+	names := k.fields.Names()
+	return slices.Contains(names, "payment_id") || slices.Contains(names, "delivery_id")
+}
+
+type generator struct{ splitmix.Source }
+
+// randomAt returns an independent generator for each stream and index, so the values drawn for one
+// message do not depend on other messages.
+func randomAt(seed, stream uint64, index int64) generator {
+	base := splitmix.Mix(seed + splitmix.Gamma*(stream+1))
+	return generator{splitmix.Source(splitmix.Mix(base + splitmix.Gamma*uint64(index)))}
+}
+
+// below returns a whole number in [0, n). Its bias is below n/2⁶⁴.
+func (g *generator) below(n int64) int64 {
+	high, _ := bits.Mul64(g.Uint64(), uint64(n))
+	return int64(high)
+}
+
+// exponential returns a number with mean 1.
+func (g *generator) exponential() float64 { return -math.Log(1 - g.Float64()) }
+
+// choose returns an index with probability proportional to its weight.
+func (g *generator) choose(weights ...float64) int {
+	total := 0.0
+	for _, w := range weights {
+		total += w
+	}
+	x := g.Float64() * total
+	last := 0
+	for i, w := range weights {
+		if w == 0 {
+			continue
+		}
+		last = i
+		if x < w {
+			return i
+		}
+		x -= w
+	}
+	return last
+}

@@ -1,147 +1,236 @@
 package dedupsim
 
-// SimulateSchema identifies the JSON format of a [SimulateResult].
-const SimulateSchema = "keyspread/dedup-simulate/v1"
+import (
+	"context"
+	"fmt"
+	"runtime"
+	"strings"
 
-// A SimulateResult holds one run per parameter set, in the order given.
-type SimulateResult struct {
-	Schema   string     `json:"schema"`
-	Basis    string     `json:"basis"`
-	Runs     []*Run     `json:"runs"`
-	ByTTL    []TTLPoint `json:"slip"` // filled in by the caller from [SweepTTL]
-	Warnings []string   `json:"warnings"`
-	Advice   []string   `json:"advice"`
+	"golang.org/x/sync/errgroup"
+)
+
+// SimulateOptions holds settings that do not affect results.
+type SimulateOptions struct {
+	// Progress, if set, is called 100 times per run, possibly concurrently.
+	Progress func()
 }
 
-// A Run is the result of one simulation. Each effect should be applied exactly once, however often
-// its message is delivered.
-type Run struct {
-	Label      string             `json:"label"` // the parameters that differ between runs
-	Parameters SimulateParameters `json:"parameters"`
-
-	Effects      int64 `json:"effects"`
-	Deliveries   int64 `json:"deliveries"`   // includes redeliveries and retries after a wait
-	Redeliveries int64 `json:"redeliveries"` // excludes retries after a wait
-
-	// Once + Twice + Lost + Stuck = Effects.
-	Once  int64 `json:"once"`
-	Twice int64 `json:"twice"` // applied more than once
-	Lost  int64 `json:"lost"`  // acknowledged but never applied
-	Stuck int64 `json:"stuck"` // neither applied nor acknowledged by the end
-
-	// Waited counts effects that had to wait for another consumer's claim, and WaitMax is the
-	// longest such wait. StuckFor counts waits of at least Parameters.StuckFor. Waiting for an
-	// unavailable store is reported in Outage instead.
-	Waited   int64    `json:"waited"`
-	WaitMax  Duration `json:"waitMaxSeconds"`
-	StuckFor int64    `json:"stuckFor"`
-
-	Applications     int64 `json:"applications"`     // effects applied, including duplicates
-	MissedDuplicates int64 `json:"missedDuplicates"` // applications beyond the first of an effect
-	FalseMerges      int64 `json:"falseMerges"`      // effects skipped because another has the same key
-
-	Reasons []Reason    `json:"why"` // causes of duplicates and losses, most frequent first
-	Tiers   []TierStats `json:"tiers"`
-
-	FilterAsked     int64    `json:"filterAsked"`
-	FilterMaybe     int64    `json:"filterMaybe"`     // matches, including false positives
-	FilterFalse     int64    `json:"filterFalse"`     // false positives
-	FalsePositive   *float64 `json:"falsePositive"`   // FilterFalse / lookups of new keys; nil if none
-	FilterDropped   int64    `json:"filterDropped"`   // effects lost to false positives
-	FilterRebuilds  int64    `json:"filterRebuilds"`  // rebuilds after a flush
-	DurableReads    int64    `json:"durableReads"`    // lookups, excluding claims
-	DurableReadRate *float64 `json:"durableReadRate"` // per delivery; nil without a durable tier
-
-	// PeakEntries is the largest sampled number of live records in the hot tier.
-	PeakEntries int64 `json:"peakEntries"`
-
-	Latency LatencyStats `json:"latency"`
-	Outage  *OutageStats `json:"outage"` // nil without an outage
-	Causes  []Cause      `json:"causes"`
+// RunCount returns the total number of runs of [Simulate] and, if ttls > 1, [SweepTTL].
+func RunCount(sets, ttls int) int {
+	if ttls > 1 {
+		return sets + 2*ttls
+	}
+	return sets
 }
 
-// A Reason counts the duplicates or losses with one cause.
-type Reason struct {
-	Kind   string `json:"kind"`   // duplicate or loss
-	Reason string `json:"reason"` // identifier, e.g. forgotten or false-merge
-	Count  int64  `json:"count"`
-	Text   string `json:"text"` // explanation and remedy
+// Simulate runs the parameter sets in parallel. It labels each run with the parameters that differ
+// between sets.
+func Simulate(ctx context.Context, sets []SimulateParameters, o SimulateOptions) (*SimulateResult, error) {
+	runs, err := runAll(ctx, sets, o)
+	if err != nil {
+		return nil, err
+	}
+	r := &SimulateResult{
+		Schema: SimulateSchema, Basis: "modelled", Runs: runs, ByTTL: []TTLPoint{},
+		Warnings: []string{}, Advice: []string{},
+	}
+	for _, run := range r.Runs {
+		run.advise(r)
+	}
+	return r, nil
 }
 
-// TierStats counts the calls to one tier.
-type TierStats struct {
-	Tier    string `json:"tier"`    // hot or durable
-	Purpose string `json:"concern"` // purpose of the tier
-	Calls   int64  `json:"calls"`
-	Reads   int64  `json:"reads"` // lookups, excluding claims
-	Claims  int64  `json:"claims"`
-	Hits    int64  `json:"hits"`   // reads and claims that found a record
-	Writes  int64  `json:"writes"` // successful claims, completions, releases and promotions
-	Errors  int64  `json:"errors"` // calls while the tier was down
+// A setting is a parameter that can appear in a run's label.
+type setting struct {
+	name string
+	text func(p *SimulateParameters) string
 }
 
-// LatencyStats is the mean store latency per delivery, assuming a constant time per call.
-// MeanSeconds is the sum over both tiers.
-type LatencyStats struct {
-	MeanSeconds    float64 `json:"meanSeconds"`
-	HotSeconds     float64 `json:"hotSeconds"`
-	DurableSeconds float64 `json:"durableSeconds"`
+var settings = []setting{
+	{"random-seed", func(p *SimulateParameters) string { return fmt.Sprint(p.Seed) }},
+	{"key", func(p *SimulateParameters) string { return p.Key }},
+	{"messages", func(p *SimulateParameters) string { return fmt.Sprint(p.Messages) }},
+	{"rate", func(p *SimulateParameters) string { return fmt.Sprintf("%g/s", p.Rate) }},
+	{"redelivered", func(p *SimulateParameters) string { return fmt.Sprintf("%g%%", 100*p.Redelivered) }},
+	{"redeliveries", func(p *SimulateParameters) string { return fmt.Sprint(p.Redeliveries) }},
+	{"delay", func(p *SimulateParameters) string { return p.Delay.String() }},
+	{"ttl", func(p *SimulateParameters) string { return p.TTL.String() }},
+	{"lease", func(p *SimulateParameters) string { return p.Lease.String() }},
+	{"sliding", func(p *SimulateParameters) string { return fmt.Sprint(p.Sliding) }},
+	{"tiers", func(p *SimulateParameters) string { return tiersOf(p.Hot, p.Durable) }},
+	{"durable-ttl", func(p *SimulateParameters) string { return p.DurableTTL.String() }},
+	{"claims", func(p *SimulateParameters) string { return p.Claims }},
+	{"promotion", func(p *SimulateParameters) string { return p.Promotion }},
+	{"in-progress", func(p *SimulateParameters) string { return p.InProgress }},
+	{"filter", func(p *SimulateParameters) string { return p.Filter }},
+	{"false-positives", func(p *SimulateParameters) string { return fmt.Sprint(p.FalsePositives) }},
+	{"failure-policy", func(p *SimulateParameters) string {
+		if p.Outage == nil {
+			return ""
+		}
+		return p.FailurePolicy.String()
+	}},
+	{"capacity", func(p *SimulateParameters) string {
+		if p.Capacity == 0 {
+			return "none"
+		}
+		return fmt.Sprintf("%g/s", p.Capacity)
+	}},
+	{"processing-time", func(p *SimulateParameters) string { return p.ProcessingTime.String() }},
+	{"slow", func(p *SimulateParameters) string { return fmt.Sprintf("%g%%", 100*p.SlowShare) }},
+	{"outage", func(p *SimulateParameters) string {
+		if p.Outage == nil {
+			return "none"
+		}
+		return fmt.Sprintf("%s..%s", p.Outage.From, p.Outage.Until)
+	}},
+	{"outage-tier", func(p *SimulateParameters) string {
+		if p.Outage == nil {
+			return "none"
+		}
+		return p.Outage.Tier
+	}},
+	{"flush", func(p *SimulateParameters) string { return joinDurations(p.FlushHot) }},
+	{"filter-rebuild", func(p *SimulateParameters) string { return p.FilterRebuild.String() }},
 }
 
-// OutageStats holds the simulated impact of an outage and its analytical expectation. An Expected
-// field is nil if no formula applies.
-type OutageStats struct {
-	Arrived int64 `json:"arrived"` // deliveries due while the tier was down
-
-	// Duplicates counts the duplicates caused during the outage. It excludes duplicates with other
-	// causes, such as a crash.
-	Duplicates         int64    `json:"duplicates"`
-	ExpectedDuplicates *float64 `json:"expectedDuplicates"`
-	// LaterDuplicates counts duplicates after the outage, caused by effects that were not recorded
-	// during it.
-	LaterDuplicates         int64    `json:"laterDuplicates"`
-	ExpectedLaterDuplicates *float64 `json:"expectedLaterDuplicates"`
-
-	// Backlog is the number of queued deliveries when the outage ends.
-	Backlog         int64    `json:"backlog"`
-	ExpectedBacklog *float64 `json:"expectedBacklog"`
-	// Drain is the time from the end of the outage until the backlog is empty. It is nil without a
-	// backlog or a capacity limit, and if messages stop arriving first.
-	Drain         *Duration `json:"drainSeconds"`
-	ExpectedDrain *Duration `json:"expectedDrainSeconds"`
-
-	// Delayed counts the deliveries that queued because of the outage or its backlog.
-	Delayed   int64    `json:"delayed"`
-	DelayMean Duration `json:"delayMeanSeconds"`
-	DelayMax  Duration `json:"delayMaxSeconds"`
-
-	Waiting []BacklogPoint `json:"waiting"` // backlog over time
-	Notes   []string       `json:"notes"`   // explanations for nil fields
+// differences returns a label for each set, listing the settings that vary.
+func differences(sets []SimulateParameters) []string {
+	labels := make([]string, len(sets))
+	for _, s := range settings {
+		differ := false
+		for i := range sets {
+			differ = differ || s.text(&sets[i]) != s.text(&sets[0])
+		}
+		for i := range sets {
+			if differ {
+				labels[i] = strings.TrimSpace(labels[i] + " " + s.name + "=" + s.text(&sets[i]))
+			}
+		}
+	}
+	return labels
 }
 
-// A BacklogPoint is one sample of the backlog.
-type BacklogPoint struct {
-	At         Duration `json:"atSeconds"`
-	Deliveries int64    `json:"deliveries"`
+func tiersOf(hot, durable bool) string {
+	switch {
+	case hot && durable:
+		return "both"
+	case hot:
+		return "hot"
+	case durable:
+		return "durable"
+	}
+	return "none"
 }
 
-// A Cause counts the redeliveries and resulting duplicates with one cause.
-type Cause struct {
-	Cause        string `json:"cause"` // crash, blip, retry, trace
-	Redeliveries int64  `json:"redeliveries"`
-	Missed       int64  `json:"missedDuplicates"`
-	Text         string `json:"text"`
+func joinDurations(list []Duration) string {
+	var texts []string
+	for _, s := range list {
+		texts = append(texts, s.String())
+	}
+	return strings.Join(texts, ",")
 }
 
-// A TTLPoint is the duplicate rate at one hot tier TTL.
-type TTLPoint struct {
-	TTL          Duration `json:"ttlSeconds"`
-	Redeliveries int64    `json:"redeliveries"`
-	Duplicates   int64    `json:"slipped"` // duplicates with only the hot tier
-	Share        float64  `json:"share"`
-	// Expected is the probability that the redelivery delay exceeds the TTL.
-	Expected float64 `json:"expected"`
-	// WithDurable counts the duplicates when a durable tier is added.
-	WithDurable int64 `json:"withDurable"`
-	PeakEntries int64 `json:"peakEntries"`
+// progressSteps is the number of progress calls per run.
+const progressSteps = 100
+
+func runOne(ctx context.Context, p SimulateParameters, o SimulateOptions) (*Run, error) {
+	if err := p.check(); err != nil {
+		return nil, err
+	}
+	c, err := newSimulation(ctx, &p)
+	if err != nil {
+		return nil, err
+	}
+	c.progress = o.Progress
+	return c.r, c.run()
+}
+
+// parallel returns the number of concurrent runs. To bound memory, they hold at most maxMessages
+// in total.
+func parallel(sets []SimulateParameters) int {
+	largest := int64(1)
+	for i := range sets {
+		largest = max(largest, sets[i].Messages, int64(len(sets[i].Trace)))
+	}
+	return int(max(1, min(int64(runtime.GOMAXPROCS(0)), int64(len(sets)), maxMessages/largest)))
+}
+
+// runAll runs the sets in parallel and labels each run, or the error, with its distinguishing settings.
+func runAll(ctx context.Context, sets []SimulateParameters, o SimulateOptions) ([]*Run, error) {
+	labels := differences(sets)
+	wrap := func(i int, err error) error {
+		return fmt.Errorf("%sdedup simulate: %w", labelPrefix(labels[i]), err)
+	}
+	for i, p := range sets { // fail before any long run starts
+		if err := p.check(); err != nil {
+			return nil, wrap(i, err)
+		}
+	}
+	runs := make([]*Run, len(sets))
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(parallel(sets))
+	for i, p := range sets {
+		group.Go(func() (err error) {
+			if runs[i], err = runOne(ctx, p, o); err != nil {
+				return wrap(i, err)
+			}
+			runs[i].Label = labels[i]
+			return nil
+		})
+	}
+	return runs, group.Wait()
+}
+
+func labelPrefix(label string) string {
+	if label == "" {
+		return ""
+	}
+	return label + ": "
+}
+
+// SweepTTL simulates each TTL with and without a durable tier. To isolate the effect of the TTL,
+// it disables crashes, outages, flushes and filters.
+func SweepTTL(ctx context.Context, p SimulateParameters, ttls []Duration, o SimulateOptions) ([]TTLPoint, error) {
+	var sets []SimulateParameters
+	for _, ttl := range ttls {
+		alone := p
+		alone.Hot, alone.Durable, alone.TTL = true, false, ttl
+		alone.Filter = FilterNone
+		alone.Causes = Causes{LostAck: 1}
+		alone.Outage, alone.FailurePolicy, alone.FlushHot = nil, 0, nil
+		both := alone
+		both.Durable, both.DurableTTL = true, 0
+		sets = append(sets, alone, both)
+	}
+	runs, err := runAll(ctx, sets, o)
+	if err != nil {
+		return nil, err
+	}
+	points := make([]TTLPoint, 0, len(ttls))
+	for i, ttl := range ttls {
+		one, two := runs[2*i], runs[2*i+1]
+		point := TTLPoint{
+			TTL: ttl, Redeliveries: one.Redeliveries, Duplicates: one.expired(), WithDurable: two.expired(),
+			PeakEntries: one.PeakEntries,
+		}
+		if s := ratio(point.Duplicates, point.Redeliveries); s != nil {
+			point.Share = *s
+		}
+		if len(p.Trace) == 0 && p.Redelivered > 0 {
+			point.Expected = p.Delay.laterThan(ttl, p.Tick)
+		}
+		points = append(points, point)
+	}
+	return points, nil
+}
+
+// expired returns the number of duplicates caused by expired records.
+func (run *Run) expired() int64 {
+	for _, why := range run.Reasons {
+		if why.Reason == reasonTexts[duplicateExpired].Reason {
+			return why.Count
+		}
+	}
+	return 0
 }

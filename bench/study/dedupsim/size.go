@@ -9,7 +9,10 @@ import (
 	"slices"
 	"time"
 
+	"strconv"
+
 	"github.com/keyspread/keyspread/bench/consumer/dedup/filter"
+	"github.com/keyspread/keyspread/bench/units"
 )
 
 // SizeSchema identifies the JSON format of a [SizeResult].
@@ -339,3 +342,80 @@ func (r *SizeResult) perPartition() error {
 	r.Partitions = s
 	return nil
 }
+
+// sweep computes the cost of deleting expired rows. The table is largest just before a sweep.
+func (r *SizeResult) sweep() error {
+	p := r.Parameters
+	s := &r.Sweep
+	for _, quantity := range []struct {
+		name string
+		n    *big.Int
+		to   *int64
+	}{
+		{"peak rows = rate · (retention + sweep interval)", countIn(p.Rate, p.Retention, p.SweepInterval), &s.PeakRows},
+		{"rows = rate · retention", countIn(p.Rate, p.Retention), &s.RetainedRows},
+		{"rows per sweep = rate · sweep interval", countIn(p.Rate, p.SweepInterval), &s.RowsPerSweep},
+	} {
+		var err error
+		if *quantity.to, err = toInt64(quantity.name, quantity.n); err != nil {
+			return err
+		}
+	}
+	s.Rows = r.Keys
+	s.Batches = (s.RowsPerSweep-1)/p.SweepBatch + 1
+	s.DeletesPerSec = p.Rate
+	s.OverRetention = float64(p.Retention) / float64(p.TTL)
+	s.Text = fmt.Sprintf("Every %s, a sweep deletes %s rows in %s batches of %s. Only bolt and Postgres need sweeps.",
+		p.SweepInterval, units.FormatCount(s.RowsPerSweep), units.FormatCount(s.Batches), units.FormatCount(p.SweepBatch))
+	return nil
+}
+
+// countIn returns rate times the sum of the durations, rounded up.
+func countIn(rate float64, durations ...Duration) *big.Int {
+	sum := new(big.Int)
+	for _, d := range durations {
+		sum.Add(sum, big.NewInt(int64(d)))
+	}
+	r := decimal(rate)
+	return ceilRat(r.Mul(r, new(big.Rat).SetFrac(sum, big.NewInt(1e9))))
+}
+
+// Sizes use exact rational arithmetic, because rounding up a float product could add a key.
+
+// decimal converts x by its shortest decimal form, so 0.1 becomes exactly 1/10.
+func decimal(x float64) *big.Rat {
+	r, _ := new(big.Rat).SetString(strconv.FormatFloat(x, 'g', -1, 64))
+	return r
+}
+
+func ceilRat(r *big.Rat) *big.Int {
+	n := new(big.Int).Add(r.Num(), new(big.Int).Sub(r.Denom(), big.NewInt(1)))
+	return n.Div(n, r.Denom())
+}
+
+func times(n *big.Int, factor int64) *big.Int { return new(big.Int).Mul(n, big.NewInt(factor)) }
+
+// toInt64 converts n, or returns an overflow error that names the quantity.
+func toInt64(what string, n *big.Int) (int64, error) {
+	if !n.IsInt64() {
+		return 0, fmt.Errorf("%s: %.3g is more than 2⁶³: check the units", what, approx(n))
+	}
+	return n.Int64(), nil
+}
+
+func approx(n *big.Int) float64 {
+	x, _ := new(big.Float).SetInt(n).Float64()
+	return x
+}
+
+func gb(bytes int64) float64  { return float64(bytes) / 1e9 }
+func gib(bytes int64) float64 { return float64(bytes) / (1 << 30) }
+func mb(bytes int64) float64  { return float64(bytes) / 1e6 }
+
+// share returns x · n rounded up, exactly.
+func share(n int64, x float64) int64 {
+	r := new(big.Rat).Mul(decimal(x), new(big.Rat).SetInt64(n))
+	return ceilRat(r).Int64()
+}
+
+func ceilOf(x float64) int64 { return int64(math.Ceil(x)) }

@@ -7,6 +7,10 @@ import (
 	"fmt"
 	"io"
 
+	"math"
+	"strconv"
+	"strings"
+
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/units"
@@ -139,4 +143,66 @@ func (s *Scenario) entities() (*partition.KeyTable, error) {
 		return nil, err
 	}
 	return workload.KeySpace{Distribution: distribution, KeyCount: s.History.Entities.Count, Records: s.backlog()}.Keys(uint64(s.RandomSeed))
+}
+
+// A SchemaChange alters the changefeed's source table.
+type SchemaChange struct {
+	At     Days       `json:"at" jsonschema:"example=3y" jsonschema_description:"Since the history began."`
+	Change ChangeKind `json:"change" jsonschema:"example=rename"`
+	Column string     `json:"column" jsonschema:"minLength=1,example=address"`
+}
+
+// A ChangeKind is a kind of column change.
+type ChangeKind string
+
+// Kinds of [SchemaChange].
+const (
+	AddNullable ChangeKind = "add-nullable"
+	Rename      ChangeKind = "rename"
+	ChangeType  ChangeKind = "type"
+	Restructure ChangeKind = "restructure" // the column moves to another table
+)
+
+// Names implements config.Enum.
+func (ChangeKind) Names() []string {
+	return []string{string(AddNullable), string(Rename), string(ChangeType), string(Restructure)}
+}
+
+// breaks reports whether the change breaks changefeed consumers, which map columns by name and
+// type.
+func (k ChangeKind) breaks() bool { return k != AddNullable }
+
+// Days is a duration in days, written like 30d, 12h or 7y.
+type Days float64
+
+// daysPerYear ignores leap years.
+const daysPerYear = 365
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (d *Days) UnmarshalText(text []byte) error {
+	duration, err := units.ParseDuration(string(text))
+	*d = Days(duration.Hours() / 24)
+	return err
+}
+
+// String formats d in whole years if possible, and otherwise in days.
+func (d Days) String() string {
+	if years := d / daysPerYear; years >= 1 && years == Days(int64(years)) {
+		return fmt.Sprintf("%dy", int64(years))
+	}
+	return strconv.FormatFloat(math.Round(float64(d)*100)/100, 'f', -1, 64) + "d"
+}
+
+// PerYear is a yearly frequency, written like 2/y.
+type PerYear float64
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (p *PerYear) UnmarshalText(text []byte) error {
+	number, found := strings.CutSuffix(string(text), "/y")
+	n, err := strconv.ParseFloat(strings.TrimSpace(number), 64)
+	if !found || err != nil || !(n >= 0 && n <= 1e6) {
+		return config.Problemf("use e.g. 2/y or 0.5/y", "%s is not a yearly frequency", config.Quote(string(text)))
+	}
+	*p = PerYear(n)
+	return nil
 }

@@ -2,7 +2,9 @@ package rebuild
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"runtime"
 	"slices"
 	"time"
 )
@@ -102,4 +104,101 @@ func (s *Scenario) counts() []int {
 	}
 	slices.Sort(list)
 	return slices.Compact(list)
+}
+
+// A ReplayResult compares one rebuild method with the reference, a single-worker replay from the
+// start.
+type ReplayResult struct {
+	Name    string `json:"name"`
+	Refused string `json:"refused"` // why the replay was rejected, if it was
+	Digest  string `json:"digest"`  // hash prefix of the read model
+	Wrong   int    `json:"wrong"`   // entities that differ from the reference
+	Counts
+}
+
+// A Timing is the measured duration of an in-memory replay. BacklogSeconds extrapolates it to the
+// full backlog.
+type Timing struct {
+	Workers        int     `json:"workers"`
+	Processors     int     `json:"processors"` // GOMAXPROCS
+	Events         int64   `json:"events"`
+	Seconds        float64 `json:"seconds"`
+	BacklogSeconds float64 `json:"backlogSeconds"`
+}
+
+// A method is one way to rebuild a read model.
+type method struct {
+	name   string
+	topic  *topic
+	replay replayOptions
+}
+
+// methods returns correct and deliberately faulty rebuild methods. The first is the reference.
+func (s *Scenario) methods(ctx context.Context, log *eventLog) ([]method, error) {
+	const projection, twice = 2, 100 // redeliver every 100th event
+	n, other := s.Partitions, 2*s.Partitions
+	if s.GrowTo > 0 {
+		other = s.GrowTo
+	}
+	half := len(log.Events) / 2
+	upcasters := newUpcasters(log.Versions)
+	reference := log.topic(n, log.byEntity(n))
+	before, _, err := log.until(half).topic(n, log.byEntity(n)).replay(ctx, replayOptions{Projection: projection, Upcasters: upcasters})
+	if err != nil {
+		return nil, err
+	}
+	snapshot := before.snapshot()
+	older := *snapshot
+	older.Projection--
+
+	list := []method{
+		{"from the start, one worker", reference, replayOptions{}},
+		{"one worker per partition", reference, replayOptions{Workers: n}},
+		{"from a halfway snapshot", reference, replayOptions{Workers: n, From: snapshot}},
+		{"from a snapshot of an older projection", reference, replayOptions{Workers: n, From: &older}},
+		{fmt.Sprintf("copied to a topic of %d partitions", other), log.topic(other, log.byEntity(other)), replayOptions{Workers: other}},
+		{fmt.Sprintf("grown to %d partitions without copying", other), log.topic(max(n, other), grown(log.byEntity(n), log.byEntity(other), half)), replayOptions{Workers: other}},
+		{"keyed by session instead of entity", log.topic(n, log.bySession(n)), replayOptions{Workers: n}},
+		{"1% redelivered, with a checkpoint", reference, replayOptions{Workers: n, Redeliver: twice, Checkpoint: true}},
+		{"1% redelivered, without a checkpoint", reference, replayOptions{Workers: n, Redeliver: twice}},
+	}
+	for i := range list {
+		list[i].replay.Projection, list[i].replay.Upcasters = projection, upcasters
+	}
+	if len(upcasters) > 0 {
+		missing := append([]upcaster{nil}, upcasters[1:]...)
+		list = append(list, method{"without the upcaster of version 1", reference, replayOptions{Workers: n, Projection: projection, Upcasters: missing}})
+	}
+	return list, nil
+}
+
+// replay runs every method. If clock is not nil, it times the first two.
+func (r *Result) replay(ctx context.Context, s *Scenario, log *eventLog, clock func() time.Time) error {
+	methods, err := s.methods(ctx, log)
+	if err != nil {
+		return err
+	}
+	var first *readModel
+	for i, w := range methods {
+		var begun time.Time
+		if clock != nil {
+			begun = clock()
+		}
+		m, counts, err := w.topic.replay(ctx, w.replay)
+		if refused := (*snapshotError)(nil); errors.As(err, &refused) {
+			r.Replays = append(r.Replays, ReplayResult{Name: w.name, Refused: refused.Error()})
+			continue
+		} else if err != nil {
+			return err
+		}
+		if clock != nil && i < 2 {
+			seconds := clock().Sub(begun).Seconds()
+			r.Timings = append(r.Timings, Timing{max(1, w.replay.Workers), runtime.GOMAXPROCS(0), counts.Applied, seconds, seconds * float64(r.Backlog) / float64(counts.Applied)})
+		}
+		if first == nil {
+			first = m
+		}
+		r.Replays = append(r.Replays, ReplayResult{Name: w.name, Digest: m.digest(log.Keys).String(), Wrong: m.mismatches(first), Counts: counts})
+	}
+	return nil
 }

@@ -1,6 +1,9 @@
 package redrive
 
-import "slices"
+import (
+	"math"
+	"slices"
+)
 
 // point returns the sample for the current tick.
 func (r *run) point() *Point {
@@ -98,4 +101,89 @@ func (out *Run) addLag(without *Run) {
 			}
 		}
 	}
+}
+
+// ages tracks the age of the oldest waiting record.
+type ages struct {
+	counts []int // waiting records by start tick
+	oldest int   // lower bound on the oldest start tick
+}
+
+func (a *ages) add(tick int) {
+	a.counts[tick]++
+	a.oldest = min(a.oldest, tick)
+}
+
+func (a *ages) remove(tick int) { a.counts[tick]-- }
+
+// at returns the age of the oldest record, or 0 if none is waiting.
+func (a *ages) at(now int) int {
+	for a.oldest < now && a.counts[a.oldest] == 0 {
+		a.oldest++
+	}
+	return now - a.oldest
+}
+
+// An Alert reports when a threshold was first crossed.
+type Alert struct {
+	Name string `json:"name"` // depth, age, success or arrivals
+	Tick *int   `json:"tick"` // nil if the alert never fired
+}
+
+// order returns a sort key that puts alerts that never fired last.
+func (a Alert) order() int {
+	if a.Tick == nil {
+		return math.MaxInt32
+	}
+	return *a.Tick
+}
+
+// enabled returns the alerts that have a threshold.
+func (a Alerts) enabled() []Alert {
+	list := []Alert{}
+	for _, one := range []struct {
+		name    string
+		limited bool
+	}{{"depth", a.Depth > 0}, {"age", a.Age > 0}, {"success", a.Success > 0}, {"arrivals", a.Arrivals > 0}} {
+		if one.limited {
+			list = append(list, Alert{Name: one.name})
+		}
+	}
+	return list
+}
+
+// evaluate fires the alerts whose threshold p crosses.
+func (a Alerts) evaluate(list []Alert, p *Point, tick int) {
+	broken := map[string]bool{
+		"depth": p.Depth > int64(a.Depth), "age": p.Oldest > a.Age, "success": p.Success != nil && *p.Success < a.Success,
+		"arrivals": float64(p.Arrived) > a.Arrivals*a.Baseline,
+	}
+	for i := range list {
+		if list[i].Tick == nil && broken[list[i].Name] {
+			list[i].Tick = &tick
+		}
+	}
+}
+
+// A reorderTracker measures per-key reordering.
+type reorderTracker struct {
+	handled    [][]int32 // sequence numbers of each key, sorted
+	inversions int64     // pairs in the wrong order
+	reordered  int64     // messages handled after a later message (RFC 4737)
+}
+
+func (o *reorderTracker) add(key, sequence int32) {
+	list := o.handled[key]
+	at, _ := slices.BinarySearch(list, sequence+1)
+	if later := len(list) - at; later > 0 {
+		o.inversions += int64(later)
+		o.reordered++
+	}
+	o.handled[key] = slices.Insert(list, at, sequence)
+}
+
+// superseded reports whether a later message with this key has been handled.
+func (o *reorderTracker) superseded(key, sequence int32) bool {
+	list := o.handled[key]
+	return len(list) > 0 && list[len(list)-1] > sequence
 }
