@@ -1,0 +1,346 @@
+package metrics
+
+import (
+	"math"
+	"reflect"
+
+	"github.com/keyspread/keyspread/bench/units"
+)
+
+// A Summary holds the scalar metrics of one simulation. [Table] defines each field.
+// A nil field does not apply to the run.
+type Summary struct {
+	TrafficSummary
+	BalanceSummary
+	LagSummary
+	LatencySummary
+	QuotaSummary
+	OrderingSummary
+	ChangeSummary
+	DetectionSummary
+	FanOutSummary
+	FairnessSummary
+}
+
+// TrafficSummary describes the simulated traffic.
+type TrafficSummary struct {
+	DurationSeconds float64 `json:"durationSeconds"`
+	Records         int64   `json:"records"`
+	Bytes           int64   `json:"bytes"`
+	Keys            int     `json:"keys"`
+	Tenants         int     `json:"tenants"`
+}
+
+// BalanceSummary describes how evenly partitions and consumers are loaded.
+type BalanceSummary struct {
+	Imbalance          *float64 `json:"imbalance"`
+	ImbalanceFloor     *float64 `json:"imbalanceFloor"`
+	BytesImbalance     *float64 `json:"bytesImbalance"`
+	WindowImbalanceP50 *float64 `json:"windowImbalanceP50"`
+	WindowImbalanceP99 *float64 `json:"windowImbalanceP99"`
+	UtilisationMax     float64  `json:"utilisationMax"`
+	LoadMax            float64  `json:"loadMax"`
+}
+
+// LagSummary describes consumer lag.
+type LagSummary struct {
+	LagMax            int64    `json:"lagMax"`
+	AgeMaxSeconds     float64  `json:"ageMaxSeconds"`
+	DrainSeconds      float64  `json:"drainSeconds"`
+	LagAbove          int64    `json:"lagAbove"`
+	LagSpells         int      `json:"lagSpells"`
+	LagFromSeconds    *float64 `json:"lagFromSeconds"`
+	LagUntilSeconds   *float64 `json:"lagUntilSeconds"`
+	LagTotalSeconds   float64  `json:"lagTotalSeconds"`
+	LagLongestSeconds float64  `json:"lagLongestSeconds"`
+}
+
+// LatencySummary describes the time from sending a record to finishing its processing.
+// It includes quota delays. A rejected record has infinite latency, and infinite values are nil.
+type LatencySummary struct {
+	LatencyMeanSeconds *float64 `json:"latencyMeanSeconds"`
+	LatencyP50Seconds  *float64 `json:"latencyP50Seconds"`
+	LatencyP99Seconds  *float64 `json:"latencyP99Seconds"`
+	LatencyMaxSeconds  *float64 `json:"latencyMaxSeconds"`
+}
+
+// QuotaSummary describes the effect of tenant quotas. Its fields are nil without a quota.
+type QuotaSummary struct {
+	QuotaDelayed          *int     `json:"quotaDelayed"`
+	QuotaRejected         *int     `json:"quotaRejected"`
+	QuotaHeld             *int     `json:"quotaHeld"`
+	QuotaDelayMeanSeconds *float64 `json:"quotaDelayMeanSeconds"`
+	QuotaDelayMaxSeconds  *float64 `json:"quotaDelayMaxSeconds"`
+}
+
+// OrderingSummary describes out-of-order processing and the cost of restoring order.
+// The Limited fields are nil unless the scenario configures a resequencer.
+type OrderingSummary struct {
+	ReorderedShare         float64  `json:"reorderedShare"`
+	ReorderedRecords       int64    `json:"reorderedRecords"`
+	KeysReordered          int      `json:"keysReordered"`
+	ExtentMax              int64    `json:"extentMax"`
+	LateMaxSeconds         float64  `json:"lateMaxSeconds"`
+	FreeRunMax             int64    `json:"freeRunMax"`
+	ResequencerMax         int64    `json:"resequencerMax"`
+	HeldShare              float64  `json:"heldShare"`
+	ResequencerMeanSeconds float64  `json:"resequencerMeanSeconds"`
+	ResequencerMaxSeconds  float64  `json:"resequencerMaxSeconds"`
+	LimitedLateShare       *float64 `json:"limitedLateShare"`
+	LimitedGivenUp         *int     `json:"limitedGivenUp"`
+	LimitedHeldMax         *int     `json:"limitedHeldMax"`
+	LimitedMeanSeconds     *float64 `json:"limitedMeanSeconds"`
+	LimitedMaxSeconds      *float64 `json:"limitedMaxSeconds"`
+}
+
+// ChangeSummary holds the highest costs of any change to the topic or consumer group.
+// Its fields are nil if the scenario has no changes.
+type ChangeSummary struct {
+	ChangeBacklogSeconds *float64 `json:"changeBacklogSeconds"`
+	ChangeReordered      *int     `json:"changeReordered"`
+	ChangeHeld           *int     `json:"changeHeld"`
+	ChangePauseSeconds   *float64 `json:"changePauseSeconds"`
+}
+
+// DetectionSummary scores online hot-key detection against the true key rates.
+// Its fields are nil unless the strategy uses online detection.
+type DetectionSummary struct {
+	FalseHotKeys         *int     `json:"falseHotKeys"`
+	MissedHotKeys        *int     `json:"missedHotKeys"`
+	HotSwitches          *int     `json:"hotSwitches"`
+	DetectionMeanSeconds *float64 `json:"detectionMeanSeconds"`
+	DetectionMaxSeconds  *float64 `json:"detectionMaxSeconds"`
+	CoolingMeanSeconds   *float64 `json:"coolingMeanSeconds"`
+}
+
+// FanOutSummary describes how many partitions each key uses.
+type FanOutSummary struct {
+	FanOutMax          int     `json:"fanOutMax"`
+	FanOutMean         float64 `json:"fanOutMean"`
+	OrderedKeyShare    float64 `json:"orderedKeyShare"`
+	OrderedRecordShare float64 `json:"orderedRecordShare"`
+}
+
+// FairnessSummary describes how tenants affect each other. Its fields are nil without tenants.
+type FairnessSummary struct {
+	Fairness            *float64 `json:"fairness"`
+	ThroughputFairness  *float64 `json:"throughputFairness"`
+	MissedShare         *float64 `json:"missedShare"`
+	TenantP99MaxSeconds *float64 `json:"tenantP99MaxSeconds"`
+	Victims             *int     `json:"victims"`
+}
+
+// A Metric describes one field of [Summary]. To add a metric, add the field and its table entry
+// in this file, and set the field in package bench.
+type Metric struct {
+	Name   string // JSON field name, also used in assertions and CSV headers
+	Label  string // column heading
+	Unit   units.Kind
+	Better Direction
+	Help   string // definition, in full sentences
+}
+
+// A Direction indicates which values of a metric are preferable.
+type Direction string
+
+// The directions use the names of the Go benchmark format's "better" property.
+const (
+	Neutral        Direction = ""
+	LowerIsBetter  Direction = "lower"
+	HigherIsBetter Direction = "higher"
+)
+
+// Table lists all metrics in the order of [Summary]. Callers must not modify it.
+var Table = []Metric{
+	{"durationSeconds", "duration", units.KindSeconds, Neutral,
+		"Duration of the traffic."},
+	{"records", "records", units.KindCount, Neutral,
+		"Records written to the topic."},
+	{"bytes", "bytes", units.KindBytes, Neutral,
+		"Bytes written to the topic; 0 if record sizes are unknown."},
+	{"keys", "keys", units.KindCount, Neutral,
+		"Distinct keys, or users or tenants if workload.order selects them."},
+	{"tenants", "tenants", units.KindCount, Neutral,
+		"Number of tenants."},
+
+	{"imbalance", "imbalance", units.KindRatio, LowerIsBetter,
+		"Records on the busiest partition, divided by an even share."},
+	{"imbalanceFloor", "imbalance lower bound", units.KindRatio, LowerIsBetter,
+		"Imbalance caused by the largest key alone; null if partitions are added."},
+	{"bytesImbalance", "byte imbalance", units.KindRatio, LowerIsBetter,
+		"Imbalance in bytes; null if record sizes are unknown."},
+	{"windowImbalanceP50", "p50 window imbalance", units.KindRatio, LowerIsBetter,
+		"Median imbalance over 100 equal time windows."},
+	{"windowImbalanceP99", "p99 window imbalance", units.KindRatio, LowerIsBetter,
+		"99th percentile of the imbalance over 100 equal time windows."},
+	{"utilisationMax", "max utilisation", units.KindShare, LowerIsBetter,
+		"Highest utilisation of any consumer in any time window."},
+	{"loadMax", "sustained utilisation", units.KindShare, LowerIsBetter,
+		"Utilisation of the busiest consumer over the whole run. Above 100% it cannot keep up."},
+
+	{"lagMax", "max lag", units.KindCount, LowerIsBetter,
+		"Most unprocessed records on one partition at any time."},
+	{"ageMaxSeconds", "max record age", units.KindSeconds, LowerIsBetter,
+		"Longest time that a record stays unprocessed in the topic, including warm-up."},
+	{"drainSeconds", "drain time", units.KindSeconds, LowerIsBetter,
+		"Time from the end of the traffic until all records are processed."},
+	{"lagAbove", "lag threshold", units.KindCount, Neutral,
+		"Lag that starts an episode: one second of consumer throughput, at least 100 records."},
+	{"lagSpells", "lag episodes", units.KindCount, LowerIsBetter,
+		"Number of periods from lag exceeding the threshold until it falls to half of it."},
+	{"lagFromSeconds", "lag start", units.KindSeconds, Neutral,
+		"Start of the first lag episode; null without episodes."},
+	{"lagUntilSeconds", "lag end", units.KindSeconds, LowerIsBetter,
+		"End of the last lag episode; null without episodes."},
+	{"lagTotalSeconds", "total lag time", units.KindSeconds, LowerIsBetter,
+		"Combined duration of all lag episodes."},
+	{"lagLongestSeconds", "longest lag episode", units.KindSeconds, LowerIsBetter,
+		"Duration of the longest lag episode."},
+
+	{"latencyMeanSeconds", "mean latency", units.KindSeconds, LowerIsBetter,
+		"Mean time from send to end of processing, including quota delays."},
+	{"latencyP50Seconds", "p50 latency", units.KindSeconds, LowerIsBetter,
+		"Median time from send to end of processing."},
+	{"latencyP99Seconds", "p99 latency", units.KindSeconds, LowerIsBetter,
+		"99th percentile of the time from send to end of processing."},
+	{"latencyMaxSeconds", "max latency", units.KindSeconds, LowerIsBetter,
+		"Longest time from send to end of processing; null if a quota rejects records."},
+
+	{"quotaDelayed", "delayed by quota", units.KindCount, LowerIsBetter,
+		"Records that a quota delays but admits before the run ends."},
+	{"quotaRejected", "rejected by quota", units.KindCount, LowerIsBetter,
+		"Records that a quota rejects."},
+	{"quotaHeld", "held by quota", units.KindCount, LowerIsBetter,
+		"Records still waiting for quota when the run ends."},
+	{"quotaDelayMeanSeconds", "mean quota delay", units.KindSeconds, LowerIsBetter,
+		"Mean wait of the delayed records."},
+	{"quotaDelayMaxSeconds", "max quota delay", units.KindSeconds, LowerIsBetter,
+		"Longest wait of any delayed or held record."},
+
+	{"reorderedShare", "reordered", units.KindShare, LowerIsBetter,
+		"Share of keyed records processed after a later record with the same key (RFC 4737)."},
+	{"reorderedRecords", "reordered records", units.KindCount, LowerIsBetter,
+		"Records processed after a later record with the same key."},
+	{"keysReordered", "reordered keys", units.KindCount, LowerIsBetter,
+		"Keys with at least one reordered record."},
+	{"extentMax", "max reordering extent", units.KindCount, LowerIsBetter,
+		"Most positions between a reordered record and the first record to overtake it (RFC 4737)."},
+	{"lateMaxSeconds", "max lateness", units.KindSeconds, LowerIsBetter,
+		"Longest time between a reordered record and the first record to overtake it."},
+	{"freeRunMax", "longest in-order run", units.KindCount, HigherIsBetter,
+		"Most consecutive in-order records of any key that has reordering."},
+	{"resequencerMax", "resequencer buffer", units.KindCount, LowerIsBetter,
+		"Most records of one key that an unlimited resequencer would buffer at once."},
+	{"heldShare", "buffered records", units.KindShare, LowerIsBetter,
+		"Share of records that an unlimited resequencer would delay."},
+	{"resequencerMeanSeconds", "mean resequencing delay", units.KindSeconds, LowerIsBetter,
+		"Mean latency that an unlimited resequencer would add."},
+	{"resequencerMaxSeconds", "max resequencing delay", units.KindSeconds, LowerIsBetter,
+		"Highest latency that an unlimited resequencer would add."},
+	{"limitedLateShare", "late after resequencing", units.KindShare, LowerIsBetter,
+		"Share of records that arrive after the configured resequencer has skipped them."},
+	{"limitedGivenUp", "skipped by resequencer", units.KindCount, LowerIsBetter,
+		"Records that the configured resequencer stops waiting for."},
+	{"limitedHeldMax", "limited resequencer buffer", units.KindCount, LowerIsBetter,
+		"Most records that the configured resequencer buffers at once, over all keys."},
+	{"limitedMeanSeconds", "mean limited delay", units.KindSeconds, LowerIsBetter,
+		"Mean latency that the configured resequencer adds."},
+	{"limitedMaxSeconds", "max limited delay", units.KindSeconds, LowerIsBetter,
+		"Highest latency that the configured resequencer adds."},
+
+	{"changeBacklogSeconds", "backlog time", units.KindSeconds, LowerIsBetter,
+		"Time to process the records that were pending at a change."},
+	{"changeReordered", "reordered at change", units.KindCount, LowerIsBetter,
+		"Records pending at a change that a later record overtakes."},
+	{"changeHeld", "held at change", units.KindCount, LowerIsBetter,
+		"Records that a migration holds back to preserve order."},
+	{"changePauseSeconds", "pause at change", units.KindSeconds, LowerIsBetter,
+		"Longest time that a migration holds records back."},
+
+	{"falseHotKeys", "false hot keys", units.KindCount, LowerIsBetter,
+		"Keys that a producer flags while they are not hot."},
+	{"missedHotKeys", "missed hot keys", units.KindCount, LowerIsBetter,
+		"Keys with a hot period that no producer detects."},
+	{"hotSwitches", "hot-key switches", units.KindCount, LowerIsBetter,
+		"Times that a producer flags or unflags a key. Each switch can reorder records."},
+	{"detectionMeanSeconds", "mean detection delay", units.KindSeconds, LowerIsBetter,
+		"Mean time from a key becoming hot until a producer flags it."},
+	{"detectionMaxSeconds", "max detection delay", units.KindSeconds, LowerIsBetter,
+		"Longest time from a key becoming hot until a producer flags it."},
+	{"coolingMeanSeconds", "mean cool-down delay", units.KindSeconds, LowerIsBetter,
+		"Mean time from the end of a hot period until a producer unflags the key."},
+
+	{"fanOutMax", "max fan-out", units.KindCount, LowerIsBetter,
+		"Most partitions used by one key."},
+	{"fanOutMean", "mean fan-out", units.KindRatio, LowerIsBetter,
+		"Mean number of partitions per key, and so of copies of per-key state."},
+	{"orderedKeyShare", "unsplit keys", units.KindShare, HigherIsBetter,
+		"Share of keys that stay on one partition."},
+	{"orderedRecordShare", "unsplit records", units.KindShare, HigherIsBetter,
+		"Share of records whose key stays on one partition."},
+
+	{"fairness", "fairness", units.KindNumber, HigherIsBetter,
+		"Jain's index of tenant throughput relative to the max-min fair share; 1 is fair."},
+	{"throughputFairness", "throughput fairness", units.KindNumber, HigherIsBetter,
+		"Jain's index of absolute tenant throughput; 1 means that all are equal."},
+	{"missedShare", "missed fair share", units.KindShare, LowerIsBetter,
+		"Part of the tenants' max-min fair shares that is not processed within the run."},
+	{"tenantP99MaxSeconds", "worst tenant p99", units.KindSeconds, LowerIsBetter,
+		"Highest p99 latency of any tenant other than the noisy ones."},
+	{"victims", "victims", units.KindCount, LowerIsBetter,
+		"Tenants whose p99 latency a noisy tenant multiplies by more than victims.above."},
+}
+
+// Lookup returns the metric with the given name.
+func Lookup(name string) (Metric, bool) {
+	for _, m := range Table {
+		if m.Name == name {
+			return m, true
+		}
+	}
+	return Metric{}, false
+}
+
+// Names returns the metric names in table order.
+func Names() (names []string) {
+	for _, m := range Table {
+		names = append(names, m.Name)
+	}
+	return names
+}
+
+// summaryFields maps a JSON name to the index of its field in Summary.
+var summaryFields = func() map[string][]int {
+	index := map[string][]int{}
+	for _, f := range reflect.VisibleFields(reflect.TypeFor[Summary]()) {
+		if !f.Anonymous {
+			index[f.Tag.Get("json")] = f.Index
+		}
+	}
+	return index
+}()
+
+// Value returns the named metric, or nil if it is unknown or does not apply to the run.
+func (s *Summary) Value(name string) *float64 {
+	switch v := reflect.Indirect(reflect.ValueOf(s).Elem().FieldByIndex(summaryFields[name])); {
+	case v.CanInt():
+		return new(float64(v.Int()))
+	case v.CanFloat():
+		return new(v.Float())
+	}
+	return nil
+}
+
+// SetValue sets the named metric, which must exist. Counts are rounded.
+func (s *Summary) SetValue(name string, x float64) {
+	v := reflect.ValueOf(s).Elem().FieldByIndex(summaryFields[name])
+	if v.Kind() == reflect.Pointer {
+		v.Set(reflect.New(v.Type().Elem()))
+		v = v.Elem()
+	}
+	if v.CanInt() {
+		v.SetInt(int64(math.Round(x)))
+	} else {
+		v.SetFloat(x)
+	}
+}
