@@ -2,13 +2,11 @@ package bench
 
 import (
 	"fmt"
-	"maps"
 	"math"
 	"slices"
 
-	"github.com/invopop/jsonschema"
-
 	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/tenancy"
 )
 
@@ -26,8 +24,8 @@ type Admission struct {
 
 // A TenantQuota says how much each tenant may send.
 type TenantQuota struct {
-	Rate      WorkRate        `json:"rate" positive:"true" jsonschema:"example=500/s" jsonschema_description:"Of each tenant on average: 500/s, or 10MB/s."`
-	Burst     Duration        `json:"burst,omitempty" positive:"true" jsonschema:"example=2s" jsonschema_description:"A tenant that was silent for so long may send at once what comes in that time at its rate. Default 1s."`
+	Rate      units.Rate      `json:"rate" positive:"true" jsonschema:"example=500/s" jsonschema_description:"Of each tenant on average: 500/s, or 10MB/s."`
+	Burst     units.Duration  `json:"burst,omitempty" positive:"true" jsonschema:"example=2s" jsonschema_description:"A tenant that was silent for so long may send at once what comes in that time at its rate. Default 1s."`
 	Window    *ThrottleWindow `json:"window,omitempty" jsonschema_description:"Over which brokers take the mean, with throttle."`
 	Over      OverQuota       `json:"over,omitempty" jsonschema_description:"What is above the rate waits at the producer (delay) or is lost (reject); throttle does as Kafka's brokers: a tenant whose mean over the last seconds is too high is not heard until it is right again. Default delay."`
 	At        QuotaPlace      `json:"at,omitempty" jsonschema_description:"Who holds a tenant to its rate. Default producers: what is above it does not enter the topic. With consumers it stays in the topic: each consumer takes no more of a tenant, goes on with others if it is fair, and waits with everything if it is not."`
@@ -36,8 +34,8 @@ type TenantQuota struct {
 
 // A ThrottleWindow is over what Kafka's brokers take the mean of a rate.
 type ThrottleWindow struct {
-	Samples int      `json:"samples,omitempty" jsonschema:"minimum=2,maximum=1000,example=11" jsonschema_description:"quota.window.num of the brokers, the sample that is open included. Default 11."`
-	Sample  Duration `json:"sample,omitempty" positive:"true" jsonschema:"example=1s" jsonschema_description:"quota.window.size.seconds of the brokers. Default 1s."`
+	Samples int            `json:"samples,omitempty" jsonschema:"minimum=2,maximum=1000,example=11" jsonschema_description:"quota.window.num of the brokers, the sample that is open included. Default 11."`
+	Sample  units.Duration `json:"sample,omitempty" positive:"true" jsonschema:"example=1s" jsonschema_description:"quota.window.size.seconds of the brokers. Default 1s."`
 }
 
 // over returns a throttle with the window, that of brokers that say nothing if it is nil.
@@ -55,7 +53,7 @@ func (w *ThrottleWindow) over(rate int64, overrides map[int32]int64) tenancy.Thr
 // A QuotaOverride is the rate of some tenants.
 type QuotaOverride struct {
 	TenantSelection
-	Rate WorkRate `json:"rate" positive:"true" jsonschema:"example=5000/s" jsonschema_description:"Of each of these tenants."`
+	Rate units.Rate `json:"rate" positive:"true" jsonschema:"example=5000/s" jsonschema_description:"Of each of these tenants."`
 }
 
 // OverQuota says what becomes of records above a quota.
@@ -72,9 +70,6 @@ func (OverQuota) Names() []string {
 	return []string{string(overDelay), string(overReject), string(overThrottle)}
 }
 
-// JSONSchema lists the names.
-func (n OverQuota) JSONSchema() *jsonschema.Schema { return enumSchema(n.Names()) }
-
 // QuotaPlace says where a quota holds.
 type QuotaPlace string
 
@@ -86,23 +81,21 @@ const (
 // Names implements config.Enum.
 func (QuotaPlace) Names() []string { return []string{string(atProducers), string(atConsumers)} }
 
-// JSONSchema lists the names.
-func (n QuotaPlace) JSONSchema() *jsonschema.Schema { return enumSchema(n.Names()) }
-
 // defaultBurst is TenantQuota.Burst where it is not given.
-const defaultBurst = Duration(1e9)
+const defaultBurst = units.Duration(1e9)
+
+// Rules lists the invalid combinations of fields.
+func (TenantQuota) Rules() []config.Rule {
+	return []config.Rule{
+		config.Forbid("over=throttle burst", "burst", "cannot be combined with over: throttle", "use window instead"),
+		config.Forbid("window !over=throttle", "window", "applies only to broker throttling", "set over: throttle"),
+		config.Forbid("over=reject at=consumers", "over", "consumers cannot reject records",
+			"set over: delay or at: producers"),
+	}
+}
 
 // Check implements config.Checker.
 func (q *TenantQuota) Check() (string, *config.Problem) {
-	if q.Over == overThrottle && q.Burst != 0 {
-		return "burst", config.Problemf("leave it out", "Kafka's throttle has no burst: it looks at the mean over a window")
-	}
-	if q.Over != overThrottle && q.Window != nil {
-		return "window", config.Problemf("write over: throttle", "only Kafka's throttle looks at a mean")
-	}
-	if q.Over == overReject && q.At == atConsumers {
-		return "over", config.Problemf("write delay, or reject at producers", "a consumer cannot reject what is in the topic")
-	}
 	if problem := quotaProblem(q.Rate); problem != nil {
 		return "rate", problem
 	}
@@ -118,24 +111,7 @@ func (q *TenantQuota) Check() (string, *config.Problem) {
 	return "", nil
 }
 
-// JSONSchemaExtend says the same of fields that do not go together.
-func (TenantQuota) JSONSchemaExtend(s *jsonschema.Schema) {
-	when := func(required []string, values map[string]any) *jsonschema.Schema {
-		properties := jsonschema.NewProperties()
-		for _, name := range slices.Sorted(maps.Keys(values)) {
-			properties.Set(name, &jsonschema.Schema{Const: values[name]})
-		}
-		return &jsonschema.Schema{Required: required, Properties: properties}
-	}
-	throttles := map[string]any{"over": overThrottle}
-	window := when([]string{"window"}, nil)
-	window.Not = when([]string{"over"}, throttles)
-	s.Not = &jsonschema.Schema{AnyOf: []*jsonschema.Schema{
-		when([]string{"at", "over"}, map[string]any{"at": atConsumers, "over": overReject}), when([]string{"over", "burst"}, throttles), window,
-	}}
-}
-
-func quotaProblem(w WorkRate) *config.Problem {
+func quotaProblem(w units.Rate) *config.Problem {
 	if w.PerSecond != math.Trunc(w.PerSecond) || w.PerSecond > 1e12 {
 		return config.Problemf("write for example 5/s", "%s is not a whole number up to 1e12 a second", w)
 	}

@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/tenancy"
 )
@@ -128,7 +129,7 @@ consumers: {service: {rate: 1000/s}}
 		quota := tenancy.Quota{Rate: rapid.Int64Range(180, 20_000).Draw(t, "rate")} // the burst has room for every record
 		quota.Burst = quota.Rate / 2
 		all, some := new(spy), new(spy)
-		some.Quota = &bench.TenantQuota{Rate: bench.WorkRate{PerSecond: float64(quota.Rate), Bytes: inBytes}, Burst: 5e8, Over: over}
+		some.Quota = &bench.TenantQuota{Rate: units.Rate{PerSecond: float64(quota.Rate), Bytes: inBytes}, Burst: 5e8, Over: over}
 		for i, strategy := range []*spy{all, some} {
 			if err := s.AddStrategy(fmt.Sprint("spy", i), strategy); err != nil {
 				t.Fatal(err)

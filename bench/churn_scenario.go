@@ -11,6 +11,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -66,14 +67,14 @@ func (r *Churn) Scenario(source string) (string, error) {
 	if wait > longestWait {
 		return "", fmt.Errorf("%s at %g a second take more than a year to be worked off", metrics.Plural(lag, "record"), service)
 	}
-	at := Duration(wait * 1e6)
+	at := units.Duration(wait * 1e6)
 	rate := service / 2 * float64(r.Records) / fullest
 	unit := math.Pow10(int(math.Log10(rate)) - 3) // four digits are enough
 	var text bytes.Buffer
 	err = churnScenario.Execute(&text, map[string]any{
 		"From": r.From.Partitions, "To": r.To.Partitions, "Client": quoted(r.From.Client), "KeyEncoding": quoted(r.From.KeyEncoding),
 		"Waiting": metrics.Plural(lag, "record"), "Users": users, "At": at, "Duration": 3 * at,
-		"Rate": RecordRate(math.Round(rate/unit) * unit), "Service": RecordRate(service),
+		"Rate": units.RecordRate(math.Round(rate/unit) * unit), "Service": units.RecordRate(service),
 	})
 	if err != nil {
 		return "", err

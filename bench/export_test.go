@@ -9,21 +9,6 @@ import (
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
-// Decodes returns what the parser says of a scenario before its values are checked
-// against each other.
-func Decodes(text string) error {
-	f, err := ParseScenario(strings.NewReader(text), "t.yaml")
-	if err != nil {
-		return err
-	}
-	return f.document.Decode(defaultScenario())
-}
-
-// WithDefaults returns a strategy with parameters and defaults.
-func WithDefaults(name string, parameters, defaults Strategy) StrategyOf {
-	return StrategyOf{chosen[Strategy]{name, parameters, defaults}}
-}
-
 // Limits returns the assertions that are checked.
 func Limits(s *Scenario) []Limit { return s.limits }
 

@@ -6,11 +6,16 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/metrics"
 )
 
 // traded returns a result with what strategies balance against each other.
 func traded(partitions int, imbalance, reordered, state float64) *bench.Result {
-	return &bench.Result{Partitions: partitions, Imbalance: &imbalance, ReorderedShare: reordered, FanOutMean: state}
+	return &bench.Result{Partitions: partitions, Summary: metrics.Summary{
+		BalanceSummary:  metrics.BalanceSummary{Imbalance: &imbalance},
+		OrderingSummary: metrics.OrderingSummary{ReorderedShare: reordered},
+		FanOutSummary:   metrics.FanOutSummary{FanOutMean: state},
+	}}
 }
 
 func overloaded(r *bench.Result) *bench.Result {

@@ -5,22 +5,22 @@ import (
 
 	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/salting/resequence"
 )
 
 // A Resequencer restores the order of each key downstream of the consumers, as far as
 // its limits let it: see package [resequence]. One of them must be given.
 type Resequencer struct {
-	Records int       `json:"records,omitempty" jsonschema:"minimum=1,maximum=2147483647,example=10000" jsonschema_description:"Most records that wait at once, of all keys together. Default: no limit."`
-	Wait    *Duration `json:"wait,omitempty" positive:"true" jsonschema:"example=2s" jsonschema_description:"Longest that a record waits for an earlier one. Default: no limit."`
+	Records int             `json:"records,omitempty" jsonschema:"minimum=1,maximum=2147483647,example=10000" jsonschema_description:"Most records that wait at once, of all keys together. Default: no limit."`
+	Wait    *units.Duration `json:"wait,omitempty" positive:"true" jsonschema:"example=2s" jsonschema_description:"Longest that a record waits for an earlier one. Default: no limit."`
 }
 
-// Check implements config.Checker.
-func (r Resequencer) Check() (field string, problem *config.Problem) {
-	if r.Records == 0 && r.Wait == nil {
-		return "", config.Problemf("write records: 10000, wait: 2s, or both; what one without limits takes is in every result", "nothing limits it")
+// Rules lists the invalid combinations of fields.
+func (Resequencer) Rules() []config.Rule {
+	return []config.Rule{
+		config.Forbid("!records !wait", "", "no limit is set", "add records: 10000 or wait: 2s"),
 	}
-	return "", nil
 }
 
 // collector returns the collector that plays it.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/sim"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting/hotkeys"
@@ -104,21 +105,21 @@ func (s *Scenario) cell(job cellJob, of *source, seed uint64) (*cell, error) {
 			return c.detected.switched
 		},
 	}
-	build, err := job.parameters.Builder(facts)
+	build, err := job.Value.Builder(facts)
 	if err != nil {
 		return nil, wrong(err)
 	}
 	if of.tenants != nil {
 		c.heldUp = &heldUp{make([]metrics.HeldUp, len(of.tenants.Names)), duration}
 	}
-	if c.gate, err = newGate(job.parameters, facts, c.heldUp, s.hasSizes()); err != nil {
+	if c.gate, err = newGate(job.Value, facts, c.heldUp, s.hasSizes()); err != nil {
 		return nil, wrong(err)
 	}
 	if c.gate != nil {
 		c.gate.missed, c.unfinished = c.missed, make([]int64, len(of.tenants.Names))
 	}
 	config := s.simulation(job.partitions, seed, duration)
-	if err := discipline(&config, job.parameters, facts, c.heldUp, s.hasSizes()); err != nil {
+	if err := discipline(&config, job.Value, facts, c.heldUp, s.hasSizes()); err != nil {
 		return nil, wrong(err)
 	}
 	if c.gate == nil && config.Intake == nil {
@@ -285,9 +286,10 @@ func (c *cell) finish(calm []*cell) (*Result, error) {
 		}
 	}
 	r := &Result{
-		Strategy: c.job.name, Label: c.job.label(), Parameters: c.job.Parameters(), Basis: "modelled", Partitions: c.job.partitions, Runs: 1,
-		Migration: c.job.migration, Sweep: c.job.sweep(), HotKeys: c.hotKeys, strategyLabel: c.job.Label(), DurationSeconds: seconds(c.of.Duration()), Tenants: len(c.of.Tenants()),
+		Strategy: c.job.Name, Label: c.job.label(), Parameters: c.job.Parameters(), Basis: "modelled", Partitions: c.job.partitions, Runs: 1,
+		Migration: c.job.migration, Sweep: c.job.sweep(), HotKeys: c.hotKeys, strategyLabel: c.job.Label(),
 	}
+	r.DurationSeconds, r.Tenants = seconds(c.of.Duration()), len(c.of.Tenants())
 	if c.detected != nil {
 		c.detected.finish(r)
 	}
@@ -513,10 +515,10 @@ func (c *cell) warn(r *Result) {
 		add("the busiest %s is given more work than it can do in the run%s: the longer the traffic lasts, the larger are lag and latencies", who, slow)
 	} else if peak.LowerBound > 1 {
 		add("a %s is overloaded for part of the run: its utilisation is %s from %v to %v",
-			who, metrics.Percent(peak.Utilisation), Duration(peak.From), Duration(peak.To))
+			who, metrics.Percent(peak.Utilisation), units.Duration(peak.From), units.Duration(peak.To))
 	}
 	r.Warnings = append(r.Warnings, c.ineffective(r)...)
-	if f, is := c.job.parameters.(forgetful); is && len(c.phases) > 1 {
+	if f, is := c.job.Value.(forgetful); is && len(c.phases) > 1 {
 		add("%s", f.forgets())
 	}
 	if c.scenario.Consumers.Threads == "per-partition" && slices.ContainsFunc(c.scenario.Changes, func(c TopicChange) bool { return c.Members > 0 }) {

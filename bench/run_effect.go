@@ -26,7 +26,7 @@ func (c *cell) compareWithClient(b *partition.Batch, slots []int32) {
 
 // isBaseline reports whether the strategy is meant to do what the client does.
 func (c *cell) isBaseline() bool {
-	_, is := c.job.parameters.(*KeyHash)
+	_, is := c.job.Value.(*KeyHash)
 	return is
 }
 
@@ -53,7 +53,7 @@ func (c *cell) ineffective(r *Result) (warnings []string) {
 	warn(c.heldUp != nil && !throttled, "the quota has no effect: no tenant exceeds it")
 	warn(c.fair && !c.sim.Reordered(), "fair queuing has no effect: every consumer processes its records in arrival order")
 	warn(c.rerouted && len(c.sim.Servers()) == 1, "placement has no effect on latency: one consumer reads all partitions")
-	shard, is := c.job.parameters.(*ShuffleShard)
+	shard, is := c.job.Value.(*ShuffleShard)
 	warn(is && shard.Partitions >= len(r.Load), "shuffle sharding has no effect: every tenant uses all partitions")
 	return warnings
 }

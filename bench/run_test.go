@@ -87,14 +87,14 @@ func TestRunIsDetermined(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s, err := scenario.Scenario(bench.ReadOptions{Only: []string{kept.Name()}})
+		s, err := scenario.Scenario(bench.ReadOptions{Only: []string{kept.Name}})
 		if err != nil {
 			t.Fatal(err)
 		}
 		got := run(t, s, bench.RunOptions{})
 		got[0].ParetoOptimal = row.ParetoOptimal // which is about the others
 		if len(got) != 1 || asJSON(t, got[0]) != asJSON(t, row) {
-			t.Errorf("%s alone: %s", kept.Name(), cmp.Diff(asJSON(t, row), asJSON(t, got[0])))
+			t.Errorf("%s alone: %s", kept.Name, cmp.Diff(asJSON(t, row), asJSON(t, got[0])))
 		}
 	}
 }
@@ -205,12 +205,12 @@ strategies: [key-hash, two-choices]
 	for i := range slow {
 		for _, name := range []string{"latencyMeanSeconds", "latencyP50Seconds", "latencyP99Seconds", "latencyMaxSeconds"} {
 			// Histograms have buckets of 1 in 128 or less.
-			if a, b := *slow[i].Figure(name), 10**fast[i].Figure(name); math.Abs(a-b) > 0.01*a {
+			if a, b := *slow[i].Value(name), 10**fast[i].Value(name); math.Abs(a-b) > 0.01*a {
 				t.Errorf("%s: %s is %g, and ten times %g", slow[i].Label, name, a, b/10)
 			}
 		}
 		for _, name := range []string{"imbalance", "reorderedRecords", "records", "extentMax", "resequencerMax"} {
-			if a, b := *slow[i].Figure(name), *fast[i].Figure(name); math.Abs(a-b) > 0.001*a+1 {
+			if a, b := *slow[i].Value(name), *fast[i].Value(name); math.Abs(a-b) > 0.001*a+1 {
 				t.Errorf("%s: %s is %g and %g", slow[i].Label, name, a, b)
 			}
 		}
@@ -283,7 +283,7 @@ func TestRunsGiveIntervals(t *testing.T) {
 			t.Fatalf("%s: %d runs, %d intervals", r.Label, r.Runs, len(r.Intervals))
 		}
 		for name, interval := range r.Intervals {
-			if x := *r.Figure(name); x < interval[0]-0.51 || x > interval[1]+0.51 { // whole numbers are rounded
+			if x := *r.Value(name); x < interval[0]-0.51 || x > interval[1]+0.51 { // whole numbers are rounded
 				t.Errorf("%s: %s is %g, not in %v", r.Label, name, x, interval)
 			}
 		}

@@ -1,6 +1,10 @@
 package bench
 
 import (
+	"encoding/json"
+
+	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -46,22 +50,30 @@ func (Seed) IsZero() bool { return false }
 // Workload are the records of a [Scenario]; see [workload.Traffic] for the exact
 // meaning of the fields.
 type Workload struct {
-	Duration  Duration     `json:"duration,omitempty" positive:"true" jsonschema:"example=10m" jsonschema_description:"Of the run. With replay it may be left out: as long as the trace."`
-	Rate      RecordRate   `json:"rate,omitempty" positive:"true" jsonschema:"example=50000/s" jsonschema_description:"Of all records on average, hot keys come on top. Not with replay."`
-	Arrivals  *ArrivalsOf  `json:"arrivals,omitempty" jsonschema_description:"How records are spread in time. Default poisson."`
-	Users     *Population  `json:"users,omitempty" jsonschema_description:"Synthetic users, user-0 the heaviest."`
-	Profile   string       `json:"profile,omitempty" jsonschema_description:"A key list or profile whose keys and shares are the users, instead of users."`
-	Replay    *ReplaySpec  `json:"replay,omitempty" jsonschema_description:"A trace whose records are sent again, instead of users."`
-	Tenants   *Population  `json:"tenants,omitempty" jsonschema_description:"Tenants of the users; the distribution is of their shares of the users."`
-	Groups    *Groups      `json:"groups,omitempty" jsonschema_description:"What users have in common besides, such as a country."`
-	Key       KeyScope     `json:"key,omitempty" jsonschema_description:"What the key of a record is. Default user."`
-	Order     OrderScope   `json:"order,omitempty" jsonschema_description:"Whose records must keep their order. Default key, but user where keys are sessions."`
-	Sessions  *Sessions    `json:"sessions,omitempty" jsonschema_description:"How long sessions last, where keys are sessions; else it has no effect."`
-	Hot       []HotKeySpec `json:"hot,omitempty" jsonschema_description:"Keys that come and go, on top of the rate."`
-	Producers int          `json:"producers,omitempty" jsonschema:"minimum=1,maximum=1048576,example=5" jsonschema_description:"Independent producers. Default 1."`
-	Sizes     *SizesOf     `json:"sizes,omitempty" jsonschema_description:"Of records, unless the trace or profile tells them."`
-	NullShare Share        `json:"nullShare,omitempty" jsonschema:"minimum=0,maximum=1,example=0.1" jsonschema_description:"Share of the records without a key, such as 0.1 or 10 %."`
-	Warmup    Duration     `json:"warmup,omitempty" jsonschema_description:"Time at the start that latency quantiles leave out."`
+	Duration  units.Duration   `json:"duration,omitempty" positive:"true" jsonschema:"example=10m" jsonschema_description:"Of the run. With replay it may be left out: as long as the trace."`
+	Rate      units.RecordRate `json:"rate,omitempty" positive:"true" jsonschema:"example=50000/s" jsonschema_description:"Of all records on average, hot keys come on top. Not with replay."`
+	Arrivals  *ArrivalsOf      `json:"arrivals,omitempty" jsonschema_description:"How records are spread in time. Default poisson."`
+	Users     *Population      `json:"users,omitempty" jsonschema_description:"Synthetic users, user-0 the heaviest."`
+	Profile   string           `json:"profile,omitempty" jsonschema_description:"A key list or profile whose keys and shares are the users, instead of users."`
+	Replay    *ReplaySpec      `json:"replay,omitempty" jsonschema_description:"A trace whose records are sent again, instead of users."`
+	Tenants   *Population      `json:"tenants,omitempty" jsonschema_description:"Tenants of the users; the distribution is of their shares of the users."`
+	Groups    *Groups          `json:"groups,omitempty" jsonschema_description:"What users have in common besides, such as a country."`
+	Key       KeyScope         `json:"key,omitempty" jsonschema_description:"What the key of a record is. Default user."`
+	Order     OrderScope       `json:"order,omitempty" jsonschema_description:"Whose records must keep their order. Default key, but user where keys are sessions."`
+	Sessions  *Sessions        `json:"sessions,omitempty" jsonschema_description:"How long sessions last, where keys are sessions; else it has no effect."`
+	Hot       []HotKeySpec     `json:"hot,omitempty" jsonschema_description:"Keys that come and go, on top of the rate."`
+	Producers int              `json:"producers,omitempty" jsonschema:"minimum=1,maximum=1048576,example=5" jsonschema_description:"Independent producers. Default 1."`
+	Sizes     *SizesOf         `json:"sizes,omitempty" jsonschema_description:"Of records, unless the trace or profile tells them."`
+	NullShare units.Share      `json:"nullShare,omitempty" jsonschema:"minimum=0,maximum=1,example=0.1" jsonschema_description:"Share of the records without a key, such as 0.1 or 10 %."`
+	Warmup    units.Duration   `json:"warmup,omitempty" jsonschema_description:"Time at the start that latency quantiles leave out."`
+}
+
+// Rules lists the invalid combinations of fields.
+func (Workload) Rules() []config.Rule {
+	return []config.Rule{
+		config.Forbid("!replay !duration", "duration", "is missing", "use a value such as 10m"),
+		config.Forbid("!replay !rate", "rate", "is missing", "use a value such as 50000/s"),
+	}
 }
 
 // A Population is how many of something there are, and how unequal.
@@ -79,16 +91,16 @@ type Groups struct {
 
 // Sessions of a user follow each other.
 type Sessions struct {
-	Duration Duration `json:"duration,omitempty" positive:"true" jsonschema:"example=30m"`
-	Records  int      `json:"records,omitempty" jsonschema:"minimum=1,example=20"`
+	Duration units.Duration `json:"duration,omitempty" positive:"true" jsonschema:"example=30m"`
+	Records  int            `json:"records,omitempty" jsonschema:"minimum=1,example=20"`
 }
 
 // A HotKeySpec is a key that comes and goes.
 type HotKeySpec struct {
-	Key  string     `json:"key" jsonschema:"minLength=1,example=user-8831" jsonschema_description:"One of the run's keys, or a user, or another name, which is one more key."`
-	Rate RecordRate `json:"rate" positive:"true" jsonschema:"example=5000/s"`
-	From Duration   `json:"from,omitempty"`
-	To   Duration   `json:"to,omitempty" positive:"true" jsonschema:"example=4m" jsonschema_description:"Default: the end of the run."`
+	Key  string           `json:"key" jsonschema:"minLength=1,example=user-8831" jsonschema_description:"One of the run's keys, or a user, or another name, which is one more key."`
+	Rate units.RecordRate `json:"rate" positive:"true" jsonschema:"example=5000/s"`
+	From units.Duration   `json:"from,omitempty"`
+	To   units.Duration   `json:"to,omitempty" positive:"true" jsonschema:"example=4m" jsonschema_description:"Default: the end of the run."`
 }
 
 // A ReplaySpec is a trace that is sent again.
@@ -108,9 +120,9 @@ type TopicSpec struct {
 
 // A ProducerSpec is how a producer batches; see [partition.Unkeyed].
 type ProducerSpec struct {
-	Sticky StickyUntil `json:"sticky,omitempty" jsonschema_description:"When a sticky producer leaves a partition: after bytes (KIP-794) or after a batch (KIP-480)."`
-	Batch  *Size       `json:"batch,omitempty" positive:"true" jsonschema:"example=16KiB" jsonschema_description:"batch.size"`
-	Linger *Duration   `json:"linger,omitempty" jsonschema_description:"linger.ms"`
+	Sticky StickyUntil     `json:"sticky,omitempty" jsonschema_description:"When a sticky producer leaves a partition: after bytes (KIP-794) or after a batch (KIP-480)."`
+	Batch  *units.Size     `json:"batch,omitempty" positive:"true" jsonschema:"maximum=2147483647,example=16KiB" jsonschema_description:"batch.size"`
+	Linger *units.Duration `json:"linger,omitempty" jsonschema_description:"linger.ms"`
 }
 
 // Consumers are a consumer group.
@@ -126,29 +138,57 @@ type Consumers struct {
 
 // A Service is how long a record takes.
 type Service struct {
-	Rate         *WorkRate           `json:"rate,omitempty" positive:"true" jsonschema:"example=6000/s" jsonschema_description:"Of one member (or partition) that never waits: 6000/s, or 20MB/s."`
-	Distribution ServiceDistribution `json:"distribution,omitempty" jsonschema_description:"How service times vary. Default constant."`
-	Quantiles    ServiceQuantiles    `json:"quantiles,omitempty" jsonschema_description:"Service times by quantile, as in {0.5: 1ms, 0.99: 20ms, 1: 1s}, instead of the rate."`
+	Rate         *units.Rate               `json:"rate,omitempty" positive:"true" jsonschema:"example=6000/s" jsonschema_description:"Of one member (or partition) that never waits: 6000/s, or 20MB/s."`
+	Distribution ServiceDistribution       `json:"distribution,omitempty" jsonschema_description:"How service times vary. Default constant."`
+	Quantiles    Quantiles[units.Duration] `json:"quantiles,omitempty" jsonschema_description:"Service times by quantile, as in {0.5: 1ms, 0.99: 20ms, 1: 1s}, instead of the rate."`
+}
+
+// Rules lists the invalid combinations of fields.
+func (Service) Rules() []config.Rule {
+	return []config.Rule{
+		config.Forbid("!rate !quantiles", "rate", "is missing", "use a value such as 6000/s"),
+		config.Forbid("rate quantiles", "quantiles", "cannot be combined with rate", "remove one"),
+	}
 }
 
 // A MemberChange is a member that slows down or stops.
 type MemberChange struct {
-	At             Duration  `json:"at"`
-	Member         int       `json:"member" jsonschema:"minimum=0,example=3" jsonschema_description:"From 0."`
-	Speed          *Share    `json:"speed,omitempty" jsonschema:"exclusiveMinimum=0,example=0.5" jsonschema_description:"Of the normal one, from now on: 0.5 or 50 % is half as fast."`
-	Stop           bool      `json:"stop,omitempty" jsonschema_description:"It works on nothing until it is back."`
-	Until          *Duration `json:"until,omitempty" positive:"true" jsonschema:"example=2m" jsonschema_description:"When it is back, or at its normal speed. Default: never."`
-	SessionTimeout *Duration `json:"sessionTimeout,omitempty" jsonschema_description:"After so long the group gives its partitions to the others. Default: the group does not notice."`
+	At             units.Duration  `json:"at"`
+	Member         int             `json:"member" jsonschema:"minimum=0,example=3" jsonschema_description:"From 0."`
+	Speed          *units.Factor   `json:"speed,omitempty" jsonschema:"exclusiveMinimum=0,example=0.5" jsonschema_description:"Of the normal one, from now on: 0.5 or 50 % is half as fast."`
+	Stop           bool            `json:"stop,omitempty" jsonschema_description:"It works on nothing until it is back."`
+	Until          *units.Duration `json:"until,omitempty" positive:"true" jsonschema:"example=2m" jsonschema_description:"When it is back, or at its normal speed. Default: never."`
+	SessionTimeout *units.Duration `json:"sessionTimeout,omitempty" jsonschema_description:"After so long the group gives its partitions to the others. Default: the group does not notice."`
+}
+
+// Rules lists the invalid combinations of fields.
+func (MemberChange) Rules() []config.Rule {
+	return []config.Rule{
+		config.Forbid("stop=true speed", "", "stop cannot be combined with speed", "remove one"),
+		config.Forbid("!stop=true !speed", "", "the change is empty", "add stop: true or speed: 0.5"),
+		config.Forbid("sessionTimeout !stop=true", "sessionTimeout", "applies only to a stopped member",
+			"add stop: true"),
+		config.Forbid("stop=true !until !sessionTimeout", "until", "the member's partitions would never be read again",
+			"add until: 2m or sessionTimeout: 10s"),
+	}
 }
 
 // A TopicChange adds partitions, lets members join or leave for good, or gives the
 // group another assignor. A member that leaves stops at once, and another does what it
 // was at from the beginning.
 type TopicChange struct {
-	At         Duration `json:"at" positive:"true" jsonschema:"example=5m"`
-	Partitions int      `json:"partitions,omitempty" jsonschema:"minimum=1,maximum=10000,example=24" jsonschema_description:"The new count, which can only grow."`
-	Members    int      `json:"members,omitempty" jsonschema:"minimum=1,example=24" jsonschema_description:"Of the consumer group from now on: the last ones join or leave."`
-	Assignor   Assignor `json:"assignor,omitempty" jsonschema_description:"Of the consumer group from now on."`
+	At         units.Duration `json:"at" positive:"true" jsonschema:"example=5m"`
+	Partitions int            `json:"partitions,omitempty" jsonschema:"minimum=1,maximum=10000,example=24" jsonschema_description:"The new count, which can only grow."`
+	Members    int            `json:"members,omitempty" jsonschema:"minimum=1,example=24" jsonschema_description:"Of the consumer group from now on: the last ones join or leave."`
+	Assignor   Assignor       `json:"assignor,omitempty" jsonschema_description:"Of the consumer group from now on."`
+}
+
+// Rules lists the invalid combinations of fields.
+func (TopicChange) Rules() []config.Rule {
+	return []config.Rule{
+		config.Forbid("!partitions !members !assignor", "", "the change is empty",
+			"add partitions, members or assignor"),
+	}
 }
 
 // defaultScenario returns what a file need not say.
@@ -158,4 +198,17 @@ func defaultScenario() *Scenario {
 		Topic:      TopicSpec{Partitions: []int{12}, Client: "java", KeyEncoding: "raw"},
 		Consumers:  Consumers{Threads: "per-member", Assignor: "cooperative-sticky", Service: Service{Distribution: "constant"}},
 	}
+}
+
+// ScenarioSchema returns the JSON schema of scenario files, for use in editors. Reading a scenario makes
+// further checks, for example that hot keys start before the run ends.
+func ScenarioSchema() json.RawMessage {
+	s := config.Schema[Scenario]()
+	s.ID = "https://github.com/keyspread/keyspread/scenario/v1"
+	s.Title = "keyspread scenario"
+	text, err := json.MarshalIndent(s, "", "  ")
+	if err != nil {
+		panic(err)
+	}
+	return text
 }

@@ -2,16 +2,16 @@ package bench
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
-	"math"
 	"regexp"
 	"slices"
 	"strings"
 
-	"github.com/invopop/jsonschema"
-
 	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/units"
 )
 
 // An Assertion is a limit as it is written: salted: imbalance <= 1.5.
@@ -40,32 +40,6 @@ var tableWords = map[string]string{
 	"reordered": "reorderedShare", "fan-out": "fanOutMax", "state": "fanOutMean", "unsplit keys": "orderedKeyShare", "unsplit users": "orderedKeyShare", "unsplit tenants": "orderedKeyShare",
 }
 
-// A figureKind is what a figure counts, which says how its limit is written.
-type figureKind struct {
-	name, form, example string
-	is                  func(figure string) bool
-}
-
-const limitNumberPattern = numberPattern + `(?:[eE]-?[0-9]+)?`
-
-var figureKinds = []figureKind{
-	{"a time in seconds", limitNumberPattern + `|(?:` + numberPattern + `(?:ns|us|ms|s|m|h|d))+`, "250ms", func(figure string) bool { return strings.HasSuffix(figure, "Seconds") }},
-	{"a share or a ratio", limitNumberPattern + `(?: ?%)?`, "10 %", func(figure string) bool {
-		lower := strings.ToLower(figure)
-		return strings.HasSuffix(figure, "Share") || strings.Contains(lower, "imbalance") || strings.HasSuffix(lower, "fairness") || figure == "loadMax" || figure == "utilisationMax"
-	}},
-	{"a plain number", limitNumberPattern, "500", func(string) bool { return true }},
-}
-
-func kindOf(figure string) figureKind {
-	return figureKinds[slices.IndexFunc(figureKinds, func(k figureKind) bool { return k.is(figure) })]
-}
-
-// limitWords returns figures and the words that stand for them.
-func limitWords() []string {
-	return append(FigureNames(), slices.Sorted(maps.Keys(tableWords))...)
-}
-
 // UnmarshalText implements encoding.TextUnmarshaler.
 func (a *Assertion) UnmarshalText(text []byte) error {
 	if _, problem := parseLimit(string(text)); problem != nil {
@@ -75,65 +49,44 @@ func (a *Assertion) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// JSONSchema describes it.
-func (Assertion) JSONSchema() *jsonschema.Schema {
-	figures := map[string][]string{}
-	for _, word := range limitWords() {
-		figure := cmp.Or(tableWords[word], word)
-		figures[kindOf(figure).form] = append(figures[kindOf(figure).form], word)
-	}
-	var forms []string
-	for _, k := range figureKinds {
-		forms = append(forms, `(?:`+strings.Join(figures[k.form], "|")+`) *(?:<=|>=|<|>) *(?:`+k.form+`)`)
-	}
-	return textSchema(`^ *(?:.+: *)?(?:`+strings.Join(forms, "|")+`) *$`, "salted: imbalance <= 1.5")
-}
-
 // parseLimit reads an assertion; of which strategy it is, is not looked at.
 func parseLimit(text string) (Limit, *config.Problem) {
 	parts := limitForm.FindStringSubmatch(strings.TrimSpace(text))
 	if parts == nil {
 		return Limit{}, config.Problemf(limitFix, "%s is not an assertion", config.Quote(text))
 	}
-	l := Limit{Text: text, Strategy: parts[1], Figure: parts[2], Operator: parts[3]}
-	if l.Operator == "=" || l.Operator == "==" {
-		return l, config.Problemf(limitFix, "%s compares for equality, which no measured figure has", config.Quote(text))
+	l := Limit{Text: text, Strategy: parts[1], Figure: cmp.Or(tableWords[parts[2]], parts[2]), Operator: parts[3]}
+	if l.Operator[0] == '=' {
+		return l, config.Problemf("use <, <=, > or >=", "%s compares for equality", config.Quote(text))
 	}
-	if figure, ok := tableWords[l.Figure]; ok {
-		l.Figure = figure
-	} else if !slices.Contains(FigureNames(), l.Figure) {
-		return l, config.Problemf(config.Suggest(l.Figure, limitWords()), "unknown figure %s", config.Quote(l.Figure))
+	i := slices.IndexFunc(metrics.Table, func(m metrics.Metric) bool { return m.Name == l.Figure || m.Label == l.Figure })
+	if i < 0 {
+		names := append(metrics.Names(), slices.Sorted(maps.Keys(tableWords))...)
+		return l, config.Problemf(config.Suggest(l.Figure, names), "unknown metric %s", config.Quote(l.Figure))
 	}
-	kind := kindOf(l.Figure)
-	if !regexp.MustCompile(`^(?:` + kind.form + `)$`).MatchString(parts[4]) {
-		example := kind.example
-		if strings.Contains(strings.ToLower(l.Figure), "imbalance") {
-			example = "1.5"
-		}
-		return l, config.Problemf(fmt.Sprintf("write for example %s %s %s", parts[2], l.Operator, example), "%s is not %s, which %s is", config.Quote(parts[4]), kind.name, l.Figure)
+	l.Figure = metrics.Table[i].Name
+	var err error
+	l.Value, err = parseLimitValue(parts[4], metrics.Table[i].Unit)
+	if e, ok := errors.AsType[*units.Error](err); ok {
+		return l, config.Problemf(e.Fix, "%s: %s", l.Figure, e.Problem)
 	}
-	value, ok := limitValue(parts[4])
-	if !ok {
-		return l, config.Problemf(limitFix, "%s is too large", config.Quote(parts[4]))
-	}
-	l.Value = value
 	return l, nil
 }
 
-// limitValue reads the value of a limit: a number, a percentage, or a time.
-func limitValue(text string) (float64, bool) {
-	switch {
-	case percentForm.MatchString(text) || strings.HasSuffix(text, "%"):
-		return percent(text), true
-	case durationForm.MatchString(text):
-		var d Duration
-		if err := d.UnmarshalText([]byte(text)); err != nil {
-			return 0, false
-		}
-		return goDuration(d).Seconds(), true
+// parseLimitValue accepts a plain number, or a value with a unit that suits the metric.
+func parseLimitValue(text string, unit units.Kind) (float64, error) {
+	if x, err := units.ParseNumber(text); err == nil || unit == units.KindCount {
+		return x, err
 	}
-	x := plainNumber(text)
-	return x, !math.IsInf(x, 0)
+	switch unit {
+	case units.KindSeconds:
+		d, err := units.ParseDuration(text)
+		return d.Seconds(), err
+	case units.KindBytes:
+		n, err := units.ParseSize(text)
+		return float64(n), err
+	}
+	return units.ParseFactor(text)
 }
 
 // checkAsserts finds the strategies of the assertions. With only some strategies of
@@ -142,7 +95,6 @@ func limitValue(text string) (float64, bool) {
 func (s *Scenario) checkAsserts(o ReadOptions, swept bool) (string, *config.Problem) {
 	s.limits = nil
 	var labels []string
-	differing := differing(s.Strategies)
 	for i, text := range s.Assert {
 		l, problem := parseLimit(string(text))
 		if problem != nil {
@@ -151,7 +103,7 @@ func (s *Scenario) checkAsserts(o ReadOptions, swept bool) (string, *config.Prob
 		known := l.Strategy == ""
 		for _, strategy := range s.Strategies {
 			for _, m := range s.Migrations { // as the rows are labelled
-				label := strategy.Label(differing[strategy.name]...) + " " + string(m)
+				label := strategy.Label(strategy.Differences(s.Strategies)...) + " " + string(m)
 				if labels = append(labels, label); l.Strategy == label {
 					known, l.label = true, label
 				}
@@ -159,9 +111,9 @@ func (s *Scenario) checkAsserts(o ReadOptions, swept bool) (string, *config.Prob
 			if known {
 				break
 			}
-			plain, shown := strategy.Label(), strategy.Label(differing[strategy.name]...)
-			switch labels = append(labels, strategy.name, plain, shown); l.Strategy {
-			case strategy.name:
+			plain, shown := strategy.Label(), strategy.Label(strategy.Differences(s.Strategies)...)
+			switch labels = append(labels, strategy.Name, plain, shown); l.Strategy {
+			case strategy.Name:
 				known, l.label = true, ""
 			case plain, shown:
 				known, l.label = true, plain
@@ -171,7 +123,7 @@ func (s *Scenario) checkAsserts(o ReadOptions, swept bool) (string, *config.Prob
 			}
 		}
 		name, _, hasParameters := strings.Cut(l.Strategy, "(")
-		if !known && o.Only != nil && slices.Contains(new(StrategyOf).Names(), name) && !slices.Contains(o.Only, name) {
+		if !known && o.Only != nil && slices.Contains(Strategies().Names(), name) && !slices.Contains(o.Only, name) {
 			if o.Note != nil {
 				o.Note(fmt.Sprintf("assert[%d] is not checked, since its strategy is not among those of --strategy: %s", i, text))
 			}
@@ -243,7 +195,7 @@ func (s *Scenario) Breaches(results []*Result) (list []Breach) {
 			if !l.means(r.Strategy, r.strategyLabel) && (l.label == "" || l.Strategy != r.Label) {
 				continue
 			}
-			value := r.Figure(l.Figure)
+			value := r.Value(l.Figure)
 			exceeded := value != nil && !l.keeps(*value)
 			incomplete := !exceeded && l.Operator[0] == '<' && slices.Contains(r.IncompleteLatencies, l.Figure)
 			if value != nil && !exceeded && !incomplete {

@@ -8,12 +8,13 @@ import (
 
 	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/sim"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition/assignor"
 )
 
 // JSONSchema lists the names and what each does, see [sim.Migration].
 func (m Migration) JSONSchema() *jsonschema.Schema {
-	s := enumSchema(m.Names())
+	s := config.EnumSchema(m.Names())
 	s.Description = "at-once: partitions are added and producers go on, so that new records of a key that moves may overtake its old ones. " +
 		"drain-first: producers pause until all records are done that were sent before, then send what they hold. " +
 		"new-topic: producers go on with another topic that has the new partitions; the group reads both, and a reader waits at a record until the old ones of its key are done."
@@ -23,21 +24,6 @@ func (m Migration) JSONSchema() *jsonschema.Schema {
 // simulated returns what the simulator calls it.
 func (m Migration) simulated() sim.Migration {
 	return sim.Migration(max(0, slices.Index(m.Names(), string(m))))
-}
-
-// Check implements config.Checker.
-func (c *TopicChange) Check() (string, *config.Problem) {
-	if c.Partitions == 0 && c.Members == 0 && c.Assignor == "" {
-		return "", config.Problemf("write partitions, members or assignor", "it does not say what changes")
-	}
-	return "", nil
-}
-
-// JSONSchemaExtend says the same.
-func (TopicChange) JSONSchemaExtend(s *jsonschema.Schema) {
-	for _, name := range []string{"partitions", "members", "assignor"} {
-		s.AnyOf = append(s.AnyOf, &jsonschema.Schema{Required: []string{name}})
-	}
 }
 
 // growths returns the changes that add partitions before a time.
@@ -62,7 +48,7 @@ func (s *Scenario) mostPartitions() int {
 // checkChanges checks what a topic of n partitions, the largest count, and its group
 // become.
 func (s *Scenario) checkChanges(n int) (string, *config.Problem) {
-	at, members, assignor := Duration(0), s.Consumers.Members, s.Consumers.Assignor
+	at, members, assignor := units.Duration(0), s.Consumers.Members, s.Consumers.Assignor
 	if members == 0 {
 		members = n
 	}

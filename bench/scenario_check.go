@@ -3,6 +3,7 @@ package bench
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -35,14 +36,6 @@ func (s *Scenario) checkTraffic() (string, *config.Problem) {
 	if s.keysAreBytes() && s.encoding != partition.Raw && s.Workload.Key != KeyScope(workload.ByUser) {
 		return "topic.keyEncoding", config.Problemf("write raw, or key: user", "keys that are made of those of a file have no other encoding than raw")
 	}
-	if s.Workload.Replay == nil {
-		if s.Workload.Duration == 0 {
-			return "workload.duration", config.Problemf("write for example 10m", "is missing")
-		}
-		if s.Workload.Rate == 0 {
-			return "workload.rate", config.Problemf("write for example 50000/s", "is missing: no records come")
-		}
-	}
 	if (s.Workload.NullShare > 0 || s.inputs.hasNull) && s.client.Null == partition.Refused {
 		return "workload.nullShare", config.Problemf("write another client, or no records without a key", "client %s cannot send records without a key", s.client.Name)
 	}
@@ -71,14 +64,14 @@ func (s *Scenario) trafficPath(field string) string {
 	w := s.Workload
 	switch name, rest, _ := strings.Cut(field, "."); {
 	case field == "arrivals.on": // a text that YAML 1.1 takes for true
-		return "workload.arrivals." + w.Arrivals.name + ".onShare"
+		return "workload.arrivals." + w.Arrivals.Name + ".onShare"
 	case name == "arrivals" && w.Arrivals != nil:
-		return strings.TrimSuffix("workload.arrivals."+w.Arrivals.name+"."+rest, ".")
+		return strings.TrimSuffix("workload.arrivals."+w.Arrivals.Name+"."+rest, ".")
 	case name == "bytes" && w.Sizes != nil:
-		if rest == w.Sizes.name {
+		if rest == w.Sizes.Name {
 			return "workload.sizes." + rest
 		}
-		return strings.TrimSuffix("workload.sizes."+w.Sizes.name+"."+rest, ".")
+		return strings.TrimSuffix("workload.sizes."+w.Sizes.Name+"."+rest, ".")
 	case name == "trace" || name == "speed":
 		return "workload.replay." + field
 	case field == "workload":
@@ -105,18 +98,13 @@ func (s *Scenario) checkTopic() (string, *config.Problem) {
 		return "workload.producers", config.Problemf(fmt.Sprintf("write up to %d", maxProducerCounts/largest),
 			"some strategies count for each producer and partition, and %d times %d are too many", s.Workload.Producers, largest)
 	}
-	if p := s.Topic.Producer; p != nil {
-		if field, problem := producerProblem(*p); problem != nil {
-			return "topic.producer." + field, problem
-		}
-	}
 	return "", nil
 }
 
 func (s *Scenario) checkStrategies(swept bool) (string, *config.Problem) {
 	for i, strategy := range s.Strategies {
 		path := config.Item("strategies", i)
-		if isolated, ok := strategy.parameters.(*Isolated); ok && isolated.Topic == "" {
+		if isolated, ok := strategy.Value.(*Isolated); ok && isolated.Topic == "" {
 			if least := slices.Min(s.Topic.Partitions); isolated.Partitions >= least {
 				fix := "name a topic of their own, as in topic: hot"
 				if least > 1 {
@@ -126,7 +114,7 @@ func (s *Scenario) checkStrategies(swept bool) (string, *config.Problem) {
 			}
 		}
 		for _, other := range s.Strategies[:i] {
-			if other.same(strategy) && !swept {
+			if other.Equal(strategy) && !swept {
 				return path, config.Problemf("leave one out", "%s is listed twice", strategy.Label())
 			}
 		}
@@ -189,7 +177,11 @@ func (s *Scenario) simulation(n int, seed uint64, duration int64) sim.Config {
 		config.Service.Rate, config.Service.PerByte = c.Service.Rate.PerSecond, c.Service.Rate.Bytes
 	}
 	if len(c.Service.Quantiles) > 0 {
-		config.Service.Distribution, config.Service.Quantiles = sim.FromQuantiles, c.Service.Quantiles
+		config.Service.Distribution = sim.FromQuantiles
+		for _, share := range slices.Sorted(maps.Keys(c.Service.Quantiles)) {
+			quantile := sim.Quantile{Share: share, Time: int64(c.Service.Quantiles[share])}
+			config.Service.Quantiles = append(config.Service.Quantiles, quantile)
+		}
 	}
 	for _, m := range c.Changes {
 		if m.Stop {

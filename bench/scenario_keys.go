@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -102,7 +103,7 @@ func (s *Scenario) checkListed() (string, *config.Problem) {
 		encoding = s.encoding
 	}
 	for i, strategy := range s.Strategies {
-		of, lists := strategy.parameters.(interface{ listed() []string })
+		of, lists := strategy.Value.(interface{ listed() []string })
 		if !lists || s.areUsers(of.listed()) {
 			continue
 		}
@@ -117,7 +118,7 @@ func (s *Scenario) checkListed() (string, *config.Problem) {
 			}
 			keys = stream.Keys()
 		}
-		path := config.Join(config.Item("strategies", i), strategy.name+".keys")
+		path := config.Join(config.Item("strategies", i), strategy.Name+".keys")
 		numbers, err := keysNamed(keys, encoding, of.listed())
 		if err != nil {
 			return path, config.Problemf("", "%v", err)
@@ -156,7 +157,7 @@ func (s *Scenario) noteNewKeys(note func(string)) {
 }
 
 // duration returns how long the run lasts, 0 if the traffic cannot be made.
-func (s *Scenario) duration() Duration {
+func (s *Scenario) duration() units.Duration {
 	if s.Workload.Duration > 0 || s.inputs.trace == nil {
 		return s.Workload.Duration
 	}
@@ -164,5 +165,5 @@ func (s *Scenario) duration() Duration {
 	if err != nil || t.Validate() != nil {
 		return 0
 	}
-	return Duration(t.Length())
+	return units.Duration(t.Length())
 }

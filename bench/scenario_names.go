@@ -5,6 +5,7 @@ import (
 
 	"github.com/invopop/jsonschema"
 
+	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
@@ -39,14 +40,6 @@ func (StickyUntil) Names() []string {
 	return []string{partition.UntilBytes.String(), partition.UntilBatch.String()}
 }
 
-// JSONSchema lists the names.
-func (n KeyScope) JSONSchema() *jsonschema.Schema            { return enumSchema(n.Names()) }
-func (n OrderScope) JSONSchema() *jsonschema.Schema          { return enumSchema(n.Names()) }
-func (n Threads) JSONSchema() *jsonschema.Schema             { return enumSchema(n.Names()) }
-func (n Assignor) JSONSchema() *jsonschema.Schema            { return enumSchema(n.Names()) }
-func (n ServiceDistribution) JSONSchema() *jsonschema.Schema { return enumSchema(n.Names()) }
-func (n StickyUntil) JSONSchema() *jsonschema.Schema         { return enumSchema(n.Names()) }
-
 // JSONSchema lists the presets, and the custom mappings with their parameters.
 func (ClientName) JSONSchema() *jsonschema.Schema {
 	var names []string
@@ -61,13 +54,5 @@ func (ClientName) JSONSchema() *jsonschema.Schema {
 		}
 	}
 	custom := &jsonschema.Schema{Type: "string", Pattern: "^(" + strings.Join(with, "|") + ")$"}
-	return &jsonschema.Schema{AnyOf: []*jsonschema.Schema{enumSchema(names), custom}}
-}
-
-func enumSchema(names []string) *jsonschema.Schema {
-	s := &jsonschema.Schema{Type: "string"}
-	for _, name := range names {
-		s.Enum = append(s.Enum, name)
-	}
-	return s
+	return &jsonschema.Schema{AnyOf: []*jsonschema.Schema{config.EnumSchema(names), custom}}
 }

@@ -2,6 +2,7 @@ package bench
 
 import (
 	"bufio"
+	"bytes"
 	"fmt"
 	"io"
 	"regexp"
@@ -67,21 +68,18 @@ func ReadScenario(r io.Reader, name string, o ReadOptions) (*Scenario, error) {
 
 // A ScenarioFile is a scenario that is not decoded yet, so that several can be made
 // of it that differ in some values.
-type ScenarioFile struct{ document *config.Document }
+type ScenarioFile struct {
+	name string
+	text []byte
+}
 
-// ParseScenario reads the YAML of a scenario.
+// ParseScenario reads a scenario file into memory without decoding it. The name appears in errors.
 func ParseScenario(r io.Reader, name string) (*ScenarioFile, error) {
-	documents, err := config.Parse(r, name)
+	text, err := io.ReadAll(io.LimitReader(r, config.MaxFileSize+1))
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("read %s: %w", name, err)
 	}
-	if len(documents) == 0 {
-		return nil, &config.Error{Name: name, Problem: "no scenario in it", Fix: "write at least name, workload and consumers (keyspread simulate --list names examples)"}
-	}
-	if len(documents) > 1 {
-		return nil, documents[1].ErrorAt("", "a second document", "write one scenario a file")
-	}
-	return &ScenarioFile{documents[0]}, nil
+	return &ScenarioFile{name, text}, nil
 }
 
 // Scenario makes a scenario of the file.
@@ -89,44 +87,25 @@ func (f *ScenarioFile) Scenario(o ReadOptions) (*Scenario, error) {
 	return f.scenario(o, nil, false)
 }
 
-// A change is a value that is set in a file.
-type change struct{ path, value, origin string }
+// override returns an edit that sets one value on behalf of a command-line flag.
+func override(path, value, flag string) config.Edit {
+	return func(d *config.Document) error { return d.Set(path, value, flag) }
+}
 
 // scenario makes a scenario with some changes. Those of a sweep may make strategies
 // equal.
-func (f *ScenarioFile) scenario(o ReadOptions, more []change, swept bool) (*Scenario, error) {
-	var changes []change
-	for _, text := range o.Set {
-		path, value, found := strings.Cut(text, "=")
-		if !found {
-			return nil, &config.Error{Name: "--set " + text, Problem: "no value", Fix: "write PATH=VALUE, as in workload.rate=80000/s"}
-		}
-		changes = append(changes, change{strings.TrimSpace(path), value, "--set " + text})
-	}
+func (f *ScenarioFile) scenario(o ReadOptions, sweepEdits []config.Edit, swept bool) (*Scenario, error) {
+	edits := []config.Edit{func(d *config.Document) error { return only(d, o.Only) }, config.Overrides(o.Set)}
 	if o.Partitions != nil {
-		changes = append(changes, change{"topic.partitions", strings.ReplaceAll(fmt.Sprint(o.Partitions), " ", ", "), "--partitions"})
+		list := strings.ReplaceAll(fmt.Sprint(o.Partitions), " ", ", ")
+		edits = append(edits, override("topic.partitions", list, "--partitions"))
 	}
 	if o.RandomSeed != nil {
-		changes = append(changes, change{"randomSeed", fmt.Sprint(*o.RandomSeed), "--random-seed"})
+		edits = append(edits, override("randomSeed", fmt.Sprint(*o.RandomSeed), "--random-seed"))
 	}
-	d := f.document.Clone()
-	if err := only(d, o.Only); err != nil {
-		return nil, err
-	}
-	for _, c := range append(changes, more...) {
-		if err := d.Set(c.path, c.value, c.origin); err != nil {
-			return nil, err
-		}
-	}
-	variable := o.Variable
-	if variable == nil {
-		variable = func(string) (string, bool) { return "", false }
-	}
-	if err := d.Expand(variable); err != nil {
-		return nil, err
-	}
-	s := defaultScenario()
-	if err := d.Decode(s); err != nil {
+	edits = append(append(edits, sweepEdits...), config.Variables(o.Variable))
+	s, d, err := config.Load(bytes.NewReader(f.text), f.name, *defaultScenario(), edits...)
+	if err != nil {
 		return nil, err
 	}
 	if o.Profile != nil {
@@ -147,21 +126,18 @@ func (f *ScenarioFile) scenario(o ReadOptions, more []change, swept bool) (*Scen
 	return s, nil
 }
 
-// Question returns what the scenario says it answers, before anything is checked.
-func (f *ScenarioFile) Question() string { return f.document.TextOf("question") }
+// Question returns the scenario's question without opening its inputs, or "" if the file is invalid.
+func (f *ScenarioFile) Question() string {
+	s, _, err := config.Load(bytes.NewReader(f.text), f.name, Scenario{})
+	if err != nil {
+		return ""
+	}
+	return s.Question
+}
 
 // EveryStrategy stands for the names of all strategies, of those for tenants only the ones
 // that the scenario lists: which tenants are meant has no default.
 const EveryStrategy = "all"
-
-// forTenants reports whether a strategy places tenants.
-func forTenants(name string) bool {
-	s, _ := NewStrategy(name)
-	_, is := s.parameters.(interface {
-		around(StreamFacts, func(partition.Builder) partition.Builder) (partition.Builder, error)
-	})
-	return is
-}
 
 // lists reports whether a scenario has a strategy, with parameters or without.
 func lists(d *config.Document, name string) bool {
@@ -180,12 +156,9 @@ func only(d *config.Document, names []string) error {
 	if names == nil {
 		return nil
 	}
-	var known []string
-	for _, s := range Strategies() {
-		known = append(known, s[0])
-	}
+	known := Strategies().Names()
 	if slices.Equal(names, []string{EveryStrategy}) {
-		names = slices.DeleteFunc(slices.Clone(known), func(name string) bool { return forTenants(name) && !lists(d, name) })
+		names = slices.DeleteFunc(slices.Clone(known), func(name string) bool { return ForTenants(name) && !lists(d, name) })
 	}
 	for i, name := range names {
 		problem := func(text, fix string) error {
@@ -208,8 +181,8 @@ func only(d *config.Document, names []string) error {
 // fill gives defaults to lists and choices that were left out.
 func (s *Scenario) fill() {
 	if s.Strategies == nil {
-		plain, _ := NewStrategy("key-hash")
-		s.Strategies = []StrategyOf{plain}
+		s.Strategies = make([]StrategyOf, 1)
+		s.Strategies[0].Choose("key-hash")
 	}
 	if s.Workload.Arrivals == nil && s.Workload.Replay == nil {
 		s.Workload.Arrivals = new(ArrivalsOf)
@@ -336,25 +309,23 @@ func (s *Scenario) load(d *config.Document, o ReadOptions) error {
 	})
 }
 
-func goDuration(d Duration) time.Duration { return time.Duration(d) }
-
 // traffic returns the parameters of the stream. The error is a law that cannot be
 // read, with its path.
 func (s *Scenario) traffic() (workload.Traffic, string, error) {
 	w := s.Workload
 	t := workload.Traffic{
-		Duration: goDuration(w.Duration), Rate: float64(w.Rate), Profile: s.inputs.profile,
+		Duration: time.Duration(w.Duration), Rate: float64(w.Rate), Profile: s.inputs.profile,
 		Key: workload.Scope(w.Key), Order: workload.Scope(w.Order),
 		NullShare: float64(w.NullShare), Producers: w.Producers, BatchSize: s.batch,
 	}
 	if w.Arrivals != nil {
-		t.Arrivals = w.Arrivals.parameters.arrivals()
+		t.Arrivals = w.Arrivals.Value.arrivals()
 	}
 	if w.Sizes != nil {
-		t.Sizes = w.Sizes.parameters.sizes()
+		t.Sizes = w.Sizes.Value.sizes()
 	}
 	if w.Sessions != nil && t.Key == workload.BySession { // so that another key can be tried by changing one field
-		t.Sessions = workload.Sessions{Duration: goDuration(w.Sessions.Duration), Records: w.Sessions.Records}
+		t.Sessions = workload.Sessions{Duration: time.Duration(w.Sessions.Duration), Records: w.Sessions.Records}
 	}
 	if r := w.Replay; r != nil {
 		t.Replay = &workload.Replay{Trace: s.inputs.trace, Speed: r.Speed, Repeat: r.Repeat}
@@ -385,7 +356,7 @@ func (s *Scenario) traffic() (workload.Traffic, string, error) {
 		if err != nil {
 			return t, fmt.Sprintf("workload.hot[%d].key", i), err
 		}
-		t.Hot = append(t.Hot, workload.HotKey{Key: key, Rate: float64(h.Rate), From: goDuration(h.From), To: goDuration(h.To)})
+		t.Hot = append(t.Hot, workload.HotKey{Key: key, Rate: float64(h.Rate), From: time.Duration(h.From), To: time.Duration(h.To)})
 	}
 	return t, "", nil
 }

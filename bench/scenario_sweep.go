@@ -168,12 +168,12 @@ func (f *ScenarioFile) Sweep(o ReadOptions, sweeps []Sweep) ([]*Scenario, error)
 		for i, strategy := range s.Strategies {
 			var own []Sweep
 			for _, sweep := range within {
-				if strategy.has(sweep.Path) {
+				if slices.Contains(config.Fields(strategy.Value), sweep.Path) {
 					own = append(own, sweep)
 				}
 			}
 			for _, chosen := range combinations(own) {
-				varied, err := f.scenario(o, append(changesOf(settings, ""), changesOf(chosen, fmt.Sprintf("strategies[%d].%s.", i, strategy.name))...), true)
+				varied, err := f.scenario(o, append(changesOf(settings, ""), changesOf(chosen, fmt.Sprintf("strategies[%d].%s.", i, strategy.Name))...), true)
 				if err != nil {
 					return nil, err
 				}
@@ -185,7 +185,7 @@ func (f *ScenarioFile) Sweep(o ReadOptions, sweeps []Sweep) ([]*Scenario, error)
 		}
 		s.setRows(rows) // a sweep replaces values, and may make rows equal
 		for i := range meant {
-			meant[i] = meant[i] || i >= len(s.limits) || slices.ContainsFunc(s.rows, func(r row) bool { return s.limits[i].means(r.name, r.Label()) || s.limits[i].Strategy == r.label() })
+			meant[i] = meant[i] || i >= len(s.limits) || slices.ContainsFunc(s.rows, func(r row) bool { return s.limits[i].means(r.Name, r.Label()) || s.limits[i].Strategy == r.label() })
 		}
 		scenarios = append(scenarios, s)
 	}
@@ -214,9 +214,9 @@ func product(sweeps []Sweep) int {
 }
 
 // changesOf returns what settings change in a file, with their paths below prefix.
-func changesOf(settings []Setting, prefix string) (list []change) {
+func changesOf(settings []Setting, prefix string) (list []config.Edit) {
 	for _, s := range settings {
-		list = append(list, change{prefix + s.Path, s.Value, "--sweep " + s.Path + "=" + s.Value})
+		list = append(list, override(prefix+s.Path, s.Value, "--sweep "+s.Path+"="+s.Value))
 	}
 	return list
 }
@@ -240,21 +240,8 @@ func combinations(sweeps []Sweep) [][]Setting {
 // parameterNames returns the parameters that strategies of the scenario have.
 func (s *Scenario) parameterNames() (names []string) {
 	for _, strategy := range s.Strategies {
-		names = append(names, strategy.parameterNames()...)
+		names = append(names, config.Fields(strategy.Value)...)
 	}
 	slices.Sort(names)
 	return slices.Compact(names)
-}
-
-func (s StrategyOf) has(parameter string) bool {
-	return slices.Contains(s.parameterNames(), parameter)
-}
-
-// parameterNames returns the names of all parameters, those without a value
-// included.
-func (s StrategyOf) parameterNames() []string {
-	if !hasFields(s.parameters) {
-		return nil
-	}
-	return config.Fields(s.parameters)
 }

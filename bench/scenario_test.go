@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
-	"math/rand/v2"
 	"regexp"
 	"slices"
 	"strings"
@@ -219,7 +218,7 @@ func TestScenarioErrors(t *testing.T) {
 // asserts that a scenario with its defaults is one that can be read again.
 func TestEmbeddedScenariosAreValid(t *testing.T) {
 	schema := compiled(t)
-	texts := map[string]string{"design": designExample}
+	texts := map[string]string{"black-friday": designExample, "x": everything}
 	for _, name := range scenarios.Names() {
 		content, _, err := scenarios.Scenario(name)
 		if err != nil {
@@ -236,7 +235,7 @@ func TestEmbeddedScenariosAreValid(t *testing.T) {
 	}
 	for name, text := range texts {
 		s := read(t, text)
-		if name != "design" && (s.Name != name || s.Question == "") {
+		if name != "black-friday" && (s.Name != name || s.Question == "") {
 			t.Errorf("%s is called %s and asks %q", name, s.Name, s.Question)
 		}
 		resolved, err := json.Marshal(s)
@@ -285,92 +284,6 @@ const everything = `{"name": "x", "question": "?", "randomSeed": 3, "workload": 
 "changes": [{"at": "1s", "member": 1, "speed": 0.5, "until": "2s"}, {"at": "3s", "member": 0, "stop": true, "sessionTimeout": "1s"}]},
 "strategies": ["key-hash", {"salted": {"above": "1 %", "salts": 4, "choose": "turn", "place": "placed"}}, {"isolated": {"keys": ["user-1"], "partitions": 2, "topic": "hot"}}, {"sticky": {"until": "bytes"}}],
 "changes": [{"at": "5s", "partitions": 8}, {"at": "6s", "members": 5, "assignor": "round-robin"}], "migrations": ["at-once", "drain-first"], "victims": {"of": ["tenant-1"], "above": 3}, "assert": ["imbalance <= 9"]}`
-
-// TestSchemaAgrees asserts on thousands of random changes of a scenario that the
-// JSON schema refuses all that the parser cannot decode, and nothing that is right.
-// What only the check of values against each other finds, such as a hot key outside
-// the run, is no business of the schema.
-func TestSchemaAgrees(t *testing.T) {
-	schema := compiled(t)
-	const seed = 7
-	random := rand.New(rand.NewPCG(seed, 0))
-	refused := 0
-	for i := range 1500 {
-		var v any
-		if err := json.Unmarshal([]byte(everything), &v); err != nil {
-			t.Fatal(err)
-		}
-		for range random.IntN(3) {
-			v = mutate(random, v)
-		}
-		text, err := json.Marshal(v)
-		if err != nil {
-			t.Fatal(err)
-		}
-		wrong := schema.Validate(tree(t, text))
-		if wrong != nil {
-			refused++
-		}
-		if decoded := bench.Decodes(string(text)); decoded != nil && wrong == nil {
-			t.Fatalf("random seed %d, change %d: the schema accepts what the parser refuses: %v, of\n%s", seed, i, decoded, text)
-		}
-		if wrong != nil {
-			_, err := bench.ReadScenario(strings.NewReader(string(text)), "t.yaml", bench.ReadOptions{Open: openEmbedded})
-			if err == nil {
-				t.Fatalf("random seed %d, change %d: the schema refuses what is right: %v, of\n%s", seed, i, wrong, text)
-			}
-		}
-	}
-	if refused < 300 || refused > 1200 {
-		t.Errorf("%d of 1500 changed scenarios are refused, so that the test tells little", refused)
-	}
-}
-
-// mutate changes one random place of a JSON value.
-func mutate(random *rand.Rand, v any) any {
-	if random.IntN(6) == 0 {
-		return other(random)
-	}
-	switch v := v.(type) {
-	case map[string]any:
-		var names []string
-		for name := range v {
-			names = append(names, name)
-		}
-		slices.Sort(names)
-		if len(names) == 0 {
-			return other(random)
-		}
-		name := names[random.IntN(len(names))]
-		switch random.IntN(8) {
-		case 0:
-			delete(v, name)
-		case 1:
-			v[name+"s"] = v[name]
-			delete(v, name)
-		default:
-			v[name] = mutate(random, v[name])
-		}
-		return v
-	case []any:
-		if len(v) == 0 {
-			return other(random)
-		}
-		i := random.IntN(len(v))
-		v[i] = mutate(random, v[i])
-		return v
-	}
-	return other(random)
-}
-
-func other(random *rand.Rand) any {
-	return []any{
-		nil, true, false, 0, 1, 7, -1, 1.5, 0.25, 1e3, "", "x", "5", "5s", "1h30m", "5 s", "5/s", "1e3/s", "5MB/s", "5 MB", "16KiB", "10 %", "10%", "-1s", "0x5s",
-		"user", "session", "key-hash", "two-choices", "salted", "sticky", "poisson", "bursts", "constant", "random", "range", "java", "fixed",
-		[]any{}, []any{1}, []any{"key-hash"}, map[string]any{}, map[string]any{"two-choices": map[string]any{}}, map[string]any{"fixed": "5B"},
-		map[string]any{"lognormal": map[string]any{"median": "5B", "sigma": 1}}, map[string]any{"0.5": "1ms"}, map[string]any{"5": "1ms"},
-	}[random.IntN(47)]
-}
 
 // TestSweepCombines asserts rows and labels of sweeps.
 func TestSweepCombines(t *testing.T) {

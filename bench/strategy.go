@@ -1,17 +1,8 @@
 package bench
 
 import (
-	"encoding/json"
-	"fmt"
-	"slices"
-	"strings"
-
-	"github.com/invopop/jsonschema"
-
-	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/salting"
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
@@ -86,109 +77,3 @@ func (s StreamFacts) Plain() partition.Builder {
 		return plain(weighed, partitions)
 	}
 }
-
-// strategies are all there are: the name, what it does in a sentence, and its
-// default parameters.
-var strategies = []option[Strategy]{
-	{"key-hash", "What the client does by itself: a key always goes to one partition.", func() Strategy { return &KeyHash{} }},
-	{"round-robin", "Partitions in turn, whatever the key.", func() Strategy { return &RoundRobin{} }},
-	{"sticky", "One partition for a batch at a time, whatever the key.", func() Strategy { return &Sticky{} }},
-	{"salted", "Hot keys are split into several, such as user-8831#0 to #7.", func() Strategy { return &Salted{Salts: 8, Choose: "random", Place: "hashed"} }},
-	{"isolated", "Hot keys have partitions of their own.", func() Strategy { return &Isolated{Partitions: 1, Place: "hashed"} }},
-	{"two-choices", "Each record goes to the less loaded of two partitions of its key.", func() Strategy { return &TwoChoices{} }},
-	{"w-choices", "Records of frequent keys go to the least loaded of all partitions, others as with two-choices.", newHeads(salting.WChoices)},
-	{"d-choices", "Records of frequent keys go to the least loaded of as many partitions as are needed, others as with two-choices.", newHeads(salting.DChoices)},
-	{"greedy-d", "Records of frequent keys go to the least loaded of as many partitions as each needs, others as with two-choices.", newHeads(salting.GreedyD)},
-	{"round-robin-head", "Records of frequent keys go to all partitions in turn, others as with two-choices.", newHeads(salting.RoundRobin)},
-	{"lag-choices", "Each record goes to that of two partitions of its key on which fewer records wait, as far as was known a while ago.", func() Strategy { return &LagChoices{Every: defaultLagEvery, Delay: defaultLagDelay} }},
-	{"least-loaded", "Each record goes to the least loaded partition, whatever the key.", func() Strategy { return &LeastLoaded{Count: loadOfProducer} }},
-	{"shared", "Tenants share all partitions, as the client places them.", func() Strategy { return &Shared{} }},
-	{"dedicated", "Some tenants have partitions of their own.", func() Strategy { return &Dedicated{Partitions: 1} }},
-	{"tiered", "Groups of tenants have partitions of their own.", func() Strategy { return &Tiered{} }},
-	{"shuffle-shard", "Each tenant uses a few of all partitions, hardly two the same ones.", func() Strategy { return &ShuffleShard{Partitions: 3} }},
-}
-
-// A StrategyOf is a strategy of a scenario.
-type StrategyOf struct{ chosen[Strategy] }
-
-// NewStrategy returns a strategy by its name, with default parameters. The error
-// lists the names.
-func NewStrategy(name string) (StrategyOf, error) {
-	var s StrategyOf
-	for _, o := range strategies {
-		if o.name == name {
-			s.Choose(name)
-			return s, nil
-		}
-	}
-	return s, fmt.Errorf("unknown strategy %s: %s", config.Quote(name), config.Suggest(name, s.Names()))
-}
-
-// Strategies lists the names of all strategies with what each does in a sentence.
-func Strategies() (list [][2]string) {
-	for _, o := range strategies {
-		list = append(list, [2]string{o.name, o.about})
-	}
-	return list
-}
-
-// Names implements config.Choice.
-func (s *StrategyOf) Names() []string { return namesOf(strategies) }
-
-// Choose implements config.Choice.
-func (s *StrategyOf) Choose(name string) any { return s.choose(strategies, name) }
-
-// JSONSchema describes it.
-func (StrategyOf) JSONSchema() *jsonschema.Schema { return choiceSchema(strategies) }
-
-// Name returns the name in the registry.
-func (s StrategyOf) Name() string { return s.name }
-
-// Label returns the name with the parameters that are not the defaults, such as
-// salted(above=500/s, salts=16), and with others that are named.
-func (s StrategyOf) Label(named ...string) string {
-	defaults := map[string]string{}
-	if !isNil(s.defaults) {
-		for _, f := range s.fields(s.defaults) {
-			defaults[f.name] = string(f.value)
-		}
-	}
-	var parts []string
-	for _, f := range s.fields(s.chosen.parameters) {
-		if value, same := defaults[f.name]; !same || value != string(f.value) || slices.Contains(named, f.name) {
-			parts = append(parts, f.name+"="+f.text())
-		}
-	}
-	if len(parts) == 0 {
-		return s.name
-	}
-	return s.name + "(" + strings.Join(parts, ", ") + ")"
-}
-
-// Parameters returns all parameters as JSON, an object.
-func (s StrategyOf) Parameters() json.RawMessage {
-	text, err := parametersJSON(s.parameters, s.defaults)
-	if err != nil {
-		panic(err) // whoever takes parameters in has marshalled them
-	}
-	return text
-}
-
-// same reports whether two do the same.
-func (s StrategyOf) same(other StrategyOf) bool {
-	return s.name == other.name && string(s.Parameters()) == string(other.Parameters())
-}
-
-// fields returns the parameters in their order, none if they are no struct.
-func (s StrategyOf) fields(of Strategy) []parameter {
-	if !hasFields(of) {
-		return nil
-	}
-	list, err := parameters(of, s.defaults)
-	if err != nil {
-		panic(err)
-	}
-	return list
-}
-
-func isNil(s Strategy) bool { return s == nil }

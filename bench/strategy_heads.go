@@ -4,9 +4,8 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/invopop/jsonschema"
-
 	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
 )
@@ -15,9 +14,9 @@ import (
 // others between two: see [salting.Heads]. It is w-choices, d-choices, greedy-d and
 // round-robin-head.
 type Heads struct {
-	Head   HeadKnowledge `json:"head,omitempty" jsonschema_description:"Which keys are frequent is detected by each producer or known, as the scenario states mean rates. Default detected."`
-	Above  *Share        `json:"above,omitempty" jsonschema:"example=1 %" jsonschema_description:"Share of all records above which a key is frequent. Default: a fifth of the even share of a partition."`
-	Window *Duration     `json:"window,omitempty" positive:"true" jsonschema:"example=1m" jsonschema_description:"How far producers look back to detect. Default: to the start."`
+	Head   HeadKnowledge   `json:"head,omitempty" jsonschema_description:"Which keys are frequent is detected by each producer or known, as the scenario states mean rates. Default detected."`
+	Above  *units.Share    `json:"above,omitempty" jsonschema:"minimum=0.00001,exclusiveMaximum=1,example=1%" jsonschema_description:"Share of all records above which a key is frequent. Default: a fifth of the even share of a partition."`
+	Window *units.Duration `json:"window,omitempty" positive:"true" jsonschema:"example=1m" jsonschema_description:"How far producers look back to detect. Default: to the start."`
 
 	way salting.HeadWay
 }
@@ -33,26 +32,11 @@ const (
 // Names implements config.Enum.
 func (HeadKnowledge) Names() []string { return []string{string(headDetected), string(headKnown)} }
 
-// JSONSchema lists the names.
-func (n HeadKnowledge) JSONSchema() *jsonschema.Schema { return enumSchema(n.Names()) }
-
-func newHeads(way salting.HeadWay) func() Strategy {
-	return func() Strategy { return &Heads{Head: headDetected, way: way} }
-}
-
-// leastShare is the least share of a frequent key that is not the default: to detect
-// it a producer counts ten times as many keys as can have it.
-const leastShare = 1e-5
-
-// Check implements config.Checker.
-func (h *Heads) Check() (string, *config.Problem) {
-	switch {
-	case h.Above != nil && !(*h.Above >= leastShare && *h.Above < 1):
-		return "above", config.Problemf("write for example 1 %", "%s is not from %s to less than 100 %%", decimal(float64(*h.Above)), decimal(leastShare))
-	case h.Window != nil && h.Head == headKnown:
-		return "window", config.Problemf("write head: detected", "known keys need no window to detect them")
+// Rules lists the invalid combinations of fields.
+func (Heads) Rules() []config.Rule {
+	return []config.Rule{
+		config.Forbid("window head=known", "window", "applies only to detection", "set head: detected"),
 	}
-	return "", nil
 }
 
 // Builder implements Strategy.
@@ -118,9 +102,6 @@ const (
 // Names implements config.Enum.
 func (LoadScope) Names() []string { return []string{string(loadOfProducer), string(loadOfAll)} }
 
-// JSONSchema lists the names.
-func (n LoadScope) JSONSchema() *jsonschema.Schema { return enumSchema(n.Names()) }
-
 // Builder implements Strategy.
 func (l *LeastLoaded) Builder(StreamFacts) (partition.Builder, error) {
 	return salting.LeastLoaded{Global: l.Count == loadOfAll}.Builder(), nil
@@ -128,3 +109,5 @@ func (l *LeastLoaded) Builder(StreamFacts) (partition.Builder, error) {
 
 // forgets implements forgetful.
 func (*LeastLoaded) forgets() string { return forgetsCounts }
+
+func newHeads(way salting.HeadWay) *Heads { return &Heads{Head: headDetected, way: way} }

@@ -1,12 +1,15 @@
 package bench
 
 import (
+	"bytes"
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/invopop/jsonschema"
 
 	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting/hotkeys"
@@ -20,9 +23,9 @@ type HotSelection struct {
 	Top   int        `json:"top,omitempty" jsonschema:"minimum=1,example=10" jsonschema_description:"The so many keys with the highest rates."`
 	Keys  []string   `json:"keys,omitempty" jsonschema:"minItems=1,example=user-8831" jsonschema_description:"Keys by name."`
 
-	Detect HotDetection `json:"detect,omitempty" jsonschema_description:"Rates are known, or each producer detects hot keys online, in what it sends itself: it takes its even part of a rate, or a share of its own records. Default known."`
-	Window *Duration    `json:"window,omitempty" positive:"true" jsonschema:"example=10s" jsonschema_description:"How far producers look back, at most. Default 10s."`
-	Cool   *Share       `json:"cool,omitempty" jsonschema:"example=80 %" jsonschema_description:"Below which part of the threshold a hot key cools. Default 80 %."`
+	Detect HotDetection    `json:"detect,omitempty" jsonschema_description:"Rates are known, or each producer detects hot keys online, in what it sends itself: it takes its even part of a rate, or a share of its own records. Default known."`
+	Window *units.Duration `json:"window,omitempty" positive:"true" jsonschema:"example=10s" jsonschema_description:"How far producers look back, at most. Default 10s."`
+	Cool   *units.Share    `json:"cool,omitempty" jsonschema:"exclusiveMinimum=0,example=80%" jsonschema_description:"Below which part of the threshold a hot key cools. Default 80 %."`
 }
 
 // HotDetection says how it is known which keys are hot.
@@ -36,47 +39,34 @@ const (
 // Names implements config.Enum.
 func (HotDetection) Names() []string { return []string{string(hotKnown), string(hotOnline)} }
 
-// JSONSchema lists the names.
-func (n HotDetection) JSONSchema() *jsonschema.Schema { return enumSchema(n.Names()) }
-
 // online reports whether producers detect hot keys.
 func (h HotSelection) online() bool { return h.Detect == hotOnline }
 
-// Check implements config.Checker.
-func (h HotSelection) Check() (field string, problem *config.Problem) {
-	const fix = "write above: 500/s, above: 1 %, top: 10 or keys: [user-8831]"
-	given := 0
-	for _, is := range []bool{h.Above != nil, h.Top != 0, h.Keys != nil} {
-		if is {
-			given++
-		}
+// Rules lists the invalid combinations of fields.
+func (HotSelection) Rules() []config.Rule {
+	return []config.Rule{
+		config.Forbid("above top", "", "above cannot be combined with top", "remove one"),
+		config.Forbid("above keys", "", "above cannot be combined with keys", "remove one"),
+		config.Forbid("top keys", "", "top cannot be combined with keys", "remove one"),
+		config.Forbid("window !detect=online", "window", "applies only to online detection", "add detect: online"),
+		config.Forbid("cool !detect=online", "cool", "applies only to online detection", "add detect: online"),
+		config.Forbid("detect=online top", "detect", "online detection needs a threshold",
+			"replace top with above: 500/s"),
+		config.Forbid("detect=online keys", "detect", "online detection needs a threshold",
+			"replace keys with above: 500/s"),
 	}
-	switch {
-	case given > 1:
-		return "", config.Problemf(fix, "above, top and keys exclude each other")
-	case h.Above != nil && h.Above.Share >= 1:
-		return "above", config.Problemf("write for example 1 %", "no key has more than %s of the records", h.Above)
-	case !h.online() && h.Window != nil:
-		return "window", config.Problemf("write detect: online", "what is known needs no window")
-	case !h.online() && h.Cool != nil:
-		return "cool", config.Problemf("write detect: online", "what is known needs no hysteresis")
-	case h.online() && h.Above == nil && given > 0:
-		return "detect", config.Problemf("write for example above: 500/s", "producers detect only what is above a threshold")
-	case h.online() && h.Above != nil && h.Above.Share == 0 && h.Above.Rate == 0:
-		return "above", config.Problemf("write for example 500/s", "every key is above %s", h.Above)
-	case h.Cool != nil && (*h.Cool <= 0 || *h.Cool > 1):
-		return "cool", config.Problemf("write for example 80 %", "%s is not from above 0 to 100 %%", decimal(float64(*h.Cool)))
-	}
-	return "", nil
 }
 
-// JSONSchemaExtend says that one of the fields may be given, also of the structs that
-// this one is part of.
-func (HotSelection) JSONSchemaExtend(s *jsonschema.Schema) {
-	s.Not = &jsonschema.Schema{}
-	for _, two := range [][]string{{"above", "top"}, {"above", "keys"}, {"top", "keys"}} {
-		s.Not.AnyOf = append(s.Not.AnyOf, &jsonschema.Schema{Required: two})
+// Check implements config.Checker.
+func (h HotSelection) Check() (string, *config.Problem) {
+	const fix = "use a value such as 500/s or 1%"
+	switch {
+	case h.Above != nil && h.Above.Share >= 1:
+		return "above", config.Problemf(fix, "no key can exceed %s", h.Above)
+	case h.Above != nil && h.online() && *h.Above == Threshold{}:
+		return "above", config.Problemf(fix, "every key is above %s", h.Above)
 	}
+	return "", nil
 }
 
 // threshold returns above which rate or share keys are hot. What is heavier than half
@@ -106,7 +96,7 @@ func (h HotSelection) source(s StreamFacts) (hotkeys.Source, hotkeys.Online, err
 	return source, nil, nil
 }
 
-const defaultWindow = Duration(10e9)
+const defaultWindow = units.Duration(10e9)
 
 // detect returns how producers detect hot keys. Each has counters for ten times as
 // many keys as can be hot at once, so that no error is above a tenth of the
@@ -215,4 +205,40 @@ func keysNamed(keys *partition.KeyTable, encoding partition.KeyEncoding, names [
 		list[i] = numbers[key]
 	}
 	return list, nil
+}
+
+// A Threshold is above which rate, or share of all records, a key is hot.
+type Threshold struct {
+	Rate  float64 // records/s
+	Share float64 // of all records; 0 if Rate counts
+}
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (t *Threshold) UnmarshalText(text []byte) (err error) {
+	*t = Threshold{}
+	if bytes.HasSuffix(text, []byte("%")) {
+		t.Share, err = units.ParseShare(string(text))
+	} else {
+		t.Rate, err = units.ParseRecordRate(string(text))
+	}
+	// A bare 0.01 could mean 1% or 0.01/s.
+	if err != nil || t.Rate < 1 && !bytes.ContainsAny(text, "/%") {
+		return config.Problemf("use a value such as 500/s or 1%", "%s is not a rate or percentage", config.Quote(string(text)))
+	}
+	return nil
+}
+
+// MarshalText implements encoding.TextMarshaler.
+func (t Threshold) MarshalText() ([]byte, error) { return []byte(t.String()), nil }
+
+func (t Threshold) String() string {
+	if t.Share > 0 {
+		return units.Factor(math.Round(t.Share*1e14)/1e12).String() + "%"
+	}
+	return units.RecordRate(t.Rate).String()
+}
+
+// JSONSchema accepts a rate or a percentage.
+func (Threshold) JSONSchema() *jsonschema.Schema {
+	return &jsonschema.Schema{Type: "number", Pattern: units.RecordRatePattern + "|" + units.SharePattern}
 }

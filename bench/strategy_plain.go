@@ -1,7 +1,9 @@
 package bench
 
 import (
-	"github.com/keyspread/keyspread/bench/config"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -22,14 +24,9 @@ func (*RoundRobin) Builder(StreamFacts) (partition.Builder, error) {
 // Sticky ignores keys: see [partition.NewSticky]. How producers batch is a property
 // of the topic, unless it is given here.
 type Sticky struct {
-	Until  StickyUntil `json:"until,omitempty" jsonschema_description:"Bytes (KIP-794) or batch (KIP-480). Default: as the topic's producers."`
-	Batch  *Size       `json:"batch,omitempty" positive:"true" jsonschema:"example=16KiB" jsonschema_description:"batch.size. Default: as the topic's producers."`
-	Linger *Duration   `json:"linger,omitempty" jsonschema_description:"linger.ms. Default: as the topic's producers."`
-}
-
-// Check implements config.Checker.
-func (s *Sticky) Check() (string, *config.Problem) {
-	return producerProblem(ProducerSpec{Sticky: s.Until, Batch: s.Batch, Linger: s.Linger})
+	Until  StickyUntil     `json:"until,omitempty" jsonschema_description:"Bytes (KIP-794) or batch (KIP-480). Default: as the topic's producers."`
+	Batch  *units.Size     `json:"batch,omitempty" positive:"true" jsonschema:"maximum=2147483647,example=16KiB" jsonschema_description:"batch.size. Default: as the topic's producers."`
+	Linger *units.Duration `json:"linger,omitempty" jsonschema_description:"linger.ms. Default: as the topic's producers."`
 }
 
 // Builder implements Strategy.
@@ -49,14 +46,7 @@ func (p ProducerSpec) over(u partition.Unkeyed) partition.Unkeyed {
 		u.BatchBytes = int(*p.Batch)
 	}
 	if p.Linger != nil {
-		u.Linger = goDuration(*p.Linger)
+		u.Linger = time.Duration(*p.Linger)
 	}
 	return u
-}
-
-func producerProblem(p ProducerSpec) (string, *config.Problem) {
-	if p.Batch != nil && (*p.Batch < 1 || *p.Batch > 1<<31-1) {
-		return "batch", config.Problemf("write for example 16KiB", "%s is not from 1B to 2147483647B", *p.Batch)
-	}
-	return "", nil
 }

@@ -1,8 +1,6 @@
 package bench
 
 import (
-	"github.com/invopop/jsonschema"
-
 	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
@@ -32,10 +30,6 @@ var (
 func (SaltBy) Names() []string    { return []string{"random", "turn", "record"} }
 func (SaltPlace) Names() []string { return []string{"hashed", "placed"} }
 
-// JSONSchema lists the names.
-func (n SaltBy) JSONSchema() *jsonschema.Schema    { return enumSchema(n.Names()) }
-func (n SaltPlace) JSONSchema() *jsonschema.Schema { return enumSchema(n.Names()) }
-
 // Builder implements Strategy.
 func (s *Salted) Builder(at StreamFacts) (partition.Builder, error) {
 	hot, online, err := s.source(at)
@@ -63,18 +57,20 @@ type IsolatedPlace string
 // Names implements config.Enum.
 func (IsolatedPlace) Names() []string { return []string{"hashed", "turn"} }
 
-// JSONSchema lists the names.
-func (n IsolatedPlace) JSONSchema() *jsonschema.Schema { return enumSchema(n.Names()) }
+// Rules lists the invalid combinations of fields.
+func (Isolated) Rules() []config.Rule {
+	return append(HotSelection{}.Rules(),
+		config.Forbid("members !topic", "members", "a separate consumer group needs a separate topic",
+			"add topic: NAME"),
+		config.Forbid("detect=online place=turn", "place", "turn cannot be combined with online detection",
+			"set place: hashed"),
+	)
+}
 
 // Check implements config.Checker.
 func (s *Isolated) Check() (string, *config.Problem) {
-	switch {
-	case s.Members > 0 && s.Topic == "":
-		return "members", config.Problemf("name a topic of their own, as in topic: hot", "consumers of their own need a topic of their own")
-	case s.online() && s.Place == "turn":
-		return "place", config.Problemf("write place: hashed", "producers that detect hot keys by themselves cannot agree on their turns")
-	case s.Salts > 1 && s.Place == "turn":
-		return "salts", config.Problemf("write place: hashed", "keys that are placed in turn cannot be split")
+	if s.Salts > 1 && s.Place == "turn" {
+		return "salts", config.Problemf("set place: hashed", "cannot be combined with place: turn")
 	}
 	return s.HotSelection.Check()
 }

@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/invopop/jsonschema"
-
 	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/tenancy"
@@ -31,18 +29,11 @@ type TenantSelection struct {
 	Tenants []string `json:"tenants,omitempty" jsonschema:"minItems=1,example=tenant-0" jsonschema_description:"Tenants by name."`
 }
 
-// Check implements config.Checker.
-func (s TenantSelection) Check() (field string, problem *config.Problem) {
-	if (s.Top == 0) == (s.Tenants == nil) {
-		return "", config.Problemf("write top: 3 or tenants: [tenant-0], not both", "it is not clear which tenants are meant")
-	}
-	return "", nil
-}
-
-// JSONSchemaExtend says that one of the fields must be given.
-func (TenantSelection) JSONSchemaExtend(s *jsonschema.Schema) {
-	for _, name := range []string{"top", "tenants"} {
-		s.OneOf = append(s.OneOf, &jsonschema.Schema{Required: []string{name}})
+// Rules lists the invalid combinations of fields.
+func (TenantSelection) Rules() []config.Rule {
+	return []config.Rule{
+		config.Forbid("top tenants", "", "top cannot be combined with tenants", "remove one"),
+		config.Forbid("!top !tenants", "", "no tenants are selected", "add top: 3 or tenants: [tenant-0]"),
 	}
 }
 
@@ -82,15 +73,12 @@ type Dedicated struct {
 	Sharing
 }
 
-// Check implements config.Checker.
-func (d *Dedicated) Check() (string, *config.Problem) {
-	if d.Members > 0 && !d.Topics {
-		return "members", config.Problemf("write topics: true", "consumers of their own need topics of their own")
-	}
-	if field, problem := d.Sharing.Check(); problem != nil {
-		return field, problem
-	}
-	return d.TenantSelection.Check()
+// Rules lists the invalid combinations of fields.
+func (Dedicated) Rules() []config.Rule {
+	return append(slices.Concat(TenantSelection{}.Rules(), Sharing{}.Rules()),
+		config.Forbid("members !topics=true", "members", "separate consumer groups need separate topics",
+			"add topics: true"),
+	)
 }
 
 // Builder implements Strategy.
@@ -127,7 +115,7 @@ func (t *Tiered) Check() (string, *config.Problem) {
 			return config.Item("tiers", i) + ".topic", config.Problemf("name another topic, or make one tier of both", "%s is that of another tier", config.Quote(tier.Topic))
 		}
 	}
-	return t.Sharing.Check()
+	return "", nil
 }
 
 // A Tier is a group of tenants that are served alike.
@@ -138,12 +126,12 @@ type Tier struct {
 	Members    int    `json:"members,omitempty" jsonschema:"minimum=1,example=2" jsonschema_description:"Consumers of that topic, in a group of their own. Default: the consumers of the first topic."`
 }
 
-// Check implements config.Checker.
-func (t Tier) Check() (string, *config.Problem) {
-	if t.Members > 0 && t.Topic == "" {
-		return "members", config.Problemf("name a topic of their own, as in topic: gold", "consumers of their own need a topic of their own")
-	}
-	return t.TenantSelection.Check()
+// Rules lists the invalid combinations of fields.
+func (Tier) Rules() []config.Rule {
+	return append(TenantSelection{}.Rules(),
+		config.Forbid("members !topic", "members", "a separate consumer group needs a separate topic",
+			"add topic: NAME"),
+	)
 }
 
 // Builder implements Strategy.
@@ -198,12 +186,11 @@ type Sharing struct {
 	Weights []TenantWeight `json:"weights,omitempty" jsonschema:"minItems=1" jsonschema_description:"Tenants with longer turns, with fair."`
 }
 
-// Check implements config.Checker.
-func (s Sharing) Check() (string, *config.Problem) {
-	if s.Weights != nil && !s.Fair {
-		return "weights", config.Problemf("write fair: true", "tenants take no turns")
+// Rules lists the invalid combinations of fields.
+func (Sharing) Rules() []config.Rule {
+	return []config.Rule{
+		config.Forbid("weights !fair=true", "weights", "applies only to fair queuing", "add fair: true"),
 	}
-	return "", nil
 }
 
 // around wraps a strategy for tenants around what places records within.
@@ -235,4 +222,10 @@ func (s Sharing) Discipline(at StreamFacts) (d Discipline, err error) {
 		d.Turns, err = fairTurns(at.Tenants, s.Weights)
 	}
 	return d, err
+}
+
+// ForTenants reports whether the named built-in strategy requires a workload with tenants.
+func ForTenants(name string) bool {
+	_, ok := new(StrategyOf).Choose(name).(Admitting)
+	return ok
 }

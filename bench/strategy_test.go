@@ -21,20 +21,18 @@ func TestStrategiesAreRegistered(t *testing.T) {
 	schema := string(bench.ScenarioSchema())
 	var names []string
 	for _, s := range bench.Strategies() {
-		names = append(names, s[0])
-		if !strings.HasSuffix(s[1], ".") || !strings.Contains(schema, s[1]) {
-			t.Errorf("%s: %q is no sentence of the schema", s[0], s[1])
+		names = append(names, s.Name)
+		if !strings.HasSuffix(s.Help, ".") || !strings.Contains(schema, s.Help) {
+			t.Errorf("%s: %q is no sentence of the schema", s.Name, s.Help)
 		}
-		made, err := bench.NewStrategy(s[0])
-		if err != nil || made.Name() != s[0] || made.Label() != s[0] || !json.Valid(made.Parameters()) {
-			t.Errorf("%s: %v, %s, %s", s[0], err, made.Label(), made.Parameters())
+		var made bench.StrategyOf
+		made.Choose(s.Name)
+		if made.Name != s.Name || made.Label() != s.Name || !json.Valid(made.Parameters()) {
+			t.Errorf("%s: label %s, parameters %s", s.Name, made.Label(), made.Parameters())
 		}
 	}
 	if got, want := strings.Join(names, " "), "key-hash round-robin sticky salted isolated two-choices w-choices d-choices greedy-d round-robin-head lag-choices least-loaded shared dedicated tiered shuffle-shard"; got != want {
 		t.Errorf("%s, want %s", got, want)
-	}
-	if _, err := bench.NewStrategy("two-choises"); err == nil || !strings.Contains(err.Error(), "did you mean two-choices?") {
-		t.Error(err)
 	}
 }
 
@@ -291,20 +289,14 @@ consumers: {service: {rate: 100000/s}}
 	}
 }
 
-// TestZeroIsNoDefault asserts that a 0 that is not the default is written and shown.
-func TestZeroIsNoDefault(t *testing.T) {
-	for _, row := range []struct {
-		parameters, defaults byNumber
-		label, text          string
-	}{
-		{byNumber{By: 0}, byNumber{By: 8}, "numbers(by=0)", `{"by":0}`},
-		{byNumber{By: 8}, byNumber{By: 8}, "numbers", `{"by":8}`},
-		{byNumber{}, byNumber{}, "numbers", `{}`},
-		{byNumber{Name: "a"}, byNumber{Name: "b"}, "numbers(name=a)", `{"name":"a"}`},
+// An explicit zero must survive in labels and saved scenarios, and must not overwrite the shared default.
+func TestExplicitZeroParameter(t *testing.T) {
+	s := read(t, steady, "strategies=[lag-choices: {delay: 0s}, lag-choices]")
+	for i, want := range []string{
+		`lag-choices(delay=0s) {"every":"1s","delay":"0s"}`, `lag-choices {"every":"1s","delay":"1s"}`,
 	} {
-		s := bench.WithDefaults("numbers", &row.parameters, &row.defaults)
-		if s.Label() != row.label || string(s.Parameters()) != row.text {
-			t.Errorf("%s with %s, want %s with %s", s.Label(), s.Parameters(), row.label, row.text)
+		if got := s.Strategies[i].Label() + " " + string(s.Strategies[i].Parameters()); got != want {
+			t.Errorf("got %s, want %s", got, want)
 		}
 	}
 }

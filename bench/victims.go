@@ -13,23 +13,12 @@ import (
 // Victims says who is a victim of a noisy tenant: a tenant whose latency p99 is much
 // longer than in the same run without the noisy one.
 type Victims struct {
-	Of    []string `json:"of,omitempty" jsonschema:"minItems=1,uniqueItems=true,example=tenant-0" jsonschema_description:"Noisy tenants, up to 10: the traffic is played once more without each. Default: the one with the highest rate at any time."`
+	Of    []string `json:"of,omitempty" jsonschema:"minItems=1,maxItems=10,uniqueItems=true,example=tenant-0" jsonschema_description:"Noisy tenants, up to 10: the traffic is played once more without each. Default: the one with the highest rate at any time."`
 	Above float64  `json:"above,omitempty" jsonschema:"minimum=1,example=2" jsonschema_description:"How many times as long the p99 of a victim is. Default 2."`
 }
 
 // defaultVictimsAbove is Victims.Above where it is not given.
 const defaultVictimsAbove = 2
-
-// mostNoisy is how many noisy tenants there may be: each costs as much as a row.
-const mostNoisy = 10
-
-// Check implements config.Checker.
-func (v Victims) Check() (string, *config.Problem) {
-	if len(v.Of) > mostNoisy {
-		return "of", config.Problemf(fmt.Sprintf("name up to %d", mostNoisy), "%d tenants are too many: the traffic is played once more without each", len(v.Of))
-	}
-	return "", nil
-}
 
 func (s *Scenario) victimsAbove() float64 {
 	if s.Victims == nil || s.Victims.Above == 0 {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/metrics"
 )
 
 // sentences is up to how many rows each has its costs in words.
@@ -137,7 +138,7 @@ func loadCell(load float64) string {
 
 // interval returns a figure and, of several runs, the range of 95 % of them.
 func interval(r *bench.Result, figure string, show func(float64) string) string {
-	text := show(value(r.Figure(figure)))
+	text := show(value(r.Value(figure)))
 	if r.Runs > 1 {
 		if i, ok := r.Intervals[figure]; ok {
 			text += " [" + show(i[0]) + ", " + show(i[1]) + "]"
@@ -310,14 +311,14 @@ func significant(x float64) string {
 // outcomeCSV has one row a result, with every figure.
 func outcomeCSV(o *bench.Outcome) *Table {
 	t := &Table{Columns: []Column{{Name: "strategy"}, {Name: "label"}, {Name: "partitions"}, {Name: "runs"}, {Name: "basis"}}}
-	names := bench.FigureNames()
+	names := metrics.Names()
 	for _, name := range names {
 		t.Columns = append(t.Columns, Column{Name: name})
 	}
 	for _, r := range o.Results {
 		row := []string{r.Strategy, r.Label, fmt.Sprint(r.Partitions), fmt.Sprint(r.Runs), r.Basis}
 		for _, name := range names {
-			x := value(r.Figure(name))
+			x := value(r.Value(name))
 			if x == math.Trunc(x) && math.Abs(x) < 1<<53 {
 				row = append(row, fmt.Sprintf("%.0f", x)) // a count stays one
 				continue

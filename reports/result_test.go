@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/figures"
@@ -121,14 +122,25 @@ strategies: [key-hash, {salted: {keys: [secret-key, user-3], salts: 3}}, two-cho
 func TestCostInWords(t *testing.T) {
 	two, one, fast, slow := 2.0, 1.1, 0.0042, 31.0
 	name := "user-8831"
-	base := &bench.Result{Strategy: "key-hash", Label: "key-hash", Partitions: 12, Records: 1000, Imbalance: &two, LatencyP99Seconds: &slow, OrderedKeyShare: 1}
-	lost := &bench.Result{
-		Strategy: "salted", Label: "salted", Partitions: 12, Records: 1000, Imbalance: &one, LatencyP99Seconds: &fast, OrderedKeyShare: 0.9,
-		ReorderedRecords: 31, KeysReordered: 3, ResequencerMax: 412, ResequencerMeanSeconds: 0.0005, ResequencerMaxSeconds: 1.25,
-		WorstKeys: []bench.LostOrder{{Records: 100, Reordered: 31}},
-	}
+	base := &bench.Result{Strategy: "key-hash", Label: "key-hash", Partitions: 12, Summary: metrics.Summary{
+		TrafficSummary: metrics.TrafficSummary{Records: 1000},
+		BalanceSummary: metrics.BalanceSummary{Imbalance: &two},
+		LatencySummary: metrics.LatencySummary{LatencyP99Seconds: &slow},
+		FanOutSummary:  metrics.FanOutSummary{OrderedKeyShare: 1},
+	}}
+	lost := &bench.Result{Strategy: "salted", Label: "salted", Partitions: 12, WorstKeys: []bench.LostOrder{{Records: 100, Reordered: 31}}, Summary: metrics.Summary{
+		TrafficSummary:  metrics.TrafficSummary{Records: 1000},
+		BalanceSummary:  metrics.BalanceSummary{Imbalance: &one},
+		LatencySummary:  metrics.LatencySummary{LatencyP99Seconds: &fast},
+		FanOutSummary:   metrics.FanOutSummary{OrderedKeyShare: 0.9},
+		OrderingSummary: metrics.OrderingSummary{ReorderedRecords: 31, KeysReordered: 3, ResequencerMax: 412, ResequencerMeanSeconds: 0.0005, ResequencerMaxSeconds: 1.25},
+	}}
 	lost.WorstKeys[0].Key = &name
-	lucky := &bench.Result{Strategy: "sticky", Label: "sticky", Partitions: 12, Imbalance: &one, LatencyP99Seconds: &fast, OrderedKeyShare: 0.25}
+	lucky := &bench.Result{Strategy: "sticky", Label: "sticky", Partitions: 12, Summary: metrics.Summary{
+		BalanceSummary: metrics.BalanceSummary{Imbalance: &one},
+		LatencySummary: metrics.LatencySummary{LatencyP99Seconds: &fast},
+		FanOutSummary:  metrics.FanOutSummary{OrderedKeyShare: 0.25},
+	}}
 	o := &bench.Outcome{Scenario: json.RawMessage(`{"name": "x"}`), Results: []*bench.Result{base, lost, lucky}}
 	for i, want := range []string{
 		"key-hash: the order of every key is kept",
@@ -149,10 +161,13 @@ func TestNotesInWords(t *testing.T) {
 		return bench.KeySplit{Partitions: partitions, Parts: parts, Possible: parts, Reached: reached}
 	}
 	row := func(strategy string) *bench.Result {
-		return &bench.Result{
-			Strategy: strategy, Label: strategy, Partitions: 12, Imbalance: &imbalance, LatencyP99Seconds: &p99, OrderedKeyShare: 1,
-			DurationSeconds: 60, LagAbove: 100, Load: []bench.SlotLoad{{Records: 50}, {Topic: "vip", Partition: 3, Records: 200}},
-		}
+		return &bench.Result{Strategy: strategy, Label: strategy, Partitions: 12, Load: []bench.SlotLoad{{Records: 50}, {Topic: "vip", Partition: 3, Records: 200}}, Summary: metrics.Summary{
+			BalanceSummary: metrics.BalanceSummary{Imbalance: &imbalance},
+			LatencySummary: metrics.LatencySummary{LatencyP99Seconds: &p99},
+			FanOutSummary:  metrics.FanOutSummary{OrderedKeyShare: 1},
+			TrafficSummary: metrics.TrafficSummary{DurationSeconds: 60},
+			LagSummary:     metrics.LagSummary{LagAbove: 100},
+		}}
 	}
 	hash := row("key-hash")
 	hash.Heaviest = &bench.Heaviest{Slot: 1, TopKey: &bench.KeyLoad{KeyText: named("user-0"), Records: 62}}

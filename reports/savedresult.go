@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/metrics"
 )
 
 // SavedOutcome is what a scenario gave.
@@ -51,8 +52,8 @@ func checkResult(r *bench.Result) error {
 	if r.Basis != "modelled" {
 		return unknown("basis", r.Basis)
 	}
-	for _, name := range bench.FigureNames() {
-		if err := figures(figure{name, r.Figure(name)}); err != nil {
+	for _, name := range metrics.Names() {
+		if err := figures(figure{name, r.Value(name)}); err != nil {
 			return err
 		}
 	}
@@ -153,9 +154,9 @@ func checkRanges(r *bench.Result) error {
 		}
 		return 0
 	}
-	known := bench.FigureNames()
+	known := metrics.Names()
 	for _, name := range known {
-		if err := within(least(name), most(name), figure{name, r.Figure(name)}); err != nil {
+		if err := within(least(name), most(name), figure{name, r.Value(name)}); err != nil {
 			return err
 		}
 	}

@@ -71,10 +71,10 @@ func decode(text string, set ...string) (target, error) {
 			return v, err
 		}
 	}
-	if err := d.Expand(func(name string) (string, bool) {
+	if err := config.Variables(func(name string) (string, bool) {
 		value, ok := map[string]string{"N": "12", "WHO": "me: too", "EMPTY": ""}[name]
 		return value, ok
-	}); err != nil {
+	})(d); err != nil {
 		return v, err
 	}
 	return v, d.Decode(&v)

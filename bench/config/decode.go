@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"encoding"
 	"errors"
 	"fmt"
@@ -12,19 +13,6 @@ import (
 
 	"github.com/keyspread/keyspread/bench/units"
 )
-
-// A Choice is one of several named things: written as its name alone, or as a
-// mapping of its name to its parameters.
-//
-//	arrivals: poisson
-//	arrivals: {bursts: {onShare: 0.2, period: 10s}}
-type Choice interface {
-	// Names returns what there is to choose from.
-	Names() []string
-	// Choose chooses one of the names and returns what its parameters are decoded
-	// into: a pointer, which holds the defaults.
-	Choose(name string) (parameters any)
-}
 
 // An Enum is a text that is one of several.
 type Enum interface{ Names() []string }
@@ -53,10 +41,10 @@ func (d *Document) Decode(v any) error {
 	return d.decode(d.Root, "", reflect.ValueOf(v).Elem())
 }
 
-// Join returns the path of a field of what has a path.
+// Join appends a field name to a path. Either may be empty.
 func Join(path, field string) string {
-	if path == "" {
-		return field
+	if path == "" || field == "" {
+		return path + field
 	}
 	return path + "." + field
 }
@@ -67,9 +55,12 @@ func Item(path string, i int) string { return path + "[" + strconv.Itoa(i) + "]"
 // decode fills a value by its type. The value can be addressed.
 func (d *Document) decode(n *Node, path string, v reflect.Value) error {
 	if v.Kind() == reflect.Pointer {
-		if v.IsNil() {
-			v.Set(reflect.New(v.Type().Elem()))
+		// Decode into a copy, because defaults may be shared.
+		copied := reflect.New(v.Type().Elem())
+		if !v.IsNil() {
+			copied.Elem().Set(v.Elem())
 		}
+		v.Set(copied)
 		return d.decode(n, path, v.Elem())
 	}
 	if n.Kind == Null {
@@ -84,14 +75,11 @@ func (d *Document) decode(n *Node, path string, v reflect.Value) error {
 		if _, too := to.(OrNumber); too && n.Kind == Number {
 			return d.scalar(n, path, v)
 		}
-		if n.Kind != Text && n.Kind != Number {
+		if n.Kind != String && n.Kind != Number {
 			return d.ErrorAtNode(n, path, n.Shown()+" is not a value with a unit", "")
 		}
 		if err := to.UnmarshalText([]byte(n.Text)); err != nil {
-			return d.problem(n, path, err)
-		}
-		if n.Kind == Number && v.Kind() == reflect.String {
-			return d.ErrorAtNode(n, path, n.Shown()+" is a number", "put it in quotes")
+			return d.valueError(n, path, err)
 		}
 		return nil
 	}
@@ -103,17 +91,17 @@ func (d *Document) decode(n *Node, path string, v reflect.Value) error {
 			return d.ErrorAtNode(n, path, n.Shown()+" is not a list", "write it in brackets, as in [a, b]")
 		}
 		v.Set(reflect.MakeSlice(v.Type(), len(n.Items), len(n.Items)))
-		var wrong Errors
+		var errs Errors
 		for i, item := range n.Items {
-			wrong.Add(d.decode(item, Item(path, i), v.Index(i)))
+			errs.Add(d.decode(item, Item(path, i), v.Index(i)))
 		}
-		return wrong.Err()
+		return errs.Err()
 	}
 	return d.scalar(n, path, v)
 }
 
-// problem gives the error of a type its place.
-func (d *Document) problem(n *Node, path string, err error) error {
+// valueError gives the error of a type its place.
+func (d *Document) valueError(n *Node, path string, err error) error {
 	if p := (*Problem)(nil); errors.As(err, &p) {
 		return d.ErrorAtNode(n, path, p.Text, p.Fix)
 	}
@@ -123,117 +111,78 @@ func (d *Document) problem(n *Node, path string, err error) error {
 	return d.ErrorAtNode(n, path, err.Error(), "")
 }
 
-// fieldsOf returns the names of the fields of a struct with their indices, those of
-// embedded structs included.
-func fieldsOf(t reflect.Type) (names []string, index map[string][]int, required []string) {
-	index = map[string][]int{}
+// A structField is a field that can be set from YAML.
+type structField struct {
+	reflect.StructField
+	name     string
+	required bool
+}
+
+// fieldsOf lists the fields of a struct, including the fields of embedded structs.
+func fieldsOf(t reflect.Type) (fields []structField) {
 	for _, f := range reflect.VisibleFields(t) {
 		name, options, _ := strings.Cut(f.Tag.Get("json"), ",")
-		if f.Anonymous || !f.IsExported() || name == "-" || name == "" {
-			continue
-		}
-		names = append(names, name)
-		index[name] = f.Index
-		if options == "" {
-			required = append(required, name)
+		if !f.Anonymous && f.IsExported() && name != "-" && name != "" {
+			fields = append(fields, structField{f, name, options == ""})
 		}
 	}
-	return names, index, required
+	return fields
+}
+
+// exampleFix suggests the example from the field's jsonschema tag, if it has one.
+func (f structField) exampleFix() string {
+	_, example, found := strings.Cut(f.Tag.Get("jsonschema"), "example=")
+	if !found {
+		return ""
+	}
+	example, _, _ = strings.Cut(example, ",")
+	if f.Type.Kind() == reflect.Slice {
+		example = "[" + example + "]"
+	}
+	return "use a value such as " + example
+}
+
+// fieldsFix suggests the first field of a struct, or a struct pointer.
+func fieldsFix(t reflect.Type) string {
+	if names := fieldNames(t); len(names) > 0 {
+		return "add fields such as " + names[0]
+	}
+	return ""
 }
 
 func (d *Document) object(n *Node, path string, v reflect.Value) error {
-	names, index, required := fieldsOf(v.Type())
-	var wrong Errors
-	unknown := false
 	if n.Kind != Map {
-		fix := "it takes none"
-		if len(names) > 0 {
-			fix = "write fields below it, such as " + names[0]
-		}
-		return d.ErrorAtNode(n, path, n.Shown()+" is not a mapping of fields", fix)
+		return d.ErrorAtNode(n, path, n.Shown()+" is not a mapping", fieldsFix(v.Type()))
 	}
-	for _, f := range n.Fields {
-		at, known := index[f.Name]
-		if !known {
+	fields, names, schema := fieldsOf(v.Type()), fieldNames(v.Type()), validatorFor(v.Type())
+	values := map[string]any{}
+	var errs Errors
+	unknown := false
+	for _, entry := range n.Fields {
+		i := slices.Index(names, entry.Name)
+		if i < 0 {
 			unknown = true
-			wrong.Add(d.ErrorAtNode(f.Key(), path, "unknown field "+Quote(f.Name), Suggest(f.Name, names)))
+			errs.Add(d.ErrorAtNode(entry.Key(), path, "unknown field "+Quote(entry.Name), Suggest(entry.Name, names)))
 			continue
 		}
-		err := d.decode(f.Value, Join(path, f.Name), v.FieldByIndex(at))
+		f, path := fields[i], Join(path, entry.Name)
+		err := d.decode(entry.Value, path, v.FieldByIndex(f.Index))
 		if err == nil {
-			err = d.limit(f.Value, Join(path, f.Name), LimitsOf(v.Type().FieldByIndex(at)), v.FieldByIndex(at))
+			values[f.name] = instance(entry.Value, v.FieldByIndex(f.Index))
+			err = d.validateField(entry.Value, path, f, schema.Properties[f.name], values[f.name])
 		}
-		wrong.Add(err)
+		errs.Add(err)
 	}
-	for _, name := range required {
-		if n.field(name) == nil && !unknown { // else it may be the one with another name
-			wrong.Add(d.ErrorAt(Join(path, name), "is missing", missingFix(name, v.Type().FieldByIndex(index[name]))))
-		}
-	}
-	if c, ok := v.Addr().Interface().(Checker); ok && len(wrong) == 0 {
-		if field, problem := c.Check(); problem != nil {
-			if field != "" {
-				path = Join(path, field)
-			}
-			return d.ErrorAt(path, problem.Text, problem.Fix)
+	for _, f := range fields {
+		// An unknown field is probably the missing one misspelled, so report only that.
+		if f.required && n.field(f.name) == nil && !unknown {
+			errs.Add(d.ErrorAt(Join(path, f.name), "is missing", cmp.Or(f.exampleFix(), fieldsFix(f.Type))))
 		}
 	}
-	return wrong.Err()
-}
-
-// missingFix says how to write a field that is required.
-func missingFix(name string, f reflect.StructField) string {
-	if example := LimitsOf(f).example(); example != "" {
-		return "write for example " + name + ": " + example
+	if len(errs) > 0 {
+		return errs.Err()
 	}
-	t := f.Type
-	for t.Kind() == reflect.Pointer {
-		t = t.Elem()
-	}
-	if t.Kind() != reflect.Struct {
-		return ""
-	}
-	names, _, required := fieldsOf(t)
-	if names = append(required, names...); len(names) == 0 {
-		return ""
-	}
-	return "write it with fields below it, such as " + names[0]
-}
-
-func (d *Document) choice(n *Node, path string, c Choice) error {
-	names := c.Names()
-	at, name := n, n.Text
-	var parameters *Node
-	switch {
-	case n.Kind == Text:
-	case n.Kind == Map && len(n.Fields) == 1:
-		f := n.Fields[0]
-		at, name, parameters = f.Key(), f.Name, f.Value
-	case n.Kind == Map:
-		return d.ErrorAtNode(n, path, fmt.Sprintf("%d names where one is chosen", len(n.Fields)), "write one, with its parameters below it")
-	default:
-		return d.ErrorAtNode(n, path, n.Shown()+" is none of "+strings.Join(names, ", "), "")
-	}
-	if !slices.Contains(names, name) {
-		return d.ErrorAtNode(at, path, "unknown "+Quote(name), Suggest(name, names))
-	}
-	to := reflect.ValueOf(c.Choose(name))
-	if parameters == nil {
-		parameters = &Node{Kind: Map, Line: n.Line, Column: n.Column, Origin: n.Origin}
-		if takesValue(to) {
-			return d.ErrorAtNode(n, path, name+" has no value", "write it behind the name, as in {"+name+": …}")
-		}
-	}
-	return d.decode(parameters, Join(path, name), to.Elem())
-}
-
-// takesValue reports whether what v points to is not a struct of fields.
-func takesValue(v reflect.Value) bool {
-	switch v.Interface().(type) {
-	case encoding.TextUnmarshaler, Entries, Choice:
-		return true
-	}
-	return v.Elem().Kind() != reflect.Struct
+	return d.validateStruct(path, v, values)
 }
 
 func (d *Document) entries(n *Node, path string, to Entries) error {
@@ -244,11 +193,11 @@ func (d *Document) entries(n *Node, path string, to Entries) error {
 		return d.ErrorAtNode(n, path, "the mapping is empty", "")
 	}
 	for _, f := range n.Fields {
-		if f.Value.Kind != Text && f.Value.Kind != Number {
+		if f.Value.Kind != String && f.Value.Kind != Number {
 			return d.ErrorAtNode(f.Value, Join(path, f.Name), f.Value.Shown()+" is not a value with a unit", "")
 		}
 		if err := to.SetEntry(f.Name, f.Value.Text); err != nil {
-			return d.problem(f.Value, path, err)
+			return d.valueError(f.Value, path, err)
 		}
 	}
 	return nil
@@ -258,7 +207,7 @@ func (d *Document) entries(n *Node, path string, to Entries) error {
 func (d *Document) scalar(n *Node, path string, v reflect.Value) error {
 	switch v.Kind() {
 	case reflect.String:
-		if n.Kind != Text {
+		if n.Kind != String && n.Kind != Number { // A topic or key may be named 2024.
 			return d.ErrorAtNode(n, path, n.Shown()+" is not a text", "put it in quotes")
 		}
 		if e, ok := v.Addr().Interface().(Enum); ok {
@@ -313,28 +262,24 @@ func (d *Document) scalar(n *Node, path string, v reflect.Value) error {
 	return nil
 }
 
-// parseNumber reads decimal digits, with underscores between them, a fraction and an
-// exponent: 012 and 0x1f mean different things to different readers.
+// parseNumber rejects leading zeros, because YAML 1.1 reads 012 as octal and YAML 1.2 as decimal.
 func parseNumber(text string) (float64, bool) {
 	digits := strings.TrimPrefix(text, "-")
-	if len(digits) > 1 && digits[0] == '0' && digits[1] >= '0' && digits[1] <= '9' {
-		return 0, false
-	}
-	for _, c := range []byte(digits) {
-		if (c < '0' || c > '9') && !strings.ContainsRune(".eE+-_", rune(c)) {
-			return 0, false
-		}
-	}
-	x, err := strconv.ParseFloat(strings.ReplaceAll(text, "_", ""), 64)
-	return x, err == nil && !math.IsInf(x, 0)
+	x, err := units.ParseNumber(text)
+	return x, err == nil && !(len(digits) > 1 && digits[0] == '0' && digits[1] >= '0' && digits[1] <= '9')
 }
 
-// Fields returns the names of the fields of the struct that v is or points to.
-func Fields(v any) []string {
-	t := reflect.TypeOf(v)
-	for t.Kind() == reflect.Pointer {
+// Fields returns the YAML field names of a struct or struct pointer, and nil for other types.
+func Fields(v any) []string { return fieldNames(reflect.TypeOf(v)) }
+
+func fieldNames(t reflect.Type) (names []string) {
+	if t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
-	names, _, _ := fieldsOf(t)
+	if t.Kind() == reflect.Struct {
+		for _, f := range fieldsOf(t) {
+			names = append(names, f.name)
+		}
+	}
 	return names
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/goccy/go-yaml/token"
 )
 
-// MaxBytes is how large a file may be.
-const MaxBytes = 1 << 20
+// MaxFileSize is how large a file may be.
+const MaxFileSize = 1 << 20
 
 // A Document is one document of a file.
 type Document struct {
@@ -28,18 +28,18 @@ type Document struct {
 // separated by lines of three dashes. Name is the file's, for messages. The error
 // is an [*Error] unless reading fails.
 func Parse(r io.Reader, name string) ([]*Document, error) {
-	text, err := io.ReadAll(io.LimitReader(r, MaxBytes+1))
+	text, err := io.ReadAll(io.LimitReader(r, MaxFileSize+1))
 	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", name, err)
 	}
 	text = bytes.TrimPrefix(text, []byte("\ufeff")) // a byte-order mark
 	text = bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n"))
 	text = bytes.ReplaceAll(text, []byte("\r"), []byte("\n")) // a line break in YAML, too
-	if len(text) > MaxBytes {
+	if len(text) > MaxFileSize {
 		return nil, &Error{Name: name, Problem: "larger than 1 MiB", Fix: "name a file with a few lines of YAML"}
 	}
 	var list []*Document
-	for _, tokens := range documents(string(text)) {
+	for _, tokens := range splitDocuments(string(text)) {
 		d := &Document{Name: name, text: text}
 		if deep := tooDeep(tokens); deep != nil {
 			return nil, d.ErrorAtNode(&Node{Line: deep.Position.Line, Column: deep.Position.Column}, "",
@@ -60,9 +60,9 @@ func Parse(r io.Reader, name string) ([]*Document, error) {
 	return list, nil
 }
 
-// documents returns the tokens of each document. The parser is given one after the
+// splitDocuments returns the tokens of each document. The parser is given one after the
 // other: of several it would drop all that follow an empty one.
-func documents(text string) []token.Tokens {
+func splitDocuments(text string) []token.Tokens {
 	list := []token.Tokens{nil}
 	for _, t := range lexer.Tokenize(text) {
 		switch t.Type {
@@ -108,7 +108,7 @@ func (d *Document) parse(tokens token.Tokens) (ast.Node, error) {
 	}
 	file, err := parser.Parse(tokens, 0, parser.AllowDuplicateMapKey()) // convert tells of duplicates
 	if err != nil {
-		return nil, d.syntax(err)
+		return nil, d.syntaxError(err)
 	}
 	if len(file.Docs) == 0 {
 		return nil, nil
@@ -125,8 +125,8 @@ func isEmpty(body ast.Node) bool {
 	return false
 }
 
-// syntax returns what the YAML parser found, in the form of the other errors.
-func (d *Document) syntax(err error) *Error {
+// syntaxError returns what the YAML parser found, in the form of the other errors.
+func (d *Document) syntaxError(err error) *Error {
 	var syntax yaml.Error
 	if errors.As(err, &syntax) {
 		at := &Node{}
@@ -190,7 +190,7 @@ func (d *Document) LineOf(path string) int {
 // find returns the value of a path, or the nearest around it.
 func (d *Document) find(path string) (at *Node, exact bool) {
 	at = d.Root
-	for _, step := range steps(path) {
+	for _, step := range parsePath(path) {
 		var next *Node
 		switch {
 		case step.name == "" && at.Kind == List && step.index < len(at.Items):
@@ -203,7 +203,7 @@ func (d *Document) find(path string) (at *Node, exact bool) {
 					next = &copied
 				}
 			}
-		case step.name != "" && at.Kind == Text && at.Text == step.name:
+		case step.name != "" && at.Kind == String && at.Text == step.name:
 			next = at // a choice without parameters
 		}
 		if next == nil {

@@ -4,8 +4,11 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"math"
 	"strconv"
 	"strings"
+
+	"github.com/xrash/smetrics"
 )
 
 // An Error says what is wrong with a file, where, and what to do about it.
@@ -35,7 +38,7 @@ func (e *Error) Error() string {
 		}
 	}
 	if e.Field != "" {
-		b.WriteString(" " + printable(shortened(e.Field, excerptRunes)) + ":")
+		b.WriteString(" " + printable(truncate(e.Field, excerptRunes)) + ":")
 	}
 	b.WriteString(" " + e.Problem)
 	if e.Fix != "" {
@@ -50,8 +53,8 @@ func (e *Error) Error() string {
 // Errors are mistakes in one file that have nothing to do with each other.
 type Errors []*Error
 
-// MaxErrors is how many mistakes are told at once.
-const MaxErrors = 10
+// maxErrors is how many mistakes are told at once.
+const maxErrors = 10
 
 // Add adds an error of this package, or several of them.
 func (e *Errors) Add(err error) {
@@ -70,7 +73,7 @@ func (e Errors) Err() error {
 	case 1:
 		return e[0]
 	}
-	return e[:min(len(e), MaxErrors)]
+	return e[:min(len(e), maxErrors)]
 }
 
 // Error returns one after the other.
@@ -114,7 +117,7 @@ func Problemf(fix, text string, values ...any) *Problem {
 // Lengths of what a message repeats of a file.
 const (
 	excerptRunes = 100
-	shownRunes   = 60
+	quotedRunes  = 60
 )
 
 // excerpt returns a line with up to two before and one behind it, and a mark below
@@ -134,7 +137,7 @@ func excerpt(file []byte, line, column int) string {
 		if n == line {
 			mark = '>'
 		}
-		fmt.Fprintf(&b, "%c %3d | %s\n", mark, n, shortened(text, excerptRunes))
+		fmt.Fprintf(&b, "%c %3d | %s\n", mark, n, truncate(text, excerptRunes))
 		if n == line && column > 0 && column <= excerptRunes {
 			b.WriteString(strings.Repeat(" ", len("> 123 | ")+column-1) + "^\n")
 		}
@@ -143,7 +146,7 @@ func excerpt(file []byte, line, column int) string {
 }
 
 // Quote returns a text for a message: in quotes, cut off after 60 characters.
-func Quote(text string) string { return strconv.Quote(shortened(text, shownRunes)) }
+func Quote(text string) string { return strconv.Quote(truncate(text, quotedRunes)) }
 
 // printable replaces what could drive a terminal or hide in it.
 func printable(text string) string {
@@ -155,11 +158,40 @@ func printable(text string) string {
 	}, text)
 }
 
-func shortened(text string, runes int) string {
+func truncate(text string, runes int) string {
 	for at := range text {
 		if runes--; runes < 0 {
 			return text[:at] + "…"
 		}
 	}
 	return text
+}
+
+// IsTypo reports whether one text is probably another one with a slip in it: up to
+// two letters, or the case or hyphens.
+func IsTypo(input, name string) bool {
+	return len(input) <= len(name)+2 && smetrics.WagnerFischer(foldName(input), foldName(name), 1, 1, 1) <= min(2, len(name)/3)
+}
+
+// Suggest says which of some names was probably meant, or lists them all.
+func Suggest(input string, names []string) string {
+	best, distance := "", math.MaxInt
+	input = foldName(input)
+	input = input[:min(len(input), 64)] // no name is longer, and the comparison takes time
+	for _, name := range names {
+		if edits := smetrics.WagnerFischer(input, foldName(name), 1, 1, 1); edits < distance {
+			best, distance = name, edits
+		}
+	}
+	if distance <= max(3, len(input), len(best))/3 {
+		return "did you mean " + best + "?"
+	}
+	if len(names) == 0 {
+		return "there are none"
+	}
+	return "there are " + strings.Join(names, ", ")
+}
+
+func foldName(s string) string {
+	return strings.ToLower(strings.NewReplacer("-", "", "_", "").Replace(s))
 }

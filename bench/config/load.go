@@ -8,11 +8,20 @@
 // and unknown fields are errors. Types customise decoding by implementing
 // [encoding.TextUnmarshaler], [Choice], [Enum], [Entries] or [Checker].
 //
+// Each struct is validated against a JSON schema that is generated from its [Rule] list and
+// these field tags:
+//
+//	jsonschema:"minimum=1,maximum=9,example=3"   ranges, lengths and an example for errors
+//	positive:"true"                              a value with a unit must not be zero
+//	help:"Number of salts."                      the description shown in editors
+//
 // YAML anchors, aliases, tags and merge keys are rejected, because they make files hard to review.
 package config
 
 import (
+	"fmt"
 	"io"
+	"io/fs"
 	"strings"
 )
 
@@ -83,4 +92,30 @@ func (d *Document) load(v any, edits []Edit) error {
 		}
 	}
 	return d.Decode(v)
+}
+
+// A Library is a folder of documents that comes with the program.
+type Library struct{ Files fs.FS }
+
+// Names lists the documents, the YAML files without their endings, in alphabetical order.
+func (l Library) Names() []string {
+	files, err := fs.Glob(l.Files, "*.yaml")
+	if err != nil {
+		panic(err) // only the pattern can be wrong
+	}
+	for i := range files {
+		files[i] = strings.TrimSuffix(files[i], ".yaml")
+	}
+	return files
+}
+
+// Open returns the text of a document and its file name. An unknown name is an error
+// that lists the known ones.
+func (l Library) Open(name string) (content io.Reader, file string, err error) {
+	file = name + ".yaml"
+	content, err = l.Files.Open(file)
+	if err != nil {
+		return nil, "", fmt.Errorf("no embedded scenario %q: there are %s", name, strings.Join(l.Names(), ", "))
+	}
+	return content, file, nil
 }

@@ -16,7 +16,7 @@ const (
 	Null Kind = iota
 	Bool
 	Number
-	Text
+	String
 	List
 	Map
 )
@@ -60,14 +60,14 @@ func (n *Node) Shown() string {
 	switch n.Kind {
 	case Null:
 		return "nothing"
-	case Text:
+	case String:
 		return Quote(n.Text)
 	case List:
 		return "a list"
 	case Map:
 		return "a mapping"
 	}
-	return shortened(printable(n.Text), shownRunes)
+	return truncate(printable(n.Text), quotedRunes)
 }
 
 // convert makes a Node of what the YAML parser found.
@@ -89,13 +89,13 @@ func (d *Document) convert(v ast.Node, origin string) (*Node, error) {
 	case *ast.InfinityNode, *ast.NanNode:
 		n.Kind, n.Text = Number, v.GetToken().Value
 	case *ast.StringNode:
-		n.Kind, n.Text = Text, v.Value
+		n.Kind, n.Text = String, v.Value
 		n.Quoted = v.Token.Type == token.SingleQuoteType || v.Token.Type == token.DoubleQuoteType
 		if !n.Quoted && exponential.MatchString(n.Text) { // a number in JSON and YAML 1.2
 			n.Kind = Number
 		}
 	case *ast.LiteralNode:
-		n.Kind, n.Text, n.Quoted = Text, v.Value.Value, true
+		n.Kind, n.Text, n.Quoted = String, v.Value.Value, true
 	case *ast.SequenceNode:
 		n.Kind, err = List, d.convertList(n, v)
 	case *ast.MappingNode:

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
 	"github.com/keyspread/keyspread/salting/hotkeys"
@@ -84,7 +85,7 @@ randomSeed: %d
 workload: {duration: %v, warmup: %v, rate: %v, profile: keys, %s}
 topic: {partitions: [%d], client: "%s", keyEncoding: "%v"}
 consumers: {members: %d, service: {rate: %s, distribution: exponential}}
-`, a.RandomSeed, bench.Duration(duration), bench.Duration(duration/10), bench.RecordRate(rate), sizes, w.partitions, a.Client.Name, a.Encoding, d.members(w.partitions), bench.WorkRate{PerSecond: d.ConsumerRate, Bytes: d.By == bench.Bytes})
+`, a.RandomSeed, units.Duration(duration), units.Duration(duration/10), units.RecordRate(rate), sizes, w.partitions, a.Client.Name, a.Encoding, d.members(w.partitions), units.Rate{PerSecond: d.ConsumerRate, Bytes: d.By == bench.Bytes})
 	return bench.ReadScenario(strings.NewReader(text), "plan", bench.ReadOptions{Profile: a.Keys})
 }
 

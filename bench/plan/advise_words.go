@@ -9,6 +9,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/units"
 )
 
 // Reasons in sentences.
@@ -23,7 +24,7 @@ func seconds(x float64) string {
 	case x < 60:
 		return strconv.FormatFloat(x, 'g', 3, 64) + " s"
 	}
-	return bench.Duration(time.Duration(x * 1e9).Round(time.Second)).String()
+	return units.Duration(time.Duration(x * 1e9).Round(time.Second)).String()
 }
 
 // Amount returns a rate of the demand in words, such as 16,900/s or 70 MB/s.

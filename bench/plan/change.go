@@ -44,7 +44,7 @@ func (f *contractFile) acknowledged(c *Contract, field string, v *config.Node) e
 			if to == nil {
 				return f.ErrorAtNode(entry.Key(), field, "unknown field "+config.Quote(entry.Name), config.Suggest(entry.Name, []string{"from", "to", "because"}))
 			}
-			if entry.Value.Kind != config.Text && entry.Value.Kind != config.Number || strings.TrimSpace(entry.Value.Text) == "" {
+			if entry.Value.Kind != config.String && entry.Value.Kind != config.Number || strings.TrimSpace(entry.Value.Text) == "" {
 				return f.ErrorAtNode(entry.Value, config.Join(field, entry.Name), entry.Value.Shown()+" says nothing", fix)
 			}
 			*to = entry.Value.Text

@@ -15,13 +15,13 @@ const AssumedClient = "java"
 // read returns what a document says of a topic, nil if it is about something else.
 func (f *contractFile) read() (*Contract, error) {
 	switch {
-	case f.TextOf("schema") == deploy.Schema:
+	case f.StringAt("schema") == deploy.Schema:
 		return f.plan()
-	case strings.HasPrefix(f.TextOf("schema"), "keyspread/"):
-		return nil, f.ErrorAt("schema", fmt.Sprintf("%s is neither a contract nor a plan that this keyspread reads", config.Quote(f.TextOf("schema"))),
+	case strings.HasPrefix(f.StringAt("schema"), "keyspread/"):
+		return nil, f.ErrorAt("schema", fmt.Sprintf("%s is neither a contract nor a plan that this keyspread reads", config.Quote(f.StringAt("schema"))),
 			"give a contract, or a plan of "+deploy.Schema+" (keyspread plan --format json)")
 	case f.At("apiVersion") != nil && f.At("kind") != nil:
-		if f.TextOf("kind") != "KafkaTopic" { // another resource of Kubernetes
+		if f.StringAt("kind") != "KafkaTopic" { // another resource of Kubernetes
 			return nil, nil
 		}
 		return f.manifest("spec.topicName", "metadata.name")

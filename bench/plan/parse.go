@@ -198,7 +198,7 @@ func fieldNames() (names []string) {
 
 // name returns the name of something, such as a topic.
 func (f *contractFile) name(field string, v *config.Node, of, example string) (string, error) {
-	isName := v.Kind == config.Text || v.Kind == config.Number // a topic may be called 2024
+	isName := v.Kind == config.String || v.Kind == config.Number // a topic may be called 2024
 	if !isName || v.Text == "" || !utf8.ValidString(v.Text) {
 		return "", f.ErrorAtNode(v, field, v.Shown()+" is not the name of "+of, "write a name, as in "+example)
 	}
@@ -212,7 +212,7 @@ func (f *contractFile) client(c *Contract, field string, v *config.Node) (err er
 
 // preset returns the client of a name.
 func (f *contractFile) preset(field string, v *config.Node) (*partition.Client, error) {
-	if v.Kind != config.Text {
+	if v.Kind != config.String {
 		return nil, f.ErrorAtNode(v, field, v.Shown()+" is not the name of a client", "write a preset, as in java (keyspread map --clients lists them)")
 	}
 	client, err := partition.Lookup(v.Text)
@@ -223,7 +223,7 @@ func (f *contractFile) preset(field string, v *config.Node) (*partition.Client, 
 }
 
 func (f *contractFile) keyEncoding(c *Contract, field string, v *config.Node) error {
-	if v.Kind != config.Text {
+	if v.Kind != config.String {
 		return f.ErrorAtNode(v, field, v.Shown()+" is not a key encoding", "write one of "+partition.KeyEncodingNames)
 	}
 	encoding, err := partition.ParseKeyEncoding(v.Text)
@@ -251,7 +251,7 @@ func (f *contractFile) whole(field string, v *config.Node, most int) (int, error
 		if x, ok := number(v); ok && x >= 1 && x <= float64(most) && x == math.Trunc(x) && strings.Contains(v.Text, ".") {
 			fix = fmt.Sprintf("write %.0f", x)
 		}
-	case v.Kind == config.Text && err == nil && n >= 1 && n <= most:
+	case v.Kind == config.String && err == nil && n >= 1 && n <= most:
 		fix = fmt.Sprintf("write %d, without quotes", n)
 	}
 	return 0, f.ErrorAtNode(v, field, v.Shown()+" is not a whole number in plain digits", fix)
@@ -292,7 +292,7 @@ func (f *contractFile) imbalance(c *Contract, field string, v *config.Node) erro
 func (f *contractFile) share(field string, v *config.Node) (float64, error) {
 	const fix = "write a share above 0, up to 1 or 100 %, as in 0.2 or 20 %"
 	x, ok := number(v)
-	if v.Kind == config.Text {
+	if v.Kind == config.String {
 		if percent, isPercent := strings.CutSuffix(v.Text, "%"); isPercent {
 			// The exponent keeps the share exact: 33.3 / 100 is not 0.333.
 			if percent = strings.TrimSpace(percent); percent != "" {

@@ -16,10 +16,7 @@ import (
 const DefaultStrategy = "key-hash"
 
 func (f *contractFile) strategy(c *Contract, field string, v *config.Node) (err error) {
-	var known []string
-	for _, s := range bench.Strategies() {
-		known = append(known, s[0])
-	}
+	known := bench.Strategies().Names()
 	if c.Strategy, err = f.name(field, v, "a strategy", DefaultStrategy); err == nil && !slices.Contains(known, c.Strategy) {
 		err = f.ErrorAtNode(v, field, "unknown strategy "+v.Shown(), config.Suggest(c.Strategy, known))
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
@@ -160,7 +161,7 @@ func planKeys(c *cli.Context, path string, stated ingest.Settings, d *plan.Deman
 	}
 	in, err := readInput(c, path, stated, profileReader(c.Duration("peak")))
 	if errors.Is(err, profile.ErrBucketWidth) {
-		return nil, usagef("--peak %v: %w", bench.Duration(c.Duration("peak")), err)
+		return nil, usagef("--peak %v: %w", units.Duration(c.Duration("peak")), err)
 	} else if err != nil {
 		return nil, err
 	}
@@ -180,7 +181,7 @@ func planKeys(c *cli.Context, path string, stated ingest.Settings, d *plan.Deman
 		notes(c)("the input may cover less than one --peak window, which makes the rate too low; use a longer input or set --rate")
 	}
 	d.Rate = float64(amount) / float64(p.Timeline.Width)
-	notes(c)(fmt.Sprintf("the busiest %v begins at %s: %s", bench.Duration(c.Duration("peak")), p.Timeline.Start(at).Format(time.RFC3339), d.Amount(d.Rate)))
+	notes(c)(fmt.Sprintf("the busiest %v begins at %s: %s", units.Duration(c.Duration("peak")), p.Timeline.Start(at).Format(time.RFC3339), d.Amount(d.Rate)))
 	return in, nil
 }
 

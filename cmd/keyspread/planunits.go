@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/units"
 )
 
 // parseAnyRate returns a rate in records (10000/s) or in bytes (20MB/s).
@@ -52,7 +53,7 @@ func parseGrowth(text string) (float64, error) {
 
 // parseSeconds returns a time in seconds: 7d, 36h, 1h30m.
 func parseSeconds(text string) (float64, error) {
-	var d bench.Duration
+	var d units.Duration
 	if err := d.UnmarshalText([]byte(text)); err != nil || d <= 0 {
 		return 0, errors.New("want a time above 0 as in 7d, 2h or 30m")
 	}

@@ -407,7 +407,7 @@ func listScenarios(w io.Writer, f reports.Format) error {
 	}
 	var strategies []reports.NamedText
 	for _, s := range bench.Strategies() {
-		strategies = append(strategies, reports.NamedText{Name: s[0], Text: s[1]})
+		strategies = append(strategies, reports.NamedText{Name: s.Name, Text: s.Help})
 	}
 	return reports.ScenarioList(w, f, list, strategies)
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/figures"
 )
@@ -85,11 +86,14 @@ func TestTradeoffExtremes(t *testing.T) {
 // most even last.
 func TestTradeoffOfOutcome(t *testing.T) {
 	result := func(label string, partitions int, imbalance float64, optimal bool) *bench.Result {
-		return &bench.Result{Label: label, Partitions: partitions, Imbalance: &imbalance, FanOutMean: 1, ParetoOptimal: optimal}
+		return &bench.Result{Label: label, Partitions: partitions, ParetoOptimal: optimal, Summary: metrics.Summary{
+			BalanceSummary: metrics.BalanceSummary{Imbalance: &imbalance},
+			FanOutSummary:  metrics.FanOutSummary{FanOutMean: 1},
+		}}
 	}
 	o := &bench.Outcome{Results: []*bench.Result{
 		result("b", 12, 1.1, true), result("a", 12, 2, false), result("b", 24, 1.2, false), result("a", 24, 3, true), result("alone", 6, 1, true),
-		{Label: "without records", Partitions: 12}, {Label: "saved before state was known", Partitions: 12, Imbalance: new(float64)},
+		{Label: "without records", Partitions: 12}, {Label: "saved before state was known", Partitions: 12, Summary: metrics.Summary{BalanceSummary: metrics.BalanceSummary{Imbalance: new(float64)}}},
 	}}
 	var found []figures.Tradeoff
 	list := figures.Outcome(o)

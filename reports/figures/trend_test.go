@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/reports/figures"
 )
 
@@ -78,10 +79,10 @@ func TestTrendExtremes(t *testing.T) {
 func TestOutcomeFigures(t *testing.T) {
 	row := func(strategy string, reordered float64, sweep ...bench.Setting) *bench.Result {
 		imbalance := 1 + reordered
-		return &bench.Result{
-			Strategy: strategy, Label: strategy, Partitions: 2, Imbalance: &imbalance, ReorderedShare: reordered, Sweep: sweep,
-			Load: []bench.SlotLoad{{Records: 3}, {Records: 1, Partition: 1}}, Series: []bench.SeriesPoint{{Seconds: 1, LagMax: 5}, {Seconds: 2}},
-		}
+		return &bench.Result{Strategy: strategy, Label: strategy, Partitions: 2, Sweep: sweep, Load: []bench.SlotLoad{{Records: 3}, {Records: 1, Partition: 1}}, Series: []bench.SeriesPoint{{Seconds: 1, LagMax: 5}, {Seconds: 2}}, Summary: metrics.Summary{
+			BalanceSummary:  metrics.BalanceSummary{Imbalance: &imbalance},
+			OrderingSummary: metrics.OrderingSummary{ReorderedShare: reordered},
+		}}
 	}
 	names := func(o *bench.Outcome) []string {
 		return figures.Files(figures.Outcome(o))

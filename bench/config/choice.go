@@ -1,0 +1,114 @@
+package config
+
+import (
+	"encoding"
+	"encoding/json"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+)
+
+// An Option is one alternative of a [Choice].
+type Option[T any] struct {
+	Name string
+	Help string   // one sentence
+	New  func() T // returns a pointer to the default parameters
+}
+
+// NewOption returns an Option whose parameters start as a shallow copy of *defaults.
+func NewOption[T any](name string, defaults T, help string) Option[T] {
+	return Option[T]{name, help, func() T {
+		v := reflect.New(reflect.TypeOf(defaults).Elem())
+		v.Elem().Set(reflect.ValueOf(defaults).Elem())
+		return v.Interface().(T)
+	}}
+}
+
+// Options lists the alternatives of a [Choice].
+type Options[T any] []Option[T]
+
+// Names returns the option names in order.
+func (options Options[T]) Names() (names []string) {
+	for _, o := range options {
+		names = append(names, o.Name)
+	}
+	return names
+}
+
+// Selected holds the chosen option and its parameters. Embed it to implement [Choice].
+type Selected[T any] struct {
+	Name  string
+	Value T
+	help  string
+}
+
+// Select chooses the named option, which must exist, and returns its default parameters.
+func (s *Selected[T]) Select(options Options[T], name string) any {
+	o := options[slices.Index(options.Names(), name)]
+	*s = Selected[T]{name, o.New(), o.Help}
+	return s.Value
+}
+
+func (s *Selected[T]) description() string { return s.help }
+
+// MarshalJSON encodes the choice in the form that [Load] reads.
+func (s Selected[T]) MarshalJSON() ([]byte, error) {
+	parameters, err := json.Marshal(s.Value)
+	if err != nil {
+		return nil, err
+	}
+	if string(parameters) == "{}" {
+		return json.Marshal(s.Name)
+	}
+	return json.Marshal(map[string]json.RawMessage{s.Name: parameters})
+}
+
+// A Choice is one of several named things: written as its name alone, or as a
+// mapping of its name to its parameters.
+//
+//	arrivals: poisson
+//	arrivals: {bursts: {onShare: 0.2, period: 10s}}
+type Choice interface {
+	// Names returns what there is to choose from.
+	Names() []string
+	// Choose chooses one of the names and returns what its parameters are decoded
+	// into: a pointer, which holds the defaults.
+	Choose(name string) (parameters any)
+}
+
+func (d *Document) choice(n *Node, path string, c Choice) error {
+	names := c.Names()
+	at, name := n, n.Text
+	var parameters *Node
+	switch {
+	case n.Kind == String:
+	case n.Kind == Map && len(n.Fields) == 1:
+		f := n.Fields[0]
+		at, name, parameters = f.Key(), f.Name, f.Value
+	case n.Kind == Map:
+		return d.ErrorAtNode(n, path, fmt.Sprintf("%d names where one is chosen", len(n.Fields)), "write one, with its parameters below it")
+	default:
+		return d.ErrorAtNode(n, path, n.Shown()+" is none of "+strings.Join(names, ", "), "")
+	}
+	if !slices.Contains(names, name) {
+		return d.ErrorAtNode(at, path, "unknown "+Quote(name), Suggest(name, names))
+	}
+	to := reflect.ValueOf(c.Choose(name))
+	if parameters == nil {
+		parameters = &Node{Kind: Map, Line: n.Line, Column: n.Column, Origin: n.Origin}
+		if takesValue(to) {
+			return d.ErrorAtNode(n, path, name+" has no value", "write it behind the name, as in {"+name+": …}")
+		}
+	}
+	return d.decode(parameters, Join(path, name), to.Elem())
+}
+
+// takesValue reports whether what v points to is not a struct of fields.
+func takesValue(v reflect.Value) bool {
+	switch v.Interface().(type) {
+	case encoding.TextUnmarshaler, Entries, Choice:
+		return true
+	}
+	return v.Elem().Kind() != reflect.Struct
+}

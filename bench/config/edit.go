@@ -1,0 +1,214 @@
+package config
+
+import (
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+)
+
+// A step of a path goes to a field, or to an item of a list if it has no name.
+type step struct {
+	name  string
+	index int
+}
+
+// stepRE matches one step of a path, such as ".salts" or "[1]".
+var stepRE = regexp.MustCompile(`^(?:\.([^.\[\]]+)|\[([0-9]{1,9})\])`)
+
+// parsePath parses a path such as strategies[1].salted.salts. It returns nil for an invalid path.
+func parsePath(path string) (steps []step) {
+	for rest := "." + path; rest != ""; {
+		m := stepRE.FindStringSubmatch(rest)
+		if m == nil {
+			return nil
+		}
+		index, _ := strconv.Atoi(m[2])
+		steps, rest = append(steps, step{m[1], index}), rest[len(m[0]):]
+	}
+	return steps
+}
+
+// Set changes a value, or adds one, by its path. The value is YAML, such as
+// 80000/s or [12, 24]. Origin says in messages where it comes from, such as --set
+// workload.rate=0/s.
+func (d *Document) Set(path, value, origin string) error {
+	fail := func(problem, fix string) error { return &Error{Name: origin, Problem: problem, Fix: fix} }
+	list := parsePath(path)
+	if list == nil {
+		return fail("invalid path "+Quote(path), "use a path such as workload.rate or strategies[1].salted.salts")
+	}
+	set := &Node{Origin: origin}
+	tokens := splitDocuments(value)
+	if len(tokens) > 1 {
+		return fail("the value is several documents", "write one value")
+	}
+	body, err := (&Document{Name: origin}).parse(tokens[0])
+	if err != nil {
+		e := err.(*Error)
+		return fail(e.Problem, "put quotes around it")
+	}
+	if body != nil {
+		if set, err = d.convert(body, origin); err != nil {
+			return err
+		}
+	}
+	at := &d.Root
+	walked := ""
+	for i, s := range list {
+		n := *at
+		switch {
+		case s.name == "":
+			walked += fmt.Sprintf("[%d]", s.index)
+			if n.Kind == Null {
+				n.Kind, n.Origin = List, origin
+			}
+			if n.Kind != List || s.index > len(n.Items) {
+				return fail(fmt.Sprintf("there is no %s: %s", walked, describeLength(n)), "")
+			}
+			if s.index == len(n.Items) {
+				n.Items = append(n.Items, &Node{Origin: origin})
+			}
+			at = &n.Items[s.index]
+		default:
+			walked = strings.TrimPrefix(walked+"."+s.name, ".")
+			if n.Kind == String && n.Text == s.name { // a choice that gets parameters
+				*n = Node{Kind: Map, Line: n.Line, Column: n.Column, Origin: n.Origin, Fields: []Field{{
+					Name: s.name, Line: n.Line, Column: n.Column, Value: &Node{Line: n.Line, Column: n.Column, Origin: n.Origin},
+				}}}
+			}
+			if n.Kind == Null {
+				n.Kind, n.Origin = Map, origin
+			}
+			if n.Kind != Map {
+				return fail(fmt.Sprintf("there is no %s: what is around it is %s", walked, n.Shown()), "")
+			}
+			f := n.field(s.name)
+			if f == nil {
+				n.Fields = append(n.Fields, Field{Name: s.name, Value: &Node{Origin: origin}})
+				f = &n.Fields[len(n.Fields)-1]
+			}
+			at = &f.Value
+		}
+		if i == len(list)-1 {
+			*at = set
+		}
+	}
+	return nil
+}
+
+func describeLength(n *Node) string {
+	if n.Kind != List {
+		return "what is around it is " + n.Shown()
+	}
+	if len(n.Items) == 1 {
+		return "the list has 1 item, [0]"
+	}
+	return fmt.Sprintf("the list has %d items, counted from 0", len(n.Items))
+}
+
+// At returns a value, nil if there is none.
+func (d *Document) At(path string) *Node {
+	if at, exact := d.find(path); exact {
+		return at
+	}
+	return nil
+}
+
+// StringAt returns the text of a value, empty if there is none.
+func (d *Document) StringAt(path string) string {
+	if at := d.At(path); at != nil && at.Kind == String {
+		return at.Text
+	}
+	return ""
+}
+
+// Select leaves in a list of choices those of some names, in the order of the names,
+// and adds each that is not there as its name alone.
+func (d *Document) Select(path string, names []string, origin string) {
+	list := &Node{Kind: List, Origin: origin}
+	before, exact := d.find(path)
+	if exact && before.Kind == List {
+		list.Line, list.Column, list.Origin = before.Line, before.Column, before.Origin
+	}
+	for _, name := range names {
+		found := false
+		if exact {
+			for _, item := range before.Items {
+				if item.Kind == String && item.Text == name || item.Kind == Map && item.field(name) != nil {
+					list.Items = append(list.Items, item)
+					found = true
+				}
+			}
+		}
+		if !found {
+			list.Items = append(list.Items, &Node{Kind: String, Text: name, Origin: origin})
+		}
+	}
+	if f := d.Root.field(path); f != nil {
+		f.Value = list
+	} else {
+		d.Root.Fields = append(d.Root.Fields, Field{Name: path, Value: list})
+	}
+}
+
+// Variables returns an Edit that replaces $NAME and ${NAME} in values, and $$ with a dollar sign.
+// A substitution cannot add fields. An unset variable is an error. A nil lookup sets none.
+func Variables(lookup func(name string) (value string, ok bool)) Edit {
+	if lookup == nil {
+		lookup = func(string) (string, bool) { return "", false }
+	}
+	return func(d *Document) error { return d.expand(d.Root, "", lookup) }
+}
+
+func (d *Document) expand(n *Node, path string, lookup func(string) (string, bool)) error {
+	for i, item := range n.Items {
+		if err := d.expand(item, Item(path, i), lookup); err != nil {
+			return err
+		}
+	}
+	for _, f := range n.Fields {
+		if err := d.expand(f.Value, Join(path, f.Name), lookup); err != nil {
+			return err
+		}
+	}
+	if n.Kind != String || !strings.Contains(n.Text, "$") {
+		return nil
+	}
+	text, problem := expandVariables(n.Text, lookup)
+	if problem != nil {
+		return d.ErrorAtNode(n, path, problem.Text, problem.Fix)
+	}
+	n.Text = text
+	if n.Quoted {
+		return nil
+	}
+	// Without quotes 12 is a number, whoever wrote it.
+	if tokens := splitDocuments(text); len(tokens) == 1 {
+		if body, err := d.parse(tokens[0]); err == nil && body != nil {
+			if typed, err := d.convert(body, n.Origin); err == nil && typed.Kind < String {
+				n.Kind, n.Text = typed.Kind, typed.Text
+			}
+		}
+	}
+	return nil
+}
+
+var variableRE = regexp.MustCompile(`\$(\$|[A-Za-z_]\w*|\{[A-Za-z_]\w*\})?`)
+
+func expandVariables(text string, lookup func(string) (string, bool)) (expanded string, problem *Problem) {
+	expanded = variableRE.ReplaceAllStringFunc(text, func(reference string) string {
+		if reference == "$$" {
+			return "$"
+		}
+		name := strings.Trim(reference, "${}")
+		value, ok := lookup(name)
+		if name == "" {
+			problem = Problemf("use ${NAME}, or $$ for a dollar sign", "%s has a $ without a name", Quote(text))
+		} else if !ok {
+			problem = Problemf("set it in the environment, or use $$ for a dollar sign", "$%s is not set", name)
+		}
+		return value
+	})
+	return expanded, problem
+}

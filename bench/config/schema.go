@@ -1,0 +1,181 @@
+package config
+
+import (
+	"maps"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/invopop/jsonschema"
+
+	"github.com/keyspread/keyspread/bench/units"
+)
+
+// A Rule forbids a combination of fields. A struct declares its rules with the method
+// Rules() []Rule. They become part of the struct's JSON schema.
+type Rule struct {
+	// When lists conditions, separated by spaces, that must not all hold. The condition "a" means
+	// that field a is set, "a=x" means that it equals x, and a leading "!" negates either.
+	When    string
+	Field   string // where to report the error; empty for the struct itself
+	Problem string
+	Fix     string
+}
+
+// Forbid returns a Rule.
+func Forbid(when, field, problem, fix string) Rule { return Rule{when, field, problem, fix} }
+
+func (r Rule) schema() *jsonschema.Schema {
+	all := new(jsonschema.Schema)
+	for _, condition := range strings.Fields(r.When) {
+		condition, negated := strings.CutPrefix(condition, "!")
+		name, value, hasValue := strings.Cut(condition, "=")
+		s := &jsonschema.Schema{Required: []string{name}}
+		if hasValue {
+			equals := &jsonschema.Schema{Const: value}
+			if value == "true" {
+				equals.Const = true
+			}
+			s.Properties = jsonschema.NewProperties()
+			s.Properties.Set(name, equals)
+		}
+		if negated {
+			s = &jsonschema.Schema{Not: s}
+		}
+		all.AllOf = append(all.AllOf, s)
+	}
+	return &jsonschema.Schema{Not: all, Description: r.Problem}
+}
+
+func rulesOf(t reflect.Type) []Rule {
+	if r, ok := reflect.New(t).Interface().(interface{ Rules() []Rule }); ok {
+		return r.Rules()
+	}
+	return nil
+}
+
+// Schema returns the JSON schema of the struct T for use in editors.
+// It accepts a $VARIABLE in place of any scalar; see [Variables].
+func Schema[T any]() *jsonschema.Schema {
+	s := generateSchema(reflect.TypeFor[T](), true)
+	s.Version = jsonschema.Version
+	allowStrings(s)
+	return s
+}
+
+var unitPatterns = map[reflect.Type]string{
+	reflect.TypeFor[units.Duration]():   units.DurationPattern,
+	reflect.TypeFor[units.Size]():       units.SizePattern,
+	reflect.TypeFor[units.Rate]():       units.RatePattern,
+	reflect.TypeFor[units.RecordRate](): units.RecordRatePattern,
+	reflect.TypeFor[units.Share]():      units.SharePattern,
+	reflect.TypeFor[units.Factor]():     units.SharePattern,
+}
+
+// generateSchema returns the schema of a type, in which values with units are numbers.
+// Unless deep is set, nested structs and choices accept anything.
+func generateSchema(root reflect.Type, deep bool) *jsonschema.Schema {
+	reflector := jsonschema.Reflector{DoNotReference: true, Anonymous: true}
+	reflector.Mapper = func(t reflect.Type) *jsonschema.Schema {
+		if pattern, ok := unitPatterns[t]; ok {
+			return &jsonschema.Schema{Type: "number", Pattern: pattern}
+		}
+		if !deep && t != root && t.Kind() == reflect.Struct {
+			return new(jsonschema.Schema)
+		}
+		switch v := reflect.New(t).Interface().(type) {
+		case interface{ JSONSchema() *jsonschema.Schema }:
+			return v.JSONSchema()
+		case Choice:
+			return choiceSchema(v)
+		case Enum:
+			return EnumSchema(v.Names())
+		}
+		if t != root && t.Kind() == reflect.Struct {
+			return generateSchema(t, deep)
+		}
+		return nil
+	}
+	s := reflector.ReflectFromType(root)
+	s.Version = ""
+	if s.Properties == nil {
+		return s
+	}
+	for _, f := range fieldsOf(root) {
+		property := s.Properties.Value(f.name)
+		property.Description = f.Tag.Get("help")
+		if f.Tag.Get("positive") == "true" {
+			property.ExclusiveMinimum = "0"
+		}
+	}
+	for _, r := range rulesOf(root) {
+		s.AllOf = append(s.AllOf, r.schema())
+	}
+	return s
+}
+
+// EnumSchema returns the schema of a string that must be one of names.
+func EnumSchema(names []string) *jsonschema.Schema {
+	s := &jsonschema.Schema{Type: "string"}
+	for _, name := range names {
+		s.Enum = append(s.Enum, name)
+	}
+	return s
+}
+
+func choiceSchema(c Choice) *jsonschema.Schema {
+	s := new(jsonschema.Schema)
+	var bare []string // options that can be written without parameters
+	for _, name := range c.Names() {
+		parameters := generateSchema(reflect.TypeOf(c.Choose(name)).Elem(), true)
+		if parameters.Properties != nil && len(parameters.Required) == 0 {
+			bare = append(bare, name)
+		}
+		option := &jsonschema.Schema{
+			Type: "object", Required: []string{name},
+			Properties: jsonschema.NewProperties(), AdditionalProperties: jsonschema.FalseSchema,
+		}
+		option.Properties.Set(name, parameters)
+		if selected, ok := c.(interface{ description() string }); ok {
+			option.Description = selected.description()
+		}
+		s.AnyOf = append(s.AnyOf, option)
+	}
+	if bare != nil {
+		s.AnyOf = append(s.AnyOf, EnumSchema(bare))
+	}
+	return s
+}
+
+// allowStrings extends every scalar in s with its string spellings: units and variables.
+func allowStrings(s *jsonschema.Schema) {
+	if s == nil {
+		return
+	}
+	allowStrings(s.Items)
+	for _, child := range slices.AppendSeq(s.AnyOf, maps.Values(s.PatternProperties)) {
+		allowStrings(child)
+	}
+	for p := s.Properties.Oldest(); p != nil; p = p.Next() {
+		allowStrings(p.Value)
+	}
+	if !slices.Contains([]string{"integer", "number", "boolean", "string"}, s.Type) {
+		return
+	}
+	plain := *s
+	plain.Description = ""
+	forms := []*jsonschema.Schema{&plain}
+	if s.Type == "number" && s.Pattern != "" {
+		withUnit := &jsonschema.Schema{Type: "string", Pattern: s.Pattern}
+		if s.ExclusiveMinimum == "0" {
+			withUnit.Not = &jsonschema.Schema{Pattern: `^[^1-9]*$`}
+		}
+		if !regexp.MustCompile(s.Pattern).MatchString("1") { // Only 0 may omit the unit.
+			plain.Const = 0
+		}
+		plain.Pattern, forms = "", append(forms, withUnit)
+	}
+	variable := &jsonschema.Schema{Type: "string", Pattern: `\$[A-Za-z_{]`}
+	*s = jsonschema.Schema{Description: s.Description, AnyOf: append(forms, variable)}
+}
