@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"os"
 
 	"github.com/parquet-go/parquet-go"
 	parquetformat "github.com/parquet-go/parquet-go/format"
@@ -28,12 +29,28 @@ var parquetFormat = format{
 
 var parquetMagic = []byte("PAR1")
 
+// maxSpool limits the temporary copy of a piped or compressed Parquet file, in bytes.
+const maxSpool = 16 << 30
+
+// readParquet needs random access, so it copies anything but a regular file to a temporary file.
 func readParquet(src *source, in *intake) error {
-	file, size, err := openRandom(src)
+	if p, ok := src.r.(*plain); ok {
+		if file, ok := p.Closer.(*os.File); ok {
+			if info, err := file.Stat(); err == nil && info.Mode().IsRegular() {
+				return readParquetFile(file, info.Size(), in)
+			}
+		}
+	}
+	file, err := os.CreateTemp("", "keyspread-*")
+	if err != nil {
+		return fmt.Errorf("%s: %w", src.name, err)
+	}
+	defer os.Remove(file.Name())
+	defer file.Close()
+	size, err := src.copyTo(file, maxSpool, "save the Parquet file uncompressed and pass its name")
 	if err != nil {
 		return err
 	}
-	defer file.Close()
 	return readParquetFile(file, size, in)
 }
 
@@ -55,7 +72,7 @@ func readParquetFile(file io.ReaderAt, size int64, in *intake) (err error) {
 	if err != nil {
 		return damagedParquet(in.name, err)
 	}
-	p := &parquetReader{in: in, checker: chunkChecker{file: file, size: size}}
+	p := &parquetReader{in: in, file: file}
 	if wrong := p.columns(f.Root()); wrong != nil {
 		wrong.Name = in.name
 		return wrong
@@ -81,11 +98,11 @@ func escaped(text string) string {
 
 // A parquetReader reads only the columns that have a role.
 type parquetReader struct {
-	in      *intake
-	used    []*parquetColumn
-	by      map[role]*parquetColumn
-	checker chunkChecker
-	line    int // number of the current row, from 1
+	in   *intake
+	used []*parquetColumn
+	by   map[role]*parquetColumn
+	file io.ReaderAt
+	line int // number of the current row, from 1
 }
 
 // columns finds the columns by their names.
@@ -135,7 +152,7 @@ func (p *parquetReader) columns(root *parquet.Column) *ReadError {
 
 func (p *parquetReader) group(group parquet.RowGroup, m *parquetformat.RowGroup) error {
 	for _, c := range p.used {
-		if err := p.checker.check(&m.Columns[c.index].MetaData, c.optional); err != nil {
+		if err := checkPages(p.file, &m.Columns[c.index].MetaData); err != nil {
 			return damagedParquet(p.in.name, fmt.Errorf("column %s: %w", c.name, err))
 		}
 		c.reader, c.values = parquet.NewColumnChunkValueReader(group.ColumnChunks()[c.index]), nil

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"slices"
 	"strings"
@@ -213,13 +214,7 @@ func TestParquetThroughPipe(t *testing.T) {
 	}
 
 	src := newSource(strings.NewReader(text), "-", 16)
-	file, err := os.Create(dir + "/spool")
-	if err != nil {
-		t.Fatal(err)
-	}
-	spool := temporary{file}
-	defer spool.Close()
-	if _, err := spool.fill(src, 100); err == nil || !strings.Contains(err.Error(), "Parquet is read from its end: save it uncompressed") {
+	if _, err := src.copyTo(io.Discard, 100, "save it"); err == nil || !strings.Contains(err.Error(), "more than 100") {
 		t.Errorf("error %v, want too large", err)
 	}
 }
@@ -275,4 +270,18 @@ func readFile(tb testing.TB, path string) string {
 		tb.Fatal(err)
 	}
 	return string(text)
+}
+
+func TestParquetHugeSizes(t *testing.T) {
+	good := write(t, Parquet, facts(100))
+	for _, file := range []string{
+		good[:len(good)-8] + "\xff\xff\xff\x7fPAR1",
+		// The first page header becomes a data page of 1 GiB.
+		"PAR1\x15\x00\x15\x80\x80\x80\x80\x08\x15\x02\x00" + good[15:],
+	} {
+		_, _, err := Read(strings.NewReader(file), "x", Options{})
+		if err == nil || !strings.Contains(errors.Unwrap(err).Error(), "too large") {
+			t.Errorf("got %v, want a size error", err)
+		}
+	}
 }

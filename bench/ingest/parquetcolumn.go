@@ -17,7 +17,6 @@ type parquetColumn struct {
 	role     role
 	index    int // of the leaf
 	kind     parquet.Kind
-	optional bool // it may have nulls
 	unsigned bool
 	uuid     bool
 	unit     int64 // of a time: so many in a second, 0 if the values tell
@@ -41,7 +40,7 @@ func newParquetColumn(c *parquet.Column, r role) (*parquetColumn, *ReadError) {
 		return nil, wrong
 	}
 	wrong.Problem = fmt.Sprintf("column %s is a %s", column.name, escaped(c.Type().String()))
-	column.index, column.kind, column.optional = c.Index(), c.Type().Kind(), c.Optional()
+	column.index, column.kind = c.Index(), c.Type().Kind()
 	whole, decimal := true, false // a date, a time or a fraction may be stored as an integer, too
 	if l := c.Type().LogicalType(); l != nil {
 		switch l := l.Value.(type) {

@@ -30,7 +30,7 @@ func (c *parquetColumn) ofTime(in *parquet.Column) (*parquetColumn, *ReadError) 
 		return nil, wrong
 	}
 	wrong.Problem = fmt.Sprintf("column %s is a %s, not a time", c.name, escaped(in.Type().String()))
-	c.index, c.kind, c.optional = in.Index(), in.Type().Kind(), in.Optional()
+	c.index, c.kind = in.Index(), in.Type().Kind()
 	fits := c.kind == parquet.Int64 || c.kind == parquet.Int32 || c.kind == parquet.ByteArray
 	if converted := in.Type().ConvertedType(); converted != nil {
 		switch *converted {

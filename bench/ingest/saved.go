@@ -106,22 +106,6 @@ func hasProfileLine(text []byte) bool {
 	return false
 }
 
-// rest returns all that is left of the source, up to a number of bytes.
-func (s *source) rest(most int64) ([]byte, error) {
-	text := bytes.Clone(s.window())
-	s.pos = s.end
-	if s.err == nil {
-		text, s.err = io.ReadAll(io.MultiReader(bytes.NewReader(text), io.LimitReader(s.memory.Reader(s.r), most+1)))
-	}
-	if err := s.failure(); err != nil {
-		return nil, err
-	}
-	if int64(len(text)) > most {
-		return nil, &ReadError{Name: s.name, Problem: fmt.Sprintf("more than %d GiB of JSON", most>>30), Fix: "profile fewer keys, or several parts of them"}
-	}
-	return text, nil
-}
-
 // damagedProfile explains why a profile cannot be read.
 func damagedProfile(name string, text []byte, err error) error {
 	e := &ReadError{Name: name, Problem: err.Error(), Err: err, Fix: "the file was changed or damaged: make it again with keyspread merge"}
@@ -150,7 +134,7 @@ func damagedProfile(name string, text []byte, err error) error {
 }
 
 func readProfile(src *source, in *intake) error {
-	text, err := src.rest(4 << 30)
+	text, err := src.readAll()
 	if err != nil {
 		return err
 	}

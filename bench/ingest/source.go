@@ -8,6 +8,7 @@ import (
 	"io"
 
 	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/bench/units"
 )
 
 // MaxLine is the longest line, or record of several lines in quotes, that is
@@ -148,4 +149,27 @@ func (s *source) skipExcelSeparator() {
 		s.pos += len(line)
 		s.line++
 	}
+}
+
+// copyTo copies the unread input to w. If the input exceeds limit bytes, the error suggests fix.
+func (s *source) copyTo(w io.Writer, limit int64, fix string) (size int64, err error) {
+	for ; ; s.fill() {
+		n, err := w.Write(s.window())
+		s.pos += n
+		switch size += int64(n); {
+		case err != nil:
+			return 0, fmt.Errorf("%s: %w", s.name, err)
+		case size > limit:
+			return 0, &ReadError{Name: s.name, Problem: "more than " + units.FormatBytes(float64(limit)), Fix: fix}
+		case s.err != nil:
+			return size, s.failure()
+		}
+	}
+}
+
+// readAll returns the unread input, for formats that are a single JSON document.
+func (s *source) readAll() ([]byte, error) {
+	var b bytes.Buffer
+	_, err := s.copyTo(&b, 4<<30, "split the data into several files")
+	return b.Bytes(), err
 }
