@@ -141,9 +141,8 @@ func cutName(text string) (name, rest string, err error) {
 		}
 		return text, "", nil
 	}
-	var cut splitter
-	inside, end, closed := cut.cutQuoted([]byte(text))
-	if !closed || end < len(text) && text[end] != ',' {
+	inside, end := unquote([]byte(text))
+	if end == 0 || end < len(text) && text[end] != ',' {
 		return "", "", fmt.Errorf(`%s: want a name in double quotes and a comma or the end behind it, as in key="order, id"; a double quote within is written twice`, quote([]byte(text)))
 	}
 	return string(inside), text[end:], nil

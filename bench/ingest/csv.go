@@ -66,60 +66,49 @@ func (s sample) tableOr(separator byte) table {
 	return s.split(separator)
 }
 
-// sniffDelimited recognises records by a header, which there must be if the user has
-// named columns, or, without one, by every line
-// having the same few fields with a number in the second, or a time in the first.
-// In a longer list one line in ten may be
-// bad: it is an error then, where to read every line as a key would be a silent one.
+// sniffDelimited recognises a table by its header or by the shape of its rows. It tolerates 10% of bad rows, so
+// that they are reported as errors instead of making the whole input look like bare keys.
 func sniffDelimited(s sample, separator byte) (why string, ok bool) {
-	cut := splitter{separator: separator}
-	fits, what := (*splitter).isKeyList, "the second field of %s line is a whole number"
-	records, misfits, width := 0, 0, 0
-	for rest := s.text; len(rest) > 0; {
-		n, wrong := cut.cut(rest, s.whole)
-		if wrong != nil {
-			return "", false
-		}
-		if n == 0 { // the sample ends within this record
-			break
-		}
-		rest = rest[n:]
-		if cut.blank() {
-			continue
-		}
-		if records == 0 && cut.isHeader(s.names) {
-			if s.names.Key != "" {
-				return "because the first line names a column " + quote([]byte(s.names.Key)), true
-			}
-			return "because the first line names a column key", true
-		}
-		if s.names.given() {
-			return "", false
-		}
-		if records++; records == 1 {
-			width = cut.width
-			if cut.isTrace() {
-				fits, what = (*splitter).isTrace, "%s line begins with a time"
-			}
-		}
-		if cut.width != width || !fits(&cut) {
-			misfits++
+	t := s.split(separator)
+	if name, ok := s.names.find(t.first(), keyRole); ok {
+		return "because the first line names a column " + escaped(name), true
+	}
+	if s.names.given() || len(t.first()) < 2 {
+		return "", false
+	}
+	fits, why := isKeyListRow, "because the second field is an integer"
+	if isTraceRow(t.first()) {
+		fits, why = isTraceRow, "because the lines start with a time"
+	}
+	bad := 0
+	for _, row := range t.rows {
+		if len(row) != len(t.first()) || !fits(row) {
+			bad++
 		}
 	}
-	switch {
-	case misfits == 0:
-		return "because " + fmt.Sprintf(what, "every"), records > 0
-	case records >= 10 && misfits*10 <= records && width >= 2:
-		return "because " + fmt.Sprintf(what, "nearly every"), true
+	if bad*10 > len(t.rows) {
+		return "", false
 	}
-	return "", false
+	return why, true
+}
+
+// isTraceRow matches time,key[,tenant][,bytes]. It requires a time of day, because a date or number may be a key.
+func isTraceRow(row []string) bool {
+	return len(row) > 1 && len(row) <= headerlessWidth && isDayTime([]byte(row[0]))
+}
+
+// isKeyListRow matches key,count[,bytes][,tenant].
+func isKeyListRow(row []string) bool {
+	return len(row) > 1 && len(row) <= headerlessWidth && isDigits([]byte(strings.Trim(row[1], " ")))
 }
 
 // A delimited reads the rows of CSV or TSV.
 type delimited struct {
-	recordReader
-	columns
-	in *intake
+	*csvRecord // the current record
+	in         *intake
+	sample     table
+	columns    columnIndex
+	width      int // fields per record; 0 before the first record
 }
 
 func readDelimited(src *source, in *intake) error {
@@ -144,61 +133,45 @@ func readDelimited(src *source, in *intake) error {
 		}
 	}
 	src.skipExcelSeparator()
-	d := &delimited{in: in, recordReader: recordReader{src: src, splitter: splitter{separator: t.separator}}}
-	started := false
-	for {
-		ok, err := d.next()
-		if !ok {
-			return err
+	d := &delimited{in: in, sample: t}
+	return newCSVReader(src, t.separator).forEach(d.add)
+}
+
+func (d *delimited) add(record *csvRecord) error {
+	d.csvRecord = record
+	// In a single column, databases write the null key as a blank line and the empty key as "".
+	if len(d.raw) == 0 && (d.width != 1 || !d.in.isNull(nil)) {
+		if d.width == 1 {
+			d.in.blank++
 		}
-		if d.blank() && (!started || !d.blankIsNull()) {
-			if started && d.columns.width == 1 {
-				in.blank++
-			}
-			continue
-		}
-		if !started {
-			started = true
-			if err := d.start(t); err != nil {
-				return err
-			}
-			if in.header {
-				continue
-			}
-		}
-		if err := in.tolerate(d.row()); err != nil {
+		return nil
+	}
+	if d.width == 0 {
+		d.width = len(d.fields)
+		if err := d.start(d.sample); err != nil || d.in.header {
 			return err
 		}
 	}
+	return d.in.tolerate(d.row())
 }
-
-// blank reports whether the record is a blank line.
-func (s *splitter) blank() bool {
-	return s.width == 1 && len(s.fields[0].text) == 0 && !s.fields[0].quoted
-}
-
-// blankIsNull reports whether a blank line is a row: with one column, and if the
-// user wants an empty field to be the null key. Databases write the null key so,
-// and the empty key as "".
-func (d *delimited) blankIsNull() bool { return d.columns.width == 1 && d.in.isNull(nil) }
 
 // start finds the columns by the first record, and says what they are.
 func (d *delimited) start(t table) error {
 	in := d.in
 	wrong := d.findColumns(t)
 	if wrong != nil {
-		wrong.Name, wrong.Line = d.src.name, d.line
+		wrong.Name, wrong.Line = d.in.name, d.line
 		return wrong
 	}
-	in.sum.HasBytes, in.sum.HasTenant = d.bytes >= 0, d.tenant >= 0
-	with := "without"
+	in.sum.HasBytes, in.sum.HasTenant = d.columns[bytesRole] >= 0, d.columns[tenantRole] >= 0
+	with, header := "without", []string(nil)
 	if in.header {
-		with = "with"
+		with, header = "with", d.texts()
 	}
-	in.layout = fmt.Sprintf("%s %s a header: %s", in.sum.Format, with, d.columns.describe(in, &d.splitter))
+	in.layout = fmt.Sprintf("%s %s a header: %s", in.sum.Format, with, in.describe(d.columns.split(header)))
 	in.announce()
 	if in.collect == nil {
-		d.time = -1
+		d.columns[timeRole] = -1
 	}
 	return nil
 }
@@ -220,117 +193,81 @@ func (d *delimited) findColumns(t table) (wrong *ReadError) {
 		return cmp.Or(in.Columns.missing(header), in.Columns.noPair(header))
 	}
 	if !hasKey && !isData {
-		if d.columns, wrong = d.positionalColumns(in.Columns, t); wrong == nil && d.count >= 0 && in.why != "" {
-			return t.checkKeyList()
-		}
-		return wrong
+		return d.defaultColumns(header)
 	}
 	in.header = !isData
 	if i := slices.Index(header, topicMember); i >= 0 && distinct(t.column(i)) > 2 && in.Columns.named(topicMember) == unused {
 		in.warn("records of several topics are counted together")
 	}
-	if d.splitter.width > maxFields {
-		return &ReadError{Field: "header", Problem: fmt.Sprintf("%d columns, and at most %d are read", d.splitter.width, maxFields)}
+	if len(d.fields) > maxFields {
+		return &ReadError{Field: "header", Problem: fmt.Sprintf("%d columns, and at most %d are read", len(d.fields), maxFields)}
 	}
-	if d.columns, wrong = namedColumns(header, in.Columns, in.collect != nil); wrong != nil {
+	if d.columns, wrong = in.Columns.index(header, in.collect != nil); wrong != nil {
 		return wrong
 	}
 	padded := func(cell string) bool { return cell != strings.TrimSpace(cell) }
-	if cells := t.column(d.key); len(cells) > 1 && every(cells[1:], padded) {
+	if cells := t.column(d.columns[keyRole]); len(cells) > 1 && every(cells[1:], padded) {
 		in.warn("every key starts or ends with a space, which is read as part of the key")
 	}
 	if in.why != "" && in.use == nil {
-		return t.checkUnusedCount(header, d.key, in.Columns)
+		return t.checkUnusedCount(header, d.columns[keyRole], in.Columns)
 	}
 	return nil
 }
 
-// row counts the record.
+// defaultColumns assigns roles by position in a table that does not name its key column.
+func (d *delimited) defaultColumns(first []string) *ReadError {
+	names := d.in.Columns
+	switch {
+	case !names.given() && isTraceRow(first):
+		d.columns = newColumnIndex([]role{timeRole, keyRole, tenantRole, bytesRole}[:d.width]...)
+		return nil
+	case !names.given() && (d.width == 1 || d.width <= headerlessWidth && isInteger(d.fields[1].text)):
+		d.columns = newColumnIndex(roleOrder[:d.width]...)
+		if d.width > 1 && d.in.why != "" {
+			return d.sample.checkKeyList()
+		}
+		return nil
+	case d.sample.hasHeader() || names.given() && !slices.ContainsFunc(first, isNumberOrTime):
+		return cmp.Or(names.missing(first), names.noKey(first))
+	}
+	return &ReadError{
+		Problem: "no header names the key column, the first row is " + listed(first, shownColumns),
+		Fix:     "choose it by position, as in " + d.sample.suggestColumns(),
+	}
+}
+
 func (d *delimited) row() *ReadError {
-	if d.splitter.width != d.columns.width {
+	if len(d.fields) != d.width {
 		return d.wrongWidth()
 	}
-	key := &d.fields[d.key]
-	r := row{key: key.text, null: d.isNull(key), records: 1}
-	ok := true
-	if d.count >= 0 {
-		if r.records, ok = parseWhole(d.fields[d.count].text); !ok {
-			problem, fix := wholeProblem(d.fields[d.count].text, "records")
-			return d.wrong(d.count, &ReadError{Field: countColumn, Problem: problem, Fix: fix})
+	r := row{records: 1}
+	for _, role := range roleOrder {
+		i := d.columns[role]
+		if i < 0 {
+			continue
+		}
+		f := &d.fields[i]
+		null := string(f.text) == nullText || d.in.isNull(f.text)
+		if null && f.quoted && role == keyRole {
+			d.in.quotedNull++
+		}
+		if wrong := d.in.setField(&r, role, f.text, null && !f.quoted); wrong != nil {
+			return d.wrong(i, wrong)
 		}
 	}
-	if d.bytes >= 0 {
-		size := &d.fields[d.bytes]
-		if r.bytes, ok = parseWhole(size.text); !ok {
-			if len(size.text) > 0 && !d.isNull(size) {
-				problem, fix := wholeProblem(size.text, "bytes")
-				return d.wrong(d.bytes, &ReadError{Field: bytesColumn, Problem: problem, Fix: fix})
-			}
-			r.bytes = 0
-			d.in.noBytes++
-		}
-	}
-	if d.tenant >= 0 {
-		if tenant := &d.fields[d.tenant]; !d.isNull(tenant) {
-			r.tenant = tenant.text
-		}
-	}
-	if wrong := d.collectRow(&r); wrong != nil {
-		return wrong
-	}
-	if err := d.in.add(r); err != nil {
-		if err.Field == keyColumn {
-			return d.wrong(d.key, err)
-		}
-		if err.Field == timeColumn {
-			return d.wrong(d.time, err)
-		}
-		err.Field = ""
-		return d.wrong(max(d.count, 0), err)
+	if wrong := d.in.add(r); wrong != nil {
+		role := slices.Index(roleNames[:], cmp.Or(wrong.Field, countColumn))
+		return d.wrong(max(d.columns[role], 0), wrong)
 	}
 	return nil
-}
-
-// collectRow adds to a row what a profile has of it.
-func (d *delimited) collectRow(r *row) *ReadError {
-	if d.time >= 0 {
-		if f := &d.fields[d.time]; !d.isNull(f) {
-			var err error
-			if r.at, err = parseTime(f.text); err != nil {
-				return d.wrong(d.time, timeProblem(f.text, err))
-			}
-		}
-	}
-	if d.partition >= 0 {
-		if f := &d.fields[d.partition]; !d.isNull(f) && len(bytes.TrimSpace(f.text)) > 0 {
-			n, wrong := parsePartition(f.text)
-			if wrong != nil {
-				return d.wrong(d.partition, wrong)
-			}
-			r.observed = n + 1
-		}
-	}
-	return nil
-}
-
-// isNull reports whether the field stands for null. A quoted field never does,
-// but one that would without its quotes is remembered as a doubt.
-func (d *delimited) isNull(f *field) bool {
-	if len(f.text) != len(nullText) && !d.in.HasNullMarker {
-		return false
-	}
-	null := string(f.text) == nullText || d.in.isNull(f.text)
-	if null && f.quoted && f == &d.fields[d.key] {
-		d.in.quotedNull++
-	}
-	return null && !f.quoted
 }
 
 // wrong returns the error as one of the column'th field.
 func (d *delimited) wrong(column int, err *ReadError) *ReadError {
 	f := d.fields[column]
-	line, offset := position(d.record, f.at)
-	err.Name, err.Line, err.Column, err.Text = d.src.name, d.line+line, offset, quote(f.text)
+	line, offset := position(d.raw, f.at)
+	err.Name, err.Line, err.Column, err.Text = d.in.name, d.line+line, offset, quote(f.text)
 	return err
 }
 
@@ -341,16 +278,16 @@ func (d *delimited) wrongWidth() *ReadError {
 		first = "the header has"
 	}
 	var fix []string
-	if d.splitter.width > d.columns.width {
-		fix = append([]string{fmt.Sprintf("put a key that holds a %s in double quotes", separatorName(d.separator))}, fix...)
+	if len(d.fields) > d.width {
+		fix = append([]string{fmt.Sprintf("put a key that holds a %s in double quotes", separatorName(d.sample.separator))}, fix...)
 	}
 	if d.in.guessed && !d.in.header {
 		fix = append(fix, "read whole lines as keys with --input-format keys")
 	}
-	record, _, _ := bytes.Cut(d.record, newlineByte)
+	record, _, _ := bytes.Cut(d.raw, newlineByte)
 	return &ReadError{
-		Name: d.src.name, Line: d.line, Text: quote(dropCR(record)),
-		Problem: fmt.Sprintf("%s, but %s %d", plural(d.splitter.width, "field"), first, d.columns.width),
+		Name: d.in.name, Line: d.line, Text: quote(dropCR(record)),
+		Problem: fmt.Sprintf("%s, but %s %d", plural(len(d.fields), "field"), first, d.width),
 		Fix:     strings.Join(fix, ", or "),
 	}
 }

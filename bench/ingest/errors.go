@@ -1,6 +1,7 @@
 package ingest
 
 import (
+	"bytes"
 	"fmt"
 	"strconv"
 	"strings"
@@ -71,4 +72,13 @@ func shownName(name string) string {
 		return "standard input"
 	}
 	return name
+}
+
+var newlineByte = []byte{'\n'}
+
+// position returns how many lines below the start of record the offset is, and
+// its column there, from 1.
+func position(record []byte, at int) (line, column int) {
+	before := record[:at]
+	return bytes.Count(before, newlineByte), at - bytes.LastIndexByte(before, '\n')
 }

@@ -85,13 +85,13 @@ func (j *jsonReader) read() error {
 				return err
 			}
 			if len(w) > MaxLine+len("\r\n") {
-				return s.tooLong()
+				return s.tooLong(s.line, s.window())
 			}
 			s.fill()
 			continue
 		}
 		if length > MaxLine {
-			return s.tooLong()
+			return s.tooLong(s.line, s.window())
 		}
 		if wrong != nil {
 			if s.err == nil && len(w)-wrong.at < enough && bytes.IndexByte(w[wrong.at:], '\n') < 0 {

@@ -79,7 +79,7 @@ func (l *Lines) next() (text []byte, ok bool) {
 		searched = len(w)
 		switch {
 		case searched > MaxLine+len("\r"):
-			l.err = s.tooLong()
+			l.err = s.tooLong(s.line, s.window())
 		case s.err == nil:
 			s.extend()
 		case s.failure() != nil:
@@ -97,7 +97,7 @@ func (l *Lines) next() (text []byte, ok bool) {
 func (l *Lines) take(line []byte, end int) ([]byte, bool) {
 	text := dropCR(line)
 	if len(text) > MaxLine {
-		l.err = l.src.tooLong()
+		l.err = l.src.tooLong(l.src.line, l.src.window())
 		return nil, false
 	}
 	if len(text) < len(line) && !l.crlf {

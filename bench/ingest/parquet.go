@@ -100,53 +100,32 @@ func escaped(text string) string {
 type parquetReader struct {
 	in   *intake
 	used []*parquetColumn
-	by   map[role]*parquetColumn
 	file io.ReaderAt
 	line int // number of the current row, from 1
 }
 
 // columns finds the columns by their names.
 func (p *parquetReader) columns(root *parquet.Column) *ReadError {
-	p.by = map[role]*parquetColumn{}
-	var header, others []string
+	var header []string
 	for _, c := range root.Columns() {
 		header = append(header, c.Name())
 	}
 	p.in.Columns = p.in.Columns.resolve(header)
-	timeRank := p.in.Columns.timeRank(header)
-	for _, c := range root.Columns() {
-		name := columnName([]byte(c.Name()))
-		role, rank := p.in.Columns.role(name)
-		if role == unused || role == timeRole && (p.in.collect == nil || rank != timeRank) {
-			others = append(others, c.Name())
-			continue
-		}
-		if p.by[role] != nil {
-			return &ReadError{Field: "columns", Problem: fmt.Sprintf("column %s is there twice", name), Fix: "rename the one that is not meant"}
-		}
-		column, wrong := newParquetColumn(c, role)
+	index, wrong := p.in.Columns.index(header, p.in.collect != nil)
+	if wrong != nil {
+		return wrong
+	}
+	used, others := index.split(header)
+	for _, u := range used {
+		column, wrong := newParquetColumn(root.Columns()[index[u.role]], u.role)
 		if wrong != nil {
 			return wrong
 		}
-		p.by[role] = column
 		p.used = append(p.used, column)
 	}
-	if wrong := p.in.Columns.missing(header); wrong != nil {
-		return wrong
-	}
-	if p.by[keyRole] == nil {
-		return p.in.Columns.noKey(header)
-	}
-	p.in.header = true
-	p.in.sum.HasBytes, p.in.sum.HasTenant = p.by[bytesRole] != nil, p.by[tenantRole] != nil
-	var used []usedColumn
-	for _, role := range []role{keyRole, countRole, bytesRole, tenantRole, timeRole, partitionRole} {
-		if c := p.by[role]; c != nil {
-			used = append(used, usedColumn{role, c.name})
-		}
-	}
-	p.in.layout = "parquet: " + p.in.describe(used, others)
-	p.in.sum.IntegerKeys = p.by[keyRole].integer()
+	p.in.header, p.in.layout = true, "parquet: "+p.in.describe(used, others)
+	p.in.sum.HasBytes, p.in.sum.HasTenant = index[bytesRole] >= 0, index[tenantRole] >= 0
+	p.in.sum.IntegerKeys = p.used[0].integer()
 	return nil
 }
 

@@ -133,7 +133,7 @@ func TestParquetErrors(t *testing.T) {
 		want        string
 	}{
 		{"no key", parquetOf(t, []noKey{{"a", 1}}), Options{}, `no column is named key, the columns are "id", "total" in x; say which one is the key, as in --columns key=id,count=total`},
-		{"twice", parquetOf(t, []twice{{"a", "b"}}), Options{}, `column key is there twice in x; rename the one that is not meant`},
+		{"twice", parquetOf(t, []twice{{"a", "b"}}), Options{}, `duplicate column "Key" in x; rename one of them`},
 		{"times", parquetOf(t, []when{{time.Now()}}), Options{}, `column key is a TIMESTAMP(isAdjustedToUTC=true,unit=MILLIS) in x; cast it to a string or an integer when exporting`},
 		{"fractions as keys", parquetOf(t, []real{{1.5}}), Options{}, `column key is a DOUBLE in x; cast it to a string or an integer when exporting`},
 		{"decimals", parquetOf(t, []price{{150}}), Options{}, `column key is a DECIMAL(18,2) in x; cast it to a string or an integer when exporting`},

@@ -182,14 +182,14 @@ func TestReadErrors(t *testing.T) {
 		{what: "too many fields without a header", name: "-", input: manyLines(20000, func(i int) string { return fmt.Sprintf("a%d,1", i) }) + "a,1,2\n", want: `standard input:20001: "a,1,2": 3 fields, but the first row has 2; put a key that holds a comma in double quotes, or read whole lines as keys with --input-format keys, or skip bad lines with --skip-bad 1`},
 		{what: "tabs where keys hold them", name: "a.tsv", input: "key\tcount\na\tb\t1\n", want: `a.tsv:2: "a\tb\t1": 3 fields, but the header has 2; put a key that holds a tab in double quotes`},
 		{what: "line numbers after quoted newlines", input: "key,count\n\"a\n\nb\",1\n\"c\n\",x\n", want: `orders.csv:6:3: count "x": not a whole number of records; write digits only, or skip bad lines with --skip-bad 1`},
-		{what: "unclosed quote", input: "key,count\nb,1\na,\"1\nc,2\n", want: `orders.csv:3:3: "\"1": the quote that opens here is never closed; close it, or read whole lines as keys with --input-format keys`},
-		{what: "text after a quote", input: "key,count\n\"a\"b,1\n", want: `orders.csv:2:4: "b,1": text after the closing quote of a field; a quote within a quoted field is written twice`},
-		{what: "CR after a quote", input: "key,count\n\"a\"\r,1\n", want: `orders.csv:2:4: "\r,1": text after the closing quote of a field; a quote within a quoted field is written twice`},
+		{what: "unclosed quote", input: "key,count\nb,1\na,\"1\nc,2\n", want: `orders.csv:3:3: "\"1": this quote is never closed; close it; if each whole line is one key, use --input-format keys`},
+		{what: "text after a quote", input: "key,count\n\"a\"b,1\n", want: `orders.csv:2:4: "b,1": text after the closing quote of a field; double any quote inside a quoted field`},
+		{what: "CR after a quote", input: "key,count\n\"a\"\r,1\n", want: `orders.csv:2:4: "\r,1": text after the closing quote of a field; double any quote inside a quoted field`},
 		{what: "key for the encoding", options: encoded(t, "int32"), input: "key,count\n7,1\nx7,1\n", want: `orders.csv:3:1: key "x7": not a decimal integer, so not an int32; --key-encoding is int32: name the one in which the keys are written, or skip bad lines with --skip-bad 1`},
 		{what: "bare key for the encoding", name: "-", options: encoded(t, "int32"), input: "7\n\n", want: `standard input:2:1: key "": not a decimal integer, so not an int32; --key-encoding is int32: name the one in which the keys are written, or skip bad lines with --skip-bad 1`},
 		{what: "long text", input: "key,count\na," + long + "\n", want: `orders.csv:2:3: count "` + long[:60] + `…": not a whole number of records; write digits only`},
 		{what: "no key column", input: "id,total\na,1\n", want: `orders.csv:1: header: no column is named key, the columns are "id", "total"; say which one is the key, as in --columns key=id,count=total`},
-		{what: "two key columns", input: "key,count,Key\na,1,b\n", want: `orders.csv:1: header "Key": this column is there twice; rename the one that is not meant`},
+		{what: "two key columns", input: "key,count,Key\na,1,b\n", want: `orders.csv:1: duplicate column "Key"; rename one of them`},
 		{what: "five columns without a header", input: "a,1,2,3,4\n", want: `orders.csv:1: no header names the key column, the first row is "a", "1", "2", "3", "4"; choose it by position, as in --columns key=1 if the first key is "a"`},
 		{what: "semicolons", options: Options{Format: CSV}, input: "key;count\na;1\n", want: `orders.csv:1: "key;count": separated by semicolons, not by commas; leave --input-format out`},
 		{what: "commas in .tsv", options: Options{Format: TSV}, name: "a.tsv", input: "key,count\na,1\n", want: `a.tsv:1: "key,count": separated by commas, not by tabs; leave --input-format out`},
@@ -258,7 +258,7 @@ func TestNotes(t *testing.T) {
 	}{
 		{what: "bare", name: "-", input: "a\n", want: []string{"standard input: reading bare keys, one a line, since nothing else fits; --input-format overrides"}},
 		{what: "header", name: "-", input: "key,count\na,1\n", want: []string{"standard input: reading csv with a header: key, count, because the first line names a column key; --input-format overrides"}},
-		{what: "no header", name: "x", input: "a\t1\n", want: []string{"x: reading tsv without a header: key, count, because the second field of every line is a whole number; --input-format overrides"}},
+		{what: "no header", name: "x", input: "a\t1\n", want: []string{"x: reading tsv without a header: key, count, because the second field is an integer; --input-format overrides"}},
 		{what: "name", name: "x.csv", input: "time,key,total\nt,a,1\n", want: []string{`x.csv: reading csv with a header: key (each row counts 1); not used: "total", because of its name; --input-format overrides`}},
 		{what: "chosen", name: "x.csv", input: "a\n", format: Keys},
 		{what: "stripped", name: "-", input: "\xEF\xBB\xBFa\r\nb\r\n", want: []string{
@@ -357,11 +357,11 @@ func TestTooLong(t *testing.T) {
 		{"row that fits", "x.csv", "a,1\n" + fits[2:] + ",2\r\nb,1\n", ""},
 		{"row", "x.csv", "a,1\n" + fits + ",2\nb,1\n", `x.csv:2: "` + fits[:60] + `…": the line is longer than 16 MiB; is this a text file with one key a line?`},
 		{"rows after one that fits", "x.csv", fits[2:] + ",2\n" + fits + ",2\nb,1\n", `x.csv:2: "` + fits[:60] + `…": the line is longer than 16 MiB; is this a text file with one key a line?`},
-		{"row of separators", "x.csv", "a,1\n" + strings.Repeat(",", MaxLine) + "\n", `x.csv:2: "` + strings.Repeat(",", 60) + `…": 16777217 fields, but the first row has 2; put a key that holds a comma in double quotes, or skip bad lines with --skip-bad 1`},
+		{"row of separators", "x.csv", "a,1\n" + strings.Repeat(",", MaxLine) + "\n", "x.csv:2: a record has over a million separators; " + bareKeysFix},
 		{"header of separators", "x.csv", "key" + strings.Repeat(",", 5000) + "\na\n", `x.csv:1: header: 5001 columns, and at most 4096 are read`},
 		{"quoted row that fits", "x.csv", "a,1\n\"" + fits[4:] + "\",2\r\nb,1\n", ""},
 		{"quoted row", "x.csv", "a,1\n\"" + fits + "\",2\nb,1\n", `x.csv:2: "\"` + fits[:59] + `…": the line is longer than 16 MiB; is this a text file with one key a line?`},
-		{"unclosed quote", "x.csv", "a,1\nb,\"2\n" + strings.Repeat("c,3\n", MaxLine/2), `x.csv:2:3: "\"2": the quote that opens here is not closed within 16 MiB; close it, or read whole lines as keys with --input-format keys`},
+		{"unclosed quote", "x.csv", "a,1\nb,\"2\n" + strings.Repeat("customer-0000000001,3\n", MaxLine/10), `x.csv:2:3: "\"2": this quote is never closed; close it; if each whole line is one key, use --input-format keys`},
 	} {
 		t.Run(test.what, func(t *testing.T) {
 			_, _, err := Read(strings.NewReader(test.input), test.name, Options{})

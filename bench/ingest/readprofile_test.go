@@ -97,7 +97,7 @@ func TestReadProfileBadLines(t *testing.T) {
 		t.Errorf("too many buckets: %v", err)
 	}
 	for _, text := range []string{"key,time,time\na,1,1\n", "partition,key,Partition\n1,a,1\n"} {
-		if _, _, err := ReadProfile(strings.NewReader(text), "x", Options{}); err == nil || !strings.Contains(err.Error(), "this column is there twice") {
+		if _, _, err := ReadProfile(strings.NewReader(text), "x", Options{}); err == nil || !strings.Contains(err.Error(), "duplicate column") {
 			t.Errorf("%q: %v", text, err)
 		}
 	}

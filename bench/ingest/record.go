@@ -2,110 +2,179 @@ package ingest
 
 import (
 	"bytes"
-	"fmt"
+	"cmp"
+	"encoding/csv"
 	"io"
+
+	"golang.org/x/sync/errgroup"
 )
 
-// A recordReader reads the records of a source one by one.
-type recordReader struct {
-	splitter
-	src    *source
-	record []byte // the record last read, with its line end
+// maxFields limits the number of columns of a table.
+const maxFields = 4096
+
+// A csvRecord is a parsed record together with its raw text. A blank line has one empty field.
+type csvRecord struct {
 	line   int    // number of its first line
-	quote  int    // offset in src.buf of the first quote from src.pos on, if it is not before it
-	known  int    // src.end when quote was found: beyond it, nothing is known
+	raw    []byte // without the final line ending
+	fields []csvField
 }
 
-// next reads a record into fields and returns false at the end of the input and
-// at an error. A blank line is a record of one empty field.
-func (d *recordReader) next() (ok bool, err error) {
-	s := d.src
-	for {
-		w := s.window()
-		newline := bytes.IndexByte(w, '\n')
-		if newline >= 0 && s.pos+newline < d.nextQuote() {
-			line := dropCR(w[:newline])
-			if len(line) > MaxLine {
-				return false, s.tooLong()
+type csvField struct {
+	text   []byte
+	at     int // offset in the raw record
+	quoted bool
+}
+
+func (r *csvRecord) texts() (texts []string) {
+	for _, f := range r.fields {
+		texts = append(texts, string(f.text))
+	}
+	return texts
+}
+
+// A csvBatch holds consecutive records, which share its buffers.
+type csvBatch struct {
+	records []csvRecord
+	fields  []csvField
+	raw     []byte
+}
+
+// A csvReader uses encoding/csv to find records and fields, and keeps their raw text. Keys need details that
+// encoding/csv discards: blank lines, whether \N was quoted, and CR LF inside quotes.
+type csvReader struct {
+	src        *source
+	parser     *csv.Reader
+	raw        []byte // of the current record
+	separators int    // in raw
+}
+
+func newCSVReader(src *source, separator byte) *csvReader {
+	r := &csvReader{src: src}
+	r.parser = csv.NewReader(r)
+	r.parser.Comma, r.parser.FieldsPerRecord, r.parser.ReuseRecord = rune(separator), -1, true
+	r.parser.LazyQuotes = true // TSV often has quotes in unquoted fields. Quoted fields are checked by unquote.
+	return r
+}
+
+// Read passes at most one line to the parser, so that it never reads beyond the current record.
+func (r *csvReader) Read(p []byte) (int, error) {
+	s := r.src
+	if len(r.raw) > MaxLine+len("\r\n") {
+		return 0, io.EOF // next reports the length.
+	}
+	if s.sample(1); len(s.window()) == 0 {
+		return 0, cmp.Or(s.failure(), io.EOF)
+	}
+	w := s.window()
+	w = w[:min(len(w), len(p))]
+	if i := bytes.IndexByte(w, '\n'); i >= 0 {
+		w = w[:i+1]
+		s.line++
+	}
+	// The parser allocates about 40 bytes per field.
+	if r.separators += bytes.Count(w, []byte{byte(r.parser.Comma)}); r.separators > 1e6 {
+		return 0, &ReadError{Name: s.name, Line: s.line, Problem: "a record has over a million separators", Fix: bareKeysFix}
+	}
+	s.pos += len(w)
+	r.raw = append(r.raw, w...)
+	return copy(p, w), nil
+}
+
+// forEach calls use for each record in order. It parses the next batch while another goroutine calls use.
+func (r *csvReader) forEach(use func(*csvRecord) error) error {
+	var batches [2]csvBatch
+	var consumer errgroup.Group
+	var err error
+	for i := 0; err == nil; i++ {
+		b := &batches[i%2]
+		*b = csvBatch{b.records[:0], b.fields[:0], b.raw[:0]}
+		for err == nil && len(b.records) < 2048 && len(b.raw) < 64<<10 {
+			err = r.next(b)
+		}
+		if err := consumer.Wait(); err != nil {
+			return err
+		}
+		consumer.Go(func() (err error) {
+			for i := 0; i < len(b.records) && err == nil; i++ {
+				err = use(&b.records[i])
 			}
-			d.record, d.line = w[:newline+1], s.line
-			s.pos += newline + 1
-			s.line++
-			d.cutPlain(line)
-			return true, nil
+			return err
+		})
+	}
+	if err == io.EOF {
+		err = nil
+	}
+	return cmp.Or(consumer.Wait(), err)
+}
+
+// next appends one record to the batch. It returns io.EOF at the end of the input.
+func (r *csvReader) next(b *csvBatch) error {
+	record := csvRecord{line: r.src.line}
+	if r.skipBlankLine() {
+		record.fields = []csvField{{}}
+		b.records = append(b.records, record)
+		return nil
+	}
+	r.raw, r.separators = r.raw[:0], 0
+	cells, err := r.parser.Read()
+	if err != nil {
+		return err
+	}
+	start, firstField := len(b.raw), len(b.fields)
+	b.raw = append(b.raw, dropCR(bytes.TrimSuffix(r.raw, newlineByte))...)
+	record.raw = b.raw[start:]
+	if line, _, _ := bytes.Cut(record.raw, newlineByte); len(line) > MaxLine {
+		return r.src.tooLong(record.line, line)
+	}
+	at := 0
+	for _, cell := range cells {
+		f, length := csvField{at: at}, len(cell)
+		if f.quoted = at < len(record.raw) && record.raw[at] == '"'; !f.quoted {
+			f.text = record.raw[at : at+length]
+		} else if f.text, length = unquote(record.raw[at:]); length == 0 {
+			return r.errorAt(record, at, "this quote is never closed", "close it; "+bareKeysFix)
 		}
-		last := s.err == io.EOF
-		if last && len(w) == 0 {
-			return false, nil
+		if at += length; at < len(record.raw) && rune(record.raw[at]) != r.parser.Comma {
+			return r.errorAt(record, at, "text after the closing quote of a field", "double any quote inside a quoted field")
 		}
-		if newline >= 0 || last {
-			length, wrong := d.cut(w, last)
-			if wrong != nil {
-				return false, d.quoteProblem(w, wrong)
-			}
-			if length > 0 && length <= MaxLine+len("\r\n") {
-				d.record, d.line = w[:length], s.line
-				s.pos += length
-				s.line += bytes.Count(d.record, newlineByte)
-				return true, nil
-			}
-		}
-		if len(w) > MaxLine+len("\r\n") {
-			return false, d.unending(w)
-		}
-		if err := s.failure(); err != nil {
-			return false, err
-		}
-		s.fill()
-		d.known = 0
+		at++
+		b.fields = append(b.fields, f)
+	}
+	if len(record.raw) > MaxLine {
+		return r.src.tooLong(record.line, record.raw)
+	}
+	record.fields = b.fields[firstField:]
+	b.records = append(b.records, record)
+	return nil
+}
+
+func (r *csvReader) skipBlankLine() bool {
+	start := r.src.sample(2).text
+	rest, blank := bytes.CutPrefix(bytes.TrimPrefix(start, []byte("\r")), newlineByte)
+	if blank = blank || string(start) == "\r"; blank {
+		r.src.pos += len(start) - len(rest)
+		r.src.line++
+	}
+	return blank
+}
+
+func (r *csvReader) errorAt(record csvRecord, at int, problem, fix string) error {
+	line, column := position(record.raw, at)
+	text, _, _ := bytes.Cut(record.raw[at:], newlineByte)
+	return &ReadError{
+		Name: r.src.name, Line: record.line + line, Column: column, Text: quote(dropCR(text)), Problem: problem, Fix: fix,
 	}
 }
 
-var newlineByte = []byte{'\n'}
-
-// nextQuote returns the offset in the source's buffer of the next quote, its end
-// if there is none. Looking for it once in the whole buffer, instead of in each
-// line, makes lines without quotes cheap.
-func (d *recordReader) nextQuote() int {
-	if s := d.src; d.known != s.end || d.quote < s.pos {
-		d.quote = bytes.IndexByte(s.window(), '"')
-		if d.quote < 0 {
-			d.quote = len(s.window())
+// unquote returns the text and raw length of the quoted field that starts raw. The length is 0 if it is not closed.
+func unquote(raw []byte) (text []byte, length int) {
+	for i := 1; i < len(raw); i++ {
+		if raw[i] != '"' {
+			continue
 		}
-		d.quote += s.pos
-		d.known = s.end
+		if i++; i == len(raw) || raw[i] != '"' {
+			return bytes.ReplaceAll(raw[1:i-1], []byte(`""`), []byte(`"`)), i
+		}
 	}
-	return d.quote
-}
-
-// quoteProblem returns the error for quotes gone wrong in the record at the front
-// of w.
-func (d *recordReader) quoteProblem(w []byte, q *quoteError) error {
-	line, column := position(w, q.at)
-	text, _, _ := bytes.Cut(w[q.at:], newlineByte)
-	e := &ReadError{
-		Name: d.src.name, Line: d.src.line + line, Column: column, Text: quote(dropCR(text)), Problem: q.problem,
-		Fix: "a quote within a quoted field is written twice",
-	}
-	if q.open {
-		e.Fix = "close it, or read whole lines as keys with --input-format keys"
-	}
-	return e
-}
-
-// unending returns the error for the record at the front of w, which is too long:
-// it says where a quote was opened, if that is why.
-func (d *recordReader) unending(w []byte) error {
-	if _, wrong := d.cut(w, true); wrong != nil && wrong.open {
-		wrong.problem = fmt.Sprintf("the quote that opens here is not closed within %d MiB", MaxLine>>20)
-		return d.quoteProblem(w, wrong)
-	}
-	return d.src.tooLong()
-}
-
-// position returns how many lines below the start of record the offset is, and
-// its column there, from 1.
-func position(record []byte, at int) (line, column int) {
-	before := record[:at]
-	return bytes.Count(before, newlineByte), at - bytes.LastIndexByte(before, '\n')
+	return nil, 0
 }

@@ -127,9 +127,9 @@ func (s *source) failure() error {
 }
 
 // tooLong returns the error of a line that does not end in time.
-func (s *source) tooLong() error {
+func (s *source) tooLong(line int, text []byte) error {
 	return &ReadError{
-		Name: s.name, Line: s.line, Text: quote(s.window()),
+		Name: s.name, Line: line, Text: quote(text),
 		Problem: fmt.Sprintf("the line is longer than %d MiB", MaxLine>>20),
 		Fix:     "is this a text file with one key a line?",
 	}
