@@ -56,18 +56,3 @@ func (c Columns) index(header []string, withTime bool) (columnIndex, *ReadError)
 	}
 	return index, c.noKey(header)
 }
-
-// split returns the used columns and the names of the others. The header may be nil.
-func (c columnIndex) split(header []string) (used []usedColumn, others []string) {
-	for _, r := range roleOrder {
-		if c[r] >= 0 {
-			used = append(used, usedColumn{r, roleNames[r]})
-		}
-	}
-	for i, name := range header {
-		if !slices.Contains(c[:], i) {
-			others = append(others, name)
-		}
-	}
-	return used, others
-}

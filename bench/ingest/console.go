@@ -83,18 +83,6 @@ func (l *consoleLine) split(line, separator []byte) {
 	l.fields = append(l.fields, line)
 }
 
-// jsonLength returns the length of the JSON object or array that text starts with, or 0.
-func jsonLength(text []byte) int {
-	if len(text) > 0 && (text[0] == '{' || text[0] == '[') {
-		if n, err := (jsonScanner{text}).value(0); err == nil {
-			return n
-		}
-	}
-	return 0
-}
-
-func isJSON(text []byte) bool { return len(text) > 0 && jsonLength(text) == len(text) }
-
 // A fieldRange selects the unlabelled fields first to last. Negative indexes count from
 // the end. A key spans several fields if it contains the separator.
 type fieldRange struct{ first, last int }

@@ -163,12 +163,11 @@ func (d *delimited) start(t table) error {
 		wrong.Name, wrong.Line = d.in.name, d.line
 		return wrong
 	}
-	in.sum.HasBytes, in.sum.HasTenant = d.columns[bytesRole] >= 0, d.columns[tenantRole] >= 0
 	with, header := "without", []string(nil)
 	if in.header {
 		with, header = "with", d.texts()
 	}
-	in.layout = fmt.Sprintf("%s %s a header: %s", in.sum.Format, with, in.describe(d.columns.split(header)))
+	in.layout = fmt.Sprintf("%s %s a header: %s", in.sum.Format, with, in.describe(d.columns, header))
 	in.announce()
 	if in.collect == nil {
 		d.columns[timeRole] = -1

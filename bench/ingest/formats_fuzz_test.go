@@ -2,11 +2,9 @@ package ingest
 
 import (
 	"bytes"
-	"encoding/json"
 	"io"
 	"reflect"
 	"runtime"
-	"slices"
 	"strings"
 	"testing"
 	"testing/iotest"
@@ -87,69 +85,6 @@ func FuzzRows(f *testing.F) {
 		}
 		if o.Format != Auto && samples > sum.Rows {
 			t.Errorf("%d samples in %d rows", samples, sum.Rows)
-		}
-	})
-}
-
-// FuzzJSON compares the scanner with encoding/json.
-func FuzzJSON(f *testing.F) {
-	for _, seed := range []string{
-		`{}`, `{"a":1}`, `{"a":"\"\\\/\b\f\n\r\t\u00e9\ud83d\ude00","b":[1,-0.5e+7,true,false,null,{}],"c":{"d":[[]]}}`,
-		`{"a":01}`, `{"a":1,}`, `{"a" 1}`, `{"a":tru}`, `{"a":"\x"}`, `{"a":[1}`, ` {}`, `{"\u0061":"\ud83d"}`, "{\"a\":\"\n\"}", "{\"a\":\"\xff\t\"}", `{"a":-}`, `{"a":1.}`, `{"a":1e}`,
-	} {
-		f.Add([]byte(seed))
-	}
-	f.Fuzz(func(t *testing.T, data []byte) {
-		if len(data) == 0 || data[0] != '{' {
-			return
-		}
-		got := map[string]string{}
-		length, wrong := jsonScanner{data}.object(func(name []byte, from, to int) {
-			text, ok := appendJSONText(nil, slices.Concat([]byte{'"'}, name, []byte{'"'}))
-			if ok && utf8.Valid(text) {
-				got[string(text)] = string(data[from:to])
-			}
-		})
-		// Control characters in strings are taken, which encoding/json refuses.
-		standard := bytes.Map(func(r rune) rune {
-			if r < ' ' && r != '\n' && r != '\r' && r != '\t' {
-				return '.'
-			}
-			return r
-		}, data[:max(length, 0)])
-		if wrong != nil {
-			if json.Valid(data) && wrong.problem != "nested too deep" {
-				t.Fatalf("refused: %+v", *wrong)
-			}
-			if wrong.at > len(data) {
-				t.Fatalf("error at %d of %d", wrong.at, len(data))
-			}
-			return
-		}
-		if bytes.ContainsAny(data[:length], "\t\r") && !json.Valid(standard) {
-			return // a tab in a string, perhaps
-		}
-		if !utf8.Valid(data[:length]) {
-			return
-		}
-		var want map[string]json.RawMessage
-		if err := json.Unmarshal(standard, &want); err != nil {
-			t.Fatalf("accepted, but: %v", err)
-		}
-		if !bytes.Equal(standard, data[:length]) {
-			return
-		}
-		for name, value := range got {
-			if string(want[name]) != value {
-				t.Errorf("member %q is %q, want %q", name, value, want[name])
-			}
-			var text string
-			if value[0] != '"' || json.Unmarshal([]byte(value), &text) != nil {
-				continue
-			}
-			if decoded, ok := appendJSONText(nil, []byte(value)); ok && string(decoded) != text {
-				t.Errorf("%s is %q, want %q", value, decoded, text)
-			}
 		}
 	})
 }

@@ -109,7 +109,7 @@ func TestFormats(t *testing.T) {
 }
 
 func TestFormatErrors(t *testing.T) {
-	nested := strings.Repeat("[", maxNesting+1)
+	nested := strings.Repeat("[", 10_000)
 	for _, test := range []struct {
 		what    string
 		options Options
@@ -122,22 +122,22 @@ func TestFormatErrors(t *testing.T) {
 		{"uniq, overflow", Options{Format: Uniq}, " 9223372036854775808 a\n", `x:1:2: count "9223372036854775808": larger than 9223372036854775807`},
 		{"uniq, encoding", Options{Format: Uniq, Encoding: encoded(t, "int32").Encoding}, "      1 7\n      1 x\n", `x:2:9: key "x": not a decimal integer, so not an int32; --key-encoding is int32: name the one in which the keys are written, or skip bad lines with --skip-bad 1`},
 
-		{"ndjson, no key", Options{}, `{"key":1}` + "\n" + ` {"count":1}`, `x:2:2: "{\"count\":1}": the object has no key; write "key":null for the null key, or skip bad lines with --skip-bad 1`},
-		{"ndjson, key of another kind", Options{}, `{"key":"a"} {"key":{"id":7}}`, `x:1:20: key "{\"id\":7}": neither a string nor a number, so which bytes are it?; write it as a string, for instance with jq -c '.key |= tojson', or skip bad lines with --skip-bad 1`},
-		{"ndjson, key twice", Options{}, `{"key":"a","KEY":"b"}`, `x:1:18: KEY: this member is there twice`},
+		{"ndjson, no key", Options{}, `{"key":1}` + "\n" + ` {"count":1}`, `x:2:2: "{\"count\":1}": the object has no member "key"; write "key":null for the null key, or skip bad lines with --skip-bad 1`},
+		{"ndjson, key of another kind", Options{}, `{"key":"a"} {"key":{"id":7}}`, `x:1:20: key "{\"id\":7}": not a string or number; convert it to a string with jq -c '.["key"] |= tojson', or skip bad lines with --skip-bad 1`},
+		{"ndjson, key twice", Options{}, `{"key":"a","KEY":"b"}`, `x:1:18: duplicate member "KEY"`},
 		{"ndjson, fraction", Options{}, `{"key":"a","count":1.5}`, `x:1:20: count "1.5": not a whole number of records; write digits only`},
 		{"ndjson, exponent", Options{}, `{"key":"a","count":1e3}`, `x:1:20: count "1e3": not a whole number of records; write 1000`},
 		{"ndjson, negative bytes", Options{}, `{"key":"a","bytes":-1}`, `x:1:20: bytes "-1": negative, so not a number of bytes`},
 		{"ndjson, broken", Options{}, `{"key":"a"}` + "\n" + `{"key":"a`, `x:2:10: the JSON ends in the middle of a value; check whether the input was truncated, or skip bad lines with --skip-bad 1`},
-		{"ndjson, unclosed string", Options{}, `{"key":"a"}` + "\n" + `{"key":"a` + "\n" + `{"key":"b"}`, `x:2:10: "": the string does not end on its line; skip bad lines with --skip-bad 1`},
+		{"ndjson, unclosed string", Options{}, `{"key":"a"}` + "\n" + `{"key":"a` + "\n" + `{"key":"b"}`, `x:2:10: "": invalid character '\n' in string (expecting non-control character); skip bad lines with --skip-bad 1`},
 		{"ndjson, no object", Options{Format: NDJSON}, "key", `x:1:1: "key": not a JSON object`},
-		{"ndjson, array", Options{Format: NDJSON}, `[{"key":1}]`, `x:1:1: "[{\"key\":1}]": not a JSON object; write the objects of an array one a line, with jq -c '.[]'`},
-		{"ndjson, no comma", Options{}, "{\"key\":1}\n{\n\"key\":1\n\"count\":2}", `x:4:1: "\"count\":2}": want a comma or } behind a value; skip bad lines with --skip-bad 1`},
-		{"ndjson, half a surrogate pair", Options{}, `{"key":"\ud83d"}`, `x:1:8: key "\"\\ud83d\"": has half a surrogate pair, which stands for no character`},
-		{"ndjson, nested too deep", Options{}, `{"key":1}` + "\n" + `{"x":` + nested, `x:2:1006: "[": nested too deep; skip bad lines with --skip-bad 1`},
+		{"ndjson, array", Options{Format: NDJSON}, `[{"key":1}]`, `x:1:1: "[{\"key\":1}]": not a JSON object; convert the array to one object per line with jq -c '.[]'`},
+		{"ndjson, no comma", Options{}, "{\"key\":1}\n{\n\"key\":1\n\"count\":2}", `x:4:1: "\"count\":2}": invalid character '"' after object value (expecting ',' or '}'); skip bad lines with --skip-bad 1`},
+		{"ndjson, half a surrogate pair", Options{}, `{"key":"\ud83d"}`, `x:1:8: key "\"\\ud83d\"": invalid surrogate pair`},
+		{"ndjson, nested too deep", Options{}, `{"key":1}` + "\n" + `{"x":` + nested, `x:2:10005: "[": exceeded max depth; skip bad lines with --skip-bad 1`},
 		{"ndjson, encoding", Options{Encoding: encoded(t, "int32").Encoding}, `{"key":"x"}`, `x:1:8: key "x": not a decimal integer, so not an int32; --key-encoding is int32: name the one in which the keys are written`},
 		{"ndjson, total", Options{}, `{"key":1,"count":9223372036854775807}` + "\n" + `{"key":1}`, `x:2:8: the total number of records exceeds 9223372036854775807; skip bad lines with --skip-bad 1`},
-		{"kcat -J, no key", Options{Format: KcatJSON}, `{"topic":"t"}`, `x:1:1: "{\"topic\":\"t\"}": the object has no key; write "key":null for the null key`},
+		{"kcat -J, no key", Options{Format: KcatJSON}, `{"topic":"t"}`, `x:1:1: "{\"topic\":\"t\"}": the object has no member "key"; write "key":null for the null key`},
 
 		{"kcat %p %k", Options{Format: KcatPK}, "3 a\nb\n", `x:2:1: "b": want a partition, a space and a key; read whole lines as keys with --input-format keys, or skip bad lines with --skip-bad 1`},
 		{"kcat %p %k, partition", Options{Format: KcatPK}, "99999999999 a\n", `x:1:1: partition "99999999999": not a partition; want a whole number from 0`},
@@ -180,17 +180,17 @@ func TestFormatWarnings(t *testing.T) {
 	}{
 		{"uniq", Options{Format: Uniq, SkipBad: 1}, "      1 a\nx\n      1 b\n", 2, []string{`x:2:1: "x": want a count, a space and a key; skipped`}},
 		{"ndjson", Options{SkipBad: 4}, "{\"key\":1}\n{\"key\":\n{\"key\":2}\n{\n  \"key\": 1,\n  x\n}\n{\"key\":3} y z\n{\"count\":1}{\"key\":4}", 4, []string{
-			`x:4:1: "{": want a comma or } behind a value; skipped`,
-			`x:6:3: "x": want a name in quotes; skipped`,
+			`x:4:1: "{": invalid character '{' after object value (expecting ',' or '}'); skipped`,
+			`x:6:3: "x": invalid character 'x' at start of value; skipped`,
 			`x:8:11: "y z": not a JSON object; skipped`,
-			`x:9:1: "{\"count\":1}": the object has no key; skipped`,
+			`x:9:1: "{\"count\":1}": the object has no member "key"; skipped`,
 		}},
 		{"ndjson, counts here and there", Options{}, `{"key":1,"count":2}{"key":2}{"key":3,"bytes":null}`, 3, []string{
-			`x: objects without a count, which count as 1, among others that have one: 2`,
+			`x: assumed a count of 1 for 2 objects without a count`,
 			`x: rows without bytes, which count as 0: 1`,
 		}},
-		{"rpk", Options{}, rpkOutput, 2, []string{`x: objects without a key, which count as the null key, since rpk leaves out an empty key as well: 1`}},
-		{"topics", Options{}, `{"topic":"t","partition":3,"offset":1,"ts":1,"key":"a"}{"topic":"u","partition":3,"offset":1,"ts":1,"key":"a"}`, 2, []string{`x: there are records of topic t and of others, taken together`}},
+		{"rpk", Options{}, rpkOutput, 2, []string{`x: assumed the null key for 1 object without a key; rpk also omits empty keys`}},
+		{"topics", Options{}, `{"topic":"t","partition":3,"offset":1,"ts":1,"key":"a"}{"topic":"u","partition":3,"offset":1,"ts":1,"key":"a"}`, 2, []string{`x: records of several topics are counted together`}},
 		{"kcat", Options{Format: KcatPK}, "3 \n3 a\n", 2, []string{`x: rows with an empty key, which is how kcat and rpk print a null key, too: 1; --null-marker '' takes them for null, and kcat -J tells the two apart`}},
 		{"kcat, marker", Options{Format: KcatPK, HasNullMarker: true}, "3 \n3 a\n", 2, nil},
 		{"console", Options{}, "Partition:3\ta\tb\nc\n", 1, []string{`x: treated 1 line without labels as part of multi-line values`}},

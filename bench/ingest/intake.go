@@ -277,6 +277,8 @@ func (in *intake) nothing(problem string) error {
 
 // setField parses the text of a column into the row. The caller adds the position to the error.
 func (in *intake) setField(r *row, column role, text []byte, null bool) (wrong *ReadError) {
+	in.sum.HasBytes = in.sum.HasBytes || column == bytesRole
+	in.sum.HasTenant = in.sum.HasTenant || column == tenantRole
 	switch {
 	case column == keyRole:
 		r.key, r.null = text, null

@@ -174,31 +174,3 @@ func CheckKeys(text []byte, name string) error {
 	wrong.Name, wrong.Fix = shownName(name), ""
 	return wrong
 }
-
-// sniffDocument recognises JSON whose lines are no keys: an array of objects, and
-// any object or array over several lines. Read as objects it either is fine or gives
-// an error with the fix.
-func sniffDocument(s sample) (why string, ok bool) {
-	text := bytes.TrimLeft(s.text, " \t\r\n")
-	scan := jsonScanner{text}
-	if len(text) == 0 || text[0] != '{' && text[0] != '[' {
-		return "", false
-	}
-	if text[0] == '[' {
-		if at := scan.space(1); at < len(text) && text[at] == '{' {
-			if at = scan.space(at + 1); at < len(text) && text[at] == '"' {
-				return "because it begins as an array of JSON objects does", true
-			}
-		}
-	}
-	end, wrong := scan.value(0)
-	switch {
-	case wrong == nil:
-	case wrong.ends:
-		end = len(text)
-	default:
-		return "", false
-	}
-	// Brackets alone, or a first line that is all there is, are keys like any others.
-	return "because it begins with JSON over several lines", bytes.IndexByte(bytes.TrimRight(text[:end], "\r\n"), '\n') >= 0
-}

@@ -51,7 +51,7 @@ func TestDoubtfulKeysGetAWarning(t *testing.T) {
 // TestDocuments: JSON that is not one key a line is never taken for keys, unless the
 // user says so.
 func TestDocuments(t *testing.T) {
-	const array = `not a JSON object; write the objects of an array one a line, with jq -c '.[]'; if every line is a key, say --input-format keys`
+	const array = `not a JSON object; convert the array to one object per line with jq -c '.[]'; if each whole line is one key, use --input-format keys`
 	big := "[\n" + manyLines(5000, func(i int) string { return fmt.Sprintf(`  {"key": "user-%d", "count": 1},`, i) })
 	for what, test := range map[string]struct{ name, input, want string }{
 		"an array":                     {"-", `[{"key":"a"},{"key":"b"}]` + "\n", "standard input:1:1: \"[{\\\"key\\\":\\\"a\\\"},{\\\"key\\\":\\\"b\\\"}]\": " + array},
@@ -60,12 +60,12 @@ func TestDocuments(t *testing.T) {
 		"a large one":                  {"-", big, array},
 		"a damaged one":                {"-", `[{"key":"a"},oops`, array},
 		"an array of texts over lines": {"-", "[\n  \"a\",\n  \"b\"\n]\n", array},
-		"no key, over lines":           {"-", "{\n  \"id\": \"a\"\n}\n", "the object has no key; say which member is the key"},
+		"no key, over lines":           {"-", "{\n  \"id\": \"a\"\n}\n", "the object has no member \"key\"; choose the key member"},
 		"cut off, over lines":          {"-", "{\n  \"id\": \"a\",\n", "the JSON ends in the middle of a value; check whether the input was truncated"},
 		".json, an array":              {"x.json", `[{"key":"a"}]`, array},
 		".json, an array of texts":     {"x.JSON.gz", `["a","b"]`, array},
-		".json, objects without a key": {"x.json", `{"id":"a"}` + "\n" + `{"id":"b"}`, "the object has no key; say which member is the key"},
-		".json, keys":                  {"x.json", "user-7\n", "not a JSON object; if every line is a key, say --input-format keys"},
+		".json, objects without a key": {"x.json", `{"id":"a"}` + "\n" + `{"id":"b"}`, "the object has no member \"key\"; choose the key member"},
+		".json, keys":                  {"x.json", "user-7\n", "not a JSON object; if each whole line is one key, use --input-format keys"},
 	} {
 		_, sum, err := Read(iotest.HalfReader(strings.NewReader(test.input)), test.name, Options{})
 		if err == nil || !strings.Contains(err.Error(), test.want) || sum.Format != NDJSON {

@@ -115,16 +115,17 @@ func (p *parquetReader) columns(root *parquet.Column) *ReadError {
 	if wrong != nil {
 		return wrong
 	}
-	used, others := index.split(header)
-	for _, u := range used {
-		column, wrong := newParquetColumn(root.Columns()[index[u.role]], u.role)
+	for _, r := range roleOrder {
+		if index[r] < 0 {
+			continue
+		}
+		column, wrong := newParquetColumn(root.Columns()[index[r]], r)
 		if wrong != nil {
 			return wrong
 		}
 		p.used = append(p.used, column)
 	}
-	p.in.header, p.in.layout = true, "parquet: "+p.in.describe(used, others)
-	p.in.sum.HasBytes, p.in.sum.HasTenant = index[bytesRole] >= 0, index[tenantRole] >= 0
+	p.in.header, p.in.layout = true, "parquet: "+p.in.describe(index, header)
 	p.in.sum.IntegerKeys = p.used[0].integer()
 	return nil
 }

@@ -12,9 +12,6 @@ import (
 	"github.com/keyspread/keyspread/bench/profile"
 )
 
-// jsonSpace is what JSON has between values.
-const jsonSpace = " \t\r\n"
-
 // isWideText reports whether a text is JSON in UTF-16, of either order, with or
 // without a byte-order mark: a bracket first and ASCII alone at the beginning.
 func isWideText(text []byte) bool {
@@ -62,10 +59,12 @@ func sniffProfile(s sample) (why string, ok bool) {
 		return "because of its members", hasProfileLine(text)
 	}
 	members := map[string]bool{}
-	length, _ := jsonScanner{text}.object(func(name []byte, from, to int) {
-		members[string(name)] = true
-		ok = ok || string(name) == "schema" && bytes.HasPrefix(text[from:to], []byte(`"keyspread/`))
-	})
+	var scanner jsonScanner
+	length, err := scanner.scan(text)
+	for _, m := range scanner.members {
+		members[string(m.name)] = true
+		ok = ok || string(m.name) == "schema" && bytes.HasPrefix(m.value, []byte(`"keyspread/`))
+	}
 	if ok {
 		return "because of its schema", true
 	}
@@ -79,7 +78,7 @@ func sniffProfile(s sample) (why string, ok bool) {
 		}
 	}
 	switch {
-	case own > 1, own > 0 && length == 0, hasProfileLine(text):
+	case own > 1, own > 0 && err != nil, hasProfileLine(text):
 		return "because of its members", true
 	}
 	return "because it has a schema", s.whole && length == len(text) && members["schema"]

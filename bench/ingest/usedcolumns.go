@@ -6,30 +6,30 @@ import (
 	"strings"
 )
 
-// A usedColumn is a column that is used, by its standard name.
-type usedColumn struct {
-	role role
-	name string
-}
-
 // describe says in words which columns of an input are used, in the order given, and
 // which others are not. It warns if one of those looks like the count that is
 // missing. Columns are members where the input is JSON.
-func (in *intake) describe(used []usedColumn, others []string) string {
+func (in *intake) describe(index columnIndex, header []string) string {
 	var names []string
-	for _, c := range used {
-		if given := *in.Columns.of(c.role); given != "" && columnName([]byte(given)) != roleNames[c.role] {
-			c.name = quote([]byte(given)) + " as " + roleNames[c.role]
+	for _, r := range roleOrder {
+		name := roleNames[r]
+		if given := []byte(*in.Columns.of(r)); len(given) > 0 && columnName(given) != name {
+			name = quote(given) + " as " + name
 		}
-		names = append(names, c.name)
+		if index[r] >= 0 {
+			names = append(names, name)
+		}
 	}
 	text := strings.Join(names, ", ")
-	counted := slices.ContainsFunc(used, func(c usedColumn) bool { return c.role == countRole })
+	counted := index[countRole] >= 0
 	if !counted {
 		text += " (each row counts 1)"
 	}
 	var unused []string
-	for _, name := range others {
+	for i, name := range header {
+		if slices.Contains(index[:], i) {
+			continue
+		}
 		if r, rank := in.Columns.role(columnName([]byte(name))); r == timeRole && rank == 0 {
 			continue // of a trace, whose times only some look at
 		}

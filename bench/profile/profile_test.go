@@ -108,7 +108,7 @@ func TestReadProfile(t *testing.T) {
 		},
 		"NDJSON": {
 			text:  `{"key":"a","timestamp":"2026-12-01T13:00:00Z","partition":3,"bytes":7}`,
-			timed: true, partitioned: true, records: 1, size: 7, layout: "JSON objects: key, bytes, timestamp, partition (each row counts 1)",
+			timed: true, partitioned: true, records: 1, size: 7, layout: "JSON objects: key, bytes, time, partition (each row counts 1)",
 		},
 		"NDJSON with two times": {
 			text:  `{"ts":"never","key":"a","time":1796130000.5,"count":4}`,
