@@ -62,7 +62,10 @@ type row struct {
 }
 
 func newIntake(name string, o Options) *intake {
-	return &intake{Options: o, name: name, counter: profile.NewCounter(), totals: profile.Totals{}}
+	return &intake{
+		Options: o, name: name, counter: profile.NewCounter(), totals: profile.Totals{},
+		loads: loadTable{topics: map[loadKey]map[int]*load{}},
+	}
 }
 
 // note tells the user one line.

@@ -261,3 +261,38 @@ func isTopic(text []byte) bool {
 	}
 	return len(text) > 0 && len(text) <= longest
 }
+
+// noLoad has no known quantities.
+var noLoad = load{start: unknownLoad, end: unknownLoad, bytes: unknownLoad, lag: unknownLoad}
+
+// addLoad adds a partition that the input may list only once.
+func (in *intake) addLoad(key loadKey, partition int, l load) *ReadError {
+	t := &in.loads
+	switch {
+	case t.topics[key][partition] != nil:
+		fix := "pass the output of a single run"
+		if in.sum.Format == LoadTable {
+			fix = "use one row per partition, or name the key column with --columns"
+		}
+		return &ReadError{Problem: fmt.Sprintf("partition %d is listed twice", partition), Fix: fix}
+	case in.sum.Rows == profile.MaxPartitions:
+		return &ReadError{Problem: fmt.Sprintf("more than %d partitions", in.sum.Rows), Fix: "select fewer topics"}
+	case t.topics[key] == nil:
+		t.topics[key] = map[int]*load{}
+	}
+	t.topics[key][partition] = &l
+	in.sum.Rows++
+	return nil
+}
+
+// maxLoad keeps the largest value of a quantity that every replica reports, because followers may be behind.
+func (in *intake) maxLoad(key loadKey, partition int, q quantity, value int64) *ReadError {
+	if in.loads.topics[key][partition] == nil {
+		if wrong := in.addLoad(key, partition, noLoad); wrong != nil {
+			return wrong
+		}
+	}
+	at := in.loads.topics[key][partition].at(q)
+	*at = max(*at, value)
+	return nil
+}

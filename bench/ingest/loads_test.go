@@ -158,8 +158,8 @@ func TestReadLoadsErrors(t *testing.T) {
 		{"log-dirs, name", Options{Format: LogDirs}, `{"partitions":[{"partition":"7"}]}`, `x:1: partition "7": not the name of a topic and a partition`},
 		{"log-dirs, nested", Options{Format: LogDirs}, deep, `x:1:50: nested too deep; give the output of kafka-log-dirs --describe as it is`},
 		{"log-dirs, nothing", Options{Format: LogDirs}, "Querying\n", `no partitions in x; the input is empty`},
-		{"prometheus", Options{Format: Prometheus}, "a{b=\"c} 1\n", `x:1:5: "\"c} 1": the quote that opens here is never closed`},
-		{"prometheus, value", Options{Format: Prometheus}, "a{b=\"c\"} x\n", `x:1:9: " x": not a number`},
+		{"prometheus", Options{Format: Prometheus}, "kafka_log_log_size{b=\"c} 1\n", `x:1: "kafka_log_log_size{b=\"c} 1": label value "c} 1" contains unescaped new-line`},
+		{"prometheus, value", Options{Format: Prometheus}, "kafka_log_log_size{} x\n", `x:1: "kafka_log_log_size{} x": expected float as value, got "x"`},
 		{"prometheus, others", Options{Format: Prometheus}, "a 1\n", `no partitions in x; the input is empty`},
 	} {
 		t.Run(test.what, func(t *testing.T) {

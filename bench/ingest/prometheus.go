@@ -2,9 +2,14 @@ package ingest
 
 import (
 	"bytes"
+	"cmp"
+	"errors"
 	"math"
-	"strconv"
+	"regexp"
 	"strings"
+
+	"github.com/prometheus/common/expfmt"
+	"github.com/prometheus/common/model"
 )
 
 // prometheusFormat is metrics of partitions in the text format of Prometheus, as
@@ -41,168 +46,75 @@ var metrics = map[string]quantity{
 	"redpanda_kafka_max_offset": endOffset,
 }
 
-// labels are those known, and which of topic, partition and group each is.
-var labels = map[string]int{
-	"topic": 0, "topic_name": 0, "redpanda_topic": 0,
-	"partition": 1, "partition_id": 1, "redpanda_partition": 1,
-	"group": 2, "group_id": 2, "consumergroup": 2, "consumer_group": 2, "redpanda_group": 2,
-}
+var (
+	metricLine    = regexp.MustCompile(`^[a-zA-Z_:][\w:]*(\{.*\})?\s+([-+.\deE]+|NaN|[-+]?Inf)(\s|$)`)
+	metricComment = regexp.MustCompile(`^# (TYPE|HELP) `)
+)
 
-// sniffPrometheus asks that every line is a metric, and that one is known or
-// described: without that `user 7` would be a metric, too.
+// sniffPrometheus requires a known metric or a description, because a line such as "user 7" is also a valid metric.
 func sniffPrometheus(s sample) (why string, ok bool) {
 	for line := range s.lines() {
-		if len(line) == 0 {
-			continue
-		}
-		if line[0] == '#' {
-			ok = ok || bytes.HasPrefix(line, []byte("# TYPE ")) || bytes.HasPrefix(line, []byte("# HELP "))
-			continue
-		}
-		m, wrong := cutMetric(line)
-		if wrong != nil {
+		if len(line) > 0 && line[0] != '#' && !metricLine.Match(line) {
 			return "", false
 		}
-		_, known := m.quantity()
-		ok = ok || known && m.labels[1] != nil
+		_, known := metricQuantity(line)
+		ok = ok || known || metricComment.Match(line)
 	}
-	return "because every line is a metric in the text format of Prometheus", ok
+	return "because every line is a Prometheus metric", ok
 }
 
-// A metric is one line.
-type metric struct {
-	name   []byte
-	labels [3][]byte // topic, partition, group; nil if it is not there
-	value  []byte
-}
-
-func (m *metric) quantity() (quantity, bool) {
-	if len(m.name) > 64 {
-		return 0, false
-	}
-	q, ok := metrics[strings.ToLower(string(m.name))]
+func metricQuantity(line []byte) (quantity, bool) {
+	name, _, _ := bytes.Cut(line, []byte("{"))
+	q, ok := metrics[strings.ToLower(string(name))]
 	return q, ok
 }
 
-// cutMetric cuts a line: name, labels in braces, value, perhaps a time.
-func cutMetric(line []byte) (m metric, wrong *ReadError) {
-	bad := func(rest []byte, problem string) (metric, *ReadError) {
-		return metric{}, &ReadError{Column: len(line) - len(rest) + 1, Text: quote(rest), Problem: problem}
-	}
-	n := 0
-	for n < len(line) && isNameByte(line[n]) {
-		n++
-	}
-	if n == 0 || line[0]-'0' <= 9 {
-		return bad(line, "not a metric in the text format of Prometheus")
-	}
-	m.name = line[:n]
-	rest := line[n:]
-	if len(rest) > 0 && rest[0] == '{' {
-		rest = rest[1:]
-		for {
-			rest = bytes.TrimLeft(rest, " \t,")
-			if len(rest) == 0 {
-				return bad(rest, "the labels are not closed")
-			}
-			if rest[0] == '}' {
-				rest = rest[1:]
-				break
-			}
-			name, after, ok := bytes.Cut(rest, []byte{'='})
-			after = bytes.TrimLeft(after, " \t")
-			if !ok || len(after) == 0 || after[0] != '"' {
-				return bad(rest, `want a label, as in topic="orders"`)
-			}
-			value, length := cutLabel(after)
-			if length == 0 {
-				return bad(after, "the quote that opens here is never closed")
-			}
-			if which, known := labels[string(bytes.TrimSpace(name))]; known {
-				m.labels[which] = value
-			}
-			rest = after[length:]
-		}
-	}
-	if len(rest) > 0 && rest[0] != ' ' && rest[0] != '\t' {
-		return bad(rest, "not a metric in the text format of Prometheus")
-	}
-	fields := bytes.Fields(rest)
-	if len(fields) < 1 || len(fields) > 2 && !bytes.HasPrefix(fields[1], []byte{'#'}) && !bytes.HasPrefix(fields[2], []byte{'#'}) {
-		return bad(rest, "want one value behind the metric")
-	}
-	m.value = fields[0]
-	if _, err := strconv.ParseFloat(string(m.value), 64); err != nil {
-		return bad(rest, "not a number")
-	}
-	return m, nil
-}
-
-func isNameByte(c byte) bool {
-	return c-'0' <= 9 || c|0x20-'a' <= 'z'-'a' || c == '_' || c == ':'
-}
-
-// cutLabel returns the text of the quoted value at the front, and its length with
-// the quotes, 0 if it is not closed.
-func cutLabel(quoted []byte) (text []byte, length int) {
-	text = []byte{}
-	for i := 1; i < len(quoted); i++ {
-		switch c := quoted[i]; {
-		case c == '"':
-			return text, i + 1
-		case c == '\\' && i+1 < len(quoted):
-			if i++; quoted[i] == 'n' {
-				text = append(text, '\n')
-			} else {
-				text = append(text, quoted[i])
-			}
-		default:
-			text = append(text, c)
-		}
-	}
-	return nil, 0
-}
-
+// readPrometheus passes the known metrics to the parser one line at a time, because it stops at the first error.
 func readPrometheus(src *source, in *intake) error {
+	parser := expfmt.NewTextParser(model.LegacyValidation)
 	return readLoadLines(src, in, func(line []byte) *ReadError {
-		if line[0] == '#' || len(bytes.TrimSpace(line)) == 0 {
+		q, known := metricQuantity(line)
+		if !known {
 			return nil
 		}
-		m, wrong := cutMetric(line)
-		if wrong != nil {
-			return wrong
+		line, _, _ = bytes.Cut(line, []byte(" # {")) // Remove an OpenMetrics exemplar.
+		families, err := parser.TextToMetricFamilies(strings.NewReader(strings.TrimSpace(string(line)) + "\n"))
+		if err != nil {
+			parse, _ := errors.AsType[expfmt.ParseError](err)
+			return &ReadError{Problem: cmp.Or(parse.Msg, "not a valid metric"), Err: err}
 		}
-		q, known := m.quantity()
-		if !known || m.labels[1] == nil {
-			return nil // another metric, or a sum
+		for _, family := range families { // One line has one metric.
+			m := family.GetMetric()[0]
+			labels := map[string]string{}
+			for _, l := range m.GetLabel() {
+				labels[l.GetName()] = l.GetValue()
+			}
+			return in.addMetric(q, labels, m.GetUntyped().GetValue())
 		}
-		n, wrong := parsePartition(m.labels[1])
-		if wrong != nil {
-			return wrong
-		}
-		value, _ := strconv.ParseFloat(string(m.value), 64)
-		switch {
-		case value < 0 && q == consumerLag:
-			in.loads.negativeLags++
-			value = 0
-		case value < 0 || math.IsNaN(value): // The partition exists, but the exporter has no value.
-			value = unknownLoad
-		}
-		if value >= 1<<63 {
-			return &ReadError{Text: quote(m.value), Problem: "too large"}
-		}
-		var group []byte
-		if q == consumerLag {
-			group = m.labels[2]
-		}
-		l, _ := in.loads.partition(m.labels[0], group, n)
-		if l == nil {
-			return tooMany()
-		}
-		// Each replica may report, and the same one twice.
-		at := l.at(q)
-		*at = max(*at, int64(value))
-		in.sum.Rows++
 		return nil
 	})
+}
+
+func (in *intake) addMetric(q quantity, l map[string]string, value float64) *ReadError {
+	partition := cmp.Or(l["partition"], l["partition_id"], l["redpanda_partition"])
+	if partition == "" {
+		return nil // The metric is a sum over partitions.
+	}
+	n, wrong := parsePartition([]byte(partition))
+	switch {
+	case wrong != nil:
+		return wrong
+	case value >= 1<<63:
+		return &ReadError{Problem: "the value is too large"}
+	case value < 0 && q == consumerLag:
+		in.loads.negativeLags++
+		value = 0
+	case value < 0 || math.IsNaN(value): // The partition exists, but the exporter has no value.
+		value = unknownLoad
+	}
+	topic, group := cmp.Or(l["topic"], l["topic_name"], l["redpanda_topic"]), ""
+	if q == consumerLag {
+		group = cmp.Or(l["group"], l["group_id"], l["consumergroup"], l["consumer_group"], l["redpanda_group"])
+	}
+	return in.maxLoad(loadKey{topic, group}, n, q, int64(value))
 }
