@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"strconv"
 	"strings"
+
+	"github.com/keyspread/keyspread/bench/units"
 )
 
 // consoleFormat is the output of kafka-console-consumer's DefaultMessageFormatter:
@@ -144,7 +146,7 @@ func readConsole(src *source, in *intake) error {
 		return true, r.readFrom(line, l.partition)
 	})
 	if continued > 0 {
-		in.warn("treated %s without labels as part of multi-line values", plural(continued, "line"))
+		in.warn("treated %s without labels as part of multi-line values", units.Plural(continued, "line"))
 	}
 	return err
 }

@@ -1,6 +1,10 @@
 package ingest
 
-import "bytes"
+import (
+	"bytes"
+
+	"github.com/keyspread/keyspread/bench/units"
+)
 
 // consumerGroupsFormat is the table that kafka-consumer-groups --describe prints;
 // with several groups there are several, one below the other.
@@ -85,7 +89,7 @@ func readConsumerGroups(src *source, in *intake) error {
 func (t *groupTable) row(in *intake, line []byte) *ReadError {
 	fields := bytes.Fields(line)
 	if len(fields) < t.width {
-		return &ReadError{Text: quote(line), Problem: plural(len(fields), "column") + ", too few for the header above"}
+		return &ReadError{Text: quote(line), Problem: units.Plural(len(fields), "column") + ", too few for the header above"}
 	}
 	const none = "-" // what is not known
 	if string(fields[t.partition]) == none {
@@ -96,40 +100,22 @@ func (t *groupTable) row(in *intake, line []byte) *ReadError {
 		wrong.Fix = "a name with spaces moves the columns"
 		return wrong
 	}
-	at := func(column int, field string) int64 {
-		if column < 0 || string(fields[column]) == none || wrong != nil {
-			return unknownLoad
-		}
-		var value int64
-		if column == t.lag {
-			value, wrong = in.loads.parseLag(fields[column])
-		} else {
-			value, wrong = parseLoad(nil, fields[column], field, "records")
-		}
-		if wrong != nil {
-			wrong.Column = 0
-		}
-		return value
+	has := func(column int) bool { return column >= 0 && column < len(fields) && string(fields[column]) != none }
+	key, l := loadKey{topic: string(fields[t.topic])}, noLoad
+	if t.group >= 0 {
+		key.group = string(fields[t.group])
 	}
-	end, lag := at(t.end, "log-end-offset"), at(t.lag, "lag")
+	if has(t.consumer) {
+		l.consumer = string(fields[t.consumer])
+	}
+	if has(t.end) {
+		l.end, wrong = parseCount(fields[t.end], "log-end-offset", "records")
+	}
+	if has(t.lag) && wrong == nil {
+		l.lag, wrong = in.loads.parseLag(fields[t.lag])
+	}
 	if wrong != nil {
 		return wrong
 	}
-	var group []byte
-	if t.group >= 0 {
-		group = fields[t.group]
-	}
-	l, isNew := in.loads.partition(fields[t.topic], group, n)
-	switch {
-	case l == nil:
-		return tooMany()
-	case !isNew:
-		return &ReadError{Problem: "this partition of the group is there twice", Fix: "give the output of one call"}
-	}
-	l.end, l.lag = end, lag
-	if t.consumer >= 0 && t.consumer < len(fields) && string(fields[t.consumer]) != none {
-		l.consumer = string(fields[t.consumer])
-	}
-	in.sum.Rows++
-	return nil
+	return in.addLoad(key, n, l)
 }

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/keyspread/keyspread/bench/units"
 )
 
 var csvFormat = format{
@@ -286,7 +288,7 @@ func (d *delimited) wrongWidth() *ReadError {
 	record, _, _ := bytes.Cut(d.raw, newlineByte)
 	return &ReadError{
 		Name: d.in.name, Line: d.line, Text: quote(dropCR(record)),
-		Problem: fmt.Sprintf("%s, but %s %d", plural(len(d.fields), "field"), first, d.width),
+		Problem: fmt.Sprintf("%s, but %s %d", units.Plural(len(d.fields), "field"), first, d.width),
 		Fix:     strings.Join(fix, ", or "),
 	}
 }
@@ -303,12 +305,4 @@ func separatorName(separator byte) string {
 		return "semicolon"
 	}
 	return "comma"
-}
-
-// plural returns a number of things in words.
-func plural(n int, thing string) string {
-	if n == 1 {
-		return "1 " + thing
-	}
-	return fmt.Sprintf("%d %ss", n, thing)
 }

@@ -82,3 +82,11 @@ func position(record []byte, at int) (line, column int) {
 	before := record[:at]
 	return bytes.Count(before, newlineByte), at - bytes.LastIndexByte(before, '\n')
 }
+
+// at sets the column to the position of part in line. It returns nil if e is nil.
+func (e *ReadError) at(line, part []byte) *ReadError {
+	if e != nil {
+		e.Column = offset(line, part) + 1
+	}
+	return e
+}

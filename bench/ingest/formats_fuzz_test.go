@@ -100,12 +100,12 @@ func FuzzLoads(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte, which, size, skip uint8) {
 		o := Options{Format: fuzzed[int(which)%len(fuzzed)], SkipBad: int(skip % 8)}
 		src := fuzzReader(data, which >= 128, size)
-		loads, sum, err := readLoads(src, "x", o)
-		if sum.Format == Parquet {
+		_, loads, sum, err := readEither(src, "x", o)
+		if sum.Format == Parquet || sum.Keys > 0 {
 			return
 		}
 		checkBuffer(t, src, len(data))
-		again, sum2, err2 := readLoads(fuzzReader(data, which < 128, 255-size), "x", o)
+		_, again, sum2, err2 := readEither(fuzzReader(data, which < 128, 255-size), "x", o)
 		if (err == nil) != (err2 == nil) {
 			t.Fatalf("errors %v and %v", err, err2)
 		}

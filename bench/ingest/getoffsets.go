@@ -73,23 +73,13 @@ func (in *intake) parseGetOffsets(line []byte) *ReadError {
 	}
 	n, wrong := parsePartition(partitionText)
 	if wrong != nil {
-		wrong.Column = offset(line, partitionText) + 1
-		return wrong
+		return wrong.at(line, partitionText)
 	}
-	var records int64 = unknownLoad
+	l := noLoad
 	if len(end) > 0 { // it is empty where the tool could not find out
-		if records, wrong = parseLoad(line, end, "offset", "records"); wrong != nil {
-			return wrong
+		if l.end, wrong = parseCount(end, "offset", "records"); wrong != nil {
+			return wrong.at(line, end)
 		}
 	}
-	l, isNew := in.loads.partition(topic, nil, n)
-	switch {
-	case l == nil:
-		return tooMany()
-	case !isNew:
-		return &ReadError{Column: 1, Problem: "this partition is there twice", Fix: "give the output of one call"}
-	}
-	l.end = records
-	in.sum.Rows++
-	return nil
+	return in.addLoad(loadKey{topic: string(topic)}, n, l)
 }

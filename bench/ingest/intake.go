@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -44,7 +45,6 @@ type intake struct {
 	noBytes    int // rows whose bytes are not known
 	quotedNull int // quoted texts that would be null without the quotes
 	emptyKeys  int // rows whose key may be null or empty
-	doubted    int // topics of which doubts were told
 	without    int // rows without a partition, if that is wanted
 }
 
@@ -236,7 +236,7 @@ func (in *intake) summary() Summary {
 // doubts adds the warnings that only the whole input gives.
 func (in *intake) doubts() {
 	if in.blank > 0 {
-		in.warn("passed over %s; an empty key is written as two quotes", plural(in.blank, "blank line"))
+		in.warn("passed over %s; an empty key is written as two quotes", units.Plural(in.blank, "blank line"))
 	}
 	if in.noBytes > 0 {
 		in.warn("rows without bytes, which count as 0: %d", in.noBytes)
@@ -245,7 +245,7 @@ func (in *intake) doubts() {
 		in.warn("rows whose key is written as null is, but in quotes, and counts as that text: %d", in.quotedNull)
 	}
 	if in.without > 0 {
-		in.warn("passed over %s without a partition", plural(in.without, "row"))
+		in.warn("passed over %s without a partition", units.Plural(in.without, "row"))
 	}
 }
 

@@ -98,19 +98,15 @@ func cutKcatPOKS(line []byte) (p kcatPOKS, wrong *ReadError) {
 		wrong.Column = 1
 		return p, wrong
 	}
-	if p.offset, ok = parseWhole(offsetText); !ok {
-		problem, fix := wholeProblem(offsetText, "records")
-		return p, &ReadError{Column: offset(line, offsetText) + 1, Field: "offset", Text: quote(offsetText), Problem: problem, Fix: fix}
+	if p.offset, wrong = parseCount(offsetText, "offset", "records"); wrong != nil {
+		return p, wrong.at(line, offsetText)
 	}
 	size := rest[last+1:]
 	if string(size) == "-1" { // a tombstone
 		return p, nil
 	}
-	if p.size, ok = parseWhole(size); !ok {
-		problem, fix := wholeProblem(size, "bytes")
-		return p, &ReadError{Column: offset(line, size) + 1, Field: bytesColumn, Text: quote(size), Problem: problem, Fix: fix}
-	}
-	return p, nil
+	p.size, wrong = parseCount(size, bytesColumn, "bytes")
+	return p, wrong.at(line, size)
 }
 
 func (in *intake) parseKcatPOKS(line []byte, r *row) (bool, *ReadError) {
@@ -194,8 +190,7 @@ func (in *intake) kcatKey(r *row, text []byte) {
 func (r *row) readFrom(line, partition []byte) *ReadError {
 	n, wrong := parsePartition(partition)
 	if wrong != nil {
-		wrong.Column = offset(line, partition) + 1
-		return wrong
+		return wrong.at(line, partition)
 	}
 	r.observed = n + 1
 	return nil

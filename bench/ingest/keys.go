@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"maps"
 	"slices"
+
+	"github.com/keyspread/keyspread/bench/units"
 )
 
 // keysFormat is one key per line. It is only detected if the lines look like keys; see
@@ -53,7 +55,7 @@ func readKeys(src *source, in *intake) error {
 		in.warn("no line repeats, so this input cannot show a hot key; check that the lines hold only keys, without values")
 	}
 	for _, text := range slices.Sorted(maps.Keys(nullTexts)) {
-		in.warn("%s is read as a key on %s; if it means no key, use --null-marker %[1]s", ShellQuote(text), plural(nullTexts[text], "line"))
+		in.warn("%s is read as a key on %s; if it means no key, use --null-marker %[1]s", ShellQuote(text), units.Plural(nullTexts[text], "line"))
 	}
 	return lines.Err()
 }

@@ -3,10 +3,10 @@ package ingest
 import (
 	"cmp"
 	"fmt"
-	"io"
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/bench/units"
 )
 
 // PartitionLoads is what the partitions of a topic hold, from an input that says
@@ -36,41 +36,9 @@ type PartitionLoad struct {
 	Consumer string // ID of the assigned group member, or empty
 }
 
-// ReadLoads reads an input that has partitions and no keys to its end: what
-// kafka-get-offsets prints, kafka-consumer-groups --describe, kafka-topics
-// --describe (which tells the partitions only) and kafka-log-dirs --describe, and
-// metrics of exporters in the text format of Prometheus. It returns the loads of
-// each topic, and of each group if there are groups, in the order of their names.
-//
-// Name and options are those of [Read], as far as they apply. Memory is
-// proportional to the number of partitions. An input that cannot be read, one with
-// keys and one without partitions give a [*ReadError].
-func ReadLoads(r io.Reader, name string, o Options) ([]PartitionLoads, Summary, error) {
-	return readLoads(newSource(r, name, bufferSize), name, o)
-}
-
-func readLoads(src *source, name string, o Options) ([]PartitionLoads, Summary, error) {
-	in, f, err := begin(src, name, o, nil)
-	if err != nil {
-		return nil, Summary{}, err
-	}
-	if !f.loadsOnly {
-		return nil, in.summary(), &ReadError{
-			Name: src.name, Problem: "no loads of partitions",
-			Fix: fmt.Sprintf("it has %s; if it does not, name the format with --input-format", in.layout),
-		}
-	}
-	if err := in.run(src, f); err != nil {
-		return nil, in.summary(), err
-	}
-	loads, err := in.loads.finish(in)
-	return loads, in.summary(), err
-}
-
 // A loadTable collects the loads of partitions.
 type loadTable struct {
 	topics       map[loadKey]map[int]*load
-	partitions   int // in all of them
 	negativeLags int
 }
 
@@ -98,34 +66,6 @@ func (l *load) at(q quantity) *int64 {
 	return [...]*int64{startOffset: &l.start, endOffset: &l.end, sizeBytes: &l.bytes, consumerLag: &l.lag}[q]
 }
 
-// partition returns the load of a partition, which it adds if it is new; nil if
-// there are too many.
-func (t *loadTable) partition(topic, group []byte, partition int) (l *load, isNew bool) {
-	byNumber := t.topics[loadKey{string(topic), string(group)}]
-	if l := byNumber[partition]; l != nil {
-		return l, false
-	}
-	if t.partitions == profile.MaxPartitions {
-		return nil, false
-	}
-	t.partitions++
-	if byNumber == nil {
-		if t.topics == nil {
-			t.topics = map[loadKey]map[int]*load{}
-		}
-		byNumber = map[int]*load{}
-		t.topics[loadKey{string(topic), string(group)}] = byNumber
-	}
-	l = &load{unknownLoad, unknownLoad, unknownLoad, unknownLoad, ""}
-	byNumber[partition] = l
-	return l, true
-}
-
-// tooMany is the error of more partitions than a table holds.
-func tooMany() *ReadError {
-	return &ReadError{Problem: fmt.Sprintf("more than %d partitions", profile.MaxPartitions), Fix: "choose the topics that matter"}
-}
-
 // finish returns the loads.
 func (t *loadTable) finish(in *intake) ([]PartitionLoads, error) {
 	var all []PartitionLoads
@@ -151,12 +91,14 @@ func (t *loadTable) finish(in *intake) ([]PartitionLoads, error) {
 	slices.SortFunc(all, func(a, b PartitionLoads) int {
 		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Group, b.Group))
 	})
-	for _, p := range all {
+	for i, p := range all {
 		in.sum.HasBytes = in.sum.HasBytes || p.HasBytes
-		t.doubt(in, p)
+		if i < 5 { // A cluster may have thousands of topics.
+			t.doubt(in, p)
+		}
 	}
 	if t.negativeLags > 0 {
-		in.warn("negative lag counts as 0 on %s", plural(t.negativeLags, "partition"))
+		in.warn("negative lag counts as 0 on %s", units.Plural(t.negativeLags, "partition"))
 	}
 	if t.sinceEver() {
 		in.warn("end offsets count every record ever written; with retention, compaction or transactions a partition holds fewer: " +
@@ -183,13 +125,13 @@ func (t *loadTable) sinceEver() bool {
 
 // doubt warns of what is not known of a topic's partitions.
 func (t *loadTable) doubt(in *intake, p PartitionLoads) {
-	const shown = 5 // of a cluster with a thousand topics one does not want to hear more
-	if in.doubted++; in.doubted > shown {
-		return
+	topic := "the topic"
+	if p.Topic != "" {
+		topic = "topic " + quote([]byte(p.Topic))
 	}
 	last := p.Partitions[len(p.Partitions)-1].Partition
 	if missing := last + 1 - len(p.Partitions); missing > 0 {
-		in.warn("of topic %s the last partition is %d, and %d before it are not there", quote([]byte(p.Topic)), last, missing)
+		in.warn("%s is missing %d of partitions 0 to %d", topic, missing, last)
 	}
 	var end, bytes, lag int64
 	for _, l := range t.topics[loadKey{p.Topic, p.Group}] {
@@ -203,7 +145,7 @@ func (t *loadTable) doubt(in *intake, p PartitionLoads) {
 		what string
 	}{{p.HasRecords, end, "end offset"}, {p.HasBytes, bytes, "size"}, {p.HasLag, lag, "lag"}} {
 		if u.has && u.n > 0 {
-			in.warn("partitions of topic %s without a known %s, which counts as 0: %d", quote([]byte(p.Topic)), u.what, u.n)
+			in.warn("%s has %s with unknown %s, counted as 0", topic, units.Plural(u.n, "partition"), u.what)
 		}
 	}
 }
@@ -230,17 +172,6 @@ func readLoadLines(src *source, in *intake, parse func(line []byte) *ReadError) 
 	return lines.Err()
 }
 
-// parseLoad parses an offset, a lag or a size; things is what there are so many
-// of.
-func parseLoad(line, text []byte, field, things string) (int64, *ReadError) {
-	n, ok := parseWhole(text)
-	if !ok {
-		problem, fix := wholeProblem(text, things)
-		return 0, &ReadError{Column: offset(line, text) + 1, Field: field, Text: quote(text), Problem: problem, Fix: fix}
-	}
-	return n, nil
-}
-
 // parseLag parses a lag. Tools report a negative one when the committed offset is
 // ahead of the end offset that they fetched. It counts as 0.
 func (t *loadTable) parseLag(text []byte) (int64, *ReadError) {
@@ -248,7 +179,7 @@ func (t *loadTable) parseLag(text []byte) (int64, *ReadError) {
 		t.negativeLags++
 		return 0, nil
 	}
-	return parseLoad(text, text, "lag", "records")
+	return parseCount(text, "lag", "records")
 }
 
 // isTopic reports whether text is a legal name of a topic.

@@ -81,22 +81,22 @@ func TestReadLoads(t *testing.T) {
 		want     []string // records, bytes and lag of each partition
 		warnings []string
 	}{
-		{"get-offsets, one line", GetOffsets, Keys, "orders:2:21\n", []string{"orders/ 2:21,,,"}, []string{`x: of topic "orders" the last partition is 2, and 2 before it are not there`, everWritten}},
+		{"get-offsets, one line", GetOffsets, Keys, "orders:2:21\n", []string{"orders/ 2:21,,,"}, []string{`x: topic "orders" is missing 2 of partitions 0 to 2`, everWritten}},
 		{"get-offsets", GetOffsets, GetOffsets, "a.b:0:5\norders:0:21\norders:1:0\n", []string{"a.b/ 0:5,,,", "orders/ 0:21,,, 1:0,,,"}, []string{everWritten}},
-		{"get-offsets, unknown", GetOffsets, Keys, "orders:0:21\r\norders:1:\r\n", []string{"orders/ 0:21,,, 1:0,,,"}, []string{`x: partitions of topic "orders" without a known end offset, which counts as 0: 1`, everWritten}},
+		{"get-offsets, unknown", GetOffsets, Keys, "orders:0:21\r\norders:1:\r\n", []string{"orders/ 0:21,,, 1:0,,,"}, []string{`x: topic "orders" has 1 partition with unknown end offset, counted as 0`, everWritten}},
 		{"get-offsets, a blank line", GetOffsets, GetOffsets, "orders:0:21\n\norders:1:7\n", []string{"orders/ 0:21,,, 1:7,,,"}, []string{everWritten}},
 		{"redis keys", GetOffsets, Keys, "100:0:48069\n", []string{"100/ 0:48069,,,"}, []string{everWritten}},
-		{"consumer-groups", ConsumerGroups, ConsumerGroups, groupsOutput, []string{"orders/audit 0:1250,,1249,", "orders/billing 0:1250,,250, 1:20,,0,"}, []string{`x: partitions of topic "orders" without a known lag, which counts as 0: 1`, everWritten}},
+		{"consumer-groups", ConsumerGroups, ConsumerGroups, groupsOutput, []string{"orders/audit 0:1250,,1249,", "orders/billing 0:1250,,250, 1:20,,0,"}, []string{`x: topic "orders" has 1 partition with unknown lag, counted as 0`, everWritten}},
 		{"topics-describe", TopicsDescribe, TopicsDescribe, topicsOutput, []string{"orders/ 0:,,, 1:,,,"}, nil},
 		{"topics-describe, one line", TopicsDescribe, TopicsDescribe, "Topic: orders Partition: 0 Leader: 1 Replicas: 1,2 Isr: 1,2\n", []string{"orders/ 0:,,,"}, nil},
 		{"topics-describe, old", TopicsDescribe, TopicsDescribe, "Topic:orders\tPartitionCount:1\tReplicationFactor:1\tConfigs:\n\tTopic: orders\tPartition: 0\tLeader: 1\tReplicas: 1\tIsr: 1\n", []string{"orders/ 0:,,,"}, nil},
-		{"log-dirs", LogDirs, LogDirs, logDirsOutput, []string{"my-topic/ 1:,5,,", "orders/ 0:,1000,,"}, []string{`x: of topic "my-topic" the last partition is 1, and 1 before it are not there`}},
-		{"log-dirs, the JSON alone", LogDirs, LogDirs, logDirsOutput[strings.Index(logDirsOutput, "{"):], []string{"my-topic/ 1:,5,,", "orders/ 0:,1000,,"}, []string{`x: of topic "my-topic" the last partition is 1, and 1 before it are not there`}},
+		{"log-dirs", LogDirs, LogDirs, logDirsOutput, []string{"my-topic/ 1:,5,,", "orders/ 0:,1000,,"}, []string{`x: topic "my-topic" is missing 1 of partitions 0 to 1`}},
+		{"log-dirs, the JSON alone", LogDirs, LogDirs, logDirsOutput[strings.Index(logDirsOutput, "{"):], []string{"my-topic/ 1:,5,,", "orders/ 0:,1000,,"}, []string{`x: topic "my-topic" is missing 1 of partitions 0 to 1`}},
 		{"prometheus", Prometheus, Prometheus, prometheusOutput, []string{`orders/ 0:250,4096,, 3:1250,0,,`, "orders/audit 3:,,0,", "orders/billing 3:,,250,", `p"q\/ 0:7,,,`}, []string{
-			`x: of topic "orders" the last partition is 3, and 2 before it are not there`,
-			`x: partitions of topic "orders" without a known size, which counts as 0: 1`,
-			`x: of topic "orders" the last partition is 3, and 3 before it are not there`,
-			`x: of topic "orders" the last partition is 3, and 3 before it are not there`,
+			`x: topic "orders" is missing 2 of partitions 0 to 3`,
+			`x: topic "orders" has 1 partition with unknown size, counted as 0`,
+			`x: topic "orders" is missing 3 of partitions 0 to 3`,
+			`x: topic "orders" is missing 3 of partitions 0 to 3`,
 			"x: negative lag counts as 0 on 1 partition",
 			everWritten,
 		}},
@@ -106,7 +106,7 @@ func TestReadLoads(t *testing.T) {
 				"at once":      strings.NewReader(test.input),
 				"byte by byte": iotest.OneByteReader(strings.NewReader(test.input)),
 			} {
-				loads, sum, err := ReadLoads(r, "x", Options{Format: test.format})
+				_, loads, sum, err := ReadEither(r, "x", Options{Format: test.format})
 				if err != nil {
 					t.Fatalf("%s: %v", how, err)
 				}
@@ -137,15 +137,14 @@ func TestReadLoads(t *testing.T) {
 }
 
 func TestReadLoadsErrors(t *testing.T) {
-	deep := `{"brokers":1,"a":` + strings.Repeat("[", 100)
+	deep := `{"brokers":1,"a":` + strings.Repeat("[", 10_000)
 	for _, test := range []struct {
 		what    string
 		options Options
 		input   string
 		want    string
 	}{
-		{"keys", Options{}, "a\n", `no loads of partitions in x; it has bare keys, one a line; if it does not, name the format with --input-format`},
-		{"get-offsets, twice", Options{Format: GetOffsets}, "a:0:1\na:0:1\n", `x:2:1: "a:0:1": this partition is there twice; give the output of one call`},
+		{"get-offsets, twice", Options{Format: GetOffsets}, "a:0:1\na:0:1\n", `x:2: "a:0:1": partition 0 is listed twice; pass the output of a single run`},
 		{"get-offsets, fields", Options{Format: GetOffsets}, "a:0:1:2\n", `x:1:1: "a:0:1:2": want topic:partition:offset; if these are keys, say --input-format keys`},
 		{"get-offsets, partition", Options{Format: GetOffsets}, "a:x:1\n", `x:1:3: partition "x": not a partition; want a whole number from 0`},
 		{"get-offsets, offset", Options{Format: GetOffsets}, "a:0:-1\n", `x:1:5: offset "-1": negative, so not a number of records`},
@@ -154,16 +153,16 @@ func TestReadLoadsErrors(t *testing.T) {
 		{"consumer-groups, columns", Options{}, "GROUP TOPIC PARTITION LAG\na b 1\n", `x:2: "a b 1": 3 columns, too few for the header above`},
 		{"consumer-groups, lag", Options{}, "GROUP TOPIC PARTITION LAG\na b 1 x\n", `x:2: lag "x": not a whole number of records; write digits only`},
 		{"topics-describe", Options{Format: TopicsDescribe}, "Topic: a Leader: 1\n", `x:1: "Topic: a Leader: 1": does not name a partition; give the output of kafka-topics --describe`},
-		{"log-dirs, cut off", Options{Format: LogDirs}, logDirsOutput[:300], `x:3:161: the JSON ends in the middle of a value; check whether the input was truncated`},
-		{"log-dirs, name", Options{Format: LogDirs}, `{"partitions":[{"partition":"7"}]}`, `x:1: partition "7": not the name of a topic and a partition`},
-		{"log-dirs, nested", Options{Format: LogDirs}, deep, `x:1:50: nested too deep; give the output of kafka-log-dirs --describe as it is`},
+		{"log-dirs, cut off", Options{Format: LogDirs}, logDirsOutput[:300], `x:3: the JSON ends in the middle of a value; check whether the input was truncated`},
+		{"log-dirs, name", Options{Format: LogDirs}, `{"brokers":[{"logDirs":[{"partitions":[{"partition":"7"}]}]}]}`, `x:1: partition "7": want topic-partition`},
+		{"log-dirs, nested", Options{Format: LogDirs}, deep, `x:1: invalid character '[' exceeded max depth; pass the unmodified output of kafka-log-dirs --describe`},
 		{"log-dirs, nothing", Options{Format: LogDirs}, "Querying\n", `no partitions in x; the input is empty`},
 		{"prometheus", Options{Format: Prometheus}, "kafka_log_log_size{b=\"c} 1\n", `x:1: "kafka_log_log_size{b=\"c} 1": label value "c} 1" contains unescaped new-line`},
 		{"prometheus, value", Options{Format: Prometheus}, "kafka_log_log_size{} x\n", `x:1: "kafka_log_log_size{} x": expected float as value, got "x"`},
 		{"prometheus, others", Options{Format: Prometheus}, "a 1\n", `no partitions in x; the input is empty`},
 	} {
 		t.Run(test.what, func(t *testing.T) {
-			_, _, err := ReadLoads(strings.NewReader(test.input), "x", test.options)
+			_, _, _, err := ReadEither(strings.NewReader(test.input), "x", test.options)
 			var e *ReadError
 			if !errors.As(err, &e) {
 				t.Fatalf("error %v, want a ReadError", err)
@@ -174,7 +173,7 @@ func TestReadLoadsErrors(t *testing.T) {
 		})
 	}
 	endless := io.MultiReader(strings.NewReader(`{"partitions":[{"partition":"`), neverEnding('x'))
-	if _, _, err := ReadLoads(endless, "x", Options{Format: LogDirs}); err == nil || !strings.Contains(err.Error(), "longer than 16 MiB") {
+	if _, _, _, err := ReadEither(endless, "x", Options{Format: LogDirs, Memory: NewMemoryLimit(8 << 20)}); !errors.Is(err, ErrMemory) {
 		t.Errorf("endless string: %.200v", err)
 	}
 }
@@ -228,5 +227,13 @@ func TestOddOffsets(t *testing.T) {
 		if err == nil || !strings.HasPrefix(err.Error(), test.want) {
 			t.Errorf("%s: error %v, want %s", what, err, test.want)
 		}
+	}
+}
+
+func TestLoadTableWithoutTopic(t *testing.T) {
+	_, _, sum, err := ReadEither(strings.NewReader("partition,count\n0,5\n2,7\n"), "x", Options{})
+	want := []string{"x: the topic is missing 1 of partitions 0 to 2"}
+	if err != nil || !slices.Equal(sum.Warnings, want) {
+		t.Errorf("got %q, %v; want %q", sum.Warnings, err, want)
 	}
 }

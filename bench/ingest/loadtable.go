@@ -82,26 +82,16 @@ func (c loadColumns) add(in *intake, cells []string) *ReadError {
 	n, wrong := parsePartition(cell(c.partition))
 	row := load{end: unknownLoad, bytes: unknownLoad, lag: unknownLoad}
 	if wrong == nil && c.count >= 0 {
-		row.end, wrong = parseLoad(nil, cell(c.count), countColumn, "records")
+		row.end, wrong = parseCount(cell(c.count), countColumn, "records")
 	}
 	if wrong == nil && c.bytes >= 0 {
-		row.bytes, wrong = parseLoad(nil, cell(c.bytes), bytesColumn, "bytes")
+		row.bytes, wrong = parseCount(cell(c.bytes), bytesColumn, "bytes")
 	}
 	if wrong == nil && c.lag >= 0 {
 		row.lag, wrong = in.loads.parseLag(cell(c.lag))
 	}
 	if wrong != nil {
-		wrong.Column = 0
 		return wrong
 	}
-	l, isNew := in.loads.partition(cell(c.topic), nil, n)
-	switch {
-	case l == nil:
-		return tooMany()
-	case !isNew:
-		return &ReadError{Problem: "this partition is there twice", Fix: "give one row per partition, or name the key column with --columns"}
-	}
-	*l = row
-	in.sum.Rows++
-	return nil
+	return in.addLoad(loadKey{topic: string(cell(c.topic))}, n, row)
 }

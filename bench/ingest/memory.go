@@ -7,6 +7,8 @@ import (
 	"io"
 	"runtime"
 	runtimemetrics "runtime/metrics"
+
+	"github.com/keyspread/keyspread/bench/units"
 )
 
 // ErrMemory reports that an input does not fit a [MemoryLimit].
@@ -42,8 +44,8 @@ func (m *MemoryLimit) Fits(bytes int64) error {
 	if m == nil || bytes <= m.bytes {
 		return nil
 	}
-	return fmt.Errorf("%w: the limit is %.0f MiB; use less data, or raise the limit, for example with --memory %dGiB",
-		ErrMemory, float64(m.bytes)/(1<<20), bytes>>30+1)
+	return fmt.Errorf("%w: the limit is %s; use less data, or raise the limit, for example with --memory %dGiB",
+		ErrMemory, units.FormatBytes(float64(m.bytes)), bytes>>30+1)
 }
 
 // CheckLive returns an error that wraps [ErrMemory] if the last garbage collection left

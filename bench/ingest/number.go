@@ -13,28 +13,8 @@ import (
 // none. It is written by hand because strconv takes a string, and this runs once
 // a row.
 func parseWhole(text []byte) (int64, bool) {
-	const safeDigits = 18 // cannot overflow
-	if len(text) == 0 || len(text) > safeDigits {
-		return parseWholeSlow(text)
-	}
-	var n int64
-	for _, c := range text {
-		digit := c - '0'
-		if digit > 9 {
-			return parseWholeSlow(text)
-		}
-		n = 10*n + int64(digit)
-	}
-	return n, true
-}
-
-func parseWholeSlow(text []byte) (int64, bool) {
-	text = bytes.Trim(text, " ")
-	if !isDigits(text) {
-		return 0, false
-	}
-	n, err := strconv.ParseInt(string(text), 10, 64)
-	return n, err == nil
+	n, err := strconv.ParseUint(string(bytes.Trim(text, " ")), 10, 63)
+	return int64(n), err == nil
 }
 
 // isInteger reports whether text is a whole number of any size and sign, with

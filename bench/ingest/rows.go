@@ -7,31 +7,17 @@ type lineParser func(line []byte, r *row) (ok bool, wrong *ReadError)
 
 // readRows reads an input of one record a line. Blank lines are passed over.
 func readRows(src *source, in *intake, parse lineParser) error {
-	in.announce()
-	lines := linesOf(src, nil)
 	var r row
-	for number, line := range lines.All() {
-		if len(line) == 0 || isToolMessage(line) {
-			continue
-		}
+	return readLoadLines(src, in, func(line []byte) *ReadError {
 		r = row{records: 1}
 		ok, wrong := parse(line, &r)
 		if ok && wrong == nil {
-			if wrong = in.add(r); wrong != nil {
-				wrong.Column, wrong.Text = offset(line, r.key)+1, quote(r.key)
+			if wrong = in.add(r).at(line, r.key); wrong != nil {
+				wrong.Text = quote(r.key)
 			}
 		}
-		if wrong != nil {
-			wrong.Name, wrong.Line = src.name, number
-			if wrong.Text == "" {
-				wrong.Text = quote(line)
-			}
-		}
-		if err := in.tolerate(wrong); err != nil {
-			return err
-		}
-	}
-	return lines.Err()
+		return wrong
+	})
 }
 
 // offset returns where in line the part of it begins, which was cut from it without

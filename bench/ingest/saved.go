@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/bench/units"
 )
 
 // isWideText reports whether a text is JSON in UTF-16, of either order, with or
@@ -150,9 +151,9 @@ func readProfile(src *source, in *intake) error {
 	if err != nil {
 		return cmp.Or(in.stopped, damagedProfile(in.name, text, err))
 	}
-	in.layout = "a profile of " + plural(f.Keys, "key")
+	in.layout = "a profile of " + units.Plural(f.Keys, "key")
 	if f.Redacted != nil {
-		in.layout = "a redacted profile of " + plural(f.Keys, "key")
+		in.layout = "a redacted profile of " + units.Plural(f.Keys, "key")
 	}
 	in.announce()
 	in.sum.HasBytes, in.sum.HasTenant = f.Bytes > 0, f.Tenants > 0

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -61,7 +62,7 @@ func ResolveTopic(o *Observed, s Settings) *Topic {
 	}
 	if len(s.Partitions) > 0 && !slices.Contains(s.Partitions, t.Partitions) {
 		t.warn("the records were written for %s, not %d; other counts are modelled",
-			plural(t.Partitions, "partition"), s.Partitions[0])
+			units.Plural(t.Partitions, "partition"), s.Partitions[0])
 	}
 	if len(o.Totals) < t.Partitions {
 		t.warn("the sample covers only %d of %d partitions; unless the others are empty, the results are wrong: sample every partition",
@@ -79,7 +80,7 @@ func ResolveTopic(o *Observed, s Settings) *Topic {
 func (t *Topic) useProducer(p *profile.Producer, evidence string, s Settings) {
 	side, _ := p.Side() // It was detected, or checked when the profile was read.
 	t.producer, t.exact, t.Partitions = &side, p.Exact, max(t.Partitions, p.Partitions)
-	t.Detected = fmt.Sprintf("detected client %s, key encoding %s and %s", p.Client, p.KeyEncoding, plural(t.Partitions, "partition"))
+	t.Detected = fmt.Sprintf("detected client %s, key encoding %s and %s", p.Client, p.KeyEncoding, units.Plural(t.Partitions, "partition"))
 	if s.Clients == nil {
 		t.Clients = []*partition.Client{side.Client}
 	}
@@ -183,7 +184,7 @@ func (t *Topic) imbalance() string {
 	for _, p := range t.Observed.Totals {
 		sum, most = sum+p.Records, max(most, p.Records)
 	}
-	return fmt.Sprintf("measured imbalance %.2f×", float64(most)*float64(t.Partitions)/float64(max(sum, 1)))
+	return "measured imbalance " + units.FormatRatio(float64(most)*float64(t.Partitions)/float64(max(sum, 1)))
 }
 
 func (t *Topic) warn(format string, args ...any) {

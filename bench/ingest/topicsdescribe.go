@@ -62,14 +62,6 @@ func readTopicsDescribe(src *source, in *intake) error {
 		if wrong != nil {
 			return wrong
 		}
-		l, isNew := in.loads.partition(topic, nil, n)
-		switch {
-		case l == nil:
-			return tooMany()
-		case !isNew:
-			return &ReadError{Problem: "this partition is there twice", Fix: "give the output of one call"}
-		}
-		in.sum.Rows++
-		return nil
+		return in.addLoad(loadKey{topic: string(topic)}, n, noLoad)
 	})
 }

@@ -41,10 +41,9 @@ func (in *intake) parseUniq(line []byte, r *row) (bool, *ReadError) {
 			Fix: "read whole lines as keys with --input-format keys",
 		}
 	}
-	count, ok := parseWhole(digits)
-	if !ok {
-		problem, fix := wholeProblem(digits, "records")
-		return false, &ReadError{Column: offset(line, digits) + 1, Field: countColumn, Text: quote(digits), Problem: problem, Fix: fix}
+	count, wrong := parseCount(digits, countColumn, "records")
+	if wrong != nil {
+		return false, wrong.at(line, digits)
 	}
 	if in.guessed && bytes.IndexByte(key, '\t') >= 0 {
 		return false, &ReadError{Problem: "the line has several fields after the count", Fix: "give uniq -c only the keys"}
