@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/keyspread/keyspread/partition"
@@ -133,14 +134,11 @@ func collisions(h *partition.Hidden, n int) float64 {
 
 // hashNames lists the names of hashes for a message.
 func hashNames(h *partition.Hidden) string {
-	text := ""
-	for i, hash := range h.Hashes {
-		if i > 0 {
-			text += ", "
-		}
-		text += hash.Name
+	var names []string
+	for _, hash := range h.Hashes {
+		names = append(names, hash.Name)
 	}
-	return text
+	return strings.Join(names, ", ")
 }
 
 func (m *Merger) add(p *Profile) error {

@@ -3,6 +3,7 @@ package profile
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -107,25 +108,6 @@ func appendPage(page []byte, p *Profile, from, to int, shape blockShape, tenants
 	return page
 }
 
-// A blockRow is one key of a block. Its texts are valid until the next page.
-type blockRow struct {
-	key                    []byte // nil for the null key
-	records, bytes, errors int64
-	tenant                 []byte
-	number                 int // of the tenant
-}
-
-// A blockReader reads the pages of a block. Its errors say what is wrong with it.
-type blockReader struct {
-	shape   blockShape
-	r       *bufio.Reader
-	left    int64 // bytes that are to come
-	tenants [][]byte
-	lengths []int // scratch
-	text    []byte
-	rows    []blockRow
-}
-
 // blockRatio bounds what a block may decompress to, so that a small file cannot
 // take much memory: real ones stay below a tenth of it. Up to blockFree all is well.
 const (
@@ -144,200 +126,100 @@ func readBlock(block []byte, size int64, shape blockShape, use func(row *blockRo
 		return fmt.Errorf("block: %w", err)
 	}
 	defer z.Close()
-	b := &blockReader{shape: shape, r: bufio.NewReaderSize(z, 64<<10), left: size}
-	for b.left > 0 {
-		if err := b.page(); err != nil {
-			return fmt.Errorf("block, %d bytes before its end: %w", b.left, err)
+	data := &io.LimitedReader{R: z, N: size + 1}
+	b := &blockReader{shape: shape, r: bufio.NewReader(data)}
+	for {
+		if _, err := b.r.Peek(1); err == io.EOF {
+			break
 		}
-		for i := range b.rows {
-			if err := use(&b.rows[i]); err != nil {
+		rows := b.page()
+		if b.err != nil {
+			return fmt.Errorf("block: %w", b.err)
+		}
+		for i := range rows {
+			if err := use(&rows[i]); err != nil {
 				return err
 			}
 		}
 	}
-	if _, err := b.r.ReadByte(); err != io.EOF {
-		if err == nil {
-			err = fmt.Errorf("longer than the %d bytes of blockBytes", size)
-		}
-		return fmt.Errorf("block: %w", err)
+	if data.N != 1 {
+		return fmt.Errorf("blockBytes is %d, which is not the size of the block", size)
 	}
 	return nil
 }
 
-// ReadByte reads a byte of the block.
-func (b *blockReader) ReadByte() (byte, error) {
-	if b.left == 0 {
-		return 0, errors.New("longer than blockBytes")
-	}
-	c, err := b.r.ReadByte()
-	if err != nil {
-		return 0, early(err)
-	}
-	b.left--
-	return c, nil
+type blockRow struct {
+	key                    []byte // nil for the null key
+	records, bytes, errors int64
+	tenant                 []byte
 }
 
-func early(err error) error {
-	if err == io.EOF || err == io.ErrUnexpectedEOF {
-		return errors.New("ends too early")
-	}
-	return err
+// A blockReader decodes pages. After the first error, its methods return zero values.
+type blockReader struct {
+	shape   blockShape
+	r       *bufio.Reader
+	tenants [][]byte
+	err     error
 }
 
-// number reads a number up to most.
-func (b *blockReader) number(what string, most int64) (int64, error) {
-	n, err := binary.ReadUvarint(b)
-	switch {
-	case err != nil:
-		return 0, fmt.Errorf("%s: %w", what, early(err))
-	case n > uint64(most):
-		return 0, fmt.Errorf("%s is %d: want up to %d", what, n, most)
-	}
-	return int64(n), nil
-}
-
-// texts reads so many bytes behind those of b.text, which grows with what is really
-// there.
-func (b *blockReader) texts(n int64) error {
-	if n > b.left {
-		return fmt.Errorf("%d bytes of text where %d are left", n, b.left)
-	}
-	for n > 0 {
-		at, chunk := len(b.text), int(min(n, 1<<20))
-		if cap(b.text)-at < chunk {
-			b.text = append(b.text, make([]byte, chunk)...)[:at]
+// numbers reads n numbers from 0 to limit.
+func (b *blockReader) numbers(n int64, name string, limit int64) []int64 {
+	list := make([]int64, n)
+	for i := 0; i < len(list) && b.err == nil; i++ {
+		switch x, err := binary.ReadUvarint(b.r); {
+		case err != nil:
+			b.err = fmt.Errorf("%s: %w", name, err)
+		case x > math.MaxInt64 || int64(x) > limit:
+			b.err = fmt.Errorf("%s is %d: want up to %d", name, x, limit)
+		default:
+			list[i] = int64(x)
 		}
-		b.text = b.text[:at+chunk]
-		if _, err := io.ReadFull(b.r, b.text[at:]); err != nil {
-			return early(err)
-		}
-		n -= int64(chunk)
-		b.left -= int64(chunk)
 	}
-	return nil
+	return list
 }
 
-// list reads the lengths of n texts and returns what they add up to.
-func (b *blockReader) list(n int, what string, most int64) (total int64, err error) {
-	b.lengths = b.lengths[:0]
-	for range n {
-		length, err := b.number(what, most)
-		if err != nil {
-			return 0, err
-		}
-		b.lengths = append(b.lengths, int(length))
-		total += length
+// text reads length bytes. It returns nil if length is negative.
+func (b *blockReader) text(length int64) []byte {
+	if b.err != nil || length < 0 {
+		return nil
 	}
-	return total, nil
+	text := make([]byte, length)
+	_, b.err = io.ReadFull(b.r, text)
+	return text
 }
 
-// page reads the next page into rows.
-func (b *blockReader) page() error {
-	n, err := b.number("keys of a page", pageKeys)
-	if err != nil {
-		return err
-	}
+func (b *blockReader) page() []blockRow {
+	n := b.numbers(1, "key count", pageKeys)[0]
 	if n == 0 {
-		return errors.New("a page without keys")
+		b.err = cmp.Or(b.err, errors.New("a page has no keys"))
 	}
-	if cap(b.rows) < int(n) {
-		b.rows = make([]blockRow, n)
+	optional := func(present bool) int64 { // length of an optional column
+		if present {
+			return n
+		}
+		return 0
 	}
-	b.rows = b.rows[:n]
-	if err := b.newTenants(n); err != nil {
-		return err
+	tenants := b.numbers(1, "number of new tenants", optional(b.shape.tenants))[0]
+	for _, length := range b.numbers(tenants, "tenant length", MaxKeySize) {
+		b.tenants = append(b.tenants, b.text(length))
 	}
-	if err := b.keys(n); err != nil {
-		return err
+	rows := make([]blockRow, n)
+	for i, length := range b.numbers(n, "key length", 1+MaxKeySize) {
+		rows[i].key = b.text(length - 1)
 	}
-	for i := range b.rows {
-		if b.rows[i].records, err = b.number("records", math.MaxInt64); err != nil {
-			return err
+	for i, x := range b.numbers(n, "records", math.MaxInt64) {
+		rows[i].records = x
+	}
+	for i, x := range b.numbers(optional(b.shape.bytes), "bytes", math.MaxInt64) {
+		rows[i].bytes = x
+	}
+	for i := range optional(b.shape.errors) {
+		rows[i].errors = b.numbers(1, "error bound", rows[i].records)[0]
+	}
+	for i, x := range b.numbers(optional(b.shape.tenants), "tenant index", int64(len(b.tenants)-1)) {
+		if b.err == nil {
+			rows[i].tenant = b.tenants[x]
 		}
 	}
-	for i := range b.rows {
-		if !b.shape.bytes {
-			b.rows[i].bytes = 0
-		} else if b.rows[i].bytes, err = b.number("bytes", math.MaxInt64); err != nil {
-			return err
-		}
-	}
-	for i := range b.rows {
-		row := &b.rows[i]
-		if !b.shape.errors {
-			row.errors = 0
-		} else if row.errors, err = b.number("the error of a key's records", row.records); err != nil {
-			return err
-		}
-	}
-	for i := range b.rows {
-		if !b.shape.tenants {
-			b.rows[i].tenant, b.rows[i].number = nil, 0
-			continue
-		}
-		if len(b.tenants) == 0 {
-			return errors.New("a key with a tenant, and no tenants")
-		}
-		number, err := b.number("the number of a tenant", int64(len(b.tenants)-1))
-		if err != nil {
-			return err
-		}
-		b.rows[i].tenant, b.rows[i].number = b.tenants[number], int(number)
-	}
-	return nil
-}
-
-// newTenants reads the tenants that occur first among the n keys of a page.
-func (b *blockReader) newTenants(n int64) error {
-	m, err := b.number("new tenants of a page", n)
-	if err != nil {
-		return err
-	}
-	if m > 0 && !b.shape.tenants {
-		return errors.New("tenants, of which the profile has none")
-	}
-	total, err := b.list(int(m), "the length of a tenant", MaxKeySize)
-	if err != nil {
-		return err
-	}
-	b.text = b.text[:0]
-	if err := b.texts(total); err != nil {
-		return err
-	}
-	at := 0
-	for _, length := range b.lengths {
-		b.tenants = append(b.tenants, bytes.Clone(b.text[at:at+length:at+length]))
-		at += length
-	}
-	return nil
-}
-
-// keys reads the n keys of a page.
-func (b *blockReader) keys(n int64) error {
-	total, err := b.list(int(n), "the length of a key", 1+MaxKeySize)
-	if err != nil {
-		return err
-	}
-	for _, length := range b.lengths {
-		if length > 0 {
-			total--
-		}
-	}
-	b.text = b.text[:0]
-	if err := b.texts(total); err != nil {
-		return err
-	}
-	at := 0
-	for i, length := range b.lengths {
-		if length == 0 {
-			b.rows[i].key = nil
-			continue
-		}
-		b.rows[i].key = b.text[at : at+length-1 : at+length-1]
-		if b.rows[i].key == nil {
-			b.rows[i].key = []byte{}
-		}
-		at += length - 1
-	}
-	return nil
+	return rows
 }

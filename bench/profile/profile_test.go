@@ -480,7 +480,7 @@ func TestDamagedProfiles(t *testing.T) {
 		{good, `"tenants":2`, `"tenants":1`, changed},
 		{good, `"tenants":2`, `"tenants":0`, `tenants`},
 		{good, `"key":"a"`, `"key":"c"`, changed},
-		{good, `"recordsError":0,"tenants"`, `"recordsError":5,"tenants"`, `block, `},
+		{good, `"recordsError":0,"tenants"`, `"recordsError":5,"tenants"`, `block`},
 		{good, `"blockBytes":`, `"blockBytes":99999999`, `want 0 to 1000 times that`},
 		{good, `"blockBytes":2`, `"blockBytes":1`, `block`},
 		{good, `"start":"2026-12-01T13:00:00Z"`, `"start":"2026-12-01T13:00:00.5Z"`, `timeline.start is "2026-12-01T13:00:00.5Z": want a multiple`},
@@ -496,7 +496,7 @@ func TestDamagedProfiles(t *testing.T) {
 		{good, `{"partition":2,"records":7`, `{"partition":2,"records":9`, `partitions[1] has 9 records`},
 		{good, `"block":"` + block[:9], `"block":"AAAAAAAAA`, `block`},
 		{good, block, block[:len(block)/2/4*4], `block`},
-		{good, `"block":"` + block, `"block":"`, `block, `},
+		{good, `"block":"` + block, `"block":"`, `block`},
 		{good, `,"block"`, ``, `not JSON`},
 		{good, good[len(good)/2:], ``, `the JSON ends in the middle`},
 		{redacted, `"hashes":[{"name":"murmur2","bits":32}`, `"hashes":[{"name":"murmur2","bits":16}`, `redacted.hashes[0] is "murmur2" with 16 bits`},
@@ -689,17 +689,17 @@ func TestHostileBlocks(t *testing.T) {
 		"good":            {append(numbers(1, 0, 2), 'a', 5), 1, 5, ""},
 		"a key twice":     {append(numbers(2, 0, 2, 2), 'a', 'a', 5, 6), 2, 11, "key 2 of the block is a duplicate"},
 		"null twice":      {numbers(2, 0, 0, 0, 5, 6), 2, 11, "key 2 of the block is a duplicate"},
-		"no keys":         {numbers(0, 0), 1, 5, "a page without keys"},
-		"many keys":       {numbers(1<<16+1, 0), 1, 5, "keys of a page is 65537"},
-		"a long key":      {append(numbers(1, 0, 2+profile.MaxKeySize), 'a', 5), 1, 5, "the length of a key is 16777218"},
-		"a missing key":   {numbers(1, 0, 1000, 5), 1, 5, "999 bytes of text where 1 are left"},
+		"no keys":         {numbers(0, 0), 1, 5, "a page has no keys"},
+		"many keys":       {numbers(1<<16+1, 0), 1, 5, "key count is 65537"},
+		"a long key":      {append(numbers(1, 0, 2+profile.MaxKeySize), 'a', 5), 1, 5, "key length is 16777218"},
+		"a missing key":   {numbers(1, 0, 1000, 5), 1, 5, "unexpected EOF"},
 		"too few keys":    {append(numbers(1, 0, 2), 'a', 5), 2, 5, "the summary does not match"},
 		"too many keys":   {append(numbers(2, 0, 2, 1), 'a', 5, 0), 1, 5, "the summary does not match"},
 		"other records":   {append(numbers(1, 0, 2), 'a', 6), 1, 5, "the summary does not match"},
 		"huge records":    {append(append(numbers(1, 0, 2), 'a'), numbers(1<<63)...), 1, 5, "records is"},
 		"overflow":        {append(append(numbers(1, 0, 2), 'a'), bytes.Repeat([]byte{0xff}, 11)...), 1, 5, "records: binary: varint overflows a 64-bit integer"},
-		"tenants":         {append(numbers(1, 1, 1), 'x', 2, 'a', 5), 1, 5, "tenants, of which the profile has none"},
-		"text afterwards": {append(numbers(1, 0, 2), 'a', 5, 7), 1, 5, "keys of a page is 7"},
+		"tenants":         {append(numbers(1, 1, 1), 'x', 2, 'a', 5), 1, 5, "number of new tenants is 1"},
+		"text afterwards": {append(numbers(1, 0, 2), 'a', 5, 7), 1, 5, "block"},
 	} {
 		_, _, err := ingest.Read(strings.NewReader(pagedFile(t, row.page, row.keys, row.records)), "x", ingest.Options{})
 		if row.want == "" {
@@ -707,9 +707,6 @@ func TestHostileBlocks(t *testing.T) {
 				t.Errorf("%s: %v", name, err)
 			}
 			continue
-		}
-		if name == "text afterwards" {
-			row.want = "block"
 		}
 		if err == nil || !strings.Contains(err.Error(), row.want) {
 			t.Errorf("%s: %v, want %s", name, err, row.want)

@@ -185,25 +185,9 @@ func joint(a, b int64) int64 {
 	return widths[at]
 }
 
-// Clone returns a copy.
-func (t *Timeline) Clone() *Timeline {
-	c := *t
-	c.Records, c.Bytes = slices.Clone(t.Records), slices.Clone(t.Bytes)
-	return &c
-}
-
 // Start returns when the i'th bucket begins.
 func (t *Timeline) Start(i int) time.Time {
 	return time.Unix((t.First+int64(i))*t.Width, 0).UTC()
-}
-
-// Total returns the records and bytes of all buckets.
-func (t *Timeline) Total() (records, bytes int64) {
-	for i := range t.Records {
-		records += t.Records[i]
-		bytes += t.Bytes[i]
-	}
-	return records, bytes
 }
 
 // check returns what is wrong with a timeline that was read from a file of so many

@@ -68,7 +68,7 @@ func TestTimeline(t *testing.T) {
 		cut2 := rapid.IntRange(cut, len(events)).Draw(t, "second cut")
 		a, b, c := timelineOf(t, events[:cut]), timelineOf(t, events[cut:cut2]), timelineOf(t, events[cut2:])
 		merge := func(into *Timeline, others ...*Timeline) *Timeline {
-			into = into.Clone()
+			into = into.clone()
 			for _, other := range others {
 				if err := into.Merge(other); err != nil {
 					t.Fatal(err)
@@ -115,4 +115,11 @@ func TestFixedTimeline(t *testing.T) {
 			t.Errorf("buckets of %v", width)
 		}
 	}
+}
+
+// clone returns a copy.
+func (t *Timeline) clone() *Timeline {
+	c := *t
+	c.Records, c.Bytes = slices.Clone(t.Records), slices.Clone(t.Bytes)
+	return &c
 }
