@@ -139,12 +139,7 @@ func (p *bursts) times(at []int64) int {
 	now, more := p.at, p.more
 	n := 0
 	for ; n < len(at); n++ {
-		word := more.next()
-		gap, final := exponentials.trial(word) // exponential(word), inlined
-		if !final {
-			gap = exponentialByRejection(word)
-		}
-		now += p.gap * gap
+		now += p.gap * exponential(more.next())
 		for now >= p.current.to && now < p.length {
 			over := now - p.current.to
 			p.enter(p.number + 1)

@@ -106,12 +106,7 @@ func (p *diurnal) times(at []int64) int {
 	sure := p.low / p.high
 	n := 0
 	for n < len(at) {
-		word := more.next()
-		gap, final := exponentials.trial(word) // exponential(word), inlined
-		if !final {
-			gap = exponentialByRejection(word)
-		}
-		now += p.gap * gap
+		now += p.gap * exponential(more.next())
 		if now >= p.length {
 			break
 		}

@@ -36,12 +36,7 @@ func (p *poisson) times(at []int64) int {
 	now, more := p.at, p.more
 	n := 0
 	for ; n < len(at); n++ {
-		word := more.next()
-		gap, final := exponentials.trial(word) // exponential(word), inlined
-		if !final {
-			gap = exponentialByRejection(word)
-		}
-		now += p.gap * gap
+		now += p.gap * exponential(more.next())
 		if now >= p.length {
 			break
 		}

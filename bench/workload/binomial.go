@@ -1,21 +1,9 @@
 package workload
 
 import (
-	"fmt"
 	"math"
 	"math/rand/v2"
 )
-
-// Binomial returns how many of n independent trials succeed, each with
-// probability p. It is exact for every n from 0 to [MaxRecords], takes a time
-// that does not grow with n, and does not allocate. It panics if n is out of
-// range or p is not in [0, 1].
-func Binomial(random rand.Source, n int64, p float64) int64 {
-	if n < 0 || n > MaxRecords || !(p >= 0 && p <= 1) {
-		panic(fmt.Sprintf("binomial of %d trials with probability %g: want 0 to %d trials and a probability in [0, 1]", n, p, int64(MaxRecords)))
-	}
-	return binomial(random, n, p, 1-p)
-}
 
 // inversionMean is the mean below which a draw is by inversion. The transformed
 // rejection is proved from 10 on.

@@ -41,7 +41,7 @@ func TestBinomialFits(t *testing.T) {
 		counts := make([]int64, c.n+1)
 		random := rand.NewPCG(uint64(c.n), math.Float64bits(c.p))
 		for range draws {
-			counts[Binomial(random, int64(c.n), c.p)]++
+			counts[drawBinomial(random, int64(c.n), c.p)]++
 		}
 		weights, wrong, shifted := make([]float64, c.n+1), make([]float64, c.n+1), make([]float64, c.n+1)
 		for k := range weights {
@@ -66,7 +66,7 @@ func TestBinomialPoisson(t *testing.T) {
 		counts, weights, wrong := make([]int64, 100), make([]float64, 100), make([]float64, 100)
 		random := rand.NewPCG(1, 5)
 		for range draws {
-			counts[Binomial(random, 1e12, mean/1e12)]++
+			counts[drawBinomial(random, 1e12, mean/1e12)]++
 		}
 		for k := range weights {
 			weights[k] = distuv.Poisson{Lambda: mean}.Prob(float64(k))
@@ -103,7 +103,7 @@ func TestBinomialHuge(t *testing.T) {
 		counts := make([]int64, cells)
 		random := rand.NewPCG(12, 13)
 		for range draws {
-			k := float64(Binomial(random, c.n, c.p))
+			k := float64(drawBinomial(random, c.n, c.p))
 			i := 0
 			for k > edges[i] {
 				i++
@@ -167,7 +167,7 @@ func TestBinomialNormal(t *testing.T) {
 	counts, weights, wrong := make([]int64, cells), make([]float64, cells), make([]float64, cells)
 	random := rand.NewPCG(14, 15)
 	for range draws {
-		z := (float64(Binomial(random, MaxRecords, 0.5)) - MaxRecords/2) / math.Sqrt(MaxRecords/4)
+		z := (float64(drawBinomial(random, MaxRecords, 0.5)) - MaxRecords/2) / math.Sqrt(MaxRecords/4)
 		counts[min(cells-1, int(cells*normalCDF(z)))]++
 	}
 	for i := range weights {
@@ -189,7 +189,7 @@ func TestBinomialMoments(t *testing.T) {
 		random := rand.NewPCG(16, 17)
 		var sum, squares float64
 		for range draws {
-			d := float64(Binomial(random, c.n, c.p)) - mean
+			d := float64(drawBinomial(random, c.n, c.p)) - mean
 			sum += d
 			squares += d * d
 		}
@@ -316,25 +316,14 @@ func TestBinomialEdges(t *testing.T) {
 		{1e12, 0.5, 4e11, 6e11}, {3, 0.9999, 0, 3}, {MaxRecords, 1e-15, 0, 60},
 	} {
 		for range 1000 {
-			if got := Binomial(random, c.n, c.p); got < c.low || got > c.high {
+			if got := drawBinomial(random, c.n, c.p); got < c.low || got > c.high {
 				t.Errorf("n=%d p=%g: %d is not between %d and %d", c.n, c.p, got, c.low, c.high)
 			}
 		}
 	}
-	if allocs := testing.AllocsPerRun(100, func() { Binomial(random, 1e12, 0.3) }); allocs != 0 {
+	if allocs := testing.AllocsPerRun(100, func() { drawBinomial(random, 1e12, 0.3) }); allocs != 0 {
 		t.Errorf("%g allocations", allocs)
 	}
-	for _, c := range []struct {
-		n int64
-		p float64
-	}{{-1, 0.5}, {MaxRecords + 1, 0.5}, {1, -0.1}, {1, 1.1}, {1, math.NaN()}} {
-		func() {
-			defer func() {
-				if recover() == nil {
-					t.Errorf("no panic for n=%d p=%g", c.n, c.p)
-				}
-			}()
-			Binomial(random, c.n, c.p)
-		}()
-	}
 }
+
+func drawBinomial(random rand.Source, n int64, p float64) int64 { return binomial(random, n, p, 1-p) }

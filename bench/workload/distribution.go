@@ -5,8 +5,8 @@ import (
 	"math"
 	"runtime"
 	"strconv"
-	"sync"
-	"sync/atomic"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/keyspread/keyspread/partition"
 )
@@ -122,23 +122,15 @@ func blockBounds(b, n int) (start, end int) {
 // parallel calls do for 0 to n-1, in no particular order, on as many goroutines
 // as can run at the same time.
 func parallel(n int, do func(i int)) {
-	workers := min(runtime.GOMAXPROCS(0), n)
-	if workers <= 1 {
-		for i := range n {
+	var group errgroup.Group
+	group.SetLimit(runtime.GOMAXPROCS(0))
+	for i := range n {
+		group.Go(func() error {
 			do(i)
-		}
-		return
-	}
-	var next atomic.Int64
-	var wait sync.WaitGroup
-	for range workers {
-		wait.Go(func() {
-			for i := next.Add(1) - 1; i < int64(n); i = next.Add(1) - 1 {
-				do(int(i))
-			}
+			return nil
 		})
 	}
-	wait.Wait()
+	_ = group.Wait() // No call fails.
 }
 
 // pairwiseSum adds halves to halves, so that rounding errors grow with the

@@ -3,8 +3,11 @@ package workload
 import (
 	"fmt"
 	"math"
-	"strconv"
 	"strings"
+
+	"github.com/xrash/smetrics"
+
+	"github.com/keyspread/keyspread/bench/units"
 )
 
 // Names of the options of a distribution.
@@ -232,8 +235,8 @@ func parseLaw(text string, parts []part) (law Distribution, options []part, err 
 		if strings.HasSuffix(form.parameters[i], "%") { // the sign may be written, too
 			digits = strings.TrimRight(strings.TrimSuffix(digits, "%"), " ")
 		}
-		v, ok := parseNumber(digits)
-		if !ok {
+		v, err := units.ParseNumber(digits)
+		if err != nil {
 			return nil, nil, f.fail(text, fmt.Sprintf("not a number, which %s is", form.parameters[i]), "write for example "+form.example)
 		}
 		values[i] = v
@@ -267,33 +270,21 @@ func lacksSign(numbers []part) (bare part, mixed bool) {
 // nearestLaw says which law an unknown name may mean. With five names what they
 // begin and end with in common tells them apart.
 func nearestLaw(name string) string {
-	name = strings.NewReplacer("-", "", "_", "", " ", "").Replace(strings.ToLower(name))
-	best, most := "", 0
 	for _, l := range laws {
-		common := 0
-		for common < min(len(name), len(l.name)) && name[common] == l.name[common] {
-			common++
-		}
-		for back := 1; back <= min(len(name), len(l.name))-common && name[len(name)-back] == l.name[len(l.name)-back]; back++ {
-			common++
-		}
-		if common > most {
-			best, most = l.name, common
+		if smetrics.WagnerFischer(strings.ToLower(name), l.name, 1, 1, 1) <= len(l.name)/2 {
+			return fmt.Sprintf("did you mean %s? The distributions are %s", l.name, lawNames())
 		}
 	}
-	if 2*most < len(name) || most < 2 {
-		return "the distributions are " + lawNames()
-	}
-	return fmt.Sprintf("did you mean %s? The distributions are %s", best, lawNames())
+	return "the distributions are " + lawNames()
 }
 
 // whole returns the part's value as a whole number in the given range.
 func (p part) whole(text string, r numberRange) (int64, error) {
 	const beyond = 1 << 62 // what int64 may not hold is out of range anyway
-	v, ok := parseNumber(p.text)
+	v, err := units.ParseNumber(p.text)
 	n := int64(math.Round(max(-beyond, min(v, beyond))))
 	switch {
-	case !ok:
+	case err != nil:
 		return 0, p.fail(text, "not a whole number of "+r.things, fmt.Sprintf("write digits, as in %s=1000000 or %[1]s=1e6", r.things))
 	case v != math.Trunc(v):
 		return 0, p.fail(text, "not a whole number of "+r.things, fmt.Sprintf("write %s=%d", r.things, max(r.min, min(n, r.max))))
@@ -302,23 +293,4 @@ func (p part) whole(text string, r numberRange) (int64, error) {
 		return 0, p.fail(text, what, fix)
 	}
 	return n, nil
-}
-
-// parseNumber parses a finite decimal number. Unlike strconv it takes
-// underscores between digits, as people write 1_000_000, and neither hexadecimal
-// numbers nor the names of infinity.
-func parseNumber(text string) (float64, bool) {
-	isDigit := func(i int) bool { return i >= 0 && i < len(text) && text[i] >= '0' && text[i] <= '9' }
-	plain := make([]byte, 0, len(text))
-	for i := range len(text) {
-		switch c := text[i]; {
-		case isDigit(i), strings.IndexByte("+-.eE", c) >= 0:
-			plain = append(plain, c)
-		case c == '_' && isDigit(i-1) && isDigit(i+1):
-		default:
-			return 0, false
-		}
-	}
-	v, err := strconv.ParseFloat(string(plain), 64)
-	return v, err == nil && isFinite(v)
 }

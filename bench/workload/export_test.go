@@ -17,3 +17,6 @@ var (
 
 func (f *flow) Check(t testing.TB)    { f.check(t) }
 func (f *flow) SliceNumbers() []int64 { return f.slice }
+
+// Slices returns the number of time slices.
+func (s *Stream) Slices() int64 { return s.slices }

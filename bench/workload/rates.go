@@ -1,7 +1,6 @@
 package workload
 
 import (
-	"math"
 	"slices"
 )
 
@@ -33,20 +32,6 @@ func (r *Rates) Mean() []float64 {
 		mean[w.Key] += w.Rate * float64(w.To-w.From) / float64(r.Duration)
 	}
 	return mean
-}
-
-// Total returns the records expected in the whole run, those without a key not
-// counted.
-func (r *Rates) Total() float64 { return pairwiseSum(r.Mean()) * float64(r.Duration) / second }
-
-// Share returns the share of each key in the records with a key of the whole run.
-func (r *Rates) Share() []float64 {
-	share := r.Mean()
-	total := pairwiseSum(share)
-	for i := range share {
-		share[i] /= max(total, math.SmallestNonzeroFloat64)
-	}
-	return share
 }
 
 // Rates returns the rates of the keys. Sessions come and go, so that theirs are

@@ -17,15 +17,6 @@ func TestRates(t *testing.T) {
 	if diff := cmp.Diff([]float64{10, 30, 30, 4, 11.35}, r.Mean(), near); diff != "" {
 		t.Errorf("means differ (-want +got):\n%s", diff)
 	}
-	if got, want := r.Total(), 85.35*100/1e9; math.Abs(got-want) > 1e-15 {
-		t.Errorf("%g records, want %g", got, want)
-	}
-	if got := r.Share()[1]; math.Abs(got-30/85.35) > 1e-15 {
-		t.Errorf("share %g", got)
-	}
-	if got := (&Rates{Base: []float64{0, 0}, Duration: 1}).Share(); got[0] != 0 {
-		t.Errorf("share %g of nothing", got[0])
-	}
 }
 
 // TestStreamRates compares rates with what the stream has, for every kind of key.
@@ -58,8 +49,8 @@ func TestStreamRates(t *testing.T) {
 			}
 			continue
 		}
-		if total := 100*(0.75*2000+100) + 50*500; math.Abs(r.Total()-total) > 1e-6 {
-			t.Errorf("%s: %g records, want %g", key, r.Total(), total)
+		if total := 100*(0.75*2000+100) + 50*500; math.Abs(100*pairwiseSum(r.Mean())-total) > 1e-6 {
+			t.Errorf("%s: %g records, want %g", key, 100*pairwiseSum(r.Mean()), total)
 		}
 		wrong := r.Mean()
 		for i := range wrong {

@@ -69,23 +69,20 @@ func (t Traffic) checkReplay() *TrafficError {
 
 // Length returns how long the run of valid traffic lasts: the duration, or as long
 // as a trace does.
-func (t Traffic) Length() time.Duration { return t.duration() }
-
-// Records returns the expected number of records of valid traffic, hot keys included.
-func (t Traffic) Records() float64 {
-	records := t.rate() * t.duration().Seconds()
-	for _, h := range t.Hot {
-		records += h.Rate * (cmp.Or(h.To, t.duration()) - h.From).Seconds()
-	}
-	return records
-}
-
-// duration returns how long the run lasts.
-func (t Traffic) duration() time.Duration {
+func (t Traffic) Length() time.Duration {
 	if t.Duration == 0 && t.Replay != nil {
 		return time.Duration(t.Replay.length())
 	}
 	return t.Duration
+}
+
+// Records returns the expected number of records of valid traffic, hot keys included.
+func (t Traffic) Records() float64 {
+	records := t.rate() * t.Length().Seconds()
+	for _, h := range t.Hot {
+		records += h.Rate * (cmp.Or(h.To, t.Length()) - h.From).Seconds()
+	}
+	return records
 }
 
 // rate returns the mean rate of the base traffic, in records/s.

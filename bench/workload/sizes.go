@@ -118,14 +118,7 @@ type logNormal struct {
 
 func (l logNormal) fill(column, _ []int32, base uint64, first int) {
 	for i := range column {
-		word := partition.DrawAt(base, first+i)
-		z, final := normals.trial(word) // normal(word), inlined
-		if final {
-			z = withSign(z, word)
-		} else {
-			z = normal(word)
-		}
-		power := l.median + l.sigma*z
+		power := l.median + l.sigma*normal(partition.DrawAt(base, first+i))
 		switch {
 		case power >= l.most:
 			column[i] = int32(l.max)

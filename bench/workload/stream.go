@@ -1,6 +1,7 @@
 package workload
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 
@@ -49,10 +50,10 @@ type scene struct {
 // through the records once, since a table of the keys must be known before the
 // first. The error is a [*TrafficError].
 func (t Traffic) Open(seed uint64) (*Stream, error) {
-	if err := t.validate(); err != nil {
+	if err := t.Validate(); err != nil {
 		return nil, err
 	}
-	s := &scene{traffic: t, seed: seed, run: int64(t.duration())}
+	s := &scene{traffic: t, seed: seed, run: int64(t.Length())}
 	s.length = sliceLength(t.rate())
 	s.slices = (s.run-1)/s.length + 1
 	for _, step := range []func() error{s.findPeople, s.findGroups, s.findHot, s.nameKeys} {
@@ -119,11 +120,7 @@ func (s *scene) findGroups() (err error) {
 		}
 	}
 	if t.Groups.Count > 0 {
-		prefix := t.Group
-		if prefix == "" {
-			prefix = defaultGroup
-		}
-		p.groups = numbered(prefix+"-", t.Groups.Count)
+		p.groups = numbered(cmp.Or(t.Group, defaultGroup)+"-", t.Groups.Count)
 		if p.group, err = assign(p.base, t.Groups, s.generator(groupStream)); err != nil {
 			return err
 		}
@@ -155,10 +152,7 @@ func (s *scene) chooseColumns() {
 
 // stream returns a stream at the beginning.
 func (s *scene) stream() *Stream {
-	size := s.traffic.BatchSize
-	if size == 0 {
-		size = DefaultBatchSize
-	}
+	size := cmp.Or(s.traffic.BatchSize, DefaultBatchSize)
 	st := &Stream{scene: s, out: newRecords(size, s.width)}
 	st.components = append(st.components, s.baseComponent())
 	for i, h := range s.hot {
@@ -243,9 +237,6 @@ func (s *Stream) From(slice int64) (*Stream, error) {
 	st.slice = slice
 	return st, nil
 }
-
-// Slices returns the number of time slices.
-func (s *Stream) Slices() int64 { return s.slices }
 
 // Duration returns how long the run lasts, in ns.
 func (s *Stream) Duration() int64 { return s.run }

@@ -109,7 +109,7 @@ func BenchmarkBinomial(b *testing.B) {
 			takeTurns(b, draws, "draw",
 				rival{unit: "draw", pass: func() {
 					for range draws {
-						sink += int(Binomial(random, 1e12, mean/1e12))
+						sink += int(drawBinomial(random, 1e12, mean/1e12))
 					}
 				}},
 				rival{unit: "x-gonum", pass: func() {

@@ -1,6 +1,7 @@
 package workload
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -125,13 +126,6 @@ func (e *TrafficError) Unwrap() error { return e.Err }
 // Validate returns a [*TrafficError] if the parameters make no traffic. What
 // depends on the data of a profile or trace, [Traffic.Open] finds.
 func (t Traffic) Validate() error {
-	if err := t.validate(); err != nil {
-		return err
-	}
-	return nil
-}
-
-func (t Traffic) validate() *TrafficError {
 	for _, check := range []func() *TrafficError{t.checkUsers, t.checkTime, t.checkKeys, t.checkHot, t.checkRecords} {
 		if err := check(); err != nil {
 			return err
@@ -273,10 +267,7 @@ func (t Traffic) checkKeys() *TrafficError {
 
 // key returns what keys are.
 func (t Traffic) key() Scope {
-	if t.Key == "" {
-		return ByUser
-	}
-	return t.Key
+	return cmp.Or(t.Key, ByUser)
 }
 
 // order returns whose order matters, ByKey if it is the key's.
@@ -305,7 +296,7 @@ func hasTenants(table *partition.KeyTable) bool {
 }
 
 func (t Traffic) checkHot() *TrafficError {
-	duration := t.duration()
+	duration := t.Length()
 	for i, h := range t.Hot {
 		field := func(name string) string { return fmt.Sprintf("hot[%d].%s", i, name) }
 		switch {
