@@ -10,10 +10,10 @@ import (
 	"github.com/keyspread/keyspread/tenancy"
 )
 
-// An Admitting strategy also says when and whether records enter the topic.
-type Admitting interface {
+// An TenantPolicy strategy also says when and whether records enter the topic.
+type TenantPolicy interface {
 	// Admission returns nil if all enter when they are sent.
-	Admission(StreamFacts) (*Admission, error)
+	Admission(StreamInfo) (*Admission, error)
 }
 
 // An Admission is one of package tenancy, and in which units it counts.
@@ -38,8 +38,8 @@ type ThrottleWindow struct {
 	Sample  units.Duration `json:"sample,omitempty" positive:"true" jsonschema:"example=1s" jsonschema_description:"quota.window.size.seconds of the brokers. Default 1s."`
 }
 
-// over returns a throttle with the window, that of brokers that say nothing if it is nil.
-func (w *ThrottleWindow) over(rate int64, overrides map[int32]int64) tenancy.Throttle {
+// throttle returns a throttle with the window, that of brokers that say nothing if it is nil.
+func (w *ThrottleWindow) throttle(rate int64, overrides map[int32]int64) tenancy.Throttle {
 	t := tenancy.Throttle{Rate: rate, Samples: 11, Sample: 1e9, Overrides: overrides}
 	if w != nil && w.Samples != 0 {
 		t.Samples = w.Samples
@@ -119,24 +119,24 @@ func quotaProblem(w units.Rate) *config.Problem {
 }
 
 // admission returns what holds tenants to the quota.
-func (q *TenantQuota) admission(f *TenantFacts) (*Admission, error) {
-	own := map[int32]int64{} // rates
+func (q *TenantQuota) admission(f *TenantInfo) (*Admission, error) {
+	local := map[int32]int64{} // rates
 	of := slices.Repeat([]int32{tenancy.Shared}, len(f.Names))
 	for i, o := range q.Overrides {
-		who, err := o.find(f, of)
+		selected, err := o.find(f, of)
 		if err != nil {
 			return nil, fmt.Errorf("quota.overrides[%d]: %w", i, err)
 		}
-		for _, tenant := range who {
-			of[tenant], own[tenant] = int32(i), int64(o.Rate.PerSecond)
+		for _, tenant := range selected {
+			of[tenant], local[tenant] = int32(i), int64(o.Rate.PerSecond)
 		}
 	}
 	if q.Over == overThrottle {
-		a, err := q.Window.over(int64(q.Rate.PerSecond), own).Admission()
+		a, err := q.Window.throttle(int64(q.Rate.PerSecond), local).Admission()
 		return &Admission{a, q.Rate.Bytes}, err
 	}
 	quotas := tenancy.Quotas{Default: q.bucket(int64(q.Rate.PerSecond)), Overrides: map[int32]tenancy.Quota{}, Reject: q.Over == overReject}
-	for tenant, rate := range own {
+	for tenant, rate := range local {
 		quotas.Overrides[tenant] = q.bucket(rate)
 	}
 	a, err := quotas.Admission()

@@ -9,27 +9,27 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A gate stands before a topic and lets each record in when its tenant's quota allows
+// A producerQuota stands before a topic and lets each record in when its tenant's quota allows
 // it. A record that waits keeps its name, and with it all that is random about it.
-type gate struct {
+type producerQuota struct {
 	*Admission
-	heldUp *heldUp
-	nobody int32 // tenant without a name, who has no quota
+	quotaStats *quotaStats
+	unnamed    int32 // tenant without a name, who has no quota
 
-	// missed is called for a record that does not enter within the run. It would have to
+	// recordUnadmitted is called for a record that does not enter within the run. It would have to
 	// wait for so many ns, or [metrics.Never].
-	missed func(tenant int32, sent, wait int64)
+	recordUnadmitted func(tenant int32, sent, wait int64)
 
-	waiting lateRecords
-	next    int64 // when the first of them enters
-	late    int64 // records that had to wait so far
-	part    partition.Batch
-	one     copiedBatch // of a single record, with the columns that the stream has
+	waiting  lateRecords
+	next     int64 // when the first of them enters
+	sequence int64 // records that had to wait so far
+	part     partition.Batch
+	single   copiedBatch // of a single record, with the columns that the stream has
 }
 
-// newGate returns the gate of a strategy, nil if all records enter when they are sent.
-func newGate(s Strategy, at StreamFacts, heldUp *heldUp, sizes bool) (*gate, error) {
-	admitting, ok := s.(Admitting)
+// newProducerQuota returns the gate of a strategy, nil if all records enter when they are sent.
+func newProducerQuota(s Strategy, at StreamInfo, stats *quotaStats, sizes bool) (*producerQuota, error) {
+	admitting, ok := s.(TenantPolicy)
 	if !ok {
 		return nil, nil
 	}
@@ -40,14 +40,14 @@ func newGate(s Strategy, at StreamFacts, heldUp *heldUp, sizes bool) (*gate, err
 	if a.Bytes && !sizes {
 		return nil, errNoSizes
 	}
-	return &gate{Admission: a, heldUp: heldUp, nobody: at.Tenants.nobody(), next: math.MaxInt64}, nil
+	return &producerQuota{Admission: a, quotaStats: stats, unnamed: at.Tenants.Unnamed(), next: math.MaxInt64}, nil
 }
 
 var errNoSizes = errors.New("the quota counts bytes, and records have no sizes: write workload.sizes, or a rate in records")
 
 // pass takes records that are sent, and hands on those that enter up to then, in the
 // order of their times. What is handed on together was sent one after the other.
-func (g *gate) pass(b *partition.Batch, enter func(*partition.Batch)) {
+func (g *producerQuota) pass(b *partition.Batch, enter func(*partition.Batch)) {
 	from := 0 // first record that has neither entered nor been held up
 	enterUpTo := func(to int) {
 		if to > from {
@@ -65,16 +65,16 @@ func (g *gate) pass(b *partition.Batch, enter func(*partition.Batch)) {
 		if at, ok := g.admit(b, i); at != now || !ok {
 			enterUpTo(i)
 			from++
-			g.holdUp(b, i, at, ok)
+			g.delay(b, i, at, ok)
 		}
 	}
 	enterUpTo(b.Len())
 }
 
 // admit asks when record i enters, and whether.
-func (g *gate) admit(b *partition.Batch, i int) (at int64, ok bool) {
+func (g *producerQuota) admit(b *partition.Batch, i int) (at int64, ok bool) {
 	tenant, units := b.Tenant[i], int64(1)
-	if tenant == g.nobody {
+	if tenant == g.unnamed {
 		return b.Time[i], true
 	}
 	if g.Bytes {
@@ -83,66 +83,66 @@ func (g *gate) admit(b *partition.Batch, i int) (at int64, ok bool) {
 	return g.Admit(tenant, b.Time[i], units)
 }
 
-// holdUp keeps record i until it enters, if it does within the run.
-func (g *gate) holdUp(b *partition.Batch, i int, at int64, ok bool) {
+// delay keeps record i until it enters, if it does within the run.
+func (g *producerQuota) delay(b *partition.Batch, i int, at int64, ok bool) {
 	switch {
-	case g.heldUp.count(b.Tenant[i], b.Time[i], at, ok):
-		g.late++
-		if g.late == 1 {
+	case g.quotaStats.count(b.Tenant[i], b.Time[i], at, ok):
+		g.sequence++
+		if g.sequence == 1 {
 			one := b.Part(i, i+1)
-			g.one.set(&one)
-			g.one.Sent = make([]int64, 1)
+			g.single.set(&one)
+			g.single.Sent = make([]int64, 1)
 		}
-		heap.Push(&g.waiting, newLateRecord(b, i, at, g.late))
+		heap.Push(&g.waiting, newDelayedRecord(b, i, at, g.sequence))
 		g.next = g.waiting[0].at
 	case ok:
-		g.missed(b.Tenant[i], b.Time[i], at-b.Time[i])
+		g.recordUnadmitted(b.Tenant[i], b.Time[i], at-b.Time[i])
 	default:
-		g.missed(b.Tenant[i], b.Time[i], metrics.Never)
+		g.recordUnadmitted(b.Tenant[i], b.Time[i], metrics.Never)
 	}
 }
 
 // release lets in whose time has come.
-func (g *gate) release(now int64, enter func(*partition.Batch)) {
+func (g *producerQuota) release(now int64, enter func(*partition.Batch)) {
 	for g.next <= now {
-		r := heap.Pop(&g.waiting).(*lateRecord)
+		r := heap.Pop(&g.waiting).(*delayedRecord)
 		g.next = math.MaxInt64
 		if len(g.waiting) > 0 {
 			g.next = g.waiting[0].at
 		}
-		r.fill(&g.one.Batch)
-		enter(&g.one.Batch)
+		r.fill(&g.single.Batch)
+		enter(&g.single.Batch)
 	}
 }
 
 // close lets in all that enter before the run ends, when everything is sent.
-func (g *gate) close(enter func(*partition.Batch)) { g.release(g.heldUp.end, enter) }
+func (g *producerQuota) close(enter func(*partition.Batch)) { g.release(g.quotaStats.end, enter) }
 
-// A lateRecord enters after it was sent.
-type lateRecord struct {
+// A delayedRecord enters after it was sent.
+type delayedRecord struct {
 	sent, at int64
-	number   int64 // among late records, in the order in which they were sent
+	sequence int64 // among late records, in the order in which they were sent
 
 	slice                              int64
 	first                              int
 	key, entity, tenant, bytes, source int32
 }
 
-func newLateRecord(b *partition.Batch, i int, at, number int64) *lateRecord {
+func newDelayedRecord(b *partition.Batch, i int, at, number int64) *delayedRecord {
 	of := func(column []int32) int32 {
 		if column == nil {
 			return 0
 		}
 		return column[i]
 	}
-	return &lateRecord{
-		sent: b.Time[i], at: at, number: number, slice: b.Slice, first: b.First + i,
+	return &delayedRecord{
+		sent: b.Time[i], at: at, sequence: number, slice: b.Slice, first: b.First + i,
 		key: b.Key[i], entity: of(b.Entity), tenant: b.Tenant[i], bytes: of(b.Bytes), source: of(b.Source),
 	}
 }
 
 // fill makes a batch of one record that of the late one.
-func (r *lateRecord) fill(b *partition.Batch) {
+func (r *delayedRecord) fill(b *partition.Batch) {
 	set := func(column []int32, x int32) {
 		if column != nil {
 			column[0] = x
@@ -156,14 +156,14 @@ func (r *lateRecord) fill(b *partition.Batch) {
 }
 
 // lateRecords are a heap, in the order in which they enter.
-type lateRecords []*lateRecord
+type lateRecords []*delayedRecord
 
 func (l lateRecords) Len() int      { return len(l) }
 func (l lateRecords) Swap(i, j int) { l[i], l[j] = l[j], l[i] }
 func (l lateRecords) Less(i, j int) bool {
-	return l[i].at < l[j].at || l[i].at == l[j].at && l[i].number < l[j].number
+	return l[i].at < l[j].at || l[i].at == l[j].at && l[i].sequence < l[j].sequence
 }
-func (l *lateRecords) Push(x any) { *l = append(*l, x.(*lateRecord)) }
+func (l *lateRecords) Push(x any) { *l = append(*l, x.(*delayedRecord)) }
 func (l *lateRecords) Pop() any {
 	n := len(*l) - 1
 	last := (*l)[n]

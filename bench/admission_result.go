@@ -20,15 +20,15 @@ type TenantDelay struct {
 	DelayMaxSeconds  *float64 `json:"delayMaxSeconds"`  // of those that are delayed or held
 }
 
-// heldUp is what becomes of the records of each tenant that are above its quota.
-type heldUp struct {
+// quotaStats is what becomes of the records of each tenant that are above its quota.
+type quotaStats struct {
 	tenants []metrics.HeldUp
 	end     int64 // of the run
 }
 
 // count counts a record that comes later than it was sent, or not at all, and reports
 // whether it does within the run.
-func (h *heldUp) count(tenant int32, sent, at int64, ok bool) bool {
+func (h *quotaStats) count(tenant int32, sent, at int64, ok bool) bool {
 	t := &h.tenants[tenant]
 	switch {
 	case !ok:
@@ -43,22 +43,22 @@ func (h *heldUp) count(tenant int32, sent, at int64, ok bool) bool {
 	return false
 }
 
-// quotas fills in what quotas do.
-func (c *cell) quotas(r *Result) {
-	if c.heldUp == nil {
+// setQuotas fills in what quotas do.
+func (c *trial) setQuotas(r *Result) {
+	if c.quotaStats == nil {
 		return
 	}
 	var all metrics.HeldUp
-	order := make([]int, 0, len(c.heldUp.tenants))
-	for tenant, h := range c.heldUp.tenants {
+	order := make([]int, 0, len(c.quotaStats.tenants))
+	for tenant, h := range c.quotaStats.tenants {
 		all.Add(h)
 		if h.All() > 0 {
 			order = append(order, tenant)
 		}
 	}
-	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(c.heldUp.tenants[b].All(), c.heldUp.tenants[a].All()) })
+	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(c.quotaStats.tenants[b].All(), c.quotaStats.tenants[a].All()) })
 	for _, tenant := range order[:min(TopTenants, len(order))] {
-		r.TenantDelays = append(r.TenantDelays, newTenantDelay(c.of.tenants.Names[tenant], c.heldUp.tenants[tenant]))
+		r.TenantDelays = append(r.TenantDelays, newTenantDelay(c.stream.tenants.Names[tenant], c.quotaStats.tenants[tenant]))
 	}
 	total := newTenantDelay("", all)
 	delayed, rejected, held := int(total.Delayed), int(total.Rejected), int(total.Held)
@@ -77,9 +77,9 @@ func newTenantDelay(tenant string, h metrics.HeldUp) TenantDelay {
 	return t
 }
 
-// missed adds a record that does not enter the topic to the latencies. Otherwise a quota
+// recordUnadmitted adds a record that does not enter the topic to the latencies. Otherwise a quota
 // would look better the more records it keeps out.
-func (c *cell) missed(tenant int32, sent, wait int64) {
+func (c *trial) recordUnadmitted(tenant int32, sent, wait int64) {
 	if sent < int64(c.scenario.Workload.Warmup) {
 		return
 	}
@@ -103,9 +103,9 @@ func maxLatency(h interface {
 	return pointer(seconds(h.Max()))
 }
 
-// incompleteLatencies marks the latencies that depend on records outside the topic.
-func (c *cell) incompleteLatencies(r *Result) {
-	if c.gate == nil || *r.QuotaRejected+*r.QuotaHeld == 0 {
+// markIncompleteLatencies marks the latencies that depend on records outside the topic.
+func (c *trial) markIncompleteLatencies(r *Result) {
+	if c.quota == nil || *r.QuotaRejected+*r.QuotaHeld == 0 {
 		return
 	}
 	mark := func(name string, q, value float64, unfinished, all int64) {
@@ -119,7 +119,7 @@ func (c *cell) incompleteLatencies(r *Result) {
 	mark("latencyP99Seconds", 0.99, h.Quantile(0.99), unfinished, h.Count())
 	mark("latencyMaxSeconds", 1, h.Quantile(1), unfinished, h.Count())
 	for tenant, l := range c.tenants.Loads() {
-		if !slices.Contains(c.of.noisy, int32(tenant)) {
+		if !slices.Contains(c.stream.noisy, int32(tenant)) {
 			mark("tenantP99MaxSeconds", 0.99, c.p99(tenant), c.unfinished[tenant], l.Latency.Count())
 		}
 	}

@@ -30,11 +30,11 @@ var quotas = strings.NewReplacer(
 // and the figures of tenants add up. A quota that nobody reaches changes nothing.
 func TestQuotasConserve(t *testing.T) {
 	results := run(t, read(t, quotas), bench.RunOptions{})
-	rows := len(results) / 2 // of a partition count
+	variants := len(results) / 2 // of a partition count
 	free, unreached := results[0], results[1]
 	for i, r := range results {
 		if r.QuotaDelayed == nil {
-			if i%rows != 0 && strings.HasPrefix(r.Label, "shared") {
+			if i%variants != 0 && strings.HasPrefix(r.Label, "shared") {
 				t.Errorf("%s: no figures", r.Label)
 			}
 			continue
@@ -90,7 +90,7 @@ type entered struct {
 	fromSource int32
 }
 
-func (s *spy) Builder(at bench.StreamFacts) (partition.Builder, error) {
+func (s *spy) Builder(at bench.StreamInfo) (partition.Builder, error) {
 	plain, err := s.Shared.Builder(at)
 	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
 		r, err := plain(keys, partitions)
@@ -130,8 +130,8 @@ consumers: {service: {rate: 1000/s}}
 		quota.Burst = quota.Rate / 2
 		all, some := new(spy), new(spy)
 		some.Quota = &bench.TenantQuota{Rate: units.Rate{PerSecond: float64(quota.Rate), Bytes: inBytes}, Burst: 5e8, Over: over}
-		for i, strategy := range []*spy{all, some} {
-			if err := s.AddStrategy(fmt.Sprint("spy", i), strategy); err != nil {
+		for i, strat := range []*spy{all, some} {
+			if err := s.AddStrategy(fmt.Sprint("spy", i), strat); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -91,7 +91,7 @@ func Assign(ctx context.Context, topics []GroupTopic, by Weight, assignors []ass
 	r.Load = g.total
 	before, useful := make([]assignor.Owners, len(assignors)), make([]*int, len(assignors))
 	for i, a := range assignors {
-		if useful[i], err = g.useful(ctx, a); err != nil {
+		if useful[i], err = g.usefulMembers(ctx, a); err != nil {
 			return nil, err
 		}
 	}
@@ -135,7 +135,7 @@ func (g *groupLoads) assignment(owners assignor.Owners, n int) *Assignment {
 	}
 	r.Heaviest = slices.Max(loads)
 	r.Imbalance = finite(metrics.Imbalance(loads))
-	r.Floor = finite(float64(g.leastHeaviest(n)) * float64(n) / float64(g.total))
+	r.Floor = finite(float64(g.lowerBound(n)) * float64(n) / float64(g.total))
 	r.Speedup = finite(float64(g.total) / float64(r.Heaviest))
 	return r
 }

@@ -37,28 +37,28 @@ func newGroupLoads(topics []GroupTopic) (*groupLoads, error) {
 	return g, nil
 }
 
-// leastHeaviest returns a load that the heaviest of n members has at least, whatever
+// lowerBound returns a load that the heaviest of n members has at least, whatever
 // the assignor: the mean, or what whole partitions force upon somebody. Of the j·n + 1
 // heaviest partitions one member gets j + 1, which weigh no less than the lightest
 // j + 1 of them; with j = 0 that is the heaviest partition itself.
-func (g *groupLoads) leastHeaviest(n int) int64 {
-	least := (g.total + int64(n) - 1) / int64(n)
+func (g *groupLoads) lowerBound(n int) int64 {
+	lowest := (g.total + int64(n) - 1) / int64(n)
 	for j := 0; j*n < len(g.sums)-1; j++ {
-		least = max(least, g.sums[j*n+1]-g.sums[j*n-j])
+		lowest = max(lowest, g.sums[j*n+1]-g.sums[j*n-j])
 	}
-	return least
+	return lowest
 }
 
-// useful returns how many members a new group needs so that no other number of them
+// usefulMembers returns how many members a new group needs so that no other number of them
 // has a lighter heaviest member; nil if there are too many partitions to try.
-func (g *groupLoads) useful(ctx context.Context, a assignor.Assignor) (*int, error) {
+func (g *groupLoads) usefulMembers(ctx context.Context, a assignor.Assignor) (*int, error) {
 	partitions := len(g.sums) - 1
 	if partitions > SearchedPartitions {
 		return nil, nil
 	}
-	useful, least := 0, int64(math.MaxInt64)
-	for n := 1; n <= partitions && least > g.sums[1]; n++ { // nobody can have less than the heaviest partition
-		if g.leastHeaviest(n) >= least {
+	useful, lowest := 0, int64(math.MaxInt64)
+	for n := 1; n <= partitions && lowest > g.sums[1]; n++ { // nobody can have less than the heaviest partition
+		if g.lowerBound(n) >= lowest {
 			continue
 		}
 		if err := ctx.Err(); err != nil {
@@ -70,8 +70,8 @@ func (g *groupLoads) useful(ctx context.Context, a assignor.Assignor) (*int, err
 				load[owner] += g.topics[t].Load[p]
 			}
 		}
-		if heaviest := slices.Max(load); heaviest < least {
-			useful, least = n, heaviest
+		if heaviest := slices.Max(load); heaviest < lowest {
+			useful, lowest = n, heaviest
 		}
 	}
 	return &useful, nil

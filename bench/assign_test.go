@@ -66,7 +66,7 @@ func TestAssignBounds(t *testing.T) {
 			steps = append(steps, n+1)
 		}
 		for _, a := range []assignor.Assignor{assignor.Range, assignor.ByLoad} {
-			least, useful := int64(math.MaxInt64), 0
+			lowest, useful := int64(math.MaxInt64), 0
 			for _, n := range steps {
 				one := assign(t, []bench.GroupTopic{topic}, []assignor.Assignor{a}, n)[0]
 				best := float64(lightest(topic.Load, make([]int64, n))) * float64(n) / float64(total)
@@ -76,8 +76,8 @@ func TestAssignBounds(t *testing.T) {
 				if best-*one.Floor < 1e-9 {
 					reached++
 				}
-				if one.Heaviest < least {
-					least, useful = one.Heaviest, n
+				if one.Heaviest < lowest {
+					lowest, useful = one.Heaviest, n
 				}
 				if n == len(steps) && *one.UsefulMembers != useful {
 					t.Errorf("seed %d, %s: %d useful members, want %d", seed, a, *one.UsefulMembers, useful)

@@ -77,17 +77,17 @@ type UndecidedFlow struct {
 	Records int64  `json:"records"`
 }
 
-// A SweepResult compares the partition counts that a topic could grow to.
-type SweepResult struct {
-	Input    string   `json:"input"` // name of the key source
-	From     Side     `json:"from"`
-	To       Mapping  `json:"to"`
-	Largest  int      `json:"largest"`
-	Basis    string   `json:"basis"` // modelled
-	Keys     int      `json:"keys"`
-	Records  int64    `json:"records"`
-	Counts   []Reach  `json:"counts"` // least movement first
-	Warnings []string `json:"warnings"`
+// A ChurnSweep compares the partition counts that a topic could grow to.
+type ChurnSweep struct {
+	Input    string       `json:"input"` // name of the key source
+	From     Side         `json:"from"`
+	To       Mapping      `json:"to"`
+	Largest  int          `json:"largest"`
+	Basis    string       `json:"basis"` // modelled
+	Keys     int          `json:"keys"`
+	Records  int64        `json:"records"`
+	Counts   []SweepPoint `json:"counts"` // least movement first
+	Warnings []string     `json:"warnings"`
 }
 
 // A Mapping is a side without a partition count.
@@ -96,8 +96,8 @@ type Mapping struct {
 	KeyEncoding string `json:"keyEncoding"`
 }
 
-// A Reach is one partition count of a sweep, with the figures of a [Churn].
-type Reach struct {
+// A SweepPoint is one partition count of a sweep, with the figures of a [Churn].
+type SweepPoint struct {
 	Partitions        int      `json:"partitions"`
 	ExpectedShare     *float64 `json:"expectedShare"`
 	OptimumShare      float64  `json:"optimumShare"`
@@ -117,13 +117,13 @@ type Churner struct {
 	// Progress is called after each count of [Churner.Sweep], unless it is nil.
 	Progress func()
 
-	from    partition.Side
-	to      partition.Mapping
-	keys    *partition.KeyTable   // weights and texts
-	textual partition.KeyEncoding // turns a key of the table into its text
-	digests *partition.Digests    // under the new mapping
-	before  []partition.Placement // under the old one
-	after   []partition.Placement // at the count looked at last
+	from            partition.Side
+	to              partition.Mapping
+	keys            *partition.KeyTable   // weights and texts
+	displayEncoding partition.KeyEncoding // turns a key of the table into its text
+	digests         *partition.Digests    // under the new mapping
+	before          []partition.Placement // under the old one
+	after           []partition.Placement // at the count looked at last
 }
 
 // NewChurner hashes the keys of a table under both mappings. Keys of the table
@@ -147,7 +147,7 @@ func NewChurner(texts *partition.KeyTable, from partition.Side, to partition.Map
 		if err != nil {
 			return nil, err
 		}
-		c.keys, c.textual, source = merged, from.Encoding, merged
+		c.keys, c.displayEncoding, source = merged, from.Encoding, merged
 	} else if texts.Hidden() == nil {
 		var err error
 		if source, err = encode(texts, from.Encoding); err != nil {
@@ -187,7 +187,7 @@ func encode(texts *partition.KeyTable, encoding partition.KeyEncoding) (*partiti
 		return texts, nil
 	}
 	var table partition.KeyTable
-	err := encoded(texts, encoding, func(i int, key []byte) error {
+	err := forEachEncoded(texts, encoding, func(i int, key []byte) error {
 		_, err := table.Add(key, texts.Records(i), 0, 0)
 		return err
 	})
@@ -197,15 +197,15 @@ func encode(texts *partition.KeyTable, encoding partition.KeyEncoding) (*partiti
 // merge returns a table of the encoded keys with the weights of their texts.
 func merge(texts *partition.KeyTable, encoding partition.KeyEncoding) (*partition.KeyTable, error) {
 	counter := profile.NewCounter()
-	err := encoded(texts, encoding, func(i int, key []byte) error {
+	err := forEachEncoded(texts, encoding, func(i int, key []byte) error {
 		return counter.Add(key, texts.Records(i), texts.Bytes(i), texts.Tenant(i))
 	})
 	return counter.Table(), err
 }
 
-// encoded calls use with every key of the table encoded, nil for the null key. The
+// forEachEncoded calls use with every key of the table encoded, nil for the null key. The
 // bytes are only valid during the call.
-func encoded(texts *partition.KeyTable, encoding partition.KeyEncoding, use func(i int, key []byte) error) error {
+func forEachEncoded(texts *partition.KeyTable, encoding partition.KeyEncoding, use func(i int, key []byte) error) error {
 	var buf []byte
 	for i := range texts.Len() {
 		text := texts.Key(i)
@@ -239,7 +239,7 @@ func (c *Churner) Churn(m int) *Churn {
 	change := c.change(m)
 	expected, by := change.Expected()
 	r := &Churn{
-		From: side(c.from), To: side(change.To), Basis: "modelled",
+		From: SideOf(c.from), To: SideOf(change.To), Basis: "modelled",
 		ExpectedShare: finite(expected), ExpectedBy: by, OptimumShare: change.Optimum(),
 		CleanSplit: change.CleanSplit(), Split: change.Split(), SameMapping: change.From.Equal(c.to),
 	}
@@ -316,7 +316,7 @@ func (c *Churner) topMoved(total int64) []MovedKey {
 	list := make([]MovedKey, len(top))
 	for at, i := range top {
 		list[at] = MovedKey{
-			KeyText: c.keys.Text(i, c.textual), Records: c.keys.Records(i),
+			KeyText: c.keys.Text(i, c.displayEncoding), Records: c.keys.Records(i),
 			From: int(c.before[i]), To: int(c.after[i]),
 		}
 		if total > 0 {
@@ -330,10 +330,10 @@ func (c *Churner) topMoved(total int64) []MovedKey {
 // how many keys and records move, the least first. Where no formula is known the
 // keys decide alone. Between counts it asks whether to stop and returns the
 // error that says so.
-func (c *Churner) Sweep(largest int, stop func() error) (*SweepResult, error) {
-	r := &SweepResult{
-		From: side(c.from), To: Mapping{c.to.Client.Name, c.to.Encoding.String()}, Largest: largest,
-		Basis: "modelled", Counts: []Reach{}, Warnings: []string{},
+func (c *Churner) Sweep(largest int, stop func() error) (*ChurnSweep, error) {
+	r := &ChurnSweep{
+		From: SideOf(c.from), To: Mapping{c.to.Client.Name, c.to.Encoding.String()}, Largest: largest,
+		Basis: "modelled", Counts: []SweepPoint{}, Warnings: []string{},
 	}
 	for m := c.from.Partitions + 1; m <= largest; m++ {
 		if err := stop(); err != nil {
@@ -341,7 +341,7 @@ func (c *Churner) Sweep(largest int, stop func() error) (*SweepResult, error) {
 		}
 		reach := c.change(m).Reach(m)
 		c.digests.Place(c.after, reach.Partitions)
-		count := Reach{
+		count := SweepPoint{
 			Partitions: reach.Partitions, ExpectedShare: finite(reach.Expected),
 			OptimumShare: reach.Optimum, CleanSplit: reach.CleanSplit,
 		}
@@ -365,7 +365,7 @@ func (c *Churner) Sweep(largest int, stop func() error) (*SweepResult, error) {
 			c.Progress()
 		}
 	}
-	slices.SortStableFunc(r.Counts, func(a, b Reach) int {
+	slices.SortStableFunc(r.Counts, func(a, b SweepPoint) int {
 		if a.ExpectedShare != nil && b.ExpectedShare != nil {
 			return cmp.Compare(*a.ExpectedShare, *b.ExpectedShare)
 		}
@@ -374,7 +374,7 @@ func (c *Churner) Sweep(largest int, stop func() error) (*SweepResult, error) {
 	return r, nil
 }
 
-func side(s partition.Side) Side {
+func SideOf(s partition.Side) Side {
 	return Side{Client: s.Client.Name, Partitions: s.Partitions, KeyEncoding: s.Encoding.String(), Unit: s.Client.Unit}
 }
 

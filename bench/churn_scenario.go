@@ -64,7 +64,7 @@ func (r *Churn) Scenario(source string) (string, error) {
 	}
 	lag, service := r.Effects.Parameters.Lag, r.Effects.Parameters.DrainRate
 	wait := math.Ceil(float64(lag) / (service / 2) * 1000) // until so many are there, in milliseconds
-	if wait > longestWait {
+	if wait > maxWaitMillis {
 		return "", fmt.Errorf("%s at %g a second take more than a year to be worked off", metrics.Plural(lag, "record"), service)
 	}
 	at := units.Duration(wait * 1e6)
@@ -84,17 +84,17 @@ func (r *Churn) Scenario(source string) (string, error) {
 		return "", err
 	}
 	if _, err := ReadScenario(bytes.NewReader(text.Bytes()), "scenario", ReadOptions{Profile: &any}); err != nil {
-		if wrong := (*config.Error)(nil); errors.As(err, &wrong) { // nobody has its lines
-			err = fmt.Errorf("it would have %s: %s", wrong.Field, wrong.Problem)
+		if invalid := (*config.Error)(nil); errors.As(err, &invalid) { // nobody has its lines
+			err = fmt.Errorf("it would have %s: %s", invalid.Field, invalid.Problem)
 		}
 		return "", err
 	}
 	return text.String(), nil
 }
 
-// longestWait is half a year in milliseconds, since records come half as fast as they
+// maxWaitMillis is half a year in milliseconds, since records come half as fast as they
 // are worked off.
-const longestWait = 365 * 24 * 3600 * 1000 / 2
+const maxWaitMillis = 365 * 24 * 3600 * 1000 / 2
 
 // scenarioUsers returns the field of a workload that has the keys of a source.
 func scenarioUsers(source string) (string, error) {

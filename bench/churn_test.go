@@ -196,8 +196,8 @@ func TestEncodingErrors(t *testing.T) {
 	keys := table(t, [][]byte{[]byte("1"), nil, []byte("user-7")}, []int64{1, 1, 1})
 	for _, row := range [][2]string{{"java", "java/int64"}, {"java/int64", "java"}, {"java/int64", "java/int64"}} {
 		_, err := bench.NewChurner(keys, partition.Side{Mapping: mapping(t, row[0]), Partitions: 6}, mapping(t, row[1]))
-		var wrong *bench.EncodingError
-		if !errors.As(err, &wrong) || wrong.Text != "user-7" || wrong.Encoding != partition.Int64 || !strings.Contains(err.Error(), `"user-7"`) {
+		var invalid *bench.EncodingError
+		if !errors.As(err, &invalid) || invalid.Text != "user-7" || invalid.Encoding != partition.Int64 || !strings.Contains(err.Error(), `"user-7"`) {
 			t.Errorf("%v: %v", row, err)
 		}
 	}
@@ -393,10 +393,10 @@ func TestChurnConserves(t *testing.T) {
 			rt.Fatal(err)
 		}
 
-		rows, columns := make([]bench.Load, from.Partitions), make([]bench.Load, m)
+		variants, columns := make([]bench.Load, from.Partitions), make([]bench.Load, m)
 		var sum, moved bench.Load
 		for i, f := range got.Flow {
-			for _, l := range []*bench.Load{&rows[f.From], &columns[f.To], &sum} {
+			for _, l := range []*bench.Load{&variants[f.From], &columns[f.To], &sum} {
 				l.Keys += f.Keys
 				l.Records += f.Records
 			}
@@ -429,7 +429,7 @@ func TestChurnConserves(t *testing.T) {
 		for _, check := range []struct {
 			side partition.Side
 			sums []bench.Load
-		}{{from, rows}, {partition.Side{Mapping: to, Partitions: m}, columns}} {
+		}{{from, variants}, {partition.Side{Mapping: to, Partitions: m}, columns}} {
 			encoded := make([][]byte, len(keys))
 			for i, key := range keys {
 				if encoded[i], err = check.side.Encoding.AppendKey(nil, string(key)); err != nil {

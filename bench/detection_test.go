@@ -31,8 +31,8 @@ func TestDetectionAgainstWhatIsKnown(t *testing.T) {
 	if *r.HotKeys != 3 || *r.FalseHotKeys != 2 || *r.MissedHotKeys != 1 || *r.HotSwitches != 9 {
 		t.Errorf("%d hot, %d false, %d missed, %d switches, want 3, 2, 1 (key 2), 9", *r.HotKeys, *r.FalseHotKeys, *r.MissedHotKeys, *r.HotSwitches)
 	}
-	if mean, most, cool := *r.DetectionMeanSeconds, *r.DetectionMaxSeconds, *r.CoolingMeanSeconds; mean != 7.0/3 || most != 5 || cool != 1 {
-		t.Errorf("delays of %v s on average and %v s at most, cool after %v s, want 7/3, 5, 1", mean, most, cool)
+	if mean, highest, cool := *r.DetectionMeanSeconds, *r.DetectionMaxSeconds, *r.CoolingMeanSeconds; mean != 7.0/3 || highest != 5 || cool != 1 {
+		t.Errorf("delays of %v s on average and %v s at most, cool after %v s, want 7/3, 5, 1", mean, highest, cool)
 	}
 }
 
@@ -63,8 +63,8 @@ func TestOnlineDetection(t *testing.T) {
 			continue
 		}
 		// The window covers 3 to 6 s, of which a third is enough.
-		if mean, most := *r.DetectionMeanSeconds, *r.DetectionMaxSeconds; mean < 1 || most > 2.2 || mean > most {
-			t.Errorf("%s: detected after %v s, %v s at most, want 1 to 2 s", r.Label, mean, most)
+		if mean, highest := *r.DetectionMeanSeconds, *r.DetectionMaxSeconds; mean < 1 || highest > 2.2 || mean > highest {
+			t.Errorf("%s: detected after %v s, %v s at most, want 1 to 2 s", r.Label, mean, highest)
 		}
 		if cool := *r.CoolingMeanSeconds; cool <= 0 || cool > 6 {
 			t.Errorf("%s: cool after %v s, want up to 6 s", r.Label, cool)
@@ -127,11 +127,11 @@ func TestSwitchesCostOrder(t *testing.T) {
 
 // TestDetectionTakesBoundedMemory: many producers with many counters are refused.
 func TestDetectionTakesBoundedMemory(t *testing.T) {
-	for _, strategy := range []string{"{salted: {above: 0.001/s, detect: online}}", "{w-choices: {above: 0.01 %}}"} {
+	for _, strat := range []string{"{salted: {above: 0.001/s, detect: online}}", "{w-choices: {above: 0.01 %}}"} {
 		s := read(t, strings.Replace(strings.Replace(online, "producers: 3", "producers: 1000000", 1), "users: {count: 500", "users: {count: 50000", 1),
-			"strategies=["+strategy+"]")
+			"strategies=["+strat+"]")
 		if _, err := bench.Run(t.Context(), s, bench.RunOptions{}); err == nil || !strings.Contains(err.Error(), "take too much memory: want 16777216 in all: write ") {
-			t.Errorf("%s: error %v", strategy, err)
+			t.Errorf("%s: error %v", strat, err)
 		}
 	}
 }

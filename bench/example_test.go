@@ -30,7 +30,7 @@ type LastForHot struct {
 	Key string `json:"key"`
 }
 
-func (s LastForHot) Builder(of bench.StreamFacts) (partition.Builder, error) {
+func (s LastForHot) Builder(of bench.StreamInfo) (partition.Builder, error) {
 	hot := int32(-1)
 	for i := range of.Keys.Len() {
 		if string(of.Keys.Key(i)) == s.Key {
@@ -40,7 +40,7 @@ func (s LastForHot) Builder(of bench.StreamFacts) (partition.Builder, error) {
 	if hot < 0 {
 		return nil, fmt.Errorf("no record has the key %q", s.Key)
 	}
-	plain := of.Plain()
+	plain := of.ClientBuilder()
 	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
 		r, err := plain(keys, partitions)
 		return lastForHot{r, hot, int32(partitions - 1)}, err
@@ -55,16 +55,16 @@ workload: {duration: 10s, rate: 1000/s, users: {count: 500}, hot: [{key: user-7,
 topic: {partitions: [6]}
 consumers: {service: {rate: 5000/s}}
 `
-	scenario, err := bench.ReadScenario(strings.NewReader(text), "last.yaml", bench.ReadOptions{})
+	sc, err := bench.ReadScenario(strings.NewReader(text), "last.yaml", bench.ReadOptions{})
 	if err != nil {
 		fmt.Println(err)
 		return
 	}
-	if err := scenario.AddStrategy("last-for-hot", LastForHot{Key: "user-7"}); err != nil {
+	if err := sc.AddStrategy("last-for-hot", LastForHot{Key: "user-7"}); err != nil {
 		fmt.Println(err)
 		return
 	}
-	results, err := bench.Run(context.Background(), scenario, bench.RunOptions{})
+	results, err := bench.Run(context.Background(), sc, bench.RunOptions{})
 	if err != nil {
 		fmt.Println(err)
 		return

@@ -10,12 +10,12 @@ import (
 )
 
 // Limits returns the assertions that are checked.
-func Limits(s *Scenario) []Limit { return s.limits }
+func Limits(s *Scenario) []Limit { return s.Limits }
 
 // Labels returns the labels of the rows of a scenario.
 func Labels(s *Scenario) (list []string) {
-	for _, r := range s.rows {
-		list = append(list, r.label())
+	for _, r := range s.Variants {
+		list = append(list, r.FullLabel())
 	}
 	return list
 }
@@ -26,7 +26,7 @@ func SetBatch(s *Scenario, n int) { s.batch = n }
 // OneRow returns a scenario with one of its rows at one partition count.
 func OneRow(s *Scenario, i, partitions int) *Scenario {
 	one := *s
-	one.rows = s.rows[i : i+1]
+	one.Variants = s.Variants[i : i+1]
 	one.Topic.Partitions = []int{partitions}
 	return &one
 }
@@ -37,7 +37,7 @@ func OneRow(s *Scenario, i, partitions int) *Scenario {
 func FollowOwners(assignors string, partitions, members int, steps []string) (list []string) {
 	names, now := strings.Split(assignors, ","), new(assignor.Owners)
 	for i, step := range steps {
-		owners := owners(Assignor(names[min(i, len(names)-1)]), now)
+		owners := ownersFunc(Assignor(names[min(i, len(names)-1)]), now)
 		absent, _, _ := strings.Cut(step, ":")
 		present := make([]bool, members)
 		for m := range present {
@@ -54,9 +54,9 @@ func FollowOwners(assignors string, partitions, members int, steps []string) (li
 
 // Detected returns a result with what becomes of switches.
 func Detected(truth hotkeys.Source, end int64, switches []hotkeys.Switch) *Result {
-	d := newDetection(truth, end)
+	d := newDetectionScore(truth, end)
 	for _, s := range switches {
-		d.switched(s)
+		d.onSwitch(s)
 	}
 	r := new(Result)
 	d.finish(r)

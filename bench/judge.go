@@ -24,9 +24,9 @@ func ObservedSpread(loads []Load, by Weight) *Spread {
 	}
 	load, _ := r.loads()
 	r.measure(new(metrics.Meter), load, make([]int64, len(loads)), r.bytes())
-	r.Judge()
+	r.Classify()
 	if r.Verdict != nil {
-		_, _, warning := r.judgeLoads(load)
+		_, _, warning := r.classifyLoads(load)
 		if warning != "" {
 			r.Warnings = append(r.Warnings, warning)
 		}
@@ -34,10 +34,10 @@ func ObservedSpread(loads []Load, by Weight) *Spread {
 	return r
 }
 
-// Judge sets the verdict and its reason from the other figures. Call it again
+// Classify sets the verdict and its reason from the other figures. Call it again
 // after changing a figure, or the name of a key. The verdict of a compact spread
 // stays.
-func (r *Spread) Judge() {
+func (r *Spread) Classify() {
 	if r.Imbalance == nil {
 		r.Verdict, r.Reason = nil, "no record is placed by its key"
 		if r.By == Lag {
@@ -54,15 +54,15 @@ func (r *Spread) Judge() {
 	var verdict metrics.Verdict
 	load, keys := r.loads()
 	if r.HotKey == nil {
-		verdict, r.Reason, _ = r.judgeLoads(load)
+		verdict, r.Reason, _ = r.classifyLoads(load)
 	} else {
-		verdict, r.Reason = r.figures(load, keys).Judge()
+		verdict, r.Reason = r.verdictInput(load, keys).Judge()
 	}
 	r.Verdict = &verdict
 }
 
-// judgeLoads judges loads without keys.
-func (r *Spread) judgeLoads(load []int64) (v metrics.Verdict, reason, warning string) {
+// classifyLoads judges loads without keys.
+func (r *Spread) classifyLoads(load []int64) (v metrics.Verdict, reason, warning string) {
 	if r.By == Lag { // Like bytes, lag has no distribution to test against.
 		v, _, _ = metrics.JudgeBytes(r.Unit, load)
 		share := float64(slices.Max(load)) / float64(sum(load))
@@ -93,22 +93,22 @@ func (r *Spread) measure(meter *metrics.Meter, load, keys, bytes []int64) {
 	r.ChiSquared, r.PValue = finite(test.Statistic), finite(test.P)
 }
 
-// occupy sets the occupancy if there are few keys.
-func (r *Spread) occupy(keys []int64) {
-	placed, most := int(sum(keys)), int(slices.Max(keys))
+// setOccupancy sets the occupancy if there are few keys.
+func (r *Spread) setOccupancy(keys []int64) {
+	placed, highest := int(sum(keys)), int(slices.Max(keys))
 	if placed == 0 || placed >= metrics.FewKeysPerPartition*r.Partitions {
 		return
 	}
 	o := metrics.NewOccupancy(placed, r.Partitions)
 	r.Occupancy = &Occupancy{
-		KeysMax: most, KeysMaxExpected: o.Mean(), KeysMaxPValue: 1 - o.AtMost(most-1),
+		KeysMax: highest, KeysMaxExpected: o.Mean(), KeysMaxPValue: 1 - o.AtMost(highest-1),
 		IdleExpected: metrics.ExpectedIdle(placed, r.Partitions),
 	}
 }
 
-// figures returns what a verdict is made of, beside the load and keys per
+// verdictInput returns what a verdict is made of, beside the load and keys per
 // partition; there must be a hot key.
-func (r *Spread) figures(load, keys []int64) metrics.Figures {
+func (r *Spread) verdictInput(load, keys []int64) metrics.Figures {
 	hot := r.Of(r.HotKey.Records, r.HotKey.TopKey.Bytes)
 	f := metrics.Figures{
 		Unit: r.Unit, Partitions: r.Partitions, Imbalance: *r.Imbalance, Idle: r.Idle,

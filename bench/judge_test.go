@@ -332,7 +332,7 @@ func TestReasonNamesKeys(t *testing.T) {
 	r := spread(t, table(t, [][]byte{[]byte("secret"), []byte("x")}, []int64{100, 1}), "java", 2)
 	name := "k-1f3a"
 	r.HotKey.Key = &name
-	r.Judge()
+	r.Classify()
 	if strings.Contains(r.Reason, "secret") || !strings.Contains(r.Reason, name) {
 		t.Error(r.Reason)
 	}

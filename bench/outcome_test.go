@@ -34,7 +34,7 @@ strategies: [key-hash, salted: {keys: ["$$HOME"]}]
 		return o
 	}
 	first := run(text, func(name string) (string, bool) { return "what does it cost? " + name, name == "QUESTION" })
-	if h := first.Head(); h.Name != "costs $5" || h.Question != "what does it cost? QUESTION" {
+	if h := first.Info(); h.Name != "costs $5" || h.Question != "what does it cost? QUESTION" {
 		t.Errorf("head %q, %q", h.Name, h.Question)
 	}
 	second := run(string(first.Scenario), func(string) (string, bool) { return "", false })

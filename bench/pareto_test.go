@@ -30,7 +30,7 @@ func withP99(r *bench.Result, seconds float64) *bench.Result {
 
 // TestParetoByHand marks rows whose order is easy to see.
 func TestParetoByHand(t *testing.T) {
-	rows := []struct {
+	variants := []struct {
 		what    string
 		result  *bench.Result
 		optimal bool
@@ -51,11 +51,11 @@ func TestParetoByHand(t *testing.T) {
 		{"best in all, but its consumers do not keep up", overloaded(traded(12, 1, 0, 1)), false},
 	}
 	var results []*bench.Result
-	for _, r := range rows {
+	for _, r := range variants {
 		results = append(results, r.result)
 	}
 	bench.MarkOptimal(results)
-	for _, r := range rows {
+	for _, r := range variants {
 		if r.result.ParetoOptimal != r.optimal {
 			t.Errorf("%s: optimal %v, want %v", r.what, r.result.ParetoOptimal, r.optimal)
 		}

@@ -79,7 +79,7 @@ func results(t *rapid.T, keys *partition.KeyTable, clients []*partition.Client, 
 			if s.HotKey != nil {
 				s.HotKey.KeyText = name(s.HotKey.KeyText)
 			}
-			s.Judge()
+			s.Classify()
 			all = append(all, s)
 		}
 	}
@@ -219,7 +219,7 @@ func TestHeaviestKeys(t *testing.T) {
 		for at, k := range r.TopKeys {
 			rank := 0
 			for i, n := range counts {
-				if own := fmt.Sprintf("k%d", i); own != *k.Key && (n > k.Records || n == k.Records && indexOf(own) < indexOf(*k.Key)) {
+				if local := fmt.Sprintf("k%d", i); local != *k.Key && (n > k.Records || n == k.Records && indexOf(local) < indexOf(*k.Key)) {
 					rank++
 				}
 			}

@@ -32,8 +32,8 @@ func (r Resequencer) collector(entities int, splits func(int) bool) (*metrics.Re
 	return metrics.NewResequencing(entities, splits, limits)
 }
 
-// resequencing fills in what a limited re-sequencer does.
-func resequencing(r *Result, m *metrics.Resequencing) {
+// setResequencer fills in what a limited re-sequencer does.
+func setResequencer(r *Result, m *metrics.Resequencing) {
 	counts := m.Counts()
 	givenUp := int(counts.GivenUp)
 	r.LimitedLateShare, r.LimitedGivenUp, r.LimitedHeldMax = pointer(m.LateShare()), &givenUp, &counts.HeldMax

@@ -43,7 +43,7 @@ type Result struct {
 
 	Intervals map[string][2]float64 `json:"intervals,omitempty"` // with several runs: 95 % of the runs lie within
 	Changes   []ChangeCost          `json:"changes,omitempty"`   // of the topic and its group, in the order of their times
-	WorstKeys []LostOrder           `json:"worstKeys"`           // whose order suffers most
+	WorstKeys []ReorderedKey        `json:"worstKeys"`           // whose order suffers most
 	Heaviest  *Heaviest             `json:"heaviest"`            // null without records
 	HeavyKeys []HeavyKey            `json:"heavyKeys"`           // those with the largest shares first
 	Load      []SlotLoad            `json:"load"`                // of each partition
@@ -60,9 +60,9 @@ type Setting struct {
 	Value string `json:"value"`
 }
 
-// A LostOrder is a key, or another entity whose order matters, whose records
+// A ReorderedKey is a key, or another entity whose order matters, whose records
 // overtook each other.
-type LostOrder struct {
+type ReorderedKey struct {
 	partition.KeyText
 	Records        int64 `json:"records"`
 	Reordered      int64 `json:"reordered"`

@@ -14,8 +14,8 @@ type BenchmarkNames struct {
 }
 
 // NewBenchmarkNames returns the names of a scenario's rows.
-func NewBenchmarkNames(scenario string) *BenchmarkNames {
-	return &BenchmarkNames{scenario, map[string]int{}}
+func NewBenchmarkNames(sc string) *BenchmarkNames {
+	return &BenchmarkNames{sc, map[string]int{}}
 }
 
 // Of returns the name of a result without Benchmark before it.

@@ -18,10 +18,10 @@ type Renaming struct {
 // parameters of strategies, swept values and assertions hold, and those of tenants in
 // the results.
 func (o *Outcome) Rename(rename Renaming) {
-	o.Scenario = renamed(o.Scenario, rename)
+	o.Scenario = renameJSON(o.Scenario, rename)
 	var names []string // what was swept and its new name, in turn
 	for _, r := range o.Results {
-		r.Parameters = renamed(r.Parameters, rename)
+		r.Parameters = renameJSON(r.Parameters, rename)
 		r.renameTenants(rename.Tenant)
 		for i, s := range r.Sweep {
 			if s.Private() {
@@ -34,8 +34,8 @@ func (o *Outcome) Rename(rename Renaming) {
 	for _, r := range o.Results {
 		r.Label = swept.Replace(r.Label)
 	}
-	for i, b := range o.Breaches {
-		o.Breaches[i].Label, o.Breaches[i].Assertion = swept.Replace(b.Label), swept.Replace(b.Assertion)
+	for i, b := range o.Violations {
+		o.Violations[i].Label, o.Violations[i].Assertion = swept.Replace(b.Label), swept.Replace(b.Assertion)
 	}
 }
 
@@ -73,20 +73,20 @@ func longestFirst(pairs []string) *strings.Replacer {
 func (s Setting) Private() bool {
 	field := s.Path[strings.LastIndex(s.Path, ".")+1:]
 	switch {
-	case slices.Contains(wordFields, field) || s.Path == "workload.key": // which says what the key is
+	case slices.Contains(enumFields, field) || s.Path == "workload.key": // which says what the key is
 		return false
 	case strings.HasPrefix(field, "key"):
 		return true
 	}
-	return !plainValue.MatchString(s.Value)
+	return !numericRE.MatchString(s.Value)
 }
 
-// plainValue is a number with a unit or a list of numbers, such as 5000/s, 80 % or
+// numericRE is a number with a unit or a list of numbers, such as 5000/s, 80 % or
 // [12, 24].
-var plainValue = regexp.MustCompile(`^[\[{]?(true|false|[-+]?[0-9.]+([eE][-+]?[0-9]+)?\s*[a-zA-Z%]{0,3}(/[a-z]{1,2})?)(,\s*[0-9.]+)*[\]}]?$`)
+var numericRE = regexp.MustCompile(`^[\[{]?(true|false|[-+]?[0-9.]+([eE][-+]?[0-9]+)?\s*[a-zA-Z%]{0,3}(/[a-z]{1,2})?)(,\s*[0-9.]+)*[\]}]?$`)
 
-// wordFields take words that the grammar of scenarios defines.
-var wordFields = []string{
+// enumFields take words that the grammar of scenarios defines.
+var enumFields = []string{
 	"arrivals", "assignor", "choose", "client", "distribution", "keyEncoding", "order", "over", "place", "threads",
 }
 
@@ -94,9 +94,9 @@ var wordFields = []string{
 // with it.
 const groupName = "groups.name"
 
-// renamed returns JSON in which the texts of lists named keys, and of key within a
+// renameJSON returns JSON in which the texts of lists named keys, and of key within a
 // list, are replaced, and those of lists of tenants. Fields keep their order.
-func renamed(text json.RawMessage, rename Renaming) json.RawMessage {
+func renameJSON(text json.RawMessage, rename Renaming) json.RawMessage {
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.UseNumber()
 	var out bytes.Buffer
@@ -126,7 +126,7 @@ func rewrite(d *json.Decoder, out *bytes.Buffer, field string, inList bool, rena
 					return err
 				}
 				name, _ = key.(string)
-				write(out, name)
+				writeJSON(out, name)
 				out.WriteByte(':')
 				if field == "groups" && name == "name" {
 					name = groupName
@@ -149,15 +149,15 @@ func rewrite(d *json.Decoder, out *bytes.Buffer, field string, inList bool, rena
 		case inList && (field == "tenants" || field == "of"): // of victims
 			t = rename.Tenant(t)
 		}
-		write(out, t)
+		writeJSON(out, t)
 		return nil
 	}
-	write(out, t)
+	writeJSON(out, t)
 	return nil
 }
 
-func write(out *bytes.Buffer, v any) {
-	text, err := plainJSON(v)
+func writeJSON(out *bytes.Buffer, v any) {
+	text, err := marshalUnescaped(v)
 	if err != nil {
 		panic(err) // it came from JSON
 	}

@@ -67,8 +67,8 @@ strategies: [key-hash, dedicated: {tenants: [tenant-0, tenant-2], partitions: 1,
 		t.Errorf("%d tenants suffer from others that have consumers of their own", *apart.Victims)
 	}
 	for _, l := range apart.TenantLoads {
-		if noisy := l.Tenant == "tenant-0" || l.Tenant == "tenant-2"; noisy != (l.CalmP99Seconds == nil) || !noisy && *l.CalmP99Seconds != *l.LatencyP99Seconds {
-			t.Errorf("%s: p99 %v, without a tenant that is elsewhere %v", l.Tenant, l.LatencyP99Seconds, l.CalmP99Seconds)
+		if noisy := l.Tenant == "tenant-0" || l.Tenant == "tenant-2"; noisy != (l.BaselineP99Seconds == nil) || !noisy && *l.BaselineP99Seconds != *l.LatencyP99Seconds {
+			t.Errorf("%s: p99 %v, without a tenant that is elsewhere %v", l.Tenant, l.LatencyP99Seconds, l.BaselineP99Seconds)
 		}
 	}
 }

@@ -29,34 +29,34 @@ type RunOptions struct {
 	SkipVictims bool // does not look for victims of noisy tenants, which takes as long as all else
 }
 
-// rowsPerPass is how many rows share one generated stream at most: each keeps what
+// trialsPerPass is how many rows share one generated stream at most: each keeps what
 // it must know of every key.
-const rowsPerPass = 16
+const trialsPerPass = 16
 
-// streamRuns is the stream of partition.Draw for the random seeds of further runs.
-const streamRuns = 300
+// seedStream is the stream of partition.Draw for the random seeds of further runs.
+const seedStream = 300
 
 // Passes returns how often the traffic of a scenario is generated.
 func Passes(s *Scenario, o RunOptions) int {
-	rows := len(s.Topic.Partitions) * len(s.rows)
-	return max(1, o.Runs) * ((rows + rowsPerPass - 1) / rowsPerPass)
+	variants := len(s.Topic.Partitions) * len(s.Variants)
+	return max(1, o.Runs) * ((variants + trialsPerPass - 1) / trialsPerPass)
 }
 
 // recordsPerSecond is a typical throughput of one worker.
 const recordsPerSecond = 15e6
 
 // estimate calls o.Estimate for the scenarios together.
-func (o RunOptions) estimate(scenarios ...*Scenario) {
+func (o RunOptions) estimate(scs ...*Scenario) {
 	if o.Estimate == nil {
 		return
 	}
 	var records, seconds float64
-	for _, s := range scenarios {
+	for _, s := range scs {
 		t, _, err := s.traffic()
 		if err != nil {
 			return // the run reports it
 		}
-		cells := max(1, o.Runs) * len(s.Topic.Partitions) * len(s.rows)
+		cells := max(1, o.Runs) * len(s.Topic.Partitions) * len(s.Variants)
 		if s.Victims != nil && !o.SkipVictims {
 			cells *= 1 + max(1, len(s.Victims.Of))
 		} else if s.Workload.Tenants != nil && !o.SkipVictims {
@@ -79,10 +79,10 @@ func Run(ctx context.Context, s *Scenario, o RunOptions) ([]*Result, error) {
 	o.estimate(s)
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	var jobs []cellJob
+	var jobs []trialSpec
 	for _, n := range s.Topic.Partitions {
-		for _, r := range s.rows {
-			jobs = append(jobs, cellJob{r, n, nobody})
+		for _, r := range s.Variants {
+			jobs = append(jobs, trialSpec{r, n, noTenant})
 		}
 	}
 	runs := make([][]*Result, len(jobs)) // of each row
@@ -94,7 +94,7 @@ func Run(ctx context.Context, s *Scenario, o RunOptions) ([]*Result, error) {
 		workers = runtime.GOMAXPROCS(0)
 	}
 	// With fewer rows than workers several seeds run at once.
-	concurrent := max(1, min(max(1, o.Runs), workers/min(len(jobs), rowsPerPass)))
+	concurrent := max(1, min(max(1, o.Runs), workers/min(len(jobs), trialsPerPass)))
 	places := make(chan struct{}, concurrent)
 	var wait sync.WaitGroup
 	for run := range max(1, o.Runs) {
@@ -106,7 +106,7 @@ func Run(ctx context.Context, s *Scenario, o RunOptions) ([]*Result, error) {
 			defer func() { <-places }()
 			seed := uint64(s.RandomSeed)
 			if run > 0 {
-				seed = partition.Draw(seed, streamRuns, 0, run)
+				seed = partition.Draw(seed, seedStream, 0, run)
 			}
 			results, err := s.run(ctx, jobs, seed, max(1, workers/concurrent), o)
 			if err != nil {
@@ -130,25 +130,25 @@ func Run(ctx context.Context, s *Scenario, o RunOptions) ([]*Result, error) {
 	return results, nil
 }
 
-// A row is a strategy with what a sweep has set in it and a way to more partitions.
-type row struct {
+// A Variant is a strategy with what a sweep has set in it and a way to more partitions.
+type Variant struct {
 	StrategyOf
-	migration Migration // empty unless several are compared
-	settings  []Setting
-	outside   []Setting // set elsewhere in the scenario
-	shown     []string  // parameters in which it differs from other rows of the strategy
-	twin      int       // its number among rows that labels cannot tell apart; 0: there are none, or the first
+	Migration      Migration // empty unless several are compared
+	parameterSweep []Setting
+	scenarioSweep  []Setting // set elsewhere in the scenario
+	distinguishing []string  // parameters in which it differs from other rows of the strategy
+	ordinal        int       // its number among rows that labels cannot tell apart; 0: there are none, or the first
 }
 
-// A cellJob is a row at a partition count.
-type cellJob struct {
-	row
+// A trialSpec is a row at a partition count.
+type trialSpec struct {
+	Variant
 	partitions int
-	without    int32 // the tenant whose records are left out, or nobody
+	excluded   int32 // the tenant whose records are left out, or nobody
 }
 
 // run runs all rows with one random seed.
-func (s *Scenario) run(ctx context.Context, jobs []cellJob, seed uint64, workers int, o RunOptions) ([]*Result, error) {
+func (s *Scenario) run(ctx context.Context, jobs []trialSpec, seed uint64, workers int, o RunOptions) ([]*Result, error) {
 	t, _, err := s.traffic()
 	if err != nil {
 		return nil, err
@@ -157,10 +157,10 @@ func (s *Scenario) run(ctx context.Context, jobs []cellJob, seed uint64, workers
 	if err != nil {
 		return nil, err
 	}
-	of := &source{Stream: stream, keys: stream.Keys(), rates: stream.Rates()}
+	of := &sharedStream{Stream: stream, keys: stream.Keys(), rates: stream.Rates()}
 	of.watch = s.watch(of.rates)
 	if names := stream.Tenants(); names != nil {
-		of.tenants = &TenantFacts{Names: names, Rates: stream.TenantRates(), Owner: stream.TenantOf}
+		of.tenants = &TenantInfo{Names: names, Rates: stream.TenantRates(), Owner: stream.TenantOf}
 		if err := s.watchTenants(of); err != nil {
 			return nil, err
 		}
@@ -168,22 +168,22 @@ func (s *Scenario) run(ctx context.Context, jobs []cellJob, seed uint64, workers
 			of.noisy = nil
 		}
 	} else if s.Victims != nil {
-		return nil, fmt.Errorf("victims: %w", errNoTenants)
+		return nil, fmt.Errorf("victims: %w", ErrNoTenants)
 	}
-	if !s.keysAreBytes() && s.encoding != partition.Raw {
-		if of.keys, err = writtenKeys(of.keys, s.encoding); err != nil {
+	if !s.keysEncoded() && s.Encoding != partition.Raw {
+		if of.keys, err = writtenKeys(of.keys, s.Encoding); err != nil {
 			return nil, err
 		}
 	}
 	var results []*Result
 	each := 1 + len(of.noisy) // cells of a row
-	for from := 0; from < len(jobs); from += rowsPerPass {
-		part := jobs[from:min(from+rowsPerPass, len(jobs))]
-		cells := make([]*cell, each*len(part))
+	for from := 0; from < len(jobs); from += trialsPerPass {
+		part := jobs[from:min(from+trialsPerPass, len(jobs))]
+		cells := make([]*trial, each*len(part))
 		if err := inParallel(workers, len(cells), func(i int) (err error) {
 			job := part[i/each]
 			if i%each > 0 {
-				job.without = of.noisy[i%each-1]
+				job.excluded = of.noisy[i%each-1]
 			}
 			cells[i], err = s.cell(job, of, seed)
 			return err
@@ -195,7 +195,7 @@ func (s *Scenario) run(ctx context.Context, jobs []cellJob, seed uint64, workers
 		}
 		more := make([]*Result, len(part))
 		if err := inParallel(workers, len(part), func(i int) (err error) {
-			more[i], err = cells[i*each].finish(cells[i*each+1 : (i+1)*each])
+			more[i], err = cells[i*each].result(cells[i*each+1 : (i+1)*each])
 			return err
 		}); err != nil {
 			return nil, err
@@ -219,8 +219,8 @@ func writtenKeys(texts *partition.KeyTable, encoding partition.KeyEncoding) (*pa
 
 // play sends the records of a stream to all cells. The next records are made while
 // cells work on some.
-func play(ctx context.Context, stream *workload.Stream, cells []*cell, workers int, o RunOptions) error {
-	own, err := stream.From(0)
+func play(ctx context.Context, stream *workload.Stream, cells []*trial, workers int, o RunOptions) error {
+	local, err := stream.From(0)
 	if err != nil {
 		return err
 	}
@@ -238,24 +238,24 @@ func play(ctx context.Context, stream *workload.Stream, cells []*cell, workers i
 			case <-ctx.Done():
 				return
 			case b := <-free:
-				if !b.fill(own) {
+				if !b.fill(local) {
 					return
 				}
 				full <- b
 			}
 		}
 	})
-	steps := stepper{o.Progress, stream.Duration(), 0}
+	steps := progressReporter{o.Progress, stream.Duration(), 0}
 	for b := range full {
 		if err := inParallel(workers, len(cells), func(i int) error {
 			for j := range b.batches[:b.n] {
-				cells[i].take(&b.batches[j].Batch)
+				cells[i].send(&b.batches[j].Batch)
 			}
 			return nil
 		}); err != nil {
 			return err
 		}
-		steps.at(b.until)
+		steps.advance(b.until)
 		free <- b
 		if err := o.Memory.CheckLive(); err != nil {
 			return fmt.Errorf("after %v of simulated time: %w", time.Duration(b.until).Round(time.Second), err)
@@ -265,23 +265,23 @@ func play(ctx context.Context, stream *workload.Stream, cells []*cell, workers i
 		}
 	}
 	if err := inParallel(workers, len(cells), func(i int) error {
-		cells[i].end()
+		cells[i].flush()
 		return nil
 	}); err != nil {
 		return err
 	}
-	steps.at(stream.Duration())
+	steps.advance(stream.Duration())
 	return ctx.Err()
 }
 
-// A stepper calls progress a hundred times.
-type stepper struct {
+// A progressReporter calls progress a hundred times.
+type progressReporter struct {
 	progress func()
 	duration int64
 	done     int64
 }
 
-func (s *stepper) at(now int64) {
+func (s *progressReporter) advance(now int64) {
 	for s.progress != nil && s.done < 100 && float64(now) >= float64(s.duration)/100*float64(s.done+1) {
 		s.done++
 		s.progress()

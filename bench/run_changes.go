@@ -17,15 +17,15 @@ type ChangeCost struct {
 	PauseSeconds   float64 `json:"pauseSeconds"`   // for so long producers sent nothing, or records of a key waited for its old ones
 }
 
-// changes fills in what the changes of the scenario cost.
-func (c *cell) changes(r *Result) {
-	for i, m := range c.changeovers {
+// setChangeCosts fills in what the changes of the scenario cost.
+func (c *trial) setChangeCosts(r *Result) {
+	for i, m := range c.migrations {
 		change := c.scenario.Changes[i]
 		cost := ChangeCost{
 			AtSeconds: seconds(m.At()), Partitions: change.Partitions, Members: change.Members, Assignor: change.Assignor,
 			Backlog: m.Backlog(), BacklogSeconds: seconds(m.Gone() - m.At()), Reordered: int(m.Overtaken()),
 		}
-		switch migration := c.job.migration.simulated(); {
+		switch migration := c.spec.Migration.Mode(); {
 		case change.Partitions == 0: // nobody waits
 		case migration == sim.DrainFirst:
 			cost.Held, cost.PauseSeconds = int(m.During()), cost.BacklogSeconds
@@ -34,13 +34,13 @@ func (c *cell) changes(r *Result) {
 			cost.Held, cost.PauseSeconds = int(held), seconds(longest)
 		}
 		r.Changes = append(r.Changes, cost)
-		r.ChangeBacklogSeconds, r.ChangeReordered = worst(r.ChangeBacklogSeconds, cost.BacklogSeconds), worst(r.ChangeReordered, cost.Reordered)
-		r.ChangeHeld, r.ChangePauseSeconds = worst(r.ChangeHeld, cost.Held), worst(r.ChangePauseSeconds, cost.PauseSeconds)
+		r.ChangeBacklogSeconds, r.ChangeReordered = maxOptional(r.ChangeBacklogSeconds, cost.BacklogSeconds), maxOptional(r.ChangeReordered, cost.Reordered)
+		r.ChangeHeld, r.ChangePauseSeconds = maxOptional(r.ChangeHeld, cost.Held), maxOptional(r.ChangePauseSeconds, cost.PauseSeconds)
 	}
 }
 
-// worst returns the larger figure; nil is none.
-func worst[T int | float64](a *T, b T) *T {
+// maxOptional returns the larger figure; nil is none.
+func maxOptional[T int | float64](a *T, b T) *T {
 	if a != nil {
 		b = max(*a, b)
 	}

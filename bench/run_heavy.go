@@ -41,14 +41,14 @@ type KeySplit struct {
 }
 
 const (
-	heavyKeys = 5       // listed in a result
-	watchRoom = 1 << 12 // counts of watched keys on all partitions of a row, about
-	leastKeys = 64      // watched whatever the partitions
+	maxHeavyKeys    = 5       // listed in a result
+	watchedCounters = 1 << 12 // counts of watched keys on all partitions of a row, about
+	minWatchedKeys  = 64      // watched whatever the partitions
 )
 
 // watch returns the keys with the highest rates, whose records all rows count.
 func (s *Scenario) watch(rates *workload.Rates) *metrics.KeyWatch {
-	n := min(metrics.WatchedKeys, max(leastKeys, watchRoom/s.mostPartitions()))
+	n := min(metrics.WatchedKeys, max(minWatchedKeys, watchedCounters/s.MaxPartitions()))
 	mean := rates.Mean()
 	var list []int32 // sorted
 	before := func(a, b int32) int { return cmp.Or(cmp.Compare(mean[b], mean[a]), cmp.Compare(a, b)) }
@@ -64,20 +64,20 @@ func (s *Scenario) watch(rates *workload.Rates) *metrics.KeyWatch {
 }
 
 // heaviest finds the partition that makes the imbalance.
-func (c *cell) heaviest(slot int) *Heaviest {
+func (c *trial) heaviest(slot int) *Heaviest {
 	h := &Heaviest{Slot: slot}
 	if key, n, ok := c.keyLoads.Top(slot); ok {
-		h.TopKey = &KeyLoad{c.of.keys.Text(int(key), c.scenario.encoding), n}
+		h.TopKey = &KeyLoad{c.stream.keys.Text(int(key), c.scenario.Encoding), n}
 	}
 	return h
 }
 
-// heavy lists heavy keys and what the strategy makes of them.
-func (c *cell) heavy() []HeavyKey {
-	most := c.phases[len(c.phases)-1].partitions
+// heavyKeys lists heavy keys and what the strategy makes of them.
+func (c *trial) heavyKeys() []HeavyKey {
+	highest := c.phases[len(c.phases)-1].partitions
 	list := []HeavyKey{}
-	for _, k := range peaks(c.of.rates, 0.5/float64(most)) {
-		h := HeavyKey{KeyText: c.of.keys.Text(int(k.key), c.scenario.encoding), PeakShare: k.share, Splits: []KeySplit{}}
+	for _, k := range peaks(c.stream.rates, 0.5/float64(highest)) {
+		h := HeavyKey{KeyText: c.stream.keys.Text(int(k.key), c.scenario.Encoding), PeakShare: k.share, Splits: []KeySplit{}}
 		for _, p := range c.phases {
 			slots, of := salting.Parts(p.router, int(k.key))
 			if parts := len(slots); parts > 0 {
@@ -107,8 +107,8 @@ func peaks(r *workload.Rates, share float64) []peak {
 		times = append(times, w.From, w.To)
 	}
 	slices.Sort(times)
-	least := -1.0 // total at any time
-	most := map[int32]float64{}
+	lowest := -1.0 // total at any time
+	highest := map[int32]float64{}
 	for _, t := range slices.Compact(times) {
 		if t >= r.Duration {
 			break
@@ -123,29 +123,29 @@ func peaks(r *workload.Rates, share float64) []peak {
 		if total <= 0 {
 			continue
 		}
-		if least < 0 || total < least {
-			least = total
+		if lowest < 0 || total < lowest {
+			lowest = total
 		}
 		for k, rate := range now {
-			most[k] = max(most[k], (r.Base[k]+rate)/total)
+			highest[k] = max(highest[k], (r.Base[k]+rate)/total)
 		}
 	}
-	if least > 0 {
+	if lowest > 0 {
 		for _, w := range r.ShareWindows(share) {
-			most[w.Key] = max(most[w.Key], min(1, w.Rate/least))
+			highest[w.Key] = max(highest[w.Key], min(1, w.Rate/lowest))
 		}
 		for k, rate := range r.Base {
-			if rate/least >= share { // windows hold others' records, too
-				most[int32(k)] = max(most[int32(k)], rate/least)
+			if rate/lowest >= share { // windows hold others' records, too
+				highest[int32(k)] = max(highest[int32(k)], rate/lowest)
 			}
 		}
 	}
 	var list []peak
-	for _, k := range slices.Sorted(maps.Keys(most)) {
-		if most[k] >= share {
-			list = append(list, peak{k, most[k]})
+	for _, k := range slices.Sorted(maps.Keys(highest)) {
+		if highest[k] >= share {
+			list = append(list, peak{k, highest[k]})
 		}
 	}
 	slices.SortStableFunc(list, func(a, b peak) int { return cmp.Compare(b.share, a.share) })
-	return list[:min(len(list), heavyKeys)]
+	return list[:min(len(list), maxHeavyKeys)]
 }

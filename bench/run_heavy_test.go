@@ -94,8 +94,8 @@ strategies: [key-hash]
 		if math.Abs(r.AgeMaxSeconds-(drained-20)) > 0.001*drained || math.Abs(r.AgeMaxSeconds-*r.LatencyMaxSeconds) > 1e-9*drained {
 			t.Errorf("speed %s: largest age %g, latency %g", speed, r.AgeMaxSeconds, *r.LatencyMaxSeconds)
 		}
-		if r.LagSpells != 1 || *r.LagFromSeconds < 2 || *r.LagFromSeconds > 3 || *r.LagUntilSeconds < drained/4 || *r.LagUntilSeconds > r.DurationSeconds+r.DrainSeconds {
-			t.Errorf("speed %s: lag %d times, from %g until %g", speed, r.LagSpells, *r.LagFromSeconds, *r.LagUntilSeconds)
+		if r.LagEpisodes != 1 || *r.LagFromSeconds < 2 || *r.LagFromSeconds > 3 || *r.LagUntilSeconds < drained/4 || *r.LagUntilSeconds > r.DurationSeconds+r.DrainSeconds {
+			t.Errorf("speed %s: lag %d times, from %g until %g", speed, r.LagEpisodes, *r.LagFromSeconds, *r.LagUntilSeconds)
 		}
 	}
 }
@@ -115,8 +115,8 @@ consumers: {service: {rate: 1000/s}}
 strategies: [key-hash]
 `), bench.RunOptions{})[0]
 	// 1000/s more than it can do: above 1000 from 11 s on, down to 500 at 19.5 s.
-	if r.LagAbove != 1000 || r.LagSpells != 2 || *r.LagFromSeconds < 11 || *r.LagFromSeconds > 12 || *r.LagUntilSeconds != 40 || math.Abs(r.LagLongestSeconds-8) > 1 || math.Abs(r.LagTotalSeconds-16) > 2 {
-		t.Errorf("above %d: %d times, from %g until %g, longest %g of %g", r.LagAbove, r.LagSpells, *r.LagFromSeconds, *r.LagUntilSeconds, r.LagLongestSeconds, r.LagTotalSeconds)
+	if r.LagAbove != 1000 || r.LagEpisodes != 2 || *r.LagFromSeconds < 11 || *r.LagFromSeconds > 12 || *r.LagUntilSeconds != 40 || math.Abs(r.LagLongestSeconds-8) > 1 || math.Abs(r.LagTotalSeconds-16) > 2 {
+		t.Errorf("above %d: %d times, from %g until %g, longest %g of %g", r.LagAbove, r.LagEpisodes, *r.LagFromSeconds, *r.LagUntilSeconds, r.LagLongestSeconds, r.LagTotalSeconds)
 	}
 }
 

@@ -65,14 +65,14 @@ func warns(r *bench.Result, text string) bool {
 }
 
 // botBurst sends 20 records/s of 1,000 users. A bot adds 40/s during the sixth minute.
-func botBurst(ms int) (rows []string) {
+func botBurst(ms int) (variants []string) {
 	if ms%50 == 0 {
-		rows = append(rows, fmt.Sprintf("u%d,users", ms/50%1000))
+		variants = append(variants, fmt.Sprintf("u%d,users", ms/50%1000))
 	}
 	if ms%25 == 0 && ms/60_000 == 5 {
-		rows = append(rows, "bot,bots")
+		variants = append(variants, "bot,bots")
 	}
-	return rows
+	return variants
 }
 
 // steady loads four consumers to 50%.
@@ -119,13 +119,13 @@ func TestHotKeysPerWindow(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	// poisson has 10 keys whose rates per second depend on the time.
 	poisson := func(rate func(key, second int) float64) func(int) []string {
-		return func(ms int) (rows []string) {
+		return func(ms int) (variants []string) {
 			for key := range 10 {
 				if random.Float64() < rate(key, ms/1000)/1000 {
-					rows = append(rows, fmt.Sprintf("k%d,x", key))
+					variants = append(variants, fmt.Sprintf("k%d,x", key))
 				}
 			}
-			return rows
+			return variants
 		}
 	}
 	either := func(is bool, yes, no float64) float64 {

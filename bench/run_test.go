@@ -83,11 +83,11 @@ func TestRunIsDetermined(t *testing.T) {
 		text := strings.Replace(small, "[4, 6]", "[6]", 1)
 		alone := read(t, text)
 		kept := alone.Strategies[i%len(alone.Strategies)]
-		scenario, err := bench.ParseScenario(strings.NewReader(text), "t.yaml")
+		sc, err := bench.ParseScenario(strings.NewReader(text), "t.yaml")
 		if err != nil {
 			t.Fatal(err)
 		}
-		s, err := scenario.Scenario(bench.ReadOptions{Only: []string{kept.Name}})
+		s, err := sc.Scenario(bench.ReadOptions{Strategies: []string{kept.Name}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -262,7 +262,7 @@ assert:
 	results := run(t, s, bench.RunOptions{})
 	var got []string
 	for _, b := range s.Breaches(results) {
-		got = append(got, b.Label+" "+b.Figure+" "+b.Operator)
+		got = append(got, b.Label+" "+b.Metric+" "+b.Operator)
 	}
 	want := []string{
 		"round-robin imbalance <=", "round-robin imbalance <=",

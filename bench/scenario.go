@@ -26,11 +26,11 @@ type Scenario struct {
 	Assert     []Assertion   `json:"assert,omitempty" jsonschema_description:"Limits such as 'salted: imbalance <= 1.5', or for every row 'reorderedShare <= 0.1%'."`
 
 	inputs   inputs
-	client   *partition.Client
-	encoding partition.KeyEncoding
-	limits   []Limit
-	rows     []row // strategies with what a sweep has set in them
-	batch    int   // records in a batch of the stream, which change nothing; 0: as the stream likes
+	Client   *partition.Client     `json:"-"`
+	Encoding partition.KeyEncoding `json:"-"`
+	Limits   []Limit               `json:"-"`
+	Variants []Variant             `json:"-"` // strategies with what a sweep has set in them
+	batch    int                   // records in a batch of the stream, which change nothing; 0: as the stream likes
 }
 
 // inputs are what a scenario refers to.
@@ -52,7 +52,7 @@ func (Seed) IsZero() bool { return false }
 type Workload struct {
 	Duration  units.Duration   `json:"duration,omitempty" positive:"true" jsonschema:"example=10m" jsonschema_description:"Of the run. With replay it may be left out: as long as the trace."`
 	Rate      units.RecordRate `json:"rate,omitempty" positive:"true" jsonschema:"example=50000/s" jsonschema_description:"Of all records on average, hot keys come on top. Not with replay."`
-	Arrivals  *ArrivalsOf      `json:"arrivals,omitempty" jsonschema_description:"How records are spread in time. Default poisson."`
+	Arrivals  *Arrivals        `json:"arrivals,omitempty" jsonschema_description:"How records are spread in time. Default poisson."`
 	Users     *Population      `json:"users,omitempty" jsonschema_description:"Synthetic users, user-0 the heaviest."`
 	Profile   string           `json:"profile,omitempty" jsonschema_description:"A key list or profile whose keys and shares are the users, instead of users."`
 	Replay    *ReplaySpec      `json:"replay,omitempty" jsonschema_description:"A trace whose records are sent again, instead of users."`
@@ -63,7 +63,7 @@ type Workload struct {
 	Sessions  *Sessions        `json:"sessions,omitempty" jsonschema_description:"How long sessions last, where keys are sessions; else it has no effect."`
 	Hot       []HotKeySpec     `json:"hot,omitempty" jsonschema_description:"Keys that come and go, on top of the rate."`
 	Producers int              `json:"producers,omitempty" jsonschema:"minimum=1,maximum=1048576,example=5" jsonschema_description:"Independent producers. Default 1."`
-	Sizes     *SizesOf         `json:"sizes,omitempty" jsonschema_description:"Of records, unless the trace or profile tells them."`
+	Sizes     *Sizes           `json:"sizes,omitempty" jsonschema_description:"Of records, unless the trace or profile tells them."`
 	NullShare units.Share      `json:"nullShare,omitempty" jsonschema:"minimum=0,maximum=1,example=0.1" jsonschema_description:"Share of the records without a key, such as 0.1 or 10 %."`
 	Warmup    units.Duration   `json:"warmup,omitempty" jsonschema_description:"Time at the start that latency quantiles leave out."`
 }
@@ -78,15 +78,15 @@ func (Workload) Rules() []config.Rule {
 
 // A Population is how many of something there are, and how unequal.
 type Population struct {
-	Count        int `json:"count" jsonschema:"minimum=1,maximum=20000000,example=1000"` // each takes 30 to 80 bytes of memory
-	Distribution Law `json:"distribution,omitempty" jsonschema_description:"uniform, zipf:S, lognormal:MU,SIGMA, pareto:A or hotset:KEYS%,RECORDS%. Default uniform."`
+	Count        int          `json:"count" jsonschema:"minimum=1,maximum=20000000,example=1000"` // each takes 30 to 80 bytes of memory
+	Distribution Distribution `json:"distribution,omitempty" jsonschema_description:"uniform, zipf:S, lognormal:MU,SIGMA, pareto:A or hotset:KEYS%,RECORDS%. Default uniform."`
 }
 
 // Groups are a [Population] with a name.
 type Groups struct {
-	Count        int    `json:"count" jsonschema:"minimum=1,maximum=20000000,example=30"`
-	Distribution Law    `json:"distribution,omitempty" jsonschema_description:"As of users."`
-	Name         string `json:"name,omitempty" jsonschema_description:"What one is called, before its number. Default country."`
+	Count        int          `json:"count" jsonschema:"minimum=1,maximum=20000000,example=30"`
+	Distribution Distribution `json:"distribution,omitempty" jsonschema_description:"As of users."`
+	Name         string       `json:"name,omitempty" jsonschema_description:"What one is called, before its number. Default country."`
 }
 
 // Sessions of a user follow each other.

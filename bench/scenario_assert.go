@@ -22,20 +22,20 @@ type Assertion string
 type Limit struct {
 	Text     string  // as it is written, such as salted: imbalance <= 1.5
 	Strategy string  // name or label of the rows that are meant; empty: all
-	Figure   string  // a field of [Result], such as imbalance
+	Metric   string  // a field of [Result], such as imbalance
 	Operator string  // <=, <, >= or >
 	Value    float64 // in the unit of the figure
 
 	label string // of the strategy, with what is not the default; empty if Strategy is a name
 }
 
-// limitForm is how an assertion is written.
-var limitForm = regexp.MustCompile(`^(?:(.+?) *: *)?([A-Za-z0-9][A-Za-z0-9 -]*?) *(<=|>=|<|>|==|=) *(.+?) *$`)
+// limitRE is how an assertion is written.
+var limitRE = regexp.MustCompile(`^(?:(.+?) *: *)?([A-Za-z0-9][A-Za-z0-9 -]*?) *(<=|>=|<|>|==|=) *(.+?) *$`)
 
 const limitFix = `write for example "salted: imbalance <= 1.5" or "reorderedShare <= 0.1 %"`
 
-// tableWords are the words of tables of results for figures.
-var tableWords = map[string]string{
+// metricAliases are the words of tables of results for figures.
+var metricAliases = map[string]string{
 	"busiest": "utilisationMax", "lag": "lagMax", "latency p50": "latencyP50Seconds", "p50": "latencyP50Seconds", "latency p99": "latencyP99Seconds", "p99": "latencyP99Seconds",
 	"reordered": "reorderedShare", "fan-out": "fanOutMax", "state": "fanOutMean", "unsplit keys": "orderedKeyShare", "unsplit users": "orderedKeyShare", "unsplit tenants": "orderedKeyShare",
 }
@@ -51,24 +51,24 @@ func (a *Assertion) UnmarshalText(text []byte) error {
 
 // parseLimit reads an assertion; of which strategy it is, is not looked at.
 func parseLimit(text string) (Limit, *config.Problem) {
-	parts := limitForm.FindStringSubmatch(strings.TrimSpace(text))
+	parts := limitRE.FindStringSubmatch(strings.TrimSpace(text))
 	if parts == nil {
 		return Limit{}, config.Problemf(limitFix, "%s is not an assertion", config.Quote(text))
 	}
-	l := Limit{Text: text, Strategy: parts[1], Figure: cmp.Or(tableWords[parts[2]], parts[2]), Operator: parts[3]}
+	l := Limit{Text: text, Strategy: parts[1], Metric: cmp.Or(metricAliases[parts[2]], parts[2]), Operator: parts[3]}
 	if l.Operator[0] == '=' {
 		return l, config.Problemf("use <, <=, > or >=", "%s compares for equality", config.Quote(text))
 	}
-	i := slices.IndexFunc(metrics.Table, func(m metrics.Metric) bool { return m.Name == l.Figure || m.Label == l.Figure })
+	i := slices.IndexFunc(metrics.Table, func(m metrics.Metric) bool { return m.Name == l.Metric || m.Label == l.Metric })
 	if i < 0 {
-		names := append(metrics.Names(), slices.Sorted(maps.Keys(tableWords))...)
-		return l, config.Problemf(config.Suggest(l.Figure, names), "unknown metric %s", config.Quote(l.Figure))
+		names := append(metrics.Names(), slices.Sorted(maps.Keys(metricAliases))...)
+		return l, config.Problemf(config.Suggest(l.Metric, names), "unknown metric %s", config.Quote(l.Metric))
 	}
-	l.Figure = metrics.Table[i].Name
+	l.Metric = metrics.Table[i].Name
 	var err error
 	l.Value, err = parseLimitValue(parts[4], metrics.Table[i].Unit)
 	if e, ok := errors.AsType[*units.Error](err); ok {
-		return l, config.Problemf(e.Fix, "%s: %s", l.Figure, e.Problem)
+		return l, config.Problemf(e.Fix, "%s: %s", l.Metric, e.Problem)
 	}
 	return l, nil
 }
@@ -93,7 +93,7 @@ func parseLimitValue(text string, unit units.Kind) (float64, error) {
 // a scenario the assertions about others are left out, and a sweep may replace the
 // parameters that a label names.
 func (s *Scenario) checkAsserts(o ReadOptions, swept bool) (string, *config.Problem) {
-	s.limits = nil
+	s.Limits = nil
 	var labels []string
 	for i, text := range s.Assert {
 		l, problem := parseLimit(string(text))
@@ -101,9 +101,9 @@ func (s *Scenario) checkAsserts(o ReadOptions, swept bool) (string, *config.Prob
 			return config.Item("assert", i), problem
 		}
 		known := l.Strategy == ""
-		for _, strategy := range s.Strategies {
+		for _, strat := range s.Strategies {
 			for _, m := range s.Migrations { // as the rows are labelled
-				label := strategy.Label(strategy.Differences(s.Strategies)...) + " " + string(m)
+				label := strat.Label(strat.Differences(s.Strategies)...) + " " + string(m)
 				if labels = append(labels, label); l.Strategy == label {
 					known, l.label = true, label
 				}
@@ -111,9 +111,9 @@ func (s *Scenario) checkAsserts(o ReadOptions, swept bool) (string, *config.Prob
 			if known {
 				break
 			}
-			plain, shown := strategy.Label(), strategy.Label(strategy.Differences(s.Strategies)...)
-			switch labels = append(labels, strategy.Name, plain, shown); l.Strategy {
-			case strategy.Name:
+			plain, shown := strat.Label(), strat.Label(strat.Differences(s.Strategies)...)
+			switch labels = append(labels, strat.Name, plain, shown); l.Strategy {
+			case strat.Name:
 				known, l.label = true, ""
 			case plain, shown:
 				known, l.label = true, plain
@@ -123,7 +123,7 @@ func (s *Scenario) checkAsserts(o ReadOptions, swept bool) (string, *config.Prob
 			}
 		}
 		name, _, hasParameters := strings.Cut(l.Strategy, "(")
-		if !known && o.Only != nil && slices.Contains(Strategies().Names(), name) && !slices.Contains(o.Only, name) {
+		if !known && o.Strategies != nil && slices.Contains(Strategies().Names(), name) && !slices.Contains(o.Strategies, name) {
 			if o.Note != nil {
 				o.Note(fmt.Sprintf("assert[%d] is not checked, since its strategy is not among those of --strategy: %s", i, text))
 			}
@@ -136,21 +136,21 @@ func (s *Scenario) checkAsserts(o ReadOptions, swept bool) (string, *config.Prob
 			slices.Sort(labels)
 			return config.Item("assert", i), config.Problemf(config.Suggest(l.Strategy, slices.Compact(labels)), "no strategy of the scenario is %s", config.Quote(l.Strategy))
 		}
-		s.limits = append(s.limits, l)
+		s.Limits = append(s.Limits, l)
 	}
 	return "", nil
 }
 
-// means reports whether the limit is one of a row.
-func (l Limit) means(strategy, label string) bool {
+// appliesTo reports whether the limit is one of a row.
+func (l Limit) appliesTo(strat, label string) bool {
 	if l.label != "" {
 		return l.label == label
 	}
-	return l.Strategy == "" || l.Strategy == strategy
+	return l.Strategy == "" || l.Strategy == strat
 }
 
-// keeps reports whether a value is within the limit.
-func (l Limit) keeps(value float64) bool {
+// Allows reports whether a value is within the limit.
+func (l Limit) Allows(value float64) bool {
 	switch l.Operator {
 	case "<=":
 		return value <= l.Value
@@ -162,12 +162,12 @@ func (l Limit) keeps(value float64) bool {
 	return value > l.Value
 }
 
-// A Breach is an assertion that a result does not keep.
-type Breach struct {
+// A Violation is an assertion that a result does not keep.
+type Violation struct {
 	Assertion  string   `json:"assertion"`
 	Label      string   `json:"label"`
 	Partitions int      `json:"partitions"`
-	Figure     string   `json:"figure"`
+	Metric     string   `json:"figure"`
 	Value      *float64 `json:"value"` // null if the result has no such figure
 	Operator   string   `json:"operator"`
 	Limit      float64  `json:"limit"`
@@ -175,33 +175,33 @@ type Breach struct {
 }
 
 // String returns the breach in a sentence.
-func (b Breach) String() string {
+func (b Violation) String() string {
 	if b.Incomplete {
 		return fmt.Sprintf("%s over %d partitions: %s depends on records that the quota keeps out of the topic",
-			b.Label, b.Partitions, b.Figure)
+			b.Label, b.Partitions, b.Metric)
 	}
 	value := "not known"
 	if b.Value != nil {
 		value = fmt.Sprintf("%.6g", *b.Value)
 	}
-	return fmt.Sprintf("%s over %d partitions: %s is %s, not %s %.6g", b.Label, b.Partitions, b.Figure, value, b.Operator, b.Limit)
+	return fmt.Sprintf("%s over %d partitions: %s is %s, not %s %.6g", b.Label, b.Partitions, b.Metric, value, b.Operator, b.Limit)
 }
 
 // Breaches returns the assertions that results do not keep. A figure that a result
 // does not have keeps no limit.
-func (s *Scenario) Breaches(results []*Result) (list []Breach) {
-	for _, l := range s.limits {
+func (s *Scenario) Breaches(results []*Result) (list []Violation) {
+	for _, l := range s.Limits {
 		for _, r := range results {
-			if !l.means(r.Strategy, r.strategyLabel) && (l.label == "" || l.Strategy != r.Label) {
+			if !l.appliesTo(r.Strategy, r.strategyLabel) && (l.label == "" || l.Strategy != r.Label) {
 				continue
 			}
-			value := r.Value(l.Figure)
-			exceeded := value != nil && !l.keeps(*value)
-			incomplete := !exceeded && l.Operator[0] == '<' && slices.Contains(r.IncompleteLatencies, l.Figure)
+			value := r.Value(l.Metric)
+			exceeded := value != nil && !l.Allows(*value)
+			incomplete := !exceeded && l.Operator[0] == '<' && slices.Contains(r.IncompleteLatencies, l.Metric)
 			if value != nil && !exceeded && !incomplete {
 				continue
 			}
-			list = append(list, Breach{l.Text, r.Label, r.Partitions, l.Figure, value, l.Operator, l.Value, incomplete})
+			list = append(list, Violation{l.Text, r.Label, r.Partitions, l.Metric, value, l.Operator, l.Value, incomplete})
 		}
 	}
 	return list

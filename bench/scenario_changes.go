@@ -21,13 +21,13 @@ func (m Migration) JSONSchema() *jsonschema.Schema {
 	return s
 }
 
-// simulated returns what the simulator calls it.
-func (m Migration) simulated() sim.Migration {
+// Mode returns what the simulator calls it.
+func (m Migration) Mode() sim.Migration {
 	return sim.Migration(max(0, slices.Index(m.Names(), string(m))))
 }
 
-// growths returns the changes that add partitions before a time.
-func (s *Scenario) growths(end int64) (list []TopicChange) {
+// Resizes returns the changes that add partitions before a time.
+func (s *Scenario) Resizes(end int64) (list []TopicChange) {
 	for _, c := range s.Changes {
 		if c.Partitions > 0 && int64(c.At) < end {
 			list = append(list, c)
@@ -36,13 +36,13 @@ func (s *Scenario) growths(end int64) (list []TopicChange) {
 	return list
 }
 
-// mostPartitions returns the largest count of the topic.
-func (s *Scenario) mostPartitions() int {
-	most := slices.Max(s.Topic.Partitions)
+// MaxPartitions returns the largest count of the topic.
+func (s *Scenario) MaxPartitions() int {
+	highest := slices.Max(s.Topic.Partitions)
 	for _, c := range s.Changes {
-		most = max(most, c.Partitions)
+		highest = max(highest, c.Partitions)
 	}
-	return most
+	return highest
 }
 
 // checkChanges checks what a topic of n partitions, the largest count, and its group
@@ -94,28 +94,28 @@ func (s *Scenario) checkGrowth(n, grown int) *config.Problem {
 	case grown == n:
 		return config.Problemf("write a larger count", "the topic has %d partitions already", n)
 	}
-	if err := s.client.Allows(grown); err != nil {
+	if err := s.Client.Allows(grown); err != nil {
 		return config.Problemf("", "%v", err)
 	}
 	return nil
 }
 
-// regroup makes members come and go, and gives the group its assignors. A member who
+// applyGroupChanges makes members come and go, and gives the group its assignors. A member who
 // is not there is one that is stopped, whose partitions the others have.
-func (s *Scenario) regroup(config *sim.Config) {
+func (s *Scenario) applyGroupChanges(config *sim.Config) {
 	owned := new(assignor.Owners)
-	config.Owners = owners(s.Consumers.Assignor, owned)
-	members, most := config.Members, config.Members
+	config.Owners = ownersFunc(s.Consumers.Assignor, owned)
+	members, highest := config.Members, config.Members
 	for _, c := range s.Changes {
-		most = max(most, c.Members)
+		highest = max(highest, c.Members)
 	}
-	away := make([]int64, most) // since when a member is not there
+	away := make([]int64, highest) // since when a member is not there
 	absent := func(m int, until int64) {
 		config.Stops = append(config.Stops, sim.Stop{Member: m, From: away[m], To: until, Rebalance: true})
 	}
 	for _, c := range s.Changes {
 		if c.Assignor != "" {
-			config.Regroups = append(config.Regroups, sim.Regroup{At: int64(c.At), Owners: owners(c.Assignor, owned)})
+			config.Regroups = append(config.Regroups, sim.Regroup{At: int64(c.At), Owners: ownersFunc(c.Assignor, owned)})
 		}
 		if c.Members == 0 {
 			continue
@@ -128,8 +128,8 @@ func (s *Scenario) regroup(config *sim.Config) {
 		}
 		members = c.Members
 	}
-	for m := members; m < most; m++ {
+	for m := members; m < highest; m++ {
 		absent(m, 0)
 	}
-	config.Members = most
+	config.Members = highest
 }

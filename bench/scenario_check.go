@@ -17,27 +17,27 @@ import (
 // check returns what makes the scenario impossible, with its place: the first of
 // each part.
 func (s *Scenario) check(d *config.Document, o ReadOptions, swept bool) error {
-	var wrong config.Errors
+	var invalid config.Errors
 	for _, check := range []func() (path string, problem *config.Problem){
-		s.checkTraffic, s.checkNames, s.checkListed, s.checkTopic, func() (string, *config.Problem) { return s.checkStrategies(swept) }, s.checkConsumers,
+		s.checkTraffic, s.checkNames, s.checkListedKeys, s.checkTopic, func() (string, *config.Problem) { return s.checkStrategies(swept) }, s.checkConsumers,
 		func() (string, *config.Problem) { return s.checkAsserts(o, swept) },
 	} {
 		if path, problem := check(); problem != nil {
-			wrong.Add(d.ErrorAt(path, problem.Text, problem.Fix))
+			invalid.Add(d.ErrorAt(path, problem.Text, problem.Fix))
 		}
 	}
-	if len(wrong) == 0 && o.Note != nil {
+	if len(invalid) == 0 && o.Note != nil {
 		s.noteNewKeys(o.Note)
 	}
-	return wrong.Err()
+	return invalid.Err()
 }
 
 func (s *Scenario) checkTraffic() (string, *config.Problem) {
-	if s.keysAreBytes() && s.encoding != partition.Raw && s.Workload.Key != KeyScope(workload.ByUser) {
+	if s.keysEncoded() && s.Encoding != partition.Raw && s.Workload.Key != KeyScope(workload.ByUser) {
 		return "topic.keyEncoding", config.Problemf("write raw, or key: user", "keys that are made of those of a file have no other encoding than raw")
 	}
-	if (s.Workload.NullShare > 0 || s.inputs.hasNull) && s.client.Null == partition.Refused {
-		return "workload.nullShare", config.Problemf("write another client, or no records without a key", "client %s cannot send records without a key", s.client.Name)
+	if (s.Workload.NullShare > 0 || s.inputs.hasNull) && s.Client.Null == partition.Refused {
+		return "workload.nullShare", config.Problemf("write another client, or no records without a key", "client %s cannot send records without a key", s.Client.Name)
 	}
 	t, path, err := s.traffic()
 	if err != nil {
@@ -47,8 +47,8 @@ func (s *Scenario) checkTraffic() (string, *config.Problem) {
 		return path, config.Problemf("", "%v", err)
 	}
 	err = t.Validate()
-	if wrong := (*workload.TrafficError)(nil); errors.As(err, &wrong) {
-		return s.trafficPath(wrong.Field), &config.Problem{Text: wrong.Problem, Fix: wrong.Fix}
+	if invalid := (*workload.TrafficError)(nil); errors.As(err, &invalid) {
+		return s.trafficPath(invalid.Field), &config.Problem{Text: invalid.Problem, Fix: invalid.Fix}
 	}
 	if err != nil {
 		return "workload", config.Problemf("", "%v", err)
@@ -87,14 +87,14 @@ const maxProducerCounts = 100_000_000
 func (s *Scenario) checkTopic() (string, *config.Problem) {
 	for i, n := range s.Topic.Partitions {
 		path := config.Item("topic.partitions", i)
-		if err := s.client.Allows(n); err != nil {
+		if err := s.Client.Allows(n); err != nil {
 			return path, config.Problemf("", "%v", err)
 		}
 	}
 	if path, problem := s.checkChanges(slices.Max(s.Topic.Partitions)); problem != nil {
 		return path, problem
 	}
-	if largest := s.mostPartitions(); s.Workload.Producers > maxProducerCounts/largest {
+	if largest := s.MaxPartitions(); s.Workload.Producers > maxProducerCounts/largest {
 		return "workload.producers", config.Problemf(fmt.Sprintf("write up to %d", maxProducerCounts/largest),
 			"some strategies count for each producer and partition, and %d times %d are too many", s.Workload.Producers, largest)
 	}
@@ -102,20 +102,20 @@ func (s *Scenario) checkTopic() (string, *config.Problem) {
 }
 
 func (s *Scenario) checkStrategies(swept bool) (string, *config.Problem) {
-	for i, strategy := range s.Strategies {
+	for i, strat := range s.Strategies {
 		path := config.Item("strategies", i)
-		if isolated, ok := strategy.Value.(*Isolated); ok && isolated.Topic == "" {
-			if least := slices.Min(s.Topic.Partitions); isolated.Partitions >= least {
+		if isolated, ok := strat.Value.(*Isolated); ok && isolated.Topic == "" {
+			if lowest := slices.Min(s.Topic.Partitions); isolated.Partitions >= lowest {
 				fix := "name a topic of their own, as in topic: hot"
-				if least > 1 {
-					fix = fmt.Sprintf("write at most %d, or ", least-1) + fix
+				if lowest > 1 {
+					fix = fmt.Sprintf("write at most %d, or ", lowest-1) + fix
 				}
-				return config.Join(path, "isolated.partitions"), config.Problemf(fix, "%d of %d partitions for hot keys leave none for others", isolated.Partitions, least)
+				return config.Join(path, "isolated.partitions"), config.Problemf(fix, "%d of %d partitions for hot keys leave none for others", isolated.Partitions, lowest)
 			}
 		}
 		for _, other := range s.Strategies[:i] {
-			if other.Equal(strategy) && !swept {
-				return path, config.Problemf("leave one out", "%s is listed twice", strategy.Label())
+			if other.Equal(strat) && !swept {
+				return path, config.Problemf("leave one out", "%s is listed twice", strat.Label())
 			}
 		}
 	}
@@ -126,7 +126,7 @@ func (s *Scenario) checkStrategies(swept bool) (string, *config.Problem) {
 func (s *Scenario) checkConsumers() (string, *config.Problem) {
 	c := s.Consumers
 	switch {
-	case c.Service.Rate != nil && c.Service.Rate.Bytes && !s.hasSizes():
+	case c.Service.Rate != nil && c.Service.Rate.Bytes && !s.HasSizes():
 		return "consumers.service.rate", config.Problemf("write workload.sizes, or a rate in records", "%s counts bytes, and records have no sizes", *c.Service.Rate)
 	}
 	for i, m := range c.Changes {
@@ -142,12 +142,12 @@ func (s *Scenario) checkConsumers() (string, *config.Problem) {
 		}
 	}
 	for _, n := range s.Topic.Partitions {
-		simConfig := s.simulation(n, 0, 1<<40)
+		simConfig := s.SimConfig(n, 0, 1<<40)
 		simConfig.Layout = partition.Layout{{Partitions: n}}
 		simConfig.Growths = nil
 		_, err := sim.New(simConfig)
-		if wrong := (*sim.ConfigError)(nil); errors.As(err, &wrong) {
-			return s.simulationPath(wrong.Field), config.Problemf("", "%s", wrong.Problem)
+		if invalid := (*sim.ConfigError)(nil); errors.As(err, &invalid) {
+			return s.simulationPath(invalid.Field), config.Problemf("", "%s", invalid.Problem)
 		}
 		if err != nil {
 			return "consumers", config.Problemf("", "%v", err)
@@ -156,11 +156,11 @@ func (s *Scenario) checkConsumers() (string, *config.Problem) {
 	return "", nil
 }
 
-func (s *Scenario) hasSizes() bool { return s.Workload.Sizes != nil || s.inputs.hasBytes }
+func (s *Scenario) HasSizes() bool { return s.Workload.Sizes != nil || s.inputs.hasBytes }
 
-// simulation returns the simulator's view of the scenario at n partitions, without
+// SimConfig returns the simulator's view of the scenario at n partitions, without
 // a layout.
-func (s *Scenario) simulation(n int, seed uint64, duration int64) sim.Config {
+func (s *Scenario) SimConfig(n int, seed uint64, duration int64) sim.Config {
 	c := s.Consumers
 	config := sim.Config{Members: c.Members, Seed: seed, Duration: duration}
 	if config.Members == 0 {
@@ -200,7 +200,7 @@ func (s *Scenario) simulation(n int, seed uint64, duration int64) sim.Config {
 			config.Speeds = append(config.Speeds, sim.Speed{Member: m.Member, At: int64(*m.Until), Factor: 1})
 		}
 	}
-	s.regroup(&config)
+	s.applyGroupChanges(&config)
 	return config
 }
 

@@ -12,8 +12,8 @@ import (
 	"github.com/keyspread/keyspread/bench/workload"
 )
 
-// ArrivalsOf is how records are spread in time.
-type ArrivalsOf struct {
+// Arrivals is how records are spread in time.
+type Arrivals struct {
 	config.Selected[arrivalsOption]
 }
 
@@ -31,10 +31,10 @@ var arrivalsOptions = config.Options[arrivalsOption]{
 }
 
 // Names implements config.Choice.
-func (a *ArrivalsOf) Names() []string { return arrivalsOptions.Names() }
+func (a *Arrivals) Names() []string { return arrivalsOptions.Names() }
 
 // Choose implements config.Choice.
-func (a *ArrivalsOf) Choose(name string) any { return a.Select(arrivalsOptions, name) }
+func (a *Arrivals) Choose(name string) any { return a.Select(arrivalsOptions, name) }
 
 type (
 	poissonArrivals  struct{}
@@ -60,8 +60,8 @@ func (a *diurnalArrivals) arrivals() workload.Arrivals {
 	return workload.Diurnal{Amplitude: float64(a.Amplitude), Day: time.Duration(a.Day), Start: time.Duration(a.Start)}
 }
 
-// SizesOf is how large records are.
-type SizesOf struct{ config.Selected[sizesOption] }
+// Sizes is how large records are.
+type Sizes struct{ config.Selected[sizesOption] }
 
 type sizesOption interface{ sizes() workload.Sizes }
 
@@ -75,10 +75,10 @@ var sizesOptions = config.Options[sizesOption]{
 }
 
 // Names implements config.Choice.
-func (s *SizesOf) Names() []string { return sizesOptions.Names() }
+func (s *Sizes) Names() []string { return sizesOptions.Names() }
 
 // Choose implements config.Choice.
-func (s *SizesOf) Choose(name string) any { return s.Select(sizesOptions, name) }
+func (s *Sizes) Choose(name string) any { return s.Select(sizesOptions, name) }
 
 type (
 	fixedSize    struct{ units.Size }

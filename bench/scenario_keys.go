@@ -56,9 +56,9 @@ func isSynthetic(name string, populations map[string]int) bool {
 	return false
 }
 
-// meantName returns the synthetic name that another one is nearly, empty if it is
+// correctTypo returns the synthetic name that another one is nearly, empty if it is
 // near to none: the number is one there is, and the rest has a slip in it.
-func meantName(name string, populations map[string]int) string {
+func correctTypo(name string, populations map[string]int) string {
 	word := strings.TrimRight(name, "0123456789")
 	if digits := name[len(word):]; digits != "" {
 		for prefix, count := range populations {
@@ -87,23 +87,23 @@ func (s *Scenario) checkNames() (string, *config.Problem) {
 	}
 	populations := s.populations()
 	for i, h := range w.Hot {
-		if meant := meantName(h.Key, populations); meant != "" && !isSynthetic(h.Key, populations) {
-			return config.Item("workload.hot", i) + ".key", config.Problemf("did you mean "+meant+"?", "%s is none of the users", config.Quote(h.Key))
+		if matched := correctTypo(h.Key, populations); matched != "" && !isSynthetic(h.Key, populations) {
+			return config.Item("workload.hot", i) + ".key", config.Problemf("did you mean "+matched+"?", "%s is none of the users", config.Quote(h.Key))
 		}
 	}
 	return "", nil
 }
 
-// checkListed finds keys in strategies that no record has. Unless all are users, whose
+// checkListedKeys finds keys in strategies that no record has. Unless all are users, whose
 // names are known, it makes the table of the run's keys.
-func (s *Scenario) checkListed() (string, *config.Problem) {
+func (s *Scenario) checkListedKeys() (string, *config.Problem) {
 	var keys *partition.KeyTable
 	encoding := partition.Raw
-	if s.keysAreBytes() {
-		encoding = s.encoding
+	if s.keysEncoded() {
+		encoding = s.Encoding
 	}
-	for i, strategy := range s.Strategies {
-		of, lists := strategy.Value.(interface{ listed() []string })
+	for i, strat := range s.Strategies {
+		of, lists := strat.Value.(interface{ listed() []string })
 		if !lists || s.areUsers(of.listed()) {
 			continue
 		}
@@ -118,8 +118,8 @@ func (s *Scenario) checkListed() (string, *config.Problem) {
 			}
 			keys = stream.Keys()
 		}
-		path := config.Join(config.Item("strategies", i), strategy.Name+".keys")
-		numbers, err := keysNamed(keys, encoding, of.listed())
+		path := config.Join(config.Item("strategies", i), strat.Name+".keys")
+		numbers, err := FindKeys(keys, encoding, of.listed())
 		if err != nil {
 			return path, config.Problemf("", "%v", err)
 		}

@@ -6,10 +6,10 @@ import (
 	"github.com/keyspread/keyspread/partition/assignor"
 )
 
-// owners returns which member of the group of the first topic reads which
+// ownersFunc returns which member of the group of the first topic reads which
 // partition, given who does until now. Groups of other topics are dealt their
 // partitions in turn.
-func owners(a Assignor, now *assignor.Owners) sim.Owners {
+func ownersFunc(a Assignor, now *assignor.Owners) sim.Owners {
 	return func(l partition.Layout, group int, present []bool) []int32 {
 		var members []assignor.Member
 		for m := range group {
@@ -21,7 +21,7 @@ func owners(a Assignor, now *assignor.Owners) sim.Owners {
 		if *now == nil && assign == assignor.CooperativeSticky { // Java's deals to a new group in turn
 			assign = assignor.RoundRobin
 		}
-		topics, slots := shared(l)
+		topics, slots := sharedTopics(l)
 		*now = assign.Rebalance(topics, members, *now)
 		all := sim.Deal(l, group, present)
 		for t, owners := range *now {
@@ -31,9 +31,9 @@ func owners(a Assignor, now *assignor.Owners) sim.Owners {
 	}
 }
 
-// shared returns the topics that the group of the first one reads, and where the
+// sharedTopics returns the topics that the group of the first one reads, and where the
 // slots of each begin.
-func shared(l partition.Layout) (topics []assignor.Topic, slots []int) {
+func sharedTopics(l partition.Layout) (topics []assignor.Topic, slots []int) {
 	slot := 0
 	for i, t := range l {
 		if i == 0 || t.Members == 0 {

@@ -29,10 +29,10 @@ type ReadOptions struct {
 	// RandomSeed replaces that of the scenario, nil: none.
 	RandomSeed *uint64
 
-	// Only are names of the strategies that are compared, all of the scenario's of
+	// Strategies are names of the strategies that are compared, all of the scenario's of
 	// that name, or one with default parameters if there is none; nil: those of the
 	// scenario, [EveryStrategy]: all there are.
-	Only []string
+	Strategies []string
 
 	// Variable returns the value of $NAME, nil if there are none.
 	Variable func(name string) (value string, ok bool)
@@ -95,7 +95,7 @@ func override(path, value, flag string) config.Edit {
 // scenario makes a scenario with some changes. Those of a sweep may make strategies
 // equal.
 func (f *ScenarioFile) scenario(o ReadOptions, sweepEdits []config.Edit, swept bool) (*Scenario, error) {
-	edits := []config.Edit{func(d *config.Document) error { return only(d, o.Only) }, config.Overrides(o.Set)}
+	edits := []config.Edit{func(d *config.Document) error { return selectStrategies(d, o.Strategies) }, config.Overrides(o.Set)}
 	if o.Partitions != nil {
 		list := strings.ReplaceAll(fmt.Sprint(o.Partitions), " ", ", ")
 		edits = append(edits, override("topic.partitions", list, "--partitions"))
@@ -111,18 +111,18 @@ func (f *ScenarioFile) scenario(o ReadOptions, sweepEdits []config.Edit, swept b
 	if o.Profile != nil {
 		s.useProfile()
 	}
-	s.fill()
-	if err := s.load(d, o); err != nil {
+	s.setDefaults()
+	if err := s.loadInputs(d, o); err != nil {
 		return nil, err
 	}
 	if err := s.check(d, o, swept); err != nil {
 		return nil, err
 	}
-	var rows []row
-	for _, strategy := range s.Strategies {
-		rows = append(rows, row{StrategyOf: strategy})
+	var variants []Variant
+	for _, strat := range s.Strategies {
+		variants = append(variants, Variant{StrategyOf: strat})
 	}
-	s.setRows(rows)
+	s.setVariants(variants)
 	return s, nil
 }
 
@@ -135,12 +135,12 @@ func (f *ScenarioFile) Question() string {
 	return s.Question
 }
 
-// EveryStrategy stands for the names of all strategies, of those for tenants only the ones
+// AllStrategies stands for the names of all strategies, of those for tenants only the ones
 // that the scenario lists: which tenants are meant has no default.
-const EveryStrategy = "all"
+const AllStrategies = "all"
 
-// lists reports whether a scenario has a strategy, with parameters or without.
-func lists(d *config.Document, name string) bool {
+// hasStrategy reports whether a scenario has a strategy, with parameters or without.
+func hasStrategy(d *config.Document, name string) bool {
 	for _, f := range d.Root.Fields {
 		if f.Name == "strategies" {
 			return slices.ContainsFunc(f.Value.Items, func(item *config.Node) bool {
@@ -151,24 +151,24 @@ func lists(d *config.Document, name string) bool {
 	return false
 }
 
-// only leaves some strategies in a scenario.
-func only(d *config.Document, names []string) error {
+// selectStrategies leaves some strategies in a scenario.
+func selectStrategies(d *config.Document, names []string) error {
 	if names == nil {
 		return nil
 	}
 	known := Strategies().Names()
-	if slices.Equal(names, []string{EveryStrategy}) {
-		names = slices.DeleteFunc(slices.Clone(known), func(name string) bool { return ForTenants(name) && !lists(d, name) })
+	if slices.Equal(names, []string{AllStrategies}) {
+		names = slices.DeleteFunc(slices.Clone(known), func(name string) bool { return ForTenants(name) && !hasStrategy(d, name) })
 	}
 	for i, name := range names {
 		problem := func(text, fix string) error {
 			return &config.Error{Name: "--strategy " + strings.Join(names, ","), Problem: text, Fix: fix}
 		}
-		if name == EveryStrategy {
-			return problem("all strategies and others", "write --strategy "+EveryStrategy)
+		if name == AllStrategies {
+			return problem("all strategies and others", "write --strategy "+AllStrategies)
 		}
 		if !slices.Contains(known, name) {
-			return problem("unknown strategy "+config.Quote(name), config.Suggest(name, append(known, EveryStrategy)))
+			return problem("unknown strategy "+config.Quote(name), config.Suggest(name, append(known, AllStrategies)))
 		}
 		if slices.Contains(names[:i], name) {
 			return problem(name+" is named twice", "leave one out")
@@ -178,14 +178,14 @@ func only(d *config.Document, names []string) error {
 	return nil
 }
 
-// fill gives defaults to lists and choices that were left out.
-func (s *Scenario) fill() {
+// setDefaults gives defaults to lists and choices that were left out.
+func (s *Scenario) setDefaults() {
 	if s.Strategies == nil {
 		s.Strategies = make([]StrategyOf, 1)
 		s.Strategies[0].Choose("key-hash")
 	}
 	if s.Workload.Arrivals == nil && s.Workload.Replay == nil {
-		s.Workload.Arrivals = new(ArrivalsOf)
+		s.Workload.Arrivals = new(Arrivals)
 		s.Workload.Arrivals.Choose("poisson")
 	}
 	if s.Workload.Key == "" {
@@ -199,11 +199,11 @@ func (s *Scenario) fill() {
 // tracePath is where a trace is named.
 const tracePath = "workload.replay.trace"
 
-// profileStart is how a profile begins, which is no trace.
-var profileStart = regexp.MustCompile(`^\s*\{\s*"schema"\s*:\s*"keyspread/profile/`)
+// profileRE is how a profile begins, which is no trace.
+var profileRE = regexp.MustCompile(`^\s*\{\s*"schema"\s*:\s*"keyspread/profile/`)
 
-// tell passes the warnings of a reader on.
-func tell(o ingest.Options, summary ingest.Summary) {
+// forwardWarnings passes the warnings of a reader on.
+func forwardWarnings(o ingest.Options, summary ingest.Summary) {
 	for _, warning := range summary.Warnings {
 		if o.Note != nil {
 			o.Note(warning)
@@ -211,17 +211,17 @@ func tell(o ingest.Options, summary ingest.Summary) {
 	}
 }
 
-// load reads the files that a scenario refers to.
-func (s *Scenario) load(d *config.Document, o ReadOptions) error {
+// loadInputs reads the files that a scenario refers to.
+func (s *Scenario) loadInputs(d *config.Document, o ReadOptions) error {
 	var err error
-	if s.encoding, err = partition.ParseKeyEncoding(s.Topic.KeyEncoding); err != nil {
+	if s.Encoding, err = partition.ParseKeyEncoding(s.Topic.KeyEncoding); err != nil {
 		return d.ErrorAt("topic.keyEncoding", err.Error(), "")
 	}
 	client, err := partition.Lookup(string(s.Topic.Client))
 	if err != nil {
 		return d.ErrorAt("topic.client", err.Error(), "")
 	}
-	s.client = client.ForEncoding(s.encoding)
+	s.Client = client.ForEncoding(s.Encoding)
 
 	// resolve takes the settings that the scenario leaves out from the partitions in its input.
 	resolve := func(summary ingest.Summary, name string) *ingest.Topic {
@@ -230,7 +230,7 @@ func (s *Scenario) load(d *config.Document, o ReadOptions) error {
 			stated.Clients = []*partition.Client{client}
 		}
 		if d.At("topic.keyEncoding") != nil {
-			stated.Encoding = &s.encoding
+			stated.Encoding = &s.Encoding
 		}
 		if d.At("topic.partitions") != nil {
 			stated.Partitions = s.Topic.Partitions
@@ -238,8 +238,8 @@ func (s *Scenario) load(d *config.Document, o ReadOptions) error {
 		topic := ingest.ResolveTopic(summary.Observed, stated)
 		topic.Notify(name, o.Note)
 		if topic.Observed != nil {
-			s.client, s.encoding = topic.Clients[0].ForEncoding(topic.Encoding), topic.Encoding
-			s.Topic.Client, s.Topic.KeyEncoding = ClientName(s.client.Name), s.encoding.String()
+			s.Client, s.Encoding = topic.Clients[0].ForEncoding(topic.Encoding), topic.Encoding
+			s.Topic.Client, s.Topic.KeyEncoding = ClientName(s.Client.Name), s.Encoding.String()
 			if stated.Partitions == nil {
 				s.Topic.Partitions = []int{topic.Partitions}
 			}
@@ -254,9 +254,9 @@ func (s *Scenario) load(d *config.Document, o ReadOptions) error {
 			return d.ErrorAt(path, "files cannot be read here", "")
 		}
 		failed := func(err error, fix string) error {
-			wrong := d.ErrorAt(path, err.Error(), fix)
-			wrong.Err = err
-			return wrong
+			invalid := d.ErrorAt(path, err.Error(), fix)
+			invalid.Err = err
+			return invalid
 		}
 		r, shown, err := o.Open(name)
 		if err != nil {
@@ -264,13 +264,13 @@ func (s *Scenario) load(d *config.Document, o ReadOptions) error {
 		}
 		defer r.Close()
 		in := bufio.NewReaderSize(r, 1<<10)
-		if start, _ := in.Peek(1 << 10); path == tracePath && profileStart.Match(start) {
+		if start, _ := in.Peek(1 << 10); path == tracePath && profileRE.Match(start) {
 			return d.ErrorAt(path, config.Quote(name)+" is a profile, which has keys and no times", "write workload.profile instead of replay, with duration and rate")
 		}
 		options := o.Files
-		options.Encoding, options.Note = s.encoding, o.Note
+		options.Encoding, options.Note = s.Encoding, o.Note
 		switch err := use(in, shown, options); {
-		case err != nil && s.encoding != partition.Raw:
+		case err != nil && s.Encoding != partition.Raw:
 			return failed(err, "the key encoding is topic.keyEncoding")
 		case err != nil:
 			return failed(err, "")
@@ -282,7 +282,7 @@ func (s *Scenario) load(d *config.Document, o ReadOptions) error {
 			var summary ingest.Summary
 			s.inputs.trace, summary, err = ingest.ReadTrace(r, name, o)
 			s.inputs.hasBytes, s.inputs.hasNull = summary.HasBytes, summary.HasNull
-			tell(o, summary)
+			forwardWarnings(o, summary)
 			if err != nil {
 				return err
 			}
@@ -301,7 +301,7 @@ func (s *Scenario) load(d *config.Document, o ReadOptions) error {
 		var summary ingest.Summary
 		s.inputs.profile, summary, err = ingest.Read(r, name, o)
 		s.inputs.hasBytes, s.inputs.hasNull = summary.HasBytes, summary.HasNull
-		tell(o, summary)
+		forwardWarnings(o, summary)
 		if err == nil {
 			s.inputs.profile, err = resolve(summary, name).Encode(s.inputs.profile)
 		}
@@ -364,15 +364,15 @@ func (s *Scenario) traffic() (workload.Traffic, string, error) {
 // hotKey returns the key of a name in the table of the stream: keys that were read
 // from a file are bytes, others are texts that are encoded later.
 func (s *Scenario) hotKey(name string) (string, error) {
-	if !s.keysAreBytes() {
+	if !s.keysEncoded() {
 		return name, nil
 	}
-	key, err := s.encoding.AppendKey(nil, name)
+	key, err := s.Encoding.AppendKey(nil, name)
 	return string(key), err
 }
 
-// keysAreBytes reports whether the keys of the stream are encoded already.
-func (s *Scenario) keysAreBytes() bool { return s.inputs.trace != nil || s.inputs.profile != nil }
+// keysEncoded reports whether the keys of the stream are encoded already.
+func (s *Scenario) keysEncoded() bool { return s.inputs.trace != nil || s.inputs.profile != nil }
 
 func (g *Groups) population() *Population {
 	if g == nil {

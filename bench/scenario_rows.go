@@ -8,30 +8,30 @@ import (
 	"github.com/keyspread/keyspread/bench/config"
 )
 
-// setRows takes the rows of a scenario, each once for each migration, and gives them
+// setVariants takes the rows of a scenario, each once for each migration, and gives them
 // labels that tell them apart.
-func (s *Scenario) setRows(rows []row) {
+func (s *Scenario) setVariants(variants []Variant) {
 	migrations := s.Migrations
 	if len(migrations) == 0 {
 		migrations = []Migration{""}
 	}
-	s.rows = nil
+	s.Variants = nil
 	var strategies []StrategyOf
-	for _, r := range rows {
-		for _, r.migration = range migrations {
-			if !slices.ContainsFunc(s.rows, func(other row) bool { return other.Equal(r.StrategyOf) && other.migration == r.migration }) {
-				s.rows = append(s.rows, r)
+	for _, r := range variants {
+		for _, r.Migration = range migrations {
+			if !slices.ContainsFunc(s.Variants, func(other Variant) bool { return other.Equal(r.StrategyOf) && other.Migration == r.Migration }) {
+				s.Variants = append(s.Variants, r)
 				strategies = append(strategies, r.StrategyOf)
 			}
 		}
 	}
 	count := map[string]int{}
-	for i := range s.rows {
-		r := &s.rows[i]
-		r.shown = r.Differences(strategies)
-		label := r.label()
+	for i := range s.Variants {
+		r := &s.Variants[i]
+		r.distinguishing = r.Differences(strategies)
+		label := r.FullLabel()
 		if count[label]++; count[label] > 1 { // they differ in lists, whose names labels leave out
-			r.twin = count[label]
+			r.ordinal = count[label]
 		}
 	}
 }
@@ -41,22 +41,22 @@ func (s *Scenario) setRows(rows []row) {
 // or of this package. Its parameters, if it is a struct or points to one, are shown
 // by their json tags. A saved result holds them, but its scenario can be read again
 // only without the strategy.
-func (s *Scenario) AddStrategy(name string, strategy Strategy) error {
+func (s *Scenario) AddStrategy(name string, strat Strategy) error {
 	known := Strategies().Names()
-	for _, r := range s.rows {
+	for _, r := range s.Variants {
 		known = append(known, r.Name)
 	}
 	switch {
-	case name == "" || strategy == nil:
+	case name == "" || strat == nil:
 		return fmt.Errorf("scenario %s: a strategy needs a name and a value", s.Name)
 	case slices.Contains(known, name):
 		return fmt.Errorf("scenario %s: there is a strategy %s already: choose another name", s.Name, config.Quote(name))
 	}
-	if _, err := json.Marshal(strategy); err != nil {
+	if _, err := json.Marshal(strat); err != nil {
 		return fmt.Errorf("scenario %s: strategy %s: %w", s.Name, config.Quote(name), err)
 	}
-	of := StrategyOf{Selected: config.Selected[Strategy]{Name: name, Value: strategy}}
+	of := StrategyOf{Selected: config.Selected[Strategy]{Name: name, Value: strat}}
 	s.Strategies = append(s.Strategies, of)
-	s.setRows(append(slices.Clone(s.rows), row{StrategyOf: of}))
+	s.setVariants(append(slices.Clone(s.Variants), Variant{StrategyOf: of}))
 	return nil
 }

@@ -30,7 +30,7 @@ func ParseSweep(text string) (Sweep, error) {
 		return Sweep{}, config.Problemf(fix, "%s names no parameter with values", config.Quote(text))
 	}
 	s := Sweep{Path: path}
-	for _, v := range joinLaws(splitValues(list)) {
+	for _, v := range joinDistributions(splitValues(list)) {
 		numbers, err := expandRange(v)
 		if err != nil {
 			return Sweep{}, err
@@ -48,13 +48,13 @@ func ParseSweep(text string) (Sweep, error) {
 	return s, nil
 }
 
-// rangeForm is a range of numbers within a value, with the places behind their points.
-var rangeForm = regexp.MustCompile(`^(.*?)([0-9]{1,9}(?:\.([0-9]{1,6}))?)\.\.([0-9]{1,9}(?:\.([0-9]{1,6}))?)([^0-9.]*)$`)
+// rangeRE is a range of numbers within a value, with the places behind their points.
+var rangeRE = regexp.MustCompile(`^(.*?)([0-9]{1,9}(?:\.([0-9]{1,6}))?)\.\.([0-9]{1,9}(?:\.([0-9]{1,6}))?)([^0-9.]*)$`)
 
 // expandRange returns the values that a range stands for, or the value itself if it
 // has none.
 func expandRange(value string) ([]string, error) {
-	m := rangeForm.FindStringSubmatch(value)
+	m := rangeRE.FindStringSubmatch(value)
 	if m == nil {
 		return []string{value}, nil
 	}
@@ -104,14 +104,14 @@ func splitValues(list string) []string {
 
 // A law is a distribution such as lognormal:0 whose further parameters are numbers.
 var (
-	lawForm       = regexp.MustCompile(`^[a-z]+ *:`)
-	parameterForm = regexp.MustCompile(`^[-+]?[0-9.]+ *%?$`)
+	distributionRE = regexp.MustCompile(`^[a-z]+ *:`)
+	parameterRE    = regexp.MustCompile(`^[-+]?[0-9.]+ *%?$`)
 )
 
-// joinLaws gives a distribution the parameters that were split from it.
-func joinLaws(split []string) (values []string) {
+// joinDistributions gives a distribution the parameters that were split from it.
+func joinDistributions(split []string) (values []string) {
 	for _, v := range split {
-		if last := len(values) - 1; last >= 0 && lawForm.MatchString(values[last]) && parameterForm.MatchString(v) {
+		if last := len(values) - 1; last >= 0 && distributionRE.MatchString(values[last]) && parameterRE.MatchString(v) {
 			values[last] += "," + v
 		} else {
 			values = append(values, v)
@@ -156,45 +156,47 @@ func (f *ScenarioFile) Sweep(o ReadOptions, sweeps []Sweep) ([]*Scenario, error)
 	if product(outside) > maxSweep || product(within) > maxSweep {
 		return nil, tooManyRows()
 	}
-	var scenarios []*Scenario
-	meant := make([]bool, len(plain.limits))
+	var scs []*Scenario
+	matched := make([]bool, len(plain.Limits))
 	count := 0
 	for _, settings := range combinations(outside) {
-		s, err := f.scenario(o, changesOf(settings, ""), true)
+		s, err := f.scenario(o, sweepEdits(settings, ""), true)
 		if err != nil {
 			return nil, err
 		}
-		var rows []row
-		for i, strategy := range s.Strategies {
-			var own []Sweep
+		var variants []Variant
+		for i, strat := range s.Strategies {
+			var local []Sweep
 			for _, sweep := range within {
-				if slices.Contains(config.Fields(strategy.Value), sweep.Path) {
-					own = append(own, sweep)
+				if slices.Contains(config.Fields(strat.Value), sweep.Path) {
+					local = append(local, sweep)
 				}
 			}
-			for _, chosen := range combinations(own) {
-				varied, err := f.scenario(o, append(changesOf(settings, ""), changesOf(chosen, fmt.Sprintf("strategies[%d].%s.", i, strategy.Name))...), true)
+			for _, chosen := range combinations(local) {
+				varied, err := f.scenario(o, append(sweepEdits(settings, ""), sweepEdits(chosen, fmt.Sprintf("strategies[%d].%s.", i, strat.Name))...), true)
 				if err != nil {
 					return nil, err
 				}
-				rows = append(rows, row{StrategyOf: varied.Strategies[i], settings: chosen, outside: settings})
+				variants = append(variants, Variant{StrategyOf: varied.Strategies[i], parameterSweep: chosen, scenarioSweep: settings})
 				if count++; count*len(s.Topic.Partitions) > maxSweep {
 					return nil, tooManyRows()
 				}
 			}
 		}
-		s.setRows(rows) // a sweep replaces values, and may make rows equal
-		for i := range meant {
-			meant[i] = meant[i] || i >= len(s.limits) || slices.ContainsFunc(s.rows, func(r row) bool { return s.limits[i].means(r.Name, r.Label()) || s.limits[i].Strategy == r.label() })
+		s.setVariants(variants) // a sweep replaces values, and may make rows equal
+		for i := range matched {
+			matched[i] = matched[i] || i >= len(s.Limits) || slices.ContainsFunc(s.Variants, func(r Variant) bool {
+				return s.Limits[i].appliesTo(r.Name, r.Label()) || s.Limits[i].Strategy == r.FullLabel()
+			})
 		}
-		scenarios = append(scenarios, s)
+		scs = append(scs, s)
 	}
-	for i, is := range meant {
+	for i, is := range matched {
 		if !is && note != nil {
-			note("not checked, since the sweep has no such row: " + plain.limits[i].Text)
+			note("not checked, since the sweep has no such row: " + plain.Limits[i].Text)
 		}
 	}
-	return scenarios, nil
+	return scs, nil
 }
 
 func tooManyRows() error {
@@ -213,8 +215,8 @@ func product(sweeps []Sweep) int {
 	return n
 }
 
-// changesOf returns what settings change in a file, with their paths below prefix.
-func changesOf(settings []Setting, prefix string) (list []config.Edit) {
+// sweepEdits returns what settings change in a file, with their paths below prefix.
+func sweepEdits(settings []Setting, prefix string) (list []config.Edit) {
 	for _, s := range settings {
 		list = append(list, override(prefix+s.Path, s.Value, "--sweep "+s.Path+"="+s.Value))
 	}
@@ -239,8 +241,8 @@ func combinations(sweeps []Sweep) [][]Setting {
 
 // parameterNames returns the parameters that strategies of the scenario have.
 func (s *Scenario) parameterNames() (names []string) {
-	for _, strategy := range s.Strategies {
-		names = append(names, config.Fields(strategy.Value)...)
+	for _, strat := range s.Strategies {
+		names = append(names, config.Fields(strat.Value)...)
 	}
 	slices.Sort(names)
 	return slices.Compact(names)

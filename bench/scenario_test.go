@@ -182,12 +182,12 @@ func TestScenarioErrors(t *testing.T) {
 		}
 		text := strings.Replace(designExample, row.old, row.new, 1)
 		_, err := bench.ReadScenario(strings.NewReader(text), "t.yaml", bench.ReadOptions{Open: openEmbedded})
-		wrong := (*config.Error)(nil)
-		if !errors.As(err, &wrong) {
+		invalid := (*config.Error)(nil)
+		if !errors.As(err, &invalid) {
 			t.Errorf("%s: %v", row.new, err)
 			continue
 		}
-		if said := wrong.Field + ": " + wrong.Problem + "; " + wrong.Fix; !strings.HasPrefix(said, row.want) {
+		if said := invalid.Field + ": " + invalid.Problem + "; " + invalid.Fix; !strings.HasPrefix(said, row.want) {
 			t.Errorf("%s:\n got %s\nwant %s", row.new, said, row.want)
 		}
 		var written any
@@ -203,13 +203,13 @@ func TestScenarioErrors(t *testing.T) {
 			t.Errorf("%s: the schema says %v, of %s", row.new, err, row.want)
 		}
 		lines := strings.Split(text, "\n")
-		line := lines[min(len(lines), wrong.Line)-1]
+		line := lines[min(len(lines), invalid.Line)-1]
 		at := strings.TrimSpace(line)
-		if wrong.Column > 0 {
-			at = line[wrong.Column-1:]
+		if invalid.Column > 0 {
+			at = line[invalid.Column-1:]
 		}
 		if !strings.HasPrefix(at, row.at) {
-			t.Errorf("%s: %s:%d:%d is %s, want %s", row.new, wrong.Name, wrong.Line, wrong.Column, at, row.at)
+			t.Errorf("%s: %s:%d:%d is %s, want %s", row.new, invalid.Name, invalid.Line, invalid.Column, at, row.at)
 		}
 	}
 }
@@ -384,8 +384,8 @@ func TestAssertionWords(t *testing.T) {
 		"salted: fan-out <= 8": "fanOutMax", "unsplit keys >= 99 %": "orderedKeyShare", "latencyP99Seconds <= 0.25": "latencyP99Seconds",
 	} {
 		s := read(t, strings.Replace(designExample, "salted: imbalance <= 1.5", word, 1))
-		if limits := bench.Limits(s); limits[0].Figure != figure {
-			t.Errorf("%s is about %s, want %s", word, limits[0].Figure, figure)
+		if limits := bench.Limits(s); limits[0].Metric != figure {
+			t.Errorf("%s is about %s, want %s", word, limits[0].Metric, figure)
 		}
 	}
 }
@@ -394,7 +394,7 @@ func TestAssertionWords(t *testing.T) {
 // noted and left out, and that a misspelt one is still wrong.
 func TestOnlySomeStrategies(t *testing.T) {
 	var notes []string
-	o := bench.ReadOptions{Only: []string{"key-hash"}, Note: func(text string) { notes = append(notes, text) }}
+	o := bench.ReadOptions{Strategies: []string{"key-hash"}, Note: func(text string) { notes = append(notes, text) }}
 	s, err := bench.ReadScenario(strings.NewReader(designExample), "t.yaml", o)
 	if err != nil || len(bench.Limits(s)) != 1 || len(notes) != 1 || !strings.Contains(notes[0], "assert[0] is not checked") {
 		t.Errorf("%v, %q", err, notes)

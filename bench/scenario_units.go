@@ -12,16 +12,16 @@ import (
 	"github.com/keyspread/keyspread/bench/workload"
 )
 
-// A Law is the text of a distribution.
-type Law string
+// A Distribution is the text of a distribution.
+type Distribution string
 
 // UnmarshalText implements encoding.TextUnmarshaler.
-func (l *Law) UnmarshalText(text []byte) error {
+func (l *Distribution) UnmarshalText(text []byte) error {
 	_, err := workload.ParseDistribution(string(text))
-	if wrong := (*workload.DistributionError)(nil); errors.As(err, &wrong) {
-		return config.Problemf(wrong.Fix, "%s: %s", config.Quote(wrong.Value), wrong.Problem)
+	if invalid := (*workload.DistributionError)(nil); errors.As(err, &invalid) {
+		return config.Problemf(invalid.Fix, "%s: %s", config.Quote(invalid.Value), invalid.Problem)
 	}
-	*l = Law(text)
+	*l = Distribution(text)
 	return err
 }
 

@@ -167,7 +167,7 @@ type Spreader struct {
 	weights    *metrics.Weights // of the keys that the client places, nil before the first result
 	undecided  []Undecided      // the other keys
 	heaviest   []int            // the heaviest keys that the client places, first the heaviest; nil before a sweep
-	tenants    *tenants         // nil before the first spread that lists them
+	tenants    *tenantIndex     // nil before the first spread that lists them
 	meter      metrics.Meter
 }
 
@@ -226,13 +226,13 @@ func (s *Spreader) Spreads(ctx context.Context, counts []int, seed uint64) ([]*S
 			s.Test(r, seed)
 		}
 		results = append(results, r)
-		s.done()
+		s.reportProgress()
 	}
 	return results, nil
 }
 
-// done tells of a count that is finished.
-func (s *Spreader) done() {
+// reportProgress tells of a count that is finished.
+func (s *Spreader) reportProgress() {
 	if s.Progress != nil {
 		s.Progress()
 	}
@@ -242,13 +242,13 @@ func (s *Spreader) done() {
 // and sums up, without the placement test (see [Spreader.Test]). It needs memory
 // for n loads; a Spreader is not for concurrent use.
 func (s *Spreader) Spread(n int) *Spread {
-	s.weigh()
+	s.prepare()
 	s.digests.Place(s.placements, n)
-	result := s.blank(n)
+	result := s.newSpread(n)
 	result.Load = make([]Load, n)
 	heaviestOf := make([]int32, n) // 1 + index of the heaviest key
-	for i, placement := range s.placements {
-		p, ok := placement.Partition()
+	for i, place := range s.placements {
+		p, ok := place.Partition()
 		if !ok {
 			continue
 		}
@@ -266,11 +266,11 @@ func (s *Spreader) Spread(n int) *Spread {
 
 	load, keys := result.loads()
 	s.measure(result, &s.meter, load, keys, result.bytes())
-	result.occupy(keys)
+	result.setOccupancy(keys)
 	if s.tenants == nil {
-		s.tenants = newTenants(s.keys, s.by)
+		s.tenants = newTenantIndex(s.keys, s.by)
 	}
-	result.TenantCount, result.Tenants = s.tenants.all, s.tenants.spread(s.placements, n)
+	result.TenantCount, result.Tenants = s.tenants.count, s.tenants.spread(s.placements, n)
 	for _, i := range s.top {
 		result.TopKeys = append(result.TopKeys, s.topKey(i, n))
 	}
@@ -281,12 +281,12 @@ func (s *Spreader) Spread(n int) *Spread {
 	if s.Topic != nil && s.Topic.IsObserved(s.client, n) {
 		s.observe(result)
 	}
-	result.Judge()
+	result.Classify()
 	return result
 }
 
-// weigh takes from the keys what is the same at any partition count.
-func (s *Spreader) weigh() {
+// prepare takes from the keys what is the same at any partition count.
+func (s *Spreader) prepare() {
 	if s.weights != nil {
 		return
 	}
@@ -305,11 +305,11 @@ func (s *Spreader) weigh() {
 		u.Keys++
 		undecided[rule] = u
 	}
-	s.undecided = sorted(undecided)
+	s.undecided = sortUndecided(undecided)
 }
 
-// blank returns a spread over n partitions without figures.
-func (s *Spreader) blank(n int) *Spread {
+// newSpread returns a spread over n partitions without figures.
+func (s *Spreader) newSpread(n int) *Spread {
 	client := s.digests.Client()
 	records, bytes := s.keys.Total()
 	return &Spread{
@@ -317,7 +317,7 @@ func (s *Spreader) blank(n int) *Spread {
 		KeyEncoding: s.encoding.String(), Basis: "modelled", By: s.by,
 		Records: records, Keys: s.keys.Len(), Bytes: bytes,
 		TopKeys: []TopKey{}, Load: []Load{},
-		Undecided: slices.Clone(s.undecided), Warnings: warnings(client, s.undecided, n),
+		Undecided: slices.Clone(s.undecided), Warnings: spreadWarnings(client, s.undecided, n),
 	}
 }
 
@@ -346,7 +346,7 @@ func (s *Spreader) Test(r *Spread, seed uint64) {
 		Placements: metrics.Placements, Keys: s.weights.Keys(),
 		ExactKeys: min(s.weights.Keys(), metrics.PlacementKeys), RandomSeed: seed,
 	}
-	r.Judge()
+	r.Classify()
 }
 
 // hotKey describes key i, the heaviest of a partition with such a load.
@@ -390,7 +390,7 @@ func heaviestKeys(keys, n int, weight func(i int) int64) []int {
 	return top[:min(n, len(top))]
 }
 
-func sorted(undecided map[partition.Rule]Undecided) []Undecided {
+func sortUndecided(undecided map[partition.Rule]Undecided) []Undecided {
 	list := make([]Undecided, 0, len(undecided))
 	for rule := range partition.Refused + 1 {
 		if u, ok := undecided[rule]; ok {
@@ -401,7 +401,7 @@ func sorted(undecided map[partition.Rule]Undecided) []Undecided {
 	return list
 }
 
-func warnings(client *partition.Client, undecided []Undecided, n int) []string {
+func spreadWarnings(client *partition.Client, undecided []Undecided, n int) []string {
 	list := []string{}
 	if client.IgnoresKey() {
 		return append(list, fmt.Sprintf("%s ignores the key (%s): no record is placed by its key and the order of a key's records is not kept", client.Name, client.Keyed))

@@ -15,14 +15,14 @@ import (
 type Strategy interface {
 	// Builder returns the Builder of its router for a stream. The error says why the
 	// strategy cannot route it.
-	Builder(StreamFacts) (partition.Builder, error)
+	Builder(StreamInfo) (partition.Builder, error)
 }
 
 // A StrategyFunc is a Strategy without parameters that are shown.
-type StrategyFunc func(StreamFacts) (partition.Builder, error)
+type StrategyFunc func(StreamInfo) (partition.Builder, error)
 
 // Builder implements Strategy.
-func (f StrategyFunc) Builder(s StreamFacts) (partition.Builder, error) { return f(s) }
+func (f StrategyFunc) Builder(s StreamInfo) (partition.Builder, error) { return f(s) }
 
 // MarshalJSON says that there are no parameters.
 func (StrategyFunc) MarshalJSON() ([]byte, error) { return []byte("{}"), nil }
@@ -36,8 +36,8 @@ type forgetful interface {
 
 const forgetsCounts = "each producer forgets its counts when partitions are added"
 
-// StreamFacts are what a strategy may know of the stream that it routes.
-type StreamFacts struct {
+// StreamInfo are what a strategy may know of the stream that it routes.
+type StreamInfo struct {
 	Client     *partition.Client // that writes the topic, in the encoding of its keys
 	Unkeyed    partition.Unkeyed // how its producers place records without a key
 	Encoding   partition.KeyEncoding
@@ -46,18 +46,18 @@ type StreamFacts struct {
 	Seed       uint64              // of all that is random in the router
 	Partitions int                 // of the topic, the most in the run
 
-	HotKeys func(keys int) // unless nil, is told how many keys are hot at some time
+	OnHotKeys func(keys int) // unless nil, is told how many keys are hot at some time
 
-	Tenants   *TenantFacts // nil if there are none
-	Producers int          // of the stream, 1 or more; 0: unknown, 1 is taken
-	// Detects, unless it is nil, is told by a strategy whose producers detect hot keys
+	Tenants   *TenantInfo // nil if there are none
+	Producers int         // of the stream, 1 or more; 0: unknown, 1 is taken
+	// OnDetect, unless it is nil, is told by a strategy whose producers detect hot keys
 	// which really are. It returns what is to be told of each switch.
-	Detects func(truth hotkeys.Source) func(hotkeys.Switch)
+	OnDetect func(truth hotkeys.Source) func(hotkeys.Switch)
 }
 
-// Plain returns the Builder of what the client does, to be wrapped. A client that needs
+// ClientBuilder returns the Builder of what the client does, to be wrapped. A client that needs
 // the loads of all keys is given their mean rates.
-func (s StreamFacts) Plain() partition.Builder {
+func (s StreamInfo) ClientBuilder() partition.Builder {
 	plain := partition.NewMapping(s.Client, s.Unkeyed)
 	if !s.Client.NeedsLoads() || s.Rates == nil {
 		return plain

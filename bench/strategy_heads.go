@@ -14,23 +14,23 @@ import (
 // others between two: see [salting.Heads]. It is w-choices, d-choices, greedy-d and
 // round-robin-head.
 type Heads struct {
-	Head   HeadKnowledge   `json:"head,omitempty" jsonschema_description:"Which keys are frequent is detected by each producer or known, as the scenario states mean rates. Default detected."`
+	Head   HeadDetection   `json:"head,omitempty" jsonschema_description:"Which keys are frequent is detected by each producer or known, as the scenario states mean rates. Default detected."`
 	Above  *units.Share    `json:"above,omitempty" jsonschema:"minimum=0.00001,exclusiveMaximum=1,example=1%" jsonschema_description:"Share of all records above which a key is frequent. Default: a fifth of the even share of a partition."`
 	Window *units.Duration `json:"window,omitempty" positive:"true" jsonschema:"example=1m" jsonschema_description:"How far producers look back to detect. Default: to the start."`
 
 	way salting.HeadWay
 }
 
-// HeadKnowledge says how frequent keys are told from others.
-type HeadKnowledge string
+// HeadDetection says how frequent keys are told from others.
+type HeadDetection string
 
 const (
-	headDetected HeadKnowledge = "detected"
-	headKnown    HeadKnowledge = "known"
+	headDetected HeadDetection = "detected"
+	headKnown    HeadDetection = "known"
 )
 
 // Names implements config.Enum.
-func (HeadKnowledge) Names() []string { return []string{string(headDetected), string(headKnown)} }
+func (HeadDetection) Names() []string { return []string{string(headDetected), string(headKnown)} }
 
 // Rules lists the invalid combinations of fields.
 func (Heads) Rules() []config.Rule {
@@ -40,7 +40,7 @@ func (Heads) Rules() []config.Rule {
 }
 
 // Builder implements Strategy.
-func (h *Heads) Builder(at StreamFacts) (partition.Builder, error) {
+func (h *Heads) Builder(at StreamInfo) (partition.Builder, error) {
 	heads := salting.Heads{Client: at.Client, Unkeyed: at.Unkeyed, Way: h.way, Seed: at.Seed}
 	if h.Above != nil {
 		heads.Share = float64(*h.Above)
@@ -68,8 +68,8 @@ func (h *Heads) Builder(at StreamFacts) (partition.Builder, error) {
 
 // counters returns how many counters a producer has that could use so many: one for
 // each key is enough.
-func counters(most float64, keys *partition.KeyTable) int {
-	return int(max(1, min(math.Ceil(most), float64(keys.Len()))))
+func counters(highest float64, keys *partition.KeyTable) int {
+	return int(max(1, min(math.Ceil(highest), float64(keys.Len()))))
 }
 
 // maxCounters is how many counters all producers may have together, at 60 bytes each,
@@ -103,7 +103,7 @@ const (
 func (LoadScope) Names() []string { return []string{string(loadOfProducer), string(loadOfAll)} }
 
 // Builder implements Strategy.
-func (l *LeastLoaded) Builder(StreamFacts) (partition.Builder, error) {
+func (l *LeastLoaded) Builder(StreamInfo) (partition.Builder, error) {
 	return salting.LeastLoaded{Global: l.Count == loadOfAll}.Builder(), nil
 }
 

@@ -71,7 +71,7 @@ func (h HotSelection) Check() (string, *config.Problem) {
 
 // threshold returns above which rate or share keys are hot. What is heavier than half
 // of the even share of a partition makes an imbalance that no other key evens out.
-func (h HotSelection) threshold(s StreamFacts) Threshold {
+func (h HotSelection) threshold(s StreamInfo) Threshold {
 	if h.Above != nil {
 		return *h.Above
 	}
@@ -80,7 +80,7 @@ func (h HotSelection) threshold(s StreamFacts) Threshold {
 
 // source returns the keys of a stream that are hot, and when; or how they are
 // detected.
-func (h HotSelection) source(s StreamFacts) (hotkeys.Source, hotkeys.Online, error) {
+func (h HotSelection) source(s StreamInfo) (hotkeys.Source, hotkeys.Online, error) {
 	source, err := h.find(s)
 	if err != nil {
 		return nil, nil, err
@@ -89,9 +89,9 @@ func (h HotSelection) source(s StreamFacts) (hotkeys.Source, hotkeys.Online, err
 		online, err := h.detect(s, source)
 		return nil, online, err
 	}
-	if s.HotKeys != nil {
+	if s.OnHotKeys != nil {
 		ever, _ := hotkeys.Ever(source)
-		s.HotKeys(len(ever))
+		s.OnHotKeys(len(ever))
 	}
 	return source, nil, nil
 }
@@ -101,7 +101,7 @@ const defaultWindow = units.Duration(10e9)
 // detect returns how producers detect hot keys. Each has counters for ten times as
 // many keys as can be hot at once, so that no error is above a tenth of the
 // threshold, or for all keys if there are fewer.
-func (h HotSelection) detect(s StreamFacts, truth hotkeys.Source) (hotkeys.Online, error) {
+func (h HotSelection) detect(s StreamInfo, truth hotkeys.Source) (hotkeys.Online, error) {
 	producers := max(1, s.Producers)
 	above := h.threshold(s)
 	t := hotkeys.Threshold{Share: above.Share, Window: int64(defaultWindow)}
@@ -111,17 +111,17 @@ func (h HotSelection) detect(s StreamFacts, truth hotkeys.Source) (hotkeys.Onlin
 	if h.Cool != nil {
 		t.Cool = float64(*h.Cool)
 	}
-	most := 10 / t.Share
+	highest := 10 / t.Share
 	if above.Share == 0 {
 		t.Rate = above.Rate / float64(producers)
-		most = 10 * peakRate(s.Rates) / above.Rate
+		highest = 10 * peakRate(s.Rates) / above.Rate
 	}
-	t.Counters = counters(most, s.Keys)
+	t.Counters = counters(highest, s.Keys)
 	if err := checkCounters(t.Counters, producers); err != nil {
 		return nil, fmt.Errorf("above %s: %w: write a higher threshold", above, err)
 	}
-	if s.Detects != nil {
-		t.Switched = s.Detects(truth)
+	if s.OnDetect != nil {
+		t.Switched = s.OnDetect(truth)
 	}
 	return t, t.Check()
 }
@@ -129,7 +129,7 @@ func (h HotSelection) detect(s StreamFacts, truth hotkeys.Source) (hotkeys.Onlin
 // peakRate returns the largest mean rate of all keys together at any time.
 func peakRate(r *workload.Rates) float64 {
 	total := r.BasePeak()
-	most := total
+	highest := total
 	for _, at := range r.Windows {
 		now := total
 		for _, w := range r.Windows {
@@ -137,12 +137,12 @@ func peakRate(r *workload.Rates) float64 {
 				now += w.Rate
 			}
 		}
-		most = max(most, now)
+		highest = max(highest, now)
 	}
-	return most
+	return highest
 }
 
-func (h HotSelection) find(s StreamFacts) (hotkeys.Source, error) {
+func (h HotSelection) find(s StreamInfo) (hotkeys.Source, error) {
 	known := func(overrides []workload.Window) hotkeys.Rates {
 		r := hotkeys.Rates{Base: s.Rates.Base}
 		for _, w := range s.Rates.Windows {
@@ -166,7 +166,7 @@ func (h HotSelection) find(s StreamFacts) (hotkeys.Source, error) {
 		}
 		return hotkeys.AboveRate(known(s.Rates.RateWindows(above.Rate)), above.Rate)
 	}
-	list, err := keysNamed(s.Keys, s.Encoding, h.Keys)
+	list, err := FindKeys(s.Keys, s.Encoding, h.Keys)
 	if err != nil {
 		return nil, err
 	}
@@ -176,12 +176,12 @@ func (h HotSelection) find(s StreamFacts) (hotkeys.Source, error) {
 	return hotkeys.List(list...), nil
 }
 
-// listed returns the keys that are hot by name.
-func (h HotSelection) listed() []string { return h.Keys }
+// ListedKeys returns the keys that are hot by name.
+func (h HotSelection) ListedKeys() []string { return h.Keys }
 
-// keysNamed returns the numbers of keys in a table by their names, -1 for those that
+// FindKeys returns the numbers of keys in a table by their names, -1 for those that
 // it lacks. Of hidden keys the digests are compared.
-func keysNamed(keys *partition.KeyTable, encoding partition.KeyEncoding, names []string) ([]int32, error) {
+func FindKeys(keys *partition.KeyTable, encoding partition.KeyEncoding, names []string) ([]int32, error) {
 	written := make([]string, len(names))
 	numbers := make(map[string]int32, len(names))
 	for i, name := range names {

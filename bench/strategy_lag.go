@@ -31,7 +31,7 @@ func (l *LagChoices) Check() (string, *config.Problem) {
 }
 
 // Builder implements Strategy.
-func (l *LagChoices) Builder(at StreamFacts) (partition.Builder, error) {
+func (l *LagChoices) Builder(at StreamInfo) (partition.Builder, error) {
 	return salting.LagChoices{
 		TwoChoices: salting.TwoChoices{Client: at.Client, Unkeyed: at.Unkeyed, Seed: at.Seed},
 		Every:      int64(l.Every), Delay: int64(*l.Delay), AddOwn: l.AddOwn,

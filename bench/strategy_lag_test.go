@@ -45,8 +45,8 @@ func TestLagChoices(t *testing.T) {
 		}
 	}
 	for parameters, want := range map[string]string{"every: 1us": "less than", "every: 0s": "every", "delays: 1s": "did you mean delay?"} {
-		wrong := strings.Replace(slowConsumer, "every: 200ms, delay: 200ms", parameters, 1)
-		if _, err := bench.ReadScenario(strings.NewReader(wrong), "t.yaml", bench.ReadOptions{Open: openEmbedded}); err == nil || !strings.Contains(err.Error(), want) {
+		invalid := strings.Replace(slowConsumer, "every: 200ms, delay: 200ms", parameters, 1)
+		if _, err := bench.ReadScenario(strings.NewReader(invalid), "t.yaml", bench.ReadOptions{Open: openEmbedded}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: error %v, want %q", parameters, err, want)
 		}
 	}
@@ -79,8 +79,8 @@ strategies: [key-hash, two-choices, w-choices, {w-choices: {head: known}}, d-cho
 			t.Errorf("%s: a key reaches %d partitions", r.Label, r.FanOutMax)
 		}
 	}
-	if w, least := results[2].OrderedKeyShare, results[9].OrderedKeyShare; w <= least {
-		t.Errorf("%v of the keys keep their order with w-choices, %v if all are spread", w, least)
+	if w, lowest := results[2].OrderedKeyShare, results[9].OrderedKeyShare; w <= lowest {
+		t.Errorf("%v of the keys keep their order with w-choices, %v if all are spread", w, lowest)
 	}
 	for parameters, want := range map[string]string{
 		"head: known, window: 5s": "known keys need no window", "above: 0.0001 %": "is not from", "above: 100 %": "is not from", "head: guessed": "guessed",

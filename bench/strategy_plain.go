@@ -11,13 +11,13 @@ import (
 type KeyHash struct{}
 
 // Builder implements Strategy.
-func (*KeyHash) Builder(s StreamFacts) (partition.Builder, error) { return s.Plain(), nil }
+func (*KeyHash) Builder(s StreamInfo) (partition.Builder, error) { return s.ClientBuilder(), nil }
 
 // RoundRobin ignores keys: see [partition.NewRoundRobin].
 type RoundRobin struct{}
 
 // Builder implements Strategy.
-func (*RoundRobin) Builder(StreamFacts) (partition.Builder, error) {
+func (*RoundRobin) Builder(StreamInfo) (partition.Builder, error) {
 	return partition.NewRoundRobin(), nil
 }
 
@@ -30,12 +30,12 @@ type Sticky struct {
 }
 
 // Builder implements Strategy.
-func (s *Sticky) Builder(at StreamFacts) (partition.Builder, error) {
-	return partition.NewSticky(ProducerSpec{Sticky: s.Until, Batch: s.Batch, Linger: s.Linger}.over(at.Unkeyed)), nil
+func (s *Sticky) Builder(at StreamInfo) (partition.Builder, error) {
+	return partition.NewSticky(ProducerSpec{Sticky: s.Until, Batch: s.Batch, Linger: s.Linger}.Apply(at.Unkeyed)), nil
 }
 
-// over returns the parameters of a producer with those that are given here.
-func (p ProducerSpec) over(u partition.Unkeyed) partition.Unkeyed {
+// Apply returns the parameters of a producer with those that are given here.
+func (p ProducerSpec) Apply(u partition.Unkeyed) partition.Unkeyed {
 	switch p.Sticky {
 	case StickyUntil(partition.UntilBatch.String()):
 		u.Until = partition.UntilBatch

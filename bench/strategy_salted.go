@@ -31,14 +31,14 @@ func (SaltBy) Names() []string    { return []string{"random", "turn", "record"} 
 func (SaltPlace) Names() []string { return []string{"hashed", "placed"} }
 
 // Builder implements Strategy.
-func (s *Salted) Builder(at StreamFacts) (partition.Builder, error) {
+func (s *Salted) Builder(at StreamInfo) (partition.Builder, error) {
 	hot, online, err := s.source(at)
 	if err != nil {
 		return nil, err
 	}
 	return salting.Salted{
 		Hot: hot, Detect: online, Salts: s.Salts, Choose: saltChoices[s.Choose], Place: saltPlaces[s.Place], Encoding: at.Encoding, Seed: at.Seed,
-	}.Builder(at.Plain()), nil
+	}.Builder(at.ClientBuilder()), nil
 }
 
 // Isolated gives hot keys partitions of their own: see [salting.Isolated].
@@ -76,7 +76,7 @@ func (s *Isolated) Check() (string, *config.Problem) {
 }
 
 // Builder implements Strategy.
-func (s *Isolated) Builder(at StreamFacts) (partition.Builder, error) {
+func (s *Isolated) Builder(at StreamInfo) (partition.Builder, error) {
 	hot, online, err := s.source(at)
 	if err != nil {
 		return nil, err
@@ -89,9 +89,9 @@ func (s *Isolated) Builder(at StreamFacts) (partition.Builder, error) {
 		if online != nil {
 			within.Detect = hotkeys.Always{}
 		}
-		isolated.Within = within.Builder(at.Plain())
+		isolated.Within = within.Builder(at.ClientBuilder())
 	}
-	return isolated.Builder(at.Plain()), nil
+	return isolated.Builder(at.ClientBuilder()), nil
 }
 
 // TwoChoices balances records of each key between two partitions: see
@@ -99,7 +99,7 @@ func (s *Isolated) Builder(at StreamFacts) (partition.Builder, error) {
 type TwoChoices struct{}
 
 // Builder implements Strategy.
-func (*TwoChoices) Builder(at StreamFacts) (partition.Builder, error) {
+func (*TwoChoices) Builder(at StreamInfo) (partition.Builder, error) {
 	return salting.TwoChoices{Client: at.Client, Unkeyed: at.Unkeyed, Seed: at.Seed}.Builder(), nil
 }
 

@@ -11,17 +11,17 @@ import (
 	"github.com/keyspread/keyspread/tenancy"
 )
 
-// TenantFacts are what a strategy may know of the tenants of a stream.
-type TenantFacts struct {
+// TenantInfo are what a strategy may know of the tenants of a stream.
+type TenantInfo struct {
 	Names []string
 	Rates []float64        // mean records/s of each over the run
 	Owner tenancy.TenantOf // of the stream's keys
 }
 
-// nobody returns the number of the tenant without a name, -1 if all have one.
-func (f *TenantFacts) nobody() int32 { return int32(slices.Index(f.Names, "")) }
+// Unnamed returns the number of the tenant without a name, -1 if all have one.
+func (f *TenantInfo) Unnamed() int32 { return int32(slices.Index(f.Names, "")) }
 
-var errNoTenants = errors.New("the workload has no tenants: write for example workload.tenants: {count: 200}")
+var ErrNoTenants = errors.New("the workload has no tenants: write for example workload.tenants: {count: 200}")
 
 // A TenantSelection says which tenants are meant: one of top and tenants.
 type TenantSelection struct {
@@ -39,7 +39,7 @@ func (TenantSelection) Rules() []config.Rule {
 
 // find returns the numbers of the tenants that are meant, without those that have a
 // number other than [tenancy.Shared] already.
-func (s TenantSelection) find(f *TenantFacts, of []int32) ([]int32, error) {
+func (s TenantSelection) find(f *TenantInfo, of []int32) ([]int32, error) {
 	if s.Top > 0 {
 		var free []int32
 		for tenant := range f.Names {
@@ -82,16 +82,16 @@ func (Dedicated) Rules() []config.Rule {
 }
 
 // Builder implements Strategy.
-func (d *Dedicated) Builder(at StreamFacts) (partition.Builder, error) {
+func (d *Dedicated) Builder(at StreamInfo) (partition.Builder, error) {
 	if at.Tenants == nil {
-		return nil, errNoTenants
+		return nil, ErrNoTenants
 	}
 	s := tenancy.Ranges{Of: slices.Repeat([]int32{tenancy.Shared}, len(at.Tenants.Names)), Owner: at.Tenants.Owner}
-	who, err := d.find(at.Tenants, s.Of)
+	selected, err := d.find(at.Tenants, s.Of)
 	if err != nil {
 		return nil, err
 	}
-	for _, tenant := range who {
+	for _, tenant := range selected {
 		r := tenancy.Range{Partitions: d.Partitions, Members: d.Members}
 		if d.Topics {
 			r.Topic = at.Tenants.Names[tenant]
@@ -99,7 +99,7 @@ func (d *Dedicated) Builder(at StreamFacts) (partition.Builder, error) {
 		s.Of[tenant] = int32(len(s.Ranges))
 		s.Ranges = append(s.Ranges, r)
 	}
-	return d.around(at, s.Builder)
+	return d.wrap(at, s.Builder)
 }
 
 // Tiered gives groups of tenants partitions of their own: see [tenancy.Ranges].
@@ -135,22 +135,22 @@ func (Tier) Rules() []config.Rule {
 }
 
 // Builder implements Strategy.
-func (t *Tiered) Builder(at StreamFacts) (partition.Builder, error) {
+func (t *Tiered) Builder(at StreamInfo) (partition.Builder, error) {
 	if at.Tenants == nil {
-		return nil, errNoTenants
+		return nil, ErrNoTenants
 	}
 	s := tenancy.Ranges{Of: slices.Repeat([]int32{tenancy.Shared}, len(at.Tenants.Names)), Owner: at.Tenants.Owner}
 	for i, tier := range t.Tiers {
-		who, err := tier.find(at.Tenants, s.Of)
+		selected, err := tier.find(at.Tenants, s.Of)
 		if err != nil {
 			return nil, fmt.Errorf("tiers[%d]: %w", i, err)
 		}
-		for _, tenant := range who {
+		for _, tenant := range selected {
 			s.Of[tenant] = int32(i)
 		}
 		s.Ranges = append(s.Ranges, tenancy.Range{Partitions: tier.Partitions, Topic: tier.Topic, Members: tier.Members})
 	}
-	return t.around(at, s.Builder)
+	return t.wrap(at, s.Builder)
 }
 
 // ShuffleShard gives each tenant a few of all partitions: see [tenancy.Shuffle].
@@ -160,22 +160,22 @@ type ShuffleShard struct {
 }
 
 // Builder implements Strategy.
-func (s *ShuffleShard) Builder(at StreamFacts) (partition.Builder, error) {
+func (s *ShuffleShard) Builder(at StreamInfo) (partition.Builder, error) {
 	if at.Tenants == nil {
-		return nil, errNoTenants
+		return nil, ErrNoTenants
 	}
-	return s.around(at, tenancy.Shuffle{Names: at.Tenants.Names, Partitions: s.Partitions, Owner: at.Tenants.Owner}.Builder)
+	return s.wrap(at, tenancy.Shuffle{Names: at.Tenants.Names, Partitions: s.Partitions, Owner: at.Tenants.Owner}.Builder)
 }
 
 // Shared leaves tenants where the client places them.
 type Shared struct{ Sharing }
 
 // Builder implements Strategy.
-func (s *Shared) Builder(at StreamFacts) (partition.Builder, error) {
+func (s *Shared) Builder(at StreamInfo) (partition.Builder, error) {
 	if at.Tenants == nil {
-		return nil, errNoTenants
+		return nil, ErrNoTenants
 	}
-	return s.around(at, func(within partition.Builder) partition.Builder { return within })
+	return s.wrap(at, func(within partition.Builder) partition.Builder { return within })
 }
 
 // Sharing is what can be done for tenants on the partitions that they have in common.
@@ -193,9 +193,9 @@ func (Sharing) Rules() []config.Rule {
 	}
 }
 
-// around wraps a strategy for tenants around what places records within.
-func (s Sharing) around(at StreamFacts, wrap func(partition.Builder) partition.Builder) (partition.Builder, error) {
-	within := at.Plain()
+// wrap wraps a strategy for tenants around what places records within.
+func (s Sharing) wrap(at StreamInfo, wrap func(partition.Builder) partition.Builder) (partition.Builder, error) {
+	within := at.ClientBuilder()
 	if s.Salted != nil {
 		var err error
 		if within, err = s.Salted.Builder(at); err != nil {
@@ -206,26 +206,26 @@ func (s Sharing) around(at StreamFacts, wrap func(partition.Builder) partition.B
 }
 
 // Admission implements Admitting.
-func (s Sharing) Admission(at StreamFacts) (*Admission, error) {
+func (s Sharing) Admission(at StreamInfo) (*Admission, error) {
 	if s.Quota == nil || s.Quota.At == atConsumers {
 		return nil, nil
 	}
 	return s.Quota.admission(at.Tenants)
 }
 
-// Discipline implements Disciplined.
-func (s Sharing) Discipline(at StreamFacts) (d Discipline, err error) {
+// Scheduling implements Disciplined.
+func (s Sharing) Scheduling(at StreamInfo) (d Scheduling, err error) {
 	if s.Quota != nil && s.Quota.At == atConsumers {
 		d.Quota = func() (*Admission, error) { return s.Quota.admission(at.Tenants) }
 	}
 	if s.Fair {
-		d.Turns, err = fairTurns(at.Tenants, s.Weights)
+		d.FairQueue, err = fairQueueOptions(at.Tenants, s.Weights)
 	}
 	return d, err
 }
 
 // ForTenants reports whether the named built-in strategy requires a workload with tenants.
 func ForTenants(name string) bool {
-	_, ok := new(StrategyOf).Choose(name).(Admitting)
+	_, ok := new(StrategyOf).Choose(name).(TenantPolicy)
 	return ok
 }

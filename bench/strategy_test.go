@@ -97,8 +97,8 @@ strategies: [{salted: {keys: [%s], place: placed}}]
 			t.Errorf("%s: %d hot keys on %d partitions", row.right, *r.HotKeys, r.FanOutMax)
 		}
 		_, err := bench.ReadScenario(strings.NewReader(fmt.Sprintf(form, row.workload, row.right+", "+row.wrong)), "t.yaml", bench.ReadOptions{Open: openEmbedded})
-		wrong := (*config.Error)(nil)
-		if !errors.As(err, &wrong) || wrong.Line != 5 || wrong.Field != "strategies[0].salted.keys[1]" || wrong.Fix != row.fix {
+		invalid := (*config.Error)(nil)
+		if !errors.As(err, &invalid) || invalid.Line != 5 || invalid.Field != "strategies[0].salted.keys[1]" || invalid.Fix != row.fix {
 			t.Errorf("%s: error %v", row.wrong, err)
 		}
 	}
@@ -223,11 +223,11 @@ func balanced(owners string) bool {
 	for _, m := range owners {
 		count[m]++
 	}
-	least, most := len(owners), 0
+	lowest, highest := len(owners), 0
 	for _, n := range count {
-		least, most = min(least, n), max(most, n)
+		lowest, highest = min(lowest, n), max(highest, n)
 	}
-	return most-least <= 1
+	return highest-lowest <= 1
 }
 
 // byNumber is a strategy whose parameter has a meaning where it is 0.
@@ -236,14 +236,16 @@ type byNumber struct {
 	Name string `json:"name,omitempty"`
 }
 
-func (byNumber) Builder(s bench.StreamFacts) (partition.Builder, error) { return s.Plain(), nil }
+func (byNumber) Builder(s bench.StreamInfo) (partition.Builder, error) { return s.ClientBuilder(), nil }
 
 // byChannel has a parameter that cannot be shown.
 type byChannel struct {
 	C chan int `json:"c"`
 }
 
-func (byChannel) Builder(s bench.StreamFacts) (partition.Builder, error) { return s.Plain(), nil }
+func (byChannel) Builder(s bench.StreamInfo) (partition.Builder, error) {
+	return s.ClientBuilder(), nil
+}
 
 // TestAddStrategy asserts labels, parameters and results of strategies from outside,
 // and what is refused.
@@ -260,7 +262,7 @@ consumers: {service: {rate: 100000/s}}
 		bench.Strategy
 	}{
 		{"numbers", &byNumber{By: 3}},
-		{"turns", bench.StrategyFunc(func(bench.StreamFacts) (partition.Builder, error) { return partition.NewRoundRobin(), nil })},
+		{"turns", bench.StrategyFunc(func(bench.StreamInfo) (partition.Builder, error) { return partition.NewRoundRobin(), nil })},
 	} {
 		if err := s.AddStrategy(add.name, add.Strategy); err != nil {
 			t.Fatal(err)
@@ -279,12 +281,12 @@ consumers: {service: {rate: 100000/s}}
 	if err != nil || !strings.Contains(string(outcome.Scenario), `"strategies":["key-hash",{"numbers":{"by":3}},"turns"]`) {
 		t.Errorf("%v: %s", err, outcome.Scenario)
 	}
-	for _, wrong := range []struct {
+	for _, invalid := range []struct {
 		name string
 		bench.Strategy
 	}{{"", &byNumber{}}, {"salted", &byNumber{}}, {"turns", &byNumber{}}, {"nothing", nil}, {"channel", byChannel{}}} {
-		if err := s.AddStrategy(wrong.name, wrong.Strategy); err == nil {
-			t.Errorf("%q is accepted", wrong.name)
+		if err := s.AddStrategy(invalid.name, invalid.Strategy); err == nil {
+			t.Errorf("%q is accepted", invalid.name)
 		}
 	}
 }

@@ -23,7 +23,7 @@ const sweepHeaviest = 1 << 16
 //
 // A result takes about a kilobyte. The error is that of the context.
 func (s *Spreader) Sweep(ctx context.Context, counts []int) ([]*Spread, error) {
-	s.weigh()
+	s.prepare()
 	s.heaviest = heaviestKeys(s.keys.Len(), sweepHeaviest, s.weightOf)
 	meters := sync.Pool{New: func() any { return new(metrics.Meter) }}
 	swept := make(map[int]*Spread, len(counts))
@@ -35,7 +35,7 @@ func (s *Spreader) Sweep(ctx context.Context, counts []int) ([]*Spread, error) {
 		one.Lock()
 		defer one.Unlock()
 		swept[h.Partitions] = r
-		s.done()
+		s.reportProgress()
 	})
 	if err != nil {
 		return nil, err
@@ -54,7 +54,7 @@ func (r *Spread) Compact() bool { return len(r.Load) == 0 }
 // compact returns the compact spread of a histogram. It changes nothing of the
 // Spreader.
 func (s *Spreader) compact(h partition.Histogram, meter *metrics.Meter) *Spread {
-	r := s.blank(h.Partitions)
+	r := s.newSpread(h.Partitions)
 	load := h.Records
 	if s.by == Bytes {
 		load = h.Bytes
@@ -64,12 +64,12 @@ func (s *Spreader) compact(h partition.Histogram, meter *metrics.Meter) *Spread 
 	}
 	s.measure(r, meter, load, h.Keys, h.Bytes)
 	if r.Imbalance == nil {
-		r.Judge()
+		r.Classify()
 		return r
 	}
 	p := heaviest(load)
 	r.HotKey = s.hotKey(s.heaviestKey(p, h.Partitions), h.Partitions, load[p])
-	verdict := r.figures(load, h.Keys).Verdict()
+	verdict := r.verdictInput(load, h.Keys).Verdict()
 	r.Verdict = &verdict
 	return r
 }

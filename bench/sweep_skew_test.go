@@ -29,12 +29,12 @@ strategies: [key-hash, two-choices, d-choices, w-choices]
 	if err != nil {
 		t.Fatal(err)
 	}
-	scenarios, err := file.Sweep(bench.ReadOptions{}, []bench.Sweep{sweep})
-	if err != nil || len(scenarios) != 20 {
-		t.Fatalf("%d scenarios, %v", len(scenarios), err)
+	scs, err := file.Sweep(bench.ReadOptions{}, []bench.Sweep{sweep})
+	if err != nil || len(scs) != 20 {
+		t.Fatalf("%d scenarios, %v", len(scs), err)
 	}
 	before := 0.0 // of two choices
-	for i, s := range scenarios {
+	for i, s := range scs {
 		z, sum := float64(i+1)/10, 0.0
 		for k := range keys {
 			sum += math.Pow(float64(k+1), -z)

@@ -22,15 +22,15 @@ type TenantSpread struct {
 	Share      float64 `json:"share"`      // of the source, in Spread.By
 }
 
-// tenants are those of the keys of a source.
-type tenants struct {
-	all int            // how many there are
-	top []TenantSpread // the heaviest first, without the partitions
-	of  []int8         // of each key the index in top, or -1
+// tenantIndex are those of the keys of a source.
+type tenantIndex struct {
+	count int            // how many there are
+	top   []TenantSpread // the heaviest first, without the partitions
+	rank  []int8         // of each key the index in top, or -1
 }
 
-// newTenants sums the keys of tenants up. Keys without a tenant are left out.
-func newTenants(keys *partition.KeyTable, by Weight) *tenants {
+// newTenantIndex sums the keys of tenants up. Keys without a tenant are left out.
+func newTenantIndex(keys *partition.KeyTable, by Weight) *tenantIndex {
 	index := map[string]int{}
 	var list []TenantSpread
 	of := make([]int32, 0, 1024)
@@ -53,7 +53,7 @@ func newTenants(keys *partition.KeyTable, by Weight) *tenants {
 		t.Keys++
 	}
 	if len(list) == 0 {
-		return &tenants{}
+		return &tenantIndex{}
 	}
 	order := make([]int, len(list))
 	for i := range order {
@@ -63,7 +63,7 @@ func newTenants(keys *partition.KeyTable, by Weight) *tenants {
 		return cmp.Compare(by.Of(list[b].Records, list[b].Bytes), by.Of(list[a].Records, list[a].Bytes))
 	})
 	order = order[:min(TopTenants, len(order))]
-	t := &tenants{all: len(list), of: make([]int8, len(of))}
+	t := &tenantIndex{count: len(list), rank: make([]int8, len(of))}
 	rank := make([]int8, len(list))
 	for i := range rank {
 		rank[i] = -1
@@ -78,23 +78,23 @@ func newTenants(keys *partition.KeyTable, by Weight) *tenants {
 		t.top = append(t.top, tenant)
 	}
 	for i, at := range of {
-		if t.of[i] = -1; at >= 0 {
-			t.of[i] = rank[at]
+		if t.rank[i] = -1; at >= 0 {
+			t.rank[i] = rank[at]
 		}
 	}
 	return t
 }
 
 // spread returns the tenants with the partitions that their keys reach of n.
-func (t *tenants) spread(placements []partition.Placement, n int) []TenantSpread {
+func (t *tenantIndex) spread(placements []partition.Placement, n int) []TenantSpread {
 	if len(t.top) == 0 {
 		return nil
 	}
 	words := (n + 63) / 64
 	reached := make([]uint64, words*len(t.top)) // a bit for each partition
-	for i, placement := range placements {
-		if p, ok := placement.Partition(); ok && t.of[i] >= 0 {
-			reached[int(t.of[i])*words+p/64] |= 1 << (p % 64)
+	for i, place := range placements {
+		if p, ok := place.Partition(); ok && t.rank[i] >= 0 {
+			reached[int(t.rank[i])*words+p/64] |= 1 << (p % 64)
 		}
 	}
 	list := slices.Clone(t.top)

@@ -20,18 +20,18 @@ type Victims struct {
 // defaultVictimsAbove is Victims.Above where it is not given.
 const defaultVictimsAbove = 2
 
-func (s *Scenario) victimsAbove() float64 {
+func (s *Scenario) VictimThreshold() float64 {
 	if s.Victims == nil || s.Victims.Above == 0 {
 		return defaultVictimsAbove
 	}
 	return s.Victims.Above
 }
 
-// nobody stands for no tenant.
-const nobody = -1
+// noTenant stands for no tenant.
+const noTenant = -1
 
 // watchTenants chooses the tenants of a run that are looked at.
-func (s *Scenario) watchTenants(of *source) (err error) {
+func (s *Scenario) watchTenants(of *sharedStream) (err error) {
 	f := of.tenants
 	if of.noisy, err = s.noisy(f, of.rates); err != nil {
 		return err
@@ -47,7 +47,7 @@ func (s *Scenario) watchTenants(of *source) (err error) {
 }
 
 // noisy returns the tenants whose victims are looked for.
-func (s *Scenario) noisy(f *TenantFacts, rates *workload.Rates) ([]int32, error) {
+func (s *Scenario) noisy(f *TenantInfo, rates *workload.Rates) ([]int32, error) {
 	if len(f.Names) < 2 {
 		return nil, nil // nobody else suffers
 	}
@@ -66,7 +66,7 @@ func (s *Scenario) noisy(f *TenantFacts, rates *workload.Rates) ([]int32, error)
 }
 
 // noisiest returns the tenant with the highest rate at any time.
-func noisiest(f *TenantFacts, rates *workload.Rates) int32 {
+func noisiest(f *TenantInfo, rates *workload.Rates) int32 {
 	peak := slices.Clone(f.Rates)
 	for tenant, rate := range rates.TenantPeaks() {
 		peak[tenant] = max(peak[tenant], rate)
@@ -80,21 +80,21 @@ func noisiest(f *TenantFacts, rates *workload.Rates) int32 {
 	return int32(slices.Index(peak, slices.Max(peak)))
 }
 
-// take plays the records of a batch, but for those of the tenant that is left out.
+// send plays the records of a batch, but for those of the tenant that is left out.
 // All others keep their names, and with them all that is random about them.
-func (c *cell) take(b *partition.Batch) {
-	if c.job.without == nobody {
+func (c *trial) send(b *partition.Batch) {
+	if c.spec.excluded == noTenant {
 		c.push(b)
 		return
 	}
 	for from, n := 0, b.Len(); from < n; from++ {
 		to := from
-		for to < n && b.Tenant[to] != c.job.without {
+		for to < n && b.Tenant[to] != c.spec.excluded {
 			to++
 		}
 		if to > from {
-			c.others = b.Part(from, to)
-			c.push(&c.others)
+			c.filtered = b.Part(from, to)
+			c.push(&c.filtered)
 		}
 		from = to // whose record it is
 	}

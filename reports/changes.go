@@ -29,7 +29,7 @@ func changesTable(o *bench.Outcome) *Table {
 	if t.Rows == nil {
 		return nil
 	}
-	entity := o.Head().Entity()
+	entity := o.Info().Entity()
 	note := "old records: sent before the change and not done by then; reordered: old records that a later one of their " + entity + " overtook"
 	if slices.ContainsFunc(o.Results, func(r *bench.Result) bool { return r.Strategy != "key-hash" }) {
 		note += " (without a change some would be, too, where a strategy splits keys)"

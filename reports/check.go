@@ -38,7 +38,7 @@ func Checks(w io.Writer, f Format, verdicts []*plan.Verdict) error {
 	case JSON:
 		kept := true
 		for _, v := range verdicts {
-			kept = kept && v.Kept
+			kept = kept && v.Passed
 		}
 		return WriteJSON(w, struct {
 			Schema   string          `json:"schema"`
@@ -77,7 +77,7 @@ func Checks(w io.Writer, f Format, verdicts []*plan.Verdict) error {
 // isUnchanged reports whether all that is to say of a topic is that it is as before:
 // one of many in a repository.
 func isUnchanged(v *plan.Verdict) bool {
-	return v.Change != nil && !v.Change.New && v.Change.From == v.Change.To && len(v.Rules) == 1 && v.Kept && len(v.Warnings) == 0
+	return v.Change != nil && !v.Change.New && v.Change.From == v.Change.To && len(v.Rules) == 1 && v.Passed && len(v.Warnings) == 0
 }
 
 // unchangedTable has a row for each topic that is as it was.
@@ -273,7 +273,7 @@ func clientTable(v *plan.Verdict, f Format) *Table {
 			key, present, other = keyTextCell(d.KeyText), d.Present, d.Other
 		}
 		t.Rows = append(t.Rows, []string{
-			c.Client, allowed(c.Allowed, c.Proposed), f.Count(int64(c.Alike)), f.Count(int64(c.Keys)), f.Percent(value(c.Share)), key, present, other,
+			c.Client, allowed(c.Allowed, c.Proposed), f.Count(int64(c.Matching)), f.Count(int64(c.Keys)), f.Percent(value(c.Share)), key, present, other,
 		})
 	}
 	return t

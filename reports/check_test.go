@@ -59,9 +59,9 @@ offsetAsVersion: true
 	list[0].Input, list[1].Input = "keys.csv", "keys.csv"
 	before := *contracts[2]
 	before.Partitions = 12
-	list = append(list, contracts[2].Check(nil, plan.Options{Former: &plan.Former{Name: "ma|in", Contract: &before}}))
-	if list[0].Kept || !list[1].Kept || list[2].Kept {
-		t.Fatalf("kept %v, %v and %v", list[0].Kept, list[1].Kept, list[2].Kept)
+	list = append(list, contracts[2].Check(nil, plan.Options{Baseline: &plan.Baseline{Name: "ma|in", Contract: &before}}))
+	if list[0].Passed || !list[1].Passed || list[2].Passed {
+		t.Fatalf("kept %v, %v and %v", list[0].Passed, list[1].Passed, list[2].Passed)
 	}
 	return list
 }

@@ -24,16 +24,16 @@ const (
 // its flow, the heaviest moved keys and what it does to running systems. CSV has
 // one table: a row for each cell of the flows, or the sweep if there are no
 // changes. JSON has everything, Bench a line for each change and count.
-func Churns(w io.Writer, f Format, changes []*bench.Churn, sweep *bench.SweepResult) error {
+func Churns(w io.Writer, f Format, changes []*bench.Churn, sweep *bench.ChurnSweep) error {
 	switch f {
 	case JSON:
 		if changes == nil {
 			changes = []*bench.Churn{}
 		}
 		return WriteJSON(w, struct {
-			Schema  string             `json:"schema"`
-			Changes []*bench.Churn     `json:"changes"`
-			Sweep   *bench.SweepResult `json:"sweep,omitempty"`
+			Schema  string            `json:"schema"`
+			Changes []*bench.Churn    `json:"changes"`
+			Sweep   *bench.ChurnSweep `json:"sweep,omitempty"`
 		}{ChurnSchema, changes, sweep})
 	case CSV:
 		if len(changes) > 0 {
@@ -202,7 +202,7 @@ func movedKeys(r *bench.Churn, f Format) *Table {
 
 // sweepTable has one row for each count within reach, the first ones on a page
 // for people.
-func sweepTable(s *bench.SweepResult, f Format) *Table {
+func sweepTable(s *bench.ChurnSweep, f Format) *Table {
 	t := &Table{
 		Title: fmt.Sprintf("counts up to %s that %s can grow to, least movement first", f.Count(int64(s.Largest)), sideName(s.From)),
 		Columns: []Column{

@@ -119,12 +119,12 @@ func (b *benchFile) spreads(results []*bench.Spread) {
 }
 
 // churns adds a line for each change and each count of the sweep.
-func (b *benchFile) churns(changes []*bench.Churn, sweep *bench.SweepResult) {
+func (b *benchFile) churns(changes []*bench.Churn, sweep *bench.ChurnSweep) {
 	if input := (SavedChurns{changes, sweep}).input(); input != "" {
 		b.comment("input: " + input)
 	}
 	for _, r := range changes {
-		b.moved(r.From, r.To, bench.Reach{
+		b.moved(r.From, r.To, bench.SweepPoint{
 			KeysMoved: r.KeysMoved, KeysMovedShare: r.KeysMovedShare, ExpectedShare: r.ExpectedShare, OptimumShare: r.OptimumShare,
 			RecordsMoved: r.RecordsMoved, RecordsMovedShare: r.RecordsMovedShare,
 		})
@@ -139,7 +139,7 @@ func (b *benchFile) churns(changes []*bench.Churn, sweep *bench.SweepResult) {
 }
 
 // moved adds a line for what a change moves.
-func (b *benchFile) moved(from, to bench.Side, r bench.Reach) {
+func (b *benchFile) moved(from, to bench.Side, r bench.SweepPoint) {
 	b.add("Churn"+benchChange(from, to),
 		benchUnit{"keys-moved", "lower", count(int64(r.KeysMoved))}, benchUnit{"keys-moved-share", "lower", r.KeysMovedShare},
 		benchUnit{"expected-share", "", r.ExpectedShare}, benchUnit{"optimum-share", "", &r.OptimumShare},

@@ -141,7 +141,7 @@ func realResults(t *testing.T, r *rand.Rand) map[string]writer {
 		if err != nil {
 			t.Fatal(err)
 		}
-		advice.Name("keys | of <b>.csv", "t|<b>")
+		advice.SetNames("keys | of <b>.csv", "t|<b>")
 		results["plan"] = func(w io.Writer, f reports.Format) error { return reports.Plan(w, f, advice, false) }
 	}
 

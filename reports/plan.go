@@ -62,9 +62,9 @@ func PlanSummary(a *plan.Advice) string {
 		name = a.Input
 	}
 	if !best.Feasible {
-		return fmt.Sprintf("%s at %s: no plan is feasible: %s", name, d.Amount(a.Need.Rate), best.Because[0])
+		return fmt.Sprintf("%s at %s: no plan is feasible: %s", name, d.FormatRate(a.Need.Rate), best.Because[0])
 	}
-	text := fmt.Sprintf("%s at %s: %s", name, d.Amount(a.Need.Rate), Plural(int64(best.Partitions), "partition"))
+	text := fmt.Sprintf("%s at %s: %s", name, d.FormatRate(a.Need.Rate), Plural(int64(best.Partitions), "partition"))
 	if hot := len(best.HotKeys); hot > 0 {
 		text += fmt.Sprintf(" with %s %s", Plural(int64(hot), "key"), best.Strategy)
 	}
@@ -86,7 +86,7 @@ func planTable(a *plan.Advice, f Format) *Table {
 		{Name: "imbalance", Right: true}, {Name: "latency p99", Key: "latencyP99Seconds", Right: true}, {Name: "reordered", Key: "reorderedShare", Right: true},
 	}}
 	for i, p := range a.Plans {
-		heaviest, feasible, latency := a.Parameters.Amount(p.HottestRate), "yes", Latency(value(p.LatencyP99Seconds))
+		heaviest, feasible, latency := a.Parameters.FormatRate(p.HottestRate), "yes", Latency(value(p.LatencyP99Seconds))
 		if !p.Feasible {
 			feasible = "no"
 		}

@@ -95,7 +95,7 @@ func (r *Redactor) Spreads(results []*bench.Spread) {
 		for i, t := range s.Tenants {
 			s.Tenants[i].Tenant = r.Tenant(t.Tenant)
 		}
-		s.Judge()
+		s.Classify()
 	}
 }
 

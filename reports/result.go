@@ -39,7 +39,7 @@ func Outcomes(w io.Writer, f Format, o *bench.Outcome) error {
 
 // outcomeTitle names the scenario and its traffic.
 func outcomeTitle(o *bench.Outcome) string {
-	h := o.Head()
+	h := o.Info()
 	title := or(h.Name, "simulation")
 	if len(o.Results) > 0 {
 		title += fmt.Sprintf(": %s from %s", Plural(o.Results[0].Records, "record"), Plural(int64(o.Results[0].Keys), h.Entity()))
@@ -51,7 +51,7 @@ func outcomeTitle(o *bench.Outcome) string {
 }
 
 func outcomeTable(o *bench.Outcome) *Table {
-	entity := o.Head().Entity()
+	entity := o.Info().Entity()
 	t := &Table{
 		Title: outcomeTitle(o),
 		Columns: []Column{
@@ -82,7 +82,7 @@ func outcomeTable(o *bench.Outcome) *Table {
 	if !paretoTells(o) {
 		dropColumn(t, "Pareto")
 	}
-	if q := o.Head().Question; q != "" {
+	if q := o.Info().Question; q != "" {
 		t.Notes = append(t.Notes, "asked: "+q)
 	}
 	if len(o.Results) <= sentences {
@@ -90,7 +90,7 @@ func outcomeTable(o *bench.Outcome) *Table {
 			t.Notes = append(t.Notes, CostInWords(o, r))
 		}
 	}
-	for _, b := range o.Breaches {
+	for _, b := range o.Violations {
 		t.Notes = append(t.Notes, "broken: "+b.Assertion+": "+b.String())
 	}
 	t.Notes = append(t.Notes, outcomeNote(o, entity))
@@ -332,7 +332,7 @@ func outcomeCSV(o *bench.Outcome) *Table {
 
 // outcome adds a line for each result.
 func (b *benchFile) outcome(o *bench.Outcome) {
-	h := o.Head()
+	h := o.Info()
 	if h.Name != "" {
 		b.comment("scenario: " + h.Name)
 	}

@@ -128,7 +128,7 @@ func TestCostInWords(t *testing.T) {
 		LatencySummary: metrics.LatencySummary{LatencyP99Seconds: &slow},
 		FanOutSummary:  metrics.FanOutSummary{OrderedKeyShare: 1},
 	}}
-	lost := &bench.Result{Strategy: "salted", Label: "salted", Partitions: 12, WorstKeys: []bench.LostOrder{{Records: 100, Reordered: 31}}, Summary: metrics.Summary{
+	lost := &bench.Result{Strategy: "salted", Label: "salted", Partitions: 12, WorstKeys: []bench.ReorderedKey{{Records: 100, Reordered: 31}}, Summary: metrics.Summary{
 		TrafficSummary:  metrics.TrafficSummary{Records: 1000},
 		BalanceSummary:  metrics.BalanceSummary{Imbalance: &one},
 		LatencySummary:  metrics.LatencySummary{LatencyP99Seconds: &fast},
@@ -171,17 +171,17 @@ func TestNotesInWords(t *testing.T) {
 	}
 	hash := row("key-hash")
 	hash.Heaviest = &bench.Heaviest{Slot: 1, TopKey: &bench.KeyLoad{KeyText: named("user-0"), Records: 62}}
-	hash.DrainSeconds, hash.LagSpells, hash.LagFromSeconds, hash.LagUntilSeconds = 22, 1, &from, &until
+	hash.DrainSeconds, hash.LagEpisodes, hash.LagFromSeconds, hash.LagUntilSeconds = 22, 1, &from, &until
 	two := row("two-choices")
 	two.HeavyKeys = []bench.HeavyKey{{KeyText: named("tenant-0"), Splits: []bench.KeySplit{split(12, 2, 1), split(24, 2, 2)}}, {KeyText: named("tenant-1"), Splits: []bench.KeySplit{split(12, 2, 2)}}}
-	two.LagSpells, two.LagFromSeconds, two.LagUntilSeconds, two.LagLongestSeconds, two.LagTotalSeconds, two.DrainSeconds = 6, &from, &until, 8, 30, 0.1
+	two.LagEpisodes, two.LagFromSeconds, two.LagUntilSeconds, two.LagLongestSeconds, two.LagTotalSeconds, two.DrainSeconds = 6, &from, &until, 8, 30, 0.1
 	salted := row("salted")
 	salted.Runs, salted.Heaviest = 20, &bench.Heaviest{}
 	salted.HeavyKeys = []bench.HeavyKey{{KeyText: named("user-8831"), Splits: []bench.KeySplit{split(12, 8, 5)}}, {KeyText: named("user-1"), Splits: []bench.KeySplit{split(12, 8, 1)}}}
 	isolated := row("isolated")
 	isolated.LagAbove = 0 // saved before lag had times
 	isolated.OrderedKeyShare, isolated.ReorderedRecords, isolated.ResequencerMax, isolated.ResequencerMeanSeconds, isolated.ResequencerMaxSeconds = 0.9, 100, 4, 0.001, 16
-	isolated.WorstKeys = []bench.LostOrder{{KeyText: named("user-2"), Records: 300, Reordered: 100, ExtentMax: 40_000, ResequencerMax: 4}}
+	isolated.WorstKeys = []bench.ReorderedKey{{KeyText: named("user-2"), Records: 300, Reordered: 100, ExtentMax: 40_000, ResequencerMax: 4}}
 	o := &bench.Outcome{Scenario: json.RawMessage(`{"name": "x"}`), Results: []*bench.Result{hash, two, salted, isolated}}
 	for i, want := range []string{
 		"key-hash: heaviest is partition 3 of topic vip with user-0 (31.0 % of it); lag from 16 s until 1 min 23 s; drained at 1 min 22 s, 22 s after the end of the traffic; the order of every key is kept",

@@ -68,7 +68,7 @@ func tenantsInWords(r *bench.Result) string {
 	text := inFirstRun(r) + strings.Join(harmful, ", ")
 	if victims := worstVictims(r); len(victims) > 0 {
 		t := victims[0]
-		text += fmt.Sprintf(", most of all %s: p99 %s instead of %s", t.Tenant, Latency(value(t.LatencyP99Seconds)), Latency(value(t.CalmP99Seconds)))
+		text += fmt.Sprintf(", most of all %s: p99 %s instead of %s", t.Tenant, Latency(value(t.LatencyP99Seconds)), Latency(value(t.BaselineP99Seconds)))
 	}
 	if meetsAtConsumers(r, noisy[0].Tenant) {
 		text += "; partitions of its own do not keep it apart, since their consumers read others, too: give it a topic with members of its own"
@@ -117,7 +117,7 @@ func sufferTable(o *bench.Outcome) *Table {
 		for _, l := range tenantsToShow(r) {
 			without := ""
 			if l.Noisy != "" {
-				without = Latency(value(l.CalmP99Seconds))
+				without = Latency(value(l.BaselineP99Seconds))
 			}
 			t.Rows = append(t.Rows, []string{
 				rowName(o, r), l.Tenant, Count(l.Records), throughput(l.DoneRate), throughput(l.EntitledRate), Percent(l.WorkShare),

@@ -27,9 +27,9 @@ func CostInWords(o *bench.Outcome, r *bench.Result) string {
 	add(detectionInWords(r))
 	add(lagInWords(r))
 	add(tenantsInWords(r))
-	add(orderInWords(o.Head().Entity(), r))
+	add(orderInWords(o.Info().Entity(), r))
 	for _, c := range r.Changes {
-		add(changeInWords(o.Head().Entity(), r, c))
+		add(changeInWords(o.Info().Entity(), r, c))
 	}
 	return rowName(o, r) + ": " + strings.Join(parts, "; ")
 }
@@ -136,10 +136,10 @@ func lagInWords(r *bench.Result) string {
 		return "" // saved before that was known
 	}
 	text := "no sustained lag"
-	if r.LagSpells > 0 && r.LagFromSeconds != nil && r.LagUntilSeconds != nil {
+	if r.LagEpisodes > 0 && r.LagFromSeconds != nil && r.LagUntilSeconds != nil {
 		text = fmt.Sprintf("lag from %s until %s", Seconds(*r.LagFromSeconds), Seconds(*r.LagUntilSeconds))
-		if r.LagSpells > 1 {
-			text = fmt.Sprintf("lag %d times from %s until %s, for %s at longest and %s in all", r.LagSpells,
+		if r.LagEpisodes > 1 {
+			text = fmt.Sprintf("lag %d times from %s until %s, for %s at longest and %s in all", r.LagEpisodes,
 				Seconds(*r.LagFromSeconds), Seconds(*r.LagUntilSeconds), Seconds(r.LagLongestSeconds), Seconds(r.LagTotalSeconds))
 		}
 	}

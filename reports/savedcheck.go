@@ -46,7 +46,7 @@ func loadChecks(text []byte) (Result, error) {
 		if err := checkVerdict(v); err != nil {
 			return nil, prefix(fmt.Sprintf("verdicts[%d].", i), err)
 		}
-		kept = kept && v.Kept
+		kept = kept && v.Passed
 	}
 	if saved.Kept == nil || *saved.Kept != kept {
 		return nil, errors.New("kept does not match verdicts: it is true if and only if every one is kept")
@@ -72,7 +72,7 @@ func checkVerdict(v *plan.Verdict) error {
 		}
 		kept = kept && r.Passed
 	}
-	if kept != v.Kept {
+	if kept != v.Passed {
 		return errors.New("kept does not match rules: it is true if and only if every one is passed")
 	}
 	if c := v.Change; c != nil && !c.New {
@@ -92,13 +92,13 @@ func checkVerdict(v *plan.Verdict) error {
 		}
 	}
 	for i, c := range v.Clients {
-		err := first(upTo(partition.MaxKeys, amount{"keys", int64(c.Keys)}), upTo(int64(c.Keys), amount{"alike", int64(c.Alike)}),
-			shareOf(figure{"share", c.Share}, int64(c.Alike), int64(c.Keys), "alike and keys"))
+		err := first(upTo(partition.MaxKeys, amount{"keys", int64(c.Keys)}), upTo(int64(c.Keys), amount{"alike", int64(c.Matching)}),
+			shareOf(figure{"share", c.Share}, int64(c.Matching), int64(c.Keys), "alike and keys"))
 		switch {
 		case err != nil:
 		case c.Client == "":
 			err = errors.New("client is missing")
-		case (c.First != nil) != (c.Alike < c.Keys):
+		case (c.First != nil) != (c.Matching < c.Keys):
 			err = errors.New("first does not match alike and keys: it is null if and only if they are the same")
 		case c.First != nil:
 			err = prefix("first.", checkKeyText(c.First.KeyText))

@@ -14,7 +14,7 @@ import (
 // reach; at least one of the two is there.
 type SavedChurns struct {
 	Changes []*bench.Churn
-	Sweep   *bench.SweepResult // nil if there is none
+	Sweep   *bench.ChurnSweep // nil if there is none
 }
 
 // Write renders the changes and the sweep, see [Churns].
@@ -28,8 +28,8 @@ func (s SavedChurns) Write(w io.Writer, f Format) error {
 // loadChurns reads churns and holds them to what [Churns] takes for granted.
 func loadChurns(text []byte) (Result, error) {
 	var saved struct {
-		Changes []*bench.Churn     `json:"changes"`
-		Sweep   *bench.SweepResult `json:"sweep"`
+		Changes []*bench.Churn    `json:"changes"`
+		Sweep   *bench.ChurnSweep `json:"sweep"`
 	}
 	if err := json.Unmarshal(text, &saved); err != nil {
 		return nil, err
@@ -142,7 +142,7 @@ func checkEffects(e *bench.Effects) error {
 	))
 }
 
-func checkSweep(s *bench.SweepResult) error {
+func checkSweep(s *bench.ChurnSweep) error {
 	if err := prefix("from.", checkCount(s.From.Partitions)); err != nil {
 		return err
 	}

@@ -76,14 +76,14 @@ func (s SavedPlan) heading() string {
 
 func (s SavedPlan) facts() []string {
 	d := &s.Parameters
-	facts := []string{"rate " + d.Amount(d.Rate)}
+	facts := []string{"rate " + d.FormatRate(d.Rate)}
 	if d.GrowthPerYear != 0 && d.HorizonYears != 0 {
 		facts = append(facts, fmt.Sprintf("growth %s a year", Percent(d.GrowthPerYear)), "horizon "+strconv.FormatFloat(d.HorizonYears, 'g', 3, 64)+"y")
 	}
 	if d.From > 0 {
 		facts = append(facts, metrics.Plural(int64(d.From), "partition")+" now")
 	}
-	return append(facts, "a consumer "+d.Amount(d.ConsumerRate), "utilisation "+Percent(d.Utilisation), s.Basis)
+	return append(facts, "a consumer "+d.FormatRate(d.ConsumerRate), "utilisation "+Percent(d.Utilisation), s.Basis)
 }
 
 func (s SavedPlan) summary() []string { return []string{PlanSummary(s.Advice)} }

@@ -132,7 +132,7 @@ func checkTenant(t bench.TenantLoad, r *bench.Result) error {
 		notNegative(amount{"records", t.Records}, amount{"bytes", t.Bytes}), upTo(t.Records, amount{"lagEnd", t.LagEnd}),
 		upTo(int64(len(r.Load)), amount{"partitions", int64(t.Partitions)}), shares(figure{"workShare", &t.WorkShare}),
 		figures(figure{"doneRate", &t.DoneRate}, figure{"entitledRate", &t.EntitledRate}, figure{"lagMean", &t.LagMean}, figure{"latencyP50Seconds", t.LatencyP50Seconds},
-			figure{"latencyP99Seconds", t.LatencyP99Seconds}, figure{"latencyMaxSeconds", t.LatencyMaxSeconds}, figure{"calmP99Seconds", t.CalmP99Seconds}),
+			figure{"latencyP99Seconds", t.LatencyP99Seconds}, figure{"latencyMaxSeconds", t.LatencyMaxSeconds}, figure{"calmP99Seconds", t.BaselineP99Seconds}),
 	)
 }
 
@@ -217,7 +217,7 @@ func checkSlots(r *bench.Result) error {
 func (s SavedOutcome) heading() string { return "Simulation: " + outcomeTitle(s.Outcome) }
 
 func (s SavedOutcome) facts() []string {
-	h := s.Head()
+	h := s.Info()
 	facts := []string{fmt.Sprintf("random seed %d", s.RandomSeed)}
 	if runs := runsOf(s.Outcome); runs > 1 {
 		facts[0] = fmt.Sprintf("medians of %d runs, the first with random seed %d", runs, s.RandomSeed)
@@ -236,7 +236,7 @@ func (s SavedOutcome) facts() []string {
 
 func (s SavedOutcome) summary() []string {
 	var list []string
-	for _, b := range s.Breaches {
+	for _, b := range s.Violations {
 		list = append(list, "broken: "+b.String())
 	}
 	for _, r := range s.Results {

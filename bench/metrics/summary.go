@@ -48,7 +48,7 @@ type LagSummary struct {
 	AgeMaxSeconds     float64  `json:"ageMaxSeconds"`
 	DrainSeconds      float64  `json:"drainSeconds"`
 	LagAbove          int64    `json:"lagAbove"`
-	LagSpells         int      `json:"lagSpells"`
+	LagEpisodes       int      `json:"lagSpells"`
 	LagFromSeconds    *float64 `json:"lagFromSeconds"`
 	LagUntilSeconds   *float64 `json:"lagUntilSeconds"`
 	LagTotalSeconds   float64  `json:"lagTotalSeconds"`

@@ -75,7 +75,7 @@ type Proposal struct {
 	Because  []string `json:"because"`
 	Warnings []string `json:"warnings"`
 
-	way way
+	candidate candidate
 }
 
 // A Count says how even the client itself spreads the keys over a number of partitions,
@@ -126,12 +126,12 @@ func demandErrorf(format string, args ...any) error {
 // plan was simulated, and none is overloaded there or breaks a goal of the demand. What
 // cannot be asked for is a [DemandError].
 func Advise(ctx context.Context, s Source, d Demand) (*Advice, error) {
-	a, err := newAdviser(s, &d)
+	a, err := newPlanner(s, &d)
 	if err != nil {
 		return nil, err
 	}
 	if d.From > 0 {
-		if err := a.loads.know(ctx, d.From); err != nil {
+		if err := a.loads.compute(ctx, d.From); err != nil {
 			return nil, err
 		}
 	}
@@ -152,26 +152,26 @@ func Advise(ctx context.Context, s Source, d Demand) (*Advice, error) {
 }
 
 // advice returns what is known beside the placement.
-func (a *adviser) advice(plans []*Proposal, counts []Count) *Advice {
+func (a *planner) advice(plans []*Proposal, counts []Count) *Advice {
 	d := a.demand
 	return &Advice{
 		Schema: deploy.Schema, Basis: "modelled", Parameters: *d, Plans: plans, Counts: counts,
-		Need:    Need{Rate: d.design(), ConsumerRate: d.consumer(), PartitionRate: d.partition(), Partitions: d.throughputBound(), Consumers: atLeast(d.design() / d.consumer()), Broker: d.broker()},
+		Need:    Need{Rate: d.designRate(), ConsumerRate: d.consumerLimit(), PartitionRate: d.partitionLimit(), Partitions: d.throughputBound(), Consumers: ceil(d.designRate() / d.consumerLimit()), Broker: d.broker()},
 		Explain: append(d.explain(), a.explainPlan(plans[0])...), Notes: a.notes(),
 	}
 }
 
-// An adviser looks for plans.
-type adviser struct {
+// An planner looks for plans.
+type planner struct {
 	Source
 	demand *Demand
 	loads  *loads
-	tried  map[way]*Proposal
+	tried  map[candidate]*Proposal
 }
 
-// newAdviser checks what is given, and completes the demand. What cannot be asked for is
+// newPlanner checks what is given, and completes the demand. What cannot be asked for is
 // a [DemandError].
-func newAdviser(s Source, d *Demand) (*adviser, error) {
+func newPlanner(s Source, d *Demand) (*planner, error) {
 	if err := d.Check(); err != nil {
 		return nil, DemandError{err}
 	}
@@ -194,15 +194,15 @@ func newAdviser(s Source, d *Demand) (*adviser, error) {
 		by = bench.Records // as if all were of one size
 	}
 	client := s.Client.ForEncoding(s.Encoding)
-	return &adviser{Source: s, demand: d, loads: newLoads(s.Keys, client, by, d.MaxPartitions), tried: map[way]*Proposal{}}, nil
+	return &planner{Source: s, demand: d, loads: newLoads(s.Keys, client, by, d.MaxPartitions), tried: map[candidate]*Proposal{}}, nil
 }
 
 // plans returns the proposals of all strategies, ranked.
-func (a *adviser) plans(ctx context.Context) ([]*Proposal, error) {
+func (a *planner) plans(ctx context.Context) ([]*Proposal, error) {
 	var all []*Proposal
 	largest := a.demand.MaxPartitions
 	for _, strategy := range []string{keyHash, isolated, salted} {
-		list, err := a.of(ctx, strategy, largest)
+		list, err := a.strategyPlans(ctx, strategy, largest)
 		if err != nil {
 			return nil, err
 		}
@@ -212,17 +212,17 @@ func (a *adviser) plans(ctx context.Context) ([]*Proposal, error) {
 			}
 		}
 		all = append(all, list...)
-		if a.demand.tooMuch() != "" {
+		if a.demand.infeasibleReason() != "" {
 			break // for any strategy
 		}
 	}
 	slices.SortStableFunc(all, a.compare)
-	a.prefer(all)
+	a.explainPreference(all)
 	return all, nil
 }
 
-// Name says where the keys come from and which topic the plan is for.
-func (a *Advice) Name(input, topic string) {
+// SetNames says where the keys come from and which topic the plan is for.
+func (a *Advice) SetNames(input, topic string) {
 	a.Input, a.Topic = input, topic
 	if a.Contract != nil {
 		a.Contract.Topic = topic

@@ -24,7 +24,7 @@ const (
 	failoverSeconds = 0.002
 	// On one broker, of all topics: the advice that KIP-578 quotes, in
 	// https://cwiki.apache.org/confluence/spaces/KAFKA/pages/148641509/KIP-578+Add+configuration+to+limit+number+of+partitions
-	mostReplicas = 4000
+	maxReplicasPerBroker = 4000
 )
 
 // cost returns the cost of n partitions.

@@ -14,17 +14,17 @@ import (
 )
 
 // describe returns what is known of a way without a simulation.
-func (a *adviser) describe(ctx context.Context, w way) (*Proposal, error) {
-	if err := a.loads.know(ctx, w.others()); err != nil {
+func (a *planner) describe(ctx context.Context, w candidate) (*Proposal, error) {
+	if err := a.loads.compute(ctx, w.hashedPartitions()); err != nil {
 		return nil, err
 	}
 	d := a.demand
-	shares := a.loads.of(w)
+	shares := a.loads.shares(w)
 	hottest := slices.Max(shares)
 	p := &Proposal{
-		way: w, Partitions: w.partitions, Strategy: w.strategy, Label: w.label(), HotKeys: []HotKey{}, Because: []string{}, Warnings: []string{},
-		HottestRate: hottest * d.design(), Imbalance: hottest * float64(w.partitions),
-		Utilisation: slices.Max(ofMembers(shares, d.largestGroup())) * d.design() / d.ConsumerRate, Cost: d.cost(w.partitions),
+		candidate: w, Partitions: w.partitions, Strategy: w.strategy, Label: w.label(), HotKeys: []HotKey{}, Because: []string{}, Warnings: []string{},
+		HottestRate: hottest * d.designRate(), Imbalance: hottest * float64(w.partitions),
+		Utilisation: slices.Max(roundRobinShares(shares, d.largestGroup())) * d.designRate() / d.ConsumerRate, Cost: d.cost(w.partitions),
 	}
 	within, all := a.placements(w, metrics.Placements)
 	p.SimilarKeys = float64(within) / float64(all)
@@ -32,18 +32,18 @@ func (a *adviser) describe(ctx context.Context, w way) (*Proposal, error) {
 	case a.Random:
 		p.WithinCapacity = p.SimilarKeys
 		p.WithinCapacityInterval[0], p.WithinCapacityInterval[1] = metrics.Wilson(within, all)
-	case a.within(shares):
+	case a.withinCapacity(shares):
 		p.WithinCapacity, p.WithinCapacityInterval = 1, [2]float64{1, 1}
 	}
 	for _, key := range a.loads.hot[:w.hot] {
-		p.HotKeys = append(p.HotKeys, HotKey{a.show(key), key.share, key.share * d.design()})
+		p.HotKeys = append(p.HotKeys, HotKey{a.show(key), key.share, key.share * d.designRate()})
 	}
 	var err error
 	if p.Parameters, err = w.parameters(); err != nil {
 		return nil, err
 	}
 	if d.From > 0 {
-		churn, err := a.churn(d.From, w.others())
+		churn, err := a.churn(d.From, w.hashedPartitions())
 		if err != nil {
 			return nil, err
 		}
@@ -56,7 +56,7 @@ func (a *adviser) describe(ctx context.Context, w way) (*Proposal, error) {
 }
 
 // show returns what is shown of a key.
-func (a *adviser) show(key hotKey) partition.KeyText {
+func (a *planner) show(key hotKey) partition.KeyText {
 	text := a.Keys.Text(key.index, a.Encoding)
 	if a.ShowKey != nil {
 		return a.ShowKey(text)
@@ -65,7 +65,7 @@ func (a *adviser) show(key hotKey) partition.KeyText {
 }
 
 // label names a way.
-func (w way) label() string {
+func (w candidate) label() string {
 	switch w.strategy {
 	case isolated:
 		return fmt.Sprintf("isolated(top=%d)", w.hot)
@@ -76,7 +76,7 @@ func (w way) label() string {
 }
 
 // parameters are those of the strategy in a scenario.
-func (w way) parameters() (json.RawMessage, error) {
+func (w candidate) parameters() (json.RawMessage, error) {
 	type parameters struct {
 		Top        int    `json:"top,omitempty"`
 		Partitions int    `json:"partitions,omitempty"`
@@ -94,8 +94,8 @@ func (w way) parameters() (json.RawMessage, error) {
 
 // growth returns the step that doubles the partitions over which keys are hashed, so
 // that half of the keys stay.
-func (a *adviser) growth(w way) (*Step, error) {
-	now := w.others()
+func (a *planner) growth(w candidate) (*Step, error) {
+	now := w.hashedPartitions()
 	churn, err := a.churn(now, 2*now)
 	if err != nil || churn == nil {
 		return nil, err
@@ -105,7 +105,7 @@ func (a *adviser) growth(w way) (*Step, error) {
 
 // churn returns what moves if the client hashes the keys over another number of
 // partitions, nil if it cannot.
-func (a *adviser) churn(from, to int) (*bench.Churn, error) {
+func (a *planner) churn(from, to int) (*bench.Churn, error) {
 	if to > partition.MaxPartitions || a.Client.Allows(to) != nil {
 		return nil, nil
 	}
@@ -122,23 +122,23 @@ func (a *adviser) churn(from, to int) (*bench.Churn, error) {
 
 // placement returns how a plan places keys, for producers; nil if it would name keys
 // that are not to be shown, are not known yet, or of which only hashes are known.
-func (a *adviser) placement(p *Proposal) *deploy.Plan {
+func (a *planner) placement(p *Proposal) *deploy.Plan {
 	if len(p.HotKeys) > 0 && (a.ShowKey != nil || a.Random || a.Keys.Hidden() != nil) {
 		return nil
 	}
-	placement := &deploy.Plan{Schema: deploy.Schema, Client: a.Client.Name, KeyEncoding: a.Encoding.String(), Partitions: p.Partitions}
+	routing := &deploy.Plan{Schema: deploy.Schema, Client: a.Client.Name, KeyEncoding: a.Encoding.String(), Partitions: p.Partitions}
 	for _, key := range p.HotKeys {
 		switch p.Strategy {
 		case isolated:
-			if placement.Isolated == nil {
-				placement.Isolated = &deploy.IsolatedKeys{Partitions: len(p.HotKeys), Place: "turn"}
+			if routing.Isolated == nil {
+				routing.Isolated = &deploy.IsolatedKeys{Partitions: len(p.HotKeys), Place: "turn"}
 			}
-			placement.Isolated.Keys = append(placement.Isolated.Keys, key.KeyText)
+			routing.Isolated.Keys = append(routing.Isolated.Keys, key.KeyText)
 		case salted:
-			placement.Salted = append(placement.Salted, deploy.SaltedKey{KeyText: key.KeyText, Salts: p.way.salts, Place: "placed"})
+			routing.Salted = append(routing.Salted, deploy.SaltedKey{KeyText: key.KeyText, Salts: p.candidate.salts, Place: "placed"})
 		}
 	}
-	return placement
+	return routing
 }
 
 // ContractFields are a [Contract] as a plan file has it, with the names of a
@@ -156,12 +156,12 @@ type ContractFields struct {
 
 // contract returns limits within which a plan holds: loads of partitions and keys
 // that capacity allows at the design rate, and ten distinct keys a partition if there are as many.
-func (a *adviser) contract(p *Proposal) *ContractFields {
+func (a *planner) contract(p *Proposal) *ContractFields {
 	d, n := a.demand, p.Partitions
 	c := &ContractFields{
 		Client: a.Client.Name, Partitions: n, KeyEncoding: a.Encoding.String(), By: a.loads.by,
-		MaxImbalance:    min(roundUp(d.partitionOf(n)/d.design()*float64(n)), float64(n)),
-		MaxKeyShare:     min(1, roundUp(d.partitionOf(n)/d.design()*float64(max(1, p.way.salts)))),
+		MaxImbalance:    min(roundUp(d.partitionLimitAt(n)/d.designRate()*float64(n)), float64(n)),
+		MaxKeyShare:     min(1, roundUp(d.partitionLimitAt(n)/d.designRate()*float64(max(1, p.candidate.salts)))),
 		MinDistinctKeys: 10 * n,
 	}
 	if a.Keys.Len() < c.MinDistinctKeys {
@@ -173,13 +173,13 @@ func (a *adviser) contract(p *Proposal) *ContractFields {
 // roundUp returns a limit that people can read.
 func roundUp(x float64) float64 { return math.Ceil(x*1e4*(1-roundingSlack)) / 1e4 }
 
-// impossible returns a proposal that says why a strategy has no plan, at the count that
+// infeasible returns a proposal that says why a strategy has no plan, at the count that
 // would do if load were even.
-func (a *adviser) impossible(ctx context.Context, strategy string) (*Proposal, error) {
+func (a *planner) infeasible(ctx context.Context, strategy string) (*Proposal, error) {
 	d := a.demand
-	w := way{strategy: strategy, partitions: min(d.fewest(), d.MaxPartitions)}
+	w := candidate{strategy: strategy, partitions: min(d.minPartitions(), d.MaxPartitions)}
 	if strategy != keyHash {
-		w.hot = min(max(1, a.heavier(1)), len(a.loads.hot))
+		w.hot = min(max(1, a.keysAbove(1)), len(a.loads.hot))
 	}
 	switch strategy {
 	case isolated:
@@ -191,20 +191,20 @@ func (a *adviser) impossible(ctx context.Context, strategy string) (*Proposal, e
 	if err != nil {
 		return nil, err
 	}
-	p.Because = []string{a.why(w)}
+	p.Because = []string{a.infeasibleReason(w)}
 	return p, nil
 }
 
 // counts returns what is known of the counts around a plan's, up to twice as many and
 // four times what even load would take.
-func (a *adviser) counts(ctx context.Context, planned int) ([]Count, error) {
+func (a *planner) counts(ctx context.Context, planned int) ([]Count, error) {
 	d, list := a.demand, []Count{}
 	first := max(1, d.throughputBound())
 	for n := first; n <= min(max(4*first, 2*planned), d.MaxPartitions); n++ {
-		if err := a.loads.know(ctx, n); err != nil {
+		if err := a.loads.compute(ctx, n); err != nil {
 			return nil, err
 		}
-		list = append(list, Count{n, slices.Max(a.loads.plain[n]) * float64(n), d.partitionOf(n) / d.design() * float64(n)})
+		list = append(list, Count{n, slices.Max(a.loads.keyHash[n]) * float64(n), d.partitionLimitAt(n) / d.designRate() * float64(n)})
 	}
 	return list, nil
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A way is a strategy at a partition count.
-type way struct {
+// A candidate is a strategy at a partition count.
+type candidate struct {
 	strategy   string // as in scenarios
 	partitions int
 	hot        int // so many keys, the heaviest, are isolated or salted
@@ -25,8 +25,8 @@ const (
 	salted   = "salted"   // hot keys are divided among neighbouring partitions
 )
 
-// others returns how many partitions the keys are hashed over.
-func (w way) others() int {
+// hashedPartitions returns how many partitions the keys are hashed over.
+func (w candidate) hashedPartitions() int {
 	if w.strategy == isolated {
 		return w.partitions - w.hot
 	}
@@ -44,19 +44,19 @@ type hotKey struct {
 
 // loads know what each partition gets in each way, as a share of all load.
 type loads struct {
-	keys      *partition.KeyTable
-	digests   *partition.Digests
-	by        bench.Weight
-	total     float64
-	undecided float64  // share of records that the client spreads over all partitions
-	hot       []hotKey // heaviest first, up to maxHot
-	most      int      // largest count
-	plain     [][]float64
-	tail      *metrics.Weights // of all other keys; nil before it is asked for
+	keys          *partition.KeyTable
+	digests       *partition.Digests
+	by            bench.Weight
+	total         float64
+	undecided     float64  // share of records that the client spreads over all partitions
+	hot           []hotKey // heaviest first, up to maxHot
+	maxPartitions int      // largest count
+	keyHash       [][]float64
+	tail          *metrics.Weights // of all other keys; nil before it is asked for
 }
 
-func newLoads(keys *partition.KeyTable, client *partition.Client, by bench.Weight, most int) *loads {
-	l := &loads{keys: keys, digests: partition.NewDigests(keys, client), by: by, most: most, plain: make([][]float64, most+1)}
+func newLoads(keys *partition.KeyTable, client *partition.Client, by bench.Weight, upper int) *loads {
+	l := &loads{keys: keys, digests: partition.NewDigests(keys, client), by: by, maxPartitions: upper, keyHash: make([][]float64, upper+1)}
 	l.total = float64(by.Of(keys.Total()))
 	for i := range keys.Len() {
 		share := float64(l.weight(i)) / l.total
@@ -75,15 +75,15 @@ func newLoads(keys *partition.KeyTable, client *partition.Client, by bench.Weigh
 
 func (l *loads) weight(i int) int64 { return l.by.Of(l.keys.Records(i), l.keys.Bytes(i)) }
 
-// know finds out the loads of key-hash at a count, and with it those of the next ones,
+// compute finds out the loads of key-hash at a count, and with it those of the next ones,
 // up to twice as many, which takes hardly longer.
-func (l *loads) know(ctx context.Context, n int) error {
-	if l.plain[n] != nil {
+func (l *loads) compute(ctx context.Context, n int) error {
+	if l.keyHash[n] != nil {
 		return nil
 	}
 	var counts []int
-	for m := n; m <= min(2*n, l.most); m++ {
-		if l.plain[m] == nil {
+	for m := n; m <= min(2*n, l.maxPartitions); m++ {
+		if l.keyHash[m] == nil {
 			counts = append(counts, m)
 		}
 	}
@@ -99,15 +99,15 @@ func (l *loads) know(ctx context.Context, n int) error {
 				shares[p] += float64(weights[p]) / l.total
 			}
 		}
-		l.plain[h.Partitions] = shares // each count is yielded once
+		l.keyHash[h.Partitions] = shares // each count is yielded once
 	})
 }
 
-// of returns the share of each partition. The count must be known.
-func (l *loads) of(w way) []float64 {
-	shares := slices.Clone(l.plain[w.others()])
+// shares returns the share of each partition. The count must be known.
+func (l *loads) shares(w candidate) []float64 {
+	shares := slices.Clone(l.keyHash[w.hashedPartitions()])
 	for _, key := range l.hot[:w.hot] {
-		home, _ := l.digests.PlaceKey(key.index, w.others()).Partition()
+		home, _ := l.digests.PlaceKey(key.index, w.hashedPartitions()).Partition()
 		shares[home] -= key.share
 		if w.strategy == isolated {
 			shares = append(shares, key.share)
@@ -120,9 +120,9 @@ func (l *loads) of(w way) []float64 {
 	return shares
 }
 
-// ofMembers returns the share of each member that has partitions in a group of so
+// roundRobinShares returns the share of each member that has partitions in a group of so
 // many: cooperative-sticky deals a topic's partitions in turn.
-func ofMembers(shares []float64, members int) []float64 {
+func roundRobinShares(shares []float64, members int) []float64 {
 	if members == 0 || members >= len(shares) {
 		return shares
 	}
@@ -133,9 +133,9 @@ func ofMembers(shares []float64, members int) []float64 {
 	return of
 }
 
-// inBlocks returns the share of each member as the assignor range has it: partitions that
+// rangeShares returns the share of each member as the assignor range has it: partitions that
 // follow one another, and the first members one more.
-func inBlocks(shares []float64, members int) []float64 {
+func rangeShares(shares []float64, members int) []float64 {
 	of := make([]float64, members)
 	each, more := len(shares)/members, len(shares)%members
 	for p, share := range shares {
@@ -149,7 +149,7 @@ func inBlocks(shares []float64, members int) []float64 {
 }
 
 // weights returns the keys for random placements in a way, without isolated ones.
-func (l *loads) weights(w way) *metrics.Weights {
+func (l *loads) weights(w candidate) *metrics.Weights {
 	if l.tail == nil {
 		isHot := map[int]bool{}
 		for _, key := range l.hot {

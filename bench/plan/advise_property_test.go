@@ -19,7 +19,7 @@ func drawn(t *rapid.T) []int64 {
 
 // arithmetic returns an adviser for keys with so many records each, at a rate of one
 // record a second for each.
-func arithmetic(t *rapid.T, records []int64, consumer float64) *adviser {
+func arithmetic(t *rapid.T, records []int64, consumer float64) *planner {
 	java, err := partition.Lookup("java")
 	if err != nil {
 		t.Fatal(err)
@@ -35,12 +35,12 @@ func arithmetic(t *rapid.T, records []int64, consumer float64) *adviser {
 	if err := d.Check(); err != nil {
 		t.Fatal(err)
 	}
-	return &adviser{Source: Source{Keys: keys, Client: java}, demand: d, loads: newLoads(keys, java, d.By, d.MaxPartitions)}
+	return &planner{Source: Source{Keys: keys, Client: java}, demand: d, loads: newLoads(keys, java, d.By, d.MaxPartitions)}
 }
 
 // fewest returns the least count of a strategy, infinity if there is none.
-func fewest(t *rapid.T, a *adviser, strategy string) float64 {
-	w, err := a.least(context.Background(), strategy, a.demand.MaxPartitions)
+func fewest(t *rapid.T, a *planner, strategy string) float64 {
+	w, err := a.smallest(context.Background(), strategy, a.demand.MaxPartitions)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -74,7 +74,7 @@ func TestHotKeyHelpsNobody(t *testing.T) {
 		if few, now := fewest(t, before, keyHash), fewest(t, after, keyHash); now < few {
 			t.Fatalf("%g partitions before, %g after", few, now)
 		}
-		feasible := func(a *adviser) bool {
+		feasible := func(a *planner) bool {
 			for _, strategy := range []string{keyHash, isolated, salted} {
 				if !math.IsInf(fewest(t, a, strategy), 1) {
 					return true

@@ -18,12 +18,12 @@ import (
 // How long a simulation is: so many records for each partition, within limits.
 const (
 	simulatedPerPartition = 10_000
-	simulatedLeast        = 200_000
-	simulatedMost         = 2_000_000
+	minSimulatedRecords   = 200_000
+	maxSimulatedRecords   = 2_000_000
 )
 
-// try simulates a way and returns it as a proposal.
-func (a *adviser) try(ctx context.Context, w way) (*Proposal, error) {
+// evaluate simulates a way and returns it as a proposal.
+func (a *planner) evaluate(ctx context.Context, w candidate) (*Proposal, error) {
 	if p := a.tried[w]; p != nil {
 		return p, nil
 	}
@@ -36,14 +36,14 @@ func (a *adviser) try(ctx context.Context, w way) (*Proposal, error) {
 		return nil, err
 	}
 	p.LatencyP99Seconds, p.ReorderedShare = result.LatencyP99Seconds, &result.ReorderedShare
-	wrong := a.demand.overload(result)
+	problem := a.demand.overload(result)
 	if a.forbidden(w.strategy) {
-		wrong = "the order of keys that go to several partitions is lost, and is to be kept"
+		problem = "the order of keys that go to several partitions is lost, and is to be kept"
 	}
-	if p.Feasible = wrong == ""; p.Feasible {
-		p.Because, p.Warnings = a.because(p), a.warnings(p)
+	if p.Feasible = problem == ""; p.Feasible {
+		p.Because, p.Warnings = a.reasons(p), a.warnings(p)
 	} else {
-		p.Because = []string{wrong}
+		p.Because = []string{problem}
 	}
 	a.tried[w] = p
 	return p, nil
@@ -51,19 +51,19 @@ func (a *adviser) try(ctx context.Context, w way) (*Proposal, error) {
 
 // simulate plays a way at the design rate: records come as a Poisson process, and take
 // exponentially distributed times.
-func (a *adviser) simulate(ctx context.Context, w way) (*bench.Result, error) {
-	scenario, err := a.scenario(w)
+func (a *planner) simulate(ctx context.Context, w candidate) (*bench.Result, error) {
+	sc, err := a.scenario(w)
 	if err != nil {
 		return nil, fmt.Errorf("plan: the simulation of %s over %d partitions: %w", w.strategy, w.partitions, err)
 	}
 	if w.strategy != keyHash {
-		if err := scenario.AddStrategy("planned", bench.StrategyFunc(func(at bench.StreamFacts) (partition.Builder, error) {
+		if err := sc.AddStrategy("planned", bench.StrategyFunc(func(at bench.StreamInfo) (partition.Builder, error) {
 			return a.builder(w, at), nil
 		})); err != nil {
 			return nil, err
 		}
 	}
-	results, err := bench.Run(ctx, scenario, bench.RunOptions{SkipVictims: true})
+	results, err := bench.Run(ctx, sc, bench.RunOptions{SkipVictims: true})
 	if err != nil {
 		return nil, err
 	}
@@ -71,13 +71,13 @@ func (a *adviser) simulate(ctx context.Context, w way) (*bench.Result, error) {
 }
 
 // scenario returns the traffic and the consumers for a way.
-func (a *adviser) scenario(w way) (*bench.Scenario, error) {
+func (a *planner) scenario(w candidate) (*bench.Scenario, error) {
 	d := a.demand
 	rate, sizes := d.recordRate(), ""
 	if _, size := a.Keys.Total(); d.By == bench.Bytes && size == 0 {
 		sizes = fmt.Sprintf("sizes: {fixed: %.0fB}", d.recordBytes())
 	}
-	length := min(max(simulatedPerPartition*float64(w.partitions), simulatedLeast), simulatedMost)
+	length := min(max(simulatedPerPartition*float64(w.partitions), minSimulatedRecords), maxSimulatedRecords)
 	duration := time.Duration(math.Ceil(length / rate * 1e9))
 	text := fmt.Sprintf(`
 name: plan
@@ -98,7 +98,7 @@ func (d *Demand) members(partitions int) int {
 }
 
 // builder returns the routers of a way for the keys of a stream.
-func (a *adviser) builder(w way, at bench.StreamFacts) partition.Builder {
+func (a *planner) builder(w candidate, at bench.StreamInfo) partition.Builder {
 	var hot []int32
 	for i := range at.Keys.Len() { // the stream numbers keys in its own way
 		for _, key := range a.loads.hot[:w.hot] {
@@ -108,9 +108,9 @@ func (a *adviser) builder(w way, at bench.StreamFacts) partition.Builder {
 		}
 	}
 	if w.strategy == isolated {
-		return salting.Isolated{Hot: hotkeys.List(hot...), Partitions: w.hot, InTurn: true}.Builder(at.Plain())
+		return salting.Isolated{Hot: hotkeys.List(hot...), Partitions: w.hot, InTurn: true}.Builder(at.ClientBuilder())
 	}
-	return salting.Salted{Hot: hotkeys.List(hot...), Salts: w.salts, Place: salting.Placed, Encoding: at.Encoding, Seed: at.Seed}.Builder(at.Plain())
+	return salting.Salted{Hot: hotkeys.List(hot...), Salts: w.salts, Place: salting.Placed, Encoding: at.Encoding, Seed: at.Seed}.Builder(at.ClientBuilder())
 }
 
 // overload returns what the simulation of a way says against it, empty if nothing. A

@@ -27,8 +27,8 @@ func seconds(x float64) string {
 	return units.Duration(time.Duration(x * 1e9).Round(time.Second)).String()
 }
 
-// Amount returns a rate of the demand in words, such as 16,900/s or 70 MB/s.
-func (d *Demand) Amount(rate float64) string {
+// FormatRate returns a rate of the demand in words, such as 16,900/s or 70 MB/s.
+func (d *Demand) FormatRate(rate float64) string {
 	if d.By == bench.Bytes {
 		return bytesText(rate) + "/s"
 	}
@@ -47,52 +47,52 @@ func bytesText(x float64) string {
 	return strconv.FormatFloat(x, 'g', 3, 64) + " " + units[0]
 }
 
-// tooMuch says why no strategy has a plan, empty if one may have.
-func (d *Demand) tooMuch() string {
-	bound, consumers, group := d.throughputBound(), atLeast(d.design()/d.consumer()), d.largestGroup()
+// infeasibleReason says why no strategy has a plan, empty if one may have.
+func (d *Demand) infeasibleReason() string {
+	bound, consumers, group := d.throughputBound(), ceil(d.designRate()/d.consumerLimit()), d.largestGroup()
 	switch {
 	case group > 0 && consumers > group:
-		return fmt.Sprintf("%s may work off %s, and %s come: it takes %d of them", metrics.Plural(int64(group), "consumer"), d.Amount(float64(group)*d.consumer()), d.Amount(d.design()), consumers)
+		return fmt.Sprintf("%s may work off %s, and %s come: it takes %d of them", metrics.Plural(int64(group), "consumer"), d.FormatRate(float64(group)*d.consumerLimit()), d.FormatRate(d.designRate()), consumers)
 	case bound > d.MaxPartitions:
-		return fmt.Sprintf("%s take %s partitions of %s each, more than the %s that are looked at", d.Amount(d.design()), count(bound), d.Amount(d.partition()), count(d.MaxPartitions))
+		return fmt.Sprintf("%s take %s partitions of %s each, more than the %s that are looked at", d.FormatRate(d.designRate()), count(bound), d.FormatRate(d.partitionLimit()), count(d.MaxPartitions))
 	case d.LatencyP99Seconds > 0 && d.LatencyP99Seconds < math.Log(100)/d.serviceRate():
 		return fmt.Sprintf("one record in a hundred takes longer than %s without any queue", seconds(d.LatencyP99Seconds))
 	}
 	return ""
 }
 
-// why says why a strategy has no plan.
-func (a *adviser) why(w way) string {
+// infeasibleReason says why a strategy has no plan.
+func (a *planner) infeasibleReason(w candidate) string {
 	d := a.demand
-	if text := d.tooMuch(); text != "" {
+	if text := d.infeasibleReason(); text != "" {
 		return text
 	}
-	if oversized := a.heavier(1); oversized > 0 && w.strategy != salted {
+	if oversized := a.keysAbove(1); oversized > 0 && w.strategy != salted {
 		key := a.loads.hot[0]
-		rate := key.share * d.design()
-		who := fmt.Sprintf("%s alone has %s, and a partition may get %s", a.show(key).Name(), d.Amount(rate), d.Amount(d.partition()))
+		rate := key.share * d.designRate()
+		who := fmt.Sprintf("%s alone has %s, and a partition may get %s", a.show(key).Name(), d.FormatRate(rate), d.FormatRate(d.partitionLimit()))
 		if w.strategy == isolated {
 			return who + ": a partition of its own is not enough"
 		}
-		return fmt.Sprintf("%s: no partition count carries it; split over %d partitions it would fit alone", who, atLeast(rate/d.partition()))
+		return fmt.Sprintf("%s: no partition count carries it; split over %d partitions it would fit alone", who, ceil(rate/d.partitionLimit()))
 	}
-	if a.heavier(1) == maxHot {
-		return fmt.Sprintf("%d keys and more have each more than a partition may get, %s: too many for a list; simulate compares strategies that spread all keys", maxHot, d.Amount(d.partition()))
+	if a.keysAbove(1) == maxHot {
+		return fmt.Sprintf("%d keys and more have each more than a partition may get, %s: too many for a list; simulate compares strategies that spread all keys", maxHot, d.FormatRate(d.partitionLimit()))
 	}
-	if a.heavier(hotPart) > 0 {
+	if a.keysAbove(hotFraction) > 0 {
 		heaviest := a.loads.hot[0]
 		return fmt.Sprintf("%s alone has %s of the %s that a partition may get: with up to %d partitions some other keys are too much beside such a key",
-			a.show(heaviest).Name(), d.Amount(heaviest.share*d.design()), d.Amount(d.partition()), d.MaxPartitions)
+			a.show(heaviest).Name(), d.FormatRate(heaviest.share*d.designRate()), d.FormatRate(d.partitionLimit()), d.MaxPartitions)
 	}
 	return fmt.Sprintf("no count up to %d spreads the keys evenly enough", d.MaxPartitions)
 }
 
-// because says why a plan is as it is.
-func (a *adviser) because(p *Proposal) []string {
+// reasons says why a plan is as it is.
+func (a *planner) reasons(p *Proposal) []string {
 	d, bound := a.demand, a.demand.throughputBound()
 	list := []string{
-		fmt.Sprintf("throughput: %s at up to %s a partition take %s", d.Amount(d.design()), d.Amount(d.partition()), metrics.Plural(int64(bound), "partition")),
-		fmt.Sprintf("keys: the heaviest partition gets %s", d.Amount(p.HottestRate)),
+		fmt.Sprintf("throughput: %s at up to %s a partition take %s", d.FormatRate(d.designRate()), d.FormatRate(d.partitionLimit()), metrics.Plural(int64(bound), "partition")),
+		fmt.Sprintf("keys: the heaviest partition gets %s", d.FormatRate(p.HottestRate)),
 	}
 	list = append(list, a.change(p)...)
 	switch {
@@ -104,7 +104,7 @@ func (a *adviser) because(p *Proposal) []string {
 		list = append(list, fmt.Sprintf("isolated: %s; order is kept, and every producer needs the plan", a.names(p)))
 	case p.Strategy == salted:
 		list = append(list, fmt.Sprintf("salted: %s, over %d partitions each; their order is lost, %s of all records are overtaken, and every producer needs the plan",
-			a.names(p), p.way.salts, percent(*p.ReorderedShare)))
+			a.names(p), p.candidate.salts, percent(*p.ReorderedShare)))
 	}
 	if g := p.Growth; g != nil && g.KeysMovedShare != nil {
 		list = append(list, fmt.Sprintf("growth: the next step, to %d partitions, moves %s of the keys with %s of the records", g.Partitions, percent(*g.KeysMovedShare), percent(*g.RecordsMovedShare)))
@@ -119,14 +119,14 @@ func (c Cost) text() string {
 }
 
 // change says what a plan changes in the topic as it is.
-func (a *adviser) change(p *Proposal) []string {
+func (a *planner) change(p *Proposal) []string {
 	d := a.demand
 	if d.From == 0 {
 		return nil
 	}
 	var list []string
-	if heaviest := slices.Max(a.loads.plain[d.From]) * d.design(); heaviest > d.partitionOf(d.From)*(1+roundingSlack) {
-		list = append(list, fmt.Sprintf("now: with the %s of today the heaviest would get %s, and %s are allowed", metrics.Plural(int64(d.From), "partition"), d.Amount(heaviest), d.Amount(d.partitionOf(d.From))))
+	if heaviest := slices.Max(a.loads.keyHash[d.From]) * d.designRate(); heaviest > d.partitionLimitAt(d.From)*(1+roundingSlack) {
+		list = append(list, fmt.Sprintf("now: with the %s of today the heaviest would get %s, and %s are allowed", metrics.Plural(int64(d.From), "partition"), d.FormatRate(heaviest), d.FormatRate(d.partitionLimitAt(d.From))))
 	}
 	switch {
 	case p.KeysMovedShare == nil:
@@ -140,15 +140,15 @@ func (a *adviser) change(p *Proposal) []string {
 	return list
 }
 
-// prefer says why the best plan is not one with fewer partitions.
-func (a *adviser) prefer(plans []*Proposal) {
+// explainPreference says why the best plan is not one with fewer partitions.
+func (a *planner) explainPreference(plans []*Proposal) {
 	best := plans[0]
 	for _, p := range plans[1:] {
 		if !best.Feasible || !p.Feasible || p.Strategy != best.Strategy || p.Partitions >= best.Partitions {
 			continue
 		}
 		why := fmt.Sprintf("%d partitions carry these keys, but others of these weights in %s of cases only", p.Partitions, percent(p.SimilarKeys))
-		if !a.demand.isClean(p.Partitions) {
+		if !a.demand.isDivisible(p.Partitions) {
 			why += ", and do not divide well among consumers"
 		}
 		best.Because = slices.Insert(best.Because, 2, "fewer: "+why)
@@ -156,7 +156,7 @@ func (a *adviser) prefer(plans []*Proposal) {
 }
 
 // names lists the hot keys of a plan with their shares.
-func (a *adviser) names(p *Proposal) string {
+func (a *planner) names(p *Proposal) string {
 	var names []string
 	for _, key := range p.HotKeys {
 		names = append(names, fmt.Sprintf("%s (%s)", key.Name(), percent(key.Share)))
@@ -165,14 +165,14 @@ func (a *adviser) names(p *Proposal) string {
 }
 
 // warnings says what to know before a plan is followed.
-func (a *adviser) warnings(p *Proposal) []string {
-	d, list, shares := a.demand, []string{}, a.loads.of(p.way)
-	allowed := d.consumer() * (1 + roundingSlack)
+func (a *planner) warnings(p *Proposal) []string {
+	d, list, shares := a.demand, []string{}, a.loads.shares(p.candidate)
+	allowed := d.consumerLimit() * (1 + roundingSlack)
 	for _, m := range d.Members {
-		busiest, ranged := slices.Max(ofMembers(shares, m))*d.design(), slices.Max(inBlocks(shares, m))*d.design()
+		busiest, ranged := slices.Max(roundRobinShares(shares, m))*d.designRate(), slices.Max(rangeShares(shares, m))*d.designRate()
 		switch {
 		case busiest > d.ConsumerRate:
-			list = append(list, fmt.Sprintf("%s cannot keep up with %s: the busiest would be at %s", metrics.Plural(int64(m), "member"), d.Amount(d.design()), percent(busiest/d.ConsumerRate)))
+			list = append(list, fmt.Sprintf("%s cannot keep up with %s: the busiest would be at %s", metrics.Plural(int64(m), "member"), d.FormatRate(d.designRate()), percent(busiest/d.ConsumerRate)))
 		case busiest <= allowed && ranged > allowed:
 			list = append(list, fmt.Sprintf("%s need an assignor that deals partitions in turn, as cooperative-sticky does: with range, the default of Java, the busiest would be at %s", metrics.Plural(int64(m), "member"), percent(ranged/d.ConsumerRate)))
 		}
@@ -183,52 +183,52 @@ func (a *adviser) warnings(p *Proposal) []string {
 			list = append(list, fmt.Sprintf("%d partitions do not divide among %d members: some have %d, others %d", p.Partitions, m, p.Partitions/m+1, p.Partitions/m))
 		}
 	}
-	if !a.Random && p.SimilarKeys < likely {
+	if !a.Random && p.SimilarKeys < confidence {
 		list = append(list, fmt.Sprintf("keys change: other keys of these weights would be too much for a partition or a consumer in %s of cases; hold the topic to the contract in the plan file (keyspread check)", percent(1-p.SimilarKeys)))
 	}
 	if keys := a.Keys.Len(); keys < 10*p.Partitions {
 		list = append(list, fmt.Sprintf("%s on %d partitions are few: another key more or less changes the balance", metrics.Plural(int64(keys), "key"), p.Partitions))
 	}
-	if p.Cost.ReplicasPerBroker > mostReplicas {
-		list = append(list, fmt.Sprintf("%.0f replicas a broker are more than the %d that are advised for all topics together", p.Cost.ReplicasPerBroker, mostReplicas))
+	if p.Cost.ReplicasPerBroker > maxReplicasPerBroker {
+		list = append(list, fmt.Sprintf("%.0f replicas a broker are more than the %d that are advised for all topics together", p.Cost.ReplicasPerBroker, maxReplicasPerBroker))
 	}
 	return list
 }
 
 // explain returns the arithmetic, a line a step.
 func (d *Demand) explain() []string {
-	list := []string{fmt.Sprintf("rate now: %s", d.Amount(d.Rate))}
+	list := []string{fmt.Sprintf("rate now: %s", d.FormatRate(d.Rate))}
 	if d.GrowthPerYear != 0 && d.HorizonYears != 0 {
-		list = append(list, fmt.Sprintf("rate T at the horizon: %s · %.4g^%.4g = %s", d.Amount(d.Rate), 1+d.GrowthPerYear, d.HorizonYears, d.Amount(d.design())))
+		list = append(list, fmt.Sprintf("rate T at the horizon: %s · %.4g^%.4g = %s", d.FormatRate(d.Rate), 1+d.GrowthPerYear, d.HorizonYears, d.FormatRate(d.designRate())))
 	}
-	usable := fmt.Sprintf("a consumer C: %s · %s", d.Amount(d.ConsumerRate), percent(d.Utilisation))
+	usable := fmt.Sprintf("a consumer C: %s · %s", d.FormatRate(d.ConsumerRate), percent(d.Utilisation))
 	if d.OutageSeconds > 0 {
 		recovery := fmt.Sprintf("1 / (1 + %s / %s) = %s", seconds(d.OutageSeconds), seconds(d.DrainSeconds), percent(1/d.recovery()))
-		usable = fmt.Sprintf("a consumer C: %s · min(%s, %s)", d.Amount(d.ConsumerRate), percent(d.Utilisation), recovery)
+		usable = fmt.Sprintf("a consumer C: %s · min(%s, %s)", d.FormatRate(d.ConsumerRate), percent(d.Utilisation), recovery)
 	}
-	list = append(list, fmt.Sprintf("%s = %s", usable, d.Amount(d.consumer())))
-	bound := fmt.Sprintf("T / C = %s / %s = %.4g", d.Amount(d.design()), d.Amount(d.consumer()), d.design()/d.consumer())
+	list = append(list, fmt.Sprintf("%s = %s", usable, d.FormatRate(d.consumerLimit())))
+	bound := fmt.Sprintf("T / C = %s / %s = %.4g", d.FormatRate(d.designRate()), d.FormatRate(d.consumerLimit()), d.designRate()/d.consumerLimit())
 	if d.PartitionRate > 0 {
-		most := d.PartitionRate * d.Utilisation
-		list = append(list, fmt.Sprintf("a partition P: %s · %s = %s", d.Amount(d.PartitionRate), percent(d.Utilisation), d.Amount(most)))
-		bound = fmt.Sprintf("max(T / P, T / C) = max(%.4g, %.4g)", d.design()/most, d.design()/d.consumer())
+		upper := d.PartitionRate * d.Utilisation
+		list = append(list, fmt.Sprintf("a partition P: %s · %s = %s", d.FormatRate(d.PartitionRate), percent(d.Utilisation), d.FormatRate(upper)))
+		bound = fmt.Sprintf("max(T / P, T / C) = max(%.4g, %.4g)", d.designRate()/upper, d.designRate()/d.consumerLimit())
 	}
 	return append(list, fmt.Sprintf("partitions, if load were even: %s, so %d", bound, d.throughputBound()))
 }
 
 // explainPlan returns the arithmetic of a plan.
-func (a *adviser) explainPlan(p *Proposal) []string {
+func (a *planner) explainPlan(p *Proposal) []string {
 	d, c := a.demand, p.Cost
 	return []string{
-		fmt.Sprintf("heaviest of %d partitions: %s of the load · %s = %s, and %s are allowed", p.Partitions, percent(p.Imbalance/float64(p.Partitions)), d.Amount(d.design()), d.Amount(p.HottestRate), d.Amount(d.partitionOf(p.Partitions))),
-		fmt.Sprintf("busiest consumer: %s / %s = %s", d.Amount(p.Utilisation*d.ConsumerRate), d.Amount(d.ConsumerRate), percent(p.Utilisation)),
+		fmt.Sprintf("heaviest of %d partitions: %s of the load · %s = %s, and %s are allowed", p.Partitions, percent(p.Imbalance/float64(p.Partitions)), d.FormatRate(d.designRate()), d.FormatRate(p.HottestRate), d.FormatRate(d.partitionLimitAt(p.Partitions))),
+		fmt.Sprintf("busiest consumer: %s / %s = %s", d.FormatRate(p.Utilisation*d.ConsumerRate), d.FormatRate(d.ConsumerRate), percent(p.Utilisation)),
 		fmt.Sprintf("replicas: %d · %d = %d; indexes: two of up to 10 MB each = %s (segment.index.bytes)", p.Partitions, max(1, d.Replication), c.Replicas, bytesText(c.IndexBytes)),
 		fmt.Sprintf("fail-over of a controller: %d · 2 ms = %s (conduktor.io/blog/stop-over-partitioning-kafka)", p.Partitions, seconds(c.FailoverSeconds)),
 	}
 }
 
 // notes says what all figures were made from.
-func (a *adviser) notes() []string {
+func (a *planner) notes() []string {
 	d := a.demand
 	list := []string{"modelled: the client's mapping applied to these keys, each feasible plan played in a simulation at the rate of the horizon; no broker was asked"}
 	switch _, size := a.Keys.Total(); {
@@ -241,7 +241,7 @@ func (a *adviser) notes() []string {
 		list = append(list, fmt.Sprintf("%s of the load is not placed by key, and taken to be even", percent(a.loads.undecided)))
 	}
 	if a.Random {
-		list = append(list, fmt.Sprintf("the keys stand for others of such weights: a plan is feasible if %s of %s random placements are within capacity", percent(likely), metrics.Count(metrics.Placements)))
+		list = append(list, fmt.Sprintf("the keys stand for others of such weights: a plan is feasible if %s of %s random placements are within capacity", percent(confidence), metrics.Count(metrics.Placements)))
 	}
 	if b := d.broker(); b != nil && b.WriteBytesPerSecond != nil {
 		text := fmt.Sprintf("each of %d brokers writes %s/s", d.Brokers, bytesText(*b.WriteBytesPerSecond))

@@ -21,8 +21,8 @@ func (c *Contract) Allows(o Options) error {
 		}
 	}
 	others := c.related()
-	if o.Former != nil && o.Former.Contract != nil {
-		others = append(others, o.Former.Contract)
+	if o.Baseline != nil && o.Baseline.Contract != nil {
+		others = append(others, o.Baseline.Contract)
 	}
 	for _, other := range others {
 		if err := other.Client.Allows(other.Partitions); err != nil {

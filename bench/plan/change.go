@@ -13,8 +13,8 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A Former is what a contract was before.
-type Former struct {
+// A Baseline is what a contract was before.
+type Baseline struct {
 	Name     string    // of the file or git revision, as messages show it
 	Contract *Contract // nil: the topic is new
 }
@@ -78,11 +78,11 @@ type Change struct {
 
 // change compares the contract with its former revision.
 func (k *checker) change() *Change {
-	c := &Change{Since: k.former.Name, New: k.former.Contract == nil}
+	c := &Change{Since: k.baseline.Name, New: k.baseline.Contract == nil}
 	if c.New {
 		return c
 	}
-	change := partition.Change{From: k.sideOf(k.former.Contract), To: k.proposed()}
+	change := partition.Change{From: k.sideOf(k.baseline.Contract), To: k.proposed()}
 	c.From, c.To = benchSide(change.From), benchSide(change.To)
 	c.ExpectedShare, c.ExpectedBy = expected(change)
 	c.CleanSplit, c.Split = change.CleanSplit(), change.Split()
@@ -110,9 +110,9 @@ func benchSide(s partition.Side) bench.Side {
 
 // A step is one of the things that a change changes.
 type step struct {
-	field    string
-	from, to string
-	unclean  bool // by itself it moves keys from everywhere to everywhere
+	field      string
+	from, to   string
+	reshuffles bool // by itself it moves keys from everywhere to everywhere
 }
 
 func (s step) String() string { return s.from + " to " + s.to }
@@ -132,11 +132,11 @@ func steps(from, to partition.Side) (list []step) {
 	return list
 }
 
-// sinceFormer refuses a change that shrinks the topic, one that moves keys from
+// changeRule refuses a change that shrinks the topic, one that moves keys from
 // everywhere to everywhere, and growth to a count that the former revision does not
 // allow, the last two unless the contract acknowledges it.
-func (k *checker) sinceFormer() *RuleResult {
-	if k.former == nil {
+func (k *checker) changeRule() *RuleResult {
+	if k.baseline == nil {
 		return nil
 	}
 	r, c := k.result(RuleChange, Share), k.verdict.Change
@@ -145,7 +145,7 @@ func (k *checker) sinceFormer() *RuleResult {
 		r.Message = fmt.Sprintf("a new topic: %s has no %s", c.Since, k.Topic)
 		return r
 	}
-	from, to := k.sideOf(k.former.Contract), k.proposed()
+	from, to := k.sideOf(k.baseline.Contract), k.proposed()
 	list := steps(from, to)
 	if len(list) == 0 {
 		r.Observed = new(0.0)
@@ -156,7 +156,7 @@ func (k *checker) sinceFormer() *RuleResult {
 	if r.Observed = c.KeysMovedShare; r.Observed == nil {
 		r.Observed = c.ExpectedShare
 	}
-	allowed := k.former.Contract.AllowedGrowth
+	allowed := k.baseline.Contract.AllowedGrowth
 	listed := allowed == nil || from.Partitions == to.Partitions || slices.Contains(allowed, to.Partitions)
 	what := fmt.Sprintf("%s: %s, %s", joinSteps(list), c.moves(), c.Split)
 	if !c.CleanSplit {
@@ -174,18 +174,18 @@ func (k *checker) sinceFormer() *RuleResult {
 		r.Message = what
 		return r
 	}
-	list[0].unclean = list[0].unclean || !listed // the count is the first step
-	open := k.unacknowledged(list)
-	if len(open) == 0 {
+	list[0].reshuffles = list[0].reshuffles || !listed // the count is the first step
+	missing := k.unacknowledged(list)
+	if len(missing) == 0 {
 		r.Message = fmt.Sprintf("%s; acknowledged: %s", what, strings.Join(c.Acknowledged, "; "))
 		return r
 	}
 	r.Passed = false
-	advice := instead(from, to)
+	advice := suggestAlternative(from, to)
 	if !listed {
 		advice = fmt.Sprintf("%s allows growth to %s", c.Since, cmp.Or(join(countNames(allowed), "or"), "no other count"))
 	}
-	r.Message = fmt.Sprintf("%s; %s, or write acknowledged: {from: %s, to: %s, because: …}", what, advice, open[0].from, open[0].to)
+	r.Message = fmt.Sprintf("%s; %s, or write acknowledged: {from: %s, to: %s, because: …}", what, advice, missing[0].from, missing[0].to)
 	if k.manifest {
 		r.Message = fmt.Sprintf("%s; %s, or accept it with --warn-only", what, advice)
 	}
@@ -194,32 +194,32 @@ func (k *checker) sinceFormer() *RuleResult {
 
 // unacknowledged returns the steps that the contract would have to acknowledge, and
 // notes why it does so with others.
-func (k *checker) unacknowledged(list []step) (open []step) {
+func (k *checker) unacknowledged(list []step) (missing []step) {
 	for _, s := range list {
 		at := slices.IndexFunc(k.Acknowledged, func(a Acknowledgement) bool { return a.From == s.from && a.To == s.to })
 		switch {
 		case at >= 0:
 			k.verdict.Change.Acknowledged = append(k.verdict.Change.Acknowledged, k.Acknowledged[at].Because)
-		case s.unclean:
-			open = append(open, s)
+		case s.reshuffles:
+			missing = append(missing, s)
 		}
 	}
-	return open
+	return missing
 }
 
 // moves says how many keys a change moves: of the sample, or else by the formula.
 func (c *Change) moves() string {
 	switch {
 	case c.KeysMovedShare != nil:
-		return ofKeys(*c.KeysMovedShare) + " move"
+		return sampleShareText(*c.KeysMovedShare) + " move"
 	case c.ExpectedShare != nil:
-		return ofExpected(*c.ExpectedShare) + " move"
+		return expectedShareText(*c.ExpectedShare) + " move"
 	}
 	return "keys move"
 }
 
-// instead says what to do in the place of an unclean change.
-func instead(from, to partition.Side) string {
+// suggestAlternative says what to do in the place of an unclean change.
+func suggestAlternative(from, to partition.Side) string {
 	if to.Partitions%from.Partitions != 0 {
 		clean := (to.Partitions/from.Partitions + 1) * from.Partitions
 		return "grow to " + count(clean)

@@ -13,7 +13,7 @@ import (
 // since checks a contract that was another one before.
 func since(t testing.TB, before, after string) *plan.Verdict {
 	t.Helper()
-	return parse(t, after)[0].Check(nil, plan.Options{Former: &plan.Former{Name: "main", Contract: parse(t, before)[0]}})
+	return parse(t, after)[0].Check(nil, plan.Options{Baseline: &plan.Baseline{Name: "main", Contract: parse(t, before)[0]}})
 }
 
 // TestChange asserts which changes of a topic are refused.
@@ -51,15 +51,15 @@ func TestChange(t *testing.T) {
 	} {
 		v := since(t, row.before, row.after)
 		r := result(t, v, plan.RuleChange)
-		if r.Passed != row.kept || v.Kept != row.kept || !strings.Contains(r.Message, row.message) {
+		if r.Passed != row.kept || v.Passed != row.kept || !strings.Contains(r.Message, row.message) {
 			t.Errorf("%s to %s: %+v", row.before, row.after, r)
 		}
 		if got := v.Change.ExpectedShare; (got == nil) != math.IsNaN(row.expected) || got != nil && math.Abs(*got-row.expected) > 1e-6 {
 			t.Errorf("%s to %s: %v moves, want %v", row.before, row.after, got, row.expected)
 		}
 	}
-	v := parse(t, topic("java", 12, ""))[0].Check(nil, plan.Options{Former: &plan.Former{Name: "main"}})
-	if r := result(t, v, plan.RuleChange); !v.Kept || r.Message != "a new topic: main has no orders" || !v.Change.New {
+	v := parse(t, topic("java", 12, ""))[0].Check(nil, plan.Options{Baseline: &plan.Baseline{Name: "main"}})
+	if r := result(t, v, plan.RuleChange); !v.Passed || r.Message != "a new topic: main has no orders" || !v.Change.New {
 		t.Errorf("a new topic: %+v", v)
 	}
 }
@@ -75,7 +75,7 @@ func TestChangeMeasured(t *testing.T) {
 		"{topic: t, client: sarama, partitions: 18}":                  17. / 18,
 	} {
 		c := contract(t, 18, "")
-		v := c.Check(keys, plan.Options{Former: &plan.Former{Name: "old.yaml", Contract: parse(t, before)[0]}})
+		v := c.Check(keys, plan.Options{Baseline: &plan.Baseline{Name: "old.yaml", Contract: parse(t, before)[0]}})
 		if got := v.Change.KeysMovedShare; math.Abs(*got-want) > 0.015 || math.Abs(*got-*v.Change.ExpectedShare) > 0.015 || int64(v.Change.KeysMoved) != v.Change.RecordsMoved {
 			t.Errorf("%s: %v moved, want %v", before, *got, want)
 		}
@@ -100,10 +100,10 @@ func TestShrinkingIsRefused(t *testing.T) {
 		text := fmt.Sprintf("{topic: t, client: java, partitions: %d, acknowledged: {from: %d, to: %d, because: ok}}", to, from, to)
 		plain := fmt.Sprintf("{topic: t, client: java, partitions: %d}", to)
 		before := fmt.Sprintf("{topic: t, client: java, partitions: %d}", from)
-		if kept := since(t, before, text).Kept; kept != (to >= from) {
+		if kept := since(t, before, text).Passed; kept != (to >= from) {
 			rt.Errorf("acknowledged: kept %v", kept)
 		}
-		if kept := since(t, before, plain).Kept; kept != (to%from == 0) {
+		if kept := since(t, before, plain).Passed; kept != (to%from == 0) {
 			rt.Errorf("not acknowledged: kept %v", kept)
 		}
 	})

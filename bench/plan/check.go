@@ -41,8 +41,8 @@ type Options struct {
 	// Topic, if set, describes the partitions that the keys were read from.
 	Topic *ingest.Topic
 
-	// Former is the contract's former revision, nil: it is not compared.
-	Former *Former
+	// Baseline is the contract's former revision, nil: it is not compared.
+	Baseline *Baseline
 
 	// Simulation is what [Contract.Simulate] returned, nil: nothing was simulated.
 	Simulation *Simulation
@@ -69,7 +69,7 @@ type Verdict struct {
 	Assumed     bool           `json:"clientAssumed,omitempty"` // the file does not speak of clients
 	Records     int64          `json:"records"`                 // placed by their key; the figures are of these
 	Keys        int            `json:"keys"`                    // distinct, with records and placed by their bytes
-	Kept        bool           `json:"kept"`                    // every rule passed
+	Passed      bool           `json:"kept"`                    // every rule passed
 	Rules       []RuleResult   `json:"rules"`                   // of the rules that the contract states
 	Growth      []Growth       `json:"growth"`                  // every count that is allowed or proposed, in rising order
 	Clients     []ClientResult `json:"clients"`                 // every client that is allowed or proposed, beside the contract's own
@@ -130,7 +130,7 @@ type ClientResult struct {
 	Allowed  bool        `json:"allowed"`  // the contract lists it
 	Proposed bool        `json:"proposed"` // it is what is checked
 	Keys     int         `json:"keys"`     // compared
-	Alike    int         `json:"alike"`    // on the same partition
+	Matching int         `json:"alike"`    // on the same partition
 	Share    *float64    `json:"share"`    // alike / keys; null without keys
 	First    *Difference `json:"first"`    // the first key that differs; null if none does
 }
@@ -211,12 +211,12 @@ type checker struct {
 	verdict *Verdict
 
 	topic      *ingest.Topic
-	former     *Former
+	baseline   *Baseline
 	simulation *Simulation
 }
 
 func newChecker(c *Contract, keys *partition.KeyTable, o Options) *checker {
-	k := &checker{Contract: c, keys: keys, client: cmp.Or(o.Client, c.Client), showKey: o.ShowKey, former: o.Former, simulation: o.Simulation}
+	k := &checker{Contract: c, keys: keys, client: cmp.Or(o.Client, c.Client), showKey: o.ShowKey, baseline: o.Baseline, simulation: o.Simulation}
 	k.topic = o.Topic
 	if keys == nil {
 		k.keys = new(partition.KeyTable)
@@ -238,44 +238,44 @@ func (k *checker) check(sampled bool) *Verdict {
 		Topic: k.Topic, Contract: k.Name, Line: k.Line,
 		Client: k.checked.Client, Partitions: k.checked.Partitions, Unit: k.spread.Unit,
 		Present: Side{k.Client.Name, k.Contract.Partitions}, KeyEncoding: k.KeyEncoding.String(), Assumed: k.ClientAssumed,
-		Basis: k.spread.Basis, NoKeys: !sampled, Records: k.sample.records, Keys: k.sample.keys, Kept: true,
+		Basis: k.spread.Basis, NoKeys: !sampled, Records: k.sample.records, Keys: k.sample.keys, Passed: true,
 		Growth: k.growth(spreader), Clients: []ClientResult{}, Warnings: slices.Clone(k.spread.Warnings),
 	}
 	if k.topic != nil {
 		k.verdict.Warnings = append(k.verdict.Warnings, k.topic.Warnings...)
 	}
-	if k.former != nil {
+	if k.baseline != nil {
 		k.verdict.Change = k.change()
 	}
 	if sampled {
 		k.verdict.Clients = k.compareClients()
-		k.judge(k.maxImbalance, k.maxKeyShare, k.minDistinctKeys, k.enoughKeys)
+		k.evaluate(k.maxImbalance, k.maxKeyShare, k.minDistinctKeys, k.enoughKeys)
 	}
-	k.judge(k.allowedGrowth)
+	k.evaluate(k.allowedGrowth)
 	if sampled {
-		k.judge(k.allowedClients)
+		k.evaluate(k.allowedClients)
 	}
-	k.judge(k.maxReorderedShare, k.coPartitionedWith, k.deadLetterOf, k.workers, k.offsetAsVersion, k.sinceFormer)
+	k.evaluate(k.maxReorderedShare, k.coPartitionedWith, k.deadLetterOf, k.workers, k.offsetAsVersion, k.changeRule)
 	if sampled {
-		k.doubts()
+		k.addWarnings()
 	} else {
-		k.tellUnchecked()
+		k.warnUnchecked()
 	}
 	return k.verdict
 }
 
-// judge adds the results of rules that the contract states.
-func (k *checker) judge(rules ...func() *RuleResult) {
+// evaluate adds the results of rules that the contract states.
+func (k *checker) evaluate(rules ...func() *RuleResult) {
 	for _, rule := range rules {
 		if r := rule(); r != nil {
 			k.verdict.Rules = append(k.verdict.Rules, *r)
-			k.verdict.Kept = k.verdict.Kept && r.Passed
+			k.verdict.Passed = k.verdict.Passed && r.Passed
 		}
 	}
 }
 
-// tellUnchecked warns of limits that need a sample.
-func (k *checker) tellUnchecked() {
+// warnUnchecked warns of limits that need a sample.
+func (k *checker) warnUnchecked() {
 	var stated []string
 	for _, rule := range []string{RuleMaxImbalance, RuleMaxKeyShare, RuleMinDistinctKeys, RuleAllowedClients} {
 		if k.lines[rule] > 0 {
@@ -379,14 +379,14 @@ func (k *checker) compare(other *partition.Client, n int) ClientResult {
 		case !here[i].Decided() && !there[i].Decided():
 			continue
 		case here[i] == there[i]:
-			r.Alike++
+			r.Matching++
 		case r.First == nil:
 			r.First = &Difference{k.showKey(k.keys.Text(i, k.KeyEncoding)), here[i].String(), there[i].String()}
 		}
 		r.Keys++
 	}
 	if r.Keys > 0 {
-		share := float64(r.Alike) / float64(r.Keys)
+		share := float64(r.Matching) / float64(r.Keys)
 		r.Share = &share
 	}
 	return r

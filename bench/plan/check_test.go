@@ -74,7 +74,7 @@ func countries(t testing.TB) *partition.KeyTable {
 func TestCountries(t *testing.T) {
 	c := contract(t, 48, "maxImbalance: 1.5\nmaxKeyShare: 20 %\nminDistinctKeys: 480")
 	v := c.Check(countries(t), plan.Options{})
-	if v.Kept || v.Keys != 12 || v.Records != 1100 || len(v.Rules) != 4 {
+	if v.Passed || v.Keys != 12 || v.Records != 1100 || len(v.Rules) != 4 {
 		t.Fatalf("verdict %+v", v)
 	}
 	for i, want := range []struct {
@@ -133,8 +133,8 @@ func TestLimits(t *testing.T) {
 		if got.Passed != row.kept || got.Message == "" {
 			t.Errorf("%d partitions, %s: %+v", row.partitions, row.limit, got)
 		}
-		if kept := !slices.ContainsFunc(v.Rules, func(r plan.RuleResult) bool { return !r.Passed }); kept != v.Kept {
-			t.Errorf("%d partitions, %s: kept %v with %+v", row.partitions, row.limit, v.Kept, v.Rules)
+		if kept := !slices.ContainsFunc(v.Rules, func(r plan.RuleResult) bool { return !r.Passed }); kept != v.Passed {
+			t.Errorf("%d partitions, %s: kept %v with %+v", row.partitions, row.limit, v.Passed, v.Rules)
 		}
 	}
 }
@@ -235,10 +235,10 @@ func TestGrowthFigures(t *testing.T) {
 func TestAcceptedIdle(t *testing.T) {
 	c := contract(t, 48, "minDistinctKeys: 10")
 	v := c.Check(countries(t), plan.Options{})
-	if !v.Kept || !slices.Contains(v.Warnings, "12 distinct keys < 48 partitions: at least 36 partitions stay idle, which minDistinctKeys 10 accepts") {
+	if !v.Passed || !slices.Contains(v.Warnings, "12 distinct keys < 48 partitions: at least 36 partitions stay idle, which minDistinctKeys 10 accepts") {
 		t.Errorf("verdict %+v", v)
 	}
-	if v := c.Check(numbered(t, 1000), plan.Options{}); !v.Kept ||
+	if v := c.Check(numbered(t, 1000), plan.Options{}); !v.Passed ||
 		!slices.Contains(v.Warnings, "minDistinctKeys 10 is below the 48 partitions: the contract accepts that some stay idle") {
 		t.Errorf("verdict %+v", v)
 	}
@@ -247,7 +247,7 @@ func TestAcceptedIdle(t *testing.T) {
 	if v := grown.Check(countries(t), plan.Options{Partitions: 48}); result(t, v, "partitions").Passed {
 		t.Errorf("verdict %+v", v)
 	}
-	if v := grown.Check(countries(t), plan.Options{}); !v.Kept ||
+	if v := grown.Check(countries(t), plan.Options{}); !v.Passed ||
 		!slices.Contains(v.Warnings, "growth to 48 is allowed, but there at least 36 partitions would stay idle") {
 		t.Errorf("verdict %+v", v)
 	}
@@ -265,8 +265,8 @@ func TestWarnings(t *testing.T) {
 		"allowedClients: [unmasked-murmur2]\nallowedGrowth: [32,48]": "unmasked-murmur2 places all keys as java does at 16, but at 48, which is allowed,",
 	} {
 		v := contract(t, 16, limits).Check(keys, plan.Options{})
-		if !v.Kept || len(v.Warnings) != 1 || !strings.HasPrefix(v.Warnings[0], want) {
-			t.Errorf("%s: kept %v, warnings %q, want %q", limits, v.Kept, v.Warnings, want)
+		if !v.Passed || len(v.Warnings) != 1 || !strings.HasPrefix(v.Warnings[0], want) {
+			t.Errorf("%s: kept %v, warnings %q, want %q", limits, v.Passed, v.Warnings, want)
 		}
 	}
 }
@@ -277,7 +277,7 @@ func TestNothingToMeasure(t *testing.T) {
 	ignoring := parse(t, "topic: t\nclient: kafka-go\npartitions: 1\n"+limits)[0].Check(numbered(t, 9), plan.Options{})
 	empty := contract(t, 1, "maxImbalance: 1000\nmaxKeyShare: 1\nminDistinctKeys: 1").Check(table(t, []string{"a", "b"}, 0, 0), plan.Options{})
 	for _, v := range []*plan.Verdict{ignoring, empty} {
-		if v.Kept {
+		if v.Passed {
 			t.Errorf("kept: %+v", v)
 		}
 		for _, r := range v.Rules {
@@ -302,20 +302,20 @@ func TestUncountedKeys(t *testing.T) {
 		t.Fatal(err)
 	}
 	v := contract(t, 2, "maxKeyShare: 75 %\nminDistinctKeys: 2").Check(keys, plan.Options{})
-	if !v.Kept || v.Keys != 2 || v.Records != 4 {
+	if !v.Passed || v.Keys != 2 || v.Records != 4 {
 		t.Errorf("verdict %+v", v)
 	}
 	if len(v.Warnings) == 0 || !strings.Contains(v.Warnings[0], "null or empty key") {
 		t.Errorf("warnings %q", v.Warnings)
 	}
-	if v := contract(t, 2, "minDistinctKeys: 3").Check(keys, plan.Options{}); v.Kept {
+	if v := contract(t, 2, "minDistinctKeys: 3").Check(keys, plan.Options{}); v.Passed {
 		t.Errorf("a key without records counts: %+v", v)
 	}
-	if v := contract(t, 2, "allowedClients: [librdkafka-murmur2-random]").Check(keys, plan.Options{}); !v.Kept || v.Clients[0].Keys != 3 {
+	if v := contract(t, 2, "allowedClients: [librdkafka-murmur2-random]").Check(keys, plan.Options{}); !v.Passed || v.Clients[0].Keys != 3 {
 		t.Errorf("null keys that neither places: %+v", v)
 	}
 	// librdkafka's murmur2 puts null keys on the partition of the empty key.
-	if v := contract(t, 2, "allowedClients: [librdkafka-murmur2]").Check(keys, plan.Options{}); v.Kept || v.Clients[0].First.Key != nil {
+	if v := contract(t, 2, "allowedClients: [librdkafka-murmur2]").Check(keys, plan.Options{}); v.Passed || v.Clients[0].First.Key != nil {
 		t.Errorf("null keys that one places: %+v", v)
 	}
 }
@@ -393,7 +393,7 @@ func TestTightening(t *testing.T) {
 				rt.Errorf("tighter, and kept: %+v, was %+v", after.Rules[i], r)
 			}
 		}
-		if !before.Kept && after.Kept {
+		if !before.Passed && after.Passed {
 			rt.Error("a tighter contract is kept")
 		}
 	})

@@ -32,7 +32,7 @@ func (k *checker) churner(from partition.Side, to partition.Mapping) *bench.Chur
 	case keys.Hidden() != nil: // they are replayed as they are
 	case from.Encoding == k.KeyEncoding && to.Encoding == k.KeyEncoding:
 		// The keys are bytes already.
-		from.Mapping, to = written(from.Mapping), written(to)
+		from.Mapping, to = forEncodedKeys(from.Mapping), forEncodedKeys(to)
 	default:
 		if keys = k.texts(); keys == nil {
 			return nil
@@ -45,8 +45,8 @@ func (k *checker) churner(from partition.Side, to partition.Mapping) *bench.Chur
 	return churner
 }
 
-// written returns a mapping as it sees keys that are encoded already.
-func written(m partition.Mapping) partition.Mapping {
+// forEncodedKeys returns a mapping as it sees keys that are encoded already.
+func forEncodedKeys(m partition.Mapping) partition.Mapping {
 	return partition.Mapping{Client: m.Client.ForEncoding(m.Encoding), Encoding: partition.Raw}
 }
 
@@ -68,17 +68,17 @@ func (k *checker) texts() *partition.KeyTable {
 // movedShare returns the share of keys that are on another partition on the other
 // side, of the sample or else what is expected of uniform hashes, nil if neither is
 // known, and how a sentence says it with another share.
-func (k *checker) movedShare(from, to partition.Side) (moved *float64, say func(float64) string) {
+func (k *checker) movedShare(from, to partition.Side) (moved *float64, format func(float64) string) {
 	if churner := k.churner(from, to.Mapping); churner != nil {
 		if moved = churner.Churn(to.Partitions).KeysMovedShare; moved != nil {
-			return moved, ofKeys
+			return moved, sampleShareText
 		}
 	}
 	moved, _ = expected(partition.Change{From: from, To: to})
-	return moved, ofExpected
+	return moved, expectedShareText
 }
 
-// ofKeys says a share of the sample's keys, ofExpected one of keys that nobody has
+// sampleShareText says a share of the sample's keys, ofExpected one of keys that nobody has
 // seen.
-func ofKeys(share float64) string     { return metrics.Percent(share) + " of the keys" }
-func ofExpected(share float64) string { return "about " + metrics.Percent(share) + " of keys" }
+func sampleShareText(share float64) string   { return metrics.Percent(share) + " of the keys" }
+func expectedShareText(share float64) string { return "about " + metrics.Percent(share) + " of keys" }

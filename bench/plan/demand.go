@@ -45,12 +45,12 @@ const (
 
 // Check returns what is wrong with a demand.
 func (d *Demand) Check() error {
-	least, most := 1e-4, 1e7 // of a consumer in simulations
+	lower, upper := 1e-4, 1e7 // of a consumer in simulations
 	if d.By == bench.Bytes {
-		least, most = 1000, 1e9
+		lower, upper = 1000, 1e9
 	}
-	if !(d.ConsumerRate >= least && d.ConsumerRate <= most) {
-		return fmt.Errorf("plan: the rate of a consumer is %g %s a second: want %g to %g", d.ConsumerRate, d.By, least, most)
+	if !(d.ConsumerRate >= lower && d.ConsumerRate <= upper) {
+		return fmt.Errorf("plan: the rate of a consumer is %g %s a second: want %g to %g", d.ConsumerRate, d.By, lower, upper)
 	}
 	for _, f := range []struct {
 		name  string
@@ -86,7 +86,7 @@ func (d *Demand) Check() error {
 			return fmt.Errorf("plan: %d members: want 1 or more", m)
 		}
 	}
-	if design := d.design(); !(design >= 1e-6 && design <= 1e15) {
+	if design := d.designRate(); !(design >= 1e-6 && design <= 1e15) {
 		return fmt.Errorf("plan: the rate grows to %g a second, which is out of range", design)
 	}
 	return nil
@@ -94,13 +94,13 @@ func (d *Demand) Check() error {
 
 // maxSearched is the largest partition count that is looked at: as many as one broker
 // should have of all topics.
-const maxSearched = mostReplicas
+const maxSearched = maxReplicasPerBroker
 
 // growth returns by what the rate is multiplied at the horizon.
 func (d *Demand) growth() float64 { return math.Pow(1+d.GrowthPerYear, d.HorizonYears) }
 
-// design returns the rate that a plan must carry: that of the peak at the horizon.
-func (d *Demand) design() float64 { return d.Rate * d.growth() }
+// designRate returns the rate that a plan must carry: that of the peak at the horizon.
+func (d *Demand) designRate() float64 { return d.Rate * d.growth() }
 
 // recovery returns by how much faster than records come consumers must be to drain
 // the backlog of an outage in time: while they drain, records still come, so that
@@ -112,25 +112,25 @@ func (d *Demand) recovery() float64 {
 	return 1 + d.OutageSeconds/d.DrainSeconds
 }
 
-// consumer returns the rate that a plan may give to one consumer.
-func (d *Demand) consumer() float64 { return d.ConsumerRate * min(d.Utilisation, 1/d.recovery()) }
+// consumerLimit returns the rate that a plan may give to one consumer.
+func (d *Demand) consumerLimit() float64 { return d.ConsumerRate * min(d.Utilisation, 1/d.recovery()) }
 
-// partition returns the rate that a plan may give to one partition, which one
+// partitionLimit returns the rate that a plan may give to one partition, which one
 // consumer reads.
-func (d *Demand) partition() float64 {
+func (d *Demand) partitionLimit() float64 {
 	if d.PartitionRate == 0 {
-		return d.consumer()
+		return d.consumerLimit()
 	}
-	return min(d.consumer(), d.PartitionRate*d.Utilisation)
+	return min(d.consumerLimit(), d.PartitionRate*d.Utilisation)
 }
 
-// partitionOf returns the rate that a plan may give to one of n partitions, which a goal
+// partitionLimitAt returns the rate that a plan may give to one of n partitions, which a goal
 // for the imbalance may make less.
-func (d *Demand) partitionOf(n int) float64 {
+func (d *Demand) partitionLimitAt(n int) float64 {
 	if d.MaxImbalance == 0 {
-		return d.partition()
+		return d.partitionLimit()
 	}
-	return min(d.partition(), d.MaxImbalance*d.design()/float64(n))
+	return min(d.partitionLimit(), d.MaxImbalance*d.designRate()/float64(n))
 }
 
 // roundingSlack is how much more than allowed a load may be because of rounding.
@@ -138,13 +138,13 @@ const roundingSlack = 1e-9
 
 // throughputBound returns the least partition count that could carry the design rate
 // if keys spread evenly: max(T/P, T/C).
-func (d *Demand) throughputBound() int { return atLeast(d.design() / d.partition()) }
+func (d *Demand) throughputBound() int { return ceil(d.designRate() / d.partitionLimit()) }
 
-// fewest returns the least partition count that is thought of: a topic never shrinks.
-func (d *Demand) fewest() int { return max(1, d.throughputBound(), d.From) }
+// minPartitions returns the least partition count that is thought of: a topic never shrinks.
+func (d *Demand) minPartitions() int { return max(1, d.throughputBound(), d.From) }
 
-// atLeast rounds up, but not because of rounding errors.
-func atLeast(x float64) int { return int(math.Ceil(min(x*(1-roundingSlack), 1<<53))) }
+// ceil rounds up, but not because of rounding errors.
+func ceil(x float64) int { return int(math.Ceil(min(x*(1-roundingSlack), 1<<53))) }
 
 // largestGroup returns how many members the group has at its largest, 0 if it has as
 // many as partitions.
@@ -177,9 +177,9 @@ func (d *Demand) dividesEvenly(n int) bool {
 	return true
 }
 
-// unit returns the number whose multiples divide well: among all sizes of the group,
+// divisor returns the number whose multiples divide well: among all sizes of the group,
 // or else among 2, 3 and 6 consumers.
-func (d *Demand) unit() int {
+func (d *Demand) divisor() int {
 	if len(d.Members) == 0 {
 		return 6
 	}
@@ -194,11 +194,11 @@ func (d *Demand) unit() int {
 	return unit
 }
 
-// nextClean returns the next count above n that divides well.
-func (d *Demand) nextClean(n int) int { return (n/d.unit() + 1) * d.unit() }
+// nextDivisible returns the next count above n that divides well.
+func (d *Demand) nextDivisible(n int) int { return (n/d.divisor() + 1) * d.divisor() }
 
-// isClean reports whether n divides well.
-func (d *Demand) isClean(n int) bool { return n%d.unit() == 0 }
+// isDivisible reports whether n divides well.
+func (d *Demand) isDivisible(n int) bool { return n%d.divisor() == 0 }
 
 // assumedRecordBytes is how large records are where rates are in bytes and nothing
 // says it. It changes latencies, not loads.
@@ -215,21 +215,21 @@ func (d *Demand) recordBytes() float64 {
 // recordRate returns the design rate in records.
 func (d *Demand) recordRate() float64 {
 	if d.By == bench.Bytes {
-		return d.design() / d.recordBytes()
+		return d.designRate() / d.recordBytes()
 	}
-	return d.design()
+	return d.designRate()
 }
 
 // serviceRate returns how many records a consumer works off in a second.
-func (d *Demand) serviceRate() float64 { return d.ConsumerRate * d.recordRate() / d.design() }
+func (d *Demand) serviceRate() float64 { return d.ConsumerRate * d.recordRate() / d.designRate() }
 
 // byteRate returns the design rate in bytes, NaN if the size of records is unknown.
 func (d *Demand) byteRate() float64 {
 	switch {
 	case d.By == bench.Bytes:
-		return d.design()
+		return d.designRate()
 	case d.RecordBytes > 0:
-		return d.design() * d.RecordBytes
+		return d.designRate() * d.RecordBytes
 	}
 	return math.NaN()
 }

@@ -45,6 +45,6 @@ func (k *checker) observedTopic() *ingest.Topic {
 	}
 	t := *k.topic
 	t.WhatIf = k.client != k.Client ||
-		k.former != nil && k.former.Contract != nil && k.sideOf(k.former.Contract).Mapping != k.proposed().Mapping
+		k.baseline != nil && k.baseline.Contract != nil && k.sideOf(k.baseline.Contract).Mapping != k.proposed().Mapping
 	return &t
 }

@@ -25,8 +25,8 @@ func (k *checker) offsetAsVersion() *RuleResult {
 	}
 	r := k.result(RuleOffsetAsVersion, Share)
 	from, to := k.side(), k.proposed()
-	if k.former != nil && k.former.Contract != nil {
-		from = k.sideOf(k.former.Contract)
+	if k.baseline != nil && k.baseline.Contract != nil {
+		from = k.sideOf(k.baseline.Contract)
 	}
 	change := "change"
 	if from == to && len(k.AllowedGrowth) > 0 && slices.Max(k.AllowedGrowth) > from.Partitions {
@@ -38,7 +38,7 @@ func (k *checker) offsetAsVersion() *RuleResult {
 		r.Message = "the partition count stays, and so do the offsets that consumers take for versions"
 		return r
 	}
-	share, say := k.movedShare(from, to)
+	share, format := k.movedShare(from, to)
 	if r.Observed = share; share != nil && *share == 0 {
 		r.Message = "no key moves, and offsets stay versions"
 		return r
@@ -46,7 +46,7 @@ func (k *checker) offsetAsVersion() *RuleResult {
 	r.Passed = false
 	moved := "keys"
 	if share != nil {
-		moved = say(*share)
+		moved = format(*share)
 	}
 	r.Message = fmt.Sprintf("the %s from %s to %s moves %s to other offsets, which consumers take for versions: updates and deletes are lost; take the version from the record",
 		change, count(from.Partitions), count(to.Partitions), moved)

@@ -47,8 +47,8 @@ const notYAMLFix = "a contract is YAML, and is named before the file of keys"
 func Parse(r io.Reader, name string) ([]*Contract, error) {
 	var text bytes.Buffer
 	documents, err := config.Parse(io.TeeReader(r, &text), name)
-	if wrong := (*config.Error)(nil); errors.As(err, &wrong) && strings.HasPrefix(wrong.Problem, "not YAML") {
-		wrong.Fix = notYAMLFix
+	if problem := (*config.Error)(nil); errors.As(err, &problem) && strings.HasPrefix(problem.Problem, "not YAML") {
+		problem.Fix = notYAMLFix
 	}
 	if err != nil {
 		return nil, err
@@ -236,22 +236,22 @@ func (f *contractFile) keyEncoding(c *Contract, field string, v *config.Node) er
 
 // whole returns a number from 1 to most in plain digits: 012 and 1e3 have several
 // meanings.
-func (f *contractFile) whole(field string, v *config.Node, most int) (int, error) {
-	fix := fmt.Sprintf("write a whole number from 1 to %d", most)
+func (f *contractFile) whole(field string, v *config.Node, upper int) (int, error) {
+	fix := fmt.Sprintf("write a whole number from 1 to %d", upper)
 	switch n, err := strconv.Atoi(v.Text); {
 	case v.Kind == config.Number && err == nil && strconv.Itoa(n) == v.Text:
-		if n >= 1 && n <= most {
+		if n >= 1 && n <= upper {
 			return n, nil
 		}
 		if n < 1 {
 			return 0, f.ErrorAtNode(v, field, fmt.Sprintf("%d is below 1", n), fix)
 		}
-		return 0, f.ErrorAtNode(v, field, fmt.Sprintf("%d is above %d", n, most), fix)
+		return 0, f.ErrorAtNode(v, field, fmt.Sprintf("%d is above %d", n, upper), fix)
 	case v.Kind == config.Number:
-		if x, ok := number(v); ok && x >= 1 && x <= float64(most) && x == math.Trunc(x) && strings.Contains(v.Text, ".") {
+		if x, ok := number(v); ok && x >= 1 && x <= float64(upper) && x == math.Trunc(x) && strings.Contains(v.Text, ".") {
 			fix = fmt.Sprintf("write %.0f", x)
 		}
-	case v.Kind == config.String && err == nil && n >= 1 && n <= most:
+	case v.Kind == config.String && err == nil && n >= 1 && n <= upper:
 		fix = fmt.Sprintf("write %d, without quotes", n)
 	}
 	return 0, f.ErrorAtNode(v, field, v.Shown()+" is not a whole number in plain digits", fix)

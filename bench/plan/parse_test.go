@@ -50,10 +50,10 @@ func TestParse(t *testing.T) {
 		t.Errorf("lines %d, %d, %d of %s", c.Line, c.LineOf("maxKeyShare"), c.LineOf("allowedClients"), c.Name)
 	}
 
-	least := parse(t, "{topic: 2024, client: java, partitions: 1}")[0]
-	if least.Topic != "2024" || least.KeyEncoding != partition.Raw || least.AllowedGrowth != nil || least.AllowedClients != nil ||
-		least.MaxImbalance != 0 || least.MaxKeyShare != 0 || least.MinDistinctKeys != 0 || least.LineOf("maxImbalance") != 1 {
-		t.Errorf("parsed as %+v", least)
+	lower := parse(t, "{topic: 2024, client: java, partitions: 1}")[0]
+	if lower.Topic != "2024" || lower.KeyEncoding != partition.Raw || lower.AllowedGrowth != nil || lower.AllowedClients != nil ||
+		lower.MaxImbalance != 0 || lower.MaxKeyShare != 0 || lower.MinDistinctKeys != 0 || lower.LineOf("maxImbalance") != 1 {
+		t.Errorf("parsed as %+v", lower)
 	}
 	for text, want := range map[string]float64{
 		"0.2": 0.2, "20 %": 0.2, "20%": 0.2, `"20 %"`: 0.2, "1": 1, "100 %": 1, "0.1 %": 0.001, "33.3 %": 0.333, "1.0": 1,
@@ -136,8 +136,8 @@ func TestParseErrors(t *testing.T) {
 		"topic: t\nclient: java\npartitions: 0":              "partitions: 0 is below 1; write a whole number from 1 to 1000000",
 	} {
 		_, err := plan.Parse(strings.NewReader(text), "orders.yaml")
-		wrong := (*plan.ContractError)(nil)
-		if !errors.As(err, &wrong) {
+		problem := (*plan.ContractError)(nil)
+		if !errors.As(err, &problem) {
 			t.Errorf("%q: %v, which is no ContractError", text, err)
 			continue
 		}
@@ -191,7 +191,7 @@ func FuzzParse(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		contracts, err := plan.Parse(strings.NewReader(text), "fuzz.yaml")
 		if err != nil {
-			if wrong := (*plan.ContractError)(nil); !errors.As(err, &wrong) || contracts != nil {
+			if problem := (*plan.ContractError)(nil); !errors.As(err, &problem) || contracts != nil {
 				t.Fatalf("%v, %v", contracts, err)
 			}
 			if message := err.Error(); !utf8.ValidString(message) || strings.ContainsAny(message, "\x1b\r\x00") {

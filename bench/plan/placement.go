@@ -67,7 +67,7 @@ func (k *checker) plannedImbalance(r *RuleResult) bool {
 	if !r.Passed {
 		sign = ">"
 	}
-	observed, limit := apart(*r.Observed, *r.Limit, 1, "×")
+	observed, limit := formatAgainstLimit(*r.Observed, *r.Limit, 1, "×")
 	placed := "hot keys"
 	if len(p.Tenants) > 0 {
 		placed = "tenants"

@@ -40,23 +40,23 @@ func TestPlanFile(t *testing.T) {
 	if _, err := keys.Add([]byte("hot"), 8000, 0, 0); err != nil {
 		t.Fatal(err)
 	}
-	for placement, want := range map[string]float64{
+	for routing, want := range map[string]float64{
 		"": 0.75 * 4, // a quarter of the users beside the hot key
 		`"salted": [{"key": "hot", "salts": 4, "place": "placed"}],`: 1,
 		`"salted": [{"key": "hot", "salts": 2, "place": "placed"}],`: 5. / 12 * 4,
 		`"isolated": {"keys": [{"key": "hot"}], "partitions": 1},`:   8. / 12 * 4,
 	} {
-		c := parse(t, fmt.Sprintf(planFile, placement))[0]
-		if c.Topic != "orders" || c.MinDistinctKeys != 40 || c.LineOf("maxImbalance") == 0 || (c.Placement == nil) != (placement == "") {
+		c := parse(t, fmt.Sprintf(planFile, routing))[0]
+		if c.Topic != "orders" || c.MinDistinctKeys != 40 || c.LineOf("maxImbalance") == 0 || (c.Placement == nil) != (routing == "") {
 			t.Fatalf("read as %+v", c)
 		}
 		v := c.Check(keys, plan.Options{})
 		r := result(t, v, plan.RuleMaxImbalance)
 		if math.Abs(*r.Observed-want) > 0.1 || r.Passed != (want < 1.2) {
-			t.Errorf("%s: %+v, observed %v, want %v", placement, r, *r.Observed, want)
+			t.Errorf("%s: %+v, observed %v, want %v", routing, r, *r.Observed, want)
 		}
-		if placed := strings.HasSuffix(r.Message, "with hot keys placed as the plan says"); placed != (placement != "") {
-			t.Errorf("%s: %s", placement, r.Message)
+		if placed := strings.HasSuffix(r.Message, "with hot keys placed as the plan says"); placed != (routing != "") {
+			t.Errorf("%s: %s", routing, r.Message)
 		}
 	}
 
@@ -76,7 +76,7 @@ func TestPlanFile(t *testing.T) {
 		t.Errorf("%+v, %q", r, chosen.Warnings)
 	}
 	redacted := strings.Replace(fmt.Sprintf(planFile, ""), "\n  \"partitions\": 4,", "", 1)
-	if v := parse(t, redacted)[0].Check(keys, plan.Options{}); v.Kept || len(v.Warnings) != 1 || !strings.Contains(v.Warnings[0], "does not name its hot keys") {
+	if v := parse(t, redacted)[0].Check(keys, plan.Options{}); v.Passed || len(v.Warnings) != 1 || !strings.Contains(v.Warnings[0], "does not name its hot keys") {
 		t.Errorf("a redacted plan: %q", v.Warnings)
 	}
 	if _, err := plan.Parse(strings.NewReader(strings.Replace(redacted, "plan/v1", "plan/v2", 1)), "plan.json"); err == nil || !strings.Contains(err.Error(), `"keyspread/plan/v2" is neither a contract nor a plan that this keyspread reads; give`) {

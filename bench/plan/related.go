@@ -47,11 +47,11 @@ func (k *checker) coPartitionedWith() *RuleResult {
 			continue
 		}
 		problem := fmt.Sprintf("%s has %s", topic, differences(to, from))
-		moved, say := k.movedShare(from, to)
+		moved, format := k.movedShare(from, to)
 		if moved == nil {
 			r.Observed = nil
 		} else {
-			problem += fmt.Sprintf(" (%s meet)", say(1-*moved))
+			problem += fmt.Sprintf(" (%s meet)", format(1-*moved))
 			if r.Observed != nil {
 				r.Observed = new(min(1-*moved, *r.Observed))
 			}

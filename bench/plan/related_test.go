@@ -113,7 +113,7 @@ func TestUnknownTopics(t *testing.T) {
 		t.Errorf("%+v", v.Rules)
 	}
 	plan.Link([]*plan.Contract{orders, parse(t, "topic: payments\nclient: java\npartitions: 12")[0]})
-	if v := orders.Check(nil, plan.Options{}); !v.Kept {
+	if v := orders.Check(nil, plan.Options{}); !v.Passed {
 		t.Errorf("%+v", v.Rules)
 	}
 }
@@ -149,7 +149,7 @@ func TestOffsetAsVersion(t *testing.T) {
 		{"", plan.Options{Client: client(t, "franz-go")}, 0},
 		{"", plan.Options{Partitions: 24}, 0.5},
 		{"allowedGrowth: [24, 48]", plan.Options{}, 0.75},
-		{"", plan.Options{Former: &plan.Former{Name: "main", Contract: contract(t, 6, "")}}, 0.5},
+		{"", plan.Options{Baseline: &plan.Baseline{Name: "main", Contract: contract(t, 6, "")}}, 0.5},
 	} {
 		r := result(t, contract(t, 12, "offsetAsVersion: true\n"+row.limits).Check(keys, row.o), plan.RuleOffsetAsVersion)
 		if r.Passed != (row.moved == 0) || math.Abs(*r.Observed-row.moved) > 0.02 {

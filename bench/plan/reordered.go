@@ -26,7 +26,7 @@ func (f *contractFile) strategy(c *Contract, field string, v *config.Node) (err 
 // A Simulation is what a contract's scenario does to the order of records.
 type Simulation struct {
 	Scenario string        // its name
-	Own      bool          // the traffic is the scenario's own, not of the sample
+	OwnKeys  bool          // the traffic is the scenario's own, not of the sample
 	Worst    *bench.Result // of the strategy's rows the one that loses most order
 }
 
@@ -39,7 +39,7 @@ func (c *Contract) Simulate(ctx context.Context, file *bench.ScenarioFile, keys 
 		fmt.Sprintf("topic.client=%q", cmp.Or(o.Client, c.Client).Name),
 		fmt.Sprintf("topic.keyEncoding=%q", c.KeyEncoding))
 	read.Partitions = []int{cmp.Or(o.Partitions, c.Partitions)}
-	read.Only = []string{cmp.Or(c.Strategy, DefaultStrategy)}
+	read.Strategies = []string{cmp.Or(c.Strategy, DefaultStrategy)}
 	read.Profile = keys
 	s, err := file.Scenario(read)
 	if err != nil {
@@ -51,7 +51,7 @@ func (c *Contract) Simulate(ctx context.Context, file *bench.ScenarioFile, keys 
 		return nil, err
 	}
 	worst := slices.MaxFunc(results, func(a, b *bench.Result) int { return cmp.Compare(a.ReorderedShare, b.ReorderedShare) })
-	return &Simulation{Scenario: s.Name, Own: keys == nil || s.Workload.Replay != nil, Worst: worst}, nil
+	return &Simulation{Scenario: s.Name, OwnKeys: keys == nil || s.Workload.Replay != nil, Worst: worst}, nil
 }
 
 // maxReorderedShare is the only rule that looks at time.
@@ -67,13 +67,13 @@ func (k *checker) maxReorderedShare() *RuleResult {
 	}
 	worst := k.simulation.Worst
 	r.Observed, r.Passed = &worst.ReorderedShare, worst.ReorderedShare <= k.MaxReorderedShare
-	observed, limit := apart(worst.ReorderedShare, k.MaxReorderedShare, 100, " %")
+	observed, limit := formatAgainstLimit(worst.ReorderedShare, k.MaxReorderedShare, 100, " %")
 	sign, advice := "≤", ""
 	if !r.Passed {
 		sign, advice = ">", fmt.Sprintf("; keyspread simulate %s shows why", k.Scenario)
 	}
 	traffic := "the keys of the sample"
-	if k.simulation.Own {
+	if k.simulation.OwnKeys {
 		traffic = "its own keys"
 	}
 	r.Message = fmt.Sprintf("reordered share %s %s %s: %s of %s overtaken in scenario %s with %s, strategy %s%s",

@@ -20,9 +20,9 @@ strategies: [key-hash, two-choices]
 `
 
 // simulated runs the scenario of a contract.
-func simulated(t testing.TB, c *plan.Contract, scenario string, keys *partition.KeyTable, o plan.Options) *plan.Simulation {
+func simulated(t testing.TB, c *plan.Contract, sc string, keys *partition.KeyTable, o plan.Options) *plan.Simulation {
 	t.Helper()
-	file, err := bench.ParseScenario(strings.NewReader(scenario), "growing.yaml")
+	file, err := bench.ParseScenario(strings.NewReader(sc), "growing.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -40,8 +40,8 @@ func TestMaxReorderedShare(t *testing.T) {
 	keys := numbered(t, 500)
 	c := contract(t, 12, rule+"0.01 %")
 	s := simulated(t, c, growing, keys, plan.Options{})
-	if w := s.Worst; w.Strategy != plan.DefaultStrategy || w.Partitions != 12 || w.Keys != 500 || s.Own || w.ReorderedShare < 0.001 {
-		t.Fatalf("%s over %d with %d keys, own %v: %v reordered", w.Label, w.Partitions, w.Keys, s.Own, w.ReorderedShare)
+	if w := s.Worst; w.Strategy != plan.DefaultStrategy || w.Partitions != 12 || w.Keys != 500 || s.OwnKeys || w.ReorderedShare < 0.001 {
+		t.Fatalf("%s over %d with %d keys, own %v: %v reordered", w.Label, w.Partitions, w.Keys, s.OwnKeys, w.ReorderedShare)
 	}
 	r := result(t, c.Check(keys, plan.Options{Simulation: s}), plan.RuleMaxReorderedShare)
 	if r.Passed || *r.Observed != s.Worst.ReorderedShare || !strings.Contains(r.Message, "in scenario growing with the keys of the sample, strategy key-hash; keyspread simulate growing.yaml shows why") {
@@ -55,8 +55,8 @@ func TestMaxReorderedShare(t *testing.T) {
 	}
 
 	own := simulated(t, contract(t, 12, rule+"1 %\nstrategy: two-choices"), growing, nil, plan.Options{Partitions: 8})
-	if w := own.Worst; w.Strategy != "two-choices" || w.Partitions != 8 || w.Keys != 1000 || !own.Own {
-		t.Errorf("%s over %d with %d keys, own %v", w.Label, w.Partitions, w.Keys, own.Own)
+	if w := own.Worst; w.Strategy != "two-choices" || w.Partitions != 8 || w.Keys != 1000 || !own.OwnKeys {
+		t.Errorf("%s over %d with %d keys, own %v", w.Label, w.Partitions, w.Keys, own.OwnKeys)
 	}
 	// Records of a key stay in order as long as its partition does.
 	still := strings.Replace(growing, "changes: [{at: 10s, partitions: 24}]\n", "", 1)

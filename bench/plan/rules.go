@@ -57,7 +57,7 @@ func (k *checker) maxImbalance() *RuleResult {
 			heaviest = l
 		}
 	}
-	observed, limit := apart(*r.Observed, *r.Limit, 1, "×")
+	observed, limit := formatAgainstLimit(*r.Observed, *r.Limit, 1, "×")
 	share := metrics.Percent(float64(k.By.Of(heaviest.Records, heaviest.Bytes)) / total)
 	if r.Passed {
 		r.Message = fmt.Sprintf("imbalance %s ≤ %s: %s %d, the heaviest of %s, has %s of the %s",
@@ -85,7 +85,7 @@ func (k *checker) maxKeyShare() *RuleResult {
 	}
 	share := float64(k.sample.topLoad) / float64(k.sample.load)
 	r.Observed, r.Passed = &share, share <= k.MaxKeyShare
-	observed, limit := apart(share, k.MaxKeyShare, 100, " %")
+	observed, limit := formatAgainstLimit(share, k.MaxKeyShare, 100, " %")
 	sign := "≤"
 	if !r.Passed {
 		sign = ">"
@@ -150,10 +150,10 @@ func (k *checker) acceptsIdle() bool {
 }
 
 // countKeys is the result of a rule that wants a number of distinct keys.
-func (k *checker) countKeys(rule string, least int) *RuleResult {
+func (k *checker) countKeys(rule string, lower int) *RuleResult {
 	r := k.result(rule, Keys)
-	limit, observed := float64(least), float64(k.sample.keys)
-	r.Limit, r.Observed, r.Passed = &limit, &observed, k.sample.keys >= least
+	limit, observed := float64(lower), float64(k.sample.keys)
+	r.Limit, r.Observed, r.Passed = &limit, &observed, k.sample.keys >= lower
 	return r
 }
 
@@ -215,7 +215,7 @@ func (g Growth) move() string {
 	case g.KeysMovedShare == nil && g.ExpectedShare == nil:
 		return fmt.Sprintf("%s (%s)", count(g.Partitions), clean)
 	case g.KeysMovedShare == nil:
-		return fmt.Sprintf("%s (%s move, %s)", count(g.Partitions), ofExpected(*g.ExpectedShare), clean)
+		return fmt.Sprintf("%s (%s move, %s)", count(g.Partitions), expectedShareText(*g.ExpectedShare), clean)
 	}
 	return fmt.Sprintf("%s (%s of keys move, %s)", count(g.Partitions), metrics.Percent(*g.KeysMovedShare), clean)
 }
@@ -230,7 +230,7 @@ func (k *checker) allowedClients() *RuleResult {
 	for _, client := range k.AllowedClients {
 		r.Allowed = append(r.Allowed, client.Name)
 	}
-	var problems, alike []string
+	var problems, matching []string
 	for _, c := range k.verdict.Clients {
 		if c.Share == nil {
 			r.Observed = nil
@@ -239,30 +239,30 @@ func (k *checker) allowedClients() *RuleResult {
 		}
 		switch {
 		case !c.Allowed && len(k.AllowedClients) == 0:
-			problems = append(problems, fmt.Sprintf("%s instead of %s: the contract allows no other client (%s)", c.Client, k.Client.Name, k.likeness(c)))
+			problems = append(problems, fmt.Sprintf("%s instead of %s: the contract allows no other client (%s)", c.Client, k.Client.Name, k.describeAgreement(c)))
 		case !c.Allowed:
-			problems = append(problems, fmt.Sprintf("%s instead of %s: not one of %s (%s)", c.Client, k.Client.Name, join(r.Allowed, "or"), k.likeness(c)))
+			problems = append(problems, fmt.Sprintf("%s instead of %s: not one of %s (%s)", c.Client, k.Client.Name, join(r.Allowed, "or"), k.describeAgreement(c)))
 		case c.First != nil || c.Keys == 0:
-			problems = append(problems, fmt.Sprintf("%s %s", c.Client, k.likeness(c)))
+			problems = append(problems, fmt.Sprintf("%s %s", c.Client, k.describeAgreement(c)))
 		default:
-			alike = append(alike, c.Client)
+			matching = append(matching, c.Client)
 		}
 	}
 	switch {
 	case len(problems) > 0:
 		r.Passed, r.Message = false, strings.Join(problems, "; ")
-	case len(alike) == 0:
+	case len(matching) == 0:
 		r.Message = fmt.Sprintf("%s and no other client", k.Client.Name)
-	case len(alike) == 1:
-		r.Message = fmt.Sprintf("%s places all keys as %s does", alike[0], k.Client.Name)
+	case len(matching) == 1:
+		r.Message = fmt.Sprintf("%s places all keys as %s does", matching[0], k.Client.Name)
 	default:
-		r.Message = fmt.Sprintf("%s place all keys as %s does", join(alike, "and"), k.Client.Name)
+		r.Message = fmt.Sprintf("%s place all keys as %s does", join(matching, "and"), k.Client.Name)
 	}
 	return r
 }
 
-// likeness says how far a client agrees with the contract's.
-func (k *checker) likeness(c ClientResult) string {
+// describeAgreement says how far a client agrees with the contract's.
+func (k *checker) describeAgreement(c ClientResult) string {
 	if records, _ := k.keys.Total(); records == 0 {
 		return fmt.Sprintf("cannot be compared with %s: there are no records", k.Client.Name)
 	}
@@ -273,11 +273,11 @@ func (k *checker) likeness(c ClientResult) string {
 		return fmt.Sprintf("places all keys as %s does", k.Client.Name)
 	}
 	return fmt.Sprintf("places %s of the keys (%s of %s) as %s does, the first difference is key %s: %s instead of %s",
-		metrics.Percent(*c.Share), count(c.Alike), count(c.Keys), k.Client.Name, c.First.Name(), c.First.Other, c.First.Present)
+		metrics.Percent(*c.Share), count(c.Matching), count(c.Keys), k.Client.Name, c.First.Name(), c.First.Other, c.First.Present)
 }
 
-// doubts adds what keeps the contract and is still worth knowing.
-func (k *checker) doubts() {
+// addWarnings adds what keeps the contract and is still worth knowing.
+func (k *checker) addWarnings() {
 	if k.acceptsIdle() && k.sample.keys >= k.checked.Partitions { // else the rule says so
 		k.warn("minDistinctKeys %s is below the %s: the contract accepts that some stay idle", count(k.MinDistinctKeys), metrics.Plural(int64(k.Contract.Partitions), k.spread.Unit))
 	}
@@ -304,7 +304,7 @@ func (k *checker) doubts() {
 		}
 		// What is broken already needs no warning of growth.
 		if balanced && g.Imbalance != nil && *g.Imbalance > k.MaxImbalance {
-			observed, limit := apart(*g.Imbalance, k.MaxImbalance, 1, "×")
+			observed, limit := formatAgainstLimit(*g.Imbalance, k.MaxImbalance, 1, "×")
 			k.warn("growth to %s is allowed, but there the imbalance would be %s > %s", count(g.Partitions), observed, limit)
 		}
 		if k.sample.keys >= k.checked.Partitions && g.Partitions > k.sample.keys && !k.acceptsIdle() {
@@ -312,13 +312,13 @@ func (k *checker) doubts() {
 		}
 	}
 	for _, client := range k.AllowedClients {
-		k.doubtClient(client)
+		k.warnClient(client)
 	}
 }
 
-// doubtClient warns of an allowed client that agrees on this sample at this count,
+// warnClient warns of an allowed client that agrees on this sample at this count,
 // and may not on other keys or counts.
-func (k *checker) doubtClient(client *partition.Client) {
+func (k *checker) warnClient(client *partition.Client) {
 	at := slices.IndexFunc(k.verdict.Clients, func(c ClientResult) bool { return c.Client == client.Name })
 	own := partition.Mapping{Client: k.Client, Encoding: k.KeyEncoding}
 	if at < 0 || k.verdict.Clients[at].First != nil || own.Equal(partition.Mapping{Client: client, Encoding: k.KeyEncoding}) {

@@ -31,7 +31,7 @@ const tiered = "tiered"
 //   - each of the others may send as much as the heaviest shared partition has room for,
 //     whatever its keys are. There is room for twice the largest of them.
 func AdviseTenants(ctx context.Context, s Source, d Demand) (*Advice, error) {
-	a, err := newAdviser(s, &d)
+	a, err := newPlanner(s, &d)
 	if err != nil {
 		return nil, err
 	}
@@ -45,7 +45,7 @@ func AdviseTenants(ctx context.Context, s Source, d Demand) (*Advice, error) {
 	if large == nil && rest.tenants == 0 {
 		return nil, errors.New("plan: the keys have no tenants: give them a column tenant")
 	}
-	p, placement, err := a.apart(ctx, large, rest)
+	p, routing, err := a.tenantPlan(ctx, large, rest)
 	if err != nil {
 		return nil, err
 	}
@@ -53,7 +53,7 @@ func AdviseTenants(ctx context.Context, s Source, d Demand) (*Advice, error) {
 	if p.Feasible {
 		advice.Contract = a.contract(p)
 		if s.ShowTenant == nil && s.ShowKey == nil {
-			advice.Plan = placement
+			advice.Plan = routing
 		}
 	}
 	return advice, nil
@@ -71,7 +71,7 @@ type tenantRange struct {
 }
 
 // tenants returns the large ones by name, and the others together.
-func (a *adviser) tenants() (large []*tenantRange, rest *tenantRange) {
+func (a *planner) tenants() (large []*tenantRange, rest *tenantRange) {
 	all := map[string]*tenantRange{}
 	for i := range a.Keys.Len() {
 		name := a.Keys.Tenant(i)
@@ -85,7 +85,7 @@ func (a *adviser) tenants() (large []*tenantRange, rest *tenantRange) {
 	}
 	rest = &tenantRange{}
 	for name, t := range all {
-		if name != "" && t.share*a.demand.design() >= largeTenant*a.demand.partition() {
+		if name != "" && t.share*a.demand.designRate() >= largeTenant*a.demand.partitionLimit() {
 			large = append(large, t)
 			continue
 		}
@@ -105,16 +105,16 @@ func (a *adviser) tenants() (large []*tenantRange, rest *tenantRange) {
 
 // fit finds the least number of partitions, up to most, of which none gets more than it
 // may and room besides, a share of the load. It returns what is in the way, if anything.
-func (a *adviser) fit(t *tenantRange, room float64, most int) string {
-	allowed := a.demand.partition() / a.demand.design() * (1 + roundingSlack)
+func (a *planner) fit(t *tenantRange, headroom float64, upper int) string {
+	allowed := a.demand.partitionLimit() / a.demand.designRate() * (1 + roundingSlack)
 	for _, i := range t.keys {
-		if share := float64(a.loads.weight(i)) / a.loads.total; share+room > allowed && a.loads.digests.Rule(i).Decides() {
+		if share := float64(a.loads.weight(i)) / a.loads.total; share+headroom > allowed && a.loads.digests.Rule(i).Decides() {
 			return fmt.Sprintf("%s alone has %s, and a partition may get %s: no partition count carries it, and it must be split (keyspread plan without --per-tenant says how)",
-				a.show(hotKey{index: i}).Name(), a.demand.Amount(share*a.demand.design()), a.demand.Amount(a.demand.partition()))
+				a.show(hotKey{index: i}).Name(), a.demand.FormatRate(share*a.demand.designRate()), a.demand.FormatRate(a.demand.partitionLimit()))
 		}
 	}
-	for n := max(1, atLeast(t.share/allowed)); n <= most; n++ {
-		if t.partitions = a.spread(t.keys, n); slices.Max(t.partitions)+room <= allowed {
+	for n := max(1, ceil(t.share/allowed)); n <= upper; n++ {
+		if t.partitions = a.spread(t.keys, n); slices.Max(t.partitions)+headroom <= allowed {
 			return ""
 		}
 	}
@@ -122,7 +122,7 @@ func (a *adviser) fit(t *tenantRange, room float64, most int) string {
 }
 
 // spread returns the share of each of n partitions that only some keys use.
-func (a *adviser) spread(keys []int, n int) []float64 {
+func (a *planner) spread(keys []int, n int) []float64 {
 	shares := make([]float64, n)
 	even := 0.0
 	for _, i := range keys {
@@ -139,37 +139,37 @@ func (a *adviser) spread(keys []int, n int) []float64 {
 	return shares
 }
 
-// similarRange returns how often the partitions of a range would do if keys of these
+// rangeFitProbability returns how often the partitions of a range would do if keys of these
 // weights fell on random ones.
-func (a *adviser) similarRange(t *tenantRange, room float64) float64 {
+func (a *planner) rangeFitProbability(t *tenantRange, headroom float64) float64 {
 	var weights metrics.Weights
 	for _, i := range t.keys {
 		if a.loads.digests.Rule(i).Decides() {
 			weights.Add(a.loads.weight(i))
 		}
 	}
-	most := (a.demand.partition()/a.demand.design()*(1+roundingSlack) - room) * a.loads.total
-	over, ok := weights.Reaching(len(t.partitions), int64(most)+1, metrics.Placements, a.RandomSeed)
+	upper := (a.demand.partitionLimit()/a.demand.designRate()*(1+roundingSlack) - headroom) * a.loads.total
+	over, ok := weights.Reaching(len(t.partitions), int64(upper)+1, metrics.Placements, a.RandomSeed)
 	if !ok {
 		return 1
 	}
 	return 1 - float64(over)/metrics.Placements
 }
 
-// apart returns the plan in which large tenants have partitions of their own.
-func (a *adviser) apart(ctx context.Context, large []*tenantRange, rest *tenantRange) (*Proposal, *deploy.Plan, error) {
+// tenantPlan returns the plan in which large tenants have partitions of their own.
+func (a *planner) tenantPlan(ctx context.Context, large []*tenantRange, rest *tenantRange) (*Proposal, *deploy.Plan, error) {
 	p := &Proposal{Strategy: tiered, Label: fmt.Sprintf("%s(%s apart)", tiered, metrics.Plural(int64(len(large)), "tenant")), HotKeys: []HotKey{}, Because: []string{}, Warnings: []string{}}
-	strategy, shares, wrong := a.ranges(p, large, rest)
-	if wrong == "" {
-		wrong = a.demand.busiest(shares)
+	strategy, shares, problem := a.ranges(p, large, rest)
+	if problem == "" {
+		problem = a.demand.consumerOverload(shares)
 	} else { // show the count that would do if load were even
 		n := max(1, min(a.demand.throughputBound(), a.demand.MaxPartitions))
 		shares = slices.Repeat([]float64{1 / float64(n)}, n)
 	}
 	a.measure(p, shares)
 	var err error
-	if wrong == "" {
-		if wrong, err = a.playApart(ctx, p, strategy); err != nil {
+	if problem == "" {
+		if problem, err = a.simulateTenants(ctx, p, strategy); err != nil {
 			return nil, nil, err
 		}
 	}
@@ -179,100 +179,100 @@ func (a *adviser) apart(ctx context.Context, large []*tenantRange, rest *tenantR
 	if p.Parameters, err = json.Marshal(strategy); err != nil {
 		return nil, nil, err
 	}
-	if wrong != "" {
-		p.Because = []string{wrong}
+	if problem != "" {
+		p.Because = []string{problem}
 		return p, nil, nil
 	}
 	p.Feasible, p.WithinCapacity, p.WithinCapacityInterval = true, 1, [2]float64{1, 1}
 	p.Because = append(p.Because, p.Cost.text())
-	return p, a.placementApart(large, rest, p.Partitions), nil
+	return p, a.tenantPlacement(large, rest, p.Partitions), nil
 }
 
 // ranges finds the partitions of all tenants. It returns the strategy that has them, the
 // load of each partition in the order of the topic, and what is in the way.
-func (a *adviser) ranges(p *Proposal, large []*tenantRange, rest *tenantRange) (strategy *bench.Tiered, shares []float64, wrong string) {
+func (a *planner) ranges(p *Proposal, large []*tenantRange, rest *tenantRange) (strategy *bench.Tiered, shares []float64, problem string) {
 	d, strategy := a.demand, &bench.Tiered{Tiers: []bench.Tier{}}
-	if wrong = d.tooMuch(); wrong != "" {
-		return strategy, nil, wrong
+	if problem = d.infeasibleReason(); problem != "" {
+		return strategy, nil, problem
 	}
 	p.SimilarKeys = 1
 	for _, t := range append([]*tenantRange{rest}, large...) {
-		room := 0.0
+		headroom := 0.0
 		if t == rest {
-			room = rest.largest
+			headroom = rest.largest
 		}
-		if wrong = a.fit(t, room, d.MaxPartitions-len(shares)); wrong != "" {
-			return strategy, nil, wrong
+		if problem = a.fit(t, headroom, d.MaxPartitions-len(shares)); problem != "" {
+			return strategy, nil, problem
 		}
-		p.SimilarKeys *= a.similarRange(t, room)
+		p.SimilarKeys *= a.rangeFitProbability(t, headroom)
 		shares = append(shares, t.partitions...)
 		n := len(t.partitions)
-		load := fmt.Sprintf("%s for %s, the heaviest gets %s", metrics.Plural(int64(n), "partition"), d.Amount(t.share*d.design()), d.Amount(slices.Max(t.partitions)*d.design()))
+		load := fmt.Sprintf("%s for %s, the heaviest gets %s", metrics.Plural(int64(n), "partition"), d.FormatRate(t.share*d.designRate()), d.FormatRate(slices.Max(t.partitions)*d.designRate()))
 		quota := float64(a.quota(t, rest).Rate)
-		allowed := d.Amount(quota)
+		allowed := d.FormatRate(quota)
 		if t == rest {
 			p.Because = append(p.Because, fmt.Sprintf("%s: %s; whatever one of them does within a quota of %s, no other waits", metrics.Plural(int64(t.tenants), "small tenant"), load, allowed))
 			continue
 		}
 		strategy.Tiers = append(strategy.Tiers, bench.Tier{TenantSelection: bench.TenantSelection{Tenants: []string{t.name}}, Partitions: n})
-		p.Because = append(p.Because, fmt.Sprintf("%s: %s; quota %s, %s above its rate", a.showTenant(t.name), load, allowed, metrics.Percent(max(0, quota/(t.share*d.design())-1))))
+		p.Because = append(p.Because, fmt.Sprintf("%s: %s; quota %s, %s above its rate", a.showTenant(t.name), load, allowed, metrics.Percent(max(0, quota/(t.share*d.designRate())-1))))
 	}
 	return strategy, shares, ""
 }
 
 // measure sets the figures that follow from the loads of partitions.
-func (a *adviser) measure(p *Proposal, shares []float64) {
+func (a *planner) measure(p *Proposal, shares []float64) {
 	d, n := a.demand, len(shares)
-	p.Partitions, p.way = n, way{strategy: tiered, partitions: n}
-	p.HottestRate, p.Imbalance = slices.Max(shares)*d.design(), slices.Max(shares)*float64(n)
-	p.Utilisation, p.Cost = slices.Max(ofMembers(shares, d.largestGroup()))*d.design()/d.ConsumerRate, d.cost(n)
+	p.Partitions, p.candidate = n, candidate{strategy: tiered, partitions: n}
+	p.HottestRate, p.Imbalance = slices.Max(shares)*d.designRate(), slices.Max(shares)*float64(n)
+	p.Utilisation, p.Cost = slices.Max(roundRobinShares(shares, d.largestGroup()))*d.designRate()/d.ConsumerRate, d.cost(n)
 }
 
-// busiest returns what is wrong with the load of the busiest consumer, if anything.
-func (d *Demand) busiest(shares []float64) string {
-	busiest := slices.Max(ofMembers(shares, d.largestGroup())) * d.design()
-	if busiest <= d.consumer()*(1+roundingSlack) {
+// consumerOverload returns what is wrong with the load of the busiest consumer, if anything.
+func (d *Demand) consumerOverload(shares []float64) string {
+	busiest := slices.Max(roundRobinShares(shares, d.largestGroup())) * d.designRate()
+	if busiest <= d.consumerLimit()*(1+roundingSlack) {
 		return ""
 	}
-	return fmt.Sprintf("one of %d consumers is given %s, and may get %s", d.largestGroup(), d.Amount(busiest), d.Amount(d.consumer()))
+	return fmt.Sprintf("one of %d consumers is given %s, and may get %s", d.largestGroup(), d.FormatRate(busiest), d.FormatRate(d.consumerLimit()))
 }
 
-// placementApart returns the partitions and quotas for producers.
-func (a *adviser) placementApart(large []*tenantRange, rest *tenantRange, partitions int) *deploy.Plan {
-	placement := &deploy.Plan{
+// tenantPlacement returns the partitions and quotas for producers.
+func (a *planner) tenantPlacement(large []*tenantRange, rest *tenantRange, partitions int) *deploy.Plan {
+	routing := &deploy.Plan{
 		Schema: deploy.Schema, Client: a.Client.Name, KeyEncoding: a.Encoding.String(), Partitions: partitions,
 		Tenants: map[string]deploy.TenantPlan{}, Others: a.quota(rest, rest), QuotaBy: string(a.demand.By),
 	}
 	for _, t := range large {
 		own := a.quota(t, rest)
 		own.Partitions = len(t.partitions)
-		placement.Tenants[t.name] = *own
+		routing.Tenants[t.name] = *own
 	}
-	return placement
+	return routing
 }
 
 // quota returns what a tenant may send: at once, what it may send in a second.
-func (a *adviser) quota(t, rest *tenantRange) *deploy.TenantPlan {
+func (a *planner) quota(t, rest *tenantRange) *deploy.TenantPlan {
 	d := a.demand
-	heaviest := slices.Max(t.partitions) * d.design()
-	rate := d.partition() - heaviest // of any of the others
+	heaviest := slices.Max(t.partitions) * d.designRate()
+	rate := d.partitionLimit() - heaviest // of any of the others
 	if t != rest {
-		rate = t.share * d.design() * d.partition() / heaviest
+		rate = t.share * d.designRate() * d.partitionLimit() / heaviest
 	}
 	whole := int64(max(1, math.Floor(rate)))
 	return &deploy.TenantPlan{Rate: whole, Burst: whole}
 }
 
-// playApart simulates the plan and returns what that says against it.
-func (a *adviser) playApart(ctx context.Context, p *Proposal, strategy *bench.Tiered) (string, error) {
-	scenario, err := a.scenario(p.way)
+// simulateTenants simulates the plan and returns what that says against it.
+func (a *planner) simulateTenants(ctx context.Context, p *Proposal, strategy *bench.Tiered) (string, error) {
+	sc, err := a.scenario(p.candidate)
 	if err == nil && len(strategy.Tiers) > 0 {
-		err = scenario.AddStrategy("planned", strategy)
+		err = sc.AddStrategy("planned", strategy)
 	}
 	if err != nil {
 		return "", fmt.Errorf("plan: the simulation of tenants over %d partitions: %w", p.Partitions, err)
 	}
-	results, err := bench.Run(ctx, scenario, bench.RunOptions{SkipVictims: true})
+	results, err := bench.Run(ctx, sc, bench.RunOptions{SkipVictims: true})
 	if err != nil {
 		return "", err
 	}
@@ -282,7 +282,7 @@ func (a *adviser) playApart(ctx context.Context, p *Proposal, strategy *bench.Ti
 }
 
 // showTenant returns what is shown of a tenant.
-func (a *adviser) showTenant(name string) string {
+func (a *planner) showTenant(name string) string {
 	if a.ShowTenant != nil {
 		return a.ShowTenant(name)
 	}

@@ -60,7 +60,7 @@ func TestAdviseTenants(t *testing.T) {
 		if !a.Plans[0].Feasible {
 			t.Fatalf("not feasible: %s", a.Plans[0].Because)
 		}
-		a.Name("keys.csv", "orders")
+		a.SetNames("keys.csv", "orders")
 		text, err := json.Marshal(a)
 		if err != nil {
 			t.Fatal(err)
@@ -73,15 +73,15 @@ func TestAdviseTenants(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		const most = 2000 * (1 + 1e-6)
-		if heaviest := slices.Max(loads); heaviest > most || heaviest < 0.999*a.Plans[0].HottestRate || heaviest > 1.001*a.Plans[0].HottestRate {
+		const upper = 2000 * (1 + 1e-6)
+		if heaviest := slices.Max(loads); heaviest > upper || heaviest < 0.999*a.Plans[0].HottestRate || heaviest > 1.001*a.Plans[0].HottestRate {
 			t.Errorf("a partition gets %g of 2000, the plan says %g", heaviest, a.Plans[0].HottestRate)
 		}
 		shared := file.Partitions
 		for _, own := range file.Tenants {
 			shared -= own.Partitions
 		}
-		if noisy := slices.Max(loads[:shared]) + float64(file.Others.Rate); noisy > most {
+		if noisy := slices.Max(loads[:shared]) + float64(file.Others.Rate); noisy > upper {
 			t.Errorf("a small tenant that sends its quota to one partition makes it %g", noisy)
 		}
 		for tenant, n := range records {
@@ -94,7 +94,7 @@ func TestAdviseTenants(t *testing.T) {
 			}
 		}
 		verdict := check(t, text, keys)
-		if !verdict.Kept {
+		if !verdict.Passed {
 			t.Errorf("the contract of the plan is broken: %+v", verdict.Rules)
 		}
 		if t.Failed() {

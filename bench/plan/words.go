@@ -11,10 +11,10 @@ import (
 
 // Numbers and names in the sentences of a verdict.
 
-// apart returns an observed figure and its limit, times a factor and with a unit.
+// formatAgainstLimit returns an observed figure and its limit, times a factor and with a unit.
 // The limit is as it was written; the figure has one or two decimals, or as many
 // as it takes to be seen on its side of the limit, and not as 0 if it is more.
-func apart(observed, limit, factor float64, unit string) (string, string) {
+func formatAgainstLimit(observed, limit, factor float64, unit string) (string, string) {
 	written := strconv.FormatFloat(limit*factor, 'g', 12, 64)
 	limit, _ = strconv.ParseFloat(written, 64)
 	observed *= factor

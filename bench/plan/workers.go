@@ -33,7 +33,7 @@ func (f *contractFile) workers(c *Contract, field string, v *config.Node) (err e
 			c.Workers.Count, err = f.whole(path, entry.Value, MaxWorkers)
 		case "hash":
 			if c.Workers.Hash, err = f.name(path, entry.Value, "a hash", "murmur2"); err == nil {
-				if c.Workers.client = hashed(c.Workers.Hash); c.Workers.client == nil {
+				if c.Workers.client = clientWithHash(c.Workers.Hash); c.Workers.client == nil {
 					err = f.ErrorAtNode(entry.Value, path, "unknown hash "+entry.Value.Shown(), config.Suggest(c.Workers.Hash, hashNames()))
 				}
 			}
@@ -50,8 +50,8 @@ func (f *contractFile) workers(c *Contract, field string, v *config.Node) (err e
 	return nil
 }
 
-// hashed returns the first preset of Kafka that has a hash, nil if none has.
-func hashed(name string) *partition.Client {
+// clientWithHash returns the first preset of Kafka that has a hash, nil if none has.
+func clientWithHash(name string) *partition.Client {
 	for _, c := range partition.Clients() {
 		if c.System == "Kafka" && c.Hash.Name == name && !c.IgnoresKey() {
 			return c
@@ -62,7 +62,7 @@ func hashed(name string) *partition.Client {
 
 func hashNames() (names []string) {
 	for _, c := range partition.Clients() {
-		if hashed(c.Hash.Name) == c {
+		if clientWithHash(c.Hash.Name) == c {
 			names = append(names, c.Hash.Name)
 		}
 	}
@@ -105,7 +105,7 @@ func (k *checker) workers() *RuleResult {
 }
 
 // busyWorkers returns how many workers the keys of one partition reach at most.
-func (k *checker) busyWorkers(by *partition.Client) (most int) {
+func (k *checker) busyWorkers(by *partition.Client) (upper int) {
 	partitions, workers := make([]partition.Placement, k.keys.Len()), make([]partition.Placement, k.keys.Len())
 	partition.NewDigests(k.keys, k.client.ForEncoding(k.KeyEncoding)).Place(partitions, k.checked.Partitions)
 	partition.NewDigests(k.keys, by).Place(workers, k.Workers.Count)
@@ -118,9 +118,9 @@ func (k *checker) busyWorkers(by *partition.Client) (most int) {
 			reached[p] = map[partition.Placement]bool{}
 		}
 		reached[p][workers[i]] = true
-		most = max(most, len(reached[p]))
+		upper = max(upper, len(reached[p]))
 	}
-	return most
+	return upper
 }
 
 // coprime returns the first count from n on that has no divisor with another one in

@@ -127,7 +127,7 @@ func check(c *cli.Context) error {
 		if err := c.Context.Err(); err != nil {
 			return err
 		}
-		if options.Former, err = before.former(c, contract); err != nil {
+		if options.Baseline, err = before.former(c, contract); err != nil {
 			return err
 		}
 		if keys != nil {
@@ -367,7 +367,7 @@ func tellGitHub(c *cli.Context, verdicts []*plan.Verdict) error {
 func checkOutcome(c *cli.Context, verdicts []*plan.Verdict) error {
 	var broken []string
 	for _, v := range verdicts {
-		if !v.Kept {
+		if !v.Passed {
 			broken = append(broken, reports.EscapeText(reports.CheckSummary(v)))
 		}
 	}

@@ -110,7 +110,7 @@ func churn(c *cli.Context) error {
 	bar := newProgress(c, "partition counts", len(plan.sides)*len(plan.counts)+max(0, plan.sweep-plan.sides[0].from.Partitions))
 	defer bar.close()
 	var changes []*bench.Churn
-	var sweep *bench.SweepResult
+	var sweep *bench.ChurnSweep
 	for _, sides := range plan.sides {
 		for _, m := range []partition.Mapping{sides.from.Mapping, sides.to} {
 			if err := replays(c, path, keys, m.Client, m.Encoding); err != nil {

@@ -126,7 +126,7 @@ func planTopic(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	advice.Name(inputName(path), topicOf(c, path))
+	advice.SetNames(inputName(path), topicOf(c, path))
 	if f == reports.CSV || f == reports.JSON { // a reader of text sees them below the table
 		for _, warning := range advice.Plans[0].Warnings {
 			notes(c)(warning)
@@ -181,7 +181,7 @@ func planKeys(c *cli.Context, path string, stated ingest.Settings, d *plan.Deman
 		notes(c)("the input may cover less than one --peak window, which makes the rate too low; use a longer input or set --rate")
 	}
 	d.Rate = float64(amount) / float64(p.Timeline.Width)
-	notes(c)(fmt.Sprintf("the busiest %v begins at %s: %s", units.Duration(c.Duration("peak")), p.Timeline.Start(at).Format(time.RFC3339), d.Amount(d.Rate)))
+	notes(c)(fmt.Sprintf("the busiest %v begins at %s: %s", units.Duration(c.Duration("peak")), p.Timeline.Start(at).Format(time.RFC3339), d.FormatRate(d.Rate)))
 	return in, nil
 }
 

@@ -66,19 +66,19 @@ func readRevision(c *cli.Context, paths []string) (*revision, error) {
 // former returns what a contract was in the revision, or nil without a revision. Contracts
 // are matched by topic name. The contract's own file comes first, since a repository may
 // define the same topic for several clusters.
-func (r *revision) former(c *cli.Context, contract *plan.Contract) (*plan.Former, error) {
+func (r *revision) former(c *cli.Context, contract *plan.Contract) (*plan.Baseline, error) {
 	if r == nil {
 		return nil, nil
 	}
 	if old := ofTopic(r.contracts[contract.Name], contract.Topic); old != nil || isFile(r.name) {
-		return &plan.Former{Name: r.name, Contract: old}, nil
+		return &plan.Baseline{Name: r.name, Contract: old}, nil
 	}
 	found, err := r.search(c, contract)
 	if err != nil {
 		return nil, usagef("--from %s: %w", r.name, err)
 	}
 	if len(found) == 0 {
-		return &plan.Former{Name: r.name}, nil
+		return &plan.Baseline{Name: r.name}, nil
 	}
 	old := found[0]
 	for _, other := range found[1:] {
@@ -90,7 +90,7 @@ func (r *revision) former(c *cli.Context, contract *plan.Contract) (*plan.Former
 		}
 	}
 	notes(c)(fmt.Sprintf("topic %s is compared with %s", contract.Topic, old.Name))
-	return &plan.Former{Name: r.name, Contract: old}, nil
+	return &plan.Baseline{Name: r.name, Contract: old}, nil
 }
 
 func ofTopic(contracts []*plan.Contract, topic string) *plan.Contract {

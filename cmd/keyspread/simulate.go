@@ -134,11 +134,11 @@ func simulate(c *cli.Context) error {
 // assertOutcome returns an error if an assertion is broken, unless that is only to
 // be said.
 func assertOutcome(c *cli.Context, o *bench.Outcome) error {
-	if len(o.Breaches) == 0 {
+	if len(o.Violations) == 0 {
 		return nil
 	}
 	var lines []string
-	for _, b := range o.Breaches {
+	for _, b := range o.Violations {
 		lines = append(lines, fmt.Sprintf("assertion broken: %s (%s)", reports.EscapeText(b.String()), reports.EscapeText(b.Assertion)))
 	}
 	text := strings.Join(lines, "\n  ")
@@ -244,7 +244,7 @@ func readScenarios(c *cli.Context, path string) ([]*bench.Scenario, error) {
 	}
 	if c.IsSet("strategy") {
 		for _, name := range strings.Split(c.String("strategy"), ",") {
-			options.Only = append(options.Only, strings.TrimSpace(name))
+			options.Strategies = append(options.Strategies, strings.TrimSpace(name))
 		}
 	}
 	sweeps, err := sweepsOf(c)

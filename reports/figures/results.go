@@ -29,7 +29,7 @@ func Outcome(o *bench.Outcome) []Named {
 	}
 	list := tradeoffs(o)
 	if lag, ok := Lag(o); ok {
-		list = append(list, Named{"lag", o.Head().Name, "", captioned(o.Head().Name, "lag of the worst partition over time"), lag})
+		list = append(list, Named{"lag", o.Info().Name, "", captioned(o.Info().Name, "lag of the worst partition over time"), lag})
 	}
 	for i, r := range o.Results[:min(len(o.Results), loadFigures)] {
 		if len(r.Load) == 0 {
@@ -37,8 +37,8 @@ func Outcome(o *bench.Outcome) []Named {
 		}
 		caption := fmt.Sprintf("records per partition, %s over %s, with the even share as a dashed line", r.Label, reports.PartitionsText(r))
 		list = append(list, Named{
-			"load", o.Head().Name, fmt.Sprintf("%d-%s-%d", i+1, fileName(r.Strategy), r.Partitions),
-			captioned(o.Head().Name, caption), ResultLoad(o, r),
+			"load", o.Info().Name, fmt.Sprintf("%d-%s-%d", i+1, fileName(r.Strategy), r.Partitions),
+			captioned(o.Info().Name, caption), ResultLoad(o, r),
 		})
 		list = append(list, tenants(o, i)...)
 	}
@@ -60,7 +60,7 @@ func tradeoffs(o *bench.Outcome) (list []Named) {
 		}
 		f := Tradeoff{
 			Title: fmt.Sprintf("what strategies lose over %s partitions", reports.Count(int64(n))), Subtitle: subtitleOf(o),
-			Losses: []Loss{{"imbalance", 1, reports.Ratio}, {"records overtaken", 0, reports.Percent}, {"state per " + o.Head().Entity(), 1, reports.Ratio}},
+			Losses: []Loss{{"imbalance", 1, reports.Ratio}, {"records overtaken", 0, reports.Percent}, {"state per " + o.Info().Entity(), 1, reports.Ratio}},
 		}
 		for _, r := range counts[n] {
 			f.Rows = append(f.Rows, TradeoffRow{r.Label, []float64{*r.Imbalance, r.ReorderedShare, r.FanOutMean}, r.ParetoOptimal})
@@ -76,14 +76,14 @@ func tradeoffs(o *bench.Outcome) (list []Named) {
 		if len(counts) > 1 {
 			name = fmt.Sprint(n)
 		}
-		list = append(list, Named{"tradeoff", o.Head().Name, name, captioned(o.Head().Name, f.Title+": imbalance, order, state and latency"), f})
+		list = append(list, Named{"tradeoff", o.Info().Name, name, captioned(o.Info().Name, f.Title+": imbalance, order, state and latency"), f})
 	}
 	return list
 }
 
 // subtitleOf names the scenario.
 func subtitleOf(o *bench.Outcome) string {
-	h := o.Head()
+	h := o.Info()
 	text := h.Name
 	if h.Question != "" {
 		text += ": " + h.Question
@@ -209,7 +209,7 @@ func sweeps(o *bench.Outcome) (list []Named) {
 				f.Floors = swept(o, path, func(r *bench.Result) *float64 { return r.ImbalanceFloor })
 			}
 			if f.Lines = swept(o, path, what.of); len(f.Lines) > 0 {
-				list = append(list, Named{"sweep", o.Head().Name, fileName(short) + "-" + what.name, captioned(o.Head().Name, f.Title), f})
+				list = append(list, Named{"sweep", o.Info().Name, fileName(short) + "-" + what.name, captioned(o.Info().Name, f.Title), f})
 			}
 		}
 	}

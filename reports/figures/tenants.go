@@ -15,8 +15,8 @@ func tenants(o *bench.Outcome, i int) (list []Named) {
 	add := func(kind, text string, f interface {
 		Save(dir, base string) ([]string, error)
 	}) {
-		list = append(list, Named{kind, o.Head().Name, fmt.Sprintf("%d-%s-%d", i+1, fileName(r.Strategy), r.Partitions),
-			captioned(o.Head().Name, fmt.Sprintf("%s, %s over %s", text, r.Label, reports.PartitionsText(r))), f})
+		list = append(list, Named{kind, o.Info().Name, fmt.Sprintf("%d-%s-%d", i+1, fileName(r.Strategy), r.Partitions),
+			captioned(o.Info().Name, fmt.Sprintf("%s, %s over %s", text, r.Label, reports.PartitionsText(r))), f})
 	}
 	if f := TenantLatency(o, r); len(f.Rows) > 0 {
 		add("tenant-latency", "latency p99 of tenants with and without the noisy one", f)
@@ -35,7 +35,7 @@ func tenants(o *bench.Outcome, i int) (list []Named) {
 func TenantLatency(o *bench.Outcome, r *bench.Result) Dots {
 	f := Dots{Title: fmt.Sprintf("%s: p99 of tenants, with and without the noisy one", r.Label), Subtitle: subtitleOf(o), XLabel: "latency p99 in seconds, with a line to what it is without the noisy tenant"}
 	for _, t := range r.TenantLoads {
-		with, without := t.LatencyP99Seconds, t.CalmP99Seconds
+		with, without := t.LatencyP99Seconds, t.BaselineP99Seconds
 		if with == nil || without == nil || len(f.Rows) == MaxDots {
 			continue
 		}

@@ -22,8 +22,8 @@ var scenarioFlag = flag.String("scenario", "", "a scenario's file, or the name o
 // A partitionCounter is the strategy key-hash that counts what goes where.
 type partitionCounter struct{ counts []atomic.Int64 }
 
-func (c *partitionCounter) Builder(s bench.StreamFacts) (partition.Builder, error) {
-	plain := s.Plain()
+func (c *partitionCounter) Builder(s bench.StreamInfo) (partition.Builder, error) {
+	plain := s.ClientBuilder()
 	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
 		router, err := plain(keys, partitions)
 		if err != nil {
@@ -61,7 +61,7 @@ func hottest(tb testing.TB, name string) (hottest int, rate float64, duration ti
 	} else if content, name, err = scenarios.Scenario(strings.TrimPrefix(name, scenarios.Prefix)); err != nil {
 		tb.Fatalf("%v; %v", fileErr, err)
 	}
-	scenario, err := bench.ReadScenario(content, name, bench.ReadOptions{Only: []string{"key-hash"}})
+	scenario, err := bench.ReadScenario(content, name, bench.ReadOptions{Strategies: []string{"key-hash"}})
 	if err != nil {
 		tb.Fatal(err)
 	}
