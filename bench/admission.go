@@ -8,12 +8,15 @@ import (
 	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/tenancy"
+	"github.com/keyspread/keyspread/tenancy/fairqueue"
 )
 
-// An TenantPolicy strategy also says when and whether records enter the topic.
+// A TenantPolicy is a Strategy that also applies quotas or fair queuing.
 type TenantPolicy interface {
-	// Admission returns nil if all enter when they are sent.
+	// Admission returns the producer-side quota, or nil if producers are not limited.
 	Admission(StreamInfo) (*Admission, error)
+	// Scheduling returns the consumer-side policy. The zero value means arrival order.
+	Scheduling(StreamInfo) (Scheduling, error)
 }
 
 // An Admission is one of package tenancy, and in which units it counts.
@@ -151,4 +154,34 @@ func (q *TenantQuota) bucket(rate int64) tenancy.Quota {
 	}
 	const beyond = 1e18 // any quota, and yet an int64
 	return tenancy.Quota{Rate: rate, Burst: max(1, int64(min(beyond, float64(rate)*seconds(float64(burst)))))}
+}
+
+// A Scheduling says in which order a consumer takes its queue.
+type Scheduling struct {
+	// FairQueue are those of tenants. Costs are times in ns; a Quantum of 0 is that of a mean
+	// record.
+	FairQueue *fairqueue.Options
+	// Quota returns what a consumer has for a quota of each tenant; it rejects nothing.
+	Quota func() (*Admission, error)
+}
+
+// A TenantWeight is how much of a consumer some tenants get.
+type TenantWeight struct {
+	TenantSelection
+	Weight int `json:"weight" jsonschema:"minimum=1,maximum=1000000,example=4" jsonschema_description:"How many times the time of others a consumer has for each of these tenants."`
+}
+
+// fairQueueOptions returns turns in which all tenants have weight 1 but some.
+func fairQueueOptions(f *TenantInfo, weights []TenantWeight) (*fairqueue.Options, error) {
+	of, local := slices.Repeat([]int32{tenancy.Shared}, len(f.Names)), map[int32]int64{}
+	for i, w := range weights {
+		selected, err := w.find(f, of)
+		if err != nil {
+			return nil, fmt.Errorf("weights[%d]: %w", i, err)
+		}
+		for _, tenant := range selected {
+			of[tenant], local[tenant] = int32(i), int64(w.Weight)
+		}
+	}
+	return &fairqueue.Options{Weight: func(tenant int32) int64 { return max(1, local[tenant]) }}, nil
 }

@@ -1,10 +1,10 @@
 package bench
 
 import (
-	"container/heap"
 	"errors"
 	"math"
 
+	"github.com/keyspread/keyspread/bench/internal/minheap"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -20,7 +20,7 @@ type producerQuota struct {
 	// wait for so many ns, or [metrics.Never].
 	recordUnadmitted func(tenant int32, sent, wait int64)
 
-	waiting  lateRecords
+	waiting  minheap.Heap[delayedRecord]
 	next     int64 // when the first of them enters
 	sequence int64 // records that had to wait so far
 	part     partition.Batch
@@ -29,18 +29,21 @@ type producerQuota struct {
 
 // newProducerQuota returns the gate of a strategy, nil if all records enter when they are sent.
 func newProducerQuota(s Strategy, at StreamInfo, stats *quotaStats, sizes bool) (*producerQuota, error) {
-	admitting, ok := s.(TenantPolicy)
+	policy, ok := s.(TenantPolicy)
 	if !ok {
 		return nil, nil
 	}
-	a, err := admitting.Admission(at)
+	a, err := policy.Admission(at)
 	if a == nil || err != nil {
 		return nil, err
 	}
 	if a.Bytes && !sizes {
 		return nil, errNoSizes
 	}
-	return &producerQuota{Admission: a, quotaStats: stats, unnamed: at.Tenants.Unnamed(), next: math.MaxInt64}, nil
+	return &producerQuota{
+		Admission: a, quotaStats: stats, unnamed: at.Tenants.Unnamed(), next: math.MaxInt64,
+		waiting: minheap.Heap[delayedRecord]{Less: (*delayedRecord).before},
+	}, nil
 }
 
 var errNoSizes = errors.New("the quota counts bytes, and records have no sizes: write workload.sizes, or a rate in records")
@@ -93,8 +96,8 @@ func (g *producerQuota) delay(b *partition.Batch, i int, at int64, ok bool) {
 			g.single.set(&one)
 			g.single.Sent = make([]int64, 1)
 		}
-		heap.Push(&g.waiting, newDelayedRecord(b, i, at, g.sequence))
-		g.next = g.waiting[0].at
+		g.waiting.Push(newDelayedRecord(b, i, at, g.sequence))
+		g.next = g.waiting.Items[0].at
 	case ok:
 		g.recordUnadmitted(b.Tenant[i], b.Time[i], at-b.Time[i])
 	default:
@@ -105,10 +108,10 @@ func (g *producerQuota) delay(b *partition.Batch, i int, at int64, ok bool) {
 // release lets in whose time has come.
 func (g *producerQuota) release(now int64, enter func(*partition.Batch)) {
 	for g.next <= now {
-		r := heap.Pop(&g.waiting).(*delayedRecord)
+		r := g.waiting.Pop()
 		g.next = math.MaxInt64
-		if len(g.waiting) > 0 {
-			g.next = g.waiting[0].at
+		if g.waiting.Len() > 0 {
+			g.next = g.waiting.Items[0].at
 		}
 		r.fill(&g.single.Batch)
 		enter(&g.single.Batch)
@@ -128,14 +131,14 @@ type delayedRecord struct {
 	key, entity, tenant, bytes, source int32
 }
 
-func newDelayedRecord(b *partition.Batch, i int, at, number int64) *delayedRecord {
+func newDelayedRecord(b *partition.Batch, i int, at, number int64) delayedRecord {
 	of := func(column []int32) int32 {
 		if column == nil {
 			return 0
 		}
 		return column[i]
 	}
-	return &delayedRecord{
+	return delayedRecord{
 		sent: b.Time[i], at: at, sequence: number, slice: b.Slice, first: b.First + i,
 		key: b.Key[i], entity: of(b.Entity), tenant: b.Tenant[i], bytes: of(b.Bytes), source: of(b.Source),
 	}
@@ -155,19 +158,6 @@ func (r *delayedRecord) fill(b *partition.Batch) {
 	set(b.Source, r.source)
 }
 
-// lateRecords are a heap, in the order in which they enter.
-type lateRecords []*delayedRecord
-
-func (l lateRecords) Len() int      { return len(l) }
-func (l lateRecords) Swap(i, j int) { l[i], l[j] = l[j], l[i] }
-func (l lateRecords) Less(i, j int) bool {
-	return l[i].at < l[j].at || l[i].at == l[j].at && l[i].sequence < l[j].sequence
-}
-func (l *lateRecords) Push(x any) { *l = append(*l, x.(*delayedRecord)) }
-func (l *lateRecords) Pop() any {
-	n := len(*l) - 1
-	last := (*l)[n]
-	(*l)[n] = nil // its memory is free
-	*l = (*l)[:n]
-	return last
+func (r *delayedRecord) before(other *delayedRecord) bool {
+	return r.at < other.at || r.at == other.at && r.sequence < other.sequence
 }

@@ -57,7 +57,7 @@ func (c *trial) setQuotas(r *Result) {
 		}
 	}
 	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(c.quotaStats.tenants[b].All(), c.quotaStats.tenants[a].All()) })
-	for _, tenant := range order[:min(TopTenants, len(order))] {
+	for _, tenant := range order[:min(maxListedTenants, len(order))] {
 		r.TenantDelays = append(r.TenantDelays, newTenantDelay(c.stream.tenants.Names[tenant], c.quotaStats.tenants[tenant]))
 	}
 	total := newTenantDelay("", all)
@@ -113,7 +113,10 @@ func (c *trial) markIncompleteLatencies(r *Result) {
 			r.IncompleteLatencies = append(r.IncompleteLatencies, name)
 		}
 	}
-	h, unfinished := &c.latency.Total, sum(c.unfinished)
+	h, unfinished := &c.latency.Total, int64(0)
+	for _, n := range c.unfinished {
+		unfinished += n
+	}
 	mark("latencyMeanSeconds", 1, h.Mean(), unfinished, h.Count())
 	mark("latencyP50Seconds", 0.5, h.Quantile(0.5), unfinished, h.Count())
 	mark("latencyP99Seconds", 0.99, h.Quantile(0.99), unfinished, h.Count())

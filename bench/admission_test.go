@@ -66,8 +66,7 @@ func TestQuotasAreDetermined(t *testing.T) {
 	want := asJSON(t, run(t, read(t, quotas), bench.RunOptions{Workers: 1}))
 	for _, batch := range []int{1, 7, 20000} {
 		s := read(t, quotas)
-		bench.SetBatch(s, batch)
-		if got := asJSON(t, run(t, s, bench.RunOptions{})); got != want {
+		if got := asJSON(t, run(t, s, bench.RunOptions{}.WithBatchSize(batch))); got != want {
 			t.Errorf("batches of %d: %s", batch, cmp.Diff(want, got))
 		}
 	}
@@ -203,8 +202,7 @@ func TestQuotaAtConsumers(t *testing.T) {
 	}
 	for _, batch := range []int{1, 20000} {
 		s := read(t, text)
-		bench.SetBatch(s, batch)
-		if got, want := asJSON(t, run(t, s, bench.RunOptions{SkipVictims: true})), asJSON(t, results); got != want {
+		if got, want := asJSON(t, run(t, s, bench.RunOptions{SkipVictims: true}.WithBatchSize(batch))), asJSON(t, results); got != want {
 			t.Errorf("batches of %d: %s", batch, cmp.Diff(want, got))
 		}
 	}
@@ -261,7 +259,7 @@ assert: ["p99 <= 1h", "latencyMaxSeconds <= 1h", "tenantP99MaxSeconds <= 1h"]`, 
 				t.Errorf("%s: maximum latency %s, want %g", c.name, asJSON(t, got), c.max)
 			}
 		}
-		if got := s.Breaches(results); len(got) != c.breaches {
+		if got := bench.Violations(s, results); len(got) != c.breaches {
 			t.Errorf("%s: breaches %v, want %d", c.name, got, c.breaches)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"text/template"
 
@@ -42,12 +43,12 @@ migrations: [at-once, drain-first, new-topic]
 // Scenario returns the change as a scenario for [ReadScenario], which is YAML: the lag
 // and the rate of the effects' parameters, and keys from a source as it is named there,
 // a file or a distribution.
-func (r *Churn) Scenario(source string) (string, error) {
+func FromChurn(r *Churn, source string) (string, error) {
 	perPartition := make([]int64, r.From.Partitions)
 	for _, f := range r.Flow {
 		perPartition[f.From] += f.Records
 	}
-	fullest := float64(perPartition[heaviest(perPartition)])
+	fullest := float64(slices.Max(perPartition))
 	switch {
 	case !r.SameMapping || r.To.Partitions <= r.From.Partitions:
 		return "", errors.New("only a topic that gets more partitions can be simulated, with one client and key encoding")
@@ -79,11 +80,11 @@ func (r *Churn) Scenario(source string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	var any partition.KeyTable
-	if _, err := any.Add([]byte("any"), 1, 0, 0); err != nil {
+	var keys partition.KeyTable
+	if _, err := keys.Add([]byte("any"), 1, 0, 0); err != nil {
 		return "", err
 	}
-	if _, err := ReadScenario(bytes.NewReader(text.Bytes()), "scenario", ReadOptions{Profile: &any}); err != nil {
+	if _, err := ReadScenario(bytes.NewReader(text.Bytes()), "scenario", ReadOptions{Profile: &keys}); err != nil {
 		if invalid := (*config.Error)(nil); errors.As(err, &invalid) { // nobody has its lines
 			err = fmt.Errorf("it would have %s: %s", invalid.Field, invalid.Problem)
 		}

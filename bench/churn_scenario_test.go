@@ -42,7 +42,7 @@ func TestChurnScenario(t *testing.T) {
 	}
 	churner.Parameters = bench.EffectParameters{Lag: lag, DrainRate: rate}
 	change := churner.Churn(9)
-	text, err := change.Scenario(source)
+	text, err := bench.FromChurn(change, source)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -71,7 +71,7 @@ func TestChurnScenarioNames(t *testing.T) {
 		Records: 5, Flow: []bench.Flow{{Records: 5}}, Effects: &bench.Effects{Parameters: bench.EffectParameters{Lag: 5, DrainRate: 10}},
 	}
 	for _, source := range []string{"a b.csv", `C:\keys "x".csv`, "$HOME: #1.csv", "zipf:1.5,keys=7"} {
-		text, err := change.Scenario(source)
+		text, err := bench.FromChurn(change, source)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -106,7 +106,7 @@ func TestChurnScenarioLimits(t *testing.T) {
 			From: bench.Side{Client: "java", Partitions: 1, KeyEncoding: "raw"}, To: bench.Side{Client: "java", Partitions: 2, KeyEncoding: "raw"}, SameMapping: true,
 			Records: 5, Flow: []bench.Flow{{Records: 5}}, Effects: &bench.Effects{Parameters: bench.EffectParameters{Lag: row.lag, DrainRate: row.rate}},
 		}
-		if text, err := change.Scenario("keys.csv"); err == nil || !strings.Contains(err.Error(), row.want) {
+		if text, err := bench.FromChurn(change, "keys.csv"); err == nil || !strings.Contains(err.Error(), row.want) {
 			t.Errorf("%d records at %g/s: %v, want %s\n%s", row.lag, row.rate, err, row.want, text)
 		}
 	}

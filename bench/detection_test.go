@@ -81,8 +81,7 @@ func TestOnlineDetection(t *testing.T) {
 		t.Errorf("imbalance %v if hot keys are detected, %v if they are known", found, known)
 	}
 	s := read(t, online)
-	bench.SetBatch(s, 7)
-	for i, r := range run(t, s, bench.RunOptions{}) {
+	for i, r := range run(t, s, bench.RunOptions{}.WithBatchSize(7)) {
 		if asJSON(t, r) != asJSON(t, results[i]) {
 			t.Errorf("%s: batches of 7 change the result", r.Label)
 		}

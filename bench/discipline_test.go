@@ -46,8 +46,7 @@ func TestFairness(t *testing.T) {
 	}
 	for _, batch := range []int{1, 20000} {
 		s := read(t, crowded)
-		bench.SetBatch(s, batch)
-		if got := run(t, s, bench.RunOptions{}); asJSON(t, got) != asJSON(t, want) {
+		if got := run(t, s, bench.RunOptions{}.WithBatchSize(batch)); asJSON(t, got) != asJSON(t, want) {
 			t.Errorf("batches of %d: %s", batch, cmp.Diff(asJSON(t, want), asJSON(t, got)))
 		}
 	}

@@ -5,6 +5,9 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/metrics"
 )
 
 // An Outcome is what a scenario gave.
@@ -33,7 +36,7 @@ func RunAll(ctx context.Context, scs []*Scenario, o RunOptions) (*Outcome, error
 			return nil, err
 		}
 		out.Results = append(out.Results, results...)
-		out.Violations = append(out.Violations, s.Breaches(results)...)
+		out.Violations = append(out.Violations, Violations(s, results)...)
 	}
 	return out, nil
 }
@@ -84,4 +87,88 @@ func (h ScenarioInfo) Entity() string {
 		return "user"
 	}
 	return "key"
+}
+
+// A Violation is an assertion that a result does not keep.
+type Violation struct {
+	Assertion  string   `json:"assertion"`
+	Label      string   `json:"label"`
+	Partitions int      `json:"partitions"`
+	Metric     string   `json:"figure"`
+	Value      *float64 `json:"value"` // null if the result has no such figure
+	Operator   string   `json:"operator"`
+	Limit      float64  `json:"limit"`
+	Incomplete bool     `json:"incomplete,omitempty"` // the limit fails only because of [Result.IncompleteLatencies]
+}
+
+// String returns the breach in a sentence.
+func (b Violation) String() string {
+	if b.Incomplete {
+		return fmt.Sprintf("%s over %d partitions: %s depends on records that the quota keeps out of the topic",
+			b.Label, b.Partitions, b.Metric)
+	}
+	value := "not known"
+	if b.Value != nil {
+		value = fmt.Sprintf("%.6g", *b.Value)
+	}
+	return fmt.Sprintf("%s over %d partitions: %s is %s, not %s %.6g", b.Label, b.Partitions, b.Metric, value, b.Operator, b.Limit)
+}
+
+// median returns the result of several runs of one row: medians of all figures with
+// the range of 95 % of the runs, and the details of the first.
+func median(runs []*Result) *Result {
+	m := *runs[0]
+	m.Runs = len(runs)
+	if len(runs) == 1 {
+		return &m
+	}
+	m.Intervals = map[string][2]float64{}
+	for _, name := range metrics.Names() {
+		var values []float64
+		for _, r := range runs {
+			if slices.Contains(r.IncompleteLatencies, name) && !slices.Contains(m.IncompleteLatencies, name) {
+				m.IncompleteLatencies = append(m.IncompleteLatencies, name)
+			}
+			if x := r.Value(name); x != nil {
+				values = append(values, *x)
+			}
+		}
+		if len(values) == 0 {
+			continue
+		}
+		slices.Sort(values)
+		middle := values[len(values)/2]
+		if len(values)%2 == 0 {
+			middle = (values[len(values)/2-1] + middle) / 2
+		}
+		m.SetValue(name, middle)
+		m.Intervals[name] = [2]float64{quantileOf(values, 0.025), quantileOf(values, 0.975)}
+	}
+	return &m
+}
+
+// quantileOf returns a quantile of sorted values, between two of them in proportion.
+func quantileOf(sorted []float64, q float64) float64 {
+	at := q * float64(len(sorted)-1)
+	i := int(at)
+	if i+1 >= len(sorted) {
+		return sorted[len(sorted)-1]
+	}
+	return sorted[i] + (at-float64(i))*(sorted[i+1]-sorted[i])
+}
+
+// Violations checks the results of [Run] against the scenario's assertions.
+// A metric that has no value violates every assertion about it.
+func Violations(s *Scenario, results []*Result) (list []Violation) {
+	for _, l := range s.Limits {
+		for _, r := range results {
+			value := r.Value(l.Metric)
+			exceeded := value != nil && !l.Allows(*value)
+			incomplete := !exceeded && l.Operator[0] == '<' && slices.Contains(r.IncompleteLatencies, l.Metric)
+			if l.AppliesTo(r.variant) && (value == nil || exceeded || incomplete) {
+				list = append(list, Violation{l.Text, r.Label, r.Partitions, l.Metric, value, l.Operator, l.Value, incomplete})
+			}
+		}
+	}
+	return list
 }

@@ -2,7 +2,6 @@ package bench
 
 import (
 	"encoding/json"
-	"slices"
 
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/partition"
@@ -51,13 +50,7 @@ type Result struct {
 	Series    []SeriesPoint         `json:"series"`
 	Warnings  []string              `json:"warnings"`
 
-	strategyLabel string // label without what a sweep has set
-}
-
-// A Setting is a parameter that a sweep has set.
-type Setting struct {
-	Path  string `json:"path"`
-	Value string `json:"value"`
+	variant Variant
 }
 
 // A ReorderedKey is a key, or another entity whose order matters, whose records
@@ -94,47 +87,4 @@ type SeriesPoint struct {
 	LagMax     int64   `json:"lagMax"`   // records, of the worst partition
 	LagTotal   int64   `json:"lagTotal"` // records, of all partitions
 	AgeSeconds float64 `json:"ageSeconds"`
-}
-
-// median returns the result of several runs of one row: medians of all figures with
-// the range of 95 % of the runs, and the details of the first.
-func median(runs []*Result) *Result {
-	m := *runs[0]
-	m.Runs = len(runs)
-	if len(runs) == 1 {
-		return &m
-	}
-	m.Intervals = map[string][2]float64{}
-	for _, name := range metrics.Names() {
-		var values []float64
-		for _, r := range runs {
-			if slices.Contains(r.IncompleteLatencies, name) && !slices.Contains(m.IncompleteLatencies, name) {
-				m.IncompleteLatencies = append(m.IncompleteLatencies, name)
-			}
-			if x := r.Value(name); x != nil {
-				values = append(values, *x)
-			}
-		}
-		if len(values) == 0 {
-			continue
-		}
-		slices.Sort(values)
-		middle := values[len(values)/2]
-		if len(values)%2 == 0 {
-			middle = (values[len(values)/2-1] + middle) / 2
-		}
-		m.SetValue(name, middle)
-		m.Intervals[name] = [2]float64{quantileOf(values, 0.025), quantileOf(values, 0.975)}
-	}
-	return &m
-}
-
-// quantileOf returns a quantile of sorted values, between two of them in proportion.
-func quantileOf(sorted []float64, q float64) float64 {
-	at := q * float64(len(sorted)-1)
-	i := int(at)
-	if i+1 >= len(sorted) {
-		return sorted[len(sorted)-1]
-	}
-	return sorted[i] + (at-float64(i))*(sorted[i+1]-sorted[i])
 }

@@ -3,7 +3,6 @@ package bench
 import (
 	"bytes"
 	"encoding/json"
-	"regexp"
 	"slices"
 	"strings"
 )
@@ -66,28 +65,6 @@ func longestFirst(pairs []string) *strings.Replacer {
 	}
 	slices.SortStableFunc(list, func(a, b []string) int { return len(b[0]) - len(a[0]) })
 	return strings.NewReplacer(slices.Concat(list...)...)
-}
-
-// Private reports whether the value may hold names of keys: it is none of a number,
-// with or without a unit, and none of a field whose values are words of ours.
-func (s Setting) Private() bool {
-	field := s.Path[strings.LastIndex(s.Path, ".")+1:]
-	switch {
-	case slices.Contains(enumFields, field) || s.Path == "workload.key": // which says what the key is
-		return false
-	case strings.HasPrefix(field, "key"):
-		return true
-	}
-	return !numericRE.MatchString(s.Value)
-}
-
-// numericRE is a number with a unit or a list of numbers, such as 5000/s, 80 % or
-// [12, 24].
-var numericRE = regexp.MustCompile(`^[\[{]?(true|false|[-+]?[0-9.]+([eE][-+]?[0-9]+)?\s*[a-zA-Z%]{0,3}(/[a-z]{1,2})?)(,\s*[0-9.]+)*[\]}]?$`)
-
-// enumFields take words that the grammar of scenarios defines.
-var enumFields = []string{
-	"arrivals", "assignor", "choose", "client", "distribution", "keyEncoding", "order", "over", "place", "threads",
 }
 
 // groupName stands for the field name of groups while JSON is rewritten: keys begin

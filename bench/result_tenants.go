@@ -56,7 +56,7 @@ type tenantShare struct {
 
 // setFairness fills in what becomes of tenants. Each of calm has played the same without
 // one noisy tenant.
-func (c *trial) setFairness(r *Result, baselines []*trial) {
+func (c *trial) setFairness(r *Result) {
 	shares := c.shares()
 	if len(shares) == 0 {
 		return
@@ -72,7 +72,7 @@ func (c *trial) setFairness(r *Result, baselines []*trial) {
 	}
 	r.Fairness, r.ThroughputFairness = pointer(metrics.Jain(relative)), pointer(metrics.Jain(rates))
 	r.MissedShare = pointer(missed / entitled)
-	c.setVictims(r, shares, baselines)
+	c.setVictims(r, shares)
 	r.TenantLoads = []TenantLoad{}
 	for _, s := range tenantsToList(shares) {
 		r.TenantLoads = append(r.TenantLoads, c.tenantLoad(s, r.VictimsAbove))
@@ -108,26 +108,26 @@ func (c *trial) shares() (list []tenantShare) {
 }
 
 // setVictims finds out who suffers from whom.
-func (c *trial) setVictims(r *Result, shares []tenantShare, baselines []*trial) {
+func (c *trial) setVictims(r *Result, shares []tenantShare) {
 	worst := 0.0
-	if len(baselines) > 0 {
+	if len(c.baselines) > 0 {
 		r.Victims = new(int)
 	}
 	r.NoisyTenants = []NoisyTenant{}
-	for _, other := range baselines {
+	for _, other := range c.baselines {
 		r.NoisyTenants = append(r.NoisyTenants, NoisyTenant{Tenant: c.stream.tenants.Names[other.spec.excluded]})
 	}
 	r.VictimsAbove = c.scenario.VictimThreshold()
 	for i := range shares {
 		s := &shares[i]
-		if slices.ContainsFunc(baselines, func(other *trial) bool { return other.spec.excluded == int32(s.tenant) }) {
+		if slices.ContainsFunc(c.baselines, func(other *trial) bool { return other.spec.excluded == int32(s.tenant) }) {
 			continue
 		}
 		p99, highest := c.p99(s.tenant), 0
 		if p99 > worst { // it may be NaN
 			worst = p99
 		}
-		for j, other := range baselines {
+		for j, other := range c.baselines {
 			if slowdown := p99 / other.p99(s.tenant); s.baseline == nil || slowdown > s.slowdown {
 				s.slowdown, s.baseline, highest = slowdown, other, j
 			}
@@ -144,15 +144,15 @@ func (c *trial) setVictims(r *Result, shares []tenantShare, baselines []*trial) 
 func (c *trial) p99(tenant int) float64 { return c.tenants.Loads()[tenant].Latency.Quantile(0.99) }
 
 // maxListedVictims is how many tenants a result lists because they suffer, beside
-// [TopTenants] with most work.
+// [maxListedTenants] with most work.
 const maxListedVictims = 10
 
 // tenantsToList returns the tenants that a result lists, noisy ones among them.
 func tenantsToList(shares []tenantShare) []tenantShare {
 	slices.SortStableFunc(shares, func(a, b tenantShare) int { return cmp.Compare(b.demand, a.demand) })
-	rest := shares[min(TopTenants, len(shares)):]
+	rest := shares[min(maxListedTenants, len(shares)):]
 	slices.SortStableFunc(rest, func(a, b tenantShare) int { return cmp.Compare(b.slowdown, a.slowdown) })
-	return shares[:min(TopTenants+maxListedVictims, len(shares))]
+	return shares[:min(maxListedTenants+maxListedVictims, len(shares))]
 }
 
 // tenantLoad returns what becomes of a tenant.
@@ -175,3 +175,5 @@ func (c *trial) tenantLoad(s tenantShare, above float64) TenantLoad {
 	}
 	return t
 }
+
+const maxListedTenants = 20

@@ -123,7 +123,7 @@ func TestTenantScenarios(t *testing.T) {
 		if len(s.Assert) < 2 {
 			t.Errorf("%s concludes nothing", name)
 		}
-		for _, b := range s.Breaches(run(t, s, bench.RunOptions{})) {
+		for _, b := range bench.Violations(s, run(t, s, bench.RunOptions{})) {
 			t.Errorf("%s: %s", name, b)
 		}
 	}

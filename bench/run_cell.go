@@ -1,19 +1,18 @@
 package bench
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"slices"
 	"sort"
-	"strings"
+	"time"
 
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/sim"
-	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting/hotkeys"
+	"github.com/keyspread/keyspread/salting/resequence"
 )
 
 // A sharedStream is the stream that all cells of a run share, with its keys as they are
@@ -35,6 +34,7 @@ type trial struct {
 	scenario   *Scenario
 	spec       trialSpec
 	stream     *sharedStream
+	baselines  []*trial // the same trial with one noisy tenant removed from each
 	hotKeys    *int
 	detection  *detectionScore          // nil unless producers detect hot keys
 	lagPoller  *lagPoller               // nil unless the router looks at lag
@@ -81,7 +81,7 @@ type phase struct {
 const windowsPerRun = 100
 
 // cell prepares a row.
-func (s *Scenario) cell(job trialSpec, of *sharedStream, seed uint64) (*trial, error) {
+func newTrial(s *Scenario, job trialSpec, of *sharedStream, seed uint64) (*trial, error) {
 	c := &trial{scenario: s, spec: job, stream: of}
 	invalid := func(err error) error {
 		return fmt.Errorf("strategy %s over %d partitions: %w", job.FullLabel(), job.partitions, err)
@@ -158,6 +158,15 @@ func (s *Scenario) cell(job trialSpec, of *sharedStream, seed uint64) (*trial, e
 	if c.sim, err = sim.New(config, observers...); err != nil {
 		return nil, invalid(err)
 	}
+	if job.excluded == noTenant {
+		for _, tenant := range of.noisy {
+			baseline, err := newTrial(s, trialSpec{job.Variant, job.partitions, tenant}, of, seed)
+			if err != nil {
+				return nil, err
+			}
+			c.baselines = append(c.baselines, baseline)
+		}
+	}
 	return c, nil
 }
 
@@ -193,7 +202,8 @@ func (c *trial) newCollectors(duration int64) (list []sim.Observer, err error) {
 	c.keyLoads = metrics.NewKeyLoads(c.stream.watch, len(c.createdAt))
 	list = append(list, c.latency, c.loads, c.lag, c.order, c.keyLoads)
 	if r := c.scenario.Consumers.Resequencer; r != nil {
-		if c.resequencing, err = r.collector(entities, splits); err != nil {
+		limits := resequence.Limits{Records: r.Records, Wait: time.Duration(r.Wait)}
+		if c.resequencing, err = metrics.NewResequencing(entities, splits, limits); err != nil {
 			return nil, err
 		}
 		list = append(list, c.resequencing)
@@ -226,13 +236,6 @@ func (c *trial) push(b *partition.Batch) {
 		return
 	}
 	c.route(b)
-}
-
-// flush is called when all records are sent.
-func (c *trial) flush() {
-	if c.quota != nil {
-		c.quota.close(c.route)
-	}
 }
 
 // route routes records that enter the topic and hands them to the simulator.
@@ -277,17 +280,20 @@ func (c *trial) route(b *partition.Batch) {
 	}
 }
 
-// result works off what is left and makes the result. Each of calm has played the same
+// result works off what is left and makes the result. Each of calm has each the same
 // without one noisy tenant.
-func (c *trial) result(baselines []*trial) (*Result, error) {
-	for _, played := range append(baselines[:len(baselines):len(baselines)], c) {
-		if err := played.sim.Finish(); err != nil {
+func (c *trial) result() (*Result, error) {
+	for _, each := range append(slices.Clip(c.baselines), c) {
+		if each.quota != nil {
+			each.quota.close(each.route)
+		}
+		if err := each.sim.Finish(); err != nil {
 			return nil, fmt.Errorf("strategy %s over %d partitions: %w", c.spec.FullLabel(), c.spec.partitions, err)
 		}
 	}
 	r := &Result{
 		Strategy: c.spec.Name, Label: c.spec.FullLabel(), Parameters: c.spec.Parameters(), Basis: "modelled", Partitions: c.spec.partitions, Runs: 1,
-		Migration: c.spec.Migration, Sweep: c.spec.Settings(), HotKeys: c.hotKeys, strategyLabel: c.spec.Label(),
+		Migration: c.spec.Migration, Sweep: c.spec.Settings(), HotKeys: c.hotKeys, variant: c.spec.Variant,
 	}
 	r.DurationSeconds, r.Tenants = seconds(c.stream.Duration()), len(c.stream.Tenants())
 	if c.detection != nil {
@@ -299,261 +305,9 @@ func (c *trial) result(baselines []*trial) (*Result, error) {
 	c.setOrdering(r)
 	c.setChangeCosts(r)
 	if c.tenants != nil {
-		c.setFairness(r, baselines)
+		c.setFairness(r)
 	}
 	c.setWarnings(r)
 	c.markIncompleteLatencies(r)
 	return r, nil
-}
-
-// setBalance fills in loads.
-func (c *trial) setBalance(r *Result) {
-	records, bytes := c.loads.Records(), c.loads.Bytes()
-	layout := c.sim.Layout()
-	worst, worstBytes, heaviest := 0.0, 0.0, 0
-	existing := c.slotsPerPhase()
-	for slot, n := range records {
-		topic, number := layout.At(slot)
-		even, evenBytes := c.evenLoad(slot, existing)
-		r.Load = append(r.Load, SlotLoad{layout[topic].Name, number, n, bytes[slot], even})
-		r.Records += n
-		r.Bytes += bytes[slot]
-		if even > 0 && float64(n)/even > worst {
-			worst, heaviest = float64(n)/even, slot
-		}
-		if evenBytes > 0 {
-			worstBytes = max(worstBytes, float64(bytes[slot])/evenBytes)
-		}
-	}
-	r.HeavyKeys = c.heavyKeys()
-	if r.Bytes > 0 {
-		r.BytesImbalance = &worstBytes
-	}
-	if r.Records > 0 {
-		r.Imbalance, r.Heaviest = &worst, c.heaviest(heaviest)
-		r.WindowImbalanceP50, r.WindowImbalanceP99 = pointer(c.loads.WindowImbalance(0.5)), pointer(c.loads.WindowImbalance(0.99))
-	}
-	r.ImbalanceFloor = c.imbalanceLowerBound(r)
-	for _, w := range c.loads.Windows() {
-		r.Windows = append(r.Windows, WindowLoad{seconds(w.Start), w.Records, w.Imbalance, w.Slot})
-	}
-	for _, server := range c.sim.Servers() {
-		r.UtilisationMax = max(r.UtilisationMax, server.Load(c.stream.Duration()), server.Peak.Utilisation)
-	}
-	r.LoadMax, _ = c.busiest()
-}
-
-// imbalanceLowerBound returns the imbalance that the heaviest key makes alone, however evenly its
-// records lie on the partitions that it reaches: max(1, N·p/d) with its share p on d of N
-// partitions. It is nil where even shares differ.
-func (c *trial) imbalanceLowerBound(r *Result) *float64 {
-	records, slots := c.keyLoads.Heaviest()
-	if slots == 0 || len(c.phases) > 1 {
-		return nil
-	}
-	return pointer(max(1, float64(records)/float64(slots)*float64(len(r.Load))/float64(r.Records)))
-}
-
-// busiest returns the largest load of a server and what share of a whole run at
-// normal speed that server can do.
-func (c *trial) busiest() (load, capacity float64) {
-	duration := c.stream.Duration()
-	for _, server := range c.sim.Servers() {
-		if l := server.Load(duration); l > load {
-			load, capacity = l, float64(server.Capacity)/float64(duration)
-		}
-	}
-	return load, capacity
-}
-
-// evenLoad returns the records and bytes that a slot would have if, in each phase, all
-// slots that exist had the same.
-func (c *trial) evenLoad(slot int, existing []int) (records, bytes float64) {
-	for i, p := range c.phases {
-		if c.createdAt[slot] > p.from {
-			continue
-		}
-		records += float64(p.records) / float64(existing[i])
-		bytes += float64(p.bytes) / float64(existing[i])
-	}
-	return records, bytes
-}
-
-// slotsPerPhase returns how many slots there are in each phase.
-func (c *trial) slotsPerPhase() []int {
-	counts := make([]int, len(c.phases))
-	for i, p := range c.phases {
-		for _, since := range c.createdAt {
-			if since <= p.from {
-				counts[i]++
-			}
-		}
-	}
-	return counts
-}
-
-func seconds[T int64 | float64](ns T) float64 { return float64(ns) / 1e9 }
-
-// pointer returns nil for a figure that does not exist or is unbounded.
-func pointer(x float64) *float64 {
-	if math.IsNaN(x) || math.IsInf(x, 0) {
-		return nil
-	}
-	return &x
-}
-
-// seriesPoints is how many points a series has at most, and how many of them it has
-// after the end of the traffic if it needs as many for both.
-const (
-	seriesPoints = 600
-	drainPoints  = 200
-)
-
-// setLatency fills in lag and latency.
-func (c *trial) setLatency(r *Result) {
-	r.LagMax, r.AgeMaxSeconds = c.lag.Max().Value, seconds(c.lag.AgeMax().Value)
-	r.DrainSeconds = seconds(max(0, c.lag.Drained()-c.stream.Duration()))
-	if h := &c.latency.Total; h.Count() > 0 {
-		r.LatencyMeanSeconds, r.LatencyMaxSeconds = pointer(seconds(h.Mean())), maxLatency(h)
-		r.LatencyP50Seconds, r.LatencyP99Seconds = pointer(seconds(h.Quantile(0.5))), pointer(seconds(h.Quantile(0.99)))
-	}
-	c.setLagEpisodes(r)
-	samples := c.lag.Samples()
-	within := sort.Search(len(samples), func(i int) bool { return samples[i].Time > c.stream.Duration() })
-	after := min(len(samples)-within, max(drainPoints, seriesPoints-within))
-	r.Series = append(downsample(samples[:within], seriesPoints-after), downsample(samples[within:], after)...)
-}
-
-// minLagThreshold is the length of a queue that is no lag however slow consumers are.
-const minLagThreshold = 100
-
-// setLagEpisodes fills in when the worst partition lags.
-func (c *trial) setLagEpisodes(r *Result) {
-	second := 1e9 / c.service.Mean() // records
-	if c.service.PerByte {
-		second *= float64(r.Records) / max(float64(r.Bytes), 1)
-	}
-	r.LagAbove = max(minLagThreshold, int64(second+0.5))
-	spells := c.lag.Spells(r.LagAbove)
-	r.LagEpisodes, r.LagTotalSeconds, r.LagLongestSeconds = spells.Count, seconds(spells.Total), seconds(spells.Longest)
-	if spells.Count > 0 {
-		r.LagFromSeconds, r.LagUntilSeconds = pointer(seconds(spells.From)), pointer(seconds(spells.Until))
-	}
-}
-
-// downsample makes up to so many points of samples, each the worst of several, and one
-// of the last sample alone: in the end everything is done.
-func downsample(samples []metrics.LagSample, highest int) (list []SeriesPoint) {
-	if n := len(samples); n > highest && highest > 1 {
-		return append(mergeSamples(samples[:n-1], highest-1), mergeSamples(samples[n-1:], 1)...)
-	}
-	return mergeSamples(samples, highest)
-}
-
-func mergeSamples(samples []metrics.LagSample, highest int) (list []SeriesPoint) {
-	each := max(1, (len(samples)+highest-1)/max(highest, 1))
-	for from := 0; from < len(samples); from += each {
-		var p SeriesPoint
-		for _, s := range samples[from:min(from+each, len(samples))] {
-			p.Seconds = seconds(s.Time)
-			p.LagMax, p.LagTotal = max(p.LagMax, s.Worst), max(p.LagTotal, s.Total)
-			p.AgeSeconds = max(p.AgeSeconds, seconds(s.Age))
-		}
-		list = append(list, p)
-	}
-	return list
-}
-
-// maxWorstKeys is how many keys a result lists whose order suffers.
-const maxWorstKeys = 5
-
-// setOrdering fills in what becomes of the order.
-func (c *trial) setOrdering(r *Result) {
-	o := c.order
-	r.ReorderedShare, r.ReorderedRecords, r.KeysReordered = o.ReorderedShare(), o.Reordered(), o.EntitiesReordered()
-	r.ExtentMax, r.LateMaxSeconds, r.FreeRunMax = o.ExtentMax(), seconds(o.LateTimeMax()), o.FreeRunMax()
-	r.ResequencerMax, r.HeldShare = o.ResequencerMax(), o.HeldShare()
-	r.ResequencerMeanSeconds, r.ResequencerMaxSeconds = seconds(o.DelayMean()), seconds(o.DelayMax())
-	if c.resequencing != nil {
-		setResequencer(r, c.resequencing)
-	}
-	f := o.Fanout()
-	r.Keys, r.FanOutMax, r.FanOutMean, r.OrderedKeyShare, r.OrderedRecordShare = f.Entities, f.Max, f.MeanOfAll(), f.OrderedShare(), f.OrderedRecordShare()
-	r.WorstKeys = []ReorderedKey{}
-	for _, w := range o.Worst(maxWorstKeys) {
-		r.WorstKeys = append(r.WorstKeys, ReorderedKey{
-			KeyText: c.entityName(w.Entity), Records: w.Records, Reordered: w.Reordered,
-			ExtentMax: w.ExtentMax, ResequencerMax: w.ResequencerMax, FanOut: o.FanoutOf(w.Entity),
-		})
-	}
-}
-
-// entityName returns the name of a key or another entity.
-func (c *trial) entityName(i int) partition.KeyText {
-	if c.stream.Entities() > 0 {
-		return partition.TextOf(c.stream.EntityName(i))
-	}
-	return c.stream.keys.Text(i, c.scenario.Encoding)
-}
-
-// setWarnings adds doubts that travel with the figures.
-func (c *trial) setWarnings(r *Result) {
-	r.Warnings = []string{}
-	add := func(format string, values ...any) { r.Warnings = append(r.Warnings, fmt.Sprintf(format, values...)) }
-	selected := "member"
-	if c.scenario.Consumers.Threads == "per-partition" {
-		selected = "partition"
-	}
-	peak := slices.MaxFunc(c.sim.Servers(), func(a, b sim.ServerLoad) int {
-		return cmp.Compare(a.Peak.LowerBound, b.Peak.LowerBound)
-	}).Peak
-	if r.LoadMax > 1 {
-		slow := ""
-		if _, capacity := c.busiest(); capacity < 1 {
-			slow = fmt.Sprintf(", in which it does %s of what one at normal speed does that is there all along", metrics.Percent(capacity))
-		}
-		add("the busiest %s is given more work than it can do in the run%s: the longer the traffic lasts, the larger are lag and latencies", selected, slow)
-	} else if peak.LowerBound > 1 {
-		add("a %s is overloaded for part of the run: its utilisation is %s from %v to %v",
-			selected, metrics.Percent(peak.Utilisation), units.Duration(peak.From), units.Duration(peak.To))
-	}
-	r.Warnings = append(r.Warnings, c.noEffectWarnings(r)...)
-	if f, is := c.spec.Value.(forgetful); is && len(c.phases) > 1 {
-		add("%s", f.forgets())
-	}
-	if c.scenario.Consumers.Threads == "per-partition" && slices.ContainsFunc(c.scenario.Changes, func(c TopicChange) bool { return c.Members > 0 }) {
-		add("each partition has a thread of its own, so that the number of members changes nothing")
-	}
-	if r.Records == 0 {
-		add("no records came")
-	}
-}
-
-// FullLabel names the row.
-func (r Variant) FullLabel() string {
-	named := slices.Clone(r.distinguishing)
-	for _, s := range r.parameterSweep {
-		named = append(named, s.Path)
-	}
-	label := r.Label(named...)
-	if r.ordinal > 0 {
-		label += fmt.Sprintf(" #%d", r.ordinal)
-	}
-	if r.Migration != "" {
-		label += " " + string(r.Migration)
-	}
-	for _, s := range r.scenarioSweep {
-		label += " " + shortPath(s.Path) + "=" + s.Value
-	}
-	return label
-}
-
-// shortPath returns the last two names of a path.
-func shortPath(path string) string {
-	names := strings.Split(path, ".")
-	return strings.Join(names[max(0, len(names)-2):], ".")
-}
-
-func (r Variant) Settings() []Setting {
-	return append(append([]Setting(nil), r.scenarioSweep...), r.parameterSweep...)
 }

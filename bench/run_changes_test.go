@@ -37,8 +37,7 @@ func TestChangesAreDetermined(t *testing.T) {
 	}
 	for _, batch := range []int{1, 20000} {
 		s := read(t, changing)
-		bench.SetBatch(s, batch)
-		if got := asJSON(t, run(t, s, bench.RunOptions{})); got != want {
+		if got := asJSON(t, run(t, s, bench.RunOptions{}.WithBatchSize(batch))); got != want {
 			t.Errorf("batches of %d: %s", batch, cmp.Diff(want, got))
 		}
 	}

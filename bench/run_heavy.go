@@ -47,7 +47,7 @@ const (
 )
 
 // watch returns the keys with the highest rates, whose records all rows count.
-func (s *Scenario) watch(rates *workload.Rates) *metrics.KeyWatch {
+func watchKeys(s *Scenario, rates *workload.Rates) *metrics.KeyWatch {
 	n := min(metrics.WatchedKeys, max(minWatchedKeys, watchedCounters/s.MaxPartitions()))
 	mean := rates.Mean()
 	var list []int32 // sorted
@@ -148,4 +148,12 @@ func peaks(r *workload.Rates, share float64) []peak {
 	}
 	slices.SortStableFunc(list, func(a, b peak) int { return cmp.Compare(b.share, a.share) })
 	return list[:min(len(list), maxHeavyKeys)]
+}
+
+// entityName returns the name of a key or another entity.
+func (c *trial) entityName(i int) partition.KeyText {
+	if c.stream.Entities() > 0 {
+		return partition.TextOf(c.stream.EntityName(i))
+	}
+	return c.stream.keys.Text(i, c.scenario.Encoding)
 }

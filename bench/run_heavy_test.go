@@ -43,8 +43,8 @@ func TestLoadCountsSlowTimes(t *testing.T) {
 				t.Errorf("%q %s: load %g, want %g", change, threads, r.LoadMax, want)
 			}
 			warned := len(r.Warnings) > 0 && strings.Contains(r.Warnings[0], "more work than it can do")
-			if over := r.LoadMax > 1; warned != over || len(s.Breaches(results)) > 0 != over {
-				t.Errorf("%q %s: load %g, warnings %q, breaches %v", change, threads, r.LoadMax, r.Warnings, s.Breaches(results))
+			if over := r.LoadMax > 1; warned != over || len(bench.Violations(s, results)) > 0 != over {
+				t.Errorf("%q %s: load %g, warnings %q, breaches %v", change, threads, r.LoadMax, r.Warnings, bench.Violations(s, results))
 			}
 		}
 	}

@@ -54,7 +54,7 @@ assert: ["lag <= 10"]`)
 			t.Errorf("%s: maximum lag %d, want 500", r.Label, r.LagMax)
 		}
 	}
-	if got := s.Breaches(results); len(got) != 2 {
+	if got := bench.Violations(s, results); len(got) != 2 {
 		t.Errorf("breaches %v, want 2", got)
 	}
 }
@@ -108,7 +108,7 @@ func TestPeakUtilisation(t *testing.T) {
 		if math.Abs(r.UtilisationMax/c.want-1) > 0.05 {
 			t.Errorf("%s: peak utilisation %.3f, want %.3f", name, r.UtilisationMax, c.want)
 		}
-		breaches := c.scenario.Breaches(results)
+		breaches := bench.Violations(c.scenario, results)
 		if over := c.want > 1; warns(r, "overloaded") != over || len(breaches) > 0 != over {
 			t.Errorf("%s: warnings %q, breaches %v", name, r.Warnings, breaches)
 		}

@@ -71,8 +71,7 @@ func TestRunIsDetermined(t *testing.T) {
 	want = run(t, read(t, small), bench.RunOptions{})
 	for _, batch := range []int{1, 20000} {
 		s := read(t, small)
-		bench.SetBatch(s, batch)
-		if got := run(t, s, bench.RunOptions{}); asJSON(t, got) != asJSON(t, want) {
+		if got := run(t, s, bench.RunOptions{}.WithBatchSize(batch)); asJSON(t, got) != asJSON(t, want) {
 			t.Errorf("batches of %d: %s", batch, cmp.Diff(asJSON(t, want), asJSON(t, got)))
 		}
 	}
@@ -261,7 +260,7 @@ assert:
 `)
 	results := run(t, s, bench.RunOptions{})
 	var got []string
-	for _, b := range s.Breaches(results) {
+	for _, b := range bench.Violations(s, results) {
 		got = append(got, b.Label+" "+b.Metric+" "+b.Operator)
 	}
 	want := []string{

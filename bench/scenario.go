@@ -5,7 +5,6 @@ import (
 
 	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -25,20 +24,13 @@ type Scenario struct {
 	Victims    *Victims      `json:"victims,omitempty" jsonschema_description:"Who is a victim of a noisy tenant, if there are tenants."`
 	Assert     []Assertion   `json:"assert,omitempty" jsonschema_description:"Limits such as 'salted: imbalance <= 1.5', or for every row 'reorderedShare <= 0.1%'."`
 
-	inputs   inputs
+	// The remaining fields are resolved when the scenario is read.
 	Client   *partition.Client     `json:"-"`
 	Encoding partition.KeyEncoding `json:"-"`
 	Limits   []Limit               `json:"-"`
 	Variants []Variant             `json:"-"` // strategies with what a sweep has set in them
-	batch    int                   // records in a batch of the stream, which change nothing; 0: as the stream likes
-}
 
-// inputs are what a scenario refers to.
-type inputs struct {
-	trace    *workload.Trace
-	profile  *partition.KeyTable
-	hasBytes bool // they tell sizes
-	hasNull  bool // some records have no key
+	inputs inputs
 }
 
 // A Seed determines all that is random in a run. 0 is one like any other.
@@ -116,13 +108,6 @@ type TopicSpec struct {
 	Client      ClientName    `json:"client,omitempty" jsonschema_description:"The preset that writes it. Default java."`
 	KeyEncoding string        `json:"keyEncoding,omitempty" jsonschema_description:"How key texts become bytes. Default raw."`
 	Producer    *ProducerSpec `json:"producer,omitempty" jsonschema_description:"How producers batch, which places records without a key. Default: as the client does."`
-}
-
-// A ProducerSpec is how a producer batches; see [partition.Unkeyed].
-type ProducerSpec struct {
-	Sticky StickyUntil     `json:"sticky,omitempty" jsonschema_description:"When a sticky producer leaves a partition: after bytes (KIP-794) or after a batch (KIP-480)."`
-	Batch  *units.Size     `json:"batch,omitempty" positive:"true" jsonschema:"maximum=2147483647,example=16KiB" jsonschema_description:"batch.size"`
-	Linger *units.Duration `json:"linger,omitempty" jsonschema_description:"linger.ms"`
 }
 
 // Consumers are a consumer group.
@@ -211,4 +196,35 @@ func ScenarioSchema() json.RawMessage {
 		panic(err)
 	}
 	return text
+}
+
+// A Resequencer restores the order of each key downstream of the consumers, as far as
+// its limits let it: see package [resequence]. One of them must be given.
+type Resequencer struct {
+	Records int            `json:"records,omitempty" jsonschema:"minimum=1,maximum=2147483647,example=10000" jsonschema_description:"Most records that wait at once, of all keys together. Default: no limit."`
+	Wait    units.Duration `json:"wait,omitempty" positive:"true" jsonschema:"example=2s" jsonschema_description:"Longest that a record waits for an earlier one. Default: no limit."`
+}
+
+// Rules lists the invalid combinations of fields.
+func (Resequencer) Rules() []config.Rule {
+	return []config.Rule{
+		config.Forbid("!records !wait", "", "no limit is set", "add records: 10000 or wait: 2s"),
+	}
+}
+
+// Victims says who is a victim of a noisy tenant: a tenant whose latency p99 is much
+// longer than in the same run without the noisy one.
+type Victims struct {
+	Of    []string `json:"of,omitempty" jsonschema:"minItems=1,maxItems=10,uniqueItems=true,example=tenant-0" jsonschema_description:"Noisy tenants, up to 10: the traffic is played once more without each. Default: the one with the highest rate at any time."`
+	Above float64  `json:"above,omitempty" jsonschema:"minimum=1,example=2" jsonschema_description:"How many times as long the p99 of a victim is. Default 2."`
+}
+
+// defaultVictimsAbove is Victims.Above where it is not given.
+const defaultVictimsAbove = 2
+
+func (s *Scenario) VictimThreshold() float64 {
+	if s.Victims == nil || s.Victims.Above == 0 {
+		return defaultVictimsAbove
+	}
+	return s.Victims.Above
 }

@@ -141,12 +141,12 @@ func (s *Scenario) checkAsserts(o ReadOptions, swept bool) (string, *config.Prob
 	return "", nil
 }
 
-// appliesTo reports whether the limit is one of a row.
-func (l Limit) appliesTo(strat, label string) bool {
+// AppliesTo reports whether the limit covers a variant.
+func (l Limit) AppliesTo(v Variant) bool {
 	if l.label != "" {
-		return l.label == label
+		return l.label == v.Label() || l.Strategy == v.FullLabel()
 	}
-	return l.Strategy == "" || l.Strategy == strat
+	return l.Strategy == "" || l.Strategy == v.Name
 }
 
 // Allows reports whether a value is within the limit.
@@ -160,49 +160,4 @@ func (l Limit) Allows(value float64) bool {
 		return value >= l.Value
 	}
 	return value > l.Value
-}
-
-// A Violation is an assertion that a result does not keep.
-type Violation struct {
-	Assertion  string   `json:"assertion"`
-	Label      string   `json:"label"`
-	Partitions int      `json:"partitions"`
-	Metric     string   `json:"figure"`
-	Value      *float64 `json:"value"` // null if the result has no such figure
-	Operator   string   `json:"operator"`
-	Limit      float64  `json:"limit"`
-	Incomplete bool     `json:"incomplete,omitempty"` // the limit fails only because of [Result.IncompleteLatencies]
-}
-
-// String returns the breach in a sentence.
-func (b Violation) String() string {
-	if b.Incomplete {
-		return fmt.Sprintf("%s over %d partitions: %s depends on records that the quota keeps out of the topic",
-			b.Label, b.Partitions, b.Metric)
-	}
-	value := "not known"
-	if b.Value != nil {
-		value = fmt.Sprintf("%.6g", *b.Value)
-	}
-	return fmt.Sprintf("%s over %d partitions: %s is %s, not %s %.6g", b.Label, b.Partitions, b.Metric, value, b.Operator, b.Limit)
-}
-
-// Breaches returns the assertions that results do not keep. A figure that a result
-// does not have keeps no limit.
-func (s *Scenario) Breaches(results []*Result) (list []Violation) {
-	for _, l := range s.Limits {
-		for _, r := range results {
-			if !l.appliesTo(r.Strategy, r.strategyLabel) && (l.label == "" || l.Strategy != r.Label) {
-				continue
-			}
-			value := r.Value(l.Metric)
-			exceeded := value != nil && !l.Allows(*value)
-			incomplete := !exceeded && l.Operator[0] == '<' && slices.Contains(r.IncompleteLatencies, l.Metric)
-			if value != nil && !exceeded && !incomplete {
-				continue
-			}
-			list = append(list, Violation{l.Text, r.Label, r.Partitions, l.Metric, value, l.Operator, l.Value, incomplete})
-		}
-	}
-	return list
 }

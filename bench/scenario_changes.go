@@ -2,7 +2,10 @@ package bench
 
 import (
 	"fmt"
+	"maps"
 	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/invopop/jsonschema"
 
@@ -132,4 +135,85 @@ func (s *Scenario) applyGroupChanges(config *sim.Config) {
 		absent(m, 0)
 	}
 	config.Members = highest
+}
+
+// SimConfig returns the simulator's view of the scenario at n partitions, without
+// a layout.
+func (s *Scenario) SimConfig(n int, seed uint64, duration int64) sim.Config {
+	c := s.Consumers
+	config := sim.Config{Members: c.Members, Seed: seed, Duration: duration}
+	if config.Members == 0 {
+		config.Members = n
+	}
+	if c.Threads == "per-partition" {
+		config.Threads = sim.PerPartition
+	}
+	config.Service.Distribution = sim.Constant
+	if c.Service.Distribution == "exponential" {
+		config.Service.Distribution = sim.Exponential
+	}
+	if c.Service.Rate != nil {
+		config.Service.Rate, config.Service.PerByte = c.Service.Rate.PerSecond, c.Service.Rate.Bytes
+	}
+	if len(c.Service.Quantiles) > 0 {
+		config.Service.Distribution = sim.FromQuantiles
+		for _, share := range slices.Sorted(maps.Keys(c.Service.Quantiles)) {
+			quantile := sim.Quantile{Share: share, Time: int64(c.Service.Quantiles[share])}
+			config.Service.Quantiles = append(config.Service.Quantiles, quantile)
+		}
+	}
+	for _, m := range c.Changes {
+		if m.Stop {
+			stop := sim.Stop{Member: m.Member, From: int64(m.At)}
+			if m.Until != nil {
+				stop.To = int64(*m.Until)
+			}
+			if m.SessionTimeout != nil {
+				stop.Rebalance, stop.SessionTimeout = true, int64(*m.SessionTimeout)
+			}
+			config.Stops = append(config.Stops, stop)
+			continue
+		}
+		config.Speeds = append(config.Speeds, sim.Speed{Member: m.Member, At: int64(m.At), Factor: float64(*m.Speed)})
+		if m.Until != nil {
+			config.Speeds = append(config.Speeds, sim.Speed{Member: m.Member, At: int64(*m.Until), Factor: 1})
+		}
+	}
+	s.applyGroupChanges(&config)
+	return config
+}
+
+// simulationPath returns the path in a scenario of a field of the simulator.
+func (s *Scenario) simulationPath(field string) string {
+	list, rest, _ := strings.Cut(field, "[")
+	digits, name, _ := strings.Cut(rest, "].")
+	index, err := strconv.Atoi(strings.TrimSuffix(digits, "]"))
+	names := map[string]string{"From": "at", "At": "at", "To": "until", "Factor": "speed", "Member": "member", "SessionTimeout": "sessionTimeout"}
+	if err == nil && (list == "Stops" || list == "Speeds") {
+		for i, m := range s.Consumers.Changes {
+			if m.Stop != (list == "Stops") {
+				continue
+			}
+			if index == 0 || list == "Speeds" && index == 1 && m.Until != nil {
+				return strings.TrimSuffix(config.Item("consumers.changes", i)+"."+names[name], ".")
+			}
+			index--
+			if list == "Speeds" && m.Until != nil {
+				index--
+			}
+		}
+	}
+	switch {
+	case list == "Stops" && (err == nil || len(s.Consumers.Changes) == 0): // of members who leave for good
+		return "changes"
+	case list == "Stops":
+		return "consumers.changes"
+	case strings.HasPrefix(field, "Service.Quantiles"):
+		return "consumers.service.quantiles"
+	case strings.HasPrefix(field, "Service.Rate"):
+		return "consumers.service.rate"
+	case field == "Members":
+		return "consumers.members"
+	}
+	return "consumers"
 }

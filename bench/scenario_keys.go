@@ -7,22 +7,12 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/config"
-	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
 )
 
 // Names of synthetic users and what they are of are known before the traffic is
 // made, so that a wrong one has a line.
-
-// useProfile makes the keys of a profile those of the records, whoever the users were,
-// unless they come from a trace.
-func (s *Scenario) useProfile() {
-	if w := &s.Workload; w.Replay == nil {
-		w.Users, w.Tenants, w.Groups, w.Sessions = nil, nil, nil, nil
-		w.Key, w.Order, w.Profile = "", "", "keys"
-	}
-}
 
 // populations returns the synthetic names that a hot key may have: a prefix and how
 // many there are; nil if the names come from a file.
@@ -103,8 +93,8 @@ func (s *Scenario) checkListedKeys() (string, *config.Problem) {
 		encoding = s.Encoding
 	}
 	for i, strat := range s.Strategies {
-		of, lists := strat.Value.(interface{ listed() []string })
-		if !lists || s.areUsers(of.listed()) {
+		of, lists := strat.Value.(interface{ ListedKeys() []string })
+		if !lists || s.areUsers(of.ListedKeys()) {
 			continue
 		}
 		if keys == nil {
@@ -119,7 +109,7 @@ func (s *Scenario) checkListedKeys() (string, *config.Problem) {
 			keys = stream.Keys()
 		}
 		path := config.Join(config.Item("strategies", i), strat.Name+".keys")
-		numbers, err := FindKeys(keys, encoding, of.listed())
+		numbers, err := FindKeys(keys, encoding, of.ListedKeys())
 		if err != nil {
 			return path, config.Problemf("", "%v", err)
 		}
@@ -128,7 +118,7 @@ func (s *Scenario) checkListedKeys() (string, *config.Problem) {
 			if s.Workload.Users != nil {
 				fix += ", each of which is a " + string(s.Workload.Key)
 			}
-			return config.Item(path, j), config.Problemf(fix, "no record has the key %s", config.Quote(of.listed()[j]))
+			return config.Item(path, j), config.Problemf(fix, "no record has the key %s", config.Quote(of.ListedKeys()[j]))
 		}
 	}
 	return "", nil
@@ -154,16 +144,4 @@ func (s *Scenario) noteNewKeys(note func(string)) {
 			note(fmt.Sprintf("workload.hot[%d].key: hot key %s is none of the users: it is added", i, config.Quote(h.Key)))
 		}
 	}
-}
-
-// duration returns how long the run lasts, 0 if the traffic cannot be made.
-func (s *Scenario) duration() units.Duration {
-	if s.Workload.Duration > 0 || s.inputs.trace == nil {
-		return s.Workload.Duration
-	}
-	t, _, err := s.traffic()
-	if err != nil || t.Validate() != nil {
-		return 0
-	}
-	return units.Duration(t.Length())
 }

@@ -19,7 +19,6 @@ type (
 	Assignor            string // which member gets which partitions
 	Migration           string // how partitions are added, see sim.Migration
 	ServiceDistribution string // how service times vary
-	StickyUntil         string // when a sticky producer leaves a partition
 	ClientName          string // a preset of package partition
 )
 
@@ -36,9 +35,6 @@ func (Migration) Names() []string {
 	return []string{sim.AtOnce.String(), sim.DrainFirst.String(), sim.NewTopic.String()}
 }
 func (ServiceDistribution) Names() []string { return []string{"constant", "exponential"} }
-func (StickyUntil) Names() []string {
-	return []string{partition.UntilBytes.String(), partition.UntilBatch.String()}
-}
 
 // JSONSchema lists the presets, and the custom mappings with their parameters.
 func (ClientName) JSONSchema() *jsonschema.Schema {

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/keyspread/keyspread/bench/config"
 )
@@ -59,4 +60,49 @@ func (s *Scenario) AddStrategy(name string, strat Strategy) error {
 	s.Strategies = append(s.Strategies, of)
 	s.setVariants(append(slices.Clone(s.Variants), Variant{StrategyOf: of}))
 	return nil
+}
+
+// A Variant is a strategy with what a sweep has set in it and a way to more partitions.
+type Variant struct {
+	StrategyOf
+	Migration      Migration // empty unless several are compared
+	parameterSweep []Setting
+	scenarioSweep  []Setting // set elsewhere in the scenario
+	distinguishing []string  // parameters in which it differs from other rows of the strategy
+	ordinal        int       // its number among rows that labels cannot tell apart; 0: there are none, or the first
+}
+
+// A Setting is a parameter that a sweep has set.
+type Setting struct {
+	Path  string `json:"path"`
+	Value string `json:"value"`
+}
+
+// FullLabel names the row.
+func (r Variant) FullLabel() string {
+	named := slices.Clone(r.distinguishing)
+	for _, s := range r.parameterSweep {
+		named = append(named, s.Path)
+	}
+	label := r.Label(named...)
+	if r.ordinal > 0 {
+		label += fmt.Sprintf(" #%d", r.ordinal)
+	}
+	if r.Migration != "" {
+		label += " " + string(r.Migration)
+	}
+	for _, s := range r.scenarioSweep {
+		label += " " + shortPath(s.Path) + "=" + s.Value
+	}
+	return label
+}
+
+// shortPath returns the last two names of a path.
+func shortPath(path string) string {
+	names := strings.Split(path, ".")
+	return strings.Join(names[max(0, len(names)-2):], ".")
+}
+
+func (r Variant) Settings() []Setting {
+	return append(append([]Setting(nil), r.scenarioSweep...), r.parameterSweep...)
 }

@@ -185,9 +185,7 @@ func (f *ScenarioFile) Sweep(o ReadOptions, sweeps []Sweep) ([]*Scenario, error)
 		}
 		s.setVariants(variants) // a sweep replaces values, and may make rows equal
 		for i := range matched {
-			matched[i] = matched[i] || i >= len(s.Limits) || slices.ContainsFunc(s.Variants, func(r Variant) bool {
-				return s.Limits[i].appliesTo(r.Name, r.Label()) || s.Limits[i].Strategy == r.FullLabel()
-			})
+			matched[i] = matched[i] || i >= len(s.Limits) || slices.ContainsFunc(s.Variants, s.Limits[i].AppliesTo)
 		}
 		scs = append(scs, s)
 	}
@@ -246,4 +244,26 @@ func (s *Scenario) parameterNames() (names []string) {
 	}
 	slices.Sort(names)
 	return slices.Compact(names)
+}
+
+// Private reports whether the value may hold names of keys: it is none of a number,
+// with or without a unit, and none of a field whose values are words of ours.
+func (s Setting) Private() bool {
+	field := s.Path[strings.LastIndex(s.Path, ".")+1:]
+	switch {
+	case slices.Contains(enumFields, field) || s.Path == "workload.key": // which says what the key is
+		return false
+	case strings.HasPrefix(field, "key"):
+		return true
+	}
+	return !numericRE.MatchString(s.Value)
+}
+
+// numericRE is a number with a unit or a list of numbers, such as 5000/s, 80 % or
+// [12, 24].
+var numericRE = regexp.MustCompile(`^[\[{]?(true|false|[-+]?[0-9.]+([eE][-+]?[0-9]+)?\s*[a-zA-Z%]{0,3}(/[a-z]{1,2})?)(,\s*[0-9.]+)*[\]}]?$`)
+
+// enumFields take words that the grammar of scenarios defines.
+var enumFields = []string{
+	"arrivals", "assignor", "choose", "client", "distribution", "keyEncoding", "order", "over", "place", "threads",
 }

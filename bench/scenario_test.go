@@ -308,7 +308,7 @@ func TestSweepCombines(t *testing.T) {
 	}
 	var labels []string
 	for _, s := range made {
-		labels = append(labels, bench.Labels(s)...)
+		labels = append(labels, labelsOf(s)...)
 	}
 	var want []string
 	for _, law := range []string{"'lognormal:0,1'", "uniform"} {
@@ -384,7 +384,7 @@ func TestAssertionWords(t *testing.T) {
 		"salted: fan-out <= 8": "fanOutMax", "unsplit keys >= 99 %": "orderedKeyShare", "latencyP99Seconds <= 0.25": "latencyP99Seconds",
 	} {
 		s := read(t, strings.Replace(designExample, "salted: imbalance <= 1.5", word, 1))
-		if limits := bench.Limits(s); limits[0].Metric != figure {
+		if limits := s.Limits; limits[0].Metric != figure {
 			t.Errorf("%s is about %s, want %s", word, limits[0].Metric, figure)
 		}
 	}
@@ -396,7 +396,7 @@ func TestOnlySomeStrategies(t *testing.T) {
 	var notes []string
 	o := bench.ReadOptions{Strategies: []string{"key-hash"}, Note: func(text string) { notes = append(notes, text) }}
 	s, err := bench.ReadScenario(strings.NewReader(designExample), "t.yaml", o)
-	if err != nil || len(bench.Limits(s)) != 1 || len(notes) != 1 || !strings.Contains(notes[0], "assert[0] is not checked") {
+	if err != nil || len(s.Limits) != 1 || len(notes) != 1 || !strings.Contains(notes[0], "assert[0] is not checked") {
 		t.Errorf("%v, %q", err, notes)
 	}
 	if _, err := bench.ReadScenario(strings.NewReader(strings.Replace(designExample, "salted: imb", "salty: imb", 1)), "t.yaml", o); err == nil {
@@ -424,7 +424,7 @@ func TestRowLabels(t *testing.T) {
 	text = strings.Replace(text, "assert: [", "assert: [\"salted(above=500/s, salts=2): p99 <= 9s\", ", 1)
 	want := []string{"key-hash", "salted(above=500/s, salts=8)", "isolated(top=10, partitions=4)", "salted(above=500/s, salts=2)", "salted(keys=1 listed, salts=8)", "salted(keys=1 listed, salts=8) #2"}
 	s := read(t, text)
-	if got := bench.Labels(s); !slices.Equal(got, want) {
+	if got := labelsOf(s); !slices.Equal(got, want) {
 		t.Errorf("%q, want %q", got, want)
 	}
 	file, err := bench.ParseScenario(strings.NewReader(strings.Split(text, "  - salted: {keys")[0]+text[strings.Index(text, "assert"):]), "t.yaml")
@@ -437,10 +437,97 @@ func TestRowLabels(t *testing.T) {
 		t.Fatal(err)
 	}
 	want = []string{"key-hash", "salted(above=500/s, salts=1)", "salted(above=500/s, salts=2)", "salted(above=500/s, salts=4)", "isolated(top=10, partitions=4, salts=1)", "isolated(top=10, partitions=4, salts=2)", "isolated(top=10, partitions=4, salts=4)"}
-	if got := bench.Labels(made[0]); !slices.Equal(got, want) {
+	if got := labelsOf(made[0]); !slices.Equal(got, want) {
 		t.Errorf("%q, want %q", got, want)
 	}
 	if len(notes) != 1 || !strings.Contains(notes[0], "no such row: salted(above=500/s, salts=8): imbalance") {
 		t.Errorf("%q", notes)
 	}
+}
+
+// TestRanges asserts the values that a range in a sweep stands for.
+func TestRanges(t *testing.T) {
+	for text, want := range map[string]string{
+		"salts=1..4":                 "1 2 3 4",
+		"salts=1,8..10":              "1 8 9 10",
+		"x.y=zipf:0.8..1.1":          "zipf:0.8 zipf:0.9 zipf:1.0 zipf:1.1",
+		"x.y=zipf:1..1.03":           "zipf:1.00 zipf:1.01 zipf:1.02 zipf:1.03",
+		"x.y=98..100/s":              "98/s 99/s 100/s",
+		"x.y=../keys.csv":            "../keys.csv",
+		"x.y=keys..2001.csv":         "keys..2001.csv",
+		"x.y=lognormal:0,1.5,zipf:1": "lognormal:0,1.5 zipf:1",
+		"x.y=hotset:20 %,80 %":       "hotset:20 %,80 %",
+		"x.y=lognormal:0,1..3":       "lognormal:0,1 lognormal:0,2 lognormal:0,3",
+		"salts=4..1":                 `"4..1" runs backwards; write 1..4`,
+		"salts=1..1000000":           `"1..1000000" stands for more than 1000; sweep fewer values`,
+		"salts=2,1..3":               `"salts=2,1..3" has 2 twice; leave one out`,
+		"x.y=zipf:0.1..2.00000":      `"zipf:0.1..2.00000" stands for more than 1000; sweep fewer values`,
+	} {
+		s, err := bench.ParseSweep(text)
+		got := strings.Join(s.Values, " ")
+		if err != nil {
+			got = err.Error()
+		}
+		if got != want {
+			t.Errorf("%s: %s, want %s", text, got, want)
+		}
+	}
+	if s, err := bench.ParseSweep("x.y=zipf:0.1..2.0"); err != nil || len(s.Values) != 20 || !slices.IsSorted(s.Values) || s.Values[19] != "zipf:2.0" {
+		t.Errorf("%v, %v", s.Values, err)
+	}
+}
+
+// TestOwners follows who reads what while members leave and return.
+func TestOwners(t *testing.T) {
+	for _, row := range []struct {
+		assignor string
+		steps    []string // absent members: owners of 7 partitions
+	}{
+		{"range", []string{": 0001122", "1: 0000222", ": 0001122"}},
+		{"round-robin", []string{": 0120120", "1: 0202020", ": 0120120"}},
+		{"cooperative-sticky", []string{": 0120120", "1: 0020222", ": 0120120"}},
+		{"range,cooperative-sticky,round-robin", []string{": 0001122", ": 0001122", ": 0120120"}}, // another assignor, which keeps what is balanced
+	} {
+		got := bench.FollowOwners(row.assignor, 7, 3, row.steps)
+		if row.assignor == "cooperative-sticky" { // it is enough that it balances, and moves no more than it must
+			if !strings.HasPrefix(got[0], "0120120") || moved(got[0], got[1], "1") > 0 || !balanced(got[1]) || !balanced(got[2]) {
+				t.Errorf("%s: %q", row.assignor, got)
+			}
+			continue
+		}
+		for i, step := range row.steps {
+			if _, want, _ := strings.Cut(step, ": "); got[i] != want {
+				t.Errorf("%s: %q, want %q", row.assignor, got, row.steps)
+			}
+		}
+	}
+}
+
+func balanced(owners string) bool {
+	count := map[rune]int{}
+	for _, m := range owners {
+		count[m]++
+	}
+	lowest, highest := len(owners), 0
+	for _, n := range count {
+		lowest, highest = min(lowest, n), max(highest, n)
+	}
+	return highest-lowest <= 1
+}
+
+// moved counts partitions that changed hands without need.
+func moved(before, after, gone string) (n int) {
+	for i := range before {
+		if before[i] != after[i] && string(before[i]) != gone {
+			n++
+		}
+	}
+	return n
+}
+
+func labelsOf(s *bench.Scenario) (labels []string) {
+	for _, v := range s.Variants {
+		labels = append(labels, v.FullLabel())
+	}
+	return labels
 }

@@ -27,14 +27,8 @@ func (f StrategyFunc) Builder(s StreamInfo) (partition.Builder, error) { return 
 // MarshalJSON says that there are no parameters.
 func (StrategyFunc) MarshalJSON() ([]byte, error) { return []byte("{}"), nil }
 
-// A forgetful strategy has routers that know what came before, and does not hand
-// it on to those for more partitions.
-type forgetful interface {
-	// forgets says what, in a sentence.
-	forgets() string
-}
-
-const forgetsCounts = "each producer forgets its counts when partitions are added"
+// A LoadCounting strategy balances by per-producer load counters, which reset when partitions are added.
+type LoadCounting interface{ CountsLoad() }
 
 // StreamInfo are what a strategy may know of the stream that it routes.
 type StreamInfo struct {

@@ -35,9 +35,10 @@ func BenchmarkStrategy(b *testing.B) {
 		}
 		names := bench.NewBenchmarkNames(name)
 		for _, n := range whole.Topic.Partitions {
-			for i, label := range bench.Labels(whole) {
-				b.Run(strings.TrimPrefix(names.Row(label, n), "Strategy/"), func(b *testing.B) {
-					s := bench.OneRow(whole, i, n)
+			for i, variant := range whole.Variants {
+				b.Run(strings.TrimPrefix(names.Row(variant.FullLabel(), n), "Strategy/"), func(b *testing.B) {
+					s := new(*whole)
+					s.Variants, s.Topic.Partitions = whole.Variants[i:i+1], []int{n}
 					var r *bench.Result
 					for b.Loop() {
 						r = run(b, s, bench.RunOptions{Workers: 1})[0]

@@ -83,8 +83,8 @@ func checkCounters(each, producers int) error {
 	return nil
 }
 
-// forgets implements forgetful.
-func (*Heads) forgets() string { return forgetsCounts }
+// CountsLoad implements LoadCounting.
+func (*Heads) CountsLoad() {}
 
 // LeastLoaded ignores keys: see [salting.LeastLoaded].
 type LeastLoaded struct {
@@ -107,7 +107,19 @@ func (l *LeastLoaded) Builder(StreamInfo) (partition.Builder, error) {
 	return salting.LeastLoaded{Global: l.Count == loadOfAll}.Builder(), nil
 }
 
-// forgets implements forgetful.
-func (*LeastLoaded) forgets() string { return forgetsCounts }
+// CountsLoad implements LoadCounting.
+func (*LeastLoaded) CountsLoad() {}
 
 func newHeads(way salting.HeadWay) *Heads { return &Heads{Head: headDetected, way: way} }
+
+// TwoChoices balances records of each key between two partitions: see
+// [salting.TwoChoices].
+type TwoChoices struct{}
+
+// Builder implements Strategy.
+func (*TwoChoices) Builder(at StreamInfo) (partition.Builder, error) {
+	return salting.TwoChoices{Client: at.Client, Unkeyed: at.Unkeyed, Seed: at.Seed}.Builder(), nil
+}
+
+// CountsLoad implements LoadCounting.
+func (*TwoChoices) CountsLoad() {}

@@ -38,5 +38,5 @@ func (l *LagChoices) Builder(at StreamInfo) (partition.Builder, error) {
 	}.Builder(), nil
 }
 
-// forgets implements forgetful.
-func (*LagChoices) forgets() string { return forgetsCounts }
+// CountsLoad implements LoadCounting.
+func (*LagChoices) CountsLoad() {}

@@ -38,8 +38,7 @@ func TestLagChoices(t *testing.T) {
 		}
 	}
 	s := read(t, slowConsumer)
-	bench.SetBatch(s, 11)
-	for i, r := range run(t, s, bench.RunOptions{}) {
+	for i, r := range run(t, s, bench.RunOptions{}.WithBatchSize(11)) {
 		if asJSON(t, r) != asJSON(t, results[i]) {
 			t.Errorf("%s: batches of 11 change the result", r.Label)
 		}

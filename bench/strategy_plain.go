@@ -50,3 +50,17 @@ func (p ProducerSpec) Apply(u partition.Unkeyed) partition.Unkeyed {
 	}
 	return u
 }
+
+// A ProducerSpec is how a producer batches; see [partition.Unkeyed].
+type ProducerSpec struct {
+	Sticky StickyUntil     `json:"sticky,omitempty" jsonschema_description:"When a sticky producer leaves a partition: after bytes (KIP-794) or after a batch (KIP-480)."`
+	Batch  *units.Size     `json:"batch,omitempty" positive:"true" jsonschema:"maximum=2147483647,example=16KiB" jsonschema_description:"batch.size"`
+	Linger *units.Duration `json:"linger,omitempty" jsonschema_description:"linger.ms"`
+}
+
+func (StickyUntil) Names() []string {
+	return []string{partition.UntilBytes.String(), partition.UntilBatch.String()}
+}
+
+// StickyUntil selects when a sticky producer switches partitions: "bytes" or "batch".
+type StickyUntil string

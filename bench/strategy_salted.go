@@ -93,15 +93,3 @@ func (s *Isolated) Builder(at StreamInfo) (partition.Builder, error) {
 	}
 	return isolated.Builder(at.ClientBuilder()), nil
 }
-
-// TwoChoices balances records of each key between two partitions: see
-// [salting.TwoChoices].
-type TwoChoices struct{}
-
-// Builder implements Strategy.
-func (*TwoChoices) Builder(at StreamInfo) (partition.Builder, error) {
-	return salting.TwoChoices{Client: at.Client, Unkeyed: at.Unkeyed, Seed: at.Seed}.Builder(), nil
-}
-
-// forgets implements forgetful.
-func (*TwoChoices) forgets() string { return forgetsCounts }

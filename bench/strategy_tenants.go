@@ -21,6 +21,16 @@ type TenantInfo struct {
 // Unnamed returns the number of the tenant without a name, -1 if all have one.
 func (f *TenantInfo) Unnamed() int32 { return int32(slices.Index(f.Names, "")) }
 
+// ByRate returns the tenant indexes, highest mean rate first.
+func (f *TenantInfo) ByRate() (tenants []int32) {
+	for i := range f.Names {
+		tenants = append(tenants, int32(i))
+	}
+	slices.SortStableFunc(tenants, func(a, b int32) int { return cmp.Compare(f.Rates[b], f.Rates[a]) })
+	return tenants
+}
+
+// ErrNoTenants is returned when a feature needs tenants and the workload has none.
 var ErrNoTenants = errors.New("the workload has no tenants: write for example workload.tenants: {count: 200}")
 
 // A TenantSelection says which tenants are meant: one of top and tenants.
@@ -41,13 +51,7 @@ func (TenantSelection) Rules() []config.Rule {
 // number other than [tenancy.Shared] already.
 func (s TenantSelection) find(f *TenantInfo, of []int32) ([]int32, error) {
 	if s.Top > 0 {
-		var free []int32
-		for tenant := range f.Names {
-			if of[tenant] == tenancy.Shared {
-				free = append(free, int32(tenant))
-			}
-		}
-		slices.SortStableFunc(free, func(a, b int32) int { return cmp.Compare(f.Rates[b], f.Rates[a]) })
+		free := slices.DeleteFunc(f.ByRate(), func(tenant int32) bool { return of[tenant] != tenancy.Shared })
 		return free[:min(s.Top, len(free))], nil
 	}
 	var found []int32

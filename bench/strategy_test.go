@@ -1,7 +1,6 @@
 package bench_test
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -14,27 +13,6 @@ import (
 	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/partition"
 )
-
-// TestStrategiesAreRegistered asserts that every strategy has what a user needs: a
-// name, a sentence, and a place in the schema.
-func TestStrategiesAreRegistered(t *testing.T) {
-	schema := string(bench.ScenarioSchema())
-	var names []string
-	for _, s := range bench.Strategies() {
-		names = append(names, s.Name)
-		if !strings.HasSuffix(s.Help, ".") || !strings.Contains(schema, s.Help) {
-			t.Errorf("%s: %q is no sentence of the schema", s.Name, s.Help)
-		}
-		var made bench.StrategyOf
-		made.Choose(s.Name)
-		if made.Name != s.Name || made.Label() != s.Name || !json.Valid(made.Parameters()) {
-			t.Errorf("%s: label %s, parameters %s", s.Name, made.Label(), made.Parameters())
-		}
-	}
-	if got, want := strings.Join(names, " "), "key-hash round-robin sticky salted isolated two-choices w-choices d-choices greedy-d round-robin-head lag-choices least-loaded shared dedicated tiered shuffle-shard"; got != want {
-		t.Errorf("%s, want %s", got, want)
-	}
-}
 
 // TestStrategyParameters asserts labels, and which keys each selection calls hot:
 // user-0 has 3,333 of 5,000 records/s, user-1 has 1,667, and user-9 comes for a
@@ -180,54 +158,6 @@ func placeOf(t *testing.T, key string) int {
 		t.Fatal("not placed")
 	}
 	return p
-}
-
-// TestOwners follows who reads what while members leave and return.
-func TestOwners(t *testing.T) {
-	for _, row := range []struct {
-		assignor string
-		steps    []string // absent members: owners of 7 partitions
-	}{
-		{"range", []string{": 0001122", "1: 0000222", ": 0001122"}},
-		{"round-robin", []string{": 0120120", "1: 0202020", ": 0120120"}},
-		{"cooperative-sticky", []string{": 0120120", "1: 0020222", ": 0120120"}},
-		{"range,cooperative-sticky,round-robin", []string{": 0001122", ": 0001122", ": 0120120"}}, // another assignor, which keeps what is balanced
-	} {
-		got := bench.FollowOwners(row.assignor, 7, 3, row.steps)
-		if row.assignor == "cooperative-sticky" { // it is enough that it balances, and moves no more than it must
-			if !strings.HasPrefix(got[0], "0120120") || moved(got[0], got[1], "1") > 0 || !balanced(got[1]) || !balanced(got[2]) {
-				t.Errorf("%s: %q", row.assignor, got)
-			}
-			continue
-		}
-		for i, step := range row.steps {
-			if _, want, _ := strings.Cut(step, ": "); got[i] != want {
-				t.Errorf("%s: %q, want %q", row.assignor, got, row.steps)
-			}
-		}
-	}
-}
-
-// moved counts partitions that changed hands without need.
-func moved(before, after, gone string) (n int) {
-	for i := range before {
-		if before[i] != after[i] && string(before[i]) != gone {
-			n++
-		}
-	}
-	return n
-}
-
-func balanced(owners string) bool {
-	count := map[rune]int{}
-	for _, m := range owners {
-		count[m]++
-	}
-	lowest, highest := len(owners), 0
-	for _, n := range count {
-		lowest, highest = min(lowest, n), max(highest, n)
-	}
-	return highest-lowest <= 1
 }
 
 // byNumber is a strategy whose parameter has a meaning where it is 0.

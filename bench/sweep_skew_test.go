@@ -2,7 +2,6 @@ package bench_test
 
 import (
 	"math"
-	"slices"
 	"strings"
 	"testing"
 
@@ -63,37 +62,5 @@ strategies: [key-hash, two-choices, d-choices, w-choices]
 				before = *r.Imbalance
 			}
 		}
-	}
-}
-
-// TestRanges asserts the values that a range in a sweep stands for.
-func TestRanges(t *testing.T) {
-	for text, want := range map[string]string{
-		"salts=1..4":                 "1 2 3 4",
-		"salts=1,8..10":              "1 8 9 10",
-		"x.y=zipf:0.8..1.1":          "zipf:0.8 zipf:0.9 zipf:1.0 zipf:1.1",
-		"x.y=zipf:1..1.03":           "zipf:1.00 zipf:1.01 zipf:1.02 zipf:1.03",
-		"x.y=98..100/s":              "98/s 99/s 100/s",
-		"x.y=../keys.csv":            "../keys.csv",
-		"x.y=keys..2001.csv":         "keys..2001.csv",
-		"x.y=lognormal:0,1.5,zipf:1": "lognormal:0,1.5 zipf:1",
-		"x.y=hotset:20 %,80 %":       "hotset:20 %,80 %",
-		"x.y=lognormal:0,1..3":       "lognormal:0,1 lognormal:0,2 lognormal:0,3",
-		"salts=4..1":                 `"4..1" runs backwards; write 1..4`,
-		"salts=1..1000000":           `"1..1000000" stands for more than 1000; sweep fewer values`,
-		"salts=2,1..3":               `"salts=2,1..3" has 2 twice; leave one out`,
-		"x.y=zipf:0.1..2.00000":      `"zipf:0.1..2.00000" stands for more than 1000; sweep fewer values`,
-	} {
-		s, err := bench.ParseSweep(text)
-		got := strings.Join(s.Values, " ")
-		if err != nil {
-			got = err.Error()
-		}
-		if got != want {
-			t.Errorf("%s: %s, want %s", text, got, want)
-		}
-	}
-	if s, err := bench.ParseSweep("x.y=zipf:0.1..2.0"); err != nil || len(s.Values) != 20 || !slices.IsSorted(s.Values) || s.Values[19] != "zipf:2.0" {
-		t.Errorf("%v, %v", s.Values, err)
 	}
 }

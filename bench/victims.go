@@ -7,47 +7,28 @@ import (
 	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/tenancy"
 )
-
-// Victims says who is a victim of a noisy tenant: a tenant whose latency p99 is much
-// longer than in the same run without the noisy one.
-type Victims struct {
-	Of    []string `json:"of,omitempty" jsonschema:"minItems=1,maxItems=10,uniqueItems=true,example=tenant-0" jsonschema_description:"Noisy tenants, up to 10: the traffic is played once more without each. Default: the one with the highest rate at any time."`
-	Above float64  `json:"above,omitempty" jsonschema:"minimum=1,example=2" jsonschema_description:"How many times as long the p99 of a victim is. Default 2."`
-}
-
-// defaultVictimsAbove is Victims.Above where it is not given.
-const defaultVictimsAbove = 2
-
-func (s *Scenario) VictimThreshold() float64 {
-	if s.Victims == nil || s.Victims.Above == 0 {
-		return defaultVictimsAbove
-	}
-	return s.Victims.Above
-}
 
 // noTenant stands for no tenant.
 const noTenant = -1
 
 // watchTenants chooses the tenants of a run that are looked at.
-func (s *Scenario) watchTenants(of *sharedStream) (err error) {
+func watchTenants(s *Scenario, of *sharedStream) (err error) {
 	f := of.tenants
-	if of.noisy, err = s.noisy(f, of.rates); err != nil {
+	if of.noisy, err = noisyTenants(s, f, of.rates); err != nil {
 		return err
 	}
 	of.listed = slices.Clone(of.noisy)
-	heaviest, err := TenantSelection{Top: TopTenants}.find(f, slices.Repeat([]int32{tenancy.Shared}, len(f.Names)))
-	for _, tenant := range heaviest {
+	for _, tenant := range f.ByRate()[:min(maxListedTenants, len(f.Names))] {
 		if !slices.Contains(of.listed, tenant) {
 			of.listed = append(of.listed, tenant)
 		}
 	}
-	return err
+	return nil
 }
 
 // noisy returns the tenants whose victims are looked for.
-func (s *Scenario) noisy(f *TenantInfo, rates *workload.Rates) ([]int32, error) {
+func noisyTenants(s *Scenario, f *TenantInfo, rates *workload.Rates) ([]int32, error) {
 	if len(f.Names) < 2 {
 		return nil, nil // nobody else suffers
 	}

@@ -83,7 +83,7 @@ func (k *checker) change() *Change {
 		return c
 	}
 	change := partition.Change{From: k.sideOf(k.baseline.Contract), To: k.proposed()}
-	c.From, c.To = benchSide(change.From), benchSide(change.To)
+	c.From, c.To = bench.SideOf(change.From), bench.SideOf(change.To)
 	c.ExpectedShare, c.ExpectedBy = expected(change)
 	c.CleanSplit, c.Split = change.CleanSplit(), change.Split()
 	if churner := k.churner(change.From, change.To.Mapping); churner != nil {
@@ -102,10 +102,6 @@ func expected(c partition.Change) (*float64, string) {
 		return nil, by
 	}
 	return &share, by
-}
-
-func benchSide(s partition.Side) bench.Side {
-	return bench.Side{Client: s.Client.Name, Partitions: s.Partitions, KeyEncoding: s.Encoding.String(), Unit: s.Client.Unit}
 }
 
 // A step is one of the things that a change changes.

@@ -6,8 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/keyspread/keyspread/bench/plan"
 	"pgregory.net/rapid"
+
+	"github.com/keyspread/keyspread/bench/plan"
 )
 
 // since checks a contract that was another one before.
@@ -74,7 +75,7 @@ func TestChangeMeasured(t *testing.T) {
 		"{topic: t, client: java, partitions: 18, keyEncoding: json}": 17. / 18,
 		"{topic: t, client: sarama, partitions: 18}":                  17. / 18,
 	} {
-		c := contract(t, 18, "")
+		c := newContract(t, 18, "")
 		v := c.Check(keys, plan.Options{Baseline: &plan.Baseline{Name: "old.yaml", Contract: parse(t, before)[0]}})
 		if got := v.Change.KeysMovedShare; math.Abs(*got-want) > 0.015 || math.Abs(*got-*v.Change.ExpectedShare) > 0.015 || int64(v.Change.KeysMoved) != v.Change.RecordsMoved {
 			t.Errorf("%s: %v moved, want %v", before, *got, want)

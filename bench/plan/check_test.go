@@ -7,9 +7,10 @@ import (
 	"strings"
 	"testing"
 
+	"pgregory.net/rapid"
+
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/partition"
-	"pgregory.net/rapid"
 )
 
 // table returns a key table with the given records of each key.
@@ -46,7 +47,7 @@ func client(t testing.TB, name string) *partition.Client {
 }
 
 // contract parses the limits of a contract of a topic of java on some partitions.
-func contract(t testing.TB, partitions int, limits string) *plan.Contract {
+func newContract(t testing.TB, partitions int, limits string) *plan.Contract {
 	t.Helper()
 	return parse(t, fmt.Sprintf("topic: orders\nclient: java\npartitions: %d\n%s\n", partitions, limits))[0]
 }
@@ -72,7 +73,7 @@ func countries(t testing.TB) *partition.KeyTable {
 // the country, 12 values on 48 partitions.
 // https://www.michal-drozd.com/en/blog/kafka-partition-skew-contracts/
 func TestCountries(t *testing.T) {
-	c := contract(t, 48, "maxImbalance: 1.5\nmaxKeyShare: 20 %\nminDistinctKeys: 480")
+	c := newContract(t, 48, "maxImbalance: 1.5\nmaxKeyShare: 20 %\nminDistinctKeys: 480")
 	v := c.Check(countries(t), plan.Options{})
 	if v.Passed || v.Keys != 12 || v.Records != 1100 || len(v.Rules) != 4 {
 		t.Fatalf("verdict %+v", v)
@@ -128,7 +129,7 @@ func TestLimits(t *testing.T) {
 		{users, 16, "allowedClients: [unmasked-murmur2]", "allowedClients", true}, // a power of two
 		{users, 12, "allowedClients: [unmasked-murmur2]", "allowedClients", false},
 	} {
-		v := contract(t, row.partitions, row.limit).Check(row.keys, plan.Options{})
+		v := newContract(t, row.partitions, row.limit).Check(row.keys, plan.Options{})
 		got := result(t, v, row.rule)
 		if got.Passed != row.kept || got.Message == "" {
 			t.Errorf("%d partitions, %s: %+v", row.partitions, row.limit, got)
@@ -146,13 +147,13 @@ func TestMessagesTellApart(t *testing.T) {
 	for limit, want := range map[string]string{
 		"80 %": "share 79.999 % ≤ 80 %", "0.79999": "share 79.999 % ≤ 79.999 %", "0.79998": "share 80.0 % > 79.998 %", "0.799991": "share 79.999 % ≤ 79.9991 %", "0.7": "share 80.0 % > 70 %",
 	} {
-		got := result(t, contract(t, 1, "maxKeyShare: "+limit).Check(keys, plan.Options{}), "maxKeyShare").Message
+		got := result(t, newContract(t, 1, "maxKeyShare: "+limit).Check(keys, plan.Options{}), "maxKeyShare").Message
 		if !strings.HasPrefix(got, want+":") {
 			t.Errorf("limit %s: %s, want %s", limit, got, want)
 		}
 	}
 	const little = "share 0.02 % ≤ 50 %:" // and not 0.0 %
-	if got := result(t, contract(t, 1, "maxKeyShare: 50 %").Check(numbered(t, 5000), plan.Options{}), "maxKeyShare").Message; !strings.HasPrefix(got, little) {
+	if got := result(t, newContract(t, 1, "maxKeyShare: 50 %").Check(numbered(t, 5000), plan.Options{}), "maxKeyShare").Message; !strings.HasPrefix(got, little) {
 		t.Errorf("%s, want %s", got, little)
 	}
 }
@@ -160,7 +161,7 @@ func TestMessagesTellApart(t *testing.T) {
 // TestProposals asserts which counts and clients a pull request may propose.
 func TestProposals(t *testing.T) {
 	keys := numbered(t, 1000)
-	c := contract(t, 12, "maxImbalance: 1.4\nallowedGrowth: [6, 12, 24, 48]\nallowedClients: [franz-go]")
+	c := newContract(t, 12, "maxImbalance: 1.4\nallowedGrowth: [6, 12, 24, 48]\nallowedClients: [franz-go]")
 	for _, row := range []struct {
 		partitions int
 		client     string
@@ -199,7 +200,7 @@ func TestProposals(t *testing.T) {
 	}
 
 	// A contract that says nothing of growth or clients allows neither.
-	silent := contract(t, 12, "")
+	silent := newContract(t, 12, "")
 	v := silent.Check(keys, plan.Options{Partitions: 24, Client: client(t, "franz-go")})
 	if growth := result(t, v, "allowedGrowth"); growth.Passed || !strings.HasSuffix(growth.Message, "the contract allows none") || growth.Line != 3 {
 		t.Errorf("growth without a word: %+v", growth)
@@ -214,7 +215,7 @@ func TestProposals(t *testing.T) {
 
 // TestGrowthFigures compares the growth of a verdict with theory.
 func TestGrowthFigures(t *testing.T) {
-	v := contract(t, 12, "allowedGrowth: [24, 18]").Check(numbered(t, 20000), plan.Options{Partitions: 20})
+	v := newContract(t, 12, "allowedGrowth: [24, 18]").Check(numbered(t, 20000), plan.Options{Partitions: 20})
 	if len(v.Growth) != 3 {
 		t.Fatalf("growth %+v", v.Growth)
 	}
@@ -233,7 +234,7 @@ func TestGrowthFigures(t *testing.T) {
 // TestAcceptedIdle asserts that a contract may say that its keys are few, and is
 // told what that means.
 func TestAcceptedIdle(t *testing.T) {
-	c := contract(t, 48, "minDistinctKeys: 10")
+	c := newContract(t, 48, "minDistinctKeys: 10")
 	v := c.Check(countries(t), plan.Options{})
 	if !v.Passed || !slices.Contains(v.Warnings, "12 distinct keys < 48 partitions: at least 36 partitions stay idle, which minDistinctKeys 10 accepts") {
 		t.Errorf("verdict %+v", v)
@@ -243,7 +244,7 @@ func TestAcceptedIdle(t *testing.T) {
 		t.Errorf("verdict %+v", v)
 	}
 	// Full partitions today are no consent to idle ones tomorrow.
-	grown := contract(t, 12, "minDistinctKeys: 12\nallowedGrowth: [48]")
+	grown := newContract(t, 12, "minDistinctKeys: 12\nallowedGrowth: [48]")
 	if v := grown.Check(countries(t), plan.Options{Partitions: 48}); result(t, v, "partitions").Passed {
 		t.Errorf("verdict %+v", v)
 	}
@@ -264,7 +265,7 @@ func TestWarnings(t *testing.T) {
 		"allowedClients: [unmasked-murmur2]":                         "unmasked-murmur2 places these keys as java does at 16, though it is another mapping (murmur2, unsigned): other keys or counts may differ",
 		"allowedClients: [unmasked-murmur2]\nallowedGrowth: [32,48]": "unmasked-murmur2 places all keys as java does at 16, but at 48, which is allowed,",
 	} {
-		v := contract(t, 16, limits).Check(keys, plan.Options{})
+		v := newContract(t, 16, limits).Check(keys, plan.Options{})
 		if !v.Passed || len(v.Warnings) != 1 || !strings.HasPrefix(v.Warnings[0], want) {
 			t.Errorf("%s: kept %v, warnings %q, want %q", limits, v.Passed, v.Warnings, want)
 		}
@@ -275,7 +276,7 @@ func TestWarnings(t *testing.T) {
 func TestNothingToMeasure(t *testing.T) {
 	const limits = "maxImbalance: 1000\nmaxKeyShare: 1\nminDistinctKeys: 1\nallowedClients: [kafka-go]"
 	ignoring := parse(t, "topic: t\nclient: kafka-go\npartitions: 1\n"+limits)[0].Check(numbered(t, 9), plan.Options{})
-	empty := contract(t, 1, "maxImbalance: 1000\nmaxKeyShare: 1\nminDistinctKeys: 1").Check(table(t, []string{"a", "b"}, 0, 0), plan.Options{})
+	empty := newContract(t, 1, "maxImbalance: 1000\nmaxKeyShare: 1\nminDistinctKeys: 1").Check(table(t, []string{"a", "b"}, 0, 0), plan.Options{})
 	for _, v := range []*plan.Verdict{ignoring, empty} {
 		if v.Passed {
 			t.Errorf("kept: %+v", v)
@@ -301,21 +302,21 @@ func TestUncountedKeys(t *testing.T) {
 	if _, err := keys.Add(nil, 96, 0, 0); err != nil {
 		t.Fatal(err)
 	}
-	v := contract(t, 2, "maxKeyShare: 75 %\nminDistinctKeys: 2").Check(keys, plan.Options{})
+	v := newContract(t, 2, "maxKeyShare: 75 %\nminDistinctKeys: 2").Check(keys, plan.Options{})
 	if !v.Passed || v.Keys != 2 || v.Records != 4 {
 		t.Errorf("verdict %+v", v)
 	}
 	if len(v.Warnings) == 0 || !strings.Contains(v.Warnings[0], "null or empty key") {
 		t.Errorf("warnings %q", v.Warnings)
 	}
-	if v := contract(t, 2, "minDistinctKeys: 3").Check(keys, plan.Options{}); v.Passed {
+	if v := newContract(t, 2, "minDistinctKeys: 3").Check(keys, plan.Options{}); v.Passed {
 		t.Errorf("a key without records counts: %+v", v)
 	}
-	if v := contract(t, 2, "allowedClients: [librdkafka-murmur2-random]").Check(keys, plan.Options{}); !v.Passed || v.Clients[0].Keys != 3 {
+	if v := newContract(t, 2, "allowedClients: [librdkafka-murmur2-random]").Check(keys, plan.Options{}); !v.Passed || v.Clients[0].Keys != 3 {
 		t.Errorf("null keys that neither places: %+v", v)
 	}
 	// librdkafka's murmur2 puts null keys on the partition of the empty key.
-	if v := contract(t, 2, "allowedClients: [librdkafka-murmur2]").Check(keys, plan.Options{}); v.Passed || v.Clients[0].First.Key != nil {
+	if v := newContract(t, 2, "allowedClients: [librdkafka-murmur2]").Check(keys, plan.Options{}); v.Passed || v.Clients[0].First.Key != nil {
 		t.Errorf("null keys that one places: %+v", v)
 	}
 }
@@ -348,7 +349,7 @@ func TestKeyEncoding(t *testing.T) {
 
 // TestShowKey asserts that no key is shown but as the options say.
 func TestShowKey(t *testing.T) {
-	c := contract(t, 48, "maxImbalance: 1.5\nmaxKeyShare: 20 %\nallowedGrowth: [96]\nallowedClients: [sarama]")
+	c := newContract(t, 48, "maxImbalance: 1.5\nmaxKeyShare: 20 %\nallowedGrowth: [96]\nallowedClients: [sarama]")
 	v := c.Check(countries(t), plan.Options{ShowKey: func(partition.KeyText) partition.KeyText { return partition.TextOf("hidden") }})
 	shown := *v.Clients[0].First.Key
 	for _, r := range v.Rules {

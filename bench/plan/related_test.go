@@ -149,14 +149,14 @@ func TestOffsetAsVersion(t *testing.T) {
 		{"", plan.Options{Client: client(t, "franz-go")}, 0},
 		{"", plan.Options{Partitions: 24}, 0.5},
 		{"allowedGrowth: [24, 48]", plan.Options{}, 0.75},
-		{"", plan.Options{Baseline: &plan.Baseline{Name: "main", Contract: contract(t, 6, "")}}, 0.5},
+		{"", plan.Options{Baseline: &plan.Baseline{Name: "main", Contract: newContract(t, 6, "")}}, 0.5},
 	} {
-		r := result(t, contract(t, 12, "offsetAsVersion: true\n"+row.limits).Check(keys, row.o), plan.RuleOffsetAsVersion)
+		r := result(t, newContract(t, 12, "offsetAsVersion: true\n"+row.limits).Check(keys, row.o), plan.RuleOffsetAsVersion)
 		if r.Passed != (row.moved == 0) || math.Abs(*r.Observed-row.moved) > 0.02 {
 			t.Errorf("%s, %+v: %+v", row.limits, row.o, r)
 		}
 	}
-	if r := contract(t, 12, "offsetAsVersion: false").Check(keys, plan.Options{Partitions: 24}); len(r.Rules) != 2 {
+	if r := newContract(t, 12, "offsetAsVersion: false").Check(keys, plan.Options{Partitions: 24}); len(r.Rules) != 2 {
 		t.Errorf("%+v", r.Rules)
 	}
 }
@@ -197,7 +197,7 @@ func TestWorkers(t *testing.T) {
 	if r := result(t, ignoring, plan.RuleWorkers); r.Passed || !strings.Contains(r.Message, "say by which one workers are picked") {
 		t.Errorf("%+v", r)
 	}
-	r := result(t, contract(t, 12, "workers: {count: 8}").Check(nil, plan.Options{}), plan.RuleWorkers)
+	r := result(t, newContract(t, 12, "workers: {count: 8}").Check(nil, plan.Options{}), plan.RuleWorkers)
 	if want := "murmur2 picks both the partition and the worker: with 12 partitions only 2 of 8 workers get work from each; pick workers by another hash, or have 11"; r.Message != want {
 		t.Errorf("%s, want %s", r.Message, want)
 	}

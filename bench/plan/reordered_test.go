@@ -38,7 +38,7 @@ func simulated(t testing.TB, c *plan.Contract, sc string, keys *partition.KeyTab
 func TestMaxReorderedShare(t *testing.T) {
 	const rule = "scenario: growing.yaml\nmaxReorderedShare: "
 	keys := numbered(t, 500)
-	c := contract(t, 12, rule+"0.01 %")
+	c := newContract(t, 12, rule+"0.01 %")
 	s := simulated(t, c, growing, keys, plan.Options{})
 	if w := s.Worst; w.Strategy != plan.DefaultStrategy || w.Partitions != 12 || w.Keys != 500 || s.OwnKeys || w.ReorderedShare < 0.001 {
 		t.Fatalf("%s over %d with %d keys, own %v: %v reordered", w.Label, w.Partitions, w.Keys, s.OwnKeys, w.ReorderedShare)
@@ -47,14 +47,14 @@ func TestMaxReorderedShare(t *testing.T) {
 	if r.Passed || *r.Observed != s.Worst.ReorderedShare || !strings.Contains(r.Message, "in scenario growing with the keys of the sample, strategy key-hash; keyspread simulate growing.yaml shows why") {
 		t.Errorf("%+v", r)
 	}
-	if r := result(t, contract(t, 12, rule+"50 %").Check(keys, plan.Options{Simulation: s}), plan.RuleMaxReorderedShare); !r.Passed {
+	if r := result(t, newContract(t, 12, rule+"50 %").Check(keys, plan.Options{Simulation: s}), plan.RuleMaxReorderedShare); !r.Passed {
 		t.Errorf("%+v", r)
 	}
 	if r := result(t, c.Check(keys, plan.Options{}), plan.RuleMaxReorderedShare); r.Passed {
 		t.Errorf("kept without a simulation: %+v", r)
 	}
 
-	own := simulated(t, contract(t, 12, rule+"1 %\nstrategy: two-choices"), growing, nil, plan.Options{Partitions: 8})
+	own := simulated(t, newContract(t, 12, rule+"1 %\nstrategy: two-choices"), growing, nil, plan.Options{Partitions: 8})
 	if w := own.Worst; w.Strategy != "two-choices" || w.Partitions != 8 || w.Keys != 1000 || !own.OwnKeys {
 		t.Errorf("%s over %d with %d keys, own %v", w.Label, w.Partitions, w.Keys, own.OwnKeys)
 	}
@@ -69,7 +69,7 @@ func TestMaxReorderedShare(t *testing.T) {
 // the scenario makes its keys of.
 func TestSampleIsKey(t *testing.T) {
 	grouped := strings.Replace(growing, "users: {count: 1000}", "users: {count: 1000}, groups: {count: 7}, key: group, order: user", 1)
-	if s := simulated(t, contract(t, 12, ""), grouped, numbered(t, 300), plan.Options{}); s.Worst.Keys != 300 {
+	if s := simulated(t, newContract(t, 12, ""), grouped, numbered(t, 300), plan.Options{}); s.Worst.Keys != 300 {
 		t.Errorf("%d keys", s.Worst.Keys)
 	}
 }

@@ -31,7 +31,7 @@ func writeChurnScenario(c *cli.Context, source string, changes []*bench.Churn) e
 	if err != nil {
 		return usagef("--scenario: %w", err)
 	}
-	text, err := changes[0].Scenario(named)
+	text, err := bench.FromChurn(changes[0], named)
 	if err != nil {
 		return usagef("--scenario: %w", err)
 	}

@@ -1,0 +1,104 @@
+package bench
+
+import (
+	"context"
+	"fmt"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// feed sends the whole stream to the trials and their baselines. It generates the next block
+// of records while the trials process the current one.
+func feed(ctx context.Context, stream *workload.Stream, trials []*trial, o RunOptions) error {
+	var all []*trial
+	for _, t := range trials {
+		all = append(append(all, t), t.baselines...)
+	}
+	progress := progressReporter{o.Progress, stream.Duration(), 0}
+	current, next := new(block), new(block)
+	for current.fill(stream); current.n > 0; current, next = next, current {
+		var generator sync.WaitGroup
+		generator.Go(func() { next.fill(stream) })
+		var group errgroup.Group
+		group.SetLimit(o.Workers)
+		for _, t := range all {
+			group.Go(func() error {
+				for i := range current.n {
+					t.send(&current.batches[i].Batch)
+				}
+				return ctx.Err()
+			})
+		}
+		generator.Wait()
+		if err := group.Wait(); err != nil {
+			return err
+		}
+		progress.advance(current.until)
+		if err := o.Memory.CheckLive(); err != nil {
+			return fmt.Errorf("after %s of simulated time: %w", units.FormatSeconds(seconds(current.until)), err)
+		}
+	}
+	progress.advance(stream.Duration())
+	return nil
+}
+
+// A progressReporter calls progress a hundred times.
+type progressReporter struct {
+	progress func()
+	duration int64
+	done     int64
+}
+
+func (s *progressReporter) advance(now int64) {
+	for s.progress != nil && s.done < 100 && float64(now) >= float64(s.duration)/100*float64(s.done+1) {
+		s.done++
+		s.progress()
+	}
+}
+
+// blockBatches is how many batches are handed to the cells at once.
+const blockBatches = 16
+
+// A block is some copied batches.
+type block struct {
+	batches [blockBatches]copiedBatch
+	n       int
+	until   int64
+}
+
+// fill copies the next batches of a stream and returns false if there are none.
+func (b *block) fill(s *workload.Stream) {
+	var next partition.Batch
+	for b.n = 0; b.n < blockBatches && s.Next(&next); b.n++ {
+		b.batches[b.n].set(&next)
+		b.until = next.Time[next.Len()-1]
+	}
+}
+
+// A copiedBatch has columns of its own.
+type copiedBatch struct {
+	partition.Batch
+	columns [5][]int32
+	time    []int64
+}
+
+func (c *copiedBatch) set(b *partition.Batch) {
+	c.time = append(c.time[:0], b.Time...)
+	c.Batch = partition.Batch{
+		Slice: b.Slice, First: b.First, Time: c.time,
+		Key: c.copy(0, b.Key), Entity: c.copy(1, b.Entity), Tenant: c.copy(2, b.Tenant), Bytes: c.copy(3, b.Bytes), Source: c.copy(4, b.Source),
+	}
+}
+
+func (c *copiedBatch) copy(i int, column []int32) []int32 {
+	if column == nil {
+		return nil
+	}
+	c.columns[i] = append(c.columns[i][:0], column...)
+	return c.columns[i]
+}
