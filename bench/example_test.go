@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/scenario"
+	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -30,7 +32,7 @@ type LastForHot struct {
 	Key string `json:"key"`
 }
 
-func (s LastForHot) Builder(of bench.StreamInfo) (partition.Builder, error) {
+func (s LastForHot) Builder(of strategy.StreamInfo) (partition.Builder, error) {
 	hot := int32(-1)
 	for i := range of.Keys.Len() {
 		if string(of.Keys.Key(i)) == s.Key {
@@ -48,14 +50,14 @@ func (s LastForHot) Builder(of bench.StreamInfo) (partition.Builder, error) {
 }
 
 // A router of your own is compared with those of the scenario on the same records.
-func ExampleScenario_AddStrategy() {
+func Example_customStrategy() {
 	const text = `
 name: last
 workload: {duration: 10s, rate: 1000/s, users: {count: 500}, hot: [{key: user-7, rate: 1000/s}]}
 topic: {partitions: [6]}
 consumers: {service: {rate: 5000/s}}
 `
-	sc, err := bench.ReadScenario(strings.NewReader(text), "last.yaml", bench.ReadOptions{})
+	sc, err := scenario.Read(strings.NewReader(text), "last.yaml", scenario.Options{})
 	if err != nil {
 		fmt.Println(err)
 		return

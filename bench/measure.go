@@ -8,7 +8,9 @@ import (
 	"sort"
 
 	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/bench/sim"
+	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/units"
 )
 
@@ -37,7 +39,7 @@ func (c *trial) setBalance(r *Result) {
 	}
 	if r.Records > 0 {
 		r.Imbalance, r.Heaviest = &worst, c.heaviest(heaviest)
-		r.WindowImbalanceP50, r.WindowImbalanceP99 = pointer(c.loads.WindowImbalance(0.5)), pointer(c.loads.WindowImbalance(0.99))
+		r.WindowImbalanceP50, r.WindowImbalanceP99 = finite(c.loads.WindowImbalance(0.5)), finite(c.loads.WindowImbalance(0.99))
 	}
 	r.ImbalanceFloor = c.imbalanceLowerBound(r)
 	for _, w := range c.loads.Windows() {
@@ -57,7 +59,7 @@ func (c *trial) imbalanceLowerBound(r *Result) *float64 {
 	if slots == 0 || len(c.phases) > 1 {
 		return nil
 	}
-	return pointer(max(1, float64(records)/float64(slots)*float64(len(r.Load))/float64(r.Records)))
+	return finite(max(1, float64(records)/float64(slots)*float64(len(r.Load))/float64(r.Records)))
 }
 
 // busiest returns the largest load of a server and what share of a whole run at
@@ -101,7 +103,7 @@ func (c *trial) slotsPerPhase() []int {
 func seconds[T int64 | float64](ns T) float64 { return float64(ns) / 1e9 }
 
 // pointer returns nil for a figure that does not exist or is unbounded.
-func pointer(x float64) *float64 {
+func finite(x float64) *float64 {
 	if math.IsNaN(x) || math.IsInf(x, 0) {
 		return nil
 	}
@@ -120,8 +122,8 @@ func (c *trial) setLatency(r *Result) {
 	r.LagMax, r.AgeMaxSeconds = c.lag.Max().Value, seconds(c.lag.AgeMax().Value)
 	r.DrainSeconds = seconds(max(0, c.lag.Drained()-c.stream.Duration()))
 	if h := &c.latency.Total; h.Count() > 0 {
-		r.LatencyMeanSeconds, r.LatencyMaxSeconds = pointer(seconds(h.Mean())), maxLatency(h)
-		r.LatencyP50Seconds, r.LatencyP99Seconds = pointer(seconds(h.Quantile(0.5))), pointer(seconds(h.Quantile(0.99)))
+		r.LatencyMeanSeconds, r.LatencyMaxSeconds = finite(seconds(h.Mean())), maxLatency(h)
+		r.LatencyP50Seconds, r.LatencyP99Seconds = finite(seconds(h.Quantile(0.5))), finite(seconds(h.Quantile(0.99)))
 	}
 	c.setLagEpisodes(r)
 	samples := c.lag.Samples()
@@ -143,7 +145,7 @@ func (c *trial) setLagEpisodes(r *Result) {
 	spells := c.lag.Spells(r.LagAbove)
 	r.LagEpisodes, r.LagTotalSeconds, r.LagLongestSeconds = spells.Count, seconds(spells.Total), seconds(spells.Longest)
 	if spells.Count > 0 {
-		r.LagFromSeconds, r.LagUntilSeconds = pointer(seconds(spells.From)), pointer(seconds(spells.Until))
+		r.LagFromSeconds, r.LagUntilSeconds = finite(seconds(spells.From)), finite(seconds(spells.Until))
 	}
 }
 
@@ -208,21 +210,87 @@ func (c *trial) setWarnings(r *Result) {
 	if r.LoadMax > 1 {
 		slow := ""
 		if _, capacity := c.busiest(); capacity < 1 {
-			slow = fmt.Sprintf(", in which it does %s of what one at normal speed does that is there all along", metrics.Percent(capacity))
+			slow = fmt.Sprintf(", in which it does %s of what one at normal speed does that is there all along", units.FormatPercent(capacity))
 		}
 		add("the busiest %s is given more work than it can do in the run%s: the longer the traffic lasts, the larger are lag and latencies", selected, slow)
 	} else if peak.LowerBound > 1 {
 		add("a %s is overloaded for part of the run: its utilisation is %s from %v to %v",
-			selected, metrics.Percent(peak.Utilisation), units.Duration(peak.From), units.Duration(peak.To))
+			selected, units.FormatPercent(peak.Utilisation), units.Duration(peak.From), units.Duration(peak.To))
 	}
 	r.Warnings = append(r.Warnings, c.noEffectWarnings(r)...)
-	if _, is := c.spec.Value.(LoadCounting); is && len(c.phases) > 1 {
+	if _, is := c.spec.Value.(strategy.LoadCounting); is && len(c.phases) > 1 {
 		add("Producers reset their load counters when partitions are added.")
 	}
-	if c.scenario.Consumers.Threads == "per-partition" && slices.ContainsFunc(c.scenario.Changes, func(c TopicChange) bool { return c.Members > 0 }) {
+	if c.scenario.Consumers.Threads == "per-partition" && slices.ContainsFunc(c.scenario.Changes, func(c scenario.TopicChange) bool { return c.Members > 0 }) {
 		add("each partition has a thread of its own, so that the number of members changes nothing")
 	}
 	if r.Records == 0 {
 		add("no records came")
 	}
+}
+
+// setChangeCosts fills in what the changes of the scenario cost.
+func (c *trial) setChangeCosts(r *Result) {
+	for i, m := range c.migrations {
+		change := c.scenario.Changes[i]
+		cost := ChangeCost{
+			AtSeconds: seconds(m.At()), Partitions: change.Partitions, Members: change.Members, Assignor: change.Assignor,
+			Backlog: m.Backlog(), BacklogSeconds: seconds(m.Gone() - m.At()), Reordered: int(m.Overtaken()),
+		}
+		switch migration := c.spec.Migration.Mode(); {
+		case change.Partitions == 0: // nobody waits
+		case migration == sim.DrainFirst:
+			cost.Held, cost.PauseSeconds = int(m.During()), cost.BacklogSeconds
+		case migration == sim.NewTopic:
+			held, longest := m.Behind()
+			cost.Held, cost.PauseSeconds = int(held), seconds(longest)
+		}
+		r.Changes = append(r.Changes, cost)
+		r.ChangeBacklogSeconds, r.ChangeReordered = maxOptional(r.ChangeBacklogSeconds, cost.BacklogSeconds), maxOptional(r.ChangeReordered, cost.Reordered)
+		r.ChangeHeld, r.ChangePauseSeconds = maxOptional(r.ChangeHeld, cost.Held), maxOptional(r.ChangePauseSeconds, cost.PauseSeconds)
+	}
+}
+
+// maxOptional returns the larger figure; nil is none.
+func maxOptional[T int | float64](a *T, b T) *T {
+	if a != nil {
+		b = max(*a, b)
+	}
+	return &b
+}
+
+// setResequencer fills in what a limited re-sequencer does.
+func setResequencer(r *Result, m *metrics.Resequencing) {
+	counts := m.Counts()
+	givenUp := int(counts.GivenUp)
+	r.LimitedLateShare, r.LimitedGivenUp, r.LimitedHeldMax = finite(m.LateShare()), &givenUp, &counts.HeldMax
+	r.LimitedMeanSeconds, r.LimitedMaxSeconds = finite(seconds(m.DelayMean())), finite(seconds(counts.WaitMax))
+}
+
+// noEffectWarnings returns warnings about a strategy, or parts of it, that change nothing.
+func (c *trial) noEffectWarnings(r *Result) (warnings []string) {
+	if c.isKeyHash() || r.Records == 0 {
+		return nil
+	}
+	warn := func(applies bool, text string) {
+		if applies {
+			warnings = append(warnings, text)
+		}
+	}
+	throttled := c.quotaStats != nil && slices.ContainsFunc(c.quotaStats.tenants, func(h metrics.HeldUp) bool { return h.All() > 0 })
+	noHotKey := r.HotKeys != nil && *r.HotKeys == 0
+	if !c.rerouted && !throttled && !c.sim.Reordered() {
+		text := "the strategy has no effect: every record is placed and processed as with key-hash"
+		if noHotKey {
+			text = "no key is hot, so " + text
+		}
+		return []string{text}
+	}
+	warn(noHotKey, "no key is hot, so the handling of hot keys has no effect")
+	warn(c.quotaStats != nil && !throttled, "the quota has no effect: no tenant exceeds it")
+	warn(c.fair && !c.sim.Reordered(), "fair queuing has no effect: every consumer processes its records in arrival order")
+	warn(c.rerouted && len(c.sim.Servers()) == 1, "placement has no effect on latency: one consumer reads all partitions")
+	shard, is := c.spec.Value.(*strategy.ShuffleShard)
+	warn(is && shard.Partitions >= len(r.Load), "shuffle sharding has no effect: every tenant uses all partitions")
+	return warnings
 }

@@ -10,6 +10,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/keyspread/keyspread/bench/ingest"
+	"github.com/keyspread/keyspread/bench/scenario"
+	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -39,7 +41,7 @@ const trialsPerPass = 16
 const seedStream = 300
 
 // Passes returns how often the traffic of a scenario is generated.
-func Passes(s *Scenario, o RunOptions) int {
+func Passes(s *scenario.Scenario, o RunOptions) int {
 	variants := len(s.Topic.Partitions) * len(s.Variants)
 	return max(1, o.Runs) * ((variants + trialsPerPass - 1) / trialsPerPass)
 }
@@ -48,7 +50,7 @@ func Passes(s *Scenario, o RunOptions) int {
 const recordsPerSecond = 15e6
 
 // estimate calls o.Estimate for the scenarios together.
-func (o RunOptions) estimate(scs ...*Scenario) {
+func (o RunOptions) estimate(scs ...*scenario.Scenario) {
 	if o.Estimate == nil {
 		return
 	}
@@ -75,7 +77,7 @@ func (o RunOptions) estimate(scs ...*Scenario) {
 // partition count, then by strategy, and depend only on the scenario and its random seed.
 //
 // It fails if a strategy cannot route the workload, if simulated time overflows, or if ctx ends.
-func Run(ctx context.Context, s *Scenario, o RunOptions) ([]*Result, error) {
+func Run(ctx context.Context, s *scenario.Scenario, o RunOptions) ([]*Result, error) {
 	o.estimate(s)
 	var specs []trialSpec
 	for _, n := range s.Topic.Partitions {
@@ -122,7 +124,7 @@ func Run(ctx context.Context, s *Scenario, o RunOptions) ([]*Result, error) {
 }
 
 // runPass is the pipeline: scenario → workload → strategy → sim → metrics → result.
-func runPass(ctx context.Context, s *Scenario, specs []trialSpec, seed uint64, o RunOptions) ([]*Result, error) {
+func runPass(ctx context.Context, s *scenario.Scenario, specs []trialSpec, seed uint64, o RunOptions) ([]*Result, error) {
 	// The scenario defines a workload, which all trials share.
 	stream, err := openStream(ctx, s, seed, o)
 	if err != nil {
@@ -141,7 +143,7 @@ func runPass(ctx context.Context, s *Scenario, specs []trialSpec, seed uint64, o
 	return parallelMap(o.Workers, trials, (*trial).result)
 }
 
-func openStream(ctx context.Context, s *Scenario, seed uint64, o RunOptions) (*sharedStream, error) {
+func openStream(ctx context.Context, s *scenario.Scenario, seed uint64, o RunOptions) (*sharedStream, error) {
 	traffic, err := s.Traffic()
 	if err := cmp.Or(ctx.Err(), err); err != nil {
 		return nil, err
@@ -157,10 +159,10 @@ func openStream(ctx context.Context, s *Scenario, seed uint64, o RunOptions) (*s
 		return nil, err
 	}
 	if names := stream.Tenants(); names != nil {
-		shared.tenants = &TenantInfo{Names: names, Rates: stream.TenantRates(), Owner: stream.TenantOf}
+		shared.tenants = &strategy.TenantInfo{Names: names, Rates: stream.TenantRates(), Owner: stream.TenantOf}
 		err = watchTenants(s, shared)
 	} else if s.Victims != nil {
-		err = fmt.Errorf("victims: %w", ErrNoTenants)
+		err = fmt.Errorf("victims: %w", strategy.ErrNoTenants)
 	}
 	if o.SkipVictims {
 		shared.noisy = nil
@@ -188,7 +190,7 @@ func parallelMap[In, Out any](workers int, items []In, f func(In) (Out, error)) 
 
 // A trialSpec is a row at a partition count.
 type trialSpec struct {
-	Variant
+	scenario.Variant
 	partitions int
 	excluded   int32 // the tenant whose records are left out, or nobody
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"strings"
 	"testing"
 
@@ -11,6 +12,8 @@ import (
 	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/bench/scenario"
+	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -74,7 +77,7 @@ strategies: [{salted: {keys: [%s], place: placed}}]
 		if r := run(t, s, bench.RunOptions{})[0]; *r.HotKeys != 1 || r.FanOutMax < 2 {
 			t.Errorf("%s: %d hot keys on %d partitions", row.right, *r.HotKeys, r.FanOutMax)
 		}
-		_, err := bench.ReadScenario(strings.NewReader(fmt.Sprintf(form, row.workload, row.right+", "+row.wrong)), "t.yaml", bench.ReadOptions{Open: openEmbedded})
+		_, err := scenario.Read(strings.NewReader(fmt.Sprintf(form, row.workload, row.right+", "+row.wrong)), "t.yaml", scenario.Options{Open: scenario.Opener("")})
 		invalid := (*config.Error)(nil)
 		if !errors.As(err, &invalid) || invalid.Line != 5 || invalid.Field != "strategies[0].salted.keys[1]" || invalid.Fix != row.fix {
 			t.Errorf("%s: error %v", row.wrong, err)
@@ -111,14 +114,14 @@ topic: {partitions: [6]}
 consumers: {service: {rate: 1000/s}}
 strategies: [{salted: {keys: [user-8831], salts: 3, choose: turn, place: placed}}]
 `
-	s, err := bench.ReadScenario(strings.NewReader(text), "t.yaml", bench.ReadOptions{Open: open})
+	s, err := scenario.Read(strings.NewReader(text), "t.yaml", scenario.Options{Open: open})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if r := run(t, s, bench.RunOptions{})[0]; r.FanOutMax != 3 || *r.Imbalance > 2.1 { // 3 of 6 partitions
 		t.Errorf("%d partitions, imbalance %g", r.FanOutMax, *r.Imbalance)
 	}
-	if _, err := bench.ReadScenario(strings.NewReader(strings.Replace(text, "user-8831", "user-8832", 1)), "t.yaml", bench.ReadOptions{Open: open}); err == nil || !strings.Contains(err.Error(), `no record has the key "user-8832"`) {
+	if _, err := scenario.Read(strings.NewReader(strings.Replace(text, "user-8831", "user-8832", 1)), "t.yaml", scenario.Options{Open: open}); err == nil || !strings.Contains(err.Error(), `no record has the key "user-8832"`) {
 		t.Error(err)
 	}
 }
@@ -166,14 +169,16 @@ type byNumber struct {
 	Name string `json:"name,omitempty"`
 }
 
-func (byNumber) Builder(s bench.StreamInfo) (partition.Builder, error) { return s.ClientBuilder(), nil }
+func (byNumber) Builder(s strategy.StreamInfo) (partition.Builder, error) {
+	return s.ClientBuilder(), nil
+}
 
 // byChannel has a parameter that cannot be shown.
 type byChannel struct {
 	C chan int `json:"c"`
 }
 
-func (byChannel) Builder(s bench.StreamInfo) (partition.Builder, error) {
+func (byChannel) Builder(s strategy.StreamInfo) (partition.Builder, error) {
 	return s.ClientBuilder(), nil
 }
 
@@ -189,10 +194,10 @@ consumers: {service: {rate: 100000/s}}
 	s := read(t, form)
 	for _, add := range []struct {
 		name string
-		bench.Strategy
+		strategy.Strategy
 	}{
 		{"numbers", &byNumber{By: 3}},
-		{"turns", bench.StrategyFunc(func(bench.StreamInfo) (partition.Builder, error) { return partition.NewRoundRobin(), nil })},
+		{"turns", strategy.Func(func(strategy.StreamInfo) (partition.Builder, error) { return partition.NewRoundRobin(), nil })},
 	} {
 		if err := s.AddStrategy(add.name, add.Strategy); err != nil {
 			t.Fatal(err)
@@ -207,13 +212,13 @@ consumers: {service: {rate: 100000/s}}
 	if *results[0].Imbalance != *results[1].Imbalance || *results[2].Imbalance > 1.01 {
 		t.Errorf("imbalances %v, %v, %v", *results[0].Imbalance, *results[1].Imbalance, *results[2].Imbalance)
 	}
-	outcome, err := bench.RunAll(t.Context(), []*bench.Scenario{s}, bench.RunOptions{})
+	outcome, err := bench.RunAll(t.Context(), []*scenario.Scenario{s}, bench.RunOptions{})
 	if err != nil || !strings.Contains(string(outcome.Scenario), `"strategies":["key-hash",{"numbers":{"by":3}},"turns"]`) {
 		t.Errorf("%v: %s", err, outcome.Scenario)
 	}
 	for _, invalid := range []struct {
 		name string
-		bench.Strategy
+		strategy.Strategy
 	}{{"", &byNumber{}}, {"salted", &byNumber{}}, {"turns", &byNumber{}}, {"nothing", nil}, {"channel", byChannel{}}} {
 		if err := s.AddStrategy(invalid.name, invalid.Strategy); err == nil {
 			t.Errorf("%q is accepted", invalid.name)
@@ -229,6 +234,190 @@ func TestExplicitZeroParameter(t *testing.T) {
 	} {
 		if got := s.Strategies[i].Label() + " " + string(s.Strategies[i].Parameters()); got != want {
 			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
+const slowConsumer = `
+name: slow consumer
+workload: {duration: 40s, rate: 5000/s, users: {count: 2000, distribution: "zipf:0.4"}, producers: 3}
+topic: {partitions: [12], client: java}
+consumers: {members: 12, service: {rate: 600/s}, changes: [{member: 3, at: 10s, speed: 40 %}, {member: 3, at: 30s, speed: 100 %}]}
+strategies: [key-hash, two-choices, {lag-choices: {every: 200ms, delay: 200ms}}, {lag-choices: {every: 2s, delay: 4s}}, {lag-choices: {every: 2s, delay: 4s, addOwn: true}}]
+changes: [{at: 20s, partitions: 16}]
+`
+
+// TestLagChoices asserts what a router sees that knows lag: a member that is slow for
+// a while, which counts of records do not show. Old news are worse than fresh ones,
+// and producers that add what they have sent mend part of that. The length of batches
+// changes nothing, though lag is looked at between them.
+func TestLagChoices(t *testing.T) {
+	results := run(t, read(t, slowConsumer), bench.RunOptions{})
+	blind, fresh, old, mended := results[1], results[2], results[3], results[4]
+	if *fresh.LatencyP99Seconds > 0.2**blind.LatencyP99Seconds {
+		t.Errorf("p99 is %v s by lag and %v s by counts", *fresh.LatencyP99Seconds, *blind.LatencyP99Seconds)
+	}
+	if !(fresh.LagMax < mended.LagMax && mended.LagMax < old.LagMax) {
+		t.Errorf("largest lags: %d by fresh news, %d by old news with own records added, %d by old news: want them to rise", fresh.LagMax, mended.LagMax, old.LagMax)
+	}
+	for _, r := range results[2:] {
+		if r.FanOutMax > 4 { // two choices before and two after the growth
+			t.Errorf("%s: a key reaches %d partitions", r.Label, r.FanOutMax)
+		}
+		if !strings.Contains(strings.Join(r.Warnings, "\n"), "forgets its counts") {
+			t.Errorf("%s: warnings %q", r.Label, r.Warnings)
+		}
+	}
+	s := read(t, slowConsumer)
+	for i, r := range run(t, s, bench.RunOptions{}.WithBatchSize(11)) {
+		if asJSON(t, r) != asJSON(t, results[i]) {
+			t.Errorf("%s: batches of 11 change the result", r.Label)
+		}
+	}
+	for parameters, want := range map[string]string{"every: 1us": "less than", "every: 0s": "every", "delays: 1s": "did you mean delay?"} {
+		invalid := strings.Replace(slowConsumer, "every: 200ms, delay: 200ms", parameters, 1)
+		if _, err := scenario.Read(strings.NewReader(invalid), "t.yaml", scenario.Options{Open: scenario.Opener("")}); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: error %v, want %q", parameters, err, want)
+		}
+	}
+}
+
+// TestHeadsInScenarios asserts that the ways of heads are what they say: the floor
+// of each, and what they cost.
+func TestHeadsInScenarios(t *testing.T) {
+	results := run(t, read(t, `
+name: heads
+workload: {duration: 20s, rate: 10000/s, users: {count: 1000, distribution: "zipf:1.2"}, producers: 2}
+topic: {partitions: [24], client: java}
+consumers: {members: 12, service: {rate: 5000/s}}
+strategies: [key-hash, two-choices, w-choices, {w-choices: {head: known}}, d-choices, {d-choices: {head: known, above: 1 %}}, greedy-d, round-robin-head, {d-choices: {window: 5s}}, least-loaded, {least-loaded: {count: all}}]
+`), bench.RunOptions{})
+	const n, p1 = 24, 0.2321 // of user-0: 1 / sum of k^-1.2
+	two := *results[1].Imbalance
+	if floor := p1 / 2 * n; two < 0.97*floor {
+		t.Errorf("two choices have an imbalance of %v, below the floor %v", two, floor)
+	}
+	for _, r := range results[2:] {
+		limit := 1.05
+		if r.Strategy == "greedy-d" {
+			limit = 1.6
+		}
+		if *r.Imbalance > limit || *r.Imbalance > two {
+			t.Errorf("%s: imbalance %v, want at most %v", r.Label, *r.Imbalance, limit)
+		}
+		if want := map[string]int{"greedy-d": 6}[r.Strategy]; want > 0 && r.FanOutMax > want+1 || r.Strategy == "w-choices" && r.FanOutMax != n {
+			t.Errorf("%s: a key reaches %d partitions", r.Label, r.FanOutMax)
+		}
+	}
+	if w, lowest := results[2].OrderedKeyShare, results[9].OrderedKeyShare; w <= lowest {
+		t.Errorf("%v of the keys keep their order with w-choices, %v if all are spread", w, lowest)
+	}
+	for parameters, want := range map[string]string{
+		"head: known, window: 5s": "known keys need no window", "above: 0.0001 %": "is not from", "above: 100 %": "is not from", "head: guessed": "guessed",
+	} {
+		head, _, _ := strings.Cut(slowConsumer, "strategies")
+		text := head + "strategies: [{d-choices: {" + parameters + "}}]\n"
+		if _, err := scenario.Read(strings.NewReader(text), "t.yaml", scenario.Options{Open: scenario.Opener("")}); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: error %v, want %q", parameters, err, want)
+		}
+	}
+}
+
+// TestCustomClients asserts that a topic's client may be a custom mapping: nothing of
+// its order is lost, also when the topic grows, but by the change; and that bounded
+// loads go by the rates of the keys, so that no partition has much more than allowed,
+// while a ring with as few points has.
+func TestCustomClients(t *testing.T) {
+	const text = `
+name: custom
+workload: {duration: 30s, rate: 3000/s, users: {count: 3000, distribution: "zipf:0.6"}}
+topic: {partitions: [6], client: "%s"}
+consumers: {service: {rate: 5000/s}}
+strategies: [key-hash]
+%s
+`
+	run := func(client, changes string) *bench.Result {
+		t.Helper()
+		s, err := scenario.Read(strings.NewReader(fmt.Sprintf(text, client, changes)), "custom.yaml", scenario.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		results, err := bench.Run(t.Context(), s, bench.RunOptions{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return results[0]
+	}
+	for _, client := range []string{"jump", "rendezvous", "rendezvous:2/1", "ring", "maglev", "bounded"} {
+		r := run(client, "")
+		if r.ReorderedRecords != 0 || r.OrderedKeyShare != 1 || r.FanOutMax != 1 {
+			t.Errorf("%s: %d records overtaken, %v of the keys in order", client, r.ReorderedRecords, r.OrderedKeyShare)
+		}
+		grown := run(client, "changes: [{at: 15s, partitions: 8}]")
+		if moved := 1 - grown.OrderedKeyShare; moved < .05 || moved > .5 {
+			t.Errorf("%s: %v of the keys move from 6 to 8 partitions", client, moved)
+		}
+	}
+	// Rates are means: counts scatter by a few per cent around them.
+	bounded, ring := run("bounded:1.1/1", ""), run("ring:1", "")
+	if *bounded.Imbalance > 1.1*1.03 || *ring.Imbalance < 1.3 {
+		t.Errorf("imbalance %.3f with bounded loads of 1.1, %.3f on the ring", *bounded.Imbalance, *ring.Imbalance)
+	}
+}
+
+// TestSkewCurves holds the curves of imbalance against skew to their published shape:
+// with the share p of the heaviest key on d of N partitions none gets below
+// max(1, N·p/d). Two choices lie on it where it is well above 1, key hashing above it,
+// and the choices of heads stay even.
+func TestSkewCurves(t *testing.T) {
+	const n, keys = 20, 10_000
+	file, err := scenario.ReadFile(strings.NewReader(`
+name: skew
+workload: {duration: 20s, rate: 10000/s, users: {count: 10000, distribution: "zipf:1"}, producers: 5}
+topic: {partitions: [20], client: java}
+consumers: {members: 20, service: {rate: 100000/s}}
+strategies: [key-hash, two-choices, d-choices, w-choices]
+`), "skew.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	sweep, err := scenario.ParseSweep("workload.users.distribution=zipf:0.1..2.0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	scs, err := file.Sweep(scenario.Options{}, []scenario.Sweep{sweep})
+	if err != nil || len(scs) != 20 {
+		t.Fatalf("%d scenarios, %v", len(scs), err)
+	}
+	before := 0.0 // of two choices
+	for i, s := range scs {
+		z, sum := float64(i+1)/10, 0.0
+		for k := range keys {
+			sum += math.Pow(float64(k+1), -z)
+		}
+		p := 1 / sum
+		for _, r := range run(t, s, bench.RunOptions{}) {
+			d := map[string]float64{"key-hash": 1, "two-choices": 2}[r.Strategy]
+			if *r.Imbalance < *r.ImbalanceFloor*(1-1e-12) {
+				t.Errorf("z=%.1f, %s: imbalance %v below its floor %v", z, r.Strategy, *r.Imbalance, *r.ImbalanceFloor)
+			}
+			if d == 0 {
+				if *r.Imbalance > map[string]float64{"w-choices": 1.02, "d-choices": 1.15}[r.Strategy] { // d is chosen by an expectation
+					t.Errorf("z=%.1f, %s: imbalance %v, want it even", z, r.Strategy, *r.Imbalance)
+				}
+				continue
+			}
+			// Of 200,000 records a share has a standard deviation of 0.0011 at most.
+			floor := max(1, n*p/d)
+			if math.Abs(*r.ImbalanceFloor-floor) > n*0.005/d {
+				t.Errorf("z=%.1f, %s: floor %v, want %v", z, r.Strategy, *r.ImbalanceFloor, floor)
+			}
+			if d == 2 {
+				if floor > 1.5 && *r.Imbalance > 1.05*floor || *r.Imbalance < before-0.02 {
+					t.Errorf("z=%.1f: imbalance of two choices %v, want the floor %v and no less than before, %v", z, *r.Imbalance, floor, before)
+				}
+				before = *r.Imbalance
+			}
 		}
 	}
 }

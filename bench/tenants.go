@@ -2,106 +2,198 @@ package bench
 
 import (
 	"cmp"
-	"math/bits"
+	"fmt"
+	"math"
 	"slices"
-	"strings"
 
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/scenario"
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/workload"
 )
 
-// TopTenants is how many of the heaviest tenants a [Spread] lists.
-const TopTenants = 20
-
-// A TenantSpread is how far the keys of one tenant reach.
-type TenantSpread struct {
-	Tenant     string  `json:"tenant"`     // valid UTF-8, with U+FFFD where the source's text is not
-	Records    int64   `json:"records"`    // of all its keys
-	Bytes      int64   `json:"bytes"`      // 0 if the source does not say
-	Keys       int     `json:"keys"`       // distinct
-	Partitions int     `json:"partitions"` // that at least one of its keys is placed on
-	Share      float64 `json:"share"`      // of the source, in Spread.By
+// A tenantShare is what a tenant asks of the consumers and gets, in work: records, or
+// bytes where the consumers' rate is in bytes.
+type tenantShare struct {
+	tenant                       int
+	demand, processed, fairShare float64
+	slowdown                     float64 // how many times as long its p99 is as without the noisy tenant that harms it most; infinite for noisy ones themselves
+	baseline                     *trial  // in which that one is left out; nil for these
 }
 
-// tenantIndex are those of the keys of a source.
-type tenantIndex struct {
-	count int            // how many there are
-	top   []TenantSpread // the heaviest first, without the partitions
-	rank  []int8         // of each key the index in top, or -1
+// setFairness fills in what becomes of tenants. Each of calm has played the same without
+// one noisy tenant.
+func (c *trial) setFairness(r *Result) {
+	shares := c.shares()
+	if len(shares) == 0 {
+		return
+	}
+	var rates, relative []float64
+	var missed, entitled float64
+	for _, s := range shares {
+		l := &c.tenants.Loads()[s.tenant]
+		rates = append(rates, float64(l.Records-l.Late))
+		relative = append(relative, s.processed/s.fairShare)
+		missed += max(0, s.fairShare-s.processed)
+		entitled += s.fairShare
+	}
+	r.Fairness, r.ThroughputFairness = finite(metrics.Jain(relative)), finite(metrics.Jain(rates))
+	r.MissedShare = finite(missed / entitled)
+	c.setVictims(r, shares)
+	r.TenantLoads = []TenantLoad{}
+	for _, s := range tenantsToList(shares) {
+		r.TenantLoads = append(r.TenantLoads, c.tenantLoad(s, r.VictimsAbove))
+	}
 }
 
-// newTenantIndex sums the keys of tenants up. Keys without a tenant are left out.
-func newTenantIndex(keys *partition.KeyTable, by Weight) *tenantIndex {
-	index := map[string]int{}
-	var list []TenantSpread
-	of := make([]int32, 0, 1024)
-	for i := range keys.Len() {
-		name := keys.Tenant(i)
-		if name == "" {
-			of = append(of, -1)
+// shares returns the share of each tenant that has a name and work for consumers.
+func (c *trial) shares() (list []tenantShare) {
+	var demand, weights []float64
+	for tenant, l := range c.tenants.Loads() {
+		work := l.Records
+		if c.service.PerByte {
+			work = l.Bytes
+		}
+		if work == 0 || c.stream.tenants.Names[tenant] == "" {
 			continue
 		}
-		at, known := index[name]
-		if !known {
-			at = len(list)
-			index[name] = at
-			list = append(list, TenantSpread{Tenant: strings.ToValidUTF8(name, "\uFFFD")})
+		done := float64(l.Records-l.Late) / float64(l.Records)
+		demand = append(demand, float64(work))
+		if c.weight != nil {
+			weights = append(weights, float64(c.weight(int32(tenant))))
 		}
-		of = append(of, int32(at))
-		t := &list[at]
-		t.Records += keys.Records(i)
-		t.Bytes += keys.Bytes(i)
-		t.Keys++
+		list = append(list, tenantShare{tenant: tenant, demand: float64(work), processed: done * float64(work), slowdown: math.Inf(1)})
 	}
-	if len(list) == 0 {
-		return &tenantIndex{}
+	var capacity float64
+	for _, server := range c.sim.Servers() {
+		capacity += float64(server.Capacity) / c.service.Mean()
 	}
-	order := make([]int, len(list))
-	for i := range order {
-		order[i] = i
+	for i, entitled := range metrics.MaxMin(demand, weights, capacity) {
+		list[i].fairShare = entitled
 	}
-	slices.SortStableFunc(order, func(a, b int) int {
-		return cmp.Compare(by.Of(list[b].Records, list[b].Bytes), by.Of(list[a].Records, list[a].Bytes))
-	})
-	order = order[:min(TopTenants, len(order))]
-	t := &tenantIndex{count: len(list), rank: make([]int8, len(of))}
-	rank := make([]int8, len(list))
-	for i := range rank {
-		rank[i] = -1
+	return list
+}
+
+// setVictims finds out who suffers from whom.
+func (c *trial) setVictims(r *Result, shares []tenantShare) {
+	worst := 0.0
+	if len(c.baselines) > 0 {
+		r.Victims = new(int)
 	}
-	total := by.Of(keys.Total())
-	for r, at := range order {
-		rank[at] = int8(r)
-		tenant := list[at]
-		if total > 0 {
-			tenant.Share = float64(by.Of(tenant.Records, tenant.Bytes)) / float64(total)
+	r.NoisyTenants = []NoisyTenant{}
+	for _, other := range c.baselines {
+		r.NoisyTenants = append(r.NoisyTenants, NoisyTenant{Tenant: c.stream.tenants.Names[other.spec.excluded]})
+	}
+	r.VictimsAbove = c.scenario.VictimThreshold()
+	for i := range shares {
+		s := &shares[i]
+		if slices.ContainsFunc(c.baselines, func(other *trial) bool { return other.spec.excluded == int32(s.tenant) }) {
+			continue
 		}
-		t.top = append(t.top, tenant)
-	}
-	for i, at := range of {
-		if t.rank[i] = -1; at >= 0 {
-			t.rank[i] = rank[at]
+		p99, highest := c.p99(s.tenant), 0
+		if p99 > worst { // it may be NaN
+			worst = p99
 		}
+		for j, other := range c.baselines {
+			if slowdown := p99 / other.p99(s.tenant); s.baseline == nil || slowdown > s.slowdown {
+				s.slowdown, s.baseline, highest = slowdown, other, j
+			}
+		}
+		if s.baseline != nil && s.slowdown > r.VictimsAbove {
+			*r.Victims++
+			r.NoisyTenants[highest].Victims++
+		}
+	}
+	r.TenantP99MaxSeconds = finite(seconds(worst))
+}
+
+// p99 returns the latency of a tenant, NaN if it has none.
+func (c *trial) p99(tenant int) float64 { return c.tenants.Loads()[tenant].Latency.Quantile(0.99) }
+
+// maxListedVictims is how many tenants a result lists because they suffer, beside
+// [maxListedTenants] with most work.
+const maxListedVictims = 10
+
+// tenantsToList returns the tenants that a result lists, noisy ones among them.
+func tenantsToList(shares []tenantShare) []tenantShare {
+	slices.SortStableFunc(shares, func(a, b tenantShare) int { return cmp.Compare(b.demand, a.demand) })
+	rest := shares[min(maxListedTenants, len(shares)):]
+	slices.SortStableFunc(rest, func(a, b tenantShare) int { return cmp.Compare(b.slowdown, a.slowdown) })
+	return shares[:min(maxListedTenants+maxListedVictims, len(shares))]
+}
+
+// tenantLoad returns what becomes of a tenant.
+func (c *trial) tenantLoad(s tenantShare, above float64) TenantLoad {
+	l := &c.tenants.Loads()[s.tenant]
+	duration := seconds(c.stream.Duration())
+	t := TenantLoad{
+		Tenant: c.stream.tenants.Names[s.tenant], Records: l.Records, Bytes: l.Bytes,
+		DoneRate: float64(l.Records-l.Late) / duration, EntitledRate: s.fairShare / s.demand * float64(l.Records) / duration,
+		WorkShare: float64(l.Work) / float64(c.tenants.Work()), Partitions: c.tenants.Reach(s.tenant),
+		LagMean: c.tenants.Lag(s.tenant), LagEnd: l.Late, Load: c.tenants.OnSlots(s.tenant),
+	}
+	if h := &l.Latency; h.Count() > 0 {
+		t.LatencyP50Seconds, t.LatencyP99Seconds = finite(seconds(h.Quantile(0.5))), finite(seconds(h.Quantile(0.99)))
+		t.LatencyMaxSeconds = maxLatency(h)
+	}
+	if s.baseline != nil {
+		t.Noisy, t.BaselineP99Seconds = c.stream.tenants.Names[s.baseline.spec.excluded], finite(seconds(s.baseline.p99(s.tenant)))
+		t.Victim = s.slowdown > above
 	}
 	return t
 }
 
-// spread returns the tenants with the partitions that their keys reach of n.
-func (t *tenantIndex) spread(placements []partition.Placement, n int) []TenantSpread {
-	if len(t.top) == 0 {
-		return nil
+const maxListedTenants = 20
+
+// noTenant stands for no tenant.
+const noTenant = -1
+
+// watchTenants chooses the tenants of a run that are looked at.
+func watchTenants(s *scenario.Scenario, of *sharedStream) (err error) {
+	f := of.tenants
+	if of.noisy, err = noisyTenants(s, f, of.rates); err != nil {
+		return err
 	}
-	words := (n + 63) / 64
-	reached := make([]uint64, words*len(t.top)) // a bit for each partition
-	for i, place := range placements {
-		if p, ok := place.Partition(); ok && t.rank[i] >= 0 {
-			reached[int(t.rank[i])*words+p/64] |= 1 << (p % 64)
+	of.listed = slices.Clone(of.noisy)
+	for _, tenant := range f.ByRate()[:min(maxListedTenants, len(f.Names))] {
+		if !slices.Contains(of.listed, tenant) {
+			of.listed = append(of.listed, tenant)
 		}
 	}
-	list := slices.Clone(t.top)
-	for i := range list {
-		for _, word := range reached[i*words : (i+1)*words] {
-			list[i].Partitions += bits.OnesCount64(word)
+	return nil
+}
+
+// noisy returns the tenants whose victims are looked for.
+func noisyTenants(s *scenario.Scenario, f *strategy.TenantInfo, rates *workload.Rates) ([]int32, error) {
+	if len(f.Names) < 2 {
+		return nil, nil // nobody else suffers
+	}
+	if s.Victims == nil || s.Victims.Of == nil {
+		return []int32{noisiest(f, rates)}, nil
+	}
+	var list []int32
+	for i, name := range s.Victims.Of {
+		tenant := slices.Index(f.Names, name)
+		if tenant < 0 {
+			return nil, fmt.Errorf("victims.of[%d]: there is no tenant %s", i, config.Quote(name))
+		}
+		list = append(list, int32(tenant))
+	}
+	return list, nil
+}
+
+// noisiest returns the tenant with the highest rate at any time.
+func noisiest(f *strategy.TenantInfo, rates *workload.Rates) int32 {
+	peak := slices.Clone(f.Rates)
+	for tenant, rate := range rates.TenantPeaks() {
+		peak[tenant] = max(peak[tenant], rate)
+	}
+	for _, w := range rates.Windows {
+		if tenant, ok := f.Owner(int(w.Key)); ok {
+			outside := 1 - float64(w.To-w.From)/float64(rates.Duration) // of the window, which the mean counts in
+			peak[tenant] = max(peak[tenant], f.Rates[tenant]+w.Rate*outside)
 		}
 	}
-	return list
+	return int32(slices.Index(peak, slices.Max(peak)))
 }

@@ -1,83 +1,130 @@
 package bench_test
 
 import (
-	"cmp"
 	"context"
-	"fmt"
-	"math/rand/v2"
-	"slices"
+	"math"
 	"strings"
 	"testing"
 
-	gocmp "github.com/google/go-cmp/cmp"
 	"github.com/keyspread/keyspread/bench"
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/bench/scenario"
 )
 
-// TestTenants compares the tenants of random keys with sums key by key.
-func TestTenants(t *testing.T) {
-	for seed := range uint64(20) {
-		random := rand.New(rand.NewPCG(seed, 7))
-		names := []string{""}
-		for i := range 1 + random.IntN(40) {
-			names = append(names, fmt.Sprintf("tenant-%d", i))
-		}
-		names = append(names, "\xff")
-		keys := &partition.KeyTable{}
-		keys.SetTenants(names)
-		of := map[string]string{}
-		for i := range 200 {
-			key, tenant := fmt.Sprintf("user-%d", i), random.IntN(len(names))
-			of[key] = names[tenant]
-			if _, err := keys.Add([]byte(key), random.Int64N(1000), random.Int64N(1000), tenant); err != nil {
-				t.Fatal(err)
-			}
-		}
-		for _, by := range []bench.Weight{bench.Records, bench.Bytes} {
-			for _, n := range []int{1, 12, 70} {
-				c := client(t, "java")
-				all := map[string]*bench.TenantSpread{}
-				reached := map[string]map[int]bool{}
-				var seen []string // in this order
-				for i := range keys.Len() {
-					name := of[string(keys.Key(i))]
-					if name == "" {
-						continue
-					}
-					if all[name] == nil {
-						seen = append(seen, name)
-						all[name], reached[name] = &bench.TenantSpread{Tenant: strings.ToValidUTF8(name, "\uFFFD")}, map[int]bool{}
-					}
-					p, _ := c.Place(keys.Key(i), n).Partition()
-					reached[name][p] = true
-					all[name].Keys++
-					all[name].Records += keys.Records(i)
-					all[name].Bytes += keys.Bytes(i)
-				}
-				var want []bench.TenantSpread
-				total := by.Of(keys.Total())
-				for _, name := range seen {
-					tenant := all[name]
-					tenant.Partitions = len(reached[name])
-					tenant.Share = float64(by.Of(tenant.Records, tenant.Bytes)) / float64(total)
-					want = append(want, *tenant)
-				}
-				slices.SortStableFunc(want, func(a, b bench.TenantSpread) int {
-					return cmp.Compare(by.Of(b.Records, b.Bytes), by.Of(a.Records, a.Bytes))
-				})
-				want = want[:min(len(want), bench.TopTenants)]
+const tenantScenario = `
+name: tenants
+workload: {duration: 5s, rate: 4000/s, users: {count: 3000, distribution: "zipf:0.7"}, tenants: {count: 12, distribution: "zipf:1.5"}, sizes: {fixed: 10B}}
+topic: {partitions: [8]}
+consumers: {service: {rate: 600/s, distribution: exponential}}
+`
 
-				spreader := bench.NewSpreader(keys, c, partition.Raw)
-				spreader.WeighBy(by)
-				got := spreader.Spread(n)
-				if diff := gocmp.Diff(want, got.Tenants); diff != "" || got.TenantCount != len(all) {
-					t.Fatalf("seed %d, by %s at %d: %d of %d tenants (-want +got):\n%s", seed, by, n, got.TenantCount, len(all), diff)
-				}
-				swept, err := spreader.Sweep(context.Background(), []int{n})
-				if err != nil || swept[0].Tenants != nil || swept[0].TenantCount != 0 {
-					t.Fatalf("a sweep has tenants %v, %v", swept[0].Tenants, err)
-				}
+// TestTenantsAddUp asserts that figures of tenants add up to those of all, with every
+// strategy for tenants.
+func TestTenantsAddUp(t *testing.T) {
+	s := read(t, tenantScenario+`
+strategies: [key-hash, two-choices, dedicated: {top: 1, partitions: 3}, dedicated: {top: 2, topics: true, members: 1}, shuffle-shard: {partitions: 2}]
+`)
+	for _, r := range run(t, s, bench.RunOptions{}) {
+		var records, bytes, late int64
+		var work float64
+		onSlots := make([]int64, len(r.Load))
+		for _, l := range r.TenantLoads {
+			records, bytes, late, work = records+l.Records, bytes+l.Bytes, late+l.LagEnd, work+l.WorkShare
+			for slot, n := range l.Load {
+				onSlots[slot] += n
 			}
+			if done := float64(l.Records-l.LagEnd) / 5; math.Abs(l.DoneRate-done) > 1e-9*done {
+				t.Errorf("%s: %s has %g records/s done, want %g", r.Label, l.Tenant, l.DoneRate, done)
+			}
+		}
+		if len(r.TenantLoads) != 12 || records != r.Records || bytes != r.Bytes || math.Abs(work-1) > 1e-9 {
+			t.Errorf("%s: %d tenants have %d records, %d bytes and %g of the work; all have %d and %d", r.Label, len(r.TenantLoads), records, bytes, work, r.Records, r.Bytes)
+		}
+		for slot, l := range r.Load {
+			if onSlots[slot] != l.Records {
+				t.Errorf("%s: tenants have %d records on slot %d, which has %d", r.Label, onSlots[slot], slot, l.Records)
+			}
+		}
+		if end := r.Series[len(r.Series)-1]; r.DrainSeconds > 0 && late == 0 {
+			t.Errorf("%s: nobody's records are late, and all is done at %g s", r.Label, end.Seconds)
+		}
+	}
+}
+
+// TestCalmRun asserts that without the noisy tenant all others have the same records
+// and the same luck: where it has partitions and consumers of its own it changes
+// nothing for them.
+func TestCalmRun(t *testing.T) {
+	s := read(t, tenantScenario+`
+victims: {of: [tenant-0, tenant-2], above: 1}
+strategies: [key-hash, dedicated: {tenants: [tenant-0, tenant-2], partitions: 1, topics: true, members: 1}]
+`)
+	results := run(t, s, bench.RunOptions{})
+	shared, apart := results[0], results[1]
+	if *shared.Victims != 10 || shared.NoisyTenants[0].Victims+shared.NoisyTenants[1].Victims != 10 || shared.NoisyTenants[0].Victims < 9 {
+		t.Errorf("on the same partitions %d tenants suffer: %+v", *shared.Victims, shared.NoisyTenants)
+	}
+	if *apart.Victims != 0 || apart.VictimsAbove != 1 {
+		t.Errorf("%d tenants suffer from others that have consumers of their own", *apart.Victims)
+	}
+	for _, l := range apart.TenantLoads {
+		if noisy := l.Tenant == "tenant-0" || l.Tenant == "tenant-2"; noisy != (l.BaselineP99Seconds == nil) || !noisy && *l.BaselineP99Seconds != *l.LatencyP99Seconds {
+			t.Errorf("%s: p99 %v, without a tenant that is elsewhere %v", l.Tenant, l.LatencyP99Seconds, l.BaselineP99Seconds)
+		}
+	}
+}
+
+// TestNoisyTenant asserts whose victims are looked for: the tenant with the highest rate
+// at any time, or whom the scenario names.
+func TestNoisyTenant(t *testing.T) {
+	const burst = `
+workload.hot=[{key: tenant-7, rate: 9000/s, from: 2s, to: 3s}]`
+	for _, row := range []struct{ set, want string }{
+		{"", "tenant-0"},
+		{burst, "tenant-7"},
+		{"\nvictims={of: [tenant-3]}", "tenant-3"},
+	} {
+		file, err := scenario.ReadFile(strings.NewReader(tenantScenario), "tenants.yaml")
+		if err != nil {
+			t.Fatal(err)
+		}
+		s, err := file.Scenario(scenario.Options{Set: append([]string{"workload.key=tenant"}, strings.Split(row.set, "\n")[1:]...)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if r := run(t, s, bench.RunOptions{})[0]; len(r.NoisyTenants) != 1 || r.NoisyTenants[0].Tenant != row.want {
+			t.Errorf("%s: %+v are noisy, want %s", row.set, r.NoisyTenants, row.want)
+		}
+	}
+}
+
+func TestWrongVictims(t *testing.T) {
+	for _, row := range []struct{ text, want string }{
+		{tenantScenario + "victims: {of: [tenant-99]}", `victims.of[0]: there is no tenant "tenant-99"`},
+		{strings.Replace(tenantScenario, `tenants: {count: 12, distribution: "zipf:1.5"}, `, "", 1) + "victims: {above: 3}", "victims: the workload has no tenants"},
+	} {
+		if _, err := bench.Run(context.Background(), read(t, row.text), bench.RunOptions{}); err == nil || !strings.Contains(err.Error(), row.want) {
+			t.Errorf("error %v, want %s", err, row.want)
+		}
+	}
+}
+
+// TestTenantScenarios plays the embedded scenarios about tenants, whose assertions are
+// what they conclude.
+func TestTenantScenarios(t *testing.T) {
+	for _, name := range []string{"noisy-neighbour", "huge-tenant", "many-tenants", "shifting-tenants", "hot-user"} {
+		content, file, err := scenario.OpenExample(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		s, err := scenario.Read(content, file, scenario.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(s.Assert) < 2 {
+			t.Errorf("%s concludes nothing", name)
+		}
+		for _, b := range bench.Violations(s, run(t, s, bench.RunOptions{})) {
+			t.Errorf("%s: %s", name, b)
 		}
 	}
 }

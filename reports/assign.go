@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/placement"
 )
 
 // AssignSchema names the JSON form of assignments.
@@ -24,12 +24,12 @@ const (
 // Assignments writes what the members of a group carry. Text and Markdown have a
 // summary and then the members under each assignor, those that agree as one. CSV has a
 // row for each partition, and one for each idle member. JSON has everything.
-func Assignments(w io.Writer, f Format, r *bench.Assignments) error {
+func Assignments(w io.Writer, f Format, r *placement.Assignments) error {
 	switch f {
 	case JSON:
 		return WriteJSON(w, struct {
 			Schema string `json:"schema"`
-			*bench.Assignments
+			*placement.Assignments
 		}{AssignSchema, r})
 	case CSV:
 		return assignedPartitions(r, f).Write(w, f)
@@ -49,7 +49,7 @@ func Assignments(w io.Writer, f Format, r *bench.Assignments) error {
 }
 
 // GroupTopics names what a group reads: orders, or 2 topics: orders, payments.
-func GroupTopics(r *bench.Assignments) string {
+func GroupTopics(r *placement.Assignments) string {
 	if len(r.Topics) == 1 {
 		return r.Topics[0].Topic
 	}
@@ -61,20 +61,20 @@ func GroupTopics(r *bench.Assignments) string {
 }
 
 // groupTitle says what a group reads and what its load is made of.
-func groupTitle(r *bench.Assignments) string {
+func groupTitle(r *placement.Assignments) string {
 	partitions := 0
 	for _, t := range r.Topics {
 		partitions += len(t.Load)
 	}
 	title := GroupTopics(r) + fmt.Sprintf(": %s for one consumer group", Plural(int64(partitions), "partition"))
-	if r.By != bench.Partitions {
+	if r.By != placement.Partitions {
 		title += ", load in " + string(r.By)
 	}
 	return title
 }
 
 // groupBasis says where the figures come from.
-func groupBasis(r *bench.Assignments) string {
+func groupBasis(r *placement.Assignments) string {
 	client := r.Topics[0].Client // all topics with keys have the same
 	for _, t := range r.Topics {
 		client = cmp.Or(client, t.Client)
@@ -86,15 +86,15 @@ func groupBasis(r *bench.Assignments) string {
 }
 
 // assignedLoad returns a load in the unit of the result.
-func assignedLoad(r *bench.Assignments, load int64, f Format) string {
-	if r.By == bench.Bytes {
+func assignedLoad(r *placement.Assignments, load int64, f Format) string {
+	if r.By == placement.Bytes {
 		return f.Bytes(load)
 	}
 	return f.Count(load)
 }
 
 // assignSummary has one row for each assignor at each number of members.
-func assignSummary(r *bench.Assignments, f Format) *Table {
+func assignSummary(r *placement.Assignments, f Format) *Table {
 	t := &Table{
 		Title: groupTitle(r),
 		Columns: []Column{
@@ -107,7 +107,7 @@ func assignSummary(r *bench.Assignments, f Format) *Table {
 			groupBasis(r),
 		},
 	}
-	changes := slices.ContainsFunc(r.Assignments, func(a *bench.Assignment) bool { return a.MembersBefore > 0 })
+	changes := slices.ContainsFunc(r.Assignments, func(a *placement.Assignment) bool { return a.MembersBefore > 0 })
 	if changes {
 		t.Columns = append(t.Columns, Column{Name: "partitions moved", Right: true})
 		t.Notes = append(t.Notes, "who leaves joined last; while the group rebalances, cooperative-sticky stops only the partitions that move, the others stop all")
@@ -136,18 +136,18 @@ func assignSummary(r *bench.Assignments, f Format) *Table {
 
 // sameMembers returns the assignments in their order, those together that give the
 // members of one step the same partitions.
-func sameMembers(list []*bench.Assignment) [][]*bench.Assignment {
-	var groups [][]*bench.Assignment
+func sameMembers(list []*placement.Assignment) [][]*placement.Assignment {
+	var groups [][]*placement.Assignment
 	step := 0 // where the groups of this step begin
 	for i, a := range list {
 		if i > 0 && a.Assignor == list[0].Assignor {
 			step = len(groups)
 		}
-		at := slices.IndexFunc(groups[step:], func(same []*bench.Assignment) bool {
-			return slices.EqualFunc(same[0].Members, a.Members, func(x, y bench.MemberLoad) bool { return slices.Equal(x.Partitions, y.Partitions) })
+		at := slices.IndexFunc(groups[step:], func(same []*placement.Assignment) bool {
+			return slices.EqualFunc(same[0].Members, a.Members, func(x, y placement.MemberLoad) bool { return slices.Equal(x.Partitions, y.Partitions) })
 		})
 		if at < 0 {
-			groups = append(groups, []*bench.Assignment{a})
+			groups = append(groups, []*placement.Assignment{a})
 		} else {
 			groups[step+at] = append(groups[step+at], a)
 		}
@@ -156,7 +156,7 @@ func sameMembers(list []*bench.Assignment) [][]*bench.Assignment {
 }
 
 // memberTable has one row for each member under assignors that agree.
-func memberTable(r *bench.Assignments, same []*bench.Assignment, f Format) *Table {
+func memberTable(r *placement.Assignments, same []*placement.Assignment, f Format) *Table {
 	var names []string
 	for _, a := range same {
 		names = append(names, a.Assignor)
@@ -175,7 +175,7 @@ func memberTable(r *bench.Assignments, same []*bench.Assignment, f Format) *Tabl
 }
 
 // partitionList returns the partitions of a member, as in orders: 0 1 2, payments: 0.
-func partitionList(list []bench.TopicPartition, named bool) string {
+func partitionList(list []placement.TopicPartition, named bool) string {
 	if len(list) == 0 {
 		return "none"
 	}
@@ -200,7 +200,7 @@ func partitionList(list []bench.TopicPartition, named bool) string {
 }
 
 // assignedPartitions has one row for each partition in each assignment.
-func assignedPartitions(r *bench.Assignments, f Format) *Table {
+func assignedPartitions(r *placement.Assignments, f Format) *Table {
 	t := &Table{Columns: []Column{
 		{Name: "members"}, {Name: "assignor"}, {Name: "member"}, {Name: "topic"}, {Name: "partition"}, {Name: "load"}, {Name: "by"},
 	}}
@@ -209,7 +209,7 @@ func assignedPartitions(r *bench.Assignments, f Format) *Table {
 		loads[topic.Topic] = topic.Load
 	}
 	for _, a := range r.Assignments {
-		row := func(m bench.MemberLoad, topic, partition string, load int64) {
+		row := func(m placement.MemberLoad, topic, partition string, load int64) {
 			t.Rows = append(t.Rows, []string{strconv.Itoa(len(a.Members)), a.Assignor, strconv.Itoa(m.Member), topic, partition, strconv.FormatInt(load, 10), string(r.By)})
 		}
 		for _, m := range a.Members {

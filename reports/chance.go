@@ -1,8 +1,8 @@
 package reports
 
 import (
-	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/placement"
 )
 
 // What a table says of an imbalance beside its verdict.
@@ -19,7 +19,7 @@ const noiseNote = "noise or real: noise if random placement of these keys does a
 // noiseOrReal says whether an imbalance is chance. It explains the verdict and
 // does not decide it: an imbalance is uneven also where chance does as much, and a
 // hot key stays hot under any hash.
-func noiseOrReal(r *bench.Spread) string {
+func noiseOrReal(r *placement.Spread) string {
 	if r.Imbalance == nil || r.Partitions == 1 {
 		return isUnknown
 	}
@@ -52,7 +52,7 @@ func noiseOrReal(r *bench.Spread) string {
 
 // oneKey reports whether the imbalance is that of a key which exceeds the mean load
 // by itself. A lighter key is heavy only by the company it has.
-func oneKey(r *bench.Spread) bool {
+func oneKey(r *placement.Spread) bool {
 	return *r.Imbalance > metrics.UnevenImbalance && r.HotKey != nil && value(r.HotKey.ExcessShare) >= metrics.HotKeyExcess &&
 		(value(r.Floor) > 1 || r.Floor == nil && r.HotKey.Share*float64(r.Partitions) > 1)
 }

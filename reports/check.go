@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/contract"
 )
 
 // CheckSchema names the JSON form of verdicts on contracts.
@@ -33,7 +33,7 @@ func ParseCheckFormat(name string) (Format, error) {
 // Checks writes the verdicts on one or more contracts: in text and Markdown a
 // table of the rules of each, then what allowed growth and clients would do; in
 // CSV a row for each rule; in JSON everything; in JUnit XML a test for each rule.
-func Checks(w io.Writer, f Format, verdicts []*plan.Verdict) error {
+func Checks(w io.Writer, f Format, verdicts []*contract.Verdict) error {
 	switch f {
 	case JSON:
 		kept := true
@@ -41,9 +41,9 @@ func Checks(w io.Writer, f Format, verdicts []*plan.Verdict) error {
 			kept = kept && v.Passed
 		}
 		return WriteJSON(w, struct {
-			Schema   string          `json:"schema"`
-			Kept     bool            `json:"kept"`
-			Verdicts []*plan.Verdict `json:"verdicts"`
+			Schema   string              `json:"schema"`
+			Kept     bool                `json:"kept"`
+			Verdicts []*contract.Verdict `json:"verdicts"`
 		}{CheckSchema, kept, verdicts})
 	case CSV:
 		return ruleRows(verdicts).Write(w, f)
@@ -51,7 +51,7 @@ func Checks(w io.Writer, f Format, verdicts []*plan.Verdict) error {
 		return writeJUnit(w, verdicts)
 	}
 	var tables []*Table
-	var unchanged []*plan.Verdict
+	var unchanged []*contract.Verdict
 	for _, v := range verdicts {
 		if isUnchanged(v) {
 			unchanged = append(unchanged, v)
@@ -76,12 +76,12 @@ func Checks(w io.Writer, f Format, verdicts []*plan.Verdict) error {
 
 // isUnchanged reports whether all that is to say of a topic is that it is as before:
 // one of many in a repository.
-func isUnchanged(v *plan.Verdict) bool {
+func isUnchanged(v *contract.Verdict) bool {
 	return v.Change != nil && !v.Change.New && v.Change.From == v.Change.To && len(v.Rules) == 1 && v.Passed && len(v.Warnings) == 0
 }
 
 // unchangedTable has a row for each topic that is as it was.
-func unchangedTable(verdicts []*plan.Verdict, f Format) *Table {
+func unchangedTable(verdicts []*contract.Verdict, f Format) *Table {
 	t := &Table{
 		Title:   fmt.Sprintf("%s as in %s", Plural(int64(len(verdicts)), "topic"), verdicts[0].Change.Since),
 		Columns: []Column{{Name: "topic"}, {Name: "partitions", Right: true}},
@@ -94,7 +94,7 @@ func unchangedTable(verdicts []*plan.Verdict, f Format) *Table {
 
 // CheckSummary says in one line what became of a contract: "orders: 2 of 5 rules
 // are broken: maxImbalance, maxKeyShare".
-func CheckSummary(v *plan.Verdict) string {
+func CheckSummary(v *contract.Verdict) string {
 	var broken []string
 	for _, r := range v.Rules {
 		if !r.Passed {
@@ -113,7 +113,7 @@ func CheckSummary(v *plan.Verdict) string {
 }
 
 // checkSummary has one row a rule.
-func checkSummary(v *plan.Verdict, f Format) *Table {
+func checkSummary(v *contract.Verdict, f Format) *Table {
 	if len(v.Rules) == 0 {
 		return &Table{Title: CheckSummary(v), Notes: v.Warnings}
 	}
@@ -132,7 +132,7 @@ func checkSummary(v *plan.Verdict, f Format) *Table {
 }
 
 // whatIsChecked says what the rules looked at.
-func whatIsChecked(v *plan.Verdict) string {
+func whatIsChecked(v *contract.Verdict) string {
 	client, basis := v.Client, ". Modelled from the keys, not measured on a cluster."
 	if v.Basis == "measured" {
 		basis = ". The imbalance is measured from the partitions in the input."
@@ -158,7 +158,7 @@ func whatIsChecked(v *plan.Verdict) string {
 	return checked + basis
 }
 
-func ruleVerdict(r plan.RuleResult) string {
+func ruleVerdict(r contract.RuleResult) string {
 	if r.Passed {
 		return "kept"
 	}
@@ -167,12 +167,12 @@ func ruleVerdict(r plan.RuleResult) string {
 
 // limitCells returns the limit of a rule, with the sign that says on which side
 // the figure must be, and the figure.
-func limitCells(r plan.RuleResult, f Format) (limit, observed string) {
-	show := map[plan.Unit]func(float64) string{
-		plan.Ratio: f.Ratio, plan.Share: f.Percent,
-		plan.Keys:       func(x float64) string { return f.Count(int64(x)) },
-		plan.Partitions: func(x float64) string { return f.Count(int64(x)) },
-		plan.Threads:    func(x float64) string { return f.Count(int64(x)) },
+func limitCells(r contract.RuleResult, f Format) (limit, observed string) {
+	show := map[contract.Unit]func(float64) string{
+		contract.Ratio: f.Ratio, contract.Share: f.Percent,
+		contract.Keys:       func(x float64) string { return f.Count(int64(x)) },
+		contract.Partitions: func(x float64) string { return f.Count(int64(x)) },
+		contract.Threads:    func(x float64) string { return f.Count(int64(x)) },
 	}[r.Unit]
 	observed = "n/a"
 	if r.Observed != nil {
@@ -188,7 +188,7 @@ func limitCells(r plan.RuleResult, f Format) (limit, observed string) {
 		limit = "n/a"
 	case atLeast(r):
 		limit = "≥ " + show(*r.Limit)
-	case r.Unit == plan.Share: // as it was written, not rounded
+	case r.Unit == contract.Share: // as it was written, not rounded
 		limit = "≤ " + strconv.FormatFloat(*r.Limit*100, 'g', 6, 64) + " %"
 	default:
 		limit = "≤ " + strconv.FormatFloat(*r.Limit, 'g', 6, 64) + "×"
@@ -197,17 +197,17 @@ func limitCells(r plan.RuleResult, f Format) (limit, observed string) {
 }
 
 // listsAllowed reports whether the limit of a rule is a list of what is allowed.
-func listsAllowed(r plan.RuleResult) bool {
-	return r.Rule == plan.RuleAllowedGrowth || r.Rule == plan.RuleAllowedClients || r.Rule == plan.RuleChange
+func listsAllowed(r contract.RuleResult) bool {
+	return r.Rule == contract.RuleAllowedGrowth || r.Rule == contract.RuleAllowedClients || r.Rule == contract.RuleChange
 }
 
 // atLeast reports whether the figure of a rule must not be below the limit.
-func atLeast(r plan.RuleResult) bool {
-	return r.Unit != plan.Ratio && r.Unit != plan.Share || r.Rule == plan.RuleCoPartitionedWith
+func atLeast(r contract.RuleResult) bool {
+	return r.Unit != contract.Ratio && r.Unit != contract.Share || r.Rule == contract.RuleCoPartitionedWith
 }
 
 // ruleRows has one row for every rule of every contract.
-func ruleRows(verdicts []*plan.Verdict) *Table {
+func ruleRows(verdicts []*contract.Verdict) *Table {
 	t := &Table{Columns: []Column{
 		{Name: "topic"}, {Name: "client"}, {Name: "partitions"}, {Name: "rule"}, {Name: "limit"}, {Name: "observed"},
 		{Name: "unit"}, {Name: "allowed"}, {Name: "passed"}, {Name: "message"}, {Name: "contract"}, {Name: "line"},
@@ -225,7 +225,7 @@ func ruleRows(verdicts []*plan.Verdict) *Table {
 }
 
 // changeTable has one row, of what became of a topic since a former revision.
-func changeTable(v *plan.Verdict, f Format) *Table {
+func changeTable(v *contract.Verdict, f Format) *Table {
 	c := v.Change
 	return &Table{
 		Title: fmt.Sprintf("%s: since %s", v.Topic, c.Since),
@@ -241,7 +241,7 @@ func changeTable(v *plan.Verdict, f Format) *Table {
 }
 
 // growthTable has one row for each count that is allowed or proposed.
-func growthTable(v *plan.Verdict, f Format) *Table {
+func growthTable(v *contract.Verdict, f Format) *Table {
 	t := &Table{
 		Title: fmt.Sprintf("%s: from %s/%d to other counts", v.Topic, v.Present.Client, v.Present.Partitions),
 		Columns: []Column{
@@ -259,7 +259,7 @@ func growthTable(v *plan.Verdict, f Format) *Table {
 }
 
 // clientTable has one row for each client that is allowed or proposed.
-func clientTable(v *plan.Verdict, f Format) *Table {
+func clientTable(v *contract.Verdict, f Format) *Table {
 	t := &Table{
 		Title: fmt.Sprintf("%s: clients that place keys as %s does at %d", v.Topic, v.Present.Client, v.Partitions),
 		Columns: []Column{

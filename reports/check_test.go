@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/contract"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -17,9 +17,9 @@ import (
 // verdicts are of one contract that is broken in every rule, one that is kept, and one
 // that was compared with other topics and with what it was, without keys. Names and
 // keys are hostile.
-func verdicts(t testing.TB) []*plan.Verdict {
+func verdicts(t testing.TB) []*contract.Verdict {
 	t.Helper()
-	contracts, err := plan.Parse(strings.NewReader(`topic: orders
+	contracts, err := contract.Parse(strings.NewReader(`topic: orders
 client: java
 partitions: 24
 maxImbalance: 1.5
@@ -55,11 +55,11 @@ offsetAsVersion: true
 			t.Fatal(err)
 		}
 	}
-	list := []*plan.Verdict{contracts[0].Check(&keys, plan.Options{Partitions: 36}), contracts[1].Check(&keys, plan.Options{})}
+	list := []*contract.Verdict{contracts[0].Check(&keys, contract.Options{Partitions: 36}), contracts[1].Check(&keys, contract.Options{})}
 	list[0].Input, list[1].Input = "keys.csv", "keys.csv"
 	before := *contracts[2]
 	before.Partitions = 12
-	list = append(list, contracts[2].Check(nil, plan.Options{Baseline: &plan.Baseline{Name: "ma|in", Contract: &before}}))
+	list = append(list, contracts[2].Check(nil, contract.Options{Baseline: &contract.Baseline{Name: "ma|in", Contract: &before}}))
 	if list[0].Passed || !list[1].Passed || list[2].Passed {
 		t.Fatalf("kept %v, %v and %v", list[0].Passed, list[1].Passed, list[2].Passed)
 	}
@@ -248,7 +248,7 @@ func TestAnnotations(t *testing.T) {
 		t.Errorf("errors although only to warn: %v\n%s", err, b.String())
 	}
 	b.Reset()
-	err := reports.AnnotateContractError(&b, &plan.ContractError{Name: "c.yaml", Line: 4, Column: 2, Problem: "bad\n100 %", Excerpt: "> 4 | x"})
+	err := reports.AnnotateContractError(&b, &contract.ContractError{Name: "c.yaml", Line: 4, Column: 2, Problem: "bad\n100 %", Excerpt: "> 4 | x"})
 	if want := "::error file=c.yaml,line=4,title=contract::c.yaml:4:2: bad\\x0a100 %25\n"; err != nil || b.String() != want {
 		t.Errorf("%q, %v; want %q", b.String(), err, want)
 	}

@@ -5,7 +5,7 @@ import (
 	"io"
 	"strconv"
 
-	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/placement"
 )
 
 // ChurnSchema names the JSON form of churns.
@@ -24,16 +24,16 @@ const (
 // its flow, the heaviest moved keys and what it does to running systems. CSV has
 // one table: a row for each cell of the flows, or the sweep if there are no
 // changes. JSON has everything, Bench a line for each change and count.
-func Churns(w io.Writer, f Format, changes []*bench.Churn, sweep *bench.ChurnSweep) error {
+func Churns(w io.Writer, f Format, changes []*placement.Churn, sweep *placement.ChurnSweep) error {
 	switch f {
 	case JSON:
 		if changes == nil {
-			changes = []*bench.Churn{}
+			changes = []*placement.Churn{}
 		}
 		return WriteJSON(w, struct {
-			Schema  string            `json:"schema"`
-			Changes []*bench.Churn    `json:"changes"`
-			Sweep   *bench.ChurnSweep `json:"sweep,omitempty"`
+			Schema  string                `json:"schema"`
+			Changes []*placement.Churn    `json:"changes"`
+			Sweep   *placement.ChurnSweep `json:"sweep,omitempty"`
 		}{ChurnSchema, changes, sweep})
 	case CSV:
 		if len(changes) > 0 {
@@ -82,7 +82,7 @@ func Churns(w io.Writer, f Format, changes []*bench.Churn, sweep *bench.ChurnSwe
 
 // sideName names a side of a change: java/12, or java/12 avro:1 where the
 // encoding is not the text itself.
-func sideName(s bench.Side) string {
+func sideName(s placement.Side) string {
 	name := fmt.Sprintf("%s/%d", s.Client, s.Partitions)
 	if s.KeyEncoding != "raw" {
 		name += " " + s.KeyEncoding
@@ -90,10 +90,10 @@ func sideName(s bench.Side) string {
 	return name
 }
 
-func arrow(r *bench.Churn) string { return sideName(r.From) + " → " + sideName(r.To) }
+func arrow(r *placement.Churn) string { return sideName(r.From) + " → " + sideName(r.To) }
 
 // churnSummary has one row a change.
-func churnSummary(changes []*bench.Churn, f Format) *Table {
+func churnSummary(changes []*placement.Churn, f Format) *Table {
 	first := changes[0]
 	t := &Table{
 		Title: fmt.Sprintf("what moves of %s in %s", Plural(first.Records, "record"), Plural(int64(first.Keys), "key")),
@@ -142,7 +142,7 @@ func churnSummary(changes []*bench.Churn, f Format) *Table {
 }
 
 // flowCells has one row for every cell of every change's flow.
-func flowCells(changes []*bench.Churn, f Format) *Table {
+func flowCells(changes []*placement.Churn, f Format) *Table {
 	t := &Table{Columns: []Column{
 		{Name: "fromClient"}, {Name: "fromPartitions"}, {Name: "fromKeyEncoding"},
 		{Name: "toClient"}, {Name: "toPartitions"}, {Name: "toKeyEncoding"},
@@ -161,7 +161,7 @@ func flowCells(changes []*bench.Churn, f Format) *Table {
 
 // flowMatrix has a row for each old partition and a column for each new one, nil
 // if that is too much for a page.
-func flowMatrix(r *bench.Churn, f Format) *Table {
+func flowMatrix(r *placement.Churn, f Format) *Table {
 	if r.From.Partitions > flowRows || r.To.Partitions > flowColumns || r.Keys == 0 {
 		return nil
 	}
@@ -187,7 +187,7 @@ func flowMatrix(r *bench.Churn, f Format) *Table {
 }
 
 // movedKeys has the heaviest keys that move.
-func movedKeys(r *bench.Churn, f Format) *Table {
+func movedKeys(r *placement.Churn, f Format) *Table {
 	t := &Table{
 		Title: arrow(r) + ": heaviest moved keys",
 		Columns: []Column{
@@ -202,7 +202,7 @@ func movedKeys(r *bench.Churn, f Format) *Table {
 
 // sweepTable has one row for each count within reach, the first ones on a page
 // for people.
-func sweepTable(s *bench.ChurnSweep, f Format) *Table {
+func sweepTable(s *placement.ChurnSweep, f Format) *Table {
 	t := &Table{
 		Title: fmt.Sprintf("counts up to %s that %s can grow to, least movement first", f.Count(int64(s.Largest)), sideName(s.From)),
 		Columns: []Column{
@@ -238,7 +238,7 @@ func sweepTable(s *bench.ChurnSweep, f Format) *Table {
 }
 
 // effectLines says in words what a change does to running systems.
-func effectLines(r *bench.Churn, f Format) []string {
+func effectLines(r *placement.Churn, f Format) []string {
 	e, keys := r.Effects, Plural(int64(r.KeysMoved), "key")
 	var lines []string
 	if r.KeysMoved == 0 {
@@ -257,7 +257,7 @@ func effectLines(r *bench.Churn, f Format) []string {
 	return append(lines, "modelled, each from the formula beside it")
 }
 
-func orderText(r *bench.Churn, keys string) string {
+func orderText(r *placement.Churn, keys string) string {
 	e := r.Effects
 	text := keys + " may be handled out of order until what waits on the old partitions is drained"
 	if e.Order.WindowSeconds == nil {
@@ -271,7 +271,7 @@ func orderText(r *bench.Churn, keys string) string {
 	return text
 }
 
-func stateText(r *bench.Churn) string {
+func stateText(r *placement.Churn) string {
 	s := r.Effects.State
 	text := fmt.Sprintf("that of %s is needed by another task", Plural(int64(r.KeysMoved), "key"))
 	p := r.Effects.Parameters
@@ -300,7 +300,7 @@ func stateText(r *bench.Churn) string {
 
 // effectUnits returns the units of bytes in which effects are told, one system for
 // all of them: that of the amount which the user gave.
-func effectUnits(p bench.EffectParameters) byteSystem {
+func effectUnits(p placement.EffectParameters) byteSystem {
 	switch {
 	case p.StateBytes > 0:
 		return byteSystemOf(float64(p.StateBytes))
@@ -310,7 +310,7 @@ func effectUnits(p bench.EffectParameters) byteSystem {
 	return decimalBytes
 }
 
-func coPartitionText(c bench.CoPartition) string {
+func coPartitionText(c placement.CoPartition) string {
 	switch {
 	case c.Before && c.After:
 		return "can be joined before and after"

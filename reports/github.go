@@ -5,16 +5,16 @@ import (
 	"io"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/contract"
 )
 
 // Annotations writes workflow commands of GitHub Actions that mark broken rules
 // and warnings in the contract's file; with warnOnly broken rules are warnings,
 // too. GitHub reads them on standard output and standard error alike. See
 // https://docs.github.com/en/actions/reference/workflows-and-actions/workflow-commands
-func Annotations(w io.Writer, verdicts []*plan.Verdict, warnOnly bool) error {
+func Annotations(w io.Writer, verdicts []*contract.Verdict, warnOnly bool) error {
 	var b strings.Builder
-	annotate := func(level string, v *plan.Verdict, line int, rule, message string) {
+	annotate := func(level string, v *contract.Verdict, line int, rule, message string) {
 		b.WriteString("::" + level + " ")
 		if v.Contract != "" {
 			fmt.Fprintf(&b, "file=%s,line=%d,", property(v.Contract), max(line, 1))
@@ -49,7 +49,7 @@ func property(s string) string {
 
 // AnnotateContractError writes a workflow command that marks what is wrong with a
 // contract.
-func AnnotateContractError(w io.Writer, e *plan.ContractError) error {
+func AnnotateContractError(w io.Writer, e *contract.ContractError) error {
 	short := *e
 	short.Excerpt = ""
 	_, err := fmt.Fprintf(w, "::error file=%s,line=%d,title=contract::%s\n", property(e.Name), max(e.Line, 1), data(short.Error()))

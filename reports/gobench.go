@@ -9,7 +9,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/placement"
 )
 
 // A benchFile collects results in the Go benchmark format, see
@@ -94,7 +94,7 @@ func benchName(s string) string {
 }
 
 // spreads adds a line for each spread.
-func (b *benchFile) spreads(results []*bench.Spread) {
+func (b *benchFile) spreads(results []*placement.Spread) {
 	if input := results[0].Input; input != "" {
 		b.comment("input: " + input)
 	}
@@ -103,7 +103,7 @@ func (b *benchFile) spreads(results []*bench.Spread) {
 		if r.KeyEncoding != "" && r.KeyEncoding != "raw" {
 			name += "/keyEncoding=" + benchName(r.KeyEncoding)
 		}
-		if r.By == bench.Bytes {
+		if r.By == placement.Bytes {
 			name += "/by=bytes"
 		}
 		name += fmt.Sprintf("/%ss=%d", benchName(r.Unit), r.Partitions)
@@ -119,12 +119,12 @@ func (b *benchFile) spreads(results []*bench.Spread) {
 }
 
 // churns adds a line for each change and each count of the sweep.
-func (b *benchFile) churns(changes []*bench.Churn, sweep *bench.ChurnSweep) {
+func (b *benchFile) churns(changes []*placement.Churn, sweep *placement.ChurnSweep) {
 	if input := (SavedChurns{changes, sweep}).input(); input != "" {
 		b.comment("input: " + input)
 	}
 	for _, r := range changes {
-		b.moved(r.From, r.To, bench.SweepPoint{
+		b.moved(r.From, r.To, placement.SweepPoint{
 			KeysMoved: r.KeysMoved, KeysMovedShare: r.KeysMovedShare, ExpectedShare: r.ExpectedShare, OptimumShare: r.OptimumShare,
 			RecordsMoved: r.RecordsMoved, RecordsMovedShare: r.RecordsMovedShare,
 		})
@@ -133,13 +133,13 @@ func (b *benchFile) churns(changes []*bench.Churn, sweep *bench.ChurnSweep) {
 		return
 	}
 	for _, r := range sweep.Counts {
-		to := bench.Side{Client: sweep.To.Client, KeyEncoding: sweep.To.KeyEncoding, Partitions: r.Partitions}
+		to := placement.Side{Client: sweep.To.Client, KeyEncoding: sweep.To.KeyEncoding, Partitions: r.Partitions}
 		b.moved(sweep.From, to, r)
 	}
 }
 
 // moved adds a line for what a change moves.
-func (b *benchFile) moved(from, to bench.Side, r bench.SweepPoint) {
+func (b *benchFile) moved(from, to placement.Side, r placement.SweepPoint) {
 	b.add("Churn"+benchChange(from, to),
 		benchUnit{"keys-moved", "lower", count(int64(r.KeysMoved))}, benchUnit{"keys-moved-share", "lower", r.KeysMovedShare},
 		benchUnit{"expected-share", "", r.ExpectedShare}, benchUnit{"optimum-share", "", &r.OptimumShare},
@@ -149,7 +149,7 @@ func (b *benchFile) moved(from, to bench.Side, r bench.SweepPoint) {
 
 // benchChange names a change within a benchmark's name. What both sides share is
 // named once.
-func benchChange(from, to bench.Side) string {
+func benchChange(from, to placement.Side) string {
 	var name string
 	both := func(one, other, a, b string) {
 		if a == b {

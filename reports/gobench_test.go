@@ -9,7 +9,7 @@ import (
 	"golang.org/x/perf/benchfmt"
 	"golang.org/x/perf/benchproc"
 
-	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -77,7 +77,7 @@ func TestBenchFormat(t *testing.T) {
 
 // TestBenchFigures: the line of a known result.
 func TestBenchFigures(t *testing.T) {
-	text := written(t, results(bench.ObservedSpread(counted(10, 30, 20, 0), bench.Records)), reports.Bench)
+	text := written(t, results(placement.ObservedSpread(counted(10, 30, 20, 0), placement.Records)), reports.Bench)
 	names, figures, units := parseBench(t, text)
 	if !slices.Equal(names, []string{"Spread/client=observed/partitions=4"}) {
 		t.Errorf("names are %q", names)
@@ -103,14 +103,14 @@ func TestBenchFigures(t *testing.T) {
 		t.Errorf("/partitions is %q", got)
 	}
 	// Nothing to say of loads that are all zero.
-	if text := written(t, results(bench.ObservedSpread(counted(0, 0), bench.Records)), reports.Bench); strings.Contains(text, "Benchmark") {
+	if text := written(t, results(placement.ObservedSpread(counted(0, 0), placement.Records)), reports.Bench); strings.Contains(text, "Benchmark") {
 		t.Errorf("a line without figures:\n%s", text)
 	}
 }
 
 // TestBenchHostileNames: names from saved files cannot break the format.
 func TestBenchHostileNames(t *testing.T) {
-	r := bench.ObservedSpread(counted(1, 2), bench.Records)
+	r := placement.ObservedSpread(counted(1, 2), placement.Records)
 	r.Client, r.KeyEncoding, r.Unit, r.Input = "a b/c=d\nBenchmarkX 1 2 y", "x\u202e y", "part ition", "goos: linux\nBenchmarkY 1 1 z"
 	names, _, _ := parseBench(t, written(t, results(r), reports.Bench))
 	if len(names) != 1 || strings.Count(names[0], "/") != 3 {
@@ -118,6 +118,6 @@ func TestBenchHostileNames(t *testing.T) {
 	}
 }
 
-func results(list ...*bench.Spread) writer {
+func results(list ...*placement.Spread) writer {
 	return reports.SavedSpreads(list).Write
 }

@@ -6,7 +6,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/contract"
 )
 
 // JUnit XML as GitLab and Jenkins read it: only the elements and attributes of
@@ -46,7 +46,7 @@ type junitFailure struct {
 
 // writeJUnit writes a test suite for each contract and a test for each rule. Times
 // are left out: they would change with each run.
-func writeJUnit(w io.Writer, verdicts []*plan.Verdict) error {
+func writeJUnit(w io.Writer, verdicts []*contract.Verdict) error {
 	all := junitSuites{Name: "keyspread check"}
 	for _, v := range verdicts {
 		topic := EscapeText(v.Topic)

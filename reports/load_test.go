@@ -13,7 +13,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/contract"
+	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/partition"
@@ -48,14 +49,14 @@ func realResults(t *testing.T, r *rand.Rand) map[string]writer {
 	keys := randomKeys(t, r)
 	results := map[string]writer{}
 
-	var spreads []*bench.Spread
+	var spreads []*placement.Spread
 	counts := []int{1 + r.IntN(6), 7 + r.IntN(60)}
-	by := bench.Records
+	by := placement.Records
 	if _, bytes := keys.Total(); bytes > 0 && r.IntN(2) == 0 {
-		by = bench.Bytes
+		by = placement.Bytes
 	}
 	for range 1 + r.IntN(3) {
-		spreader := bench.NewSpreader(keys, pick(), partition.Raw)
+		spreader := placement.NewSpreader(keys, pick(), partition.Raw)
 		spreader.WeighBy(by)
 		some, err := spreader.Spreads(context.Background(), counts[:1+r.IntN(2)], 1)
 		if err != nil {
@@ -67,12 +68,12 @@ func realResults(t *testing.T, r *rand.Rand) map[string]writer {
 		s.Input = "keys | of <b>.csv"
 	}
 	results["spread"] = func(w io.Writer, f reports.Format) error { return reports.Spreads(w, f, spreads) }
-	swept, err := bench.NewSpreader(keys, pick(), partition.Raw).Sweep(context.Background(), []int{1, 2, 3, 40, 7, 300})
+	swept, err := placement.NewSpreader(keys, pick(), partition.Raw).Sweep(context.Background(), []int{1, 2, 3, 40, 7, 300})
 	if err != nil {
 		t.Fatal(err)
 	}
 	results["swept"] = func(w io.Writer, f reports.Format) error { return reports.Spreads(w, f, swept) }
-	observed := []*bench.Spread{bench.ObservedSpread(counted(r.Int64N(100), r.Int64N(100), 3), bench.Records)}
+	observed := []*placement.Spread{placement.ObservedSpread(counted(r.Int64N(100), r.Int64N(100), 3), placement.Records)}
 	results["observed"] = func(w io.Writer, f reports.Format) error { return reports.Spreads(w, f, observed) }
 
 	from := partition.Side{Mapping: partition.Mapping{Client: pick()}, Partitions: 1 + r.IntN(20)}
@@ -80,14 +81,14 @@ func realResults(t *testing.T, r *rand.Rand) map[string]writer {
 	if r.IntN(2) == 0 {
 		to = partition.Mapping{Client: pick(), Encoding: partition.Base64}
 	}
-	churner, err := bench.NewChurner(textKeys(t, r), from, to)
+	churner, err := placement.NewChurner(textKeys(t, r), from, to)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if r.IntN(2) == 0 {
-		churner.Parameters = bench.EffectParameters{Lag: 1000, DrainRate: 33.3, StateBytes: 1e9, CoPartitioned: []int{12, from.Partitions}}
+		churner.Parameters = placement.EffectParameters{Lag: 1000, DrainRate: 33.3, StateBytes: 1e9, CoPartitioned: []int{12, from.Partitions}}
 	}
-	changes := []*bench.Churn{churner.Churn(1 + r.IntN(20)), churner.Churn(1 + r.IntN(40))}
+	changes := []*placement.Churn{churner.Churn(1 + r.IntN(20)), churner.Churn(1 + r.IntN(40))}
 	sweep, err := churner.Sweep(from.Partitions+1+r.IntN(30), func() error { return nil })
 	if err != nil {
 		t.Fatal(err)
@@ -96,9 +97,9 @@ func realResults(t *testing.T, r *rand.Rand) map[string]writer {
 	results["changes"] = func(w io.Writer, f reports.Format) error { return reports.Churns(w, f, changes, nil) }
 	results["sweep"] = func(w io.Writer, f reports.Format) error { return reports.Churns(w, f, nil, sweep) }
 
-	group, err := bench.Assign(context.Background(), []bench.GroupTopic{
+	group, err := placement.Assign(context.Background(), []placement.GroupTopic{
 		{Topic: "a|b<i>", Basis: "measured", Load: []int64{r.Int64N(9), r.Int64N(100), 0}}, {Topic: "=b", Basis: "measured", Load: make([]int64, 1+r.IntN(20))},
-	}, bench.Records, assignor.All(), []int{1 + r.IntN(5), 1 + r.IntN(30)}[:1+r.IntN(2)])
+	}, placement.Records, assignor.All(), []int{1 + r.IntN(5), 1 + r.IntN(30)}[:1+r.IntN(2)])
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -176,23 +177,23 @@ func realResults(t *testing.T, r *rand.Rand) map[string]writer {
 }
 
 // randomVerdicts returns verdicts on contracts that state a few limits each.
-func randomVerdicts(t *testing.T, r *rand.Rand, keys *partition.KeyTable) []*plan.Verdict {
+func randomVerdicts(t *testing.T, r *rand.Rand, keys *partition.KeyTable) []*contract.Verdict {
 	t.Helper()
-	var list []*plan.Verdict
+	var list []*contract.Verdict
 	for i := range 1 + r.IntN(3) {
-		contract := fmt.Sprintf("topic: \"t|%d<b>\"\nclient: java\npartitions: %d\n", i, 1+r.IntN(30))
+		contractYAML := fmt.Sprintf("topic: \"t|%d<b>\"\nclient: java\npartitions: %d\n", i, 1+r.IntN(30))
 		for _, limit := range []string{
 			"maxImbalance: 1.5", "maxKeyShare: 12.5 %", "minDistinctKeys: 40", "allowedGrowth: []", "allowedGrowth: [24, 48]", "allowedClients: [librdkafka, franz-go]",
 		} {
-			if field, _, _ := strings.Cut(limit, ":"); r.IntN(2) == 0 && !strings.Contains(contract, field) {
-				contract += limit + "\n"
+			if field, _, _ := strings.Cut(limit, ":"); r.IntN(2) == 0 && !strings.Contains(contractYAML, field) {
+				contractYAML += limit + "\n"
 			}
 		}
-		parsed, err := plan.Parse(strings.NewReader(contract), "contracts/t.yaml")
+		parsed, err := contract.Parse(strings.NewReader(contractYAML), "contracts/t.yaml")
 		if err != nil {
 			t.Fatal(err)
 		}
-		options := plan.Options{Partitions: r.IntN(2) * (1 + r.IntN(60))}
+		options := contract.Options{Partitions: r.IntN(2) * (1 + r.IntN(60))}
 		if all := partition.Clients(); r.IntN(2) == 0 {
 			options.Client = all[r.IntN(len(all))]
 		}

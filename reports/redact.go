@@ -8,6 +8,7 @@ import (
 	"hash"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/detect"
 )
@@ -81,7 +82,7 @@ func (r *Redactor) text(text string, key []byte, encoding partition.KeyEncoding)
 
 // Spreads redacts the names of keys and tenants in spreads, those in the reasons of
 // verdicts included.
-func (r *Redactor) Spreads(results []*bench.Spread) {
+func (r *Redactor) Spreads(results []*placement.Spread) {
 	if r == nil {
 		return
 	}
@@ -100,7 +101,7 @@ func (r *Redactor) Spreads(results []*bench.Spread) {
 }
 
 // Churns redacts the names of keys in changes.
-func (r *Redactor) Churns(changes []*bench.Churn) {
+func (r *Redactor) Churns(changes []*placement.Churn) {
 	if r == nil {
 		return
 	}

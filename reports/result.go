@@ -9,6 +9,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/scenario"
 )
 
 // sentences is up to how many rows each has its costs in words.
@@ -123,7 +124,7 @@ func paretoTells(o *bench.Outcome) bool {
 // skewSwept reports whether a sweep sets how keys are distributed.
 func skewSwept(o *bench.Outcome) bool {
 	return slices.ContainsFunc(o.Results, func(r *bench.Result) bool {
-		return slices.ContainsFunc(r.Sweep, func(s bench.Setting) bool { return strings.HasSuffix(s.Path, ".distribution") })
+		return slices.ContainsFunc(r.Sweep, func(s scenario.Setting) bool { return strings.HasSuffix(s.Path, ".distribution") })
 	})
 }
 

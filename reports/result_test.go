@@ -13,6 +13,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/figures"
@@ -32,19 +33,19 @@ assert: ["imbalance <= 1.01"]
 
 func outcome(t testing.TB, text string, sweeps ...string) *bench.Outcome {
 	t.Helper()
-	file, err := bench.ParseScenario(strings.NewReader(text), "t.yaml")
+	file, err := scenario.ReadFile(strings.NewReader(text), "t.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
-	var list []bench.Sweep
+	var list []scenario.Sweep
 	for _, s := range sweeps {
-		parsed, err := bench.ParseSweep(s)
+		parsed, err := scenario.ParseSweep(s)
 		if err != nil {
 			t.Fatal(err)
 		}
 		list = append(list, parsed)
 	}
-	scenarios, err := file.Sweep(bench.ReadOptions{}, list)
+	scenarios, err := file.Sweep(scenario.Options{}, list)
 	if err != nil {
 		t.Fatal(err)
 	}

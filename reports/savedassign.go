@@ -7,11 +7,11 @@ import (
 	"io"
 	"slices"
 
-	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/placement"
 )
 
 // SavedAssignments are what the members of a consumer group carry.
-type SavedAssignments struct{ *bench.Assignments }
+type SavedAssignments struct{ *placement.Assignments }
 
 // Write renders the assignments, see [Assignments].
 func (s SavedAssignments) Write(w io.Writer, f Format) error {
@@ -24,11 +24,11 @@ func (s SavedAssignments) Write(w io.Writer, f Format) error {
 // loadAssignments reads assignments and holds them to what [Assignments] takes for
 // granted.
 func loadAssignments(text []byte) (Result, error) {
-	r := new(bench.Assignments)
+	r := new(placement.Assignments)
 	if err := json.Unmarshal(text, r); err != nil {
 		return nil, err
 	}
-	if !slices.Contains([]bench.Weight{bench.Records, bench.Bytes, bench.Lag, bench.Partitions}, r.By) {
+	if !slices.Contains([]placement.Weight{placement.Records, placement.Bytes, placement.Lag, placement.Partitions}, r.By) {
 		return nil, unknown("by", string(r.By))
 	}
 	if len(r.Topics) == 0 || len(r.Assignments) == 0 {
@@ -59,7 +59,7 @@ func loadAssignments(text []byte) (Result, error) {
 
 // checkAssignment returns what is wrong with an assignment of topics with so many
 // partitions, beginning with the field.
-func checkAssignment(a *bench.Assignment, partitions map[string]int) error {
+func checkAssignment(a *placement.Assignment, partitions map[string]int) error {
 	n := len(a.Members)
 	if n == 0 {
 		return errors.New("members is empty")

@@ -8,12 +8,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/contract"
 	"github.com/keyspread/keyspread/partition"
 )
 
 // SavedChecks are the verdicts on one or more contracts, at least one.
-type SavedChecks []*plan.Verdict
+type SavedChecks []*contract.Verdict
 
 // Write renders the verdicts, see [Checks].
 func (s SavedChecks) Write(w io.Writer, f Format) error {
@@ -29,8 +29,8 @@ func (s SavedChecks) Write(w io.Writer, f Format) error {
 // loadChecks reads verdicts and holds them to what [Checks] takes for granted.
 func loadChecks(text []byte) (Result, error) {
 	var saved struct {
-		Kept     *bool           `json:"kept"`
-		Verdicts []*plan.Verdict `json:"verdicts"`
+		Kept     *bool               `json:"kept"`
+		Verdicts []*contract.Verdict `json:"verdicts"`
 	}
 	if err := json.Unmarshal(text, &saved); err != nil {
 		return nil, err
@@ -55,7 +55,7 @@ func loadChecks(text []byte) (Result, error) {
 }
 
 // checkVerdict returns what is wrong with a verdict, beginning with the field.
-func checkVerdict(v *plan.Verdict) error {
+func checkVerdict(v *contract.Verdict) error {
 	if err := errors.Join(checkCount(v.Partitions), prefix("present.", checkCount(v.Present.Partitions))); err != nil {
 		return err
 	}
@@ -119,15 +119,15 @@ func checkCount(partitions int) error {
 
 // checkRule checks what a row of the rules shows. What counts keys or partitions is
 // a whole number in the range of a table of keys.
-func checkRule(v *plan.Verdict, r plan.RuleResult) error {
-	units := []plan.Unit{plan.Ratio, plan.Share, plan.Keys, plan.Partitions, plan.Threads}
+func checkRule(v *contract.Verdict, r contract.RuleResult) error {
+	units := []contract.Unit{contract.Ratio, contract.Share, contract.Keys, contract.Partitions, contract.Threads}
 	if !slices.Contains(units, r.Unit) {
 		return unknown("unit", string(r.Unit))
 	}
-	if r.Limit == nil && !listsAllowed(r) && (r.Passed || r.Rule != plan.RuleDeadLetterOf) { // whose source may be unknown
+	if r.Limit == nil && !listsAllowed(r) && (r.Passed || r.Rule != contract.RuleDeadLetterOf) { // whose source may be unknown
 		return errors.New("limit is null")
 	}
-	if r.Unit != plan.Ratio && r.Unit != plan.Share {
+	if r.Unit != contract.Ratio && r.Unit != contract.Share {
 		for _, f := range []figure{{"limit", r.Limit}, {"observed", r.Observed}} {
 			if f.value != nil && !(*f.value <= partition.MaxKeys) {
 				return fmt.Errorf("%s is %g: want up to %d", f.name, *f.value, int64(partition.MaxKeys))
@@ -139,18 +139,18 @@ func checkRule(v *plan.Verdict, r plan.RuleResult) error {
 		return err
 	}
 	switch r.Unit {
-	case plan.Ratio:
+	case contract.Ratio:
 		if err := within(1, float64(v.Partitions), observed); err != nil {
 			return err
 		}
-	case plan.Share:
+	case contract.Share:
 		if err := shares(limit, observed); err != nil {
 			return err
 		}
 	}
-	atMost := slices.Contains([]string{plan.RuleMaxImbalance, plan.RuleMaxKeyShare, plan.RuleMaxReorderedShare}, r.Rule)
+	atMost := slices.Contains([]string{contract.RuleMaxImbalance, contract.RuleMaxKeyShare, contract.RuleMaxReorderedShare}, r.Rule)
 	switch {
-	case r.Passed && r.Observed == nil && r.Rule != plan.RuleChange: // a new topic has none
+	case r.Passed && r.Observed == nil && r.Rule != contract.RuleChange: // a new topic has none
 		return errors.New("passed is true, but observed is null, which breaks a rule")
 	case atMost && r.Observed != nil && r.Passed != (*r.Observed <= *r.Limit):
 		return fmt.Errorf("passed is %t, but observed is %g and limit %g", r.Passed, *r.Observed, *r.Limit)

@@ -6,15 +6,15 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/partition"
 )
 
 // SavedChurns are the changes of one key source and the sweep of counts within
 // reach; at least one of the two is there.
 type SavedChurns struct {
-	Changes []*bench.Churn
-	Sweep   *bench.ChurnSweep // nil if there is none
+	Changes []*placement.Churn
+	Sweep   *placement.ChurnSweep // nil if there is none
 }
 
 // Write renders the changes and the sweep, see [Churns].
@@ -28,8 +28,8 @@ func (s SavedChurns) Write(w io.Writer, f Format) error {
 // loadChurns reads churns and holds them to what [Churns] takes for granted.
 func loadChurns(text []byte) (Result, error) {
 	var saved struct {
-		Changes []*bench.Churn    `json:"changes"`
-		Sweep   *bench.ChurnSweep `json:"sweep"`
+		Changes []*placement.Churn    `json:"changes"`
+		Sweep   *placement.ChurnSweep `json:"sweep"`
 	}
 	if err := json.Unmarshal(text, &saved); err != nil {
 		return nil, err
@@ -54,7 +54,7 @@ func loadChurns(text []byte) (Result, error) {
 }
 
 // checkChurn returns what is wrong with a change, beginning with the field.
-func checkChurn(r *bench.Churn) error {
+func checkChurn(r *placement.Churn) error {
 	if err := errors.Join(prefix("from.", checkCount(r.From.Partitions)), prefix("to.", checkCount(r.To.Partitions))); err != nil {
 		return err
 	}
@@ -118,7 +118,7 @@ func checkChurn(r *bench.Churn) error {
 }
 
 // checkMove checks that two partitions are there.
-func checkMove(r *bench.Churn, from, to int) error {
+func checkMove(r *placement.Churn, from, to int) error {
 	if from < 0 || from >= r.From.Partitions {
 		return fmt.Errorf("from is %d of %d partitions", from, r.From.Partitions)
 	}
@@ -128,7 +128,7 @@ func checkMove(r *bench.Churn, from, to int) error {
 	return nil
 }
 
-func checkEffects(e *bench.Effects) error {
+func checkEffects(e *placement.Effects) error {
 	if e == nil {
 		return nil
 	}
@@ -142,7 +142,7 @@ func checkEffects(e *bench.Effects) error {
 	))
 }
 
-func checkSweep(s *bench.ChurnSweep) error {
+func checkSweep(s *placement.ChurnSweep) error {
 	if err := prefix("from.", checkCount(s.From.Partitions)); err != nil {
 		return err
 	}

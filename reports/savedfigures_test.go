@@ -10,8 +10,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/contract"
 	"github.com/keyspread/keyspread/bench/ingest"
+	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/partition"
@@ -82,7 +83,7 @@ func TestImpossibleFigures(t *testing.T) {
 	}
 	json := func(write writer) string { return written(t, write, reports.JSON) }
 	spread := func(counts ...int) string {
-		some, err := bench.NewSpreader(&keys, java, partition.Raw).Spreads(context.Background(), counts, 1)
+		some, err := placement.NewSpreader(&keys, java, partition.Raw).Spreads(context.Background(), counts, 1)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -93,9 +94,9 @@ func TestImpossibleFigures(t *testing.T) {
 		many = append(many, n+2)
 	}
 	observed := json(func(w io.Writer, f reports.Format) error {
-		return reports.Spreads(w, f, []*bench.Spread{bench.ObservedSpread(counted(50, 30, 20), bench.Records)})
+		return reports.Spreads(w, f, []*placement.Spread{placement.ObservedSpread(counted(50, 30, 20), placement.Records)})
 	})
-	churner, err := bench.NewChurner(&keys, partition.Side{Mapping: partition.Mapping{Client: java}, Partitions: 6}, partition.Mapping{Client: java})
+	churner, err := placement.NewChurner(&keys, partition.Side{Mapping: partition.Mapping{Client: java}, Partitions: 6}, partition.Mapping{Client: java})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -104,19 +105,19 @@ func TestImpossibleFigures(t *testing.T) {
 		t.Fatal(err)
 	}
 	churn := json(func(w io.Writer, f reports.Format) error {
-		return reports.Churns(w, f, []*bench.Churn{churner.Churn(8)}, sweep)
+		return reports.Churns(w, f, []*placement.Churn{churner.Churn(8)}, sweep)
 	})
-	group, err := bench.Assign(context.Background(), []bench.GroupTopic{bench.EvenTopic("t", 3)}, bench.Partitions, assignor.All(), []int{2})
+	group, err := placement.Assign(context.Background(), []placement.GroupTopic{placement.EvenTopic("t", 3)}, placement.Partitions, assignor.All(), []int{2})
 	if err != nil {
 		t.Fatal(err)
 	}
 	assign := json(func(w io.Writer, f reports.Format) error { return reports.Assignments(w, f, group) })
-	contracts, err := plan.Parse(strings.NewReader("topic: t\nclient: java\npartitions: 6\nmaxImbalance: 3\nmaxKeyShare: 40 %\nallowedGrowth: [8]\nallowedClients: [librdkafka, franz-go]\n"), "c.yaml")
+	contracts, err := contract.Parse(strings.NewReader("topic: t\nclient: java\npartitions: 6\nmaxImbalance: 3\nmaxKeyShare: 40 %\nallowedGrowth: [8]\nallowedClients: [librdkafka, franz-go]\n"), "c.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
 	check := json(func(w io.Writer, f reports.Format) error {
-		return reports.Checks(w, f, []*plan.Verdict{contracts[0].Check(&keys, plan.Options{})})
+		return reports.Checks(w, f, []*contract.Verdict{contracts[0].Check(&keys, contract.Options{})})
 	})
 	detector := detect.New(nil, nil, nil)
 	for i := range keys.Len() {
@@ -128,7 +129,7 @@ func TestImpossibleFigures(t *testing.T) {
 	detection := json(func(w io.Writer, f reports.Format) error { return reports.Detection(w, f, detector.Verdict()) })
 	simulated := outcomeText(t, outcome(t, `{name: x, workload: {duration: 5s, rate: 200/s, users: {count: 20}}, topic: {partitions: [4]}, consumers: {members: 2, service: {rate: 400/s}}, strategies: [key-hash, two-choices]}`), reports.JSON)
 
-	advice, err := plan.Advise(context.Background(), plan.Source{Keys: &keys, Client: java}, plan.Demand{By: bench.Records, Rate: 100, ConsumerRate: 50, Utilisation: 0.8, MaxPartitions: 24})
+	advice, err := plan.Advise(context.Background(), plan.Source{Keys: &keys, Client: java}, plan.Demand{By: placement.Records, Rate: 100, ConsumerRate: 50, Utilisation: 0.8, MaxPartitions: 24})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,13 +10,13 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/partition"
 )
 
 // SavedSpreads are the spreads of one key source, at least one.
-type SavedSpreads []*bench.Spread
+type SavedSpreads []*placement.Spread
 
 // Write renders the spreads, see [Spreads] and [SpreadsBench].
 func (s SavedSpreads) Write(w io.Writer, f Format) error {
@@ -32,7 +32,7 @@ var errOriginal = errors.New("write saved result: its JSON is the file itself")
 // loadSpreads reads spreads and holds them to what [Spreads] takes for granted.
 func loadSpreads(text []byte) (Result, error) {
 	var saved struct {
-		Results []*bench.Spread `json:"results"`
+		Results []*placement.Spread `json:"results"`
 	}
 	if err := json.Unmarshal(text, &saved); err != nil {
 		return nil, err
@@ -45,7 +45,7 @@ func loadSpreads(text []byte) (Result, error) {
 			return nil, fmt.Errorf("results[%d] is null", i)
 		}
 		if r.By == "" { // saved before there was another
-			r.By = bench.Records
+			r.By = placement.Records
 		}
 		if err := checkSpread(r); err != nil {
 			return nil, prefix(fmt.Sprintf("results[%d].", i), err)
@@ -67,11 +67,11 @@ func loadSpreads(text []byte) (Result, error) {
 }
 
 // checkSpread returns what is wrong with a spread, beginning with the field.
-func checkSpread(r *bench.Spread) error {
+func checkSpread(r *placement.Spread) error {
 	if err := checkCount(r.Partitions); err != nil {
 		return err
 	}
-	if _, err := bench.ParseWeight(string(r.By)); err != nil {
+	if _, err := placement.ParseWeight(string(r.By)); err != nil {
 		return unknown("by", string(r.By))
 	}
 	if err := notNegative(amount{"records", r.Records}, amount{"keys", int64(r.Keys)}, amount{"bytes", r.Bytes}, amount{"tenantCount", int64(r.TenantCount)}); err != nil {
@@ -128,7 +128,7 @@ func checkSpread(r *bench.Spread) error {
 	return nil
 }
 
-func checkVerdictName(r *bench.Spread) error {
+func checkVerdictName(r *placement.Spread) error {
 	switch {
 	case r.Verdict == nil:
 		return nil
@@ -140,7 +140,7 @@ func checkVerdictName(r *bench.Spread) error {
 	return nil
 }
 
-func checkPlacementTest(r *bench.Spread) error {
+func checkPlacementTest(r *placement.Spread) error {
 	t := r.PlacementTest
 	if t == nil {
 		return nil
@@ -153,7 +153,7 @@ func checkPlacementTest(r *bench.Spread) error {
 	))
 }
 
-func checkOccupancy(r *bench.Spread) error {
+func checkOccupancy(r *placement.Spread) error {
 	o := r.Occupancy
 	if o == nil {
 		return nil
@@ -165,7 +165,7 @@ func checkOccupancy(r *bench.Spread) error {
 }
 
 // checkLoad checks the loads and what they add up to.
-func checkLoad(r *bench.Spread) error {
+func checkLoad(r *placement.Spread) error {
 	if len(r.Load) != r.Partitions {
 		return fmt.Errorf("load has %d entries for %d partitions", len(r.Load), r.Partitions)
 	}
@@ -230,7 +230,7 @@ func checkLoad(r *bench.Spread) error {
 	)
 }
 
-func checkTopKey(r *bench.Spread, k bench.TopKey) error {
+func checkTopKey(r *placement.Spread, k placement.TopKey) error {
 	if err := checkKeyText(k.KeyText); err != nil {
 		return err
 	}
@@ -259,15 +259,15 @@ func checkTopKey(r *bench.Spread, k bench.TopKey) error {
 	return nil
 }
 
-func sameTopKeys(a, b []bench.TopKey) bool {
-	return slices.EqualFunc(a, b, func(a, b bench.TopKey) bool {
+func sameTopKeys(a, b []placement.TopKey) bool {
+	return slices.EqualFunc(a, b, func(a, b placement.TopKey) bool {
 		return a.Records == b.Records && a.Bytes == b.Bytes && a.KeyHex == b.KeyHex && (a.Key == nil) == (b.Key == nil) && (a.Key == nil || *a.Key == *b.Key)
 	})
 }
 
 // sameTenants compares what is the same at every count.
-func sameTenants(a, b []bench.TenantSpread) bool {
-	return slices.EqualFunc(a, b, func(a, b bench.TenantSpread) bool {
+func sameTenants(a, b []placement.TenantSpread) bool {
+	return slices.EqualFunc(a, b, func(a, b placement.TenantSpread) bool {
 		a.Partitions = b.Partitions
 		return a == b
 	})
@@ -309,7 +309,7 @@ func (s SavedSpreads) heading() string {
 	if encoding := s[0].KeyEncoding; encoding != "" && encoding != "raw" {
 		title += ", " + encoding + " keys"
 	}
-	if s[0].By != bench.Records {
+	if s[0].By != placement.Records {
 		return "Balance of " + string(s[0].By) + ": " + title
 	}
 	return "Balance: " + title
@@ -347,7 +347,7 @@ func (s SavedSpreads) summary() []string {
 			said += r.Reason
 		} else {
 			said += fmt.Sprintf("%s, imbalance %s", *r.Verdict, Ratio(*r.Imbalance))
-			if r.By != bench.Records {
+			if r.By != placement.Records {
 				said += " of " + string(r.By)
 			}
 			if chance := noiseOrReal(r); chance != isUnknown {
@@ -362,9 +362,9 @@ func (s SavedSpreads) summary() []string {
 // rangeSummary says how far the imbalance of each client goes.
 func (s SavedSpreads) rangeSummary() []string {
 	var list []string
-	for _, swept := range bench.ByClient(s) {
+	for _, swept := range placement.ByClient(s) {
 		var counts []int
-		var least, greatest *bench.Spread
+		var least, greatest *placement.Spread
 		for _, r := range swept {
 			counts = append(counts, r.Partitions)
 			if r.Imbalance == nil {

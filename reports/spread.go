@@ -9,8 +9,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -32,13 +32,13 @@ const (
 // CSV a row for each partition; in JSON everything; in Bench a line for each
 // result. Of a sweep (see [bench.Spread.Compact]) text and Markdown show ranges of
 // counts, CSV has a row for each result, and JSON says "loadsOmitted".
-func Spreads(w io.Writer, f Format, results []*bench.Spread) error {
+func Spreads(w io.Writer, f Format, results []*placement.Spread) error {
 	switch f {
 	case JSON:
 		return WriteJSON(w, struct {
-			Schema       string          `json:"schema"`
-			LoadsOmitted bool            `json:"loadsOmitted,omitempty"`
-			Results      []*bench.Spread `json:"results"`
+			Schema       string              `json:"schema"`
+			LoadsOmitted bool                `json:"loadsOmitted,omitempty"`
+			Results      []*placement.Spread `json:"results"`
 		}{SpreadSchema, isSweep(results), results})
 	case CSV:
 		if isSweep(results) {
@@ -74,7 +74,7 @@ func Spreads(w io.Writer, f Format, results []*bench.Spread) error {
 
 // spreadSummary has one row a result: the imbalance first, then the share of the
 // top key, at the end the verdict, whose reason is a note.
-func spreadSummary(results []*bench.Spread, f Format) *Table {
+func spreadSummary(results []*placement.Spread, f Format) *Table {
 	first := results[0]
 	t := &Table{
 		Title: spreadsTitle(results),
@@ -90,7 +90,7 @@ func spreadSummary(results []*bench.Spread, f Format) *Table {
 		heaviest, share, verdict, idle := "n/a", math.NaN(), "n/a", "n/a"
 		if r.Imbalance != nil {
 			idle = f.Count(int64(r.Idle))
-			h := slices.MaxFunc(r.Load, func(a, b bench.Load) int { return cmp.Compare(load(r, a), load(r, b)) })
+			h := slices.MaxFunc(r.Load, func(a, b placement.Load) int { return cmp.Compare(load(r, a), load(r, b)) })
 			heaviest, share = fmt.Sprintf("%s %d", r.Unit, h.Partition), placedShare(r, load(r, h))
 		}
 		if r.Verdict != nil {
@@ -113,7 +113,7 @@ func spreadSummary(results []*bench.Spread, f Format) *Table {
 	}
 	if untested > 0 {
 		warnings = append(warnings, fmt.Sprintf("%s not compared with random placements: that is done for up to %d counts of up to %s partitions",
-			Plural(int64(untested), "result"), bench.TestedCounts, f.Count(metrics.PlacementPartitionsMax)))
+			Plural(int64(untested), "result"), placement.TestedCounts, f.Count(metrics.PlacementPartitionsMax)))
 	}
 	if !showsBytes(results) {
 		dropColumn(t, "of bytes")
@@ -128,7 +128,7 @@ func spreadSummary(results []*bench.Spread, f Format) *Table {
 
 // spreadsTitle says what was spread: of one source what [SpreadTitle] says, of
 // several topics their names: "2 topics: orders, pay".
-func spreadsTitle(results []*bench.Spread) string {
+func spreadsTitle(results []*placement.Spread) string {
 	if inputs := inputsOf(results); len(inputs) > 1 {
 		return topicsTitle(inputs)
 	}
@@ -136,7 +136,7 @@ func spreadsTitle(results []*bench.Spread) string {
 }
 
 // inputsOf returns the inputs of spreads, each once.
-func inputsOf(results []*bench.Spread) []string {
+func inputsOf(results []*placement.Spread) []string {
 	var inputs []string
 	for _, r := range results {
 		inputs = append(inputs, r.Input)
@@ -156,21 +156,21 @@ func topicsTitle(inputs []string) string {
 }
 
 // SpreadTitle says what was spread: "keys.csv: 100 records in 4 keys".
-func SpreadTitle(r *bench.Spread) string {
+func SpreadTitle(r *placement.Spread) string {
 	what := Plural(r.Records, "record")
-	if r.By == bench.Bytes {
+	if r.By == placement.Bytes {
 		what = Bytes(r.Bytes)
 		if r.Records > 0 {
 			what += " in " + Plural(r.Records, "record")
 		}
 	}
-	if r.By == bench.Lag {
+	if r.By == placement.Lag {
 		what = "lag of " + what
 	}
 	title := what + ", keys unknown"
 	if r.Keys > 0 {
 		title = fmt.Sprintf("%s in %s", what, Plural(int64(r.Keys), "key"))
-		if r.By == bench.Bytes {
+		if r.By == placement.Bytes {
 			title = fmt.Sprintf("%s of %s", what, Plural(int64(r.Keys), "key"))
 		}
 	}
@@ -181,19 +181,19 @@ func SpreadTitle(r *bench.Spread) string {
 }
 
 // load returns what a partition carries.
-func load(r *bench.Spread, l bench.Load) int64 { return r.Of(l.Records, l.Bytes) }
+func load(r *placement.Spread, l placement.Load) int64 { return r.Of(l.Records, l.Bytes) }
 
 // showsBytes reports whether the imbalance of bytes is to be shown beside that of
 // records.
-func showsBytes(results []*bench.Spread) bool {
-	return slices.ContainsFunc(results, func(r *bench.Spread) bool { return r.By != bench.Bytes && r.BytesImbalance != nil })
+func showsBytes(results []*placement.Spread) bool {
+	return slices.ContainsFunc(results, func(r *placement.Spread) bool { return r.By != placement.Bytes && r.BytesImbalance != nil })
 }
 
 // imbalanceNote defines the word, and the unit of loads where that is not records.
-func imbalanceNote(r *bench.Spread) string {
+func imbalanceNote(r *placement.Spread) string {
 	note := "imbalance: load of the heaviest partition / mean load"
 	switch {
-	case r.By == bench.Bytes:
+	case r.By == placement.Bytes:
 		note += ", both in bytes, as all shares and CVs"
 	case r.BytesImbalance != nil:
 		note += "; of bytes: the same with bytes as the load"
@@ -202,7 +202,7 @@ func imbalanceNote(r *bench.Spread) string {
 }
 
 // basis says which results are measured and which are modelled.
-func basis(results ...*bench.Spread) string {
+func basis(results ...*placement.Spread) string {
 	var measured []string
 	for _, r := range results {
 		if r.Basis != "modelled" {
@@ -220,7 +220,7 @@ func basis(results ...*bench.Spread) string {
 
 // topShare returns the share of the heaviest key that the client places, among
 // the records that it places.
-func topShare(r *bench.Spread) float64 {
+func topShare(r *placement.Spread) float64 {
 	for _, k := range r.TopKeys {
 		if k.Partition != nil || r.Basis == "measured" && k.Key != nil {
 			return placedShare(r, r.Of(k.Records, k.Bytes))
@@ -231,8 +231,8 @@ func topShare(r *bench.Spread) float64 {
 
 // spreadDetail has the loads of one result, the heaviest first where there are
 // too many to show.
-func spreadDetail(r *bench.Spread, f Format) *Table {
-	t := spreadLoads([]*bench.Spread{r}, f)
+func spreadDetail(r *placement.Spread, f Format) *Table {
+	t := spreadLoads([]*placement.Spread{r}, f)
 	t.Title = fmt.Sprintf("%s, %s", r.Client, Plural(int64(r.Partitions), r.Unit))
 	if len(r.Load) > detailedLoads {
 		order := make([]int, len(t.Rows))
@@ -248,13 +248,13 @@ func spreadDetail(r *bench.Spread, f Format) *Table {
 		t.Notes = []string{fmt.Sprintf("the %d heaviest of %s %ss; --format csv lists all", heaviestLoads, f.Count(int64(r.Partitions)), r.Unit)}
 	}
 	t.Columns[2].Name = r.Unit
-	if r.By == bench.Lag {
+	if r.By == placement.Lag {
 		t.Columns[3].Name = "lag"
 	}
 	for _, name := range []string{"client", "partitions", "by"} {
 		dropColumn(t, name)
 	}
-	if r.By == bench.Bytes { // what the share is of stands before it
+	if r.By == placement.Bytes { // what the share is of stands before it
 		moveColumn(t, "bytes", 1)
 		moveColumn(t, "share", 2)
 		if r.Records == 0 {
@@ -271,7 +271,7 @@ func spreadDetail(r *bench.Spread, f Format) *Table {
 }
 
 // consumerLags has one row for each member of the consumer group.
-func consumerLags(r *bench.Spread, f Format) *Table {
+func consumerLags(r *placement.Spread, f Format) *Table {
 	t := &Table{
 		Title:   "lag per consumer",
 		Columns: []Column{{Name: "consumer"}, {Name: "partitions", Right: true}, {Name: "lag", Right: true}, {Name: "share", Right: true}},
@@ -285,7 +285,7 @@ func consumerLags(r *bench.Spread, f Format) *Table {
 }
 
 // spreadLoads has one row for every partition of every result.
-func spreadLoads(results []*bench.Spread, f Format) *Table {
+func spreadLoads(results []*placement.Spread, f Format) *Table {
 	t := &Table{Columns: []Column{
 		{Name: "client"}, {Name: "partitions", Right: true}, {Name: "partition", Right: true},
 		{Name: "records", Right: true}, {Name: "share", Right: true}, {Name: "keys", Right: true}, {Name: "bytes", Right: true}, {Name: "by"},
@@ -333,9 +333,9 @@ func moveColumn(t *Table, name string, to int) {
 }
 
 // topKeys has the heaviest keys and where each result puts them.
-func topKeys(results []*bench.Spread, f Format) *Table {
+func topKeys(results []*placement.Spread, f Format) *Table {
 	share := "share"
-	if slices.ContainsFunc(results, func(r *bench.Spread) bool { return len(r.Undecided) > 0 }) {
+	if slices.ContainsFunc(results, func(r *placement.Spread) bool { return len(r.Undecided) > 0 }) {
 		share = "of all " + string(results[0].By) // elsewhere, shares are of those placed by key
 	}
 	t := &Table{
@@ -361,7 +361,7 @@ func topKeys(results []*bench.Spread, f Format) *Table {
 
 // tenantTable has the heaviest tenants and how many partitions of each result they
 // reach.
-func tenantTable(results []*bench.Spread, f Format) *Table {
+func tenantTable(results []*placement.Spread, f Format) *Table {
 	first := results[0]
 	t := &Table{
 		Title:   "tenants",
@@ -385,15 +385,15 @@ func tenantTable(results []*bench.Spread, f Format) *Table {
 }
 
 // amountCell returns what counts of two amounts as a cell.
-func amountCell(r *bench.Spread, records, bytes int64, f Format) string {
-	if r.By == bench.Bytes {
+func amountCell(r *placement.Spread, records, bytes int64, f Format) string {
+	if r.By == placement.Bytes {
 		return f.Bytes(bytes)
 	}
 	return f.Count(records)
 }
 
 // placedShare returns a load as a share of what the client places by key.
-func placedShare(r *bench.Spread, load int64) float64 {
+func placedShare(r *placement.Spread, load int64) float64 {
 	placed := r.Of(r.Records, r.Bytes)
 	for _, u := range r.Undecided {
 		placed -= r.Of(u.Records, u.Bytes)

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -14,7 +14,7 @@ import (
 // TestObservedSpread: loads of which no keys are known, with their verdict and
 // its warning.
 func TestObservedSpread(t *testing.T) {
-	results := []*bench.Spread{bench.ObservedSpread(counted(97, 73, 81, 76, 93, 79), bench.Records)}
+	results := []*placement.Spread{placement.ObservedSpread(counted(97, 73, 81, 76, 93, 79), placement.Records)}
 	for f, name := range map[reports.Format]string{reports.Text: "observed.txt", reports.Markdown: "observed.md", reports.JSON: "observed.json"} {
 		var b strings.Builder
 		if err := reports.Spreads(&b, f, results); err != nil {
@@ -45,7 +45,7 @@ func TestSpreadSweep(t *testing.T) {
 		for n := range row.counts {
 			counts = append(counts, n+1)
 		}
-		results, err := bench.NewSpreader(&keys, client, partition.Raw).Spreads(context.Background(), counts, 1)
+		results, err := placement.NewSpreader(&keys, client, partition.Raw).Spreads(context.Background(), counts, 1)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -67,10 +67,10 @@ func TestSpreadSweep(t *testing.T) {
 }
 
 // counted returns loads of so many records.
-func counted(records ...int64) []bench.Load {
-	loads := make([]bench.Load, len(records))
+func counted(records ...int64) []placement.Load {
+	loads := make([]placement.Load, len(records))
 	for p, n := range records {
-		loads[p] = bench.Load{Partition: p, Records: n}
+		loads[p] = placement.Load{Partition: p, Records: n}
 	}
 	return loads
 }

@@ -6,20 +6,20 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/placement"
 )
 
 // sweepRows is about how many rows a page for people has of a sweep.
 const sweepRows = 40
 
 // isSweep reports whether results are of a sweep, without loads.
-func isSweep(results []*bench.Spread) bool {
-	return slices.ContainsFunc(results, (*bench.Spread).Compact)
+func isSweep(results []*placement.Spread) bool {
+	return slices.ContainsFunc(results, (*placement.Spread).Compact)
 }
 
 // sweepCSV has one row a result.
-func sweepCSV(results []*bench.Spread) *Table {
+func sweepCSV(results []*placement.Spread) *Table {
 	t := &Table{Columns: []Column{
 		{Name: "client"}, {Name: "partitions"}, {Name: "imbalance"}, {Name: "floor"}, {Name: "ceilingShare"}, {Name: "cv"}, {Name: "cvExpected"},
 		{Name: "gini"}, {Name: "entropy"}, {Name: "idle"}, {Name: "chiSquared"}, {Name: "pValue"}, {Name: "verdict"}, {Name: "by"}, {Name: "bytesImbalance"},
@@ -37,7 +37,7 @@ func sweepCSV(results []*bench.Spread) *Table {
 // sweepSummary has a row for each range of counts, with the most even and the
 // least even of them. The ranges grow with the counts: among small ones each
 // matters.
-func sweepSummary(results []*bench.Spread, f Format) *Table {
+func sweepSummary(results []*placement.Spread, f Format) *Table {
 	t := &Table{
 		Title: SpreadTitle(results[0]),
 		Columns: []Column{
@@ -46,7 +46,7 @@ func sweepSummary(results []*bench.Spread, f Format) *Table {
 			{Name: "verdict"}, {Name: "worst", Right: true}, {Name: "imbalance", Right: true},
 		},
 	}
-	clients := bench.ByClient(results)
+	clients := placement.ByClient(results)
 	var limits, warnings []string
 	for _, swept := range clients {
 		for _, part := range ranges(swept, max(3, sweepRows/len(clients))) {
@@ -68,7 +68,7 @@ func sweepSummary(results []*bench.Spread, f Format) *Table {
 		"which count of a range is best is mostly chance: it holds for these keys with these records",
 		"best, worst: the counts with the least and the greatest imbalance of each range; --format csv has all "+f.Count(int64(len(results)))+" results",
 		imbalanceNote(results[0])+"; floor: no hash of whole keys gets below it; ceiling: the share of all partitions' capacity that is in use when the heaviest is full; worth: so many evenly loaded partitions carry as much. "+basis(results[0]),
-		fmt.Sprintf("left out of a sweep: loads, top keys and reasons, which up to %d counts have, and the comparison with random placements, which up to %d have", bench.ListedCounts, bench.TestedCounts),
+		fmt.Sprintf("left out of a sweep: loads, top keys and reasons, which up to %d counts have, and the comparison with random placements, which up to %d have", placement.ListedCounts, placement.TestedCounts),
 	)
 	t.Notes = append(t.Notes, unique(warnings)...)
 	return t
@@ -77,12 +77,12 @@ func sweepSummary(results []*bench.Spread, f Format) *Table {
 // ranges divides the results of one client, by count, into up to so many runs, so
 // that the greatest count of each is about the same multiple of the least. A client
 // that places no record by its key has a single one.
-func ranges(results []*bench.Spread, most int) [][]*bench.Spread {
+func ranges(results []*placement.Spread, most int) [][]*placement.Spread {
 	if results[0].Imbalance == nil {
-		return [][]*bench.Spread{results}
+		return [][]*placement.Spread{results}
 	}
 	least, greatest := float64(results[0].Partitions), float64(results[len(results)-1].Partitions)
-	var parts [][]*bench.Spread
+	var parts [][]*placement.Spread
 	last := -1
 	for _, r := range results {
 		at := 0
@@ -100,7 +100,7 @@ func ranges(results []*bench.Spread, most int) [][]*bench.Spread {
 
 // sweepRow describes the most and the least even of some results. Of several that
 // are as even the last, which has the most partitions, is the best.
-func sweepRow(results []*bench.Spread, f Format) []string {
+func sweepRow(results []*placement.Spread, f Format) []string {
 	best, worst := results[0], results[0]
 	for _, r := range results {
 		if value(r.Imbalance) <= value(best.Imbalance) {
@@ -128,11 +128,11 @@ func sweepRow(results []*bench.Spread, f Format) []string {
 }
 
 // worth returns how many evenly loaded partitions carry as much.
-func worth(r *bench.Spread) float64 { return float64(r.Partitions) * value(r.CeilingShare) }
+func worth(r *placement.Spread) float64 { return float64(r.Partitions) * value(r.CeilingShare) }
 
 // worthLimit says how much any count can be worth, if the heaviest key limits the
 // greatest count.
-func worthLimit(greatest *bench.Spread) string {
+func worthLimit(greatest *placement.Spread) string {
 	if greatest.Floor == nil || *greatest.Floor <= metrics.UnevenImbalance {
 		return ""
 	}
@@ -140,7 +140,7 @@ func worthLimit(greatest *bench.Spread) string {
 	return fmt.Sprintf("the heaviest key has %s of the %s, so that no count is worth more than %s partitions", Percent(share), greatest.By, fixed(1/share, 1))
 }
 
-func verdictCell(r *bench.Spread) string {
+func verdictCell(r *placement.Spread) string {
 	if r.Verdict == nil {
 		return ""
 	}

@@ -8,13 +8,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
 
 // sweep returns the spreads of 500 keys and a heavy one at first…last, swept.
-func sweep(t *testing.T, first, last int, clients ...string) []*bench.Spread {
+func sweep(t *testing.T, first, last int, clients ...string) []*placement.Spread {
 	t.Helper()
 	var keys partition.KeyTable
 	for i := range 500 {
@@ -31,13 +31,13 @@ func sweep(t *testing.T, first, last int, clients ...string) []*bench.Spread {
 	for n := first; n <= last; n++ {
 		counts = append(counts, n)
 	}
-	var results []*bench.Spread
+	var results []*placement.Spread
 	for _, name := range clients {
 		client, err := partition.Lookup(name)
 		if err != nil {
 			t.Fatal(err)
 		}
-		more, err := bench.NewSpreader(&keys, client, partition.Raw).Sweep(context.Background(), counts)
+		more, err := placement.NewSpreader(&keys, client, partition.Raw).Sweep(context.Background(), counts)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -46,7 +46,7 @@ func sweep(t *testing.T, first, last int, clients ...string) []*bench.Spread {
 	return results
 }
 
-func spreadPage(t *testing.T, f reports.Format, results []*bench.Spread) string {
+func spreadPage(t *testing.T, f reports.Format, results []*placement.Spread) string {
 	t.Helper()
 	var b strings.Builder
 	if err := reports.Spreads(&b, f, results); err != nil {
@@ -97,10 +97,10 @@ func TestSweepCSV(t *testing.T) {
 
 // TestSweepJSON: loads are left out, and that is said.
 func TestSweepJSON(t *testing.T) {
-	for omitted, results := range map[bool][]*bench.Spread{true: sweep(t, 1, 70, "java"), false: {bench.ObservedSpread(counted(3, 4), bench.Records)}} {
+	for omitted, results := range map[bool][]*placement.Spread{true: sweep(t, 1, 70, "java"), false: {placement.ObservedSpread(counted(3, 4), placement.Records)}} {
 		var got struct {
 			LoadsOmitted bool
-			Results      []bench.Spread
+			Results      []placement.Spread
 		}
 		if err := json.Unmarshal([]byte(spreadPage(t, reports.JSON, results)), &got); err != nil {
 			t.Fatal(err)

@@ -4,14 +4,14 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/placement"
 )
 
 // A Demand is what a topic must carry and what there is to carry it. All rates are a
 // second, in records or in bytes: see By. Zero is none where a field may be left out.
 type Demand struct {
-	By   bench.Weight `json:"by"`   // what rates count: records or bytes
-	Rate float64      `json:"rate"` // of the topic now, at its peak
+	By   placement.Weight `json:"by"`   // what rates count: records or bytes
+	Rate float64          `json:"rate"` // of the topic now, at its peak
 
 	GrowthPerYear float64 `json:"growthPerYear,omitempty"` // 0.3: 30 % more each year, compound
 	HorizonYears  float64 `json:"horizonYears,omitempty"`  // for how long the plan is to last
@@ -46,7 +46,7 @@ const (
 // Check returns what is wrong with a demand.
 func (d *Demand) Check() error {
 	lower, upper := 1e-4, 1e7 // of a consumer in simulations
-	if d.By == bench.Bytes {
+	if d.By == placement.Bytes {
 		lower, upper = 1000, 1e9
 	}
 	if !(d.ConsumerRate >= lower && d.ConsumerRate <= upper) {
@@ -66,8 +66,8 @@ func (d *Demand) Check() error {
 		}
 	}
 	switch {
-	case d.By != bench.Records && d.By != bench.Bytes:
-		return fmt.Errorf("plan: rates by %q: want %s or %s", d.By, bench.Records, bench.Bytes)
+	case d.By != placement.Records && d.By != placement.Bytes:
+		return fmt.Errorf("plan: rates by %q: want %s or %s", d.By, placement.Records, placement.Bytes)
 	case !(d.Utilisation > 0 && d.Utilisation <= 1):
 		return fmt.Errorf("plan: utilisation is %g: want above 0 to 1", d.Utilisation)
 	case d.MaxImbalance != 0 && !(d.MaxImbalance >= 1):
@@ -214,7 +214,7 @@ func (d *Demand) recordBytes() float64 {
 
 // recordRate returns the design rate in records.
 func (d *Demand) recordRate() float64 {
-	if d.By == bench.Bytes {
+	if d.By == placement.Bytes {
 		return d.designRate() / d.recordBytes()
 	}
 	return d.designRate()
@@ -226,7 +226,7 @@ func (d *Demand) serviceRate() float64 { return d.ConsumerRate * d.recordRate() 
 // byteRate returns the design rate in bytes, NaN if the size of records is unknown.
 func (d *Demand) byteRate() float64 {
 	switch {
-	case d.By == bench.Bytes:
+	case d.By == placement.Bytes:
 		return d.designRate()
 	case d.RecordBytes > 0:
 		return d.designRate() * d.RecordBytes

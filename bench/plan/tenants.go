@@ -12,6 +12,8 @@ import (
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition/deploy"
 )
 
@@ -158,7 +160,7 @@ func (a *planner) rangeFitProbability(t *tenantRange, headroom float64) float64 
 
 // tenantPlan returns the plan in which large tenants have partitions of their own.
 func (a *planner) tenantPlan(ctx context.Context, large []*tenantRange, rest *tenantRange) (*Proposal, *deploy.Plan, error) {
-	p := &Proposal{Strategy: tiered, Label: fmt.Sprintf("%s(%s apart)", tiered, metrics.Plural(int64(len(large)), "tenant")), HotKeys: []HotKey{}, Because: []string{}, Warnings: []string{}}
+	p := &Proposal{Strategy: tiered, Label: fmt.Sprintf("%s(%s apart)", tiered, units.Plural(len(large), "tenant")), HotKeys: []HotKey{}, Because: []string{}, Warnings: []string{}}
 	strategy, shares, problem := a.ranges(p, large, rest)
 	if problem == "" {
 		problem = a.demand.consumerOverload(shares)
@@ -190,10 +192,10 @@ func (a *planner) tenantPlan(ctx context.Context, large []*tenantRange, rest *te
 
 // ranges finds the partitions of all tenants. It returns the strategy that has them, the
 // load of each partition in the order of the topic, and what is in the way.
-func (a *planner) ranges(p *Proposal, large []*tenantRange, rest *tenantRange) (strategy *bench.Tiered, shares []float64, problem string) {
-	d, strategy := a.demand, &bench.Tiered{Tiers: []bench.Tier{}}
+func (a *planner) ranges(p *Proposal, large []*tenantRange, rest *tenantRange) (tiers *strategy.Tiered, shares []float64, problem string) {
+	d, tiers := a.demand, &strategy.Tiered{Tiers: []strategy.Tier{}}
 	if problem = d.infeasibleReason(); problem != "" {
-		return strategy, nil, problem
+		return tiers, nil, problem
 	}
 	p.SimilarKeys = 1
 	for _, t := range append([]*tenantRange{rest}, large...) {
@@ -202,22 +204,22 @@ func (a *planner) ranges(p *Proposal, large []*tenantRange, rest *tenantRange) (
 			headroom = rest.largest
 		}
 		if problem = a.fit(t, headroom, d.MaxPartitions-len(shares)); problem != "" {
-			return strategy, nil, problem
+			return tiers, nil, problem
 		}
 		p.SimilarKeys *= a.rangeFitProbability(t, headroom)
 		shares = append(shares, t.partitions...)
 		n := len(t.partitions)
-		load := fmt.Sprintf("%s for %s, the heaviest gets %s", metrics.Plural(int64(n), "partition"), d.FormatRate(t.share*d.designRate()), d.FormatRate(slices.Max(t.partitions)*d.designRate()))
+		load := fmt.Sprintf("%s for %s, the heaviest gets %s", units.Plural(n, "partition"), d.FormatRate(t.share*d.designRate()), d.FormatRate(slices.Max(t.partitions)*d.designRate()))
 		quota := float64(a.quota(t, rest).Rate)
 		allowed := d.FormatRate(quota)
 		if t == rest {
-			p.Because = append(p.Because, fmt.Sprintf("%s: %s; whatever one of them does within a quota of %s, no other waits", metrics.Plural(int64(t.tenants), "small tenant"), load, allowed))
+			p.Because = append(p.Because, fmt.Sprintf("%s: %s; whatever one of them does within a quota of %s, no other waits", units.Plural(t.tenants, "small tenant"), load, allowed))
 			continue
 		}
-		strategy.Tiers = append(strategy.Tiers, bench.Tier{TenantSelection: bench.TenantSelection{Tenants: []string{t.name}}, Partitions: n})
-		p.Because = append(p.Because, fmt.Sprintf("%s: %s; quota %s, %s above its rate", a.showTenant(t.name), load, allowed, metrics.Percent(max(0, quota/(t.share*d.designRate())-1))))
+		tiers.Tiers = append(tiers.Tiers, strategy.Tier{TenantSelection: strategy.TenantSelection{Tenants: []string{t.name}}, Partitions: n})
+		p.Because = append(p.Because, fmt.Sprintf("%s: %s; quota %s, %s above its rate", a.showTenant(t.name), load, allowed, units.FormatPercent(max(0, quota/(t.share*d.designRate())-1))))
 	}
-	return strategy, shares, ""
+	return tiers, shares, ""
 }
 
 // measure sets the figures that follow from the loads of partitions.
@@ -264,7 +266,7 @@ func (a *planner) quota(t, rest *tenantRange) *deploy.TenantPlan {
 }
 
 // simulateTenants simulates the plan and returns what that says against it.
-func (a *planner) simulateTenants(ctx context.Context, p *Proposal, strategy *bench.Tiered) (string, error) {
+func (a *planner) simulateTenants(ctx context.Context, p *Proposal, strategy *strategy.Tiered) (string, error) {
 	sc, err := a.scenario(p.candidate)
 	if err == nil && len(strategy.Tiers) > 0 {
 		err = sc.AddStrategy("planned", strategy)

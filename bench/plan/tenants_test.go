@@ -10,7 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/contract"
+	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
@@ -52,7 +53,7 @@ func TestAdviseTenants(t *testing.T) {
 		}
 		keys := tenantKeys(t, records...)
 		total, _ := keys.Total()
-		d := plan.Demand{By: bench.Records, Rate: float64(total), ConsumerRate: 2500, Utilisation: 0.8, MaxPartitions: 500}
+		d := plan.Demand{By: placement.Records, Rate: float64(total), ConsumerRate: 2500, Utilisation: 0.8, MaxPartitions: 500}
 		a, err := plan.AdviseTenants(context.Background(), plan.Source{Keys: keys, Client: java(t), RandomSeed: 1}, d)
 		if err != nil {
 			t.Fatal(err)
@@ -104,16 +105,16 @@ func TestAdviseTenants(t *testing.T) {
 }
 
 // check holds keys to the contract in a plan file.
-func check(t testing.TB, text []byte, keys *partition.KeyTable) *plan.Verdict {
-	contracts, err := plan.Parse(bytes.NewReader(text), "plan.json")
+func check(t testing.TB, text []byte, keys *partition.KeyTable) *contract.Verdict {
+	contracts, err := contract.Parse(bytes.NewReader(text), "plan.json")
 	if err != nil {
 		t.Fatal(err)
 	}
-	return contracts[0].Check(keys, plan.Options{})
+	return contracts[0].Check(keys, contract.Options{})
 }
 
 func TestAdviseTenantsRefuses(t *testing.T) {
-	d := plan.Demand{By: bench.Records, Rate: 10_000, ConsumerRate: 2500, Utilisation: 0.8, MaxPartitions: 500}
+	d := plan.Demand{By: placement.Records, Rate: 10_000, ConsumerRate: 2500, Utilisation: 0.8, MaxPartitions: 500}
 	if _, err := plan.AdviseTenants(context.Background(), plan.Source{Keys: weighted(t, users(100)), Client: java(t)}, d); err == nil || !strings.Contains(err.Error(), "the keys have no tenants") {
 		t.Errorf("error %v", err)
 	}

@@ -8,13 +8,14 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench"
+	"github.com/urfave/cli/v2"
+
 	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/assignor"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/figures"
-	"github.com/urfave/cli/v2"
 )
 
 // Limits of assign, beyond any real group: it would take minutes.
@@ -82,7 +83,7 @@ func assign(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	result, err := bench.Assign(c.Context, group.topics, group.by, assignors, members)
+	result, err := placement.Assign(c.Context, group.topics, group.by, assignors, members)
 	if err != nil {
 		return err
 	}
@@ -115,8 +116,8 @@ func assignorList(list string) ([]assignor.Assignor, error) {
 
 // A group is what the members read, with the loads of the partitions.
 type group struct {
-	topics   []bench.GroupTopic
-	by       bench.Weight
+	topics   []placement.GroupTopic
+	by       placement.Weight
 	warnings []string
 }
 
@@ -159,14 +160,14 @@ func (g *group) evenTopics(c *cli.Context, list []string) error {
 	if c.IsSet(byFlag.Name) {
 		return usagef("--by: of a --topic no load is known: leave --by out, or give a FILE")
 	}
-	g.by = bench.Partitions
+	g.by = placement.Partitions
 	for _, text := range list {
 		name, number, _ := strings.Cut(text, "=")
 		n, err := strconv.Atoi(number)
 		if err != nil || name == "" || n < 1 || n > maxGroupPartitions {
 			return usagef("--topic: %q is not NAME=PARTITIONS: want a name and 1 to %d, as in orders=12", text, maxGroupPartitions)
 		}
-		g.topics = append(g.topics, bench.EvenTopic(name, n))
+		g.topics = append(g.topics, placement.EvenTopic(name, n))
 	}
 	return nil
 }
@@ -181,7 +182,7 @@ func (g *group) loadedTopics(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	by, err := bench.ParseWeight(c.String(byFlag.Name))
+	by, err := placement.ParseWeight(c.String(byFlag.Name))
 	if err != nil {
 		return usagef("--by: %w", err)
 	}
@@ -196,7 +197,7 @@ func (g *group) loadedTopics(c *cli.Context) error {
 		if err != nil {
 			return err
 		}
-		var spreads []*bench.Spread
+		var spreads []*placement.Spread
 		if in.keys != nil {
 			keys, client, encoding := in.keys, in.topic.Clients[0], in.topic.Encoding
 			if err := replays(c, path, keys, client, encoding); err != nil {
@@ -211,10 +212,10 @@ func (g *group) loadedTopics(c *cli.Context) error {
 			if err := client.Allows(n); err != nil {
 				return usagef("assign: %w", err)
 			}
-			spreader := bench.NewSpreader(keys, client, encoding)
+			spreader := placement.NewSpreader(keys, client, encoding)
 			spreader.WeighBy(by)
 			spreader.Topic = in.topic
-			spreads = []*bench.Spread{spreader.Spread(n)}
+			spreads = []*placement.Spread{spreader.Spread(n)}
 			placed++
 		} else if spreads, err = observedSpreads(c, in.loads); err != nil {
 			return err
@@ -236,7 +237,7 @@ func (g *group) loadedTopics(c *cli.Context) error {
 }
 
 // add adds a topic with the loads of a spread.
-func (g *group) add(s *bench.Spread, path string) error {
+func (g *group) add(s *placement.Spread, path string) error {
 	name, _, _ := strings.Cut(s.Input, " (") // a topic in the input, without the groups that read it
 	if name == "" {
 		name = inputName(path)
@@ -248,7 +249,7 @@ func (g *group) add(s *bench.Spread, path string) error {
 		return usagef("assign: the load of %s is in %s, that of the topics before it in %s: say --by records or --by bytes", name, s.By, g.by)
 	}
 	g.by = s.By
-	g.topics = append(g.topics, bench.GroupTopicOf(name, s))
+	g.topics = append(g.topics, placement.GroupTopicOf(name, s))
 	for _, warning := range s.Warnings {
 		if warning == metrics.LoadsWarning || warning == metrics.BytesWarning {
 			continue // of a verdict that is not shown here

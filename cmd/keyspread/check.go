@@ -14,9 +14,9 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/contract"
 	"github.com/keyspread/keyspread/bench/ingest"
-	"github.com/keyspread/keyspread/bench/plan"
-	"github.com/keyspread/keyspread/bench/scenarios"
+	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -111,8 +111,8 @@ func check(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	if source == "" && before == nil && !slices.ContainsFunc(contracts, func(c *plan.Contract) bool { return !c.NeedsKeys() }) {
-		return usagef("check takes CONTRACT and FILE (- for standard input, %snpm for an embedded one), not 1 argument", scenarios.Prefix)
+	if source == "" && before == nil && !slices.ContainsFunc(contracts, func(c *contract.Contract) bool { return !c.NeedsKeys() }) {
+		return usagef("check takes CONTRACT and FILE (- for standard input, %snpm for an embedded one), not 1 argument", scenario.ExamplePrefix)
 	}
 	var keys *partition.KeyTable
 	if source != "" {
@@ -122,26 +122,26 @@ func check(c *cli.Context) error {
 		}
 		keys, options.Topic = in.keys, in.topic
 	}
-	var verdicts []*plan.Verdict
-	for _, contract := range contracts {
+	var verdicts []*contract.Verdict
+	for _, ct := range contracts {
 		if err := c.Context.Err(); err != nil {
 			return err
 		}
-		if options.Baseline, err = before.former(c, contract); err != nil {
+		if options.Baseline, err = before.former(c, ct); err != nil {
 			return err
 		}
 		if keys != nil {
-			if err := contract.Replays(keys, options); err != nil {
+			if err := ct.Replays(keys, options); err != nil {
 				return usagef("check: %s is a redacted profile: %w", source, err)
 			}
 		}
-		if err := contract.Allows(options); err != nil {
-			return usagef("check: topic %s: %w", contract.Topic, err)
+		if err := ct.Allows(options); err != nil {
+			return usagef("check: topic %s: %w", ct.Topic, err)
 		}
-		if options.Simulation, err = simulateContract(c, contract, keys, options); err != nil {
+		if options.Simulation, err = simulateContract(c, ct, keys, options); err != nil {
 			return err
 		}
-		v := contract.Check(keys, options)
+		v := ct.Check(keys, options)
 		v.Input = inputName(source)
 		verdicts = append(verdicts, v)
 	}
@@ -178,7 +178,7 @@ func checkArguments(c *cli.Context) (contracts []string, source string, err erro
 	}
 	switch {
 	case len(contracts) == 0:
-		return nil, "", usagef("check takes CONTRACT and FILE (- for standard input, %snpm for an embedded one)", scenarios.Prefix)
+		return nil, "", usagef("check takes CONTRACT and FILE (- for standard input, %snpm for an embedded one)", scenario.ExamplePrefix)
 	case c.IsSet(fromFlag.Name) && c.IsSet("partitions"):
 		return nil, "", usagef("check --from compares what two revisions state: leave --partitions out")
 	}
@@ -187,11 +187,11 @@ func checkArguments(c *cli.Context) (contracts []string, source string, err erro
 
 // checkOptions returns what the flags want to change of the topic, and how keys are
 // shown.
-func checkOptions(c *cli.Context) (o plan.Options, err error) {
+func checkOptions(c *cli.Context) (o contract.Options, err error) {
 	if c.IsSet("partitions") {
 		text := c.String("partitions")
-		if o.Partitions, err = strconv.Atoi(strings.TrimSpace(text)); err != nil || o.Partitions < 1 || o.Partitions > plan.MaxPartitions {
-			return o, usagef("--partitions: %q is not a partition count: want one whole number from 1 to %d", text, plan.MaxPartitions)
+		if o.Partitions, err = strconv.Atoi(strings.TrimSpace(text)); err != nil || o.Partitions < 1 || o.Partitions > contract.MaxPartitions {
+			return o, usagef("--partitions: %q is not a partition count: want one whole number from 1 to %d", text, contract.MaxPartitions)
 		}
 	}
 	if c.IsSet("client") {
@@ -207,8 +207,8 @@ func checkOptions(c *cli.Context) (o plan.Options, err error) {
 
 // readContracts returns the contracts of some files. What is wrong with them is wrong
 // use, whatever it is.
-func readContracts(c *cli.Context, paths []string) ([]*plan.Contract, error) {
-	var all []*plan.Contract
+func readContracts(c *cli.Context, paths []string) ([]*contract.Contract, error) {
+	var all []*contract.Contract
 	for _, path := range paths {
 		contracts, err := readContract(c, path)
 		if err != nil {
@@ -216,11 +216,11 @@ func readContracts(c *cli.Context, paths []string) ([]*plan.Contract, error) {
 		}
 		all = append(all, contracts...)
 	}
-	plan.Link(all)
+	contract.Link(all)
 	return all, nil
 }
 
-func readContract(c *cli.Context, path string) ([]*plan.Contract, error) {
+func readContract(c *cli.Context, path string) ([]*contract.Contract, error) {
 	if path == "-" {
 		return nil, usagef("check: name the contract's file: standard input is for the keys")
 	}
@@ -232,9 +232,9 @@ func readContract(c *cli.Context, path string) ([]*plan.Contract, error) {
 		return nil, usagef("contract: %w", err)
 	}
 	defer r.Close()
-	contracts, err := plan.Parse(r, path)
+	contracts, err := contract.Parse(r, path)
 	if err != nil {
-		if wrong := (*plan.ContractError)(nil); errors.As(err, &wrong) && c.Bool("github") {
+		if wrong := (*contract.ContractError)(nil); errors.As(err, &wrong) && c.Bool("github") {
 			if err := reports.AnnotateContractError(c.App.ErrWriter, wrong); err != nil {
 				return nil, err
 			}
@@ -246,16 +246,16 @@ func readContract(c *cli.Context, path string) ([]*plan.Contract, error) {
 
 // assumeClient makes the client of --client that of the topics whose files state none,
 // and returns it as a proposal for the others.
-func assumeClient(c *cli.Context, contracts []*plan.Contract, client *partition.Client) (proposed *partition.Client, err error) {
+func assumeClient(c *cli.Context, contracts []*contract.Contract, client *partition.Client) (proposed *partition.Client, err error) {
 	if client == nil {
 		return nil, nil
 	}
-	for _, contract := range contracts {
+	for _, ct := range contracts {
 		switch {
-		case contract.ClientAssumed:
-			contract.Client, contract.ClientAssumed = client, false
+		case ct.ClientAssumed:
+			ct.Client, ct.ClientAssumed = client, false
 		case c.IsSet(fromFlag.Name):
-			return nil, usagef("check --from compares what two revisions state, and %s states client %s: leave --client out", contract.Name, contract.Client.Name)
+			return nil, usagef("check --from compares what two revisions state, and %s states client %s: leave --client out", ct.Name, ct.Client.Name)
 		default:
 			proposed = client
 		}
@@ -265,21 +265,21 @@ func assumeClient(c *cli.Context, contracts []*plan.Contract, client *partition.
 
 // chooseContracts returns the contracts that are to be checked: those of --topic, or
 // all. With keys they have one key encoding.
-func chooseContracts(c *cli.Context, paths []string, contracts []*plan.Contract, withKeys bool) ([]*plan.Contract, error) {
+func chooseContracts(c *cli.Context, paths []string, contracts []*contract.Contract, withKeys bool) ([]*contract.Contract, error) {
 	if c.IsSet("topic") {
 		var topics []string
-		for _, contract := range contracts {
-			if contract.Topic == c.String("topic") {
-				return []*plan.Contract{contract}, nil
+		for _, ct := range contracts {
+			if ct.Topic == c.String("topic") {
+				return []*contract.Contract{ct}, nil
 			}
-			topics = append(topics, contract.Topic)
+			topics = append(topics, ct.Topic)
 		}
 		return nil, usagef("--topic: %s has no contract of %q: it has %q", strings.Join(paths, ", "), c.String("topic"), topics)
 	}
-	for _, contract := range contracts[1:] {
-		if withKeys && contract.KeyEncoding != contracts[0].KeyEncoding {
+	for _, ct := range contracts[1:] {
+		if withKeys && ct.KeyEncoding != contracts[0].KeyEncoding {
 			return nil, usagef("%s:%d: %s has keyEncoding %s, but %s has %s, and one FILE is read in one way: choose a contract with --topic",
-				contract.Name, contract.LineOf("keyEncoding"), contract.Topic, contract.KeyEncoding, contracts[0].Topic, contracts[0].KeyEncoding)
+				ct.Name, ct.LineOf("keyEncoding"), ct.Topic, ct.KeyEncoding, contracts[0].Topic, contracts[0].KeyEncoding)
 		}
 	}
 	return contracts, nil
@@ -287,35 +287,35 @@ func chooseContracts(c *cli.Context, paths []string, contracts []*plan.Contract,
 
 // simulateContract runs the scenario of a contract, nil if it has none. Its file is
 // found as seen from the contract's folder.
-func simulateContract(c *cli.Context, contract *plan.Contract, keys *partition.KeyTable, o plan.Options) (*plan.Simulation, error) {
-	if contract.Scenario == "" {
+func simulateContract(c *cli.Context, ct *contract.Contract, keys *partition.KeyTable, o contract.Options) (*contract.Simulation, error) {
+	if ct.Scenario == "" {
 		return nil, nil
 	}
-	path := contract.Scenario
-	if beside := filepath.Join(filepath.Dir(contract.Name), path); !filepath.IsAbs(path) && isFile(beside) {
+	path := ct.Scenario
+	if beside := filepath.Join(filepath.Dir(ct.Name), path); !filepath.IsAbs(path) && isFile(beside) {
 		path = beside
 	}
 	file, err := parseScenario(c, path)
 	if err != nil {
-		return nil, scenarioOf(c, contract, err)
+		return nil, scenarioOf(c, ct, err)
 	}
 	read, err := scenarioOptions(c, path)
 	if err != nil {
 		return nil, err
 	}
-	bar := newProgress(c, contract.Scenario, 100)
+	bar := newProgress(c, ct.Scenario, 100)
 	defer bar.close()
 	run := bench.RunOptions{Memory: read.Files.Memory, Progress: bar.step, Estimate: announce(c)}
-	simulation, err := contract.Simulate(c.Context, file, keys, o, read, run)
+	simulation, err := ct.Simulate(c.Context, file, keys, o, read, run)
 	if err != nil {
-		return nil, scenarioOf(c, contract, err)
+		return nil, scenarioOf(c, ct, err)
 	}
 	return simulation, nil
 }
 
 // scenarioOf says which contract an error of a scenario is about.
-func scenarioOf(c *cli.Context, contract *plan.Contract, err error) error {
-	return fmt.Errorf("%s:%d: scenario of %s: %w", contract.Name, contract.LineOf("scenario"), contract.Topic, scenarioError(c, err))
+func scenarioOf(c *cli.Context, ct *contract.Contract, err error) error {
+	return fmt.Errorf("%s:%d: scenario of %s: %w", ct.Name, ct.LineOf("scenario"), ct.Topic, scenarioError(c, err))
 }
 
 func isFile(path string) bool {
@@ -325,23 +325,23 @@ func isFile(path string) bool {
 
 // readSample reads the keys of a sample. If it has partitions, they supply the client and
 // key encoding of contracts that state none.
-func readSample(c *cli.Context, path string, contracts []*plan.Contract) (*input, error) {
-	in, err := readInput(c, path, plan.Settings(contracts), readKeys)
+func readSample(c *cli.Context, path string, contracts []*contract.Contract) (*input, error) {
+	in, err := readInput(c, path, contract.Settings(contracts), readKeys)
 	if wrong := (*ingest.ReadError)(nil); errors.As(err, &wrong) && contracts[0].KeyEncoding != partition.Raw {
 		err = fmt.Errorf("%w (the key encoding is the contract's keyEncoding)", err)
 	}
 	if err != nil {
 		return nil, err
 	}
-	for _, contract := range contracts {
-		contract.UseDetected(in.topic)
+	for _, ct := range contracts {
+		ct.UseDetected(in.topic)
 	}
 	return in, nil
 }
 
 // tellGitHub annotates the contract, and appends the verdicts to the job summary
 // if there is one.
-func tellGitHub(c *cli.Context, verdicts []*plan.Verdict) error {
+func tellGitHub(c *cli.Context, verdicts []*contract.Verdict) error {
 	if err := reports.Annotations(c.App.ErrWriter, verdicts, c.Bool("warn-only")); err != nil {
 		return err
 	}
@@ -364,7 +364,7 @@ func tellGitHub(c *cli.Context, verdicts []*plan.Verdict) error {
 
 // checkOutcome returns an error if a contract is broken, unless that is only to be
 // said.
-func checkOutcome(c *cli.Context, verdicts []*plan.Verdict) error {
+func checkOutcome(c *cli.Context, verdicts []*contract.Verdict) error {
 	var broken []string
 	for _, v := range verdicts {
 		if !v.Passed {

@@ -10,8 +10,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/ingest"
+	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/figures"
@@ -82,7 +82,7 @@ type churnPlan struct {
 	sides      []churnSides // that are compared with one another
 	counts     []int        // after the change
 	sweep      int          // largest count of the sweep, for which there is one pair of sides; 0 for none
-	parameters bench.EffectParameters
+	parameters placement.EffectParameters
 }
 
 // churnSides are both sides of a change, without the count after it.
@@ -109,15 +109,15 @@ func churn(c *cli.Context) error {
 	}
 	bar := newProgress(c, "partition counts", len(plan.sides)*len(plan.counts)+max(0, plan.sweep-plan.sides[0].from.Partitions))
 	defer bar.close()
-	var changes []*bench.Churn
-	var sweep *bench.ChurnSweep
+	var changes []*placement.Churn
+	var sweep *placement.ChurnSweep
 	for _, sides := range plan.sides {
 		for _, m := range []partition.Mapping{sides.from.Mapping, sides.to} {
 			if err := replays(c, path, keys, m.Client, m.Encoding); err != nil {
 				return err
 			}
 		}
-		churner, err := bench.NewChurner(keys, sides.from, sides.to)
+		churner, err := placement.NewChurner(keys, sides.from, sides.to)
 		if err != nil {
 			return encodingFix(err)
 		}
@@ -198,7 +198,7 @@ var errNoChange = usagef("churn: nothing changes: give --to M, another --to-clie
 // encodingFix adds to the error of a key that has no form in an encoding what to
 // do about it.
 func encodingFix(err error) error {
-	if wrong := (*bench.EncodingError)(nil); errors.As(err, &wrong) {
+	if wrong := (*placement.EncodingError)(nil); errors.As(err, &wrong) {
 		return fmt.Errorf("%w: choose another key encoding, or leave such keys out of the input", err)
 	}
 	return err
@@ -359,7 +359,7 @@ func churnTargets(c *cli.Context, p churnPlan) (targets []int, sweep int, err er
 }
 
 // effectParameters reads what is known of the running systems.
-func effectParameters(c *cli.Context) (p bench.EffectParameters, err error) {
+func effectParameters(c *cli.Context) (p placement.EffectParameters, err error) {
 	if c.IsSet("lag") {
 		if p.Lag, err = strconv.ParseInt(c.String("lag"), 10, 64); err != nil || p.Lag < 0 {
 			return p, usagef("--lag: %q is not a number of records: want a whole number as in 120000", c.String("lag"))
@@ -392,7 +392,7 @@ func effectParameters(c *cli.Context) (p bench.EffectParameters, err error) {
 
 // sideName names a side of a change in notes: java-12, or
 // java-12-json where keys are not their texts.
-func sideName(s bench.Side) string {
+func sideName(s placement.Side) string {
 	name := fmt.Sprintf("%s-%d", s.Client, s.Partitions)
 	if s.KeyEncoding != partition.Raw.String() {
 		name += "-" + s.KeyEncoding

@@ -8,9 +8,9 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/ingest"
-	"github.com/keyspread/keyspread/bench/scenarios"
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -22,7 +22,7 @@ var scenarioFlag = &cli.StringFlag{
 
 // writeChurnScenario writes the only change as a scenario, if that is asked for, and
 // says how to play it.
-func writeChurnScenario(c *cli.Context, source string, changes []*bench.Churn) error {
+func writeChurnScenario(c *cli.Context, source string, changes []*placement.Churn) error {
 	file := c.String(scenarioFlag.Name)
 	if file == "" {
 		return nil
@@ -31,7 +31,7 @@ func writeChurnScenario(c *cli.Context, source string, changes []*bench.Churn) e
 	if err != nil {
 		return usagef("--scenario: %w", err)
 	}
-	text, err := bench.FromChurn(changes[0], named)
+	text, err := scenario.FromChurn(changes[0], named)
 	if err != nil {
 		return usagef("--scenario: %w", err)
 	}
@@ -57,7 +57,7 @@ func sourceFrom(file, source string) (string, error) {
 	switch {
 	case source == "-":
 		return "", fmt.Errorf("standard input cannot be named in a scenario: name a file")
-	case strings.HasPrefix(source, scenarios.Prefix), workload.IsKeySpace(source), filepath.IsAbs(source):
+	case strings.HasPrefix(source, scenario.ExamplePrefix), workload.IsKeySpace(source), filepath.IsAbs(source):
 		return source, nil
 	}
 	if named, err := filepath.Rel(filepath.Dir(file), source); err == nil {

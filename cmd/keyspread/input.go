@@ -10,7 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/keyspread/keyspread/bench/ingest"
-	"github.com/keyspread/keyspread/bench/scenarios"
+	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/bench/workload"
 )
 
@@ -21,8 +21,8 @@ func open(c *cli.Context, path string) (io.ReadCloser, string, error) {
 	switch {
 	case path == "-":
 		name = "standard input"
-	case strings.HasPrefix(path, scenarios.Prefix):
-		content, file, err := scenarios.Open(path)
+	case strings.HasPrefix(path, scenario.ExamplePrefix):
+		content, file, err := scenario.OpenInput(path)
 		if err != nil {
 			return nil, "", usageError{err}
 		}

@@ -12,10 +12,10 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/ingest"
+	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/profile"
-	"github.com/keyspread/keyspread/bench/scenarios"
+	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -39,7 +39,7 @@ are real inputs that come with keyspread, and zipf:1.05,keys=1e6,records=1e9
 // oneSource returns the only argument of a command that reads one key source.
 func oneSource(c *cli.Context) (string, error) {
 	if c.NArg() != 1 {
-		return "", usagef("%s takes one FILE (- for standard input, %snpm for an embedded one), not %d", c.Command.Name, scenarios.Prefix, c.NArg())
+		return "", usagef("%s takes one FILE (- for standard input, %snpm for an embedded one), not %d", c.Command.Name, scenario.ExamplePrefix, c.NArg())
 	}
 	return c.Args().First(), nil
 }
@@ -142,8 +142,8 @@ func readEncoded(c *cli.Context, path string, encoding partition.KeyEncoding, st
 
 // nothingPlaced refuses --client and --partitions for a source without keys, unless
 // --partitions only repeats the observed count.
-func nothingPlaced(c *cli.Context, path string, observed ...*bench.Spread) error {
-	repeated := len(observed) > 0 && !slices.ContainsFunc(observed, func(r *bench.Spread) bool {
+func nothingPlaced(c *cli.Context, path string, observed ...*placement.Spread) error {
+	repeated := len(observed) > 0 && !slices.ContainsFunc(observed, func(r *placement.Spread) bool {
 		return strconv.Itoa(r.Partitions) != c.String(partitionsFlag.Name)
 	})
 	if c.IsSet(clientFlag.Name) || c.IsSet(partitionsFlag.Name) && !repeated {
@@ -208,11 +208,11 @@ func synthetic(c *cli.Context, text string, encoding partition.KeyEncoding) (*pa
 }
 
 // checkWeight returns an error if the keys cannot be weighted as --by asks.
-func checkWeight(by bench.Weight, keys *partition.KeyTable, path string) error {
-	if by == bench.Lag {
+func checkWeight(by placement.Weight, keys *partition.KeyTable, path string) error {
+	if by == placement.Lag {
 		return usagef("--by lag: %s has no lag; use the output of kafka-consumer-groups --describe", path)
 	}
-	if _, bytes := keys.Total(); by == bench.Bytes && bytes == 0 {
+	if _, bytes := keys.Total(); by == placement.Bytes && bytes == 0 {
 		return usagef("--by bytes: %s says nothing of bytes: want a column bytes, as in key,count,bytes", path)
 	}
 	return nil
@@ -220,25 +220,25 @@ func checkWeight(by bench.Weight, keys *partition.KeyTable, path string) error {
 
 // observedSpreads judges loads that were counted, one topic after another: by what
 // --by says, or else by the records if they are known.
-func observedSpreads(c *cli.Context, loads []ingest.PartitionLoads) ([]*bench.Spread, error) {
-	var results []*bench.Spread
+func observedSpreads(c *cli.Context, loads []ingest.PartitionLoads) ([]*placement.Spread, error) {
+	var results []*placement.Spread
 	if !slices.ContainsFunc(loads, func(l ingest.PartitionLoads) bool { return l.HasRecords || l.HasBytes || l.HasLag }) {
 		topic := loads[0]
 		return nil, fmt.Errorf("the input says which partitions topic %q has, and not what is in them: give what kafka-get-offsets or kafka-log-dirs --describe prints; "+
 			"how keys would spread over them tells keyspread spread KEYS -p %d", topic.Topic, topic.Partitions[len(topic.Partitions)-1].Partition+1)
 	}
 	// Exporters report offsets, sizes and lag together. Keep the series that --by selects.
-	wanted := bench.Weight(c.String(byFlag.Name))
+	wanted := placement.Weight(c.String(byFlag.Name))
 	if c.IsSet(byFlag.Name) {
 		first := loads[0].Topic
 		loads = slices.DeleteFunc(loads, func(l ingest.PartitionLoads) bool {
-			return !map[bench.Weight]bool{bench.Records: l.HasRecords, bench.Bytes: l.HasBytes, bench.Lag: l.HasLag}[wanted]
+			return !map[placement.Weight]bool{placement.Records: l.HasRecords, placement.Bytes: l.HasBytes, placement.Lag: l.HasLag}[wanted]
 		})
 		if len(loads) == 0 {
 			return nil, usagef("--by %s: the input does not count %[1]s of topic %q", wanted, first)
 		}
 	}
-	if wanted == bench.Lag {
+	if wanted == placement.Lag {
 		for i := range loads {
 			loads[i].HasRecords = false // Groups share a topic's records, but each has its own lag.
 		}
@@ -246,23 +246,23 @@ func observedSpreads(c *cli.Context, loads []ingest.PartitionLoads) ([]*bench.Sp
 	topics := perTopic(loads)
 	names := observedNames(topics)
 	for i, topic := range topics {
-		by := bench.Records
+		by := placement.Records
 		switch {
 		case c.IsSet(byFlag.Name):
 			by = wanted
 		case !topic.HasRecords && topic.HasBytes:
-			by = bench.Bytes
+			by = placement.Bytes
 		case !topic.HasRecords && topic.HasLag:
-			by = bench.Lag
+			by = placement.Lag
 		}
 		last := topic.Partitions[len(topic.Partitions)-1].Partition
 		if last >= maxLoads {
 			return nil, fmt.Errorf("topic %q has partition %d: at most %d partitions are read", topic.Topic, last, maxLoads)
 		}
-		loads := make([]bench.Load, last+1)
+		loads := make([]placement.Load, last+1)
 		var records, bytes int64
 		for _, l := range topic.Partitions {
-			if by == bench.Lag {
+			if by == placement.Lag {
 				l.Records = l.Lag
 			}
 			for what, left := range map[string]int64{"records": math.MaxInt64 - records - l.Records, "bytes": math.MaxInt64 - bytes - l.Bytes} {
@@ -271,12 +271,12 @@ func observedSpreads(c *cli.Context, loads []ingest.PartitionLoads) ([]*bench.Sp
 				}
 			}
 			records, bytes = records+l.Records, bytes+l.Bytes
-			loads[l.Partition] = bench.Load{Records: l.Records, Bytes: l.Bytes}
+			loads[l.Partition] = placement.Load{Records: l.Records, Bytes: l.Bytes}
 		}
-		r := bench.ObservedSpread(loads, by)
+		r := placement.ObservedSpread(loads, by)
 		r.Client, r.Input = names[i], topic.input()
-		if by == bench.Lag {
-			r.Consumers = bench.ConsumerLags(topic.Partitions)
+		if by == placement.Lag {
+			r.Consumers = placement.ConsumerLags(topic.Partitions)
 		} else {
 			r.Warnings = append(r.Warnings, topic.lags...)
 		}

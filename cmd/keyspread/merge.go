@@ -10,7 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/keyspread/keyspread/bench/profile"
-	"github.com/keyspread/keyspread/bench/scenarios"
+	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -156,7 +156,7 @@ func readProfile(c *cli.Context, path string, redaction *profile.Redaction) (*pr
 		return nil, err
 	}
 	p := cmp.Or(in.profile, &profile.Profile{Keys: in.keys})
-	if in.profile == nil || strings.HasPrefix(path, scenarios.Prefix) {
+	if in.profile == nil || strings.HasPrefix(path, scenario.ExamplePrefix) {
 		records, _ := p.Keys.Total()
 		p.Sources = []profile.Source{{Name: path, Records: records}}
 	}

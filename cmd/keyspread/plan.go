@@ -10,8 +10,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/ingest"
+	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/bench/units"
@@ -171,7 +171,7 @@ func planKeys(c *cli.Context, path string, stated ingest.Settings, d *plan.Deman
 	}
 	byRecords, byBytes := p.Timeline.Busiest()
 	at, amount := byRecords, p.Timeline.Records[byRecords]
-	if d.By == bench.Bytes {
+	if d.By == placement.Bytes {
 		at, amount = byBytes, p.Timeline.Bytes[byBytes]
 	}
 	if amount == 0 {

@@ -5,20 +5,20 @@ import (
 	"math"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/units"
 )
 
 // parseAnyRate returns a rate in records (10000/s) or in bytes (20MB/s).
-func parseAnyRate(text string) (float64, bench.Weight, error) {
+func parseAnyRate(text string) (float64, placement.Weight, error) {
 	if rate, err := parseRate(text); err == nil {
-		return rate, bench.Records, nil
+		return rate, placement.Records, nil
 	}
 	rate, err := parseByteRate(text)
 	if err != nil {
 		return 0, "", errors.New("want a rate above 0 as in 10000/s or 20MB/s")
 	}
-	return rate, bench.Bytes, nil
+	return rate, placement.Bytes, nil
 }
 
 // periods are spans of the calendar in years, longest name first.

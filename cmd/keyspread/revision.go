@@ -12,8 +12,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/urfave/cli/v2"
+
+	"github.com/keyspread/keyspread/bench/contract"
 )
 
 // fromFlag names what contracts are compared with.
@@ -25,7 +26,7 @@ var fromFlag = &cli.StringFlag{
 // A revision holds the contracts of another time, by the path that they have today.
 type revision struct {
 	name      string
-	contracts map[string][]*plan.Contract
+	contracts map[string][]*contract.Contract
 }
 
 // readRevision reads what --from names, nil if it is not given.
@@ -33,7 +34,7 @@ func readRevision(c *cli.Context, paths []string) (*revision, error) {
 	if !c.IsSet(fromFlag.Name) {
 		return nil, nil
 	}
-	r := &revision{c.String(fromFlag.Name), map[string][]*plan.Contract{}}
+	r := &revision{c.String(fromFlag.Name), map[string][]*contract.Contract{}}
 	if r.name == "" {
 		return nil, usagef("--from is empty: name a file or a git revision")
 	}
@@ -56,7 +57,7 @@ func readRevision(c *cli.Context, paths []string) (*revision, error) {
 		if err != nil {
 			return nil, usagef("--from %s: %w", r.name, err)
 		}
-		if r.contracts[path], err = plan.Parse(bytes.NewReader(text), name); err != nil {
+		if r.contracts[path], err = contract.Parse(bytes.NewReader(text), name); err != nil {
 			return nil, usageError{err}
 		}
 	}
@@ -66,19 +67,19 @@ func readRevision(c *cli.Context, paths []string) (*revision, error) {
 // former returns what a contract was in the revision, or nil without a revision. Contracts
 // are matched by topic name. The contract's own file comes first, since a repository may
 // define the same topic for several clusters.
-func (r *revision) former(c *cli.Context, contract *plan.Contract) (*plan.Baseline, error) {
+func (r *revision) former(c *cli.Context, ct *contract.Contract) (*contract.Baseline, error) {
 	if r == nil {
 		return nil, nil
 	}
-	if old := ofTopic(r.contracts[contract.Name], contract.Topic); old != nil || isFile(r.name) {
-		return &plan.Baseline{Name: r.name, Contract: old}, nil
+	if old := ofTopic(r.contracts[ct.Name], ct.Topic); old != nil || isFile(r.name) {
+		return &contract.Baseline{Name: r.name, Contract: old}, nil
 	}
-	found, err := r.search(c, contract)
+	found, err := r.search(c, ct)
 	if err != nil {
 		return nil, usagef("--from %s: %w", r.name, err)
 	}
 	if len(found) == 0 {
-		return &plan.Baseline{Name: r.name}, nil
+		return &contract.Baseline{Name: r.name}, nil
 	}
 	old := found[0]
 	for _, other := range found[1:] {
@@ -86,17 +87,17 @@ func (r *revision) former(c *cli.Context, contract *plan.Contract) (*plan.Baseli
 			other.KeyEncoding != old.KeyEncoding || !slices.Equal(other.AllowedGrowth, old.AllowedGrowth) {
 			return nil, usagef("%s:%d: topic %s differs between %s and %s: "+
 				"save the right one with git show, and pass that file to --from",
-				contract.Name, contract.Line, contract.Topic, old.Name, other.Name)
+				ct.Name, ct.Line, ct.Topic, old.Name, other.Name)
 		}
 	}
-	notes(c)(fmt.Sprintf("topic %s is compared with %s", contract.Topic, old.Name))
-	return &plan.Baseline{Name: r.name, Contract: old}, nil
+	notes(c)(fmt.Sprintf("topic %s is compared with %s", ct.Topic, old.Name))
+	return &contract.Baseline{Name: r.name, Contract: old}, nil
 }
 
-func ofTopic(contracts []*plan.Contract, topic string) *plan.Contract {
-	for _, contract := range contracts {
-		if contract.Topic == topic {
-			return contract
+func ofTopic(contracts []*contract.Contract, topic string) *contract.Contract {
+	for _, ct := range contracts {
+		if ct.Topic == topic {
+			return ct
 		}
 	}
 	return nil
@@ -104,20 +105,20 @@ func ofTopic(contracts []*plan.Contract, topic string) *plan.Contract {
 
 // search returns the contracts of a topic in all files of the git revision. If the topic has
 // left some of these files since, it has moved, and only those count.
-func (r *revision) search(c *cli.Context, contract *plan.Contract) ([]*plan.Contract, error) {
-	top, err := runGit(c.Context, filepath.Dir(contract.Name), "rev-parse", "--show-toplevel")
+func (r *revision) search(c *cli.Context, ct *contract.Contract) ([]*contract.Contract, error) {
+	top, err := runGit(c.Context, filepath.Dir(ct.Name), "rev-parse", "--show-toplevel")
 	if err != nil {
 		return nil, err
 	}
 	root := strings.TrimSuffix(string(top), "\n")
-	names, err := runGit(c.Context, root, "grep", "--no-color", "-lzIF", "--all-match", "-e", contract.Topic,
-		"-e", "partitions", r.name, "--", ":(icase)*.yaml", ":(icase)*.yml", "*.json", "*"+filepath.Ext(contract.Name))
+	names, err := runGit(c.Context, root, "grep", "--no-color", "-lzIF", "--all-match", "-e", ct.Topic,
+		"-e", "partitions", r.name, "--", ":(icase)*.yaml", ":(icase)*.yml", "*.json", "*"+filepath.Ext(ct.Name))
 	if exit := (*exec.ExitError)(nil); errors.As(err, &exit) && exit.ExitCode() == 1 { // no match
 		return nil, nil
 	} else if err != nil {
 		return nil, err
 	}
-	var all, moved []*plan.Contract
+	var all, moved []*contract.Contract
 	for name := range strings.SplitSeq(strings.TrimSuffix(string(names), "\x00"), "\x00") {
 		text, err := runGit(c.Context, root, "show", "--no-textconv", name)
 		if err != nil {
@@ -125,13 +126,13 @@ func (r *revision) search(c *cli.Context, contract *plan.Contract) ([]*plan.Cont
 		}
 		// A file that cannot be read or parsed today defines no topic.
 		today, _ := os.ReadFile(filepath.Join(root, strings.TrimPrefix(name, r.name+":")))
-		current, _ := plan.Parse(bytes.NewReader(today), name)
-		contracts, err := plan.Parse(bytes.NewReader(text), name)
-		if err != nil && !bytes.Contains(today, []byte(contract.Topic)) {
-			notes(c)(fmt.Sprintf("%s mentions %s, but is not a valid contract and is not compared", name, contract.Topic))
+		current, _ := contract.Parse(bytes.NewReader(today), name)
+		contracts, err := contract.Parse(bytes.NewReader(text), name)
+		if err != nil && !bytes.Contains(today, []byte(ct.Topic)) {
+			notes(c)(fmt.Sprintf("%s mentions %s, but is not a valid contract and is not compared", name, ct.Topic))
 		}
-		if old := ofTopic(contracts, contract.Topic); old != nil {
-			if all = append(all, old); ofTopic(current, contract.Topic) == nil {
+		if old := ofTopic(contracts, ct.Topic); old != nil {
+			if all = append(all, old); ofTopic(current, ct.Topic) == nil {
 				moved = append(moved, old)
 			}
 		}
@@ -143,16 +144,16 @@ func (r *revision) search(c *cli.Context, contract *plan.Contract) ([]*plan.Cont
 }
 
 // tellGone tells of topics that the revision has and today's files have not.
-func (r *revision) tellGone(c *cli.Context, contracts []*plan.Contract) {
+func (r *revision) tellGone(c *cli.Context, contracts []*contract.Contract) {
 	if r == nil {
 		return
 	}
 	told := map[string]bool{}
-	for _, contract := range contracts {
-		told[contract.Topic] = true
+	for _, ct := range contracts {
+		told[ct.Topic] = true
 	}
-	for _, contract := range contracts {
-		for _, old := range r.contracts[contract.Name] {
+	for _, ct := range contracts {
+		for _, old := range r.contracts[ct.Name] {
 			if !told[old.Topic] {
 				told[old.Topic] = true
 				notes(c)(fmt.Sprintf("%s has topic %s, and the files here have not: nothing is compared", old.Name, old.Topic))

@@ -15,7 +15,8 @@ import (
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/ingest"
-	"github.com/keyspread/keyspread/bench/scenarios"
+	"github.com/keyspread/keyspread/bench/scenario"
+	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/figures"
 )
@@ -77,14 +78,14 @@ func simulate(c *cli.Context) error {
 		return writeOutput(c, func(w io.Writer) error { return listScenarios(w, f) })
 	case c.Bool("schema"):
 		return writeOutput(c, func(w io.Writer) error {
-			_, err := fmt.Fprintf(w, "%s\n", bench.ScenarioSchema())
+			_, err := fmt.Fprintf(w, "%s\n", scenario.Schema())
 			return err
 		})
 	case c.Bool("validate"):
 		return validateScenarios(c)
 	}
 	if c.NArg() != 1 {
-		return usagef("simulate takes one SCENARIO, a file or one of %s (- for standard input), not %d", strings.Join(scenarios.Names(), ", "), c.NArg())
+		return usagef("simulate takes one SCENARIO, a file or one of %s (- for standard input), not %d", strings.Join(scenario.Examples(), ", "), c.NArg())
 	}
 	if c.Bool("show") {
 		r, _, err := openScenario(c, c.Args().First())
@@ -157,12 +158,12 @@ func withoutSwept(c *cli.Context, err error) error {
 	}
 	text := err.Error()
 	for _, swept := range c.StringSlice("sweep") {
-		s, wrong := bench.ParseSweep(swept)
+		s, wrong := scenario.ParseSweep(swept)
 		if wrong != nil {
 			continue
 		}
 		for _, value := range s.Values {
-			if (bench.Setting{Path: s.Path, Value: value}).Private() {
+			if (scenario.Setting{Path: s.Path, Value: value}).Private() {
 				text = strings.ReplaceAll(text, value, "(redacted)")
 			}
 		}
@@ -175,7 +176,7 @@ func withoutSwept(c *cli.Context, err error) error {
 
 // openScenario opens a scenario and returns its name for messages.
 func openScenario(c *cli.Context, path string) (io.ReadCloser, string, error) {
-	return openAmong(c, path, scenarios.Names(), scenarios.Scenario)
+	return openAmong(c, path, scenario.Examples(), scenario.OpenExample)
 }
 
 // openAmong opens what is embedded under one of some names, or a file.
@@ -214,17 +215,17 @@ func comesAlong(c *cli.Context, path string, names []string) bool {
 }
 
 // parseScenario reads the YAML of a scenario.
-func parseScenario(c *cli.Context, path string) (*bench.ScenarioFile, error) {
+func parseScenario(c *cli.Context, path string) (*scenario.File, error) {
 	r, name, err := openScenario(c, path)
 	if err != nil {
 		return nil, err
 	}
 	defer r.Close()
-	return bench.ParseScenario(r, name)
+	return scenario.ReadFile(r, name)
 }
 
 // readScenarios reads a scenario as the flags change it; a sweep makes several.
-func readScenarios(c *cli.Context, path string) ([]*bench.Scenario, error) {
+func readScenarios(c *cli.Context, path string) ([]*scenario.Scenario, error) {
 	file, err := parseScenario(c, path)
 	if err != nil {
 		return nil, err
@@ -255,9 +256,9 @@ func readScenarios(c *cli.Context, path string) ([]*bench.Scenario, error) {
 }
 
 // sweepsOf reads the flags that run several values.
-func sweepsOf(c *cli.Context) (sweeps []bench.Sweep, err error) {
+func sweepsOf(c *cli.Context) (sweeps []scenario.Sweep, err error) {
 	add := func(flag, text string) error {
-		s, err := bench.ParseSweep(text)
+		s, err := scenario.ParseSweep(text)
 		if err != nil {
 			return usagef("--%s: %w", flag, err)
 		}
@@ -303,13 +304,13 @@ func scenarioError(c *cli.Context, err error) error {
 
 // scenarioOptions returns how a scenario is read, and the files that it names: as
 // seen from its folder.
-func scenarioOptions(c *cli.Context, path string) (bench.ReadOptions, error) {
+func scenarioOptions(c *cli.Context, path string) (scenario.Options, error) {
 	files, err := readOptions(c)
 	if err != nil {
-		return bench.ReadOptions{}, err
+		return scenario.Options{}, err
 	}
 	said := map[string]bool{}
-	return bench.ReadOptions{
+	return scenario.Options{
 		Set:      slices.Clone(c.StringSlice("set")),
 		Variable: os.LookupEnv,
 		Files:    files,
@@ -323,8 +324,8 @@ func scenarioOptions(c *cli.Context, path string) (bench.ReadOptions, error) {
 			if name == "-" {
 				return nil, "", errors.New("standard input cannot be named in a scenario: name a file")
 			}
-			if strings.HasPrefix(name, scenarios.Prefix) {
-				content, file, err := scenarios.Open(name)
+			if strings.HasPrefix(name, scenario.ExamplePrefix) {
+				content, file, err := scenario.OpenInput(name)
 				if err != nil {
 					return nil, "", err
 				}
@@ -353,7 +354,7 @@ func validateScenarios(c *cli.Context) error {
 	for _, path := range c.Args().Slice() {
 		file, err := parseScenario(c, path)
 		if err == nil {
-			var options bench.ReadOptions
+			var options scenario.Options
 			if options, err = scenarioOptions(c, path); err == nil {
 				_, err = file.Scenario(options)
 			}
@@ -394,19 +395,19 @@ func (w wrongScenarios) Error() string {
 // listScenarios lists the embedded scenarios with their questions, and strategies.
 func listScenarios(w io.Writer, f reports.Format) error {
 	var list []reports.NamedText
-	for _, name := range scenarios.Names() {
-		content, file, err := scenarios.Scenario(name)
+	for _, name := range scenario.Examples() {
+		content, file, err := scenario.OpenExample(name)
 		if err != nil {
 			return err
 		}
-		parsed, err := bench.ParseScenario(content, file)
+		parsed, err := scenario.ReadFile(content, file)
 		if err != nil {
 			return err
 		}
 		list = append(list, reports.NamedText{Name: name, Text: parsed.Question()})
 	}
 	var strategies []reports.NamedText
-	for _, s := range bench.Strategies() {
+	for _, s := range strategy.All() {
 		strategies = append(strategies, reports.NamedText{Name: s.Name, Text: s.Help})
 	}
 	return reports.ScenarioList(w, f, list, strategies)

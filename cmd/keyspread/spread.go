@@ -3,10 +3,11 @@ package main
 import (
 	"io"
 
-	"github.com/keyspread/keyspread/bench"
+	"github.com/urfave/cli/v2"
+
+	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/figures"
-	"github.com/urfave/cli/v2"
 )
 
 // maxLoads is the largest partition count whose loads spread lists one by one;
@@ -50,7 +51,7 @@ the heaviest are listed with how many partitions they reach, but not in a sweep.
 
 // byFlag says what spread weighs keys by.
 var byFlag = &cli.StringFlag{
-	Name: "by", Value: string(bench.Records),
+	Name: "by", Value: string(placement.Records),
 	Usage: "measure the load of a partition in `UNIT`: records, bytes or lag",
 }
 
@@ -77,7 +78,7 @@ func spread(c *cli.Context) error {
 	if chosen, err = withinLimits(c, chosen, partitions); err != nil {
 		return err
 	}
-	by, err := bench.ParseWeight(c.String(byFlag.Name))
+	by, err := placement.ParseWeight(c.String(byFlag.Name))
 	if err != nil {
 		return usagef("--by: %w", err)
 	}
@@ -96,7 +97,7 @@ func spread(c *cli.Context) error {
 			return err
 		}
 	}
-	var results []*bench.Spread
+	var results []*placement.Spread
 	if keys == nil {
 		if results, err = observedSpreads(c, in.loads); err != nil {
 			return err
@@ -111,7 +112,7 @@ func spread(c *cli.Context) error {
 		return err
 	}
 	for _, client := range chosen {
-		spreader := bench.NewSpreader(keys, client, encoding)
+		spreader := placement.NewSpreader(keys, client, encoding)
 		spreader.WeighBy(by)
 		bar := newProgress(c, client.Name+": partition counts", len(partitions))
 		spreader.Progress, spreader.Topic = bar.step, in.topic

@@ -3,13 +3,13 @@ package figures
 import (
 	"fmt"
 
-	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/reports"
 )
 
 // Assignments returns the figures of a group, one for each assignor at each step: the
 // load per member, with the fair share.
-func Assignments(r *bench.Assignments) []Named {
+func Assignments(r *placement.Assignments) []Named {
 	var list []Named
 	for _, a := range r.Assignments {
 		members := reports.Plural(int64(len(a.Members)), "member")

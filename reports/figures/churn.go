@@ -4,13 +4,13 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/reports"
 )
 
 // Churn returns the figure of a change: how many keys go from each old partition
 // to each new one.
-func Churn(r *bench.Churn) HeatMap {
+func Churn(r *placement.Churn) HeatMap {
 	f := HeatMap{
 		Title: churnTitle(r.From, r.To),
 		Rows:  r.From.Partitions, Columns: r.To.Partitions,
@@ -33,14 +33,14 @@ func Churn(r *bench.Churn) HeatMap {
 }
 
 // churnTitle names both sides, and what they share only once.
-func churnTitle(from, to bench.Side) string {
-	encoding := func(s bench.Side) string {
+func churnTitle(from, to placement.Side) string {
+	encoding := func(s placement.Side) string {
 		if s.KeyEncoding == "raw" {
 			return ""
 		}
 		return ", " + s.KeyEncoding + " keys"
 	}
-	count := func(s bench.Side) string {
+	count := func(s placement.Side) string {
 		if s.Partitions == 1 {
 			return "1 " + s.Unit
 		}
@@ -53,7 +53,7 @@ func churnTitle(from, to bench.Side) string {
 }
 
 // Churns returns the figures of changes of one key source, one each.
-func Churns(changes []*bench.Churn) []Named {
+func Churns(changes []*placement.Churn) []Named {
 	var list []Named
 	for _, r := range changes {
 		caption := fmt.Sprintf("keys from each %s of %s to each of %s", r.From.Unit, sideInWords(r.From), sideInWords(r.To))
@@ -64,7 +64,7 @@ func Churns(changes []*bench.Churn) []Named {
 
 // sideName names a side of a change in the name of a file: java-12, or
 // java-12-json where keys are not their texts.
-func sideName(s bench.Side) string {
+func sideName(s placement.Side) string {
 	name := fmt.Sprintf("%s-%d", s.Client, s.Partitions)
 	if s.KeyEncoding != "raw" {
 		name += "-" + s.KeyEncoding
@@ -72,7 +72,7 @@ func sideName(s bench.Side) string {
 	return name
 }
 
-func sideInWords(s bench.Side) string {
+func sideInWords(s placement.Side) string {
 	words := fmt.Sprintf("%s over %s", s.Client, reports.Count(int64(s.Partitions)))
 	if s.KeyEncoding != "raw" {
 		words += " with " + s.KeyEncoding + " keys"

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports/figures"
 )
@@ -125,7 +125,7 @@ func TestCurvesRefuses(t *testing.T) {
 }
 
 // spreads returns the spreads of a few keys under some clients at counts 1…n.
-func spreads(t *testing.T, n int, clients ...string) []*bench.Spread {
+func spreads(t *testing.T, n int, clients ...string) []*placement.Spread {
 	t.Helper()
 	var keys partition.KeyTable
 	for i := range 100 {
@@ -137,13 +137,13 @@ func spreads(t *testing.T, n int, clients ...string) []*bench.Spread {
 	for i := range n {
 		counts = append(counts, i+1)
 	}
-	var results []*bench.Spread
+	var results []*placement.Spread
 	for _, name := range clients {
 		client, err := partition.Lookup(name)
 		if err != nil {
 			t.Fatal(err)
 		}
-		more, err := bench.NewSpreader(&keys, client, partition.Raw).Spreads(context.Background(), counts, 1)
+		more, err := placement.NewSpreader(&keys, client, partition.Raw).Spreads(context.Background(), counts, 1)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/reports/figures"
 )
@@ -93,9 +93,9 @@ func TestBytesFigure(t *testing.T) {
 			t.Errorf("not said whose it is:\n%.400s", svg)
 		}
 	}
-	r := bench.ObservedSpread([]bench.Load{{Bytes: 3 << 20}, {Bytes: 5 << 20}}, bench.Bytes)
+	r := placement.ObservedSpread([]placement.Load{{Bytes: 3 << 20}, {Bytes: 5 << 20}}, placement.Bytes)
 	r.Input = "orders"
-	n := figures.Spreads([]*bench.Spread{r})[0]
+	n := figures.Spreads([]*placement.Spread{r})[0]
 	if n.Caption != "orders: bytes per partition, observed over 2, with the fair share as a dashed line" || figures.Files([]figures.Named{n})[0] != "spread-observed-2-bytes" {
 		t.Errorf("%+v", n)
 	}

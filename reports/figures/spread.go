@@ -3,13 +3,13 @@ package figures
 import (
 	"fmt"
 
-	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/reports"
 )
 
 // Spread returns the figure of a spread: its load per partition, the fair share,
 // and the heaviest key that the client places by its bytes.
-func Spread(r *bench.Spread) LoadBars {
+func Spread(r *placement.Spread) LoadBars {
 	f := LoadBars{
 		Title:        fmt.Sprintf("%s over %s", r.Client, reports.Plural(int64(r.Partitions), r.Unit)),
 		Subtitle:     spreadSubtitle(r),
@@ -36,7 +36,7 @@ func Spread(r *bench.Spread) LoadBars {
 }
 
 // spreadSubtitle says what was spread and the verdict, or why there is no load.
-func spreadSubtitle(r *bench.Spread) string {
+func spreadSubtitle(r *placement.Spread) string {
 	s := reports.SpreadTitle(r)
 	if r.Imbalance == nil {
 		return s + " · none is placed by its key"
@@ -49,8 +49,8 @@ func spreadSubtitle(r *bench.Spread) string {
 }
 
 // ofBytes says of what an imbalance is where that is not records.
-func ofBytes(r *bench.Spread) string {
-	if r.By == bench.Bytes {
+func ofBytes(r *placement.Spread) string {
+	if r.By == placement.Bytes {
 		return " of bytes"
 	}
 	return ""
@@ -60,7 +60,7 @@ func ofBytes(r *bench.Spread) string {
 // partition for each result, or, where there are more than [bench.TestedCounts]
 // counts or the loads were left out, imbalance against count for all of them. None
 // if no record is placed by its key in any of those.
-func Spreads(results []*bench.Spread) []Named {
+func Spreads(results []*placement.Spread) []Named {
 	counts := map[int]bool{}
 	compact := false
 	for _, r := range results {
@@ -69,10 +69,10 @@ func Spreads(results []*bench.Spread) []Named {
 	}
 	first := results[0]
 	by := "" // in names: figures of records and of bytes may stand in one directory
-	if first.By != bench.Records {
+	if first.By != placement.Records {
 		by = string(first.By)
 	}
-	if compact || len(counts) > bench.TestedCounts {
+	if compact || len(counts) > placement.TestedCounts {
 		f, ok := Sweep(results)
 		if !ok {
 			return nil

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -12,15 +12,15 @@ import (
 // imbalance of each client against the count. Clients that agree at every count
 // share a line; one that places no record by its key has none. It is false if no
 // line is left.
-func Sweep(results []*bench.Spread) (f Curves, ok bool) {
+func Sweep(results []*placement.Spread) (f Curves, ok bool) {
 	first := results[0]
 	f = Curves{
 		Title:    fmt.Sprintf("imbalance%s against %s count", ofBytes(first), first.Unit),
 		Subtitle: reports.SpreadTitle(first), XLabel: first.Unit + "s", Unit: string(first.By),
 	}
 	var names [][]string // of each line
-	for _, client := range bench.ByClient(results) {
-		client = slices.CompactFunc(client, func(a, b *bench.Spread) bool { return a.Partitions == b.Partitions }) // a curve has each once
+	for _, client := range placement.ByClient(results) {
+		client = slices.CompactFunc(client, func(a, b *placement.Spread) bool { return a.Partitions == b.Partitions }) // a curve has each once
 		line := lineOf(client)
 		if len(line.Points) == 0 {
 			continue
@@ -43,7 +43,7 @@ func Sweep(results []*bench.Spread) (f Curves, ok bool) {
 }
 
 // lineOf returns the line of one client's results.
-func lineOf(results []*bench.Spread) Line {
+func lineOf(results []*placement.Spread) Line {
 	var line Line
 	for _, r := range results {
 		if r.Imbalance != nil {
@@ -55,7 +55,7 @@ func lineOf(results []*bench.Spread) Line {
 
 // topShare returns the share of the heaviest key as far as the floor tells it: 0 if
 // the key is lighter than a mean partition.
-func topShare(r *bench.Spread) float64 {
+func topShare(r *placement.Spread) float64 {
 	if r.Floor == nil || *r.Floor <= 1 {
 		return 0
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/reports/figures"
 )
 
@@ -77,7 +78,7 @@ func TestTrendExtremes(t *testing.T) {
 
 // TestOutcomeFigures asserts which figures results have.
 func TestOutcomeFigures(t *testing.T) {
-	row := func(strategy string, reordered float64, sweep ...bench.Setting) *bench.Result {
+	row := func(strategy string, reordered float64, sweep ...scenario.Setting) *bench.Result {
 		imbalance := 1 + reordered
 		return &bench.Result{Strategy: strategy, Label: strategy, Partitions: 2, Sweep: sweep, Load: []bench.SlotLoad{{Records: 3}, {Records: 1, Partition: 1}}, Series: []bench.SeriesPoint{{Seconds: 1, LagMax: 5}, {Seconds: 2}}, Summary: metrics.Summary{
 			BalanceSummary:  metrics.BalanceSummary{Imbalance: &imbalance},
@@ -91,9 +92,9 @@ func TestOutcomeFigures(t *testing.T) {
 	if got := strings.Join(names(plain), " "); got != "lag load-1-key-hash-2 load-2-salted-2" {
 		t.Error(got)
 	}
-	salts := func(n string) bench.Setting { return bench.Setting{Path: "salts", Value: n} }
-	law := func(text string) bench.Setting {
-		return bench.Setting{Path: "workload.users.distribution", Value: text}
+	salts := func(n string) scenario.Setting { return scenario.Setting{Path: "salts", Value: n} }
+	law := func(text string) scenario.Setting {
+		return scenario.Setting{Path: "workload.users.distribution", Value: text}
 	}
 	swept := &bench.Outcome{Results: []*bench.Result{
 		row("salted", 0.3, law("zipf:1.2"), salts("4")), row("salted", 0.1, law("zipf:1.2"), salts("2")), row("salted", 0.2, law("zipf:0.8"), salts("2")),

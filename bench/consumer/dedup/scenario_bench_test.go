@@ -13,7 +13,8 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench"
-	"github.com/keyspread/keyspread/bench/scenarios"
+	"github.com/keyspread/keyspread/bench/scenario"
+	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -22,7 +23,7 @@ var scenarioFlag = flag.String("scenario", "", "a scenario's file, or the name o
 // A partitionCounter is the strategy key-hash that counts what goes where.
 type partitionCounter struct{ counts []atomic.Int64 }
 
-func (c *partitionCounter) Builder(s bench.StreamInfo) (partition.Builder, error) {
+func (c *partitionCounter) Builder(s strategy.StreamInfo) (partition.Builder, error) {
 	plain := s.ClientBuilder()
 	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
 		router, err := plain(keys, partitions)
@@ -58,10 +59,10 @@ func hottest(tb testing.TB, name string) (hottest int, rate float64, duration ti
 	if f, fileErr := os.Open(name); fileErr == nil {
 		defer f.Close()
 		content = f
-	} else if content, name, err = scenarios.Scenario(strings.TrimPrefix(name, scenarios.Prefix)); err != nil {
+	} else if content, name, err = scenario.OpenExample(strings.TrimPrefix(name, scenario.ExamplePrefix)); err != nil {
 		tb.Fatalf("%v; %v", fileErr, err)
 	}
-	scenario, err := bench.ReadScenario(content, name, bench.ReadOptions{Strategies: []string{"key-hash"}})
+	scenario, err := scenario.Read(content, name, scenario.Options{Strategies: []string{"key-hash"}})
 	if err != nil {
 		tb.Fatal(err)
 	}

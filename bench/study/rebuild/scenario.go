@@ -6,13 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-
 	"math"
 	"strconv"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
@@ -21,9 +20,9 @@ import (
 // A Scenario describes an event history and its read models. The json tags give the YAML field
 // names.
 type Scenario struct {
-	Name       string     `json:"name" jsonschema:"minLength=1,example=ledger"`
-	Question   string     `json:"question,omitempty"`
-	RandomSeed bench.Seed `json:"randomSeed,omitempty"`
+	Name       string        `json:"name" jsonschema:"minLength=1,example=ledger"`
+	Question   string        `json:"question,omitempty"`
+	RandomSeed scenario.Seed `json:"randomSeed,omitempty"`
 
 	ReadModels ReadModels `json:"readModels"`
 	History    History    `json:"history"`
@@ -60,11 +59,11 @@ func (Team) Names() []string { return []string{"short-of-time", "has-time"} }
 
 // A History describes events that arrive at a constant rate.
 type History struct {
-	Events   int              `json:"events" jsonschema:"minimum=1,maximum=1000000000000,example=40000000"`
-	Length   Days             `json:"length" positive:"true" jsonschema:"example=7y"`
-	Entities bench.Population `json:"entities"`
-	Intents  []Intent         `json:"intents" jsonschema:"minItems=1"`
-	Versions []Version        `json:"versions,omitempty"` // oldest first; defaults to a single version
+	Events   int                 `json:"events" jsonschema:"minimum=1,maximum=1000000000000,example=40000000"`
+	Length   Days                `json:"length" positive:"true" jsonschema:"example=7y"`
+	Entities scenario.Population `json:"entities"`
+	Intents  []Intent            `json:"intents" jsonschema:"minItems=1"`
+	Versions []Version           `json:"versions,omitempty"` // oldest first; defaults to a single version
 }
 
 func (h History) eventsPerDay() float64 { return float64(h.Events) / float64(h.Length) }

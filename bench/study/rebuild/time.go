@@ -3,7 +3,7 @@ package rebuild
 import (
 	"math"
 
-	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -36,12 +36,12 @@ type Time struct {
 // An estimator computes rebuild times.
 type estimator struct {
 	keys       *partition.KeyTable // event counts by entity
-	spreader   *bench.Spreader
+	spreader   *placement.Spreader
 	rate, live float64 // worker throughput and live traffic, in events/s
 }
 
 func newEstimator(keys *partition.KeyTable, rate, live float64) *estimator {
-	return &estimator{keys, bench.NewSpreader(keys, client, partition.Raw), rate, live}
+	return &estimator{keys, placement.NewSpreader(keys, client, partition.Raw), rate, live}
 }
 
 // time returns the rebuild time on n partitions. Ordering allows only one worker per partition, so
@@ -91,7 +91,7 @@ type Repartition struct {
 
 func (s *Scenario) repartition(keys *partition.KeyTable, c *estimator) (*Repartition, error) {
 	mapping := partition.Mapping{Client: client, Encoding: partition.Raw}
-	churner, err := bench.NewChurner(keys, partition.Side{Mapping: mapping, Partitions: s.Partitions}, mapping)
+	churner, err := placement.NewChurner(keys, partition.Side{Mapping: mapping, Partitions: s.Partitions}, mapping)
 	if err != nil {
 		return nil, err
 	}

@@ -1,0 +1,211 @@
+package bench_test
+
+import (
+	"fmt"
+	"io"
+	"math"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/ingest"
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/scenario"
+	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// changing is a scenario in which everything changes while records wait.
+const changing = `
+name: changing
+workload:
+  duration: 10s
+  rate: 3000/s
+  users: {count: 500, distribution: "zipf:0.6"}
+  nullShare: 5 %
+topic: {partitions: [4], client: java}
+consumers: {members: 3, service: {rate: 1000/s, distribution: exponential}}
+strategies: [key-hash, {salted: {top: 3, salts: 3}}]
+changes:
+  - {at: 4s, members: 5}
+  - {at: 5s, partitions: 6, assignor: range}
+  - {at: 5500ms, partitions: 8, members: 4}
+migrations: [at-once, drain-first, new-topic]
+`
+
+// TestChangesAreDetermined asserts that neither goroutines nor batches change a byte of
+// what changes during the run cost.
+func TestChangesAreDetermined(t *testing.T) {
+	want := asJSON(t, run(t, read(t, changing), bench.RunOptions{Workers: 1}))
+	if got := asJSON(t, run(t, read(t, changing), bench.RunOptions{Workers: 8})); got != want {
+		t.Errorf("8 workers: %s", cmp.Diff(want, got))
+	}
+	for _, batch := range []int{1, 20000} {
+		s := read(t, changing)
+		if got := asJSON(t, run(t, s, bench.RunOptions{}.WithBatchSize(batch))); got != want {
+			t.Errorf("batches of %d: %s", batch, cmp.Diff(want, got))
+		}
+	}
+}
+
+// TestMigrationsOfKeys asserts for many random seeds that only partitions added at
+// once cost order, that all migrations have the same records, and that each says what
+// it costs instead.
+func TestMigrationsOfKeys(t *testing.T) {
+	for seed := range 20 {
+		results := run(t, read(t, strings.Replace(changing, "name: changing", fmt.Sprintf("name: changing\nrandomSeed: %d", seed+1), 1)), bench.RunOptions{})
+		once, drained, replaced := results[0], results[1], results[2]
+		for i, want := range []string{"key-hash at-once", "key-hash drain-first", "key-hash new-topic", "salted(top=3, salts=3) at-once"} {
+			if results[i].Label != want {
+				t.Fatalf("row %d is %s, want %s", i, results[i].Label, want)
+			}
+		}
+		if once.ReorderedRecords == 0 || *once.ChangeReordered == 0 || *once.ChangeHeld != 0 || *once.ChangePauseSeconds != 0 {
+			t.Errorf("random seed %d, at once: %d records reordered, changes %+v", seed+1, once.ReorderedRecords, once.Changes)
+		}
+		for _, r := range results[1:3] {
+			if r.ReorderedRecords != 0 || *r.ChangeReordered != 0 || *r.ChangeHeld == 0 || *r.ChangePauseSeconds == 0 {
+				t.Errorf("random seed %d, %s: %d records reordered, changes %+v", seed+1, r.Label, r.ReorderedRecords, r.Changes)
+			}
+			if diff := cmp.Diff(once.Load, r.Load); diff != "" || r.Records != once.Records {
+				t.Errorf("random seed %d, %s has other loads: %s", seed+1, r.Label, diff)
+			}
+		}
+		if *drained.ChangeHeld <= *replaced.ChangeHeld {
+			t.Errorf("random seed %d: producers hold %d records, and readers of a new topic %d", seed+1, *drained.ChangeHeld, *replaced.ChangeHeld)
+		}
+		for _, r := range results[4:] { // salts lose order by themselves, but not across a growth
+			if r.ReorderedRecords == 0 || r.Changes[1].Reordered != 0 || r.Changes[2].Reordered != 0 {
+				t.Errorf("random seed %d, %s: %d records reordered, changes %+v", seed+1, r.Label, r.ReorderedRecords, r.Changes)
+			}
+		}
+	}
+}
+
+// TestMembersComeAndGo plays by hand what joining and leaving does to a backlog: ten
+// records come each second to each of two partitions, and one member does ten in all.
+func TestMembersComeAndGo(t *testing.T) {
+	results := run(t, read(t, `
+name: members
+workload: {duration: 100s, rate: 20/s, arrivals: constant, users: {count: 1}}
+topic: {partitions: [2], client: java}
+consumers: {members: 1, service: {rate: 10/s}}
+strategies: [round-robin]
+changes: [{at: 10s, members: 3}, {at: 50s, members: 1}]
+`), bench.RunOptions{})
+	r := results[0]
+	join, leave := r.Changes[0], r.Changes[1]
+	// After ten seconds half of 200 records wait, and two members take 20 a second.
+	if join.Backlog < 99 || join.Backlog > 101 || join.BacklogSeconds < 4.8 || join.BacklogSeconds > 5.2 {
+		t.Errorf("when members join: %+v", join)
+	}
+	// Two members just keep up, so that after they are one again it has what waits, and
+	// in the end 50 seconds of half of the records.
+	if leave.Backlog < 95 || leave.Backlog > 105 || leave.BacklogSeconds < 9.5 || leave.BacklogSeconds > 10.5 {
+		t.Errorf("when members leave: %+v", leave)
+	}
+	if r.DrainSeconds < 59 || r.DrainSeconds > 61 {
+		t.Errorf("drained after %g s, want 60", r.DrainSeconds)
+	}
+}
+
+// TestChurnScenario plays the scenario of a change: the lag at the change is the one
+// that was asked for, it is gone when churn says so, and the keys that are reordered
+// are some of those that churn moves.
+func TestChurnScenario(t *testing.T) {
+	const source, lag, rate = "example:flights", 4000, 500
+	content, file, err := scenario.OpenInput(source)
+	if err != nil {
+		t.Fatal(err)
+	}
+	in, err := ingest.Open("-", content)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer in.Close()
+	keys, _, err := ingest.Read(in, file, ingest.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	client, err := partition.Lookup("java")
+	if err != nil {
+		t.Fatal(err)
+	}
+	java := partition.Mapping{Client: client}
+	churner, err := placement.NewChurner(keys, partition.Side{Mapping: java, Partitions: 6}, java)
+	if err != nil {
+		t.Fatal(err)
+	}
+	churner.Parameters = placement.EffectParameters{Lag: lag, DrainRate: rate}
+	change := churner.Churn(9)
+	text, err := scenario.FromChurn(change, source)
+	if err != nil {
+		t.Fatal(err)
+	}
+	results := run(t, read(t, text), bench.RunOptions{})
+	if len(results) != 3 {
+		t.Fatalf("%d results, want one for each migration", len(results))
+	}
+	for _, r := range results {
+		if math.Abs(float64(r.LagMax)-lag) > .05*lag {
+			t.Errorf("%s: %d records wait on the fullest partition, want %d", r.Label, r.LagMax, lag)
+		}
+		if want := *change.Effects.Order.WindowSeconds; math.Abs(*r.ChangeBacklogSeconds-want) > .05*want {
+			t.Errorf("%s: they are done after %g s, want %g", r.Label, *r.ChangeBacklogSeconds, want)
+		}
+		if lost := r.KeysReordered > 0; lost != (r.Migration == "at-once") || r.KeysReordered > change.KeysMoved {
+			t.Errorf("%s: the order of %d keys is lost, and %d move", r.Label, r.KeysReordered, change.KeysMoved)
+		}
+	}
+}
+
+// TestChurnScenarioNames asserts that any file name and distribution is read again as
+// it was written.
+func TestChurnScenarioNames(t *testing.T) {
+	change := &placement.Churn{
+		From: placement.Side{Client: "java", Partitions: 1, KeyEncoding: "raw"}, To: placement.Side{Client: "java", Partitions: 2, KeyEncoding: "raw"}, SameMapping: true,
+		Records: 5, Flow: []placement.Flow{{Records: 5}}, Effects: &placement.Effects{Parameters: placement.EffectParameters{Lag: 5, DrainRate: 10}},
+	}
+	for _, source := range []string{"a b.csv", `C:\keys "x".csv`, "$HOME: #1.csv", "zipf:1.5,keys=7"} {
+		text, err := scenario.FromChurn(change, source)
+		if err != nil {
+			t.Fatal(err)
+		}
+		file, err := scenario.ReadFile(strings.NewReader(text), "t.yaml")
+		if err != nil {
+			t.Fatalf("%s: %v", source, err)
+		}
+		opened := ""
+		_, err = file.Scenario(scenario.Options{Open: func(name string) (io.ReadCloser, string, error) {
+			opened = name
+			return io.NopCloser(strings.NewReader("key,count\nk,5\n")), name, nil
+		}})
+		if err != nil || opened != source && !workload.IsKeySpace(source) {
+			t.Errorf("%s: opened %s, %v", source, opened, err)
+		}
+	}
+}
+
+// TestChurnScenarioLimits asserts that what cannot be simulated is refused instead of
+// written.
+func TestChurnScenarioLimits(t *testing.T) {
+	for _, row := range []struct {
+		lag  int64
+		rate float64
+		want string
+	}{
+		{1e12, 1, "1,000,000,000,000 records at 1 a second take more than a year"},
+		{math.MaxInt64, 1e-300, "take more than a year"},
+		{5, 1e12, "it would have workload.rate: 5e+11 records/s are above 1e+09"},
+	} {
+		change := &placement.Churn{
+			From: placement.Side{Client: "java", Partitions: 1, KeyEncoding: "raw"}, To: placement.Side{Client: "java", Partitions: 2, KeyEncoding: "raw"}, SameMapping: true,
+			Records: 5, Flow: []placement.Flow{{Records: 5}}, Effects: &placement.Effects{Parameters: placement.EffectParameters{Lag: row.lag, DrainRate: row.rate}},
+		}
+		if text, err := scenario.FromChurn(change, "keys.csv"); err == nil || !strings.Contains(err.Error(), row.want) {
+			t.Errorf("%d records at %g/s: %v, want %s\n%s", row.lag, row.rate, err, row.want, text)
+		}
+	}
+}

@@ -1,0 +1,262 @@
+package bench
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/scenario"
+	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/salting"
+	"github.com/keyspread/keyspread/salting/hotkeys"
+)
+
+const (
+	maxHeavyKeys    = 5       // listed in a result
+	watchedCounters = 1 << 12 // counts of watched keys on all partitions of a row, about
+	minWatchedKeys  = 64      // watched whatever the partitions
+)
+
+// watch returns the keys with the highest rates, whose records all rows count.
+func watchKeys(s *scenario.Scenario, rates *workload.Rates) *metrics.KeyWatch {
+	n := min(metrics.WatchedKeys, max(minWatchedKeys, watchedCounters/s.MaxPartitions()))
+	mean := rates.Mean()
+	var list []int32 // sorted
+	before := func(a, b int32) int { return cmp.Or(cmp.Compare(mean[b], mean[a]), cmp.Compare(a, b)) }
+	for k := range int32(len(mean)) {
+		if len(list) == n && before(k, list[n-1]) > 0 {
+			continue
+		}
+		at, _ := slices.BinarySearchFunc(list, k, before)
+		list = slices.Insert(list, at, k)
+		list = list[:min(len(list), n)]
+	}
+	return metrics.NewKeyWatch(len(mean), list)
+}
+
+// heaviest finds the partition that makes the imbalance.
+func (c *trial) heaviest(slot int) *Heaviest {
+	h := &Heaviest{Slot: slot}
+	if key, n, ok := c.keyLoads.Top(slot); ok {
+		h.TopKey = &KeyLoad{c.stream.keys.Text(int(key), c.scenario.Encoding), n}
+	}
+	return h
+}
+
+// heavyKeys lists heavy keys and what the strategy makes of them.
+func (c *trial) heavyKeys() []HeavyKey {
+	highest := c.phases[len(c.phases)-1].partitions
+	list := []HeavyKey{}
+	for _, k := range peaks(c.stream.rates, 0.5/float64(highest)) {
+		h := HeavyKey{KeyText: c.stream.keys.Text(int(k.key), c.scenario.Encoding), PeakShare: k.share, Splits: []KeySplit{}}
+		for _, p := range c.phases {
+			slots, of := salting.Parts(p.router, int(k.key))
+			if parts := len(slots); parts > 0 {
+				slices.Sort(slots)
+				h.Splits = append(h.Splits, KeySplit{p.partitions, parts, min(parts, of), len(slices.Compact(slots))})
+			}
+		}
+		list = append(list, h)
+	}
+	return list
+}
+
+// A peak is the largest share that a key has at any time.
+type peak struct {
+	key   int32
+	share float64
+}
+
+// peaks returns the keys with a share at some time, those with the largest first.
+func peaks(r *workload.Rates, share float64) []peak {
+	base := 0.0
+	for _, rate := range r.Base {
+		base += rate
+	}
+	times := []int64{0}
+	for _, w := range r.Windows {
+		times = append(times, w.From, w.To)
+	}
+	slices.Sort(times)
+	lowest := -1.0 // total at any time
+	highest := map[int32]float64{}
+	for _, t := range slices.Compact(times) {
+		if t >= r.Duration {
+			break
+		}
+		total, now := base, map[int32]float64{}
+		for _, w := range r.Windows {
+			if w.From <= t && t < w.To {
+				total += w.Rate
+				now[w.Key] += w.Rate
+			}
+		}
+		if total <= 0 {
+			continue
+		}
+		if lowest < 0 || total < lowest {
+			lowest = total
+		}
+		for k, rate := range now {
+			highest[k] = max(highest[k], (r.Base[k]+rate)/total)
+		}
+	}
+	if lowest > 0 {
+		for _, w := range r.ShareWindows(share) {
+			highest[w.Key] = max(highest[w.Key], min(1, w.Rate/lowest))
+		}
+		for k, rate := range r.Base {
+			if rate/lowest >= share { // windows hold others' records, too
+				highest[int32(k)] = max(highest[int32(k)], rate/lowest)
+			}
+		}
+	}
+	var list []peak
+	for _, k := range slices.Sorted(maps.Keys(highest)) {
+		if highest[k] >= share {
+			list = append(list, peak{k, highest[k]})
+		}
+	}
+	slices.SortStableFunc(list, func(a, b peak) int { return cmp.Compare(b.share, a.share) })
+	return list[:min(len(list), maxHeavyKeys)]
+}
+
+// entityName returns the name of a key or another entity.
+func (c *trial) entityName(i int) partition.KeyText {
+	if c.stream.Entities() > 0 {
+		return partition.TextOf(c.stream.EntityName(i))
+	}
+	return c.stream.keys.Text(i, c.scenario.Encoding)
+}
+
+// A detectionScore compares when producers take keys for hot with when they are by their
+// known mean rates.
+type detectionScore struct {
+	end            int64                // of the run
+	hotPeriods     map[int32][]interval // in which a key is hot, by what is known; in the order of time
+	flaggedAt      map[producerKey]int64
+	falsePositives map[int32]bool             // keys that are taken for hot outside of their spells
+	detectedBy     map[hotPeriod]map[int]bool // producers that detected it
+	flagged        map[int32]bool             // keys that are taken for hot at some time
+
+	switches  int
+	delays    []int64 // of each spell and producer that detected it
+	coolDowns []int64 // from the end of a spell until a key is cool again
+}
+
+type (
+	// A interval is a stretch of time.
+	interval struct{ from, to int64 }
+
+	// A producerKey is a producer that watches a key.
+	producerKey struct {
+		key    int32
+		source int
+	}
+
+	// A hotPeriod is one of those of a key.
+	hotPeriod struct {
+		key    int32
+		number int
+	}
+)
+
+func newDetectionScore(truth hotkeys.Source, end int64) *detectionScore {
+	d := &detectionScore{
+		end: end, hotPeriods: make(map[int32][]interval), flaggedAt: make(map[producerKey]int64),
+		falsePositives: make(map[int32]bool), detectedBy: make(map[hotPeriod]map[int]bool), flagged: make(map[int32]bool),
+	}
+	for now := int64(0); now < end; {
+		keys, until := truth.Hot(now)
+		until = min(until, end)
+		for _, k := range keys {
+			list := d.hotPeriods[k]
+			if n := len(list); n > 0 && list[n-1].to == now {
+				list[n-1].to = until
+			} else {
+				d.hotPeriods[k] = append(list, interval{now, until})
+			}
+		}
+		now = until
+	}
+	return d
+}
+
+// onSwitch takes down that a key becomes hot for a producer, or cools.
+func (d *detectionScore) onSwitch(s hotkeys.Switch) {
+	d.switches++
+	w := producerKey{int32(s.Key), s.Source}
+	if s.Hot {
+		d.flaggedAt[w] = s.At
+		d.flagged[w.key] = true
+		return
+	}
+	d.score(w, interval{d.flaggedAt[w], s.At}, true)
+	delete(d.flaggedAt, w)
+}
+
+// score takes down the time in which a producer took a key for hot, and whether it
+// ended within the run.
+func (d *detectionScore) score(w producerKey, hot interval, ended bool) {
+	right, last := false, interval{}
+	for i, s := range d.hotPeriods[w.key] {
+		if s.to <= hot.from || s.from >= hot.to {
+			continue
+		}
+		right, last = true, s
+		at := hotPeriod{w.key, i}
+		if d.detectedBy[at] == nil {
+			d.detectedBy[at] = make(map[int]bool)
+		}
+		if d.detectedBy[at][w.source] {
+			continue // again, after it had cooled too early
+		}
+		d.detectedBy[at][w.source] = true
+		d.delays = append(d.delays, max(0, hot.from-s.from))
+	}
+	switch {
+	case !right:
+		d.falsePositives[w.key] = true
+	case ended && hot.to > last.to:
+		d.coolDowns = append(d.coolDowns, hot.to-last.to)
+	}
+}
+
+// finish fills in a result. It is called once.
+func (d *detectionScore) finish(r *Result) {
+	order := func(a, b producerKey) int {
+		if a.key != b.key {
+			return int(a.key) - int(b.key)
+		}
+		return a.source - b.source
+	}
+	for _, w := range slices.SortedFunc(maps.Keys(d.flaggedAt), order) {
+		d.score(w, interval{d.flaggedAt[w], d.end}, false)
+	}
+	missed := map[int32]bool{}
+	for k, list := range d.hotPeriods {
+		for i := range list {
+			if len(d.detectedBy[hotPeriod{k, i}]) == 0 {
+				missed[k] = true
+			}
+		}
+	}
+	hot, invalid, not := len(d.flagged), len(d.falsePositives), len(missed)
+	r.HotKeys, r.FalseHotKeys, r.MissedHotKeys, r.HotSwitches = &hot, &invalid, &not, &d.switches
+	if len(d.delays) > 0 {
+		r.DetectionMeanSeconds, r.DetectionMaxSeconds = finite(meanSeconds(d.delays)), finite(seconds(slices.Max(d.delays)))
+	}
+	if len(d.coolDowns) > 0 {
+		r.CoolingMeanSeconds = finite(meanSeconds(d.coolDowns))
+	}
+}
+
+func meanSeconds(times []int64) float64 {
+	sum := int64(0)
+	for _, t := range times {
+		sum += t
+	}
+	return float64(sum) / float64(len(times)) / 1e9
+}

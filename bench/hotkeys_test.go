@@ -1,0 +1,137 @@
+package bench_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/scenario"
+	"github.com/keyspread/keyspread/salting/hotkeys"
+)
+
+// TestDetectionAgainstWhatIsKnown follows switches by hand. Key 1 is hot from 10 to 30
+// and from 50 to 60, key 2 from 40 on, key 3 never; the run ends at 100.
+func TestDetectionAgainstWhatIsKnown(t *testing.T) {
+	truth, err := hotkeys.AboveRate(hotkeys.Rates{Base: []float64{0, 1, 1, 1, 1}, Windows: []hotkeys.Window{
+		{Key: 1, From: 10e9, To: 30e9, Rate: 9}, {Key: 1, From: 50e9, To: 60e9, Rate: 9}, {Key: 2, From: 40e9, To: 300e9, Rate: 9},
+	}}, 5)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := bench.Detected(truth, 100e9, []hotkeys.Switch{
+		{Key: 1, Source: 0, At: 12e9, Hot: true}, // 2 s late
+		{Key: 1, Source: 1, At: 15e9, Hot: true}, // 5 s late
+		{Key: 1, Source: 0, At: 20e9},            // too early
+		{Key: 1, Source: 0, At: 25e9, Hot: true}, // again: no new delay
+		{Key: 1, Source: 0, At: 31e9},            // cools after 1 s
+		{Key: 1, Source: 1, At: 55e9},            // hot in both spells: no delay; cools before the end
+		{Key: 3, Source: 0, At: 70e9, Hot: true}, // false, until the end
+		{Key: 4, Source: 4, At: 80e9, Hot: true}, // false
+		{Key: 4, Source: 4, At: 83e9},
+	})
+	if *r.HotKeys != 3 || *r.FalseHotKeys != 2 || *r.MissedHotKeys != 1 || *r.HotSwitches != 9 {
+		t.Errorf("%d hot, %d false, %d missed, %d switches, want 3, 2, 1 (key 2), 9", *r.HotKeys, *r.FalseHotKeys, *r.MissedHotKeys, *r.HotSwitches)
+	}
+	if mean, highest, cool := *r.DetectionMeanSeconds, *r.DetectionMaxSeconds, *r.CoolingMeanSeconds; mean != 7.0/3 || highest != 5 || cool != 1 {
+		t.Errorf("delays of %v s on average and %v s at most, cool after %v s, want 7/3, 5, 1", mean, highest, cool)
+	}
+}
+
+const online = `
+name: online
+workload:
+  duration: 40s
+  rate: 1000/s
+  users: {count: 500, distribution: "zipf:0.6"}
+  hot: [{key: user-8831, rate: 900/s, from: 10s, to: 25s}]
+  producers: 3
+topic: {partitions: [12], client: java}
+consumers: {members: 4, service: {rate: 1200/s}}
+strategies: [key-hash, {salted: {above: 300/s, salts: 4}}, {salted: {above: 300/s, salts: 4, detect: online, window: 6s}},
+  {isolated: {above: 300/s, partitions: 3, salts: 3, detect: online, window: 6s}}]
+changes: [{at: 18s, partitions: 18}]
+`
+
+// TestOnlineDetection asserts the delays of a key at three times the threshold, what
+// detection costs beside what is known, and that neither the length of batches nor
+// another partition count changes what is detected.
+func TestOnlineDetection(t *testing.T) {
+	results := run(t, read(t, online), bench.RunOptions{})
+	for _, r := range results[2:] {
+		if *r.HotKeys != 1 || *r.FalseHotKeys != 0 || *r.MissedHotKeys != 0 || *r.HotSwitches != 6 {
+			t.Errorf("%s: %d hot, %d false, %d missed, %d switches, want user-8831 on and off at 3 producers",
+				r.Label, *r.HotKeys, *r.FalseHotKeys, *r.MissedHotKeys, *r.HotSwitches)
+			continue
+		}
+		// The window covers 3 to 6 s, of which a third is enough.
+		if mean, highest := *r.DetectionMeanSeconds, *r.DetectionMaxSeconds; mean < 1 || highest > 2.2 || mean > highest {
+			t.Errorf("%s: detected after %v s, %v s at most, want 1 to 2 s", r.Label, mean, highest)
+		}
+		if cool := *r.CoolingMeanSeconds; cool <= 0 || cool > 6 {
+			t.Errorf("%s: cool after %v s, want up to 6 s", r.Label, cool)
+		}
+		if r.KeysReordered == 0 || len(r.WorstKeys) == 0 || r.WorstKeys[0].Name() != "user-8831" {
+			t.Errorf("%s: no order is lost: %+v", r.Label, r.WorstKeys)
+		}
+		// Nothing is told of known rates.
+		if known := results[1]; known.HotSwitches != nil || known.DetectionMeanSeconds != nil {
+			t.Errorf("%s has delays", known.Label)
+		}
+	}
+	if known, found := *results[1].Imbalance, *results[2].Imbalance; found > 1.15*known {
+		t.Errorf("imbalance %v if hot keys are detected, %v if they are known", found, known)
+	}
+	s := read(t, online)
+	for i, r := range run(t, s, bench.RunOptions{}.WithBatchSize(7)) {
+		if asJSON(t, r) != asJSON(t, results[i]) {
+			t.Errorf("%s: batches of 7 change the result", r.Label)
+		}
+	}
+}
+
+func TestDetectionIsChecked(t *testing.T) {
+	for parameters, want := range map[string]string{
+		"top: 3, detect: online":                    "detect: producers detect only what is above a threshold",
+		"above: 300/s, window: 6s":                  "window: what is known needs no window",
+		"above: 300/s, cool: 50 %":                  "cool: what is known needs no hysteresis",
+		"above: 300/s, detect: online, cool: 120 %": "is not from above 0 to 100 %",
+		"above: 300/s, detect: offline":             `"offline"`,
+		"above: 0/s, detect: online":                "every key is above 0/s",
+		"above: 300/s, detect: online, window: 0s":  "window",
+		"above: 300/s, detect: online, windows: 3s": "did you mean window?",
+		"above: 100 %, detect: online":              "no key has more than 100%",
+	} {
+		text := strings.Replace(online, "above: 300/s, salts: 4, detect: online, window: 6s", parameters, 1)
+		if _, err := scenario.Read(strings.NewReader(text), "t.yaml", scenario.Options{Open: scenario.Opener("")}); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: error %v, want %q", parameters, err, want)
+		}
+	}
+}
+
+// TestSwitchesCostOrder: a key that is isolated all the time keeps its order; one
+// that is detected moves when it becomes hot, while its last records still wait at
+// home, and when it cools.
+func TestSwitchesCostOrder(t *testing.T) {
+	head, _, _ := strings.Cut(online, "strategies")
+	text := strings.Replace(head, "rate: 1200/s", "rate: 700/s", 1) + "strategies: [{isolated: {keys: [user-8831], partitions: 3}}, {isolated: {above: 300/s, partitions: 3, detect: online, window: 6s}}]\n"
+	results := run(t, read(t, text), bench.RunOptions{})
+	if still := results[0]; still.ReorderedRecords != 0 {
+		t.Errorf("%s: %d records are reordered", still.Label, still.ReorderedRecords)
+	}
+	moved := results[1]
+	if moved.KeysReordered != 1 || moved.ReorderedRecords < 100 || moved.ReorderedRecords > 4000 || moved.FanOutMax != 2 {
+		t.Errorf("%s: %d records of %d keys are reordered over %d partitions, want some hundred of one over 2",
+			moved.Label, moved.ReorderedRecords, moved.KeysReordered, moved.FanOutMax)
+	}
+}
+
+// TestDetectionTakesBoundedMemory: many producers with many counters are refused.
+func TestDetectionTakesBoundedMemory(t *testing.T) {
+	for _, strat := range []string{"{salted: {above: 0.001/s, detect: online}}", "{w-choices: {above: 0.01 %}}"} {
+		s := read(t, strings.Replace(strings.Replace(online, "producers: 3", "producers: 1000000", 1), "users: {count: 500", "users: {count: 50000", 1),
+			"strategies=["+strat+"]")
+		if _, err := bench.Run(t.Context(), s, bench.RunOptions{}); err == nil || !strings.Contains(err.Error(), "take too much memory: want 16777216 in all: write ") {
+			t.Errorf("%s: error %v", strat, err)
+		}
+	}
+}

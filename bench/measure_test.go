@@ -1,0 +1,454 @@
+package bench_test
+
+import (
+	"fmt"
+	"io"
+	"math"
+	"math/rand/v2"
+	"strings"
+	"testing"
+
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/scenario"
+)
+
+// slow has two consumers that get a thousand records a second each, of which they do
+// two thousand.
+const slow = `
+name: slow
+workload: {duration: 60s, rate: 2000/s, users: {count: 1000}, arrivals: constant}
+topic: {partitions: [2]}
+consumers: {members: 2, service: {rate: 2000/s}, changes: [CHANGE]}
+strategies: [round-robin]
+assert: ["loadMax <= 1"]
+`
+
+// TestLoadCountsSlowTimes compares with arithmetic: half a second of work comes each
+// second, 30 in all, and what a consumer can do is its speed times its time.
+func TestLoadCountsSlowTimes(t *testing.T) {
+	for change, want := range map[string]float64{
+		"":                                0.5,
+		"{at: 1s, member: 1, speed: 0.2}": 30 / (1 + 59*0.2),
+		"{at: 10s, member: 1, speed: 0.5, until: 30s}":         30 / (40 + 20*0.5),
+		"{at: 10s, member: 1, stop: true, until: 40s}":         30.0 / 30,
+		"{at: 10s, member: 1, stop: true, until: 50s}":         30.0 / 20,
+		"{at: 10s, member: 0, speed: 2}":                       30.0 / 60, // of the other
+		"{at: 0s, member: 1, speed: 0.000001}":                 30 / 60e-6,
+		"{at: 30s, member: 1, stop: true, sessionTimeout: 0s}": 45.0 / 60, // the other does it all then
+	} {
+		for _, threads := range []string{"per-member", "per-partition"} {
+			if strings.Contains(change, "sessionTimeout") && threads == "per-partition" {
+				want = 30.0 / 60 // the partition goes on, with another owner
+			}
+			s := read(t, strings.Replace(slow, "CHANGE", change, 1), "consumers.threads="+threads)
+			results := run(t, s, bench.RunOptions{})
+			r := results[0]
+			if math.Abs(r.LoadMax-want) > 0.002*want {
+				t.Errorf("%q %s: load %g, want %g", change, threads, r.LoadMax, want)
+			}
+			warned := len(r.Warnings) > 0 && strings.Contains(r.Warnings[0], "more work than it can do")
+			if over := r.LoadMax > 1; warned != over || len(bench.Violations(s, results)) > 0 != over {
+				t.Errorf("%q %s: load %g, warnings %q, breaches %v", change, threads, r.LoadMax, r.Warnings, bench.Violations(s, results))
+			}
+		}
+	}
+}
+
+// TestLoadOfAddedPartitions: a partition that is there for half of the run can do
+// half as much.
+func TestLoadOfAddedPartitions(t *testing.T) {
+	r := run(t, read(t, `
+name: grows
+workload: {duration: 20s, rate: 4000/s, arrivals: constant, users: {count: 10}}
+topic: {partitions: [4]}
+consumers: {members: 8, threads: per-partition, service: {rate: 2000/s}}
+strategies: [round-robin]
+changes: [{at: 10s, partitions: 8}]
+`), bench.RunOptions{})[0]
+	// 1000/s on each of 4 for 10 s, then 500/s on each of 8.
+	if want := 15.0 / 40; math.Abs(r.LoadMax-want) > 0.001 {
+		t.Errorf("load %g, want %g", r.LoadMax, want)
+	}
+	for i, l := range r.Load {
+		if want := map[bool]float64{true: 15000, false: 5000}[i < 4]; math.Abs(l.Even-want) > 2 {
+			t.Errorf("even share of partition %d is %g, want %g", i, l.Even, want)
+		}
+	}
+}
+
+// TestSeriesReachesTheDrain of a consumer so slow that it works on for twenty times
+// the run, and of one that does for a million times.
+func TestSeriesReachesTheDrain(t *testing.T) {
+	for speed, drained := range map[string]float64{"0.02": 500, "0.00001": 1e6} {
+		r := run(t, read(t, `
+name: drains
+workload: {duration: 20s, rate: 1000/s, arrivals: constant, users: {count: 10}}
+topic: {partitions: [1]}
+consumers: {members: 1, service: {rate: 2000/s}, changes: [{at: 0s, member: 0, speed: `+speed+`}]}
+strategies: [key-hash]
+`), bench.RunOptions{})[0]
+		last := r.Series[len(r.Series)-1]
+		if end := r.DurationSeconds + r.DrainSeconds; math.Abs(end-drained) > 0.01*drained || last.Seconds < end || last.LagTotal > 0 || len(r.Series) > 600 {
+			t.Errorf("speed %s: drained at %g, want %g; %d points until %+v", speed, end, drained, len(r.Series), last)
+		}
+		if r.Series[0].Seconds != 1 || r.Series[19].Seconds != 20 {
+			t.Errorf("speed %s: the run itself has lost its points: %+v", speed, r.Series[:20])
+		}
+		// The last record came at 20 s and is done in the end.
+		if math.Abs(r.AgeMaxSeconds-(drained-20)) > 0.001*drained || math.Abs(r.AgeMaxSeconds-*r.LatencyMaxSeconds) > 1e-9*drained {
+			t.Errorf("speed %s: largest age %g, latency %g", speed, r.AgeMaxSeconds, *r.LatencyMaxSeconds)
+		}
+		if r.LagEpisodes != 1 || *r.LagFromSeconds < 2 || *r.LagFromSeconds > 3 || *r.LagUntilSeconds < drained/4 || *r.LagUntilSeconds > r.DurationSeconds+r.DrainSeconds {
+			t.Errorf("speed %s: lag %d times, from %g until %g", speed, r.LagEpisodes, *r.LagFromSeconds, *r.LagUntilSeconds)
+		}
+	}
+}
+
+// TestLagSpells: bursts of twice what a consumer does, each drained before the next.
+func TestLagSpells(t *testing.T) {
+	r := run(t, read(t, `
+name: bursts
+workload:
+  duration: 60s
+  rate: 1/s
+  arrivals: constant
+  users: {count: 1}
+  hot: [{key: user-0, rate: 2000/s, from: 10s, to: 15s}, {key: user-0, rate: 2000/s, from: 30s, to: 35s}]
+topic: {partitions: [1]}
+consumers: {service: {rate: 1000/s}}
+strategies: [key-hash]
+`), bench.RunOptions{})[0]
+	// 1000/s more than it can do: above 1000 from 11 s on, down to 500 at 19.5 s.
+	if r.LagAbove != 1000 || r.LagEpisodes != 2 || *r.LagFromSeconds < 11 || *r.LagFromSeconds > 12 || *r.LagUntilSeconds != 40 || math.Abs(r.LagLongestSeconds-8) > 1 || math.Abs(r.LagTotalSeconds-16) > 2 {
+		t.Errorf("above %d: %d times, from %g until %g, longest %g of %g", r.LagAbove, r.LagEpisodes, *r.LagFromSeconds, *r.LagUntilSeconds, r.LagLongestSeconds, r.LagTotalSeconds)
+	}
+}
+
+// TestHeavyKeys asserts what is said of keys that dominate, by what is known of them:
+// twelve salts of user-8831 reach five of six partitions.
+func TestHeavyKeys(t *testing.T) {
+	results := run(t, read(t, `
+name: heavy
+workload: {duration: 10s, rate: 1000/s, users: {count: 100}, tenants: {count: 7}, sizes: {uniform: {min: 10B, max: 2KiB}}, hot: [{key: user-8831, rate: 3000/s, from: 2s, to: 6s}]}
+topic: {partitions: [6], client: java}
+consumers: {service: {rate: 100000/s}}
+strategies: [key-hash, {salted: {keys: [user-8831], salts: 12}}, two-choices]
+`), bench.RunOptions{})
+	for _, r := range results {
+		top := r.Heaviest.TopKey
+		if r.Tenants != 7 || r.BytesImbalance == nil || *r.BytesImbalance < 1 {
+			t.Errorf("%s: %d tenants, imbalance of bytes %v", r.Label, r.Tenants, r.BytesImbalance)
+		}
+		if len(r.HeavyKeys) != 1 || r.HeavyKeys[0].Name() != "user-8831" || math.Abs(r.HeavyKeys[0].PeakShare-0.75) > 0.01 {
+			t.Fatalf("%s: %s", r.Label, asJSON(t, r.HeavyKeys))
+		}
+		if l := r.Load[r.Heaviest.Slot]; math.Abs(float64(l.Records)/l.Even-*r.Imbalance) > 1e-9 || top.Name() != "user-8831" {
+			t.Errorf("%s: heaviest %s of %s", r.Label, asJSON(t, r.Heaviest), asJSON(t, r.Load))
+		}
+	}
+	if n := results[0].Heaviest.TopKey.Records; n < 11_600 || n > 12_400 {
+		t.Errorf("%d records of the hot key, want 12,000", n)
+	}
+	want := [][]bench.KeySplit{{}, {{Partitions: 6, Parts: 12, Possible: 6, Reached: 5}}, {{Partitions: 6, Parts: 2, Possible: 2, Reached: results[2].FanOutMax}}}
+	for i, r := range results {
+		if got := asJSON(t, r.HeavyKeys[0].Splits); got != asJSON(t, want[i]) {
+			t.Errorf("%s: %s, want %s", r.Label, got, asJSON(t, want[i]))
+		}
+	}
+}
+
+// TestTopKeyOfTheHeaviest recounts every key of a small stream without a router of
+// its own: with one partition all records are on it.
+func TestTopKeyOfTheHeaviest(t *testing.T) {
+	r := run(t, read(t, `
+name: one
+workload: {duration: 10s, rate: 1000/s, arrivals: constant, users: {count: 3, distribution: "zipf:1"}}
+topic: {partitions: [1]}
+consumers: {service: {rate: 100000/s}}
+strategies: [key-hash]
+`), bench.RunOptions{})[0]
+	// Shares 6/11, 3/11 and 2/11.
+	if k := r.Heaviest.TopKey; k.Name() != "user-0" || math.Abs(float64(k.Records)-10000*6.0/11) > 250 {
+		t.Errorf("%s has %d records", k.Name(), k.Records)
+	}
+}
+
+// TestBytesImbalance: sizes are what differs, when all records go in turn.
+func TestBytesImbalance(t *testing.T) {
+	r := run(t, read(t, small, "topic.partitions=[4]"), bench.RunOptions{})[5]
+	if r.Strategy != "round-robin" || *r.Imbalance > 1.002 || *r.BytesImbalance < 1.002 || *r.BytesImbalance > 1.05 {
+		t.Errorf("%s: imbalance %g, of bytes %g", r.Strategy, *r.Imbalance, *r.BytesImbalance)
+	}
+}
+
+func TestBenchmarkNames(t *testing.T) {
+	names := bench.NewBenchmarkNames("a b/c")
+	for _, want := range []string{
+		"Strategy/scenario=a_b_c/strategy=salted(above_500_s,_salts_4)/partitions=6",
+		"Strategy/scenario=a_b_c/strategy=salted(above_500_s,_salts_4)/partitions=6#01",
+	} {
+		if got := names.Row("salted(above=500/s, salts=4)", 6); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
+// replay returns a scenario with 6 partitions that replays a trace. For each millisecond,
+// send returns the rows of that time as "key,tenant".
+func replay(t *testing.T, seconds int, send func(ms int) []string, yaml string, set ...string) *scenario.Scenario {
+	t.Helper()
+	var trace strings.Builder
+	trace.WriteString("time,key,tenant\n")
+	for ms := range seconds * 1000 {
+		for _, row := range send(ms) {
+			fmt.Fprintf(&trace, "%d,%s\n", 1_700_000_000_000+int64(ms), row)
+		}
+	}
+	yaml = "name: t\nworkload: {replay: {trace: t.csv}}\ntopic: {partitions: [6]}\n" + yaml
+	s, err := scenario.Read(strings.NewReader(yaml), "t.yaml", scenario.Options{
+		Set: set,
+		Open: func(name string) (io.ReadCloser, string, error) {
+			return io.NopCloser(strings.NewReader(trace.String())), name, nil
+		},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+func TestLagBetweenSamples(t *testing.T) {
+	s := replay(t, 100, func(ms int) []string {
+		switch {
+		case ms == 80_100:
+			return strings.Fields(strings.Repeat("a,x ", 500))
+		case ms%1000 == 0:
+			return []string{"a,x"}
+		}
+		return nil
+	}, `
+consumers: {service: {rate: 1000/s}}
+strategies: [key-hash, shared: {fair: true}]
+assert: ["lag <= 10"]`)
+	results := run(t, s, bench.RunOptions{})
+	for _, r := range results {
+		if r.LagMax != 500 {
+			t.Errorf("%s: maximum lag %d, want 500", r.Label, r.LagMax)
+		}
+	}
+	if got := bench.Violations(s, results); len(got) != 2 {
+		t.Errorf("breaches %v, want 2", got)
+	}
+}
+
+// warns reports whether a warning of r contains text.
+func warns(r *bench.Result, text string) bool {
+	return strings.Contains(strings.Join(r.Warnings, "\n"), text)
+}
+
+// botBurst sends 20 records/s of 1,000 users. A bot adds 40/s during the sixth minute.
+func botBurst(ms int) (variants []string) {
+	if ms%50 == 0 {
+		variants = append(variants, fmt.Sprintf("u%d,users", ms/50%1000))
+	}
+	if ms%25 == 0 && ms/60_000 == 5 {
+		variants = append(variants, "bot,bots")
+	}
+	return variants
+}
+
+// steady loads four consumers to 50%.
+const steady = `
+name: steady
+workload: {duration: 60s, rate: 2000/s, users: {count: 1000}, sizes: {fixed: 1kB}}
+topic: {partitions: [4]}
+consumers: {service: {rate: 1000/s, distribution: exponential}}
+strategies: [round-robin]
+assert: ["busiest <= 100 %"]
+`
+
+const bursts = "workload.arrivals={bursts: {onShare: 0.2, period: 10s}}"
+
+func TestPeakUtilisation(t *testing.T) {
+	const slowed = "consumers.changes=[{at: 10s, member: 1, speed: 0.25, until: 20s}]"
+	for name, c := range map[string]struct {
+		scenario *scenario.Scenario
+		want     float64
+	}{
+		"steady": {read(t, steady), 0.5},
+		"noisy": {read(t, steady, "workload.duration=2h", "workload.rate=9/s", "topic.partitions=[1]",
+			"consumers.service.rate=10/s"), 0.9},
+		"bursts":      {read(t, steady, bursts), 2.5},
+		"bytes":       {read(t, steady, bursts, "consumers.service.rate=1MB/s"), 2.5},
+		"diurnal":     {read(t, steady, "workload.arrivals={diurnal: {amplitude: 0.8, day: 1m}}"), 0.9},
+		"slow member": {read(t, steady, slowed), 2},
+		"slow thread": {read(t, steady, slowed, "consumers.threads=per-partition"), 2},
+		"trace":       {replay(t, 1800, botBurst, "consumers: {service: {rate: 20/s}}\nassert: [busiest <= 1]"), (40 + 20.0/6) / 20},
+	} {
+		results := run(t, c.scenario, bench.RunOptions{SkipVictims: true})
+		r := results[0]
+		if math.Abs(r.UtilisationMax/c.want-1) > 0.05 {
+			t.Errorf("%s: peak utilisation %.3f, want %.3f", name, r.UtilisationMax, c.want)
+		}
+		breaches := bench.Violations(c.scenario, results)
+		if over := c.want > 1; warns(r, "overloaded") != over || len(breaches) > 0 != over {
+			t.Errorf("%s: warnings %q, breaches %v", name, r.Warnings, breaches)
+		}
+	}
+}
+
+func TestHotKeysPerWindow(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	// poisson has 10 keys whose rates per second depend on the time.
+	poisson := func(rate func(key, second int) float64) func(int) []string {
+		return func(ms int) (variants []string) {
+			for key := range 10 {
+				if random.Float64() < rate(key, ms/1000)/1000 {
+					variants = append(variants, fmt.Sprintf("k%d,x", key))
+				}
+			}
+			return variants
+		}
+	}
+	either := func(is bool, yes, no float64) float64 {
+		if is {
+			return yes
+		}
+		return no
+	}
+	noise := poisson(func(_, _ int) float64 { return 8 })
+	small := poisson(func(key, s int) float64 { return either(key == 0 && s/60 == 4, 13, 8) })
+	periodic := poisson(func(key, s int) float64 { return either(key == 0 && s%20 < 2, 40, 1) })
+	together := poisson(func(_, s int) float64 { return either(s/60 == 4, 30, 1) })
+	trace := func(send func(int) []string, above string) *scenario.Scenario {
+		return replay(t, 600, send, "consumers: {service: {rate: 20/s}}\nstrategies: [salted: {above: "+above+"}]")
+	}
+	synthetic := func(set ...string) *scenario.Scenario { // 20/s per key
+		return read(t, steady, append(set, "workload.rate=200/s", "workload.users.count=10",
+			"strategies=[salted: {above: 30/s}]")...)
+	}
+	for name, c := range map[string]struct {
+		scenario *scenario.Scenario
+		want     int
+	}{
+		"bot by rate":            {trace(botBurst, "10/s"), 1},
+		"bot below the rate":     {trace(botBurst, "41/s"), 0},
+		"bot by share":           {trace(botBurst, "60%"), 1},
+		"noise by rate":          {trace(noise, "10/s"), 0},
+		"noise by share":         {trace(noise, "12%"), 0},
+		"small rise":             {trace(small, "10/s"), 1},
+		"periodic":               {trace(periodic, "10/s"), 1},
+		"all keys by rate":       {trace(together, "10/s"), 10},
+		"all keys by share":      {trace(together, "15%"), 0},
+		"poisson":                {synthetic(), 0},
+		"bursts":                 {synthetic(bursts), 10},
+		"bursts within a second": {synthetic("workload.arrivals={bursts: {onShare: 0.2, period: 10ms}}"), 0},
+		"diurnal":                {synthetic("workload.arrivals={diurnal: {amplitude: 0.8, day: 1m}}"), 10},
+		"sessions": {synthetic("workload.key=session", "workload.sessions={duration: 1h}",
+			"workload.hot=[{key: bot, rate: 100/s, from: 10s, to: 15s}]"), 1},
+	} {
+		if got := *run(t, c.scenario, bench.RunOptions{SkipVictims: true})[0].HotKeys; got != c.want {
+			t.Errorf("%s: %d hot keys, want %d", name, got, c.want)
+		}
+	}
+}
+
+func TestBurstInRepeatedTrace(t *testing.T) {
+	s := replay(t, 1800, botBurst, "consumers: {service: {rate: 20/s}}\nstrategies: [isolated: {above: 10/s}]",
+		"workload.replay.repeat=true", "workload.duration=40m")
+	r := run(t, s, bench.RunOptions{})[0]
+	if got := r.Load[5].Records; got != 2*2400 {
+		t.Errorf("%d records are isolated, want both bursts of 2400", got)
+	}
+	if len(r.HeavyKeys) != 1 || math.Abs(r.HeavyKeys[0].PeakShare-2.0/3) > 0.01 {
+		t.Errorf("heavy keys %s, want bot with two thirds", asJSON(t, r.HeavyKeys))
+	}
+	if got := r.NoisyTenants[0].Tenant; got != "bots" {
+		t.Errorf("the noisy tenant is %s, want bots", got)
+	}
+}
+
+func TestNoEffectWarning(t *testing.T) {
+	const none = "the strategy has no effect"
+	for _, c := range []struct{ strategy, set, want string }{
+		{"key-hash", "", ""},
+		{"salted: {top: 1}", "", ""},
+		{"shared: {fair: true}", "", ""},
+		{"shared: {quota: {rate: 10/s}}", "", ""},
+		{"salted: {top: 1, salts: 1}", "", none},
+		{"salted: {top: 1, salts: 1}", "changes=[{at: 1s, partitions: 8}]", none},
+		{"salted: {above: 1000/s}", "workload.nullShare=0.2", "no key is hot, so " + none},
+		{"isolated: {above: 1000/s}", "", "the handling of hot keys has no effect"},
+		{"two-choices", "topic.partitions=[1]", none},
+		{"two-choices", "consumers.members=1", "one consumer reads all partitions"},
+		{"shared: {quota: {rate: 1e6/s}}", "", none},
+		{"shared: {fair: true}", "workload.tenants.count=1", none},
+		{"shared: {fair: true, quota: {rate: 1e6/s}}", "", "the quota has no effect"},
+		{"dedicated: {top: 1, fair: true}", "workload.tenants.count=2", "fair queuing has no effect"},
+		{"shuffle-shard: {partitions: 4}", "", "has no effect"},
+	} {
+		set := []string{"workload.duration=2s", "workload.tenants={count: 5}", "strategies=[" + c.strategy + "]"}
+		if c.set != "" {
+			set = append(set, c.set)
+		}
+		r := run(t, read(t, steady, set...), bench.RunOptions{SkipVictims: true})[0]
+		if warns(r, "no effect") != (c.want != "") || !warns(r, c.want) {
+			t.Errorf("%s %s: warnings %q, want %q", c.strategy, c.set, r.Warnings, c.want)
+		}
+	}
+}
+
+// runResequencer runs a split key with a re-sequencer of the limits.
+func runResequencer(t *testing.T, limits string) *bench.Result {
+	t.Helper()
+	text := fmt.Sprintf(`
+name: split
+workload: {duration: 20s, rate: 2000/s, arrivals: poisson, users: {count: 500, distribution: "zipf:1"}}
+topic: {partitions: [6]}
+consumers: {members: 6, service: {rate: 500/s, distribution: exponential}%s}
+strategies: [two-choices]
+changes: [{at: 10s, partitions: 8}]
+`, limits)
+	s, err := scenario.Read(strings.NewReader(text), "split.yaml", scenario.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	results, err := bench.Run(t.Context(), s, bench.RunOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return results[0]
+}
+
+// TestResequencerLimits asserts that a re-sequencer with ample limits does what the
+// figures without limits say, that tight ones hold, and what they cost.
+func TestResequencerLimits(t *testing.T) {
+	if r := runResequencer(t, ""); r.LimitedLateShare != nil || r.LimitedHeldMax != nil {
+		t.Error("there are figures of a re-sequencer that is not there")
+	}
+	ample := runResequencer(t, ", resequencer: {records: 1000000, wait: 1h}")
+	if *ample.LimitedLateShare != 0 || *ample.LimitedGivenUp != 0 || *ample.LimitedMaxSeconds != ample.ResequencerMaxSeconds ||
+		math.Abs(*ample.LimitedMeanSeconds-ample.ResequencerMeanSeconds) > 1e-9 || int64(*ample.LimitedHeldMax) < ample.ResequencerMax || ample.ReorderedRecords == 0 {
+		t.Errorf("with ample limits: late %v, given up %d, waits %v and %v, %d held; without %v, %v, %d",
+			*ample.LimitedLateShare, *ample.LimitedGivenUp, *ample.LimitedMeanSeconds, *ample.LimitedMaxSeconds, *ample.LimitedHeldMax,
+			ample.ResequencerMeanSeconds, ample.ResequencerMaxSeconds, ample.ResequencerMax)
+	}
+	short := runResequencer(t, ", resequencer: {wait: 2ms}")
+	if *short.LimitedMaxSeconds > 0.002 || *short.LimitedLateShare <= 0 || *short.LimitedMeanSeconds >= *ample.LimitedMeanSeconds {
+		t.Errorf("with 2 ms: late %v, waits %v and %v", *short.LimitedLateShare, *short.LimitedMeanSeconds, *short.LimitedMaxSeconds)
+	}
+	small := runResequencer(t, ", resequencer: {records: 3}")
+	if *small.LimitedHeldMax != 3 || *small.LimitedLateShare <= 0 || math.Abs(*small.LimitedLateShare-float64(*small.LimitedGivenUp)/float64(small.Records)) > 1e-12 {
+		t.Errorf("with room for 3: %d held, %d given up, late %v of %d", *small.LimitedHeldMax, *small.LimitedGivenUp, *small.LimitedLateShare, small.Records)
+	}
+}
+
+func TestResequencerNeedsLimits(t *testing.T) {
+	const text = "name: x\nworkload: {duration: 1s, rate: 10/s, users: {count: 5}}\nconsumers: {service: {rate: 5/s}, resequencer: {%s}}\nstrategies: [key-hash]\n"
+	for limits, want := range map[string]string{"": "nothing limits it", "records: -1": "-1 is not from 1", "wait: 0s": "0s is not above 0"} {
+		_, err := scenario.Read(strings.NewReader(fmt.Sprintf(text, limits)), "x.yaml", scenario.Options{})
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("resequencer {%s}: %v, want %q", limits, err, want)
+		}
+	}
+}

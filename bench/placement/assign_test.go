@@ -1,0 +1,153 @@
+package placement_test
+
+import (
+	"context"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/partition/assignor"
+)
+
+// assign shares out topics, which must not fail.
+func assign(t *testing.T, topics []placement.GroupTopic, assignors []assignor.Assignor, members ...int) []*placement.Assignment {
+	t.Helper()
+	r, err := placement.Assign(context.Background(), topics, placement.Records, assignors, members)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r.Assignments
+}
+
+// TestAssignCases are published questions.
+func TestAssignCases(t *testing.T) {
+	// A03: https://github.com/zendesk/ruby-kafka/issues/647
+	topics := []placement.GroupTopic{placement.EvenTopic("t0", 4), placement.EvenTopic("t1", 1), placement.EvenTopic("t2", 1)}
+	both := assign(t, topics, []assignor.Assignor{assignor.Range, assignor.RoundRobin}, 3)
+	for i, want := range []struct {
+		heaviest int64
+		useful   int
+	}{{4, 4}, {2, 6}} {
+		if a := both[i]; a.Heaviest != want.heaviest || *a.UsefulMembers != want.useful || a.Idle != 0 {
+			t.Errorf("A03, %s: %d at most, %d useful members, %d idle, want %+v", a.Assignor, a.Heaviest, *a.UsefulMembers, a.Idle, want)
+		}
+	}
+
+	// A07: one of 16 partitions has 70 % of the traffic and its part of the rest.
+	hot := placement.GroupTopic{Topic: "orgs", Load: slices.Repeat([]int64{1875}, 16)}
+	hot.Load[6] = 71875
+	for _, a := range assign(t, []placement.GroupTopic{hot}, assignor.All(), 16, 40) {
+		if math.Abs(*a.Speedup-1.39) > 0.005 || a.Heaviest != 71875 || *a.Floor != *a.Imbalance || a.Idle != len(a.Members)-16 {
+			t.Errorf("A07, %s with %d members: %.3f times one member's, %d idle", a.Assignor, len(a.Members), *a.Speedup, a.Idle)
+		}
+		if a.Assignor == string(assignor.ByLoad) && *a.UsefulMembers != 2 {
+			t.Errorf("A07: %d members are useful if loads are known, want 2", *a.UsefulMembers)
+		}
+	}
+}
+
+// TestAssignBounds tries all assignments of a few partitions: none is below the floor,
+// and the members are said to be useful that the assignor makes use of.
+func TestAssignBounds(t *testing.T) {
+	reached := 0
+	for seed := range uint64(150) {
+		r := rand.New(rand.NewPCG(seed, 1))
+		topic := placement.GroupTopic{Topic: "t", Load: make([]int64, 1+r.IntN(7))}
+		var total int64
+		for p := range topic.Load {
+			topic.Load[p] = 1 + r.Int64N(50)
+			total += topic.Load[p]
+		}
+		var steps []int
+		for n := range 9 {
+			steps = append(steps, n+1)
+		}
+		for _, a := range []assignor.Assignor{assignor.Range, assignor.ByLoad} {
+			lowest, useful := int64(math.MaxInt64), 0
+			for _, n := range steps {
+				one := assign(t, []placement.GroupTopic{topic}, []assignor.Assignor{a}, n)[0]
+				best := float64(lightest(topic.Load, make([]int64, n))) * float64(n) / float64(total)
+				if *one.Floor > best+1e-9 || *one.Imbalance < best-1e-9 {
+					t.Fatalf("seed %d, %d members: floor %g, best %g, %s %g", seed, n, *one.Floor, best, a, *one.Imbalance)
+				}
+				if best-*one.Floor < 1e-9 {
+					reached++
+				}
+				if one.Heaviest < lowest {
+					lowest, useful = one.Heaviest, n
+				}
+				if n == len(steps) && *one.UsefulMembers != useful {
+					t.Errorf("seed %d, %s: %d useful members, want %d", seed, a, *one.UsefulMembers, useful)
+				}
+			}
+		}
+	}
+	if all := 150 * 2 * 9; reached < all*3/4 {
+		t.Errorf("only %d of %d floors can be reached", reached, all)
+	}
+}
+
+// lightest tries all ways to share out what is left and returns the least load that the
+// heaviest member can have.
+func lightest(left, carried []int64) int64 {
+	if len(left) == 0 {
+		return slices.Max(carried)
+	}
+	best := int64(math.MaxInt64)
+	for m := range carried {
+		carried[m] += left[0]
+		best = min(best, lightest(left[1:], carried))
+		if carried[m] -= left[0]; carried[m] == 0 {
+			break // the members after it carry nothing either
+		}
+	}
+	return best
+}
+
+// TestAssignSteps follows a member who joins and leaves.
+func TestAssignSteps(t *testing.T) {
+	steps := assign(t, []placement.GroupTopic{placement.EvenTopic("b", 4), placement.EvenTopic("a", 8)}, []assignor.Assignor{assignor.RoundRobin, assignor.Sticky}, 3, 4, 3)
+	var moved, before []int
+	for _, a := range steps {
+		moved, before = append(moved, a.Moved), append(before, a.MembersBefore)
+		partitions := 0
+		for _, m := range a.Members {
+			partitions += len(m.Partitions)
+		}
+		if first := a.Members[0].Partitions[0]; partitions != 12 || first.Topic != "a" {
+			t.Errorf("%d members: %d partitions, the first of %s", len(a.Members), partitions, first.Topic)
+		}
+	}
+	// In turn, partition p stays if p mod 3 is p mod 4: 0, 1 and 2 of 12.
+	if want := []int{0, 0, 9, 3, 9, 3}; !slices.Equal(moved, want) {
+		t.Errorf("%v move, want %v", moved, want)
+	}
+	if want := []int{0, 0, 3, 3, 4, 4}; !slices.Equal(before, want) {
+		t.Errorf("members before: %v, want %v", before, want)
+	}
+}
+
+func TestAssignLimits(t *testing.T) {
+	huge := []placement.GroupTopic{{Topic: "a", Load: []int64{math.MaxInt64}}, {Topic: "b", Load: []int64{1}}}
+	if _, err := placement.Assign(context.Background(), huge, placement.Records, assignor.All(), []int{1}); err == nil || !strings.Contains(err.Error(), "exceeds") {
+		t.Errorf("more than an int64: %v", err)
+	}
+	stopped, stop := context.WithCancel(context.Background())
+	stop()
+	if _, err := placement.Assign(stopped, []placement.GroupTopic{placement.EvenTopic("t", 3)}, placement.Partitions, assignor.All(), []int{1}); err != context.Canceled {
+		t.Errorf("stopped: %v", err)
+	}
+	many := assign(t, []placement.GroupTopic{placement.EvenTopic("t", placement.SearchedPartitions+1)}, []assignor.Assignor{assignor.Range}, 2)[0]
+	if many.UsefulMembers != nil {
+		t.Errorf("%d useful members of %d partitions", *many.UsefulMembers, placement.SearchedPartitions+1)
+	}
+	idle := assign(t, []placement.GroupTopic{{Topic: "t", Load: []int64{0, 0}}}, assignor.All(), 3)
+	for _, a := range idle {
+		if a.Imbalance != nil || a.Floor != nil || a.Speedup != nil || a.Idle != 1 || *a.UsefulMembers != 1 {
+			t.Errorf("without load: %+v", a)
+		}
+	}
+}

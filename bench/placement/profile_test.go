@@ -1,0 +1,236 @@
+package placement_test
+
+import (
+	"bytes"
+	"context"
+	"encoding/csv"
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"pgregory.net/rapid"
+
+	"github.com/keyspread/keyspread/bench/ingest"
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// keyList draws a CSV of keys with counts, bytes and tenants.
+func keyList(t *rapid.T, key *rapid.Generator[string]) string {
+	var b strings.Builder
+	b.WriteString("key,count,bytes,tenant\n")
+	w := csv.NewWriter(&b)
+	for range rapid.IntRange(1, 60).Draw(t, "rows") {
+		text := key.Draw(t, "key")
+		count := rapid.OneOf(rapid.Int64Range(0, 5), rapid.Int64Range(0, 1e12)).Draw(t, "count")
+		tenant := rapid.SampledFrom([]string{"", "acme", "umbrella", "µ"}).Draw(t, "tenant")
+		if rapid.IntRange(0, 30).Draw(t, "null") == 0 {
+			w.Flush()
+			fmt.Fprintf(&b, "\\N,%d,%d,%s\n", count, 3*count, tenant)
+			continue
+		}
+		if err := w.Write([]string{text, fmt.Sprint(count), fmt.Sprint(3 * count), tenant}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	w.Flush()
+	return b.String()
+}
+
+// saved returns the profile as a file has it.
+func saved(t *rapid.T, p *profile.Profile) string {
+	file, err := p.File(rapid.IntRange(0, 100).Draw(t, "top keys"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	text, err := json.Marshal(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+func readKeys(t *rapid.T, text string, e partition.KeyEncoding) *partition.KeyTable {
+	keys, _, err := ingest.Read(strings.NewReader(text), "-", ingest.Options{Encoding: e})
+	if err != nil {
+		t.Fatalf("%v\n%s", err, text)
+	}
+	return keys
+}
+
+// results are the spreads and the churn of keys under clients, as JSON, with names
+// in the place of keys.
+func results(t *rapid.T, keys *partition.KeyTable, clients []*partition.Client, e partition.KeyEncoding, n int, name func(partition.KeyText) partition.KeyText) []byte {
+	var all []any
+	for _, c := range clients {
+		spreader := placement.NewSpreader(keys, c, e)
+		spreads := []*placement.Spread{spreader.Spread(n), spreader.Spread(2 * n)}
+		swept, err := spreader.Sweep(context.Background(), []int{n, n + 1, n + 70})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, s := range append(spreads, swept...) {
+			for i, k := range s.TopKeys {
+				s.TopKeys[i].KeyText = name(k.KeyText)
+			}
+			if s.HotKey != nil {
+				s.HotKey.KeyText = name(s.HotKey.KeyText)
+			}
+			s.Classify()
+			all = append(all, s)
+		}
+	}
+	text, err := json.MarshalIndent(all, "", " ")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return text
+}
+
+func churns(t *rapid.T, keys *partition.KeyTable, c *partition.Client, e partition.KeyEncoding, n int, name func(partition.KeyText) partition.KeyText) []byte {
+	m := partition.Mapping{Client: c, Encoding: e}
+	churner, err := placement.NewChurner(keys, partition.Side{Mapping: m, Partitions: n}, m)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := churner.Churn(2*n + 1)
+	for i, k := range r.TopMoved {
+		r.TopMoved[i].KeyText = name(k.KeyText)
+	}
+	text, err := json.MarshalIndent(r, "", " ")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return text
+}
+
+func asIs(k partition.KeyText) partition.KeyText { return k }
+
+var anyText = rapid.OneOf(rapid.StringMatching(`[a-e]{0,2}`), rapid.String(), rapid.Just("\xff\x80"), rapid.Just("null"), rapid.Just("a\r\nb"))
+
+// TestProfileGivesTheSame is the law of open profiles: whatever is made of a key
+// source is made of its profile, byte for byte, under every client and with any key
+// encoding.
+func TestProfileGivesTheSame(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		e, key := partition.Raw, anyText
+		if rapid.Bool().Draw(t, "int64") {
+			e, key = partition.Int64, rapid.OneOf(rapid.StringMatching(`0?[1-9]`), rapid.StringMatching(`-?[1-9][0-9]{0,17}`))
+		}
+		list := keyList(t, key)
+		p, _, err := ingest.ReadProfile(strings.NewReader(list), "-", ingest.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		file := saved(t, p)
+		n := rapid.IntRange(1, 40).Draw(t, "partitions")
+		some := rapid.SliceOfN(rapid.SampledFrom(partition.Clients()), 1, 3).Draw(t, "clients")
+		if got, want := results(t, readKeys(t, file, e), some, e, n, asIs), results(t, readKeys(t, list, e), some, e, n, asIs); !bytes.Equal(got, want) {
+			t.Fatalf("spread differs:\n%s", cmp.Diff(string(want), string(got)))
+		}
+		texts, profiled := readKeys(t, list, partition.Raw), readKeys(t, file, partition.Raw)
+		if got, want := churns(t, profiled, some[0], e, n, asIs), churns(t, texts, some[0], e, n, asIs); !bytes.Equal(got, want) {
+			t.Fatalf("churn differs:\n%s", cmp.Diff(string(want), string(got)))
+		}
+	})
+}
+
+// TestRedactedProfileGivesTheSame is the law of redacted ones: the clients whose
+// hashes are there give the same results, with other names for keys.
+func TestRedactedProfileGivesTheSame(t *testing.T) {
+	name := func(text string) string { return fmt.Sprintf("key-%x", text) }
+	rename := func(k partition.KeyText) partition.KeyText {
+		text, err := k.Bytes()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(text) == 0 {
+			return k
+		}
+		return partition.TextOf(name(string(text)))
+	}
+	rapid.Check(t, func(t *rapid.T) {
+		e, key := partition.Raw, anyText
+		if rapid.Bool().Draw(t, "int64") {
+			e, key = partition.Int64, rapid.OneOf(rapid.StringMatching(`0?[1-9]`), rapid.StringMatching(`-?[1-9][0-9]{0,17}`))
+		}
+		list := keyList(t, key)
+		list = strings.NewReplacer(",acme\n", ",tenant-acme\n", ",umbrella\n", ",tenant-umbrella\n", ",µ\n", ",tenant-µ\n").Replace(list)
+		p, _, err := ingest.ReadProfile(strings.NewReader(strings.ReplaceAll(list, ",tenant-", ",")), "-", ingest.Options{Encoding: e})
+		if err != nil {
+			t.Fatal(err)
+		}
+		r := profile.Redaction{Key: name, Tenant: func(s string) string { return "tenant-" + s }, Named: 100}
+		for _, hash := range []string{"murmur2", "crc32"} {
+			h, err := partition.HashNamed(hash, e)
+			if err != nil {
+				t.Fatal(err)
+			}
+			r.Hashes = append(r.Hashes, h)
+		}
+		redacted, warnings, err := p.Redact(r)
+		if err != nil || strings.Contains(strings.Join(warnings, "\n"), "of another key") {
+			t.Fatalf("%v %q", err, warnings)
+		}
+		file, err := redacted.File(100)
+		if err != nil {
+			t.Fatal(err)
+		}
+		text, err := json.Marshal(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		keys := readKeys(t, string(text), e)
+		n := rapid.IntRange(1, 40).Draw(t, "partitions")
+		some := []*partition.Client{}
+		for _, c := range partition.Clients() {
+			if keys.Replays(c, e) == nil {
+				some = append(some, c)
+			}
+		}
+		some = rapid.SliceOfN(rapid.SampledFrom(some), 1, 3).Draw(t, "clients")
+		if got, want := results(t, keys, some, e, n, asIs), results(t, readKeys(t, list, e), some, e, n, rename); !bytes.Equal(got, want) {
+			t.Fatalf("spread differs:\n%s", cmp.Diff(string(want), string(got)))
+		}
+		if got, want := churns(t, keys, some[0], e, n, asIs), churns(t, readKeys(t, list, partition.Raw), some[0], e, n, rename); !bytes.Equal(got, want) {
+			t.Fatalf("churn differs:\n%s", cmp.Diff(string(want), string(got)))
+		}
+	})
+}
+
+// TestHeaviestKeys asserts that the top keys are the heaviest, wherever they stand:
+// here among light ones, after the first ten.
+func TestHeaviestKeys(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		var b strings.Builder
+		counts := rapid.SliceOfN(rapid.Int64Range(0, 50), 1, 100).Draw(t, "counts")
+		for i, n := range counts {
+			fmt.Fprintf(&b, "k%d,%d\n", i, n)
+		}
+		keys := readKeys(t, b.String(), partition.Raw)
+		java, err := partition.Lookup("java")
+		if err != nil {
+			t.Fatal(err)
+		}
+		r := placement.NewSpreader(keys, java, partition.Raw).Spread(3)
+		for at, k := range r.TopKeys {
+			rank := 0
+			for i, n := range counts {
+				if local := fmt.Sprintf("k%d", i); local != *k.Key && (n > k.Records || n == k.Records && indexOf(local) < indexOf(*k.Key)) {
+					rank++
+				}
+			}
+			if rank != at {
+				t.Fatalf("key %s with %d records is at %d, want %d of %v", *k.Key, k.Records, at, rank, counts)
+			}
+		}
+	})
+}
+
+func indexOf(key string) (i int) {
+	fmt.Sscanf(key, "k%d", &i)
+	return i
+}

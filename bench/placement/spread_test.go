@@ -1,0 +1,337 @@
+package placement_test
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	gocmp "github.com/google/go-cmp/cmp"
+	"pgregory.net/rapid"
+
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// table returns a key table with the given records; a nil key is the null key.
+func table(t testing.TB, keys [][]byte, records []int64) *partition.KeyTable {
+	t.Helper()
+	var table partition.KeyTable
+	for i, key := range keys {
+		if _, err := table.Add(key, records[i], 10*records[i], 0); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return &table
+}
+
+func client(t testing.TB, name string) *partition.Client {
+	t.Helper()
+	c, err := partition.Lookup(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return c
+}
+
+// TestConstantKey is B08 of the public cases: one key, 15 partitions, one used.
+// https://github.com/boom-astro/boom/issues/194
+func TestConstantKey(t *testing.T) {
+	keys := table(t, [][]byte{[]byte("ztf")}, []int64{1000})
+	for name, want := range map[string]int{"rust-rdkafka": 10, "java": 9} {
+		got := placement.NewSpreader(keys, client(t, name), partition.Raw).Spread(15)
+		if *got.Imbalance != 15 || got.Idle != 14 || *got.TopKeys[0].Partition != want || got.Load[want].Records != 1000 {
+			t.Errorf("%s: imbalance %v, idle %d, partition %d", name, *got.Imbalance, got.Idle, *got.TopKeys[0].Partition)
+		}
+	}
+}
+
+// TestHotKey is B03 of the public cases: 80 % of the records have one key. More
+// partitions make the imbalance worse and hardly help the hot one.
+// https://github.com/j3-signalroom/kafka_cluster-topic-key_distribution_analyzer-tool
+func TestHotKey(t *testing.T) {
+	keys, records := [][]byte{[]byte("hot-key")}, []int64{8000}
+	for i := range 2000 {
+		keys, records = append(keys, fmt.Appendf(nil, "cold-key-%d", i)), append(records, 1)
+	}
+	spreader := placement.NewSpreader(table(t, keys, records), client(t, "java"), partition.Raw)
+	for _, row := range []struct {
+		n, partition     int
+		share, imbalance float64
+	}{{3, 0, .8668, 2.6}, {6, 3, .8344, 5.01}, {12, 3, .8179, 9.81}} {
+		got := spreader.Spread(row.n)
+		share := float64(got.Load[row.partition].Records) / 10000
+		if *got.TopKeys[0].Partition != row.partition || math.Abs(share-row.share) > 1e-9 || math.Abs(*got.Imbalance-row.imbalance) > 0.006 {
+			t.Errorf("at %d: partition %d, share %v, imbalance %v; want %v", row.n, *got.TopKeys[0].Partition, share, *got.Imbalance, row)
+		}
+	}
+}
+
+// TestSpreadAddsUp compares a spread with the mapping applied key by key, and
+// asserts that nothing is lost between loads and undecided records.
+func TestSpreadAddsUp(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		name := rapid.SampledFrom([]string{"java", "librdkafka", "sarama", "kafka-go", "spring-hashcode", "kinesis", "cassandra", "redis-cluster"}).Draw(rt, "client")
+		n := rapid.IntRange(1, 40).Draw(rt, "partitions")
+		texts := rapid.SliceOfNDistinct(rapid.SliceOfN(rapid.Byte(), 0, 20), 1, 60, func(b []byte) string { return string(b) }).Draw(rt, "keys")
+		var keys [][]byte
+		var records []int64
+		for _, text := range texts {
+			keys = append(keys, append([]byte{}, text...))
+		}
+		if rapid.Bool().Draw(rt, "null key") {
+			keys = append(keys, nil)
+		}
+		for range keys {
+			records = append(records, rapid.Int64Range(0, 1000).Draw(rt, "records"))
+		}
+
+		c := client(t, name)
+		got := placement.NewSpreader(table(t, keys, records), c, partition.Raw).Spread(n)
+		want := make([]placement.Load, n)
+		undecided := int64(0)
+		total := int64(0)
+		for i, key := range keys {
+			total += records[i]
+			p, ok := c.Place(key, n).Partition()
+			if !ok {
+				undecided += records[i]
+				continue
+			}
+			want[p].Records += records[i]
+			want[p].Bytes += 10 * records[i]
+			want[p].Keys++
+		}
+		sum, apart := int64(0), int64(0)
+		for p := range want {
+			want[p].Partition = p
+			if got.Load[p] != want[p] {
+				rt.Fatalf("partition %d: got %+v, want %+v", p, got.Load[p], want[p])
+			}
+			sum += got.Load[p].Records
+		}
+		for _, u := range got.Undecided {
+			apart += u.Records
+		}
+		if apart != undecided || sum+apart != total || got.Records != total {
+			rt.Fatalf("loads %d and undecided %d of %d records; want undecided %d of %d", sum, apart, got.Records, undecided, total)
+		}
+		if (got.Imbalance == nil) != (sum == 0) {
+			rt.Fatalf("imbalance %v with %d records placed", got.Imbalance, sum)
+		}
+		if got.Imbalance != nil && (*got.Imbalance < 1-1e-12 || *got.Imbalance > float64(n)+1e-9) {
+			rt.Fatalf("imbalance %v is not in 1…%d", *got.Imbalance, n)
+		}
+		for i := 1; i < len(got.TopKeys); i++ {
+			if got.TopKeys[i].Records > got.TopKeys[i-1].Records {
+				rt.Fatalf("top keys are not sorted: %+v", got.TopKeys)
+			}
+		}
+		if _, err := json.Marshal(got); err != nil {
+			rt.Fatal(err)
+		}
+	})
+}
+
+// TestSpreadShowsKeys asserts that keys come back as the user wrote them.
+func TestSpreadShowsKeys(t *testing.T) {
+	key, err := partition.Int64.AppendKey(nil, "8831")
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := placement.NewSpreader(table(t, [][]byte{key}, []int64{1}), client(t, "java"), partition.Int64).Spread(12)
+	if *got.TopKeys[0].Key != "8831" || *got.TopKeys[0].Partition != 0 || got.KeyEncoding != "int64" {
+		t.Errorf("got %q on %d (%s), want 8831 on 0 (int64)", *got.TopKeys[0].Key, *got.TopKeys[0].Partition, got.KeyEncoding)
+	}
+	got = placement.NewSpreader(table(t, [][]byte{{0xc3, 0x28}, nil}, []int64{2, 1}), client(t, "java"), partition.Raw).Spread(12)
+	if *got.TopKeys[0].Key != "\ufffd(" || got.TopKeys[0].KeyHex != "c328" || got.TopKeys[1].Key != nil {
+		t.Errorf("got %+v", got.TopKeys)
+	}
+	if len(got.Warnings) != 1 || !strings.Contains(got.Warnings[0], "null or empty key") {
+		t.Errorf("warnings %q do not mention the null key", got.Warnings)
+	}
+}
+
+// weigh returns two tables of the same keys: one whose bytes are the records of the
+// other.
+func weigh(t *testing.T, random *rand.Rand, keys int) (bytes, records *partition.KeyTable) {
+	t.Helper()
+	bytes, records = &partition.KeyTable{}, &partition.KeyTable{}
+	for i := range keys {
+		key := fmt.Appendf(nil, "user-%d", i)
+		if i == 0 {
+			key = nil
+		}
+		weight := int64(random.ExpFloat64() * 5000)
+		if i == 7 {
+			weight *= int64(keys) // a hot key by bytes
+		}
+		if _, err := bytes.Add(key, random.Int64N(10), weight, 0); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := records.Add(key, weight, 0, 0); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return bytes, records
+}
+
+// figuresOf returns a spread without what tells of bytes or records apart.
+func figuresOf(r *placement.Spread, by placement.Weight) placement.Spread {
+	figures := *r
+	figures.By, figures.Records, figures.Bytes, figures.BytesImbalance, figures.Reason, figures.Warnings = "", r.Of(r.Records, r.Bytes), 0, nil, "", nil
+	figures.Load, figures.TopKeys, figures.Undecided = nil, nil, nil
+	for _, l := range r.Load {
+		figures.Load = append(figures.Load, placement.Load{Partition: l.Partition, Keys: l.Keys, Records: by.Of(l.Records, l.Bytes)})
+	}
+	for _, k := range r.TopKeys {
+		k.Records, k.Bytes = by.Of(k.Records, k.Bytes), 0
+		figures.TopKeys = append(figures.TopKeys, k)
+	}
+	for _, u := range r.Undecided {
+		u.Records, u.Bytes = by.Of(u.Records, u.Bytes), 0
+		figures.Undecided = append(figures.Undecided, u)
+	}
+	if r.HotKey != nil {
+		hot := *r.HotKey
+		hot.Records, hot.Bytes = by.Of(hot.Records, hot.Bytes), 0
+		figures.HotKey = &hot
+	}
+	return figures
+}
+
+// spreads returns the spread at every count, with or without the placement test.
+func spreads(t *testing.T, s *placement.Spreader, counts []int, tested bool) []*placement.Spread {
+	t.Helper()
+	if tested || len(counts) > placement.TestedCounts {
+		list, err := s.Spreads(context.Background(), counts, 1)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return list
+	}
+	var list []*placement.Spread
+	for _, n := range counts {
+		list = append(list, s.Spread(n))
+	}
+	return list
+}
+
+// TestByBytes: weighed by bytes, keys have the figures that they have by records if
+// their records are as many; so has a sweep. The imbalance of bytes is there whatever
+// keys are weighed by. Random placements, which take most of the time, are compared
+// where there are few keys: they know of a key its weight alone.
+func TestByBytes(t *testing.T) {
+	random := rand.New(rand.NewPCG(11, 1))
+	for _, keys := range []int{5, 300, 3000} {
+		bytes, records := weigh(t, random, keys)
+		for _, name := range []string{"java", "librdkafka", "cassandra", "kafka-go"} {
+			byBytes := placement.NewSpreader(bytes, client(t, name), partition.Raw)
+			byRecords := placement.NewSpreader(records, client(t, name), partition.Raw)
+			plain := placement.NewSpreader(bytes, client(t, name), partition.Raw)
+			byBytes.WeighBy(placement.Bytes)
+			for _, list := range [][]int{{1, 2, 12, 40}, counts(1, 80)} {
+				tested := keys <= 300
+				got, want, unweighed := spreads(t, byBytes, list, tested), spreads(t, byRecords, list, tested), spreads(t, plain, list, false)
+				for i := range list {
+					if len(list) <= placement.TestedCounts && (got[i].ImbalancePValue != nil) != (tested && got[i].Imbalance != nil) {
+						t.Fatalf("%s, %d keys at %d: compared with random placements: %v", name, keys, list[i], got[i].ImbalancePValue != nil)
+					}
+					if diff := gocmp.Diff(figuresOf(want[i], placement.Records), figuresOf(got[i], placement.Bytes)); diff != "" {
+						t.Fatalf("%s, %d keys at %d (-records +bytes):\n%s", name, keys, list[i], diff)
+					}
+					if diff := gocmp.Diff(got[i].Imbalance, unweighed[i].BytesImbalance); diff != "" || got[i].By != placement.Bytes || unweighed[i].By != placement.Records {
+						t.Fatalf("%s, %d keys at %d: the imbalance of bytes by bytes and by records:\n%s", name, keys, list[i], diff)
+					}
+				}
+			}
+		}
+	}
+	if _, err := placement.ParseWeight("messages"); err == nil {
+		t.Error("messages is a weight")
+	}
+}
+
+// TestObservedBytes: counted bytes are judged by their imbalance alone.
+func TestObservedBytes(t *testing.T) {
+	r := placement.ObservedSpread([]placement.Load{{Bytes: 300}, {Bytes: 100}, {Bytes: 200}}, placement.Bytes)
+	if *r.Imbalance != 1.5 || *r.BytesImbalance != 1.5 || *r.Verdict != "uneven" || r.PValue != nil || r.Counted != "" {
+		t.Errorf("%+v", r)
+	}
+	if want := "imbalance 1.50×; no keys are known, so that chance is not judged"; r.Reason != want {
+		t.Errorf("got %q, want %q", r.Reason, want)
+	}
+}
+
+// TestTenants compares the tenants of random keys with sums key by key.
+func TestTenants(t *testing.T) {
+	for seed := range uint64(20) {
+		random := rand.New(rand.NewPCG(seed, 7))
+		names := []string{""}
+		for i := range 1 + random.IntN(40) {
+			names = append(names, fmt.Sprintf("tenant-%d", i))
+		}
+		names = append(names, "\xff")
+		keys := &partition.KeyTable{}
+		keys.SetTenants(names)
+		of := map[string]string{}
+		for i := range 200 {
+			key, tenant := fmt.Sprintf("user-%d", i), random.IntN(len(names))
+			of[key] = names[tenant]
+			if _, err := keys.Add([]byte(key), random.Int64N(1000), random.Int64N(1000), tenant); err != nil {
+				t.Fatal(err)
+			}
+		}
+		for _, by := range []placement.Weight{placement.Records, placement.Bytes} {
+			for _, n := range []int{1, 12, 70} {
+				c := client(t, "java")
+				all := map[string]*placement.TenantSpread{}
+				reached := map[string]map[int]bool{}
+				var seen []string // in this order
+				for i := range keys.Len() {
+					name := of[string(keys.Key(i))]
+					if name == "" {
+						continue
+					}
+					if all[name] == nil {
+						seen = append(seen, name)
+						all[name], reached[name] = &placement.TenantSpread{Tenant: strings.ToValidUTF8(name, "\uFFFD")}, map[int]bool{}
+					}
+					p, _ := c.Place(keys.Key(i), n).Partition()
+					reached[name][p] = true
+					all[name].Keys++
+					all[name].Records += keys.Records(i)
+					all[name].Bytes += keys.Bytes(i)
+				}
+				var want []placement.TenantSpread
+				total := by.Of(keys.Total())
+				for _, name := range seen {
+					tenant := all[name]
+					tenant.Partitions = len(reached[name])
+					tenant.Share = float64(by.Of(tenant.Records, tenant.Bytes)) / float64(total)
+					want = append(want, *tenant)
+				}
+				slices.SortStableFunc(want, func(a, b placement.TenantSpread) int {
+					return cmp.Compare(by.Of(b.Records, b.Bytes), by.Of(a.Records, a.Bytes))
+				})
+				want = want[:min(len(want), placement.TopTenants)]
+
+				spreader := placement.NewSpreader(keys, c, partition.Raw)
+				spreader.WeighBy(by)
+				got := spreader.Spread(n)
+				if diff := gocmp.Diff(want, got.Tenants); diff != "" || got.TenantCount != len(all) {
+					t.Fatalf("seed %d, by %s at %d: %d of %d tenants (-want +got):\n%s", seed, by, n, got.TenantCount, len(all), diff)
+				}
+				swept, err := spreader.Sweep(context.Background(), []int{n})
+				if err != nil || swept[0].Tenants != nil || swept[0].TenantCount != 0 {
+					t.Fatalf("a sweep has tenants %v, %v", swept[0].Tenants, err)
+				}
+			}
+		}
+	}
+}

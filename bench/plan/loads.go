@@ -1,0 +1,175 @@
+package plan
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// A candidate is a strategy at a partition count.
+type candidate struct {
+	strategy   string // as in scenarios
+	partitions int
+	hot        int // so many keys, the heaviest, are isolated or salted
+	salts      int // of each salted key
+}
+
+// The strategies that are planned with.
+const (
+	keyHash  = "key-hash"
+	isolated = "isolated" // hot keys have a partition each, the last ones
+	salted   = "salted"   // hot keys are divided among neighbouring partitions
+)
+
+// hashedPartitions returns how many partitions the keys are hashed over.
+func (w candidate) hashedPartitions() int {
+	if w.strategy == isolated {
+		return w.partitions - w.hot
+	}
+	return w.partitions
+}
+
+// maxHot is how many keys are isolated or salted at most: a list that people keep.
+const maxHot = 16
+
+// A hotKey is one of the heaviest keys.
+type hotKey struct {
+	index int     // in the table
+	share float64 // of the load
+}
+
+// loads know what each partition gets in each way, as a share of all load.
+type loads struct {
+	keys          *partition.KeyTable
+	digests       *partition.Digests
+	by            placement.Weight
+	total         float64
+	undecided     float64  // share of records that the client spreads over all partitions
+	hot           []hotKey // heaviest first, up to maxHot
+	maxPartitions int      // largest count
+	keyHash       [][]float64
+	tail          *metrics.Weights // of all other keys; nil before it is asked for
+}
+
+func newLoads(keys *partition.KeyTable, client *partition.Client, by placement.Weight, upper int) *loads {
+	l := &loads{keys: keys, digests: partition.NewDigests(keys, client), by: by, maxPartitions: upper, keyHash: make([][]float64, upper+1)}
+	l.total = float64(by.Of(keys.Total()))
+	for i := range keys.Len() {
+		share := float64(l.weight(i)) / l.total
+		if !l.digests.Rule(i).Decides() {
+			l.undecided += share
+			continue
+		}
+		if len(l.hot) < maxHot || share > l.hot[maxHot-1].share {
+			l.hot = append(l.hot, hotKey{i, share})
+			slices.SortStableFunc(l.hot, func(a, b hotKey) int { return cmp.Compare(b.share, a.share) })
+			l.hot = l.hot[:min(len(l.hot), maxHot)]
+		}
+	}
+	return l
+}
+
+func (l *loads) weight(i int) int64 { return l.by.Of(l.keys.Records(i), l.keys.Bytes(i)) }
+
+// compute finds out the loads of key-hash at a count, and with it those of the next ones,
+// up to twice as many, which takes hardly longer.
+func (l *loads) compute(ctx context.Context, n int) error {
+	if l.keyHash[n] != nil {
+		return nil
+	}
+	var counts []int
+	for m := n; m <= min(2*n, l.maxPartitions); m++ {
+		if l.keyHash[m] == nil {
+			counts = append(counts, m)
+		}
+	}
+	return l.digests.Sweep(ctx, l.keys, counts, func(h partition.Histogram) {
+		weights := h.Records
+		if l.by == placement.Bytes {
+			weights = h.Bytes
+		}
+		shares := make([]float64, h.Partitions)
+		for p := range shares {
+			shares[p] = l.undecided / float64(h.Partitions)
+			if weights != nil {
+				shares[p] += float64(weights[p]) / l.total
+			}
+		}
+		l.keyHash[h.Partitions] = shares // each count is yielded once
+	})
+}
+
+// shares returns the share of each partition. The count must be known.
+func (l *loads) shares(w candidate) []float64 {
+	shares := slices.Clone(l.keyHash[w.hashedPartitions()])
+	for _, key := range l.hot[:w.hot] {
+		home, _ := l.digests.PlaceKey(key.index, w.hashedPartitions()).Partition()
+		shares[home] -= key.share
+		if w.strategy == isolated {
+			shares = append(shares, key.share)
+			continue
+		}
+		for salt := range w.salts {
+			shares[(home+salt)%w.partitions] += key.share / float64(w.salts)
+		}
+	}
+	return shares
+}
+
+// roundRobinShares returns the share of each member that has partitions in a group of so
+// many: cooperative-sticky deals a topic's partitions in turn.
+func roundRobinShares(shares []float64, members int) []float64 {
+	if members == 0 || members >= len(shares) {
+		return shares
+	}
+	of := make([]float64, members)
+	for p, share := range shares {
+		of[p%members] += share
+	}
+	return of
+}
+
+// rangeShares returns the share of each member as the assignor range has it: partitions that
+// follow one another, and the first members one more.
+func rangeShares(shares []float64, members int) []float64 {
+	of := make([]float64, members)
+	each, more := len(shares)/members, len(shares)%members
+	for p, share := range shares {
+		if first := more * (each + 1); p < first {
+			of[p/(each+1)] += share
+		} else {
+			of[more+(p-first)/each] += share
+		}
+	}
+	return of
+}
+
+// weights returns the keys for random placements in a way, without isolated ones.
+func (l *loads) weights(w candidate) *metrics.Weights {
+	if l.tail == nil {
+		isHot := map[int]bool{}
+		for _, key := range l.hot {
+			isHot[key.index] = true
+		}
+		l.tail = new(metrics.Weights)
+		for i := range l.keys.Len() {
+			if !isHot[i] && l.digests.Rule(i).Decides() {
+				l.tail.Add(l.weight(i))
+			}
+		}
+	}
+	weights := l.tail.Clone()
+	for i, key := range l.hot {
+		switch {
+		case i >= w.hot:
+			weights.Add(l.weight(key.index))
+		case w.strategy == salted:
+			weights.AddSplit(l.weight(key.index), w.salts)
+		}
+	}
+	return weights
+}

@@ -1,0 +1,270 @@
+package plan
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/deploy"
+)
+
+// describe returns what is known of a way without a simulation.
+func (a *planner) describe(ctx context.Context, w candidate) (*Proposal, error) {
+	if err := a.loads.compute(ctx, w.hashedPartitions()); err != nil {
+		return nil, err
+	}
+	d := a.demand
+	shares := a.loads.shares(w)
+	hottest := slices.Max(shares)
+	p := &Proposal{
+		candidate: w, Partitions: w.partitions, Strategy: w.strategy, Label: w.label(), HotKeys: []HotKey{}, Because: []string{}, Warnings: []string{},
+		HottestRate: hottest * d.designRate(), Imbalance: hottest * float64(w.partitions),
+		Utilisation: slices.Max(roundRobinShares(shares, d.largestGroup())) * d.designRate() / d.ConsumerRate, Cost: d.cost(w.partitions),
+	}
+	within, all := a.placements(w, metrics.Placements)
+	p.SimilarKeys = float64(within) / float64(all)
+	switch {
+	case a.Random:
+		p.WithinCapacity = p.SimilarKeys
+		p.WithinCapacityInterval[0], p.WithinCapacityInterval[1] = metrics.Wilson(within, all)
+	case a.withinCapacity(shares):
+		p.WithinCapacity, p.WithinCapacityInterval = 1, [2]float64{1, 1}
+	}
+	for _, key := range a.loads.hot[:w.hot] {
+		p.HotKeys = append(p.HotKeys, HotKey{a.show(key), key.share, key.share * d.designRate()})
+	}
+	var err error
+	if p.Parameters, err = w.parameters(); err != nil {
+		return nil, err
+	}
+	if d.From > 0 {
+		churn, err := a.churn(d.From, w.hashedPartitions())
+		if err != nil {
+			return nil, err
+		}
+		if churn != nil {
+			p.KeysMovedShare = churn.KeysMovedShare
+		}
+	}
+	p.Growth, err = a.growth(w)
+	return p, err
+}
+
+// show returns what is shown of a key.
+func (a *planner) show(key hotKey) partition.KeyText {
+	text := a.Keys.Text(key.index, a.Encoding)
+	if a.ShowKey != nil {
+		return a.ShowKey(text)
+	}
+	return text
+}
+
+// label names a way.
+func (w candidate) label() string {
+	switch w.strategy {
+	case isolated:
+		return fmt.Sprintf("isolated(top=%d)", w.hot)
+	case salted:
+		return fmt.Sprintf("salted(top=%d, salts=%d)", w.hot, w.salts)
+	}
+	return w.strategy
+}
+
+// parameters are those of the strategy in a scenario.
+func (w candidate) parameters() (json.RawMessage, error) {
+	type parameters struct {
+		Top        int    `json:"top,omitempty"`
+		Partitions int    `json:"partitions,omitempty"`
+		Salts      int    `json:"salts,omitempty"`
+		Place      string `json:"place,omitempty"`
+	}
+	switch w.strategy {
+	case isolated:
+		return json.Marshal(parameters{Top: w.hot, Partitions: w.hot, Place: "turn"})
+	case salted:
+		return json.Marshal(parameters{Top: w.hot, Salts: w.salts, Place: "placed"})
+	}
+	return json.Marshal(parameters{})
+}
+
+// growth returns the step that doubles the partitions over which keys are hashed, so
+// that half of the keys stay.
+func (a *planner) growth(w candidate) (*Step, error) {
+	now := w.hashedPartitions()
+	churn, err := a.churn(now, 2*now)
+	if err != nil || churn == nil {
+		return nil, err
+	}
+	return &Step{w.partitions + now, churn.KeysMovedShare, churn.RecordsMovedShare}, nil
+}
+
+// churn returns what moves if the client hashes the keys over another number of
+// partitions, nil if it cannot.
+func (a *planner) churn(from, to int) (*placement.Churn, error) {
+	if to > partition.MaxPartitions || a.Client.Allows(to) != nil {
+		return nil, nil
+	}
+	mapping := partition.Mapping{Client: a.Client, Encoding: a.Encoding}
+	if a.Keys.Hidden() == nil { // the keys are bytes already, not texts
+		mapping = partition.Mapping{Client: a.Client.ForEncoding(a.Encoding), Encoding: partition.Raw}
+	}
+	churner, err := placement.NewChurner(a.Keys, partition.Side{Mapping: mapping, Partitions: from}, mapping)
+	if err != nil {
+		return nil, err
+	}
+	return churner.Churn(to), nil
+}
+
+// placement returns how a plan places keys, for producers; nil if it would name keys
+// that are not to be shown, are not known yet, or of which only hashes are known.
+func (a *planner) placement(p *Proposal) *deploy.Plan {
+	if len(p.HotKeys) > 0 && (a.ShowKey != nil || a.Random || a.Keys.Hidden() != nil) {
+		return nil
+	}
+	routing := &deploy.Plan{Schema: deploy.Schema, Client: a.Client.Name, KeyEncoding: a.Encoding.String(), Partitions: p.Partitions}
+	for _, key := range p.HotKeys {
+		switch p.Strategy {
+		case isolated:
+			if routing.Isolated == nil {
+				routing.Isolated = &deploy.IsolatedKeys{Partitions: len(p.HotKeys), Place: "turn"}
+			}
+			routing.Isolated.Keys = append(routing.Isolated.Keys, key.KeyText)
+		case salted:
+			routing.Salted = append(routing.Salted, deploy.SaltedKey{KeyText: key.KeyText, Salts: p.candidate.salts, Place: "placed"})
+		}
+	}
+	return routing
+}
+
+// ContractFields are a [Contract] as a plan file has it, with the names of a
+// contract's file.
+type ContractFields struct {
+	Topic           string           `json:"topic"`
+	Client          string           `json:"client"`
+	Partitions      int              `json:"partitions"`
+	KeyEncoding     string           `json:"keyEncoding"`
+	By              placement.Weight `json:"by"`
+	MaxImbalance    float64          `json:"maxImbalance"`
+	MaxKeyShare     float64          `json:"maxKeyShare"`
+	MinDistinctKeys int              `json:"minDistinctKeys"`
+}
+
+// contract returns limits within which a plan holds: loads of partitions and keys
+// that capacity allows at the design rate, and ten distinct keys a partition if there are as many.
+func (a *planner) contract(p *Proposal) *ContractFields {
+	d, n := a.demand, p.Partitions
+	c := &ContractFields{
+		Client: a.Client.Name, Partitions: n, KeyEncoding: a.Encoding.String(), By: a.loads.by,
+		MaxImbalance:    min(roundUp(d.partitionLimitAt(n)/d.designRate()*float64(n)), float64(n)),
+		MaxKeyShare:     min(1, roundUp(d.partitionLimitAt(n)/d.designRate()*float64(max(1, p.candidate.salts)))),
+		MinDistinctKeys: 10 * n,
+	}
+	if a.Keys.Len() < c.MinDistinctKeys {
+		c.MinDistinctKeys = min(n, a.Keys.Len())
+	}
+	return c
+}
+
+// roundUp returns a limit that people can read.
+func roundUp(x float64) float64 { return math.Ceil(x*1e4*(1-roundingSlack)) / 1e4 }
+
+// infeasible returns a proposal that says why a strategy has no plan, at the count that
+// would do if load were even.
+func (a *planner) infeasible(ctx context.Context, strategy string) (*Proposal, error) {
+	d := a.demand
+	w := candidate{strategy: strategy, partitions: min(d.minPartitions(), d.MaxPartitions)}
+	if strategy != keyHash {
+		w.hot = min(max(1, a.keysAbove(1)), len(a.loads.hot))
+	}
+	switch strategy {
+	case isolated:
+		w.partitions += w.hot
+	case salted:
+		w.salts = w.partitions
+	}
+	p, err := a.describe(ctx, w)
+	if err != nil {
+		return nil, err
+	}
+	p.Because = []string{a.infeasibleReason(w)}
+	return p, nil
+}
+
+// counts returns what is known of the counts around a plan's, up to twice as many and
+// four times what even load would take.
+func (a *planner) counts(ctx context.Context, planned int) ([]Count, error) {
+	d, list := a.demand, []Count{}
+	first := max(1, d.throughputBound())
+	for n := first; n <= min(max(4*first, 2*planned), d.MaxPartitions); n++ {
+		if err := a.loads.compute(ctx, n); err != nil {
+			return nil, err
+		}
+		list = append(list, Count{n, slices.Max(a.loads.keyHash[n]) * float64(n), d.partitionLimitAt(n) / d.designRate() * float64(n)})
+	}
+	return list, nil
+}
+
+// A Cost is what partitions take whether records come or not. It is modelled, from
+// constants that Kafka's documentation and two published rules of thumb give; see the
+// constants.
+type Cost struct {
+	Replicas          int     `json:"replicas"`                    // of all partitions
+	ReplicasPerBroker float64 `json:"replicasPerBroker,omitempty"` // 0 if brokers are unknown
+	IndexBytes        float64 `json:"indexBytes"`                  // of the indexes of active segments, on all brokers
+	OpenFiles         int     `json:"openFiles"`                   // at least, on all brokers
+	FailoverSeconds   float64 `json:"failoverSeconds"`             // that these partitions add where a controller fails over
+}
+
+const (
+	// Each active segment has an index of offsets and one of times, of up to 10 MB each:
+	// segment.index.bytes in https://kafka.apache.org/documentation/#topicconfigs. So 100
+	// partitions have 2 GB, as https://conduktor.io/blog/stop-over-partitioning-kafka says.
+	indexBytes = 2 * 10e6
+	// The log and the two indexes.
+	openFiles = 3
+	// 1,000 partitions take 2 s, 10,000 take 20 s, 100,000 take 3 min: the same article.
+	failoverSeconds = 0.002
+	// On one broker, of all topics: the advice that KIP-578 quotes, in
+	// https://cwiki.apache.org/confluence/spaces/KAFKA/pages/148641509/KIP-578+Add+configuration+to+limit+number+of+partitions
+	maxReplicasPerBroker = 4000
+)
+
+// cost returns the cost of n partitions.
+func (d *Demand) cost(n int) Cost {
+	replicas := n * max(1, d.Replication)
+	c := Cost{Replicas: replicas, IndexBytes: indexBytes * float64(replicas), OpenFiles: openFiles * replicas, FailoverSeconds: failoverSeconds * float64(n)}
+	if d.Brokers > 0 {
+		c.ReplicasPerBroker = float64(replicas) / float64(d.Brokers)
+	}
+	return c
+}
+
+// A Broker is what the design rate means for each broker, if replicas are even. A
+// figure that cannot be told is null.
+type Broker struct {
+	WriteBytesPerSecond *float64 `json:"writeBytesPerSecond"` // from producers and other brokers
+	DiskBytes           *float64 `json:"diskBytes"`           // that retained records take
+}
+
+// broker returns what each broker carries, nil if their number is unknown.
+func (d *Demand) broker() *Broker {
+	if d.Brokers == 0 {
+		return nil
+	}
+	b := new(Broker)
+	rate := d.byteRate() * float64(max(1, d.Replication)) / float64(d.Brokers)
+	if math.IsNaN(rate) {
+		return b
+	}
+	b.WriteBytesPerSecond = &rate
+	if d.RetentionSeconds > 0 {
+		disk := rate * d.RetentionSeconds
+		b.DiskBytes = &disk
+	}
+	return b
+}

@@ -1,0 +1,343 @@
+package bench
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/internal/minheap"
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/sim"
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/tenancy"
+)
+
+// A producerQuota stands before a topic and lets each record in when its tenant's quota allows
+// it. A record that waits keeps its name, and with it all that is random about it.
+type producerQuota struct {
+	*strategy.Admission
+	quotaStats *quotaStats
+	unnamed    int32 // tenant without a name, who has no quota
+
+	// recordUnadmitted is called for a record that does not enter within the run. It would have to
+	// wait for so many ns, or [metrics.Never].
+	recordUnadmitted func(tenant int32, sent, wait int64)
+
+	waiting  minheap.Heap[delayedRecord]
+	next     int64 // when the first of them enters
+	sequence int64 // records that had to wait so far
+	part     partition.Batch
+	single   copiedBatch // of a single record, with the columns that the stream has
+}
+
+// newProducerQuota returns the gate of a strategy, nil if all records enter when they are sent.
+func newProducerQuota(s strategy.Strategy, at strategy.StreamInfo, stats *quotaStats, sizes bool) (*producerQuota, error) {
+	policy, ok := s.(strategy.TenantPolicy)
+	if !ok {
+		return nil, nil
+	}
+	a, err := policy.Admission(at)
+	if a == nil || err != nil {
+		return nil, err
+	}
+	if a.Bytes && !sizes {
+		return nil, errNoSizes
+	}
+	return &producerQuota{
+		Admission: a, quotaStats: stats, unnamed: at.Tenants.Unnamed(), next: math.MaxInt64,
+		waiting: minheap.Heap[delayedRecord]{Less: (*delayedRecord).before},
+	}, nil
+}
+
+var errNoSizes = errors.New("the quota counts bytes, and records have no sizes: write workload.sizes, or a rate in records")
+
+// pass takes records that are sent, and hands on those that enter up to then, in the
+// order of their times. What is handed on together was sent one after the other.
+func (g *producerQuota) pass(b *partition.Batch, enter func(*partition.Batch)) {
+	from := 0 // first record that has neither entered nor been held up
+	enterUpTo := func(to int) {
+		if to > from {
+			g.part = b.Part(from, to)
+			g.part.Sent = g.part.Time
+			enter(&g.part)
+		}
+		from = to
+	}
+	for i, now := range b.Time {
+		if g.next <= now {
+			enterUpTo(i)
+			g.release(now, enter)
+		}
+		if at, ok := g.admit(b, i); at != now || !ok {
+			enterUpTo(i)
+			from++
+			g.delay(b, i, at, ok)
+		}
+	}
+	enterUpTo(b.Len())
+}
+
+// admit asks when record i enters, and whether.
+func (g *producerQuota) admit(b *partition.Batch, i int) (at int64, ok bool) {
+	tenant, units := b.Tenant[i], int64(1)
+	if tenant == g.unnamed {
+		return b.Time[i], true
+	}
+	if g.Bytes {
+		units = int64(b.Bytes[i])
+	}
+	return g.Admit(tenant, b.Time[i], units)
+}
+
+// delay keeps record i until it enters, if it does within the run.
+func (g *producerQuota) delay(b *partition.Batch, i int, at int64, ok bool) {
+	switch {
+	case g.quotaStats.count(b.Tenant[i], b.Time[i], at, ok):
+		g.sequence++
+		if g.sequence == 1 {
+			one := b.Part(i, i+1)
+			g.single.set(&one)
+			g.single.Sent = make([]int64, 1)
+		}
+		g.waiting.Push(newDelayedRecord(b, i, at, g.sequence))
+		g.next = g.waiting.Items[0].at
+	case ok:
+		g.recordUnadmitted(b.Tenant[i], b.Time[i], at-b.Time[i])
+	default:
+		g.recordUnadmitted(b.Tenant[i], b.Time[i], metrics.Never)
+	}
+}
+
+// release lets in whose time has come.
+func (g *producerQuota) release(now int64, enter func(*partition.Batch)) {
+	for g.next <= now {
+		r := g.waiting.Pop()
+		g.next = math.MaxInt64
+		if g.waiting.Len() > 0 {
+			g.next = g.waiting.Items[0].at
+		}
+		r.fill(&g.single.Batch)
+		enter(&g.single.Batch)
+	}
+}
+
+// close lets in all that enter before the run ends, when everything is sent.
+func (g *producerQuota) close(enter func(*partition.Batch)) { g.release(g.quotaStats.end, enter) }
+
+// A delayedRecord enters after it was sent.
+type delayedRecord struct {
+	sent, at int64
+	sequence int64 // among late records, in the order in which they were sent
+
+	slice                              int64
+	first                              int
+	key, entity, tenant, bytes, source int32
+}
+
+func newDelayedRecord(b *partition.Batch, i int, at, number int64) delayedRecord {
+	of := func(column []int32) int32 {
+		if column == nil {
+			return 0
+		}
+		return column[i]
+	}
+	return delayedRecord{
+		sent: b.Time[i], at: at, sequence: number, slice: b.Slice, first: b.First + i,
+		key: b.Key[i], entity: of(b.Entity), tenant: b.Tenant[i], bytes: of(b.Bytes), source: of(b.Source),
+	}
+}
+
+// fill makes a batch of one record that of the late one.
+func (r *delayedRecord) fill(b *partition.Batch) {
+	set := func(column []int32, x int32) {
+		if column != nil {
+			column[0] = x
+		}
+	}
+	b.Slice, b.First, b.Time[0], b.Key[0], b.Tenant[0] = r.slice, r.first, r.at, r.key, r.tenant
+	b.Sent[0] = r.sent
+	set(b.Entity, r.entity)
+	set(b.Bytes, r.bytes)
+	set(b.Source, r.source)
+}
+
+func (r *delayedRecord) before(other *delayedRecord) bool {
+	return r.at < other.at || r.at == other.at && r.sequence < other.sequence
+}
+
+// quantumBytes is what is done in a turn where consumers' rates are in bytes.
+const quantumBytes = 16 << 10
+
+// configureConsumers sets how consumers take records.
+func configureConsumers(c *sim.Config, s strategy.Strategy, at strategy.StreamInfo, stats *quotaStats, sizes bool) error {
+	policy, ok := s.(strategy.TenantPolicy)
+	if !ok {
+		return nil
+	}
+	d, err := policy.Scheduling(at)
+	if err != nil {
+		return err
+	}
+	if c.Fair = d.FairQueue; c.Fair != nil && c.Fair.Quantum == 0 {
+		turn := c.Service.Mean()
+		if c.Service.PerByte {
+			turn *= quantumBytes
+		}
+		c.Fair.Quantum = max(1, int64(turn))
+	}
+	if d.Quota == nil {
+		return nil
+	}
+	first, err := d.Quota()
+	if err != nil {
+		return err
+	}
+	if first.Bytes && !sizes {
+		return errNoSizes
+	}
+	c.Intake = &sim.Intake{Bytes: first.Bytes, Quota: func() tenancy.Admission {
+		a, _ := d.Quota() // as the first one, which was in range
+		return &consumerQuota{a.Admission, stats, at.Tenants.Unnamed()}
+	}}
+	return nil
+}
+
+// An consumerQuota counts what consumers take in later than it arrives.
+type consumerQuota struct {
+	tenancy.Admission
+	quotaStats *quotaStats
+	unnamed    int32 // tenant without a name, who has no quota
+}
+
+// Admit implements tenancy.Admission.
+func (i *consumerQuota) Admit(tenant int32, now, units int64) (at int64, ok bool) {
+	if tenant == i.unnamed {
+		return now, true
+	}
+	if at, ok = i.Admission.Admit(tenant, now, units); at != now {
+		i.quotaStats.count(tenant, now, at, ok)
+	}
+	return at, ok
+}
+
+// quotaStats is what becomes of the records of each tenant that are above its quota.
+type quotaStats struct {
+	tenants []metrics.HeldUp
+	end     int64 // of the run
+}
+
+// count counts a record that comes later than it was sent, or not at all, and reports
+// whether it does within the run.
+func (h *quotaStats) count(tenant int32, sent, at int64, ok bool) bool {
+	t := &h.tenants[tenant]
+	switch {
+	case !ok:
+		t.Rejected++
+	case at >= h.end:
+		t.Held++
+		t.Longest = max(t.Longest, at-sent)
+	default:
+		t.Delay(at - sent)
+		return true
+	}
+	return false
+}
+
+// setQuotas fills in what quotas do.
+func (c *trial) setQuotas(r *Result) {
+	if c.quotaStats == nil {
+		return
+	}
+	var all metrics.HeldUp
+	order := make([]int, 0, len(c.quotaStats.tenants))
+	for tenant, h := range c.quotaStats.tenants {
+		all.Add(h)
+		if h.All() > 0 {
+			order = append(order, tenant)
+		}
+	}
+	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(c.quotaStats.tenants[b].All(), c.quotaStats.tenants[a].All()) })
+	for _, tenant := range order[:min(maxListedTenants, len(order))] {
+		r.TenantDelays = append(r.TenantDelays, newTenantDelay(c.stream.tenants.Names[tenant], c.quotaStats.tenants[tenant]))
+	}
+	total := newTenantDelay("", all)
+	delayed, rejected, held := int(total.Delayed), int(total.Rejected), int(total.Held)
+	r.QuotaDelayed, r.QuotaRejected, r.QuotaHeld = &delayed, &rejected, &held
+	r.QuotaDelayMeanSeconds, r.QuotaDelayMaxSeconds = total.DelayMeanSeconds, total.DelayMaxSeconds
+}
+
+func newTenantDelay(tenant string, h metrics.HeldUp) TenantDelay {
+	t := TenantDelay{Tenant: tenant, Delayed: h.Delayed, Rejected: h.Rejected, Held: h.Held}
+	if h.Delayed > 0 {
+		t.DelayMeanSeconds = finite(seconds(h.Mean()))
+	}
+	if h.Delayed+h.Held > 0 {
+		t.DelayMaxSeconds = finite(seconds(float64(h.Longest)))
+	}
+	return t
+}
+
+// recordUnadmitted adds a record that does not enter the topic to the latencies. Otherwise a quota
+// would look better the more records it keeps out.
+func (c *trial) recordUnadmitted(tenant int32, sent, wait int64) {
+	if sent < int64(c.scenario.Workload.Warmup) {
+		return
+	}
+	if wait != metrics.Never {
+		c.unfinished[tenant]++
+	}
+	c.tenants.Loads()[tenant].Latency.Add(wait)
+	if c.latency != nil {
+		c.latency.Total.Add(wait)
+	}
+}
+
+// maxLatency returns the maximum of a histogram in seconds, or nil if a record was rejected.
+func maxLatency(h interface {
+	Max() int64
+	Quantile(float64) float64
+}) *float64 {
+	if math.IsInf(h.Quantile(1), 1) {
+		return nil
+	}
+	return finite(seconds(h.Max()))
+}
+
+// markIncompleteLatencies marks the latencies that depend on records outside the topic.
+func (c *trial) markIncompleteLatencies(r *Result) {
+	if c.quota == nil || *r.QuotaRejected+*r.QuotaHeld == 0 {
+		return
+	}
+	mark := func(name string, q, value float64, unfinished, all int64) {
+		if math.IsInf(value, 1) || float64(unfinished) > (1-q)*float64(all) {
+			r.IncompleteLatencies = append(r.IncompleteLatencies, name)
+		}
+	}
+	h, unfinished := &c.latency.Total, int64(0)
+	for _, n := range c.unfinished {
+		unfinished += n
+	}
+	mark("latencyMeanSeconds", 1, h.Mean(), unfinished, h.Count())
+	mark("latencyP50Seconds", 0.5, h.Quantile(0.5), unfinished, h.Count())
+	mark("latencyP99Seconds", 0.99, h.Quantile(0.99), unfinished, h.Count())
+	mark("latencyMaxSeconds", 1, h.Quantile(1), unfinished, h.Count())
+	for tenant, l := range c.tenants.Loads() {
+		if !slices.Contains(c.stream.noisy, int32(tenant)) {
+			mark("tenantP99MaxSeconds", 0.99, c.p99(tenant), c.unfinished[tenant], l.Latency.Count())
+		}
+	}
+	r.IncompleteLatencies = slices.Compact(r.IncompleteLatencies)
+	if n := int64(*r.QuotaRejected); n > 0 {
+		r.Warnings = append(r.Warnings, fmt.Sprintf(
+			"the quota rejects %s: latencies that depend on rejected records have no value", units.Plural(n, "record")))
+	}
+	if unfinished > 0 {
+		r.Warnings = append(r.Warnings, fmt.Sprintf(
+			"the quota delays %s beyond the end of the run: latencies include this delay, but not the processing after it",
+			units.Plural(unfinished, "record")))
+	}
+}

@@ -1,0 +1,320 @@
+package bench_test
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"pgregory.net/rapid"
+
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/scenario"
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/tenancy"
+)
+
+// quotas is small with quotas: 10 tenants of whom the first has half of the traffic.
+var quotas = strings.NewReplacer(
+	"tenants: {count: 10}", `tenants: {count: 10, distribution: "hotset:10%,50%"}`, "strategies:\n", `strategies:
+  - shared
+  - shared: {quota: {rate: 1e9/s}}
+  - shared: {quota: {rate: 300/s, burst: 500ms}}
+  - shuffle-shard: {quota: {rate: 300/s, over: reject, overrides: [{top: 1, rate: 900/s}]}}
+  - dedicated: {top: 1, quota: {rate: 200kB/s, over: throttle, overrides: [{tenants: [tenant-3], rate: 10kB/s}]}}
+`).Replace(small)
+
+// TestQuotasConserve: what is sent enters, is rejected, or still waits when the run ends,
+// and the figures of tenants add up. A quota that nobody reaches changes nothing.
+func TestQuotasConserve(t *testing.T) {
+	results := run(t, read(t, quotas), bench.RunOptions{})
+	variants := len(results) / 2 // of a partition count
+	free, unreached := results[0], results[1]
+	for i, r := range results {
+		if r.QuotaDelayed == nil {
+			if i%variants != 0 && strings.HasPrefix(r.Label, "shared") {
+				t.Errorf("%s: no figures", r.Label)
+			}
+			continue
+		}
+		if sent := r.Records + int64(*r.QuotaRejected+*r.QuotaHeld); sent != free.Records {
+			t.Errorf("%s: %d records, of %d sent", r.Label, sent, free.Records)
+		}
+		var delayed, rejected, held int64
+		for _, d := range r.TenantDelays {
+			delayed, rejected, held = delayed+d.Delayed, rejected+d.Rejected, held+d.Held
+		}
+		if delayed != int64(*r.QuotaDelayed) || rejected != int64(*r.QuotaRejected) || held != int64(*r.QuotaHeld) {
+			t.Errorf("%s: %d, %d and %d records of tenants, want %d, %d and %d", r.Label, delayed, rejected, held, *r.QuotaDelayed, *r.QuotaRejected, *r.QuotaHeld)
+		}
+		rejects := strings.Contains(r.Label, "reject")
+		if unreached := strings.Contains(r.Label, "1000000000/s"); unreached != (delayed+rejected+held == 0) || !unreached && rejects != (rejected > 0) || rejects && delayed+held > 0 {
+			t.Errorf("%s: %d delayed, %d rejected, %d held", r.Label, delayed, rejected, held)
+		}
+	}
+	unreached.Label, unreached.Parameters = free.Label, free.Parameters
+	unreached.QuotaDelayed, unreached.QuotaRejected, unreached.QuotaHeld = nil, nil, nil
+	if asJSON(t, free) != asJSON(t, unreached) {
+		t.Error(cmp.Diff(asJSON(t, free), asJSON(t, unreached)))
+	}
+}
+
+// TestQuotasAreDetermined: where the stream is cut into batches changes nothing.
+func TestQuotasAreDetermined(t *testing.T) {
+	want := asJSON(t, run(t, read(t, quotas), bench.RunOptions{Workers: 1}))
+	for _, batch := range []int{1, 7, 20000} {
+		s := read(t, quotas)
+		if got := asJSON(t, run(t, s, bench.RunOptions{}.WithBatchSize(batch))); got != want {
+			t.Errorf("batches of %d: %s", batch, cmp.Diff(want, got))
+		}
+	}
+}
+
+// A spy is shared with routers that note all that enters: one for each time that the
+// traffic is played.
+type spy struct {
+	strategy.Shared
+	routers []*spyingRouter
+}
+
+type entered struct {
+	time       int64
+	slice      int64
+	number     int
+	key        int32
+	tenant     int32
+	bytes      int32
+	fromSource int32
+}
+
+func (s *spy) Builder(at strategy.StreamInfo) (partition.Builder, error) {
+	plain, err := s.Shared.Builder(at)
+	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
+		r, err := plain(keys, partitions)
+		s.routers = append(s.routers, &spyingRouter{Router: r})
+		return s.routers[len(s.routers)-1], err
+	}, err
+}
+
+type spyingRouter struct {
+	partition.Router
+	entered []entered
+}
+
+func (r *spyingRouter) Route(b *partition.Batch, slots []int32) {
+	for i := range b.Len() {
+		r.entered = append(r.entered, entered{b.Time[i], b.Slice, b.First + i, b.Key[i], b.Tenant[i], b.Bytes[i], b.Source[i]})
+	}
+	r.Router.Route(b, slots)
+}
+
+// TestQuotaHolds: records enter in the order of their times, each as it was sent, and a
+// full token bucket of each tenant has room for all that do.
+func TestQuotaHolds(t *testing.T) {
+	const form = `
+name: quota
+workload: {duration: 3s, rate: 900/s, users: {count: 40}, tenants: {count: 4, distribution: "zipf:1"}, producers: 2, sizes: {uniform: {min: 1B, max: 90B}}}
+topic: {partitions: [3]}
+consumers: {service: {rate: 1000/s}}
+`
+	rapid.Check(t, func(t *rapid.T) {
+		s, err := scenario.Read(strings.NewReader(form), "quota.yaml", scenario.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		inBytes, over := rapid.Bool().Draw(t, "bytes"), rapid.SampledFrom([]strategy.OverQuota{"delay", "reject"}).Draw(t, "over")
+		quota := tenancy.Quota{Rate: rapid.Int64Range(180, 20_000).Draw(t, "rate")} // the burst has room for every record
+		quota.Burst = quota.Rate / 2
+		all, some := new(spy), new(spy)
+		some.Quota = &strategy.TenantQuota{Rate: units.Rate{PerSecond: float64(quota.Rate), Bytes: inBytes}, Burst: 5e8, Over: over}
+		for i, strat := range []*spy{all, some} {
+			if err := s.AddStrategy(fmt.Sprint("spy", i), strat); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if _, err := bench.Run(t.Context(), s, bench.RunOptions{Workers: 1, SkipVictims: true}); err != nil {
+			t.Fatal(err)
+		}
+		sent := map[entered]int64{} // when, by everything else
+		for _, router := range all.routers {
+			for _, r := range router.entered {
+				time := r.time
+				r.time = 0
+				sent[r] = time
+			}
+		}
+		for _, router := range some.routers {
+			checkEntered(t, router.entered, sent, quota, inBytes, over == "reject")
+		}
+	})
+}
+
+// checkEntered checks what entered, given when it was sent.
+func checkEntered(t *rapid.T, all []entered, sent map[entered]int64, quota tenancy.Quota, inBytes, onTime bool) {
+	buckets, met, last := map[int32]*tenancy.Bucket{}, map[entered]bool{}, int64(0)
+	for _, r := range all {
+		now, units := r.time, int64(1)
+		if inBytes {
+			units = int64(r.bytes)
+		}
+		r.time = 0
+		if at, ok := sent[r]; !ok || met[r] || now < at || now < last || onTime && now != at {
+			t.Fatalf("%+v enters at %d after one at %d; it was sent at %d (%v)", r, now, last, at, ok)
+		}
+		met[r], last = true, now
+		if buckets[r.tenant] == nil {
+			buckets[r.tenant] = tenancy.NewBucket(quota)
+		}
+		if !buckets[r.tenant].Take(now, units) {
+			t.Fatalf("%+v enters at %d above the quota", r, now)
+		}
+	}
+}
+
+// TestQuotaAtConsumers: nothing is lost, the tenant waits for itself where consumers go on
+// with others, and everybody does where they cannot. Batches change nothing.
+func TestQuotaAtConsumers(t *testing.T) {
+	text := crowded[:strings.Index(crowded, "  - shared")] + `  - shared
+  - shared: {fair: true, quota: {rate: 1e9/s, at: consumers}}
+  - shared: {fair: true, quota: {rate: 200/s, at: consumers}}
+  - shared: {quota: {rate: 200/s, at: consumers}}
+  - shared: {quota: {rate: 200kB/s, at: consumers, over: throttle}}
+`
+	results := run(t, read(t, text), bench.RunOptions{SkipVictims: true})
+	free, unreached, fair, waiting, throttled := results[0], results[1], results[2], results[3], results[4]
+	for _, r := range results {
+		if r.Records != free.Records || r.ReorderedRecords != 0 {
+			t.Errorf("%s: %d records of %d, %d overtaken", r.Label, r.Records, free.Records, r.ReorderedRecords)
+		}
+	}
+	if *unreached.QuotaDelayed != 0 || *unreached.LatencyP50Seconds > *free.LatencyP50Seconds {
+		t.Errorf("%s", asJSON(t, unreached))
+	}
+	for _, r := range []*bench.Result{fair, waiting, throttled} {
+		if *r.QuotaDelayed+*r.QuotaHeld == 0 || *r.QuotaRejected != 0 || r.TenantDelays[0].Tenant != "tenant-0" {
+			t.Errorf("%s: %+v", r.Label, r.TenantDelays)
+		}
+	}
+	if *waiting.LatencyP50Seconds < 10**fair.LatencyP50Seconds {
+		t.Errorf("half of the records take %g s, with turns %g s", *waiting.LatencyP50Seconds, *fair.LatencyP50Seconds)
+	}
+	for _, batch := range []int{1, 20000} {
+		s := read(t, text)
+		if got, want := asJSON(t, run(t, s, bench.RunOptions{SkipVictims: true}.WithBatchSize(batch))), asJSON(t, results); got != want {
+			t.Errorf("batches of %d: %s", batch, cmp.Diff(want, got))
+		}
+	}
+}
+
+// TestThrottleWindow: it is that of brokers that say nothing unless another is given.
+func TestThrottleWindow(t *testing.T) {
+	results := run(t, read(t, crowded[:strings.Index(crowded, "  - shared")]+`  - shared: {quota: {rate: 200/s, over: throttle}}
+  - shared: {quota: {rate: 200/s, over: throttle, window: {samples: 11, sample: 1s}}}
+  - shared: {quota: {rate: 200/s, over: throttle, window: {samples: 3, sample: 500ms}}}
+`), bench.RunOptions{SkipVictims: true})
+	silent, same, shorter := results[0], results[1], results[2]
+	if *same.QuotaDelayMaxSeconds != *silent.QuotaDelayMaxSeconds || same.Records != silent.Records {
+		t.Errorf("at most %g s, without a window %g s", *same.QuotaDelayMaxSeconds, *silent.QuotaDelayMaxSeconds)
+	}
+	if *shorter.QuotaDelayMaxSeconds == *silent.QuotaDelayMaxSeconds {
+		t.Errorf("at most %g s whatever the window is", *silent.QuotaDelayMaxSeconds)
+	}
+}
+
+// Tenant x sends 100 records at once. At 1/s, record i enters the topic after i seconds.
+func TestLatencyIncludesThrottling(t *testing.T) {
+	send := func(ms int) []string {
+		switch {
+		case ms == 0:
+			return strings.Fields(strings.Repeat("a,x ", 100))
+		case ms%2000 == 0:
+			return []string{"b,y"}
+		}
+		return nil
+	}
+	for _, c := range []struct {
+		name, shared, more string
+		seconds            int
+		max                float64 // 0: null
+		breaches           int
+	}{
+		{"delayed", "quota: {rate: 1/s}", "", 200, 99.1, 0},
+		{"fair", "fair: true, quota: {rate: 1/s}", "", 200, 99.1, 0},
+		{"rebalance", "quota: {rate: 1/s}", ", changes: [{at: 90s, member: 0, stop: true, until: 150s, sessionTimeout: 20s}]", 200, 151, 0},
+		{"held", "quota: {rate: 1/s}", "", 10, 99, 3},
+		{"rejected", "quota: {rate: 1/s, over: reject}", "", 200, 0, 3},
+	} {
+		s := replay(t, c.seconds, send, fmt.Sprintf(`
+consumers: {members: 1, threads: per-partition, service: {rate: 10/s}%s}
+strategies: [shared: {%s}]
+victims: {of: ["y"]}
+assert: ["p99 <= 1h", "latencyMaxSeconds <= 1h", "tenantP99MaxSeconds <= 1h"]`, c.more, c.shared))
+		results := run(t, s, bench.RunOptions{})
+		r := results[0]
+		x := r.TenantLoads[slices.IndexFunc(r.TenantLoads, func(l bench.TenantLoad) bool { return l.Tenant == "x" })]
+		for _, got := range []*float64{r.LatencyMaxSeconds, x.LatencyMaxSeconds} {
+			if (got == nil) != (c.max == 0) || got != nil && math.Abs(*got-c.max) > 1e-6 {
+				t.Errorf("%s: maximum latency %s, want %g", c.name, asJSON(t, got), c.max)
+			}
+		}
+		if got := bench.Violations(s, results); len(got) != c.breaches {
+			t.Errorf("%s: breaches %v, want %d", c.name, got, c.breaches)
+		}
+	}
+}
+
+// crowded has more records than consumers can do, half of them of one tenant.
+const crowded = `
+name: crowded
+workload: {duration: 10s, rate: 3000/s, users: {count: 500}, tenants: {count: 10, distribution: "hotset:10%,50%"}, sizes: {uniform: {min: 10B, max: 2KiB}}}
+topic: {partitions: [4], client: java}
+consumers: {members: 2, service: {rate: 1000/s, distribution: exponential}, changes: [{at: 3s, member: 1, speed: 0.5, until: 5s}, {at: 6s, member: 0, stop: true, until: 7s}]}
+strategies:
+  - shared
+  - shared: {fair: true}
+  - dedicated: {top: 1, fair: true, weights: [{tenants: [tenant-2], weight: 3}]}
+`
+
+// TestFairWithOneTenant: with nobody to take turns with, the result is the same to the
+// byte.
+func TestFairWithOneTenant(t *testing.T) {
+	one := strings.Replace(crowded, `{count: 10, distribution: "hotset:10%,50%"}`, "{count: 1}", 1)
+	one = one[:strings.Index(one, "  - dedicated")]
+	for _, text := range []string{one, strings.Replace(one, "rate: 1000/s", "rate: 1MB/s", 1)} {
+		results := run(t, read(t, text), bench.RunOptions{})
+		plain, fair := results[0], results[1]
+		fair.Label, fair.Parameters = plain.Label, plain.Parameters
+		if asJSON(t, plain) != asJSON(t, fair) {
+			t.Error(cmp.Diff(asJSON(t, plain), asJSON(t, fair)))
+		}
+	}
+}
+
+// TestFairness: turns keep the order of keys, need no longer for everything, and help all
+// but the tenant who sends most; where the stream is cut into batches changes nothing.
+func TestFairness(t *testing.T) {
+	want := run(t, read(t, crowded), bench.RunOptions{Workers: 1})
+	plain, fair := want[0], want[1]
+	if fair.ReorderedRecords != 0 || fair.Records != plain.Records || fair.DrainSeconds != plain.DrainSeconds || *fair.LatencyP50Seconds > 0.5**plain.LatencyP50Seconds {
+		t.Errorf("%s\nwithout turns %s", asJSON(t, fair), asJSON(t, plain))
+	}
+	for _, batch := range []int{1, 20000} {
+		s := read(t, crowded)
+		if got := run(t, s, bench.RunOptions{}.WithBatchSize(batch)); asJSON(t, got) != asJSON(t, want) {
+			t.Errorf("batches of %d: %s", batch, cmp.Diff(asJSON(t, want), asJSON(t, got)))
+		}
+	}
+}
+
+// TestFairOrderOfGroups: a key of several tenants is not kept in order by turns.
+func TestFairOrderOfGroups(t *testing.T) {
+	groups := strings.Replace(crowded, "workload: {", "workload: {key: group, groups: {count: 30}, ", 1)
+	results := run(t, read(t, groups), bench.RunOptions{})
+	if results[0].ReorderedRecords != 0 || results[1].ReorderedRecords == 0 {
+		t.Errorf("%d records overtaken, with turns %d", results[0].ReorderedRecords, results[1].ReorderedRecords)
+	}
+}

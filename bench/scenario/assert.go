@@ -1,0 +1,164 @@
+package scenario
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/units"
+)
+
+// An Assertion is a limit as it is written: salted: imbalance <= 1.5.
+type Assertion string
+
+// A Limit is an assertion of a scenario: a figure of the results that must not be
+// beyond a value.
+type Limit struct {
+	Text     string  // as it is written, such as salted: imbalance <= 1.5
+	Strategy string  // name or label of the rows that are meant; empty: all
+	Metric   string  // a field of [Result], such as imbalance
+	Operator string  // <=, <, >= or >
+	Value    float64 // in the unit of the figure
+
+	label string // of the strategy, with what is not the default; empty if Strategy is a name
+}
+
+// limitRE is how an assertion is written.
+var limitRE = regexp.MustCompile(`^(?:(.+?) *: *)?([A-Za-z0-9][A-Za-z0-9 -]*?) *(<=|>=|<|>|==|=) *(.+?) *$`)
+
+const limitFix = `write for example "salted: imbalance <= 1.5" or "reorderedShare <= 0.1 %"`
+
+// metricAliases are the words of tables of results for figures.
+var metricAliases = map[string]string{
+	"busiest": "utilisationMax", "lag": "lagMax", "latency p50": "latencyP50Seconds", "p50": "latencyP50Seconds", "latency p99": "latencyP99Seconds", "p99": "latencyP99Seconds",
+	"reordered": "reorderedShare", "fan-out": "fanOutMax", "state": "fanOutMean", "unsplit keys": "orderedKeyShare", "unsplit users": "orderedKeyShare", "unsplit tenants": "orderedKeyShare",
+}
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (a *Assertion) UnmarshalText(text []byte) error {
+	if _, problem := parseLimit(string(text)); problem != nil {
+		return problem
+	}
+	*a = Assertion(text)
+	return nil
+}
+
+// parseLimit reads an assertion; of which strategy it is, is not looked at.
+func parseLimit(text string) (Limit, *config.Problem) {
+	parts := limitRE.FindStringSubmatch(strings.TrimSpace(text))
+	if parts == nil {
+		return Limit{}, config.Problemf(limitFix, "%s is not an assertion", config.Quote(text))
+	}
+	l := Limit{Text: text, Strategy: parts[1], Metric: cmp.Or(metricAliases[parts[2]], parts[2]), Operator: parts[3]}
+	if l.Operator[0] == '=' {
+		return l, config.Problemf("use <, <=, > or >=", "%s compares for equality", config.Quote(text))
+	}
+	i := slices.IndexFunc(metrics.Table, func(m metrics.Metric) bool { return m.Name == l.Metric || m.Label == l.Metric })
+	if i < 0 {
+		names := append(metrics.Names(), slices.Sorted(maps.Keys(metricAliases))...)
+		return l, config.Problemf(config.Suggest(l.Metric, names), "unknown metric %s", config.Quote(l.Metric))
+	}
+	l.Metric = metrics.Table[i].Name
+	var err error
+	l.Value, err = parseLimitValue(parts[4], metrics.Table[i].Unit)
+	if e, ok := errors.AsType[*units.Error](err); ok {
+		return l, config.Problemf(e.Fix, "%s: %s", l.Metric, e.Problem)
+	}
+	return l, nil
+}
+
+// parseLimitValue accepts a plain number, or a value with a unit that suits the metric.
+func parseLimitValue(text string, unit units.Kind) (float64, error) {
+	if x, err := units.ParseNumber(text); err == nil || unit == units.KindCount {
+		return x, err
+	}
+	switch unit {
+	case units.KindSeconds:
+		d, err := units.ParseDuration(text)
+		return d.Seconds(), err
+	case units.KindBytes:
+		n, err := units.ParseSize(text)
+		return float64(n), err
+	}
+	return units.ParseFactor(text)
+}
+
+// checkAsserts finds the strategies of the assertions. With only some strategies of
+// a scenario the assertions about others are left out, and a sweep may replace the
+// parameters that a label names.
+func (s *Scenario) checkAsserts(o Options, swept bool) (string, *config.Problem) {
+	s.Limits = nil
+	var labels []string
+	for i, text := range s.Assert {
+		l, problem := parseLimit(string(text))
+		if problem != nil {
+			return config.Item("assert", i), problem
+		}
+		known := l.Strategy == ""
+		for _, strat := range s.Strategies {
+			for _, m := range s.Migrations { // as the rows are labelled
+				label := strat.Label(strat.Differences(s.Strategies)...) + " " + string(m)
+				if labels = append(labels, label); l.Strategy == label {
+					known, l.label = true, label
+				}
+			}
+			if known {
+				break
+			}
+			plain, shown := strat.Label(), strat.Label(strat.Differences(s.Strategies)...)
+			switch labels = append(labels, strat.Name, plain, shown); l.Strategy {
+			case strat.Name:
+				known, l.label = true, ""
+			case plain, shown:
+				known, l.label = true, plain
+			}
+			if known {
+				break
+			}
+		}
+		name, _, hasParameters := strings.Cut(l.Strategy, "(")
+		if !known && o.Strategies != nil && slices.Contains(strategy.All().Names(), name) && !slices.Contains(o.Strategies, name) {
+			if o.Note != nil {
+				o.Note(fmt.Sprintf("assert[%d] is not checked, since its strategy is not among those of --strategy: %s", i, text))
+			}
+			continue
+		}
+		if !known && swept && hasParameters && slices.Contains(labels, name) {
+			known, l.label = true, l.Strategy
+		}
+		if !known {
+			slices.Sort(labels)
+			return config.Item("assert", i), config.Problemf(config.Suggest(l.Strategy, slices.Compact(labels)), "no strategy of the scenario is %s", config.Quote(l.Strategy))
+		}
+		s.Limits = append(s.Limits, l)
+	}
+	return "", nil
+}
+
+// AppliesTo reports whether the limit covers a variant.
+func (l Limit) AppliesTo(v Variant) bool {
+	if l.label != "" {
+		return l.label == v.Label() || l.Strategy == v.FullLabel()
+	}
+	return l.Strategy == "" || l.Strategy == v.Name
+}
+
+// Allows reports whether a value is within the limit.
+func (l Limit) Allows(value float64) bool {
+	switch l.Operator {
+	case "<=":
+		return value <= l.Value
+	case "<":
+		return value < l.Value
+	case ">=":
+		return value >= l.Value
+	}
+	return value > l.Value
+}

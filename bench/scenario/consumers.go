@@ -1,0 +1,259 @@
+package scenario
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/invopop/jsonschema"
+
+	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/sim"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/assignor"
+)
+
+// JSONSchema lists the names and what each does, see [sim.Migration].
+func (m Migration) JSONSchema() *jsonschema.Schema {
+	s := config.EnumSchema(m.Names())
+	s.Description = "at-once: partitions are added and producers go on, so that new records of a key that moves may overtake its old ones. " +
+		"drain-first: producers pause until all records are done that were sent before, then send what they hold. " +
+		"new-topic: producers go on with another topic that has the new partitions; the group reads both, and a reader waits at a record until the old ones of its key are done."
+	return s
+}
+
+// Mode returns what the simulator calls it.
+func (m Migration) Mode() sim.Migration {
+	return sim.Migration(max(0, slices.Index(m.Names(), string(m))))
+}
+
+// Resizes returns the changes that add partitions before a time.
+func (s *Scenario) Resizes(end int64) (list []TopicChange) {
+	for _, c := range s.Changes {
+		if c.Partitions > 0 && int64(c.At) < end {
+			list = append(list, c)
+		}
+	}
+	return list
+}
+
+// MaxPartitions returns the largest count of the topic.
+func (s *Scenario) MaxPartitions() int {
+	highest := slices.Max(s.Topic.Partitions)
+	for _, c := range s.Changes {
+		highest = max(highest, c.Partitions)
+	}
+	return highest
+}
+
+// checkChanges checks what a topic of n partitions, the largest count, and its group
+// become.
+func (s *Scenario) checkChanges(n int) (string, *config.Problem) {
+	at, members, assignor := units.Duration(0), s.Consumers.Members, s.Consumers.Assignor
+	if members == 0 {
+		members = n
+	}
+	grows := false
+	for i, c := range s.Changes {
+		path := config.Item("changes", i)
+		switch {
+		case c.At <= at:
+			return path + ".at", config.Problemf("write changes in the order of their times", "%s is not after %s", c.At, at)
+		case s.duration() > 0 && c.At >= s.duration():
+			return path + ".at", config.Problemf("write a time before "+s.duration().String(), "%s is not within the run, which lasts %s", c.At, s.duration())
+		case c.Members == members:
+			return path + ".members", config.Problemf("write another number, or leave it out", "the group has %d members already", members)
+		case c.Assignor != "" && c.Assignor == assignor:
+			return path + ".assignor", config.Problemf("write another one, or leave it out", "the group uses %s already", assignor)
+		}
+		at = c.At
+		if c.Members > 0 {
+			members = c.Members
+		}
+		if c.Assignor != "" {
+			assignor = c.Assignor
+		}
+		if c.Partitions == 0 {
+			continue
+		}
+		if problem := s.checkGrowth(n, c.Partitions); problem != nil {
+			return path + ".partitions", problem
+		}
+		n, grows = c.Partitions, true
+	}
+	if len(s.Migrations) > 0 && !grows {
+		return "migrations", config.Problemf("write for example changes: [{at: 5m, partitions: 24}]", "no change adds partitions")
+	}
+	return "", nil
+}
+
+// checkGrowth checks whether a topic of n partitions can have so many.
+func (s *Scenario) checkGrowth(n, grown int) *config.Problem {
+	switch {
+	case grown < n:
+		return config.Problemf(fmt.Sprintf("write more than %d", n), "the topic would shrink from %d to %d partitions, which Kafka does not do", n, grown)
+	case grown == n:
+		return config.Problemf("write a larger count", "the topic has %d partitions already", n)
+	}
+	if err := s.Client.Allows(grown); err != nil {
+		return config.Problemf("", "%v", err)
+	}
+	return nil
+}
+
+// applyGroupChanges makes members come and go, and gives the group its assignors. A member who
+// is not there is one that is stopped, whose partitions the others have.
+func (s *Scenario) applyGroupChanges(config *sim.Config) {
+	owned := new(assignor.Owners)
+	config.Owners = ownersFunc(s.Consumers.Assignor, owned)
+	members, highest := config.Members, config.Members
+	for _, c := range s.Changes {
+		highest = max(highest, c.Members)
+	}
+	away := make([]int64, highest) // since when a member is not there
+	absent := func(m int, until int64) {
+		config.Stops = append(config.Stops, sim.Stop{Member: m, From: away[m], To: until, Rebalance: true})
+	}
+	for _, c := range s.Changes {
+		if c.Assignor != "" {
+			config.Regroups = append(config.Regroups, sim.Regroup{At: int64(c.At), Owners: ownersFunc(c.Assignor, owned)})
+		}
+		if c.Members == 0 {
+			continue
+		}
+		for m := members; m < c.Members; m++ {
+			absent(m, int64(c.At))
+		}
+		for m := c.Members; m < members; m++ {
+			away[m] = int64(c.At)
+		}
+		members = c.Members
+	}
+	for m := members; m < highest; m++ {
+		absent(m, 0)
+	}
+	config.Members = highest
+}
+
+// SimConfig returns the simulator's view of the scenario at n partitions, without
+// a layout.
+func (s *Scenario) SimConfig(n int, seed uint64, duration int64) sim.Config {
+	c := s.Consumers
+	config := sim.Config{Members: c.Members, Seed: seed, Duration: duration}
+	if config.Members == 0 {
+		config.Members = n
+	}
+	if c.Threads == "per-partition" {
+		config.Threads = sim.PerPartition
+	}
+	config.Service.Distribution = sim.Constant
+	if c.Service.Distribution == "exponential" {
+		config.Service.Distribution = sim.Exponential
+	}
+	if c.Service.Rate != nil {
+		config.Service.Rate, config.Service.PerByte = c.Service.Rate.PerSecond, c.Service.Rate.Bytes
+	}
+	if len(c.Service.Quantiles) > 0 {
+		config.Service.Distribution = sim.FromQuantiles
+		for _, share := range slices.Sorted(maps.Keys(c.Service.Quantiles)) {
+			quantile := sim.Quantile{Share: share, Time: int64(c.Service.Quantiles[share])}
+			config.Service.Quantiles = append(config.Service.Quantiles, quantile)
+		}
+	}
+	for _, m := range c.Changes {
+		if m.Stop {
+			stop := sim.Stop{Member: m.Member, From: int64(m.At)}
+			if m.Until != nil {
+				stop.To = int64(*m.Until)
+			}
+			if m.SessionTimeout != nil {
+				stop.Rebalance, stop.SessionTimeout = true, int64(*m.SessionTimeout)
+			}
+			config.Stops = append(config.Stops, stop)
+			continue
+		}
+		config.Speeds = append(config.Speeds, sim.Speed{Member: m.Member, At: int64(m.At), Factor: float64(*m.Speed)})
+		if m.Until != nil {
+			config.Speeds = append(config.Speeds, sim.Speed{Member: m.Member, At: int64(*m.Until), Factor: 1})
+		}
+	}
+	s.applyGroupChanges(&config)
+	return config
+}
+
+// simulationPath returns the path in a scenario of a field of the simulator.
+func (s *Scenario) simulationPath(field string) string {
+	list, rest, _ := strings.Cut(field, "[")
+	digits, name, _ := strings.Cut(rest, "].")
+	index, err := strconv.Atoi(strings.TrimSuffix(digits, "]"))
+	names := map[string]string{"From": "at", "At": "at", "To": "until", "Factor": "speed", "Member": "member", "SessionTimeout": "sessionTimeout"}
+	if err == nil && (list == "Stops" || list == "Speeds") {
+		for i, m := range s.Consumers.Changes {
+			if m.Stop != (list == "Stops") {
+				continue
+			}
+			if index == 0 || list == "Speeds" && index == 1 && m.Until != nil {
+				return strings.TrimSuffix(config.Item("consumers.changes", i)+"."+names[name], ".")
+			}
+			index--
+			if list == "Speeds" && m.Until != nil {
+				index--
+			}
+		}
+	}
+	switch {
+	case list == "Stops" && (err == nil || len(s.Consumers.Changes) == 0): // of members who leave for good
+		return "changes"
+	case list == "Stops":
+		return "consumers.changes"
+	case strings.HasPrefix(field, "Service.Quantiles"):
+		return "consumers.service.quantiles"
+	case strings.HasPrefix(field, "Service.Rate"):
+		return "consumers.service.rate"
+	case field == "Members":
+		return "consumers.members"
+	}
+	return "consumers"
+}
+
+// ownersFunc returns which member of the group of the first topic reads which
+// partition, given who does until now. Groups of other topics are dealt their
+// partitions in turn.
+func ownersFunc(a Assignor, now *assignor.Owners) sim.Owners {
+	return func(l partition.Layout, group int, present []bool) []int32 {
+		var members []assignor.Member
+		for m := range group {
+			if present[m] {
+				members = append(members, assignor.Member{ID: int32(m)})
+			}
+		}
+		assign := assignor.Assignor(a)
+		if *now == nil && assign == assignor.CooperativeSticky { // Java's deals to a new group in turn
+			assign = assignor.RoundRobin
+		}
+		topics, slots := sharedTopics(l)
+		*now = assign.Rebalance(topics, members, *now)
+		all := sim.Deal(l, group, present)
+		for t, owners := range *now {
+			copy(all[slots[t]:], owners)
+		}
+		return all
+	}
+}
+
+// sharedTopics returns the topics that the group of the first one reads, and where the
+// slots of each begin.
+func sharedTopics(l partition.Layout) (topics []assignor.Topic, slots []int) {
+	slot := 0
+	for i, t := range l {
+		if i == 0 || t.Members == 0 {
+			topics = append(topics, assignor.Topic{Partitions: t.Partitions})
+			slots = append(slots, slot)
+		}
+		slot += t.Partitions
+	}
+	return topics, slots
+}

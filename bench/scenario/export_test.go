@@ -1,0 +1,30 @@
+package scenario
+
+import (
+	"strconv"
+	"strings"
+
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/assignor"
+)
+
+// FollowOwners returns who owns each partition of a topic after each step, whose
+// text begins with the members that are absent. The group takes the next of several
+// assignors at each step.
+func FollowOwners(assignors string, partitions, members int, steps []string) (list []string) {
+	names, now := strings.Split(assignors, ","), new(assignor.Owners)
+	for i, step := range steps {
+		owners := ownersFunc(Assignor(names[min(i, len(names)-1)]), now)
+		absent, _, _ := strings.Cut(step, ":")
+		present := make([]bool, members)
+		for m := range present {
+			present[m] = !strings.Contains(absent, strconv.Itoa(m))
+		}
+		text := ""
+		for _, m := range owners(partition.Layout{{Partitions: partitions}}, members, present) {
+			text += strconv.Itoa(int(m))
+		}
+		list = append(list, text)
+	}
+	return list
+}

@@ -1,0 +1,288 @@
+package scenario
+
+import (
+	"encoding"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/invopop/jsonschema"
+
+	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// traffic returns the parameters of the stream. The error is a law that cannot be
+// read, with its path.
+func (s *Scenario) traffic() (workload.Traffic, string, error) {
+	w := s.Workload
+	t := workload.Traffic{
+		Duration: time.Duration(w.Duration), Rate: float64(w.Rate), Profile: s.inputs.profile,
+		Key: workload.Scope(w.Key), Order: workload.Scope(w.Order),
+		NullShare: float64(w.NullShare), Producers: w.Producers,
+	}
+	if w.Arrivals != nil {
+		t.Arrivals = w.Arrivals.Value.arrivals()
+	}
+	if w.Sizes != nil {
+		t.Sizes = w.Sizes.Value.sizes()
+	}
+	if w.Sessions != nil && t.Key == workload.BySession { // so that another key can be tried by changing one field
+		t.Sessions = workload.Sessions{Duration: time.Duration(w.Sessions.Duration), Records: w.Sessions.Records}
+	}
+	if r := w.Replay; r != nil {
+		t.Replay = &workload.Replay{Trace: s.inputs.trace, Speed: r.Speed, Repeat: r.Repeat}
+	}
+	for _, p := range []struct {
+		path string
+		from *Population
+		to   *workload.Population
+	}{{"users", w.Users, &t.Users}, {"tenants", w.Tenants, &t.Tenants}, {"groups", w.Groups.population(), &t.Groups}} {
+		if p.from == nil {
+			continue
+		}
+		p.to.Count = p.from.Count
+		p.to.Distribution = workload.Uniform{}
+		if p.from.Distribution != "" {
+			law, err := workload.ParseDistribution(string(p.from.Distribution))
+			if err != nil {
+				return t, "workload." + p.path + ".distribution", err
+			}
+			p.to.Distribution = law
+		}
+	}
+	if w.Groups != nil {
+		t.Group = w.Groups.Name
+	}
+	for i, h := range w.Hot {
+		key, err := s.hotKey(h.Key)
+		if err != nil {
+			return t, fmt.Sprintf("workload.hot[%d].key", i), err
+		}
+		t.Hot = append(t.Hot, workload.HotKey{Key: key, Rate: float64(h.Rate), From: time.Duration(h.From), To: time.Duration(h.To)})
+	}
+	return t, "", nil
+}
+
+// hotKey returns the key of a name in the table of the stream: keys that were read
+// from a file are bytes, others are texts that are encoded later.
+func (s *Scenario) hotKey(name string) (string, error) {
+	if !s.keysEncoded() {
+		return name, nil
+	}
+	key, err := s.Encoding.AppendKey(nil, name)
+	return string(key), err
+}
+
+// keysEncoded reports whether the keys of the stream are encoded already.
+func (s *Scenario) keysEncoded() bool { return s.inputs.trace != nil || s.inputs.profile != nil }
+
+func (g *Groups) population() *Population {
+	if g == nil {
+		return nil
+	}
+	return &Population{g.Count, g.Distribution}
+}
+
+// duration returns how long the run lasts, 0 if the traffic cannot be made.
+func (s *Scenario) duration() units.Duration {
+	if s.Workload.Duration > 0 || s.inputs.trace == nil {
+		return s.Workload.Duration
+	}
+	t, _, err := s.traffic()
+	if err != nil || t.Validate() != nil {
+		return 0
+	}
+	return units.Duration(t.Length())
+}
+
+func (s *Scenario) HasSizes() bool { return s.Workload.Sizes != nil || s.inputs.hasBytes }
+
+// useProfile makes the keys of a profile those of the records, whoever the users were,
+// unless they come from a trace.
+func (s *Scenario) useProfile() {
+	if w := &s.Workload; w.Replay == nil {
+		w.Users, w.Tenants, w.Groups, w.Sessions = nil, nil, nil, nil
+		w.Key, w.Order, w.Profile = "", "", "keys"
+	}
+}
+
+// Traffic returns the parameters of the record stream.
+func (s *Scenario) Traffic() (workload.Traffic, error) {
+	t, _, err := s.traffic()
+	return t, err
+}
+
+// EncodeKeys returns the keys of the stream as the client serialises them.
+func (s *Scenario) EncodeKeys(keys *partition.KeyTable) (*partition.KeyTable, error) {
+	if s.keysEncoded() || s.Encoding == partition.Raw {
+		return keys, nil
+	}
+	keys, err := keys.Encode(s.Encoding)
+	if err != nil {
+		return nil, fmt.Errorf("key encoding %s: %w", s.Encoding, err)
+	}
+	return keys, nil
+}
+
+// Arrivals is how records are spread in time.
+type Arrivals struct {
+	config.Selected[arrivalsOption]
+}
+
+type arrivalsOption interface{ arrivals() workload.Arrivals }
+
+var newArrivals = config.NewOption[arrivalsOption]
+
+var arrivalsOptions = config.Options[arrivalsOption]{
+	newArrivals("poisson", &poissonArrivals{}, "Records arrive independently at random times."),
+	newArrivals("constant", &constantArrivals{}, "Records arrive at equal intervals."),
+	newArrivals("bursts", &burstArrivals{OnShare: 0.2, Period: units.Duration(10 * time.Second)},
+		"Bursts alternate with pauses. The workload rate is the mean over both."),
+	newArrivals("diurnal", &diurnalArrivals{Amplitude: 0.6, Day: units.Duration(units.Day)},
+		"The rate follows a daily sine wave."),
+}
+
+// Names implements config.Choice.
+func (a *Arrivals) Names() []string { return arrivalsOptions.Names() }
+
+// Choose implements config.Choice.
+func (a *Arrivals) Choose(name string) any { return a.Select(arrivalsOptions, name) }
+
+type (
+	poissonArrivals  struct{}
+	constantArrivals struct{}
+	burstArrivals    struct {
+		OnShare     units.Share    `json:"onShare,omitempty" jsonschema:"exclusiveMinimum=0,maximum=1,example=0.2" jsonschema_description:"Share of the time. Default 0.2."`
+		Period      units.Duration `json:"period,omitempty" positive:"true" jsonschema:"example=10s" jsonschema_description:"Of a burst and the pause after it. Default 10s."`
+		Exponential bool           `json:"exponential,omitempty" jsonschema_description:"Lengths are random."`
+	}
+	diurnalArrivals struct {
+		Amplitude units.Share    `json:"amplitude,omitempty" jsonschema:"exclusiveMinimum=0,maximum=1,example=0.6" jsonschema_description:"0.6, the default: from 0.4 to 1.6 times the rate."`
+		Day       units.Duration `json:"day,omitempty" positive:"true" jsonschema:"example=24h" jsonschema_description:"Default 24h."`
+		Start     units.Duration `json:"start,omitempty" jsonschema_description:"When the run begins, after the rise through the mean."`
+	}
+)
+
+func (*poissonArrivals) arrivals() workload.Arrivals  { return workload.Poisson{} }
+func (*constantArrivals) arrivals() workload.Arrivals { return workload.Constant{} }
+func (a *burstArrivals) arrivals() workload.Arrivals {
+	return workload.Bursts{On: float64(a.OnShare), Period: time.Duration(a.Period), Exponential: a.Exponential}
+}
+func (a *diurnalArrivals) arrivals() workload.Arrivals {
+	return workload.Diurnal{Amplitude: float64(a.Amplitude), Day: time.Duration(a.Day), Start: time.Duration(a.Start)}
+}
+
+// Sizes is how large records are.
+type Sizes struct{ config.Selected[sizesOption] }
+
+type sizesOption interface{ sizes() workload.Sizes }
+
+var newSizes = config.NewOption[sizesOption]
+
+var sizesOptions = config.Options[sizesOption]{
+	newSizes("fixed", &fixedSize{}, "All records have the same size."),
+	newSizes("uniform", &uniformSizes{}, "Sizes are uniformly distributed from min to max."),
+	newSizes("lognormal", &logNormalSizes{}, "Sizes follow a log-normal distribution."),
+	newSizes("quantiles", &sizeQuantiles{}, "Sizes by quantile, such as {0: 100B, 0.5: 400B, 1: 1MB}."),
+}
+
+// Names implements config.Choice.
+func (s *Sizes) Names() []string { return sizesOptions.Names() }
+
+// Choose implements config.Choice.
+func (s *Sizes) Choose(name string) any { return s.Select(sizesOptions, name) }
+
+type (
+	fixedSize    struct{ units.Size }
+	uniformSizes struct {
+		Min units.Size `json:"min"`
+		Max units.Size `json:"max"`
+	}
+	logNormalSizes struct {
+		Median units.Size `json:"median" positive:"true" jsonschema:"example=800B"`
+		Sigma  float64    `json:"sigma" jsonschema:"minimum=0,example=1" jsonschema_description:"Of the natural logarithm."`
+		Max    units.Size `json:"max,omitempty" positive:"true" jsonschema:"example=1MB"`
+	}
+	sizeQuantiles struct{ Quantiles[units.Size] }
+)
+
+func (f *fixedSize) sizes() workload.Sizes { return workload.FixedSize(f.Size) }
+func (u *uniformSizes) sizes() workload.Sizes {
+	return workload.UniformSizes{Min: int(u.Min), Max: int(u.Max)}
+}
+func (l *logNormalSizes) sizes() workload.Sizes {
+	return workload.LogNormalSizes{Median: float64(l.Median), Sigma: l.Sigma, Max: int(l.Max)}
+}
+func (q *sizeQuantiles) sizes() workload.Sizes {
+	var points workload.Quantiles
+	for _, share := range slices.Sorted(maps.Keys(q.Quantiles)) {
+		points = append(points, workload.Quantile{Share: share, Bytes: int(q.Quantiles[share])})
+	}
+	return points
+}
+
+func (fixedSize) JSONSchema() *jsonschema.Schema {
+	return &jsonschema.Schema{Type: "string", Pattern: units.SizePattern}
+}
+
+// Check implements config.Checker.
+func (l *logNormalSizes) Check() (string, *config.Problem) {
+	if l.Max > 0 && l.Max < l.Median {
+		return "max", config.Problemf("write the larger number as max", "%s is below the median, %s", l.Max, l.Median)
+	}
+	return "", nil
+}
+
+// A Distribution is the text of a distribution.
+type Distribution string
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (l *Distribution) UnmarshalText(text []byte) error {
+	_, err := workload.ParseDistribution(string(text))
+	if invalid := (*workload.DistributionError)(nil); errors.As(err, &invalid) {
+		return config.Problemf(invalid.Fix, "%s: %s", config.Quote(invalid.Value), invalid.Problem)
+	}
+	*l = Distribution(text)
+	return err
+}
+
+// Quantiles maps a quantile from 0 to 1 to a duration or size, as in {0.5: 1ms, 1: 20ms}.
+type Quantiles[T units.Duration | units.Size] map[float64]T
+
+// SetEntry implements config.Entries.
+func (q *Quantiles[T]) SetEntry(name, text string) error {
+	share, err := units.ParseShare(name)
+	if err != nil {
+		return err
+	}
+	if _, exists := (*q)[share]; exists {
+		return config.Problemf("remove one", "quantile %g is listed twice", share)
+	}
+	if *q == nil {
+		*q = Quantiles[T]{}
+	}
+	var value T
+	err = any(&value).(encoding.TextUnmarshaler).UnmarshalText([]byte(text))
+	(*q)[share] = value
+	return err
+}
+
+// MarshalJSON implements json.Marshaler.
+func (q Quantiles[T]) MarshalJSON() ([]byte, error) {
+	entries := map[string]T{}
+	for share, value := range q {
+		entries[units.Share(share).String()] = value
+	}
+	return json.Marshal(entries)
+}
+
+// JSONSchema accepts any non-empty mapping.
+func (Quantiles[T]) JSONSchema() *jsonschema.Schema {
+	return &jsonschema.Schema{Type: "object", MinProperties: new(uint64(1))}
+}

@@ -1,0 +1,332 @@
+package strategy
+
+import (
+	"bytes"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/invopop/jsonschema"
+
+	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/salting"
+	"github.com/keyspread/keyspread/salting/hotkeys"
+)
+
+// A HotSelection says which keys are hot: one of above, top and keys, or nothing for
+// those that weigh on a partition by themselves. Rates are known per time window, from
+// the scenario or its trace, or each producer detects which keys are above a threshold.
+type HotSelection struct {
+	Above *Threshold `json:"above,omitempty" jsonschema_description:"Keys above a rate (500/s) or a share of all records (1 %). Default, unless top or keys are given: half of the even share of a partition."`
+	Top   int        `json:"top,omitempty" jsonschema:"minimum=1,example=10" jsonschema_description:"The so many keys with the highest rates."`
+	Keys  []string   `json:"keys,omitempty" jsonschema:"minItems=1,example=user-8831" jsonschema_description:"Keys by name."`
+
+	Detect HotDetection    `json:"detect,omitempty" jsonschema_description:"Rates are known, or each producer detects hot keys online, in what it sends itself: it takes its even part of a rate, or a share of its own records. Default known."`
+	Window *units.Duration `json:"window,omitempty" positive:"true" jsonschema:"example=10s" jsonschema_description:"How far producers look back, at most. Default 10s."`
+	Cool   *units.Share    `json:"cool,omitempty" jsonschema:"exclusiveMinimum=0,example=80%" jsonschema_description:"Below which part of the threshold a hot key cools. Default 80 %."`
+}
+
+// HotDetection says how it is known which keys are hot.
+type HotDetection string
+
+const (
+	hotKnown  HotDetection = "known"
+	hotOnline HotDetection = "online"
+)
+
+// Names implements config.Enum.
+func (HotDetection) Names() []string { return []string{string(hotKnown), string(hotOnline)} }
+
+// online reports whether producers detect hot keys.
+func (h HotSelection) online() bool { return h.Detect == hotOnline }
+
+// Rules lists the invalid combinations of fields.
+func (HotSelection) Rules() []config.Rule {
+	return []config.Rule{
+		config.Forbid("above top", "", "above cannot be combined with top", "remove one"),
+		config.Forbid("above keys", "", "above cannot be combined with keys", "remove one"),
+		config.Forbid("top keys", "", "top cannot be combined with keys", "remove one"),
+		config.Forbid("window !detect=online", "window", "applies only to online detection", "add detect: online"),
+		config.Forbid("cool !detect=online", "cool", "applies only to online detection", "add detect: online"),
+		config.Forbid("detect=online top", "detect", "online detection needs a threshold",
+			"replace top with above: 500/s"),
+		config.Forbid("detect=online keys", "detect", "online detection needs a threshold",
+			"replace keys with above: 500/s"),
+	}
+}
+
+// Check implements config.Checker.
+func (h HotSelection) Check() (string, *config.Problem) {
+	const fix = "use a value such as 500/s or 1%"
+	switch {
+	case h.Above != nil && h.Above.Share >= 1:
+		return "above", config.Problemf(fix, "no key can exceed %s", h.Above)
+	case h.Above != nil && h.online() && *h.Above == Threshold{}:
+		return "above", config.Problemf(fix, "every key is above %s", h.Above)
+	}
+	return "", nil
+}
+
+// threshold returns above which rate or share keys are hot. What is heavier than half
+// of the even share of a partition makes an imbalance that no other key evens out.
+func (h HotSelection) threshold(s StreamInfo) Threshold {
+	if h.Above != nil {
+		return *h.Above
+	}
+	return Threshold{Share: 0.5 / float64(max(1, s.Partitions))}
+}
+
+// source returns the keys of a stream that are hot, and when; or how they are
+// detected.
+func (h HotSelection) source(s StreamInfo) (hotkeys.Source, hotkeys.Online, error) {
+	source, err := h.find(s)
+	if err != nil {
+		return nil, nil, err
+	}
+	if h.online() {
+		online, err := h.detect(s, source)
+		return nil, online, err
+	}
+	if s.OnHotKeys != nil {
+		ever, _ := hotkeys.Ever(source)
+		s.OnHotKeys(len(ever))
+	}
+	return source, nil, nil
+}
+
+const defaultWindow = units.Duration(10e9)
+
+// detect returns how producers detect hot keys. Each has counters for ten times as
+// many keys as can be hot at once, so that no error is above a tenth of the
+// threshold, or for all keys if there are fewer.
+func (h HotSelection) detect(s StreamInfo, truth hotkeys.Source) (hotkeys.Online, error) {
+	producers := max(1, s.Producers)
+	above := h.threshold(s)
+	t := hotkeys.Threshold{Share: above.Share, Window: int64(defaultWindow)}
+	if h.Window != nil {
+		t.Window = int64(*h.Window)
+	}
+	if h.Cool != nil {
+		t.Cool = float64(*h.Cool)
+	}
+	highest := 10 / t.Share
+	if above.Share == 0 {
+		t.Rate = above.Rate / float64(producers)
+		highest = 10 * peakRate(s.Rates) / above.Rate
+	}
+	t.Counters = counters(highest, s.Keys)
+	if err := checkCounters(t.Counters, producers); err != nil {
+		return nil, fmt.Errorf("above %s: %w: write a higher threshold", above, err)
+	}
+	if s.OnDetect != nil {
+		t.Switched = s.OnDetect(truth)
+	}
+	return t, t.Check()
+}
+
+// peakRate returns the largest mean rate of all keys together at any time.
+func peakRate(r *workload.Rates) float64 {
+	total := r.BasePeak()
+	highest := total
+	for _, at := range r.Windows {
+		now := total
+		for _, w := range r.Windows {
+			if w.From <= at.From && at.From < w.To {
+				now += w.Rate
+			}
+		}
+		highest = max(highest, now)
+	}
+	return highest
+}
+
+func (h HotSelection) find(s StreamInfo) (hotkeys.Source, error) {
+	known := func(overrides []workload.Window) hotkeys.Rates {
+		r := hotkeys.Rates{Base: s.Rates.Base}
+		for _, w := range s.Rates.Windows {
+			r.Windows = append(r.Windows, hotkeys.Window(w))
+		}
+		for _, w := range overrides {
+			if w.To >= s.Rates.Duration { // or the key would return to its mean rate after the run
+				w.To = hotkeys.Forever
+			}
+			r.Overrides = append(r.Overrides, hotkeys.Window(w))
+		}
+		return r
+	}
+	if h.Top > 0 {
+		return hotkeys.Top(known(s.Rates.ShareWindows(0)), h.Top)
+	}
+	if h.Keys == nil {
+		above := h.threshold(s)
+		if above.Share > 0 {
+			return hotkeys.AboveShare(known(s.Rates.ShareWindows(above.Share)), above.Share)
+		}
+		return hotkeys.AboveRate(known(s.Rates.RateWindows(above.Rate)), above.Rate)
+	}
+	list, err := FindKeys(s.Keys, s.Encoding, h.Keys)
+	if err != nil {
+		return nil, err
+	}
+	if i := slices.Index(list, -1); i >= 0 { // with another random seed than the one that was checked
+		return nil, fmt.Errorf("keys[%d]: no record has the key %s", i, config.Quote(h.Keys[i]))
+	}
+	return hotkeys.List(list...), nil
+}
+
+// ListedKeys returns the keys that are hot by name.
+func (h HotSelection) ListedKeys() []string { return h.Keys }
+
+// FindKeys returns the numbers of keys in a table by their names, -1 for those that
+// it lacks. Of hidden keys the digests are compared.
+func FindKeys(keys *partition.KeyTable, encoding partition.KeyEncoding, names []string) ([]int32, error) {
+	written := make([]string, len(names))
+	numbers := make(map[string]int32, len(names))
+	for i, name := range names {
+		key, err := encoding.AppendKey(nil, name)
+		if err != nil {
+			return nil, fmt.Errorf("keys[%d]: %w", i, err)
+		}
+		if hidden := keys.Hidden(); hidden != nil && len(key) > 0 {
+			key = (&partition.Hidden{Hashes: hidden.Hashes}).AppendDigests(nil, key)
+		}
+		written[i] = string(key)
+		numbers[written[i]] = -1
+	}
+	for i := range keys.Len() {
+		if _, named := numbers[string(keys.Key(i))]; named {
+			numbers[string(keys.Key(i))] = int32(i)
+		}
+	}
+	list := make([]int32, len(names))
+	for i, key := range written {
+		list[i] = numbers[key]
+	}
+	return list, nil
+}
+
+// A Threshold is above which rate, or share of all records, a key is hot.
+type Threshold struct {
+	Rate  float64 // records/s
+	Share float64 // of all records; 0 if Rate counts
+}
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (t *Threshold) UnmarshalText(text []byte) (err error) {
+	*t = Threshold{}
+	if bytes.HasSuffix(text, []byte("%")) {
+		t.Share, err = units.ParseShare(string(text))
+	} else {
+		t.Rate, err = units.ParseRecordRate(string(text))
+	}
+	// A bare 0.01 could mean 1% or 0.01/s.
+	if err != nil || t.Rate < 1 && !bytes.ContainsAny(text, "/%") {
+		return config.Problemf("use a value such as 500/s or 1%", "%s is not a rate or percentage", config.Quote(string(text)))
+	}
+	return nil
+}
+
+// MarshalText implements encoding.TextMarshaler.
+func (t Threshold) MarshalText() ([]byte, error) { return []byte(t.String()), nil }
+
+func (t Threshold) String() string {
+	if t.Share > 0 {
+		return units.Factor(math.Round(t.Share*1e14)/1e12).String() + "%"
+	}
+	return units.RecordRate(t.Rate).String()
+}
+
+// JSONSchema accepts a rate or a percentage.
+func (Threshold) JSONSchema() *jsonschema.Schema {
+	return &jsonschema.Schema{Type: "number", Pattern: units.RecordRatePattern + "|" + units.SharePattern}
+}
+
+// Salted splits hot keys: see [salting.Salted].
+type Salted struct {
+	HotSelection
+	Salts  int       `json:"salts,omitempty" jsonschema:"minimum=1,maximum=65536,example=8" jsonschema_description:"Into how many keys a hot key is split. Default 8."`
+	Choose SaltBy    `json:"choose,omitempty" jsonschema_description:"Which salt a record gets: random, turn or record (a hash of what identifies it). Default random."`
+	Place  SaltPlace `json:"place,omitempty" jsonschema_description:"Where a salt leads: hashed as any key, or placed in the partitions after that of the key. Default hashed."`
+}
+
+// SaltBy says which salt a record gets.
+type SaltBy string
+
+// SaltPlace says where a salt leads.
+type SaltPlace string
+
+var (
+	saltChoices = map[SaltBy]salting.Choice{"random": salting.ByRandom, "turn": salting.ByTurn, "record": salting.ByRecord}
+	saltPlaces  = map[SaltPlace]salting.Place{"hashed": salting.Hashed, "placed": salting.Placed}
+)
+
+// Names implement config.Enum.
+func (SaltBy) Names() []string    { return []string{"random", "turn", "record"} }
+func (SaltPlace) Names() []string { return []string{"hashed", "placed"} }
+
+// Builder implements Strategy.
+func (s *Salted) Builder(at StreamInfo) (partition.Builder, error) {
+	hot, online, err := s.source(at)
+	if err != nil {
+		return nil, err
+	}
+	return salting.Salted{
+		Hot: hot, Detect: online, Salts: s.Salts, Choose: saltChoices[s.Choose], Place: saltPlaces[s.Place], Encoding: at.Encoding, Seed: at.Seed,
+	}.Builder(at.ClientBuilder()), nil
+}
+
+// Isolated gives hot keys partitions of their own: see [salting.Isolated].
+type Isolated struct {
+	HotSelection
+	Partitions int           `json:"partitions,omitempty" jsonschema:"minimum=1,maximum=10000,example=2" jsonschema_description:"Of the hot keys: the last ones of the topic, unless they have a topic of their own. Default 1."`
+	Topic      string        `json:"topic,omitempty" jsonschema_description:"Name of a topic of their own."`
+	Members    int           `json:"members,omitempty" jsonschema:"minimum=1,example=2" jsonschema_description:"Consumers of that topic, in a group of their own. Default: the consumers of the first topic."`
+	Place      IsolatedPlace `json:"place,omitempty" jsonschema_description:"Hot keys among their partitions: hashed as any key, or in turn. Default hashed."`
+	Salts      int           `json:"salts,omitempty" jsonschema:"minimum=1,maximum=65536,example=4" jsonschema_description:"Split hot keys into so many within their partitions. Default 1: not at all."`
+}
+
+// IsolatedPlace says how hot keys are placed among their partitions.
+type IsolatedPlace string
+
+// Names implements config.Enum.
+func (IsolatedPlace) Names() []string { return []string{"hashed", "turn"} }
+
+// Rules lists the invalid combinations of fields.
+func (Isolated) Rules() []config.Rule {
+	return append(HotSelection{}.Rules(),
+		config.Forbid("members !topic", "members", "a separate consumer group needs a separate topic",
+			"add topic: NAME"),
+		config.Forbid("detect=online place=turn", "place", "turn cannot be combined with online detection",
+			"set place: hashed"),
+	)
+}
+
+// Check implements config.Checker.
+func (s *Isolated) Check() (string, *config.Problem) {
+	if s.Salts > 1 && s.Place == "turn" {
+		return "salts", config.Problemf("set place: hashed", "cannot be combined with place: turn")
+	}
+	return s.HotSelection.Check()
+}
+
+// Builder implements Strategy.
+func (s *Isolated) Builder(at StreamInfo) (partition.Builder, error) {
+	hot, online, err := s.source(at)
+	if err != nil {
+		return nil, err
+	}
+	isolated := salting.Isolated{
+		Hot: hot, Detect: online, Partitions: s.Partitions, OwnTopic: s.Topic != "", Name: s.Topic, Members: s.Members, InTurn: s.Place == "turn",
+	}
+	if s.Salts > 1 {
+		within := salting.Salted{Hot: hot, Salts: s.Salts, Encoding: at.Encoding, Seed: at.Seed}
+		if online != nil {
+			within.Detect = hotkeys.Always{}
+		}
+		isolated.Within = within.Builder(at.ClientBuilder())
+	}
+	return isolated.Builder(at.ClientBuilder()), nil
+}

@@ -1,0 +1,133 @@
+package strategy
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"iter"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/salting"
+)
+
+var option = config.NewOption[Strategy]
+
+// registry holds the name, default parameters and description of every built-in strategy.
+var registry = config.Options[Strategy]{
+	option("key-hash", &KeyHash{}, "Uses the client's partitioner, so each key stays on one partition."),
+	option("round-robin", &RoundRobin{}, "Ignores keys and cycles through the partitions."),
+	option("sticky", &Sticky{}, "Ignores keys and fills one batch per partition."),
+	option("salted", &Salted{Salts: 8, Choose: "random", Place: "hashed"},
+		"Splits each hot key into several, such as user-8831#0 to #7."),
+	option("isolated", &Isolated{Partitions: 1, Place: "hashed"}, "Reserves partitions for hot keys."),
+	option("two-choices", &TwoChoices{}, "Picks the less loaded of two partitions per key."),
+	option("w-choices", newHeads(salting.WChoices), "Like two-choices, but frequent keys may use any partition."),
+	option("d-choices", newHeads(salting.DChoices), "Like two-choices, but frequent keys get just enough extra choices."),
+	option("greedy-d", newHeads(salting.GreedyD), "Like d-choices, but sets the number of choices per key."),
+	option("round-robin-head", newHeads(salting.RoundRobin), "Like two-choices, but frequent keys use round-robin."),
+	option("lag-choices", &LagChoices{Every: defaultLagInterval, Delay: new(defaultLagInterval)},
+		"Like two-choices, but picks the partition with less reported lag."),
+	option("least-loaded", &LeastLoaded{Count: loadOfProducer}, "Ignores keys and picks the least loaded partition."),
+	option("shared", &Shared{}, "Tenants share all partitions, optionally with quotas or fair queuing."),
+	option("dedicated", &Dedicated{Partitions: 1}, "Reserves partitions for selected tenants."),
+	option("tiered", &Tiered{}, "Reserves partitions for groups of tenants."),
+	option("shuffle-shard", &ShuffleShard{Partitions: 3}, "Limits each tenant to a pseudo-random subset of partitions."),
+}
+
+// All returns the built-in strategies. Callers must not modify the result.
+func All() config.Options[Strategy] { return registry }
+
+// A Spec is a named strategy with its parameters, as listed in a scenario.
+type Spec struct{ config.Selected[Strategy] }
+
+// Names implements config.Choice.
+func (s *Spec) Names() []string { return registry.Names() }
+
+// Choose implements config.Choice.
+func (s *Spec) Choose(name string) any { return s.Select(registry, name) }
+
+// Parameters returns the parameters as a JSON object. It panics if they cannot be encoded.
+func (s Spec) Parameters() json.RawMessage {
+	text, err := json.Marshal(s.Value)
+	if err != nil {
+		panic(err)
+	}
+	return text
+}
+
+// Equal reports whether two strategies have the same name and parameters.
+func (s Spec) Equal(other Spec) bool {
+	return s.Name == other.Name && bytes.Equal(s.Parameters(), other.Parameters())
+}
+
+// Label returns the name and the non-default parameters, such as "salted(above=500/s, salts=16)".
+// The parameters in include are shown even if they have their default value.
+func (s Spec) Label(include ...string) string {
+	var defaults Spec
+	if slices.Contains(registry.Names(), s.Name) {
+		defaults.Choose(s.Name)
+	}
+	defaultValues := maps.Collect(jsonFields(defaults.Parameters()))
+	var parts []string
+	for name, value := range jsonFields(s.Parameters()) {
+		if !bytes.Equal(value, defaultValues[name]) || slices.Contains(include, name) {
+			parts = append(parts, name+"="+labelValue(value))
+		}
+	}
+	if len(parts) == 0 {
+		return s.Name
+	}
+	return s.Name + "(" + strings.Join(parts, ", ") + ")"
+}
+
+// Differences returns the names of the parameters that distinguish s from others with the same name.
+func (s Spec) Differences(others []Spec) (names []string) {
+	for _, other := range others {
+		if other.Name != s.Name {
+			continue
+		}
+		values := maps.Collect(jsonFields(other.Parameters()))
+		for name, value := range jsonFields(s.Parameters()) {
+			if !bytes.Equal(value, values[name]) && !slices.Contains(names, name) {
+				names = append(names, name)
+			}
+		}
+	}
+	return names
+}
+
+// labelValue formats a parameter. Lists are only counted, because they can contain private names.
+func labelValue(value json.RawMessage) string {
+	var decoded any
+	_ = json.Unmarshal(value, &decoded)
+	switch v := decoded.(type) {
+	case string:
+		return v
+	case []any:
+		return fmt.Sprintf("%d listed", len(v))
+	case map[string]any:
+		var parts []string
+		for name, field := range jsonFields(value) {
+			parts = append(parts, name+"="+labelValue(field))
+		}
+		return "{" + strings.Join(parts, ", ") + "}"
+	}
+	return string(value)
+}
+
+// jsonFields yields the fields of a valid JSON object in order. Other values have no fields.
+func jsonFields(object json.RawMessage) iter.Seq2[string, json.RawMessage] {
+	return func(yield func(string, json.RawMessage) bool) {
+		d := json.NewDecoder(bytes.NewReader(object))
+		for first, _ := d.Token(); first == json.Delim('{') && d.More(); {
+			name, _ := d.Token()
+			var value json.RawMessage
+			if d.Decode(&value) != nil || !yield(name.(string), value) {
+				return
+			}
+		}
+	}
+}

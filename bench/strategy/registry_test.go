@@ -1,0 +1,31 @@
+package strategy_test
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"github.com/keyspread/keyspread/bench/scenario"
+	"github.com/keyspread/keyspread/bench/strategy"
+)
+
+// TestStrategiesAreRegistered asserts that every strategy has what a user needs: a
+// name, a sentence, and a place in the schema.
+func TestStrategiesAreRegistered(t *testing.T) {
+	schema := string(scenario.Schema())
+	var names []string
+	for _, s := range strategy.All() {
+		names = append(names, s.Name)
+		if !strings.HasSuffix(s.Help, ".") || !strings.Contains(schema, s.Help) {
+			t.Errorf("%s: %q is no sentence of the schema", s.Name, s.Help)
+		}
+		var made strategy.Spec
+		made.Choose(s.Name)
+		if made.Name != s.Name || made.Label() != s.Name || !json.Valid(made.Parameters()) {
+			t.Errorf("%s: label %s, parameters %s", s.Name, made.Label(), made.Parameters())
+		}
+	}
+	if got, want := strings.Join(names, " "), "key-hash round-robin sticky salted isolated two-choices w-choices d-choices greedy-d round-robin-head lag-choices least-loaded shared dedicated tiered shuffle-shard"; got != want {
+		t.Errorf("%s, want %s", got, want)
+	}
+}
