@@ -29,7 +29,7 @@ func BenchmarkStrategy(b *testing.B) {
 		if err != nil {
 			b.Fatal(err)
 		}
-		whole, err := parsed.Scenario(scenario.Options{Open: scenario.Opener("")})
+		whole, err := parsed.Scenario(scenario.Options{})
 		if err != nil {
 			b.Fatal(err)
 		}

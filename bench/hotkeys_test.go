@@ -102,7 +102,7 @@ func TestDetectionIsChecked(t *testing.T) {
 		"above: 100 %, detect: online":              "no key has more than 100%",
 	} {
 		text := strings.Replace(online, "above: 300/s, salts: 4, detect: online, window: 6s", parameters, 1)
-		if _, err := scenario.Read(strings.NewReader(text), "t.yaml", scenario.Options{Open: scenario.Opener("")}); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := scenario.Read(strings.NewReader(text), "t.yaml", scenario.Options{}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: error %v, want %q", parameters, err, want)
 		}
 	}

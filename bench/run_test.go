@@ -230,7 +230,7 @@ func TestEmbeddedScenarios(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			options := scenario.Options{Open: scenario.Opener("")}
+			options := scenario.Options{}
 			s, err := parsed.Scenario(options)
 			if err != nil {
 				t.Fatal(err)
@@ -304,7 +304,7 @@ func TestRunStops(t *testing.T) {
 
 func read(t testing.TB, text string, set ...string) *scenario.Scenario {
 	t.Helper()
-	s, err := scenario.Read(strings.NewReader(text), "t.yaml", scenario.Options{Set: set, Open: scenario.Opener("")})
+	s, err := scenario.Read(strings.NewReader(text), "t.yaml", scenario.Options{Set: set})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -77,7 +77,7 @@ strategies: [{salted: {keys: [%s], place: placed}}]
 		if r := run(t, s, bench.RunOptions{})[0]; *r.HotKeys != 1 || r.FanOutMax < 2 {
 			t.Errorf("%s: %d hot keys on %d partitions", row.right, *r.HotKeys, r.FanOutMax)
 		}
-		_, err := scenario.Read(strings.NewReader(fmt.Sprintf(form, row.workload, row.right+", "+row.wrong)), "t.yaml", scenario.Options{Open: scenario.Opener("")})
+		_, err := scenario.Read(strings.NewReader(fmt.Sprintf(form, row.workload, row.right+", "+row.wrong)), "t.yaml", scenario.Options{})
 		invalid := (*config.Error)(nil)
 		if !errors.As(err, &invalid) || invalid.Line != 5 || invalid.Field != "strategies[0].salted.keys[1]" || invalid.Fix != row.fix {
 			t.Errorf("%s: error %v", row.wrong, err)
@@ -276,7 +276,7 @@ func TestLagChoices(t *testing.T) {
 	}
 	for parameters, want := range map[string]string{"every: 1us": "less than", "every: 0s": "every", "delays: 1s": "did you mean delay?"} {
 		invalid := strings.Replace(slowConsumer, "every: 200ms, delay: 200ms", parameters, 1)
-		if _, err := scenario.Read(strings.NewReader(invalid), "t.yaml", scenario.Options{Open: scenario.Opener("")}); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := scenario.Read(strings.NewReader(invalid), "t.yaml", scenario.Options{}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: error %v, want %q", parameters, err, want)
 		}
 	}
@@ -317,7 +317,7 @@ strategies: [key-hash, two-choices, w-choices, {w-choices: {head: known}}, d-cho
 	} {
 		head, _, _ := strings.Cut(slowConsumer, "strategies")
 		text := head + "strategies: [{d-choices: {" + parameters + "}}]\n"
-		if _, err := scenario.Read(strings.NewReader(text), "t.yaml", scenario.Options{Open: scenario.Opener("")}); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := scenario.Read(strings.NewReader(text), "t.yaml", scenario.Options{}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: error %v, want %q", parameters, err, want)
 		}
 	}

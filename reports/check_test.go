@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/contract"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
@@ -248,7 +249,7 @@ func TestAnnotations(t *testing.T) {
 		t.Errorf("errors although only to warn: %v\n%s", err, b.String())
 	}
 	b.Reset()
-	err := reports.AnnotateContractError(&b, &contract.ContractError{Name: "c.yaml", Line: 4, Column: 2, Problem: "bad\n100 %", Excerpt: "> 4 | x"})
+	err := reports.AnnotateContractError(&b, &config.Error{Name: "c.yaml", Line: 4, Column: 2, Problem: "bad\n100 %", Excerpt: "> 4 | x"})
 	if want := "::error file=c.yaml,line=4,title=contract::c.yaml:4:2: bad\\x0a100 %25\n"; err != nil || b.String() != want {
 		t.Errorf("%q, %v; want %q", b.String(), err, want)
 	}

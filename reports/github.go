@@ -5,6 +5,7 @@ import (
 	"io"
 	"strings"
 
+	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/contract"
 )
 
@@ -49,7 +50,7 @@ func property(s string) string {
 
 // AnnotateContractError writes a workflow command that marks what is wrong with a
 // contract.
-func AnnotateContractError(w io.Writer, e *contract.ContractError) error {
+func AnnotateContractError(w io.Writer, e *config.Error) error {
 	short := *e
 	short.Excerpt = ""
 	_, err := fmt.Fprintf(w, "::error file=%s,line=%d,title=contract::%s\n", property(e.Name), max(e.Line, 1), data(short.Error()))

@@ -85,20 +85,20 @@ func (d *Document) choice(n *Node, path string, c Choice) error {
 	case n.Kind == String:
 	case n.Kind == Map && len(n.Fields) == 1:
 		f := n.Fields[0]
-		at, name, parameters = f.Key(), f.Name, f.Value
+		at, name, parameters = f.keyNode(), f.Name, f.Value
 	case n.Kind == Map:
-		return d.ErrorAtNode(n, path, fmt.Sprintf("%d names where one is chosen", len(n.Fields)), "write one, with its parameters below it")
+		return d.errorAtNode(n, path, fmt.Sprintf("%d names where one is chosen", len(n.Fields)), "write one, with its parameters below it")
 	default:
-		return d.ErrorAtNode(n, path, n.Shown()+" is none of "+strings.Join(names, ", "), "")
+		return d.errorAtNode(n, path, n.describe()+" is none of "+strings.Join(names, ", "), "")
 	}
 	if !slices.Contains(names, name) {
-		return d.ErrorAtNode(at, path, "unknown "+Quote(name), Suggest(name, names))
+		return d.errorAtNode(at, path, "unknown "+Quote(name), Suggest(name, names))
 	}
 	to := reflect.ValueOf(c.Choose(name))
 	if parameters == nil {
 		parameters = &Node{Kind: Map, Line: n.Line, Column: n.Column, Origin: n.Origin}
 		if takesValue(to) {
-			return d.ErrorAtNode(n, path, name+" has no value", "write it behind the name, as in {"+name+": …}")
+			return d.errorAtNode(n, path, name+" has no value", "write it behind the name, as in {"+name+": …}")
 		}
 	}
 	return d.decode(parameters, Join(path, name), to.Elem())

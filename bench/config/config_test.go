@@ -58,26 +58,13 @@ func (k *kind) Choose(name string) any {
 	return k.at
 }
 
-func decode(text string, set ...string) (target, error) {
-	var v target
-	documents, err := config.Parse(strings.NewReader(text), "t.yaml")
-	if err != nil || len(documents) == 0 {
-		return v, err
-	}
-	d := documents[0]
-	for _, s := range set {
-		path, value, _ := strings.Cut(s, "=")
-		if err := d.Set(path, value, "--set "+s); err != nil {
-			return v, err
-		}
-	}
-	if err := config.Variables(func(name string) (string, bool) {
+func decode(text string, set ...string) (*target, error) {
+	lookup := func(name string) (string, bool) {
 		value, ok := map[string]string{"N": "12", "WHO": "me: too", "EMPTY": ""}[name]
 		return value, ok
-	})(d); err != nil {
-		return v, err
 	}
-	return v, d.Decode(&v)
+	v, _, err := config.Load(strings.NewReader(text), "t.yaml", target{}, config.Overrides(set), config.Variables(lookup))
+	return v, err
 }
 
 // TestMissing asserts that what is missing is shown as it could be written.
@@ -88,11 +75,7 @@ func TestMissing(t *testing.T) {
 		Limits *limits  `json:"limits"`
 		Name   string   `json:"name"`
 	}
-	documents, err := config.Parse(strings.NewReader("{}"), "t.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
-	err = documents[0].Decode(&v)
+	_, _, err := config.Load(strings.NewReader("{}"), "t.yaml", v)
 	for _, want := range []string{
 		"rate: is missing; write for example rate: 7\n", "keys: is missing; write for example keys: [a]\n",
 		"limits: is missing; write it with fields below it, such as rate\n", "name: is missing\n",

@@ -24,21 +24,10 @@ type Entries interface {
 	SetEntry(name, value string) error
 }
 
-// OrNumber marks an [encoding.TextUnmarshaler] of kind float64 that may be written
-// as a plain number, too.
-type OrNumber interface{ OrNumber() }
-
 // A Checker is a struct that says what is wrong with its fields together, after
 // each of them is right: a field, empty for the whole, and a problem, or nil.
 type Checker interface {
 	Check() (field string, problem *Problem)
-}
-
-// Decode fills v, a pointer to a struct, which may hold defaults. The error is an
-// [*Error], or [Errors] if there are several mistakes that have nothing to do with
-// each other.
-func (d *Document) Decode(v any) error {
-	return d.decode(d.Root, "", reflect.ValueOf(v).Elem())
 }
 
 // Join appends a field name to a path. Either may be empty.
@@ -64,7 +53,7 @@ func (d *Document) decode(n *Node, path string, v reflect.Value) error {
 		return d.decode(n, path, v.Elem())
 	}
 	if n.Kind == Null {
-		return d.ErrorAtNode(n, path, "has no value", "write one, or leave the field out")
+		return d.errorAtNode(n, path, "has no value", "write one, or leave the field out")
 	}
 	switch to := v.Addr().Interface().(type) {
 	case Choice:
@@ -72,11 +61,8 @@ func (d *Document) decode(n *Node, path string, v reflect.Value) error {
 	case Entries:
 		return d.entries(n, path, to)
 	case encoding.TextUnmarshaler:
-		if _, too := to.(OrNumber); too && n.Kind == Number {
-			return d.scalar(n, path, v)
-		}
 		if n.Kind != String && n.Kind != Number {
-			return d.ErrorAtNode(n, path, n.Shown()+" is not a value with a unit", "")
+			return d.errorAtNode(n, path, n.describe()+" is not a value with a unit", "")
 		}
 		if err := to.UnmarshalText([]byte(n.Text)); err != nil {
 			return d.valueError(n, path, err)
@@ -88,7 +74,7 @@ func (d *Document) decode(n *Node, path string, v reflect.Value) error {
 		return d.object(n, path, v)
 	case reflect.Slice:
 		if n.Kind != List {
-			return d.ErrorAtNode(n, path, n.Shown()+" is not a list", "write it in brackets, as in [a, b]")
+			return d.errorAtNode(n, path, n.describe()+" is not a list", "write it in brackets, as in [a, b]")
 		}
 		v.Set(reflect.MakeSlice(v.Type(), len(n.Items), len(n.Items)))
 		var errs Errors
@@ -103,12 +89,12 @@ func (d *Document) decode(n *Node, path string, v reflect.Value) error {
 // valueError gives the error of a type its place.
 func (d *Document) valueError(n *Node, path string, err error) error {
 	if p := (*Problem)(nil); errors.As(err, &p) {
-		return d.ErrorAtNode(n, path, p.Text, p.Fix)
+		return d.errorAtNode(n, path, p.Text, p.Fix)
 	}
 	if e, ok := errors.AsType[*units.Error](err); ok {
-		return d.ErrorAtNode(n, path, e.Problem, e.Fix)
+		return d.errorAtNode(n, path, e.Problem, e.Fix)
 	}
-	return d.ErrorAtNode(n, path, err.Error(), "")
+	return d.errorAtNode(n, path, err.Error(), "")
 }
 
 // A structField is a field that can be set from YAML.
@@ -152,7 +138,7 @@ func fieldsFix(t reflect.Type) string {
 
 func (d *Document) object(n *Node, path string, v reflect.Value) error {
 	if n.Kind != Map {
-		return d.ErrorAtNode(n, path, n.Shown()+" is not a mapping", fieldsFix(v.Type()))
+		return d.errorAtNode(n, path, n.describe()+" is not a mapping", fieldsFix(v.Type()))
 	}
 	fields, names, schema := fieldsOf(v.Type()), fieldNames(v.Type()), validatorFor(v.Type())
 	values := map[string]any{}
@@ -162,7 +148,7 @@ func (d *Document) object(n *Node, path string, v reflect.Value) error {
 		i := slices.Index(names, entry.Name)
 		if i < 0 {
 			unknown = true
-			errs.Add(d.ErrorAtNode(entry.Key(), path, "unknown field "+Quote(entry.Name), Suggest(entry.Name, names)))
+			errs.Add(d.errorAtNode(entry.keyNode(), path, "unknown field "+Quote(entry.Name), Suggest(entry.Name, names)))
 			continue
 		}
 		f, path := fields[i], Join(path, entry.Name)
@@ -187,14 +173,14 @@ func (d *Document) object(n *Node, path string, v reflect.Value) error {
 
 func (d *Document) entries(n *Node, path string, to Entries) error {
 	if n.Kind != Map {
-		return d.ErrorAtNode(n, path, n.Shown()+" is not a mapping", "write it in braces")
+		return d.errorAtNode(n, path, n.describe()+" is not a mapping", "write it in braces")
 	}
 	if len(n.Fields) == 0 {
-		return d.ErrorAtNode(n, path, "the mapping is empty", "")
+		return d.errorAtNode(n, path, "the mapping is empty", "")
 	}
 	for _, f := range n.Fields {
 		if f.Value.Kind != String && f.Value.Kind != Number {
-			return d.ErrorAtNode(f.Value, Join(path, f.Name), f.Value.Shown()+" is not a value with a unit", "")
+			return d.errorAtNode(f.Value, Join(path, f.Name), f.Value.describe()+" is not a value with a unit", "")
 		}
 		if err := to.SetEntry(f.Name, f.Value.Text); err != nil {
 			return d.valueError(f.Value, path, err)
@@ -208,36 +194,36 @@ func (d *Document) scalar(n *Node, path string, v reflect.Value) error {
 	switch v.Kind() {
 	case reflect.String:
 		if n.Kind != String && n.Kind != Number { // A topic or key may be named 2024.
-			return d.ErrorAtNode(n, path, n.Shown()+" is not a text", "put it in quotes")
+			return d.errorAtNode(n, path, n.describe()+" is not a text", "put it in quotes")
 		}
 		if e, ok := v.Addr().Interface().(Enum); ok {
 			if names := e.Names(); !slices.Contains(names, n.Text) {
-				return d.ErrorAtNode(n, path, "unknown "+Quote(n.Text), Suggest(n.Text, names))
+				return d.errorAtNode(n, path, "unknown "+Quote(n.Text), Suggest(n.Text, names))
 			}
 		}
 		v.SetString(n.Text)
 		return nil
 	case reflect.Bool:
 		if n.Kind != Bool || n.Text != "true" && n.Text != "false" {
-			return d.ErrorAtNode(n, path, n.Shown()+" is neither true nor false", "write true or false, without quotes")
+			return d.errorAtNode(n, path, n.describe()+" is neither true nor false", "write true or false, without quotes")
 		}
 		v.SetBool(n.Text == "true")
 		return nil
 	}
 	const fix = "write a number, without quotes"
 	if n.Kind != Number {
-		return d.ErrorAtNode(n, path, n.Shown()+" is not a number", fix)
+		return d.errorAtNode(n, path, n.describe()+" is not a number", fix)
 	}
 	x, plain := parseNumber(n.Text)
 	if !plain {
-		return d.ErrorAtNode(n, path, n.Shown()+" is not a finite number in plain digits", fix)
+		return d.errorAtNode(n, path, n.describe()+" is not a finite number in plain digits", fix)
 	}
 	if v.Kind() == reflect.Float64 {
 		v.SetFloat(x)
 		return nil
 	}
 	if x != math.Trunc(x) {
-		return d.ErrorAtNode(n, path, n.Shown()+" is not a whole number", fmt.Sprintf("write %.0f", x))
+		return d.errorAtNode(n, path, n.describe()+" is not a whole number", fmt.Sprintf("write %.0f", x))
 	}
 	digits := strings.ReplaceAll(n.Text, "_", "")
 	if strings.ContainsAny(digits, ".eE") {
@@ -247,13 +233,13 @@ func (d *Document) scalar(n *Node, path string, v reflect.Value) error {
 	case reflect.Uint64:
 		u, err := strconv.ParseUint(digits, 10, 64)
 		if err != nil {
-			return d.ErrorAtNode(n, path, n.Shown()+" is out of range", "write a whole number from 0 to 18446744073709551615")
+			return d.errorAtNode(n, path, n.describe()+" is out of range", "write a whole number from 0 to 18446744073709551615")
 		}
 		v.SetUint(u)
 	case reflect.Int, reflect.Int64:
 		i, err := strconv.ParseInt(digits, 10, 64)
 		if err != nil {
-			return d.ErrorAtNode(n, path, n.Shown()+" is out of range", "write a smaller number")
+			return d.errorAtNode(n, path, n.describe()+" is out of range", "write a smaller number")
 		}
 		v.SetInt(i)
 	default:

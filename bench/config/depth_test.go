@@ -20,7 +20,7 @@ func TestDepth(t *testing.T) {
 		{braces(maxDepth), false}, {braces(maxDepth + 1), true}, {braces(50_000), true},
 		{dashes(maxDepth), false}, {dashes(50_000), true},
 	} {
-		_, err := Parse(strings.NewReader(row.text), "deep.yaml")
+		_, err := parseDocuments(strings.NewReader(row.text), "deep.yaml")
 		var wrong *Error
 		if deep := errors.As(err, &wrong) && strings.Contains(wrong.Problem, "nested more than"); deep != row.deep {
 			t.Errorf("%.20s…, %d bytes: %v", row.text, len(row.text), err)

@@ -24,10 +24,10 @@ type Document struct {
 	text []byte
 }
 
-// Parse reads the documents of a file that hold more than comments; they are
+// parseDocuments reads the documents of a file that hold more than comments; they are
 // separated by lines of three dashes. Name is the file's, for messages. The error
 // is an [*Error] unless reading fails.
-func Parse(r io.Reader, name string) ([]*Document, error) {
+func parseDocuments(r io.Reader, name string) ([]*Document, error) {
 	text, err := io.ReadAll(io.LimitReader(r, MaxFileSize+1))
 	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", name, err)
@@ -42,7 +42,7 @@ func Parse(r io.Reader, name string) ([]*Document, error) {
 	for _, tokens := range splitDocuments(string(text)) {
 		d := &Document{Name: name, text: text}
 		if deep := tooDeep(tokens); deep != nil {
-			return nil, d.ErrorAtNode(&Node{Line: deep.Position.Line, Column: deep.Position.Column}, "",
+			return nil, d.errorAtNode(&Node{Line: deep.Position.Line, Column: deep.Position.Column}, "",
 				fmt.Sprintf("nested more than %d deep", maxDepth), "close the brackets before it, or indent less")
 		}
 		body, err := d.parse(tokens)
@@ -135,9 +135,9 @@ func (d *Document) syntaxError(err error) *Error {
 		}
 		if column := d.tabIndent(at.Line); column > 0 {
 			at.Column = column
-			return d.ErrorAtNode(at, "", "not YAML: the line is indented with a tab", "indent with spaces")
+			return d.errorAtNode(at, "", "not YAML: the line is indented with a tab", "indent with spaces")
 		}
-		return d.ErrorAtNode(at, "", "not YAML: "+printable(syntax.GetMessage()), syntaxFix(syntax.GetMessage()))
+		return d.errorAtNode(at, "", "not YAML: "+printable(syntax.GetMessage()), syntaxFix(syntax.GetMessage()))
 	}
 	problem, _, _ := strings.Cut(err.Error(), "\n")
 	return &Error{Name: d.Name, Problem: "not YAML: " + printable(problem)}
@@ -172,19 +172,12 @@ func (d *Document) tabIndent(line int) int {
 // workload.hot[0].from, or about the nearest value around it if it is not there.
 func (d *Document) ErrorAt(path, problem, fix string) *Error {
 	at, exact := d.find(path)
-	e := d.ErrorAtNode(at, path, problem, fix)
+	e := d.errorAtNode(at, path, problem, fix)
 	if !exact && e.Line > 0 { // it is about something that is missing there
 		e.Column = 0
 		e.Excerpt = excerpt(d.text, e.Line, 0)
 	}
 	return e
-}
-
-// LineOf returns the line of a value, or of the nearest around it; 0 if it is not
-// from the file.
-func (d *Document) LineOf(path string) int {
-	at, _ := d.find(path)
-	return at.Line
 }
 
 // find returns the value of a path, or the nearest around it.
@@ -214,13 +207,8 @@ func (d *Document) find(path string) (at *Node, exact bool) {
 	return at, true
 }
 
-// ErrorAtLine returns an error about a whole line.
-func (d *Document) ErrorAtLine(line int, field, problem, fix string) *Error {
-	return &Error{Name: d.Name, Line: line, Field: field, Problem: problem, Fix: fix, Excerpt: excerpt(d.text, line, 0)}
-}
-
-// ErrorAtNode returns an error about a node.
-func (d *Document) ErrorAtNode(at *Node, field, problem, fix string) *Error {
+// errorAtNode returns an error about a node.
+func (d *Document) errorAtNode(at *Node, field, problem, fix string) *Error {
 	if at.Origin != "" {
 		return &Error{Name: at.Origin, Field: field, Problem: problem, Fix: fix}
 	}

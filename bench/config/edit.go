@@ -81,7 +81,7 @@ func (d *Document) Set(path, value, origin string) error {
 				n.Kind, n.Origin = Map, origin
 			}
 			if n.Kind != Map {
-				return fail(fmt.Sprintf("there is no %s: what is around it is %s", walked, n.Shown()), "")
+				return fail(fmt.Sprintf("there is no %s: what is around it is %s", walked, n.describe()), "")
 			}
 			f := n.field(s.name)
 			if f == nil {
@@ -99,7 +99,7 @@ func (d *Document) Set(path, value, origin string) error {
 
 func describeLength(n *Node) string {
 	if n.Kind != List {
-		return "what is around it is " + n.Shown()
+		return "what is around it is " + n.describe()
 	}
 	if len(n.Items) == 1 {
 		return "the list has 1 item, [0]"
@@ -177,7 +177,7 @@ func (d *Document) expand(n *Node, path string, lookup func(string) (string, boo
 	}
 	text, problem := expandVariables(n.Text, lookup)
 	if problem != nil {
-		return d.ErrorAtNode(n, path, problem.Text, problem.Fix)
+		return d.errorAtNode(n, path, problem.Text, problem.Fix)
 	}
 	n.Text = text
 	if n.Quoted {

@@ -22,10 +22,11 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"reflect"
 	"strings"
 )
 
-// An Edit changes a document before it is decoded.
+// An Edit changes a document before it is decoded. It can set Root to nil to skip the document.
 type Edit func(*Document) error
 
 // Overrides returns an Edit that applies --set flags of the form PATH=VALUE.
@@ -67,18 +68,22 @@ func LoadAll[T any](r io.Reader, name string, edits ...Edit) ([]*T, []*Document,
 	if err != nil {
 		return nil, nil, err
 	}
-	values := make([]*T, len(docs))
-	for i, d := range docs {
-		values[i] = new(T)
-		if err := d.load(values[i], edits); err != nil {
+	var values []*T
+	var kept []*Document
+	for _, d := range docs {
+		value := new(T)
+		if err := d.load(value, edits); err != nil {
 			return nil, nil, err
 		}
+		if d.Root != nil {
+			values, kept = append(values, value), append(kept, d)
+		}
 	}
-	return values, docs, nil
+	return values, kept, nil
 }
 
 func parseNonEmpty(r io.Reader, name string) ([]*Document, error) {
-	docs, err := Parse(r, name)
+	docs, err := parseDocuments(r, name)
 	if err == nil && len(docs) == 0 {
 		return nil, &Error{Name: name, Problem: "the file is empty", Fix: "add a YAML document"}
 	}
@@ -87,11 +92,11 @@ func parseNonEmpty(r io.Reader, name string) ([]*Document, error) {
 
 func (d *Document) load(v any, edits []Edit) error {
 	for _, edit := range edits {
-		if err := edit(d); err != nil {
+		if err := edit(d); err != nil || d.Root == nil {
 			return err
 		}
 	}
-	return d.Decode(v)
+	return d.decode(d.Root, "", reflect.ValueOf(v).Elem())
 }
 
 // A Library is a folder of documents that comes with the program.

@@ -42,8 +42,8 @@ type Field struct {
 	Value        *Node
 }
 
-// Key returns where the name of a field stands, for errors.
-func (f *Field) Key() *Node { return &Node{Line: f.Line, Column: f.Column, Origin: f.Value.Origin} }
+// keyNode returns where the name of a field stands, for errors.
+func (f *Field) keyNode() *Node { return &Node{Line: f.Line, Column: f.Column, Origin: f.Value.Origin} }
 
 // field returns a field of a map, nil if there is none.
 func (n *Node) field(name string) *Field {
@@ -55,8 +55,8 @@ func (n *Node) field(name string) *Field {
 	return nil
 }
 
-// Shown returns a value for a message: quoted if it is a text.
-func (n *Node) Shown() string {
+// describe returns a value for a message: quoted if it is a text.
+func (n *Node) describe() string {
 	switch n.Kind {
 	case Null:
 		return "nothing"
@@ -104,7 +104,7 @@ func (d *Document) convert(v ast.Node, origin string) (*Node, error) {
 		n.Kind, err = Map, d.convertMap(n, []*ast.MappingValueNode{v})
 	default:
 		what := strings.ToLower(v.Type().String())
-		return nil, d.ErrorAtNode(n, "", "a YAML "+what+", which is not read", "write the value itself")
+		return nil, d.errorAtNode(n, "", "a YAML "+what+", which is not read", "write the value itself")
 	}
 	return n, err
 }
@@ -133,14 +133,14 @@ func (d *Document) convertMap(n *Node, values []*ast.MappingValueNode) error {
 			f.Name = k.Value
 		case *ast.IntegerNode, *ast.FloatNode, *ast.BoolNode, *ast.NullNode:
 		default:
-			return d.ErrorAtNode(at, "", "the name of a field is "+strings.ToLower(v.Key.Type().String()), "write the fields themselves")
+			return d.errorAtNode(at, "", "the name of a field is "+strings.ToLower(v.Key.Type().String()), "write the fields themselves")
 		}
 		if before := n.field(f.Name); before != nil {
 			problem := "given twice"
 			if before.Line > 0 {
 				problem = "given on line " + strconv.Itoa(before.Line) + " already"
 			}
-			return d.ErrorAtNode(at, f.Name, problem, "keep one of them")
+			return d.errorAtNode(at, f.Name, problem, "keep one of them")
 		}
 		var err error
 		if f.Value, err = d.convert(v.Value, n.Origin); err != nil {

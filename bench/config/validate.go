@@ -102,7 +102,7 @@ func (d *Document) validateField(n *Node, path string, f structField, schema *va
 			return d.ErrorAt(path, fmt.Sprintf("has %d items", k.Got), fmt.Sprintf("list at most %d", k.Want))
 		case *kind.UniqueItems:
 			i := max(k.Duplicates[0], k.Duplicates[1])
-			return d.ErrorAt(Item(path, i), n.Items[i].Shown()+" is listed twice", "remove one")
+			return d.ErrorAt(Item(path, i), n.Items[i].describe()+" is listed twice", "remove one")
 		default:
 			continue
 		}

@@ -2,6 +2,7 @@ package contract
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/ingest"
@@ -50,96 +51,6 @@ type Options struct {
 	// ShowKey returns what the verdict shows of a key, such as a hash of it; nil
 	// shows the key.
 	ShowKey func(partition.KeyText) partition.KeyText
-}
-
-// A Verdict is whether keys keep a contract, and why. The imbalance is
-// measured if the sample has partitions, and modelled otherwise.
-type Verdict struct {
-	Topic       string         `json:"topic"`
-	Contract    string         `json:"contract"`                // the contract's file
-	Line        int            `json:"line"`                    // where it begins there
-	Input       string         `json:"input"`                   // name of the key source, for whoever reads the result later
-	Client      string         `json:"client"`                  // that was checked
-	Partitions  int            `json:"partitions"`              // that were checked
-	Unit        string         `json:"unit"`                    // what is counted: partition, shard, node, subtask
-	Present     Side           `json:"present"`                 // what the contract says the topic is
-	KeyEncoding string         `json:"keyEncoding"`             // how key texts became bytes
-	Basis       string         `json:"basis"`                   // modelled or measured
-	NoKeys      bool           `json:"noKeys,omitempty"`        // there was no sample, and limits on keys were not checked
-	Assumed     bool           `json:"clientAssumed,omitempty"` // the file does not speak of clients
-	Records     int64          `json:"records"`                 // placed by their key; the figures are of these
-	Keys        int            `json:"keys"`                    // distinct, with records and placed by their bytes
-	Passed      bool           `json:"kept"`                    // every rule passed
-	Rules       []RuleResult   `json:"rules"`                   // of the rules that the contract states
-	Growth      []Growth       `json:"growth"`                  // every count that is allowed or proposed, in rising order
-	Clients     []ClientResult `json:"clients"`                 // every client that is allowed or proposed, beside the contract's own
-	Change      *Change        `json:"change,omitempty"`        // since the former revision; null if there is none
-	Warnings    []string       `json:"warnings"`                // what keeps the contract and is still worth knowing
-}
-
-// A Side is a client and a partition count.
-type Side struct {
-	Client     string `json:"client"`
-	Partitions int    `json:"partitions"`
-}
-
-// A RuleResult is what became of one rule.
-type RuleResult struct {
-	Rule     string   `json:"rule"`
-	Limit    *float64 `json:"limit"`             // in Unit; null where Allowed says it all
-	Observed *float64 `json:"observed"`          // in Unit; null if there was nothing to measure, which breaks the rule
-	Unit     Unit     `json:"unit"`              // of both
-	Allowed  []string `json:"allowed,omitempty"` // counts or clients
-	Passed   bool     `json:"passed"`
-	Message  string   `json:"message"` // one sentence
-	Line     int      `json:"line"`    // of the rule in the contract's file, 0 if there is none
-}
-
-// A Unit is the unit of a limit.
-type Unit string
-
-// The units of limits.
-const (
-	Ratio      Unit = "ratio"      // how many times
-	Share      Unit = "share"      // in [0, 1]
-	Keys       Unit = "keys"       // distinct ones
-	Partitions Unit = "partitions" // a count of them
-	Threads    Unit = "workers"    // a count of them
-)
-
-// A Growth says what the topic would be at a larger partition count, or at any
-// other that is proposed.
-type Growth struct {
-	Partitions        int      `json:"partitions"`
-	Allowed           bool     `json:"allowed"`        // the contract lists it
-	Proposed          bool     `json:"proposed"`       // it is what is checked
-	ExpectedShare     *float64 `json:"expectedShare"`  // of keys that move, for uniform hashes; null if no formula is known
-	KeysMoved         int      `json:"keysMoved"`      // from the present client and count to the checked client and this count
-	KeysMovedShare    *float64 `json:"keysMovedShare"` // null without keys
-	RecordsMoved      int64    `json:"recordsMoved"`
-	RecordsMovedShare *float64 `json:"recordsMovedShare"`
-	CleanSplit        bool     `json:"cleanSplit"` // see partition.Change.CleanSplit
-	Imbalance         *float64 `json:"imbalance"`  // there; null without load
-}
-
-// A ClientResult compares where a client places the keys with where the
-// contract's own does, at the partition count that is checked. Keys that neither
-// places by their bytes do not count.
-type ClientResult struct {
-	Client   string      `json:"client"`
-	Allowed  bool        `json:"allowed"`  // the contract lists it
-	Proposed bool        `json:"proposed"` // it is what is checked
-	Keys     int         `json:"keys"`     // compared
-	Matching int         `json:"alike"`    // on the same partition
-	Share    *float64    `json:"share"`    // alike / keys; null without keys
-	First    *Difference `json:"first"`    // the first key that differs; null if none does
-}
-
-// A Difference is a key that two clients place differently.
-type Difference struct {
-	partition.KeyText
-	Present string `json:"present"` // the partition under the contract's client, or how it decides without the key
-	Other   string `json:"other"`   // the same under the other client
 }
 
 // Check compares the keys of a sample, which were read with the contract's key
@@ -390,4 +301,42 @@ func (k *checker) compare(other *partition.Client, n int) ClientResult {
 		r.Share = &share
 	}
 	return r
+}
+
+// observedTopic returns the topic whose measured loads the check uses, or nil. A contract
+// describes the real topic, so measurements apply even if it names the wrong client.
+// Only a proposed change is simulated.
+func (k *checker) observedTopic() *ingest.Topic {
+	if k.topic == nil || k.Placement != nil {
+		return nil
+	}
+	t := *k.topic
+	t.WhatIf = k.client != k.Client ||
+		k.baseline != nil && k.baseline.Contract != nil && k.sideOf(k.baseline.Contract).Mapping != k.proposed().Mapping
+	return &t
+}
+
+// Allows returns an error if a client that the contract, one that it is compared with
+// or somebody who proposes another names cannot have one of the partition counts that a
+// check looks at. Ask before [Contract.Check].
+func (c *Contract) Allows(o Options) error {
+	now := cmp.Or(o.Client, c.Client)
+	counts := append([]int{c.Partitions, cmp.Or(o.Partitions, c.Partitions)}, c.AllowedGrowth...)
+	for _, client := range append([]*partition.Client{c.Client, now}, c.AllowedClients...) {
+		for _, n := range counts {
+			if err := client.Allows(n); err != nil {
+				return err
+			}
+		}
+	}
+	others := c.related()
+	if o.Baseline != nil && o.Baseline.Contract != nil {
+		others = append(others, o.Baseline.Contract)
+	}
+	for _, other := range others {
+		if err := other.Client.Allows(other.Partitions); err != nil {
+			return fmt.Errorf("%s: %w", other.Name, err)
+		}
+	}
+	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench/contract"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -374,14 +375,14 @@ func TestTightening(t *testing.T) {
 		loose := &contract.Contract{
 			Topic: "t", Client: java, Partitions: rapid.IntRange(1, 24).Draw(rt, "partitions"),
 			MaxImbalance:    rapid.Float64Range(1, 24).Draw(rt, "maxImbalance"),
-			MaxKeyShare:     rapid.Float64Range(0.01, 1).Draw(rt, "maxKeyShare"),
+			MaxKeyShare:     units.Share(rapid.Float64Range(0.01, 1).Draw(rt, "maxKeyShare")),
 			MinDistinctKeys: rapid.IntRange(1, 40).Draw(rt, "minDistinctKeys"),
 			AllowedGrowth:   rapid.SliceOfNDistinct(rapid.IntRange(1, 30), 0, 5, rapid.ID).Draw(rt, "allowedGrowth"),
 			AllowedClients:  []*partition.Client{},
 		}
 		tight := *loose
 		tight.MaxImbalance = rapid.Float64Range(1, loose.MaxImbalance).Draw(rt, "tighter maxImbalance")
-		tight.MaxKeyShare = rapid.Float64Range(0.001, loose.MaxKeyShare).Draw(rt, "tighter maxKeyShare")
+		tight.MaxKeyShare = units.Share(rapid.Float64Range(0.001, float64(loose.MaxKeyShare)).Draw(rt, "tighter maxKeyShare"))
 		tight.MinDistinctKeys = rapid.IntRange(loose.MinDistinctKeys, 50).Draw(rt, "tighter minDistinctKeys")
 		tight.AllowedGrowth = loose.AllowedGrowth[:rapid.IntRange(0, len(loose.AllowedGrowth)).Draw(rt, "tighter allowedGrowth")]
 		if rapid.Bool().Draw(rt, "more clients to agree") {

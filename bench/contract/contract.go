@@ -23,7 +23,12 @@
 package contract
 
 import (
+	"fmt"
+
+	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
 )
@@ -32,122 +37,67 @@ import (
 // times what a cluster holds.
 const MaxPartitions = 1_000_000
 
-// A Contract is what a topic promises to those who read and write it. As YAML:
+// A Contract describes a topic and the limits that it must satisfy. In YAML:
 //
-//	topic: orders                       # required
-//	client: java                        # required
-//	partitions: 12                      # required
-//	keyEncoding: raw
-//	by: records                         # or bytes
+//	topic: orders
+//	client: java
+//	partitions: 12
 //	maxImbalance: 1.5
-//	maxKeyShare: 20 %
-//	minDistinctKeys: 1000
+//	maxKeyShare: 20%
 //	allowedGrowth: [24, 48]
 //	allowedClients: [franz-go, kafkajs]
-//	maxReorderedShare: 0.1 %            # in a simulation of the scenario
-//	scenario: peak.yaml
-//	strategy: key-hash
-//	coPartitionedWith: [payments]       # topics that are joined with it
-//	deadLetterOf: checkout
-//	workers: {count: 8, hash: murmur2}  # in the consumer, behind a partition
-//	offsetAsVersion: true
-//	acknowledged: {from: 12, to: 18, because: "consumers are drained first"}
 //
-// The first five say what the topic is, the others are limits and rules, of which
-// each may be left out. Every limit is inclusive: what is equal to it keeps the
-// contract.
+// Only topic, client and partitions are required. Limits are inclusive, and a zero or nil limit is not checked.
 type Contract struct {
-	// Topic is the name of the topic, not empty. A file holds one contract a topic.
-	Topic string
+	Topic       string                `json:"topic" jsonschema:"minLength=1,example=orders"`
+	Client      *partition.Client     `json:"-"` // the client that writes the topic
+	KeyEncoding partition.KeyEncoding `json:"-"`
 
-	// Client is the preset of the client that writes the topic.
-	Client *partition.Client
+	// Partitions is the current partition count. A sample must have at least this many distinct
+	// keys, unless a lower MinDistinctKeys explicitly accepts idle partitions.
+	Partitions int `json:"partitions" jsonschema:"minimum=1,maximum=1000000,example=12"`
 
-	// Partitions is the present partition count, 1…[MaxPartitions]. It is a limit,
-	// too: with fewer distinct keys than partitions some stay idle whatever the
-	// client does, which breaks the rule [RulePartitions] unless MinDistinctKeys is
-	// stated below Partitions and so accepts it.
-	Partitions int
+	// By is the unit of load for MaxImbalance and MaxKeyShare: records (the default) or bytes.
+	By placement.Weight `json:"by,omitempty"`
+	// MaxImbalance limits the load of the busiest partition, as a multiple of the mean.
+	MaxImbalance float64 `json:"maxImbalance,omitempty" jsonschema:"minimum=1,example=1.5"`
+	// MaxKeyShare limits the largest key's share of the load.
+	MaxKeyShare units.Share `json:"maxKeyShare,omitempty" jsonschema:"exclusiveMinimum=0,example=20%"`
+	// MinDistinctKeys is the required number of keys that have records and are partitioned by key.
+	MinDistinctKeys int `json:"minDistinctKeys,omitempty" jsonschema:"minimum=1,example=1000"`
+	// AllowedGrowth lists the partition counts that the topic may grow to.
+	AllowedGrowth []int `json:"allowedGrowth,omitempty" jsonschema:"uniqueItems=true,minimum=1,maximum=1000000,example=24"`
+	// AllowedClients lists other permitted producers. Each must place every key as Client does.
+	AllowedClients []*partition.Client `json:"-"`
 
-	// KeyEncoding is how the texts of keys become bytes; raw unless stated.
-	KeyEncoding partition.KeyEncoding
+	// MaxReorderedShare limits the share of reordered records when Scenario is simulated.
+	MaxReorderedShare units.Share `json:"maxReorderedShare,omitempty" jsonschema:"exclusiveMinimum=0,example=0.1%"`
+	// Scenario is a path relative to the contract, or the name of an embedded scenario.
+	Scenario string `json:"scenario,omitempty" jsonschema:"minLength=1,example=peak.yaml"`
+	// Strategy selects the strategy to simulate. The default is [DefaultStrategy].
+	Strategy string `json:"strategy,omitempty"`
 
-	// By is the unit of load for MaxImbalance and MaxKeyShare: [bench.Records] or
-	// [bench.Bytes]. Empty means records.
-	By placement.Weight
+	// CoPartitionedWith lists topics that are joined with this one and must place keys identically.
+	CoPartitionedWith []string `json:"coPartitionedWith,omitempty" jsonschema:"uniqueItems=true,minLength=1"`
+	// DeadLetterOf names the topic whose failed records go to this one.
+	DeadLetterOf string `json:"deadLetterOf,omitempty" jsonschema:"minLength=1,example=orders"`
+	// Workers describes the thread pool inside each consumer.
+	Workers *Workers `json:"workers,omitempty"`
+	// OffsetAsVersion is true if consumers use offsets as version numbers, so keys must never move.
+	OffsetAsVersion bool `json:"offsetAsVersion,omitempty"`
+	// Acknowledged lists intentional changes that would otherwise fail the comparison with a [Baseline].
+	Acknowledged []Acknowledgement `json:"acknowledged,omitempty"`
 
-	// MaxImbalance is the largest load of a partition, as a multiple of
-	// the mean load: 1 or more, 0 if not stated.
-	MaxImbalance float64
+	ClientAssumed bool         `json:"-"` // the file names no client
+	Placement     *deploy.Plan `json:"-"` // custom routing from a plan file, or nil
+	Name          string       `json:"-"` // path of the file
+	Line          int          `json:"-"` // first line of the contract in the file
 
-	// MaxKeyShare is the largest share of the load that one key may have, in
-	// (0, 1]; 0 if not stated. In YAML it is 0.2 or 20 %.
-	MaxKeyShare float64
-
-	// MinDistinctKeys is the least number of distinct keys in a sample,
-	// 1…[partition.MaxKeys]; 0 if not stated. Only keys count that the client
-	// places by their bytes and that have records.
-	MinDistinctKeys int
-
-	// AllowedGrowth holds the partition counts that the topic may grow to, each
-	// 1…[MaxPartitions] and named once; nil if not stated. Counts up to Partitions
-	// are history and allow nothing, since a topic cannot shrink: a verdict warns of
-	// them.
-	AllowedGrowth []int
-
-	// AllowedClients holds the clients that may write to the topic beside Client,
-	// each named once; nil if not stated. Each must place keys as Client does.
-	AllowedClients []*partition.Client
-
-	// MaxReorderedShare is the largest share of the records that may be overtaken by a
-	// later one of their key, in (0, 1], when Scenario is simulated; 0 if not stated.
-	MaxReorderedShare float64
-
-	// Scenario is a file, as seen from the folder of the contract, or the name of an
-	// embedded one; empty if there is none.
-	Scenario string
-
-	// Strategy is the one of the scenario that is judged, [DefaultStrategy] unless
-	// stated.
-	Strategy string
-
-	// CoPartitionedWith holds topics whose records of a key must be on the partition of
-	// the same number, as a join needs it.
-	CoPartitionedWith []string
-
-	// DeadLetterOf is the topic whose failed records come here, empty if there is none.
-	DeadLetterOf string
-
-	// Workers are those that consumers spread the records of a partition over, nil if
-	// not stated.
-	Workers *Workers
-
-	// OffsetAsVersion says that consumers take the offset for the version of a key.
-	OffsetAsVersion bool
-
-	// Acknowledged are changes that move keys from everywhere to everywhere and are
-	// meant to.
-	Acknowledged []Acknowledgement
-
-	// ClientAssumed says that the file does not speak of clients, as those of Strimzi
-	// and topicctl do not, and Client is [AssumedClient].
-	ClientAssumed bool
-
-	manifest         bool // the file belongs to another tool and cannot acknowledge a change
-	encodingDetected bool // KeyEncoding comes from a sample, not from the file
-
-	// Placement is how a plan places keys that Client does not; nil: there are none.
-	Placement *deploy.Plan
-
-	// Name is the contract's file as messages show it, and Line where the contract
-	// begins in it, from 1; empty and 0 if there is no file.
-	Name string
-	Line int
-
-	lines  map[string]int // of fields, from 1
-	others []*Contract    // see Link
-
-	hiddenPlacement bool // a plan places some keys that it does not name
+	lines            map[string]int // line of each field that the file sets
+	others           []*Contract    // see Link
+	manifest         bool           // the file belongs to another tool and cannot acknowledge a change
+	encodingDetected bool           // KeyEncoding comes from a sample, not from the file
+	hiddenPlacement  bool           // the plan file omits its hot keys because it is redacted
 }
 
 // Link lets contracts refer to one another by their topics. [Parse] links those of a
@@ -197,4 +147,73 @@ func (c *Contract) LineOf(field string) int {
 		return line
 	}
 	return c.Line
+}
+
+// AssumeClient assigns client, which may be nil, to the contracts that name none. If other contracts
+// remain, it returns client for use as [Options.Client]. That is an error when hasBaseline is set.
+func AssumeClient(contracts []*Contract, client *partition.Client, hasBaseline bool) (*partition.Client, error) {
+	var proposed *partition.Client
+	for _, c := range contracts {
+		switch {
+		case client == nil:
+		case c.ClientAssumed:
+			c.Client, c.ClientAssumed = client, false
+		case hasBaseline:
+			return nil, fmt.Errorf("%s already names client %s; remove --client or --base", c.Name, c.Client.Name)
+		default:
+			proposed = client
+		}
+	}
+	return proposed, nil
+}
+
+// Select returns the contract for a topic, or all contracts if topic is empty.
+// Contracts that are checked against the same sample must have the same key encoding.
+func Select(contracts []*Contract, topic string, hasSample bool) ([]*Contract, error) {
+	var topics []string
+	for _, c := range contracts {
+		if c.Topic == topic {
+			return []*Contract{c}, nil
+		}
+		if first := contracts[0]; topic == "" && hasSample && c.KeyEncoding != first.KeyEncoding {
+			return nil, fmt.Errorf("%s:%d: %s has keyEncoding %s, but %s has %s; select one with --topic",
+				c.Name, c.LineOf(keyEncodingField), c.Topic, c.KeyEncoding, first.Topic, first.KeyEncoding)
+		}
+		topics = append(topics, c.Topic)
+	}
+	if topic != "" {
+		return nil, fmt.Errorf("--topic: no contract for %q; %s", topic, config.Suggest(topic, topics))
+	}
+	return contracts, nil
+}
+
+// Settings returns what the contracts state about the topic of a sample.
+func Settings(contracts []*Contract) (s ingest.Settings) {
+	for _, c := range contracts {
+		s.Partitions = append(s.Partitions, c.Partitions)
+		if !c.ClientAssumed {
+			s.Clients = append(s.Clients, c.Client)
+		}
+		if c.statesEncoding() {
+			s.Encoding = &c.KeyEncoding
+		}
+	}
+	return s
+}
+
+func (c *Contract) statesEncoding() bool {
+	return c.lines[keyEncodingField] > 0 || c.KeyEncoding != partition.Raw
+}
+
+// UseDetected takes the client and key encoding from the topic if the contract states none.
+func (c *Contract) UseDetected(t *ingest.Topic) {
+	if t.Detected == "" {
+		return
+	}
+	if c.ClientAssumed {
+		c.Client = t.Clients[0]
+	}
+	if !c.statesEncoding() {
+		c.KeyEncoding, c.encodingDetected = t.Encoding, true
+	}
 }

@@ -2,12 +2,16 @@ package contract_test
 
 import (
 	"errors"
+	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"testing"
 	"unicode/utf8"
 
+	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/contract"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -55,7 +59,7 @@ func TestParse(t *testing.T) {
 		lower.MaxImbalance != 0 || lower.MaxKeyShare != 0 || lower.MinDistinctKeys != 0 || lower.LineOf("maxImbalance") != 1 {
 		t.Errorf("parsed as %+v", lower)
 	}
-	for text, want := range map[string]float64{
+	for text, want := range map[string]units.Share{
 		"0.2": 0.2, "20 %": 0.2, "20%": 0.2, `"20 %"`: 0.2, "1": 1, "100 %": 1, "0.1 %": 0.001, "33.3 %": 0.333, "1.0": 1,
 	} {
 		if got := parse(t, "{topic: t, client: java, partitions: 1, maxKeyShare: "+text+"}")[0].MaxKeyShare; got != want {
@@ -136,7 +140,7 @@ func TestParseErrors(t *testing.T) {
 		"topic: t\nclient: java\npartitions: 0":              "partitions: 0 is below 1; write a whole number from 1 to 1000000",
 	} {
 		_, err := contract.Parse(strings.NewReader(text), "orders.yaml")
-		problem := (*contract.ContractError)(nil)
+		problem := (*config.Error)(nil)
 		if !errors.As(err, &problem) {
 			t.Errorf("%q: %v, which is no ContractError", text, err)
 			continue
@@ -191,7 +195,7 @@ func FuzzParse(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		contracts, err := contract.Parse(strings.NewReader(text), "fuzz.yaml")
 		if err != nil {
-			if problem := (*contract.ContractError)(nil); !errors.As(err, &problem) || contracts != nil {
+			if problem := (*config.Error)(nil); !errors.As(err, &problem) || contracts != nil {
 				t.Fatalf("%v, %v", contracts, err)
 			}
 			if message := err.Error(); !utf8.ValidString(message) || strings.ContainsAny(message, "\x1b\r\x00") {
@@ -211,4 +215,141 @@ func FuzzParse(f *testing.F) {
 			}
 		}
 	})
+}
+
+const kafkaTopic = `apiVersion: kafka.strimzi.io/v1beta2
+kind: KafkaTopic
+metadata:
+  name: orders
+  labels:
+    strimzi.io/cluster: my-cluster
+spec:
+  partitions: 12
+  replicas: 3
+  config:
+    retention.ms: 7200000
+`
+
+const topicctl = `meta:
+  name: payments
+  cluster: my-cluster
+  environment: stage
+  region: us-west-2
+  description: |
+    What customers paid.
+spec:
+  partitions: 9
+  replicationFactor: 3
+  placement:
+    strategy: in-zone
+`
+
+// TestManifests reads topics as other tools declare them, beside other resources.
+func TestManifests(t *testing.T) {
+	for _, row := range []struct {
+		text, topic      string
+		partitions, line int
+	}{
+		{kafkaTopic, "orders", 12, 8},
+		{strings.Replace(kafkaTopic, "  partitions", "  topicName: Orders_v2\n  partitions", 1), "Orders_v2", 12, 9},
+		{topicctl, "payments", 9, 9},
+		{"apiVersion: v1\nkind: ConfigMap\ndata: {partitions: many}\n---\n" + kafkaTopic, "orders", 12, 12},
+	} {
+		list := parse(t, row.text)
+		c := list[0]
+		if len(list) != 1 || c.Topic != row.topic || c.Partitions != row.partitions || c.LineOf("partitions") != row.line || !c.ClientAssumed || c.Client.Name != contract.AssumedClient {
+			t.Errorf("%s\nread as %+v", row.text, c)
+		}
+	}
+	for text, want := range map[string]string{
+		strings.Replace(kafkaTopic, "partitions: 12", "partitions: 0", 1):        "orders.yaml:8:15: spec.partitions: 0 is below 1",
+		strings.Replace(kafkaTopic, "  partitions: 12\n", "", 1):                 "orders.yaml:7: spec.partitions: is missing: the broker's default decides",
+		strings.Replace(kafkaTopic, "  name: orders\n", "", 1):                   "metadata.name: is missing",
+		strings.Replace(topicctl, "partitions: 9", "partitions: '9'", 1):         `spec.partitions: "9" is not a whole number in plain digits; write 9, without quotes`,
+		"apiVersion: v1\nkind: ConfigMap\n":                                      "no contract in it",
+		kafkaTopic + "---\n" + kafkaTopic:                                        `"orders" has a contract on line 1 already`,
+		`{"schema": "keyspread/plan/v1", "plans": []}`:                           "contract: the plan has none, since none of its plans is feasible",
+		`{"schema": "keyspread/plan/v1", "contract": {"topic": "t", "typo": 1}}`: `unknown field "typo"`,
+	} {
+		if _, err := contract.Parse(strings.NewReader(text), "orders.yaml"); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s\n%v\ndoes not say\n%s", text, err, want)
+		}
+	}
+}
+
+// planFile is what keyspread plan writes, with a placement of hot keys.
+const planFile = `{
+  "schema": "keyspread/plan/v1",
+  "client": "java",
+  "keyEncoding": "raw",
+  "partitions": 4,
+  %s
+  "topic": "orders",
+  "input": "orders.csv",
+  "plans": [{"partitions": 4, "strategy": "salted", "withinCapacity": 1, "withinCapacityInterval": [0.99, 1], "because": ["1e-05 \u2264 1"]}],
+  "contract": {
+    "topic": "orders",
+    "client": "java",
+    "partitions": 4,
+    "keyEncoding": "raw",
+    "maxImbalance": 1.2000000000000002,
+    "maxKeyShare": 0.8,
+    "minDistinctKeys": 40
+  },
+  "notes": []
+}
+`
+
+// TestPlanFile asserts that a plan is held to its limits with hot keys placed as it
+// says.
+func TestPlanFile(t *testing.T) {
+	keys := numbered(t, 4000)
+	if _, err := keys.Add([]byte("hot"), 8000, 0, 0); err != nil {
+		t.Fatal(err)
+	}
+	for routing, want := range map[string]float64{
+		"": 0.75 * 4, // a quarter of the users beside the hot key
+		`"salted": [{"key": "hot", "salts": 4, "place": "placed"}],`: 1,
+		`"salted": [{"key": "hot", "salts": 2, "place": "placed"}],`: 5. / 12 * 4,
+		`"isolated": {"keys": [{"key": "hot"}], "partitions": 1},`:   8. / 12 * 4,
+	} {
+		c := parse(t, fmt.Sprintf(planFile, routing))[0]
+		if c.Topic != "orders" || c.MinDistinctKeys != 40 || c.LineOf("maxImbalance") == 0 || (c.Placement == nil) != (routing == "") {
+			t.Fatalf("read as %+v", c)
+		}
+		v := c.Check(keys, contract.Options{})
+		r := result(t, v, contract.RuleMaxImbalance)
+		if math.Abs(*r.Observed-want) > 0.1 || r.Passed != (want < 1.2) {
+			t.Errorf("%s: %+v, observed %v, want %v", routing, r, *r.Observed, want)
+		}
+		if placed := strings.HasSuffix(r.Message, "with hot keys placed as the plan says"); placed != (routing != "") {
+			t.Errorf("%s: %s", routing, r.Message)
+		}
+	}
+
+	few, text := new(partition.KeyTable), strings.Replace(strings.ReplaceAll(planFile, `"partitions": 4`, `"partitions": 3`), "1.2000000000000002", "1.2", 1)
+	for key, records := range map[string]int64{"a": 40, "b": 30, "c": 30} {
+		if _, err := few.Add([]byte(key), records, 0, 0); err != nil {
+			t.Fatal(err)
+		}
+	}
+	alone := fmt.Sprintf(text, `"isolated": {"keys": [{"key": "a"}, {"key": "b"}], "partitions": 2, "place": "turn"},`)
+	if r := result(t, parse(t, alone)[0].Check(few, contract.Options{}), contract.RuleMaxImbalance); !r.Passed || *r.Observed != 1.2 {
+		t.Errorf("40 of 100 records on one of 3 partitions, limit 1.2: %+v, observed %v", r, *r.Observed)
+	}
+
+	chosen := parse(t, fmt.Sprintf(planFile, `"twoChoices": {"seed": 1},`))[0].Check(keys, contract.Options{})
+	if r := result(t, chosen, contract.RuleMaxImbalance); r.Passed || len(chosen.Warnings) != 1 || !strings.Contains(chosen.Warnings[0], "judged without it: with two choices") {
+		t.Errorf("%+v, %q", r, chosen.Warnings)
+	}
+	redacted := strings.Replace(fmt.Sprintf(planFile, ""), "\n  \"partitions\": 4,", "", 1)
+	if v := parse(t, redacted)[0].Check(keys, contract.Options{}); v.Passed || len(v.Warnings) != 1 || !strings.Contains(v.Warnings[0], "does not name its hot keys") {
+		t.Errorf("a redacted plan: %q", v.Warnings)
+	}
+	if _, err := contract.Parse(strings.NewReader(strings.Replace(redacted, "plan/v1", "plan/v2", 1)), "plan.json"); err == nil || !strings.Contains(err.Error(), `"keyspread/plan/v2" is neither a contract nor a plan that this keyspread reads; give`) {
+		t.Errorf("a plan of another version: %v", err)
+	}
+	if _, err := contract.Parse(strings.NewReader(fmt.Sprintf(planFile, `"salted": [{"key": "hot", "salts": 0}],`)), "plan.json"); err == nil || !strings.Contains(err.Error(), "0 salts: want 1 to 65536; make it again") {
+		t.Errorf("a wrong placement: %v", err)
+	}
 }

@@ -2,12 +2,14 @@ package contract
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/deploy"
 )
 
 // result returns the result of a rule, which has yet to pass.
@@ -78,14 +80,14 @@ func (k *checker) maxKeyShare() *RuleResult {
 		return nil
 	}
 	r := k.result(RuleMaxKeyShare, Share)
-	r.Limit = &k.MaxKeyShare
+	r.Limit = new(float64(k.MaxKeyShare))
 	if k.sample.top < 0 {
 		r.Message = "the heaviest key's share " + k.unmeasured()
 		return r
 	}
 	share := float64(k.sample.topLoad) / float64(k.sample.load)
-	r.Observed, r.Passed = &share, share <= k.MaxKeyShare
-	observed, limit := formatAgainstLimit(share, k.MaxKeyShare, 100, " %")
+	r.Observed, r.Passed = &share, share <= float64(k.MaxKeyShare)
+	observed, limit := formatAgainstLimit(share, float64(k.MaxKeyShare), 100, "%")
 	sign := "≤"
 	if !r.Passed {
 		sign = ">"
@@ -336,4 +338,59 @@ func (k *checker) warnClient(client *partition.Client) {
 
 func (k *checker) warn(format string, args ...any) {
 	k.verdict.Warnings = append(k.verdict.Warnings, fmt.Sprintf(format, args...))
+}
+
+// plannedImbalance judges the imbalance where a plan splits or isolates hot keys, as
+// the producers that loaded it do. It returns false, with a warning, if that cannot be
+// said.
+func (k *checker) plannedImbalance(r *RuleResult) bool {
+	p := *k.Placement
+	p.Client, p.Partitions = k.client.Name, k.checked.Partitions
+	loads, err := k.plannedLoads(&p)
+	if err != nil {
+		k.warn("the plan treats hot keys in a way of their own, and imbalance is judged without it: %v", err)
+		return false
+	}
+	heaviest, sum := 0, 0.0
+	for i, load := range loads {
+		sum += load
+		if load > loads[heaviest] {
+			heaviest = i
+		}
+	}
+	if sum == 0 {
+		return false
+	}
+	share := loads[heaviest] / sum
+	imbalance := max(1, loads[heaviest]*float64(len(loads))/sum)
+	if math.Abs(imbalance-k.MaxImbalance) <= 1e-9*imbalance {
+		imbalance = k.MaxImbalance // the parts of salted keys are rounded, and what is equal to a limit keeps it
+	}
+	r.Limit, r.Observed = &k.MaxImbalance, &imbalance
+	r.Passed = *r.Observed <= *r.Limit
+	sign := "≤"
+	if !r.Passed {
+		sign = ">"
+	}
+	observed, limit := formatAgainstLimit(*r.Observed, *r.Limit, 1, "×")
+	placed := "hot keys"
+	if len(p.Tenants) > 0 {
+		placed = "tenants"
+	}
+	r.Message = fmt.Sprintf("imbalance %s %s %s: %s %d of %s has %s of the %s, with %s placed as the plan says",
+		observed, sign, limit, k.spread.Unit, heaviest, count(len(loads)), units.FormatPercent(share), k.spread.By, placed)
+	return true
+}
+
+// plannedLoads returns the load of each partition in the contract's unit.
+func (k *checker) plannedLoads(p *deploy.Plan) ([]float64, error) {
+	weights := make([]int64, k.keys.Len())
+	for i := range weights {
+		weights[i] = k.By.Of(k.keys.Records(i), k.keys.Bytes(i))
+	}
+	weighted, err := k.keys.WithRecords(weights)
+	if err != nil {
+		return nil, err
+	}
+	return p.Loads(weighted)
 }

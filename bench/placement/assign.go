@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/partition/assignor"
@@ -176,6 +177,9 @@ func newGroupLoads(topics []GroupTopic) (*groupLoads, error) {
 	g := &groupLoads{sums: []int64{0}}
 	var loads []int64
 	for _, t := range topics {
+		if slices.Contains(g.names, t.Topic) {
+			return nil, fmt.Errorf("topic %q is listed twice", t.Topic)
+		}
 		g.names = append(g.names, t.Topic)
 		g.topics = append(g.topics, assignor.Topic{Partitions: len(t.Load), Load: t.Load})
 		loads = append(loads, t.Load...)
@@ -229,4 +233,29 @@ func (g *groupLoads) usefulMembers(ctx context.Context, a assignor.Assignor) (*i
 		}
 	}
 	return &useful, nil
+}
+
+// A Group collects the topics that a consumer group reads, as input for [Assign].
+type Group struct {
+	Topics   []GroupTopic
+	By       Weight
+	Warnings []string
+}
+
+// Add adds the partition loads of s as a topic. It uses defaultName if s does not name a topic.
+// All topics must use the same unit of load.
+func (g *Group) Add(s *Spread, defaultName string) error {
+	name, _, _ := strings.Cut(s.Input, " (") // Drop the list of consumer groups.
+	name = cmp.Or(name, defaultName)
+	if len(g.Topics) > 0 && g.By != s.By {
+		return fmt.Errorf("topic %s is measured in %s, but earlier topics in %s; set --by", name, s.By, g.By)
+	}
+	g.By, g.Topics = s.By, append(g.Topics, GroupTopicOf(name, s))
+	for _, warning := range s.Warnings {
+		// These two warnings concern the verdict, which assignments do not report.
+		if warning != metrics.LoadsWarning && warning != metrics.BytesWarning {
+			g.Warnings = append(g.Warnings, name+": "+warning)
+		}
+	}
+	return nil
 }

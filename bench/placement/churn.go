@@ -2,6 +2,7 @@ package placement
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 
@@ -140,6 +141,9 @@ func NewChurner(texts *partition.KeyTable, from partition.Side, to partition.Map
 		if err := texts.Replays(m.Client, m.Encoding); err != nil {
 			return nil, fmt.Errorf("the keys are hidden: %w", err)
 		}
+	}
+	if err := from.Client.Allows(from.Partitions); err != nil {
+		return nil, err
 	}
 	source := texts
 	if from.Encoding == to.Encoding && from.Encoding != partition.Raw && texts.Hidden() == nil {
@@ -296,23 +300,13 @@ func (c *Churner) Churn(m int) *Churn {
 // topMoved lists the heaviest of the keys that move now, among equals the one
 // seen first.
 func (c *Churner) topMoved(total int64) []MovedKey {
-	var top []int
-	for i, before := range c.before {
-		if after := c.after[i]; before == after || !before.Decided() || !after.Decided() {
-			continue
+	weight := func(i int) int64 {
+		if before, after := c.before[i], c.after[i]; before == after || !before.Decided() || !after.Decided() {
+			return -1
 		}
-		if len(top) == TopKeys {
-			if c.keys.Records(i) <= c.keys.Records(top[TopKeys-1]) {
-				continue
-			}
-			top = top[:TopKeys-1]
-		}
-		at := len(top)
-		for at > 0 && c.keys.Records(top[at-1]) < c.keys.Records(i) {
-			at--
-		}
-		top = slices.Insert(top, at, i)
+		return c.keys.Records(i)
 	}
+	top := slices.DeleteFunc(heaviestKeys(len(c.before), TopKeys, weight), func(i int) bool { return weight(i) < 0 })
 	list := make([]MovedKey, len(top))
 	for at, i := range top {
 		list[at] = MovedKey{
@@ -436,4 +430,19 @@ func changeWarnings(change partition.Change, undecided []UndecidedFlow) []string
 // they are when the partition count grows.
 func hasTopics(client *partition.Client) bool {
 	return client.System == "Kafka" || client.System == "Pulsar"
+}
+
+// Churns calls [Churner.Churn] for each target count. It fails if the new client does not support
+// a count, or if ctx ends.
+func (c *Churner) Churns(ctx context.Context, targets []int) (results []*Churn, err error) {
+	for _, m := range targets {
+		if err := cmp.Or(ctx.Err(), c.to.Client.Allows(m)); err != nil {
+			return nil, err
+		}
+		results = append(results, c.Churn(m))
+		if c.Progress != nil {
+			c.Progress()
+		}
+	}
+	return results, nil
 }

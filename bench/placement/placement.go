@@ -31,3 +31,6 @@ func (w Weight) Of(records, bytes int64) int64 {
 	}
 	return records
 }
+
+// MaxPartitions is the largest partition count for which per-partition loads are reported.
+const MaxPartitions = 1_000_000

@@ -73,27 +73,6 @@ type ConsumerLag struct {
 	Lag        int64  `json:"lag"` // in records
 }
 
-// ConsumerLags sums the lag of each consumer, largest first. It returns nil if no
-// partition has a consumer.
-func ConsumerLags(loads []ingest.PartitionLoad) []ConsumerLag {
-	var lags []ConsumerLag
-	index := map[string]int{}
-	for _, l := range loads {
-		i, ok := index[l.Consumer]
-		if !ok {
-			i, index[l.Consumer] = len(lags), len(lags)
-			lags = append(lags, ConsumerLag{Consumer: l.Consumer})
-		}
-		lags[i].Partitions = append(lags[i].Partitions, l.Partition)
-		lags[i].Lag += l.Lag
-	}
-	if len(lags) == 1 && lags[0].Consumer == "" {
-		return nil
-	}
-	slices.SortStableFunc(lags, func(a, b ConsumerLag) int { return cmp.Compare(b.Lag, a.Lag) })
-	return lags
-}
-
 // A PlacementTest says how an imbalance was compared with random placements, so
 // that the result can be had again.
 type PlacementTest struct {

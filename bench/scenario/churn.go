@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"path/filepath"
 	"slices"
 	"strings"
 	"text/template"
@@ -116,4 +117,18 @@ func quoted(text string) string {
 		panic(err) // no text fails
 	}
 	return strings.ReplaceAll(string(b), "$", "$$")
+}
+
+// RelativeSource returns the name by which a scenario saved in file refers to a key source.
+func RelativeSource(file, source string) (string, error) {
+	switch {
+	case source == "-":
+		return "", errStdin
+	case strings.HasPrefix(source, ExamplePrefix), workload.IsKeySpace(source), filepath.IsAbs(source):
+		return source, nil
+	}
+	if named, err := filepath.Rel(filepath.Dir(file), source); err == nil {
+		return filepath.ToSlash(named), nil
+	}
+	return filepath.Abs(source)
 }

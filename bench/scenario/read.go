@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -97,6 +99,9 @@ func override(path, value, flag string) config.Edit {
 // scenario makes a scenario with some changes. Those of a sweep may make strategies
 // equal.
 func (f *File) scenario(o Options, sweepEdits []config.Edit, swept bool) (*Scenario, error) {
+	if o.Open == nil {
+		o.Open = Opener(filepath.Dir(f.name))
+	}
 	edits := []config.Edit{func(d *config.Document) error { return selectStrategies(d, o.Strategies) }, config.Overrides(o.Set)}
 	if o.Partitions != nil {
 		list := strings.ReplaceAll(fmt.Sprint(o.Partitions), " ", ", ")
@@ -260,9 +265,6 @@ func (s *Scenario) loadInputs(d *config.Document, o Options) error {
 		if name == "" {
 			return nil
 		}
-		if o.Open == nil {
-			return d.ErrorAt(path, "files cannot be read here", "")
-		}
 		failed := func(err error, fix string) error {
 			invalid := d.ErrorAt(path, err.Error(), fix)
 			invalid.Err = err
@@ -341,3 +343,20 @@ func Opener(dir string) func(name string) (io.ReadCloser, string, error) {
 }
 
 var errStdin = errors.New("a scenario cannot refer to standard input; save the input to a file")
+
+// Load reads an embedded scenario by name, or otherwise a file. Embedded names take precedence, so
+// they mean the same in every directory.
+func Load(path string) (*File, error) {
+	if content, name, err := OpenExample(path); err == nil {
+		return ReadFile(content, name)
+	}
+	f, err := os.Open(path)
+	if errors.Is(err, fs.ErrNotExist) && !strings.ContainsAny(path, `/\.`) {
+		return nil, &config.Error{Name: path, Problem: "no such file or example", Fix: config.Suggest(path, Examples())}
+	}
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	return ReadFile(f, path)
+}

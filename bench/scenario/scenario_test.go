@@ -41,7 +41,7 @@ assert: ["salted: imbalance <= 1.5", "key-hash: reorderedShare <= 0.001"]   # wi
 
 func read(t testing.TB, text string, set ...string) *scenario.Scenario {
 	t.Helper()
-	s, err := scenario.Read(strings.NewReader(text), "t.yaml", scenario.Options{Set: set, Open: scenario.Opener("")})
+	s, err := scenario.Read(strings.NewReader(text), "t.yaml", scenario.Options{Set: set})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -170,7 +170,7 @@ func TestScenarioErrors(t *testing.T) {
 			t.Fatalf("%q is not in the example", row.old)
 		}
 		text := strings.Replace(designExample, row.old, row.new, 1)
-		_, err := scenario.Read(strings.NewReader(text), "t.yaml", scenario.Options{Open: scenario.Opener("")})
+		_, err := scenario.Read(strings.NewReader(text), "t.yaml", scenario.Options{})
 		invalid := (*config.Error)(nil)
 		if !errors.As(err, &invalid) {
 			t.Errorf("%s: %v", row.new, err)

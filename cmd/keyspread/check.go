@@ -14,6 +14,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/contract"
 	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/scenario"
@@ -99,17 +100,21 @@ func check(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	if options.Client, err = assumeClient(c, contracts, options.Client); err != nil {
-		return err
+	if options.Client, err = contract.AssumeClient(contracts, options.Client, c.IsSet(fromFlag.Name)); err != nil {
+		return usageError{err}
 	}
-	before, err := readRevision(c, paths)
-	if err != nil {
-		return err
+	var before *contract.Revision
+	if c.IsSet(fromFlag.Name) {
+		if err := notInput(c, c.String(fromFlag.Name)); err != nil {
+			return err
+		}
+		if before, err = contract.ReadRevision(c.Context, c.String(fromFlag.Name), contracts, notes(c)); err != nil {
+			return usageError{err}
+		}
 	}
-	before.tellGone(c, contracts)
-	contracts, err = chooseContracts(c, paths, contracts, source != "")
+	contracts, err = contract.Select(contracts, c.String("topic"), source != "")
 	if err != nil {
-		return err
+		return usageError{err}
 	}
 	if source == "" && before == nil && !slices.ContainsFunc(contracts, func(c *contract.Contract) bool { return !c.NeedsKeys() }) {
 		return usagef("check takes CONTRACT and FILE (- for standard input, %snpm for an embedded one), not 1 argument", scenario.ExamplePrefix)
@@ -127,8 +132,8 @@ func check(c *cli.Context) error {
 		if err := c.Context.Err(); err != nil {
 			return err
 		}
-		if options.Baseline, err = before.former(c, ct); err != nil {
-			return err
+		if options.Baseline, err = before.Baseline(c.Context, ct); err != nil {
+			return usageError{err}
 		}
 		if keys != nil {
 			if err := ct.Replays(keys, options); err != nil {
@@ -234,53 +239,12 @@ func readContract(c *cli.Context, path string) ([]*contract.Contract, error) {
 	defer r.Close()
 	contracts, err := contract.Parse(r, path)
 	if err != nil {
-		if wrong := (*contract.ContractError)(nil); errors.As(err, &wrong) && c.Bool("github") {
+		if wrong := (*config.Error)(nil); errors.As(err, &wrong) && c.Bool("github") {
 			if err := reports.AnnotateContractError(c.App.ErrWriter, wrong); err != nil {
 				return nil, err
 			}
 		}
 		return nil, usageError{err}
-	}
-	return contracts, nil
-}
-
-// assumeClient makes the client of --client that of the topics whose files state none,
-// and returns it as a proposal for the others.
-func assumeClient(c *cli.Context, contracts []*contract.Contract, client *partition.Client) (proposed *partition.Client, err error) {
-	if client == nil {
-		return nil, nil
-	}
-	for _, ct := range contracts {
-		switch {
-		case ct.ClientAssumed:
-			ct.Client, ct.ClientAssumed = client, false
-		case c.IsSet(fromFlag.Name):
-			return nil, usagef("check --from compares what two revisions state, and %s states client %s: leave --client out", ct.Name, ct.Client.Name)
-		default:
-			proposed = client
-		}
-	}
-	return proposed, nil
-}
-
-// chooseContracts returns the contracts that are to be checked: those of --topic, or
-// all. With keys they have one key encoding.
-func chooseContracts(c *cli.Context, paths []string, contracts []*contract.Contract, withKeys bool) ([]*contract.Contract, error) {
-	if c.IsSet("topic") {
-		var topics []string
-		for _, ct := range contracts {
-			if ct.Topic == c.String("topic") {
-				return []*contract.Contract{ct}, nil
-			}
-			topics = append(topics, ct.Topic)
-		}
-		return nil, usagef("--topic: %s has no contract of %q: it has %q", strings.Join(paths, ", "), c.String("topic"), topics)
-	}
-	for _, ct := range contracts[1:] {
-		if withKeys && ct.KeyEncoding != contracts[0].KeyEncoding {
-			return nil, usagef("%s:%d: %s has keyEncoding %s, but %s has %s, and one FILE is read in one way: choose a contract with --topic",
-				ct.Name, ct.LineOf("keyEncoding"), ct.Topic, ct.KeyEncoding, contracts[0].Topic, contracts[0].KeyEncoding)
-		}
 	}
 	return contracts, nil
 }
@@ -291,10 +255,7 @@ func simulateContract(c *cli.Context, ct *contract.Contract, keys *partition.Key
 	if ct.Scenario == "" {
 		return nil, nil
 	}
-	path := ct.Scenario
-	if beside := filepath.Join(filepath.Dir(ct.Name), path); !filepath.IsAbs(path) && isFile(beside) {
-		path = beside
-	}
+	path := ct.ScenarioPath()
 	file, err := parseScenario(c, path)
 	if err != nil {
 		return nil, scenarioOf(c, ct, err)
@@ -380,4 +341,10 @@ func checkOutcome(c *cli.Context, verdicts []*contract.Verdict) error {
 		return nil
 	}
 	return brokenError{text}
+}
+
+// fromFlag names what contracts are compared with.
+var fromFlag = &cli.StringFlag{
+	Name:  "from",
+	Usage: "compare with the contracts of `OLD`: a file, or a git revision such as main or HEAD~1 of each CONTRACT",
 }

@@ -3,15 +3,12 @@ package main
 import (
 	"fmt"
 	"io"
-	"path/filepath"
-	"strings"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/scenario"
-	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -27,7 +24,7 @@ func writeChurnScenario(c *cli.Context, source string, changes []*placement.Chur
 	if file == "" {
 		return nil
 	}
-	named, err := sourceFrom(file, source)
+	named, err := scenario.RelativeSource(file, source)
 	if err != nil {
 		return usagef("--scenario: %w", err)
 	}
@@ -49,19 +46,4 @@ func writeChurnScenario(c *cli.Context, source string, changes []*placement.Chur
 	}
 	notes(c)("to simulate this change: " + command)
 	return nil
-}
-
-// sourceFrom returns the name of a key source as a scenario in a file has it, which
-// names files as seen from its folder.
-func sourceFrom(file, source string) (string, error) {
-	switch {
-	case source == "-":
-		return "", fmt.Errorf("standard input cannot be named in a scenario: name a file")
-	case strings.HasPrefix(source, scenario.ExamplePrefix), workload.IsKeySpace(source), filepath.IsAbs(source):
-		return source, nil
-	}
-	if named, err := filepath.Rel(filepath.Dir(file), source); err == nil {
-		return filepath.ToSlash(named), nil
-	}
-	return filepath.Abs(source)
 }

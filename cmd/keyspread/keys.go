@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -221,82 +220,8 @@ func checkWeight(by placement.Weight, keys *partition.KeyTable, path string) err
 // observedSpreads judges loads that were counted, one topic after another: by what
 // --by says, or else by the records if they are known.
 func observedSpreads(c *cli.Context, loads []ingest.PartitionLoads) ([]*placement.Spread, error) {
-	var results []*placement.Spread
-	if !slices.ContainsFunc(loads, func(l ingest.PartitionLoads) bool { return l.HasRecords || l.HasBytes || l.HasLag }) {
-		topic := loads[0]
-		return nil, fmt.Errorf("the input says which partitions topic %q has, and not what is in them: give what kafka-get-offsets or kafka-log-dirs --describe prints; "+
-			"how keys would spread over them tells keyspread spread KEYS -p %d", topic.Topic, topic.Partitions[len(topic.Partitions)-1].Partition+1)
+	if !c.IsSet(byFlag.Name) {
+		return placement.ObservedSpreads(loads, "")
 	}
-	// Exporters report offsets, sizes and lag together. Keep the series that --by selects.
-	wanted := placement.Weight(c.String(byFlag.Name))
-	if c.IsSet(byFlag.Name) {
-		first := loads[0].Topic
-		loads = slices.DeleteFunc(loads, func(l ingest.PartitionLoads) bool {
-			return !map[placement.Weight]bool{placement.Records: l.HasRecords, placement.Bytes: l.HasBytes, placement.Lag: l.HasLag}[wanted]
-		})
-		if len(loads) == 0 {
-			return nil, usagef("--by %s: the input does not count %[1]s of topic %q", wanted, first)
-		}
-	}
-	if wanted == placement.Lag {
-		for i := range loads {
-			loads[i].HasRecords = false // Groups share a topic's records, but each has its own lag.
-		}
-	}
-	topics := perTopic(loads)
-	names := observedNames(topics)
-	for i, topic := range topics {
-		by := placement.Records
-		switch {
-		case c.IsSet(byFlag.Name):
-			by = wanted
-		case !topic.HasRecords && topic.HasBytes:
-			by = placement.Bytes
-		case !topic.HasRecords && topic.HasLag:
-			by = placement.Lag
-		}
-		last := topic.Partitions[len(topic.Partitions)-1].Partition
-		if last >= maxLoads {
-			return nil, fmt.Errorf("topic %q has partition %d: at most %d partitions are read", topic.Topic, last, maxLoads)
-		}
-		loads := make([]placement.Load, last+1)
-		var records, bytes int64
-		for _, l := range topic.Partitions {
-			if by == placement.Lag {
-				l.Records = l.Lag
-			}
-			for what, left := range map[string]int64{"records": math.MaxInt64 - records - l.Records, "bytes": math.MaxInt64 - bytes - l.Bytes} {
-				if left < 0 { // without overflow, since neither is negative
-					return nil, fmt.Errorf("topic %q: the total number of %s exceeds %d", topic.Topic, what, int64(math.MaxInt64))
-				}
-			}
-			records, bytes = records+l.Records, bytes+l.Bytes
-			loads[l.Partition] = placement.Load{Records: l.Records, Bytes: l.Bytes}
-		}
-		r := placement.ObservedSpread(loads, by)
-		r.Client, r.Input = names[i], topic.input()
-		if by == placement.Lag {
-			r.Consumers = placement.ConsumerLags(topic.Partitions)
-		} else {
-			r.Warnings = append(r.Warnings, topic.lags...)
-		}
-		results = append(results, r)
-	}
-	return results, nil
-}
-
-// unusedLag says what lag there is of loads that were judged by something else.
-func unusedLag(partitions []ingest.PartitionLoad) string {
-	var total float64 // of many partitions it may exceed an int64
-	worst := partitions[0]
-	for _, l := range partitions {
-		total += float64(l.Lag)
-		if l.Lag > worst.Lag {
-			worst = l
-		}
-	}
-	if worst.Lag == 0 {
-		return "not used: lag, of which there is none"
-	}
-	return fmt.Sprintf("not used: lag, %.0f records in all, %d of them on partition %d; --by lag shows it", total, worst.Lag, worst.Partition)
+	return placement.ObservedSpreads(loads, placement.Weight(c.String(byFlag.Name)))
 }

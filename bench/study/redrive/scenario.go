@@ -222,9 +222,6 @@ const (
 	Safe Rate = math.SmallestNonzeroFloat64
 )
 
-// OrNumber implements config.OrNumber.
-func (Rate) OrNumber() {}
-
 func (r Rate) String() string {
 	switch r {
 	case Unlimited, 0:

@@ -4,26 +4,17 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"path/filepath"
 	"slices"
 
 	"github.com/keyspread/keyspread/bench"
-	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/scenario"
-	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 )
 
 // DefaultStrategy is the one of a scenario that a contract is judged by.
 const DefaultStrategy = "key-hash"
-
-func (f *contractFile) strategy(c *Contract, field string, v *config.Node) (err error) {
-	known := strategy.All().Names()
-	if c.Strategy, err = f.name(field, v, "a strategy", DefaultStrategy); err == nil && !slices.Contains(known, c.Strategy) {
-		err = f.ErrorAtNode(v, field, "unknown strategy "+v.Shown(), config.Suggest(c.Strategy, known))
-	}
-	return err
-}
 
 // A Simulation is what a contract's scenario does to the order of records.
 type Simulation struct {
@@ -62,14 +53,14 @@ func (k *checker) maxReorderedShare() *RuleResult {
 		return nil
 	}
 	r := k.result(RuleMaxReorderedShare, Share)
-	r.Limit = &k.MaxReorderedShare
+	r.Limit = new(float64(k.MaxReorderedShare))
 	if k.simulation == nil {
 		r.Message = fmt.Sprintf("scenario %s was not simulated", k.Scenario)
 		return r
 	}
 	worst := k.simulation.Worst
-	r.Observed, r.Passed = &worst.ReorderedShare, worst.ReorderedShare <= k.MaxReorderedShare
-	observed, limit := formatAgainstLimit(worst.ReorderedShare, k.MaxReorderedShare, 100, " %")
+	r.Observed, r.Passed = &worst.ReorderedShare, worst.ReorderedShare <= float64(k.MaxReorderedShare)
+	observed, limit := formatAgainstLimit(worst.ReorderedShare, float64(k.MaxReorderedShare), 100, "%")
 	sign, advice := "≤", ""
 	if !r.Passed {
 		sign, advice = ">", fmt.Sprintf("; keyspread simulate %s shows why", k.Scenario)
@@ -81,4 +72,12 @@ func (k *checker) maxReorderedShare() *RuleResult {
 	r.Message = fmt.Sprintf("reordered share %s %s %s: %s of %s overtaken in scenario %s with %s, strategy %s%s",
 		observed, sign, limit, units.FormatCount(worst.ReorderedRecords), units.Plural(worst.Records, "record"), k.simulation.Scenario, traffic, worst.Label, advice)
 	return r
+}
+
+// ScenarioPath returns the path or embedded name of the contract's scenario, for [scenario.Load].
+func (c *Contract) ScenarioPath() string {
+	if path := filepath.Join(filepath.Dir(c.Name), c.Scenario); !filepath.IsAbs(c.Scenario) && isFile(path) {
+		return path
+	}
+	return c.Scenario
 }

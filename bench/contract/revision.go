@@ -1,0 +1,197 @@
+package contract
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// A Revision holds earlier versions of contracts, read from a file or a git revision.
+type Revision struct {
+	name      string
+	contracts map[string][]*Contract // by current path
+	note      func(string)
+}
+
+// ReadRevision reads the earlier versions of the files that define the current contracts. The name
+// is a file or a git revision such as "main". It calls note for topics that have moved or disappeared.
+func ReadRevision(ctx context.Context, name string, current []*Contract, note func(string)) (*Revision, error) {
+	if name == "" {
+		return nil, errors.New("--base is empty; pass a file or a git revision")
+	}
+	r := &Revision{name, map[string][]*Contract{}, note}
+	var removed []*Contract
+	for _, c := range current {
+		if r.contracts[c.Name] != nil {
+			continue
+		}
+		source := name
+		text, err := os.ReadFile(name)
+		if !isFile(name) {
+			source += ":" + c.Name
+			text, err = gitFile(ctx, name, c.Name)
+		}
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		if err != nil {
+			return nil, fmt.Errorf("--base %s: %w", name, err)
+		}
+		if r.contracts[c.Name], err = Parse(bytes.NewReader(text), source); err != nil {
+			return nil, err
+		}
+		for _, old := range r.contracts[c.Name] {
+			if findTopic(current, old.Topic) == nil && findTopic(removed, old.Topic) == nil {
+				removed = append(removed, old)
+				note(fmt.Sprintf("topic %s exists only in %s and is not checked", old.Topic, old.Name))
+			}
+		}
+	}
+	return r, nil
+}
+
+func isFile(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && !info.IsDir()
+}
+
+// former returns what a contract was in the revision, or nil without a revision. Contracts
+// are matched by topic name. The contract's own file comes first, since a repository may
+// define the same topic for several clusters.
+func (r *Revision) Baseline(ctx context.Context, c *Contract) (*Baseline, error) {
+	if r == nil {
+		return nil, nil
+	}
+	if old := findTopic(r.contracts[c.Name], c.Topic); old != nil || isFile(r.name) {
+		return &Baseline{Name: r.name, Contract: old}, nil
+	}
+	found, err := r.search(ctx, c)
+	if err != nil {
+		return nil, fmt.Errorf("--base %s: %w", r.name, err)
+	}
+	if len(found) == 0 {
+		return &Baseline{Name: r.name}, nil
+	}
+	old := found[0]
+	for _, other := range found[1:] {
+		if other.Partitions != old.Partitions || other.Client.Name != old.Client.Name ||
+			other.KeyEncoding != old.KeyEncoding || !slices.Equal(other.AllowedGrowth, old.AllowedGrowth) {
+			return nil, fmt.Errorf("%s:%d: topic %s differs between %s and %s: "+
+				"save the right one with git show, and pass that file to --base",
+				c.Name, c.Line, c.Topic, old.Name, other.Name)
+		}
+	}
+	r.note(fmt.Sprintf("topic %s is compared with %s", c.Topic, old.Name))
+	return &Baseline{Name: r.name, Contract: old}, nil
+}
+
+func findTopic(contracts []*Contract, topic string) *Contract {
+	for _, c := range contracts {
+		if c.Topic == topic {
+			return c
+		}
+	}
+	return nil
+}
+
+// search returns the contracts of a topic in all files of the git revision. If the topic has
+// left some of these files since, it has moved, and only those count.
+func (r *Revision) search(ctx context.Context, c *Contract) ([]*Contract, error) {
+	top, err := runGit(ctx, filepath.Dir(c.Name), "rev-parse", "--show-toplevel")
+	if err != nil {
+		return nil, err
+	}
+	root := strings.TrimSuffix(string(top), "\n")
+	names, err := runGit(ctx, root, "grep", "--no-color", "-lzIF", "--all-match", "-e", c.Topic,
+		"-e", "partitions", r.name, "--", ":(icase)*.yaml", ":(icase)*.yml", "*.json", "*"+filepath.Ext(c.Name))
+	if exit := (*exec.ExitError)(nil); errors.As(err, &exit) && exit.ExitCode() == 1 { // no match
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	var all, moved []*Contract
+	for name := range strings.SplitSeq(strings.TrimSuffix(string(names), "\x00"), "\x00") {
+		text, err := runGit(ctx, root, "show", "--no-textconv", name)
+		if err != nil {
+			return nil, err
+		}
+		// A file that cannot be read or parsed working defines no topic.
+		working, _ := os.ReadFile(filepath.Join(root, strings.TrimPrefix(name, r.name+":")))
+		current, _ := Parse(bytes.NewReader(working), name)
+		contracts, err := Parse(bytes.NewReader(text), name)
+		if err != nil && !bytes.Contains(working, []byte(c.Topic)) {
+			r.note(fmt.Sprintf("%s mentions %s, but is not a valid contract and is not compared", name, c.Topic))
+		}
+		if old := findTopic(contracts, c.Topic); old != nil {
+			if all = append(all, old); findTopic(current, c.Topic) == nil {
+				moved = append(moved, old)
+			}
+		}
+	}
+	if len(moved) > 0 {
+		return moved, nil
+	}
+	return all, nil
+}
+
+// gitFile returns a file as it was in a revision of the repository it is in; the
+// error is fs.ErrNotExist if it was not there yet.
+func gitFile(ctx context.Context, revision, path string) ([]byte, error) {
+	if strings.HasPrefix(revision, "-") {
+		return nil, errors.New("neither a file nor a git revision")
+	}
+	if _, err := exec.LookPath("git"); err != nil {
+		return nil, errors.New("there is no such file, and no git to read it as a revision")
+	}
+	dir, name := filepath.Split(path)
+	git := func(args ...string) ([]byte, error) { return runGit(ctx, dir, args...) }
+	if _, err := git("rev-parse", "--git-dir"); err != nil {
+		return nil, fmt.Errorf("there is no such file, and %s is in no git repository: %w", path, err)
+	}
+	if _, err := git("rev-parse", "--verify", "--quiet", revision+"^{commit}"); err != nil {
+		return nil, errors.New("neither a file nor a git revision that is here; a shallow clone has few: fetch it, in GitHub Actions with fetch-depth: 0 of actions/checkout")
+	}
+	if listed, err := git("ls-tree", revision, "--", name); err != nil || len(listed) > 0 {
+		if err != nil {
+			return nil, err
+		}
+		return git("show", "--no-textconv", revision+":./"+name)
+	}
+	// A rename tells which of several files with the same topic this one was.
+	working, err := git("ls-files", "--full-name", "-z", "--", name)
+	if err != nil {
+		return nil, err
+	}
+	renames, err := git("diff", "--find-renames", "--diff-filter=R", "--name-status", "-z", revision)
+	if err != nil {
+		return nil, err
+	}
+	fields := strings.Split(string(renames), "\x00") // how alike, before, after, …
+	for i := 0; i+2 < len(fields); i += 3 {
+		if fields[i+2]+"\x00" == string(working) {
+			return git("show", "--no-textconv", revision+":"+fields[i+1])
+		}
+	}
+	return nil, fs.ErrNotExist
+}
+
+// runGit runs git in a dir and returns its standard output.
+func runGit(ctx context.Context, dir string, args ...string) ([]byte, error) {
+	var stdout, stderr bytes.Buffer
+	command := exec.CommandContext(ctx, "git", args...)
+	command.Dir, command.Stdout, command.Stderr = dir, &stdout, &stderr
+	if err := command.Run(); err != nil {
+		if message, _, _ := strings.Cut(strings.TrimSpace(stderr.String()), "\n"); message != "" {
+			err = errors.New(message)
+		}
+		return nil, fmt.Errorf("git %s: %w", args[0], err)
+	}
+	return stdout.Bytes(), nil
+}
