@@ -16,18 +16,16 @@ import (
 	"github.com/keyspread/keyspread/bench/profile"
 )
 
-// A fact is one record as some tool saw it.
-type fact struct {
+type testRecord struct {
 	key       string
 	bytes     int64
 	partition int
 }
 
-// facts are records with keys that every format can write: not null or empty, and
-// without what separates something somewhere.
-func facts(n int) []fact {
+// testRecords returns random records with keys that every format can represent.
+func testRecords(n int) []testRecord {
 	random := rand.New(rand.NewPCG(5, 6))
-	var all []fact
+	var all []testRecord
 	for range n {
 		id := random.IntN(60)
 		key := fmt.Sprintf("user-%d ü \"q\" \\N", id)
@@ -37,16 +35,15 @@ func facts(n int) []fact {
 		case 1:
 			key = fmt.Sprintf("a b,%d", id)
 		}
-		all = append(all, fact{key: key, bytes: int64(random.IntN(1000)), partition: len(key) % 5})
+		all = append(all, testRecord{key: key, bytes: int64(random.IntN(1000)), partition: len(key) % 5})
 	}
 	return all
 }
 
-// withBytes are the formats that say how large records are.
+// withBytes lists the formats that include record sizes.
 var withBytes = map[Format]bool{CSV: true, TSV: true, NDJSON: true, KcatPOKS: true, RpkJSON: true, Parquet: true}
 
-// write writes the facts in a format, one record a line where it has no counts.
-func write(tb testing.TB, f Format, all []fact) string {
+func encodeRecords(tb testing.TB, f Format, all []testRecord) string {
 	var b strings.Builder
 	quoted := func(s string) string {
 		text, err := json.Marshal(s)
@@ -89,13 +86,13 @@ func write(tb testing.TB, f Format, all []fact) string {
 		case ConsoleConsumer:
 			fmt.Fprintf(&b, "Partition:%d\t%s\tvalue\n", r.partition, r.key)
 		default:
-			tb.Fatalf("no way to write %s", f)
+			tb.Fatalf("cannot write %s", f)
 		}
 	}
 	return b.String()
 }
 
-func writeParquet(tb testing.TB, all []fact) string {
+func writeParquet(tb testing.TB, all []testRecord) string {
 	type record struct {
 		Partition int32   `parquet:"partition"`
 		Key       *string `parquet:"key,optional,dict"`
@@ -119,11 +116,10 @@ func writeParquet(tb testing.TB, all []fact) string {
 
 var keyedFormats = []Format{Keys, CSV, TSV, Uniq, NDJSON, KcatPK, KcatPOKS, KcatKey + "=>", KcatJSON, RpkJSON, ConsoleConsumer, Parquet}
 
-// TestFormatsAgree writes the same data in every format with keys, in every
-// compression and, where lines have ends, with CR LF and a byte-order mark: it
-// must always give the same table.
+// TestFormatsAgree checks that format, compression, line endings and a byte-order mark do not
+// affect the key table.
 func TestFormatsAgree(t *testing.T) {
-	all := facts(2000)
+	all := testRecords(2000)
 	c, s := profile.NewCounter(), profile.NewCounter()
 	for _, r := range all {
 		if err := c.Add([]byte(r.key), 1, 0, ""); err != nil {
@@ -134,13 +130,13 @@ func TestFormatsAgree(t *testing.T) {
 		}
 	}
 	for _, f := range keyedFormats {
-		text := write(t, f, all)
+		text := encodeRecords(t, f, all)
 		variants := map[string][]byte{"plain": []byte(text), "gzip": gzipped(t, text), "zstd": zstandard(t, text)}
 		if f != Parquet {
 			variants["CR LF and mark"] = []byte("\xEF\xBB\xBF" + strings.ReplaceAll(text, "\n", "\r\n"))
 			variants["no last line end"] = []byte(strings.TrimSuffix(text, "\n"))
 		}
-		for how, data := range variants {
+		for mode, data := range variants {
 			for _, from := range []string{"file", "pipe"} {
 				path := filepath.Join(t.TempDir(), "input")
 				if err := os.WriteFile(path, data, 0o600); err != nil {
@@ -157,7 +153,7 @@ func TestFormatsAgree(t *testing.T) {
 				table, sum, err := Read(in, path, Options{Format: f})
 				in.Close()
 				if err != nil {
-					t.Errorf("%s, %s, %s: %v", f, how, from, err)
+					t.Errorf("%s, %s, %s: %v", f, mode, from, err)
 					continue
 				}
 				want := c.Table()
@@ -165,19 +161,18 @@ func TestFormatsAgree(t *testing.T) {
 					want = s.Table()
 				}
 				if diff := cmp.Diff(content(want), content(table)); diff != "" {
-					t.Errorf("%s, %s, %s (-want +got):\n%s", f, how, from, diff)
+					t.Errorf("%s, %s, %s (-want +got):\n%s", f, mode, from, diff)
 				}
 				if sum.Rows != int64(len(all)) || sum.HasBytes != withBytes[f] {
-					t.Errorf("%s, %s, %s: summary %+v", f, how, from, sum)
+					t.Errorf("%s, %s, %s: summary %+v", f, mode, from, sum)
 				}
 			}
 		}
 	}
 }
 
-// TestSamplesAgree reads where each record was from every format that tells.
 func TestSamplesAgree(t *testing.T) {
-	all := facts(2000)
+	all := testRecords(2000)
 	var want []Sample
 	for _, r := range all {
 		want = append(want, Sample{Key: r.key, Partition: r.partition})
@@ -185,7 +180,7 @@ func TestSamplesAgree(t *testing.T) {
 	for _, f := range []Format{CSV, TSV, NDJSON, KcatPK, KcatPOKS, KcatJSON, RpkJSON, ConsoleConsumer, Parquet} {
 		for _, chosen := range []Format{f, Auto} {
 			var got []Sample
-			sum, err := Samples(strings.NewReader(write(t, f, all)), "-", Options{Format: chosen}, func(s Sample) error {
+			sum, err := Samples(strings.NewReader(encodeRecords(t, f, all)), "-", Options{Format: chosen}, func(s Sample) error {
 				got = append(got, s)
 				return nil
 			})
@@ -205,10 +200,10 @@ func TestSamplesAgree(t *testing.T) {
 	}
 }
 
-// TestDetection shows every format samples of all: each is detected as what it is
-// or, if its lines may be keys, as bare keys.
+// TestDetection checks that each sample is detected as its own format, or as bare keys if it is
+// ambiguous.
 func TestDetection(t *testing.T) {
-	all := facts(300)
+	all := testRecords(300)
 	samples := map[string]struct {
 		text string
 		want Format
@@ -221,74 +216,72 @@ func TestDetection(t *testing.T) {
 		"prometheus":                   {prometheusOutput, Prometheus},
 		"kcat-poks, keys":              {kcatOutput, KcatPOKS},
 
-		"key list":                          {"user-7,812\nuser-8,1\n", CSV},
-		"key list, quoted":                  {"\"user-7\",\"812\"\n\\N,\"1\"\n", CSV},
-		"key list, all columns":             {"user-7,812,40960,acme\n", CSV},
-		"key list, tabs":                    {"user-7\t812\n7\t1\n", TSV},
-		"key list, four numbers":            {"1\t2\t3\t4\n5\t6\t7\t8\n", TSV},
-		"trace":                             {"time,key,tenant,bytes\n2026-03-01T12:00:00.125Z,user-7,acme,512\n", CSV},
-		"trace without a header":            {"2026-03-01T12:00:00.125Z,user-7,acme,512\n2026-03-01T12:00:00.250Z,8,acme,512\n", CSV},
-		"times":                             {"2026-03-01T12:00:00.125Z\n", Keys},
-		"partitions that are not all there": {"orders:2:21\norders:3:7\n", Keys},
-		"seq":                               {"1000\n1001\n1002\n", Keys},
-		"partition and key":                 {"3 user-7\n0 user-8\n", Keys},
-		"redis keys":                        {"100:48069\n100:48070\n", Keys},
-		"redis keys, three parts":           {"user:17:3\nuser:18:4\n", Keys},
-		"kcat -K":                           {"user-7:{\"amount\":10}\n", ConsoleConsumer},
-		"JSON keys":                         {`{"id":7}` + "\n" + `{"id":8}` + "\n", Keys},
-		"JSON strings":                      {"\"user-7\"\n\"user-8\"\n", Keys},
-		"counts without padding":            {"812 user-7\n1 user-8\n", Keys},
-		"ragged padding":                    {"   812 user-7\n  1 user-8\n", Keys},
-		"words and numbers":                 {"user 7\nuser_a 8\n", Keys},
-		"mails and URLs":                    {"a@b.c\nhttp://x/?topic=orders&partition=3\n", Keys},
-		"metrics nobody knows":              {"a{b=\"c\"} 1\n", Keys},
-		"prose":                             {"Topic: a dog\nPartition: a wall\n", Keys},
-		"empty lines":                       {"\n\n", Keys},
-		"nothing":                           {"", Keys},
-		"a brace":                           {"{\n", Keys},
-		"a list of UUIDs":                   {"0b8cbd5e-1f1c-4b53-9d4c-6a8f5ee8a0f1\n", Keys},
+		"key list":                {"user-7,812\nuser-8,1\n", CSV},
+		"key list, quoted":        {"\"user-7\",\"812\"\n\\N,\"1\"\n", CSV},
+		"key list, all columns":   {"user-7,812,40960,acme\n", CSV},
+		"key list, tabs":          {"user-7\t812\n7\t1\n", TSV},
+		"key list, four numbers":  {"1\t2\t3\t4\n5\t6\t7\t8\n", TSV},
+		"trace":                   {"time,key,tenant,bytes\n2026-03-01T12:00:00.125Z,user-7,acme,512\n", CSV},
+		"trace without a header":  {"2026-03-01T12:00:00.125Z,user-7,acme,512\n2026-03-01T12:00:00.250Z,8,acme,512\n", CSV},
+		"times":                   {"2026-03-01T12:00:00.125Z\n", Keys},
+		"missing partitions":      {"orders:2:21\norders:3:7\n", Keys},
+		"seq":                     {"1000\n1001\n1002\n", Keys},
+		"partition and key":       {"3 user-7\n0 user-8\n", Keys},
+		"redis keys":              {"100:48069\n100:48070\n", Keys},
+		"redis keys, three parts": {"user:17:3\nuser:18:4\n", Keys},
+		"kcat -K":                 {"user-7:{\"amount\":10}\n", ConsoleConsumer},
+		"JSON keys":               {`{"id":7}` + "\n" + `{"id":8}` + "\n", Keys},
+		"JSON strings":            {"\"user-7\"\n\"user-8\"\n", Keys},
+		"counts without padding":  {"812 user-7\n1 user-8\n", Keys},
+		"ragged padding":          {"   812 user-7\n  1 user-8\n", Keys},
+		"words and numbers":       {"user 7\nuser_a 8\n", Keys},
+		"mails and URLs":          {"a@b.c\nhttp://x/?topic=orders&partition=3\n", Keys},
+		"unknown metrics":         {"a{b=\"c\"} 1\n", Keys},
+		"prose":                   {"Topic: a dog\nPartition: a wall\n", Keys},
+		"empty lines":             {"\n\n", Keys},
+		"nothing":                 {"", Keys},
+		"a brace":                 {"{\n", Keys},
+		"a list of UUIDs":         {"0b8cbd5e-1f1c-4b53-9d4c-6a8f5ee8a0f1\n", Keys},
 	}
 	for _, f := range keyedFormats {
 		want := f
 		switch f {
 		case KcatPK, KcatKey + "=>":
-			want = Keys // their lines are keys as well
+			want = Keys // These lines are also valid keys.
 		}
 		samples["written as "+string(f)] = struct {
 			text string
 			want Format
-		}{write(t, f, all), want}
+		}{encodeRecords(t, f, all), want}
 	}
-	for what, s := range samples {
-		for how, text := range map[string]string{"": s.text, ", CR LF": strings.ReplaceAll(s.text, "\n", "\r\n")} {
-			if s.want == Parquet && how != "" {
+	for label, s := range samples {
+		for mode, text := range map[string]string{"": s.text, ", CR LF": strings.ReplaceAll(s.text, "\n", "\r\n")} {
+			if s.want == Parquet && mode != "" {
 				continue
 			}
-			f, why, err := detectFormat(newSource(strings.NewReader(text), "-", bufferSize).sample(sampleSize), extension("-"))
-			if err != nil || f.name != s.want || why == "" {
-				t.Errorf("%s%s: detected %s (%s, %v), want %s", what, how, f.name, why, err, s.want)
+			f, reason, err := detectFormat(newSource(strings.NewReader(text), "-", bufferSize).sample(sampleSize), extension("-"))
+			if err != nil || f.name != s.want || reason == "" {
+				t.Errorf("%s%s: detected %s (%s, %v), want %s", label, mode, f.name, reason, err, s.want)
 			}
 			if s.want == Keys {
 				continue
 			}
-			// No other format recognises it, except by being tried later: csv and tsv take a
-			// number in the second column for a count, and anything may be bare keys.
+			// No other format may match, except bare keys and the known overlaps.
 			var others []string
 			for _, other := range formats {
 				if _, ok := other.sniff(sample{text: []byte(text), whole: true}); ok && other.name != s.want && other.name != Keys {
 					others = append(others, string(other.name))
 				}
 			}
-			if len(others) > 0 && strings.Join(others, ",") != confusions[s.want] {
-				t.Errorf("%s%s: also recognised as %s", what, how, others)
+			if len(others) > 0 && strings.Join(others, ",") != overlaps[s.want] {
+				t.Errorf("%s%s: also recognised as %s", label, mode, others)
 			}
 		}
 	}
 }
 
-// confusions are the formats that would recognise a format's samples, were it not
-// tried before them.
-var confusions = map[Format]string{
+// overlaps maps a format to a later one that also matches its samples.
+var overlaps = map[Format]string{
 	KcatJSON: "ndjson",
 	RpkJSON:  "ndjson",
 	KcatPOKS: "tsv",

@@ -14,8 +14,8 @@ import (
 	"github.com/parquet-go/parquet-go"
 )
 
-// benchmarkCSV writes key,count rows. With repeat 1 every key is distinct, as in
-// a key list; above that keys return, skewed, as in a trace. Keys have 23 bytes.
+// benchmarkCSV returns key,count rows with 23-byte keys. Keys are distinct if repeat is 1, and
+// Zipf-distributed otherwise.
 func benchmarkCSV(rows, repeat int, quoted bool) []byte {
 	random := rand.New(rand.NewPCG(1, 2))
 	zipf := rand.NewZipf(random, 1.05, 1, uint64(rows/repeat-1))
@@ -35,8 +35,7 @@ func benchmarkCSV(rows, repeat int, quoted bool) []byte {
 	return b.Bytes()
 }
 
-// readStandard does with the standard library what Read does: the peer that the
-// benchmark's ratio is measured against.
+// readStandard is the baseline: encoding/csv and a map.
 func readStandard(r io.Reader) (map[string]int64, error) {
 	counts := map[string]int64{}
 	c := csv.NewReader(r)
@@ -60,7 +59,6 @@ func readStandard(r io.Reader) (map[string]int64, error) {
 	}
 }
 
-// BenchmarkReadCSV reports MB/s beside encoding/csv with a map[string]int64.
 func BenchmarkReadCSV(b *testing.B) {
 	const rows = 1_000_000
 	for _, input := range []struct {

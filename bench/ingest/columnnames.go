@@ -9,19 +9,16 @@ import (
 	"strings"
 )
 
-// Columns are the names that an input has for its columns, or for the members of its
-// objects, where they are not the standard ones: key, count, bytes, tenant, partition,
-// and time, timestamp or ts. An empty one stands for the standard name. Names are
-// compared without regard to case and to spaces around them.
+// Columns selects input columns or JSON members that do not have the standard names: key, count,
+// bytes, tenant, partition, and time, timestamp or ts. Names ignore case and surrounding spaces.
 //
-// A number selects a column by position, starting at 1, and needs no header. The name "-"
-// selects no column. A selected column must exist, and is used for nothing
-// else. A column that has the standard name instead is not used.
+// An empty field means the standard name, and "-" means no column. A number selects by position,
+// starting at 1, and needs no header. A selected column must exist and has only that role.
 type Columns struct {
 	Key, Count, Bytes, Tenant, Time, Partition string
 }
 
-// roleNames are the standard names, which are also the words for the roles.
+// roleNames holds the standard column name of each role.
 var roleNames = [...]string{
 	keyRole: keyColumn, countRole: countColumn, bytesRole: bytesColumn, tenantRole: tenantColumn,
 	partitionRole: partitionColumn, timeRole: timeColumn,
@@ -30,8 +27,7 @@ var roleNames = [...]string{
 // partitionNames are other names that exports give the partition column.
 var partitionNames = []string{"partition_id", "partitionid", "kafka_partition", "_partition", "rowpartition"}
 
-// given reports whether a column is named.
-func (c Columns) given() bool { return c != Columns{} }
+func (c Columns) isSet() bool { return c != Columns{} }
 
 // noColumn is the name that turns a role off.
 const noColumn = "-"
@@ -44,56 +40,55 @@ func columnNumber(name string) int {
 
 // byPosition reports whether columns are selected, and all of them by position.
 func (c Columns) byPosition() bool {
-	return len(c.roles()) > 0 && every(c.roles(), func(r role) bool { return columnNumber(*c.of(r)) > 0 })
+	return len(c.roles()) > 0 && every(c.roles(), func(r role) bool { return columnNumber(*c.field(r)) > 0 })
 }
 
 // resolve replaces positions by the names in a header.
 func (c Columns) resolve(header []string) Columns {
 	for _, r := range c.roles() {
-		if n := columnNumber(*c.of(r)); n > 0 && n <= len(header) {
-			*c.of(r) = cmp.Or(header[n-1], " ") // An empty name would mean the default. Spaces are ignored.
+		if n := columnNumber(*c.field(r)); n > 0 && n <= len(header) {
+			*c.field(r) = cmp.Or(header[n-1], " ") // An empty name would mean the default. Spaces are ignored.
 		}
 	}
 	return c
 }
 
-// of returns where the name for a role stands.
-func (c *Columns) of(r role) *string {
+// field returns the field of c for a role.
+func (c *Columns) field(r role) *string {
 	return [...]*string{
 		keyRole: &c.Key, countRole: &c.Count, bytesRole: &c.Bytes, tenantRole: &c.Tenant,
 		partitionRole: &c.Partition, timeRole: &c.Time,
 	}[r]
 }
 
-// roles returns those for which a column is named.
+// roles returns the roles for which the user has selected a column.
 func (c Columns) roles() (list []role) {
 	for r := keyRole; r <= timeRole; r++ {
-		if name := *c.of(r); name != "" && name != noColumn {
+		if name := *c.field(r); name != "" && name != noColumn {
 			list = append(list, r)
 		}
 	}
 	return list
 }
 
-// named returns the role for which a column was named, unused if for none. The name
-// is as columnName writes it, here and below.
+// named returns the role that the user gave to a normalised column name, or unused.
 func (c *Columns) named(name string) role {
 	for _, r := range c.roles() {
-		if columnName([]byte(*c.of(r))) == name {
+		if columnName([]byte(*c.field(r))) == name {
 			return r
 		}
 	}
 	return unused
 }
 
-// role returns what a column is used for. Several may hold the time: the one of the
-// least rank does.
+// role returns the role of a normalised column name. Among several time columns, the lowest rank
+// wins.
 func (c *Columns) role(name string) (r role, rank int) {
 	if r := c.named(name); r != unused {
 		return r, 0
 	}
 	for r := keyRole; r < timeRole; r++ {
-		if roleNames[r] == name && *c.of(r) == "" {
+		if roleNames[r] == name && *c.field(r) == "" {
 			return r, 0
 		}
 	}
@@ -108,9 +103,8 @@ func (c *Columns) role(name string) (r role, rank int) {
 	return unused, 0
 }
 
-// ParseColumns parses ROLE=NAME[,ROLE=NAME…], as in key=order_id,count=events. The name
-// goes from the first = to the next comma; one with a comma in it stands in double
-// quotes, as in CSV: key="order, id".
+// ParseColumns parses ROLE=NAME[,ROLE=NAME…], as in key=order_id,count=events. A name that
+// contains a comma must be quoted as in CSV. Unknown or repeated roles are errors.
 func ParseColumns(text string) (Columns, error) {
 	var c Columns
 	for rest := text; ; {
@@ -120,7 +114,7 @@ func ParseColumns(text string) (Columns, error) {
 		}
 		name, more, err := cutName(after)
 		if err == nil {
-			err = c.name(word, name)
+			err = c.set(word, name)
 		}
 		if err != nil {
 			return Columns{}, err
@@ -132,8 +126,7 @@ func ParseColumns(text string) (Columns, error) {
 	}
 }
 
-// cutName cuts the name at the front of text, and returns what follows: nothing, or a
-// comma and more.
+// cutName splits text after its first name. The rest is empty or starts with a comma.
 func cutName(text string) (name, rest string, err error) {
 	if !strings.HasPrefix(text, `"`) {
 		if at := strings.IndexByte(text, ','); at >= 0 {
@@ -143,47 +136,46 @@ func cutName(text string) (name, rest string, err error) {
 	}
 	inside, end := unquote([]byte(text))
 	if end == 0 || end < len(text) && text[end] != ',' {
-		return "", "", fmt.Errorf(`%s: want a name in double quotes and a comma or the end behind it, as in key="order, id"; a double quote within is written twice`, quote([]byte(text)))
+		return "", "", fmt.Errorf(`%s: want a name in double quotes, as in key="order, id"; double any inner quote`, quote([]byte(text)))
 	}
 	return string(inside), text[end:], nil
 }
 
-// name sets the name of the column for the role that a word says.
-func (c *Columns) name(word, name string) error {
+func (c *Columns) set(word, name string) error {
 	for r := keyRole; r <= timeRole; r++ {
 		if roleNames[r] != columnName([]byte(word)) {
 			continue
 		}
 		switch {
 		case strings.TrimSpace(name) == "":
-			return fmt.Errorf("%s= has no name behind it: want for instance %[1]s=order_id", roleNames[r])
+			return fmt.Errorf("%s= needs a column name, as in %[1]s=order_id", roleNames[r])
 		case strings.TrimSpace(name) == "0":
 			return fmt.Errorf("%s=0: positions start at 1, so the first column is %[1]s=1", roleNames[r])
-		case *c.of(r) != "":
-			return fmt.Errorf("%s is given twice, as %s and %s: give it once", roleNames[r], quote([]byte(*c.of(r))), quote([]byte(name)))
+		case *c.field(r) != "":
+			return fmt.Errorf("%s is given twice, as %s and %s: give it once", roleNames[r], quote([]byte(*c.field(r))), quote([]byte(name)))
 		}
-		*c.of(r) = strings.TrimSpace(name)
+		*c.field(r) = strings.TrimSpace(name)
 		return nil
 	}
-	return fmt.Errorf("%s is nothing that a column is used for: want key, count, bytes, tenant, time or partition before the =", quote([]byte(word)))
+	return fmt.Errorf("%s is not a column role: want key, count, bytes, tenant, time or partition before the =", quote([]byte(word)))
 }
 
 // check returns an error if a column has two roles.
 func (c Columns) check() error {
 	for _, r := range c.roles() {
-		name := *c.of(r)
+		name := *c.field(r)
 		if first := c.named(columnName([]byte(name))); first != r {
-			return fmt.Errorf("column %s is given for %s and for %s: name another one, or leave one out", quote([]byte(name)), roleNames[first], roleNames[r])
+			return fmt.Errorf("column %s is given for %s and for %s: a column can have only one role", quote([]byte(name)), roleNames[first], roleNames[r])
 		}
 	}
 	return nil
 }
 
-// String writes the columns as [ParseColumns] takes them.
+// String returns the syntax of [ParseColumns].
 func (c Columns) String() string {
 	var list []string
 	for r := keyRole; r <= timeRole; r++ {
-		name := *c.of(r)
+		name := *c.field(r)
 		if name == "" {
 			continue
 		}
@@ -197,7 +189,7 @@ func (c Columns) String() string {
 
 // Check returns an error if options contradict each other.
 func (o Options) Check() error {
-	if !o.Columns.given() {
+	if !o.Columns.isSet() {
 		return nil
 	}
 	if o.Format != Auto && o.Format != "" {
@@ -208,13 +200,13 @@ func (o Options) Check() error {
 	return o.Columns.check()
 }
 
-// noColumns says that a format has no columns to name.
-func noColumns(what string) string {
-	fix := "leave --columns out"
-	if what == string(KcatJSON) || what == string(RpkJSON) {
-		fix += ", or choose --input-format ndjson, which takes the members by their names"
+// noColumns returns the message for using --columns with a format that has no columns.
+func noColumns(label string) string {
+	fix := "remove --columns"
+	if label == string(KcatJSON) || label == string(RpkJSON) {
+		fix += ", or choose --input-format ndjson to select members by name"
 	}
-	return fmt.Sprintf("%s: this format has no columns that can be named, as csv, tsv, ndjson and parquet have: %s", what, fix)
+	return fmt.Sprintf("%s: this format has no columns; %s", label, fix)
 }
 
 // A role is the meaning of a column.

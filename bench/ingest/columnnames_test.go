@@ -34,13 +34,13 @@ func TestParseColumns(t *testing.T) {
 		"order_id":          `"order_id": want ROLE=NAME`,
 		"key=a,":            `"": want ROLE=NAME`,
 		"key=a,b,count=c":   `"b,count=c": want ROLE=NAME`,
-		"key=":              "key= has no name behind it",
+		"key=":              "key= needs a column name",
 		"key=a,key=b":       `key is given twice, as "a" and "b"`,
 		"key=a,count= A":    `column "A" is given for key and for count`,
-		"user=a":            `"user" is nothing that a column is used for: want key, count, bytes, tenant, time or partition`,
+		"user=a":            `"user" is not a column role: want key, count, bytes, tenant, time or partition`,
 		`key="a`:            "want a name in double quotes",
 		`key="a"b`:          "want a name in double quotes",
-		"timestamp=created": `"timestamp" is nothing`,
+		"timestamp=created": `"timestamp" is not a column role`,
 	} {
 		if _, err := ParseColumns(text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: error %v, want %s", text, err, want)
@@ -48,8 +48,7 @@ func TestParseColumns(t *testing.T) {
 	}
 }
 
-// TestNamedColumns: columns are found by the names given in every format that has
-// some, in the same words.
+// TestNamedColumns checks that all tabular formats select and describe columns in the same way.
 func TestNamedColumns(t *testing.T) {
 	type export struct {
 		ID     string `parquet:"Order ID"`
@@ -103,7 +102,7 @@ func TestNamedColumns(t *testing.T) {
 	}
 }
 
-// TestNamedTimes: so are those that only traces, profiles and pairs have.
+// TestNamedTimes selects the time and partition columns by name.
 func TestNamedTimes(t *testing.T) {
 	type export struct {
 		At   int64  `parquet:"created_at"`
@@ -112,32 +111,32 @@ func TestNamedTimes(t *testing.T) {
 		Part int32  `parquet:"part"`
 	}
 	names := Columns{Key: "user", Time: "created_at", Partition: "part"}
-	for what, input := range map[string]string{
+	for label, input := range map[string]string{
 		"CSV":     "created_at,time,user,part\n7,noon,a,2\n8,noon,b,0\n",
 		"NDJSON":  `{"created_at":7,"time":"noon","user":"a","part":2}{"created_at":8,"time":"noon","user":"b","part":0}`,
 		"Parquet": parquetOf(t, []export{{7, "noon", "a", 2}, {8, "noon", "b", 0}}),
 	} {
 		trace, sum, err := ReadTrace(strings.NewReader(input), "x", Options{Columns: names})
 		if err != nil || trace.Len() != 2 || (workload.Traffic{Replay: &workload.Replay{Trace: trace}}).Length() != 2*time.Second {
-			t.Errorf("%s: trace: %v", what, err)
+			t.Errorf("%s: trace: %v", label, err)
 		}
 		if want := `"user" as key, "created_at" as time, "part" as partition (each row counts 1); not used: "time"`; !strings.HasSuffix(sum.Layout, want) {
-			t.Errorf("%s: layout %q, want %q", what, sum.Layout, want)
+			t.Errorf("%s: layout %q, want %q", label, sum.Layout, want)
 		}
 		p, _, err := ReadProfile(strings.NewReader(input), "x", Options{Columns: names})
 		if err != nil || p.Timeline == nil || len(p.Partitions) != 2 {
-			t.Errorf("%s: profile: %v", what, err)
+			t.Errorf("%s: profile: %v", label, err)
 		}
 		var places []int
 		if _, err := Samples(strings.NewReader(input), "x", Options{Columns: names}, func(s Sample) error {
 			places = append(places, s.Partition)
 			return nil
 		}); err != nil || !slices.Equal(places, []int{2, 0}) {
-			t.Errorf("%s: partitions %v, %v", what, places, err)
+			t.Errorf("%s: partitions %v, %v", label, places, err)
 		}
-		// Who does not look at times does not need them to be right, but there.
+		// A selected time column must exist even if times are not used.
 		if _, _, err := Read(strings.NewReader(input), "x", Options{Columns: Columns{Key: "user", Time: "at"}}); err == nil || !strings.Contains(err.Error(), `no column is named "at"`) {
-			t.Errorf("%s: error %v for a time that is not there", what, err)
+			t.Errorf("%s: error %v for a missing time column", label, err)
 		}
 	}
 }
@@ -148,30 +147,30 @@ func TestNamedColumnsRefused(t *testing.T) {
 		Total int64  `parquet:"total"`
 	}
 	table := parquetOf(t, []export{{"a", 1}})
-	for what, test := range map[string]struct {
+	for label, test := range map[string]struct {
 		names string
 		o     Options
 		input string
 		want  string
 	}{
-		"no such key":             {"key=id", Options{}, "order_id,total\na,1\n", `x:1: header: no column is named "id", the columns are "order_id", "total"; name the one that is the key, as in --columns key=order_id`},
-		"no such key, one column": {"key=id", Options{}, "order_id\na\nb\n", `x:1: header: no column is named "id", the columns are "order_id"; name the one`},
+		"no such key":             {"key=id", Options{}, "order_id,total\na,1\n", `x:1: header: no column is named "id", the columns are "order_id", "total"; choose the key column, as in --columns key=order_id`},
+		"no such key, one column": {"key=id", Options{}, "order_id\na\nb\n", `x:1: header: no column is named "id", the columns are "order_id"; choose the key column`},
 		"no such key in TSV":      {"key=id", Options{}, "order_id\ttotal\na\t1\n", `x:1: header: no column is named "id", the columns are "order_id", "total"`},
 		"no such key in JSON":     {"key=id", Options{}, `{"order_id":"a","total":1}`, `x:1:1: "{\"order_id\":\"a\",\"total\":1}": the object has no member "id"; choose the key member, as in --columns key=order_id,count=total or write "id":null for the null key`},
-		"no such key in Parquet":  {"key=id", Options{}, table, `no column is named "id", the columns are "order_id", "total" in x; name the one that is the key, as in --columns key=order_id`},
-		"no such count":           {"key=order_id,count=n", Options{}, "order_id,total\na,1\n", `no column is named "n", the columns are "order_id", "total"; name the one that is the count, as in --columns key=order_id,count=total`},
+		"no such key in Parquet":  {"key=id", Options{}, table, `no column is named "id", the columns are "order_id", "total" in x; choose the key column, as in --columns key=order_id`},
+		"no such count":           {"key=order_id,count=n", Options{}, "order_id,total\na,1\n", `no column is named "n", the columns are "order_id", "total"; choose the count column, as in --columns key=order_id,count=total`},
 		"an object as key":        {"key=id", Options{}, `{"id":{"a":1}}`, `convert it to a string with jq -c '.["id"] |= tojson'`},
 		"an array":                {"key=id", Options{}, `[{"id":1}]`, `convert the array to one object per line with jq -c '.[]'`},
-		"no such count in JSON":   {"key=order_id,count=n", Options{}, `{"order_id":"a","total":1}{"order_id":"b"}`, `no column is named "n", the columns are "order_id", "total" in x; name the one that is the count, as in --columns key=order_id,count=total`},
-		"no such tenant":          {"key=order_id,tenant=t", Options{}, table, `no column is named "t", the columns are "order_id", "total" in x; name the one that is the tenant, as in --columns key=order_id,tenant=NAME`},
-		"no key":                  {"count=total", Options{}, "order_id,total\na,1\n", `x:1: header: no column is named key, the columns are "order_id", "total"; say which one is the key, as in --columns key=order_id,count=total`},
+		"no such count in JSON":   {"key=order_id,count=n", Options{}, `{"order_id":"a","total":1}{"order_id":"b"}`, `no column is named "n", the columns are "order_id", "total" in x; choose the count column, as in --columns key=order_id,count=total`},
+		"no such tenant":          {"key=order_id,tenant=t", Options{}, table, `no column is named "t", the columns are "order_id", "total" in x; choose the tenant column, as in --columns key=order_id,tenant=NAME`},
+		"no key":                  {"count=total", Options{}, "order_id,total\na,1\n", `x:1: header: no column is named key, the columns are "order_id", "total"; choose the key column, as in --columns key=order_id,count=total`},
 		"no header":               {"key=order_id", Options{}, "a,1\nb,2\n", `x:1: no header names the key column, the first row is "a", "1"; choose it by position, as in --columns key=1,count=2`},
 		"no header, a trace":      {"key=order_id", Options{}, "2026-03-01T12:00:00Z,a\n", `choose it by position, as in --columns key=2`},
 		"semicolons":              {"key=order_id", Options{Format: CSV}, "order_id;total\na;1\n", `separated by semicolons, not by commas`},
-		"bare keys":               {"key=order_id", Options{Format: Keys}, "order_id\na\n", `keys: this format has no columns that can be named, as csv, tsv, ndjson and parquet have: leave --columns out`},
+		"bare keys":               {"key=order_id", Options{Format: Keys}, "order_id\na\n", `keys: this format has no columns; remove --columns`},
 		"uniq":                    {"key=order_id", Options{}, "   80 a\n    3 b\n", `x:1: lines of uniq -c: this format has no columns`},
-		"kcat":                    {"key=key", Options{Format: KcatJSON}, "{}", `kcat-json: this format has no columns that can be named, as csv, tsv, ndjson and parquet have: leave --columns out, or choose --input-format ndjson`},
-		"profile":                 {"key=order_id", Options{}, `{"schema":"keyspread/profile/v1"}`, `a profile of keyspread: this format has no columns`},
+		"kcat":                    {"key=key", Options{Format: KcatJSON}, "{}", `kcat-json: this format has no columns; remove --columns, or choose --input-format ndjson`},
+		"profile":                 {"key=order_id", Options{}, `{"schema":"keyspread/profile/v1"}`, `a keyspread profile: this format has no columns`},
 		"two roles":               {"", Options{Columns: Columns{Key: "a", Count: "A "}}, "a\nb\n", `column "A " is given for key and for count`},
 	} {
 		if test.names != "" {
@@ -182,13 +181,12 @@ func TestNamedColumnsRefused(t *testing.T) {
 			test.o.Columns = names
 		}
 		if _, _, err := Read(strings.NewReader(test.input), "x", test.o); err == nil || !strings.Contains(err.Error(), test.want) {
-			t.Errorf("%s: error\n%v, want\n%s", what, err, test.want)
+			t.Errorf("%s: error\n%v, want\n%s", label, err, test.want)
 		}
 	}
 }
 
-// TestNamedColumnsDetected: a header with the key's column is enough, whatever the
-// rows below look like.
+// TestNamedColumnsDetected checks that a header with the selected key column decides the format.
 func TestNamedColumnsDetected(t *testing.T) {
 	for input, want := range map[string]Format{
 		"order_id\na\nb\n":                     CSV,

@@ -6,20 +6,19 @@ import (
 	"strings"
 )
 
-// The names of columns, in the order of a list without a header. Headers may
-// write them in capitals.
+// Standard column names.
 const (
 	keyColumn    = "key"
 	countColumn  = "count"
 	bytesColumn  = "bytes"
 	tenantColumn = "tenant"
-	timeColumn   = "time" // of a trace: known, so not reported as unused
+	timeColumn   = "time"
 )
 
 // headerlessWidth is the largest number of columns without a header.
 const headerlessWidth = 4
 
-// columnName returns a column's name as it is compared.
+// columnName normalises a column name for comparison.
 func columnName(text []byte) string {
 	return strings.ToLower(string(bytes.TrimSpace(text)))
 }
@@ -51,8 +50,8 @@ func (c Columns) index(header []string, withTime bool) (columnIndex, *ReadError)
 		}
 		index[r] = i
 	}
-	if wrong := c.missing(header); wrong != nil || index[keyRole] >= 0 {
-		return index, wrong
+	if readErr := c.missing(header); readErr != nil || index[keyRole] >= 0 {
+		return index, readErr
 	}
-	return index, c.noKey(header)
+	return index, c.noKeyError(header)
 }

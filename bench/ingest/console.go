@@ -103,12 +103,12 @@ func (l *consoleLine) get(r fieldRange) ([]byte, bool) {
 	return l.text[offset(l.text, l.fields[r.first]) : offset(l.text, last)+len(last)], true
 }
 
-func sniffConsole(s sample) (why string, ok bool) {
+func sniffConsole(s sample) (reason string, ok bool) {
 	if _, ok := separatorAfterLabel(s); ok {
 		return "because the lines start with labels such as Partition or Offset", true
 	}
 	separator := separatorBeforeJSON(s)
-	if separator == nil || s.names.given() && s.names != (Columns{Key: strconv.Itoa(columnNumber(s.names.Key))}) {
+	if separator == nil || s.names.isSet() && s.names != (Columns{Key: strconv.Itoa(columnNumber(s.names.Key))}) {
 		return "", false
 	}
 	if _, ok := ndjsonFormat.sniff(s); ok && string(separator) == " " { // These are several records per line.
@@ -117,10 +117,10 @@ func sniffConsole(s sample) (why string, ok bool) {
 	return "because every line ends with a JSON value", every(splitConsole(s, separator), consoleLine.endsWithJSON)
 }
 
-func readConsole(src *source, in *intake) error {
-	layout, wrong := inferConsole(src, in)
-	if wrong != nil {
-		return src.refuse(wrong)
+func readConsole(src *source, in *collector) error {
+	layout, readErr := inferConsole(src, in)
+	if readErr != nil {
+		return src.refuse(readErr)
 	}
 	var l consoleLine
 	inValue, continued := false, 0
@@ -140,10 +140,10 @@ func readConsole(src *source, in *intake) error {
 		inValue = offset(line, key)+len(key) < len(line)
 		in.kcatKey(r, key)
 		r.null = r.null || !in.HasNullMarker && string(key) == "null"
-		if wrong := in.readMillis(r, line, l.time); wrong != nil || l.partition == nil {
-			return true, wrong
+		if readErr := in.readMillis(r, line, l.time); readErr != nil || l.partition == nil {
+			return true, readErr
 		}
-		return true, r.readFrom(line, l.partition)
+		return true, r.setPartition(line, l.partition)
 	})
 	if continued > 0 {
 		in.warn("treated %s without labels as part of multi-line values", units.Plural(continued, "line"))
@@ -160,13 +160,13 @@ func binaryKey(key []byte) *ReadError {
 }
 
 // readMillis sets the time of a row from a part of the line that holds a Kafka timestamp.
-func (in *intake) readMillis(r *row, line, text []byte) *ReadError {
-	if in.collect == nil || text == nil || string(text) == "-1" {
+func (in *collector) readMillis(r *row, line, text []byte) *ReadError {
+	if in.profile == nil || text == nil || string(text) == "-1" {
 		return nil
 	}
 	err := errTime
-	if n, ok := parseWhole(text); ok {
-		r.at, err = since1970(n, 1e3)
+	if n, ok := parseUint(text); ok {
+		r.at, err = fromUnix(n, 1e3)
 	}
 	if err != nil {
 		return &ReadError{Column: offset(line, text) + 1, Field: timeColumn, Text: quote(text), Problem: err.Error()}

@@ -10,7 +10,7 @@ import (
 	"github.com/keyspread/keyspread/partition/detect"
 )
 
-// A consoleLayout says where the key is in the lines of kafka-console-consumer.
+// A consoleLayout locates the key in the lines of kafka-console-consumer.
 type consoleLayout struct {
 	separator            []byte
 	labelled             int // number of labelled fields
@@ -85,7 +85,7 @@ func (l consoleLine) endsWithJSON() bool {
 }
 
 // inferConsole finds the layout from the start of the input, or explains why it is ambiguous.
-func inferConsole(src *source, in *intake) (consoleLayout, *ReadError) {
+func inferConsole(src *source, in *collector) (consoleLayout, *ReadError) {
 	s := src.sample(sampleSize)
 	if bytes.Count(s.text, newlineByte) < 200 { // The records are large.
 		s = src.sample(4 << 20)
@@ -110,10 +110,10 @@ func inferConsole(src *source, in *intake) (consoleLayout, *ReadError) {
 	if len(lines) == 1 && len(first.fields) > 3 { // line.separator is not a newline.
 		return refuse("the line seems to hold several records", consoleFix)
 	}
-	if in.Columns.given() {
+	if in.Columns.isSet() {
 		i := columnNumber(in.Columns.Key) - first.labelled - 1
 		if i < 0 || i >= len(first.fields) || in.Columns != (Columns{Key: in.Columns.Key}) {
-			return refuse("--columns can only give the position of the key in this format", "leave --columns out")
+			return refuse("--columns can only give the position of the key in this format", "remove --columns")
 		}
 		layout.key = fieldRange{i, i}
 		return layout, nil
@@ -170,14 +170,14 @@ func (c *consoleLayout) findKeyByShape(lines []consoleLine) bool {
 }
 
 // findKeyByPartition looks for the fields that a known client hashes to the printed partitions.
-func (c *consoleLayout) findKeyByPartition(lines []consoleLine, in *intake) bool {
+func (c *consoleLayout) findKeyByPartition(lines []consoleLine, in *collector) bool {
 	candidates := []fieldRange{{0, 0}, {1, 1}, {0, -1}, {1, -1}, {0, -2}, {1, -2}, {2, -2}, {-2, -2}, {-1, -1}}
 	for _, candidate := range candidates {
 		detector := detect.New(nil, nil, nil)
 		usable := every(lines, func(l consoleLine) bool {
 			key, ok := l.get(candidate)
-			p, wrong := parsePartition(l.partition)
-			return ok && wrong == nil && detector.Add(string(key), string(key) == "null" || in.isNull(key), p) == nil
+			p, readErr := parsePartition(l.partition)
+			return ok && readErr == nil && detector.Add(string(key), string(key) == "null" || in.isNull(key), p) == nil
 		})
 		if !usable {
 			continue

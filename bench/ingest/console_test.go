@@ -17,7 +17,7 @@ func TestConsoleOptions(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer file.Close()
-	read, refused, warned := 0, 0, 0
+	var seen, skipped, read, refused, warned int
 	for d := json.NewDecoder(file); d.More(); {
 		var c struct {
 			Topic, Output string
@@ -26,6 +26,10 @@ func TestConsoleOptions(t *testing.T) {
 		}
 		if err := d.Decode(&c); err != nil {
 			t.Fatal(err)
+		}
+		if seen++; testing.Short() && seen%7 != 0 {
+			skipped++
+			continue
 		}
 		on := func(field string) bool { return c.Options["print."+field] == "true" }
 		tab := c.Options["key.separator"] == "\t"
@@ -56,7 +60,7 @@ func TestConsoleOptions(t *testing.T) {
 		}
 	}
 	t.Logf("%d read, %d refused, %d read as bare keys with a warning", read, refused, warned)
-	if total := read + refused + warned; total != 1216 {
+	if total := skipped + read + refused + warned; total != 1216 {
 		t.Errorf("%d of 1216 outputs passed", total)
 	}
 }

@@ -6,8 +6,8 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 )
 
-// consumerGroupsFormat is the table that kafka-consumer-groups --describe prints;
-// with several groups there are several, one below the other.
+// consumerGroupsFormat is the output of kafka-consumer-groups --describe, which has one table per
+// group.
 var consumerGroupsFormat = format{
 	name:      ConsumerGroups,
 	layout:    "tables of kafka-consumer-groups: topic, partition, end offset, lag",
@@ -16,21 +16,20 @@ var consumerGroupsFormat = format{
 	loadsOnly: true,
 }
 
-func sniffConsumerGroups(s sample) (why string, ok bool) {
+func sniffConsumerGroups(s sample) (reason string, ok bool) {
 	for line := range s.lines() {
 		if _, header := groupColumns(line); header {
-			return "because there is a header with TOPIC, PARTITION and LAG", true
+			return "because the header has TOPIC, PARTITION and LAG", true
 		}
-		if !groupRemark(line) {
+		if !isGroupMessage(line) {
 			return "", false
 		}
 	}
 	return "", false
 }
 
-// groupRemark reports whether a line is none of a table: blank or a sentence of the
-// tool.
-func groupRemark(line []byte) bool {
+// isGroupMessage reports whether a line is blank or a status message.
+func isGroupMessage(line []byte) bool {
 	for _, start := range []string{"Consumer group '", "Warning: ", "Error: ", "Note: "} {
 		if bytes.HasPrefix(line, []byte(start)) {
 			return true
@@ -39,14 +38,13 @@ func groupRemark(line []byte) bool {
 	return len(bytes.TrimSpace(line)) == 0
 }
 
-// groupTable says which column of a table is what, -1 if none is.
+// groupTable holds the index of each column, or -1.
 type groupTable struct {
 	group, topic, partition, end, lag, consumer int
 
-	width int // columns needed
+	width int // minimum number of fields in a row
 }
 
-// groupColumns finds the columns by a header.
 func groupColumns(line []byte) (t groupTable, ok bool) {
 	t = groupTable{-1, -1, -1, -1, -1, -1, 0}
 	if !bytes.Contains(line, []byte("PARTITION")) {
@@ -65,10 +63,10 @@ func groupColumns(line []byte) (t groupTable, ok bool) {
 	return t, t.topic >= 0 && t.partition >= 0 && (t.end >= 0 || t.lag >= 0)
 }
 
-func readConsumerGroups(src *source, in *intake) error {
+func readConsumerGroups(src *source, in *collector) error {
 	var table *groupTable
-	return readLoadLines(src, in, func(line []byte) *ReadError {
-		if groupRemark(line) {
+	return forEachLine(src, in, func(line []byte) *ReadError {
+		if isGroupMessage(line) {
 			return nil
 		}
 		if t, header := groupColumns(line); header {
@@ -77,28 +75,27 @@ func readConsumerGroups(src *source, in *intake) error {
 		}
 		if table == nil {
 			return &ReadError{
-				Field: "header", Text: quote(line), Problem: "there is no header with TOPIC, PARTITION and LAG above",
-				Fix: "give the whole output of kafka-consumer-groups --describe --group …",
+				Field: "header", Text: quote(line), Problem: "want a header with TOPIC, PARTITION and LAG first",
+				Fix: "pass the whole output of kafka-consumer-groups --describe --group …",
 			}
 		}
 		return table.row(in, line)
 	})
 }
 
-// row takes in a row of the table.
-func (t *groupTable) row(in *intake, line []byte) *ReadError {
+func (t *groupTable) row(in *collector, line []byte) *ReadError {
 	fields := bytes.Fields(line)
 	if len(fields) < t.width {
 		return &ReadError{Text: quote(line), Problem: units.Plural(len(fields), "column") + ", too few for the header above"}
 	}
-	const none = "-" // what is not known
+	const none = "-" // the tool's marker for an unknown value
 	if string(fields[t.partition]) == none {
 		return nil // a member without partitions
 	}
-	n, wrong := parsePartition(fields[t.partition])
-	if wrong != nil {
-		wrong.Fix = "a name with spaces moves the columns"
-		return wrong
+	n, readErr := parsePartition(fields[t.partition])
+	if readErr != nil {
+		readErr.Fix = "check for a group name that contains spaces"
+		return readErr
 	}
 	has := func(column int) bool { return column >= 0 && column < len(fields) && string(fields[column]) != none }
 	key, l := loadKey{topic: string(fields[t.topic])}, noLoad
@@ -109,13 +106,13 @@ func (t *groupTable) row(in *intake, line []byte) *ReadError {
 		l.consumer = string(fields[t.consumer])
 	}
 	if has(t.end) {
-		l.end, wrong = parseCount(fields[t.end], "log-end-offset", "records")
+		l.end, readErr = parseCount(fields[t.end], "log-end-offset", "records")
 	}
-	if has(t.lag) && wrong == nil {
-		l.lag, wrong = in.loads.parseLag(fields[t.lag])
+	if has(t.lag) && readErr == nil {
+		l.lag, readErr = in.loads.parseLag(fields[t.lag])
 	}
-	if wrong != nil {
-		return wrong
+	if readErr != nil {
+		return readErr
 	}
 	return in.addLoad(key, n, l)
 }

@@ -28,22 +28,21 @@ var tsvFormat = format{
 	samples:    true,
 }
 
-// nullText is, without quotes, the null key in CSV and TSV, as the dumps of
-// databases and warehouses write it.
+// nullText is how database exports write null in CSV and TSV. In quotes, it is ordinary text.
 const nullText = `\N`
 
 // mustBeTable is the reason for reading a table when the caller needs columns.
 const mustBeTable = "because columns are required"
 
-func sniffTSV(s sample) (why string, ok bool) {
+func sniffTSV(s sample) (reason string, ok bool) {
 	if t, _ := s.table(); t.separator != '\t' {
 		return "", false
 	}
-	why, ok = sniffDelimited(s, '\t')
-	return cmp.Or(why, mustBeTable), ok || s.names.given() || s.observed
+	reason, ok = sniffDelimited(s, '\t')
+	return cmp.Or(reason, mustBeTable), ok || s.names.isSet() || s.observed
 }
 
-func sniffCSV(s sample) (why string, ok bool) {
+func sniffCSV(s sample) (reason string, ok bool) {
 	if excelSeparator.Match(s.text) {
 		return "because the first line names the separator", true
 	}
@@ -51,8 +50,8 @@ func sniffCSV(s sample) (why string, ok bool) {
 	if separator == '\t' {
 		return "", false
 	}
-	why, ok = sniffDelimited(s, separator)
-	return cmp.Or(why, mustBeTable), ok || s.names.given() || s.observed
+	reason, ok = sniffDelimited(s, separator)
+	return cmp.Or(reason, mustBeTable), ok || s.names.isSet() || s.observed
 }
 
 // tableOr splits the sample at separator, unless the header or the user's columns show
@@ -62,7 +61,7 @@ func (s sample) tableOr(separator byte) table {
 	if !ok {
 		return s.split(separator)
 	}
-	if _, named := s.names.find(t.first(), keyRole); named && t.hasHeader() || s.names.given() || excelSeparator.Match(s.text) {
+	if _, named := s.names.find(t.first(), keyRole); named && t.hasHeader() || s.names.isSet() || excelSeparator.Match(s.text) {
 		return t
 	}
 	return s.split(separator)
@@ -70,17 +69,17 @@ func (s sample) tableOr(separator byte) table {
 
 // sniffDelimited recognises a table by its header or by the shape of its rows. It tolerates 10% of bad rows, so
 // that they are reported as errors instead of making the whole input look like bare keys.
-func sniffDelimited(s sample, separator byte) (why string, ok bool) {
+func sniffDelimited(s sample, separator byte) (reason string, ok bool) {
 	t := s.split(separator)
 	if name, ok := s.names.find(t.first(), keyRole); ok {
 		return "because the first line names a column " + escaped(name), true
 	}
-	if s.names.given() || len(t.first()) < 2 {
+	if s.names.isSet() || len(t.first()) < 2 {
 		return "", false
 	}
-	fits, why := isKeyListRow, "because the second field is an integer"
+	fits, reason := isKeyListRow, "because the second field is an integer"
 	if isTraceRow(t.first()) {
-		fits, why = isTraceRow, "because the lines start with a time"
+		fits, reason = isTraceRow, "because the lines start with a time"
 	}
 	bad := 0
 	for _, row := range t.rows {
@@ -91,12 +90,12 @@ func sniffDelimited(s sample, separator byte) (why string, ok bool) {
 	if bad*10 > len(t.rows) {
 		return "", false
 	}
-	return why, true
+	return reason, true
 }
 
 // isTraceRow matches time,key[,tenant][,bytes]. It requires a time of day, because a date or number may be a key.
 func isTraceRow(row []string) bool {
-	return len(row) > 1 && len(row) <= headerlessWidth && isDayTime([]byte(row[0]))
+	return len(row) > 1 && len(row) <= headerlessWidth && isDateTime([]byte(row[0]))
 }
 
 // isKeyListRow matches key,count[,bytes][,tenant].
@@ -104,16 +103,16 @@ func isKeyListRow(row []string) bool {
 	return len(row) > 1 && len(row) <= headerlessWidth && isDigits([]byte(strings.Trim(row[1], " ")))
 }
 
-// A delimited reads the rows of CSV or TSV.
-type delimited struct {
+// A tableReader converts CSV or TSV records to rows.
+type tableReader struct {
 	*csvRecord // the current record
-	in         *intake
+	in         *collector
 	sample     table
 	columns    columnIndex
 	width      int // fields per record; 0 before the first record
 }
 
-func readDelimited(src *source, in *intake) error {
+func readDelimited(src *source, in *collector) error {
 	s := src.sample(sampleSize)
 	s.names = in.Columns
 	separator := byte(',')
@@ -121,25 +120,25 @@ func readDelimited(src *source, in *intake) error {
 		separator = '\t'
 	}
 	t := s.tableOr(separator)
-	if in.why == "" && t.separator != separator {
+	if in.reason == "" && t.separator != separator {
 		found := t.separator
 		if t = s.split(separator); len(t.first()) == 1 {
 			problem := fmt.Sprintf("separated by %ss, not by %ss", separatorName(found), separatorName(separator))
-			return src.refuse(s.errorAt(s.firstLine(), problem, "leave --input-format out"))
+			return src.refuse(s.errorAt(s.firstLine(), problem, "remove --input-format"))
 		}
 	}
 	// A file name does not prove that a single unquoted column holds keys.
-	if _, named := in.Columns.find(t.first(), keyRole); in.why != "" && len(t.first()) == 1 && !named && !in.Columns.given() && s.text[0] != '"' {
-		if wrong := s.checkKeys(); wrong != nil {
-			return src.refuse(wrong)
+	if _, named := in.Columns.find(t.first(), keyRole); in.reason != "" && len(t.first()) == 1 && !named && !in.Columns.isSet() && s.text[0] != '"' {
+		if readErr := s.checkKeys(); readErr != nil {
+			return src.refuse(readErr)
 		}
 	}
 	src.skipExcelSeparator()
-	d := &delimited{in: in, sample: t}
+	d := &tableReader{in: in, sample: t}
 	return newCSVReader(src, t.separator).forEach(d.add)
 }
 
-func (d *delimited) add(record *csvRecord) error {
+func (d *tableReader) add(record *csvRecord) error {
 	d.csvRecord = record
 	// In a single column, databases write the null key as a blank line and the empty key as "".
 	if len(d.raw) == 0 && (d.width != 1 || !d.in.isNull(nil)) {
@@ -157,13 +156,13 @@ func (d *delimited) add(record *csvRecord) error {
 	return d.in.tolerate(d.row())
 }
 
-// start finds the columns by the first record, and says what they are.
-func (d *delimited) start(t table) error {
+// start finds the columns from the first record and reports them to the user.
+func (d *tableReader) start(t table) error {
 	in := d.in
-	wrong := d.findColumns(t)
-	if wrong != nil {
-		wrong.Name, wrong.Line = d.in.name, d.line
-		return wrong
+	readErr := d.findColumns(t)
+	if readErr != nil {
+		readErr.Name, readErr.Line = d.in.name, d.line
+		return readErr
 	}
 	with, header := "without", []string(nil)
 	if in.header {
@@ -171,16 +170,16 @@ func (d *delimited) start(t table) error {
 	}
 	in.layout = fmt.Sprintf("%s %s a header: %s", in.sum.Format, with, in.describe(d.columns, header))
 	in.announce()
-	if in.collect == nil {
+	if in.profile == nil {
 		d.columns[timeRole] = -1
 	}
 	return nil
 }
 
 // findColumns sets the columns from the header, from the user's positions or by default.
-func (d *delimited) findColumns(t table) (wrong *ReadError) {
+func (d *tableReader) findColumns(t table) (readErr *ReadError) {
 	in := d.in
-	if in.use != nil && !in.Columns.given() && len(d.fields) == 2 && isInteger(d.fields[1].text) {
+	if in.onSample != nil && !in.Columns.isSet() && len(d.fields) == 2 && isInteger(d.fields[1].text) {
 		in.Columns = Columns{Key: "1", Partition: "2"}
 	}
 	header := d.texts()
@@ -190,8 +189,8 @@ func (d *delimited) findColumns(t table) (wrong *ReadError) {
 	}
 	in.Columns = in.Columns.resolve(header)
 	_, hasKey := in.Columns.find(header, keyRole)
-	if _, ok := in.Columns.find(header, partitionRole); in.use != nil && !(ok && hasKey) {
-		return cmp.Or(in.Columns.missing(header), in.Columns.noPair(header))
+	if _, ok := in.Columns.find(header, partitionRole); in.onSample != nil && !(ok && hasKey) {
+		return cmp.Or(in.Columns.missing(header), in.Columns.noPairError(header))
 	}
 	if !hasKey && !isData {
 		return d.defaultColumns(header)
@@ -201,46 +200,46 @@ func (d *delimited) findColumns(t table) (wrong *ReadError) {
 		in.warn("records of several topics are counted together")
 	}
 	if len(d.fields) > maxFields {
-		return &ReadError{Field: "header", Problem: fmt.Sprintf("%d columns, and at most %d are read", len(d.fields), maxFields)}
+		return &ReadError{Field: "header", Problem: fmt.Sprintf("%d columns, but at most %d are read", len(d.fields), maxFields)}
 	}
-	if d.columns, wrong = in.Columns.index(header, in.collect != nil); wrong != nil {
-		return wrong
+	if d.columns, readErr = in.Columns.index(header, in.profile != nil); readErr != nil {
+		return readErr
 	}
 	padded := func(cell string) bool { return cell != strings.TrimSpace(cell) }
 	if cells := t.column(d.columns[keyRole]); len(cells) > 1 && every(cells[1:], padded) {
 		in.warn("every key starts or ends with a space, which is read as part of the key")
 	}
-	if in.why != "" && in.use == nil {
+	if in.reason != "" && in.onSample == nil {
 		return t.checkUnusedCount(header, d.columns[keyRole], in.Columns)
 	}
 	return nil
 }
 
 // defaultColumns assigns roles by position in a table that does not name its key column.
-func (d *delimited) defaultColumns(first []string) *ReadError {
+func (d *tableReader) defaultColumns(first []string) *ReadError {
 	names := d.in.Columns
 	switch {
-	case !names.given() && isTraceRow(first):
+	case !names.isSet() && isTraceRow(first):
 		d.columns = newColumnIndex([]role{timeRole, keyRole, tenantRole, bytesRole}[:d.width]...)
 		return nil
-	case !names.given() && (d.width == 1 || d.width <= headerlessWidth && isInteger(d.fields[1].text)):
+	case !names.isSet() && (d.width == 1 || d.width <= headerlessWidth && isInteger(d.fields[1].text)):
 		d.columns = newColumnIndex(roleOrder[:d.width]...)
-		if d.width > 1 && d.in.why != "" {
+		if d.width > 1 && d.in.reason != "" {
 			return d.sample.checkKeyList()
 		}
 		return nil
-	case d.sample.hasHeader() || names.given() && !slices.ContainsFunc(first, isNumberOrTime):
-		return cmp.Or(names.missing(first), names.noKey(first))
+	case d.sample.hasHeader() || names.isSet() && !slices.ContainsFunc(first, isNumberOrTime):
+		return cmp.Or(names.missing(first), names.noKeyError(first))
 	}
 	return &ReadError{
-		Problem: "no header names the key column, the first row is " + listed(first, shownColumns),
+		Problem: "no header names the key column, the first row is " + quoteList(first, shownColumns),
 		Fix:     "choose it by position, as in " + d.sample.suggestColumns(),
 	}
 }
 
-func (d *delimited) row() *ReadError {
+func (d *tableReader) row() *ReadError {
 	if len(d.fields) != d.width {
-		return d.wrongWidth()
+		return d.widthError()
 	}
 	r := row{records: 1}
 	for _, role := range roleOrder {
@@ -253,34 +252,33 @@ func (d *delimited) row() *ReadError {
 		if null && f.quoted && role == keyRole {
 			d.in.quotedNull++
 		}
-		if wrong := d.in.setField(&r, role, f.text, null && !f.quoted); wrong != nil {
-			return d.wrong(i, wrong)
+		if readErr := d.in.setField(&r, role, f.text, null && !f.quoted); readErr != nil {
+			return d.fieldError(i, readErr)
 		}
 	}
-	if wrong := d.in.add(r); wrong != nil {
-		role := slices.Index(roleNames[:], cmp.Or(wrong.Field, countColumn))
-		return d.wrong(max(d.columns[role], 0), wrong)
+	if readErr := d.in.add(r); readErr != nil {
+		role := slices.Index(roleNames[:], cmp.Or(readErr.Field, countColumn))
+		return d.fieldError(max(d.columns[role], 0), readErr)
 	}
 	return nil
 }
 
-// wrong returns the error as one of the column'th field.
-func (d *delimited) wrong(column int, err *ReadError) *ReadError {
+// fieldError adds the position and text of a field to err.
+func (d *tableReader) fieldError(column int, err *ReadError) *ReadError {
 	f := d.fields[column]
 	line, offset := position(d.raw, f.at)
 	err.Name, err.Line, err.Column, err.Text = d.in.name, d.line+line, offset, quote(f.text)
 	return err
 }
 
-// wrongWidth returns the error for a record with too few or too many fields.
-func (d *delimited) wrongWidth() *ReadError {
+func (d *tableReader) widthError() *ReadError {
 	first := "the first row has"
 	if d.in.header {
 		first = "the header has"
 	}
 	var fix []string
 	if len(d.fields) > d.width {
-		fix = append([]string{fmt.Sprintf("put a key that holds a %s in double quotes", separatorName(d.sample.separator))}, fix...)
+		fix = append([]string{fmt.Sprintf("put a key that contains a %s in double quotes", separatorName(d.sample.separator))}, fix...)
 	}
 	if d.in.guessed && !d.in.header {
 		fix = append(fix, "read whole lines as keys with --input-format keys")

@@ -16,8 +16,8 @@ import (
 
 var crBeforeLF = regexp.MustCompile("\r+\n")
 
-// TestReadAgainstStandard writes lists with the traps of RFC 4180 and asserts that
-// the counts are those that encoding/csv and a map give.
+// TestReadAgainstStandard compares counts with a strict encoding/csv reader on RFC 4180 edge
+// cases.
 func TestReadAgainstStandard(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		separator := rapid.SampledFrom([]string{",", "\t"}).Draw(t, "separator")
@@ -33,7 +33,7 @@ func TestReadAgainstStandard(t *testing.T) {
 		b.WriteString("tenant" + separator + "KEY" + separator + "count" + end)
 		for range rapid.IntRange(1, 80).Draw(t, "rows") {
 			key := strings.Join(rapid.SliceOfN(piece, 0, 6).Draw(t, "key"), "")
-			// encoding/csv takes the CR off a CR LF in quotes, against RFC 4180.
+			// encoding/csv converts a quoted CR LF to LF, but keys must keep it.
 			key = crBeforeLF.ReplaceAllString(key, "\n")
 			n := rapid.Int64Range(0, 1<<40).Draw(t, "count")
 			b.WriteString(quoted("x", false) + separator)

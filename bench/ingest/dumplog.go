@@ -12,7 +12,7 @@ import (
 // from the directory of each segment. Transaction markers are not counted.
 var dumpLogFormat = format{
 	name:   DumpLog,
-	layout: "lines of kafka-dump-log: partition, key, bytes of the value",
+	layout: "lines of kafka-dump-log: partition, key, value size",
 	sniff: func(s sample) (string, bool) {
 		line := s.firstLine()
 		return "because the first line is part of a segment dump", dumpSegment.Match(line) || dumpRecord.Match(line)
@@ -26,7 +26,7 @@ var (
 	dumpRecord  = regexp.MustCompile(`^\| offset: \d+ .*?Time: (-?\d+) key[sS]ize: (-?\d+) value[sS]ize: (-?\d+) .*?headerKeys: \[.*?\]`)
 )
 
-func readDumpLog(src *source, in *intake) error {
+func readDumpLog(src *source, in *collector) error {
 	const fix = "run kafka-dump-log with --print-data-log"
 	var topic string
 	var segment row // holds the partition of the current segment
@@ -37,9 +37,9 @@ func readDumpLog(src *source, in *intake) error {
 				return false, nil
 			}
 			if topic = cmp.Or(topic, string(m[1])); topic != string(m[1]) {
-				in.stopped = &ReadError{Name: in.name, Problem: fmt.Sprintf("segments of topics %s and %s", topic, m[1]), Fix: "dump one topic"}
+				in.fatal = &ReadError{Name: in.name, Problem: fmt.Sprintf("segments of topics %s and %s", topic, m[1]), Fix: "dump one topic"}
 			}
-			return false, segment.readFrom(m[2], m[2])
+			return false, segment.setPartition(m[2], m[2])
 		}
 		if !bytes.HasPrefix(line, []byte("| offset: ")) {
 			return false, nil // This is a batch header or part of a multi-line value.
@@ -53,7 +53,7 @@ func readDumpLog(src *source, in *intake) error {
 			return false, nil
 		}
 		r.observed, r.null = segment.observed, string(m[2]) == "-1"
-		r.bytes, _ = parseWhole(m[3]) // A tombstone has size -1 and counts as 0.
+		r.bytes, _ = parseUint(m[3]) // A tombstone has size -1 and counts as 0.
 		if !r.null {
 			rest, ok := bytes.CutPrefix(rest, []byte(" key: "))
 			if !ok {

@@ -8,21 +8,19 @@ import (
 	"unicode/utf8"
 )
 
-// A ReadError says what is wrong with an input, where, and what to do about it.
+// A ReadError describes invalid input, with its position and a suggested fix.
 type ReadError struct {
-	Name    string // of the input, as messages show it
-	Line    int    // from 1; 0 if the whole input is meant
-	Column  int    // in bytes, from 1; 0 if the whole line is meant
-	Field   string // what the text is meant to be: key, count, bytes, header; may be empty
+	Name    string // display name of the input
+	Line    int    // from 1; 0 if the error concerns the whole input
+	Column  int    // in bytes, from 1; 0 if the error concerns the whole line
+	Field   string // such as key, count or header; may be empty
 	Text    string // the offending text, quoted, escaped and shortened; may be empty
-	Problem string // what is wrong with it
-	Fix     string // what to do about it
-	Err     error  // the error of the reader or key encoding below, if there is one
+	Problem string
+	Fix     string
+	Err     error // underlying error, if any
 }
 
-// Error returns one line, such as
-//
-//	orders.csv:17:8: count "1e3": not a whole number of records; write 1000, or …
+// Error returns one line in the form name:line:column: field "text": problem; fix.
 func (e *ReadError) Error() string {
 	var b strings.Builder
 	if e.Line == 0 {
@@ -32,8 +30,8 @@ func (e *ReadError) Error() string {
 		if e.Column > 0 {
 			fmt.Fprintf(&b, "%d:", e.Column)
 		}
-		if what := strings.TrimSpace(e.Field + " " + e.Text); what != "" {
-			fmt.Fprintf(&b, " %s:", what)
+		if label := strings.TrimSpace(e.Field + " " + e.Text); label != "" {
+			fmt.Fprintf(&b, " %s:", label)
 		}
 		fmt.Fprintf(&b, " %s", e.Problem)
 	}
@@ -43,14 +41,13 @@ func (e *ReadError) Error() string {
 	return b.String()
 }
 
-// Unwrap returns the error below.
+// Unwrap returns the underlying error.
 func (e *ReadError) Unwrap() error { return e.Err }
 
-// shownRunes is how much of an offending text a message repeats.
+// shownRunes is the maximum length of input text in a message.
 const shownRunes = 60
 
-// quote returns text for a message: quoted, control characters and invalid UTF-8
-// escaped since keys are other people's data, at most shownRunes long.
+// quote shortens, escapes and quotes untrusted text for a message.
 func quote(text []byte) string {
 	end := 0
 	for range shownRunes {
@@ -66,8 +63,7 @@ func quote(text []byte) string {
 	return strconv.Quote(string(text[:end]) + "…")
 }
 
-// shownName is the name of an input as messages show it.
-func shownName(name string) string {
+func displayName(name string) string {
 	if name == "-" || name == "" {
 		return "standard input"
 	}
@@ -76,8 +72,7 @@ func shownName(name string) string {
 
 var newlineByte = []byte{'\n'}
 
-// position returns how many lines below the start of record the offset is, and
-// its column there, from 1.
+// position converts an offset to a line, counting from 0, and a column, counting from 1.
 func position(record []byte, at int) (line, column int) {
 	before := record[:at]
 	return bytes.Count(before, newlineByte), at - bytes.LastIndexByte(before, '\n')

@@ -7,9 +7,9 @@ import (
 	"github.com/keyspread/keyspread/bench/ingest"
 )
 
-// TestForeignFormats asserts that files of other kinds are refused with a fix,
-// and that keys which begin alike are still keys.
-func TestForeignFormats(t *testing.T) {
+// TestUnsupportedFiles checks that archives are rejected and that keys with similar prefixes are
+// accepted.
+func TestUnsupportedFiles(t *testing.T) {
 	for text, want := range map[string]string{
 		"\xFD7zXZ\x00\x00\x04\xE6\xD6": "xz data",
 		"BZh91AY&SY\x00\x01":           "bzip2 data",

@@ -10,63 +10,59 @@ import (
 	"strings"
 )
 
-// A Format names how keys, or loads of partitions, are written in an input.
+// A Format is the name of an input format.
 type Format string
 
-// The formats with keys; [ParseFormat] accepts their names. Those of records that
-// were consumed say which partition each came from, so [Samples] reads them, too.
+// Formats that contain keys.
 const (
 	Auto            Format = "auto"             // detected from the name, then the content
-	Keys            Format = "keys"             // bare keys, one a line, each a record
+	Keys            Format = "keys"             // one key per line
 	CSV             Format = "csv"              // key,count[,bytes][,tenant], or columns named by a header
 	TSV             Format = "tsv"              // the same, separated by tabs
-	Uniq            Format = "uniq"             // what uniq -c prints: count, key
+	Uniq            Format = "uniq"             // uniq -c: count, key
 	NDJSON          Format = "ndjson"           // JSON objects with key, count, bytes, tenant, partition
-	Parquet         Format = "parquet"          // columns of the same names
+	Parquet         Format = "parquet"          // columns named as in CSV
 	KcatPK          Format = "kcat-pk"          // kcat or rpk, -f '%p %k\n': partition, key
 	KcatPOKS        Format = "kcat-poks"        // kcat -f '%p\t%o\t%k\t%S\n': partition, offset, key, size
-	KcatKey         Format = "kcat-key"         // kcat -K:, the separator behind the name, as in kcat-key:
+	KcatKey         Format = "kcat-key"         // kcat -K; append the separator, as in kcat-key:
 	KcatJSON        Format = "kcat-json"        // kcat -J
-	RpkJSON         Format = "rpk-json"         // rpk topic consume, its default
+	RpkJSON         Format = "rpk-json"         // default output of rpk topic consume
 	ProfileFormat   Format = "profile"          // keyspread/profile/v1, which keyspread merge writes
 	ConsoleConsumer Format = "console-consumer" // kafka-console-consumer with print.key
 	DumpLog         Format = "dump-log"         // kafka-dump-log --print-data-log
 )
 
-// The formats with partitions and no keys, which [ReadLoads] reads.
+// Formats that contain partition loads but no keys. See [ReadEither].
 const (
 	GetOffsets     Format = "get-offsets"     // kafka-get-offsets: topic:partition:offset
 	ConsumerGroups Format = "consumer-groups" // kafka-consumer-groups --describe
 	TopicsDescribe Format = "topics-describe" // kafka-topics --describe
 	LogDirs        Format = "log-dirs"        // kafka-log-dirs --describe
-	Prometheus     Format = "prometheus"      // metrics of exporters, in text
+	Prometheus     Format = "prometheus"      // exporter metrics in the text format
 	LoadTable      Format = "partition-loads" // CSV or TSV with partition and count, bytes or lag
 )
 
-// A format is a way of writing keys: what recognises it and what reads it. To
-// add one write a file that makes one, and list it in formats.
+// A format detects and reads one kind of input. To add a format, define one and list it in
+// formats.
 type format struct {
 	name       Format
-	extensions []string // of file names, lower case, with the dot
+	extensions []string // lower case, with the dot
 
-	// layout is the format in words, for those that have but one.
+	// layout describes the format in messages. A reader may refine it.
 	layout string
 
-	// sniff returns why the sample is of this format, or false. It is nil for a
-	// format that only an extension or a flag selects.
-	sniff func(s sample) (why string, ok bool)
+	// sniff reports whether the sample has this format, with a reason for the user.
+	sniff func(s sample) (reason string, ok bool)
 
-	// read reads src to its end into the intake: rows with add, or, if the format is
-	// loadsOnly, loads.
-	read      func(src *source, in *intake) error
-	loadsOnly bool // it has partitions and no keys
-	columns   bool // it has columns or members, whose names Options.Columns may give
+	// read passes all rows or loads in src to the collector.
+	read      func(src *source, in *collector) error
+	loadsOnly bool // has partition loads instead of keys
+	columns   bool // supports Options.Columns
 
-	samples bool // it can say which partition each key was read from
+	samples bool // can provide the partition of each key
 }
 
-// formats lists every format, in the order in which they are tried: those that are
-// hard to mistake first.
+// formats is in detection order, with the most distinctive formats first.
 var formats = []format{
 	parquetFormat, dumpLogFormat, consoleFormat, profileFormat,
 	kcatJSONFormat, rpkJSONFormat, ndjsonFormat,
@@ -75,7 +71,7 @@ var formats = []format{
 	loadTableFormat, tsvFormat, csvFormat, keysFormat,
 }
 
-// FormatNames lists what [ParseFormat] takes besides auto, for usage texts.
+// FormatNames returns the format names, except auto, separated by "|".
 func FormatNames() string {
 	names := []string{kcatKeyName(":")}
 	for _, f := range formats {
@@ -96,7 +92,6 @@ func ParseFormat(name string) (Format, error) {
 	return Format(name), nil
 }
 
-// formatNamed returns the format with the given name.
 func formatNamed(name Format) (format, error) {
 	for _, f := range formats {
 		if f.name == name {
@@ -109,15 +104,14 @@ func formatNamed(name Format) (format, error) {
 	return format{}, fmt.Errorf("unknown input format %q: want auto|%s", name, FormatNames())
 }
 
-// sampleSize is how much of an input is looked at to detect its format, in
-// bytes.
+// sampleSize is the number of bytes used for format detection.
 const sampleSize = 64 << 10
 
 // A sample is the beginning of an input.
 type sample struct {
 	text     []byte
-	whole    bool // text is all there is, so that its last line is complete
-	observed bool // its keys are said to come with partitions, see Samples
+	whole    bool // text is the entire input
+	observed bool // the caller requires partitions; see Samples
 	names    Columns
 }
 
@@ -136,7 +130,7 @@ func (s sample) lines() iter.Seq[[]byte] {
 	}
 }
 
-// byName is why a format was chosen by its extension.
+// byName is the reason given when the file extension decides the format.
 const byName = "because of its name"
 
 // firstLine returns the first line that is not empty.
@@ -150,51 +144,47 @@ func (s sample) firstLine() []byte {
 }
 
 // detectFormat returns the format of an input with the given file extension, and the reason.
-func detectFormat(s sample, ext string) (f format, why string, wrong *ReadError) {
-	named := s.names.given()
+func detectFormat(s sample, ext string) (f format, reason string, readErr *ReadError) {
+	named := s.names.isSet()
 	for _, f = range formats {
 		if named && (f.name == KcatJSON || f.name == RpkJSON) {
 			continue // Their members can be chosen as NDJSON.
 		}
 		if f.name == LoadTable { // The remaining formats are recognised by weaker signs.
-			if why, ok := sniffDocument(s); ok || named && isJSON(bytes.TrimSpace(s.firstLine())) {
-				return ndjsonFormat, why, nil
+			if reason, ok := sniffDocument(s); ok || named && isJSON(bytes.TrimSpace(s.firstLine())) {
+				return ndjsonFormat, reason, nil
 			}
-			if wrong = s.checkText(); wrong != nil {
-				return f, "", wrong
+			if readErr = s.checkText(); readErr != nil {
+				return f, "", readErr
 			}
 		}
 		if (f.name == Keys || f.name == LoadTable && s.observed) && ext == ".json" {
 			return ndjsonFormat, byName, nil
 		}
-		if f.named(ext) {
+		if f.hasExtension(ext) {
 			return f, byName, nil
 		}
-		why, ok := f.sniff(s)
+		reason, ok := f.sniff(s)
 		if !ok || s.names.byPosition() && f.name == KcatPOKS {
 			continue
 		}
 		if named && !f.columns {
-			return f, "", &ReadError{Line: 1, Problem: noColumns(f.shown())}
+			return f, "", &ReadError{Line: 1, Problem: noColumns(f.displayName())}
 		}
-		return f, why, nil
+		return f, reason, nil
 	}
 	return keysFormat, "", nil // not reached: bare keys come last and always match
 }
 
-// named reports whether files with the extension are of the format. What kcat or
-// uniq -c printed is still that if somebody calls it .tsv or .csv: these formats
-// are tried before.
-func (f format) named(ext string) bool { return ext != "" && slices.Contains(f.extensions, ext) }
+func (f format) hasExtension(ext string) bool { return ext != "" && slices.Contains(f.extensions, ext) }
 
-// shown returns the format for a message.
-func (f format) shown() string {
+// displayName returns the layout without its list of fields.
+func (f format) displayName() string {
 	words, _, _ := strings.Cut(f.layout, ":")
 	return cmp.Or(words, string(f.name))
 }
 
-// extension returns the extension of a file name, in lower case, before that of
-// its compression.
+// extension returns the lower-case file extension, ignoring .gz and .zst.
 func extension(name string) string {
 	name = strings.ToLower(name)
 	for _, c := range compressions {

@@ -13,8 +13,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// fuzzReader returns data, by the byte if that is wanted, and a source with a
-// buffer of a size.
 func fuzzReader(data []byte, byByte bool, size uint8) *source {
 	var r io.Reader = bytes.NewReader(data)
 	if byByte {
@@ -30,7 +28,6 @@ func checkBuffer(t *testing.T, src *source, size int) {
 	}
 }
 
-// FuzzRows reads anything as the lines of a tool.
 func FuzzRows(f *testing.F) {
 	fuzzed := []Format{Uniq, KcatPK, KcatPOKS, "kcat-key:", ConsoleConsumer, NDJSON, KcatJSON, RpkJSON, Auto}
 	for which := range fuzzed {
@@ -53,10 +50,10 @@ func FuzzRows(f *testing.F) {
 		checkBuffer(t, src, len(data))
 		for _, warning := range sum.Warnings {
 			if strings.ContainsFunc(warning, func(r rune) bool { return r < ' ' || r == utf8.RuneError }) {
-				t.Errorf("warning %q is not fit for a terminal", warning)
+				t.Errorf("warning %q has unprintable characters", warning)
 			}
 		}
-		// However the input is cut, the answer is the same.
+		// The result must not depend on read sizes.
 		again, sum2, err2 := read(fuzzReader(data, which < 128, 255-size), "x", o)
 		if (err == nil) != (err2 == nil) || err != nil && err.Error() != err2.Error() {
 			t.Fatalf("errors %v and %v", err, err2)
@@ -89,7 +86,6 @@ func FuzzRows(f *testing.F) {
 	})
 }
 
-// FuzzLoads reads anything as loads of partitions.
 func FuzzLoads(f *testing.F) {
 	fuzzed := []Format{GetOffsets, ConsumerGroups, TopicsDescribe, LogDirs, Prometheus, Auto}
 	for which := range fuzzed {
@@ -134,9 +130,8 @@ func FuzzLoads(f *testing.F) {
 	})
 }
 
-// FuzzParquet reads damaged files.
 func FuzzParquet(f *testing.F) {
-	f.Add([]byte(write(f, Parquet, facts(20))), uint8(0))
+	f.Add([]byte(encodeRecords(f, Parquet, testRecords(20))), uint8(0))
 	f.Add([]byte(parquetOf(f, []struct {
 		Key   int32    `parquet:"key"`
 		Count *float64 `parquet:"count,optional"`
@@ -146,12 +141,12 @@ func FuzzParquet(f *testing.F) {
 		f.Add([]byte(readFile(f, "testdata/parquet/"+name+".parquet")), uint8(3))
 	}
 	f.Fuzz(func(t *testing.T, data []byte, skip uint8) {
-		in := newIntake("x", Options{SkipBad: int(skip % 8)})
+		in := newCollector("x", Options{SkipBad: int(skip % 8)})
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
 		err := readParquetFile(bytes.NewReader(data), int64(len(data)), in)
 		runtime.ReadMemStats(&after)
-		if used := after.TotalAlloc - before.TotalAlloc; used > 5<<30 { // see parquetcheck.go for the exception
+		if used := after.TotalAlloc - before.TotalAlloc; used > 5<<30 { // Sizes inside a page are not checked; see maxPage.
 			t.Errorf("%d MiB for a file of %d bytes", used>>20, len(data))
 		}
 		if err != nil {

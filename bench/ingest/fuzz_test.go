@@ -15,8 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// FuzzRead reads anything as anything. What CSV and TSV mean is asserted with
-// slowRead, a second reader written for being obvious.
+// FuzzRead compares CSV, TSV and bare keys with a simple reference parser.
 func FuzzRead(f *testing.F) {
 	for _, seed := range []string{
 		"", "\n", "a\nb\r\n", "\xEF\xBB\xBFkey,count\r\na,1\r\n", "key\tcount\na\t1", "user-7,812,40960,acme\nuser-8,1,,\\N\n",
@@ -24,18 +23,18 @@ func FuzzRead(f *testing.F) {
 		"a,\"1\nb,2", "\"a\"b,1", "a,00000000000000000001 \n", "id,total\na,1\n", "3 user-7\n", "key,key\n", ",,,\n", "a,1\r", "\"a\",1\r",
 		"longer than eight bytes,123456789,12345678,tenant\nlonger than eight bytes,1234567,123456,tenant\nand another line,0,0,\n",
 	} {
-		for how := range uint8(8) {
-			f.Add([]byte(seed), how*9, uint8(how))
+		for mode := range uint8(8) {
+			f.Add([]byte(seed), mode*9, uint8(mode))
 		}
 	}
-	f.Fuzz(func(t *testing.T, data []byte, how, size uint8) {
-		o := Options{Format: []Format{CSV, TSV, Auto, Keys}[how&3]}
-		if how&4 != 0 {
+	f.Fuzz(func(t *testing.T, data []byte, mode, size uint8) {
+		o := Options{Format: []Format{CSV, TSV, Auto, Keys}[mode&3]}
+		if mode&4 != 0 {
 			o.HasNullMarker = true
-			o.NullMarker = []string{"", "NULL"}[how>>3&1]
+			o.NullMarker = []string{"", "NULL"}[mode>>3&1]
 		}
 		var r io.Reader = bytes.NewReader(data)
-		if how&16 != 0 {
+		if mode&16 != 0 {
 			r = iotest.OneByteReader(r)
 		}
 		src := newSource(r, "x", 1+int(size))
@@ -51,7 +50,7 @@ func FuzzRead(f *testing.F) {
 		if sum.Format == Auto {
 			t.Error("the format is auto")
 		}
-		// The slow reader is an oracle for parsing. It knows nothing of detection or partitions.
+		// The reference parser supports neither detection nor partitions.
 		if sum.Format == CSV || sum.Format == TSV || sum.Format == Keys {
 			o.Format = sum.Format
 			table, _, err = read(fuzzReader(data, false, size), "x", o)
@@ -63,16 +62,16 @@ func FuzzRead(f *testing.F) {
 		var ok bool
 		switch sum.Format {
 		case CSV:
-			want, ok = slowRead(data, ',', o)
+			want, ok = referenceRead(data, ',', o)
 		case TSV:
-			want, ok = slowRead(data, '\t', o)
+			want, ok = referenceRead(data, '\t', o)
 		case Keys:
-			want, ok = slowKeys(data, o)
-		default: // what a tool printed; see the other targets
+			want, ok = referenceKeys(data, o)
+		default: // FuzzRows and FuzzLoads cover tool output.
 			return
 		}
 		if ok != (err == nil) {
-			t.Fatalf("error %v, but the slow reader says %t", err, ok)
+			t.Fatalf("error %v, but the reference parser's success is %t", err, ok)
 		}
 		if !ok {
 			return
@@ -91,7 +90,7 @@ func checkMessage(t *testing.T, err error) {
 	}
 	for _, r := range err.Error() {
 		if !unicode.IsPrint(r) {
-			t.Errorf("message %q is not fit for a terminal", err)
+			t.Errorf("message %q has unprintable characters", err)
 		}
 	}
 }
@@ -103,7 +102,6 @@ func checkBounds(t *testing.T, keys int, rows int64, size int) {
 	}
 }
 
-// FuzzOpen opens and reads anything that may be compressed.
 func FuzzOpen(f *testing.F) {
 	f.Add([]byte(openInput))
 	f.Add([]byte("\x1F\x8B\x08"))
@@ -124,7 +122,7 @@ func FuzzOpen(f *testing.F) {
 	})
 }
 
-// tally sums rows the obvious way.
+// tally is the reference counter.
 type tally struct {
 	keys []string
 	sums map[string]*sums
@@ -152,8 +150,7 @@ func (y *tally) add(key string, records, size *big.Int, tenant string) {
 	}
 }
 
-// content is as the function content; false if there are no keys or a total is too
-// large.
+// content formats the counts for comparison. It returns false if they are empty or overflow.
 func (y *tally) content() ([]string, bool) {
 	var lines []string
 	for _, key := range y.keys {
@@ -163,7 +160,7 @@ func (y *tally) content() ([]string, bool) {
 	return lines, len(lines) > 0 && y.all.records.IsInt64() && y.all.bytes.IsInt64()
 }
 
-func slowKeys(data []byte, o Options) ([]string, bool) {
+func referenceKeys(data []byte, o Options) ([]string, bool) {
 	text := strings.TrimPrefix(string(data), "\xEF\xBB\xBF")
 	var y tally
 	for text != "" {
@@ -179,7 +176,6 @@ func slowKeys(data []byte, o Options) ([]string, bool) {
 	return y.content()
 }
 
-// A cell is a field as slowRead sees it.
 type cell struct {
 	text   string
 	quoted bool
@@ -198,10 +194,10 @@ func (c cell) number() (*big.Int, bool) {
 	return n, ok && n.IsInt64()
 }
 
-// slowRecords cuts text into records, byte by byte.
-func slowRecords(text string, separator byte) (records [][]cell, ok bool) {
+// referenceRecords parses CSV one byte at a time.
+func referenceRecords(text string, separator byte) (records [][]cell, ok bool) {
 	at := 0
-	next := func() (byte, bool) { // at the end, or at a byte
+	next := func() (byte, bool) {
 		if at == len(text) {
 			return 0, false
 		}
@@ -246,7 +242,7 @@ func slowRecords(text string, separator byte) (records [][]cell, ok bool) {
 			b, more := next()
 			ended = !more || b == '\n'
 			at = min(at+1, len(text))
-			if more && b == separator && at == len(text) { // and an empty field after it
+			if more && b == separator && at == len(text) { // A trailing separator ends with an empty field.
 				record = append(record, cell{})
 				ended = true
 			}
@@ -256,8 +252,8 @@ func slowRecords(text string, separator byte) (records [][]cell, ok bool) {
 	return records, true
 }
 
-func slowRead(data []byte, separator byte, o Options) ([]string, bool) {
-	records, ok := slowRecords(strings.TrimPrefix(string(data), "\xEF\xBB\xBF"), separator)
+func referenceRead(data []byte, separator byte, o Options) ([]string, bool) {
+	records, ok := referenceRecords(strings.TrimPrefix(string(data), "\xEF\xBB\xBF"), separator)
 	if !ok {
 		return nil, false
 	}
@@ -293,7 +289,7 @@ func slowRead(data []byte, separator byte, o Options) ([]string, bool) {
 			}
 		}
 		if len(first) > 1 && (len(first) > 4 || !strings.ContainsAny(first[1].text, "0123456789")) {
-			return nil, false // the exact condition is that the second field is a number, which rows need anyway
+			return nil, false // A rough check is enough, because the count is validated below.
 		}
 	}
 	var y tally

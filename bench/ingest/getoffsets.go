@@ -6,35 +6,34 @@ import (
 	"slices"
 )
 
-// getOffsetsFormat is what kafka-get-offsets prints: topic:partition:offset.
+// getOffsetsFormat is the output of kafka-get-offsets: topic:partition:offset.
 var getOffsetsFormat = format{
 	name:      GetOffsets,
 	layout:    "lines of kafka-get-offsets: topic, partition, end offset",
 	sniff:     sniffGetOffsets,
-	read:      func(src *source, in *intake) error { return readLoadLines(src, in, in.parseGetOffsets) },
+	read:      func(src *source, in *collector) error { return forEachLine(src, in, in.parseGetOffsets) },
 	loadsOnly: true,
 }
 
-// oddOffsets is how many lines in a hundred may be something else than the tool
-// prints: a line that was cut, a message in between. They are errors of their lines
-// then, instead of all lines being keys.
-const oddOffsets = 10
+// maxBadOffsetPercent is the share of malformed lines that detection tolerates. They are then
+// reported as errors, instead of making the whole input look like bare keys.
+const maxBadOffsetPercent = 10
 
-// sniffGetOffsets recognises the tool's output, sorted or not, by each topic having
-// all its partitions from 0 on, each once, with at least two of one topic. Keys such
-// as `100:48069` or `user:17:3` do not. An odd line may stand for a partition.
-func sniffGetOffsets(s sample) (why string, ok bool) {
+// sniffGetOffsets requires each topic to list partitions 0 to n-1 once, which keys such as
+// user:17:3 do not. At least one topic must have two partitions. Each malformed line may replace
+// one partition.
+func sniffGetOffsets(s sample) (reason string, ok bool) {
 	seen := map[string]map[int]bool{} // partitions of each topic
-	lines, odd := 0, 0
+	lines, malformed := 0, 0
 	for line := range s.lines() {
 		if len(bytes.TrimSpace(line)) == 0 {
 			continue
 		}
 		lines++
 		topic, partition, offset := cutGetOffsets(line)
-		n, wrong := parsePartition(partition)
-		if wrong != nil || !isTopic(topic) || !isDigits(offset) || seen[string(topic)][n] {
-			odd++
+		n, readErr := parsePartition(partition)
+		if readErr != nil || !isTopic(topic) || !isDigits(offset) || seen[string(topic)][n] {
+			malformed++
 			continue
 		}
 		if seen[string(topic)] == nil {
@@ -49,12 +48,12 @@ func sniffGetOffsets(s sample) (why string, ok bool) {
 		ok = ok || len(partitions) > 1
 	}
 	switch {
-	case odd*100 > lines*oddOffsets || gaps > int64(odd):
+	case malformed*100 > lines*maxBadOffsetPercent || gaps > int64(malformed):
 		return "", false
-	case odd > 0:
-		return "because nearly every line is a topic, one of its partitions, which count from 0, and an offset", ok
+	case malformed > 0:
+		return "because nearly every line is topic:partition:offset", ok
 	}
-	return "because every line is a topic, one of its partitions, which count from 0, and an offset", ok
+	return "because every line is topic:partition:offset", ok
 }
 
 func cutGetOffsets(line []byte) (topic, partition, offset []byte) {
@@ -63,22 +62,22 @@ func cutGetOffsets(line []byte) (topic, partition, offset []byte) {
 	return topic, partition, offset
 }
 
-func (in *intake) parseGetOffsets(line []byte) *ReadError {
+func (in *collector) parseGetOffsets(line []byte) *ReadError {
 	if len(bytes.TrimSpace(line)) == 0 {
 		return nil
 	}
 	topic, partitionText, end := cutGetOffsets(line)
 	if !isTopic(topic) || bytes.Count(line, []byte{':'}) != 2 {
-		return &ReadError{Column: 1, Problem: "want topic:partition:offset", Fix: "if these are keys, say --input-format keys"}
+		return &ReadError{Column: 1, Problem: "want topic:partition:offset", Fix: "if these are keys, use --input-format keys"}
 	}
-	n, wrong := parsePartition(partitionText)
-	if wrong != nil {
-		return wrong.at(line, partitionText)
+	n, readErr := parsePartition(partitionText)
+	if readErr != nil {
+		return readErr.at(line, partitionText)
 	}
 	l := noLoad
-	if len(end) > 0 { // it is empty where the tool could not find out
-		if l.end, wrong = parseCount(end, "offset", "records"); wrong != nil {
-			return wrong.at(line, end)
+	if len(end) > 0 { // The tool prints nothing if the offset is unknown.
+		if l.end, readErr = parseCount(end, "offset", "records"); readErr != nil {
+			return readErr.at(line, end)
 		}
 	}
 	return in.addLoad(loadKey{topic: string(topic)}, n, l)

@@ -12,27 +12,26 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// An intake takes the rows of an input, whatever its format, into a counter, and
-// keeps the account of what happened.
-type intake struct {
+// A collector receives the rows of one input from any format, and tracks errors and warnings.
+type collector struct {
 	Options
-	name         string // of the input, as messages show it
-	why          string // the format was chosen; empty if the user chose it
-	guessed      bool   // the format, by the content
-	layout       string // what is being read, in words
-	header       bool   // a header was read, so that no keys means no rows
-	mayHaveCount bool   // there are unused columns and no count
+	name         string // display name of the input
+	reason       string // reason for the detected format; empty if the user chose it
+	guessed      bool   // the format was detected from the content
+	layout       string // see Summary.Layout
+	header       bool   // a header has been read
+	mayHaveCount bool   // the input has ignored columns and no count column
 	unixTimes    bool   // a time was read that cannot be mistaken for a date
 
-	counter *profile.Counter
-	loads   loadTable          // instead, if there are no keys
-	use     func(Sample) error // instead, if the rows are wanted one by one
-	stopped error              // what use returned
-	sum     Summary
-	collect *profile.Profile       // what else a profile has; nil if only keys are wanted
-	trace   *workload.TraceBuilder // takes the rows, which are not counted, if there is one
-	hidden  *partition.Hidden      // what is known of the keys if they are hidden
-	encoded []byte                 // scratch: the bytes of the current key
+	counter  *profile.Counter
+	loads    loadTable          // for formats without keys
+	onSample func(Sample) error // if set, receives the rows instead of the counter
+	fatal    error              // an error that SkipBad cannot skip
+	sum      Summary
+	profile  *profile.Profile       // collects the timeline; if nil, times are not parsed
+	trace    *workload.TraceBuilder // if set, receives the rows instead of the counter
+	hidden   *partition.Hidden      // set for a redacted profile
+	encoded  []byte                 // buffer for the current key
 
 	totals   profile.Totals
 	placed   keyPartitions
@@ -41,67 +40,64 @@ type intake struct {
 	firstBad *ReadError // first bad line beyond SkipBad
 	badLines int        // bad lines beyond SkipBad
 
-	blank      int // blank lines passed over that may have been meant as empty keys
-	noBytes    int // rows whose bytes are not known
-	quotedNull int // quoted texts that would be null without the quotes
-	emptyKeys  int // rows whose key may be null or empty
-	without    int // rows without a partition, if that is wanted
+	blank       int // skipped blank lines that could be empty keys
+	noBytes     int // rows without a size
+	quotedNull  int // keys that are a quoted null marker
+	emptyKeys   int // rows whose key may be null or empty
+	noPartition int // rows that Samples skipped because they have no partition
 }
 
-// A row is one line of an input, taken apart.
+// A row is one parsed input record.
 type row struct {
-	key     []byte // text
-	null    bool   // the null key, whatever the text
+	key     []byte // before key encoding
+	null    bool   // the key is null, and its text is ignored
 	records int64
 	bytes   int64
 	tenant  []byte // only if Summary.HasTenant
 
-	observed  int    // 1 + the partition that the record was read from, 0 if unknown
-	overcount int64  // error bound of records, from a profile
-	at        moment // only if a profile is collected
+	observed  int       // 1 + the partition that the record was read from, 0 if unknown
+	overcount int64     // error bound of records, from a profile
+	at        timestamp // set only for profiles and traces
 }
 
-func newIntake(name string, o Options) *intake {
-	return &intake{
+func newCollector(name string, o Options) *collector {
+	return &collector{
 		Options: o, name: name, counter: profile.NewCounter(), totals: profile.Totals{},
 		loads: loadTable{topics: map[loadKey]map[int]*load{}},
 	}
 }
 
-// note tells the user one line.
-func (in *intake) note(line string) {
+func (in *collector) note(line string) {
 	if in.Note != nil {
 		in.Note(line)
 	}
 }
 
-// warn adds a sentence to the summary's warnings.
-func (in *intake) warn(format string, args ...any) {
+func (in *collector) warn(format string, args ...any) {
 	in.sum.Warnings = append(in.sum.Warnings, in.name+": "+fmt.Sprintf(format, args...))
 }
 
-// announce tells which format was chosen, unless the user chose it.
-func (in *intake) announce() {
-	if in.why != "" {
-		in.note(fmt.Sprintf("%s: reading %s, %s; --input-format overrides", in.name, in.layout, in.why))
+// announce reports the detected format to the user.
+func (in *collector) announce() {
+	if in.reason != "" {
+		in.note(fmt.Sprintf("%s: reading %s, %s; --input-format overrides", in.name, in.layout, in.reason))
 	}
 }
 
 // isNull reports whether an unquoted text is the user's null marker.
-func (in *intake) isNull(text []byte) bool {
+func (in *collector) isNull(text []byte) bool {
 	return in.HasNullMarker && string(text) == in.NullMarker
 }
 
-// add counts a row. The error does not say where, which only the format
-// knows.
-func (in *intake) add(r row) *ReadError {
-	if in.use != nil {
-		in.observe(r)
+// add counts a row. The caller adds the position to the error.
+func (in *collector) add(r row) *ReadError {
+	if in.onSample != nil {
+		in.emitSample(r)
 		return nil
 	}
-	key, wrong := in.keyBytes(r)
-	if wrong = cmp.Or(wrong, in.checkTime(r.at)); wrong != nil {
-		return wrong
+	key, readErr := in.keyBytes(r)
+	if readErr = cmp.Or(readErr, in.checkTime(r.at)); readErr != nil {
+		return readErr
 	}
 	if in.trace != nil {
 		return in.addToTrace(key, &r)
@@ -113,22 +109,22 @@ func (in *intake) add(r row) *ReadError {
 		in.notePartition(in.counter.Index(key), &r)
 	}
 	in.counter.AddError(key, r.overcount)
-	in.counted(&r)
+	in.countRow(&r)
 	return nil
 }
 
-// counted notes a row that was counted.
-func (in *intake) counted(r *row) {
+// countRow updates the row count and the timeline.
+func (in *collector) countRow(r *row) {
 	in.sum.Rows++
-	if in.collect != nil && r.at.known {
-		if err := in.collect.Timeline.Add(r.at.second, r.records, r.bytes); err != nil {
-			in.stopped = fmt.Errorf("%s: %w", in.name, err)
+	if in.profile != nil && r.at.known {
+		if err := in.profile.Timeline.Add(r.at.second, r.records, r.bytes); err != nil {
+			in.fatal = fmt.Errorf("%s: %w", in.name, err)
 		}
 	}
 }
 
-// keyBytes returns the bytes of a row's key, nil if it is null.
-func (in *intake) keyBytes(r row) ([]byte, *ReadError) {
+// keyBytes returns the encoded key of a row, or nil for the null key.
+func (in *collector) keyBytes(r row) ([]byte, *ReadError) {
 	switch {
 	case r.null:
 		return nil, nil
@@ -137,7 +133,7 @@ func (in *intake) keyBytes(r row) ([]byte, *ReadError) {
 		if err != nil {
 			return nil, &ReadError{
 				Field: keyColumn, Problem: err.Error(), Err: err,
-				Fix: fmt.Sprintf("--key-encoding is %s: name the one in which the keys are written", in.Encoding),
+				Fix: fmt.Sprintf("--key-encoding is %s: choose the encoding that matches the keys", in.Encoding),
 			}
 		}
 		in.encoded = encoded
@@ -148,15 +144,15 @@ func (in *intake) keyBytes(r row) ([]byte, *ReadError) {
 	return r.key, nil
 }
 
-// observe hands a row to whoever wants them one by one.
-func (in *intake) observe(r row) {
+// emitSample passes a row to the callback of [Samples].
+func (in *collector) emitSample(r row) {
 	if r.observed == 0 {
-		in.without++
+		in.noPartition++
 		return
 	}
 	in.sum.Rows++
 	if in.firstBad == nil {
-		in.stopped = in.use(Sample{Key: string(r.key), Null: r.null, Partition: r.observed - 1})
+		in.fatal = in.onSample(Sample{Key: string(r.key), Null: r.null, Partition: r.observed - 1})
 	}
 }
 
@@ -165,12 +161,12 @@ const maxBadLines = 1000
 
 // run reads the whole input. It reports the first bad line beyond SkipBad, and
 // suggests --skip-bad only if that would succeed and keep most of the input.
-func (in *intake) run(src *source, f format) error {
+func (in *collector) run(src *source, f format) error {
 	err := f.read(src, in)
 	if in.firstBad == nil {
 		return err
 	}
-	if in.sum.Rows == 0 && in.firstBad.Field == partitionColumn && in.use == nil && f.columns && !f.loadsOnly && f.name != ConsoleConsumer {
+	if in.sum.Rows == 0 && in.firstBad.Field == partitionColumn && in.onSample == nil && f.columns && !f.loadsOnly && f.name != ConsoleConsumer {
 		names := in.Columns
 		names.Partition = noColumn
 		in.firstBad.Fix = "if the column is not a Kafka partition, ignore it with --columns " + ShellQuote(names.String())
@@ -188,9 +184,9 @@ func (in *intake) run(src *source, f format) error {
 
 // tolerate records a bad line, if err is not nil, and returns an error if reading must
 // stop. Reading continues after a bad line so that run can count them all.
-func (in *intake) tolerate(err *ReadError) error {
+func (in *collector) tolerate(err *ReadError) error {
 	if err == nil {
-		return in.stopped
+		return in.fatal
 	}
 	if in.sum.Skipped >= in.SkipBad {
 		in.firstBad = cmp.Or(in.firstBad, err)
@@ -206,13 +202,12 @@ func (in *intake) tolerate(err *ReadError) error {
 	return nil
 }
 
-// finish returns the keys taken in.
-func (in *intake) finish() (*partition.KeyTable, error) {
+func (in *collector) finish() (*partition.KeyTable, error) {
 	c := in.counter
 	in.sum.Keys, in.sum.HasNull, in.sum.SharedKeys = c.Len(), c.Index(nil) >= 0, c.SharedKeys()
-	in.doubts()
+	in.addWarnings()
 	if c.Len() == 0 {
-		return nil, in.nothing("no keys")
+		return nil, in.emptyError("no keys")
 	}
 	table := c.Table()
 	in.warnOfPartitionNumbers(table)
@@ -227,34 +222,33 @@ func (in *intake) finish() (*partition.KeyTable, error) {
 	return table, nil
 }
 
-// summary returns the account of what happened so far.
-func (in *intake) summary() Summary {
+func (in *collector) summary() Summary {
 	in.sum.Layout = in.layout
 	return in.sum
 }
 
-// doubts adds the warnings that only the whole input gives.
-func (in *intake) doubts() {
+// addWarnings reports the irregular rows that were counted while reading.
+func (in *collector) addWarnings() {
 	if in.blank > 0 {
-		in.warn("passed over %s; an empty key is written as two quotes", units.Plural(in.blank, "blank line"))
+		in.warn("skipped %s; write an empty key as two double quotes", units.Plural(in.blank, "blank line"))
 	}
 	if in.noBytes > 0 {
-		in.warn("rows without bytes, which count as 0: %d", in.noBytes)
+		in.warn("rows without a size, counted as 0 bytes: %d", in.noBytes)
 	}
 	if in.quotedNull > 0 {
-		in.warn("rows whose key is written as null is, but in quotes, and counts as that text: %d", in.quotedNull)
+		in.warn("quoted null markers, read as ordinary keys: %d", in.quotedNull)
 	}
-	if in.without > 0 {
-		in.warn("passed over %s without a partition", units.Plural(in.without, "row"))
+	if in.noPartition > 0 {
+		in.warn("skipped %s without a partition", units.Plural(in.noPartition, "row"))
 	}
 }
 
 // warnOfPartitionNumbers warns if the keys are exactly 0 to n-1, as in the output of kcat -f '%p\n'.
-func (in *intake) warnOfPartitionNumbers(keys *partition.KeyTable) {
+func (in *collector) warnOfPartitionNumbers(keys *partition.KeyTable) {
 	const maxPartitions = 1000
 	records, _ := keys.Total()
 	n := keys.Len()
-	if in.why == "" || in.header || in.Columns.given() || len(in.totals) > 0 || n < 2 || n > maxPartitions || records <= int64(n) {
+	if in.reason == "" || in.header || in.Columns.isSet() || len(in.totals) > 0 || n < 2 || n > maxPartitions || records <= int64(n) {
 		return
 	}
 	var texts []string
@@ -266,12 +260,12 @@ func (in *intake) warnOfPartitionNumbers(keys *partition.KeyTable) {
 	}
 }
 
-// nothing returns the error of an input in which there was nothing to find.
-func (in *intake) nothing(problem string) error {
+// emptyError explains why an input produced no rows.
+func (in *collector) emptyError(problem string) error {
 	err := &ReadError{Name: in.name, Problem: problem, Fix: "the input is empty"}
 	switch {
 	case in.sum.Skipped > 0:
-		err.Fix = "bad lines that were skipped: " + fmt.Sprint(in.sum.Skipped)
+		err.Fix = "bad lines skipped: " + fmt.Sprint(in.sum.Skipped)
 	case in.header:
 		err.Fix = "it has a header and no rows"
 	}
@@ -279,29 +273,29 @@ func (in *intake) nothing(problem string) error {
 }
 
 // setField parses the text of a column into the row. The caller adds the position to the error.
-func (in *intake) setField(r *row, column role, text []byte, null bool) (wrong *ReadError) {
+func (in *collector) setField(r *row, column role, text []byte, null bool) (readErr *ReadError) {
 	in.sum.HasBytes = in.sum.HasBytes || column == bytesRole
 	in.sum.HasTenant = in.sum.HasTenant || column == tenantRole
 	switch {
 	case column == keyRole:
 		r.key, r.null = text, null
 	case column == countRole:
-		r.records, wrong = parseCount(text, countColumn, "records")
+		r.records, readErr = parseCount(text, countColumn, "records")
 	case column == bytesRole && (null || len(text) == 0):
 		in.noBytes++
 	case null:
 	case column == bytesRole:
-		r.bytes, wrong = parseCount(text, bytesColumn, "bytes")
+		r.bytes, readErr = parseCount(text, bytesColumn, "bytes")
 	case column == tenantRole:
 		r.tenant = text
 	case column == partitionRole && len(bytes.TrimSpace(text)) > 0:
-		r.observed, wrong = parsePartition(text)
+		r.observed, readErr = parsePartition(text)
 		r.observed++
 	case column == timeRole:
 		var err error
 		if r.at, err = parseTime(text); err != nil {
-			return timeProblem(text, err)
+			return timeError(text, err)
 		}
 	}
-	return wrong
+	return readErr
 }

@@ -24,20 +24,20 @@ var ndjsonFormat = format{
 	sniff: func(s sample) (string, bool) {
 		return "because the first line is a JSON object with a key", s.firstObject()(cmp.Or(s.names.Key, keyColumn))
 	},
-	read: func(src *source, in *intake) error { return readJSON(src, in, in.Columns) },
+	read: func(src *source, in *collector) error { return readJSON(src, in, in.Columns) },
 }
 
 // kcatJSONFormat is the output of kcat -J.
 var kcatJSONFormat = format{
 	name:    KcatJSON,
-	layout:  "JSON of kcat: key, partition",
+	layout:  "kcat JSON: key, partition",
 	samples: true,
 	sniff: func(s sample) (string, bool) {
 		has := s.firstObject()
 		return "because the first line has the members that kcat -J prints",
 			every(positionMembers, has) && slices.ContainsFunc([]string{"ts", "tstype", "broker", "payload"}, has)
 	},
-	read: func(src *source, in *intake) error {
+	read: func(src *source, in *collector) error {
 		return readJSON(src, in, Columns{Time: "ts", Bytes: noColumn, Count: noColumn, Tenant: noColumn})
 	},
 }
@@ -45,13 +45,13 @@ var kcatJSONFormat = format{
 // rpkJSONFormat is the default output of rpk topic consume. It omits both null and empty keys.
 var rpkJSONFormat = format{
 	name:    RpkJSON,
-	layout:  "JSON of rpk: key, partition",
+	layout:  "rpk JSON: key, partition",
 	samples: true,
 	sniff: func(s sample) (string, bool) {
 		has := s.firstObject()
 		return "because the first object has the members that rpk prints", every(positionMembers, has) && has("timestamp")
 	},
-	read: func(src *source, in *intake) error {
+	read: func(src *source, in *collector) error {
 		return readJSON(src, in, Columns{Time: "timestamp", Bytes: "value_size", Count: noColumn, Tenant: noColumn})
 	},
 }
@@ -74,7 +74,7 @@ func (s sample) firstObject() (has func(name string) bool) {
 type jsonReader struct {
 	jsonScanner
 	src     *source
-	in      *intake
+	in      *collector
 	columns Columns
 	roles   []memberRole // by position in the previous object, because most objects have the same members
 	column  int          // bytes of the current line that have been consumed
@@ -94,7 +94,7 @@ type memberRole struct {
 	rank int // see Columns.role
 }
 
-func readJSON(src *source, in *intake, columns Columns) error {
+func readJSON(src *source, in *collector, columns Columns) error {
 	j := &jsonReader{src: src, in: in, columns: columns, unseen: in.Columns.roles()}
 	for j.skipSpace() {
 		if err := j.next(); err != nil {
@@ -106,7 +106,7 @@ func readJSON(src *source, in *intake, columns Columns) error {
 	}
 	// Some tools omit null members, so a missing member is only certain at the end.
 	if len(j.unseen) > 0 && j.firstNames != nil {
-		return src.refuse(in.Columns.lacks(j.unseen[0], j.firstNames))
+		return src.refuse(in.Columns.missingColumnError(j.unseen[0], j.firstNames))
 	}
 	in.sum.IntegerKeys = j.integers && !j.strings
 	if n := in.sum.Rows - j.counted; j.counted > 0 && n > 0 {
@@ -197,7 +197,7 @@ func (j *jsonReader) syntaxError(rest []byte, err error) *ReadError {
 	if err == errNotObject && rest[0] == '[' {
 		fixes = append(fixes, "convert the array to one object per line with jq -c '.[]'")
 	}
-	if err == errNotObject && j.in.why != "" {
+	if err == errNotObject && j.in.reason != "" {
 		fixes = append(fixes, bareKeysFix)
 	}
 	text, _, _ := bytes.Cut(rest, newlineByte)
@@ -231,7 +231,7 @@ func (j *jsonReader) findMembers() (columnIndex, *ReadError) {
 			j.unseen = slices.DeleteFunc(j.unseen, func(u role) bool { return u == r })
 		}
 		switch r, rank := j.roles[i].role, j.roles[i].rank; {
-		case r == unused, r == timeRole && (j.in.collect == nil || string(m.value) == "null"):
+		case r == unused, r == timeRole && (j.in.profile == nil || string(m.value) == "null"):
 		case index[r] < 0 || rank < j.roles[index[r]].rank:
 			index[r] = i
 		case rank == j.roles[index[r]].rank:
@@ -246,13 +246,13 @@ func (j *jsonReader) findMembers() (columnIndex, *ReadError) {
 
 func (j *jsonReader) row(object []byte) *ReadError {
 	in := j.in
-	index, wrong := j.findMembers()
+	index, readErr := j.findMembers()
 	if j.firstNames == nil && len(j.members) > 0 && in.sum.Format == NDJSON {
 		j.firstNames = j.names()
 		in.layout += ": " + in.describe(index, j.firstNames)
 	}
-	if j.announce(); wrong != nil {
-		return wrong
+	if j.announce(); readErr != nil {
+		return readErr
 	}
 	r, key := row{records: 1, null: true}, object
 	switch {
@@ -265,16 +265,16 @@ func (j *jsonReader) row(object []byte) *ReadError {
 	}
 	for _, role := range roleOrder {
 		if i := index[role]; i >= 0 {
-			if wrong := j.setField(&r, role, j.members[i]); wrong != nil {
-				return j.errorAt(j.members[i].value, wrong)
+			if readErr := j.setField(&r, role, j.members[i]); readErr != nil {
+				return j.errorAt(j.members[i].value, readErr)
 			}
 		}
 	}
-	if wrong := in.add(r); wrong != nil {
-		if wrong.Field == keyColumn {
-			wrong.Text = quote(r.key)
+	if readErr := in.add(r); readErr != nil {
+		if readErr.Field == keyColumn {
+			readErr.Text = quote(r.key)
 		}
-		return j.errorAt(key, wrong)
+		return j.errorAt(key, readErr)
 	}
 	if integer := isInteger(key); !r.null {
 		j.integers, j.strings = j.integers || integer, j.strings || !integer

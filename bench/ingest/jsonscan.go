@@ -134,7 +134,7 @@ func isJSON(text []byte) bool { return len(text) > 0 && jsonLength(text) == len(
 var arrayOfObjects = regexp.MustCompile(`^\[\s*\{\s*"`)
 
 // sniffDocument recognises JSON that is not one key per line: an array of objects, or a value that spans lines.
-func sniffDocument(s sample) (why string, ok bool) {
+func sniffDocument(s sample) (reason string, ok bool) {
 	text := bytes.Trim(s.text, jsonSpace)
 	if len(text) == 0 || text[0] != '{' && text[0] != '[' {
 		return "", false
@@ -149,5 +149,4 @@ func sniffDocument(s sample) (why string, ok bool) {
 	return "because it starts with multi-line JSON", err == nil && bytes.Contains(text[:end], newlineByte)
 }
 
-// jsonSpace is what JSON has between values.
 const jsonSpace = " \t\r\n"

@@ -12,17 +12,17 @@ import (
 // [sample.checkKeys]. When the user selects it, every line is a key.
 var keysFormat = format{
 	name:   Keys,
-	layout: "bare keys, one a line",
-	sniff:  func(sample) (string, bool) { return "since nothing else fits", true },
+	layout: "bare keys, one per line",
+	sniff:  func(sample) (string, bool) { return "because no other format matches", true },
 	read:   readKeys,
 }
 
-func readKeys(src *source, in *intake) error {
-	detected := in.why != ""
+func readKeys(src *source, in *collector) error {
+	detected := in.reason != ""
 	if detected {
 		s := src.sample(sampleSize)
-		if wrong := s.checkKeys(); wrong != nil {
-			return src.refuse(wrong)
+		if readErr := s.checkKeys(); readErr != nil {
+			return src.refuse(readErr)
 		}
 		if warning := s.keysWarning(); warning != "" {
 			in.warn("%s", warning)

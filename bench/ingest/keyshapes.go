@@ -65,7 +65,7 @@ func (s sample) errorAt(line []byte, problem, fix string) *ReadError {
 // checkText refuses binary data and tables that are drawn for a terminal.
 func (s sample) checkText() *ReadError {
 	for _, c := range compressions {
-		if c.begins(s.text) {
+		if c.matches(s.text) {
 			return &ReadError{Line: 1, Problem: "the data is compressed twice", Fix: "decompress it once first"}
 		}
 	}
@@ -76,8 +76,8 @@ func (s sample) checkText() *ReadError {
 		}
 	}
 	if line := s.find(0, tableRule.Match); line != nil {
-		if wrong := s.errorAt(line, "this table is formatted for display", "export it as CSV with a header"); wrong.Line <= 5 {
-			return wrong
+		if readErr := s.errorAt(line, "this table is formatted for display", "export it as CSV with a header"); readErr.Line <= 5 {
+			return readErr
 		}
 	}
 	return nil
@@ -96,7 +96,7 @@ func (s sample) checkKeys() *ReadError {
 		return s.errorAt(line, "the lines could be topic:partition:offset", "if so, use --input-format get-offsets; "+bareKeysFix)
 	}
 	if line := s.find(100, keyColonText.Match); line != nil && s.distinctShare(bytes.TrimSpace) == 1 {
-		// Many prefixes that repeat, in lines that never do, are what kcat -K: prints.
+		// The output of kcat -K: has repeated prefixes but no repeated lines.
 		share := s.distinctShare(func(line []byte) []byte { return line[:bytes.IndexByte(line, ':')+1] })
 		if share < 0.9 && share*float64(bytes.Count(s.text, newlineByte)) >= minRows {
 			return s.errorAt(line, "the lines could be key:value", "use --input-format kcat-key: if they are; "+bareKeysFix)
@@ -119,7 +119,8 @@ func (s sample) checkKeys() *ReadError {
 	return s.errorAt(line, "the lines have several fields in an unknown format", fix+"; "+bareKeysFix)
 }
 
-// checkJSONKeys tells JSON keys from JSON records. Records have several members and rarely repeat.
+// checkJSONKeys distinguishes JSON keys from JSON records, which have several members and rarely
+// repeat.
 func (s sample) checkJSONKeys(line []byte) *ReadError {
 	names := memberNames(line)
 	if len(names) <= 1 || s.distinctShare(bytes.TrimSpace) < 0.9 {
@@ -167,10 +168,10 @@ func (s sample) keysWarning() string {
 // table, a tool's output or binary data instead of one key per line.
 func CheckKeys(text []byte, name string) error {
 	s := sample{text: text, whole: true}
-	wrong := cmp.Or(s.checkText(), s.checkKeys())
-	if wrong == nil {
+	readErr := cmp.Or(s.checkText(), s.checkKeys())
+	if readErr == nil {
 		return nil
 	}
-	wrong.Name, wrong.Fix = shownName(name), ""
-	return wrong
+	readErr.Name, readErr.Fix = displayName(name), ""
+	return readErr
 }

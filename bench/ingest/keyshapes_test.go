@@ -7,7 +7,6 @@ import (
 	"testing/iotest"
 )
 
-// lines returns n lines, each made by line from its number.
 func manyLines(n int, line func(i int) string) string {
 	var b strings.Builder
 	for i := range n {
@@ -28,7 +27,7 @@ func TestBareKeysAreAccepted(t *testing.T) {
 	}
 }
 
-func TestDoubtfulKeysGetAWarning(t *testing.T) {
+func TestAmbiguousKeysGetAWarning(t *testing.T) {
 	for input, want := range map[string]string{
 		"\"a\"\n\"b\"\n":         "jq -r",
 		`{"user_id":7}`:          "--columns key=user_id",
@@ -48,52 +47,51 @@ func TestDoubtfulKeysGetAWarning(t *testing.T) {
 	}
 }
 
-// TestDocuments: JSON that is not one key a line is never taken for keys, unless the
-// user says so.
+// TestDocuments checks that JSON documents are read as bare keys only on request.
 func TestDocuments(t *testing.T) {
 	const array = `not a JSON object; convert the array to one object per line with jq -c '.[]'; if each whole line is one key, use --input-format keys`
 	big := "[\n" + manyLines(5000, func(i int) string { return fmt.Sprintf(`  {"key": "user-%d", "count": 1},`, i) })
-	for what, test := range map[string]struct{ name, input, want string }{
-		"an array":                     {"-", `[{"key":"a"},{"key":"b"}]` + "\n", "standard input:1:1: \"[{\\\"key\\\":\\\"a\\\"},{\\\"key\\\":\\\"b\\\"}]\": " + array},
-		"an array over lines":          {"-", "[\n{\"key\":\"a\"},\n{\"key\":\"b\"}\n]\n", array},
-		"spaces and a mark before it":  {"-", "\xEF\xBB\xBF\n [ { \"key\":\"a\"} ]", array},
-		"a large one":                  {"-", big, array},
-		"a damaged one":                {"-", `[{"key":"a"},oops`, array},
-		"an array of texts over lines": {"-", "[\n  \"a\",\n  \"b\"\n]\n", array},
-		"no key, over lines":           {"-", "{\n  \"id\": \"a\"\n}\n", "the object has no member \"key\"; choose the key member"},
-		"cut off, over lines":          {"-", "{\n  \"id\": \"a\",\n", "the JSON ends in the middle of a value; check whether the input was truncated"},
-		".json, an array":              {"x.json", `[{"key":"a"}]`, array},
-		".json, an array of texts":     {"x.JSON.gz", `["a","b"]`, array},
-		".json, objects without a key": {"x.json", `{"id":"a"}` + "\n" + `{"id":"b"}`, "the object has no member \"key\"; choose the key member"},
-		".json, keys":                  {"x.json", "user-7\n", "not a JSON object; if each whole line is one key, use --input-format keys"},
+	for label, test := range map[string]struct{ name, input, want string }{
+		"an array":                           {"-", `[{"key":"a"},{"key":"b"}]` + "\n", "standard input:1:1: \"[{\\\"key\\\":\\\"a\\\"},{\\\"key\\\":\\\"b\\\"}]\": " + array},
+		"an array on several lines":          {"-", "[\n{\"key\":\"a\"},\n{\"key\":\"b\"}\n]\n", array},
+		"spaces and a mark before it":        {"-", "\xEF\xBB\xBF\n [ { \"key\":\"a\"} ]", array},
+		"a large one":                        {"-", big, array},
+		"a damaged one":                      {"-", `[{"key":"a"},oops`, array},
+		"an array of texts on several lines": {"-", "[\n  \"a\",\n  \"b\"\n]\n", array},
+		"no key, on several lines":           {"-", "{\n  \"id\": \"a\"\n}\n", "the object has no member \"key\"; choose the key member"},
+		"cut off, on several lines":          {"-", "{\n  \"id\": \"a\",\n", "the JSON ends in the middle of a value; check whether the input was truncated"},
+		".json, an array":                    {"x.json", `[{"key":"a"}]`, array},
+		".json, an array of texts":           {"x.JSON.gz", `["a","b"]`, array},
+		".json, objects without a key":       {"x.json", `{"id":"a"}` + "\n" + `{"id":"b"}`, "the object has no member \"key\"; choose the key member"},
+		".json, keys":                        {"x.json", "user-7\n", "not a JSON object; if each whole line is one key, use --input-format keys"},
 	} {
 		_, sum, err := Read(iotest.HalfReader(strings.NewReader(test.input)), test.name, Options{})
 		if err == nil || !strings.Contains(err.Error(), test.want) || sum.Format != NDJSON {
-			t.Errorf("%s: read as %s, error %v, want %s", what, sum.Format, err, test.want)
+			t.Errorf("%s: read as %s, error %v, want %s", label, sum.Format, err, test.want)
 		}
 		table, _, err := Read(strings.NewReader(test.input), test.name, Options{Format: Keys})
 		if err != nil || table.Len() == 0 {
-			t.Errorf("%s, as keys: %v", what, err)
+			t.Errorf("%s, as keys: %v", label, err)
 		}
 		_, err = Samples(strings.NewReader(test.input), test.name, Options{}, func(Sample) error { return nil })
 		if err == nil || !strings.Contains(err.Error(), test.want) {
-			t.Errorf("%s, for pairs: error %v, want %s", what, err, test.want)
+			t.Errorf("%s, for pairs: error %v, want %s", label, err, test.want)
 		}
 	}
-	// These are one key a line, or read as they are.
-	for what, test := range map[string]struct {
+	// These inputs only resemble JSON documents and must be accepted.
+	for label, test := range map[string]struct {
 		name, input string
 		format      Format
 	}{
-		"brackets":           {"-", "[abc]\n[2026-12-01] x\n", Keys},
-		"arrays, one a line": {"-", "[1,2]\n[3,4]\n", Keys},
-		"an empty array":     {"-", "[]\n[]\n", Keys},
-		"a bracket":          {"-", "{", Keys},
-		"objects with keys":  {"x.json", "{\n\"key\": 1\n}\n{\"key\":2}\n", NDJSON},
-		"a list called JSON": {"x.json", "key,count\na,1\n", CSV},
+		"brackets":             {"-", "[abc]\n[2026-12-01] x\n", Keys},
+		"arrays, one per line": {"-", "[1,2]\n[3,4]\n", Keys},
+		"an empty array":       {"-", "[]\n[]\n", Keys},
+		"a bracket":            {"-", "{", Keys},
+		"objects with keys":    {"x.json", "{\n\"key\": 1\n}\n{\"key\":2}\n", NDJSON},
+		"a list called JSON":   {"x.json", "key,count\na,1\n", CSV},
 	} {
 		if _, sum, err := Read(strings.NewReader(test.input), test.name, Options{}); err != nil || sum.Format != test.format {
-			t.Errorf("%s: read as %s, error %v, want %s", what, sum.Format, err, test.format)
+			t.Errorf("%s: read as %s, error %v, want %s", label, sum.Format, err, test.format)
 		}
 	}
 }

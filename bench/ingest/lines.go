@@ -6,32 +6,21 @@ import (
 	"iter"
 )
 
-// Lines reads bare keys, one a line:
+// Lines reads one key per line. Range over [Lines.All], then check [Lines.Err].
 //
-//	lines := ingest.NewLines(os.Stdin, "-", note)
-//	for number, text := range lines.All() {
-//		…
-//	}
-//	if err := lines.Err(); err != nil {
-//
-// A line ends with "\n" or "\r\n"; the last one may end with the input, or with
-// "\r" and the input. An empty line is an empty text, but there is no line
-// after the last "\n". A UTF-8 byte-order mark before the first line is not part
-// of it. Otherwise a text is bytes, NUL and invalid UTF-8 included.
-//
-// A line is handed out as soon as the reader has delivered it.
+// It removes LF or CR LF line endings and a leading UTF-8 byte-order mark, and preserves all other bytes. It yields
+// each line as soon as it arrives, so it suits interactive input.
 type Lines struct {
 	src     *source
 	note    func(string)
 	started bool
-	crlf    bool // said that lines end with "\r\n"
+	crlf    bool // CR LF endings have been reported
 	err     error
 }
 
-// NewLines returns the lines of r. Name is for messages, "-" for standard input.
-// Note, unless it is nil, is told once if a byte-order mark or carriage returns
-// were taken off, because a reader of the same file that leaves them on gets
-// other keys.
+// NewLines returns the lines of r. The name appears in messages, and "-" means standard input. If
+// note is not nil, it is called when a byte-order mark or the first CR is removed, because a
+// producer that keeps them hashes different keys.
 func NewLines(r io.Reader, name string, note func(string)) *Lines {
 	return linesOf(newSource(r, name, bufferSize), note)
 }
@@ -43,9 +32,8 @@ func linesOf(src *source, note func(string)) *Lines {
 	return &Lines{src: src, note: note}
 }
 
-// All yields the number of each line, from 1, and its text, which is never nil
-// and is valid until the next one. It stops at the end or at an error; see Err.
-// A loop that was left early can be resumed with another.
+// All yields line numbers, from 1, and texts. A text is never nil and is valid until the next
+// iteration. Calling All again resumes after the last line that it yielded.
 func (l *Lines) All() iter.Seq2[int, []byte] {
 	return func(yield func(int, []byte) bool) {
 		for {
@@ -67,10 +55,10 @@ func (l *Lines) next() (text []byte, ok bool) {
 	if !l.started {
 		l.started = true
 		if s.start() {
-			l.note(s.name + ": left out the byte-order mark before the first key")
+			l.note(s.name + ": removed the byte-order mark before the first key")
 		}
 	}
-	searched := 0 // so much of the window has no line end
+	searched := 0 // length of the prefix that has no line feed
 	for l.err == nil {
 		w := s.window()
 		if i := bytes.IndexByte(w[searched:], '\n'); i >= 0 {
@@ -93,7 +81,7 @@ func (l *Lines) next() (text []byte, ok bool) {
 	return nil, false
 }
 
-// take consumes a line and its end of so many bytes.
+// take consumes a line and a terminator of end bytes.
 func (l *Lines) take(line []byte, end int) ([]byte, bool) {
 	text := dropCR(line)
 	if len(text) > MaxLine {
@@ -102,14 +90,13 @@ func (l *Lines) take(line []byte, end int) ([]byte, bool) {
 	}
 	if len(text) < len(line) && !l.crlf {
 		l.crlf = true
-		l.note(l.src.name + ": lines end with CR LF; the CR is left out of the keys")
+		l.note(l.src.name + ": lines end with CR LF; the CR is removed from the keys")
 	}
 	l.src.pos += len(line) + end
 	l.src.line++
 	return text, true
 }
 
-// dropCR returns the line without the "\r" of its end.
 func dropCR(line []byte) []byte {
 	if n := len(line); n > 0 && line[n-1] == '\r' {
 		return line[:n-1]

@@ -13,9 +13,9 @@ import (
 
 func TestLines(t *testing.T) {
 	for _, test := range []struct {
-		what, input string
-		want        []string
-		notes       int
+		label, input string
+		want         []string
+		notes        int
 	}{
 		{"nothing", "", nil, 0},
 		{"no newline", "a", []string{`1 "a"`}, 0},
@@ -31,7 +31,7 @@ func TestLines(t *testing.T) {
 		{"mark alone", "\xEF\xBB\xBF", nil, 1},
 		{"mark and newline", "\xEF\xBB\xBF\r\n", []string{`1 ""`}, 2},
 	} {
-		for how, r := range map[string]io.Reader{
+		for mode, r := range map[string]io.Reader{
 			"at once":      strings.NewReader(test.input),
 			"byte by byte": iotest.OneByteReader(strings.NewReader(test.input)),
 		} {
@@ -39,23 +39,22 @@ func TestLines(t *testing.T) {
 			lines := NewLines(r, "-", func(s string) { notes = append(notes, s) })
 			for number, text := range lines.All() {
 				if text == nil {
-					t.Errorf("%s: line %d is nil", test.what, number)
+					t.Errorf("%s: line %d is nil", test.label, number)
 				}
 				got = append(got, fmt.Sprintf("%d %q", number, text))
 			}
 			if diff := cmp.Diff(test.want, got); diff != "" || lines.Err() != nil {
-				t.Errorf("%s, %s: %v (-want +got):\n%s", test.what, how, lines.Err(), diff)
+				t.Errorf("%s, %s: %v (-want +got):\n%s", test.label, mode, lines.Err(), diff)
 			}
 			if len(notes) != test.notes {
-				t.Errorf("%s: notes %q, want %d", test.what, notes, test.notes)
+				t.Errorf("%s: notes %q, want %d", test.label, notes, test.notes)
 			}
 		}
 	}
 }
 
-// TestLinesAtOnce asserts that a line is handed out before the next is read, as
-// it must be when somebody types.
-func TestLinesAtOnce(t *testing.T) {
+// TestLinesInteractive checks that a line is yielded before the next one is available.
+func TestLinesInteractive(t *testing.T) {
 	r, w := io.Pipe()
 	next := make(chan string)
 	go func() {
@@ -63,7 +62,7 @@ func TestLinesAtOnce(t *testing.T) {
 			if _, err := io.WriteString(w, key+"\n"); err != nil {
 				panic(err)
 			}
-			next <- key // blocks until the line was handed out
+			next <- key // Blocks until the line has been yielded.
 		}
 		w.Close()
 	}()

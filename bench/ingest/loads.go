@@ -9,28 +9,26 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 )
 
-// PartitionLoads is what the partitions of a topic hold, from an input that says
-// so without keys.
+// PartitionLoads holds the load of each partition of a topic, from an input without keys.
 type PartitionLoads struct {
 	Topic string // empty if the input does not name it
-	Group string // the consumer group whose lag it is, empty if the input names none
+	Group string // consumer group that the lag refers to; may be empty
 
-	Partitions []PartitionLoad // in the order of their numbers, each once
+	Partitions []PartitionLoad // sorted by partition
 
-	// What is known. What is not is 0 in every partition.
+	// These report which quantities the input has. The others are 0.
 	HasRecords, HasBytes, HasLag bool
 }
 
-// A PartitionLoad is what one partition holds.
+// A PartitionLoad is the load of one partition.
 type PartitionLoad struct {
 	Partition int
 
-	// Records is the end offset, less the start offset if the input has that: the
-	// records ever written, or those not deleted by retention. Compaction and
-	// transactions make it an upper bound.
+	// Records is the end offset minus the start offset, if known. It is an upper bound for
+	// compacted and transactional topics.
 	Records int64
 
-	Bytes int64 // of the largest replica
+	Bytes int64 // size of the largest replica
 	Lag   int64 // records that the group has not consumed; negative lag counts as 0
 
 	Consumer string // ID of the assigned group member, or empty
@@ -44,7 +42,7 @@ type loadTable struct {
 
 type loadKey struct{ topic, group string }
 
-// A load is what is known of a partition; unknown is -1.
+// A load holds the quantities of one partition. Missing ones are unknownLoad.
 type load struct {
 	start, end, bytes, lag int64
 	consumer               string
@@ -52,7 +50,7 @@ type load struct {
 
 const unknownLoad = -1
 
-// A quantity is one of the numbers of a load.
+// A quantity selects a field of a load.
 type quantity int
 
 const (
@@ -66,8 +64,8 @@ func (l *load) at(q quantity) *int64 {
 	return [...]*int64{startOffset: &l.start, endOffset: &l.end, sizeBytes: &l.bytes, consumerLag: &l.lag}[q]
 }
 
-// finish returns the loads.
-func (t *loadTable) finish(in *intake) ([]PartitionLoads, error) {
+// finish returns the loads, sorted by topic and group.
+func (t *loadTable) finish(in *collector) ([]PartitionLoads, error) {
 	var all []PartitionLoads
 	for key, byNumber := range t.topics {
 		p := PartitionLoads{Topic: key.topic, Group: key.group}
@@ -94,25 +92,24 @@ func (t *loadTable) finish(in *intake) ([]PartitionLoads, error) {
 	for i, p := range all {
 		in.sum.HasBytes = in.sum.HasBytes || p.HasBytes
 		if i < 5 { // A cluster may have thousands of topics.
-			t.doubt(in, p)
+			t.warnIncomplete(in, p)
 		}
 	}
 	if t.negativeLags > 0 {
 		in.warn("negative lag counts as 0 on %s", units.Plural(t.negativeLags, "partition"))
 	}
-	if t.sinceEver() {
-		in.warn("end offsets count every record ever written; with retention, compaction or transactions a partition holds fewer: " +
-			"for what it holds subtract the earliest offsets (kafka-get-offsets --time earliest)")
+	if t.lacksStartOffsets() {
+		in.warn("end offsets include deleted and compacted records; " +
+			"for retained records, subtract kafka-get-offsets --time earliest")
 	}
-	in.doubts()
+	in.addWarnings()
 	if len(all) == 0 {
-		return nil, in.nothing("no partitions")
+		return nil, in.emptyError("no partitions")
 	}
 	return all, nil
 }
 
-// sinceEver reports whether there is an end offset without a start offset.
-func (t *loadTable) sinceEver() bool {
+func (t *loadTable) lacksStartOffsets() bool {
 	for _, byNumber := range t.topics {
 		for _, l := range byNumber {
 			if l.end > 0 && l.start < 0 {
@@ -123,8 +120,8 @@ func (t *loadTable) sinceEver() bool {
 	return false
 }
 
-// doubt warns of what is not known of a topic's partitions.
-func (t *loadTable) doubt(in *intake, p PartitionLoads) {
+// warnIncomplete warns about missing partitions and values.
+func (t *loadTable) warnIncomplete(in *collector, p PartitionLoads) {
 	topic := "the topic"
 	if p.Topic != "" {
 		topic = "topic " + quote([]byte(p.Topic))
@@ -140,32 +137,33 @@ func (t *loadTable) doubt(in *intake, p PartitionLoads) {
 		lag -= min(l.lag, 0)
 	}
 	for _, u := range []struct {
-		has  bool
-		n    int64
-		what string
+		has   bool
+		n     int64
+		label string
 	}{{p.HasRecords, end, "end offset"}, {p.HasBytes, bytes, "size"}, {p.HasLag, lag, "lag"}} {
 		if u.has && u.n > 0 {
-			in.warn("%s has %s with unknown %s, counted as 0", topic, units.Plural(u.n, "partition"), u.what)
+			in.warn("%s has %s with unknown %s, counted as 0", topic, units.Plural(u.n, "partition"), u.label)
 		}
 	}
 }
 
-// readLoadLines reads an input of one load a line. Blank lines are passed over.
-func readLoadLines(src *source, in *intake, parse func(line []byte) *ReadError) error {
+// forEachLine calls parse for each line, skipping blank lines and status messages. It adds
+// positions to errors.
+func forEachLine(src *source, in *collector, parse func(line []byte) *ReadError) error {
 	in.announce()
 	lines := linesOf(src, nil)
 	for number, line := range lines.All() {
 		if len(line) == 0 || isToolMessage(line) {
 			continue
 		}
-		wrong := parse(line)
-		if wrong != nil {
-			wrong.Name, wrong.Line = src.name, number
-			if wrong.Text == "" {
-				wrong.Text = quote(line)
+		readErr := parse(line)
+		if readErr != nil {
+			readErr.Name, readErr.Line = src.name, number
+			if readErr.Text == "" {
+				readErr.Text = quote(line)
 			}
 		}
-		if err := in.tolerate(wrong); err != nil {
+		if err := in.tolerate(readErr); err != nil {
 			return err
 		}
 	}
@@ -182,7 +180,7 @@ func (t *loadTable) parseLag(text []byte) (int64, *ReadError) {
 	return parseCount(text, "lag", "records")
 }
 
-// isTopic reports whether text is a legal name of a topic.
+// isTopic reports whether text is a valid topic name.
 func isTopic(text []byte) bool {
 	const longest = 249 // bytes, org.apache.kafka.common.internals.Topic
 	for _, c := range text {
@@ -197,7 +195,7 @@ func isTopic(text []byte) bool {
 var noLoad = load{start: unknownLoad, end: unknownLoad, bytes: unknownLoad, lag: unknownLoad}
 
 // addLoad adds a partition that the input may list only once.
-func (in *intake) addLoad(key loadKey, partition int, l load) *ReadError {
+func (in *collector) addLoad(key loadKey, partition int, l load) *ReadError {
 	t := &in.loads
 	switch {
 	case t.topics[key][partition] != nil:
@@ -217,10 +215,10 @@ func (in *intake) addLoad(key loadKey, partition int, l load) *ReadError {
 }
 
 // maxLoad keeps the largest value of a quantity that every replica reports, because followers may be behind.
-func (in *intake) maxLoad(key loadKey, partition int, q quantity, value int64) *ReadError {
+func (in *collector) maxLoad(key loadKey, partition int, q quantity, value int64) *ReadError {
 	if in.loads.topics[key][partition] == nil {
-		if wrong := in.addLoad(key, partition, noLoad); wrong != nil {
-			return wrong
+		if readErr := in.addLoad(key, partition, noLoad); readErr != nil {
+			return readErr
 		}
 	}
 	at := in.loads.topics[key][partition].at(q)

@@ -48,7 +48,6 @@ go_goroutines 12
 up{} NaN
 `
 
-// writeLoads writes loads out for comparison.
 func writeLoads(all []PartitionLoads) []string {
 	var lines []string
 	for _, p := range all {
@@ -71,10 +70,10 @@ func writeLoads(all []PartitionLoads) []string {
 }
 
 func TestReadLoads(t *testing.T) {
-	const everWritten = "x: end offsets count every record ever written; with retention, compaction or transactions a partition holds fewer: " +
-		"for what it holds subtract the earliest offsets (kafka-get-offsets --time earliest)"
+	const everWritten = "x: end offsets include deleted and compacted records; " +
+		"for retained records, subtract kafka-get-offsets --time earliest"
 	for _, test := range []struct {
-		what     string
+		label    string
 		format   Format
 		detected Format
 		input    string
@@ -101,24 +100,24 @@ func TestReadLoads(t *testing.T) {
 			everWritten,
 		}},
 	} {
-		t.Run(test.what, func(t *testing.T) {
-			for how, r := range map[string]io.Reader{
+		t.Run(test.label, func(t *testing.T) {
+			for mode, r := range map[string]io.Reader{
 				"at once":      strings.NewReader(test.input),
 				"byte by byte": iotest.OneByteReader(strings.NewReader(test.input)),
 			} {
 				_, loads, sum, err := ReadEither(r, "x", Options{Format: test.format})
 				if err != nil {
-					t.Fatalf("%s: %v", how, err)
+					t.Fatalf("%s: %v", mode, err)
 				}
 				got := writeLoads(loads)
 				if diff := cmp.Diff(test.want, got); diff != "" {
-					t.Errorf("%s (-want +got):\n%s", how, diff)
+					t.Errorf("%s (-want +got):\n%s", mode, diff)
 				}
 				if diff := cmp.Diff(test.warnings, sum.Warnings); diff != "" {
-					t.Errorf("%s (-want +got):\n%s", how, diff)
+					t.Errorf("%s (-want +got):\n%s", mode, diff)
 				}
 				if sum.Format != test.format || sum.Rows == 0 || sum.Layout == "" {
-					t.Errorf("%s: summary %+v", how, sum)
+					t.Errorf("%s: summary %+v", mode, sum)
 				}
 			}
 			_, sum, err := Read(strings.NewReader(test.input), "x", Options{})
@@ -139,20 +138,20 @@ func TestReadLoads(t *testing.T) {
 func TestReadLoadsErrors(t *testing.T) {
 	deep := `{"brokers":1,"a":` + strings.Repeat("[", 10_000)
 	for _, test := range []struct {
-		what    string
+		label   string
 		options Options
 		input   string
 		want    string
 	}{
 		{"get-offsets, twice", Options{Format: GetOffsets}, "a:0:1\na:0:1\n", `x:2: "a:0:1": partition 0 is listed twice; pass the output of a single run`},
-		{"get-offsets, fields", Options{Format: GetOffsets}, "a:0:1:2\n", `x:1:1: "a:0:1:2": want topic:partition:offset; if these are keys, say --input-format keys`},
-		{"get-offsets, partition", Options{Format: GetOffsets}, "a:x:1\n", `x:1:3: partition "x": not a partition; want a whole number from 0`},
-		{"get-offsets, offset", Options{Format: GetOffsets}, "a:0:-1\n", `x:1:5: offset "-1": negative, so not a number of records`},
-		{"consumer-groups, no header", Options{Format: ConsumerGroups}, "billing orders 3 1000 1250 250 c-1 /10.0.0.1 app\n", `x:1: header "billing orders 3 1000 1250 250 c-1 /10.0.0.1 app": there is no header with TOPIC, PARTITION and LAG above; give the whole output of kafka-consumer-groups --describe --group …`},
-		{"consumer-groups, spaces", Options{}, "GROUP TOPIC PARTITION LAG\na b c 1 2\n", `x:2: partition "c": not a partition; a name with spaces moves the columns`},
+		{"get-offsets, fields", Options{Format: GetOffsets}, "a:0:1:2\n", `x:1:1: "a:0:1:2": want topic:partition:offset; if these are keys, use --input-format keys`},
+		{"get-offsets, partition", Options{Format: GetOffsets}, "a:x:1\n", `x:1:3: partition "x": not a partition; want a non-negative integer`},
+		{"get-offsets, offset", Options{Format: GetOffsets}, "a:0:-1\n", `x:1:5: offset "-1": negative number of records`},
+		{"consumer-groups, no header", Options{Format: ConsumerGroups}, "billing orders 3 1000 1250 250 c-1 /10.0.0.1 app\n", `x:1: header "billing orders 3 1000 1250 250 c-1 /10.0.0.1 app": want a header with TOPIC, PARTITION and LAG first; pass the whole output of kafka-consumer-groups --describe --group …`},
+		{"consumer-groups, spaces", Options{}, "GROUP TOPIC PARTITION LAG\na b c 1 2\n", `x:2: partition "c": not a partition; check for a group name that contains spaces`},
 		{"consumer-groups, columns", Options{}, "GROUP TOPIC PARTITION LAG\na b 1\n", `x:2: "a b 1": 3 columns, too few for the header above`},
 		{"consumer-groups, lag", Options{}, "GROUP TOPIC PARTITION LAG\na b 1 x\n", `x:2: lag "x": not a whole number of records; write digits only`},
-		{"topics-describe", Options{Format: TopicsDescribe}, "Topic: a Leader: 1\n", `x:1: "Topic: a Leader: 1": does not name a partition; give the output of kafka-topics --describe`},
+		{"topics-describe", Options{Format: TopicsDescribe}, "Topic: a Leader: 1\n", `x:1: "Topic: a Leader: 1": does not name a partition; pass the output of kafka-topics --describe`},
 		{"log-dirs, cut off", Options{Format: LogDirs}, logDirsOutput[:300], `x:3: the JSON ends in the middle of a value; check whether the input was truncated`},
 		{"log-dirs, name", Options{Format: LogDirs}, `{"brokers":[{"logDirs":[{"partitions":[{"partition":"7"}]}]}]}`, `x:1: partition "7": want topic-partition`},
 		{"log-dirs, nested", Options{Format: LogDirs}, deep, `x:1: invalid character '[' exceeded max depth; pass the unmodified output of kafka-log-dirs --describe`},
@@ -161,7 +160,7 @@ func TestReadLoadsErrors(t *testing.T) {
 		{"prometheus, value", Options{Format: Prometheus}, "kafka_log_log_size{} x\n", `x:1: "kafka_log_log_size{} x": expected float as value, got "x"`},
 		{"prometheus, others", Options{Format: Prometheus}, "a 1\n", `no partitions in x; the input is empty`},
 	} {
-		t.Run(test.what, func(t *testing.T) {
+		t.Run(test.label, func(t *testing.T) {
 			_, _, _, err := ReadEither(strings.NewReader(test.input), "x", test.options)
 			var e *ReadError
 			if !errors.As(err, &e) {
@@ -189,9 +188,9 @@ func TestReadEither(t *testing.T) {
 	}
 }
 
-// TestOddOffsets: up to a tenth of odd lines among those of kafka-get-offsets are
-// errors of these lines; with more, or where nothing counts up, all are keys.
-func TestOddOffsets(t *testing.T) {
+// TestMalformedOffsets checks that kafka-get-offsets output is still detected with up to 10% of
+// bad lines.
+func TestMalformedOffsets(t *testing.T) {
 	lines := func(n int, change func(i int, line string) string) string {
 		text := ""
 		for i := range n {
@@ -199,7 +198,7 @@ func TestOddOffsets(t *testing.T) {
 		}
 		return text
 	}
-	odd := func(with string, at ...int) func(int, string) string {
+	malformed := func(with string, at ...int) func(int, string) string {
 		return func(i int, line string) string {
 			if slices.Contains(at, i) {
 				return with
@@ -207,25 +206,25 @@ func TestOddOffsets(t *testing.T) {
 			return line
 		}
 	}
-	for what, test := range map[string]struct{ input, want string }{
-		"a cut line":           {lines(12, odd("orders:3", 3)), `x:4:1: "orders:3": want topic:partition:offset; if these are keys, say --input-format keys`},
-		"the first":            {lines(12, odd("WARN: no leader", 0)), `x:1:1: "WARN: no leader": want topic:partition:offset`},
-		"the last":             {lines(10, odd("orders:9:-1", 9)), `x:10:10: offset "-1": negative`},
-		"a bad partition":      {lines(12, odd("orders:x:5", 7)), `x:8:8: partition "x": not a partition`},
-		"two of twelve":        {lines(12, odd("hello", 3, 5)), ""},
-		"one of nine":          {lines(9, odd("hello", 3)), ""},
+	for label, test := range map[string]struct{ input, want string }{
+		"a cut line":           {lines(12, malformed("orders:3", 3)), `x:4:1: "orders:3": want topic:partition:offset; if these are keys, use --input-format keys`},
+		"the first":            {lines(12, malformed("WARN: no leader", 0)), `x:1:1: "WARN: no leader": want topic:partition:offset`},
+		"the last":             {lines(10, malformed("orders:9:-1", 9)), `x:10:10: offset "-1": negative`},
+		"a bad partition":      {lines(12, malformed("orders:x:5", 7)), `x:8:8: partition "x": not a partition`},
+		"two of twelve":        {lines(12, malformed("hello", 3, 5)), ""},
+		"one of nine":          {lines(9, malformed("hello", 3)), ""},
 		"keys with two colons": {lines(40, func(i int, line string) string { return fmt.Sprintf("user:%d:%d", i*7, i) }), `x:1: "user:0:0": the lines could be topic:partition:offset`},
 		"equal numbers":        {lines(40, func(i int, line string) string { return fmt.Sprintf("user:17:%d", i) }), ""},
 	} {
 		keys, loads, _, err := ReadEither(strings.NewReader(test.input), "x", Options{})
 		if test.want == "" {
 			if err != nil || keys == nil {
-				t.Errorf("%s: keys %v, loads %v, error %v; want keys", what, keys, loads, err)
+				t.Errorf("%s: keys %v, loads %v, error %v; want keys", label, keys, loads, err)
 			}
 			continue
 		}
 		if err == nil || !strings.HasPrefix(err.Error(), test.want) {
-			t.Errorf("%s: error %v, want %s", what, err, test.want)
+			t.Errorf("%s: error %v, want %s", label, err, test.want)
 		}
 	}
 }

@@ -50,14 +50,14 @@ func findLoadColumns(t table, names Columns) (c loadColumns, ok bool) {
 	return c, !hasKey && names.missing(header) == nil && c.partition >= 0 && max(c.count, c.bytes, c.lag) >= 0
 }
 
-func readLoadTable(src *source, in *intake) error {
+func readLoadTable(src *source, in *collector) error {
 	t, _ := src.sample(sampleSize).table()
 	c, ok := findLoadColumns(t, in.Columns)
 	if !ok {
 		return &ReadError{Name: src.name, Line: 1, Problem: "want the column partition and one of count, bytes and lag"}
 	}
 	src.skipExcelSeparator()
-	return readLoadLines(src, in, func(line []byte) *ReadError {
+	return forEachLine(src, in, func(line []byte) *ReadError {
 		if c.hasHeader && !in.header {
 			in.header = true
 			return nil
@@ -72,26 +72,26 @@ func readLoadTable(src *source, in *intake) error {
 	})
 }
 
-func (c loadColumns) add(in *intake, cells []string) *ReadError {
+func (c loadColumns) add(in *collector, cells []string) *ReadError {
 	cell := func(i int) []byte {
 		if i < 0 {
 			return nil
 		}
 		return []byte(strings.TrimSpace(cells[i]))
 	}
-	n, wrong := parsePartition(cell(c.partition))
+	n, readErr := parsePartition(cell(c.partition))
 	row := load{end: unknownLoad, bytes: unknownLoad, lag: unknownLoad}
-	if wrong == nil && c.count >= 0 {
-		row.end, wrong = parseCount(cell(c.count), countColumn, "records")
+	if readErr == nil && c.count >= 0 {
+		row.end, readErr = parseCount(cell(c.count), countColumn, "records")
 	}
-	if wrong == nil && c.bytes >= 0 {
-		row.bytes, wrong = parseCount(cell(c.bytes), bytesColumn, "bytes")
+	if readErr == nil && c.bytes >= 0 {
+		row.bytes, readErr = parseCount(cell(c.bytes), bytesColumn, "bytes")
 	}
-	if wrong == nil && c.lag >= 0 {
-		row.lag, wrong = in.loads.parseLag(cell(c.lag))
+	if readErr == nil && c.lag >= 0 {
+		row.lag, readErr = in.loads.parseLag(cell(c.lag))
 	}
-	if wrong != nil {
-		return wrong
+	if readErr != nil {
+		return readErr
 	}
 	return in.addLoad(loadKey{topic: string(cell(c.topic))}, n, row)
 }

@@ -96,10 +96,10 @@ func (l limitedReader) Read(p []byte) (int, error) {
 
 // checkMemory checks the limit in formats that decompress their own data. It is called
 // for each row with the size of its key.
-func (in *intake) checkMemory(bytes int) error {
+func (in *collector) checkMemory(bytes int) error {
 	const rowBytes = 32
 	if err := in.Memory.check(rowBytes + bytes); err != nil {
-		in.stopped = fmt.Errorf("%s: %w", in.name, err)
+		in.fatal = fmt.Errorf("%s: %w", in.name, err)
 	}
-	return in.stopped
+	return in.fatal
 }

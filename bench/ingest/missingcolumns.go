@@ -7,68 +7,61 @@ import (
 	"strings"
 )
 
-// This file makes the errors of columns that are not there. Who exports a table cannot
-// always rename its columns, so that each says what to give --columns.
-
-// shownColumns is how many columns an error lists: enough to find the right one in a
-// table that is not easily looked at.
+// shownColumns is the maximum number of column names in an error.
 const shownColumns = 40
 
 // missing returns an error if the user named a column that a header does not have.
 func (c Columns) missing(header []string) *ReadError {
 	for _, r := range c.roles() {
 		if _, ok := c.find(header, r); !ok {
-			return c.lacks(r, header)
+			return c.missingColumnError(r, header)
 		}
 	}
 	return nil
 }
 
-// lacks returns the error of a header without the column that the user named for a role.
-func (c Columns) lacks(r role, header []string) *ReadError {
-	name := *c.of(r)
-	*c.of(r) = ""
+// missingColumnError reports that the column selected for a role is not in the header.
+func (c Columns) missingColumnError(r role, header []string) *ReadError {
+	name := *c.field(r)
+	*c.field(r) = ""
 	return &ReadError{
-		Field: "header", Problem: fmt.Sprintf("no column is named %s, the columns are %s", quote([]byte(name)), listed(header, shownColumns)),
-		Fix: fmt.Sprintf("name the one that is the %s, as in %s", roleNames[r], c.suggest(header, r)),
+		Field: "header", Problem: fmt.Sprintf("no column is named %s, the columns are %s", quote([]byte(name)), quoteList(header, shownColumns)),
+		Fix: fmt.Sprintf("choose the %s column, as in %s", roleNames[r], c.suggest(header, r)),
 	}
 }
 
-// noKey returns the error of a header without a column named key.
-func (c Columns) noKey(header []string) *ReadError {
+func (c Columns) noKeyError(header []string) *ReadError {
 	return &ReadError{
-		Field: "header", Problem: "no column is named key, the columns are " + listed(header, shownColumns),
-		Fix: "say which one is the key, as in " + c.suggestKey(header),
+		Field: "header", Problem: "no column is named key, the columns are " + quoteList(header, shownColumns),
+		Fix: "choose the key column, as in " + c.suggestKey(header),
 	}
 }
 
-// noPair returns the error of a header without a column named key or without one named
-// partition, where both are needed.
-func (c Columns) noPair(header []string) *ReadError {
+// noPairError reports that the key or partition column is missing where both are required.
+func (c Columns) noPairError(header []string) *ReadError {
 	lacks := slices.DeleteFunc([]role{keyRole, partitionRole}, func(r role) bool {
 		_, ok := c.find(header, r)
 		return ok
 	})
 	return &ReadError{
-		Field: "header", Problem: "no columns named key and partition, the columns are " + listed(header, shownColumns),
-		Fix: "say which ones they are, as in " + c.suggest(header, lacks...) + ", or have key,partition without a header",
+		Field: "header", Problem: "no columns named key and partition, the columns are " + quoteList(header, shownColumns),
+		Fix: "choose them, as in " + c.suggest(header, lacks...) + " or pass key,partition without a header",
 	}
 }
 
-// suggest returns the flag --columns with columns that the header has: those named
-// already, and for each of the roles one that looks like it.
+// suggest returns a --columns flag that adds the most likely column for each of the roles.
 func (c Columns) suggest(header []string, roles ...role) string {
 	for _, r := range roles {
 		name := c.likely(header, r)
 		if name == "" {
-			name, _ = c.find(header, r) // that of the standard name
+			name, _ = c.find(header, r) // Fall back to the standard name.
 		}
-		*c.of(r) = cmp.Or(name, "NAME")
+		*c.field(r) = cmp.Or(name, "NAME")
 	}
 	return "--columns " + ShellQuote(c.String())
 }
 
-// suggestKey is suggest for the key, and for the count if a column looks like one.
+// suggestKey suggests a key column, and also a count column if one is likely.
 func (c Columns) suggestKey(header []string) string {
 	if _, counted := c.find(header, countRole); !counted {
 		c.Count = c.likely(header, countRole)
@@ -86,7 +79,7 @@ func (c Columns) find(header []string, want role) (name string, ok bool) {
 	return "", false
 }
 
-// likely returns a column that may have a role, nothing if none looks like it.
+// likely guesses the column for a role from its name. It returns "" if no name fits.
 func (c Columns) likely(header []string, r role) string {
 	fits := map[role][]func(name string) bool{
 		keyRole: {
@@ -109,7 +102,7 @@ func (c Columns) likely(header []string, r role) string {
 	return ""
 }
 
-// ShellQuote returns a word as a shell takes it: in single quotes if it needs them.
+// ShellQuote quotes a word for a POSIX shell if necessary.
 func ShellQuote(word string) string {
 	plain := func(c rune) bool {
 		return c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || strings.ContainsRune("_-=,.:/+@%", c)

@@ -16,7 +16,7 @@ type Observed struct {
 	Complete bool                     // every record of the input has a partition
 
 	keys     *partition.KeyTable
-	encoding partition.KeyEncoding // of keys
+	encoding partition.KeyEncoding // already applied to keys
 	placed   keyPartitions         // empty for a profile
 	saved    *profile.Producer     // from a profile
 }
@@ -51,8 +51,8 @@ func (k *keyPartitions) add(key int, t profile.PartitionTotal) {
 // HasKeys reports whether the partitions of individual keys are known. A profile only has totals.
 func (o *Observed) HasKeys() bool { return len(o.placed.first) > 0 }
 
-// AppendKey appends the load of key i on each partition it was read from. The index is
-// that of the key table read from the same input. Loads are exact only if o is Complete.
+// AppendKey appends the load of key i on each partition it was read from. The index refers to the
+// key table of the same input. Loads are exact only if o is Complete.
 func (o *Observed) AppendKey(dst []profile.PartitionTotal, i int) []profile.PartitionTotal {
 	if i >= len(o.placed.first) || o.placed.first[i] == 0 {
 		return dst
@@ -119,10 +119,10 @@ func (o *Observed) producer(likely partition.KeyEncoding) (*profile.Producer, st
 }
 
 // notePartition records the partition of a row whose key has the given index, or -1 for none.
-func (in *intake) notePartition(key int, r *row) {
+func (in *collector) notePartition(key int, r *row) {
 	t := profile.PartitionTotal{Partition: r.observed - 1, Records: r.records, Bytes: r.bytes}
 	if err := in.totals.Add(t); err != nil {
-		in.stopped = fmt.Errorf("%s: %w", in.name, err)
+		in.fatal = fmt.Errorf("%s: %w", in.name, err)
 	}
 	if key >= 0 {
 		in.placed.add(key, t)
@@ -130,7 +130,7 @@ func (in *intake) notePartition(key int, r *row) {
 }
 
 // observed returns the partitions of an input with the given number of records, or nil.
-func (in *intake) observed(keys *partition.KeyTable, records int64) *Observed {
+func (in *collector) observed(keys *partition.KeyTable, records int64) *Observed {
 	if len(in.totals) == 0 {
 		return nil
 	}

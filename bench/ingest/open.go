@@ -13,11 +13,11 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// A compression is a way of compressing a whole file.
+// A compression is a supported file compression format.
 type compression struct {
 	name      string
-	extension string   // of file names, lower case
-	magic     []string // any of these begins a file
+	extension string   // lower case
+	magic     []string // possible file signatures
 	open      func(io.Reader) (io.ReadCloser, error)
 }
 
@@ -26,12 +26,11 @@ var compressions = []compression{
 	{name: "zstd", extension: ".zst", magic: []string{"\x28\xB5\x2F\xFD"}, open: openZstd},
 }
 
-// longestMagic is the length of the longest magic, in bytes.
+// longestMagic is the length of the longest file signature, in bytes.
 const longestMagic = 16
 
-// foreign are formats whose bytes would otherwise pass for strange keys. Each magic
-// has bytes or a length that no list of keys begins with by accident.
-var foreign = []struct{ name, magic, fix string }{
+// unsupportedFiles lists signatures of file types that must not be mistaken for keys.
+var unsupportedFiles = []struct{ name, magic, fix string }{
 	{"xz data", "\xFD7zXZ\x00", "decompress it with xz -dc"},
 	{"bzip2 data", "BZh91AY&SY", "decompress it with bzip2 -dc"},
 	{"lz4 data", "\x04\x22\x4D\x18", "decompress it with lz4 -dc"},
@@ -41,15 +40,12 @@ var foreign = []struct{ name, magic, fix string }{
 	{"an SQLite database", "SQLite format 3\x00", "export it: sqlite3 -csv"},
 }
 
-// zstdWindow is the largest window that a zstd file may ask for, in bytes: what
-// the zstd command grants without being told otherwise, so that a crafted file
-// cannot take gigabytes.
+// zstdWindow limits decoder memory, in bytes. It equals the default limit of the zstd command.
 const zstdWindow = 128 << 20
 
-// Open opens the file at path for reading, or stdin if path is "-". What is
-// compressed with gzip or zstd comes out decompressed; that is recognised by
-// its first bytes, whatever it is called. A file whose name ends in .gz or .zst
-// must be compressed. Closing the result closes the file, but not stdin.
+// Open opens a file, or stdin if path is "-". It detects gzip and zstd from the content and
+// decompresses them. It fails for other archive formats, and for uncompressed files named .gz or
+// .zst. Closing the result does not close stdin.
 func Open(path string, stdin io.Reader) (io.ReadCloser, error) {
 	if path == "-" {
 		return decompress(io.NopCloser(stdin), path)
@@ -66,27 +62,26 @@ func Open(path string, stdin io.Reader) (io.ReadCloser, error) {
 	return r, nil
 }
 
-// decompress returns what file holds, decompressed if it is compressed.
 func decompress(file io.ReadCloser, path string) (io.ReadCloser, error) {
-	// The decompressors read from the same buffer, so it is a large one.
+	// The buffer is large because the decompressors also read through it.
 	buffered := bufio.NewReaderSize(file, 64<<10)
 	start, err := buffered.Peek(longestMagic)
 	if err != nil && err != io.EOF {
-		return nil, err // says which file
+		return nil, err // The error already names the file.
 	}
 	for _, c := range compressions {
-		if !c.begins(start) {
+		if !c.matches(start) {
 			continue
 		}
 		r, err := c.open(buffered)
 		if err != nil {
-			return nil, fmt.Errorf("%s: %w", shownName(path), c.wrap(err))
+			return nil, fmt.Errorf("%s: %w", displayName(path), c.wrap(err))
 		}
 		return &decompressor{c, r, file}, nil
 	}
-	for _, other := range foreign {
+	for _, other := range unsupportedFiles {
 		if bytes.HasPrefix(start, []byte(other.magic)) {
-			return nil, fmt.Errorf("%s: this is %s, which is not read directly; %s", shownName(path), other.name, other.fix)
+			return nil, fmt.Errorf("%s: this is %s, which is not supported; %s", displayName(path), other.name, other.fix)
 		}
 	}
 	for _, c := range compressions {
@@ -94,10 +89,10 @@ func decompress(file io.ReadCloser, path string) (io.ReadCloser, error) {
 			return nil, fmt.Errorf("%s: the name ends in %s, but this is not %s data; rename it if it is not compressed", path, c.extension, c.name)
 		}
 	}
-	return &plain{buffered, file}, nil
+	return &plainFile{buffered, file}, nil
 }
 
-func (c compression) begins(start []byte) bool {
+func (c compression) matches(start []byte) bool {
 	for _, magic := range c.magic {
 		if bytes.HasPrefix(start, []byte(magic)) {
 			return true
@@ -116,13 +111,12 @@ func openZstd(r io.Reader) (io.ReadCloser, error) {
 	return d.IOReadCloser(), nil
 }
 
-// A plain is a file read as it is.
-type plain struct {
+// A plainFile is an uncompressed input.
+type plainFile struct {
 	io.Reader
 	io.Closer
 }
 
-// A decompressor is a file read decompressed.
 type decompressor struct {
 	compression
 	r    io.ReadCloser
@@ -137,16 +131,15 @@ func (d *decompressor) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// Close closes the file. What a decompressor's own Close may say is the error that
-// Read has given before.
+// Close ignores the decompressor's error, which Read has already returned.
 func (d *decompressor) Close() error {
 	d.r.Close()
 	return d.file.Close()
 }
 
-// A compressionError says that compressed data ends early or is damaged.
+// A compressionError reports truncated or corrupt compressed data.
 type compressionError struct {
-	name string // of the compression
+	name string
 	err  error
 }
 
@@ -154,7 +147,7 @@ func (c compression) wrap(err error) error { return &compressionError{c.name, er
 
 func (e *compressionError) Error() string {
 	if errors.Is(e.err, io.ErrUnexpectedEOF) {
-		return fmt.Sprintf("the %s data ends too early: the file was cut off", e.name)
+		return fmt.Sprintf("the %s data ends too early: the file is truncated", e.name)
 	}
 	return fmt.Sprintf("cannot decompress the %s data: %v", e.name, e.err)
 }

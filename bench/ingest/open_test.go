@@ -88,7 +88,7 @@ func TestOpen(t *testing.T) {
 		{"list.csv.zst", zst},
 		{"list", zst},
 		{"-", zst},
-		{"list.csv.gz", zst}, // the first bytes tell more than the name
+		{"list.csv.gz", zst}, // The content takes precedence over the name.
 		{"two members.gz", append(gzipped(t, openInput[:half]), gzipped(t, openInput[half:])...)},
 		{"two frames.zst", append(zstandard(t, openInput[:half]), zstandard(t, openInput[half:])...)},
 	} {
@@ -111,16 +111,16 @@ func TestOpenDamaged(t *testing.T) {
 			}
 		}
 		changed := bytes.Clone(data)
-		changed[len(changed)-1] ^= 1 // of gzip's length, of zstd's checksum
+		changed[len(changed)-1] ^= 1 // This corrupts gzip's length or zstd's checksum.
 		_, err := openAndRead(t, name, changed)
 		var e *ReadError
 		if !errors.As(err, &e) || e.Fix == "" {
-			t.Errorf("%s with a changed byte: error %v, want a ReadError with what to do", name, err)
+			t.Errorf("%s with a changed byte: error %v, want a ReadError with a fix", name, err)
 		}
 	}
 	_, err := openAndRead(t, "-", gz[:len(gz)-4])
 	if want := "standard input:"; err == nil || !strings.HasPrefix(err.Error(), want) ||
-		!strings.Contains(err.Error(), "the gzip data ends too early: the file was cut off; copy the file again from where it came") {
+		!strings.Contains(err.Error(), "the gzip data ends too early: the file is truncated; copy or export the file again") {
 		t.Errorf("error %v", err)
 	}
 	if !errors.Is(err, io.ErrUnexpectedEOF) {

@@ -11,17 +11,15 @@ import (
 	parquetformat "github.com/parquet-go/parquet-go/format"
 )
 
-// parquetFormat is Parquet with columns named key, count, bytes, tenant and
-// partition in any case and order, and others, which are not read. Keys are
-// strings, byte arrays, UUIDs or integers, whose decimal text is the key. In
-// messages the line is the number of the row.
+// parquetFormat is Parquet with columns named as in CSV. Keys are strings, byte arrays, UUIDs or
+// integers, and the last two are converted to text. Errors give the row number as the line.
 var parquetFormat = format{
 	name:       Parquet,
 	extensions: []string{".parquet"},
 	layout:     "parquet",
 	columns:    true,
 	sniff: func(s sample) (string, bool) {
-		return "because it begins as Parquet does", bytes.HasPrefix(s.text, parquetMagic)
+		return "because it has the Parquet signature", bytes.HasPrefix(s.text, parquetMagic)
 	},
 	read:    readParquet,
 	samples: true,
@@ -33,8 +31,8 @@ var parquetMagic = []byte("PAR1")
 const maxSpool = 16 << 30
 
 // readParquet needs random access, so it copies anything but a regular file to a temporary file.
-func readParquet(src *source, in *intake) error {
-	if p, ok := src.r.(*plain); ok {
+func readParquet(src *source, in *collector) error {
+	if p, ok := src.r.(*plainFile); ok {
 		if file, ok := p.Closer.(*os.File); ok {
 			if info, err := file.Stat(); err == nil && info.Mode().IsRegular() {
 				return readParquetFile(file, info.Size(), in)
@@ -54,10 +52,8 @@ func readParquet(src *source, in *intake) error {
 	return readParquetFile(file, size, in)
 }
 
-// readParquetFile reads a whole file.
-func readParquetFile(file io.ReaderAt, size int64, in *intake) (err error) {
-	// The library trusts what a file says about itself, and panics where a damaged
-	// one contradicts that.
+func readParquetFile(file io.ReaderAt, size int64, in *collector) (err error) {
+	// parquet-go can panic on corrupt files.
 	defer func() {
 		if p := recover(); p != nil {
 			err = damagedParquet(in.name, fmt.Errorf("%v", p))
@@ -73,9 +69,9 @@ func readParquetFile(file io.ReaderAt, size int64, in *intake) (err error) {
 		return damagedParquet(in.name, err)
 	}
 	p := &parquetReader{in: in, file: file}
-	if wrong := p.columns(f.Root()); wrong != nil {
-		wrong.Name = in.name
-		return wrong
+	if readErr := p.columns(f.Root()); readErr != nil {
+		readErr.Name = in.name
+		return readErr
 	}
 	in.announce()
 	for i, group := range f.RowGroups() {
@@ -87,10 +83,10 @@ func readParquetFile(file io.ReaderAt, size int64, in *intake) (err error) {
 }
 
 func damagedParquet(name string, err error) error {
-	return &ReadError{Name: name, Problem: "not readable as Parquet: " + escaped(err.Error()), Fix: "is the file whole, and not encrypted?", Err: err}
+	return &ReadError{Name: name, Problem: "not readable as Parquet: " + escaped(err.Error()), Fix: "check that the file is complete and not encrypted", Err: err}
 }
 
-// escaped returns text that may come from an input, fit for a terminal.
+// escaped is like quote without the quotation marks.
 func escaped(text string) string {
 	q := quote([]byte(text))
 	return q[1 : len(q)-1]
@@ -98,30 +94,29 @@ func escaped(text string) string {
 
 // A parquetReader reads only the columns that have a role.
 type parquetReader struct {
-	in   *intake
+	in   *collector
 	used []*parquetColumn
 	file io.ReaderAt
 	line int // number of the current row, from 1
 }
 
-// columns finds the columns by their names.
 func (p *parquetReader) columns(root *parquet.Column) *ReadError {
 	var header []string
 	for _, c := range root.Columns() {
 		header = append(header, c.Name())
 	}
 	p.in.Columns = p.in.Columns.resolve(header)
-	index, wrong := p.in.Columns.index(header, p.in.collect != nil)
-	if wrong != nil {
-		return wrong
+	index, readErr := p.in.Columns.index(header, p.in.profile != nil)
+	if readErr != nil {
+		return readErr
 	}
 	for _, r := range roleOrder {
 		if index[r] < 0 {
 			continue
 		}
-		column, wrong := newParquetColumn(root.Columns()[index[r]], r)
-		if wrong != nil {
-			return wrong
+		column, readErr := newParquetColumn(root.Columns()[index[r]], r)
+		if readErr != nil {
+			return readErr
 		}
 		p.used = append(p.used, column)
 	}
@@ -149,23 +144,23 @@ func (p *parquetReader) group(group parquet.RowGroup, m *parquetformat.RowGroup)
 func (p *parquetReader) row() error {
 	p.line++
 	r := row{records: 1}
-	var wrong *ReadError
+	var readErr *ReadError
 	for _, c := range p.used {
 		v, err := c.next()
 		if err != nil {
 			return damagedParquet(p.in.name, fmt.Errorf("column %s: %w", c.name, err))
 		}
-		if wrong == nil {
-			wrong = c.set(p.in, &r, v)
+		if readErr == nil {
+			readErr = c.set(p.in, &r, v)
 		}
 	}
-	if wrong == nil {
-		if wrong = p.in.add(r); wrong != nil {
-			wrong.Text = quote(r.key)
+	if readErr == nil {
+		if readErr = p.in.add(r); readErr != nil {
+			readErr.Text = quote(r.key)
 		}
 	}
-	if wrong != nil {
-		wrong.Name, wrong.Line = p.in.name, p.line
+	if readErr != nil {
+		readErr.Name, readErr.Line = p.in.name, p.line
 	}
-	return cmp.Or(p.in.tolerate(wrong), p.in.checkMemory(len(r.key)))
+	return cmp.Or(p.in.tolerate(readErr), p.in.checkMemory(len(r.key)))
 }

@@ -60,10 +60,10 @@ func TestParquet(t *testing.T) {
 		Key uuid.UUID `parquet:"key,uuid"`
 	}
 	for _, test := range []struct {
-		what, input string
-		options     Options
-		layout      string
-		want        string
+		label, input string
+		options      Options
+		layout       string
+		want         string
 	}{
 		{
 			"key list", parquetOf(t, []list{
@@ -80,7 +80,7 @@ func TestParquet(t *testing.T) {
 		{"unsigned", parquetOf(t, []unsigned{{1<<64 - 1, 3}}), Options{}, "parquet: key, tenant (each row counts 1)", `"18446744073709551615" 1 0 3`},
 		{"UUIDs", parquetOf(t, []ids{{uuid.MustParse("0b8cbd5e-1f1c-4b53-9d4c-6a8f5ee8a0f1")}}), Options{}, "parquet: key (each row counts 1)", `"0b8cbd5e-1f1c-4b53-9d4c-6a8f5ee8a0f1" 1 0`},
 	} {
-		t.Run(test.what, func(t *testing.T) {
+		t.Run(test.label, func(t *testing.T) {
 			for _, name := range []string{"-", "x.parquet", "x.PARQUET.gz"} {
 				table, sum, err := Read(strings.NewReader(test.input), name, test.options)
 				if err != nil {
@@ -128,11 +128,11 @@ func TestParquetErrors(t *testing.T) {
 	}
 	good := parquetOf(t, []counts{{"a", ptr(1.0)}, {"b", ptr(2.0)}})
 	for _, test := range []struct {
-		what, input string
-		options     Options
-		want        string
+		label, input string
+		options      Options
+		want         string
 	}{
-		{"no key", parquetOf(t, []noKey{{"a", 1}}), Options{}, `no column is named key, the columns are "id", "total" in x; say which one is the key, as in --columns key=id,count=total`},
+		{"no key", parquetOf(t, []noKey{{"a", 1}}), Options{}, `no column is named key, the columns are "id", "total" in x; choose the key column, as in --columns key=id,count=total`},
 		{"twice", parquetOf(t, []twice{{"a", "b"}}), Options{}, `duplicate column "Key" in x; rename one of them`},
 		{"times", parquetOf(t, []when{{time.Now()}}), Options{}, `column key is a TIMESTAMP(isAdjustedToUTC=true,unit=MILLIS) in x; cast it to a string or an integer when exporting`},
 		{"fractions as keys", parquetOf(t, []real{{1.5}}), Options{}, `column key is a DOUBLE in x; cast it to a string or an integer when exporting`},
@@ -141,7 +141,7 @@ func TestParquetErrors(t *testing.T) {
 		{"count in text", parquetOf(t, []textCount{{"a", "1"}}), Options{}, `column count is a STRING in x; cast it to a BIGINT when exporting`},
 		{"fraction", parquetOf(t, []counts{{"a", ptr(1.0)}, {"b", ptr(1.5)}}), Options{}, `x:2: count "1.5": not a whole number of records; write digits only, or skip bad lines with --skip-bad 1`},
 		{"null count", parquetOf(t, []counts{{"a", nil}}), Options{}, `x:1: count "null": not a whole number of records; write digits only`},
-		{"encoding", good, encoded(t, "int32"), `x:1: key "a": not a decimal integer, so not an int32; --key-encoding is int32: name the one in which the keys are written`},
+		{"encoding", good, encoded(t, "int32"), `x:1: key "a": not a decimal integer, so not an int32; --key-encoding is int32: choose the encoding that matches the keys`},
 		{"total", parquetOf(t, []struct {
 			Key   string `parquet:"key"`
 			Count int64  `parquet:"count"`
@@ -151,7 +151,7 @@ func TestParquetErrors(t *testing.T) {
 		{"the magic alone", "PAR1", Options{}, `not readable as Parquet: `},
 		{"not Parquet", "a,1\n", Options{Format: Parquet}, `not readable as Parquet: `},
 	} {
-		t.Run(test.what, func(t *testing.T) {
+		t.Run(test.label, func(t *testing.T) {
 			_, _, err := Read(strings.NewReader(test.input), "x", test.options)
 			var e *ReadError
 			if !errors.As(err, &e) {
@@ -167,7 +167,7 @@ func TestParquetErrors(t *testing.T) {
 	}
 }
 
-// TestParquetSkipsBadRows also crosses the ends of pages, batches and row groups.
+// TestParquetSkipsBadRows also crosses page and row group boundaries.
 func TestParquetSkipsBadRows(t *testing.T) {
 	type record struct {
 		Key   string `parquet:"key,dict"`
@@ -192,16 +192,16 @@ func TestParquetSkipsBadRows(t *testing.T) {
 	if diff := cmp.Diff(content(c.Table()), content(table)); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
-	if diff := cmp.Diff([]string{`x:71: count "-1": negative, so not a number of records; skipped`, `x:5000: count "-1": negative, so not a number of records; skipped`}, sum.Warnings); diff != "" {
+	if diff := cmp.Diff([]string{`x:71: count "-1": negative number of records; skipped`, `x:5000: count "-1": negative number of records; skipped`}, sum.Warnings); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
 
-// TestParquetThroughPipe looks for what the temporary file leaves behind.
+// TestParquetThroughPipe checks that the temporary file is removed and its size is limited.
 func TestParquetThroughPipe(t *testing.T) {
 	dir := t.TempDir()
 	t.Setenv("TMPDIR", dir)
-	text := write(t, Parquet, facts(100))
+	text := encodeRecords(t, Parquet, testRecords(100))
 	for _, input := range []string{text, text[:len(text)-1]} {
 		_, _, err := Read(strings.NewReader(input), "-", Options{})
 		if (err == nil) != (input == text) {
@@ -219,8 +219,8 @@ func TestParquetThroughPipe(t *testing.T) {
 	}
 }
 
-// TestParquetOfOthers reads what other libraries wrote, see testdata.
-func TestParquetOfOthers(t *testing.T) {
+// TestParquetOtherWriters reads files from DuckDB and PyArrow; see testdata/parquet/generate.py.
+func TestParquetOtherWriters(t *testing.T) {
 	all, sums, ids := profile.NewCounter(), profile.NewCounter(), profile.NewCounter()
 	for i := range int64(300) {
 		key := fmt.Appendf(nil, "user-%d", i%7)
@@ -254,11 +254,11 @@ func TestParquetOfOthers(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 			continue
 		}
-		sorted := cmpopts.SortSlices(strings.Compare) // a sum has an order of its own
+		sorted := cmpopts.SortSlices(strings.Compare) // GROUP BY changes the order.
 		if diff := cmp.Diff(content(want.Table()), content(table), sorted); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}
-		if want == all && !slices.Contains(sum.Warnings, path+": rows without bytes, which count as 0: 28") {
+		if want == all && !slices.Contains(sum.Warnings, path+": rows without a size, counted as 0 bytes: 28") {
 			t.Errorf("%s: warnings %q", name, sum.Warnings)
 		}
 	}
@@ -273,7 +273,7 @@ func readFile(tb testing.TB, path string) string {
 }
 
 func TestParquetHugeSizes(t *testing.T) {
-	good := write(t, Parquet, facts(100))
+	good := encodeRecords(t, Parquet, testRecords(100))
 	for _, file := range []string{
 		good[:len(good)-8] + "\xff\xff\xff\x7fPAR1",
 		// The first page header becomes a data page of 1 GiB.

@@ -11,15 +11,15 @@ import (
 	parquetformat "github.com/parquet-go/parquet-go/format"
 )
 
-// A parquetColumn is one column that is used.
+// A parquetColumn reads the values of one column that has a role.
 type parquetColumn struct {
 	name     string
 	role     role
-	index    int // of the leaf
+	index    int // leaf column index
 	kind     parquet.Kind
 	unsigned bool
 	uuid     bool
-	unit     int64 // of a time: so many in a second, 0 if the values tell
+	unit     int64 // timestamp units per second, or perDay; 0 for other types
 
 	reader  parquet.ColumnChunkValueReader
 	values  []parquet.Value // unread part of buffer
@@ -31,17 +31,17 @@ type parquetColumn struct {
 func newParquetColumn(c *parquet.Column, r role) (*parquetColumn, *ReadError) {
 	column := &parquetColumn{name: columnName([]byte(c.Name())), role: r}
 	if r == timeRole {
-		return column.ofTime(c)
+		return column.initTime(c)
 	}
-	wrong := &ReadError{Problem: fmt.Sprintf("column %s is repeated or nested", column.name)}
+	readErr := &ReadError{Problem: fmt.Sprintf("column %s is repeated or nested", column.name)}
 	isText := r == keyRole || r == tenantRole
-	wrong.Fix = fmt.Sprintf("cast it to a %s when exporting", map[bool]string{true: "string or an integer", false: "BIGINT"}[isText])
+	readErr.Fix = fmt.Sprintf("cast it to a %s when exporting", map[bool]string{true: "string or an integer", false: "BIGINT"}[isText])
 	if !c.Leaf() || c.Repeated() {
-		return nil, wrong
+		return nil, readErr
 	}
-	wrong.Problem = fmt.Sprintf("column %s is a %s", column.name, escaped(c.Type().String()))
+	readErr.Problem = fmt.Sprintf("column %s is a %s", column.name, escaped(c.Type().String()))
 	column.index, column.kind = c.Index(), c.Type().Kind()
-	whole, decimal := true, false // a date, a time or a fraction may be stored as an integer, too
+	whole, decimal := true, false // Dates, times and decimals may also be stored as integers.
 	if l := c.Type().LogicalType(); l != nil {
 		switch l := l.Value.(type) {
 		case *parquetformat.UUIDType:
@@ -64,14 +64,13 @@ func newParquetColumn(c *parquet.Column, r role) (*parquetColumn, *ReadError) {
 			return column, nil
 		}
 	case parquet.Double, parquet.Float:
-		if !isText { // sum() of some databases
+		if !isText { // DuckDB writes sum() as a double.
 			return column, nil
 		}
 	}
-	return nil, wrong
+	return nil, readErr
 }
 
-// integer reports whether the values are whole numbers.
 func (c *parquetColumn) integer() bool { return c.kind == parquet.Int32 || c.kind == parquet.Int64 }
 
 // next returns the next value, which is valid until the following call.
@@ -89,7 +88,7 @@ func (c *parquetColumn) next() (parquet.Value, error) {
 }
 
 // set stores a value of the column in the row.
-func (c *parquetColumn) set(in *intake, r *row, v parquet.Value) *ReadError {
+func (c *parquetColumn) set(in *collector, r *row, v parquet.Value) *ReadError {
 	if v.IsNull() {
 		return in.setField(r, c.role, []byte("null"), true)
 	}
@@ -102,12 +101,12 @@ func (c *parquetColumn) set(in *intake, r *row, v parquet.Value) *ReadError {
 	case c.unit == 0:
 		return in.setField(r, c.role, text, false)
 	case c.unit == perDay:
-		r.at, err = newMoment(int64(v.Int32())*-perDay, 0)
+		r.at, err = newTimestamp(int64(v.Int32())*-perDay, 0)
 	default:
-		r.at, err = since1970(v.Int64(), c.unit)
+		r.at, err = fromUnix(v.Int64(), c.unit)
 	}
 	if err != nil {
-		return timeProblem(text, err)
+		return timeError(text, err)
 	}
 	return nil
 }

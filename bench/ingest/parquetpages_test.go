@@ -12,8 +12,7 @@ import (
 	"github.com/keyspread/keyspread/bench/profile"
 )
 
-// parquetRows writes rows that make returns and reads them back with Read. It reports
-// whether any chunk was left to the library.
+// parquetRows writes n generated rows and reads them back.
 func parquetRows[T any](t *testing.T, n int, row func(i int) T, options ...parquet.WriterOption) []string {
 	t.Helper()
 	var rows []T
@@ -30,10 +29,8 @@ func parquetRows[T any](t *testing.T, n int, row func(i int) T, options ...parqu
 	return content(table)
 }
 
-// TestParquetEncodings writes the same rows in every encoding, page version and
-// compression, with small pages and several row groups: the table must always be the
-// one that a counter makes of them. The encodings that this package reads itself are
-// among them, and those that it leaves to the library.
+// TestParquetEncodings checks that encoding, page version and compression do not affect the counts.
+// The LZ4 cases fail with parquet-go v0.32.0.
 func TestParquetEncodings(t *testing.T) {
 	type plain struct {
 		Key   string `parquet:"key,plain"`
@@ -59,7 +56,7 @@ func TestParquetEncodings(t *testing.T) {
 		Key   string `parquet:"key,delta"`
 		Count int64  `parquet:"count,delta"`
 	}
-	type half struct { // one column read here, one by the library
+	type half struct {
 		Key   string `parquet:"key,dict"`
 		Count int64  `parquet:"count,delta"`
 	}

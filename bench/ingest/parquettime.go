@@ -8,7 +8,7 @@ import (
 	parquetformat "github.com/parquet-go/parquet-go/format"
 )
 
-// timeRank returns the rank of the column of times that is used.
+// timeRank returns the rank of the preferred time column in a header.
 func (c Columns) timeRank(header []string) int {
 	least := len(timeNames)
 	for _, name := range header {
@@ -19,17 +19,16 @@ func (c Columns) timeRank(header []string) int {
 	return least
 }
 
-// ofTime checks that a column can be read as times: timestamps and dates, or what
-// parseTime takes, as text or as whole numbers.
-func (c *parquetColumn) ofTime(in *parquet.Column) (*parquetColumn, *ReadError) {
-	wrong := &ReadError{
+// initTime accepts timestamps, dates, strings and integers.
+func (c *parquetColumn) initTime(in *parquet.Column) (*parquetColumn, *ReadError) {
+	readErr := &ReadError{
 		Problem: fmt.Sprintf("column %s is repeated or nested", c.name),
-		Fix:     "cast it to a TIMESTAMP when exporting, or leave it out",
+		Fix:     "cast it to a TIMESTAMP when exporting, or omit it",
 	}
 	if !in.Leaf() || in.Repeated() {
-		return nil, wrong
+		return nil, readErr
 	}
-	wrong.Problem = fmt.Sprintf("column %s is a %s, not a time", c.name, escaped(in.Type().String()))
+	readErr.Problem = fmt.Sprintf("column %s is a %s, not a time", c.name, escaped(in.Type().String()))
 	c.index, c.kind = in.Index(), in.Type().Kind()
 	fits := c.kind == parquet.Int64 || c.kind == parquet.Int32 || c.kind == parquet.ByteArray
 	if converted := in.Type().ConvertedType(); converted != nil {
@@ -53,7 +52,7 @@ func (c *parquetColumn) ofTime(in *parquet.Column) (*parquetColumn, *ReadError) 
 		}
 	}
 	if !fits {
-		return nil, wrong
+		return nil, readErr
 	}
 	return c, nil
 }
@@ -61,7 +60,6 @@ func (c *parquetColumn) ofTime(in *parquet.Column) (*parquetColumn, *ReadError) 
 // perDay is the unit of dates, which count days.
 const perDay = -86400
 
-// perSecond returns how many units of a timestamp are in a second.
 func perSecond(unit parquetformat.TimeUnit) int64 {
 	switch unit.Value.(type) {
 	case *parquetformat.MilliSeconds:

@@ -12,23 +12,22 @@ import (
 	"github.com/prometheus/common/model"
 )
 
-// prometheusFormat is metrics of partitions in the text format of Prometheus, as
-// exporters serve them. Other metrics among them are passed over.
+// prometheusFormat is the Prometheus text format. Unknown metrics are ignored.
 var prometheusFormat = format{
 	name:      Prometheus,
-	layout:    "metrics in Prometheus text: topic, partition, offsets, bytes, lag",
+	layout:    "Prometheus metrics: topic, partition, offsets, bytes, lag",
 	sniff:     sniffPrometheus,
 	read:      readPrometheus,
 	loadsOnly: true,
 }
 
-// metrics are those known, by name in lower case.
+// metrics maps lower-case metric names to quantities.
 var metrics = map[string]quantity{
 	// danielqsj/kafka_exporter
 	"kafka_topic_partition_current_offset": endOffset,
 	"kafka_topic_partition_oldest_offset":  startOffset,
 	"kafka_consumergroup_lag":              consumerLag,
-	// Kafka's own beans through the JMX exporter
+	// Kafka's MBeans, through the JMX exporter
 	"kafka_log_log_size":           sizeBytes,
 	"kafka_log_log_logendoffset":   endOffset,
 	"kafka_log_log_logstartoffset": startOffset,
@@ -52,7 +51,7 @@ var (
 )
 
 // sniffPrometheus requires a known metric or a description, because a line such as "user 7" is also a valid metric.
-func sniffPrometheus(s sample) (why string, ok bool) {
+func sniffPrometheus(s sample) (reason string, ok bool) {
 	for line := range s.lines() {
 		if len(line) > 0 && line[0] != '#' && !metricLine.Match(line) {
 			return "", false
@@ -70,9 +69,9 @@ func metricQuantity(line []byte) (quantity, bool) {
 }
 
 // readPrometheus passes the known metrics to the parser one line at a time, because it stops at the first error.
-func readPrometheus(src *source, in *intake) error {
+func readPrometheus(src *source, in *collector) error {
 	parser := expfmt.NewTextParser(model.LegacyValidation)
-	return readLoadLines(src, in, func(line []byte) *ReadError {
+	return forEachLine(src, in, func(line []byte) *ReadError {
 		q, known := metricQuantity(line)
 		if !known {
 			return nil
@@ -95,15 +94,15 @@ func readPrometheus(src *source, in *intake) error {
 	})
 }
 
-func (in *intake) addMetric(q quantity, l map[string]string, value float64) *ReadError {
+func (in *collector) addMetric(q quantity, l map[string]string, value float64) *ReadError {
 	partition := cmp.Or(l["partition"], l["partition_id"], l["redpanda_partition"])
 	if partition == "" {
 		return nil // The metric is a sum over partitions.
 	}
-	n, wrong := parsePartition([]byte(partition))
+	n, readErr := parsePartition([]byte(partition))
 	switch {
-	case wrong != nil:
-		return wrong
+	case readErr != nil:
+		return readErr
 	case value >= 1<<63:
 		return &ReadError{Problem: "the value is too large"}
 	case value < 0 && q == consumerLag:

@@ -10,89 +10,71 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// Options says how to read an input. The zero value detects the format and takes
-// the text of a key as its bytes.
+// Options configures reading. The zero value detects the format and uses raw keys.
 type Options struct {
-	Format   Format                // Auto, also if empty, detects it
-	Encoding partition.KeyEncoding // from the text of a key to its bytes
+	Format   Format                // empty means Auto
+	Encoding partition.KeyEncoding // converts the text of a key to bytes
 
-	// NullMarker is the text that stands for the null key, if HasNullMarker is
-	// set. It may be empty: then an empty line or field is the null key. In CSV and
-	// TSV it counts only without quotes, and an unquoted \N is the null key always.
-	// JSON and Parquet have a null of their own. In lines of kafka-console-consumer
-	// the marker is null unless another one is set, as the tool's own null.literal.
+	// NullMarker is the text of the null key if HasNullMarker is set. It may be empty. In CSV and
+	// TSV it must be unquoted, and an unquoted \N is always null. For kafka-console-consumer it
+	// defaults to "null". JSON and Parquet ignore it.
 	NullMarker    string
 	HasNullMarker bool
 
-	// Columns names those columns that do not have the standard names. Only CSV, TSV,
-	// NDJSON and Parquet have columns: any other format is refused then.
+	// Columns selects columns with non-standard names. It is an error for formats without columns.
 	Columns Columns
 
-	// SkipBad is how many bad lines are left out, each with a warning, before one is
-	// an error. Damage after which the next line cannot be found, such as an
-	// unclosed quote, is an error always.
+	// SkipBad is the number of bad lines to skip, each with a warning. Errors that hide the start
+	// of the next record, such as an unclosed quote, cannot be skipped.
 	SkipBad int
 
-	// Bucket is the width of the buckets of a [Profile]'s timeline, whole seconds; 0
-	// adapts it to the times that occur, see [NewTimeline]. Only [ReadProfile] has one.
+	// Bucket is the timeline's bucket width for [ReadProfile]. See [profile.NewTimeline].
 	Bucket time.Duration
 
 	// Memory limits the memory used for reading. Nil means no limit.
 	Memory *MemoryLimit
 
-	// Note, unless nil, is told in one line each what the user should know at once,
-	// such as the format that was detected.
+	// Note, if set, receives one-line messages during reading, such as the detected format. Calls
+	// never overlap, but may come from another goroutine.
 	Note func(string)
 }
 
-// A Summary says what was read.
+// A Summary describes an input after reading.
 type Summary struct {
-	Format Format // CSV for instance, never Auto
-	Layout string // the format in words, such as `csv with a header: key, count`
+	Format Format // never Auto
+	Layout string // description, such as "csv with a header: key, count"
 
-	Rows    int64 // lines or rows counted, without header, skipped and blank ones
-	Skipped int   // bad lines left out, see Options.SkipBad
-	Keys    int   // distinct keys, 0 from ReadLoads and Samples
+	Rows    int64 // excludes the header, blank lines and skipped lines
+	Skipped int   // see Options.SkipBad
+	Keys    int   // distinct keys; 0 for partition loads and Samples
 
-	HasBytes   bool // there were bytes, in a column or field
-	HasTenant  bool // there were tenants
-	HasNull    bool // the null key occurred
-	SharedKeys int  // keys that occurred under more than one tenant; the table holds the first
+	HasBytes   bool // the input has record sizes
+	HasTenant  bool
+	HasNull    bool
+	SharedKeys int // keys with several tenants; the table keeps the first tenant
 
-	// IntegerKeys says that the input has its keys as whole numbers and not as texts:
-	// an integer column of Parquet, numbers of JSON. They were read as their decimal
-	// text, which the key encoding then turned into bytes.
+	// IntegerKeys reports that the keys have an integer type in Parquet or JSON. The key encoding
+	// was applied to their decimal text.
 	IntegerKeys bool
 
 	// Observed holds the partitions of the records. It is nil if the input has none.
 	Observed *Observed
 
-	// Warnings are doubts about the figures, one sentence each.
+	// Warnings lists reasons why results may be inaccurate.
 	Warnings []string
 }
 
-// Read reads r to its end and returns its distinct keys, in the order of their
-// first occurrence, with their exact numbers of records. Name is used in messages
-// and to detect the format by its extension; "-" is standard input. R must be
-// uncompressed, see [Open].
+// Read counts the records and bytes of each distinct key in r, and returns the keys in order of
+// first occurrence. The input must be uncompressed; see [Open]. The name is used for messages and
+// format detection, and "-" means standard input.
 //
-// Bare keys count 1 each. In CSV and TSV a first line with a column named key, in
-// any case, is a header; then columns named count, bytes and tenant are used, in
-// any order, and others are ignored, unless [Options.Columns] names them. Without a
-// header the columns are key, count, bytes and tenant or, if the first is a date with a
-// time of day, those of a trace: time, key, tenant and bytes. Without a column of counts
-// each row counts 1, so that a trace (time,key,tenant,bytes) is counted, too. Bytes are summed as they are: the
-// total of a key in a key list, one record's size in a trace. JSON objects and
-// Parquet have fields and columns of the same names. The lines that tools print of
-// records count 1 each; see the formats for what they say beside the key.
+// Tables and JSON use the names listed for [Columns]. A table without a header is
+// key,count[,bytes][,tenant], or time,key[,tenant][,bytes] if it starts with a date and time. A
+// row without a count is one record. Bytes are the row's total and are not multiplied by the
+// count.
 //
-// A count of 0 makes the key known without records. An empty field is the empty
-// key. Blank lines are passed over, as every CSV reader does, but not among bare
-// keys. The same key under two tenants is one key, of the tenant that came first.
-//
-// Memory is proportional to the distinct keys, plus one line; Parquet also needs
-// its pages, and, through a pipe, a temporary file as large as the input. An input
-// that cannot be read, and one without keys, gives a [*ReadError].
+// Memory grows with the number of distinct keys. Piped or compressed Parquet also needs a
+// temporary file. Invalid input, or input without keys, causes a [*ReadError].
 func Read(r io.Reader, name string, o Options) (*partition.KeyTable, Summary, error) {
 	return read(newSource(r, name, bufferSize), name, o)
 }
@@ -105,8 +87,8 @@ func read(src *source, name string, o Options) (*partition.KeyTable, Summary, er
 	return keys, sum, err
 }
 
-// ReadEither reads r like [Read] or, if it has partitions and no keys, like
-// [ReadLoads]; unless there is an error, one of the two results is not nil.
+// ReadEither is like [Read] but also accepts partition loads, which it sorts by topic and group.
+// On success, exactly one of the first two results is non-nil.
 func ReadEither(r io.Reader, name string, o Options) (*partition.KeyTable, []PartitionLoads, Summary, error) {
 	return readEither(newSource(r, name, bufferSize), name, o)
 }
@@ -127,14 +109,14 @@ func readEither(src *source, name string, o Options) (*partition.KeyTable, []Par
 	return keys, nil, in.summary(), err
 }
 
-// begin chooses the format of an input and returns an intake for it. If use is not nil,
-// it receives each key and partition instead of the counter.
-func begin(src *source, name string, o Options, use func(Sample) error) (*intake, format, error) {
+// begin selects the format and returns a collector for it. If use is not nil, it receives each key
+// and partition instead of the counter.
+func begin(src *source, name string, o Options, use func(Sample) error) (*collector, format, error) {
 	if err := o.Check(); err != nil {
 		return nil, format{}, err
 	}
-	in := newIntake(src.name, o)
-	in.use, src.memory = use, o.Memory
+	in := newCollector(src.name, o)
+	in.onSample, src.memory = use, o.Memory
 	if src.start(); isUTF16(src.sample(len(utf16LittleEndian)).text) {
 		return nil, format{}, &ReadError{Name: src.name, Line: 1, Problem: "this is UTF-16 text", Fix: utf16Fix}
 	}
@@ -142,9 +124,9 @@ func begin(src *source, name string, o Options, use func(Sample) error) (*intake
 	if o.Format == Auto || o.Format == "" {
 		s := src.sample(sampleSize)
 		s.names, s.observed = o.Columns, use != nil
-		var wrong *ReadError
-		if f, in.why, wrong = detectFormat(s, extension(name)); wrong != nil {
-			return nil, f, src.refuse(wrong)
+		var readErr *ReadError
+		if f, in.reason, readErr = detectFormat(s, extension(name)); readErr != nil {
+			return nil, f, src.refuse(readErr)
 		}
 	} else {
 		var err error
@@ -153,16 +135,15 @@ func begin(src *source, name string, o Options, use func(Sample) error) (*intake
 		}
 	}
 	in.sum.Format, in.layout = f.name, f.layout
-	in.guessed = in.why != "" && in.why != byName
+	in.guessed = in.reason != "" && in.reason != byName
 	return in, f, nil
 }
 
-// noKeys returns the error of an input that has partitions, where keys are
-// needed.
+// noKeys is the error for partition loads where keys are required.
 func noKeys(name string, sum Summary) error {
 	return &ReadError{
 		Name: name, Problem: "no keys",
-		Fix: fmt.Sprintf("it has %s, which say what each partition holds and not of which keys: give the records' keys, as kcat -J or rpk topic consume print them, or kcat -f '%%p %%k\\n' with --input-format kcat-pk, or, if these lines are keys, say --input-format keys", sum.Layout),
+		Fix: fmt.Sprintf("it has %s; export the keys with kcat -C -e -J, or use --input-format keys for bare keys", sum.Layout),
 	}
 }
 
@@ -176,16 +157,10 @@ func isUTF16(start []byte) bool {
 	return string(start) == utf16LittleEndian || string(start) == utf16BigEndian
 }
 
-// ReadProfile reads r to its end like [Read], and returns all that a profile holds.
-// Beside what Read looks at, the columns and members partition and time, timestamp
-// or ts are read: a time is RFC 3339 (with a space for the T, without a zone, or a
-// date alone, if need be), or a number since 1970, of seconds below 10^11, of
-// milliseconds below 10^14, of microseconds below 10^17, else of nanoseconds. What
-// kcat, rpk and kafka-console-consumer print of times is read, too. An empty time
-// and -1 are none; any other text is a bad line.
+// ReadProfile is like [Read] but also collects totals by partition and time. A time is RFC 3339, a
+// date, or a Unix time whose unit is inferred from its size. An empty time or -1 means unknown.
 //
-// An open profile is made of texts, whose encoding is chosen by whoever reads it, so
-// read with the encoding Raw, unless the profile is to be redacted.
+// Use the raw key encoding if the profile will be saved without redaction.
 func ReadProfile(r io.Reader, name string, o Options) (*profile.Profile, Summary, error) {
 	timeline, err := profile.NewTimeline(o.Bucket)
 	if err != nil {
@@ -196,7 +171,7 @@ func ReadProfile(r io.Reader, name string, o Options) (*profile.Profile, Summary
 	if err != nil {
 		return nil, Summary{}, err
 	}
-	in.collect = &profile.Profile{Timeline: timeline}
+	in.profile = &profile.Profile{Timeline: timeline}
 	if err := in.run(src, f); err != nil {
 		return nil, in.summary(), err
 	}
@@ -207,7 +182,7 @@ func ReadProfile(r io.Reader, name string, o Options) (*profile.Profile, Summary
 	if err != nil {
 		return nil, in.summary(), err
 	}
-	p := in.collect
+	p := in.profile
 	p.Keys, p.Errors, p.Encoding = keys, in.counter.Errors(), o.Encoding
 	if records, _ := keys.Total(); p.Sources == nil {
 		p.Sources = []profile.Source{{Name: strings.ToValidUTF8(name, "\uFFFD"), Records: records}}

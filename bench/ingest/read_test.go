@@ -15,8 +15,7 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// content writes a table out for comparison: one line a key, quoted, with its
-// records, bytes and tenant.
+// content returns one line per key with its text, records, bytes and tenant.
 func content(t *partition.KeyTable) []string {
 	var lines []string
 	for i := range t.Len() {
@@ -42,115 +41,115 @@ func encoded(t *testing.T, name string) Options {
 func TestRead(t *testing.T) {
 	as := func(f Format) Options { return Options{Format: f} }
 	for _, test := range []struct {
-		what    string
-		name    string // of the input, - if empty
+		label   string
+		name    string // file name; default "-"
 		options Options
 		input   string
 		format  Format
-		want    string // content, lines separated by " | "
+		want    string // result of content, joined by " | "
 	}{
 		// Bare keys.
-		{what: "bare keys", input: "a\nb\na\n", format: Keys, want: `"a" 2 0 | "b" 1 0`},
-		{what: "last line without newline", input: "a\nb", format: Keys, want: `"a" 1 0 | "b" 1 0`},
-		{what: "CR LF", input: "a\r\nb\r\n", format: Keys, want: `"a" 1 0 | "b" 1 0`},
-		{what: "CR within and before the end of input", options: as(Keys), input: "a\rb\nc\r", format: Keys, want: `"a\rb" 1 0 | "c" 1 0`},
-		{what: "byte-order mark", input: "\xEF\xBB\xBFa\na\n", format: Keys, want: `"a" 2 0`},
-		{what: "empty lines are empty keys", input: "a\n\n\n", format: Keys, want: `"a" 1 0 | "" 2 0`},
-		{what: "a newline alone is one empty key", input: "\n", format: Keys, want: `"" 1 0`},
-		{what: "kcat's `%p %k`", options: as(Keys), input: "3 user-7\n3 user-8\n", format: Keys, want: `"3 user-7" 1 0 | "3 user-8" 1 0`},
-		{what: "redis keys", input: "100:48069\n", format: Keys, want: `"100:48069" 1 0`},
-		{what: "NUL and invalid UTF-8", options: as(Keys), input: "a\x00b\n\xff\xfea\n", format: Keys, want: `"a\x00b" 1 0 | "\xff\xfea" 1 0`},
-		{what: "spaces are part of a key", options: as(Keys), input: " a\na \n", format: Keys, want: `" a" 1 0 | "a " 1 0`},
-		{what: "quotes are part of a bare key", input: "\"a\"\n", format: Keys, want: `"\"a\"" 1 0`},
-		{what: "backslash N is a bare key", input: "\\N\n", format: Keys, want: `"\\N" 1 0`},
-		{what: "null marker", options: marker("NULL"), input: "a\nNULL\nNULL\nnull\n", format: Keys, want: `"a" 1 0 | null 2 0 | "null" 1 0`},
-		{what: "empty null marker", options: marker(""), input: "a\n\n", format: Keys, want: `"a" 1 0 | null 1 0`},
-		{what: "commas without numbers", options: as(Keys), input: "a,b\nc,d\n", format: Keys, want: `"a,b" 1 0 | "c,d" 1 0`},
-		{what: "half of the lines do not fit", options: as(Keys), input: "a,1\nb,x\n", format: Keys, want: `"a,1" 1 0 | "b,x" 1 0`},
-		{what: "negative second field", options: as(Keys), input: "a,1\nb,-1\n", format: Keys, want: `"a,1" 1 0 | "b,-1" 1 0`},
-		{what: "field numbers differ", options: as(Keys), input: "a,1\nb,1,2\n", format: Keys, want: `"a,1" 1 0 | "b,1,2" 1 0`},
-		{what: "five fields", options: as(Keys), input: "a,1,2,3,4\n", format: Keys, want: `"a,1,2,3,4" 1 0`},
-		{what: "chosen", options: as(Keys), input: "key,count\na,1\n", format: Keys, want: `"key,count" 1 0 | "a,1" 1 0`},
+		{label: "bare keys", input: "a\nb\na\n", format: Keys, want: `"a" 2 0 | "b" 1 0`},
+		{label: "last line without newline", input: "a\nb", format: Keys, want: `"a" 1 0 | "b" 1 0`},
+		{label: "CR LF", input: "a\r\nb\r\n", format: Keys, want: `"a" 1 0 | "b" 1 0`},
+		{label: "CR within and before the end of input", options: as(Keys), input: "a\rb\nc\r", format: Keys, want: `"a\rb" 1 0 | "c" 1 0`},
+		{label: "byte-order mark", input: "\xEF\xBB\xBFa\na\n", format: Keys, want: `"a" 2 0`},
+		{label: "empty lines are empty keys", input: "a\n\n\n", format: Keys, want: `"a" 1 0 | "" 2 0`},
+		{label: "a newline alone is one empty key", input: "\n", format: Keys, want: `"" 1 0`},
+		{label: "kcat's `%p %k`", options: as(Keys), input: "3 user-7\n3 user-8\n", format: Keys, want: `"3 user-7" 1 0 | "3 user-8" 1 0`},
+		{label: "redis keys", input: "100:48069\n", format: Keys, want: `"100:48069" 1 0`},
+		{label: "NUL and invalid UTF-8", options: as(Keys), input: "a\x00b\n\xff\xfea\n", format: Keys, want: `"a\x00b" 1 0 | "\xff\xfea" 1 0`},
+		{label: "spaces are part of a key", options: as(Keys), input: " a\na \n", format: Keys, want: `" a" 1 0 | "a " 1 0`},
+		{label: "quotes are part of a bare key", input: "\"a\"\n", format: Keys, want: `"\"a\"" 1 0`},
+		{label: "backslash N is a bare key", input: "\\N\n", format: Keys, want: `"\\N" 1 0`},
+		{label: "null marker", options: marker("NULL"), input: "a\nNULL\nNULL\nnull\n", format: Keys, want: `"a" 1 0 | null 2 0 | "null" 1 0`},
+		{label: "empty null marker", options: marker(""), input: "a\n\n", format: Keys, want: `"a" 1 0 | null 1 0`},
+		{label: "commas without numbers", options: as(Keys), input: "a,b\nc,d\n", format: Keys, want: `"a,b" 1 0 | "c,d" 1 0`},
+		{label: "half of the lines do not fit", options: as(Keys), input: "a,1\nb,x\n", format: Keys, want: `"a,1" 1 0 | "b,x" 1 0`},
+		{label: "negative second field", options: as(Keys), input: "a,1\nb,-1\n", format: Keys, want: `"a,1" 1 0 | "b,-1" 1 0`},
+		{label: "field numbers differ", options: as(Keys), input: "a,1\nb,1,2\n", format: Keys, want: `"a,1" 1 0 | "b,1,2" 1 0`},
+		{label: "five fields", options: as(Keys), input: "a,1,2,3,4\n", format: Keys, want: `"a,1,2,3,4" 1 0`},
+		{label: "chosen", options: as(Keys), input: "key,count\na,1\n", format: Keys, want: `"key,count" 1 0 | "a,1" 1 0`},
 
 		// With a header.
-		{what: "header", input: "key,count\na,3\nb,4\na,5\n", format: CSV, want: `"a" 8 0 | "b" 4 0`},
-		{what: "columns in any order and case", input: "Tenant,BYTES,x,Count,KEY\nacme,10,?,2,a\n", format: CSV, want: `"a" 2 10 acme`},
-		{what: "tabs", input: "key\tcount\ta,b\na,b\t2\t1\n", format: TSV, want: `"a,b" 2 0`},
-		{what: "spaces around names and numbers", input: "key , count\na, 2\nb ,3 \n", format: CSV, want: `"a" 2 0 | "b " 3 0`},
-		{what: "trace", input: "time,key,tenant,bytes\nt,a,x,5\nt,b,y,1\nt,a,x,7\n", format: CSV, want: `"a" 2 12 x | "b" 1 1 y`},
-		{what: "one column", input: "key\na\nb\na\n", format: CSV, want: `"a" 2 0 | "b" 1 0`},
-		{what: "byte-order mark and CR LF", input: "\xEF\xBB\xBFkey,count\r\na,1\r\n", format: CSV, want: `"a" 1 0`},
-		{what: "byte-order mark before a quote", input: "\xEF\xBB\xBF\"key\",\"count\"\r\n\"a\",\"1\"\r\n", format: CSV, want: `"a" 1 0`},
-		{what: "no newline at the end", input: "key,count\na,1", format: CSV, want: `"a" 1 0`},
-		{what: "no newline at the end, quoted", input: "key,count\n\"a\",\"1\"", format: CSV, want: `"a" 1 0`},
-		{what: "CR at the end of input", input: "key,count\na,1\r", format: CSV, want: `"a" 1 0`},
-		{what: "CR at the end of input, quoted", input: "key,count\na,\"1\"\r", format: CSV, want: `"a" 1 0`},
-		{what: "CR in a key", input: "key,count\na\rb,1\n", format: CSV, want: `"a\rb" 1 0`},
-		{what: "quoted separators, quotes and newlines", input: "key,count\n\"a,\"\"b\"\"\r\n\nc\",1\n\"\"\"\",2\n", format: CSV, want: `"a,\"b\"\r\n\nc" 1 0 | "\"" 2 0`},
-		{what: "quotes within an unquoted field", input: "key,count\na\"b\",1\n5\",2\n", format: CSV, want: `"a\"b\"" 1 0 | "5\"" 2 0`},
-		{what: "empty key, quoted or not", input: "key,count\n,1\n\"\",2\n", format: CSV, want: `"" 3 0`},
-		{what: "null key", input: "key,count\n\\N,1\n\"\\N\",2\n\\n,4\n,8\n", format: CSV, want: `null 1 0 | "\\N" 2 0 | "\\n" 4 0 | "" 8 0`},
-		{what: "null marker", options: marker("NULL"), input: "key,count\nNULL,1\n\"NULL\",2\n\\N,4\n", format: CSV, want: `null 5 0 | "NULL" 2 0`},
-		{what: "empty null marker", options: marker(""), input: "key,count\n,1\n\"\",2\n", format: CSV, want: `null 1 0 | "" 2 0`},
-		{what: "empty null marker, one column", options: marker(""), input: "key\na\n\n\"\"\n", format: CSV, want: `"a" 1 0 | null 1 0 | "" 1 0`},
-		{what: "null tenant", input: "key,tenant\na,\\N\nb,x\n", format: CSV, want: `"a" 1 0 | "b" 1 0 x`},
-		{what: "blank lines", input: "\n\r\nkey,count\n\na,1\n\r\n\n", format: CSV, want: `"a" 1 0`},
-		{what: "blank lines, one column", input: "key\n\na\n\n", format: CSV, want: `"a" 1 0`},
-		{what: "count 0", input: "key,count\na,0\nb,1\nb,0\n", format: CSV, want: `"a" 0 0 | "b" 1 0`},
-		{what: "leading zeros", input: "key,count\na,0000000000000000000000000007\n", format: CSV, want: `"a" 7 0`},
-		{what: "largest count", input: "key,count\na,9223372036854775807\n", format: CSV, want: `"a" 9223372036854775807 0`},
-		{what: "no bytes", input: "key,bytes\na,\nb,\\N\nc,3\n", format: CSV, want: `"a" 1 0 | "b" 1 0 | "c" 1 3`},
-		{what: "one key, two tenants", input: "key,tenant\na,x\nb,y\na,y\na,z\n", format: CSV, want: `"a" 3 0 x | "b" 1 0 y`},
-		{what: "invalid UTF-8", input: "key,count\n\xff\x00,1\n\"\xfe\",1\n", format: CSV, want: `"\xff\x00" 1 0 | "\xfe" 1 0`},
-		{what: "named .csv.gz", name: "a/orders.CSV.gz", input: "key,count\na,1\n", format: CSV, want: `"a" 1 0`},
-		{what: "named .tsv.zst", name: "orders.tsv.zst", input: "key\tcount\na\t1\n", format: TSV, want: `"a" 1 0`},
+		{label: "header", input: "key,count\na,3\nb,4\na,5\n", format: CSV, want: `"a" 8 0 | "b" 4 0`},
+		{label: "columns in any order and case", input: "Tenant,BYTES,x,Count,KEY\nacme,10,?,2,a\n", format: CSV, want: `"a" 2 10 acme`},
+		{label: "tabs", input: "key\tcount\ta,b\na,b\t2\t1\n", format: TSV, want: `"a,b" 2 0`},
+		{label: "spaces around names and numbers", input: "key , count\na, 2\nb ,3 \n", format: CSV, want: `"a" 2 0 | "b " 3 0`},
+		{label: "trace", input: "time,key,tenant,bytes\nt,a,x,5\nt,b,y,1\nt,a,x,7\n", format: CSV, want: `"a" 2 12 x | "b" 1 1 y`},
+		{label: "one column", input: "key\na\nb\na\n", format: CSV, want: `"a" 2 0 | "b" 1 0`},
+		{label: "byte-order mark and CR LF", input: "\xEF\xBB\xBFkey,count\r\na,1\r\n", format: CSV, want: `"a" 1 0`},
+		{label: "byte-order mark before a quote", input: "\xEF\xBB\xBF\"key\",\"count\"\r\n\"a\",\"1\"\r\n", format: CSV, want: `"a" 1 0`},
+		{label: "no newline at the end", input: "key,count\na,1", format: CSV, want: `"a" 1 0`},
+		{label: "no newline at the end, quoted", input: "key,count\n\"a\",\"1\"", format: CSV, want: `"a" 1 0`},
+		{label: "CR at the end of input", input: "key,count\na,1\r", format: CSV, want: `"a" 1 0`},
+		{label: "CR at the end of input, quoted", input: "key,count\na,\"1\"\r", format: CSV, want: `"a" 1 0`},
+		{label: "CR in a key", input: "key,count\na\rb,1\n", format: CSV, want: `"a\rb" 1 0`},
+		{label: "quoted separators, quotes and newlines", input: "key,count\n\"a,\"\"b\"\"\r\n\nc\",1\n\"\"\"\",2\n", format: CSV, want: `"a,\"b\"\r\n\nc" 1 0 | "\"" 2 0`},
+		{label: "quotes within an unquoted field", input: "key,count\na\"b\",1\n5\",2\n", format: CSV, want: `"a\"b\"" 1 0 | "5\"" 2 0`},
+		{label: "empty key, quoted or not", input: "key,count\n,1\n\"\",2\n", format: CSV, want: `"" 3 0`},
+		{label: "null key", input: "key,count\n\\N,1\n\"\\N\",2\n\\n,4\n,8\n", format: CSV, want: `null 1 0 | "\\N" 2 0 | "\\n" 4 0 | "" 8 0`},
+		{label: "null marker", options: marker("NULL"), input: "key,count\nNULL,1\n\"NULL\",2\n\\N,4\n", format: CSV, want: `null 5 0 | "NULL" 2 0`},
+		{label: "empty null marker", options: marker(""), input: "key,count\n,1\n\"\",2\n", format: CSV, want: `null 1 0 | "" 2 0`},
+		{label: "empty null marker, one column", options: marker(""), input: "key\na\n\n\"\"\n", format: CSV, want: `"a" 1 0 | null 1 0 | "" 1 0`},
+		{label: "null tenant", input: "key,tenant\na,\\N\nb,x\n", format: CSV, want: `"a" 1 0 | "b" 1 0 x`},
+		{label: "blank lines", input: "\n\r\nkey,count\n\na,1\n\r\n\n", format: CSV, want: `"a" 1 0`},
+		{label: "blank lines, one column", input: "key\n\na\n\n", format: CSV, want: `"a" 1 0`},
+		{label: "count 0", input: "key,count\na,0\nb,1\nb,0\n", format: CSV, want: `"a" 0 0 | "b" 1 0`},
+		{label: "leading zeros", input: "key,count\na,0000000000000000000000000007\n", format: CSV, want: `"a" 7 0`},
+		{label: "largest count", input: "key,count\na,9223372036854775807\n", format: CSV, want: `"a" 9223372036854775807 0`},
+		{label: "no bytes", input: "key,bytes\na,\nb,\\N\nc,3\n", format: CSV, want: `"a" 1 0 | "b" 1 0 | "c" 1 3`},
+		{label: "one key, two tenants", input: "key,tenant\na,x\nb,y\na,y\na,z\n", format: CSV, want: `"a" 3 0 x | "b" 1 0 y`},
+		{label: "invalid UTF-8", input: "key,count\n\xff\x00,1\n\"\xfe\",1\n", format: CSV, want: `"\xff\x00" 1 0 | "\xfe" 1 0`},
+		{label: "named .csv.gz", name: "a/orders.CSV.gz", input: "key,count\na,1\n", format: CSV, want: `"a" 1 0`},
+		{label: "named .tsv.zst", name: "orders.tsv.zst", input: "key\tcount\na\t1\n", format: TSV, want: `"a" 1 0`},
 
-		{what: "tabs in .csv", name: "x.csv", input: "\"key\"\t\"count\"\na\t1\n", format: TSV, want: `"a" 1 0`},
+		{label: "tabs in .csv", name: "x.csv", input: "\"key\"\t\"count\"\na\t1\n", format: TSV, want: `"a" 1 0`},
 
 		// Without a header.
-		{what: "key and count", input: "user-7,812\nuser-8,1\n", format: CSV, want: `"user-7" 812 0 | "user-8" 1 0`},
-		{what: "all four", input: "user-7,812,40960,acme\n", format: CSV, want: `"user-7" 812 40960 acme`},
-		{what: "quoted", input: "\"user-7\",\"812\"\n\\N,\"3\"\n", format: CSV, want: `"user-7" 812 0 | null 3 0`},
-		{what: "tabs", input: "a,1\t2\nb\t3\n", format: TSV, want: `"a,1" 2 0 | "b" 3 0`},
-		{what: "blank lines in the sample", input: "a,1\n\nb,2\n\n", format: CSV, want: `"a" 1 0 | "b" 2 0`},
-		{what: "quoted newline in the sample", input: "\"a\nb\",1\nc,2\n", format: CSV, want: `"a\nb" 1 0 | "c" 2 0`},
-		{what: "named .csv, one column", name: "x.csv", input: "a\nb\na\n", format: CSV, want: `"a" 2 0 | "b" 1 0`},
-		{what: "chosen", options: as(TSV), input: "a\t1\n", format: TSV, want: `"a" 1 0`},
-		{what: "a header in a later line is a row", options: as(CSV), input: "a\nkey\n", format: CSV, want: `"a" 1 0 | "key" 1 0`},
+		{label: "key and count", input: "user-7,812\nuser-8,1\n", format: CSV, want: `"user-7" 812 0 | "user-8" 1 0`},
+		{label: "all four", input: "user-7,812,40960,acme\n", format: CSV, want: `"user-7" 812 40960 acme`},
+		{label: "quoted", input: "\"user-7\",\"812\"\n\\N,\"3\"\n", format: CSV, want: `"user-7" 812 0 | null 3 0`},
+		{label: "tabs", input: "a,1\t2\nb\t3\n", format: TSV, want: `"a,1" 2 0 | "b" 3 0`},
+		{label: "blank lines in the sample", input: "a,1\n\nb,2\n\n", format: CSV, want: `"a" 1 0 | "b" 2 0`},
+		{label: "quoted newline in the sample", input: "\"a\nb\",1\nc,2\n", format: CSV, want: `"a\nb" 1 0 | "c" 2 0`},
+		{label: "named .csv, one column", name: "x.csv", input: "a\nb\na\n", format: CSV, want: `"a" 2 0 | "b" 1 0`},
+		{label: "chosen", options: as(TSV), input: "a\t1\n", format: TSV, want: `"a" 1 0`},
+		{label: "a header in a later line is a row", options: as(CSV), input: "a\nkey\n", format: CSV, want: `"a" 1 0 | "key" 1 0`},
 
-		{what: "trace", input: "2026-03-01T12:00:00.125Z,user-7,acme,512\n2026-03-01T12:00:01Z,77,acme,8\n2026-03-01T12:00:02Z,user-7,,1\n", format: CSV, want: `"user-7" 2 513 acme | "77" 1 8 acme`},
-		{what: "trace of numbered keys", input: "2026-03-01 12:00:00\t77\n2026-03-01 12:00:01\t77\n", format: TSV, want: `"77" 2 0`},
-		{what: "trace, named .csv", name: "x.csv", input: "2026-03-01T12:00:00Z,a\n,b\n", format: CSV, want: `"a" 1 0 | "b" 1 0`},
-		{what: "dates as keys", input: "2026-03-01,812\n2026-03-02,1\n", format: CSV, want: `"2026-03-01" 812 0 | "2026-03-02" 1 0`},
+		{label: "trace", input: "2026-03-01T12:00:00.125Z,user-7,acme,512\n2026-03-01T12:00:01Z,77,acme,8\n2026-03-01T12:00:02Z,user-7,,1\n", format: CSV, want: `"user-7" 2 513 acme | "77" 1 8 acme`},
+		{label: "trace of numbered keys", input: "2026-03-01 12:00:00\t77\n2026-03-01 12:00:01\t77\n", format: TSV, want: `"77" 2 0`},
+		{label: "trace, named .csv", name: "x.csv", input: "2026-03-01T12:00:00Z,a\n,b\n", format: CSV, want: `"a" 1 0 | "b" 1 0`},
+		{label: "dates as keys", input: "2026-03-01,812\n2026-03-02,1\n", format: CSV, want: `"2026-03-01" 812 0 | "2026-03-02" 1 0`},
 
 		// Encodings.
-		{what: "int32", options: encoded(t, "int32"), input: "1\n-1\n01\n", format: Keys, want: `"\x00\x00\x00\x01" 2 0 | "\xff\xff\xff\xff" 1 0`},
-		{what: "hex in CSV", options: encoded(t, "hex"), input: "key,count\n6162,1\n,2\n\\N,3\n", format: CSV, want: `"ab" 1 0 | "" 2 0 | null 3 0`},
-		{what: "null marker before the encoding", options: Options{Encoding: partition.Int64, NullMarker: "-", HasNullMarker: true}, input: "-\n1\n", format: Keys, want: `null 1 0 | "\x00\x00\x00\x00\x00\x00\x00\x01" 1 0`},
+		{label: "int32", options: encoded(t, "int32"), input: "1\n-1\n01\n", format: Keys, want: `"\x00\x00\x00\x01" 2 0 | "\xff\xff\xff\xff" 1 0`},
+		{label: "hex in CSV", options: encoded(t, "hex"), input: "key,count\n6162,1\n,2\n\\N,3\n", format: CSV, want: `"ab" 1 0 | "" 2 0 | null 3 0`},
+		{label: "null marker before the encoding", options: Options{Encoding: partition.Int64, NullMarker: "-", HasNullMarker: true}, input: "-\n1\n", format: Keys, want: `null 1 0 | "\x00\x00\x00\x00\x00\x00\x00\x01" 1 0`},
 	} {
-		t.Run(test.what, func(t *testing.T) {
+		t.Run(test.label, func(t *testing.T) {
 			if test.name == "" {
 				test.name = "-"
 			}
-			// However the reader delivers, the answer is the same.
-			for how, r := range map[string]io.Reader{
+			// The result must not depend on read sizes.
+			for mode, r := range map[string]io.Reader{
 				"at once":         strings.NewReader(test.input),
 				"byte by byte":    iotest.OneByteReader(strings.NewReader(test.input)),
-				"with the error":  iotest.DataErrReader(strings.NewReader(test.input)),
+				"data with EOF":   iotest.DataErrReader(strings.NewReader(test.input)),
 				"half the buffer": iotest.HalfReader(strings.NewReader(test.input)),
 			} {
 				table, sum, err := Read(r, test.name, test.options)
 				if err != nil {
-					t.Fatalf("%s: %v", how, err)
+					t.Fatalf("%s: %v", mode, err)
 				}
 				if diff := cmp.Diff(strings.Split(test.want, " | "), content(table)); diff != "" {
-					t.Errorf("%s (-want +got):\n%s", how, diff)
+					t.Errorf("%s (-want +got):\n%s", mode, diff)
 				}
 				if sum.Format != test.format {
-					t.Errorf("%s: format %s, want %s", how, sum.Format, test.format)
+					t.Errorf("%s: format %s, want %s", mode, sum.Format, test.format)
 				}
 				if sum.Keys != table.Len() {
-					t.Errorf("%s: %d keys in the summary, %d in the table", how, sum.Keys, table.Len())
+					t.Errorf("%s: %d keys in the summary, %d in the table", mode, sum.Keys, table.Len())
 				}
 			}
 		})
@@ -160,61 +159,61 @@ func TestRead(t *testing.T) {
 func TestReadErrors(t *testing.T) {
 	long := strings.Repeat("x", 100)
 	for _, test := range []struct {
-		what    string
-		name    string // of the input, orders.csv if empty
+		label   string
+		name    string // file name; default orders.csv
 		options Options
 		input   string
-		want    string // the message
+		want    string
 	}{
-		{what: "count with exponent", input: "key,count\nuser-7,1e3\n", want: `orders.csv:2:8: count "1e3": not a whole number of records; write 1000`},
-		{what: "count with separators", input: "key,count\na,\"1,000\"\n", want: `orders.csv:2:3: count "1,000": not a whole number of records; write 1000`},
-		{what: "fraction", input: "key,count\na,1.5\n", want: `orders.csv:2:3: count "1.5": not a whole number of records; write digits only`},
-		{what: "infinite", input: "key,count\na,Inf\n", want: `orders.csv:2:3: count "Inf": not a whole number of records; write digits only`},
-		{what: "text", input: "key,count\na,\x1b[2Jx\n", want: `orders.csv:2:3: count "\x1b[2Jx": not a whole number of records; write digits only`},
-		{what: "negative", input: "key,count\na,-5\n", want: `orders.csv:2:3: count "-5": negative, so not a number of records`},
-		{what: "empty count", input: "key,count\na,\n", want: `orders.csv:2:3: count "": empty, so not a number of records; write 0 if there are none`},
-		{what: "null count", input: "key,count\na,\\N\n", want: `orders.csv:2:3: count "\\N": not a whole number of records; write digits only`},
-		{what: "overflow", input: "key,count\na,9223372036854775808\n", want: `orders.csv:2:3: count "9223372036854775808": larger than 9223372036854775807`},
-		{what: "overflow of the total", input: "key,count\na,9223372036854775807\nb,1\n", want: `orders.csv:3:3: "1": the total number of records exceeds 9223372036854775807; skip bad lines with --skip-bad 1`},
-		{what: "bytes", input: "key,bytes\na,x\n", want: `orders.csv:2:3: bytes "x": not a whole number of bytes; write digits only`},
-		{what: "too few fields", input: "key,count\na\n", want: `orders.csv:2: "a": 1 field, but the header has 2`},
-		{what: "too many fields", input: "key,count\na,b,1\r\n", want: `orders.csv:2: "a,b,1": 3 fields, but the header has 2; put a key that holds a comma in double quotes`},
-		{what: "too many fields without a header", name: "-", input: manyLines(20000, func(i int) string { return fmt.Sprintf("a%d,1", i) }) + "a,1,2\n", want: `standard input:20001: "a,1,2": 3 fields, but the first row has 2; put a key that holds a comma in double quotes, or read whole lines as keys with --input-format keys, or skip bad lines with --skip-bad 1`},
-		{what: "tabs where keys hold them", name: "a.tsv", input: "key\tcount\na\tb\t1\n", want: `a.tsv:2: "a\tb\t1": 3 fields, but the header has 2; put a key that holds a tab in double quotes`},
-		{what: "line numbers after quoted newlines", input: "key,count\n\"a\n\nb\",1\n\"c\n\",x\n", want: `orders.csv:6:3: count "x": not a whole number of records; write digits only, or skip bad lines with --skip-bad 1`},
-		{what: "unclosed quote", input: "key,count\nb,1\na,\"1\nc,2\n", want: `orders.csv:3:3: "\"1": this quote is never closed; close it; if each whole line is one key, use --input-format keys`},
-		{what: "text after a quote", input: "key,count\n\"a\"b,1\n", want: `orders.csv:2:4: "b,1": text after the closing quote of a field; double any quote inside a quoted field`},
-		{what: "CR after a quote", input: "key,count\n\"a\"\r,1\n", want: `orders.csv:2:4: "\r,1": text after the closing quote of a field; double any quote inside a quoted field`},
-		{what: "key for the encoding", options: encoded(t, "int32"), input: "key,count\n7,1\nx7,1\n", want: `orders.csv:3:1: key "x7": not a decimal integer, so not an int32; --key-encoding is int32: name the one in which the keys are written, or skip bad lines with --skip-bad 1`},
-		{what: "bare key for the encoding", name: "-", options: encoded(t, "int32"), input: "7\n\n", want: `standard input:2:1: key "": not a decimal integer, so not an int32; --key-encoding is int32: name the one in which the keys are written, or skip bad lines with --skip-bad 1`},
-		{what: "long text", input: "key,count\na," + long + "\n", want: `orders.csv:2:3: count "` + long[:60] + `…": not a whole number of records; write digits only`},
-		{what: "no key column", input: "id,total\na,1\n", want: `orders.csv:1: header: no column is named key, the columns are "id", "total"; say which one is the key, as in --columns key=id,count=total`},
-		{what: "two key columns", input: "key,count,Key\na,1,b\n", want: `orders.csv:1: duplicate column "Key"; rename one of them`},
-		{what: "five columns without a header", input: "a,1,2,3,4\n", want: `orders.csv:1: no header names the key column, the first row is "a", "1", "2", "3", "4"; choose it by position, as in --columns key=1 if the first key is "a"`},
-		{what: "semicolons", options: Options{Format: CSV}, input: "key;count\na;1\n", want: `orders.csv:1: "key;count": separated by semicolons, not by commas; leave --input-format out`},
-		{what: "commas in .tsv", options: Options{Format: TSV}, name: "a.tsv", input: "key,count\na,1\n", want: `a.tsv:1: "key,count": separated by commas, not by tabs; leave --input-format out`},
-		{what: "empty", input: "", want: `no keys in orders.csv; the input is empty`},
-		{what: "empty standard input", name: "-", input: "", want: `no keys in standard input; the input is empty`},
-		{what: "byte-order mark alone", name: "-", input: "\xEF\xBB\xBF", want: `no keys in standard input; the input is empty`},
-		{what: "header alone", input: "key,count\n", want: `no keys in orders.csv; it has a header and no rows`},
-		{what: "all skipped", options: Options{SkipBad: 2}, input: "key,count\na,x\n", want: `no keys in orders.csv; bad lines that were skipped: 1`},
-		{what: "too many bad lines", options: Options{SkipBad: 1}, input: "key,count\na,x\nb,1\nc\n", want: `orders.csv:4: "c": 1 field, but the header has 2`},
+		{label: "count with exponent", input: "key,count\nuser-7,1e3\n", want: `orders.csv:2:8: count "1e3": not a whole number of records; write 1000`},
+		{label: "count with separators", input: "key,count\na,\"1,000\"\n", want: `orders.csv:2:3: count "1,000": not a whole number of records; write 1000`},
+		{label: "fraction", input: "key,count\na,1.5\n", want: `orders.csv:2:3: count "1.5": not a whole number of records; write digits only`},
+		{label: "infinite", input: "key,count\na,Inf\n", want: `orders.csv:2:3: count "Inf": not a whole number of records; write digits only`},
+		{label: "text", input: "key,count\na,\x1b[2Jx\n", want: `orders.csv:2:3: count "\x1b[2Jx": not a whole number of records; write digits only`},
+		{label: "negative", input: "key,count\na,-5\n", want: `orders.csv:2:3: count "-5": negative number of records`},
+		{label: "empty count", input: "key,count\na,\n", want: `orders.csv:2:3: count "": missing number of records; write 0 instead`},
+		{label: "null count", input: "key,count\na,\\N\n", want: `orders.csv:2:3: count "\\N": not a whole number of records; write digits only`},
+		{label: "overflow", input: "key,count\na,9223372036854775808\n", want: `orders.csv:2:3: count "9223372036854775808": larger than 9223372036854775807`},
+		{label: "overflow of the total", input: "key,count\na,9223372036854775807\nb,1\n", want: `orders.csv:3:3: "1": the total number of records exceeds 9223372036854775807; skip bad lines with --skip-bad 1`},
+		{label: "bytes", input: "key,bytes\na,x\n", want: `orders.csv:2:3: bytes "x": not a whole number of bytes; write digits only`},
+		{label: "too few fields", input: "key,count\na\n", want: `orders.csv:2: "a": 1 field, but the header has 2`},
+		{label: "too many fields", input: "key,count\na,b,1\r\n", want: `orders.csv:2: "a,b,1": 3 fields, but the header has 2; put a key that contains a comma in double quotes`},
+		{label: "too many fields without a header", name: "-", input: manyLines(20000, func(i int) string { return fmt.Sprintf("a%d,1", i) }) + "a,1,2\n", want: `standard input:20001: "a,1,2": 3 fields, but the first row has 2; put a key that contains a comma in double quotes, or read whole lines as keys with --input-format keys, or skip bad lines with --skip-bad 1`},
+		{label: "tab in a TSV key", name: "a.tsv", input: "key\tcount\na\tb\t1\n", want: `a.tsv:2: "a\tb\t1": 3 fields, but the header has 2; put a key that contains a tab in double quotes`},
+		{label: "line numbers after quoted newlines", input: "key,count\n\"a\n\nb\",1\n\"c\n\",x\n", want: `orders.csv:6:3: count "x": not a whole number of records; write digits only, or skip bad lines with --skip-bad 1`},
+		{label: "unclosed quote", input: "key,count\nb,1\na,\"1\nc,2\n", want: `orders.csv:3:3: "\"1": this quote is never closed; close it; if each whole line is one key, use --input-format keys`},
+		{label: "text after a quote", input: "key,count\n\"a\"b,1\n", want: `orders.csv:2:4: "b,1": text after the closing quote of a field; double any quote inside a quoted field`},
+		{label: "CR after a quote", input: "key,count\n\"a\"\r,1\n", want: `orders.csv:2:4: "\r,1": text after the closing quote of a field; double any quote inside a quoted field`},
+		{label: "key that the encoding rejects", options: encoded(t, "int32"), input: "key,count\n7,1\nx7,1\n", want: `orders.csv:3:1: key "x7": not a decimal integer, so not an int32; --key-encoding is int32: choose the encoding that matches the keys, or skip bad lines with --skip-bad 1`},
+		{label: "bare key that the encoding rejects", name: "-", options: encoded(t, "int32"), input: "7\n\n", want: `standard input:2:1: key "": not a decimal integer, so not an int32; --key-encoding is int32: choose the encoding that matches the keys, or skip bad lines with --skip-bad 1`},
+		{label: "long text", input: "key,count\na," + long + "\n", want: `orders.csv:2:3: count "` + long[:60] + `…": not a whole number of records; write digits only`},
+		{label: "no key column", input: "id,total\na,1\n", want: `orders.csv:1: header: no column is named key, the columns are "id", "total"; choose the key column, as in --columns key=id,count=total`},
+		{label: "two key columns", input: "key,count,Key\na,1,b\n", want: `orders.csv:1: duplicate column "Key"; rename one of them`},
+		{label: "five columns without a header", input: "a,1,2,3,4\n", want: `orders.csv:1: no header names the key column, the first row is "a", "1", "2", "3", "4"; choose it by position, as in --columns key=1 if the first key is "a"`},
+		{label: "semicolons", options: Options{Format: CSV}, input: "key;count\na;1\n", want: `orders.csv:1: "key;count": separated by semicolons, not by commas; remove --input-format`},
+		{label: "commas in .tsv", options: Options{Format: TSV}, name: "a.tsv", input: "key,count\na,1\n", want: `a.tsv:1: "key,count": separated by commas, not by tabs; remove --input-format`},
+		{label: "empty", input: "", want: `no keys in orders.csv; the input is empty`},
+		{label: "empty standard input", name: "-", input: "", want: `no keys in standard input; the input is empty`},
+		{label: "byte-order mark alone", name: "-", input: "\xEF\xBB\xBF", want: `no keys in standard input; the input is empty`},
+		{label: "header alone", input: "key,count\n", want: `no keys in orders.csv; it has a header and no rows`},
+		{label: "all skipped", options: Options{SkipBad: 2}, input: "key,count\na,x\n", want: `no keys in orders.csv; bad lines skipped: 1`},
+		{label: "too many bad lines", options: Options{SkipBad: 1}, input: "key,count\na,x\nb,1\nc\n", want: `orders.csv:4: "c": 1 field, but the header has 2`},
 	} {
-		t.Run(test.what, func(t *testing.T) {
+		t.Run(test.label, func(t *testing.T) {
 			if test.name == "" {
 				test.name = "orders.csv"
 			}
-			for how, r := range map[string]io.Reader{
+			for mode, r := range map[string]io.Reader{
 				"at once":      strings.NewReader(test.input),
 				"byte by byte": iotest.OneByteReader(strings.NewReader(test.input)),
 			} {
 				_, _, err := Read(r, test.name, test.options)
 				var e *ReadError
 				if !errors.As(err, &e) {
-					t.Fatalf("%s: error %v, want a ReadError", how, err)
+					t.Fatalf("%s: error %v, want a ReadError", mode, err)
 				}
 				if diff := cmp.Diff(test.want, err.Error()); diff != "" {
-					t.Errorf("%s (-want +got):\n%s", how, diff)
+					t.Errorf("%s (-want +got):\n%s", mode, diff)
 				}
 			}
 		})
@@ -252,22 +251,22 @@ func (stuckReader) Read([]byte) (int, error) { return 0, nil }
 
 func TestNotes(t *testing.T) {
 	for _, test := range []struct {
-		what, name, input string
-		format            Format
-		want              []string
+		label, name, input string
+		format             Format
+		want               []string
 	}{
-		{what: "bare", name: "-", input: "a\n", want: []string{"standard input: reading bare keys, one a line, since nothing else fits; --input-format overrides"}},
-		{what: "header", name: "-", input: "key,count\na,1\n", want: []string{"standard input: reading csv with a header: key, count, because the first line names a column key; --input-format overrides"}},
-		{what: "no header", name: "x", input: "a\t1\n", want: []string{"x: reading tsv without a header: key, count, because the second field is an integer; --input-format overrides"}},
-		{what: "name", name: "x.csv", input: "time,key,total\nt,a,1\n", want: []string{`x.csv: reading csv with a header: key (each row counts 1); not used: "total", because of its name; --input-format overrides`}},
-		{what: "chosen", name: "x.csv", input: "a\n", format: Keys},
-		{what: "stripped", name: "-", input: "\xEF\xBB\xBFa\r\nb\r\n", want: []string{
-			"standard input: reading bare keys, one a line, since nothing else fits; --input-format overrides",
-			"standard input: left out the byte-order mark before the first key",
-			"standard input: lines end with CR LF; the CR is left out of the keys",
+		{label: "bare", name: "-", input: "a\n", want: []string{"standard input: reading bare keys, one per line, because no other format matches; --input-format overrides"}},
+		{label: "header", name: "-", input: "key,count\na,1\n", want: []string{"standard input: reading csv with a header: key, count, because the first line names a column key; --input-format overrides"}},
+		{label: "no header", name: "x", input: "a\t1\n", want: []string{"x: reading tsv without a header: key, count, because the second field is an integer; --input-format overrides"}},
+		{label: "name", name: "x.csv", input: "time,key,total\nt,a,1\n", want: []string{`x.csv: reading csv with a header: key (each row counts 1); not used: "total", because of its name; --input-format overrides`}},
+		{label: "chosen", name: "x.csv", input: "a\n", format: Keys},
+		{label: "stripped", name: "-", input: "\xEF\xBB\xBFa\r\nb\r\n", want: []string{
+			"standard input: reading bare keys, one per line, because no other format matches; --input-format overrides",
+			"standard input: removed the byte-order mark before the first key",
+			"standard input: lines end with CR LF; the CR is removed from the keys",
 		}},
 	} {
-		t.Run(test.what, func(t *testing.T) {
+		t.Run(test.label, func(t *testing.T) {
 			var notes []string
 			_, _, err := Read(strings.NewReader(test.input), test.name, Options{Format: test.format, Note: func(s string) { notes = append(notes, s) }})
 			if err != nil {
@@ -290,8 +289,8 @@ func TestSummary(t *testing.T) {
 		Rows: 5, Skipped: 1, Keys: 4, HasBytes: true, HasTenant: true, HasNull: true, SharedKeys: 1,
 		Warnings: []string{
 			`o.csv:6:3: count "1e3": not a whole number of records; skipped`,
-			`o.csv: rows without bytes, which count as 0: 1`,
-			`o.csv: rows whose key is written as null is, but in quotes, and counts as that text: 1`,
+			`o.csv: rows without a size, counted as 0 bytes: 1`,
+			`o.csv: quoted null markers, read as ordinary keys: 1`,
 		},
 	}
 	if diff := cmp.Diff(want, sum); diff != "" {
@@ -306,13 +305,12 @@ func TestSummary(t *testing.T) {
 		t.Errorf("UTF-16: %v, %q", err, sum.Warnings)
 	}
 	_, sum, err = Read(strings.NewReader("key\na\n\n\nb\n"), "-", Options{})
-	if err != nil || len(sum.Warnings) != 1 || sum.Warnings[0] != "standard input: passed over 2 blank lines; an empty key is written as two quotes" {
+	if err != nil || len(sum.Warnings) != 1 || sum.Warnings[0] != "standard input: skipped 2 blank lines; write an empty key as two double quotes" {
 		t.Errorf("blank lines: %v, %q", err, sum.Warnings)
 	}
 }
 
-// TestBufferBoundaries reads rows of every kind and length with buffers so small
-// that lines, fields, quotes and line ends straddle them in every way.
+// TestBufferBoundaries uses small buffers to split records at every possible position.
 func TestBufferBoundaries(t *testing.T) {
 	random := rand.New(rand.NewPCG(3, 4))
 	var plain, quoted bytes.Buffer
@@ -328,18 +326,18 @@ func TestBufferBoundaries(t *testing.T) {
 	for _, input := range []string{plain.String(), quoted.String()} {
 		var want []string
 		for size := 1; size < 200; size++ {
-			for how, r := range map[string]io.Reader{
+			for mode, r := range map[string]io.Reader{
 				"at once":      strings.NewReader(input),
 				"byte by byte": iotest.OneByteReader(strings.NewReader(input)),
 			} {
 				table, _, err := read(newSource(r, "-", size), "-", Options{Format: CSV})
 				if err != nil {
-					t.Fatalf("buffer of %d, %s: %v", size, how, err)
+					t.Fatalf("buffer of %d, %s: %v", size, mode, err)
 				}
 				if want == nil {
 					want = content(table)
 				} else if diff := cmp.Diff(want, content(table)); diff != "" {
-					t.Fatalf("buffer of %d, %s (-want +got):\n%s", size, how, diff)
+					t.Fatalf("buffer of %d, %s (-want +got):\n%s", size, mode, diff)
 				}
 			}
 		}
@@ -347,23 +345,26 @@ func TestBufferBoundaries(t *testing.T) {
 }
 
 func TestTooLong(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs in make test-long")
+	}
 	fits := strings.Repeat("x", MaxLine)
 	for _, test := range []struct {
-		what, name, input, want string
+		label, name, input, want string
 	}{
 		{"bare key that fits", "-", "a\n" + fits + "\r\nb\n", ""},
-		{"bare key", "-", "a\n" + fits + "x\nb\n", `standard input:2: "` + fits[:60] + `…": the line is longer than 16 MiB; is this a text file with one key a line?`},
-		{"bare key without end", "-", fits + fits + fits, `standard input:1: "` + fits[:60] + `…": the line is longer than 16 MiB; is this a text file with one key a line?`},
+		{"bare key", "-", "a\n" + fits + "x\nb\n", `standard input:2: "` + fits[:60] + `…": the line is longer than 16 MiB; check that the file is text with one record per line`},
+		{"bare key without end", "-", fits + fits + fits, `standard input:1: "` + fits[:60] + `…": the line is longer than 16 MiB; check that the file is text with one record per line`},
 		{"row that fits", "x.csv", "a,1\n" + fits[2:] + ",2\r\nb,1\n", ""},
-		{"row", "x.csv", "a,1\n" + fits + ",2\nb,1\n", `x.csv:2: "` + fits[:60] + `…": the line is longer than 16 MiB; is this a text file with one key a line?`},
-		{"rows after one that fits", "x.csv", fits[2:] + ",2\n" + fits + ",2\nb,1\n", `x.csv:2: "` + fits[:60] + `…": the line is longer than 16 MiB; is this a text file with one key a line?`},
+		{"row", "x.csv", "a,1\n" + fits + ",2\nb,1\n", `x.csv:2: "` + fits[:60] + `…": the line is longer than 16 MiB; check that the file is text with one record per line`},
+		{"rows after one that fits", "x.csv", fits[2:] + ",2\n" + fits + ",2\nb,1\n", `x.csv:2: "` + fits[:60] + `…": the line is longer than 16 MiB; check that the file is text with one record per line`},
 		{"row of separators", "x.csv", "a,1\n" + strings.Repeat(",", MaxLine) + "\n", "x.csv:2: a record has over a million separators; " + bareKeysFix},
-		{"header of separators", "x.csv", "key" + strings.Repeat(",", 5000) + "\na\n", `x.csv:1: header: 5001 columns, and at most 4096 are read`},
+		{"header of separators", "x.csv", "key" + strings.Repeat(",", 5000) + "\na\n", `x.csv:1: header: 5001 columns, but at most 4096 are read`},
 		{"quoted row that fits", "x.csv", "a,1\n\"" + fits[4:] + "\",2\r\nb,1\n", ""},
-		{"quoted row", "x.csv", "a,1\n\"" + fits + "\",2\nb,1\n", `x.csv:2: "\"` + fits[:59] + `…": the line is longer than 16 MiB; is this a text file with one key a line?`},
+		{"quoted row", "x.csv", "a,1\n\"" + fits + "\",2\nb,1\n", `x.csv:2: "\"` + fits[:59] + `…": the line is longer than 16 MiB; check that the file is text with one record per line`},
 		{"unclosed quote", "x.csv", "a,1\nb,\"2\n" + strings.Repeat("customer-0000000001,3\n", MaxLine/10), `x.csv:2:3: "\"2": this quote is never closed; close it; if each whole line is one key, use --input-format keys`},
 	} {
-		t.Run(test.what, func(t *testing.T) {
+		t.Run(test.label, func(t *testing.T) {
 			_, _, err := Read(strings.NewReader(test.input), test.name, Options{})
 			got := ""
 			if err != nil {

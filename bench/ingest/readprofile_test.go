@@ -53,28 +53,27 @@ func TestReadProfileParquet(t *testing.T) {
 	if _, _, err := ReadProfile(strings.NewReader(parquetFile(t, row[string]{"a", "noon", 3})), "x", Options{}); err == nil || !strings.Contains(err.Error(), `x:1: time "noon": not a time`) {
 		t.Errorf("noon: %v", err)
 	}
-	// Who wants keys only does not look at times.
+	// Read ignores times.
 	if _, _, err := Read(strings.NewReader(parquetFile(t, row[string]{"a", "noon", 3})), "x", Options{}); err != nil {
 		t.Errorf("keys alone: %v", err)
 	}
 }
 
-// parquetFile writes one row to a file in memory.
 func parquetFile[T any](t testing.TB, row T) string { return parquetOf(t, []T{row}) }
 
-// TestReadProfileBadLines asserts that what is wrong with a time or a partition is a
-// bad line of a profile, and nothing to who wants keys only.
+// TestReadProfileBadLines checks that bad partitions are always errors, and bad times only for
+// ReadProfile.
 func TestReadProfileBadLines(t *testing.T) {
 	type place struct {
 		Key       string `parquet:"key"`
 		Partition int32  `parquet:"partition"`
 	}
 	for _, row := range []struct{ text, want string }{
-		{"key,time\na,noon\nb,\n", `x:2:3: time "noon": not a time; want RFC 3339 as in 2026-12-01T13:00:00Z, or seconds, milliseconds, microseconds or nanoseconds since 1970, or skip bad lines with --skip-bad 1`},
-		{"key,partition\na,-1\nb,1\n", `x:2:3: partition "-1": not a partition; want a whole number from 0, or skip bad lines with --skip-bad 1`},
-		{"{\"key\":\"a\",\"time\":[]}\n{\"key\":\"b\"}", `x:1:19: time "[]": not a time; want RFC 3339 as in 2026-12-01T13:00:00Z, or seconds, milliseconds, microseconds or nanoseconds since 1970, or skip bad lines with --skip-bad 1`},
-		{`{"key":1,"partition":-1}{"key":2}`, `x:1:22: partition "-1": not a partition; want a whole number from 0, or skip bad lines with --skip-bad 1`},
-		{parquetOf(t, []place{{"a", -1}, {"b", 1}}), `x:1: partition "-1": not a partition; want a whole number from 0, or skip bad lines with --skip-bad 1`},
+		{"key,time\na,noon\nb,\n", `x:2:3: time "noon": not a time; want RFC 3339 as in 2026-12-01T13:00:00Z, or a Unix time in s, ms, µs or ns, or skip bad lines with --skip-bad 1`},
+		{"key,partition\na,-1\nb,1\n", `x:2:3: partition "-1": not a partition; want a non-negative integer, or skip bad lines with --skip-bad 1`},
+		{"{\"key\":\"a\",\"time\":[]}\n{\"key\":\"b\"}", `x:1:19: time "[]": not a time; want RFC 3339 as in 2026-12-01T13:00:00Z, or a Unix time in s, ms, µs or ns, or skip bad lines with --skip-bad 1`},
+		{`{"key":1,"partition":-1}{"key":2}`, `x:1:22: partition "-1": not a partition; want a non-negative integer, or skip bad lines with --skip-bad 1`},
+		{parquetOf(t, []place{{"a", -1}, {"b", 1}}), `x:1: partition "-1": not a partition; want a non-negative integer, or skip bad lines with --skip-bad 1`},
 		{"CreateTime:-5\tPartition:1\ta\tv\nCreateTime:-1\tPartition:1\tb\tv\n", `x:1:12: time "-5": not a time; skip bad lines with --skip-bad 1`},
 	} {
 		_, _, err := ReadProfile(strings.NewReader(row.text), "x", Options{})
@@ -93,7 +92,7 @@ func TestReadProfileBadLines(t *testing.T) {
 			t.Errorf("%q, keys alone: %v", row.text, err)
 		}
 	}
-	if _, _, err := ReadProfile(strings.NewReader("key,time\na,0\nb,2000-01-01\n"), "x", Options{Bucket: time.Second}); err == nil || !strings.Contains(err.Error(), "are 946684801 buckets of 1s: at most 1000000 are kept") {
+	if _, _, err := ReadProfile(strings.NewReader("key,time\na,0\nb,2000-01-01\n"), "x", Options{Bucket: time.Second}); err == nil || !strings.Contains(err.Error(), "needs 946684801 buckets of 1s, but the limit is 1000000") {
 		t.Errorf("too many buckets: %v", err)
 	}
 	for _, text := range []string{"key,time,time\na,1,1\n", "partition,key,Partition\n1,a,1\n"} {
@@ -118,7 +117,7 @@ func TestTraceErrors(t *testing.T) {
 		"orders:0:5\norders:1:7\n":               "no keys",
 	} {
 		_, _, err := ReadTrace(strings.NewReader(text), "trace", Options{})
-		if wrong := new(ReadError); !errors.As(err, &wrong) || !strings.Contains(err.Error(), want) {
+		if readErr := new(ReadError); !errors.As(err, &readErr) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: error %v, want %q", text, err, want)
 		}
 	}

@@ -10,15 +10,9 @@ import (
 	"github.com/keyspread/keyspread/bench/workload"
 )
 
-// ReadTrace reads r to its end and returns its records in the order of their times.
-// Each row is a record and needs a time, in a column or member named time,
-// timestamp or ts, beside key and, if they are there, tenant and bytes; formats are
-// those of [Read], and what kcat, rpk and
-// kafka-console-consumer print with times. Times are written as in [ReadProfile].
-//
-// Rows may come in any order; those of equal times stay in theirs, and how many are
-// late is in the Summary's warnings. An input that cannot be read, and one without
-// times, gives a [*ReadError].
+// ReadTrace reads one record per row for replay. It accepts the formats and times of
+// [ReadProfile]. Rows that are out of order are sorted, with a warning. Invalid input, or a row
+// without a time, causes a [*ReadError].
 func ReadTrace(r io.Reader, name string, o Options) (*workload.Trace, Summary, error) {
 	timeline, err := profile.NewTimeline(o.Bucket)
 	if err != nil {
@@ -32,7 +26,7 @@ func ReadTrace(r io.Reader, name string, o Options) (*workload.Trace, Summary, e
 	if f.loadsOnly {
 		return nil, in.summary(), noKeys(src.name, in.summary())
 	}
-	in.collect, in.trace = &profile.Profile{Timeline: timeline}, workload.NewTraceBuilder()
+	in.profile, in.trace = &profile.Profile{Timeline: timeline}, workload.NewTraceBuilder()
 	if err := in.run(src, f); err != nil {
 		return nil, in.summary(), err
 	}
@@ -41,7 +35,7 @@ func ReadTrace(r io.Reader, name string, o Options) (*workload.Trace, Summary, e
 		return nil, in.summary(), &ReadError{Name: src.name, Problem: "no records with a time", Fix: traceFix}
 	}
 	if t.Late > 0 {
-		in.warn("rows that came after one of a later time, and were sorted: %d", t.Late)
+		in.warn("out-of-order rows that were sorted: %d", t.Late)
 	}
 	trace, err := t.Build(in.sum.HasTenant, in.sum.HasBytes)
 	if err != nil {
@@ -49,13 +43,13 @@ func ReadTrace(r io.Reader, name string, o Options) (*workload.Trace, Summary, e
 	}
 	in.sum.Keys = trace.Keys().Len()
 	in.sum.Observed = in.observed(trace.Keys(), int64(trace.Len()))
-	in.doubts()
+	in.addWarnings()
 	return trace, in.summary(), nil
 }
 
-const traceFix = "a trace has the columns time,key[,tenant][,bytes], named by a header or by --columns unless each time is a date with a time of day"
+const traceFix = "a trace has the columns time,key[,tenant][,bytes]; name them in a header or with --columns"
 
-func (in *intake) addToTrace(key []byte, r *row) *ReadError {
+func (in *collector) addToTrace(key []byte, r *row) *ReadError {
 	const maxSecond = math.MaxInt64/int64(time.Second) - 1
 	switch {
 	case !r.at.known:

@@ -6,26 +6,20 @@ import (
 	"math"
 )
 
-// partitionColumn is the name of the column that says where a record was read.
 const partitionColumn = "partition"
 
 // A Sample is one observed record: its key and the partition it was read from.
 type Sample struct {
-	Key       string // text
-	Null      bool   // the null key, whatever the text
+	Key       string // before key encoding
+	Null      bool   // the key is null, and its text is ignored
 	Partition int
 }
 
-// Samples reads observed key,partition pairs to the end and calls use for each:
-// the lines and JSON that kcat, rpk and kafka-console-consumer print, Parquet with
-// columns of these names, and CSV and TSV with columns named key and partition in
-// any order and among others, or key,partition without a header. Since there must
-// be partitions, `3 user-7` is taken for kcat's partition and key here.
+// Samples calls use with the key and partition of each record. It accepts the formats of [Read]
+// that have partitions, and key,partition without a header. It ignores the key encoding.
 //
-// Null keys are spelled as in [Read]; the key encoding does not matter. A row
-// without a partition, as keyspread map writes it where a client does not decide,
-// is passed over and counted in the Summary's warnings. What cannot be read gives a
-// [*ReadError]; an error of use ends the reading and is returned.
+// Rows without a partition are skipped with a warning. Invalid input causes a [*ReadError]. An
+// error from use stops reading and is returned.
 func Samples(r io.Reader, name string, o Options, use func(Sample) error) (Summary, error) {
 	src := newSource(r, name, bufferSize)
 	in, f, err := begin(src, name, o, use)
@@ -35,24 +29,23 @@ func Samples(r io.Reader, name string, o Options, use func(Sample) error) (Summa
 	if !f.samples {
 		return in.summary(), &ReadError{
 			Name: src.name, Problem: "no key,partition pairs",
-			Fix: fmt.Sprintf("it has %s, which do not say which key is in which partition: give lines such as user-7,3, or what kcat -f '%%p %%k\\n' prints", in.layout),
+			Fix: fmt.Sprintf("it has %s; pass lines such as user-7,3 or the output of kcat -f '%%p %%k\\n'", in.layout),
 		}
 	}
 	if err := in.run(src, f); err != nil {
 		return in.summary(), err
 	}
-	in.doubts()
+	in.addWarnings()
 	if in.sum.Rows == 0 {
-		return in.summary(), &ReadError{Name: src.name, Problem: "no key,partition pairs", Fix: "give lines such as user-7,3"}
+		return in.summary(), &ReadError{Name: src.name, Problem: "no key,partition pairs", Fix: "pass lines such as user-7,3"}
 	}
 	return in.summary(), nil
 }
 
-// parsePartition parses the number of a partition. The error does not say where.
 func parsePartition(text []byte) (int, *ReadError) {
-	n, ok := parseWhole(text)
+	n, ok := parseUint(text)
 	if !ok || n >= math.MaxInt32 {
-		return 0, &ReadError{Field: partitionColumn, Text: quote(text), Problem: "not a partition", Fix: "want a whole number from 0"}
+		return 0, &ReadError{Field: partitionColumn, Text: quote(text), Problem: "not a partition", Fix: "want a non-negative integer"}
 	}
 	return int(n), nil
 }

@@ -13,9 +13,8 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 )
 
-// isWideText reports whether a text is JSON in UTF-16, of either order, with or
-// without a byte-order mark: a bracket first and ASCII alone at the beginning.
-func isWideText(text []byte) bool {
+// isUTF16JSON reports whether text starts like JSON in UTF-16, with either byte order.
+func isUTF16JSON(text []byte) bool {
 	const looked = 2 // characters
 	text = bytes.TrimPrefix(bytes.TrimPrefix(text, []byte(utf16LittleEndian)), []byte(utf16BigEndian))
 	for low := range 2 {
@@ -36,20 +35,18 @@ func isWideText(text []byte) bool {
 	return false
 }
 
-// profileFormat is what keyspread merge writes.
+// profileFormat is the output of keyspread merge.
 var profileFormat = format{
 	name:   ProfileFormat,
-	layout: "a profile of keyspread",
+	layout: "a keyspread profile",
 	sniff:  sniffProfile,
 	read:   readProfile,
 }
 
-// sniffProfile recognises everything that keyspread saves, so that a result is
-// refused and not taken for keys, and what is left of a profile that was damaged:
-// its keys are not lines, so that every figure would be wrong without a word. So are
-// those of an input that is nothing but {}, [] or null, and of JSON in UTF-16.
-func sniffProfile(s sample) (why string, ok bool) {
-	if isWideText(s.text) {
+// sniffProfile also matches saved results, damaged profiles, empty JSON and UTF-16 JSON. They then
+// cause an error instead of being read as bare keys.
+func sniffProfile(s sample) (reason string, ok bool) {
+	if isUTF16JSON(s.text) {
 		return "because it is JSON in UTF-16", true
 	}
 	text := bytes.Trim(s.text, jsonSpace)
@@ -72,7 +69,7 @@ func sniffProfile(s sample) (why string, ok bool) {
 	if members[keyColumn] {
 		return "", false
 	}
-	own := 0 // members that only profiles have
+	own := 0 // number of profile-specific members
 	for _, name := range profileMembers {
 		if members[name] {
 			own++
@@ -85,10 +82,10 @@ func sniffProfile(s sample) (why string, ok bool) {
 	return "because it has a schema", s.whole && length == len(text) && members["schema"]
 }
 
-// profileMembers are members of a profile that nothing else has.
+// profileMembers lists JSON members that are specific to profiles.
 var profileMembers = []string{"recordsError", "topKeys", "topTenants", "blockBytes", "block"}
 
-// hasProfileLine reports whether a line begins as one of a profile that merge wrote.
+// hasProfileLine reports whether a line starts with one of profileMembers.
 func hasProfileLine(text []byte) bool {
 	for _, name := range profileMembers {
 		for rest := text; ; {
@@ -108,23 +105,23 @@ func hasProfileLine(text []byte) bool {
 
 // damagedProfile explains why a profile cannot be read.
 func damagedProfile(name string, text []byte, err error) error {
-	e := &ReadError{Name: name, Problem: err.Error(), Err: err, Fix: "the file was changed or damaged: make it again with keyspread merge"}
+	e := &ReadError{Name: name, Problem: err.Error(), Err: err, Fix: "the file was changed or damaged: recreate it with keyspread merge"}
 	at := int64(-1)
 	if syntax := (*json.SyntaxError)(nil); errors.As(err, &syntax) {
 		at, e.Problem = syntax.Offset-1, "not JSON: "+err.Error()
 		var value json.RawMessage
 		switch d := json.NewDecoder(bytes.NewReader(text)); d.Decode(&value) {
 		case nil:
-			at, e.Problem = d.InputOffset(), "there is more text behind the JSON of the profile"
+			at, e.Problem = d.InputOffset(), "unexpected text after the profile"
 			at += int64(len(text[at:]) - len(bytes.TrimLeft(text[at:], jsonSpace)))
-			e.Fix = "several profiles are several files, which keyspread merge makes one of; if something was added, make the profile again"
+			e.Fix = "keep one profile per file and combine them with keyspread merge"
 		case io.ErrUnexpectedEOF:
-			e.Problem, e.Fix = "the JSON ends in the middle", "the file was cut off: make it again with keyspread merge"
+			e.Problem, e.Fix = "the JSON ends in the middle", "the file is truncated: recreate it with keyspread merge"
 		}
 	} else if wrongType := (*json.UnmarshalTypeError)(nil); errors.As(err, &wrongType) {
-		at, e.Problem = wrongType.Offset-1, fmt.Sprintf("%s is a %s, which it cannot be", wrongType.Field, escaped(wrongType.Value))
-	} else if foreign := (*profile.SchemaError)(nil); errors.As(err, &foreign) {
-		e.Problem, e.Fix = foreign.Problem, foreign.Fix
+		at, e.Problem = wrongType.Offset-1, fmt.Sprintf("%s is a %s, which is the wrong type", wrongType.Field, escaped(wrongType.Value))
+	} else if schemaErr := (*profile.SchemaError)(nil); errors.As(err, &schemaErr) {
+		e.Problem, e.Fix = schemaErr.Problem, schemaErr.Fix
 	}
 	if at >= 0 {
 		line, column := position(text, int(min(at, int64(len(text)))))
@@ -133,12 +130,12 @@ func damagedProfile(name string, text []byte, err error) error {
 	return e
 }
 
-func readProfile(src *source, in *intake) error {
+func readProfile(src *source, in *collector) error {
 	text, err := src.readAll()
 	if err != nil {
 		return err
 	}
-	if isWideText(text) {
+	if isUTF16JSON(text) {
 		return &ReadError{Name: in.name, Line: 1, Problem: "this is UTF-16 text", Fix: utf16Fix}
 	}
 	if s := (sample{text: text, whole: true}); !bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")) {
@@ -149,7 +146,7 @@ func readProfile(src *source, in *intake) error {
 	}
 	p, f, err := profile.Decode(text, in.checkMemory)
 	if err != nil {
-		return cmp.Or(in.stopped, damagedProfile(in.name, text, err))
+		return cmp.Or(in.fatal, damagedProfile(in.name, text, err))
 	}
 	in.layout = "a profile of " + units.Plural(f.Keys, "key")
 	if f.Redacted != nil {
@@ -164,35 +161,35 @@ func readProfile(src *source, in *intake) error {
 }
 
 // addProfile adds the keys one by one, because the key encoding may reject or merge some of them.
-func (in *intake) addProfile(p *profile.Profile) error {
+func (in *collector) addProfile(p *profile.Profile) error {
 	keys := p.Keys
 	in.hidden, in.producer = keys.Hidden(), p.Producer
 	for i := range keys.Len() {
 		key := keys.Key(i)
-		wrong := in.add(row{
+		readErr := in.add(row{
 			key: key, null: key == nil, records: keys.Records(i), bytes: keys.Bytes(i),
 			tenant: []byte(keys.Tenant(i)), overcount: p.ErrorOf(i),
 		})
-		if wrong != nil {
-			wrong.Name, wrong.Line, wrong.Text = in.name, i+1, quote(key)
+		if readErr != nil {
+			readErr.Name, readErr.Line, readErr.Text = in.name, i+1, quote(key)
 		}
-		if err := in.tolerate(wrong); err != nil {
+		if err := in.tolerate(readErr); err != nil {
 			return err
 		}
 	}
 	for _, t := range p.Partitions {
 		in.totals[t.Partition] = t
 	}
-	if in.collect == nil {
+	if in.profile == nil {
 		return nil
 	}
-	in.collect.Sources, in.collect.Secret = p.Sources, p.Secret
+	in.profile.Sources, in.profile.Secret = p.Sources, p.Secret
 	if p.Timeline == nil {
 		return nil
 	}
-	if !in.collect.Timeline.Fixed {
-		in.collect.Timeline = p.Timeline
-	} else if err := in.collect.Timeline.Merge(p.Timeline); err != nil {
+	if !in.profile.Timeline.Fixed {
+		in.profile.Timeline = p.Timeline
+	} else if err := in.profile.Timeline.Merge(p.Timeline); err != nil {
 		return fmt.Errorf("%s: %w", in.name, err)
 	}
 	return nil

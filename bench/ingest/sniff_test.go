@@ -9,9 +9,7 @@ import (
 	"github.com/keyspread/keyspread/bench/ingest"
 )
 
-// TestOneBadLine asserts that one bad line in a list of counts is an error with
-// its place, and that skipping it leaves the counts of the others; without a name
-// that says CSV, too.
+// TestOneBadLine checks that one bad count does not prevent CSV detection and can be skipped.
 func TestOneBadLine(t *testing.T) {
 	text := "b,x\n"
 	for i := range 20 {

@@ -11,58 +11,53 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 )
 
-// MaxLine is the longest line, or record of several lines in quotes, that is
-// read, in bytes without the line end.
+// MaxLine is the maximum length of a line or multi-line record, in bytes.
 const MaxLine = profile.MaxKeySize
 
-// bufferSize is the initial size of a source's buffer, in bytes. It grows when a
-// line does not fit, to twice MaxLine at most.
+// bufferSize is the initial buffer size in bytes. The buffer grows to fit long lines.
 const bufferSize = 256 << 10
 
 var byteOrderMark = []byte("\xEF\xBB\xBF")
 
-// A source is an input being read: a window of bytes that its user consumes
-// from the front and asks to be extended at the back.
+// A source is a buffered input. Unlike bufio.Reader, it can grow its buffer to look ahead, and it
+// tracks the line number and memory limit.
 type source struct {
 	r        io.Reader
-	name     string // as messages show it
+	name     string // for messages
 	memory   *MemoryLimit
 	buf      []byte
-	pos, end int   // the window: buf[pos:end]
-	err      error // of the reader, io.EOF at the end; no more bytes will come
+	pos, end int   // buf[pos:end] is unread
+	err      error // first error from r, including io.EOF
 	line     int   // number of the line at pos, from 1
 
-	started, marked bool // looked for a byte-order mark; found one
+	started, hasBOM bool // start has been called, and has found a byte-order mark
 }
 
 func newSource(r io.Reader, name string, size int) *source {
-	return &source{r: r, name: shownName(name), buf: make([]byte, size), line: 1}
+	return &source{r: r, name: displayName(name), buf: make([]byte, size), line: 1}
 }
 
-// window returns the bytes read and not yet consumed. They are valid until the
-// window is extended.
+// window returns the buffered, unread bytes. They are valid until the next read.
 func (s *source) window() []byte { return s.buf[s.pos:s.end] }
 
-// fill extends the window until the buffer is full or the input ends, so that
-// the work for a line that does not fit is proportional to its length.
+// fill reads until the buffer is full, so that a long record is not rescanned after every short
+// read.
 func (s *source) fill() {
-	s.room()
+	s.makeRoom()
 	for s.err == nil && s.end < len(s.buf) {
 		s.read()
 	}
 }
 
-// extend extends the window by what one read returns, so that a line typed or
-// piped in is seen at once.
+// extend reads only once, so that interactive input does not block.
 func (s *source) extend() {
-	s.room()
+	s.makeRoom()
 	if s.err == nil {
 		s.read()
 	}
 }
 
-// room makes room behind the window.
-func (s *source) room() {
+func (s *source) makeRoom() {
 	switch {
 	case s.err != nil:
 	case s.pos > 0:
@@ -73,9 +68,9 @@ func (s *source) room() {
 	}
 }
 
-// read appends to the window at least one byte unless the input ends.
+// read buffers at least one more byte or sets s.err.
 func (s *source) read() {
-	const emptyReads = 100 // as bufio: a reader that returns nothing so often never will
+	const emptyReads = 100 // the same limit as in bufio
 	for range emptyReads {
 		n, err := limitedReader{s.r, s.memory}.Read(s.buf[s.end:])
 		s.end += n
@@ -87,7 +82,7 @@ func (s *source) read() {
 	s.err = io.ErrNoProgress
 }
 
-// sample returns the first n bytes of the window, fewer if the input ends.
+// sample returns up to n bytes without consuming them.
 func (s *source) sample(n int) sample {
 	for s.end-s.pos < n && s.err == nil {
 		s.extend()
@@ -96,24 +91,24 @@ func (s *source) sample(n int) sample {
 	return sample{text: w[:min(n, len(w))], whole: s.err != nil && len(w) <= n}
 }
 
-// start drops a UTF-8 byte-order mark at the front, once, and reports whether
-// there was one. It reads no further than it must.
+// start removes a leading UTF-8 byte-order mark and reports whether it found one. Repeated calls
+// return the same result.
 func (s *source) start() (marked bool) {
 	if s.started {
-		return s.marked
+		return s.hasBOM
 	}
 	s.started = true
 	for s.err == nil && len(s.window()) < len(byteOrderMark) && bytes.HasPrefix(byteOrderMark, s.window()) {
 		s.extend()
 	}
 	if bytes.HasPrefix(s.window(), byteOrderMark) {
-		s.marked = true
+		s.hasBOM = true
 		s.pos += len(byteOrderMark)
 	}
-	return s.marked
+	return s.hasBOM
 }
 
-// failure returns the reader's error as one of line s.line, nil at a proper end.
+// failure returns any read error other than io.EOF, with the current line number.
 func (s *source) failure() error {
 	if s.err == nil || s.err == io.EOF {
 		return nil
@@ -121,26 +116,25 @@ func (s *source) failure() error {
 	e := &ReadError{Name: s.name, Line: s.line, Problem: s.err.Error(), Err: s.err}
 	var damaged *compressionError
 	if errors.As(s.err, &damaged) {
-		e.Fix = "copy the file again from where it came"
+		e.Fix = "copy or export the file again"
 	}
 	return e
 }
 
-// tooLong returns the error of a line that does not end in time.
 func (s *source) tooLong(line int, text []byte) error {
 	return &ReadError{
 		Name: s.name, Line: line, Text: quote(text),
 		Problem: fmt.Sprintf("the line is longer than %d MiB", MaxLine>>20),
-		Fix:     "is this a text file with one key a line?",
+		Fix:     "check that the file is text with one record per line",
 	}
 }
 
 // refuse completes an error found in a sample. A read error takes precedence, because it
 // may have truncated the sample.
-func (s *source) refuse(wrong *ReadError) error {
-	wrong.Name = s.name
+func (s *source) refuse(readErr *ReadError) error {
+	readErr.Name = s.name
 	s.line += bytes.Count(s.window(), newlineByte)
-	return cmp.Or(s.failure(), error(wrong))
+	return cmp.Or(s.failure(), error(readErr))
 }
 
 // skipExcelSeparator consumes a first line such as "sep=;". The source must have been sampled.

@@ -91,7 +91,7 @@ func distinct(cells []string) int { return len(slices.Compact(slices.Sorted(slic
 
 func isNumberOrTime(cell string) bool {
 	_, err := strconv.ParseFloat(strings.TrimSpace(cell), 64)
-	return err == nil || isDayTime([]byte(cell))
+	return err == nil || isDateTime([]byte(cell))
 }
 
 // hasHeader guesses whether the first row names the columns. It does if it holds no
@@ -148,7 +148,7 @@ func (t table) suggestColumns() string {
 	return fmt.Sprintf("--columns %v if the first key is %s", c, quote([]byte(t.first()[key])))
 }
 
-// minRows is the number of rows from which repeated keys, or their absence, mean something.
+// minRows is the minimum number of rows for heuristics that depend on repeated keys.
 const minRows = 20
 
 // checkUnusedCount returns an error if a table of distinct keys has an unused column of
@@ -199,7 +199,7 @@ func (t table) checkKeyList() *ReadError {
 	}
 	list := []string{"key=1", "count=2", "bytes=3", "tenant=4"}[:min(len(t.first()), headerlessWidth)]
 	return &ReadError{
-		Problem: "there is no header and " + problem,
+		Problem: "the table has no header and " + problem,
 		Fix:     fmt.Sprintf("name the columns, as in --columns %s or --columns %s", other, strings.Join(list, ",")),
 	}
 }
@@ -207,7 +207,7 @@ func (t table) checkKeyList() *ReadError {
 // isSequence reports whether the cells are the numbers 0 to n-1 in any order.
 func isSequence(cells []string) bool {
 	return distinct(cells) == len(cells) && every(cells, func(cell string) bool {
-		n, ok := parseWhole([]byte(cell))
+		n, ok := parseUint([]byte(cell))
 		return ok && n < int64(len(cells))
 	})
 }

@@ -9,54 +9,48 @@ import (
 	"github.com/keyspread/keyspread/bench/profile"
 )
 
-// The names of columns and members that hold the time of a record, the first that
-// is there being used.
+// timeNames lists the standard names of the time column in order of preference.
 var timeNames = [...]string{timeColumn, "timestamp", "ts"}
 
-// errTime is what is wrong with what parseTime cannot read.
 var errTime = errors.New("not a time")
 
-const timeFix = "want RFC 3339 as in 2026-12-01T13:00:00Z, or seconds, milliseconds, microseconds or nanoseconds since 1970"
+const timeFix = "want RFC 3339 as in 2026-12-01T13:00:00Z, or a Unix time in s, ms, µs or ns"
 
-// A moment is when a record was written.
-type moment struct {
-	second int64 // since 1970-01-01T00:00:00Z
-	nano   int32 // of the second, 0 to 999999999
+// A timestamp is the time of a record.
+type timestamp struct {
+	second int64 // Unix time
+	nano   int32 // 0 to 999999999
 	known  bool
 
 	ambiguous bool // the number could also be a date, such as 20240101
 }
 
-// parseTime parses the time of a record. The moment is not known if the text says
-// that there is none: empty, or -1, which is Kafka's way.
+// parseTime parses a date in one of dateLayouts, which defaults to UTC, or a Unix time. An empty
+// text and Kafka's -1 give an unknown time.
 //
-// A time is RFC 3339, with a space in the place of the T or a date alone if need be,
-// in UTC if it names no zone; or a number since 1970, a whole one of zero or more or
-// a decimal one of seconds. What a whole number counts is told by its size: below
-// 10^11 seconds (up to the year 5138), below 10^14 milliseconds (from March 1973 on),
-// below 10^17 microseconds, else nanoseconds. A valid yyyyMMddHHmmss[SSS] is that date,
-// because as a number it would be after the year 2500.
-func parseTime(text []byte) (moment, error) {
+// A decimal number is seconds, and unitsPerSecond infers the unit of an integer. A valid
+// yyyyMMddHHmmss[SSS] is a date, because as a Unix time it would be after the year 2500.
+func parseTime(text []byte) (timestamp, error) {
 	text = bytes.Trim(text, " ")
 	if len(text) == 0 || string(text) == "-1" {
-		return moment{}, nil
+		return timestamp{}, nil
 	}
-	if n, ok := parseWhole(text); ok {
+	if n, ok := parseUint(text); ok {
 		if t, ok := parseCompactDate(text); ok && len(text) >= len(compactDate) {
-			return newMoment(t.Unix(), int64(nanos(text[len(compactDate):])))
+			return newTimestamp(t.Unix(), int64(nanos(text[len(compactDate):])))
 		} else if ok {
-			m, err := since1970(n, unitsPerSecond(n))
+			m, err := fromUnix(n, unitsPerSecond(n))
 			m.ambiguous = true
 			return m, err
 		}
-		return since1970(n, unitsPerSecond(n))
+		return fromUnix(n, unitsPerSecond(n))
 	}
 	if whole, fraction, ok := bytes.Cut(text, []byte{'.'}); ok && isDigits(fraction) {
 		if t, ok := parseCompactDate(whole); ok && len(whole) == len(compactDate) {
-			return newMoment(t.Unix(), int64(nanos(fraction)))
+			return newTimestamp(t.Unix(), int64(nanos(fraction)))
 		}
-		if n, ok := parseWhole(whole); ok {
-			m, err := since1970(n, 1)
+		if n, ok := parseUint(whole); ok {
+			m, err := fromUnix(n, 1)
 			m.nano = nanos(fraction)
 			return m, err
 		}
@@ -90,7 +84,7 @@ func parseCompactDate(digits []byte) (time.Time, bool) {
 }
 
 // checkTime refuses ambiguous times, unless an earlier row has shown that they are Unix times.
-func (in *intake) checkTime(m moment) *ReadError {
+func (in *collector) checkTime(m timestamp) *ReadError {
 	if m.ambiguous && !in.unixTimes {
 		return &ReadError{
 			Field: timeColumn, Problem: "this could be a date or a Unix time",
@@ -101,22 +95,21 @@ func (in *intake) checkTime(m moment) *ReadError {
 	return nil
 }
 
-// since1970 returns the moment of a number of units since 1970, of which there are
-// so many in a second; -1 is none.
-func since1970(n, perSecond int64) (moment, error) {
+// fromUnix converts a Unix time with the given number of units per second.
+func fromUnix(n, perSecond int64) (timestamp, error) {
 	second, nano := n/perSecond, n%perSecond*(1e9/perSecond)
 	t := time.Unix(second, nano)
-	return newMoment(t.Unix(), int64(t.Nanosecond()))
+	return newTimestamp(t.Unix(), int64(t.Nanosecond()))
 }
 
-func newMoment(second, nano int64) (moment, error) {
+func newTimestamp(second, nano int64) (timestamp, error) {
 	if second < profile.MinSecond || second > profile.MaxSecond {
-		return moment{}, errors.New("not a time in a year of four digits")
+		return timestamp{}, errors.New("the year must have four digits")
 	}
-	return moment{second: second, nano: int32(nano), known: true}, nil
+	return timestamp{second: second, nano: int32(nano), known: true}, nil
 }
 
-// nanos returns the digits behind the point of a second.
+// nanos converts the fractional digits of a second to nanoseconds.
 func nanos(fraction []byte) (n int32) {
 	for i := range 9 {
 		n *= 10
@@ -127,32 +120,31 @@ func nanos(fraction []byte) (n int32) {
 	return n
 }
 
-// dateLayouts are the ways to write a date, tried in this order.
 var dateLayouts = []string{time.RFC3339, "2006-01-02 15:04:05Z07:00", "2006-01-02T15:04:05", "2006-01-02 15:04:05", "2006-01-02 15:04:05 UTC",
 	"2006-01-02 15:04:05Z07", "2006-01-02T15:04:05Z0700", time.DateOnly}
 
-func parseDate(text []byte) (moment, error) {
+func parseDate(text []byte) (timestamp, error) {
 	const longest = 40
 	if len(text) > longest || len(text) < len(time.DateOnly) || text[4] != '-' {
-		return moment{}, errTime
+		return timestamp{}, errTime
 	}
 	for _, layout := range dateLayouts {
-		if t, err := time.Parse(layout, string(text)); err == nil && zoneExists(text) {
-			return newMoment(t.Unix(), int64(t.Nanosecond()))
+		if t, err := time.Parse(layout, string(text)); err == nil && validZone(text) {
+			return newTimestamp(t.Unix(), int64(t.Nanosecond()))
 		}
 	}
-	return moment{}, errTime
+	return timestamp{}, errTime
 }
 
-// isDayTime reports whether text is a date with a time of day.
-func isDayTime(text []byte) bool {
+// isDateTime reports whether text is a date with a time of day.
+func isDateTime(text []byte) bool {
 	_, err := parseDate(text)
 	return err == nil && len(text) > len(time.DateOnly)
 }
 
-// zoneExists returns false if a time ends in an offset that RFC 3339 does not have,
-// which time.Parse takes: one of 24 hours or of 60 minutes.
-func zoneExists(text []byte) bool {
+// validZone rejects offsets of 24 hours or 60 minutes, which time.Parse accepts but RFC 3339 does
+// not.
+func validZone(text []byte) bool {
 	at := len(text) - len("+00:00")
 	if at < len(time.DateOnly) || text[at] != '+' && text[at] != '-' {
 		return true
@@ -161,8 +153,6 @@ func zoneExists(text []byte) bool {
 	return zone[:2] < "24" && zone[3:] < "60"
 }
 
-// timeProblem makes the error of a text that parseTime refused. It does not say
-// where.
-func timeProblem(text []byte, err error) *ReadError {
+func timeError(text []byte, err error) *ReadError {
 	return &ReadError{Field: timeColumn, Text: quote(text), Problem: err.Error(), Fix: timeFix}
 }

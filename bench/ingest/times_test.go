@@ -34,7 +34,7 @@ func TestCompactDates(t *testing.T) {
 	}
 }
 
-// TestParseTime holds times that date -u -d "…" +%s gives.
+// TestParseTime takes its expected values from date -u -d "…" +%s.
 func TestParseTime(t *testing.T) {
 	for _, row := range []struct {
 		text   string
@@ -59,7 +59,7 @@ func TestParseTime(t *testing.T) {
 		{"1796130000123456789", 1796130000, 123456789},
 		{"1796130000.25", 1796130000, 250e6},
 	} {
-		want := moment{second: row.second, nano: row.nano, known: true}
+		want := timestamp{second: row.second, nano: row.nano, known: true}
 		if got, err := parseTime([]byte(row.text)); err != nil || got != want {
 			t.Errorf("%q: %+v, %v, want %+v", row.text, got, err, want)
 		}
@@ -76,17 +76,17 @@ func TestParseTime(t *testing.T) {
 	}
 }
 
-func TestParseWhole(t *testing.T) {
+func TestParseUint(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.Int64Range(0, math.MaxInt64).Draw(t, "n") >> rapid.IntRange(0, 63).Draw(t, "shift")
 		zeros := rapid.IntRange(0, 3).Draw(t, "zeros")
 		text := fmt.Sprintf("%0*d", zeros+len(fmt.Sprint(n)), n)
-		if got, ok := parseWhole([]byte(text)); !ok || got != n {
+		if got, ok := parseUint([]byte(text)); !ok || got != n {
 			t.Errorf("parseWhole(%q) = %d, %t", text, got, ok)
 		}
 	})
 	for _, text := range []string{"", " ", "-1", "+1", "1 2", "1e3", "\t1", "1\t", "0x1", "1_0", "９", "9223372036854775808"} {
-		if n, ok := parseWhole([]byte(text)); ok {
+		if n, ok := parseUint([]byte(text)); ok {
 			t.Errorf("parseWhole(%q) = %d", text, n)
 		}
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// Settings are what the user has stated about a topic, in flags or in a file.
-// A nil field is not stated.
+// Settings holds the topic properties that the user has stated in flags or a file. Nil fields are
+// unstated.
 type Settings struct {
 	Clients    []*partition.Client
 	Encoding   *partition.KeyEncoding
@@ -22,14 +22,14 @@ type Settings struct {
 type Topic struct {
 	Clients    []*partition.Client   // stated, else detected, else java
 	Encoding   partition.KeyEncoding // stated, else detected, else raw
-	Partitions int                   // of the topic that the input came from; 0 if unknown
+	Partitions int                   // partition count of the input's topic; 0 if unknown
 
 	Observed *Observed // nil if the input has no partitions
 	Detected string    // a sentence that names the detected producer, or empty
 	Warnings []string
 
-	// WhatIf reports that a client or key encoding was stated. If it contradicts the
-	// input, results are modelled for it instead of measured.
+	// WhatIf reports that a client or key encoding was stated. If it contradicts the input,
+	// results are simulated instead of measured.
 	WhatIf bool
 
 	producer *partition.Side // nil if none was detected
@@ -61,7 +61,7 @@ func ResolveTopic(o *Observed, s Settings) *Topic {
 		t.assumeProducer(s)
 	}
 	if len(s.Partitions) > 0 && !slices.Contains(s.Partitions, t.Partitions) {
-		t.warn("the records were written for %s, not %d; other counts are modelled",
+		t.warn("the records were written for %s, not %d; other counts are simulated",
 			units.Plural(t.Partitions, "partition"), s.Partitions[0])
 	}
 	if len(o.Totals) < t.Partitions {
@@ -72,7 +72,7 @@ func ResolveTopic(o *Observed, s Settings) *Topic {
 		t.warn("every record is on partition 0; if the topic has more partitions, state their number")
 	}
 	if !o.Complete {
-		t.warn("some records have no partition, so all results are modelled")
+		t.warn("some records have no partition, so all results are simulated")
 	}
 	return t
 }
@@ -88,7 +88,7 @@ func (t *Topic) useProducer(p *profile.Producer, evidence string, s Settings) {
 		t.Encoding = side.Encoding
 	}
 	if !p.Exact {
-		t.warn("no single client explains the observed partitions (%s), so modelled results differ from them; %s",
+		t.warn("no single client explains the observed partitions (%s), so simulated results differ from them; %s",
 			t.imbalance(), cmp.Or(evidence, "the best match is "+p.Client))
 	}
 	if !slices.ContainsFunc(t.Clients, t.matches) {
@@ -110,8 +110,7 @@ func (t *Topic) assumeProducer(s Settings) {
 		}
 	}
 	t.Partitions = counts[0]
-	t.warn("cannot identify the client from the observed partitions (%s): the partitioner or key encoding is unknown, "+
-		"or there are too few keys; modelled results assume client %s with key encoding %v", t.imbalance(), t.Clients[0].Name, t.Encoding)
+	t.warn("cannot identify the client from these keys (%s); simulated results assume %s with %v keys", t.imbalance(), t.Clients[0].Name, t.Encoding)
 }
 
 // Explains reports whether the client, with t.Encoding, reproduces the observed partitions.
@@ -123,8 +122,8 @@ func (t *Topic) IsObserved(client *partition.Client, partitions int) bool {
 	return t.Observed != nil && t.Observed.Complete && partitions == t.Partitions && (!t.WhatIf || t.matches(client))
 }
 
-// matches reports whether the client places sampled keys like the detected producer or,
-// if there is none, on the partitions they were read from.
+// matches reports whether the client agrees with the detected producer on the sampled keys.
+// Without a detected producer, it compares with the observed partitions.
 func (t *Topic) matches(client *partition.Client) bool {
 	if client.NeedsLoads() || client.Allows(t.Partitions) != nil {
 		return false
@@ -174,7 +173,7 @@ func (t *Topic) Encode(keys *partition.KeyTable) (*partition.KeyTable, error) {
 func (t *Topic) Notify(name string, note func(string)) {
 	for _, line := range append([]string{t.Detected}, t.Warnings...) {
 		if line != "" && note != nil {
-			note(shownName(name) + ": " + line)
+			note(displayName(name) + ": " + line)
 		}
 	}
 }

@@ -2,9 +2,8 @@ package ingest
 
 import "bytes"
 
-// topicsDescribeFormat is what kafka-topics --describe prints: of each topic a
-// line about it and one for each partition. They say which partitions there are,
-// not what is in them.
+// topicsDescribeFormat is the output of kafka-topics --describe. It lists partitions without their
+// loads.
 var topicsDescribeFormat = format{
 	name:      TopicsDescribe,
 	layout:    "lines of kafka-topics: topic, partition",
@@ -13,7 +12,7 @@ var topicsDescribeFormat = format{
 	loadsOnly: true,
 }
 
-func sniffTopicsDescribe(s sample) (why string, ok bool) {
+func sniffTopicsDescribe(s sample) (reason string, ok bool) {
 	for line := range s.lines() {
 		if len(line) == 0 {
 			continue
@@ -27,8 +26,8 @@ func sniffTopicsDescribe(s sample) (why string, ok bool) {
 	return "", false
 }
 
-// topicsField returns the value of a named field; old versions of the tool write
-// no space between the two.
+// topicsField returns the value after a label. Old versions of the tool omit the space between
+// them.
 func topicsField(line []byte, name string) (value []byte, ok bool) {
 	fields := bytes.Fields(line)
 	for i, field := range fields {
@@ -42,25 +41,25 @@ func topicsField(line []byte, name string) (value []byte, ok bool) {
 	return nil, false
 }
 
-func readTopicsDescribe(src *source, in *intake) error {
-	return readLoadLines(src, in, func(line []byte) *ReadError {
+func readTopicsDescribe(src *source, in *collector) error {
+	return forEachLine(src, in, func(line []byte) *ReadError {
 		if len(bytes.TrimSpace(line)) == 0 {
 			return nil
 		}
 		topic, ok := topicsField(line, "Topic:")
 		if !ok {
-			return &ReadError{Problem: "does not name a topic", Fix: "give the output of kafka-topics --describe"}
+			return &ReadError{Problem: "does not name a topic", Fix: "pass the output of kafka-topics --describe"}
 		}
 		text, ok := topicsField(line, "Partition:")
 		if !ok {
 			if _, summary := topicsField(line, "PartitionCount:"); summary {
 				return nil
 			}
-			return &ReadError{Problem: "does not name a partition", Fix: "give the output of kafka-topics --describe"}
+			return &ReadError{Problem: "does not name a partition", Fix: "pass the output of kafka-topics --describe"}
 		}
-		n, wrong := parsePartition(text)
-		if wrong != nil {
-			return wrong
+		n, readErr := parsePartition(text)
+		if readErr != nil {
+			return readErr
 		}
 		return in.addLoad(loadKey{topic: string(topic)}, n, noLoad)
 	})

@@ -2,18 +2,16 @@ package ingest
 
 import "bytes"
 
-// uniqFormat is what uniq -c prints: a count, padded on the left, a space and the
-// key, which may be empty and may hold spaces itself.
+// uniqFormat is the output of uniq -c: a right-aligned count, a space and the key.
 var uniqFormat = format{
 	name:   Uniq,
 	layout: "lines of uniq -c: count, key",
 	sniff:  sniffUniq,
-	read:   func(src *source, in *intake) error { return readRows(src, in, in.parseUniq) },
+	read:   func(src *source, in *collector) error { return readRows(src, in, in.parseUniq) },
 }
 
-// sniffUniq recognises counts that are padded to one width, as GNU (7) and BSD (4)
-// do, and only longer ones without padding.
-func sniffUniq(s sample) (why string, ok bool) {
+// sniffUniq requires counts that are padded to a common width, which is 7 for GNU and 4 for BSD.
+func sniffUniq(s sample) (reason string, ok bool) {
 	width, unpadded := 0, len(s.text)
 	for line := range s.lines() {
 		digits, rest := cutNumber(bytes.TrimLeft(line, " "))
@@ -29,10 +27,10 @@ func sniffUniq(s sample) (why string, ok bool) {
 			width = n
 		}
 	}
-	return "because every line begins with a count padded on the left", width > 0 && unpadded >= width
+	return "because every line begins with a right-aligned count", width > 0 && unpadded >= width
 }
 
-func (in *intake) parseUniq(line []byte, r *row) (bool, *ReadError) {
+func (in *collector) parseUniq(line []byte, r *row) (bool, *ReadError) {
 	text := bytes.TrimLeft(line, " ")
 	digits, key := cutNumber(text)
 	if len(digits) == 0 || len(key) == 0 || key[0] != ' ' {
@@ -41,9 +39,9 @@ func (in *intake) parseUniq(line []byte, r *row) (bool, *ReadError) {
 			Fix: "read whole lines as keys with --input-format keys",
 		}
 	}
-	count, wrong := parseCount(digits, countColumn, "records")
-	if wrong != nil {
-		return false, wrong.at(line, digits)
+	count, readErr := parseCount(digits, countColumn, "records")
+	if readErr != nil {
+		return false, readErr.at(line, digits)
 	}
 	if in.guessed && bytes.IndexByte(key, '\t') >= 0 {
 		return false, &ReadError{Problem: "the line has several fields after the count", Fix: "give uniq -c only the keys"}

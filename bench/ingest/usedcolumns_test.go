@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// TestUsedColumns: the same columns are described in the same words in CSV, JSON
-// and Parquet, and a column that may be the count is warned of.
+// TestUsedColumns checks that CSV, JSON and Parquet describe columns alike and warn about a likely
+// count column.
 func TestUsedColumns(t *testing.T) {
 	type sized struct {
 		Key       string `parquet:"key"`
@@ -25,8 +25,8 @@ func TestUsedColumns(t *testing.T) {
 		N     int64  `parquet:"n"`
 		Key   string `parquet:"key"`
 	}
-	const noCount = `x: no column is named count, so that each row counts 1: if "%s" is the number of records, say --columns %s`
-	for what, test := range map[string]struct {
+	const noCount = `x: no column is named count, so each row counts as 1; if "%s" is the number of records, use --columns %s`
+	for label, test := range map[string]struct {
 		inputs []string // CSV, NDJSON, Parquet
 		want   string   // layout
 		hint   string   // the column that may be the count
@@ -47,26 +47,26 @@ func TestUsedColumns(t *testing.T) {
 		for i, input := range test.inputs {
 			_, sum, err := Read(strings.NewReader(input), "x", Options{})
 			if err != nil {
-				t.Errorf("%s: %v", what, err)
+				t.Errorf("%s: %v", label, err)
 				continue
 			}
 			if _, layout, _ := strings.Cut(sum.Layout, ": "); layout != test.want {
-				t.Errorf("%s, input %d: layout %q, want %q", what, i, sum.Layout, test.want)
+				t.Errorf("%s, input %d: layout %q, want %q", label, i, sum.Layout, test.want)
 			}
 			var want []string
 			if test.hint != "" {
 				want = []string{fmt.Sprintf(noCount, test.hint, ShellQuote("count="+test.hint))}
 			}
 			if !slices.Equal(sum.Warnings, want) {
-				t.Errorf("%s, input %d: warnings %q, want %q", what, i, sum.Warnings, want)
+				t.Errorf("%s, input %d: warnings %q, want %q", label, i, sum.Warnings, want)
 			}
 		}
 	}
-	// A trace has a record a row, whatever its columns are called.
+	// A trace has one record per row, so it needs no warning about counts.
 	if _, sum, err := ReadTrace(strings.NewReader("time,key,total\n1,a,5\n"), "x", Options{}); err != nil || len(sum.Warnings) > 0 {
 		t.Errorf("trace: %v, warnings %q", err, sum.Warnings)
 	}
-	// What is read is said before the first bad row, and once.
+	// The format is reported once, before the first error.
 	var notes []string
 	_, _, err := Read(strings.NewReader(`{"key":"a","count":"x","size":1}`), "x", Options{Note: func(s string) { notes = append(notes, s) }})
 	if want := `x: reading JSON objects: key, count; not used: "size", because the first line is a JSON object with a key; --input-format overrides`; err == nil || len(notes) != 1 || notes[0] != want {
@@ -81,24 +81,24 @@ func TestIntegerKeys(t *testing.T) {
 	type texts struct {
 		Key string `parquet:"key"`
 	}
-	for what, test := range map[string]struct {
+	for label, test := range map[string]struct {
 		input string
 		want  bool
 	}{
-		"Parquet":              {parquetOf(t, []integers{{7}}), true},
-		"Parquet, texts":       {parquetOf(t, []texts{{"7"}}), false},
-		"JSON":                 {`{"key":7}{"key":null}{"key":-8}`, true},
-		"JSON, texts":          {`{"key":"7"}`, false},
-		"JSON, both":           {`{"key":7}{"key":"8"}`, false},
-		"JSON, fractions":      {`{"key":7}{"key":7.5}`, false},
-		"JSON, null":           {`{"key":null}`, false},
-		"JSON, tenants":        {`{"key":"a","tenant":7}`, false},
-		"JSON, text tenants":   {`{"key":7,"tenant":"a"}`, true},
-		"CSV does not tell":    {"key\n7\n", false},
-		"bare keys do neither": {"7\n", false},
+		"Parquet":               {parquetOf(t, []integers{{7}}), true},
+		"Parquet, texts":        {parquetOf(t, []texts{{"7"}}), false},
+		"JSON":                  {`{"key":7}{"key":null}{"key":-8}`, true},
+		"JSON, texts":           {`{"key":"7"}`, false},
+		"JSON, both":            {`{"key":7}{"key":"8"}`, false},
+		"JSON, fractions":       {`{"key":7}{"key":7.5}`, false},
+		"JSON, null":            {`{"key":null}`, false},
+		"JSON, tenants":         {`{"key":"a","tenant":7}`, false},
+		"JSON, text tenants":    {`{"key":7,"tenant":"a"}`, true},
+		"CSV is untyped":        {"key\n7\n", false},
+		"bare keys are untyped": {"7\n", false},
 	} {
 		if _, sum, err := Read(strings.NewReader(test.input), "x", Options{}); err != nil || sum.IntegerKeys != test.want {
-			t.Errorf("%s: %v, integer keys %v, want %v", what, err, sum.IntegerKeys, test.want)
+			t.Errorf("%s: %v, integer keys %v, want %v", label, err, sum.IntegerKeys, test.want)
 		}
 	}
 }

@@ -4,5 +4,5 @@ package peers
 
 import "time"
 
-// cpuTime returns 0: it is not known here.
+// cpuTime returns 0, because it is not available on this platform.
 func cpuTime() time.Duration { return 0 }

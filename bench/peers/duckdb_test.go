@@ -9,8 +9,8 @@ import (
 	duckdb "github.com/duckdb/duckdb-go-bindings"
 )
 
-// A database is DuckDB in memory. The bindings of its C interface are used, because
-// database/sql would add the time for handing out single rows.
+// A database is an in-memory DuckDB. It uses the C bindings to avoid the per-row overhead of
+// database/sql.
 type database struct {
 	db   duckdb.Database
 	conn duckdb.Connection
@@ -28,12 +28,11 @@ func openDatabase(tb testing.TB, threads int) *database {
 	}
 	tb.Cleanup(func() { duckdb.Disconnect(&d.conn) })
 	d.run(tb, fmt.Sprintf("SET threads = %d", threads))
-	d.run(tb, "SET preserve_insertion_order = false") // which it need not do here, and is slower
+	d.run(tb, "SET preserve_insertion_order = false") // Order is not needed and would slow DuckDB down.
 	return d
 }
 
-// query runs a statement and returns its whole result, which is in memory then and
-// must be destroyed.
+// query returns a materialised result, which the caller must destroy.
 func (d *database) query(tb testing.TB, statement string) *duckdb.Result {
 	r := &duckdb.Result{}
 	if duckdb.Query(d.conn, statement, r) != duckdb.StateSuccess {
@@ -47,7 +46,7 @@ func (d *database) run(tb testing.TB, statement string) {
 	duckdb.DestroyResult(d.query(tb, statement))
 }
 
-// count returns the statement that counts the records of a file by key.
+// countStatement returns SQL that sums the counts in a file by key.
 func countStatement(path string) string {
 	source := fmt.Sprintf("read_parquet(%s)", literal(path))
 	if strings.HasSuffix(path, ".csv") {
@@ -56,24 +55,23 @@ func countStatement(path string) string {
 	return fmt.Sprintf("SELECT key, sum(count) FROM %s GROUP BY key", source)
 }
 
-// literal returns text as SQL writes it.
+// literal quotes an SQL string.
 func literal(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }
 
-// counts hands out the rows of a result of countStatement.
+// counts yields the rows that countStatement produces.
 func counts(tb testing.TB, r *duckdb.Result, yield func(key string, records int64)) {
 	chunks(tb, r, func(keys []duckdb.StringT, sums []duckdb.HugeInt) {
 		for i := range keys {
-			yield(duckdb.StringTData(&keys[i]), whole(tb, &sums[i]))
+			yield(duckdb.StringTData(&keys[i]), toInt64(tb, &sums[i]))
 		}
 	})
 }
 
-// sumUp adds up the rows of a result of countStatement.
-func sumUp(tb testing.TB, r *duckdb.Result) (all total) {
+func sumResult(tb testing.TB, r *duckdb.Result) (all total) {
 	chunks(tb, r, func(keys []duckdb.StringT, sums []duckdb.HugeInt) {
 		all.keys += len(keys)
 		for i := range sums {
-			all.records += whole(tb, &sums[i])
+			all.records += toInt64(tb, &sums[i])
 		}
 	})
 	return all
@@ -98,11 +96,11 @@ func chunks(tb testing.TB, r *duckdb.Result, yield func(keys []duckdb.StringT, s
 	}
 }
 
-// whole returns a sum of int64, which DuckDB computes in 128 bits.
-func whole(tb testing.TB, sum *duckdb.HugeInt) int64 {
+// toInt64 narrows one of DuckDB's 128-bit sums.
+func toInt64(tb testing.TB, sum *duckdb.HugeInt) int64 {
 	low, high := duckdb.HugeIntMembers(sum)
 	if high != 0 || int64(low) < 0 {
-		tb.Fatal("a sum of DuckDB does not fit an int64")
+		tb.Fatal("a DuckDB sum does not fit an int64")
 	}
 	return int64(low)
 }

@@ -21,13 +21,12 @@ import (
 
 var rows = flag.Int("rows", 1_000_000, "rows of each input of BenchmarkRead")
 
-// A record is one row of an input.
 type record struct {
 	Key   string `parquet:"key,dict"`
 	Count int64  `parquet:"count"`
 }
 
-// records returns rows whose keys are all distinct, or return as in a trace.
+// records returns rows with distinct or Zipf-distributed keys.
 func records(repeated bool) []record {
 	random := rand.New(rand.NewPCG(1, 2))
 	zipf := rand.NewZipf(random, 1.05, 1, uint64(*rows/10))
@@ -83,14 +82,14 @@ func readKeys(tb testing.TB, path string) *partition.KeyTable {
 	return table
 }
 
-// A total is what every run must come to.
+// A total is the expected result of every run.
 type total struct {
 	keys    int
 	records int64
 }
 
-// agreed compares the peers' results key by key, and with the rows written.
-func agreed(tb testing.TB, db *database, path string, list []record) total {
+// verify compares both results with the input rows, key by key.
+func verify(tb testing.TB, db *database, path string, list []record) total {
 	want := map[string]int64{}
 	all := total{}
 	for _, r := range list {
@@ -123,7 +122,6 @@ func agreed(tb testing.TB, db *database, path string, list []record) total {
 	return all
 }
 
-// An input is a file and the peers that read it.
 type input struct {
 	path string
 	db   *database
@@ -154,21 +152,21 @@ func newInput(b *testing.B, format string, repeated bool) *input {
 		writeCSV(b, text, list)
 		rewrite(b, in.db, text, columnar)
 	}
-	in.want = agreed(b, in.db, in.path, list)
+	in.want = verify(b, in.db, in.path, list)
 	return in
 }
 
-// A spent is the time of one run.
-type spent struct{ wall, cpu time.Duration }
+// A timing is the duration of one run.
+type timing struct{ wall, cpu time.Duration }
 
-func measure(run func()) spent {
+func measure(run func()) timing {
 	wall, cpu := time.Now(), cpuTime()
 	run()
-	return spent{cpu: cpuTime() - cpu, wall: time.Since(wall)}
+	return timing{cpu: cpuTime() - cpu, wall: time.Since(wall)}
 }
 
 // keyspread runs keyspread once, its threads limited by GOMAXPROCS.
-func (in *input) keyspread(b *testing.B) spent {
+func (in *input) keyspread(b *testing.B) timing {
 	var table *partition.KeyTable
 	s := measure(func() { table = readKeys(b, in.path) })
 	records, _ := table.Total()
@@ -177,15 +175,15 @@ func (in *input) keyspread(b *testing.B) spent {
 }
 
 // duckDB runs DuckDB once. Reading its result back is not part of the time.
-func (in *input) duckDB(b *testing.B) spent {
+func (in *input) duckDB(b *testing.B) timing {
 	var result *duckdb.Result
 	statement := countStatement(in.path)
 	s := measure(func() { result = in.db.query(b, statement) })
-	in.check(b, sumUp(b, result))
+	in.check(b, sumResult(b, result))
 	return s.plus(measure(func() { duckdb.DestroyResult(result) }))
 }
 
-func (s spent) plus(more spent) spent { return spent{s.wall + more.wall, s.cpu + more.cpu} }
+func (s timing) plus(more timing) timing { return timing{s.wall + more.wall, s.cpu + more.cpu} }
 
 func (in *input) check(b *testing.B, got total) {
 	if got != in.want {
@@ -201,7 +199,6 @@ func (in *input) limit(b *testing.B, threads int) {
 	runtime.GC()
 }
 
-// threadCounts is one, and as many as there are processors.
 func threadCounts() []int { return slices.Compact([]int{1, runtime.NumCPU()}) }
 
 // BenchmarkRead reports the rows per second of each peer, and its processor time.
@@ -210,15 +207,15 @@ func BenchmarkRead(b *testing.B) {
 		for _, threads := range threadCounts() {
 			for _, peer := range []struct {
 				name string
-				run  func(*testing.B) spent
+				run  func(*testing.B) timing
 			}{{"keyspread", in.keyspread}, {"duckdb", in.duckDB}} {
 				b.Run(fmt.Sprintf("%s-%dthread", peer.name, threads), func(b *testing.B) {
 					in.limit(b, threads)
-					sum := spent{}
+					sum := timing{}
 					for b.Loop() {
 						sum = sum.plus(peer.run(b))
 					}
-					b.ReportMetric(0, "ns/op") // which includes the checks
+					b.ReportMetric(0, "ns/op") // Suppress the default metric, which includes verification.
 					b.ReportMetric(float64(*rows)*float64(b.N)/sum.wall.Seconds()/1e6, "Mrows/s")
 					b.ReportMetric(sum.cpu.Seconds()*1e3/float64(b.N), "cpu-ms/op")
 				})
@@ -227,9 +224,8 @@ func BenchmarkRead(b *testing.B) {
 	})
 }
 
-// BenchmarkReadRatio runs the peers in turn and reports the median of the ratios of
-// their times, DuckDB's divided by keyspread's: above 1, keyspread is faster. In turn,
-// because what else the machine does then slows down both.
+// BenchmarkReadRatio reports the median of DuckDB's time divided by keyspread's. The runs
+// alternate, so background load affects both equally.
 func BenchmarkReadRatio(b *testing.B) {
 	inputs(b, func(b *testing.B, in *input) {
 		for _, threads := range threadCounts() {

@@ -42,7 +42,7 @@ func TestCounter(t *testing.T) {
 	}
 }
 
-func TestCounterRefusal(t *testing.T) {
+func TestCounterOverflow(t *testing.T) {
 	c := NewCounter()
 	if err := c.Add([]byte("a"), math.MaxInt64, 0, ""); err != nil {
 		t.Fatal(err)
@@ -53,12 +53,11 @@ func TestCounterRefusal(t *testing.T) {
 		}
 	}
 	if diff := cmp.Diff([]string{`"a" 9223372036854775807 0`}, content(c.Table())); diff != "" || c.SharedKeys() != 0 {
-		t.Errorf("changed by what was refused (-want +got):\n%s", diff)
+		t.Errorf("a failed Add changed the table (-want +got):\n%s", diff)
 	}
 }
 
-// TestCounterAgainstMap counts many keys, far beyond the first size of the index,
-// one by one and in batches, and compares with a map.
+// TestCounterAgainstMap adds enough keys to grow the index several times.
 func TestCounterAgainstMap(t *testing.T) {
 	random := rand.New(rand.NewPCG(5, 6))
 	want := map[string]int64{}
@@ -92,7 +91,7 @@ func TestCounterEqualHashes(t *testing.T) {
 				t.Fatal(err)
 			}
 			if i >= c.Len() || string(c.table.Key(i)) != string(key) || c.table.Records(i) != int64(1+round) {
-				t.Fatalf("round %d: key %d was not counted as itself", round, i)
+				t.Fatalf("round %d: key %d has the wrong index or count", round, i)
 			}
 		}
 	}
@@ -100,16 +99,15 @@ func TestCounterEqualHashes(t *testing.T) {
 
 func TestCounterMemory(t *testing.T) {
 	if testing.Short() {
-		t.Skip("fills 40 MB")
+		t.Skip("runs in make test-long")
 	}
-	const most = 90 // bytes; 500,000 keys leave the index nearly as empty as it gets
-	if got := bytesPerKey(t, 500_000); got > most {
-		t.Errorf("%.1f bytes per key, want at most %d", got, most)
+	const limit = 90 // bytes per key
+	if got := bytesPerKey(t, 500_000); got > limit {
+		t.Errorf("%.1f bytes per key, want at most %d", got, limit)
 	}
 }
 
-// BenchmarkCounterMemory reports the live bytes per distinct key of 23 bytes, the
-// table included.
+// BenchmarkCounterMemory reports the live heap per distinct 23-byte key.
 func BenchmarkCounterMemory(b *testing.B) {
 	for _, keys := range []int{800_000, 1_000_000, 1_600_000} {
 		b.Run(strconv.Itoa(keys), func(b *testing.B) {
@@ -120,7 +118,6 @@ func BenchmarkCounterMemory(b *testing.B) {
 	}
 }
 
-// bytesPerKey fills a counter and returns the live bytes per key.
 func bytesPerKey(tb testing.TB, keys int) float64 {
 	var before, after runtime.MemStats
 	runtime.GC()

@@ -96,17 +96,16 @@ func (f *File) verify(p *Profile) error {
 	return nil
 }
 
-// parseHead reads a profile's JSON without looking into its block, and checks that
-// what it says of itself adds up.
+// parseHead parses and validates everything except the block.
 func parseHead(text []byte) (*File, error) {
 	f := &File{}
 	err := json.Unmarshal(text, f)
 	if syntax := (*json.SyntaxError)(nil); errors.As(err, &syntax) {
 		return nil, err
 	}
-	// What does not fit in here may fit in the version that the schema names.
+	// Check the schema before reporting type errors, because another version may use other types.
 	if wrongType := (*json.UnmarshalTypeError)(nil); f.Schema == "" && errors.As(err, &wrongType) && wrongType.Field == "schema" {
-		return nil, &SchemaError{fmt.Sprintf("schema is a %s and not a text", wrongType.Value), schemaFix}
+		return nil, &SchemaError{fmt.Sprintf("schema is a %s, not a string", wrongType.Value), schemaFix}
 	}
 	if err := checkSchema(f.Schema); err != nil {
 		return nil, err
@@ -117,18 +116,15 @@ func parseHead(text []byte) (*File, error) {
 	return f, f.check()
 }
 
-// A SchemaError says that an input is no profile of this version, and what to do.
+// A SchemaError reports JSON that is not a profile of a supported version.
 type SchemaError struct{ Problem, Fix string }
 
 func (e *SchemaError) Error() string { return e.Problem + ": " + e.Fix }
 
-// schemaFix is what can be done about an input without a schema of keyspread.
-const schemaFix = "want " + Schema + ": make the profile again with keyspread merge, or, if every line is a key, say --input-format keys"
+const schemaFix = "want " + Schema + ": recreate the profile with keyspread merge or, for bare keys, use --input-format keys"
 
-// schemaPrefix begins the schema of what keyspread saves.
 const schemaPrefix = "keyspread/"
 
-// checkSchema returns an error unless a schema is that of a profile of this version.
 func checkSchema(schema string) error {
 	kind, version, ok := strings.Cut(strings.TrimPrefix(schema, schemaPrefix), "/v")
 	n, err := strconv.ParseUint(version, 10, 31)
@@ -136,16 +132,15 @@ func checkSchema(schema string) error {
 	case schema == "":
 		return &SchemaError{"schema is missing", schemaFix}
 	case !ok || err != nil || n == 0 || version != strconv.FormatUint(n, 10) || !strings.HasPrefix(schema, schemaPrefix):
-		return &SchemaError{fmt.Sprintf("schema %.60q is not one of keyspread", schema), schemaFix}
+		return &SchemaError{fmt.Sprintf("schema %.60q is not a keyspread schema", schema), schemaFix}
 	case kind != "profile":
-		return &SchemaError{fmt.Sprintf("schema %.60q is a result, not keys", schema), "render it with keyspread report, and give this command the keys that it was made from"}
+		return &SchemaError{fmt.Sprintf("schema %.60q is a result, not keys", schema), "render it with keyspread report, or pass the original input"}
 	case n > profileVersion:
-		return &SchemaError{fmt.Sprintf("schema %.60q is newer than this keyspread, which reads up to v%d", schema, profileVersion), "update it"}
+		return &SchemaError{fmt.Sprintf("schema %.60q is newer than this keyspread, which reads up to v%d", schema, profileVersion), "upgrade keyspread"}
 	}
 	return nil
 }
 
-// check returns what is wrong with the parts of a file beside the block.
 func (f *File) check() error {
 	if f.Keys < 1 {
 		return fmt.Errorf("keys is %d: want 1 or more", f.Keys)
@@ -175,9 +170,9 @@ func (f *File) checkPartitions() error {
 	for i, p := range f.Partitions {
 		switch {
 		case p.Partition < 0 || p.Partition >= partition.MaxPartitions || i > 0 && p.Partition <= f.Partitions[i-1].Partition:
-			return fmt.Errorf("partitions[%d].partition is %d: want 0 or more, rising", i, p.Partition)
+			return fmt.Errorf("partitions[%d].partition is %d: want 0 or more, in ascending order", i, p.Partition)
 		case p.Records < 0 || p.Records > records || p.Bytes < 0 || p.Bytes > size:
-			return fmt.Errorf("partitions[%d] has %d records and %d bytes: want 0 or more, and up to %d and %d together", i, p.Records, p.Bytes, f.Records, f.Bytes)
+			return fmt.Errorf("partitions[%d] has %d records and %d bytes: want non-negative values that total at most %d and %d", i, p.Records, p.Bytes, f.Records, f.Bytes)
 		}
 		records, size = records-p.Records, size-p.Bytes
 	}
@@ -189,7 +184,6 @@ func (f *File) checkPartitions() error {
 	return nil
 }
 
-// hidden returns what is known of the keys.
 func (r *RedactedFile) hidden() (*partition.Hidden, error) {
 	e, err := partition.ParseKeyEncoding(r.KeyEncoding)
 	if err != nil {
@@ -206,7 +200,7 @@ func (r *RedactedFile) hidden() (*partition.Hidden, error) {
 			hash = known
 		}
 		if file.Name == "" || seen[file.Name] || file.Bits < 1 || file.Bits > 128 || hash.Bits != file.Bits {
-			return nil, fmt.Errorf("redacted.hashes[%d] is %.60q with %d bits: want names, each once, with the bits of their hash", i, file.Name, file.Bits)
+			return nil, fmt.Errorf("redacted.hashes[%d] is %.60q with %d bits: want a unique name and the correct size", i, file.Name, file.Bits)
 		}
 		seen[file.Name] = true
 		h.Hashes = append(h.Hashes, hash)

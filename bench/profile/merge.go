@@ -11,37 +11,34 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// ErrMixedRedaction is what merging keys with digests of keys gives, in either order.
-var ErrMixedRedaction = errors.New("one holds the texts of keys, the other only hashes of them")
+// ErrMixedRedaction reports an attempt to merge a redacted profile with an unredacted one.
+var ErrMixedRedaction = errors.New("cannot merge redacted and unredacted profiles")
 
-// A Merger adds profiles up to one. The result does not depend on the order in
-// which they are added, nor on whether some were merged before, but for the order of
-// keys that have equal weights, and for which tenant a key is counted for that has
-// several.
+// A Merger sums profiles. Their order affects only the order of keys and the tenant of a key that
+// has several.
 //
-// Equal keys are one key: their counts and the errors of these add up. Of redacted
-// profiles keys are equal if all digests that both have are equal; the result has
-// these hashes.
+// Redacted keys are matched by the hashes that all profiles have, and the result keeps only those
+// hashes.
 type Merger struct {
-	only      *Profile // the first, as long as there is no second
+	only      *Profile // the first profile, until a second is added
 	counter   *Counter
 	hidden    *partition.Hidden
-	names     map[string]string // of digests, as shown
+	names     map[string]string // pseudonyms by digest
 	encoding  partition.KeyEncoding
 	timeline  *Timeline
 	sources   []Source
 	secret    string
 	totals    Totals
 	producers []Producer
-	dropped   bool // a hash that not all have
-	mixed     bool // names redacted with several secrets
+	dropped   bool // a hash was dropped because some profile lacks it
+	mixed     bool // the profiles use different secrets
 }
 
-// mixedSecret stands for names that were redacted with several secrets.
+// mixedSecret is the fingerprint of a profile that was merged from profiles with different
+// secrets.
 const mixedSecret = "several"
 
-// NewMerger returns a merger without keys. Buckets of its timeline have the given
-// width, which adapts itself if it is 0.
+// NewMerger returns an empty merger. See [NewTimeline] for the bucket width and errors.
 func NewMerger(bucket time.Duration) (*Merger, error) {
 	timeline, err := NewTimeline(bucket)
 	if err != nil {
@@ -50,8 +47,9 @@ func NewMerger(bucket time.Duration) (*Merger, error) {
 	return &Merger{totals: Totals{}, timeline: timeline}, nil
 }
 
-// Add adds a profile, which must not be changed afterwards. After an error the
-// merger cannot be used any more. ErrHidden is one.
+// Add adds a profile, which the caller must not modify afterwards. It fails if the redaction, key
+// encoding or bucket width is incompatible with earlier profiles. The merger is unusable after an
+// error.
 func (m *Merger) Add(p *Profile) error {
 	switch {
 	case m.counter == nil && m.only == nil:
@@ -70,7 +68,7 @@ func (m *Merger) Add(p *Profile) error {
 		}
 	}
 	if p.Encoding != m.encoding {
-		return fmt.Errorf("its keys were read with key encoding %v, those before with %v, so that they cannot be compared", p.Encoding, m.encoding)
+		return fmt.Errorf("it has key encoding %v, but earlier profiles have %v", p.Encoding, m.encoding)
 	}
 	h := p.Keys.Hidden()
 	if (h == nil) != (m.hidden == nil) {
@@ -87,11 +85,11 @@ func (m *Merger) Add(p *Profile) error {
 	return m.add(p)
 }
 
-// align makes the keys so far digests of those hashes that others have, too.
+// align reduces the keys merged so far to the hashes that h also has.
 func (m *Merger) align(h *partition.Hidden) error {
 	common := m.hidden.Common(h)
 	if len(common.Hashes) == 0 {
-		return fmt.Errorf("it has hashes for %s and those before for %s: none in common by which keys could be compared", hashNames(h), hashNames(m.hidden))
+		return fmt.Errorf("no hash in common: it has %s, but earlier profiles have %s", hashNames(h), hashNames(m.hidden))
 	}
 	m.dropped = m.dropped || len(common.Hashes) < max(len(m.hidden.Hashes), len(h.Hashes))
 	if len(common.Hashes) == len(m.hidden.Hashes) {
@@ -111,16 +109,15 @@ func (m *Merger) align(h *partition.Hidden) error {
 	return m.addKeys(&Profile{Keys: old, Errors: errs})
 }
 
-// name notes what is shown of a key. Of several names it keeps the least, so that
-// the order of profiles does not matter.
+// name records a pseudonym. It keeps the first in sort order, so that the order of profiles does
+// not matter.
 func (m *Merger) name(digests []byte, name string) {
 	if known, ok := m.names[string(digests)]; !ok || name < known {
 		m.names[string(digests)] = name
 	}
 }
 
-// collisions returns how many of n hidden keys are expected to have the digests of
-// another one, if hashes are random: the pairs of keys / 2^bits.
+// collisions returns the expected number of digest collisions among n redacted keys.
 func collisions(h *partition.Hidden, n int) float64 {
 	if h == nil {
 		return 0
@@ -132,7 +129,6 @@ func collisions(h *partition.Hidden, n int) float64 {
 	return math.Ldexp(float64(n)*float64(n-1)/2, -bits)
 }
 
-// hashNames lists the names of hashes for a message.
 func hashNames(h *partition.Hidden) string {
 	var names []string
 	for _, hash := range h.Hashes {
@@ -165,7 +161,6 @@ func (m *Merger) add(p *Profile) error {
 	return m.timeline.Merge(p.Timeline)
 }
 
-// addKeys counts the keys of a profile.
 func (m *Merger) addKeys(p *Profile) error {
 	h := p.Keys.Hidden()
 	var scratch []byte
@@ -183,8 +178,8 @@ func (m *Merger) addKeys(p *Profile) error {
 	return nil
 }
 
-// Profile returns the sum of what was added, at least one profile, with doubts
-// about it, one sentence each. The merger cannot be used afterwards.
+// Profile returns the merged profile and any warnings. Call it once, after at least one call to
+// Add.
 func (m *Merger) Profile() (*Profile, []string, error) {
 	if m.only != nil {
 		p := m.only
@@ -199,13 +194,13 @@ func (m *Merger) Profile() (*Profile, []string, error) {
 	}
 	var warnings []string
 	if m.dropped {
-		warnings = append(warnings, fmt.Sprintf("the profiles have the hashes for %s in common, by which their keys are compared; others are left out", hashNames(m.hidden)))
+		warnings = append(warnings, fmt.Sprintf("kept only the hashes that all profiles have: %s", hashNames(m.hidden)))
 	}
 	if n := collisions(m.hidden, m.counter.Len()); n >= 1 {
-		warnings = append(warnings, fmt.Sprintf("about %.0f of the keys are expected to have the hashes for %s of another key and to count with it: redact with more hashes to tell them apart", n, hashNames(m.hidden)))
+		warnings = append(warnings, fmt.Sprintf("about %.0f keys may have been merged by %s collisions; redact with more hashes", n, hashNames(m.hidden)))
 	}
 	if m.mixed {
-		warnings = append(warnings, "the profiles were redacted with different secrets: keys are compared by their hashes, but a tenant has as many names as there are secrets")
+		warnings = append(warnings, "the profiles were redacted with different secrets, so a tenant may appear under several names")
 	}
 	named := map[int]string{}
 	for digests, name := range m.names {

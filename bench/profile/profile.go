@@ -1,3 +1,8 @@
+// Package profile counts records by key, partition and time, and saves the counts in a mergeable file.
+//
+// A [Counter] and a [Timeline] collect the counts of a [Profile]. A [Merger] sums profiles, and [Profile.Redact]
+// replaces keys with hashes. [Profile.File] and [Decode] convert to and from JSON. Package ingest builds profiles
+// from files and tool output.
 package profile
 
 import (
@@ -10,37 +15,29 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A Profile is what a key source is reduced to: its keys with their weights, which
-// client puts them where at any partition count can be replayed, and what records
-// alone tell, the partitions they were read from and the times they were written
-// at. It is measured, not modelled.
-//
-// [ReadProfile] makes one from any input, [Merger] one from several, and
-// [Profile.File] is its form in a file, which [Read] takes for keys.
+// A Profile summarises recorded traffic: records and bytes per key, per partition and over time.
 type Profile struct {
 	Keys     *partition.KeyTable
-	Encoding partition.KeyEncoding // how the texts of the keys became their bytes
+	Encoding partition.KeyEncoding // converted the text of the keys to bytes
 
-	// Errors says of each key how many records too high its count may be at most; nil
-	// if all counts are exact.
+	// Errors holds the maximum overcount of each key, in records. It is nil if all counts are
+	// exact.
 	Errors []int64
 
-	// Partitions are what was read from each partition, in rising order, as far as
-	// the input says where its records were read; and Timeline is when they were
-	// written, nil if it does not say of any.
+	// Partitions is sorted by partition. It and Timeline cover only records whose partition or
+	// time is known, and may be nil.
 	Partitions []PartitionTotal
 	Timeline   *Timeline
 
 	Producer *Producer // detected from the partitions; nil if unknown
 
-	Sources []Source // what it was made from
+	Sources []Source
 
-	// Secret tells the secrets apart with which names were redacted, empty if none
-	// were: see [Redaction].
+	// Secret is a fingerprint of the redaction secret, or empty. See [Redaction].
 	Secret string
 }
 
-// A PartitionTotal is what was read from one partition.
+// A PartitionTotal is the load of one partition.
 type PartitionTotal struct {
 	Partition int   `json:"partition"`
 	Records   int64 `json:"records"`
@@ -63,6 +60,7 @@ type Producer struct {
 	Exact       bool   `json:"exact"` // it explains at least 99% of the sampled keys
 }
 
+// Side resolves the client and key encoding. It fails if a name is unknown or the partition count is invalid.
 func (p *Producer) Side() (s partition.Side, err error) {
 	s.Partitions = p.Partitions
 	if s.Client, err = partition.Lookup(p.Client); err != nil {
@@ -78,6 +76,7 @@ func (p *Producer) Side() (s partition.Side, err error) {
 // Totals sums records and bytes by partition.
 type Totals map[int]PartitionTotal
 
+// Add adds t to its partition's total. It fails beyond [MaxPartitions] partitions.
 func (p Totals) Add(t PartitionTotal) error {
 	sum, ok := p[t.Partition]
 	if !ok && len(p) == MaxPartitions {
@@ -87,6 +86,7 @@ func (p Totals) Add(t PartitionTotal) error {
 	return nil
 }
 
+// Sorted returns the totals in partition order.
 func (p Totals) Sorted() []PartitionTotal {
 	return slices.SortedFunc(maps.Values(p), byPartition)
 }

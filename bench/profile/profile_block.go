@@ -13,35 +13,28 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// This file has the block of a profile: all its keys with their weights, in the
-// order in which they were seen first, so that results do not depend on whether they
-// are made from the source or from its profile. It is pages one after another,
-// compressed together with zstd. Numbers are unsigned varints (encoding/binary).
+// The block of a profile file holds all keys in order of first occurrence, so a profile gives the
+// same results as its source. It is a zstd stream of pages. All numbers are unsigned varints.
 //
-//	page:     n                 1 to 65,536: keys of this page
-//	          m                 tenants that occur first in this page
-//	          m × length, m × name
-//	          n × 1 + length    of each key, 0 for the null key
-//	          n × key           its text or, in a redacted profile, its digests
-//	          n × records
-//	          n × bytes         unless the profile's bytes are 0
-//	          n × error         unless the profile's recordsError is 0
-//	          n × tenant        in the order of first occurrence, from 0, unless the profile's tenants are 0
-//
-// The digests of a key are those of [partition.Hidden.AppendDigests]: big-endian, each
-// in as many bytes as its bits need, in the order of the profile's hashes.
+//	n                    number of keys in the page, 1 to 65,536
+//	m                    number of new tenants
+//	m lengths, m names   the new tenants
+//	n lengths            1 + the key length, or 0 for the null key
+//	n keys               text, or concatenated big-endian digests if redacted
+//	n record counts
+//	n byte counts        omitted if File.Bytes is 0
+//	n error bounds       omitted if File.RecordsError is 0
+//	n tenant indexes     omitted if File.Tenants is 0
 
-// pageKeys is how many keys a page has at most.
 const pageKeys = 1 << 16
 
-// blockShape says what there is in a block.
+// blockShape lists the optional columns that a block has.
 type blockShape struct {
 	bytes, errors, tenants bool
 }
 
-// appendBlock returns the keys of a profile as a block, and its length before
-// compression.
-func appendBlock(p *Profile, shape blockShape) (block []byte, size int64, err error) {
+// encodeBlock returns the compressed block and its uncompressed size.
+func encodeBlock(p *Profile, shape blockShape) (block []byte, size int64, err error) {
 	var b bytes.Buffer
 	z, err := zstd.NewWriter(&b, zstd.WithEncoderConcurrency(1))
 	if err != nil {
@@ -108,15 +101,15 @@ func appendPage(page []byte, p *Profile, from, to int, shape blockShape, tenants
 	return page
 }
 
-// blockRatio bounds what a block may decompress to, so that a small file cannot
-// take much memory: real ones stay below a tenth of it. Up to blockFree all is well.
+// To reject decompression bombs, a block may expand to blockFree bytes plus blockRatio times its
+// size. Real blocks expand less than 100 times.
 const (
 	blockRatio = 1000
 	blockFree  = 64 << 20
 )
 
-// readBlock calls use with every row of a block, which has so many bytes when it is
-// decompressed. It stops at an error of use and returns it.
+// readBlock calls use for each key and stops at the first error. Size is the declared uncompressed
+// size.
 func readBlock(block []byte, size int64, shape blockShape, use func(row *blockRow) error) error {
 	if size < 0 || size > blockFree+blockRatio*int64(len(block)) {
 		return fmt.Errorf("blockBytes is %d for a block of %d: want 0 to %d times that", size, len(block), blockRatio)

@@ -13,61 +13,57 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// Schema names the form of profiles in files.
+// Schema identifies the file format and its version.
 const Schema = "keyspread/profile/v1"
 
-// profileVersion is the newest version that is read.
 const profileVersion = 1
 
-// DefaultTopKeys is how many keys a [ProfileFile] lists unless told otherwise.
+// DefaultTopKeys is the default length of [File.TopKeys].
 const DefaultTopKeys = 100
 
-// MaxTopKeys is how many keys a [ProfileFile] lists at most.
+// MaxTopKeys is the maximum length of [File.TopKeys].
 const MaxTopKeys = 1_000_000
 
 const topTenants = 100
 
-// A File is a [Profile] as a file has it: JSON of what a reader wants to see,
-// and a block of all keys. What it lists beside the block follows from the block and
-// must agree with it; the checksum binds all the rest to it, so that a file that was
-// edited by hand is refused. It is no signature: whoever makes files can make any.
+// A File is the JSON form of a [Profile]: a readable summary and a compressed block with all keys.
+// The checksum detects edits and corruption, but does not authenticate the file.
 type File struct {
-	Schema       string `json:"schema"`       // ProfileSchema
-	Basis        string `json:"basis"`        // measured
-	Records      int64  `json:"records"`      // of all keys
-	Keys         int    `json:"keys"`         // distinct
-	Bytes        int64  `json:"bytes"`        // of all records, 0 if the source does not say
-	RecordsError int64  `json:"recordsError"` // so many of the records may not have been there; 0 if all counts are exact
-	Tenants      int    `json:"tenants"`      // distinct; 0 if the source does not say
+	Schema       string `json:"schema"`
+	Basis        string `json:"basis"`
+	Records      int64  `json:"records"`
+	Keys         int    `json:"keys"`         // number of distinct keys
+	Bytes        int64  `json:"bytes"`        // 0 if unknown
+	RecordsError int64  `json:"recordsError"` // maximum overcount; 0 if all counts are exact
+	Tenants      int    `json:"tenants"`      // number of distinct tenants; 0 if unknown
 
-	Redacted *RedactedFile `json:"redacted"` // null if the texts of keys are there
+	Redacted *RedactedFile `json:"redacted"` // null unless the keys are redacted
 
 	TopKeys    []Key            `json:"topKeys"`    // heaviest first
-	Tail       Tail             `json:"tail"`       // the other keys
-	TopTenants []Tenant         `json:"topTenants"` // heaviest first, up to 100, keys without one as one without a name
-	Partitions []PartitionTotal `json:"partitions"` // in rising order, as far as they are known
+	Tail       Tail             `json:"tail"`       // all remaining keys
+	TopTenants []Tenant         `json:"topTenants"` // up to 100, heaviest first; "" means no tenant
+	Partitions []PartitionTotal `json:"partitions"` // ascending; empty if unknown
 	Timeline   *TimelineFile    `json:"timeline"`   // null if no time is known
 	Sources    []Source         `json:"sources"`
 
 	Producer *Producer `json:"producer,omitempty"` // detected from the partitions
 
-	Checksum   string `json:"checksum"`   // of all other fields, see [ProfileFile.sum]
-	BlockBytes int64  `json:"blockBytes"` // of the block before compression
-	Block      []byte `json:"block"`      // every key, see profile_block.go
+	Checksum   string `json:"checksum"`   // SHA-256 of all other fields
+	BlockBytes int64  `json:"blockBytes"` // uncompressed size of Block
+	Block      []byte `json:"block"`      // all keys; see block.go
 }
 
-// A RedactedFile says what a redacted profile holds of its keys, see
-// [partition.Hidden].
+// A RedactedFile describes the digests that replace the keys of a redacted profile.
 type RedactedFile struct {
-	KeyEncoding string     `json:"keyEncoding"` // with which texts became bytes, before they were hashed
+	KeyEncoding string     `json:"keyEncoding"` // applied before hashing
 	Hashes      []HashFile `json:"hashes"`      // in the order of the block
 	UTF8        bool       `json:"utf8"`        // every key is valid UTF-8
 	RunesMax    int        `json:"runesMax"`    // longest key in characters
-	Size        int        `json:"size"`        // bytes of every key, 0 if they differ
-	Secret      string     `json:"secret"`      // the same for names that were redacted with the same secret
+	Size        int        `json:"size"`        // common key length in bytes, or 0 if lengths differ
+	Secret      string     `json:"secret"`      // fingerprint of the redaction secret
 }
 
-// A HashFile is a hash of a redacted profile.
+// A HashFile names one hash function of a redacted profile.
 type HashFile struct {
 	Name string `json:"name"`
 	Bits int    `json:"bits"`
@@ -77,18 +73,18 @@ type HashFile struct {
 type Key struct {
 	partition.KeyText
 	Records      int64   `json:"records"`
-	RecordsError int64   `json:"recordsError"` // records may be up to so many too high
+	RecordsError int64   `json:"recordsError"` // maximum overcount
 	Bytes        int64   `json:"bytes"`
-	Share        float64 `json:"share"` // of all records
+	Share        float64 `json:"share"` // share of all records, 0 to 1
 	Tenant       string  `json:"tenant,omitempty"`
 }
 
-// A Tail is the keys that are not listed.
+// A Tail summarises the keys that are not in [File.TopKeys].
 type Tail struct {
 	Keys       int   `json:"keys"`
 	Records    int64 `json:"records"`
 	Bytes      int64 `json:"bytes"`
-	RecordsMax int64 `json:"recordsMax"` // of the heaviest of them
+	RecordsMax int64 `json:"recordsMax"` // largest count of one key
 }
 
 // A Tenant is one of the heaviest tenants.
@@ -97,19 +93,18 @@ type Tenant struct {
 	Keys    int     `json:"keys"`
 	Records int64   `json:"records"`
 	Bytes   int64   `json:"bytes"`
-	Share   float64 `json:"share"` // of all records
+	Share   float64 `json:"share"` // share of all records, 0 to 1
 }
 
-// A TimelineFile is a [Timeline] as a file has it.
+// A TimelineFile is the JSON form of a [Timeline].
 type TimelineFile struct {
-	Start         string  `json:"start"` // of the first bucket, RFC 3339
+	Start         string  `json:"start"` // start of the first bucket, RFC 3339
 	BucketSeconds int64   `json:"bucketSeconds"`
-	Records       []int64 `json:"records"` // of each bucket
-	Bytes         []int64 `json:"bytes"`   // of each bucket
+	Records       []int64 `json:"records"` // per bucket
+	Bytes         []int64 `json:"bytes"`   // per bucket
 }
 
-// Timeline returns the timeline. The error says what is wrong with its start or its
-// buckets.
+// Timeline converts t to a [Timeline]. It fails if the start or bucket width is invalid.
 func (t *TimelineFile) Timeline() (*Timeline, error) {
 	if t.BucketSeconds < 1 {
 		return nil, fmt.Errorf("timeline.bucketSeconds is %d: want 1 or more", t.BucketSeconds)
@@ -121,9 +116,8 @@ func (t *TimelineFile) Timeline() (*Timeline, error) {
 	return &Timeline{Width: t.BucketSeconds, First: start.Unix() / t.BucketSeconds, Records: t.Records, Bytes: t.Bytes}, nil
 }
 
-// File returns the profile in the form that files have, with so many of the heaviest
-// keys listed, up to 1,000,000. The texts of keys must not be encoded unless they
-// are hidden.
+// File returns the JSON form with the given number of top keys, up to [MaxTopKeys]. It fails
+// unless the keys are raw or redacted.
 func (p *Profile) File(topKeys int) (*File, error) {
 	f := &File{
 		Schema: Schema, Basis: "measured", Producer: p.Producer,
@@ -141,7 +135,7 @@ func (p *Profile) File(topKeys int) (*File, error) {
 			f.Redacted.Hashes = append(f.Redacted.Hashes, HashFile{hash.Name, hash.Bits})
 		}
 	case p.Encoding != partition.Raw:
-		return nil, fmt.Errorf("the keys were read with key encoding %v: a profile holds their texts, so read them with %v", p.Encoding, partition.Raw)
+		return nil, fmt.Errorf("cannot save unredacted keys with key encoding %v; use %v", p.Encoding, partition.Raw)
 	}
 	if t := p.Timeline; t != nil {
 		f.Timeline = &TimelineFile{Start: timeText(t.First * t.Width), BucketSeconds: t.Width, Records: t.Records, Bytes: t.Bytes}
@@ -149,17 +143,15 @@ func (p *Profile) File(topKeys int) (*File, error) {
 
 	f.summarise(p, topKeys)
 	var err error
-	if f.Block, f.BlockBytes, err = appendBlock(p, f.shape()); err != nil {
+	if f.Block, f.BlockBytes, err = encodeBlock(p, f.shape()); err != nil {
 		return nil, err
 	}
 	f.Checksum, err = f.sum()
 	return f, err
 }
 
-// sum returns the checksum of the file: SHA-256 of its fields as encoding/json writes
-// them, in their order, with an empty checksum and without the block, of a line end
-// and of the block before base64. It does not depend on how the JSON is laid out,
-// nor on fields that this version does not know.
+// sum hashes the re-encoded JSON without checksum and block, followed by the raw block. Formatting
+// and unknown fields therefore do not affect it.
 func (f *File) sum() (string, error) {
 	rest := *f
 	rest.Checksum, rest.Block = "", nil
@@ -171,7 +163,6 @@ func (f *File) sum() (string, error) {
 	return "sha256:" + hex.EncodeToString(h.Sum(nil)), nil
 }
 
-// shape says what there is in the block.
 func (f *File) shape() blockShape {
 	return blockShape{bytes: f.Bytes > 0, errors: f.RecordsError > 0, tenants: f.Tenants > 0}
 }

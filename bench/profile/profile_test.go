@@ -24,7 +24,6 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// profileOf reads a text as a profile.
 func profileOf(t testing.TB, text string, o ingest.Options) *profile.Profile {
 	t.Helper()
 	p, _, err := ingest.ReadProfile(strings.NewReader(text), "x", o)
@@ -34,7 +33,7 @@ func profileOf(t testing.TB, text string, o ingest.Options) *profile.Profile {
 	return p
 }
 
-// fileOf returns a profile as a file has it.
+// fileOf returns the JSON of a profile.
 func fileOf(t testing.TB, p *profile.Profile, topKeys int) []byte {
 	t.Helper()
 	f, err := p.File(topKeys)
@@ -48,7 +47,7 @@ func fileOf(t testing.TB, p *profile.Profile, topKeys int) []byte {
 	return text
 }
 
-// A plainKey is a key of a table, for comparing.
+// A plainKey is one row of a key table in comparable form.
 type plainKey struct {
 	Key                    []byte
 	Null                   bool
@@ -68,8 +67,8 @@ func plainKeys(p *profile.Profile) []plainKey {
 	return list
 }
 
-// sameProfiles returns how two profiles differ beside their sources.
-func sameProfiles(want, got *profile.Profile) string {
+// diffProfiles compares everything except the sources.
+func diffProfiles(want, got *profile.Profile) string {
 	names := func(p *profile.Profile) any {
 		if h := p.Keys.Hidden(); h != nil {
 			return []any{profile.HashNames(h), h.Encoding.String(), h.UTF8, h.RunesMax, h.Size, len(h.Names)}
@@ -80,8 +79,7 @@ func sameProfiles(want, got *profile.Profile) string {
 		[]any{plainKeys(got), got.Partitions, got.Timeline, names(got), got.Secret})
 }
 
-// TestReadProfile reads one record with a time and a partition in every format that
-// has one of them.
+// TestReadProfile reads one record in each format, with its time and partition where available.
 func TestReadProfile(t *testing.T) {
 	const second = 1796130000 // 2026-12-01T13:00:00Z
 	for name, row := range map[string]struct {
@@ -116,15 +114,15 @@ func TestReadProfile(t *testing.T) {
 		},
 		"kcat -J": {
 			text:  `{"topic":"t","partition":3,"offset":1,"tstype":"create","ts":1796130000123,"broker":1,"key":"a","payload":"p"}`,
-			timed: true, partitioned: true, records: 1, layout: "JSON of kcat: key, partition",
+			timed: true, partitioned: true, records: 1, layout: "kcat JSON: key, partition",
 		},
 		"kcat -J without a time": {
 			text:        `{"topic":"t","partition":3,"offset":1,"tstype":"create","ts":-1,"broker":1,"key":"a","payload":"p"}`,
-			partitioned: true, records: 1, layout: "JSON of kcat: key, partition",
+			partitioned: true, records: 1, layout: "kcat JSON: key, partition",
 		},
 		"rpk": {
 			text:  `{"topic":"t","key":"a","value":"v","timestamp":1796130000123,"partition":3,"offset":1}`,
-			timed: true, partitioned: true, records: 1, layout: "JSON of rpk: key, partition",
+			timed: true, partitioned: true, records: 1, layout: "rpk JSON: key, partition",
 		},
 		"console consumer": {
 			text:  "CreateTime:1796130000123\tPartition:3\ta\tvalue\n",
@@ -133,7 +131,7 @@ func TestReadProfile(t *testing.T) {
 		"kcat -f": {
 			text: "3 a\n", options: ingest.Options{Format: ingest.KcatPK}, partitioned: true, records: 1, layout: "lines of kcat or rpk: partition, key",
 		},
-		"bare keys": {text: "a\n", records: 1, layout: "bare keys, one a line"},
+		"bare keys": {text: "a\n", records: 1, layout: "bare keys, one per line"},
 	} {
 		p, sum, err := ingest.ReadProfile(strings.NewReader(row.text), "x", row.options)
 		if err != nil {
@@ -147,7 +145,7 @@ func TestReadProfile(t *testing.T) {
 		if row.partitioned {
 			want.Partitions = []profile.PartitionTotal{{Partition: 3, Records: row.records, Bytes: row.size}}
 		}
-		if diff := sameProfiles(want, p); diff != "" {
+		if diff := diffProfiles(want, p); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}
 		if sum.Layout != row.layout {
@@ -168,8 +166,8 @@ func counted(t testing.TB, key []byte, records, size int64) *partition.KeyTable 
 	return c.Table()
 }
 
-// someRows draws records of few keys, with times and partitions.
-func someRows(t *rapid.T) []string {
+// drawRows draws records of few keys, with times and partitions.
+func drawRows(t *rapid.T) []string {
 	return rapid.SliceOfN(rapid.Custom(func(t *rapid.T) string {
 		key := rapid.OneOf(rapid.StringMatching(`[a-f]{1,2}`), rapid.SampledFrom([]string{`""`, `\N`, `"a,""b"`, "\xff"})).Draw(t, "key")
 		second := rapid.SampledFrom([]string{"", "1796130000", "1796130001", "1796199999", "1800000000"}).Draw(t, "time")
@@ -198,10 +196,10 @@ func redactedWith(t testing.TB, p *profile.Profile, secret string, hashes ...str
 	return redacted
 }
 
-// TestProfileFile asserts that a profile read from its file is the profile.
+// TestProfileFile checks that saving and loading preserves a profile.
 func TestProfileFile(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		p := profileOf(t, rowHeader+strings.Join(someRows(rt), ""), ingest.Options{})
+		p := profileOf(t, rowHeader+strings.Join(drawRows(rt), ""), ingest.Options{})
 		if rapid.Bool().Draw(rt, "errors") {
 			p.Errors = make([]int64, p.Keys.Len())
 			for i := range p.Errors {
@@ -219,7 +217,7 @@ func TestProfileFile(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if diff := sameProfiles(p, again); diff != "" {
+		if diff := diffProfiles(p, again); diff != "" {
 			t.Fatalf("(-written +read):\n%s", diff)
 		}
 		if diff := cmp.Diff(p.Sources, again.Sources); diff != "" {
@@ -234,7 +232,6 @@ func TestProfileFile(t *testing.T) {
 	})
 }
 
-// sortedKeys are the keys of a profile in an order of their own.
 func sortedKeys(p *profile.Profile) []plainKey {
 	list := plainKeys(p)
 	slices.SortFunc(list, func(a, b plainKey) int {
@@ -264,12 +261,11 @@ func merged(t testing.TB, list ...*profile.Profile) *profile.Profile {
 	return p
 }
 
-// TestMerge asserts that merging the profiles of parts gives the profile of the
-// whole, in order even byte for byte, and in another order or grouping the same but
-// for the order of keys. Redacted profiles need not have the same hashes.
+// TestMerge checks that merging the parts of an input gives the profile of the whole, in any order
+// or grouping. Redacted parts may have different hashes.
 func TestMerge(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		rows := someRows(rt)
+		rows := drawRows(rt)
 		one := rapid.IntRange(0, len(rows)).Draw(rt, "cut")
 		two := rapid.IntRange(one, len(rows)).Draw(rt, "second cut")
 		var parts []*profile.Profile
@@ -295,7 +291,7 @@ func TestMerge(t *testing.T) {
 				whole = redactedWith(t, whole, "s", "murmur2", "crc32")
 			}
 		}
-		if diff := sameProfiles(whole, merged(t, parts...)); diff != "" {
+		if diff := diffProfiles(whole, merged(t, parts...)); diff != "" {
 			rt.Fatalf("in order (-whole +merged):\n%s", diff)
 		}
 		if len(parts) < 3 {
@@ -306,7 +302,7 @@ func TestMerge(t *testing.T) {
 			"(a b) c": merged(t, merged(t, a, b), c), "a (b c)": merged(t, a, merged(t, b, c)), "c a b": merged(t, c, a, b), "(c b) a": merged(t, merged(t, c, b), a),
 		} {
 			keys := func(p *profile.Profile) []plainKey {
-				if h := p.Keys.Hidden(); h != nil { // in one order of hashes
+				if h := p.Keys.Hidden(); h != nil { // Merging with whole normalises the order of the hashes.
 					p = merged(t, whole, p)
 				}
 				return sortedKeys(p)
@@ -325,7 +321,7 @@ func TestMerge(t *testing.T) {
 	})
 }
 
-// TestMergeErrors asserts that the doubts of counts add up.
+// TestMergeErrors checks that error bounds add up.
 func TestMergeErrors(t *testing.T) {
 	a, b := profileOf(t, "key,count\na,5\nb,7\n", ingest.Options{}), profileOf(t, "key,count\nc,1\na,2\n", ingest.Options{})
 	a.Errors, b.Errors = []int64{1, 0}, []int64{0, 2}
@@ -352,9 +348,9 @@ func TestMergeConflicts(t *testing.T) {
 	}
 	refuse(profile.ErrMixedRedaction.Error(), open, redactedWith(t, open, "s", "murmur2"))
 	refuse(profile.ErrMixedRedaction.Error(), redactedWith(t, open, "s", "murmur2"), open)
-	refuse("it has hashes for crc32 and those before for murmur2: none in common", redactedWith(t, open, "s", "murmur2"), redactedWith(t, open, "s", "crc32"))
+	refuse("it has crc32, but earlier profiles have murmur2", redactedWith(t, open, "s", "murmur2"), redactedWith(t, open, "s", "crc32"))
 	numbers := profileOf(t, "1\n2\n", ingest.Options{Encoding: partition.Int64})
-	refuse("read with key encoding int64, those before with raw", redactedWith(t, open, "s", "murmur2"), redactedWith(t, numbers, "s", "murmur2"))
+	refuse("key encoding int64, but earlier profiles have raw", redactedWith(t, open, "s", "murmur2"), redactedWith(t, numbers, "s", "murmur2"))
 
 	m, _ := profile.NewMerger(0)
 	for _, p := range []*profile.Profile{redactedWith(t, open, "s", "murmur2", "crc32"), redactedWith(t, open, "u", "crc32", "fnv1a")} {
@@ -364,7 +360,7 @@ func TestMergeConflicts(t *testing.T) {
 	}
 	p, warnings, err := m.Profile()
 	if err != nil || p.Keys.Len() != 2 || p.Secret != profile.MixedSecret || len(warnings) != 2 ||
-		!strings.Contains(warnings[0], "hashes for crc32 in common") || !strings.Contains(warnings[1], "different secrets") {
+		!strings.Contains(warnings[0], "all profiles have: crc32") || !strings.Contains(warnings[1], "different secrets") {
 		t.Errorf("%v, %q", err, warnings)
 	}
 }
@@ -407,19 +403,18 @@ func TestRedactHides(t *testing.T) {
 	}
 }
 
-// TestRedactWarns asserts that whoever redacts keys which their digests give away is
-// told how many they are.
+// TestRedactWarns checks the number of keys that are reported as recoverable.
 func TestRedactWarns(t *testing.T) {
 	for _, row := range []struct {
 		list     string
 		encoding partition.KeyEncoding
 		want     string
 	}{
-		{"key-number-one\nkey-two\neightbyt\nninebytes\n\n", partition.Raw, "keys of up to 8 bytes, which can be computed from their hashes for murmur2, crc32: 2 of 4; "},
-		{"1\n-7\n9000000000000000000\n", partition.Int64, "int64 keys, which can be computed from their hashes for murmur2, crc32: 3 of 3; "},
-		{"7\n", partition.Int32, "int32 keys, which can be computed"},
+		{"key-number-one\nkey-two\neightbyt\nninebytes\n\n", partition.Raw, "keys of up to 8 bytes can be recovered from their hashes (murmur2, crc32): 2 of 4; "},
+		{"1\n-7\n9000000000000000000\n", partition.Int64, "int64 keys can be recovered from their hashes (murmur2, crc32): 3 of 3; "},
+		{"7\n", partition.Int32, "int32 keys can be recovered"},
 		{"ninebytes\n", partition.Raw, ""},
-		{"abc\n", partition.JSON, "keys of up to 8 bytes, which"}, // "abc" with quotes
+		{"abc\n", partition.JSON, "keys of up to 8 bytes can be recovered"}, // "abc" with quotes
 	} {
 		p := profileOf(t, row.list, ingest.Options{Format: ingest.Keys, Encoding: row.encoding})
 		r := profile.Redaction{Key: func(s string) string { return "x" }, Tenant: func(s string) string { return s }}
@@ -451,7 +446,7 @@ func collision(t testing.TB) (string, string) {
 	return "", ""
 }
 
-// TestDamagedProfiles changes a good file in one place each.
+// TestDamagedProfiles makes one edit to a valid file per case.
 func TestDamagedProfiles(t *testing.T) {
 	p := profileOf(t, rowHeader+"a,5,9,x,1796130000,1\nb,7,1,y,1796130001,2\n\\N,1,1,x,,\n", ingest.Options{})
 	good := string(fileOf(t, p, 2))
@@ -461,18 +456,18 @@ func TestDamagedProfiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	block := base64.StdEncoding.EncodeToString(f.Block)
-	const changed = `the checksum does not match in x; the file was changed or damaged: make it again`
+	const changed = `the checksum does not match in x; the file was changed or damaged: recreate it`
 	for _, row := range []struct{ file, old, new, want string }{
-		{good, `profile/v1`, `profile/v2`, `schema "keyspread/profile/v2" is newer than this keyspread, which reads up to v1 in x; update it`},
-		{good, `profile/v1`, `profile/one`, `schema "keyspread/profile/one" is not one of keyspread in x; want keyspread/profile/v1`},
+		{good, `profile/v1`, `profile/v2`, `schema "keyspread/profile/v2" is newer than this keyspread, which reads up to v1 in x; upgrade keyspread`},
+		{good, `profile/v1`, `profile/one`, `schema "keyspread/profile/one" is not a keyspread schema in x; want keyspread/profile/v1`},
 		{good, `profile/v1`, `spread/v1`, `is a result, not keys in x; render it with keyspread report`},
-		{good, `profile/v1`, `profile/v01`, `schema "keyspread/profile/v01" is not one of keyspread in x; want keyspread/profile/v1`},
-		{good, `"schema":"keyspread/profile/v1"`, `"schema":1`, `schema is a number and not a text in x; want keyspread/profile/v1: make the profile again`},
+		{good, `profile/v1`, `profile/v01`, `schema "keyspread/profile/v01" is not a keyspread schema in x; want keyspread/profile/v1`},
+		{good, `"schema":"keyspread/profile/v1"`, `"schema":1`, `schema is a number, not a string in x; want keyspread/profile/v1: recreate the profile`},
 		{good, `"schema":"keyspread/profile/v1",`, ``, `schema is missing in x; want keyspread/profile/v1`},
 		{good, `"records":13`, `"records":14`, changed},
-		{good, `"records":13`, `"records":-13`, `up to -13`},
-		{good, `"records":13`, `"records":"13"`, `x:1:66: records is a string, which it cannot be`},
-		{good, `"records":13`, `"records":1e300`, `records is a number 1e300, which it cannot be`},
+		{good, `"records":13`, `"records":-13`, `at most -13`},
+		{good, `"records":13`, `"records":"13"`, `x:1:66: records is a string, which is the wrong type`},
+		{good, `"records":13`, `"records":1e300`, `records is a number 1e300, which is the wrong type`},
 		{good, `"keys":3`, `"keys":0`, `keys is 0: want 1 or more`},
 		{good, `"keys":3`, `"keys":3000000000`, changed},
 		{good, `"keys":3,"bytes":11`, `"keys":4,"bytes":11`, changed},
@@ -492,7 +487,7 @@ func TestDamagedProfiles(t *testing.T) {
 		{good, `"records":[5,7]`, `"records":[5,9]`, `timeline.records add up to more than the profile's 13`},
 		{good, `"records":[5,7]`, `"records":[5]`, `timeline.bytes has 2 buckets, records 1`},
 		{good, `"records":[5,7]`, `"records":[5,-7]`, `timeline.records[1] is -7: want 0 or more`},
-		{good, `{"partition":2,`, `{"partition":1,`, `partitions[1].partition is 1: want 0 or more, rising`},
+		{good, `{"partition":2,`, `{"partition":1,`, `partitions[1].partition is 1: want 0 or more, in ascending order`},
 		{good, `{"partition":2,"records":7`, `{"partition":2,"records":9`, `partitions[1] has 9 records`},
 		{good, `"block":"` + block[:9], `"block":"AAAAAAAAA`, `block`},
 		{good, block, block[:len(block)/2/4*4], `block`},
@@ -516,8 +511,8 @@ func TestDamagedProfiles(t *testing.T) {
 		{good, `{"partition":2,`, `{"partition":3,`, changed},
 		{good, `"checksum":"sha256:`, `"checksum":"sha256:0`, changed},
 		{good, `"checksum":`, `"checksun":`, changed},
-		{good, `"block":"` + block + `"}`, `"block":"` + block + `"} x`, `:1:` + fmt.Sprint(len(good)+2) + `: there is more text behind the JSON of the profile; several profiles are several files`},
-		{good, `"block":"` + block + `"}`, `"block":"` + block + `"}{}`, `there is more text behind the JSON of the profile`},
+		{good, `"block":"` + block + `"}`, `"block":"` + block + `"} x`, `:1:` + fmt.Sprint(len(good)+2) + `: unexpected text after the profile; keep one profile per file`},
+		{good, `"block":"` + block + `"}`, `"block":"` + block + `"}{}`, `unexpected text after the profile`},
 		{redacted, `"redacted":{`, `"redacted":null,"x":{`, changed},
 	} {
 		if !strings.Contains(row.file, row.old) {
@@ -529,13 +524,13 @@ func TestDamagedProfiles(t *testing.T) {
 			t.Errorf("%s for %s: %v\nwant %s", row.new, row.old, err, row.want)
 		}
 		if wrong := (*ingest.ReadError)(nil); !errors.As(err, &wrong) {
-			t.Errorf("%v is no ReadError", err)
+			t.Errorf("%v is not a ReadError", err)
 		}
 		if _, err := profile.Parse([]byte(text)); err == nil {
-			t.Errorf("%s for %s: ParseProfile takes it", row.new, row.old)
+			t.Errorf("%s for %s: Parse accepted it", row.new, row.old)
 		}
 	}
-	// Without listed keys nothing but the checksum tells that keys are hashes.
+	// Without top keys, only the checksum detects that the redaction details were removed.
 	hashes := string(fileOf(t, redactedWith(t, p, "s", "murmur2"), 0))
 	at, end := strings.Index(hashes, `"redacted":`), strings.Index(hashes, `,"topKeys"`)
 	if _, _, err := ingest.Read(strings.NewReader(hashes[:at]+`"redacted":null`+hashes[end:]), "x", ingest.Options{}); err == nil || !strings.Contains(err.Error(), changed) {
@@ -543,9 +538,8 @@ func TestDamagedProfiles(t *testing.T) {
 	}
 }
 
-// TestProfileLaidOut asserts that a formatter, and a field of a later version, leave
-// a profile what it is.
-func TestProfileLaidOut(t *testing.T) {
+// TestReformattedProfile checks that reformatting and unknown fields do not invalidate a file.
+func TestReformattedProfile(t *testing.T) {
 	p := profileOf(t, rowHeader+"<a>,5,9,x,1796130000,1\n\xff,1,1,x,,\n\u2028,7,1,y,1796130001,2\n", ingest.Options{})
 	for _, p := range []*profile.Profile{p, redactedWith(t, p, "s", "murmur2", "crc32")} {
 		text := fileOf(t, p, 3)
@@ -557,7 +551,7 @@ func TestProfileLaidOut(t *testing.T) {
 		}
 		fields["later"] = 7
 		var b bytes.Buffer
-		encoder := json.NewEncoder(&b) // with members by name
+		encoder := json.NewEncoder(&b) // Encoding a map sorts the members.
 		encoder.SetEscapeHTML(false)
 		encoder.SetIndent("\t", "   ")
 		if err := encoder.Encode(fields); err != nil {
@@ -567,15 +561,15 @@ func TestProfileLaidOut(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if diff := sameProfiles(p, again); diff != "" {
+		if diff := diffProfiles(p, again); diff != "" {
 			t.Errorf("(-written +read):\n%s", diff)
 		}
 	}
 }
 
-// TestDamagedProfileIsNoKeys asserts that what is left of a profile is never taken
-// for keys, and that keys which look a little like one are.
-func TestDamagedProfileIsNoKeys(t *testing.T) {
+// TestDamagedProfileDetection checks that damaged profiles and bare keys are not mistaken for each
+// other.
+func TestDamagedProfileDetection(t *testing.T) {
 	list := "key,count\n"
 	for i := range 4000 {
 		list += fmt.Sprintf("user-%d,%d\n", i, i)
@@ -606,12 +600,12 @@ func TestDamagedProfileIsNoKeys(t *testing.T) {
 		return string(b)
 	}
 	for what, row := range map[string]struct{ text, want string }{
-		"no schema":             {without(good, `"schema"`), "schema is missing in x; want keyspread/profile/v1: make the profile again with keyspread merge, or, if every line is a key, say --input-format keys"},
+		"no schema":             {without(good, `"schema"`), "schema is missing in x; want keyspread/profile/v1: recreate the profile with keyspread merge or, for bare keys, use --input-format keys"},
 		"no schema, short":      {without(short, `"schema"`), "schema is missing"},
-		"schema 1":              {strings.Replace(good, `"keyspread/profile/v1"`, `1`, 1), "schema is a number and not a text"},
-		"schema 1, short":       {strings.Replace(short, `"keyspread/profile/v1"`, `1`, 1), "schema is a number and not a text"},
-		"schema alone":          {`{"schema": 1}`, "schema is a number and not a text"},
-		"of something else":     {`{"schema": "x", "a": 1}` + "\n", `schema "x" is not one of keyspread`},
+		"schema 1":              {strings.Replace(good, `"keyspread/profile/v1"`, `1`, 1), "schema is a number, not a string"},
+		"schema 1, short":       {strings.Replace(short, `"keyspread/profile/v1"`, `1`, 1), "schema is a number, not a string"},
+		"schema alone":          {`{"schema": 1}`, "schema is a number, not a string"},
+		"another schema":        {`{"schema": "x", "a": 1}` + "\n", `schema "x" is not a keyspread schema`},
 		"the first line":        {cutLines(1), "a profile must start with {"},
 		"the first two":         {cutLines(2), "a profile must start with {"},
 		"the first nine":        {cutLines(9), "a profile must start with {"},
@@ -649,8 +643,8 @@ func TestDamagedProfileIsNoKeys(t *testing.T) {
 	}
 }
 
-// sealed returns a file as JSON with the checksum that fits.
-func sealed(t testing.TB, f profile.File) []byte {
+// withChecksum returns the JSON of a file with a valid checksum.
+func withChecksum(t testing.TB, f profile.File) []byte {
 	t.Helper()
 	var err error
 	if f.Checksum, err = f.Sum(); err != nil {
@@ -663,16 +657,16 @@ func sealed(t testing.TB, f profile.File) []byte {
 	return text
 }
 
-// pagedFile returns a file whose block holds the page, which may say anything.
+// pagedFile returns a file whose block is the given, possibly invalid, page.
 func pagedFile(t testing.TB, page []byte, keys int, records int64) string {
 	t.Helper()
 	f := profile.File{Schema: profile.Schema, Records: records, Keys: keys, Tail: profile.Tail{Keys: keys, Records: records, RecordsMax: records}, BlockBytes: int64(len(page))}
 	f.TopKeys, f.TopTenants = []profile.Key{}, []profile.Tenant{}
 	f.Block = zstandard(t, string(page))
-	return string(sealed(t, f))
+	return string(withChecksum(t, f))
 }
 
-// TestHostileBlocks reads blocks that contradict themselves or want much memory.
+// TestHostileBlocks reads blocks that are inconsistent or declare huge sizes.
 func TestHostileBlocks(t *testing.T) {
 	numbers := func(list ...uint64) (page []byte) {
 		for _, n := range list {
@@ -712,14 +706,14 @@ func TestHostileBlocks(t *testing.T) {
 			t.Errorf("%s: %v, want %s", name, err, row.want)
 		}
 	}
-	// A gigabyte of zeros in a few kilobytes.
+	// A tiny block declares an uncompressed size of 1 GiB.
 	f := profile.File{Schema: profile.Schema, Keys: 1 << 29, Tail: profile.Tail{Keys: 1 << 29}, BlockBytes: 1 << 30, Block: zstandard(t, strings.Repeat("\x00", 1<<20))}
-	if _, _, err := ingest.Read(bytes.NewReader(sealed(t, f)), "x", ingest.Options{}); err == nil || !strings.Contains(err.Error(), "blockBytes is 1073741824") {
+	if _, _, err := ingest.Read(bytes.NewReader(withChecksum(t, f)), "x", ingest.Options{}); err == nil || !strings.Contains(err.Error(), "blockBytes is 1073741824") {
 		t.Errorf("a bomb: %v", err)
 	}
 }
 
-// TestProfileEncodings reads an open profile with other encodings than raw.
+// TestProfileEncodings applies a key encoding to an unredacted profile.
 func TestProfileEncodings(t *testing.T) {
 	p := profileOf(t, "key,count\n7,5\nx,1\n07,3\n", ingest.Options{})
 	text := fileOf(t, p, 100)
@@ -733,8 +727,7 @@ func TestProfileEncodings(t *testing.T) {
 	}
 }
 
-// FuzzProfile changes profiles: what is read keeps what it says, and is written and
-// read again as the same.
+// FuzzProfile checks that an accepted file matches its summary and survives a round trip.
 func FuzzProfile(f *testing.F) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for i := range 4 {
@@ -758,11 +751,11 @@ func FuzzProfile(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text, page []byte) {
 		var file profile.File
-		if json.Unmarshal(text, &file) == nil && file.Checksum != "" { // whatever it says, the checksum fits
-			if len(page) > 0 { // the block has any content, well compressed
+		if json.Unmarshal(text, &file) == nil && file.Checksum != "" { // Fix the checksum to reach the other checks.
+			if len(page) > 0 {
 				file.Block, file.BlockBytes = zstandard(t, string(page)), int64(len(page))
 			}
-			text = sealed(t, file)
+			text = withChecksum(t, file)
 		}
 		p, sum, err := ingest.ReadProfile(bytes.NewReader(text), "x", ingest.Options{Format: ingest.ProfileFormat})
 		if err != nil {
@@ -778,7 +771,7 @@ func FuzzProfile(f *testing.F) {
 			t.Fatalf("%d keys, %d records, %d bytes of %s", p.Keys.Len(), records, size, text)
 		}
 		again := profileOf(t, string(fileOf(t, p, len(file.TopKeys))), ingest.Options{})
-		if diff := sameProfiles(p, again); diff != "" {
+		if diff := diffProfiles(p, again); diff != "" {
 			t.Fatalf("(-read +again):\n%s", diff)
 		}
 	})
@@ -808,7 +801,7 @@ func checkMessage(t *testing.T, err error) {
 	}
 	for _, r := range err.Error() {
 		if !unicode.IsPrint(r) {
-			t.Errorf("message %q is not fit for a terminal", err)
+			t.Errorf("message %q has unprintable characters", err)
 		}
 	}
 }

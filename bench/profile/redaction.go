@@ -6,28 +6,22 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A Redaction says how a profile loses the texts of its keys and the names of its
-// tenants.
+// A Redaction configures the removal of key texts and tenant names from a profile.
 //
-// Redacting keeps keys from the eyes of readers, not from somebody who wants them: the
-// hashes by which clients are replayed are public functions, from which short keys and
-// numbers can be computed and all others are found among candidates, see
-// [partition.Hidden]. Keys that must not become known are replaced at the source, for
-// instance by an HMAC of them with a secret; the placements are those of the
-// replacements then.
+// Redaction is not encryption. Partitioner hashes are public, so short or guessable keys can be
+// recovered. Replace confidential keys at the source instead, for example with an HMAC. That
+// changes their partitions.
 type Redaction struct {
-	Hashes []partition.Hash         // whose digests stand for a key, at least one: see partition.HashNamed
-	Key    func(text string) string // what is shown of a key that is neither null nor empty
-	Tenant func(name string) string // what stands for a tenant
-	Named  int                      // so many of the heaviest keys are shown by Key, the others by a hash
-	Secret string                   // tells apart the secrets that Key and Tenant use
+	Hashes []partition.Hash         // at least one; their digests replace each key
+	Key    func(text string) string // returns the pseudonym of a non-empty key
+	Tenant func(name string) string // returns the pseudonym of a tenant
+	Named  int                      // number of top keys that get a pseudonym
+	Secret string                   // fingerprint of the secret that Key and Tenant use
 }
 
-// Redact returns the profile without the bytes of its keys, which are hidden as
-// [partition.Hidden] says. The clients that use one of the hashes give the results
-// that they gave before. Keys that share all digests count as one. Warnings, one
-// sentence each, say how many these are, and of how many keys the digests give the
-// text away. A profile that is redacted already is returned as it is.
+// Redact returns a copy in which digests replace the keys. Clients that use one of the hashes
+// still give the same partitions. Keys with equal digests are merged. The warnings count merged
+// and recoverable keys. A profile that is already redacted is returned unchanged.
 func (p *Profile) Redact(r Redaction) (redacted *Profile, warnings []string, err error) {
 	if p.Keys.Hidden() != nil {
 		return p, nil, nil
@@ -62,7 +56,7 @@ func (p *Profile) Redact(r Redaction) (redacted *Profile, warnings []string, err
 		warnings = append(warnings, warning)
 	}
 	if lost := p.Keys.Len() - counter.Len(); lost > 0 {
-		warnings = append(warnings, fmt.Sprintf("keys that have all hashes for %s of another key, with which they count: %d; redact with more hashes to tell them apart", hashNames(h), lost))
+		warnings = append(warnings, fmt.Sprintf("%s collisions merged %d of the keys; redact with more hashes", hashNames(h), lost))
 	}
 	copied := *p
 	copied.Keys = counter.Table()
@@ -72,12 +66,11 @@ func (p *Profile) Redact(r Redaction) (redacted *Profile, warnings []string, err
 	return &copied, warnings, nil
 }
 
-// shortKey is the length in bytes up to which 2^32 steps are enough to compute a key
-// from murmur2 and crc32.
+// shortKey is the longest key, in bytes, that 2^32 steps can recover from its murmur2 and crc32
+// digests.
 const shortKey = 8
 
-// recoverable returns a sentence about the keys that can be computed from their
-// digests, empty if there are none.
+// recoverable returns a warning if keys can be recovered from their digests, and "" otherwise.
 func (p *Profile) recoverable(h *partition.Hidden) string {
 	short, keys := 0, 0
 	for i := range p.Keys.Len() {
@@ -96,7 +89,6 @@ func (p *Profile) recoverable(h *partition.Hidden) string {
 	if p.Encoding == partition.Int32 || p.Encoding == partition.Int64 {
 		kind = p.Encoding.String() + " keys"
 	}
-	return fmt.Sprintf("%s, which can be computed from their hashes for %s: %d of %d; give the file to nobody who must not know them, "+
-		"or replace the keys before, as by an HMAC, which places them elsewhere; a single hash, as with --hashes murmur2, still gives keys of up to 4 bytes and small numbers away",
+	return fmt.Sprintf("%s can be recovered from their hashes (%s): %d of %d; treat the file as confidential",
 		kind, hashNames(h), short, keys)
 }

@@ -8,28 +8,24 @@ import (
 	"time"
 )
 
-// MaxBuckets is how many buckets a [Timeline] has at most, unless their width was
-// asked for; then it is MaxFixedBuckets.
+// Maximum number of buckets in a [Timeline] with an adaptive width, and with a fixed width.
 const (
 	MaxBuckets      = 2_000
 	MaxFixedBuckets = 1_000_000
 )
 
-// A Timeline says when records were written: how many, and of how many bytes, in
-// each of consecutive buckets of equal width. Buckets begin at multiples of their
-// width since 1970-01-01T00:00:00Z, so that those of several timelines fit. The zero
-// value has no records.
+// A Timeline counts records and bytes in consecutive time buckets. Buckets are aligned to the Unix
+// epoch, so timelines can be merged. The zero value is empty and adapts its width.
 type Timeline struct {
-	Width   int64   // of a bucket, in seconds; 0 as long as there is none
-	First   int64   // number of the first bucket: it begins First*Width seconds after 1970-01-01T00:00:00Z
-	Records []int64 // of each bucket
-	Bytes   []int64 // of each bucket
-	Fixed   bool    // the width was asked for, so that buckets never become wider
+	Width   int64   // seconds per bucket; 0 until it is chosen
+	First   int64   // the first bucket starts at Unix time First*Width
+	Records []int64 // per bucket
+	Bytes   []int64 // per bucket
+	Fixed   bool    // the width does not adapt
 }
 
-// widths are those that buckets take by themselves, in seconds: each is a multiple
-// of the one before, so that buckets can be joined. The last has all times within
-// MaxBuckets.
+// widths lists the adaptive bucket widths in seconds. Each is a multiple of the previous one. The
+// last covers all valid times in MaxBuckets.
 var widths = func() []int64 {
 	const minute, hour, day = 60, 3600, 86400
 	list := []int64{1, 5, 15, minute, 5 * minute, 15 * minute, hour, 6 * hour, day, 7 * day}
@@ -39,31 +35,30 @@ var widths = func() []int64 {
 	return list
 }()
 
-// Times that are read, in seconds since 1970: those of four digits for the year.
+// MinSecond and MaxSecond bound the valid Unix times, which have four-digit years.
 var (
 	MinSecond = time.Date(1000, 1, 1, 0, 0, 0, 0, time.UTC).Unix()
 	MaxSecond = time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC).Unix()
 )
 
-// ErrBucketWidth is the error of times that were counted in wider buckets than are asked for.
+// ErrBucketWidth reports a fixed width that is not a multiple of the input's bucket width.
 var ErrBucketWidth = errors.New("choose a multiple")
 
-// NewTimeline returns an empty timeline whose buckets have a width of whole
-// seconds, or, if that is 0, of 1 s, 5 s, 15 s, 1 min, 5 min, 15 min, 1 h, 6 h, 1 day,
-// 7 days, 28 days, …: the least of these with which it has up to [MaxBuckets].
+// NewTimeline returns an empty timeline. It fails unless width is a whole number of seconds. A
+// width of 0 adapts to the data: it is the smallest of 1s, 5s, 15s, 1m, 5m and so on that needs at
+// most [MaxBuckets].
 func NewTimeline(width time.Duration) (*Timeline, error) {
 	if width == 0 {
 		return &Timeline{}, nil
 	}
-	if most := seconds(widths[len(widths)-1]); width < time.Second || width%time.Second != 0 || width > most {
-		return nil, fmt.Errorf("a bucket of %v: want whole seconds, from 1s to %v", width, most)
+	if limit := seconds(widths[len(widths)-1]); width < time.Second || width%time.Second != 0 || width > limit {
+		return nil, fmt.Errorf("a bucket of %v: want whole seconds, from 1s to %v", width, limit)
 	}
 	return &Timeline{Width: int64(width / time.Second), Fixed: true}, nil
 }
 
-// Add counts records at a second since 1970-01-01T00:00:00Z, in any order; the year
-// must have four digits. The error says that there would be too many buckets of a
-// fixed width. Totals must not exceed the range of int64.
+// Add counts records at a Unix time between [MinSecond] and [MaxSecond], in any order. It fails if
+// a fixed width would need too many buckets. The caller must keep the totals within int64.
 func (t *Timeline) Add(second, records, bytes int64) error {
 	if t.Width == 0 {
 		t.Width = widths[0]
@@ -80,8 +75,7 @@ func (t *Timeline) Add(second, records, bytes int64) error {
 	return nil
 }
 
-// cover makes sure that there are buckets from one second to another, wider ones if
-// need be.
+// cover extends the timeline to include the given Unix times, and widens the buckets if necessary.
 func (t *Timeline) cover(from, to int64) error {
 	if n := len(t.Records); n > 0 {
 		from, to = min(from, t.First*t.Width), max(to, (t.First+int64(n)-1)*t.Width)
@@ -89,12 +83,12 @@ func (t *Timeline) cover(from, to int64) error {
 	need := func(width int64) int64 { return floorDiv(to, width) - floorDiv(from, width) + 1 }
 	switch {
 	case t.Fixed && need(t.Width) > MaxFixedBuckets:
-		return fmt.Errorf("from %s to %s are %d buckets of %v: at most %d are kept, so choose wider ones",
+		return fmt.Errorf("%s to %s needs %d buckets of %v, but the limit is %d; use wider buckets",
 			timeText(from), timeText(to), need(t.Width), seconds(t.Width), MaxFixedBuckets)
 	case !t.Fixed && need(t.Width) > MaxBuckets:
 		at := slices.IndexFunc(widths, func(w int64) bool { return w%t.Width == 0 && need(w) <= MaxBuckets })
 		if at < 0 {
-			return fmt.Errorf("buckets of %v cannot be joined to up to %d from %s to %s: choose the width of buckets", seconds(t.Width), MaxBuckets, timeText(from), timeText(to))
+			return fmt.Errorf("buckets of %v cannot be combined into %d buckets from %s to %s: set a bucket width", seconds(t.Width), MaxBuckets, timeText(from), timeText(to))
 		}
 		t.widen(widths[at])
 	}
@@ -111,7 +105,7 @@ func (t *Timeline) cover(from, to int64) error {
 	return nil
 }
 
-// shifted returns a list of n numbers, those of the list from index before on.
+// shifted pads list with before leading zeros, and with trailing zeros up to length n.
 func shifted(list []int64, before, n int) []int64 {
 	if before == 0 {
 		return append(list, make([]int64, n-len(list))...)
@@ -121,7 +115,7 @@ func shifted(list []int64, before, n int) []int64 {
 	return wider
 }
 
-// widen joins buckets to wider ones, whose width is a multiple.
+// widen combines buckets. The new width must be a multiple of the current one.
 func (t *Timeline) widen(width int64) {
 	if width == t.Width {
 		return
@@ -139,10 +133,8 @@ func (t *Timeline) widen(width int64) {
 	t.Width, t.First, t.Records, t.Bytes = width, first, t.Records[:n], t.Bytes[:n]
 }
 
-// Merge adds the records of another timeline, which is left as it is. Buckets
-// become as wide as the wider ones, or wider: then as wide as adding all records to
-// one timeline would make them. The error says that they do not fit into each
-// other, or into those of a fixed width.
+// Merge adds the counts of other to t and widens t's buckets if necessary. It fails if the widths
+// are incompatible.
 func (t *Timeline) Merge(other *Timeline) error {
 	if len(other.Records) == 0 {
 		return nil
@@ -155,8 +147,8 @@ func (t *Timeline) Merge(other *Timeline) error {
 		if width%other.Width != 0 {
 			return fmt.Errorf("buckets of %v do not fit into buckets of %v: %w", seconds(other.Width), seconds(width), ErrBucketWidth)
 		}
-	} else if width = joint(t.Width, other.Width); width == 0 {
-		return fmt.Errorf("buckets of %v and of %v do not fit into each other: choose the width of buckets", seconds(t.Width), seconds(other.Width))
+	} else if width = commonWidth(t.Width, other.Width); width == 0 {
+		return fmt.Errorf("buckets of %v and of %v are incompatible: set a bucket width", seconds(t.Width), seconds(other.Width))
 	}
 	t.widen(width)
 	from := other.First * other.Width
@@ -171,9 +163,8 @@ func (t *Timeline) Merge(other *Timeline) error {
 	return nil
 }
 
-// joint returns the width to which buckets of two widths can be joined, 0 if there
-// is none.
-func joint(a, b int64) int64 {
+// commonWidth returns a bucket width that is a multiple of a and b, or 0 if it finds none.
+func commonWidth(a, b int64) int64 {
 	a, b = max(a, b), min(a, b)
 	if a%b == 0 {
 		return a
@@ -185,13 +176,12 @@ func joint(a, b int64) int64 {
 	return widths[at]
 }
 
-// Start returns when the i'th bucket begins.
+// Start returns the start time of bucket i.
 func (t *Timeline) Start(i int) time.Time {
 	return time.Unix((t.First+int64(i))*t.Width, 0).UTC()
 }
 
-// check returns what is wrong with a timeline that was read from a file of so many
-// records and bytes.
+// check validates a loaded timeline against the profile's totals.
 func (t *Timeline) check(records, bytes int64) error {
 	switch {
 	case t.Width < 1 || t.Width > widths[len(widths)-1]:
@@ -201,7 +191,7 @@ func (t *Timeline) check(records, bytes int64) error {
 	case len(t.Bytes) != len(t.Records):
 		return fmt.Errorf("bytes has %d buckets, records %d", len(t.Bytes), len(t.Records))
 	case t.First*t.Width < MinSecond-t.Width || t.Start(len(t.Records)-1).Unix() > MaxSecond:
-		return fmt.Errorf("start is %s: want a year of four digits, up to the last bucket", timeText(t.First*t.Width))
+		return fmt.Errorf("start is %s: all buckets must have four-digit years", timeText(t.First*t.Width))
 	}
 	if err := sumUpTo("records", t.Records, records); err != nil {
 		return err
@@ -209,8 +199,7 @@ func (t *Timeline) check(records, bytes int64) error {
 	return sumUpTo("bytes", t.Bytes, bytes)
 }
 
-// sumUpTo returns an error unless the numbers are 0 or more and add up to at most
-// a total.
+// sumUpTo checks that the numbers are non-negative and sum to at most total.
 func sumUpTo(name string, list []int64, total int64) error {
 	left := total
 	for i, n := range list {
@@ -241,11 +230,10 @@ func seconds(n int64) time.Duration {
 	return time.Duration(n) * time.Second
 }
 
-// timeText writes a second since 1970 as files have it.
 func timeText(second int64) string { return time.Unix(second, 0).UTC().Format(time.RFC3339) }
 
-// Busiest returns the bucket with the most records and that with the most bytes; there
-// must be one.
+// Busiest returns the indexes of the buckets with the most records and the most bytes. The
+// timeline must not be empty.
 func (t *Timeline) Busiest() (records, bytes int) {
 	for i := range t.Records {
 		if t.Records[i] > t.Records[records] {

@@ -9,11 +9,10 @@ import (
 	"pgregory.net/rapid"
 )
 
-// An event is records at a second.
 type event struct{ second, records, bytes int64 }
 
-// someEvents draws events that lie close together or far apart.
-func someEvents(t *rapid.T) []event {
+// drawEvents draws events that lie close together or far apart.
+func drawEvents(t *rapid.T) []event {
 	from := rapid.Int64Range(MinSecond, MaxSecond).Draw(t, "from")
 	span := rapid.SampledFrom([]int64{1, 100, 3000, 100_000, 1e7, 1e10, 1e12}).Draw(t, "span")
 	return rapid.SliceOfN(rapid.Custom(func(t *rapid.T) event {
@@ -22,8 +21,8 @@ func someEvents(t *rapid.T) []event {
 	}), 1, 60).Draw(t, "events")
 }
 
-// slowTimeline is what a timeline must be, written for being obvious.
-func slowTimeline(events []event) *Timeline {
+// referenceTimeline builds the expected timeline by brute force.
+func referenceTimeline(events []event) *Timeline {
 	var seconds []int64
 	for _, e := range events {
 		seconds = append(seconds, e.second)
@@ -42,7 +41,7 @@ func slowTimeline(events []event) *Timeline {
 		}
 		return t
 	}
-	panic("no width has all times")
+	panic("no bucket width covers the events")
 }
 
 func timelineOf(t *rapid.T, events []event) *Timeline {
@@ -55,12 +54,12 @@ func timelineOf(t *rapid.T, events []event) *Timeline {
 	return line
 }
 
-// TestTimeline asserts that a timeline has the narrowest buckets that it may have,
-// in any order of events, and that merging parts is adding all events to one.
+// TestTimeline checks that the narrowest valid width is chosen, regardless of how events are
+// ordered or merged.
 func TestTimeline(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		events := someEvents(t)
-		want := slowTimeline(events)
+		events := drawEvents(t)
+		want := referenceTimeline(events)
 		if diff := cmp.Diff(want, timelineOf(t, events)); diff != "" {
 			t.Fatalf("added (-want +got):\n%s", diff)
 		}
@@ -100,12 +99,12 @@ func TestFixedTimeline(t *testing.T) {
 		t.Errorf("buckets of %d from %d: %v…", line.Width, line.First, line.Records[:4])
 	}
 	if err := line.Add(7*MaxFixedBuckets, 1, 1); err == nil {
-		t.Error("more buckets than may be are there")
+		t.Error("Add exceeded the bucket limit without an error")
 	}
 	if err := line.Merge(&Timeline{Width: 5, Records: []int64{1}, Bytes: []int64{0}}); err == nil {
-		t.Error("5 s fit into 7 s")
+		t.Error("Merge accepted 5s buckets into 7s buckets")
 	}
-	// Without a fixed width, 5 s and 7 s meet at a week.
+	// One week is the smallest adaptive width that is a multiple of both 5s and 7s.
 	open := &Timeline{Width: 7, First: 1, Records: []int64{3}, Bytes: []int64{0}}
 	if err := open.Merge(&Timeline{Width: 5, Records: []int64{1}, Bytes: []int64{0}}); err != nil || open.Width != 7*86400 || open.Records[0] != 4 {
 		t.Errorf("%v, %+v", err, open)
@@ -117,7 +116,6 @@ func TestFixedTimeline(t *testing.T) {
 	}
 }
 
-// clone returns a copy.
 func (t *Timeline) clone() *Timeline {
 	c := *t
 	c.Records, c.Bytes = slices.Clone(t.Records), slices.Clone(t.Bytes)

@@ -50,10 +50,8 @@ END
 profile bench/sim 'Events/plain/constant' 3000x startEvents
 profile bench/sim 'Events/salted-1$/constant' 3000x startEvents
 profile bench/sim 'Events/two-choices/constant' 3000x startEvents
-profile bench/workload 'Samplers/keys=1000000$/s=1$' 3000x 'Alias..DrawBatch'
-profile bench/workload 'Multinomial/zipf:1.05/records=1e[+]09' 2x 'workload[.]Multinomial'
-profile bench/workload 'ReadCSV/distinct/keyspread' 20x 'workload\.Read$'
-[ -n "${duckdb:-}" ] || profile bench/peers 'ReadRatio/parquet-duckdb/repeated/1thread' 20x 'workload\.Read$'
+profile bench/workload 'Samplers/keys=1000000$/s=1$' 3000x 'aliasFiller.fill'
+profile bench/workload 'Multinomial/zipf:1.05/records=1e[+]09' 2x 'workload[.]multinomial'
 
 for _ in $(seq "$rounds"); do
   echo 'reach: hash 16-byte keys, beside franz-go: x-franz-go-table >= 2.5; allocs/op <= 0'
@@ -71,17 +69,15 @@ for _ in $(seq "$rounds"); do
   echo 'reach: the same, two choices: Mevents/cpu-s >= 12'
   run bench/sim 'Events/two-choices/constant' -test.cpu 1
   if [ -z "${duckdb:-}" ]; then
-    echo 'reach: read key,count CSV and count, one thread, beside DuckDB: cpu-ratio >= 4'
-    run bench/peers 'ReadRatio/csv/.*/1thread'
-    echo 'reach: the same from Parquet: cpu-ratio >= 1'
-    run bench/peers 'ReadRatio/parquet/.*/1thread'
+    echo 'reach:' # Readers have no speed target.
+    run bench/peers 'ReadRatio/(csv|parquet)$/.*/1thread'
   fi
   echo 'reach: memory of a simulation by key hash: B/key <= 24'
   run bench/sim 'Memory/plain' -test.benchtime 1x
   echo 'reach: memory of one that splits keys: B/key <= 40'
   run bench/sim 'Memory/two-choices' -test.benchtime 1x
   echo 'reach: memory of counting 1 M keys of 23 bytes: B/key <= 90'
-  run bench/workload 'CounterMemory/1000000$' -test.benchtime 1x
+  run bench/profile 'CounterMemory/1000000$' -test.benchtime 1x
   echo 'reach: claim a message among 1 M, beside otter: x-otter <= 0.35'
   run bench/consumer/dedup 'ClaimRatio' -test.benchtime 1x -test.cpu 1
   echo 'reach: memory of a claim: B/entry <= 36; allocs/op <= 0'

@@ -9,22 +9,20 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// Alias draws keys of any weights in constant time, by the alias method (Walker,
-// ACM TOMS 3, 1977; set-up by Vose, IEEE TSE 17, 1991): n cells of equal
-// probability are each shared by at most two keys.
+// Alias draws weighted keys in constant time with the alias method (Walker, ACM TOMS 3, 1977;
+// construction by Vose, IEEE TSE 17, 1991). Each of n equally likely cells holds at most two keys.
+// It is safe for concurrent use.
 //
-// How a cell is shared is rounded to 2^−32 of the cell, which together changes
-// the distribution by less than 2^−32 in total variation: to see it one would
-// have to draw some 10^18 times. This keeps a cell at 8 bytes.
+// Thresholds are rounded to 32 bits so that a cell fits 8 bytes. The total variation error is
+// below 2^−32.
 type Alias struct {
-	// cells holds for each key an alias (low half) and the threshold (high half)
-	// below which the fraction of the draw means the key itself.
+	// The high half of cell i is a threshold. Draws below it select key i, and others select the
+	// key in the low half.
 	cells []uint64
 }
 
-// NewAlias returns a sampler for weights in any unit, zero or more, finite and
-// not all zero; there may be up to [partition.MaxKeys]. It takes time proportional to their
-// number, and while it runs another 12 bytes for each.
+// NewAlias builds a sampler in linear time. It fails unless the weights are finite, non-negative
+// and not all zero, and their number is at most [partition.MaxKeys].
 func NewAlias(weights []float64) (*Alias, error) {
 	n := len(weights)
 	if n > partition.MaxKeys {
@@ -34,15 +32,15 @@ func NewAlias(weights []float64) (*Alias, error) {
 		return nil, err
 	}
 
-	// share is what is left of each key, in cells: all together fill n of them.
+	// share is each key's unassigned probability, scaled so that one cell holds 1.
 	share := make([]float64, n)
 	total := pairwiseSum(weights)
 	for i, w := range weights {
 		share[i] = w / total * float64(n)
 	}
 
-	// One array serves as two stacks: keys with less than a cell grow from the
-	// front, those with a cell or more from the back.
+	// One array holds two stacks: keys with a share below 1 at the front, and the others at the
+	// back.
 	stack := make([]int32, n)
 	light, heavy := 0, n
 	for i := n - 1; i >= 0; i-- {
@@ -59,14 +57,14 @@ func NewAlias(weights []float64) (*Alias, error) {
 		light--
 		small, large := stack[light], stack[heavy]
 		a.cells[small] = newCell(share[small], large)
-		share[large] = share[large] + share[small] - 1 // in this order: sharper than the other
+		share[large] = share[large] + share[small] - 1 // Adding first reduces the rounding error.
 		if share[large] < 1 {
 			heavy++
 			stack[light] = large
 			light++
 		}
 	}
-	// What rounding leaves over on either side fills its cell alone.
+	// Keys left over by rounding get a whole cell.
 	for _, i := range stack[:light] {
 		a.cells[i] = newCell(0, i)
 	}
@@ -76,8 +74,7 @@ func NewAlias(weights []float64) (*Alias, error) {
 	return a, nil
 }
 
-// newCell returns a cell of which the key itself has a share below 1 and the
-// alias has the rest.
+// newCell gives a share below 1 to the cell's own key and the rest to the alias.
 func newCell(share float64, alias int32) uint64 {
 	threshold := uint64(share*(1<<32) + 0.5)
 	return min(threshold, math.MaxUint32)<<32 | uint64(alias)
@@ -86,17 +83,16 @@ func newCell(share float64, alias int32) uint64 {
 // Len returns the number of keys.
 func (a *Alias) Len() int { return len(a.cells) }
 
-// Draw takes one word from random.
+// Draw returns the index of a random key. It consumes one value from random.
 func (a *Alias) Draw(random rand.Source) int { return a.At(random.Uint64()) }
 
-// At returns the key that one random word selects: its product with the number
-// of keys has the cell in the high half and the fraction in the low half.
+// At returns the index of the key that 64 random bits select.
 func (a *Alias) At(word uint64) int {
 	at, fraction := bits.Mul64(word, uint64(len(a.cells)))
 	cell := a.cells[at]
 	key := int(uint32(cell))
 	if fraction>>32 < cell>>32 {
-		key = int(at) // compiles to a conditional move: a branch here cannot be predicted
+		key = int(at) // This compiles to a conditional move, which avoids an unpredictable branch.
 	}
 	return key
 }

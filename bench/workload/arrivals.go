@@ -5,40 +5,36 @@ import (
 	"time"
 )
 
-// Arrivals say when the records of a stream are sent: [Constant], [Poisson],
-// [Bursts] or [Diurnal]; their values compare with ==. All have the mean rate
-// they are asked for, and differ in how evenly records are spread around it.
+// Arrivals is an arrival process: [Constant], [Poisson], [Bursts] or [Diurnal]. All keep the
+// requested mean rate. Values are comparable with ==.
 //
-// Records of hot keys come as well spread as under Constant if that is it, else
-// by a Poisson process: a bot follows neither the bursts nor the day of the
-// others.
-//
-// To add one write a file that implements it.
+// Hot keys do not follow bursts or daily cycles. Their records are evenly spaced under Constant,
+// and Poisson otherwise.
 type Arrivals interface {
-	// String returns the process as a scenario writes it, such as bursts:0.2,10s.
+	// String returns the process in scenario syntax, such as bursts:0.2,10s.
 	fmt.Stringer
 
-	// problem says which parameter is out of its range, what is wrong with it and
-	// what to write instead. All is well if what is empty.
-	problem(run int64) (parameter, what, fix string)
+	// validate describes the first invalid parameter. It returns empty strings if all are valid.
+	validate(run int64) (parameter, problem, fix string)
 
-	// base returns the process of the base traffic of a run, in records/s and ns.
+	// base returns the process for the base traffic. The rate is in records/s and the run length
+	// in ns.
 	base(rate float64, run int64, seed uint64) process
 
-	// extra returns a process of traffic beside it, from one time to another.
+	// extra returns the process for a hot key that is active between two times, in ns.
 	extra(rate float64, from, to int64) process
 }
 
-// A process makes arrival times, slice by slice.
+// A process generates arrival times, one time slice after another.
 type process interface {
-	// open begins the part of a slice from start to end, in ns since the start of
-	// the run. What is random in it is a function of base.
+	// open starts a slice. Times are in ns since the start of the run, and base seeds the slice's
+	// random numbers.
 	open(base uint64, start, end int64)
 
-	// times sets as many elements as it can to the next arrival times and returns
-	// their number; fewer than there are elements means that the slice is over.
+	// times fills at with the next arrival times and returns their number. A short result ends the
+	// slice.
 	times(at []int64) int
 }
 
-// second in nanoseconds, to turn a rate into a gap.
+// second is one second in nanoseconds.
 const second = float64(time.Second)

@@ -11,17 +11,16 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// arrivalsOf returns the arrival times of a process from 0 to run, slice by slice
-// and some at a time.
-func arrivalsOf(p process, seed uint64, run, slice int64, some int) []int64 {
+// arrivalsOf collects the arrival times of a run with the given slice length and batch size.
+func arrivalsOf(p process, seed uint64, run, slice int64, batch int) []int64 {
 	var all []int64
-	at := make([]int64, some)
+	at := make([]int64, batch)
 	for i, start := int64(0), int64(0); start < run; i, start = i+1, start+slice {
 		p.open(partition.DrawBase(seed, gapStream, i), start, min(start+slice, run))
 		for {
 			n := p.times(at)
 			all = append(all, at[:n]...)
-			if n < some {
+			if n < batch {
 				break
 			}
 		}
@@ -33,8 +32,7 @@ func baseOf(a Arrivals, rate float64, run time.Duration) process {
 	return a.base(rate, int64(run), 1)
 }
 
-// dispersionP returns the probability that counts which are all Poisson of the
-// same mean vary as much as these, or more.
+// dispersionP returns the p-value of the Poisson dispersion test.
 func dispersionP(counts []int64) float64 {
 	mean := 0.0
 	for _, n := range counts {
@@ -64,17 +62,16 @@ func gapsOf(times []int64) []float64 {
 	return gaps
 }
 
-// fitMean reports whether a number of Poisson events is what is expected.
+// fitMean reports whether n is plausible for a Poisson count with the expected mean.
 func fitMean(n int, expected float64) bool {
 	return fits(distuv.UnitNormal.CDF((float64(n) - expected) / math.Sqrt(expected)))
 }
 
-// TestPoisson checks gaps, counts and their independence across the ends of
-// slices. The counter-examples are a rate that is off by 1 %, and a process that
-// is a little too regular: one record in ten that is due is put off by a gap.
+// TestPoisson checks gaps, counts and independence across slices. It must reject a rate that is 1%
+// off and a process in which every tenth record is evenly spaced.
 func TestPoisson(t *testing.T) {
 	const rate, run = 1000., 1000 * time.Second
-	for _, slice := range []int64{int64(run), 1e9, 2e6} { // the last holds two records
+	for _, slice := range []int64{int64(run), 1e9, 2e6} { // The shortest slice holds about two records.
 		times := arrivalsOf(baseOf(Poisson{}, rate, run), 3, int64(run), slice, 100)
 		if !fitMean(len(times), rate*run.Seconds()) || fitMean(len(times), 1.01*rate*run.Seconds()) {
 			t.Errorf("slices of %d ns: %d records", slice, len(times))
@@ -83,19 +80,19 @@ func TestPoisson(t *testing.T) {
 			t.Errorf("slices of %d ns: dispersion p = %g", slice, p)
 		}
 		const cells = 100
-		exp, wrong := distuv.Exponential{Rate: rate / second}, distuv.Exponential{Rate: rate / second * 1.01}
+		exp, control := distuv.Exponential{Rate: rate / second}, distuv.Exponential{Rate: rate / second * 1.01}
 		counts := make([]int64, cells)
 		pairs := make([]int64, 100)
 		before := 0
 		for i, gap := range gapsOf(times) {
 			u := exp.CDF(gap)
 			counts[int(u*cells)]++
-			if i%2 == 1 { // neighbours, without overlap
+			if i%2 == 1 { // non-overlapping pairs of gaps
 				pairs[before*10+int(u*10)]++
 			}
 			before = int(u * 10)
 		}
-		wantFit(t, "gaps", counts, ones(cells), tilted(cells, exp.Quantile, wrong.CDF))
+		wantFit(t, "gaps", counts, ones(cells), cellProbabilities(cells, exp.Quantile, control.CDF))
 		if p := chiSquareP(pairs, ones(100)); !fits(p) {
 			t.Errorf("slices of %d ns: neighbouring gaps: p = %g", slice, p)
 		}
@@ -110,11 +107,11 @@ func TestPoisson(t *testing.T) {
 	}
 }
 
-// TestConstant compares with rational numbers, wherever slices begin.
+// TestConstant compares arrival times with exact rational arithmetic.
 func TestConstant(t *testing.T) {
 	for _, rate := range []float64{1, 3, 7, 1000, 50_000, 333_333, 1e9, 999_999_999, 0.1, 2.5, 33.3, 0.001, 1e-6, 123.456789, 1.0 / 3, math.Pi} {
 		exact := new(big.Rat).SetFloat64(rate)
-		if decimal, ok := new(big.Rat).SetString(number(rate)); ok && rate != 1.0/3 && rate != math.Pi {
+		if decimal, ok := new(big.Rat).SetString(formatFloat(rate)); ok && rate != 1.0/3 && rate != math.Pi {
 			exact = decimal // 0.1 means a tenth
 		}
 		gap := new(big.Rat).Quo(big.NewRat(1e9, 1), exact)
@@ -149,12 +146,12 @@ func TestConstant(t *testing.T) {
 			}
 		}
 	}
-	if wrong := newConstant(1000*(1+1e-6), 0, 1e10); arrivalsOf(wrong, 0, 1e10, 1e9, 10)[5000] == 5e9 {
-		t.Error("a rate that is off by a millionth gives the same")
+	if control := newConstant(1000*(1+1e-6), 0, 1e10); arrivalsOf(control, 0, 1e10, 1e9, 10)[5000] == 5e9 {
+		t.Error("a rate that is off by a millionth is not detected")
 	}
 }
 
-// TestConstantLate begins a century later, where products do not fit 64 bits.
+// TestConstantLate starts after a century, where intermediate products exceed 64 bits.
 func TestConstantLate(t *testing.T) {
 	for _, rate := range []float64{50_000, 0.1, 1e9} {
 		start := int64(MaxDuration) - 10e9
@@ -165,14 +162,13 @@ func TestConstantLate(t *testing.T) {
 			t.Errorf("rate %g: %d records, the first at %d", rate, n, at[0]-start)
 		}
 		if gap := int64(second / rate); at[0]%gap != 0 {
-			t.Errorf("rate %g: a record at %d, which is no multiple of %d", rate, at[0], gap)
+			t.Errorf("rate %g: a record at %d, which is not a multiple of %d", rate, at[0], gap)
 		}
 	}
 }
 
-// TestBursts checks that nothing comes between bursts, that the process within
-// them is Poisson of the peak rate, and that the mean is peak·On. The
-// counter-example is a share of the time that is off by 2 %.
+// TestBursts checks that pauses are empty and bursts are Poisson at the peak rate. It must reject
+// a 2% error.
 func TestBursts(t *testing.T) {
 	const rate, run = 5_000., 100 * time.Second
 	for _, b := range []Bursts{{On: 0.2, Period: 10 * time.Second}, {On: 0.5, Period: time.Millisecond}, {On: 1, Period: time.Second}, {On: 0.03, Period: 700 * time.Millisecond}} {
@@ -180,7 +176,7 @@ func TestBursts(t *testing.T) {
 			times := arrivalsOf(baseOf(b, rate, run), 4, int64(run), slice, 64)
 			period, on := int64(b.Period), int64(b.On*float64(b.Period))
 			expected := rate * run.Seconds()
-			if whole := int64(run) / period * period; whole < int64(run) { // the last burst may be whole, the pause after it not
+			if whole := int64(run) / period * period; whole < int64(run) { // The last period is incomplete.
 				expected = rate * float64(whole+min(int64(run)-whole, on)*period/on) / second
 			}
 			if !fitMean(len(times), expected) || fitMean(len(times), 1.02*expected) {
@@ -193,10 +189,10 @@ func TestBursts(t *testing.T) {
 				}
 				phases[at%period*50/on]++
 			}
-			wrong := ones(50)
-			wrong[0], wrong[49] = 1.1, 0.9
-			wantFit(t, b.String()+" within bursts", phases, ones(50), wrong)
-			if b.On == 0.2 { // long bursts: counts within them
+			control := ones(50)
+			control[0], control[49] = 1.1, 0.9
+			wantFit(t, b.String()+" within bursts", phases, ones(50), control)
+			if b.On == 0.2 { // These bursts are long enough for a dispersion test.
 				counts := map[int64]int64{}
 				for _, at := range times {
 					counts[at/1e7]++
@@ -215,25 +211,25 @@ func TestBursts(t *testing.T) {
 	}
 }
 
-// TestBurstsExponential checks the lengths of bursts and pauses, that the run begins
-// anywhere in them, and the mean over many periods.
+// TestBurstsExponential checks the lengths of bursts and pauses, the initial state and the
+// long-run mean.
 func TestBurstsExponential(t *testing.T) {
 	b := Bursts{On: 0.25, Period: time.Second, Exponential: true}
 	const run = 100_000 * time.Second
 	on, off := distuv.Exponential{Rate: 4 / second}, distuv.Exponential{Rate: 4 / (3 * second)}
-	wrongOn, wrongOff := distuv.Exponential{Rate: 4.12 / second}, distuv.Exponential{Rate: 4.12 / (3 * second)}
+	controlOn, controlOff := distuv.Exponential{Rate: 4.12 / second}, distuv.Exponential{Rate: 4.12 / (3 * second)}
 	all := drawBursts(b, int64(run), 7)
 	ons, offs := make([]int64, 50), make([]int64, 50)
 	for i := range all[:len(all)-3] {
 		ons[int(50*on.CDF(float64(all[i].to-all[i].from)))]++
 		offs[int(50*off.CDF(float64(all[i+1].from-all[i].to)))]++
 	}
-	wantFit(t, "bursts", ons, ones(50), tilted(50, on.Quantile, wrongOn.CDF))
-	wantFit(t, "pauses", offs, ones(50), tilted(50, off.Quantile, wrongOff.CDF))
+	wantFit(t, "bursts", ons, ones(50), cellProbabilities(50, on.Quantile, controlOn.CDF))
+	wantFit(t, "pauses", offs, ones(50), cellProbabilities(50, off.Quantile, controlOff.CDF))
 
 	begun := []int64{0, 0}
 	for seed := range uint64(100_000) {
-		first := drawBursts(b, 1, generator(mix(seed)))
+		first := drawBursts(b, 1, splitMix(mix(seed)))
 		if first[0].from == 0 {
 			begun[0]++
 		} else {
@@ -243,7 +239,7 @@ func TestBurstsExponential(t *testing.T) {
 	wantFit(t, "beginnings", begun, []float64{0.25, 0.75}, []float64{0.26, 0.74})
 
 	// The peak is 4 times the rate, and records come within bursts only.
-	p := baseOf(b, 1000, 1000*time.Second).(*bursts)
+	p := baseOf(b, 1000, 1000*time.Second).(*burstProcess)
 	times := arrivalsOf(p, 5, 1000e9, 1e9, 100)
 	onTime, i := int64(0), 0
 	for _, x := range p.drawn[:len(p.drawn)-1] {
@@ -262,15 +258,13 @@ func TestBurstsExponential(t *testing.T) {
 	}
 }
 
-// TestDiurnal compares counts in parts of the day with the integral of the rate,
+// TestDiurnal compares counts with the integral of the rate. It must reject an amplitude that is
+// 0.03 lower and a phase shift of 1%.
 //
 //	∫ λ = λ0 · (t − Amplitude · day/2π · cos(2π(t + Start)/day))
-//
-// The counter-examples are an amplitude lower by 0.03 and a day that begins a
-// hundredth later.
 func TestDiurnal(t *testing.T) {
 	const parts = 48
-	integral := func(d Diurnal, shift, from, to float64) float64 { // of λ/λ0, in days
+	integral := func(d Diurnal, shift, from, to float64) float64 {
 		f := func(x float64) float64 {
 			return x - d.Amplitude/(2*math.Pi)*math.Cos(2*math.Pi*(x+d.Start.Seconds()/d.Day.Seconds()+shift))
 		}
@@ -311,12 +305,11 @@ func TestDiurnal(t *testing.T) {
 	}
 }
 
-// TestDiurnalBounds looks at many slices: no rate within may be outside of the
-// bounds, and the bounds must be near.
+// TestDiurnalBounds checks that the rate bounds of a slice are valid and tight.
 func TestDiurnalBounds(t *testing.T) {
 	for seed := range uint64(2000) {
-		random := generator(mix(seed))
-		p := &diurnal{amplitude: random.unit(), day: 1 + int64(random.unit()*1e9), to: math.MaxInt64}
+		random := splitMix(mix(seed))
+		p := &diurnalProcess{amplitude: random.unit(), day: 1 + int64(random.unit()*1e9), to: math.MaxInt64}
 		p.shift = int64(random.unit() * float64(p.day))
 		start := int64(random.unit() * 3e9)
 		end := start + 1 + int64(random.unit()*random.unit()*random.unit()*float64(p.day)*1.5)

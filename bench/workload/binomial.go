@@ -5,12 +5,12 @@ import (
 	"math/rand/v2"
 )
 
-// inversionMean is the mean below which a draw is by inversion. The transformed
-// rejection is proved from 10 on.
+// inversionMean is the mean below which inversion is used. Transformed rejection is only valid
+// from 10.
 const inversionMean = 10
 
-// binomial is Binomial with q = 1 − p, which the caller may know more precisely
-// than p tells.
+// binomial draws the number of successes in n trials, exactly and in constant time, for n up to
+// [MaxRecords]. The caller passes q = 1 − p, because computing it here would lose precision.
 func binomial(random rand.Source, n int64, p, q float64) int64 {
 	switch {
 	case p > q:
@@ -23,26 +23,22 @@ func binomial(random rand.Source, n int64, p, q float64) int64 {
 	return binomialByRejection(random, float64(n), p, q)
 }
 
-// binomialByInversion returns the smallest k for which P(X ≤ k) is at least a
-// uniform number, adding up probabilities from k = 0 on (Kachitvichyanukul and
-// Schmeiser, CACM 31, 1988: algorithm BINV). n·p is below inversionMean, p at
-// most ½.
+// binomialByInversion implements algorithm BINV (Kachitvichyanukul and Schmeiser, CACM 31, 1988).
+// It requires n·p < inversionMean and p ≤ ½.
 func binomialByInversion(random rand.Source, n, p, q float64) int64 {
 	for {
 		u := unit(random)
 		mean := n * p
 		if mean < 0.25 && u <= 1-mean {
-			return 0 // since (1−p)^n ≥ 1 − np: no exponential for keys that hardly occur
+			return 0 // P(X = 0) ≥ 1 − np, so rare keys can skip the exponential.
 		}
 		odds := p / q
 		a := (n + 1) * odds          // P(X = k) / P(X = k−1) = a/k − odds
 		f := math.Exp(n * log1mp(p)) // P(X = k)
 		sum := f                     // P(X ≤ k)
 		k := 0
-		// Where the sum exceeds u cannot be predicted, and a wrong guess of the
-		// processor costs more than the terms: so they are added many at a time, and
-		// those that are below u are counted by the signs of the differences. Four
-		// terms wait for one multiplication and one addition.
+		// A mispredicted branch costs more than a few extra terms. The loop therefore adds terms
+		// in groups and counts the partial sums below u without branching.
 		step := 8
 		if mean > 4 {
 			step = 16
@@ -62,7 +58,7 @@ func binomialByInversion(random rand.Source, n, p, q float64) int64 {
 				f *= f4
 			}
 		}
-		// Else the sum lost its last digits, or u lies above all of them.
+		// Retry if rounding left the sum below u or pushed k above n.
 		if sum >= u && float64(k) <= n {
 			return int64(k)
 		}
@@ -72,8 +68,8 @@ func binomialByInversion(random rand.Source, n, p, q float64) int64 {
 // below returns 1 if x is below y and 0 if not, without a branch.
 func below(x, y float64) int { return int(math.Float64bits(x-y) >> 63) }
 
-// reciprocals holds 1/k for k from 1 on, so many that P(X > k) is below 1e-70 at
-// a mean of inversionMean.
+// reciprocals holds 1/k from k = 1. Larger k have a probability below 1e-70 when inversion is
+// used.
 var reciprocals = func() (r [112]float64) {
 	for i := range r {
 		r[i] = 1 / float64(i+1)
@@ -81,19 +77,17 @@ var reciprocals = func() (r [112]float64) {
 	return r
 }()
 
-// log1mp returns ln(1−p), p in [0, ½]. Most keys of a large source have a tiny p,
-// for which a few terms of the series are exact and cheaper.
+// log1mp returns ln(1−p) for p in [0, ½]. Most keys have a tiny p, for which a short series is
+// exact and faster.
 func log1mp(p float64) float64 {
 	if p < 1e-4 {
-		return -p * (1 + p*(1./2+p*(1./3+p*(1./4)))) // leaves out p^5/5
+		return -p * (1 + p*(1./2+p*(1./3+p*(1./4)))) // The error is about p^5/5.
 	}
 	return math.Log1p(-p)
 }
 
-// binomialByRejection is the transformed rejection with squeeze of Hörmann (The
-// generation of binomial random variates, J. Statist. Comput. Simul. 46, 1993:
-// algorithm BTRS). n·p is at least inversionMean, p at most ½. Three quarters of
-// all draws need two uniform numbers and no logarithm; most others one.
+// binomialByRejection implements algorithm BTRS (Hörmann, The generation of binomial random
+// variates, J. Statist. Comput. Simul. 46, 1993). It requires n·p ≥ inversionMean and p ≤ ½.
 func binomialByRejection(random rand.Source, n, p, q float64) int64 {
 	mean := n * p
 	deviation := math.Sqrt(mean * q)
@@ -119,9 +113,8 @@ func binomialByRejection(random rand.Source, n, p, q float64) int64 {
 	}
 }
 
-// acceptRatio reports whether v ≤ P(X = k) / P(X = mode). It takes the cheapest
-// way that decides (Kachitvichyanukul and Schmeiser as above: steps 5.1 to 5.3 of
-// algorithm BTPE).
+// acceptRatio reports whether v ≤ P(X = k) / P(X = mode). It tries cheap tests first, following
+// steps 5.1 to 5.3 of algorithm BTPE (Kachitvichyanukul and Schmeiser, 1988).
 func acceptRatio(v, k, n, p, q float64) bool {
 	mode := math.Floor((n + 1) * p)
 	distance := math.Abs(k - mode)
@@ -152,8 +145,8 @@ func acceptRatio(v, k, n, p, q float64) bool {
 	return logV <= logBinomial(k, n, p, q)-logBinomial(mode, n, p, q)
 }
 
-// logRatioBounds returns bounds of ln P(X = k)/P(X = mode) for a k at a distance
-// from the mode between 20 and variance/2 − 1.
+// logRatioBounds bounds ln(P(X = k)/P(X = mode)), where |k − mode| is between 20 and variance/2
+// − 1.
 func logRatioBounds(distance, variance float64) (low, high float64) {
 	relative := distance / variance
 	normal := -distance * relative / 2
@@ -161,24 +154,20 @@ func logRatioBounds(distance, variance float64) (low, high float64) {
 	return normal - slack, normal + slack
 }
 
-// logBinomial returns the logarithm of P(X = k) but for a term that depends on n
-// alone, by Loader's saddle-point expansion (Fast and accurate computation of
-// binomial probabilities, 2000). Differences of log-factorials would lose all
-// digits at n = 1e12; here every term is as small as the result.
+// logBinomial returns ln P(X = k) without the terms that depend only on n. Differences of
+// log-factorials lose all precision at n = 1e12, so it uses the saddle-point expansion (Loader,
+// Fast and accurate computation of binomial probabilities, 2000), where δ is stirlingError and D
+// is deviance:
 //
 //	ln P(X = k) = δ(n) − δ(k) − δ(n−k) − D(k, np) − D(n−k, nq) − ½·ln(2π·k·(n−k)/n)
-//
-// where δ is stirlingError and D is deviance.
 func logBinomial(k, n, p, q float64) float64 {
 	rest := n - k
 	excess := k - n*p
 	d := deviance(k, n*p, excess) + deviance(rest, n*q, -excess)
-	// At k = 0 the term ½·ln k + δ(k) is the logarithm of 0! without Stirling's
-	// formula, −½·ln 2π; likewise at k = n.
 	return -d - logRoot(k) - logRoot(rest)
 }
 
-// logRoot returns δ(k) + ½·ln k, the logarithm of k!/(k/e)^k less ½·ln 2π.
+// logRoot returns ln(k!/(k/e)^k) − ½·ln 2π, which equals δ(k) + ½·ln k for k > 0.
 func logRoot(k float64) float64 {
 	if k == 0 {
 		return -0.5 * math.Log(2*math.Pi)
@@ -211,7 +200,7 @@ func deviance(k, mean, excess float64) float64 {
 	}
 }
 
-// stirlingErrors holds stirlingError of 0 to 15, where its series is too short.
+// stirlingErrors tabulates δ(k) for k below 16, where the series is inaccurate.
 var stirlingErrors = func() (e [16]float64) {
 	for k := 1; k < len(e); k++ {
 		x := float64(k)

@@ -16,9 +16,8 @@ func exactBinomial(k, n int, p float64) float64 {
 	return math.Exp(logFactorial(n) - logFactorial(k) - logFactorial(n-k) + float64(k)*math.Log(p) + float64(n-k)*math.Log1p(-p))
 }
 
-// TestBinomialFits covers inversion, rejection, their border at n·p = 10, and p
-// above ½, by chi-square with every value a cell. The counter-examples are p off
-// by 1 % and counts off by one, or by a tenth of the standard deviation.
+// TestBinomialFits covers both algorithms, their boundary at n·p = 10, and p > ½. It must reject
+// a 1% error in p and a shift by a tenth of the standard deviation.
 func TestBinomialFits(t *testing.T) {
 	for _, c := range []struct {
 		n int
@@ -31,9 +30,8 @@ func TestBinomialFits(t *testing.T) {
 		name := fmt.Sprintf("n=%d p=%g", c.n, c.p)
 		small := min(c.p, 1-c.p)
 		deviation := math.Sqrt(float64(c.n) * small * (1 - small))
-		// Enough draws to tell p from p + 1 % of the smaller of p and 1−p: that adds
-		// draws · n · small/(1−small) / 10⁴ to chi-square, whose own standard deviation
-		// is √(2·cells).
+		// Draw enough to detect a 1% error in p. The error adds draws·n·small/(1−small)/10⁴
+		// to chi-square, whose standard deviation is √(2·cells).
 		cells := min(float64(c.n), 8*deviation)
 		enough := (80 + 10*math.Sqrt(2*cells)) * 1e4
 		draws := int(max(20_000, enough*(1-small)/(small*float64(c.n))))
@@ -43,62 +41,61 @@ func TestBinomialFits(t *testing.T) {
 		for range draws {
 			counts[drawBinomial(random, int64(c.n), c.p)]++
 		}
-		weights, wrong, shifted := make([]float64, c.n+1), make([]float64, c.n+1), make([]float64, c.n+1)
+		weights, control, shifted := make([]float64, c.n+1), make([]float64, c.n+1), make([]float64, c.n+1)
 		for k := range weights {
 			weights[k] = exactBinomial(k, c.n, c.p)
-			wrong[k] = exactBinomial(k, c.n, c.p+0.01*small)
+			control[k] = exactBinomial(k, c.n, c.p+0.01*small)
 			shifted[(k+shift)%(c.n+1)] = weights[k]
 		}
-		wantFit(t, name, counts, weights, wrong)
+		wantFit(t, name, counts, weights, control)
 		if c.n > 1 {
 			wantFit(t, name, counts, weights, shifted)
 		}
 	}
 }
 
-// TestBinomialPoisson compares with the Poisson limit, which is off by p.
+// TestBinomialPoisson compares with the Poisson limit, whose error is of order p.
 func TestBinomialPoisson(t *testing.T) {
 	for _, mean := range []float64{0.01, 0.2, 0.3, 3, 3.99, 4.01, 9.9, 10.1, 25} {
 		off, draws := 1.01, int(max(30_000, 1.2e6/mean))
 		if mean < 0.1 {
 			off, draws = 1.03, 10_000_000
 		}
-		counts, weights, wrong := make([]int64, 100), make([]float64, 100), make([]float64, 100)
+		counts, weights, control := make([]int64, 100), make([]float64, 100), make([]float64, 100)
 		random := rand.NewPCG(1, 5)
 		for range draws {
 			counts[drawBinomial(random, 1e12, mean/1e12)]++
 		}
 		for k := range weights {
 			weights[k] = distuv.Poisson{Lambda: mean}.Prob(float64(k))
-			wrong[k] = distuv.Poisson{Lambda: mean * off}.Prob(float64(k))
+			control[k] = distuv.Poisson{Lambda: mean * off}.Prob(float64(k))
 		}
-		wantFit(t, fmt.Sprint("mean ", mean), counts, weights, wrong)
+		wantFit(t, fmt.Sprint("mean ", mean), counts, weights, control)
 	}
 }
 
-// TestBinomialHuge compares with the exact distribution function, in cells of
-// about equal probability. The counter-example is a mean off by a twentieth of
-// the standard deviation: at 1e12 trials and p = 0.3 that is 1 in 13 million.
+// TestBinomialHuge compares with the exact CDF. It must reject a shift by a twentieth of the
+// standard deviation.
 func TestBinomialHuge(t *testing.T) {
 	const cells, draws = 40, 60_000
 	for _, c := range []struct {
 		n int64
 		p float64
 	}{{1e6, 0.5}, {1e9, 0.01}, {1e12, 1e-7}, {1e12, 0.3}, {1e12, 0.9999999}} {
-		x := newExact(c.n, c.p)
+		x := newExactCDF(c.n, c.p)
 		if math.Abs(x.total-1) > 1e-9 {
 			t.Errorf("n=%d p=%g: probabilities add up to 1 %+g", c.n, c.p, x.total-1)
 		}
 		shift := math.Max(1, x.deviation/20)
-		edges, weights, wrong := make([]float64, cells), make([]float64, cells), make([]float64, cells)
+		edges, weights, control := make([]float64, cells), make([]float64, cells), make([]float64, cells)
 		for i := range edges {
-			// Cells are up to and including their edge.
+			// Each cell includes its upper edge.
 			edges[i] = math.Floor(float64(c.n)*c.p + x.deviation*normalQuantile(i+1, cells))
-			weights[i], wrong[i] = x.upTo(edges[i]), x.upTo(edges[i]-shift)
+			weights[i], control[i] = x.upTo(edges[i]), x.upTo(edges[i]-shift)
 		}
 		for i := cells - 1; i > 0; i-- {
 			weights[i] -= weights[i-1]
-			wrong[i] -= wrong[i-1]
+			control[i] -= control[i-1]
 		}
 		counts := make([]int64, cells)
 		random := rand.NewPCG(12, 13)
@@ -110,27 +107,26 @@ func TestBinomialHuge(t *testing.T) {
 			}
 			counts[i]++
 		}
-		wantFit(t, fmt.Sprintf("n=%d p=%g", c.n, c.p), counts, weights, wrong)
+		wantFit(t, fmt.Sprintf("n=%d p=%g", c.n, c.p), counts, weights, control)
 	}
 }
 
-// An exact is the distribution function of a binomial, summed up term by term
-// from the mode, where logBinomial gives the first term.
-type exact struct {
-	first            float64   // number of the first term that counts
+// An exactCDF is a binomial CDF, summed term by term around the mode.
+type exactCDF struct {
+	first            float64   // smallest k with a non-negligible probability
 	sums             []float64 // P(X ≤ first + i)
 	total, deviation float64
 }
 
-func newExact(n int64, p float64) *exact {
+func newExactCDF(n int64, p float64) *exactCDF {
 	trials, q := float64(n), 1-p
 	mode := math.Floor((trials + 1) * p)
-	x := &exact{deviation: math.Sqrt(trials * p * q)}
+	x := &exactCDF{deviation: math.Sqrt(trials * p * q)}
 	reach := math.Ceil(7 * x.deviation)
 	x.first = math.Max(0, mode-reach)
 	last := math.Min(trials, mode+reach)
 	x.sums = make([]float64, int(last-x.first)+1)
-	// logBinomial leaves out what depends on n alone: δ(n) + ½·ln n − ½·ln 2π.
+	// Add the terms that logBinomial omits: δ(n) + ½·ln n − ½·ln 2π.
 	atMode := math.Exp(logBinomial(mode, trials, p, q) + logRoot(trials) - 0.5*math.Log(2*math.Pi))
 	term := atMode
 	for k := mode; k <= last; k++ {
@@ -149,7 +145,7 @@ func newExact(n int64, p float64) *exact {
 	return x
 }
 
-func (x *exact) upTo(k float64) float64 {
+func (x *exactCDF) upTo(k float64) float64 {
 	i := k - x.first
 	switch {
 	case i < 0:
@@ -164,7 +160,7 @@ func (x *exact) upTo(k float64) float64 {
 // of the order of 1/n at p = ½.
 func TestBinomialNormal(t *testing.T) {
 	const cells, draws = 50, 100_000
-	counts, weights, wrong := make([]int64, cells), make([]float64, cells), make([]float64, cells)
+	counts, weights, control := make([]int64, cells), make([]float64, cells), make([]float64, cells)
 	random := rand.NewPCG(14, 15)
 	for range draws {
 		z := (float64(drawBinomial(random, MaxRecords, 0.5)) - MaxRecords/2) / math.Sqrt(MaxRecords/4)
@@ -172,13 +168,13 @@ func TestBinomialNormal(t *testing.T) {
 	}
 	for i := range weights {
 		weights[i] = 1
-		wrong[i] = normalCDF(normalQuantile(i+1, cells)/1.04) - normalCDF(normalQuantile(i, cells)/1.04)
+		control[i] = normalCDF(normalQuantile(i+1, cells)/1.04) - normalCDF(normalQuantile(i, cells)/1.04)
 	}
-	wantFit(t, "2^53 trials", counts, weights, wrong) // the counter-example: a deviation off by 4 %
+	wantFit(t, "2^53 trials", counts, weights, control) // The control has a 4% larger standard deviation.
 }
 
 // TestBinomialMoments compares mean and variance over many draws with np and npq,
-// within five standard errors, and checks that a p off by 1 % would be noticed.
+// within five standard errors, and checks that a p off by 1% would be noticed.
 func TestBinomialMoments(t *testing.T) {
 	const draws = 200_000
 	for _, c := range []struct {
@@ -193,23 +189,22 @@ func TestBinomialMoments(t *testing.T) {
 			sum += d
 			squares += d * d
 		}
-		error := math.Sqrt(variance / draws)
-		if off := sum / draws; math.Abs(off) > 5*error {
-			t.Errorf("n=%d p=%g: mean off by %g, standard error %g", c.n, c.p, off, error)
+		stdErr := math.Sqrt(variance / draws)
+		if off := sum / draws; math.Abs(off) > 5*stdErr {
+			t.Errorf("n=%d p=%g: mean off by %g, standard error %g", c.n, c.p, off, stdErr)
 		}
-		if 0.01*mean < 5*error {
-			t.Errorf("n=%d p=%g: 1 %% of the mean is within 5 standard errors", c.n, c.p)
+		if 0.01*mean < 5*stdErr {
+			t.Errorf("n=%d p=%g: 1%% of the mean is within 5 standard errors", c.n, c.p)
 		}
 		// The variance of the squares is npq·(1 − 6pq) + 2(npq)².
-		error = math.Sqrt((variance*(1-6*c.p*(1-c.p)) + 2*variance*variance) / draws)
-		if off := squares/draws - variance; math.Abs(off) > 5*error {
-			t.Errorf("n=%d p=%g: variance off by %g, standard error %g", c.n, c.p, off, error)
+		stdErr = math.Sqrt((variance*(1-6*c.p*(1-c.p)) + 2*variance*variance) / draws)
+		if off := squares/draws - variance; math.Abs(off) > 5*stdErr {
+			t.Errorf("n=%d p=%g: variance off by %g, standard error %g", c.n, c.p, off, stdErr)
 		}
 	}
 }
 
-// TestLogBinomial compares differences of logBinomial with exact arithmetic: the
-// product of n−i+1 over i times p/q, in integers and big floats.
+// TestLogBinomial compares probability ratios with a 300-bit product of (n−i+1)/i · p/q.
 func TestLogBinomial(t *testing.T) {
 	for _, c := range []struct {
 		n, from, to int64
@@ -239,7 +234,7 @@ func TestLogBinomial(t *testing.T) {
 		want := math.Log(m) + float64(exponent)*math.Ln2
 		n := float64(c.n)
 		got := logBinomial(float64(c.to), n, c.p, 1-c.p) - logBinomial(float64(c.from), n, c.p, 1-c.p)
-		// n·p is rounded to 2^−53 of itself: so much the law may be off.
+		// Allow for the rounding of n·p to 53 bits.
 		mean := n * c.p
 		tolerance := 1e-12*math.Max(1, math.Abs(want)) + mean*0x1p-52*math.Abs(float64(c.to-c.from))/(mean*(1-c.p))
 		if math.Abs(got-want) > tolerance {
@@ -248,8 +243,8 @@ func TestLogBinomial(t *testing.T) {
 	}
 }
 
-// TestAcceptRatio checks that every way of deciding has its border where the exact
-// formula has it.
+// TestAcceptRatio checks that each shortcut has the same acceptance threshold as the exact
+// formula.
 func TestAcceptRatio(t *testing.T) {
 	for _, n := range []float64{30, 100, 1e4, 1e6, 1e9, 1e12} {
 		for _, p := range []float64{1e-8, 1e-3, 0.1, 0.35, 0.5} {
@@ -264,7 +259,7 @@ func TestAcceptRatio(t *testing.T) {
 					}
 					ratio := math.Exp(logBinomial(k, n, p, 1-p) - logBinomial(mode, n, p, 1-p))
 					if !acceptRatio(ratio*(1-1e-9), k, n, p, 1-p) || acceptRatio(ratio*(1+1e-9), k, n, p, 1-p) {
-						t.Errorf("n=%g p=%g k=%g: the border is not at %g", n, p, k, ratio)
+						t.Errorf("n=%g p=%g k=%g: the threshold is not at %g", n, p, k, ratio)
 					}
 				}
 			}
@@ -272,7 +267,6 @@ func TestAcceptRatio(t *testing.T) {
 	}
 }
 
-// TestLog1mp compares the series with the standard library.
 func TestLog1mp(t *testing.T) {
 	for p := 1e-300; p <= 0.5; p *= 1.37 {
 		if got, want := log1mp(p), math.Log1p(-p); math.Abs(got-want) > 4e-16*math.Abs(want) {
@@ -281,7 +275,6 @@ func TestLog1mp(t *testing.T) {
 	}
 }
 
-// TestLogRatioBounds checks the bounds that spare the exact formula.
 func TestLogRatioBounds(t *testing.T) {
 	for _, n := range []float64{500, 1e4, 1e6, 1e9, 1e12} {
 		for _, p := range []float64{1e-9, 1e-6, 1e-3, 0.1, 0.3, 0.49, 0.5} {

@@ -7,13 +7,12 @@ import (
 	"gonum.org/v1/gonum/stat/distuv"
 )
 
-// alpha is how improbable a result must be for a statistical test to fail, on
-// either side: a fit that is too good is no random sample. Seeds are fixed.
+// alpha is the significance level in each tail. A fit that is too good also fails. Seeds are
+// fixed.
 const alpha = 1e-6
 
-// chiSquareP returns the probability that independent draws from cells with the
-// given weights, in any unit, fit as badly as what was observed, or worse.
-// Neighbouring cells are pooled until at least 5 draws are expected.
+// chiSquareP returns the p-value of a chi-square goodness-of-fit test. It pools adjacent cells
+// until each expects at least 5 draws.
 func chiSquareP(observed []int64, weights []float64) float64 {
 	var draws, total float64
 	for i, n := range observed {
@@ -32,7 +31,7 @@ func chiSquareP(observed []int64, weights []float64) float64 {
 			cells++
 		}
 	}
-	if cells > 0 && (n > 0 || expected > 0) { // what is left joins the last cell
+	if cells > 0 && (n > 0 || expected > 0) { // Pool the remainder with the last cell.
 		statistic -= (lastN - lastExpected) * (lastN - lastExpected) / lastExpected
 		lastN, lastExpected = lastN+n, lastExpected+expected
 		statistic += (lastN - lastExpected) * (lastN - lastExpected) / lastExpected
@@ -43,32 +42,32 @@ func chiSquareP(observed []int64, weights []float64) float64 {
 	return distuv.ChiSquared{K: float64(cells - 1)}.Survival(statistic)
 }
 
-// fits reports whether a probability is that of an ordinary sample.
 func fits(p float64) bool { return p > alpha && p < 1-alpha }
 
-// wantFit fails the test unless the observed counts fit the weights, and unless
-// they do not fit the counter-example: otherwise the test could not have told.
-func wantFit(t *testing.T, name string, observed []int64, weights, wrong []float64) {
+// wantFit checks that the counts fit the weights. To prove that the test is sensitive enough, they
+// must not fit the control, a slightly different distribution.
+func wantFit(t *testing.T, name string, observed []int64, weights, control []float64) {
 	t.Helper()
 	if p := chiSquareP(observed, weights); !fits(p) {
 		t.Errorf("%s: chi-square p = %g", name, p)
 	}
-	if p := chiSquareP(observed, wrong); fits(p) {
-		t.Errorf("%s: the counter-example fits, too: p = %g", name, p)
+	if p := chiSquareP(observed, control); fits(p) {
+		t.Errorf("%s: the control also fits: p = %g", name, p)
 	}
 }
 
-// TestChiSquareP compares with hand-computed values: 8² / 50 · 2 = 2.56 at one
-// degree of freedom, and a table's 95 % quantile 5.991 at two.
+// TestChiSquareP uses hand-computed values. The first is 2·8²/50 = 2.56 with one degree of
+// freedom.
 func TestChiSquareP(t *testing.T) {
 	if p := chiSquareP([]int64{42, 58}, []float64{1, 1}); math.Abs(p-0.109598583) > 1e-8 {
 		t.Errorf("p = %.9f", p)
 	}
-	// 3·k²/100·2 = 5.991 for cells 100+k, 100, 100-k has k = 17.308
+	// Cells 100+k, 100, 100−k give chi-square 2k²/100. With two degrees of freedom, p =
+	// exp(−chi-square/2).
 	if p := chiSquareP([]int64{100 + 17, 100, 100 - 17}, []float64{2, 2, 2}); math.Abs(p-math.Exp(-2*17*17/200.)) > 1e-12 {
 		t.Errorf("p = %.9f", p)
 	}
-	// The two small cells and the last are pooled: nothing left to compare but 50:50.
+	// Pooling the last three cells gives an exact 50:50 fit.
 	if p := chiSquareP([]int64{50, 2, 1, 47}, []float64{50, 2, 2, 46}); math.Abs(p-1) > 1e-12 {
 		t.Errorf("p = %.9f", p)
 	}

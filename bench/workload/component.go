@@ -7,55 +7,54 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// Streams of [partition.Draw] that this package uses; each is drawn from by one
-// thing only.
+// Each use of [partition.Draw] has its own random stream. Changing these numbers changes all
+// results.
 const (
-	gapStream    = 10 + iota // arrival times
-	userStream               // whose record it is
-	nullStream               // whether it has a key
-	sizeStream               // its size
-	sourceStream             // its producer
-	loneStream               // a tenant for who has none
-	burstStream              // lengths of bursts
-	extraStream              // the seed of each extra component
-	tenantStream             // tenants of users
-	groupStream              // groups of users
+	gapStream            = 10 + iota // arrival times
+	userStream                       // user of a record
+	nullStream                       // null keys
+	sizeStream                       // record sizes
+	sourceStream                     // producer of a record
+	fallbackTenantStream             // tenants of added users and of records without a user
+	burstStream                      // lengths of bursts
+	extraStream                      // seed of each hot key
+	tenantStream                     // tenants of users
+	groupStream                      // groups of users
 )
 
-// records are the columns of a stretch of a stream before keys are made of them.
-// A column that is not needed is nil.
-type records struct {
+// recordColumns holds consecutive records before users are mapped to keys. Unused columns are nil.
+type recordColumns struct {
 	time   []int64
-	user   []int32 // partition.NullKey if nobody's
+	user   []int32 // partition.NullKey if the record has no user
 	mask   []int32 // −1 if sent without a key, else 0
 	tenant []int32
 	bytes  []int32
 	source []int32
 }
 
-func newRecords(n int, like records) records {
+func newRecords(n int, like recordColumns) recordColumns {
 	column := func(c []int32) []int32 {
 		if c == nil {
 			return nil
 		}
 		return make([]int32, n)
 	}
-	return records{make([]int64, n), make([]int32, n), column(like.mask), column(like.tenant), column(like.bytes), column(like.source)}
+	return recordColumns{make([]int64, n), make([]int32, n), column(like.mask), column(like.tenant), column(like.bytes), column(like.source)}
 }
 
 // cut returns the first n records.
-func (r *records) cut(n int) records {
+func (r *recordColumns) cut(n int) recordColumns {
 	column := func(c []int32) []int32 {
 		if c == nil {
 			return nil
 		}
 		return c[:n]
 	}
-	return records{r.time[:n], r.user[:n], column(r.mask), column(r.tenant), column(r.bytes), column(r.source)}
+	return recordColumns{r.time[:n], r.user[:n], column(r.mask), column(r.tenant), column(r.bytes), column(r.source)}
 }
 
-// take copies records from i to j of others to an index.
-func (r *records) take(at int, from *records, i, j int) {
+// take copies the records [i, j) of from to position at.
+func (r *recordColumns) take(at int, from *recordColumns, i, j int) {
 	copy(r.time[at:], from.time[i:j])
 	copy(r.user[at:], from.user[i:j])
 	if r.mask != nil {
@@ -72,32 +71,30 @@ func (r *records) take(at int, from *records, i, j int) {
 	}
 }
 
-// A filler fills a column: what it sets for a record is a function of the draw of
-// its index, first and up, and of whose it is.
+// A filler generates one column. A value depends only on the slice's seed (base), the record's
+// index in the slice (counting from first) and its user, so the batch size does not affect it.
 type filler interface {
 	fill(column, users []int32, base uint64, first int)
 }
 
-// A component is a part of the traffic with arrivals of its own: the base, or a
-// hot key. Its records do not depend on which others there are beside it.
+// A component is an independent source of records: the base traffic or one hot key.
 type component struct {
-	process  process
-	who      filler
-	fillers  [4]filler // of mask, tenant, bytes and source; nil where there is no column
-	from, to int64     // when there is any, ns
+	process    process
+	userFiller filler
+	fillers    [4]filler // for mask, tenant, bytes and source; nil for unused columns
+	from, to   int64     // active interval, ns
 
 	seed  uint64
-	order int // among records of the same nanosecond
+	order int // breaks ties between records with equal times
 
-	bases  [5]uint64 // of who and fillers, for the slice
-	first  int       // index in the slice of the next record
-	buffer records   // those made and not taken, from at to n
+	bases  [5]uint64     // this slice's seeds for userFiller and fillers
+	first  int           // index in the slice of the next record
+	buffer recordColumns // records [at, n) are waiting to be merged
 	at, n  int
 }
 
-var fillerStreams = [...]uint64{nullStream, loneStream, sizeStream, sourceStream}
+var fillerStreams = [...]uint64{nullStream, fallbackTenantStream, sizeStream, sourceStream}
 
-// open begins a slice, or the part of it in which there is any traffic.
 func (c *component) open(slice, start, end int64) {
 	c.process.open(partition.DrawBase(c.seed, gapStream, slice), start, end)
 	c.bases[0] = partition.DrawBase(c.seed, userStream, slice)
@@ -109,12 +106,11 @@ func (c *component) open(slice, start, end int64) {
 	c.first, c.at, c.n = 0, 0, 0
 }
 
-// fill makes the next records and returns their number; fewer than there is room
-// for means that the slice is over.
-func (c *component) fill(r *records) int {
+// fill generates the next records and returns their number. A short result ends the slice.
+func (c *component) fill(r *recordColumns) int {
 	n := c.process.times(r.time)
 	users := r.user[:n]
-	c.who.fill(users, nil, c.bases[0], c.first)
+	c.userFiller.fill(users, nil, c.bases[0], c.first)
 	for i, column := range [...][]int32{r.mask, r.tenant, r.bytes, r.source} {
 		if column != nil {
 			c.fillers[i].fill(column[:n], users, c.bases[i+1], c.first)
@@ -124,29 +120,28 @@ func (c *component) fill(r *records) int {
 	return n
 }
 
-// more makes sure that there is a record in the buffer, if the slice has any left.
-func (c *component) more() bool {
+// refill refills an empty buffer and reports whether the slice has more records.
+func (c *component) refill() bool {
 	if c.at == c.n {
 		c.at, c.n = 0, c.fill(&c.buffer)
 	}
 	return c.n > 0
 }
 
-// before reports whether the next record of c comes before that of another.
 func (c *component) before(other *component) bool {
 	a, b := c.buffer.time[c.at], other.buffer.time[other.at]
 	return a < b || a == b && c.order < other.order
 }
 
-// A merger puts the records of components in the order of their times.
+// A merger interleaves the records of several components in time order.
 type merger struct {
-	heap []*component // with a record in the buffer each; the first has the earliest
+	heap []*component // ordered by the time of the next record
 }
 
 func (m *merger) open(all []*component) {
 	m.heap = m.heap[:0]
 	for _, c := range all {
-		if c.more() {
+		if c.refill() {
 			m.heap = append(m.heap, c)
 		}
 	}
@@ -171,9 +166,9 @@ func (m *merger) down(i int) {
 	}
 }
 
-// fill takes the next records from all and returns their number; 0 means that the
-// slice is over.
-func (m *merger) fill(r *records) int {
+// fill merges the next records into r and returns their number, which is 0 at the end of the
+// slice.
+func (m *merger) fill(r *recordColumns) int {
 	n := 0
 	for n < len(r.time) && len(m.heap) > 0 {
 		c := m.heap[0]
@@ -183,7 +178,7 @@ func (m *merger) fill(r *records) int {
 		}
 		r.take(n, &c.buffer, from, to)
 		n += to - from
-		if c.at = to; !c.more() {
+		if c.at = to; !c.refill() {
 			last := len(m.heap) - 1
 			m.heap[0] = m.heap[last]
 			m.heap = m.heap[:last]
@@ -193,28 +188,27 @@ func (m *merger) fill(r *records) int {
 	return n
 }
 
-// limit returns the time before which records of the first component precede
-// those of all others.
+// limit returns the time at which another component's record is due.
 func (m *merger) limit() int64 {
 	if len(m.heap) == 1 {
 		return math.MaxInt64
 	}
-	rival := m.heap[1]
-	if len(m.heap) > 2 && m.heap[2].before(rival) {
-		rival = m.heap[2]
+	runnerUp := m.heap[1]
+	if len(m.heap) > 2 && m.heap[2].before(runnerUp) {
+		runnerUp = m.heap[2]
 	}
-	limit := rival.buffer.time[rival.at]
-	if m.heap[0].order < rival.order {
+	limit := runnerUp.buffer.time[runnerUp.at]
+	if m.heap[0].order < runnerUp.order {
 		limit++
 	}
 	return limit
 }
 
-// anyOf draws users by an alias table.
-type anyOf struct{ *Alias }
+// aliasFiller draws users by weight.
+type aliasFiller struct{ *Alias }
 
-func (a anyOf) fill(column, _ []int32, base uint64, first int) {
-	var words [256]uint64 // first, so that the table's cells are looked up at the same time
+func (a aliasFiller) fill(column, _ []int32, base uint64, first int) {
+	var words [256]uint64 // Drawing these first lets the table's cache misses overlap.
 	for len(column) > 0 {
 		n := min(len(column), len(words))
 		for i := range words[:n] {
@@ -228,64 +222,61 @@ func (a anyOf) fill(column, _ []int32, base uint64, first int) {
 	}
 }
 
-// oneOf draws numbers below its value.
-type oneOf uint64
+// uniformFiller(n) draws uniformly from [0, n).
+type uniformFiller uint64
 
-func (n oneOf) fill(column, _ []int32, base uint64, first int) {
+func (n uniformFiller) fill(column, _ []int32, base uint64, first int) {
 	for i := range column {
 		at, _ := bits.Mul64(partition.DrawAt(base, first+i), uint64(n))
 		column[i] = int32(at)
 	}
 }
 
-// only is always the same user.
-type only int32
+// constantFiller assigns every record to one user.
+type constantFiller int32
 
-func (u only) fill(column, _ []int32, _ uint64, _ int) {
+func (u constantFiller) fill(column, _ []int32, _ uint64, _ int) {
 	for i := range column {
 		column[i] = int32(u)
 	}
 }
 
-// membersOf draws users of a tenant or group.
-type membersOf struct {
-	anyOf
+// memberFiller draws users of one tenant or group.
+type memberFiller struct {
+	aliasFiller
 	users []int32
 }
 
-func (m membersOf) fill(column, _ []int32, base uint64, first int) {
-	m.anyOf.fill(column, nil, base, first)
+func (m memberFiller) fill(column, _ []int32, base uint64, first int) {
+	m.aliasFiller.fill(column, nil, base, first)
 	for i, at := range column {
 		column[i] = m.users[at]
 	}
 }
 
-// nullBelow masks the records whose draw is below its value: none at 0, all at the
-// largest.
-type nullBelow uint64
+// nullFiller(n) gives a record the null key with probability n/2^64.
+type nullFiller uint64
 
-// nullShare returns the filler for a share of 0 to 1.
-func nullShare(share float64) nullBelow {
+func nullShare(share float64) nullFiller {
 	if share >= 1 {
 		return 1<<64 - 1
 	}
-	return nullBelow(share * (1 << 64))
+	return nullFiller(share * (1 << 64))
 }
 
-func (n nullBelow) fill(column, _ []int32, base uint64, first int) {
+func (n nullFiller) fill(column, _ []int32, base uint64, first int) {
 	for i := range column {
-		// The borrow of the subtraction, spread over all bits.
+		// Negating the borrow gives a mask of 0 or −1 without a branch.
 		_, below := bits.Sub64(partition.DrawAt(base, first+i), uint64(n), 0)
 		column[i] = -int32(below)
 	}
 }
 
-// groupOf is the tenant or group of each user.
-type groupOf []int32
+// membership maps each user to a tenant or group.
+type membership []int32
 
-// fill sets the group of each user. A record that is nobody's gets that of
-// anybody.
-func (g groupOf) fill(column, users []int32, base uint64, first int) {
+// fill sets each record's group. A record without a user gets the group of a random user.
+func (g membership) fill(column, users []int32, base uint64, first int) {
 	for i, u := range users {
 		if u < 0 {
 			at, _ := bits.Mul64(partition.DrawAt(base, first+i), uint64(len(g)))

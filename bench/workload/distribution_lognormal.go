@@ -6,48 +6,44 @@ import (
 	"gonum.org/v1/gonum/mathext"
 )
 
-// LogNormal gives the keys weights that follow a log-normal law: the key of rank
-// i of n has the share that the law gives to the i-th of n equal parts of a
-// population, the heaviest part first. With F(q) = Φ(Φ⁻¹(q) + Sigma), the share
-// of the top q of the population and Φ the normal distribution,
+// LogNormal divides a log-normal population into n equal parts and gives each key the share of one
+// part. With Φ as the standard normal CDF, the key of rank i has the share
 //
-//	p_i = F(i/n) − F((i−1)/n)
+//	p_i = F(i/n) − F((i−1)/n),   F(q) = Φ(Φ⁻¹(q) + Sigma)
 //
-// so that the shares of top keys are those of the law at any number of keys: at
-// Sigma = 1.5 the top 10 % have 58.6 %.
-//
-// Mu scales all weights alike and so does not change shares. It is there because
-// the law is written with it, and a fit of real data gives both.
+// Top shares therefore do not depend on n. At Sigma = 1.5, the top 10% of keys have 58.6% of the
+// records.
 type LogNormal struct {
-	Mu    float64 // mean of the logarithm of the weight, any number
-	Sigma float64 // its standard deviation, 0 (equal keys) or more
+	Mu    float64 // mean of the log weight; accepted for fitted data, but does not affect shares
+	Sigma float64 // standard deviation of the log weight; 0 gives equal keys
 }
 
-func (l LogNormal) String() string { return "lognormal:" + number(l.Mu) + "," + number(l.Sigma) }
+func (l LogNormal) String() string {
+	return "lognormal:" + formatFloat(l.Mu) + "," + formatFloat(l.Sigma)
+}
 
-func (l LogNormal) problem() (parameter int, what, fix string) {
+func (l LogNormal) validate() (parameter int, problem, fix string) {
 	if !isFinite(l.Mu) {
-		return 0, "MU is not a finite number", "write for example lognormal:0,1.5"
+		return 0, "MU is not a finite number", "use a value such as lognormal:0,1.5"
 	}
 	if !(l.Sigma >= 0) || !isFinite(l.Sigma) {
-		return 1, "SIGMA is below 0", "write for example lognormal:0,1.5"
+		return 1, "SIGMA must not be negative", "use a value such as lognormal:0,1.5"
 	}
 	return 0, "", ""
 }
 
-// fill uses n·p_i. At both ends it is a difference of F; between them, where that
-// would cancel, the midpoint rule with its corrections for the integral of the
-// law's quantile g over the i-th part:
+// fill computes n·p_i. Differences of F lose precision except near the ends, so elsewhere it
+// integrates the quantile function g with a corrected midpoint rule:
 //
 //	n·p_i = g + h²/24·g″ + h⁴/1920·g⁗ + …    at q = (i−½)/n,  h = 1/n
 //	g(q)  = exp(−Sigma·z − Sigma²/2)         z = Φ⁻¹(q)
 //
-// Since z′ = 1/φ(z) =: r and r′ = z·r², the k-th derivative is g·r^k·P_k(z) with
-// P_1 = −Sigma and P_(k+1) = P_k′ + (k·z − Sigma)·P_k.
+// With r = z′ = 1/φ(z), the k-th derivative is g·r^k·P_k(z), where P_1 = −Sigma and P_(k+1)
+// = P_k′ + (k·z − Sigma)·P_k.
 func (l LogNormal) fill(w []float64, first, n int) {
 	const (
-		ends   = 64   // parts at each end by difference
-		fourth = 4096 // parts at each end for which the fourth derivative counts
+		ends   = 64   // ranks at each end that use differences of F
+		fourth = 4096 // ranks at each end that need the fourth derivative
 	)
 	s, h := l.Sigma, 1/float64(n)
 	for j := range w {
@@ -77,7 +73,7 @@ func (l LogNormal) part(i, n int) float64 {
 	lower := normalQuantile(i-1, n) + l.Sigma
 	upper := normalQuantile(i, n) + l.Sigma
 	if lower > 0 {
-		lower, upper = -upper, -lower // the same difference in the tail where F is small
+		lower, upper = -upper, -lower // Use the lower tail, where the CDF is more precise.
 	}
 	return float64(n) * (normalCDF(upper) - normalCDF(lower))
 }

@@ -2,41 +2,37 @@ package workload
 
 import "math"
 
-// Pareto gives the keys weights that follow a Pareto law with tail exponent A:
-// the key of rank i of n has the share that the law gives to the i-th of n equal
-// parts of a population, the heaviest part first. With F(q) = q^(1−1/A), the
-// share of the top q of the population,
+// Pareto divides a Pareto population into n equal parts and gives each key the share of one part.
+// The key of rank i has the share
 //
-//	p_i = F(i/n) − F((i−1)/n)
+//	p_i = F(i/n) − F((i−1)/n),   F(q) = q^(1−1/A)
 //
-// so that the shares of top keys are those of the law at any number of keys: at
-// A = 1.16 the top 20 % have 80 %. The weights are not quantiles at (i−½)/n:
-// with A near 1 the shares of those are 10 % off even at a million keys, since
-// most of the law's mean lies within its last quantile.
+// Top shares therefore do not depend on n. At A = 1.16, the top 20% of keys have 80% of the
+// records. Using midpoint quantiles as weights would be 10% off for A near 1, even with a million
+// keys.
 type Pareto struct {
-	A float64 // tail exponent, above 1: at 1 and below the law has no mean and so no shares
+	A float64 // tail exponent; must exceed 1 for the mean to be finite
 }
 
-func (p Pareto) String() string { return "pareto:" + number(p.A) }
+func (p Pareto) String() string { return "pareto:" + formatFloat(p.A) }
 
-func (p Pareto) problem() (parameter int, what, fix string) {
+func (p Pareto) validate() (parameter int, problem, fix string) {
 	if !(p.A > 1) || !isFinite(p.A) {
-		return 0, "A is not above 1, so that the mean is infinite and the heaviest key has every record", "write for example pareto:1.16"
+		return 0, "A must be above 1 for the mean to be finite", "use a value such as pareto:1.16"
 	}
 	return 0, "", ""
 }
 
-// fill uses n·p_i in units of n^(1−t), t = 1 − 1/A:
+// fill computes i^t − (i−1)^t, where t = 1 − 1/A. For large i it uses a corrected midpoint
+// rule at c = i − ½:
 //
-//	i^t − (i−1)^t  =  t·c^(t−1) · (1 + (t−1)(t−2)/24/c² + (t−1)(t−2)(t−3)(t−4)/1920/c⁴ + …),   c = i − ½
-//
-// the midpoint rule for the integral of t·x^(t−1) with its corrections.
+//	t·c^(t−1) · (1 + (t−1)(t−2)/24/c² + (t−1)(t−2)(t−3)(t−4)/1920/c⁴ + …)
 func (p Pareto) fill(w []float64, first, n int) {
-	const exact = 512 // ranks computed without the series, which leaves out less than c^−6/400
+	const exact = 512 // Later ranks use the series, whose error is below c^−6/400.
 	t := 1 - 1/p.A
 	for len(w) > 0 && first <= exact {
 		i := float64(first)
-		w[0] = -math.Pow(i, t) * math.Expm1(t*math.Log1p(-1/i)) // no cancellation
+		w[0] = -math.Pow(i, t) * math.Expm1(t*math.Log1p(-1/i)) // This form avoids cancellation.
 		w, first = w[1:], first+1
 	}
 	x := float64(first) - 0.5

@@ -10,22 +10,21 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 )
 
-// Names of the options of a distribution.
 const (
 	keysOption    = "keys"
 	recordsOption = "records"
 )
 
-// A lawForm is how a law is written.
-type lawForm struct {
+// A distributionSyntax describes the text form of one distribution.
+type distributionSyntax struct {
 	name       string
-	parameters []string // their names, in order
-	example    string   // for messages
+	parameters []string
+	example    string // for messages
 	make       func(v []float64) Distribution
 }
 
-// laws lists every law that [ParseDistribution] reads.
-var laws = []lawForm{
+// distributions lists everything that [ParseDistribution] accepts.
+var distributions = []distributionSyntax{
 	{"uniform", nil, "uniform", func([]float64) Distribution { return Uniform{} }},
 	{"zipf", []string{"S"}, "zipf:1.05", func(v []float64) Distribution { return Zipf{v[0]} }},
 	{"lognormal", []string{"MU", "SIGMA"}, "lognormal:0,1.5", func(v []float64) Distribution { return LogNormal{v[0], v[1]} }},
@@ -33,19 +32,16 @@ var laws = []lawForm{
 	{"hotset", []string{"KEYS%", "RECORDS%"}, "hotset:20,80", func(v []float64) Distribution { return HotSet{v[0], v[1]} }},
 }
 
-// A DistributionError says what is wrong with the text of a distribution, where,
-// and what to write instead.
+// A DistributionError reports an invalid distribution or key space.
 type DistributionError struct {
-	Text    string // the whole distribution
-	Column  int    // where Value begins in Text, in bytes, from 1; 0 if the whole is meant
+	Text    string // the whole input
+	Column  int    // byte position of Value in Text, from 1; 0 if not applicable
 	Value   string // the offending part
 	Problem string
 	Fix     string
 }
 
-// Error returns one line, such as
-//
-//	distribution "zipf:0": column 6, "0": S is not above 0; write for example zipf:1.05
+// Error returns one line with the position, problem and fix.
 func (e *DistributionError) Error() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "distribution %.60q: ", e.Text)
@@ -56,39 +52,31 @@ func (e *DistributionError) Error() string {
 	return b.String()
 }
 
-// ParseKeySpace reads a distribution in the one grammar that flags and files
-// share: a law, its numbers after a colon, then options, all separated by
-// commas.
+// ParseKeySpace parses a distribution followed by options, as in zipf:1.05,keys=1e6,records=1e9.
 //
-//	uniform                     every key has the same weight
-//	zipf:S                      see [Zipf]
-//	lognormal:MU,SIGMA          see [LogNormal]
-//	pareto:A                    see [Pareto]
-//	hotset:KEYS%,RECORDS%       see [HotSet]
+//	uniform                 see [Uniform]
+//	zipf:S                  see [Zipf]
+//	lognormal:MU,SIGMA      see [LogNormal]
+//	pareto:A                see [Pareto]
+//	hotset:KEYS%,RECORDS%   see [HotSet]
+//	keys=N                  default [DefaultKeyCount]
+//	records=N               default [DefaultRecords]
 //
-//	keys=N                      number of keys, [DefaultKeyCount] if not given
-//	records=N                   number of records, [DefaultRecords] if not given
-//
-// as in zipf:1.05,keys=1e6,records=1e9. The order of the options is free. Numbers
-// are decimal and may have an exponent, and underscores between digits; those of
-// the options must be whole: 1000000, 1_000_000, 1e6 and 2.5e9 are, and 10k is
-// not a number since some would read 10,240. Names are lower case; spaces around
-// a comma, a colon or an equals sign are skipped.
-//
-// The error is a [*DistributionError].
+// Numbers may have exponents and underscores. Spaces around punctuation are ignored. The error is
+// a [*DistributionError].
 func ParseKeySpace(text string) (KeySpace, error) {
 	d := KeySpace{KeyCount: DefaultKeyCount, Records: DefaultRecords}
 	parts := splitDistribution(text)
-	law, options, err := parseLaw(text, parts)
+	dist, options, err := parseDistribution(text, parts)
 	if err != nil {
 		return KeySpace{}, err
 	}
-	d.Distribution = law
+	d.Distribution = dist
 	seen := map[string]bool{}
 	for _, f := range options {
 		name, value, found := f.cut("=")
 		if !found {
-			return KeySpace{}, f.fail(text, "neither a number of the law nor an option", "write keys=… or records=…")
+			return KeySpace{}, f.fail(text, "unexpected parameter", "write keys=… or records=…")
 		}
 		r := keysRange
 		switch name.text {
@@ -102,7 +90,7 @@ func ParseKeySpace(text string) (KeySpace, error) {
 			return KeySpace{}, f.fail(text, "given twice", "remove one of the two")
 		}
 		seen[name.text] = true
-		n, err := value.whole(text, r)
+		n, err := value.integer(text, r)
 		if err != nil {
 			return KeySpace{}, err
 		}
@@ -115,150 +103,142 @@ func ParseKeySpace(text string) (KeySpace, error) {
 	return d, nil
 }
 
-// ParseDistribution reads the law alone, as in zipf:1.05, for those who know the number of
-// keys and records from elsewhere. The error is a [*DistributionError].
+// ParseDistribution parses a distribution without options, such as zipf:1.05. The error is a
+// [*DistributionError].
 func ParseDistribution(text string) (Distribution, error) {
-	law, options, err := parseLaw(text, splitDistribution(text))
+	dist, options, err := parseDistribution(text, splitDistribution(text))
 	if err != nil {
 		return nil, err
 	}
 	if len(options) > 0 {
-		return nil, options[0].fail(text, "not a number of the law", "options such as keys= do not belong here")
+		return nil, options[0].fail(text, "unexpected parameter", "options such as keys= are not allowed here")
 	}
-	return law, nil
+	return dist, nil
 }
 
-// IsKeySpace reports whether text is meant to be a distribution rather than
-// the name of a file: it begins with the name of a law that a colon or a comma
-// follows. Whether it is a valid one [ParseDistribution] says.
-//
-// A file of such a name, which hardly anybody has and some systems forbid, is
-// reached as ./zipf:1.05. The word uniform alone is a file's name; the
-// distribution is uniform,keys=1e6 then.
+// IsKeySpace reports whether text starts with a distribution name and a colon or comma. It
+// distinguishes key spaces from file names and does not validate them. A file with such a name can
+// be given as ./zipf:1.05.
 func IsKeySpace(text string) bool {
 	at := strings.IndexAny(text, ":,")
 	if at < 0 {
 		return false
 	}
-	_, ok := lawNamed(strings.ToLower(text[:at]))
+	_, ok := syntaxNamed(strings.ToLower(text[:at]))
 	return ok
 }
 
-// SuggestKeySpace returns what to write instead of a file name that does not exist, if it is
-// the name of a law alone: uniform,keys=1e6 for uniform. Else it is empty.
+// SuggestKeySpace returns an example key space if text is a bare distribution name, and ""
+// otherwise.
 func SuggestKeySpace(text string) string {
-	l, ok := lawNamed(strings.ToLower(text))
+	l, ok := syntaxNamed(strings.ToLower(text))
 	if !ok {
 		return ""
 	}
 	return l.example + ",keys=1e6"
 }
 
-func lawNamed(name string) (lawForm, bool) {
-	for _, l := range laws {
+func syntaxNamed(name string) (distributionSyntax, bool) {
+	for _, l := range distributions {
 		if l.name == name {
 			return l, true
 		}
 	}
-	return lawForm{}, false
+	return distributionSyntax{}, false
 }
 
-// lawNames lists the names of the laws for messages.
-func lawNames() string {
+func distributionNames() string {
 	var names []string
-	for _, l := range laws {
+	for _, l := range distributions {
 		names = append(names, l.name)
 	}
 	return strings.Join(names, ", ")
 }
 
-// A part is a piece of the text of a distribution.
-type part struct {
-	text   string // without spaces around it
+// A token is a piece of the input with its position.
+type token struct {
+	text   string // without surrounding spaces
 	column int    // in bytes, from 1
 }
 
-// newPart returns the part of a text that begins at a column.
-func newPart(text string, column int) part {
+func newToken(text string, column int) token {
 	trimmed := strings.TrimLeft(text, " ")
-	return part{strings.TrimRight(trimmed, " "), column + len(text) - len(trimmed)}
+	return token{strings.TrimRight(trimmed, " "), column + len(text) - len(trimmed)}
 }
 
-// cut splits a part at the first separator.
-func (p part) cut(separator string) (before, after part, found bool) {
+func (p token) cut(separator string) (before, after token, found bool) {
 	at := strings.Index(p.text, separator)
 	if at < 0 {
-		return p, part{}, false
+		return p, token{}, false
 	}
-	return newPart(p.text[:at], p.column), newPart(p.text[at+len(separator):], p.column+at+len(separator)), true
+	return newToken(p.text[:at], p.column), newToken(p.text[at+len(separator):], p.column+at+len(separator)), true
 }
 
-func (p part) fail(text, problem, fix string) *DistributionError {
+func (p token) fail(text, problem, fix string) *DistributionError {
 	return &DistributionError{Text: text, Column: p.column, Value: p.text, Problem: problem, Fix: fix}
 }
 
-// splitDistribution splits text at its commas.
-func splitDistribution(text string) []part {
-	var parts []part
+func splitDistribution(text string) []token {
+	var parts []token
 	column := 1
 	for piece := range strings.SplitSeq(text, ",") {
-		parts = append(parts, newPart(piece, column))
+		parts = append(parts, newToken(piece, column))
 		column += len(piece) + 1
 	}
 	return parts
 }
 
-// parseLaw reads the law from the first parts and returns the others.
-func parseLaw(text string, parts []part) (law Distribution, options []part, err error) {
+// parseDistribution parses the leading tokens and returns the rest as options.
+func parseDistribution(text string, parts []token) (dist Distribution, options []token, err error) {
 	name, first, hasNumbers := parts[0].cut(":")
-	form, known := lawNamed(name.text)
+	form, known := syntaxNamed(name.text)
 	if !known {
-		return nil, nil, name.fail(text, "unknown distribution", nearestLaw(name.text))
+		return nil, nil, name.fail(text, "unknown distribution", suggestDistribution(name.text))
 	}
 
 	parts = parts[1:]
-	var numbers []part
+	var numbers []token
 	if hasNumbers {
 		numbers = append(numbers, first)
-		// lognormal:0,1.5 has a comma, too: numbers go on until the first option.
+		// Parameters are also separated by commas, and end at the first option.
 		for len(parts) > 0 && !strings.Contains(parts[0].text, "=") && len(numbers) < len(form.parameters) {
 			numbers = append(numbers, parts[0])
 			parts = parts[1:]
 		}
 	}
 	if len(numbers) > len(form.parameters) {
-		return nil, nil, first.fail(text, form.name+" takes no numbers", "write for example "+form.example+",keys=1e6")
+		return nil, nil, first.fail(text, form.name+" takes no parameters", "use a value such as "+form.example+",keys=1e6")
 	}
 	values := make([]float64, len(numbers))
 	for i, f := range numbers {
 		digits := f.text
-		if strings.HasSuffix(form.parameters[i], "%") { // the sign may be written, too
+		if strings.HasSuffix(form.parameters[i], "%") { // The percent sign is optional.
 			digits = strings.TrimRight(strings.TrimSuffix(digits, "%"), " ")
 		}
 		v, err := units.ParseNumber(digits)
 		if err != nil {
-			return nil, nil, f.fail(text, fmt.Sprintf("not a number, which %s is", form.parameters[i]), "write for example "+form.example)
+			return nil, nil, f.fail(text, fmt.Sprintf("%s must be a number", form.parameters[i]), "use a value such as "+form.example)
 		}
 		values[i] = v
 	}
 	if bare, mixed := lacksSign(numbers); mixed {
-		return nil, nil, bare.fail(text, "the other number has a percent sign and this has none", fmt.Sprintf("write %s%% if that is meant: both are percentages", bare.text))
+		return nil, nil, bare.fail(text, "only one of the two numbers has a percent sign", fmt.Sprintf("write %s%%, because both are percentages", bare.text))
 	}
 	if len(values) < len(form.parameters) {
-		problem := fmt.Sprintf("%s takes %s, of which %s is missing", form.name, strings.Join(form.parameters, " and "), form.parameters[len(values)])
-		return nil, nil, name.fail(text, problem, "write for example "+form.example)
+		problem := fmt.Sprintf("%s takes %s, but %s is missing", form.name, strings.Join(form.parameters, " and "), form.parameters[len(values)])
+		return nil, nil, name.fail(text, problem, "use a value such as "+form.example)
 	}
-	law = form.make(values)
-	if i, what, fix := law.problem(); what != "" {
-		return nil, nil, numbers[i].fail(text, what, fix)
+	dist = form.make(values)
+	if i, problem, fix := dist.validate(); problem != "" {
+		return nil, nil, numbers[i].fail(text, problem, fix)
 	}
-	return law, parts, nil
+	return dist, parts, nil
 }
 
-// lacksSign returns the one of two numbers that has no percent sign, if the other has one.
-func lacksSign(numbers []part) (bare part, mixed bool) {
+// lacksSign returns the number without a percent sign if exactly one of two numbers has one.
+func lacksSign(numbers []token) (bare token, mixed bool) {
 	if len(numbers) != 2 {
-		return part{}, false
+		return token{}, false
 	}
 	first, second := strings.HasSuffix(numbers[0].text, "%"), strings.HasSuffix(numbers[1].text, "%")
 	if first {
@@ -267,30 +247,28 @@ func lacksSign(numbers []part) (bare part, mixed bool) {
 	return numbers[0], second
 }
 
-// nearestLaw says which law an unknown name may mean. With five names what they
-// begin and end with in common tells them apart.
-func nearestLaw(name string) string {
-	for _, l := range laws {
+// suggestDistribution returns the fix for an unknown distribution name.
+func suggestDistribution(name string) string {
+	for _, l := range distributions {
 		if smetrics.WagnerFischer(strings.ToLower(name), l.name, 1, 1, 1) <= len(l.name)/2 {
-			return fmt.Sprintf("did you mean %s? The distributions are %s", l.name, lawNames())
+			return fmt.Sprintf("did you mean %s? The distributions are %s", l.name, distributionNames())
 		}
 	}
-	return "the distributions are " + lawNames()
+	return "the distributions are " + distributionNames()
 }
 
-// whole returns the part's value as a whole number in the given range.
-func (p part) whole(text string, r numberRange) (int64, error) {
-	const beyond = 1 << 62 // what int64 may not hold is out of range anyway
+func (p token) integer(text string, r numberRange) (int64, error) {
+	const beyond = 1 << 62 // Clamping prevents an overflow. The result is still out of range.
 	v, err := units.ParseNumber(p.text)
 	n := int64(math.Round(max(-beyond, min(v, beyond))))
 	switch {
 	case err != nil:
-		return 0, p.fail(text, "not a whole number of "+r.things, fmt.Sprintf("write digits, as in %s=1000000 or %[1]s=1e6", r.things))
+		return 0, p.fail(text, "not a whole number of "+r.unit, fmt.Sprintf("write digits, as in %s=1000000 or %[1]s=1e6", r.unit))
 	case v != math.Trunc(v):
-		return 0, p.fail(text, "not a whole number of "+r.things, fmt.Sprintf("write %s=%d", r.things, max(r.min, min(n, r.max))))
+		return 0, p.fail(text, "not a whole number of "+r.unit, fmt.Sprintf("write %s=%d", r.unit, max(r.min, min(n, r.max))))
 	}
-	if what, fix := r.problem(n); what != "" {
-		return 0, p.fail(text, what, fix)
+	if problem, fix := r.validate(n); problem != "" {
+		return 0, p.fail(text, problem, fix)
 	}
 	return n, nil
 }

@@ -38,31 +38,29 @@ func TestParseDistribution(t *testing.T) {
 			t.Errorf("%q: got %+v, %v, want %+v", c.text, got, err, c.want)
 		}
 		if bare := !strings.Contains(c.text, "="); bare {
-			law, err := ParseDistribution(c.text)
-			if err != nil || law != c.want.Distribution {
-				t.Errorf("law %q: got %v, %v", c.text, law, err)
+			dist, err := ParseDistribution(c.text)
+			if err != nil || dist != c.want.Distribution {
+				t.Errorf("distribution %q: got %v, %v", c.text, dist, err)
 			}
 		}
 	}
 }
 
-// TestParseDistributionErrors reads every message: place, value, what is wrong,
-// what to write.
 func TestParseDistributionErrors(t *testing.T) {
 	for _, c := range []struct{ text, want string }{
 		{"", `column 1, "": unknown distribution; the distributions are uniform, zipf, lognormal, pareto, hotset`},
 		{"zpf:1", `column 1, "zpf": unknown distribution; did you mean zipf? The distributions are uniform, zipf, lognormal, pareto, hotset`},
 		{"Zipf:1", `column 1, "Zipf": unknown distribution; did you mean zipf? The distributions are uniform, zipf, lognormal, pareto, hotset`},
 		{"log-normal:0,1", `column 1, "log-normal": unknown distribution; did you mean lognormal? The distributions are uniform, zipf, lognormal, pareto, hotset`},
-		{"zipf", `column 1, "zipf": zipf takes S, of which S is missing; write for example zipf:1.05`},
-		{"zipf:", `column 6, "": not a number, which S is; write for example zipf:1.05`},
-		{"zipf:0", `column 6, "0": S is not above 0; write for example zipf:1.05, or uniform for equal keys`},
-		{"zipf:-1", `column 6, "-1": S is not above 0; write for example zipf:1.05, or uniform for equal keys`},
-		{"zipf:inf", `column 6, "inf": not a number, which S is; write for example zipf:1.05`},
-		{"zipf:1e999", `column 6, "1e999": not a number, which S is; write for example zipf:1.05`},
-		{"zipf:keys=3", `column 6, "keys=3": not a number, which S is; write for example zipf:1.05`},
-		{"zipf:1, 2", `column 9, "2": neither a number of the law nor an option; write keys=… or records=…`},
-		{"zipf:1,", `column 8, "": neither a number of the law nor an option; write keys=… or records=…`},
+		{"zipf", `column 1, "zipf": zipf takes S, but S is missing; use a value such as zipf:1.05`},
+		{"zipf:", `column 6, "": S must be a number; use a value such as zipf:1.05`},
+		{"zipf:0", `column 6, "0": S must be above 0; use a value such as zipf:1.05, or uniform for equal keys`},
+		{"zipf:-1", `column 6, "-1": S must be above 0; use a value such as zipf:1.05, or uniform for equal keys`},
+		{"zipf:inf", `column 6, "inf": S must be a number; use a value such as zipf:1.05`},
+		{"zipf:1e999", `column 6, "1e999": S must be a number; use a value such as zipf:1.05`},
+		{"zipf:keys=3", `column 6, "keys=3": S must be a number; use a value such as zipf:1.05`},
+		{"zipf:1, 2", `column 9, "2": unexpected parameter; write keys=… or records=…`},
+		{"zipf:1,", `column 8, "": unexpected parameter; write keys=… or records=…`},
 		{"zipf:1,key=3", `column 8, "key": unknown option; the options are keys=… and records=…`},
 		{"zipf:1,keys=0", `column 13, "0": fewer than 1 keys; write keys=1 or more`},
 		{"zipf:1,keys=-5", `column 13, "-5": fewer than 1 keys; write keys=1 or more`},
@@ -77,18 +75,18 @@ func TestParseDistributionErrors(t *testing.T) {
 		{"zipf:1,records=9007199254740993", `column 16, "9007199254740993": more than 9007199254740991 records; write records=9007199254740991 or less`},
 		{"zipf:1,records=1e300", `column 16, "1e300": more than 9007199254740991 records; write records=9007199254740991 or less`},
 		{"zipf:1,keys=2, keys=3", `column 16, "keys=3": given twice; remove one of the two`},
-		{"uniform:1", `column 9, "1": uniform takes no numbers; write for example uniform,keys=1e6`},
-		{"uniform,5", `column 9, "5": neither a number of the law nor an option; write keys=… or records=…`},
-		{"lognormal:1", `column 1, "lognormal": lognormal takes MU and SIGMA, of which SIGMA is missing; write for example lognormal:0,1.5`},
-		{"lognormal:0,-1", `column 13, "-1": SIGMA is below 0; write for example lognormal:0,1.5`},
-		{"pareto:1", `column 8, "1": A is not above 1, so that the mean is infinite and the heaviest key has every record; write for example pareto:1.16`},
-		{"hotset:20", `column 1, "hotset": hotset takes KEYS% and RECORDS%, of which RECORDS% is missing; write for example hotset:20,80`},
-		{"hotset:1,40%", `column 8, "1": the other number has a percent sign and this has none; write 1% if that is meant: both are percentages`},
-		{"hotset:20%,80", `column 12, "80": the other number has a percent sign and this has none; write 80% if that is meant: both are percentages`},
-		{"hotset:0,80", `column 8, "0": the percentage of hot keys is not above 0 and at most 100; write for example hotset:20,80: 20 % of the keys have 80 % of the records`},
-		{"hotset:20,180", `column 11, "180": the percentage of records is not from 0 to 100; write for example hotset:20,80: 20 % of the keys have 80 % of the records`},
-		{"hotset:80,20", `column 11, "20": 80 % of the keys have less than their share, so that the others are hot; write hotset:20,80`},
-		{"hotset:100,80", `column 12, "80": all keys have all records, 100 %; write hotset:100,100 or uniform`},
+		{"uniform:1", `column 9, "1": uniform takes no parameters; use a value such as uniform,keys=1e6`},
+		{"uniform,5", `column 9, "5": unexpected parameter; write keys=… or records=…`},
+		{"lognormal:1", `column 1, "lognormal": lognormal takes MU and SIGMA, but SIGMA is missing; use a value such as lognormal:0,1.5`},
+		{"lognormal:0,-1", `column 13, "-1": SIGMA must not be negative; use a value such as lognormal:0,1.5`},
+		{"pareto:1", `column 8, "1": A must be above 1 for the mean to be finite; use a value such as pareto:1.16`},
+		{"hotset:20", `column 1, "hotset": hotset takes KEYS% and RECORDS%, but RECORDS% is missing; use a value such as hotset:20,80`},
+		{"hotset:1,40%", `column 8, "1": only one of the two numbers has a percent sign; write 1%, because both are percentages`},
+		{"hotset:20%,80", `column 12, "80": only one of the two numbers has a percent sign; write 80%, because both are percentages`},
+		{"hotset:0,80", `column 8, "0": the percentage of hot keys must be above 0 and at most 100; use a value such as hotset:20,80, where 20% of the keys have 80% of the records`},
+		{"hotset:20,180", `column 11, "180": the percentage of records must be from 0 to 100; use a value such as hotset:20,80, where 20% of the keys have 80% of the records`},
+		{"hotset:80,20", `column 11, "20": 80% of the keys would be colder than the rest; write hotset:20,80`},
+		{"hotset:100,80", `column 12, "80": 100% of the keys must have 100% of the records; write hotset:100,100 or uniform`},
 	} {
 		_, err := ParseKeySpace(c.text)
 		var e *DistributionError
@@ -100,8 +98,8 @@ func TestParseDistributionErrors(t *testing.T) {
 			t.Errorf("got  %s\nwant %s", err, want)
 		}
 	}
-	if _, err := ParseDistribution("zipf:1,keys=3"); err == nil || !strings.Contains(err.Error(), `column 8, "keys=3": not a number of the law`) {
-		t.Errorf("law with an option: %v", err)
+	if _, err := ParseDistribution("zipf:1,keys=3"); err == nil || !strings.Contains(err.Error(), `column 8, "keys=3": unexpected parameter`) {
+		t.Errorf("distribution with an option: %v", err)
 	}
 }
 
@@ -119,8 +117,8 @@ func TestValidate(t *testing.T) {
 	}
 }
 
-func drawLaw(t *rapid.T) Distribution {
-	switch rapid.IntRange(0, 4).Draw(t, "law") {
+func drawDistribution(t *rapid.T) Distribution {
+	switch rapid.IntRange(0, 4).Draw(t, "distribution") {
 	case 0:
 		return Uniform{}
 	case 1:
@@ -134,11 +132,10 @@ func drawLaw(t *rapid.T) Distribution {
 	return HotSet{keys, rapid.Float64Range(keys, 100).Draw(t, "records")}
 }
 
-// TestDistributionRoundTrip reads back what String writes.
 func TestDistributionRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		want := KeySpace{
-			Distribution: drawLaw(t),
+			Distribution: drawDistribution(t),
 			KeyCount:     rapid.IntRange(1, partition.MaxKeys).Draw(t, "n"),
 			Records:      rapid.Int64Range(0, MaxRecords).Draw(t, "m"),
 		}
@@ -161,7 +158,7 @@ func FuzzParseDistribution(f *testing.F) {
 		if err != nil {
 			var e *DistributionError
 			if !errors.As(err, &e) || e.Column < 1 || e.Column > len(text)+1 || !strings.HasPrefix(text[e.Column-1:], e.Value) {
-				t.Errorf("%q: the place of error %#v is wrong", text, err)
+				t.Errorf("%q: the position of error %#v is wrong", text, err)
 			}
 			return
 		}
@@ -199,7 +196,7 @@ func TestZipfWeights(t *testing.T) {
 			t.Errorf("n=%d s=%g: H = %.10f, want %.10f", c.n, c.s, got, c.harmonic)
 		}
 		if got := 1 / zipfWeights(t, c.s*1.01, c.n)[0]; math.Abs(got-c.harmonic) < 1e-4 {
-			t.Errorf("n=%d: an s off by 1 %% gives the same", c.n)
+			t.Errorf("n=%d: an s off by 1%% is not detected", c.n)
 		}
 	}
 	if p := zipfWeights(t, 0.99, 1000)[0]; math.Abs(p-0.12938363) > 5e-9 {
@@ -207,8 +204,7 @@ func TestZipfWeights(t *testing.T) {
 	}
 }
 
-// TestFillPowers compares with powers that need no logarithm, to the last digits,
-// wherever the series takes over.
+// TestFillPowers uses exponents whose powers can be computed directly.
 func TestFillPowers(t *testing.T) {
 	for s, power := range map[float64]func(x float64) float64{
 		0.5: func(x float64) float64 { return 1 / math.Sqrt(x) },
@@ -229,13 +225,12 @@ func TestFillPowers(t *testing.T) {
 	}
 }
 
-// topShare adds up the weights of the first part of the keys.
+// topShare returns the total weight of the given top fraction of keys.
 func topShare(w []float64, part float64) float64 {
 	return pairwiseSum(w[:int(math.Round(part*float64(len(w))))])
 }
 
-// gini of weights in descending order is the mean of what the top i of n keys
-// have beyond i/n, doubled: the area by trapezoids.
+// gini returns the Gini coefficient of descending weights, using the trapezoid rule.
 func gini(w []float64) float64 {
 	sum, area := 0.0, 0.0
 	for _, x := range w {
@@ -245,14 +240,13 @@ func gini(w []float64) float64 {
 	return 2*area/(sum*float64(len(w))) - 1
 }
 
-// TestTopShares compares top shares with what the laws say: at any number of keys,
-// even a hundred, and the Gini coefficient at many.
+// TestTopShares compares top shares and Gini coefficients with their closed-form values.
 func TestTopShares(t *testing.T) {
 	type share struct{ part, share float64 }
 	for _, c := range []struct {
-		law, wrong Distribution
-		shares     []share
-		gini       float64
+		distribution, control Distribution
+		shares                []share
+		gini                  float64
 	}{
 		{LogNormal{0, 1}, LogNormal{0, 1.01}, []share{{0.01, 0.09236}, {0.1, 0.38914}}, 0.5205},
 		{LogNormal{3, 1.5}, LogNormal{3, 1.515}, []share{{0.01, 0.2043}, {0.1, 0.58646}}, 0.71116},
@@ -263,37 +257,37 @@ func TestTopShares(t *testing.T) {
 		{Pareto{2}, Pareto{2.02}, []share{{0.2, 0.44721}, {0.01, 0.1}}, 0.33333},
 		{Pareto{3}, Pareto{3.03}, []share{{0.2, 0.342}, {0.01, 0.04642}}, 0.2},
 	} {
-		const digits = 5.1e-6 // as printed
+		const digits = 5.1e-6 // The expected values have five decimals.
 		for _, n := range []int{100, 10_000, 200_000} {
-			w, err := KeySpace{c.law, n, 0}.Weights()
+			w, err := KeySpace{c.distribution, n, 0}.Weights()
 			if err != nil {
 				t.Fatal(err)
 			}
-			wrong, err := KeySpace{c.wrong, n, 0}.Weights()
+			control, err := KeySpace{c.control, n, 0}.Weights()
 			if err != nil {
 				t.Fatal(err)
 			}
 			for _, s := range c.shares {
 				if got := topShare(w, s.part); math.Abs(got-s.share) > digits {
-					t.Errorf("%v n=%d: top %g have %.6f, want %.5f", c.law, n, s.part, got, s.share)
+					t.Errorf("%v n=%d: top %g have %.6f, want %.5f", c.distribution, n, s.part, got, s.share)
 				}
-				if got := topShare(wrong, s.part); math.Abs(got-s.share) <= digits {
-					t.Errorf("%v n=%d: top %g have the same share", c.wrong, n, s.part)
+				if got := topShare(control, s.part); math.Abs(got-s.share) <= digits {
+					t.Errorf("%v n=%d: top %g have the same share", c.control, n, s.part)
 				}
 			}
 			if got := gini(w); n > 100_000 && math.Abs(got-c.gini) > digits {
-				t.Errorf("%v n=%d: Gini %.6f, want %.5f", c.law, n, got, c.gini)
+				t.Errorf("%v n=%d: Gini %.6f, want %.5f", c.distribution, n, got, c.gini)
 			}
-			if got := gini(wrong); math.Abs(got-c.gini) <= digits {
-				t.Errorf("%v n=%d: the same Gini", c.wrong, n)
+			if got := gini(control); math.Abs(got-c.gini) <= digits {
+				t.Errorf("%v n=%d: the same Gini", c.control, n)
 			}
 		}
 	}
 }
 
-// TestQuantilesWouldNotDo shows why weights are not the law's quantiles at (i−½)/n:
-// many of them are still far from the law's shares.
-func TestQuantilesWouldNotDo(t *testing.T) {
+// TestMidpointQuantilesAreInaccurate shows why Pareto does not use the quantiles at (i−½)/n as
+// weights.
+func TestMidpointQuantilesAreInaccurate(t *testing.T) {
 	const n = 200_000
 	w := make([]float64, n)
 	total := 0.0
@@ -302,78 +296,75 @@ func TestQuantilesWouldNotDo(t *testing.T) {
 		total += w[i]
 	}
 	if got := topShare(w, 0.01) / total; math.Abs(got-0.52983) < 0.05 {
-		t.Errorf("top 1 %% have %.4f", got)
+		t.Errorf("top 1%% have %.4f", got)
 	}
 }
 
-// TestWeights holds for every law and number of keys: weights fall, add up to 1,
-// and their partial sums are the law's shares to many digits, also where one
-// formula takes over from another.
+// TestWeights checks that weights descend, sum to 1 and match the closed-form cumulative shares.
 func TestWeights(t *testing.T) {
-	lawShare := map[Distribution]func(i, n int) float64{}
+	cumulativeShare := map[Distribution]func(i, n int) float64{}
 	for _, a := range []float64{1.01, 1.16, 2, 3, 40} {
-		lawShare[Pareto{a}] = func(i, n int) float64 { return math.Pow(float64(i)/float64(n), 1-1/a) }
+		cumulativeShare[Pareto{a}] = func(i, n int) float64 { return math.Pow(float64(i)/float64(n), 1-1/a) }
 	}
 	for _, s := range []float64{0, 0.1, 1, 2.366, 5, 9} {
-		lawShare[LogNormal{1, s}] = func(i, n int) float64 { return normalCDF(normalQuantile(i, n) + s) }
+		cumulativeShare[LogNormal{1, s}] = func(i, n int) float64 { return normalCDF(normalQuantile(i, n) + s) }
 	}
 	for _, s := range []float64{0.01, 1, 1.05, 7, 800} {
-		lawShare[Zipf{s}] = nil
+		cumulativeShare[Zipf{s}] = nil
 	}
-	lawShare[Uniform{}] = func(i, n int) float64 { return float64(i) / float64(n) }
-	lawShare[HotSet{20, 80}] = nil
-	lawShare[HotSet{1e-9, 50}] = nil
-	lawShare[HotSet{60, 62}] = nil
-	lawShare[HotSet{99.9999, 100}] = nil
-	for law, share := range lawShare {
+	cumulativeShare[Uniform{}] = func(i, n int) float64 { return float64(i) / float64(n) }
+	cumulativeShare[HotSet{20, 80}] = nil
+	cumulativeShare[HotSet{1e-9, 50}] = nil
+	cumulativeShare[HotSet{60, 62}] = nil
+	cumulativeShare[HotSet{99.9999, 100}] = nil
+	for dist, share := range cumulativeShare {
 		for _, n := range []int{1, 2, 3, 100, 127, 128, 129, 130, 2047, 2048, 2049, 20_000} {
-			w, err := KeySpace{law, n, 0}.Weights()
+			w, err := KeySpace{dist, n, 0}.Weights()
 			if err != nil {
 				t.Fatal(err)
 			}
 			if total := pairwiseSum(w); math.Abs(total-1) > 1e-14 {
-				t.Errorf("%v n=%d: the weights add up to 1 %+g", law, n, total-1)
+				t.Errorf("%v n=%d: the weights add up to 1 %+g", dist, n, total-1)
 			}
 			sum, lost := 0.0, 0.0
 			for i, x := range w {
 				if !(x >= 0) || i > 0 && x > w[i-1]*(1+1e-12) {
-					t.Fatalf("%v n=%d: weight %d is %g after %g", law, n, i, x, w[max(0, i-1)])
+					t.Fatalf("%v n=%d: weight %d is %g after %g", dist, n, i, x, w[max(0, i-1)])
 				}
-				next := sum + (x - lost) // compensated: the test must not add errors
+				next := sum + (x - lost) // Kahan summation
 				lost = next - sum - (x - lost)
 				sum = next
 				if share == nil {
 					continue
 				}
 				if want := share(i+1, n); math.Abs(sum-want) > 1e-14 {
-					t.Fatalf("%v n=%d: the top %d have %.17g, off by %g", law, n, i+1, sum, sum-want)
+					t.Fatalf("%v n=%d: the top %d have %.17g, off by %g", dist, n, i+1, sum, sum-want)
 				}
 			}
 		}
 	}
 }
 
-// TestWeightsMany looks at parts of as many keys as there can be: they still fall
-// strictly from hundred to hundred, although neighbours differ in the last digits
-// only, and do not depend on where a block begins.
+// TestWeightsMany checks that, with the maximum key count, weights still descend and do not depend
+// on block boundaries.
 func TestWeightsMany(t *testing.T) {
 	const n = partition.MaxKeys
-	for _, law := range []Distribution{Zipf{0.99}, LogNormal{0, 1.5}, LogNormal{0, 0.3}, Pareto{1.16}, Pareto{3}} {
+	for _, dist := range []Distribution{Zipf{0.99}, LogNormal{0, 1.5}, LogNormal{0, 0.3}, Pareto{1.16}, Pareto{3}} {
 		for _, first := range []int{1, 1 << 20, n / 3, n/2 - 1000, n - 20_000} {
 			w := make([]float64, 20_000)
-			law.fill(w, first, n)
-			// Every hundredth: one part in n is at the limit of what a float64 holds.
+			dist.fill(w, first, n)
+			// Adjacent weights may be equal in float64, so compare every hundredth.
 			for j := 100; j < len(w); j += 100 {
 				if !(w[j] < w[j-100]) {
-					t.Fatalf("%v: weight %d is %g, not below %g", law, first+j, w[j], w[j-100])
+					t.Fatalf("%v: weight %d is %g, not below %g", dist, first+j, w[j], w[j-100])
 				}
 			}
 			sums := slices.Clone(w)
-			law.fill(w[:10_000], first, n)
-			law.fill(w[10_000:], first+10_000, n)
+			dist.fill(w[:10_000], first, n)
+			dist.fill(w[10_000:], first+10_000, n)
 			for j := range w {
 				if math.Abs(w[j]-sums[j]) > 1e-13*w[j] {
-					t.Fatalf("%v: weight %d depends on where a block begins: %g and %g", law, first+j, w[j], sums[j])
+					t.Fatalf("%v: weight %d depends on where a block begins: %g and %g", dist, first+j, w[j], sums[j])
 				}
 			}
 		}
@@ -382,24 +373,24 @@ func TestWeightsMany(t *testing.T) {
 
 func TestHotSet(t *testing.T) {
 	for _, c := range []struct {
-		law     HotSet
-		n, hot  int
-		records float64
+		distribution HotSet
+		n, hot       int
+		records      float64
 	}{
 		{HotSet{20, 80}, 1000, 200, 0.8}, {HotSet{0.1, 50}, 100, 1, 0.5}, {HotSet{99.9, 99.95}, 10, 9, 0.9995},
 		{HotSet{20, 80}, 1, 1, 1}, {HotSet{100, 100}, 10, 10, 1}, {HotSet{20, 100}, 10, 2, 1},
 		{HotSet{60, 62}, 3, 1, 0.38}, // rounding makes the one cold key the heaviest
 	} {
-		w, err := KeySpace{c.law, c.n, 0}.Weights()
+		w, err := KeySpace{c.distribution, c.n, 0}.Weights()
 		if err != nil {
 			t.Fatal(err)
 		}
 		if got := pairwiseSum(w[:c.hot]); math.Abs(got-c.records) > 1e-15*float64(c.n) {
-			t.Errorf("%v n=%d: the first %d keys have %g, want %g", c.law, c.n, c.hot, got, c.records)
+			t.Errorf("%v n=%d: the first %d keys have %g, want %g", c.distribution, c.n, c.hot, got, c.records)
 		}
 		for i, x := range w {
 			if first := i < c.hot; first && x != w[0] || !first && x != w[c.n-1] {
-				t.Errorf("%v n=%d: weight %d is %g", c.law, c.n, i, x)
+				t.Errorf("%v n=%d: weight %d is %g", c.distribution, c.n, i, x)
 			}
 		}
 	}

@@ -5,7 +5,7 @@ type Uniform struct{}
 
 func (Uniform) String() string { return "uniform" }
 
-func (Uniform) problem() (parameter int, what, fix string) { return 0, "", "" }
+func (Uniform) validate() (parameter int, problem, fix string) { return 0, "", "" }
 
 func (Uniform) fill(w []float64, first, n int) {
 	for j := range w {

@@ -2,37 +2,32 @@ package workload
 
 import "math"
 
-// Zipf gives the key of rank i the weight
-//
-//	p_i = i^−S / (1^−S + 2^−S + … + n^−S)
-//
-// for any S > 0: 0.5 is mild, 0.99 is YCSB's default, at 2 one key has more than
-// half of the records.
+// Zipf gives the key of rank i a weight proportional to i^−S. S = 0.5 is mild skew and 0.99 is
+// YCSB's default. At S = 2, one key has more than half of the records.
 type Zipf struct {
 	S float64 // exponent, above 0
 }
 
-func (z Zipf) String() string { return "zipf:" + number(z.S) }
+func (z Zipf) String() string { return "zipf:" + formatFloat(z.S) }
 
-func (z Zipf) problem() (parameter int, what, fix string) {
+func (z Zipf) validate() (parameter int, problem, fix string) {
 	if !(z.S > 0) || !isFinite(z.S) {
-		return 0, "S is not above 0", "write for example zipf:1.05, or uniform for equal keys"
+		return 0, "S must be above 0", "use a value such as zipf:1.05, or uniform for equal keys"
 	}
 	return 0, "", ""
 }
 
 func (z Zipf) fill(w []float64, first, n int) { fillPowers(w, float64(first), z.S) }
 
-// fillPowers sets w[j] to (x+j)^−s, x above 0. Where neighbours hardly differ, it
-// computes one power for many and the others from it by the binomial series
+// fillPowers sets w[j] to (x+j)^−s for x > 0. For large x it computes one power at a centre c
+// and derives its neighbours with the binomial series, which is several times faster and equally
+// precise:
 //
-//	(c+d)^−s = c^−s · (1 + t)^−s,   t = d/c,   (1 + t)^−s = 1 − s·t·(1 − (s+1)/2·t·(1 − …))
-//
-// which is several times faster than a power each and rounds no worse.
+//	(c+d)^−s = c^−s · (1 − s·t·(1 − (s+1)/2·t·(1 − …))),   t = d/c
 func fillPowers(w []float64, x, s float64) {
 	const (
-		small = 1.0 / 256 // largest t and s·t: what the series leaves out is below small^8
-		few   = 4         // fewer neighbours are not worth a series
+		small = 1.0 / 256 // bound on t and s·t; the truncation error is below small^8
+		few   = 4         // minimum number of neighbours for using the series
 	)
 	for len(w) > 0 {
 		run := 1

@@ -4,10 +4,10 @@ import "testing"
 
 // The replay tests are external because they import ingest, which imports this package.
 
-type Recording = flow
+type Recording = recording
 
 var (
-	Record  = flowOf
+	Record  = recordTraffic
 	Drain   = drain
 	CountBy = countBy
 	FitMean = fitMean
@@ -15,8 +15,8 @@ var (
 	Near    = near
 )
 
-func (f *flow) Check(t testing.TB)    { f.check(t) }
-func (f *flow) SliceNumbers() []int64 { return f.slice }
+func (f *recording) Check(t testing.TB)    { f.check(t) }
+func (f *recording) SliceNumbers() []int64 { return f.slice }
 
 // Slices returns the number of time slices.
 func (s *Stream) Slices() int64 { return s.slices }

@@ -2,28 +2,27 @@ package workload
 
 import "fmt"
 
-// A hotKey is a [Hot] whose names are resolved.
-type hotKey struct {
+// A resolvedHotKey is a [HotKey] whose name has been looked up.
+type resolvedHotKey struct {
 	Window
-	who filler // draws whose records they are
+	userFiller filler
 }
 
-// findHot resolves the names of the hot keys. Keys that stand for many users have
-// their names looked up first, then users.
-func (s *scene) findHot() error {
-	wanted := map[string][]int{} // to indices of s.hot
+// findHot resolves the names of hot keys. Tenants and groups take precedence over users.
+func (s *streamPlan) findHot() error {
+	wanted := map[string][]int{} // unresolved names, with their indexes in s.hot
 	for i, h := range s.traffic.Hot {
 		to := int64(h.To)
 		if to == 0 {
-			to = s.run
+			to = s.duration
 		}
-		s.hot = append(s.hot, hotKey{Window: Window{Key: -1, From: int64(h.From), To: to, Rate: h.Rate}})
+		s.hot = append(s.hot, resolvedHotKey{Window: Window{Key: -1, From: int64(h.From), To: to, Rate: h.Rate}})
 		wanted[h.Key] = append(wanted[h.Key], i)
 	}
 	if len(wanted) == 0 {
 		return nil
 	}
-	p := s.people
+	p := s.users
 	switch s.traffic.key() {
 	case ByTenant:
 		if err := s.findHotGroups(wanted, p.tenants, &p.tenant); err != nil {
@@ -39,9 +38,9 @@ func (s *scene) findHot() error {
 	if len(wanted) > 0 {
 		s.findHotUsers(wanted, p.appendName)
 	}
-	random := s.generator(loneStream)
-	for i, h := range s.traffic.Hot { // in their order, so that the same names give the same numbers
-		if _, nobody := wanted[h.Key]; !nobody {
+	random := s.generator(fallbackTenantStream)
+	for i, h := range s.traffic.Hot { // Iterating over the map would not be deterministic.
+		if _, unresolved := wanted[h.Key]; !unresolved {
 			continue
 		}
 		u, err := s.addHot(h.Key, &random)
@@ -54,14 +53,14 @@ func (s *scene) findHot() error {
 	return nil
 }
 
-// addHot adds a user for a key that is none of the run's.
-func (s *scene) addHot(name string, random *generator) (int32, *TrafficError) {
-	p := s.people
+// addHot adds a user for a hot key that does not occur in the base traffic.
+func (s *streamPlan) addHot(name string, random *splitMix) (int32, *TrafficError) {
+	p := s.users
 	u, err := p.add(name, random)
 	if err != nil {
 		return 0, err
 	}
-	switch s.traffic.key() { // the name is that of a new key
+	switch s.traffic.key() { // The new key also needs its own tenant or group.
 	case ByTenant:
 		p.tenants = append(p.tenants, name)
 		p.tenant[u] = int32(len(p.tenants) - 1)
@@ -72,25 +71,24 @@ func (s *scene) addHot(name string, random *generator) (int32, *TrafficError) {
 	return u, nil
 }
 
-// setHot makes a user the one who sends the records of a hot key.
-func (s *scene) setHot(wanted map[string][]int, name string, user int32) {
+// setHot assigns the hot keys with the given name to a user.
+func (s *streamPlan) setHot(wanted map[string][]int, name string, user int32) {
 	for _, i := range wanted[name] {
 		h := &s.hot[i]
-		h.who, h.Key = only(user), user
+		h.userFiller, h.Key = constantFiller(user), user
 		switch s.traffic.key() {
 		case ByTenant:
-			h.Key = s.people.tenant[user]
+			h.Key = s.users.tenant[user]
 		case ByGroup:
-			h.Key = s.people.group[user]
+			h.Key = s.users.group[user]
 		}
 	}
 	delete(wanted, name)
 }
 
-// findHotUsers finds those whose name is a user's, or a user's key.
-func (s *scene) findHotUsers(wanted map[string][]int, appendName func([]byte, int) []byte) {
+func (s *streamPlan) findHotUsers(wanted map[string][]int, appendName func([]byte, int) []byte) {
 	var name []byte
-	for i := range s.people.len() {
+	for i := range s.users.len() {
 		name = appendName(name[:0], i)
 		if _, found := wanted[string(name)]; found {
 			s.setHot(wanted, string(name), int32(i))
@@ -98,51 +96,49 @@ func (s *scene) findHotUsers(wanted map[string][]int, appendName func([]byte, in
 	}
 }
 
-// findHotGroups finds those whose name is a tenant's or group's.
-func (s *scene) findHotGroups(wanted map[string][]int, names []string, of *groupOf) error {
+func (s *streamPlan) findHotGroups(wanted map[string][]int, names []string, of *membership) error {
 	for g, name := range names {
 		hot, found := wanted[name]
 		if !found {
 			continue
 		}
-		who, err := s.members(*of, int32(g))
+		users, err := s.members(*of, int32(g))
 		if err != nil {
 			return err
 		}
-		if who == nil { // fewer users than groups: it needs one
-			random := s.generator(loneStream)
-			u, err := s.people.add(name, &random)
+		if users == nil { // The group is empty, so add a user to it.
+			random := s.generator(fallbackTenantStream)
+			u, err := s.users.add(name, &random)
 			if err != nil {
 				return err
 			}
 			(*of)[u] = int32(g)
-			who = only(u)
+			users = constantFiller(u)
 		}
 		for _, i := range hot {
-			s.hot[i].who, s.hot[i].Key = who, int32(g)
+			s.hot[i].userFiller, s.hot[i].Key = users, int32(g)
 		}
 		delete(wanted, name)
 	}
 	return nil
 }
 
-// members returns the filler that draws the users of a group, nil if none has any
-// records.
-func (s *scene) members(of groupOf, group int32) (filler, error) {
-	weights, err := s.people.weights()
+// members returns a filler that draws the users of a group, or nil if they have no records.
+func (s *streamPlan) members(of membership, group int32) (filler, error) {
+	weights, err := s.users.weights()
 	if err != nil {
 		return nil, err
 	}
-	m := membersOf{}
-	var theirs []float64
+	m := memberFiller{}
+	var memberWeights []float64
 	for u, w := range weights {
 		if of[u] == group && w > 0 {
-			m.users, theirs = append(m.users, int32(u)), append(theirs, w)
+			m.users, memberWeights = append(m.users, int32(u)), append(memberWeights, w)
 		}
 	}
 	if len(m.users) == 0 {
 		return nil, nil
 	}
-	m.Alias, err = NewAlias(theirs)
+	m.Alias, err = NewAlias(memberWeights)
 	return m, err
 }

@@ -2,20 +2,20 @@ package workload
 
 import "github.com/keyspread/keyspread/partition"
 
-// nameKeys makes the table of keys.
-func (s *scene) nameKeys() error {
-	p := s.people
+// buildKeys builds the key table for the traffic's key scope.
+func (s *streamPlan) buildKeys() error {
+	p := s.users
 	switch s.traffic.key() {
 	case ByTenant:
-		return s.nameGroups(p.tenants, func(i int) int { return i })
+		return s.buildGroupKeys(p.tenants, func(i int) int { return i })
 	case ByGroup:
-		return s.nameGroups(p.groups, func(int) int { return 0 })
+		return s.buildGroupKeys(p.groups, func(int) int { return 0 })
 	case ByTenantUser:
-		return s.nameUsers(p.appendTenantUser)
+		return s.buildUserKeys(p.appendTenantUser)
 	case BySession:
-		return s.nameSessions()
+		return s.buildSessionKeys()
 	}
-	if err := s.nameUsers(p.appendName); err != nil {
+	if err := s.buildUserKeys(p.appendName); err != nil {
 		return err
 	}
 	if h := p.hidden(); h != nil {
@@ -24,21 +24,20 @@ func (s *scene) nameKeys() error {
 	return nil
 }
 
-// appendTenantUser appends the name of user i with that of the tenant before it,
-// but leaves alone what was named as a key.
-func (p *people) appendTenantUser(b []byte, i int) []byte {
+// appendTenantUser appends tenant/user. Users that were added for hot keys keep their plain names.
+func (p *userSet) appendTenantUser(b []byte, i int) []byte {
 	if i < p.base {
 		b = append(append(b, p.tenants[p.tenant[i]]...), '/')
 	}
 	return p.appendName(b, i)
 }
 
-func (s *scene) nameUsers(appendName func([]byte, int) []byte) (err error) {
-	p := s.people
+func (s *streamPlan) buildUserKeys(appendName func([]byte, int) []byte) (err error) {
+	p := s.users
 	n := p.len()
 	columns := partition.KeyColumns{Ends: make([]int, n), Records: make([]int64, n), Tenant: p.tenant, Tenants: p.tenants, Null: -1}
 	var arena []byte
-	if p.table == nil { // most names are as long as that of the last rank
+	if p.table == nil { // The last name is a good estimate of the typical length.
 		arena = make([]byte, 0, p.base*len(appendName(nil, p.base-1)))
 	}
 	for i := range n {
@@ -50,7 +49,7 @@ func (s *scene) nameUsers(appendName func([]byte, int) []byte) (err error) {
 	return err
 }
 
-func (s *scene) nameGroups(names []string, tenantOf func(int) int) error {
+func (s *streamPlan) buildGroupKeys(names []string, tenantOf func(int) int) error {
 	s.keys = new(partition.KeyTable)
 	for i, name := range names {
 		if _, err := s.keys.Add([]byte(name), 0, 0, tenantOf(i)); err != nil {
@@ -63,13 +62,12 @@ func (s *scene) nameGroups(names []string, tenantOf func(int) int) error {
 	return nil
 }
 
-// nameTenants gives the table the names of the tenants that Add has numbered.
-func (s *scene) nameTenants() { s.keys.SetTenants(s.people.tenants) }
+func (s *streamPlan) nameTenants() { s.keys.SetTenants(s.users.tenants) }
 
-// tenantOf returns the tenant of a user, 0 if there are none.
-func (s *scene) tenantOf(user int) int {
-	if s.people.tenant == nil {
+// tenantOf returns a user's tenant, or 0 if the traffic has no tenants.
+func (s *streamPlan) tenantOf(user int) int {
+	if s.users.tenant == nil {
 		return 0
 	}
-	return int(s.people.tenant[user])
+	return int(s.users.tenant[user])
 }

@@ -9,23 +9,15 @@ import (
 	"slices"
 )
 
-// Multinomial draws how many of the given records each key gets if every record
-// chooses a key independently, with the given weights: what counting the events
-// would give, without the events. The time depends on the number of keys only.
-// The counts add up to records, 0 to [MaxRecords].
-//
-// Weights are in any unit, zero or more, finite and not all zero. They need not
-// be in order.
-//
-// The counts are a function of weights, records, seed and stream, whatever the
-// number of processors; streams serve to draw several tables from one seed.
-func Multinomial(weights []float64, records int64, seed, streamNumber uint64) ([]int64, error) {
+// multinomial draws the count of each key when every record picks a key independently by weight.
+// The time is linear in the number of keys and independent of the number of records. The result
+// does not depend on the number of CPUs.
+func multinomial(weights []float64, records int64, seed, streamNumber uint64) ([]int64, error) {
 	if err := checkWeights(weights, records); err != nil {
 		return nil, err
 	}
-	// Blocks of keys share the records first, one after another; then each block
-	// shares its own among its keys, with a random stream of its own. That is the
-	// same distribution, and blocks can be drawn at the same time.
+	// Distribute the records among blocks first, and then within each block. The joint
+	// distribution is the same, and the blocks can run in parallel.
 	blocks := blocksOf(len(weights))
 	rest := make([]float64, blocks+1)
 	blockWeights := make([]float64, blocks)
@@ -36,7 +28,7 @@ func Multinomial(weights []float64, records int64, seed, streamNumber uint64) ([
 	})
 	suffixSums(rest, blockWeights)
 	inBlock := make([]int64, blocks)
-	share(inBlock, blockWeights, rest, records, stream(seed, streamNumber, 0))
+	distribute(inBlock, blockWeights, rest, records, newPCG(seed, streamNumber, 0))
 
 	counts := make([]int64, len(weights))
 	parallel(blocks, func(b int) {
@@ -47,15 +39,13 @@ func Multinomial(weights []float64, records int64, seed, streamNumber uint64) ([
 		var buffer [blockSize + 1]float64
 		rest := buffer[:end-start+1]
 		suffixSums(rest, weights[start:end])
-		share(counts[start:end], weights[start:end], rest, inBlock[b], stream(seed, streamNumber, uint64(b)+1))
+		distribute(counts[start:end], weights[start:end], rest, inBlock[b], newPCG(seed, streamNumber, uint64(b)+1))
 	})
 	return counts, nil
 }
 
-// suffixSums sets rest[i] to the sum of the weights from i on and returns the
-// sum of all. What is left to share is summed up from the end instead of
-// subtracted from the beginning: where weights fall steeply, subtraction would
-// leave nothing but rounding errors for the last ones.
+// suffixSums sets rest[i] to the sum of weights[i:] and returns the total. Subtracting from the
+// total instead would lose the smallest weights to rounding.
 func suffixSums(rest, weights []float64) float64 {
 	sum := 0.0
 	rest[len(weights)] = 0
@@ -66,26 +56,21 @@ func suffixSums(rest, weights []float64) float64 {
 	return sum
 }
 
-// share distributes the records among the weights: each gets a binomial part of
-// what those before it left.
-func share(counts []int64, weights, rest []float64, records int64, random rand.Source) {
+// distribute gives each key a binomial draw from the records that earlier keys have left.
+func distribute(counts []int64, weights, rest []float64, records int64, random rand.Source) {
 	for i, w := range weights {
 		if records == 0 {
 			return
 		}
-		// Neither is a difference from 1, so that both keep their digits. The last
-		// weight above zero has q = 0 and takes all.
+		// The last positive weight has q = 0 and receives all remaining records.
 		counts[i] = binomial(random, records, w/rest[i], rest[i+1]/rest[i])
 		records -= counts[i]
 	}
 }
 
-// Expected returns the counts closest to what each key is expected to have: each
-// is its share of the records rounded down, or up for those with the largest
-// remainders, until the sum is records (the method of Hamilton, or largest
-// remainders). Among equal remainders earlier keys come first. Nothing is
-// random; the arguments are those of [Multinomial].
-func Expected(weights []float64, records int64) ([]int64, error) {
+// apportion divides records in proportion to the weights with the largest remainder (Hamilton)
+// method. Ties go to the earlier key.
+func apportion(weights []float64, records int64) ([]int64, error) {
 	if err := checkWeights(weights, records); err != nil {
 		return nil, err
 	}
@@ -101,7 +86,7 @@ func Expected(weights []float64, records int64) ([]int64, error) {
 	if left == 0 {
 		return counts, nil
 	}
-	var order []int // of those that may get one more
+	var order []int // keys that may be rounded up
 	for i, w := range weights {
 		if w > 0 {
 			order = append(order, i)
@@ -114,7 +99,7 @@ func Expected(weights []float64, records int64) ([]int64, error) {
 		counts[order[at]]++
 		left--
 	}
-	// Near 2^53 records the products themselves are rounded, some of them up.
+	// Near 2^53 records, floating-point rounding can assign too many.
 	for at := 0; left < 0; at = (at + 1) % len(order) {
 		if i := order[len(order)-1-at]; counts[i] > 0 {
 			counts[i]--
@@ -124,10 +109,9 @@ func Expected(weights []float64, records int64) ([]int64, error) {
 	return counts, nil
 }
 
-// checkWeights returns an error unless records can be shared by the weights.
 func checkWeights(weights []float64, records int64) error {
 	if records < 0 || records > MaxRecords {
-		return fmt.Errorf("cannot share %d records: want 0 to %d", records, int64(MaxRecords))
+		return fmt.Errorf("cannot distribute %d records: want 0 to %d", records, int64(MaxRecords))
 	}
 	sum := 0.0
 	for i, w := range weights {
@@ -138,7 +122,7 @@ func checkWeights(weights []float64, records int64) error {
 	}
 	switch {
 	case sum == 0:
-		return errors.New("there is no weight above zero")
+		return errors.New("all weights are zero")
 	case math.IsInf(sum, 0):
 		return errors.New("the weights add up to infinity: divide them all by the largest")
 	}

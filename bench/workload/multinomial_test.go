@@ -12,7 +12,7 @@ import (
 
 func drawMultinomial(t testing.TB, weights []float64, records int64, seed uint64) []int64 {
 	t.Helper()
-	counts, err := Multinomial(weights, records, seed, 0)
+	counts, err := multinomial(weights, records, seed, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -26,18 +26,16 @@ func sumOf(counts []int64) (sum int64) {
 	return sum
 }
 
-// TestMultinomialFits compares counts of many keys with their weights: few
-// records, which are pooled, up to the most. The counter-examples are an exponent
-// off by 1 % and ranks off by one.
+// TestMultinomialFits must reject a 1% error in the exponent and a shift by one rank.
 func TestMultinomialFits(t *testing.T) {
 	const n = 20_000
 	for _, s := range []float64{0.5, 0.99, 1, 2} {
 		weights := zipfWeights(t, s, n)
-		wrong, shifted := zipfWeights(t, s*1.01, n), append(slices.Clone(weights[1:]), weights[0])
+		control, shifted := zipfWeights(t, s*1.01, n), append(slices.Clone(weights[1:]), weights[0])
 		for _, records := range []int64{2e8, 1e10, 1e12, 1e15} {
 			counts := drawMultinomial(t, weights, records, 3)
 			name := fmt.Sprintf("s=%g records=%d", s, records)
-			wantFit(t, name, counts, weights, wrong)
+			wantFit(t, name, counts, weights, control)
 			wantFit(t, name, counts, weights, shifted)
 			if got := sumOf(counts); got != records {
 				t.Errorf("%s: the counts add up to %d", name, got)
@@ -46,10 +44,8 @@ func TestMultinomialFits(t *testing.T) {
 	}
 }
 
-// TestMultinomialJoint compares the joint distribution of three groups of keys,
-// in one block and in three, with the exact one; counts of pairs of keys move in
-// opposite directions, which a test key by key does not see. The counter-example
-// moves a twentieth of the weight.
+// TestMultinomialJoint checks the joint distribution of three keys, within one block and across
+// blocks. Tests of single keys cannot detect a wrong covariance.
 func TestMultinomialJoint(t *testing.T) {
 	const records = 6
 	for _, at := range [][3]int{{0, 1, 2}, {5, 5 + blockSize, 2 * blockSize}} {
@@ -59,7 +55,7 @@ func TestMultinomialJoint(t *testing.T) {
 			weights[i] = p[g]
 		}
 		var counts []int64
-		var want, wrong []float64
+		var want, control []float64
 		cell := map[[2]int64]int{}
 		for a := int64(0); a <= records; a++ {
 			for b := int64(0); a+b <= records; b++ {
@@ -69,7 +65,7 @@ func TestMultinomialJoint(t *testing.T) {
 					return exactBinomial(int(a), records, p[0]) * exactBinomial(int(b), int(records-a), p[1]/(p[1]+p[2]))
 				}
 				want = append(want, joint(p))
-				wrong = append(wrong, joint([3]float64{0.2, 0.55, 0.25}))
+				control = append(control, joint([3]float64{0.2, 0.55, 0.25}))
 			}
 		}
 		for seed := range uint64(12_000) {
@@ -79,14 +75,12 @@ func TestMultinomialJoint(t *testing.T) {
 			}
 			counts[cell[[2]int64{drawn[at[0]], drawn[at[1]]}]]++
 		}
-		wantFit(t, fmt.Sprint(at), counts, want, wrong)
+		wantFit(t, fmt.Sprint(at), counts, want, control)
 	}
 }
 
-// TestMultinomialVariance adds up chi-square over the keys of three blocks at a
-// huge number of records, for many seeds: it is as variable as it should be. Keys
-// at the same place of two blocks, whose streams might be the same by mistake,
-// are not correlated.
+// TestMultinomialVariance checks the variance over many seeds, and that blocks have independent
+// random streams.
 func TestMultinomialVariance(t *testing.T) {
 	const n, seeds, records = 2*blockSize + 3, 300, 1e12
 	weights := zipfWeights(t, 0.9, n)
@@ -111,7 +105,7 @@ func TestMultinomialVariance(t *testing.T) {
 		t.Errorf("chi-square %.0f at %d degrees of freedom, %.1f standard deviations off", sum, df, z)
 	}
 	if off := 0.01 * df / math.Sqrt(2*df); off < 5 {
-		t.Error("variances off by 1 % would not be noticed")
+		t.Error("variances off by 1% would not be noticed")
 	}
 }
 
@@ -122,19 +116,19 @@ func TestMultinomialDeterministic(t *testing.T) {
 	for _, processors := range []int{1, 2, 8} {
 		runtime.GOMAXPROCS(processors)
 		if got := drawMultinomial(t, weights, 1e9, 5); !slices.Equal(got, want) {
-			t.Errorf("%d processors: other counts", processors)
+			t.Errorf("%d processors: the counts differ", processors)
 		}
 	}
 	if slices.Equal(drawMultinomial(t, weights, 1e9, 6), want) {
 		t.Error("another seed draws the same counts")
 	}
-	if other, err := Multinomial(weights, 1e9, 5, 1); err != nil || slices.Equal(other, want) {
+	if other, err := multinomial(weights, 1e9, 5, 1); err != nil || slices.Equal(other, want) {
 		t.Errorf("another stream draws the same counts, %v", err)
 	}
 }
 
-// TestSharing checks what holds for any weights, drawn or expected.
-func TestSharing(t *testing.T) {
+// TestCountInvariants checks multinomial and apportion with arbitrary weights.
+func TestCountInvariants(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(1, 2*blockSize+10).Draw(t, "n")
 		records := rapid.Int64Range(0, MaxRecords).Draw(t, "records") >> rapid.IntRange(0, 52).Draw(t, "shift")
@@ -148,8 +142,8 @@ func TestSharing(t *testing.T) {
 			}
 			total += weights[i]
 		}
-		drawn, err := Multinomial(weights, records, 1, 2)
-		expected, err2 := Expected(weights, records)
+		drawn, err := multinomial(weights, records, 1, 2)
+		expected, err2 := apportion(weights, records)
 		if total == 0 {
 			if err == nil || err2 == nil {
 				t.Fatal("no error for weights of zero")
@@ -168,14 +162,14 @@ func TestSharing(t *testing.T) {
 			}
 			exact := w / total * float64(records)
 			if math.Abs(float64(expected[i])-exact) > 1+exact*1e-12 {
-				t.Fatalf("key %d has %d records, expected are %g", i, expected[i], exact)
+				t.Fatalf("key %d has %d records, want %g", i, expected[i], exact)
 			}
 		}
 	})
 }
 
-// TestExpected has the textbook example of largest remainders, and ties.
-func TestExpected(t *testing.T) {
+// TestApportion uses the textbook example of the largest remainder method, and ties.
+func TestApportion(t *testing.T) {
 	for _, c := range []struct {
 		weights []float64
 		records int64
@@ -186,22 +180,22 @@ func TestExpected(t *testing.T) {
 		{[]float64{1, 1, 1}, 0, []int64{0, 0, 0}},
 		{[]float64{0, 3, 0}, MaxRecords, []int64{0, MaxRecords, 0}},
 	} {
-		got, err := Expected(c.weights, c.records)
+		got, err := apportion(c.weights, c.records)
 		if err != nil || !slices.Equal(got, c.want) {
 			t.Errorf("%v: %v, %v, want %v", c.weights, got, err, c.want)
 		}
 	}
 }
 
-func TestSharingRefusal(t *testing.T) {
+func TestInvalidWeights(t *testing.T) {
 	for _, c := range []struct {
 		weights []float64
 		records int64
 	}{{nil, 1}, {[]float64{0}, 1}, {[]float64{1, -1}, 1}, {[]float64{math.NaN()}, 1}, {[]float64{math.Inf(1)}, 1}, {[]float64{1}, -1}, {[]float64{1}, MaxRecords + 1}} {
-		if _, err := Multinomial(c.weights, c.records, 1, 1); err == nil {
+		if _, err := multinomial(c.weights, c.records, 1, 1); err == nil {
 			t.Errorf("%v %d: no error", c.weights, c.records)
 		}
-		if _, err := Expected(c.weights, c.records); err == nil {
+		if _, err := apportion(c.weights, c.records); err == nil {
 			t.Errorf("%v %d: no error", c.weights, c.records)
 		}
 	}

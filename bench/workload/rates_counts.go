@@ -28,10 +28,10 @@ func addToBins(bins []bin, second uint32) []bin {
 }
 
 // count counts the records of the first span nanoseconds.
-func (s *scene) count(span int64) *counts {
+func (s *streamPlan) count(span int64) *counts {
 	c := &counts{
 		span: span, end: uint32(max(1, span/minWindow)), before: []float64{0},
-		keys: make([][]bin, s.keys.Len()), tenants: make([][]bin, len(s.people.tenants)),
+		keys: make([][]bin, s.keys.Len()), tenants: make([][]bin, len(s.users.tenants)),
 	}
 	var b partition.Batch
 	for stream := s.stream(); stream.Next(&b) && b.Time[0] < span; {
@@ -62,8 +62,8 @@ func (c *counts) time(second uint32) int64 {
 	return int64(second) * minWindow
 }
 
-// An exposure is what the records between two seconds are divided by: [counts.seconds] for a
-// rate, and [counts.records] for a share.
+// An exposure is the denominator for the records in an interval: [counts.seconds] for a rate, or
+// [counts.records] for a share.
 type exposure func(from, to uint32) float64
 
 func (c *counts) seconds(from, to uint32) float64 { return float64(c.time(to)-c.time(from)) / second }
@@ -86,7 +86,7 @@ type segment struct {
 
 func (s segment) rate() float64 { return s.records / s.exposure }
 
-// logLikelihood is that of a Poisson process, without the terms that cancel in a ratio.
+// logLikelihood returns the Poisson log-likelihood without the terms that cancel in a ratio.
 func (s segment) logLikelihood() float64 {
 	if s.records == 0 {
 		return 0

@@ -19,7 +19,7 @@ func TestRates(t *testing.T) {
 	}
 }
 
-// TestStreamRates compares rates with what the stream has, for every kind of key.
+// TestStreamRates compares expected rates with generated records for each key scope.
 func TestStreamRates(t *testing.T) {
 	traffic := Traffic{
 		Duration: 100 * time.Second, Rate: 2000, Users: Population{40, Zipf{1}}, Tenants: Population{6, Zipf{1}}, Groups: Population{4, nil}, NullShare: 0.25,
@@ -30,7 +30,7 @@ func TestStreamRates(t *testing.T) {
 		if key == BySession {
 			traffic.Sessions.Records = 1000
 		}
-		f := flowOf(t, traffic, 2)
+		f := recordTraffic(t, traffic, 2)
 		r := f.Rates()
 		if len(r.Base) != f.Keys().Len() {
 			t.Fatalf("%s: %d rates of %d keys", key, len(r.Base), f.Keys().Len())
@@ -52,12 +52,12 @@ func TestStreamRates(t *testing.T) {
 		if total := 100*(0.75*2000+100) + 50*500; math.Abs(100*pairwiseSum(r.Mean())-total) > 1e-6 {
 			t.Errorf("%s: %g records, want %g", key, 100*pairwiseSum(r.Mean()), total)
 		}
-		wrong := r.Mean()
-		for i := range wrong {
+		control := r.Mean()
+		for i := range control {
 			if i%2 == 0 {
-				wrong[i] *= 1.05
+				control[i] *= 1.05
 			}
 		}
-		wantFit(t, string(key), counts, r.Mean(), wrong)
+		wantFit(t, string(key), counts, r.Mean(), control)
 	}
 }

@@ -17,7 +17,8 @@ type varying interface {
 	peak(from, to int64) float64
 }
 
-// peak is the same at all times. No records are sent between bursts, so a key need not cool.
+// peak ignores the interval. A key can stay classified as hot between bursts, because no records
+// arrive then.
 func (b Bursts) peak(_, _ int64) float64 {
 	period := int64(b.Period)
 	on := minWindow/period*b.on() + min(minWindow%period, b.on())
@@ -25,7 +26,7 @@ func (b Bursts) peak(_, _ int64) float64 {
 }
 
 func (d Diurnal) peak(from, to int64) float64 {
-	p := diurnal{amplitude: d.Amplitude, day: int64(d.Day), shift: int64(d.Start)}
+	p := diurnalProcess{amplitude: d.Amplitude, day: int64(d.Day), shift: int64(d.Start)}
 	_, high := p.bounds(from, to)
 	return high
 }
@@ -128,7 +129,7 @@ func (r *Rates) countedWindows(per exposure, threshold float64) []Window {
 		}
 		peaks = append(peaks, Window{int32(key), 0, r.Duration, peak})
 	}
-	rounds := (r.Duration-1)/c.span + 1 // of a trace that is repeated
+	rounds := (r.Duration-1)/c.span + 1 // repetitions of the trace
 	if rounds > max(1, maxWindows/int64(max(1, len(once)))) {
 		return peaks
 	}

@@ -8,12 +8,11 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A Replay sends the records of a trace once more: the first one at the start of
-// the run.
+// A Replay sends the records of a trace, starting at the beginning of the run.
 type Replay struct {
 	Trace  *Trace
-	Speed  float64 // 10: ten times as fast; 0: 1
-	Repeat bool    // from the beginning, until Traffic.Duration is over
+	Speed  float64 // speed-up factor; 0 means 1
+	Repeat bool    // loop until Traffic.Duration ends
 }
 
 func (r *Replay) speed() float64 {
@@ -23,7 +22,7 @@ func (r *Replay) speed() float64 {
 	return r.Speed
 }
 
-// scaled returns how long a time of the trace takes at the speed.
+// scaled converts trace time to run time.
 func (r *Replay) scaled(t int64) int64 {
 	if speed := r.speed(); speed != 1 {
 		return int64(float64(t) / speed)
@@ -31,44 +30,43 @@ func (r *Replay) scaled(t int64) int64 {
 	return t
 }
 
-// length returns how long the trace takes at the speed, in ns: until its last
-// record and one gap more, the mean one, so that repeating it keeps the rate.
+// length returns the replay time in ns. It includes one mean gap after the last record, so that
+// looping preserves the rate.
 func (r *Replay) length() int64 {
 	last, gaps := r.Trace.time[len(r.Trace.time)-1], int64(max(1, len(r.Trace.time)-1))
 	return max(r.scaled(last+last/gaps), r.scaled(last)+1)
 }
 
-// checkReplay returns what is wrong with a replay's times.
 func (t Traffic) checkReplay() *TrafficError {
 	r := t.Replay
 	switch {
 	case r.Trace == nil || r.Trace.Len() == 0:
-		return wrongField("trace", "name a file with time,key", "there are no records")
+		return fieldError("trace", "name a file with time,key", "the trace is empty")
 	case r.Trace.keys.Len() == 0:
-		return wrongField("trace", "name a file with keys", "none of its records has a key")
+		return fieldError("trace", "name a file with keys", "all keys are null")
 	case t.Rate != 0:
-		return wrongField("rate", "leave it out, or write speed: 10", "a trace has its own")
+		return fieldError("rate", "remove it, or set speed: 10", "cannot be combined with a trace")
 	case t.Arrivals != nil:
-		return wrongField("arrivals", "leave them out", "a trace has its own")
+		return fieldError("arrivals", "remove it", "cannot be combined with a trace")
 	case !(r.speed() > 0) || !isFinite(r.Speed):
-		return wrongField("speed", "write for example 10: ten times as fast", "%g is not above 0", r.Speed)
+		return fieldError("speed", "use a value such as 10 to replay ten times as fast", "%g must be above 0", r.Speed)
 	case float64(r.Trace.time[r.Trace.Len()-1])/r.speed() > float64(MaxDuration/2):
-		return wrongField("speed", "write a higher speed", "at %g the trace lasts longer than 50 years", r.speed())
+		return fieldError("speed", "use a higher speed", "at %g the trace lasts longer than 50 years", r.speed())
 	}
 	length := time.Duration(r.length())
 	switch {
 	case float64(r.Trace.Len())/length.Seconds() > MaxRate:
-		return wrongField("speed", "write a lower speed", "at %g the trace has more than %g records/s", r.speed(), MaxRate)
+		return fieldError("speed", "use a lower speed", "at %g the trace has more than %g records/s", r.speed(), MaxRate)
 	case t.Duration < 0 || t.Duration > MaxDuration:
-		return wrongField("duration", "write for example 10m, or leave it out", "%v is not from 0 to 100 years", t.Duration)
+		return fieldError("duration", "use a value such as 10m, or omit it", "%v must be from 0 to 100 years", t.Duration)
 	case t.Duration > length && !r.Repeat:
-		return wrongField("duration", "write repeat: true, or a lower speed, or leave the duration out", "%v is longer than the trace, which lasts %v at this speed", t.Duration, length)
+		return fieldError("duration", "set repeat: true, lower the speed or remove the duration", "%v is longer than the trace, which lasts %v at this speed", t.Duration, length)
 	}
 	return nil
 }
 
-// Length returns how long the run of valid traffic lasts: the duration, or as long
-// as a trace does.
+// Length returns Duration, or the replay time of the trace if Duration is 0. The traffic must be
+// valid.
 func (t Traffic) Length() time.Duration {
 	if t.Duration == 0 && t.Replay != nil {
 		return time.Duration(t.Replay.length())
@@ -93,54 +91,54 @@ func (t Traffic) rate() float64 {
 	return t.Rate
 }
 
-// A replayer is the process of a replay.
+// A replayer is the arrival process of a [Replay].
 type replayer struct {
 	*Replay
-	period int64 // from one beginning to the next, ns; the run is over before if it is not repeated
+	period int64 // length of one repetition, ns
 
-	from   int   // record of the trace that is the first of the slice
-	at     int   // next record
-	before int64 // when its round began, ns
-	end    int64 // of the slice, ns
+	from       int   // trace index of the slice's first record
+	at         int   // next record
+	roundStart int64 // start of the current repetition, ns
+	end        int64 // slice boundary, ns
 }
 
 func newReplayer(r *Replay) *replayer { return &replayer{Replay: r, period: r.length()} }
 
 func (p *replayer) open(_ uint64, start, end int64) {
-	p.before, p.end = start/p.period*p.period, end
-	p.at = sort.Search(p.Trace.Len(), func(i int) bool { return p.scaled(p.Trace.time[i]) >= start-p.before })
-	p.turn()
+	p.roundStart, p.end = start/p.period*p.period, end
+	p.at = sort.Search(p.Trace.Len(), func(i int) bool { return p.scaled(p.Trace.time[i]) >= start-p.roundStart })
+	p.wrap()
 	p.from = p.at
 }
 
-// turn begins the next round if this one is over.
-func (p *replayer) turn() {
+// wrap starts the next repetition at the end of the trace.
+func (p *replayer) wrap() {
 	if p.at == p.Trace.Len() {
 		p.at = 0
-		p.before += p.period
+		p.roundStart += p.period
 	}
 }
 
 func (p *replayer) times(at []int64) int {
 	for i := range at {
-		t := p.before + p.scaled(p.Trace.time[p.at])
+		t := p.roundStart + p.scaled(p.Trace.time[p.at])
 		if t >= p.end {
 			return i
 		}
 		at[i] = t
 		p.at++
-		p.turn()
+		p.wrap()
 	}
 	return len(at)
 }
 
-// A replayed column is one of the trace.
-type replayed struct {
+// A traceFiller copies a column from the trace.
+type traceFiller struct {
 	*replayer
 	column []int32
 }
 
-func (c replayed) fill(column, _ []int32, _ uint64, first int) {
+func (c traceFiller) fill(column, _ []int32, _ uint64, first int) {
 	at := (c.from + first) % len(c.column)
 	for len(column) > 0 {
 		n := copy(column, c.column[at:])
@@ -149,7 +147,7 @@ func (c replayed) fill(column, _ []int32, _ uint64, first int) {
 	}
 }
 
-// records returns how many records each key has in a run, and those without one.
+// records counts the records of each key, and the null keys, in a run of the given length in ns.
 func (r *Replay) records(run int64) (of []int64, null int64) {
 	of = make([]int64, r.Trace.keys.Len())
 	period := r.length()
@@ -167,10 +165,9 @@ func (r *Replay) records(run int64) (of []int64, null int64) {
 	return of, null
 }
 
-// replayed returns the users of a trace.
-func replayedPeople(r *Replay) *people {
+func traceUsers(r *Replay) *userSet {
 	t := r.Trace
-	p := &people{base: t.keys.Len(), table: t.keys, weights: func() ([]float64, error) {
+	p := &userSet{base: t.keys.Len(), table: t.keys, weights: func() ([]float64, error) {
 		weights := make([]float64, t.keys.Len())
 		for _, k := range t.key {
 			if k >= 0 {
@@ -181,26 +178,26 @@ func replayedPeople(r *Replay) *people {
 	}}
 	if t.tenant != nil {
 		p.tenants = t.tenants[:len(t.tenants):len(t.tenants)]
-		p.tenant = make(groupOf, p.base)
+		p.tenant = make(membership, p.base)
 		seen := make([]bool, p.base)
 		for i, k := range t.key {
 			switch {
 			case k < 0:
-			case !seen[k]: // the first, as in a table of keys
+			case !seen[k]: // A key belongs to its first tenant, as in a key table.
 				seen[k], p.tenant[k] = true, t.tenant[i]
 			case p.tenant[k] != t.tenant[i]:
-				if p.roam == nil {
-					p.roam = make([]bool, p.base)
+				if p.multiTenant == nil {
+					p.multiTenant = make([]bool, p.base)
 				}
-				p.roam[k] = true
+				p.multiTenant[k] = true
 			}
 		}
 	}
 	return p
 }
 
-// sizesOfTable returns the mean size of each user that profiled makes of a table,
-// nil if it does not tell them.
+// sizesOfTable returns a filler with each key's mean record size, or nil if the table has no
+// sizes.
 func sizesOfTable(table *partition.KeyTable) filler {
 	records, bytes := table.Total()
 	if bytes == 0 {
@@ -209,14 +206,14 @@ func sizesOfTable(table *partition.KeyTable) filler {
 	m := meanSizes{others: float32(float64(bytes) / float64(records))}
 	for i := range table.Len() {
 		if table.Key(i) != nil {
-			m.of = append(m.of, float32(float64(table.Bytes(i))/float64(max(1, table.Records(i)))))
+			m.byUser = append(m.byUser, float32(float64(table.Bytes(i))/float64(max(1, table.Records(i)))))
 		}
 	}
 	return m
 }
 
-// sizesOfTrace returns the mean sizes for those records that are not the trace's,
-// nil if it does not tell them.
+// sizesOfTrace returns a filler for the records of added hot keys, or nil if the trace has no
+// sizes.
 func sizesOfTrace(t *Trace) filler {
 	if t.bytes == nil {
 		return nil
@@ -230,25 +227,25 @@ func sizesOfTrace(t *Trace) filler {
 			bytes[k] += float64(t.bytes[i])
 		}
 	}
-	m := meanSizes{of: make([]float32, len(records)), others: float32(total / float64(t.Len()))}
+	m := meanSizes{byUser: make([]float32, len(records)), others: float32(total / float64(t.Len()))}
 	for k := range records {
-		m.of[k] = float32(bytes[k] / max(1, records[k]))
+		m.byUser[k] = float32(bytes[k] / max(1, records[k]))
 	}
 	return m
 }
 
-// meanSizes are the mean sizes of the records of each user, in bytes. A size is one
-// of the two whole numbers around its user's mean, so that the mean is kept.
+// meanSizes holds each user's mean record size in bytes. Sizes are rounded at random to preserve
+// the mean.
 type meanSizes struct {
-	of     []float32
-	others float32 // of a user that is not in of
+	byUser []float32
+	others float32 // overall mean, for added users and records without a user
 }
 
 func (m meanSizes) fill(column, users []int32, base uint64, first int) {
 	for i, u := range users {
 		mean := m.others
-		if u >= 0 && int(u) < len(m.of) {
-			mean = m.of[u]
+		if u >= 0 && int(u) < len(m.byUser) {
+			mean = m.byUser[u]
 		}
 		fraction := float64(partition.DrawAt(base, first+i)>>11) * 0x1p-53
 		column[i] = int32(min(float64(mean)+fraction, MaxSize))

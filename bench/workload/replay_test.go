@@ -23,7 +23,7 @@ func readTrace(t testing.TB, text string) (*workload.Trace, ingest.Summary) {
 	return trace, sum
 }
 
-// seen returns what a flow has, one record after another: ms, key, tenant, bytes.
+// describe formats each record as milliseconds:key/tenant=bytes.
 func describe(f *workload.Recording) string {
 	var b strings.Builder
 	for i, at := range f.Time {
@@ -92,7 +92,7 @@ func TestReplay(t *testing.T) {
 	}
 }
 
-// TestReplayKeys changes what keys are, and adds a hot key.
+// TestReplayKeys replays a trace with each key scope and with hot keys.
 func TestReplayKeys(t *testing.T) {
 	trace, _ := readTrace(t, smallTrace)
 	r := &workload.Replay{Trace: trace}
@@ -139,15 +139,14 @@ func TestReplayKeys(t *testing.T) {
 		}
 	}
 	if got := describe(rest); !strings.HasPrefix(got, "0:user-7/acme=512 200:-/acme=7 500:user-8/zorg=100 ") || len(rest.Time) != 5 {
-		t.Errorf("beside the hot keys: %s", got)
+		t.Errorf("base records: %s", got)
 	}
 	if !workload.FitMean(int(counts[1]), 2000*0.95) || !workload.FitMean(int(counts[3]), 200) || sizes != 100*int(counts[1]-1) {
-		t.Errorf("%d records, of the first hot key %d bytes", counts, sizes)
+		t.Errorf("%d records, %d bytes for the first hot key", counts, sizes)
 	}
 }
 
-// TestReplayFlights replays the embedded trace: every flight, in order, ten thousand
-// times as fast, and from the middle.
+// TestReplayFlights replays the example trace at two speeds, from the start and from the middle.
 func TestReplayFlights(t *testing.T) {
 	const path = "../scenarios/flights-2001.csv.zst"
 	in, err := ingest.Open(path, nil)

@@ -2,16 +2,14 @@ package workload
 
 import "math/rand/v2"
 
-// stream returns the random stream of one piece of work. Pieces that differ in
-// any of the three numbers have streams that are independent of each other, even
-// where the numbers are neighbours.
-func stream(seed, stream, index uint64) *rand.PCG {
+// newPCG returns an independent random source for each combination of arguments, even for
+// consecutive values.
+func newPCG(seed, stream, index uint64) *rand.PCG {
 	high := mix(mix(seed) + stream)
 	return rand.NewPCG(high, mix(high+index))
 }
 
-// mix is the output function of SplitMix64 (Steele, Lea and Flood, OOPSLA 2014),
-// with its increment: a bijection that sends neighbours far apart.
+// mix is one step of SplitMix64 (Steele, Lea and Flood, OOPSLA 2014).
 func mix(x uint64) uint64 {
 	x += 0x9E3779B97F4A7C15
 	x = (x ^ x>>30) * 0xBF58476D1CE4E5B9

@@ -28,14 +28,13 @@ func drawCounts(s *Alias, random rand.Source, n, draws int) []int64 {
 	return counts
 }
 
-// TestSamplersFitZipf draws by both samplers. The counter-examples are an
-// exponent that is off by 1 % (2 % at 0.5) and ranks that are off by one.
-func TestSamplersFitZipf(t *testing.T) {
+// TestAliasFitsZipf must reject a 1% error in the exponent and a shift by one rank.
+func TestAliasFitsZipf(t *testing.T) {
 	for _, s := range oracleExponents {
 		for _, n := range []int{50, 5000} {
 			draws, off := 1_500_000, 1.01
 			if s < 0.9 {
-				off = 1.02 // the milder the skew, the less 1 % of it changes
+				off = 1.02 // Mild skew is less sensitive to the exponent.
 			}
 			if n > 50 {
 				draws = 400_000 // enough for ranks that are off by one
@@ -56,7 +55,7 @@ func TestSamplersFitZipf(t *testing.T) {
 	}
 }
 
-// aliasShares adds up exactly what the cells of a table give to each key.
+// aliasShares returns the exact probability of each key in an alias table.
 func aliasShares(a *Alias) []float64 {
 	const whole = 1 << 32
 	shares := make([]float64, a.Len())
@@ -71,9 +70,7 @@ func aliasShares(a *Alias) []float64 {
 	return shares
 }
 
-// TestAliasShares compares the exact shares of tables with their weights: they
-// differ by the rounding of thresholds, at most ½·2^−32 of a cell for each cell
-// that a key has a part of, and by that of the set-up.
+// TestAliasShares checks the documented bound on the rounding error.
 func TestAliasShares(t *testing.T) {
 	random := rand.New(rand.NewPCG(3, 4))
 	cases := map[string][]float64{
@@ -111,7 +108,7 @@ func TestAliasShares(t *testing.T) {
 	}
 }
 
-func TestAliasRefusal(t *testing.T) {
+func TestAliasInvalidWeights(t *testing.T) {
 	for _, weights := range [][]float64{nil, {}, {0}, {0, 0}, {1, -1}, {math.NaN()}, {1, math.Inf(1)}, {math.MaxFloat64, math.MaxFloat64}} {
 		if _, err := NewAlias(weights); err == nil {
 			t.Errorf("%v: no error", weights)
@@ -119,8 +116,8 @@ func TestAliasRefusal(t *testing.T) {
 	}
 }
 
-// TestStreams checks that streams whose numbers are neighbours have nothing in
-// common: the bits in which their first words differ are binomial.
+// TestStreams checks that consecutive random streams are independent: the Hamming distance between
+// their first values must be binomial.
 func TestStreams(t *testing.T) {
 	var differing [65]int64
 	seen := map[uint64]bool{}
@@ -128,7 +125,7 @@ func TestStreams(t *testing.T) {
 		for number := range uint64(30) {
 			previous := uint64(0)
 			for index := range uint64(30) {
-				word := stream(seed, number, index).Uint64()
+				word := newPCG(seed, number, index).Uint64()
 				if seen[word] {
 					t.Fatalf("stream (%d, %d, %d) begins like another", seed, number, index)
 				}
@@ -140,10 +137,10 @@ func TestStreams(t *testing.T) {
 			}
 		}
 	}
-	weights, wrong := make([]float64, 65), make([]float64, 65)
+	weights, control := make([]float64, 65), make([]float64, 65)
 	for k := range weights {
 		weights[k] = exactBinomial(k, 64, 0.5)
-		wrong[k] = exactBinomial(k, 64, 0.51)
+		control[k] = exactBinomial(k, 64, 0.51)
 	}
-	wantFit(t, "bits", differing[:], weights, wrong)
+	wantFit(t, "bits", differing[:], weights, control)
 }

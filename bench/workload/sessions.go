@@ -7,23 +7,21 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A sessionClock knows the session that each user is in.
-type sessionClock struct {
-	limit int64 // ns, or records
+// A sessionTracker tracks each user's current session.
+type sessionTracker struct {
+	limit int64 // session length: ns if timed, otherwise records
 	timed bool
 	users []session
 }
 
-// A session of a user.
 type session struct {
-	until int64 // when it ends, in ns, or how many records it has left
-	key   int32 // index of its key; before the first session one less than that has
+	until int64 // end time in ns, or the number of records left
+	key   int32 // key index, incremented when a session starts
 }
 
-// newSessionClock returns a clock before the first record. The sessions of user i
-// are keys from starts[i] on.
-func newSessionClock(sessions Sessions, starts []int32) *sessionClock {
-	c := &sessionClock{limit: int64(sessions.Records), users: make([]session, len(starts))}
+// newSessionTracker takes the key index of each user's first session.
+func newSessionTracker(sessions Sessions, starts []int32) *sessionTracker {
+	c := &sessionTracker{limit: int64(sessions.Records), users: make([]session, len(starts))}
 	first := int64(0)
 	if sessions.Duration > 0 {
 		c.limit, c.timed = int64(sessions.Duration), true
@@ -35,8 +33,8 @@ func newSessionClock(sessions Sessions, starts []int32) *sessionClock {
 	return c
 }
 
-// fill sets the session key of each record, no key for nobody's.
-func (c *sessionClock) fill(key, user []int32, time []int64) {
+// fill sets each record's session key. Records without a user get the null key.
+func (c *sessionTracker) fill(key, user []int32, time []int64) {
 	for i, u := range user {
 		if u < 0 {
 			key[i] = partition.NullKey
@@ -59,12 +57,13 @@ func (c *sessionClock) fill(key, user []int32, time []int64) {
 	}
 }
 
-// nameSessions counts the sessions of every user and names them.
-func (s *scene) nameSessions() error {
-	p := s.people
-	clock := newSessionClock(s.traffic.Sessions, make([]int32, p.len()))
+// buildSessionKeys runs the stream once to count each user's sessions, and adds a key for each
+// session.
+func (s *streamPlan) buildSessionKeys() error {
+	p := s.users
+	tracker := newSessionTracker(s.traffic.Sessions, make([]int32, p.len()))
 	bare := *s
-	bare.width = records{}
+	bare.layout = recordColumns{}
 	st := bare.stream()
 	key := make([]int32, len(st.out.user))
 	for {
@@ -72,7 +71,7 @@ func (s *scene) nameSessions() error {
 		if !ok {
 			break
 		}
-		clock.fill(key, r.user, r.time)
+		tracker.fill(key, r.user, r.time)
 	}
 	s.keys = new(partition.KeyTable)
 	s.starts = make([]int32, p.len())
@@ -81,10 +80,10 @@ func (s *scene) nameSessions() error {
 		s.starts[u] = int32(s.keys.Len())
 		name = append(p.appendName(name[:0], u), "/s"...)
 		prefix := len(name)
-		for n := range clock.users[u].key + 1 {
+		for n := range tracker.users[u].key + 1 {
 			name = strconv.AppendInt(name[:prefix], int64(n), 10)
 			if _, err := s.keys.Add(name, 0, 0, s.tenantOf(u)); err != nil {
-				return wrongField("sessions", "write longer sessions or a shorter duration", "%v", err)
+				return fieldError("sessions", "use longer sessions or a shorter duration", "%v", err)
 			}
 		}
 	}

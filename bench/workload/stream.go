@@ -8,55 +8,54 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A Stream makes the records of a [Traffic] in the order of their times, a batch
-// at a time. It is for one goroutine; [Stream.From] makes others of the same
-// records.
+// A Stream generates the records of a [Traffic] in time order, in batches. Time is divided into
+// slices, each with its own random seed. A Stream is not safe for concurrent use; call
+// [Stream.From] for each goroutine.
 type Stream struct {
-	*scene
+	*streamPlan
 	slice     int64 // number of the current slice
 	open      bool
-	first     int // index in the slice of the first record of the batch
-	following int // and of the first one after it
+	first     int // index in the slice at which the current batch starts
+	following int // index in the slice at which the next batch starts
 
-	components []*component // the base first
-	active     []*component // in the slice
+	components []*component // the base traffic, then the hot keys
+	active     []*component // components that overlap the current slice
 	merge      merger
 
-	out      records
-	key      []int32       // room for keys that are not the users
-	sessions *sessionClock // nil unless keys are sessions
+	out      recordColumns
+	key      []int32         // buffer for keys that differ from the user column
+	sessions *sessionTracker // nil unless keys are sessions
 }
 
-// A scene is what all streams of the same records share, and nobody changes.
-type scene struct {
-	traffic Traffic
-	seed    uint64
-	run     int64 // duration, ns
-	length  int64 // of a slice, ns
-	slices  int64
+// A streamPlan is the read-only state that all streams from one call to Open share.
+type streamPlan struct {
+	traffic       Traffic
+	seed          uint64
+	duration      int64 // ns
+	sliceDuration int64 // ns
+	slices        int64
 
-	people *people
-	keys   *partition.KeyTable
-	hot    []hotKey
-	null   float64 // share of the base records that have no key
-	who    filler  // of the base; nil in a replay
-	sizes  filler  // nil if unknown
-	width  records // which columns there are, besides time and user
-	starts []int32 // first session key of each user; nil unless keys are sessions
+	users      *userSet
+	keys       *partition.KeyTable
+	hot        []resolvedHotKey
+	nullShare  float64       // share of the base records that have no key
+	userFiller filler        // draws users of the base traffic; nil in a replay
+	sizes      filler        // nil if unknown
+	layout     recordColumns // an optional column is non-nil if batches have it
+	starts     []int32       // first session key of each user; nil unless keys are sessions
 }
 
-// Open prepares the records that a random seed determines. It takes time and
-// memory in proportion to the users, except that with sessions as keys it counts
-// through the records once, since a table of the keys must be known before the
-// first. The error is a [*TrafficError].
+// Open returns the stream for a seed. Time and memory are linear in the number of users. With
+// session keys it also generates all records once, to build the key table. The error is a
+// [*TrafficError].
 func (t Traffic) Open(seed uint64) (*Stream, error) {
 	if err := t.Validate(); err != nil {
 		return nil, err
 	}
-	s := &scene{traffic: t, seed: seed, run: int64(t.Length())}
-	s.length = sliceLength(t.rate())
-	s.slices = (s.run-1)/s.length + 1
-	for _, step := range []func() error{s.findPeople, s.findGroups, s.findHot, s.nameKeys} {
+	s := &streamPlan{traffic: t, seed: seed, duration: int64(t.Length())}
+	s.sliceDuration = sliceLength(t.rate())
+	s.slices = (s.duration-1)/s.sliceDuration + 1
+	for _, step := range []func() error{s.initUsers, s.initGroups, s.findHot, s.buildKeys} {
 		if err := step(); err != nil {
 			return nil, trafficError(err)
 		}
@@ -65,7 +64,6 @@ func (t Traffic) Open(seed uint64) (*Stream, error) {
 	return s.stream(), nil
 }
 
-// trafficError makes a TrafficError of any other.
 func trafficError(err error) error {
 	if _, ok := err.(*TrafficError); ok {
 		return err
@@ -73,48 +71,48 @@ func trafficError(err error) error {
 	return &TrafficError{Field: "workload", Problem: err.Error(), Err: err}
 }
 
-// sliceLength returns the power of ten in ns that holds up to 100,000 records.
-// Hot keys do not count: without them the records of the others are the same.
+// sliceLength returns the largest power of ten, in ns, that holds at most 100,000 base records on
+// average. It ignores hot keys, so adding one does not change the other records.
 func sliceLength(rate float64) int64 {
 	power := math.Floor(math.Log10(1e5 * second / rate))
 	return int64(math.Pow(10, max(0, min(power, 18))))
 }
 
-func (s *scene) findPeople() (err error) {
+func (s *streamPlan) initUsers() (err error) {
 	t := s.traffic
-	s.null = t.NullShare
+	s.nullShare = t.NullShare
 	if t.Sizes != nil {
 		s.sizes = t.Sizes.filler()
 	}
-	law := t.Users.Distribution
+	dist := t.Users.Distribution
 	switch {
 	case t.Profile != nil:
 		var null float64
-		if s.people, null, err = profiled(t.Profile); err != nil {
+		if s.users, null, err = tableUsers(t.Profile); err != nil {
 			return err
 		}
-		s.null += (1 - s.null) * null
+		s.nullShare += (1 - s.nullShare) * null
 		if t.Sizes == nil {
 			s.sizes = sizesOfTable(t.Profile)
 		}
 	case t.Replay != nil:
-		s.people = replayedPeople(t.Replay)
+		s.users = traceUsers(t.Replay)
 		if t.Sizes == nil {
 			s.sizes = sizesOfTrace(t.Replay.Trace)
 		}
 		return nil
 	default:
-		law = t.Users.law()
-		s.people = synthetic(t.Users)
+		dist = t.Users.distribution()
+		s.users = syntheticUsers(t.Users)
 	}
-	s.who, err = s.people.who(law)
+	s.userFiller, err = s.users.newFiller(dist)
 	return err
 }
 
-func (s *scene) findGroups() (err error) {
-	t, p := s.traffic, s.people
+func (s *streamPlan) initGroups() (err error) {
+	t, p := s.traffic, s.users
 	if t.Tenants.Count > 0 {
-		p.tenants, p.roam = numbered(tenantPrefix, t.Tenants.Count), nil
+		p.tenants, p.multiTenant = numbered(tenantPrefix, t.Tenants.Count), nil
 		if p.tenant, err = assign(p.base, t.Tenants, s.generator(tenantStream)); err != nil {
 			return err
 		}
@@ -128,151 +126,147 @@ func (s *scene) findGroups() (err error) {
 	return nil
 }
 
-// generator returns one for what is drawn once a run.
-func (s *scene) generator(stream uint64) generator {
-	return generator(partition.DrawBase(s.seed, stream, 0))
+// generator returns a random source for values that are drawn once per run.
+func (s *streamPlan) generator(stream uint64) splitMix {
+	return splitMix(partition.DrawBase(s.seed, stream, 0))
 }
 
-// chooseColumns says which columns batches have.
-func (s *scene) chooseColumns() {
+func (s *streamPlan) chooseColumns() {
 	have := []int32{}
-	if s.null > 0 {
-		s.width.mask = have
+	if s.nullShare > 0 {
+		s.layout.mask = have
 	}
-	if s.people.tenants != nil {
-		s.width.tenant = have
+	if s.users.tenants != nil {
+		s.layout.tenant = have
 	}
 	if s.sizes != nil {
-		s.width.bytes = have
+		s.layout.bytes = have
 	}
 	if s.traffic.Producers > 1 {
-		s.width.source = have
+		s.layout.source = have
 	}
 }
 
-// stream returns a stream at the beginning.
-func (s *scene) stream() *Stream {
+func (s *streamPlan) stream() *Stream {
 	size := cmp.Or(s.traffic.BatchSize, DefaultBatchSize)
-	st := &Stream{scene: s, out: newRecords(size, s.width)}
+	st := &Stream{streamPlan: s, out: newRecords(size, s.layout)}
 	st.components = append(st.components, s.baseComponent())
 	for i, h := range s.hot {
 		st.components = append(st.components, s.hotComponent(i, h))
 	}
-	if key := s.traffic.key(); key == BySession || key == ByGroup || s.null > 0 {
+	if key := s.traffic.key(); key == BySession || key == ByGroup || s.nullShare > 0 {
 		st.key = make([]int32, size)
 	}
 	if s.starts != nil {
-		st.sessions = newSessionClock(s.traffic.Sessions, s.starts)
+		st.sessions = newSessionTracker(s.traffic.Sessions, s.starts)
 	}
 	return st
 }
 
-// component returns a component with the fillers of the columns there are.
-func (s *scene) component(seed uint64, null float64) *component {
-	c := &component{seed: seed, to: s.run}
-	if s.width.mask != nil {
+func (s *streamPlan) component(seed uint64, null float64) *component {
+	c := &component{seed: seed, to: s.duration}
+	if s.layout.mask != nil {
 		c.fillers[0] = nullShare(null)
 	}
-	if s.width.tenant != nil {
-		c.fillers[1] = s.people.tenant
+	if s.layout.tenant != nil {
+		c.fillers[1] = s.users.tenant
 	}
-	if s.width.bytes != nil {
+	if s.layout.bytes != nil {
 		c.fillers[2] = s.sizes
 	}
-	if s.width.source != nil {
-		c.fillers[3] = oneOf(s.traffic.Producers)
+	if s.layout.source != nil {
+		c.fillers[3] = uniformFiller(s.traffic.Producers)
 	}
 	return c
 }
 
-func (s *scene) baseComponent() *component {
-	c := s.component(s.seed, s.null)
+func (s *streamPlan) baseComponent() *component {
+	c := s.component(s.seed, s.nullShare)
 	if t := s.traffic.Replay; t != nil {
 		s.replay(c, t)
 	} else {
-		c.process = s.traffic.arrivals().base(s.traffic.Rate, s.run, s.seed)
-		c.who = s.who
+		c.process = s.traffic.arrivals().base(s.traffic.Rate, s.duration, s.seed)
+		c.userFiller = s.userFiller
 	}
 	if len(s.hot) > 0 {
-		c.buffer = newRecords(mergeSize, s.width)
+		c.buffer = newRecords(mergeSize, s.layout)
 	}
 	return c
 }
 
-// replay makes a component that of a replay.
-func (s *scene) replay(c *component, r *Replay) {
+// replay makes c read its records from the trace.
+func (s *streamPlan) replay(c *component, r *Replay) {
 	p := newReplayer(r)
-	c.process, c.who = p, replayed{p, r.Trace.key}
+	c.process, c.userFiller = p, traceFiller{p, r.Trace.key}
 	if s.traffic.Tenants.Count == 0 && r.Trace.tenant != nil {
-		c.fillers[1] = replayed{p, r.Trace.tenant}
+		c.fillers[1] = traceFiller{p, r.Trace.tenant}
 	}
 	if s.traffic.Sizes == nil && r.Trace.bytes != nil {
-		c.fillers[2] = replayed{p, r.Trace.bytes}
+		c.fillers[2] = traceFiller{p, r.Trace.bytes}
 	}
 }
 
-// mergeSize is how many records of a component are made at a time to be merged.
+// mergeSize is the number of records that each component buffers for merging.
 const mergeSize = 512
 
-func (s *scene) hotComponent(i int, h hotKey) *component {
+func (s *streamPlan) hotComponent(i int, h resolvedHotKey) *component {
 	c := s.component(partition.Draw(s.seed, extraStream, 0, i), 0)
 	c.process = s.traffic.arrivals().extra(h.Rate, h.From, h.To)
-	c.who, c.from, c.to, c.order = h.who, h.From, h.To, i+1
-	c.buffer = newRecords(mergeSize, s.width)
+	c.userFiller, c.from, c.to, c.order = h.userFiller, h.From, h.To, i+1
+	c.buffer = newRecords(mergeSize, s.layout)
 	return c
 }
 
-// From returns another stream of the same records, which begins with a slice: so
-// that several goroutines may go through them, or through parts of them, without
-// preparing them again. A stream whose keys are sessions can only begin with slice
-// 0, since what session a user is in depends on all records before.
+// From returns an independent stream of the same records that starts at the given time slice. It
+// fails if the slice is out of range. With session keys the slice must be 0, because sessions
+// depend on earlier records.
 func (s *Stream) From(slice int64) (*Stream, error) {
 	if slice < 0 || slice > s.slices {
-		return nil, fmt.Errorf("cannot begin with slice %d: the stream has %d", slice, s.slices)
+		return nil, fmt.Errorf("cannot start at slice %d: the stream has %d", slice, s.slices)
 	}
 	if slice > 0 && s.starts != nil {
-		return nil, fmt.Errorf("cannot begin with slice %d: sessions depend on the slices before it", slice)
+		return nil, fmt.Errorf("cannot start at slice %d: sessions depend on the slices before it", slice)
 	}
 	st := s.stream()
 	st.slice = slice
 	return st, nil
 }
 
-// Duration returns how long the run lasts, in ns.
-func (s *Stream) Duration() int64 { return s.run }
+// Duration returns the length of the run in ns.
+func (s *Stream) Duration() int64 { return s.duration }
 
-// Keys returns the keys that records may have. They have no counts: how many
-// records each has only the stream tells, and [Stream.Rates] how many to expect.
+// Keys returns all keys that may occur, without counts. See [Stream.Rates] for their expected
+// rates.
 func (s *Stream) Keys() *partition.KeyTable { return s.keys }
 
-// Tenants returns the names of the tenants, nil if there are none.
-func (s *Stream) Tenants() []string { return s.people.tenants }
+// Tenants returns the tenant names, or nil if the traffic has no tenants.
+func (s *Stream) Tenants() []string { return s.users.tenants }
 
-// Entities returns how many there are whose order matters, if that is not the
-// key's own, else 0.
+// Entities returns the number of users or tenants whose records must stay in order. It returns 0
+// if order is per key.
 func (s *Stream) Entities() int {
 	switch s.traffic.order() {
 	case ByUser:
-		return s.people.len()
+		return s.users.len()
 	case ByTenant:
-		return len(s.people.tenants)
+		return len(s.users.tenants)
 	}
 	return 0
 }
 
-// EntityName returns the name of one of them.
+// EntityName returns the name of entity i. It panics if [Stream.Entities] is 0.
 func (s *Stream) EntityName(i int) string {
 	switch s.traffic.order() {
 	case ByUser:
-		return s.people.name(i)
+		return s.users.name(i)
 	case ByTenant:
-		return s.people.tenants[i]
+		return s.users.tenants[i]
 	}
-	panic(fmt.Sprintf("entity %d of a stream whose entities are its keys", i))
+	panic(fmt.Sprintf("entity %d requested, but the stream is ordered by key", i))
 }
 
-// Next sets b to the next records and returns false if there are none. The
-// columns are the stream's: they hold until the next call.
+// Next stores the next records in b and returns false at the end. The columns are valid until the
+// next call.
 func (s *Stream) Next(b *partition.Batch) bool {
 	r, ok := s.next()
 	if !ok {
@@ -290,8 +284,7 @@ func (s *Stream) Next(b *partition.Batch) bool {
 	return true
 }
 
-// next returns the next records, which begin with record s.first of the slice.
-func (s *Stream) next() (records, bool) {
+func (s *Stream) next() (recordColumns, bool) {
 	for s.slice < s.slices {
 		if !s.open {
 			s.openSlice()
@@ -304,13 +297,12 @@ func (s *Stream) next() (records, bool) {
 		s.open = false
 		s.slice++
 	}
-	return records{}, false
+	return recordColumns{}, false
 }
 
-// openSlice opens the components that have records in the slice.
 func (s *Stream) openSlice() {
-	start := s.slice * s.length
-	end := min(start+s.length, s.run)
+	start := s.slice * s.sliceDuration
+	end := min(start+s.sliceDuration, s.duration)
 	s.active = s.active[:0]
 	for _, c := range s.components {
 		if c.from < end && c.to > start {
@@ -331,15 +323,14 @@ func (s *Stream) fill() int {
 	return s.active[0].fill(&s.out)
 }
 
-// keysOf returns the column of keys.
-func (s *Stream) keysOf(r records) []int32 {
+func (s *Stream) keysOf(r recordColumns) []int32 {
 	key := r.user
 	switch s.traffic.key() {
 	case ByTenant:
 		key = r.tenant
 	case ByGroup:
 		key = s.key[:len(r.user)]
-		s.people.group.fillKnown(key, r.user)
+		s.users.group.fillKnown(key, r.user)
 	case BySession:
 		key = s.key[:len(r.user)]
 		s.sessions.fill(key, r.user, r.time)
@@ -354,8 +345,8 @@ func (s *Stream) keysOf(r records) []int32 {
 	return masked
 }
 
-// fillKnown sets the group of each user, and no key for nobody.
-func (g groupOf) fillKnown(column, users []int32) {
+// fillKnown sets each record's group. Records without a user get the null key.
+func (g membership) fillKnown(column, users []int32) {
 	for i, u := range users {
 		if u < 0 {
 			column[i] = partition.NullKey

@@ -9,11 +9,11 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// BenchmarkStream makes records of a million users under Zipf's law.
+// BenchmarkStream generates records for a million Zipf-distributed users.
 //
-//	ns/record  with Poisson arrivals and keys
-//	x-alias    drawing the users alone, by Alias.DrawBatch
-//	x-…        other arrivals, or one column more
+//	ns/record  Poisson arrivals and keys
+//	x-alias    relative time for drawing users only
+//	x-…        relative time with other arrivals or one more column
 func BenchmarkStream(b *testing.B) {
 	const records = 5 * DefaultBatchSize
 	users := Population{1_000_000, Zipf{1.05}}
@@ -26,11 +26,11 @@ func BenchmarkStream(b *testing.B) {
 		b.Fatal(err)
 	}
 	keys := make([]int32, DefaultBatchSize)
-	random := stream(1, 2, 3)
-	shared := filler(anyOf{alias})
-	rivals := []rival{{}, {unit: "x-alias", pass: func() {
+	random := newPCG(1, 2, 3)
+	shared := filler(aliasFiller{alias})
+	variants := []variant{{}, {unit: "x-alias", pass: func() {
 		for n := 0; n < records; n += len(keys) {
-			anyOf{alias}.fill(keys, nil, random.Uint64(), 0)
+			aliasFiller{alias}.fill(keys, nil, random.Uint64(), 0)
 		}
 	}}}
 	for _, c := range []struct {
@@ -38,7 +38,7 @@ func BenchmarkStream(b *testing.B) {
 		change func(*Traffic)
 	}{
 		{"", func(*Traffic) {}},
-		// Those with large tables of their own come first: they drive the users' out of the cache.
+		// Cases with large tables run first, because they evict the alias table from the cache.
 		{"x-sessions", func(t *Traffic) {
 			t.Key, t.Sessions, t.Duration = BySession, Sessions{Duration: 10 * time.Minute}, time.Minute
 		}},
@@ -55,9 +55,9 @@ func BenchmarkStream(b *testing.B) {
 	} {
 		t := Traffic{Rate: 50_000, Duration: time.Hour, Users: users}
 		c.change(&t)
-		s := openTraffic(b, t, uint64(len(rivals))) // of other users than its rivals have just looked up
-		s.components[0].who = shared                // one table, so that its copies do not drive each other out of the cache
-		r := rival{unit: c.unit, pass: func() {
+		s := openTraffic(b, t, uint64(len(variants))) // A new seed avoids users that are still cached.
+		s.components[0].userFiller = shared           // Separate tables would compete for the cache.
+		r := variant{unit: c.unit, pass: func() {
 			var batch partition.Batch
 			for n := 0; n < records; n += batch.Len() {
 				if !s.Next(&batch) {
@@ -66,15 +66,14 @@ func BenchmarkStream(b *testing.B) {
 			}
 		}}
 		if c.unit == "" {
-			rivals[0] = r
+			variants[0] = r
 		} else {
-			rivals = append(rivals, r)
+			variants = append(variants, r)
 		}
 	}
-	takeTurns(b, records, "record", rivals...)
+	compareVariants(b, records, "record", variants...)
 }
 
-// BenchmarkReplay reports the time for a record of a trace.
 func BenchmarkReplay(b *testing.B) {
 	tracer := NewTraceBuilder()
 	for i := range 1_000_000 {
@@ -88,7 +87,7 @@ func BenchmarkReplay(b *testing.B) {
 	}
 	s := openTraffic(b, Traffic{Replay: &Replay{Trace: trace, Speed: 10}}, 1)
 	records := 0
-	takeTurns(b, 100_000, "record", rival{pass: func() {
+	compareVariants(b, 100_000, "record", variant{pass: func() {
 		var batch partition.Batch
 		for n := 0; n < 100_000; n += batch.Len() {
 			if !s.Next(&batch) {

@@ -17,8 +17,8 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A flow is all that a stream makes, in one piece.
-type flow struct {
+// A recording holds all records of a stream.
+type recording struct {
 	*Stream
 	partition.Batch
 	slice []int64
@@ -34,15 +34,14 @@ func openTraffic(t testing.TB, traffic Traffic, seed uint64) *Stream {
 	return s
 }
 
-// flowOf collects all records.
-func flowOf(t testing.TB, traffic Traffic, seed uint64) *flow {
+func recordTraffic(t testing.TB, traffic Traffic, seed uint64) *recording {
 	t.Helper()
 	return drain(t, openTraffic(t, traffic, seed))
 }
 
-func drain(t testing.TB, s *Stream) *flow {
+func drain(t testing.TB, s *Stream) *recording {
 	t.Helper()
-	f := &flow{Stream: s}
+	f := &recording{Stream: s}
 	var b partition.Batch
 	for s.Next(&b) {
 		if b.Len() == 0 {
@@ -68,8 +67,8 @@ func drain(t testing.TB, s *Stream) *flow {
 	return f
 }
 
-// check holds for every stream.
-func (f *flow) check(t testing.TB) {
+// check verifies the invariants of every stream.
+func (f *recording) check(t testing.TB) {
 	t.Helper()
 	keys, entities, tenants := f.Keys().Len(), f.Stream.Entities(), len(f.Tenants())
 	for i, at := range f.Time {
@@ -78,8 +77,8 @@ func (f *flow) check(t testing.TB) {
 			t.Fatalf("record %d at %d in a run of %d", i, at, f.Duration())
 		case i > 0 && at < f.Time[i-1]:
 			t.Fatalf("record %d at %d, after one at %d", i, at, f.Time[i-1])
-		case at/f.length != f.slice[i]:
-			t.Fatalf("record %d at %d is in slice %d of %d ns", i, at, f.slice[i], f.length)
+		case at/f.sliceDuration != f.slice[i]:
+			t.Fatalf("record %d at %d is in slice %d of %d ns", i, at, f.slice[i], f.sliceDuration)
 		case f.index[i] != 0 && f.index[i] != f.index[i-1]+1, f.index[i] == 0 && i > 0 && f.slice[i] == f.slice[i-1]:
 			t.Fatalf("record %d has index %d in slice %d", i, f.index[i], f.slice[i])
 		case f.Key[i] < -1 || int(f.Key[i]) >= keys:
@@ -93,22 +92,21 @@ func (f *flow) check(t testing.TB) {
 		}
 		if f.Key[i] >= 0 {
 			if tenant, ok := f.TenantOf(int(f.Key[i])); ok && tenant != f.Tenant[i] {
-				t.Fatalf("record %d of key %d has tenant %d, all of the key should have %d", i, f.Key[i], f.Tenant[i], tenant)
+				t.Fatalf("record %d of key %d has tenant %d, want %d", i, f.Key[i], f.Tenant[i], tenant)
 			}
 		}
 	}
 	if len(f.Time) > 0 && (f.Entity == nil) != (entities == 0) {
-		t.Fatalf("%d entities, the column is there: %v", entities, f.Entity != nil)
+		t.Fatalf("%d entities, entity column present: %v", entities, f.Entity != nil)
 	}
 }
 
-// columns returns all that is said of the records.
-func (f *flow) columns() []any {
+func (f *recording) columns() []any {
 	return []any{f.slice, f.index, f.Time, f.Key, f.Entity, f.Tenant, f.Bytes, f.Source}
 }
 
-// sum is a checksum of it.
-func (f *flow) sum() string {
+// sum returns a checksum of all columns.
+func (f *recording) sum() string {
 	sum := uint64(0)
 	for _, column := range [][]int64{f.slice, f.Time} {
 		for _, x := range column {
@@ -128,7 +126,7 @@ func (f *flow) sum() string {
 }
 
 // names returns the key names of the records, joined.
-func (f *flow) names(n int) string {
+func (f *recording) names(n int) string {
 	var names []string
 	for _, k := range f.Key[:min(n, len(f.Key))] {
 		if k < 0 {
@@ -151,13 +149,12 @@ func countBy(column []int32, n int) []int64 {
 
 var plainTraffic = Traffic{Duration: 20 * time.Second, Rate: 2000, Users: Population{1000, Zipf{1.05}}}
 
-// drawTraffic draws parameters, with all that makes a difference.
 func drawTraffic(r *rapid.T) Traffic {
 	t := Traffic{
 		Duration: time.Duration(rapid.Int64Range(1, 3e9).Draw(r, "duration")),
 		Rate:     rapid.Float64Range(1, 3000).Draw(r, "rate"),
 		Arrivals: rapid.SampledFrom([]Arrivals{nil, Poisson{}, Constant{}, Bursts{0.3, 100 * time.Millisecond, false}, Bursts{0.1, 300 * time.Millisecond, true}, Diurnal{1, time.Second, 0}}).Draw(r, "arrivals"),
-		Users:    Population{rapid.IntRange(1, 50).Draw(r, "users"), rapid.SampledFrom([]Distribution{nil, Zipf{1.05}, HotSet{20, 80}}).Draw(r, "law")},
+		Users:    Population{rapid.IntRange(1, 50).Draw(r, "users"), rapid.SampledFrom([]Distribution{nil, Zipf{1.05}, HotSet{20, 80}}).Draw(r, "distribution")},
 		Tenants:  Population{rapid.IntRange(1, 60).Draw(r, "tenants"), Zipf{1.2}},
 		Groups:   Population{rapid.IntRange(1, 5).Draw(r, "groups"), nil},
 		Key:      rapid.SampledFrom([]Scope{"", ByUser, BySession, ByTenant, ByTenantUser, ByGroup}).Draw(r, "key"),
@@ -181,22 +178,21 @@ func drawTraffic(r *rapid.T) Traffic {
 	return t
 }
 
-// TestBatchSize: where batches are cut changes no record.
+// TestBatchSize checks that the batch size does not affect the records.
 func TestBatchSize(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		traffic := drawTraffic(r)
 		seed := rapid.Uint64().Draw(r, "seed")
-		want := flowOf(t, traffic, seed)
+		want := recordTraffic(t, traffic, seed)
 		want.check(t)
 		traffic.BatchSize = rapid.SampledFrom([]int{1, 2, 7, 100, 511, 513, 1 << 16}).Draw(r, "batchSize")
-		if diff := cmp.Diff(want.columns(), flowOf(t, traffic, seed).columns()); diff != "" {
+		if diff := cmp.Diff(want.columns(), recordTraffic(t, traffic, seed).columns()); diff != "" {
 			r.Fatalf("batches of %d differ (-4096 +it):\n%s", traffic.BatchSize, diff)
 		}
 	})
 }
 
-// TestFrom: a stream that begins with a slice has the records that the whole one
-// has from there on.
+// TestFrom checks that starting at a later slice gives a suffix of the full stream.
 func TestFrom(t *testing.T) {
 	traffic := plainTraffic
 	traffic.Duration, traffic.Rate, traffic.Producers, traffic.NullShare = 11*time.Second, 10_001, 3, 0.2
@@ -216,7 +212,7 @@ func TestFrom(t *testing.T) {
 			}
 			got := drain(t, later)
 			at, _ := slices.BinarySearch(all.slice, slice)
-			want := &flow{Batch: partition.Batch{Time: all.Time[at:], Key: all.Key[at:], Source: all.Source[at:]}, slice: all.slice[at:], index: all.index[at:]}
+			want := &recording{Batch: partition.Batch{Time: all.Time[at:], Key: all.Key[at:], Source: all.Source[at:]}, slice: all.slice[at:], index: all.index[at:]}
 			if len(got.Time) != len(want.Time) || len(got.Time) > 0 && got.sum() != want.sum() {
 				t.Errorf("%v: from slice %d on records differ", a, slice)
 			}
@@ -239,8 +235,7 @@ func TestFrom(t *testing.T) {
 	}
 }
 
-// TestFromTogether goes through parts of a stream at the same time.
-func TestFromTogether(t *testing.T) {
+func TestFromConcurrently(t *testing.T) {
 	traffic := plainTraffic
 	traffic.Duration, traffic.Rate, traffic.Tenants = 8*time.Second, 10_001, Population{10, Zipf{1}}
 	traffic.Sizes, traffic.Hot = Quantiles{{0, 1}, {1, 100}}, []HotKey{{"tenant-2", 500, 0, 0}}
@@ -266,7 +261,7 @@ func TestFromTogether(t *testing.T) {
 	}
 }
 
-// TestStreamGolden holds the records still: a seed means the same in every version.
+// TestStreamGolden pins the records for a seed, which must not change between versions.
 func TestStreamGolden(t *testing.T) {
 	traffic := Traffic{
 		Duration: 2 * time.Second, Rate: 1000, Users: Population{1000, Zipf{1.05}}, Tenants: Population{20, Zipf{1.2}}, Groups: Population{5, Zipf{1}},
@@ -293,32 +288,32 @@ func TestStreamGolden(t *testing.T) {
 	} {
 		traffic := traffic
 		c.change(&traffic)
-		f := flowOf(t, traffic, 42)
+		f := recordTraffic(t, traffic, 42)
 		f.check(t)
 		if names, sum := f.names(6), f.sum(); names != c.names || sum != c.sum {
 			t.Errorf("%s: %q, %q", c.name, names, sum)
 		}
-		if f.sum() == flowOf(t, traffic, 43).sum() {
-			t.Errorf("%s: another seed draws the same", c.name)
+		if f.sum() == recordTraffic(t, traffic, 43).sum() {
+			t.Errorf("%s: a different seed gives the same result", c.name)
 		}
 	}
 }
 
-// TestHotLeavesBase: a hot key adds records and changes none.
-func TestHotLeavesBase(t *testing.T) {
+// TestHotKeyPreservesBase checks that adding a hot key does not change the other records.
+func TestHotKeyPreservesBase(t *testing.T) {
 	traffic := plainTraffic
 	traffic.Producers, traffic.Sizes, traffic.NullShare, traffic.Tenants = 4, UniformSizes{1, 1000}, 0.05, Population{10, Zipf{1}}
 	for _, a := range []Arrivals{Poisson{}, Constant{}, Bursts{0.5, time.Second, false}} {
 		traffic.Arrivals, traffic.Hot = a, nil
-		base := flowOf(t, traffic, 5)
+		base := recordTraffic(t, traffic, 5)
 		traffic.Hot = []HotKey{{"bot", 500, 2 * time.Second, 5 * time.Second}, {"bot", 20_000, 3 * time.Second, 4 * time.Second}}
-		hot := flowOf(t, traffic, 5)
+		hot := recordTraffic(t, traffic, 5)
 		hot.check(t)
 		bot := int32(1000)
 		if name := string(hot.Keys().Key(int(bot))); name != "bot" {
 			t.Fatalf("key 1000 is %q", name)
 		}
-		var rest flow
+		var rest recording
 		for i, k := range hot.Key {
 			if k != bot {
 				rest.Time, rest.Key, rest.Tenant = append(rest.Time, hot.Time[i]), append(rest.Key, k), append(rest.Tenant, hot.Tenant[i])
@@ -326,7 +321,7 @@ func TestHotLeavesBase(t *testing.T) {
 			}
 		}
 		if base.slice, base.index = nil, nil; base.sum() != rest.sum() {
-			t.Errorf("%v: %d records without the hot ones, %d if there are none", a, len(rest.Time), len(base.Time))
+			t.Errorf("%v: %d base records with hot keys, want %d", a, len(rest.Time), len(base.Time))
 		}
 		if (a == Constant{}) && len(hot.Time)-len(base.Time) != 1500+20_000 {
 			t.Errorf("%d hot records", len(hot.Time)-len(base.Time))
@@ -334,8 +329,8 @@ func TestHotLeavesBase(t *testing.T) {
 	}
 }
 
-// TestHotCounts counts the records of hot keys in windows. The counter-example is a
-// twentieth more.
+// TestHotCounts counts hot-key records inside and outside their windows. It must reject a 5%
+// error.
 func TestHotCounts(t *testing.T) {
 	traffic := plainTraffic
 	traffic.Hot = []HotKey{
@@ -343,7 +338,7 @@ func TestHotCounts(t *testing.T) {
 		{"user-900", 8000, 5 * time.Second, 15 * time.Second},
 		{"bot", 4000, 0, 0},
 	}
-	f := flowOf(t, traffic, 6)
+	f := recordTraffic(t, traffic, 6)
 	f.check(t)
 	share := zipfWeights(t, 1.05, 1000)
 	for i, key := range []int32{0, 900, 1000} {
@@ -376,20 +371,20 @@ func TestHotCounts(t *testing.T) {
 	}
 }
 
-// TestHotGroups: a hot tenant has more of its users' records, in proportion.
+// TestHotGroups checks that the users of a hot tenant share its records by weight.
 func TestHotGroups(t *testing.T) {
 	traffic := plainTraffic
 	traffic.Users = Population{40, Zipf{1}}
 	traffic.Tenants, traffic.Key, traffic.Order = Population{4, nil}, ByTenant, ByUser
 	traffic.Hot = []HotKey{{"tenant-2", 50_000, 0, 0}, {"whale", 1000, 0, 0}, {"user-0", 2000, 0, 0}}
-	f := flowOf(t, traffic, 7)
+	f := recordTraffic(t, traffic, 7)
 	f.check(t)
 	if f.Keys().Len() != 5 || f.Stream.Entities() != 41 || f.EntityName(40) != "whale" || f.EntityName(3) != "user-3" || string(f.Keys().Key(4)) != "whale" {
 		t.Fatalf("%d keys, %d entities", f.Keys().Len(), f.Stream.Entities())
 	}
 	share := zipfWeights(t, 1, 40)
-	of := f.people.tenant
-	weights, wrong := make([]float64, 41), make([]float64, 41)
+	of := f.users.tenant
+	weights, control := make([]float64, 41), make([]float64, 41)
 	inTenant := 0.
 	for u, w := range share {
 		if of[u] == 2 {
@@ -404,9 +399,9 @@ func TestHotGroups(t *testing.T) {
 	}
 	weights[0] += 2000
 	weights[40] = 1000
-	copy(wrong, weights)
-	wrong[40] = 1100
-	wantFit(t, "entities", countBy(f.Entity, 41), weights, wrong)
+	copy(control, weights)
+	control[40] = 1100
+	wantFit(t, "entities", countBy(f.Entity, 41), weights, control)
 	for i, k := range f.Key {
 		if k != of[f.Entity[i]] {
 			t.Fatalf("record %d of %s has key %d, its tenant is %d", i, f.EntityName(int(f.Entity[i])), k, of[f.Entity[i]])
@@ -417,47 +412,45 @@ func TestHotGroups(t *testing.T) {
 	}
 }
 
-// TestHotTenantWithoutUsers gives a tenant that has no users one.
 func TestHotTenantWithoutUsers(t *testing.T) {
 	traffic := plainTraffic
 	traffic.Users = Population{3, nil}
 	traffic.Tenants, traffic.Key = Population{10, nil}, ByTenant
 	traffic.Hot = []HotKey{{"tenant-9", 100, 0, 0}}
-	f := flowOf(t, traffic, 7)
+	f := recordTraffic(t, traffic, 7)
 	f.check(t)
 	if n := countBy(f.Key, 10)[9]; !fitMean(int(n), 2000) {
 		t.Errorf("%d records", n)
 	}
 }
 
-// TestUsersFit counts records by user.
 func TestUsersFit(t *testing.T) {
 	traffic := plainTraffic
 	traffic.Rate = 30_000
-	for _, law := range []Distribution{Zipf{1.05}, nil} {
-		traffic.Users.Distribution = law
-		weights, wrong := ones(1000), ones(1000)
+	for _, dist := range []Distribution{Zipf{1.05}, nil} {
+		traffic.Users.Distribution = dist
+		weights, control := ones(1000), ones(1000)
 		for i := range 300 {
-			wrong[i] = 1.06
+			control[i] = 1.06
 		}
-		if law != nil {
-			weights, wrong = zipfWeights(t, 1.05, 1000), zipfWeights(t, 1.07, 1000)
+		if dist != nil {
+			weights, control = zipfWeights(t, 1.05, 1000), zipfWeights(t, 1.07, 1000)
 		}
-		f := flowOf(t, traffic, 8)
-		wantFit(t, fmt.Sprint(law), countBy(f.Key, 1000), weights, wrong)
+		f := recordTraffic(t, traffic, 8)
+		wantFit(t, fmt.Sprint(dist), countBy(f.Key, 1000), weights, control)
 	}
 }
 
-// TestColumnsFit checks what is drawn for each record, and that it has nothing to
-// do with the key.
+// TestColumnsFit checks that null keys, producers and sizes have the right distributions and are
+// independent.
 func TestColumnsFit(t *testing.T) {
 	traffic := plainTraffic
 	traffic.Rate, traffic.Users.Count = 25_000, 10
 	traffic.NullShare, traffic.Producers, traffic.Sizes = 0.3, 5, UniformSizes{11, 20}
-	f := flowOf(t, traffic, 10)
+	f := recordTraffic(t, traffic, 10)
 	f.check(t)
 	null := make([]int64, 2)
-	joint := make([]int64, 500) // of source and size, key present or not, and who
+	joint := make([]int64, 500) // by producer, size, null key and time
 	for i, k := range f.Key {
 		absent := 0
 		if k < 0 {
@@ -467,42 +460,41 @@ func TestColumnsFit(t *testing.T) {
 		joint[int(f.Source[i])*100+int(f.Bytes[i]-11)*10+absent*5+int(f.Time[i]%5)]++
 	}
 	wantFit(t, "null", null, []float64{0.7, 0.3}, []float64{0.695, 0.305})
-	weights, wrong := make([]float64, 500), make([]float64, 500)
+	weights, control := make([]float64, 500), make([]float64, 500)
 	for i := range weights {
 		weights[i] = 0.7
 		if i%10 >= 5 {
 			weights[i] = 0.3
 		}
-		wrong[i] = weights[i]
+		control[i] = weights[i]
 		if i < 100 {
-			wrong[i] *= 1.1 // the first source
+			control[i] *= 1.1 // the first source
 		}
 	}
-	wantFit(t, "sources, sizes and nulls", joint, weights, wrong)
+	wantFit(t, "sources, sizes and nulls", joint, weights, control)
 
-	// Keys of what is left are as unequal as before.
+	// Null keys must not change the distribution of the other keys.
 	known := slices.DeleteFunc(slices.Clone(f.Key), func(k int32) bool { return k < 0 })
 	wantFit(t, "keys", countBy(known, 10), zipfWeights(t, 1.05, 10), zipfWeights(t, 1.07, 10))
 	traffic.NullShare = 1
-	if f := flowOf(t, traffic, 10); slices.Max(f.Key) != -1 {
+	if f := recordTraffic(t, traffic, 10); slices.Max(f.Key) != -1 {
 		t.Error("a record with a key at a null share of 1")
 	}
 }
 
-// TestTenants: each has its share of the users to the nearest whole number, and
-// which users that are has nothing to do with their rank.
+// TestTenants checks tenant sizes, and that membership is independent of a user's rank.
 func TestTenants(t *testing.T) {
 	traffic := plainTraffic
 	traffic.Users.Count, traffic.Tenants = 10_000, Population{50, Zipf{1.2}}
 	weights := zipfWeights(t, 1.2, 50)
-	want, err := Expected(weights, 10_000)
+	want, err := apportion(weights, 10_000)
 	if err != nil {
 		t.Fatal(err)
 	}
 	top := make([]int64, 50)
-	pairs := make([]int64, 9) // of neighbours: first tenant, second, another
+	pairs := make([]int64, 9) // tenants of adjacent users, classed as 0, 1 or other
 	for seed := range uint64(40) {
-		of := openTraffic(t, traffic, seed).people.tenant
+		of := openTraffic(t, traffic, seed).users.tenant
 		if got := countBy(of, 50); !slices.Equal(got, want) {
 			t.Fatalf("seed %d: %d, want %d", seed, got, want)
 		}
@@ -515,31 +507,31 @@ func TestTenants(t *testing.T) {
 	}
 	wantFit(t, "tenants of the top tenth", top, weights, zipfWeights(t, 1.3, 50))
 	three := []float64{weights[0], weights[1], 1 - weights[0] - weights[1]}
-	var both, wrong [9]float64
+	var both, control [9]float64
 	for i := range both {
 		both[i] = three[i/3] * three[i%3]
-		wrong[i] = both[i]
+		control[i] = both[i]
 	}
-	wrong[0] *= 1.2
-	wantFit(t, "tenants of neighbours", pairs, both[:], wrong[:])
+	control[0] *= 1.2
+	wantFit(t, "tenants of neighbours", pairs, both[:], control[:])
 
 	traffic.Key = ByTenantUser
 	s := openTraffic(t, traffic, 1)
 	for _, u := range []int{0, 77, 9999} {
-		if got, want := string(s.Keys().Key(u)), fmt.Sprintf("tenant-%d/user-%d", s.people.tenant[u], u); got != want || s.Keys().Tenant(u) != want[:strings.IndexByte(want, '/')] {
+		if got, want := string(s.Keys().Key(u)), fmt.Sprintf("tenant-%d/user-%d", s.users.tenant[u], u); got != want || s.Keys().Tenant(u) != want[:strings.IndexByte(want, '/')] {
 			t.Errorf("key %d is %q of %q, want %q", u, got, s.Keys().Tenant(u), want)
 		}
 	}
 	if s.Entities() != 0 {
-		t.Error("tenant+user keys have the order of users by themselves")
+		t.Error("tenant+user keys must not need separate ordering entities")
 	}
 }
 
-// TestGroups: keys are countries, order is per user.
+// TestGroups keys records by country and orders them by user.
 func TestGroups(t *testing.T) {
 	traffic := plainTraffic
 	traffic.Groups, traffic.Key, traffic.Order = Population{5, Zipf{1}}, ByGroup, ByUser
-	f := flowOf(t, traffic, 11)
+	f := recordTraffic(t, traffic, 11)
 	f.check(t)
 	if f.Keys().Len() != 5 || string(f.Keys().Key(4)) != "country-4" || f.Stream.Entities() != 1000 {
 		t.Fatalf("%d keys, %d entities", f.Keys().Len(), f.Stream.Entities())
@@ -557,14 +549,13 @@ func TestGroups(t *testing.T) {
 	}
 }
 
-// TestSessions follows each user through their sessions.
 func TestSessions(t *testing.T) {
 	traffic := plainTraffic
 	traffic.Key, traffic.NullShare = BySession, 0.1
 	traffic.Hot = []HotKey{{"user-5", 300, time.Second, 9 * time.Second}, {"bot", 50, 0, 0}}
 	for _, c := range []Sessions{{Records: 7}, {Duration: time.Second}, {Records: 1}} {
 		traffic.Sessions = c
-		f := flowOf(t, traffic, 12)
+		f := recordTraffic(t, traffic, 12)
 		f.check(t)
 		if f.Stream.Entities() != 1001 || f.EntityName(1000) != "bot" {
 			t.Fatalf("%d entities", f.Stream.Entities())
@@ -603,7 +594,7 @@ func TestSessions(t *testing.T) {
 	}
 }
 
-// TestOrder says when there are entities.
+// TestOrder checks the number of ordering entities for each key and order scope.
 func TestOrder(t *testing.T) {
 	traffic := plainTraffic
 	traffic.Tenants, traffic.Groups = Population{10, nil}, Population{3, nil}
@@ -618,7 +609,7 @@ func TestOrder(t *testing.T) {
 		if c.key == BySession {
 			traffic.Sessions.Records = 5
 		}
-		f := flowOf(t, traffic, 1)
+		f := recordTraffic(t, traffic, 1)
 		f.check(t)
 		if f.Stream.Entities() != c.entities {
 			t.Errorf("key %q, order %q: %d entities, want %d", c.key, c.order, f.Stream.Entities(), c.entities)
@@ -642,7 +633,7 @@ func TestProfileTraffic(t *testing.T) {
 	}
 	table.SetTenants([]string{"acme", "zorg"})
 	traffic := Traffic{Duration: 10 * time.Second, Rate: 20_000, Profile: table, NullShare: 0.5}
-	f := flowOf(t, traffic, 3)
+	f := recordTraffic(t, traffic, 3)
 	f.check(t)
 	if got := strings.Join(content(f.Keys()), ", "); got != `"a" 0 0 acme, "b" 0 0 zorg, "never" 0 0 zorg` && got != `"a" 0 0, "b" 0 0, "never" 0 0` {
 		t.Errorf("keys %s", got)
@@ -664,7 +655,7 @@ func TestProfileTraffic(t *testing.T) {
 	wantFit(t, "keys", counts, []float64{1 - keyed, keyed * 5 / 7, keyed * 2 / 7, 0}, []float64{0.66, 0.24, 0.1, 0})
 	for k, mean := range []float64{100, 10.5} {
 		if got := bytes[k] / users[k]; math.Abs(got-mean) > 5*0.5/math.Sqrt(users[k]) || math.Abs(got-mean*1.01) < 0.05 {
-			t.Errorf("key %d has %g bytes a record, want %g", k, got, mean)
+			t.Errorf("key %d has %g bytes per record, want %g", k, got, mean)
 		}
 	}
 	if diff := cmp.Diff([]float64{20_000 * keyed * 5 / 7, 20_000 * keyed * 2 / 7, 0}, f.Rates().Base, near); diff != "" {
@@ -679,14 +670,14 @@ func TestProfileTraffic(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, err := Traffic{Duration: time.Second, Rate: 1, Profile: table}.Open(1)
-		if wrong := new(TrafficError); !errors.As(err, &wrong) || wrong.Field != "profile" {
+		if trafficErr := new(TrafficError); !errors.As(err, &trafficErr) || trafficErr.Field != "profile" {
 			t.Errorf("error %v", err)
 		}
 	}
 }
 
-// TestHiddenProfile: hidden keys stay hidden, and keep the names shown of them.
-func TestHiddenProfile(t *testing.T) {
+// TestRedactedProfile checks that keys stay redacted and keep their pseudonyms.
+func TestRedactedProfile(t *testing.T) {
 	java, err := partition.HashNamed("java", partition.Raw)
 	if err != nil {
 		t.Fatal(err)
@@ -704,23 +695,23 @@ func TestHiddenProfile(t *testing.T) {
 	}
 	table.Hide(hidden)
 	traffic := Traffic{Duration: time.Second, Rate: 1000, Profile: table, Groups: Population{2, nil}}
-	f := flowOf(t, traffic, 1)
+	f := recordTraffic(t, traffic, 1)
 	f.check(t)
 	h := f.Keys().Hidden()
 	if h == nil || f.Keys().Len() != 2 || h.Names[1] != "k-2" || string(f.Keys().Key(1)) != string(table.Key(2)) {
 		t.Errorf("%d keys, hidden %+v", f.Keys().Len(), h)
 	}
 	traffic.Key, traffic.Order = ByGroup, ByUser
-	f = flowOf(t, traffic, 1)
+	f = recordTraffic(t, traffic, 1)
 	if f.Keys().Hidden() != nil || f.EntityName(1) != "k-2" || f.EntityName(0) != fmt.Sprintf("%x", table.Key(0)) {
 		t.Errorf("entities %q and %q", f.EntityName(0), f.EntityName(1))
 	}
 	traffic.Key, traffic.Order, traffic.Sessions = BySession, "", Sessions{Records: 1}
-	if err := traffic.Validate(); err == nil || !strings.HasPrefix(err.Error(), "key: the names of users are hidden") {
+	if err := traffic.Validate(); err == nil || !strings.HasPrefix(err.Error(), "key: the profile is redacted") {
 		t.Error(err)
 	}
 	traffic.Key, traffic.Sessions, traffic.Hot = "", Sessions{}, []HotKey{{"a", 1, 0, 0}}
-	if err := traffic.Validate(); err == nil || !strings.HasPrefix(err.Error(), "hot[0].key: the keys of the profile are hidden") {
+	if err := traffic.Validate(); err == nil || !strings.HasPrefix(err.Error(), "hot[0].key: the profile is redacted") {
 		t.Error(err)
 	}
 }
@@ -728,8 +719,7 @@ func TestHiddenProfile(t *testing.T) {
 // near compares numbers up to rounding.
 var near = cmp.Comparer(func(a, b float64) bool { return math.Abs(a-b) <= 1e-12*math.Max(math.Abs(a), math.Abs(b)) })
 
-// TestSizesFit compares quantiles of sizes with those of the law. The
-// counter-examples have a median or deviation that is 2 % off.
+// TestSizesFit must reject a 2% error in the median or standard deviation.
 func TestSizesFit(t *testing.T) {
 	const n = 200_000
 	logNormal := func(median, sigma float64) func(float64) float64 {
@@ -751,8 +741,8 @@ func TestSizesFit(t *testing.T) {
 	}
 	for _, c := range []struct {
 		Sizes
-		cdf, wrong func(float64) float64
-		edges      []float64
+		cdf, control func(float64) float64
+		edges        []float64
 	}{
 		{LogNormalSizes{Median: 5000, Sigma: 1.2}, logNormal(5000, 1.2), logNormal(5100, 1.2), []float64{300, 1000, 2000, 4000, 5000, 8000, 12_000, 30_000, 100_000}},
 		{LogNormalSizes{Median: 5000, Sigma: 1.2}, logNormal(5000, 1.2), logNormal(5000, 1.225), []float64{300, 1000, 2000, 4000, 5000, 8000, 12_000, 30_000, 100_000}},
@@ -762,7 +752,7 @@ func TestSizesFit(t *testing.T) {
 		c.filler().fill(column[:n/3], nil, partition.DrawBase(1, sizeStream, 0), 0)
 		c.filler().fill(column[n/3:], nil, partition.DrawBase(1, sizeStream, 0), n/3)
 		counts := make([]int64, len(c.edges)+1)
-		weights, wrong := make([]float64, len(counts)), make([]float64, len(counts))
+		weights, control := make([]float64, len(counts)), make([]float64, len(counts))
 		for _, size := range column {
 			at, _ := slices.BinarySearch(c.edges, float64(size)+0.5)
 			counts[at]++
@@ -775,9 +765,9 @@ func TestSizesFit(t *testing.T) {
 			if i < len(c.edges) {
 				high = c.edges[i] - 0.5
 			}
-			weights[i], wrong[i] = c.cdf(high)-c.cdf(max(low, 0)), c.wrong(high)-c.wrong(max(low, 0))
+			weights[i], control[i] = c.cdf(high)-c.cdf(max(low, 0)), c.control(high)-c.control(max(low, 0))
 		}
-		wantFit(t, c.String(), counts, weights, wrong)
+		wantFit(t, c.String(), counts, weights, control)
 	}
 	for sizes, want := range map[Sizes][2]int32{
 		FixedSize(7): {7, 7}, UniformSizes{3, 4}: {3, 4}, LogNormalSizes{Median: 100, Sigma: 0}: {100, 100},
@@ -802,8 +792,7 @@ func TestSizesFit(t *testing.T) {
 	}
 }
 
-// TestNextAllocates: nothing after the start.
-func TestNextAllocates(t *testing.T) {
+func TestNextDoesNotAllocate(t *testing.T) {
 	traffic := plainTraffic
 	traffic.Duration, traffic.BatchSize = 60*time.Second, 256
 	traffic.Tenants, traffic.Producers, traffic.NullShare, traffic.Sizes = Population{5, nil}, 3, 0.1, LogNormalSizes{Median: 800, Sigma: 1}
@@ -819,7 +808,7 @@ func TestNextAllocates(t *testing.T) {
 			var b partition.Batch
 			s.Next(&b)
 			if n := testing.AllocsPerRun(300, func() { s.Next(&b) }); n > 0 {
-				t.Errorf("key %s, %v: %g allocations a batch", key, a, n)
+				t.Errorf("key %s, %v: %g allocations per batch", key, a, n)
 			}
 		}
 	}

@@ -6,27 +6,20 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// keyPrefix begins the names of synthetic keys; their rank follows, from 0.
+// keyPrefix is followed by the key's rank, counting from 0.
 const keyPrefix = "user-"
 
-// Keys draws the table of keys that counting all records of the distribution
-// would give, without drawing the records one by one (see [Multinomial]): user-0
-// is the key with the highest weight, user-1 the next. Their counts add up to
-// d.Records.
+// Keys draws the record count of each key without generating the records. Keys are named user-0,
+// user-1 and so on, in descending order of weight. Keys that receive no records are omitted.
 //
-// A key that no record fell on is not in the table, as it would not be in a
-// file: where there are few records for many keys, the table has fewer than
-// d.KeyCount keys.
-//
-// The table is a function of the distribution and the seed. The error is that of
-// [Distribution.Validate]. Beside the table it takes 16 bytes for each of
-// d.KeyCount keys while it runs.
+// The result depends only on d and the seed. Keys needs 16 bytes of temporary memory per key, and
+// fails if [KeySpace.Validate] does.
 func (d KeySpace) Keys(seed uint64) (*partition.KeyTable, error) {
 	weights, err := d.Weights()
 	if err != nil {
 		return nil, err
 	}
-	counts, err := Multinomial(weights, d.Records, seed, keyCountStream)
+	counts, err := multinomial(weights, d.Records, seed, keyCountStream)
 	if err != nil {
 		return nil, err
 	}
@@ -44,5 +37,5 @@ func (d KeySpace) Keys(seed uint64) (*partition.KeyTable, error) {
 	return table, nil
 }
 
-// keyCountStream is the number of the random stream of [Distribution.Keys].
+// keyCountStream identifies the random stream of [KeySpace.Keys].
 const keyCountStream = 1

@@ -10,47 +10,43 @@ import (
 	"gonum.org/v1/gonum/stat/distuv"
 )
 
-// A rival is a way to do what a benchmark measures.
-type rival struct {
+// A variant is one implementation in a comparative benchmark.
+type variant struct {
 	unit string
 	pass func()
 	best time.Duration
 }
 
-// takeTurns runs the rivals one after another, pass by pass, so that a change of
-// the processor's frequency falls on all of them alike, and judges each by the processor
-// time of its fastest pass, so that a busy neighbour falls on none. The first one's is
-// reported in nanoseconds per thing, of which a pass does so many; the others as
-// the ratio of their time to the first one's.
-func takeTurns(b *testing.B, things int, thing string, rivals ...rival) {
-	for i := range rivals {
-		rivals[i].best = math.MaxInt64
+// compareVariants interleaves the variants and takes the best CPU time of each, to reduce noise.
+// It reports the first in ns per item and the others relative to the first.
+func compareVariants(b *testing.B, items int, item string, variants ...variant) {
+	for i := range variants {
+		variants[i].best = math.MaxInt64
 	}
 	b.ReportAllocs()
 	for b.Loop() {
-		for i := range rivals {
+		for i := range variants {
 			start := cpuTime()
-			rivals[i].pass()
-			rivals[i].best = min(rivals[i].best, cpuTime()-start)
+			variants[i].pass()
+			variants[i].best = min(variants[i].best, cpuTime()-start)
 		}
 	}
-	first := rivals[0].best.Seconds()
-	b.ReportMetric(first*1e9/float64(things), "ns/"+thing)
-	for _, r := range rivals[1:] {
+	first := variants[0].best.Seconds()
+	b.ReportMetric(first*1e9/float64(items), "ns/"+item)
+	for _, r := range variants[1:] {
 		b.ReportMetric(r.best.Seconds()/first, r.unit)
 	}
-	b.ReportMetric(0, "ns/op") // of all rivals together: no use
+	b.ReportMetric(0, "ns/op") // Suppress the combined time of all variants.
 }
 
-var sink int // keeps the compiler from leaving draws out
+var sink int // prevents dead-code elimination
 
-// BenchmarkSamplers compares draws of keys under Zipf's law.
+// BenchmarkSamplers compares ways to draw Zipf-distributed keys.
 //
-//	ns/draw        by alias table, in batches
-//	x-single       by alias table, one by one
-//	x-rejection    by rejection-inversion, in batches
-//	x-rand-zipf    by math/rand/v2's Zipf, which needs s > 1
-//	x-categorical  by gonum's distuv.Categorical, a binary tree
+//	ns/draw        alias table, in batches
+//	x-single       alias table, one at a time
+//	x-rand-zipf    math/rand/v2, which needs s > 1
+//	x-categorical  gonum's distuv.Categorical
 func BenchmarkSamplers(b *testing.B) {
 	const draws = 20_000
 	batch := make([]int32, 1000)
@@ -67,10 +63,10 @@ func BenchmarkSamplers(b *testing.B) {
 					b.Fatal(err)
 				}
 				categorical := distuv.NewCategorical(weights, random)
-				rivals := []rival{
+				variants := []variant{
 					{unit: "draw", pass: func() {
 						for range draws / len(batch) {
-							anyOf{alias}.fill(batch, nil, random.Uint64(), 0)
+							aliasFiller{alias}.fill(batch, nil, random.Uint64(), 0)
 						}
 					}},
 					{unit: "x-single", pass: func() {
@@ -86,13 +82,13 @@ func BenchmarkSamplers(b *testing.B) {
 				}
 				if s > 1 {
 					standard := rand.NewZipf(rand.New(random), s, 1, uint64(keys-1))
-					rivals = append(rivals, rival{unit: "x-rand-zipf", pass: func() {
+					variants = append(variants, variant{unit: "x-rand-zipf", pass: func() {
 						for range draws {
 							sink += int(standard.Uint64())
 						}
 					}})
 				}
-				takeTurns(b, draws, "draw", rivals...)
+				compareVariants(b, draws, "draw", variants...)
 			})
 		}
 	}
@@ -106,13 +102,13 @@ func BenchmarkBinomial(b *testing.B) {
 		b.Run(fmt.Sprintf("mean=%g", mean), func(b *testing.B) {
 			random := rand.NewPCG(1, 2)
 			peer := distuv.Binomial{N: 1e12, P: mean / 1e12, Src: random}
-			takeTurns(b, draws, "draw",
-				rival{unit: "draw", pass: func() {
+			compareVariants(b, draws, "draw",
+				variant{unit: "draw", pass: func() {
 					for range draws {
 						sink += int(drawBinomial(random, 1e12, mean/1e12))
 					}
 				}},
-				rival{unit: "x-gonum", pass: func() {
+				variant{unit: "x-gonum", pass: func() {
 					for range draws {
 						sink += int(peer.Rand())
 					}
@@ -121,35 +117,30 @@ func BenchmarkBinomial(b *testing.B) {
 	}
 }
 
-// BenchmarkMultinomial draws the counts of 10 million keys.
-//
-//	ns/key     [Multinomial]
-//	x-weights  [Distribution.Weights], which comes before it
-//	x-keys     [Distribution.Keys], both and the table
-//
-// How it compares with gonum's binomials is what [BenchmarkShare] tells.
+// BenchmarkMultinomial draws the counts of 10 million keys. It also reports the relative times of
+// [KeySpace.Weights] and [KeySpace.Keys].
 func BenchmarkMultinomial(b *testing.B) {
 	const keys = 10_000_000
-	for _, law := range []Distribution{Uniform{}, Zipf{1.05}, LogNormal{0, 1.5}, Pareto{1.16}} {
+	for _, dist := range []Distribution{Uniform{}, Zipf{1.05}, LogNormal{0, 1.5}, Pareto{1.16}} {
 		for _, records := range []int64{1e9, 1e10, 1e12} {
-			b.Run(fmt.Sprintf("%v/records=%.0e", law, float64(records)), func(b *testing.B) {
-				d := KeySpace{law, keys, records}
+			b.Run(fmt.Sprintf("%v/records=%.0e", dist, float64(records)), func(b *testing.B) {
+				d := KeySpace{dist, keys, records}
 				weights, err := d.Weights()
 				if err != nil {
 					b.Fatal(err)
 				}
-				takeTurns(b, keys, "key",
-					rival{unit: "key", pass: func() {
-						if _, err := Multinomial(weights, records, 1, 1); err != nil {
+				compareVariants(b, keys, "key",
+					variant{unit: "key", pass: func() {
+						if _, err := multinomial(weights, records, 1, 1); err != nil {
 							b.Fatal(err)
 						}
 					}},
-					rival{unit: "x-weights", pass: func() {
+					variant{unit: "x-weights", pass: func() {
 						if _, err := d.Weights(); err != nil {
 							b.Fatal(err)
 						}
 					}},
-					rival{unit: "x-keys", pass: func() {
+					variant{unit: "x-keys", pass: func() {
 						if _, err := d.Keys(1); err != nil {
 							b.Fatal(err)
 						}
@@ -159,28 +150,27 @@ func BenchmarkMultinomial(b *testing.B) {
 	}
 }
 
-// BenchmarkShare draws the counts of 2,048 keys in the middle of 10 million, which
-// is what a goroutine of [Multinomial] does, beside gonum's binomials in turn.
-func BenchmarkShare(b *testing.B) {
+// BenchmarkDistribute compares one block of multinomial with the same draws by gonum.
+func BenchmarkDistribute(b *testing.B) {
 	const keys = 10_000_000
-	for _, law := range []Distribution{Uniform{}, Zipf{1.05}, LogNormal{0, 1.5}, Pareto{1.16}} {
-		weights, err := KeySpace{law, keys, 0}.Weights()
+	for _, dist := range []Distribution{Uniform{}, Zipf{1.05}, LogNormal{0, 1.5}, Pareto{1.16}} {
+		weights, err := KeySpace{dist, keys, 0}.Weights()
 		if err != nil {
 			b.Fatal(err)
 		}
 		weights = weights[keys/2 : keys/2+blockSize]
 		for _, records := range []float64{1e9, 1e10, 1e12} {
-			b.Run(fmt.Sprintf("%v/records=%.0e", law, records), func(b *testing.B) {
+			b.Run(fmt.Sprintf("%v/records=%.0e", dist, records), func(b *testing.B) {
 				random := rand.NewPCG(1, 2)
 				var rest [blockSize + 1]float64
 				var counts [blockSize]int64
 				n := int64(records * pairwiseSum(weights))
-				takeTurns(b, blockSize, "key",
-					rival{unit: "key", pass: func() {
+				compareVariants(b, blockSize, "key",
+					variant{unit: "key", pass: func() {
 						suffixSums(rest[:], weights)
-						share(counts[:], weights, rest[:], n, random)
+						distribute(counts[:], weights, rest[:], n, random)
 					}},
-					rival{unit: "x-gonum", pass: func() {
+					variant{unit: "x-gonum", pass: func() {
 						suffixSums(rest[:], weights)
 						left := float64(n)
 						for i, w := range weights {

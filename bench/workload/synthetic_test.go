@@ -27,8 +27,7 @@ func syntheticKeys(t testing.TB, text string, seed uint64) []string {
 	return content(table)
 }
 
-// TestKeysGolden holds the drawn counts still: a seed means the same table in every
-// version.
+// TestKeysGolden pins the counts for a seed, which must not change between versions.
 func TestKeysGolden(t *testing.T) {
 	for _, c := range []struct {
 		text string
@@ -48,8 +47,8 @@ func TestKeysGolden(t *testing.T) {
 
 func TestKeysDeterministic(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
-	for _, law := range []string{"uniform", "zipf:0.99", "lognormal:0,2", "pareto:1.16", "hotset:20,80"} {
-		text := law + ",keys=5000,records=1e7"
+	for _, dist := range []string{"uniform", "zipf:0.99", "lognormal:0,2", "pareto:1.16", "hotset:20,80"} {
+		text := dist + ",keys=5000,records=1e7"
 		runtime.GOMAXPROCS(1)
 		want := syntheticKeys(t, text, 7)
 		for _, processors := range []int{2, 8} {
@@ -59,14 +58,13 @@ func TestKeysDeterministic(t *testing.T) {
 			}
 		}
 		if cmp.Equal(want, syntheticKeys(t, text, 8)) {
-			t.Errorf("%s: another seed draws the same", text)
+			t.Errorf("%s: a different seed gives the same result", text)
 		}
 	}
 }
 
-// TestKeysLeavesOut checks that keys without a record are left out, and that the
-// others keep the names of their ranks.
-func TestKeysLeavesOut(t *testing.T) {
+// TestKeysOmitsEmpty checks that omitting keys without records does not rename the others.
+func TestKeysOmitsEmpty(t *testing.T) {
 	d := KeySpace{Uniform{}, 1000, 300}
 	table, err := d.Keys(1)
 	if err != nil {

@@ -2,10 +2,10 @@ package workload
 
 import "sort"
 
-// TenantOf returns the tenant of all records of a key; ok is false if they may have
-// several, or none.
+// TenantOf returns the tenant of a key. It returns false if the key has no tenant or may have
+// several.
 func (s *Stream) TenantOf(key int) (tenant int32, ok bool) {
-	p := s.people
+	p := s.users
 	if p.tenants == nil || s.traffic.key() == ByGroup {
 		return 0, false
 	}
@@ -16,23 +16,23 @@ func (s *Stream) TenantOf(key int) (tenant int32, ok bool) {
 	case BySession:
 		user = sort.Search(len(s.starts), func(u int) bool { return int(s.starts[u]) > key }) - 1
 	}
-	if user < len(p.roam) && p.roam[user] {
+	if user < len(p.multiTenant) && p.multiTenant[user] {
 		return 0, false
 	}
 	return p.tenant[user], true
 }
 
-// TenantRates returns the mean rate of each tenant's records over the run, as
-// [Rates] does for keys; hot groups of several tenants are left out.
+// TenantRates returns each tenant's mean rate in records/s. It excludes hot keys that span several
+// tenants.
 func (s *Stream) TenantRates() []float64 {
-	rates := make([]float64, len(s.people.tenants))
+	rates := make([]float64, len(s.users.tenants))
 	if len(rates) == 0 {
 		return rates
 	}
-	addUp(rates, s.people.rates(s), s.people.tenant)
+	sumByGroup(rates, s.users.rates(s), s.users.tenant)
 	for _, h := range s.hot {
 		if tenant, ok := s.TenantOf(int(h.Key)); ok {
-			rates[tenant] += h.Rate * float64(h.To-h.From) / float64(s.run)
+			rates[tenant] += h.Rate * float64(h.To-h.From) / float64(s.duration)
 		}
 	}
 	return rates

@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// TestTenantOf: keys have one tenant, but groups and what roams in a trace.
+// TestTenantOf checks that keys have one tenant, except group keys and trace keys that change
+// tenant.
 func TestTenantOf(t *testing.T) {
 	for _, key := range []Scope{ByUser, BySession, ByTenant, ByTenantUser, ByGroup} {
 		traffic := plainTraffic
@@ -14,34 +15,33 @@ func TestTenantOf(t *testing.T) {
 		if key == BySession {
 			traffic.Sessions = Sessions{Records: 5}
 		}
-		f := flowOf(t, traffic, 3)
+		f := recordTraffic(t, traffic, 3)
 		f.check(t)
 		for k := range f.Keys().Len() {
 			if _, ok := f.TenantOf(k); ok != (key != ByGroup) {
-				t.Fatalf("key %s is a %s: it has one tenant: %v", f.Keys().Key(k), key, ok)
+				t.Fatalf("key %s, scope %s: TenantOf returned %v", f.Keys().Key(k), key, ok)
 			}
 		}
 	}
 	trace := traceOf(t, "a/x", "b/x", "a/y", "b/x")
-	f := flowOf(t, Traffic{Replay: &Replay{Trace: trace}}, 1)
+	f := recordTraffic(t, Traffic{Replay: &Replay{Trace: trace}}, 1)
 	f.check(t)
 	if _, ok := f.TenantOf(0); ok {
-		t.Error("a has records of x and y")
+		t.Error("key a has two tenants, but TenantOf returned one")
 	}
 	if tenant, ok := f.TenantOf(1); !ok || f.Tenants()[tenant] != "x" {
-		t.Errorf("b is of tenant %d (%v), want x", tenant, ok)
+		t.Errorf("key b has tenant %d (%v), want x", tenant, ok)
 	}
 	if _, ok := openTraffic(t, plainTraffic, 1).TenantOf(0); ok {
-		t.Error("there are no tenants")
+		t.Error("the traffic has no tenants")
 	}
 }
 
-// TestTenantRates compares rates with what tenants have.
 func TestTenantRates(t *testing.T) {
 	traffic := plainTraffic
 	traffic.Tenants = Population{10, Zipf{1}}
 	traffic.Hot = []HotKey{{"user-3", 3000, time.Second, 6 * time.Second}}
-	f := flowOf(t, traffic, 3)
+	f := recordTraffic(t, traffic, 3)
 	counts := make([]float64, 10)
 	for _, tenant := range f.Tenant {
 		counts[tenant]++
@@ -49,10 +49,10 @@ func TestTenantRates(t *testing.T) {
 	for tenant, rate := range f.TenantRates() {
 		want := rate * traffic.Duration.Seconds()
 		if math.Abs(counts[tenant]-want) > 5*math.Sqrt(want) {
-			t.Errorf("tenant %d has %g records, its rate says %g", tenant, counts[tenant], want)
+			t.Errorf("tenant %d has %g records, want about %g", tenant, counts[tenant], want)
 		}
 	}
 	if rates := openTraffic(t, plainTraffic, 1).TenantRates(); len(rates) > 0 {
-		t.Errorf("rates %v of no tenants", rates)
+		t.Errorf("got rates %v without tenants", rates)
 	}
 }

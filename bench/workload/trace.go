@@ -10,25 +10,25 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A Trace is records with their times, in order. It takes 12 to 20 bytes a record
-// besides its keys.
+// A Trace holds recorded traffic in time order. It needs 12 to 20 bytes per record, plus the
+// distinct keys.
 type Trace struct {
 	keys    *partition.KeyTable // without counts, and without the null key
 	tenants []string
 
-	time   []int64 // ns since the first record; never falls
+	time   []int64 // ns since the first record, ascending
 	key    []int32 // index in keys, or partition.NullKey
-	tenant []int32 // index in tenants; nil if there are none
+	tenant []int32 // index in tenants; nil if unknown
 	bytes  []int32 // nil if unknown
 }
 
 // Len returns the number of records.
 func (t *Trace) Len() int { return len(t.time) }
 
-// Keys returns the number of distinct keys.
+// Keys returns the distinct non-null keys, without counts.
 func (t *Trace) Keys() *partition.KeyTable { return t.keys }
 
-// Encode converts the keys of the trace to the topic's encoding. See [Topic.Encode].
+// Encode replaces the key table with the result of encode, which must keep the keys in order.
 func (t *Trace) Encode(encode func(*partition.KeyTable) (*partition.KeyTable, error)) (err error) {
 	t.keys, err = encode(t.keys)
 	return err
@@ -79,8 +79,8 @@ func (b *TraceBuilder) Add(at int64, key []byte, tenant string, bytes int64) (in
 	return index, nil
 }
 
-// finish returns the records in the order of their times; those of equal times
-// stay in the order in which they came.
+// Build returns the trace, stably sorted by time. It keeps tenants and sizes only if requested,
+// and fails if the trace is longer than [MaxDuration]. The builder must not be used afterwards.
 func (b *TraceBuilder) Build(hasTenant, hasBytes bool) (*Trace, error) {
 	t := b.trace
 	t.keys = b.keys.Table()
@@ -102,7 +102,7 @@ func (b *TraceBuilder) Build(hasTenant, hasBytes bool) (*Trace, error) {
 	if n := len(t.time); n > 0 {
 		first, last := t.time[0], t.time[n-1]
 		if last-first < 0 || last-first > int64(MaxDuration) {
-			return nil, fmt.Errorf("the trace takes longer than 100 years from its first record to its last")
+			return nil, fmt.Errorf("the trace is longer than 100 years")
 		}
 		for i := range t.time {
 			t.time[i] -= first
@@ -111,7 +111,7 @@ func (b *TraceBuilder) Build(hasTenant, hasBytes bool) (*Trace, error) {
 	return &t, nil
 }
 
-// permuted returns the elements of a column in an order, nil if it is nil.
+// permuted returns a reordered copy of a column. A nil column stays nil.
 func permuted[T any](column []T, order []int32) []T {
 	if column == nil {
 		return nil

@@ -14,7 +14,7 @@ import (
 // where an int has 32 bits.
 var beyondInt32 int64 = 1 << 31
 
-// TestTrafficErrors: every parameter that is out of its range is named.
+// TestTrafficErrors checks that each error names the invalid field and has a fix.
 func TestTrafficErrors(t *testing.T) {
 	trace := traceOf(t, "a", "b", "a", "c", "a")
 	nullTrace := traceOf(t, "")
@@ -30,14 +30,14 @@ func TestTrafficErrors(t *testing.T) {
 		want   string // beginning of the message, with the field
 		change func(*Traffic)
 	}{
-		{"duration: 0s is not above 0", func(t *Traffic) { t.Duration = 0 }},
-		{"duration: -1s is not above 0", func(t *Traffic) { t.Duration = -time.Second }},
+		{"duration: 0s must be above 0", func(t *Traffic) { t.Duration = 0 }},
+		{"duration: -1s must be above 0", func(t *Traffic) { t.Duration = -time.Second }},
 		{"duration: ", func(t *Traffic) { t.Duration = MaxDuration + 1 }},
-		{"rate: 0 records/s are below 1e-06; write for example 50000/s", func(t *Traffic) { t.Rate = 0 }},
+		{"rate: 0 records/s is below 1e-06; use a value such as 50000/s", func(t *Traffic) { t.Rate = 0 }},
 		{"rate: -5 ", func(t *Traffic) { t.Rate = -5 }},
 		{"rate: NaN ", func(t *Traffic) { t.Rate = math.NaN() }},
 		{"rate: +Inf ", func(t *Traffic) { t.Rate = math.Inf(1) }},
-		{"rate: 2e+09 records/s are above 1e+09", func(t *Traffic) { t.Rate = 2e9 }},
+		{"rate: 2e+09 records/s is above 1e+09", func(t *Traffic) { t.Rate = 2e9 }},
 		{"rate: 1e+09 records/s for 8760h0m0s are more than 9007199254740991 records", func(t *Traffic) { t.Rate, t.Duration = 1e9, 365*24*time.Hour }},
 		{"arrivals.on: 0 ", func(t *Traffic) { t.Arrivals = Bursts{0, time.Second, false} }},
 		{"arrivals.on: 1.1 ", func(t *Traffic) { t.Arrivals = Bursts{1.1, time.Second, false} }},
@@ -50,25 +50,25 @@ func TestTrafficErrors(t *testing.T) {
 		{"arrivals.day: 0s ", func(t *Traffic) { t.Arrivals = Diurnal{0.5, 0, 0} }},
 		{"arrivals.start: 2h0m0s ", func(t *Traffic) { t.Arrivals = Diurnal{0.5, time.Hour, 2 * time.Hour} }},
 		{"arrivals.start: -1s ", func(t *Traffic) { t.Arrivals = Diurnal{0.5, time.Hour, -time.Second} }},
-		{"users: none are given", func(t *Traffic) { t.Users = Population{} }},
-		{"users: they are given more than once", func(t *Traffic) { t.Profile = table }},
-		{"users.count: 0 is not from 1", func(t *Traffic) { t.Users.Count = 0 }},
+		{"users: missing", func(t *Traffic) { t.Users = Population{} }},
+		{"users: more than one source of users is set", func(t *Traffic) { t.Profile = table }},
+		{"users.count: 0 must be from 1", func(t *Traffic) { t.Users.Count = 0 }},
 		{"users.count: -1 ", func(t *Traffic) { t.Users.Count = -1 }},
 		{"users.count: 2147483648 ", func(t *Traffic) { t.Users.Count = int(beyondInt32) }},
-		{"users.distribution: zipf:0: S is not above 0; write", func(t *Traffic) { t.Users.Distribution = Zipf{0} }},
+		{"users.distribution: zipf:0: S must be above 0; use", func(t *Traffic) { t.Users.Distribution = Zipf{0} }},
 		{"users.distribution: zipf:-1: ", func(t *Traffic) { t.Users.Distribution = Zipf{-1} }},
 		{"tenants.count: 0 ", func(t *Traffic) { t.Tenants.Distribution = Zipf{1} }},
 		{"tenants.distribution: pareto:1: ", func(t *Traffic) { t.Tenants = Population{5, Pareto{1}} }},
 		{"groups.count: -5 ", func(t *Traffic) { t.Groups.Count = -5 }},
 		{`key: "users" is unknown; write user, session`, func(t *Traffic) { t.Key = "users" }},
-		{"tenants: keys have a tenant in them", func(t *Traffic) { t.Key = ByTenant }},
-		{"tenants: keys have a tenant in them", func(t *Traffic) { t.Key = ByTenantUser }},
-		{"groups: keys are groups", func(t *Traffic) { t.Key = ByGroup }},
-		{"sessions: keys are sessions, and", func(t *Traffic) { t.Key = BySession }},
-		{"sessions: keys are not sessions", func(t *Traffic) { t.Sessions.Records = 1 }},
+		{"tenants: required for keys that contain a tenant", func(t *Traffic) { t.Key = ByTenant }},
+		{"tenants: required for keys that contain a tenant", func(t *Traffic) { t.Key = ByTenantUser }},
+		{"groups: required for group keys", func(t *Traffic) { t.Key = ByGroup }},
+		{"sessions: required for session keys", func(t *Traffic) { t.Key = BySession }},
+		{"sessions: only allowed with session keys", func(t *Traffic) { t.Sessions.Records = 1 }},
 		{"sessions: -1s and 0 records", func(t *Traffic) { t.Key, t.Sessions.Duration = BySession, -time.Second }},
 		{`order: "session" is unknown`, func(t *Traffic) { t.Order = BySession }},
-		{"order: there are no tenants", func(t *Traffic) { t.Order = ByTenant }},
+		{"order: the traffic has no tenants", func(t *Traffic) { t.Order = ByTenant }},
 		{"hot[1].key: ", func(t *Traffic) { hot(t, HotKey{"", 5, 0, 0}) }},
 		{"hot[1].rate: 0 ", func(t *Traffic) { hot(t, HotKey{"a", 0, 0, 0}) }},
 		{"hot[1].rate: -1 ", func(t *Traffic) { hot(t, HotKey{"a", -1, 0, 0}) }},
@@ -90,14 +90,14 @@ func TestTrafficErrors(t *testing.T) {
 		{"bytes.median: 0 ", func(t *Traffic) { t.Sizes = LogNormalSizes{Median: 0, Sigma: 1} }},
 		{"bytes.sigma: -1 ", func(t *Traffic) { t.Sizes = LogNormalSizes{Median: 1, Sigma: -1} }},
 		{"bytes.max: -1 ", func(t *Traffic) { t.Sizes = LogNormalSizes{Median: 1, Sigma: 1, Max: -1} }},
-		{"bytes.quantiles: there are none", func(t *Traffic) { t.Sizes = Quantiles{} }},
+		{"bytes.quantiles: the list is empty", func(t *Traffic) { t.Sizes = Quantiles{} }},
 		{"bytes.quantiles: 1.5 is not a share", func(t *Traffic) { t.Sizes = Quantiles{{0, 1}, {1.5, 2}} }},
-		{"bytes.quantiles: -1 is not from 0", func(t *Traffic) { t.Sizes = Quantiles{{0, -1}} }},
+		{"bytes.quantiles: -1 must be from 0", func(t *Traffic) { t.Sizes = Quantiles{{0, -1}} }},
 		{"bytes.quantiles: 0.5=1 comes after 0.5=1", func(t *Traffic) { t.Sizes = Quantiles{{0.5, 1}, {0.5, 1}} }},
-		{"trace: there are no records", func(t *Traffic) { replay(t, Replay{}) }},
-		{"trace: none of its records has a key", func(t *Traffic) { replay(t, Replay{Trace: nullTrace}) }},
-		{"rate: a trace has its own", func(t *Traffic) { replay(t, Replay{Trace: trace}); t.Rate = 5 }},
-		{"arrivals: a trace has its own", func(t *Traffic) { replay(t, Replay{Trace: trace}); t.Arrivals = Poisson{} }},
+		{"trace: the trace is empty", func(t *Traffic) { replay(t, Replay{}) }},
+		{"trace: all keys are null", func(t *Traffic) { replay(t, Replay{Trace: nullTrace}) }},
+		{"rate: cannot be combined with a trace", func(t *Traffic) { replay(t, Replay{Trace: trace}); t.Rate = 5 }},
+		{"arrivals: cannot be combined with a trace", func(t *Traffic) { replay(t, Replay{Trace: trace}); t.Arrivals = Poisson{} }},
 		{"speed: -1 ", func(t *Traffic) { replay(t, Replay{Trace: trace, Speed: -1}) }},
 		{"speed: NaN ", func(t *Traffic) { replay(t, Replay{Trace: trace, Speed: math.NaN()}) }},
 		{"speed: at 1e-10 the trace lasts longer than 50 years", func(t *Traffic) { replay(t, Replay{Trace: trace, Speed: 1e-10}) }},
@@ -109,8 +109,8 @@ func TestTrafficErrors(t *testing.T) {
 		traffic := plainTraffic
 		c.change(&traffic)
 		err := traffic.Validate()
-		wrong := new(TrafficError)
-		if !errors.As(err, &wrong) || !strings.HasPrefix(err.Error(), c.want) || wrong.Fix == "" || !strings.HasPrefix(c.want, wrong.Field+": ") {
+		trafficErr := new(TrafficError)
+		if !errors.As(err, &trafficErr) || !strings.HasPrefix(err.Error(), c.want) || trafficErr.Fix == "" || !strings.HasPrefix(c.want, trafficErr.Field+": ") {
 			t.Errorf("error %v, want %q", err, c.want)
 		}
 		if s, opened := traffic.Open(1); s != nil || opened == nil || opened.Error() != err.Error() {
@@ -122,7 +122,7 @@ func TestTrafficErrors(t *testing.T) {
 	}
 }
 
-// TestTrafficExtremes runs what is barely allowed.
+// TestTrafficExtremes uses the limits of the valid ranges.
 func TestTrafficExtremes(t *testing.T) {
 	one := Population{1, nil}
 	for name, traffic := range map[string]Traffic{
@@ -135,7 +135,7 @@ func TestTrafficExtremes(t *testing.T) {
 		"long bursts":   {Duration: time.Second, Rate: 100, Users: one, Arrivals: Bursts{0.5, MaxDuration, true}},
 		"long day":      {Duration: time.Second, Rate: 1e4, Users: one, Arrivals: Diurnal{1, MaxDuration, MaxDuration}},
 	} {
-		f := flowOf(t, traffic, 1)
+		f := recordTraffic(t, traffic, 1)
 		f.check(t)
 		expected := traffic.Rate * traffic.Duration.Seconds()
 		for _, h := range traffic.Hot {

@@ -4,19 +4,17 @@ import (
 	"math"
 )
 
-// A ziggurat draws from a falling density f on x ≥ 0 with one word and one
-// comparison nearly always (Marsaglia and Tsang, Journal of Statistical Software
-// 5(8), 2000): layers of equal area lie on top of each other, a point is taken
-// in one of them, and only near its rim does f have to be computed.
+// A ziggurat samples a decreasing density f on x ≥ 0 (Marsaglia and Tsang, Journal of
+// Statistical Software 5(8), 2000). It covers f with layers of equal area and picks a point in a
+// random layer. Only points near the edge require evaluating f.
 type ziggurat struct {
-	x [layers + 1]float64 // right rim of each layer, from the widest to 0; layer 0 has the tail in it
-	y [layers + 1]float64 // f of it
+	x [layers + 1]float64 // right edge of each layer, descending; layer 0 includes the tail
+	y [layers + 1]float64 // f(x)
 }
 
 const layers = 256
 
-// newZiggurat stacks layers of the given area on the one that ends at r, where
-// the tail begins.
+// newZiggurat builds layers of the given area. The tail starts at r.
 func newZiggurat(r, area float64, f, inverse func(float64) float64) *ziggurat {
 	z := new(ziggurat)
 	z.x[0], z.y[0] = area/f(r), 0
@@ -44,16 +42,16 @@ var (
 		func(x float64) float64 { return math.Exp(-x * x / 2) }, func(y float64) float64 { return math.Sqrt(-2 * math.Log(y)) })
 )
 
-// trial takes a point in a layer: the lowest eight bits say in which, the upper 53
-// where. It is final if it lies within the layer above.
+// trial picks a layer with the low 8 bits and a point with the high 53 bits. The point is final if
+// it also lies within the next layer.
 func (z *ziggurat) trial(word uint64) (x float64, final bool) {
 	layer := word % layers
 	x = float64(word>>11) * 0x1p-53 * z.x[layer]
 	return x, x < z.x[layer+1]
 }
 
-// exponential returns what follows the exponential law of mean 1, as a function
-// of the word: where one is not enough, more are derived from it.
+// exponential maps 64 random bits to an exponential variate with mean 1. The bits also seed any
+// retries.
 func exponential(word uint64) float64 {
 	if x, final := exponentials.trial(word); final {
 		return x
@@ -62,7 +60,7 @@ func exponential(word uint64) float64 {
 }
 
 func exponentialByRejection(word uint64) float64 {
-	z, more := exponentials, generator(word)
+	z, random := exponentials, splitMix(word)
 	beyond := 0.0
 	for {
 		x, final := z.trial(word)
@@ -70,16 +68,15 @@ func exponentialByRejection(word uint64) float64 {
 			return beyond + x
 		}
 		if layer := word % layers; layer == 0 {
-			beyond += exponentialTail // what is left beyond the tail's beginning is exponential again
-		} else if z.under(layer, more.unit(), math.Exp(-x)) {
+			beyond += exponentialTail // The tail is a shifted copy of the distribution.
+		} else if z.under(layer, random.unit(), math.Exp(-x)) {
 			return beyond + x
 		}
-		word = more.next()
+		word = random.next()
 	}
 }
 
-// normal returns what follows the normal law of mean 0 and deviation 1, as a
-// function of the word.
+// normal maps 64 random bits to a standard normal variate.
 func normal(word uint64) float64 {
 	x, final := normals.trial(word)
 	if !final {
@@ -88,54 +85,53 @@ func normal(word uint64) float64 {
 	return withSign(x, word)
 }
 
-// withSign gives a number the sign that the bit above the layer's says.
+// withSign takes the sign from bit 8, which trial does not use.
 func withSign(x float64, word uint64) float64 {
 	const sign = 1 << 8
 	return math.Float64frombits(math.Float64bits(x) | word&sign<<(63-8))
 }
 
-// normalByRejection returns the absolute value.
+// normalByRejection returns the absolute value of a normal variate.
 func normalByRejection(word uint64) float64 {
-	z, more := normals, generator(word)
+	z, random := normals, splitMix(word)
 	for {
 		x, final := z.trial(word)
 		if final {
 			return x
 		}
 		if layer := word % layers; layer == 0 {
-			return normalTail + normalBeyond(&more)
-		} else if z.under(layer, more.unit(), math.Exp(-x*x/2)) {
+			return normalTail + normalBeyond(&random)
+		} else if z.under(layer, random.unit(), math.Exp(-x*x/2)) {
 			return x
 		}
-		word = more.next()
+		word = random.next()
 	}
 }
 
-// normalBeyond returns by how much a normal variable exceeds the tail's beginning
-// if it does (Marsaglia, Technometrics 6, 1964).
-func normalBeyond(more *generator) float64 {
+// normalBeyond samples the normal tail as an offset from normalTail (Marsaglia, Technometrics 6,
+// 1964).
+func normalBeyond(random *splitMix) float64 {
 	for {
-		x := -math.Log(1-more.unit()) / normalTail
-		if y := -math.Log(1 - more.unit()); y+y >= x*x {
+		x := -math.Log(1-random.unit()) / normalTail
+		if y := -math.Log(1 - random.unit()); y+y >= x*x {
 			return x
 		}
 	}
 }
 
-// under reports whether a height, uniform within the layer, lies below the
-// density there.
+// under reports whether a relative height within a layer is below the density.
 func (z *ziggurat) under(layer uint64, height, density float64) bool {
 	return z.y[layer]+height*(z.y[layer+1]-z.y[layer]) < density
 }
 
-// A generator is the SplitMix64 sequence that begins at its value.
-type generator uint64
+// A splitMix is the state of a SplitMix64 generator.
+type splitMix uint64
 
-func (g *generator) next() uint64 {
+func (g *splitMix) next() uint64 {
 	word := mix(uint64(*g))
 	*g += 0x9E3779B97F4A7C15
 	return word
 }
 
 // unit returns a number in [0, 1).
-func (g *generator) unit() float64 { return float64(g.next()>>11) * 0x1p-53 }
+func (g *splitMix) unit() float64 { return float64(g.next()>>11) * 0x1p-53 }

@@ -9,12 +9,12 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// TestZigguratCloses checks the paper's constants: all layers have the same area
+// TestZigguratAreas checks the paper's constants: all layers have the same area
 // and the last one ends at the top of the density.
-func TestZigguratCloses(t *testing.T) {
+func TestZigguratAreas(t *testing.T) {
 	for name, c := range map[string]struct {
 		*ziggurat
-		r, area, beyond float64 // beyond r under the density
+		r, area, beyond float64 // beyond is the area of the tail
 	}{
 		"exponential": {exponentials, exponentialTail, exponentialArea, math.Exp(-exponentialTail)},
 		"normal":      {normals, normalTail, normalArea, math.Sqrt(math.Pi/2) * math.Erfc(normalTail/math.Sqrt2)},
@@ -30,8 +30,7 @@ func TestZigguratCloses(t *testing.T) {
 	}
 }
 
-// equalCells counts values in cells that a distribution function makes equally
-// likely, and how often the rare values beyond the outermost ones occur.
+// equalCells counts draws in n cells that are equally likely under cdf.
 func equalCells(n, draws int, cdf func(float64) float64, draw func(word uint64) float64) []int64 {
 	counts := make([]int64, n)
 	for i := range draws {
@@ -48,9 +47,9 @@ func ones(n int) []float64 {
 	return w
 }
 
-// tilted returns the probabilities of n cells equally likely under one distribution
-// if another one is true.
-func tilted(n int, quantile, cdf func(float64) float64) []float64 {
+// cellProbabilities divides the range into n cells using quantile, and returns their probabilities
+// under cdf.
+func cellProbabilities(n int, quantile, cdf func(float64) float64) []float64 {
 	w := make([]float64, n)
 	below := 0.0
 	for i := range w {
@@ -66,15 +65,15 @@ func tilted(n int, quantile, cdf func(float64) float64) []float64 {
 
 func TestZigguratFits(t *testing.T) {
 	const n, draws = 500, 1_500_000
-	exp, wrongExp := distuv.Exponential{Rate: 1}, distuv.Exponential{Rate: 1.01}
-	wantFit(t, "exponential", equalCells(n, draws, exp.CDF, exponential), ones(n), tilted(n, exp.Quantile, wrongExp.CDF))
-	norm, wrongNorm := distuv.UnitNormal, distuv.Normal{Sigma: 1.01}
-	wantFit(t, "normal", equalCells(n, draws, norm.CDF, normal), ones(n), tilted(n, norm.Quantile, wrongNorm.CDF))
+	exp, controlExp := distuv.Exponential{Rate: 1}, distuv.Exponential{Rate: 1.01}
+	wantFit(t, "exponential", equalCells(n, draws, exp.CDF, exponential), ones(n), cellProbabilities(n, exp.Quantile, controlExp.CDF))
+	norm, controlNorm := distuv.UnitNormal, distuv.Normal{Sigma: 1.01}
+	wantFit(t, "normal", equalCells(n, draws, norm.CDF, normal), ones(n), cellProbabilities(n, norm.Quantile, controlNorm.CDF))
 
-	// Beyond where the tail begins, which a cell of a thousandth does not resolve.
+	// The cells above are too coarse for the tails, so test those separately.
 	for name, c := range map[string]struct {
 		draw func(uint64) float64
-		tail []float64 // probability beyond each whole and half after 3
+		tail []float64 // probability that draw exceeds 7, 8, 9 and 10
 	}{
 		"exponential": {exponential, []float64{exp.Survival(7), exp.Survival(8), exp.Survival(9), exp.Survival(10)}},
 		"normal":      {func(w uint64) float64 { return 2*math.Abs(normal(w)) + 0.5 }, []float64{2 * norm.Survival(3.25), 2 * norm.Survival(3.75), 2 * norm.Survival(4.25), 2 * norm.Survival(4.75)}},
@@ -84,7 +83,7 @@ func TestZigguratFits(t *testing.T) {
 			x := c.draw(partition.Draw(6, 2, 0, i))
 			counts[max(0, min(int(x-6), len(c.tail)))]++
 		}
-		weights, wrong := make([]float64, len(counts)), make([]float64, len(counts))
+		weights, control := make([]float64, len(counts)), make([]float64, len(counts))
 		above := 1.0
 		for i, p := range append(c.tail, 0) {
 			if i == len(c.tail) {
@@ -93,8 +92,8 @@ func TestZigguratFits(t *testing.T) {
 			weights[i] = above - p
 			above = p
 		}
-		copy(wrong, weights)
-		wrong[2] *= 1.5 // what the tail's beginning at 7.697 or 3.654 is in
-		wantFit(t, name+" tail", counts, weights, wrong)
+		copy(control, weights)
+		control[2] *= 1.5 // Perturb the first cell that lies wholly in the tail.
+		wantFit(t, name+" tail", counts, weights, control)
 	}
 }

@@ -1,4 +1,4 @@
-"""Writes the Parquet files of TestParquetOfOthers with other libraries.
+"""Writes the Parquet files of TestParquetOtherWriters with other libraries.
 
     pip install duckdb pyarrow && python generate.py
 """
