@@ -85,3 +85,9 @@ func (e *ReadError) at(line, part []byte) *ReadError {
 	}
 	return e
 }
+
+// escaped is like quote without the quotation marks.
+func escaped(text string) string {
+	q := quote([]byte(text))
+	return q[1 : len(q)-1]
+}

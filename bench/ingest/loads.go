@@ -5,6 +5,16 @@ import (
 	"fmt"
 	"slices"
 
+	"bytes"
+	"encoding/csv"
+	"errors"
+	"math"
+	"regexp"
+	"strings"
+
+	"github.com/prometheus/common/expfmt"
+	"github.com/prometheus/common/model"
+
 	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/bench/units"
 )
@@ -224,4 +234,198 @@ func (in *collector) maxLoad(key loadKey, partition int, q quantity, value int64
 	at := in.loads.topics[key][partition].at(q)
 	*at = max(*at, value)
 	return nil
+}
+
+// loadTableFormat is a delimited table with one row per partition. It has the column
+// partition, at least one of count, bytes and lag, optionally topic, and no key.
+var loadTableFormat = format{
+	name:      LoadTable,
+	layout:    "a table of partition loads",
+	columns:   true,
+	loadsOnly: true,
+	sniff: func(s sample) (string, bool) {
+		t, _ := s.table()
+		_, ok := findLoadColumns(t, s.names)
+		return "because it has a partition column and no key column", ok
+	},
+	read: readLoadTable,
+}
+
+// loadColumns holds the index of each column, or -1.
+type loadColumns struct {
+	topic, partition, count, bytes, lag int
+
+	hasHeader bool
+}
+
+func findLoadColumns(t table, names Columns) (c loadColumns, ok bool) {
+	header, names, isData := t.header(names)
+	index := func(r role, otherwise func(string) bool) int {
+		if name, ok := names.find(header, r); ok && r != unused {
+			return slices.Index(header, name)
+		}
+		return slices.IndexFunc(header, otherwise)
+	}
+	called := func(list ...string) func(string) bool {
+		return func(name string) bool { return slices.Contains(list, columnName([]byte(name))) }
+	}
+	c = loadColumns{
+		topic: index(unused, called("topic")), partition: index(partitionRole, called()),
+		count: index(countRole, looksLikeCount), bytes: index(bytesRole, called("size", "size_bytes")),
+		lag: index(unused, called("lag")), hasHeader: !isData,
+	}
+	hasKey := index(keyRole, called()) >= 0
+	return c, !hasKey && names.missing(header) == nil && c.partition >= 0 && max(c.count, c.bytes, c.lag) >= 0
+}
+
+func readLoadTable(src *source, in *collector) error {
+	t, _ := src.sample(sampleSize).table()
+	c, ok := findLoadColumns(t, in.Columns)
+	if !ok {
+		return &ReadError{Name: src.name, Line: 1, Problem: "want the column partition and one of count, bytes and lag"}
+	}
+	src.skipExcelSeparator()
+	return forEachLine(src, in, func(line []byte) *ReadError {
+		if c.hasHeader && !in.header {
+			in.header = true
+			return nil
+		}
+		r := csv.NewReader(bytes.NewReader(line))
+		r.Comma, r.FieldsPerRecord = rune(t.separator), len(t.first())
+		cells, err := r.Read()
+		if err != nil {
+			return &ReadError{Problem: fmt.Sprintf("want %d fields, as in the first row", len(t.first()))}
+		}
+		return c.add(in, cells)
+	})
+}
+
+func (c loadColumns) add(in *collector, cells []string) *ReadError {
+	cell := func(i int) []byte {
+		if i < 0 {
+			return nil
+		}
+		return []byte(strings.TrimSpace(cells[i]))
+	}
+	n, readErr := parsePartition(cell(c.partition))
+	row := load{end: unknownLoad, bytes: unknownLoad, lag: unknownLoad}
+	if readErr == nil && c.count >= 0 {
+		row.end, readErr = parseCount(cell(c.count), countColumn, "records")
+	}
+	if readErr == nil && c.bytes >= 0 {
+		row.bytes, readErr = parseCount(cell(c.bytes), bytesColumn, "bytes")
+	}
+	if readErr == nil && c.lag >= 0 {
+		row.lag, readErr = in.loads.parseLag(cell(c.lag))
+	}
+	if readErr != nil {
+		return readErr
+	}
+	return in.addLoad(loadKey{topic: string(cell(c.topic))}, n, row)
+}
+
+// prometheusFormat is the Prometheus text format. Unknown metrics are ignored.
+var prometheusFormat = format{
+	name:      Prometheus,
+	layout:    "Prometheus metrics: topic, partition, offsets, bytes, lag",
+	sniff:     sniffPrometheus,
+	read:      readPrometheus,
+	loadsOnly: true,
+}
+
+// metrics maps lower-case metric names to quantities.
+var metrics = map[string]quantity{
+	// danielqsj/kafka_exporter
+	"kafka_topic_partition_current_offset": endOffset,
+	"kafka_topic_partition_oldest_offset":  startOffset,
+	"kafka_consumergroup_lag":              consumerLag,
+	// Kafka's MBeans, through the JMX exporter
+	"kafka_log_log_size":           sizeBytes,
+	"kafka_log_log_logendoffset":   endOffset,
+	"kafka_log_log_logstartoffset": startOffset,
+	// kminion
+	"kminion_kafka_topic_partition_high_water_mark":    endOffset,
+	"kminion_kafka_topic_partition_low_water_mark":     startOffset,
+	"kminion_kafka_consumer_group_topic_partition_lag": consumerLag,
+	// klag
+	"klag_consumer_lag": consumerLag,
+	// kafka-lag-exporter
+	"kafka_partition_latest_offset":   endOffset,
+	"kafka_partition_earliest_offset": startOffset,
+	"kafka_consumergroup_group_lag":   consumerLag,
+	// Redpanda
+	"redpanda_kafka_max_offset": endOffset,
+}
+
+var (
+	metricLine    = regexp.MustCompile(`^[a-zA-Z_:][\w:]*(\{.*\})?\s+([-+.\deE]+|NaN|[-+]?Inf)(\s|$)`)
+	metricComment = regexp.MustCompile(`^# (TYPE|HELP) `)
+)
+
+// sniffPrometheus requires a known metric or a description, because a line such as "user 7" is also a valid metric.
+func sniffPrometheus(s sample) (reason string, ok bool) {
+	for line := range s.lines() {
+		if len(line) > 0 && line[0] != '#' && !metricLine.Match(line) {
+			return "", false
+		}
+		_, known := metricQuantity(line)
+		ok = ok || known || metricComment.Match(line)
+	}
+	return "because every line is a Prometheus metric", ok
+}
+
+func metricQuantity(line []byte) (quantity, bool) {
+	name, _, _ := bytes.Cut(line, []byte("{"))
+	q, ok := metrics[strings.ToLower(string(name))]
+	return q, ok
+}
+
+// readPrometheus passes the known metrics to the parser one line at a time, because it stops at the first error.
+func readPrometheus(src *source, in *collector) error {
+	parser := expfmt.NewTextParser(model.LegacyValidation)
+	return forEachLine(src, in, func(line []byte) *ReadError {
+		q, known := metricQuantity(line)
+		if !known {
+			return nil
+		}
+		line, _, _ = bytes.Cut(line, []byte(" # {")) // Remove an OpenMetrics exemplar.
+		families, err := parser.TextToMetricFamilies(strings.NewReader(strings.TrimSpace(string(line)) + "\n"))
+		if err != nil {
+			parse, _ := errors.AsType[expfmt.ParseError](err)
+			return &ReadError{Problem: cmp.Or(parse.Msg, "not a valid metric"), Err: err}
+		}
+		for _, family := range families { // One line has one metric.
+			m := family.GetMetric()[0]
+			labels := map[string]string{}
+			for _, l := range m.GetLabel() {
+				labels[l.GetName()] = l.GetValue()
+			}
+			return in.addMetric(q, labels, m.GetUntyped().GetValue())
+		}
+		return nil
+	})
+}
+
+func (in *collector) addMetric(q quantity, l map[string]string, value float64) *ReadError {
+	partition := cmp.Or(l["partition"], l["partition_id"], l["redpanda_partition"])
+	if partition == "" {
+		return nil // The metric is a sum over partitions.
+	}
+	n, readErr := parsePartition([]byte(partition))
+	switch {
+	case readErr != nil:
+		return readErr
+	case value >= 1<<63:
+		return &ReadError{Problem: "the value is too large"}
+	case value < 0 && q == consumerLag:
+		in.loads.negativeLags++
+		value = 0
+	case value < 0 || math.IsNaN(value): // The partition exists, but the exporter has no value.
+		value = unknownLoad
+	}
+	topic, group := cmp.Or(l["topic"], l["topic_name"], l["redpanda_topic"]), ""
+	if q == consumerLag {
+		group = cmp.Or(l["group"], l["group_id"], l["consumergroup"], l["consumer_group"], l["redpanda_group"])
+	}
+	return in.maxLoad(loadKey{topic, group}, n, q, int64(value))
 }

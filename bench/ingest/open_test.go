@@ -11,6 +11,10 @@ import (
 	"testing"
 	"testing/iotest"
 
+	"encoding/json"
+	"fmt"
+	"runtime"
+
 	"github.com/google/go-cmp/cmp"
 	"github.com/klauspost/compress/zstd"
 )
@@ -146,5 +150,76 @@ func TestOpenErrors(t *testing.T) {
 	boom := errors.New("boom")
 	if _, err := Open("-", iotest.ErrReader(boom)); !errors.Is(err, boom) {
 		t.Errorf("failing standard input: error %v", err)
+	}
+}
+
+// TestUnsupportedFiles checks that archives are rejected and that keys with similar prefixes are
+// accepted.
+func TestUnsupportedFiles(t *testing.T) {
+	for text, want := range map[string]string{
+		"\xFD7zXZ\x00\x00\x04\xE6\xD6": "xz data",
+		"BZh91AY&SY\x00\x01":           "bzip2 data",
+		"\x04\x22\x4D\x18\x64\x40":     "lz4 data",
+		"PK\x03\x04\x14\x00":           "a zip file",
+		"Obj\x01\x04\x14":              "an Avro file",
+		"SQLite format 3\x00\x10":      "an SQLite database",
+	} {
+		if _, err := Open("-", strings.NewReader(text)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: got error %v, want %q", text, err, want)
+		}
+	}
+	for _, text := range []string{"BZh9\n", "PK\n", "Obj\n", "SQLite format 3\n", "7z\n"} {
+		if _, err := Open("-", strings.NewReader(text)); err != nil {
+			t.Errorf("%q: %v", text, err)
+		}
+	}
+}
+
+func TestMemoryLimit(t *testing.T) {
+	const rows = 20_000
+	type record struct {
+		Key string `parquet:"key,zstd"`
+	}
+	var csv, ndjson strings.Builder
+	var records []record
+	csv.WriteString("time,key\n")
+	for i := range rows {
+		key := fmt.Sprintf("%0400d", i)
+		fmt.Fprintf(&csv, "%d,%s\n", i, key)
+		fmt.Fprintf(&ndjson, "{\"key\":%q}\n", key)
+		records = append(records, record{key})
+	}
+	p, _, err := ReadProfile(strings.NewReader(csv.String()), "x", Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	file, err := p.File(1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	saved, err := json.Marshal(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	limit := func(bytes int64) Options {
+		runtime.GC()
+		runtime.GC() // The second collection empties the pools.
+		return Options{Memory: NewMemoryLimit(bytes)}
+	}
+	inputs := map[string]string{"csv": csv.String(), "ndjson": ndjson.String(), "profile": string(saved), "parquet": parquetOf(t, records)}
+	for name, text := range inputs {
+		if _, _, err := Read(strings.NewReader(text), "x", limit(4<<20)); !errors.Is(err, ErrMemory) {
+			t.Errorf("%s: 8 MB of keys in 4 MiB: got %v, want ErrMemory", name, err)
+		}
+		if _, _, err := Read(strings.NewReader(text), "x", limit(256<<20)); err != nil {
+			t.Errorf("%s: 8 MB of keys in 256 MiB: %v", name, err)
+		}
+	}
+	if _, _, err := ReadTrace(strings.NewReader(inputs["csv"]), "x", limit(4<<20)); !errors.Is(err, ErrMemory) {
+		t.Errorf("trace: got %v, want ErrMemory", err)
+	}
+	repeated := strings.Repeat(records[0].Key+"\n", rows)
+	if _, _, err := Read(strings.NewReader(repeated), "x", limit(4<<20)); err != nil {
+		t.Errorf("8 MB with one distinct key: %v", err)
 	}
 }

@@ -7,7 +7,15 @@ import (
 	"io"
 	"os"
 
+	"bufio"
+	"encoding/binary"
+	"errors"
+	"strconv"
+
+	"github.com/google/uuid"
 	"github.com/parquet-go/parquet-go"
+	"github.com/parquet-go/parquet-go/deprecated"
+	"github.com/parquet-go/parquet-go/encoding/thrift"
 	parquetformat "github.com/parquet-go/parquet-go/format"
 )
 
@@ -86,12 +94,6 @@ func damagedParquet(name string, err error) error {
 	return &ReadError{Name: name, Problem: "not readable as Parquet: " + escaped(err.Error()), Fix: "check that the file is complete and not encrypted", Err: err}
 }
 
-// escaped is like quote without the quotation marks.
-func escaped(text string) string {
-	q := quote([]byte(text))
-	return q[1 : len(q)-1]
-}
-
 // A parquetReader reads only the columns that have a role.
 type parquetReader struct {
 	in   *collector
@@ -163,4 +165,225 @@ func (p *parquetReader) row() error {
 		readErr.Name, readErr.Line = p.in.name, p.line
 	}
 	return cmp.Or(p.in.tolerate(readErr), p.in.checkMemory(len(r.key)))
+}
+
+// parquet-go allocates the sizes that a file declares, so they are checked first. Lengths inside a page are not
+// checked, and a crafted page can still request several gigabytes.
+const (
+	maxFooter     = 256 << 20 // bytes
+	maxPage       = 128 << 20 // bytes; typical pages have 1 MiB
+	maxPageValues = 64 << 20
+)
+
+// checkFooter checks the last 8 bytes of a file: the footer length and the magic number.
+func checkFooter(file io.ReaderAt, size int64) error {
+	var end [8]byte
+	if n, _ := file.ReadAt(end[:], size-8); n < 8 || !bytes.HasSuffix(end[:], parquetMagic) {
+		return errors.New("the footer is missing")
+	}
+	if n := int64(binary.LittleEndian.Uint32(end[:])); n > min(size, maxFooter) {
+		return fmt.Errorf("a footer of %d bytes is too large", n)
+	}
+	return nil
+}
+
+// checkPages checks the sizes in the page headers of a column chunk.
+func checkPages(file io.ReaderAt, c *parquetformat.ColumnMetaData) error {
+	r := bufio.NewReader(io.NewSectionReader(file, cmp.Or(c.DictionaryPageOffset, c.DataPageOffset), c.TotalCompressedSize))
+	decoder := thrift.NewDecoder(new(thrift.CompactProtocol).NewReader(r))
+	for {
+		if _, err := r.Peek(1); err == io.EOF {
+			return nil
+		}
+		var h parquetformat.PageHeader
+		if err := decoder.Decode(&h); err != nil {
+			return err
+		}
+		size := max(uint32(h.CompressedPageSize), uint32(h.UncompressedPageSize))
+		values := max(h.DataPageHeader.V.NumValues, h.DataPageHeaderV2.V.NumValues, h.DictionaryPageHeader.V.NumValues)
+		if size > maxPage || values > maxPageValues {
+			return fmt.Errorf("a page of %d bytes and %d values is too large", size, values)
+		}
+		if _, err := r.Discard(int(h.CompressedPageSize)); err != nil {
+			return err
+		}
+	}
+}
+
+// A parquetColumn reads the values of one column that has a role.
+type parquetColumn struct {
+	name     string
+	role     role
+	index    int // leaf column index
+	kind     parquet.Kind
+	unsigned bool
+	uuid     bool
+	unit     int64 // timestamp units per second, or perDay; 0 for other types
+
+	reader  parquet.ColumnChunkValueReader
+	values  []parquet.Value // unread part of buffer
+	buffer  [256]parquet.Value
+	scratch []byte
+}
+
+// newParquetColumn checks that a column can be read in its role.
+func newParquetColumn(c *parquet.Column, r role) (*parquetColumn, *ReadError) {
+	column := &parquetColumn{name: columnName([]byte(c.Name())), role: r}
+	if r == timeRole {
+		return column.initTime(c)
+	}
+	readErr := &ReadError{Problem: fmt.Sprintf("column %s is repeated or nested", column.name)}
+	isText := r == keyRole || r == tenantRole
+	readErr.Fix = fmt.Sprintf("cast it to a %s when exporting", map[bool]string{true: "string or an integer", false: "BIGINT"}[isText])
+	if !c.Leaf() || c.Repeated() {
+		return nil, readErr
+	}
+	readErr.Problem = fmt.Sprintf("column %s is a %s", column.name, escaped(c.Type().String()))
+	column.index, column.kind = c.Index(), c.Type().Kind()
+	whole, decimal := true, false // Dates, times and decimals may also be stored as integers.
+	if l := c.Type().LogicalType(); l != nil {
+		switch l := l.Value.(type) {
+		case *parquetformat.UUIDType:
+			column.uuid = true
+		case *parquetformat.IntType:
+			column.unsigned = !l.IsSigned
+		case *parquetformat.DecimalType:
+			whole, decimal = l.Scale == 0, true
+		case *parquetformat.DateType, *parquetformat.TimeType, *parquetformat.TimestampType, *parquetformat.Float16Type:
+			whole = false
+		}
+	}
+	switch column.kind {
+	case parquet.ByteArray, parquet.FixedLenByteArray:
+		if isText && whole && !decimal {
+			return column, nil
+		}
+	case parquet.Int32, parquet.Int64:
+		if whole {
+			return column, nil
+		}
+	case parquet.Double, parquet.Float:
+		if !isText { // DuckDB writes sum() as a double.
+			return column, nil
+		}
+	}
+	return nil, readErr
+}
+
+func (c *parquetColumn) integer() bool { return c.kind == parquet.Int32 || c.kind == parquet.Int64 }
+
+// next returns the next value, which is valid until the following call.
+func (c *parquetColumn) next() (parquet.Value, error) {
+	if len(c.values) == 0 {
+		n, err := c.reader.ReadValues(c.buffer[:])
+		if n == 0 {
+			return parquet.Value{}, fmt.Errorf("fewer values than rows: %w", cmp.Or(err, io.ErrNoProgress))
+		}
+		c.values = c.buffer[:n]
+	}
+	v := c.values[0]
+	c.values = c.values[1:]
+	return v, nil
+}
+
+// set stores a value of the column in the row.
+func (c *parquetColumn) set(in *collector, r *row, v parquet.Value) *ReadError {
+	if v.IsNull() {
+		return in.setField(r, c.role, []byte("null"), true)
+	}
+	text := c.text(v)
+	if len(text) > MaxLine {
+		return &ReadError{Field: c.name, Text: quote(text), Problem: fmt.Sprintf("longer than %d MiB", MaxLine>>20)}
+	}
+	var err error
+	switch {
+	case c.unit == 0:
+		return in.setField(r, c.role, text, false)
+	case c.unit == perDay:
+		r.at, err = newTimestamp(int64(v.Int32())*-perDay, 0)
+	default:
+		r.at, err = fromUnix(v.Int64(), c.unit)
+	}
+	if err != nil {
+		return timeError(text, err)
+	}
+	return nil
+}
+
+// text formats a value as it would appear in a CSV file.
+func (c *parquetColumn) text(v parquet.Value) []byte {
+	b := c.scratch[:0]
+	switch {
+	case c.uuid:
+		b = append(b, uuid.UUID(v.ByteArray()).String()...)
+	case c.kind == parquet.Int32 && c.unsigned:
+		b = strconv.AppendUint(b, uint64(v.Uint32()), 10)
+	case c.kind == parquet.Int32:
+		b = strconv.AppendInt(b, int64(v.Int32()), 10)
+	case c.kind == parquet.Int64 && c.unsigned:
+		b = strconv.AppendUint(b, v.Uint64(), 10)
+	case c.kind == parquet.Int64:
+		b = strconv.AppendInt(b, v.Int64(), 10)
+	case c.kind == parquet.Float:
+		b = strconv.AppendFloat(b, float64(v.Float()), 'f', -1, 64)
+	case c.kind == parquet.Double:
+		b = strconv.AppendFloat(b, v.Double(), 'f', -1, 64)
+	default:
+		return v.ByteArray()
+	}
+	c.scratch = b
+	return b
+}
+
+// initTime accepts timestamps, dates, strings and integers.
+func (c *parquetColumn) initTime(in *parquet.Column) (*parquetColumn, *ReadError) {
+	readErr := &ReadError{
+		Problem: fmt.Sprintf("column %s is repeated or nested", c.name),
+		Fix:     "cast it to a TIMESTAMP when exporting, or omit it",
+	}
+	if !in.Leaf() || in.Repeated() {
+		return nil, readErr
+	}
+	readErr.Problem = fmt.Sprintf("column %s is a %s, not a time", c.name, escaped(in.Type().String()))
+	c.index, c.kind = in.Index(), in.Type().Kind()
+	fits := c.kind == parquet.Int64 || c.kind == parquet.Int32 || c.kind == parquet.ByteArray
+	if converted := in.Type().ConvertedType(); converted != nil {
+		switch *converted {
+		case deprecated.TimestampMillis:
+			c.unit = 1e3
+		case deprecated.TimestampMicros:
+			c.unit = 1e6
+		}
+	}
+	if l := in.Type().LogicalType(); l != nil {
+		switch l := l.Value.(type) {
+		case *parquetformat.TimestampType:
+			c.unit = perSecond(l.Unit)
+			fits = fits && c.unit > 0
+		case *parquetformat.DateType:
+			c.unit = perDay
+		case *parquetformat.StringType, *parquetformat.IntType:
+		default:
+			fits = false
+		}
+	}
+	if !fits {
+		return nil, readErr
+	}
+	return c, nil
+}
+
+// perDay is the unit of dates, which count days.
+const perDay = -86400
+
+func perSecond(unit parquetformat.TimeUnit) int64 {
+	switch unit.Value.(type) {
+	case *parquetformat.MilliSeconds:
+		return 1e3
+	case *parquetformat.MicroSeconds:
+		return 1e6
+	case *parquetformat.NanoSeconds:
+		return 1e9
+	}
+	return 0
 }

@@ -2,7 +2,12 @@ package workload
 
 import (
 	"fmt"
+	"math"
+	"math/bits"
+	"sort"
 	"time"
+
+	"github.com/keyspread/keyspread/partition"
 )
 
 // Arrivals is an arrival process: [Constant], [Poisson], [Bursts] or [Diurnal]. All keep the
@@ -38,3 +43,369 @@ type process interface {
 
 // second is one second in nanoseconds.
 const second = float64(time.Second)
+
+// Poisson models many independent users. The gaps between records are independent and exponential.
+type Poisson struct{}
+
+func (Poisson) String() string { return "poisson" }
+
+func (Poisson) validate(int64) (parameter, problem, fix string) { return "", "", "" }
+
+func (Poisson) base(rate float64, run int64, _ uint64) process {
+	return &poissonProcess{gap: second / rate, to: run}
+}
+
+func (Poisson) extra(rate float64, from, to int64) process {
+	return &poissonProcess{gap: second / rate, from: from, to: to}
+}
+
+// A poissonProcess is memoryless, so it can restart in each slice.
+type poissonProcess struct {
+	gap      float64 // mean gap between records, ns
+	from, to int64   // active interval, ns
+
+	random splitMix
+	start  int64   // slice boundary, ns
+	length float64 // ns
+	at     float64 // time of the last record, ns after start
+}
+
+func (p *poissonProcess) open(base uint64, start, end int64) {
+	start, end = max(start, p.from), min(end, p.to)
+	p.random, p.start, p.length, p.at = splitMix(base), start, float64(end-start), 0
+}
+
+func (p *poissonProcess) times(at []int64) int {
+	now, random := p.at, p.random
+	n := 0
+	for ; n < len(at); n++ {
+		now += p.gap * exponential(random.next())
+		if now >= p.length {
+			break
+		}
+		at[n] = p.start + int64(now)
+	}
+	p.at, p.random = now, random
+	return n
+}
+
+// Constant sends record k at time k/rate, rounded down to a nanosecond. Rounding errors do not
+// accumulate. Rates with up to nine decimals are exact, and others are rounded to 2^−32
+// records/s.
+type Constant struct{}
+
+func (Constant) String() string { return "constant" }
+
+func (Constant) validate(int64) (parameter, problem, fix string) { return "", "", "" }
+
+func (Constant) base(rate float64, run int64, _ uint64) process {
+	return newConstant(rate, 0, run)
+}
+
+func (Constant) extra(rate float64, from, to int64) process { return newConstant(rate, from, to) }
+
+// A constantProcess sends record k at from + ⌊k·gap/unit⌋.
+type constantProcess struct {
+	gap, unit uint64 // the gap in ns is gap/unit
+	from, to  int64
+
+	next      int64  // time of the next record
+	remainder uint64 // k·gap mod unit
+	end       int64  // slice boundary, ns
+}
+
+func newConstant(rate float64, from, to int64) *constantProcess {
+	c := &constantProcess{from: from, to: to}
+	c.gap, c.unit = gapOf(rate)
+	return c
+}
+
+// gapOf returns 1e9/rate as a fraction. Both terms are below 2^62 for rates from 1e-9 to 1e9.
+func gapOf(rate float64) (gap, unit uint64) {
+	power := 1.0
+	for range 10 { // Treat the rate as a decimal, so that 0.1 is exactly one tenth.
+		if units := math.Round(rate * power); units/power == rate {
+			return uint64(second * power), uint64(units)
+		}
+		power *= 10
+	}
+	const fine = 1 << 32
+	return uint64(second) * fine, max(1, uint64(math.Round(rate*fine)))
+}
+
+func (c *constantProcess) open(_ uint64, start, end int64) {
+	start = max(start, c.from)
+	c.end = min(end, c.to)
+	// The first k with k·gap/unit ≥ start − from.
+	high, low := bits.Mul64(uint64(start-c.from), c.unit)
+	k, over := bits.Div64(high, low, c.gap)
+	if over > 0 {
+		k++
+	}
+	high, low = bits.Mul64(k, c.gap)
+	since, remainder := bits.Div64(high, low, c.unit)
+	c.next, c.remainder = c.from+int64(since), remainder
+}
+
+func (c *constantProcess) times(at []int64) int {
+	whole, part := int64(c.gap/c.unit), c.gap%c.unit
+	for i := range at {
+		if c.next >= c.end {
+			return i
+		}
+		at[i] = c.next
+		c.next += whole
+		if c.remainder += part; c.remainder >= c.unit {
+			c.remainder -= c.unit
+			c.next++
+		}
+	}
+	return len(at)
+}
+
+// Bursts alternates between Poisson arrivals at rate/On and pauses without records.
+//
+// By default, bursts and pauses have fixed lengths and the run starts with a burst, so every
+// period has the mean rate. With Exponential, their lengths are random and the run starts at a
+// random point. This is the interrupted Poisson process (Kuczura, Bell System Technical Journal
+// 52, 1973), which needs many periods to reach its mean.
+type Bursts struct {
+	On          float64       // share of time spent in bursts, in (0, 1]
+	Period      time.Duration // mean length of a burst plus a pause
+	Exponential bool
+}
+
+func (b Bursts) String() string {
+	text := fmt.Sprintf("bursts:%s,%v", formatFloat(b.On), b.Period)
+	if b.Exponential {
+		text += ",exponential"
+	}
+	return text
+}
+
+// maxBursts limits the memory for random bursts, which take 16 bytes each.
+const maxBursts = 1 << 22
+
+func (b Bursts) validate(run int64) (parameter, problem, fix string) {
+	switch {
+	case !(b.On > 0 && b.On <= 1):
+		return "on", fmt.Sprintf("%s must be above 0 and at most 1", formatFloat(b.On)), "use a value such as 0.2, which gives bursts at five times the mean rate"
+	case b.Period <= 0:
+		return "period", fmt.Sprintf("%v must be above 0", b.Period), "use a value such as 10s"
+	case b.on() == 0:
+		return "on", fmt.Sprintf("%s of %v is less than a nanosecond", formatFloat(b.On), b.Period), "use a longer period"
+	case b.Exponential && run/int64(b.Period) > maxBursts:
+		return "period", fmt.Sprintf("%v is so short that a run of %v has more than %d bursts", b.Period, time.Duration(run), maxBursts), "use a longer period"
+	}
+	return "", "", ""
+}
+
+// on returns the length of a burst in ns.
+func (b Bursts) on() int64 { return int64(math.Round(b.On * float64(b.Period))) }
+
+func (b Bursts) base(rate float64, run int64, seed uint64) process {
+	p := &burstProcess{to: run, period: int64(b.Period), on: b.on()}
+	if !b.Exponential {
+		p.gap = second / rate * float64(p.on) / float64(p.period)
+		return p
+	}
+	p.gap = second / rate * b.On
+	p.drawn = drawBursts(b, run, splitMix(partition.DrawBase(seed, burstStream, 0)))
+	return p
+}
+
+func (Bursts) extra(rate float64, from, to int64) process { return Poisson{}.extra(rate, from, to) }
+
+// A burst is a time interval in ns.
+type burst struct{ from, to int64 }
+
+// drawBursts returns the bursts of a run, followed by a sentinel that never starts.
+func drawBursts(b Bursts, run int64, random splitMix) []burst {
+	on, off := b.On*float64(b.Period), (1-b.On)*float64(b.Period)
+	var all []burst
+	at := 0.0
+	if random.unit() >= b.On { // The run starts in a pause, whose remainder is also exponential.
+		at = off * exponential(random.next())
+	}
+	for from := int64(at); from < run; from = int64(at) {
+		at += on * exponential(random.next())
+		all = append(all, burst{from, int64(min(at, float64(run)))})
+		at += off * exponential(random.next())
+	}
+	return append(all, burst{math.MaxInt64, math.MaxInt64})
+}
+
+// A burstProcess is a Poisson process whose clock stops between bursts.
+type burstProcess struct {
+	gap        float64 // mean gap between records in a burst, ns
+	to         int64   // end of the run
+	period, on int64
+	drawn      []burst // replaces period and on if lengths are random
+
+	random  splitMix
+	start   int64   // slice boundary, ns
+	length  float64 // ns
+	number  int     // index of the current burst
+	current struct{ from, to float64 }
+	at      float64 // time of the last record, ns after start
+}
+
+// find returns the first burst that ends after t.
+func (p *burstProcess) find(t int64) int {
+	if p.drawn != nil {
+		return sort.Search(len(p.drawn)-1, func(i int) bool { return p.drawn[i].to > t })
+	}
+	i := t / p.period
+	if t-i*p.period >= p.on {
+		i++
+	}
+	return int(i)
+}
+
+func (p *burstProcess) enter(i int) {
+	var b burst
+	switch {
+	case p.drawn != nil:
+		b = p.drawn[min(i, len(p.drawn)-1)]
+	case int64(i) > p.to/p.period:
+		b = burst{math.MaxInt64, math.MaxInt64}
+	default:
+		b = burst{int64(i) * p.period, int64(i)*p.period + p.on}
+	}
+	p.number = i
+	p.current.from, p.current.to = float64(b.from-p.start), float64(b.to-p.start)
+}
+
+func (p *burstProcess) open(base uint64, start, end int64) {
+	end = min(end, p.to)
+	p.random, p.start, p.length = splitMix(base), start, float64(end-start)
+	p.enter(p.find(start))
+	p.at = max(0, p.current.from)
+}
+
+func (p *burstProcess) times(at []int64) int {
+	now, random := p.at, p.random
+	n := 0
+	for ; n < len(at); n++ {
+		now += p.gap * exponential(random.next())
+		for now >= p.current.to && now < p.length {
+			over := now - p.current.to
+			p.enter(p.number + 1)
+			now = p.current.from + over
+		}
+		if now >= p.length {
+			break
+		}
+		at[n] = p.start + int64(now)
+	}
+	p.at, p.random = now, random
+	return n
+}
+
+// Diurnal is a Poisson process with a daily cycle around the mean rate λ0:
+//
+//	λ(t) = λ0 · (1 + Amplitude · sin(2π·(t + Start)/Day))
+type Diurnal struct {
+	Amplitude float64       // in (0, 1]; at 1 the rate drops to zero once a day
+	Day       time.Duration // length of the cycle; shorten it to fit a short run
+	Start     time.Duration // offset into the cycle, from 0 to Day
+}
+
+func (d Diurnal) String() string {
+	text := fmt.Sprintf("diurnal:%s,%v", formatFloat(d.Amplitude), d.Day)
+	if d.Start != 0 {
+		text += fmt.Sprintf(",%v", d.Start)
+	}
+	return text
+}
+
+func (d Diurnal) validate(int64) (parameter, problem, fix string) {
+	switch {
+	case !(d.Amplitude > 0 && d.Amplitude <= 1):
+		return "amplitude", fmt.Sprintf("%s must be above 0 and at most 1", formatFloat(d.Amplitude)), "use a value such as 0.6, which gives 0.4 to 1.6 times the mean rate"
+	case d.Day <= 0:
+		return "day", fmt.Sprintf("%v must be above 0", d.Day), "use a value such as 24h"
+	case d.Start < 0 || d.Start > d.Day:
+		return "start", fmt.Sprintf("%v must be from 0 to the length of the day, %v", d.Start, d.Day), "set the time of day at which the run starts"
+	}
+	return "", "", ""
+}
+
+func (d Diurnal) base(rate float64, run int64, _ uint64) process {
+	return &diurnalProcess{amplitude: d.Amplitude, day: int64(d.Day), shift: int64(d.Start), mean: second / rate, to: run}
+}
+
+func (Diurnal) extra(rate float64, from, to int64) process { return Poisson{}.extra(rate, from, to) }
+
+// A diurnalProcess thins a faster Poisson process (Lewis and Shedler, Naval Research Logistics
+// Quarterly 26, 1979). It keeps a candidate at time t with probability λ(t)/λmax, where λmax is
+// the highest rate in the slice. The lowest rate in the slice lets it accept most candidates
+// without computing a sine.
+type diurnalProcess struct {
+	amplitude  float64
+	day, shift int64   // ns
+	mean       float64 // gap at the mean rate, ns
+	to         int64
+
+	random    splitMix
+	start     int64 // slice boundary, ns
+	length    float64
+	at        float64
+	gap       float64 // mean gap between candidates, ns
+	low, high float64 // bounds of λ/λ0 in the slice
+}
+
+// relative returns λ(t)/λ0.
+func (p *diurnalProcess) relative(t int64) float64 {
+	return 1 + p.amplitude*math.Sin(2*math.Pi*float64((t%p.day+p.shift)%p.day)/float64(p.day))
+}
+
+func (p *diurnalProcess) open(base uint64, start, end int64) {
+	end = min(end, p.to)
+	p.random, p.start, p.length, p.at = splitMix(base), start, float64(end-start), 0
+	p.low, p.high = p.bounds(start, end)
+	p.gap = p.mean / p.high
+}
+
+// bounds returns the lowest and highest λ/λ0 between start and end, with a margin for rounding.
+func (p *diurnalProcess) bounds(start, end int64) (low, high float64) {
+	const margin = 1e-9
+	low, high = p.relative(start), p.relative(end)
+	if low > high {
+		low, high = high, low
+	}
+	if p.passes(start, end, 0.25) {
+		high = 1 + p.amplitude
+	}
+	if p.passes(start, end, 0.75) {
+		low = 1 - p.amplitude
+	}
+	return low - margin, high + margin
+}
+
+// passes reports whether the given fraction of the day may fall between start and end.
+func (p *diurnalProcess) passes(start, end int64, part float64) bool {
+	length := float64(end-start) / float64(p.day)
+	from := float64((start%p.day+p.shift)%p.day) / float64(p.day)
+	const margin = 1e-9
+	return length >= 1 || math.Mod(part-from+2+margin, 1) <= length+2*margin
+}
+
+func (p *diurnalProcess) times(at []int64) int {
+	now, random := p.at, p.random
+	acceptBelow := p.low / p.high
+	n := 0
+	for n < len(at) {
+		now += p.gap * exponential(random.next())
+		if now >= p.length {
+			break
+		}
+		t := p.start + int64(now)
+		if u := random.unit(); u < acceptBelow || u*p.high < p.relative(t) {
+			at[n] = t
+			n++
+		}
+	}
+	p.at, p.random = now, random
+	return n
+}

@@ -1,7 +1,12 @@
 package workload
 
 import (
+	"math"
 	"slices"
+	"sort"
+	"time"
+
+	"github.com/keyspread/keyspread/partition"
 )
 
 // Rates holds the expected rate of each key in a stream. [Rates.RateWindows] and
@@ -96,4 +101,282 @@ func (p *userSet) rates(s *Stream) []float64 {
 		rates[i] = w / total * keyed * s.traffic.Rate
 	}
 	return rates
+}
+
+// minWindow is the shortest time over which a rate is taken, in ns.
+const minWindow = int64(time.Second)
+
+// maxWindows limits memory. Beyond it, windows get longer and have their peak rate.
+const maxWindows = 1 << 20
+
+// A varying arrival process changes the base rates of all keys by the same factor.
+type varying interface {
+	// peak returns the highest factor between two times, in ns.
+	peak(from, to int64) float64
+}
+
+// peak ignores the interval. A key can stay classified as hot between bursts, because no records
+// arrive then.
+func (b Bursts) peak(_, _ int64) float64 {
+	period := int64(b.Period)
+	on := minWindow/period*b.on() + min(minWindow%period, b.on())
+	return float64(on) / float64(minWindow) / b.On
+}
+
+func (d Diurnal) peak(from, to int64) float64 {
+	p := diurnalProcess{amplitude: d.Amplitude, day: int64(d.Day), shift: int64(d.Start)}
+	_, high := p.bounds(from, to)
+	return high
+}
+
+// RateWindows returns windows whose Rate replaces the base rate of a key. They last a second
+// or more, and those of one key do not overlap. Keys whose rate varies only by chance have
+// none. Keys that never exceed threshold, in records/s, may be left out.
+func (r *Rates) RateWindows(threshold float64) []Window {
+	switch {
+	case r.counts != nil:
+		return r.countedWindows(r.counts.seconds, threshold)
+	case r.arrivals == nil:
+		return nil
+	}
+	var keys []int32
+	peak, boosted := max(1, r.arrivals.peak(0, r.Duration)), r.boosted()
+	for key, rate := range r.Base {
+		if rate*peak > threshold || boosted[key] {
+			keys = append(keys, int32(key))
+		}
+	}
+	steps := max(1, maxWindows/max(len(keys), 1000))
+	length := max(minWindow, r.Duration/int64(steps)+1)
+	var list []Window
+	for from := int64(0); from < r.Duration; {
+		to := from + length
+		factor := r.arrivals.peak(from, to)
+		for to < r.Duration && r.arrivals.peak(to, to+length) == factor {
+			to += length
+		}
+		for _, key := range keys {
+			list = append(list, Window{key, from, to, r.Base[key] * factor})
+		}
+		from = to
+	}
+	return list
+}
+
+// ShareWindows is like [Rates.RateWindows] for a key's share of the base traffic. Rate is that
+// share times the sum of the base rates, so a burst of all keys changes nothing. The
+// threshold is a share from 0 to 1.
+func (r *Rates) ShareWindows(threshold float64) []Window {
+	if r.counts == nil {
+		return nil
+	}
+	list, total := r.countedWindows(r.counts.records, threshold), pairwiseSum(r.Base)
+	for i := range list {
+		list[i].Rate *= total
+	}
+	return list
+}
+
+// BasePeak returns the highest rate of the base traffic of all keys together, in records/s.
+func (r *Rates) BasePeak() float64 {
+	switch {
+	case r.counts != nil:
+		return r.counts.peak(r.counts.all)
+	case r.arrivals != nil:
+		return pairwiseSum(r.Base) * r.arrivals.peak(0, r.Duration)
+	}
+	return pairwiseSum(r.Base)
+}
+
+// TenantPeaks returns the highest rate of each tenant's base traffic, in records/s. It
+// returns nil unless keys come from a trace or are sessions.
+func (r *Rates) TenantPeaks() (peaks []float64) {
+	if r.counts != nil {
+		for _, bins := range r.counts.tenants {
+			peaks = append(peaks, r.counts.peak(bins))
+		}
+	}
+	return peaks
+}
+
+// boosted returns the keys that have traffic on top of their base rate.
+func (r *Rates) boosted() map[int]bool {
+	keys := map[int]bool{}
+	for _, w := range r.Windows {
+		keys[int(w.Key)] = true
+	}
+	return keys
+}
+
+func (r *Rates) countedWindows(per exposure, threshold float64) []Window {
+	c, boosted := r.counts, r.boosted()
+	exceeds := func(b bin) bool { return float64(b.records) > threshold*per(b.second, b.second+1) }
+	var once, peaks []Window
+	for key, bins := range c.keys {
+		if !boosted[key] && !slices.ContainsFunc(bins, exceeds) {
+			continue
+		}
+		segments := c.segments(bins, per)
+		if len(segments) < 2 {
+			continue
+		}
+		from, peak := int64(0), 0.0
+		for _, s := range segments {
+			once = append(once, Window{int32(key), from, c.time(s.end), s.rate()})
+			from, peak = c.time(s.end), max(peak, s.rate())
+		}
+		peaks = append(peaks, Window{int32(key), 0, r.Duration, peak})
+	}
+	rounds := (r.Duration-1)/c.span + 1 // repetitions of the trace
+	if rounds > max(1, maxWindows/int64(max(1, len(once)))) {
+		return peaks
+	}
+	var list []Window
+	for round := range rounds {
+		for _, w := range once {
+			w.From, w.To = w.From+round*c.span, w.To+round*c.span
+			if w.From < r.Duration {
+				list = append(list, w)
+			}
+		}
+	}
+	return list
+}
+
+// counts are the records per second at the start of a stream.
+type counts struct {
+	span          int64  // counted time, ns
+	end           uint32 // number of seconds; the last one includes the remainder of span
+	keys, tenants [][]bin
+	all           []bin     // records with a key
+	before        []float64 // before[i] is the sum of all[:i]
+}
+
+// A bin is a second with at least one record.
+type bin struct{ second, records uint32 }
+
+func addToBins(bins []bin, second uint32) []bin {
+	if n := len(bins); n > 0 && bins[n-1].second == second {
+		bins[n-1].records++
+		return bins
+	}
+	return append(bins, bin{second, 1})
+}
+
+// count counts the records of the first span nanoseconds.
+func (s *streamPlan) count(span int64) *counts {
+	c := &counts{
+		span: span, end: uint32(max(1, span/minWindow)), before: []float64{0},
+		keys: make([][]bin, s.keys.Len()), tenants: make([][]bin, len(s.users.tenants)),
+	}
+	var b partition.Batch
+	for stream := s.stream(); stream.Next(&b) && b.Time[0] < span; {
+		for i, now := range b.Time {
+			if now >= span {
+				break
+			}
+			at := min(uint32(now/minWindow), c.end-1)
+			if key := b.Key[i]; key >= 0 {
+				c.keys[key], c.all = addToBins(c.keys[key], at), addToBins(c.all, at)
+			}
+			if b.Tenant != nil {
+				c.tenants[b.Tenant[i]] = addToBins(c.tenants[b.Tenant[i]], at)
+			}
+		}
+	}
+	for i, b := range c.all {
+		c.before = append(c.before, c.before[i]+float64(b.records))
+	}
+	return c
+}
+
+// time returns the start of a second in ns.
+func (c *counts) time(second uint32) int64 {
+	if second == c.end {
+		return c.span
+	}
+	return int64(second) * minWindow
+}
+
+// An exposure is the denominator for the records in an interval: [counts.seconds] for a rate, or
+// [counts.records] for a share.
+type exposure func(from, to uint32) float64
+
+func (c *counts) seconds(from, to uint32) float64 { return float64(c.time(to)-c.time(from)) / second }
+
+func (c *counts) records(from, to uint32) float64 {
+	before := func(second uint32) float64 {
+		if len(c.all) == int(c.end) { // no second is empty
+			return c.before[second]
+		}
+		return c.before[sort.Search(len(c.all), func(i int) bool { return c.all[i].second >= second })]
+	}
+	return before(to) - before(from)
+}
+
+// A segment is a time with a constant rate. It starts where the previous one ends.
+type segment struct {
+	end               uint32 // second
+	records, exposure float64
+}
+
+func (s segment) rate() float64 { return s.records / s.exposure }
+
+// logLikelihood returns the Poisson log-likelihood without the terms that cancel in a ratio.
+func (s segment) logLikelihood() float64 {
+	if s.records == 0 {
+		return 0
+	}
+	return s.records * math.Log(s.rate())
+}
+
+const (
+	// significant is the log-likelihood ratio at which two rates differ by six standard deviations.
+	significant = 18
+	// minBurst is the least number of records in a burst. Ordinary users send a few at once.
+	minBurst = 10
+)
+
+// segments divides the counted time where the rate changes significantly. It starts with
+// single seconds and merges neighbours, the most similar ones first.
+func (c *counts) segments(bins []bin, per exposure) (list []segment) {
+	from := uint32(0)
+	add := func(to, records uint32) {
+		if e := per(from, to); e > 0 {
+			list, from = append(list, segment{to, float64(records), e}), to
+		}
+	}
+	for _, b := range bins {
+		add(b.second, 0)
+		add(b.second+1, b.records)
+	}
+	add(c.end, 0)
+	for limit := significant / 64.0; limit <= significant; limit *= 2 {
+		merged := list[:0]
+		for _, s := range list {
+			for len(merged) > 0 {
+				last := merged[len(merged)-1]
+				both, higher := segment{s.end, last.records + s.records, last.exposure + s.exposure}, s
+				if last.rate() > s.rate() {
+					higher = last
+				}
+				differ := last.logLikelihood()+s.logLikelihood()-both.logLikelihood() > limit
+				if differ && (limit < significant || higher.records >= minBurst) {
+					break
+				}
+				s, merged = both, merged[:len(merged)-1]
+			}
+			merged = append(merged, s)
+		}
+		list = merged
+	}
+	return list
+}
+
+// peak returns the rate of the highest segment, in records/s.
+func (c *counts) peak(bins []bin) (rate float64) {
+	for _, s := range c.segments(bins, c.seconds) {
+		rate = max(rate, s.rate())
+	}
+	return rate
 }
