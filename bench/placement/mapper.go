@@ -1,0 +1,119 @@
+package placement
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// A KeyPlacement is the partition of one key for one client and partition count.
+type KeyPlacement struct {
+	partition.KeyText
+	Client     string `json:"client"`
+	Partitions int    `json:"partitions"`
+	// Unit is the system's word for a partition, such as "shard".
+	Unit string `json:"unit"`
+	// Partition is nil if the key does not determine the partition. Reason then explains why.
+	Partition *int `json:"partition"`
+	// Hash is the client's hash value, for comparison with the client's own code.
+	Hash   string `json:"raw,omitempty"`
+	Reason string `json:"reason,omitempty"`
+}
+
+// String returns the partition number, or the reason why there is none.
+func (p KeyPlacement) String() string {
+	if p.Partition == nil {
+		return "(" + p.Reason + ")"
+	}
+	return strconv.Itoa(*p.Partition)
+}
+
+// A Mapper places keys one at a time and counts how often the clients agree. Set at least one client
+// and one partition count before the first call of Map.
+type Mapper struct {
+	Clients    []*partition.Client
+	Partitions []int
+	Encoding   partition.KeyEncoding
+	// Hashes includes the hash values, from which short keys can be recovered.
+	Hashes bool
+
+	agreements []agreement         // in the order of Map's result
+	unplaced   map[[2]string]int64 // number of keys by client and reason
+}
+
+// An agreement compares one client with the first client at one partition count.
+type agreement struct{ same, total int64 }
+
+// Map returns the placements of an encoded key, ordered by client and then by partition count.
+// The name labels the placements. Differ reports whether any client disagrees with the first.
+func (m *Mapper) Map(name string, key []byte) (placements []KeyPlacement, differ bool) {
+	if m.agreements == nil {
+		m.agreements = make([]agreement, len(m.Clients)*len(m.Partitions))
+		m.unplaced = map[[2]string]int64{}
+	}
+	for i, client := range m.Clients {
+		digest, rule := client.Digest(key)
+		reason := client.Why(key)
+		if reason != "" && !client.IgnoresKey() {
+			m.unplaced[[2]string{client.Name, reason}]++
+		}
+		for j, n := range m.Partitions {
+			p := KeyPlacement{KeyText: partition.TextOf(name), Client: client.Name, Partitions: n, Unit: client.Unit, Reason: reason}
+			if number, ok := client.Settle(digest, rule, n).Partition(); ok {
+				p.Partition = &number
+			}
+			if m.Hashes && rule == partition.Hashed {
+				p.Hash = client.Raw(digest, n)
+			}
+			placements = append(placements, p)
+			same := i == 0 || p.String() == placements[j].String()
+			differ = differ || !same
+			if a := &m.agreements[len(placements)-1]; p.Partition != nil && placements[j].Partition != nil {
+				a.total++
+				if same {
+					a.same++
+				}
+			}
+		}
+	}
+	return placements, differ
+}
+
+// Agreement describes how often each client has agreed with the first, and how to make it agree.
+func (m *Mapper) Agreement() (notes []string) {
+	reference := m.Clients[0]
+	for i, client := range m.Clients {
+		if i == 0 || client.System != reference.System || m.agreements == nil {
+			continue
+		}
+		differ := false
+		for j, n := range m.Partitions {
+			if a := m.agreements[i*len(m.Partitions)+j]; a.total > 0 {
+				differ = differ || a.same < a.total
+				notes = append(notes, fmt.Sprintf("With %s, %s and %s agree on %s of %s.", units.Plural(n, client.Unit),
+					reference.Name, client.Name, units.FormatCount(a.same), units.Plural(a.total, "key")))
+			}
+		}
+		if preset, ok := client.Like(reference); ok && differ {
+			notes = append(notes, fmt.Sprintf("To make %s match %s, use %s (preset %s).", client.Name, reference.Name, preset.Option, preset.Name))
+		}
+	}
+	return notes
+}
+
+// Warnings returns the clients' caveats and the number of keys that have no fixed partition.
+func (m *Mapper) Warnings() (warnings []string) {
+	for cause, n := range m.unplaced {
+		warnings = append(warnings, fmt.Sprintf("%s: no fixed partition for %s (%s)", cause[0], units.Plural(n, "key"), cause[1]))
+	}
+	slices.Sort(warnings)
+	for _, client := range m.Clients {
+		for _, caveat := range client.Caveats {
+			warnings = append(warnings, client.Name+": "+caveat)
+		}
+	}
+	return warnings
+}
