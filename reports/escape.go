@@ -8,23 +8,12 @@ import (
 	"unicode/utf8"
 )
 
-// EscapeText returns s as it may be shown on a terminal. What a reader could
-// not see, or what could drive the terminal, is written as an escape:
+// EscapeText makes s safe to print on a terminal. It escapes control characters, invisible
+// characters, invalid UTF-8, and leading or trailing spaces. Single bytes are written as \x1b, and
+// other characters as \u202e or \U000e0041.
 //
-//   - ASCII, and bytes that are not valid UTF-8, as \x1b and \xff
-//   - other characters as \u202e or \U000e0041
-//
-// That covers the control characters (C0, DEL, C1, so every escape sequence),
-// direction marks, overrides and isolates, zero-width and other ignorable
-// characters, every space but U+0020, and U+0020 itself where it begins or ends
-// s and padding would hide it. Everything else is left alone.
-//
-// The result is injective: two different strings are never shown alike. For
-// that, a backslash is doubled where it could be taken for the start of
-// something else: before another backslash, before a character shown as an
-// escape, and before text that reads like an escape (x and 2, u and 4, U and 8
-// hexadecimal digits). C:\temp stays C:\temp; C:\x41 becomes C:\\x41. Look-alike
-// letters of different scripts are different to the program only.
+// Different strings always give different results. To ensure this, a backslash is doubled where it
+// could be mistaken for an escape: C:\data is unchanged, but C:\x41 becomes C:\\x41.
 func EscapeText(s string) string { return escape(s, false) }
 
 // EscapeControls escapes only what can control a terminal, in the notation of [EscapeText]:
@@ -47,8 +36,8 @@ func EscapeControls(s string) string {
 	return b.String() + s[copied:]
 }
 
-// escape is EscapeText; with collapse set it also escapes a space after a
-// space, for formats whose renderer joins runs of spaces.
+// escape implements EscapeText. If collapse is set, it also escapes repeated spaces, which a
+// Markdown renderer would merge.
 func escape(s string, collapse bool) string {
 	plain := true
 	for i := 0; i < len(s) && plain; i++ {
@@ -75,7 +64,7 @@ func escape(s string, collapse bool) string {
 		switch {
 		case hidden(i) && size == 1:
 			fmt.Fprintf(&b, `\x%02x`, s[i])
-		case hidden(i) && r < 0x10000: // U+0085 is \u0085: \x85 is the byte
+		case hidden(i) && r < 0x10000: // \x85 would mean the byte, not U+0085
 			fmt.Fprintf(&b, `\u%04x`, r)
 		case hidden(i):
 			fmt.Fprintf(&b, `\U%08x`, r)
@@ -89,7 +78,6 @@ func escape(s string, collapse bool) string {
 	return b.String()
 }
 
-// visible reports whether a reader sees r and can tell it from its absence.
 func visible(r rune) bool {
 	// IsPrint leaves out controls, format characters (bidi, zero width, tags),
 	// spaces other than U+0020, private use and unassigned code points.

@@ -1,4 +1,4 @@
-package reports_test
+package reports
 
 import (
 	"strconv"
@@ -8,8 +8,6 @@ import (
 	"unicode/utf8"
 
 	"pgregory.net/rapid"
-
-	"github.com/keyspread/keyspread/reports"
 )
 
 func TestEscapeText(t *testing.T) {
@@ -24,14 +22,14 @@ func TestEscapeText(t *testing.T) {
 		{"\u00ff", "ÿ"},                  // a letter
 		{"\xc3(", `\xc3(`},               // invalid UTF-8
 		{"\xed\xa0\x80", `\xed\xa0\x80`}, // a surrogate half
-		{"\ufffd", "\ufffd"},             // not invalid
+		{"\ufffd", "\ufffd"},             // valid UTF-8
 		{"a\u202eb\u2066c\u2069", `a\u202eb\u2066c\u2069`},
 		{"a\u200eb\u200fc\u061cd", `a\u200eb\u200fc\u061cd`},
 		{"a\u200bb\u200dc\ufeffd\u00ade", `a\u200bb\u200dc\ufeffd\u00ade`},
-		{"a\u00a0b\u2003c\u2028d", `a\u00a0b\u2003c\u2028d`}, // spaces but U+0020
+		{"a\u00a0b\u2003c\u2028d", `a\u00a0b\u2003c\u2028d`}, // spaces other than U+0020
 		{"❤\ufe0f\u034f\u3164", `❤\ufe0f\u034f\u3164`},       // ignorable
 		{"\U000e0041", `\U000e0041`},                         // tag
-		{"\uffff", `\uffff`},                                 // not in XML
+		{"\uffff", `\uffff`},                                 // forbidden in XML
 		{" a b  c ", `\x20a b  c\x20`},
 		{" ", `\x20`},
 		{`C:\temp`, `C:\temp`},
@@ -44,14 +42,13 @@ func TestEscapeText(t *testing.T) {
 		{`a\ `, `a\\\x20`},
 		{`\`, `\`},
 	} {
-		if got := reports.EscapeText(c.in); got != c.want {
+		if got := EscapeText(c.in); got != c.want {
 			t.Errorf("EscapeText(%+q) = %s, want %s", c.in, got, c.want)
 		}
 	}
 }
 
-// unescape reads what EscapeText has written. That it exists is the proof that
-// two strings are never shown alike.
+// unescape is the inverse of EscapeText. Its existence proves that EscapeText is injective.
 func unescape(s string) string {
 	var b strings.Builder
 	for s != "" {
@@ -88,7 +85,7 @@ func unescape(s string) string {
 	return b.String()
 }
 
-// hostile generates strings of what escapers get wrong.
+// hostile generates strings that are hard to escape.
 func hostile() *rapid.Generator[string] {
 	pieces := []string{
 		"\\", "\\", "x", "u", "U", "0", "1", "2", "4", "a", "F", " ", " ", "\t", "\n", "\r", "\x1b", "\x00", "\x7f",
@@ -106,8 +103,8 @@ func hostile() *rapid.Generator[string] {
 func TestEscapeTextIsInjective(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := hostile().Draw(t, "s")
-		if got := unescape(reports.EscapeText(s)); got != s {
-			t.Fatalf("%+q is shown as %s, which reads as %+q", s, reports.EscapeText(s), got)
+		if got := unescape(EscapeText(s)); got != s {
+			t.Fatalf("%+q is shown as %s, which reads as %+q", s, EscapeText(s), got)
 		}
 	})
 }
@@ -117,9 +114,9 @@ func FuzzEscapeText(f *testing.F) {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, s string) {
-		shown := reports.EscapeText(s)
-		if r := hides(shown); r >= 0 {
-			t.Errorf("%+q is shown as %+q: %U hides in it", s, shown, r)
+		shown := EscapeText(s)
+		if r := invisibleRune(shown); r >= 0 {
+			t.Errorf("EscapeText(%+q) = %+q, which contains the invisible character %U", s, shown, r)
 		}
 		if got := unescape(shown); got != s {
 			t.Errorf("%+q is shown as %s, which reads as %+q", s, shown, got)
@@ -127,9 +124,9 @@ func FuzzEscapeText(f *testing.F) {
 	})
 }
 
-// hides returns a rune of s that a terminal would not show, or -1. It is
-// written apart from the escaper: from the Unicode categories.
-func hides(s string) rune {
+// invisibleRune returns a rune that a terminal would not show, or -1. It uses the Unicode
+// categories, independently of the code under test.
+func invisibleRune(s string) rune {
 	if !utf8.ValidString(s) {
 		return utf8.RuneError
 	}
@@ -142,41 +139,4 @@ func hides(s string) rune {
 		return ' '
 	}
 	return -1
-}
-
-func TestKeyCell(t *testing.T) {
-	for _, c := range []struct {
-		key  []byte
-		want string
-	}{
-		{nil, "(null)"},
-		{[]byte{}, "(empty)"},
-		{[]byte("a"), "a"},
-		{[]byte("(null)"), `"(null)"`},
-		{[]byte(`"(null)"`), `""(null)""`},
-		{[]byte("(empty)"), `"(empty)"`},
-		{[]byte(`"a"`), `"a"`},
-		{[]byte("\xc3("), "\xc3("},
-	} {
-		if got := reports.KeyCell(c.key); got != c.want {
-			t.Errorf("KeyCell(%q) = %q, want %q", c.key, got, c.want)
-		}
-	}
-}
-
-func TestKeyCellIsInjective(t *testing.T) {
-	key := rapid.Custom(func(t *rapid.T) []byte {
-		n := rapid.IntRange(-1, 4).Draw(t, "pieces")
-		if n < 0 {
-			return nil
-		}
-		return []byte(strings.Join(rapid.SliceOfN(rapid.SampledFrom([]string{`"`, "(null)", "(empty)", "a"}), n, n).Draw(t, "key"), ""))
-	})
-	rapid.Check(t, func(t *rapid.T) {
-		a, b := key.Draw(t, "a"), key.Draw(t, "b")
-		same := string(a) == string(b) && (a == nil) == (b == nil)
-		if (reports.KeyCell(a) == reports.KeyCell(b)) != same {
-			t.Fatalf("KeyCell gives %q for %#v and %q for %#v", reports.KeyCell(a), a, reports.KeyCell(b), b)
-		}
-	})
 }

@@ -12,79 +12,75 @@ import (
 	"sync"
 )
 
-// WriteFile writes a file that is either whole or not there. It calls write with
-// a file beside path and renames that to path when write, flush and sync have
-// succeeded. When anything fails, including a panic in write, the new file is
-// removed and what was at path before is untouched; a killed process may leave
-// the file beside, named .keyspread-<number>.tmp, but never half of path.
+// WriteFile writes a file atomically. It calls write with a temporary file in the same directory,
+// syncs that file and renames it to path. If any step fails or panics, path is unchanged. A killed
+// process may leave a file named .keyspread-*.tmp.
 //
-// A new file has permissions 0644 less the umask; one that replaces another
-// keeps the other's. A symbolic link is followed. A path that is a device or
-// pipe, such as /dev/null, is written directly. "" and "-" have no meaning here:
-// standard output is the caller's. Errors name path and what to do.
+// A new file has mode 0644 before the umask, and an existing file keeps its mode. Symbolic links
+// are followed. Devices and pipes, such as /dev/null, are written directly.
 func WriteFile(path string, write func(io.Writer) error) error {
-	target, replaced := path, fs.FileMode(0)
+	target, mode := path, fs.FileMode(0)
 	switch info, err := os.Stat(path); {
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
-		return fmt.Errorf("write %s: %w", path, reason(err))
-	case err != nil: // a new file
-		target = linked(path)
+		return fmt.Errorf("write %s: %w", path, withoutPath(err))
+	case err != nil:
+		target = linkTarget(path)
 	case info.IsDir():
-		return fmt.Errorf("write %s: it is a directory: name a file in it", path)
+		return fmt.Errorf("write %s: is a directory; give a file name", path)
 	case !info.Mode().IsRegular():
 		return writeDirect(path, write)
 	default:
-		replaced = info.Mode().Perm()
-		if real, err := filepath.EvalSymlinks(path); err == nil {
-			target = real
+		mode = info.Mode().Perm()
+		if resolved, err := filepath.EvalSymlinks(path); err == nil {
+			target = resolved
 		}
 	}
 
-	beside, err := create(filepath.Dir(target))
+	temp, err := createTemp(filepath.Dir(target))
 	if errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("write %s: no directory %s: create it first", path, filepath.Dir(target))
+		return fmt.Errorf("write %s: directory %s does not exist; create it first", path, filepath.Dir(target))
 	}
 	if err != nil {
-		return fmt.Errorf("write %s: cannot create a file in %s: %w: choose a directory you may write to", path, filepath.Dir(target), reason(err))
+		return fmt.Errorf("write %s: cannot create a file in %s: %w", path, filepath.Dir(target), withoutPath(err))
 	}
-	unfinished.Store(beside.Name(), true)
-	defer unfinished.Delete(beside.Name())
+	unfinished.Store(temp.Name(), true)
+	defer unfinished.Delete(temp.Name())
 	done := false
 	defer func() {
 		if !done {
-			beside.Close()
-			os.Remove(beside.Name())
+			temp.Close()
+			os.Remove(temp.Name())
 		}
 	}()
-	if replaced != 0 {
-		if err := beside.Chmod(replaced); err != nil {
-			return fmt.Errorf("write %s: cannot keep its permissions: %w", path, reason(err))
+	if mode != 0 {
+		if err := temp.Chmod(mode); err != nil {
+			return fmt.Errorf("write %s: cannot keep its permissions: %w", path, withoutPath(err))
 		}
 	}
-	if err := fill(beside, write); err != nil {
+	if err := writeBuffered(temp, write); err != nil {
 		return fmt.Errorf("write %s: %w", path, err)
 	}
 	// Without the sync a crash after the rename could leave an empty file.
-	if err := errors.Join(beside.Sync(), beside.Close()); err != nil {
-		return fmt.Errorf("write %s: %w", path, reason(err))
+	if err := errors.Join(temp.Sync(), temp.Close()); err != nil {
+		return fmt.Errorf("write %s: %w", path, withoutPath(err))
 	}
-	if err := os.Rename(beside.Name(), target); err != nil {
-		return fmt.Errorf("write %s: cannot replace it: %w", path, reason(err))
+	if err := os.Rename(temp.Name(), target); err != nil {
+		return fmt.Errorf("write %s: cannot replace it: %w", path, withoutPath(err))
 	}
 	done = true
 	return nil
 }
 
-// linked returns where a symbolic link leads to which nothing is yet, and any other path
-// as it is.
-func linked(path string) string {
+// linkTarget follows symbolic links. Unlike filepath.EvalSymlinks, it accepts a target that does
+// not exist yet.
+func linkTarget(path string) string {
 	for {
 		to, err := os.Readlink(path)
 		if err != nil {
 			return path
 		}
 		if !filepath.IsAbs(to) {
-			dir, err := filepath.EvalSymlinks(filepath.Dir(path)) // .. is meant from there
+			dir, err := filepath.EvalSymlinks(filepath.Dir(path)) // A relative target starts from the real directory.
 			if err != nil {
 				return path
 			}
@@ -94,12 +90,11 @@ func linked(path string) string {
 	}
 }
 
-// unfinished holds the names of files that WriteFile is writing beside their
-// places.
+// unfinished holds the names of the temporary files that are being written.
 var unfinished sync.Map
 
-// RemoveUnfinished removes what [WriteFile] has begun and not finished. It is for a
-// process that is about to exit in the middle of it.
+// RemoveUnfinished removes the temporary files of all running [WriteFile] calls. Call it before an
+// interrupted process exits.
 func RemoveUnfinished() {
 	unfinished.Range(func(name, _ any) bool {
 		os.Remove(name.(string))
@@ -107,9 +102,8 @@ func RemoveUnfinished() {
 	})
 }
 
-// create makes a new file in dir. Unlike os.CreateTemp it lets the umask decide
-// about the permissions.
-func create(dir string) (*os.File, error) {
+// createTemp creates a temporary file in dir. Unlike os.CreateTemp, it uses mode 0644.
+func createTemp(dir string) (*os.File, error) {
 	for {
 		name := filepath.Join(dir, fmt.Sprintf(".keyspread-%08x.tmp", rand.Uint32()))
 		f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
@@ -120,30 +114,28 @@ func create(dir string) (*os.File, error) {
 	}
 }
 
-// fill calls write with a buffered f.
-func fill(f *os.File, write func(io.Writer) error) error {
+func writeBuffered(f *os.File, write func(io.Writer) error) error {
 	w := bufio.NewWriterSize(f, 1<<16)
 	if err := write(w); err != nil {
 		return err
 	}
-	return reason(w.Flush())
+	return withoutPath(w.Flush())
 }
 
-// writeDirect writes to what cannot be replaced by a rename.
+// writeDirect writes to a device or pipe, which cannot be replaced by a rename.
 func writeDirect(path string, write func(io.Writer) error) error {
 	f, err := os.OpenFile(path, os.O_WRONLY, 0)
 	if err != nil {
-		return fmt.Errorf("write %s: %w", path, reason(err))
+		return fmt.Errorf("write %s: %w", path, withoutPath(err))
 	}
-	if err := errors.Join(fill(f, write), f.Close()); err != nil {
+	if err := errors.Join(writeBuffered(f, write), f.Close()); err != nil {
 		return fmt.Errorf("write %s: %w", path, err)
 	}
 	return nil
 }
 
-// reason drops the path of an fs.PathError or os.LinkError, which names the file
-// beside: the caller's message names the one the user knows.
-func reason(err error) error {
+// withoutPath removes the temporary file's name from an error, because the user never chose it.
+func withoutPath(err error) error {
 	var p *fs.PathError
 	if errors.As(err, &p) {
 		return p.Err

@@ -1,4 +1,4 @@
-package reports_test
+package reports
 
 import (
 	"errors"
@@ -9,8 +9,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"github.com/keyspread/keyspread/reports"
 )
 
 func write(s string) func(io.Writer) error {
@@ -20,8 +18,8 @@ func write(s string) func(io.Writer) error {
 	}
 }
 
-// holds checks that dir holds exactly the given files, name=content.
-func holds(t *testing.T, dir string, want ...string) {
+// wantFiles checks that dir contains exactly the given files, each written as name=content.
+func wantFiles(t *testing.T, dir string, want ...string) {
 	t.Helper()
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -47,16 +45,16 @@ func TestWriteFile(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "out.csv")
 	for _, content := range []string{"one", "", strings.Repeat("x", 1<<20)} {
-		if err := reports.WriteFile(path, write(content)); err != nil {
+		if err := WriteFile(path, write(content)); err != nil {
 			t.Fatal(err)
 		}
-		holds(t, dir, "out.csv="+content)
+		wantFiles(t, dir, "out.csv="+content)
 	}
 	t.Chdir(dir)
-	if err := reports.WriteFile("out.csv", write("relative")); err != nil {
+	if err := WriteFile("out.csv", write("relative")); err != nil {
 		t.Fatal(err)
 	}
-	holds(t, dir, "out.csv=relative")
+	wantFiles(t, dir, "out.csv=relative")
 }
 
 func TestWriteFilePermissions(t *testing.T) {
@@ -69,51 +67,51 @@ func TestWriteFilePermissions(t *testing.T) {
 		}
 		return info.Mode().Perm()
 	}
-	// What os.Create gives with 0644 is 0644 less the umask, whatever that is.
+	// A reference file reveals the effect of the umask.
 	plain, err := os.OpenFile(filepath.Join(dir, "plain"), os.O_CREATE, 0o644)
 	if err != nil {
 		t.Fatal(err)
 	}
 	info, _ := plain.Stat()
 	plain.Close()
-	if err := reports.WriteFile(path, write("a")); err != nil || mode() != info.Mode().Perm() {
+	if err := WriteFile(path, write("a")); err != nil || mode() != info.Mode().Perm() {
 		t.Errorf("a new file: %v, %v, want %v", mode(), err, info.Mode().Perm())
 	}
 	if err := os.Chmod(path, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := reports.WriteFile(path, write("b")); err != nil || mode() != 0o600 {
+	if err := WriteFile(path, write("b")); err != nil || mode() != 0o600 {
 		t.Errorf("a replaced private file: %v, %v, want 0600", mode(), err)
 	}
 }
 
 func TestWriteFileFollowsLinks(t *testing.T) {
 	dir := t.TempDir()
-	real, link := filepath.Join(dir, "real"), filepath.Join(dir, "link")
-	if err := os.WriteFile(real, []byte("old"), 0o644); err != nil {
+	file, link := filepath.Join(dir, "real"), filepath.Join(dir, "link")
+	if err := os.WriteFile(file, []byte("old"), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	if err := os.Symlink("real", link); err != nil {
-		t.Skip(err)
-	}
-	if err := reports.WriteFile(link, write("new")); err != nil {
 		t.Fatal(err)
 	}
-	holds(t, dir, "link=new", "real=new")
+	if err := WriteFile(link, write("new")); err != nil {
+		t.Fatal(err)
+	}
+	wantFiles(t, dir, "link=new", "real=new")
 	if target, err := os.Readlink(link); target != "real" {
 		t.Errorf("the link is gone: %q, %v", target, err)
 	}
 
-	if err := os.Remove(real); err != nil { // the link leads to a file that is yet to come
+	if err := os.Remove(file); err != nil { // The link is now dangling.
 		t.Fatal(err)
 	}
 	if err := os.Symlink("link", filepath.Join(dir, "another")); err != nil {
 		t.Fatal(err)
 	}
-	if err := reports.WriteFile(filepath.Join(dir, "another"), write("first")); err != nil {
+	if err := WriteFile(filepath.Join(dir, "another"), write("first")); err != nil {
 		t.Fatal(err)
 	}
-	holds(t, dir, "another=first", "link=first", "real=first")
+	wantFiles(t, dir, "another=first", "link=first", "real=first")
 	if target, err := os.Readlink(link); target != "real" {
 		t.Errorf("the link is gone: %q, %v", target, err)
 	}
@@ -121,7 +119,7 @@ func TestWriteFileFollowsLinks(t *testing.T) {
 
 func TestWriteFileFails(t *testing.T) {
 	half := func(w io.Writer) error {
-		io.WriteString(w, strings.Repeat("half", 1<<16)) // beyond any buffer
+		io.WriteString(w, strings.Repeat("half", 1<<16)) // larger than the buffer
 		return errFull
 	}
 	dir := t.TempDir()
@@ -134,7 +132,7 @@ func TestWriteFileFails(t *testing.T) {
 	}{
 		{"new", "disk full", half},
 		{"old", "disk full", half},
-		{"sub", "name a file in it", write("x")},
+		{"sub", "give a file name", write("x")},
 		{"none/out", "create it first", write("x")},
 		{"old/out", "not a directory", write("x")},
 	} {
@@ -142,14 +140,14 @@ func TestWriteFileFails(t *testing.T) {
 			t.Fatal(err)
 		}
 		path := filepath.Join(dir, c.path)
-		err := reports.WriteFile(path, c.write)
+		err := WriteFile(path, c.write)
 		if err == nil || !strings.Contains(err.Error(), path) || !strings.Contains(err.Error(), c.advice) {
 			t.Errorf("%s: %v, want the path and %q", c.path, err, c.advice)
 		}
 		if strings.Contains(c.advice, "full") && !errors.Is(err, errFull) {
 			t.Errorf("%s: %v does not wrap the writer's error", c.path, err)
 		}
-		holds(t, dir, "old=kept")
+		wantFiles(t, dir, "old=kept")
 	}
 }
 
@@ -157,9 +155,9 @@ func TestWriteFilePanics(t *testing.T) {
 	dir := t.TempDir()
 	func() {
 		defer func() { _ = recover() }()
-		_ = reports.WriteFile(filepath.Join(dir, "out"), func(io.Writer) error { panic("bug") })
+		_ = WriteFile(filepath.Join(dir, "out"), func(io.Writer) error { panic("bug") })
 	}()
-	holds(t, dir)
+	wantFiles(t, dir)
 }
 
 func TestWriteFileReadOnlyDirectory(t *testing.T) {
@@ -170,8 +168,8 @@ func TestWriteFileReadOnlyDirectory(t *testing.T) {
 	if err := os.Chmod(dir, 0o555); err != nil {
 		t.Fatal(err)
 	}
-	err := reports.WriteFile(filepath.Join(dir, "out"), write("x"))
-	if !errors.Is(err, fs.ErrPermission) || !strings.Contains(err.Error(), "choose a directory") {
+	err := WriteFile(filepath.Join(dir, "out"), write("x"))
+	if !errors.Is(err, fs.ErrPermission) || !strings.Contains(err.Error(), "cannot create a file") {
 		t.Error(err)
 	}
 }
@@ -182,13 +180,13 @@ func TestWriteFileToDevice(t *testing.T) {
 	if err != nil || before.Mode().IsRegular() {
 		t.Skip("no device to write to")
 	}
-	if err := reports.WriteFile(os.DevNull, write("x")); err != nil {
+	if err := WriteFile(os.DevNull, write("x")); err != nil {
 		t.Fatal(err)
 	}
 	if after, err := os.Stat(os.DevNull); err != nil || after.Mode() != before.Mode() {
 		t.Fatalf("%s became %v, %v", os.DevNull, after.Mode(), err)
 	}
-	if err := reports.WriteFile(os.DevNull, func(io.Writer) error { return errFull }); !errors.Is(err, errFull) {
+	if err := WriteFile(os.DevNull, func(io.Writer) error { return errFull }); !errors.Is(err, errFull) {
 		t.Error(err)
 	}
 }

@@ -10,40 +10,33 @@ import (
 	"unicode/utf8"
 )
 
-// ErrInvalidUTF8 is what [WriteJSON] returns for a string that JSON cannot
-// hold. Keys are safe in a partition.KeyText.
-var ErrInvalidUTF8 = errors.New("a string is not valid UTF-8")
+var errInvalidUTF8 = errors.New("a string is not valid UTF-8")
 
-// WriteJSON writes v as indented JSON with a final newline. HTML signs are kept;
-// characters that could drive a terminal or hide in it are written as \u
-// escapes, which changes no value. A string that is not valid UTF-8 is
-// [ErrInvalidUTF8], because encoding/json would silently write another string;
-// so is NaN or an infinity, as in encoding/json. Nothing is written on error
-// unless it is w's.
-func WriteJSON(w io.Writer, v any) error {
+// MarshalJSON encodes v with the given indentation and a final newline. It escapes invisible and
+// control characters. Invalid UTF-8 is an error, because encoding/json would silently change the
+// string. Use partition.KeyText for binary keys.
+func MarshalJSON(v any, indent string) ([]byte, error) {
 	var b bytes.Buffer
 	enc := json.NewEncoder(&b)
 	enc.SetEscapeHTML(false)
-	enc.SetIndent("", "  ")
+	enc.SetIndent("", indent)
 	if err := enc.Encode(v); err != nil {
-		return fmt.Errorf("write JSON: %w", err)
+		return nil, fmt.Errorf("write JSON: %w", err)
 	}
-	if at := replaced(b.Bytes()); at >= 0 {
+	if at := indexReplacement(b.Bytes()); at >= 0 {
 		line := b.Bytes()[bytes.LastIndexByte(b.Bytes()[:at], '\n')+1:]
 		line, _, _ = bytes.Cut(line, []byte("\n"))
 		if len(line) > 200 {
 			line = append(line[:200:200], "..."...)
 		}
-		return fmt.Errorf("write JSON: %w: %s", ErrInvalidUTF8, bytes.TrimSpace(line))
+		return nil, fmt.Errorf("write JSON: %w: %s", errInvalidUTF8, bytes.TrimSpace(line))
 	}
-	_, err := w.Write(escapeJSON(b.Bytes()))
-	return err
+	return escapeJSON(b.Bytes()), nil
 }
 
-// replaced returns where encoding/json has put a replacement character for
-// invalid UTF-8, or -1. It writes that one as the six characters \ufffd and a
-// U+FFFD that was in the string as itself.
-func replaced(text []byte) int {
+// indexReplacement returns the offset at which encoding/json replaced invalid UTF-8, or -1. Such a
+// replacement is written as the escape \ufffd, while a real U+FFFD is written unescaped.
+func indexReplacement(text []byte) int {
 	for i := 0; i < len(text); i++ {
 		if text[i] != '\\' {
 			continue
@@ -51,13 +44,12 @@ func replaced(text []byte) int {
 		if bytes.HasPrefix(text[i:], []byte(`\ufffd`)) {
 			return i
 		}
-		i++ // the escaped character, which may be a backslash
+		i++ // Skip the escaped character, which may be a backslash.
 	}
 	return -1
 }
 
-// escapeJSON writes what EscapeText would hide as JSON escapes. Such characters
-// occur in JSON only within strings; the layout is ASCII.
+// escapeJSON replaces invisible characters with JSON escapes. They can only occur inside strings.
 func escapeJSON(text []byte) []byte {
 	out := make([]byte, 0, len(text))
 	for i := 0; i < len(text); {
@@ -74,4 +66,16 @@ func escapeJSON(text []byte) []byte {
 		i += size
 	}
 	return out
+}
+
+func encodeJSON(w io.Writer, d *Document) error {
+	if stream, ok := d.Result.(func(io.Writer) error); ok {
+		return stream(w)
+	}
+	text, err := MarshalJSON(d.Result, "  ")
+	if err != nil {
+		return err
+	}
+	_, err = w.Write(text)
+	return err
 }

@@ -1,88 +1,101 @@
 package reports
 
 import (
-	"bytes"
+	"fmt"
 	"io"
+	"net/url"
 	"regexp"
+	"slices"
 	"strings"
 )
 
-// WriteMarkdown writes the table in GitHub's Markdown: the title as a heading of
-// level 3, the table, the notes as a list. Every text has been through
-// [EscapeMarkdown]. The error is a malformed row or w's.
-func (t *Table) WriteMarkdown(w io.Writer) error {
-	if err := t.check(); err != nil {
-		return err
-	}
-	var b bytes.Buffer
-	separate := func() {
-		if b.Len() > 0 {
-			b.WriteByte('\n')
-		}
-	}
-	if t.Title != "" {
-		b.WriteString("### " + EscapeMarkdown(t.Title) + "\n")
-	}
-	if len(t.Columns) > 0 {
-		separate()
-		line := func(cell func(column int) string) {
-			b.WriteByte('|')
-			for i := range t.Columns {
-				b.WriteString(" " + cell(i) + " |")
-			}
-			b.WriteByte('\n')
-		}
-		line(func(i int) string { return EscapeMarkdown(t.Columns[i].Name) })
-		line(func(i int) string {
-			if t.Columns[i].Right {
-				return "--:"
-			}
-			return "---"
-		})
-		for _, row := range t.Rows {
-			line(func(i int) string { return EscapeMarkdown(row[i]) })
-		}
-	}
-	if len(t.Notes) > 0 {
-		separate()
-		for _, n := range t.Notes {
-			b.WriteString("- " + escapeBlock(EscapeMarkdown(n)) + "\n")
-		}
-	}
-	_, err := w.Write(b.Bytes())
-	return err
+type markdownWriter struct {
+	blockWriter
+	verbose bool
 }
 
-// EscapeMarkdown returns s as text that GitHub's Markdown shows as [EscapeText]
-// shows it, in a table cell or within a line. It takes the meaning from
-// punctuation and HTML, from links (http://, www.), from $mathematics$ and from
-// @mentions, whose sign it sets as code because nothing less stops the
-// notification. A run of spaces, which Markdown joins, shows its second and
-// later ones as \x20. Not prevented: GitHub turning e-mail addresses into links
-// and names between colons into emoji.
-func EscapeMarkdown(s string) string {
-	s = markdownEscaper.Replace(escape(s, true))
-	if strings.ContainsRune(s, '@') {
-		s = mention.ReplaceAllString(s, "$1`@`$2")
+func encodeMarkdown(w io.Writer, d *Document) error {
+	m := markdownWriter{blockWriter{w: w}, d.Verbose}
+	if len(d.Sections) > 0 {
+		return m.document(d, "# ")
 	}
-	return www.ReplaceAllString(s, `$1\.`)
+	return m.document(d, "## ")
+}
+
+func (m *markdownWriter) document(d *Document, heading string) error {
+	m.lines(heading, d.Title)
+	if len(d.Sections) > 0 {
+		m.lines("- ", d.Summary...)
+	} else {
+		m.lines("", d.Summary...)
+	}
+	for _, t := range d.Tables {
+		if t.visible(m.verbose) {
+			m.lines("#"+heading, t.Title)
+			if err := t.eachPage(m.verbose, escapeMarkdown, m.table); err != nil {
+				return err
+			}
+		}
+	}
+	m.lines("- ", d.Notes...)
+	for _, c := range d.Charts {
+		if c.Link != "" {
+			m.block(fmt.Sprintf("![%s](%s)", escapeMarkdown(c.Title), &url.URL{Path: c.Link}))
+		}
+	}
+	if m.verbose {
+		m.lines("- ", d.Details...)
+	}
+	m.lines("- **Warning:** ", d.Warnings...)
+	m.lines("", d.Basis)
+	for _, section := range d.Sections {
+		if err := m.document(section, "#"+heading); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (m *markdownWriter) lines(prefix string, texts ...string) {
+	var lines []string
+	for _, s := range texts {
+		if s != "" {
+			lines = append(lines, prefix+blockStart.ReplaceAllString(escapeMarkdown(s), `$1\$2`))
+		}
+	}
+	m.block(lines...)
+}
+
+func (m *markdownWriter) table(columns []column) {
+	lines, separator := slices.Repeat([]string{"|"}, len(columns[0].cells)), "|"
+	for _, c := range columns {
+		for i, cell := range c.cells {
+			lines[i] += " " + cell + " |"
+		}
+		if c.numeric {
+			separator += " --: |"
+		} else {
+			separator += " --- |"
+		}
+	}
+	m.block(slices.Insert(lines, 1, separator)...)
+}
+
+// escapeMarkdown makes GitHub render s literally, without markup, links or mentions.
+func escapeMarkdown(s string) string {
+	s = markdownEscaper.Replace(escape(s, true))
+	s = mention.ReplaceAllString(s, "$1`@`$2")
+	return autolink.ReplaceAllString(s, `$1\.`)
 }
 
 var (
-	// Entities where the sign opens HTML, since some renderers know no other
-	// escape; a backslash elsewhere, the only one that holds within a table.
 	markdownEscaper = strings.NewReplacer(
 		"&", "&amp;", "<", "&lt;", ">", "&gt;",
 		`\`, `\\`, "`", "\\`", "*", `\*`, "_", `\_`, "~", `\~`, "$", `\$`,
-		"[", `\[`, "]", `\]`, "|", `\|`, "#", `\#`,
-		"://", `\://`,
+		"[", `\[`, "]", `\]`, "|", `\|`, "#", `\#`, "://", `\://`,
 	)
-	mention = regexp.MustCompile(`(^|[^0-9A-Za-z])@([0-9A-Za-z])`)
-	www     = regexp.MustCompile(`(?i)(www)\.`)
+	mention  = regexp.MustCompile(`(^|[^0-9A-Za-z])@([0-9A-Za-z])`)
+	autolink = regexp.MustCompile(`(?i)(www)\.`)
+	// blockStart matches text that would start a list or underline a heading.
+	blockStart = regexp.MustCompile(`^([0-9]*)([-+=.)])`)
 )
-
-// escapeBlock takes the meaning from the start of a line: "- ", "1. " and "==="
-// would otherwise begin a list or underline a heading.
-func escapeBlock(s string) string { return blockStart.ReplaceAllString(s, `$1\$2`) }
-
-var blockStart = regexp.MustCompile(`^([0-9]*)([-+=.)])`)

@@ -1,4 +1,4 @@
-package reports_test
+package reports
 
 import (
 	"bytes"
@@ -6,8 +6,6 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-
-	"github.com/keyspread/keyspread/reports"
 )
 
 func TestEscapeMarkdown(t *testing.T) {
@@ -27,19 +25,19 @@ func TestEscapeMarkdown(t *testing.T) {
 		{"a @ b", "a @ b"},
 		{"-12.5", "-12.5"},
 	} {
-		if got := reports.EscapeMarkdown(c.in); got != c.want {
-			t.Errorf("EscapeMarkdown(%q) = %s, want %s", c.in, got, c.want)
+		if got := escapeMarkdown(c.in); got != c.want {
+			t.Errorf("escapeMarkdown(%q) = %s, want %s", c.in, got, c.want)
 		}
 	}
 }
 
-// A note is a list item: nothing in it may open another block.
+// A note is a list item, so its text must not start another block.
 func TestMarkdownNotes(t *testing.T) {
 	for in, want := range map[string]string{
 		"- a": `\- a`, "+ a": `\+ a`, "12. a": `12\. a`, "1) a": `1\) a`, "=== ": `\===\\x20`, "# a": `\# a`, "> a": "&gt; a", "a": "a",
 	} {
 		var b bytes.Buffer
-		if err := (&reports.Table{Notes: []string{in}}).WriteMarkdown(&b); err != nil {
+		if err := Encode(&b, Markdown, &Document{Notes: []string{in}}); err != nil {
 			t.Fatal(err)
 		}
 		if got := b.String(); got != "- "+want+"\n" {
@@ -53,9 +51,13 @@ func FuzzEscapeMarkdown(f *testing.F) {
 		f.Add(s, "tenant")
 	}
 	f.Fuzz(func(t *testing.T, a, b string) {
-		table := reports.Table{Columns: []reports.Column{{Name: a}, {Name: "n"}, {Name: b}}, Rows: [][]string{{a, "1", b}}}
+		if a == b {
+			b += "x" // Column names must differ.
+		}
+		var d Document
+		d.Table("").Add(Cell{Column: a, Value: a}, Cell{Column: a + b + "n", Value: "1"}, Cell{Column: b, Value: b})
 		var out bytes.Buffer
-		if err := table.WriteMarkdown(&out); err != nil {
+		if err := Encode(&out, Markdown, &d); err != nil {
 			t.Fatal(err)
 		}
 		lines := strings.Split(strings.TrimSuffix(out.String(), "\n"), "\n")
@@ -71,8 +73,6 @@ func FuzzEscapeMarkdown(f *testing.F) {
 				t.Errorf("HTML in %s", line)
 			}
 			for i, s := range map[int]string{0: a, 2: b} {
-				// Markdown joins runs of spaces, so those are escaped too; the
-				// same text still has to come back.
 				if got := unescape(rendered(cells[i])); got != s {
 					t.Errorf("%+q is written as %s, which reads as %+q", s, cells[i], got)
 				}
@@ -81,9 +81,8 @@ func FuzzEscapeMarkdown(f *testing.F) {
 	})
 }
 
-// cellsOf splits a table row as GitHub does, before it looks within the cells: at
-// every pipe without a backslash, taking backslashes in pairs. See
-// https://github.github.com/gfm/#tables-extension- and cmark-gfm, ext_scanners.re.
+// cellsOf splits a table row at unescaped pipes, as GitHub does. See
+// https://github.github.com/gfm/#tables-extension- and ext_scanners.re in cmark-gfm.
 func cellsOf(line string) []string {
 	line = strings.TrimSuffix(strings.TrimPrefix(line, "|"), "|")
 	var cells []string
@@ -92,7 +91,7 @@ func cellsOf(line string) []string {
 		switch c := line[i]; {
 		case c == '\\' && i+1 < len(line):
 			i++
-			if line[i] != '|' { // the pipe's backslash goes before all else
+			if line[i] != '|' { // An escaped pipe loses its backslash at this stage.
 				cell.WriteByte(c)
 			}
 			cell.WriteByte(line[i])
@@ -106,11 +105,9 @@ func cellsOf(line string) []string {
 	return append(cells, strings.Trim(cell.String(), " "))
 }
 
-// rendered returns the text of a cell in which nothing but backslashes, entities
-// and "@" as code has a meaning.
+// rendered returns the text that GitHub displays for an escaped cell.
 func rendered(cell string) string {
 	cell = strings.ReplaceAll(cell, "`@`", "@")
-	// cellsOf has taken a pipe's backslash: text from here on.
 	cell = regexp.MustCompile(`\\([!-/:-@\[-`+"`"+`{-~])`).ReplaceAllString(cell, "$1")
 	return html.UnescapeString(cell)
 }

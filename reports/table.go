@@ -2,72 +2,155 @@ package reports
 
 import (
 	"fmt"
-	"io"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/units"
 )
 
-// Table is a result in rows and columns. Cells are raw text: the writers escape
-// them.
+// A Table is a list of rows. Its columns are the distinct column names of its cells, in order of
+// first appearance. A column without any value is left out.
 type Table struct {
-	// Title stands above the table in text and Markdown; empty for none.
-	Title   string
-	Columns []Column
-	// Rows hold one cell per column.
-	Rows [][]string
-	// Notes are footnotes and warnings, printed below in text and Markdown.
-	// CSV has no place for them.
-	Notes []string
+	Title string
+	Rows  []Row
+	// Stream replaces Rows if the rows are too many to keep in memory.
+	Stream RowSource
+	// Verbose hides the table from the default output.
+	Verbose bool
+	// Plain makes text output omit the header and the alignment, for use in pipelines.
+	Plain bool
 }
 
-// Column describes one column of a [Table].
-type Column struct {
-	// Name is the header for people.
-	Name string
-	// Key is the header in CSV, Name when empty.
-	Key string
-	// Right aligns the column to the right, as numbers are.
-	Right bool
-	// Verbatim keeps CSV cells exactly as given. Without it a cell that a
-	// spreadsheet would run as a formula is defused by EscapeCSV. Set it where
-	// scripts rely on getting the input back.
-	Verbatim bool
+// A Row has at most one cell for each column.
+type Row []Cell
+
+// A RowSource calls add for each row. Add returns false when the source may stop.
+type RowSource func(add func(cells ...Cell) bool) error
+
+// A Cell is one value in a table.
+type Cell struct {
+	Column string
+	// Value is a string, bool, int64, float64, [Interval] or [Key]. It is nil if the value is unknown.
+	Value any
+	// Unit selects the formatting of a number.
+	Unit    units.Kind
+	verbose bool
 }
 
-// Write writes the table as text, Markdown or CSV. JSON is an error: a result's
-// JSON is more than its table, see [WriteJSON].
-func (t *Table) Write(w io.Writer, f Format) error {
-	switch f {
-	case Text:
-		return t.WriteText(w)
-	case Markdown:
-		return t.WriteMarkdown(w)
-	case CSV:
-		return t.WriteCSV(w)
+// An Interval is a median with the range of the values around it.
+type Interval struct{ Median, Low, High float64 }
+
+// A Key is a string that CSV output does not protect against spreadsheet formulas, so that scripts
+// can join the output with their input.
+type Key string
+
+// Add appends a row.
+func (t *Table) Add(cells ...Cell) { t.Rows = append(t.Rows, cells) }
+
+// Each is a [RowSource] for the rows of t.
+func (t *Table) Each(add func(...Cell) bool) error {
+	if t.Stream != nil {
+		return t.Stream(add)
 	}
-	return fmt.Errorf("write table: a table has no format %q", string(f))
-}
-
-// check returns an error for a row whose cells do not match the columns. The
-// caller built it wrong, and a shifted cell would be a wrong number.
-func (t *Table) check() error {
-	for i, row := range t.Rows {
-		if len(row) != len(t.Columns) {
-			return fmt.Errorf("write table %q: row %d has %d cells for %d columns", t.Title, i+1, len(row), len(t.Columns))
+	for _, row := range t.Rows {
+		if !add(row...) {
+			break
 		}
 	}
 	return nil
 }
 
-// writeTables writes tables one after another, a blank line between them.
-func writeTables(w io.Writer, f Format, tables []*Table) error {
-	for i, t := range tables {
-		if i > 0 {
-			if _, err := io.WriteString(w, "\n"); err != nil {
-				return err
+// Verbose returns a copy of c that only verbose output shows.
+func (c Cell) Verbose() Cell {
+	c.verbose = true
+	return c
+}
+
+// If returns c, or a copy without a value if the condition is false.
+func (c Cell) If(condition bool) Cell {
+	if !condition {
+		c.Value = nil
+	}
+	return c
+}
+
+// String formats the value for a reader. The result is not escaped.
+func (c Cell) String() string {
+	switch v := c.Value.(type) {
+	case nil:
+		return "-"
+	case bool:
+		if v {
+			return "yes"
+		}
+		return "no"
+	case int64:
+		if c.Unit == units.KindCount { // A float64 would round large counts.
+			return units.FormatCount(v)
+		}
+		return c.Unit.Format(float64(v))
+	case float64:
+		return c.Unit.Format(v)
+	case Interval:
+		return fmt.Sprintf("%s [%s, %s]", c.Unit.Format(v.Median), c.Unit.Format(v.Low), c.Unit.Format(v.High))
+	}
+	return fmt.Sprint(c.Value)
+}
+
+// A column holds formatted and escaped cells. The first one is the header.
+type column struct {
+	cells   []string
+	numeric bool
+}
+
+// pageRows bounds the memory that a streamed table needs.
+const pageRows = 10_000
+
+// eachPage calls write with the visible columns of up to pageRows rows at a time.
+func (t *Table) eachPage(verbose bool, escape func(string) string, write func([]column)) error {
+	var rows []Row
+	flush := func() {
+		if columns := columnsOf(rows, verbose, escape); len(columns) > 0 {
+			write(columns)
+		}
+		rows = rows[:0]
+	}
+	err := t.Each(func(cells ...Cell) bool {
+		if rows = append(rows, cells); len(rows) == pageRows {
+			flush()
+		}
+		return true
+	})
+	flush()
+	return err
+}
+
+func columnsOf(rows []Row, verbose bool, escape func(string) string) []column {
+	var columns []column
+	index := map[string]int{}
+	for i, row := range rows {
+		for _, cell := range row {
+			if _, ok := index[cell.Column]; !ok {
+				index[cell.Column] = len(columns)
+				columns = append(columns, column{})
+			}
+			if cell.Value == nil || cell.verbose && !verbose {
+				continue
+			}
+			c := &columns[index[cell.Column]]
+			if c.cells == nil {
+				c.cells = slices.Repeat([]string{Cell{}.String()}, 1+len(rows))
+				c.cells[0] = escape(cell.Column)
+			}
+			c.cells[1+i] = escape(cell.String())
+			switch cell.Value.(type) {
+			case int64, float64, Interval:
+				c.numeric = true
 			}
 		}
-		if err := t.Write(w, f); err != nil {
-			return err
-		}
 	}
-	return nil
+	return slices.DeleteFunc(columns, func(c column) bool { return c.cells == nil })
+}
+
+func (t *Table) visible(verbose bool) bool {
+	return (verbose || !t.Verbose) && (len(t.Rows) > 0 || t.Stream != nil)
 }

@@ -1,76 +1,200 @@
 package reports
 
 import (
+	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/jedib0t/go-pretty/v6/text"
 )
 
-// textStyle is a header, a rule under each column and two spaces between
-// columns.
-var textStyle = table.Style{
-	Name: "keyspread",
-	Box: table.BoxStyle{
-		MiddleHorizontal: "─",
-		MiddleSeparator:  "  ",
-		MiddleVertical:   "  ",
-	},
-	Options: table.Options{SeparateColumns: true, SeparateHeader: true},
+const (
+	lineWidth = 100
+	columnGap = "  "
+	// minWrapWidth is the width below which a column of sentences becomes hard to read.
+	minWrapWidth = 24
+)
+
+// A blockWriter separates blocks of lines with an empty line.
+type blockWriter struct {
+	w       io.Writer
+	started bool
 }
 
-// WriteText writes the table for a terminal: title, aligned columns, notes. It
-// has no colour and no trailing spaces, and every text has been through
-// [EscapeText]. The error is a malformed row or w's.
-func (t *Table) WriteText(w io.Writer) error {
-	if err := t.check(); err != nil {
+func (b *blockWriter) block(lines ...string) {
+	if len(lines) == 0 {
+		return
+	}
+	if b.started {
+		fmt.Fprintln(b.w)
+	}
+	b.started = true
+	fmt.Fprintln(b.w, strings.Join(lines, "\n"))
+}
+
+type textWriter struct {
+	blockWriter
+	verbose bool
+}
+
+func encodeText(w io.Writer, d *Document) error {
+	t := textWriter{blockWriter{w: w}, d.Verbose}
+	if len(d.Sections) > 0 {
+		t.heading(d.Title, "=")
+	}
+	if err := t.document(d); err != nil {
 		return err
 	}
-	var parts []string
-	if t.Title != "" {
-		parts = append(parts, EscapeText(t.Title))
+	if !d.Verbose && d.hasDetails() {
+		fmt.Fprintln(w, "Use --verbose for details.")
 	}
-	if len(t.Columns) > 0 {
-		parts = append(parts, t.textBody())
-	}
-	if len(t.Notes) > 0 {
-		var notes []string
-		for _, n := range t.Notes {
-			notes = append(notes, "note: "+EscapeText(n))
-		}
-		parts = append(parts, strings.Join(notes, "\n"))
-	}
-	if len(parts) == 0 {
-		return nil
-	}
-	_, err := io.WriteString(w, strings.Join(parts, "\n\n")+"\n")
-	return err
+	return nil
 }
 
-// textBody returns header, rule and rows without a final newline.
-func (t *Table) textBody() string {
-	tw := table.NewWriter()
-	tw.SetStyle(textStyle)
-	tw.SuppressTrailingSpaces()
-	configs := make([]table.ColumnConfig, len(t.Columns))
-	header := make(table.Row, len(t.Columns))
-	for i, c := range t.Columns {
-		align := text.AlignLeft
-		if c.Right {
-			align = text.AlignRight
+func (t *textWriter) document(d *Document) error {
+	t.sentences("", d.Summary...)
+	for _, table := range d.Tables {
+		if table.visible(t.verbose) {
+			if err := t.table(table); err != nil {
+				return err
+			}
 		}
-		configs[i] = table.ColumnConfig{Number: i + 1, Align: align, AlignHeader: align}
-		header[i] = EscapeText(c.Name)
 	}
-	tw.SetColumnConfigs(configs)
-	tw.AppendHeader(header)
-	for _, cells := range t.Rows {
-		row := make(table.Row, len(cells))
-		for i, cell := range cells {
-			row[i] = EscapeText(cell)
+	t.sentences("", d.Notes...)
+	if t.verbose {
+		t.sentences("- ", d.Details...)
+	}
+	t.sentences("Warning: ", d.Warnings...)
+	t.sentences("", d.Basis)
+	for _, section := range d.Sections {
+		t.heading(section.Title, "-")
+		if err := t.document(section); err != nil {
+			return err
 		}
-		tw.AppendRow(row)
 	}
-	return tw.Render()
+	return nil
+}
+
+func (t *textWriter) heading(title, underline string) {
+	title = Wrap(EscapeText(title), lineWidth, "")
+	t.block(title, strings.Repeat(underline, text.LongestLineLen(title)))
+}
+
+func (t *textWriter) sentences(prefix string, sentences ...string) {
+	var lines []string
+	for _, s := range sentences {
+		if s != "" {
+			lines = append(lines, Wrap(prefix+EscapeText(s), lineWidth, "  "))
+		}
+	}
+	t.block(lines...)
+}
+
+func (t *textWriter) table(table *Table) error {
+	if table.Plain {
+		t.started = true
+		return table.Each(func(cells ...Cell) bool {
+			values := make([]string, len(cells))
+			for i, c := range cells {
+				values[i] = EscapeText(c.String())
+			}
+			_, err := io.WriteString(t.w, strings.Join(values, " ")+"\n")
+			return err == nil
+		})
+	}
+	t.sentences("", table.Title)
+	return table.eachPage(t.verbose, EscapeText, func(columns []column) {
+		wrapColumns(columns)
+		// Columns that still do not fit continue in another table, which repeats the first column.
+		for {
+			n := min(2, len(columns))
+			for n < len(columns) && tableWidth(columns[:n+1]) <= lineWidth {
+				n++
+			}
+			t.block(alignColumns(columns[:n]))
+			if columns = slices.Delete(columns, 1, n); len(columns) == 1 {
+				return
+			}
+		}
+	})
+}
+
+// wrapColumns narrows a table that is too wide. It wraps the headers first, and then the text
+// columns from right to left.
+func wrapColumns(columns []column) {
+	if tableWidth(columns) <= lineWidth {
+		return
+	}
+	for _, c := range columns {
+		c.cells[0] = Wrap(c.cells[0], max(maxWidth(c.cells[1:]), len(c.cells[0])*2/3), "")
+	}
+	for _, c := range slices.Backward(columns) {
+		excess := tableWidth(columns) - lineWidth
+		if c.numeric || excess <= 0 {
+			continue
+		}
+		width := max(maxWidth(c.cells)-excess, minWrapWidth)
+		for i := 1; i < len(c.cells); i++ {
+			c.cells[i] = Wrap(c.cells[i], width, " ")
+		}
+	}
+}
+
+func tableWidth(columns []column) int {
+	width := len(columnGap) * (len(columns) - 1)
+	for _, c := range columns {
+		width += maxWidth(c.cells)
+	}
+	return width
+}
+
+func maxWidth(cells []string) (width int) {
+	for _, cell := range cells {
+		width = max(width, text.LongestLineLen(cell))
+	}
+	return width
+}
+
+func alignColumns(columns []column) string {
+	w := table.NewWriter()
+	w.SetStyle(table.Style{Box: table.BoxStyle{MiddleVertical: columnGap}, Options: table.Options{SeparateColumns: true}})
+	w.SuppressTrailingSpaces()
+	rows := make([]table.Row, len(columns[0].cells))
+	var configs []table.ColumnConfig
+	for i, c := range columns {
+		config := table.ColumnConfig{Number: i + 1, VAlignHeader: text.VAlignBottom}
+		if c.numeric {
+			config.Align, config.AlignHeader = text.AlignRight, text.AlignRight
+		}
+		configs = append(configs, config)
+		for j, cell := range c.cells {
+			rows[j] = append(rows[j], cell)
+		}
+	}
+	w.SetColumnConfigs(configs)
+	w.AppendHeader(rows[0])
+	w.AppendRows(rows[1:])
+	return w.Render()
+}
+
+// Wrap breaks s at spaces into lines of at most width columns, and starts each new line with indent.
+// It never splits a word or merges spaces, because that would change how a key reads.
+func Wrap(s string, width int, indent string) string {
+	var b strings.Builder
+	used := 0
+	for i, word := range strings.Split(s, " ") {
+		size := text.StringWidth(word)
+		if i > 0 && used+1+size > width {
+			b.WriteString("\n" + indent)
+			used = len(indent)
+		} else if i > 0 {
+			b.WriteByte(' ')
+			used++
+		}
+		b.WriteString(word)
+		used += size
+	}
+	return b.String()
 }

@@ -40,13 +40,13 @@ func TestCheckExitCodes(t *testing.T) {
 	for line, want := range map[string]int{
 		"check KEPT -":                            exitOK,
 		"check KEPT - -p 4":                       exitOK,
-		"check KEPT - -p 3":                       exitBroken,
+		"check KEPT - -p 3":                       exitCheckFailed,
 		"check KEPT - -p 3 --warn-only":           exitOK,
-		"check KEPT - --client sarama":            exitBroken,
-		"check STRICT -":                          exitBroken,
-		"check STRICT - --format json":            exitBroken,
+		"check KEPT - --client sarama":            exitCheckFailed,
+		"check STRICT -":                          exitCheckFailed,
+		"check STRICT - --format json":            exitCheckFailed,
 		"check STRICT - --warn-only":              exitOK,
-		"check BOTH -":                            exitBroken,
+		"check BOTH -":                            exitCheckFailed,
 		"check BOTH - --topic other":              exitOK,
 		"check KEPT missing.csv":                  exitFailure,
 		"check LONGS -":                           exitFailure, // a is no number
@@ -110,7 +110,7 @@ func TestJobSummary(t *testing.T) {
 	t.Setenv("GITHUB_STEP_SUMMARY", summary)
 	var stdout, stderr bytes.Buffer
 	for range 2 {
-		if code := run(context.Background(), []string{"check", contract, "-", "--github", "--format", "csv"}, strings.NewReader("a\nb\nc\n"), &stdout, &stderr); code != exitBroken {
+		if code := run(context.Background(), []string{"check", contract, "-", "--github", "--format", "csv"}, strings.NewReader("a\nb\nc\n"), &stdout, &stderr); code != exitCheckFailed {
 			t.Errorf("exit code %d: %s", code, stderr.String())
 		}
 	}
@@ -162,7 +162,7 @@ func TestReadmeWorkflow(t *testing.T) {
 	}{
 		{"12", exitOK, ""},
 		{"24", exitOK, "### orders: the contract is kept (7 rules)"},
-		{"42", exitBroken, "### orders: 1 of 7 rules is broken: change"},
+		{"42", exitCheckFailed, "### orders: 1 of 7 rules is broken: change"},
 	} {
 		write("contracts/orders.yaml", strings.Replace(contract, "partitions: 12", "partitions: "+change.partitions, 1))
 		write("topics/orders.yaml", "kind: KafkaTopic\napiVersion: kafka.strimzi.io/v1beta2\nmetadata: {name: orders}\nspec: {partitions: "+change.partitions+"}\n")

@@ -38,7 +38,7 @@ func TestNoControlCharacters(t *testing.T) {
 		{"assign keys.csv -p 4 -m 2", "", exitOK},
 		{"plan keys.csv --rate 10/s --consumer-rate 5/s", "", exitOK},
 		{"simulate s.yaml", "bench", exitOK},
-		{"check c.yaml keys.csv --github", "junit", exitBroken},
+		{"check c.yaml keys.csv --github", "junit", exitCheckFailed},
 		{"report bench.txt", "bench", exitOK},
 		{"simulate missing" + controls + ".yaml", "", exitFailure},
 	} {

@@ -1,148 +1,183 @@
 package main
 
 import (
+	"fmt"
+	"reflect"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/keyspread/keyspread/bench/ingest"
-	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/bench/config"
 )
 
-// Flags that several commands share.
-var (
-	clientFlag = &cli.StringFlag{
-		Name: "client", Aliases: []string{"c"},
-		Usage: "`NAME[,NAME…]` of client presets, all of them, or a custom mapping such as jump or ring:100 (keyspread map --clients lists them)",
-	}
-	partitionsFlag = &cli.StringFlag{
-		Name: "partitions", Aliases: []string{"p"},
-		Usage: "partition count `N[,N…]`; a range N..M has all counts from N to M",
-	}
-	keyEncodingFlag = &cli.StringFlag{
-		Name: "key-encoding", Value: "raw",
-		Usage: "`ENCODING` that turns the text of a key into the bytes that are hashed:\n\t  " +
-			strings.ReplaceAll(partition.KeyEncodingHelp, "\n", "\n\t  "),
-	}
-	nullMarkerFlag = &cli.StringFlag{
-		Name:  "null-marker",
-		Usage: "a key spelled `TEXT` is the null key",
-	}
-	inputFormatFlag = &cli.StringFlag{
-		Name: "input-format", Value: string(ingest.Auto),
-		Usage: "`FORMAT` of the input: auto, or one of " + strings.ReplaceAll(ingest.FormatNames(), "|", ", ") +
-			" (kcat-pk is what kcat -f '%p %k\\n' prints, kcat-key: what kcat -K: prints; any separator may stand in the place of its colon)",
-	}
-	columnsFlag = &cli.StringFlag{
-		Name: "columns",
-		Usage: "choose columns by name or by position from 1: `ROLE=COLUMN[,…]`, as in key=order_id,count=3; " +
-			"roles are key, count, bytes, tenant, time and partition; partition=- ignores that column",
-	}
-	randomSeedFlag = &cli.Uint64Flag{
-		Name: "random-seed", Value: 1,
-		Usage: "`SEED` of all that is random: synthetic keys, and the placements that an imbalance is compared with",
-	}
-	skipBadFlag = &cli.IntFlag{
-		Name:  "skip-bad",
-		Usage: "leave out up to `N` bad lines, each with a warning",
-	}
-	memoryFlag = &cli.StringFlag{
-		Name: "memory", Value: "2GiB",
-		Usage: "stop with an error if the input or a simulation needs more than about `SIZE` of memory",
-	}
-	outputFlag = &cli.StringFlag{
-		Name: "output", Aliases: []string{"o"},
-		Usage: "write to `FILE` instead of standard output",
-	}
-)
-
-func formatFlag(formats string) *cli.StringFlag {
-	return &cli.StringFlag{Name: "format", Value: "text", Usage: "output `FORMAT`: " + formats}
+// An option is a flag with its parser. urfave/cli only collects the text, so that every flag
+// reports errors in the same way.
+type option struct {
+	names        []string
+	placeholder  string // empty for a boolean flag
+	usage, group string
+	defaultValue string
+	example      string // set if the flag is required
+	needs        string // another flag that must be set with this one
+	repeatable   bool
+	set          func(string) error
 }
 
-// format returns the chosen output format.
-func format(c *cli.Context) (reports.Format, error) {
-	f, err := reports.ParseFormat(c.String("format"))
+// flag declares a flag. The spec has the form "name,alias PLACEHOLDER".
+func (r *runner) flag(spec, usage string, set func(string) error) *option {
+	names, placeholder, _ := strings.Cut(spec, " ")
+	o := &option{names: strings.Split(names, ","), placeholder: placeholder, usage: usage, group: r.group, set: set}
+	r.options = append(r.options, o)
+	return o
+}
+
+// bind declares a flag whose parsed value is stored in *target.
+func bind[T any](r *runner, target *T, parse func(string) (T, error), spec, usage string) *option {
+	o := r.flag(spec, usage, func(text string) (err error) {
+		*target, err = parse(text)
+		return err
+	})
+	if !reflect.ValueOf(target).Elem().IsZero() {
+		o.def(*target)
+	}
+	return o
+}
+
+// bindRepeated declares a flag that may be repeated. Each value is appended to *target.
+func bindRepeated[T any](r *runner, target *[]T, parse func(string) (T, error), spec, usage string) {
+	r.flag(spec, usage+" (repeatable)", func(text string) error {
+		value, err := parse(text)
+		*target = append(*target, value)
+		return err
+	}).repeatable = true
+}
+
+func (r *runner) boolFlag(target *bool, spec, usage string) *option {
+	return bind(r, target, strconv.ParseBool, spec, usage)
+}
+
+func (r *runner) isSet(names ...string) bool { return slices.ContainsFunc(names, r.cli.IsSet) }
+
+// conflict returns an error if a flag is set together with any of the others.
+func (r *runner) conflict(name string, others ...string) error {
+	if i := slices.IndexFunc(others, r.cli.IsSet); i >= 0 && r.isSet(name) {
+		return usagef("--%s cannot be combined with --%s; remove one of them", name, others[i])
+	}
+	return nil
+}
+
+func (o *option) def(value any)           { o.defaultValue = fmt.Sprint(value) }
+func (o *option) required(example string) { o.example = example }
+func (o *option) requires(other string)   { o.needs = other }
+
+func (o *option) flag() cli.Flag {
+	switch {
+	case o.placeholder == "":
+		return &cli.BoolFlag{Name: o.names[0], Aliases: o.names[1:], Usage: o.usage}
+	case o.repeatable:
+		return &cli.StringSliceFlag{Name: o.names[0], Usage: o.usage, TakesFile: true}
+	}
+	return &cli.StringFlag{Name: o.names[0], Aliases: o.names[1:], Usage: o.usage, TakesFile: true}
+}
+
+// apply parses the flag's value or its default.
+func (o *option) apply(r *runner) error {
+	name := o.names[0]
+	var values []string
+	switch set := r.isSet(name); {
+	case set && o.needs != "" && !r.isSet(o.needs):
+		return usagef("--%s also needs --%s; see %s --help", name, o.needs, r.path)
+	case o.repeatable:
+		values = r.cli.StringSlice(name)
+	case set:
+		values = []string{r.cli.String(name)}
+	case o.example != "":
+		return usagef("--%s is required (%s), for example --%[1]s %[3]s", name, o.usage, o.example)
+	case o.defaultValue != "":
+		values = []string{o.defaultValue}
+	}
+	for _, value := range values {
+		if err := o.set(value); err != nil {
+			return usagef("--%s: %w", name, err)
+		}
+	}
+	return nil
+}
+
+// reorderArguments returns the command path, then the flags, then the other arguments, because
+// urfave/cli stops parsing flags at the first argument.
+func reorderArguments(c *cli.Command, args []string) ([]string, error) {
+	path := []string{c.Name}
+	if len(args) > 0 && args[0] == "help" {
+		args = slices.Concat(args[1:], []string{"--help"})
+	}
+	if len(args) == 1 && slices.Contains([]string{"version", "--version", "-v"}, args[0]) {
+		return append(path, "--version"), nil
+	}
+	for len(c.Subcommands) > 0 {
+		if len(args) == 0 || isHelp(args[0]) {
+			return append(path, "--help"), nil
+		}
+		sub := c.Command(args[0])
+		if sub == nil {
+			return nil, usagef("unknown command %q; %s", args[0], config.Suggest(args[0], commandNames(c.Subcommands)))
+		}
+		c, path, args = sub, append(path, args[0]), args[1:]
+	}
+	reordered, err := flagsFirst(c, args)
 	if err != nil {
-		return "", usagef("--format: %w", err)
+		return nil, usagef("%w\nRun \"%s --help\" for usage.", err, strings.Join(path, " "))
 	}
-	if f == reports.Bench && slices.Contains([]string{"map", "assign"}, c.Command.Name) {
-		return "", usagef("--format: %s has no figures for bench: want text, markdown, csv or json", c.Command.Name)
-	}
-	return f, nil
+	return append(path, reordered...), nil
 }
 
-// clients returns the presets named by --client, each once, in the order given.
-func clients(list string) ([]*partition.Client, error) {
-	if list == "all" {
-		return partition.Clients(), nil
+func isHelp(arg string) bool { return arg == "-h" || arg == "--help" || arg == "-help" }
+
+func flagsFirst(c *cli.Command, args []string) ([]string, error) {
+	var flags, positional []string
+	seen := map[cli.Flag]bool{}
+	for len(args) > 0 {
+		arg := args[0]
+		args = args[1:]
+		if arg == "--" {
+			break
+		} else if isHelp(arg) {
+			return []string{"--help"}, nil
+		} else if len(arg) < 2 || arg[0] != '-' {
+			positional = append(positional, arg)
+			continue
+		}
+		name, _, hasValue := strings.Cut(strings.TrimLeft(arg, "-"), "=")
+		i := slices.IndexFunc(c.Flags, func(f cli.Flag) bool { return slices.Contains(f.Names(), name) })
+		if i < 0 {
+			return nil, unknownFlag(c, arg)
+		}
+		flag := c.Flags[i]
+		// urfave/cli would silently drop the first value.
+		if _, repeatable := flag.(*cli.StringSliceFlag); seen[flag] && !repeatable {
+			return nil, fmt.Errorf("--%s is given twice; separate several values with commas", flag.Names()[0])
+		}
+		seen[flag] = true
+		flags = append(flags, arg)
+		if _, isBool := flag.(*cli.BoolFlag); !isBool && !hasValue {
+			if len(args) == 0 {
+				return nil, fmt.Errorf("%s needs a value", arg)
+			}
+			flags, args = append(flags, args[0]), args[1:]
+		}
 	}
-	var chosen []*partition.Client
-	for _, name := range strings.Split(list, ",") {
-		if strings.TrimSpace(name) == "" {
-			return nil, usagef("--client: a name in %q is empty", list)
-		}
-		if strings.TrimSpace(name) == "all" {
-			return nil, usagef("--client: all stands alone, not in %q", list)
-		}
-		client, err := partition.Lookup(strings.TrimSpace(name))
-		if err != nil {
-			return nil, usagef("--client: %w", err)
-		}
-		if !slices.Contains(chosen, client) {
-			chosen = append(chosen, client)
-		}
-	}
-	return chosen, nil
+	return slices.Concat(flags, []string{"--"}, positional, args), nil
 }
 
-func keyEncoding(c *cli.Context) (partition.KeyEncoding, error) {
-	e, err := partition.ParseKeyEncoding(c.String("key-encoding"))
-	if err != nil {
-		return e, usagef("--key-encoding: %w", err)
+func unknownFlag(c *cli.Command, arg string) error {
+	arg, _, _ = strings.Cut(arg, "=")
+	if _, err := strconv.ParseFloat(arg, 64); err == nil {
+		return fmt.Errorf("unknown flag %s; put negative keys after --", arg)
 	}
-	return e, nil
-}
-
-// readOptions returns how an input is read, as far as the shared flags say it.
-func readOptions(c *cli.Context) (ingest.Options, error) {
-	o := ingest.Options{
-		NullMarker: c.String(nullMarkerFlag.Name), HasNullMarker: c.IsSet(nullMarkerFlag.Name),
-		SkipBad: c.Int(skipBadFlag.Name), Note: notes(c),
+	if hint := config.Suggest(arg, flagNames(c)); strings.HasPrefix(hint, "did you mean") {
+		return fmt.Errorf("unknown flag %s; %s", arg, hint)
 	}
-	if o.SkipBad < 0 {
-		return o, usagef("--skip-bad: %d is negative", o.SkipBad)
-	}
-	var err error
-	if o.Memory, err = memoryLimit(c); err != nil {
-		return o, err
-	}
-	if o.Format, err = ingest.ParseFormat(c.String(inputFormatFlag.Name)); err != nil {
-		return o, usagef("--input-format: %w", err)
-	}
-	if c.IsSet(columnsFlag.Name) {
-		if o.Columns, err = ingest.ParseColumns(c.String(columnsFlag.Name)); err == nil {
-			err = o.Check()
-		}
-		if err != nil {
-			return o, usagef("--columns: %w", err)
-		}
-	}
-	return o, nil
-}
-
-// memoryLimit returns the limit of --memory, which all inputs of a command share.
-func memoryLimit(c *cli.Context) (*ingest.MemoryLimit, error) {
-	if limit, ok := c.App.Metadata[memoryFlag.Name].(*ingest.MemoryLimit); ok {
-		return limit, nil
-	}
-	size, err := parseBytes(c.String(memoryFlag.Name))
-	if err != nil {
-		return nil, usagef("--memory: %q: %w", c.String(memoryFlag.Name), err)
-	}
-	limit := ingest.NewMemoryLimit(int64(size))
-	c.App.Metadata[memoryFlag.Name] = limit
-	return limit, nil
+	return fmt.Errorf("unknown flag %s", arg)
 }

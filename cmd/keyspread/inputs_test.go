@@ -2,12 +2,13 @@ package main
 
 import (
 	"bytes"
+	"encoding/json"
 	"fmt"
 	"regexp"
 	"strings"
 	"testing"
 
-	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/views"
 )
 
 const (
@@ -22,11 +23,11 @@ func spreadOf(t *testing.T, stdin, args string) (summary, stderr string) {
 	if run(t.Context(), strings.Fields("spread --format json "+args), strings.NewReader(stdin), &out, &errs) != exitOK {
 		return "", errs.String()
 	}
-	saved, err := reports.Load(&out, "result")
-	if err != nil {
+	var saved views.SpreadResults
+	if err := json.Unmarshal(out.Bytes(), &saved); err != nil {
 		t.Fatalf("%s: %v", args, err)
 	}
-	r := saved[0].Result.(reports.SavedSpreads)[0]
+	r := saved.Results[0]
 	return fmt.Sprintf("%d records, %d keys, %s/%d %s %.2f %s", r.Records, r.Keys, r.Client, r.Partitions, r.Basis, *r.Imbalance, *r.Verdict), errs.String()
 }
 

@@ -1,44 +1,106 @@
-// Command keyspread tells where Kafka keys will land, what it costs, and what
-// happens when they change. Run keyspread without arguments for its commands.
+// Command keyspread shows where Kafka keys land, what that costs, and what happens when it changes.
+// Run it without arguments for a list of commands.
 package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/signal"
+	"runtime/debug"
 	"syscall"
 	"time"
+
+	"github.com/urfave/cli/v2"
 
 	"github.com/keyspread/keyspread/reports"
 )
 
-// grace is how long an interrupted command may take to stop by itself.
-const grace = 300 * time.Millisecond
+const (
+	exitOK          = 0
+	exitFailure     = 1 // unreadable input or failed output
+	exitUsage       = 2 // invalid command line or configuration
+	exitCheckFailed = 3 // a contract, assertion or policy is violated
+)
+
+var rootCommand = command{
+	name:    "keyspread",
+	summary: "Show where Kafka keys land, what that costs, and what happens when it changes",
+	help: `Start with "keyspread spread example:npm -p 12", or read a guide with "keyspread guide".
+
+Exit codes: 0 success, 1 input or output error, 2 invalid usage, 3 failed check.`,
+	subcommands: []command{
+		mapCommand, spreadCommand, simulateCommand, churnCommand, assignCommand, planCommand, checkCommand,
+		mergeCommand, dedupCommand, redriveCommand, rebuildCommand, reportCommand, guideCommand, completionCommand,
+	},
+}
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	done := make(chan int, 1)
-	go func() { done <- run(ctx, os.Args[1:], os.Stdin, os.Stdout, os.Stderr) }()
-	os.Exit(await(ctx, stop, done))
-}
-
-// await returns the exit code of a command, or, if it is interrupted and does
-// not stop by itself (it may wait for a pipe, or compute), fails in its place.
-// Half-written files are removed. From the first signal on, a second one kills.
-func await(ctx context.Context, stop func(), done <-chan int) int {
-	select {
-	case code := <-done:
-		return code
-	case <-ctx.Done():
-	}
-	stop()
-	select {
-	case code := <-done:
-		return code
-	case <-time.After(grace):
+	context.AfterFunc(ctx, func() {
+		stop() // A second signal kills the process.
+		// A command that is blocked on a pipe cannot notice the cancellation.
+		time.Sleep(300 * time.Millisecond)
 		reports.RemoveUnfinished()
 		fmt.Fprintln(os.Stderr, "keyspread: interrupted")
-		return exitFailure
+		os.Exit(exitFailure)
+	})
+	os.Exit(run(ctx, os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
+}
+
+// run executes one command line and returns its exit code.
+func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
+	root := rootCommand.build("")
+	app := &cli.App{
+		Name:                      root.Name,
+		Version:                   version(),
+		Commands:                  root.Subcommands,
+		CustomAppHelpTemplate:     root.CustomHelpTemplate,
+		Reader:                    stdin,
+		Writer:                    stdout,
+		ErrWriter:                 stderr,
+		HideHelpCommand:           true,
+		DisableSliceFlagSeparator: true,
+		ExitErrHandler:            func(*cli.Context, error) {},
 	}
+	args, err := reorderArguments(root, args)
+	if err == nil {
+		err = app.RunContext(ctx, args)
+	}
+	if err == nil {
+		return exitOK
+	}
+	if errors.Is(err, context.Canceled) {
+		err = errors.New("interrupted")
+	}
+	fmt.Fprintf(stderr, "keyspread: %s\n", reports.EscapeControls(err.Error()))
+	return exitCode(err)
+}
+
+// An exitError is an error with an exit code other than exitFailure.
+type exitError struct {
+	error
+	code int
+}
+
+func (e exitError) Unwrap() error { return e.error }
+
+func exitCode(err error) int {
+	if e, ok := errors.AsType[exitError](err); ok {
+		return e.code
+	}
+	return exitFailure
+}
+
+func usageError(err error) error { return exitError{err, exitUsage} }
+
+func usagef(format string, args ...any) error { return usageError(fmt.Errorf(format, args...)) }
+
+func version() string {
+	if info, ok := debug.ReadBuildInfo(); ok && info.Main.Version != "" {
+		return info.Main.Version
+	}
+	return "unknown"
 }

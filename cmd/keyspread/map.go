@@ -1,240 +1,238 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 
-	"github.com/urfave/cli/v2"
-
 	"github.com/keyspread/keyspread/bench/ingest"
+	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/detect"
 	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/views"
 )
 
-func mapCommand() *cli.Command {
-	return &cli.Command{
-		Name:      "map",
-		Usage:     "which partition does each key get, under each client?",
-		ArgsUsage: "[KEY…]",
-		Description: `Places each KEY, or each line of standard input when none is given (or the
-only one is -), without asking any broker. Lines are keys as they stand and are
-never split.
+var mapCommand = command{
+	name:    "map",
+	args:    "[KEY...]",
+	summary: "Show the partition of each key, or detect which client wrote a topic",
+	help: `Without KEY arguments, each line of standard input is one key.
+With --detect, the argument is a file of keys with their observed partitions.
 
-  keyspread map --client java -p 12 < keys.txt
-  keyspread map --client java,librdkafka,sarama -p 6,12 user-1042 user-8831
-  keyspread map --client java -p 12 --key-encoding int64 8831
-  keyspread map --clients
+Examples:
+  keyspread map -p 12 user-1042 user-8831
+  keyspread map -p 6,12 --client java,librdkafka,sarama user-1042
+  keyspread map -p 12 --key-encoding int64 8831
+  kcat -C -e -t orders -f '%p %k\n' | keyspread map --detect`,
+	define: defineMap,
+}
 
-With --detect it reads observed keys with their partitions instead, from FILE or
-standard input, and says which clients wrote them: key,partition pairs, or what
-kcat, rpk or kafka-console-consumer print. Partition count, clients and key
-encodings may be left open; --key-encoding takes a list here.
+type mapOptions struct {
+	clients                     []*partition.Client
+	partitions                  []int
+	encodings                   []partition.KeyEncoding
+	onlyDifferent, list, detect bool
+	shards                      string
+}
 
-  kcat -C -e -t orders -f '%p %k\n' | keyspread map --detect -p 12
-  rpk topic consume orders -o :end | keyspread map --detect`,
-		Flags: []cli.Flag{
-			clientFlag, partitionsFlag, keyEncodingFlag, nullMarkerFlag, inputFormatFlag, columnsFlag, skipBadFlag, memoryFlag, formatFlag("text, markdown, csv or json"), outputFlag,
-			&cli.BoolFlag{Name: "only-different", Usage: "only keys that not all of the clients put on the same partition"},
-			&cli.BoolFlag{Name: "clients", Usage: "list the presets and what each does"},
-			&cli.BoolFlag{Name: "detect", Usage: "say which clients wrote observed key,partition pairs"},
-			&cli.StringFlag{Name: "kinesis-shards", Usage: "the stream's real shards for the kinesis preset: `FILE` holds the JSON of aws kinesis list-shards"},
-		},
-		Action: func(c *cli.Context) error {
-			switch {
-			case c.Bool("clients") && (c.Bool("detect") || c.NArg() > 0):
-				return usagef("map: --clients lists presets and takes neither --detect nor keys: --client NAME chooses some")
-			case c.Bool("clients"):
-				return listClients(c)
-			case c.Bool("detect") && (c.IsSet("kinesis-shards") || c.Bool("only-different")):
-				return usagef("map: --detect goes with neither --kinesis-shards nor --only-different")
-			case c.Bool("detect"):
-				return detectClients(c)
-			}
-			return mapKeys(c)
-		},
+func defineMap(r *runner) action {
+	var o mapOptions
+	bind(r, &o.partitions, distinct(countList(partition.MaxPartitions)), "partitions,p N,...", partitionsUsage)
+	bind(r, &o.clients, parseClients, "client,c NAME,...|all", clientUsage)
+	bind(r, &o.encodings, listOf(partition.ParseKeyEncoding), "key-encoding NAME", encodingUsage)
+	r.boolFlag(&o.onlyDifferent, "only-different", "show only keys on which the clients disagree")
+	r.boolFlag(&o.list, "clients", "list the client presets")
+	r.boolFlag(&o.detect, "detect", "detect the client, key encoding and partition count")
+	bind(r, &o.shards, nonEmpty, "kinesis-shards FILE", "output of aws kinesis list-shards, for --client kinesis")
+	r.inputFlags()
+	r.outputFlags()
+	r.redactFlags()
+	return func() (*reports.Document, error) {
+		switch err := r.conflict("detect", "clients", "kinesis-shards", "only-different"); {
+		case err != nil:
+			return nil, err
+		case o.list:
+			return listClients(r, o.clients)
+		case o.detect:
+			return detectClients(r, o)
+		}
+		return mapKeys(r, o)
 	}
 }
 
-// mapKeys prints the partition of each key.
-func mapKeys(c *cli.Context) error {
-	layout, err := mapLayout(c)
-	if err != nil {
-		return err
+func listClients(r *runner, clients []*partition.Client) (*reports.Document, error) {
+	if len(r.args) > 0 {
+		return nil, usagef("--clients lists presets and takes no argument; to select clients, use --client")
 	}
-	encoding, err := keyEncoding(c)
-	if err != nil {
-		return err
+	if clients == nil {
+		clients = partition.Clients()
+		for _, m := range partition.CustomMappings() {
+			clients = append(clients, m.Client())
+		}
 	}
-	layout.Encoding, layout.Redactor = encoding, redactor(c)
-	for i, client := range layout.Clients {
-		layout.Clients[i] = client.ForEncoding(encoding)
+	return views.Clients(clients), nil
+}
+
+func detectClients(r *runner, o mapOptions) (*reports.Document, error) {
+	if len(r.args) > 1 {
+		return nil, usagef("--detect takes one file, not %d", len(r.args))
 	}
-	return writeOutput(c, func(w io.Writer) error {
-		m, err := reports.NewMapping(w, layout)
-		if err != nil {
-			return err
+	if r.cli.String("client") == "all" {
+		o.clients = nil
+	}
+	for _, c := range o.clients {
+		if c.Custom || c.IgnoresKey() {
+			return nil, usagef("--detect recognises only presets that hash the key; remove %s from --client", c.Name)
 		}
-		if err := eachKey(c, encoding, m.Write); err != nil {
-			return err
-		}
-		if err := m.Close(); err != nil {
-			return err
-		}
-		warnings := m.Warnings()
-		if layout.Format == reports.CSV || layout.Format == reports.JSON { // no place for it in there
-			warnings = append(warnings, m.Agreement()...)
-		}
-		for _, warning := range warnings {
-			notes(c)(warning)
-		}
-		return nil
+	}
+	detector := detect.New(o.clients, o.encodings, o.partitions)
+	summary, err := readFile(r, cmp.Or(r.cli.Args().First(), "-"), func(file io.Reader, name string) (ingest.Summary, error) {
+		return ingest.Samples(file, name, r.input, func(s ingest.Sample) error { return detector.Add(s.Key, s.Null, s.Partition) })
 	})
+	r.notes(summary.Warnings)
+	if err != nil {
+		return nil, err
+	}
+	return views.Detect(r.redactor.Detection(detector.Verdict())), nil
 }
 
-// mapLayout returns which columns and which format the flags ask for.
-func mapLayout(c *cli.Context) (layout reports.MappingLayout, err error) {
-	if layout.Format, err = format(c); err != nil {
-		return layout, err
+func mapKeys(r *runner, o mapOptions) (*reports.Document, error) {
+	switch {
+	case len(o.encodings) > 1:
+		return nil, usagef("a list of key encodings needs --detect; give one encoding")
+	case o.onlyDifferent && len(o.clients) < 2:
+		return nil, usagef("--only-different needs two or more clients, for example --client java,librdkafka")
+	case r.isSet("columns") || r.input.Format != ingest.Auto && r.input.Format != ingest.Keys:
+		return nil, usagef("--columns and --input-format need --detect; without it, each whole line is one key")
 	}
-	if !c.IsSet("client") {
-		return layout, usagef("map: --client is missing: name the client that writes the topic, as in --client java (keyspread map --clients lists them)")
+	m, err := newMapper(r, o)
+	if err != nil {
+		return nil, err
 	}
-	if !c.IsSet("partitions") {
-		return layout, usagef("map: --partitions is missing: give the topic's partition count, as in -p 12")
-	}
-	if layout.Clients, err = clients(c.String("client")); err != nil {
-		return layout, err
-	}
-	if layout.Counts, err = counts(c, "partitions", partition.MaxPartitions); err != nil {
-		return layout, err
-	}
-	if i := slices.IndexFunc(layout.Clients, (*partition.Client).NeedsLoads); i >= 0 {
-		return layout, usagef("map: %s places keys by the loads of all of them, so it cannot be said of keys alone: spread and churn take keys with their loads", layout.Clients[i].Name)
-	}
-	if layout.Clients, err = withinLimits(c, layout.Clients, layout.Counts); err != nil {
-		return layout, err
-	}
-	layout.OnlyDifferent = c.Bool("only-different")
-	if layout.OnlyDifferent && len(layout.Clients) < 2 {
-		return layout, usagef("map: --only-different compares clients: name two or more with --client")
-	}
-	return layout, realShards(c, &layout)
+	return views.Map(m, func(yield func([]placement.KeyPlacement) bool) error {
+		err := eachKey(r, m.Encoding, func(name string, key []byte) bool {
+			if r.redactor != nil && key != nil && name != "" {
+				name = r.redactor.Name(m.Encoding.Text(key))
+			}
+			placements, differ := m.Map(name, key)
+			return o.onlyDifferent && !differ || yield(placements)
+		})
+		r.notes(m.Warnings())
+		return err
+	}), nil
 }
 
-// realShards puts the stream's own shards in the place of even ones, if they are
-// given.
-func realShards(c *cli.Context, layout *reports.MappingLayout) error {
-	path := c.String("kinesis-shards")
-	if path == "" {
-		return nil
+func newMapper(r *runner, o mapOptions) (m *placement.Mapper, err error) {
+	topic := ingest.ResolveTopic(nil, ingest.Settings{Clients: o.clients})
+	m = &placement.Mapper{
+		Partitions: r.partitionsOrDefault(o.partitions, topic),
+		Encoding:   cmp.Or(o.encodings...),
+		Hashes:     r.format == reports.JSON && r.redactor == nil,
 	}
-	at := slices.IndexFunc(layout.Clients, func(client *partition.Client) bool { return client.Name == "kinesis" })
-	if at < 0 {
-		return usagef("map: --kinesis-shards needs --client kinesis")
+	if o.clients == nil {
+		r.notef("assuming --client %s; other clients can choose other partitions", defaultClient)
 	}
-	if path == "-" {
-		return usagef("map: --kinesis-shards takes a file: standard input is for keys")
+	m.Clients, err = r.supportedClients(topic.Clients, func(c *partition.Client) error {
+		if c.NeedsLoads() {
+			return fmt.Errorf("%s needs the load of every key; use spread or churn", c.Name)
+		}
+		return c.Allows(slices.Max(m.Partitions))
+	})
+	if err == nil && o.shards != "" {
+		err = useKinesisShards(r, m, o.shards)
 	}
-	r, name, err := open(c, path)
+	for i, client := range m.Clients {
+		m.Clients[i] = client.ForEncoding(m.Encoding)
+	}
+	return m, err
+}
+
+// useKinesisShards replaces the evenly split shards of the kinesis preset with a stream's real ones.
+func useKinesisShards(r *runner, m *placement.Mapper, path string) error {
+	i := slices.IndexFunc(m.Clients, func(c *partition.Client) bool { return c.Name == "kinesis" })
+	if i < 0 || path == "-" {
+		return usagef("--kinesis-shards needs a file name and --client kinesis")
+	}
+	file, name, err := r.open(path)
 	if err != nil {
 		return err
 	}
-	defer r.Close()
-	client, shards, err := partition.KinesisShards(r)
+	defer file.Close()
+	client, shards, err := partition.KinesisShards(file)
 	if err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
-	if !slices.Equal(layout.Counts, []int{shards}) {
-		return usagef("map: the stream in %s has %d open shards: give -p %[2]d", name, shards)
+	if !slices.Equal(m.Partitions, []int{shards}) {
+		return usagef("%s lists %d open shards; use -p %[2]d", name, shards)
 	}
-	layout.Clients[at] = client
+	m.Clients[i] = client
 	return nil
 }
 
-// eachKey calls use with the text and the bytes of every key of the command
-// line, or else of standard input; the bytes are nil for the null key.
-func eachKey(c *cli.Context, encoding partition.KeyEncoding, use func(text string, key []byte) error) error {
-	options, err := readOptions(c)
-	if err != nil {
-		return err
-	}
-	if c.IsSet(columnsFlag.Name) {
-		return usagef("map: --columns goes with --detect: other keys are arguments or whole lines, which have no columns")
-	}
-	if options.Format != ingest.Auto && options.Format != ingest.Keys {
-		return usagef("map: --input-format %s needs --detect; without it, each whole line is one key", options.Format)
-	}
+// eachKey yields the text and bytes of each argument or, without arguments, of each input line.
+// The bytes of the null key are nil.
+func eachKey(r *runner, encoding partition.KeyEncoding, yield func(text string, key []byte) bool) error {
 	encode := func(text string) ([]byte, error) {
-		if options.HasNullMarker && text == options.NullMarker {
+		if r.input.HasNullMarker && text == r.input.NullMarker {
 			return nil, nil
 		}
-		return encoding.AppendKey(nil, text)
+		key, err := encoding.AppendKey(nil, text)
+		if err != nil {
+			return nil, r.redactError(fmt.Errorf("key %.60q: %w; check --key-encoding %v", text, err, encoding))
+		}
+		return key, nil
 	}
-	if args := c.Args().Slice(); len(args) > 0 && !(len(args) == 1 && args[0] == "-") {
-		return eachArgument(c, args, encode, use)
+	if len(r.args) == 0 || slices.Equal(r.args, []string{"-"}) {
+		return eachLine(r, encode, yield)
 	}
-	return eachLine(c, options, encode, use)
-}
-
-func eachArgument(c *cli.Context, args []string, encode func(string) ([]byte, error), use func(string, []byte) error) error {
-	for i, text := range args {
-		if file, err := os.Stat(text); err == nil && file.Mode().IsRegular() {
-			note := fmt.Sprintf("%s is taken as a key; for the keys in that file: keyspread map … < FILE", reports.Quote(text))
-			if redacting(c) {
-				note = fmt.Sprintf("argument %d is taken as a key, not as the file of that name", i+1)
-			}
-			notes(c)(note)
+	for i, text := range r.args {
+		if isFile(text) {
+			r.notef("%q is read as a key; to read the file, use keyspread map < FILE", text)
 		}
 		key, err := encode(text)
 		if err != nil {
-			if redacting(c) {
-				return usagef("map: argument %d: %w", i+1, err)
-			}
-			return usagef("map: argument %d: key %s: %w", i+1, reports.Quote(text), err)
+			return usagef("argument %d: %w", i+1, err)
 		}
-		if err := use(text, key); err != nil {
-			return err
+		if !yield(text, key) {
+			break
 		}
 	}
 	return nil
 }
 
-func eachLine(c *cli.Context, options ingest.Options, encode func(string) ([]byte, error), use func(string, []byte) error) error {
-	r, name, err := open(c, "-")
+func eachLine(r *runner, encode func(string) ([]byte, error), yield func(string, []byte) bool) error {
+	file, name, err := r.open("-")
 	if err != nil {
 		return err
 	}
-	defer r.Close()
-	lines, empty, skipped := ingest.NewLines(options.Memory.Reader(r), name, notes(c)), true, 0
-	var start []byte // Lines are printed as they arrive, so their shape is checked at the end.
+	defer file.Close()
+	lines := ingest.NewLines(r.input.Memory.Reader(file), name, r.note)
+	empty, skipped := true, 0
+	var head []byte // Lines are printed as they arrive, so their format is checked at the end.
 	for number, line := range lines.All() {
-		if len(start) < 64<<10 {
-			start = append(append(start, line...), '\n')
+		if len(head) < 64<<10 {
+			head = append(append(head, line...), '\n')
 		}
-		text := string(line)
-		key, err := encode(text)
-		if err != nil {
-			problem := fmt.Sprintf("%s:%d: key %s: %v", name, number, reports.Quote(text), err)
-			if skipped == options.SkipBad {
-				return fmt.Errorf("%s; --key-encoding is %v", problem, c.String(keyEncodingFlag.Name))
-			}
+		switch key, err := encode(string(line)); {
+		case err != nil && skipped == r.input.SkipBad:
+			return fmt.Errorf("%s:%d: %w", name, number, err)
+		case err != nil:
 			skipped++
-			notes(c)(problem + "; skipped")
-			continue
+			r.notef("%s:%d: skipped: %v", name, number, err)
+		case !yield(string(line), key):
+			return nil
+		default:
+			empty = false
 		}
-		if err := use(text, key); err != nil {
-			return err
-		}
-		empty = false
 	}
-	if err := ingest.CheckKeys(start, name); err != nil && options.Format != ingest.Keys {
-		notes(c)(fmt.Sprintf("%v; map has read each whole line as one key", err))
+	if err := ingest.CheckKeys(head, name); err != nil && r.input.Format != ingest.Keys {
+		r.notef("%v; map has read each whole line as one key", err)
 	}
 	if empty && lines.Err() == nil {
-		return errors.New("no keys: standard input has none")
+		return errors.New("standard input has no keys")
 	}
 	return lines.Err()
 }

@@ -7,95 +7,77 @@ import (
 	"sync"
 	"time"
 
-	"github.com/keyspread/keyspread/reports"
 	"github.com/schollz/progressbar/v3"
-	"github.com/urfave/cli/v2"
 	"golang.org/x/term"
-)
 
-// progressDelay is how long something takes before its progress is shown.
-const progressDelay = time.Second
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/reports"
+)
 
 const (
-	// longRun is the running time from which an estimate is printed.
-	longRun = time.Minute
-	// estimateDelay is how long progress is measured before it is extrapolated.
-	estimateDelay = 5 * time.Second
+	progressDelay = time.Second     // Shorter runs show no progress bar.
+	estimateDelay = 5 * time.Second // Progress is measured for this long before it is extrapolated.
+	longRun       = time.Minute     // Shorter runs print no time estimate.
 )
 
-// announce returns a function that prints the estimate of a long simulation.
-func announce(c *cli.Context) func(records, seconds float64) {
-	return func(records, seconds float64) {
-		if seconds >= longRun.Seconds() {
-			notes(c)(fmt.Sprintf("simulating %s million records; estimated time: roughly %s",
-				reports.Count(int64(records/1e6)), reports.Seconds(seconds)))
-		}
+// printEstimate announces a long simulation before it starts.
+func (r *runner) printEstimate(records, seconds float64) {
+	if seconds >= longRun.Seconds() {
+		r.notef("simulating %s million records; estimated time: roughly %s", units.FormatCount(int64(records/1e6)), units.FormatSeconds(seconds))
 	}
 }
 
-// A progress is a bar that shows how many of some steps are done, once they have
-// taken a while. It is gone when it is closed.
+// A progress shows a progress bar on a terminal. Elsewhere, it prints the remaining time once.
 type progress struct {
-	out   io.Writer    // nil: no bar is shown
-	note  func(string) // prints the estimated time instead; nil once it has
-	what  string
-	total int
-	now   func() time.Time
+	terminal io.Writer    // nil if standard error is not a terminal
+	note     func(string) // nil after the estimate is printed
+	label    string
+	total    int
+	started  time.Time
 
-	mutex   sync.Mutex
-	started time.Time
-	done    int
-	bar     *progressbar.ProgressBar
+	mutex sync.Mutex
+	done  int
+	bar   *progressbar.ProgressBar
 }
 
-// newProgress returns a bar on standard error. If that is not a terminal, a long run prints
-// its remaining time once instead.
-func newProgress(c *cli.Context, what string, total int) *progress {
-	stderr, _ := c.App.ErrWriter.(escapingWriter)
-	file, ok := stderr.raw.(*os.File)
-	if !ok || !term.IsTerminal(int(file.Fd())) {
-		p := startProgress(nil, what, total, time.Now)
-		p.note = notes(c)
-		return p
+func (r *runner) progress(label string, total int) *progress {
+	p := &progress{note: r.note, label: reports.EscapeText(label), total: total, started: time.Now()}
+	if file, ok := r.cli.App.ErrWriter.(*os.File); ok && term.IsTerminal(int(file.Fd())) {
+		p.terminal = file
 	}
-	return startProgress(file, what, total, time.Now)
+	return p
 }
 
-func startProgress(out io.Writer, what string, total int, now func() time.Time) *progress {
-	return &progress{out: out, what: what, total: total, now: now, started: now()}
-}
-
-// step tells that one more step is done. It may be called from several goroutines.
+// step records one finished step. It is safe for concurrent use.
 func (p *progress) step() {
 	p.mutex.Lock()
 	defer p.mutex.Unlock()
 	p.done++
-	if p.out == nil {
-		elapsed := p.now().Sub(p.started)
+	elapsed := time.Since(p.started)
+	if p.terminal == nil {
 		left := elapsed.Seconds() / float64(p.done) * float64(p.total-p.done)
 		if p.note != nil && elapsed >= estimateDelay && left >= longRun.Seconds() {
-			p.note(fmt.Sprintf("%s: estimated time left: %s", p.what, reports.Seconds(left)))
+			p.note(fmt.Sprintf("%s: estimated time left: %s", p.label, units.FormatSeconds(left)))
 			p.note = nil
 		}
 		return
 	}
-	if p.bar == nil {
-		if p.now().Sub(p.started) < progressDelay || p.done == p.total {
-			return
-		}
-		p.bar = progressbar.NewOptions(p.total, progressbar.OptionSetWriter(p.out), progressbar.OptionSetDescription(p.what),
+	if p.bar == nil && elapsed >= progressDelay && p.done < p.total {
+		p.bar = progressbar.NewOptions(p.total,
+			progressbar.OptionSetWriter(p.terminal), progressbar.OptionSetDescription(p.label),
 			progressbar.OptionShowCount(), progressbar.OptionSetWidth(30), progressbar.OptionThrottle(progressDelay/10),
 			progressbar.OptionSetPredictTime(true), progressbar.OptionClearOnFinish())
 	}
-	p.bar.Set(p.done) // its error is that of the terminal
+	if p.bar != nil {
+		p.bar.Set(p.done)
+	}
 }
 
-// close removes the bar.
+// close erases the bar.
 func (p *progress) close() {
 	p.mutex.Lock()
 	defer p.mutex.Unlock()
 	if p.bar != nil {
 		p.bar.Clear()
-		p.bar = nil
 	}
 }

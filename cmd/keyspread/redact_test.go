@@ -189,7 +189,7 @@ func TestWithoutQuotes(t *testing.T) {
 		`as in --columns 'key="it'\''s, alice"'; or`:          `as in --columns key=NAME; or`,
 		`or leave --columns out`:                              `or leave --columns out`,
 	} {
-		if got := withoutQuotes(message); got != want {
+		if got := redactQuotes(message); got != want {
 			t.Errorf("%s became %s, want %s", message, got, want)
 		}
 	}

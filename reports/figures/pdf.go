@@ -9,22 +9,21 @@ import (
 	"gonum.org/v1/plot/vg/vgpdf"
 )
 
-// outlinedPDF is a PDF canvas that draws text as shapes. As of gonum/plot
-// v0.17.0 vgpdf takes text for Windows-1252, which garbles "×" and most keys,
-// and loses bold fonts. The price is that the text cannot be selected.
+// outlinedPDF is a PDF canvas that draws text as outlines, so the text cannot be selected. In
+// gonum/plot v0.17.0, vgpdf assumes Windows-1252, which garbles "×" and non-ASCII keys.
 type outlinedPDF struct{ *vgpdf.Canvas }
 
 // FillString implements vg.Canvas.
 func (c outlinedPDF) FillString(face plotfont.Face, at vg.Point, s string) {
 	var buf sfnt.Buffer
-	// At as many pixels per em as the font has units, coordinates are exact.
+	// One pixel per font unit keeps the coordinates exact.
 	em := fixed.I(int(face.Face.UnitsPerEm()))
 	scale := face.Font.Size / vg.Length(em)
 
 	var path vg.Path
 	var previous sfnt.GlyphIndex
 	for i, r := range s {
-		// Errors mean a font without the table asked for; Liberation has all.
+		// These calls fail only if a font table is missing, and Liberation has them all.
 		glyph, _ := face.Face.GlyphIndex(&buf, r)
 		if i > 0 {
 			kern, _ := face.Face.Kern(&buf, previous, glyph, em, font.HintingNone)

@@ -12,11 +12,11 @@ import (
 	"gonum.org/v1/plot/vg/vgsvg"
 )
 
-// measuredSVG is an SVG canvas whose texts keep their width where the viewer
-// lacks the font. Embedding the font instead would cost 400 kB a weight.
+// measuredSVG is an SVG canvas that fixes the width of each text, so that the layout holds if the
+// viewer lacks the font. Embedding the font would add 400 kB per weight.
 type measuredSVG struct {
 	*vgsvg.Canvas
-	widths []vg.Length // of each text drawn, 0 where it cannot be known
+	widths []vg.Length // one per text; 0 if the font lacks a glyph
 }
 
 // FillString implements vg.Canvas.
@@ -35,7 +35,7 @@ func (c *measuredSVG) WriteTo(w io.Writer) (int64, error) {
 	if _, err := c.Canvas.WriteTo(&b); err != nil {
 		return 0, err
 	}
-	// Signs of markup in drawn text are entities, so these match markup only.
+	// Drawn text is escaped, so these patterns match only markup.
 	svg := bytes.ReplaceAll(b.Bytes(), []byte(`style="font-family:Liberation Sans;`),
 		[]byte(`style="font-family:'Liberation Sans',Arial,Helvetica,sans-serif;`))
 	texts := bytes.Split(svg, []byte("<text "))

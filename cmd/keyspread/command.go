@@ -1,0 +1,273 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/keyspread/keyspread/bench/ingest"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/figures"
+	"github.com/keyspread/keyspread/reports/views"
+)
+
+// A command is either a group of subcommands or a leaf with a define function.
+type command struct {
+	name, summary, help string
+	// args names the arguments. Brackets mark them as optional, and dots as repeatable.
+	args        string
+	subcommands []command
+	// define declares the flags, binds them to variables, and returns the action that uses them.
+	define func(*runner) action
+}
+
+// An action computes a result. It returns a nil document if it wrote the output itself.
+type action func() (*reports.Document, error)
+
+// A runner holds the flags of one command and runs its action. It owns what all commands share:
+// redaction, figures, output and the exit code.
+type runner struct {
+	cli  *cli.Context
+	ctx  context.Context
+	path string // such as "keyspread dedup size"
+	args []string
+
+	options []*option
+	group   string // help heading of the flags that are declared next
+
+	format                    reports.Format
+	output, figures           string
+	verbose, warnOnly, github bool
+
+	input    ingest.Options
+	seed     uint64
+	redact   bool
+	secret   string
+	redactor *views.Redactor // nil without --redact
+	noted    map[string]bool
+}
+
+// build converts c and its subcommands for urfave/cli.
+func (c command) build(parent string) *cli.Command {
+	r := &runner{path: strings.TrimSpace(parent + " " + c.name), group: "Options", noted: map[string]bool{}}
+	built := &cli.Command{
+		Name:            c.name,
+		Usage:           c.summary,
+		HideHelpCommand: true,
+		OnUsageError:    func(_ *cli.Context, err error, _ bool) error { return usageError(err) },
+	}
+	if c.define != nil {
+		act := c.define(r)
+		built.Action = func(ctx *cli.Context) error {
+			r.cli, r.ctx, r.args = ctx, ctx.Context, ctx.Args().Slice()
+			if err := r.checkArguments(c.args); err != nil {
+				return err
+			}
+			return r.run(act)
+		}
+	}
+	for _, o := range r.options {
+		built.Flags = append(built.Flags, o.flag())
+	}
+	for _, sub := range c.subcommands {
+		built.Subcommands = append(built.Subcommands, sub.build(r.path))
+	}
+	built.CustomHelpTemplate = helpText(c, r)
+	return built
+}
+
+func (r *runner) checkArguments(spec string) error {
+	switch n := len(r.args); {
+	case n == 0 && spec != "" && !strings.HasPrefix(spec, "["):
+		return usagef("missing argument; usage: %s %s [flags]", r.path, spec)
+	case n > len(strings.Fields(spec)) && !strings.Contains(spec, "..."):
+		return usagef("unexpected argument %q; usage: %s [flags]", r.args[n-1], strings.TrimSpace(r.path+" "+spec))
+	}
+	return nil
+}
+
+func (r *runner) run(act action) error {
+	for _, o := range r.options {
+		if err := o.apply(r); err != nil {
+			return err
+		}
+	}
+	if r.redact || r.secret != "" {
+		r.redactor = views.NewRedactor(cmp.Or(r.secret, os.Getenv(secretVariable)))
+	}
+	d, err := act()
+	if err == nil && d != nil {
+		err = r.emit(d)
+	}
+	if err != nil && exitCode(err) == exitFailure {
+		return r.redactError(err)
+	}
+	return err
+}
+
+// outputFlags declares the output flags. Every command has text, Markdown, CSV and JSON.
+func (r *runner) outputFlags(more ...reports.Format) {
+	r.group = "Output"
+	formats := append([]reports.Format{reports.Text, reports.Markdown, reports.CSV, reports.JSON}, more...)
+	parse := func(s string) (reports.Format, error) {
+		if s == "md" {
+			return reports.Markdown, nil
+		}
+		return oneOf(formats...)(s)
+	}
+	bind(r, &r.format, parse, "format FORMAT", joinNames(formats)).def(cmp.Or(r.format, reports.Text))
+	bind(r, &r.output, nonEmpty, "output,o FILE", "write to FILE instead of standard output")
+	r.boolFlag(&r.verbose, "verbose,v", "show all metrics, tables and definitions")
+}
+
+func (r *runner) figuresFlag() {
+	bind(r, &r.figures, nonEmpty, "figures DIR", "write charts to DIR as SVG and PNG")
+}
+
+func (r *runner) warnOnlyFlag() {
+	r.boolFlag(&r.warnOnly, "warn-only", "exit with 0 even if a check fails")
+}
+
+// emit writes a document and its figures, and returns an error if it has failed findings.
+func (r *runner) emit(d *reports.Document) error {
+	d.Verbose = r.verbose
+	if r.format != reports.Markdown && r.output == "" {
+		// Warnings about the input were printed while it was read.
+		for line := range r.noted {
+			d.Warnings = slices.DeleteFunc(slices.Clone(d.Warnings), func(w string) bool { return strings.HasSuffix(line, w) })
+		}
+	}
+	if err := r.saveFigures(d); err != nil {
+		return err
+	}
+	if err := r.write(func(w io.Writer) error { return reports.Encode(w, r.format, d) }); err != nil {
+		return err
+	}
+	if r.format != reports.Text && r.format != reports.Markdown {
+		r.notes(d.Warnings)
+	}
+	var failures []string
+	for i, f := range d.Findings {
+		if f.Status == reports.Failed {
+			failures = append(failures, reports.EscapeText(fmt.Sprintf("%s: %s: %s", f.Subject, f.Rule, f.Message)))
+			if r.warnOnly {
+				d.Findings[i].Status = reports.Warning
+			}
+		}
+	}
+	if err := r.reportToGitHub(d); err != nil || failures == nil {
+		return err
+	}
+	message := units.Plural(len(failures), "check") + " failed"
+	if r.format != reports.Text || r.output != "" { // Otherwise the failures are on the screen already.
+		message += ":\n  " + strings.Join(failures, "\n  ")
+	}
+	if r.warnOnly {
+		r.note("--warn-only: " + message)
+		return nil
+	}
+	return exitError{errors.New(message), exitCheckFailed}
+}
+
+// write calls encode with standard output, or with the --output file, which it replaces atomically.
+func (r *runner) write(encode func(io.Writer) error) error {
+	if r.output == "" || r.output == "-" {
+		return encode(r.cli.App.Writer)
+	}
+	return reports.WriteFile(r.output, encode)
+}
+
+func copyFrom(source io.Reader) func(io.Writer) error {
+	return func(w io.Writer) error {
+		_, err := io.Copy(w, source)
+		return err
+	}
+}
+
+func (r *runner) print(text string) error { return r.write(copyFrom(strings.NewReader(text))) }
+
+// saveFigures draws the charts and links them relative to the output file.
+func (r *runner) saveFigures(d *reports.Document) error {
+	if r.figures == "" {
+		return nil
+	}
+	charts := d.Charts
+	for _, section := range d.Sections {
+		charts = append(charts, section.Charts...)
+	}
+	if len(charts) == 0 {
+		r.note("this result has no figures")
+		return nil
+	}
+	names, err := figures.Save(r.figures, charts)
+	if err != nil {
+		return err
+	}
+	for i, name := range names {
+		if charts[i].Link, err = relativePath(r.output, filepath.Join(r.figures, name+".svg")); err != nil {
+			return err
+		}
+	}
+	r.notef("wrote %s to %s as SVG and PNG", units.Plural(len(names), "figure"), r.figures)
+	return nil
+}
+
+// relativePath returns the path by which a file refers to target, with forward slashes.
+func relativePath(file, target string) (string, error) {
+	dir, err := filepath.Abs(filepath.Dir(file))
+	if err == nil {
+		target, err = filepath.Abs(target)
+	}
+	if relative, err := filepath.Rel(dir, target); err == nil { // It fails across Windows drives.
+		target = relative
+	}
+	return filepath.ToSlash(target), err
+}
+
+// reportToGitHub writes annotations and appends the document to the job summary.
+func (r *runner) reportToGitHub(d *reports.Document) error {
+	if !r.github {
+		return nil
+	}
+	path := os.Getenv("GITHUB_STEP_SUMMARY")
+	if err := reports.Encode(r.cli.App.ErrWriter, reports.GitHub, d); err != nil || path == "" {
+		return err
+	}
+	file, err := os.OpenFile(path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
+	if err != nil {
+		return fmt.Errorf("append to $GITHUB_STEP_SUMMARY: %w", err)
+	}
+	if err = reports.Encode(file, reports.Markdown, d); err == nil {
+		_, err = fmt.Fprintln(file)
+	}
+	return errors.Join(err, file.Close())
+}
+
+// note writes a line to standard error, unless it was written before.
+func (r *runner) note(line string) {
+	if r.noted[line] {
+		return
+	}
+	r.noted[line] = true
+	if r.redactor != nil {
+		line = redactQuotes(line)
+	}
+	fmt.Fprintf(r.cli.App.ErrWriter, "keyspread: %s\n", reports.EscapeControls(line))
+}
+
+func (r *runner) notef(format string, args ...any) { r.note(fmt.Sprintf(format, args...)) }
+
+func (r *runner) notes(lines []string) {
+	for _, line := range lines {
+		r.note(line)
+	}
+}

@@ -1,0 +1,154 @@
+package main
+
+import (
+	"embed"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/reports"
+)
+
+const helpWidth = 100
+
+// helpText lists the flags in groups, in the order of their declaration.
+func helpText(c command, r *runner) string {
+	var b strings.Builder
+	entry := func(term, description string, column int) {
+		indent := strings.Repeat(" ", column)
+		description = strings.ReplaceAll(reports.Wrap(description, helpWidth-column, ""), "\n", "\n"+indent)
+		fmt.Fprintf(&b, "  %-*s %s\n", column-3, term, description)
+	}
+	if c.subcommands != nil {
+		c.args = "COMMAND"
+	}
+	fmt.Fprintf(&b, "%s.\n\nUsage: %s [flags]\n", c.summary, strings.TrimSpace(r.path+" "+c.args))
+	if c.help != "" {
+		fmt.Fprintf(&b, "\n%s\n", c.help)
+	}
+	if c.subcommands != nil {
+		b.WriteString("\nCommands:\n")
+	}
+	for _, sub := range c.subcommands {
+		entry(sub.name, sub.summary, 14)
+	}
+	for i, o := range r.options {
+		if i == 0 || o.group != r.options[i-1].group {
+			fmt.Fprintf(&b, "\n%s:\n", o.group)
+		}
+		term, usage := "--"+o.names[0]+" "+o.placeholder, o.usage
+		if len(o.names) > 1 && len(o.names[1]) == 1 {
+			term = "-" + o.names[1] + ", " + term
+		}
+		if o.example != "" {
+			usage += ", such as " + o.example + " (required)"
+		} else if o.defaultValue != "" {
+			usage += " (default " + o.defaultValue + ")"
+		}
+		entry(term, usage, 30)
+	}
+	return b.String()
+}
+
+func commandNames(commands []*cli.Command) (names []string) {
+	for _, c := range commands {
+		names = append(names, c.Name)
+	}
+	return names
+}
+
+func flagNames(c *cli.Command) (names []string) {
+	for _, f := range c.Flags {
+		names = append(names, "--"+f.Names()[0])
+	}
+	return names
+}
+
+//go:embed guides/*.md
+var guides embed.FS
+
+var guideCommand = command{
+	name:    "guide",
+	args:    "[NAME]",
+	summary: "List the guides, or print one",
+	define: func(r *runner) action {
+		return func() (*reports.Document, error) { return nil, printGuide(r) }
+	},
+}
+
+func printGuide(r *runner) error {
+	files, err := guides.ReadDir("guides")
+	if err != nil {
+		return err
+	}
+	var names []string
+	index := "Read a guide with \"keyspread guide NAME\".\n\n"
+	for _, file := range files {
+		text, err := guides.ReadFile("guides/" + file.Name())
+		if err != nil {
+			return err
+		}
+		name := strings.TrimSuffix(file.Name(), ".md")
+		if slices.Contains(r.args, name) {
+			return r.print(string(text))
+		}
+		title, _, _ := strings.Cut(strings.TrimPrefix(string(text), "# "), "\n")
+		names, index = append(names, name), index+fmt.Sprintf("  %-18s%s\n", name, title)
+	}
+	if len(r.args) > 0 {
+		return usagef("unknown guide %q; %s", r.args[0], config.Suggest(r.args[0], names))
+	}
+	return r.print(index)
+}
+
+var completionCommand = command{
+	name:    "completion",
+	args:    "SHELL",
+	summary: "Print a completion script for bash, zsh or fish",
+	help: `Add one of these lines to your shell's startup file:
+  source <(keyspread completion bash)
+  source <(keyspread completion zsh)
+  keyspread completion fish | source`,
+	define: func(r *runner) action {
+		return func() (_ *reports.Document, err error) {
+			script := fmt.Sprintf(bashCompletion, completionCases("", &cli.Command{Subcommands: r.cli.App.Commands}))
+			switch r.args[0] {
+			case "bash":
+			case "zsh":
+				script = "autoload -U +X compinit bashcompinit && compinit && bashcompinit\n" + script
+			case "fish":
+				script, err = r.cli.App.ToFishCompletion()
+			default:
+				err = usagef("unknown shell %q; use bash, zsh or fish", r.args[0])
+			}
+			if err != nil {
+				return nil, err
+			}
+			return nil, r.print(script)
+		}
+	},
+}
+
+// bashCompletion is static. The dynamic completion of urfave/cli v2 runs the command if the
+// line contains "--".
+const bashCompletion = `_keyspread() {
+  local current=${COMP_WORDS[COMP_CWORD]} choices=
+  case "${COMP_WORDS[*]:1:$((COMP_CWORD - 1))} " in
+%s  esac
+  COMPREPLY=($(compgen -W "$choices" -- "$current"))
+}
+complete -o default -F _keyspread keyspread
+`
+
+func completionCases(path string, c *cli.Command) (cases string) {
+	if len(c.Subcommands) == 0 {
+		return fmt.Sprintf("    %q*) [[ $current == -* ]] && choices=%q ;;\n", path, strings.Join(flagNames(c), " "))
+	}
+	for _, sub := range c.Subcommands {
+		cases += completionCases(path+sub.Name+" ", sub)
+	}
+	return cases + fmt.Sprintf("    %q*) choices=%q ;;\n", path, strings.Join(commandNames(c.Subcommands), " "))
+}

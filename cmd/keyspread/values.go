@@ -1,0 +1,162 @@
+package main
+
+import (
+	"cmp"
+	"encoding"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// These limits are far above any real cluster. They keep a typing error from exhausting memory.
+const (
+	maxPartitions = 1_000_000
+	maxMembers    = 10_000
+	maxListLength = 100_000
+)
+
+// Parsers for common flag values.
+var (
+	partitionCount   = intRange(1, maxPartitions)
+	partitionCounts  = distinct(countList(maxPartitions))
+	positiveCount    = positive(units.ParseCount)
+	positiveSize     = positive(units.ParseSize)
+	positiveRate     = positive(units.ParseRecordRate)
+	positiveDuration = positive(units.ParseDuration)
+)
+
+func nonEmpty(text string) (string, error) {
+	if text == "" {
+		return "", errors.New("the value is empty")
+	}
+	return text, nil
+}
+
+func parseSeed(text string) (uint64, error) {
+	seed, err := strconv.ParseUint(text, 10, 64)
+	if err != nil {
+		return 0, fmt.Errorf("%q is not a seed; use a whole number such as 42", text)
+	}
+	return seed, nil
+}
+
+func parseSeconds(text string) (float64, error) {
+	d, err := positiveDuration(text)
+	return d.Seconds(), err
+}
+
+// intRange accepts no thousands separators, because "12,240" could also be a list.
+func intRange(low, high int) func(string) (int, error) {
+	return func(text string) (int, error) {
+		n, err := strconv.Atoi(strings.TrimSpace(text))
+		if err != nil || n < low || n > high {
+			return 0, fmt.Errorf("%q is not a whole number from %d to %d", text, low, high)
+		}
+		return n, nil
+	}
+}
+
+func positive[T ~int64 | ~float64](parse func(string) (T, error)) func(string) (T, error) {
+	return func(text string) (T, error) {
+		value, err := parse(text)
+		if err == nil && value <= 0 {
+			err = fmt.Errorf("%q must be greater than zero", text)
+		}
+		return value, err
+	}
+}
+
+// optional wraps a parser for a field that is nil unless the flag is set.
+func optional[T any](parse func(string) (T, error)) func(string) (*T, error) {
+	return func(text string) (*T, error) {
+		value, err := parse(text)
+		return &value, err
+	}
+}
+
+func oneOf[S ~string](choices ...S) func(string) (S, error) {
+	return func(text string) (S, error) {
+		if !slices.Contains(choices, S(text)) {
+			return "", fmt.Errorf("unknown value %q; use one of %s", text, joinNames(choices))
+		}
+		return S(text), nil
+	}
+}
+
+func joinNames[S ~string](values []S) string {
+	var names []string
+	for _, v := range values {
+		names = append(names, string(v))
+	}
+	return strings.Join(names, ", ")
+}
+
+// listOf parses comma-separated values.
+func listOf[T any](parse func(string) (T, error)) func(string) ([]T, error) {
+	return func(text string) (values []T, err error) {
+		for part := range strings.SplitSeq(text, ",") {
+			if part = strings.TrimSpace(part); part == "" {
+				return nil, fmt.Errorf("the list %q has an empty item", text)
+			}
+			value, err := parse(part)
+			if err != nil {
+				return nil, err
+			}
+			values = append(values, value)
+		}
+		return values, nil
+	}
+}
+
+// distinct removes repeated values from a parsed list and keeps the order.
+func distinct[T comparable](parse func(string) ([]T, error)) func(string) ([]T, error) {
+	return func(text string) ([]T, error) {
+		values, err := parse(text)
+		seen := map[T]int{}
+		return slices.DeleteFunc(values, func(v T) bool {
+			seen[v]++
+			return seen[v] > 1
+		}), err
+	}
+}
+
+// countList parses numbers and inclusive ranges, such as "6,12,24..48".
+func countList(limit int) func(string) ([]int, error) {
+	return func(text string) (counts []int, err error) {
+		for part := range strings.SplitSeq(text, ",") {
+			bounds := strings.SplitN(part, "..", 2)
+			low, lowErr := intRange(1, limit)(bounds[0])
+			high, highErr := intRange(1, limit)(bounds[len(bounds)-1])
+			switch err := cmp.Or(lowErr, highErr); {
+			case err != nil:
+				return nil, fmt.Errorf("%w; write a list like 6,12 or a range like 24..48", err)
+			case low > high:
+				return nil, fmt.Errorf("the range %q is reversed; write %d..%d", part, high, low)
+			case high-low >= maxListLength-len(counts):
+				return nil, fmt.Errorf("%q has more than %d values; use a shorter range", text, maxListLength)
+			}
+			for i := range high - low + 1 {
+				counts = append(counts, low+i)
+			}
+		}
+		return counts, nil
+	}
+}
+
+func parseClients(text string) ([]*partition.Client, error) {
+	if text == "all" {
+		return partition.Clients(), nil
+	}
+	return distinct(listOf(partition.Lookup))(text)
+}
+
+// parseText parses a type whose pointer implements encoding.TextUnmarshaler.
+func parseText[T any](text string) (value T, err error) {
+	err = any(&value).(encoding.TextUnmarshaler).UnmarshalText([]byte(text))
+	return value, err
+}

@@ -1,0 +1,106 @@
+package reports
+
+import (
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/units"
+)
+
+// A Chart is the data of a figure. Set exactly one of Lines, Bars, Dots, HeatMap and Panels.
+type Chart struct {
+	// Name is the base of the file name, such as "spread-java-12".
+	Name            string
+	Title, Subtitle string
+	X, Y            Axis
+
+	Lines   []Line
+	Bars    *Bars
+	Dots    []Dot
+	HeatMap *HeatMap
+	Panels  *Panels
+
+	// Link is the URL path of the drawn figure. If it is set, Markdown output embeds the figure.
+	Link string
+}
+
+// An Axis describes the values along one side of a chart.
+type Axis struct {
+	Label string
+	Unit  units.Kind
+	Log   bool // logarithmic scale; all values must be positive
+}
+
+// A Line is one series of a line chart.
+type Line struct {
+	Name   string
+	Points []Point
+	// Reference marks a limit or an expectation, which is drawn dashed.
+	Reference bool
+}
+
+// A Point is a position in the units of the axes.
+type Point struct{ X, Y float64 }
+
+// Bars is the load of each partition or consumer.
+type Bars struct {
+	Values []float64
+	// Even is the value of each bar under an even distribution. If it is nil, the mean is used.
+	Even []float64
+	// Highlight names a part of one bar, such as the top key. It may be empty.
+	Highlight      string
+	HighlightIndex int
+	HighlightValue float64
+}
+
+// A Dot is one row of a dot plot: a value on the X axis, with a line from Low to High.
+type Dot struct {
+	Name             string
+	Value, Low, High float64
+}
+
+// A HeatMap is a sparse matrix of non-negative values.
+type HeatMap struct {
+	Rows, Columns int
+	Cells         []HeatCell
+	// RowNames labels the rows. If it is nil, the matrix shows keys that move from one partition
+	// (row) to another (column), and the diagonal gets its own colour.
+	RowNames []string
+}
+
+// A HeatCell is one entry of a heat map. Row and Column start at 0.
+type HeatCell struct {
+	Row, Column int
+	Value       float64
+}
+
+// Panels compares alternatives in several bar charts side by side, one for each metric.
+type Panels struct {
+	Metrics []Axis
+	Rows    []PanelRow
+}
+
+// A PanelRow is one alternative.
+type PanelRow struct {
+	Name    string
+	Values  []float64 // one per metric
+	Optimal bool      // Pareto-optimal among the rows
+}
+
+// AddPoint appends a point to the named line, which it creates if necessary, and returns the line.
+// The result is valid until the next call.
+func (c *Chart) AddPoint(name string, x, y float64) *Line {
+	i := slices.IndexFunc(c.Lines, func(l Line) bool { return l.Name == name })
+	if i < 0 {
+		i = len(c.Lines)
+		c.Lines = append(c.Lines, Line{Name: name})
+	}
+	c.Lines[i].Points = append(c.Lines[i].Points, Point{x, y})
+	return &c.Lines[i]
+}
+
+// AddChart appends c unless it has no data.
+func (d *Document) AddChart(c *Chart) {
+	if len(c.Lines) > 0 || len(c.Dots) > 0 || c.Bars != nil || c.HeatMap != nil || c.Panels != nil {
+		d.Charts = append(d.Charts, c)
+	}
+}

@@ -1,0 +1,138 @@
+// Package reports writes results as text, Markdown, CSV, JSON, JUnit XML and Go benchmark output.
+//
+// A [Document] describes a result without reference to any format. Package views builds documents,
+// [Encode] writes them, and package figures draws their charts. Keys and tenant names are untrusted,
+// so every encoder escapes every string. Callers pass strings unescaped.
+package reports
+
+import (
+	"bufio"
+	"fmt"
+	"io"
+	"slices"
+)
+
+// A Document is the presentation of one result. Every field is optional.
+type Document struct {
+	// Title is the heading in Markdown and in combined reports.
+	Title string
+	// Summary gives the answer in one to three sentences.
+	Summary []string
+	Tables  []*Table
+	// Notes are sentences that follow the tables.
+	Notes []string
+	// Details are definitions and explanations that only verbose output shows.
+	Details []string
+	// Warnings are reasons to doubt the result.
+	Warnings []string
+	// Basis states whether the result is simulated or measured, and from which input.
+	Basis  string
+	Charts []*Chart
+	// Sections are the parts of a combined report.
+	Sections []*Document
+	// Verbose includes the details and the verbose tables and columns. Sections inherit it.
+	Verbose bool
+
+	// Result is the value for JSON output. A func(io.Writer) error is called to stream the JSON.
+	Result any
+	// Rows produces the CSV output. All rows must have the same columns.
+	Rows RowSource
+	// Benchmarks are the lines of the Go benchmark output.
+	Benchmarks []Benchmark
+	// Findings are the checks for JUnit output, GitHub annotations and the exit code.
+	Findings []Finding
+}
+
+// A Finding is the outcome of one check against a limit.
+type Finding struct {
+	Subject string // topic, scenario or policy
+	Rule    string
+	Status  Status
+	Message string
+	File    string // file that states the rule; may be empty
+	Line    int    // 1-based line in File
+}
+
+// Status is the outcome of a check.
+type Status int
+
+// A Warning is advice and does not count as a check.
+const (
+	Passed Status = iota
+	Warning
+	Failed
+)
+
+// Summarize appends a sentence to the summary, in the manner of fmt.Printf.
+func (d *Document) Summarize(format string, args ...any) {
+	d.Summary = append(d.Summary, fmt.Sprintf(format, args...))
+}
+
+// Note appends a note, in the manner of fmt.Printf.
+func (d *Document) Note(format string, args ...any) {
+	d.Notes = append(d.Notes, fmt.Sprintf(format, args...))
+}
+
+// Explain appends a detail, in the manner of fmt.Printf.
+func (d *Document) Explain(format string, args ...any) {
+	d.Details = append(d.Details, fmt.Sprintf(format, args...))
+}
+
+// Table appends an empty table and returns it. A table without rows is not written.
+func (d *Document) Table(title string) *Table {
+	t := &Table{Title: title}
+	d.Tables = append(d.Tables, t)
+	return t
+}
+
+// VerboseTable is like [Document.Table], but only verbose output shows the table.
+func (d *Document) VerboseTable(title string) *Table {
+	t := d.Table(title)
+	t.Verbose = true
+	return t
+}
+
+// hasDetails reports whether verbose output would show more than the default output.
+func (d *Document) hasDetails() bool {
+	return len(d.Details) > 0 || slices.ContainsFunc(d.Sections, (*Document).hasDetails) ||
+		slices.ContainsFunc(d.Tables, func(t *Table) bool { return t.Verbose && len(t.Rows) > 0 })
+}
+
+// A Format names an encoder.
+type Format string
+
+// The output formats.
+const (
+	Text     Format = "text"     // for a terminal of 100 columns
+	Markdown Format = "markdown" // GitHub Flavored Markdown
+	CSV      Format = "csv"      // RFC 4180, with unrounded numbers
+	JSON     Format = "json"     // the complete result, with a schema version
+	Bench    Format = "bench"    // Go benchmark format, for benchstat
+	JUnit    Format = "junit"    // JUnit XML, for CI servers
+	GitHub   Format = "github"   // GitHub Actions annotations
+)
+
+var encoders = map[Format]func(io.Writer, *Document) error{
+	Text:     encodeText,
+	Markdown: encodeMarkdown,
+	CSV:      encodeCSV,
+	JSON:     encodeJSON,
+	Bench:    encodeBench,
+	JUnit:    encodeJUnit,
+	GitHub:   encodeGitHub,
+}
+
+// Encode writes d in format f. It returns an error if the format is unknown, if d has no data for
+// the format, or if a row source or w fails.
+func Encode(w io.Writer, f Format, d *Document) error {
+	encode, ok := encoders[f]
+	if !ok {
+		return fmt.Errorf("unknown format %q", f)
+	}
+	// The buffer keeps its first error for Flush, so encoders need not check every write.
+	b := bufio.NewWriterSize(w, 64<<10)
+	if err := encode(b, d); err != nil {
+		return err
+	}
+	return b.Flush()
+}

@@ -1,0 +1,108 @@
+package views
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/contract"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/reports"
+)
+
+// CheckResults is the saved form of the check command. The view fills in all fields but Verdicts.
+type CheckResults struct {
+	Schema   string              `json:"schema"`
+	Passed   bool                `json:"kept"`
+	Verdicts []*contract.Verdict `json:"verdicts"`
+}
+
+// Check shows whether topics satisfy their contracts. Each rule becomes a finding.
+func Check(s *CheckResults) *reports.Document {
+	var csv reports.Table
+	s.Schema, s.Passed = schema("check"), true
+	d := &reports.Document{Title: "Contract check", Result: s, Rows: csv.Each, Basis: checkBasis(s.Verdicts[0])}
+	t := d.Table("")
+	var topics []string
+	for _, v := range s.Verdicts {
+		topics = append(topics, v.Topic)
+		var failed []string
+		for _, r := range v.Rules {
+			finding, result := reports.Finding{Subject: v.Topic, Rule: r.Rule, Message: r.Message, File: v.Contract, Line: r.Line}, "pass"
+			if !r.Passed {
+				finding.Status, result, failed = reports.Failed, "FAIL", append(failed, r.Rule)
+			}
+			d.Findings = append(d.Findings, finding)
+			t.Add(text("topic", v.Topic).If(len(s.Verdicts) > 1), text("rule", r.Rule), text("result", result), text("details", r.Message))
+			csv.Add(
+				text("topic", v.Topic), text("client", v.Client), count("partitions", v.Partitions), text("rule", r.Rule),
+				number("limit", r.Limit), number("observed", r.Observed), text("unit", r.Unit),
+				text("allowed", strings.Join(r.Allowed, " ")), boolean("passed", r.Passed), text("message", r.Message),
+				text("contract", v.Contract), count("line", r.Line),
+			)
+		}
+		if len(failed) > 0 {
+			s.Passed = false
+			d.Summarize("Topic %s fails %d of %s: %s.", v.Topic, len(failed), units.Plural(len(v.Rules), "check"), list(failed, 8))
+		}
+		for _, w := range v.Warnings {
+			d.Warnings = append(d.Warnings, v.Topic+": "+w)
+			d.Findings = append(d.Findings, reports.Finding{
+				Subject: v.Topic, Rule: "contract", Status: reports.Warning, Message: w, File: v.Contract, Line: v.Line,
+			})
+		}
+		checkDetails(d, v)
+	}
+	if len(t.Rows) == 0 {
+		d.Summarize("No rule was checked for %s.", list(topics, 4))
+	} else if s.Passed {
+		d.Summarize("%s passed for %s.", units.Plural(len(t.Rows), "check"), list(topics, 4))
+	}
+	if len(groupBy(s.Verdicts, checkBasis)) > 1 {
+		d.Basis = ""
+		for _, v := range s.Verdicts {
+			d.Note("%s: %s", v.Topic, checkBasis(v))
+		}
+	}
+	return d
+}
+
+func checkBasis(v *contract.Verdict) string {
+	if v.NoKeys {
+		return "Simulated without keys, assuming a uniform hash."
+	}
+	basis := "Simulated"
+	if v.Basis == "measured" {
+		basis = "Measured"
+	}
+	return fmt.Sprintf("%s: %s, %s, %s, client %s.", basis, units.Plural(v.Records, "record"), units.Plural(v.Keys, "key"), units.Plural(v.Partitions, v.Unit), v.Client)
+}
+
+func checkDetails(d *reports.Document, v *contract.Verdict) {
+	if v.Assumed {
+		d.Note("%s: the file names no client, so %s is assumed.", v.Topic, v.Client)
+	}
+	if v.Present.Partitions != v.Partitions || v.Present.Client != v.Client {
+		d.Note("%s: checked as %s/%d. The contract has %s/%d.", v.Topic, v.Client, v.Partitions, v.Present.Client, v.Present.Partitions)
+	}
+	if v.NoKeys {
+		return
+	}
+	if c := v.Change; c != nil && c.From != c.To {
+		d.VerboseTable(v.Topic+": change since "+c.Since).Add(
+			text("from", sideName(c.From)), text("to", sideName(c.To)), share("keys moved", c.KeysMovedShare),
+			share("records moved", c.RecordsMovedShare), share("expected", c.ExpectedShare), boolean("clean split", c.CleanSplit))
+	}
+	t := d.VerboseTable(v.Topic + ": other partition counts")
+	for _, g := range v.Growth {
+		t.Add(count(v.Unit+"s", g.Partitions), boolean("allowed", g.Allowed), share("keys moved", g.KeysMovedShare),
+			share("records moved", g.RecordsMovedShare), boolean("clean split", g.CleanSplit), ratio("imbalance", g.Imbalance))
+	}
+	t = d.VerboseTable(v.Topic + ": agreement with " + v.Present.Client)
+	for _, c := range v.Clients {
+		example := ""
+		if k := c.First; k != nil {
+			example = fmt.Sprintf("%s: %s instead of %s", keyName(k.KeyText), k.Other, k.Present)
+		}
+		t.Add(text("client", c.Client), boolean("allowed", c.Allowed), share("same partition", c.Share), text("first difference", example))
+	}
+}

@@ -1,0 +1,190 @@
+package views
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/reports"
+)
+
+// ChurnResults is the saved form of the churn command. It has changes, a sweep or both.
+// The view fills in Schema.
+type ChurnResults struct {
+	Schema  string                `json:"schema"`
+	Changes []*placement.Churn    `json:"changes"`
+	Sweep   *placement.ChurnSweep `json:"sweep,omitempty"`
+}
+
+// Churn shows which keys move when the partition count, client or key encoding changes.
+func Churn(s *ChurnResults) *reports.Document {
+	s.Schema = schema("churn")
+	d := &reports.Document{Result: s}
+	describe := func(input string, records int64, keys int) {
+		d.Title = join(": ", "Key movement", input)
+		d.Basis = fmt.Sprintf("Simulated: %s, %s.", units.Plural(records, "record"), units.Plural(keys, "key"))
+	}
+	if len(s.Changes) > 0 {
+		describe(s.Changes[0].Input, s.Changes[0].Records, s.Changes[0].Keys)
+		churnChanges(d, s.Changes)
+	} else {
+		describe(s.Sweep.Input, s.Sweep.Records, s.Sweep.Keys)
+		s.Changes = []*placement.Churn{}
+	}
+	if s.Sweep != nil {
+		churnSweep(d, s.Sweep)
+	}
+	d.Explain("Expected is the share of keys that moves under a uniform hash.")
+	d.Explain("The lower bound is the share that any partitioner must move to keep the load even.")
+	d.Explain("In a clean split, each new partition receives keys from only one old partition.")
+	return d
+}
+
+func sideName(s placement.Side) string {
+	name := fmt.Sprintf("%s/%d", s.Client, s.Partitions)
+	if s.KeyEncoding != "raw" {
+		name += " " + s.KeyEncoding
+	}
+	return name
+}
+
+func changeName(r *placement.Churn) string { return sideName(r.From) + " to " + sideName(r.To) }
+
+func churnChanges(d *reports.Document, changes []*placement.Churn) {
+	least := slices.MinFunc(changes, func(a, b *placement.Churn) int { return a.KeysMoved - b.KeysMoved })
+	verb := "moves"
+	if len(changes) > 1 {
+		verb = "moves the fewest keys:"
+	}
+	d.Summarize("Going from %s %s %s of the keys and %s of the records.", changeName(least), verb,
+		units.FormatPercent(value(least.KeysMovedShare)), units.FormatPercent(value(least.RecordsMovedShare)))
+	if slices.ContainsFunc(changes, func(r *placement.Churn) bool { return r.KeysMoved > 0 }) {
+		d.Summarize("Records of a moved key can be processed out of order until the old partition is drained.")
+		d.Explain("In a compacted topic, the last value of a moved key stays on its old partition and is never replaced.")
+		d.Explain("A consumer that uses offsets as versions drops updates of a moved key until the new offsets pass the old ones.")
+		d.Explain("A Kafka Streams application must be reset and must rebuild its state.")
+	}
+	d.Warnings = mergeWarnings(changes, func(r *placement.Churn) (string, []string) { return changeName(r), r.Warnings })
+	d.Rows = flowRows(changes)
+	t := d.Table("")
+	for _, r := range changes {
+		t.Add(
+			text("from", sideName(r.From)), text("to", sideName(r.To)), count("keys moved", r.KeysMoved),
+			share("of keys", r.KeysMovedShare), share("of records", r.RecordsMovedShare),
+			share("of bytes", fraction(r.BytesMoved, r.Bytes)), share("expected", r.ExpectedShare),
+			share("lower bound", r.OptimumShare), count("tenants affected", r.TenantsTouched).If(r.Tenants > 0),
+		)
+		d.Explain("%s: %s", changeName(r), sentence(r.Split))
+		moved := d.VerboseTable(changeName(r) + ": largest moved keys")
+		for _, k := range r.TopMoved {
+			moved.Add(text("key", keyName(k.KeyText)), count("records", k.Records), share("share", k.Share), count("from", k.From), count("to", k.To))
+		}
+		if r.Effects != nil {
+			churnEffects(d, r)
+		}
+		d.AddChart(flowChart(r))
+		d.Benchmarks = append(d.Benchmarks, churnBenchmark(r.From, r.To, placement.SweepPoint{
+			KeysMoved: r.KeysMoved, KeysMovedShare: r.KeysMovedShare,
+			RecordsMoved: r.RecordsMoved, RecordsMovedShare: r.RecordsMovedShare,
+			ExpectedShare: r.ExpectedShare, OptimumShare: r.OptimumShare,
+		}))
+	}
+}
+
+func churnEffects(d *reports.Document, r *placement.Churn) {
+	e, name := r.Effects, changeName(r)
+	if window := e.Order.WindowSeconds; window != nil && r.KeysMoved > 0 {
+		d.Note("%s: ordering is at risk for %s (a lag of %s at %s).", name, units.FormatSeconds(*window),
+			units.Plural(e.Parameters.Lag, "record"), units.FormatRate(e.Parameters.DrainRate))
+	}
+	if s := e.State; s.SecondsMoved != nil && r.KeysMoved > 0 {
+		d.Note("%s: %s of state moves. At %s/s, restoring it takes %s, and a full rebuild takes %s.", name,
+			units.FormatBytes(float64(s.BytesMoved)), units.FormatBytes(e.Parameters.RestoreRate),
+			units.FormatSeconds(*s.SecondsMoved), units.FormatSeconds(value(s.SecondsAll)))
+		if s.Of == "records" {
+			d.Note("This assumes that the state is as large as the records. Set --state-bytes if it is not.")
+		}
+		if e.Parameters.RestoreRateAssumed {
+			d.Note("The restore rate is assumed. Set it with --restore-rate.")
+		}
+	}
+	t := d.Table(name + ": joins with co-partitioned topics")
+	for _, c := range e.CoPartitioned {
+		t.Add(count("partitions", c.Partitions), boolean("works before", c.Before), boolean("works after", c.After), text("reason", c.Reason))
+	}
+}
+
+func churnSweep(d *reports.Document, s *placement.ChurnSweep) {
+	const shown = 15
+	d.Summarize("Up to %s, growing %s to %d moves the fewest keys (%s).", units.Plural(s.Largest, "partition"),
+		sideName(s.From), s.Counts[0].Partitions, units.FormatPercent(value(s.Counts[0].KeysMovedShare)))
+	d.Warnings = append(d.Warnings, s.Warnings...)
+	t, csv := d.Table(""), new(reports.Table)
+	for i, r := range s.Counts {
+		if i < shown {
+			t.Add(count("partitions", r.Partitions), count("keys moved", r.KeysMoved), share("of keys", r.KeysMovedShare),
+				share("of records", r.RecordsMovedShare), share("expected", r.ExpectedShare),
+				share("lower bound", r.OptimumShare), boolean("clean split", r.CleanSplit))
+		}
+		csv.Add(count("partitions", r.Partitions), share("expectedShare", r.ExpectedShare), share("optimumShare", r.OptimumShare),
+			count("keysMoved", r.KeysMoved), share("keysMovedShare", r.KeysMovedShare), count("recordsMoved", r.RecordsMoved),
+			share("recordsMovedShare", r.RecordsMovedShare), boolean("cleanSplit", r.CleanSplit))
+		to := placement.Side{Client: s.To.Client, KeyEncoding: s.To.KeyEncoding, Partitions: r.Partitions}
+		d.Benchmarks = append(d.Benchmarks, churnBenchmark(s.From, to, r))
+	}
+	if len(s.Counts) > shown {
+		d.Note("These are the best %d of %s. --format csv lists them all.", shown, units.Plural(len(s.Counts), "count"))
+	}
+	if d.Rows == nil {
+		d.Rows = csv.Each
+	}
+}
+
+func flowRows(changes []*placement.Churn) reports.RowSource {
+	return func(add func(...reports.Cell) bool) error {
+		for _, r := range changes {
+			for _, f := range r.Flow {
+				add(text("fromClient", r.From.Client), count("fromPartitions", r.From.Partitions), text("fromKeyEncoding", r.From.KeyEncoding),
+					text("toClient", r.To.Client), count("toPartitions", r.To.Partitions), text("toKeyEncoding", r.To.KeyEncoding),
+					count("from", f.From), count("to", f.To), count("keys", f.Keys), count("records", f.Records))
+			}
+		}
+		return nil
+	}
+}
+
+func flowChart(r *placement.Churn) *reports.Chart {
+	m := &reports.HeatMap{Rows: r.From.Partitions, Columns: r.To.Partitions}
+	for _, f := range r.Flow {
+		m.Cells = append(m.Cells, reports.HeatCell{Row: f.From, Column: f.To, Value: float64(f.Keys)})
+	}
+	return &reports.Chart{
+		Name:     "churn-" + changeName(r),
+		Title:    fmt.Sprintf("%s: %s of the keys move", changeName(r), units.FormatPercent(value(r.KeysMovedShare))),
+		Subtitle: join(". ", r.Input, "Simulated: "+units.Plural(r.Keys, "key")+"."),
+		X:        axis("new "+r.To.Unit, units.KindCount),
+		Y:        axis("old "+r.From.Unit, units.KindCount),
+		HeatMap:  m,
+	}
+}
+
+func churnBenchmark(from, to placement.Side, r placement.SweepPoint) reports.Benchmark {
+	b := reports.Benchmark{Name: "Churn/client=" + benchName(from.Client)}
+	if from.Client != to.Client {
+		b.Name = "Churn/fromClient=" + benchName(from.Client) + "/toClient=" + benchName(to.Client)
+	}
+	if from.KeyEncoding != to.KeyEncoding {
+		b.Name += "/fromKeyEncoding=" + benchName(from.KeyEncoding) + "/toKeyEncoding=" + benchName(to.KeyEncoding)
+	} else if from.KeyEncoding != "raw" {
+		b.Name += "/keyEncoding=" + benchName(from.KeyEncoding)
+	}
+	b.Name += fmt.Sprintf("/from=%d/to=%d", from.Partitions, to.Partitions)
+	b.Add("keys-moved", "lower", new(float64(r.KeysMoved)))
+	b.Add("keys-moved-share", "lower", r.KeysMovedShare)
+	b.Add("expected-share", "", r.ExpectedShare)
+	b.Add("optimum-share", "", &r.OptimumShare)
+	b.Add("records-moved", "lower", new(float64(r.RecordsMoved)))
+	b.Add("records-moved-share", "lower", r.RecordsMovedShare)
+	return b
+}

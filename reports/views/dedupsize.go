@@ -1,0 +1,114 @@
+package views
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/study/dedupsim"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/reports"
+)
+
+// DedupSize shows how large a deduplication store must be, and how to make it smaller.
+func DedupSize(r *dedupsim.SizeResult) *reports.Document {
+	p := r.Parameters
+	d := &reports.Document{
+		Title: "Dedup store size", Result: r, Rows: sizeRows(r).Each, Warnings: r.Warnings, Details: slices.Clone(r.Advice),
+		Basis: "Calculated as rate × TTL × entry size. The basis column gives the source of each entry size.",
+	}
+	d.Summarize("At %s with a TTL of %s, the store holds %s.", units.FormatRate(p.Rate), p.TTL, units.Plural(r.Keys, "key"))
+	gigabytes := func(bytes int64) string {
+		if bytes < 1e9 || bytes >= 1e12 {
+			return units.FormatBytes(float64(bytes))
+		}
+		return fmt.Sprintf("%s GB (%s GiB)", units.FormatNumber(float64(bytes)/1e9), units.FormatNumber(float64(bytes)/(1<<30)))
+	}
+	for _, e := range r.Estimates {
+		d.Summarize("At %d bytes per entry (%s), that is %s.", e.EntryBytes, e.Name, gigabytes(e.Bytes))
+	}
+	if !slices.ContainsFunc(r.Warnings, func(w string) bool { return strings.Contains(w, r.TTL.Text) }) {
+		d.Note("%s", sentence(r.TTL.Text))
+	}
+	t := d.Table("")
+	for _, s := range r.Stores {
+		t.Add(text("store", s.Store), number("bytes/entry", s.BytesPerEntry).If(s.Bytes != nil), size("size", s.Bytes),
+			count("nodes", s.Nodes), share("utilisation", s.Load), share("with batching", s.BatchLoad), text("basis", s.Basis))
+		d.Explain("%s: %s", s.Store, join(" ", sentence(s.Source), sentence(s.ClaimsSource), "Expiry: "+sentence(s.Expires)))
+	}
+	d.Explain("Store sizes are for completed keys without a stored result.")
+	d.Explain("Utilisation is the rate divided by the store's claim throughput, measured on %s.", dedupsim.ClaimsCaveat)
+	d.Explain("Batching means %d claims per call. Completions and redeliveries add further load.", dedupsim.ClaimBatch)
+	if n := r.Partitions; n != nil {
+		d.Note("With %s, the mean partition needs %s and the busiest needs %s.", units.Plural(n.Count, "partition"),
+			units.FormatBytes(float64(n.MeanBytes)), units.FormatBytes(float64(n.HottestBytes)))
+	}
+	sizeDetails(d, r)
+	sizeCharts(d, r)
+	return d
+}
+
+func sizeDetails(d *reports.Document, r *dedupsim.SizeResult) {
+	t := d.VerboseTable("Ways to use less memory")
+	for _, m := range r.Mitigations {
+		t.Add(text("option", m.Name), count("keys", m.Keys), size("memory", m.Bytes), share("saved", m.Saved), size("disk", m.DurableBytes).If(m.DurableBytes > 0))
+		d.Explain("%s: %s", m.Name, sentence(m.Text))
+	}
+	t = d.VerboseTable("Filters in front of the durable tier")
+	for _, f := range r.Filters {
+		t.Add(text("filter", f.Kind), number("false positives, %", 100*f.FalsePositive), number("bits/key", f.BitsPerKey),
+			size("size", f.Bytes), size("two generations", f.TwoGenerationsBytes), boolean("can delete", f.CanDelete),
+			count("false positives per TTL", math.Round(f.DroppedPerTTL)))
+	}
+	d.Explain("A consumer that trusts a filter without checking the store loses one message per false positive.")
+	s, p := r.Sweep, r.Parameters
+	d.VerboseTable(fmt.Sprintf("A database table with a retention of %s, cleaned every %s", p.Retention, p.SweepInterval)).Add(
+		count("rows needed", s.Rows), count("rows retained", s.RetainedRows), count("peak rows", s.PeakRows),
+		count("rows per cleanup", s.RowsPerSweep), count("delete statements", s.Batches))
+}
+
+func sizeCharts(d *reports.Document, r *dedupsim.SizeResult) {
+	memory := &reports.Chart{Name: "dedup-memory", Title: "Size by store", Subtitle: "Calculated. " + d.Summary[0], X: axis("size", units.KindBytes)}
+	claims := &reports.Chart{Name: "dedup-claims", Title: "Claim throughput by store", Subtitle: "Measured on " + dedupsim.ClaimsCaveat, X: logAxis("claims", units.KindRate)}
+	add := func(c *reports.Chart, name string, x float64) {
+		if x > 0 {
+			c.Dots = append(c.Dots, reports.Dot{Name: name, Value: x, Low: x, High: x})
+		}
+	}
+	add(memory, "memory of one node", float64(r.Parameters.MemoryBytes))
+	add(memory, "your entry size", float64(r.Estimates[0].Bytes))
+	add(claims, "your rate", r.Parameters.Rate)
+	for _, s := range r.Stores {
+		add(memory, s.Store, s.BytesPerEntry*float64(r.Keys))
+		add(claims, s.Store, s.ClaimsPerSecond)
+		add(claims, s.Store+", batched", s.BatchClaimsPerSecond)
+	}
+	d.AddChart(memory)
+	d.AddChart(claims)
+}
+
+func sizeRows(r *dedupsim.SizeResult) *reports.Table {
+	t, entry := new(reports.Table), float64(r.Parameters.EntryBytes)
+	add := func(part, name string, perEntry float64, keys int64, bytes *int64) {
+		t.Add(text("part", part), text("name", name), number("bytesPerEntry", perEntry).If(perEntry > 0), count("keys", keys), size("bytes", bytes))
+	}
+	for _, e := range r.Estimates {
+		add("estimate", e.Name, float64(e.EntryBytes), r.Keys, &e.Bytes)
+	}
+	for _, s := range r.Stores {
+		add("store", s.Store, s.BytesPerEntry, r.Keys, s.Bytes)
+	}
+	if p := r.Partitions; p != nil {
+		add("partition", "mean", entry, p.MeanKeys, &p.MeanBytes)
+		add("partition", "hottest", entry, p.HottestKeys, &p.HottestBytes)
+	}
+	for _, m := range r.Mitigations {
+		add("mitigation", m.Name, entry, m.Keys, &m.Bytes)
+	}
+	for _, f := range r.Filters {
+		add("filter", fmt.Sprintf("%s %.4g%%", f.Kind, 100*f.Target), f.BitsPerKey/8, r.Keys, &f.Bytes)
+	}
+	add("sweep", "peak rows", entry, r.Sweep.PeakRows, nil)
+	return t
+}

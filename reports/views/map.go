@@ -1,0 +1,121 @@
+package views
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/reports"
+)
+
+type mapHeader struct {
+	Schema      string   `json:"schema"`
+	KeyEncoding string   `json:"keyEncoding"`
+	Clients     []string `json:"clients"`
+	Partitions  []int    `json:"partitions"`
+}
+
+type mapResults struct {
+	mapHeader
+	Mappings []placement.KeyPlacement `json:"mappings"`
+	Notes    []string                 `json:"notes"`
+}
+
+// A KeySource calls yield with the placements of each key, until yield returns false.
+type KeySource func(yield func([]placement.KeyPlacement) bool) error
+
+// Map shows the partition of each key. The keys are streamed, so the document can be encoded only
+// once. Its notes are complete after that.
+func Map(m *placement.Mapper, keys KeySource) *reports.Document {
+	header := mapHeader{Schema: schema("map"), KeyEncoding: m.Encoding.String(), Partitions: m.Partitions}
+	for _, c := range m.Clients {
+		header.Clients = append(header.Clients, c.Name)
+	}
+	var d *reports.Document
+	d = mapDocument(header, func(yield func([]placement.KeyPlacement) bool) error {
+		err := keys(yield)
+		d.Notes = m.Agreement()
+		return err
+	})
+	d.Result = func(w io.Writer) error { return streamMapJSON(w, header, keys, m.Agreement) }
+	return d
+}
+
+func savedMap(r *mapResults) *reports.Document {
+	keys := slices.Chunk(r.Mappings, len(r.Clients)*len(r.Partitions))
+	d := mapDocument(r.mapHeader, func(yield func([]placement.KeyPlacement) bool) error {
+		keys(yield)
+		return nil
+	})
+	d.Notes = r.Notes
+	return d
+}
+
+func mapDocument(header mapHeader, keys KeySource) *reports.Document {
+	d := &reports.Document{Title: "Partition of each key"}
+	t := d.Table("")
+	t.Plain = len(header.Clients)*len(header.Partitions) == 1
+	t.Stream = func(add func(...reports.Cell) bool) error {
+		return keys(func(placements []placement.KeyPlacement) bool {
+			row := reports.Row{keyCell(placements[0].KeyText)}
+			for _, p := range placements {
+				column := p.Client + "/" + strconv.Itoa(p.Partitions)
+				if p.Unit != "partition" {
+					column += " (" + p.Unit + ")"
+				}
+				row = append(row, text(column, p.String()))
+			}
+			return add(row...)
+		})
+	}
+	d.Rows = func(add func(...reports.Cell) bool) error {
+		return keys(func(placements []placement.KeyPlacement) (ok bool) {
+			for _, p := range placements {
+				ok = add(keyCell(p.KeyText), text("client", p.Client), count("partitions", p.Partitions), count("partition", p.Partition))
+			}
+			return ok
+		})
+	}
+	return d
+}
+
+func keyCell(k partition.KeyText) reports.Cell {
+	key, err := k.Bytes()
+	return reports.Cell{Column: "key", Value: reports.Key(key)}.If(err == nil)
+}
+
+// streamMapJSON writes a mapResults value with one placement per line.
+func streamMapJSON(w io.Writer, header mapHeader, keys KeySource, notes func() []string) error {
+	var failure error
+	write := func(prefix string, v any, trim string) {
+		data, err := reports.MarshalJSON(v, "")
+		if err == nil {
+			_, err = fmt.Fprintf(w, "%s%s", prefix, bytes.TrimSuffix(data, []byte(trim)))
+		}
+		failure = cmp.Or(failure, err)
+	}
+	write("", header, "}\n")
+	fmt.Fprint(w, `,"mappings":[`)
+	separator := "\n  "
+	err := keys(func(placements []placement.KeyPlacement) bool {
+		for _, p := range placements {
+			write(separator, p, "\n")
+			separator = ",\n  "
+		}
+		return failure == nil
+	})
+	if err != nil {
+		return err
+	}
+	write("\n],\"notes\":", nonNil(notes()), "\n")
+	fmt.Fprintln(w, "}")
+	return failure
+}
+
+// nonNil makes an empty list appear as [] instead of null in JSON.
+func nonNil[T any](items []T) []T { return append([]T{}, items...) }

@@ -1,0 +1,79 @@
+package views
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/reports"
+)
+
+// Profile summarises a key profile. It returns an error if the profile's timeline is corrupt.
+func Profile(p *profile.File) (*reports.Document, error) {
+	var sources []string
+	for _, s := range p.Sources {
+		sources = append(sources, s.Name)
+	}
+	var csv reports.Table
+	d := &reports.Document{Title: "Key profile", Result: p, Rows: csv.Each, Basis: join(" from ", "Counted", list(sources, 4)) + "."}
+	d.Summarize("The profile has %s and %s.", units.Plural(p.Records, "record"), units.Plural(p.Keys, "key"))
+	for _, k := range p.TopKeys {
+		csv.Add(text("key", keyName(k.KeyText)), count("count", k.Records), share("share", fraction(k.Records, p.Records)),
+			size("bytes", k.Bytes).If(p.Bytes > 0), text("tenant", k.Tenant))
+	}
+	d.Table("").Rows = first(csv.Rows, 10)
+	t := d.VerboseTable("Largest of " + units.Plural(p.Tenants, "tenant"))
+	for _, n := range first(p.TopTenants, 10) {
+		t.Add(text("tenant", cmp.Or(n.Tenant, "(none)")), count("keys", n.Keys), count("records", n.Records), share("share", fraction(n.Records, p.Records)))
+	}
+	t = d.VerboseTable("Partitions in the input")
+	for _, n := range p.Partitions {
+		t.Add(count("partition", n.Partition), count("records", n.Records))
+	}
+	if r := p.Redacted; r != nil {
+		var hashes []string
+		for _, h := range r.Hashes {
+			hashes = append(hashes, h.Name)
+		}
+		d.Note("The keys are redacted. The profile keeps their hashes (%s) for key encoding %s.", list(hashes, 10), r.KeyEncoding)
+	}
+	if p.Timeline == nil {
+		return d, nil
+	}
+	timeline, err := p.Timeline.Timeline()
+	if err != nil {
+		return nil, err
+	}
+	if len(timeline.Records) > 0 {
+		showTimeline(d, timeline)
+	}
+	return d, nil
+}
+
+func showTimeline(d *reports.Document, t *profile.Timeline) {
+	start := func(bucket int) string { return t.Start(bucket).UTC().Format(time.RFC3339) }
+	width, peak := float64(t.Width), slices.Max(t.Records)
+	d.Note("The timestamps run from %s to %s.", start(0), start(len(t.Records)))
+	d.Note("The busiest %s window starts at %s and has %s.", units.FormatSeconds(width), start(slices.Index(t.Records, peak)), units.FormatRate(float64(peak)/width))
+	c := &reports.Chart{
+		Name: "timeline", Title: "Record rate over time", Subtitle: d.Basis,
+		X: axis("time since "+start(0), units.KindSeconds), Y: axis("rate in windows of "+units.FormatSeconds(width), units.KindRate),
+	}
+	// Long timelines are thinned to about 1,000 points. Taking the maximum keeps the peaks.
+	step := len(t.Records)/1000 + 1
+	for i := 0; i < len(t.Records); i += step {
+		c.AddPoint("records", float64(i)*width, float64(slices.Max(first(t.Records[i:], step)))/width)
+	}
+	d.AddChart(c)
+}
+
+func loadProfile(data []byte) (*reports.Document, error) {
+	p, err := profile.Parse(data)
+	if err != nil {
+		return nil, fmt.Errorf("%w; create the profile again with keyspread merge", err)
+	}
+	return Profile(p)
+}

@@ -1,0 +1,225 @@
+package views
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/reports"
+)
+
+// Simulate compares the strategies of a simulation. Each violated assertion becomes a finding.
+func Simulate(o *bench.Outcome) *reports.Document {
+	header, r := o.Info(), o.Results[0]
+	v := simulation{Document: &reports.Document{Title: join(": ", "Simulation", header.Name), Result: o}, results: o.Results, entity: header.Entity()}
+	v.severalCounts = len(groupBy(o.Results, func(r *bench.Result) int { return r.Partitions })) > 1
+	facts := []string{units.Plural(r.Records, "record"), units.Plural(r.Partitions, "partition"), fmt.Sprint("seed ", o.RandomSeed)}
+	if slices.ContainsFunc(o.Results, func(other *bench.Result) bool { return other.Records != r.Records }) {
+		facts[0] += " in the first row"
+	}
+	if v.severalCounts {
+		facts[1] = ""
+	}
+	v.Basis = "Simulated: " + join(", ", facts...) + "."
+	v.subtitle = join(". ", header.Name, v.Basis)
+	v.Warnings = mergeWarnings(o.Results, func(r *bench.Result) (string, []string) { return v.name(r), r.Warnings })
+	for _, violation := range o.Violations {
+		v.Findings = append(v.Findings, reports.Finding{Subject: header.Name, Rule: violation.Assertion, Status: reports.Failed, Message: violation.String()})
+		v.Summarize("Assertion failed: %s", sentence(violation.String()))
+	}
+	v.summarize()
+	v.overview()
+	v.allMetrics(header.Name)
+	v.changes()
+	v.keys()
+	v.tenants()
+	v.charts()
+	if r.Runs > 1 {
+		v.Note("Values are medians of %d runs. The brackets contain 95%% of the runs.", r.Runs)
+		v.Note("All runs use the same key names. Named keys, tenants and charts come from the first run.")
+	}
+	v.Explain(`"keyspread guide metrics" defines every metric.`)
+	return v.Document
+}
+
+// A simulation is the document of an outcome while it is being built.
+type simulation struct {
+	*reports.Document
+	results       []*bench.Result
+	entity        string // unit of ordering, such as "key" or "user"
+	severalCounts bool
+	subtitle      string
+}
+
+func (v simulation) name(r *bench.Result) string {
+	if v.severalCounts {
+		return fmt.Sprintf("%s on %d", r.Label, r.Partitions)
+	}
+	return r.Label
+}
+
+func (v simulation) summarize() {
+	p99 := func(r *bench.Result) float64 { return *cmp.Or(r.LatencyP99Seconds, new(math.Inf(1))) }
+	base := v.results[0]
+	v.Summarize("With %s, p99 latency is %s and the busiest consumer peaks at %s utilisation.", v.name(base),
+		units.FormatSeconds(value(base.LatencyP99Seconds)), units.FormatPercent(base.UtilisationMax))
+	if h := base.Heaviest; h != nil && h.TopKey != nil && value(base.Imbalance) > metrics.UnevenImbalance {
+		load := base.Load[h.Slot]
+		v.Summarize("Key %s sends %s of the records on the busiest partition (%s).", keyName(h.TopKey.KeyText),
+			units.FormatPercent(fraction(h.TopKey.Records, load.Records)), join("-", load.Topic, strconv.Itoa(load.Partition)))
+	}
+	if base.Victims != nil && *base.Victims > 0 {
+		best := slices.MinFunc(v.results, func(a, b *bench.Result) int {
+			return *cmp.Or(a.Victims, base.Victims) - *cmp.Or(b.Victims, base.Victims)
+		})
+		v.Summarize("Noisy tenants slow down %s.", units.Plural(*base.Victims, "other tenant"))
+		if best != base {
+			v.Summarize("%s reduces that to %d.", v.name(best), *best.Victims)
+		}
+		return
+	}
+	// A gain below 10% is within the noise of one run.
+	if best := slices.MinFunc(v.results, func(a, b *bench.Result) int { return cmp.Compare(p99(a), p99(b)) }); p99(best) < 0.9*p99(base) {
+		v.Summarize("%s has the lowest p99 latency (%s). %s", v.name(best), units.FormatSeconds(p99(best)), v.ordering(best))
+	} else if base.ReorderedRecords > 0 {
+		v.Summarize("%s", v.ordering(base))
+	}
+}
+
+func (v simulation) ordering(r *bench.Result) string {
+	switch {
+	case r.ReorderedRecords > 0:
+		return fmt.Sprintf("It processes %s of the records out of order.", units.FormatPercent(r.ReorderedShare))
+	case r.OrderedKeyShare < 1:
+		return fmt.Sprintf("No record was reordered, but some %ss use several partitions.", v.entity)
+	}
+	return "It keeps the order of every " + v.entity + "."
+}
+
+func metricCell(column string, m metrics.Metric, r *bench.Result) reports.Cell {
+	median := r.Value(m.Name)
+	c := cell(column, m.Unit, median)
+	if i, ok := r.Intervals[m.Name]; ok && median != nil && i[0] != i[1] {
+		c.Value = reports.Interval{Median: *median, Low: i[0], High: i[1]}
+	}
+	return c
+}
+
+// overviewMetrics are the columns of the main table. Metrics that do not apply are left out.
+var overviewMetrics = []string{"imbalance", "lagMax", "latencyP99Seconds", "reorderedShare", "fairness", "victims"}
+
+func (v simulation) overview() {
+	t := v.Table("")
+	for _, r := range v.results {
+		row := reports.Row{text("strategy", r.Label), count("partitions", r.Partitions).If(v.severalCounts)}
+		for _, m := range metrics.Table {
+			if slices.Contains(overviewMetrics, m.Name) {
+				row = append(row, metricCell(m.Label, m, r))
+			}
+		}
+		t.Add(append(row, boolean("Pareto-optimal", r.ParetoOptimal).If(len(v.results) > 1).Verbose())...)
+		if r.QuotaRejected != nil && *r.QuotaRejected+*r.QuotaDelayed+*r.QuotaHeld > 0 {
+			v.Note("%s: the quota delays %s and rejects %s.", v.name(r), units.Plural(*r.QuotaDelayed+*r.QuotaHeld, "record"), units.FormatCount(int64(*r.QuotaRejected)))
+		}
+		if n := slices.IndexFunc(r.Load, func(l bench.SlotLoad) bool { return l.Topic != "" }); n >= 0 {
+			v.Note("%s also uses %s outside the topic.", v.name(r), units.Plural(len(r.Load)-n, "partition"))
+		}
+	}
+	v.Explain("A strategy is Pareto-optimal if its consumers keep up and no other strategy beats it on imbalance, " +
+		"p99 latency, reordering or fan-out without losing on another of these.")
+}
+
+// allMetrics derives the verbose table, the CSV rows and the benchmark lines from the metric table.
+func (v simulation) allMetrics(name string) {
+	t, csv, names := v.VerboseTable(""), new(reports.Table), bench.NewBenchmarkNames(name)
+	for _, m := range metrics.Table {
+		row := reports.Row{text("metric", m.Label)}
+		for i, r := range v.results {
+			row = append(row, metricCell(fmt.Sprintf("%d. %s", i+1, r.Strategy), m, r))
+		}
+		if slices.ContainsFunc(row[1:], func(c reports.Cell) bool { return c.Value != nil }) {
+			t.Add(row...)
+		}
+	}
+	for _, r := range v.results {
+		row := reports.Row{text("strategy", r.Strategy), text("label", r.Label), count("partitions", r.Partitions), count("runs", r.Runs), text("basis", r.Basis)}
+		b := reports.Benchmark{Name: names.Of(r)}
+		for _, m := range metrics.Table {
+			row = append(row, metricCell(m.Name, m, r))
+			if unit, ok := benchUnits[m.Name]; ok {
+				b.Add(unit, string(m.Better), r.Value(m.Name))
+			}
+		}
+		csv.Add(row...)
+		v.Benchmarks = append(v.Benchmarks, b)
+	}
+	v.Rows = csv.Each
+}
+
+func (v simulation) changes() {
+	t := v.Table("Changes during the run")
+	for _, r := range v.results {
+		for _, c := range r.Changes {
+			t.Add(text("strategy", v.name(r)), seconds("at", c.AtSeconds), count("partitions", c.Partitions).If(c.Partitions > 0),
+				count("consumers", c.Members).If(c.Members > 0), text("assignor", c.Assignor), count("backlog", c.Backlog),
+				seconds("drain time", c.BacklogSeconds), count("reordered", c.Reordered),
+				count("held back", c.Held).Verbose(), seconds("pause", c.PauseSeconds))
+		}
+	}
+}
+
+func (v simulation) keys() {
+	t := v.VerboseTable("The most reordered " + v.entity + " of each strategy")
+	for _, r := range v.results {
+		for _, k := range first(r.WorstKeys, 1) {
+			t.Add(text("strategy", v.name(r)), text(v.entity, keyName(k.KeyText)), share("reordered", fraction(k.Reordered, k.Records)),
+				count("partitions", k.FanOut), count("resequencer buffer", k.ResequencerMax))
+		}
+		for _, k := range r.HeavyKeys {
+			for _, s := range k.Splits {
+				report := v.Explain
+				if s.Reached == 1 { // The strategy has no effect on this key, which the reader must see.
+					report = v.Note
+				}
+				if s.Reached < s.Possible {
+					report("%s: the %d parts of key %s hash to only %d of %d partitions.", v.name(r), s.Parts, keyName(k.KeyText), s.Reached, s.Partitions)
+				}
+			}
+		}
+	}
+}
+
+func (v simulation) tenants() {
+	for _, r := range v.results {
+		var noisy, victims []bench.TenantLoad
+		for _, l := range r.TenantLoads {
+			if l.Victim {
+				victims = append(victims, l)
+			} else if l.Noisy == "" {
+				noisy = append(noisy, l)
+			}
+		}
+		slices.SortStableFunc(victims, func(a, b bench.TenantLoad) int { return cmp.Compare(b.Slowdown(), a.Slowdown()) })
+		t := v.VerboseTable(v.name(r) + ": largest and most affected tenants")
+		for _, l := range slices.Concat(first(noisy, 3), first(victims, 3)) {
+			t.Add(text("tenant", l.Tenant), rate("throughput", l.DoneRate), rate("fair share", l.EntitledRate), count("partitions", l.Partitions),
+				seconds("p99 latency", l.LatencyP99Seconds), seconds("without the noisy tenant", l.BaselineP99Seconds).If(l.Victim))
+		}
+		if len(victims) > 0 && (r.Strategy == "dedicated" || r.Strategy == "tiered") {
+			v.Explain("%s: dedicated partitions do not isolate a tenant if its consumers also read other partitions.", v.name(r))
+		}
+	}
+}
+
+// benchUnits names the metrics of the benchmark output. BenchmarkStrategy reports the same units,
+// so that benchstat can join both.
+var benchUnits = map[string]string{
+	"imbalance": "imbalance", "bytesImbalance": "bytes-imbalance", "lagMax": "lag-max",
+	"latencyP50Seconds": "p50-sec", "latencyP99Seconds": "p99-sec", "reorderedShare": "reordered-share",
+	"resequencerMax": "resequencer-records", "fanOutMax": "fan-out", "orderedKeyShare": "ordered-key-share",
+}

@@ -1,0 +1,336 @@
+package views
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"math/bits"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/reports"
+)
+
+// SpreadResults is the saved form of the spread command. The view fills in all fields but Results.
+type SpreadResults struct {
+	Schema       string              `json:"schema"`
+	LoadsOmitted bool                `json:"loadsOmitted,omitempty"`
+	Results      []*placement.Spread `json:"results"`
+}
+
+// Spread shows the balance of one or more placements of the same input.
+func Spread(s *SpreadResults) *reports.Document {
+	results := s.Results
+	s.Schema, s.LoadsOmitted = schema("spread"), slices.ContainsFunc(results, (*placement.Spread).Compact)
+	d := &reports.Document{Title: "Partition balance", Result: s, Rows: spreadRows(s), Basis: spreadBasis(results)}
+	if oneInput(results) {
+		d.Title = join(": ", d.Title, results[0].Input)
+	}
+	d.Warnings = mergeWarnings(results, func(r *placement.Spread) (string, []string) { return spreadName(r), r.Warnings })
+	summarizeSpreads(d, results)
+	if s.LoadsOmitted {
+		sweepTable(d, results)
+	} else {
+		balanceTable(d, results)
+		topKeyTables(d, first(results, 12))
+	}
+	manyCounts := s.LoadsOmitted || len(groupBy(results, func(r *placement.Spread) int { return r.Partitions })) > placement.TestedCounts
+	if manyCounts {
+		d.AddChart(imbalanceChart(results))
+	}
+	for _, r := range results {
+		d.Benchmarks = append(d.Benchmarks, spreadBenchmark(r))
+		if r.Imbalance != nil && !manyCounts {
+			loadTables(d, r)
+			d.AddChart(spreadChart(r))
+		}
+	}
+	d.Explain("Imbalance is the load of the busiest partition divided by the mean load.")
+	d.Explain("The lower bound is the imbalance that the top key causes on its own.")
+	return d
+}
+
+func spreadName(r *placement.Spread) string { return fmt.Sprintf("%s/%d", r.Client, r.Partitions) }
+
+func oneInput(results []*placement.Spread) bool {
+	return len(groupBy(results, func(r *placement.Spread) string { return r.Input })) == 1
+}
+
+func byImbalance(a, b *placement.Spread) int {
+	return cmp.Compare(value(a.Imbalance), value(b.Imbalance))
+}
+
+func summarizeSpreads(d *reports.Document, results []*placement.Spread) {
+	placed := slices.DeleteFunc(slices.Clone(results), func(r *placement.Spread) bool { return r.Imbalance == nil })
+	if len(placed) == 0 {
+		d.Summarize("The balance is unknown, because the input has no load that is placed by key.")
+		if results[0].By == placement.Lag {
+			d.Summary = []string{"No partition has any lag."}
+		}
+		return
+	}
+	best, worst := slices.MinFunc(placed, byImbalance), slices.MaxFunc(placed, byImbalance)
+	if len(results) == 1 && len(worst.Load) > 0 {
+		d.Summarize("The busiest of %s has %s the mean %s.", units.Plural(worst.Partitions, worst.Unit), units.FormatRatio(*worst.Imbalance), loadName(worst.By))
+		d.Summarize("%s", sentence(worst.Reason))
+		return
+	}
+	d.Summarize("Imbalance ranges from %s (%s) to %s (%s).", units.FormatRatio(*best.Imbalance), spreadName(best), units.FormatRatio(*worst.Imbalance), spreadName(worst))
+	if worst.Reason != "" {
+		d.Summarize("%s: %s", spreadName(worst), sentence(worst.Reason))
+	} else if value(worst.Floor) > metrics.UnevenImbalance {
+		top := *worst.Floor / float64(worst.Partitions)
+		d.Summarize("The top key has %s of the %s, so no count gives more throughput than %s evenly loaded partitions.",
+			units.FormatPercent(top), worst.By, units.FormatNumber(1/top))
+	}
+}
+
+func loadName(by placement.Weight) string {
+	switch by {
+	case placement.Lag:
+		return "lag"
+	case placement.Bytes:
+		return "load in bytes"
+	}
+	return "load"
+}
+
+func loadUnit(by placement.Weight) units.Kind {
+	if by == placement.Bytes {
+		return units.KindBytes
+	}
+	return units.KindCount
+}
+
+func spreadBasis(results []*placement.Spread) string {
+	r := results[0]
+	input := units.Plural(r.Records, "record")
+	if r.By == placement.Bytes {
+		input = units.FormatBytes(float64(r.Bytes))
+	} else if r.By == placement.Lag {
+		input = "a lag of " + input
+	}
+	if r.Keys > 0 {
+		input += ", " + units.Plural(r.Keys, "key")
+	}
+	var measured []string
+	for _, r := range results {
+		if r.Basis == "measured" {
+			measured = append(measured, spreadName(r))
+		}
+	}
+	switch {
+	case len(measured) == 0:
+		return "Simulated: " + input + "."
+	case len(measured) < len(results):
+		return fmt.Sprintf("Measured for %s, otherwise simulated: %s.", list(measured, 4), input)
+	case !oneInput(results):
+		return "Measured."
+	}
+	return "Measured: " + input + "."
+}
+
+// placedShare returns a load as a share of the load that the client places by key.
+func placedShare(r *placement.Spread, records, bytes int64) float64 {
+	placed := r.Of(r.Records, r.Bytes)
+	for _, u := range r.Undecided {
+		placed -= r.Of(u.Records, u.Bytes)
+	}
+	return fraction(r.Of(records, bytes), placed)
+}
+
+// busiestFirst returns the partitions in order of decreasing load.
+func busiestFirst(r *placement.Spread) []placement.Load {
+	return slices.SortedStableFunc(slices.Values(r.Load), func(a, b placement.Load) int {
+		return cmp.Compare(r.Of(b.Records, b.Bytes), r.Of(a.Records, a.Bytes))
+	})
+}
+
+func verdict(r *placement.Spread) reports.Cell {
+	if r.Verdict == nil {
+		return text("verdict", "")
+	}
+	return text("verdict", *r.Verdict)
+}
+
+func balanceTable(d *reports.Document, results []*placement.Spread) {
+	t := d.Table("")
+	for _, r := range results {
+		known, busiest, top := r.Imbalance != nil, 0, math.NaN()
+		if known {
+			busiest = busiestFirst(r)[0].Partition
+		}
+		for _, k := range slices.Backward(r.TopKeys) {
+			if k.Partition != nil || r.Basis == "measured" && k.Key != nil {
+				top = placedShare(r, k.Records, k.Bytes)
+			}
+		}
+		t.Add(
+			text("client", r.Client).If(r.Keys > 0), text("topic", r.Input).If(r.Keys == 0),
+			count("partitions", r.Partitions), ratio("imbalance", r.Imbalance),
+			ratio("byte imbalance", r.BytesImbalance).If(r.By != placement.Bytes),
+			count("busiest partition", busiest).If(known), share("top key", top),
+			count("empty", r.Idle).If(known && r.By != placement.Lag), verdict(r),
+			ratio("lower bound", r.Floor).Verbose(), number("CV", r.CV).Verbose(),
+			number("expected CV", r.CVExpected).Verbose(), number("p-value", r.ImbalancePValue).Verbose(),
+		)
+		if len(results) > 1 && r.Reason != "" {
+			d.Explain("%s: %s", spreadName(r), sentence(r.Reason))
+		}
+	}
+	d.Explain("CV is the standard deviation of the loads divided by their mean. The expected CV assumes a random hash.")
+	d.Explain("The p-value is the probability that a random hash gives at least this imbalance for these keys.")
+}
+
+// sweepTable groups many partition counts into ranges that double in size.
+func sweepTable(d *reports.Document, results []*placement.Spread) {
+	t := d.Table("")
+	for _, client := range placement.ByClient(results) {
+		for _, group := range groupBy(client, func(r *placement.Spread) int { return bits.Len(uint(r.Partitions)) }) {
+			best, worst := slices.MinFunc(group, byImbalance), slices.MaxFunc(group, byImbalance)
+			t.Add(
+				text("client", best.Client), text("partitions", fmt.Sprintf("%d..%d", group[0].Partitions, group[len(group)-1].Partitions)),
+				count("best count", best.Partitions).If(best.Imbalance != nil), ratio("imbalance", best.Imbalance),
+				ratio("lower bound", best.Floor), verdict(best),
+				count("worst count", worst.Partitions).If(worst.Imbalance != nil), ratio("worst imbalance", worst.Imbalance),
+			)
+		}
+	}
+	d.Note("The best count in a range is mostly chance and may change with the keys.")
+	d.Note("--format csv lists all %s.", units.Plural(len(results), "result"))
+}
+
+func topKeyTables(d *reports.Document, results []*placement.Spread) {
+	r := results[0]
+	keys := d.VerboseTable("Top keys and their partitions")
+	for i, k := range r.TopKeys {
+		row := reports.Row{text("key", keyName(k.KeyText)), cell(string(r.By), loadUnit(r.By), r.Of(k.Records, k.Bytes)), share("share", k.Share)}
+		for _, r := range results {
+			row = append(row, count(spreadName(r), r.TopKeys[i].Partition))
+		}
+		keys.Add(row...)
+	}
+	tenants := d.VerboseTable(fmt.Sprintf("Largest of %s, and the number of partitions they use", units.Plural(r.TenantCount, "tenant")))
+	for i, t := range first(r.Tenants, 10) {
+		row := reports.Row{
+			text("tenant", cmp.Or(t.Tenant, "(none)")), cell(string(r.By), loadUnit(r.By), r.Of(t.Records, t.Bytes)),
+			share("share", t.Share), count("keys", t.Keys),
+		}
+		for _, r := range results {
+			row = append(row, count(spreadName(r), r.Tenants[i].Partitions))
+		}
+		tenants.Add(row...)
+	}
+}
+
+func loadTables(d *reports.Document, r *placement.Spread) {
+	t, loads := d.VerboseTable(spreadName(r)+": all "+r.Unit+"s"), r.Load
+	if len(loads) > 24 {
+		t.Title, loads = spreadName(r)+": the 10 busiest "+r.Unit+"s", first(busiestFirst(r), 10)
+	}
+	for _, l := range loads {
+		t.Add(
+			count(r.Unit, l.Partition), share("share", placedShare(r, l.Records, l.Bytes)),
+			count("records", l.Records).If(r.Records > 0 && r.By != placement.Lag), count("lag", l.Records).If(r.By == placement.Lag),
+			size("bytes", l.Bytes).If(r.Bytes > 0), count("keys", l.Keys).If(r.Keys > 0),
+		)
+	}
+	t = d.Table(join(": ", "Lag per consumer", r.Input))
+	for _, c := range r.Consumers {
+		t.Add(text("consumer", cmp.Or(c.Consumer, "(unassigned)")), count("partitions", len(c.Partitions)),
+			count("lag", c.Lag), share("share", placedShare(r, c.Lag, 0)))
+	}
+}
+
+func spreadRows(s *SpreadResults) reports.RowSource {
+	return func(add func(...reports.Cell) bool) error {
+		for _, r := range s.Results {
+			client, partitions, by := text("client", r.Client), count("partitions", r.Partitions), text("by", r.By)
+			if s.LoadsOmitted {
+				add(client, partitions, ratio("imbalance", r.Imbalance), ratio("floor", r.Floor),
+					share("ceilingShare", r.CeilingShare), number("cv", r.CV), number("cvExpected", r.CVExpected),
+					number("gini", r.Gini), number("entropy", r.Entropy), count("idle", r.Idle),
+					number("chiSquared", r.ChiSquared), number("pValue", r.PValue), verdict(r), by,
+					ratio("bytesImbalance", r.BytesImbalance))
+				continue
+			}
+			for _, l := range r.Load {
+				add(client, partitions, count("partition", l.Partition), count("records", l.Records),
+					share("share", placedShare(r, l.Records, l.Bytes)), count("keys", l.Keys), size("bytes", l.Bytes), by)
+			}
+		}
+		return nil
+	}
+}
+
+func spreadBenchmark(r *placement.Spread) reports.Benchmark {
+	b := reports.Benchmark{Name: "Spread/client=" + benchName(r.Client)}
+	if r.KeyEncoding != "" && r.KeyEncoding != "raw" {
+		b.Name += "/keyEncoding=" + benchName(r.KeyEncoding)
+	}
+	if r.By == placement.Bytes {
+		b.Name += "/by=bytes"
+	}
+	b.Name += fmt.Sprintf("/%ss=%d", benchName(r.Unit), r.Partitions)
+	b.Add("imbalance", "lower", r.Imbalance)
+	b.Add("bytes-imbalance", "lower", r.BytesImbalance)
+	b.Add("cv", "lower", r.CV)
+	b.Add("cv-by-chance", "", r.CVExpected)
+	b.Add("gini", "lower", r.Gini)
+	b.Add("entropy", "higher", r.Entropy)
+	if r.Imbalance != nil {
+		b.Add("idle", "lower", new(float64(r.Idle)))
+	}
+	return b
+}
+
+// weightSuffix lets figures of records and of bytes share a directory.
+func weightSuffix(by placement.Weight) string {
+	if by == placement.Records {
+		return ""
+	}
+	return "-" + string(by)
+}
+
+func spreadChart(r *placement.Spread) *reports.Chart {
+	bars := new(reports.Bars)
+	for _, l := range r.Load {
+		bars.Values = append(bars.Values, float64(r.Of(l.Records, l.Bytes)))
+	}
+	for _, k := range r.TopKeys {
+		if k.Partition != nil {
+			bars.Highlight = fmt.Sprintf("top key %s (%s)", keyName(k.KeyText), units.FormatPercent(placedShare(r, k.Records, k.Bytes)))
+			bars.HighlightIndex, bars.HighlightValue = *k.Partition, float64(r.Of(k.Records, k.Bytes))
+			break
+		}
+	}
+	return &reports.Chart{
+		Name:     "spread-" + spreadName(r) + weightSuffix(r.By),
+		Title:    fmt.Sprintf("%s, %s: imbalance %s", r.Client, units.Plural(r.Partitions, r.Unit), units.FormatRatio(*r.Imbalance)),
+		Subtitle: join(". ", r.Input, spreadBasis([]*placement.Spread{r})),
+		X:        axis(r.Unit, units.KindCount),
+		Y:        axis(string(r.By), loadUnit(r.By)),
+		Bars:     bars,
+	}
+}
+
+func imbalanceChart(results []*placement.Spread) *reports.Chart {
+	c := &reports.Chart{
+		Name:     "imbalance" + weightSuffix(results[0].By),
+		Title:    "Imbalance by partition count",
+		Subtitle: join(". ", results[0].Input, spreadBasis(results)),
+		X:        logAxis(results[0].Unit+"s", units.KindCount),
+		Y:        logAxis("imbalance in "+string(results[0].By), units.KindRatio),
+	}
+	for _, r := range results {
+		if r.Imbalance != nil {
+			c.AddPoint(r.Client, float64(r.Partitions), *r.Imbalance)
+		}
+		if r.Floor != nil && r.Client == results[0].Client {
+			c.AddPoint("lower bound from the top key", float64(r.Partitions), max(1, *r.Floor)).Reference = true
+		}
+	}
+	return c
+}
