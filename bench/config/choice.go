@@ -64,16 +64,15 @@ func (s Selected[T]) MarshalJSON() ([]byte, error) {
 	return json.Marshal(map[string]json.RawMessage{s.Name: parameters})
 }
 
-// A Choice is one of several named things: written as its name alone, or as a
-// mapping of its name to its parameters.
+// A Choice is one of several named options. In YAML it is a name, or a name with parameters:
 //
 //	arrivals: poisson
 //	arrivals: {bursts: {onShare: 0.2, period: 10s}}
 type Choice interface {
-	// Names returns what there is to choose from.
+	// Names returns the valid option names.
 	Names() []string
-	// Choose chooses one of the names and returns what its parameters are decoded
-	// into: a pointer, which holds the defaults.
+	// Choose selects an option. It returns a pointer to the default parameters, which the decoder
+	// fills.
 	Choose(name string) (parameters any)
 }
 
@@ -87,24 +86,25 @@ func (d *Document) choice(n *Node, path string, c Choice) error {
 		f := n.Fields[0]
 		at, name, parameters = f.keyNode(), f.Name, f.Value
 	case n.Kind == Map:
-		return d.errorAtNode(n, path, fmt.Sprintf("%d names where one is chosen", len(n.Fields)), "write one, with its parameters below it")
+		return d.errorAtNode(n, path, fmt.Sprintf("expected one option, found %d", len(n.Fields)), "indent its parameters below it")
 	default:
-		return d.errorAtNode(n, path, n.describe()+" is none of "+strings.Join(names, ", "), "")
+		return d.errorAtNode(n, path, n.describe()+" is not one of "+strings.Join(names, ", "), "")
 	}
 	if !slices.Contains(names, name) {
-		return d.errorAtNode(at, path, "unknown "+Quote(name), Suggest(name, names))
+		return d.errorAtNode(at, path, "unknown value "+Quote(name), Suggest(name, names))
 	}
 	to := reflect.ValueOf(c.Choose(name))
 	if parameters == nil {
 		parameters = &Node{Kind: Map, Line: n.Line, Column: n.Column, Origin: n.Origin}
 		if takesValue(to) {
-			return d.errorAtNode(n, path, name+" has no value", "write it behind the name, as in {"+name+": …}")
+			return d.errorAtNode(n, path, name+" has no value", "use {"+name+": …}")
 		}
 	}
 	return d.decode(parameters, Join(path, name), to.Elem())
 }
 
-// takesValue reports whether what v points to is not a struct of fields.
+// takesValue reports whether an option's parameter is a single value rather than a struct of
+// fields.
 func takesValue(v reflect.Value) bool {
 	switch v.Interface().(type) {
 	case encoding.TextUnmarshaler, Entries, Choice:

@@ -14,18 +14,17 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 )
 
-// An Enum is a text that is one of several.
+// An Enum is a string type with a fixed set of values.
 type Enum interface{ Names() []string }
 
-// Entries are a mapping whose names are values, too.
+// Entries is a mapping with arbitrary keys and scalar values.
 type Entries interface {
-	// SetEntry takes an entry. Neither text is quoted. A [*Problem] about the name
-	// or the value is told with its place.
+	// SetEntry stores one entry. The decoder adds the position to any error.
 	SetEntry(name, value string) error
 }
 
-// A Checker is a struct that says what is wrong with its fields together, after
-// each of them is right: a field, empty for the whole, and a problem, or nil.
+// A Checker is a struct with constraints that its schema cannot express. Check runs after schema
+// validation. It returns a nil problem, or the invalid field ("" for the whole struct).
 type Checker interface {
 	Check() (field string, problem *Problem)
 }
@@ -38,10 +37,10 @@ func Join(path, field string) string {
 	return path + "." + field
 }
 
-// Item returns the path of an item of a list.
+// Item appends a list index to a path.
 func Item(path string, i int) string { return path + "[" + strconv.Itoa(i) + "]" }
 
-// decode fills a value by its type. The value can be addressed.
+// decode stores n in v, which must be addressable.
 func (d *Document) decode(n *Node, path string, v reflect.Value) error {
 	if v.Kind() == reflect.Pointer {
 		// Decode into a copy, because defaults may be shared.
@@ -53,7 +52,7 @@ func (d *Document) decode(n *Node, path string, v reflect.Value) error {
 		return d.decode(n, path, v.Elem())
 	}
 	if n.Kind == Null {
-		return d.errorAtNode(n, path, "has no value", "write one, or leave the field out")
+		return d.errorAtNode(n, path, "has no value", "add a value or remove the field")
 	}
 	switch to := v.Addr().Interface().(type) {
 	case Choice:
@@ -62,7 +61,7 @@ func (d *Document) decode(n *Node, path string, v reflect.Value) error {
 		return d.entries(n, path, to)
 	case encoding.TextUnmarshaler:
 		if n.Kind != String && n.Kind != Number {
-			return d.errorAtNode(n, path, n.describe()+" is not a value with a unit", "")
+			return d.errorAtNode(n, path, n.describe()+" is not a single value", "")
 		}
 		if err := to.UnmarshalText([]byte(n.Text)); err != nil {
 			return d.valueError(n, path, err)
@@ -74,7 +73,7 @@ func (d *Document) decode(n *Node, path string, v reflect.Value) error {
 		return d.object(n, path, v)
 	case reflect.Slice:
 		if n.Kind != List {
-			return d.errorAtNode(n, path, n.describe()+" is not a list", "write it in brackets, as in [a, b]")
+			return d.errorAtNode(n, path, n.describe()+" is not a list", "use brackets, as in [a, b]")
 		}
 		v.Set(reflect.MakeSlice(v.Type(), len(n.Items), len(n.Items)))
 		var errs Errors
@@ -86,7 +85,7 @@ func (d *Document) decode(n *Node, path string, v reflect.Value) error {
 	return d.scalar(n, path, v)
 }
 
-// valueError gives the error of a type its place.
+// valueError adds the position of n to a parse error.
 func (d *Document) valueError(n *Node, path string, err error) error {
 	if p := (*Problem)(nil); errors.As(err, &p) {
 		return d.errorAtNode(n, path, p.Text, p.Fix)
@@ -173,14 +172,14 @@ func (d *Document) object(n *Node, path string, v reflect.Value) error {
 
 func (d *Document) entries(n *Node, path string, to Entries) error {
 	if n.Kind != Map {
-		return d.errorAtNode(n, path, n.describe()+" is not a mapping", "write it in braces")
+		return d.errorAtNode(n, path, n.describe()+" is not a mapping", "use braces, as in {a: b}")
 	}
 	if len(n.Fields) == 0 {
 		return d.errorAtNode(n, path, "the mapping is empty", "")
 	}
 	for _, f := range n.Fields {
 		if f.Value.Kind != String && f.Value.Kind != Number {
-			return d.errorAtNode(f.Value, Join(path, f.Name), f.Value.describe()+" is not a value with a unit", "")
+			return d.errorAtNode(f.Value, Join(path, f.Name), f.Value.describe()+" is not a single value", "")
 		}
 		if err := to.SetEntry(f.Name, f.Value.Text); err != nil {
 			return d.valueError(f.Value, path, err)
@@ -189,41 +188,41 @@ func (d *Document) entries(n *Node, path string, to Entries) error {
 	return nil
 }
 
-// scalar decodes texts, numbers and truths.
+// scalar decodes strings, numbers and booleans.
 func (d *Document) scalar(n *Node, path string, v reflect.Value) error {
 	switch v.Kind() {
 	case reflect.String:
 		if n.Kind != String && n.Kind != Number { // A topic or key may be named 2024.
-			return d.errorAtNode(n, path, n.describe()+" is not a text", "put it in quotes")
+			return d.errorAtNode(n, path, n.describe()+" is not a string", "put it in quotes")
 		}
 		if e, ok := v.Addr().Interface().(Enum); ok {
 			if names := e.Names(); !slices.Contains(names, n.Text) {
-				return d.errorAtNode(n, path, "unknown "+Quote(n.Text), Suggest(n.Text, names))
+				return d.errorAtNode(n, path, "unknown value "+Quote(n.Text), Suggest(n.Text, names))
 			}
 		}
 		v.SetString(n.Text)
 		return nil
 	case reflect.Bool:
 		if n.Kind != Bool || n.Text != "true" && n.Text != "false" {
-			return d.errorAtNode(n, path, n.describe()+" is neither true nor false", "write true or false, without quotes")
+			return d.errorAtNode(n, path, n.describe()+" is not a boolean", "use true or false without quotes")
 		}
 		v.SetBool(n.Text == "true")
 		return nil
 	}
-	const fix = "write a number, without quotes"
+	const fix = "use a number without quotes"
 	if n.Kind != Number {
 		return d.errorAtNode(n, path, n.describe()+" is not a number", fix)
 	}
 	x, plain := parseNumber(n.Text)
 	if !plain {
-		return d.errorAtNode(n, path, n.describe()+" is not a finite number in plain digits", fix)
+		return d.errorAtNode(n, path, n.describe()+" is not a finite decimal number", fix)
 	}
 	if v.Kind() == reflect.Float64 {
 		v.SetFloat(x)
 		return nil
 	}
 	if x != math.Trunc(x) {
-		return d.errorAtNode(n, path, n.describe()+" is not a whole number", fmt.Sprintf("write %.0f", x))
+		return d.errorAtNode(n, path, n.describe()+" is not a whole number", fmt.Sprintf("use %.0f", x))
 	}
 	digits := strings.ReplaceAll(n.Text, "_", "")
 	if strings.ContainsAny(digits, ".eE") {
@@ -233,13 +232,13 @@ func (d *Document) scalar(n *Node, path string, v reflect.Value) error {
 	case reflect.Uint64:
 		u, err := strconv.ParseUint(digits, 10, 64)
 		if err != nil {
-			return d.errorAtNode(n, path, n.describe()+" is out of range", "write a whole number from 0 to 18446744073709551615")
+			return d.errorAtNode(n, path, n.describe()+" is out of range", "use a whole number from 0 to 18446744073709551615")
 		}
 		v.SetUint(u)
 	case reflect.Int, reflect.Int64:
 		i, err := strconv.ParseInt(digits, 10, 64)
 		if err != nil {
-			return d.errorAtNode(n, path, n.describe()+" is out of range", "write a smaller number")
+			return d.errorAtNode(n, path, n.describe()+" is out of range", "use a smaller number")
 		}
 		v.SetInt(i)
 	default:

@@ -14,36 +14,34 @@ import (
 	"github.com/goccy/go-yaml/token"
 )
 
-// MaxFileSize is how large a file may be.
+// MaxFileSize is the size limit for a YAML file, in bytes.
 const MaxFileSize = 1 << 20
 
-// A Document is one document of a file.
+// A Document is a parsed YAML document with source positions.
 type Document struct {
-	Name string // of the file, for messages
+	Name string // file name, for errors
 	Root *Node
 	text []byte
 }
 
-// parseDocuments reads the documents of a file that hold more than comments; they are
-// separated by lines of three dashes. Name is the file's, for messages. The error
-// is an [*Error] unless reading fails.
+// parseDocuments parses a file and skips documents that contain only comments.
 func parseDocuments(r io.Reader, name string) ([]*Document, error) {
 	text, err := io.ReadAll(io.LimitReader(r, MaxFileSize+1))
 	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", name, err)
 	}
-	text = bytes.TrimPrefix(text, []byte("\ufeff")) // a byte-order mark
+	text = bytes.TrimPrefix(text, []byte("\ufeff")) // byte-order mark
 	text = bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n"))
-	text = bytes.ReplaceAll(text, []byte("\r"), []byte("\n")) // a line break in YAML, too
+	text = bytes.ReplaceAll(text, []byte("\r"), []byte("\n")) // YAML also treats CR as a line break.
 	if len(text) > MaxFileSize {
-		return nil, &Error{Name: name, Problem: "larger than 1 MiB", Fix: "name a file with a few lines of YAML"}
+		return nil, &Error{Name: name, Problem: "larger than 1 MiB", Fix: "check that this is the YAML file"}
 	}
 	var list []*Document
 	for _, tokens := range splitDocuments(string(text)) {
 		d := &Document{Name: name, text: text}
 		if deep := tooDeep(tokens); deep != nil {
 			return nil, d.errorAtNode(&Node{Line: deep.Position.Line, Column: deep.Position.Column}, "",
-				fmt.Sprintf("nested more than %d deep", maxDepth), "close the brackets before it, or indent less")
+				fmt.Sprintf("nested more than %d deep", maxDepth), "check for unclosed brackets")
 		}
 		body, err := d.parse(tokens)
 		if err != nil {
@@ -60,8 +58,8 @@ func parseDocuments(r io.Reader, name string) ([]*Document, error) {
 	return list, nil
 }
 
-// splitDocuments returns the tokens of each document. The parser is given one after the
-// other: of several it would drop all that follow an empty one.
+// splitDocuments returns the tokens of each document. Documents are parsed separately because the
+// YAML library drops everything after an empty document.
 func splitDocuments(text string) []token.Tokens {
 	list := []token.Tokens{nil}
 	for _, t := range lexer.Tokenize(text) {
@@ -75,12 +73,11 @@ func splitDocuments(text string) []token.Tokens {
 	return list
 }
 
-// maxDepth is how deep values may be nested; what the parser needs grows with the
-// square of it.
+// maxDepth limits nesting, because the parser's memory use is quadratic in the depth.
 const maxDepth = 100
 
-// tooDeep returns the first token that is nested too deep, nil if none is. Brackets
-// count one each; what is nested by indentation cannot be deeper than its column.
+// tooDeep returns the first token that is nested too deeply, or nil. For indented blocks, it
+// estimates the depth from the column.
 func tooDeep(tokens token.Tokens) *token.Token {
 	brackets := 0
 	for _, t := range tokens {
@@ -101,12 +98,12 @@ func tooDeep(tokens token.Tokens) *token.Token {
 	return nil
 }
 
-// parse returns the body of a document, nil if there is none.
+// parse returns the syntax tree of a document, or nil if it is empty.
 func (d *Document) parse(tokens token.Tokens) (ast.Node, error) {
 	if len(tokens) == 0 {
 		return nil, nil
 	}
-	file, err := parser.Parse(tokens, 0, parser.AllowDuplicateMapKey()) // convert tells of duplicates
+	file, err := parser.Parse(tokens, 0, parser.AllowDuplicateMapKey()) // convertMap reports duplicates.
 	if err != nil {
 		return nil, d.syntaxError(err)
 	}
@@ -116,7 +113,6 @@ func (d *Document) parse(tokens token.Tokens) (ast.Node, error) {
 	return file.Docs[0].Body, nil
 }
 
-// isEmpty reports whether a document holds nothing but comments.
 func isEmpty(body ast.Node) bool {
 	switch body.(type) {
 	case nil, *ast.NullNode, *ast.CommentGroupNode:
@@ -125,7 +121,7 @@ func isEmpty(body ast.Node) bool {
 	return false
 }
 
-// syntaxError returns what the YAML parser found, in the form of the other errors.
+// syntaxError converts an error from the YAML library.
 func (d *Document) syntaxError(err error) *Error {
 	var syntax yaml.Error
 	if errors.As(err, &syntax) {
@@ -135,30 +131,28 @@ func (d *Document) syntaxError(err error) *Error {
 		}
 		if column := d.tabIndent(at.Line); column > 0 {
 			at.Column = column
-			return d.errorAtNode(at, "", "not YAML: the line is indented with a tab", "indent with spaces")
+			return d.errorAtNode(at, "", "invalid YAML: the line is indented with a tab", "indent with spaces")
 		}
-		return d.errorAtNode(at, "", "not YAML: "+printable(syntax.GetMessage()), syntaxFix(syntax.GetMessage()))
+		return d.errorAtNode(at, "", "invalid YAML: "+printable(syntax.GetMessage()), syntaxFix(syntax.GetMessage()))
 	}
 	problem, _, _ := strings.Cut(err.Error(), "\n")
-	return &Error{Name: d.Name, Problem: "not YAML: " + printable(problem)}
+	return &Error{Name: d.Name, Problem: "invalid YAML: " + printable(problem)}
 }
 
-// syntaxFix says what to do about messages of the YAML parser that many mistakes
-// lead to.
+// syntaxFix suggests a fix for common parser errors.
 func syntaxFix(message string) string {
 	switch {
 	case strings.Contains(message, "value is not allowed in this context"):
-		return "indent the fields of one level alike, with spaces, and put a text that has a colon in quotes"
+		return "check the indentation, and quote strings that contain a colon"
 	case strings.Contains(message, "must be specified"), strings.Contains(message, "not found"):
-		return "close what a bracket or brace opens"
+		return "add the closing bracket or brace"
 	case strings.Contains(message, "could not find end character"):
 		return "close the quotes"
 	}
 	return ""
 }
 
-// tabIndent returns the column of the first tab before the text of a line, 0 if
-// there is none.
+// tabIndent returns the column of the first tab in a line's indentation, or 0.
 func (d *Document) tabIndent(line int) int {
 	lines := bytes.Split(d.text, []byte("\n"))
 	if line < 1 || line > len(lines) {
@@ -168,19 +162,19 @@ func (d *Document) tabIndent(line int) int {
 	return bytes.IndexByte(indent, '\t') + 1
 }
 
-// ErrorAt returns an error about a value, which is named by its path, such as
-// workload.hot[0].from, or about the nearest value around it if it is not there.
+// ErrorAt returns an error for the value at a path such as workload.hot[0].from. If the value is
+// absent, the error points to its closest ancestor.
 func (d *Document) ErrorAt(path, problem, fix string) *Error {
 	at, exact := d.find(path)
 	e := d.errorAtNode(at, path, problem, fix)
-	if !exact && e.Line > 0 { // it is about something that is missing there
+	if !exact && e.Line > 0 { // A missing field has no column.
 		e.Column = 0
 		e.Excerpt = excerpt(d.text, e.Line, 0)
 	}
 	return e
 }
 
-// find returns the value of a path, or the nearest around it.
+// find returns the node at a path, or its closest existing ancestor.
 func (d *Document) find(path string) (at *Node, exact bool) {
 	at = d.Root
 	for _, step := range parsePath(path) {
@@ -191,7 +185,7 @@ func (d *Document) find(path string) (at *Node, exact bool) {
 		case step.name != "" && at.Kind == Map:
 			if f := at.field(step.name); f != nil {
 				if next = f.Value; f.Line > 0 && (next.Kind == Map || next.Kind == List) {
-					copied := *next // a map is where its name is
+					copied := *next // Report mappings and lists at their field name.
 					copied.Line, copied.Column = f.Line, f.Column
 					next = &copied
 				}
@@ -207,7 +201,6 @@ func (d *Document) find(path string) (at *Node, exact bool) {
 	return at, true
 }
 
-// errorAtNode returns an error about a node.
 func (d *Document) errorAtNode(at *Node, field, problem, fix string) *Error {
 	if at.Origin != "" {
 		return &Error{Name: at.Origin, Field: field, Problem: problem, Fix: fix}

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// A step of a path goes to a field, or to an item of a list if it has no name.
+// A step selects a field by name, or a list item by index if name is empty.
 type step struct {
 	name  string
 	index int
@@ -29,9 +29,8 @@ func parsePath(path string) (steps []step) {
 	return steps
 }
 
-// Set changes a value, or adds one, by its path. The value is YAML, such as
-// 80000/s or [12, 24]. Origin says in messages where it comes from, such as --set
-// workload.rate=0/s.
+// Set adds or replaces the value at a path. The value is YAML, such as 80000/s or [12, 24]. Errors
+// about it name origin, usually a flag, instead of the file.
 func (d *Document) Set(path, value, origin string) error {
 	fail := func(problem, fix string) error { return &Error{Name: origin, Problem: problem, Fix: fix} }
 	list := parsePath(path)
@@ -41,7 +40,7 @@ func (d *Document) Set(path, value, origin string) error {
 	set := &Node{Origin: origin}
 	tokens := splitDocuments(value)
 	if len(tokens) > 1 {
-		return fail("the value is several documents", "write one value")
+		return fail("the value contains several YAML documents", "pass one value")
 	}
 	body, err := (&Document{Name: origin}).parse(tokens[0])
 	if err != nil {
@@ -64,7 +63,7 @@ func (d *Document) Set(path, value, origin string) error {
 				n.Kind, n.Origin = List, origin
 			}
 			if n.Kind != List || s.index > len(n.Items) {
-				return fail(fmt.Sprintf("there is no %s: %s", walked, describeLength(n)), "")
+				return fail(fmt.Sprintf("cannot set %s: %s", walked, describeLength(n)), "")
 			}
 			if s.index == len(n.Items) {
 				n.Items = append(n.Items, &Node{Origin: origin})
@@ -72,7 +71,7 @@ func (d *Document) Set(path, value, origin string) error {
 			at = &n.Items[s.index]
 		default:
 			walked = strings.TrimPrefix(walked+"."+s.name, ".")
-			if n.Kind == String && n.Text == s.name { // a choice that gets parameters
+			if n.Kind == String && n.Text == s.name { // Expand "salted" to {salted: null}.
 				*n = Node{Kind: Map, Line: n.Line, Column: n.Column, Origin: n.Origin, Fields: []Field{{
 					Name: s.name, Line: n.Line, Column: n.Column, Value: &Node{Line: n.Line, Column: n.Column, Origin: n.Origin},
 				}}}
@@ -81,7 +80,7 @@ func (d *Document) Set(path, value, origin string) error {
 				n.Kind, n.Origin = Map, origin
 			}
 			if n.Kind != Map {
-				return fail(fmt.Sprintf("there is no %s: what is around it is %s", walked, n.describe()), "")
+				return fail(fmt.Sprintf("cannot set %s: its parent is %s", walked, n.describe()), "")
 			}
 			f := n.field(s.name)
 			if f == nil {
@@ -99,15 +98,12 @@ func (d *Document) Set(path, value, origin string) error {
 
 func describeLength(n *Node) string {
 	if n.Kind != List {
-		return "what is around it is " + n.describe()
+		return "its parent is " + n.describe()
 	}
-	if len(n.Items) == 1 {
-		return "the list has 1 item, [0]"
-	}
-	return fmt.Sprintf("the list has %d items, counted from 0", len(n.Items))
+	return fmt.Sprintf("the list has length %d, and indexes start at 0", len(n.Items))
 }
 
-// At returns a value, nil if there is none.
+// At returns the node at a path, or nil.
 func (d *Document) At(path string) *Node {
 	if at, exact := d.find(path); exact {
 		return at
@@ -115,7 +111,7 @@ func (d *Document) At(path string) *Node {
 	return nil
 }
 
-// StringAt returns the text of a value, empty if there is none.
+// StringAt returns the string at a path, or "" if the value is absent or not a string.
 func (d *Document) StringAt(path string) string {
 	if at := d.At(path); at != nil && at.Kind == String {
 		return at.Text
@@ -123,8 +119,8 @@ func (d *Document) StringAt(path string) string {
 	return ""
 }
 
-// Select leaves in a list of choices those of some names, in the order of the names,
-// and adds each that is not there as its name alone.
+// Select filters and orders a top-level list of choices by name. Names that are not in the list
+// are added with default parameters.
 func (d *Document) Select(path string, names []string, origin string) {
 	list := &Node{Kind: List, Origin: origin}
 	before, exact := d.find(path)
@@ -183,7 +179,7 @@ func (d *Document) expand(n *Node, path string, lookup func(string) (string, boo
 	if n.Quoted {
 		return nil
 	}
-	// Without quotes 12 is a number, whoever wrote it.
+	// An unquoted variable that expands to 12 or true becomes a number or boolean.
 	if tokens := splitDocuments(text); len(tokens) == 1 {
 		if body, err := d.parse(tokens[0]); err == nil && body != nil {
 			if typed, err := d.convert(body, n.Origin); err == nil && typed.Kind < String {

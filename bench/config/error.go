@@ -11,23 +11,21 @@ import (
 	"github.com/xrash/smetrics"
 )
 
-// An Error says what is wrong with a file, where, and what to do about it.
+// An Error describes invalid input, its position and a fix.
 type Error struct {
-	Name    string // of the file, or of the flag that set the value, as messages show it
-	Line    int    // from 1; 0 if the whole is meant
-	Column  int    // in characters, from 1; 0 if the whole line is meant
-	Field   string // the field that is meant; may be empty
-	Problem string // what is wrong
-	Fix     string // what to write instead; may be empty
-	Excerpt string // the line with its neighbours and a mark below it; may be empty
-	Err     error  // why something that the value names cannot be used, such as a file; else nil
+	Name    string // the file, or the flag that set the value
+	Line    int    // 1-based; 0 for the whole file
+	Column  int    // 1-based, in characters; 0 for the whole line
+	Field   string // path of the field; may be empty
+	Problem string
+	Fix     string // suggested correction; may be empty
+	Excerpt string // surrounding source lines; may be empty
+	Err     error  // underlying cause, such as an unreadable input file; may be nil
 }
 
-// Error returns one line, such as
+// Error returns a line in this form, followed by the excerpt:
 //
-//	orders.yaml:4:15: maxImbalance: 0.5 is below 1; write 1 or more, as in 1.5
-//
-// and below it the excerpt, if there is one.
+//	orders.yaml:4:15: maxImbalance: 0.5 must be at least 1; use a value such as 1.5
 func (e *Error) Error() string {
 	var b strings.Builder
 	b.WriteString(e.Name + ":")
@@ -50,13 +48,13 @@ func (e *Error) Error() string {
 	return b.String()
 }
 
-// Errors are mistakes in one file that have nothing to do with each other.
+// Errors is a list of independent errors in one file.
 type Errors []*Error
 
-// maxErrors is how many mistakes are told at once.
+// maxErrors limits the number of errors reported at once.
 const maxErrors = 10
 
-// Add adds an error of this package, or several of them.
+// Add appends an [*Error] or [Errors]. It ignores nil and other error types.
 func (e *Errors) Add(err error) {
 	if several := (Errors)(nil); errors.As(err, &several) {
 		*e = append(*e, several...)
@@ -65,7 +63,7 @@ func (e *Errors) Add(err error) {
 	}
 }
 
-// Err returns nil, the only one, or the first ones of several.
+// Err returns nil, the single error, or a list of at most ten errors.
 func (e Errors) Err() error {
 	switch len(e) {
 	case 0:
@@ -76,7 +74,6 @@ func (e Errors) Err() error {
 	return e[:min(len(e), maxErrors)]
 }
 
-// Error returns one after the other.
 func (e Errors) Error() string {
 	var texts []string
 	for _, one := range e {
@@ -85,7 +82,7 @@ func (e Errors) Error() string {
 	return strings.Join(texts, "\n")
 }
 
-// Unwrap lets errors.As find the first.
+// Unwrap lets errors.As find the first [*Error].
 func (e Errors) Unwrap() (list []error) {
 	for _, one := range e {
 		list = append(list, one)
@@ -93,13 +90,12 @@ func (e Errors) Unwrap() (list []error) {
 	return list
 }
 
-// Unwrap returns Err.
 func (e *Error) Unwrap() error { return e.Err }
 
-// A Problem is what types return that read a value: it has no place yet.
+// A Problem is a validation error without a position. The decoder turns it into an [Error].
 type Problem struct {
-	Text string // what is wrong
-	Fix  string // what to write instead; may be empty
+	Text string
+	Fix  string // suggested correction; may be empty
 }
 
 func (p *Problem) Error() string {
@@ -109,19 +105,18 @@ func (p *Problem) Error() string {
 	return p.Text + "; " + p.Fix
 }
 
-// Problemf returns a Problem.
+// Problemf returns a Problem with the given fix and formatted text.
 func Problemf(fix, text string, values ...any) *Problem {
 	return &Problem{fmt.Sprintf(text, values...), fix}
 }
 
-// Lengths of what a message repeats of a file.
+// Maximum lengths of the source lines and values that an error quotes.
 const (
 	excerptRunes = 100
 	quotedRunes  = 60
 )
 
-// excerpt returns a line with up to two before and one behind it, and a mark below
-// the column unless that is 0.
+// excerpt returns a source line with context, and a caret under the column unless it is 0.
 func excerpt(file []byte, line, column int) string {
 	lines := bytes.Split(file, []byte("\n"))
 	if line < 1 || line > len(lines) {
@@ -145,10 +140,11 @@ func excerpt(file []byte, line, column int) string {
 	return strings.TrimRight(b.String(), "\n")
 }
 
-// Quote returns a text for a message: in quotes, cut off after 60 characters.
+// Quote quotes a value for an error message and truncates it to 60 characters.
 func Quote(text string) string { return strconv.Quote(truncate(text, quotedRunes)) }
 
-// printable replaces what could drive a terminal or hide in it.
+// printable replaces control and invisible characters, so that input cannot manipulate the
+// terminal.
 func printable(text string) string {
 	return strings.Map(func(r rune) rune {
 		if strconv.IsPrint(r) {
@@ -167,17 +163,17 @@ func truncate(text string, runes int) string {
 	return text
 }
 
-// IsTypo reports whether one text is probably another one with a slip in it: up to
-// two letters, or the case or hyphens.
+// IsTypo reports whether input is within two edits of name, ignoring case, hyphens and
+// underscores.
 func IsTypo(input, name string) bool {
 	return len(input) <= len(name)+2 && smetrics.WagnerFischer(foldName(input), foldName(name), 1, 1, 1) <= min(2, len(name)/3)
 }
 
-// Suggest says which of some names was probably meant, or lists them all.
+// Suggest returns "did you mean …?" for a close match, and otherwise lists the valid names.
 func Suggest(input string, names []string) string {
 	best, distance := "", math.MaxInt
 	input = foldName(input)
-	input = input[:min(len(input), 64)] // no name is longer, and the comparison takes time
+	input = input[:min(len(input), 64)] // Bound the cost of the edit distance.
 	for _, name := range names {
 		if edits := smetrics.WagnerFischer(input, foldName(name), 1, 1, 1); edits < distance {
 			best, distance = name, edits
@@ -187,9 +183,9 @@ func Suggest(input string, names []string) string {
 		return "did you mean " + best + "?"
 	}
 	if len(names) == 0 {
-		return "there are none"
+		return "remove it"
 	}
-	return "there are " + strings.Join(names, ", ")
+	return "choose from " + strings.Join(names, ", ")
 }
 
 func foldName(s string) string {

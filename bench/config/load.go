@@ -99,14 +99,14 @@ func (d *Document) load(v any, edits []Edit) error {
 	return d.decode(d.Root, "", reflect.ValueOf(v).Elem())
 }
 
-// A Library is a folder of documents that comes with the program.
+// A Library is a directory of embedded YAML files.
 type Library struct{ Files fs.FS }
 
-// Names lists the documents, the YAML files without their endings, in alphabetical order.
+// Names returns the file names without extensions, in alphabetical order.
 func (l Library) Names() []string {
 	files, err := fs.Glob(l.Files, "*.yaml")
 	if err != nil {
-		panic(err) // only the pattern can be wrong
+		panic(err)
 	}
 	for i := range files {
 		files[i] = strings.TrimSuffix(files[i], ".yaml")
@@ -114,13 +114,12 @@ func (l Library) Names() []string {
 	return files
 }
 
-// Open returns the text of a document and its file name. An unknown name is an error
-// that lists the known ones.
+// Open returns the content and file name of a document. The error lists the valid names.
 func (l Library) Open(name string) (content io.Reader, file string, err error) {
 	file = name + ".yaml"
 	content, err = l.Files.Open(file)
 	if err != nil {
-		return nil, "", fmt.Errorf("no embedded scenario %q: there are %s", name, strings.Join(l.Names(), ", "))
+		return nil, "", fmt.Errorf("no embedded scenario %q; choose from %s", name, strings.Join(l.Names(), ", "))
 	}
 	return content, file, nil
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/goccy/go-yaml/token"
 )
 
-// A Kind is what a [Node] is.
+// A Kind is the YAML type of a [Node].
 type Kind int
 
 const (
@@ -23,29 +23,28 @@ const (
 
 var exponential = regexp.MustCompile(`^-?(0|[1-9][0-9_]*)(\.[0-9]+)?[eE][+-]?[0-9]+$`)
 
-// A Node is a value of a document.
+// A Node is a YAML value with its position.
 type Node struct {
 	Kind   Kind
-	Text   string  // of Bool, Number and Text; a number as it was written
-	Quoted bool    // a Text in quotes, or a block
-	Items  []*Node // of a List
-	Fields []Field // of a Map, in order
+	Text   string  // source text of a scalar
+	Quoted bool    // the string is quoted or a block scalar
+	Items  []*Node // list items
+	Fields []Field // mapping entries, in source order
 
-	Line, Column int    // of the value, from 1; 0 if it is not from the file
-	Origin       string // how the value was set, if it is not from the file
+	Line, Column int    // 1-based; 0 if a flag set the value
+	Origin       string // the flag that set the value, if any
 }
 
-// A Field is an entry of a map.
+// A Field is one entry of a mapping.
 type Field struct {
 	Name         string
-	Line, Column int // of the name
+	Line, Column int // position of the name
 	Value        *Node
 }
 
-// keyNode returns where the name of a field stands, for errors.
+// keyNode returns a node with the position of the field name.
 func (f *Field) keyNode() *Node { return &Node{Line: f.Line, Column: f.Column, Origin: f.Value.Origin} }
 
-// field returns a field of a map, nil if there is none.
 func (n *Node) field(name string) *Field {
 	for i := range n.Fields {
 		if n.Fields[i].Name == name {
@@ -55,7 +54,7 @@ func (n *Node) field(name string) *Field {
 	return nil
 }
 
-// describe returns a value for a message: quoted if it is a text.
+// describe formats a value for an error message.
 func (n *Node) describe() string {
 	switch n.Kind {
 	case Null:
@@ -70,7 +69,6 @@ func (n *Node) describe() string {
 	return truncate(printable(n.Text), quotedRunes)
 }
 
-// convert makes a Node of what the YAML parser found.
 func (d *Document) convert(v ast.Node, origin string) (*Node, error) {
 	n := &Node{Origin: origin}
 	if t := v.GetToken(); t != nil && origin == "" {
@@ -91,7 +89,7 @@ func (d *Document) convert(v ast.Node, origin string) (*Node, error) {
 	case *ast.StringNode:
 		n.Kind, n.Text = String, v.Value
 		n.Quoted = v.Token.Type == token.SingleQuoteType || v.Token.Type == token.DoubleQuoteType
-		if !n.Quoted && exponential.MatchString(n.Text) { // a number in JSON and YAML 1.2
+		if !n.Quoted && exponential.MatchString(n.Text) { // The library reads 1e3 as a string.
 			n.Kind = Number
 		}
 	case *ast.LiteralNode:
@@ -104,7 +102,7 @@ func (d *Document) convert(v ast.Node, origin string) (*Node, error) {
 		n.Kind, err = Map, d.convertMap(n, []*ast.MappingValueNode{v})
 	default:
 		what := strings.ToLower(v.Type().String())
-		return nil, d.errorAtNode(n, "", "a YAML "+what+", which is not read", "write the value itself")
+		return nil, d.errorAtNode(n, "", "unsupported YAML "+what, "use a plain value")
 	}
 	return n, err
 }
@@ -133,14 +131,14 @@ func (d *Document) convertMap(n *Node, values []*ast.MappingValueNode) error {
 			f.Name = k.Value
 		case *ast.IntegerNode, *ast.FloatNode, *ast.BoolNode, *ast.NullNode:
 		default:
-			return d.errorAtNode(at, "", "the name of a field is "+strings.ToLower(v.Key.Type().String()), "write the fields themselves")
+			return d.errorAtNode(at, "", "unsupported field name of type "+strings.ToLower(v.Key.Type().String()), "list the fields explicitly")
 		}
 		if before := n.field(f.Name); before != nil {
-			problem := "given twice"
+			problem := "is set twice"
 			if before.Line > 0 {
-				problem = "given on line " + strconv.Itoa(before.Line) + " already"
+				problem = "is already set on line " + strconv.Itoa(before.Line)
 			}
-			return d.errorAtNode(at, f.Name, problem, "keep one of them")
+			return d.errorAtNode(at, f.Name, problem, "remove one")
 		}
 		var err error
 		if f.Value, err = d.convert(v.Value, n.Origin); err != nil {
@@ -148,7 +146,7 @@ func (d *Document) convertMap(n *Node, values []*ast.MappingValueNode) error {
 		}
 		n.Fields = append(n.Fields, f)
 	}
-	if len(n.Fields) > 0 && n.Origin == "" { // the token of a map is its first colon
+	if len(n.Fields) > 0 && n.Origin == "" { // The library positions a mapping at its first colon.
 		n.Line, n.Column = n.Fields[0].Line, n.Fields[0].Column
 	}
 	return nil
