@@ -15,27 +15,26 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 )
 
-// An Assertion is a limit as it is written: salted: imbalance <= 1.5.
+// An Assertion is the text of a limit, such as "salted: imbalance <= 1.5".
 type Assertion string
 
-// A Limit is an assertion of a scenario: a figure of the results that must not be
-// beyond a value.
+// A Limit is a parsed [Assertion].
 type Limit struct {
-	Text     string  // as it is written, such as salted: imbalance <= 1.5
-	Strategy string  // name or label of the rows that are meant; empty: all
-	Metric   string  // a field of [Result], such as imbalance
+	Text     string  // original text
+	Strategy string  // strategy name or label; empty matches all
+	Metric   string  // a name from [metrics.Table]
 	Operator string  // <=, <, >= or >
-	Value    float64 // in the unit of the figure
+	Value    float64 // in the metric's unit
 
-	label string // of the strategy, with what is not the default; empty if Strategy is a name
+	label string // normalised label; empty if Strategy is only a name
 }
 
-// limitRE is how an assertion is written.
+// limitRE matches "[strategy:] metric operator value".
 var limitRE = regexp.MustCompile(`^(?:(.+?) *: *)?([A-Za-z0-9][A-Za-z0-9 -]*?) *(<=|>=|<|>|==|=) *(.+?) *$`)
 
-const limitFix = `write for example "salted: imbalance <= 1.5" or "reorderedShare <= 0.1 %"`
+const limitFix = `use a form such as "salted: imbalance <= 1.5"`
 
-// metricAliases are the words of tables of results for figures.
+// metricAliases holds short names that assertions accept in addition to metric names and labels.
 var metricAliases = map[string]string{
 	"busiest": "utilisationMax", "lag": "lagMax", "latency p50": "latencyP50Seconds", "p50": "latencyP50Seconds", "latency p99": "latencyP99Seconds", "p99": "latencyP99Seconds",
 	"reordered": "reorderedShare", "fan-out": "fanOutMax", "state": "fanOutMean", "unsplit keys": "orderedKeyShare", "unsplit users": "orderedKeyShare", "unsplit tenants": "orderedKeyShare",
@@ -50,7 +49,7 @@ func (a *Assertion) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// parseLimit reads an assertion; of which strategy it is, is not looked at.
+// parseLimit parses an assertion. It does not check that the strategy exists.
 func parseLimit(text string) (Limit, *config.Problem) {
 	parts := limitRE.FindStringSubmatch(strings.TrimSpace(text))
 	if parts == nil {
@@ -90,9 +89,9 @@ func parseLimitValue(text string, unit units.Kind) (float64, error) {
 	return units.ParseFactor(text)
 }
 
-// checkAsserts finds the strategies of the assertions. With only some strategies of
-// a scenario the assertions about others are left out, and a sweep may replace the
-// parameters that a label names.
+// checkAsserts sets s.Limits and resolves their strategies. It drops assertions about strategies
+// that --strategy excludes. In a sweep, a label may name parameter values that are not in the
+// file.
 func (s *Scenario) checkAsserts(o Options, swept bool) (string, *config.Problem) {
 	s.Limits = nil
 	var labels []string
@@ -103,7 +102,7 @@ func (s *Scenario) checkAsserts(o Options, swept bool) (string, *config.Problem)
 		}
 		known := l.Strategy == ""
 		for _, strat := range s.Strategies {
-			for _, m := range s.Migrations { // as the rows are labelled
+			for _, m := range s.Migrations {
 				label := strat.Label(strat.Differences(s.Strategies)...) + " " + string(m)
 				if labels = append(labels, label); l.Strategy == label {
 					known, l.label = true, label
@@ -126,7 +125,7 @@ func (s *Scenario) checkAsserts(o Options, swept bool) (string, *config.Problem)
 		name, _, hasParameters := strings.Cut(l.Strategy, "(")
 		if !known && o.Strategies != nil && slices.Contains(strategy.All().Names(), name) && !slices.Contains(o.Strategies, name) {
 			if o.Note != nil {
-				o.Note(fmt.Sprintf("assert[%d] is not checked, since its strategy is not among those of --strategy: %s", i, text))
+				o.Note(fmt.Sprintf("assert[%d] is not checked because --strategy excludes it: %s", i, text))
 			}
 			continue
 		}
@@ -135,7 +134,7 @@ func (s *Scenario) checkAsserts(o Options, swept bool) (string, *config.Problem)
 		}
 		if !known {
 			slices.Sort(labels)
-			return config.Item("assert", i), config.Problemf(config.Suggest(l.Strategy, slices.Compact(labels)), "no strategy of the scenario is %s", config.Quote(l.Strategy))
+			return config.Item("assert", i), config.Problemf(config.Suggest(l.Strategy, slices.Compact(labels)), "the scenario has no strategy %s", config.Quote(l.Strategy))
 		}
 		s.Limits = append(s.Limits, l)
 	}
@@ -150,7 +149,7 @@ func (l Limit) AppliesTo(v Variant) bool {
 	return l.Strategy == "" || l.Strategy == v.Name
 }
 
-// Allows reports whether a value is within the limit.
+// Allows reports whether value satisfies the limit.
 func (l Limit) Allows(value float64) bool {
 	switch l.Operator {
 	case "<=":

@@ -14,8 +14,8 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// check returns what makes the scenario impossible, with its place: the first of
-// each part.
+// check validates constraints that span sections of the file. It reports the first error in each
+// section.
 func (s *Scenario) check(d *config.Document, o Options, swept bool) error {
 	var invalid config.Errors
 	for _, check := range []func() (path string, problem *config.Problem){
@@ -34,10 +34,10 @@ func (s *Scenario) check(d *config.Document, o Options, swept bool) error {
 
 func (s *Scenario) checkTraffic() (string, *config.Problem) {
 	if s.keysEncoded() && s.Encoding != partition.Raw && s.Workload.Key != KeyScope(workload.ByUser) {
-		return "topic.keyEncoding", config.Problemf("write raw, or key: user", "keys that are made of those of a file have no other encoding than raw")
+		return "topic.keyEncoding", config.Problemf("use raw, or set key: user", "keys derived from an input file support only the raw encoding")
 	}
 	if (s.Workload.NullShare > 0 || s.inputs.hasNull) && s.Client.Null == partition.Refused {
-		return "workload.nullShare", config.Problemf("write another client, or no records without a key", "client %s cannot send records without a key", s.Client.Name)
+		return "workload.nullShare", config.Problemf("use another client, or remove the null keys", "client %s cannot send records without a key", s.Client.Name)
 	}
 	t, path, err := s.traffic()
 	if err != nil {
@@ -54,16 +54,16 @@ func (s *Scenario) checkTraffic() (string, *config.Problem) {
 		return "workload", config.Problemf("", "%v", err)
 	}
 	if run := s.Workload.Duration; run > 0 && s.Workload.Warmup >= run {
-		return "workload.warmup", config.Problemf("write a shorter one", "%s is not shorter than the run, %s", s.Workload.Warmup, run)
+		return "workload.warmup", config.Problemf("use a shorter warm-up", "%s is not shorter than the run, %s", s.Workload.Warmup, run)
 	}
 	return "", nil
 }
 
-// trafficPath returns the path in a scenario of a field of its traffic.
+// trafficPath converts a field name in a workload error to a scenario path.
 func (s *Scenario) trafficPath(field string) string {
 	w := s.Workload
 	switch name, rest, _ := strings.Cut(field, "."); {
-	case field == "arrivals.on": // a text that YAML 1.1 takes for true
+	case field == "arrivals.on": // Scenarios avoid the name "on", which YAML 1.1 reads as true.
 		return "workload.arrivals." + w.Arrivals.Name + ".onShare"
 	case name == "arrivals" && w.Arrivals != nil:
 		return strings.TrimSuffix("workload.arrivals."+w.Arrivals.Name+"."+rest, ".")
@@ -80,8 +80,8 @@ func (s *Scenario) trafficPath(field string) string {
 	return "workload." + field
 }
 
-// maxProducerCounts is how many producers times partitions there may be: a strategy
-// that counts what each producer sent to each partition takes 8 bytes for each.
+// maxProducerCounts limits producers × partitions. Load-counting strategies need 8 bytes per
+// pair.
 const maxProducerCounts = 100_000_000
 
 func (s *Scenario) checkTopic() (string, *config.Problem) {
@@ -95,8 +95,8 @@ func (s *Scenario) checkTopic() (string, *config.Problem) {
 		return path, problem
 	}
 	if largest := s.MaxPartitions(); s.Workload.Producers > maxProducerCounts/largest {
-		return "workload.producers", config.Problemf(fmt.Sprintf("write up to %d", maxProducerCounts/largest),
-			"some strategies count for each producer and partition, and %d times %d are too many", s.Workload.Producers, largest)
+		return "workload.producers", config.Problemf(fmt.Sprintf("use at most %d", maxProducerCounts/largest),
+			"%d producers with %d partitions need too much memory", s.Workload.Producers, largest)
 	}
 	return "", nil
 }
@@ -106,39 +106,40 @@ func (s *Scenario) checkStrategies(swept bool) (string, *config.Problem) {
 		path := config.Item("strategies", i)
 		if isolated, ok := strat.Value.(*strategy.Isolated); ok && isolated.Topic == "" {
 			if lowest := slices.Min(s.Topic.Partitions); isolated.Partitions >= lowest {
-				fix := "name a topic of their own, as in topic: hot"
+				fix := "add topic: hot for a separate topic"
 				if lowest > 1 {
-					fix = fmt.Sprintf("write at most %d, or ", lowest-1) + fix
+					fix = fmt.Sprintf("use at most %d, or ", lowest-1) + fix
 				}
-				return config.Join(path, "isolated.partitions"), config.Problemf(fix, "%d of %d partitions for hot keys leave none for others", isolated.Partitions, lowest)
+				return config.Join(path, "isolated.partitions"), config.Problemf(fix, "reserving %d of %d partitions leaves none for other keys", isolated.Partitions, lowest)
 			}
 		}
 		for _, other := range s.Strategies[:i] {
 			if other.Equal(strat) && !swept {
-				return path, config.Problemf("leave one out", "%s is listed twice", strat.Label())
+				return path, config.Problemf("remove one", "%s is listed twice", strat.Label())
 			}
 		}
 	}
 	return "", nil
 }
 
-// checkConsumers asks the simulator what it refuses, for every partition count.
+// checkConsumers validates the consumer settings, partly by creating a simulator for each
+// partition count.
 func (s *Scenario) checkConsumers() (string, *config.Problem) {
 	c := s.Consumers
 	switch {
 	case c.Service.Rate != nil && c.Service.Rate.Bytes && !s.HasSizes():
-		return "consumers.service.rate", config.Problemf("write workload.sizes, or a rate in records", "%s counts bytes, and records have no sizes", *c.Service.Rate)
+		return "consumers.service.rate", config.Problemf("add workload.sizes, or use a record rate", "%s is a byte rate, but the records have no sizes", *c.Service.Rate)
 	}
 	for i, m := range c.Changes {
 		path := config.Item("consumers.changes", i)
 		run := s.duration()
 		switch {
 		case run > 0 && m.At >= run:
-			return path + ".at", config.Problemf("write a time before "+run.String(), "%s is not within the run, which lasts %s", m.At, run)
+			return path + ".at", config.Problemf("use a time before "+run.String(), "%s is outside the run, which lasts %s", m.At, run)
 		case m.Until != nil && run > 0 && *m.Until > run:
-			return path + ".until", config.Problemf("write a time up to "+run.String()+", or leave it out for never", "%s is after the run, which lasts %s", *m.Until, run)
+			return path + ".until", config.Problemf("use at most "+run.String()+", or remove the field", "%s is after the run, which lasts %s", *m.Until, run)
 		case m.Until != nil && *m.Until <= m.At:
-			return path + ".until", config.Problemf("write a later time", "%s is not after %s", *m.Until, m.At)
+			return path + ".until", config.Problemf("use a later time", "%s is not after %s", *m.Until, m.At)
 		}
 	}
 	for _, n := range s.Topic.Partitions {
@@ -156,11 +157,8 @@ func (s *Scenario) checkConsumers() (string, *config.Problem) {
 	return "", nil
 }
 
-// Names of synthetic users and what they are of are known before the traffic is
-// made, so that a wrong one has a line.
-
-// populations returns the synthetic names that a hot key may have: a prefix and how
-// many there are; nil if the names come from a file.
+// populations maps each prefix of synthetic names, such as "user-", to the population size. It
+// returns nil if keys come from a file.
 func (s *Scenario) populations() map[string]int {
 	w := s.Workload
 	if w.Users == nil {
@@ -180,7 +178,7 @@ func (s *Scenario) populations() map[string]int {
 	return names
 }
 
-// isSynthetic reports whether a name is one of some populations.
+// isSynthetic reports whether name belongs to one of the populations.
 func isSynthetic(name string, populations map[string]int) bool {
 	for prefix, count := range populations {
 		digits, ok := strings.CutPrefix(name, prefix)
@@ -191,8 +189,7 @@ func isSynthetic(name string, populations map[string]int) bool {
 	return false
 }
 
-// correctTypo returns the synthetic name that another one is nearly, empty if it is
-// near to none: the number is one there is, and the rest has a slip in it.
+// correctTypo returns the synthetic name that name misspells, such as user-7 for usr-7, or "".
 func correctTypo(name string, populations map[string]int) string {
 	word := strings.TrimRight(name, "0123456789")
 	if digits := name[len(word):]; digits != "" {
@@ -206,7 +203,7 @@ func correctTypo(name string, populations map[string]int) string {
 	return ""
 }
 
-// checkNames finds counts that cannot be and names of keys that nobody has.
+// checkNames rejects populations with more members than there are users, and misspelled hot keys.
 func (s *Scenario) checkNames() (string, *config.Problem) {
 	w := s.Workload
 	if w.Users == nil {
@@ -217,20 +214,20 @@ func (s *Scenario) checkNames() (string, *config.Problem) {
 		*Population
 	}{{"tenants", w.Tenants}, {"groups", w.Groups.population()}} {
 		if p.Population != nil && p.Count > w.Users.Count {
-			return "workload." + p.field + ".count", config.Problemf(fmt.Sprintf("write at most %d", w.Users.Count), "%d %s of %d users: some would have none", p.Count, p.field, w.Users.Count)
+			return "workload." + p.field + ".count", config.Problemf(fmt.Sprintf("use at most %d", w.Users.Count), "cannot fill %d %s with %d users", p.Count, p.field, w.Users.Count)
 		}
 	}
 	populations := s.populations()
 	for i, h := range w.Hot {
 		if matched := correctTypo(h.Key, populations); matched != "" && !isSynthetic(h.Key, populations) {
-			return config.Item("workload.hot", i) + ".key", config.Problemf("did you mean "+matched+"?", "%s is none of the users", config.Quote(h.Key))
+			return config.Item("workload.hot", i) + ".key", config.Problemf("did you mean "+matched+"?", "unknown user %s", config.Quote(h.Key))
 		}
 	}
 	return "", nil
 }
 
-// checkListedKeys finds keys in strategies that no record has. Unless all are users, whose
-// names are known, it makes the table of the run's keys.
+// checkListedKeys verifies that the keys named by strategies occur in the workload. It opens the
+// stream only if the names alone are not enough.
 func (s *Scenario) checkListedKeys() (string, *config.Problem) {
 	var keys *partition.KeyTable
 	encoding := partition.Raw
@@ -245,7 +242,7 @@ func (s *Scenario) checkListedKeys() (string, *config.Problem) {
 		if keys == nil {
 			t, _, err := s.traffic()
 			if err != nil {
-				return "", nil // checkTraffic says it
+				return "", nil // checkTraffic reports this error.
 			}
 			stream, err := t.Open(uint64(s.RandomSeed))
 			if err != nil {
@@ -259,9 +256,9 @@ func (s *Scenario) checkListedKeys() (string, *config.Problem) {
 			return path, config.Problemf("", "%v", err)
 		}
 		if j := slices.Index(numbers, -1); j >= 0 {
-			fix := "write one of the run's keys"
+			fix := "use a key from the workload"
 			if s.Workload.Users != nil {
-				fix += ", each of which is a " + string(s.Workload.Key)
+				fix += ", which is keyed by " + string(s.Workload.Key)
 			}
 			return config.Item(path, j), config.Problemf(fix, "no record has the key %s", config.Quote(of.ListedKeys()[j]))
 		}
@@ -269,8 +266,8 @@ func (s *Scenario) checkListedKeys() (string, *config.Problem) {
 	return "", nil
 }
 
-// areUsers reports whether all names are keys because they are those of synthetic
-// users or of hot keys.
+// areUsers reports whether the workload is keyed by user and every name is a synthetic user or hot
+// key.
 func (s *Scenario) areUsers(names []string) bool {
 	if s.Workload.Users == nil || workload.Scope(s.Workload.Key) != workload.ByUser {
 		return len(names) == 0
@@ -281,12 +278,12 @@ func (s *Scenario) areUsers(names []string) bool {
 	})
 }
 
-// noteNewKeys tells of hot keys that are none of the users'.
+// noteNewKeys reports hot keys that are not existing users, in case that is a mistake.
 func (s *Scenario) noteNewKeys(note func(string)) {
 	populations := s.populations()
 	for i, h := range s.Workload.Hot {
 		if populations != nil && !isSynthetic(h.Key, populations) && workload.Scope(s.Workload.Key) != workload.ByTenantUser && workload.Scope(s.Workload.Key) != workload.BySession {
-			note(fmt.Sprintf("workload.hot[%d].key: hot key %s is none of the users: it is added", i, config.Quote(h.Key)))
+			note(fmt.Sprintf("workload.hot[%d].key: %s is not an existing user and is added as a new key", i, config.Quote(h.Key)))
 		}
 	}
 }

@@ -18,18 +18,17 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// churnScenario is a change of partition count with records waiting. The consumer
-// stands still until as many wait as are wanted. The fullest partition is sent half of
-// what its consumer handles, so that these are done within half of that time; the run
-// lasts as long again.
-var churnScenario = template.Must(template.New("scenario").Parse(`# What becomes of the records that wait when {{.From}} partitions become {{.To}}? Consumers stand
-# still until about {{.Waiting}} wait on the fullest partition.
+// churnScenario adds partitions while a backlog exists. The consumer is paused until the requested
+// lag builds up. The busiest partition then runs at 50% utilisation, so the lag drains before the
+// run ends.
+var churnScenario = template.Must(template.New("scenario").Parse(`# The topic grows from {{.From}} to {{.To}} partitions. Consumers pause until the
+# busiest partition has a lag of about {{.Waiting}}.
 name: from-{{.From}}-to-{{.To}}
-question: {{.From}} partitions become {{.To}} while {{.Waiting}} wait on the fullest. What does each way to do it cost?
+question: What does it cost to grow from {{.From}} to {{.To}} partitions with a lag of {{.Waiting}}?
 workload:
   duration: {{.Duration}}
-  warmup: {{.At}} # latencies are those of records that are sent after the change
-  rate: {{.Rate}} # assumed: the fullest partition gets half of what its consumer handles
+  warmup: {{.At}} # measure latency only after the change
+  rate: {{.Rate}} # assumes 50% utilisation of the busiest partition
   {{.Users}}
 topic: {partitions: [{{.From}}], client: {{.Client}}, keyEncoding: {{.KeyEncoding}}}
 consumers: # one member with a thread for each partition
@@ -41,9 +40,8 @@ changes: [{at: {{.At}}, partitions: {{.To}}}]
 migrations: [at-once, drain-first, new-topic]
 `))
 
-// Scenario returns the change as a scenario for [ReadScenario], which is YAML: the lag
-// and the rate of the effects' parameters, and keys from a source as it is named there,
-// a file or a distribution.
+// FromChurn returns a YAML scenario that simulates a partition increase with the lag and drain
+// rate in r.Effects. The source is a key file (see [RelativeSource]) or a distribution.
 func FromChurn(r *placement.Churn, source string) (string, error) {
 	perPartition := make([]int64, r.From.Partitions)
 	for _, f := range r.Flow {
@@ -52,26 +50,26 @@ func FromChurn(r *placement.Churn, source string) (string, error) {
 	fullest := float64(slices.Max(perPartition))
 	switch {
 	case !r.SameMapping || r.To.Partitions <= r.From.Partitions:
-		return "", errors.New("only a topic that gets more partitions can be simulated, with one client and key encoding")
+		return "", errors.New("only adding partitions can be simulated; keep the client and key encoding")
 	case r.Effects == nil:
-		return "", fmt.Errorf("%s writes no topic", r.From.Client)
+		return "", fmt.Errorf("%s does not write to a topic", r.From.Client)
 	case r.Effects.Parameters.Lag == 0 || r.Effects.Parameters.DrainRate == 0:
-		return "", errors.New("no records wait, or the rate at which they are worked off is unknown")
+		return "", errors.New("the lag and drain rate are required; set --lag and --rate")
 	case fullest == 0:
-		return "", errors.New("no record is placed by its key")
+		return "", errors.New("no records are partitioned by key")
 	}
 	users, err := scenarioUsers(source)
 	if err != nil {
 		return "", err
 	}
 	lag, service := r.Effects.Parameters.Lag, r.Effects.Parameters.DrainRate
-	wait := math.Ceil(float64(lag) / (service / 2) * 1000) // until so many are there, in milliseconds
+	wait := math.Ceil(float64(lag) / (service / 2) * 1000) // milliseconds to build up the lag
 	if wait > maxWaitMillis {
-		return "", fmt.Errorf("%s at %g a second take more than a year to be worked off", units.Plural(lag, "record"), service)
+		return "", fmt.Errorf("%s at %g/s take too long to simulate", units.Plural(lag, "record"), service)
 	}
 	at := units.Duration(wait * 1e6)
 	rate := service / 2 * float64(r.Records) / fullest
-	unit := math.Pow10(int(math.Log10(rate)) - 3) // four digits are enough
+	unit := math.Pow10(int(math.Log10(rate)) - 3) // Round to four significant digits.
 	var text bytes.Buffer
 	err = churnScenario.Execute(&text, map[string]any{
 		"From": r.From.Partitions, "To": r.To.Partitions, "Client": quoted(r.From.Client), "KeyEncoding": quoted(r.From.KeyEncoding),
@@ -86,19 +84,18 @@ func FromChurn(r *placement.Churn, source string) (string, error) {
 		return "", err
 	}
 	if _, err := Read(bytes.NewReader(text.Bytes()), "scenario", Options{Profile: &keys}); err != nil {
-		if invalid := (*config.Error)(nil); errors.As(err, &invalid) { // nobody has its lines
-			err = fmt.Errorf("it would have %s: %s", invalid.Field, invalid.Problem)
+		if invalid := (*config.Error)(nil); errors.As(err, &invalid) { // The user never sees this file, so omit the position.
+			err = fmt.Errorf("the scenario would be invalid: %s: %s", invalid.Field, invalid.Problem)
 		}
 		return "", err
 	}
 	return text.String(), nil
 }
 
-// maxWaitMillis is half a year in milliseconds, since records come half as fast as they
-// are worked off.
+// maxWaitMillis limits the initial pause to half a year.
 const maxWaitMillis = 365 * 24 * 3600 * 1000 / 2
 
-// scenarioUsers returns the field of a workload that has the keys of a source.
+// scenarioUsers returns the workload field for a key file or distribution.
 func scenarioUsers(source string) (string, error) {
 	if !workload.IsKeySpace(source) {
 		return "profile: " + quoted(source), nil
@@ -110,11 +107,11 @@ func scenarioUsers(source string) (string, error) {
 	return fmt.Sprintf("users: {count: %d, distribution: %s}", d.KeyCount, quoted(d.Distribution.String())), nil
 }
 
-// quoted returns a text as a scenario writes it, where $NAME is a variable.
+// quoted returns a YAML string with dollar signs escaped.
 func quoted(text string) string {
 	b, err := json.Marshal(text)
 	if err != nil {
-		panic(err) // no text fails
+		panic(err)
 	}
 	return strings.ReplaceAll(string(b), "$", "$$")
 }

@@ -16,21 +16,21 @@ import (
 	"github.com/keyspread/keyspread/partition/assignor"
 )
 
-// JSONSchema lists the names and what each does, see [sim.Migration].
+// JSONSchema lists and describes the migration methods.
 func (m Migration) JSONSchema() *jsonschema.Schema {
 	s := config.EnumSchema(m.Names())
-	s.Description = "at-once: partitions are added and producers go on, so that new records of a key that moves may overtake its old ones. " +
-		"drain-first: producers pause until all records are done that were sent before, then send what they hold. " +
-		"new-topic: producers go on with another topic that has the new partitions; the group reads both, and a reader waits at a record until the old ones of its key are done."
+	s.Description = "at-once: producers continue, so records of moved keys can be reordered. " +
+"drain-first: producers pause until the backlog is processed. " +
+"new-topic: producers switch to a new topic, and consumers finish each key's old records first."
 	return s
 }
 
-// Mode returns what the simulator calls it.
+// Mode returns the simulator's equivalent of m. An empty Migration means at-once.
 func (m Migration) Mode() sim.Migration {
 	return sim.Migration(max(0, slices.Index(m.Names(), string(m))))
 }
 
-// Resizes returns the changes that add partitions before a time.
+// Resizes returns the changes that add partitions before end, in nanoseconds.
 func (s *Scenario) Resizes(end int64) (list []TopicChange) {
 	for _, c := range s.Changes {
 		if c.Partitions > 0 && int64(c.At) < end {
@@ -40,7 +40,7 @@ func (s *Scenario) Resizes(end int64) (list []TopicChange) {
 	return list
 }
 
-// MaxPartitions returns the largest count of the topic.
+// MaxPartitions returns the largest partition count in any run of the scenario.
 func (s *Scenario) MaxPartitions() int {
 	highest := slices.Max(s.Topic.Partitions)
 	for _, c := range s.Changes {
@@ -49,8 +49,7 @@ func (s *Scenario) MaxPartitions() int {
 	return highest
 }
 
-// checkChanges checks what a topic of n partitions, the largest count, and its group
-// become.
+// checkChanges validates the sequence of changes, starting from n partitions.
 func (s *Scenario) checkChanges(n int) (string, *config.Problem) {
 	at, members, assignor := units.Duration(0), s.Consumers.Members, s.Consumers.Assignor
 	if members == 0 {
@@ -61,13 +60,13 @@ func (s *Scenario) checkChanges(n int) (string, *config.Problem) {
 		path := config.Item("changes", i)
 		switch {
 		case c.At <= at:
-			return path + ".at", config.Problemf("write changes in the order of their times", "%s is not after %s", c.At, at)
+			return path + ".at", config.Problemf("list changes in time order", "%s is not after %s", c.At, at)
 		case s.duration() > 0 && c.At >= s.duration():
-			return path + ".at", config.Problemf("write a time before "+s.duration().String(), "%s is not within the run, which lasts %s", c.At, s.duration())
+			return path + ".at", config.Problemf("use a time before "+s.duration().String(), "%s is outside the run, which lasts %s", c.At, s.duration())
 		case c.Members == members:
-			return path + ".members", config.Problemf("write another number, or leave it out", "the group has %d members already", members)
+			return path + ".members", config.Problemf("change or remove the field", "the group already has %d members", members)
 		case c.Assignor != "" && c.Assignor == assignor:
-			return path + ".assignor", config.Problemf("write another one, or leave it out", "the group uses %s already", assignor)
+			return path + ".assignor", config.Problemf("change or remove the field", "the group already uses %s", assignor)
 		}
 		at = c.At
 		if c.Members > 0 {
@@ -85,18 +84,17 @@ func (s *Scenario) checkChanges(n int) (string, *config.Problem) {
 		n, grows = c.Partitions, true
 	}
 	if len(s.Migrations) > 0 && !grows {
-		return "migrations", config.Problemf("write for example changes: [{at: 5m, partitions: 24}]", "no change adds partitions")
+		return "migrations", config.Problemf("add changes: [{at: 5m, partitions: 24}]", "no change adds partitions")
 	}
 	return "", nil
 }
 
-// checkGrowth checks whether a topic of n partitions can have so many.
 func (s *Scenario) checkGrowth(n, grown int) *config.Problem {
 	switch {
 	case grown < n:
-		return config.Problemf(fmt.Sprintf("write more than %d", n), "the topic would shrink from %d to %d partitions, which Kafka does not do", n, grown)
+		return config.Problemf(fmt.Sprintf("use more than %d", n), "Kafka cannot shrink a topic from %d to %d partitions", n, grown)
 	case grown == n:
-		return config.Problemf("write a larger count", "the topic has %d partitions already", n)
+		return config.Problemf("use a larger count", "the topic already has %d partitions", n)
 	}
 	if err := s.Client.Allows(grown); err != nil {
 		return config.Problemf("", "%v", err)
@@ -104,8 +102,8 @@ func (s *Scenario) checkGrowth(n, grown int) *config.Problem {
 	return nil
 }
 
-// applyGroupChanges makes members come and go, and gives the group its assignors. A member who
-// is not there is one that is stopped, whose partitions the others have.
+// applyGroupChanges adds assignor and group size changes to config. The simulator has a fixed set
+// of members, so absent members are represented as stopped and rebalanced.
 func (s *Scenario) applyGroupChanges(config *sim.Config) {
 	owned := new(assignor.Owners)
 	config.Owners = ownersFunc(s.Consumers.Assignor, owned)
@@ -113,7 +111,7 @@ func (s *Scenario) applyGroupChanges(config *sim.Config) {
 	for _, c := range s.Changes {
 		highest = max(highest, c.Members)
 	}
-	away := make([]int64, highest) // since when a member is not there
+	away := make([]int64, highest) // time at which each member left
 	absent := func(m int, until int64) {
 		config.Stops = append(config.Stops, sim.Stop{Member: m, From: away[m], To: until, Rebalance: true})
 	}
@@ -138,8 +136,8 @@ func (s *Scenario) applyGroupChanges(config *sim.Config) {
 	config.Members = highest
 }
 
-// SimConfig returns the simulator's view of the scenario at n partitions, without
-// a layout.
+// SimConfig returns the simulator settings for n partitions and a duration in nanoseconds. The
+// caller sets the layout.
 func (s *Scenario) SimConfig(n int, seed uint64, duration int64) sim.Config {
 	c := s.Consumers
 	config := sim.Config{Members: c.Members, Seed: seed, Duration: duration}
@@ -184,7 +182,7 @@ func (s *Scenario) SimConfig(n int, seed uint64, duration int64) sim.Config {
 	return config
 }
 
-// simulationPath returns the path in a scenario of a field of the simulator.
+// simulationPath converts a field name in a simulator error to a scenario path.
 func (s *Scenario) simulationPath(field string) string {
 	list, rest, _ := strings.Cut(field, "[")
 	digits, name, _ := strings.Cut(rest, "].")
@@ -205,7 +203,7 @@ func (s *Scenario) simulationPath(field string) string {
 		}
 	}
 	switch {
-	case list == "Stops" && (err == nil || len(s.Consumers.Changes) == 0): // of members who leave for good
+	case list == "Stops" && (err == nil || len(s.Consumers.Changes) == 0): // These stops come from applyGroupChanges.
 		return "changes"
 	case list == "Stops":
 		return "consumers.changes"
@@ -219,9 +217,8 @@ func (s *Scenario) simulationPath(field string) string {
 	return "consumers"
 }
 
-// ownersFunc returns which member of the group of the first topic reads which
-// partition, given who does until now. Groups of other topics are dealt their
-// partitions in turn.
+// ownersFunc adapts an assignor for the simulator and keeps its current assignment in now. Topics
+// with their own consumer group use round-robin assignment.
 func ownersFunc(a Assignor, now *assignor.Owners) sim.Owners {
 	return func(l partition.Layout, group int, present []bool) []int32 {
 		var members []assignor.Member
@@ -231,7 +228,7 @@ func ownersFunc(a Assignor, now *assignor.Owners) sim.Owners {
 			}
 		}
 		assign := assignor.Assignor(a)
-		if *now == nil && assign == assignor.CooperativeSticky { // Java's deals to a new group in turn
+		if *now == nil && assign == assignor.CooperativeSticky { // Java assigns a new group round-robin.
 			assign = assignor.RoundRobin
 		}
 		topics, slots := sharedTopics(l)
@@ -244,8 +241,7 @@ func ownersFunc(a Assignor, now *assignor.Owners) sim.Owners {
 	}
 }
 
-// sharedTopics returns the topics that the group of the first one reads, and where the
-// slots of each begin.
+// sharedTopics returns the topics that the main consumer group reads, and the first slot of each.
 func sharedTopics(l partition.Layout) (topics []assignor.Topic, slots []int) {
 	slot := 0
 	for i, t := range l {

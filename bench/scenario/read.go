@@ -20,48 +20,42 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// ReadOptions say how a scenario is read. The zero value reads one that refers to
-// no files and no variables.
+// Options controls how a scenario is read. The zero value uses the file as written.
 type Options struct {
-	// Set are changes to the file, applied before it is checked: a path and a YAML
-	// value, such as workload.rate=80000/s or strategies[1].salted.salts=16.
+	// Set holds PATH=VALUE overrides, such as workload.rate=80000/s or
+	// strategies[1].salted.salts=16.
 	Set []string
 
-	// Partitions replace those of the topic, nil: none.
+	// Partitions, if not nil, replaces topic.partitions.
 	Partitions []int
 
-	// RandomSeed replaces that of the scenario, nil: none.
+	// RandomSeed, if not nil, replaces the scenario's seed.
 	RandomSeed *uint64
 
-	// Strategies are names of the strategies that are compared, all of the scenario's of
-	// that name, or one with default parameters if there is none; nil: those of the
-	// scenario, [EveryStrategy]: all there are.
+	// Strategies, if not nil, selects strategies by name. A strategy that the file does not list
+	// gets default parameters. See also [AllStrategies].
 	Strategies []string
 
-	// Variable returns the value of $NAME, nil if there are none.
+	// Variable looks up $NAME, as os.LookupEnv does. If it is nil, no variables are set.
 	Variable func(name string) (value string, ok bool)
 
-	// Open opens a trace or a profile by its name in the scenario, decompressed, and
-	// returns its name for messages; nil if there are none.
+	// Open returns the decompressed content of a trace or profile, and its name for messages. The
+	// default is [Opener] for the scenario's directory.
 	Open func(name string) (io.ReadCloser, string, error)
 
-	// Profile, unless nil, is the content of workload.profile, which is then any name
-	// and not opened. Its keys are bytes already. It takes the place of other users and
-	// of what keys are made of, but not of a trace that is replayed.
+	// Profile, if not nil, supplies encoded keys that replace the scenario's users or profile. It
+	// does not replace a replayed trace.
 	Profile *partition.KeyTable
 
-	// Files says how traces and profiles are read; its encoding and notes are those of
-	// the scenario.
+	// Files configures the input readers. Its Encoding and Note fields are ignored.
 	Files ingest.Options
 
-	// Note, unless nil, is told what the user should know at once.
+	// Note, if not nil, receives warnings.
 	Note func(string)
 }
 
-// ReadScenario reads a scenario, which is the only document of a file; name is the
-// file's, for messages. What is missing has its default afterwards. The error is a
-// [*config.Error] that names line, problem and fix, unless a file cannot be
-// read.
+// Read reads and validates a scenario and fills in defaults. The name appears in errors. Invalid
+// input yields a [*config.Error] or [config.Errors].
 func Read(r io.Reader, name string, o Options) (*Scenario, error) {
 	file, err := ReadFile(r, name)
 	if err != nil {
@@ -70,8 +64,7 @@ func Read(r io.Reader, name string, o Options) (*Scenario, error) {
 	return file.Scenario(o)
 }
 
-// A ScenarioFile is a scenario that is not decoded yet, so that several can be made
-// of it that differ in some values.
+// A File is an undecoded scenario. It can be decoded several times with different options.
 type File struct {
 	name string
 	text []byte
@@ -86,7 +79,7 @@ func ReadFile(r io.Reader, name string) (*File, error) {
 	return &File{name, text}, nil
 }
 
-// Scenario makes a scenario of the file.
+// Scenario decodes and validates the file, as [Read] does.
 func (f *File) Scenario(o Options) (*Scenario, error) {
 	return f.scenario(o, nil, false)
 }
@@ -96,8 +89,8 @@ func override(path, value, flag string) config.Edit {
 	return func(d *config.Document) error { return d.Set(path, value, flag) }
 }
 
-// scenario makes a scenario with some changes. Those of a sweep may make strategies
-// equal.
+// scenario decodes the file with additional edits. If swept is set, duplicate strategies are
+// allowed.
 func (f *File) scenario(o Options, sweepEdits []config.Edit, swept bool) (*Scenario, error) {
 	if o.Open == nil {
 		o.Open = Opener(filepath.Dir(f.name))
@@ -142,11 +135,10 @@ func (f *File) Question() string {
 	return s.Question
 }
 
-// AllStrategies stands for the names of all strategies, of those for tenants only the ones
-// that the scenario lists: which tenants are meant has no default.
+// AllStrategies selects every strategy. Tenant strategies are included only if the scenario lists
+// them, because their tenant selection has no default.
 const AllStrategies = "all"
 
-// hasStrategy reports whether a scenario has a strategy, with parameters or without.
 func hasStrategy(d *config.Document, name string) bool {
 	for _, f := range d.Root.Fields {
 		if f.Name == "strategies" {
@@ -158,7 +150,7 @@ func hasStrategy(d *config.Document, name string) bool {
 	return false
 }
 
-// selectStrategies leaves some strategies in a scenario.
+// selectStrategies applies [Options.Strategies] to the document.
 func selectStrategies(d *config.Document, names []string) error {
 	if names == nil {
 		return nil
@@ -172,20 +164,19 @@ func selectStrategies(d *config.Document, names []string) error {
 			return &config.Error{Name: "--strategy " + strings.Join(names, ","), Problem: text, Fix: fix}
 		}
 		if name == AllStrategies {
-			return problem("all strategies and others", "write --strategy "+AllStrategies)
+			return problem("all cannot be combined with other names", "use --strategy "+AllStrategies)
 		}
 		if !slices.Contains(known, name) {
 			return problem("unknown strategy "+config.Quote(name), config.Suggest(name, append(known, AllStrategies)))
 		}
 		if slices.Contains(names[:i], name) {
-			return problem(name+" is named twice", "leave one out")
+			return problem(name+" is listed twice", "remove one")
 		}
 	}
 	d.Select("strategies", names, "--strategy")
 	return nil
 }
 
-// setDefaults gives defaults to lists and choices that were left out.
 func (s *Scenario) setDefaults() {
 	if s.Strategies == nil {
 		s.Strategies = make([]strategy.Spec, 1)
@@ -203,21 +194,19 @@ func (s *Scenario) setDefaults() {
 	}
 }
 
-// inputs are what a scenario refers to.
+// inputs holds the data files that a scenario refers to.
 type inputs struct {
 	trace    *workload.Trace
 	profile  *partition.KeyTable
-	hasBytes bool // they tell sizes
+	hasBytes bool // the input includes record sizes
 	hasNull  bool // some records have no key
 }
 
-// tracePath is where a trace is named.
 const tracePath = "workload.replay.trace"
 
-// profileRE is how a profile begins, which is no trace.
+// profileRE matches the start of a profile file.
 var profileRE = regexp.MustCompile(`^\s*\{\s*"schema"\s*:\s*"keyspread/profile/`)
 
-// forwardWarnings passes the warnings of a reader on.
 func forwardWarnings(o ingest.Options, summary ingest.Summary) {
 	for _, warning := range summary.Warnings {
 		if o.Note != nil {
@@ -226,7 +215,7 @@ func forwardWarnings(o ingest.Options, summary ingest.Summary) {
 	}
 }
 
-// loadInputs reads the files that a scenario refers to.
+// loadInputs resolves the client and key encoding, and reads the trace or profile.
 func (s *Scenario) loadInputs(d *config.Document, o Options) error {
 	var err error
 	if s.Encoding, err = partition.ParseKeyEncoding(s.Topic.KeyEncoding); err != nil {
@@ -238,7 +227,7 @@ func (s *Scenario) loadInputs(d *config.Document, o Options) error {
 	}
 	s.Client = client.ForEncoding(s.Encoding)
 
-	// resolve takes the settings that the scenario leaves out from the partitions in its input.
+	// If the input records partitions, it supplies the topic settings that the scenario omits.
 	resolve := func(summary ingest.Summary, name string) *ingest.Topic {
 		var stated ingest.Settings
 		if d.At("topic.client") != nil {
@@ -277,13 +266,13 @@ func (s *Scenario) loadInputs(d *config.Document, o Options) error {
 		defer r.Close()
 		in := bufio.NewReaderSize(r, 1<<10)
 		if start, _ := in.Peek(1 << 10); path == tracePath && profileRE.Match(start) {
-			return d.ErrorAt(path, config.Quote(name)+" is a profile, which has keys and no times", "write workload.profile instead of replay, with duration and rate")
+			return d.ErrorAt(path, config.Quote(name)+" is a profile, not a trace", "replace replay with profile, duration and rate")
 		}
 		options := o.Files
 		options.Encoding, options.Note = s.Encoding, o.Note
 		switch err := use(in, shown, options); {
 		case err != nil && s.Encoding != partition.Raw:
-			return failed(err, "the key encoding is topic.keyEncoding")
+			return failed(err, "check topic.keyEncoding")
 		case err != nil:
 			return failed(err, "")
 		}

@@ -1,3 +1,7 @@
+// Package scenario reads and validates YAML descriptions of simulations.
+//
+// Use [Read] for one scenario, or [Load] and [File.Sweep] to vary its settings. [Examples] lists
+// the embedded scenarios. Package bench runs them.
 package scenario
 
 import (
@@ -14,56 +18,54 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A Scenario is an experiment: traffic, a topic, those who read it, and the
-// strategies that are compared on it. It is written in YAML, see [ReadScenario];
-// the json tags are the names of the fields there.
+// A Scenario describes a workload, a topic, its consumers and the strategies to compare. Create
+// one with [Read] or [File.Scenario]. The json tags are the YAML field names.
 type Scenario struct {
-	Name       string          `json:"name" jsonschema:"minLength=1,example=black-friday" jsonschema_description:"A short name, such as black-friday."`
-	Question   string          `json:"question,omitempty" jsonschema_description:"What the scenario answers, in one sentence."`
-	RandomSeed Seed            `json:"randomSeed,omitzero" jsonschema:"minimum=0" jsonschema_description:"Determines all that is random. Default 1."`
-	Workload   Workload        `json:"workload" jsonschema_description:"The records that are sent."`
-	Topic      TopicSpec       `json:"topic,omitempty" jsonschema_description:"The topic and the client that writes it."`
-	Consumers  Consumers       `json:"consumers" jsonschema_description:"The consumer group that reads it."`
-	Strategies []strategy.Spec `json:"strategies,omitempty" jsonschema:"minItems=1,example=key-hash" jsonschema_description:"What is compared: names, or names with parameters. Default [key-hash]."`
-	Changes    []TopicChange   `json:"changes,omitempty" jsonschema_description:"What happens to the topic and its consumer group during the run."`
-	Migrations []Migration     `json:"migrations,omitempty" jsonschema:"minItems=1,uniqueItems=true,example=at-once" jsonschema_description:"How partitions are added; each is compared. Default [at-once]."`
-	Victims    *Victims        `json:"victims,omitempty" jsonschema_description:"Who is a victim of a noisy tenant, if there are tenants."`
-	Assert     []Assertion     `json:"assert,omitempty" jsonschema_description:"Limits such as 'salted: imbalance <= 1.5', or for every row 'reorderedShare <= 0.1%'."`
+	Name       string          `json:"name" jsonschema:"minLength=1,example=black-friday" help:"Short name, such as black-friday."`
+	Question   string          `json:"question,omitempty" help:"The question that the scenario answers."`
+	RandomSeed Seed            `json:"randomSeed,omitzero" jsonschema:"minimum=0" help:"Seed for all random choices. Default 1."`
+	Workload   Workload        `json:"workload" help:"The traffic to simulate."`
+	Topic      TopicSpec       `json:"topic,omitempty" help:"The topic and its producer client."`
+	Consumers  Consumers       `json:"consumers" help:"The consumer group."`
+	Strategies []strategy.Spec `json:"strategies,omitempty" jsonschema:"minItems=1,example=key-hash" help:"Strategies to compare, with optional parameters. Default [key-hash]."`
+	Changes    []TopicChange   `json:"changes,omitempty" help:"Changes to the topic or consumer group during the run."`
+	Migrations []Migration     `json:"migrations,omitempty" jsonschema:"minItems=1,uniqueItems=true,example=at-once" help:"Methods of adding partitions to compare. Default [at-once]."`
+	Victims    *Victims        `json:"victims,omitempty" help:"How to identify tenants that a noisy tenant slows down."`
+	Assert     []Assertion     `json:"assert,omitempty" help:"Limits such as 'salted: imbalance <= 1.5'. Omit the strategy to cover all results."`
 
 	// The remaining fields are resolved when the scenario is read.
 	Client   *partition.Client     `json:"-"`
 	Encoding partition.KeyEncoding `json:"-"`
 	Limits   []Limit               `json:"-"`
-	Variants []Variant             `json:"-"` // strategies with what a sweep has set in them
+	Variants []Variant             `json:"-"`
 
 	inputs inputs
 }
 
-// A Seed determines all that is random in a run. 0 is one like any other.
+// A Seed determines all random choices in a run. Zero is a valid seed.
 type Seed uint64
 
-// IsZero is for package encoding/json, which would leave 0 out as if it was the default.
+// IsZero always returns false, so that encoding/json does not omit a seed of 0.
 func (Seed) IsZero() bool { return false }
 
-// Workload are the records of a [Scenario]; see [workload.Traffic] for the exact
-// meaning of the fields.
+// A Workload describes the traffic of a [Scenario]. See [workload.Traffic] for details.
 type Workload struct {
-	Duration  units.Duration   `json:"duration,omitempty" positive:"true" jsonschema:"example=10m" jsonschema_description:"Of the run. With replay it may be left out: as long as the trace."`
-	Rate      units.RecordRate `json:"rate,omitempty" positive:"true" jsonschema:"example=50000/s" jsonschema_description:"Of all records on average, hot keys come on top. Not with replay."`
-	Arrivals  *Arrivals        `json:"arrivals,omitempty" jsonschema_description:"How records are spread in time. Default poisson."`
-	Users     *Population      `json:"users,omitempty" jsonschema_description:"Synthetic users, user-0 the heaviest."`
-	Profile   string           `json:"profile,omitempty" jsonschema_description:"A key list or profile whose keys and shares are the users, instead of users."`
-	Replay    *ReplaySpec      `json:"replay,omitempty" jsonschema_description:"A trace whose records are sent again, instead of users."`
-	Tenants   *Population      `json:"tenants,omitempty" jsonschema_description:"Tenants of the users; the distribution is of their shares of the users."`
-	Groups    *Groups          `json:"groups,omitempty" jsonschema_description:"What users have in common besides, such as a country."`
-	Key       KeyScope         `json:"key,omitempty" jsonschema_description:"What the key of a record is. Default user."`
-	Order     OrderScope       `json:"order,omitempty" jsonschema_description:"Whose records must keep their order. Default key, but user where keys are sessions."`
-	Sessions  *Sessions        `json:"sessions,omitempty" jsonschema_description:"How long sessions last, where keys are sessions; else it has no effect."`
-	Hot       []HotKeySpec     `json:"hot,omitempty" jsonschema_description:"Keys that come and go, on top of the rate."`
-	Producers int              `json:"producers,omitempty" jsonschema:"minimum=1,maximum=1048576,example=5" jsonschema_description:"Independent producers. Default 1."`
-	Sizes     *Sizes           `json:"sizes,omitempty" jsonschema_description:"Of records, unless the trace or profile tells them."`
-	NullShare units.Share      `json:"nullShare,omitempty" jsonschema:"minimum=0,maximum=1,example=0.1" jsonschema_description:"Share of the records without a key, such as 0.1 or 10 %."`
-	Warmup    units.Duration   `json:"warmup,omitempty" jsonschema_description:"Time at the start that latency quantiles leave out."`
+	Duration  units.Duration   `json:"duration,omitempty" positive:"true" jsonschema:"example=10m" help:"Length of the run. With replay, defaults to the length of the trace."`
+	Rate      units.RecordRate `json:"rate,omitempty" positive:"true" jsonschema:"example=50000/s" help:"Mean record rate, excluding hot keys. Not allowed with replay."`
+	Arrivals  *Arrivals        `json:"arrivals,omitempty" help:"Arrival process. Default poisson."`
+	Users     *Population      `json:"users,omitempty" help:"Synthetic users; user-0 is the most active."`
+	Profile   string           `json:"profile,omitempty" help:"Key list or profile file to use instead of users."`
+	Replay    *ReplaySpec      `json:"replay,omitempty" help:"Trace to replay instead of users."`
+	Tenants   *Population      `json:"tenants,omitempty" help:"Tenants. The distribution sets each tenant's share of the users."`
+	Groups    *Groups          `json:"groups,omitempty" help:"Another grouping of users, such as country."`
+	Key       KeyScope         `json:"key,omitempty" help:"Attribute used as the record key. Default user."`
+	Order     OrderScope       `json:"order,omitempty" help:"Scope in which ordering is measured. Default key, or user with session keys."`
+	Sessions  *Sessions        `json:"sessions,omitempty" help:"Session length. Applies only to key: session."`
+	Hot       []HotKeySpec     `json:"hot,omitempty" help:"Extra traffic for individual keys."`
+	Producers int              `json:"producers,omitempty" jsonschema:"minimum=1,maximum=1048576,example=5" help:"Number of independent producers. Default 1."`
+	Sizes     *Sizes           `json:"sizes,omitempty" help:"Record sizes, if the trace or profile has none."`
+	NullShare units.Share      `json:"nullShare,omitempty" jsonschema:"minimum=0,maximum=1,example=0.1" help:"Share of records without a key."`
+	Warmup    units.Duration   `json:"warmup,omitempty" help:"Initial period to exclude from latency metrics."`
 }
 
 // Rules lists the invalid combinations of fields.
@@ -74,64 +76,65 @@ func (Workload) Rules() []config.Rule {
 	}
 }
 
-// A Population is how many of something there are, and how unequal.
+// A Population is a number of users or tenants with a popularity distribution. Each member needs
+// 30 to 80 bytes of memory.
 type Population struct {
-	Count        int          `json:"count" jsonschema:"minimum=1,maximum=20000000,example=1000"` // each takes 30 to 80 bytes of memory
-	Distribution Distribution `json:"distribution,omitempty" jsonschema_description:"uniform, zipf:S, lognormal:MU,SIGMA, pareto:A or hotset:KEYS%,RECORDS%. Default uniform."`
+	Count        int          `json:"count" jsonschema:"minimum=1,maximum=20000000,example=1000"`
+	Distribution Distribution `json:"distribution,omitempty" help:"uniform (default), zipf:S, lognormal:MU,SIGMA, pareto:A or hotset:KEYS%,RECORDS%."`
 }
 
-// Groups are a [Population] with a name.
+// Groups is a named [Population] of user groups.
 type Groups struct {
 	Count        int          `json:"count" jsonschema:"minimum=1,maximum=20000000,example=30"`
-	Distribution Distribution `json:"distribution,omitempty" jsonschema_description:"As of users."`
-	Name         string       `json:"name,omitempty" jsonschema_description:"What one is called, before its number. Default country."`
+	Distribution Distribution `json:"distribution,omitempty" help:"Distribution of users over groups. Default uniform."`
+	Name         string       `json:"name,omitempty" help:"Prefix of group names. Default country."`
 }
 
-// Sessions of a user follow each other.
+// Sessions sets the length of each user's consecutive sessions, in time or records.
 type Sessions struct {
 	Duration units.Duration `json:"duration,omitempty" positive:"true" jsonschema:"example=30m"`
 	Records  int            `json:"records,omitempty" jsonschema:"minimum=1,example=20"`
 }
 
-// A HotKeySpec is a key that comes and goes.
+// A HotKeySpec adds traffic for one key during part of the run.
 type HotKeySpec struct {
-	Key  string           `json:"key" jsonschema:"minLength=1,example=user-8831" jsonschema_description:"One of the run's keys, or a user, or another name, which is one more key."`
+	Key  string           `json:"key" jsonschema:"minLength=1,example=user-8831" help:"An existing key or user. Any other name adds a new key."`
 	Rate units.RecordRate `json:"rate" positive:"true" jsonschema:"example=5000/s"`
 	From units.Duration   `json:"from,omitempty"`
-	To   units.Duration   `json:"to,omitempty" positive:"true" jsonschema:"example=4m" jsonschema_description:"Default: the end of the run."`
+	To   units.Duration   `json:"to,omitempty" positive:"true" jsonschema:"example=4m" help:"End time. Default: the end of the run."`
 }
 
-// A ReplaySpec is a trace that is sent again.
+// A ReplaySpec selects a recorded trace as the workload.
 type ReplaySpec struct {
-	Trace  string  `json:"trace" jsonschema:"minLength=1,example=trace.csv" jsonschema_description:"A file of time,key[,tenant][,bytes], as seen from the folder of the scenario, or an embedded one such as example:flights."`
-	Speed  float64 `json:"speed,omitempty" jsonschema:"exclusiveMinimum=0,example=10" jsonschema_description:"10: ten times as fast. Default 1."`
-	Repeat bool    `json:"repeat,omitempty" jsonschema_description:"From the beginning again until the duration is over."`
+	Trace  string  `json:"trace" jsonschema:"minLength=1,example=trace.csv" help:"File of time,key[,tenant][,bytes] relative to the scenario, or example:flights."`
+	Speed  float64 `json:"speed,omitempty" jsonschema:"exclusiveMinimum=0,example=10" help:"Speed-up factor. Default 1."`
+	Repeat bool    `json:"repeat,omitempty" help:"Repeat the trace until the run ends."`
 }
 
-// A TopicSpec is the topic of a [Scenario] and the client that writes it.
+// A TopicSpec describes the topic and its producer client.
 type TopicSpec struct {
-	Partitions  []int                  `json:"partitions,omitempty" jsonschema:"minItems=1,uniqueItems=true,minimum=1,maximum=10000,example=12" jsonschema_description:"Counts that are compared. Default [12]."`
-	Client      ClientName             `json:"client,omitempty" jsonschema_description:"The preset that writes it. Default java."`
-	KeyEncoding string                 `json:"keyEncoding,omitempty" jsonschema_description:"How key texts become bytes. Default raw."`
-	Producer    *strategy.ProducerSpec `json:"producer,omitempty" jsonschema_description:"How producers batch, which places records without a key. Default: as the client does."`
+	Partitions  []int                  `json:"partitions,omitempty" jsonschema:"minItems=1,uniqueItems=true,minimum=1,maximum=10000,example=12" help:"Partition counts to compare. Default [12]."`
+	Client      ClientName             `json:"client,omitempty" help:"Producer client preset. Default java."`
+	KeyEncoding string                 `json:"keyEncoding,omitempty" help:"Key serialisation. Default raw."`
+	Producer    *strategy.ProducerSpec `json:"producer,omitempty" help:"Batching settings, which affect records without a key. Default: the client's."`
 }
 
-// Consumers are a consumer group.
+// Consumers describes a consumer group.
 type Consumers struct {
-	Members  int            `json:"members,omitempty" jsonschema:"minimum=1,example=12" jsonschema_description:"Default: as many as partitions."`
-	Threads  Threads        `json:"threads,omitempty" jsonschema_description:"Who works on one record at a time. Default per-member."`
-	Assignor Assignor       `json:"assignor,omitempty" jsonschema_description:"Which member gets which partitions. Default cooperative-sticky."`
-	Service  Service        `json:"service" jsonschema_description:"How fast records are worked off."`
-	Changes  []MemberChange `json:"changes,omitempty" jsonschema_description:"Members that slow down or stop."`
+	Members  int            `json:"members,omitempty" jsonschema:"minimum=1,example=12" help:"Group size. Default: one member per partition."`
+	Threads  Threads        `json:"threads,omitempty" help:"One processing thread per-member (default) or per-partition."`
+	Assignor Assignor       `json:"assignor,omitempty" help:"Partition assignor. Default cooperative-sticky."`
+	Service  Service        `json:"service" help:"Processing speed."`
+	Changes  []MemberChange `json:"changes,omitempty" help:"Members that slow down or stop."`
 
-	Resequencer *Resequencer `json:"resequencer,omitempty" jsonschema_description:"Restores the order of each key downstream, within limits. Default: there is none."`
+	Resequencer *Resequencer `json:"resequencer,omitempty" help:"Optional bounded buffer that restores per-key order downstream."`
 }
 
-// A Service is how long a record takes.
+// A Service describes the processing time of records.
 type Service struct {
-	Rate         *units.Rate               `json:"rate,omitempty" positive:"true" jsonschema:"example=6000/s" jsonschema_description:"Of one member (or partition) that never waits: 6000/s, or 20MB/s."`
-	Distribution ServiceDistribution       `json:"distribution,omitempty" jsonschema_description:"How service times vary. Default constant."`
-	Quantiles    Quantiles[units.Duration] `json:"quantiles,omitempty" jsonschema_description:"Service times by quantile, as in {0.5: 1ms, 0.99: 20ms, 1: 1s}, instead of the rate."`
+	Rate         *units.Rate               `json:"rate,omitempty" positive:"true" jsonschema:"example=6000/s" help:"Throughput of one thread, such as 6000/s or 20MB/s."`
+	Distribution ServiceDistribution       `json:"distribution,omitempty" help:"Distribution of processing times. Default constant."`
+	Quantiles    Quantiles[units.Duration] `json:"quantiles,omitempty" help:"Processing times to use instead of rate, such as {0.5: 1ms, 0.99: 20ms, 1: 1s}."`
 }
 
 // Rules lists the invalid combinations of fields.
@@ -142,14 +145,14 @@ func (Service) Rules() []config.Rule {
 	}
 }
 
-// A MemberChange is a member that slows down or stops.
+// A MemberChange changes the speed of one consumer or stops it.
 type MemberChange struct {
 	At             units.Duration  `json:"at"`
-	Member         int             `json:"member" jsonschema:"minimum=0,example=3" jsonschema_description:"From 0."`
-	Speed          *units.Factor   `json:"speed,omitempty" jsonschema:"exclusiveMinimum=0,example=0.5" jsonschema_description:"Of the normal one, from now on: 0.5 or 50 % is half as fast."`
-	Stop           bool            `json:"stop,omitempty" jsonschema_description:"It works on nothing until it is back."`
-	Until          *units.Duration `json:"until,omitempty" positive:"true" jsonschema:"example=2m" jsonschema_description:"When it is back, or at its normal speed. Default: never."`
-	SessionTimeout *units.Duration `json:"sessionTimeout,omitempty" jsonschema_description:"After so long the group gives its partitions to the others. Default: the group does not notice."`
+	Member         int             `json:"member" jsonschema:"minimum=0,example=3" help:"Member index, starting at 0."`
+	Speed          *units.Factor   `json:"speed,omitempty" jsonschema:"exclusiveMinimum=0,example=0.5" help:"Speed relative to normal, such as 0.5 or 50%."`
+	Stop           bool            `json:"stop,omitempty" help:"The member stops processing."`
+	Until          *units.Duration `json:"until,omitempty" positive:"true" jsonschema:"example=2m" help:"Time at which the member returns to normal. Default: never."`
+	SessionTimeout *units.Duration `json:"sessionTimeout,omitempty" help:"Delay before the group reassigns the member's partitions. Default: never."`
 }
 
 // Rules lists the invalid combinations of fields.
@@ -164,14 +167,13 @@ func (MemberChange) Rules() []config.Rule {
 	}
 }
 
-// A TopicChange adds partitions, lets members join or leave for good, or gives the
-// group another assignor. A member that leaves stops at once, and another does what it
-// was at from the beginning.
+// A TopicChange adds partitions, resizes the consumer group or changes its assignor. A departing
+// member stops immediately, and its current record is processed again.
 type TopicChange struct {
 	At         units.Duration `json:"at" positive:"true" jsonschema:"example=5m"`
-	Partitions int            `json:"partitions,omitempty" jsonschema:"minimum=1,maximum=10000,example=24" jsonschema_description:"The new count, which can only grow."`
-	Members    int            `json:"members,omitempty" jsonschema:"minimum=1,example=24" jsonschema_description:"Of the consumer group from now on: the last ones join or leave."`
-	Assignor   Assignor       `json:"assignor,omitempty" jsonschema_description:"Of the consumer group from now on."`
+	Partitions int            `json:"partitions,omitempty" jsonschema:"minimum=1,maximum=10000,example=24" help:"New partition count. It must be larger."`
+	Members    int            `json:"members,omitempty" jsonschema:"minimum=1,example=24" help:"New group size. The newest members leave first."`
+	Assignor   Assignor       `json:"assignor,omitempty" help:"New partition assignor."`
 }
 
 // Rules lists the invalid combinations of fields.
@@ -182,7 +184,6 @@ func (TopicChange) Rules() []config.Rule {
 	}
 }
 
-// defaultScenario returns what a file need not say.
 func defaultScenario() *Scenario {
 	return &Scenario{
 		RandomSeed: 1,
@@ -204,11 +205,11 @@ func Schema() json.RawMessage {
 	return text
 }
 
-// A Resequencer restores the order of each key downstream of the consumers, as far as
-// its limits let it: see package [resequence]. One of them must be given.
+// A Resequencer is a bounded buffer that restores per-key order after the consumers. At least one
+// limit must be set.
 type Resequencer struct {
-	Records int            `json:"records,omitempty" jsonschema:"minimum=1,maximum=2147483647,example=10000" jsonschema_description:"Most records that wait at once, of all keys together. Default: no limit."`
-	Wait    units.Duration `json:"wait,omitempty" positive:"true" jsonschema:"example=2s" jsonschema_description:"Longest that a record waits for an earlier one. Default: no limit."`
+	Records int            `json:"records,omitempty" jsonschema:"minimum=1,maximum=2147483647,example=10000" help:"Buffer capacity over all keys. Default: unlimited."`
+	Wait    units.Duration `json:"wait,omitempty" positive:"true" jsonschema:"example=2s" help:"Maximum wait for a missing record. Default: unlimited."`
 }
 
 // Rules lists the invalid combinations of fields.
@@ -218,16 +219,16 @@ func (Resequencer) Rules() []config.Rule {
 	}
 }
 
-// Victims says who is a victim of a noisy tenant: a tenant whose latency p99 is much
-// longer than in the same run without the noisy one.
+// Victims configures noisy-neighbour analysis. A victim is a tenant whose p99 latency is much
+// higher than in the same run without the noisy tenant.
 type Victims struct {
 	Of    []string `json:"of,omitempty" jsonschema:"minItems=1,maxItems=10,uniqueItems=true,example=tenant-0" jsonschema_description:"Noisy tenants, up to 10: the traffic is played once more without each. Default: the one with the highest rate at any time."`
-	Above float64  `json:"above,omitempty" jsonschema:"minimum=1,example=2" jsonschema_description:"How many times as long the p99 of a victim is. Default 2."`
+	Above float64  `json:"above,omitempty" jsonschema:"minimum=1,example=2" help:"Factor by which a victim's p99 latency increases. Default 2."`
 }
 
-// defaultVictimsAbove is Victims.Above where it is not given.
 const defaultVictimsAbove = 2
 
+// VictimThreshold returns victims.above or its default.
 func (s *Scenario) VictimThreshold() float64 {
 	if s.Victims == nil || s.Victims.Above == 0 {
 		return defaultVictimsAbove
@@ -235,18 +236,18 @@ func (s *Scenario) VictimThreshold() float64 {
 	return s.Victims.Above
 }
 
-// Texts that are one of several names.
+// Enumerated string fields.
 type (
-	KeyScope            string // what a key is of
-	OrderScope          string // whose order matters
-	Threads             string // who works on one record at a time
-	Assignor            string // which member gets which partitions
-	Migration           string // how partitions are added, see sim.Migration
-	ServiceDistribution string // how service times vary
-	ClientName          string // a preset of package partition
+	KeyScope            string // attribute used as the record key
+	OrderScope          string // scope in which ordering is measured
+	Threads             string // consumer threading model
+	Assignor            string // partition assignor
+	Migration           string // method of adding partitions
+	ServiceDistribution string // distribution of processing times
+	ClientName          string // a name accepted by partition.Lookup
 )
 
-// Names implement config.Enum.
+// Names implements config.Enum.
 func (KeyScope) Names() []string {
 	return []string{string(workload.ByUser), string(workload.BySession), string(workload.ByTenant), string(workload.ByTenantUser), string(workload.ByGroup)}
 }
@@ -260,7 +261,7 @@ func (Migration) Names() []string {
 }
 func (ServiceDistribution) Names() []string { return []string{"constant", "exponential"} }
 
-// JSONSchema lists the presets, and the custom mappings with their parameters.
+// JSONSchema accepts client presets and custom mappings.
 func (ClientName) JSONSchema() *jsonschema.Schema {
 	var names []string
 	for _, c := range partition.Clients() {

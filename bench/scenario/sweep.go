@@ -11,23 +11,22 @@ import (
 	"github.com/keyspread/keyspread/bench/config"
 )
 
-// A Sweep are values that one parameter takes in turn: a parameter of strategies,
-// such as salts, or any value of a scenario by its path, such as
-// workload.users.distribution.
+// A Sweep lists values to compare for one setting. Path is a strategy parameter, such as salts, or
+// a scenario path, such as workload.users.distribution.
 type Sweep struct {
 	Path   string
 	Values []string // YAML
 }
 
-// ParseSweep reads a sweep such as salts=1,2,4,8. Commas within brackets or quotes
-// belong to a value, as do those between the parameters of a distribution. A range such as 1..8 or zipf:0.1..2.0 is every number in it, in
-// steps of the last place that is written.
+// ParseSweep parses a sweep such as salts=1,2,4,8. Commas inside brackets, quotes or a
+// distribution's parameters do not separate values. A range such as 1..8 or zipf:0.1..2.0 expands
+// in steps of its last decimal place.
 func ParseSweep(text string) (Sweep, error) {
-	const fix = "write for example salts=1,2,4,8 or workload.users.distribution=zipf:0.8,zipf:1.2"
+	const fix = "use a form such as salts=1,2,4,8"
 	path, list, found := strings.Cut(text, "=")
 	path = strings.TrimSpace(path)
 	if !found || path == "" {
-		return Sweep{}, config.Problemf(fix, "%s names no parameter with values", config.Quote(text))
+		return Sweep{}, config.Problemf(fix, "%s is not NAME=VALUES", config.Quote(text))
 	}
 	s := Sweep{Path: path}
 	for _, v := range joinDistributions(splitValues(list)) {
@@ -39,20 +38,20 @@ func ParseSweep(text string) (Sweep, error) {
 	}
 	for i, v := range s.Values {
 		if v == "" {
-			return Sweep{}, config.Problemf(fix, "a value of %s is empty", config.Quote(text))
+			return Sweep{}, config.Problemf(fix, "%s has an empty value", config.Quote(text))
 		}
 		if slices.Contains(s.Values[:i], v) {
-			return Sweep{}, config.Problemf("leave one out", "%s has %s twice", config.Quote(text), v)
+			return Sweep{}, config.Problemf("remove one", "%s has %s twice", config.Quote(text), v)
 		}
 	}
 	return s, nil
 }
 
-// rangeRE is a range of numbers within a value, with the places behind their points.
+// rangeRE captures the prefix, the start and its decimals, the end and its decimals, and the
+// suffix.
 var rangeRE = regexp.MustCompile(`^(.*?)([0-9]{1,9}(?:\.([0-9]{1,6}))?)\.\.([0-9]{1,9}(?:\.([0-9]{1,6}))?)([^0-9.]*)$`)
 
-// expandRange returns the values that a range stands for, or the value itself if it
-// has none.
+// expandRange lists the values in a range. It returns any other value unchanged.
 func expandRange(value string) ([]string, error) {
 	m := rangeRE.FindStringSubmatch(value)
 	if m == nil {
@@ -61,15 +60,15 @@ func expandRange(value string) ([]string, error) {
 	places := max(len(m[3]), len(m[5]))
 	unit := math.Pow10(places)
 	whole := func(number string) int {
-		x, _ := strconv.ParseFloat(number, 64) // the form allows no other
+		x, _ := strconv.ParseFloat(number, 64)
 		return int(math.Round(x * unit))
 	}
 	from, to := whole(m[2]), whole(m[4])
 	switch {
 	case to < from:
-		return nil, config.Problemf("write "+m[1]+m[4]+".."+m[2]+m[6], "%s runs backwards", config.Quote(value))
+		return nil, config.Problemf("use "+m[1]+m[4]+".."+m[2]+m[6], "%s is a descending range", config.Quote(value))
 	case to-from >= maxSweep:
-		return nil, config.Problemf("sweep fewer values", "%s stands for more than %d", config.Quote(value), maxSweep)
+		return nil, config.Problemf("sweep fewer values", "%s has more than %d values", config.Quote(value), maxSweep)
 	}
 	var list []string
 	for i := from; i <= to; i++ {
@@ -102,13 +101,13 @@ func splitValues(list string) []string {
 	return append(values, strings.TrimSpace(list[start:]))
 }
 
-// A law is a distribution such as lognormal:0 whose further parameters are numbers.
+// These match the two halves of a distribution such as lognormal:0,1 after splitting at commas.
 var (
 	distributionRE = regexp.MustCompile(`^[a-z]+ *:`)
 	parameterRE    = regexp.MustCompile(`^[-+]?[0-9.]+ *%?$`)
 )
 
-// joinDistributions gives a distribution the parameters that were split from it.
+// joinDistributions rejoins distributions that splitValues split at their own commas.
 func joinDistributions(split []string) (values []string) {
 	for _, v := range split {
 		if last := len(values) - 1; last >= 0 && distributionRE.MatchString(values[last]) && parameterRE.MatchString(v) {
@@ -120,14 +119,12 @@ func joinDistributions(split []string) (values []string) {
 	return values
 }
 
-// maxSweep is how many rows sweeps make at most.
+// maxSweep limits the number of results in a sweep.
 const maxSweep = 1000
 
-// Sweep makes scenarios of the file for every combination of values: one for each
-// of those outside of strategies, since they change the traffic, in which each
-// strategy stands once for each combination of its own parameters; of rows that the
-// values make equal there is one. Without sweeps
-// it is the scenario itself.
+// Sweep expands the file for every combination of swept values. Each combination of scenario paths
+// gives a separate scenario. Strategy parameters give variants within each scenario, which share
+// its traffic. Without sweeps, the result is one scenario.
 func (f *File) Sweep(o Options, sweeps []Sweep) ([]*Scenario, error) {
 	plain, err := f.scenario(o, nil, len(sweeps) > 0)
 	if err != nil {
@@ -137,19 +134,19 @@ func (f *File) Sweep(o Options, sweeps []Sweep) ([]*Scenario, error) {
 		return []*Scenario{plain}, nil
 	}
 	note := o.Note
-	o.Note = nil // it was told all that there is
+	o.Note = nil // Do not repeat warnings for each combination.
 	var outside, within []Sweep
 	for i, s := range sweeps {
 		if slices.ContainsFunc(sweeps[:i], func(other Sweep) bool { return other.Path == s.Path }) {
-			return nil, &config.Error{Name: "--sweep " + s.Path, Problem: "given twice", Fix: "give all values at once"}
+			return nil, &config.Error{Name: "--sweep " + s.Path, Problem: "is listed twice", Fix: "list all values in one flag"}
 		}
-		if strings.ContainsAny(s.Path, ".[") || s.Path == "randomSeed" { // the only value without a dot in its path that strategies do not have
+		if strings.ContainsAny(s.Path, ".[") || s.Path == "randomSeed" { // a scenario path
 			outside = append(outside, s)
 			continue
 		}
 		if names := plain.parameterNames(); !slices.Contains(names, s.Path) {
-			return nil, &config.Error{Name: "--sweep " + s.Path, Problem: "no strategy of the scenario has such a parameter",
-				Fix: config.Suggest(s.Path, names) + "; other values are named by their path, such as workload.rate"}
+			return nil, &config.Error{Name: "--sweep " + s.Path, Problem: "no strategy in the scenario has this parameter",
+				Fix: config.Suggest(s.Path, names) + " (other settings need a path, such as workload.rate)"}
 		}
 		within = append(within, s)
 	}
@@ -183,7 +180,7 @@ func (f *File) Sweep(o Options, sweeps []Sweep) ([]*Scenario, error) {
 				}
 			}
 		}
-		s.setVariants(variants) // a sweep replaces values, and may make rows equal
+		s.setVariants(variants)
 		for i := range matched {
 			matched[i] = matched[i] || i >= len(s.Limits) || slices.ContainsFunc(s.Variants, s.Limits[i].AppliesTo)
 		}
@@ -191,18 +188,17 @@ func (f *File) Sweep(o Options, sweeps []Sweep) ([]*Scenario, error) {
 	}
 	for i, is := range matched {
 		if !is && note != nil {
-			note("not checked, since the sweep has no such row: " + plain.Limits[i].Text)
+			note("assertion matches no result of the sweep: " + plain.Limits[i].Text)
 		}
 	}
 	return scs, nil
 }
 
 func tooManyRows() error {
-	return &config.Error{Name: "--sweep", Problem: fmt.Sprintf("more than %d rows", maxSweep), Fix: "sweep fewer values"}
+	return &config.Error{Name: "--sweep", Problem: fmt.Sprintf("more than %d results", maxSweep), Fix: "sweep fewer values"}
 }
 
-// product returns how many combinations sweeps have; beyond maxSweep any larger
-// number stands for it.
+// product counts the combinations. It stops above maxSweep to avoid overflow.
 func product(sweeps []Sweep) int {
 	n := 1
 	for _, s := range sweeps {
@@ -213,7 +209,7 @@ func product(sweeps []Sweep) int {
 	return n
 }
 
-// sweepEdits returns what settings change in a file, with their paths below prefix.
+// sweepEdits converts settings to edits and prepends prefix to each path.
 func sweepEdits(settings []Setting, prefix string) (list []config.Edit) {
 	for _, s := range settings {
 		list = append(list, override(prefix+s.Path, s.Value, "--sweep "+s.Path+"="+s.Value))
@@ -221,8 +217,7 @@ func sweepEdits(settings []Setting, prefix string) (list []config.Edit) {
 	return list
 }
 
-// combinations returns every combination of a value of each sweep, the last varying
-// fastest; without sweeps there is one, of nothing.
+// combinations returns the Cartesian product of the sweeps. The last sweep varies fastest.
 func combinations(sweeps []Sweep) [][]Setting {
 	all := [][]Setting{nil}
 	for _, s := range sweeps {
@@ -237,7 +232,7 @@ func combinations(sweeps []Sweep) [][]Setting {
 	return all
 }
 
-// parameterNames returns the parameters that strategies of the scenario have.
+// parameterNames returns the sorted parameter names of all strategies in the scenario.
 func (s *Scenario) parameterNames() (names []string) {
 	for _, strat := range s.Strategies {
 		names = append(names, config.Fields(strat.Value)...)
@@ -246,12 +241,12 @@ func (s *Scenario) parameterNames() (names []string) {
 	return slices.Compact(names)
 }
 
-// Private reports whether the value may hold names of keys: it is none of a number,
-// with or without a unit, and none of a field whose values are words of ours.
+// Private reports whether the value could contain key names and must be redacted. Numbers and
+// enumerated values are public, except in fields that hold keys.
 func (s Setting) Private() bool {
 	field := s.Path[strings.LastIndex(s.Path, ".")+1:]
 	switch {
-	case slices.Contains(enumFields, field) || s.Path == "workload.key": // which says what the key is
+	case slices.Contains(enumFields, field) || s.Path == "workload.key": // an enumeration, not a key
 		return false
 	case strings.HasPrefix(field, "key"):
 		return true
@@ -259,11 +254,10 @@ func (s Setting) Private() bool {
 	return !numericRE.MatchString(s.Value)
 }
 
-// numericRE is a number with a unit or a list of numbers, such as 5000/s, 80 % or
-// [12, 24].
+// numericRE matches booleans, numbers with units and lists of numbers, such as 5000/s or [12, 24].
 var numericRE = regexp.MustCompile(`^[\[{]?(true|false|[-+]?[0-9.]+([eE][-+]?[0-9]+)?\s*[a-zA-Z%]{0,3}(/[a-z]{1,2})?)(,\s*[0-9.]+)*[\]}]?$`)
 
-// enumFields take words that the grammar of scenarios defines.
+// enumFields lists the fields that accept only predefined names.
 var enumFields = []string{
 	"arrivals", "assignor", "choose", "client", "distribution", "keyEncoding", "order", "over", "place", "threads",
 }

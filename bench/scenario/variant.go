@@ -10,8 +10,8 @@ import (
 	"github.com/keyspread/keyspread/bench/strategy"
 )
 
-// setVariants takes the rows of a scenario, each once for each migration, and gives them
-// labels that tell them apart.
+// setVariants combines each strategy with each migration, removes duplicates and makes the labels
+// unique.
 func (s *Scenario) setVariants(variants []Variant) {
 	migrations := s.Migrations
 	if len(migrations) == 0 {
@@ -32,17 +32,15 @@ func (s *Scenario) setVariants(variants []Variant) {
 		r := &s.Variants[i]
 		r.distinguishing = r.Differences(strategies)
 		label := r.FullLabel()
-		if count[label]++; count[label] > 1 { // they differ in lists, whose names labels leave out
+		if count[label]++; count[label] > 1 { // They differ only in list items, which labels omit.
 			r.ordinal = count[label]
 		}
 	}
 }
 
-// AddStrategy compares one more strategy, which need not be one of this package, on
-// the traffic of the scenario. Its name must not be that of another of the scenario
-// or of this package. Its parameters, if it is a struct or points to one, are shown
-// by their json tags. A saved result holds them, but its scenario can be read again
-// only without the strategy.
+// AddStrategy adds a custom strategy to the comparison. Its name must be unique, and its JSON
+// fields appear as parameters in results. The scenario in a saved result then cannot be run again
+// as it is.
 func (s *Scenario) AddStrategy(name string, strat strategy.Strategy) error {
 	known := strategy.All().Names()
 	for _, r := range s.Variants {
@@ -52,7 +50,7 @@ func (s *Scenario) AddStrategy(name string, strat strategy.Strategy) error {
 	case name == "" || strat == nil:
 		return fmt.Errorf("scenario %s: a strategy needs a name and a value", s.Name)
 	case slices.Contains(known, name):
-		return fmt.Errorf("scenario %s: there is a strategy %s already: choose another name", s.Name, config.Quote(name))
+		return fmt.Errorf("scenario %s: strategy %s already exists; choose another name", s.Name, config.Quote(name))
 	}
 	if _, err := json.Marshal(strat); err != nil {
 		return fmt.Errorf("scenario %s: strategy %s: %w", s.Name, config.Quote(name), err)
@@ -63,23 +61,24 @@ func (s *Scenario) AddStrategy(name string, strat strategy.Strategy) error {
 	return nil
 }
 
-// A Variant is a strategy with what a sweep has set in it and a way to more partitions.
+// A Variant is a strategy combined with a migration method and swept values. Each variant gives
+// one result per partition count.
 type Variant struct {
 	strategy.Spec
-	Migration      Migration // empty unless several are compared
+	Migration      Migration // empty if the scenario lists no migrations
 	parameterSweep []Setting
-	scenarioSweep  []Setting // set elsewhere in the scenario
-	distinguishing []string  // parameters in which it differs from other rows of the strategy
-	ordinal        int       // its number among rows that labels cannot tell apart; 0: there are none, or the first
+	scenarioSweep  []Setting // swept values outside the strategy
+	distinguishing []string  // parameters that differ between variants of the strategy
+	ordinal        int       // 2, 3, … if an earlier variant has the same label
 }
 
-// A Setting is a parameter that a sweep has set.
+// A Setting is one value of a [Sweep].
 type Setting struct {
 	Path  string `json:"path"`
 	Value string `json:"value"`
 }
 
-// FullLabel names the row.
+// FullLabel returns a label that is unique within a sweep.
 func (r Variant) FullLabel() string {
 	named := slices.Clone(r.distinguishing)
 	for _, s := range r.parameterSweep {
@@ -98,12 +97,13 @@ func (r Variant) FullLabel() string {
 	return label
 }
 
-// shortPath returns the last two names of a path.
+// shortPath returns the last two elements of a path.
 func shortPath(path string) string {
 	names := strings.Split(path, ".")
 	return strings.Join(names[max(0, len(names)-2):], ".")
 }
 
+// Settings returns all swept values of the variant.
 func (r Variant) Settings() []Setting {
 	return append(append([]Setting(nil), r.scenarioSweep...), r.parameterSweep...)
 }

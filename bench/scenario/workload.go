@@ -17,8 +17,7 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// traffic returns the parameters of the stream. The error is a law that cannot be
-// read, with its path.
+// traffic converts the workload section. On error it also returns the path of the invalid field.
 func (s *Scenario) traffic() (workload.Traffic, string, error) {
 	w := s.Workload
 	t := workload.Traffic{
@@ -32,7 +31,7 @@ func (s *Scenario) traffic() (workload.Traffic, string, error) {
 	if w.Sizes != nil {
 		t.Sizes = w.Sizes.Value.sizes()
 	}
-	if w.Sessions != nil && t.Key == workload.BySession { // so that another key can be tried by changing one field
+	if w.Sessions != nil && t.Key == workload.BySession { // Ignored otherwise, so --set can change the key.
 		t.Sessions = workload.Sessions{Duration: time.Duration(w.Sessions.Duration), Records: w.Sessions.Records}
 	}
 	if r := w.Replay; r != nil {
@@ -69,8 +68,8 @@ func (s *Scenario) traffic() (workload.Traffic, string, error) {
 	return t, "", nil
 }
 
-// hotKey returns the key of a name in the table of the stream: keys that were read
-// from a file are bytes, others are texts that are encoded later.
+// hotKey converts a key name to the form that the stream uses. Keys from files are already
+// encoded, while synthetic keys are encoded later.
 func (s *Scenario) hotKey(name string) (string, error) {
 	if !s.keysEncoded() {
 		return name, nil
@@ -79,7 +78,7 @@ func (s *Scenario) hotKey(name string) (string, error) {
 	return string(key), err
 }
 
-// keysEncoded reports whether the keys of the stream are encoded already.
+// keysEncoded reports whether the stream's keys are already serialised.
 func (s *Scenario) keysEncoded() bool { return s.inputs.trace != nil || s.inputs.profile != nil }
 
 func (g *Groups) population() *Population {
@@ -89,7 +88,7 @@ func (g *Groups) population() *Population {
 	return &Population{g.Count, g.Distribution}
 }
 
-// duration returns how long the run lasts, 0 if the traffic cannot be made.
+// duration returns the length of the run, or 0 if the workload is invalid.
 func (s *Scenario) duration() units.Duration {
 	if s.Workload.Duration > 0 || s.inputs.trace == nil {
 		return s.Workload.Duration
@@ -101,10 +100,11 @@ func (s *Scenario) duration() units.Duration {
 	return units.Duration(t.Length())
 }
 
+// HasSizes reports whether the records have sizes.
 func (s *Scenario) HasSizes() bool { return s.Workload.Sizes != nil || s.inputs.hasBytes }
 
-// useProfile makes the keys of a profile those of the records, whoever the users were,
-// unless they come from a trace.
+// useProfile replaces the synthetic population with [Options.Profile]. Replayed traces are
+// unaffected.
 func (s *Scenario) useProfile() {
 	if w := &s.Workload; w.Replay == nil {
 		w.Users, w.Tenants, w.Groups, w.Sessions = nil, nil, nil, nil
@@ -130,7 +130,7 @@ func (s *Scenario) EncodeKeys(keys *partition.KeyTable) (*partition.KeyTable, er
 	return keys, nil
 }
 
-// Arrivals is how records are spread in time.
+// Arrivals selects the arrival process.
 type Arrivals struct {
 	config.Selected[arrivalsOption]
 }
@@ -158,14 +158,14 @@ type (
 	poissonArrivals  struct{}
 	constantArrivals struct{}
 	burstArrivals    struct {
-		OnShare     units.Share    `json:"onShare,omitempty" jsonschema:"exclusiveMinimum=0,maximum=1,example=0.2" jsonschema_description:"Share of the time. Default 0.2."`
-		Period      units.Duration `json:"period,omitempty" positive:"true" jsonschema:"example=10s" jsonschema_description:"Of a burst and the pause after it. Default 10s."`
-		Exponential bool           `json:"exponential,omitempty" jsonschema_description:"Lengths are random."`
+		OnShare     units.Share    `json:"onShare,omitempty" jsonschema:"exclusiveMinimum=0,maximum=1,example=0.2" help:"Share of the time spent in bursts. Default 20%."`
+		Period      units.Duration `json:"period,omitempty" positive:"true" jsonschema:"example=10s" help:"Length of one burst and its pause. Default 10s."`
+		Exponential bool           `json:"exponential,omitempty" help:"Draw burst and pause lengths from exponential distributions."`
 	}
 	diurnalArrivals struct {
-		Amplitude units.Share    `json:"amplitude,omitempty" jsonschema:"exclusiveMinimum=0,maximum=1,example=0.6" jsonschema_description:"0.6, the default: from 0.4 to 1.6 times the rate."`
-		Day       units.Duration `json:"day,omitempty" positive:"true" jsonschema:"example=24h" jsonschema_description:"Default 24h."`
-		Start     units.Duration `json:"start,omitempty" jsonschema_description:"When the run begins, after the rise through the mean."`
+		Amplitude units.Share    `json:"amplitude,omitempty" jsonschema:"exclusiveMinimum=0,maximum=1,example=0.6" help:"Relative swing. The default, 0.6, gives 0.4 to 1.6 times the mean rate."`
+		Day       units.Duration `json:"day,omitempty" positive:"true" jsonschema:"example=24h" help:"Length of one cycle. Default 24h."`
+		Start     units.Duration `json:"start,omitempty" help:"Offset into the cycle. At 0, the rate is at its mean and rising."`
 	}
 )
 
@@ -178,7 +178,7 @@ func (a *diurnalArrivals) arrivals() workload.Arrivals {
 	return workload.Diurnal{Amplitude: float64(a.Amplitude), Day: time.Duration(a.Day), Start: time.Duration(a.Start)}
 }
 
-// Sizes is how large records are.
+// Sizes selects the distribution of record sizes.
 type Sizes struct{ config.Selected[sizesOption] }
 
 type sizesOption interface{ sizes() workload.Sizes }
@@ -206,7 +206,7 @@ type (
 	}
 	logNormalSizes struct {
 		Median units.Size `json:"median" positive:"true" jsonschema:"example=800B"`
-		Sigma  float64    `json:"sigma" jsonschema:"minimum=0,example=1" jsonschema_description:"Of the natural logarithm."`
+		Sigma  float64    `json:"sigma" jsonschema:"minimum=0,example=1" help:"Standard deviation of the natural logarithm of the size."`
 		Max    units.Size `json:"max,omitempty" positive:"true" jsonschema:"example=1MB"`
 	}
 	sizeQuantiles struct{ Quantiles[units.Size] }
@@ -234,12 +234,12 @@ func (fixedSize) JSONSchema() *jsonschema.Schema {
 // Check implements config.Checker.
 func (l *logNormalSizes) Check() (string, *config.Problem) {
 	if l.Max > 0 && l.Max < l.Median {
-		return "max", config.Problemf("write the larger number as max", "%s is below the median, %s", l.Max, l.Median)
+		return "max", config.Problemf("use a larger max", "%s is below the median, %s", l.Max, l.Median)
 	}
 	return "", nil
 }
 
-// A Distribution is the text of a distribution.
+// A Distribution is a popularity distribution in text form, such as "zipf:1.05".
 type Distribution string
 
 // UnmarshalText implements encoding.TextUnmarshaler.

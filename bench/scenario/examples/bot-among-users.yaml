@@ -1,7 +1,7 @@
-# One bot sends a fifth of all records for half of the run. Its partition cannot
-# keep up, and the users who share it wait behind the bot.
+# A bot sends a fifth of all records for half of the run. Its partition falls behind,
+# which delays every user on that partition.
 name: bot-among-users
-question: One user is a bot for a while. What do salting and isolation gain, and what do they cost?
+question: One user suddenly becomes a hot key. What do salting and isolation gain and cost?
 randomSeed: 42
 workload:
   duration: 1m

@@ -1,8 +1,8 @@
-# One of six consumers hangs for 40 s. After ten the group notices and gives its
-# partitions to the others, which have room for them, but not much. With static
-# membership (leave out sessionTimeout) two partitions would wait for the whole time.
+# One of six consumers hangs for 40 s. After 10 s the group reassigns its partitions to
+# the others, which have little spare capacity. Remove sessionTimeout to simulate static
+# membership, where two partitions wait for the full 40 s.
 name: consumer-restart
-question: A consumer hangs and the group rebalances. How much lag is there, and when is it gone?
+question: A consumer hangs and the group rebalances. How much lag builds up, and for how long?
 randomSeed: 42
 workload:
   duration: 2m

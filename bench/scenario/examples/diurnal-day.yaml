@@ -1,10 +1,9 @@
-# A whole day with an evening peak of 1.7 times the mean. The group carries the mean
-# with ease and the peak hardly: partitions that are a little heavier than others
-# fall behind for hours. At noon the topic grows from 12 to 18 partitions, which
-# moves keys and, where records wait, loses their order. Without that, as with
-# --set changes=[], the longest lag of key hashing lasts three hours more.
+# Traffic peaks at 1.7 times the mean in the evening, and the busier partitions lag for
+# hours. At noon the topic grows from 12 to 18 partitions, which moves keys and can
+# reorder pending records. With --set changes=[], the longest lag episode under key
+# hashing lasts three hours longer.
 name: diurnal-day
-question: The peak of the day exceeds what the heaviest partition can do. How long does lag last in a topic that grows at noon?
+question: The daily peak overloads a partition. How long does lag last if the topic grows at noon?
 randomSeed: 42
 workload:
   duration: 1d

@@ -1,8 +1,7 @@
-# Records come in bursts at five times the mean rate, and for two seconds three
-# resellers buy by program. Means look harmless: what counts is the lag at the end
-# of each burst and how long it takes to drain.
+# Bursts reach five times the mean rate, and three reseller bots are active for two
+# seconds. Averages look harmless, so compare the peak lag and drain time.
 name: flash-sale
-question: Traffic comes in bursts and three keys are hot at once. Does the lag drain between bursts?
+question: Traffic is bursty and three keys are hot at once. Does lag drain between bursts?
 randomSeed: 42
 workload:
   duration: 1m

@@ -1,7 +1,7 @@
-# A day and a half of US flights in a minute and a half: real times and real keys,
-# the route. Nights are quiet, mornings are not, and no route is hot by itself.
+# Replays 36 hours of US flights in 90 seconds, keyed by route. Nights are quiet and
+# mornings are busy, but no single route is hot.
 name: flights-replay
-question: How do real, unevenly used keys spread, with the times at which they really came?
+question: How well do real, skewed keys spread with their real arrival times?
 randomSeed: 42
 workload:
   replay: {trace: "example:flights", speed: 1440}

@@ -1,8 +1,8 @@
-# The topic grows from 12 to 24 partitions while consumers lag behind. Half of the
-# keys move. If producers go on at once their new records are worked off before those
-# that wait in the old partition; to keep the order somebody has to wait.
+# The topic grows from 12 to 24 partitions while consumers lag, and half of the keys
+# move. Their new records can overtake the ones on the old partition, unless producers
+# or consumers wait.
 name: growing-topic
-question: Partitions are added under load. What does each way to do it cost in order, pauses and lag?
+question: Partitions are added under load. What does each method cost in ordering, pauses and lag?
 randomSeed: 42
 workload:
   duration: 1m

@@ -1,9 +1,9 @@
-# user-8831 of tenant-1 sends a quarter of all records for a while. Its partition has
-# users of every tenant, and all 99 others have a p99 of many seconds. With partitions
-# of its own tenant-1 keeps that to itself; with the hot key split over them nobody
-# waits, and that user's records lose their order.
+# For 15 s, user-8831 of tenant-1 adds 25% to the traffic. Every tenant has users on its
+# partition, so all 99 others see a p99 latency of many seconds. Dedicated partitions
+# confine the delay to tenant-1. Salting removes the delay but reorders the hot user's
+# records.
 name: hot-user
-question: One user of one tenant is hot. Who pays for it, the tenant or everybody?
+question: One tenant has a hot user. Does it delay that tenant or everyone?
 randomSeed: 42
 workload:
   duration: 40s

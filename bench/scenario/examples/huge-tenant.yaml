@@ -1,8 +1,7 @@
-# The topic as a whole has room for everybody. A shard of 3 of the 24 partitions has
-# none for the largest tenant, and whoever shares one of these waits for it: with
-# shards of 3 about one tenant in three, with larger ones nearly all. Shuffle sharding
-# contains tenants that are smaller than their shard. This one is better left on all
-# partitions, or given a third of them; else consumers must take turns between tenants.
+# The topic has enough total capacity, but the largest tenant overloads a shard of 3
+# partitions. This delays about a third of the other tenants, or nearly all with larger
+# shards. Shuffle sharding contains only tenants that fit their shard. Key hashing,
+# dedicated partitions and fair queuing all work here.
 name: huge-tenant
 question: Does shuffle sharding contain a tenant that is larger than its shard?
 randomSeed: 42

@@ -1,10 +1,9 @@
-# The key is the tenant, so that each has one partition. Three of 1,003 have more than
-# a consumer can do, and the small ones that the client's hash puts beside them wait
-# behind them: one in eight, by chance. Partitions of their own free the small ones, but
-# not the large ones, which are on one partition still. They need several, which costs
-# the order of their records.
+# Records are keyed by tenant. Three of 1,003 tenants each exceed one consumer's
+# throughput and delay the eighth of small tenants that share their partitions.
+# Dedicated partitions protect the small tenants. The large ones also need salting,
+# which reorders their records.
 name: many-tenants
-question: Three large tenants and 1,000 small ones share a topic. Who waits behind whom?
+question: Three large tenants and 1,000 small ones share a topic. Which tenants are delayed?
 randomSeed: 42
 workload:
   duration: 30s

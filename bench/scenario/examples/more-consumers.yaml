@@ -1,8 +1,7 @@
-# Four consumers are too few for the traffic, and records pile up until more join. No
-# more than the topic has partitions help: compare 8, 12 and 24 with
-#   --sweep changes[0].members=8,12,24
+# Four consumers cannot keep up, so lag grows until more join. Consumers beyond the
+# partition count stay idle. Try --sweep changes[0].members=8,12,24.
 name: more-consumers
-question: A group lags behind. How soon do more consumers catch up?
+question: A consumer group is lagging. How quickly do extra consumers catch up?
 randomSeed: 42
 workload:
   duration: 1m

@@ -1,10 +1,8 @@
-# A hundred tenants share a topic, and one of them sends two thirds of the records:
-# more than is left for it. Since its users are on every partition, so is the queue
-# behind it, and all 99 others wait for seconds. Each remedy makes it wait for itself
-# alone: a quota at its producers, consumers that take turns between tenants, or
-# partitions of its own, which are idle when it is.
+# One of 100 tenants sends two thirds of the records and overloads the topic. It has
+# users on every partition, so all other tenants wait for seconds. A producer quota,
+# fair queuing or dedicated partitions each confine the delay to that tenant.
 name: noisy-neighbour
-question: One tenant sends more than the consumers can do. Who waits, and what does each remedy cost?
+question: One tenant overloads the consumers. Who is delayed, and what does each fix cost?
 randomSeed: 42
 workload:
   duration: 30s

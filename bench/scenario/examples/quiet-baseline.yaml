@@ -1,8 +1,8 @@
-# A million users of similar weight, consumers at two thirds of their capacity.
-# Key hashing is fair by itself here: every other strategy pays with order for an
-# evenness that nobody needs.
+# The topic has 200,000 similar users, and consumers run at two thirds of their
+# capacity. Key hashing is already balanced. The other strategies give up ordering for
+# little benefit.
 name: quiet-baseline
-question: Is plain key hashing good enough when nobody is hot?
+question: Is plain key hashing good enough without hot keys?
 randomSeed: 42
 workload:
   duration: 30s

@@ -1,10 +1,8 @@
-# tenant-1 is large in the morning and tenant-2 in the evening. Last month only
-# tenant-1 was, and it was given a partition of its own. That is idle for most of the
-# day, and in the evening others wait behind tenant-2 as before: a fixed assignment
-# does not follow the traffic. A quota for everybody does, since it need not know who
-# is large; whoever is waits at the producer.
+# Tenant-1 is busy in the morning and tenant-2 in the evening. A partition dedicated to
+# tenant-1 is idle for most of the day and does not help in the evening. A quota works
+# for whichever tenant is busy.
 name: shifting-tenants
-question: Tenants are large at different times of the day. What is a partition worth that one of them was given?
+question: Tenants peak at different times of day. Does a dedicated partition help?
 randomSeed: 42
 workload:
   duration: 1d

@@ -1,9 +1,8 @@
-# The key is the tenant, because order per tenant was wanted, and one of 100
-# tenants has a third of the users. More partitions or more consumers change
-# nothing: the tenant stays on one. Try --set workload.key=tenant+user, which keeps
-# the order of each user, and --partitions 12,24,48.
+# Records are keyed by tenant, and one of 100 tenants has a third of the users. It stays
+# on one partition however many are added: try --partitions 12,24,48. With --set
+# workload.key=tenant+user, it spreads out and keeps per-user order.
 name: vip-tenant
-question: One tenant is larger than a consumer. Which strategy carries it, and who pays?
+question: One tenant exceeds a consumer's throughput. Which strategy handles it, and at what cost?
 randomSeed: 42
 workload:
   duration: 40s
@@ -17,5 +16,5 @@ strategies:
   - key-hash
   - isolated: {top: 1, topic: vip, partitions: 4, members: 4}
   - isolated: {top: 1, topic: vip, partitions: 4, members: 4, salts: 16}
-  - salted: {above: 5 %, salts: 8, place: placed}
+  - salted: {above: 5%, salts: 8, place: placed}
   - two-choices

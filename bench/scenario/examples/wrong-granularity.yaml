@@ -1,9 +1,8 @@
-# Order is wanted per user, and the key is the session, because that balances so
-# well. Sessions of one user lie on different partitions: where one partition lags
-# behind another, the user's next session is worked off before the last one, and
-# nothing tells. Compare with --set workload.key=user.
+# Records need per-user order but are keyed by session for better balance. A user's
+# sessions go to different partitions, so a later session can silently overtake an
+# earlier one. Compare with --set workload.key=user.
 name: wrong-granularity
-question: The key is the session instead of the user. What becomes of the order of a user's records?
+question: Records are keyed by session instead of user. Do a user's records stay in order?
 randomSeed: 42
 workload:
   duration: 30s

@@ -1,8 +1,8 @@
-# A shared library changed the key from user to country: 12 values over 48
-# partitions, four fifths of the users in one of them. At least 36 partitions are
-# idle whatever the hash. Compare with --set workload.key=user.
+# A shared library changed the key from user to country. That leaves 12 keys for 48
+# partitions, and one country has 80% of the users. At least 36 partitions are idle with
+# any hash. Compare with --set workload.key=user.
 name: wrong-key
-question: The key is the country instead of the user. How bad is it, and can a strategy repair it?
+question: Records are keyed by country instead of user. How bad is it, and can a strategy help?
 randomSeed: 42
 workload:
   duration: 20s
@@ -16,5 +16,5 @@ consumers: {members: 48, service: {rate: 1000/s}}
 strategies:
   - key-hash
   - two-choices
-  - salted: {above: 1 %, salts: 48}
+  - salted: {above: 1%, salts: 48}
   - round-robin
