@@ -11,18 +11,18 @@ import (
 	"github.com/keyspread/keyspread/salting"
 )
 
-// Heads balances records of frequent keys between many partitions and those of
-// others between two: see [salting.Heads]. It is w-choices, d-choices, greedy-d and
-// round-robin-head.
+// Heads spreads frequent keys (the head of the distribution) over many partitions and other keys
+// over two. It implements w-choices, d-choices, greedy-d and round-robin-head; see
+// [salting.Heads].
 type Heads struct {
-	Head   HeadDetection   `json:"head,omitempty" jsonschema_description:"Which keys are frequent is detected by each producer or known, as the scenario states mean rates. Default detected."`
-	Above  *units.Share    `json:"above,omitempty" jsonschema:"minimum=0.00001,exclusiveMaximum=1,example=1%" jsonschema_description:"Share of all records above which a key is frequent. Default: a fifth of the even share of a partition."`
-	Window *units.Duration `json:"window,omitempty" positive:"true" jsonschema:"example=1m" jsonschema_description:"How far producers look back to detect. Default: to the start."`
+	Head   HeadDetection   `json:"head,omitempty" help:"Frequent keys are detected by each producer (default) or known in advance."`
+	Above  *units.Share    `json:"above,omitempty" jsonschema:"minimum=0.00001,exclusiveMaximum=1,example=1%" help:"Share of records above which a key is frequent. Default: a fifth of the mean partition load."`
+	Window *units.Duration `json:"window,omitempty" positive:"true" jsonschema:"example=1m" help:"Detection window. Default: the whole run so far."`
 
 	way salting.HeadWay
 }
 
-// HeadDetection says how frequent keys are told from others.
+// HeadDetection selects how frequent keys are identified.
 type HeadDetection string
 
 const (
@@ -61,25 +61,24 @@ func (h *Heads) Builder(at StreamInfo) (partition.Builder, error) {
 		}
 		counted.Counters = counters(10/share, keys)
 		if err := checkCounters(counted.Counters, at.Producers); err != nil {
-			return nil, fmt.Errorf("%w: write head: known, or a larger share above", err)
+			return nil, fmt.Errorf("%w; set head: known or increase above", err)
 		}
 		return counted.Builder()(keys, partitions)
 	}, nil
 }
 
-// counters returns how many counters a producer has that could use so many: one for
-// each key is enough.
+// counters caps the size of a frequency sketch at the number of keys.
 func counters(highest float64, keys *partition.KeyTable) int {
 	return int(max(1, min(math.Ceil(highest), float64(keys.Len()))))
 }
 
-// maxCounters is how many counters all producers may have together, at 60 bytes each,
-// or twice that with a window.
+// maxCounters limits the total sketch size over all producers. A counter takes 60 bytes, or 120
+// with a window.
 const maxCounters = 1 << 24
 
 func checkCounters(each, producers int) error {
 	if producers = max(1, producers); each > maxCounters/producers {
-		return fmt.Errorf("%d producers of %d counters each to detect frequent keys take too much memory: want %d in all", producers, each, maxCounters)
+		return fmt.Errorf("%d producers with %d counters each exceed the limit of %d counters", producers, each, maxCounters)
 	}
 	return nil
 }
@@ -87,12 +86,12 @@ func checkCounters(each, producers int) error {
 // CountsLoad implements LoadCounting.
 func (*Heads) CountsLoad() {}
 
-// LeastLoaded ignores keys: see [salting.LeastLoaded].
+// LeastLoaded ignores keys and picks the least loaded partition. See [salting.LeastLoaded].
 type LeastLoaded struct {
-	Count LoadScope `json:"count,omitempty" jsonschema_description:"Loads are those of each producer or of all, which no real one knows. Default producer."`
+	Count LoadScope `json:"count,omitempty" help:"Count load per producer (default), or over all producers as an ideal reference."`
 }
 
-// LoadScope says whose records are counted.
+// LoadScope selects whether load is counted per producer or globally.
 type LoadScope string
 
 const (
@@ -113,8 +112,7 @@ func (*LeastLoaded) CountsLoad() {}
 
 func newHeads(way salting.HeadWay) *Heads { return &Heads{Head: headDetected, way: way} }
 
-// TwoChoices balances records of each key between two partitions: see
-// [salting.TwoChoices].
+// TwoChoices picks the less loaded of two candidate partitions per key. See [salting.TwoChoices].
 type TwoChoices struct{}
 
 // Builder implements Strategy.
@@ -125,12 +123,12 @@ func (*TwoChoices) Builder(at StreamInfo) (partition.Builder, error) {
 // CountsLoad implements LoadCounting.
 func (*TwoChoices) CountsLoad() {}
 
-// LagChoices sends records of each key to the one of two partitions with less lag:
-// see [salting.LagChoices].
+// LagChoices picks the partition with less lag from two candidates per key. See
+// [salting.LagChoices].
 type LagChoices struct {
-	Every  units.Duration  `json:"every,omitempty" positive:"true" jsonschema:"example=1s" jsonschema_description:"How far observations of the lag are apart. Default 1s."`
-	Delay  *units.Duration `json:"delay,omitempty" jsonschema:"example=5s" jsonschema_description:"How old an observation is when producers get it. Default 1s."`
-	AddOwn bool            `json:"addOwn,omitempty" jsonschema_description:"Producers add what they have sent since. Default: they do not."`
+	Every  units.Duration  `json:"every,omitempty" positive:"true" jsonschema:"example=1s" help:"Interval between lag samples. Default 1s."`
+	Delay  *units.Duration `json:"delay,omitempty" jsonschema:"example=5s" help:"Age of a sample when producers receive it. Default 1s."`
+	AddOwn bool            `json:"addOwn,omitempty" help:"Producers add the records that they have sent since the sample."`
 }
 
 const defaultLagInterval = units.Duration(time.Second)
@@ -141,7 +139,7 @@ const minLagInterval = units.Duration(time.Millisecond)
 // Check implements config.Checker.
 func (l *LagChoices) Check() (string, *config.Problem) {
 	if l.Every < minLagInterval {
-		return "every", config.Problemf("write for example 1s", "%s is less than %s", l.Every, minLagInterval)
+		return "every", config.Problemf("use a value such as 1s", "%s is less than %s", l.Every, minLagInterval)
 	}
 	return "", nil
 }

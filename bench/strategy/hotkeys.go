@@ -16,20 +16,19 @@ import (
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
-// A HotSelection says which keys are hot: one of above, top and keys, or nothing for
-// those that weigh on a partition by themselves. Rates are known per time window, from
-// the scenario or its trace, or each producer detects which keys are above a threshold.
+// A HotSelection selects hot keys by threshold, rank or name. Set at most one of Above, Top and
+// Keys.
 type HotSelection struct {
-	Above *Threshold `json:"above,omitempty" jsonschema_description:"Keys above a rate (500/s) or a share of all records (1 %). Default, unless top or keys are given: half of the even share of a partition."`
-	Top   int        `json:"top,omitempty" jsonschema:"minimum=1,example=10" jsonschema_description:"The so many keys with the highest rates."`
-	Keys  []string   `json:"keys,omitempty" jsonschema:"minItems=1,example=user-8831" jsonschema_description:"Keys by name."`
+	Above *Threshold `json:"above,omitempty" help:"Hot-key threshold, such as 500/s or 1%. Default: half the mean partition load."`
+	Top   int        `json:"top,omitempty" jsonschema:"minimum=1,example=10" help:"Treat this many of the busiest keys as hot."`
+	Keys  []string   `json:"keys,omitempty" jsonschema:"minItems=1,example=user-8831" help:"Treat these keys as hot."`
 
-	Detect HotDetection    `json:"detect,omitempty" jsonschema_description:"Rates are known, or each producer detects hot keys online, in what it sends itself: it takes its even part of a rate, or a share of its own records. Default known."`
-	Window *units.Duration `json:"window,omitempty" positive:"true" jsonschema:"example=10s" jsonschema_description:"How far producers look back, at most. Default 10s."`
-	Cool   *units.Share    `json:"cool,omitempty" jsonschema:"exclusiveMinimum=0,example=80%" jsonschema_description:"Below which part of the threshold a hot key cools. Default 80 %."`
+	Detect HotDetection    `json:"detect,omitempty" help:"Rates are known in advance (default), or each producer estimates them online from its own records."`
+	Window *units.Duration `json:"window,omitempty" positive:"true" jsonschema:"example=10s" help:"Window for online detection. Default 10s."`
+	Cool   *units.Share    `json:"cool,omitempty" jsonschema:"exclusiveMinimum=0,example=80%" help:"A key stops being hot below this fraction of the threshold. Default 80%."`
 }
 
-// HotDetection says how it is known which keys are hot.
+// HotDetection selects whether hot keys are known in advance or detected by producers.
 type HotDetection string
 
 const (
@@ -40,7 +39,6 @@ const (
 // Names implements config.Enum.
 func (HotDetection) Names() []string { return []string{string(hotKnown), string(hotOnline)} }
 
-// online reports whether producers detect hot keys.
 func (h HotSelection) online() bool { return h.Detect == hotOnline }
 
 // Rules lists the invalid combinations of fields.
@@ -70,8 +68,8 @@ func (h HotSelection) Check() (string, *config.Problem) {
 	return "", nil
 }
 
-// threshold returns above which rate or share keys are hot. What is heavier than half
-// of the even share of a partition makes an imbalance that no other key evens out.
+// threshold defaults to half the mean partition load, because larger keys cause a noticeable
+// imbalance on their own.
 func (h HotSelection) threshold(s StreamInfo) Threshold {
 	if h.Above != nil {
 		return *h.Above
@@ -79,8 +77,7 @@ func (h HotSelection) threshold(s StreamInfo) Threshold {
 	return Threshold{Share: 0.5 / float64(max(1, s.Partitions))}
 }
 
-// source returns the keys of a stream that are hot, and when; or how they are
-// detected.
+// source returns either the schedule of known hot keys or an online detector.
 func (h HotSelection) source(s StreamInfo) (hotkeys.Source, hotkeys.Online, error) {
 	source, err := h.find(s)
 	if err != nil {
@@ -99,9 +96,8 @@ func (h HotSelection) source(s StreamInfo) (hotkeys.Source, hotkeys.Online, erro
 
 const defaultWindow = units.Duration(10e9)
 
-// detect returns how producers detect hot keys. Each has counters for ten times as
-// many keys as can be hot at once, so that no error is above a tenth of the
-// threshold, or for all keys if there are fewer.
+// detect configures online detection. Each producer gets ten counters per possible hot key, which
+// bounds the estimation error at a tenth of the threshold.
 func (h HotSelection) detect(s StreamInfo, truth hotkeys.Source) (hotkeys.Online, error) {
 	producers := max(1, s.Producers)
 	above := h.threshold(s)
@@ -119,7 +115,7 @@ func (h HotSelection) detect(s StreamInfo, truth hotkeys.Source) (hotkeys.Online
 	}
 	t.Counters = counters(highest, s.Keys)
 	if err := checkCounters(t.Counters, producers); err != nil {
-		return nil, fmt.Errorf("above %s: %w: write a higher threshold", above, err)
+		return nil, fmt.Errorf("above %s: %w; use a higher threshold", above, err)
 	}
 	if s.OnDetect != nil {
 		t.Switched = s.OnDetect(truth)
@@ -127,7 +123,7 @@ func (h HotSelection) detect(s StreamInfo, truth hotkeys.Source) (hotkeys.Online
 	return t, t.Check()
 }
 
-// peakRate returns the largest mean rate of all keys together at any time.
+// peakRate returns the highest total rate during the run.
 func peakRate(r *workload.Rates) float64 {
 	total := r.BasePeak()
 	highest := total
@@ -150,7 +146,7 @@ func (h HotSelection) find(s StreamInfo) (hotkeys.Source, error) {
 			r.Windows = append(r.Windows, hotkeys.Window(w))
 		}
 		for _, w := range overrides {
-			if w.To >= s.Rates.Duration { // or the key would return to its mean rate after the run
+			if w.To >= s.Rates.Duration { // Keep the last rate for records that are delayed past the end.
 				w.To = hotkeys.Forever
 			}
 			r.Overrides = append(r.Overrides, hotkeys.Window(w))
@@ -171,17 +167,17 @@ func (h HotSelection) find(s StreamInfo) (hotkeys.Source, error) {
 	if err != nil {
 		return nil, err
 	}
-	if i := slices.Index(list, -1); i >= 0 { // with another random seed than the one that was checked
+	if i := slices.Index(list, -1); i >= 0 { // Validation covered only the first random seed.
 		return nil, fmt.Errorf("keys[%d]: no record has the key %s", i, config.Quote(h.Keys[i]))
 	}
 	return hotkeys.List(list...), nil
 }
 
-// ListedKeys returns the keys that are hot by name.
+// ListedKeys returns the keys that are selected by name.
 func (h HotSelection) ListedKeys() []string { return h.Keys }
 
-// FindKeys returns the numbers of keys in a table by their names, -1 for those that
-// it lacks. Of hidden keys the digests are compared.
+// FindKeys returns the table index of each named key, or -1 if it is absent. In a redacted table
+// it compares hashes.
 func FindKeys(keys *partition.KeyTable, encoding partition.KeyEncoding, names []string) ([]int32, error) {
 	written := make([]string, len(names))
 	numbers := make(map[string]int32, len(names))
@@ -208,10 +204,10 @@ func FindKeys(keys *partition.KeyTable, encoding partition.KeyEncoding, names []
 	return list, nil
 }
 
-// A Threshold is above which rate, or share of all records, a key is hot.
+// A Threshold is the rate, or share of all records, above which a key is hot.
 type Threshold struct {
 	Rate  float64 // records/s
-	Share float64 // of all records; 0 if Rate counts
+	Share float64 // 0 if Rate applies
 }
 
 // UnmarshalText implements encoding.TextUnmarshaler.
@@ -244,18 +240,18 @@ func (Threshold) JSONSchema() *jsonschema.Schema {
 	return &jsonschema.Schema{Type: "number", Pattern: units.RecordRatePattern + "|" + units.SharePattern}
 }
 
-// Salted splits hot keys: see [salting.Salted].
+// Salted splits each hot key into several subkeys. See [salting.Salted].
 type Salted struct {
 	HotSelection
-	Salts  int       `json:"salts,omitempty" jsonschema:"minimum=1,maximum=65536,example=8" jsonschema_description:"Into how many keys a hot key is split. Default 8."`
-	Choose SaltBy    `json:"choose,omitempty" jsonschema_description:"Which salt a record gets: random, turn or record (a hash of what identifies it). Default random."`
-	Place  SaltPlace `json:"place,omitempty" jsonschema_description:"Where a salt leads: hashed as any key, or placed in the partitions after that of the key. Default hashed."`
+	Salts  int       `json:"salts,omitempty" jsonschema:"minimum=1,maximum=65536,example=8" help:"Number of subkeys per hot key. Default 8."`
+	Choose SaltBy    `json:"choose,omitempty" help:"Salt selection: random (default), turn (round-robin) or record (hash of the record ID)."`
+	Place  SaltPlace `json:"place,omitempty" help:"Subkeys are hashed like any key (default) or placed on consecutive partitions."`
 }
 
-// SaltBy says which salt a record gets.
+// SaltBy selects how a record's salt is chosen.
 type SaltBy string
 
-// SaltPlace says where a salt leads.
+// SaltPlace selects how salted keys map to partitions.
 type SaltPlace string
 
 var (
@@ -263,7 +259,7 @@ var (
 	saltPlaces  = map[SaltPlace]salting.Place{"hashed": salting.Hashed, "placed": salting.Placed}
 )
 
-// Names implement config.Enum.
+// Names implements config.Enum.
 func (SaltBy) Names() []string    { return []string{"random", "turn", "record"} }
 func (SaltPlace) Names() []string { return []string{"hashed", "placed"} }
 
@@ -278,17 +274,17 @@ func (s *Salted) Builder(at StreamInfo) (partition.Builder, error) {
 	}.Builder(at.ClientBuilder()), nil
 }
 
-// Isolated gives hot keys partitions of their own: see [salting.Isolated].
+// Isolated reserves partitions for hot keys. See [salting.Isolated].
 type Isolated struct {
 	HotSelection
-	Partitions int           `json:"partitions,omitempty" jsonschema:"minimum=1,maximum=10000,example=2" jsonschema_description:"Of the hot keys: the last ones of the topic, unless they have a topic of their own. Default 1."`
-	Topic      string        `json:"topic,omitempty" jsonschema_description:"Name of a topic of their own."`
-	Members    int           `json:"members,omitempty" jsonschema:"minimum=1,example=2" jsonschema_description:"Consumers of that topic, in a group of their own. Default: the consumers of the first topic."`
-	Place      IsolatedPlace `json:"place,omitempty" jsonschema_description:"Hot keys among their partitions: hashed as any key, or in turn. Default hashed."`
-	Salts      int           `json:"salts,omitempty" jsonschema:"minimum=1,maximum=65536,example=4" jsonschema_description:"Split hot keys into so many within their partitions. Default 1: not at all."`
+	Partitions int           `json:"partitions,omitempty" jsonschema:"minimum=1,maximum=10000,example=2" help:"Number of partitions reserved for hot keys. Default 1."`
+	Topic      string        `json:"topic,omitempty" help:"Separate topic for hot keys. Default: the last partitions of the main topic."`
+	Members    int           `json:"members,omitempty" jsonschema:"minimum=1,example=2" help:"Size of a separate consumer group for that topic. Default: use the main group."`
+	Place      IsolatedPlace `json:"place,omitempty" help:"Hot keys are hashed (default) or assigned to the reserved partitions in turn."`
+	Salts      int           `json:"salts,omitempty" jsonschema:"minimum=1,maximum=65536,example=4" help:"Number of subkeys per hot key. Default 1."`
 }
 
-// IsolatedPlace says how hot keys are placed among their partitions.
+// IsolatedPlace selects how hot keys map to the reserved partitions.
 type IsolatedPlace string
 
 // Names implements config.Enum.

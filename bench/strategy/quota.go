@@ -19,29 +19,29 @@ type TenantPolicy interface {
 	Scheduling(StreamInfo) (Scheduling, error)
 }
 
-// An Admission is one of package tenancy, and in which units it counts.
+// An Admission is a rate limiter together with the unit that it counts.
 type Admission struct {
 	tenancy.Admission
-	Bytes bool // else records
+	Bytes bool // counts bytes instead of records
 }
 
-// A TenantQuota says how much each tenant may send.
+// A TenantQuota limits the rate of each tenant.
 type TenantQuota struct {
-	Rate      units.Rate      `json:"rate" positive:"true" jsonschema:"example=500/s" jsonschema_description:"Of each tenant on average: 500/s, or 10MB/s."`
-	Burst     units.Duration  `json:"burst,omitempty" positive:"true" jsonschema:"example=2s" jsonschema_description:"A tenant that was silent for so long may send at once what comes in that time at its rate. Default 1s."`
-	Window    *ThrottleWindow `json:"window,omitempty" jsonschema_description:"Over which brokers take the mean, with throttle."`
-	Over      OverQuota       `json:"over,omitempty" jsonschema_description:"What is above the rate waits at the producer (delay) or is lost (reject); throttle does as Kafka's brokers: a tenant whose mean over the last seconds is too high is not heard until it is right again. Default delay."`
-	At        QuotaPlace      `json:"at,omitempty" jsonschema_description:"Who holds a tenant to its rate. Default producers: what is above it does not enter the topic. With consumers it stays in the topic: each consumer takes no more of a tenant, goes on with others if it is fair, and waits with everything if it is not."`
-	Overrides []QuotaOverride `json:"overrides,omitempty" jsonschema:"minItems=1" jsonschema_description:"Tenants with another rate."`
+	Rate      units.Rate      `json:"rate" positive:"true" jsonschema:"example=500/s" help:"Sustained rate per tenant, such as 500/s or 10MB/s."`
+	Burst     units.Duration  `json:"burst,omitempty" positive:"true" jsonschema:"example=2s" help:"Token bucket size, as time at the sustained rate. Default 1s."`
+	Window    *ThrottleWindow `json:"window,omitempty" help:"Averaging window for over: throttle."`
+	Over      OverQuota       `json:"over,omitempty" help:"Action for excess records: delay (default), reject, or throttle as Kafka brokers do."`
+	At        QuotaPlace      `json:"at,omitempty" help:"Enforce at producers (default) or consumers. Without fair, a throttled tenant blocks its consumer."`
+	Overrides []QuotaOverride `json:"overrides,omitempty" jsonschema:"minItems=1" help:"Different rates for selected tenants."`
 }
 
-// A ThrottleWindow is over what Kafka's brokers take the mean of a rate.
+// A ThrottleWindow is the window over which Kafka brokers average a client's rate.
 type ThrottleWindow struct {
-	Samples int            `json:"samples,omitempty" jsonschema:"minimum=2,maximum=1000,example=11" jsonschema_description:"quota.window.num of the brokers, the sample that is open included. Default 11."`
-	Sample  units.Duration `json:"sample,omitempty" positive:"true" jsonschema:"example=1s" jsonschema_description:"quota.window.size.seconds of the brokers. Default 1s."`
+	Samples int            `json:"samples,omitempty" jsonschema:"minimum=2,maximum=1000,example=11" help:"The broker's quota.window.num. Default 11."`
+	Sample  units.Duration `json:"sample,omitempty" positive:"true" jsonschema:"example=1s" help:"The broker's quota.window.size.seconds. Default 1s."`
 }
 
-// throttle returns a throttle with the window, that of brokers that say nothing if it is nil.
+// throttle returns a throttle with this window. A nil window uses Kafka's defaults.
 func (w *ThrottleWindow) throttle(rate int64, overrides map[int32]int64) tenancy.Throttle {
 	t := tenancy.Throttle{Rate: rate, Samples: 11, Sample: 1e9, Overrides: overrides}
 	if w != nil && w.Samples != 0 {
@@ -53,13 +53,13 @@ func (w *ThrottleWindow) throttle(rate int64, overrides map[int32]int64) tenancy
 	return t
 }
 
-// A QuotaOverride is the rate of some tenants.
+// A QuotaOverride sets a different rate for selected tenants.
 type QuotaOverride struct {
 	TenantSelection
-	Rate units.Rate `json:"rate" positive:"true" jsonschema:"example=5000/s" jsonschema_description:"Of each of these tenants."`
+	Rate units.Rate `json:"rate" positive:"true" jsonschema:"example=5000/s" help:"Rate for each selected tenant."`
 }
 
-// OverQuota says what becomes of records above a quota.
+// OverQuota selects the action for records that exceed a quota.
 type OverQuota string
 
 const (
@@ -73,7 +73,7 @@ func (OverQuota) Names() []string {
 	return []string{string(overDelay), string(overReject), string(overThrottle)}
 }
 
-// QuotaPlace says where a quota holds.
+// QuotaPlace selects where a quota is enforced.
 type QuotaPlace string
 
 const (
@@ -84,7 +84,6 @@ const (
 // Names implements config.Enum.
 func (QuotaPlace) Names() []string { return []string{string(atProducers), string(atConsumers)} }
 
-// defaultBurst is TenantQuota.Burst where it is not given.
 const defaultBurst = units.Duration(1e9)
 
 // Rules lists the invalid combinations of fields.
@@ -108,7 +107,7 @@ func (q *TenantQuota) Check() (string, *config.Problem) {
 			return path, problem
 		}
 		if o.Rate.Bytes != q.Rate.Bytes {
-			return path, config.Problemf("give both in records or both in bytes", "%s and %s cannot be compared", o.Rate, q.Rate)
+			return path, config.Problemf("use records for both or bytes for both", "%s and %s have different units", o.Rate, q.Rate)
 		}
 	}
 	return "", nil
@@ -116,14 +115,14 @@ func (q *TenantQuota) Check() (string, *config.Problem) {
 
 func quotaProblem(w units.Rate) *config.Problem {
 	if w.PerSecond != math.Trunc(w.PerSecond) || w.PerSecond > 1e12 {
-		return config.Problemf("write for example 5/s", "%s is not a whole number up to 1e12 a second", w)
+		return config.Problemf("use a value such as 5/s", "%s must be a whole number per second, at most 1e12", w)
 	}
 	return nil
 }
 
-// admission returns what holds tenants to the quota.
+// admission creates a rate limiter for the quota.
 func (q *TenantQuota) admission(f *TenantInfo) (*Admission, error) {
-	local := map[int32]int64{} // rates
+	local := map[int32]int64{} // overridden rates by tenant
 	of := slices.Repeat([]int32{tenancy.Shared}, len(f.Names))
 	for i, o := range q.Overrides {
 		selected, err := o.find(f, of)
@@ -146,32 +145,32 @@ func (q *TenantQuota) admission(f *TenantInfo) (*Admission, error) {
 	return &Admission{a, q.Rate.Bytes}, err
 }
 
-// bucket returns the token bucket for a rate.
 func (q *TenantQuota) bucket(rate int64) tenancy.Quota {
 	burst := defaultBurst
 	if q.Burst != 0 {
 		burst = q.Burst
 	}
-	const beyond = 1e18 // any quota, and yet an int64
-	return tenancy.Quota{Rate: rate, Burst: max(1, int64(min(beyond, float64(rate)*(float64(burst)/1e9))))}
+	const maxBurst = 1e18 // prevents int64 overflow
+	return tenancy.Quota{Rate: rate, Burst: max(1, int64(min(maxBurst, float64(rate)*(float64(burst)/1e9))))}
 }
 
-// A Scheduling says in which order a consumer takes its queue.
+// Scheduling controls how a consumer picks the next record.
 type Scheduling struct {
-	// FairQueue are those of tenants. Costs are times in ns; a Quantum of 0 is that of a mean
-	// record.
+	// FairQueue enables fair queuing if not nil. Costs are in nanoseconds. A zero Quantum selects
+	// the mean processing time.
 	FairQueue *fairqueue.Options
-	// Quota returns what a consumer has for a quota of each tenant; it rejects nothing.
+	// Quota, if not nil, creates the rate limiter for one consumer. The limiter must not reject
+	// records.
 	Quota func() (*Admission, error)
 }
 
-// A TenantWeight is how much of a consumer some tenants get.
+// A TenantWeight sets the fair-queuing weight of selected tenants.
 type TenantWeight struct {
 	TenantSelection
-	Weight int `json:"weight" jsonschema:"minimum=1,maximum=1000000,example=4" jsonschema_description:"How many times the time of others a consumer has for each of these tenants."`
+	Weight int `json:"weight" jsonschema:"minimum=1,maximum=1000000,example=4" help:"Share of consumer time, relative to a default tenant."`
 }
 
-// fairQueueOptions returns turns in which all tenants have weight 1 but some.
+// fairQueueOptions resolves tenant weights. Unlisted tenants have weight 1.
 func fairQueueOptions(f *TenantInfo, weights []TenantWeight) (*fairqueue.Options, error) {
 	of, local := slices.Repeat([]int32{tenancy.Shared}, len(f.Names)), map[int32]int64{}
 	for i, w := range weights {

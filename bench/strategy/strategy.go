@@ -1,3 +1,8 @@
+// Package strategy is the registry of partitioning strategies that scenarios can compare.
+// It defines their parameters; the routers are in packages partition, salting and tenancy.
+//
+// To add a strategy, write a parameter struct that implements [Strategy] and add one entry to
+// registry.go. The YAML syntax, JSON schema and result labels follow from its struct tags.
 package strategy
 
 import (
@@ -9,58 +14,54 @@ import (
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
-// A Strategy is a way of placing records, with its parameters. Those of this package
-// are pointers to structs whose fields are written in scenarios by their json tags;
-// one of another package is compared with [Scenario.AddStrategy].
-//
-// To add one here write a file with the struct and a line in strategies. A
-// [config.Checker] says what is wrong with its parameters.
+// A Strategy assigns records to partitions. Built-in strategies are pointers to parameter structs
+// that package config can decode.
 type Strategy interface {
-	// Builder returns the Builder of its router for a stream. The error says why the
-	// strategy cannot route it.
+	// Builder returns a router builder for the stream, or an error if the strategy does not apply
+	// to it.
 	Builder(StreamInfo) (partition.Builder, error)
 }
 
-// A Func is a Strategy without parameters that are shown.
+// Func adapts a function to a Strategy without parameters.
 type Func func(StreamInfo) (partition.Builder, error)
 
 // Builder implements Strategy.
 func (f Func) Builder(s StreamInfo) (partition.Builder, error) { return f(s) }
 
-// MarshalJSON says that there are no parameters.
+// MarshalJSON encodes an empty set of parameters.
 func (Func) MarshalJSON() ([]byte, error) { return []byte("{}"), nil }
 
 // A LoadCounting strategy balances by per-producer load counters, which reset when partitions are added.
 type LoadCounting interface{ CountsLoad() }
 
-// StreamInfo are what a strategy may know of the stream that it routes.
+// StreamInfo describes the stream that a strategy routes.
 type StreamInfo struct {
-	Client     *partition.Client // that writes the topic, in the encoding of its keys
-	Unkeyed    partition.Unkeyed // how its producers place records without a key
+	Client     *partition.Client // the producer client, configured for Encoding
+	Unkeyed    partition.Unkeyed // placement of records without a key
 	Encoding   partition.KeyEncoding
-	Keys       *partition.KeyTable // of the stream; a Builder is given the same
-	Rates      *workload.Rates     // of each key, as the scenario states them
-	Seed       uint64              // of all that is random in the router
-	Partitions int                 // of the topic, the most in the run
+	Keys       *partition.KeyTable // the table that the builder will receive
+	Rates      *workload.Rates     // true rate of each key
+	Seed       uint64              // random seed for the router
+	Partitions int                 // largest partition count during the run
 
-	OnHotKeys func(keys int) // unless nil, is told how many keys are hot at some time
+	OnHotKeys func(keys int) // if set, receives the number of keys that are ever hot
 
-	Tenants   *TenantInfo // nil if there are none
-	Producers int         // of the stream, 1 or more; 0: unknown, 1 is taken
-	// OnDetect, unless it is nil, is told by a strategy whose producers detect hot keys
-	// which really are. It returns what is to be told of each switch.
+	Tenants   *TenantInfo // nil if the workload has no tenants
+	Producers int         // number of producers; 0 means 1
+	// OnDetect, if set, receives the true hot keys in order to score online detection. It returns
+	// a callback for each change in a producer's decision.
 	OnDetect func(truth hotkeys.Source) func(hotkeys.Switch)
 }
 
-// ClientBuilder returns the Builder of what the client does, to be wrapped. A client that needs
-// the loads of all keys is given their mean rates.
+// ClientBuilder returns a builder for the client's own partitioner, which other strategies wrap.
+// Load-aware clients receive the mean key rates.
 func (s StreamInfo) ClientBuilder() partition.Builder {
 	plain := partition.NewMapping(s.Client, s.Unkeyed)
 	if !s.Client.NeedsLoads() || s.Rates == nil {
 		return plain
 	}
 	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
-		if keys != s.Keys { // of a wrapper
+		if keys != s.Keys { // A wrapping strategy has derived its own keys.
 			return plain(keys, partitions)
 		}
 		loads := make([]int64, keys.Len())
@@ -75,13 +76,13 @@ func (s StreamInfo) ClientBuilder() partition.Builder {
 	}
 }
 
-// KeyHash is what the client does: see [partition.NewMapping].
+// KeyHash uses the client's own partitioner.
 type KeyHash struct{}
 
 // Builder implements Strategy.
 func (*KeyHash) Builder(s StreamInfo) (partition.Builder, error) { return s.ClientBuilder(), nil }
 
-// RoundRobin ignores keys: see [partition.NewRoundRobin].
+// RoundRobin ignores keys and cycles through the partitions.
 type RoundRobin struct{}
 
 // Builder implements Strategy.
@@ -89,12 +90,11 @@ func (*RoundRobin) Builder(StreamInfo) (partition.Builder, error) {
 	return partition.NewRoundRobin(), nil
 }
 
-// Sticky ignores keys: see [partition.NewSticky]. How producers batch is a property
-// of the topic, unless it is given here.
+// Sticky ignores keys and fills one batch at a time. Its fields override topic.producer.
 type Sticky struct {
-	Until  StickyUntil     `json:"until,omitempty" jsonschema_description:"Bytes (KIP-794) or batch (KIP-480). Default: as the topic's producers."`
-	Batch  *units.Size     `json:"batch,omitempty" positive:"true" jsonschema:"maximum=2147483647,example=16KiB" jsonschema_description:"batch.size. Default: as the topic's producers."`
-	Linger *units.Duration `json:"linger,omitempty" jsonschema_description:"linger.ms. Default: as the topic's producers."`
+	Until  StickyUntil     `json:"until,omitempty" help:"Switch partitions after batch.size bytes (KIP-794) or after each batch (KIP-480)."`
+	Batch  *units.Size     `json:"batch,omitempty" positive:"true" jsonschema:"maximum=2147483647,example=16KiB" help:"The producer's batch.size. Overrides topic.producer.batch."`
+	Linger *units.Duration `json:"linger,omitempty" help:"Overrides topic.producer.linger."`
 }
 
 // Builder implements Strategy.
@@ -102,7 +102,7 @@ func (s *Sticky) Builder(at StreamInfo) (partition.Builder, error) {
 	return partition.NewSticky(ProducerSpec{Sticky: s.Until, Batch: s.Batch, Linger: s.Linger}.Apply(at.Unkeyed)), nil
 }
 
-// Apply returns the parameters of a producer with those that are given here.
+// Apply returns u with the fields that p sets.
 func (p ProducerSpec) Apply(u partition.Unkeyed) partition.Unkeyed {
 	switch p.Sticky {
 	case StickyUntil(partition.UntilBatch.String()):
@@ -119,11 +119,11 @@ func (p ProducerSpec) Apply(u partition.Unkeyed) partition.Unkeyed {
 	return u
 }
 
-// A ProducerSpec is how a producer batches; see [partition.Unkeyed].
+// A ProducerSpec holds a producer's batching settings.
 type ProducerSpec struct {
-	Sticky StickyUntil     `json:"sticky,omitempty" jsonschema_description:"When a sticky producer leaves a partition: after bytes (KIP-794) or after a batch (KIP-480)."`
-	Batch  *units.Size     `json:"batch,omitempty" positive:"true" jsonschema:"maximum=2147483647,example=16KiB" jsonschema_description:"batch.size"`
-	Linger *units.Duration `json:"linger,omitempty" jsonschema_description:"linger.ms"`
+	Sticky StickyUntil     `json:"sticky,omitempty" help:"Switch partitions after batch.size bytes (KIP-794) or after each batch (KIP-480)."`
+	Batch  *units.Size     `json:"batch,omitempty" positive:"true" jsonschema:"maximum=2147483647,example=16KiB" help:"The producer's batch.size."`
+	Linger *units.Duration `json:"linger,omitempty" help:"The producer's linger.ms."`
 }
 
 func (StickyUntil) Names() []string {

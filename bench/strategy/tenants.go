@@ -11,14 +11,14 @@ import (
 	"github.com/keyspread/keyspread/tenancy"
 )
 
-// TenantInfo are what a strategy may know of the tenants of a stream.
+// TenantInfo describes the tenants of a stream. Its slices are indexed by tenant.
 type TenantInfo struct {
 	Names []string
-	Rates []float64        // mean records/s of each over the run
-	Owner tenancy.TenantOf // of the stream's keys
+	Rates []float64        // mean records per second
+	Owner tenancy.TenantOf // maps a key to its tenant
 }
 
-// Unnamed returns the number of the tenant without a name, -1 if all have one.
+// Unnamed returns the index that stands for records without a tenant, or -1.
 func (f *TenantInfo) Unnamed() int32 { return int32(slices.Index(f.Names, "")) }
 
 // ByRate returns the tenant indexes, highest mean rate first.
@@ -31,12 +31,12 @@ func (f *TenantInfo) ByRate() (tenants []int32) {
 }
 
 // ErrNoTenants is returned when a feature needs tenants and the workload has none.
-var ErrNoTenants = errors.New("the workload has no tenants: write for example workload.tenants: {count: 200}")
+var ErrNoTenants = errors.New("the workload has no tenants; add workload.tenants: {count: 200}")
 
-// A TenantSelection says which tenants are meant: one of top and tenants.
+// A TenantSelection selects tenants by rank or by name. Set exactly one field.
 type TenantSelection struct {
-	Top     int      `json:"top,omitempty" jsonschema:"minimum=1,example=3" jsonschema_description:"The so many tenants with the most records."`
-	Tenants []string `json:"tenants,omitempty" jsonschema:"minItems=1,example=tenant-0" jsonschema_description:"Tenants by name."`
+	Top     int      `json:"top,omitempty" jsonschema:"minimum=1,example=3" help:"Select this many of the largest tenants."`
+	Tenants []string `json:"tenants,omitempty" jsonschema:"minItems=1,example=tenant-0" help:"Select these tenants."`
 }
 
 // Rules lists the invalid combinations of fields.
@@ -47,8 +47,8 @@ func (TenantSelection) Rules() []config.Rule {
 	}
 }
 
-// find returns the numbers of the tenants that are meant, without those that have a
-// number other than [tenancy.Shared] already.
+// find returns the indexes of the selected tenants. Only tenants that are still marked
+// [tenancy.Shared] are eligible.
 func (s TenantSelection) find(f *TenantInfo, of []int32) ([]int32, error) {
 	if s.Top > 0 {
 		free := slices.DeleteFunc(f.ByRate(), func(tenant int32) bool { return of[tenant] != tenancy.Shared })
@@ -59,21 +59,21 @@ func (s TenantSelection) find(f *TenantInfo, of []int32) ([]int32, error) {
 		tenant := slices.Index(f.Names, name)
 		switch {
 		case tenant < 0:
-			return nil, fmt.Errorf("tenants[%d]: there is no tenant %s", i, config.Quote(name))
+			return nil, fmt.Errorf("tenants[%d]: unknown tenant %s", i, config.Quote(name))
 		case of[tenant] != tenancy.Shared || slices.Contains(found, int32(tenant)):
-			return nil, fmt.Errorf("tenants[%d]: %s is among the tenants before: name each once", i, config.Quote(name))
+			return nil, fmt.Errorf("tenants[%d]: %s is already selected; list each tenant once", i, config.Quote(name))
 		}
 		found = append(found, int32(tenant))
 	}
 	return found, nil
 }
 
-// Dedicated gives some tenants partitions of their own: see [tenancy.Ranges].
+// Dedicated reserves partitions for each selected tenant.
 type Dedicated struct {
 	TenantSelection
-	Partitions int  `json:"partitions,omitempty" jsonschema:"minimum=1,maximum=10000,example=2" jsonschema_description:"Of each of these tenants: the last ones of the topic, unless each has a topic of its own. Default 1."`
-	Topics     bool `json:"topics,omitempty" jsonschema_description:"Each of these tenants has a topic of its own, with its name."`
-	Members    int  `json:"members,omitempty" jsonschema:"minimum=1,example=2" jsonschema_description:"Consumers of each such topic, in a group of their own. Default: the consumers of the first topic."`
+	Partitions int  `json:"partitions,omitempty" jsonschema:"minimum=1,maximum=10000,example=2" help:"Partitions per selected tenant. Default 1."`
+	Topics     bool `json:"topics,omitempty" help:"Give each selected tenant a separate topic instead of the last partitions."`
+	Members    int  `json:"members,omitempty" jsonschema:"minimum=1,example=2" help:"Size of a separate consumer group per topic. Default: use the main group."`
 	Sharing
 }
 
@@ -106,9 +106,9 @@ func (d *Dedicated) Builder(at StreamInfo) (partition.Builder, error) {
 	return d.wrap(at, s.Builder)
 }
 
-// Tiered gives groups of tenants partitions of their own: see [tenancy.Ranges].
+// Tiered reserves partitions for groups of tenants.
 type Tiered struct {
-	Tiers []Tier `json:"tiers" jsonschema:"minItems=1" jsonschema_description:"Groups of tenants with their partitions; all others share the rest."`
+	Tiers []Tier `json:"tiers" jsonschema:"minItems=1" help:"Groups of tenants. All other tenants share the remaining partitions."`
 	Sharing
 }
 
@@ -116,18 +116,18 @@ type Tiered struct {
 func (t *Tiered) Check() (string, *config.Problem) {
 	for i, tier := range t.Tiers {
 		if tier.Topic != "" && slices.ContainsFunc(t.Tiers[:i], func(before Tier) bool { return before.Topic == tier.Topic }) {
-			return config.Item("tiers", i) + ".topic", config.Problemf("name another topic, or make one tier of both", "%s is that of another tier", config.Quote(tier.Topic))
+			return config.Item("tiers", i) + ".topic", config.Problemf("use another topic or merge the tiers", "another tier already uses %s", config.Quote(tier.Topic))
 		}
 	}
 	return "", nil
 }
 
-// A Tier is a group of tenants that are served alike.
+// A Tier is a group of tenants that share reserved partitions.
 type Tier struct {
 	TenantSelection
-	Partitions int    `json:"partitions" jsonschema:"minimum=1,maximum=10000,example=4" jsonschema_description:"Of all tenants of the tier together."`
-	Topic      string `json:"topic,omitempty" jsonschema_description:"Name of a topic of their own. Default: the last partitions of the topic."`
-	Members    int    `json:"members,omitempty" jsonschema:"minimum=1,example=2" jsonschema_description:"Consumers of that topic, in a group of their own. Default: the consumers of the first topic."`
+	Partitions int    `json:"partitions" jsonschema:"minimum=1,maximum=10000,example=4" help:"Partitions for the whole tier."`
+	Topic      string `json:"topic,omitempty" help:"Separate topic for the tier. Default: the last partitions of the main topic."`
+	Members    int    `json:"members,omitempty" jsonschema:"minimum=1,example=2" help:"Size of a separate consumer group for that topic. Default: use the main group."`
 }
 
 // Rules lists the invalid combinations of fields.
@@ -157,9 +157,9 @@ func (t *Tiered) Builder(at StreamInfo) (partition.Builder, error) {
 	return t.wrap(at, s.Builder)
 }
 
-// ShuffleShard gives each tenant a few of all partitions: see [tenancy.Shuffle].
+// ShuffleShard limits each tenant to a pseudo-random subset of the partitions.
 type ShuffleShard struct {
-	Partitions int `json:"partitions,omitempty" jsonschema:"minimum=1,maximum=10000,example=3" jsonschema_description:"Of each tenant. Default 3."`
+	Partitions int `json:"partitions,omitempty" jsonschema:"minimum=1,maximum=10000,example=3" help:"Partitions per tenant. Default 3."`
 	Sharing
 }
 
@@ -171,7 +171,7 @@ func (s *ShuffleShard) Builder(at StreamInfo) (partition.Builder, error) {
 	return s.wrap(at, tenancy.Shuffle{Names: at.Tenants.Names, Partitions: s.Partitions, Owner: at.Tenants.Owner}.Builder)
 }
 
-// Shared leaves tenants where the client places them.
+// Shared lets all tenants use all partitions.
 type Shared struct{ Sharing }
 
 // Builder implements Strategy.
@@ -182,12 +182,12 @@ func (s *Shared) Builder(at StreamInfo) (partition.Builder, error) {
 	return s.wrap(at, func(within partition.Builder) partition.Builder { return within })
 }
 
-// Sharing is what can be done for tenants on the partitions that they have in common.
+// Sharing holds the options that all tenant strategies support.
 type Sharing struct {
-	Salted  *Salted        `json:"salted,omitempty" jsonschema_description:"Splits hot keys within the partitions of their tenant. Default: none is."`
-	Quota   *TenantQuota   `json:"quota,omitempty" jsonschema_description:"How much each tenant may send. Default: any."`
-	Fair    bool           `json:"fair,omitempty" jsonschema_description:"Consumers take turns between tenants who have records waiting, for the same time each (deficit round robin), however far they must read ahead. Default: records are taken in the order in which they arrive."`
-	Weights []TenantWeight `json:"weights,omitempty" jsonschema:"minItems=1" jsonschema_description:"Tenants with longer turns, with fair."`
+	Salted  *Salted        `json:"salted,omitempty" help:"Salt hot keys within their tenant's partitions."`
+	Quota   *TenantQuota   `json:"quota,omitempty" help:"Per-tenant rate limit. Default: unlimited."`
+	Fair    bool           `json:"fair,omitempty" help:"Consumers serve tenants by deficit round-robin with unlimited read-ahead, instead of in arrival order."`
+	Weights []TenantWeight `json:"weights,omitempty" jsonschema:"minItems=1" help:"Tenant weights for fair queuing. Default 1."`
 }
 
 // Rules lists the invalid combinations of fields.
@@ -197,7 +197,7 @@ func (Sharing) Rules() []config.Rule {
 	}
 }
 
-// wrap wraps a strategy for tenants around what places records within.
+// wrap applies a tenant router to the client's partitioner, or to the salted one if configured.
 func (s Sharing) wrap(at StreamInfo, wrap func(partition.Builder) partition.Builder) (partition.Builder, error) {
 	within := at.ClientBuilder()
 	if s.Salted != nil {
@@ -209,7 +209,7 @@ func (s Sharing) wrap(at StreamInfo, wrap func(partition.Builder) partition.Buil
 	return wrap(within), nil
 }
 
-// Admission implements Admitting.
+// Admission implements TenantPolicy.
 func (s Sharing) Admission(at StreamInfo) (*Admission, error) {
 	if s.Quota == nil || s.Quota.At == atConsumers {
 		return nil, nil
