@@ -12,58 +12,57 @@ import (
 	"github.com/keyspread/keyspread/partition/assignor"
 )
 
-// Assignments are what each member of a consumer group carries, under several
-// assignors and while members join and leave. They are modelled: the assignors of a
-// Kafka client applied to the loads of partitions, no broker asked.
+// Assignments compares consumer loads under several assignors and group sizes. It is computed from
+// partition loads without contacting a broker.
 type Assignments struct {
-	Basis       string        `json:"basis"`       // modelled
-	By          Weight        `json:"by"`          // what loads are made of; partitions, each as heavy, where none are known
-	Load        int64         `json:"load"`        // of the whole group
-	Topics      []GroupTopic  `json:"topics"`      // by name, as assignors take them
-	Assignments []*Assignment `json:"assignments"` // one step after another, in each the assignors in the order asked for
+	Basis       string        `json:"basis"`       // always "modelled"
+	By          Weight        `json:"by"`          // unit of load
+	Load        int64         `json:"load"`        // total over all topics
+	Topics      []GroupTopic  `json:"topics"`      // sorted by name
+	Assignments []*Assignment `json:"assignments"` // ordered by step, then by assignor
 	Warnings    []string      `json:"warnings"`
 }
 
-// A GroupTopic is one of the topics that a group reads.
+// A GroupTopic is a topic that a consumer group reads.
 type GroupTopic struct {
 	Topic  string  `json:"topic"`
-	Client string  `json:"client"` // that places its keys; empty if loads were counted or are unknown
-	Basis  string  `json:"basis"`  // of its loads: modelled or measured; assumed if each partition counts as 1
-	Load   []int64 `json:"load"`   // of each partition
+	Client string  `json:"client"` // set only for modelled loads
+	Basis  string  `json:"basis"`  // modelled, measured, or assumed (equal loads)
+	Load   []int64 `json:"load"`   // indexed by partition
 }
 
-// An Assignment is what the members of a group carry once it has settled.
+// An Assignment is the state of a consumer group after a rebalance.
 type Assignment struct {
 	Assignor      string       `json:"assignor"`
 	MembersBefore int          `json:"membersBefore"` // 0 for a new group
 	Members       []MemberLoad `json:"members"`
-	Heaviest      int64        `json:"heaviest"`      // load of the heaviest member
-	Imbalance     *float64     `json:"imbalance"`     // heaviest member / mean; null without load
-	Floor         *float64     `json:"floor"`         // no assignment of whole partitions has less imbalance
-	Speedup       *float64     `json:"speedup"`       // how many times what one member carries the group can: load / heaviest
+	Heaviest      int64        `json:"heaviest"`      // load of the busiest member
+	Imbalance     *float64     `json:"imbalance"`     // Heaviest / mean load; nil without load
+	Floor         *float64     `json:"floor"`         // lower bound on Imbalance for any assignor
+	Speedup       *float64     `json:"speedup"`       // throughput relative to a single consumer
 	Idle          int          `json:"idle"`          // members without a partition
-	UsefulMembers *int         `json:"usefulMembers"` // in a new group no number of members lowers the heaviest load further; null above SearchedPartitions
-	Moved         int          `json:"moved"`         // partitions that another member reads than before
+	UsefulMembers *int         `json:"usefulMembers"` // smallest group that minimises Heaviest; see SearchedPartitions
+	Moved         int          `json:"moved"`         // partitions that changed owner
 }
 
-// A MemberLoad is what one member of a group carries.
+// A MemberLoad holds one consumer's partitions and their total load.
 type MemberLoad struct {
-	Member     int              `json:"member"` // from 0, in the order of joining
+	Member     int              `json:"member"` // index in join order
 	Partitions []TopicPartition `json:"partitions"`
 	Load       int64            `json:"load"`
 }
 
-// A TopicPartition is a partition of a topic.
+// A TopicPartition identifies a partition.
 type TopicPartition struct {
 	Topic     string `json:"topic"`
 	Partition int    `json:"partition"`
 }
 
-// SearchedPartitions is the largest number of partitions in a group for which
-// [Assignment.UsefulMembers] is searched, since every number of members is tried.
+// SearchedPartitions limits the exhaustive search for [Assignment.UsefulMembers]. With more
+// partitions, that field is nil.
 const SearchedPartitions = 500
 
-// GroupTopicOf returns a topic whose partitions have the loads of a spread.
+// GroupTopicOf returns a topic with the partition loads in s.
 func GroupTopicOf(name string, s *Spread) GroupTopic {
 	topic := GroupTopic{Topic: name, Basis: s.Basis}
 	if s.Basis == "modelled" {
@@ -75,15 +74,13 @@ func GroupTopicOf(name string, s *Spread) GroupTopic {
 	return topic
 }
 
-// EvenTopic returns a topic of which only the number of partitions is known.
+// EvenTopic returns a topic in which every partition has load 1.
 func EvenTopic(name string, partitions int) GroupTopic {
 	return GroupTopic{Topic: name, Basis: "assumed", Load: slices.Repeat([]int64{1}, partitions)}
 }
 
-// Assign lets each assignor share out the topics to a new group with the first of
-// the numbers of members, and again whenever the next number of them is there. Those
-// who leave are those who joined last. The error is that of the context, or says that the
-// loads are too large to add.
+// Assign runs each assignor through a sequence of group sizes. The newest members leave first. It
+// fails if a topic is listed twice, the total load overflows, or ctx ends.
 func Assign(ctx context.Context, topics []GroupTopic, by Weight, assignors []assignor.Assignor, members []int) (*Assignments, error) {
 	topics = slices.SortedFunc(slices.Values(topics), func(a, b GroupTopic) int { return cmp.Compare(a.Topic, b.Topic) })
 	r := &Assignments{Basis: "modelled", By: by, Topics: topics, Warnings: []string{}}
@@ -116,7 +113,6 @@ func Assign(ctx context.Context, topics []GroupTopic, by Weight, assignors []ass
 	return r, nil
 }
 
-// assignment sums up what n members carry.
 func (g *groupLoads) assignment(owners assignor.Owners, n int) *Assignment {
 	r := &Assignment{Members: make([]MemberLoad, n)}
 	for m := range r.Members {
@@ -143,7 +139,7 @@ func (g *groupLoads) assignment(owners assignor.Owners, n int) *Assignment {
 	return r
 }
 
-// moved counts the partitions that changed hands.
+// moved counts the partitions that changed owner.
 func moved(before, after assignor.Owners) int {
 	n := 0
 	for t := range before {
@@ -156,7 +152,6 @@ func moved(before, after assignor.Owners) int {
 	return n
 }
 
-// groupOf returns n members who read all topics.
 func groupOf(n int) []assignor.Member {
 	members := make([]assignor.Member, n)
 	for m := range members {
@@ -165,7 +160,7 @@ func groupOf(n int) []assignor.Member {
 	return members
 }
 
-// groupLoads are the loads that a group shares out.
+// groupLoads holds the partition loads of all topics in a group.
 type groupLoads struct {
 	names  []string
 	topics []assignor.Topic
@@ -195,10 +190,9 @@ func newGroupLoads(topics []GroupTopic) (*groupLoads, error) {
 	return g, nil
 }
 
-// lowerBound returns a load that the heaviest of n members has at least, whatever
-// the assignor: the mean, or what whole partitions force upon somebody. Of the j·n + 1
-// heaviest partitions one member gets j + 1, which weigh no less than the lightest
-// j + 1 of them; with j = 0 that is the heaviest partition itself.
+// lowerBound returns a lower bound on the load of the busiest of n members. It is at least the
+// mean. By the pigeonhole principle, some member also gets j+1 of the j·n+1 largest partitions,
+// and so at least the load of the smallest j+1 of those.
 func (g *groupLoads) lowerBound(n int) int64 {
 	lowest := (g.total + int64(n) - 1) / int64(n)
 	for j := 0; j*n < len(g.sums)-1; j++ {
@@ -207,15 +201,14 @@ func (g *groupLoads) lowerBound(n int) int64 {
 	return lowest
 }
 
-// usefulMembers returns how many members a new group needs so that no other number of them
-// has a lighter heaviest member; nil if there are too many partitions to try.
+// usefulMembers returns the smallest group size that minimises the busiest member's load.
 func (g *groupLoads) usefulMembers(ctx context.Context, a assignor.Assignor) (*int, error) {
 	partitions := len(g.sums) - 1
 	if partitions > SearchedPartitions {
 		return nil, nil
 	}
 	useful, lowest := 0, int64(math.MaxInt64)
-	for n := 1; n <= partitions && lowest > g.sums[1]; n++ { // nobody can have less than the heaviest partition
+	for n := 1; n <= partitions && lowest > g.sums[1]; n++ { // The largest partition is the limit.
 		if g.lowerBound(n) >= lowest {
 			continue
 		}

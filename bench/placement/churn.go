@@ -11,48 +11,45 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A Churn is what a change of partition count, client or key encoding moves. It
-// is modelled: both mappings applied to the keys, no broker asked.
-//
-// Keys, records, bytes and flow are those that both sides place by the key; what
-// either does not is in Undecided, and in no other figure.
+// A Churn describes which keys move when the partition count, client or key encoding changes. Keys
+// that either side does not partition by key appear only in Undecided.
 type Churn struct {
-	Input             string          `json:"input"` // name of the key source, for whoever reads the result later
+	Input             string          `json:"input"` // name of the key source
 	From              Side            `json:"from"`
 	To                Side            `json:"to"`
-	Basis             string          `json:"basis"` // modelled
+	Basis             string          `json:"basis"` // always "modelled"
 	Keys              int             `json:"keys"`
 	KeysMoved         int             `json:"keysMoved"`
-	KeysMovedShare    *float64        `json:"keysMovedShare"` // of keys; null without keys
-	ExpectedShare     *float64        `json:"expectedShare"`  // of keys, for uniform hashes; null if no formula is known
-	ExpectedBy        string          `json:"expectedBy"`     // the formula, or why there is none
-	OptimumShare      float64         `json:"optimumShare"`   // of keys, the least for even loads
+	KeysMovedShare    *float64        `json:"keysMovedShare"` // nil without keys
+	ExpectedShare     *float64        `json:"expectedShare"`  // KeysMovedShare for a uniform hash; nil if unknown
+	ExpectedBy        string          `json:"expectedBy"`     // the formula, or the reason why none applies
+	OptimumShare      float64         `json:"optimumShare"`   // smallest share that must move to stay balanced
 	Records           int64           `json:"records"`
-	RecordsMoved      int64           `json:"recordsMoved"` // records of moved keys, had they come after the change
+	RecordsMoved      int64           `json:"recordsMoved"` // records that belong to moved keys
 	RecordsMovedShare *float64        `json:"recordsMovedShare"`
-	Bytes             int64           `json:"bytes"` // 0 if the source does not say
+	Bytes             int64           `json:"bytes"` // 0 if unknown
 	BytesMoved        int64           `json:"bytesMoved"`
-	Tenants           int             `json:"tenants"`        // 0 if the source does not say
-	TenantsTouched    int             `json:"tenantsTouched"` // with at least one moved key
+	Tenants           int             `json:"tenants"`        // 0 if unknown
+	TenantsTouched    int             `json:"tenantsTouched"` // tenants with at least one moved key
 	CleanSplit        bool            `json:"cleanSplit"`     // see partition.Change.CleanSplit
-	Split             string          `json:"split"`          // how partitions feed one another, in words
-	SameMapping       bool            `json:"sameMapping"`    // only the count changes
+	Split             string          `json:"split"`          // describes how old partitions map to new ones
+	SameMapping       bool            `json:"sameMapping"`    // client and encoding are equivalent on both sides
 	TopMoved          []MovedKey      `json:"topMoved"`       // heaviest first
-	Flow              []Flow          `json:"flow"`           // cells with keys, by from, then to
+	Flow              []Flow          `json:"flow"`           // non-empty flows, sorted by From and To
 	Undecided         []UndecidedFlow `json:"undecided"`
-	Effects           *Effects        `json:"effects"` // on running systems; null for systems without topics
+	Effects           *Effects        `json:"effects"` // nil for systems without topics
 	Warnings          []string        `json:"warnings"`
 }
 
-// A Side is one side of a change.
+// A Side is the configuration before or after a change.
 type Side struct {
 	Client      string `json:"client"`
 	Partitions  int    `json:"partitions"`
 	KeyEncoding string `json:"keyEncoding"`
-	Unit        string `json:"unit"` // what is counted: partition, shard, node, subtask
+	Unit        string `json:"unit"` // partition, shard, node or subtask
 }
 
-// A Flow is what goes from one partition to one partition.
+// A Flow counts the keys and records with a given old and new partition.
 type Flow struct {
 	From    int   `json:"from"`
 	To      int   `json:"to"`
@@ -60,17 +57,17 @@ type Flow struct {
 	Records int64 `json:"records"`
 }
 
-// A MovedKey is one of the heaviest keys that move.
+// A MovedKey is a key that changes partition.
 type MovedKey struct {
 	partition.KeyText
 	Records int64   `json:"records"`
-	Share   float64 `json:"share"` // of Churn.Records
+	Share   float64 `json:"share"` // fraction of Churn.Records
 	From    int     `json:"from"`
 	To      int     `json:"to"`
 }
 
-// An UndecidedFlow is the part of a source that a side does not place by the
-// key. From and To say what each client does instead; "hashed" is placed.
+// An UndecidedFlow counts keys that at least one side does not hash, such as null keys. From and
+// To name each client's rule for them.
 type UndecidedFlow struct {
 	From    string `json:"from"`
 	To      string `json:"to"`
@@ -78,26 +75,26 @@ type UndecidedFlow struct {
 	Records int64  `json:"records"`
 }
 
-// A ChurnSweep compares the partition counts that a topic could grow to.
+// A ChurnSweep compares key movement over a range of larger partition counts.
 type ChurnSweep struct {
 	Input    string       `json:"input"` // name of the key source
 	From     Side         `json:"from"`
 	To       Mapping      `json:"to"`
 	Largest  int          `json:"largest"`
-	Basis    string       `json:"basis"` // modelled
+	Basis    string       `json:"basis"` // always "modelled"
 	Keys     int          `json:"keys"`
 	Records  int64        `json:"records"`
 	Counts   []SweepPoint `json:"counts"` // least movement first
 	Warnings []string     `json:"warnings"`
 }
 
-// A Mapping is a side without a partition count.
+// A Mapping names a client and key encoding.
 type Mapping struct {
 	Client      string `json:"client"`
 	KeyEncoding string `json:"keyEncoding"`
 }
 
-// A SweepPoint is one partition count of a sweep, with the figures of a [Churn].
+// A SweepPoint summarises the [Churn] for one target count.
 type SweepPoint struct {
 	Partitions        int      `json:"partitions"`
 	ExpectedShare     *float64 `json:"expectedShare"`
@@ -109,37 +106,34 @@ type SweepPoint struct {
 	CleanSplit        bool     `json:"cleanSplit"`
 }
 
-// A Churner holds the keys of a source hashed under both mappings of a change,
-// so that any number of target counts costs one pass of hashing.
+// A Churner compares key placement before and after a change. It hashes the keys once for all
+// target counts. It is not safe for concurrent use.
 type Churner struct {
-	// Parameters are what else is known of the topic, for Churn.Effects.
+	// Parameters supplies the inputs for Churn.Effects.
 	Parameters EffectParameters
 
-	// Progress is called after each count of [Churner.Sweep], unless it is nil.
+	// Progress, if set, is called after each count in [Churner.Churns] and [Churner.Sweep].
 	Progress func()
 
 	from            partition.Side
 	to              partition.Mapping
-	keys            *partition.KeyTable   // weights and texts
-	displayEncoding partition.KeyEncoding // turns a key of the table into its text
-	digests         *partition.Digests    // under the new mapping
-	before          []partition.Placement // under the old one
-	after           []partition.Placement // at the count looked at last
+	keys            *partition.KeyTable
+	displayEncoding partition.KeyEncoding // decodes keys for display
+	digests         *partition.Digests    // hashes under the new mapping
+	before          []partition.Placement // old partition of each key
+	after           []partition.Placement // new partition of each key, for the latest target count
 }
 
-// NewChurner hashes the keys of a table under both mappings. Keys of the table
-// are texts, read as [partition.Raw], and are encoded here for each side; a null
-// key is null on both. The error names a text that is no value of a side's
-// encoding. Texts that both sides encode alike into one key, such as 7 and 07 as
-// int64, are one key.
+// NewChurner encodes and hashes raw keys for both sides. If the sides share an encoding,
+// equivalent keys such as 7 and 07 in int64 are merged. A key that cannot be encoded yields an
+// [*EncodingError].
 //
-// Hidden keys are encoded already, and both sides must replay them: see
-// [partition.KeyTable.Replays].
+// A redacted table must contain the hashes that both clients need.
 func NewChurner(texts *partition.KeyTable, from partition.Side, to partition.Mapping) (*Churner, error) {
 	c := &Churner{from: from, to: to, keys: texts}
 	for _, m := range []partition.Mapping{from.Mapping, to} {
 		if err := texts.Replays(m.Client, m.Encoding); err != nil {
-			return nil, fmt.Errorf("the keys are hidden: %w", err)
+			return nil, fmt.Errorf("the keys are redacted: %w", err)
 		}
 	}
 	if err := from.Client.Allows(from.Partitions); err != nil {
@@ -172,7 +166,7 @@ func NewChurner(texts *partition.KeyTable, from partition.Side, to partition.Map
 	return c, nil
 }
 
-// An EncodingError says that the text of a key is no value of a key encoding.
+// An EncodingError reports a key that is invalid in a key encoding.
 type EncodingError struct {
 	Text     string
 	Encoding partition.KeyEncoding
@@ -180,12 +174,12 @@ type EncodingError struct {
 }
 
 func (e *EncodingError) Error() string {
-	return fmt.Sprintf("key %q has no %s form: %v", e.Text, e.Encoding, e.Err)
+	return fmt.Sprintf("cannot encode key %q as %s: %v", e.Text, e.Encoding, e.Err)
 }
 
 func (e *EncodingError) Unwrap() error { return e.Err }
 
-// encode returns a table of the encoded keys with their records.
+// encode encodes the keys and preserves their indexes.
 func encode(texts *partition.KeyTable, encoding partition.KeyEncoding) (*partition.KeyTable, error) {
 	if encoding == partition.Raw {
 		return texts, nil
@@ -198,7 +192,7 @@ func encode(texts *partition.KeyTable, encoding partition.KeyEncoding) (*partiti
 	return &table, err
 }
 
-// merge returns a table of the encoded keys with the weights of their texts.
+// merge encodes the keys and combines any that become equal.
 func merge(texts *partition.KeyTable, encoding partition.KeyEncoding) (*partition.KeyTable, error) {
 	counter := profile.NewCounter()
 	err := forEachEncoded(texts, encoding, func(i int, key []byte) error {
@@ -207,8 +201,8 @@ func merge(texts *partition.KeyTable, encoding partition.KeyEncoding) (*partitio
 	return counter.Table(), err
 }
 
-// forEachEncoded calls use with every key of the table encoded, nil for the null key. The
-// bytes are only valid during the call.
+// forEachEncoded calls use with each encoded key, or nil for the null key. The bytes are valid
+// only during the call.
 func forEachEncoded(texts *partition.KeyTable, encoding partition.KeyEncoding, use func(i int, key []byte) error) error {
 	var buf []byte
 	for i := range texts.Len() {
@@ -231,13 +225,11 @@ func forEachEncoded(texts *partition.KeyTable, encoding partition.KeyEncoding, u
 	return nil
 }
 
-// change returns the change to m partitions.
 func (c *Churner) change(m int) partition.Change {
 	return partition.Change{From: c.from, To: partition.Side{Mapping: c.to, Partitions: m}}
 }
 
-// Churn compares the placements before with those among m partitions, 1 to
-// [partition.MaxPartitions]. A Churner is not for concurrent use.
+// Churn compares the old placement with m partitions, where 1 ≤ m ≤ [partition.MaxPartitions].
 func (c *Churner) Churn(m int) *Churn {
 	c.digests.Place(c.after, m)
 	change := c.change(m)
@@ -249,7 +241,7 @@ func (c *Churner) Churn(m int) *Churn {
 	}
 	flows := map[[2]partition.Placement]Flow{}
 	undecided := map[[2]partition.Rule]UndecidedFlow{}
-	touched := map[string]bool{} // tenants, and whether a key of theirs moves
+	touched := map[string]bool{} // true if any of the tenant's keys moves
 	for i, before := range c.before {
 		after, records := c.after[i], c.keys.Records(i)
 		if !before.Decided() || !after.Decided() {
@@ -297,8 +289,7 @@ func (c *Churner) Churn(m int) *Churn {
 	return r
 }
 
-// topMoved lists the heaviest of the keys that move now, among equals the one
-// seen first.
+// topMoved lists the largest moved keys. Ties keep input order.
 func (c *Churner) topMoved(total int64) []MovedKey {
 	weight := func(i int) int64 {
 		if before, after := c.before[i], c.after[i]; before == after || !before.Decided() || !after.Decided() {
@@ -320,10 +311,9 @@ func (c *Churner) topMoved(total int64) []MovedKey {
 	return list
 }
 
-// Sweep compares every partition count above the present one up to largest:
-// how many keys and records move, the least first. Where no formula is known the
-// keys decide alone. Between counts it asks whether to stop and returns the
-// error that says so.
+// Sweep evaluates every larger partition count up to largest. It sorts by expected movement, or by
+// actual movement if no formula applies. It calls stop before each count and returns its error, if
+// any.
 func (c *Churner) Sweep(largest int, stop func() error) (*ChurnSweep, error) {
 	r := &ChurnSweep{
 		From: SideOf(c.from), To: Mapping{c.to.Client.Name, c.to.Encoding.String()}, Largest: largest,
@@ -368,11 +358,12 @@ func (c *Churner) Sweep(largest int, stop func() error) (*ChurnSweep, error) {
 	return r, nil
 }
 
+// SideOf converts a configuration to its JSON form.
 func SideOf(s partition.Side) Side {
 	return Side{Client: s.Client.Name, Partitions: s.Partitions, KeyEncoding: s.Encoding.String(), Unit: s.Client.Unit}
 }
 
-// share returns part / all, nil if there is nothing.
+// share returns part / all, or nil if all is 0.
 func share(part, all int64) *float64 { return finite(float64(part) / float64(all)) }
 
 func flowList(flows map[[2]partition.Placement]Flow) []Flow {
@@ -400,18 +391,17 @@ func undecidedList(undecided map[[2]partition.Rule]UndecidedFlow) []UndecidedFlo
 	return list
 }
 
-// changeWarnings lists doubts about the figures and about the change itself.
 func changeWarnings(change partition.Change, undecided []UndecidedFlow) []string {
 	list := []string{}
 	from, to := change.From.Client, change.To.Client
 	if change.Shrinks() && hasTopics(to) {
-		list = append(list, to.System+" cannot reduce a partition count: this is a new topic")
+		list = append(list, to.System+" cannot reduce a partition count. This change needs a new topic.")
 	}
 	if from.System != to.System {
-		list = append(list, fmt.Sprintf("%s and %s are different systems: this is a migration, nothing moves by itself", from.System, to.System))
+		list = append(list, fmt.Sprintf("%s and %s are different systems, so this change needs a data migration.", from.System, to.System))
 	}
 	for _, u := range undecided {
-		list = append(list, fmt.Sprintf("%s with %s not placed by the key on both sides (before: %s, after: %s): counted apart",
+		list = append(list, fmt.Sprintf("Excluded %s with %s not partitioned by key (before: %s, after: %s).",
 			units.Plural(u.Keys, "key"), units.Plural(u.Records, "record"), u.From, u.To))
 	}
 	for _, client := range slices.Compact([]*partition.Client{from, to}) {
@@ -421,13 +411,12 @@ func changeWarnings(change partition.Change, undecided []UndecidedFlow) []string
 	}
 	if from.System == "Flink" && to.System == "Flink" && change.From.Partitions != change.To.Partitions &&
 		partition.FlinkKeyGroups(change.From.Partitions) != partition.FlinkKeyGroups(change.To.Partitions) {
-		list = append(list, "flink: the default number of key groups differs between the two parallelisms; a job restored from a savepoint keeps its own, and then fewer keys move")
+		list = append(list, "Flink's default key-group count changes. A job restored from a savepoint keeps its count, so fewer keys move.")
 	}
 	return list
 }
 
-// hasTopics reports whether the client writes to topics, whose records stay where
-// they are when the partition count grows.
+// hasTopics reports whether the client's system leaves existing records in place after a resize.
 func hasTopics(client *partition.Client) bool {
 	return client.System == "Kafka" || client.System == "Pulsar"
 }

@@ -9,10 +9,8 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 )
 
-// ObservedSpread returns the spread of loads that were counted, of which no keys are
-// known: partition 0 first, at least one partition, none negative, all records and
-// all bytes together in the range of int64. It is judged by the records or by the
-// bytes.
+// ObservedSpread analyses measured partition loads without keys. The loads are indexed by
+// partition. They must be non-empty and non-negative, and their totals must fit in an int64.
 func ObservedSpread(loads []Load, by Weight) *Spread {
 	r := &Spread{
 		Client: "observed", Partitions: len(loads), Unit: "partition", Basis: "measured", By: by,
@@ -35,17 +33,16 @@ func ObservedSpread(loads []Load, by Weight) *Spread {
 	return r
 }
 
-// Classify sets the verdict and its reason from the other figures. Call it again
-// after changing a figure, or the name of a key. The verdict of a compact spread
-// stays.
+// Classify sets Verdict and Reason from the metrics. Call it again after redacting keys, because
+// Reason names the hot key. A compact spread keeps its verdict.
 func (r *Spread) Classify() {
 	if r.Imbalance == nil {
-		r.Verdict, r.Reason = nil, "no record is placed by its key"
+		r.Verdict, r.Reason = nil, "No records are partitioned by key."
 		if r.By == Lag {
-			r.Reason = "there is no lag"
+			r.Reason = "No partition has lag."
 		}
 		if r.By == Bytes && r.Bytes == 0 && r.Records > 0 {
-			r.Reason = "the bytes are unknown"
+			r.Reason = "The input has no record sizes."
 		}
 		return
 	}
@@ -62,12 +59,12 @@ func (r *Spread) Classify() {
 	r.Verdict = &verdict
 }
 
-// classifyLoads judges loads without keys.
+// classifyLoads gives a verdict when keys are unknown.
 func (r *Spread) classifyLoads(load []int64) (v metrics.Verdict, reason, warning string) {
-	if r.By == Lag { // Like bytes, lag has no distribution to test against.
+	if r.By == Lag { // No statistical test applies to lag, so treat it like bytes.
 		v, _, _ = metrics.JudgeBytes(r.Unit, load)
 		share := float64(slices.Max(load)) / float64(sum(load))
-		return v, fmt.Sprintf("%s %d has %s of the lag", r.Unit, heaviest(load), units.FormatPercent(share)), ""
+		return v, fmt.Sprintf("The worst %s, %d, has %s of the lag.", r.Unit, heaviest(load), units.FormatPercent(share)), ""
 	}
 	if r.By == Bytes {
 		return metrics.JudgeBytes(r.Unit, load)
@@ -75,8 +72,7 @@ func (r *Spread) classifyLoads(load []int64) (v metrics.Verdict, reason, warning
 	return metrics.JudgeLoads(r.Unit, load)
 }
 
-// measure sets the figures that follow from the load, keys and bytes per partition
-// alone. Bytes are nil if none are known.
+// measure sets the metrics that depend only on per-partition totals. The bytes slice may be nil.
 func (r *Spread) measure(meter *metrics.Meter, load, keys, bytes []int64) {
 	b := meter.Measure(load)
 	r.Imbalance, r.CeilingShare = finite(b.Imbalance), finite(b.CeilingShare)
@@ -94,7 +90,7 @@ func (r *Spread) measure(meter *metrics.Meter, load, keys, bytes []int64) {
 	r.ChiSquared, r.PValue = finite(test.Statistic), finite(test.P)
 }
 
-// setOccupancy sets the occupancy if there are few keys.
+// setOccupancy sets Occupancy if the topic has few keys per partition.
 func (r *Spread) setOccupancy(keys []int64) {
 	placed, highest := int(sum(keys)), int(slices.Max(keys))
 	if placed == 0 || placed >= metrics.FewKeysPerPartition*r.Partitions {
@@ -107,8 +103,7 @@ func (r *Spread) setOccupancy(keys []int64) {
 	}
 }
 
-// verdictInput returns what a verdict is made of, beside the load and keys per
-// partition; there must be a hot key.
+// verdictInput gathers the inputs for a verdict. It requires r.HotKey.
 func (r *Spread) verdictInput(load, keys []int64) metrics.Figures {
 	hot := r.Of(r.HotKey.Records, r.HotKey.TopKey.Bytes)
 	f := metrics.Figures{
@@ -118,7 +113,7 @@ func (r *Spread) verdictInput(load, keys []int64) metrics.Figures {
 		TopLoad: hot,
 		PValue:  orNaN(r.PValue), ImbalancePValue: orNaN(r.ImbalancePValue),
 	}
-	for _, k := range r.TopKeys { // the first that is placed by its bytes is the heaviest
+	for _, k := range r.TopKeys { // Find the largest key that has a partition.
 		if k.Partition != nil {
 			f.TopLoad = max(f.TopLoad, r.Of(k.Records, k.Bytes))
 			break
@@ -127,7 +122,7 @@ func (r *Spread) verdictInput(load, keys []int64) metrics.Figures {
 	return f
 }
 
-// loads returns what the partitions carry, and their keys.
+// loads returns the load and key count of each partition.
 func (r *Spread) loads() (load, keys []int64) {
 	load, keys = make([]int64, len(r.Load)), make([]int64, len(r.Load))
 	for p, l := range r.Load {
@@ -136,7 +131,7 @@ func (r *Spread) loads() (load, keys []int64) {
 	return load, keys
 }
 
-// bytes returns the bytes of the partitions, nil if none are known.
+// bytes returns the bytes on each partition, or nil if sizes are unknown.
 func (r *Spread) bytes() []int64 {
 	if r.Bytes == 0 {
 		return nil
@@ -148,7 +143,7 @@ func (r *Spread) bytes() []int64 {
 	return bytes
 }
 
-// heaviest returns the partition with the greatest load, the first of several.
+// heaviest returns the first partition with the highest load.
 func heaviest(load []int64) int { return slices.Index(load, slices.Max(load)) }
 
 func sum(loads []int64) int64 {

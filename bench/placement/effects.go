@@ -5,86 +5,75 @@ import (
 	"math"
 )
 
-// Effects are what a change does to running systems, as far as arithmetic can
-// say. They are modelled.
+// Effects estimates how a change affects ordering, compaction, state stores and joins.
 type Effects struct {
 	Order         OrderRisk        `json:"order"`
 	Compaction    Compaction       `json:"compaction"`
 	State         StateMove        `json:"state"`
-	CoPartitioned []CoPartition    `json:"coPartitioned"` // one for each topic that was named
+	CoPartitioned []CoPartition    `json:"coPartitioned"` // one per entry of Parameters.CoPartitioned
 	Parameters    EffectParameters `json:"parameters"`
 }
 
-// EffectParameters are what an operator knows and the keys do not say; 0 is
-// unknown.
+// EffectParameters holds operational facts that keys cannot supply. Zero means unknown.
 type EffectParameters struct {
-	Lag                int64   `json:"lag"`                // records waiting on the fullest old partition at the change
-	DrainRate          float64 `json:"drainRate"`          // records/s that the consumer of one partition handles
-	StateBytes         int64   `json:"stateBytes"`         // all state that is kept by key
-	RestoreRate        float64 `json:"restoreRate"`        // bytes/s at which state is rebuilt; 0 takes DefaultRestoreRate
-	RestoreRateAssumed bool    `json:"restoreRateAssumed"` // set where the default was taken
-	CoPartitioned      []int   `json:"coPartitioned"`      // partition counts of other topics that are joined by key
+	Lag                int64   `json:"lag"`                // records pending on the worst partition at the change
+	DrainRate          float64 `json:"drainRate"`          // consumer throughput per partition, in records/s
+	StateBytes         int64   `json:"stateBytes"`         // total size of keyed state
+	RestoreRate        float64 `json:"restoreRate"`        // state restore throughput, in bytes/s
+	RestoreRateAssumed bool    `json:"restoreRateAssumed"` // output only: DefaultRestoreRate was used
+	CoPartitioned      []int   `json:"coPartitioned"`      // partition counts of joined topics
 }
 
-// DefaultRestoreRate is the rate in bytes/s at which state is rebuilt unless the
-// operator knows better. It is an assumption.
+// DefaultRestoreRate is the assumed state restore throughput, in bytes per second.
 const DefaultRestoreRate = 50e6
 
-// An OrderRisk says for how many keys and how long order is at risk: a moved
-// key's new records may overtake those that wait on its old partition until the
-// last of these is handled.
+// An OrderRisk describes the period in which a moved key's new records can overtake those pending
+// on its old partition:
 //
 //	windowSeconds = lag / drainRate
 //
-// A partition is first in, first out, so what arrives after the change does not
-// lengthen the wait: the rate is that of handling, not of catching up.
+// Partitions are FIFO, so later arrivals do not extend the window.
 type OrderRisk struct {
 	Keys          int      `json:"keys"`
-	WindowSeconds *float64 `json:"windowSeconds"` // null unless lag and rate are given
+	WindowSeconds *float64 `json:"windowSeconds"` // nil unless Lag and DrainRate are set
 	Formula       string   `json:"formula"`
 }
 
-// A Compaction says what becomes of a compacted topic: the latest value or
-// tombstone of a moved key stays on the old partition, and since compaction never
-// compares two partitions it stays until the key is deleted there by hand.
+// Compaction describes the effect on a compacted topic. Compaction works per partition, so a moved
+// key's last value stays on its old partition until it is deleted there.
 type Compaction struct {
 	KeysLeftBehind int `json:"keysLeftBehind"`
-	// OffsetAsVersion judges a consumer that takes the offset for a version: fail
-	// if a key moves, since its offsets start again lower and its updates and
-	// deletes are dropped as old; else pass.
+	// OffsetAsVersion is "fail" if any key moves, and otherwise "pass". A moved key can get lower
+	// offsets, so consumers that use offsets as versions discard its updates.
 	OffsetAsVersion string `json:"offsetAsVersion"`
 }
 
-// A StateMove says how much keyed state is on the wrong task after a change.
+// A StateMove estimates how much keyed state must be rebuilt:
 //
-//	bytesMoved   = stateBytes · keysMoved / keys   taking keys to have equal state
-//	             = bytes of moved keys' records    if stateBytes is unknown
+//	bytesMoved   = stateBytes · keysMoved / keys, or the moved record bytes if stateBytes is unknown
 //	secondsMoved = bytesMoved / restoreRate
 //	secondsAll   = bytes / restoreRate
 //
-// Kafka Streams rebuilds all of it when the count changes: its internal topics
-// keep the old count, and it does not start until the application is reset ("has
-// invalid partitions: expected: …; actual: …. Use 'kafka.tools.StreamsResetter'",
-// streams/…/internals/InternalTopicManager.java).
+// Kafka Streams rebuilds all state. Its internal topics keep the old partition count, so the
+// application must be reset (see InternalTopicManager.java).
 type StateMove struct {
 	Bytes        int64    `json:"bytes"`
 	BytesMoved   int64    `json:"bytesMoved"`
-	Of           string   `json:"of"`           // state, records, or unknown: what the bytes are
-	SecondsMoved *float64 `json:"secondsMoved"` // null if bytes are unknown
+	Of           string   `json:"of"`           // source of Bytes: state, records or unknown
+	SecondsMoved *float64 `json:"secondsMoved"` // nil if Bytes is unknown
 	SecondsAll   *float64 `json:"secondsAll"`
 	Formula      string   `json:"formula"`
 }
 
-// A CoPartition says whether another topic, written with the old mapping, can be
-// joined by key before and after the change.
+// A CoPartition reports whether another topic can be joined by key before and after the change.
+// That topic is assumed to use the old client and encoding.
 type CoPartition struct {
 	Partitions int    `json:"partitions"`
 	Before     bool   `json:"before"`
 	After      bool   `json:"after"`
-	Reason     string `json:"reason"` // why not after the change, empty if it can
+	Reason     string `json:"reason"` // explains why After is false
 }
 
-// effects works out what a churn does to running systems.
 func effects(r *Churn, p EffectParameters) *Effects {
 	if p.RestoreRate == 0 {
 		p.RestoreRate, p.RestoreRateAssumed = DefaultRestoreRate, true
@@ -128,14 +117,14 @@ func stateMove(r *Churn, p EffectParameters) StateMove {
 	return s
 }
 
-// coPartition compares a topic of n partitions that is written with the old
-// mapping: joins need the same count and the same place for every key.
+// coPartition checks a join with a topic of n partitions. Joins need equal counts and identical
+// key placement.
 func coPartition(r *Churn, n int) CoPartition {
 	c := CoPartition{Partitions: n, Before: n == r.From.Partitions, After: n == r.To.Partitions && r.SameMapping}
 	switch {
 	case c.After:
 	case n != r.To.Partitions:
-		c.Reason = fmt.Sprintf("%d against %d partitions", n, r.To.Partitions)
+		c.Reason = fmt.Sprintf("%d partitions instead of %d", n, r.To.Partitions)
 	default:
 		c.Reason = "the counts match, but keys are placed differently"
 	}

@@ -45,7 +45,7 @@ func (s *Spreader) observe(r *Spread) {
 			}
 		}
 		if s.keys.Key(i) == nil && s.keys.Records(i) > 0 {
-			r.Warnings = append(r.Warnings, "the loads include "+units.Plural(s.keys.Records(i), "record")+" without a key")
+			r.Warnings = append(r.Warnings, "The loads include "+units.Plural(s.keys.Records(i), "record")+" without a key.")
 		}
 		if len(parts) > 0 {
 			s.placements[i] = partition.Placement(parts[0].Partition)
@@ -85,8 +85,7 @@ func ObservedSpreads(loads []ingest.PartitionLoads, wanted Weight) ([]*Spread, e
 	var results []*Spread
 	if !slices.ContainsFunc(loads, func(l ingest.PartitionLoads) bool { return l.HasRecords || l.HasBytes || l.HasLag }) {
 		topic := loads[0]
-		return nil, fmt.Errorf("the input says which partitions topic %q has, and not what is in them: give what kafka-get-offsets or kafka-log-dirs --describe prints; "+
-			"how keys would spread over them tells keyspread spread KEYS -p %d", topic.Topic, topic.Partitions[len(topic.Partitions)-1].Partition+1)
+		return nil, fmt.Errorf("the input has no loads for topic %q; use the output of kafka-get-offsets or kafka-log-dirs, "+"or run keyspread spread KEYS -p %d", topic.Topic, topic.Partitions[len(topic.Partitions)-1].Partition+1)
 	}
 	// Exporters report offsets, sizes and lag together. Keep the series that --by selects.
 	loads = slices.Clone(loads)
@@ -96,7 +95,7 @@ func ObservedSpreads(loads []ingest.PartitionLoads, wanted Weight) ([]*Spread, e
 			return !map[Weight]bool{Records: l.HasRecords, Bytes: l.HasBytes, Lag: l.HasLag}[wanted]
 		})
 		if len(loads) == 0 {
-			return nil, fmt.Errorf("--by %s: the input does not count %[1]s of topic %q", wanted, first)
+			return nil, fmt.Errorf("--by %s: the input has no %[1]s for topic %q", wanted, first)
 		}
 	}
 	if wanted == Lag {
@@ -118,7 +117,7 @@ func ObservedSpreads(loads []ingest.PartitionLoads, wanted Weight) ([]*Spread, e
 		}
 		last := topic.Partitions[len(topic.Partitions)-1].Partition
 		if last >= MaxPartitions {
-			return nil, fmt.Errorf("topic %q has partition %d: at most %d partitions are read", topic.Topic, last, MaxPartitions)
+			return nil, fmt.Errorf("topic %q has partition %d; the limit is %d partitions", topic.Topic, last, MaxPartitions)
 		}
 		loads := make([]Load, last+1)
 		var records, bytes int64
@@ -127,7 +126,7 @@ func ObservedSpreads(loads []ingest.PartitionLoads, wanted Weight) ([]*Spread, e
 				l.Records = l.Lag
 			}
 			for what, left := range map[string]int64{"records": math.MaxInt64 - records - l.Records, "bytes": math.MaxInt64 - bytes - l.Bytes} {
-				if left < 0 { // without overflow, since neither is negative
+				if left < 0 { // Both terms are non-negative, so this cannot overflow.
 					return nil, fmt.Errorf("topic %q: the total number of %s exceeds %d", topic.Topic, what, int64(math.MaxInt64))
 				}
 			}
@@ -146,9 +145,9 @@ func ObservedSpreads(loads []ingest.PartitionLoads, wanted Weight) ([]*Spread, e
 	return results, nil
 }
 
-// unusedLag says what lag there is of loads that were judged by something else.
+// unusedLag summarises lag when the analysis uses another unit.
 func unusedLag(partitions []ingest.PartitionLoad) string {
-	var total float64 // of many partitions it may exceed an int64
+	var total float64 // The sum can overflow int64.
 	worst := partitions[0]
 	for _, l := range partitions {
 		total += float64(l.Lag)
@@ -157,25 +156,23 @@ func unusedLag(partitions []ingest.PartitionLoad) string {
 		}
 	}
 	if worst.Lag == 0 {
-		return "not used: lag, of which there is none"
+		return "Consumer lag is zero."
 	}
-	return fmt.Sprintf("not used: lag, %.0f records in all, %d of them on partition %d; --by lag shows it", total, worst.Lag, worst.Partition)
+	return fmt.Sprintf("Consumer lag is %.0f records, with %d on partition %d. Use --by lag to analyse it.", total, worst.Lag, worst.Partition)
 }
 
-// Observed loads are what is judged as one: a topic, or the lag of one group.
+// observedLoads is the input for one spread: a topic's load or one group's lag.
 type observedLoads struct {
 	ingest.PartitionLoads
-	groups []string // that the input says it of
-	lags   []string // what lag there is beside the loads, a sentence for each group
+	groups []string // consumer groups that reported the topic
+	lags   []string // one lag summary per group
 }
 
-// perTopic makes one of what several consumer groups say of a topic's records: the
-// end offsets are the topic's own, so that each group shows them again, as they
-// were a moment earlier or later, of the partitions that it reads. Of each
-// partition the greatest counts. Lag is a group's own and stays apart.
+// perTopic merges the end offsets that several consumer groups report for one topic. Lag belongs
+// to a single group and is not merged.
 func perTopic(loads []ingest.PartitionLoads) []observedLoads {
 	var list []observedLoads
-	joined := map[string]int{} // topics with records to their place in the list
+	joined := map[string]int{} // topic to index in list
 	for _, l := range loads {
 		o := observedLoads{PartitionLoads: l}
 		if l.Group != "" {
@@ -193,11 +190,11 @@ func perTopic(loads []ingest.PartitionLoads) []observedLoads {
 			list = append(list, o)
 		default:
 			first := &list[at]
-			if len(first.lags) == 1 && first.Group != "" { // of one group there is no need to name it
-				first.lags[0] = "group " + first.Group + ": " + first.lags[0]
+			if len(first.lags) == 1 && first.Group != "" { // With a second group, the first needs a name too.
+				first.lags[0] = "Group " + first.Group + ": " + first.lags[0]
 			}
 			if len(o.lags) > 0 {
-				o.lags[0] = "group " + o.Group + ": " + o.lags[0]
+				o.lags[0] = "Group " + o.Group + ": " + o.lags[0]
 			}
 			first.join(o)
 		}
@@ -205,7 +202,7 @@ func perTopic(loads []ingest.PartitionLoads) []observedLoads {
 	return list
 }
 
-// join adds what another group says of the same topic.
+// join keeps the higher, and therefore newer, value for each partition.
 func (o *observedLoads) join(other observedLoads) {
 	byNumber := map[int]ingest.PartitionLoad{}
 	for _, l := range slices.Concat(o.Partitions, other.Partitions) {
@@ -218,7 +215,7 @@ func (o *observedLoads) join(other observedLoads) {
 	o.groups, o.lags = append(o.groups, other.groups...), append(o.lags, other.lags...)
 }
 
-// input names the loads: the topic, and the groups if the input has any.
+// input returns the topic name, followed by any consumer groups.
 func (o observedLoads) input() string {
 	const shown = 6
 	switch n := len(o.groups); {
@@ -232,13 +229,11 @@ func (o observedLoads) input() string {
 	return fmt.Sprintf("%s (%s)", o.Topic, strings.Join(o.groups, ", "))
 }
 
-// unsafeName is what a topic of Kafka never has in its name; metrics may.
+// unsafeName matches characters that are invalid in topic names but can occur in metric labels.
 var unsafeName = regexp.MustCompile(`[^a-zA-Z0-9._-]`)
 
-// observedNames returns what stands in the place of a client for each of several
-// loads: observed, with the topic if there are several loads, and with the group
-// if the topic is there more than once. No two are alike, since rows and figures
-// are told apart by them.
+// observedNames returns a unique Client value for each entry, because reports use it as a label.
+// It is "observed", extended with the topic and group if necessary.
 func observedNames(list []observedLoads) []string {
 	topics, taken := map[string]int{}, map[string]bool{}
 	for _, o := range list {

@@ -13,55 +13,52 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// TopKeys is how many of the heaviest keys a [Spread] lists.
+// TopKeys is the number of largest keys that a result lists.
 const TopKeys = 10
 
-// Limits of [Spreader.Spreads]. With more counts it is a sweep, in which less is
-// told of each.
+// Beyond these limits, [Spreader.Spreads] reports less detail.
 const (
-	TestedCounts     = 16        // compared with random placements, a tenth of a second each
-	ListedCounts     = 64        // with the loads of their partitions,
-	ListedPartitions = 4_000_000 // of so many together
+	TestedCounts     = 16        // partition counts that get a placement test, about 0.1 s each
+	ListedCounts     = 64        // partition counts that get per-partition loads
+	ListedPartitions = 4_000_000 // total number of per-partition loads
 )
 
-// A Spread is how one client spreads a key source over a number of partitions.
-// It is modelled: the client's mapping applied to the keys, no broker asked; or,
-// from [ObservedSpread] or [Spreader.Topic], measured.
-// Figures that do not exist are null.
+// A Spread describes the balance of a topic for one client and partition count. Loads are computed
+// from keys, or measured if Basis is "measured". Metrics that do not apply are nil.
 type Spread struct {
-	Input           string           `json:"input"`  // name of the key source, for whoever reads the result later
-	Client          string           `json:"client"` // or observed
+	Input           string           `json:"input"`  // name of the key source
+	Client          string           `json:"client"` // preset name, or "observed"
 	Partitions      int              `json:"partitions"`
-	Unit            string           `json:"unit"`                  // what is loaded: partition, shard, node, subtask
-	KeyEncoding     string           `json:"keyEncoding"`           // how key texts became bytes
-	Basis           string           `json:"basis"`                 // modelled or measured
-	By              Weight           `json:"by"`                    // what loads are made of: all figures of loads are of these
-	Records         int64            `json:"records"`               // all records of the source
-	Keys            int              `json:"keys"`                  // all distinct keys of the source, 0 if unknown
-	Bytes           int64            `json:"bytes"`                 // all bytes, 0 if the source does not say
-	Imbalance       *float64         `json:"imbalance"`             // heaviest partition / mean, ≥ 1; null without load
-	BytesImbalance  *float64         `json:"bytesImbalance"`        // the same of bytes, whatever By is; null without bytes
-	Verdict         *metrics.Verdict `json:"verdict"`               // few-keys, hot-key, uneven or fair; null without load
-	Reason          string           `json:"reason"`                // of the verdict, one sentence
-	Floor           *float64         `json:"floor"`                 // the least imbalance that any hash of whole keys can have
-	CeilingShare    *float64         `json:"ceilingShare"`          // mean / heaviest partition: the usable share of all partitions' capacity
-	CV              *float64         `json:"cv"`                    // of the load per partition; null without load
-	CVExpected      *float64         `json:"cvExpected"`            // what hashing these weights at random gives
-	Gini            *float64         `json:"gini"`                  // of the load per partition, 0 = even
-	Entropy         *float64         `json:"entropy"`               // of the load per partition, 0…1 = even
-	Idle            int              `json:"idle"`                  // partitions without load
-	ChiSquared      *float64         `json:"chiSquared"`            // partitions - 1 degrees of freedom
-	PValue          *float64         `json:"pValue"`                // of chiSquared; null if too few are counted
-	Counted         string           `json:"counted"`               // what chiSquared counts: keys, or records if keys are unknown; empty for bytes without keys
-	ImbalancePValue *float64         `json:"imbalancePValue"`       // of the placement test; null if not tested
-	PlacementTest   *PlacementTest   `json:"placementTest"`         // how it was tested; null if not
-	Occupancy       *Occupancy       `json:"occupancy"`             // null unless there are few keys
-	HotKey          *HotKey          `json:"hotKey"`                // the heaviest key on the heaviest partition
-	TopKeys         []TopKey         `json:"topKeys"`               // heaviest first; empty if the load is left out
-	TenantCount     int              `json:"tenantCount,omitempty"` // 0 if the source does not say, or see Compact
-	Tenants         []TenantSpread   `json:"tenants,omitempty"`     // heaviest first, up to TopTenants, or left out: see Compact
-	Load            []Load           `json:"load"`                  // one entry a partition, or left out: see Compact
-	Undecided       []Undecided      `json:"undecided"`             // records that the client does not place by key
+	Unit            string           `json:"unit"` // partition, shard, node or subtask
+	KeyEncoding     string           `json:"keyEncoding"`
+	Basis           string           `json:"basis"` // modelled or measured
+	By              Weight           `json:"by"`    // unit of all load metrics
+	Records         int64            `json:"records"`
+	Keys            int              `json:"keys"`            // distinct keys; 0 if unknown
+	Bytes           int64            `json:"bytes"`           // 0 if unknown
+	Imbalance       *float64         `json:"imbalance"`       // highest load / mean load
+	BytesImbalance  *float64         `json:"bytesImbalance"`  // imbalance in bytes, regardless of By
+	Verdict         *metrics.Verdict `json:"verdict"`         // few-keys, hot-key, uneven or fair
+	Reason          string           `json:"reason"`          // explains Verdict
+	Floor           *float64         `json:"floor"`           // lower bound on Imbalance without splitting keys
+	CeilingShare    *float64         `json:"ceilingShare"`    // usable share of capacity: 1 / Imbalance
+	CV              *float64         `json:"cv"`              // coefficient of variation of the loads
+	CVExpected      *float64         `json:"cvExpected"`      // expected CV under random placement
+	Gini            *float64         `json:"gini"`            // Gini coefficient; 0 is even
+	Entropy         *float64         `json:"entropy"`         // normalised entropy; 1 is even
+	Idle            int              `json:"idle"`            // partitions without load
+	ChiSquared      *float64         `json:"chiSquared"`      // has Partitions - 1 degrees of freedom
+	PValue          *float64         `json:"pValue"`          // p-value of ChiSquared; nil for small samples
+	Counted         string           `json:"counted"`         // unit of the chi-squared test: keys or records
+	ImbalancePValue *float64         `json:"imbalancePValue"` // chance that random placement is this imbalanced
+	PlacementTest   *PlacementTest   `json:"placementTest"`   // parameters for ImbalancePValue
+	Occupancy       *Occupancy       `json:"occupancy"`       // set only with few keys per partition
+	HotKey          *HotKey          `json:"hotKey"`
+	TopKeys         []TopKey         `json:"topKeys"`               // largest first; empty if Compact
+	TenantCount     int              `json:"tenantCount,omitempty"` // 0 if unknown or Compact
+	Tenants         []TenantSpread   `json:"tenants,omitempty"`     // largest first; empty if Compact
+	Load            []Load           `json:"load"`                  // indexed by partition; empty if Compact
+	Undecided       []Undecided      `json:"undecided"`             // records not partitioned by key
 	Consumers       []ConsumerLag    `json:"consumers,omitempty"`   // if By is Lag and the input names consumers
 	Warnings        []string         `json:"warnings"`
 }
@@ -73,40 +70,38 @@ type ConsumerLag struct {
 	Lag        int64  `json:"lag"` // in records
 }
 
-// A PlacementTest says how an imbalance was compared with random placements, so
-// that the result can be had again.
+// A PlacementTest holds the parameters needed to reproduce a comparison with random placements.
 type PlacementTest struct {
-	Placements int    `json:"placements"` // how many were drawn
-	Keys       int    `json:"keys"`       // how many were placed
-	ExactKeys  int    `json:"exactKeys"`  // how many of these one by one, the heaviest
+	Placements int    `json:"placements"` // number of random placements
+	Keys       int    `json:"keys"`       // number of keys placed
+	ExactKeys  int    `json:"exactKeys"`  // largest keys, placed individually; the rest are approximated
 	RandomSeed uint64 `json:"randomSeed"`
 }
 
-// An Occupancy sets the distinct keys per partition beside what equal random keys
-// would do.
+// An Occupancy compares the number of keys per partition with uniform random placement.
 type Occupancy struct {
-	KeysMax         int     `json:"keysMax"`         // most keys on one partition
-	KeysMaxExpected float64 `json:"keysMaxExpected"` // exact
-	KeysMaxPValue   float64 `json:"keysMaxPValue"`   // P(keysMax or more), exact
-	IdleExpected    float64 `json:"idleExpected"`    // partitions without keys, exact
+	KeysMax         int     `json:"keysMax"` // most keys on one partition
+	KeysMaxExpected float64 `json:"keysMaxExpected"`
+	KeysMaxPValue   float64 `json:"keysMaxPValue"` // probability of KeysMax or more
+	IdleExpected    float64 `json:"idleExpected"`  // expected number of empty partitions
 }
 
-// A HotKey is the heaviest key on the heaviest partition.
+// A HotKey is the largest key on the busiest partition.
 type HotKey struct {
 	TopKey
-	ExcessShare *float64 `json:"excessShare"` // its part of the partition's excess over the mean; null without excess
+	ExcessShare *float64 `json:"excessShare"` // the key's share of the partition's load above the mean
 }
 
-// A TopKey is one of the heaviest keys.
+// A TopKey is one of the largest keys.
 type TopKey struct {
 	partition.KeyText
 	Records   int64   `json:"records"`
-	Bytes     int64   `json:"bytes"`     // 0 if the source does not say
-	Share     float64 `json:"share"`     // of the source, in Spread.By
-	Partition *int    `json:"partition"` // null if the client does not decide from the key
+	Bytes     int64   `json:"bytes"`     // 0 if unknown
+	Share     float64 `json:"share"`     // share of the total load
+	Partition *int    `json:"partition"` // nil if the key has no fixed partition
 }
 
-// A Load is what one partition receives.
+// A Load is the traffic on one partition.
 type Load struct {
 	Partition int   `json:"partition"`
 	Records   int64 `json:"records"`
@@ -114,23 +109,22 @@ type Load struct {
 	Bytes     int64 `json:"bytes"`
 }
 
-// An Undecided is the part of a source that the client places without looking
-// at the key, or not at all. It is in no partition's load.
+// Undecided counts records that the client rejects or places without using the key. They are
+// excluded from partition loads.
 type Undecided struct {
-	Rule    string `json:"rule"` // what the client does instead: sticky, random, …
+	Rule    string `json:"rule"` // the client's behaviour, such as sticky or random
 	Records int64  `json:"records"`
 	Bytes   int64  `json:"bytes"`
 	Keys    int    `json:"keys"`
 }
 
-// Of returns the part of an amount that the spread's loads are made of: see By.
+// Of returns records or bytes, according to r.By.
 func (r *Spread) Of(records, bytes int64) int64 { return r.By.Of(records, bytes) }
 
-// A Spreader holds the keys of a source hashed under one client, so that any
-// number of partition counts costs one pass of hashing.
+// A Spreader computes spreads for one client. It hashes the keys once for all partition counts. It
+// is not safe for concurrent use.
 type Spreader struct {
-	// Progress is called after each count of [Spreader.Spreads] or [Spreader.Sweep],
-	// unless it is nil.
+	// Progress, if set, is called after each count in [Spreader.Spreads] and [Spreader.Sweep].
 	Progress func()
 
 	// Topic, if set, supplies measured loads for the client and partition count that wrote
@@ -143,18 +137,16 @@ type Spreader struct {
 	by         Weight
 	digests    *partition.Digests
 	placements []partition.Placement
-	top        []int            // heaviest keys first
-	weights    *metrics.Weights // of the keys that the client places, nil before the first result
-	undecided  []Undecided      // the other keys
-	heaviest   []int            // the heaviest keys that the client places, first the heaviest; nil before a sweep
-	tenants    *tenantIndex     // nil before the first spread that lists them
+	top        []int            // indexes of the largest keys
+	weights    *metrics.Weights // weights of hashed keys; set by prepare
+	undecided  []Undecided      // keys that the client does not hash
+	heaviest   []int            // longer version of top; set by Sweep
+	tenants    *tenantIndex     // built on first use
 	meter      metrics.Meter
 }
 
-// NewSpreader hashes the keys under the client. The keys were read with the
-// given encoding, which decides how they are shown and what clients hash that
-// see an object instead of bytes. It panics if the keys are hidden and cannot be
-// replayed, see [partition.KeyTable.Replays].
+// NewSpreader hashes keys that were read with the given encoding. It panics if the keys are
+// redacted and lack the client's hash.
 func NewSpreader(keys *partition.KeyTable, client *partition.Client, encoding partition.KeyEncoding) *Spreader {
 	return &Spreader{
 		client:     client,
@@ -166,15 +158,12 @@ func NewSpreader(keys *partition.KeyTable, client *partition.Client, encoding pa
 	}
 }
 
-// WeighBy makes the Spreader weigh keys by their bytes, of which the source should
-// have some, or again by their records, which a new one does. All loads and shares
-// are of these then.
+// WeighBy sets the unit of load. The default is [Records].
 func (s *Spreader) WeighBy(by Weight) {
 	s.by = by
 	s.top, s.weights, s.heaviest, s.tenants = nil, nil, nil, nil
 }
 
-// weightOf returns what key i weighs.
 func (s *Spreader) weightOf(i int) int64 {
 	if s.by == Bytes {
 		return s.keys.Bytes(i)
@@ -182,12 +171,9 @@ func (s *Spreader) weightOf(i int) int64 {
 	return s.keys.Records(i)
 }
 
-// Spreads returns the spread at every count, in the order given. Up to
-// [TestedCounts] of them are also tested against random placements, drawn from
-// the random seed; with more, [Spread.ImbalancePValue] is nil. More than
-// [ListedCounts], or counts of more than [ListedPartitions] together, are left to
-// [Spreader.Sweep]. The error is that of the context, which is looked at between
-// counts.
+// Spreads returns one spread per partition count, in order. With at most [TestedCounts] counts, it
+// also calls [Spreader.Test]. Beyond [ListedCounts] or [ListedPartitions], it uses
+// [Spreader.Sweep]. It fails only if ctx ends.
 func (s *Spreader) Spreads(ctx context.Context, counts []int, seed uint64) ([]*Spread, error) {
 	partitions := 0
 	for _, n := range counts {
@@ -211,22 +197,20 @@ func (s *Spreader) Spreads(ctx context.Context, counts []int, seed uint64) ([]*S
 	return results, nil
 }
 
-// reportProgress tells of a count that is finished.
 func (s *Spreader) reportProgress() {
 	if s.Progress != nil {
 		s.Progress()
 	}
 }
 
-// Spread places every key among n partitions, 1 to [partition.MaxPartitions],
-// and sums up, without the placement test (see [Spreader.Test]). It needs memory
-// for n loads; a Spreader is not for concurrent use.
+// Spread places the keys on n partitions, where 1 ≤ n ≤ [partition.MaxPartitions]. It does not
+// run the placement test.
 func (s *Spreader) Spread(n int) *Spread {
 	s.prepare()
 	s.digests.Place(s.placements, n)
 	result := s.newSpread(n)
 	result.Load = make([]Load, n)
-	heaviestOf := make([]int32, n) // 1 + index of the heaviest key
+	heaviestOf := make([]int32, n) // 1 + index of each partition's largest key
 	for i, place := range s.placements {
 		p, ok := place.Partition()
 		if !ok {
@@ -265,7 +249,7 @@ func (s *Spreader) Spread(n int) *Spread {
 	return result
 }
 
-// prepare takes from the keys what is the same at any partition count.
+// prepare caches the values that do not depend on the partition count.
 func (s *Spreader) prepare() {
 	if s.weights != nil {
 		return
@@ -288,7 +272,6 @@ func (s *Spreader) prepare() {
 	s.undecided = sortUndecided(undecided)
 }
 
-// newSpread returns a spread over n partitions without figures.
 func (s *Spreader) newSpread(n int) *Spread {
 	client := s.digests.Client()
 	records, bytes := s.keys.Total()
@@ -301,18 +284,15 @@ func (s *Spreader) newSpread(n int) *Spread {
 	}
 }
 
-// measure sets the figures that follow from loads and the weights of keys. Bytes
-// are nil if none are known.
+// measure sets the balance metrics and their expected values. The bytes slice may be nil.
 func (s *Spreader) measure(r *Spread, meter *metrics.Meter, load, keys, bytes []int64) {
 	r.measure(meter, load, keys, bytes)
 	r.CVExpected = finite(metrics.ExpectedCV(r.Partitions, s.weights.S2()))
 	r.Floor = finite(metrics.Floor(s.weights.Heaviest(), s.weights.Records(), r.Partitions))
 }
 
-// Test compares a spread of this Spreader with random placements of the same
-// keys, see [metrics.Weights.PlacementTest], and judges it again. The result is
-// determined by the random seed. Nothing happens to a spread without load, a compact
-// one, or one of more than [metrics.PlacementPartitionsMax] partitions.
+// Test compares r with random placements of the same keys and updates its verdict. It does nothing
+// if r is empty, compact or has too many partitions to test.
 func (s *Spreader) Test(r *Spread, seed uint64) {
 	if r.Imbalance == nil || r.Compact() || r.Basis == "measured" && (r.HotKey == nil || len(s.undecided) > 0) {
 		return
@@ -329,7 +309,7 @@ func (s *Spreader) Test(r *Spread, seed uint64) {
 	r.Classify()
 }
 
-// hotKey describes key i, the heaviest of a partition with such a load.
+// hotKey describes key i, given the load of its partition.
 func (s *Spreader) hotKey(i, n int, load int64) *HotKey {
 	mean := float64(s.weights.Records()) / float64(n)
 	return &HotKey{
@@ -338,7 +318,6 @@ func (s *Spreader) hotKey(i, n int, load int64) *HotKey {
 	}
 }
 
-// topKey describes key i as it is placed among n partitions.
 func (s *Spreader) topKey(i, n int) TopKey {
 	k := TopKey{KeyText: s.keys.Text(i, s.encoding), Records: s.keys.Records(i), Bytes: s.keys.Bytes(i)}
 	if total := s.by.Of(s.keys.Total()); total > 0 {
@@ -350,13 +329,12 @@ func (s *Spreader) topKey(i, n int) TopKey {
 	return k
 }
 
-// heaviestKeys returns the indexes of the n heaviest of so many keys, heaviest
-// first; among equals the one seen first.
+// heaviestKeys returns the indexes of the n largest keys, largest first. Ties keep input order.
 func heaviestKeys(keys, n int, weight func(i int) int64) []int {
 	heavier := func(a, b int) int {
 		return cmp.Or(cmp.Compare(weight(b), weight(a)), cmp.Compare(a, b))
 	}
-	var top []int // its first n are sorted as soon as there are n
+	var top []int // top[:n] is sorted once it is full.
 	for i := range keys {
 		if len(top) >= n && weight(i) <= weight(top[n-1]) {
 			continue
@@ -384,13 +362,13 @@ func sortUndecided(undecided map[partition.Rule]Undecided) []Undecided {
 func spreadWarnings(client *partition.Client, undecided []Undecided, n int) []string {
 	list := []string{}
 	if client.IgnoresKey() {
-		return append(list, fmt.Sprintf("%s ignores the key (%s): no record is placed by its key and the order of a key's records is not kept", client.Name, client.Keyed))
+		return append(list, fmt.Sprintf("Client %s ignores keys (%s), so it does not preserve per-key order.", client.Name, client.Keyed))
 	}
 	for _, u := range undecided {
 		if u.Rule == partition.Refused.String() {
-			list = append(list, fmt.Sprintf("%s with %s cannot be keys of %s: left out of the loads", units.Plural(u.Keys, "key"), units.Plural(u.Records, "record"), client.Name))
+			list = append(list, fmt.Sprintf("Excluded %s with %s that %s rejects.", units.Plural(u.Keys, "key"), units.Plural(u.Records, "record"), client.Name))
 		} else {
-			list = append(list, fmt.Sprintf("%s with a null or empty key, which %s does not place by key (%s): left out of the loads", units.Plural(u.Records, "record"), client.Name, u.Rule))
+			list = append(list, fmt.Sprintf("Excluded %s with a null or empty key, which %s does not hash (%s).", units.Plural(u.Records, "record"), client.Name, u.Rule))
 		}
 	}
 	if poor := client.PoorCount(n); poor != "" {
@@ -399,7 +377,7 @@ func spreadWarnings(client *partition.Client, undecided []Undecided, n int) []st
 	return list
 }
 
-// finite returns nil for NaN, which JSON cannot hold.
+// finite returns nil for NaN and infinity, which JSON cannot represent.
 func finite(f float64) *float64 {
 	if math.IsNaN(f) || math.IsInf(f, 0) {
 		return nil

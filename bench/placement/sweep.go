@@ -10,18 +10,12 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// sweepHeaviest is how many of the heaviest keys are searched for the heaviest
-// one of a partition before all keys are. Among n partitions some n keys must be
-// looked at.
+// sweepHeaviest is the number of top keys that heaviestKey tries before it scans all keys.
 const sweepHeaviest = 1 << 16
 
-// Sweep returns a compact spread at every count, in the order given, in a time
-// that makes a thousand counts usual: see [partition.Digests.Sweep]. A compact
-// spread is that of [Spreader.Spread] without what tells of single partitions (the
-// load and the top keys) and without what takes long to compute (the occupancy and
-// the reason of the verdict). The verdict is the same; it knows no placement test.
-//
-// A result takes about a kilobyte. The error is that of the context.
+// Sweep returns a compact spread for each count, in order. It is fast enough for thousands of
+// counts, and each result takes about 1 kB. It skips the placement test and fails only if ctx
+// ends.
 func (s *Spreader) Sweep(ctx context.Context, counts []int) ([]*Spread, error) {
 	s.prepare()
 	s.heaviest = heaviestKeys(s.keys.Len(), sweepHeaviest, s.weightOf)
@@ -47,19 +41,18 @@ func (s *Spreader) Sweep(ctx context.Context, counts []int) ([]*Spread, error) {
 	return results, nil
 }
 
-// Compact reports whether the spread is one of a sweep, of which loads, top keys,
-// reason and occupancy are left out.
+// Compact reports whether r comes from [Spreader.Sweep] and omits Load, TopKeys, Tenants,
+// Occupancy and Reason.
 func (r *Spread) Compact() bool { return len(r.Load) == 0 }
 
-// compact returns the compact spread of a histogram. It changes nothing of the
-// Spreader.
+// compact builds a spread from a histogram. It is safe for concurrent use.
 func (s *Spreader) compact(h partition.Histogram, meter *metrics.Meter) *Spread {
 	r := s.newSpread(h.Partitions)
 	load := h.Records
 	if s.by == Bytes {
 		load = h.Bytes
 	}
-	if load == nil { // of bytes, and there are none
+	if load == nil { // The input has no sizes.
 		load = make([]int64, h.Partitions)
 	}
 	s.measure(r, meter, load, h.Keys, h.Bytes)
@@ -74,8 +67,7 @@ func (s *Spreader) compact(h partition.Histogram, meter *metrics.Meter) *Spread 
 	return r
 }
 
-// heaviestKey returns the heaviest key in partition p of n, which has one; among
-// equals the one seen first.
+// heaviestKey returns the largest key on partition p of n, which must not be empty.
 func (s *Spreader) heaviestKey(p, n int) int {
 	for _, i := range s.heaviest {
 		if at, ok := s.digests.PlaceKey(i, n).Partition(); ok && at == p {
@@ -94,8 +86,8 @@ func (s *Spreader) heaviestKey(p, n int) int {
 	return heaviest
 }
 
-// ByClient returns the results of each client, by count: the clients in the order of
-// their first results.
+// ByClient groups results by client in order of appearance, and sorts each group by partition
+// count.
 func ByClient(results []*Spread) [][]*Spread {
 	var clients [][]*Spread
 	at := map[string]int{}

@@ -9,27 +9,27 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// TopTenants is how many of the heaviest tenants a [Spread] lists.
+// TopTenants is the number of largest tenants that a [Spread] lists.
 const TopTenants = 20
 
-// A TenantSpread is how far the keys of one tenant reach.
+// A TenantSpread describes one tenant's load and partition use.
 type TenantSpread struct {
-	Tenant     string  `json:"tenant"`     // valid UTF-8, with U+FFFD where the source's text is not
-	Records    int64   `json:"records"`    // of all its keys
-	Bytes      int64   `json:"bytes"`      // 0 if the source does not say
-	Keys       int     `json:"keys"`       // distinct
-	Partitions int     `json:"partitions"` // that at least one of its keys is placed on
-	Share      float64 `json:"share"`      // of the source, in Spread.By
+	Tenant     string  `json:"tenant"` // invalid UTF-8 is replaced with U+FFFD
+	Records    int64   `json:"records"`
+	Bytes      int64   `json:"bytes"`      // 0 if unknown
+	Keys       int     `json:"keys"`       // distinct keys
+	Partitions int     `json:"partitions"` // partitions with at least one of its keys
+	Share      float64 `json:"share"`      // share of the total load
 }
 
-// tenantIndex are those of the keys of a source.
+// A tenantIndex maps keys to the largest tenants.
 type tenantIndex struct {
-	count int            // how many there are
-	top   []TenantSpread // the heaviest first, without the partitions
-	rank  []int8         // of each key the index in top, or -1
+	count int            // total number of tenants
+	top   []TenantSpread // largest first; Partitions is not set
+	rank  []int8         // for each key, its tenant's index in top, or -1
 }
 
-// newTenantIndex sums the keys of tenants up. Keys without a tenant are left out.
+// newTenantIndex totals the load per tenant. It ignores keys without a tenant.
 func newTenantIndex(keys *partition.KeyTable, by Weight) *tenantIndex {
 	index := map[string]int{}
 	var list []TenantSpread
@@ -85,13 +85,13 @@ func newTenantIndex(keys *partition.KeyTable, by Weight) *tenantIndex {
 	return t
 }
 
-// spread returns the tenants with the partitions that their keys reach of n.
+// spread returns the top tenants with the number of partitions that each uses.
 func (t *tenantIndex) spread(placements []partition.Placement, n int) []TenantSpread {
 	if len(t.top) == 0 {
 		return nil
 	}
 	words := (n + 63) / 64
-	reached := make([]uint64, words*len(t.top)) // a bit for each partition
+	reached := make([]uint64, words*len(t.top)) // one bitset of partitions per tenant
 	for i, place := range placements {
 		if p, ok := place.Partition(); ok && t.rank[i] >= 0 {
 			reached[int(t.rank[i])*words+p/64] |= 1 << (p % 64)
