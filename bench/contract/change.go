@@ -12,10 +12,10 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A Baseline is what a contract was before.
+// A Baseline is an earlier version of a contract.
 type Baseline struct {
-	Name     string    // of the file or git revision, as messages show it
-	Contract *Contract // nil: the topic is new
+	Name     string    // file or git revision
+	Contract *Contract // nil if the topic is new
 }
 
 // An Acknowledgement accepts a change that is not a clean split. From and To are partition counts,
@@ -28,24 +28,23 @@ type Acknowledgement struct {
 	Because string `json:"because" jsonschema:"minLength=1,example='consumers are drained first'"`
 }
 
-// A Change is what became of a topic since the contract's former revision.
+// A Change describes the difference from a [Baseline].
 type Change struct {
 	Since             string         `json:"since"` // file or git revision
-	New               bool           `json:"new"`   // the topic was not there; then the rest is empty
+	New               bool           `json:"new"`   // the topic is new, and the other fields are empty
 	From              placement.Side `json:"from"`
 	To                placement.Side `json:"to"`
-	ExpectedShare     *float64       `json:"expectedShare"`  // of keys that move, for uniform hashes; null if no formula is known
-	ExpectedBy        string         `json:"expectedBy"`     // the formula, or why there is none
-	KeysMoved         int            `json:"keysMoved"`      // of the sample
-	KeysMovedShare    *float64       `json:"keysMovedShare"` // null without keys
+	ExpectedShare     *float64       `json:"expectedShare"`  // KeysMovedShare for a uniform hash; nil if unknown
+	ExpectedBy        string         `json:"expectedBy"`     // the formula, or the reason why none applies
+	KeysMoved         int            `json:"keysMoved"`      // counted in the sample
+	KeysMovedShare    *float64       `json:"keysMovedShare"` // nil without keys
 	RecordsMoved      int64          `json:"recordsMoved"`
 	RecordsMovedShare *float64       `json:"recordsMovedShare"`
 	CleanSplit        bool           `json:"cleanSplit"` // see partition.Change.CleanSplit
-	Split             string         `json:"split"`      // how partitions feed one another, in words
+	Split             string         `json:"split"`      // describes how old partitions map to new ones
 	Acknowledged      []string       `json:"acknowledged,omitempty"`
 }
 
-// change compares the contract with its former revision.
 func (k *checker) change() *Change {
 	c := &Change{Since: k.baseline.Name, New: k.baseline.Contract == nil}
 	if c.New {
@@ -63,8 +62,8 @@ func (k *checker) change() *Change {
 	return c
 }
 
-// expected returns the share of keys that a change moves for uniform hashes, nil if
-// no formula is known, and the formula or why there is none.
+// expected returns the share of keys that move under a uniform hash, or nil if unknown, and an
+// explanation.
 func expected(c partition.Change) (*float64, string) {
 	share, by := c.Expected()
 	if math.IsNaN(share) {
@@ -73,16 +72,16 @@ func expected(c partition.Change) (*float64, string) {
 	return &share, by
 }
 
-// A step is one of the things that a change changes.
+// A step is a change to one field.
 type step struct {
 	field      string
 	from, to   string
-	reshuffles bool // by itself it moves keys from everywhere to everywhere
+	reshuffles bool // this step alone is not a clean split
 }
 
 func (s step) String() string { return s.from + " to " + s.to }
 
-// steps returns what differs between two sides.
+// steps lists the fields that differ.
 func steps(from, to partition.Side) (list []step) {
 	add := func(field, before, after string, change func(*partition.Side)) {
 		if before != after {
@@ -97,9 +96,8 @@ func steps(from, to partition.Side) (list []step) {
 	return list
 }
 
-// changeRule refuses a change that shrinks the topic, one that moves keys from
-// everywhere to everywhere, and growth to a count that the former revision does not
-// allow, the last two unless the contract acknowledges it.
+// changeRule compares the contract with its baseline. Shrinking always fails. A change that is not
+// a clean split, or not in the baseline's allowedGrowth, fails unless it is acknowledged.
 func (k *checker) changeRule() *RuleResult {
 	if k.baseline == nil {
 		return nil
@@ -107,14 +105,14 @@ func (k *checker) changeRule() *RuleResult {
 	r, c := k.result(RuleChange, Share), k.verdict.Change
 	r.Allowed, r.Passed = []string{"clean split"}, true
 	if c.New {
-		r.Message = fmt.Sprintf("a new topic: %s has no %s", c.Since, k.Topic)
+		r.Message = fmt.Sprintf("new topic: %s does not define %s", c.Since, k.Topic)
 		return r
 	}
 	from, to := k.sideOf(k.baseline.Contract), k.proposed()
 	list := steps(from, to)
 	if len(list) == 0 {
 		r.Observed = new(0.0)
-		r.Message = fmt.Sprintf("%s, client %s, as in %s", units.Plural(to.Partitions, to.Client.Unit), to.Client.Name, c.Since)
+		r.Message = fmt.Sprintf("%s and client %s, unchanged since %s", units.Plural(to.Partitions, to.Client.Unit), to.Client.Name, c.Since)
 		return r
 	}
 	r.Line = k.LineOf(list[0].field)
@@ -130,16 +128,16 @@ func (k *checker) changeRule() *RuleResult {
 	switch {
 	case to.Partitions < from.Partitions:
 		r.Passed = false
-		r.Message = fmt.Sprintf("%s instead of %s: a topic cannot shrink; make a new one", count(to.Partitions), units.Plural(from.Partitions, from.Client.Unit))
+		r.Message = fmt.Sprintf("%s instead of %s: a topic cannot shrink; create a new topic", count(to.Partitions), units.Plural(from.Partitions, from.Client.Unit))
 		return r
 	case from.Client.IgnoresKey() && to.Client.IgnoresKey():
-		r.Message = joinSteps(list) + ": no key has a partition of its own"
+		r.Message = joinSteps(list) + ": the client ignores keys"
 		return r
 	case c.CleanSplit && listed:
 		r.Message = what
 		return r
 	}
-	list[0].reshuffles = list[0].reshuffles || !listed // the count is the first step
+	list[0].reshuffles = list[0].reshuffles || !listed // A partition change is always first.
 	missing := k.unacknowledged(list)
 	if len(missing) == 0 {
 		r.Message = fmt.Sprintf("%s; acknowledged: %s", what, strings.Join(c.Acknowledged, "; "))
@@ -150,15 +148,15 @@ func (k *checker) changeRule() *RuleResult {
 	if !listed {
 		advice = fmt.Sprintf("%s allows growth to %s", c.Since, cmp.Or(join(countNames(allowed), "or"), "no other count"))
 	}
-	r.Message = fmt.Sprintf("%s; %s, or write acknowledged: {from: %s, to: %s, because: …}", what, advice, missing[0].from, missing[0].to)
+	r.Message = fmt.Sprintf("%s; %s, or add acknowledged: {from: %s, to: %s, because: …}", what, advice, missing[0].from, missing[0].to)
 	if k.manifest {
 		r.Message = fmt.Sprintf("%s; %s, or accept it with --warn-only", what, advice)
 	}
 	return r
 }
 
-// unacknowledged returns the steps that the contract would have to acknowledge, and
-// notes why it does so with others.
+// unacknowledged returns the steps that still need an acknowledgement. It adds the reasons for
+// acknowledged steps to the verdict.
 func (k *checker) unacknowledged(list []step) (missing []step) {
 	for _, s := range list {
 		at := slices.IndexFunc(k.Acknowledged, func(a Acknowledgement) bool { return a.From == s.from && a.To == s.to })
@@ -172,7 +170,7 @@ func (k *checker) unacknowledged(list []step) (missing []step) {
 	return missing
 }
 
-// moves says how many keys a change moves: of the sample, or else by the formula.
+// moves describes the share of moved keys, using the sample if available.
 func (c *Change) moves() string {
 	switch {
 	case c.KeysMovedShare != nil:
@@ -183,13 +181,13 @@ func (c *Change) moves() string {
 	return "keys move"
 }
 
-// suggestAlternative says what to do in the place of an unclean change.
+// suggestAlternative recommends a safer change.
 func suggestAlternative(from, to partition.Side) string {
 	if to.Partitions%from.Partitions != 0 {
 		clean := (to.Partitions/from.Partitions + 1) * from.Partitions
 		return "grow to " + count(clean)
 	}
-	return "write a new topic and move its readers"
+	return "migrate to a new topic"
 }
 
 func joinSteps(list []step) string {
@@ -200,13 +198,13 @@ func joinSteps(list []step) string {
 	return join(texts, "and")
 }
 
-// proposed returns where keys are as they are checked.
+// proposed returns the configuration being checked.
 func (k *checker) proposed() partition.Side {
 	return partition.Side{Mapping: partition.Mapping{Client: k.client, Encoding: k.KeyEncoding}, Partitions: k.checked.Partitions}
 }
 
-// sideOf returns where keys are in another topic or revision. If one of the two files
-// does not speak of clients only counts are compared.
+// sideOf returns the configuration of another topic or version. If either file names no client,
+// both are assumed to use the same mapping.
 func (k *checker) sideOf(other *Contract) partition.Side {
 	side := other.side()
 	if k.encodingDetected && !other.statesEncoding() {
@@ -218,14 +216,14 @@ func (k *checker) sideOf(other *Contract) partition.Side {
 	return side
 }
 
-// churner compares where the keys of the sample are with where another mapping puts
-// them. It is nil if some of them have no form in one of the key encodings.
+// churner prepares the sample for comparing two mappings. It returns nil if a key cannot be
+// encoded.
 func (k *checker) churner(from partition.Side, to partition.Mapping) *placement.Churner {
 	keys := k.keys
 	switch {
-	case keys.Hidden() != nil: // they are replayed as they are
+	case keys.Hidden() != nil: // Redacted keys need no conversion.
 	case from.Encoding == k.KeyEncoding && to.Encoding == k.KeyEncoding:
-		// The keys are bytes already.
+		// The keys are already encoded.
 		from.Mapping, to = forEncodedKeys(from.Mapping), forEncodedKeys(to)
 	default:
 		if keys = k.texts(); keys == nil {
@@ -239,12 +237,12 @@ func (k *checker) churner(from partition.Side, to partition.Mapping) *placement.
 	return churner
 }
 
-// forEncodedKeys returns a mapping as it sees keys that are encoded already.
+// forEncodedKeys adapts a mapping so that it does not encode keys a second time.
 func forEncodedKeys(m partition.Mapping) partition.Mapping {
 	return partition.Mapping{Client: m.Client.ForEncoding(m.Encoding), Encoding: partition.Raw}
 }
 
-// texts returns the keys of the sample as they were before they were encoded.
+// texts decodes the sample's keys.
 func (k *checker) texts() *partition.KeyTable {
 	table := new(partition.KeyTable)
 	for i := range k.keys.Len() {
@@ -259,9 +257,8 @@ func (k *checker) texts() *partition.KeyTable {
 	return table
 }
 
-// movedShare returns the share of keys that are on another partition on the other
-// side, of the sample or else what is expected of uniform hashes, nil if neither is
-// known, and how a sentence says it with another share.
+// movedShare returns the share of keys that change partition, and a matching formatter. It uses
+// the sample, or else the formula for uniform hashes. The share is nil if neither is available.
 func (k *checker) movedShare(from, to partition.Side) (moved *float64, format func(float64) string) {
 	if churner := k.churner(from, to.Mapping); churner != nil {
 		if moved = churner.Churn(to.Partitions).KeysMovedShare; moved != nil {
@@ -272,8 +269,6 @@ func (k *checker) movedShare(from, to partition.Side) (moved *float64, format fu
 	return moved, expectedShareText
 }
 
-// sampleShareText says a share of the sample's keys, ofExpected one of keys that nobody has
-// seen.
 func sampleShareText(share float64) string { return units.FormatPercent(share) + " of the keys" }
 func expectedShareText(share float64) string {
 	return "about " + units.FormatPercent(share) + " of keys"

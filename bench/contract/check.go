@@ -10,8 +10,7 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// The rules of a contract, named by its fields, in the order in which a [Verdict]
-// lists them.
+// Rule names, in the order in which a [Verdict] lists them. They match the YAML fields.
 const (
 	RuleMaxImbalance    = "maxImbalance"
 	RuleMaxKeyShare     = "maxKeyShare"
@@ -26,81 +25,43 @@ const (
 	RuleWorkers           = "workers"
 	RuleOffsetAsVersion   = "offsetAsVersion"
 
-	// RuleChange is no field: it is there when a former revision is.
+	// RuleChange has no field. It applies whenever a baseline is given.
 	RuleChange = "change"
 )
 
-// Options say what is checked and how it is shown. The zero value checks the
-// topic as the contract describes it.
+// Options configures a check. The zero value checks the contract as written.
 type Options struct {
-	// Partitions and Client are a proposal: what somebody wants to change of the
-	// topic, such as a pull request that touches its partition count. Partitions is
-	// 1…[MaxPartitions]; 0 and nil are the contract's.
+	// Partitions and Client, if set, propose a change to the topic. Partitions is at most
+	// [MaxPartitions].
 	Partitions int
 	Client     *partition.Client
 
 	// Topic, if set, describes the partitions that the keys were read from.
 	Topic *ingest.Topic
 
-	// Baseline is the contract's former revision, nil: it is not compared.
+	// Baseline, if set, is the earlier version to compare with.
 	Baseline *Baseline
 
-	// Simulation is what [Contract.Simulate] returned, nil: nothing was simulated.
+	// Simulation is the result of [Contract.Simulate]. The maxReorderedShare rule fails without
+	// it.
 	Simulation *Simulation
 
-	// ShowKey returns what the verdict shows of a key, such as a hash of it; nil
-	// shows the key.
+	// ShowKey, if set, redacts the keys that appear in the verdict.
 	ShowKey func(partition.KeyText) partition.KeyText
 }
 
-// Check compares the keys of a sample, which were read with the contract's key
-// encoding, with the contract, as if what is proposed had been accepted. Each rule
-// that is stated gives one result, in a fixed order:
+// Check evaluates the contract's rules after applying any proposal in o. The keys must be in the
+// contract's key encoding. If keys is nil, rules that need a sample are skipped with a warning. If
+// a sample exists but a metric cannot be measured, its rule fails.
 //
-//   - maxImbalance: the imbalance of the load, in the contract's unit, is at most the limit.
+// A proposed count or client must be listed in allowedGrowth or allowedClients.
 //
-//   - maxKeyShare: so is the heaviest key's share of the load.
-//
-//   - minDistinctKeys: there are at least so many distinct keys.
-//
-//   - partitions, always: there are at least as many distinct keys as partitions,
-//     else some are idle for good. A contract that states minDistinctKeys below its
-//     partitions accepts that; it is a warning then.
-//
-//   - allowedGrowth, if stated or another count is proposed: the count is the
-//     present one, or a larger one that is listed.
-//
-//   - allowedClients, if stated or another client is proposed: the client is the
-//     present one or a listed one, and every listed client places every key of the
-//     sample as the present one does.
-//
-//   - maxReorderedShare: in the simulation the strategy loses at most so much order.
-//
-//   - coPartitionedWith: each of these topics has the same count and mapping.
-//
-//   - deadLetterOf: there are at least as many partitions as the source has.
-//
-//   - workers: those behind a partition can all get work.
-//
-//   - offsetAsVersion: the count neither changed nor may grow.
-//
-//   - change, if there is a former revision: the topic did not shrink, and keys moved by
-//     a clean split or as the contract acknowledges.
-//
-// Without a sample, keys being nil, the limits on keys are left out with a warning.
-// What cannot be measured, because the client places no key by its bytes, breaks
-// the limits on it: a contract never passes for want of data. The first three
-// rules get no harder to keep when their limit is loosened, and allowedGrowth
-// when a count is added.
-//
-// It panics if the keys are hidden and cannot be replayed: ask [Contract.Replays].
+// Check panics if redacted keys lack a required hash; call [Contract.Replays] first.
 func (c *Contract) Check(keys *partition.KeyTable, o Options) *Verdict {
 	return newChecker(c, keys, o).check(keys != nil)
 }
 
-// Replays returns an error unless [Contract.Check] can say where every client that
-// the contract or the proposal names puts the keys, see
-// [partition.KeyTable.Replays].
+// Replays returns an error if the keys are redacted and lack the hash of any client involved.
 func (c *Contract) Replays(keys *partition.KeyTable, o Options) error {
 	for _, client := range append([]*partition.Client{c.Client, cmp.Or(o.Client, c.Client)}, c.AllowedClients...) {
 		if err := keys.Replays(client, c.KeyEncoding); err != nil {
@@ -110,15 +71,15 @@ func (c *Contract) Replays(keys *partition.KeyTable, o Options) error {
 	return nil
 }
 
-// A checker holds what the rules look at.
+// A checker holds the state of one check.
 type checker struct {
 	*Contract
 	keys    *partition.KeyTable
 	checked Side
-	client  *partition.Client // that is checked
+	client  *partition.Client // the proposed client, or else the contract's
 	showKey func(partition.KeyText) partition.KeyText
 	sample  sample
-	spread  *placement.Spread // at the count that is checked
+	spread  *placement.Spread // for the checked client and count
 	verdict *Verdict
 
 	topic      *ingest.Topic
@@ -175,7 +136,7 @@ func (k *checker) check(sampled bool) *Verdict {
 	return k.verdict
 }
 
-// evaluate adds the results of rules that the contract states.
+// evaluate runs rules and records their results. A rule returns nil if it does not apply.
 func (k *checker) evaluate(rules ...func() *RuleResult) {
 	for _, rule := range rules {
 		if r := rule(); r != nil {
@@ -185,7 +146,7 @@ func (k *checker) evaluate(rules ...func() *RuleResult) {
 	}
 }
 
-// warnUnchecked warns of limits that need a sample.
+// warnUnchecked lists the rules that were skipped for lack of a sample.
 func (k *checker) warnUnchecked() {
 	var stated []string
 	for _, rule := range []string{RuleMaxImbalance, RuleMaxKeyShare, RuleMinDistinctKeys, RuleAllowedClients} {
@@ -194,18 +155,17 @@ func (k *checker) warnUnchecked() {
 		}
 	}
 	if len(stated) > 0 {
-		k.warn("not checked without keys: %s; name a FILE of them", join(stated, "and"))
+		k.warn("Not checked without keys: %s. Pass a key file.", join(stated, "and"))
 	}
 }
 
-// A sample is what the limits on keys look at: the keys that have records and
-// that the client places by their bytes.
+// A sample summarises the keys that have records and a fixed partition.
 type sample struct {
 	keys    int
-	records int64 // of all keys that are on some partition
-	load    int64 // of the same keys, in the contract's unit
+	records int64
+	load    int64 // in the contract's unit
 	topLoad int64
-	top     int // the heaviest key, the first of several; -1 if there is none
+	top     int // index of the largest key, or -1
 }
 
 func newSample(keys *partition.KeyTable, client *partition.Client, by placement.Weight) sample {
@@ -226,7 +186,7 @@ func newSample(keys *partition.KeyTable, client *partition.Client, by placement.
 	return s
 }
 
-// growth describes every count that is allowed or proposed.
+// growth evaluates every allowed or proposed partition count.
 func (k *checker) growth(spreader *placement.Spreader) []Growth {
 	list := []Growth{}
 	for _, n := range k.AllowedGrowth {
@@ -254,14 +214,11 @@ func (k *checker) growth(spreader *placement.Spreader) []Growth {
 	return list
 }
 
-// mayGrowTo reports whether the contract lists a count that the topic can grow
-// to.
 func (k *checker) mayGrowTo(n int) bool {
 	return n > k.Contract.Partitions && slices.Contains(k.AllowedGrowth, n)
 }
 
-// compareClients compares every client that is allowed or proposed with the
-// contract's own.
+// compareClients evaluates every allowed or proposed client.
 func (k *checker) compareClients() []ClientResult {
 	list := []ClientResult{}
 	others := slices.Clone(k.AllowedClients)
@@ -279,7 +236,7 @@ func (k *checker) compareClients() []ClientResult {
 	return list
 }
 
-// compare compares a client with the contract's own at n partitions.
+// compare compares another client with the contract's client at n partitions.
 func (k *checker) compare(other *partition.Client, n int) ClientResult {
 	here, there := make([]partition.Placement, k.keys.Len()), make([]partition.Placement, k.keys.Len())
 	partition.NewDigests(k.keys, k.Client.ForEncoding(k.KeyEncoding)).Place(here, n)
@@ -316,9 +273,8 @@ func (k *checker) observedTopic() *ingest.Topic {
 	return &t
 }
 
-// Allows returns an error if a client that the contract, one that it is compared with
-// or somebody who proposes another names cannot have one of the partition counts that a
-// check looks at. Ask before [Contract.Check].
+// Allows returns an error if any client involved does not support a partition count that the check
+// needs. Call it before [Contract.Check].
 func (c *Contract) Allows(o Options) error {
 	now := cmp.Or(o.Client, c.Client)
 	counts := append([]int{c.Partitions, cmp.Or(o.Partitions, c.Partitions)}, c.AllowedGrowth...)

@@ -33,8 +33,7 @@ import (
 	"github.com/keyspread/keyspread/partition/deploy"
 )
 
-// MaxPartitions is the largest partition count that a contract may name: five
-// times what a cluster holds.
+// MaxPartitions is the largest partition count that a contract may declare.
 const MaxPartitions = 1_000_000
 
 // A Contract describes a topic and the limits that it must satisfy. In YAML:
@@ -100,16 +99,15 @@ type Contract struct {
 	hiddenPlacement  bool           // the plan file omits its hot keys because it is redacted
 }
 
-// Link lets contracts refer to one another by their topics. [Parse] links those of a
-// file; call it with the contracts of several files.
+// Link lets contracts refer to each other by topic name. [Parse] links the contracts within one
+// file; call Link to combine several files.
 func Link(contracts []*Contract) {
 	for _, c := range contracts {
 		c.others = contracts
 	}
 }
 
-// other returns the contract of a topic, rather one of the same file, nil if there
-// is none.
+// other returns the linked contract for a topic, or nil. It prefers the same file.
 func (c *Contract) other(topic string) (found *Contract) {
 	for _, o := range c.others {
 		if o.Topic == topic && (found == nil || found.Name != c.Name) {
@@ -119,13 +117,12 @@ func (c *Contract) other(topic string) (found *Contract) {
 	return found
 }
 
-// NeedsKeys reports whether nothing of the contract can be checked without a sample,
-// unless there is a former revision.
+// NeedsKeys reports whether all of the contract's rules need a key sample.
 func (c *Contract) NeedsKeys() bool {
 	return c.Scenario == "" && c.CoPartitionedWith == nil && c.DeadLetterOf == "" && c.Workers == nil && !c.OffsetAsVersion
 }
 
-// related returns the contracts that the rules compare this one with.
+// related returns the contracts of the dead-letter source and co-partitioned topics.
 func (c *Contract) related() (list []*Contract) {
 	for _, topic := range append([]string{c.DeadLetterOf}, c.CoPartitionedWith...) {
 		if other := c.other(topic); other != nil {
@@ -135,13 +132,12 @@ func (c *Contract) related() (list []*Contract) {
 	return list
 }
 
-// side returns where the topic's keys are.
 func (c *Contract) side() partition.Side {
 	return partition.Side{Mapping: partition.Mapping{Client: c.Client, Encoding: c.KeyEncoding}, Partitions: c.Partitions}
 }
 
-// LineOf returns the line of a field such as maxImbalance in the contract's file,
-// that of the contract if the field is not stated, 0 if there is no file.
+// LineOf returns the line of a top-level field, or the contract's first line if the field is not
+// set.
 func (c *Contract) LineOf(field string) int {
 	if line := c.lines[field]; line > 0 {
 		return line
@@ -187,7 +183,7 @@ func Select(contracts []*Contract, topic string, hasSample bool) ([]*Contract, e
 	return contracts, nil
 }
 
-// Settings returns what the contracts state about the topic of a sample.
+// Settings returns the declared topic settings, for reading a sample.
 func Settings(contracts []*Contract) (s ingest.Settings) {
 	for _, c := range contracts {
 		s.Partitions = append(s.Partitions, c.Partitions)
@@ -205,7 +201,7 @@ func (c *Contract) statesEncoding() bool {
 	return c.lines[keyEncodingField] > 0 || c.KeyEncoding != partition.Raw
 }
 
-// UseDetected takes the client and key encoding from the topic if the contract states none.
+// UseDetected fills in an undeclared client or key encoding with the one detected in a sample.
 func (c *Contract) UseDetected(t *ingest.Topic) {
 	if t.Detected == "" {
 		return

@@ -9,10 +9,7 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// Rules about two topics, whose contracts are linked.
-
-// coPartitionedWith asks of every topic that is joined with this one whether it has
-// the same partition count and the same mapping of the same bytes.
+// coPartitionedWith requires joined topics to have the same partition count and key placement.
 func (k *checker) coPartitionedWith() *RuleResult {
 	if len(k.CoPartitionedWith) == 0 {
 		return nil
@@ -36,7 +33,7 @@ func (k *checker) coPartitionedWith() *RuleResult {
 		if moved == nil {
 			r.Observed = nil
 		} else {
-			problem += fmt.Sprintf(" (%s meet)", format(1-*moved))
+			problem += fmt.Sprintf(" (%s are co-located)", format(1-*moved))
 			if r.Observed != nil {
 				r.Observed = new(min(1-*moved, *r.Observed))
 			}
@@ -51,8 +48,7 @@ func (k *checker) coPartitionedWith() *RuleResult {
 	return r
 }
 
-// differences says what one side has that another has not: "1 partition instead of 6,
-// client sarama instead of java".
+// differences describes how two configurations differ, such as "1 partition instead of 6".
 func differences(has, instead partition.Side) string {
 	var list []string
 	if has.Partitions != instead.Partitions {
@@ -62,17 +58,16 @@ func differences(has, instead partition.Side) string {
 		list = append(list, fmt.Sprintf("client %s instead of %s", has.Client.Name, instead.Client.Name))
 	}
 	if has.Encoding != instead.Encoding {
-		list = append(list, fmt.Sprintf("keys written as %s instead of %s", has.Encoding, instead.Encoding))
+		list = append(list, fmt.Sprintf("key encoding %s instead of %s", has.Encoding, instead.Encoding))
 	}
-	if len(list) == 0 { // only that the client ignores keys
-		return fmt.Sprintf("client %s, which ignores the key, as this topic has", has.Client.Name)
+	if len(list) == 0 { // Identical configurations fail only if the client ignores keys.
+		return fmt.Sprintf("client %s, which ignores keys", has.Client.Name)
 	}
 	return strings.Join(list, ", ")
 }
 
-// deadLetterOf is broken by fewer partitions than the source has: publishers that
-// keep the number of the partition, as Spring Kafka's does unless told otherwise,
-// have nowhere to send what failed on the last ones. See
+// deadLetterOf requires at least as many partitions as the source topic. By default, Spring Kafka
+// sends a failed record to the same partition number. See
 // https://github.com/spring-projects/spring-kafka/issues/1700
 func (k *checker) deadLetterOf() *RuleResult {
 	if k.DeadLetterOf == "" {
@@ -87,20 +82,20 @@ func (k *checker) deadLetterOf() *RuleResult {
 	n := k.checked.Partitions
 	r.Limit, r.Observed, r.Passed = new(float64(source.Partitions)), new(float64(n)), n >= source.Partitions
 	if r.Passed {
-		r.Message = fmt.Sprintf("%s ≥ %s of %s: a record that failed can keep its partition number", units.Plural(n, k.client.Unit), count(source.Partitions), source.Topic)
+		r.Message = fmt.Sprintf("%s ≥ %s in %s: failed records can keep their partition number", units.Plural(n, k.client.Unit), count(source.Partitions), source.Topic)
 		return r
 	}
 	lost := fmt.Sprintf("%d to %d", n, source.Partitions-1)
 	if n == source.Partitions-1 {
 		lost = fmt.Sprint(n)
 	}
-	r.Message = fmt.Sprintf("%s < %s of %s: publishers that keep the partition number have nowhere to send what fails on %s; have %s or more",
+	r.Message = fmt.Sprintf("%s < %s in %s: failed records from partition %s have no matching partition; use at least %s",
 		units.Plural(n, k.client.Unit), count(source.Partitions), source.Topic, lost, count(source.Partitions))
 	return r
 }
 
 func unknownTopic(topic string) string {
-	return fmt.Sprintf("there is no contract of %s to compare with: name its file, too", topic)
+	return fmt.Sprintf("no contract found for %s; pass its file too", topic)
 }
 
 // Workers describes a consumer's thread pool, which assigns records to threads by key hash.
@@ -112,7 +107,7 @@ type Workers struct {
 // A HashName names the hash function of a Kafka client preset, such as murmur2.
 type HashName string
 
-// clientWithHash returns the first preset of Kafka that has a hash, nil if none has.
+// clientWithHash returns the first Kafka preset that uses the named hash, or nil.
 func clientWithHash(name string) *partition.Client {
 	for _, c := range partition.Clients() {
 		if c.System == "Kafka" && c.Hash.Name == name && !c.IgnoresKey() {
@@ -132,9 +127,8 @@ func (HashName) Names() (names []string) {
 	return names
 }
 
-// workers is broken where the hash that chose the partition chooses the worker, too:
-// the keys of partition p of P have hash ≡ p (mod P), so that of T workers only
-// T/gcd(P, T) get any of them.
+// workers fails if one hash selects both the partition and the worker and leaves workers idle.
+// Keys on partition p of P have hash ≡ p (mod P), so they reach only T/gcd(P, T) of T workers.
 func (k *checker) workers() *RuleResult {
 	w := k.Workers
 	if w == nil {
@@ -145,29 +139,29 @@ func (k *checker) workers() *RuleResult {
 	by, reached := own, w.Count
 	if other := clientWithHash(string(w.Hash)); other != nil && other.Hash.Name != own.Hash.Name {
 		by = other
-	} else if !own.Custom && own.System == "Kafka" { // partitions and workers are remainders of one hash
+	} else if !own.Custom && own.System == "Kafka" { // Both are the same hash modulo a count.
 		reached /= gcd(k.checked.Partitions, w.Count)
 	}
 	if by.IgnoresKey() {
-		r.Limit, r.Message = new(float64(w.Count)), fmt.Sprintf("%s has no hash of the key: say by which one workers are picked, as in {count: %d, hash: murmur2}", by.Name, w.Count)
+		r.Limit, r.Message = new(float64(w.Count)), fmt.Sprintf("%s does not hash keys; name the workers' hash, as in {count: %d, hash: murmur2}", by.Name, w.Count)
 		return r
 	}
 	r.Limit, r.Observed, r.Passed = new(float64(w.Count)), new(float64(reached)), reached == w.Count
 	workers, partitions := units.Plural(w.Count, "worker"), units.Plural(k.checked.Partitions, k.client.Unit)
 	seen := ""
 	if k.sample.keys > 0 && k.keys.Replays(by, k.KeyEncoding) == nil {
-		seen = fmt.Sprintf(" (%s on these keys)", count(k.busyWorkers(by)))
+		seen = fmt.Sprintf(" (%s in the sample)", count(k.busyWorkers(by)))
 	}
 	if r.Passed {
-		r.Message = fmt.Sprintf("%s, and workers by %s: each %s can keep all %s busy%s", partitions, by.Hash.Name, k.client.Unit, workers, seen)
+		r.Message = fmt.Sprintf("with %s and worker hash %s, each %s can use all %s%s", partitions, by.Hash.Name, k.client.Unit, workers, seen)
 		return r
 	}
-	r.Message = fmt.Sprintf("%s picks both the %s and the worker: with %s only %s of %s get work from each%s; pick workers by another hash, or have %s",
+	r.Message = fmt.Sprintf("%s selects both %s and worker, so each of %s uses only %s of %s%s; use another hash or %s workers",
 		by.Hash.Name, k.client.Unit, partitions, count(reached), workers, seen, count(coprime(w.Count, k.checked.Partitions)))
 	return r
 }
 
-// busyWorkers returns how many workers the keys of one partition reach at most.
+// busyWorkers returns the most workers that the keys of one partition reach.
 func (k *checker) busyWorkers(by *partition.Client) (upper int) {
 	partitions, workers := make([]partition.Placement, k.keys.Len()), make([]partition.Placement, k.keys.Len())
 	partition.NewDigests(k.keys, k.client.ForEncoding(k.KeyEncoding)).Place(partitions, k.checked.Partitions)
@@ -186,8 +180,7 @@ func (k *checker) busyWorkers(by *partition.Client) (upper int) {
 	return upper
 }
 
-// coprime returns the first count from n on that has no divisor with another one in
-// common.
+// coprime returns the smallest integer from n upwards that is coprime with other.
 func coprime(n, other int) int {
 	for gcd(n, other) > 1 {
 		n++
@@ -202,10 +195,9 @@ func gcd(a, b int) int {
 	return a
 }
 
-// offsetAsVersion is broken by growth, of the past revision, proposed or allowed:
-// offsets of a new partition begin at 0, so that whoever keeps the highest version
-// drops the updates and deletes of each key that moved there until the offset has
-// caught up. See https://www.slideshare.net/Dainius/dont-change-the-partition-count-for-kafka-topics
+// offsetAsVersion fails if an actual, proposed or allowed change moves keys. Offsets on a new
+// partition start at 0, so a consumer that keeps the highest offset discards updates to moved
+// keys. See https://www.slideshare.net/Dainius/dont-change-the-partition-count-for-kafka-topics
 func (k *checker) offsetAsVersion() *RuleResult {
 	if !k.OffsetAsVersion {
 		return nil
@@ -222,12 +214,12 @@ func (k *checker) offsetAsVersion() *RuleResult {
 	none := 0.0
 	r.Limit, r.Observed, r.Passed = &none, &none, true
 	if from == to {
-		r.Message = "the partition count stays, and so do the offsets that consumers take for versions"
+		r.Message = "the partition count is fixed, so offsets are valid versions"
 		return r
 	}
 	share, format := k.movedShare(from, to)
 	if r.Observed = share; share != nil && *share == 0 {
-		r.Message = "no key moves, and offsets stay versions"
+		r.Message = "no keys move, so offsets are valid versions"
 		return r
 	}
 	r.Passed = false
@@ -235,7 +227,7 @@ func (k *checker) offsetAsVersion() *RuleResult {
 	if share != nil {
 		moved = format(*share)
 	}
-	r.Message = fmt.Sprintf("the %s from %s to %s moves %s to other offsets, which consumers take for versions: updates and deletes are lost; take the version from the record",
+	r.Message = fmt.Sprintf("the %s from %s to %s moves %s, so their updates can be lost; store a version in the record",
 		change, count(from.Partitions), count(to.Partitions), moved)
 	return r
 }

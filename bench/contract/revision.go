@@ -62,9 +62,9 @@ func isFile(path string) bool {
 	return err == nil && !info.IsDir()
 }
 
-// former returns what a contract was in the revision, or nil without a revision. Contracts
-// are matched by topic name. The contract's own file comes first, since a repository may
-// define the same topic for several clusters.
+// Baseline returns the earlier version of a contract, matched by topic name, or nil if r is nil.
+// It looks in the contract's own file first, because a repository may define a topic for several
+// clusters.
 func (r *Revision) Baseline(ctx context.Context, c *Contract) (*Baseline, error) {
 	if r == nil {
 		return nil, nil
@@ -101,8 +101,8 @@ func findTopic(contracts []*Contract, topic string) *Contract {
 	return nil
 }
 
-// search returns the contracts of a topic in all files of the git revision. If the topic has
-// left some of these files since, it has moved, and only those count.
+// search finds a topic in all files of the git revision. It prefers files that no longer define
+// the topic, because the topic has probably moved from there.
 func (r *Revision) search(ctx context.Context, c *Contract) ([]*Contract, error) {
 	top, err := runGit(ctx, filepath.Dir(c.Name), "rev-parse", "--show-toplevel")
 	if err != nil {
@@ -122,7 +122,7 @@ func (r *Revision) search(ctx context.Context, c *Contract) ([]*Contract, error)
 		if err != nil {
 			return nil, err
 		}
-		// A file that cannot be read or parsed working defines no topic.
+		// Treat a missing or invalid working copy as empty.
 		working, _ := os.ReadFile(filepath.Join(root, strings.TrimPrefix(name, r.name+":")))
 		current, _ := Parse(bytes.NewReader(working), name)
 		contracts, err := Parse(bytes.NewReader(text), name)
@@ -141,22 +141,22 @@ func (r *Revision) search(ctx context.Context, c *Contract) ([]*Contract, error)
 	return all, nil
 }
 
-// gitFile returns a file as it was in a revision of the repository it is in; the
-// error is fs.ErrNotExist if it was not there yet.
+// gitFile returns a file's content at a revision, following renames. It returns fs.ErrNotExist for
+// a new file.
 func gitFile(ctx context.Context, revision, path string) ([]byte, error) {
 	if strings.HasPrefix(revision, "-") {
 		return nil, errors.New("neither a file nor a git revision")
 	}
 	if _, err := exec.LookPath("git"); err != nil {
-		return nil, errors.New("there is no such file, and no git to read it as a revision")
+		return nil, errors.New("no such file, and git is not installed")
 	}
 	dir, name := filepath.Split(path)
 	git := func(args ...string) ([]byte, error) { return runGit(ctx, dir, args...) }
 	if _, err := git("rev-parse", "--git-dir"); err != nil {
-		return nil, fmt.Errorf("there is no such file, and %s is in no git repository: %w", path, err)
+		return nil, fmt.Errorf("no such file, and %s is not in a git repository: %w", path, err)
 	}
 	if _, err := git("rev-parse", "--verify", "--quiet", revision+"^{commit}"); err != nil {
-		return nil, errors.New("neither a file nor a git revision that is here; a shallow clone has few: fetch it, in GitHub Actions with fetch-depth: 0 of actions/checkout")
+		return nil, errors.New("no such file or git revision; in a shallow clone, fetch it first (fetch-depth: 0)")
 	}
 	if listed, err := git("ls-tree", revision, "--", name); err != nil || len(listed) > 0 {
 		if err != nil {
@@ -164,7 +164,7 @@ func gitFile(ctx context.Context, revision, path string) ([]byte, error) {
 		}
 		return git("show", "--no-textconv", revision+":./"+name)
 	}
-	// A rename tells which of several files with the same topic this one was.
+	// The file did not exist under this name, so look for a rename.
 	working, err := git("ls-files", "--full-name", "-z", "--", name)
 	if err != nil {
 		return nil, err
@@ -173,7 +173,7 @@ func gitFile(ctx context.Context, revision, path string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	fields := strings.Split(string(renames), "\x00") // how alike, before, after, …
+	fields := strings.Split(string(renames), "\x00") // triples of similarity, old path and new path
 	for i := 0; i+2 < len(fields); i += 3 {
 		if fields[i+2]+"\x00" == string(working) {
 			return git("show", "--no-textconv", revision+":"+fields[i+1])
@@ -182,7 +182,7 @@ func gitFile(ctx context.Context, revision, path string) ([]byte, error) {
 	return nil, fs.ErrNotExist
 }
 
-// runGit runs git in a dir and returns its standard output.
+// runGit runs git in dir and returns its standard output.
 func runGit(ctx context.Context, dir string, args ...string) ([]byte, error) {
 	var stdout, stderr bytes.Buffer
 	command := exec.CommandContext(ctx, "git", args...)

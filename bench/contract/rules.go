@@ -12,19 +12,19 @@ import (
 	"github.com/keyspread/keyspread/partition/deploy"
 )
 
-// result returns the result of a rule, which has yet to pass.
+// result returns a new, failing result for a rule.
 func (k *checker) result(rule string, unit Unit) *RuleResult {
 	line := k.lines[rule]
-	if line == 0 { // a proposal that the contract does not speak of
+	if line == 0 { // The rule is not in the file, so point to the field being changed.
 		line = k.LineOf(map[string]string{RuleAllowedGrowth: RulePartitions, RuleAllowedClients: clientField}[rule])
 	}
 	return &RuleResult{Rule: rule, Unit: unit, Line: line}
 }
 
-// unmeasured ends the sentence of a limit on keys where there are none.
+// unmeasured explains why a metric has no value.
 func (k *checker) unmeasured() string {
 	if records, _ := k.keys.Total(); records == 0 {
-		return "cannot be measured: there are no records"
+		return "cannot be measured: the sample has no records"
 	}
 	if k.sample.records > 0 && k.sample.load == 0 {
 		return "cannot be measured: the contract is in bytes, and the sample has no sizes; add a bytes column"
@@ -32,7 +32,7 @@ func (k *checker) unmeasured() string {
 	if k.client.IgnoresKey() {
 		return fmt.Sprintf("cannot be measured: %s ignores the key (%s)", k.client.Name, k.client.Keyed)
 	}
-	return fmt.Sprintf("cannot be measured: %s places none of the records by their key", k.client.Name)
+	return fmt.Sprintf("cannot be measured: %s partitions no records by key", k.client.Name)
 }
 
 func (k *checker) maxImbalance() *RuleResult {
@@ -44,7 +44,7 @@ func (k *checker) maxImbalance() *RuleResult {
 		return r
 	}
 	if k.hiddenPlacement {
-		k.warn("the plan does not name its hot keys, and imbalance is judged as if they were placed by %s: make the plan without --redact", k.client.Name)
+		k.warn("The plan's hot keys are redacted, so the imbalance assumes plain %s. Regenerate it without --redact.", k.client.Name)
 	}
 	r.Limit, r.Observed = &k.MaxImbalance, k.spread.Imbalance
 	if r.Observed == nil {
@@ -62,14 +62,14 @@ func (k *checker) maxImbalance() *RuleResult {
 	observed, limit := formatAgainstLimit(*r.Observed, *r.Limit, 1, "×")
 	share := units.FormatPercent(float64(k.By.Of(heaviest.Records, heaviest.Bytes)) / total)
 	if r.Passed {
-		r.Message = fmt.Sprintf("imbalance %s ≤ %s: %s %d, the heaviest of %s, has %s of the %s",
+		r.Message = fmt.Sprintf("imbalance %s ≤ %s: %s %d of %s is the busiest, with %s of the %s",
 			observed, limit, k.spread.Unit, heaviest.Partition, count(k.checked.Partitions), share, k.spread.By)
 		return r
 	}
 	r.Message = fmt.Sprintf("imbalance %s > %s: %s %d of %s has %s of the %s",
 		observed, limit, k.spread.Unit, heaviest.Partition, count(k.checked.Partitions), share, k.spread.By)
 	if hot := k.spread.HotKey; hot != nil {
-		r.Message += fmt.Sprintf(", key %s alone %s", k.showKey(hot.KeyText).Name(),
+		r.Message += fmt.Sprintf(", and key %s alone has %s", k.showKey(hot.KeyText).Name(),
 			units.FormatPercent(float64(k.By.Of(hot.Records, hot.TopKey.Bytes))/total))
 	}
 	return r
@@ -82,7 +82,7 @@ func (k *checker) maxKeyShare() *RuleResult {
 	r := k.result(RuleMaxKeyShare, Share)
 	r.Limit = new(float64(k.MaxKeyShare))
 	if k.sample.top < 0 {
-		r.Message = "the heaviest key's share " + k.unmeasured()
+		r.Message = "the largest key's share " + k.unmeasured()
 		return r
 	}
 	share := float64(k.sample.topLoad) / float64(k.sample.load)
@@ -104,9 +104,9 @@ func (k *checker) minDistinctKeys() *RuleResult {
 	}
 	r := k.countKeys(RuleMinDistinctKeys, k.MinDistinctKeys)
 	if r.Passed {
-		r.Message = fmt.Sprintf("%s ≥ %s: enough", k.distinctKeys(), count(k.MinDistinctKeys))
+		r.Message = fmt.Sprintf("%s ≥ %s required", k.distinctKeys(), count(k.MinDistinctKeys))
 	} else {
-		r.Message = fmt.Sprintf("%s < %s: too few", k.distinctKeys(), count(k.MinDistinctKeys))
+		r.Message = fmt.Sprintf("%s < %s required", k.distinctKeys(), count(k.MinDistinctKeys))
 		if k.client.IgnoresKey() {
 			r.Message += fmt.Sprintf(", since %s ignores the key (%s)", k.client.Name, k.client.Keyed)
 		}
@@ -114,44 +114,37 @@ func (k *checker) minDistinctKeys() *RuleResult {
 	return r
 }
 
-// distinctKeys says how many keys the limits look at.
 func (k *checker) distinctKeys() string {
 	return units.Plural(k.sample.keys, "distinct key")
 }
 
-// enoughKeys is the rule partitions: each can have a key of its own.
+// enoughKeys implements the partitions rule, which requires at least one key per partition.
 func (k *checker) enoughKeys() *RuleResult {
 	n := k.checked.Partitions
 	r := k.countKeys(RulePartitions, n)
 	if r.Passed {
-		r.Message = fmt.Sprintf("%s ≥ %s: each can have a key", k.distinctKeys(), units.Plural(n, k.spread.Unit))
+		r.Message = fmt.Sprintf("%s ≥ %s", k.distinctKeys(), units.Plural(n, k.spread.Unit))
 		return r
 	}
-	r.Message = fmt.Sprintf("%s < %s: %s", k.distinctKeys(), units.Plural(n, k.spread.Unit), idle(n-k.sample.keys, k.spread.Unit, "stays", "stay"))
+	r.Message = fmt.Sprintf("%s < %s: %s", k.distinctKeys(), units.Plural(n, k.spread.Unit), idle(n-k.sample.keys, k.spread.Unit))
 	if k.acceptsIdle() {
 		r.Passed = true
 		r.Message += fmt.Sprintf(", which minDistinctKeys %s accepts", count(k.MinDistinctKeys))
-		k.warn("%s", r.Message)
+		k.warn("%s.", r.Message)
 	}
 	return r
 }
 
-// idle says how many partitions have no key of their own.
-func idle(n int, unit, one, several string) string {
-	verb := several
-	if n == 1 {
-		verb = one
-	}
-	return fmt.Sprintf("at least %s %s idle", units.Plural(n, unit), verb)
+func idle(n int, unit string) string {
+	return fmt.Sprintf("at least %s would be idle", units.Plural(n, unit))
 }
 
-// acceptsIdle reports whether the contract says that its partitions may be more
-// than its keys.
+// acceptsIdle reports whether the contract explicitly allows fewer keys than partitions.
 func (k *checker) acceptsIdle() bool {
 	return k.MinDistinctKeys > 0 && k.MinDistinctKeys < k.Contract.Partitions
 }
 
-// countKeys is the result of a rule that wants a number of distinct keys.
+// countKeys evaluates a rule that requires a minimum number of distinct keys.
 func (k *checker) countKeys(rule string, lower int) *RuleResult {
 	r := k.result(rule, Keys)
 	limit, observed := float64(lower), float64(k.sample.keys)
@@ -172,7 +165,7 @@ func (k *checker) allowedGrowth() *RuleResult {
 	}
 	switch {
 	case n == present:
-		r.Message = fmt.Sprintf("%s, the present count", units.Plural(n, k.spread.Unit))
+		r.Message = fmt.Sprintf("%s, unchanged", units.Plural(n, k.spread.Unit))
 		if moves := k.moves(); len(moves) > 0 {
 			r.Message += "; allowed growth: " + strings.Join(moves, ", ")
 		}
@@ -181,14 +174,14 @@ func (k *checker) allowedGrowth() *RuleResult {
 	case n < present:
 		r.Message = fmt.Sprintf("%s instead of %s: a topic cannot shrink", count(n), units.Plural(present, k.spread.Unit))
 	case len(k.AllowedGrowth) == 0:
-		r.Message = fmt.Sprintf("growth from %s to %s: the contract allows none", count(present), k.proposedMove())
+		r.Message = fmt.Sprintf("growth from %s to %s: the contract allows no growth", count(present), k.proposedMove())
 	default:
-		r.Message = fmt.Sprintf("growth from %s to %s: not one of %s", count(present), k.proposedMove(), join(countNames(k.AllowedGrowth), "or"))
+		r.Message = fmt.Sprintf("growth from %s to %s: the contract allows only %s", count(present), k.proposedMove(), join(countNames(k.AllowedGrowth), "or"))
 	}
 	return r
 }
 
-// moves says of each allowed count what growing to it moves, of the first few.
+// moves describes key movement for the first few allowed counts.
 func (k *checker) moves() []string {
 	var list []string
 	for i, g := range k.verdict.Growth {
@@ -200,7 +193,7 @@ func (k *checker) moves() []string {
 	return list
 }
 
-// shownMoves is how many counts a sentence lists with what they move.
+// shownMoves limits the counts listed in one message.
 const shownMoves = 4
 
 func (k *checker) proposedMove() string {
@@ -243,7 +236,7 @@ func (k *checker) allowedClients() *RuleResult {
 		case !c.Allowed && len(k.AllowedClients) == 0:
 			problems = append(problems, fmt.Sprintf("%s instead of %s: the contract allows no other client (%s)", c.Client, k.Client.Name, k.describeAgreement(c)))
 		case !c.Allowed:
-			problems = append(problems, fmt.Sprintf("%s instead of %s: not one of %s (%s)", c.Client, k.Client.Name, join(r.Allowed, "or"), k.describeAgreement(c)))
+			problems = append(problems, fmt.Sprintf("%s instead of %s: the contract allows only %s (%s)", c.Client, k.Client.Name, join(r.Allowed, "or"), k.describeAgreement(c)))
 		case c.First != nil || c.Keys == 0:
 			problems = append(problems, fmt.Sprintf("%s %s", c.Client, k.describeAgreement(c)))
 		default:
@@ -254,37 +247,36 @@ func (k *checker) allowedClients() *RuleResult {
 	case len(problems) > 0:
 		r.Passed, r.Message = false, strings.Join(problems, "; ")
 	case len(matching) == 0:
-		r.Message = fmt.Sprintf("%s and no other client", k.Client.Name)
+		r.Message = fmt.Sprintf("only %s is allowed", k.Client.Name)
 	case len(matching) == 1:
-		r.Message = fmt.Sprintf("%s places all keys as %s does", matching[0], k.Client.Name)
+		r.Message = fmt.Sprintf("%s matches %s on all keys", matching[0], k.Client.Name)
 	default:
-		r.Message = fmt.Sprintf("%s place all keys as %s does", join(matching, "and"), k.Client.Name)
+		r.Message = fmt.Sprintf("%s match %s on all keys", join(matching, "and"), k.Client.Name)
 	}
 	return r
 }
 
-// describeAgreement says how far a client agrees with the contract's.
 func (k *checker) describeAgreement(c ClientResult) string {
 	if records, _ := k.keys.Total(); records == 0 {
-		return fmt.Sprintf("cannot be compared with %s: there are no records", k.Client.Name)
+		return fmt.Sprintf("cannot be compared with %s: the sample has no records", k.Client.Name)
 	}
 	if c.Keys == 0 {
-		return fmt.Sprintf("cannot be compared with %s: neither places a key by its bytes", k.Client.Name)
+		return fmt.Sprintf("cannot be compared with %s: neither client hashes these keys", k.Client.Name)
 	}
 	if c.First == nil {
-		return fmt.Sprintf("places all keys as %s does", k.Client.Name)
+		return fmt.Sprintf("matches %s on all keys", k.Client.Name)
 	}
-	return fmt.Sprintf("places %s of the keys (%s of %s) as %s does, the first difference is key %s: %s instead of %s",
+	return fmt.Sprintf("matches %[4]s on %[1]s of keys, %[2]s of %[3]s; key %[5]s goes to %[6]s instead of %[7]s",
 		units.FormatPercent(*c.Share), count(c.Matching), count(c.Keys), k.Client.Name, c.First.Name(), c.First.Other, c.First.Present)
 }
 
-// addWarnings adds what keeps the contract and is still worth knowing.
+// addWarnings reports risks that do not fail any rule.
 func (k *checker) addWarnings() {
-	if k.acceptsIdle() && k.sample.keys >= k.checked.Partitions { // else the rule says so
-		k.warn("minDistinctKeys %s is below the %s: the contract accepts that some stay idle", count(k.MinDistinctKeys), units.Plural(k.Contract.Partitions, k.spread.Unit))
+	if k.acceptsIdle() && k.sample.keys >= k.checked.Partitions { // Otherwise enoughKeys has already warned.
+		k.warn("With minDistinctKeys %s and %s, the contract allows idle partitions.", count(k.MinDistinctKeys), units.Plural(k.Contract.Partitions, k.spread.Unit))
 	}
 	if s := k.sample; s.keys < k.keys.Len() && len(k.spread.Undecided) == 0 {
-		k.warn("%s without records: they count for no rule", units.Plural(k.keys.Len()-s.keys, "key"))
+		k.warn("Ignored %s without records.", units.Plural(k.keys.Len()-s.keys, "key"))
 	}
 	var past []string
 	for _, n := range k.AllowedGrowth {
@@ -293,24 +285,20 @@ func (k *checker) addWarnings() {
 		}
 	}
 	if len(past) > 0 {
-		said := "which is not above the present %s and allows nothing: leave it out"
-		if len(past) > 1 {
-			said = "which are not above the present %s and allow nothing: leave them out"
-		}
-		k.warn("allowedGrowth lists %s, "+said, join(past, "and"), units.Plural(k.Contract.Partitions, k.spread.Unit))
+		k.warn("Remove %s from allowedGrowth. The topic already has %s.", join(past, "and"), units.Plural(k.Contract.Partitions, k.spread.Unit))
 	}
 	balanced := k.MaxImbalance > 0 && k.spread.Imbalance != nil && *k.spread.Imbalance <= k.MaxImbalance
 	for _, g := range k.verdict.Growth {
 		if !g.Allowed || g.Proposed {
 			continue
 		}
-		// What is broken already needs no warning of growth.
+		// Warn only about limits that pass today.
 		if balanced && g.Imbalance != nil && *g.Imbalance > k.MaxImbalance {
 			observed, limit := formatAgainstLimit(*g.Imbalance, k.MaxImbalance, 1, "×")
-			k.warn("growth to %s is allowed, but there the imbalance would be %s > %s", count(g.Partitions), observed, limit)
+			k.warn("Growth to %s is allowed, but the imbalance would be %s > %s.", count(g.Partitions), observed, limit)
 		}
 		if k.sample.keys >= k.checked.Partitions && g.Partitions > k.sample.keys && !k.acceptsIdle() {
-			k.warn("growth to %s is allowed, but there %s", count(g.Partitions), idle(g.Partitions-k.sample.keys, k.spread.Unit, "would stay", "would stay"))
+			k.warn("Growth to %s is allowed, but %s.", count(g.Partitions), idle(g.Partitions-k.sample.keys, k.spread.Unit))
 		}
 	}
 	for _, client := range k.AllowedClients {
@@ -318,8 +306,7 @@ func (k *checker) addWarnings() {
 	}
 }
 
-// warnClient warns of an allowed client that agrees on this sample at this count,
-// and may not on other keys or counts.
+// warnClient warns about a client that matches on this sample but uses a different algorithm.
 func (k *checker) warnClient(client *partition.Client) {
 	at := slices.IndexFunc(k.verdict.Clients, func(c ClientResult) bool { return c.Client == client.Name })
 	own := partition.Mapping{Client: k.Client, Encoding: k.KeyEncoding}
@@ -328,11 +315,11 @@ func (k *checker) warnClient(client *partition.Client) {
 	}
 	for _, g := range k.verdict.Growth {
 		if r := k.compare(client, g.Partitions); g.Allowed && r.First != nil {
-			k.warn("%s places all keys as %s does at %s, but at %s, which is allowed, %s of them", client.Name, k.Client.Name, count(k.checked.Partitions), count(g.Partitions), units.FormatPercent(*r.Share))
+			k.warn("Client %s matches %s at %s partitions. At the allowed count %s, only %s of keys match.", client.Name, k.Client.Name, count(k.checked.Partitions), count(g.Partitions), units.FormatPercent(*r.Share))
 			return
 		}
 	}
-	k.warn("%s places these keys as %s does at %s, though it is another mapping (%s, %s): other keys or counts may differ",
+	k.warn("Client %s matches %s at %s partitions but uses another mapping (%s, %s). Other keys or counts may differ.",
 		client.Name, k.Client.Name, count(k.checked.Partitions), client.Hash.Name, client.Reduction.Name)
 }
 
@@ -340,15 +327,14 @@ func (k *checker) warn(format string, args ...any) {
 	k.verdict.Warnings = append(k.verdict.Warnings, fmt.Sprintf(format, args...))
 }
 
-// plannedImbalance judges the imbalance where a plan splits or isolates hot keys, as
-// the producers that loaded it do. It returns false, with a warning, if that cannot be
-// said.
+// plannedImbalance evaluates maxImbalance under a plan's custom routing. It returns false if the
+// loads cannot be computed.
 func (k *checker) plannedImbalance(r *RuleResult) bool {
 	p := *k.Placement
 	p.Client, p.Partitions = k.client.Name, k.checked.Partitions
 	loads, err := k.plannedLoads(&p)
 	if err != nil {
-		k.warn("the plan treats hot keys in a way of their own, and imbalance is judged without it: %v", err)
+		k.warn("The imbalance ignores the plan's routing: %v.", err)
 		return false
 	}
 	heaviest, sum := 0, 0.0
@@ -364,7 +350,7 @@ func (k *checker) plannedImbalance(r *RuleResult) bool {
 	share := loads[heaviest] / sum
 	imbalance := max(1, loads[heaviest]*float64(len(loads))/sum)
 	if math.Abs(imbalance-k.MaxImbalance) <= 1e-9*imbalance {
-		imbalance = k.MaxImbalance // the parts of salted keys are rounded, and what is equal to a limit keeps it
+		imbalance = k.MaxImbalance // Do not fail because of floating-point error.
 	}
 	r.Limit, r.Observed = &k.MaxImbalance, &imbalance
 	r.Passed = *r.Observed <= *r.Limit
@@ -377,7 +363,7 @@ func (k *checker) plannedImbalance(r *RuleResult) bool {
 	if len(p.Tenants) > 0 {
 		placed = "tenants"
 	}
-	r.Message = fmt.Sprintf("imbalance %s %s %s: %s %d of %s has %s of the %s, with %s placed as the plan says",
+	r.Message = fmt.Sprintf("imbalance %s %s %s: %s %d of %s has %s of the %s, with %s routed as planned",
 		observed, sign, limit, k.spread.Unit, heaviest, count(len(loads)), units.FormatPercent(share), k.spread.By, placed)
 	return true
 }

@@ -13,20 +13,18 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// DefaultStrategy is the one of a scenario that a contract is judged by.
+// DefaultStrategy is simulated if a contract names no strategy.
 const DefaultStrategy = "key-hash"
 
-// A Simulation is what a contract's scenario does to the order of records.
+// A Simulation is the result of running a contract's scenario.
 type Simulation struct {
-	Scenario string        // its name
-	OwnKeys  bool          // the traffic is the scenario's own, not of the sample
-	Worst    *bench.Result // of the strategy's rows the one that loses most order
+	Scenario string        // scenario name
+	OwnKeys  bool          // the scenario's keys were used instead of the sample
+	Worst    *bench.Result // the result with the most reordering
 }
 
-// Simulate runs the contract's scenario, whose file is given, with the client, the key
-// encoding and the partition count of the contract or, if there are some, those that
-// are proposed. The keys of a sample, if any, take the place of the scenario's users,
-// unless it replays a trace.
+// Simulate runs a scenario with the contract's client, key encoding and partition count, or the
+// proposed ones. If keys is not nil, it replaces the scenario's users, except in a trace replay.
 func (c *Contract) Simulate(ctx context.Context, file *scenario.File, keys *partition.KeyTable, o Options, read scenario.Options, run bench.RunOptions) (*Simulation, error) {
 	read.Set = append(slices.Clone(read.Set),
 		fmt.Sprintf("topic.client=%q", cmp.Or(o.Client, c.Client).Name),
@@ -47,7 +45,6 @@ func (c *Contract) Simulate(ctx context.Context, file *scenario.File, keys *part
 	return &Simulation{Scenario: s.Name, OwnKeys: keys == nil || s.Workload.Replay != nil, Worst: worst}, nil
 }
 
-// maxReorderedShare is the only rule that looks at time.
 func (k *checker) maxReorderedShare() *RuleResult {
 	if k.MaxReorderedShare == 0 {
 		return nil
@@ -63,13 +60,13 @@ func (k *checker) maxReorderedShare() *RuleResult {
 	observed, limit := formatAgainstLimit(worst.ReorderedShare, float64(k.MaxReorderedShare), 100, "%")
 	sign, advice := "≤", ""
 	if !r.Passed {
-		sign, advice = ">", fmt.Sprintf("; keyspread simulate %s shows why", k.Scenario)
+		sign, advice = ">", fmt.Sprintf("; see keyspread simulate %s", k.Scenario)
 	}
-	traffic := "the keys of the sample"
+	traffic := "sampled keys"
 	if k.simulation.OwnKeys {
 		traffic = "its own keys"
 	}
-	r.Message = fmt.Sprintf("reordered share %s %s %s: %s of %s overtaken in scenario %s with %s, strategy %s%s",
+	r.Message = fmt.Sprintf("reordered share %s %s %s: %s of %s in scenario %s (%s, %s)%s",
 		observed, sign, limit, units.FormatCount(worst.ReorderedRecords), units.Plural(worst.Records, "record"), k.simulation.Scenario, traffic, worst.Label, advice)
 	return r
 }

@@ -10,29 +10,29 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A Verdict is whether keys keep a contract, and why. The imbalance is
-// measured if the sample has partitions, and modelled otherwise.
+// A Verdict is the result of a check. Imbalance is measured if the sample records partitions, and
+// otherwise computed from the keys.
 type Verdict struct {
 	Topic       string         `json:"topic"`
-	Contract    string         `json:"contract"`                // the contract's file
-	Line        int            `json:"line"`                    // where it begins there
-	Input       string         `json:"input"`                   // name of the key source, for whoever reads the result later
-	Client      string         `json:"client"`                  // that was checked
-	Partitions  int            `json:"partitions"`              // that were checked
-	Unit        string         `json:"unit"`                    // what is counted: partition, shard, node, subtask
-	Present     Side           `json:"present"`                 // what the contract says the topic is
-	KeyEncoding string         `json:"keyEncoding"`             // how key texts became bytes
+	Contract    string         `json:"contract"`   // path of the contract file
+	Line        int            `json:"line"`       // first line of the contract
+	Input       string         `json:"input"`      // name of the key source
+	Client      string         `json:"client"`     // after applying any proposal
+	Partitions  int            `json:"partitions"` // after applying any proposal
+	Unit        string         `json:"unit"`       // partition, shard, node or subtask
+	Present     Side           `json:"present"`    // as declared in the contract
+	KeyEncoding string         `json:"keyEncoding"`
 	Basis       string         `json:"basis"`                   // modelled or measured
-	NoKeys      bool           `json:"noKeys,omitempty"`        // there was no sample, and limits on keys were not checked
-	Assumed     bool           `json:"clientAssumed,omitempty"` // the file does not speak of clients
-	Records     int64          `json:"records"`                 // placed by their key; the figures are of these
-	Keys        int            `json:"keys"`                    // distinct, with records and placed by their bytes
+	NoKeys      bool           `json:"noKeys,omitempty"`        // rules that need a sample were skipped
+	Assumed     bool           `json:"clientAssumed,omitempty"` // the file names no client
+	Records     int64          `json:"records"`                 // records partitioned by key
+	Keys        int            `json:"keys"`                    // distinct keys among those records
 	Passed      bool           `json:"kept"`                    // every rule passed
-	Rules       []RuleResult   `json:"rules"`                   // of the rules that the contract states
-	Growth      []Growth       `json:"growth"`                  // every count that is allowed or proposed, in rising order
-	Clients     []ClientResult `json:"clients"`                 // every client that is allowed or proposed, beside the contract's own
-	Change      *Change        `json:"change,omitempty"`        // since the former revision; null if there is none
-	Warnings    []string       `json:"warnings"`                // what keeps the contract and is still worth knowing
+	Rules       []RuleResult   `json:"rules"`
+	Growth      []Growth       `json:"growth"`           // allowed and proposed counts, ascending
+	Clients     []ClientResult `json:"clients"`          // allowed and proposed other clients
+	Change      *Change        `json:"change,omitempty"` // nil without a baseline
+	Warnings    []string       `json:"warnings"`         // risks that do not fail the check
 }
 
 // A Side is a client and a partition count.
@@ -41,16 +41,16 @@ type Side struct {
 	Partitions int    `json:"partitions"`
 }
 
-// A RuleResult is what became of one rule.
+// A RuleResult is the outcome of one rule.
 type RuleResult struct {
 	Rule     string   `json:"rule"`
-	Limit    *float64 `json:"limit"`             // in Unit; null where Allowed says it all
-	Observed *float64 `json:"observed"`          // in Unit; null if there was nothing to measure, which breaks the rule
-	Unit     Unit     `json:"unit"`              // of both
-	Allowed  []string `json:"allowed,omitempty"` // counts or clients
+	Limit    *float64 `json:"limit"`             // nil if Allowed defines the rule
+	Observed *float64 `json:"observed"`          // nil if it cannot be measured
+	Unit     Unit     `json:"unit"`              // unit of Limit and Observed
+	Allowed  []string `json:"allowed,omitempty"` // partition counts or client names
 	Passed   bool     `json:"passed"`
-	Message  string   `json:"message"` // one sentence
-	Line     int      `json:"line"`    // of the rule in the contract's file, 0 if there is none
+	Message  string   `json:"message"`
+	Line     int      `json:"line"` // line of the rule in the contract file
 }
 
 // A Unit is the unit of a limit.
@@ -58,53 +58,48 @@ type Unit string
 
 // The units of limits.
 const (
-	Ratio      Unit = "ratio"      // how many times
-	Share      Unit = "share"      // in [0, 1]
-	Keys       Unit = "keys"       // distinct ones
-	Partitions Unit = "partitions" // a count of them
-	Threads    Unit = "workers"    // a count of them
+	Ratio      Unit = "ratio" // a multiple of the mean
+	Share      Unit = "share" // in [0, 1]
+	Keys       Unit = "keys"
+	Partitions Unit = "partitions"
+	Threads    Unit = "workers"
 )
 
-// A Growth says what the topic would be at a larger partition count, or at any
-// other that is proposed.
+// A Growth describes the topic at an allowed or proposed partition count.
 type Growth struct {
 	Partitions        int      `json:"partitions"`
-	Allowed           bool     `json:"allowed"`        // the contract lists it
-	Proposed          bool     `json:"proposed"`       // it is what is checked
-	ExpectedShare     *float64 `json:"expectedShare"`  // of keys that move, for uniform hashes; null if no formula is known
-	KeysMoved         int      `json:"keysMoved"`      // from the present client and count to the checked client and this count
-	KeysMovedShare    *float64 `json:"keysMovedShare"` // null without keys
+	Allowed           bool     `json:"allowed"`        // listed in the contract
+	Proposed          bool     `json:"proposed"`       // requested in Options
+	ExpectedShare     *float64 `json:"expectedShare"`  // KeysMovedShare for a uniform hash; nil if unknown
+	KeysMoved         int      `json:"keysMoved"`      // relative to the declared client and count
+	KeysMovedShare    *float64 `json:"keysMovedShare"` // nil without keys
 	RecordsMoved      int64    `json:"recordsMoved"`
 	RecordsMovedShare *float64 `json:"recordsMovedShare"`
 	CleanSplit        bool     `json:"cleanSplit"` // see partition.Change.CleanSplit
-	Imbalance         *float64 `json:"imbalance"`  // there; null without load
+	Imbalance         *float64 `json:"imbalance"`  // at this count; nil without load
 }
 
-// A ClientResult compares where a client places the keys with where the
-// contract's own does, at the partition count that is checked. Keys that neither
-// places by their bytes do not count.
+// A ClientResult compares another client's key placement with the contract's client. It ignores
+// keys that neither client hashes.
 type ClientResult struct {
 	Client   string      `json:"client"`
-	Allowed  bool        `json:"allowed"`  // the contract lists it
-	Proposed bool        `json:"proposed"` // it is what is checked
-	Keys     int         `json:"keys"`     // compared
-	Matching int         `json:"alike"`    // on the same partition
-	Share    *float64    `json:"share"`    // alike / keys; null without keys
-	First    *Difference `json:"first"`    // the first key that differs; null if none does
+	Allowed  bool        `json:"allowed"`  // listed in the contract
+	Proposed bool        `json:"proposed"` // requested in Options
+	Keys     int         `json:"keys"`     // keys compared
+	Matching int         `json:"alike"`    // keys that get the same partition
+	Share    *float64    `json:"share"`    // Matching / Keys; nil without keys
+	First    *Difference `json:"first"`    // first mismatch, or nil
 }
 
 // A Difference is a key that two clients place differently.
 type Difference struct {
 	partition.KeyText
-	Present string `json:"present"` // the partition under the contract's client, or how it decides without the key
-	Other   string `json:"other"`   // the same under the other client
+	Present string `json:"present"` // partition or rule under the contract's client
+	Other   string `json:"other"`   // partition or rule under the other client
 }
 
-// Numbers and names in the sentences of a verdict.
-
-// formatAgainstLimit returns an observed figure and its limit, times a factor and with a unit.
-// The limit is as it was written; the figure has one or two decimals, or as many
-// as it takes to be seen on its side of the limit, and not as 0 if it is more.
+// formatAgainstLimit scales and formats a value and its limit. It adds decimals until rounding no
+// longer hides which is larger, or that the value is above zero.
 func formatAgainstLimit(observed, limit, factor float64, unit string) (string, string) {
 	written := strconv.FormatFloat(limit*factor, 'g', 12, 64)
 	limit, _ = strconv.ParseFloat(written, 64)
@@ -124,7 +119,6 @@ func formatAgainstLimit(observed, limit, factor float64, unit string) (string, s
 	}
 }
 
-// count is a number of things as reports write it: "1,234".
 func count(n int) string { return units.FormatCount(int64(n)) }
 
 func countNames(counts []int) (names []string) {
@@ -134,7 +128,7 @@ func countNames(counts []int) (names []string) {
 	return names
 }
 
-// join lists names: a, b or c.
+// join formats a list such as "a, b or c".
 func join(names []string, conjunction string) string {
 	if len(names) < 2 {
 		return strings.Join(names, "")
