@@ -10,22 +10,22 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A candidate is a strategy at a partition count.
+// A candidate is a strategy with a partition count.
 type candidate struct {
-	strategy   string // as in scenarios
+	strategy   string // registry name
 	partitions int
-	hot        int // so many keys, the heaviest, are isolated or salted
-	salts      int // of each salted key
+	hot        int // number of top keys to isolate or salt
+	salts      int // salts per hot key
 }
 
-// The strategies that are planned with.
+// The strategies that the planner considers.
 const (
 	keyHash  = "key-hash"
-	isolated = "isolated" // hot keys have a partition each, the last ones
-	salted   = "salted"   // hot keys are divided among neighbouring partitions
+	isolated = "isolated" // each hot key gets one of the last partitions
+	salted   = "salted"   // each hot key is split over consecutive partitions
 )
 
-// hashedPartitions returns how many partitions the keys are hashed over.
+// hashedPartitions returns the partition count without the isolated partitions.
 func (w candidate) hashedPartitions() int {
 	if w.strategy == isolated {
 		return w.partitions - w.hot
@@ -33,26 +33,26 @@ func (w candidate) hashedPartitions() int {
 	return w.partitions
 }
 
-// maxHot is how many keys are isolated or salted at most: a list that people keep.
+// maxHot keeps the list of hot keys short enough to maintain by hand.
 const maxHot = 16
 
-// A hotKey is one of the heaviest keys.
+// A hotKey is one of the largest keys.
 type hotKey struct {
-	index int     // in the table
-	share float64 // of the load
+	index int     // index in the key table
+	share float64 // share of the total load
 }
 
-// loads know what each partition gets in each way, as a share of all load.
+// loads computes each partition's share of the total load for a candidate.
 type loads struct {
 	keys          *partition.KeyTable
 	digests       *partition.Digests
 	by            placement.Weight
 	total         float64
-	undecided     float64  // share of records that the client spreads over all partitions
-	hot           []hotKey // heaviest first, up to maxHot
-	maxPartitions int      // largest count
+	undecided     float64  // share of the load not partitioned by key
+	hot           []hotKey // largest first, at most maxHot
+	maxPartitions int
 	keyHash       [][]float64
-	tail          *metrics.Weights // of all other keys; nil before it is asked for
+	tail          *metrics.Weights // keys not in hot; built on first use
 }
 
 func newLoads(keys *partition.KeyTable, client *partition.Client, by placement.Weight, upper int) *loads {
@@ -75,8 +75,8 @@ func newLoads(keys *partition.KeyTable, client *partition.Client, by placement.W
 
 func (l *loads) weight(i int) int64 { return l.by.Of(l.keys.Records(i), l.keys.Bytes(i)) }
 
-// compute finds out the loads of key-hash at a count, and with it those of the next ones,
-// up to twice as many, which takes hardly longer.
+// compute caches the key-hash loads for n to 2n partitions. The whole range costs little more than
+// one count.
 func (l *loads) compute(ctx context.Context, n int) error {
 	if l.keyHash[n] != nil {
 		return nil
@@ -99,11 +99,11 @@ func (l *loads) compute(ctx context.Context, n int) error {
 				shares[p] += float64(weights[p]) / l.total
 			}
 		}
-		l.keyHash[h.Partitions] = shares // each count is yielded once
+		l.keyHash[h.Partitions] = shares // Concurrent callbacks write different elements.
 	})
 }
 
-// shares returns the share of each partition. The count must be known.
+// shares returns each partition's share of the load. Call compute first.
 func (l *loads) shares(w candidate) []float64 {
 	shares := slices.Clone(l.keyHash[w.hashedPartitions()])
 	for _, key := range l.hot[:w.hot] {
@@ -120,8 +120,8 @@ func (l *loads) shares(w candidate) []float64 {
 	return shares
 }
 
-// roundRobinShares returns the share of each member that has partitions in a group of so
-// many: cooperative-sticky deals a topic's partitions in turn.
+// roundRobinShares returns each active member's load under round-robin assignment, which
+// cooperative-sticky also uses for a new group.
 func roundRobinShares(shares []float64, members int) []float64 {
 	if members == 0 || members >= len(shares) {
 		return shares
@@ -133,8 +133,7 @@ func roundRobinShares(shares []float64, members int) []float64 {
 	return of
 }
 
-// rangeShares returns the share of each member as the assignor range has it: partitions that
-// follow one another, and the first members one more.
+// rangeShares returns each member's load under the range assignor.
 func rangeShares(shares []float64, members int) []float64 {
 	of := make([]float64, members)
 	each, more := len(shares)/members, len(shares)%members
@@ -148,7 +147,8 @@ func rangeShares(shares []float64, members int) []float64 {
 	return of
 }
 
-// weights returns the keys for random placements in a way, without isolated ones.
+// weights returns the key weights for random placement, with salted keys split and isolated keys
+// removed.
 func (l *loads) weights(w candidate) *metrics.Weights {
 	if l.tail == nil {
 		isHot := map[int]bool{}

@@ -1,3 +1,10 @@
+// Package plan recommends a partition count and hot-key strategy for a topic.
+//
+//	advice, err := plan.Advise(ctx, plan.Source{Keys: keys, Client: java}, demand)
+//	fmt.Println(advice.Plans[0].Partitions, advice.Plans[0].Because)
+//
+// It considers key hashing, isolation and salting. It does not consider strategies that split
+// every key, such as two-choices.
 package plan
 
 import (
@@ -13,62 +20,62 @@ import (
 	"github.com/keyspread/keyspread/partition/deploy"
 )
 
-// An Advice is how many partitions a topic needs, which keys to treat in a way of their
-// own, and why. It is modelled.
+// Advice holds ranked partition plans and the reasoning behind them.
 //
-// As JSON it is a plan file: the placement of the first plan stands at its top, where
-// [deploy.Load] reads it, and Contract is what [Contract.Check] may hold the topic to.
+// Its JSON form is a plan file. [deploy.Load] reads the routing of the best plan from it, and
+// package contract reads the Contract field.
 type Advice struct {
 	Schema       string `json:"schema"` // deploy.Schema
-	*deploy.Plan        // how the first plan places keys; nil if none is feasible, or if it would name keys that are not known
+	*deploy.Plan        // routing of the best plan; nil if infeasible or if hot keys cannot be named
 
 	Topic      string          `json:"topic"`
-	Input      string          `json:"input"` // name of the key source, for whoever reads the result later
-	Basis      string          `json:"basis"` // modelled
+	Input      string          `json:"input"` // name of the key source
+	Basis      string          `json:"basis"` // always "modelled"
 	Parameters Demand          `json:"parameters"`
 	Need       Need            `json:"need"`
-	Plans      []*Proposal     `json:"plans"`              // the best first, infeasible ones last
+	Plans      []*Proposal     `json:"plans"`              // best first, infeasible last
 	Contract   *ContractFields `json:"contract,omitempty"` // nil if no plan is feasible
-	Counts     []Count         `json:"counts"`             // from Need.Partitions on
-	Explain    []string        `json:"explain"`            // the arithmetic, a line a step
+	Counts     []Count         `json:"counts"`             // starting at Need.Partitions
+	Explain    []string        `json:"explain"`            // the calculation, one step per line
 	Notes      []string        `json:"notes"`
 }
 
-// A Need is what follows from a [Demand] before any key is looked at. Rates are a
-// second, in Demand.By.
+// A Need is the capacity required if load were perfectly even. Rates are per second, in the unit
+// Demand.By.
 type Need struct {
-	Rate          float64 `json:"rate"`             // at the horizon
-	ConsumerRate  float64 `json:"consumerRate"`     // that one consumer may be given
-	PartitionRate float64 `json:"partitionRate"`    // that one partition may be given
-	Partitions    int     `json:"partitions"`       // max(T/P, T/C): enough if load were even
-	Consumers     int     `json:"consumers"`        // T/C
+	Rate          float64 `json:"rate"`             // at the planning horizon
+	ConsumerRate  float64 `json:"consumerRate"`     // usable throughput of one consumer
+	PartitionRate float64 `json:"partitionRate"`    // usable throughput of one partition
+	Partitions    int     `json:"partitions"`       // Rate / PartitionRate, rounded up
+	Consumers     int     `json:"consumers"`        // Rate / ConsumerRate, rounded up
 	Broker        *Broker `json:"broker,omitempty"` // nil if the number of brokers is unknown
 }
 
-// A Proposal is a partition count and a strategy. Figures that do not exist are null.
+// A Proposal is an evaluated partition count and strategy.
 type Proposal struct {
 	Partitions int             `json:"partitions"`
-	Strategy   string          `json:"strategy"` // key-hash, isolated or salted
+	Strategy   string          `json:"strategy"` // key-hash, isolated, salted or tiered
 	Label      string          `json:"label"`
 	Parameters json.RawMessage `json:"parameters"`
 	Feasible   bool            `json:"feasible"`
 
-	// WithinCapacity is the probability that no partition and no consumer gets more than it
-	// may, with its interval of 95 %: 0 or 1 for given keys, whose places are known; for a
-	// distribution the share of random placements.
+	// WithinCapacity is the probability that no partition or consumer exceeds its limit, with a
+	// 95% interval. It is 0 or 1 for known keys, and estimated from random placements for a
+	// distribution.
 	WithinCapacity         float64    `json:"withinCapacity"`
 	WithinCapacityInterval [2]float64 `json:"withinCapacityInterval"`
-	SimilarKeys            float64    `json:"similarKeys"` // the same probability for other keys of these weights
-	HottestRate            float64    `json:"hottestRate"` // of the heaviest partition, at the horizon
-	Utilisation            float64    `json:"utilisation"` // of the busiest consumer, at the horizon
-	Imbalance              float64    `json:"imbalance"`   // heaviest partition / mean
+	SimilarKeys            float64    `json:"similarKeys"` // the same probability for different keys with the same weights
+	HottestRate            float64    `json:"hottestRate"` // rate of the busiest partition at the horizon
+	Utilisation            float64    `json:"utilisation"` // utilisation of the busiest consumer at the horizon
+	Imbalance              float64    `json:"imbalance"`   // highest partition load / mean
 
-	LatencyP99Seconds *float64 `json:"latencyP99Seconds"` // in the simulation; null if there was none
-	ReorderedShare    *float64 `json:"reorderedShare"`    // in the simulation, RFC 4737
+	LatencyP99Seconds *float64 `json:"latencyP99Seconds"` // nil if the plan was not simulated
+	ReorderedShare    *float64 `json:"reorderedShare"`    // nil if the plan was not simulated
 
-	HotKeys []HotKey `json:"hotKeys"` // that are isolated or salted, heaviest first
-	Growth  *Step    `json:"growth"`  // the next step; null beyond the largest count
-	// KeysMovedShare is of the keys, from the partitions that the topic has now; null if it is new.
+	HotKeys []HotKey `json:"hotKeys"` // isolated or salted keys, largest first
+	Growth  *Step    `json:"growth"`  // nil if the client cannot grow further
+	// KeysMovedShare is the share of keys that move from Demand.From partitions. It is nil for a
+	// new topic.
 	KeysMovedShare *float64 `json:"keysMovedShare,omitempty"`
 
 	Cost     Cost     `json:"cost"`
@@ -78,8 +85,8 @@ type Proposal struct {
 	candidate candidate
 }
 
-// A Count says how even the client itself spreads the keys over a number of partitions,
-// and how even they must be spread there. Both are multiples of the mean load.
+// A Count compares the imbalance of key hashing at one partition count with the highest imbalance
+// that fits.
 type Count struct {
 	Partitions int     `json:"partitions"`
 	Imbalance  float64 `json:"imbalance"`
@@ -89,42 +96,40 @@ type Count struct {
 // A HotKey is a key that a plan isolates or salts.
 type HotKey struct {
 	partition.KeyText
-	Share float64 `json:"share"` // of the load
-	Rate  float64 `json:"rate"`  // at the horizon
+	Share float64 `json:"share"` // share of the total load
+	Rate  float64 `json:"rate"`  // at the planning horizon
 }
 
-// A Step is the least growth that leaves as many keys as possible where they are.
+// A Step is the next resize, which doubles the number of hashed partitions.
 type Step struct {
 	Partitions        int      `json:"partitions"`
 	KeysMovedShare    *float64 `json:"keysMovedShare"`
 	RecordsMovedShare *float64 `json:"recordsMovedShare"`
 }
 
-// A Source is the keys of a topic.
+// A Source holds the keys and client to plan for.
 type Source struct {
 	Keys     *partition.KeyTable
 	Client   *partition.Client
-	Encoding partition.KeyEncoding // in which the keys were read
-	Random   bool                  // they stand for others of such weights, whose names are not known yet
+	Encoding partition.KeyEncoding // encoding of Keys
+	Random   bool                  // only the weights are realistic; the real keys are unknown
 
-	RandomSeed uint64                                    // of simulations and placements
-	ShowKey    func(partition.KeyText) partition.KeyText // what is shown of a key; nil: the key
-	ShowTenant func(string) string                       // of a tenant; nil: its name
+	RandomSeed uint64                                    // for simulations and random placements
+	ShowKey    func(partition.KeyText) partition.KeyText // if set, redacts keys
+	ShowTenant func(string) string                       // if set, redacts tenants
 }
 
-// A DemandError says what is wrong with a demand or a client, whatever the keys.
+// A DemandError reports an invalid demand or an unsupported client.
 type DemandError struct{ error }
 
-// Unwrap returns what is wrong.
 func (e DemandError) Unwrap() error { return e.error }
 
 func demandErrorf(format string, args ...any) error {
 	return DemandError{fmt.Errorf(format, args...)}
 }
 
-// Advise ranks partition counts and strategies for keys and a demand. Each feasible
-// plan was simulated, and none is overloaded there or breaks a goal of the demand. What
-// cannot be asked for is a [DemandError].
+// Advise ranks partition counts and strategies for a demand. Every feasible plan has met the
+// demand in a simulation. Invalid parameters yield a [DemandError].
 func Advise(ctx context.Context, s Source, d Demand) (*Advice, error) {
 	a, err := newPlanner(s, &d)
 	if err != nil {
@@ -151,7 +156,6 @@ func Advise(ctx context.Context, s Source, d Demand) (*Advice, error) {
 	return advice, nil
 }
 
-// advice returns what is known beside the placement.
 func (a *planner) advice(plans []*Proposal, counts []Count) *Advice {
 	d := a.demand
 	return &Advice{
@@ -161,7 +165,7 @@ func (a *planner) advice(plans []*Proposal, counts []Count) *Advice {
 	}
 }
 
-// An planner looks for plans.
+// A planner holds the state of one search.
 type planner struct {
 	Source
 	demand *Demand
@@ -169,8 +173,7 @@ type planner struct {
 	tried  map[candidate]*Proposal
 }
 
-// newPlanner checks what is given, and completes the demand. What cannot be asked for is
-// a [DemandError].
+// newPlanner validates its inputs and sets d.RecordBytes if the keys have sizes.
 func newPlanner(s Source, d *Demand) (*planner, error) {
 	if err := d.Check(); err != nil {
 		return nil, DemandError{err}
@@ -178,20 +181,20 @@ func newPlanner(s Source, d *Demand) (*planner, error) {
 	records, size := s.Keys.Total()
 	switch {
 	case s.Client.System != "Kafka":
-		return nil, demandErrorf("plan: client %s is one of %s, and plans are for Kafka", s.Client.Name, s.Client.System)
+		return nil, demandErrorf("client %s is for %s; plans support only Kafka", s.Client.Name, s.Client.System)
 	case s.Client.NeedsLoads():
-		return nil, demandErrorf("plan: %s needs the loads of all keys, which producers do not know: want a mapping of the key alone, such as ring", s.Client.Name)
+		return nil, demandErrorf("%s needs the load of every key, which producers do not know; use a mapping such as ring", s.Client.Name)
 	case records == 0:
-		return nil, errors.New("plan: the keys have no records")
+		return nil, errors.New("the input has no records")
 	case size > 0:
 		d.RecordBytes = float64(size) / float64(records)
 	}
 	if rate := d.recordRate(); !(rate >= workload.MinRate && rate <= workload.MaxRate) {
-		return nil, demandErrorf("plan: %g records a second: want %g to %g", rate, workload.MinRate, float64(workload.MaxRate))
+		return nil, demandErrorf("the rate of %g records/s must be from %g to %g", rate, workload.MinRate, float64(workload.MaxRate))
 	}
 	by := d.By
 	if size == 0 {
-		by = placement.Records // as if all were of one size
+		by = placement.Records // Assume equal record sizes.
 	}
 	client := s.Client.ForEncoding(s.Encoding)
 	return &planner{Source: s, demand: d, loads: newLoads(s.Keys, client, by, d.MaxPartitions), tried: map[candidate]*Proposal{}}, nil
@@ -208,12 +211,12 @@ func (a *planner) plans(ctx context.Context) ([]*Proposal, error) {
 		}
 		for _, p := range list {
 			if p.Feasible {
-				largest = min(largest, p.Partitions*3/4) // less would not be worth a partitioner of one's own
+				largest = min(largest, p.Partitions*3/4) // A custom partitioner must save at least 25%.
 			}
 		}
 		all = append(all, list...)
 		if a.demand.infeasibleReason() != "" {
-			break // for any strategy
+			break // No strategy can help.
 		}
 	}
 	slices.SortStableFunc(all, a.compare)
@@ -221,7 +224,7 @@ func (a *planner) plans(ctx context.Context) ([]*Proposal, error) {
 	return all, nil
 }
 
-// SetNames says where the keys come from and which topic the plan is for.
+// SetNames sets the names of the key source and topic.
 func (a *Advice) SetNames(input, topic string) {
 	a.Input, a.Topic = input, topic
 	if a.Contract != nil {

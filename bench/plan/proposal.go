@@ -13,7 +13,7 @@ import (
 	"github.com/keyspread/keyspread/partition/deploy"
 )
 
-// describe returns what is known of a way without a simulation.
+// describe computes the metrics of a candidate that need no simulation.
 func (a *planner) describe(ctx context.Context, w candidate) (*Proposal, error) {
 	if err := a.loads.compute(ctx, w.hashedPartitions()); err != nil {
 		return nil, err
@@ -55,7 +55,7 @@ func (a *planner) describe(ctx context.Context, w candidate) (*Proposal, error) 
 	return p, err
 }
 
-// show returns what is shown of a key.
+// show returns a key's name, redacted if requested.
 func (a *planner) show(key hotKey) partition.KeyText {
 	text := a.Keys.Text(key.index, a.Encoding)
 	if a.ShowKey != nil {
@@ -64,7 +64,6 @@ func (a *planner) show(key hotKey) partition.KeyText {
 	return text
 }
 
-// label names a way.
 func (w candidate) label() string {
 	switch w.strategy {
 	case isolated:
@@ -75,7 +74,7 @@ func (w candidate) label() string {
 	return w.strategy
 }
 
-// parameters are those of the strategy in a scenario.
+// parameters returns the strategy parameters in scenario syntax.
 func (w candidate) parameters() (json.RawMessage, error) {
 	type parameters struct {
 		Top        int    `json:"top,omitempty"`
@@ -92,8 +91,7 @@ func (w candidate) parameters() (json.RawMessage, error) {
 	return json.Marshal(parameters{})
 }
 
-// growth returns the step that doubles the partitions over which keys are hashed, so
-// that half of the keys stay.
+// growth evaluates doubling the hashed partitions, which leaves half of the keys in place.
 func (a *planner) growth(w candidate) (*Step, error) {
 	now := w.hashedPartitions()
 	churn, err := a.churn(now, 2*now)
@@ -103,14 +101,14 @@ func (a *planner) growth(w candidate) (*Step, error) {
 	return &Step{w.partitions + now, churn.KeysMovedShare, churn.RecordsMovedShare}, nil
 }
 
-// churn returns what moves if the client hashes the keys over another number of
-// partitions, nil if it cannot.
+// churn returns the key movement between two counts, or nil if the client does not support the new
+// one.
 func (a *planner) churn(from, to int) (*placement.Churn, error) {
 	if to > partition.MaxPartitions || a.Client.Allows(to) != nil {
 		return nil, nil
 	}
 	mapping := partition.Mapping{Client: a.Client, Encoding: a.Encoding}
-	if a.Keys.Hidden() == nil { // the keys are bytes already, not texts
+	if a.Keys.Hidden() == nil { // The keys are already encoded.
 		mapping = partition.Mapping{Client: a.Client.ForEncoding(a.Encoding), Encoding: partition.Raw}
 	}
 	churner, err := placement.NewChurner(a.Keys, partition.Side{Mapping: mapping, Partitions: from}, mapping)
@@ -120,8 +118,8 @@ func (a *planner) churn(from, to int) (*placement.Churn, error) {
 	return churner.Churn(to), nil
 }
 
-// placement returns how a plan places keys, for producers; nil if it would name keys
-// that are not to be shown, are not known yet, or of which only hashes are known.
+// placement returns the routing configuration for producers. It returns nil if the plan has hot
+// keys that are redacted or synthetic.
 func (a *planner) placement(p *Proposal) *deploy.Plan {
 	if len(p.HotKeys) > 0 && (a.ShowKey != nil || a.Random || a.Keys.Hidden() != nil) {
 		return nil
@@ -141,8 +139,7 @@ func (a *planner) placement(p *Proposal) *deploy.Plan {
 	return routing
 }
 
-// ContractFields are a [Contract] as a plan file has it, with the names of a
-// contract's file.
+// ContractFields is the contract embedded in a plan file.
 type ContractFields struct {
 	Topic           string           `json:"topic"`
 	Client          string           `json:"client"`
@@ -154,8 +151,8 @@ type ContractFields struct {
 	MinDistinctKeys int              `json:"minDistinctKeys"`
 }
 
-// contract returns limits within which a plan holds: loads of partitions and keys
-// that capacity allows at the design rate, and ten distinct keys a partition if there are as many.
+// contract returns the limits under which a plan stays within capacity. It requires ten keys per
+// partition if the input has that many.
 func (a *planner) contract(p *Proposal) *ContractFields {
 	d, n := a.demand, p.Partitions
 	c := &ContractFields{
@@ -170,11 +167,11 @@ func (a *planner) contract(p *Proposal) *ContractFields {
 	return c
 }
 
-// roundUp returns a limit that people can read.
+// roundUp rounds up to four decimals.
 func roundUp(x float64) float64 { return math.Ceil(x*1e4*(1-roundingSlack)) / 1e4 }
 
-// infeasible returns a proposal that says why a strategy has no plan, at the count that
-// would do if load were even.
+// infeasible returns a proposal that explains why a strategy fails. It uses the partition count
+// for even load.
 func (a *planner) infeasible(ctx context.Context, strategy string) (*Proposal, error) {
 	d := a.demand
 	w := candidate{strategy: strategy, partitions: min(d.minPartitions(), d.MaxPartitions)}
@@ -195,8 +192,8 @@ func (a *planner) infeasible(ctx context.Context, strategy string) (*Proposal, e
 	return p, nil
 }
 
-// counts returns what is known of the counts around a plan's, up to twice as many and
-// four times what even load would take.
+// counts evaluates key hashing from the minimum count up to four times that, or twice the planned
+// count if larger.
 func (a *planner) counts(ctx context.Context, planned int) ([]Count, error) {
 	d, list := a.demand, []Count{}
 	first := max(1, d.throughputBound())
@@ -209,32 +206,28 @@ func (a *planner) counts(ctx context.Context, planned int) ([]Count, error) {
 	return list, nil
 }
 
-// A Cost is what partitions take whether records come or not. It is modelled, from
-// constants that Kafka's documentation and two published rules of thumb give; see the
-// constants.
+// A Cost estimates the fixed broker overhead of a partition count, using published rules of thumb.
 type Cost struct {
-	Replicas          int     `json:"replicas"`                    // of all partitions
-	ReplicasPerBroker float64 `json:"replicasPerBroker,omitempty"` // 0 if brokers are unknown
-	IndexBytes        float64 `json:"indexBytes"`                  // of the indexes of active segments, on all brokers
-	OpenFiles         int     `json:"openFiles"`                   // at least, on all brokers
-	FailoverSeconds   float64 `json:"failoverSeconds"`             // that these partitions add where a controller fails over
+	Replicas          int     `json:"replicas"`                    // partitions × replication factor
+	ReplicasPerBroker float64 `json:"replicasPerBroker,omitempty"` // 0 if the broker count is unknown
+	IndexBytes        float64 `json:"indexBytes"`                  // index size of active segments, over all brokers
+	OpenFiles         int     `json:"openFiles"`                   // minimum over all brokers
+	FailoverSeconds   float64 `json:"failoverSeconds"`             // added controller failover time
 }
 
 const (
-	// Each active segment has an index of offsets and one of times, of up to 10 MB each:
-	// segment.index.bytes in https://kafka.apache.org/documentation/#topicconfigs. So 100
-	// partitions have 2 GB, as https://conduktor.io/blog/stop-over-partitioning-kafka says.
+	// Each active segment has an offset index and a time index of up to 10 MB each; see
+	// segment.index.bytes in https://kafka.apache.org/documentation/#topicconfigs and
+	// https://conduktor.io/blog/stop-over-partitioning-kafka.
 	indexBytes = 2 * 10e6
-	// The log and the two indexes.
+	// Each replica keeps its log and two indexes open.
 	openFiles = 3
-	// 1,000 partitions take 2 s, 10,000 take 20 s, 100,000 take 3 min: the same article.
+	// The Conduktor article reports 2 s of failover time per 1,000 partitions.
 	failoverSeconds = 0.002
-	// On one broker, of all topics: the advice that KIP-578 quotes, in
-	// https://cwiki.apache.org/confluence/spaces/KAFKA/pages/148641509/KIP-578+Add+configuration+to+limit+number+of+partitions
+	// The recommended limit over all topics, as quoted in KIP-578.
 	maxReplicasPerBroker = 4000
 )
 
-// cost returns the cost of n partitions.
 func (d *Demand) cost(n int) Cost {
 	replicas := n * max(1, d.Replication)
 	c := Cost{Replicas: replicas, IndexBytes: indexBytes * float64(replicas), OpenFiles: openFiles * replicas, FailoverSeconds: failoverSeconds * float64(n)}
@@ -244,14 +237,13 @@ func (d *Demand) cost(n int) Cost {
 	return c
 }
 
-// A Broker is what the design rate means for each broker, if replicas are even. A
-// figure that cannot be told is null.
+// A Broker is the load on each broker if replicas are spread evenly. Unknown values are nil.
 type Broker struct {
-	WriteBytesPerSecond *float64 `json:"writeBytesPerSecond"` // from producers and other brokers
-	DiskBytes           *float64 `json:"diskBytes"`           // that retained records take
+	WriteBytesPerSecond *float64 `json:"writeBytesPerSecond"` // includes replication
+	DiskBytes           *float64 `json:"diskBytes"`           // size of retained records
 }
 
-// broker returns what each broker carries, nil if their number is unknown.
+// broker returns nil if the broker count is unknown.
 func (d *Demand) broker() *Broker {
 	if d.Brokers == 0 {
 		return nil

@@ -9,9 +9,9 @@ import (
 	"github.com/keyspread/keyspread/bench/metrics"
 )
 
-// strategyPlans returns the plans of a strategy up to a partition count: the one with the fewest,
-// and the next count that divides well. If there is none it returns one that says why,
-// unless other strategies have done better.
+// strategyPlans returns a strategy's smallest plan and a more robust alternative. If nothing fits,
+// it returns an infeasible proposal with the reason, unless another strategy has already
+// succeeded.
 func (a *planner) strategyPlans(ctx context.Context, strategy string, largest int) ([]*Proposal, error) {
 	lower, err := a.smallest(ctx, strategy, largest)
 	switch {
@@ -41,9 +41,8 @@ func (a *planner) strategyPlans(ctx context.Context, strategy string, largest in
 	return list, err
 }
 
-// robustAlternative returns a feasible plan to think of beside one of the same strategy, nil if there
-// is none: the next count that divides well and would do for other keys of the same
-// weights, too; twice as many if the one is such a count itself, since that is how it grows.
+// robustAlternative returns a larger plan that divides evenly among consumers and would also fit
+// different keys, or nil. If base already qualifies, the search starts at twice its size.
 func (a *planner) robustAlternative(ctx context.Context, strategy string, base *Proposal, largest int) (*Proposal, error) {
 	next := a.demand.nextDivisible(base.Partitions)
 	if base.SimilarKeys >= confidence && a.demand.isDivisible(base.Partitions) {
@@ -66,8 +65,8 @@ func (a *planner) robustAlternative(ctx context.Context, strategy string, base *
 	return nil, nil
 }
 
-// isRobust reports whether a way would do for other keys of the same weights, too, if
-// need be with more salts.
+// isRobust reports whether w would fit different keys with the same weights. It adds salts to w if
+// needed.
 func (a *planner) isRobust(w *candidate) bool {
 	for w.salts > 0 && w.salts < w.partitions && a.fitProbability(*w) < confidence {
 		w.salts = min(w.salts+1+w.salts/4, w.partitions)
@@ -75,19 +74,18 @@ func (a *planner) isRobust(w *candidate) bool {
 	return a.fitProbability(*w) >= confidence && a.fits(*w)
 }
 
-// forbidden reports whether a goal excludes a strategy.
+// forbidden reports whether the demand rules out a strategy.
 func (a *planner) forbidden(strategy string) bool {
 	return a.demand.KeepOrder && a.losesOrder(strategy)
 }
 
-// losesOrder reports whether records of a key may overtake each other.
+// losesOrder reports whether a strategy can reorder the records of a key.
 func (a *planner) losesOrder(strategy string) bool {
 	return strategy == salted || a.Client.IgnoresKey()
 }
 
-// smallest returns the way of a strategy with the fewest partitions whose loads are
-// within what is allowed, nil if there is none up to a count. A key that is isolated or
-// salted counts as one partition more, since somebody must keep the list.
+// smallest returns the fitting candidate with the fewest partitions, or nil. Each hot key counts
+// as one extra partition, because the list needs maintenance.
 func (a *planner) smallest(ctx context.Context, strategy string, largest int) (best *candidate, err error) {
 	for hot := range a.hotKeys(strategy, largest) {
 		if best != nil {
@@ -104,10 +102,10 @@ func (a *planner) smallest(ctx context.Context, strategy string, largest int) (b
 	return best, nil
 }
 
-// smallestWith returns the way with the fewest partitions for so many hot keys.
+// smallestWith is like smallest for a fixed number of hot keys.
 func (a *planner) smallestWith(ctx context.Context, w candidate, largest int) (*candidate, error) {
 	first := a.demand.minPartitions()
-	if a.Random { // the more partitions the likelier, so there is no need to try each
+	if a.Random { // The chance of fitting grows with the count, so use binary search.
 		return searchFirst(largest-first+1, func(i int) (*candidate, error) { return a.fitAt(ctx, w, first+i) })
 	}
 	for n := first; n <= largest; n++ {
@@ -118,8 +116,8 @@ func (a *planner) smallestWith(ctx context.Context, w candidate, largest int) (*
 	return nil, nil
 }
 
-// smallestSimulated returns the feasible plan with the fewest partitions above a count,
-// among those that divide well, nil if there is none. More partitions are taken to be better.
+// smallestSimulated searches the evenly divisible counts for the first that passes the simulation,
+// or returns nil. It assumes that more partitions never hurt.
 func (a *planner) smallestSimulated(ctx context.Context, strategy string, above, largest int) (*Proposal, error) {
 	var counts []int
 	for n := a.demand.nextDivisible(above); n <= largest; n = a.demand.nextDivisible(n) {
@@ -138,8 +136,7 @@ func (a *planner) smallestSimulated(ctx context.Context, strategy string, above,
 	})
 }
 
-// searchFirst returns what find returns for the lowest index below n for which it is not
-// nil, if it is not nil for all above that either; nil if there is none.
+// searchFirst returns the first non-nil result of find in [0, n) by binary search, or nil.
 func searchFirst[T any](n int, find func(i int) (*T, error)) (best *T, err error) {
 	for from := 0; from < n; {
 		middle := (from + n) / 2
@@ -156,8 +153,7 @@ func searchFirst[T any](n int, find func(i int) (*T, error)) (best *T, err error
 	return best, nil
 }
 
-// choose returns the way of a strategy over n partitions with the fewest hot keys with
-// which all is within what is allowed; nil if there is none.
+// choose returns the candidate that fits n partitions with the fewest hot keys, or nil.
 func (a *planner) choose(ctx context.Context, strategy string, n int) (*candidate, error) {
 	for hot := range a.hotKeys(strategy, n) {
 		if w, err := a.fitAt(ctx, candidate{strategy: strategy, hot: hot}, n); err != nil || w != nil {
@@ -167,7 +163,7 @@ func (a *planner) choose(ctx context.Context, strategy string, n int) (*candidat
 	return nil, nil
 }
 
-// hotKeys yields how many keys a strategy may isolate or salt over up to n partitions.
+// hotKeys yields the numbers of hot keys to try with up to n partitions.
 func (a *planner) hotKeys(strategy string, n int) iter.Seq[int] {
 	first, last := 1, a.keysAbove(hotFraction)
 	switch strategy {
@@ -176,7 +172,7 @@ func (a *planner) hotKeys(strategy string, n int) iter.Seq[int] {
 	case isolated:
 		last = min(last, n-1)
 	case salted:
-		first = max(1, a.keysAbove(1)) // no other number would do
+		first = max(1, a.keysAbove(1)) // Every key above the partition limit must be salted.
 	}
 	return func(yield func(int) bool) {
 		for hot := first; hot <= last && yield(hot); hot++ {
@@ -184,11 +180,10 @@ func (a *planner) hotKeys(strategy string, n int) iter.Seq[int] {
 	}
 }
 
-// hotFraction is which part of what a partition may get makes a key hot: lighter ones are
-// not what makes partitions uneven.
+// hotFraction is the fraction of the partition limit above which a key counts as hot.
 const hotFraction = 0.25
 
-// keysAbove returns how many keys have more than a part of what one partition may get.
+// keysAbove counts the keys that exceed a fraction of the partition limit.
 func (a *planner) keysAbove(part float64) int {
 	n := 0
 	for n < len(a.loads.hot) && a.loads.hot[n].share*a.demand.designRate() > part*a.demand.partitionLimit()*(1+roundingSlack) {
@@ -197,8 +192,7 @@ func (a *planner) keysAbove(part float64) int {
 	return n
 }
 
-// fitAt returns the way over n partitions, with the fewest salts, if all is within what
-// is allowed, else nil.
+// fitAt returns w with n partitions and the fewest salts that fit, or nil.
 func (a *planner) fitAt(ctx context.Context, w candidate, n int) (*candidate, error) {
 	w.partitions = n
 	if w.hashedPartitions() < 1 {
@@ -224,9 +218,8 @@ func (a *planner) fitAt(ctx context.Context, w candidate, n int) (*candidate, er
 	return nil, nil
 }
 
-// salts returns the least and the largest number of salts to try. Of given keys it is
-// known which do. Where placements are random the part of a key on one partition is to
-// take up to half of what other keys leave there on average.
+// salts returns the range of salt counts to try. For unknown keys it picks one count, at which
+// each subkey uses at most half of a partition's mean headroom.
 func (a *planner) salts(w candidate) (lower, upper int) {
 	heaviest, allowed := a.loads.hot[0].share, a.demand.partitionLimitAt(w.partitions)/a.demand.designRate()
 	if a.Random {
@@ -238,14 +231,14 @@ func (a *planner) salts(w candidate) (lower, upper int) {
 		lower = min(max(2, ceil(2*heaviest/headroom)), w.partitions)
 		return lower, lower
 	}
-	if !a.withinCapacity(a.loads.shares(w)) { // even without the hot keys
+	if !a.withinCapacity(a.loads.shares(w)) { // The other keys alone do not fit.
 		return 1, 0
 	}
 	return max(2, ceil(heaviest/allowed)), w.partitions
 }
 
-// fits reports whether all loads of a way are within what is allowed; of random keys,
-// in 95 % of placements.
+// fits reports whether a candidate is within capacity. For unknown keys, 95% of random placements
+// must fit.
 func (a *planner) fits(w candidate) bool {
 	if !a.Random {
 		return a.withinCapacity(a.loads.shares(w))
@@ -254,25 +247,23 @@ func (a *planner) fits(w candidate) bool {
 	return low >= confidence
 }
 
-// confidence is how many random placements must be within what is allowed.
+// confidence is the share of random placements that must fit.
 const confidence = 0.95
 
-// withinCapacity reports whether each partition and each consumer gets what it may at most.
+// withinCapacity reports whether every partition and consumer stays within its limit.
 func (a *planner) withinCapacity(shares []float64) bool {
 	d := a.demand
 	return d.designRate()*slices.Max(shares) <= d.partitionLimitAt(len(shares))*(1+roundingSlack) &&
 		d.designRate()*slices.Max(roundRobinShares(shares, d.largestGroup())) <= d.consumerLimit()*(1+roundingSlack)
 }
 
-// fitProbability returns the share of random placements of the keys in which all is within what
-// is allowed.
+// fitProbability estimates the share of random placements that are within capacity.
 func (a *planner) fitProbability(w candidate) float64 {
 	within, all := a.placements(w, metrics.Placements/10)
 	return float64(within) / float64(all)
 }
 
-// placements returns in how many of so many random placements of the keys all is within
-// what is allowed.
+// placements draws random placements. It returns the number within capacity and the number drawn.
 func (a *planner) placements(w candidate, all int64) (within, _ int64) {
 	d := a.demand
 	if w.strategy == isolated && d.designRate()*a.loads.hot[0].share > d.partitionLimitAt(w.partitions)*(1+roundingSlack) {
@@ -292,9 +283,8 @@ func (a *planner) placements(w candidate, all int64) (within, _ int64) {
 	return all - over, all
 }
 
-// compare ranks proposals: feasible ones first; then those that keep the order of all
-// keys; then those that give all members of a group as many partitions; then those with
-// the fewest partitions, see [adviser.worth].
+// compare ranks proposals by feasibility, preserved ordering, even division among members, and
+// finally score.
 func (a *planner) compare(x, y *Proposal) int {
 	rank := func(p *Proposal) []float64 {
 		return []float64{indicator(!p.Feasible), indicator(a.losesOrder(p.Strategy)), indicator(!a.demand.dividesEvenly(p.Partitions)), a.score(p)}
@@ -302,10 +292,9 @@ func (a *planner) compare(x, y *Proposal) int {
 	return cmp.Or(slices.Compare(rank(x), rank(y)), cmp.Compare(x.Partitions, y.Partitions))
 }
 
-// score returns what the partitions of a plan count: a quarter more if they do not
-// divide well, so that 12 are better than 11, but 7 than 12; up to twice as many if they
-// suit these keys by chance; and twice as many if every producer needs a partitioner of
-// one's own.
+// score returns the partition count with penalties; lower is better. The factors are up to 2 for
+// the risk that other keys would not fit, 1.25 for uneven division among consumers, and 2 for a
+// custom partitioner.
 func (a *planner) score(p *Proposal) float64 {
 	score := float64(p.Partitions) * (2 - p.SimilarKeys)
 	if !a.demand.isDivisible(p.Partitions) {

@@ -18,14 +18,14 @@ import (
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
-// How long a simulation is: so many records for each partition, within limits.
+// The length of a simulation, in records.
 const (
 	simulatedPerPartition = 10_000
 	minSimulatedRecords   = 200_000
 	maxSimulatedRecords   = 2_000_000
 )
 
-// evaluate simulates a way and returns it as a proposal.
+// evaluate simulates a candidate and caches the proposal.
 func (a *planner) evaluate(ctx context.Context, w candidate) (*Proposal, error) {
 	if p := a.tried[w]; p != nil {
 		return p, nil
@@ -41,7 +41,7 @@ func (a *planner) evaluate(ctx context.Context, w candidate) (*Proposal, error) 
 	p.LatencyP99Seconds, p.ReorderedShare = result.LatencyP99Seconds, &result.ReorderedShare
 	problem := a.demand.overload(result)
 	if a.forbidden(w.strategy) {
-		problem = "the order of keys that go to several partitions is lost, and is to be kept"
+		problem = "This plan reorders records, but per-key order is required."
 	}
 	if p.Feasible = problem == ""; p.Feasible {
 		p.Because, p.Warnings = a.reasons(p), a.warnings(p)
@@ -52,12 +52,12 @@ func (a *planner) evaluate(ctx context.Context, w candidate) (*Proposal, error) 
 	return p, nil
 }
 
-// simulate plays a way at the design rate: records come as a Poisson process, and take
-// exponentially distributed times.
+// simulate runs a candidate at the design rate, with Poisson arrivals and exponential processing
+// times.
 func (a *planner) simulate(ctx context.Context, w candidate) (*bench.Result, error) {
 	sc, err := a.scenario(w)
 	if err != nil {
-		return nil, fmt.Errorf("plan: the simulation of %s over %d partitions: %w", w.strategy, w.partitions, err)
+		return nil, fmt.Errorf("simulate %s with %d partitions: %w", w.strategy, w.partitions, err)
 	}
 	if w.strategy != keyHash {
 		if err := sc.AddStrategy("planned", strategy.Func(func(at strategy.StreamInfo) (partition.Builder, error) {
@@ -73,7 +73,7 @@ func (a *planner) simulate(ctx context.Context, w candidate) (*bench.Result, err
 	return results[len(results)-1], nil
 }
 
-// scenario returns the traffic and the consumers for a way.
+// scenario returns the workload and consumers for a candidate.
 func (a *planner) scenario(w candidate) (*scenario.Scenario, error) {
 	d := a.demand
 	rate, sizes := d.recordRate(), ""
@@ -92,7 +92,7 @@ consumers: {members: %d, service: {rate: %s, distribution: exponential}}
 	return scenario.Read(strings.NewReader(text), "plan", scenario.Options{Profile: a.Keys})
 }
 
-// members returns how many consumers read so many partitions.
+// members returns the size of the consumer group for a partition count.
 func (d *Demand) members(partitions int) int {
 	if group := d.largestGroup(); group > 0 {
 		return group
@@ -100,10 +100,10 @@ func (d *Demand) members(partitions int) int {
 	return partitions
 }
 
-// builder returns the routers of a way for the keys of a stream.
+// builder returns the router builder for a candidate's hot keys.
 func (a *planner) builder(w candidate, at strategy.StreamInfo) partition.Builder {
 	var hot []int32
-	for i := range at.Keys.Len() { // the stream numbers keys in its own way
+	for i := range at.Keys.Len() { // The stream uses different key indexes.
 		for _, key := range a.loads.hot[:w.hot] {
 			if bytes.Equal(at.Keys.Key(i), a.Keys.Key(key.index)) {
 				hot = append(hot, int32(i))
@@ -116,9 +116,8 @@ func (a *planner) builder(w candidate, at strategy.StreamInfo) partition.Builder
 	return salting.Salted{Hot: hotkeys.List(hot...), Salts: w.salts, Place: salting.Placed, Encoding: at.Encoding, Seed: at.Seed}.Builder(at.ClientBuilder())
 }
 
-// overload returns what the simulation of a way says against it, empty if nothing. A
-// run is a sample: where nothing is overloaded, loads may exceed goals by five standard
-// errors of the heaviest partition's.
+// overload returns the first goal that a simulation misses, or "". Utilisation and imbalance
+// targets get a margin of five standard errors for sampling noise.
 func (d *Demand) overload(r *bench.Result) string {
 	heaviest := int64(1)
 	for _, l := range r.Load {
@@ -127,13 +126,13 @@ func (d *Demand) overload(r *bench.Result) string {
 	slack := 1 + 5/math.Sqrt(float64(heaviest))
 	switch {
 	case r.LoadMax > 1:
-		return fmt.Sprintf("in the simulation the busiest consumer is given %s of what it can do", units.FormatPercent(r.LoadMax))
+		return fmt.Sprintf("A consumer is overloaded, with a simulated utilisation of %s.", units.FormatPercent(r.LoadMax))
 	case r.LoadMax > d.Utilisation*slack:
-		return fmt.Sprintf("in the simulation the busiest consumer is at %s, above %s", units.FormatPercent(r.LoadMax), units.FormatPercent(d.Utilisation))
+		return fmt.Sprintf("Simulated utilisation is %s, above the target of %s.", units.FormatPercent(r.LoadMax), units.FormatPercent(d.Utilisation))
 	case d.MaxImbalance > 0 && r.Imbalance != nil && *r.Imbalance > d.MaxImbalance*slack:
-		return fmt.Sprintf("in the simulation the heaviest partition gets %.3g times the mean, above %.3g", *r.Imbalance, d.MaxImbalance)
+		return fmt.Sprintf("Simulated imbalance is %.3g×, above the target of %.3g×.", *r.Imbalance, d.MaxImbalance)
 	case d.LatencyP99Seconds > 0 && r.LatencyP99Seconds != nil && *r.LatencyP99Seconds > d.LatencyP99Seconds:
-		return fmt.Sprintf("in the simulation the latency p99 is %s, above %s", units.FormatSeconds(*r.LatencyP99Seconds), units.FormatSeconds(d.LatencyP99Seconds))
+		return fmt.Sprintf("Simulated p99 latency is %s, above the target of %s.", units.FormatSeconds(*r.LatencyP99Seconds), units.FormatSeconds(d.LatencyP99Seconds))
 	}
 	return ""
 }

@@ -17,21 +17,18 @@ import (
 	"github.com/keyspread/keyspread/partition/deploy"
 )
 
-// largeTenant is the part of what a partition may get from which on a tenant has
-// partitions of its own, so that these are half used at least.
+// largeTenant is the fraction of the partition limit at which a tenant gets dedicated partitions.
 const largeTenant = 0.5
 
-// tiered is the strategy that gives tenants partitions of their own.
+// tiered is the strategy used for per-tenant plans.
 const tiered = "tiered"
 
-// AdviseTenants plans partitions and quotas for the tenants of the keys. Large ones have
-// partitions of their own, all others share the rest. As long as every tenant keeps to
-// its quota none makes another one wait:
+// AdviseTenants plans dedicated partitions for large tenants, shared partitions for the rest, and
+// quotas for all.
 //
-//   - one with partitions of its own may send as much as these carry, if its keys keep
-//     their shares;
-//   - each of the others may send as much as the heaviest shared partition has room for,
-//     whatever its keys are. There is room for twice the largest of them.
+// A large tenant's quota is the capacity of its partitions at its current key distribution. A
+// small tenant's quota is the headroom on the busiest shared partition, which is at least the rate
+// of the largest small tenant.
 func AdviseTenants(ctx context.Context, s Source, d Demand) (*Advice, error) {
 	a, err := newPlanner(s, &d)
 	if err != nil {
@@ -39,13 +36,13 @@ func AdviseTenants(ctx context.Context, s Source, d Demand) (*Advice, error) {
 	}
 	switch {
 	case d.From > 0:
-		return nil, errors.New("plan: partitions of tenants' own are planned for a new topic: leave out how many partitions there are now (--from)")
+		return nil, errors.New("per-tenant plans support only new topics; remove --from")
 	case d.MaxImbalance > 0:
-		return nil, errors.New("plan: tenants that have partitions of their own make loads uneven: leave out the largest imbalance (--max-imbalance)")
+		return nil, errors.New("dedicated partitions are uneven by design; remove --max-imbalance")
 	}
 	large, rest := a.tenants()
 	if large == nil && rest.tenants == 0 {
-		return nil, errors.New("plan: the keys have no tenants: give them a column tenant")
+		return nil, errors.New("the keys have no tenants; add a tenant column")
 	}
 	p, routing, err := a.tenantPlan(ctx, large, rest)
 	if err != nil {
@@ -61,18 +58,18 @@ func AdviseTenants(ctx context.Context, s Source, d Demand) (*Advice, error) {
 	return advice, nil
 }
 
-// A tenantRange is some tenants with the partitions that they use.
+// A tenantRange is a range of partitions with the tenants that use it.
 type tenantRange struct {
-	name    string // of the tenant, empty for several
+	name    string // empty for the shared range
 	tenants int
 	keys    []int
-	share   float64 // of the load
+	share   float64 // share of the total load
 	largest float64 // share of the largest tenant
 
-	partitions []float64 // the share of each
+	partitions []float64 // each partition's share of the total load
 }
 
-// tenants returns the large ones by name, and the others together.
+// tenants returns one range per large tenant, sorted by name, and a shared range for the rest.
 func (a *planner) tenants() (large []*tenantRange, rest *tenantRange) {
 	all := map[string]*tenantRange{}
 	for i := range a.Keys.Len() {
@@ -105,13 +102,13 @@ func (a *planner) tenants() (large []*tenantRange, rest *tenantRange) {
 	return large, rest
 }
 
-// fit finds the least number of partitions, up to most, of which none gets more than it
-// may and room besides, a share of the load. It returns what is in the way, if anything.
+// fit gives t the fewest partitions that leave the given headroom, as a share of total load. It
+// returns the reason for failure, or "".
 func (a *planner) fit(t *tenantRange, headroom float64, upper int) string {
 	allowed := a.demand.partitionLimit() / a.demand.designRate() * (1 + roundingSlack)
 	for _, i := range t.keys {
 		if share := float64(a.loads.weight(i)) / a.loads.total; share+headroom > allowed && a.loads.digests.Rule(i).Decides() {
-			return fmt.Sprintf("%s alone has %s, and a partition may get %s: no partition count carries it, and it must be split (keyspread plan without --per-tenant says how)",
+			return fmt.Sprintf("Key %s alone has %s, too much for a partition limit of %s. Plan without --per-tenant to split it.",
 				a.show(hotKey{index: i}).Name(), a.demand.FormatRate(share*a.demand.designRate()), a.demand.FormatRate(a.demand.partitionLimit()))
 		}
 	}
@@ -120,10 +117,10 @@ func (a *planner) fit(t *tenantRange, headroom float64, upper int) string {
 			return ""
 		}
 	}
-	return fmt.Sprintf("no count up to %d spreads the keys evenly enough", a.demand.MaxPartitions)
+	return fmt.Sprintf("No partition count up to %d spreads the keys evenly enough.", a.demand.MaxPartitions)
 }
 
-// spread returns the share of each of n partitions that only some keys use.
+// spread hashes a subset of the keys to n partitions and returns their shares of the total load.
 func (a *planner) spread(keys []int, n int) []float64 {
 	shares := make([]float64, n)
 	even := 0.0
@@ -141,8 +138,8 @@ func (a *planner) spread(keys []int, n int) []float64 {
 	return shares
 }
 
-// rangeFitProbability returns how often the partitions of a range would do if keys of these
-// weights fell on random ones.
+// rangeFitProbability estimates the share of random placements in which a range stays within
+// capacity.
 func (a *planner) rangeFitProbability(t *tenantRange, headroom float64) float64 {
 	var weights metrics.Weights
 	for _, i := range t.keys {
@@ -158,13 +155,13 @@ func (a *planner) rangeFitProbability(t *tenantRange, headroom float64) float64 
 	return 1 - float64(over)/metrics.Placements
 }
 
-// tenantPlan returns the plan in which large tenants have partitions of their own.
+// tenantPlan builds and simulates the per-tenant plan.
 func (a *planner) tenantPlan(ctx context.Context, large []*tenantRange, rest *tenantRange) (*Proposal, *deploy.Plan, error) {
 	p := &Proposal{Strategy: tiered, Label: fmt.Sprintf("%s(%s apart)", tiered, units.Plural(len(large), "tenant")), HotKeys: []HotKey{}, Because: []string{}, Warnings: []string{}}
 	strategy, shares, problem := a.ranges(p, large, rest)
 	if problem == "" {
 		problem = a.demand.consumerOverload(shares)
-	} else { // show the count that would do if load were even
+	} else { // Report the count for even load.
 		n := max(1, min(a.demand.throughputBound(), a.demand.MaxPartitions))
 		shares = slices.Repeat([]float64{1 / float64(n)}, n)
 	}
@@ -190,8 +187,8 @@ func (a *planner) tenantPlan(ctx context.Context, large []*tenantRange, rest *te
 	return p, a.tenantPlacement(large, rest, p.Partitions), nil
 }
 
-// ranges finds the partitions of all tenants. It returns the strategy that has them, the
-// load of each partition in the order of the topic, and what is in the way.
+// ranges sizes all ranges. It returns the strategy, each partition's share of the load, and any
+// reason for failure.
 func (a *planner) ranges(p *Proposal, large []*tenantRange, rest *tenantRange) (tiers *strategy.Tiered, shares []float64, problem string) {
 	d, tiers := a.demand, &strategy.Tiered{Tiers: []strategy.Tier{}}
 	if problem = d.infeasibleReason(); problem != "" {
@@ -209,20 +206,20 @@ func (a *planner) ranges(p *Proposal, large []*tenantRange, rest *tenantRange) (
 		p.SimilarKeys *= a.rangeFitProbability(t, headroom)
 		shares = append(shares, t.partitions...)
 		n := len(t.partitions)
-		load := fmt.Sprintf("%s for %s, the heaviest gets %s", units.Plural(n, "partition"), d.FormatRate(t.share*d.designRate()), d.FormatRate(slices.Max(t.partitions)*d.designRate()))
+		load := fmt.Sprintf("%s for %s (busiest %s)", units.Plural(n, "partition"), d.FormatRate(t.share*d.designRate()), d.FormatRate(slices.Max(t.partitions)*d.designRate()))
 		quota := float64(a.quota(t, rest).Rate)
 		allowed := d.FormatRate(quota)
 		if t == rest {
-			p.Because = append(p.Because, fmt.Sprintf("%s: %s; whatever one of them does within a quota of %s, no other waits", units.Plural(t.tenants, "small tenant"), load, allowed))
+			p.Because = append(p.Because, fmt.Sprintf("Shared by %s: %s. The quota is %s per tenant.", units.Plural(t.tenants, "small tenant"), load, allowed))
 			continue
 		}
 		tiers.Tiers = append(tiers.Tiers, strategy.Tier{TenantSelection: strategy.TenantSelection{Tenants: []string{t.name}}, Partitions: n})
-		p.Because = append(p.Because, fmt.Sprintf("%s: %s; quota %s, %s above its rate", a.showTenant(t.name), load, allowed, units.FormatPercent(max(0, quota/(t.share*d.designRate())-1))))
+		p.Because = append(p.Because, fmt.Sprintf("Tenant %s gets %s. Its quota is %s, %s above its rate.", a.showTenant(t.name), load, allowed, units.FormatPercent(max(0, quota/(t.share*d.designRate())-1))))
 	}
 	return tiers, shares, ""
 }
 
-// measure sets the figures that follow from the loads of partitions.
+// measure sets the metrics that depend on partition loads.
 func (a *planner) measure(p *Proposal, shares []float64) {
 	d, n := a.demand, len(shares)
 	p.Partitions, p.candidate = n, candidate{strategy: tiered, partitions: n}
@@ -230,16 +227,16 @@ func (a *planner) measure(p *Proposal, shares []float64) {
 	p.Utilisation, p.Cost = slices.Max(roundRobinShares(shares, d.largestGroup()))*d.designRate()/d.ConsumerRate, d.cost(n)
 }
 
-// consumerOverload returns what is wrong with the load of the busiest consumer, if anything.
+// consumerOverload describes an overloaded consumer, or returns "".
 func (d *Demand) consumerOverload(shares []float64) string {
 	busiest := slices.Max(roundRobinShares(shares, d.largestGroup())) * d.designRate()
 	if busiest <= d.consumerLimit()*(1+roundingSlack) {
 		return ""
 	}
-	return fmt.Sprintf("one of %d consumers is given %s, and may get %s", d.largestGroup(), d.FormatRate(busiest), d.FormatRate(d.consumerLimit()))
+	return fmt.Sprintf("One of %d consumers receives %s, above the limit of %s.", d.largestGroup(), d.FormatRate(busiest), d.FormatRate(d.consumerLimit()))
 }
 
-// tenantPlacement returns the partitions and quotas for producers.
+// tenantPlacement returns the routing and quota configuration for producers.
 func (a *planner) tenantPlacement(large []*tenantRange, rest *tenantRange, partitions int) *deploy.Plan {
 	routing := &deploy.Plan{
 		Schema: deploy.Schema, Client: a.Client.Name, KeyEncoding: a.Encoding.String(), Partitions: partitions,
@@ -253,11 +250,11 @@ func (a *planner) tenantPlacement(large []*tenantRange, rest *tenantRange, parti
 	return routing
 }
 
-// quota returns what a tenant may send: at once, what it may send in a second.
+// quota returns the quota for a tenant in range t, with one second of burst.
 func (a *planner) quota(t, rest *tenantRange) *deploy.TenantPlan {
 	d := a.demand
 	heaviest := slices.Max(t.partitions) * d.designRate()
-	rate := d.partitionLimit() - heaviest // of any of the others
+	rate := d.partitionLimit() - heaviest // headroom in the shared range
 	if t != rest {
 		rate = t.share * d.designRate() * d.partitionLimit() / heaviest
 	}
@@ -265,14 +262,14 @@ func (a *planner) quota(t, rest *tenantRange) *deploy.TenantPlan {
 	return &deploy.TenantPlan{Rate: whole, Burst: whole}
 }
 
-// simulateTenants simulates the plan and returns what that says against it.
+// simulateTenants simulates the plan and returns the first missed goal, or "".
 func (a *planner) simulateTenants(ctx context.Context, p *Proposal, strategy *strategy.Tiered) (string, error) {
 	sc, err := a.scenario(p.candidate)
 	if err == nil && len(strategy.Tiers) > 0 {
 		err = sc.AddStrategy("planned", strategy)
 	}
 	if err != nil {
-		return "", fmt.Errorf("plan: the simulation of tenants over %d partitions: %w", p.Partitions, err)
+		return "", fmt.Errorf("simulate tenants with %d partitions: %w", p.Partitions, err)
 	}
 	results, err := bench.Run(ctx, sc, bench.RunOptions{SkipVictims: true})
 	if err != nil {
@@ -283,7 +280,7 @@ func (a *planner) simulateTenants(ctx context.Context, p *Proposal, strategy *st
 	return a.demand.overload(r), nil
 }
 
-// showTenant returns what is shown of a tenant.
+// showTenant returns a tenant's name, redacted if requested.
 func (a *planner) showTenant(name string) string {
 	if a.ShowTenant != nil {
 		return a.ShowTenant(name)
