@@ -47,7 +47,7 @@ func feed(ctx context.Context, stream *workload.Stream, trials []*trial, o RunOp
 	return nil
 }
 
-// A progressReporter calls progress a hundred times.
+// A progressReporter calls progress once per 1% of simulated time.
 type progressReporter struct {
 	progress func()
 	duration int64
@@ -61,17 +61,17 @@ func (s *progressReporter) advance(now int64) {
 	}
 }
 
-// blockBatches is how many batches are handed to the cells at once.
+// blockBatches is the number of batches that trials process between synchronisation points.
 const blockBatches = 16
 
-// A block is some copied batches.
+// A block holds copies of consecutive batches, because the stream reuses its buffers.
 type block struct {
 	batches [blockBatches]copiedBatch
 	n       int
 	until   int64
 }
 
-// fill copies the next batches of a stream and returns false if there are none.
+// fill reads the next batches. It leaves b empty at the end of the stream.
 func (b *block) fill(s *workload.Stream) {
 	var next partition.Batch
 	for b.n = 0; b.n < blockBatches && s.Next(&next); b.n++ {
@@ -80,7 +80,7 @@ func (b *block) fill(s *workload.Stream) {
 	}
 }
 
-// A copiedBatch has columns of its own.
+// A copiedBatch is a batch that owns its memory.
 type copiedBatch struct {
 	partition.Batch
 	columns [5][]int32

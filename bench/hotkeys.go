@@ -14,16 +14,16 @@ import (
 )
 
 const (
-	maxHeavyKeys    = 5       // listed in a result
-	watchedCounters = 1 << 12 // counts of watched keys on all partitions of a row, about
-	minWatchedKeys  = 64      // watched whatever the partitions
+	maxHeavyKeys    = 5       // maximum length of Result.HeavyKeys
+	watchedCounters = 1 << 12 // budget for tracked keys × partitions
+	minWatchedKeys  = 64      // tracked even if that exceeds the budget
 )
 
-// watch returns the keys with the highest rates, whose records all rows count.
+// watchKeys selects the busiest keys for per-partition counting.
 func watchKeys(s *scenario.Scenario, rates *workload.Rates) *metrics.KeyWatch {
 	n := min(metrics.WatchedKeys, max(minWatchedKeys, watchedCounters/s.MaxPartitions()))
 	mean := rates.Mean()
-	var list []int32 // sorted
+	var list []int32 // highest rate first
 	before := func(a, b int32) int { return cmp.Or(cmp.Compare(mean[b], mean[a]), cmp.Compare(a, b)) }
 	for k := range int32(len(mean)) {
 		if len(list) == n && before(k, list[n-1]) > 0 {
@@ -36,7 +36,6 @@ func watchKeys(s *scenario.Scenario, rates *workload.Rates) *metrics.KeyWatch {
 	return metrics.NewKeyWatch(len(mean), list)
 }
 
-// heaviest finds the partition that makes the imbalance.
 func (c *trial) heaviest(slot int) *Heaviest {
 	h := &Heaviest{Slot: slot}
 	if key, n, ok := c.keyLoads.Top(slot); ok {
@@ -45,7 +44,7 @@ func (c *trial) heaviest(slot int) *Heaviest {
 	return h
 }
 
-// heavyKeys lists heavy keys and what the strategy makes of them.
+// heavyKeys lists the dominant keys and how the strategy splits them.
 func (c *trial) heavyKeys() []HeavyKey {
 	highest := c.phases[len(c.phases)-1].partitions
 	list := []HeavyKey{}
@@ -63,13 +62,13 @@ func (c *trial) heavyKeys() []HeavyKey {
 	return list
 }
 
-// A peak is the largest share that a key has at any time.
+// A peak is a key's highest share of the traffic.
 type peak struct {
 	key   int32
 	share float64
 }
 
-// peaks returns the keys with a share at some time, those with the largest first.
+// peaks returns the top keys that reach the given share at some time, largest first.
 func peaks(r *workload.Rates, share float64) []peak {
 	base := 0.0
 	for _, rate := range r.Base {
@@ -80,7 +79,7 @@ func peaks(r *workload.Rates, share float64) []peak {
 		times = append(times, w.From, w.To)
 	}
 	slices.Sort(times)
-	lowest := -1.0 // total at any time
+	lowest := -1.0 // lowest total rate at any time
 	highest := map[int32]float64{}
 	for _, t := range slices.Compact(times) {
 		if t >= r.Duration {
@@ -108,7 +107,7 @@ func peaks(r *workload.Rates, share float64) []peak {
 			highest[w.Key] = max(highest[w.Key], min(1, w.Rate/lowest))
 		}
 		for k, rate := range r.Base {
-			if rate/lowest >= share { // windows hold others' records, too
+			if rate/lowest >= share { // A steady key's share peaks when total traffic is lowest.
 				highest[int32(k)] = max(highest[int32(k)], rate/lowest)
 			}
 		}
@@ -123,7 +122,7 @@ func peaks(r *workload.Rates, share float64) []peak {
 	return list[:min(len(list), maxHeavyKeys)]
 }
 
-// entityName returns the name of a key or another entity.
+// entityName returns the name of the key, user or tenant whose ordering is measured.
 func (c *trial) entityName(i int) partition.KeyText {
 	if c.stream.Entities() > 0 {
 		return partition.TextOf(c.stream.EntityName(i))
@@ -131,32 +130,31 @@ func (c *trial) entityName(i int) partition.KeyText {
 	return c.stream.keys.Text(i, c.scenario.Encoding)
 }
 
-// A detectionScore compares when producers take keys for hot with when they are by their
-// known mean rates.
+// A detectionScore compares the keys that producers flag as hot with the true hot periods.
 type detectionScore struct {
-	end            int64                // of the run
-	hotPeriods     map[int32][]interval // in which a key is hot, by what is known; in the order of time
+	end            int64                // end of the run, in nanoseconds
+	hotPeriods     map[int32][]interval // true hot periods per key, in time order
 	flaggedAt      map[producerKey]int64
-	falsePositives map[int32]bool             // keys that are taken for hot outside of their spells
-	detectedBy     map[hotPeriod]map[int]bool // producers that detected it
-	flagged        map[int32]bool             // keys that are taken for hot at some time
+	falsePositives map[int32]bool             // keys flagged outside their hot periods
+	detectedBy     map[hotPeriod]map[int]bool // producers that detected each period
+	flagged        map[int32]bool             // keys flagged at any time
 
 	switches  int
-	delays    []int64 // of each spell and producer that detected it
-	coolDowns []int64 // from the end of a spell until a key is cool again
+	delays    []int64 // detection delay per period and producer
+	coolDowns []int64 // delays from the end of a period until unflagging
 }
 
 type (
-	// A interval is a stretch of time.
+	// An interval is a time range in nanoseconds.
 	interval struct{ from, to int64 }
 
-	// A producerKey is a producer that watches a key.
+	// A producerKey identifies one producer's state for one key.
 	producerKey struct {
 		key    int32
 		source int
 	}
 
-	// A hotPeriod is one of those of a key.
+	// A hotPeriod identifies an entry in hotPeriods.
 	hotPeriod struct {
 		key    int32
 		number int
@@ -184,7 +182,7 @@ func newDetectionScore(truth hotkeys.Source, end int64) *detectionScore {
 	return d
 }
 
-// onSwitch takes down that a key becomes hot for a producer, or cools.
+// onSwitch records that a producer flagged or unflagged a key.
 func (d *detectionScore) onSwitch(s hotkeys.Switch) {
 	d.switches++
 	w := producerKey{int32(s.Key), s.Source}
@@ -197,8 +195,8 @@ func (d *detectionScore) onSwitch(s hotkeys.Switch) {
 	delete(d.flaggedAt, w)
 }
 
-// score takes down the time in which a producer took a key for hot, and whether it
-// ended within the run.
+// score evaluates an interval during which a producer flagged a key. If ended is false, the key
+// was still flagged at the end of the run.
 func (d *detectionScore) score(w producerKey, hot interval, ended bool) {
 	right, last := false, interval{}
 	for i, s := range d.hotPeriods[w.key] {
@@ -211,7 +209,7 @@ func (d *detectionScore) score(w producerKey, hot interval, ended bool) {
 			d.detectedBy[at] = make(map[int]bool)
 		}
 		if d.detectedBy[at][w.source] {
-			continue // again, after it had cooled too early
+			continue // Only the first detection in a period counts.
 		}
 		d.detectedBy[at][w.source] = true
 		d.delays = append(d.delays, max(0, hot.from-s.from))
@@ -224,7 +222,6 @@ func (d *detectionScore) score(w producerKey, hot interval, ended bool) {
 	}
 }
 
-// finish fills in a result. It is called once.
 func (d *detectionScore) finish(r *Result) {
 	order := func(a, b producerKey) int {
 		if a.key != b.key {

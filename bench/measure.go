@@ -14,7 +14,6 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 )
 
-// setBalance fills in loads.
 func (c *trial) setBalance(r *Result) {
 	records, bytes := c.loads.Records(), c.loads.Bytes()
 	layout := c.sim.Layout()
@@ -51,9 +50,8 @@ func (c *trial) setBalance(r *Result) {
 	r.LoadMax, _ = c.busiest()
 }
 
-// imbalanceLowerBound returns the imbalance that the heaviest key makes alone, however evenly its
-// records lie on the partitions that it reaches: max(1, N·p/d) with its share p on d of N
-// partitions. It is nil where even shares differ.
+// imbalanceLowerBound returns max(1, N·p/d), where the largest key has share p and uses d of N
+// partitions. It returns nil if the partition count changes.
 func (c *trial) imbalanceLowerBound(r *Result) *float64 {
 	records, slots := c.keyLoads.Heaviest()
 	if slots == 0 || len(c.phases) > 1 {
@@ -62,8 +60,8 @@ func (c *trial) imbalanceLowerBound(r *Result) *float64 {
 	return finite(max(1, float64(records)/float64(slots)*float64(len(r.Load))/float64(r.Records)))
 }
 
-// busiest returns the largest load of a server and what share of a whole run at
-// normal speed that server can do.
+// busiest returns the highest whole-run utilisation of any consumer thread, and that thread's
+// capacity relative to one that never slows or stops.
 func (c *trial) busiest() (load, capacity float64) {
 	duration := c.stream.Duration()
 	for _, server := range c.sim.Servers() {
@@ -74,8 +72,7 @@ func (c *trial) busiest() (load, capacity float64) {
 	return load, capacity
 }
 
-// evenLoad returns the records and bytes that a slot would have if, in each phase, all
-// slots that exist had the same.
+// evenLoad returns the load that a slot would have if every phase were perfectly balanced.
 func (c *trial) evenLoad(slot int, existing []int) (records, bytes float64) {
 	for i, p := range c.phases {
 		if c.createdAt[slot] > p.from {
@@ -87,7 +84,6 @@ func (c *trial) evenLoad(slot int, existing []int) (records, bytes float64) {
 	return records, bytes
 }
 
-// slotsPerPhase returns how many slots there are in each phase.
 func (c *trial) slotsPerPhase() []int {
 	counts := make([]int, len(c.phases))
 	for i, p := range c.phases {
@@ -102,7 +98,7 @@ func (c *trial) slotsPerPhase() []int {
 
 func seconds[T int64 | float64](ns T) float64 { return float64(ns) / 1e9 }
 
-// pointer returns nil for a figure that does not exist or is unbounded.
+// finite returns nil for NaN and infinity, which JSON cannot represent.
 func finite(x float64) *float64 {
 	if math.IsNaN(x) || math.IsInf(x, 0) {
 		return nil
@@ -110,14 +106,13 @@ func finite(x float64) *float64 {
 	return &x
 }
 
-// seriesPoints is how many points a series has at most, and how many of them it has
-// after the end of the traffic if it needs as many for both.
+// The lag series has at most seriesPoints points. Up to drainPoints of them are reserved for the
+// time after the traffic ends.
 const (
 	seriesPoints = 600
 	drainPoints  = 200
 )
 
-// setLatency fills in lag and latency.
 func (c *trial) setLatency(r *Result) {
 	r.LagMax, r.AgeMaxSeconds = c.lag.Max().Value, seconds(c.lag.AgeMax().Value)
 	r.DrainSeconds = seconds(max(0, c.lag.Drained()-c.stream.Duration()))
@@ -132,12 +127,11 @@ func (c *trial) setLatency(r *Result) {
 	r.Series = append(downsample(samples[:within], seriesPoints-after), downsample(samples[within:], after)...)
 }
 
-// minLagThreshold is the length of a queue that is no lag however slow consumers are.
+// minLagThreshold prevents short random queues from counting as lag episodes.
 const minLagThreshold = 100
 
-// setLagEpisodes fills in when the worst partition lags.
 func (c *trial) setLagEpisodes(r *Result) {
-	second := 1e9 / c.service.Mean() // records
+	second := 1e9 / c.service.Mean() // records processed per second
 	if c.service.PerByte {
 		second *= float64(r.Records) / max(float64(r.Bytes), 1)
 	}
@@ -149,8 +143,8 @@ func (c *trial) setLagEpisodes(r *Result) {
 	}
 }
 
-// downsample makes up to so many points of samples, each the worst of several, and one
-// of the last sample alone: in the end everything is done.
+// downsample reduces samples to a maximum number of points and preserves peaks. The last sample
+// stays separate, so the series ends at zero lag.
 func downsample(samples []metrics.LagSample, highest int) (list []SeriesPoint) {
 	if n := len(samples); n > highest && highest > 1 {
 		return append(mergeSamples(samples[:n-1], highest-1), mergeSamples(samples[n-1:], 1)...)
@@ -172,10 +166,9 @@ func mergeSamples(samples []metrics.LagSample, highest int) (list []SeriesPoint)
 	return list
 }
 
-// maxWorstKeys is how many keys a result lists whose order suffers.
+// maxWorstKeys limits the length of Result.WorstKeys.
 const maxWorstKeys = 5
 
-// setOrdering fills in what becomes of the order.
 func (c *trial) setOrdering(r *Result) {
 	o := c.order
 	r.ReorderedShare, r.ReorderedRecords, r.KeysReordered = o.ReorderedShare(), o.Reordered(), o.EntitiesReordered()
@@ -196,7 +189,6 @@ func (c *trial) setOrdering(r *Result) {
 	}
 }
 
-// setWarnings adds doubts that travel with the figures.
 func (c *trial) setWarnings(r *Result) {
 	r.Warnings = []string{}
 	add := func(format string, values ...any) { r.Warnings = append(r.Warnings, fmt.Sprintf(format, values...)) }
@@ -210,11 +202,11 @@ func (c *trial) setWarnings(r *Result) {
 	if r.LoadMax > 1 {
 		slow := ""
 		if _, capacity := c.busiest(); capacity < 1 {
-			slow = fmt.Sprintf(", in which it does %s of what one at normal speed does that is there all along", units.FormatPercent(capacity))
+			slow = fmt.Sprintf(" at %s of its normal capacity", units.FormatPercent(capacity))
 		}
-		add("the busiest %s is given more work than it can do in the run%s: the longer the traffic lasts, the larger are lag and latencies", selected, slow)
+		add("The busiest %s cannot keep up%s. Lag and latency grow with the length of the run.", selected, slow)
 	} else if peak.LowerBound > 1 {
-		add("a %s is overloaded for part of the run: its utilisation is %s from %v to %v",
+		add("A %s is temporarily overloaded: utilisation is %s from %v to %v.",
 			selected, units.FormatPercent(peak.Utilisation), units.Duration(peak.From), units.Duration(peak.To))
 	}
 	r.Warnings = append(r.Warnings, c.noEffectWarnings(r)...)
@@ -222,14 +214,13 @@ func (c *trial) setWarnings(r *Result) {
 		add("Producers reset their load counters when partitions are added.")
 	}
 	if c.scenario.Consumers.Threads == "per-partition" && slices.ContainsFunc(c.scenario.Changes, func(c scenario.TopicChange) bool { return c.Members > 0 }) {
-		add("each partition has a thread of its own, so that the number of members changes nothing")
+		add("The number of members has no effect because each partition has its own thread.")
 	}
 	if r.Records == 0 {
-		add("no records came")
+		add("The workload produced no records.")
 	}
 }
 
-// setChangeCosts fills in what the changes of the scenario cost.
 func (c *trial) setChangeCosts(r *Result) {
 	for i, m := range c.migrations {
 		change := c.scenario.Changes[i]
@@ -238,7 +229,7 @@ func (c *trial) setChangeCosts(r *Result) {
 			Backlog: m.Backlog(), BacklogSeconds: seconds(m.Gone() - m.At()), Reordered: int(m.Overtaken()),
 		}
 		switch migration := c.spec.Migration.Mode(); {
-		case change.Partitions == 0: // nobody waits
+		case change.Partitions == 0: // Only adding partitions holds records back.
 		case migration == sim.DrainFirst:
 			cost.Held, cost.PauseSeconds = int(m.During()), cost.BacklogSeconds
 		case migration == sim.NewTopic:
@@ -251,7 +242,7 @@ func (c *trial) setChangeCosts(r *Result) {
 	}
 }
 
-// maxOptional returns the larger figure; nil is none.
+// maxOptional returns the larger value, or b if a is nil.
 func maxOptional[T int | float64](a *T, b T) *T {
 	if a != nil {
 		b = max(*a, b)
@@ -259,7 +250,6 @@ func maxOptional[T int | float64](a *T, b T) *T {
 	return &b
 }
 
-// setResequencer fills in what a limited re-sequencer does.
 func setResequencer(r *Result, m *metrics.Resequencing) {
 	counts := m.Counts()
 	givenUp := int(counts.GivenUp)
@@ -267,7 +257,7 @@ func setResequencer(r *Result, m *metrics.Resequencing) {
 	r.LimitedMeanSeconds, r.LimitedMaxSeconds = finite(seconds(m.DelayMean())), finite(seconds(counts.WaitMax))
 }
 
-// noEffectWarnings returns warnings about a strategy, or parts of it, that change nothing.
+// noEffectWarnings reports a strategy or option that changed nothing.
 func (c *trial) noEffectWarnings(r *Result) (warnings []string) {
 	if c.isKeyHash() || r.Records == 0 {
 		return nil
@@ -280,17 +270,17 @@ func (c *trial) noEffectWarnings(r *Result) (warnings []string) {
 	throttled := c.quotaStats != nil && slices.ContainsFunc(c.quotaStats.tenants, func(h metrics.HeldUp) bool { return h.All() > 0 })
 	noHotKey := r.HotKeys != nil && *r.HotKeys == 0
 	if !c.rerouted && !throttled && !c.sim.Reordered() {
-		text := "the strategy has no effect: every record is placed and processed as with key-hash"
+		text := "The strategy has no effect: it behaves exactly like key-hash."
 		if noHotKey {
-			text = "no key is hot, so " + text
+			text = "No key is hot. " + text
 		}
 		return []string{text}
 	}
-	warn(noHotKey, "no key is hot, so the handling of hot keys has no effect")
-	warn(c.quotaStats != nil && !throttled, "the quota has no effect: no tenant exceeds it")
-	warn(c.fair && !c.sim.Reordered(), "fair queuing has no effect: every consumer processes its records in arrival order")
-	warn(c.rerouted && len(c.sim.Servers()) == 1, "placement has no effect on latency: one consumer reads all partitions")
+	warn(noHotKey, "No key is hot, so hot-key handling has no effect.")
+	warn(c.quotaStats != nil && !throttled, "The quota has no effect because no tenant exceeds it.")
+	warn(c.fair && !c.sim.Reordered(), "Fair queuing has no effect: all records are processed in arrival order.")
+	warn(c.rerouted && len(c.sim.Servers()) == 1, "Partitioning has no effect on latency because one consumer reads all partitions.")
 	shard, is := c.spec.Value.(*strategy.ShuffleShard)
-	warn(is && shard.Partitions >= len(r.Load), "shuffle sharding has no effect: every tenant uses all partitions")
+	warn(is && shard.Partitions >= len(r.Load), "Shuffle sharding has no effect because every tenant uses all partitions.")
 	return warnings
 }

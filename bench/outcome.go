@@ -12,23 +12,23 @@ import (
 	"github.com/keyspread/keyspread/bench/scenario"
 )
 
-// An Outcome is what a scenario gave.
+// An Outcome holds a scenario, its results and any failed assertions.
 type Outcome struct {
 	Schema     string          `json:"schema"`
-	Scenario   json.RawMessage `json:"scenario"` // with its defaults; it can be run again
+	Scenario   json.RawMessage `json:"scenario"` // includes defaults and can be run again
 	RandomSeed uint64          `json:"randomSeed"`
 	Results    []*Result       `json:"results"`
-	Violations []Violation     `json:"breaches"` // of assertions
+	Violations []Violation     `json:"breaches"`
 }
 
-// RunAll runs scenarios that a sweep has made of one file and joins their results.
+// RunAll runs the scenarios of one sweep, which must not be empty, and checks their assertions.
 func RunAll(ctx context.Context, scs []*scenario.Scenario, o RunOptions) (*Outcome, error) {
 	first := scs[0]
 	text, err := marshalUnescaped(first)
 	if err != nil {
 		return nil, fmt.Errorf("scenario %s: %w", first.Name, err)
 	}
-	text = bytes.ReplaceAll(text, []byte("$"), []byte("$$")) // as a scenario writes it: $NAME is a variable there
+	text = bytes.ReplaceAll(text, []byte("$"), []byte("$$")) // Prevent variable expansion on a rerun.
 	out := &Outcome{Schema: ResultSchema, Scenario: text, RandomSeed: uint64(first.RandomSeed), Results: []*Result{}, Violations: []Violation{}}
 	o.estimate(scs...)
 	o.Estimate = nil
@@ -43,7 +43,7 @@ func RunAll(ctx context.Context, scs []*scenario.Scenario, o RunOptions) (*Outco
 	return out, nil
 }
 
-// marshalUnescaped is JSON in which <= stays as it is.
+// marshalUnescaped encodes JSON without HTML escaping, so that "<=" stays readable.
 func marshalUnescaped(v any) (json.RawMessage, error) {
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)
@@ -54,7 +54,7 @@ func marshalUnescaped(v any) (json.RawMessage, error) {
 	return bytes.TrimSpace(b.Bytes()), nil
 }
 
-// A ScenarioInfo is what reports say of a scenario.
+// ScenarioInfo holds the scenario fields that reports show.
 type ScenarioInfo struct {
 	Name     string `json:"name"`
 	Question string `json:"question"`
@@ -73,14 +73,14 @@ type ScenarioInfo struct {
 	} `json:"consumers"`
 }
 
-// Info returns the most important fields of the scenario, as far as they are there.
+// Info extracts the main scenario fields. Missing or invalid fields are left empty.
 func (o *Outcome) Info() ScenarioInfo {
 	var h ScenarioInfo
-	_ = json.Unmarshal(bytes.ReplaceAll(o.Scenario, []byte("$$"), []byte("$")), &h) // a file edited by hand: what is readable
+	_ = json.Unmarshal(bytes.ReplaceAll(o.Scenario, []byte("$$"), []byte("$")), &h)
 	return h
 }
 
-// Entity returns what has an order: key, user, or tenant.
+// Entity returns the scope of the ordering metrics: key, user or tenant.
 func (h ScenarioInfo) Entity() string {
 	switch {
 	case h.Workload.Order != "":
@@ -91,33 +91,32 @@ func (h ScenarioInfo) Entity() string {
 	return "key"
 }
 
-// A Violation is an assertion that a result does not keep.
+// A Violation is an assertion that a result fails.
 type Violation struct {
 	Assertion  string   `json:"assertion"`
 	Label      string   `json:"label"`
 	Partitions int      `json:"partitions"`
 	Metric     string   `json:"figure"`
-	Value      *float64 `json:"value"` // null if the result has no such figure
+	Value      *float64 `json:"value"` // nil if the metric does not apply
 	Operator   string   `json:"operator"`
 	Limit      float64  `json:"limit"`
 	Incomplete bool     `json:"incomplete,omitempty"` // the limit fails only because of [Result.IncompleteLatencies]
 }
 
-// String returns the breach in a sentence.
+// String describes the violation in one line.
 func (b Violation) String() string {
 	if b.Incomplete {
-		return fmt.Sprintf("%s over %d partitions: %s depends on records that the quota keeps out of the topic",
+		return fmt.Sprintf("%s with %d partitions: %s is incomplete because the quota blocked records",
 			b.Label, b.Partitions, b.Metric)
 	}
-	value := "not known"
+	value := "not available"
 	if b.Value != nil {
 		value = fmt.Sprintf("%.6g", *b.Value)
 	}
-	return fmt.Sprintf("%s over %d partitions: %s is %s, not %s %.6g", b.Label, b.Partitions, b.Metric, value, b.Operator, b.Limit)
+	return fmt.Sprintf("%s with %d partitions: %s is %s, expected %s %.6g", b.Label, b.Partitions, b.Metric, value, b.Operator, b.Limit)
 }
 
-// median returns the result of several runs of one row: medians of all figures with
-// the range of 95 % of the runs, and the details of the first.
+// median combines runs with different seeds into medians and 95% ranges.
 func median(runs []*Result) *Result {
 	m := *runs[0]
 	m.Runs = len(runs)
@@ -149,7 +148,7 @@ func median(runs []*Result) *Result {
 	return &m
 }
 
-// quantileOf returns a quantile of sorted values, between two of them in proportion.
+// quantileOf interpolates a quantile linearly between sorted values.
 func quantileOf(sorted []float64, q float64) float64 {
 	at := q * float64(len(sorted)-1)
 	i := int(at)
@@ -175,10 +174,8 @@ func Violations(s *scenario.Scenario, results []*Result) (list []Violation) {
 	return list
 }
 
-// markOptimal marks the results that are Pareto-optimal at their partition count: of
-// imbalance, p99 latency, order and state no other has less of one and no more of the others. What
-// is alike at the precision of reports counts as equal, so that no strategy wins by a
-// few records. Where consumers do not keep up nothing is optimal.
+// markOptimal sets ParetoOptimal. Metrics are compared at the precision of reports, so that no
+// strategy wins by a few records.
 func markOptimal(results []*Result) {
 	for _, r := range results {
 		r.ParetoOptimal = r.keepsUp()
@@ -190,11 +187,10 @@ func markOptimal(results []*Result) {
 	}
 }
 
-// keepsUp reports whether the busiest consumer can do its work within the run.
+// keepsUp reports whether no consumer is overloaded over the whole run.
 func (r *Result) keepsUp() bool { return r.LoadMax <= 1 }
 
-// tradeoff returns what a strategy balances against each other, less being better:
-// imbalance and state in hundredths, overtaken records in thousandths.
+// tradeoff returns the rounded imbalance, reordered share and fan-out. Lower is better.
 func (r *Result) tradeoff() [3]float64 {
 	imbalance := 1.0
 	if r.Imbalance != nil {
@@ -215,7 +211,7 @@ func (r *Result) p99() float64 {
 	return *r.LatencyP99Seconds
 }
 
-// dominates reports whether r is worse than other in no metric and better in one.
+// dominates reports whether r is better than other in one metric and worse in none.
 func (r *Result) dominates(other *Result) bool {
 	if r.p99() > latencyTolerance*other.p99() {
 		return false

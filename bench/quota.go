@@ -16,25 +16,25 @@ import (
 	"github.com/keyspread/keyspread/tenancy"
 )
 
-// A producerQuota stands before a topic and lets each record in when its tenant's quota allows
-// it. A record that waits keeps its name, and with it all that is random about it.
+// A producerQuota delays or rejects records before they reach the topic. A delayed record keeps
+// its position in the stream as its ID, so its salt and processing time do not change.
 type producerQuota struct {
 	*strategy.Admission
 	quotaStats *quotaStats
-	unnamed    int32 // tenant without a name, who has no quota
+	unnamed    int32 // records with this tenant index are exempt
 
-	// recordUnadmitted is called for a record that does not enter within the run. It would have to
-	// wait for so many ns, or [metrics.Never].
+	// recordUnadmitted is called for each record that is not admitted before the run ends. The
+	// wait is in nanoseconds, or [metrics.Never] for a rejection.
 	recordUnadmitted func(tenant int32, sent, wait int64)
 
 	waiting  minheap.Heap[delayedRecord]
-	next     int64 // when the first of them enters
-	sequence int64 // records that had to wait so far
+	next     int64 // earliest admission time in waiting
+	sequence int64 // number of records delayed so far
 	part     partition.Batch
-	single   copiedBatch // of a single record, with the columns that the stream has
+	single   copiedBatch // scratch batch for releasing one record
 }
 
-// newProducerQuota returns the gate of a strategy, nil if all records enter when they are sent.
+// newProducerQuota returns nil if the strategy does not limit producers.
 func newProducerQuota(s strategy.Strategy, at strategy.StreamInfo, stats *quotaStats, sizes bool) (*producerQuota, error) {
 	policy, ok := s.(strategy.TenantPolicy)
 	if !ok {
@@ -53,12 +53,12 @@ func newProducerQuota(s strategy.Strategy, at strategy.StreamInfo, stats *quotaS
 	}, nil
 }
 
-var errNoSizes = errors.New("the quota counts bytes, and records have no sizes: write workload.sizes, or a rate in records")
+var errNoSizes = errors.New("the quota is in bytes, but the records have no sizes; add workload.sizes")
 
-// pass takes records that are sent, and hands on those that enter up to then, in the
-// order of their times. What is handed on together was sent one after the other.
+// pass applies the quota to a batch. It calls enter for admitted records in time order, including
+// earlier records whose delay has ended.
 func (g *producerQuota) pass(b *partition.Batch, enter func(*partition.Batch)) {
-	from := 0 // first record that has neither entered nor been held up
+	from := 0 // first record not yet forwarded or delayed
 	enterUpTo := func(to int) {
 		if to > from {
 			g.part = b.Part(from, to)
@@ -81,7 +81,7 @@ func (g *producerQuota) pass(b *partition.Batch, enter func(*partition.Batch)) {
 	enterUpTo(b.Len())
 }
 
-// admit asks when record i enters, and whether.
+// admit returns the admission time of record i, or false if it is rejected.
 func (g *producerQuota) admit(b *partition.Batch, i int) (at int64, ok bool) {
 	tenant, units := b.Tenant[i], int64(1)
 	if tenant == g.unnamed {
@@ -93,7 +93,7 @@ func (g *producerQuota) admit(b *partition.Batch, i int) (at int64, ok bool) {
 	return g.Admit(tenant, b.Time[i], units)
 }
 
-// delay keeps record i until it enters, if it does within the run.
+// delay queues record i if it will be admitted before the run ends.
 func (g *producerQuota) delay(b *partition.Batch, i int, at int64, ok bool) {
 	switch {
 	case g.quotaStats.count(b.Tenant[i], b.Time[i], at, ok):
@@ -112,7 +112,7 @@ func (g *producerQuota) delay(b *partition.Batch, i int, at int64, ok bool) {
 	}
 }
 
-// release lets in whose time has come.
+// release forwards the delayed records that are due.
 func (g *producerQuota) release(now int64, enter func(*partition.Batch)) {
 	for g.next <= now {
 		r := g.waiting.Pop()
@@ -125,13 +125,13 @@ func (g *producerQuota) release(now int64, enter func(*partition.Batch)) {
 	}
 }
 
-// close lets in all that enter before the run ends, when everything is sent.
+// close forwards the remaining delayed records after the last batch.
 func (g *producerQuota) close(enter func(*partition.Batch)) { g.release(g.quotaStats.end, enter) }
 
-// A delayedRecord enters after it was sent.
+// A delayedRecord is waiting for quota.
 type delayedRecord struct {
 	sent, at int64
-	sequence int64 // among late records, in the order in which they were sent
+	sequence int64 // breaks ties in send order
 
 	slice                              int64
 	first                              int
@@ -151,7 +151,7 @@ func newDelayedRecord(b *partition.Batch, i int, at, number int64) delayedRecord
 	}
 }
 
-// fill makes a batch of one record that of the late one.
+// fill copies the record into a batch of length one.
 func (r *delayedRecord) fill(b *partition.Batch) {
 	set := func(column []int32, x int32) {
 		if column != nil {
@@ -169,10 +169,10 @@ func (r *delayedRecord) before(other *delayedRecord) bool {
 	return r.at < other.at || r.at == other.at && r.sequence < other.sequence
 }
 
-// quantumBytes is what is done in a turn where consumers' rates are in bytes.
+// quantumBytes is the fair-queuing quantum when consumer throughput is in bytes.
 const quantumBytes = 16 << 10
 
-// configureConsumers sets how consumers take records.
+// configureConsumers applies the strategy's fair queuing and consumer-side quota to c.
 func configureConsumers(c *sim.Config, s strategy.Strategy, at strategy.StreamInfo, stats *quotaStats, sizes bool) error {
 	policy, ok := s.(strategy.TenantPolicy)
 	if !ok {
@@ -200,17 +200,17 @@ func configureConsumers(c *sim.Config, s strategy.Strategy, at strategy.StreamIn
 		return errNoSizes
 	}
 	c.Intake = &sim.Intake{Bytes: first.Bytes, Quota: func() tenancy.Admission {
-		a, _ := d.Quota() // as the first one, which was in range
+		a, _ := d.Quota() // The same call succeeded above.
 		return &consumerQuota{a.Admission, stats, at.Tenants.Unnamed()}
 	}}
 	return nil
 }
 
-// An consumerQuota counts what consumers take in later than it arrives.
+// A consumerQuota wraps a consumer's rate limiter to count delays.
 type consumerQuota struct {
 	tenancy.Admission
 	quotaStats *quotaStats
-	unnamed    int32 // tenant without a name, who has no quota
+	unnamed    int32 // records with this tenant index are exempt
 }
 
 // Admit implements tenancy.Admission.
@@ -224,14 +224,13 @@ func (i *consumerQuota) Admit(tenant int32, now, units int64) (at int64, ok bool
 	return at, ok
 }
 
-// quotaStats is what becomes of the records of each tenant that are above its quota.
+// quotaStats counts throttled records per tenant.
 type quotaStats struct {
 	tenants []metrics.HeldUp
-	end     int64 // of the run
+	end     int64 // end of the run, in nanoseconds
 }
 
-// count counts a record that comes later than it was sent, or not at all, and reports
-// whether it does within the run.
+// count records a delay or rejection and reports whether the record is admitted within the run.
 func (h *quotaStats) count(tenant int32, sent, at int64, ok bool) bool {
 	t := &h.tenants[tenant]
 	switch {
@@ -247,7 +246,6 @@ func (h *quotaStats) count(tenant int32, sent, at int64, ok bool) bool {
 	return false
 }
 
-// setQuotas fills in what quotas do.
 func (c *trial) setQuotas(r *Result) {
 	if c.quotaStats == nil {
 		return
@@ -281,8 +279,8 @@ func newTenantDelay(tenant string, h metrics.HeldUp) TenantDelay {
 	return t
 }
 
-// recordUnadmitted adds a record that does not enter the topic to the latencies. Otherwise a quota
-// would look better the more records it keeps out.
+// recordUnadmitted includes a record that never reached the topic in the latency histograms.
+// Otherwise a quota would look better the more records it blocked.
 func (c *trial) recordUnadmitted(tenant int32, sent, wait int64) {
 	if sent < int64(c.scenario.Workload.Warmup) {
 		return
@@ -307,7 +305,7 @@ func maxLatency(h interface {
 	return finite(seconds(h.Max()))
 }
 
-// markIncompleteLatencies marks the latencies that depend on records outside the topic.
+// markIncompleteLatencies flags the latency metrics that depend on rejected or held records.
 func (c *trial) markIncompleteLatencies(r *Result) {
 	if c.quota == nil || *r.QuotaRejected+*r.QuotaHeld == 0 {
 		return
@@ -333,11 +331,11 @@ func (c *trial) markIncompleteLatencies(r *Result) {
 	r.IncompleteLatencies = slices.Compact(r.IncompleteLatencies)
 	if n := int64(*r.QuotaRejected); n > 0 {
 		r.Warnings = append(r.Warnings, fmt.Sprintf(
-			"the quota rejects %s: latencies that depend on rejected records have no value", units.Plural(n, "record")))
+			"The quota rejects %s. Latencies that depend on them are not available.", units.Plural(n, "record")))
 	}
 	if unfinished > 0 {
 		r.Warnings = append(r.Warnings, fmt.Sprintf(
-			"the quota delays %s beyond the end of the run: latencies include this delay, but not the processing after it",
+			"The quota delays %s past the end of the run. Their latency excludes processing time.",
 			units.Plural(unfinished, "record")))
 	}
 }

@@ -7,18 +7,18 @@ import (
 	"strings"
 )
 
-// A Renaming says what stands for names.
+// A Renaming maps private names to pseudonyms.
 type Renaming struct {
-	Key    func(string) string // of keys and groups
+	Key    func(string) string // also applied to group names
 	Tenant func(string) string
 }
 
-// Rename replaces the names of keys, groups and tenants that the scenario, the
-// parameters of strategies, swept values and assertions hold, and those of tenants in
-// the results.
+// Rename redacts key, group and tenant names in the scenario, strategy parameters, labels and
+// assertions, and tenant names in results. The caller must redact the results' KeyText fields and
+// TenantDelays.
 func (o *Outcome) Rename(rename Renaming) {
 	o.Scenario = renameJSON(o.Scenario, rename)
-	var names []string // what was swept and its new name, in turn
+	var names []string // old and new pairs for the replacer
 	for _, r := range o.Results {
 		r.Parameters = renameJSON(r.Parameters, rename)
 		r.renameTenants(rename.Tenant)
@@ -38,7 +38,7 @@ func (o *Outcome) Rename(rename Renaming) {
 	}
 }
 
-// renameTenants replaces the names of tenants, also where topics have them.
+// renameTenants also renames dedicated topics, which are named after their tenants.
 func (r *Result) renameTenants(rename func(string) string) {
 	for i := range r.NoisyTenants {
 		r.NoisyTenants[i].Tenant = rename(r.NoisyTenants[i].Tenant)
@@ -56,8 +56,7 @@ func (r *Result) renameTenants(rename func(string) string) {
 	}
 }
 
-// longestFirst returns a replacer of pairs that takes the longest name where one
-// begins with another.
+// longestFirst returns a replacer that prefers the longest match.
 func longestFirst(pairs []string) *strings.Replacer {
 	var list [][]string
 	for pair := range slices.Chunk(pairs, 2) {
@@ -67,23 +66,21 @@ func longestFirst(pairs []string) *strings.Replacer {
 	return strings.NewReplacer(slices.Concat(list...)...)
 }
 
-// groupName stands for the field name of groups while JSON is rewritten: keys begin
-// with it.
+// groupName distinguishes groups.name, which prefixes keys, from other fields called name.
 const groupName = "groups.name"
 
-// renameJSON returns JSON in which the texts of lists named keys, and of key within a
-// list, are replaced, and those of lists of tenants. Fields keep their order.
+// renameJSON redacts key, group and tenant names in JSON and preserves the order of fields.
 func renameJSON(text json.RawMessage, rename Renaming) json.RawMessage {
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.UseNumber()
 	var out bytes.Buffer
 	if err := rewrite(d, &out, "", false, rename); err != nil {
-		return text // it is no JSON, and holds nothing of ours
+		return text
 	}
 	return out.Bytes()
 }
 
-// rewrite copies a value that stands in a field, or in a list of that field.
+// rewrite copies and redacts the next JSON value, which belongs to the given field.
 func rewrite(d *json.Decoder, out *bytes.Buffer, field string, inList bool, rename Renaming) error {
 	t, err := d.Token()
 	if err != nil {
@@ -123,7 +120,7 @@ func rewrite(d *json.Decoder, out *bytes.Buffer, field string, inList bool, rena
 		switch {
 		case inList && (field == "keys" || field == "key") || field == groupName:
 			t = rename.Key(t)
-		case inList && (field == "tenants" || field == "of"): // of victims
+		case inList && (field == "tenants" || field == "of"): // victims.of
 			t = rename.Tenant(t)
 		}
 		writeJSON(out, t)
@@ -136,7 +133,7 @@ func rewrite(d *json.Decoder, out *bytes.Buffer, field string, inList bool, rena
 func writeJSON(out *bytes.Buffer, v any) {
 	text, err := marshalUnescaped(v)
 	if err != nil {
-		panic(err) // it came from JSON
+		panic(err)
 	}
 	out.Write(text)
 }

@@ -11,21 +11,19 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// ResultSchema is the schema of saved results.
+// ResultSchema identifies the JSON format of an [Outcome].
 const ResultSchema = "keyspread/result/v1"
 
-// A Result is what a strategy does to the traffic of a scenario at a partition
-// count. Order is that of the entity whose order matters: of keys, unless the
-// scenario says otherwise. Figures that do not exist are null. With several runs
-// every figure is the median, and the details are those of the first run.
+// A Result holds the metrics of one strategy at one partition count. With several runs, the
+// Summary holds medians and the other fields come from the first run.
 type Result struct {
-	Strategy   string             `json:"strategy"`            // name in the registry
-	Label      string             `json:"label"`               // with the parameters that are not the defaults, and what a sweep has set
-	Parameters json.RawMessage    `json:"parameters"`          // of the strategy, all of them
-	Basis      string             `json:"basis"`               // modelled
-	Partitions int                `json:"partitions"`          // of the topic at the start
-	Migration  scenario.Migration `json:"migration,omitempty"` // by which it gets more; empty: at-once
-	Runs       int                `json:"runs"`                // random seeds
+	Strategy   string             `json:"strategy"`            // registry name
+	Label      string             `json:"label"`               // name with non-default parameters and swept values
+	Parameters json.RawMessage    `json:"parameters"`          // all strategy parameters
+	Basis      string             `json:"basis"`               // always "modelled"
+	Partitions int                `json:"partitions"`          // initial partition count
+	Migration  scenario.Migration `json:"migration,omitempty"` // empty means at-once
+	Runs       int                `json:"runs"`                // number of random seeds
 	Sweep      []scenario.Setting `json:"sweep,omitempty"`
 
 	metrics.Summary
@@ -44,12 +42,12 @@ type Result struct {
 	TenantLoads  []TenantLoad  `json:"tenantLoads,omitempty"`  // largest, noisy and most affected tenants
 	TenantDelays []TenantDelay `json:"tenantDelays,omitempty"` // most throttled tenants
 
-	Intervals map[string][2]float64 `json:"intervals,omitempty"` // with several runs: 95 % of the runs lie within
-	Changes   []ChangeCost          `json:"changes,omitempty"`   // of the topic and its group, in the order of their times
-	WorstKeys []ReorderedKey        `json:"worstKeys"`           // whose order suffers most
-	Heaviest  *Heaviest             `json:"heaviest"`            // null without records
-	HeavyKeys []HeavyKey            `json:"heavyKeys"`           // those with the largest shares first
-	Load      []SlotLoad            `json:"load"`                // of each partition
+	Intervals map[string][2]float64 `json:"intervals,omitempty"` // 2.5th and 97.5th percentile of each metric over runs
+	Changes   []ChangeCost          `json:"changes,omitempty"`   // in time order
+	WorstKeys []ReorderedKey        `json:"worstKeys"`           // most reordered keys
+	Heaviest  *Heaviest             `json:"heaviest"`            // nil without records
+	HeavyKeys []HeavyKey            `json:"heavyKeys"`           // largest first
+	Load      []SlotLoad            `json:"load"`                // one entry per partition
 	Windows   []WindowLoad          `json:"windows"`
 	Series    []SeriesPoint         `json:"series"`
 	Warnings  []string              `json:"warnings"`
@@ -57,8 +55,7 @@ type Result struct {
 	variant scenario.Variant
 }
 
-// A ReorderedKey is a key, or another entity whose order matters, whose records
-// overtook each other.
+// A ReorderedKey holds the ordering metrics of one key, user or tenant.
 type ReorderedKey struct {
 	partition.KeyText
 	Records        int64 `json:"records"`
@@ -68,48 +65,48 @@ type ReorderedKey struct {
 	FanOut         int   `json:"fanOut"`
 }
 
-// A SlotLoad is what one partition received.
+// A SlotLoad is the load on one partition.
 type SlotLoad struct {
-	Topic     string  `json:"topic,omitempty"` // empty for the topic itself
+	Topic     string  `json:"topic,omitempty"` // empty for the main topic
 	Partition int     `json:"partition"`
 	Records   int64   `json:"records"`
 	Bytes     int64   `json:"bytes"`
-	Even      float64 `json:"even"` // records that it would have if all partitions that existed had the same at any time
+	Even      float64 `json:"even"` // records that it would have with perfect balance
 }
 
-// A WindowLoad is how even a stretch of the run was.
+// A WindowLoad describes the balance in one time window.
 type WindowLoad struct {
 	StartSeconds float64 `json:"startSeconds"`
 	Records      int64   `json:"records"`
 	Imbalance    float64 `json:"imbalance"`
-	Slot         int     `json:"slot"` // the heaviest, an index in Load
+	Slot         int     `json:"slot"` // busiest partition, as an index into Result.Load
 }
 
-// A SeriesPoint is the lag at one time.
+// A SeriesPoint is a sample of consumer lag.
 type SeriesPoint struct {
 	Seconds    float64 `json:"seconds"`  // since the start of the run
-	LagMax     int64   `json:"lagMax"`   // records, of the worst partition
-	LagTotal   int64   `json:"lagTotal"` // records, of all partitions
+	LagMax     int64   `json:"lagMax"`   // records pending on the worst partition
+	LagTotal   int64   `json:"lagTotal"` // records pending on all partitions
 	AgeSeconds float64 `json:"ageSeconds"`
 }
 
-// BenchmarkNames names rows of a scenario as benchmarks: the same in saved results
-// and in go test -bench, so that benchstat joins them.
+// BenchmarkNames gives results the same names as BenchmarkStrategy does, so that benchstat can
+// compare them.
 type BenchmarkNames struct {
 	scenario string
 	taken    map[string]int
 }
 
-// NewBenchmarkNames returns the names of a scenario's rows.
+// NewBenchmarkNames returns a name generator for one scenario.
 func NewBenchmarkNames(sc string) *BenchmarkNames {
 	return &BenchmarkNames{sc, map[string]int{}}
 }
 
-// Of returns the name of a result without Benchmark before it.
+// Of returns the name of a result, without the "Benchmark" prefix.
 func (n *BenchmarkNames) Of(r *Result) string { return n.Row(r.Label, r.Partitions) }
 
-// Row returns the name of a row. The second one that is called the same has #01
-// behind it, as in package testing.
+// Row returns the name for a label and partition count. Duplicates get the suffix #01 and so on,
+// as in package testing.
 func (n *BenchmarkNames) Row(label string, partitions int) string {
 	name := fmt.Sprintf("Strategy/scenario=%s/strategy=%s/partitions=%d", benchmarkPart(n.scenario), benchmarkPart(label), partitions)
 	n.taken[name]++
@@ -119,8 +116,7 @@ func (n *BenchmarkNames) Row(label string, partitions int) string {
 	return name
 }
 
-// benchmarkPart returns a text as a part of a benchmark's name: only signs that are
-// visible and do not divide a name.
+// benchmarkPart replaces separators and invisible characters with underscores.
 func benchmarkPart(s string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsSpace(r) || !unicode.IsPrint(r) || unicode.Is(unicode.Other_Default_Ignorable_Code_Point, r) || unicode.Is(unicode.Variation_Selector, r) || strings.ContainsRune(`/=*\`, r) {
@@ -130,51 +126,49 @@ func benchmarkPart(s string) string {
 	}, s)
 }
 
-// A ChangeCost is what a change during the run costs. Old records are those that were
-// sent before and are not done by then.
+// A ChangeCost describes the effect of one change to the topic or consumer group.
 type ChangeCost struct {
 	AtSeconds  float64           `json:"atSeconds"`
-	Partitions int               `json:"partitions,omitempty"` // from then on; 0: as before
+	Partitions int               `json:"partitions,omitempty"` // new count; 0 if unchanged
 	Members    int               `json:"members,omitempty"`
 	Assignor   scenario.Assignor `json:"assignor,omitempty"`
 
-	Backlog        int64   `json:"backlog"`        // old records
-	BacklogSeconds float64 `json:"backlogSeconds"` // until they are all done; for so long a new topic is read beside the old one
-	Reordered      int     `json:"reordered"`      // old records that a later one of their key overtook; without a change some would be, too, where the strategy splits keys
-	Held           int     `json:"held"`           // later records that had to wait for old ones, for the sake of order
-	PauseSeconds   float64 `json:"pauseSeconds"`   // for so long producers sent nothing, or records of a key waited for its old ones
+	Backlog        int64   `json:"backlog"`        // records pending at the change
+	BacklogSeconds float64 `json:"backlogSeconds"` // time to process the backlog
+	Reordered      int     `json:"reordered"`      // backlog records overtaken for any reason, including salting
+	Held           int     `json:"held"`           // new records held back to preserve order
+	PauseSeconds   float64 `json:"pauseSeconds"`   // longest time that records were held back
 }
 
-// A NoisyTenant is one whose victims are looked for.
+// A NoisyTenant is a tenant whose effect on the others was measured.
 type NoisyTenant struct {
 	Tenant  string `json:"tenant"`
-	Victims int    `json:"victims"` // that suffer more from it than from other noisy ones
+	Victims int    `json:"victims"` // victims that this tenant affects more than any other does
 }
 
-// A TenantLoad is what becomes of the records of a tenant.
+// A TenantLoad holds the metrics of one tenant.
 type TenantLoad struct {
 	Tenant            string   `json:"tenant"`
 	Records           int64    `json:"records"`
 	Bytes             int64    `json:"bytes"`             // 0 if sizes are unknown
-	DoneRate          float64  `json:"doneRate"`          // throughput: records/s that are done within the run
-	EntitledRate      float64  `json:"entitledRate"`      // what it would be if consumers were shared by max-min fairness
-	WorkShare         float64  `json:"workShare"`         // of the time that consumers are at work
-	Partitions        int      `json:"partitions"`        // that its records go to
-	LagMean           float64  `json:"lagMean"`           // records that are there on average
-	LagEnd            int64    `json:"lagEnd"`            // records that are not done when the traffic ends
-	LatencyP50Seconds *float64 `json:"latencyP50Seconds"` // null if all records are of the warm-up, or if it depends on rejected records
+	DoneRate          float64  `json:"doneRate"`          // records processed per second during the run
+	EntitledRate      float64  `json:"entitledRate"`      // max-min fair throughput, in records per second
+	WorkShare         float64  `json:"workShare"`         // share of total processing time
+	Partitions        int      `json:"partitions"`        // number of partitions used
+	LagMean           float64  `json:"lagMean"`           // mean number of pending records
+	LagEnd            int64    `json:"lagEnd"`            // records pending when the traffic ends
+	LatencyP50Seconds *float64 `json:"latencyP50Seconds"` // nil without samples, or if infinite because of rejections
 	LatencyP99Seconds *float64 `json:"latencyP99Seconds"`
 	LatencyMaxSeconds *float64 `json:"latencyMaxSeconds"`
 
-	Noisy              string   `json:"noisy,omitempty"` // the noisy tenant from which it suffers most; empty for those themselves
-	BaselineP99Seconds *float64 `json:"calmP99Seconds"`  // its p99 in the same run without that one
+	Noisy              string   `json:"noisy,omitempty"` // the noisy tenant that affects this one most
+	BaselineP99Seconds *float64 `json:"calmP99Seconds"`  // p99 latency without that noisy tenant
 	Victim             bool     `json:"victim"`
 
-	Load []int64 `json:"load,omitempty"` // records on each partition, as in Result.Load; of noisy tenants and of those with the highest rates
+	Load []int64 `json:"load,omitempty"` // records per entry of Result.Load; only for large and noisy tenants
 }
 
-// Slowdown returns how many times as long the latency p99 is as without the noisy
-// tenant, 0 if that is not known.
+// Slowdown returns the p99 latency relative to the baseline, or 0 if either is unknown.
 func (t *TenantLoad) Slowdown() float64 {
 	if t.LatencyP99Seconds == nil || t.BaselineP99Seconds == nil || *t.BaselineP99Seconds == 0 {
 		return 0
@@ -182,42 +176,40 @@ func (t *TenantLoad) Slowdown() float64 {
 	return *t.LatencyP99Seconds / *t.BaselineP99Seconds
 }
 
-// A TenantDelay is what a quota does to the records of a tenant.
+// A TenantDelay describes how a quota affected one tenant.
 type TenantDelay struct {
 	Tenant   string `json:"tenant"`
-	Delayed  int64  `json:"delayed"`  // enter the topic, or are taken in by a consumer, later than without the quota, within the run
-	Rejected int64  `json:"rejected"` // never enter
-	Held     int64  `json:"held"`     // still wait when the run ends
+	Delayed  int64  `json:"delayed"`  // records admitted late, but within the run
+	Rejected int64  `json:"rejected"` // records never admitted
+	Held     int64  `json:"held"`     // records still waiting when the run ends
 
-	DelayMeanSeconds *float64 `json:"delayMeanSeconds"` // of those that are delayed; null if none is
-	DelayMaxSeconds  *float64 `json:"delayMaxSeconds"`  // of those that are delayed or held
+	DelayMeanSeconds *float64 `json:"delayMeanSeconds"` // over delayed records; nil without any
+	DelayMaxSeconds  *float64 `json:"delayMaxSeconds"`  // over delayed and held records
 }
 
-// A Heaviest is the partition that makes the imbalance: the one with most records
-// for its even share.
+// Heaviest identifies the partition with the highest load relative to an even share.
 type Heaviest struct {
-	Slot   int      `json:"slot"`   // an index in Load
-	TopKey *KeyLoad `json:"topKey"` // with most records there, of the keys with the highest rates; null if none of these is there
+	Slot   int      `json:"slot"`   // index into Result.Load
+	TopKey *KeyLoad `json:"topKey"` // its largest key; nil if it has none of the tracked top keys
 }
 
-// A KeyLoad is a key with its records on a partition.
+// A KeyLoad is the number of records that a key has on one partition.
 type KeyLoad struct {
 	partition.KeyText
 	Records int64 `json:"records"`
 }
 
-// A HeavyKey is a key that has half of the even share of a partition or more, at
-// some time.
+// A HeavyKey is a key that reaches at least half the mean partition load at some time.
 type HeavyKey struct {
 	partition.KeyText
-	PeakShare float64    `json:"peakShare"` // largest at any time, of the records with a key
-	Splits    []KeySplit `json:"splits"`    // over each partition count of the run; empty if the strategy does not split it
+	PeakShare float64    `json:"peakShare"` // highest share of the keyed records
+	Splits    []KeySplit `json:"splits"`    // one per partition count; empty if the key is not split
 }
 
-// A KeySplit is what a strategy makes of a key.
+// A KeySplit describes how a strategy spreads one key.
 type KeySplit struct {
-	Partitions int `json:"partitions"` // of the topic
-	Parts      int `json:"parts"`      // salts, or the two choices
-	Possible   int `json:"possible"`   // partitions that so many parts could reach
-	Reached    int `json:"reached"`    // that they do reach
+	Partitions int `json:"partitions"` // partition count of the topic
+	Parts      int `json:"parts"`      // number of salts or choices
+	Possible   int `json:"possible"`   // most partitions that the parts could use
+	Reached    int `json:"reached"`    // distinct partitions used, after hash collisions
 }

@@ -15,32 +15,32 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// RunOptions say how a scenario is run. No result depends on Workers or Progress.
+// RunOptions controls a simulation. Results do not depend on Workers.
 type RunOptions struct {
-	Runs     int    // random seeds, of which results are medians; 0: 1
-	Workers  int    // goroutines; 0: GOMAXPROCS
-	Progress func() // called a hundred times for each of Passes, from several goroutines; may be nil
+	Runs     int    // number of random seeds to take the median over; 0 means 1
+	Workers  int    // number of goroutines; 0 means GOMAXPROCS
+	Progress func() // if set, called 100 times per pass, possibly concurrently; see [Passes]
 
-	// Estimate is called once before the work starts, unless it is nil. It gets the number of
-	// records over all rows and runs, and a rough running time in seconds.
+	// Estimate, if set, is called once before the simulation. It receives the total number of
+	// records and a rough running time.
 	Estimate func(records, seconds float64)
 
-	// Memory stops a run that exceeds the limit, as an ever-growing backlog does. Nil means no limit.
+	// Memory, if set, stops a run that uses too much memory, for example because of a growing
+	// backlog.
 	Memory *ingest.MemoryLimit
 
-	SkipVictims bool // does not look for victims of noisy tenants, which takes as long as all else
+	SkipVictims bool // skips the extra simulations that identify victims of noisy tenants
 
 	batchSize int // records per batch; 0 selects the default
 }
 
-// trialsPerPass is how many rows share one generated stream at most: each keeps what
-// it must know of every key.
+// trialsPerPass bounds memory use, because each trial keeps state for every key.
 const trialsPerPass = 16
 
-// seedStream is the stream of partition.Draw for the random seeds of further runs.
+// seedStream identifies the random sequence that supplies seeds for additional runs.
 const seedStream = 300
 
-// Passes returns how often the traffic of a scenario is generated.
+// Passes returns the number of times that [Run] generates the workload.
 func Passes(s *scenario.Scenario, o RunOptions) int {
 	variants := len(s.Topic.Partitions) * len(s.Variants)
 	return max(1, o.Runs) * ((variants + trialsPerPass - 1) / trialsPerPass)
@@ -58,7 +58,7 @@ func (o RunOptions) estimate(scs ...*scenario.Scenario) {
 	for _, s := range scs {
 		t, err := s.Traffic()
 		if err != nil {
-			return // the run reports it
+			return // Run reports this error.
 		}
 		trials := max(1, o.Runs) * len(s.Topic.Partitions) * len(s.Variants)
 		if s.Victims != nil && !o.SkipVictims {
@@ -188,9 +188,9 @@ func parallelMap[In, Out any](workers int, items []In, f func(In) (Out, error)) 
 	return results, nil
 }
 
-// A trialSpec is a row at a partition count.
+// A trialSpec selects a strategy variant and a partition count.
 type trialSpec struct {
 	scenario.Variant
 	partitions int
-	excluded   int32 // the tenant whose records are left out, or nobody
+	excluded   int32 // the tenant that a baseline omits, or noTenant
 }

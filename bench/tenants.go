@@ -13,17 +13,15 @@ import (
 	"github.com/keyspread/keyspread/bench/workload"
 )
 
-// A tenantShare is what a tenant asks of the consumers and gets, in work: records, or
-// bytes where the consumers' rate is in bytes.
+// A tenantShare compares a tenant's demand with the service it received, in the unit of the
+// consumer rate.
 type tenantShare struct {
 	tenant                       int
 	demand, processed, fairShare float64
-	slowdown                     float64 // how many times as long its p99 is as without the noisy tenant that harms it most; infinite for noisy ones themselves
-	baseline                     *trial  // in which that one is left out; nil for these
+	slowdown                     float64 // p99 latency relative to baseline; infinite for noisy tenants
+	baseline                     *trial  // the baseline that helps this tenant most; nil for noisy tenants
 }
 
-// setFairness fills in what becomes of tenants. Each of calm has played the same without
-// one noisy tenant.
 func (c *trial) setFairness(r *Result) {
 	shares := c.shares()
 	if len(shares) == 0 {
@@ -47,7 +45,7 @@ func (c *trial) setFairness(r *Result) {
 	}
 }
 
-// shares returns the share of each tenant that has a name and work for consumers.
+// shares computes the max-min fair share of every named tenant that has traffic.
 func (c *trial) shares() (list []tenantShare) {
 	var demand, weights []float64
 	for tenant, l := range c.tenants.Loads() {
@@ -75,7 +73,7 @@ func (c *trial) shares() (list []tenantShare) {
 	return list
 }
 
-// setVictims finds out who suffers from whom.
+// setVictims compares each tenant's p99 latency with the baselines.
 func (c *trial) setVictims(r *Result, shares []tenantShare) {
 	worst := 0.0
 	if len(c.baselines) > 0 {
@@ -92,7 +90,7 @@ func (c *trial) setVictims(r *Result, shares []tenantShare) {
 			continue
 		}
 		p99, highest := c.p99(s.tenant), 0
-		if p99 > worst { // it may be NaN
+		if p99 > worst { // Unlike max, this ignores NaN.
 			worst = p99
 		}
 		for j, other := range c.baselines {
@@ -108,14 +106,14 @@ func (c *trial) setVictims(r *Result, shares []tenantShare) {
 	r.TenantP99MaxSeconds = finite(seconds(worst))
 }
 
-// p99 returns the latency of a tenant, NaN if it has none.
+// p99 returns a tenant's p99 latency in nanoseconds, or NaN without samples.
 func (c *trial) p99(tenant int) float64 { return c.tenants.Loads()[tenant].Latency.Quantile(0.99) }
 
 // maxListedVictims is how many tenants a result lists because they suffer, beside
 // [maxListedTenants] with most work.
 const maxListedVictims = 10
 
-// tenantsToList returns the tenants that a result lists, noisy ones among them.
+// tenantsToList returns the largest tenants, followed by the noisy and most affected ones.
 func tenantsToList(shares []tenantShare) []tenantShare {
 	slices.SortStableFunc(shares, func(a, b tenantShare) int { return cmp.Compare(b.demand, a.demand) })
 	rest := shares[min(maxListedTenants, len(shares)):]
@@ -123,7 +121,6 @@ func tenantsToList(shares []tenantShare) []tenantShare {
 	return shares[:min(maxListedTenants+maxListedVictims, len(shares))]
 }
 
-// tenantLoad returns what becomes of a tenant.
 func (c *trial) tenantLoad(s tenantShare, above float64) TenantLoad {
 	l := &c.tenants.Loads()[s.tenant]
 	duration := seconds(c.stream.Duration())
@@ -146,10 +143,10 @@ func (c *trial) tenantLoad(s tenantShare, above float64) TenantLoad {
 
 const maxListedTenants = 20
 
-// noTenant stands for no tenant.
+// noTenant marks a trial that includes every tenant.
 const noTenant = -1
 
-// watchTenants chooses the tenants of a run that are looked at.
+// watchTenants selects the noisy and largest tenants for detailed reporting.
 func watchTenants(s *scenario.Scenario, of *sharedStream) (err error) {
 	f := of.tenants
 	if of.noisy, err = noisyTenants(s, f, of.rates); err != nil {
@@ -164,10 +161,11 @@ func watchTenants(s *scenario.Scenario, of *sharedStream) (err error) {
 	return nil
 }
 
-// noisy returns the tenants whose victims are looked for.
+// noisyTenants returns the tenants in victims.of, or by default the one with the highest peak
+// rate.
 func noisyTenants(s *scenario.Scenario, f *strategy.TenantInfo, rates *workload.Rates) ([]int32, error) {
 	if len(f.Names) < 2 {
-		return nil, nil // nobody else suffers
+		return nil, nil
 	}
 	if s.Victims == nil || s.Victims.Of == nil {
 		return []int32{noisiest(f, rates)}, nil
@@ -176,14 +174,14 @@ func noisyTenants(s *scenario.Scenario, f *strategy.TenantInfo, rates *workload.
 	for i, name := range s.Victims.Of {
 		tenant := slices.Index(f.Names, name)
 		if tenant < 0 {
-			return nil, fmt.Errorf("victims.of[%d]: there is no tenant %s", i, config.Quote(name))
+			return nil, fmt.Errorf("victims.of[%d]: unknown tenant %s", i, config.Quote(name))
 		}
 		list = append(list, int32(tenant))
 	}
 	return list, nil
 }
 
-// noisiest returns the tenant with the highest rate at any time.
+// noisiest returns the tenant with the highest peak rate.
 func noisiest(f *strategy.TenantInfo, rates *workload.Rates) int32 {
 	peak := slices.Clone(f.Rates)
 	for tenant, rate := range rates.TenantPeaks() {
@@ -191,7 +189,7 @@ func noisiest(f *strategy.TenantInfo, rates *workload.Rates) int32 {
 	}
 	for _, w := range rates.Windows {
 		if tenant, ok := f.Owner(int(w.Key)); ok {
-			outside := 1 - float64(w.To-w.From)/float64(rates.Duration) // of the window, which the mean counts in
+			outside := 1 - float64(w.To-w.From)/float64(rates.Duration) // The mean rate already includes the rest.
 			peak[tenant] = max(peak[tenant], f.Rates[tenant]+w.Rate*outside)
 		}
 	}

@@ -17,21 +17,19 @@ import (
 	"github.com/keyspread/keyspread/salting/resequence"
 )
 
-// A sharedStream is the stream that all cells of a run share, with its keys as they are
-// written.
+// A sharedStream is the workload for all trials in one pass. Its keys are encoded.
 type sharedStream struct {
 	*workload.Stream
 	keys  *partition.KeyTable
 	rates *workload.Rates
 	watch *metrics.KeyWatch
 
-	tenants *strategy.TenantInfo // nil if there are none
-	noisy   []int32              // tenants whose victims are looked for
-	listed  []int32              // tenants whose records on each partition are counted: noisy ones and those with the highest rates
+	tenants *strategy.TenantInfo // nil if the workload has no tenants
+	noisy   []int32              // tenants that get a baseline trial
+	listed  []int32              // tenants whose load is reported per partition
 }
 
-// A trial plays the stream through one strategy at one partition count, with or without
-// a noisy tenant.
+// A trial simulates one strategy variant at one partition count.
 type trial struct {
 	scenario   *scenario.Scenario
 	spec       trialSpec
@@ -39,28 +37,28 @@ type trial struct {
 	baselines  []*trial // the same trial with one noisy tenant removed from each
 	hotKeys    *int
 	detection  *detectionScore          // nil unless producers detect hot keys
-	lagPoller  *lagPoller               // nil unless the router looks at lag
-	quotaStats *quotaStats              // nil unless there are quotas
-	quota      *producerQuota           // nil unless they hold at producers
-	unfinished []int64                  // by tenant: records after the warm-up that wait at the gate when the run ends
-	fair       bool                     // consumers take turns between tenants
-	weight     func(tenant int32) int64 // of their turns; nil: all are equal
+	lagPoller  *lagPoller               // nil unless the router uses lag
+	quotaStats *quotaStats              // nil without a quota
+	quota      *producerQuota           // nil without a producer-side quota
+	unfinished []int64                  // per tenant, records sent after warm-up and still throttled at the end
+	fair       bool                     // consumers use fair queuing
+	weight     func(tenant int32) int64 // fair-queuing weights; nil if equal
 
 	phases   []phase
-	phase    int   // index of the phase
-	phaseEnd int64 // when the next one begins
+	phase    int   // index into phases
+	phaseEnd int64 // start time of the next phase
 
 	sim          *sim.Sim
 	latency      *metrics.Latency
 	loads        *metrics.Loads
 	lag          *metrics.Lag
 	order        *metrics.Order
-	resequencing *metrics.Resequencing // nil without a re-sequencer
-	migrations   []*metrics.Changeover // of each change of the scenario
-	tenants      *metrics.Tenants      // nil if there are none
-	createdAt    []int64               // when each slot of the last layout comes to be
+	resequencing *metrics.Resequencing // nil without a resequencer
+	migrations   []*metrics.Changeover // one per change in the scenario
+	tenants      *metrics.Tenants      // nil if the workload has no tenants
+	createdAt    []int64               // creation time of each slot (a partition of any topic)
 	slots        []int32
-	filtered     partition.Batch // records that are not of a tenant that is left out
+	filtered     partition.Batch // scratch batch for send
 
 	rerouted    bool // a record was placed differently than the client would
 	clientSlots []int32
@@ -69,24 +67,24 @@ type trial struct {
 	service  sim.Service
 }
 
-// A phase stretch of the run has one partition count.
+// A phase is a period with a constant partition count.
 type phase struct {
 	from         int64
 	partitions   int
 	router       partition.Router
-	clientRouter partition.Router // of the client, while it is compared with router
+	clientRouter partition.Router // see compareWithClient
 	records      int64
 	bytes        int64
 }
 
-// windowsPerRun is into how many windows loads are counted.
+// windowsPerRun is the number of time windows for load metrics.
 const windowsPerRun = 100
 
-// cell prepares a row.
+// newTrial connects a strategy's routers and quotas to a simulator and its collectors.
 func newTrial(s *scenario.Scenario, job trialSpec, of *sharedStream, seed uint64) (*trial, error) {
 	c := &trial{scenario: s, spec: job, stream: of}
 	invalid := func(err error) error {
-		return fmt.Errorf("strategy %s over %d partitions: %w", job.FullLabel(), job.partitions, err)
+		return fmt.Errorf("strategy %s with %d partitions: %w", job.FullLabel(), job.partitions, err)
 	}
 	unkeyed := partition.DefaultUnkeyed(s.Client)
 	if p := s.Topic.Producer; p != nil {
@@ -172,8 +170,7 @@ func newTrial(s *scenario.Scenario, job trialSpec, of *sharedStream, seed uint64
 	return c, nil
 }
 
-// newCollectors makes the collectors. Without a noisy tenant only that of the others is
-// needed.
+// newCollectors creates the metric collectors. A baseline trial needs only tenant latencies.
 func (c *trial) newCollectors(duration int64) (list []sim.Observer, err error) {
 	warmup := int64(c.scenario.Workload.Warmup)
 	if c.stream.tenants != nil {
@@ -190,7 +187,7 @@ func (c *trial) newCollectors(duration int64) (list []sim.Observer, err error) {
 	var splits func(int) bool
 	if entities == 0 {
 		entities = c.stream.keys.Len()
-		if router := c.phases[0].router; len(c.phases) == 1 { // else a key may move
+		if router := c.phases[0].router; len(c.phases) == 1 { // After a resize, any key can be reordered.
 			splits = func(key int) bool { return c.mayReorder(router, key) }
 		}
 	}
@@ -217,7 +214,7 @@ func (c *trial) newCollectors(duration int64) (list []sim.Observer, err error) {
 	return list, nil
 }
 
-// enterPhase begins a phase.
+// enterPhase switches routers and transfers their state.
 func (c *trial) enterPhase(phase int) {
 	if phase > 0 {
 		partition.PassOn(c.phases[c.phase].router, c.phases[phase].router)
@@ -231,7 +228,7 @@ func (c *trial) enterPhase(phase int) {
 	}
 }
 
-// push takes the next records that are sent.
+// push passes records through the producer quota, if any, and routes them.
 func (c *trial) push(b *partition.Batch) {
 	if c.quota != nil {
 		c.quota.pass(b, c.route)
@@ -240,7 +237,8 @@ func (c *trial) push(b *partition.Batch) {
 	c.route(b)
 }
 
-// route routes records that enter the topic and hands them to the simulator.
+// route assigns partitions and passes the records to the simulator. It splits the batch at phase
+// boundaries and lag samples.
 func (c *trial) route(b *partition.Batch) {
 	for {
 		n := b.Len()
@@ -290,7 +288,7 @@ func (c *trial) result() (*Result, error) {
 			each.quota.close(each.route)
 		}
 		if err := each.sim.Finish(); err != nil {
-			return nil, fmt.Errorf("strategy %s over %d partitions: %w", c.spec.FullLabel(), c.spec.partitions, err)
+			return nil, fmt.Errorf("strategy %s with %d partitions: %w", c.spec.FullLabel(), c.spec.partitions, err)
 		}
 	}
 	r := &Result{
@@ -314,15 +312,15 @@ func (c *trial) result() (*Result, error) {
 	return r, nil
 }
 
-// A lagPoller tells a router how far consumers are behind.
+// A lagPoller periodically reports consumer lag to a router.
 type lagPoller struct {
 	feed         *sim.LagFeed
 	every, delay int64
-	next         int64 // when it tells next
+	next         int64 // time of the next report
 	lag          []int64
 }
 
-// newLagPoller returns one for the routers of a run if they look at lag, else nil.
+// newLagPoller returns nil if the router does not use lag.
 func newLagPoller(phases []phase, since []int64) *lagPoller {
 	o, ok := phases[0].router.(partition.LagObserver)
 	if !ok {
@@ -334,8 +332,8 @@ func newLagPoller(phases []phase, since []int64) *lagPoller {
 	return l
 }
 
-// poll tells a router the lag as it is known at the last multiple of every up to now.
-// All records before that have been pushed.
+// poll delivers the latest report that is due. All earlier records must already be in the
+// simulator.
 func (l *lagPoller) poll(now int64, s *sim.Sim, r partition.Router) {
 	at := now - now%l.every
 	l.next = at + l.every
@@ -344,8 +342,8 @@ func (l *lagPoller) poll(now int64, s *sim.Sim, r partition.Router) {
 	r.(partition.LagObserver).ObserveLag(at, l.lag)
 }
 
-// send plays the records of a batch, but for those of the tenant that is left out.
-// All others keep their names, and with them all that is random about them.
+// send pushes a batch without the excluded tenant's records. Other records keep their IDs, so
+// their random processing times match the main trial.
 func (c *trial) send(b *partition.Batch) {
 	if c.spec.excluded == noTenant {
 		c.push(b)
@@ -360,12 +358,11 @@ func (c *trial) send(b *partition.Batch) {
 			c.filtered = b.Part(from, to)
 			c.push(&c.filtered)
 		}
-		from = to // whose record it is
+		from = to
 	}
 }
 
-// mayReorder reports whether records of a key may be done in another order than they arrive:
-// on several partitions, or in the turns of several tenants.
+// mayReorder reports whether a key spans several partitions or several tenants' fair queues.
 func (c *trial) mayReorder(router partition.Router, key int) bool {
 	if c.fair && c.stream.tenants != nil {
 		if _, one := c.stream.tenants.Owner(key); !one {
@@ -375,8 +372,8 @@ func (c *trial) mayReorder(router partition.Router, key int) bool {
 	return partition.SplitsKey(router, key)
 }
 
-// compareWithClient routes a batch as the client would, until a strategy places a record
-// differently for the first time.
+// compareWithClient also routes the batch with the client's partitioner, to detect strategies that
+// have no effect. It stops after the first difference.
 func (c *trial) compareWithClient(b *partition.Batch, slots []int32) {
 	plain := c.phases[c.phase].clientRouter
 	if plain == nil {
@@ -392,7 +389,6 @@ func (c *trial) compareWithClient(b *partition.Batch, slots []int32) {
 	}
 }
 
-// isKeyHash reports whether the strategy is meant to do what the client does.
 func (c *trial) isKeyHash() bool {
 	_, is := c.spec.Value.(*strategy.KeyHash)
 	return is
