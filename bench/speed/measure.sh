@@ -53,6 +53,9 @@ profile bench/sim 'Events/two-choices/constant' 3000x startEvents
 profile bench/workload 'Samplers/keys=1000000$/s=1$' 3000x 'aliasFiller.fill'
 profile bench/workload 'Multinomial/zipf:1.05/records=1e[+]09' 2x 'workload[.]multinomial'
 
+# Readers have no speed target, so they run before the first one is printed.
+[ -n "${duckdb:-}" ] || run bench/peers 'ReadRatio/(csv|parquet)$/.*/1thread' -test.count "$rounds"
+
 for _ in $(seq "$rounds"); do
   echo 'reach: hash 16-byte keys, beside franz-go: x-franz-go-table >= 2.5; allocs/op <= 0'
   run partition 'Murmur2/16$'
@@ -68,10 +71,6 @@ for _ in $(seq "$rounds"); do
   run bench/sim 'Events/salted-1$/constant' -test.cpu 1
   echo 'reach: the same, two choices: Mevents/cpu-s >= 12'
   run bench/sim 'Events/two-choices/constant' -test.cpu 1
-  if [ -z "${duckdb:-}" ]; then
-    echo 'reach:' # Readers have no speed target.
-    run bench/peers 'ReadRatio/(csv|parquet)$/.*/1thread'
-  fi
   echo 'reach: memory of a simulation by key hash: B/key <= 24'
   run bench/sim 'Memory/plain' -test.benchtime 1x
   echo 'reach: memory of one that splits keys: B/key <= 40'
