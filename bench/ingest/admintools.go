@@ -74,7 +74,9 @@ func (in *collector) parseGetOffsets(line []byte) *ReadError {
 	}
 	topic, partitionText, end := cutGetOffsets(line)
 	if !isTopic(topic) || bytes.Count(line, []byte{':'}) != 2 {
-		return &ReadError{Column: 1, Problem: "want topic:partition:offset", Fix: "if these are keys, use --input-format keys"}
+		return &ReadError{
+			Column: 1, Problem: "want topic:partition:offset", Fix: "if these are keys, use --input-format keys",
+		}
 	}
 	n, readErr := parsePartition(partitionText)
 	if readErr != nil {
@@ -133,7 +135,8 @@ func groupColumns(line []byte) (t groupTable, ok bool) {
 	if !bytes.Contains(line, []byte("PARTITION")) {
 		return t, false
 	}
-	used := map[string]*int{"GROUP": &t.group, "TOPIC": &t.topic, "PARTITION": &t.partition, "LOG-END-OFFSET": &t.end, "LAG": &t.lag}
+	used := map[string]*int{"GROUP": &t.group, "TOPIC": &t.topic, "PARTITION": &t.partition,
+		"LOG-END-OFFSET": &t.end, "LAG": &t.lag}
 	for i, name := range bytes.Fields(line) {
 		if string(name) == "CONSUMER-ID" {
 			t.consumer = i
@@ -283,12 +286,14 @@ func sniffLogDirs(s sample) (reason string, ok bool) {
 		}
 		text = rest
 	}
-	brokers := bytes.Contains(text[:min(len(text), 1024)], []byte(`"logDirs"`)) && bytes.Contains(text, []byte(`"brokers"`))
+	brokers := bytes.Contains(text[:min(len(text), 1024)], []byte(`"logDirs"`)) &&
+		bytes.Contains(text, []byte(`"brokers"`))
 	return "because it is a JSON object of brokers and their logDirs", brokers
 }
 
 func isLogDirsMessage(line []byte) bool {
-	return len(dropCR(line)) == 0 || bytes.HasPrefix(line, []byte("Querying brokers ")) || bytes.HasPrefix(line, []byte("Received log directory "))
+	return len(dropCR(line)) == 0 || bytes.HasPrefix(line, []byte("Querying brokers ")) ||
+		bytes.HasPrefix(line, []byte("Received log directory "))
 }
 
 type replica struct {

@@ -166,7 +166,8 @@ func (in *collector) run(src *source, f format) error {
 	if in.firstBad == nil {
 		return err
 	}
-	if in.sum.Rows == 0 && in.firstBad.Field == partitionColumn && in.onSample == nil && f.columns && !f.loadsOnly && f.name != ConsoleConsumer {
+	if in.sum.Rows == 0 && in.firstBad.Field == partitionColumn && in.onSample == nil && f.columns && !f.loadsOnly &&
+		f.name != ConsoleConsumer {
 		names := in.Columns
 		names.Partition = noColumn
 		in.firstBad.Fix = "if the column is not a Kafka partition, ignore it with --columns " + ShellQuote(names.String())
@@ -212,7 +213,8 @@ func (in *collector) finish() (*partition.KeyTable, error) {
 	table := c.Table()
 	in.warnOfPartitionNumbers(table)
 	if in.mayHaveCount && table.Len() >= minRows && int64(table.Len()) == in.sum.Rows {
-		in.warn("no key repeats and each row counts 1, so this input cannot show a hot key; if a column holds counts, choose it with --columns")
+		in.warn("no key repeats and each row counts 1, " +
+			"so this input cannot show a hot key; if a column holds counts, choose it with --columns")
 	}
 	if in.hidden != nil {
 		table.Hide(in.hidden)
@@ -248,7 +250,8 @@ func (in *collector) warnOfPartitionNumbers(keys *partition.KeyTable) {
 	const maxPartitions = 1000
 	records, _ := keys.Total()
 	n := keys.Len()
-	if in.reason == "" || in.header || in.Columns.isSet() || len(in.totals) > 0 || n < 2 || n > maxPartitions || records <= int64(n) {
+	if in.reason == "" || in.header || in.Columns.isSet() || len(in.totals) > 0 || n < 2 || n > maxPartitions ||
+		records <= int64(n) {
 		return
 	}
 	var texts []string
@@ -256,7 +259,8 @@ func (in *collector) warnOfPartitionNumbers(keys *partition.KeyTable) {
 		texts = append(texts, strings.TrimPrefix(string(keys.Key(i)), "Partition:"))
 	}
 	if isSequence(texts) {
-		in.warn("the keys are the numbers 0 to %d; if they are partitions, the results are wrong: use a table with the header partition,count", n-1)
+		in.warn("the keys are the numbers 0 to %d; "+
+			"if they are partitions, the results are wrong: use a table with the header partition,count", n-1)
 	}
 }
 

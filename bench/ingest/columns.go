@@ -111,7 +111,8 @@ func ParseColumns(text string) (Columns, error) {
 	for rest := text; ; {
 		word, after, ok := strings.Cut(rest, "=")
 		if !ok || strings.Contains(word, ",") {
-			return Columns{}, fmt.Errorf("%s: want ROLE=NAME[,ROLE=NAME…], as in key=order_id,count=events", quote([]byte(rest)))
+			return Columns{}, fmt.Errorf("%s: want ROLE=NAME[,ROLE=NAME…], as in key=order_id,count=events",
+				quote([]byte(rest)))
 		}
 		name, more, err := cutName(after)
 		if err == nil {
@@ -137,7 +138,8 @@ func cutName(text string) (name, rest string, err error) {
 	}
 	inside, end := unquote([]byte(text))
 	if end == 0 || end < len(text) && text[end] != ',' {
-		return "", "", fmt.Errorf(`%s: want a name in double quotes, as in key="order, id"; double any inner quote`, quote([]byte(text)))
+		return "", "", fmt.Errorf(`%s: want a name in double quotes, as in key="order, id"; double any inner quote`,
+			quote([]byte(text)))
 	}
 	return string(inside), text[end:], nil
 }
@@ -153,12 +155,14 @@ func (c *Columns) set(word, name string) error {
 		case strings.TrimSpace(name) == "0":
 			return fmt.Errorf("%s=0: positions start at 1, so the first column is %[1]s=1", roleNames[r])
 		case *c.field(r) != "":
-			return fmt.Errorf("%s is given twice, as %s and %s: give it once", roleNames[r], quote([]byte(*c.field(r))), quote([]byte(name)))
+			return fmt.Errorf("%s is given twice, as %s and %s: give it once", roleNames[r], quote([]byte(*c.field(r))),
+				quote([]byte(name)))
 		}
 		*c.field(r) = strings.TrimSpace(name)
 		return nil
 	}
-	return fmt.Errorf("%s is not a column role: want key, count, bytes, tenant, time or partition before the =", quote([]byte(word)))
+	return fmt.Errorf("%s is not a column role: want key, count, bytes, tenant, time or partition before the =",
+		quote([]byte(word)))
 }
 
 // check returns an error if a column has two roles.
@@ -166,7 +170,8 @@ func (c Columns) check() error {
 	for _, r := range c.roles() {
 		name := *c.field(r)
 		if first := c.named(columnName([]byte(name))); first != r {
-			return fmt.Errorf("column %s is given for %s and for %s: a column can have only one role", quote([]byte(name)), roleNames[first], roleNames[r])
+			return fmt.Errorf("column %s is given for %s and for %s: a column can have only one role", quote([]byte(name)),
+				roleNames[first], roleNames[r])
 		}
 	}
 	return nil
@@ -313,7 +318,8 @@ func (in *collector) describe(index columnIndex, header []string) string {
 		unused = append(unused, name)
 		in.mayHaveCount = !counted && in.Columns.Count != noColumn
 		if !counted && in.trace == nil && looksLikeCount(name) {
-			in.warn("no column is named count, so each row counts as 1; if %s is the number of records, use %s", quote([]byte(name)), in.Columns.suggest([]string{name}, countRole))
+			in.warn("no column is named count, so each row counts as 1; if %s is the number of records, use %s",
+				quote([]byte(name)), in.Columns.suggest([]string{name}, countRole))
 		}
 	}
 	if len(unused) > 0 {
@@ -337,7 +343,8 @@ func quoteList(names []string, shown int) string {
 
 // countNames lists common names of count columns, without punctuation.
 var countNames = []string{
-	"n", "cnt", "num", "total", "records", "recordcount", "numrecords", "nrecords", "messages", "nummessages", "messagecount", "msgs",
+	"n", "cnt", "num", "total", "records", "recordcount", "numrecords", "nrecords", "messages", "nummessages",
+	"messagecount", "msgs",
 	"events", "eventcount", "rows", "rowcount", "hits", "occurrences", "freq", "frequency", "qty", "quantity", "counts",
 }
 
@@ -367,7 +374,8 @@ func (c Columns) missingColumnError(r role, header []string) *ReadError {
 	name := *c.field(r)
 	*c.field(r) = ""
 	return &ReadError{
-		Field: "header", Problem: fmt.Sprintf("no column is named %s, the columns are %s", quote([]byte(name)), quoteList(header, shownColumns)),
+		Field: "header", Problem: fmt.Sprintf("no column is named %s, the columns are %s", quote([]byte(name)),
+			quoteList(header, shownColumns)),
 		Fix: fmt.Sprintf("choose the %s column, as in %s", roleNames[r], c.suggest(header, r)),
 	}
 }

@@ -37,7 +37,8 @@ const (
 )
 
 // consoleLabels are in the order in which the tool prints them.
-var consoleLabels = []string{"CreateTime:", "LogAppendTime:", "NO_TIMESTAMP", "Partition:", "Offset:", "Delivery:", "Epoch:"}
+var consoleLabels = []string{"CreateTime:", "LogAppendTime:", "NO_TIMESTAMP", "Partition:", "Offset:",
+	"Delivery:", "Epoch:"}
 
 // cutLabelled removes a field with the given label from the front of line.
 func cutLabelled(line []byte, label string) (value, rest []byte, ok bool) {
@@ -309,13 +310,17 @@ func inferConsole(src *source, in *collector) (consoleLayout, *ReadError) {
 }
 
 func hasNoHeaders(lines []consoleLine) bool {
-	return slices.ContainsFunc(lines, func(l consoleLine) bool { return len(l.fields) > 0 && string(l.fields[0]) == noHeaders })
+	return slices.ContainsFunc(lines, func(l consoleLine) bool {
+		return len(l.fields) > 0 &&
+			string(l.fields[0]) == noHeaders
+	})
 }
 
 // findKeyByShape succeeds if the fields can only be key and value, or headers, key and value.
 func (c *consoleLayout) findKeyByShape(lines []consoleLine) bool {
 	key := 0
-	if hasNoHeaders(lines) || every(lines, func(l consoleLine) bool { return len(l.fields) > 0 && headerField.Match(l.fields[0]) }) {
+	if hasNoHeaders(lines) || every(lines,
+		func(l consoleLine) bool { return len(l.fields) > 0 && headerField.Match(l.fields[0]) }) {
 		key = 1
 	}
 	fewest, most := math.MaxInt, 0
@@ -390,7 +395,9 @@ func readDumpLog(src *source, in *collector) error {
 				return false, nil
 			}
 			if topic = cmp.Or(topic, string(m[1])); topic != string(m[1]) {
-				in.fatal = &ReadError{Name: in.name, Problem: fmt.Sprintf("segments of topics %s and %s", topic, m[1]), Fix: "dump one topic"}
+				in.fatal = &ReadError{
+					Name: in.name, Problem: fmt.Sprintf("segments of topics %s and %s", topic, m[1]), Fix: "dump one topic",
+				}
 			}
 			return false, segment.setPartition(m[2], m[2])
 		}

@@ -61,7 +61,8 @@ func (s sample) tableOr(separator byte) table {
 	if !ok {
 		return s.split(separator)
 	}
-	if _, named := s.names.find(t.first(), keyRole); named && t.hasHeader() || s.names.isSet() || excelSeparator.Match(s.text) {
+	if _, named := s.names.find(t.first(), keyRole); named && t.hasHeader() || s.names.isSet() ||
+		excelSeparator.Match(s.text) {
 		return t
 	}
 	return s.split(separator)
@@ -72,7 +73,7 @@ func (s sample) tableOr(separator byte) table {
 func sniffDelimited(s sample, separator byte) (reason string, ok bool) {
 	t := s.split(separator)
 	if name, ok := s.names.find(t.first(), keyRole); ok {
-		return "because the first line names a column " + escaped(name), true
+		return "because the first line names a column " + quote([]byte(name)), true
 	}
 	if s.names.isSet() || len(t.first()) < 2 {
 		return "", false
@@ -128,7 +129,8 @@ func readDelimited(src *source, in *collector) error {
 		}
 	}
 	// A file name does not prove that a single unquoted column holds keys.
-	if _, named := in.Columns.find(t.first(), keyRole); in.reason != "" && len(t.first()) == 1 && !named && !in.Columns.isSet() && s.text[0] != '"' {
+	if _, named := in.Columns.find(t.first(), keyRole); in.reason != "" && len(t.first()) == 1 && !named &&
+		!in.Columns.isSet() && s.text[0] != '"' {
 		if readErr := s.checkKeys(); readErr != nil {
 			return src.refuse(readErr)
 		}
@@ -196,11 +198,14 @@ func (d *tableReader) findColumns(t table) (readErr *ReadError) {
 		return d.defaultColumns(header)
 	}
 	in.header = !isData
-	if i := slices.Index(header, topicMember); i >= 0 && distinct(t.column(i)) > 2 && in.Columns.named(topicMember) == unused {
+	if i := slices.Index(header, topicMember); i >= 0 && distinct(t.column(i)) > 2 &&
+		in.Columns.named(topicMember) == unused {
 		in.warn("records of several topics are counted together")
 	}
 	if len(d.fields) > maxFields {
-		return &ReadError{Field: "header", Problem: fmt.Sprintf("%d columns, but at most %d are read", len(d.fields), maxFields)}
+		return &ReadError{
+			Field: "header", Problem: fmt.Sprintf("%d columns, but at most %d are read", len(d.fields), maxFields),
+		}
 	}
 	if d.columns, readErr = in.Columns.index(header, in.profile != nil); readErr != nil {
 		return readErr
@@ -278,7 +283,8 @@ func (d *tableReader) widthError() *ReadError {
 	}
 	var fix []string
 	if len(d.fields) > d.width {
-		fix = append([]string{fmt.Sprintf("put a key that contains a %s in double quotes", separatorName(d.sample.separator))}, fix...)
+		fix = append([]string{fmt.Sprintf("put a key that contains a %s in double quotes",
+			separatorName(d.sample.separator))}, fix...)
 	}
 	if d.in.guessed && !d.in.header {
 		fix = append(fix, "read whole lines as keys with --input-format keys")

@@ -127,9 +127,11 @@ func kcatKeyFormat(name Format, separator string) (format, error) {
 	}
 	switch {
 	case separator == "":
-		return format{}, fmt.Errorf("input format %s needs kcat's separator appended, as in %s for kcat -K: or %s for tabs", KcatKey, kcatKeyName(":"), ShellQuote(kcatKeyName(`\t`)))
+		return format{}, fmt.Errorf("input format %s needs kcat's separator appended, as in %s for kcat -K: or %s for tabs",
+			KcatKey, kcatKeyName(":"), ShellQuote(kcatKeyName(`\t`)))
 	case separator == "t": // The shell has removed the backslash.
-		return format{}, fmt.Errorf("input format %s would split at the letter t; for tabs use --input-format %s", name, ShellQuote(kcatKeyName(`\t`)))
+		return format{}, fmt.Errorf("input format %s would split at the letter t; for tabs use --input-format %s", name,
+			ShellQuote(kcatKeyName(`\t`)))
 	case strings.ContainsAny(separator, "\r\n"):
 		return format{}, errors.New("the separator of input format kcat-key must not contain a line break")
 	}
@@ -167,7 +169,8 @@ func readKcat(src *source, in *collector, parse lineParser) error {
 		return err
 	}
 	if in.emptyKeys > 0 {
-		in.warn("empty keys that may be null keys: %d; use --null-marker '' to read them as null, or export with kcat -J", in.emptyKeys)
+		in.warn("empty keys that may be null keys: %d; use --null-marker '' to read them as null, or export with kcat -J",
+			in.emptyKeys)
 	}
 	return nil
 }

@@ -59,7 +59,8 @@ func readKeys(src *source, in *collector) error {
 		in.warn("no line repeats, so this input cannot show a hot key; check that the lines hold only keys, without values")
 	}
 	for _, text := range slices.Sorted(maps.Keys(nullTexts)) {
-		in.warn("%s is read as a key on %s; if it means no key, use --null-marker %[1]s", ShellQuote(text), units.Plural(nullTexts[text], "line"))
+		in.warn("%s is read as a key on %s; if it means no key, use --null-marker %[1]s", ShellQuote(text),
+			units.Plural(nullTexts[text], "line"))
 	}
 	return lines.Err()
 }
@@ -89,7 +90,10 @@ func isToolMessage(line []byte) bool {
 
 // hasControl reports whether text has a control character that text files do not use.
 func hasControl(text []byte) bool {
-	return slices.ContainsFunc(text, func(c byte) bool { return c < ' ' && !strings.ContainsRune("\t\n\r\a\x1b", rune(c)) })
+	return slices.ContainsFunc(text, func(c byte) bool {
+		return c < ' ' &&
+			!strings.ContainsRune("\t\n\r\a\x1b", rune(c))
+	})
 }
 
 // find returns the first line that matches, if at least the given percentage of the
@@ -132,7 +136,8 @@ func (s sample) checkText() *ReadError {
 		}
 	}
 	if line := s.find(0, tableRule.Match); line != nil {
-		if readErr := s.errorAt(line, "this table is formatted for display", "export it as CSV with a header"); readErr.Line <= 5 {
+		if readErr := s.errorAt(line, "this table is formatted for display",
+			"export it as CSV with a header"); readErr.Line <= 5 {
 			return readErr
 		}
 	}
@@ -149,7 +154,8 @@ func (s sample) checkKeys() *ReadError {
 			"if it is a partition, use --input-format kcat-pk; if it is a count, use --input-format uniq; "+bareKeysFix)
 	}
 	if line := s.find(90, offsetLine.Match); line != nil && s.distinctShare(withoutLastColon) == 1 {
-		return s.errorAt(line, "the lines could be topic:partition:offset", "if so, use --input-format get-offsets; "+bareKeysFix)
+		return s.errorAt(line, "the lines could be topic:partition:offset",
+			"if so, use --input-format get-offsets; "+bareKeysFix)
 	}
 	if line := s.find(100, keyColonText.Match); line != nil && s.distinctShare(bytes.TrimSpace) == 1 {
 		// The output of kcat -K: has repeated prefixes but no repeated lines.
@@ -169,7 +175,8 @@ func (s sample) checkKeys() *ReadError {
 	if t, ok := s.table(); ok && len(t.rows) > 1 {
 		fix = "choose the key column, as in " + t.suggestColumns()
 	}
-	if s.find(100, func(line []byte) bool { return bytes.Count(line, tabByte) == 1 }) != nil && !s.split('\t').hasHeader() {
+	if s.find(100, func(line []byte) bool { return bytes.Count(line, tabByte) == 1 }) != nil &&
+		!s.split('\t').hasHeader() {
 		fix = "if they are key and value, use --input-format console-consumer --columns key=1; otherwise " + fix
 	}
 	return s.errorAt(line, "the lines have several fields in an unknown format", fix+"; "+bareKeysFix)
@@ -206,7 +213,8 @@ func (s sample) keysWarning() string {
 		return "the double quotes are read as part of each key; if they are not, remove them, as jq -r does"
 	}
 	if line := s.find(90, isJSON); line != nil && (Columns{}).likely(memberNames(line), keyRole) != "" {
-		return "each JSON object is read as one key; if one member is the key, name it, as in " + Columns{}.suggestKey(memberNames(line))
+		return "each JSON object is read as one key; " +
+			"if one member is the key, name it, as in " + Columns{}.suggestKey(memberNames(line))
 	}
 	prefixes := map[string]bool{}
 	line := s.find(100, func(line []byte) bool {

@@ -93,7 +93,8 @@ func decompress(file io.ReadCloser, path string) (io.ReadCloser, error) {
 	}
 	for _, c := range compressions {
 		if strings.HasSuffix(strings.ToLower(path), c.extension) {
-			return nil, fmt.Errorf("%s: the name ends in %s, but this is not %s data; rename it if it is not compressed", path, c.extension, c.name)
+			return nil, fmt.Errorf("%s: the name ends in %s, but this is not %s data; rename it if it is not compressed",
+				path, c.extension, c.name)
 		}
 	}
 	return &plainFile{buffered, file}, nil

@@ -91,7 +91,10 @@ func readParquetFile(file io.ReaderAt, size int64, in *collector) (err error) {
 }
 
 func damagedParquet(name string, err error) error {
-	return &ReadError{Name: name, Problem: "not readable as Parquet: " + escaped(err.Error()), Fix: "check that the file is complete and not encrypted", Err: err}
+	return &ReadError{
+		Name: name, Problem: "not readable as Parquet: " + escaped(err.Error()),
+		Fix: "check that the file is complete and not encrypted", Err: err,
+	}
 }
 
 // A parquetReader reads only the columns that have a role.
@@ -189,7 +192,8 @@ func checkFooter(file io.ReaderAt, size int64) error {
 
 // checkPages checks the sizes in the page headers of a column chunk.
 func checkPages(file io.ReaderAt, c *parquetformat.ColumnMetaData) error {
-	r := bufio.NewReader(io.NewSectionReader(file, cmp.Or(c.DictionaryPageOffset, c.DataPageOffset), c.TotalCompressedSize))
+	r := bufio.NewReader(io.NewSectionReader(file, cmp.Or(c.DictionaryPageOffset, c.DataPageOffset),
+		c.TotalCompressedSize))
 	decoder := thrift.NewDecoder(new(thrift.CompactProtocol).NewReader(r))
 	for {
 		if _, err := r.Peek(1); err == io.EOF {
@@ -234,7 +238,8 @@ func newParquetColumn(c *parquet.Column, r role) (*parquetColumn, *ReadError) {
 	}
 	readErr := &ReadError{Problem: fmt.Sprintf("column %s is repeated or nested", column.name)}
 	isText := r == keyRole || r == tenantRole
-	readErr.Fix = fmt.Sprintf("cast it to a %s when exporting", map[bool]string{true: "string or an integer", false: "BIGINT"}[isText])
+	readErr.Fix = fmt.Sprintf("cast it to a %s when exporting",
+		map[bool]string{true: "string or an integer", false: "BIGINT"}[isText])
 	if !c.Leaf() || c.Repeated() {
 		return nil, readErr
 	}

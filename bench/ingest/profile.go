@@ -105,7 +105,9 @@ func hasProfileLine(text []byte) bool {
 
 // damagedProfile explains why a profile cannot be read.
 func damagedProfile(name string, text []byte, err error) error {
-	e := &ReadError{Name: name, Problem: err.Error(), Err: err, Fix: "the file was changed or damaged: recreate it with keyspread merge"}
+	e := &ReadError{
+		Name: name, Problem: err.Error(), Err: err, Fix: "the file was changed or damaged: recreate it with keyspread merge",
+	}
 	at := int64(-1)
 	if syntax := (*json.SyntaxError)(nil); errors.As(err, &syntax) {
 		at, e.Problem = syntax.Offset-1, "not JSON: "+err.Error()
@@ -119,7 +121,8 @@ func damagedProfile(name string, text []byte, err error) error {
 			e.Problem, e.Fix = "the JSON ends in the middle", "the file is truncated: recreate it with keyspread merge"
 		}
 	} else if wrongType := (*json.UnmarshalTypeError)(nil); errors.As(err, &wrongType) {
-		at, e.Problem = wrongType.Offset-1, fmt.Sprintf("%s is a %s, which is the wrong type", wrongType.Field, escaped(wrongType.Value))
+		at, e.Problem = wrongType.Offset-1,
+			fmt.Sprintf("%s is a %s, which is the wrong type", wrongType.Field, escaped(wrongType.Value))
 	} else if schemaErr := (*profile.SchemaError)(nil); errors.As(err, &schemaErr) {
 		e.Problem, e.Fix = schemaErr.Problem, schemaErr.Fix
 	}

@@ -146,7 +146,8 @@ func begin(src *source, name string, o Options, use func(Sample) error) (*collec
 func noKeys(name string, sum Summary) error {
 	return &ReadError{
 		Name: name, Problem: "no keys",
-		Fix: fmt.Sprintf("it has %s; export the keys with kcat -C -e -J, or use --input-format keys for bare keys", sum.Layout),
+		Fix: fmt.Sprintf("it has %s; export the keys with kcat -C -e -J, or use --input-format keys for bare keys",
+			sum.Layout),
 	}
 }
 
@@ -306,7 +307,9 @@ func Samples(r io.Reader, name string, o Options, use func(Sample) error) (Summa
 func parsePartition(text []byte) (int, *ReadError) {
 	n, ok := parseUint(text)
 	if !ok || n >= math.MaxInt32 {
-		return 0, &ReadError{Field: partitionColumn, Text: quote(text), Problem: "not a partition", Fix: "want a non-negative integer"}
+		return 0, &ReadError{
+			Field: partitionColumn, Text: quote(text), Problem: "not a partition", Fix: "want a non-negative integer",
+		}
 	}
 	return int(n), nil
 }

@@ -258,7 +258,7 @@ func TestNotes(t *testing.T) {
 		want               []string
 	}{
 		{label: "bare", name: "-", input: "a\n", want: []string{"standard input: reading bare keys, one per line, because no other format matches; --input-format overrides"}},
-		{label: "header", name: "-", input: "key,count\na,1\n", want: []string{"standard input: reading csv with a header: key, count, because the first line names a column key; --input-format overrides"}},
+		{label: "header", name: "-", input: "key,count\na,1\n", want: []string{"standard input: reading csv with a header: key, count, because the first line names a column \"key\"; --input-format overrides"}},
 		{label: "no header", name: "x", input: "a\t1\n", want: []string{"x: reading tsv without a header: key, count, because the second field is an integer; --input-format overrides"}},
 		{label: "name", name: "x.csv", input: "time,key,total\nt,a,1\n", want: []string{`x.csv: reading csv with a header: key (each row counts 1); not used: "total", because of its name; --input-format overrides`}},
 		{label: "chosen", name: "x.csv", input: "a\n", format: Keys},

@@ -105,7 +105,8 @@ func (t table) hasHeader() bool {
 		if r, _ := new(Columns).role(name); r != unused || name == "id" || strings.HasSuffix(name, "_id") {
 			return true
 		}
-		if cell != "" && cell != nullText && len(t.rows) > 1 && t.mostRows(func(row []string) bool { return i < len(row) && isNumberOrTime(row[i]) }) {
+		if cell != "" && cell != nullText && len(t.rows) > 1 &&
+			t.mostRows(func(row []string) bool { return i < len(row) && isNumberOrTime(row[i]) }) {
 			return true
 		}
 	}
@@ -164,14 +165,16 @@ func (t table) checkUnusedCount(header []string, key int, names Columns) *ReadEr
 		isCount := func(row []string) bool {
 			return i < len(row) && isDigits([]byte(row[i])) && !unixTime.MatchString(row[i])
 		}
-		if r, _ := names.role(plain); r != unused || plain == "" || strings.Contains(plain, "offset") || !t.mostRows(isCount) {
+		if r, _ := names.role(plain); r != unused || plain == "" || strings.Contains(plain, "offset") ||
+			!t.mostRows(isCount) {
 			continue
 		}
 		with, without := names, names
 		with.Count, without.Count = strconv.Itoa(i+1), noColumn
 		return &ReadError{
 			Problem: fmt.Sprintf("no key repeats, so column %s may be the record count", quote([]byte(name))),
-			Fix:     fmt.Sprintf("if it is, use --columns %s; otherwise use --columns %s", ShellQuote(with.String()), ShellQuote(without.String())),
+			Fix: fmt.Sprintf("if it is, use --columns %s; otherwise use --columns %s", ShellQuote(with.String()),
+				ShellQuote(without.String())),
 		}
 	}
 	return nil

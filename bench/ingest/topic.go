@@ -68,7 +68,8 @@ func ResolveTopic(o *Observed, s Settings) *Topic {
 			units.Plural(t.Partitions, "partition"), s.Partitions[0])
 	}
 	if len(o.Totals) < t.Partitions {
-		t.warn("the sample covers only %d of %d partitions; unless the others are empty, the results are wrong: sample every partition",
+		t.warn("the sample covers only %d of %d partitions; "+
+			"unless the others are empty, the results are wrong: sample every partition",
 			len(o.Totals), t.Partitions)
 	}
 	if t.Partitions == 1 {
@@ -83,7 +84,8 @@ func ResolveTopic(o *Observed, s Settings) *Topic {
 func (t *Topic) useProducer(p *profile.Producer, evidence string, s Settings) {
 	side, _ := p.Side() // It was detected, or checked when the profile was read.
 	t.producer, t.exact, t.Partitions = &side, p.Exact, max(t.Partitions, p.Partitions)
-	t.Detected = fmt.Sprintf("detected client %s, key encoding %s and %s", p.Client, p.KeyEncoding, units.Plural(t.Partitions, "partition"))
+	t.Detected = fmt.Sprintf("detected client %s, key encoding %s and %s", p.Client, p.KeyEncoding,
+		units.Plural(t.Partitions, "partition"))
 	if s.Clients == nil {
 		t.Clients = []*partition.Client{side.Client}
 	}
@@ -113,7 +115,8 @@ func (t *Topic) assumeProducer(s Settings) {
 		}
 	}
 	t.Partitions = counts[0]
-	t.warn("cannot identify the client from these keys (%s); simulated results assume %s with %v keys", t.imbalance(), t.Clients[0].Name, t.Encoding)
+	t.warn("cannot identify the client from these keys (%s); simulated results assume %s with %v keys",
+		t.imbalance(), t.Clients[0].Name, t.Encoding)
 }
 
 // Explains reports whether the client, with t.Encoding, reproduces the observed partitions.
@@ -134,7 +137,8 @@ func (t *Topic) matches(client *partition.Client) bool {
 	o := t.Observed
 	if o.keys.Hidden() != nil {
 		p := t.producer
-		return p != nil && p.Encoding == t.Encoding && p.Client.Hash.Name == client.Hash.Name && p.Client.Reduction.Name == client.Reduction.Name
+		return p != nil && p.Encoding == t.Encoding && p.Client.Hash.Name == client.Hash.Name &&
+			p.Client.Reduction.Name == client.Reduction.Name
 	}
 	for i, text := range o.sample {
 		got := t.place(partition.Mapping{Client: client, Encoding: t.Encoding}, text)
@@ -142,7 +146,8 @@ func (t *Topic) matches(client *partition.Client) bool {
 			if got != t.place(t.producer.Mapping, text) {
 				return false
 			}
-		} else if !o.HasKeys() || slices.ContainsFunc(o.AppendKey(nil, i), func(p profile.PartitionTotal) bool { return p.Partition != got }) {
+		} else if !o.HasKeys() || slices.ContainsFunc(o.AppendKey(nil, i),
+			func(p profile.PartitionTotal) bool { return p.Partition != got }) {
 			return false
 		}
 	}
@@ -222,7 +227,8 @@ func (k *keyPartitions) add(key int, t profile.PartitionTotal) {
 		k.others = map[int][]profile.PartitionTotal{}
 	}
 	list := k.others[key]
-	i, found := slices.BinarySearchFunc(list, t.Partition, func(a profile.PartitionTotal, n int) int { return a.Partition - n })
+	i, found := slices.BinarySearchFunc(list, t.Partition,
+		func(a profile.PartitionTotal, n int) int { return a.Partition - n })
 	if !found {
 		k.others[key] = slices.Insert(list, i, t)
 		return
@@ -240,7 +246,8 @@ func (o *Observed) AppendKey(dst []profile.PartitionTotal, i int) []profile.Part
 	if i >= len(o.placed.first) || o.placed.first[i] == 0 {
 		return dst
 	}
-	first := profile.PartitionTotal{Partition: int(o.placed.first[i]) - 1, Records: o.keys.Records(i), Bytes: o.keys.Bytes(i)}
+	first := profile.PartitionTotal{Partition: int(o.placed.first[i]) - 1, Records: o.keys.Records(i),
+		Bytes: o.keys.Bytes(i)}
 	for _, t := range o.placed.others[i] {
 		first.Records -= t.Records
 		first.Bytes -= t.Bytes
@@ -288,13 +295,15 @@ func (o *Observed) producer(likely partition.KeyEncoding) (*profile.Producer, st
 			}
 		}
 		if s, ok := detector.Exact(); ok && s.Partitions >= o.minPartitions() && s.Partitions <= profile.MaxPartitions {
-			return &profile.Producer{Client: s.Client.Name, KeyEncoding: s.Encoding.String(), Partitions: s.Partitions, Exact: true}, ""
+			return &profile.Producer{Client: s.Client.Name, KeyEncoding: s.Encoding.String(), Partitions: s.Partitions,
+				Exact: true}, ""
 		}
 		d := detector.Verdict()
 		for _, w := range d.Writers { // If the topic has grown, the latest count applies.
 			if w.Partitions == d.Partitions && w.Partitions <= profile.MaxPartitions {
 				exact := len(d.Writers) == 1 && d.Unexplained*100 <= d.Pairs && w.Partitions >= o.minPartitions()
-				return &profile.Producer{Client: w.Clients[0], KeyEncoding: w.Encoding.String(), Partitions: w.Partitions, Exact: exact}, d.Conclusion
+				return &profile.Producer{Client: w.Clients[0], KeyEncoding: w.Encoding.String(), Partitions: w.Partitions,
+					Exact: exact}, d.Conclusion
 			}
 		}
 	}

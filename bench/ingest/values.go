@@ -131,7 +131,8 @@ const compactDate = "20060102150405"
 
 // parseCompactDate parses yyyyMMdd[HH[mm[ss[SSS]]]] in the years 1900 to 2099. It ignores SSS.
 func parseCompactDate(digits []byte) (time.Time, bool) {
-	if !slices.Contains([]int{8, 10, 12, 14, 17}, len(digits)) || string(digits[:2]) != "19" && string(digits[:2]) != "20" {
+	if !slices.Contains([]int{8, 10, 12, 14, 17}, len(digits)) || string(digits[:2]) != "19" &&
+		string(digits[:2]) != "20" {
 		return time.Time{}, false
 	}
 	n := min(len(digits), len(compactDate))
@@ -176,7 +177,8 @@ func nanos(fraction []byte) (n int32) {
 	return n
 }
 
-var dateLayouts = []string{time.RFC3339, "2006-01-02 15:04:05Z07:00", "2006-01-02T15:04:05", "2006-01-02 15:04:05", "2006-01-02 15:04:05 UTC",
+var dateLayouts = []string{time.RFC3339, "2006-01-02 15:04:05Z07:00", "2006-01-02T15:04:05",
+	"2006-01-02 15:04:05", "2006-01-02 15:04:05 UTC",
 	"2006-01-02 15:04:05Z07", "2006-01-02T15:04:05Z0700", time.DateOnly}
 
 func parseDate(text []byte) (timestamp, error) {

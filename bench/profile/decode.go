@@ -104,7 +104,8 @@ func parseHead(text []byte) (*File, error) {
 		return nil, err
 	}
 	// Check the schema before reporting type errors, because another version may use other types.
-	if wrongType := (*json.UnmarshalTypeError)(nil); f.Schema == "" && errors.As(err, &wrongType) && wrongType.Field == "schema" {
+	if wrongType := (*json.UnmarshalTypeError)(nil); f.Schema == "" && errors.As(err, &wrongType) &&
+		wrongType.Field == "schema" {
 		return nil, &SchemaError{fmt.Sprintf("schema is a %s, not a string", wrongType.Value), schemaFix}
 	}
 	if err := checkSchema(f.Schema); err != nil {
@@ -134,9 +135,11 @@ func checkSchema(schema string) error {
 	case !ok || err != nil || n == 0 || version != strconv.FormatUint(n, 10) || !strings.HasPrefix(schema, schemaPrefix):
 		return &SchemaError{fmt.Sprintf("schema %.60q is not a keyspread schema", schema), schemaFix}
 	case kind != "profile":
-		return &SchemaError{fmt.Sprintf("schema %.60q is a result, not keys", schema), "render it with keyspread report, or pass the original input"}
+		return &SchemaError{fmt.Sprintf("schema %.60q is a result, not keys", schema),
+			"render it with keyspread report, or pass the original input"}
 	case n > profileVersion:
-		return &SchemaError{fmt.Sprintf("schema %.60q is newer than this keyspread, which reads up to v%d", schema, profileVersion), "upgrade keyspread"}
+		return &SchemaError{fmt.Sprintf("schema %.60q is newer than this keyspread, which reads up to v%d", schema,
+			profileVersion), "upgrade keyspread"}
 	}
 	return nil
 }
@@ -172,7 +175,8 @@ func (f *File) checkPartitions() error {
 		case p.Partition < 0 || p.Partition >= partition.MaxPartitions || i > 0 && p.Partition <= f.Partitions[i-1].Partition:
 			return fmt.Errorf("partitions[%d].partition is %d: want 0 or more, in ascending order", i, p.Partition)
 		case p.Records < 0 || p.Records > records || p.Bytes < 0 || p.Bytes > size:
-			return fmt.Errorf("partitions[%d] has %d records and %d bytes: want non-negative values that total at most %d and %d", i, p.Records, p.Bytes, f.Records, f.Bytes)
+			return fmt.Errorf("partitions[%d] has %d records and %d bytes: want non-negative values that total at most %d and %d",
+				i, p.Records, p.Bytes, f.Records, f.Bytes)
 		}
 		records, size = records-p.Records, size-p.Bytes
 	}
@@ -200,7 +204,8 @@ func (r *RedactedFile) hidden() (*partition.Hidden, error) {
 			hash = known
 		}
 		if file.Name == "" || seen[file.Name] || file.Bits < 1 || file.Bits > 128 || hash.Bits != file.Bits {
-			return nil, fmt.Errorf("redacted.hashes[%d] is %.60q with %d bits: want a unique name and the correct size", i, file.Name, file.Bits)
+			return nil, fmt.Errorf("redacted.hashes[%d] is %.60q with %d bits: want a unique name and the correct size", i,
+				file.Name, file.Bits)
 		}
 		seen[file.Name] = true
 		h.Hashes = append(h.Hashes, hash)

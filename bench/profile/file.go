@@ -111,9 +111,11 @@ func (t *TimelineFile) Timeline() (*Timeline, error) {
 	}
 	start, err := time.Parse(time.RFC3339, t.Start)
 	if err != nil || start.Unix()%t.BucketSeconds != 0 || t.Start != timeText(start.Unix()) {
-		return nil, fmt.Errorf("timeline.start is %.60q: want a multiple of bucketSeconds %d since 1970, as in 2026-12-01T13:00:00Z", t.Start, t.BucketSeconds)
+		return nil, fmt.Errorf("timeline.start is %.60q: want a multiple of bucketSeconds %d since 1970, "+
+			"as in 2026-12-01T13:00:00Z", t.Start, t.BucketSeconds)
 	}
-	return &Timeline{Width: t.BucketSeconds, First: start.Unix() / t.BucketSeconds, Records: t.Records, Bytes: t.Bytes}, nil
+	return &Timeline{Width: t.BucketSeconds, First: start.Unix() / t.BucketSeconds, Records: t.Records,
+		Bytes: t.Bytes}, nil
 }
 
 // File returns the JSON form with the given number of top keys, up to [MaxTopKeys]. It fails
@@ -130,7 +132,8 @@ func (p *Profile) File(topKeys int) (*File, error) {
 	case topKeys < 0 || topKeys > MaxTopKeys:
 		return nil, fmt.Errorf("%d top keys: want 0 to %d", topKeys, MaxTopKeys)
 	case h != nil:
-		f.Redacted = &RedactedFile{KeyEncoding: h.Encoding.String(), UTF8: h.UTF8, RunesMax: h.RunesMax, Size: h.Size, Secret: p.Secret}
+		f.Redacted = &RedactedFile{KeyEncoding: h.Encoding.String(), UTF8: h.UTF8, RunesMax: h.RunesMax, Size: h.Size,
+			Secret: p.Secret}
 		for _, hash := range h.Hashes {
 			f.Redacted.Hashes = append(f.Redacted.Hashes, HashFile{hash.Name, hash.Bits})
 		}
@@ -138,7 +141,8 @@ func (p *Profile) File(topKeys int) (*File, error) {
 		return nil, fmt.Errorf("cannot save unredacted keys with key encoding %v; use %v", p.Encoding, partition.Raw)
 	}
 	if t := p.Timeline; t != nil {
-		f.Timeline = &TimelineFile{Start: timeText(t.First * t.Width), BucketSeconds: t.Width, Records: t.Records, Bytes: t.Bytes}
+		f.Timeline = &TimelineFile{Start: timeText(t.First * t.Width), BucketSeconds: t.Width, Records: t.Records,
+			Bytes: t.Bytes}
 	}
 
 	f.summarise(p, topKeys)

@@ -197,10 +197,12 @@ func (m *Merger) Profile() (*Profile, []string, error) {
 		warnings = append(warnings, fmt.Sprintf("kept only the hashes that all profiles have: %s", hashNames(m.hidden)))
 	}
 	if n := collisions(m.hidden, m.counter.Len()); n >= 1 {
-		warnings = append(warnings, fmt.Sprintf("about %.0f keys may have been merged by %s collisions; redact with more hashes", n, hashNames(m.hidden)))
+		warnings = append(warnings, fmt.Sprintf("about %.0f keys may have been merged by %s collisions; redact with more hashes",
+			n, hashNames(m.hidden)))
 	}
 	if m.mixed {
-		warnings = append(warnings, "the profiles were redacted with different secrets, so a tenant may appear under several names")
+		warnings = append(warnings, "the profiles were redacted with different secrets, "+
+			"so a tenant may appear under several names")
 	}
 	named := map[int]string{}
 	for digests, name := range m.names {

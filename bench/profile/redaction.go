@@ -56,7 +56,8 @@ func (p *Profile) Redact(r Redaction) (redacted *Profile, warnings []string, err
 		warnings = append(warnings, warning)
 	}
 	if lost := p.Keys.Len() - counter.Len(); lost > 0 {
-		warnings = append(warnings, fmt.Sprintf("%s collisions merged %d of the keys; redact with more hashes", hashNames(h), lost))
+		warnings = append(warnings, fmt.Sprintf("%s collisions merged %d of the keys; redact with more hashes",
+			hashNames(h), lost))
 	}
 	copied := *p
 	copied.Keys = counter.Table()

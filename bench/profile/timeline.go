@@ -88,7 +88,8 @@ func (t *Timeline) cover(from, to int64) error {
 	case !t.Fixed && need(t.Width) > MaxBuckets:
 		at := slices.IndexFunc(widths, func(w int64) bool { return w%t.Width == 0 && need(w) <= MaxBuckets })
 		if at < 0 {
-			return fmt.Errorf("buckets of %v cannot be combined into %d buckets from %s to %s: set a bucket width", seconds(t.Width), MaxBuckets, timeText(from), timeText(to))
+			return fmt.Errorf("buckets of %v cannot be combined into %d buckets from %s to %s: set a bucket width",
+				seconds(t.Width), MaxBuckets, timeText(from), timeText(to))
 		}
 		t.widen(widths[at])
 	}
@@ -145,10 +146,12 @@ func (t *Timeline) Merge(other *Timeline) error {
 	width := t.Width
 	if t.Fixed {
 		if width%other.Width != 0 {
-			return fmt.Errorf("buckets of %v do not fit into buckets of %v: %w", seconds(other.Width), seconds(width), ErrBucketWidth)
+			return fmt.Errorf("buckets of %v do not fit into buckets of %v: %w", seconds(other.Width), seconds(width),
+				ErrBucketWidth)
 		}
 	} else if width = commonWidth(t.Width, other.Width); width == 0 {
-		return fmt.Errorf("buckets of %v and of %v are incompatible: set a bucket width", seconds(t.Width), seconds(other.Width))
+		return fmt.Errorf("buckets of %v and of %v are incompatible: set a bucket width", seconds(t.Width),
+			seconds(other.Width))
 	}
 	t.widen(width)
 	from := other.First * other.Width

@@ -189,13 +189,15 @@ const maxBursts = 1 << 22
 func (b Bursts) validate(run int64) (parameter, problem, fix string) {
 	switch {
 	case !(b.On > 0 && b.On <= 1):
-		return "on", fmt.Sprintf("%s must be above 0 and at most 1", formatFloat(b.On)), "use a value such as 0.2, which gives bursts at five times the mean rate"
+		return "on", fmt.Sprintf("%s must be above 0 and at most 1", formatFloat(b.On)),
+			"use a value such as 0.2, which gives bursts at five times the mean rate"
 	case b.Period <= 0:
 		return "period", fmt.Sprintf("%v must be above 0", b.Period), "use a value such as 10s"
 	case b.on() == 0:
 		return "on", fmt.Sprintf("%s of %v is less than a nanosecond", formatFloat(b.On), b.Period), "use a longer period"
 	case b.Exponential && run/int64(b.Period) > maxBursts:
-		return "period", fmt.Sprintf("%v is so short that a run of %v has more than %d bursts", b.Period, time.Duration(run), maxBursts), "use a longer period"
+		return "period", fmt.Sprintf("%v is so short that a run of %v has more than %d bursts", b.Period,
+			time.Duration(run), maxBursts), "use a longer period"
 	}
 	return "", "", ""
 }
@@ -322,11 +324,13 @@ func (d Diurnal) String() string {
 func (d Diurnal) validate(int64) (parameter, problem, fix string) {
 	switch {
 	case !(d.Amplitude > 0 && d.Amplitude <= 1):
-		return "amplitude", fmt.Sprintf("%s must be above 0 and at most 1", formatFloat(d.Amplitude)), "use a value such as 0.6, which gives 0.4 to 1.6 times the mean rate"
+		return "amplitude", fmt.Sprintf("%s must be above 0 and at most 1", formatFloat(d.Amplitude)),
+			"use a value such as 0.6, which gives 0.4 to 1.6 times the mean rate"
 	case d.Day <= 0:
 		return "day", fmt.Sprintf("%v must be above 0", d.Day), "use a value such as 24h"
 	case d.Start < 0 || d.Start > d.Day:
-		return "start", fmt.Sprintf("%v must be from 0 to the length of the day, %v", d.Start, d.Day), "set the time of day at which the run starts"
+		return "start", fmt.Sprintf("%v must be from 0 to the length of the day, %v", d.Start, d.Day),
+			"set the time of day at which the run starts"
 	}
 	return "", "", ""
 }

@@ -39,7 +39,8 @@ func newRecords(n int, like recordColumns) recordColumns {
 		}
 		return make([]int32, n)
 	}
-	return recordColumns{make([]int64, n), make([]int32, n), column(like.mask), column(like.tenant), column(like.bytes), column(like.source)}
+	return recordColumns{make([]int64, n), make([]int32, n), column(like.mask), column(like.tenant),
+		column(like.bytes), column(like.source)}
 }
 
 // cut returns the first n records.

@@ -276,9 +276,11 @@ func (h HotSet) String() string {
 func (h HotSet) validate() (parameter int, problem, fix string) {
 	switch {
 	case !(h.Keys > 0 && h.Keys <= 100):
-		return 0, "the percentage of hot keys must be above 0 and at most 100", "use a value such as hotset:20,80, where 20% of the keys have 80% of the records"
+		return 0, "the percentage of hot keys must be above 0 and at most 100",
+			"use a value such as hotset:20,80, where 20% of the keys have 80% of the records"
 	case !(h.Records >= 0 && h.Records <= 100):
-		return 1, "the percentage of records must be from 0 to 100", "use a value such as hotset:20,80, where 20% of the keys have 80% of the records"
+		return 1, "the percentage of records must be from 0 to 100",
+			"use a value such as hotset:20,80, where 20% of the keys have 80% of the records"
 	case h.Keys == 100 && h.Records < 100:
 		return 1, "100% of the keys must have 100% of the records", "write hotset:100,100 or uniform"
 	case h.Records < h.Keys:

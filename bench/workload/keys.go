@@ -40,7 +40,8 @@ func (p *userSet) appendTenantUser(b []byte, i int) []byte {
 func (s *streamPlan) buildUserKeys(appendName func([]byte, int) []byte) (err error) {
 	p := s.users
 	n := p.len()
-	columns := partition.KeyColumns{Ends: make([]int, n), Records: make([]int64, n), Tenant: p.tenant, Tenants: p.tenants, Null: -1}
+	columns := partition.KeyColumns{Ends: make([]int, n), Records: make([]int64, n), Tenant: p.tenant,
+		Tenants: p.tenants, Null: -1}
 	var arena []byte
 	if p.table == nil { // The last name is a good estimate of the typical length.
 		arena = make([]byte, 0, p.base*len(appendName(nil, p.base-1)))

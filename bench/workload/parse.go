@@ -27,9 +27,11 @@ type distributionSyntax struct {
 var distributions = []distributionSyntax{
 	{"uniform", nil, "uniform", func([]float64) Distribution { return Uniform{} }},
 	{"zipf", []string{"S"}, "zipf:1.05", func(v []float64) Distribution { return Zipf{v[0]} }},
-	{"lognormal", []string{"MU", "SIGMA"}, "lognormal:0,1.5", func(v []float64) Distribution { return LogNormal{v[0], v[1]} }},
+	{"lognormal", []string{"MU", "SIGMA"}, "lognormal:0,1.5",
+		func(v []float64) Distribution { return LogNormal{v[0], v[1]} }},
 	{"pareto", []string{"A"}, "pareto:1.16", func(v []float64) Distribution { return Pareto{v[0]} }},
-	{"hotset", []string{"KEYS%", "RECORDS%"}, "hotset:20,80", func(v []float64) Distribution { return HotSet{v[0], v[1]} }},
+	{"hotset", []string{"KEYS%", "RECORDS%"}, "hotset:20,80",
+		func(v []float64) Distribution { return HotSet{v[0], v[1]} }},
 }
 
 // A DistributionError reports an invalid distribution or key space.
@@ -217,15 +219,18 @@ func parseDistribution(text string, parts []token) (dist Distribution, options [
 		}
 		v, err := units.ParseNumber(digits)
 		if err != nil {
-			return nil, nil, f.fail(text, fmt.Sprintf("%s must be a number", form.parameters[i]), "use a value such as "+form.example)
+			return nil, nil, f.fail(text, fmt.Sprintf("%s must be a number", form.parameters[i]),
+				"use a value such as "+form.example)
 		}
 		values[i] = v
 	}
 	if bare, mixed := lacksSign(numbers); mixed {
-		return nil, nil, bare.fail(text, "only one of the two numbers has a percent sign", fmt.Sprintf("write %s%%, because both are percentages", bare.text))
+		return nil, nil, bare.fail(text, "only one of the two numbers has a percent sign",
+			fmt.Sprintf("write %s%%, because both are percentages", bare.text))
 	}
 	if len(values) < len(form.parameters) {
-		problem := fmt.Sprintf("%s takes %s, but %s is missing", form.name, strings.Join(form.parameters, " and "), form.parameters[len(values)])
+		problem := fmt.Sprintf("%s takes %s, but %s is missing", form.name, strings.Join(form.parameters, " and "),
+			form.parameters[len(values)])
 		return nil, nil, name.fail(text, problem, "use a value such as "+form.example)
 	}
 	dist = form.make(values)
@@ -263,7 +268,8 @@ func (p token) integer(text string, r numberRange) (int64, error) {
 	n := int64(math.Round(max(-beyond, min(v, beyond))))
 	switch {
 	case err != nil:
-		return 0, p.fail(text, "not a whole number of "+r.unit, fmt.Sprintf("write digits, as in %s=1000000 or %[1]s=1e6", r.unit))
+		return 0, p.fail(text, "not a whole number of "+r.unit,
+			fmt.Sprintf("write digits, as in %s=1000000 or %[1]s=1e6", r.unit))
 	case v != math.Trunc(v):
 		return 0, p.fail(text, "not a whole number of "+r.unit, fmt.Sprintf("write %s=%d", r.unit, max(r.min, min(n, r.max))))
 	}

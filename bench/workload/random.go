@@ -58,7 +58,8 @@ var (
 	exponentials = newZiggurat(exponentialTail, exponentialArea,
 		func(x float64) float64 { return math.Exp(-x) }, func(y float64) float64 { return -math.Log(y) })
 	normals = newZiggurat(normalTail, normalArea,
-		func(x float64) float64 { return math.Exp(-x * x / 2) }, func(y float64) float64 { return math.Sqrt(-2 * math.Log(y)) })
+		func(x float64) float64 { return math.Exp(-x * x / 2) },
+		func(y float64) float64 { return math.Sqrt(-2 * math.Log(y)) })
 )
 
 // trial picks a layer with the low 8 bits and a point with the high 53 bits. The point is final if

@@ -60,7 +60,8 @@ func (t Traffic) checkReplay() *TrafficError {
 	case t.Duration < 0 || t.Duration > MaxDuration:
 		return fieldError("duration", "use a value such as 10m, or omit it", "%v must be from 0 to 100 years", t.Duration)
 	case t.Duration > length && !r.Repeat:
-		return fieldError("duration", "set repeat: true, lower the speed or remove the duration", "%v is longer than the trace, which lasts %v at this speed", t.Duration, length)
+		return fieldError("duration", "set repeat: true, lower the speed or remove the duration",
+			"%v is longer than the trace, which lasts %v at this speed", t.Duration, length)
 	}
 	return nil
 }

@@ -89,7 +89,8 @@ func (l LogNormalSizes) String() string {
 func (l LogNormalSizes) validate() (parameter, problem, fix string) {
 	switch {
 	case !(l.Median > 0 && l.Median <= MaxSize):
-		return "median", fmt.Sprintf("%s must be above 0 and at most %d", formatFloat(l.Median), MaxSize), "use a value such as 800B"
+		return "median", fmt.Sprintf("%s must be above 0 and at most %d", formatFloat(l.Median), MaxSize),
+			"use a value such as 800B"
 	case !(l.Sigma >= 0) || !isFinite(l.Sigma):
 		return "sigma", formatFloat(l.Sigma) + " must not be negative", "use a value such as 1.2"
 	}
@@ -178,7 +179,8 @@ func (q Quantiles) validate() (parameter, problem, fix string) {
 			return "quantiles", problem, fix
 		}
 		if i > 0 && (p.Share <= q[i-1].Share || p.Bytes < q[i-1].Bytes) {
-			return "quantiles", fmt.Sprintf("%s=%d comes after %s=%d", formatFloat(p.Share), p.Bytes, formatFloat(q[i-1].Share), q[i-1].Bytes), "list the quantiles in ascending order"
+			return "quantiles", fmt.Sprintf("%s=%d comes after %s=%d", formatFloat(p.Share), p.Bytes,
+				formatFloat(q[i-1].Share), q[i-1].Bytes), "list the quantiles in ascending order"
 		}
 	}
 	return "", "", ""

@@ -160,7 +160,8 @@ func (t Traffic) checkUsers() *TrafficError {
 
 func (p Population) check(field, example string) *TrafficError {
 	if p.Count < 1 || p.Count > partition.MaxKeys {
-		return fieldError(field+".count", "use a value such as "+example, "%d must be from 1 to %d", p.Count, partition.MaxKeys)
+		return fieldError(field+".count", "use a value such as "+example, "%d must be from 1 to %d", p.Count,
+			partition.MaxKeys)
 	}
 	if _, problem, fix := p.distribution().validate(); problem != "" {
 		return fieldError(field+".distribution", fix, "%s: %s", p.distribution(), problem)
@@ -182,7 +183,8 @@ func (t Traffic) checkTime() *TrafficError {
 		return err
 	}
 	if records := t.Rate * t.Duration.Seconds(); records > MaxRecords {
-		return fieldError("rate", "use a lower rate or a shorter duration", "%g records/s for %v are more than %d records", t.Rate, t.Duration, int64(MaxRecords))
+		return fieldError("rate", "use a lower rate or a shorter duration",
+			"%g records/s for %v are more than %d records", t.Rate, t.Duration, int64(MaxRecords))
 	}
 	if parameter, problem, fix := t.arrivals().validate(int64(t.Duration)); problem != "" {
 		return fieldError("arrivals."+parameter, fix, "%s", problem)
@@ -214,25 +216,29 @@ func (t Traffic) checkKeys() *TrafficError {
 	case ByUser:
 	case BySession:
 		if t.Sessions.Duration < 0 || t.Sessions.Records < 0 {
-			return fieldError("sessions", "use a value such as {duration: 30m} or {records: 20}", "%v and %d records: neither may be negative", t.Sessions.Duration, t.Sessions.Records)
+			return fieldError("sessions", "use a value such as {duration: 30m} or {records: 20}",
+				"%v and %d records: neither may be negative", t.Sessions.Duration, t.Sessions.Records)
 		}
 		if t.Sessions == (Sessions{}) {
 			return fieldError("sessions", "use a value such as {duration: 30m} or {records: 20}", "required for session keys")
 		}
 	case ByTenant, ByTenantUser:
 		if !t.hasTenants() {
-			return fieldError("tenants", "use a value such as tenants: {count: 200, distribution: \"zipf:1.2\"}", "required for keys that contain a tenant")
+			return fieldError("tenants", "use a value such as tenants: {count: 200, distribution: \"zipf:1.2\"}",
+				"required for keys that contain a tenant")
 		}
 	case ByGroup:
 		if t.Groups.Count == 0 {
-			return fieldError("groups", "use a value such as groups: {count: 30, distribution: \"zipf:1\"}", "required for group keys")
+			return fieldError("groups", "use a value such as groups: {count: 30, distribution: \"zipf:1\"}",
+				"required for group keys")
 		}
 	default:
 		return fieldError("key", "write user, session, tenant, tenant+user or group", "%q is unknown", t.Key)
 	}
 	if t.Profile != nil && t.Profile.Hidden() != nil {
 		if key := t.key(); key == BySession || key == ByTenantUser {
-			return fieldError("key", "write key: user, tenant or group, or use an unredacted profile", "the profile is redacted, but %s keys need user names", key)
+			return fieldError("key", "write key: user, tenant or group, or use an unredacted profile",
+				"the profile is redacted, but %s keys need user names", key)
 		}
 		if len(t.Hot) > 0 {
 			return fieldError("hot[0].key", "remove the hot keys, or use an unredacted profile", "the profile is redacted")
@@ -245,7 +251,8 @@ func (t Traffic) checkKeys() *TrafficError {
 	case "", ByKey, ByUser:
 	case ByTenant:
 		if !t.hasTenants() {
-			return fieldError("order", "use a value such as tenants: {count: 200, distribution: \"zipf:1.2\"}", "the traffic has no tenants")
+			return fieldError("order", "use a value such as tenants: {count: 200, distribution: \"zipf:1.2\"}",
+				"the traffic has no tenants")
 		}
 	default:
 		return fieldError("order", "write key, user or tenant", "%q is unknown", t.Order)
@@ -270,7 +277,8 @@ func (t Traffic) order() Scope {
 }
 
 func (t Traffic) hasTenants() bool {
-	return t.Tenants.Count > 0 || t.Profile != nil && hasTenants(t.Profile) || t.Replay != nil && t.Replay.Trace.tenant != nil
+	return t.Tenants.Count > 0 || t.Profile != nil && hasTenants(t.Profile) || t.Replay != nil &&
+		t.Replay.Trace.tenant != nil
 }
 
 func hasTenants(table *partition.KeyTable) bool {
@@ -292,9 +300,11 @@ func (t Traffic) checkHot() *TrafficError {
 		case h.From < 0:
 			return fieldError(field("from"), "use a value such as 1m", "%v is before the start", h.From)
 		case h.From >= duration:
-			return fieldError(field("from"), fmt.Sprintf("use a time before %v", duration), "%v is not within the run, which lasts %v", h.From, duration)
+			return fieldError(field("from"), fmt.Sprintf("use a time before %v", duration),
+				"%v is not within the run, which lasts %v", h.From, duration)
 		case h.To > duration:
-			return fieldError(field("to"), fmt.Sprintf("use a time up to %v, or omit it to run until the end", duration), "%v is after the run, which lasts %v", h.To, duration)
+			return fieldError(field("to"), fmt.Sprintf("use a time up to %v, or omit it to run until the end", duration),
+				"%v is after the run, which lasts %v", h.To, duration)
 		case h.To != 0 && h.To <= h.From:
 			return fieldError(field("to"), fmt.Sprintf("use a time after %v", h.From), "%v is not after from, %v", h.To, h.From)
 		}
@@ -302,7 +312,8 @@ func (t Traffic) checkHot() *TrafficError {
 			return err
 		}
 		if records := h.Rate * duration.Seconds(); records > MaxRecords {
-			return fieldError(field("rate"), "use a lower rate", "%g records/s for %v may be more than %d records", h.Rate, duration, int64(MaxRecords))
+			return fieldError(field("rate"), "use a lower rate", "%g records/s for %v may be more than %d records", h.Rate,
+				duration, int64(MaxRecords))
 		}
 	}
 	return nil
@@ -315,7 +326,8 @@ func (t Traffic) checkRecords() *TrafficError {
 	case t.Producers < 0 || t.Producers > MaxProducers:
 		return fieldError("producers", "use a value such as 5", "%d must be from 1 to %d", t.Producers, MaxProducers)
 	case t.BatchSize < 0 || t.BatchSize > MaxBatchSize:
-		return fieldError("batchSize", fmt.Sprintf("use a value such as %d", DefaultBatchSize), "%d must be from 1 to %d", t.BatchSize, MaxBatchSize)
+		return fieldError("batchSize", fmt.Sprintf("use a value such as %d", DefaultBatchSize),
+			"%d must be from 1 to %d", t.BatchSize, MaxBatchSize)
 	}
 	if t.Sizes != nil {
 		if parameter, problem, fix := t.Sizes.validate(); problem != "" {

@@ -68,7 +68,8 @@ func (p *userSet) hidden() *partition.Hidden {
 // add adds a user with a tenant and a group copied from random users.
 func (p *userSet) add(name string, random *splitMix) (int32, *TrafficError) {
 	if p.len() == partition.MaxKeys {
-		return 0, fieldError("users.count", "use fewer users, because hot keys add more", "more than %d users", partition.MaxKeys)
+		return 0, fieldError("users.count", "use fewer users, because hot keys add more", "more than %d users",
+			partition.MaxKeys)
 	}
 	for _, g := range []*membership{&p.tenant, &p.group} {
 		if *g != nil {
