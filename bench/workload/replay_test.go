@@ -148,7 +148,7 @@ func TestReplayKeys(t *testing.T) {
 
 // TestReplayFlights replays the example trace at two speeds, from the start and from the middle.
 func TestReplayFlights(t *testing.T) {
-	const path = "../scenarios/flights-2001.csv.zst"
+	const path = "../scenario/examples/flights-2001.csv.zst"
 	in, err := ingest.Open(path, nil)
 	if err != nil {
 		t.Fatal(err)
