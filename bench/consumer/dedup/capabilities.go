@@ -1,20 +1,13 @@
 package dedup
 
-// Stores may tell more of themselves than [Store] asks, in methods that are looked for
-// where they matter:
-//
-//	Lifetimes() Lifetimes   what the store was made with: two tiers compare theirs
-//	Transactional() bool    the store works within a transaction of the caller, and
-//	                        what it answers is true only if that commits
-//	Retention() Duration    how long no record can be lost: see [Guard.Retention]
-//	Unwrap() Store          a wrapper, which is looked through for the methods above
+// Optional methods of a [Store].
 type (
 	limited       interface{ Lifetimes() Lifetimes }
 	transactional interface{ Transactional() bool }
 	wrapper       interface{ Unwrap() Store }
 )
 
-// capability finds an optional method of a store, or of the one that it wraps.
+// capability finds an optional interface in store or in the stores that it wraps.
 func capability[T any](store Store) (found T, ok bool) {
 	for store != nil {
 		if found, ok = store.(T); ok {
@@ -29,7 +22,7 @@ func capability[T any](store Store) (found T, ok bool) {
 	return found, false
 }
 
-// isTransactional tells whether what a store answers may yet be rolled back.
+// isTransactional reports whether the store's writes can still be rolled back by the caller.
 func isTransactional(store Store) bool {
 	of, ok := capability[transactional](store)
 	return ok && of.Transactional()

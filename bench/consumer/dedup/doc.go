@@ -1,36 +1,26 @@
-// Package dedup holds what a consumer needs to apply every message once although
-// Kafka delivers it at least once: keys that stand for one effect, stores that let
-// exactly one consumer claim a key, and the guard that ties claim and effect
-// together.
+// Package dedup lets a consumer apply each message once, although Kafka may deliver it several
+// times.
+//
+// An effect is the work that a message causes, such as a charge. A [Key] identifies the effect. A
+// consumer claims the key in a [Store], applies the effect and completes the claim. A [Guard] runs
+// these steps:
 //
 //	fields, err := dedup.ParseFields("payment_id")
 //	guard, err := dedup.NewGuard(store, dedup.FailClosed, dedup.Now)
 //	key, err := fields.Key(message.Get)
-//	effect := func(ctx context.Context, token dedup.Token) ([]byte, error) {
-//		return charge(ctx, payment, token)
-//	}
-//	verdict, receipt, err := guard.DoAtMostOnce(ctx, key, payment.Created, effect) // Do is at-least-once.
+//	verdict, receipt, err := guard.DoAtMostOnce(ctx, key, payment.Created, charge) // Do is at-least-once.
 //
-// A [Store] is the contract. Its implementations are packages of their own, so that
-// a program links only the ones it uses:
+// Each store has its own package, so a program links only the drivers that it uses:
 //
-//	dedup/hot        own table in memory, for the hot path
-//	dedup/bolt       a file of this process
-//	dedup/postgres   a table, also within the caller's transaction
-//	dedup/redis      keys that expire by themselves
+//	hot       a compact in-memory table
+//	bolt      a local file
+//	postgres  a table, optionally in the caller's transaction
+//	redis     keys with a TTL
 //
-// What is worth knowing before production: how long a message waits, what happens while
-// a store is down or hangs, how to shut down, and how effects in a database are made
-// ([Guard], [WithTimeout], [TwoTier.DoInTx]). The example Consumer has all of it.
+// [TwoTier] puts a cache in front of a durable store, and package filter saves durable reads.
+// Package storetest checks a store against [Reference]. Read [Guard] and [WithTimeout] before
+// using the package in production.
 //
-// [Reference] is a map and a mutex: slow, obvious, and what the others are tested
-// against. [TwoTier] puts a store that is fast before one that is durable, and
-// dedup/filter saves reads of the durable one ([Prefilter]). Every store passes the
-// suite of dedup/storetest.
-//
-// Package dedup/model answers what does not need a store: how large one gets, what
-// slips through it, and what a crash does.
-//
-// Left out: exactly-once delivery to a receiver that neither shares a transaction
-// with the store nor honours a key or token. No store can give that: see [Guard].
+// Exactly-once processing requires a receiver that shares the store's transaction or deduplicates
+// by key or token. Otherwise a crash forces a choice between at-least-once and at-most-once.
 package dedup

@@ -5,19 +5,16 @@ import (
 	"strings"
 )
 
-// Why a field makes no key. Each continues a sentence that begins with its name.
+// Reasons for rejecting a field. Each follows the field name in an error.
 const (
-	perDelivery = "is a new one with each delivery, so that every redelivery would look new"
-	perSend     = "is given by the broker when a message is sent, so that a producer's retry or a redrive of the same effect would look new"
-	perPlace    = "says where a broker keeps the message, which a producer's retry, a retry topic, a redrive or more partitions change"
-	perMoment   = "is the time of a delivery, so that every redelivery would look new"
+	perDelivery = "changes with each delivery"
+	perSend     = "is assigned by the broker and changes with each send"
+	perPlace    = "is a location in the broker and changes on retry or redrive"
+	perMoment   = "is the time of a delivery"
 )
 
-// deliveryFields are fields that brokers and their clients give to a delivery or a
-// copy of a message, in lower case without separators: Kafka's record fields, AMQP's
-// delivery tag, Amazon SQS's receipt handle, Google Pub/Sub's ack id, Azure's lock
-// token, and what consumers call them. message_id is among them because SQS, Pub/Sub
-// and Pulsar give it at each send; where producers set it, it is forced.
+// deliveryFields lists normalised names of transport metadata in Kafka, AMQP, SQS, Pub/Sub, Pulsar
+// and Azure Service Bus. It includes message_id, because several brokers assign it on each send.
 var deliveryFields = map[string]string{
 	"deliveryid": perDelivery, "deliverytag": perDelivery, "deliverycount": perDelivery, "deliveryattempt": perDelivery,
 	"deliverynumber": perDelivery, "redelivered": perDelivery, "redeliverycount": perDelivery,
@@ -37,9 +34,8 @@ var deliveryFields = map[string]string{
 	"receivedtime": perMoment, "enqueuedat": perMoment, "enqueuedtime": perMoment, "logappendtime": perMoment, "ingestiontime": perMoment,
 }
 
-// deliveryField says why a field stands for a delivery, or nothing if it does not.
-// Letter case and separators are no matter, nor is the path before the name
-// (headers.Delivery-Id).
+// deliveryField returns the reason for rejecting a field, or "". It ignores case, separators and
+// any path prefix, as in headers.Delivery-Id.
 func deliveryField(name string) string {
 	if why := deliveryFields[squeeze(name)]; why != "" {
 		return why
@@ -51,8 +47,7 @@ func lastOfPath(name string) string {
 	return name[strings.LastIndexAny(name, "./:[")+1:]
 }
 
-// squeeze drops separators and letter case: deliveryId, DELIVERY-ID and delivery_id
-// are one name.
+// normalize removes separators and converts to lower case.
 func squeeze(name string) string {
 	return strings.Map(func(r rune) rune {
 		switch {
@@ -67,18 +62,18 @@ func squeeze(name string) string {
 	}, name)
 }
 
-// Warnings says what is doubtful about fields that are not refused: those that tell
-// deliveries of one effect apart, or make one of two effects.
+// Warnings describes fields that are allowed but likely to miss duplicates or merge different
+// effects.
 func (f Fields) Warnings() []string {
 	var warnings []string
 	for _, name := range f.names {
 		switch last := squeeze(lastOfPath(name)); {
 		case strings.HasSuffix(last, "timestamp"), strings.HasSuffix(last, "createdat"), last == "time", last == "date", last == "ts":
-			warnings = append(warnings, fmt.Sprintf("%s: a retry that is stamped anew looks like another effect, and two effects at the same time look like one", name))
+			warnings = append(warnings, fmt.Sprintf("%s: a retry may have a new timestamp, and different effects may share one", name))
 		case last == "payload", last == "body", last == "payloadhash", last == "bodyhash", last == "contenthash", last == "checksum", last == "value":
-			warnings = append(warnings, fmt.Sprintf("%s: the same effect written out anew, with a new time or in another order of fields, has another one", name))
+			warnings = append(warnings, fmt.Sprintf("%s: the value changes if a retry is serialised differently", name))
 		case len(f.names) == 1 && (last == "userid" || last == "customerid" || last == "accountid" || last == "tenantid" || last == "recipient"):
-			warnings = append(warnings, fmt.Sprintf("%s alone: the second effect for the same %s would never happen", name, name))
+			warnings = append(warnings, fmt.Sprintf("%s alone: a second effect for the same %s would be skipped", name, name))
 		}
 	}
 	return warnings

@@ -8,42 +8,38 @@ import (
 	"strings"
 )
 
-// Fields names the fields of a message that together stand for one effect, such as
-// payment_id, or email_id+recipient where one e-mail goes to several people. A field
-// too few merges effects that are different, and the second of them never happens;
-// a field too many tells deliveries of one effect apart, and it happens twice.
+// Fields lists the message fields that identify an effect, such as payment_id or
+// email_id+recipient. Too few fields merge different effects. A field that changes between
+// deliveries lets duplicates through.
 type Fields struct {
 	written []string // as the user wrote them
-	names   []string // sorted, so that the order in which they are written is no matter
+	names   []string // sorted, so the key does not depend on the written order
 }
 
-// ParseFields reads field names joined by plus signs. It refuses a name that stands
-// for a delivery or a place in a broker rather than for an effect, unless an
-// exclamation mark follows it (message_id!), which says that in these messages it
-// means something else.
+// ParseFields parses field names joined by "+". It rejects transport metadata, such as offset or
+// message_id. Append "!" to a name to accept it anyway.
 func ParseFields(text string) (Fields, error) { return parseFields(text, false) }
 
-// ParseFieldsForced reads field names as [ParseFields] does and refuses none, for
-// those who want to see what a wrong key does.
+// ParseFieldsForced is like [ParseFields] but accepts transport metadata, for simulating bad keys.
 func ParseFieldsForced(text string) (Fields, error) { return parseFields(text, true) }
 
 func parseFields(text string, forceAll bool) (Fields, error) {
 	if strings.TrimSpace(text) == "" {
-		return Fields{}, errors.New("no key fields: name those that stand for one effect, such as payment_id or email_id+recipient")
+		return Fields{}, errors.New("no key fields: name the fields that identify an effect, e.g. payment_id")
 	}
 	var f Fields
 	for part := range strings.SplitSeq(text, "+") {
 		name, forced := strings.CutSuffix(strings.TrimSpace(part), "!")
 		switch {
 		case name == "":
-			return Fields{}, fmt.Errorf("key fields %q: a name is missing beside a +", text)
+			return Fields{}, fmt.Errorf("key fields %q: a name is missing next to a +", text)
 		case strings.ContainsFunc(name, unprintable):
-			return Fields{}, fmt.Errorf("key fields %q: the name %q has a character that names do not have: join names by +", text, name)
+			return Fields{}, fmt.Errorf("key fields %q: the name %q has an invalid character: join names by +", text, name)
 		case slices.Contains(f.names, name):
-			return Fields{}, fmt.Errorf("key fields %q: %s is there twice", text, name)
+			return Fields{}, fmt.Errorf("key fields %q: %s is listed twice", text, name)
 		}
 		if why := deliveryField(name); why != "" && !forced && !forceAll {
-			return Fields{}, fmt.Errorf("key fields %q: %s %s: use the identifier of the effect itself, or write %s! if this field is that", text, name, why, name)
+			return Fields{}, fmt.Errorf("key fields %q: %s %s: use a business ID, or write %s! to override", text, name, why, name)
 		}
 		f.written = append(f.written, strings.TrimSpace(part))
 		f.names = append(f.names, name)
@@ -57,37 +53,35 @@ func unprintable(r rune) bool { return r <= ' ' || r == 0x7f || r == '!' || r ==
 // String returns the names as they were written.
 func (f Fields) String() string { return strings.Join(f.written, "+") }
 
-// Names returns the names in the order in which a key has their values.
+// Names returns the sorted field names.
 func (f Fields) Names() []string { return slices.Clone(f.names) }
 
-// Key makes the key of a message whose fields value returns; ok is false where the
-// message lacks one.
+// Key builds a message's key. value looks up a field. A missing, empty or oversized field is an
+// error.
 func (f Fields) Key(value func(name string) (text string, ok bool)) (Key, error) {
 	key, err := f.AppendKey(nil, value)
 	return key, err
 }
 
-// AppendKey appends the key to dst, which it returns as it was on an error. A key is
-// the value of each field in the order of their names, each preceded by its length as
-// a varint: values of different messages never run together into the same key. Values
-// are bytes: the same number in another spelling is another key.
+// AppendKey is like [Fields.Key] but appends to dst. On error it returns dst unchanged.
 //
-// The names are not in the key. Effects of different kinds belong in stores, tables or
-// prefixes of their own.
+// The key consists of the values in name order, each prefixed with its length as a varint. Values
+// are compared as bytes. Names are not included, so use a separate store, table or prefix for each
+// kind of effect.
 func (f Fields) AppendKey(dst []byte, value func(name string) (text string, ok bool)) ([]byte, error) {
 	if len(f.names) == 0 {
-		return dst, errors.New("no key fields: make them with ParseFields")
+		return dst, errors.New("no key fields: use ParseFields")
 	}
 	key := dst
 	for _, name := range f.names {
 		text, ok := value(name)
 		switch {
 		case !ok:
-			return dst, fmt.Errorf("the message has no field %s, which is part of its dedup key: without it different effects would be one", name)
+			return dst, fmt.Errorf("the message has no field %s, which the dedup key requires", name)
 		case text == "":
-			return dst, fmt.Errorf("field %s is empty, and part of the dedup key: different effects would be one", name)
+			return dst, fmt.Errorf("field %s is empty, but the dedup key requires it", name)
 		case len(text) > MaxKeyBytes:
-			return dst, fmt.Errorf("field %s of %d bytes: a dedup key has %d at most: use the identifier of the effect, not its content", name, len(text), MaxKeyBytes)
+			return dst, fmt.Errorf("field %s of %d bytes exceeds the key limit of %d: use an identifier", name, len(text), MaxKeyBytes)
 		}
 		key = binary.AppendUvarint(key, uint64(len(text)))
 		key = append(key, text...)

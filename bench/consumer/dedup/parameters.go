@@ -8,21 +8,18 @@ import (
 	"fmt"
 )
 
-// ErrMismatch: a key that is done came again with other parameters. One of the two
-// callers has the wrong key; applying or skipping would both be wrong.
+// ErrMismatch means that a completed key was reused with different parameters.
 var ErrMismatch = errors.New("the same dedup key was used for other parameters")
 
-// digestBytes is how much of a result [Guard.DoMatching] uses for the parameters.
+// digestBytes is the length of the parameter digest that prefixes a stored result.
 const digestBytes = 16
 
-// DoMatching does what [Guard.Do] does and compares parameters: what a caller asks for
-// under a key, written in one way only, such as amount and currency of a payment. If the
-// effect was applied with other ones the verdict is Wait and the error wraps
-// [ErrMismatch]; such a message belongs in quarantine.
+// DoMatching is like [Guard.Do] but also detects key reuse. parameters is a canonical encoding of
+// the request, such as amount and currency. If the key was completed with different parameters,
+// DoMatching returns Wait and [ErrMismatch], and the message should be quarantined.
 //
-// A digest of the parameters is kept before the result, so the store has to keep
-// results, and all who use a key must use DoMatching. While an effect is in progress its
-// parameters are not known and the second caller waits. Like Do, DoMatching is at-least-once.
+// The store must keep results, and all callers must use DoMatching for the key. Like Do, it is
+// at-least-once.
 func (g *Guard) DoMatching(ctx context.Context, key Key, parameters []byte, effect Effect) (Verdict, []byte, error) {
 	sum := sha256.Sum256(parameters)
 	digest := sum[:digestBytes]
@@ -35,7 +32,7 @@ func (g *Guard) DoMatching(ctx context.Context, key Key, parameters []byte, effe
 		}
 		own = result
 		if len(result) > MaxResultBytes-digestBytes {
-			tooLong = fmt.Errorf("applied %x: its result of %d bytes is not kept, the longest is %d here: keep a reference to it", shortKey(key), len(result), MaxResultBytes-digestBytes)
+			tooLong = fmt.Errorf("applied %x, but its result of %d bytes is not kept (limit %d): return a reference instead", shortKey(key), len(result), MaxResultBytes-digestBytes)
 			result = nil
 		}
 		return append(bytes.Clone(digest), result...), nil
@@ -44,7 +41,7 @@ func (g *Guard) DoMatching(ctx context.Context, key Key, parameters []byte, effe
 	case verdict != Skipped:
 		return verdict, own, errors.Join(err, tooLong)
 	case len(kept) < digestBytes:
-		return Wait, nil, fmt.Errorf("key %x: it is done, and the store has no digest of its parameters to compare: use a store that keeps results, and DoMatching for every claim of a key", shortKey(key))
+		return Wait, nil, fmt.Errorf("key %x is done but has no digest: always use DoMatching, with a store that keeps results", shortKey(key))
 	case !bytes.Equal(kept[:digestBytes], digest):
 		return Wait, nil, fmt.Errorf("key %x: %w", shortKey(key), ErrMismatch)
 	case len(kept) == digestBytes:

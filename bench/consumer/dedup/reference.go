@@ -8,9 +8,8 @@ import (
 	"sync"
 )
 
-// Reference is a [Store] of a map and a mutex. It is what the contract means: the
-// other stores are compared with it, and models use it as their durable tier, since
-// it loses nothing while the process lives.
+// Reference is a simple in-memory [Store] that defines the expected behaviour. Other stores are
+// tested against it, and simulations use it as their durable tier.
 type Reference struct {
 	lifetimes Lifetimes
 
@@ -83,7 +82,7 @@ func (r *Reference) claim(key Key, now Time) (Claim, error) {
 		}, nil
 	}
 	if r.last == math.MaxUint64 {
-		return Claim{}, errors.New("the tokens are used up: a key was completed or remembered with the largest there is: take tokens from claims only")
+		return Claim{}, errors.New("the tokens are used up: a record has the maximum token; use only tokens from Claim")
 	}
 	r.last++
 	claimed := Record{Outcome: InProgress, Token: r.last, Expires: r.lifetimes.LeaseEnd(now), Written: now}
@@ -124,7 +123,7 @@ func (r *Reference) Complete(ctx context.Context, key Key, token Token, result [
 	return nil
 }
 
-// Lifetimes returns what the store was made with.
+// Lifetimes returns the configured lifetimes.
 func (r *Reference) Lifetimes() Lifetimes { return r.lifetimes }
 
 func (r Record) doneAt() Time {
@@ -134,7 +133,7 @@ func (r Record) doneAt() Time {
 	return 0
 }
 
-// keep copies a result; an empty one is nil.
+// cloneResult copies a result, returning nil if it is empty.
 func keep(result []byte) []byte { return append([]byte(nil), result...) }
 
 // Release implements [Store].
@@ -213,15 +212,14 @@ func (r *Reference) Forget(ctx context.Context, key Key) error {
 	return nil
 }
 
-// Len returns the number of records that are held, expired ones included until
-// [Reference.Sweep] drops them.
+// Len returns the number of records, including expired records that have not been swept.
 func (r *Reference) Len() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return len(r.records)
 }
 
-// Sweep drops the records that are [Lifetimes.Sweepable] and returns how many there were.
+// Sweep deletes the [Lifetimes.Sweepable] records and returns their number.
 func (r *Reference) Sweep(now Time) int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -234,7 +232,7 @@ func (r *Reference) Sweep(now Time) int {
 	return before - len(r.records)
 }
 
-// Flush drops everything, as a restart does to a store in memory.
+// Flush deletes all records.
 func (r *Reference) Flush() {
 	r.mu.Lock()
 	defer r.mu.Unlock()

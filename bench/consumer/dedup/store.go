@@ -7,23 +7,20 @@ import (
 	"time"
 )
 
-// A Key identifies one effect: one payment, one e-mail to one recipient. [Fields]
-// makes keys; any bytes that name the effect, and only it, will do. Keys have 1 to
-// [MaxKeyBytes] bytes.
+// A Key identifies one effect, such as a payment. It has 1 to [MaxKeyBytes] bytes. [Fields] builds
+// keys from message fields.
 type Key []byte
 
-// MaxKeyBytes is the length of the longest key. It fits into an index entry of every
-// store, Postgres with 2,704 bytes being the tightest.
+// MaxKeyBytes is the maximum key length. It fits in a Postgres index entry (2,704 bytes).
 const MaxKeyBytes = 1024
 
-// MaxResultBytes is the length of the longest result.
+// MaxResultBytes is the maximum length of a stored result.
 const MaxResultBytes = 1 << 20
 
-// A Time is an instant of the caller's clock in nanoseconds: since 1970 in programs
-// ([time.Time.UnixNano]), ticks from 0 in models. It is never negative.
+// A Time is a non-negative timestamp: Unix nanoseconds in production, or ticks in a simulation.
 type Time int64
 
-// Add returns the instant d later, at most the last one there is.
+// Add returns t+d, saturating at [MaxTime].
 func (t Time) Add(d time.Duration) Time {
 	if sum := t + Time(d); d < 0 || sum >= t {
 		return sum
@@ -31,35 +28,31 @@ func (t Time) Add(d time.Duration) Time {
 	return MaxTime
 }
 
-// Truncate returns the last multiple of d that is not after t; d is above 0.
+// Truncate rounds t down to a multiple of d, which must be positive.
 func (t Time) Truncate(d time.Duration) Time { return t - t%Time(d) }
 
-// MaxTime is the last instant. A record that expires then never expires.
+// MaxTime is the expiry of a record that never expires.
 const MaxTime = Time(1<<63 - 1)
 
-// A Token fences a claim: of two claims of a key the later has the larger token, for
-// as long as the store remembers the key. A receiver that keeps the largest token it
-// has seen can refuse a consumer whose claim was taken over. No claim has token 0: an
-// effect that gets it has no claim behind it ([FailOpen]), and a receiver that compares
-// tokens has to decide by the key alone.
+// A Token is a fencing token. Later claims of a key have larger tokens while the store retains the
+// key, so a receiver can reject a consumer whose claim was taken over. Token 0 means that the
+// effect runs without a claim; see [FailOpen].
 type Token uint64
 
-// An Outcome is what a claim met.
+// An Outcome is the state of a key as seen by a claim.
 type Outcome uint8
 
 const (
-	// Claimed: the key is the caller's until the lease ends; it applies the effect
-	// and then completes or releases the claim.
+	// Claimed means that the caller holds the key until the lease expires. It must complete or
+	// release the claim.
 	Claimed Outcome = iota + 1
-	// InProgress: somebody else holds the key. The caller must not acknowledge the
-	// message, because the holder may yet crash: it waits and asks again.
+	// InProgress means that another consumer holds the key. The caller must retry and not
+	// acknowledge, because the holder may crash.
 	InProgress
-	// Done: the effect was applied. The caller acknowledges the message and applies
-	// nothing.
+	// Done means that the effect was applied, so the message can be acknowledged.
 	Done
 )
 
-// String names the outcome in words.
 func (o Outcome) String() string {
 	switch o {
 	case Claimed:
@@ -72,71 +65,63 @@ func (o Outcome) String() string {
 	return fmt.Sprintf("outcome %d", uint8(o))
 }
 
-// A Claim is the answer to one.
+// A Claim is the response of [Store.Claim].
 type Claim struct {
 	Outcome Outcome
-	// Token is the caller's where it claimed, else the holder's or the finisher's.
+	// Token belongs to the consumer that holds or completed the key.
 	Token Token
-	// Expires is when the lease of a claim, or the TTL of a completion, has its
-	// last valid instant; [MaxTime] if never.
+	// Expires is the last instant of the lease or TTL.
 	Expires Time
-	// Lease is how long the lease of a Claimed outcome is, where the store has a
-	// clock of its own: Expires is of that clock, and by the caller's the lease ends
-	// no sooner than Lease after the call. 0 where both are the same.
+	// Lease is the duration of a new claim. Only stores with their own clock set it, since their
+	// Expires cannot be compared with the caller's time.
 	Lease time.Duration
-	// Written is when the completion that was met was recorded; 0 if the store
-	// does not keep that, or nothing is done.
+	// Written is the completion time, or 0 if the key is not done or the store does not record it.
 	Written Time
-	// Result is what was completed, where the outcome is Done: nil if that was
-	// empty, or if HasResult says that it must be fetched elsewhere.
+	// Result is the stored result. It is nil if the result was empty or the store does not keep
+	// results.
 	Result []byte
-	// HasResult tells that the completion had a result that is not empty.
+	// HasResult reports whether the completion had a non-empty result.
 	HasResult bool
-	// TookOver tells of a Claimed outcome that an expired claim of somebody else
-	// was there: its effect may have been applied. Stores that forget expired
-	// claims cannot tell and leave it false.
+	// TookOver reports that the claim replaced an expired claim, whose effect may have been
+	// applied. Stores that delete expired claims may leave it false.
 	TookOver bool
 }
 
-// A Record is what a store remembers of a key.
+// A Record is the stored state of a key. See [Claim] for its fields.
 type Record struct {
 	Outcome   Outcome // InProgress or Done
 	Token     Token
 	Expires   Time
-	Written   Time // of the claim or the completion; 0 if the store does not keep it
+	Written   Time // time of the claim or completion, if recorded
 	Result    []byte
 	HasResult bool
 }
 
-// Lifetimes are the two clocks of a record, which are never mixed up: a lease as
-// long as a TTL keeps a crashed payment stuck for a day, and a TTL as short as a
-// lease forgets it within minutes.
+// Lifetimes sets how long claims and completions last. They are separate because a lease should be
+// short and a TTL long.
 type Lifetimes struct {
-	// Lease is how long an unfinished claim keeps others out: twice as long as the
-	// effect takes at most, since a [Guard] begins one while half of it is left, and
-	// at least one millisecond in stores that count those. It is also how long
-	// others may have to wait after a crash.
+	// Lease is how long an unfinished claim blocks other consumers, including after a crash. Set
+	// it to at least twice the maximum processing time.
 	Lease time.Duration
-	// TTL is how long a completion is remembered: at least the longest time
-	// between a delivery and its last redelivery, with a margin. 0 remembers for
-	// ever, which only a durable store allows.
+	// TTL is how long a completion is kept. It must exceed the longest redelivery delay. Durable
+	// stores accept 0 for no expiry.
 	TTL time.Duration
-	// Sliding renews the TTL of a completion with each claim that meets it.
+	// Sliding restarts the TTL whenever a duplicate is claimed.
 	Sliding bool
 }
 
-// Forever tells whether completions never expire.
+// Forever reports whether completions never expire.
 func (l Lifetimes) Forever() bool { return l.TTL == 0 }
 
-// Validate reports lifetimes that no store can take.
+// Validate returns an error if the lifetimes are invalid.
 func (l Lifetimes) Validate() error {
 	switch {
 	case l.Lease <= 0:
-		return fmt.Errorf("lease %s: an unfinished claim must end some time, or a crash blocks its key for ever: give a lease above 0", l.Lease)
+		return fmt.Errorf("lease %s: must be positive", l.Lease)
 	case l.TTL < 0:
-		return fmt.Errorf("ttl %s: give the time for which a completion is remembered, or 0 for ever", l.TTL)
+		return fmt.Errorf("ttl %s: must be positive, or 0 for no expiry", l.TTL)
 	case l.Sliding && l.Forever():
-		return errors.New("sliding: a ttl of 0 lasts for ever and cannot be renewed: set a ttl, or leave sliding off")
+		return errors.New("sliding: requires a ttl")
 	}
 	return nil
 }
@@ -161,98 +146,91 @@ func (l Lifetimes) Sweepable(r Record, now Time) bool {
 	return Expired(r.Expires, now)
 }
 
-// Expired tells whether a record is over: strictly after its last valid instant, so
-// that one written at w with lifetime d is valid at w+d and expired at w+d+1.
+// Expired reports whether now is after expires. A record is still live at its expiry time.
 func Expired(expires, now Time) bool { return now > expires }
 
-// A Store remembers which keys are claimed and which are done. It is safe for
-// concurrent use. An expired record counts as absent everywhere.
+// A Store records which keys are claimed and which are done. It is safe for concurrent use.
+// Expired records count as absent.
 //
-// Times come from the caller, so that a model can count ticks; all consumers of a
-// store must share a clock to within their margin. A store with a clock of its own
-// (Redis) ignores now and says so.
+// Callers supply the time, so their clocks must roughly agree. Any error other than [ErrLost] is a
+// store failure, which the caller's [FailurePolicy] handles.
 //
-// Errors are of two kinds: those below say what became of a claim; all others mean
-// that the store could not be asked, and that the caller's policy decides
-// ([WhenDown]).
+// A store may also implement these methods:
+//
+//	Lifetimes() Lifetimes     lets NewTwoTier check that its tiers are compatible
+//	Transactional() bool      true if the store runs in the caller's transaction
+//	Retention() time.Duration see Guard.Retention
+//	Unwrap() Store            exposes the optional methods of a wrapped store
 type Store interface {
-	// Claim takes the key if nobody holds it and it is not done, in one atomic
-	// step: of any number of concurrent callers exactly one gets Claimed.
-	// It applies no effect, so a nil error is no reason to acknowledge a message. Consumers use a [Guard].
+	// Claim atomically acquires a key that is neither held nor done. Exactly one concurrent caller
+	// gets Claimed. A nil error does not mean that the message can be acknowledged. Consumers
+	// should use a [Guard].
 	Claim(ctx context.Context, key Key, now Time) (Claim, error)
 
-	// Complete records that the effect of a claim was applied, with a result for
-	// those who ask again. It starts the TTL, also when the lease is over but
-	// nobody else took the key. ErrLost if somebody else holds or finished it.
-	// Completing again with the same token changes nothing and is no error.
+	// Complete records the effect's result and starts the TTL. It succeeds after the lease has
+	// expired, unless another consumer holds or completed the key, which gives [ErrLost].
+	// Repeating it with the same token does nothing.
 	Complete(ctx context.Context, key Key, token Token, result []byte, now Time) error
 
-	// Release gives an unfinished claim back: the effect was not applied and the
-	// next caller may claim at once. Nil if the claim is gone already; ErrLost if
-	// the key is held or finished by somebody else, or done.
+	// Release frees a claim whose effect was not applied. It returns nil if the key has no record,
+	// and [ErrLost] if the key is done or held by another consumer.
 	Release(ctx context.Context, key Key, token Token, now Time) error
 
-	// Peek returns the record of a key without claiming or renewing it; ok is
-	// false if there is none.
+	// Peek returns a key's live record without claiming or renewing it.
 	Peek(ctx context.Context, key Key, now Time) (record Record, ok bool, err error)
 }
 
-// A BatchStore claims many keys in one step, each as Claim does. Equal keys in a
-// batch are claimed in order: the first may win, the others meet it.
+// A BatchStore can claim many keys in one call, with the same results as claiming them in order.
 type BatchStore interface {
 	Store
-	// ClaimBatch fills claims, which has the length of keys ([CheckBatch]). After
-	// an error claims may be filled in part: those that are have an outcome, and the
-	// others are zero, whatever was there before.
+	// ClaimBatch fills claims, which must be as long as keys. After an error, the claims that were
+	// not made are zero.
 	ClaimBatch(ctx context.Context, keys []Key, now Time, claims []Claim) error
 }
 
-// A Cache is a store that can be the fast one of two: it takes over what another
-// store knows.
+// A Cache is a store that can be the hot tier of a [TwoTier].
 type Cache interface {
 	Store
-	// Remember writes the record of a key as another store has it, with its
-	// token and its expiry, unless the key has a record here that is not
-	// expired and has a larger token, or is done.
+	// Remember stores a copy of another store's record, including its token and expiry. It does
+	// nothing if the key's live record is done or has a larger token.
 	Remember(ctx context.Context, key Key, record Record, now Time) error
-	// Forget drops the record of a key, whatever it is.
+	// Forget deletes a key's record unconditionally.
 	Forget(ctx context.Context, key Key) error
 }
 
 var (
-	// ErrLost: the claim is no longer the caller's; somebody else took it over
-	// after its lease ended. The effect may have been applied twice.
+	// ErrLost means that another consumer took over the expired claim. The effect may have been
+	// applied twice.
 	ErrLost = errors.New("the claim was lost: its lease ended and another consumer took the key over")
 
-	// ErrFull: the store may not grow and holds no expired record to replace.
-	// Nothing was evicted: a forgotten completion would be applied again.
+	// ErrFull means that the store has no room. Stores never evict live records, because that
+	// would cause duplicates.
 	ErrFull = errors.New("the store is full")
 )
 
-// CheckKey reports keys that no store takes.
+// CheckKey returns an error if key is empty or too long.
 func CheckKey(key Key) error {
 	switch {
 	case len(key) == 0:
-		return errors.New("empty dedup key: every message would be the same effect: name a field that is always set")
+		return errors.New("empty dedup key: use a field that is always set")
 	case len(key) > MaxKeyBytes:
-		return fmt.Errorf("dedup key of %d bytes: the longest is %d: use the identifier of the effect, not its content", len(key), MaxKeyBytes)
+		return fmt.Errorf("dedup key of %d bytes exceeds the limit of %d: use an identifier", len(key), MaxKeyBytes)
 	}
 	return nil
 }
 
-// CheckTime reports instants that no store takes. A store with a clock of its own, which
-// ignores the caller's, refuses them too: they are mistakes wherever they are made.
+// CheckTime returns an error if now is negative.
 func CheckTime(now Time) error {
 	if now < 0 {
-		return fmt.Errorf("time %d: instants are nanoseconds since 1970, or ticks from 0, and never negative: look at the clock", int64(now))
+		return fmt.Errorf("time %d is negative: check the clock", int64(now))
 	}
 	return nil
 }
 
-// CheckBatch reports batches that no store takes.
+// CheckBatch validates the arguments of ClaimBatch.
 func CheckBatch(keys []Key, claims []Claim) error {
 	if len(keys) != len(claims) {
-		return fmt.Errorf("batch of %d keys with room for %d claims: give as many", len(keys), len(claims))
+		return fmt.Errorf("batch of %d keys with room for %d claims: the lengths must match", len(keys), len(claims))
 	}
 	for i, key := range keys {
 		if err := CheckKey(key); err != nil {
@@ -262,16 +240,16 @@ func CheckBatch(keys []Key, claims []Claim) error {
 	return nil
 }
 
-// CheckCompletion reports what no store completes.
+// CheckCompletion validates the arguments of Complete and Release.
 func CheckCompletion(key Key, token Token, result []byte) error {
 	if err := CheckKey(key); err != nil {
 		return err
 	}
 	if token == 0 {
-		return errors.New("token 0: complete or release with the token of the claim")
+		return errors.New("token 0: use the token returned by Claim")
 	}
 	if len(result) > MaxResultBytes {
-		return fmt.Errorf("result of %d bytes: the longest is %d: keep a reference to it", len(result), MaxResultBytes)
+		return fmt.Errorf("result of %d bytes exceeds the limit of %d: store a reference instead", len(result), MaxResultBytes)
 	}
 	return nil
 }

@@ -7,27 +7,19 @@ import (
 	"time"
 )
 
-// WithTimeout returns a store that gives each call to another one so much time. A call
-// that has no answer by then is a failure of the store, and what happens is decided by
-// [WhenDown], however patient the caller's context is: a server that hangs (a stopped
-// process, a network that swallows packets) otherwise takes as long as its client
-// allows, and a consumer that is silent for longer than max.poll.interval.ms (5 minutes
-// by default, for all messages of a poll together) is thrown out of its group.
+// WithTimeout limits each call to store. A timeout counts as a store failure and triggers the
+// [FailurePolicy]. Without it, a hung server can stall a consumer beyond max.poll.interval.ms.
+// Choose a timeout well below half the lease.
 //
-// A context of the caller that ends first is no failure of the store. Whether a call
-// without an answer has happened is not known: claim again, and wait for the own lease
-// to end if it has. The timeout should be well below half of the lease.
-//
-// The store must honour contexts, as those of dedup/redis and dedup/postgres do. One in
-// memory or in a file has nothing to wait for but the disk, and a write that the disk
-// has begun is awaited. Tiers of a [TwoTier] have [TwoTierOptions.HotTimeout] and
-// [TwoTierOptions.DurableTimeout] instead.
+// A timed-out claim may have succeeded, in which case the key stays blocked until its lease
+// expires. The store must honour contexts. For a [TwoTier], set the timeouts in [TwoTierOptions]
+// instead.
 func WithTimeout(store Store, timeout time.Duration) (Store, error) {
 	switch {
 	case store == nil:
 		return nil, errors.New("timeout: no store")
 	case timeout <= 0:
-		return nil, fmt.Errorf("timeout %s: give the time that the store has for an answer, above 0", timeout)
+		return nil, fmt.Errorf("timeout %s: must be positive", timeout)
 	}
 	b := bounded{store, timeout}
 	if batches, ok := store.(BatchStore); ok {
@@ -36,7 +28,6 @@ func WithTimeout(store Store, timeout time.Duration) (Store, error) {
 	return b, nil
 }
 
-// bounded is a store whose calls end in time.
 type bounded struct {
 	store   Store
 	timeout time.Duration
@@ -71,20 +62,19 @@ func (b bounded) Peek(ctx context.Context, key Key, now Time) (Record, bool, err
 	return record, ok, end(err)
 }
 
-// boundedBatch is bounded for stores that take batches.
 type boundedBatch struct {
 	bounded
 	batches BatchStore
 }
 
-// ClaimBatch implements [BatchStore]; the timeout is that of the whole batch.
+// ClaimBatch implements [BatchStore]. The timeout covers the whole batch.
 func (b boundedBatch) ClaimBatch(ctx context.Context, keys []Key, now Time, claims []Claim) error {
 	ctx, end := within(ctx, b.timeout)
 	return end(b.batches.ClaimBatch(ctx, keys, now, claims))
 }
 
-// within bounds a call by a timeout; 0 is none. end takes the call's error and returns
-// it, saying so if the timeout was the reason.
+// within applies a timeout unless it is 0. The caller must pass its error to end, which releases
+// the context and annotates timeouts.
 func within(ctx context.Context, timeout time.Duration) (bounded context.Context, end func(error) error) {
 	if timeout == 0 {
 		return ctx, asItIs
@@ -92,14 +82,13 @@ func within(ctx context.Context, timeout time.Duration) (bounded context.Context
 	return withDeadline(ctx, timeout)
 }
 
-// withDeadline is within for a timeout. It is apart so that a call without one allocates
-// nothing.
+// withDeadline is separate from within so that calls without a timeout do not allocate.
 func withDeadline(ctx context.Context, timeout time.Duration) (bounded context.Context, end func(error) error) {
 	bounded, cancel := context.WithTimeout(ctx, timeout)
 	return bounded, func(err error) error {
 		defer cancel()
 		if err != nil && ctx.Err() == nil && errors.Is(bounded.Err(), context.DeadlineExceeded) && isTimeout(err) {
-			return fmt.Errorf("no answer within %s: %w", timeout, err)
+			return fmt.Errorf("no response within %s: %w", timeout, err)
 		}
 		return err
 	}
@@ -107,8 +96,7 @@ func withDeadline(ctx context.Context, timeout time.Duration) (bounded context.C
 
 func asItIs(err error) error { return err }
 
-// isTimeout tells whether a call failed because of the time it took, by the context's
-// deadline or a connection's.
+// isTimeout reports whether err is a context or network timeout.
 func isTimeout(err error) bool {
 	var slow interface{ Timeout() bool }
 	return errors.As(err, &slow) && slow.Timeout()

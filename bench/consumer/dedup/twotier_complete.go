@@ -6,12 +6,11 @@ import (
 	"fmt"
 )
 
-// complete writes the durable tier and then the hot one. A hot tier that is down does
-// not keep it from the durable tier, whatever happens when a store is down: the effect
-// was applied.
+// complete writes the durable tier and then the hot tier. A hot tier failure never prevents the
+// durable write, because the effect has been applied.
 func (t *TwoTier) complete(ctx context.Context, key Key, token Token, result []byte, now Time) error {
 	if t.options.Filter != nil {
-		t.options.Filter.Add(key) // before the record, so that the filter never calls it new
+		t.options.Filter.Add(key) // add first, so the filter never misses a stored key
 	}
 	switch {
 	case t.options.Claims == ClaimsHot && token < outside:
@@ -24,19 +23,18 @@ func (t *TwoTier) complete(ctx context.Context, key Key, token Token, result []b
 	return t.completeWithoutDurable(ctx, key, token, result, now)
 }
 
-// goesOn tells whether a completion that the durable tier did not take is remembered in
-// the hot one at least.
+// failsOpen reports whether to record a completion in the hot tier after the durable write failed.
 func (t *TwoTier) goesOn(ctx context.Context, err error) bool {
 	return t.options.FailurePolicy == FailOpen && ctx.Err() == nil && !errors.Is(err, ErrLost)
 }
 
-// completeDurable completes a claim of the durable tier, whose answer decides.
+// completeDurable completes a claim issued by the durable tier.
 func (t *TwoTier) completeDurable(ctx context.Context, key Key, token Token, result []byte, now Time) error {
 	held, ok, hotErr := t.hotTier.peek(ctx, key, now)
 	if hotErr != nil && ctx.Err() != nil {
 		return hotErr
 	}
-	hangs := isTimeout(hotErr) // and is not asked a second time
+	hangs := isTimeout(hotErr) // avoid a second timeout
 	if err := t.durableTier.complete(ctx, key, token, result, now); err != nil {
 		if t.goesOn(ctx, err) && !hangs {
 			return errors.Join(err, t.hotTier.complete(ctx, key, token, result, now))
@@ -52,20 +50,17 @@ func (t *TwoTier) completeDurable(ctx context.Context, key Key, token Token, res
 			Result: result, HasResult: len(result) > 0,
 		}, now)
 	default:
-		// This claim is not in the hot tier any more: the next one that asks copies
-		// the record, with the expiry that it has in the durable tier. Should a claim
-		// of another consumer be dropped here, nobody can win the key with it: the
-		// durable tier has it as done.
+		// The hot tier no longer has this claim. The next lookup will promote the record with its
+		// correct expiry. Deleting another consumer's hot record is safe, because the key is now
+		// durably done.
 		t.forget(ctx, key)
 	}
 	return nil
 }
 
-// completeWithoutDurable completes a claim that was made in the hot tier while the
-// durable one was down. There it takes a claim of its own. If that is refused because
-// the key is in progress, this is by another process, or by a claim that was made for
-// this one and whose answer was lost, which cannot be told apart: then the hot tier
-// remembers the completion, and the error says that the durable one does not.
+// completeWithoutDurable completes a fallback claim issued by the hot tier. It needs a new claim
+// in the durable tier. If the key is in progress there, it records the completion only in the hot
+// tier and returns an error.
 func (t *TwoTier) completeWithoutDurable(ctx context.Context, key Key, token Token, result []byte, now Time) error {
 	held, ok, hotErr := t.hotTier.peek(ctx, key, now)
 	switch {
@@ -79,19 +74,19 @@ func (t *TwoTier) completeWithoutDurable(ctx context.Context, key Key, token Tok
 	case errors.Is(err, ErrLost) && ok && held.Outcome == Done:
 		return nil // an earlier call has completed it
 	case errors.Is(err, ErrLost):
-		_ = t.giveBack(ctx, key, token, now) // the next one copies what is done
+		_ = t.giveBack(ctx, key, token, now) // the next lookup promotes the other completion
 		return err
 	case isTimeout(hotErr) || err != nil && !t.goesOn(ctx, err):
 		return err
 	}
 	hotErr = t.hotTier.complete(ctx, key, token, result, now)
-	if err == nil { // and the durable tier has it, whatever the hot one says
+	if err == nil { // the completion is durable, so a hot error does not matter
 		return nil
 	}
 	return errors.Join(err, hotErr)
 }
 
-// completeAnew completes a key in a tier with a claim that is made for that.
+// claimAndComplete records a completion in a tier that did not issue the original claim.
 func (t *TwoTier) completeAnew(ctx context.Context, in *tier, key Key, result []byte, now Time) error {
 	claim, err := in.claim(ctx, key, now)
 	switch {
@@ -100,15 +95,14 @@ func (t *TwoTier) completeAnew(ctx context.Context, in *tier, key Key, result []
 	case claim.Outcome == Done:
 		return ErrLost
 	case claim.Outcome == InProgress:
-		return fmt.Errorf("%s tier: the key is held there until %d, by another consumer or by a claim whose answer did not come: complete again after that", in.name, claim.Expires)
+		return fmt.Errorf("%s tier: the key is held until %d: complete again after that", in.name, claim.Expires)
 	}
 	return in.complete(ctx, key, claim.Token, result, now)
 }
 
-// completeHot completes a claim of the hot tier. It is lost if the hot tier gave the key
-// to somebody else, or if the durable tier has another completion. Once the durable tier
-// has this one it is not lost: whoever holds the key in the hot tier by then finds it
-// there, or meets it at completion.
+// completeHot completes a claim issued by the hot tier. It returns ErrLost if the claim was taken
+// over or the durable tier has another completion. Once the durable write succeeds, later hot tier
+// errors are ignored.
 func (t *TwoTier) completeHot(ctx context.Context, key Key, token Token, result []byte, now Time) error {
 	hold, hotErr := t.hold(ctx, key, token, now)
 	switch {
@@ -117,7 +111,7 @@ func (t *TwoTier) completeHot(ctx context.Context, key Key, token Token, result 
 	case hold == holdTaken:
 		return ErrLost
 	}
-	hangs := isTimeout(hotErr) // and is not asked a second time
+	hangs := isTimeout(hotErr) // avoid a second timeout
 	err := t.metOutside(ctx, key, now)
 	if err == nil {
 		err = t.durableTier.complete(ctx, key, token, result, now)
@@ -125,22 +119,21 @@ func (t *TwoTier) completeHot(ctx context.Context, key Key, token Token, result 
 	switch {
 	case err != nil && t.goesOn(ctx, err) && !hangs:
 		return errors.Join(err, t.hotTier.complete(ctx, key, token, result, now))
-	case err != nil && !errors.Is(err, ErrLost): // it may be there: others wait for the lease
+	case err != nil && !errors.Is(err, ErrLost): // the write may have succeeded, so keep the claim
 		return err
 	case hangs:
 	case err == nil && hold == holdKept:
 		_ = t.hotTier.complete(ctx, key, token, result, now)
 	default:
-		// The next one that asks copies what is done, with the expiry that it has in
-		// the durable tier: this may not be the first call, and its TTL not the whole.
+		// This may be a repeated call, so do not restart the TTL. The next lookup will promote the
+		// record with its correct expiry.
 		_ = t.giveBack(ctx, key, token, now)
 	}
 	return err
 }
 
-// metOutside is [ErrLost] if the key is in progress in the durable tier: a claim of the
-// hot tier never is, and could have the same number as one that was made there while the
-// hot tier was down.
+// checkNoFallback returns [ErrLost] if the durable tier has a fallback claim for the key.
+// Comparing tokens is not enough, because the two tiers may have issued the same number.
 func (t *TwoTier) metOutside(ctx context.Context, key Key, now Time) error {
 	if int64(now) > t.outsideUntil.Load() {
 		return nil
@@ -152,8 +145,8 @@ func (t *TwoTier) metOutside(ctx context.Context, key Key, now Time) error {
 	return err
 }
 
-// completeWithoutHot completes a claim that was made in the durable tier while the hot
-// one was down. A claim of the hot tier that it drops cannot win the key any more.
+// completeWithoutHot completes a fallback claim issued by the durable tier. Deleting the hot
+// record afterwards is safe, because the key is durably done.
 func (t *TwoTier) completeWithoutHot(ctx context.Context, key Key, token Token, result []byte, now Time) error {
 	err := t.durableTier.complete(ctx, key, token, result, now)
 	switch {

@@ -5,9 +5,8 @@ import (
 	"errors"
 )
 
-// claimDurable claims in the durable tier what the hot one does not know. The hot tier
-// holds completions and this process's own claims. Claims of other processes are not
-// copied to it: nobody would tell it that they were released.
+// claimDurable implements Claim for ClaimsDurable. It caches completions and this process's
+// claims. It does not cache other processes' claims, because it would not see their release.
 func (t *TwoTier) claimDurable(ctx context.Context, key Key, now Time) (Claim, error) {
 	record, ok, hotErr := t.hotTier.peek(ctx, key, now)
 	if hotErr != nil && (t.options.FailurePolicy == FailClosed || ctx.Err() != nil) {
@@ -36,10 +35,8 @@ func (t *TwoTier) claimDurable(ctx context.Context, key Key, now Time) (Claim, e
 	return claim, nil
 }
 
-// claimWithoutDurable claims in the hot tier while the durable one is down: one of this
-// process's consumers will apply the effect, and not all. The durable tier may have made
-// the claim whose answer did not come; nobody knows of that one, and it ends with its
-// lease.
+// claimWithoutDurable makes a fallback claim in the hot tier. If the failed durable claim actually
+// succeeded, it expires with its lease.
 func (t *TwoTier) claimWithoutDurable(ctx context.Context, key Key, now Time, down error) (Claim, error) {
 	claim, err := t.hotTier.claim(ctx, key, now)
 	if err != nil {
@@ -57,14 +54,13 @@ func (t *TwoTier) claimWithoutDurable(ctx context.Context, key Key, now Time, do
 	return claim, nil
 }
 
-// releaseDurable gives the hot copy back first: in the other order a consumer that
-// claims in between could have its own copy dropped. A copy that stays behind keeps this
-// process's consumers waiting until the lease ends, and no others.
+// releaseDurable releases the hot copy first. In the other order it could delete the copy of a
+// newer claim. A leftover copy only delays this process until the lease expires.
 func (t *TwoTier) releaseDurable(ctx context.Context, key Key, token Token, now Time) error {
 	hotErr := t.hotTier.release(ctx, key, token, now)
 	switch {
 	case token >= outside:
-		return hotErr // and it is nobody's in the durable tier
+		return hotErr // a fallback claim has no durable record
 	case hotErr != nil && ctx.Err() != nil:
 		return hotErr
 	case errors.Is(hotErr, ErrLost), t.options.FailurePolicy != FailClosed:

@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// claimHot claims in the hot tier first and looks the key up in the durable one while
-// it holds the claim. The other order is not safe: between a look that finds nothing
-// and the claim another consumer may complete the key and the hot tier forget it.
+// claimHot implements Claim for ClaimsHot. It reads the durable tier while holding the hot claim.
+// If it read first, another consumer could complete the key, and the hot tier could lose it,
+// before the claim.
 func (t *TwoTier) claimHot(ctx context.Context, key Key, now Time) (Claim, error) {
 	claim, err := t.hotTier.claim(ctx, key, now)
 	if err != nil {
@@ -44,9 +44,8 @@ func (t *TwoTier) claimHot(ctx context.Context, key Key, now Time) (Claim, error
 	case !ok:
 		return claim, nil
 	}
-	// Done, or in progress by a claim that was made while the hot tier was down. The
-	// claim is given back by its token: should its lease have ended meanwhile, that
-	// of another consumer stays.
+	// The key is done or has a fallback claim. Release by token, so that a newer hot claim is not
+	// removed.
 	if err := t.giveBack(ctx, key, claim.Token, now); err != nil && ctx.Err() != nil {
 		return Claim{}, err
 	}
@@ -56,8 +55,8 @@ func (t *TwoTier) claimHot(ctx context.Context, key Key, now Time) (Claim, error
 	return t.seen(record).answer(), nil
 }
 
-// liftFirst gives the first claim a token above all that were given before the hot tier
-// lost its memory, by a restart or later: those were below the caller's time then.
+// liftFirst raises a claim's token above the current time if the hot tier's counter has restarted.
+// All earlier tokens are below that time.
 func (t *TwoTier) liftFirst(ctx context.Context, key Key, claim *Claim, now Time) error {
 	t.floor.CompareAndSwap(0, uint64(now)+1)
 	if uint64(claim.Token)+1 >= t.floor.Load() {
@@ -66,8 +65,8 @@ func (t *TwoTier) liftFirst(ctx context.Context, key Key, claim *Claim, now Time
 	return t.lift(ctx, key, claim, Token(now), now)
 }
 
-// claimWithoutHot claims in the durable tier while the hot one is down. The filter
-// has to know, so that a hot tier that is back does not call the key new.
+// claimWithoutHot makes a fallback claim in the durable tier. It updates the filter, so the claim
+// is found after the hot tier recovers.
 func (t *TwoTier) claimWithoutHot(ctx context.Context, key Key, now Time, hotErr error) (Claim, error) {
 	if t.options.Filter != nil {
 		t.options.Filter.Add(key)
@@ -91,13 +90,13 @@ func (t *TwoTier) claimWithoutHot(ctx context.Context, key Key, now Time, hotErr
 	return claim, nil
 }
 
-// giveBack releases a claim of the hot tier for which the caller gets another answer,
-// also if the caller has gone: the key would be held until its lease ends.
+// dropHotClaim releases an unneeded hot claim, even if ctx has been cancelled.
 func (t *TwoTier) giveBack(ctx context.Context, key Key, token Token, now Time) error {
 	return t.hotTier.release(context.WithoutCancel(ctx), key, token, now)
 }
 
-// releaseHot asks the durable tier about what the hot one does not know: it may be done.
+// releaseHot implements Release for ClaimsHot. A key that is missing from the hot tier may be done
+// in the durable tier.
 func (t *TwoTier) releaseHot(ctx context.Context, key Key, token Token, now Time) error {
 	if token >= outside {
 		return t.durableTier.release(ctx, key, token&^outside, now)
@@ -115,8 +114,7 @@ func (t *TwoTier) releaseHot(ctx context.Context, key Key, token Token, now Time
 	return err
 }
 
-// learnLease notes the lease of the hot tier, which a claim is held for again while its
-// completion is written.
+// learnLease records the hot tier's lease, which hold needs to extend claims.
 func (t *TwoTier) learnLease(claim Claim, now Time) {
 	lease := claim.Lease
 	if lease == 0 {
@@ -127,19 +125,18 @@ func (t *TwoTier) learnLease(claim Claim, now Time) {
 	}
 }
 
-// A hold is what the hot tier has of a claim that is about to be completed.
+// A hold is the state of a hot claim just before its completion.
 type hold uint8
 
 const (
 	holdUnknown hold = iota // the hot tier is down
-	holdKept                // the claim is there
-	holdRenewed             // its lease was over, or it was forgotten, and it holds again
-	holdTaken               // somebody else has the key
+	holdKept                // the claim is live
+	holdRenewed             // the claim had expired or was lost, and was restored
+	holdTaken               // another consumer has the key
 )
 
-// hold makes sure that a claim keeps others out while the durable tier is written, for
-// half of a lease at least. Somebody who looked the key up meanwhile would not find the
-// completion yet and would claim.
+// hold ensures that a hot claim lasts at least half a lease longer. Otherwise another consumer
+// could claim the key during the durable write.
 func (t *TwoTier) hold(ctx context.Context, key Key, token Token, now Time) (hold, error) {
 	record, ok, err := t.hotTier.peek(ctx, key, now)
 	lease := time.Duration(t.lease.Load())
@@ -150,7 +147,7 @@ func (t *TwoTier) hold(ctx context.Context, key Key, token Token, now Time) (hol
 		return holdTaken, nil
 	case ok && (record.Outcome == Done || record.Expires >= now.Add(lease/2)):
 		return holdKept, nil
-	case lease == 0: // no claim was made here: this one is of an earlier process
+	case lease == 0: // the claim was made by an earlier process
 		return holdRenewed, nil
 	}
 	if !ok {

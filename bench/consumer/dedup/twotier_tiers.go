@@ -8,28 +8,28 @@ import (
 	"time"
 )
 
-// TierStats counts what a tier was asked.
+// TierStats counts the calls to one tier.
 type TierStats struct {
 	Reads  uint64 // lookups
 	Claims uint64
-	Hits   uint64 // reads and claims that met a record
-	Writes uint64 // claims that won, completions, releases, copies and dropped copies
-	Errors uint64 // calls that could not be answered
+	Hits   uint64 // reads and claims that found a record
+	Writes uint64 // successful claims, completions, releases, copies and deletions
+	Errors uint64
 }
 
-// TwoTierStats counts what both tiers were asked since the store was made.
+// TwoTierStats holds the cumulative counters of a [TwoTier].
 type TwoTierStats struct {
 	Hot, Durable TierStats
 	FilterSaved  uint64 // reads of the durable tier that the filter saved
-	Unprotected  uint64 // claims won without the durable tier, which was down
+	Unprotected  uint64 // claims granted while the durable tier was down
 }
 
-// A tierCount counts calls by how they ended, so that each costs one addition.
+// A tierCount counts calls by outcome, so each call needs one atomic addition.
 type tierCount struct {
 	readHits, readMisses, readErrors  atomic.Uint64
 	claimHits, claimsWon, claimErrors atomic.Uint64
 	writes, writeErrors               atomic.Uint64
-	_                                 [64]byte // not on a line with what is only read
+	_                                 [64]byte // padding against false sharing
 }
 
 func (c *tierCount) stats() TierStats {
@@ -44,7 +44,7 @@ func (c *tierCount) stats() TierStats {
 	}
 }
 
-// Stats returns the counts so far. Counts of calls that are under way may be in part.
+// Stats returns the current counters. They are not an atomic snapshot.
 func (t *TwoTier) Stats() TwoTierStats {
 	return TwoTierStats{
 		Hot: t.hotTier.stats(), Durable: t.durableTier.stats(),
@@ -52,12 +52,11 @@ func (t *TwoTier) Stats() TwoTierStats {
 	}
 }
 
-// A tier is one of the two stores: its calls are counted, bounded, and have its name
-// before their errors.
+// A tier wraps a store with counters, a timeout and error context.
 type tier struct {
 	name    string
 	store   Store
-	timeout time.Duration // of each call; 0 is none
+	timeout time.Duration // per call; 0 for no limit
 	_       [64]byte
 	tierCount
 }
@@ -102,7 +101,7 @@ func (t *tier) release(ctx context.Context, key Key, token Token, now Time) erro
 	return t.wrote("release", end(t.store.Release(ctx, key, token, now)))
 }
 
-// wrote counts a write and names the call of an error that is not an answer.
+// wrote counts a write and wraps any error except ErrLost.
 func (t *tier) wrote(call string, err error) error {
 	switch {
 	case err == nil:
@@ -121,14 +120,12 @@ func (t *TwoTier) remember(ctx context.Context, key Key, record Record, now Time
 	return t.hotTier.wrote("remember", end(t.hot.Remember(ctx, key, record, now)))
 }
 
-// copy copies a record to the hot tier. That it fails is counted and costs a read
-// later; the answer is known.
+// copy caches a record. It ignores errors, which only cost a later read.
 func (t *TwoTier) copy(ctx context.Context, key Key, record Record, now Time) {
 	_ = t.remember(ctx, key, record, now)
 }
 
-// forget drops what the hot tier has of a key. That it fails costs a takeover that is
-// none, or a wait for the end of a lease.
+// forget deletes a hot record. It ignores errors, which only cause a wait or a spurious takeover.
 func (t *TwoTier) forget(ctx context.Context, key Key) {
 	ctx, end := within(ctx, t.hotTier.timeout)
 	_ = t.hotTier.wrote("forget", end(t.hot.Forget(ctx, key)))

@@ -7,34 +7,30 @@ import (
 	"fmt"
 )
 
-// ErrNotCommitted: a transaction returned that it applied its effect, but the durable
-// tier has no completion of the key.
-var ErrNotCommitted = errors.New("the transaction is said to have applied its effect, but its completion is not in the durable tier: was it rolled back, or not committed yet?")
+// ErrNotCommitted means that a transaction reported success but left no completion in the durable
+// tier.
+var ErrNotCommitted = errors.New("the completion is not in the durable tier: the transaction was rolled back or not committed")
 
-// DoInTx puts the hot tier before an effect that commits together with its claim. What
-// the hot tier knows as done is skipped, and no transaction is begun. Otherwise it runs
-// transaction, which claims, applies, completes and commits on its own, and returns what
-// became of the delivery: Apply of dedup/postgres, or a [Guard] on a store InTx and then
-// a commit.
+// DoInTx adds the hot tier to an effect that commits atomically with its claim. It skips keys that
+// are done in the hot tier. Otherwise it calls transaction, which must claim, apply, complete and
+// commit:
 //
-//	verdict, receipt, err := tiers.DoInTx(ctx, key, dedup.Now(), func(ctx context.Context) (dedup.Verdict, []byte, error) {
-//		return claims.Apply(ctx, key, dedup.Now, charge)
+//	tiers.DoInTx(ctx, key, dedup.Now(), func(ctx context.Context) (dedup.Verdict, []byte, error) {
+//	    return store.Apply(ctx, key, dedup.Now, charge)
 //	})
 //
-// The hot tier learns of a completion from the durable one only, after the transaction
-// has returned: what was rolled back, by whatever mistake, is not there to be read. That
-// costs a read of one record for each new message. A verdict that acknowledges although
-// the read finds no completion is turned into Wait with [ErrNotCommitted].
-// As with [Guard.Do], Wait always has an error.
+// It then reads the completion back from the durable tier, so a rolled-back completion is never
+// cached. If the completion is missing, it returns Wait and [ErrNotCommitted]. Wait always comes
+// with an error.
 //
-// Claims must be [ClaimsDurable], and the durable tier the store outside of the
-// transaction, on the same table.
+// It requires [ClaimsDurable]. The durable tier must be a non-transactional store on the same
+// table.
 func (t *TwoTier) DoInTx(ctx context.Context, key Key, now Time, transaction func(ctx context.Context) (Verdict, []byte, error)) (Verdict, []byte, error) {
 	if err := CheckKey(key); err != nil {
 		return Wait, nil, err
 	}
 	if t.options.Claims != ClaimsDurable {
-		return Wait, nil, errors.New("two tiers: a claim of the hot tier and one within a transaction do not meet: choose ClaimsDurable")
+		return Wait, nil, errors.New("two tiers: DoInTx requires ClaimsDurable")
 	}
 	record, ok, err := t.hotTier.peek(ctx, key, now)
 	hangs := isTimeout(err)
@@ -43,7 +39,7 @@ func (t *TwoTier) DoInTx(ctx context.Context, key Key, now Time, transaction fun
 	}
 	if ok && record.Outcome == Done {
 		there, err := t.fetchResult(ctx, key, &record, now)
-		if err != nil || !there { // see met
+		if err != nil || !there { // see hotHit
 			return Wait, nil, cmp.Or(err, ErrInProgress)
 		}
 		return Skipped, record.Result, nil
@@ -55,7 +51,7 @@ func (t *TwoTier) DoInTx(ctx context.Context, key Key, now Time, transaction fun
 	after, cancel := context.WithTimeout(context.WithoutCancel(ctx), FinishTimeout)
 	defer cancel()
 	switch record, ok, readErr := t.durableTier.peek(after, key, now); {
-	case readErr != nil && err != nil: // the transaction's error may be that of its commit
+	case readErr != nil && err != nil: // err may be a failed commit
 		return Wait, nil, errors.Join(err, readErr)
 	case readErr != nil:
 		return verdict, result, nil

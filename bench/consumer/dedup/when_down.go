@@ -2,34 +2,25 @@ package dedup
 
 import "fmt"
 
-// FailurePolicy says what happens to a message while a store cannot be asked. There is no
-// default: applying effects twice and not applying them for a while are both damage,
-// and only the owner of the effect knows which is less. How that of a guard and that of
-// two tiers work together is a table in [Guard].
-//
-// A store that hangs is not down until somebody stops waiting for it: see [WithTimeout].
+// A FailurePolicy selects what happens while a store is unavailable. It has no default, because
+// only the application knows whether duplicates or delays are worse. See [Guard] for how policies
+// combine, and [WithTimeout] for hung stores.
 type FailurePolicy uint8
 
 const (
-	// FailOpen applies the effect without a claim. Redeliveries during the outage
-	// are applied again, and after it so are redeliveries of what was first seen
-	// during it, since there is no record of that. Of two tiers the one that is up
-	// decides alone. A guard passes token 0 to the effect: a receiver that fences by
-	// tokens has to know what to do with it.
+	// FailOpen applies effects without a claim, using token 0. They are not recorded, so
+	// duplicates can also occur after the outage. A [TwoTier] continues with whichever tier is up.
 	FailOpen FailurePolicy = iota + 1
-	// FailClosed applies nothing and acknowledges nothing until every store that is
-	// needed for an answer is back: messages wait.
+	// FailClosed makes messages wait until the required stores recover.
 	FailClosed
-	// DurableOnly goes on without a hot tier that is down, and waits for the durable
-	// one as FailClosed does. It is a choice for two tiers whose claims are in the
-	// durable one ([ClaimsDurable]): a guard has no second store to go on with, and
-	// treats it as FailClosed.
+	// DurableOnly tolerates a hot tier failure but waits for the durable tier. It requires
+	// [ClaimsDurable]. A [Guard] treats it as FailClosed.
 	DurableOnly
 )
 
 var whenDownNames = [...]string{FailOpen: "fail-open", FailClosed: "fail-closed", DurableOnly: "durable-only"}
 
-// ParseWhenDown reads fail-open, fail-closed or durable-only.
+// ParseFailurePolicy parses fail-open, fail-closed or durable-only.
 func ParseWhenDown(text string) (FailurePolicy, error) {
 	for policy, name := range whenDownNames {
 		if name != "" && name == text {
@@ -39,22 +30,21 @@ func ParseWhenDown(text string) (FailurePolicy, error) {
 	if text == "" {
 		return 0, FailurePolicy(0).Validate()
 	}
-	return 0, fmt.Errorf("when down %q: choose fail-open, fail-closed or durable-only", text)
+	return 0, fmt.Errorf("failure policy %q: choose fail-open, fail-closed or durable-only", text)
 }
 
-// Validate reports a policy that was not chosen.
+// Validate returns an error if the policy is unset or unknown.
 func (w FailurePolicy) Validate() error {
 	if w >= FailOpen && int(w) < len(whenDownNames) {
 		return nil
 	}
 	if w == 0 {
-		return fmt.Errorf("what happens when the store is down is not set, and has no default: " +
-			"choose fail-open (effects may happen twice), fail-closed (messages wait) or durable-only (go on without the hot tier)")
+		return fmt.Errorf("the failure policy has no default: choose fail-open, fail-closed or durable-only")
 	}
-	return fmt.Errorf("when down %d: choose fail-open, fail-closed or durable-only", uint8(w))
+	return fmt.Errorf("failure policy %d: choose fail-open, fail-closed or durable-only", uint8(w))
 }
 
-// String returns the name that ParseWhenDown reads.
+// String returns the name accepted by [ParseFailurePolicy].
 func (w FailurePolicy) String() string {
 	if w.Validate() != nil {
 		return fmt.Sprintf("WhenDown(%d)", uint8(w))

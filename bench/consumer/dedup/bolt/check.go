@@ -30,12 +30,12 @@ func (s *Store) Check(ctx context.Context) error {
 				continue
 			}
 			if last != nil && bytes.Compare(last, key) >= 0 {
-				bad.add(key, fmt.Errorf("%w: it comes after %q", errRecord, last))
+				bad.add(key, fmt.Errorf("%w: out of order after %q", errRecord, last))
 			}
 			last = key
 		}
 		if n != want {
-			return fmt.Errorf("dedup store: %d records are there, want %d: %w: restore the file from a copy", n, want, errRecord)
+			return fmt.Errorf("dedup store: found %d records, want %d: %w: restore the file from a backup", n, want, errRecord)
 		}
 		return nil
 	})

@@ -9,11 +9,10 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// Close answers what is waiting and closes the file. Closing twice is no error.
+// Close finishes pending writes and closes the file. It may be called more than once.
 //
-// A store whose file was found damaged may have transactions that never end. Close waits
-// for them for a second or two and then lets go of the file all the same, so that it can
-// be opened by another store; what stays until the process ends is its mapping in memory.
+// A transaction on a corrupt file can hang. Close then waits up to two seconds and releases the
+// file lock anyway. The memory mapping remains until the process exits.
 func (s *Store) Close() error {
 	first, ended := s.group.stop()
 	if !first {
@@ -31,9 +30,7 @@ func (s *Store) Close() error {
 	return nil
 }
 
-// letGo closes a file that is damaged, and so may keep bbolt from closing it: its lock
-// is given back in any case. db is nil if bbolt could not even open it, file if it is not
-// known.
+// forceClose releases the file lock even if bbolt hangs or panics. db and file may be nil.
 func letGo(db *bbolt.DB, file *os.File) error {
 	var err error
 	if db != nil {
@@ -42,7 +39,7 @@ func letGo(db *bbolt.DB, file *os.File) error {
 		select {
 		case err = <-closed:
 		case <-time.After(hangMax):
-			err = fmt.Errorf("a transaction does not end (waited %s): the file is free, and stays mapped until the process ends", hangMax)
+			err = fmt.Errorf("a transaction hung for %s: the file is unlocked but remains mapped", hangMax)
 		}
 	}
 	if file != nil {

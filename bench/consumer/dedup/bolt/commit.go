@@ -14,11 +14,10 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// counters count what a store did since it was opened.
 type counters struct{ commits, writes, failures, unreadable atomic.Int64 }
 
-// commit runs a group in one transaction. What one member is refused does not touch
-// the others; what the transaction is refused, all of them are.
+// commit runs the requests in one transaction. A request's error affects only that request, but a
+// transaction error fails them all.
 func (s *Store) commit(members []*request) {
 	err := s.update(func(records *bbolt.Bucket) {
 		for _, r := range members {
@@ -36,14 +35,13 @@ func (s *Store) commit(members []*request) {
 	s.stats.writes.Add(int64(len(members)))
 }
 
-// resizeError begins what bbolt reports if the file may not grow. It keeps the cause in
-// words only.
+// resizeError is the prefix of bbolt's error when the file cannot grow. bbolt does not wrap the
+// cause.
 const resizeError = "file resize error"
 
-// ruinous tells which errors of a transaction leave the file in doubt. A write that
-// was refused (no space, quota, a limit) is not: the transaction was undone, and the
-// next may find space. A sync that failed is: the system may drop the pages it could
-// not write and report the next sync as fine.
+// isFatal reports whether err leaves the file in an unknown state. A failed write is rolled back
+// and can be retried. A failed sync is fatal, because the kernel may drop the dirty pages and
+// report the next sync as successful.
 func ruinous(err error) bool {
 	var refused *fs.PathError
 	switch {
@@ -57,7 +55,7 @@ func ruinous(err error) bool {
 	return true
 }
 
-// explain words an error that leaves the store usable.
+// explain converts a non-fatal error to its public form.
 func explain(err error) error {
 	switch {
 	case err == nil:
@@ -72,8 +70,7 @@ func explain(err error) error {
 	return fmt.Errorf("dedup store: nothing was written: %w", err)
 }
 
-// isFull tells whether a write was refused for want of space: the disk's, the user's
-// or the process's.
+// isFull reports whether err was caused by a full disk, a quota or a file size limit.
 func isFull(err error) bool {
 	for _, cause := range noSpace {
 		if errors.Is(err, cause) || strings.HasPrefix(err.Error(), resizeError) && strings.Contains(err.Error(), cause.Error()) {

@@ -10,34 +10,33 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// groupMax is the largest number of callers that share a transaction: it bounds the
-// time that the first of them waits for the others' work, about 5 µs each.
+// groupMax limits the requests per transaction, and therefore their latency. Each takes about 5
+// µs.
 const groupMax = 1024
 
-// hangMax is how long callers and Close wait, once the file is found damaged, for a
-// transaction that may never end.
+// hangMax is how long to wait for a transaction after corruption has been detected.
 const hangMax = time.Second
 
-// errHangs: the file is damaged and the transaction may never end.
-var errHangs = errors.New("the transaction does not end")
+var errHangs = errors.New("the transaction hung")
 
-// A request is a caller's part of a transaction.
+// A request is one caller's work within a shared transaction.
 type request struct {
 	do   func(records *bbolt.Bucket) error
 	err  error
 	done chan struct{}
 }
 
-// A group gathers callers while the disk is busy and lets them share the next
-// transaction. One goroutine writes.
+// A group implements group commit: requests that arrive during a commit share the next
+// transaction. Unlike bbolt's DB.Batch, it never reruns a request and does not delay a single
+// caller.
 type group struct {
 	mu      sync.Mutex
 	waiting []*request
 	closed  bool
 
-	more    chan struct{} // there is somebody waiting, or it is closed
+	more    chan struct{} // signals a new request or Close
 	stopped chan struct{}
-	broken  <-chan struct{} // closed once the file is found damaged
+	broken  <-chan struct{} // closed after a fatal error
 }
 
 func (g *group) start(commit func([]*request), broken <-chan struct{}) {
@@ -65,11 +64,9 @@ func (g *group) run(commit func([]*request)) {
 	}
 }
 
-// await returns when a group should be committed: when somebody waits and, if the
-// last group had several members, when as many are back or an eighth of the time of
-// a commit has passed. Callers that were just answered come again within
-// microseconds; without the wait the first of them would get a sync to itself and
-// all others the one after it.
+// await blocks until the next commit should start. After a commit with several requests, it waits
+// up to an eighth of the commit time for as many to arrive. Otherwise the first caller to return
+// would get a sync to itself.
 func (g *group) await(last int, took time.Duration) {
 	<-g.more
 	if last <= 1 {
@@ -96,7 +93,7 @@ func (g *group) await(last int, took time.Duration) {
 	}
 }
 
-// take removes the members of the next group, and tells whether more may come.
+// take dequeues the next batch and reports whether more requests may follow.
 func (g *group) take() (members []*request, open bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -116,9 +113,8 @@ func (g *group) signal() {
 	}
 }
 
-// submit waits until do was committed. A context that ends while the caller still
-// waits for its group takes it out of the queue. What do writes must not be read if the
-// error is errHangs.
+// submit queues do and waits for its commit. Cancellation takes effect only while the request is
+// queued. After errHangs, do may still be running, so its output must not be read.
 func (g *group) submit(ctx context.Context, do func(records *bbolt.Bucket) error) error {
 	r := &request{do: do, done: make(chan struct{})}
 	g.mu.Lock()
@@ -133,7 +129,7 @@ func (g *group) submit(ctx context.Context, do func(records *bbolt.Bucket) error
 	select {
 	case <-r.done:
 		return r.err
-	case <-g.broken: // and those that wait get the error of the damage
+	case <-g.broken: // queued requests will fail with the fatal error
 	case <-ctx.Done():
 		if g.withdraw(r) {
 			return ctx.Err()
@@ -146,7 +142,7 @@ func (g *group) submit(ctx context.Context, do func(records *bbolt.Bucket) error
 	return errHangs
 }
 
-// withdraw takes a caller out of the queue; false if it is not in there any more.
+// withdraw removes r from the queue and reports whether it was still queued.
 func (g *group) withdraw(r *request) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -157,8 +153,7 @@ func (g *group) withdraw(r *request) bool {
 	return at >= 0
 }
 
-// ends waits for the end of a transaction, and false if it does not come since the file
-// is damaged.
+// wait waits for end. After a fatal error it gives up after hangMax and returns false.
 func (g *group) ends(end <-chan struct{}) bool {
 	select {
 	case <-end:
@@ -173,8 +168,8 @@ func (g *group) ends(end <-chan struct{}) bool {
 	}
 }
 
-// stop lets the writer finish what is waiting; first is false if it was stopped before,
-// and ended is false if it does not end.
+// stop drains the queue and stops the writer. It reports whether this was the first call and
+// whether the writer exited.
 func (g *group) stop() (first, ended bool) {
 	g.mu.Lock()
 	first = !g.closed

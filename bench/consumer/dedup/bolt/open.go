@@ -16,12 +16,10 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// FormatVersion is the version of the file that this package writes and reads. Version 1
-// had no checksums and was in no release.
+// FormatVersion is the supported version of the file format.
 const FormatVersion = 2
 
-// DefaultLockTimeout is how long [Open] waits for whoever has the file open to let go of
-// it unless told otherwise.
+// DefaultLockTimeout is the default for [Options.LockTimeout].
 const DefaultLockTimeout = time.Second
 
 var (
@@ -33,15 +31,12 @@ var (
 // ErrClosed is returned by a store after Close.
 var ErrClosed = errors.New("the dedup store is closed")
 
-// Options say how a file is opened.
+// Options configures [Open].
 type Options struct {
-	// Lifetimes of this store. TTL is its retention, which costs disk but no
-	// correctness: 0 keeps completions for ever, and a hot tier before it has a
-	// TTL of its own.
+	// Lifetimes holds the lease and the TTL. A TTL of 0 keeps completions forever.
 	Lifetimes dedup.Lifetimes
 
-	// LockTimeout is how long to wait while the file is open elsewhere; 0 is
-	// [DefaultLockTimeout].
+	// LockTimeout is how long to wait for another owner to close the file.
 	LockTimeout time.Duration
 
 	// ReadOnly opens a file that exists, to look into it. Claims of what it does
@@ -49,40 +44,38 @@ type Options struct {
 	// writes.
 	ReadOnly bool
 
-	// NoSync answers before the disk has the record. A process that dies loses
-	// nothing, but a machine that does loses completions, which are then applied
-	// again, or the whole file. For tests and for data that can be made again.
+	// NoSync skips fsync. A machine crash can then lose completions or corrupt the file. Use it
+	// only for tests and disposable data.
 	NoSync bool
 
-	// Swept, if set, is told each key that [Store.Sweep] has removed, after the
-	// removal is durable: a filter that can delete drops it then.
+	// Swept, if set, is called for each key after [Store.Sweep] has durably deleted it. Use it to
+	// update a cuckoo filter.
 	Swept func(key dedup.Key)
 }
 
-// A Store is a [dedup.BatchStore] in a file. Times are whatever the caller counts.
+// A Store is a [dedup.BatchStore] backed by a bbolt file.
 type Store struct {
 	db        *bbolt.DB
-	file      *os.File // bbolt's
+	file      *os.File // the file that db uses
 	lifetimes dedup.Lifetimes
 	readOnly  bool
 	swept     func(dedup.Key)
 
 	group   group
-	damage  atomic.Pointer[error] // why the file must not be used any more
-	broken  chan struct{}         // closed with that
+	damage  atomic.Pointer[error] // the first fatal error
+	broken  chan struct{}         // closed when damage is set
 	beginMu sync.Mutex
-	locked  atomic.Bool // bbolt keeps its locks for ever
+	locked  atomic.Bool // bbolt panicked while holding its locks
 
 	stats   counters
 	sweepMu sync.Mutex
-	sweepAt []byte // where the next sweep goes on; nil is the start
+	sweepAt []byte // key at which the next sweep resumes
 }
 
 var _ dedup.BatchStore = (*Store)(nil)
 
-// Open opens the store in a file, which it makes with mode 0600 if it is not there.
-// Errors: a file of something else, of a newer version, damaged or cut short, or in
-// use by another process, or by another store of this one.
+// Open opens a store, creating the file with mode 0600 if necessary. It fails if the file is in
+// use, truncated, or not a dedup store of this version.
 func Open(path string, options Options) (*Store, error) {
 	if err := options.Lifetimes.Validate(); err != nil {
 		return nil, fmt.Errorf("dedup store %s: %w", path, err)
@@ -118,7 +111,7 @@ func Open(path string, options Options) (*Store, error) {
 	if created && !options.NoSync {
 		if err := syncFolder(filepath.Dir(path)); err != nil {
 			_ = letGo(s.db, s.file)
-			return nil, fmt.Errorf("dedup store %s: making its name durable: %w", path, err)
+			return nil, fmt.Errorf("dedup store %s: sync directory: %w", path, err)
 		}
 	}
 	s.group.start(s.commit, s.broken)
@@ -163,8 +156,7 @@ func checkFile(path string, options Options) error {
 	return errors.Join(err, letGo(db, file))
 }
 
-// checkBuckets makes the buckets in a file without any, and otherwise finds out whether
-// the file is one of ours.
+// checkBuckets initialises an empty file, or verifies the format of an existing one.
 func (s *Store) checkBuckets() error {
 	fresh := false
 	err := s.db.View(func(tx *bbolt.Tx) error {
@@ -174,18 +166,18 @@ func (s *Store) checkBuckets() error {
 		}
 		header := tx.Bucket(headerBucket)
 		if header == nil {
-			return errors.New("it is a bolt file of another program: name a new file")
+			return errors.New("the bolt file belongs to another program: choose another path")
 		}
 		switch version := header.Get(versionName); {
 		case len(version) != 1:
-			return fmt.Errorf("its version %q is not one this program knows", version)
+			return fmt.Errorf("unknown format version %q", version)
 		case version[0] > FormatVersion:
-			return fmt.Errorf("its format is version %d and this program reads up to %d: use a newer keyspread", version[0], FormatVersion)
+			return fmt.Errorf("format version %d is newer than %d: use a newer keyspread", version[0], FormatVersion)
 		case version[0] < FormatVersion:
-			return fmt.Errorf("its format is version %d, which no release of keyspread has written, and this program reads version %d: start a new file", version[0], FormatVersion)
+			return fmt.Errorf("format version %d is not supported, want %d: start a new file", version[0], FormatVersion)
 		}
 		if tx.Bucket(recordsBucket) == nil {
-			return errors.New("its records are missing: restore it from a copy")
+			return errors.New("the records are missing: restore the file from a backup")
 		}
 		return nil
 	})
@@ -208,18 +200,18 @@ func (s *Store) checkBuckets() error {
 	})
 }
 
-// explainOpen adds what to do about what bbolt reports in a word.
+// explainOpen adds a suggested fix to bbolt's errors.
 func explainOpen(err error, options Options) error {
 	switch {
 	case errors.Is(err, bolterrors.ErrTimeout):
-		return fmt.Errorf("the file is open already, in another process or in this one (waited %s): open it once and share the store, several processes need a server: %w", options.LockTimeout, err)
+		return fmt.Errorf("the file is already open (waited %s): share one store, or use a server for several processes: %w", options.LockTimeout, err)
 	case errors.Is(err, bolterrors.ErrInvalid), errors.Is(err, bolterrors.ErrChecksum), errors.Is(err, bolterrors.ErrVersionMismatch):
-		return fmt.Errorf("it is not a bolt file, or damaged: name a new file, or restore it from a copy: %w", err)
+		return fmt.Errorf("not a bolt file, or damaged: choose another path or restore the file from a backup: %w", err)
 	}
 	return err
 }
 
-// syncFolder makes the name of a new file durable, which syncing the file does not.
+// syncDir makes a new directory entry durable.
 func syncFolder(path string) error {
 	folder, err := os.Open(path)
 	if err != nil {

@@ -5,16 +5,15 @@ import (
 	"runtime/debug"
 )
 
-// A damagedError is a panic of bbolt, or a fault while it read its mapped file.
+// A damagedError wraps a panic or memory fault in bbolt.
 type damagedError struct{ cause any }
 
 func (e *damagedError) Error() string {
-	return fmt.Sprintf("the file is damaged or cannot be read: restore it from a copy: %v", e.cause)
+	return fmt.Sprintf("the file is damaged or unreadable: restore it from a backup: %v", e.cause)
 }
 
-// protect turns what bbolt does about a damaged file into an error: it panics where
-// a page makes no sense, and a page that is missing or unreadable is a fault of
-// memory, because the file is mapped.
+// protect converts panics in do to errors. bbolt panics on an invalid page, and reading a missing
+// page of the mapped file causes a memory fault.
 func protect(do func() error) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
@@ -25,7 +24,7 @@ func protect(do func() error) (err error) {
 	return do()
 }
 
-// usable is the error of a store that must not be used any more.
+// fatalError returns the error that disabled the store, or nil.
 func (s *Store) usable() error {
 	if cause := s.damage.Load(); cause != nil {
 		return *cause
@@ -33,8 +32,7 @@ func (s *Store) usable() error {
 	return nil
 }
 
-// note keeps the first error after which nothing in the file can be relied on, and
-// returns errors as callers get them.
+// handleError converts err to its public form and disables the store if err is fatal.
 func (s *Store) note(err error) error {
 	if err == nil || !ruinous(err) {
 		return explain(err)

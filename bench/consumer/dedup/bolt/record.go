@@ -13,10 +13,9 @@ import (
 )
 
 const (
-	// fieldBytes is the length of the fields of a record.
+	// fieldBytes covers the outcome, token, expiry and write time.
 	fieldBytes = 1 + 8 + 8 + 8
-	// sumBytes is the length of a checksum.
-	sumBytes = 4
+	sumBytes   = 4
 	// headBytes is the length of a record without a result.
 	headBytes = fieldBytes + sumBytes
 )
@@ -26,10 +25,9 @@ const (
 	done       byte = 2
 )
 
-// castagnoli is the polynomial of CRC-32C, for which processors have an instruction.
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// appendRecord adds the bytes of a record as the file has them under a key.
+// appendRecord appends the encoding of r, as described in the package comment.
 func appendRecord(dst []byte, key dedup.Key, r dedup.Record) []byte {
 	from := len(dst)
 	outcome := inProgress
@@ -50,8 +48,8 @@ func appendRecord(dst []byte, key dedup.Key, r dedup.Record) []byte {
 	return dst
 }
 
-// headSum is the checksum of a key and its record: of the fields, of the length, and of
-// the checksum of the result, so that it can be tested without reading the result.
+// headSum returns the checksum of the key, the fixed fields, the result's checksum and the value
+// length. It does not read the result.
 func headSum(key dedup.Key, value []byte) uint32 {
 	sum := crc32.Update(0, castagnoli, key)
 	sum = crc32.Update(sum, castagnoli, value[:fieldBytes])
@@ -63,21 +61,20 @@ func headSum(key dedup.Key, value []byte) uint32 {
 	return crc32.Update(sum, castagnoli, length[:])
 }
 
-var errRecord = errors.New("not the record that was written")
+var errRecord = errors.New("corrupt record")
 
-// testHead tells whether a record is the one that was written under a key, except for
-// its result.
+// verifyHead verifies everything in a record except the result.
 func testHead(key dedup.Key, value []byte) error {
 	switch {
 	case len(value) < headBytes || len(value) > headBytes && len(value) <= headBytes+sumBytes:
 		return fmt.Errorf("%w: %d bytes", errRecord, len(value))
 	case binary.BigEndian.Uint32(value[fieldBytes:]) != headSum(key, value):
-		return fmt.Errorf("%w: its checksum does not fit", errRecord)
+		return fmt.Errorf("%w: checksum mismatch", errRecord)
 	}
 	return nil
 }
 
-// parseRecord reads the record of a key. Its result points into value.
+// parseRecord verifies and decodes a record. The result aliases value.
 func parseRecord(key dedup.Key, value []byte) (dedup.Record, error) {
 	if err := testHead(key, value); err != nil {
 		return dedup.Record{}, err
@@ -101,37 +98,33 @@ func parseRecord(key dedup.Key, value []byte) (dedup.Record, error) {
 	if len(value) > headBytes {
 		r.Result, r.HasResult = value[headBytes+sumBytes:], true
 		if binary.BigEndian.Uint32(value[headBytes:]) != crc32.Checksum(r.Result, castagnoli) {
-			return dedup.Record{}, fmt.Errorf("%w: the checksum of its result does not fit", errRecord)
+			return dedup.Record{}, fmt.Errorf("%w: result checksum mismatch", errRecord)
 		}
 	}
 	return r, nil
 }
 
-// get reads the record of a key; there is false if it has none. The result is only
-// valid during the transaction.
+// get looks up a key. The result is valid only during the transaction.
 //
-// That a key has no record is what a claim is given for, so it is not believed unless
-// the records before and after the place are whole and in order. A damaged key, or a
-// damaged page that leads to the wrong leaf, makes the search for its record end beside
-// the damage: of all comparisons of a binary search one is wrong, and the search closes
-// in on it.
+// A false miss would repeat an effect, so get also verifies both neighbours of a missing key. A
+// binary search that is misled by a corrupt key ends next to the corruption.
 func get(records *bbolt.Bucket, key dedup.Key) (r dedup.Record, there bool, err error) {
 	cursor := records.Cursor()
 	at, value := cursor.Seek(key)
 	if at != nil && bytes.Equal(at, key) {
 		if r, err = parseRecord(key, value); err != nil {
-			return r, false, fmt.Errorf("dedup store: key %q: %w: restore the file from a copy", key, err)
+			return r, false, fmt.Errorf("dedup store: key %q: %w: restore the file from a backup", key, err)
 		}
 		return r, true, nil
 	}
 	if at != nil {
 		if err := testNeighbour(at, value, bytes.Compare(at, key) > 0); err != nil {
-			return r, false, fmt.Errorf("dedup store: whether key %q has a record: the one after it, %q: %w: restore the file from a copy", key, at, err)
+			return r, false, fmt.Errorf("dedup store: key %q: next record %q: %w: restore the file from a backup", key, at, err)
 		}
 	}
 	if at, value = cursor.Prev(); at != nil {
 		if err := testNeighbour(at, value, bytes.Compare(at, key) < 0); err != nil {
-			return r, false, fmt.Errorf("dedup store: whether key %q has a record: the one before it, %q: %w: restore the file from a copy", key, at, err)
+			return r, false, fmt.Errorf("dedup store: key %q: previous record %q: %w: restore the file from a backup", key, at, err)
 		}
 	}
 	return r, false, nil
@@ -139,7 +132,7 @@ func get(records *bbolt.Bucket, key dedup.Key) (r dedup.Record, there bool, err 
 
 func testNeighbour(key dedup.Key, value []byte, inOrder bool) error {
 	if !inOrder {
-		return fmt.Errorf("%w: it is out of order", errRecord)
+		return fmt.Errorf("%w: out of order", errRecord)
 	}
 	return testHead(key, value)
 }
@@ -155,7 +148,7 @@ func put(records *bbolt.Bucket, key dedup.Key, r dedup.Record, there bool) error
 	return count(records.Tx(), 1)
 }
 
-// remove drops the record of a key, which is there.
+// remove deletes an existing record.
 func remove(records *bbolt.Bucket, key dedup.Key) error {
 	if err := records.Delete(key); err != nil {
 		return err
@@ -163,18 +156,16 @@ func remove(records *bbolt.Bucket, key dedup.Key) error {
 	return count(records.Tx(), -1)
 }
 
-// count keeps the number of records where it costs no page: in the sequence of the
-// header's bucket, which lies on the root page that every commit writes.
+// count adjusts the record count. It is stored as the header bucket's sequence, on a page that
+// every commit writes anyway.
 func count(tx *bbolt.Tx, change int) error {
 	header := tx.Bucket(headerBucket)
 	return header.SetSequence(header.Sequence() + uint64(change))
 }
 
-// errTokens: the token that would follow does not exist.
-var errTokens = errors.New("dedup store: out of tokens: somebody completed with the largest one there is, after which none is larger: start a new file")
+var errTokens = errors.New("dedup store: out of tokens: a completion used the maximum token; start a new file")
 
-// nextToken is larger than all that the store gave, and than that of the record that it
-// replaces.
+// nextToken returns a token above all earlier tokens, including the replaced record's.
 func nextToken(records *bbolt.Bucket, replaced dedup.Record) (dedup.Token, error) {
 	last := max(records.Sequence(), uint64(replaced.Token))
 	if last+1 == 0 {
@@ -183,7 +174,7 @@ func nextToken(records *bbolt.Bucket, replaced dedup.Record) (dedup.Token, error
 	return dedup.Token(last + 1), records.SetSequence(last + 1)
 }
 
-// answer is what a claim that meets a live record gets.
+// claimFor returns the response to a claim of a live record.
 func answer(r dedup.Record) dedup.Claim {
 	claim := dedup.Claim{
 		Outcome: r.Outcome, Token: r.Token, Expires: r.Expires,

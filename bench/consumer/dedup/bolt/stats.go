@@ -2,20 +2,20 @@ package bolt
 
 import "go.etcd.io/bbolt"
 
-// Stats tells what a store holds and did since it was opened.
+// Stats describes a store's contents and its activity since Open.
 type Stats struct {
-	Records   int   // held, expired ones included until a sweep drops them
-	Bytes     int64 // of the file, free pages included
-	FreeBytes int64 // of pages that the next writes use
+	Records   int   // includes expired records until they are swept
+	Bytes     int64 // file size, including free pages
+	FreeBytes int64 // size of the free pages
 	Commits   int64 // transactions, two syncs each
-	Writes    int64 // claims, completions, releases and sweeps that shared them
+	Writes    int64 // requests in those transactions
 	Failures  int64 // transactions that failed
 
-	// Unreadable is how many records the last sweep met that it could not read.
+	// Unreadable is the number of corrupt records found by the last sweep.
 	Unreadable int64
 }
 
-// Stats returns the figures of now.
+// Stats returns the current statistics.
 func (s *Store) Stats() (Stats, error) {
 	stats := Stats{
 		Commits: s.stats.commits.Load(), Writes: s.stats.writes.Load(), Failures: s.stats.failures.Load(),

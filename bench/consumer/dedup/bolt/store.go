@@ -15,7 +15,7 @@ import (
 
 var errReadOnly = errors.New("the dedup store was opened to be read only: it cannot claim, complete or release")
 
-// Lifetimes returns those the store was opened with.
+// Lifetimes returns the configured lifetimes.
 func (s *Store) Lifetimes() dedup.Lifetimes { return s.lifetimes }
 
 // Retention returns the TTL, or [dedup.Forever] if there is none. See [dedup.Guard.Retention].
@@ -27,9 +27,8 @@ func (s *Store) Retention() time.Duration {
 	return cmp.Or(s.lifetimes.TTL, dedup.Forever)
 }
 
-// Claim implements [dedup.Store]. It returns once the claim is on disk. A context
-// that ends before the claim is taken up leaves no claim behind; afterwards the
-// answer is awaited.
+// Claim implements [dedup.Store]. It returns once the claim is on disk. Cancellation has no effect
+// after the write has started.
 func (s *Store) Claim(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
 	if err := ctx.Err(); err != nil {
 		return dedup.Claim{}, err
@@ -51,9 +50,8 @@ func (s *Store) Claim(ctx context.Context, key dedup.Key, now dedup.Time) (dedup
 	return claim, nil
 }
 
-// ClaimBatch implements [dedup.BatchStore]: one transaction for all that no live
-// record answers. A key whose record cannot be read has no answer and does not keep
-// the others from theirs.
+// ClaimBatch implements [dedup.BatchStore] with at most one write transaction. A corrupt record
+// fails only its own key.
 func (s *Store) ClaimBatch(ctx context.Context, keys []dedup.Key, now dedup.Time, claims []dedup.Claim) error {
 	clear(claims)
 	if err := ctx.Err(); err != nil {
@@ -63,7 +61,7 @@ func (s *Store) ClaimBatch(ctx context.Context, keys []dedup.Key, now dedup.Time
 		return err
 	}
 	var refused refusals
-	open := make([]int, 0, len(keys)) // those that need a write
+	open := make([]int, 0, len(keys)) // indexes of keys that need a write
 	err := s.view(func(records *bbolt.Bucket) error {
 		for i, key := range keys {
 			r, there, err := get(records, key)
@@ -81,7 +79,7 @@ func (s *Store) ClaimBatch(ctx context.Context, keys []dedup.Key, now dedup.Time
 	if err != nil || len(open) == 0 {
 		return errors.Join(err, refused.of(len(keys)))
 	}
-	answers := make([]dedup.Claim, len(open)) // its own, as a transaction that hangs may still write to them
+	answers := make([]dedup.Claim, len(open)) // a hung transaction must not write to the caller's slice
 	var late refusals
 	err = s.write(ctx, func(records *bbolt.Bucket) error {
 		for n, i := range open {
@@ -107,7 +105,7 @@ func (s *Store) ClaimBatch(ctx context.Context, keys []dedup.Key, now dedup.Time
 	return refused.of(len(keys))
 }
 
-// refusals are the errors of some keys of a batch.
+// batchErrors collects the per-key errors of a batch.
 type refusals struct {
 	n     int
 	first error
@@ -119,7 +117,7 @@ func (r *refusals) add(err error) {
 	}
 }
 
-// of is the error of a batch of so many keys; nil if none was refused.
+// of summarises the errors for a batch of the given size, or returns nil.
 func (r *refusals) of(keys int) error {
 	if r.n == 0 {
 		return nil
@@ -127,9 +125,8 @@ func (r *refusals) of(keys int) error {
 	return fmt.Errorf("claim %d keys in a batch, of which %d failed: %w", keys, r.n, r.first)
 }
 
-// meet answers a claim from a live record, without waiting for the disk. What it
-// reads may be so fresh that it is not on disk yet; a crash of the machine then
-// forgets it together with what was told to the one who wrote it, which is nothing.
+// lookup resolves a claim from a live record without writing. The record may not be synced yet,
+// but in that case its writer has not been acknowledged either.
 func (s *Store) meet(key dedup.Key, now dedup.Time) (claim dedup.Claim, settled bool, err error) {
 	err = s.view(func(records *bbolt.Bucket) error {
 		r, there, err := get(records, key)
@@ -144,7 +141,7 @@ func (s *Store) meet(key dedup.Key, now dedup.Time) (claim dedup.Claim, settled 
 	return claim, settled, err
 }
 
-// settles tells whether a claim that meets a record changes nothing.
+// settles reports whether r resolves a claim without a write.
 func (s *Store) settles(r dedup.Record, there bool, now dedup.Time) bool {
 	if !there || dedup.Expired(r.Expires, now) {
 		return false
@@ -152,7 +149,7 @@ func (s *Store) settles(r dedup.Record, there bool, now dedup.Time) bool {
 	return r.Outcome != dedup.Done || !s.lifetimes.Sliding || r.Expires >= s.lifetimes.TTLEnd(now)
 }
 
-// claim is a claim within a transaction.
+// claim claims a key inside a write transaction.
 func (s *Store) claim(records *bbolt.Bucket, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
 	r, there, err := get(records, key)
 	if err != nil {
@@ -202,7 +199,7 @@ func (s *Store) Complete(ctx context.Context, key dedup.Key, token dedup.Token, 
 				return nil
 			}
 		}
-		if uint64(token) > records.Sequence() { // of a hot tier that gave the claim
+		if uint64(token) > records.Sequence() { // the token was issued by a hot tier
 			if err := records.SetSequence(uint64(token)); err != nil {
 				return err
 			}

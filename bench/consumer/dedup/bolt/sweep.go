@@ -12,25 +12,21 @@ import (
 )
 
 const (
-	// scanMax is how many records a read transaction of a sweep looks at. Pages
-	// freed while it runs cannot be used again, so it is short: 1 or 2 ms.
+	// scanMax limits a read transaction to 1 or 2 ms, because open readers prevent page reuse.
 	scanMax = 8192
-	// sweepMax is how many records a sweep deletes in one transaction, which the
-	// claims of that moment wait for: about 3 ms beside the syncs.
+	// sweepMax limits the deletions per transaction, so claims wait only about 3 ms plus the
+	// syncs.
 	sweepMax = 512
 )
 
-// Sweep deletes records that are over, at most limit of them, or all if limit is 0,
-// and returns how many it deleted. It goes on where the sweep before it stopped, and
-// ends when it is back there. Claims go on meanwhile. A context that ends stops it
-// between transactions; what was deleted stays deleted.
-// An unfinished claim is kept for the TTL after its lease ends; see [dedup.Lifetimes.Sweepable].
+// Sweep deletes up to limit expired records, or all if limit is 0, and returns their number. It
+// resumes where the previous sweep stopped and makes at most one pass. It can run concurrently
+// with claims. See [dedup.Lifetimes.Sweepable] for unfinished claims.
 //
-// Records that cannot be read stay, and do not keep it from the others: their number
-// and the first of them are the error then.
+// Corrupt records are skipped and reported in the error.
 func (s *Store) Sweep(ctx context.Context, now dedup.Time, limit int) (deleted int, err error) {
 	if limit < 0 {
-		return 0, fmt.Errorf("dedup store: sweep at most %d records: give a limit above 0, or 0 for all", limit)
+		return 0, fmt.Errorf("dedup store: sweep limit %d: must be positive, or 0 for all", limit)
 	}
 	if err := dedup.CheckTime(now); err != nil {
 		return 0, err
@@ -85,7 +81,7 @@ type unreadable struct {
 
 func (u *unreadable) add(key dedup.Key, err error) {
 	if u.n++; u.n == 1 {
-		u.first = fmt.Errorf("the first under key %q: %w", key, err)
+		u.first = fmt.Errorf("first key %q: %w", key, err)
 	}
 }
 
@@ -93,11 +89,11 @@ func (u *unreadable) error() error {
 	if u.n == 0 {
 		return nil
 	}
-	return fmt.Errorf("dedup store: %d records cannot be read and stay: restore the file from a copy: %w", u.n, u.first)
+	return fmt.Errorf("dedup store: %d records cannot be read: restore the file from a backup: %w", u.n, u.first)
 }
 
-// deleteExpired deletes those of the keys that are still over: a claim may have taken
-// one since it was read.
+// deleteExpired rechecks each key before deleting it, because it may have been claimed since the
+// scan.
 func (s *Store) deleteExpired(ctx context.Context, over []dedup.Key, now dedup.Time) (int, error) {
 	if len(over) == 0 {
 		return 0, nil
@@ -107,7 +103,7 @@ func (s *Store) deleteExpired(ctx context.Context, over []dedup.Key, now dedup.T
 		for _, key := range over {
 			r, there, err := get(records, key)
 			if err != nil || !there || !s.lifetimes.Sweepable(r, now) {
-				continue // what became unreadable meanwhile is the next sweep's to report
+				continue // the next sweep reports any error
 			}
 			if err := remove(records, key); err != nil {
 				return err
@@ -127,16 +123,15 @@ func (s *Store) deleteExpired(ctx context.Context, over []dedup.Key, now dedup.T
 	return len(deleted), nil
 }
 
-// scan visits records from a key on, in key order, at most limit of them that can be
-// read, with the error of those that cannot. It returns where to go on, or nil at the
-// end. Keys and results are valid during the visit only.
+// scan visits records in key order, starting at from, until it has seen limit valid records. It
+// returns the key at which to resume, or nil at the end. Slices are valid only during visit.
 func (s *Store) scan(from []byte, limit int, visit func(key dedup.Key, r dedup.Record, err error) bool) (next []byte, err error) {
 	err = s.view(func(records *bbolt.Bucket) error {
-		var last dedup.Key // that could be read
+		var last dedup.Key // the last valid key
 		cursor := records.Cursor()
 		for key, value := cursor.Seek(from); key != nil; key, value = cursor.Next() {
 			if limit <= 0 {
-				next = append(bytes.Clone(last), 0) // the key after the last, whatever follows
+				next = append(bytes.Clone(last), 0) // the smallest key greater than last
 				return nil
 			}
 			r, err := parseRecord(key, value)
@@ -145,7 +140,7 @@ func (s *Store) scan(from []byte, limit int, visit func(key dedup.Key, r dedup.R
 				visit(key, r, err)
 				continue
 			case last != nil && bytes.Compare(last, key) >= 0:
-				return fmt.Errorf("dedup store: key %q after %q: %w: restore the file from a copy", key, last, errRecord)
+				return fmt.Errorf("dedup store: key %q after %q: %w: restore the file from a backup", key, last, errRecord)
 			}
 			last = key
 			if limit--; !visit(key, r, nil) {
@@ -157,14 +152,10 @@ func (s *Store) scan(from []byte, limit int, visit func(key dedup.Key, r dedup.R
 	return next, err
 }
 
-// Keys yields the key of every record, in short read transactions: claims go on
-// meanwhile, and those made during the walk may or may not be in it. It is what a filter
-// is rebuilt from, so records that are over and not yet swept are in it too: a filter
-// that is told of each key that is swept must have had it.
+// Keys yields every key, for rebuilding a filter. It includes expired records, because a later
+// sweep will delete them from the filter. Keys claimed during the iteration may be missed.
 //
-// An error is yielded last. The keys of records that cannot be read are yielded as they
-// are, but may be damaged themselves: there is an error then, and a filter that was
-// rebuilt from them is not complete.
+// An error, such as a corrupt record, is yielded last and means that the keys are incomplete.
 func (s *Store) Keys(ctx context.Context) iter.Seq2[dedup.Key, error] {
 	return func(yield func(dedup.Key, error) bool) {
 		var bad unreadable

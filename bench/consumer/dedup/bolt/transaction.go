@@ -6,13 +6,9 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// begin starts a transaction.
-//
-// bbolt keeps its locks if it panics in here, which it does when both heads of the file
-// are damaged or gone, and whoever wants them then waits for ever. So these calls go one
-// at a time, and there are no more of them after a panic: who comes later gets its error,
-// and Close lets go of the file without bbolt. What cannot be helped is a read that ends
-// at that very moment: it waits for a lock of bbolt until the process ends.
+// begin starts a transaction. If both meta pages are corrupt, bbolt panics while holding its locks
+// and later calls would deadlock. begin therefore serialises calls and refuses them after a panic.
+// A read that finishes during the panic can still block forever.
 func (s *Store) begin(writable bool) (tx *bbolt.Tx, err error) {
 	s.beginMu.Lock()
 	defer s.beginMu.Unlock()
@@ -57,7 +53,7 @@ func (s *Store) update(do func(records *bbolt.Bucket)) error {
 	})
 	var damaged *damagedError
 	if errors.As(err, &damaged) {
-		_ = protect(tx.Rollback) // where the commit did not get to it
+		_ = protect(tx.Rollback) // in case Commit did not close the transaction
 	}
 	return s.note(err)
 }

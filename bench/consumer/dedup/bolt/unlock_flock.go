@@ -7,7 +7,7 @@ import (
 	"syscall"
 )
 
-// unlock gives back the lock of a file, on systems where bbolt takes it with flock.
+// unlock releases bbolt's flock.
 func unlock(file *os.File) {
 	if raw, err := file.SyscallConn(); err == nil {
 		_ = raw.Control(func(fd uintptr) { _ = syscall.Flock(int(fd), syscall.LOCK_UN) })

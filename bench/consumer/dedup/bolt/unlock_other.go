@@ -4,5 +4,5 @@ package bolt
 
 import "os"
 
-// unlock does nothing where the lock of a file ends when it is closed.
+// unlock does nothing on systems where closing the file releases its lock.
 func unlock(*os.File) {}

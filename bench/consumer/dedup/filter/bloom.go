@@ -9,19 +9,17 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// BloomOptions size a [Bloom].
+// BloomOptions configures a [Bloom].
 type BloomOptions struct {
-	// Keys is how many distinct keys the filter is to hold, at least 1. More may be
-	// added; the rate rises then.
+	// Keys is the expected number of distinct keys. Adding more raises the false-positive rate.
 	Keys int
-	// Rate of false positives at that many keys, from [MinRate] to [MaxRate].
+	// Rate is the target false-positive rate, from [MinRate] to [MaxRate].
 	Rate float64
-	// Seed of the hash, for tests; 0 draws one at random.
+	// Seed seeds the hash. The zero value selects a random seed.
 	Seed [16]byte
 }
 
-// Rates that a split-block filter is good for: below, its eight bits a key need far
-// more space than a cuckoo filter, and its blocks are chosen by 32 bits only.
+// The supported false-positive rates. Below MinRate a split-block filter wastes space.
 const (
 	MinRate = 1e-6
 	MaxRate = 0.5
@@ -34,18 +32,16 @@ const (
 	maxBlocks  = 1 << 32
 )
 
-// salts make the position of a key's bit in each lane: odd numbers by which the hash
-// is multiplied, of which the top five bits count. They are those of the Parquet
-// format (https://github.com/apache/parquet-format/blob/master/BloomFilter.md).
+// salts are the multipliers that select a key's bit in each lane. They come from the Parquet
+// specification (https://github.com/apache/parquet-format/blob/master/BloomFilter.md).
 var salts = [laneCount]uint32{
 	0x47b6137b, 0x44974d91, 0x8824ad5b, 0xa2b7289d, 0x705495c7, 0x2df1424b, 0x9efc4947, 0x5c6bfb31,
 }
 
-// A Bloom is a split-block Bloom filter (Putze, Sanders and Singler, "Cache-, Hash-
-// and Space-Efficient Bloom Filters", WEA 2007; the split into lanes as in Parquet):
-// a key has one block of 256 bits, and one bit in each of the block's eight lanes of
-// 32. A lookup touches half a cache line. It differs from Parquet's in its hash and
-// in that two lanes share a word, so that they are read and set atomically.
+// A Bloom is a split-block Bloom filter (Putze, Sanders and Singler, "Cache-, Hash- and
+// Space-Efficient Bloom Filters", WEA 2007). A key maps to one 256-bit block and sets one bit in
+// each of its eight 32-bit lanes. The layout follows Parquet, but the hash differs and updates are
+// atomic.
 type Bloom struct {
 	seed   seed
 	blocks [][laneCount / 2]atomic.Uint64
@@ -56,14 +52,14 @@ var _ Set = (*Bloom)(nil)
 // NewBloom returns an empty filter.
 func NewBloom(o BloomOptions) (*Bloom, error) {
 	if o.Keys < 1 {
-		return nil, fmt.Errorf("bloom filter for %d keys: give the number it is to hold, at least 1", o.Keys)
+		return nil, fmt.Errorf("bloom filter for %d keys: need at least 1", o.Keys)
 	}
 	if !(o.Rate >= MinRate && o.Rate <= MaxRate) {
-		return nil, fmt.Errorf("bloom filter with a false-positive rate of %g: give one from %g to %g", o.Rate, float64(MinRate), MaxRate)
+		return nil, fmt.Errorf("bloom filter with a false-positive rate of %g: must be between %g and %g", o.Rate, float64(MinRate), MaxRate)
 	}
 	blocks := BloomBlocks(o.Keys, o.Rate)
 	if int64(blocks) > maxBlocks {
-		return nil, fmt.Errorf("bloom filter for %d keys at %g: it would take %d bytes, the most is %d: split the keys", o.Keys, o.Rate, int64(blocks)*blockBytes, int64(maxBlocks)*blockBytes)
+		return nil, fmt.Errorf("bloom filter for %d keys at %g needs %d bytes, but the limit is %d: split the keys", o.Keys, o.Rate, int64(blocks)*blockBytes, int64(maxBlocks)*blockBytes)
 	}
 	seed, err := newSeed(o.Seed)
 	if err != nil {
@@ -72,8 +68,8 @@ func NewBloom(o BloomOptions) (*Bloom, error) {
 	return &Bloom{seed: seed, blocks: make([][laneCount / 2]atomic.Uint64, blocks)}, nil
 }
 
-// place returns the block of a hash and the hash that sets its bits. The block is
-// taken from the upper half by multiplication (Lemire), the bits from the lower.
+// place selects the block from the upper half of h (Lemire's multiply-shift). The lower half
+// selects the bits.
 func place(h uint64, blocks int) (block uint64, lanes uint32) {
 	return (h >> 32) * uint64(blocks) >> 32, uint32(h)
 }
@@ -94,7 +90,7 @@ func (b *Bloom) add(h uint64) {
 	at, lanes := place(h, len(b.blocks))
 	block := &b.blocks[at]
 	for w := range block {
-		// Read first: a key that is in already costs no write to a shared line.
+		// Reading first avoids invalidating a shared cache line for a known key.
 		if m := mask(lanes, w); block[w].Load()&m != m {
 			block[w].Or(m)
 		}
@@ -133,7 +129,7 @@ func (b *Bloom) Union(other *Bloom) error {
 	return nil
 }
 
-// Bytes returns the memory of the bits.
+// Bytes returns the size of the bit array.
 func (b *Bloom) Bytes() int64 { return int64(len(b.blocks)) * blockBytes }
 
 // BloomStats are estimates from the bits that are set.

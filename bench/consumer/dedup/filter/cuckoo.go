@@ -12,51 +12,43 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// CuckooOptions size a [Cuckoo].
+// CuckooOptions configures a [Cuckoo].
 type CuckooOptions struct {
-	// Keys is how many it holds at a load of [CuckooLoad]. A little more may go
-	// in before it is full.
+	// Keys is the capacity at a load factor of [CuckooLoad].
 	Keys int
-	// FingerprintBits is 12 (at most 0.195 % false positives; 12.6 bits a key) or
-	// 16 (0.0122 %; 16.8 bits); 0 is 12.
+	// FingerprintBits is 12 (the default; 0.195% false positives, 12.6 bits/key) or 16 (0.0122%,
+	// 16.8 bits/key).
 	FingerprintBits int
-	// Seed of the hash, for tests; 0 draws one at random.
+	// Seed seeds the hash. The zero value selects a random seed.
 	Seed [16]byte
 }
 
 const (
-	// CuckooLoad is the share of slots that can be filled, nearly always, with
-	// buckets of four (Fan et al. 2014, table 2).
+	// CuckooLoad is the achievable load factor with four slots per bucket (Fan et al. 2014, table
+	// 2).
 	CuckooLoad = 0.95
 
 	bucketSlots = 4
-	kicksMax    = 500 // as the paper's
+	kicksMax    = 500 // as in the paper
 	retriesMax  = 16  // of a lookup beside writers
 )
 
-// ErrFull: a key found no place in a cuckoo filter, which is as it was before.
-var ErrFull = errors.New("the cuckoo filter is full: rebuild a larger one, and take every key for known until then")
+// ErrFull means that a key could not be added. The filter is unchanged.
+var ErrFull = errors.New("the cuckoo filter is full: rebuild a larger one")
 
-// A Cuckoo is a cuckoo filter (Fan, Andersen, Kaminsky and Mitzenmacher, "Cuckoo
-// Filter: Practically Better Than Bloom", CoNEXT 2014) with buckets of four. It can
-// delete, so that it follows a store that sweeps.
+// A Cuckoo is a filter that supports deletion (Fan, Andersen, Kaminsky and Mitzenmacher, "Cuckoo
+// Filter: Practically Better Than Bloom", CoNEXT 2014).
 //
-// It is a multiset of fingerprints: a key that was added twice must be deleted twice,
-// and may be added eight times at most. Deleting a key that was not added removes the
-// fingerprint of another one, if they are equal, and that other key then is a false
-// negative. Delete only what the store has just removed; [Warm.Forget] stops
-// trusting the filter where it sees that this was not so.
+// It is a multiset: a key can be added up to eight times and must be deleted as often. Deleting a
+// key that was never added can remove another key's fingerprint and cause a false negative.
 //
-// Two things differ from the paper. The other bucket of a fingerprint is H − i modulo
-// the number of buckets, not i XOR H: that, too, is its own inverse, and the number
-// need not be a power of two. And a key that finds no place moves nothing, so that
-// the filter has no victim to remember.
-//
-// Readers take no lock. They repeat a lookup that found nothing while somebody wrote.
+// It differs from the paper in two ways. The alternate bucket is H − i modulo the bucket count,
+// so the count need not be a power of two. A failed insertion is undone, so no victim cache is
+// needed.
 type Cuckoo struct {
 	seed    seed
 	buckets uint64
-	width   uint   // bits of a bucket
+	width   uint   // bits per bucket
 	ones    uint64 // 1 in every slot
 	highs   uint64 // the highest bit of every slot
 	slot    uint64 // mask of a slot
@@ -65,7 +57,7 @@ type Cuckoo struct {
 	version atomic.Uint64 // odd while bits change
 	words   []atomic.Uint64
 	keys    atomic.Int64
-	random  *rand.PCG // which slot is kicked
+	random  *rand.PCG // selects the slot to evict
 }
 
 var _ Set = (*Cuckoo)(nil)
@@ -77,9 +69,9 @@ func NewCuckoo(o CuckooOptions) (*Cuckoo, error) {
 	}
 	switch {
 	case o.Keys < 1 || o.Keys > math.MaxInt/64:
-		return nil, fmt.Errorf("cuckoo filter for %d keys: give the number it is to hold, at least 1", o.Keys)
+		return nil, fmt.Errorf("cuckoo filter for %d keys: need at least 1", o.Keys)
 	case o.FingerprintBits != 12 && o.FingerprintBits != 16:
-		return nil, fmt.Errorf("cuckoo filter with fingerprints of %d bits: give 12 or 16", o.FingerprintBits)
+		return nil, fmt.Errorf("cuckoo filter with fingerprints of %d bits: use 12 or 16", o.FingerprintBits)
 	}
 	seed, err := newSeed(o.Seed)
 	if err != nil {
@@ -101,15 +93,13 @@ func NewCuckoo(o CuckooOptions) (*Cuckoo, error) {
 	return c, nil
 }
 
-// CuckooBuckets returns the number of buckets for so many keys.
+// CuckooBuckets returns the bucket count for the given capacity.
 func CuckooBuckets(keys int) int {
-	// A few buckets more let small filters reach the load, too, where the paper's
-	// is a limit for large ones; they are nothing to a large one.
+	// The paper's load factor is asymptotic. Small filters need a few spare buckets.
 	return int(math.Ceil(float64(keys)/(bucketSlots*CuckooLoad))) + 4
 }
 
-// CuckooRate returns the bound of the rate of false positives with fingerprints of so
-// many bits at a load: a lookup compares with 4 slots in each of 2 buckets.
+// CuckooRate returns an upper bound on the false-positive rate at the given load factor.
 func CuckooRate(fingerprintBits int, load float64) float64 {
 	return 2 * bucketSlots * load / math.Pow(2, float64(fingerprintBits))
 }
@@ -124,7 +114,7 @@ func (c *Cuckoo) locate(key dedup.Key) (fingerprint, bucket uint64) {
 
 // other returns the other bucket of a fingerprint.
 func (c *Cuckoo) other(fingerprint, bucket uint64) uint64 {
-	h := fingerprint ^ c.seed[0] // mixed as murmur3 ends
+	h := fingerprint ^ c.seed[0] // murmur3's finaliser
 	h = (h ^ h>>33) * 0xff51afd7ed558ccd
 	h = (h ^ h>>33) * 0xc4ceb9fe1a85ec53
 	h, _ = bits.Mul64(h^h>>33, c.buckets)
@@ -158,18 +148,16 @@ func (c *Cuckoo) store(bucket, b uint64) {
 	}
 }
 
-// zeros returns the highest bit of each slot that is 0; bits above the lowest of them
-// may be wrong.
+// zeros sets the top bit of each zero slot. Only the lowest set bit is reliable.
 func (c *Cuckoo) zeros(b uint64) uint64 { return (b - c.ones) &^ b & c.highs }
 
-// find returns the lowest slot of a bucket that holds a fingerprint, or 0 to find an
-// empty one.
+// find returns the first slot of b that holds fingerprint. Fingerprint 0 finds an empty slot.
 func (c *Cuckoo) find(b, fingerprint uint64) (slot uint, ok bool) {
 	at := c.zeros(b ^ fingerprint*c.ones)
 	return uint(bits.TrailingZeros64(at)) / (c.width / bucketSlots), at != 0
 }
 
-// set replaces a slot of a bucket and returns what was there.
+// set replaces a slot and returns its previous value.
 func (c *Cuckoo) set(bucket uint64, slot uint, fingerprint uint64) (was uint64) {
 	b := c.load(bucket)
 	shift := slot * (c.width / bucketSlots)
@@ -178,7 +166,7 @@ func (c *Cuckoo) set(bucket uint64, slot uint, fingerprint uint64) (was uint64) 
 	return was
 }
 
-// settle puts a fingerprint into an empty slot of a bucket, if there is one.
+// insert stores a fingerprint in a bucket, or returns false if the bucket is full.
 func (c *Cuckoo) settle(bucket, fingerprint uint64) bool {
 	slot, ok := c.find(c.load(bucket), 0)
 	if ok {
@@ -213,7 +201,7 @@ func (c *Cuckoo) has(first, second, fingerprint uint64) bool {
 	return ok
 }
 
-// Add implements [Set]. [ErrFull] if the key found no place.
+// Add implements [Set]. It returns [ErrFull] if the key does not fit.
 func (c *Cuckoo) Add(key dedup.Key) error {
 	fingerprint, first := c.locate(key)
 	second := c.other(fingerprint, first)
@@ -234,8 +222,8 @@ func (c *Cuckoo) Add(key dedup.Key) error {
 	return nil
 }
 
-// kick puts a fingerprint into a full bucket in the place of another, which goes to
-// its other bucket, and so on. If that does not end, everything is put back.
+// kick makes room by moving fingerprints to their alternate buckets. After kicksMax moves it
+// undoes them and returns false.
 func (c *Cuckoo) kick(bucket, fingerprint uint64) bool {
 	var path [kicksMax]struct {
 		bucket uint64
@@ -256,8 +244,8 @@ func (c *Cuckoo) kick(bucket, fingerprint uint64) bool {
 	return false
 }
 
-// Delete takes out one fingerprint of a key that was added, and tells whether there
-// was one. See [Cuckoo] for what it does to a key that was not added.
+// Delete removes one occurrence of key and reports whether it found one. The key must have been
+// added.
 func (c *Cuckoo) Delete(key dedup.Key) bool {
 	fingerprint, first := c.locate(key)
 	c.writing.Lock()
@@ -274,7 +262,7 @@ func (c *Cuckoo) Delete(key dedup.Key) bool {
 	return false
 }
 
-// Len returns the number of keys in it, as often as they were added.
+// Len returns the number of stored fingerprints.
 func (c *Cuckoo) Len() int { return int(c.keys.Load()) }
 
 // Load returns the share of slots that are filled.
@@ -282,5 +270,5 @@ func (c *Cuckoo) Load() float64 {
 	return float64(c.keys.Load()) / float64(c.buckets*bucketSlots)
 }
 
-// Bytes returns the memory of the slots.
+// Bytes returns the size of the slot array.
 func (c *Cuckoo) Bytes() int64 { return int64(len(c.words)) * 8 }

@@ -1,24 +1,16 @@
-// Package filter answers in memory whether a durable store can know a key, so that
-// most first deliveries spare a read of it. Its answers are "certainly not" and
-// "maybe"; "maybe" goes to the store and is never taken for "seen", or first payments
-// would be dropped.
+// Package filter provides Bloom and cuckoo filters that save durable reads for new keys.
 //
 //	bloom, err := filter.NewBloom(filter.BloomOptions{Keys: 43_200_000, Rate: 0.01})
-//	warm := filter.NewWarm(bloom)                     // a dedup.Prefilter
-//	err = warm.Rebuild(ctx, store.Keys(ctx))     // until then all is "maybe"
+//	warm := filter.NewWarm(bloom) // a dedup.Prefilter
+//	err = warm.Rebuild(ctx, store.Keys(ctx))
 //
-// Three sets to choose from:
+// A match must be confirmed with the store, or false positives would drop messages. A miss does
+// not replace the claim, because two consumers can both get a miss for the same key.
 //
-//	Bloom     one cache line a lookup, any number of goroutines, never full, cannot forget
-//	Rotating  two of them, to forget what is older than a window
-//	Cuckoo    forgets single keys, for a store that tells what it sweeps; can be full
+// A [Bloom] never rejects a key but cannot delete. A [Cuckoo] can delete swept keys but can fill
+// up. They are implemented here because they need concurrent access and a seeded hash, and must
+// never lose a key on a failed insert. Both use murmur3, since a forced collision only costs a
+// read.
 //
-// Keys are hashed by 128-bit murmur3 with a secret seed, drawn at random unless given.
-// A filter guards no money: somebody who makes keys collide causes reads of the store.
-//
-// A "certainly not" does not replace the claim. Two consumers may both be told so of
-// one key at the same time; only the atomic claim of the store decides between them.
-//
-// Left out: saving a filter. One that is not rebuilt from the store after a restart
-// may lack keys, and is not to be trusted.
+// Filters are not persisted. Rebuild them from the store after a restart.
 package filter

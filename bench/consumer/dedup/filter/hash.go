@@ -10,16 +10,14 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// A Set holds keys, or more than was added: MayContain has no false negatives. Sets
-// are safe for concurrent use.
+// A Set is an approximate set with no false negatives. It is safe for concurrent use.
 type Set interface {
-	// Add puts a key in; an error says that it is not in.
+	// Add inserts a key. After an error the key is not in the set.
 	Add(key dedup.Key) error
-	// MayContain is false only for keys that are certainly not in.
+	// MayContain returns false only if the key is not in the set.
 	MayContain(key dedup.Key) bool
 }
 
-// A seed keys the hash of one filter.
 type seed [2]uint64
 
 // newSeed returns the given seed, or a random one if that is 0.

@@ -2,14 +2,11 @@ package filter
 
 import "math"
 
-// BloomRate returns the expected rate of false positives of a split-block filter of
-// so many blocks (of 256 bits) that holds so many keys.
+// BloomRate returns the expected false-positive rate of a split-block filter.
 //
-// Blocks are not filled evenly, so the formula of the classic filter is too low (at
-// 9.6 bits a key it says 1 %, here it is 1.5 %). A block with i keys answers "maybe" with
-// probability (1 − (31/32)^i)^8, and i is binomial: Putze, Sanders and Singler
-// (2007), section 3. Expanding the eighth power leaves eight terms, the probability
-// generating function of the binomial at (31/32)^j, so that there is no sum over i:
+// Blocks fill unevenly, so the classic formula is too low: it gives 1% instead of 1.5% at 9.6
+// bits/key. A block with i keys matches with probability (1 − (31/32)^i)^8, where i is binomial
+// (Putze, Sanders and Singler 2007, section 3). Expanding the power gives a closed form:
 //
 //	rate = Σ_{j=0…8} C(8,j) (−1)^j (1 − (1 − (31/32)^j)/blocks)^keys
 func BloomRate(keys, blocks int) float64 { return rateOf(float64(keys), blocks) }
@@ -31,8 +28,7 @@ func rateOf(keys float64, blocks int) float64 {
 	return min(max(sum, 0), 1)
 }
 
-// BloomBlocks returns the fewest blocks with which so many keys have at most that
-// rate of false positives.
+// BloomBlocks returns the smallest block count that achieves the false-positive rate.
 func BloomBlocks(keys int, rate float64) int {
 	low, high := 0, 1 // too few, enough
 	for BloomRate(keys, high) > rate {
@@ -48,7 +44,7 @@ func BloomBlocks(keys int, rate float64) int {
 	return high
 }
 
-// BloomBits returns the bits per key of such a filter.
+// BloomBits returns the bits per key needed for the false-positive rate.
 func BloomBits(keys int, rate float64) float64 {
 	return float64(BloomBlocks(keys, rate)) * blockBytes * 8 / float64(keys)
 }

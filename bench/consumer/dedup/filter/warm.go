@@ -11,18 +11,15 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// A Warm is a set that knows whether it can be trusted. Its answer "certainly not"
-// needs every key of the store to be in the set, so until a complete rebuild, and
-// again after a key found no place, everything is "maybe": that costs reads, and
-// never an effect.
+// A Warm is a [dedup.Prefilter] that tracks whether its set contains every key of the store. It
+// matches all keys until a rebuild completes, and again after a failed insert.
 //
-// A Warm belongs to the only process that writes to the store: keys that others add
-// there are not in it.
+// Only one process may write to the store, because the filter does not see other writers' keys.
 type Warm struct {
 	set atomic.Pointer[Set]
 
-	// trust counts up by 2 with each reason not to trust, and is odd while the set
-	// is trusted: so a rebuild can tell whether something went wrong meanwhile.
+	// trust is odd while the set is trusted. Distrust always increases it, so Rebuild can detect a
+	// concurrent invalidation.
 	trust      atomic.Uint64
 	rebuilding sync.Mutex
 }
@@ -34,18 +31,17 @@ func NewWarm(set Set) *Warm {
 	return w
 }
 
-// MayContain is false only for keys that the store certainly does not know.
+// MayContain returns false only if the key is not in the store.
 func (w *Warm) MayContain(key dedup.Key) bool {
 	trust := w.trust.Load()
 	if trust%2 == 0 || (*w.set.Load()).MayContain(key) {
 		return true
 	}
-	return w.trust.Load() != trust // replaced or distrusted while it was asked
+	return w.trust.Load() != trust // invalidated during the lookup
 }
 
-// Add puts in a key that the store has, or is about to have. It does so before the
-// store is asked to remember the key, or while nobody else can take the key for new.
-// A set that is full is not trusted from then on.
+// Add inserts a key. Call it before writing the key to the store, or while holding its claim. If
+// the set is full, the filter becomes untrusted.
 func (w *Warm) Add(key dedup.Key) {
 	set := w.set.Load()
 	if (*set).Add(key) != nil {
@@ -56,11 +52,11 @@ func (w *Warm) Add(key dedup.Key) {
 	}
 }
 
-// Trusted tells whether "certainly not" is an answer that MayContain gives.
+// Trusted reports whether the set contains every key of the store.
 func (w *Warm) Trusted() bool { return w.trust.Load()%2 == 1 }
 
-// Distrust makes everything "maybe" until the next rebuild. It is for owners who know
-// that the store has keys which were not added, after an outage for example.
+// Distrust makes all keys match until the next rebuild. Call it if the store may have keys that
+// were not added.
 func (w *Warm) Distrust() {
 	for {
 		if now := w.trust.Load(); w.trust.CompareAndSwap(now, now&^1+2) {
@@ -69,12 +65,10 @@ func (w *Warm) Distrust() {
 	}
 }
 
-// errMeanwhile is a rebuild that is not complete.
-var errMeanwhile = errors.New("a key found no place meanwhile, or the set was replaced or distrusted")
+var errMeanwhile = errors.New("the set filled up, or was replaced or distrusted, during the rebuild")
 
-// Rebuild adds all keys of the store and then trusts the set. Keys that are added
-// meanwhile stay. After an error nothing is trusted; call it again, after
-// [Warm.Replace] if the set was full or cannot take a key twice ([Cuckoo]).
+// Rebuild adds all keys and then marks the filter as trusted. It keeps concurrently added keys.
+// After an error the filter is untrusted. Before retrying with a [Cuckoo], call [Warm.Replace].
 func (w *Warm) Rebuild(ctx context.Context, keys iter.Seq2[dedup.Key, error]) error {
 	w.rebuilding.Lock()
 	defer w.rebuilding.Unlock()
@@ -98,19 +92,17 @@ func (w *Warm) Rebuild(ctx context.Context, keys iter.Seq2[dedup.Key, error]) er
 	return nil
 }
 
-// Replace puts another set in the place of this one, empty and larger for example. It
-// is not trusted before the next rebuild. A key whose Add has returned while the
-// store still writes it is lost to the new set if the rebuild passes its place
-// before that: begin the rebuild when such writes have ended, or add their keys again.
+// Replace installs a new set, which is untrusted until the next rebuild. Let pending store writes
+// finish before that rebuild, or it may miss keys that were added only to the old set.
 func (w *Warm) Replace(set Set) {
 	w.Distrust()
 	w.set.Store(&set)
-	w.Distrust() // a rebuild of the old set that ended in between
+	w.Distrust() // a rebuild of the old set may have just finished
 }
 
-// Forget drops a key that the store has removed, from a set that can delete. It
-// reports a set that cannot, and a key that was not in the set: then the fingerprint
-// of another key may have been dropped before, and the set is not trusted any more.
+// Forget deletes a key that the store has swept. It returns an error if the set cannot delete or
+// does not contain the key. A missing key implies an earlier wrong deletion, so the filter becomes
+// untrusted.
 func (w *Warm) Forget(key dedup.Key) error {
 	set, ok := (*w.set.Load()).(interface{ Delete(dedup.Key) bool })
 	if !ok {

@@ -6,15 +6,14 @@ import (
 	"sync/atomic"
 )
 
-// A capacity counts records against Options.MaxEntries. Without a maximum it does
-// nothing, so that claims share no counter.
+// A capacity enforces Options.MaxEntries. Without a limit it does nothing, which avoids a
+// contended counter.
 type capacity struct {
 	limit int64
 	held  atomic.Int64
 
-	// Nothing is over before quiet, so that a table which is full of live records
-	// is not searched by each claim that it refuses. What is written while a
-	// search runs is kept in fresh, and comes into quiet at its end.
+	// quiet is a lower bound on all expiry times, so a full table is not rescanned for every
+	// rejected claim. fresh tracks the earliest expiry written during a scan.
 	quiet, fresh atomic.Uint64
 	search       sync.Mutex
 	from         uint64 // where the next search begins
@@ -24,7 +23,7 @@ func (c *capacity) init(limit int) {
 	c.limit = int64(limit)
 }
 
-// take makes room for one record, unless the table is full.
+// reserve reserves room for one record, or returns false if the table is full.
 func (c *capacity) take() bool {
 	if c.limit == 0 {
 		return true
@@ -36,14 +35,13 @@ func (c *capacity) take() bool {
 	return false
 }
 
-// give returns room.
 func (c *capacity) give(n int) {
 	if c.limit != 0 {
 		c.held.Add(int64(-n))
 	}
 }
 
-// ends is told of each end that was written, after it was.
+// noteExpiry must be called after writing an expiry time.
 func (c *capacity) ends(end uint64) {
 	if c.limit != 0 {
 		lower(&c.fresh, end)
@@ -60,8 +58,7 @@ func lower(a *atomic.Uint64, to uint64) {
 	}
 }
 
-// reclaim empties the slots of expired records in the first segment that has any. It
-// is false if none has.
+// reclaim sweeps segments until it frees a slot. It returns false if no record has expired.
 func (t *Table) reclaim(at uint64) bool {
 	c := &t.full
 	if at <= c.quiet.Load() {

@@ -7,8 +7,8 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// Claim implements [dedup.Store]. It allocates nothing but to grow, and a claim that
-// meets a record writes nothing either, unless it renews a TTL.
+// Claim implements [dedup.Store]. It allocates only when the table grows. Finding a live record
+// takes no lock unless the TTL slides.
 func (t *Table) Claim(ctx context.Context, key dedup.Key, now dedup.Time) (claim dedup.Claim, err error) {
 	if err := ctx.Err(); err != nil {
 		return dedup.Claim{}, err
@@ -24,13 +24,11 @@ func (t *Table) Claim(ctx context.Context, key dedup.Key, now dedup.Time) (claim
 	return claim, err
 }
 
-// batch is how many keys ClaimBatch looks for at once: enough to keep the memory
-// busy, few enough for the lines to be still in the cache when they are used.
+// batch is the number of keys that ClaimBatch prefetches at a time.
 const batch = 16
 
-// ClaimBatch implements [dedup.BatchStore]. It is faster than single claims where the
-// table is larger than the processor's caches, since it waits for many lines of
-// memory at once.
+// ClaimBatch implements [dedup.BatchStore]. It overlaps cache misses, so it is faster than Claim
+// on large tables.
 func (t *Table) ClaimBatch(ctx context.Context, keys []dedup.Key, now dedup.Time, claims []dedup.Claim) error {
 	if err := ctx.Err(); err != nil {
 		return err
@@ -80,7 +78,7 @@ func (t *Table) claim(f fingerprint, in instant, claim *dedup.Claim) error {
 				return nil
 			}
 		}
-		// Locked at the same version, what was found holds.
+		// If the version is unchanged, the lookup is still valid under the lock.
 		if s.version.CompareAndSwap(v, v|locked) {
 			if done, err := t.claimLocked(s, v, p, found, f, in, claim); done || err != nil {
 				return err
@@ -96,8 +94,8 @@ func (t *Table) claim(f fingerprint, in instant, claim *dedup.Claim) error {
 	}
 }
 
-// claimLocked claims in a locked segment, where the fingerprint was found or not, and
-// unlocks it. It is false if the caller must try again.
+// claimLocked finishes a claim, given the result of s.find, and unlocks s. It returns false if the
+// caller must retry.
 func (t *Table) claimLocked(s *segment, v uint64, p place, found bool, f fingerprint, in instant, claim *dedup.Claim) (bool, error) {
 	tookOver := false
 	if found {
@@ -124,8 +122,8 @@ func (t *Table) claimLocked(s *segment, v uint64, p place, found bool, f fingerp
 	return ok, err
 }
 
-// read returns the record of a fingerprint without a lock. It is false if there is
-// none, and also if the segment changed meanwhile: the caller then takes the lock.
+// read looks up a live record without locking. If it returns false, the caller must repeat the
+// lookup under the lock.
 func (t *Table) read(f fingerprint, at uint64) (w, token uint64, ok bool) {
 	s := t.directory.Load().segment(f.hi)
 	v := s.version.Load()
@@ -140,12 +138,12 @@ func (t *Table) read(f fingerprint, at uint64) (w, token uint64, ok bool) {
 	return w, token, !over(w, at) && s.version.Load() == v
 }
 
-// renews tells whether a claim that meets a record prolongs it.
+// renews reports whether a claim would extend the record's sliding TTL.
 func (t *Table) renews(w uint64, in instant) bool {
 	return t.lifetimes.Sliding && w&statusMask == statusDone && t.end(t.lifetimes.TTLEnd(in.now)) > w&endMask
 }
 
-// met is the answer to a claim that met a record.
+// claimFor returns the response to a claim of a live record.
 func (t *Table) met(w, token uint64) dedup.Claim {
 	return dedup.Claim{
 		Outcome: dedup.Outcome(w&statusMask>>statusShift) + 1,
@@ -153,10 +151,8 @@ func (t *Table) met(w, token uint64) dedup.Claim {
 	}
 }
 
-// write puts a record into a locked segment and unlocks it: into the slot where the
-// fingerprint was found, or into any with room. Token 0 takes the next one. It is
-// false if there was no room and the segment has been replaced: the caller tries
-// again.
+// write stores a record in a locked segment and unlocks it. If token is 0, it allocates one. It
+// returns false if it had to make room and the caller must retry.
 func (t *Table) write(s *segment, v uint64, p place, found bool, f fingerprint, w, token uint64, in instant) (uint64, bool, error) {
 	if !found {
 		if !t.full.take() {
@@ -192,7 +188,7 @@ func (t *Table) write(s *segment, v uint64, p place, found bool, f fingerprint, 
 	return token, true, nil
 }
 
-// Complete implements [dedup.Store]. Of the result only that there is one is kept.
+// Complete implements [dedup.Store]. It stores only whether the result was non-empty.
 func (t *Table) Complete(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
 	if err := ctx.Err(); err != nil {
 		return err
@@ -308,7 +304,7 @@ func (t *Table) Remember(ctx context.Context, key dedup.Key, record dedup.Record
 		return err
 	}
 	if record.Outcome != dedup.InProgress && record.Outcome != dedup.Done {
-		return fmt.Errorf("record with the outcome %q: only those in progress or done can be remembered", record.Outcome)
+		return fmt.Errorf("cannot remember outcome %q: want in progress or done", record.Outcome)
 	}
 	in, err := t.instant(now)
 	if err != nil {

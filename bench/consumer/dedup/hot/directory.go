@@ -8,18 +8,15 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// A directory finds the segment of a fingerprint by its first bits (extendible
-// hashing: R. Fagin, J. Nievergelt, N. Pippenger, H. R. Strong, ACM TODS 4(3), 1979).
-// A segment that is full is split without touching the others, so the table grows a
-// segment at a time however large it is; only the doubling of the directory itself, 8
-// bytes for some 2,000 records, takes longer, and holds up only those that split then.
+// A directory maps a fingerprint's leading bits to its segment (extendible hashing: Fagin,
+// Nievergelt, Pippenger and Strong, ACM TODS 4(3), 1979). The table grows one segment at a time,
+// so it never pauses for a full rehash.
 type directory struct {
 	depth    uint8
 	segments []atomic.Pointer[segment]
 }
 
-// maxDepth limits the directory to 2 GB, which serves some 10^11 records. Only keys that
-// were made with the secret at hand could get there sooner.
+// maxDepth limits the directory to 2 GB, enough for about 10^11 records.
 const maxDepth = 28
 
 func newDirectory(depth uint8) *directory {
@@ -34,7 +31,7 @@ func (d *directory) segment(hi uint64) *segment {
 	return d.segments[hi>>1>>(63-d.depth)].Load()
 }
 
-// set makes all entries of a segment point to it.
+// set points all directory entries under s's prefix to s.
 func (d *directory) set(s *segment) {
 	from := s.prefix >> 1 >> (63 - d.depth)
 	for i := range uint64(1) << (d.depth - s.depth) {
@@ -61,8 +58,8 @@ func (t *Table) lock(hi uint64) (*segment, uint64) {
 	}
 }
 
-// replace puts segments in the place of a locked one, or of two neighbours of equal
-// depth, of which old is the first. It is false if the table was flushed meanwhile.
+// replace installs new segments in place of old, which must be locked. For a merge, old is the
+// left sibling. It returns false if the table has been flushed.
 func (t *Table) replace(old *segment, by ...*segment) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -80,19 +77,16 @@ func (t *Table) replace(old *segment, by ...*segment) bool {
 	return true
 }
 
-// sizes are the numbers of blocks that segments have: steps of a seventh to a
-// fourteenth from 256 blocks on, each filling one of the sizes in which the Go runtime
-// allocates to 95 % or more, the larger ones to 99 %.
+// sizes lists the allowed block counts of a segment. Each fills a size class of the Go allocator
+// to at least 95%.
 var sizes = [...]int{1, 2, 3, 4, 5, 6, 8, 10, 12, 15, 18, 24, 30, 36, 42, 48, 54, 64, 72, 84, 96, 108, 128, 146, 182, 219, 256, 292, 329, 365, 402, 438, 475, 512}
 
 const maxBlocks = 512
 
 const maxSlots = maxBlocks * blockSlots
 
-// size returns the smallest number of blocks that holds n records and at least
-// more blocks than a given number, 0 if a segment must be split.
-//
-// Six sevenths full is a little less than what is crowded.
+// size returns the smallest block count greater than above that holds n records, or 0 if none
+// does. Its load limit of 6/7 is just below the 7/8 that triggers growth.
 func size(n, above int) int {
 	for _, blocks := range sizes {
 		if blocks > above && n*7 <= blocks*blockSlots*6 {
@@ -102,17 +96,16 @@ func size(n, above int) int {
 	return 0
 }
 
-// errCrowded is what should not happen: more than 16 fingerprints for the same two
-// blocks in a segment that is not half full.
-var errCrowded = errors.New("too many keys with similar fingerprints: is the table's secret known to those who make keys?")
+// errCrowded means that over 16 fingerprints share two blocks, which is implausible without
+// knowing the secret.
+var errCrowded = errors.New("too many keys with similar fingerprints: the table's secret may have leaked")
 
-// grow replaces a locked segment that is crowded, or in which a record found no room,
-// by one or two with more room, and kills it.
+// grow resizes or splits a locked segment. On success the old segment is dead.
 func (t *Table) grow(s *segment, v, at uint64) error {
 	live := s.live(at)
 	above := len(s.blocks)
 	if int(s.used)-live > s.slots()/8 {
-		above-- // so many have expired that the same size will do
+		above-- // dropping expired records may free enough room
 	}
 	if next := s.fit(live+1, above, s.prefix, s.depth, at); next != nil {
 		t.retire(s, v, next)
@@ -129,8 +122,8 @@ func (t *Table) grow(s *segment, v, at uint64) error {
 	return fmt.Errorf("%w: %w", dedup.ErrFull, errCrowded)
 }
 
-// fit copies the records under a prefix into a new segment for about n records and
-// of more blocks than a given number; nil if none is large enough.
+// fit copies the live records under prefix into a new segment sized by size(n, above). It returns
+// nil if they do not fit.
 func (s *segment) fit(n, above int, prefix uint64, depth uint8, at uint64) *segment {
 	for blocks := size(n, above); blocks != 0; blocks = size(n, blocks) {
 		next := newSegment(blocks, prefix, depth)
@@ -141,11 +134,11 @@ func (s *segment) fit(n, above int, prefix uint64, depth uint8, at uint64) *segm
 	return nil
 }
 
-// retire replaces a locked segment and kills it.
+// retire replaces a locked segment and marks it dead.
 func (t *Table) retire(s *segment, v uint64, by ...*segment) {
 	gone := s.used
 	for _, next := range by {
-		gone -= next.used // before others know it
+		gone -= next.used // read before next is published
 	}
 	if t.replace(s, by...) {
 		t.full.give(int(gone))

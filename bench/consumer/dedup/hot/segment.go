@@ -6,29 +6,21 @@ import (
 	"sync/atomic"
 )
 
-// A segment holds the records whose fingerprints begin with its prefix, in up to
-// 4,096 slots. Each record is in one of two blocks (cuckoo hashing with buckets:
-// M. Dietzfelbinger, C. Weidling, "Balanced allocation and dictionaries with tightly
-// packed constant size bins", 2007), in that which had more room (Y. Azar,
-// A. Z. Broder, A. R. Karlin, E. Upfal, "Balanced allocations", 1999). A look-up reads
-// both at once, which takes hardly longer than one. To fill the first one first would
-// not save the second: most blocks are full at some time in a TTL, and have records
-// elsewhere from then on. An expired record is room for another at once, without
-// tombstones.
+// A segment holds up to 4,096 records that share a fingerprint prefix. It is a bucketed cuckoo
+// table (Dietzfelbinger and Weidling, "Balanced allocation and dictionaries with tightly packed
+// constant size bins", 2007). Each record goes to the emptier of its two blocks (Azar, Broder,
+// Karlin and Upfal, "Balanced allocations", 1999). Expired slots are reused without tombstones.
 //
-// A segment never changes its size: what does not fit any more is copied into one or
-// two others that take its place in the directory, and the segment is dead. It is
-// large enough for the headers of a million records to stay in a processor's cache,
-// and small enough to be copied in less than a millisecond.
+// A segment is never resized in place. Its records are copied to new segments, which takes under a
+// millisecond, and it is marked dead.
 type segment struct {
-	// version is a sequence lock: bit 0 locked, bit 1 dead, the rest counts
-	// changes. Readers take no lock: they compare it before and after.
+	// version is a seqlock: bit 0 is locked, bit 1 is dead, and the rest counts changes.
 	version atomic.Uint64
 	blocks  []block
 	prefix  uint64 // upper depth bits of fingerprint.hi, the others 0
 
-	// Under the lock: slots that are not empty, and records written since those
-	// that are not over were last counted.
+	// used counts non-empty slots, and writes counts writes since the last load check. Both
+	// require the lock.
 	used, writes int32
 
 	depth uint8
@@ -46,13 +38,13 @@ func newSegment(blocks int, prefix uint64, depth uint8) *segment {
 
 func (s *segment) slots() int { return len(s.blocks) * blockSlots }
 
-// end is the prefix after the last one of the segment, 0 after the last of all.
+// end returns the prefix of the next segment, or 0 for the last segment.
 func (s *segment) end() uint64 {
 	return s.prefix + 1<<(63-s.depth)<<1
 }
 
-// lock waits for the lock and returns the version before, or false if the segment
-// is dead. Nobody holds it for longer than it takes to copy a segment.
+// lock spins until it holds the lock and returns the previous version. It returns false if the
+// segment is dead.
 func (s *segment) lock() (uint64, bool) {
 	for spin := 0; ; spin++ {
 		v := s.version.Load()
@@ -67,18 +59,17 @@ func (s *segment) lock() (uint64, bool) {
 	}
 }
 
-// unlock ends a change.
+// unlock releases the lock and invalidates concurrent reads.
 func (s *segment) unlock(v uint64) { s.version.Store(v + changed) }
 
-// unlockUnchanged lets readers that began before the lock go on.
+// unlockUnchanged releases the lock without invalidating concurrent reads.
 func (s *segment) unlockUnchanged(v uint64) { s.version.Store(v) }
 
-// kill ends a segment that others have replaced.
+// kill marks a replaced segment as dead.
 func (s *segment) kill(v uint64) { s.version.Store(v | dead) }
 
-// homes returns the two blocks where a fingerprint may be. They are computed from bits
-// that a slot keeps, since a record must find its other block, or its place in a larger
-// segment, without its key.
+// homes returns a fingerprint's two candidate blocks. It uses only stored bits, so records can be
+// moved without their keys.
 func (s *segment) homes(hi uint64, rest uint32) (first, second uint32) {
 	n := uint64(len(s.blocks))
 	first = uint32(uint64(uint32(hi)) * n >> 32)
@@ -91,15 +82,15 @@ func (s *segment) homes(hi uint64, rest uint32) (first, second uint32) {
 	return first, second
 }
 
-// touch has both blocks of a fingerprint fetched.
+// prefetch loads both candidate blocks into the CPU cache.
 func (s *segment) touch(f fingerprint) {
 	first, second := s.homes(f.hi, uint32(f.lo))
 	s.blocks[first].touch()
 	s.blocks[second].touch()
 }
 
-// find returns the slot of a fingerprint, expired or not. Without the lock the
-// answer counts only if the version stays the same.
+// find returns the slot of a fingerprint, even if expired. Without the lock, the caller must
+// recheck the version.
 func (s *segment) find(f fingerprint) (place, bool) {
 	first, second := s.homes(f.hi, uint32(f.lo))
 	a, b := &s.blocks[first], &s.blocks[second]
@@ -121,9 +112,8 @@ func (b *block) find(f fingerprint) (place, bool) {
 	return place{}, false
 }
 
-// room returns a slot for a fingerprint that is not here, and whether that slot was
-// empty rather than expired. If both blocks are full, one of their records moves to
-// its other block. Under the lock.
+// room returns a free slot for a new fingerprint, and whether it was empty rather than expired.
+// The caller must hold the lock.
 func (s *segment) room(f fingerprint, at uint64) (p place, empty, ok bool) {
 	first, second := s.homes(f.hi, uint32(f.lo))
 	b, mask := &s.blocks[first], s.blocks[first].free(at)
@@ -137,10 +127,9 @@ func (s *segment) room(f fingerprint, at uint64) (p place, empty, ok bool) {
 	return p, p.state() == 0, true
 }
 
-// vacate makes room in one of two full blocks: of some of their records it moves that
-// whose other block has the most room.
+// vacate frees a slot in two full blocks by moving a record to its alternate block.
 func (s *segment) vacate(first, second uint32, at uint64) (p place, empty, ok bool) {
-	const some = 4 // one of whose other blocks almost always has room
+	const some = 4 // candidates per round; one round is nearly always enough
 	for i := 0; i < 2*blockSlots; i += some {
 		var others [some]*block
 		for j := range others {
@@ -182,8 +171,7 @@ func (p place) move(to place) {
 	to.put(fingerprint{p.hi(), w&tagMask | uint64(p.rest())}, w&^tagMask, p.token())
 }
 
-// crowded counts a record that was written, and tells from time to time whether so
-// few slots are free that most new records would have to move others.
+// crowded counts a write and periodically reports whether the load exceeds 7/8.
 func (s *segment) crowded(at uint64) bool {
 	if s.writes++; int(s.writes) < s.slots() {
 		return false
@@ -192,7 +180,7 @@ func (s *segment) crowded(at uint64) bool {
 	return s.live(at)*8 > s.slots()*7
 }
 
-// each calls do with every record that is not over.
+// each calls do for every live record.
 func (s *segment) each(at uint64, do func(p place, w uint64)) {
 	for i := range s.blocks {
 		for j := range uint32(blockSlots) {
@@ -204,7 +192,7 @@ func (s *segment) each(at uint64, do func(p place, w uint64)) {
 	}
 }
 
-// live counts the records that are not over.
+// live returns the number of unexpired records.
 func (s *segment) live(at uint64) (n int) {
 	for i := range s.blocks {
 		n += blockSlots - bits.OnesCount32(s.blocks[i].free(at))
@@ -212,8 +200,7 @@ func (s *segment) live(at uint64) (n int) {
 	return n
 }
 
-// sweep empties the slots of expired records and returns their number. Under the
-// lock.
+// sweep empties expired slots and returns their number. The caller must hold the lock.
 func (s *segment) sweep(at uint64) (n int) {
 	for i := range s.blocks {
 		for j := range uint32(blockSlots) {
@@ -228,8 +215,8 @@ func (s *segment) sweep(at uint64) (n int) {
 	return n
 }
 
-// copy puts the records of another segment that are not over and belong here into
-// this one, which nobody else knows yet. It tells whether all found room.
+// copy fills the unpublished segment s with the live records of from that match its prefix. It
+// reports whether they all fit.
 func (s *segment) copy(from *segment, at uint64) bool {
 	for i := range from.blocks {
 		b := &from.blocks[i]

@@ -5,30 +5,25 @@ import (
 	"math/bits"
 )
 
-// A fingerprint stands for a key in the table: 128 bits that nobody can predict or
-// make collide without the table's secret.
+// A fingerprint is a keyed 128-bit hash that represents a key in the table.
 type fingerprint struct {
-	// hi is kept whole. Its upper bits name the segment, its lower 32 bits the
-	// first of a key's two blocks.
+	// The upper bits of hi select the segment, and its lower 32 bits select the first block.
 	hi uint64
-	// lo is kept but for 14 bits: the upper 18 as the tag beside the state, the
-	// lower 32, which name the second block, beside the body.
+	// The upper 18 bits of lo are the tag, and its lower 32 bits select the second block. The rest
+	// is not stored.
 	lo uint64
 }
 
-// A secret keys the fingerprints of one table.
+// A secret is the SipHash key of a table.
 type secret struct{ k0, k1 uint64 }
 
 func secretOf(b [16]byte) secret {
 	return secret{binary.LittleEndian.Uint64(b[:8]), binary.LittleEndian.Uint64(b[8:])}
 }
 
-// fingerprint returns SipHash-2-4 with 128 bits of output: J.-P. Aumasson and
-// D. J. Bernstein, "SipHash: a fast short-input PRF", INDOCRYPT 2012; the longer
-// output is the authors' extension, defined by their reference code and its vectors.
-// A pseudorandom function is needed, not just a hash with a seed: murmur3 has pairs
-// of keys that collide under every seed, and whoever picks ids (a client that makes
-// its own payment ids) could suppress another's effect with them.
+// fingerprint returns the 128-bit SipHash-2-4 of key. A seeded hash such as murmur3 is not enough:
+// it has seed-independent collisions, so a client that chooses IDs could suppress another client's
+// effect.
 func (s secret) fingerprint(key []byte) fingerprint {
 	v0 := s.k0 ^ 0x736f6d6570736575
 	v1 := s.k1 ^ 0x646f72616e646f6d ^ 0xee

@@ -7,16 +7,14 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// The state of a slot is one word, so that a probe decides on the eight of a block
-// without looking further at most of them:
+// A slot's state is one word, so a lookup can reject most slots without reading their bodies:
 //
-//	63 … 46  tag: the upper 18 bits of fingerprint.lo
-//	45 … 44  status: 0 empty, else dedup.InProgress or dedup.Done, less one
-//	43       the completion had a result
-//	42 …  0  end: the last unit of time in which the record is valid, plus one; all
-//	         ones if there is none
+//	63…46  tag: the upper 18 bits of fingerprint.lo
+//	45…44  status: 0 if empty, else the dedup.Outcome minus 1
+//	43     set if the completion had a result
+//	42…0   expiry in resolution units, plus 1; all ones for never
 //
-// An empty slot is 0, whose end is before every time.
+// An empty slot is 0, so it always counts as expired.
 const (
 	tagShift         = 46
 	statusShift      = 44
@@ -31,20 +29,19 @@ const (
 
 const (
 	blockSlots = 8
-	// blockBytes is four cache lines or less, wherever a block begins, and 28 bytes
-	// a slot.
+	// blockBytes is 28 bytes per slot.
 	blockBytes = blockSlots * (8 + 16 + 4)
 )
 
-// A block is a bucket of slots. Its words are written by the holder of the segment's
-// lock only, and read by anybody: always through sync/atomic once it is in the table.
+// A block is a bucket of slots. Writers hold the segment lock but readers do not, so a published
+// block must be accessed atomically.
 type block struct {
 	states [blockSlots]uint64
 	bodies [blockSlots]body
 	rests  [blockSlots]uint32
 }
 
-// A body is what a probe looks at once the tag agrees.
+// A body is the part of a slot that is read after the tag matches.
 type body struct {
 	hi    uint64 // fingerprint.hi
 	token uint64
@@ -71,8 +68,7 @@ func (p place) put(f fingerprint, w, token uint64) {
 	p.setState(f.lo&tagMask | w)
 }
 
-// touch has all lines of a block fetched, so that memory answers once instead of once
-// after the other: each wait is some hundred instructions long.
+// prefetch reads each cache line of the block, so that the cache misses overlap.
 func (b *block) touch() {
 	atomic.LoadUint64(&b.states[0])
 	atomic.LoadUint64(&b.bodies[0].hi)
@@ -80,8 +76,7 @@ func (b *block) touch() {
 	atomic.LoadUint32(&b.rests[0])
 }
 
-// matches returns a bit for each slot of a block that has the tag of lo. One of
-// about 33,000 others has it by chance.
+// matches returns a bit mask of the slots whose tag matches lo.
 func (b *block) matches(lo uint64) (mask uint32) {
 	want := lo & tagMask
 	for i := range b.states {
@@ -92,7 +87,7 @@ func (b *block) matches(lo uint64) (mask uint32) {
 	return mask
 }
 
-// free returns a bit for each slot of a block that is empty or over.
+// free returns a bit mask of the empty and expired slots.
 func (b *block) free(at uint64) (mask uint32) {
 	for i := range b.states {
 		_, over := bits.Sub64(atomic.LoadUint64(&b.states[i])&endMask, at, 0)
@@ -101,5 +96,5 @@ func (b *block) free(at uint64) (mask uint32) {
 	return mask
 }
 
-// over tells whether a slot is empty or its record has expired.
+// expired reports whether a slot is empty or expired.
 func over(w, at uint64) bool { return w&endMask < at }

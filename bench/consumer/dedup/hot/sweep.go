@@ -2,11 +2,9 @@ package hot
 
 import "github.com/keyspread/keyspread/bench/consumer/dedup"
 
-// Sweep drops expired records and returns how many there were. Segments that are less
-// than half full are made smaller, and neighbours that fit into one are joined. It
-// locks one segment, or two neighbours, at a time; claims go on elsewhere.
-//
-// Nothing needs it but memory: expired records make room for new ones anyway.
+// Sweep deletes expired records, shrinks and merges sparse segments, and returns the number of
+// deleted records. It locks at most two segments at a time. It is needed only to release memory,
+// because expired slots are reused anyway.
 func (t *Table) Sweep(now dedup.Time) int {
 	in, err := t.instant(now)
 	if err != nil {
@@ -28,9 +26,8 @@ func (t *Table) Sweep(now dedup.Time) int {
 	}
 }
 
-// join replaces a locked segment and the neighbour that it was split from by one, and
-// kills both, if they then are less than two thirds full. Only the left one of two
-// looks for the right one, so that no two wait for each other.
+// join merges a locked segment with its right sibling if they fill at most two thirds of a
+// full-size segment. Locking from left to right prevents deadlock.
 func (t *Table) join(s *segment, v uint64) bool {
 	if s.depth <= t.minDepth || s.used > maxSlots*2/3 {
 		return false
@@ -41,8 +38,7 @@ func (t *Table) join(s *segment, v uint64) bool {
 	right, rv := t.lock(s.end())
 	if n := int(s.used + right.used); right.depth == s.depth && n <= maxSlots*2/3 {
 		for blocks := size(n, 0); blocks != 0; blocks = size(n, blocks) {
-			// At time 0 nothing is over: what has expired in the right one is
-			// swept, and counted, as it comes to that.
+			// Copy as of time 0, which keeps the sibling's expired records for Sweep to count.
 			both := newSegment(blocks, s.prefix, s.depth-1)
 			if both.copy(s, 1) && both.copy(right, 1) {
 				gone := n - int(both.used)
@@ -60,8 +56,7 @@ func (t *Table) join(s *segment, v uint64) bool {
 	return false
 }
 
-// shrink replaces a locked segment that is less than half full by a smaller one, and
-// kills it.
+// shrink replaces a locked segment with a smaller one if it is at most half full.
 func (t *Table) shrink(s *segment, v, at uint64) bool {
 	if len(s.blocks) == 1 || int(s.used) > s.slots()/2 {
 		return false
@@ -74,13 +69,12 @@ func (t *Table) shrink(s *segment, v, at uint64) bool {
 	return true
 }
 
-// Flush drops everything, as a restart does, but goes on with its tokens.
+// Flush deletes all records. Tokens keep increasing.
 func (t *Table) Flush() {
 	t.mu.Lock()
 	old := t.directory.Swap(newDirectory(t.minDepth))
 	t.mu.Unlock()
-	// Claims that met a record before it was dropped are over before the last of
-	// the old segments is dead.
+	// Locking each old segment waits for the operations still using it.
 	for hi := uint64(0); ; {
 		s := old.segment(hi)
 		hi = s.end()
@@ -94,8 +88,8 @@ func (t *Table) Flush() {
 	}
 }
 
-// Len returns the number of records that are held, expired ones included that have
-// neither been replaced nor swept.
+// Len returns the number of records, including expired records that have not been replaced or
+// swept.
 func (t *Table) Len() int {
 	n := 0
 	for hi := uint64(0); ; {
@@ -109,8 +103,7 @@ func (t *Table) Len() int {
 	}
 }
 
-// Bytes returns the memory of the table: slots, segments and directory, without what
-// the runtime rounds up, about 1 %, and what it has not yet collected.
+// Bytes returns the table's memory use, excluding allocator overhead of about 1%.
 func (t *Table) Bytes() int64 {
 	d := t.directory.Load()
 	n := int64(len(d.segments)) * 8

@@ -1,21 +1,15 @@
-// Package hot holds the claim table of the hot path: a [dedup.Store] in memory for
-// one to some hundred million records, at 31 to 35 bytes each, that claims without
-// allocating.
+// Package hot provides an in-memory [dedup.Store] that uses 31 to 35 bytes per record and claims
+// without allocating.
 //
-//	table, err := hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: 30 * time.Second, TTL: 24 * time.Hour}})
+//	table, err := hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute, TTL: time.Hour}})
 //	claim, err := table.Claim(ctx, key, now)
 //
-// It stands alone where a restart may forget, and before a durable store in a
-// [dedup.TwoTier] where not. Records that expire make room for others in place;
-// [Table.Sweep] gives memory back when traffic has become less.
+// A restart loses all records. If that matters, use the table as the hot tier of a
+// [dedup.TwoTier].
 //
-// A record keeps 114 bits of a 128-bit fingerprint of its key, keyed with the table's
-// secret, instead of the key: a claim meets another key's record by mistake with a
-// probability of at most records / 2^114, 7e-27 at a hundred million, whoever chooses
-// the keys. It keeps whether a completion had a result, not the result.
-//
-// Left out: results, durability, and eviction. A table that is full says so
-// ([dedup.ErrFull]) rather than to forget a completion.
+// The table stores 114 bits of a keyed fingerprint instead of the key. The probability of a false
+// match is at most records / 2^114, even for adversarial keys. It does not store results. A full
+// table returns [dedup.ErrFull] and never evicts a live record.
 package hot
 
 import (
@@ -29,49 +23,40 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// Options of a table. Only Lifetimes must be given.
+// Options configures a [Table]. Only Lifetimes is required.
 type Options struct {
-	// Lifetimes are the lease and the TTL. A table remembers nothing for ever: the
-	// TTL must be above 0.
+	// Lifetimes holds the lease and the TTL, which must be positive.
 	Lifetimes dedup.Lifetimes
 
-	// Resolution is the unit in which ends of records are kept, rounded up, so
-	// that a record lives for less than two units longer and never shorter; 0 is a
-	// millisecond. With 1, expiry is exact: for models, whose times are ticks.
-	// Times go up to MaxUnits of it.
+	// Resolution is the granularity of expiry times (default 1 ms). A record may live up to two
+	// units longer than its lifetime, but never shorter. A resolution of 1 is exact.
 	Resolution time.Duration
 
-	// MaxEntries is how many records are held at most, those expired but not yet
-	// replaced included; 0 is no limit. When it is reached and none has expired,
+	// MaxEntries limits the number of records, or is 0 for no limit. If all of them are live,
 	// claims of new keys fail with [dedup.ErrFull].
 	MaxEntries int
 
-	// FirstToken is the token of the first claim; 0 is 1. A process that starts
-	// again begins above the tokens it has given out before.
+	// FirstToken is the token of the first claim (default 1). After a restart, set it above all
+	// tokens issued earlier.
 	FirstToken dedup.Token
 
-	// Secret keys the fingerprints; zero takes a random one, which is right unless
-	// a run must be repeated exactly.
+	// Secret is the fingerprint key. Leave it zero for a random key, unless runs must be
+	// reproducible.
 	Secret [16]byte
 
-	// Shards is the least number of segments, each with a lock of its own, rounded
-	// up to a power of two up to 65,536; 0 is 64. Tables of more than 230,000
-	// records have more than that by themselves.
+	// Shards is the minimum number of independently locked segments (default 64, at most 65,536).
+	// It is rounded up to a power of two.
 	Shards int
 }
 
-// MaxUnits is the latest time a table takes, in units of its resolution: the year 2248
-// in milliseconds. Ends beyond it are never reached.
+// MaxUnits is the latest supported time in units of Resolution. In milliseconds it is the year
+// 2248.
 const MaxUnits = 1<<43 - 3
 
-// A Table is a [dedup.Store] in memory. All times of its methods are the caller's:
-// whether a record is over is judged by the time of each call, and its slot is taken
-// over only by a call for which it is. If the clock steps back, records live for that
-// much longer, and none is missing that had not expired at the latest time the table
-// was called with.
+// A Table is an in-memory [dedup.Store].
 //
-// Tokens grow by one with each claim of the table, and exceed those of records that
-// were remembered from elsewhere.
+// Expiry is evaluated at the time passed to each call. If the clock moves backwards, records live
+// correspondingly longer. Each new token exceeds all tokens issued or remembered before.
 type Table struct {
 	lifetimes  dedup.Lifetimes
 	resolution dedup.Time
@@ -79,12 +64,12 @@ type Table struct {
 	minDepth   uint8
 
 	directory atomic.Pointer[directory]
-	// mu is held while the directory changes, after the locks of segments.
+	// mu guards changes to the directory. Acquire it after any segment locks.
 	mu sync.Mutex
 
 	full capacity
 
-	_     [64]byte // the counter is written by all, the rest is read
+	_     [64]byte // padding against false sharing
 	token atomic.Uint64
 	_     [56]byte
 }
@@ -107,16 +92,16 @@ func New(o Options) (*Table, error) {
 	}
 	switch {
 	case o.Lifetimes.Forever():
-		return nil, fmt.Errorf("ttl 0: a table in memory cannot remember for ever: give a ttl, or use a durable store")
+		return nil, fmt.Errorf("ttl 0: an in-memory table needs expiry: set a ttl or use a durable store")
 	case o.Resolution < 0:
-		return nil, fmt.Errorf("resolution %s: give a time of at least a nanosecond, or 0 for a millisecond", o.Resolution)
+		return nil, fmt.Errorf("resolution %s: must not be negative", o.Resolution)
 	case o.MaxEntries < 0:
-		return nil, fmt.Errorf("max entries %d: give a number of records, or 0 for no limit", o.MaxEntries)
+		return nil, fmt.Errorf("max entries %d: must be positive, or 0 for no limit", o.MaxEntries)
 	case o.Shards < 0 || o.Shards > 1<<16:
-		return nil, fmt.Errorf("shards %d: give a number from 1 to 65536, or 0 for 64", o.Shards)
+		return nil, fmt.Errorf("shards %d: must be between 1 and 65536, or 0 for the default", o.Shards)
 	}
 	if o.Secret == [16]byte{} {
-		rand.Read(o.Secret[:]) // never fails: see its documentation
+		rand.Read(o.Secret[:]) // never returns an error
 	}
 	t := &Table{
 		lifetimes:  o.Lifetimes,
@@ -132,11 +117,10 @@ func New(o Options) (*Table, error) {
 	return t, nil
 }
 
-// An instant is a time as slots keep it.
+// An instant is a time together with its slot encoding.
 type instant struct {
 	now dedup.Time
-	// at is the time in whole units, plus one, so that the end of an empty slot, 0,
-	// is below it even at time 0: a record is over if its end is below at.
+	// at is the time in resolution units, plus 1 so that empty slots are expired even at time 0.
 	at uint64
 }
 
@@ -145,12 +129,11 @@ func (t *Table) instant(now dedup.Time) (instant, error) {
 	if at := uint64(now)/uint64(t.resolution) + 1; now >= 0 && at <= MaxUnits+1 {
 		return instant{now, at}, nil
 	}
-	return instant{}, fmt.Errorf("time %d: a table with a resolution of %s takes times from 0 to %d units of it: use a coarser resolution",
+	return instant{}, fmt.Errorf("time %d is out of range for a resolution of %s (0 to %d units): use a coarser resolution",
 		now, time.Duration(t.resolution), int64(MaxUnits))
 }
 
-// end rounds the last valid instant of a record up. Ends that no time can exceed are
-// never, those before time 0 are 0.
+// end encodes an expiry time, rounding up and clamping it to the representable range.
 func (t *Table) end(expires dedup.Time) uint64 {
 	if expires < 0 {
 		return 0
@@ -162,7 +145,7 @@ func (t *Table) end(expires dedup.Time) uint64 {
 	return min(whole+1, never)
 }
 
-// expires is the last valid instant of a slot.
+// expires decodes the expiry time of a slot.
 func (t *Table) expires(w uint64) dedup.Time {
 	end := w & endMask
 	if end == never {
@@ -171,7 +154,7 @@ func (t *Table) expires(w uint64) dedup.Time {
 	return dedup.Time(end-1) * t.resolution
 }
 
-// raiseToken makes the next token larger than one from elsewhere.
+// raiseToken ensures that future tokens exceed token.
 func (t *Table) raiseToken(token uint64) {
 	for {
 		last := t.token.Load()

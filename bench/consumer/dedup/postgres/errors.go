@@ -9,21 +9,20 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// advice tells what to do about errors of the server, by SQLSTATE: see appendix A of
-// the PostgreSQL documentation.
+// advice maps SQLSTATE codes (PostgreSQL manual, appendix A) to suggested fixes.
 var advice = map[string]string{
 	"25P02": "the transaction failed before: roll it back and run it again",
 	"40001": "another transaction changed the key: run this transaction again",
-	"40P01": "two transactions claimed the same keys in different orders: run this one again, and claim several keys with one ClaimBatch",
-	"42P01": "the table is not there: call Migrate once",
-	"42703": "the table is not one of this store: choose another name",
+	"40P01": "deadlock: retry, and use ClaimBatch to claim several keys",
+	"42P01": "the table does not exist: call Migrate",
+	"42703": "the table has different columns: choose another name",
 	"53100": "the disk of the server is full",
 	"53300": "the server has no free connection: use a smaller pool",
-	"55P03": "another transaction holds the key, for longer than lock_timeout allows: wait and claim again",
-	"57014": "the statement was cancelled: by the context, or because another transaction holds the key for longer than statement_timeout allows",
+	"55P03": "another transaction held the key beyond lock_timeout: retry",
+	"57014": "cancelled by the context or statement_timeout",
 }
 
-// explain wraps an error with what was attempted and what to do.
+// explain wraps err with the operation and a suggested fix.
 func (s *Store) explain(verb string, err error) error {
 	var server *pgconn.PgError
 	if !errors.As(err, &server) {

@@ -9,15 +9,14 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// migrateLock is the advisory lock of [Store.Migrate]: any number that nobody else
-// uses; this one is the name of the package in ASCII.
+// migrateLock is the advisory lock ID of [Store.Migrate], "ksdedup" in ASCII.
 const migrateLock = 0x6b_73_64_65_64_75_70
 
-// Migrate makes the table, its index and its sequence where they are not there yet.
-// Several processes may call it at once.
+// Migrate creates the table, index and sequence if they do not exist. Several processes may call
+// it concurrently.
 func (s *Store) Migrate(ctx context.Context) error {
 	err := pgx.BeginFunc(ctx, s.db, func(tx pgx.Tx) error {
-		// IF NOT EXISTS alone fails if two processes find nothing at the same time.
+		// Concurrent CREATE IF NOT EXISTS statements can fail, so serialise them.
 		if _, err := tx.Exec(ctx, "SELECT pg_advisory_xact_lock($1)", int64(migrateLock)); err != nil {
 			return err
 		}
@@ -34,21 +33,15 @@ func (s *Store) Migrate(ctx context.Context) error {
 	return nil
 }
 
-// sweepMax is how many rows a sweep deletes in one transaction, which takes some tens
-// of milliseconds.
+// sweepMax keeps each sweep transaction within tens of milliseconds.
 const sweepMax = 10_000
 
-// Sweep deletes expired records, at most limit of them, or all if limit is 0, the oldest
-// first, and returns how many it deleted. Each transaction deletes 10,000 at most, so
-// that it is short; a context that ends stops the sweep between two, and what was deleted
-// stays deleted. Several processes may sweep at once.
-// An unfinished claim is kept for the TTL after its lease ends; see [dedup.Lifetimes.Sweepable].
-//
-// The space is used again after the next vacuum. A table that is swept each hour
-// holds up to an hour's records more than those alive.
+// Sweep deletes up to limit expired records, or all if limit is 0, and returns their number. It
+// deletes the oldest first, 10,000 per transaction. Several processes may sweep concurrently. See
+// [dedup.Lifetimes.Sweepable] for unfinished claims.
 func (s *Store) Sweep(ctx context.Context, now dedup.Time, limit int) (deleted int, err error) {
 	if limit < 0 {
-		return 0, fmt.Errorf("sweep at most %d records of table %s: give a limit above 0, or 0 for all", limit, s.name)
+		return 0, fmt.Errorf("sweep limit %d for table %s: must be positive, or 0 for all", limit, s.name)
 	}
 	for limit == 0 || deleted < limit {
 		batch := sweepMax
@@ -68,10 +61,10 @@ func (s *Store) Sweep(ctx context.Context, now dedup.Time, limit int) (deleted i
 	return deleted, nil
 }
 
-// Sizes is what the table takes on disk, in bytes.
+// Sizes holds a table's row count and its disk use in bytes.
 type Sizes struct {
-	Records int64 // rows alive or expired, not yet swept
-	Heap    int64 // the table itself, with long results
+	Records int64 // includes expired rows
+	Heap    int64 // includes TOAST
 	Indexes int64
 }
 

@@ -7,31 +7,30 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// statements are the texts for one table. In all of them $1 is the key or keys and
-// $2 the time in nanoseconds, -1 for the server's.
+// statements holds the SQL for one table. Unless noted, $1 is the key or keys, and $2 is the time
+// in nanoseconds or -1 for the server's clock.
 type statements struct {
 	migrate                                      []string
 	claim, renew, complete, release, peek, sweep string
 }
 
-// How a completion or a release ended.
+// Status codes returned by completeSQL and releaseSQL.
 const (
-	endDone  = iota // written, or there was nothing to do
-	endLost         // the key is somebody else's
-	endAgain        // the key changed while the statement ran
+	endDone  = iota // success
+	endLost         // another consumer owns the key
+	endAgain        // the row changed concurrently; retry
 )
 
-// clockCTE is the time of a statement, read once.
+// clockCTE evaluates the current time once per statement.
 const clockCTE = `clock AS MATERIALIZED (
 	SELECT CASE WHEN $2::bigint >= 0 THEN $2::bigint
 		ELSE (extract(epoch FROM clock_timestamp()) * 1000000000)::bigint END AS now
 )`
 
-// A time plus a lifetime ends at the largest bigint, which never expires.
+// Expiry times saturate at maxTime, which means never.
 const maxTime = "9223372036854775807"
 
-// newStatements writes the statements for a table. Names are quoted, so that any
-// name is safe.
+// newStatements builds the SQL for a table, with all identifiers quoted.
 func newStatements(options Options) (s statements, name string, err error) {
 	table := options.Table
 	if table == "" {
@@ -43,7 +42,7 @@ func newStatements(options Options) (s statements, name string, err error) {
 		}
 	}
 	if len(table) > MaxTableBytes {
-		return s, "", fmt.Errorf("table %q has %d bytes: Postgres cuts the names of its index and sequence, use at most %d", table, len(table), MaxTableBytes)
+		return s, "", fmt.Errorf("table name %q has %d bytes: use at most %d", table, len(table), MaxTableBytes)
 	}
 	qualified := func(name string) string {
 		if options.Schema == "" {
@@ -71,8 +70,8 @@ func newStatements(options Options) (s statements, name string, err error) {
 	return s, name, nil
 }
 
-// migrateSQL makes the table. The index leaves out what never expires. The sequence
-// must not cache: numbers cached by a connection come late and out of order.
+// migrateSQL creates the schema. The index omits rows that never expire. The sequence needs CACHE
+// 1, or connections would issue tokens out of order.
 var migrateSQL = []string{`
 CREATE TABLE IF NOT EXISTS {table} (
 	key bytea PRIMARY KEY,
@@ -87,12 +86,9 @@ CREATE INDEX IF NOT EXISTS {index} ON {table} (expires) WHERE expires < {max}`, 
 CREATE SEQUENCE IF NOT EXISTS {sequence} CACHE 1 OWNED BY {table}.token`,
 }
 
-// claimSQL; $3 is the lease. What is found alive is only read. LATERAL and LIMIT
-// make one index lookup per key the only plan, also while the statistics still say
-// that the table is empty.
-//
-// A row that the insert met, and did not take over, changed after the statement
-// began: then the key is in neither part of the answer, and is claimed again.
+// claimSQL claims keys with lease $3. LATERAL and LIMIT force an index lookup per key, even with
+// stale statistics. A key whose row changed concurrently is missing from the result and must be
+// retried.
 const claimSQL = `
 WITH {clock},
 found AS MATERIALIZED (
@@ -116,8 +112,7 @@ SELECT f.key, c.key IS NOT NULL, coalesce(NOT f.done, false), coalesce(f.done, f
 FROM found AS f LEFT JOIN claimed AS c ON c.key = f.key
 WHERE f.alive OR c.key IS NOT NULL`
 
-// renewSQL; $3 is the TTL. Rows are locked in the order of the keys, and those that
-// were renewed in the same instant are left alone.
+// renewSQL extends completions to TTL $3, locking rows in key order.
 const renewSQL = `
 WITH {clock},
 met AS MATERIALIZED (
@@ -134,7 +129,7 @@ met AS MATERIALIZED (
 UPDATE {table} AS t SET expires = met.until FROM met WHERE t.key = met.key
 RETURNING t.key, t.expires`
 
-// completeSQL; $3 is the token, $4 the result, $5 the TTL.
+// completeSQL stores a completion with token $3, result $4 and TTL $5.
 const completeSQL = `
 WITH {clock},
 written AS (
@@ -154,7 +149,7 @@ FROM clock LEFT JOIN LATERAL (
 	SELECT t.token, t.expires, t.done FROM {table} AS t WHERE t.key = $1::bytea LIMIT 1
 ) AS r ON true`
 
-// releaseSQL; $3 is the token.
+// releaseSQL deletes the claim with token $3.
 const releaseSQL = `
 WITH {clock},
 gone AS (
@@ -173,8 +168,8 @@ WITH {clock}
 SELECT t.done, t.token, t.expires, t.result FROM {table} AS t
 WHERE t.key = $1::bytea AND t.expires >= (SELECT now FROM clock)`
 
-// sweepSQL; $1 is the size of a batch, $3 the retention. The literal bound lets the partial index
-// serve. A row that is being claimed is skipped: it is not expired any more.
+// sweepSQL deletes up to $1 rows, keeping unfinished claims for retention $3. The literal bound
+// enables the partial index. Locked rows are being claimed and are skipped.
 const sweepSQL = `
 WITH {clock}
 DELETE FROM {table} WHERE ctid = ANY (ARRAY(

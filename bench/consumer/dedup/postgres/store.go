@@ -17,8 +17,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// A DB runs statements: a *pgxpool.Pool, or a pgx.Tx. A *pgx.Conn has the methods as
-// well but serves one goroutine at a time.
+// A DB is a *pgxpool.Pool or a pgx.Tx. A *pgx.Conn also works, but is not safe for concurrent use.
 type DB interface {
 	Query(ctx context.Context, sql string, args ...any) (pgx.Rows, error)
 	QueryRow(ctx context.Context, sql string, args ...any) pgx.Row
@@ -26,26 +25,23 @@ type DB interface {
 	Begin(ctx context.Context) (pgx.Tx, error)
 }
 
-// Options are the parameters of [New].
+// Options configures [New].
 type Options struct {
-	// Lifetimes of claims and completions. A TTL of 0 keeps completions for ever.
+	// Lifetimes holds the lease and the TTL. A TTL of 0 keeps completions forever.
 	Lifetimes dedup.Lifetimes
-	// Schema of the table; empty for the first of the search path.
+	// Schema defaults to the first schema of the search path.
 	Schema string
-	// Table is its name; empty for [DefaultTable]. Any name that Postgres takes,
-	// of at most [MaxTableBytes] bytes.
+	// Table is the table name, of at most [MaxTableBytes] bytes. It defaults to [DefaultTable].
 	Table string
-	// ServerClock counts lifetimes on the server's clock, in microseconds, and
-	// ignores the caller's: one clock for all consumers, however many machines
-	// they run on.
+	// ServerClock uses the server's clock instead of the caller's, which avoids clock skew between
+	// consumers.
 	ServerClock bool
 }
 
 // DefaultTable is the name of the table if none is given.
 const DefaultTable = "dedup_claims"
 
-// MaxTableBytes is the length of the longest table name. Postgres cuts names at 63
-// bytes, and the names of index and sequence are longer than the table's.
+// MaxTableBytes leaves room for index and sequence suffixes within Postgres's limit of 63 bytes.
 const MaxTableBytes = 50
 
 // Store is a [dedup.Store] in a Postgres table.
@@ -53,14 +49,14 @@ type Store struct {
 	db          DB
 	lifetimes   dedup.Lifetimes
 	serverClock bool
-	name        string // of the table, for errors
+	name        string // quoted table name
 	sql         statements
 }
 
 var _ dedup.BatchStore = (*Store)(nil)
 
-// New returns a store that runs its statements on db. It talks to nobody: call
-// [Store.Migrate] once before the first use of a table.
+// New returns a store that uses db. It does not contact the server. Call [Store.Migrate] before
+// first use.
 func New(db DB, options Options) (*Store, error) {
 	if err := options.Lifetimes.Validate(); err != nil {
 		return nil, fmt.Errorf("postgres dedup store: %w", err)
@@ -74,29 +70,24 @@ func New(db DB, options Options) (*Store, error) {
 	}, nil
 }
 
-// InTx returns a store that works within the caller's transaction: what it claims
-// and completes commits and rolls back with everything else that tx does. It serves
-// one goroutine, as tx does. After an error of the server the transaction is over.
+// InTx returns a store whose writes commit and roll back with tx. It is not safe for concurrent
+// use and cannot be a tier of a [dedup.TwoTier]. A guard's verdict holds only after the commit.
+// Roll back after a failed effect or a database error.
 //
-// A verdict of a [dedup.Guard] on it holds once tx is committed, and a failed effect
-// wants a rollback: [Store.Apply] does both. It cannot be a tier of [dedup.TwoTier].
-//
-// Isolation levels above READ COMMITTED turn the wait for another transaction's
-// claim into a serialization failure: run the transaction again.
+// Above READ COMMITTED, a concurrent claim causes a serialization failure. Retry the transaction.
 func (s *Store) InTx(tx pgx.Tx) *Store {
 	within := *s
 	within.db = tx
 	return &within
 }
 
-// Transactional tells that the store works within a transaction of the caller: what it
-// answers is true only if that commits.
+// Transactional reports whether the store runs in the caller's transaction.
 func (s *Store) Transactional() bool {
 	_, within := s.db.(pgx.Tx)
 	return within
 }
 
-// Lifetimes returns those the store was made with.
+// Lifetimes returns the configured lifetimes.
 func (s *Store) Lifetimes() dedup.Lifetimes { return s.lifetimes }
 
 // Retention returns the TTL, or [dedup.Forever] if there is none. See [dedup.Guard.Retention].
@@ -113,9 +104,8 @@ func (s *Store) Claim(ctx context.Context, key dedup.Key, now dedup.Time) (dedup
 	return claims[0], err
 }
 
-// ClaimBatch implements [dedup.BatchStore] in one round trip, and a second one if
-// completions are renewed or somebody else claimed the same keys in that moment. The
-// batch is one transaction: it claims all its keys or, after an error, none.
+// ClaimBatch implements [dedup.BatchStore] with one atomic statement. Sliding TTLs and
+// concurrently changed keys need further statements.
 func (s *Store) ClaimBatch(ctx context.Context, keys []dedup.Key, now dedup.Time, claims []dedup.Claim) error {
 	if err := dedup.CheckBatch(keys, claims); err != nil {
 		return err
@@ -123,8 +113,7 @@ func (s *Store) ClaimBatch(ctx context.Context, keys []dedup.Key, now dedup.Time
 	if len(keys) == 0 {
 		return ctx.Err()
 	}
-	// Distinct keys in order: all batches lock their rows in the same order, and
-	// one statement may not meet a row twice.
+	// Sort to avoid deadlocks, and deduplicate because a statement cannot update a row twice.
 	order := make([]int, len(keys))
 	for i := range order {
 		order[i] = i
@@ -152,7 +141,7 @@ func (s *Store) ClaimBatch(ctx context.Context, keys []dedup.Key, now dedup.Time
 	return nil
 }
 
-// repeated is what the second claim of a key meets in a batch.
+// repeated returns the response for a key's later occurrences in a batch.
 func repeated(first dedup.Claim) dedup.Claim {
 	if first.Outcome == dedup.Claimed {
 		first.Outcome, first.TookOver, first.Lease = dedup.InProgress, false, 0
@@ -161,12 +150,10 @@ func repeated(first dedup.Claim) dedup.Claim {
 	return first
 }
 
-// maxAttempts bounds how often a claim is tried again because somebody else changed
-// the key between its read and its write. Each further attempt needs another change
-// within a millisecond or so.
+// maxAttempts limits retries when a row changes between a statement's read and its write.
 const maxAttempts = 32
 
-// claim claims distinct keys that are in order.
+// claim claims keys, which must be sorted and distinct.
 func (s *Store) claim(ctx context.Context, keys [][]byte, now dedup.Time, claims []dedup.Claim) error {
 	pending := keys
 	for range maxAttempts {
@@ -178,7 +165,7 @@ func (s *Store) claim(ctx context.Context, keys [][]byte, now dedup.Time, claims
 			return s.renew(ctx, keys, now, claims)
 		}
 	}
-	return s.explain("claim", fmt.Errorf("%d keys kept changing in %d attempts: other consumers claim and release them all the time", len(pending), maxAttempts))
+	return s.explain("claim", fmt.Errorf("%d keys kept changing in %d attempts", len(pending), maxAttempts))
 }
 
 func unanswered(keys [][]byte, claims []dedup.Claim) [][]byte {
@@ -191,8 +178,7 @@ func unanswered(keys [][]byte, claims []dedup.Claim) [][]byte {
 	return pending
 }
 
-// claimOnce claims the pending ones of keys and fills in their claims. Those that
-// changed under it stay without an outcome.
+// claimOnce claims the pending subset of keys. Concurrently changed keys keep a zero outcome.
 func (s *Store) claimOnce(ctx context.Context, keys, pending [][]byte, now dedup.Time, claims []dedup.Claim) error {
 	rows, err := s.db.Query(ctx, s.sql.claim, pending, s.clock(now), int64(s.lifetimes.Lease))
 	if err != nil {
@@ -206,7 +192,7 @@ func (s *Store) claimOnce(ctx context.Context, keys, pending [][]byte, now dedup
 	_, err = pgx.ForEachRow(rows, []any{&key, &claimed, &unfinished, &done, &token, &expires, &result}, func() error {
 		i := sort.Search(len(keys), func(i int) bool { return bytes.Compare(keys[i], key) >= 0 })
 		if i == len(keys) || !bytes.Equal(keys[i], key) {
-			return fmt.Errorf("the server answered for a key of %d bytes that was not asked for", len(key))
+			return fmt.Errorf("the server returned an unexpected key of %d bytes", len(key))
 		}
 		switch {
 		case claimed:
@@ -229,7 +215,7 @@ func (s *Store) claimOnce(ctx context.Context, keys, pending [][]byte, now dedup
 	return err
 }
 
-// renew starts the TTL of completions that were met again, where it slides.
+// renew restarts the sliding TTL of completed keys.
 func (s *Store) renew(ctx context.Context, keys [][]byte, now dedup.Time, claims []dedup.Claim) error {
 	if !s.lifetimes.Sliding {
 		return nil
@@ -330,8 +316,7 @@ func (s *Store) Peek(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.
 	return record, true, nil
 }
 
-// clock is the parameter of a statement that stands for its time: -1 asks for the
-// server's.
+// clock returns the time parameter of a statement.
 func (s *Store) clock(now dedup.Time) int64 {
 	if s.serverClock {
 		return -1
@@ -341,7 +326,7 @@ func (s *Store) clock(now dedup.Time) int64 {
 
 func checkCompletion(key dedup.Key, token dedup.Token, result []byte) error {
 	if token > math.MaxInt64 {
-		return fmt.Errorf("token %d: a column of Postgres holds at most %d", token, int64(math.MaxInt64))
+		return fmt.Errorf("token %d exceeds the Postgres maximum of %d", token, int64(math.MaxInt64))
 	}
 	return dedup.CheckCompletion(key, token, result)
 }

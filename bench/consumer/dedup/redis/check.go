@@ -10,22 +10,20 @@ import (
 	"github.com/redis/rueidis"
 )
 
-// A Finding is a setting of a server under which it may forget what it was told.
+// A Finding is a server setting that can lose records.
 type Finding struct {
-	Server  string // its address
+	Server  string // address
 	Setting string
 	Value   string
-	Risk    string // what may happen, and what to set instead
+	Risk    string // consequence and fix
 }
 
-// String is the finding in one line.
 func (f Finding) String() string {
 	return fmt.Sprintf("%s: %s %s: %s", f.Server, f.Setting, f.Value, f.Risk)
 }
 
-// Check reads the settings of every server that the client knows, and returns those
-// that let claims or completions be lost, in order of servers and settings. Nothing
-// found means that one server, killed, loses nothing that it answered.
+// Check returns the unsafe settings of every known server, sorted by server and setting. It cannot
+// check appendfsync on servers that forbid CONFIG GET.
 func (s *Store) Check(ctx context.Context) ([]Finding, error) {
 	var findings []Finding
 	for address, node := range s.client.Nodes() {
@@ -69,9 +67,9 @@ func check(ctx context.Context, node rueidis.Client) ([]Finding, error) {
 		risk := "evicts completions when memory is full, and their messages are applied again"
 		switch {
 		case strings.HasPrefix(policy, "allkeys-"):
-			risk += "; evicts the counters of tokens, and a zombie's token may be given out again"
+			risk += "; evicts the counters, so tokens may be reused"
 		case policy == "volatile-ttl":
-			risk = "evicts what expires soonest when memory is full: claims in progress go first, and two consumers apply one message"
+			risk = "evicts claims in progress first when memory is full, so two consumers may apply one message"
 		}
 		if info["maxmemory"] == "0" {
 			risk = "as soon as maxmemory is set: " + risk
@@ -79,20 +77,20 @@ func check(ctx context.Context, node rueidis.Client) ([]Finding, error) {
 		add("maxmemory-policy", policy, risk+": set noeviction")
 	}
 	if evicted := info["evicted_keys"]; evicted != "" && evicted != "0" {
-		add("evicted_keys", evicted, "the server has evicted keys since it started, maybe those of this store")
+		add("evicted_keys", evicted, "the server has evicted keys, possibly dedup records")
 	}
 	if info["aof_enabled"] != "1" {
-		add("appendonly", "no", "a restart forgets everything since the last snapshot, if there is one: set appendonly yes")
+		add("appendonly", "no", "a restart loses all writes since the last snapshot: set appendonly yes")
 	} else if sync, known := setting(ctx, node, "appendfsync"); known && sync != "always" {
-		add("appendfsync", sync, "a crash of the machine forgets up to a second or more of claims and completions; a crash of the server alone does not: set always if that matters")
+		add("appendfsync", sync, "a machine crash can lose a second or more of writes: set always")
 	}
 	if replicas := info["connected_slaves"]; replicas != "" && replicas != "0" {
-		add("replicas", replicas, "replication answers first and copies later: a failover may forget the last claims and completions")
+		add("replicas", replicas, "replication is asynchronous, so a failover can lose recent writes")
 	}
 	return findings, nil
 }
 
-// setting reads a setting where the server allows that; managed ones often do not.
+// setting reads a configuration value. Managed servers often forbid this.
 func setting(ctx context.Context, node rueidis.Client, name string) (value string, known bool) {
 	values, err := node.Do(ctx, node.B().ConfigGet().Parameter(name).Build()).AsStrMap()
 	if err != nil {

@@ -9,9 +9,9 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// advice tells what to do about errors of the server, by their first word.
+// advice maps Redis error prefixes to suggested fixes.
 var advice = map[string]string{
-	"NOAUTH":      "the server wants a password: put it into the URL",
+	"NOAUTH":      "add the password to the URL",
 	"NOPERM":      "the user may not run scripts (EVALSHA, EVAL) on these keys",
 	"READONLY":    "this is a replica: connect to the primary",
 	"WRONGTYPE":   "a key is used by another program: choose another prefix",
@@ -20,7 +20,7 @@ var advice = map[string]string{
 	"BUSY":        "a script on the server takes too long",
 }
 
-// explain wraps an error with what was attempted and what to do; nil stays nil.
+// explain wraps a non-nil err with the operation and a suggested fix.
 func explain(verb string, err error) error {
 	if err == nil {
 		return nil

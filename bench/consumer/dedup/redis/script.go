@@ -8,11 +8,11 @@ import (
 	"github.com/redis/rueidis"
 )
 
-// A script runs by its hash; a server that does not have it yet gets its text.
+// A script runs with EVALSHA and falls back to EVAL if the server has not cached it.
 type script struct{ text, hash string }
 
 func newScript(text string) script {
-	sum := sha1.Sum([]byte(text)) // what Redis calls a script by
+	sum := sha1.Sum([]byte(text))
 	return script{text, hex.EncodeToString(sum[:])}
 }
 
@@ -62,16 +62,15 @@ func (s script) runAll(ctx context.Context, client rueidis.Client, calls []call)
 	return replies
 }
 
-// unknown tells that the server does not have the script, and did nothing.
+// isNoScript reports whether the server did not run the script because it is not cached.
 func unknown(reply rueidis.RedisResult) bool {
 	err, is := rueidis.IsRedisErr(reply.Error())
 	return is && err.IsNoScript()
 }
 
-// claimScript; KEYS are the record and the counter, ARGV the lease and, if it
-// slides, the TTL in milliseconds. It has no flags, so that memory that is full stops
-// the first write, INCR, and not the reading before it. Numbers in Lua are exact up to
-// 2^53; beyond, the counter's text is.
+// claimScript takes the record and counter as KEYS, and the lease and optional sliding TTL in
+// milliseconds as ARGV. It has no flags, so a full server still runs the read and fails only at
+// INCR. Tokens above 2^53 are read as strings, because Lua numbers would round them.
 var claimScript = newScript(`
 local value = redis.call('GET', KEYS[1])
 if value then
@@ -92,7 +91,7 @@ if not value then return false end
 return {value, redis.call('PEXPIRETIME', KEYS[1])}
 `)
 
-// Tokens are compared as texts of digits, since numbers in Lua are not exact enough.
+// parseLua compares tokens as strings, because Lua numbers have only 53 bits.
 const parseLua = `
 local function parse(value) return string.match(value, '^(%a?)(%d+)') end
 local function less(a, b) return #a < #b or #a == #b and a < b end
@@ -101,9 +100,8 @@ local function raise(counter, token)
 end
 `
 
-// completeScript; ARGV are the token, the value and the TTL in milliseconds, empty
-// for ever. It may write when memory is full: the effect was applied, and a record
-// that says so replaces the one that it is in progress.
+// completeScript takes the token, value and optional TTL in milliseconds. It runs even when memory
+// is full, because the effect has already been applied.
 var completeScript = newScript(`#!lua flags=allow-oom
 ` + parseLua + `
 local value = redis.call('GET', KEYS[1])
@@ -122,7 +120,7 @@ end
 return 0
 `)
 
-// releaseScript; ARGV is the token.
+// releaseScript takes the token.
 var releaseScript = newScript(`#!lua flags=allow-oom
 ` + parseLua + `
 local value = redis.call('GET', KEYS[1])
@@ -133,8 +131,7 @@ redis.call('DEL', KEYS[1])
 return 0
 `)
 
-// rememberScript; ARGV are the token, the value and the last valid instant in
-// milliseconds since 1970, empty for ever.
+// rememberScript takes the token, value and optional expiry in Unix milliseconds.
 var rememberScript = newScript(`#!lua
 ` + parseLua + `
 local value = redis.call('GET', KEYS[1])

@@ -13,28 +13,26 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// Options are the parameters of [New].
+// Options configures [New].
 type Options struct {
-	// Lifetimes of claims and completions, rounded up to whole milliseconds. A TTL
-	// of 0 keeps completions for ever, which fills the memory.
+	// Lifetimes are rounded up to milliseconds. With a TTL of 0, memory use grows without bound.
 	Lifetimes dedup.Lifetimes
-	// Prefix of the keys; empty for [DefaultPrefix]. Each byte costs one per entry.
+	// Prefix starts every key and defaults to [DefaultPrefix].
 	Prefix string
 }
 
 // DefaultPrefix is the prefix if none is given.
 const DefaultPrefix = "dedup"
 
-// Tags is the number of hash tags that keys are spread over, and so of the parts
-// that a cluster can distribute.
+// Tags is the number of hash tags, which limits how many cluster slots the keys use.
 const Tags = 256
 
-// Store is a [dedup.Store] in Redis. It has a clock of its own.
+// Store is a [dedup.Store] in Redis. It uses the server's clock.
 type Store struct {
 	client  rueidis.Client
 	prefix  string
 	lease   string // in milliseconds
-	ttl     string // in milliseconds; empty for ever
+	ttl     string // in milliseconds; empty for no expiry
 	sliding string // the TTL if it slides, else empty
 
 	lifetimes dedup.Lifetimes
@@ -45,20 +43,14 @@ var (
 	_ dedup.Cache      = (*Store)(nil)
 )
 
-// DefaultTimeout is how long a client of [Dial] waits for a connection, and for the
-// answer to a command, unless its URL says otherwise.
+// DefaultTimeout is the default connection and response timeout of [Dial].
 const DefaultTimeout = time.Second
 
-// Dial connects to the server of a URL such as redis://localhost:6379/0, without a
-// cache in the client: a cached record could be one that is over. Close the client
-// after use.
+// Dial connects to a URL such as redis://localhost:6379/0. It disables client-side caching, which
+// could return expired records. The caller must close the client.
 //
-// A server that hangs, or a network that swallows packets, costs a call
-// [DefaultTimeout] and, as the connection is made anew, the next one another. That is
-// far below max.poll.interval.ms of a consumer (5 minutes by default) unless hundreds
-// of messages wait one after the other. The URL's dial_timeout and write_timeout, which
-// is that of answers, set others: ?dial_timeout=500ms&write_timeout=500ms. To bound
-// all that a call does, use [dedup.WithTimeout] or the timeouts of two tiers.
+// The URL parameters dial_timeout and write_timeout override [DefaultTimeout] for connections and
+// responses. Use [dedup.WithTimeout] to limit the total duration of a call.
 func Dial(url string) (rueidis.Client, error) {
 	option, err := rueidis.ParseURL(url)
 	if err != nil {
@@ -85,14 +77,14 @@ func New(client rueidis.Client, options Options) (*Store, error) {
 	}
 	l := options.Lifetimes
 	if l.Lease < time.Millisecond || !l.Forever() && l.TTL < time.Millisecond {
-		return nil, fmt.Errorf("redis dedup store: lease %s, ttl %s: Redis counts milliseconds, give at least one", l.Lease, l.TTL)
+		return nil, fmt.Errorf("redis dedup store: lease %s, ttl %s: Redis counts milliseconds, so use at least 1ms", l.Lease, l.TTL)
 	}
 	s := &Store{client: client, prefix: options.Prefix, lease: milliseconds(l.Lease), lifetimes: l}
 	if s.prefix == "" {
 		s.prefix = DefaultPrefix
 	}
 	if strings.ContainsAny(s.prefix, "{}") {
-		return nil, fmt.Errorf("redis dedup store: prefix %q: braces would change the hash tag: leave them out", s.prefix)
+		return nil, fmt.Errorf("redis dedup store: prefix %q: braces would change the hash tag: remove them", s.prefix)
 	}
 	if !l.Forever() {
 		s.ttl = milliseconds(l.TTL)
@@ -103,7 +95,7 @@ func New(client rueidis.Client, options Options) (*Store, error) {
 	return s, nil
 }
 
-// Lifetimes returns those the store was made with.
+// Lifetimes returns the configured lifetimes.
 func (s *Store) Lifetimes() dedup.Lifetimes { return s.lifetimes }
 
 // milliseconds rounds up: a record must not end before its lifetime does.
@@ -115,7 +107,7 @@ func milliseconds(d time.Duration) string {
 	return strconv.FormatInt(int64(ms), 10)
 }
 
-// names returns the Redis keys of a record and of its counter of tokens.
+// names returns the Redis keys of a record and its token counter.
 func (s *Store) names(key dedup.Key) []string {
 	const digits = "0123456789abcdef"
 	tag := crc32.ChecksumIEEE(key) % Tags
@@ -136,8 +128,7 @@ func (s *Store) Claim(ctx context.Context, key dedup.Key, _ dedup.Time) (dedup.C
 	return claim, explain("claim", err)
 }
 
-// claimed reads the reply to a claim. Whoever won knows how long the lease is; when it
-// ends by the server's clock says nothing about the caller's.
+// claimed decodes a claim reply. It sets Lease, because Expires is on the server's clock.
 func (s *Store) claimed(reply rueidis.RedisResult) (dedup.Claim, error) {
 	claim, err := readClaim(reply)
 	if claim.Outcome == dedup.Claimed {
@@ -146,8 +137,7 @@ func (s *Store) claimed(reply rueidis.RedisResult) (dedup.Claim, error) {
 	return claim, err
 }
 
-// ClaimBatch implements [dedup.BatchStore]: all claims travel together. Each is a
-// step of its own, so that a batch may be claimed in part.
+// ClaimBatch implements [dedup.BatchStore] with one pipeline. The batch is not atomic.
 func (s *Store) ClaimBatch(ctx context.Context, keys []dedup.Key, _ dedup.Time, claims []dedup.Claim) error {
 	if err := dedup.CheckBatch(keys, claims); err != nil {
 		return err
@@ -156,7 +146,7 @@ func (s *Store) ClaimBatch(ctx context.Context, keys []dedup.Key, _ dedup.Time, 
 		return err
 	}
 	clear(claims)
-	first := make(map[string]int, len(keys)) // where each key is met first
+	first := make(map[string]int, len(keys)) // index of each key's first occurrence
 	var calls []call
 	var at []int
 	for i, key := range keys {
@@ -189,7 +179,7 @@ func (s *Store) ClaimBatch(ctx context.Context, keys []dedup.Key, _ dedup.Time, 
 	return nil
 }
 
-// again is what the second claim of a key meets in a batch.
+// repeated returns the response for a key's later occurrences in a batch.
 func again(first dedup.Claim) dedup.Claim {
 	if first.Outcome == dedup.Claimed {
 		first.Outcome, first.Lease = dedup.InProgress, 0
@@ -244,8 +234,7 @@ func (s *Store) Peek(ctx context.Context, key dedup.Key, _ dedup.Time) (dedup.Re
 	}, true, nil
 }
 
-// Remember implements [dedup.Cache]. The record's last valid instant is cut to whole
-// milliseconds: a copy may be forgotten a little early.
+// Remember implements [dedup.Cache]. It rounds the expiry down to a millisecond.
 func (s *Store) Remember(ctx context.Context, key dedup.Key, record dedup.Record, _ dedup.Time) error {
 	if err := checkCompletion(key, record.Token, record.Result); err != nil {
 		return err

@@ -12,15 +12,13 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// The values of keys. A completion without a result is its token and nothing else:
-// Redis keeps a number in the 16 bytes of the object itself.
+// Value prefixes. The common case is a bare integer, which Redis stores compactly.
 //
-//	p17        in progress, token 17
-//	17         done, no result
-//	r17:…      done, with the result
-//	h17        done, with a result that is kept elsewhere
-//
-// Scripts also answer c17: claimed.
+//	p17    in progress with token 17
+//	17     done, no result
+//	r17:…  done, followed by the result
+//	h17    done, with a result in another store
+//	c17    newly claimed; appears only in replies
 const (
 	claimedKind    = 'c'
 	inProgressKind = 'p'
@@ -28,7 +26,6 @@ const (
 	elsewhereKind  = 'h'
 )
 
-// value is the text of a record.
 func value(record dedup.Record) string {
 	token := decimal(record.Token)
 	switch {
@@ -44,8 +41,7 @@ func value(record dedup.Record) string {
 
 func decimal(token dedup.Token) string { return strconv.FormatUint(uint64(token), 10) }
 
-// readClaim reads the reply of a script: a value and the last valid millisecond, -1
-// for none.
+// readClaim decodes a script reply: a value and its expiry in Unix milliseconds, or -1.
 func readClaim(reply rueidis.RedisResult) (dedup.Claim, error) {
 	parts, err := reply.ToArray()
 	if err != nil {
@@ -73,7 +69,6 @@ func readClaim(reply rueidis.RedisResult) (dedup.Claim, error) {
 	return claim, nil
 }
 
-// parse reads a value.
 func parse(text string) (dedup.Claim, error) {
 	claim := dedup.Claim{Outcome: dedup.Done}
 	number := text
@@ -88,7 +83,7 @@ func parse(text string) (dedup.Claim, error) {
 		case resultKind:
 			before, after, found := strings.Cut(text[1:], ":")
 			if !found || after == "" {
-				return dedup.Claim{}, fmt.Errorf("value %.20q: a result without text: the key was not written by this store", text)
+				return dedup.Claim{}, fmt.Errorf("value %.20q has an empty result: the key was not written by this store", text)
 			}
 			claim.HasResult, claim.Result, number = true, []byte(after), before
 		}
@@ -101,10 +96,10 @@ func parse(text string) (dedup.Claim, error) {
 	return claim, nil
 }
 
-// checkCompletion also reports tokens that the counter cannot follow.
+// checkCompletion also rejects tokens that would overflow the counter.
 func checkCompletion(key dedup.Key, token dedup.Token, result []byte) error {
 	if token >= math.MaxInt64 {
-		return fmt.Errorf("token %d: a counter of Redis holds less than %d", token, int64(math.MaxInt64))
+		return fmt.Errorf("token %d: a Redis counter must stay below %d", token, int64(math.MaxInt64))
 	}
 	return dedup.CheckCompletion(key, token, result)
 }

@@ -9,8 +9,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// badArguments: what no store takes is an error, changes nothing, and leaves the
-// store usable.
+// badArguments checks that invalid calls fail and leave the store unchanged.
 func badArguments(t *testing.T, subject Subject) {
 	s := start(t, subject, long, long)
 	token := s.wins("held")
@@ -21,7 +20,7 @@ func badArguments(t *testing.T, subject Subject) {
 		case err == nil:
 			t.Errorf("%s: no error", what)
 		case errors.Is(err, dedup.ErrLost), errors.Is(err, dedup.ErrFull):
-			t.Errorf("%s: %v, which is what becomes of a claim, not a refusal", what, err)
+			t.Errorf("%s: got %v, want a validation error", what, err)
 		}
 		s.holds("held", dedup.InProgress, token)
 	}
@@ -60,12 +59,12 @@ func badArguments(t *testing.T, subject Subject) {
 		s.absent("b1")
 	}
 
-	s.wins("new") // was not claimed
+	s.wins("new") // the cancelled claim had no effect
 	s.complete("held", token, nil)
 	s.meets("held", dedup.Done)
 	if store, ok := s.store.(dedup.BatchStore); ok {
 		if err := store.ClaimBatch(t.Context(), nil, s.now, nil); err != nil {
-			t.Errorf("batch of nothing: %v", err)
+			t.Errorf("empty batch: %v", err)
 		}
 	}
 }

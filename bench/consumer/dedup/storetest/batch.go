@@ -10,12 +10,12 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/testseed"
 )
 
-// batch: a batch is its claims in order, equal keys included.
+// batch checks that a batch behaves like sequential claims, including repeated keys.
 func batch(t *testing.T, subject Subject) {
 	s := start(t, subject, 4, long)
 	store, ok := s.store.(dedup.BatchStore)
 	if !ok {
-		t.Skip("the store takes no batches")
+		t.Skip("the store is not a BatchStore")
 	}
 	crashed := s.wins("crashed")
 	s.wait(5)
@@ -23,10 +23,10 @@ func batch(t *testing.T, subject Subject) {
 	held := s.wins("held")
 	done := s.wins("done")
 	s.complete("done", done, []byte("r"))
-	given := s.wins("given back")
-	s.release("given back", given)
+	given := s.wins("released")
+	s.release("released", given)
 
-	names := []string{"new", "held", "new", "done", "crashed", "given back", "other", "new", "crashed", "done"}
+	names := []string{"new", "held", "new", "done", "crashed", "released", "other", "new", "crashed", "done"}
 	want := []dedup.Outcome{
 		dedup.Claimed, dedup.InProgress, dedup.InProgress, dedup.Done, dedup.Claimed, dedup.Claimed, dedup.Claimed,
 		dedup.InProgress, dedup.InProgress, dedup.Done,
@@ -70,14 +70,14 @@ func batch(t *testing.T, subject Subject) {
 	s.meets("new", dedup.Done)
 }
 
-// batchRace: consumers that claim the same keys at once, in different orders, share
-// them out, and none waits for another for ever.
+// batchRace checks that overlapping concurrent batches have one winner per key and do not
+// deadlock.
 func batchRace(t *testing.T, subject Subject) {
 	const consumers = 8
 	s := start(t, subject, long, long)
 	store, ok := s.store.(dedup.BatchStore)
 	if !ok {
-		t.Skip("the store takes no batches")
+		t.Skip("the store is not a BatchStore")
 	}
 	seed := testseed.Get(t)
 	perRound := 256
@@ -90,7 +90,7 @@ func batchRace(t *testing.T, subject Subject) {
 			winners[c] = make([]dedup.Token, perRound)
 			group.Go(func() {
 				stream := uint64(round * consumers)
-				if round%2 == 1 { // else all have the same order, and meet at each key
+				if round%2 == 1 { // even rounds share one order, to maximise contention
 					stream += uint64(c)
 				}
 				order := rand.New(rand.NewPCG(seed, stream)).Perm(perRound)

@@ -6,12 +6,12 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// cache: what a store takes over from another counts like its own.
+// cache checks that remembered records behave like the store's own records.
 func cache(t *testing.T, subject Subject) {
 	s := start(t, subject, 4, 4)
 	store, ok := s.store.(dedup.Cache)
 	if !ok {
-		t.Skip("the store is no cache")
+		t.Skip("the store is not a Cache")
 	}
 	remember := func(key string, record dedup.Record) {
 		t.Helper()
@@ -26,7 +26,7 @@ func cache(t *testing.T, subject Subject) {
 		return s.after(n)
 	}
 
-	// A completion is met with its token, its expiry and its result.
+	// A completion keeps its token, expiry and result.
 	remember("done", dedup.Record{Outcome: dedup.Done, Token: 1000, Expires: until(9), Result: []byte("r"), HasResult: true})
 	claim := s.meets("done", dedup.Done)
 	if claim.Token != 1000 || !claim.HasResult || (!subject.ForgetsResults && string(claim.Result) != "r") {
@@ -36,13 +36,13 @@ func cache(t *testing.T, subject Subject) {
 	s.losesComplete("done", 999)
 	s.complete("done", 1000, []byte("other")) // already completed
 
-	// A result that is only known to be there stays known to be there.
+	// HasResult is kept even without the result.
 	remember("has result", dedup.Record{Outcome: dedup.Done, Token: 7, Expires: until(9), HasResult: true})
 	if claim := s.meets("has result", dedup.Done); !claim.HasResult || claim.Result != nil {
 		t.Errorf("%+v, want HasResult and no result", claim)
 	}
 
-	// A claim is met, completed with its token, and fenced.
+	// A remembered claim can be completed only with its token.
 	remember("held", dedup.Record{Outcome: dedup.InProgress, Token: 2000, Expires: until(9)})
 	if claim := s.meets("held", dedup.InProgress); claim.Token != 2000 {
 		t.Errorf("token %d, want 2000", claim.Token)
@@ -58,8 +58,8 @@ func cache(t *testing.T, subject Subject) {
 		t.Errorf("token %d after a remembered one of %d", token, uint64(1)<<40)
 	}
 
-	// The newer claim stays, and what is done stays.
-	s.release("newer", s.wins("newer")) // so that there is a smaller token
+	// Remember never replaces a newer claim or a completion.
+	s.release("newer", s.wins("newer")) // makes newer-1 a valid token
 	newer := s.wins("newer")
 	remember("newer", dedup.Record{Outcome: dedup.Done, Token: newer - 1, Expires: until(9)})
 	s.holds("newer", dedup.InProgress, newer)
@@ -71,7 +71,7 @@ func cache(t *testing.T, subject Subject) {
 	remember("older", dedup.Record{Outcome: dedup.InProgress, Token: older + 5, Expires: until(9)})
 	s.holds("older", dedup.InProgress, older+5)
 
-	// Forgetting drops whatever there is.
+	// Forget removes any record.
 	for _, key := range []string{"done", "newer", "older", "never seen"} {
 		if err := store.Forget(t.Context(), dedup.Key(key)); err != nil {
 			t.Fatalf("forget %q: %v", key, err)
@@ -83,7 +83,7 @@ func cache(t *testing.T, subject Subject) {
 	if subject.OwnClock {
 		return
 	}
-	// Remembered records expire strictly, like others, and give way once they are.
+	// Remembered records expire and can then be replaced.
 	remember("short", dedup.Record{Outcome: dedup.Done, Token: 3, Expires: until(2)})
 	remember("over", dedup.Record{Outcome: dedup.Done, Token: 3, Expires: s.now - dedup.Time(subject.Tick)})
 	s.absent("over")

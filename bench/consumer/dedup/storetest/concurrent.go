@@ -12,11 +12,10 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/testseed"
 )
 
-// racers is how many consumers want the same key at once.
+// racers is the number of consumers that claim a key concurrently.
 const racers = 64
 
-// oneWinner: of many consumers of one message exactly one may apply it, whether the
-// key is new, given back, or its record has just expired.
+// oneWinner checks that exactly one concurrent claim wins a new, released or expired key.
 func oneWinner(t *testing.T, subject Subject) {
 	s := start(t, subject, 2, 3)
 	for round := range subject.Rounds {
@@ -82,8 +81,8 @@ func (t *trial) race(key, how string) {
 	}
 }
 
-// concurrentMixed: consumers claim, look, give back and complete in any order; at
-// every moment a key has one holder at most, and what is done stays done.
+// concurrentMixed runs random concurrent operations. A key must have at most one holder and must
+// stay done once completed.
 func concurrentMixed(t *testing.T, subject Subject) {
 	const consumers, keys = 16, 24
 	seed := testseed.Get(t)
@@ -102,7 +101,7 @@ func concurrentMixed(t *testing.T, subject Subject) {
 					return fmt.Errorf("peek: %w", err)
 				}
 				if doneBefore && (!ok || record.Outcome != dedup.Done) {
-					return fmt.Errorf("key %d was done, and a look finds %+v, %v", k, record, ok)
+					return fmt.Errorf("key %d was done, but Peek returns %+v, %v", k, record, ok)
 				}
 				continue
 			}
@@ -122,9 +121,9 @@ func concurrentMixed(t *testing.T, subject Subject) {
 			if n := holders[k].Add(1); n != 1 {
 				return fmt.Errorf("key %d has %d holders", k, n)
 			}
-			runtime.Gosched() // for as long as it works, others try to get the key
+			runtime.Gosched() // let others try to claim the held key
 			finish := random.IntN(50) == 0
-			holders[k].Add(-1) // before the call: the next holder may come while it returns
+			holders[k].Add(-1) // decrement first: the next claim can win before Release returns
 			if finish {
 				if err := s.store.Complete(t.Context(), name(k), claim.Token, name(k), s.now); err != nil {
 					return fmt.Errorf("complete: %w", err)

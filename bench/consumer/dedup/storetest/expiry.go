@@ -7,8 +7,8 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// strictExpiry: a record with lifetime d is live d ticks after it was written and
-// over one tick later, at the beginning of time and in our days.
+// strictExpiry checks that a record is live at its expiry time and absent one tick later, for both
+// small and realistic timestamps.
 func strictExpiry(t *testing.T, subject Subject) {
 	epochs := []dedup.Time{0}
 	if now := subject.epoch(); now != 0 {
@@ -32,8 +32,8 @@ func strictExpiry(t *testing.T, subject Subject) {
 	}
 }
 
-// edge waits until the last valid instant of a lifetime; with a clock that the test
-// does not hold, until well before it.
+// edge advances to the last instant of a lifetime, or well short of it with a real clock. It
+// returns the further wait needed for expiry.
 func (t *trial) edge(lifetime int) (rest int) {
 	if t.subject.OwnClock {
 		t.wait(1)
@@ -94,7 +94,7 @@ func ttlExpires(t *trial, epoch dedup.Time, lifetime int) {
 	t.meets("k", dedup.Claimed)
 }
 
-// leaseAndTTLApart: neither clock stands in for the other.
+// leaseAndTTLApart checks that the lease and the TTL are independent.
 func leaseAndTTLApart(t *testing.T, subject Subject) {
 	t.Run("lease<ttl", func(t *testing.T) {
 		s := start(t, subject, 2, 8)
@@ -134,7 +134,7 @@ func leaseAndTTLApart(t *testing.T, subject Subject) {
 	})
 }
 
-// forever: a TTL of 0 never ends; a lease still does.
+// forever checks that a TTL of 0 never expires, while leases still do.
 func forever(t *testing.T, subject Subject) {
 	if subject.NeedsTTL {
 		t.Skip("the store refuses a ttl of 0")
@@ -156,10 +156,10 @@ func forever(t *testing.T, subject Subject) {
 	s.wins("crashed")
 }
 
-// sliding: each claim that meets a completion renews it; a look does not.
+// sliding checks that Claim renews a sliding TTL and Peek does not.
 func sliding(t *testing.T, subject Subject) {
 	if subject.NoSliding {
-		t.Skip("the store renews no ttl")
+		t.Skip("the store has no sliding TTL")
 	}
 	s := start(t, subject, long, 5, func(l *dedup.Lifetimes) { l.Sliding = true })
 	token := s.wins("k")
@@ -180,7 +180,7 @@ func sliding(t *testing.T, subject Subject) {
 	s.absent("k")
 	s.wins("k")
 
-	// The lease does not slide: a crash must not block a key that is asked for often.
+	// The lease must not slide, or retries would keep a crashed claim alive.
 	s = start(t, subject, 5, long, func(l *dedup.Lifetimes) { l.Sliding = true })
 	s.mark()
 	s.wins("k")
@@ -195,7 +195,7 @@ func sliding(t *testing.T, subject Subject) {
 
 }
 
-// fixed: without the option nothing is renewed.
+// fixed checks that the TTL does not slide by default.
 func fixed(t *testing.T, subject Subject) {
 	s := start(t, subject, long, 5)
 	s.mark()
@@ -210,8 +210,7 @@ func fixed(t *testing.T, subject Subject) {
 	s.wins("k")
 }
 
-// expiredThenClaimedOnce is case D08: of deliveries at 0, ttl+1 and ttl+2 the second
-// is new again, and the third is not.
+// expiredThenClaimedOnce checks that only the first delivery after expiry counts as new.
 func expiredThenClaimedOnce(t *testing.T, subject Subject) {
 	const ttl = 6
 	s := start(t, subject, long, ttl)

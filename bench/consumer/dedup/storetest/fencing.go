@@ -6,8 +6,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// takeover: after the lease another consumer gets the key, and what the first one
-// does late is refused and changes nothing.
+// takeover checks that an expired claim can be taken over and that its old token is then rejected.
 func takeover(t *testing.T, subject Subject) {
 	s := start(t, subject, 2, long)
 	zombie := s.meets("k", dedup.Claimed)
@@ -21,7 +20,7 @@ func takeover(t *testing.T, subject Subject) {
 		t.Errorf("took over: %v", heir.TookOver)
 	}
 	if heir.Token <= zombie.Token {
-		t.Errorf("token %d after token %d: a receiver could not tell who is late", heir.Token, zombie.Token)
+		t.Errorf("token %d after token %d, want a larger one", heir.Token, zombie.Token)
 	}
 	lateComplete := s.store.Complete(t.Context(), dedup.Key("k"), zombie.Token, []byte("late"), s.now)
 	lateRelease := s.store.Release(t.Context(), dedup.Key("k"), zombie.Token, s.now)
@@ -31,17 +30,17 @@ func takeover(t *testing.T, subject Subject) {
 		t.Fatalf("late complete: %v, late release: %v, want ErrLost", lateComplete, lateRelease)
 	}
 	if held.Outcome != dedup.InProgress || held.Token != heir.Token {
-		t.Fatalf("the late consumer changed the claim of its heir: %s with token %d", held.Outcome, held.Token)
+		t.Fatalf("a stale token changed the new claim: %s with token %d", held.Outcome, held.Token)
 	}
 	s.complete("k", heir.Token, []byte("heir"))
 	s.losesComplete("k", zombie.Token)
 	s.losesRelease("k", zombie.Token)
 	done := s.meets("k", dedup.Done)
 	if done.Token != heir.Token || (!subject.ForgetsResults && string(done.Result) != "heir") {
-		t.Errorf("done by token %d with %q, want the heir's", done.Token, done.Result)
+		t.Errorf("done by token %d with %q, want the second consumer's", done.Token, done.Result)
 	}
 
-	// The same where the heir gave the key back and a third consumer has it.
+	// Old tokens also stay invalid after a release and a third claim.
 	first := s.wins("third")
 	s.wait(3)
 	second := s.wins("third")
@@ -57,7 +56,7 @@ func takeover(t *testing.T, subject Subject) {
 			lateComplete, lateRelease, held.Outcome, held.Token, third)
 	}
 
-	// What was done is not a takeover.
+	// Replacing an expired completion is not a takeover.
 	s = start(t, subject, 2, 2)
 	s.complete("k", s.wins("k"), nil)
 	s.wait(3)
@@ -66,7 +65,8 @@ func takeover(t *testing.T, subject Subject) {
 	}
 }
 
-// completeAfterLeaseUntaken: late, but nobody else was there.
+// completeAfterLeaseUntaken checks that a late completion succeeds if the claim was not taken
+// over.
 func completeAfterLeaseUntaken(t *testing.T, subject Subject) {
 	s := start(t, subject, 2, 6)
 	token := s.wins("k")
@@ -80,14 +80,13 @@ func completeAfterLeaseUntaken(t *testing.T, subject Subject) {
 		t.Fatalf("%s with token %d, want done with %d", claim.Outcome, claim.Token, token)
 	}
 
-	token = s.wins("given back")
+	token = s.wins("released")
 	s.wait(4)
-	s.release("given back", token) // nothing to give back, and no error
-	s.wins("given back")
+	s.release("released", token) // releasing an expired claim is not an error
+	s.wins("released")
 }
 
-// tokensIncrease: of two claims of a key the later has the larger token, whatever
-// ended the first.
+// tokensIncrease checks that a key's tokens increase however the previous claim ended.
 func tokensIncrease(t *testing.T, subject Subject) {
 	s := start(t, subject, 2, 2)
 	last := dedup.Token(0)
@@ -120,7 +119,7 @@ func tokensIncrease(t *testing.T, subject Subject) {
 	next("crashed while others claimed")
 }
 
-// releaseFrees: a claim that was given back leaves nothing.
+// releaseFrees checks that a released claim leaves no record.
 func releaseFrees(t *testing.T, subject Subject) {
 	s := start(t, subject, long, long)
 	token := s.wins("k")
@@ -128,15 +127,15 @@ func releaseFrees(t *testing.T, subject Subject) {
 	s.holds("k", dedup.InProgress, token)
 	s.release("k", token)
 	s.absent("k")
-	s.release("k", token) // gone already
+	s.release("k", token) // Release is idempotent
 	again := s.meets("k", dedup.Claimed)
 	if again.TookOver {
-		t.Error("a claim that was given back was taken over")
+		t.Error("TookOver is set after a release")
 	}
 	s.losesRelease("k", token)
 	s.holds("k", dedup.InProgress, again.Token)
 	s.complete("k", again.Token, nil)
-	s.losesRelease("k", again.Token) // what is done stays done
+	s.losesRelease("k", again.Token) // a completion cannot be released
 	s.holds("k", dedup.Done, again.Token)
 	s.release("never seen", again.Token)
 	s.absent("never seen")

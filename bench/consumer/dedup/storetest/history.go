@@ -11,10 +11,10 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// history: random calls at random times give the same answers as [dedup.Reference].
+// history compares the store with [dedup.Reference] on random call sequences.
 func history(t *testing.T, subject Subject) {
 	if subject.OwnClock {
-		t.Log("left out: a store with its own clock cannot be compared tick by tick")
+		t.Log("the store uses its own clock")
 		t.Skip()
 	}
 	variants := []dedup.Lifetimes{
@@ -48,14 +48,14 @@ func history(t *testing.T, subject Subject) {
 		for range steps {
 			pair.step()
 		}
-		now = pair.now // keys are new in each run, and no store sees time go back
+		now = pair.now // stores are shared between runs, so time must not go backwards
 	})
 }
 
-// tokens are those of one claim in both stores, which count on their own.
+// tokens pairs the tokens that the two stores issued for the same claim.
 type tokens struct{ own, reference dedup.Token }
 
-// A comparison is one history.
+// A comparison applies one call sequence to both stores.
 type comparison struct {
 	*rapid.T
 	subject   Subject
@@ -158,7 +158,7 @@ func (c *comparison) compareRecord(name, call string, got, want dedup.Record) {
 		same = same || token == tokens{got.Token, want.Token}
 	}
 	if !same {
-		c.Fatalf("%s %s: token %d is not that of the reference, %d", call, name, got.Token, want.Token)
+		c.Fatalf("%s %s: token %d does not correspond to reference token %d", call, name, got.Token, want.Token)
 	}
 	early := c.subject.EarlyExpires && got.Expires >= c.now && got.Expires < want.Expires
 	if got.Outcome != want.Outcome || (got.Expires != want.Expires && !early) || got.HasResult != want.HasResult {

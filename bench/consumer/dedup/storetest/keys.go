@@ -8,8 +8,8 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// lookalikes are keys that a careless store takes for one another: for their prefix,
-// a terminator, a wildcard, letter case, normal form, number, or length.
+// lookalikes returns distinct keys that a store could confuse through truncation, wildcards, case
+// folding or normalisation.
 func lookalikes() []string {
 	keys := []string{
 		"a", "aa", "aaa", "A", "a ", " a", "a\n", "a\r\n", "a\t", "\x00", "\x00\x00", "a\x00", "a\x00b", "a\x00c", "\x00a",
@@ -33,7 +33,7 @@ func lookalikes() []string {
 	return keys
 }
 
-// noOverMatching: a key never stands for another.
+// noOverMatching checks that similar keys are kept apart.
 func noOverMatching(t *testing.T, subject Subject) {
 	s := start(t, subject, long, long)
 	keys := lookalikes()
@@ -68,7 +68,7 @@ func noOverMatching(t *testing.T, subject Subject) {
 	}
 }
 
-// manyKeys: far more keys than a store begins with room for.
+// manyKeys checks that records survive the store's growth.
 func manyKeys(t *testing.T, subject Subject) {
 	s := start(t, subject, long, long)
 	n := min(20*subject.Rounds, 20_000)

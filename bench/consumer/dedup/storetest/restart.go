@@ -6,11 +6,10 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// restart: a new process finds what was done done, what was held held until its
-// lease ends, and what was given back free.
+// restart checks that completions, claims, releases and token order survive reopening.
 func restart(t *testing.T, subject Subject) {
 	if subject.Reopen == nil {
-		t.Skip("the store lives in memory")
+		t.Skip("the store is not persistent")
 	}
 	lifetimes := dedup.Lifetimes{Lease: subject.units(8), TTL: subject.units(long)}
 	s := &trial{T: t, subject: subject, store: subject.Open(t, lifetimes), now: subject.epoch()}
@@ -19,7 +18,7 @@ func restart(t *testing.T, subject Subject) {
 	s.mark()
 	held := s.wins("held")
 	crashed := s.wins("crashed")
-	s.release("given back", s.wins("given back"))
+	s.release("released", s.wins("released"))
 
 	s.store = subject.Reopen(t, s.store, lifetimes)
 	claim := s.claim("held")
@@ -31,11 +30,11 @@ func restart(t *testing.T, subject Subject) {
 	if claim.Token != done || !claim.HasResult || (!subject.ForgetsResults && string(claim.Result) != "result") {
 		t.Errorf("done key after a restart: %+v, want token %d and the result", claim, done)
 	}
-	given := s.wins("given back")
+	given := s.wins("released")
 	if given <= crashed {
 		t.Errorf("token %d after a restart, %d before it", given, crashed)
 	}
-	s.complete("held", held, nil) // by a consumer that outlived its store
+	s.complete("held", held, nil) // the token remains valid after the restart
 
 	s.wait(9)
 	heir := s.meets("crashed", dedup.Claimed)

@@ -7,7 +7,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// doneReturnsResult: who asks again gets what was completed, byte for byte.
+// doneReturnsResult checks that duplicates receive the exact stored result.
 func doneReturnsResult(t *testing.T, subject Subject) {
 	binary := make([]byte, 256)
 	for i := range binary {
@@ -27,7 +27,7 @@ func doneReturnsResult(t *testing.T, subject Subject) {
 		}
 		want := len(result) > 0
 		if claim.HasResult != want || record.HasResult != want {
-			t.Errorf("%s: has a result: claim says %v, peek says %v", name, claim.HasResult, record.HasResult)
+			t.Errorf("%s: HasResult is %v from Claim and %v from Peek", name, claim.HasResult, record.HasResult)
 		}
 		if subject.ForgetsResults {
 			result = nil
@@ -50,8 +50,7 @@ func doneReturnsResult(t *testing.T, subject Subject) {
 	}
 }
 
-// completeAgain: a consumer that did not hear the answer may repeat the question,
-// and changes nothing by it.
+// completeAgain checks that Complete is idempotent.
 func completeAgain(t *testing.T, subject Subject) {
 	s := start(t, subject, long, 4)
 	token := s.wins("k")
@@ -71,7 +70,7 @@ func completeAgain(t *testing.T, subject Subject) {
 	s.absent("k")
 }
 
-// buffersReused: a store keeps no slice of its caller and gives none of its own.
+// buffersReused checks that the store copies the slices that it receives and returns.
 func buffersReused(t *testing.T, subject Subject) {
 	s := start(t, subject, long, long)
 	key, result := []byte("key-1"), []byte("result")
@@ -96,10 +95,10 @@ func buffersReused(t *testing.T, subject Subject) {
 	first.Result[0] = 'Y'
 	record := s.holds("key-1", dedup.Done, claim.Token)
 	if string(record.Result) != "result" {
-		t.Fatalf("result %q changed with the one that was returned", record.Result)
+		t.Fatalf("result %q aliases the slice returned by Claim", record.Result)
 	}
 	record.Result[0] = 'Z'
 	if again := s.meets("key-1", dedup.Done); string(again.Result) != "result" {
-		t.Fatalf("result %q changed with the one that was looked at", again.Result)
+		t.Fatalf("result %q aliases the slice returned by Peek", again.Result)
 	}
 }

@@ -1,12 +1,11 @@
-// Package storetest is the suite that every [dedup.Store] passes: one winner among
-// many, expiry to the tick, takeover and fencing, no over-matching, durability.
+// Package storetest is the conformance suite for [dedup.Store]. It covers mutual exclusion,
+// expiry, fencing, key handling and durability.
 //
 //	func TestStore(t *testing.T) {
-//		storetest.Run(t, storetest.Subject{Open: func(t testing.TB, l dedup.Lifetimes) dedup.Store { … }})
+//	    storetest.Run(t, storetest.Subject{Open: openStore})
 //	}
 //
-// The tests of this package show that the suite can fail: it rejects a store for
-// each mistake that it is there to find.
+// Its own tests verify that it rejects deliberately broken stores.
 package storetest
 
 import (
@@ -20,49 +19,42 @@ import (
 
 // A Subject is a store under test.
 type Subject struct {
-	// Open returns an empty store. It may share a server with others, if not their
-	// data, and is closed by t.Cleanup.
+	// Open returns an empty, isolated store and registers its cleanup with t.
 	Open func(t testing.TB, lifetimes dedup.Lifetimes) dedup.Store
 
-	// Reopen closes a store of Open the hard way and opens it on the same data, as
-	// a new process would. Nil for stores in memory.
+	// Reopen simulates a crash and reopens the store's data. It is nil for in-memory stores.
 	Reopen func(t testing.TB, store dedup.Store, lifetimes dedup.Lifetimes) dedup.Store
 
-	// OwnClock tells that the store ignores the caller's time and uses its own:
-	// the suite then waits, and leaves instants on the edge to the store's tests.
+	// OwnClock means that the store ignores the caller's time. The suite then sleeps and does not
+	// test exact expiry boundaries.
 	OwnClock bool
 
-	// Tick is the shortest time that the store tells apart; times of the suite are
-	// multiples of it. 0 is a nanosecond.
+	// Tick is the store's time resolution (default 1 ns).
 	Tick time.Duration
 
-	// Latest is the last instant that the store can tell, for stores that count
-	// small times only; 0 is any. The suite then starts at 0, else in 2025.
+	// Latest is the maximum supported time, if limited. The suite then starts at time 0 instead of
+	// in 2025.
 	Latest dedup.Time
 
-	// NeedsTTL tells that the store refuses a TTL of 0, which lasts for ever.
+	// NeedsTTL means that the store rejects a TTL of 0.
 	NeedsTTL bool
 
-	// NoSliding tells that the store does not renew a TTL.
+	// NoSliding means that the store does not support a sliding TTL.
 	NoSliding bool
 
-	// EarlyExpires tells that the store may give an expiry that is before the real
-	// one, such as that of a copy.
+	// EarlyExpires means that the store may report an earlier expiry, such as a cached copy's.
 	EarlyExpires bool
 
-	// ForgetsResults tells that the store remembers whether a result was
-	// completed, but not which.
+	// ForgetsResults means that the store keeps HasResult but not Result.
 	ForgetsResults bool
 
-	// ForgetsExpired tells that the store may not know of an expired claim, so that
-	// Claim.TookOver may be false where a claim was taken over.
+	// ForgetsExpired means that Claim.TookOver may be false after a takeover.
 	ForgetsExpired bool
 
-	// Rounds is how many keys are raced for; 0 is 1,000. Stores across a network
-	// take fewer.
+	// Rounds scales the concurrency tests (default 1,000). Use fewer for network stores.
 	Rounds int
 
-	only string // names of tests; empty is all
+	only string // space-separated tests to run; empty for all
 }
 
 // Run runs the whole suite.
@@ -106,7 +98,7 @@ func Run(t *testing.T, subject Subject) {
 		}
 		t.Run(test.name, func(t *testing.T) {
 			if subject.OwnClock {
-				t.Parallel() // most of them wait
+				t.Parallel() // these tests mostly sleep
 			}
 			test.run(t, subject)
 		})

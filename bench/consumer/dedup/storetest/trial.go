@@ -8,17 +8,16 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// A trial is one store and its clock, and calls that fail the test when the store
-// gives an error.
+// A trial wraps a store and its clock. Its methods fail the test on errors.
 type trial struct {
 	*testing.T
 	subject Subject
 	store   dedup.Store
 	now     dedup.Time
-	began   time.Time // of the lifetime that a test judges, by the machine's clock
+	began   time.Time // wall-clock start of the timed section
 }
 
-// start opens a store with lifetimes of so many units.
+// start opens a store with lifetimes given in units.
 func start(t *testing.T, subject Subject, lease, ttl int, options ...func(*dedup.Lifetimes)) *trial {
 	t.Helper()
 	lifetimes := dedup.Lifetimes{Lease: subject.units(lease), TTL: subject.units(ttl)}
@@ -33,8 +32,8 @@ func start(t *testing.T, subject Subject, lease, ttl int, options ...func(*dedup
 // long is a lifetime, in units, that no test outlives.
 const long = 100_000
 
-// units is the length of n steps of the clock: ticks where the caller has the clock,
-// else a time that a busy machine does not sleep through.
+// units returns the duration of n steps. With a real clock, a step is long enough to tolerate
+// scheduling delays.
 func (s Subject) units(n int) time.Duration {
 	if s.OwnClock {
 		return time.Duration(n) * 50 * max(s.Tick, time.Millisecond)
@@ -59,11 +58,11 @@ func (t *trial) wait(n int) {
 	t.now = t.now.Add(t.subject.units(n))
 }
 
-// mark starts the lifetime that inTime judges.
+// mark starts a timed section for inTime.
 func (t *trial) mark() { t.began = time.Now() }
 
-// inTime skips the test if the machine itself took longer than the lifetime within
-// which a record had to be alive, so that nothing can be said of the store.
+// inTime abandons the attempt if the timed section took so long that the record may have expired
+// legitimately. runTimed then retries with longer steps.
 func (t *trial) inTime(lifetime int) {
 	t.Helper()
 	if t.subject.OwnClock && time.Since(t.began) >= t.subject.units(lifetime) {
@@ -83,7 +82,7 @@ func (t *trial) claim(key string) dedup.Claim {
 	return claim
 }
 
-// meets claims a key and checks the outcome.
+// wantOutcome claims a key and checks the outcome.
 func (t *trial) meets(key string, want dedup.Outcome) dedup.Claim {
 	t.Helper()
 	claim := t.claim(key)
@@ -93,7 +92,7 @@ func (t *trial) meets(key string, want dedup.Outcome) dedup.Claim {
 	return claim
 }
 
-// wins claims a key that is free.
+// acquire claims a free key and returns its token.
 func (t *trial) wins(key string) dedup.Token {
 	t.Helper()
 	return t.meets(key, dedup.Claimed).Token
@@ -113,7 +112,7 @@ func (t *trial) release(key string, token dedup.Token) {
 	}
 }
 
-// losesComplete completes with a token that no longer counts.
+// losesComplete checks that Complete rejects a stale token.
 func (t *trial) losesComplete(key string, token dedup.Token) {
 	t.Helper()
 	if err := t.store.Complete(t.Context(), dedup.Key(key), token, []byte("late"), t.now); !errors.Is(err, dedup.ErrLost) {
@@ -121,7 +120,7 @@ func (t *trial) losesComplete(key string, token dedup.Token) {
 	}
 }
 
-// losesRelease releases with a token that no longer counts.
+// losesRelease checks that Release rejects a stale token.
 func (t *trial) losesRelease(key string, token dedup.Token) {
 	t.Helper()
 	if err := t.store.Release(t.Context(), dedup.Key(key), token, t.now); !errors.Is(err, dedup.ErrLost) {
@@ -138,7 +137,7 @@ func (t *trial) peek(key string) (dedup.Record, bool) {
 	return record, ok
 }
 
-// holds checks what the store remembers of a key.
+// holds checks a key's record.
 func (t *trial) holds(key string, outcome dedup.Outcome, token dedup.Token) dedup.Record {
 	t.Helper()
 	record, ok := t.peek(key)
@@ -148,7 +147,7 @@ func (t *trial) holds(key string, outcome dedup.Outcome, token dedup.Token) dedu
 	return record
 }
 
-// absent checks that the store remembers nothing of a key.
+// absent checks that a key has no live record.
 func (t *trial) absent(key string) {
 	t.Helper()
 	if record, ok := t.peek(key); ok {
@@ -156,7 +155,7 @@ func (t *trial) absent(key string) {
 	}
 }
 
-// expires checks a last valid instant, where the test knows the clock.
+// expires checks an expiry time, unless the store has its own clock.
 func (t *trial) expires(got, want dedup.Time) {
 	t.Helper()
 	early := t.subject.EarlyExpires && got >= t.now && got < want
