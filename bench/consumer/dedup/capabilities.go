@@ -2,7 +2,7 @@ package dedup
 
 // Optional methods of a [Store].
 type (
-	limited       interface{ Lifetimes() Lifetimes }
+	hasLifetimes  interface{ Lifetimes() Lifetimes }
 	transactional interface{ Transactional() bool }
 	wrapper       interface{ Unwrap() Store }
 )

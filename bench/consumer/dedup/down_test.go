@@ -95,12 +95,12 @@ func TestP22NoDefault(t *testing.T) {
 		t.Error("two tiers have a default")
 	}
 	for _, text := range []string{"", "Fail-Open", "open", "fail-open "} {
-		if policy, err := dedup.ParseWhenDown(text); err == nil {
+		if policy, err := dedup.ParseFailurePolicy(text); err == nil {
 			t.Errorf("%q is %s", text, policy)
 		}
 	}
 	for _, text := range []string{"fail-open", "fail-closed", "durable-only"} {
-		policy, err := dedup.ParseWhenDown(text)
+		policy, err := dedup.ParseFailurePolicy(text)
 		if err != nil || policy.String() != text || policy.Validate() != nil {
 			t.Errorf("%q is %s, %v", text, policy, err)
 		}
@@ -323,9 +323,9 @@ func TestTwoTierLostIsNotDown(t *testing.T) {
 			durable := &flaky{Cache: newReference(t, lifetimes)}
 			store := tiers(t, fast, durable, dedup.TwoTierOptions{Claims: claims, HotTTL: 100, FailurePolicy: policy})
 			zombie, _ := store.Claim(t.Context(), dedup.Key("k"), 0)
-			heir, err := store.Claim(t.Context(), dedup.Key("k"), 3)
-			if err != nil || heir.Outcome != dedup.Claimed || !heir.TookOver {
-				t.Fatalf("%s, %s: heir %+v, %v", claims, policy, heir, err)
+			successor, err := store.Claim(t.Context(), dedup.Key("k"), 3)
+			if err != nil || successor.Outcome != dedup.Claimed || !successor.TookOver {
+				t.Fatalf("%s, %s: heir %+v, %v", claims, policy, successor, err)
 			}
 			if err := store.Complete(t.Context(), dedup.Key("k"), zombie.Token, nil, 3); !errors.Is(err, dedup.ErrLost) {
 				t.Errorf("%s, %s: %v, want ErrLost", claims, policy, err)

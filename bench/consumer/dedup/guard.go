@@ -50,10 +50,10 @@ import (
 // after a failed effect. Store.Apply in package postgres does both, and [TwoTier.DoInTx] adds a
 // hot tier.
 type Guard struct {
-	store    Store
-	whenDown FailurePolicy
-	clock    func() Time
-	inTx     bool // the store runs in the caller's transaction
+	store  Store
+	policy FailurePolicy
+	clock  func() Time
+	inTx   bool // the store runs in the caller's transaction
 }
 
 // An Effect is work that should happen once, such as a charge. Its result is stored and returned
@@ -131,21 +131,21 @@ func (v Verdict) Acknowledge() bool {
 
 // NewGuard returns a guard for store. All consumers of the store must use the same clock, normally
 // [Now].
-func NewGuard(store Store, whenDown FailurePolicy, clock func() Time) (*Guard, error) {
+func NewGuard(store Store, policy FailurePolicy, clock func() Time) (*Guard, error) {
 	switch {
 	case store == nil:
 		return nil, errors.New("guard: no store")
 	case clock == nil:
 		return nil, errors.New("guard: no clock: pass dedup.Now")
 	}
-	if err := whenDown.Validate(); err != nil {
+	if err := policy.Validate(); err != nil {
 		return nil, fmt.Errorf("guard: %w", err)
 	}
 	inTx := isTransactional(store)
-	if inTx && whenDown == FailOpen {
+	if inTx && policy == FailOpen {
 		return nil, errors.New("guard: fail-open cannot be used within a transaction: choose fail-closed")
 	}
-	return &Guard{store: store, whenDown: whenDown, clock: clock, inTx: inTx}, nil
+	return &Guard{store: store, policy: policy, clock: clock, inTx: inTx}, nil
 }
 
 // Transactional reports whether the store works in the caller's transaction. A verdict then holds only
@@ -194,10 +194,10 @@ func (g *Guard) do(ctx context.Context, key Key, effect Effect, check func(Claim
 	switch {
 	case err != nil && ctx.Err() != nil:
 		return Wait, nil, err
-	case err != nil && g.whenDown == FailOpen && check == nil:
+	case err != nil && g.policy == FailOpen && check == nil:
 		return g.unprotected(ctx, key, effect, err)
 	case err != nil:
-		return Wait, nil, fmt.Errorf("%w (%s): %w", ErrStoreDown, g.whenDown, err)
+		return Wait, nil, fmt.Errorf("%w (%s): %w", ErrStoreDown, g.policy, err)
 	}
 	switch claim.Outcome {
 	case Done:

@@ -82,18 +82,18 @@ func TestGuardLateLeavesTheHeir(t *testing.T) {
 	reference := newReference(t, dedup.Lifetimes{Lease: 10, TTL: 100})
 	store := &slow{Store: reference}
 	guard := newGuard(t, store, dedup.FailClosed)
-	var heir dedup.Claim
+	var successor dedup.Claim
 	store.during = func() {
 		guard.now += 11
 		var err error
-		if heir, err = reference.Claim(t.Context(), dedup.Key("p1"), guard.now); err != nil || heir.Outcome != dedup.Claimed {
-			t.Fatal(heir, err)
+		if successor, err = reference.Claim(t.Context(), dedup.Key("p1"), guard.now); err != nil || successor.Outcome != dedup.Claimed {
+			t.Fatal(successor, err)
 		}
 	}
 	if verdict, _, err := guard.Do(t.Context(), dedup.Key("p1"), never(t)); verdict != dedup.Wait || !errors.Is(err, dedup.ErrLate) {
 		t.Errorf("%s, %v, want wait and ErrLate", verdict, err)
 	}
-	if record, ok, err := reference.Peek(t.Context(), dedup.Key("p1"), guard.now); !ok || err != nil || record.Token != heir.Token || record.Outcome != dedup.InProgress {
+	if record, ok, err := reference.Peek(t.Context(), dedup.Key("p1"), guard.now); !ok || err != nil || record.Token != successor.Token || record.Outcome != dedup.InProgress {
 		t.Errorf("%+v, %v, %v, want the heir's claim", record, ok, err)
 	}
 }

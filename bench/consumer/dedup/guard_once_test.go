@@ -39,18 +39,18 @@ func TestDoAtMostOnce(t *testing.T) {
 			store, err := bolt.Open(filepath.Join(t.TempDir(), "claims"), bolt.Options{Lifetimes: lifetimes})
 			check(err)
 			defer store.Close()
-			key, now, whenDown := dedup.Key("p"), start.Add(row.age), dedup.FailClosed
+			key, now, policy := dedup.Key("p"), start.Add(row.age), dedup.FailClosed
 			if row.crashed {
 				_, err := store.Claim(t.Context(), key, start)
 				check(err)
 			}
 			if row.failOpen {
-				whenDown = dedup.FailOpen
+				policy = dedup.FailOpen
 			}
 			if row.closed {
 				check(store.Close())
 			}
-			guard, err := dedup.NewGuard(store, whenDown, func() dedup.Time { return now })
+			guard, err := dedup.NewGuard(store, policy, func() dedup.Time { return now })
 			check(err)
 			calls := 0
 			effect := func(context.Context, dedup.Token) ([]byte, error) { calls++; return nil, nil }

@@ -23,10 +23,10 @@ type watchedGuard struct {
 	now dedup.Time
 }
 
-func newGuard(t testing.TB, store dedup.Store, whenDown dedup.FailurePolicy) *watchedGuard {
+func newGuard(t testing.TB, store dedup.Store, policy dedup.FailurePolicy) *watchedGuard {
 	t.Helper()
 	w := &watchedGuard{t: t}
-	guard, err := dedup.NewGuard(store, whenDown, func() dedup.Time { return w.now })
+	guard, err := dedup.NewGuard(store, policy, func() dedup.Time { return w.now })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -261,11 +261,11 @@ func TestT4SlowWorker(t *testing.T) {
 		}
 		verdict, result, err := guard.Do(t.Context(), dedup.Key("p1"), func(_ context.Context, token dedup.Token) ([]byte, error) {
 			guard.now = 3 // longer than the lease
-			guard.want("p1", dedup.Applied, func(_ context.Context, heir dedup.Token) ([]byte, error) {
-				if heir <= token {
-					t.Errorf("the heir's token %d is not above %d", heir, token)
+			guard.want("p1", dedup.Applied, func(_ context.Context, successor dedup.Token) ([]byte, error) {
+				if successor <= token {
+					t.Errorf("the heir's token %d is not above %d", successor, token)
 				}
-				receive(heir)
+				receive(successor)
 				return []byte("heir"), nil
 			})
 			receive(token)
@@ -292,17 +292,17 @@ func TestT4SlowWorker(t *testing.T) {
 func TestT7NoOverwriting(t *testing.T) {
 	store := newReference(t, dedup.Lifetimes{Lease: 2, TTL: 100})
 	guard := newGuard(t, store, dedup.FailClosed)
-	var heir dedup.Claim
+	var successor dedup.Claim
 	verdict, _, err := guard.Do(t.Context(), dedup.Key("p1"), func(context.Context, dedup.Token) (_ []byte, err error) {
 		guard.now = 3
-		heir, err = store.Claim(t.Context(), dedup.Key("p1"), guard.now)
+		successor, err = store.Claim(t.Context(), dedup.Key("p1"), guard.now)
 		return nil, err
 	})
 	if verdict != dedup.Overtaken || !errors.Is(err, dedup.ErrLost) {
 		t.Fatalf("%s, %v, want overtaken", verdict, err)
 	}
 	record, ok, err := store.Peek(t.Context(), dedup.Key("p1"), guard.now)
-	if err != nil || !ok || record.Outcome != dedup.InProgress || record.Token != heir.Token {
+	if err != nil || !ok || record.Outcome != dedup.InProgress || record.Token != successor.Token {
 		t.Errorf("%+v, %v, %v, want the heir's claim", record, ok, err)
 	}
 }

@@ -37,10 +37,10 @@ var deliveryFields = map[string]string{
 // deliveryField returns the reason for rejecting a field, or "". It ignores case, separators and
 // any path prefix, as in headers.Delivery-Id.
 func deliveryField(name string) string {
-	if why := deliveryFields[squeeze(name)]; why != "" {
+	if why := deliveryFields[normalize(name)]; why != "" {
 		return why
 	}
-	return deliveryFields[squeeze(lastOfPath(name))]
+	return deliveryFields[normalize(lastOfPath(name))]
 }
 
 func lastOfPath(name string) string {
@@ -48,7 +48,7 @@ func lastOfPath(name string) string {
 }
 
 // normalize removes separators and converts to lower case.
-func squeeze(name string) string {
+func normalize(name string) string {
 	return strings.Map(func(r rune) rune {
 		switch {
 		case r >= 'a' && r <= 'z', r >= '0' && r <= '9':
@@ -67,7 +67,7 @@ func squeeze(name string) string {
 func (f Fields) Warnings() []string {
 	var warnings []string
 	for _, name := range f.names {
-		switch last := squeeze(lastOfPath(name)); {
+		switch last := normalize(lastOfPath(name)); {
 		case strings.HasSuffix(last, "timestamp"), strings.HasSuffix(last, "createdat"), last == "time", last == "date", last == "ts":
 			warnings = append(warnings, fmt.Sprintf("%s: a retry may have a new timestamp, and different effects may share one", name))
 		case last == "payload", last == "body", last == "payloadhash", last == "bodyhash", last == "contenthash", last == "checksum", last == "value":

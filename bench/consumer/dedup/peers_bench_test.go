@@ -78,9 +78,9 @@ type syncMap struct {
 }
 
 func (s *syncMap) claim(_ dedup.Key, id string, now dedup.Time) (bool, error) {
-	end, there := s.m.Load(id) // a hit allocates no end
-	if !there {
-		if end, there = s.m.LoadOrStore(id, now+s.ttl); !there {
+	end, found := s.m.Load(id) // a hit allocates no end
+	if !found {
+		if end, found = s.m.LoadOrStore(id, now+s.ttl); !found {
 			return true, nil
 		}
 	}
@@ -91,7 +91,7 @@ func (s *syncMap) claim(_ dedup.Key, id string, now dedup.Time) (bool, error) {
 		if s.m.CompareAndSwap(id, end, now+s.ttl) {
 			return true, nil
 		}
-		if end, there = s.m.LoadOrStore(id, now+s.ttl); !there {
+		if end, found = s.m.LoadOrStore(id, now+s.ttl); !found {
 			return true, nil
 		}
 	}
@@ -115,12 +115,12 @@ type xsyncMap struct {
 }
 
 func (x *xsyncMap) claim(_ dedup.Key, id string, now dedup.Time) (bool, error) {
-	if end, there := x.m.Load(id); there && !dedup.Expired(end, now) {
+	if end, found := x.m.Load(id); found && !dedup.Expired(end, now) {
 		return false, nil
 	}
 	won := false
-	x.m.Compute(id, func(end dedup.Time, there bool) (dedup.Time, xsync.ComputeOp) {
-		if won = !there || dedup.Expired(end, now); won {
+	x.m.Compute(id, func(end dedup.Time, found bool) (dedup.Time, xsync.ComputeOp) {
+		if won = !found || dedup.Expired(end, now); won {
 			return now + x.ttl, xsync.UpdateOp
 		}
 		return end, xsync.CancelOp
@@ -131,8 +131,8 @@ func (x *xsyncMap) claim(_ dedup.Key, id string, now dedup.Time) (bool, error) {
 func (x *xsyncMap) sweep(now dedup.Time) {
 	x.m.Range(func(id string, end dedup.Time) bool {
 		if dedup.Expired(end, now) {
-			x.m.Compute(id, func(end dedup.Time, there bool) (dedup.Time, xsync.ComputeOp) {
-				if there && dedup.Expired(end, now) {
+			x.m.Compute(id, func(end dedup.Time, found bool) (dedup.Time, xsync.ComputeOp) {
+				if found && dedup.Expired(end, now) {
 					return 0, xsync.DeleteOp
 				}
 				return end, xsync.CancelOp

@@ -70,8 +70,8 @@ func (r *Reference) ClaimBatch(ctx context.Context, keys []Key, now Time, claims
 }
 
 func (r *Reference) claim(key Key, now Time) (Claim, error) {
-	record, there := r.records[string(key)]
-	if there && !Expired(record.Expires, now) {
+	record, found := r.records[string(key)]
+	if found && !Expired(record.Expires, now) {
 		if record.Outcome == Done && r.lifetimes.Sliding {
 			record.Expires = max(record.Expires, r.lifetimes.TTLEnd(now))
 			r.records[string(key)] = record
@@ -89,7 +89,7 @@ func (r *Reference) claim(key Key, now Time) (Claim, error) {
 	r.records[string(key)] = claimed
 	return Claim{
 		Outcome: Claimed, Token: claimed.Token, Expires: claimed.Expires,
-		TookOver: there && record.Outcome == InProgress,
+		TookOver: found && record.Outcome == InProgress,
 	}, nil
 }
 
@@ -106,8 +106,8 @@ func (r *Reference) Complete(ctx context.Context, key Key, token Token, result [
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	record, there := r.records[string(key)]
-	if there && !Expired(record.Expires, now) {
+	record, found := r.records[string(key)]
+	if found && !Expired(record.Expires, now) {
 		switch {
 		case record.Token != token:
 			return ErrLost
@@ -118,7 +118,7 @@ func (r *Reference) Complete(ctx context.Context, key Key, token Token, result [
 	r.last = max(r.last, token)
 	r.records[string(key)] = Record{
 		Outcome: Done, Token: token, Expires: r.lifetimes.TTLEnd(now), Written: now,
-		Result: keep(result), HasResult: len(result) > 0,
+		Result: cloneResult(result), HasResult: len(result) > 0,
 	}
 	return nil
 }
@@ -134,7 +134,7 @@ func (r Record) doneAt() Time {
 }
 
 // cloneResult copies a result, returning nil if it is empty.
-func keep(result []byte) []byte { return append([]byte(nil), result...) }
+func cloneResult(result []byte) []byte { return append([]byte(nil), result...) }
 
 // Release implements [Store].
 func (r *Reference) Release(ctx context.Context, key Key, token Token, now Time) error {
@@ -149,9 +149,9 @@ func (r *Reference) Release(ctx context.Context, key Key, token Token, now Time)
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	record, there := r.records[string(key)]
+	record, found := r.records[string(key)]
 	switch {
-	case !there || Expired(record.Expires, now):
+	case !found || Expired(record.Expires, now):
 		return nil
 	case record.Token != token || record.Outcome == Done:
 		return ErrLost
@@ -170,8 +170,8 @@ func (r *Reference) Peek(ctx context.Context, key Key, now Time) (Record, bool, 
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	record, there := r.records[string(key)]
-	if !there || Expired(record.Expires, now) {
+	record, found := r.records[string(key)]
+	if !found || Expired(record.Expires, now) {
 		return Record{}, false, nil
 	}
 	record.Result = bytes.Clone(record.Result)
@@ -191,12 +191,12 @@ func (r *Reference) Remember(ctx context.Context, key Key, record Record, now Ti
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	own, there := r.records[string(key)]
-	if there && !Expired(own.Expires, now) && (own.Token > record.Token || own.Outcome == Done) {
+	own, found := r.records[string(key)]
+	if found && !Expired(own.Expires, now) && (own.Token > record.Token || own.Outcome == Done) {
 		return nil
 	}
 	r.last = max(r.last, record.Token)
-	record.Result = keep(record.Result)
+	record.Result = cloneResult(record.Result)
 	r.records[string(key)] = record
 	return nil
 }

@@ -17,7 +17,7 @@ const Forever time.Duration = math.MaxInt64
 // do. The result is 0 for other stores: in-memory stores lose records in a restart, and Redis deletes
 // expired claims. It is also 0 under [FailOpen], which applies effects without a record.
 func (g *Guard) Retention() time.Duration {
-	if g.whenDown == FailOpen {
+	if g.policy == FailOpen {
 		return 0
 	}
 	return retention(g.store)

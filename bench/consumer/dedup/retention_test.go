@@ -24,8 +24,8 @@ func TestRetention(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	twoTier := func(claims dedup.Claims, whenDown dedup.FailurePolicy) dedup.Store {
-		options := dedup.TwoTierOptions{Claims: claims, HotTTL: 10, FailurePolicy: whenDown}
+	twoTier := func(claims dedup.Claims, policy dedup.FailurePolicy) dedup.Store {
+		options := dedup.TwoTierOptions{Claims: claims, HotTTL: 10, FailurePolicy: policy}
 		return tiers(t, newTable(t, dedup.Lifetimes{Lease: 5, TTL: 10}), durable, options)
 	}
 	for name, row := range map[string]struct {

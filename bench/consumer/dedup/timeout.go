@@ -21,54 +21,54 @@ func WithTimeout(store Store, timeout time.Duration) (Store, error) {
 	case timeout <= 0:
 		return nil, fmt.Errorf("timeout %s: must be positive", timeout)
 	}
-	b := bounded{store, timeout}
+	b := timeoutStore{store, timeout}
 	if batches, ok := store.(BatchStore); ok {
-		return boundedBatch{b, batches}, nil
+		return timeoutBatchStore{b, batches}, nil
 	}
 	return b, nil
 }
 
-type bounded struct {
+type timeoutStore struct {
 	store   Store
 	timeout time.Duration
 }
 
 // Unwrap returns the store without timeout.
-func (b bounded) Unwrap() Store { return b.store }
+func (b timeoutStore) Unwrap() Store { return b.store }
 
 // Claim implements [Store].
-func (b bounded) Claim(ctx context.Context, key Key, now Time) (Claim, error) {
+func (b timeoutStore) Claim(ctx context.Context, key Key, now Time) (Claim, error) {
 	ctx, end := within(ctx, b.timeout)
 	claim, err := b.store.Claim(ctx, key, now)
 	return claim, end(err)
 }
 
 // Complete implements [Store].
-func (b bounded) Complete(ctx context.Context, key Key, token Token, result []byte, now Time) error {
+func (b timeoutStore) Complete(ctx context.Context, key Key, token Token, result []byte, now Time) error {
 	ctx, end := within(ctx, b.timeout)
 	return end(b.store.Complete(ctx, key, token, result, now))
 }
 
 // Release implements [Store].
-func (b bounded) Release(ctx context.Context, key Key, token Token, now Time) error {
+func (b timeoutStore) Release(ctx context.Context, key Key, token Token, now Time) error {
 	ctx, end := within(ctx, b.timeout)
 	return end(b.store.Release(ctx, key, token, now))
 }
 
 // Peek implements [Store].
-func (b bounded) Peek(ctx context.Context, key Key, now Time) (Record, bool, error) {
+func (b timeoutStore) Peek(ctx context.Context, key Key, now Time) (Record, bool, error) {
 	ctx, end := within(ctx, b.timeout)
 	record, ok, err := b.store.Peek(ctx, key, now)
 	return record, ok, end(err)
 }
 
-type boundedBatch struct {
-	bounded
+type timeoutBatchStore struct {
+	timeoutStore
 	batches BatchStore
 }
 
 // ClaimBatch implements [BatchStore]. The timeout covers the whole batch.
-func (b boundedBatch) ClaimBatch(ctx context.Context, keys []Key, now Time, claims []Claim) error {
+func (b timeoutBatchStore) ClaimBatch(ctx context.Context, keys []Key, now Time, claims []Claim) error {
 	ctx, end := within(ctx, b.timeout)
 	return end(b.batches.ClaimBatch(ctx, keys, now, claims))
 }
@@ -77,7 +77,7 @@ func (b boundedBatch) ClaimBatch(ctx context.Context, keys []Key, now Time, clai
 // the context and annotates timeouts.
 func within(ctx context.Context, timeout time.Duration) (bounded context.Context, end func(error) error) {
 	if timeout == 0 {
-		return ctx, asItIs
+		return ctx, passThrough
 	}
 	return withDeadline(ctx, timeout)
 }
@@ -94,7 +94,7 @@ func withDeadline(ctx context.Context, timeout time.Duration) (bounded context.C
 	}
 }
 
-func asItIs(err error) error { return err }
+func passThrough(err error) error { return err }
 
 // isTimeout reports whether err is a context or network timeout.
 func isTimeout(err error) bool {

@@ -37,7 +37,7 @@ type TwoTier struct {
 	filterSaved, unprotected atomic.Uint64
 	floor                    atomic.Uint64 // minimum hot token plus 1; 0 until the first claim
 	lease                    atomic.Int64  // the hot tier's lease; 0 until known
-	outsideUntil             atomic.Int64  // latest expiry of a fallback claim in the durable tier
+	fallbackUntil            atomic.Int64  // latest expiry of a fallback claim in the durable tier
 }
 
 // TwoTierOptions configures a [TwoTier].
@@ -132,8 +132,8 @@ func NewTwoTier(hot Cache, durable Store, options TwoTierOptions) (*TwoTier, err
 		hotTier:     tier{name: "hot", store: hot, timeout: options.HotTimeout},
 		durableTier: tier{name: "durable", store: durable, timeout: options.DurableTimeout},
 	}
-	t.outsideUntil.Store(-1)
-	if known, ok := capability[limited](hot); ok {
+	t.fallbackUntil.Store(-1)
+	if known, ok := capability[hasLifetimes](hot); ok {
 		t.lease.Store(int64(known.Lifetimes().Lease))
 	}
 	return t, nil
@@ -144,12 +144,12 @@ func checkTiers(hot Cache, durable Store, hotTTL time.Duration) error {
 	if isTransactional(hot) || isTransactional(durable) {
 		return errors.New("a store within a transaction cannot be a tier: pass the plain store and use DoInTx")
 	}
-	if known, ok := capability[limited](hot); ok {
+	if known, ok := capability[hasLifetimes](hot); ok {
 		if l := known.Lifetimes(); l.TTL != hotTTL {
 			return fmt.Errorf("the hot tier has a ttl of %s and HotTTL is %s: they must be equal", l.TTL, hotTTL)
 		}
 	}
-	if known, ok := capability[limited](durable); ok {
+	if known, ok := capability[hasLifetimes](durable); ok {
 		switch l := known.Lifetimes(); {
 		case l.Sliding:
 			return errors.New("the durable tier slides, but hot hits would not renew it: use a longer fixed ttl")
@@ -228,8 +228,8 @@ func (t *TwoTier) Peek(ctx context.Context, key Key, now Time) (Record, bool, er
 		return Record{}, false, err
 	}
 	if ok {
-		there, err := t.fetchResult(ctx, key, &record, now)
-		if err != nil || !there {
+		found, err := t.fetchResult(ctx, key, &record, now)
+		if err != nil || !found {
 			return Record{}, false, err
 		}
 		return record, true, nil
@@ -238,20 +238,20 @@ func (t *TwoTier) Peek(ctx context.Context, key Key, now Time) (Record, bool, er
 		return Record{}, false, nil
 	}
 	record, ok, err = t.durableTier.peek(ctx, key, now)
-	return t.seen(record), ok, err
+	return t.markFallback(record), ok, err
 }
 
 // hotHit returns the response for a live hot record. If its result is missing from the durable
 // tier, the caller must wait for the hot copy to expire. Claiming now could repeat the effect.
-func (t *TwoTier) met(ctx context.Context, key Key, record Record, now Time) (Claim, error) {
-	there, err := t.fetchResult(ctx, key, &record, now)
+func (t *TwoTier) hotHit(ctx context.Context, key Key, record Record, now Time) (Claim, error) {
+	found, err := t.fetchResult(ctx, key, &record, now)
 	if err != nil {
 		return Claim{}, err
 	}
-	if !there {
+	if !found {
 		return Claim{Outcome: InProgress, Token: record.Token, Expires: record.Expires}, nil
 	}
-	return record.answer(), nil
+	return record.asClaim(), nil
 }
 
 // certainlyNew reports whether the filter proves that the key is not in the durable tier.
@@ -278,7 +278,7 @@ func (t *TwoTier) promote(ctx context.Context, key Key, record Record, now Time)
 
 // fetchResult loads a result that the hot tier does not keep. It returns false if the durable tier
 // has no completion, except under [FailOpen], which allows hot-only completions.
-func (t *TwoTier) fetchResult(ctx context.Context, key Key, record *Record, now Time) (there bool, err error) {
+func (t *TwoTier) fetchResult(ctx context.Context, key Key, record *Record, now Time) (found bool, err error) {
 	if record.Outcome != Done || !record.HasResult || record.Result != nil {
 		return true, nil
 	}

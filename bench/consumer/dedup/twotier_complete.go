@@ -13,18 +13,18 @@ func (t *TwoTier) complete(ctx context.Context, key Key, token Token, result []b
 		t.options.Filter.Add(key) // add first, so the filter never misses a stored key
 	}
 	switch {
-	case t.options.Claims == ClaimsHot && token < outside:
+	case t.options.Claims == ClaimsHot && token < fallbackBit:
 		return t.completeHot(ctx, key, token, result, now)
 	case t.options.Claims == ClaimsHot:
-		return t.completeWithoutHot(ctx, key, token&^outside, result, now)
-	case token < outside:
+		return t.completeWithoutHot(ctx, key, token&^fallbackBit, result, now)
+	case token < fallbackBit:
 		return t.completeDurable(ctx, key, token, result, now)
 	}
 	return t.completeWithoutDurable(ctx, key, token, result, now)
 }
 
 // failsOpen reports whether to record a completion in the hot tier after the durable write failed.
-func (t *TwoTier) goesOn(ctx context.Context, err error) bool {
+func (t *TwoTier) failsOpen(ctx context.Context, err error) bool {
 	return t.options.FailurePolicy == FailOpen && ctx.Err() == nil && !errors.Is(err, ErrLost)
 }
 
@@ -36,7 +36,7 @@ func (t *TwoTier) completeDurable(ctx context.Context, key Key, token Token, res
 	}
 	hangs := isTimeout(hotErr) // avoid a second timeout
 	if err := t.durableTier.complete(ctx, key, token, result, now); err != nil {
-		if t.goesOn(ctx, err) && !hangs {
+		if t.failsOpen(ctx, err) && !hangs {
 			return errors.Join(err, t.hotTier.complete(ctx, key, token, result, now))
 		}
 		return err
@@ -69,14 +69,14 @@ func (t *TwoTier) completeWithoutDurable(ctx context.Context, key Key, token Tok
 	case ok && held.Token != token:
 		return ErrLost
 	}
-	err := t.completeAnew(ctx, &t.durableTier, key, result, now)
+	err := t.claimAndComplete(ctx, &t.durableTier, key, result, now)
 	switch {
 	case errors.Is(err, ErrLost) && ok && held.Outcome == Done:
 		return nil // an earlier call has completed it
 	case errors.Is(err, ErrLost):
-		_ = t.giveBack(ctx, key, token, now) // the next lookup promotes the other completion
+		_ = t.dropHotClaim(ctx, key, token, now) // the next lookup promotes the other completion
 		return err
-	case isTimeout(hotErr) || err != nil && !t.goesOn(ctx, err):
+	case isTimeout(hotErr) || err != nil && !t.failsOpen(ctx, err):
 		return err
 	}
 	hotErr = t.hotTier.complete(ctx, key, token, result, now)
@@ -87,7 +87,7 @@ func (t *TwoTier) completeWithoutDurable(ctx context.Context, key Key, token Tok
 }
 
 // claimAndComplete records a completion in a tier that did not issue the original claim.
-func (t *TwoTier) completeAnew(ctx context.Context, in *tier, key Key, result []byte, now Time) error {
+func (t *TwoTier) claimAndComplete(ctx context.Context, in *tier, key Key, result []byte, now Time) error {
 	claim, err := in.claim(ctx, key, now)
 	switch {
 	case err != nil:
@@ -112,12 +112,12 @@ func (t *TwoTier) completeHot(ctx context.Context, key Key, token Token, result 
 		return ErrLost
 	}
 	hangs := isTimeout(hotErr) // avoid a second timeout
-	err := t.metOutside(ctx, key, now)
+	err := t.checkNoFallback(ctx, key, now)
 	if err == nil {
 		err = t.durableTier.complete(ctx, key, token, result, now)
 	}
 	switch {
-	case err != nil && t.goesOn(ctx, err) && !hangs:
+	case err != nil && t.failsOpen(ctx, err) && !hangs:
 		return errors.Join(err, t.hotTier.complete(ctx, key, token, result, now))
 	case err != nil && !errors.Is(err, ErrLost): // the write may have succeeded, so keep the claim
 		return err
@@ -127,15 +127,15 @@ func (t *TwoTier) completeHot(ctx context.Context, key Key, token Token, result 
 	default:
 		// This may be a repeated call, so do not restart the TTL. The next lookup will promote the
 		// record with its correct expiry.
-		_ = t.giveBack(ctx, key, token, now)
+		_ = t.dropHotClaim(ctx, key, token, now)
 	}
 	return err
 }
 
 // checkNoFallback returns [ErrLost] if the durable tier has a fallback claim for the key.
 // Comparing tokens is not enough, because the two tiers may have issued the same number.
-func (t *TwoTier) metOutside(ctx context.Context, key Key, now Time) error {
-	if int64(now) > t.outsideUntil.Load() {
+func (t *TwoTier) checkNoFallback(ctx context.Context, key Key, now Time) error {
+	if int64(now) > t.fallbackUntil.Load() {
 		return nil
 	}
 	record, ok, err := t.durableTier.peek(ctx, key, now)
@@ -152,8 +152,8 @@ func (t *TwoTier) completeWithoutHot(ctx context.Context, key Key, token Token, 
 	switch {
 	case err == nil:
 		t.forget(ctx, key)
-	case t.goesOn(ctx, err):
-		return errors.Join(err, t.completeAnew(ctx, &t.hotTier, key, result, now))
+	case t.failsOpen(ctx, err):
+		return errors.Join(err, t.claimAndComplete(ctx, &t.hotTier, key, result, now))
 	}
 	return err
 }

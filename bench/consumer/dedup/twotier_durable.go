@@ -13,7 +13,7 @@ func (t *TwoTier) claimDurable(ctx context.Context, key Key, now Time) (Claim, e
 		return Claim{}, hotErr
 	}
 	if ok {
-		return t.met(ctx, key, record, now)
+		return t.hotHit(ctx, key, record, now)
 	}
 	claim, err := t.durableTier.claim(ctx, key, now)
 	if err != nil {
@@ -22,7 +22,7 @@ func (t *TwoTier) claimDurable(ctx context.Context, key Key, now Time) (Claim, e
 		}
 		return t.claimWithoutDurable(ctx, key, now, err)
 	}
-	if err := t.durableTier.insideOnly(claim); err != nil {
+	if err := t.durableTier.checkToken(claim); err != nil {
 		return Claim{}, err
 	}
 	switch {
@@ -30,7 +30,7 @@ func (t *TwoTier) claimDurable(ctx context.Context, key Key, now Time) (Claim, e
 	case claim.Outcome == Claimed:
 		t.copy(ctx, key, Record{Outcome: InProgress, Token: claim.Token, Expires: claim.Expires, Written: now}, now)
 	case claim.Outcome == Done:
-		t.promote(ctx, key, claim.record(), now)
+		t.promote(ctx, key, claim.asRecord(), now)
 	}
 	return claim, nil
 }
@@ -45,9 +45,9 @@ func (t *TwoTier) claimWithoutDurable(ctx context.Context, key Key, now Time, do
 	if claim.Outcome != Claimed {
 		return claim, nil
 	}
-	if claim.Token < outside {
-		if err := t.lift(ctx, key, &claim, outside, now); err != nil {
-			return Claim{}, errors.Join(down, err, t.giveBack(ctx, key, claim.Token, now))
+	if claim.Token < fallbackBit {
+		if err := t.lift(ctx, key, &claim, fallbackBit, now); err != nil {
+			return Claim{}, errors.Join(down, err, t.dropHotClaim(ctx, key, claim.Token, now))
 		}
 	}
 	t.unprotected.Add(1)
@@ -59,7 +59,7 @@ func (t *TwoTier) claimWithoutDurable(ctx context.Context, key Key, now Time, do
 func (t *TwoTier) releaseDurable(ctx context.Context, key Key, token Token, now Time) error {
 	hotErr := t.hotTier.release(ctx, key, token, now)
 	switch {
-	case token >= outside:
+	case token >= fallbackBit:
 		return hotErr // a fallback claim has no durable record
 	case hotErr != nil && ctx.Err() != nil:
 		return hotErr

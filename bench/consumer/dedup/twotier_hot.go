@@ -18,17 +18,17 @@ func (t *TwoTier) claimHot(ctx context.Context, key Key, now Time) (Claim, error
 		return t.claimWithoutHot(ctx, key, now, err)
 	}
 	if claim.Outcome != Claimed {
-		return t.met(ctx, key, claim.record(), now)
+		return t.hotHit(ctx, key, claim.asRecord(), now)
 	}
 	if err := t.liftFirst(ctx, key, &claim, now); err != nil {
-		err = errors.Join(err, t.giveBack(ctx, key, claim.Token, now))
+		err = errors.Join(err, t.dropHotClaim(ctx, key, claim.Token, now))
 		if t.options.FailurePolicy == FailClosed || ctx.Err() != nil {
 			return Claim{}, err
 		}
 		return t.claimWithoutHot(ctx, key, now, err)
 	}
-	if err := t.hotTier.insideOnly(claim); err != nil {
-		return Claim{}, errors.Join(err, t.giveBack(ctx, key, claim.Token, now))
+	if err := t.hotTier.checkToken(claim); err != nil {
+		return Claim{}, errors.Join(err, t.dropHotClaim(ctx, key, claim.Token, now))
 	}
 	t.learnLease(claim, now)
 	if t.certainlyNew(key) {
@@ -40,19 +40,19 @@ func (t *TwoTier) claimHot(ctx context.Context, key Key, now Time) (Claim, error
 		t.unprotected.Add(1)
 		return claim, nil
 	case err != nil:
-		return Claim{}, errors.Join(err, t.giveBack(ctx, key, claim.Token, now))
+		return Claim{}, errors.Join(err, t.dropHotClaim(ctx, key, claim.Token, now))
 	case !ok:
 		return claim, nil
 	}
 	// The key is done or has a fallback claim. Release by token, so that a newer hot claim is not
 	// removed.
-	if err := t.giveBack(ctx, key, claim.Token, now); err != nil && ctx.Err() != nil {
+	if err := t.dropHotClaim(ctx, key, claim.Token, now); err != nil && ctx.Err() != nil {
 		return Claim{}, err
 	}
 	if record.Outcome == Done {
 		t.promote(ctx, key, record, now)
 	}
-	return t.seen(record).answer(), nil
+	return t.markFallback(record).asClaim(), nil
 }
 
 // liftFirst raises a claim's token above the current time if the hot tier's counter has restarted.
@@ -73,17 +73,17 @@ func (t *TwoTier) claimWithoutHot(ctx context.Context, key Key, now Time, hotErr
 	}
 	claim, err := t.durableTier.claim(ctx, key, now)
 	if err == nil {
-		err = t.durableTier.insideOnly(claim)
+		err = t.durableTier.checkToken(claim)
 	}
 	if err != nil {
 		return Claim{}, errors.Join(err, hotErr)
 	}
 	if claim.Outcome != Done {
-		claim.Token |= outside
+		claim.Token |= fallbackBit
 	}
 	for claim.Outcome == Claimed {
-		until := t.outsideUntil.Load()
-		if until >= int64(claim.Expires) || t.outsideUntil.CompareAndSwap(until, int64(claim.Expires)) {
+		until := t.fallbackUntil.Load()
+		if until >= int64(claim.Expires) || t.fallbackUntil.CompareAndSwap(until, int64(claim.Expires)) {
 			break
 		}
 	}
@@ -91,15 +91,15 @@ func (t *TwoTier) claimWithoutHot(ctx context.Context, key Key, now Time, hotErr
 }
 
 // dropHotClaim releases an unneeded hot claim, even if ctx has been cancelled.
-func (t *TwoTier) giveBack(ctx context.Context, key Key, token Token, now Time) error {
+func (t *TwoTier) dropHotClaim(ctx context.Context, key Key, token Token, now Time) error {
 	return t.hotTier.release(context.WithoutCancel(ctx), key, token, now)
 }
 
 // releaseHot implements Release for ClaimsHot. A key that is missing from the hot tier may be done
 // in the durable tier.
 func (t *TwoTier) releaseHot(ctx context.Context, key Key, token Token, now Time) error {
-	if token >= outside {
-		return t.durableTier.release(ctx, key, token&^outside, now)
+	if token >= fallbackBit {
+		return t.durableTier.release(ctx, key, token&^fallbackBit, now)
 	}
 	_, ok, err := t.hotTier.peek(ctx, key, now)
 	switch {
@@ -158,10 +158,10 @@ func (t *TwoTier) hold(ctx context.Context, key Key, token Token, now Time) (hol
 	if err := t.remember(ctx, key, record, now); err != nil {
 		return holdUnknown, err
 	}
-	switch after, there, err := t.hotTier.peek(ctx, key, now); {
+	switch after, found, err := t.hotTier.peek(ctx, key, now); {
 	case err != nil:
 		return holdUnknown, err
-	case !there || after.Token != token:
+	case !found || after.Token != token:
 		return holdTaken, nil
 	case ok:
 		return holdKept, nil

@@ -324,12 +324,12 @@ func TestClaimsHotTwoInstances(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			heir, err := b.Claim(t.Context(), key, 50)
-			if err != nil || heir.Outcome != dedup.Claimed || heir.Token <= zombie.Token {
-				t.Fatalf("%s: heir %+v, %v, want a token above %d", kind, heir, err, zombie.Token)
+			successor, err := b.Claim(t.Context(), key, 50)
+			if err != nil || successor.Outcome != dedup.Claimed || successor.Token <= zombie.Token {
+				t.Fatalf("%s: heir %+v, %v, want a token above %d", kind, successor, err, zombie.Token)
 			}
 			late := func() error { return a.Complete(t.Context(), key, zombie.Token, []byte("zombie"), 51) }
-			valid := func() error { return b.Complete(t.Context(), key, heir.Token, []byte("heir"), 51) }
+			valid := func() error { return b.Complete(t.Context(), key, successor.Token, []byte("heir"), 51) }
 			first, second := valid, late
 			if zombieFirst {
 				first, second = late, valid

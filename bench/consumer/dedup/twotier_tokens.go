@@ -8,12 +8,12 @@ import (
 // fallbackBit marks a token issued by the secondary tier during an outage. The tiers count
 // independently, so the bit routes Complete and Release to the right tier. Time-based tokens stay
 // below it until the year 2116.
-const outside Token = 1 << 62
+const fallbackBit Token = 1 << 62
 
 // checkToken rejects a new token that would be mistaken for a fallback token.
-func (t *tier) insideOnly(claim Claim) error {
-	if claim.Outcome == Claimed && claim.Token >= outside {
-		return fmt.Errorf("%s tier: token %d must be below %d: start with smaller tokens, or flush the tier if it is a cache", t.name, claim.Token, outside)
+func (t *tier) checkToken(claim Claim) error {
+	if claim.Outcome == Claimed && claim.Token >= fallbackBit {
+		return fmt.Errorf("%s tier: token %d must be below %d: start with smaller tokens, or flush the tier if it is a cache", t.name, claim.Token, fallbackBit)
 	}
 	return nil
 }
@@ -30,20 +30,20 @@ func (t *TwoTier) lift(ctx context.Context, key Key, claim *Claim, floor Token, 
 
 // markFallback sets fallbackBit on a durable claim under ClaimsHot, where every durable claim is a
 // fallback.
-func (t *TwoTier) seen(record Record) Record {
+func (t *TwoTier) markFallback(record Record) Record {
 	if t.options.Claims == ClaimsHot && record.Outcome == InProgress {
-		record.Token |= outside
+		record.Token |= fallbackBit
 	}
 	return record
 }
 
-func (r Record) answer() Claim {
+func (r Record) asClaim() Claim {
 	return Claim{
 		Outcome: r.Outcome, Token: r.Token, Expires: r.Expires, Written: r.doneAt(),
 		Result: r.Result, HasResult: r.HasResult,
 	}
 }
 
-func (c Claim) record() Record {
+func (c Claim) asRecord() Record {
 	return Record{Outcome: c.Outcome, Token: c.Token, Expires: c.Expires, Written: c.Written, Result: c.Result, HasResult: c.HasResult}
 }

@@ -38,8 +38,8 @@ func (t *TwoTier) DoInTx(ctx context.Context, key Key, now Time, transaction fun
 		return Wait, nil, fmt.Errorf("%w: %w", ErrStoreDown, err)
 	}
 	if ok && record.Outcome == Done {
-		there, err := t.fetchResult(ctx, key, &record, now)
-		if err != nil || !there { // see hotHit
+		found, err := t.fetchResult(ctx, key, &record, now)
+		if err != nil || !found { // see hotHit
 			return Wait, nil, cmp.Or(err, ErrInProgress)
 		}
 		return Skipped, record.Result, nil

@@ -18,11 +18,11 @@ const (
 	DurableOnly
 )
 
-var whenDownNames = [...]string{FailOpen: "fail-open", FailClosed: "fail-closed", DurableOnly: "durable-only"}
+var policyNames = [...]string{FailOpen: "fail-open", FailClosed: "fail-closed", DurableOnly: "durable-only"}
 
 // ParseFailurePolicy parses fail-open, fail-closed or durable-only.
-func ParseWhenDown(text string) (FailurePolicy, error) {
-	for policy, name := range whenDownNames {
+func ParseFailurePolicy(text string) (FailurePolicy, error) {
+	for policy, name := range policyNames {
 		if name != "" && name == text {
 			return FailurePolicy(policy), nil
 		}
@@ -35,7 +35,7 @@ func ParseWhenDown(text string) (FailurePolicy, error) {
 
 // Validate returns an error if the policy is unset or unknown.
 func (w FailurePolicy) Validate() error {
-	if w >= FailOpen && int(w) < len(whenDownNames) {
+	if w >= FailOpen && int(w) < len(policyNames) {
 		return nil
 	}
 	if w == 0 {
@@ -47,9 +47,9 @@ func (w FailurePolicy) Validate() error {
 // String returns the name accepted by [ParseFailurePolicy].
 func (w FailurePolicy) String() string {
 	if w.Validate() != nil {
-		return fmt.Sprintf("WhenDown(%d)", uint8(w))
+		return fmt.Sprintf("FailurePolicy(%d)", uint8(w))
 	}
-	return whenDownNames[w]
+	return policyNames[w]
 }
 
 // MarshalText implements encoding.TextMarshaler.
@@ -62,7 +62,7 @@ func (w FailurePolicy) MarshalText() ([]byte, error) {
 
 // UnmarshalText implements encoding.TextUnmarshaler.
 func (w *FailurePolicy) UnmarshalText(text []byte) error {
-	read, err := ParseWhenDown(string(text))
+	read, err := ParseFailurePolicy(string(text))
 	if err != nil {
 		return err
 	}

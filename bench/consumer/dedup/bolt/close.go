@@ -18,20 +18,20 @@ func (s *Store) Close() error {
 	if !first {
 		return nil
 	}
-	if ended && s.usable() == nil {
+	if ended && s.fatalError() == nil {
 		if err := protect(s.db.Close); err != nil {
 			return fmt.Errorf("closing the dedup store: %w", err)
 		}
 		return nil
 	}
-	if err := letGo(s.db, s.file); err != nil {
+	if err := forceClose(s.db, s.file); err != nil {
 		return fmt.Errorf("closing the dedup store: %w", err)
 	}
 	return nil
 }
 
 // forceClose releases the file lock even if bbolt hangs or panics. db and file may be nil.
-func letGo(db *bbolt.DB, file *os.File) error {
+func forceClose(db *bbolt.DB, file *os.File) error {
 	var err error
 	if db != nil {
 		closed := make(chan error, 1)

@@ -42,7 +42,7 @@ const resizeError = "file resize error"
 // isFatal reports whether err leaves the file in an unknown state. A failed write is rolled back
 // and can be retried. A failed sync is fatal, because the kernel may drop the dirty pages and
 // report the next sync as successful.
-func ruinous(err error) bool {
+func isFatal(err error) bool {
 	var refused *fs.PathError
 	switch {
 	case errors.Is(err, bolterrors.ErrDatabaseNotOpen), errors.Is(err, errRecord):

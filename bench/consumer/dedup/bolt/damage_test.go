@@ -73,18 +73,18 @@ func sample(t testing.TB) []byte {
 	if err := store.Close(); err != nil {
 		t.Fatal(err)
 	}
-	whole, err := os.ReadFile(path)
+	intact, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return whole
+	return intact
 }
 
 // damaged writes a file that is given and changed.
-func damaged(t testing.TB, whole []byte, change func(b []byte) []byte) (path string) {
+func damaged(t testing.TB, intact []byte, change func(b []byte) []byte) (path string) {
 	t.Helper()
 	path = filepath.Join(t.TempDir(), "damaged")
-	if err := os.WriteFile(path, change(bytes.Clone(whole)), 0o600); err != nil {
+	if err := os.WriteFile(path, change(bytes.Clone(intact)), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	return path
@@ -105,9 +105,9 @@ func within(t testing.TB, what string, do func()) {
 
 // isFree puts a whole file in the place of a damaged one, keeping the file itself, and
 // opens it: the lock on it has to be free.
-func isFree(t testing.TB, path string, whole []byte) {
+func isFree(t testing.TB, path string, intact []byte) {
 	t.Helper()
-	if err := os.WriteFile(path, whole, 0o600); err != nil {
+	if err := os.WriteFile(path, intact, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	store, err := bolt.Open(path, bolt.Options{Lifetimes: short, NoSync: true, LockTimeout: 100 * time.Millisecond})
@@ -157,9 +157,9 @@ func spoil(rng *rand.Rand, b []byte) []byte {
 // keepLengths puts the lengths of all pages back. bolt believes that of its list of free
 // pages when it commits, and frees up to 2^32 of them one by one: see the package's
 // comment on damage.
-func keepLengths(b, whole []byte) []byte {
+func keepLengths(b, intact []byte) []byte {
 	for p := 2 * pageBytes; p+16 <= len(b); p += pageBytes {
-		copy(b[p+12:p+16], whole[p+12:])
+		copy(b[p+12:p+16], intact[p+12:])
 	}
 	return b
 }
@@ -210,13 +210,13 @@ func use(t testing.TB, store *bolt.Store, now dedup.Time) (failed, wrong int) {
 // nothing panics, the lock is free afterwards, and no key is answered wrongly without an
 // error, if only of Check.
 func TestDamagedFile(t *testing.T) {
-	whole := sample(t)
+	intact := sample(t)
 	seed := testseed.Get(t)
 	rng := rand.New(rand.NewPCG(seed, 1))
 	refused, failed, lived := 0, 0, 0
 	for round := range 150 {
 		open := round%3 == 0
-		path := damaged(t, whole, func(b []byte) []byte {
+		path := damaged(t, intact, func(b []byte) []byte {
 			if open {
 				return b
 			}
@@ -228,7 +228,7 @@ func TestDamagedFile(t *testing.T) {
 		within(t, fmt.Sprintf("seed %d, round %d: open", seed, round), func() { store, err = bolt.Open(path, options) })
 		if err != nil {
 			refused++
-			isFree(t, path, whole)
+			isFree(t, path, intact)
 			continue
 		}
 		if open {
@@ -236,7 +236,7 @@ func TestDamagedFile(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			rest := keepLengths(spoil(rng, bytes.Clone(whole)), whole)
+			rest := keepLengths(spoil(rng, bytes.Clone(intact)), intact)
 			if _, err := file.WriteAt(rest, 0); err != nil {
 				t.Fatal(err)
 			}
@@ -255,7 +255,7 @@ func TestDamagedFile(t *testing.T) {
 		default:
 			lived++
 		}
-		isFree(t, path, whole)
+		isFree(t, path, intact)
 	}
 	t.Logf("seed %d: %d refused at open, %d failed later, %d lived (damage to a free page, or to nothing that is read)", seed, refused, failed, lived)
 	if refused == 0 || failed == 0 {
@@ -279,8 +279,8 @@ func pagesOf(b []byte, kind uint16) (pages []int) {
 // upon it, and the lock is given back. A branch that leads to itself would exhaust the
 // stack, which ends the process whatever it does.
 func TestOpenLooksAtPages(t *testing.T) {
-	whole := sample(t)
-	branches, leaves, lists := pagesOf(whole, branch), pagesOf(whole, leaf), pagesOf(whole, freeList)
+	intact := sample(t)
+	branches, leaves, lists := pagesOf(intact, branch), pagesOf(intact, leaf), pagesOf(intact, freeList)
 	if len(branches) == 0 || len(lists) == 0 {
 		t.Fatalf("the sample has branches %v and lists of free pages %v", branches, lists)
 	}
@@ -325,7 +325,7 @@ func TestOpenLooksAtPages(t *testing.T) {
 		"cut short": func(b []byte) []byte { return b[:len(b)/3] },
 	} {
 		t.Run(name, func(t *testing.T) {
-			path := damaged(t, whole, change)
+			path := damaged(t, intact, change)
 			for range 2 {
 				within(t, "open", func() {
 					store, err := bolt.Open(path, bolt.Options{Lifetimes: short, LockTimeout: 100 * time.Millisecond})
@@ -339,12 +339,12 @@ func TestOpenLooksAtPages(t *testing.T) {
 					}
 				})
 			}
-			isFree(t, path, whole)
+			isFree(t, path, intact)
 		})
 	}
 	// One head is enough: the other is that of the transaction before.
 	for head := range 2 {
-		path := damaged(t, whole, func(b []byte) []byte { b[head*pageBytes+20]++; return b })
+		path := damaged(t, intact, func(b []byte) []byte { b[head*pageBytes+20]++; return b })
 		if err := reopen(t, path, bolt.Options{Lifetimes: short, NoSync: true}).Check(ctx); err != nil {
 			t.Errorf("without head %d: %v", head, err)
 		}
@@ -355,20 +355,20 @@ func TestOpenLooksAtPages(t *testing.T) {
 // transaction and again while it undoes that, and keeps its locks. Whoever waits is
 // answered, Close returns in good time, and the file is free.
 func TestCloseAfterDamage(t *testing.T) {
-	whole := sample(t)
+	intact := sample(t)
 	for name, overwrite := range map[string]func(file *os.File) error{
 		"all but the heads": func(file *os.File) error {
-			_, err := file.WriteAt(make([]byte, len(whole)-2*pageBytes), 2*pageBytes)
+			_, err := file.WriteAt(make([]byte, len(intact)-2*pageBytes), 2*pageBytes)
 			return err
 		},
 		"everything": func(file *os.File) error {
-			_, err := file.WriteAt(make([]byte, len(whole)), 0)
+			_, err := file.WriteAt(make([]byte, len(intact)), 0)
 			return err
 		},
 		"cut to nothing": func(file *os.File) error { return file.Truncate(0) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			path := damaged(t, whole, func(b []byte) []byte { return b })
+			path := damaged(t, intact, func(b []byte) []byte { return b })
 			store := reopen(t, path, bolt.Options{Lifetimes: dedup.Lifetimes{Lease: 1 << 40}, NoSync: true})
 			file, err := os.OpenFile(path, os.O_RDWR, 0)
 			if err != nil {
@@ -396,7 +396,7 @@ func TestCloseAfterDamage(t *testing.T) {
 			if took := time.Since(began); took > 10*time.Second {
 				t.Errorf("it took %s", took)
 			}
-			isFree(t, path, whole)
+			isFree(t, path, intact)
 		})
 	}
 }
@@ -446,9 +446,9 @@ func TestDamagedRecord(t *testing.T) {
 		t.Fatal(err)
 	}
 	broken["key 20x"] = nil
-	var told []string
+	var reported []string
 	lifetimes := dedup.Lifetimes{Lease: 20, TTL: 1} // Only the old claims can be swept at 12.
-	store = reopen(t, path, bolt.Options{Lifetimes: lifetimes, NoSync: true, Swept: func(key dedup.Key) { told = append(told, string(key)) }})
+	store = reopen(t, path, bolt.Options{Lifetimes: lifetimes, NoSync: true, Swept: func(key dedup.Key) { reported = append(reported, string(key)) }})
 
 	for key := range broken {
 		_, err := store.Claim(ctx, dedup.Key(key), 1)
@@ -499,8 +499,8 @@ func TestDamagedRecord(t *testing.T) {
 	}
 	n, err := store.Sweep(ctx, 12, 0)
 	want := len(keys) - 5 - 1 // and one is under another key
-	if n != want || len(told) != want || err == nil || !strings.Contains(err.Error(), "6 records cannot be read") {
-		t.Errorf("swept %d and told of %d: %v; want %d and 6 that cannot be read", n, len(told), err, want)
+	if n != want || len(reported) != want || err == nil || !strings.Contains(err.Error(), "6 records cannot be read") {
+		t.Errorf("swept %d and told of %d: %v; want %d and 6 that cannot be read", n, len(reported), err, want)
 	}
 	stats, err := store.Stats()
 	if err != nil || stats.Unreadable != 6 || stats.Records != 2+6 {
@@ -521,17 +521,17 @@ func TestDamagedKey(t *testing.T) {
 	if err := store.Close(); err != nil {
 		t.Fatal(err)
 	}
-	whole, err := os.ReadFile(path)
+	intact, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
 	seed := testseed.Get(t)
 	rng := rand.New(rand.NewPCG(seed, 1))
-	missed, told := 0, 0
+	missed, reported := 0, 0
 	for range 40 {
 		key := keys[rng.IntN(n)]
 		at, bit := rng.IntN(len(key)), byte(1)<<rng.IntN(7)
-		broken := damaged(t, whole, func(b []byte) []byte {
+		broken := damaged(t, intact, func(b []byte) []byte {
 			for from := 0; ; from++ {
 				next := bytes.Index(b[from:], key)
 				if next < 0 {
@@ -548,7 +548,7 @@ func TestDamagedKey(t *testing.T) {
 		for _, key := range keys {
 			switch claim, err := store.Claim(ctx, key, 1); {
 			case err != nil:
-				told++
+				reported++
 			case claim.Outcome != dedup.InProgress:
 				missed++
 			}
@@ -560,16 +560,16 @@ func TestDamagedKey(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	if missed > 0 || told == 0 {
-		t.Errorf("seed %d: %d keys were taken for new, %d were errors", seed, missed, told)
+	if missed > 0 || reported == 0 {
+		t.Errorf("seed %d: %d keys were taken for new, %d were errors", seed, missed, reported)
 	}
 }
 
 // TestCheckFindsMissing: records that the end of a leaf does not hold any more look like
 // none, to bolt and to each call, and are found by their number.
 func TestCheckFindsMissing(t *testing.T) {
-	whole := sample(t)
-	path := damaged(t, whole, func(b []byte) []byte {
+	intact := sample(t)
+	path := damaged(t, intact, func(b []byte) []byte {
 		for _, p := range pagesOf(b, leaf) {
 			page := b[p*pageBytes:]
 			if n := binary.NativeEndian.Uint16(page[10:]); n > 3 {
@@ -582,7 +582,7 @@ func TestCheckFindsMissing(t *testing.T) {
 	if err := store.Check(ctx); err == nil || !strings.Contains(err.Error(), "records are there, want") {
 		t.Errorf("%v", err)
 	}
-	if err := reopen(t, damaged(t, whole, func(b []byte) []byte { return b }), bolt.Options{Lifetimes: short}).Check(ctx); err != nil {
+	if err := reopen(t, damaged(t, intact, func(b []byte) []byte { return b }), bolt.Options{Lifetimes: short}).Check(ctx); err != nil {
 		t.Errorf("a whole file: %v", err)
 	}
 }

@@ -135,7 +135,7 @@ func (g *group) submit(ctx context.Context, do func(records *bbolt.Bucket) error
 			return ctx.Err()
 		}
 	}
-	if g.ends(r.done) {
+	if g.wait(r.done) {
 		return r.err
 	}
 	g.withdraw(r)
@@ -154,7 +154,7 @@ func (g *group) withdraw(r *request) bool {
 }
 
 // wait waits for end. After a fatal error it gives up after hangMax and returns false.
-func (g *group) ends(end <-chan struct{}) bool {
+func (g *group) wait(end <-chan struct{}) bool {
 	select {
 	case <-end:
 		return true
@@ -176,5 +176,5 @@ func (g *group) stop() (first, ended bool) {
 	g.closed = true
 	g.signal()
 	g.mu.Unlock()
-	return first, g.ends(g.stopped)
+	return first, g.wait(g.stopped)
 }

@@ -105,12 +105,12 @@ func Open(path string, options Options) (*Store, error) {
 		})
 	}
 	if err != nil {
-		_ = letGo(s.db, s.file)
+		_ = forceClose(s.db, s.file)
 		return nil, fmt.Errorf("dedup store %s: %w", path, explainOpen(err, options))
 	}
 	if created && !options.NoSync {
-		if err := syncFolder(filepath.Dir(path)); err != nil {
-			_ = letGo(s.db, s.file)
+		if err := syncDir(filepath.Dir(path)); err != nil {
+			_ = forceClose(s.db, s.file)
 			return nil, fmt.Errorf("dedup store %s: sync directory: %w", path, err)
 		}
 	}
@@ -153,7 +153,7 @@ func checkFile(path string, options Options) error {
 		}
 		return checkPages(file, info.Size())
 	})
-	return errors.Join(err, letGo(db, file))
+	return errors.Join(err, forceClose(db, file))
 }
 
 // checkBuckets initialises an empty file, or verifies the format of an existing one.
@@ -212,7 +212,7 @@ func explainOpen(err error, options Options) error {
 }
 
 // syncDir makes a new directory entry durable.
-func syncFolder(path string) error {
+func syncDir(path string) error {
 	folder, err := os.Open(path)
 	if err != nil {
 		return err

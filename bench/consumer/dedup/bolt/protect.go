@@ -25,7 +25,7 @@ func protect(do func() error) (err error) {
 }
 
 // fatalError returns the error that disabled the store, or nil.
-func (s *Store) usable() error {
+func (s *Store) fatalError() error {
 	if cause := s.damage.Load(); cause != nil {
 		return *cause
 	}
@@ -33,8 +33,8 @@ func (s *Store) usable() error {
 }
 
 // handleError converts err to its public form and disables the store if err is fatal.
-func (s *Store) note(err error) error {
-	if err == nil || !ruinous(err) {
+func (s *Store) handleError(err error) error {
+	if err == nil || !isFatal(err) {
 		return explain(err)
 	}
 	err = fmt.Errorf("dedup store: close it and open it again: %w", err)

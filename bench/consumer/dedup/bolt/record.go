@@ -64,7 +64,7 @@ func headSum(key dedup.Key, value []byte) uint32 {
 var errRecord = errors.New("corrupt record")
 
 // verifyHead verifies everything in a record except the result.
-func testHead(key dedup.Key, value []byte) error {
+func verifyHead(key dedup.Key, value []byte) error {
 	switch {
 	case len(value) < headBytes || len(value) > headBytes && len(value) <= headBytes+sumBytes:
 		return fmt.Errorf("%w: %d bytes", errRecord, len(value))
@@ -76,7 +76,7 @@ func testHead(key dedup.Key, value []byte) error {
 
 // parseRecord verifies and decodes a record. The result aliases value.
 func parseRecord(key dedup.Key, value []byte) (dedup.Record, error) {
-	if err := testHead(key, value); err != nil {
+	if err := verifyHead(key, value); err != nil {
 		return dedup.Record{}, err
 	}
 	r := dedup.Record{
@@ -108,7 +108,7 @@ func parseRecord(key dedup.Key, value []byte) (dedup.Record, error) {
 //
 // A false miss would repeat an effect, so get also verifies both neighbours of a missing key. A
 // binary search that is misled by a corrupt key ends next to the corruption.
-func get(records *bbolt.Bucket, key dedup.Key) (r dedup.Record, there bool, err error) {
+func get(records *bbolt.Bucket, key dedup.Key) (r dedup.Record, found bool, err error) {
 	cursor := records.Cursor()
 	at, value := cursor.Seek(key)
 	if at != nil && bytes.Equal(at, key) {
@@ -118,31 +118,31 @@ func get(records *bbolt.Bucket, key dedup.Key) (r dedup.Record, there bool, err 
 		return r, true, nil
 	}
 	if at != nil {
-		if err := testNeighbour(at, value, bytes.Compare(at, key) > 0); err != nil {
+		if err := verifyNeighbour(at, value, bytes.Compare(at, key) > 0); err != nil {
 			return r, false, fmt.Errorf("dedup store: key %q: next record %q: %w: restore the file from a backup", key, at, err)
 		}
 	}
 	if at, value = cursor.Prev(); at != nil {
-		if err := testNeighbour(at, value, bytes.Compare(at, key) < 0); err != nil {
+		if err := verifyNeighbour(at, value, bytes.Compare(at, key) < 0); err != nil {
 			return r, false, fmt.Errorf("dedup store: key %q: previous record %q: %w: restore the file from a backup", key, at, err)
 		}
 	}
 	return r, false, nil
 }
 
-func testNeighbour(key dedup.Key, value []byte, inOrder bool) error {
+func verifyNeighbour(key dedup.Key, value []byte, inOrder bool) error {
 	if !inOrder {
 		return fmt.Errorf("%w: out of order", errRecord)
 	}
-	return testHead(key, value)
+	return verifyHead(key, value)
 }
 
 // put writes the record of a key and counts it if it is new.
-func put(records *bbolt.Bucket, key dedup.Key, r dedup.Record, there bool) error {
+func put(records *bbolt.Bucket, key dedup.Key, r dedup.Record, found bool) error {
 	if err := records.Put(key, appendRecord(make([]byte, 0, headBytes+sumBytes+len(r.Result)), key, r)); err != nil {
 		return err
 	}
-	if there {
+	if found {
 		return nil
 	}
 	return count(records.Tx(), 1)
@@ -175,7 +175,7 @@ func nextToken(records *bbolt.Bucket, replaced dedup.Record) (dedup.Token, error
 }
 
 // claimFor returns the response to a claim of a live record.
-func answer(r dedup.Record) dedup.Claim {
+func claimFor(r dedup.Record) dedup.Claim {
 	claim := dedup.Claim{
 		Outcome: r.Outcome, Token: r.Token, Expires: r.Expires,
 		Result: bytes.Clone(r.Result), HasResult: r.HasResult,

@@ -36,7 +36,7 @@ func (s *Store) Claim(ctx context.Context, key dedup.Key, now dedup.Time) (dedup
 	if err := errors.Join(dedup.CheckKey(key), dedup.CheckTime(now)); err != nil {
 		return dedup.Claim{}, err
 	}
-	claim, settled, err := s.meet(key, now)
+	claim, settled, err := s.lookup(key, now)
 	if err != nil || settled {
 		return claim, err
 	}
@@ -60,16 +60,16 @@ func (s *Store) ClaimBatch(ctx context.Context, keys []dedup.Key, now dedup.Time
 	if err := errors.Join(dedup.CheckBatch(keys, claims), dedup.CheckTime(now)); err != nil {
 		return err
 	}
-	var refused refusals
+	var refused batchErrors
 	open := make([]int, 0, len(keys)) // indexes of keys that need a write
 	err := s.view(func(records *bbolt.Bucket) error {
 		for i, key := range keys {
-			r, there, err := get(records, key)
+			r, found, err := get(records, key)
 			switch {
 			case err != nil:
 				refused.add(err)
-			case s.settles(r, there, now):
-				claims[i] = answer(r)
+			case s.settles(r, found, now):
+				claims[i] = claimFor(r)
 			default:
 				open = append(open, i)
 			}
@@ -80,7 +80,7 @@ func (s *Store) ClaimBatch(ctx context.Context, keys []dedup.Key, now dedup.Time
 		return errors.Join(err, refused.of(len(keys)))
 	}
 	answers := make([]dedup.Claim, len(open)) // a hung transaction must not write to the caller's slice
-	var late refusals
+	var late batchErrors
 	err = s.write(ctx, func(records *bbolt.Bucket) error {
 		for n, i := range open {
 			claim, err := s.claim(records, keys[i], now)
@@ -106,19 +106,19 @@ func (s *Store) ClaimBatch(ctx context.Context, keys []dedup.Key, now dedup.Time
 }
 
 // batchErrors collects the per-key errors of a batch.
-type refusals struct {
+type batchErrors struct {
 	n     int
 	first error
 }
 
-func (r *refusals) add(err error) {
+func (r *batchErrors) add(err error) {
 	if r.n++; r.n == 1 {
 		r.first = err
 	}
 }
 
 // of summarises the errors for a batch of the given size, or returns nil.
-func (r *refusals) of(keys int) error {
+func (r *batchErrors) of(keys int) error {
 	if r.n == 0 {
 		return nil
 	}
@@ -127,14 +127,14 @@ func (r *refusals) of(keys int) error {
 
 // lookup resolves a claim from a live record without writing. The record may not be synced yet,
 // but in that case its writer has not been acknowledged either.
-func (s *Store) meet(key dedup.Key, now dedup.Time) (claim dedup.Claim, settled bool, err error) {
+func (s *Store) lookup(key dedup.Key, now dedup.Time) (claim dedup.Claim, settled bool, err error) {
 	err = s.view(func(records *bbolt.Bucket) error {
-		r, there, err := get(records, key)
+		r, found, err := get(records, key)
 		if err != nil {
 			return err
 		}
-		if settled = s.settles(r, there, now); settled {
-			claim = answer(r)
+		if settled = s.settles(r, found, now); settled {
+			claim = claimFor(r)
 		}
 		return nil
 	})
@@ -142,8 +142,8 @@ func (s *Store) meet(key dedup.Key, now dedup.Time) (claim dedup.Claim, settled 
 }
 
 // settles reports whether r resolves a claim without a write.
-func (s *Store) settles(r dedup.Record, there bool, now dedup.Time) bool {
-	if !there || dedup.Expired(r.Expires, now) {
+func (s *Store) settles(r dedup.Record, found bool, now dedup.Time) bool {
+	if !found || dedup.Expired(r.Expires, now) {
 		return false
 	}
 	return r.Outcome != dedup.Done || !s.lifetimes.Sliding || r.Expires >= s.lifetimes.TTLEnd(now)
@@ -151,30 +151,30 @@ func (s *Store) settles(r dedup.Record, there bool, now dedup.Time) bool {
 
 // claim claims a key inside a write transaction.
 func (s *Store) claim(records *bbolt.Bucket, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
-	r, there, err := get(records, key)
+	r, found, err := get(records, key)
 	if err != nil {
 		return dedup.Claim{}, err
 	}
-	if there && !dedup.Expired(r.Expires, now) {
-		if !s.settles(r, there, now) {
+	if found && !dedup.Expired(r.Expires, now) {
+		if !s.settles(r, found, now) {
 			r.Expires = s.lifetimes.TTLEnd(now)
-			if err := put(records, key, r, there); err != nil {
+			if err := put(records, key, r, found); err != nil {
 				return dedup.Claim{}, err
 			}
 		}
-		return answer(r), nil
+		return claimFor(r), nil
 	}
 	token, err := nextToken(records, r)
 	if err != nil {
 		return dedup.Claim{}, err
 	}
 	claimed := dedup.Record{Outcome: dedup.InProgress, Token: token, Expires: s.lifetimes.LeaseEnd(now), Written: now}
-	if err := put(records, key, claimed, there); err != nil {
+	if err := put(records, key, claimed, found); err != nil {
 		return dedup.Claim{}, err
 	}
 	return dedup.Claim{
 		Outcome: dedup.Claimed, Token: claimed.Token, Expires: claimed.Expires,
-		TookOver: there && r.Outcome == dedup.InProgress,
+		TookOver: found && r.Outcome == dedup.InProgress,
 	}, nil
 }
 
@@ -187,11 +187,11 @@ func (s *Store) Complete(ctx context.Context, key dedup.Key, token dedup.Token, 
 		return err
 	}
 	return s.write(ctx, func(records *bbolt.Bucket) error {
-		r, there, err := get(records, key)
+		r, found, err := get(records, key)
 		if err != nil {
 			return err
 		}
-		if there && !dedup.Expired(r.Expires, now) {
+		if found && !dedup.Expired(r.Expires, now) {
 			switch {
 			case r.Token != token:
 				return dedup.ErrLost
@@ -206,7 +206,7 @@ func (s *Store) Complete(ctx context.Context, key dedup.Key, token dedup.Token, 
 		}
 		return put(records, key, dedup.Record{
 			Outcome: dedup.Done, Token: token, Expires: s.lifetimes.TTLEnd(now), Written: now, Result: result,
-		}, there)
+		}, found)
 	})
 }
 
@@ -219,11 +219,11 @@ func (s *Store) Release(ctx context.Context, key dedup.Key, token dedup.Token, n
 		return err
 	}
 	return s.write(ctx, func(records *bbolt.Bucket) error {
-		r, there, err := get(records, key)
+		r, found, err := get(records, key)
 		switch {
 		case err != nil:
 			return err
-		case !there || dedup.Expired(r.Expires, now):
+		case !found || dedup.Expired(r.Expires, now):
 			return nil
 		case r.Token != token || r.Outcome == dedup.Done:
 			return dedup.ErrLost
@@ -241,8 +241,8 @@ func (s *Store) Peek(ctx context.Context, key dedup.Key, now dedup.Time) (record
 		return dedup.Record{}, false, err
 	}
 	err = s.view(func(records *bbolt.Bucket) error {
-		r, there, err := get(records, key)
-		if err != nil || !there || dedup.Expired(r.Expires, now) {
+		r, found, err := get(records, key)
+		if err != nil || !found || dedup.Expired(r.Expires, now) {
 			return err
 		}
 		r.Result = bytes.Clone(r.Result)
@@ -257,12 +257,12 @@ func (s *Store) write(ctx context.Context, do func(records *bbolt.Bucket) error)
 	switch {
 	case s.readOnly:
 		return errReadOnly
-	case s.usable() != nil:
-		return s.usable()
+	case s.fatalError() != nil:
+		return s.fatalError()
 	}
 	err := s.group.submit(ctx, do)
 	if errors.Is(err, errHangs) {
-		return s.usable()
+		return s.fatalError()
 	}
 	return err
 }

@@ -328,17 +328,17 @@ func TestContext(t *testing.T) {
 		some, cancel := context.WithCancel(ctx)
 		go cancel()
 		claim, err := store.Claim(some, key, 1)
-		_, there, peekErr := store.Peek(ctx, key, 1)
+		_, found, peekErr := store.Peek(ctx, key, 1)
 		if peekErr != nil {
 			t.Fatal(peekErr)
 		}
 		switch {
-		case err == nil && claim.Outcome == dedup.Claimed && there:
+		case err == nil && claim.Outcome == dedup.Claimed && found:
 			claimed++
-		case errors.Is(err, context.Canceled) && !there:
+		case errors.Is(err, context.Canceled) && !found:
 			gaveUp++
 		default:
-			t.Fatalf("key %d: %+v, %v, but there is a record: %v", i, claim, err, there)
+			t.Fatalf("key %d: %+v, %v, but there is a record: %v", i, claim, err, found)
 		}
 	}
 	t.Logf("%d claimed, %d gave up in time", claimed, gaveUp)

@@ -44,20 +44,20 @@ func (s *Store) Sweep(ctx context.Context, now dedup.Time, limit int) (deleted i
 		if limit > 0 {
 			batch = min(batch, limit-deleted)
 		}
-		var over []dedup.Key
+		var expired []dedup.Key
 		s.sweepAt, err = s.scan(s.sweepAt, scanMax, func(key dedup.Key, r dedup.Record, err error) bool {
 			switch {
 			case err != nil:
 				bad.add(key, err)
 			case s.lifetimes.Sweepable(r, now):
-				over = append(over, bytes.Clone(key))
+				expired = append(expired, bytes.Clone(key))
 			}
-			return len(over) < batch
+			return len(expired) < batch
 		})
 		if err != nil {
 			return deleted, err
 		}
-		n, err := s.deleteExpired(ctx, over, now)
+		n, err := s.deleteExpired(ctx, expired, now)
 		deleted += n
 		switch {
 		case err != nil:
@@ -94,15 +94,15 @@ func (u *unreadable) error() error {
 
 // deleteExpired rechecks each key before deleting it, because it may have been claimed since the
 // scan.
-func (s *Store) deleteExpired(ctx context.Context, over []dedup.Key, now dedup.Time) (int, error) {
-	if len(over) == 0 {
+func (s *Store) deleteExpired(ctx context.Context, expired []dedup.Key, now dedup.Time) (int, error) {
+	if len(expired) == 0 {
 		return 0, nil
 	}
 	var deleted []dedup.Key
 	err := s.write(ctx, func(records *bbolt.Bucket) error {
-		for _, key := range over {
-			r, there, err := get(records, key)
-			if err != nil || !there || !s.lifetimes.Sweepable(r, now) {
+		for _, key := range expired {
+			r, found, err := get(records, key)
+			if err != nil || !found || !s.lifetimes.Sweepable(r, now) {
 				continue // the next sweep reports any error
 			}
 			if err := remove(records, key); err != nil {

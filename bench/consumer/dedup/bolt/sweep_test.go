@@ -48,10 +48,10 @@ func ids(n int) []dedup.Key {
 // TestSweepLimit: a sweep deletes what is over and nothing else, at most as many as
 // it is told, and the next goes on: however it is cut, the same records stay.
 func TestSweepLimit(t *testing.T) {
-	var told []string
+	var reported []string
 	store, _ := create(t, bolt.Options{
 		Lifetimes: dedup.Lifetimes{Lease: 1 << 40, TTL: 1000},
-		Swept:     func(key dedup.Key) { told = append(told, string(key)) },
+		Swept:     func(key dedup.Key) { reported = append(reported, string(key)) },
 	})
 	keys := ids(5000)
 	fill(t, store, keys)
@@ -73,9 +73,9 @@ func TestSweepLimit(t *testing.T) {
 	if total != 2000 || store.Len() != 3000 {
 		t.Errorf("swept %d, %d left, want 2000 and 3000", total, store.Len())
 	}
-	slices.Sort(told)
-	if told = slices.Compact(told); len(told) != 2000 {
-		t.Errorf("told of %d keys, want 2000", len(told))
+	slices.Sort(reported)
+	if reported = slices.Compact(reported); len(reported) != 2000 {
+		t.Errorf("told of %d keys, want 2000", len(reported))
 	}
 	for i, key := range keys {
 		// Asked of an instant when all are valid: what is absent was deleted.

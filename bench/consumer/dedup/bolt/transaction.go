@@ -12,7 +12,7 @@ import (
 func (s *Store) begin(writable bool) (tx *bbolt.Tx, err error) {
 	s.beginMu.Lock()
 	defer s.beginMu.Unlock()
-	if err := s.usable(); err != nil {
+	if err := s.fatalError(); err != nil {
 		return nil, err
 	}
 	err = protect(func() (err error) {
@@ -23,7 +23,7 @@ func (s *Store) begin(writable bool) (tx *bbolt.Tx, err error) {
 	if errors.As(err, &damaged) {
 		s.locked.Store(true)
 	}
-	return tx, s.note(err)
+	return tx, s.handleError(err)
 }
 
 // view runs a read transaction.
@@ -38,7 +38,7 @@ func (s *Store) view(do func(records *bbolt.Bucket) error) error {
 			err = endErr
 		}
 	}
-	return s.note(err)
+	return s.handleError(err)
 }
 
 // update runs a write transaction and commits it.
@@ -55,5 +55,5 @@ func (s *Store) update(do func(records *bbolt.Bucket)) error {
 	if errors.As(err, &damaged) {
 		_ = protect(tx.Rollback) // in case Commit did not close the transaction
 	}
-	return s.note(err)
+	return s.handleError(err)
 }

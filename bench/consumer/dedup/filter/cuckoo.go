@@ -53,7 +53,7 @@ type Cuckoo struct {
 	highs   uint64 // the highest bit of every slot
 	slot    uint64 // mask of a slot
 
-	writing sync.Mutex
+	mu      sync.Mutex
 	version atomic.Uint64 // odd while bits change
 	words   []atomic.Uint64
 	keys    atomic.Int64
@@ -167,7 +167,7 @@ func (c *Cuckoo) set(bucket uint64, slot uint, fingerprint uint64) (was uint64) 
 }
 
 // insert stores a fingerprint in a bucket, or returns false if the bucket is full.
-func (c *Cuckoo) settle(bucket, fingerprint uint64) bool {
+func (c *Cuckoo) insert(bucket, fingerprint uint64) bool {
 	slot, ok := c.find(c.load(bucket), 0)
 	if ok {
 		c.set(bucket, slot, fingerprint)
@@ -188,8 +188,8 @@ func (c *Cuckoo) MayContain(key dedup.Key) bool {
 			return false
 		}
 	}
-	c.writing.Lock()
-	defer c.writing.Unlock()
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	return c.has(first, second, fingerprint)
 }
 
@@ -205,11 +205,11 @@ func (c *Cuckoo) has(first, second, fingerprint uint64) bool {
 func (c *Cuckoo) Add(key dedup.Key) error {
 	fingerprint, first := c.locate(key)
 	second := c.other(fingerprint, first)
-	c.writing.Lock()
-	defer c.writing.Unlock()
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	c.version.Add(1)
 	defer c.version.Add(1)
-	if !c.settle(first, fingerprint) && !c.settle(second, fingerprint) {
+	if !c.insert(first, fingerprint) && !c.insert(second, fingerprint) {
 		bucket := first
 		if c.random.Uint64()%2 == 1 {
 			bucket = second
@@ -234,7 +234,7 @@ func (c *Cuckoo) kick(bucket, fingerprint uint64) bool {
 		step.bucket, step.slot = bucket, uint(c.random.Uint64()%bucketSlots)
 		fingerprint = c.set(step.bucket, step.slot, fingerprint)
 		bucket = c.other(fingerprint, bucket)
-		if c.settle(bucket, fingerprint) {
+		if c.insert(bucket, fingerprint) {
 			return true
 		}
 	}
@@ -248,8 +248,8 @@ func (c *Cuckoo) kick(bucket, fingerprint uint64) bool {
 // added.
 func (c *Cuckoo) Delete(key dedup.Key) bool {
 	fingerprint, first := c.locate(key)
-	c.writing.Lock()
-	defer c.writing.Unlock()
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	for _, bucket := range [2]uint64{first, c.other(fingerprint, first)} {
 		if slot, ok := c.find(c.load(bucket), fingerprint); ok {
 			c.version.Add(1)

@@ -65,7 +65,7 @@ func (w *Warm) Distrust() {
 	}
 }
 
-var errMeanwhile = errors.New("the set filled up, or was replaced or distrusted, during the rebuild")
+var errInvalidated = errors.New("the set filled up, or was replaced or distrusted, during the rebuild")
 
 // Rebuild adds all keys and then marks the filter as trusted. It keeps concurrently added keys.
 // After an error the filter is untrusted. Before retrying with a [Cuckoo], call [Warm.Replace].
@@ -87,7 +87,7 @@ func (w *Warm) Rebuild(ctx context.Context, keys iter.Seq2[dedup.Key, error]) er
 		n++
 	}
 	if !w.trust.CompareAndSwap(began, began+1) {
-		return fmt.Errorf("rebuilding the filter after %d keys: %w", n, errMeanwhile)
+		return fmt.Errorf("rebuilding the filter after %d keys: %w", n, errInvalidated)
 	}
 	return nil
 }

@@ -434,7 +434,7 @@ func TestRebuildMeanwhile(t *testing.T) {
 		"replace":  func() { w.Replace(newBloom(t, 10, 0.1, 1)) },
 	} {
 		err := w.Rebuild(t.Context(), func(func(dedup.Key, error) bool) { meddle() })
-		if !errors.Is(err, errMeanwhile) || w.Trusted() {
+		if !errors.Is(err, errInvalidated) || w.Trusted() {
 			t.Errorf("%s during a rebuild: %v, trusted %v", name, err, w.Trusted())
 		}
 	}

@@ -24,7 +24,7 @@ func (c *capacity) init(limit int) {
 }
 
 // reserve reserves room for one record, or returns false if the table is full.
-func (c *capacity) take() bool {
+func (c *capacity) reserve() bool {
 	if c.limit == 0 {
 		return true
 	}
@@ -35,14 +35,14 @@ func (c *capacity) take() bool {
 	return false
 }
 
-func (c *capacity) give(n int) {
+func (c *capacity) release(n int) {
 	if c.limit != 0 {
 		c.held.Add(int64(-n))
 	}
 }
 
 // noteExpiry must be called after writing an expiry time.
-func (c *capacity) ends(end uint64) {
+func (c *capacity) noteExpiry(end uint64) {
 	if c.limit != 0 {
 		lower(&c.fresh, end)
 		lower(&c.quiet, end)
@@ -60,7 +60,7 @@ func lower(a *atomic.Uint64, to uint64) {
 
 // reclaim sweeps segments until it frees a slot. It returns false if no record has expired.
 func (t *Table) reclaim(at uint64) bool {
-	c := &t.full
+	c := &t.capacity
 	if at <= c.quiet.Load() {
 		return false
 	}
@@ -79,7 +79,7 @@ func (t *Table) reclaim(at uint64) bool {
 		end := s.end()
 		s.unlock(v)
 		if n > 0 {
-			c.give(n)
+			c.release(n)
 			return true
 		}
 		c.from = end

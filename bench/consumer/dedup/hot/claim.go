@@ -53,7 +53,7 @@ func (t *Table) ClaimBatch(ctx context.Context, keys []dedup.Key, now dedup.Time
 		}
 		d := t.directory.Load()
 		for i := range n {
-			d.segment(fingerprints[i].hi).touch(fingerprints[i])
+			d.segment(fingerprints[i].hi).prefetch(fingerprints[i])
 		}
 		for i := range n {
 			if err := t.claim(fingerprints[i], in, &claims[i]); err != nil {
@@ -73,8 +73,8 @@ func (t *Table) claim(f fingerprint, in instant, claim *dedup.Claim) error {
 		p, found := s.find(f)
 		if found {
 			w, token := p.state(), p.token()
-			if !over(w, in.at) && !t.renews(w, in) && s.version.Load() == v {
-				*claim = t.met(w, token)
+			if !expired(w, in.at) && !t.renews(w, in) && s.version.Load() == v {
+				*claim = t.claimFor(w, token)
 				return nil
 			}
 		}
@@ -100,8 +100,8 @@ func (t *Table) claimLocked(s *segment, v uint64, p place, found bool, f fingerp
 	tookOver := false
 	if found {
 		w := p.state()
-		if !over(w, in.at) {
-			*claim = t.met(w, p.token())
+		if !expired(w, in.at) {
+			*claim = t.claimFor(w, p.token())
 			if !t.renews(w, in) {
 				s.unlockUnchanged(v)
 				return true, nil
@@ -135,7 +135,7 @@ func (t *Table) read(f fingerprint, at uint64) (w, token uint64, ok bool) {
 		return 0, 0, false
 	}
 	w, token = p.state(), p.token()
-	return w, token, !over(w, at) && s.version.Load() == v
+	return w, token, !expired(w, at) && s.version.Load() == v
 }
 
 // renews reports whether a claim would extend the record's sliding TTL.
@@ -144,7 +144,7 @@ func (t *Table) renews(w uint64, in instant) bool {
 }
 
 // claimFor returns the response to a claim of a live record.
-func (t *Table) met(w, token uint64) dedup.Claim {
+func (t *Table) claimFor(w, token uint64) dedup.Claim {
 	return dedup.Claim{
 		Outcome: dedup.Outcome(w&statusMask>>statusShift) + 1,
 		Token:   dedup.Token(token), Expires: t.expires(w), HasResult: w&resultBit != 0,
@@ -155,7 +155,7 @@ func (t *Table) met(w, token uint64) dedup.Claim {
 // returns false if it had to make room and the caller must retry.
 func (t *Table) write(s *segment, v uint64, p place, found bool, f fingerprint, w, token uint64, in instant) (uint64, bool, error) {
 	if !found {
-		if !t.full.take() {
+		if !t.capacity.reserve() {
 			s.unlockUnchanged(v)
 			if !t.reclaim(in.at) {
 				return 0, false, dedup.ErrFull
@@ -167,7 +167,7 @@ func (t *Table) write(s *segment, v uint64, p place, found bool, f fingerprint, 
 		if empty {
 			s.used++
 		} else {
-			t.full.give(1)
+			t.capacity.release(1)
 		}
 		if !ok {
 			err := t.grow(s, v, in.at)
@@ -181,7 +181,7 @@ func (t *Table) write(s *segment, v uint64, p place, found bool, f fingerprint, 
 		token = t.token.Add(1)
 	}
 	p.put(f, w, token)
-	t.full.ends(w & endMask)
+	t.capacity.noteExpiry(w & endMask)
 	if !s.crowded(in.at) || t.grow(s, v, in.at) != nil {
 		s.unlock(v)
 	}
@@ -209,7 +209,7 @@ func (t *Table) Complete(ctx context.Context, key dedup.Key, token dedup.Token, 
 		s, v := t.lock(f.hi)
 		p, found := s.find(f)
 		if found {
-			if w := p.state(); !over(w, in.at) {
+			if w := p.state(); !expired(w, in.at) {
 				switch {
 				case p.token() != uint64(token):
 					s.unlockUnchanged(v)
@@ -219,7 +219,7 @@ func (t *Table) Complete(ctx context.Context, key dedup.Key, token dedup.Token, 
 					return nil
 				}
 				p.setState(f.lo&tagMask | done)
-				t.full.ends(done & endMask)
+				t.capacity.noteExpiry(done & endMask)
 				s.unlock(v)
 				return nil
 			}
@@ -247,7 +247,7 @@ func (t *Table) Release(ctx context.Context, key dedup.Key, token dedup.Token, n
 	s, v := t.lock(f.hi)
 	p, found := s.find(f)
 	switch {
-	case !found || over(p.state(), in.at):
+	case !found || expired(p.state(), in.at):
 		s.unlockUnchanged(v)
 		return nil
 	case p.token() != uint64(token) || p.state()&statusMask == statusDone:
@@ -263,7 +263,7 @@ func (t *Table) drop(s *segment, v uint64, p place) {
 	p.setState(0)
 	s.used--
 	s.unlock(v)
-	t.full.give(1)
+	t.capacity.release(1)
 }
 
 // Peek implements [dedup.Store].
@@ -287,11 +287,11 @@ func (t *Table) Peek(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.
 			w, token = p.state(), p.token()
 		}
 		s.unlockUnchanged(v)
-		if !found || over(w, in.at) {
+		if !found || expired(w, in.at) {
 			return dedup.Record{}, false, nil
 		}
 	}
-	met := t.met(w, token)
+	met := t.claimFor(w, token)
 	return dedup.Record{Outcome: met.Outcome, Token: met.Token, Expires: met.Expires, HasResult: met.HasResult}, true, nil
 }
 
@@ -319,7 +319,7 @@ func (t *Table) Remember(ctx context.Context, key dedup.Key, record dedup.Record
 		s, v := t.lock(f.hi)
 		p, found := s.find(f)
 		if found {
-			if own := p.state(); !over(own, in.at) && (p.token() > uint64(record.Token) || own&statusMask == statusDone) {
+			if own := p.state(); !expired(own, in.at) && (p.token() > uint64(record.Token) || own&statusMask == statusDone) {
 				s.unlockUnchanged(v)
 				return nil
 			}

@@ -141,7 +141,7 @@ func (t *Table) retire(s *segment, v uint64, by ...*segment) {
 		gone -= next.used // read before next is published
 	}
 	if t.replace(s, by...) {
-		t.full.give(int(gone))
+		t.capacity.release(int(gone))
 	}
 	s.kill(v)
 }

@@ -83,10 +83,10 @@ func (s *segment) homes(hi uint64, rest uint32) (first, second uint32) {
 }
 
 // prefetch loads both candidate blocks into the CPU cache.
-func (s *segment) touch(f fingerprint) {
+func (s *segment) prefetch(f fingerprint) {
 	first, second := s.homes(f.hi, uint32(f.lo))
-	s.blocks[first].touch()
-	s.blocks[second].touch()
+	s.blocks[first].prefetch()
+	s.blocks[second].prefetch()
 }
 
 // find returns the slot of a fingerprint, even if expired. Without the lock, the caller must
@@ -94,8 +94,8 @@ func (s *segment) touch(f fingerprint) {
 func (s *segment) find(f fingerprint) (place, bool) {
 	first, second := s.homes(f.hi, uint32(f.lo))
 	a, b := &s.blocks[first], &s.blocks[second]
-	a.touch()
-	b.touch()
+	a.prefetch()
+	b.prefetch()
 	if p, ok := a.find(f); ok {
 		return p, true
 	}
@@ -138,7 +138,7 @@ func (s *segment) vacate(first, second uint32, at uint64) (p place, empty, ok bo
 			if others[j] = &s.blocks[a]; others[j] == from.b {
 				others[j] = &s.blocks[b]
 			}
-			others[j].touch()
+			others[j].prefetch()
 		}
 		var to place
 		most := 0
@@ -185,7 +185,7 @@ func (s *segment) each(at uint64, do func(p place, w uint64)) {
 	for i := range s.blocks {
 		for j := range uint32(blockSlots) {
 			p := place{&s.blocks[i], j}
-			if w := p.state(); !over(w, at) {
+			if w := p.state(); !expired(w, at) {
 				do(p, w)
 			}
 		}
@@ -205,7 +205,7 @@ func (s *segment) sweep(at uint64) (n int) {
 	for i := range s.blocks {
 		for j := range uint32(blockSlots) {
 			p := place{&s.blocks[i], j}
-			if w := p.state(); w != 0 && over(w, at) {
+			if w := p.state(); w != 0 && expired(w, at) {
 				p.setState(0)
 				n++
 			}
@@ -222,7 +222,7 @@ func (s *segment) copy(from *segment, at uint64) bool {
 		b := &from.blocks[i]
 		for j := range blockSlots {
 			w := b.states[j]
-			if over(w, at) || (b.bodies[j].hi^s.prefix)>>(63-s.depth)>>1 != 0 {
+			if expired(w, at) || (b.bodies[j].hi^s.prefix)>>(63-s.depth)>>1 != 0 {
 				continue
 			}
 			f := fingerprint{b.bodies[j].hi, w&tagMask | uint64(b.rests[j])}

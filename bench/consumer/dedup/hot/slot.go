@@ -69,7 +69,7 @@ func (p place) put(f fingerprint, w, token uint64) {
 }
 
 // prefetch reads each cache line of the block, so that the cache misses overlap.
-func (b *block) touch() {
+func (b *block) prefetch() {
 	atomic.LoadUint64(&b.states[0])
 	atomic.LoadUint64(&b.bodies[0].hi)
 	atomic.LoadUint64(&b.bodies[4].hi)
@@ -97,4 +97,4 @@ func (b *block) free(at uint64) (mask uint32) {
 }
 
 // expired reports whether a slot is empty or expired.
-func over(w, at uint64) bool { return w&endMask < at }
+func expired(w, at uint64) bool { return w&endMask < at }

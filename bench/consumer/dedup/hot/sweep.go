@@ -15,7 +15,7 @@ func (t *Table) Sweep(now dedup.Time) int {
 		s, v := t.lock(hi)
 		n := s.sweep(in.at)
 		dropped += n
-		t.full.give(n)
+		t.capacity.release(n)
 		hi = s.end()
 		if !t.join(s, v) && !t.shrink(s, v, in.at) {
 			s.unlock(v)
@@ -45,7 +45,7 @@ func (t *Table) join(s *segment, v uint64) bool {
 				if !t.replace(s, both) {
 					break // the table was flushed
 				}
-				t.full.give(gone)
+				t.capacity.release(gone)
 				s.kill(v)
 				right.kill(rv)
 				return true
@@ -79,7 +79,7 @@ func (t *Table) Flush() {
 		s := old.segment(hi)
 		hi = s.end()
 		if v, ok := s.lock(); ok {
-			t.full.give(int(s.used))
+			t.capacity.release(int(s.used))
 			s.kill(v)
 		}
 		if hi == 0 {

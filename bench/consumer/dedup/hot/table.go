@@ -67,7 +67,7 @@ type Table struct {
 	// mu guards changes to the directory. Acquire it after any segment locks.
 	mu sync.Mutex
 
-	full capacity
+	capacity capacity
 
 	_     [64]byte // padding against false sharing
 	token atomic.Uint64
@@ -109,7 +109,7 @@ func New(o Options) (*Table, error) {
 		secret:     secretOf(o.Secret),
 		minDepth:   uint8(bits.Len(uint(o.Shards - 1))),
 	}
-	t.full.init(o.MaxEntries)
+	t.capacity.init(o.MaxEntries)
 	if o.FirstToken > 0 {
 		t.token.Store(uint64(o.FirstToken) - 1)
 	}

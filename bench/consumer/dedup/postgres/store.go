@@ -220,25 +220,25 @@ func (s *Store) renew(ctx context.Context, keys [][]byte, now dedup.Time, claims
 	if !s.lifetimes.Sliding {
 		return nil
 	}
-	var met [][]byte
+	var completed [][]byte
 	var at []int
 	for i, claim := range claims {
 		if claim.Outcome == dedup.Done {
-			met, at = append(met, keys[i]), append(at, i)
+			completed, at = append(completed, keys[i]), append(at, i)
 		}
 	}
-	if len(met) == 0 {
+	if len(completed) == 0 {
 		return nil
 	}
-	rows, err := s.db.Query(ctx, s.sql.renew, met, s.clock(now), int64(s.lifetimes.TTL))
+	rows, err := s.db.Query(ctx, s.sql.renew, completed, s.clock(now), int64(s.lifetimes.TTL))
 	if err != nil {
 		return s.explain("renew", err)
 	}
 	var key []byte
 	var expires int64
 	_, err = pgx.ForEachRow(rows, []any{&key, &expires}, func() error {
-		i := sort.Search(len(met), func(i int) bool { return bytes.Compare(met[i], key) >= 0 })
-		if i < len(met) && bytes.Equal(met[i], key) {
+		i := sort.Search(len(completed), func(i int) bool { return bytes.Compare(completed[i], key) >= 0 })
+		if i < len(completed) && bytes.Equal(completed[i], key) {
 			claims[at[i]].Expires = dedup.Time(expires)
 		}
 		return nil

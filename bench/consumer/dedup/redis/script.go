@@ -30,7 +30,7 @@ func (s script) byText(client rueidis.Client, c call) rueidis.Completed {
 func (s script) run(ctx context.Context, client rueidis.Client, keys []string, args ...string) rueidis.RedisResult {
 	c := call{keys, args}
 	reply := client.Do(ctx, s.byHash(client, c))
-	if unknown(reply) {
+	if isNoScript(reply) {
 		reply = client.Do(ctx, s.byText(client, c))
 	}
 	return reply
@@ -49,7 +49,7 @@ func (s script) runAll(ctx context.Context, client rueidis.Client, calls []call)
 	commands = commands[:0]
 	var missed []int
 	for i, reply := range replies {
-		if unknown(reply) {
+		if isNoScript(reply) {
 			missed = append(missed, i)
 			commands = append(commands, s.byText(client, calls[i]))
 		}
@@ -63,7 +63,7 @@ func (s script) runAll(ctx context.Context, client rueidis.Client, calls []call)
 }
 
 // isNoScript reports whether the server did not run the script because it is not cached.
-func unknown(reply rueidis.RedisResult) bool {
+func isNoScript(reply rueidis.RedisResult) bool {
 	err, is := rueidis.IsRedisErr(reply.Error())
 	return is && err.IsNoScript()
 }

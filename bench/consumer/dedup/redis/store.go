@@ -150,19 +150,19 @@ func (s *Store) ClaimBatch(ctx context.Context, keys []dedup.Key, _ dedup.Time, 
 	var calls []call
 	var at []int
 	for i, key := range keys {
-		if _, met := first[string(key)]; met {
+		if _, seen := first[string(key)]; seen {
 			continue
 		}
 		first[string(key)] = i
 		calls, at = append(calls, call{s.names(key), []string{s.lease, s.sliding}}), append(at, i)
 	}
-	var why error
+	var firstErr error
 	failed := 0
 	for n, reply := range claimScript.runAll(ctx, s.client, calls) {
 		claim, err := s.claimed(reply)
 		if err != nil {
 			if failed++; failed == 1 {
-				why = err
+				firstErr = err
 			}
 			continue
 		}
@@ -170,17 +170,17 @@ func (s *Store) ClaimBatch(ctx context.Context, keys []dedup.Key, _ dedup.Time, 
 	}
 	for i, key := range keys {
 		if j := first[string(key)]; j != i {
-			claims[i] = again(claims[j])
+			claims[i] = repeated(claims[j])
 		}
 	}
 	if failed > 0 {
-		return explain(fmt.Sprintf("claim %d keys in a batch, of which %d failed", len(calls), failed), why)
+		return explain(fmt.Sprintf("claim %d keys in a batch, of which %d failed", len(calls), failed), firstErr)
 	}
 	return nil
 }
 
 // repeated returns the response for a key's later occurrences in a batch.
-func again(first dedup.Claim) dedup.Claim {
+func repeated(first dedup.Claim) dedup.Claim {
 	if first.Outcome == dedup.Claimed {
 		first.Outcome, first.Lease = dedup.InProgress, 0
 	}

@@ -60,7 +60,7 @@ func TestStrictToTheMillisecond(t *testing.T) {
 		}
 		last := int64(claim(t, store, key(round), dedup.Claimed).Expires) / int64(time.Millisecond)
 		var earliest int64
-		for met := false; ; {
+		for seen := false; ; {
 			reply, err := client.Do(ctx, client.B().Eval().Script(look).Numkeys(0).Build()).AsIntSlice()
 			if err != nil {
 				t.Fatal(err)
@@ -72,8 +72,8 @@ func TestStrictToTheMillisecond(t *testing.T) {
 			if there && earliest > last {
 				t.Fatalf("still there at %d, but %d was its last valid millisecond", earliest, last)
 			}
-			if there && latest == last && !met {
-				met = true
+			if there && latest == last && !seen {
+				seen = true
 				onEdge++
 			}
 			if !there && earliest > last {

@@ -12,7 +12,7 @@ import (
 // badArguments checks that invalid calls fail and leave the store unchanged.
 func badArguments(t *testing.T, subject Subject) {
 	s := start(t, subject, long, long)
-	token := s.wins("held")
+	token := s.acquire("held")
 	tooLong := dedup.Key(strings.Repeat("k", dedup.MaxKeyBytes+1))
 	refused := func(what string, err error) {
 		t.Helper()
@@ -59,9 +59,9 @@ func badArguments(t *testing.T, subject Subject) {
 		s.absent("b1")
 	}
 
-	s.wins("new") // the cancelled claim had no effect
+	s.acquire("new") // the cancelled claim had no effect
 	s.complete("held", token, nil)
-	s.meets("held", dedup.Done)
+	s.wantOutcome("held", dedup.Done)
 	if store, ok := s.store.(dedup.BatchStore); ok {
 		if err := store.ClaimBatch(t.Context(), nil, s.now, nil); err != nil {
 			t.Errorf("empty batch: %v", err)

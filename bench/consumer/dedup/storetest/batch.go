@@ -17,14 +17,14 @@ func batch(t *testing.T, subject Subject) {
 	if !ok {
 		t.Skip("the store is not a BatchStore")
 	}
-	crashed := s.wins("crashed")
+	crashed := s.acquire("crashed")
 	s.wait(5)
 	s.mark()
-	held := s.wins("held")
-	done := s.wins("done")
+	held := s.acquire("held")
+	done := s.acquire("done")
 	s.complete("done", done, []byte("r"))
-	given := s.wins("released")
-	s.release("released", given)
+	released := s.acquire("released")
+	s.release("released", released)
 
 	names := []string{"new", "held", "new", "done", "crashed", "released", "other", "new", "crashed", "done"}
 	want := []dedup.Outcome{
@@ -67,7 +67,7 @@ func batch(t *testing.T, subject Subject) {
 		t.Errorf("token %d after %d of a claim that was taken over", tokens["crashed"], crashed)
 	}
 	s.complete("new", tokens["new"], nil)
-	s.meets("new", dedup.Done)
+	s.wantOutcome("new", dedup.Done)
 }
 
 // batchRace checks that overlapping concurrent batches have one winner per key and do not

@@ -28,7 +28,7 @@ func cache(t *testing.T, subject Subject) {
 
 	// A completion keeps its token, expiry and result.
 	remember("done", dedup.Record{Outcome: dedup.Done, Token: 1000, Expires: until(9), Result: []byte("r"), HasResult: true})
-	claim := s.meets("done", dedup.Done)
+	claim := s.wantOutcome("done", dedup.Done)
 	if claim.Token != 1000 || !claim.HasResult || (!subject.ForgetsResults && string(claim.Result) != "r") {
 		t.Errorf("%+v, want token 1000 and result r", claim)
 	}
@@ -38,13 +38,13 @@ func cache(t *testing.T, subject Subject) {
 
 	// HasResult is kept even without the result.
 	remember("has result", dedup.Record{Outcome: dedup.Done, Token: 7, Expires: until(9), HasResult: true})
-	if claim := s.meets("has result", dedup.Done); !claim.HasResult || claim.Result != nil {
+	if claim := s.wantOutcome("has result", dedup.Done); !claim.HasResult || claim.Result != nil {
 		t.Errorf("%+v, want HasResult and no result", claim)
 	}
 
 	// A remembered claim can be completed only with its token.
 	remember("held", dedup.Record{Outcome: dedup.InProgress, Token: 2000, Expires: until(9)})
-	if claim := s.meets("held", dedup.InProgress); claim.Token != 2000 {
+	if claim := s.wantOutcome("held", dedup.InProgress); claim.Token != 2000 {
 		t.Errorf("token %d, want 2000", claim.Token)
 	}
 	s.losesComplete("held", 1)
@@ -54,20 +54,20 @@ func cache(t *testing.T, subject Subject) {
 	// Later claims have larger tokens than anything remembered.
 	remember("high", dedup.Record{Outcome: dedup.InProgress, Token: 1 << 40, Expires: until(9)})
 	s.release("high", 1<<40)
-	if token := s.wins("high"); token <= 1<<40 {
+	if token := s.acquire("high"); token <= 1<<40 {
 		t.Errorf("token %d after a remembered one of %d", token, uint64(1)<<40)
 	}
 
 	// Remember never replaces a newer claim or a completion.
-	s.release("newer", s.wins("newer")) // makes newer-1 a valid token
-	newer := s.wins("newer")
+	s.release("newer", s.acquire("newer")) // makes newer-1 a valid token
+	newer := s.acquire("newer")
 	remember("newer", dedup.Record{Outcome: dedup.Done, Token: newer - 1, Expires: until(9)})
 	s.holds("newer", dedup.InProgress, newer)
 	remember("newer", dedup.Record{Outcome: dedup.Done, Token: newer, Expires: until(9)})
 	s.holds("newer", dedup.Done, newer)
 	remember("newer", dedup.Record{Outcome: dedup.InProgress, Token: newer + 1, Expires: until(9)})
 	s.holds("newer", dedup.Done, newer)
-	older := s.wins("older")
+	older := s.acquire("older")
 	remember("older", dedup.Record{Outcome: dedup.InProgress, Token: older + 5, Expires: until(9)})
 	s.holds("older", dedup.InProgress, older+5)
 
@@ -78,7 +78,7 @@ func cache(t *testing.T, subject Subject) {
 		}
 		s.absent(key)
 	}
-	s.wins("done")
+	s.acquire("done")
 
 	if subject.OwnClock {
 		return

@@ -25,17 +25,17 @@ func oneWinner(t *testing.T, subject Subject) {
 			switch round % 4 {
 			case 1:
 				how = "crashed"
-				s.wins(key)
+				s.acquire(key)
 				s.wait(3)
 			case 2:
 				how = "completed and expired"
-				s.complete(key, s.wins(key), nil)
+				s.complete(key, s.acquire(key), nil)
 				s.wait(4)
 			}
 		}
 		if round%4 == 3 {
 			how = "released"
-			s.release(key, s.wins(key))
+			s.release(key, s.acquire(key))
 		}
 		s.race(key, how)
 		if t.Failed() {

@@ -48,7 +48,7 @@ func leaseExpires(t *trial, epoch dedup.Time, lifetime int) {
 		t.now = epoch
 	}
 	t.mark()
-	first := t.meets("k", dedup.Claimed)
+	first := t.wantOutcome("k", dedup.Claimed)
 	t.expires(first.Expires, t.after(lifetime))
 	written := t.now
 	rest := t.edge(lifetime)
@@ -65,14 +65,14 @@ func leaseExpires(t *trial, epoch dedup.Time, lifetime int) {
 	t.expires(record.Expires, written.Add(t.subject.units(lifetime)))
 	t.wait(rest)
 	t.absent("k")
-	t.meets("k", dedup.Claimed)
+	t.wantOutcome("k", dedup.Claimed)
 }
 
 func ttlExpires(t *trial, epoch dedup.Time, lifetime int) {
 	if !t.subject.OwnClock {
 		t.now = epoch
 	}
-	token := t.wins("k")
+	token := t.acquire("k")
 	t.wait(1) // the TTL starts with the completion
 	t.mark()
 	t.complete("k", token, []byte("r"))
@@ -91,16 +91,16 @@ func ttlExpires(t *trial, epoch dedup.Time, lifetime int) {
 	t.expires(record.Expires, written.Add(t.subject.units(lifetime)))
 	t.wait(rest)
 	t.absent("k")
-	t.meets("k", dedup.Claimed)
+	t.wantOutcome("k", dedup.Claimed)
 }
 
 // leaseAndTTLApart checks that the lease and the TTL are independent.
 func leaseAndTTLApart(t *testing.T, subject Subject) {
 	t.Run("lease<ttl", func(t *testing.T) {
 		s := start(t, subject, 2, 8)
-		s.wins("k")
+		s.acquire("k")
 		s.wait(3)
-		token := s.wins("k") // a crash blocks the key for the lease, not for the TTL
+		token := s.acquire("k") // a crash blocks the key for the lease, not for the TTL
 		s.mark()
 		s.complete("k", token, nil)
 		s.wait(4)
@@ -110,12 +110,12 @@ func leaseAndTTLApart(t *testing.T, subject Subject) {
 			t.Fatalf("a completion ended with the lease: %s", claim.Outcome)
 		}
 		s.wait(5)
-		s.wins("k")
+		s.acquire("k")
 	})
 	t.Run("lease>ttl", func(t *testing.T) {
 		s := start(t, subject, 8, 2)
 		s.mark()
-		token := s.wins("k")
+		token := s.acquire("k")
 		s.wait(4)
 		claim := s.claim("k")
 		s.inTime(8)
@@ -130,7 +130,7 @@ func leaseAndTTLApart(t *testing.T, subject Subject) {
 			t.Fatalf("the ttl began before the completion: %s", claim.Outcome)
 		}
 		s.wait(3)
-		s.wins("k") // the completion does not last as long as a lease
+		s.acquire("k") // the completion does not last as long as a lease
 	})
 }
 
@@ -140,20 +140,20 @@ func forever(t *testing.T, subject Subject) {
 		t.Skip("the store refuses a ttl of 0")
 	}
 	s := start(t, subject, 2, 0)
-	token := s.wins("k")
+	token := s.acquire("k")
 	s.complete("k", token, nil)
-	s.wins("crashed")
+	s.acquire("crashed")
 	if subject.OwnClock {
 		s.wait(4)
 	} else {
 		s.wait(long * 1000)
 	}
-	claim := s.meets("k", dedup.Done)
+	claim := s.wantOutcome("k", dedup.Done)
 	record := s.holds("k", dedup.Done, token)
 	if !subject.EarlyExpires && (claim.Expires != dedup.MaxTime || record.Expires != dedup.MaxTime) {
 		t.Errorf("expires at %d, or by peek at %d, want MaxTime", claim.Expires, record.Expires)
 	}
-	s.wins("crashed")
+	s.acquire("crashed")
 }
 
 // sliding checks that Claim renews a sliding TTL and Peek does not.
@@ -162,7 +162,7 @@ func sliding(t *testing.T, subject Subject) {
 		t.Skip("the store has no sliding TTL")
 	}
 	s := start(t, subject, long, 5, func(l *dedup.Lifetimes) { l.Sliding = true })
-	token := s.wins("k")
+	token := s.acquire("k")
 	s.complete("k", token, []byte("r"))
 	for range 3 {
 		s.mark()
@@ -178,12 +178,12 @@ func sliding(t *testing.T, subject Subject) {
 	s.peek("k")
 	s.wait(3)
 	s.absent("k")
-	s.wins("k")
+	s.acquire("k")
 
 	// The lease must not slide, or retries would keep a crashed claim alive.
 	s = start(t, subject, 5, long, func(l *dedup.Lifetimes) { l.Sliding = true })
 	s.mark()
-	s.wins("k")
+	s.acquire("k")
 	s.wait(3)
 	claim := s.claim("k")
 	s.inTime(5)
@@ -191,7 +191,7 @@ func sliding(t *testing.T, subject Subject) {
 		t.Fatalf("%s, want in progress", claim.Outcome)
 	}
 	s.wait(3)
-	s.wins("k")
+	s.acquire("k")
 
 }
 
@@ -199,7 +199,7 @@ func sliding(t *testing.T, subject Subject) {
 func fixed(t *testing.T, subject Subject) {
 	s := start(t, subject, long, 5)
 	s.mark()
-	s.complete("k", s.wins("k"), nil)
+	s.complete("k", s.acquire("k"), nil)
 	s.wait(3)
 	claim := s.claim("k")
 	s.inTime(5)
@@ -207,7 +207,7 @@ func fixed(t *testing.T, subject Subject) {
 		t.Fatalf("%s, want done", claim.Outcome)
 	}
 	s.wait(3)
-	s.wins("k")
+	s.acquire("k")
 }
 
 // expiredThenClaimedOnce checks that only the first delivery after expiry counts as new.

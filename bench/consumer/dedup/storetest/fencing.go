@@ -9,18 +9,18 @@ import (
 // takeover checks that an expired claim can be taken over and that its old token is then rejected.
 func takeover(t *testing.T, subject Subject) {
 	s := start(t, subject, 2, long)
-	zombie := s.meets("k", dedup.Claimed)
+	zombie := s.wantOutcome("k", dedup.Claimed)
 	if zombie.TookOver {
 		t.Error("the first claim took over")
 	}
 	s.wait(3)
 	s.mark()
-	heir := s.meets("k", dedup.Claimed)
-	if !heir.TookOver && !subject.ForgetsExpired {
-		t.Errorf("took over: %v", heir.TookOver)
+	successor := s.wantOutcome("k", dedup.Claimed)
+	if !successor.TookOver && !subject.ForgetsExpired {
+		t.Errorf("took over: %v", successor.TookOver)
 	}
-	if heir.Token <= zombie.Token {
-		t.Errorf("token %d after token %d, want a larger one", heir.Token, zombie.Token)
+	if successor.Token <= zombie.Token {
+		t.Errorf("token %d after token %d, want a larger one", successor.Token, zombie.Token)
 	}
 	lateComplete := s.store.Complete(t.Context(), dedup.Key("k"), zombie.Token, []byte("late"), s.now)
 	lateRelease := s.store.Release(t.Context(), dedup.Key("k"), zombie.Token, s.now)
@@ -29,24 +29,24 @@ func takeover(t *testing.T, subject Subject) {
 	if lateComplete == nil || lateRelease == nil {
 		t.Fatalf("late complete: %v, late release: %v, want ErrLost", lateComplete, lateRelease)
 	}
-	if held.Outcome != dedup.InProgress || held.Token != heir.Token {
+	if held.Outcome != dedup.InProgress || held.Token != successor.Token {
 		t.Fatalf("a stale token changed the new claim: %s with token %d", held.Outcome, held.Token)
 	}
-	s.complete("k", heir.Token, []byte("heir"))
+	s.complete("k", successor.Token, []byte("heir"))
 	s.losesComplete("k", zombie.Token)
 	s.losesRelease("k", zombie.Token)
-	done := s.meets("k", dedup.Done)
-	if done.Token != heir.Token || (!subject.ForgetsResults && string(done.Result) != "heir") {
+	done := s.wantOutcome("k", dedup.Done)
+	if done.Token != successor.Token || (!subject.ForgetsResults && string(done.Result) != "heir") {
 		t.Errorf("done by token %d with %q, want the second consumer's", done.Token, done.Result)
 	}
 
 	// Old tokens also stay invalid after a release and a third claim.
-	first := s.wins("third")
+	first := s.acquire("third")
 	s.wait(3)
-	second := s.wins("third")
+	second := s.acquire("third")
 	s.release("third", second)
 	s.mark()
-	third := s.wins("third")
+	third := s.acquire("third")
 	lateComplete = s.store.Complete(t.Context(), dedup.Key("third"), first, nil, s.now)
 	lateRelease = s.store.Release(t.Context(), dedup.Key("third"), second, s.now)
 	held = s.claim("third")
@@ -58,9 +58,9 @@ func takeover(t *testing.T, subject Subject) {
 
 	// Replacing an expired completion is not a takeover.
 	s = start(t, subject, 2, 2)
-	s.complete("k", s.wins("k"), nil)
+	s.complete("k", s.acquire("k"), nil)
 	s.wait(3)
-	if s.meets("k", dedup.Claimed).TookOver {
+	if s.wantOutcome("k", dedup.Claimed).TookOver {
 		t.Error("took over a completion that expired")
 	}
 }
@@ -69,7 +69,7 @@ func takeover(t *testing.T, subject Subject) {
 // over.
 func completeAfterLeaseUntaken(t *testing.T, subject Subject) {
 	s := start(t, subject, 2, 6)
-	token := s.wins("k")
+	token := s.acquire("k")
 	s.wait(4)
 	s.mark()
 	s.complete("k", token, []byte("late"))
@@ -80,10 +80,10 @@ func completeAfterLeaseUntaken(t *testing.T, subject Subject) {
 		t.Fatalf("%s with token %d, want done with %d", claim.Outcome, claim.Token, token)
 	}
 
-	token = s.wins("released")
+	token = s.acquire("released")
 	s.wait(4)
 	s.release("released", token) // releasing an expired claim is not an error
-	s.wins("released")
+	s.acquire("released")
 }
 
 // tokensIncrease checks that a key's tokens increase however the previous claim ended.
@@ -92,7 +92,7 @@ func tokensIncrease(t *testing.T, subject Subject) {
 	last := dedup.Token(0)
 	next := func(how string) dedup.Token {
 		t.Helper()
-		token := s.wins("k")
+		token := s.acquire("k")
 		if token <= last {
 			t.Fatalf("token %d after %d, where the one before %s", token, last, how)
 		}
@@ -110,7 +110,7 @@ func tokensIncrease(t *testing.T, subject Subject) {
 	s.wait(3)
 	next("was completed late and expired")
 	for range 20 { // other keys in between
-		s.wins("k2")
+		s.acquire("k2")
 		s.wait(3)
 		if subject.OwnClock {
 			break
@@ -122,13 +122,13 @@ func tokensIncrease(t *testing.T, subject Subject) {
 // releaseFrees checks that a released claim leaves no record.
 func releaseFrees(t *testing.T, subject Subject) {
 	s := start(t, subject, long, long)
-	token := s.wins("k")
-	s.meets("k", dedup.InProgress)
+	token := s.acquire("k")
+	s.wantOutcome("k", dedup.InProgress)
 	s.holds("k", dedup.InProgress, token)
 	s.release("k", token)
 	s.absent("k")
 	s.release("k", token) // Release is idempotent
-	again := s.meets("k", dedup.Claimed)
+	again := s.wantOutcome("k", dedup.Claimed)
 	if again.TookOver {
 		t.Error("TookOver is set after a release")
 	}

@@ -122,9 +122,9 @@ func (c *comparison) step() {
 		if err != nil {
 			c.Fatalf("peek %s: %v", name, err)
 		}
-		want, there, _ := c.reference.Peek(ctx, key, c.now)
-		if found != there {
-			c.Fatalf("peek %s: found %v, the reference %v", name, found, there)
+		want, exists, _ := c.reference.Peek(ctx, key, c.now)
+		if found != exists {
+			c.Fatalf("peek %s: found %v, the reference %v", name, found, exists)
 		}
 		if found {
 			c.compareRecord(name, "peek", got, want)

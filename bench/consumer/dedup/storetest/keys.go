@@ -43,7 +43,7 @@ func noOverMatching(t *testing.T, subject Subject) {
 			t.Fatalf("the suite has %q twice", key)
 		}
 		s.absent(key)
-		tokens[key] = s.wins(key)
+		tokens[key] = s.acquire(key)
 	}
 	for i, key := range keys {
 		switch i % 3 {
@@ -75,7 +75,7 @@ func manyKeys(t *testing.T, subject Subject) {
 	tokens := make([]dedup.Token, n)
 	key := func(i int) string { return fmt.Sprintf("payment-%08d", i) }
 	for i := range n {
-		tokens[i] = s.wins(key(i))
+		tokens[i] = s.acquire(key(i))
 		if i%2 == 0 {
 			s.complete(key(i), tokens[i], []byte(key(i)))
 		}
@@ -85,7 +85,7 @@ func manyKeys(t *testing.T, subject Subject) {
 		if i%2 == 0 {
 			want = dedup.Done
 		}
-		claim := s.meets(key(i), want)
+		claim := s.wantOutcome(key(i), want)
 		if claim.Token != tokens[i] {
 			t.Fatalf("key %s has token %d, want %d", key(i), claim.Token, tokens[i])
 		}

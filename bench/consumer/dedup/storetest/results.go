@@ -18,9 +18,9 @@ func doneReturnsResult(t *testing.T, subject Subject) {
 		"nil": nil, "empty": {}, "one byte": {0}, "text": []byte(`{"charge":"ch_1"}`),
 		"binary": binary, "64 KiB": bytes.Repeat([]byte("0123456789abcde\n"), 4096),
 	} {
-		token := s.wins(name)
+		token := s.acquire(name)
 		s.complete(name, token, result)
-		claim := s.meets(name, dedup.Done)
+		claim := s.wantOutcome(name, dedup.Done)
 		record := s.holds(name, dedup.Done, token)
 		if claim.Token != token {
 			t.Errorf("%s: token %d, want %d", name, claim.Token, token)
@@ -41,8 +41,8 @@ func doneReturnsResult(t *testing.T, subject Subject) {
 			}
 		}
 	}
-	token := s.wins("unfinished")
-	if claim := s.meets("unfinished", dedup.InProgress); claim.Result != nil || claim.HasResult {
+	token := s.acquire("unfinished")
+	if claim := s.wantOutcome("unfinished", dedup.InProgress); claim.Result != nil || claim.HasResult {
 		t.Errorf("a claim in progress has a result: %+v", claim)
 	}
 	if record := s.holds("unfinished", dedup.InProgress, token); record.Result != nil || record.HasResult {
@@ -53,7 +53,7 @@ func doneReturnsResult(t *testing.T, subject Subject) {
 // completeAgain checks that Complete is idempotent.
 func completeAgain(t *testing.T, subject Subject) {
 	s := start(t, subject, long, 4)
-	token := s.wins("k")
+	token := s.acquire("k")
 	s.mark()
 	s.complete("k", token, []byte("first"))
 	written := s.now
@@ -85,7 +85,7 @@ func buffersReused(t *testing.T, subject Subject) {
 		t.Fatal(err)
 	}
 	key[4], result[0] = '2', 'X'
-	first := s.meets("key-1", dedup.Done)
+	first := s.wantOutcome("key-1", dedup.Done)
 	if subject.ForgetsResults {
 		return
 	}
@@ -98,7 +98,7 @@ func buffersReused(t *testing.T, subject Subject) {
 		t.Fatalf("result %q aliases the slice returned by Claim", record.Result)
 	}
 	record.Result[0] = 'Z'
-	if again := s.meets("key-1", dedup.Done); string(again.Result) != "result" {
+	if again := s.wantOutcome("key-1", dedup.Done); string(again.Result) != "result" {
 		t.Fatalf("result %q aliases the slice returned by Peek", again.Result)
 	}
 }

@@ -83,7 +83,7 @@ func (t *trial) claim(key string) dedup.Claim {
 }
 
 // wantOutcome claims a key and checks the outcome.
-func (t *trial) meets(key string, want dedup.Outcome) dedup.Claim {
+func (t *trial) wantOutcome(key string, want dedup.Outcome) dedup.Claim {
 	t.Helper()
 	claim := t.claim(key)
 	if claim.Outcome != want {
@@ -93,9 +93,9 @@ func (t *trial) meets(key string, want dedup.Outcome) dedup.Claim {
 }
 
 // acquire claims a free key and returns its token.
-func (t *trial) wins(key string) dedup.Token {
+func (t *trial) acquire(key string) dedup.Token {
 	t.Helper()
-	return t.meets(key, dedup.Claimed).Token
+	return t.wantOutcome(key, dedup.Claimed).Token
 }
 
 func (t *trial) complete(key string, token dedup.Token, result []byte) {

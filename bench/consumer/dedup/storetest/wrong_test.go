@@ -140,7 +140,7 @@ var wrongStores = []wrongStore{
 	// One step that is two.
 	wrong("check-then-set", "OneWinner ConcurrentMixed", func(c *changed, _ dedup.Lifetimes) {
 		c.claim = func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
-			if _, there, err := c.Peek(ctx, key, now); there || err != nil {
+			if _, exists, err := c.Peek(ctx, key, now); exists || err != nil {
 				return c.Reference.Claim(ctx, key, now)
 			}
 			time.Sleep(time.Microsecond)
@@ -156,12 +156,12 @@ var wrongStores = []wrongStore{
 				return err
 			}
 			for i, key := range keys {
-				_, there, err := c.Peek(ctx, key, now)
+				_, exists, err := c.Peek(ctx, key, now)
 				if err != nil {
 					return err
 				}
 				time.Sleep(time.Microsecond)
-				if !there {
+				if !exists {
 					_ = c.Reference.Forget(ctx, key)
 				}
 				if claims[i], err = c.Reference.Claim(ctx, key, now); err != nil {
@@ -207,7 +207,7 @@ var wrongStores = []wrongStore{
 	}),
 	wrong("expiry not strict", "StrictExpiry History", func(c *changed, _ dedup.Lifetimes) {
 		c.claim = func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
-			if record, there, _ := c.Reference.Peek(ctx, key, now); there && record.Expires == now && ctx.Err() == nil {
+			if record, exists, _ := c.Reference.Peek(ctx, key, now); exists && record.Expires == now && ctx.Err() == nil {
 				_ = c.Reference.Forget(ctx, key)
 			}
 			return c.Reference.Claim(ctx, key, now)
@@ -219,13 +219,13 @@ var wrongStores = []wrongStore{
 		c.peek = func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Record, bool, error) {
 			mu.Lock()
 			defer mu.Unlock()
-			record, there, err := c.Reference.Peek(ctx, key, now)
-			if there {
+			record, exists, err := c.Reference.Peek(ctx, key, now)
+			if exists {
 				last[string(key)] = record
 			} else if old, ok := last[string(key)]; ok && err == nil {
 				return old, true, nil
 			}
-			return record, there, err
+			return record, exists, err
 		}
 	}),
 	wrongLifetimes("the lease lasts as long as the ttl", "LeaseAndTTLApart StrictExpiry Takeover", func(l *dedup.Lifetimes) {
@@ -245,11 +245,11 @@ var wrongStores = []wrongStore{
 	wrongLifetimes("never sliding", "Sliding History", func(l *dedup.Lifetimes) { l.Sliding = false }),
 	wrong("a look renews", "Sliding", func(c *changed, l dedup.Lifetimes) {
 		c.peek = func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Record, bool, error) {
-			record, there, err := c.Reference.Peek(ctx, key, now)
-			if there && record.Outcome == dedup.Done && l.Sliding {
+			record, exists, err := c.Reference.Peek(ctx, key, now)
+			if exists && record.Outcome == dedup.Done && l.Sliding {
 				_, err = c.Reference.Claim(ctx, key, now)
 			}
-			return record, there, err
+			return record, exists, err
 		}
 	}),
 	wrong("the ttl starts with the claim", "StrictExpiry LeaseAndTTLApart CompleteAfterLeaseUntaken History", func(c *changed, _ dedup.Lifetimes) {
@@ -268,7 +268,7 @@ var wrongStores = []wrongStore{
 			mu.Lock()
 			at, ok := claimed[string(key)]
 			mu.Unlock()
-			if record, there, _ := c.Reference.Peek(ctx, key, now); ok && there && record.Token == token || !there && ok {
+			if record, exists, _ := c.Reference.Peek(ctx, key, now); ok && exists && record.Token == token || !exists && ok {
 				now = at
 			}
 			return c.Reference.Complete(ctx, key, token, result, now)
@@ -292,7 +292,7 @@ var wrongStores = []wrongStore{
 	// Fencing.
 	wrong("complete without a look at the token", "Takeover History", func(c *changed, _ dedup.Lifetimes) {
 		c.complete = func(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
-			if record, there, _ := c.Reference.Peek(ctx, key, now); there && token != 0 {
+			if record, exists, _ := c.Reference.Peek(ctx, key, now); exists && token != 0 {
 				token = record.Token
 			}
 			return c.Reference.Complete(ctx, key, token, result, now)
@@ -300,7 +300,7 @@ var wrongStores = []wrongStore{
 	}),
 	wrong("release without a look at the token", "Takeover ReleaseFrees", func(c *changed, _ dedup.Lifetimes) {
 		c.release = func(ctx context.Context, key dedup.Key, token dedup.Token, now dedup.Time) error {
-			if record, there, _ := c.Reference.Peek(ctx, key, now); there && token != 0 && record.Outcome == dedup.InProgress {
+			if record, exists, _ := c.Reference.Peek(ctx, key, now); exists && token != 0 && record.Outcome == dedup.InProgress {
 				token = record.Token
 			}
 			return c.Reference.Release(ctx, key, token, now)
@@ -308,7 +308,7 @@ var wrongStores = []wrongStore{
 	}),
 	wrong("release of what is done", "ReleaseFrees", func(c *changed, _ dedup.Lifetimes) {
 		c.release = func(ctx context.Context, key dedup.Key, token dedup.Token, now dedup.Time) error {
-			if record, there, _ := c.Reference.Peek(ctx, key, now); there && record.Outcome == dedup.Done && record.Token == token {
+			if record, exists, _ := c.Reference.Peek(ctx, key, now); exists && record.Outcome == dedup.Done && record.Token == token {
 				return c.Reference.Forget(ctx, key)
 			}
 			return c.Reference.Release(ctx, key, token, now)
@@ -324,7 +324,7 @@ var wrongStores = []wrongStore{
 	}),
 	wrong("a late completion is refused though untaken", "CompleteAfterLeaseUntaken History", func(c *changed, _ dedup.Lifetimes) {
 		c.complete = func(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
-			if _, there, _ := c.Reference.Peek(ctx, key, now); !there && ctx.Err() == nil && dedup.CheckCompletion(key, token, result) == nil {
+			if _, exists, _ := c.Reference.Peek(ctx, key, now); !exists && ctx.Err() == nil && dedup.CheckCompletion(key, token, result) == nil {
 				return dedup.ErrLost
 			}
 			return c.Reference.Complete(ctx, key, token, result, now)
@@ -385,7 +385,7 @@ var wrongStores = []wrongStore{
 	}),
 	wrong("completing again overwrites", "CompleteAgain", func(c *changed, _ dedup.Lifetimes) {
 		c.complete = func(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
-			if record, there, _ := c.Reference.Peek(ctx, key, now); there && record.Token == token {
+			if record, exists, _ := c.Reference.Peek(ctx, key, now); exists && record.Token == token {
 				_ = c.Reference.Forget(ctx, key)
 			}
 			return c.Reference.Complete(ctx, key, token, result, now)
@@ -470,7 +470,7 @@ var wrongStores = []wrongStore{
 	wrong("token 0 counts", "BadArguments", func(c *changed, _ dedup.Lifetimes) {
 		c.complete = func(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
 			if token == 0 {
-				if record, there, _ := c.Reference.Peek(ctx, key, now); there {
+				if record, exists, _ := c.Reference.Peek(ctx, key, now); exists {
 					token = record.Token
 				}
 			}
@@ -509,7 +509,7 @@ var wrongStores = []wrongStore{
 	}),
 	wrong("forgets only what is in progress", "Cache", func(c *changed, _ dedup.Lifetimes) {
 		c.forget = func(ctx context.Context, key dedup.Key) error {
-			if record, there, _ := c.Reference.Peek(ctx, key, 0); there && record.Outcome == dedup.Done {
+			if record, exists, _ := c.Reference.Peek(ctx, key, 0); exists && record.Outcome == dedup.Done {
 				return nil
 			}
 			return c.Reference.Forget(ctx, key)
