@@ -22,7 +22,7 @@ import (
 )
 
 // long tells whether this is make test-long.
-func long() bool { return os.Getenv("KEYSPREAD_LONG") == "1" }
+func long() bool { return !testing.Short() }
 
 // TestKills kills consumer processes with SIGKILL at random moments while they claim,
 // apply and complete, 500 of them in make test-long: nothing completed is lost, and

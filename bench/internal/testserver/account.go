@@ -14,8 +14,8 @@ import (
 // An account is the user and group that a server runs as.
 type account struct{ user, group uint32 }
 
-// unprivileged returns an account for servers that refuse to run as root: nil if we
-// are not root.
+// unprivileged returns an account for servers that refuse to run as root, or nil if the test is
+// not root.
 func unprivileged() (*account, error) {
 	if os.Geteuid() != 0 {
 		return nil, nil
@@ -31,14 +31,13 @@ func unprivileged() (*account, error) {
 			return &account{user: uint32(uid), group: uint32(gid)}, nil
 		}
 	}
-	return nil, errors.New("postgres does not run as root, and there is no user postgres or nobody to run it")
+	return nil, errors.New("postgres cannot run as root: create the user postgres or nobody")
 }
 
-// socketPathMax is the longest path of a Unix socket on every system, in bytes.
+// socketPathMax is the portable limit on the length of a Unix socket path.
 const socketPathMax = 103
 
-// newFolder makes a temporary folder that the account owns and reaches, with a path
-// short enough for a socket in it.
+// newFolder creates a temporary directory for owner, with a path short enough to hold the socket.
 func newFolder(owner *account, socket string) (string, error) {
 	parent := os.TempDir()
 	const example = "keyspread-0123456789"
@@ -57,7 +56,7 @@ func newFolder(owner *account, socket string) (string, error) {
 	return folder, nil
 }
 
-// reachable tells whether every user may pass through a folder and its parents.
+// reachable reports whether all users can traverse the directory and its parents.
 func reachable(folder string) bool {
 	for {
 		info, err := os.Stat(folder)
@@ -72,13 +71,11 @@ func reachable(folder string) bool {
 	}
 }
 
-// attributes lets a process run as the account and, in a group of its own, out of
-// reach of Ctrl-C.
-func attributes(owner *account, orphan syscall.Signal) *syscall.SysProcAttr {
+// attributes runs a process as owner in its own process group, so Ctrl-C does not reach it.
+func attributes(owner *account) *syscall.SysProcAttr {
 	a := &syscall.SysProcAttr{Setpgid: true}
 	if owner != nil {
 		a.Credential = &syscall.Credential{Uid: owner.user, Gid: owner.group}
 	}
-	endWithParent(a, orphan)
 	return a
 }

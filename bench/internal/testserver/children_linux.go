@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// children returns the processes whose parent is a process.
+// children returns the IDs of a process's children.
 func children(parent int) []int {
 	stats, err := filepath.Glob("/proc/[0-9]*/stat")
 	if err != nil {
@@ -17,9 +17,9 @@ func children(parent int) []int {
 	for _, path := range stats {
 		text, err := os.ReadFile(path)
 		if err != nil {
-			continue // it ended
+			continue // the process has exited
 		}
-		// pid (name) state ppid …; the name may hold anything.
+		// The format is "pid (name) state ppid …", and the name may contain any character.
 		after := string(text[strings.LastIndexByte(string(text), ')')+1:])
 		fields := strings.Fields(after)
 		if len(fields) < 2 || fields[1] != strconv.Itoa(parent) {

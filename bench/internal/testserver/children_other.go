@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// children returns the processes whose parent is a process.
+// children returns the IDs of a process's children.
 func children(parent int) []int {
 	out, err := exec.Command("ps", "-A", "-o", "pid=,ppid=").Output()
 	if err != nil {

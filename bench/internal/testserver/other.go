@@ -4,53 +4,23 @@ package testserver
 
 import "testing"
 
-// A Server is a private server of one test. There are none on this system.
+// Server and the functions below are stubs that let tests compile on systems without Unix signals.
 type Server struct{}
 
-const unsupported = "private servers need Unix sockets and signals, which this system does not have"
-
-// Redis skips the test.
-func Redis(tb testing.TB) (url string) {
-	tb.Helper()
-	missing(tb, unsupported)
-	return ""
-}
-
-// NewRedis skips the test.
-func NewRedis(tb testing.TB, settings ...string) *Server {
-	tb.Helper()
-	missing(tb, unsupported)
+func unsupported(tb testing.TB) *Server {
+	SkipIfShort(tb)
+	tb.Fatal("test servers need a Unix system: use go test -short")
 	return nil
 }
 
-// Postgres skips the test.
-func Postgres(tb testing.TB) (dsn string) {
-	tb.Helper()
-	missing(tb, unsupported)
-	return ""
-}
+func Redis(tb testing.TB) string                     { return unsupported(tb).Address() }
+func Postgres(tb testing.TB) string                  { return unsupported(tb).Address() }
+func NewRedis(tb testing.TB, _ ...string) *Server    { return unsupported(tb) }
+func NewPostgres(tb testing.TB, _ ...string) *Server { return unsupported(tb) }
 
-// NewPostgres skips the test.
-func NewPostgres(tb testing.TB, settings ...string) *Server {
-	tb.Helper()
-	missing(tb, unsupported)
-	return nil
-}
-
-// Address is where clients find the server.
-func (s *Server) Address() string { return "" }
-
-// Kill ends the server at once.
-func (s *Server) Kill() {}
-
-// Pause stops the server in its tracks.
-func (s *Server) Pause() {}
-
-// Resume lets a paused server go on.
-func (s *Server) Resume() {}
-
-// Stop ends the server in order.
-func (s *Server) Stop() {}
-
-// Restart starts the server again.
-func (s *Server) Restart() {}
+func (*Server) Address() string { return "" }
+func (*Server) Kill()           {}
+func (*Server) Pause()          {}
+func (*Server) Resume()         {}
+func (*Server) Stop()           {}
+func (*Server) Restart()        {}

@@ -21,19 +21,20 @@ import (
 var sharedPostgres struct {
 	once   sync.Once
 	server *Server
-	why    error // not found
-	err    error // found, but did not start
+	err    error
 	next   atomic.Int64
 }
 
-// Postgres returns the DSN of an empty schema on the server of this test binary,
-// which syncs commits to disk, as production does. The schema is first in the search
-// path, and dropped at the end of the test.
+// Postgres returns the DSN of an empty schema on the shared server, which has fsync enabled. The
+// schema is dropped when the test ends.
 func Postgres(tb testing.TB) (dsn string) {
 	tb.Helper()
+	SkipIfShort(tb)
 	s := &sharedPostgres
-	s.once.Do(func() { s.server, s.why, s.err = startPostgres() })
-	failed(tb, s.why, s.err)
+	s.once.Do(func() { s.server, s.err = startPostgres() })
+	if s.err != nil {
+		tb.Fatal(s.err)
+	}
 	schema := fmt.Sprintf("test_%d", s.next.Add(1))
 	if err := postgresCommand(s.server.address, "create schema "+schema); err != nil {
 		tb.Fatal(err)
@@ -49,39 +50,41 @@ func Postgres(tb testing.TB) (dsn string) {
 // NewPostgres starts a server for one test, with settings such as "fsync=off".
 func NewPostgres(tb testing.TB, settings ...string) *Server {
 	tb.Helper()
-	server, why, err := startPostgres(settings...)
-	failed(tb, why, err)
+	SkipIfShort(tb)
+	server, err := startPostgres(settings...)
+	if err != nil {
+		tb.Fatal(err)
+	}
 	server.own(tb)
 	return server
 }
 
-// postgresSocket is the name that the server gives its socket on the port that it
-// would have.
+// postgresSocket is the socket name for the default port.
 const postgresSocket = ".s.PGSQL.5432"
 
-func startPostgres(settings ...string) (server *Server, why, err error) {
-	path, why := find("postgres")
-	if why != nil {
-		return nil, why, nil
+func startPostgres(settings ...string) (server *Server, err error) {
+	path, err := find("postgres")
+	if err != nil {
+		return nil, err
 	}
-	initdb, why := besides(path, "initdb")
-	if why != nil {
-		return nil, why, nil
+	initdb, err := find("initdb")
+	if err != nil {
+		return nil, err
 	}
-	owner, why := unprivileged()
-	if why != nil {
-		return nil, why, nil
+	owner, err := unprivileged()
+	if err != nil {
+		return nil, err
 	}
 	server = new(Server)
-	if err := server.place(owner, postgresSocket); err != nil {
-		return nil, nil, err
+	if err := server.prepare(owner, postgresSocket); err != nil {
+		return nil, err
 	}
 	folder := server.folder
 	data := filepath.Join(folder, "data")
 	server.address = fmt.Sprintf("host=%s user=keyspread dbname=postgres", folder)
 	args := []string{
 		"-D", data, "-c", "listen_addresses=", "-c", "unix_socket_directories=" + folder, "-c", "port=5432",
-		// Nothing outside of the folder: a killed server leaves nothing behind.
+		// With mmap, a killed server leaves nothing outside its directory.
 		"-c", "dynamic_shared_memory_type=mmap",
 		"-c", "max_connections=200", "-c", "shared_buffers=128MB",
 	}
@@ -94,17 +97,17 @@ func startPostgres(settings ...string) (server *Server, why, err error) {
 		ready: func() error { return postgresCommand(server.address, "select 1") },
 	}
 	if err := initialise(initdb, folder, data, owner); err != nil {
-		return nil, nil, errors.Join(err, server.discard())
+		return nil, errors.Join(err, server.discard())
 	}
-	return server, nil, server.begin()
+	return server, server.begin()
 }
 
-// initialise makes an empty cluster, which only the owner of the folder reaches.
+// initialise creates an empty database cluster.
 func initialise(initdb, folder, data string, owner *account) error {
 	command := exec.Command(initdb, "-D", data, "-U", "keyspread", "-A", "trust", "-E", "UTF8", "--locale=C", "--no-sync")
 	command.Dir = folder
 	command.Env = append(os.Environ(), "LC_ALL=C", "LANG=C")
-	command.SysProcAttr = attributes(owner, syscall.SIGKILL)
+	command.SysProcAttr = attributes(owner)
 	if out, err := command.CombinedOutput(); err != nil {
 		return fmt.Errorf("%s: %w\n%s", initdb, err, out)
 	}

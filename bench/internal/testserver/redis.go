@@ -13,36 +13,37 @@ import (
 	"time"
 )
 
-// redisDatabases is how many databases the shared server has, and so how many tests
-// can use it at once. The server expires keys of only a few databases at a time.
+// redisDatabases limits the number of tests that can use the shared server concurrently.
 const redisDatabases = 64
 
 var sharedRedis struct {
 	once   sync.Once
 	server *Server
-	why    error // not found
-	err    error // found, but did not start
+	err    error
 	free   chan int
 }
 
-// Redis returns the URL of an empty database on the server of this test binary. It
-// is in memory only and evicts nothing.
+// Redis returns the URL of an empty database on the shared server, which has no persistence or
+// eviction.
 func Redis(tb testing.TB) (url string) {
 	tb.Helper()
+	SkipIfShort(tb)
 	s := &sharedRedis
 	s.once.Do(func() {
-		s.server, s.why, s.err = startRedis("--databases", fmt.Sprint(redisDatabases))
+		s.server, s.err = startRedis("--databases", fmt.Sprint(redisDatabases))
 		s.free = make(chan int, redisDatabases)
 		for database := range redisDatabases {
 			s.free <- database
 		}
 	})
-	failed(tb, s.why, s.err)
+	if s.err != nil {
+		tb.Fatal(s.err)
+	}
 	database := <-s.free
 	tb.Cleanup(func() {
 		if _, err := redisCommand(s.server.socket(), fmt.Sprintf("SELECT %d", database), "FLUSHDB"); err != nil {
 			tb.Errorf("redis: empty database %d: %v", database, err)
-			return // and never use it again
+			return // do not reuse a dirty database
 		}
 		s.free <- database
 	})
@@ -53,22 +54,25 @@ func Redis(tb testing.TB) (url string) {
 // "yes". Without them it is in memory only and evicts nothing.
 func NewRedis(tb testing.TB, settings ...string) *Server {
 	tb.Helper()
-	server, why, err := startRedis(settings...)
-	failed(tb, why, err)
+	SkipIfShort(tb)
+	server, err := startRedis(settings...)
+	if err != nil {
+		tb.Fatal(err)
+	}
 	server.own(tb)
 	return server
 }
 
 const redisSocket = "redis.sock"
 
-func startRedis(settings ...string) (server *Server, why, err error) {
-	path, why := find("redis-server")
-	if why != nil {
-		return nil, why, nil
+func startRedis(settings ...string) (server *Server, err error) {
+	path, err := find("redis-server")
+	if err != nil {
+		return nil, err
 	}
 	server = new(Server)
-	if err := server.place(nil, redisSocket); err != nil {
-		return nil, nil, err
+	if err := server.prepare(nil, redisSocket); err != nil {
+		return nil, err
 	}
 	socket := server.socket()
 	server.address = "unix://" + socket
@@ -84,14 +88,14 @@ func startRedis(settings ...string) (server *Server, why, err error) {
 			return err
 		},
 	}
-	return server, nil, server.begin()
+	return server, server.begin()
 }
 
 // socket is the path of a Redis server's socket.
 func (s *Server) socket() string { return filepath.Join(s.folder, redisSocket) }
 
-// redisCommand sends commands one after the other and returns the last reply. It
-// speaks only as much of the protocol as these need: one line each way.
+// redisCommand sends inline commands and returns the last reply. It supports only simple-string
+// replies.
 func redisCommand(socket string, commands ...string) (reply string, err error) {
 	conn, err := net.DialTimeout("unix", socket, time.Second)
 	if err != nil {

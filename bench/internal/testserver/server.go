@@ -5,27 +5,25 @@ package testserver
 import (
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
 )
 
 const (
-	// startTimeout bounds a start, which may have to recover from a crash on a
-	// busy machine.
+	// startTimeout allows for crash recovery on a busy machine.
 	startTimeout = 90 * time.Second
-	// stopTimeout bounds an orderly stop; after it the server is killed.
+	// stopTimeout is the wait for a graceful shutdown before SIGKILL.
 	stopTimeout = 15 * time.Second
-	// logShown is how much of a server's log a failed test shows, in bytes.
+	// logShown is the number of log bytes shown when a test fails.
 	logShown = 8 << 10
 )
 
-// A Server is a private server of one test. Its methods fail the test.
+// A Server belongs to one test. Its methods fail the test on errors.
 type Server struct {
 	address string
 	program program
@@ -35,32 +33,29 @@ type Server struct {
 
 	process *exec.Cmd
 	paused  []int      // processes that are stopped
-	done    chan error // receives the end of process
+	done    chan error // receives the result of process.Wait
 }
 
-// A program is what distinguishes one kind of server from another.
+// A program describes how to run one kind of server.
 type program struct {
 	name    string
 	path    string
 	args    []string
-	account *account       // the user that it runs as; nil for ours
-	stop    syscall.Signal // ends it in order
-	orphan  syscall.Signal // ends it when the test binary is gone
-	// ready tells whether the server takes commands; the error says why not yet.
+	account *account       // nil for the current user
+	stop    syscall.Signal // graceful shutdown
+	orphan  syscall.Signal // immediate shutdown
+	// ready returns nil once the server accepts commands.
 	ready func() error
 }
 
-// Address is where clients find the server: a URL for Redis, a DSN for Postgres.
-// It stays the same across restarts.
+// Address returns the Redis URL or Postgres DSN. It is stable across restarts.
 func (s *Server) Address() string { return s.address }
 
-// Kill ends the server and all its processes at once, as a crash does: SIGKILL. What
-// they wrote stays. Nothing that was asked before is answered after.
+// Kill simulates a crash by sending SIGKILL to the server and its children.
 func (s *Server) Kill() {
 	s.tb.Helper()
 	if s.process != nil {
-		// Stopped, so that it makes no more of them. One that serves a connection
-		// could commit for a moment after its parent is gone.
+		// Stop the parent so it cannot fork. Kill the children first, or one could still commit.
 		pid := s.process.Process.Pid
 		s.process.Process.Signal(syscall.SIGSTOP)
 		for _, child := range children(pid) {
@@ -70,25 +65,23 @@ func (s *Server) Kill() {
 	s.end(syscall.SIGKILL)
 }
 
-// Pause stops the server and all its processes in their tracks: SIGSTOP. Connections
-// stay, new ones are still taken by the system, and nothing is answered until
-// [Server.Resume]: this is what a server that hangs looks like.
+// Pause simulates a hang by sending SIGSTOP to the server and its children. Connections stay open.
 func (s *Server) Pause() {
 	s.tb.Helper()
 	if s.process == nil || s.paused != nil {
 		s.tb.Fatalf("%s is not running", s.program.name)
 	}
 	pid := s.process.Process.Pid
-	if err := syscall.Kill(pid, syscall.SIGSTOP); err != nil { // makes no more of them
+	if err := syscall.Kill(pid, syscall.SIGSTOP); err != nil {
 		s.tb.Fatal(err)
 	}
 	s.paused = append(children(pid), pid)
 	for _, child := range s.paused[:len(s.paused)-1] {
-		_ = syscall.Kill(child, syscall.SIGSTOP) // unless it has just ended
+		_ = syscall.Kill(child, syscall.SIGSTOP)
 	}
 }
 
-// Resume lets a paused server go on.
+// Resume continues a paused server.
 func (s *Server) Resume() {
 	s.tb.Helper()
 	if s.paused == nil {
@@ -104,14 +97,13 @@ func (s *Server) resume() {
 	s.paused = nil
 }
 
-// Stop ends the server in order.
+// Stop shuts the server down gracefully.
 func (s *Server) Stop() {
 	s.tb.Helper()
 	s.end(s.program.stop)
 }
 
-// Restart starts the server again, on the same data and address, and waits until it
-// takes commands.
+// Restart starts a stopped server on the same data and waits until it is ready.
 func (s *Server) Restart() {
 	s.tb.Helper()
 	if s.process != nil {
@@ -132,9 +124,9 @@ func (s *Server) end(signal syscall.Signal) {
 	}
 }
 
-// signal sends a signal that ends the process, and waits for the end.
+// signal sends a terminating signal and waits for the process to exit.
 func (s *Server) signal(signal syscall.Signal) error {
-	s.resume() // or it would not heed the signal
+	s.resume() // a stopped process does not handle signals
 	process := s.process
 	s.process = nil
 	if err := process.Process.Signal(signal); err != nil && !errors.Is(err, os.ErrProcessDone) {
@@ -152,8 +144,8 @@ func (s *Server) signal(signal syscall.Signal) error {
 	return nil
 }
 
-// start runs the program until it is ready. A server whose predecessor was killed
-// may be refused while the last of that one's children end: it is tried again.
+// start launches the server and waits until it is ready. It retries while children of a killed
+// server are still exiting.
 func (s *Server) start() error {
 	deadline := time.Now().Add(startTimeout)
 	for {
@@ -176,7 +168,7 @@ func (s *Server) start() error {
 	}
 }
 
-// await waits until the server takes commands; ended tells that it gave up.
+// await polls until the server is ready. ended reports that the process exited instead.
 func (s *Server) await(deadline time.Time) (ended bool, err error) {
 	for {
 		why := s.program.ready()
@@ -187,17 +179,16 @@ func (s *Server) await(deadline time.Time) (ended bool, err error) {
 		case end := <-s.done:
 			s.process = nil
 			s.watcher.watch(0, 0)
-			return true, fmt.Errorf("%s ended while it started: %v\n%s", s.program.name, end, s.log())
+			return true, fmt.Errorf("%s exited during startup: %v\n%s", s.program.name, end, s.log())
 		case <-time.After(10 * time.Millisecond):
 		}
 		if time.Now().After(deadline) {
-			return false, fmt.Errorf("%s took no command within %s: %w\n%s", s.program.name, startTimeout, why, s.log())
+			return false, fmt.Errorf("%s was not ready within %s: %w\n%s", s.program.name, startTimeout, why, s.log())
 		}
 	}
 }
 
-// launch starts the process. The thread that starts it stays until it ends: on Linux
-// a child gets its signal when the thread that made it is gone.
+// launch starts the process and registers it with the watcher.
 func (s *Server) launch() error {
 	log, err := os.OpenFile(s.logFile(), os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
 	if err != nil {
@@ -207,28 +198,20 @@ func (s *Server) launch() error {
 	process := exec.Command(s.program.path, s.program.args...)
 	process.Dir = s.folder
 	process.Stdout, process.Stderr = log, log
-	process.SysProcAttr = attributes(s.program.account, s.program.orphan)
+	process.SysProcAttr = attributes(s.program.account)
 	process.Env = append(os.Environ(), "LC_ALL=C", "LANG=C")
 
-	started, done := make(chan error, 1), make(chan error, 1)
-	go func() {
-		runtime.LockOSThread()
-		defer runtime.UnlockOSThread()
-		err := process.Start()
-		started <- err
-		if err == nil {
-			done <- process.Wait()
-		}
-	}()
-	if err := <-started; err != nil {
+	if err := process.Start(); err != nil {
 		return fmt.Errorf("start %s: %w", s.program.path, err)
 	}
+	done := make(chan error, 1)
+	go func() { done <- process.Wait() }()
 	s.process, s.done = process, done
 	s.watcher.watch(process.Process.Pid, s.program.orphan)
 	return nil
 }
 
-// discard ends the server, in no order that anybody needs, and removes its folder.
+// discard terminates the server and removes its directory.
 func (s *Server) discard() error {
 	var err error
 	if s.process != nil {
@@ -242,24 +225,14 @@ func (s *Server) logFile() string { return filepath.Join(s.folder, "log") }
 
 // log returns the end of the server's log.
 func (s *Server) log() string {
-	file, err := os.Open(s.logFile())
+	text, err := os.ReadFile(s.logFile())
 	if err != nil {
 		return err.Error()
 	}
-	defer file.Close()
-	if info, err := file.Stat(); err == nil && info.Size() > logShown {
-		if _, err := file.Seek(-logShown, io.SeekEnd); err != nil {
-			return err.Error()
-		}
-	}
-	text, err := io.ReadAll(file)
-	if err != nil {
-		return err.Error()
-	}
-	return fmt.Sprintf("log of %s:\n%s", s.program.name, text)
+	return fmt.Sprintf("log of %s:\n%s", s.program.name, text[max(0, len(text)-logShown):])
 }
 
-// own makes a server one test's: the test's end discards it.
+// own ties the server's lifetime to a test.
 func (s *Server) own(tb testing.TB) {
 	s.tb = tb
 	tb.Cleanup(func() {
@@ -270,4 +243,33 @@ func (s *Server) own(tb testing.TB) {
 			tb.Error(err)
 		}
 	})
+}
+
+// prepare creates the server's directory and its watcher.
+func (s *Server) prepare(owner *account, socket string) error {
+	folder, err := newFolder(owner, socket)
+	if err != nil {
+		return err
+	}
+	s.folder = folder
+	if s.watcher, err = newWatcher(folder); err != nil {
+		return errors.Join(err, os.RemoveAll(folder))
+	}
+	return nil
+}
+
+// begin starts the server, and cleans up if that fails.
+func (s *Server) begin() error {
+	if err := s.start(); err != nil {
+		return errors.Join(err, s.discard())
+	}
+	return nil
+}
+
+// heldByPredecessor reports whether Postgres failed to start because old backends still hold its
+// shared memory.
+func (s *Server) heldByPredecessor() bool {
+	text := s.log()
+	last := text[max(0, len(text)-1024):]
+	return strings.Contains(last, "is still in use")
 }

@@ -9,8 +9,8 @@ import (
 	"syscall"
 )
 
-// watchScript ends what it was told to watch and removes the folder when its input
-// ends, which happens with the test binary however that ends.
+// watchScript reads "pid signal" lines. At EOF, which occurs however the test binary exits, it
+// kills the last process and removes the directory.
 const watchScript = `
 process=0 signal=0
 while read -r p s; do process=$p signal=$s; done
@@ -32,25 +32,24 @@ type watcher struct {
 func newWatcher(folder string) (*watcher, error) {
 	shell := exec.Command("/bin/sh", "-c", watchScript, "sh", folder)
 	shell.Dir = "/"
-	// A group of its own: Ctrl-C must reach the tests, not the one who cleans up.
+	// A separate process group lets the watcher survive Ctrl-C.
 	shell.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	input, err := shell.StdinPipe()
 	if err != nil {
 		return nil, err
 	}
 	if err := shell.Start(); err != nil {
-		return nil, fmt.Errorf("start the shell that ends servers: %w", err)
+		return nil, fmt.Errorf("start the cleanup shell: %w", err)
 	}
 	return &watcher{shell: shell, input: input}, nil
 }
 
-// watch tells which process to end, with which signal; 0 for none.
+// watch sets the process to terminate, or none if process is 0.
 func (w *watcher) watch(process int, signal syscall.Signal) {
-	// A failed write means that the shell is gone; the kernel's signal remains.
 	fmt.Fprintf(w.input, "%d %d\n", process, signal)
 }
 
-// close lets the shell clean up and waits until it has.
+// close triggers the cleanup and waits for it.
 func (w *watcher) close() {
 	w.input.Close()
 	w.shell.Wait()

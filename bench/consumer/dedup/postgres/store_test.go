@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"strings"
 	"sync"
 	"testing"
@@ -24,7 +23,7 @@ import (
 func TestStore(t *testing.T) {
 	const withoutWaiting = " synchronous_commit=off"
 	rounds := 10
-	if os.Getenv("KEYSPREAD_LONG") == "1" {
+	if !testing.Short() {
 		rounds = 300
 	}
 	var servers sync.Map // of stores

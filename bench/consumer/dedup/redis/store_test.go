@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -21,7 +20,7 @@ import (
 func TestStore(t *testing.T) {
 	var servers sync.Map // of stores
 	rounds := 50
-	if os.Getenv("KEYSPREAD_LONG") == "1" {
+	if !testing.Short() {
 		rounds = 1000
 	}
 	open := func(t testing.TB, url string, l dedup.Lifetimes) dedup.Store {

@@ -14,8 +14,7 @@ import (
 // history compares the store with [dedup.Reference] on random call sequences.
 func history(t *testing.T, subject Subject) {
 	if subject.OwnClock {
-		t.Log("the store uses its own clock")
-		t.Skip()
+		t.Skip("the store uses its own clock")
 	}
 	variants := []dedup.Lifetimes{
 		{Lease: 3, TTL: 7}, {Lease: 7, TTL: 3}, {Lease: 1, TTL: 1},

@@ -54,7 +54,9 @@ type Subject struct {
 	// Rounds scales the concurrency tests (default 1,000). Use fewer for network stores.
 	Rounds int
 
-	only string // space-separated tests to run; empty for all
+	step    time.Duration // length of a unit with OwnClock
+	tooSlow *bool         // set by inTime
+	only    string        // space-separated tests to run; empty for all
 }
 
 // Run runs the whole suite.
@@ -99,8 +101,23 @@ func Run(t *testing.T, subject Subject) {
 		t.Run(test.name, func(t *testing.T) {
 			if subject.OwnClock {
 				t.Parallel() // these tests mostly sleep
+				runTimed(t, subject, test.run)
+				return
 			}
 			test.run(t, subject)
 		})
 	}
+}
+
+// runTimed runs a test against a real clock. If the machine is too slow for the result to be
+// meaningful, it retries with longer lifetimes and eventually fails.
+func runTimed(t *testing.T, subject Subject, test func(*testing.T, Subject)) {
+	for _, ticks := range []time.Duration{50, 200, 800} {
+		tooSlow := false
+		subject.step, subject.tooSlow = ticks*max(subject.Tick, time.Millisecond), &tooSlow
+		if !t.Run("step="+subject.step.String(), func(t *testing.T) { test(t, subject) }) || !tooSlow {
+			return
+		}
+	}
+	t.Errorf("the store or this machine is too slow, even with steps of %s", subject.step)
 }

@@ -36,7 +36,7 @@ const long = 100_000
 // scheduling delays.
 func (s Subject) units(n int) time.Duration {
 	if s.OwnClock {
-		return time.Duration(n) * 50 * max(s.Tick, time.Millisecond)
+		return time.Duration(n) * s.step
 	}
 	return time.Duration(n) * s.Tick
 }
@@ -66,7 +66,8 @@ func (t *trial) mark() { t.began = time.Now() }
 func (t *trial) inTime(lifetime int) {
 	t.Helper()
 	if t.subject.OwnClock && time.Since(t.began) >= t.subject.units(lifetime) {
-		t.Skipf("this machine took %s for a step of less than %s: nothing can be said", time.Since(t.began), t.subject.units(lifetime))
+		*t.subject.tooSlow = true
+		t.Skipf("took %s, limit %s: retrying", time.Since(t.began), t.subject.units(lifetime))
 	}
 }
 

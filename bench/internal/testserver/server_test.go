@@ -16,8 +16,7 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// TestRedisKeepsItsDataOverAKill: what was acknowledged is there after SIGKILL.
-func TestRedisKeepsItsDataOverAKill(t *testing.T) {
+func TestRedisSurvivesKill(t *testing.T) {
 	server := NewRedis(t, "--appendonly", "yes", "--appendfsync", "always")
 	if _, err := redisCommand(server.socket(), "SET k v"); err != nil {
 		t.Fatal(err)
@@ -38,9 +37,8 @@ func TestRedisKeepsItsDataOverAKill(t *testing.T) {
 	}
 }
 
-// TestPostgresKeepsItsDataOverAKill holds a connection open while the server is
-// killed: its backend delays the restart, which waits for it.
-func TestPostgresKeepsItsDataOverAKill(t *testing.T) {
+// An open connection during the kill must not prevent the restart.
+func TestPostgresSurvivesKill(t *testing.T) {
 	server := NewPostgres(t)
 	ctx := context.Background()
 	conn, err := pgx.Connect(ctx, server.Address())
@@ -70,8 +68,7 @@ func TestPostgresKeepsItsDataOverAKill(t *testing.T) {
 	}
 }
 
-// TestPause: a paused server says nothing, on old connections and on new ones, and goes
-// on where it was; one that is still paused can be ended.
+// A paused server responds only after Resume, and can still be stopped.
 func TestPause(t *testing.T) {
 	redis, postgres := NewRedis(t), NewPostgres(t)
 	ctx := context.Background()
@@ -88,7 +85,7 @@ func TestPause(t *testing.T) {
 			}
 		}()
 		go func() {
-			if _, err := conn.Exec(ctx, "select 1"); err == nil { // by a process of its own
+			if _, err := conn.Exec(ctx, "select 1"); err == nil { // served by a child process
 				answered <- "postgres"
 			}
 		}()
@@ -107,7 +104,7 @@ func TestPause(t *testing.T) {
 		select {
 		case <-answered:
 		case <-time.After(10 * time.Second):
-			t.Fatal("a server that goes on does not answer")
+			t.Fatal("no response after Resume")
 		}
 	}
 	redis.Pause()
@@ -120,8 +117,7 @@ func TestPause(t *testing.T) {
 	}
 }
 
-// TestSharedServersGiveEveryTestItsOwn: two tests never meet each other's data.
-func TestSharedServersGiveEveryTestItsOwn(t *testing.T) {
+func TestSharedServersIsolateTests(t *testing.T) {
 	if a, b := Redis(t), Redis(t); a == b {
 		t.Errorf("two tests got %s", a)
 	}
@@ -134,8 +130,7 @@ func TestSharedServersGiveEveryTestItsOwn(t *testing.T) {
 	}
 }
 
-// TestServersEndWithTheTestBinary starts servers in a child process that ends without
-// any cleanup: they must end, and their folders go, too.
+// Servers must be cleaned up when the test binary is killed or panics.
 func TestServersEndWithTheTestBinary(t *testing.T) {
 	if os.Getenv("KEYSPREAD_SERVICE_CHILD") != "" {
 		redis, postgres := Redis(t), Postgres(t)
@@ -145,12 +140,7 @@ func TestServersEndWithTheTestBinary(t *testing.T) {
 		}
 		select {}
 	}
-	if _, err := find("redis-server"); err != nil {
-		missing(t, err.Error())
-	}
-	if _, err := find("postgres"); err != nil {
-		missing(t, err.Error())
-	}
+	SkipIfShort(t)
 	for _, end := range []string{"kill", "panic"} {
 		t.Run(end, func(t *testing.T) {
 			t.Parallel()
@@ -197,36 +187,8 @@ func TestServersEndWithTheTestBinary(t *testing.T) {
 	}
 }
 
-func TestAMissingProgramSkipsUnlessRequired(t *testing.T) {
-	if os.Getenv("KEYSPREAD_SERVICE_CHILD") != "" {
-		if _, err := find("keyspread-no-such-server"); err != nil {
-			missing(t, err.Error())
-		}
-		return
-	}
-	for _, row := range []struct{ required, want string }{
-		{"", "--- SKIP"},
-		{"required", "--- FAIL"},
-	} {
-		child := exec.Command(os.Args[0], "-test.v", "-test.run=^"+t.Name()+"$")
-		child.Env = append(os.Environ(), "KEYSPREAD_SERVICE_CHILD=1", requiredVariable+"="+row.required)
-		out, _ := child.CombinedOutput()
-		if !strings.Contains(string(out), row.want) || !strings.Contains(string(out), "keyspread-no-such-server not found") {
-			t.Errorf("%s=%q: no %q in\n%s", requiredVariable, row.required, row.want, out)
-		}
-	}
-}
-
-func TestVersionOfAFolder(t *testing.T) {
-	for _, row := range []struct {
-		folder string
-		want   int
-	}{
-		{"/usr/lib/postgresql/15/bin", 15}, {"/usr/lib/postgresql/9/bin", 9}, {"/usr/pgsql-16/bin", 16},
-		{"/opt/homebrew/opt/postgresql@17/bin", 17}, {"/usr/bin", 0},
-	} {
-		if got := version(row.folder); got != row.want {
-			t.Errorf("version(%q) = %d, want %d", row.folder, got, row.want)
-		}
+func TestMissingProgram(t *testing.T) {
+	if _, err := find("keyspread-no-such-server"); err == nil || !strings.Contains(err.Error(), ".ci/services") {
+		t.Errorf("got %v, want an error that names .ci/services", err)
 	}
 }
