@@ -2,7 +2,9 @@ package bolt
 
 import (
 	"bytes"
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 
 	"go.etcd.io/bbolt"
@@ -10,10 +12,8 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// Check reads every record and tells whether each is the one that was written, all are
-// in order, and none is missing: what calls find out only of the records that they come
-// past. It takes about a second per million records once they are in memory. Claims go on
-// meanwhile, but the file cannot grow: some may wait for the end.
+// Check verifies the checksums, order and count of all records. It takes about a second per
+// million cached records. Claims that need to grow the file wait until it finishes.
 func (s *Store) Check(ctx context.Context) error {
 	var bad unreadable
 	err := s.view(func(records *bbolt.Bucket) error {
@@ -47,3 +47,50 @@ func (s *Store) Check(ctx context.Context) error {
 	}
 	return err
 }
+
+// checkPages verifies the page tree and the free list. Tx.Check trusts page lengths and runs in its
+// own goroutine, where a memory fault is fatal. checkPages therefore reads the same data first, in
+// the calling goroutine, which must be running under protect.
+func checkPages(tx *bbolt.Tx, fileSize int64) error {
+	if tx.Size() > fileSize {
+		return fmt.Errorf("truncated to %d of %d bytes", fileSize, tx.Size())
+	}
+	pages := int(tx.Size() / int64(tx.DB().Info().PageSize))
+	for id := 2; id < pages; id++ {
+		page, err := tx.Page(id)
+		if err != nil {
+			return err
+		}
+		if page.Type != "free" {
+			id += page.OverflowCount
+		}
+		if id >= pages {
+			return fmt.Errorf("page %d extends beyond the file", page.ID)
+		}
+	}
+	err := tx.ForEach(func(_ []byte, bucket *bbolt.Bucket) error {
+		if stats := bucket.Stats(); stats.BranchOverflowN+stats.LeafOverflowN > pages {
+			return errors.New("a bucket is larger than the file")
+		}
+		search := bucket.Cursor()
+		return bucket.ForEach(func(key, _ []byte) error {
+			if found, _ := search.Seek(key); len(key) > bbolt.MaxKeySize || !bytes.Equal(found, key) {
+				return errors.New("a key is unreachable")
+			}
+			return nil
+		})
+	})
+	if err != nil {
+		return err
+	}
+	for problem := range tx.Check(bbolt.WithKVStringer(keyLengths{})) {
+		err = cmp.Or(err, problem)
+	}
+	return err
+}
+
+// keyLengths keeps Tx.Check from reading a key with a corrupt length to format an error.
+type keyLengths struct{}
+
+func (keyLengths) KeyToString(key []byte) string { return fmt.Sprintf("(%d bytes)", len(key)) }
+func (keyLengths) ValueToString([]byte) string   { return "" }

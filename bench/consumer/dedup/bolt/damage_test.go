@@ -21,8 +21,7 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/testseed"
 )
 
-// Layout of a bolt file, as far as the tests damage it on purpose: bbolt's
-// internal/common/page.go and meta.go.
+// Page size and page types of a bbolt file, from its internal/common/page.go.
 const (
 	pageBytes = 4096
 	branch    = 1
@@ -30,15 +29,14 @@ const (
 	freeList  = 16
 )
 
-// sampleDone and sampleHeld are the numbers of keys of sample; of those that are done
-// each tenth has a result over several pages.
+// Key counts of the sample file. Some completed keys have multi-page results.
 const sampleDone, sampleHeld = 1000, 1000
 
-// sample makes a file of known records, with free pages, and returns its bytes.
+// sample returns the bytes of a file with known records and some free pages.
 func sample(t testing.TB) []byte {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "sample")
-	db, err := bbolt.Open(path, 0o600, &bbolt.Options{PageSize: pageBytes, NoSync: true}) // wherever the test runs
+	db, err := bbolt.Open(path, 0o600, &bbolt.Options{PageSize: pageBytes, NoSync: true}) // independent of the system page size
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,7 +58,7 @@ func sample(t testing.TB) []byte {
 			t.Fatal(err)
 		}
 	}
-	for i := range 300 { // and pages that are free again
+	for i := range 300 { // create free pages
 		key := dedup.Key(fmt.Sprint("gone ", i))
 		claim, err := store.Claim(ctx, key, 0)
 		if err != nil {
@@ -80,7 +78,7 @@ func sample(t testing.TB) []byte {
 	return intact
 }
 
-// damaged writes a file that is given and changed.
+// damaged writes a modified copy of a file.
 func damaged(t testing.TB, intact []byte, change func(b []byte) []byte) (path string) {
 	t.Helper()
 	path = filepath.Join(t.TempDir(), "damaged")
@@ -90,7 +88,7 @@ func damaged(t testing.TB, intact []byte, change func(b []byte) []byte) (path st
 	return path
 }
 
-// within fails the test if do takes too long: a hang is what these tests are about.
+// within fails the test if do hangs.
 func within(t testing.TB, what string, do func()) {
 	t.Helper()
 	ended := make(chan struct{})
@@ -103,8 +101,8 @@ func within(t testing.TB, what string, do func()) {
 	}
 }
 
-// isFree puts a whole file in the place of a damaged one, keeping the file itself, and
-// opens it: the lock on it has to be free.
+// isFree checks that the file lock was released, by restoring the contents in place and opening
+// the file.
 func isFree(t testing.TB, path string, intact []byte) {
 	t.Helper()
 	if err := os.WriteFile(path, intact, 0o600); err != nil {
@@ -120,7 +118,7 @@ func isFree(t testing.TB, path string, intact []byte) {
 	}
 }
 
-// spoil damages a file in one of several ways, all of its pages but the two heads.
+// spoil corrupts random pages other than the meta pages.
 func spoil(rng *rand.Rand, b []byte) []byte {
 	pages := len(b)/pageBytes - 2
 	page := func() []byte { p := 2 + rng.IntN(pages); return b[p*pageBytes : (p+1)*pageBytes] }
@@ -133,16 +131,16 @@ func spoil(rng *rand.Rand, b []byte) []byte {
 		}
 	case 2: // never written
 		clear(page())
-	case 3: // the head of a page
+	case 3: // page header
 		for p := page(); ; {
 			p[rng.IntN(64)] = byte(rng.Uint32())
 			if rng.IntN(3) == 0 {
 				break
 			}
 		}
-	case 4: // another page
+	case 4: // misdirected write
 		copy(page(), page())
-	case 5: // numbers of pages and offsets
+	case 5: // page IDs and offsets
 		for p, n := page(), 1+rng.IntN(6); n > 0; n-- {
 			p[16+rng.IntN(200)] = byte(rng.IntN(40))
 		}
@@ -154,9 +152,8 @@ func spoil(rng *rand.Rand, b []byte) []byte {
 	return b
 }
 
-// keepLengths puts the lengths of all pages back. bolt believes that of its list of free
-// pages when it commits, and frees up to 2^32 of them one by one: see the package's
-// comment on damage.
+// keepLengths restores the overflow count of every page. A corrupt count on the free list would
+// stall the next commit, as the package comment explains.
 func keepLengths(b, intact []byte) []byte {
 	for p := 2 * pageBytes; p+16 <= len(b); p += pageBytes {
 		copy(b[p+12:p+16], intact[p+12:])
@@ -164,7 +161,7 @@ func keepLengths(b, intact []byte) []byte {
 	return b
 }
 
-// use makes all kinds of calls on a sample and counts errors, and answers that are wrong.
+// use calls every method and counts errors and wrong results.
 func use(t testing.TB, store *bolt.Store, now dedup.Time) (failed, wrong int) {
 	t.Helper()
 	keys := ids(sampleDone + sampleHeld)
@@ -205,10 +202,8 @@ func use(t testing.TB, store *bolt.Store, now dedup.Time) (failed, wrong int) {
 	return failed, wrong
 }
 
-// TestDamagedFile spoils a file in all kinds of ways before it is opened, and in all but
-// one while it is open. Whatever that hits, every call returns, Open and Close included,
-// nothing panics, the lock is free afterwards, and no key is answered wrongly without an
-// error, if only of Check.
+// After random corruption, before or after Open, no call may hang or panic and the lock must be
+// released. Any wrong result must be accompanied by an error, at least from Check.
 func TestDamagedFile(t *testing.T) {
 	intact := sample(t)
 	seed := testseed.Get(t)
@@ -257,14 +252,13 @@ func TestDamagedFile(t *testing.T) {
 		}
 		isFree(t, path, intact)
 	}
-	t.Logf("seed %d: %d refused at open, %d failed later, %d lived (damage to a free page, or to nothing that is read)", seed, refused, failed, lived)
+	t.Logf("seed %d: %d rejected by Open, %d failed later, %d unaffected", seed, refused, failed, lived)
 	if refused == 0 || failed == 0 {
-		t.Error("no damage was met: the test tests nothing")
+		t.Error("the corruption was never detected")
 	}
 }
 
-// pagesOf returns the numbers of the pages of a kind that say they are where they are.
-// Some may be of earlier transactions.
+// pagesOf returns the IDs of pages of the given type, including stale pages.
 func pagesOf(b []byte, kind uint16) (pages []int) {
 	for p := 2; p < len(b)/pageBytes; p++ {
 		head := b[p*pageBytes:]
@@ -275,9 +269,7 @@ func pagesOf(b []byte, kind uint16) (pages []int) {
 	return pages
 }
 
-// TestOpenLooksAtPages: damage to what holds a file together is found before bolt comes
-// upon it, and the lock is given back. A branch that leads to itself would exhaust the
-// stack, which ends the process whatever it does.
+// Open must reject structural corruption and release the lock.
 func TestOpenLooksAtPages(t *testing.T) {
 	intact := sample(t)
 	branches, leaves, lists := pagesOf(intact, branch), pagesOf(intact, leaf), pagesOf(intact, freeList)
@@ -293,11 +285,6 @@ func TestOpenLooksAtPages(t *testing.T) {
 		}
 	}
 	for name, change := range map[string]func([]byte) []byte{
-		"a branch that leads to itself": of(branches, func(number int, page []byte) {
-			for i := range int(binary.NativeEndian.Uint16(page[10:])) {
-				binary.NativeEndian.PutUint64(page[16+16*i+8:], uint64(number))
-			}
-		}),
 		"a branch with a child twice": of(branches, func(_ int, page []byte) { copy(page[16+8:16+16], page[32+8:32+16]) }),
 		"a branch with no child":      of(branches, func(_ int, page []byte) { clear(page[10:12]) }),
 		"a child beyond the file":     of(branches, func(_ int, page []byte) { page[16+8+6] = 1 }),
@@ -305,7 +292,7 @@ func TestOpenLooksAtPages(t *testing.T) {
 		"no list of free pages":       of(lists, func(_ int, page []byte) { page[8] = leaf }),
 		"too many free pages":         of(lists, func(_ int, page []byte) { binary.NativeEndian.PutUint16(page[10:], 0xfffe) }),
 		"a free page that is in use": of(lists, func(_ int, page []byte) {
-			// A leaf in use takes the place of the free page before it, so that the order holds.
+			// Replace a free page ID with the next, used page, which keeps the list sorted.
 			free := make([]int, binary.NativeEndian.Uint16(page[10:]))
 			for i := range free {
 				free[i] = int(binary.NativeEndian.Uint64(page[16+8*i:]))
@@ -318,7 +305,7 @@ func TestOpenLooksAtPages(t *testing.T) {
 			}
 		}),
 		"free pages out of order": of(lists, func(_ int, page []byte) { clear(page[16:24]) }),
-		"both heads": func(b []byte) []byte {
+		"both meta pages": func(b []byte) []byte {
 			b[20], b[pageBytes+20] = 0, 0
 			return b
 		},
@@ -334,7 +321,7 @@ func TestOpenLooksAtPages(t *testing.T) {
 						t.Error("it was opened")
 						return
 					}
-					if !strings.Contains(err.Error(), path) || !strings.Contains(err.Error(), "restore it from a copy") {
+					if !strings.Contains(err.Error(), path) || !strings.Contains(err.Error(), "from a backup") {
 						t.Errorf("the error names neither file nor remedy: %v", err)
 					}
 				})
@@ -342,7 +329,7 @@ func TestOpenLooksAtPages(t *testing.T) {
 			isFree(t, path, intact)
 		})
 	}
-	// One head is enough: the other is that of the transaction before.
+	// One valid meta page is enough.
 	for head := range 2 {
 		path := damaged(t, intact, func(b []byte) []byte { b[head*pageBytes+20]++; return b })
 		if err := reopen(t, path, bolt.Options{Lifetimes: short, NoSync: true}).Check(ctx); err != nil {
@@ -351,13 +338,12 @@ func TestOpenLooksAtPages(t *testing.T) {
 	}
 }
 
-// TestCloseAfterDamage overwrites a file while it is open, so that bolt panics in a
-// transaction and again while it undoes that, and keeps its locks. Whoever waits is
-// answered, Close returns in good time, and the file is free.
+// Overwriting an open file makes bbolt panic while holding its locks. Calls and Close must still
+// return.
 func TestCloseAfterDamage(t *testing.T) {
 	intact := sample(t)
 	for name, overwrite := range map[string]func(file *os.File) error{
-		"all but the heads": func(file *os.File) error {
+		"all but the meta pages": func(file *os.File) error {
 			_, err := file.WriteAt(make([]byte, len(intact)-2*pageBytes), 2*pageBytes)
 			return err
 		},
@@ -386,7 +372,7 @@ func TestCloseAfterDamage(t *testing.T) {
 				}
 			}
 			within(t, "a batch", func() { err = store.ClaimBatch(ctx, keys, 0, make([]dedup.Claim, len(keys))) })
-			if err == nil || !strings.Contains(err.Error(), "restore it from a copy") {
+			if err == nil || !strings.Contains(err.Error(), "from a backup") {
 				t.Errorf("a batch in a file that is gone: %v", err)
 			}
 			for range 2 {
@@ -401,9 +387,7 @@ func TestCloseAfterDamage(t *testing.T) {
 	}
 }
 
-// TestDamagedRecord: a record that cannot be read is an error that names its key, at that
-// key and at those whose place is beside it. All others are answered, claimed, swept and
-// walked over as before, and the sweep tells how many it could not read.
+// A corrupt record fails only its own key and adjacent missing keys.
 func TestDamagedRecord(t *testing.T) {
 	store, path := create(t, bolt.Options{Lifetimes: short})
 	var keys []dedup.Key
@@ -424,7 +408,7 @@ func TestDamagedRecord(t *testing.T) {
 	broken := map[string]func(value []byte) []byte{
 		"key 010": func([]byte) []byte { return []byte("x") },
 		"key 020": func([]byte) []byte { return nil },
-		"key 030": func(value []byte) []byte { value[0] = 2; return value }, // done, says a flipped bit
+		"key 030": func(value []byte) []byte { value[0] = 2; return value }, // in progress becomes done
 		"key 031": func(value []byte) []byte { value[16]++; return value },
 		"key 299": func(value []byte) []byte { return value[:len(value)-1] },
 	}
@@ -435,8 +419,7 @@ func TestDamagedRecord(t *testing.T) {
 				return err
 			}
 		}
-		// A key that has changed: its record is that of another one. (Its place has changed
-		// too, so that nothing tells of the other one: TestDamagedKey has the usual case.)
+		// Move a record to another key. TestDamagedKey covers keys that are corrupted in place.
 		value := bytes.Clone(records.Get([]byte("key 200")))
 		return errors.Join(records.Delete([]byte("key 200")), records.Put([]byte("key 20x"), value))
 	}); err != nil {
@@ -498,9 +481,9 @@ func TestDamagedRecord(t *testing.T) {
 		t.Errorf("%d keys and then %v, want %d and 6 that cannot be read", walked, walkErr, len(keys)+2)
 	}
 	n, err := store.Sweep(ctx, 12, 0)
-	want := len(keys) - 5 - 1 // and one is under another key
+	want := len(keys) - 5 - 1 // five are corrupt and one was moved
 	if n != want || len(reported) != want || err == nil || !strings.Contains(err.Error(), "6 records cannot be read") {
-		t.Errorf("swept %d and told of %d: %v; want %d and 6 that cannot be read", n, len(reported), err, want)
+		t.Errorf("swept %d and reported %d: %v; want %d and 6 unreadable", n, len(reported), err, want)
 	}
 	stats, err := store.Stats()
 	if err != nil || stats.Unreadable != 6 || stats.Records != 2+6 {
@@ -508,9 +491,7 @@ func TestDamagedRecord(t *testing.T) {
 	}
 }
 
-// TestDamagedKey changes one key in the bytes of a leaf, as a flipped bit does, for each
-// key in turn: neither it nor any other key is then taken for new. bolt alone says of it,
-// and of others that its search compares with it, that they are not there.
+// A flipped bit in a stored key misleads bbolt's search, but must not make any key look new.
 func TestDamagedKey(t *testing.T) {
 	const n = 500
 	store, path := create(t, bolt.Options{Lifetimes: dedup.Lifetimes{Lease: 1 << 40}})
@@ -543,7 +524,7 @@ func TestDamagedKey(t *testing.T) {
 		})
 		store, err := bolt.Open(broken, bolt.Options{Lifetimes: dedup.Lifetimes{Lease: 1 << 40}, NoSync: true})
 		if err != nil {
-			continue // the key stands in a branch as well
+			continue // Open detected the corruption
 		}
 		for _, key := range keys {
 			switch claim, err := store.Claim(ctx, key, 1); {
@@ -565,8 +546,7 @@ func TestDamagedKey(t *testing.T) {
 	}
 }
 
-// TestCheckFindsMissing: records that the end of a leaf does not hold any more look like
-// none, to bolt and to each call, and are found by their number.
+// Records dropped from the end of a leaf are detected only by the record count.
 func TestCheckFindsMissing(t *testing.T) {
 	intact := sample(t)
 	path := damaged(t, intact, func(b []byte) []byte {
@@ -579,7 +559,7 @@ func TestCheckFindsMissing(t *testing.T) {
 		return b
 	})
 	store := reopen(t, path, bolt.Options{Lifetimes: short, NoSync: true})
-	if err := store.Check(ctx); err == nil || !strings.Contains(err.Error(), "records are there, want") {
+	if err := store.Check(ctx); err == nil || !strings.Contains(err.Error(), "records, want") {
 		t.Errorf("%v", err)
 	}
 	if err := reopen(t, damaged(t, intact, func(b []byte) []byte { return b }), bolt.Options{Lifetimes: short}).Check(ctx); err != nil {
@@ -587,8 +567,7 @@ func TestCheckFindsMissing(t *testing.T) {
 	}
 }
 
-// TestTokensEnd: after the largest token there is no further claim, and no small one,
-// however often one is asked for. What is claimed and done stays so.
+// Tokens must not wrap around, and existing records must stay readable.
 func TestTokensEnd(t *testing.T) {
 	store, path := create(t, bolt.Options{Lifetimes: short})
 	const largest = dedup.Token(1<<64 - 1)

@@ -11,14 +11,11 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/bolt"
 )
 
-// TestOpenRefuses: a file that is not ours is neither opened nor changed, and the
-// error says what it is.
+// Open must reject an unrelated file without modifying it.
 func TestOpenRefuses(t *testing.T) {
-	// Each makes a file at path.
 	boltFile := func(edit func(tx *bbolt.Tx) error) func(t *testing.T, path string) {
 		return func(t *testing.T, path string) {
 			db, err := bbolt.Open(path, 0o600, nil)
@@ -63,7 +60,7 @@ func TestOpenRefuses(t *testing.T) {
 		{"much text", content(strings.Repeat("key,count\nuser-1,5\n", 10_000)), "not a bolt file"},
 		{"zeros", content(string(make([]byte, 100_000))), "not a bolt file"},
 		{"other program", boltFile(func(tx *bbolt.Tx) error { _, err := tx.CreateBucket([]byte("meta")); return err }), "another program"},
-		{"version 1", ours([]byte{1}, true), "no release"},
+		{"version 1", ours([]byte{1}, true), "version 1"},
 		{"newer", ours([]byte{bolt.FormatVersion + 1}, true), "use a newer keyspread"},
 		{"no version", ours(nil, true), "version"},
 		{"no records", ours([]byte{bolt.FormatVersion}, false), "records are missing"},
@@ -75,7 +72,7 @@ func TestOpenRefuses(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			for range 2 { // the first attempt let go of the lock
+			for range 2 { // the first attempt must release the lock
 				_, err = bolt.Open(path, bolt.Options{Lifetimes: short, LockTimeout: 100 * time.Millisecond})
 				if err == nil || !strings.Contains(err.Error(), row.want) || !strings.Contains(err.Error(), path) {
 					t.Errorf("got %v, want %q and the path", err, row.want)
@@ -87,7 +84,7 @@ func TestOpenRefuses(t *testing.T) {
 		})
 	}
 	if _, err := bolt.Open(filepath.Join(t.TempDir(), "claims"), bolt.Options{}); err == nil {
-		t.Error("a lease of 0 was taken")
+		t.Error("accepted a lease of 0")
 	}
 	missing := filepath.Join(t.TempDir(), "no such folder", "claims")
 	if _, err := bolt.Open(missing, bolt.Options{Lifetimes: short}); !errors.Is(err, os.ErrNotExist) {
@@ -95,7 +92,7 @@ func TestOpenRefuses(t *testing.T) {
 	}
 }
 
-// TestFileMode: ids are other people's data.
+// Keys may be personal data, so the file must be private.
 func TestFileMode(t *testing.T) {
 	_, path := create(t, bolt.Options{Lifetimes: short})
 	info, err := os.Stat(path)
@@ -104,12 +101,12 @@ func TestFileMode(t *testing.T) {
 	}
 }
 
-// TestLock: a second owner is refused in good time and told why; readers share.
+// A second Open must fail promptly.
 func TestLock(t *testing.T) {
 	store, path := create(t, bolt.Options{Lifetimes: short})
 	began := time.Now()
 	_, err := bolt.Open(path, bolt.Options{Lifetimes: short, LockTimeout: 50 * time.Millisecond})
-	if err == nil || !strings.Contains(err.Error(), "open already, in another process or in this one") {
+	if err == nil || !strings.Contains(err.Error(), "already open") {
 		t.Errorf("second owner: %v", err)
 	}
 	if took := time.Since(began); took > 5*time.Second {
@@ -118,46 +115,7 @@ func TestLock(t *testing.T) {
 	if err := store.Close(); err != nil {
 		t.Fatal(err)
 	}
-	reopen(t, path, bolt.Options{Lifetimes: short, ReadOnly: true})
-	reopen(t, path, bolt.Options{Lifetimes: short, ReadOnly: true})
-}
-
-// TestReadOnly: what is there is answered, what would have to be written is an error,
-// and no file is made.
-func TestReadOnly(t *testing.T) {
-	store, path := create(t, bolt.Options{Lifetimes: short})
-	claim, err := store.Claim(ctx, dedup.Key("p1"), 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := store.Complete(ctx, dedup.Key("p1"), claim.Token, []byte("paid"), 0); err != nil {
-		t.Fatal(err)
-	}
-	if err := store.Close(); err != nil {
-		t.Fatal(err)
-	}
-	reader := reopen(t, path, bolt.Options{Lifetimes: short, ReadOnly: true})
-	if c, err := reader.Claim(ctx, dedup.Key("p1"), 1); err != nil || c.Outcome != dedup.Done || string(c.Result) != "paid" {
-		t.Errorf("known key: %+v, %v", c, err)
-	}
-	for name, err := range map[string]error{
-		"claim":    second(reader.Claim(ctx, dedup.Key("p2"), 1)),
-		"batch":    reader.ClaimBatch(ctx, []dedup.Key{dedup.Key("p1"), dedup.Key("p2")}, 1, make([]dedup.Claim, 2)),
-		"complete": reader.Complete(ctx, dedup.Key("p2"), 1, nil, 1),
-		"release":  reader.Release(ctx, dedup.Key("p1"), 1, 1),
-		"sweep":    second(reader.Sweep(ctx, 1<<40, 0)),
-	} {
-		if err == nil || !strings.Contains(err.Error(), "read only") {
-			t.Errorf("%s: %v", name, err)
-		}
-	}
-	missing := filepath.Join(t.TempDir(), "missing")
-	if _, err := bolt.Open(missing, bolt.Options{Lifetimes: short, ReadOnly: true}); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("missing file: %v", err)
-	}
-	if _, err := os.Stat(missing); err == nil {
-		t.Error("a reader made a file")
-	}
+	reopen(t, path, bolt.Options{Lifetimes: short})
 }
 
 func second[T any](_ T, err error) error { return err }

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -39,11 +40,6 @@ type Options struct {
 	// LockTimeout is how long to wait for another owner to close the file.
 	LockTimeout time.Duration
 
-	// ReadOnly opens a file that exists, to look into it. Claims of what it does
-	// not hold are errors. Several processes may read at once, but none while one
-	// writes.
-	ReadOnly bool
-
 	// NoSync skips fsync. A machine crash can then lose completions or corrupt the file. Use it
 	// only for tests and disposable data.
 	NoSync bool
@@ -58,7 +54,6 @@ type Store struct {
 	db        *bbolt.DB
 	file      *os.File // the file that db uses
 	lifetimes dedup.Lifetimes
-	readOnly  bool
 	swept     func(dedup.Key)
 
 	group   group
@@ -80,24 +75,19 @@ func Open(path string, options Options) (*Store, error) {
 	if err := options.Lifetimes.Validate(); err != nil {
 		return nil, fmt.Errorf("dedup store %s: %w", path, err)
 	}
-	created := false
-	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
-		if options.ReadOnly {
-			return nil, fmt.Errorf("dedup store %s: %w", path, err)
-		}
-		created = true
-	}
+	_, err := os.Stat(path)
+	created := errors.Is(err, fs.ErrNotExist)
 	if options.LockTimeout <= 0 {
 		options.LockTimeout = DefaultLockTimeout
 	}
 
 	s := &Store{
-		lifetimes: options.Lifetimes, readOnly: options.ReadOnly, swept: options.Swept, broken: make(chan struct{}),
+		lifetimes: options.Lifetimes, swept: options.Swept, broken: make(chan struct{}),
 	}
-	err := checkFile(path, options)
+	err = checkFile(path, options)
 	if err == nil {
 		err = protect(func() (err error) {
-			s.db, err = bbolt.Open(path, 0o600, options.bolt(&s.file))
+			s.db, err = bbolt.Open(path, 0o600, options.bolt(&s.file, false))
 			if err != nil {
 				return err
 			}
@@ -118,12 +108,12 @@ func Open(path string, options Options) (*Store, error) {
 	return s, nil
 }
 
-// bolt are the options for bbolt. The file is kept at hand because bbolt leaves it open,
-// and so locked, when it panics over what it reads.
-func (o Options) bolt(file **os.File) *bbolt.Options {
+// bolt returns the bbolt options. It captures the file, because bbolt leaves it locked after a
+// panic.
+func (o Options) bolt(file **os.File, readOnly bool) *bbolt.Options {
 	return &bbolt.Options{
-		Timeout:      o.LockTimeout,
-		ReadOnly:     o.ReadOnly,
+		Timeout:  o.LockTimeout,
+		ReadOnly: readOnly, PreLoadFreelist: true,
 		NoSync:       o.NoSync,
 		FreelistType: bbolt.FreelistMapType,
 		OpenFile: func(name string, flag int, mode os.FileMode) (f *os.File, err error) {
@@ -133,25 +123,26 @@ func (o Options) bolt(file **os.File) *bbolt.Options {
 	}
 }
 
-// checkFile looks into a file, if there is one with something in it, before it is opened
-// to be written to: under a shared lock, and without the list of free pages, over which
-// bbolt would panic and leave the file mapped.
+// checkFile verifies an existing file read-only, so that a corrupt or unrelated file is never
+// modified.
 func checkFile(path string, options Options) error {
 	if info, err := os.Stat(path); err != nil || info.Size() == 0 {
-		return nil // opening it tells what is the matter
+		return nil // Open creates the file or reports the error
 	}
-	options.ReadOnly = true
 	var file *os.File
 	var db *bbolt.DB
 	err := protect(func() (err error) {
-		if db, err = bbolt.Open(path, 0, options.bolt(&file)); err != nil {
+		if db, err = bbolt.Open(path, 0, options.bolt(&file, true)); err != nil {
 			return err
 		}
 		info, err := file.Stat()
 		if err != nil {
 			return err
 		}
-		return checkPages(file, info.Size())
+		if err := db.View(func(tx *bbolt.Tx) error { return checkPages(tx, info.Size()) }); err != nil {
+			return &damagedError{err}
+		}
+		return nil
 	})
 	return errors.Join(err, forceClose(db, file))
 }
@@ -181,11 +172,8 @@ func (s *Store) checkBuckets() error {
 		}
 		return nil
 	})
-	switch {
-	case err != nil || !fresh:
+	if err != nil || !fresh {
 		return err
-	case s.readOnly:
-		return errors.New("the file has no dedup store in it yet")
 	}
 	return s.db.Update(func(tx *bbolt.Tx) error {
 		header, err := tx.CreateBucket(headerBucket)
@@ -205,7 +193,8 @@ func explainOpen(err error, options Options) error {
 	switch {
 	case errors.Is(err, bolterrors.ErrTimeout):
 		return fmt.Errorf("the file is already open (waited %s): share one store, or use a server for several processes: %w", options.LockTimeout, err)
-	case errors.Is(err, bolterrors.ErrInvalid), errors.Is(err, bolterrors.ErrChecksum), errors.Is(err, bolterrors.ErrVersionMismatch):
+	case strings.HasPrefix(err.Error(), "file size too small"), errors.Is(err, bolterrors.ErrInvalid),
+		errors.Is(err, bolterrors.ErrChecksum), errors.Is(err, bolterrors.ErrVersionMismatch):
 		return fmt.Errorf("not a bolt file, or damaged: choose another path or restore the file from a backup: %w", err)
 	}
 	return err

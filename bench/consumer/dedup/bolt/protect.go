@@ -5,7 +5,7 @@ import (
 	"runtime/debug"
 )
 
-// A damagedError wraps a panic or memory fault in bbolt.
+// A damagedError wraps a failed page check, or a panic or memory fault in bbolt.
 type damagedError struct{ cause any }
 
 func (e *damagedError) Error() string {

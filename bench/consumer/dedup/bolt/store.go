@@ -13,8 +13,6 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-var errReadOnly = errors.New("the dedup store was opened to be read only: it cannot claim, complete or release")
-
 // Lifetimes returns the configured lifetimes.
 func (s *Store) Lifetimes() dedup.Lifetimes { return s.lifetimes }
 
@@ -254,11 +252,8 @@ func (s *Store) Peek(ctx context.Context, key dedup.Key, now dedup.Time) (record
 
 // write runs do in the next transaction and returns when that is on disk.
 func (s *Store) write(ctx context.Context, do func(records *bbolt.Bucket) error) error {
-	switch {
-	case s.readOnly:
-		return errReadOnly
-	case s.fatalError() != nil:
-		return s.fatalError()
+	if err := s.fatalError(); err != nil {
+		return err
 	}
 	err := s.group.submit(ctx, do)
 	if errors.Is(err, errHangs) {
