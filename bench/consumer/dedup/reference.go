@@ -2,6 +2,7 @@ package dedup
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"math"
@@ -76,10 +77,8 @@ func (r *Reference) claim(key Key, now Time) (Claim, error) {
 			record.Expires = max(record.Expires, r.lifetimes.TTLEnd(now))
 			r.records[string(key)] = record
 		}
-		return Claim{
-			Outcome: record.Outcome, Token: record.Token, Expires: record.Expires, Written: record.doneAt(),
-			Result: bytes.Clone(record.Result), HasResult: record.HasResult,
-		}, nil
+		record.Result = bytes.Clone(record.Result)
+		return record.asClaim(), nil
 	}
 	if r.last == math.MaxUint64 {
 		return Claim{}, errors.New("the tokens are used up: a record has the maximum token; use only tokens from Claim")
@@ -95,13 +94,7 @@ func (r *Reference) claim(key Key, now Time) (Claim, error) {
 
 // Complete implements [Store].
 func (r *Reference) Complete(ctx context.Context, key Key, token Token, result []byte, now Time) error {
-	if err := ctx.Err(); err != nil {
-		return err
-	}
-	if err := CheckCompletion(key, token, result); err != nil {
-		return err
-	}
-	if err := CheckTime(now); err != nil {
+	if err := cmp.Or(ctx.Err(), CheckCompletion(key, token, result), CheckTime(now)); err != nil {
 		return err
 	}
 	r.mu.Lock()
@@ -138,13 +131,7 @@ func cloneResult(result []byte) []byte { return append([]byte(nil), result...) }
 
 // Release implements [Store].
 func (r *Reference) Release(ctx context.Context, key Key, token Token, now Time) error {
-	if err := ctx.Err(); err != nil {
-		return err
-	}
-	if err := CheckCompletion(key, token, nil); err != nil {
-		return err
-	}
-	if err := CheckTime(now); err != nil {
+	if err := cmp.Or(ctx.Err(), CheckCompletion(key, token, nil), CheckTime(now)); err != nil {
 		return err
 	}
 	r.mu.Lock()
@@ -180,13 +167,7 @@ func (r *Reference) Peek(ctx context.Context, key Key, now Time) (Record, bool, 
 
 // Remember implements [Cache].
 func (r *Reference) Remember(ctx context.Context, key Key, record Record, now Time) error {
-	if err := ctx.Err(); err != nil {
-		return err
-	}
-	if err := CheckCompletion(key, record.Token, record.Result); err != nil {
-		return err
-	}
-	if err := CheckTime(now); err != nil {
+	if err := cmp.Or(ctx.Err(), CheckCompletion(key, record.Token, record.Result), CheckTime(now)); err != nil {
 		return err
 	}
 	r.mu.Lock()

@@ -2,8 +2,6 @@ package filter
 
 import (
 	"fmt"
-	"math"
-	"math/bits"
 	"sync/atomic"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
@@ -61,10 +59,7 @@ func NewBloom(o BloomOptions) (*Bloom, error) {
 	if int64(blocks) > maxBlocks {
 		return nil, fmt.Errorf("bloom filter for %d keys at %g needs %d bytes, but the limit is %d: split the keys", o.Keys, o.Rate, int64(blocks)*blockBytes, int64(maxBlocks)*blockBytes)
 	}
-	seed, err := newSeed(o.Seed)
-	if err != nil {
-		return nil, err
-	}
+	seed := newSeed(o.Seed)
 	return &Bloom{seed: seed, blocks: make([][laneCount / 2]atomic.Uint64, blocks)}, nil
 }
 
@@ -114,41 +109,5 @@ func (b *Bloom) mayContain(h uint64) bool {
 	return true
 }
 
-// Union adds all keys of another filter, which must have the same size and seed.
-func (b *Bloom) Union(other *Bloom) error {
-	if len(b.blocks) != len(other.blocks) || b.seed != other.seed {
-		return fmt.Errorf("union of bloom filters of %d and %d bytes: make both with the same options and the same seed", b.Bytes(), other.Bytes())
-	}
-	for i := range b.blocks {
-		for w := range b.blocks[i] {
-			if m := other.blocks[i][w].Load(); m != 0 {
-				b.blocks[i][w].Or(m)
-			}
-		}
-	}
-	return nil
-}
-
 // Bytes returns the size of the bit array.
 func (b *Bloom) Bytes() int64 { return int64(len(b.blocks)) * blockBytes }
-
-// BloomStats are estimates from the bits that are set.
-type BloomStats struct {
-	Fill float64 // share of bits that are set
-	Keys float64 // distinct keys added
-	Rate float64 // false positives now
-}
-
-// Stats reads the whole filter. Of n keys in blocks that hold λ on average, a bit is
-// set with probability 1 − exp(−λ/32), which is solved for λ.
-func (b *Bloom) Stats() BloomStats {
-	set := 0
-	for i := range b.blocks {
-		for w := range b.blocks[i] {
-			set += bits.OnesCount64(b.blocks[i][w].Load())
-		}
-	}
-	fill := float64(set) / float64(len(b.blocks)*laneBits*laneCount)
-	keys := -laneBits * math.Log1p(-fill) * float64(len(b.blocks))
-	return BloomStats{Fill: fill, Keys: keys, Rate: rateOf(keys, len(b.blocks))}
-}

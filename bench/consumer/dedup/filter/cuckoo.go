@@ -30,7 +30,6 @@ const (
 
 	bucketSlots = 4
 	kicksMax    = 500 // as in the paper
-	retriesMax  = 16  // of a lookup beside writers
 )
 
 // ErrFull means that a key could not be added. The filter is unchanged.
@@ -53,11 +52,10 @@ type Cuckoo struct {
 	highs   uint64 // the highest bit of every slot
 	slot    uint64 // mask of a slot
 
-	mu      sync.Mutex
-	version atomic.Uint64 // odd while bits change
-	words   []atomic.Uint64
-	keys    atomic.Int64
-	random  *rand.PCG // selects the slot to evict
+	mu     sync.RWMutex
+	words  []uint64
+	keys   atomic.Int64
+	random *rand.PCG // selects the slot to evict
 }
 
 var _ Set = (*Cuckoo)(nil)
@@ -73,10 +71,7 @@ func NewCuckoo(o CuckooOptions) (*Cuckoo, error) {
 	case o.FingerprintBits != 12 && o.FingerprintBits != 16:
 		return nil, fmt.Errorf("cuckoo filter with fingerprints of %d bits: use 12 or 16", o.FingerprintBits)
 	}
-	seed, err := newSeed(o.Seed)
-	if err != nil {
-		return nil, err
-	}
+	seed := newSeed(o.Seed)
 	f := uint(o.FingerprintBits)
 	c := &Cuckoo{
 		seed:    seed,
@@ -89,7 +84,7 @@ func NewCuckoo(o CuckooOptions) (*Cuckoo, error) {
 		c.ones |= 1 << (i * f)
 	}
 	c.highs = c.ones << (f - 1)
-	c.words = make([]atomic.Uint64, (c.buckets*uint64(c.width)+63)/64)
+	c.words = make([]uint64, (c.buckets*uint64(c.width)+63)/64)
 	return c, nil
 }
 
@@ -97,11 +92,6 @@ func NewCuckoo(o CuckooOptions) (*Cuckoo, error) {
 func CuckooBuckets(keys int) int {
 	// The paper's load factor is asymptotic. Small filters need a few spare buckets.
 	return int(math.Ceil(float64(keys)/(bucketSlots*CuckooLoad))) + 4
-}
-
-// CuckooRate returns an upper bound on the false-positive rate at the given load factor.
-func CuckooRate(fingerprintBits int, load float64) float64 {
-	return 2 * bucketSlots * load / math.Pow(2, float64(fingerprintBits))
 }
 
 // locate returns the fingerprint of a key, which is not 0, and its first bucket.
@@ -128,9 +118,9 @@ func (c *Cuckoo) other(fingerprint, bucket uint64) uint64 {
 func (c *Cuckoo) load(bucket uint64) uint64 {
 	at := bucket * uint64(c.width)
 	word, shift := at/64, uint(at%64)
-	b := c.words[word].Load() >> shift
+	b := c.words[word] >> shift
 	if shift+c.width > 64 {
-		b |= c.words[word+1].Load() << (64 - shift)
+		b |= c.words[word+1] << (64 - shift)
 	}
 	return b & (1<<c.width - 1)
 }
@@ -140,11 +130,9 @@ func (c *Cuckoo) store(bucket, b uint64) {
 	at := bucket * uint64(c.width)
 	word, shift := at/64, uint(at%64)
 	all := uint64(1)<<c.width - 1
-	w := &c.words[word]
-	w.Store(w.Load()&^(all<<shift) | b<<shift)
+	c.words[word] = c.words[word]&^(all<<shift) | b<<shift
 	if shift+c.width > 64 {
-		w := &c.words[word+1]
-		w.Store(w.Load()&^(all>>(64-shift)) | b>>(64-shift))
+		c.words[word+1] = c.words[word+1]&^(all>>(64-shift)) | b>>(64-shift)
 	}
 }
 
@@ -179,21 +167,8 @@ func (c *Cuckoo) insert(bucket, fingerprint uint64) bool {
 func (c *Cuckoo) MayContain(key dedup.Key) bool {
 	fingerprint, first := c.locate(key)
 	second := c.other(fingerprint, first)
-	for range retriesMax {
-		version := c.version.Load()
-		if c.has(first, second, fingerprint) {
-			return true
-		}
-		if version%2 == 0 && c.version.Load() == version {
-			return false
-		}
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.has(first, second, fingerprint)
-}
-
-func (c *Cuckoo) has(first, second, fingerprint uint64) bool {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
 	_, ok := c.find(c.load(first), fingerprint)
 	if !ok {
 		_, ok = c.find(c.load(second), fingerprint)
@@ -207,8 +182,6 @@ func (c *Cuckoo) Add(key dedup.Key) error {
 	second := c.other(fingerprint, first)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.version.Add(1)
-	defer c.version.Add(1)
 	if !c.insert(first, fingerprint) && !c.insert(second, fingerprint) {
 		bucket := first
 		if c.random.Uint64()%2 == 1 {
@@ -252,9 +225,7 @@ func (c *Cuckoo) Delete(key dedup.Key) bool {
 	defer c.mu.Unlock()
 	for _, bucket := range [2]uint64{first, c.other(fingerprint, first)} {
 		if slot, ok := c.find(c.load(bucket), fingerprint); ok {
-			c.version.Add(1)
 			c.set(bucket, slot, 0)
-			c.version.Add(1)
 			c.keys.Add(-1)
 			return true
 		}

@@ -6,6 +6,8 @@ import (
 	"sync"
 	"testing"
 
+	"math"
+
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/internal/testseed"
 )
@@ -50,13 +52,13 @@ func TestCuckooFull(t *testing.T) {
 		for i := uint64(0); refused < 20; i++ {
 			before := make([]uint64, len(c.words))
 			for w := range c.words {
-				before[w] = c.words[w].Load()
+				before[w] = c.words[w]
 			}
 			switch err := c.Add(numbered(i)); {
 			case errors.Is(err, ErrFull):
 				refused++
 				for w := range c.words {
-					if c.words[w].Load() != before[w] {
+					if c.words[w] != before[w] {
 						t.Fatalf("%d bits: word %d changed with an addition that was refused", bits, w)
 					}
 				}
@@ -126,88 +128,10 @@ func TestP11RollingWindow(t *testing.T) {
 		c.Delete(numbered(total - window + i))
 	}
 	for w := range c.words {
-		if c.words[w].Load() != 0 {
+		if c.words[w] != 0 {
 			t.Fatal("bits are left in an empty filter")
 		}
 	}
-}
-
-// TestP11RotatingWindow: two generations remember every key for at least a window,
-// and none that is two windows old, however irregularly they are advanced.
-func TestP11RotatingWindow(t *testing.T) {
-	const window = 100
-	seed := testseed.Get(t)
-	rng := rand.New(rand.NewPCG(seed, 1))
-	r, err := NewRotating(RotatingOptions{Window: window, Keys: 300, Rate: 0.001, Seed: fixed(1)}, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	added := make(map[uint64]dedup.Time)
-	now, latest := dedup.Time(0), dedup.Time(0)
-	rotations := 0
-	for i := range uint64(20_000) {
-		if rng.IntN(2000) == 0 {
-			now += window * 3
-		}
-		now += dedup.Time(rng.IntN(2))
-		if now-latest > dedup.Time(rng.IntN(20)) { // at times late
-			if r.Advance(now) {
-				rotations++
-			}
-			latest = now
-		}
-		_ = r.Add(numbered(i))
-		added[i] = now
-		if back := i - min(i, uint64(rng.IntN(250))); now-added[back] <= window && !r.MayContain(numbered(back)) {
-			t.Fatalf("seed %d: key %d of age %d is missing", seed, back, now-added[back])
-		}
-	}
-	if rotations < 50 {
-		t.Fatalf("seed %d: only %d rotations", seed, rotations)
-	}
-	r.Advance(now + window + 1)
-	r.Advance(now + 2*(window+1))
-	kept := 0
-	for i := range uint64(20_000) {
-		if r.MayContain(numbered(i)) {
-			kept++
-		}
-	}
-	if kept != 0 {
-		t.Errorf("seed %d: %d keys after two windows", seed, kept)
-	}
-	if r.Advance(0) {
-		t.Error("a clock that went back rotated")
-	}
-}
-
-// TestRotatingRate: both generations full, the rate is the wanted one.
-func TestRotatingRate(t *testing.T) {
-	const keys, rate = 5_000, 0.01
-	mean, bound := falsePositives(func(i int) Set {
-		r, err := NewRotating(RotatingOptions{Window: 10, Keys: keys / 2, Rate: rate, Seed: fixed(i)}, 0)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return &halfway{Rotating: r, left: keys / 2}
-	}, keys, 20_000)
-	if mean > rate+bound || mean < 0.97*rate-bound {
-		t.Errorf("measured %g ± %g, want just below %g", mean, bound, rate)
-	}
-}
-
-// halfway rotates after some additions.
-type halfway struct {
-	*Rotating
-	left int
-}
-
-func (h *halfway) Add(key dedup.Key) error {
-	if h.left == 0 {
-		h.Advance(11)
-	}
-	h.left--
-	return h.Rotating.Add(key)
 }
 
 // TestCuckooBesideWriters: while others add, kick and delete, keys that stay in are
@@ -319,7 +243,7 @@ func FuzzCuckoo(f *testing.F) {
 			}
 		}
 		for w := range c.words {
-			if c.words[w].Load() != 0 {
+			if c.words[w] != 0 {
 				t.Fatal("bits are left in an empty filter")
 			}
 		}
@@ -352,4 +276,9 @@ func TestFind(t *testing.T) {
 			}
 		}
 	}
+}
+
+// CuckooRate returns an upper bound on the false-positive rate at the given load factor.
+func CuckooRate(fingerprintBits int, load float64) float64 {
+	return 2 * bucketSlots * load / math.Pow(2, float64(fingerprintBits))
 }

@@ -3,7 +3,6 @@ package filter
 import (
 	"crypto/rand"
 	"encoding/binary"
-	"fmt"
 
 	"github.com/twmb/murmur3"
 
@@ -21,13 +20,11 @@ type Set interface {
 type seed [2]uint64
 
 // newSeed returns the given seed, or a random one if that is 0.
-func newSeed(given [16]byte) (seed, error) {
+func newSeed(given [16]byte) seed {
 	if given == ([16]byte{}) {
-		if _, err := rand.Read(given[:]); err != nil {
-			return seed{}, fmt.Errorf("filter: drawing a seed: %w", err)
-		}
+		rand.Read(given[:])
 	}
-	return seed{binary.LittleEndian.Uint64(given[:8]), binary.LittleEndian.Uint64(given[8:])}, nil
+	return seed{binary.LittleEndian.Uint64(given[:8]), binary.LittleEndian.Uint64(given[8:])}
 }
 
 func (s *seed) hash(key dedup.Key) (h1, h2 uint64) {

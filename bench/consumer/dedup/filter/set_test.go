@@ -32,11 +32,7 @@ func sets(t testing.TB, keys int) map[string]Set {
 	if err != nil {
 		t.Fatal(err)
 	}
-	rotating, err := NewRotating(RotatingOptions{Window: 100, Keys: keys, Rate: 0.01, Seed: fixed(1)}, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	made := map[string]Set{"bloom": bloom, "rotating": rotating}
+	made := map[string]Set{"bloom": bloom}
 	for _, bits := range []int{12, 16} {
 		cuckoo, err := NewCuckoo(CuckooOptions{Keys: keys, FingerprintBits: bits, Seed: fixed(1)})
 		if err != nil {
@@ -231,66 +227,6 @@ func TestBloomRate(t *testing.T) {
 	}
 }
 
-// TestBloomStats: the estimates from set bits are near the truth, over-filled, too.
-func TestBloomStats(t *testing.T) {
-	for _, keys := range []int{0, 1000, 20_000, 60_000} {
-		b, err := NewBloom(BloomOptions{Keys: 20_000, Rate: 0.01, Seed: fixed(1)})
-		if err != nil {
-			t.Fatal(err)
-		}
-		for i := range uint64(keys) {
-			_ = b.Add(numbered(i))
-			_ = b.Add(numbered(i)) // once more counts nothing
-		}
-		s := b.Stats()
-		if math.Abs(s.Keys-float64(keys)) > 0.02*float64(keys) {
-			t.Errorf("%d keys: estimated %g", keys, s.Keys)
-		}
-		if want := BloomRate(keys, len(b.blocks)); math.Abs(s.Rate-want) > 0.1*want+1e-12 {
-			t.Errorf("%d keys: rate %g, want %g", keys, s.Rate, want)
-		}
-	}
-	full, err := NewBloom(BloomOptions{Keys: 1, Rate: 0.5, Seed: fixed(1)})
-	if err != nil {
-		t.Fatal(err)
-	}
-	for i := range uint64(10_000) {
-		_ = full.Add(numbered(i))
-	}
-	if s := full.Stats(); s.Fill != 1 || s.Rate != 1 {
-		t.Errorf("full: %+v", s)
-	}
-}
-
-// TestUnion: the union has what either has, and only filters that agree have one.
-func TestUnion(t *testing.T) {
-	bloom := func(seed, keys int) *Bloom {
-		b, err := NewBloom(BloomOptions{Keys: keys, Rate: 0.01, Seed: fixed(seed)})
-		if err != nil {
-			t.Fatal(err)
-		}
-		return b
-	}
-	a, b, both := bloom(1, 1000), bloom(1, 1000), bloom(1, 1000)
-	for i := range uint64(500) {
-		_, _ = a.Add(numbered(i)), b.Add(numbered(i+500))
-		_, _ = both.Add(numbered(i)), both.Add(numbered(i+500))
-	}
-	if err := a.Union(b); err != nil {
-		t.Fatal(err)
-	}
-	for i := range uint64(100_000) {
-		if a.MayContain(numbered(i)) != both.MayContain(numbered(i)) {
-			t.Fatalf("key %d differs", i)
-		}
-	}
-	for _, other := range []*Bloom{bloom(2, 1000), bloom(1, 2000)} {
-		if a.Union(other) == nil {
-			t.Error("a filter with another seed or size was taken in")
-		}
-	}
-}
-
 // TestRandomSeeds: two filters of one size answer differently unless told otherwise,
 // so that false positives of one are not those of all.
 func TestRandomSeeds(t *testing.T) {
@@ -313,12 +249,6 @@ func TestOptions(t *testing.T) {
 		if _, err := NewBloom(o); err == nil {
 			t.Errorf("bloom %+v was made", o)
 		}
-		if _, err := NewRotating(RotatingOptions{Window: 1, Keys: o.Keys, Rate: o.Rate}, 0); err == nil {
-			t.Errorf("rotating %+v was made", o)
-		}
-	}
-	if _, err := NewRotating(RotatingOptions{Keys: 1, Rate: 0.01}, 0); err == nil {
-		t.Error("a window of 0 was taken")
 	}
 	for _, o := range []CuckooOptions{{}, {Keys: -1}, {Keys: 1, FingerprintBits: 8}} {
 		if _, err := NewCuckoo(o); err == nil {

@@ -9,16 +9,11 @@ import "math"
 // (Putze, Sanders and Singler 2007, section 3). Expanding the power gives a closed form:
 //
 //	rate = Σ_{j=0…8} C(8,j) (−1)^j (1 − (1 − (31/32)^j)/blocks)^keys
-func BloomRate(keys, blocks int) float64 { return rateOf(float64(keys), blocks) }
-
-func rateOf(keys float64, blocks int) float64 {
-	if math.IsInf(keys, 1) {
-		return 1
-	}
+func BloomRate(keys, blocks int) float64 {
 	sum, choose := 0.0, 1.0
 	for j := range laneCount + 1 {
 		missed := 1 - math.Pow(1-1.0/laneBits, float64(j))
-		term := choose * math.Exp(keys*math.Log1p(-missed/float64(blocks)))
+		term := choose * math.Exp(float64(keys)*math.Log1p(-missed/float64(blocks)))
 		if j%2 == 1 {
 			term = -term
 		}

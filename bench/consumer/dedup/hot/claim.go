@@ -33,13 +33,8 @@ func (t *Table) ClaimBatch(ctx context.Context, keys []dedup.Key, now dedup.Time
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	if len(keys) != len(claims) {
-		return fmt.Errorf("%d keys and room for %d claims: give as many", len(keys), len(claims))
-	}
-	for _, key := range keys {
-		if err := dedup.CheckKey(key); err != nil {
-			return err
-		}
+	if err := dedup.CheckBatch(keys, claims); err != nil {
+		return err
 	}
 	in, err := t.instant(now)
 	if err != nil {

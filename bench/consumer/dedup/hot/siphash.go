@@ -2,6 +2,8 @@ package hot
 
 import (
 	"encoding/binary"
+
+	"github.com/dchest/siphash"
 )
 
 // A fingerprint is a keyed 128-bit hash that represents a key in the table.
@@ -25,5 +27,5 @@ func secretOf(b [16]byte) secret {
 // effect.
 func (s secret) fingerprint(key []byte) fingerprint {
 	hi, lo := siphash.Hash128(s.k0, s.k1, key)
-return fingerprint{hi, lo}
+	return fingerprint{hi, lo}
 }

@@ -1,0 +1,21 @@
+package postgres
+
+import "context"
+
+// Sizes holds a table's row count and its disk use in bytes.
+type Sizes struct {
+	Records int64 // includes expired rows
+	Heap    int64 // includes TOAST
+	Indexes int64
+}
+
+// Measure counts the records and reads the size of the table. It scans the table.
+func (s *Store) Measure(ctx context.Context) (Sizes, error) {
+	var sizes Sizes
+	err := s.db.QueryRow(ctx, `SELECT count(*), pg_table_size($1::text::regclass), pg_indexes_size($1::text::regclass) FROM `+s.name, s.name).
+		Scan(&sizes.Records, &sizes.Heap, &sizes.Indexes)
+	if err != nil {
+		return Sizes{}, s.explain("measure", err)
+	}
+	return sizes, nil
+}
