@@ -1,29 +1,15 @@
-// Benchmarks of claims. They print what benchstat reads:
+// Claim benchmarks, in benchstat format:
 //
-//	make bench-dedup            the stores and their peers, a column for each
-//	make bench-dedup-gate       fails if hot takes more than its share of otter's time
+//	make bench-dedup        compare all stores with third-party maps
+//	make bench-dedup-gate   check the hot table's CPU time relative to otter
 //	go test ./bench/consumer/dedup -run '^$' -bench Claim -scenario flash-sale
 //
-// Times depend on the machine and on what else it does. What a pull request can be
-// held to is a ratio of two stores that run in turn: the gate is a test, TestRatioGate,
-// that compares the ratio of their processor time with the flag -gate. A CI job runs it
-// on the pull request alone, as no older result is needed:
+// The goal is 0.35 of otter's CPU time with a million IDs. Measured on two busy cores (2026-12),
+// the ratio was 0.39 to 0.43 for new IDs, 0.28 to 0.37 for duplicates, 0.30 to 0.59 for one hot ID
+// and 0.20 to 0.29 in batches of 64. Half of a single claim is spent on cache misses.
 //
-//	go test ./bench/consumer/dedup -run TestRatioGate -gate 0.5 -v
-//
-// The aim is 0.35 of otter's time with a million ids. Measured on a busy machine of two
-// cores (2026-12): 0.39 to 0.43 for new ids, 0.28 to 0.37 for ids met again, 0.30 to 0.59
-// for one hot id, 0.20 to 0.29 in batches of 64; and 0.22 with 44,000 ids, which fit into
-// the cache. A million take 34 MB, and by the profile half of a single claim is the wait
-// for the two blocks where its id may be (block.touch); moving records and growing are a
-// tenth each, SipHash 4 %. A batch waits once for many. Fetching fewer lines of a block
-// made it 15 to 25 % slower, as memory then answers twice; a table that is less full is
-// 5 % faster, but takes 37.5 B an id instead of 34.
-//
-// Columns: ns/op by the wall clock, cpu-ns/op of processor time of the whole process,
-// with garbage collection and what the store does in the background; B/entry of heap
-// for each id that must be remembered, after two turns of the TTL; wrong-% of answers,
-// and it fails if that is not 0.
+// cpu-ns/op includes garbage collection and background work. B/entry is the heap per live ID after
+// two TTLs. wrong-% must be 0.
 package dedup_test
 
 import (
@@ -48,10 +34,10 @@ import (
 type subject struct {
 	name    string
 	open    func(testing.TB, *stream) claimer
-	n       int   // ids that are remembered
-	batches []int // sizes besides 1
-	durable bool  // memory is the server's or the disk's
-	own     bool  // the store's own clock counts
+	n       int   // live IDs
+	batches []int // batch sizes other than 1
+	durable bool  // data is not on the Go heap
+	own     bool  // the store uses its own clock
 }
 
 var subjects = []subject{
@@ -103,8 +89,8 @@ func claimPostgres(tb testing.TB, s *stream) claimer {
 	return &ours{store: store}
 }
 
-// BenchmarkClaim claims what a topic delivers, with as many consumers as -cpu says. In
-// keys=hot one id is redelivered over and over, else any of the last TTL.
+// BenchmarkClaim claims a message stream with -cpu consumers. With keys=hot, all redeliveries have
+// the same ID.
 func BenchmarkClaim(b *testing.B) {
 	if *scenarioFlag != "" {
 		benchmarkScenario(b)
@@ -114,10 +100,10 @@ func BenchmarkClaim(b *testing.B) {
 		for _, of := range subjects {
 			for _, batch := range append([]int{1}, of.batches...) {
 				const dup = 10
-				var p *player // once for all counts and processors
+				var p *player // reused across -count and -cpu values
 				var perEntry float64
 				b.Run(fmt.Sprintf("store=%s/n=%s/dup=%d/keys=%s/batch=%d", of.name, short(of.n), dup, keys, batch), func(b *testing.B) {
-					if p == nil || of.durable { // whose files and servers end with b
+					if p == nil || of.durable { // durable stores are closed with b
 						p, perEntry = of.ready(b, dup, keys == "hot", batch)
 					}
 					timeClaims(b, p, b.N)
@@ -130,8 +116,7 @@ func BenchmarkClaim(b *testing.B) {
 	}
 }
 
-// ready opens a store and plays until it is full of ids and has forgotten some. The
-// services, whose clock or disk sets the pace, are only filled.
+// ready opens a store and brings it to a steady state. Durable stores are only filled.
 func (of subject) ready(tb testing.TB, dup int, hotKey bool, batch int) (*player, float64) {
 	before := heap()
 	s := newStream(of.n, dup, hotKey)
@@ -175,8 +160,7 @@ func short(n int) string {
 	return strconv.Itoa(n)
 }
 
-// TestBenchmarkStores plays a short stream through every store in memory, so that a
-// benchmark which cannot be right is found before somebody quotes it.
+// This validates the benchmark itself on a short stream.
 func TestBenchmarkStores(t *testing.T) {
 	for _, of := range subjects {
 		if of.durable {
@@ -192,7 +176,7 @@ func TestBenchmarkStores(t *testing.T) {
 			}
 		}
 	}
-	// A store that forgets or never forgets is found out.
+	// The check must catch stores with wrong expiry.
 	for name, c := range map[string]claimer{"forgets": always(true), "never forgets": always(false)} {
 		s := newStream(1e4, 10, false)
 		p := &player{stream: s, claimer: c, batch: 1}

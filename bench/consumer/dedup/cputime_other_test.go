@@ -4,5 +4,5 @@ package dedup_test
 
 import "time"
 
-// cpuTime is unknown here.
+// cpuTime is not available on this system.
 func cpuTime() time.Duration { return 0 }

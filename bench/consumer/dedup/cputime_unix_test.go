@@ -7,9 +7,8 @@ import (
 	"time"
 )
 
-// cpuTime returns the processor time that this process has used: on a busy machine it
-// says more than the clock on the wall, and it holds what a store does in goroutines
-// of its own, and collecting its garbage.
+// cpuTime returns the process's CPU time, which includes garbage collection and is stable on a
+// busy machine.
 func cpuTime() time.Duration {
 	var u syscall.Rusage
 	if syscall.Getrusage(syscall.RUSAGE_SELF, &u) != nil {

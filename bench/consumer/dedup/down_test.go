@@ -11,16 +11,15 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// errDown is what a store answers that is down.
 var errDown = errors.New("connection refused")
 
-// A flaky store is one that the test can take down, and that writes its calls down.
+// A flaky store logs its calls and can be taken down.
 type flaky struct {
 	dedup.Cache
 	name  string
 	down  atomic.Bool
 	calls *[]string // nil for concurrent tests
-	while func()    // happens while the store is asked; may be nil
+	while func()    // optional hook that runs during a call
 }
 
 func (f *flaky) call(name string) error {
@@ -78,9 +77,8 @@ func (f *flaky) Forget(ctx context.Context, key dedup.Key) error {
 	return f.Cache.Forget(ctx, key)
 }
 
-// TestP22NoDefault: what happens when a store is down must be chosen; unset is an
-// error that names the choices.
-func TestP22NoDefault(t *testing.T) {
+// An unset failure policy is an error that lists the choices.
+func TestFailurePolicyIsRequired(t *testing.T) {
 	store := newReference(t, dedup.Lifetimes{Lease: 5, TTL: 5})
 	var unset dedup.FailurePolicy
 	if err := unset.Validate(); err == nil {
@@ -123,9 +121,8 @@ func TestP22NoDefault(t *testing.T) {
 	}
 }
 
-// TestGuardStoreDown: before the effect the policy decides; after it, the effect cannot
-// be taken back and the message is acknowledged, with an error that says what is
-// missing.
+// Before the effect, the policy handles a store failure. After the effect, the message is
+// acknowledged with an error.
 func TestGuardStoreDown(t *testing.T) {
 	for _, row := range []struct {
 		policy  dedup.FailurePolicy
@@ -158,7 +155,7 @@ func TestGuardStoreDown(t *testing.T) {
 				t.Errorf("result %q", result)
 			}
 			store.down.Store(false)
-			// T21: failing open has left no record, so it is applied once more.
+			// Failing open left no record, so the effect is applied again.
 			guard.want("p1", dedup.Applied, applies(func() { effects++ }))
 			if want := row.effects + 1; effects != want {
 				t.Errorf("%d effects after the outage, want %d", effects, want)
@@ -189,9 +186,8 @@ func TestGuardStoreDown(t *testing.T) {
 	}
 }
 
-// TestTwoTierDown: what a claim of a new key, of one that is done in both tiers, and of
-// one that is done in the durable tier only gets while a tier is down; and whether a
-// completion is recorded.
+// With a tier down, this claims a new key, a key done in both tiers and a key done only in the
+// durable tier. It also completes a claim.
 func TestTwoTierDown(t *testing.T) {
 	const claimed, done, refused = "claimed", "done", "error"
 	type answers struct{ fresh, both, durableOnly string }
@@ -200,7 +196,7 @@ func TestTwoTierDown(t *testing.T) {
 		down     string
 		policy   dedup.FailurePolicy
 		want     answers
-		complete string // of a claim made before the outage
+		complete string // outcome of completing an earlier claim
 	}{
 		{dedup.ClaimsDurable, "hot", dedup.FailClosed, answers{refused, refused, refused}, "recorded"},
 		{dedup.ClaimsDurable, "hot", dedup.DurableOnly, answers{claimed, done, done}, "recorded"},
@@ -258,7 +254,7 @@ func TestTwoTierDown(t *testing.T) {
 				if want == done && string(claim.Result) != key {
 					t.Errorf("claim of %s: result %q", key, claim.Result)
 				}
-				if want == claimed { // and not by a second consumer of this process
+				if want == claimed { // a second local consumer must not also win
 					if again, err := store.Claim(t.Context(), dedup.Key(key), 1); err != nil || again.Outcome != dedup.InProgress || again.Token != claim.Token {
 						t.Errorf("second claim of %s: %+v, %v, want in progress", key, again, err)
 					}
@@ -299,7 +295,7 @@ func TestTwoTierDown(t *testing.T) {
 					t.Errorf("done, although completing failed: %+v", record)
 				}
 			}
-			// Completing again makes up for it.
+			// Repeating the completion records it.
 			if err := store.Complete(t.Context(), dedup.Key("held"), held.Token, []byte("r"), 3); err != nil {
 				t.Errorf("complete after the outage: %v", err)
 			}
@@ -310,13 +306,12 @@ func TestTwoTierDown(t *testing.T) {
 	}
 }
 
-// TestTwoTierLostIsNotDown: a lost claim is the caller's to know under every policy, and
-// a caller that has gone is no outage.
+// Neither a lost claim nor a cancelled context counts as an outage.
 func TestTwoTierLostIsNotDown(t *testing.T) {
 	for _, claims := range []dedup.Claims{dedup.ClaimsDurable, dedup.ClaimsHot} {
 		for _, policy := range []dedup.FailurePolicy{dedup.FailOpen, dedup.FailClosed, dedup.DurableOnly} {
 			if claims == dedup.ClaimsHot && policy == dedup.DurableOnly {
-				continue // refused
+				continue // invalid combination
 			}
 			lifetimes := dedup.Lifetimes{Lease: 2, TTL: 100}
 			fast := &flaky{Cache: newReference(t, lifetimes)}
@@ -340,17 +335,17 @@ func TestTwoTierLostIsNotDown(t *testing.T) {
 			gone, cancel := context.WithCancel(t.Context())
 			cancel()
 			if claim, err := store.Claim(gone, dedup.Key("new"), 3); !errors.Is(err, context.Canceled) {
-				t.Errorf("%s, %s: claim of a caller that is gone: %+v, %v", claims, policy, claim, err)
+				t.Errorf("%s, %s: claim after cancellation: %+v, %v", claims, policy, claim, err)
 			}
-			// The same while the durable tier is asked; nothing may stay claimed.
+			// Cancellation during the durable call must not leave a claim.
 			going, cancel := context.WithCancel(t.Context())
 			durable.while = cancel
 			if claim, err := store.Claim(going, dedup.Key("new"), 3); !errors.Is(err, context.Canceled) {
-				t.Errorf("%s, %s: claim of a caller that goes: %+v, %v", claims, policy, claim, err)
+				t.Errorf("%s, %s: claim cancelled in flight: %+v, %v", claims, policy, claim, err)
 			}
 			durable.while = nil
 			if claim, err := store.Claim(t.Context(), dedup.Key("new"), 3); err != nil || claim.Outcome != dedup.Claimed {
-				t.Errorf("%s, %s: a caller that went holds the key: %+v, %v", claims, policy, claim, err)
+				t.Errorf("%s, %s: a cancelled caller holds the key: %+v, %v", claims, policy, claim, err)
 			}
 			if n := store.Stats().Unprotected; n != 0 {
 				t.Errorf("%s, %s: %d claims without protection", claims, policy, n)
@@ -359,8 +354,7 @@ func TestTwoTierLostIsNotDown(t *testing.T) {
 	}
 }
 
-// TestTwoTierHotBackAgain: a claim that was made in the durable tier while the hot one
-// was down is met when it is back, filter or not.
+// A fallback claim in the durable tier must still be seen after the hot tier recovers.
 func TestTwoTierHotBackAgain(t *testing.T) {
 	for _, filter := range []dedup.Prefilter{nil, newStub(true)} {
 		lifetimes := dedup.Lifetimes{Lease: 50, TTL: 100}
@@ -390,7 +384,7 @@ func TestTwoTierHotBackAgain(t *testing.T) {
 	}
 }
 
-// callsOf returns what the tiers were asked during do.
+// callsOf returns the tier calls made during do.
 func callsOf(calls *[]string, do func()) []string {
 	*calls = nil
 	do()

@@ -18,7 +18,7 @@ import (
 // A transfer is a message of the topic.
 type transfer struct{ ID, Amount string }
 
-// A transfers consumer charges each of them once, however often it is delivered.
+// transfers is a consumer that charges each transfer once.
 type transfers struct {
 	fast    *hot.Table
 	durable *bolt.Store
@@ -27,9 +27,8 @@ type transfers struct {
 	charge  func(ctx context.Context, p transfer, token dedup.Token) (receipt string, err error)
 }
 
-// openTransfers remembers payments for ever in a file, and those of the last half hour in
-// memory as well. A charge ends within ten seconds, so that a lease of a minute leaves
-// room, and a payment whose consumer crashed is quarantined after that minute.
+// openTransfers keeps payments in a file forever and caches them for 30 minutes. A charge takes up
+// to ten seconds, so a lease of one minute is enough.
 func openTransfers(file string) (*transfers, error) {
 	const lease, recent = time.Minute, 30 * time.Minute
 	key, err := dedup.ParseFields("payment_id")
@@ -50,14 +49,14 @@ func openTransfers(file string) (*transfers, error) {
 	if err != nil {
 		return nil, errors.Join(err, durable.Close())
 	}
-	guard, err := dedup.NewGuard(tiers, dedup.FailClosed, dedup.Now) // rather late than twice
+	guard, err := dedup.NewGuard(tiers, dedup.FailClosed, dedup.Now) // prefer delays to duplicates
 	if err != nil {
 		return nil, errors.Join(err, durable.Close())
 	}
 	return &transfers{fast: fast, durable: durable, guard: guard, key: key}, nil
 }
 
-// handle deals with one delivery, and tells whether to acknowledge it.
+// handle processes a delivery and reports whether to acknowledge it.
 func (c *transfers) handle(ctx context.Context, p transfer) (acknowledge bool) {
 	key, err := c.key.Key(func(string) (string, bool) { return p.ID, p.ID != "" })
 	if err != nil {
@@ -76,14 +75,14 @@ func (c *transfers) handle(ctx context.Context, p transfer) (acknowledge bool) {
 		return true
 	}
 	fmt.Printf("%s: %s %q\n", p.ID, verdict, receipt)
-	if err != nil { // also beside a verdict that acknowledges: somebody should know
+	if err != nil { // log errors even if the message is acknowledged
 		fmt.Println("  error:", err)
 	}
 	return verdict.Acknowledge()
 }
 
-// sweep gives the room of what is over back, until the context ends. The file of this
-// consumer keeps completions and unfinished claims for ever, because it has no TTL.
+// sweep periodically deletes expired records until ctx ends. The file has no TTL, so it keeps
+// everything.
 func (c *transfers) sweep(ctx context.Context, every time.Duration) {
 	ticker := time.NewTicker(every)
 	defer ticker.Stop()
@@ -100,9 +99,8 @@ func (c *transfers) sweep(ctx context.Context, every time.Duration) {
 	}
 }
 
-// run handles deliveries until there are no more or the context ends. What is not
-// acknowledged is delivered again: here at once, in programs after a pause of a second
-// or so, by seeking back to it.
+// run processes deliveries and immediately retries unacknowledged ones. A real consumer would
+// pause and seek back.
 func (c *transfers) run(ctx context.Context, deliveries []transfer) {
 	for len(deliveries) > 0 && ctx.Err() == nil {
 		if !c.handle(ctx, deliveries[0]) {
@@ -112,8 +110,8 @@ func (c *transfers) run(ctx context.Context, deliveries []transfer) {
 	}
 }
 
-// A consumer of payments with a hot tier in memory before a file, sweeps, and an orderly
-// end. The bank fails once, and two payments are delivered twice.
+// This payment consumer has two tiers, periodic sweeps and a graceful shutdown. The bank fails
+// once, and two payments are delivered twice.
 func Example_consumer() {
 	folder, err := os.MkdirTemp("", "payments")
 	if err != nil {
@@ -133,19 +131,19 @@ func Example_consumer() {
 		return "charged " + p.Amount, nil
 	}
 
-	ctx, stop := context.WithCancel(context.Background()) // in programs signal.NotifyContext
+	ctx, stop := context.WithCancel(context.Background()) // use signal.NotifyContext in production
 	var work sync.WaitGroup
 	work.Go(func() { consumer.sweep(ctx, time.Hour) })
 	work.Go(func() {
 		defer stop()
 		consumer.run(ctx, []transfer{{"p1", "10 EUR"}, {"p2", "20 EUR"}, {"p1", "10 EUR"}, {"", "30 EUR"}})
 	})
-	work.Wait() // no call is under way
+	work.Wait() // wait for running calls
 	if err := consumer.durable.Close(); err != nil {
 		log.Fatal(err)
 	}
 
-	// A new process: its memory is empty, and the file knows.
+	// After a restart the hot tier is empty, but the file has the records.
 	consumer, err = openTransfers(filepath.Join(folder, "claims.db"))
 	if err != nil {
 		log.Fatal(err)
@@ -159,7 +157,7 @@ func Example_consumer() {
 	// p2: wait ""
 	//   error: apply 027032: the bank is closed
 	// p1: skipped "charged 10 EUR"
-	// quarantine: the message has no field payment_id, which is part of its dedup key: without it different effects would be one
+	// quarantine: the message has no field payment_id, which the dedup key requires
 	// p2: applied "charged 20 EUR"
 	// p2: skipped "charged 20 EUR"
 }

@@ -10,9 +10,8 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup/hot"
 )
 
-// An e-mail consumer with two tiers: the hot one remembers for five ticks, the durable
-// one for ever. In programs the clock is dedup.Now and the durable tier a store of
-// dedup/bolt, dedup/postgres or dedup/redis.
+// This e-mail consumer has a hot TTL of five ticks and a durable tier without expiry. In
+// production, use dedup.Now and a bolt, postgres or redis store.
 func ExampleTwoTier_email() {
 	fast, err := hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: 5, TTL: 5}, Resolution: 1})
 	if err != nil {
@@ -51,7 +50,7 @@ func ExampleTwoTier_email() {
 			sendLog = append(sendLog, message["email_id"])
 			return nil, nil
 		})
-		if err != nil { // which does not say that it was not sent
+		if err != nil { // the e-mail may still have been sent
 			log.Print(err)
 		}
 		switch {
@@ -67,9 +66,9 @@ func ExampleTwoTier_email() {
 	e101 := map[string]string{"email_id": "welcome-e101", "recipient": "b@example.com", "template": "welcome_v2"}
 	fmt.Println(consume(e100))
 	tick = 1
-	fmt.Println(consume(e100)) // the hot tier knows it
+	fmt.Println(consume(e100)) // found in the hot tier
 	tick = 7
-	fmt.Println(consume(e100)) // the durable tier does
+	fmt.Println(consume(e100)) // found in the durable tier
 	fmt.Println(consume(e101))
 	fmt.Println(consume(map[string]string{"email_id": "welcome-e102"}))
 	fmt.Println(sendLog)
@@ -78,7 +77,7 @@ func ExampleTwoTier_email() {
 	// skipped_duplicate
 	// skipped_duplicate
 	// sent
-	// the message has no field recipient, which is part of its dedup key: without it different effects would be one
+	// the message has no field recipient, which the dedup key requires
 	// [welcome-e100 welcome-e101]
 }
 
@@ -97,7 +96,7 @@ func ExampleGuard_DoMatching() {
 	pay := func(id, amount string) {
 		verdict, receipt, err := guard.DoMatching(context.Background(), dedup.Key(id), []byte(amount),
 			func(_ context.Context, token dedup.Token) ([]byte, error) {
-				charges++ // a receiver that keeps the largest token refuses late workers
+				charges++ // a real receiver would also check the fencing token
 				return fmt.Appendf(nil, "receipt %d", charges), nil
 			})
 		fmt.Printf("%s %s: %s, acknowledge %v, %q, error %v\n", id, amount, verdict, verdict.Acknowledge(), receipt, err)
@@ -113,7 +112,7 @@ func ExampleGuard_DoMatching() {
 	// p1 99.00 EUR: wait, acknowledge false, "", error key 7031: the same dedup key was used for other parameters
 }
 
-// The fields that name an effect make the key; fields that name a delivery do not.
+// Business fields can form a key. Transport metadata is rejected.
 func ExampleParseFields() {
 	_, err := dedup.ParseFields("payment_id+delivery_id")
 	fmt.Println(err)
@@ -122,7 +121,7 @@ func ExampleParseFields() {
 	fields, err = dedup.ParseFields("message_id!")
 	fmt.Println(fields, err)
 	// Output:
-	// key fields "payment_id+delivery_id": delivery_id is a new one with each delivery, so that every redelivery would look new: use the identifier of the effect itself, or write delivery_id! if this field is that
+	// key fields "payment_id+delivery_id": delivery_id changes with each delivery: use a business ID, or write delivery_id! to override
 	// payment_id <nil>
 	// message_id! <nil>
 }

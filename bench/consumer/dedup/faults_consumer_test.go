@@ -19,37 +19,36 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup/redis"
 )
 
-// faultLease is short, so that what a killed consumer held is taken over soon, and
-// longer than a consumer needs for one message on a machine that is busy. If it is
-// not, effects are repeated that need not be, and counted.
+// faultLease is short enough for quick takeovers, but longer than processing one message on a busy
+// machine.
 const faultLease = 250 * time.Millisecond
 
-// An assignment is what a consumer process is started with.
+// An assignment configures a consumer process.
 type assignment struct {
-	Store   string // bolt, postgres, postgres-tx or redis; or memory, which forgets
+	Store   string // bolt, postgres, postgres-tx, redis or memory
 	Address string
 	Seed    uint64
 	Open    []string // delivered, not acknowledged
-	Acked   []string // to be delivered once more now and then
+	Acked   []string // occasionally redelivered
 	Next    int      // number of the first new key
 	Drain   bool     // end when all of Open is acknowledged
 }
 
-// A consumer applies each message once, as far as its store can promise.
+// A consumer processes messages and reports each step as an event.
 type consumer struct {
 	store   dedup.Store
 	pool    *pgxpool.Pool // set where effects are rows that commit with the claim
 	now     func() dedup.Time
 	report  func(event)
-	patient bool // tries to complete until it can
+	patient bool // retry Complete until it succeeds
 }
 
 func wallClock() dedup.Time { return dedup.Time(time.Now().UnixNano()) }
 
-// receipt is the result of an effect: it tells which claim it belongs to.
+// receipt returns a result that identifies its claim.
 func receipt(key string, token dedup.Token) string { return fmt.Sprintf("%s/%d", key, token) }
 
-// handle handles one delivery and tells whether to acknowledge it.
+// handle processes a delivery and reports whether to acknowledge it.
 func (c *consumer) handle(ctx context.Context, rng *rand.Rand, key string) (ack bool) {
 	if c.pool != nil {
 		return c.handleInTx(ctx, rng, key)
@@ -95,7 +94,7 @@ func (c *consumer) handle(ctx context.Context, rng *rand.Rand, key string) (ack 
 	return err == nil
 }
 
-// handleInTx is handle where the effect is a row of the same database.
+// handleInTx is like handle, but the effect shares the claim's transaction.
 func (c *consumer) handleInTx(ctx context.Context, rng *rand.Rand, key string) (ack bool) {
 	asked := time.Now().UnixNano()
 	tell := func(kind eventKind, token dedup.Token) {
@@ -136,15 +135,14 @@ func (c *consumer) handleInTx(ctx context.Context, rng *rand.Rand, key string) (
 	return ack
 }
 
-// dawdle takes up to 3 ms, half of the time, so that kills find every place.
+// jitter randomly sleeps up to 3 ms, so that kills hit every step.
 func dawdle(rng *rand.Rand) {
 	if rng.IntN(2) == 0 {
 		time.Sleep(time.Duration(rng.IntN(3000)) * time.Microsecond)
 	}
 }
 
-// A queue delivers messages until they are acknowledged, some of them twice at once,
-// and acknowledged ones now and then again.
+// A queue redelivers messages until they are acknowledged, and injects duplicates.
 type queue struct {
 	mu    sync.Mutex
 	rng   *rand.Rand
@@ -251,7 +249,7 @@ func openConsumer(ctx context.Context, a assignment) (*consumer, error) {
 	return c, err
 }
 
-// consumerProcess marks a process of this test binary that is a consumer.
+// consumerProcess is the environment variable that marks a child process.
 const consumerProcess = "KEYSPREAD_DEDUP_CONSUMER"
 
 // TestConsumerProcess is the main function of consumer processes: it reads its
@@ -259,7 +257,7 @@ const consumerProcess = "KEYSPREAD_DEDUP_CONSUMER"
 // killed.
 func TestConsumerProcess(t *testing.T) {
 	if os.Getenv(consumerProcess) == "" {
-		t.Skip("runs as a process of its own, started by the fault tests")
+		return
 	}
 	var a assignment
 	if err := json.NewDecoder(os.Stdin).Decode(&a); err != nil {
@@ -269,14 +267,14 @@ func TestConsumerProcess(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// One write to a pipe is there as a whole or not at all.
+	// A small write to a pipe is atomic.
 	c.report = func(e event) { _, _ = os.Stdout.WriteString(e.String()) }
 	q := &queue{rng: rand.New(rand.NewPCG(a.Seed, 99)), open: a.Open, acked: a.Acked, next: a.Next, limit: 1 << 30, report: c.report}
 	if a.Drain {
 		q.limit, q.acked = 0, nil
 	}
 	var connecting sync.WaitGroup
-	for range workers { // each its connection, so that kills do not find only those
+	for range workers { // connect first, so that kills do not all hit connection setup
 		connecting.Go(func() {
 			if _, _, err := c.store.Peek(t.Context(), dedup.Key("-"), wallClock()); err != nil {
 				t.Error(err)

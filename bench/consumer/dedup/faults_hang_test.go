@@ -15,9 +15,8 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/testserver"
 )
 
-// TestHang stops a server in its tracks under consumers whose context has no deadline.
-// Each message then takes about a timeout, decided by the policy, and not what a client
-// would wait for; when the server goes on, so do they.
+// When a server hangs, each message must finish within about one timeout, even without a context
+// deadline. Processing must resume with the server.
 func TestHang(t *testing.T) {
 	const timeout = 200 * time.Millisecond
 	lifetimes := dedup.Lifetimes{Lease: time.Hour, TTL: time.Hour}
@@ -45,9 +44,9 @@ func TestHang(t *testing.T) {
 	}
 	for name, row := range map[string]struct {
 		open    func(t *testing.T) (*testserver.Server, dedup.Store)
-		policy  dedup.FailurePolicy // of the guard
+		policy  dedup.FailurePolicy // the guard's policy
 		verdict dedup.Verdict
-		limit   time.Duration // of one message
+		limit   time.Duration // per message
 	}{
 		"redis": {func(t *testing.T) (*testserver.Server, dedup.Store) {
 			server, store := openRedis(t)
@@ -57,7 +56,7 @@ func TestHang(t *testing.T) {
 			server, store := openRedis(t)
 			return server, bound(t, store)
 		}, dedup.FailOpen, dedup.Unprotected, 5 * timeout},
-		"redis as it is dialled": {func(t *testing.T) (*testserver.Server, dedup.Store) {
+		"redis with default timeouts": {func(t *testing.T) (*testserver.Server, dedup.Store) {
 			return openRedis(t)
 		}, dedup.FailClosed, dedup.Wait, 3*redis.DefaultTimeout + time.Second},
 		"redis as the hot tier": {func(t *testing.T) (*testserver.Server, dedup.Store) {
@@ -116,7 +115,7 @@ func TestHang(t *testing.T) {
 					break
 				}
 				if time.Now().After(deadline) {
-					t.Fatalf("20 s after the server goes on: %s, %v", verdict, err)
+					t.Fatalf("20 s after Resume: %s, %v", verdict, err)
 				}
 			}
 			if verdict, err := do("before"); verdict != dedup.Skipped || err != nil {

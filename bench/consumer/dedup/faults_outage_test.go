@@ -16,8 +16,7 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/testserver"
 )
 
-// during lets a consumer work on new keys while fault does its damage, and then on
-// what is left until all is acknowledged. It returns what happened.
+// during runs a consumer concurrently with fault, drains the queue and returns the history.
 func during(t *testing.T, c *consumer, r *record, seed uint64, fault func(rng *rand.Rand)) {
 	t.Helper()
 	c.report, c.patient = r.add, true
@@ -41,24 +40,21 @@ func during(t *testing.T, c *consumer, r *record, seed uint64, fault func(rng *r
 	stop()
 	<-ended
 	if open, _ := r.split(); len(open) > 0 {
-		t.Errorf("%d keys are never acknowledged, %s for one", len(open), open[0])
+		t.Errorf("%d keys were never acknowledged, e.g. %s", len(open), open[0])
 	}
 	r.check(t)
-	t.Logf("%d keys, %d completed, %d duplicates told, %d calls failed, %d claims lost, %d effects repeated after a lease",
+	t.Logf("%d keys, %d completed, %d skipped, %d calls failed, %d claims lost, %d effects repeated after a lease",
 		len(r.keys), r.counts[completed], r.counts[skipped], r.counts[failed], r.counts[lost], r.repeats)
 	if r.counts[completed] == 0 {
-		t.Error("nothing was completed: the test tests nothing")
+		t.Error("nothing was completed")
 	}
 }
 
-// TestOutage kills the server under a consumer that fails closed, and starts it
-// again: what was answered before is still known, calls in between are errors, and
-// in the end everything is applied.
+// This kills and restarts the server under a fail-closed consumer. No completion may be lost, and
+// every message must eventually be applied.
 func TestOutage(t *testing.T) {
-	outages := 1
-	if long() {
-		outages = 4
-	}
+	testserver.SkipIfShort(t)
+	const outages = 4
 	for _, store := range []string{"redis", "postgres"} {
 		t.Run(store, func(t *testing.T) {
 			seed := testseed.Get(t)
@@ -85,14 +81,14 @@ func TestOutage(t *testing.T) {
 				time.Sleep(50 * time.Millisecond)
 			})
 			if r.counts[failed] == 0 {
-				t.Error("no call met the outage: the test tests nothing")
+				t.Error("no call failed during the outage")
 			}
 			verify(t, a, r)
 		})
 	}
 }
 
-// leisure is a lease that no consumer outlives: then an effect is applied once.
+// longLease never expires during a test, so no effect may be repeated.
 const leisure = time.Hour
 
 // once fails the test if an effect was repeated at all.
@@ -122,8 +118,7 @@ func newHot(t *testing.T) *hot.Table {
 	return table
 }
 
-// TestHotFlush empties the hot tier again and again while consumers work: the
-// durable tier remembers, and every effect is applied once.
+// Flushing the hot tier under load must not cause duplicates.
 func TestHotFlush(t *testing.T) {
 	seed := testseed.Get(t)
 	table := newHot(t)
@@ -143,9 +138,8 @@ func TestHotFlush(t *testing.T) {
 	once(t, r)
 }
 
-// TestHotOwnerRestart stops a consumer whose hot tier owns the claims, loses that tier
-// and the filter, and starts it on the same file: what was completed stays so, with
-// a filter that is rebuilt and with one that is not yet.
+// With ClaimsHot, completions must survive losing the hot tier and the filter, whether or not the
+// filter has been rebuilt.
 func TestHotOwnerRestart(t *testing.T) {
 	seed := testseed.Get(t)
 	durable := openBolt(t, filepath.Join(t.TempDir(), "claims"))
@@ -183,9 +177,7 @@ func TestHotOwnerRestart(t *testing.T) {
 	}
 }
 
-// TestClockBackwards sets the consumers' clock back, by up to an hour at a time, while
-// they work: nobody's lease or completion ends early, so every effect is applied
-// once. What was claimed before a step is held for longer.
+// Setting the clock back by up to an hour must not cause duplicates.
 func TestClockBackwards(t *testing.T) {
 	for name, open := range map[string]func(t *testing.T) dedup.Store{
 		"bolt": func(t *testing.T) dedup.Store { return openBolt(t, filepath.Join(t.TempDir(), "claims")) },

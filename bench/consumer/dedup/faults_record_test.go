@@ -10,14 +10,13 @@ import (
 	"time"
 )
 
-// An event is what a consumer reports of one key, in the order in which it happens.
-// Reporting an effect is the effect: the record below is the outside receiver.
+// An event is one step reported by a consumer. Reporting an effect counts as applying it.
 type event struct {
 	kind   eventKind
 	key    string
 	token  uint64
-	asked  int64 // when the call that it is about began, wall clock in ns
-	at     int64 // when it was answered
+	asked  int64 // start of the call, in Unix nanoseconds
+	at     int64 // end of the call
 	holder int   // which consumer process, from 0
 }
 
@@ -29,10 +28,10 @@ const (
 	claimed   eventKind = 'C'
 	applied   eventKind = 'E'
 	completed eventKind = 'D' // Complete returned: this must never be forgotten
-	skipped   eventKind = 'S' // a claim met a completion; the message is acknowledged
-	lost      eventKind = 'L' // the lease ended before Complete, and somebody took over
-	corrupt   eventKind = 'W' // a claim met a completion with another's result
-	failed    eventKind = 'X' // the store could not be asked
+	skipped   eventKind = 'S' // the key was done, so the message was acknowledged
+	lost      eventKind = 'L' // Complete returned ErrLost
+	corrupt   eventKind = 'W' // a completion had the wrong result
+	failed    eventKind = 'X' // a store call failed
 )
 
 func (e event) String() string {
@@ -46,21 +45,12 @@ func parseEvent(line string, holder int) (e event, err error) {
 	return e, err
 }
 
-// A record is all that happened to some keys, and says what must not have:
-//
-//   - a completion that was answered is forgotten: a claim that began later wins,
-//   - a message is acknowledged whose effect was never applied,
-//   - an effect is applied again although the lease of the claim before had not
-//     ended: two held the key at once,
-//   - a result is not the one that was completed.
-//
-// An effect may be applied again after a lease that ended between effect and
-// completion: stores outside the effect's transaction promise no more. Those are
-// counted apart.
+// A record collects events and detects four violations: a lost completion, an acknowledgement
+// without an effect, two effects within one lease, and a wrong result. Repeating an effect after
+// its lease has expired is allowed and is counted separately.
 type record struct {
 	lease time.Duration
-	// inTx tells that effects are rows which commit with the claim, and are not
-	// reported but counted in the end.
+	// inTx means that effects are database rows, which are counted at the end.
 	inTx bool
 
 	mu         sync.Mutex
@@ -120,7 +110,7 @@ func (r *record) add(e event) {
 			if first.asked > second.asked {
 				first, second = second, first
 			}
-			// The lease began after the first was asked for, at the earliest.
+			// The first lease cannot have started before its Claim call.
 			if gap := time.Duration(second.at - first.asked); gap < r.lease {
 				violate("applied again under a claim given %s after token %d was asked for, within its lease", gap, before.token)
 			}
@@ -168,8 +158,8 @@ func (r *record) read(output io.Reader, holder int, onReady func()) (other strin
 	return rest.String(), err
 }
 
-// unfinished returns how many keys a process that died left claimed and not applied,
-// and applied and not completed.
+// unfinished counts the keys that a killed process left unapplied, and left applied but not
+// completed.
 func (r *record) unfinished(holder int) (notApplied, notCompleted int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -199,7 +189,7 @@ func (r *record) split() (open, acked []string) {
 	return open, acked
 }
 
-// check fails the test for what must not have happened.
+// check fails the test if any violation occurred.
 func (r *record) check(t *testing.T) {
 	t.Helper()
 	r.mu.Lock()
@@ -213,8 +203,8 @@ func (r *record) check(t *testing.T) {
 	}
 }
 
-// TestRecordFinds: each thing that must not happen is found, and what may is not.
-func TestRecordFinds(t *testing.T) {
+// This checks that the history checker accepts legal histories and detects each violation.
+func TestHistoryChecker(t *testing.T) {
 	const lease = 100
 	for _, row := range []struct {
 		name    string

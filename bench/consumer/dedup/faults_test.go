@@ -21,18 +21,11 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/testserver"
 )
 
-// long tells whether this is make test-long.
-func long() bool { return !testing.Short() }
-
-// TestKills kills consumer processes with SIGKILL at random moments while they claim,
-// apply and complete, 500 of them in make test-long: nothing completed is lost, and
-// nothing is done twice within a lease. Where the claim commits with its effect,
-// nothing is done twice at all.
+// This kills 500 consumer processes at random times. No completion may be lost, and no effect may
+// be repeated within its lease. Transactional effects may not be repeated at all.
 func TestKills(t *testing.T) {
-	kills := 4
-	if long() {
-		kills = 125
-	}
+	testserver.SkipIfShort(t)
+	const kills = 125
 	for _, store := range []string{"bolt", "postgres", "postgres-tx", "redis"} {
 		t.Run(store, func(t *testing.T) {
 			seed := testseed.Get(t)
@@ -77,28 +70,28 @@ func kill(t *testing.T, a assignment, kills int, seed uint64) {
 	}
 	killed := time.Since(began)
 
-	// One that lives: everything is acknowledged in the end.
+	// A final consumer runs to completion.
 	a.Open, _ = r.split()
 	a.Acked, a.Drain = nil, true
 	run(t, a, r, kills, func(*os.Process) {})
 	if open, _ := r.split(); len(open) > 0 {
-		t.Errorf("%d keys are never acknowledged, %s for one", len(open), open[0])
+		t.Errorf("%d keys were never acknowledged, e.g. %s", len(open), open[0])
 	}
 	r.check(t)
 	rows := verify(t, a, r)
-	t.Logf("%d kills in %s: %d keys, %d completed, %d duplicates told, %d claims lost, %d effects repeated after a lease; "+
+	t.Logf("%d kills in %s: %d keys, %d completed, %d skipped, %d claims lost, %d effects repeated after a lease; "+
 		"%d kills between claim and effect, %d between effect and completion; %d ledger rows",
 		kills, killed.Round(time.Millisecond), len(r.keys), r.counts[completed], r.counts[skipped], r.counts[lost], r.repeats, notApplied, notCompleted, rows)
 	if r.counts[completed] == 0 || r.counts[skipped] == 0 && kills > 20 {
-		t.Error("nothing was completed, or no duplicate met: the test tests nothing")
+		t.Error("the run had no completions or no duplicates")
 	}
 	if kills > 50 && !r.inTx && (notApplied == 0 || notCompleted == 0) {
 		t.Error("no kill came between claim and effect, or none between effect and completion")
 	}
 }
 
-// TestKillsFind: a store that forgets when its process is killed does not pass.
-func TestKillsFind(t *testing.T) {
+// As a control, an in-memory store must fail the kill test.
+func TestKillsDetectVolatileStore(t *testing.T) {
 	r := newRecord(faultLease)
 	for round := range 20 {
 		open, acked := r.split()
@@ -114,7 +107,7 @@ func TestKillsFind(t *testing.T) {
 	t.Error("20 kills did not show that the store forgets")
 }
 
-// run starts a consumer process, calls during once it works, and waits for its end.
+// run starts a consumer process, calls during once it is ready and waits for it to exit.
 func run(t *testing.T, a assignment, r *record, holder int, during func(*os.Process)) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
@@ -157,8 +150,7 @@ func run(t *testing.T, a assignment, r *record, holder int, during func(*os.Proc
 	}
 }
 
-// verify asks the store itself whether it has everything that was completed, and
-// counts the rows of the ledger: one per key.
+// verify checks that the store has every completion and that the ledger has one row per key.
 func verify(t *testing.T, a assignment, r *record) (rows int) {
 	ctx := t.Context()
 	c, err := openConsumer(ctx, a)
@@ -201,7 +193,7 @@ func verify(t *testing.T, a assignment, r *record) (rows int) {
 	return rows
 }
 
-// migrate makes the tables of consumers and of their effects.
+// migrate creates the claim and ledger tables.
 func migrate(t *testing.T, dsn string) {
 	t.Helper()
 	ctx := t.Context()

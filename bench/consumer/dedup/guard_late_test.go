@@ -10,11 +10,11 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// A slow store takes its time before it answers a claim that it made at once.
+// A slow store claims immediately but delays its response.
 type slow struct {
 	dedup.Store
 	during  func()
-	ownTime dedup.Time // ahead of the caller's, where the store has a clock of its own
+	ownTime dedup.Time // offset of the store's own clock
 	lease   time.Duration
 }
 
@@ -28,8 +28,7 @@ func (s *slow) Claim(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.
 	return claim, err
 }
 
-// TestGuardLate: an effect is begun only while half of the lease is left, whatever took
-// the rest of it; the claim is given back, and never that of an heir.
+// An effect starts only if half the lease remains. Otherwise the claim is released.
 func TestGuardLate(t *testing.T) {
 	const lease = 10
 	for _, row := range []struct {
@@ -68,7 +67,7 @@ func TestGuardLate(t *testing.T) {
 				t.Errorf("%s, %v, %d effects, want wait and ErrLate", verdict, err, effects)
 			}
 			store.during = func() {}
-			guard.want("p1", dedup.Applied, applies(func() { effects++ })) // at once: it was given back
+			guard.want("p1", dedup.Applied, applies(func() { effects++ })) // the claim was released, so no wait is needed
 			if effects != 1 {
 				t.Errorf("%d effects", effects)
 			}
@@ -76,9 +75,8 @@ func TestGuardLate(t *testing.T) {
 	}
 }
 
-// TestGuardLateLeavesTheHeir: while a claim took longer than its lease somebody else has
-// taken the key over. Nothing is applied twice, and the heir keeps its claim.
-func TestGuardLateLeavesTheHeir(t *testing.T) {
+// A late claim must not release the claim of a consumer that has taken over.
+func TestGuardLateKeepsNewerClaim(t *testing.T) {
 	reference := newReference(t, dedup.Lifetimes{Lease: 10, TTL: 100})
 	store := &slow{Store: reference}
 	guard := newGuard(t, store, dedup.FailClosed)
@@ -98,9 +96,8 @@ func TestGuardLateLeavesTheHeir(t *testing.T) {
 	}
 }
 
-// TestGuardCallerGoesDuringClaim: a caller who goes while the store answers leaves no
-// effect and no claim behind.
-func TestGuardCallerGoesDuringClaim(t *testing.T) {
+// Cancellation during Claim must leave neither an effect nor a claim.
+func TestGuardCancelledDuringClaim(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	store := &slow{Store: newReference(t, dedup.Lifetimes{Lease: 10, TTL: 100}), during: cancel}
 	guard := newGuard(t, store, dedup.FailOpen)
@@ -110,8 +107,7 @@ func TestGuardCallerGoesDuringClaim(t *testing.T) {
 	guard.want("p1", dedup.Applied, applies(func() {}))
 }
 
-// TestGuardOverTwoTiers is the table in the documentation of Guard: for both policies,
-// with a tier down, the verdicts for a new key and for one that the hot tier has as done.
+// This verifies the failure policy table in the documentation of Guard.
 func TestGuardOverTwoTiers(t *testing.T) {
 	const wait, skip, unprotected, applied = dedup.Wait, dedup.Skipped, dedup.Unprotected, dedup.Applied
 	type verdicts struct{ fresh, done dedup.Verdict }
@@ -130,7 +126,7 @@ func TestGuardOverTwoTiers(t *testing.T) {
 		for down, want := range map[string]verdicts{"hot": row.hot, "durable": row.durable, "both": row.both} {
 			for _, claims := range bothClaims {
 				if claims == dedup.ClaimsHot && row.tiers == dedup.DurableOnly {
-					continue // refused
+					continue // invalid combination
 				}
 				t.Run(fmt.Sprintf("guard=%s/tiers=%s/down=%s/claims=%s", row.guard, row.tiers, down, claims), func(t *testing.T) {
 					p := newPair(t, claims, func(o *dedup.TwoTierOptions) { o.FailurePolicy = row.tiers })

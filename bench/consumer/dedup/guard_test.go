@@ -16,7 +16,7 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/testseed"
 )
 
-// A watchedGuard is a guard on ticks that the test moves.
+// A watchedGuard is a guard with a manual clock.
 type watchedGuard struct {
 	*dedup.Guard
 	t   testing.TB
@@ -74,9 +74,8 @@ func never(t testing.TB) dedup.Effect {
 	})
 }
 
-// TestE2Redeliveries, and with it E1: a message that comes n times has the effect of
-// one that comes once, for each of the three causes.
-func TestE2Redeliveries(t *testing.T) {
+// Each message is applied once, whatever causes its redeliveries.
+func TestRedeliveries(t *testing.T) {
 	seed := testseed.Get(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	guard := newGuard(t, newReference(t, dedup.Lifetimes{Lease: 3, TTL: 1 << 20}), dedup.FailClosed)
@@ -123,9 +122,8 @@ func TestE2Redeliveries(t *testing.T) {
 	}
 }
 
-// TestE1OnceAmongMany: consumers that get one message at once apply it once; the
-// others wait or skip.
-func TestE1OnceAmongMany(t *testing.T) {
+// Of many concurrent consumers, one applies the message and the others wait or skip.
+func TestOnceAmongMany(t *testing.T) {
 	guard := newGuard(t, newReference(t, dedup.Lifetimes{Lease: 5, TTL: 5}), dedup.FailClosed)
 	for round := range 100 {
 		var effects, applied atomic.Int32
@@ -148,10 +146,8 @@ func TestE1OnceAmongMany(t *testing.T) {
 	}
 }
 
-// TestP6PriorResult: a key that exists is skipped, acknowledged, and answered with the
-// first result; a new one is claimed, processed, marked and then acknowledged, with the
-// TTL counted from the mark.
-func TestP6PriorResult(t *testing.T) {
+// A duplicate gets the first result, and the TTL counts from the completion.
+func TestPriorResult(t *testing.T) {
 	store := newReference(t, dedup.Lifetimes{Lease: 2, TTL: 5})
 	guard := newGuard(t, store, dedup.FailClosed)
 	result := guard.want("p1", dedup.Applied, func(_ context.Context, token dedup.Token) ([]byte, error) {
@@ -159,7 +155,7 @@ func TestP6PriorResult(t *testing.T) {
 		if err != nil || !ok || record.Outcome != dedup.InProgress || record.Token != token || token == 0 {
 			t.Errorf("during the charge: %+v, %v, %v, token %d, want a claim", record, ok, err, token)
 		}
-		guard.now += 2 // the charge takes its time
+		guard.now += 2 // processing time
 		return []byte("ch_1"), nil
 	})
 	if string(result) != "ch_1" {
@@ -178,14 +174,13 @@ func TestP6PriorResult(t *testing.T) {
 		}
 	}
 	effects := 0
-	guard.want("p1", dedup.Applied, applies(func() { effects++ })) // at 8: the TTL is over
+	guard.want("p1", dedup.Applied, applies(func() { effects++ })) // the TTL has expired at tick 8
 	if effects != 1 {
 		t.Errorf("%d effects after the TTL", effects)
 	}
 }
 
-// TestP7RedeliveryIsNormal: that everything comes twice changes nothing but the work.
-func TestP7RedeliveryIsNormal(t *testing.T) {
+func TestRedeliveryIsNormal(t *testing.T) {
 	guard := newGuard(t, newReference(t, dedup.Lifetimes{Lease: 2, TTL: 100}), dedup.FailClosed)
 	effects := map[string]int{}
 	for range 2 {
@@ -206,12 +201,11 @@ func TestP7RedeliveryIsNormal(t *testing.T) {
 	}
 }
 
-// TestT1CrashAfterClaim: who crashes after the claim leaves a message that others must
-// not acknowledge, and that is applied once the lease is over.
-func TestT1CrashAfterClaim(t *testing.T) {
+// After a crash, other consumers wait for the lease to expire and then apply the message.
+func TestCrashAfterClaim(t *testing.T) {
 	store := newReference(t, dedup.Lifetimes{Lease: 5, TTL: 100})
 	guard := newGuard(t, store, dedup.FailClosed)
-	if _, err := store.Claim(t.Context(), dedup.Key("e100"), 0); err != nil { // and then the process ends
+	if _, err := store.Claim(t.Context(), dedup.Key("e100"), 0); err != nil { // simulates a crash after the claim
 		t.Fatal(err)
 	}
 	for guard.now = 1; guard.now <= 5; guard.now++ {
@@ -225,9 +219,8 @@ func TestT1CrashAfterClaim(t *testing.T) {
 	}
 }
 
-// TestT2LeaseApartFromLifetime: a crash blocks a payment for the lease. If that is as
-// long as the TTL of a day, the payment is stuck for a day.
-func TestT2LeaseApartFromLifetime(t *testing.T) {
+// A crash blocks a payment for the lease, so a lease of one day blocks it for a day.
+func TestLeaseApartFromLifetime(t *testing.T) {
 	const second = 1
 	const day = 24 * 60 * 60 * second
 	for lease, stuck := range map[int]dedup.Time{30 * second: 31, day: day + 1} {
@@ -246,9 +239,8 @@ func TestT2LeaseApartFromLifetime(t *testing.T) {
 	}
 }
 
-// TestT4SlowWorker: a worker that is slower than its lease is overtaken, and the effect
-// happens twice unless the receiver refuses the older token.
-func TestT4SlowWorker(t *testing.T) {
+// A worker that exceeds its lease causes a duplicate unless the receiver checks tokens.
+func TestSlowWorker(t *testing.T) {
 	for _, receiverFences := range []bool{false, true} {
 		guard := newGuard(t, newReference(t, dedup.Lifetimes{Lease: 2, TTL: 100}), dedup.FailClosed)
 		charges, newest := 0, dedup.Token(0)
@@ -263,7 +255,7 @@ func TestT4SlowWorker(t *testing.T) {
 			guard.now = 3 // longer than the lease
 			guard.want("p1", dedup.Applied, func(_ context.Context, successor dedup.Token) ([]byte, error) {
 				if successor <= token {
-					t.Errorf("the heir's token %d is not above %d", successor, token)
+					t.Errorf("the new token %d is not above %d", successor, token)
 				}
 				receive(successor)
 				return []byte("heir"), nil
@@ -281,15 +273,15 @@ func TestT4SlowWorker(t *testing.T) {
 		if charges != want {
 			t.Errorf("receiver fences %v: %d charges, want %d", receiverFences, charges, want)
 		}
-		// T7: the late completion has not overwritten the heir's.
+		// The late completion must not overwrite the newer one.
 		if got := guard.want("p1", dedup.Skipped, never(t)); string(got) != "heir" {
 			t.Errorf("result %q, want the heir's", got)
 		}
 	}
 }
 
-// TestT7NoOverwriting: completing late while the heir is still at it leaves its claim.
-func TestT7NoOverwriting(t *testing.T) {
+// A late completion must not disturb the newer claim.
+func TestNoOverwriting(t *testing.T) {
 	store := newReference(t, dedup.Lifetimes{Lease: 2, TTL: 100})
 	guard := newGuard(t, store, dedup.FailClosed)
 	var successor dedup.Claim
@@ -307,8 +299,8 @@ func TestT7NoOverwriting(t *testing.T) {
 	}
 }
 
-// TestGuardFailedEffect: an effect that says it did not happen gives its claim back, at
-// once and although the caller is going; one that does not know keeps it.
+// A failed effect releases its claim, even after cancellation. An effect with an unknown outcome
+// keeps it.
 func TestGuardFailedEffect(t *testing.T) {
 	store := newReference(t, dedup.Lifetimes{Lease: 5, TTL: 100})
 	guard := newGuard(t, store, dedup.FailClosed)
@@ -333,9 +325,9 @@ func TestGuardFailedEffect(t *testing.T) {
 	guard.want("p2", dedup.Applied, applies(func() {}))
 
 	ctx, cancel = context.WithCancel(t.Context())
-	verdict, _, err = guard.Do(ctx, dedup.Key("p3"), applies(cancel)) // applied, and the caller is going
+	verdict, _, err = guard.Do(ctx, dedup.Key("p3"), applies(cancel)) // cancelled during the effect
 	if verdict != dedup.Applied || err != nil {
-		t.Errorf("%s, %v: the record of an effect was not written since the caller was going", verdict, err)
+		t.Errorf("%s, %v: cancellation prevented the completion", verdict, err)
 	}
 	guard.want("p3", dedup.Skipped, never(t))
 
@@ -384,8 +376,7 @@ func TestGuardKeepsUncertainClaim(t *testing.T) {
 	}
 }
 
-// TestGuardLongResult: a result that is too long to keep does not make the effect
-// unrecorded.
+// An oversized result must not prevent the completion.
 func TestGuardLongResult(t *testing.T) {
 	guard := newGuard(t, newReference(t, dedup.Lifetimes{Lease: 5, TTL: 100}), dedup.FailClosed)
 	long := make([]byte, dedup.MaxResultBytes+1)
@@ -396,7 +387,7 @@ func TestGuardLongResult(t *testing.T) {
 	guard.want("p1", dedup.Skipped, never(t))
 }
 
-// TestDoMatching: the same key with other parameters is neither applied nor skipped.
+// A key that is reused with different parameters is neither applied nor skipped.
 func TestDoMatching(t *testing.T) {
 	guard := newGuard(t, newReference(t, dedup.Lifetimes{Lease: 5, TTL: 100}), dedup.FailClosed)
 	for _, result := range []string{"", "ch_1", strings.Repeat("r", dedup.MaxResultBytes-16)} {

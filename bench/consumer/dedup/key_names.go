@@ -10,7 +10,7 @@ const (
 	perDelivery = "changes with each delivery"
 	perSend     = "is assigned by the broker and changes with each send"
 	perPlace    = "is a location in the broker and changes on retry or redrive"
-	perMoment   = "is the time of a delivery"
+	perMoment   = "is a delivery time and changes with each delivery"
 )
 
 // deliveryFields lists normalised names of transport metadata in Kafka, AMQP, SQS, Pub/Sub, Pulsar

@@ -51,7 +51,7 @@ func TestParseFields(t *testing.T) {
 		t.Errorf("forced: %q, %q, %v", forced, forced.Names(), err)
 	}
 	for _, row := range []struct{ text, says string }{
-		{"", "name those"}, {"  ", "name those"}, {"a+", "missing"}, {"+a", "missing"}, {"a++b", "missing"}, {"!", "missing"},
+		{"", "name the fields"}, {"  ", "name the fields"}, {"a+", "missing"}, {"+a", "missing"}, {"a++b", "missing"}, {"!", "missing"},
 		{"a+a", "twice"}, {"a!+a", "twice"}, {"a b", "character"}, {"a\x00", "character"}, {"a!b", "character"}, {"\xff", "character"},
 	} {
 		if _, err := dedup.ParseFieldsForced(row.text); err == nil || !strings.Contains(err.Error(), row.says) {
@@ -60,9 +60,8 @@ func TestParseFields(t *testing.T) {
 	}
 }
 
-// TestE22DeliveryIDsRefused: a key that is made per delivery sees no redelivery, so it
-// is refused with the reason, in any spelling, unless it is forced.
-func TestE22DeliveryIDsRefused(t *testing.T) {
+// Transport metadata is rejected in any spelling, unless it is forced.
+func TestDeliveryIDsRefused(t *testing.T) {
 	for _, name := range []string{
 		"delivery_id", "deliveryId", "DELIVERY-ID", "Delivery.Id", "headers.delivery-id", "meta/deliveryId", "delivery_tag", "receipt_handle",
 		"ReceiptHandle", "attempt", "retry_count", "offset", "partition", "topic", "broker_id", "message_id", "messageId", "ackId", "lock_token",
@@ -73,8 +72,8 @@ func TestE22DeliveryIDsRefused(t *testing.T) {
 			t.Errorf("%s is accepted", name)
 			continue
 		}
-		if !strings.Contains(err.Error(), "!") || !strings.Contains(err.Error(), "would look new") && !strings.Contains(err.Error(), "change") {
-			t.Errorf("%s: the error gives no reason or no way out: %v", name, err)
+		if !strings.Contains(err.Error(), "!") || !strings.Contains(err.Error(), "changes") && !strings.Contains(err.Error(), "change") {
+			t.Errorf("%s: the error lacks a reason or a fix: %v", name, err)
 		}
 		if _, err := dedup.ParseFieldsForced(name); err != nil {
 			t.Errorf("%s forced: %v", name, err)
@@ -95,9 +94,8 @@ func TestE22DeliveryIDsRefused(t *testing.T) {
 	}
 }
 
-// TestE4NaturalKey: email_id where it stands for one send, else with the recipient;
-// the order in which fields are written is no matter, and a missing one is an error.
-func TestE4NaturalKey(t *testing.T) {
+// Field order does not affect the key, and a missing field is an error.
+func TestNaturalKey(t *testing.T) {
 	message := map[string]string{"email_id": "welcome-e100", "recipient": "a@example.com", "template": "welcome_v2"}
 	one := keyOf(t, fields(t, "email_id"), message)
 	both := keyOf(t, fields(t, "email_id+recipient"), message)
@@ -134,7 +132,6 @@ func TestE4NaturalKey(t *testing.T) {
 	}
 }
 
-// TestAppendKeyAllocates: nothing, with room in dst.
 func TestAppendKeyAllocates(t *testing.T) {
 	f := fields(t, "email_id+recipient")
 	value := func(name string) (string, bool) { return name, true }
@@ -148,7 +145,7 @@ func TestAppendKeyAllocates(t *testing.T) {
 	}
 }
 
-// decode is the inverse of a key's encoding, written apart from it.
+// decode is an independent decoder for keys.
 func decode(t testing.TB, key []byte) []string {
 	t.Helper()
 	var texts []string
@@ -163,8 +160,7 @@ func decode(t testing.TB, key []byte) []string {
 	return texts
 }
 
-// FuzzFieldsKey: a key gives back its values, so that no two messages share one,
-// however their values run into each other.
+// FuzzFieldsKey checks that keys decode to their values, so different messages never share a key.
 func FuzzFieldsKey(f *testing.F) {
 	f.Add("a", "b", "c", uint8(1))
 	f.Add("ab", "c", "\x01", uint8(2))
@@ -185,7 +181,7 @@ func FuzzFieldsKey(f *testing.F) {
 		if got := decode(t, key); !slices.Equal(got, []string{a, b, c}) {
 			t.Fatalf("key of %q, %q, %q gives back %q", a, b, c, got)
 		}
-		// The same bytes, cut in another place, and in fewer fields.
+		// Splitting the same bytes differently must give a different key.
 		all := a + b + c
 		for _, other := range [][]string{
 			{all[:int(cut)%len(all)], all[int(cut)%len(all):], c}, {b, a, c}, {c, b, a}, {a + b, c, "x"},
@@ -204,9 +200,8 @@ func FuzzFieldsKey(f *testing.F) {
 	})
 }
 
-// TestE24AnyNaturalKey: which fields make the key is a parameter, and nothing else
-// changes with it.
-func TestE24AnyNaturalKey(t *testing.T) {
+// Any combination of business fields can be the key.
+func TestAnyNaturalKey(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		names := rapid.SliceOfNDistinct(rapid.StringMatching(`[a-z]{1,8}_id`), 1, 4, rapid.ID[string]).Draw(r, "fields")
 		f := fields(t, strings.Join(names, "+"))
@@ -219,7 +214,7 @@ func TestE24AnyNaturalKey(t *testing.T) {
 		if err != nil || first.Outcome != dedup.Claimed {
 			r.Fatalf("first claim: %+v, %v", first, err)
 		}
-		message["attempt"] = "2" // what is not in the key is no matter
+		message["attempt"] = "2" // fields outside the key are ignored
 		again, err := store.Claim(t.Context(), keyOf(t, f, message), 0)
 		if err != nil || again.Outcome != dedup.InProgress {
 			r.Fatalf("second claim: %+v, %v", again, err)
@@ -233,7 +228,7 @@ func TestE24AnyNaturalKey(t *testing.T) {
 	})
 }
 
-// payment is a delivery of the example of W-P5.
+// payment is one delivery of a payment.
 type payment map[string]string
 
 func payments() []payment {
@@ -244,8 +239,7 @@ func payments() []payment {
 	}
 }
 
-// charged are the charges of a list of deliveries under a key, those of a payment that
-// was charged before, and payments that were never charged.
+// charged counts the charges, duplicate charges and missed payments for a choice of key.
 type charged struct{ Charges, MissedDuplicates, FalseMerges int }
 
 func charge(t testing.TB, key string, deliveries []payment) charged {
@@ -274,9 +268,8 @@ func charge(t testing.TB, key string, deliveries []payment) charged {
 	return counts
 }
 
-// TestWP5Keys: what each choice of a payment's key does to two payments of one user,
-// the first of which comes twice.
-func TestWP5Keys(t *testing.T) {
+// One user makes two payments, and the first is delivered twice.
+func TestKeys(t *testing.T) {
 	deliveries := payments()
 	for _, p := range deliveries { // the payload as it was serialised
 		p["payload"] = p["payment_id"] + p["user_id"] + p["amount"] + p["currency"] + p["timestamp"]
@@ -294,8 +287,7 @@ func TestWP5Keys(t *testing.T) {
 	}
 }
 
-// TestP1PaymentID: of a payment's fields only payment_id stands for one charge.
-func TestP1PaymentID(t *testing.T) {
+func TestPaymentID(t *testing.T) {
 	if got := charge(t, "payment_id", payments()); got != (charged{Charges: 2}) {
 		t.Errorf("%+v, want two charges", got)
 	}
@@ -310,9 +302,8 @@ func TestP1PaymentID(t *testing.T) {
 	}
 }
 
-// TestP2UserIDIsWrong: two payments of one user are one under user_id, and the parser
-// says so.
-func TestP2UserIDIsWrong(t *testing.T) {
+// Keying by user_id merges different payments, and Warnings reports it.
+func TestUserIDIsWrong(t *testing.T) {
 	if got := charge(t, "user_id", payments()[1:]); got != (charged{Charges: 1, FalseMerges: 1}) {
 		t.Errorf("%+v, want one charge for two payments", got)
 	}
@@ -325,9 +316,8 @@ func TestP2UserIDIsWrong(t *testing.T) {
 	}
 }
 
-// TestP8SamePaymentID: every redelivery carries the same payment_id, and so makes the
-// same key, whatever else is new in it.
-func TestP8SamePaymentID(t *testing.T) {
+// Redeliveries with the same payment_id have the same key, even if other fields change.
+func TestSamePaymentID(t *testing.T) {
 	f := fields(t, "payment_id")
 	rapid.Check(t, func(r *rapid.T) {
 		first := payments()[0]
@@ -341,8 +331,7 @@ func TestP8SamePaymentID(t *testing.T) {
 	})
 }
 
-// TestWE5CompositeKey: one e-mail to three recipients.
-func TestWE5CompositeKey(t *testing.T) {
+func TestCompositeKey(t *testing.T) {
 	for key, want := range map[string]int{"email_id": 1, "email_id+recipient": 3} {
 		f := fields(t, key)
 		guard := newGuard(t, newReference(t, dedup.Lifetimes{Lease: 5, TTL: 5}), dedup.FailClosed)

@@ -12,11 +12,9 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup/hot"
 )
 
-// BenchmarkPath claims on one path through the tiers: a new id (miss), one that the
-// hot tier holds (hot), one of which only the durable tier knows, which is then copied
-// (durable), one that was copied (promote), and one in whose place an expired record of
-// it still is (expired). The durable tier is the reference: what a real one adds is in
-// BenchmarkClaim.
+// BenchmarkPath times each path through the tiers: a new ID (miss), a hot hit (hot), a durable hit
+// (durable), a promoted hit (promote) and an expired record (expired). The durable tier is the
+// in-memory reference.
 func BenchmarkPath(b *testing.B) {
 	const n = 1_000_000
 	for _, shards := range []int{1, 64, 256} {
@@ -37,12 +35,12 @@ func BenchmarkPath(b *testing.B) {
 	}
 }
 
-// A pathFixture is a table of n ids, alone or before a durable tier. A record lives for a
-// little less than n ticks.
+// A pathFixture is a table of n IDs with an optional durable tier. Records live for just under n
+// ticks.
 type pathFixture struct {
 	store dedup.Store
 	n     uint64
-	ticks atomic.Uint64 // that have passed
+	ticks atomic.Uint64 // current time
 }
 
 func newPathFixture(b *testing.B, path string, shards, n int) *pathFixture {
@@ -83,7 +81,7 @@ func newPathFixture(b *testing.B, path string, shards, n int) *pathFixture {
 			}
 		}
 	}
-	if path == "hot" { // the oldest are over by now
+	if path == "hot" { // the oldest IDs have expired
 		for i := range f.n {
 			record := dedup.Record{Outcome: dedup.Done, Token: 1, Expires: dedup.MaxTime}
 			if err := table.Remember(context.Background(), pathKey(key, i), record, dedup.Time(2*f.n)); err != nil {
@@ -94,7 +92,7 @@ func newPathFixture(b *testing.B, path string, shards, n int) *pathFixture {
 	return f
 }
 
-// run claims on a path. Consumers take 256 ids, and ticks, at once.
+// run benchmarks one path. Each consumer reserves 256 IDs at a time.
 func (f *pathFixture) run(b *testing.B, path string, hotKey bool) {
 	ctx := context.Background()
 	var wrong atomic.Int64

@@ -14,7 +14,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup/hot"
 )
 
-// ours is a store of this module.
+// ours adapts a dedup.Store to the benchmark.
 type ours struct{ store dedup.Store }
 
 func (o *ours) claim(key dedup.Key, _ string, now dedup.Time) (bool, error) {
@@ -64,21 +64,17 @@ func claimReference(tb testing.TB, s *stream) claimer {
 	return swept{&ours{reference}, reference}
 }
 
-// The peers keep less than a store of this module does: the end of a claim, but no
-// token, no outcome that tells a claim from a completion, and no result; a claim whose
-// lease ended and a completion that expired are one. They keep the whole id, which is
-// safe against crafted ones as their hashes only spread. They are given it as a string
-// that lives as long as they hold it, so that none of them copies it.
+// The third-party maps do less work than a Store: they keep only an expiry, with no token, outcome
+// or result. They keep the full ID, but as a shared string that they need not copy.
 
-// A syncMap has no expiry either: it is looked at with each claim, and what is never
-// asked for again is dropped by a sweep.
+// A syncMap adds expiry to sync.Map by checking on access and sweeping.
 type syncMap struct {
 	m   sync.Map
 	ttl dedup.Time
 }
 
 func (s *syncMap) claim(_ dedup.Key, id string, now dedup.Time) (bool, error) {
-	end, found := s.m.Load(id) // a hit allocates no end
+	end, found := s.m.Load(id) // avoids allocating on a hit
 	if !found {
 		if end, found = s.m.LoadOrStore(id, now+s.ttl); !found {
 			return true, nil
@@ -108,7 +104,7 @@ func (s *syncMap) sweep(now dedup.Time) {
 
 func claimSyncMap(_ testing.TB, s *stream) claimer { return &syncMap{ttl: s.ttl()} }
 
-// An xsyncMap is the same with puzpuzpuz/xsync: lock-free reads, one lock per bucket.
+// An xsyncMap is like syncMap but uses puzpuzpuz/xsync.
 type xsyncMap struct {
 	m   *xsync.Map[string, dedup.Time]
 	ttl dedup.Time
@@ -146,9 +142,8 @@ func claimXsync(_ testing.TB, s *stream) claimer {
 	return &xsyncMap{m: xsync.NewMap[string, dedup.Time](), ttl: s.ttl()}
 }
 
-// An otterCache expires entries itself, by a timer wheel with a second's resolution or
-// as they are read, at the time of a clock that it asks. It has no maximum size here,
-// since a cache that evicts a claim lets a duplicate through.
+// An otterCache uses otter's own expiry. It has no size limit, because eviction would let
+// duplicates through.
 type otterCache struct {
 	c     *otter.Cache[string, dedup.Time]
 	clock *otterClock

@@ -2,16 +2,15 @@ package dedup_test
 
 import "testing"
 
-// BenchmarkClaimRatio reports the processor time of hot divided by that of otter, and of
-// each for a claim, from turns that they take one after the other as in TestRatioGate.
-// They are played once: run it again for more, -count repeats what it prints.
+// BenchmarkClaimRatio reports the CPU time of the hot table relative to otter. It measures once,
+// so -count repeats the same values.
 func BenchmarkClaimRatio(b *testing.B) {
 	hot, otter := startTurns(b, "hot"), startTurns(b, "otter")
 	for _, c := range gateCases {
 		var ours, theirs float64
 		for round := range gateRounds + 1 {
 			of, against := hot.play(), otter.play()
-			if round > 0 { // the first fills the stores
+			if round > 0 { // round 0 is a warm-up
 				ours, theirs = ours+of, theirs+against
 			}
 		}

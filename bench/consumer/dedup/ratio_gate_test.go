@@ -13,16 +13,16 @@ import (
 )
 
 var (
-	gateFlag = flag.Float64("gate", 0, "highest ratio of processor time, hot to otter, that TestRatioGate accepts; 0: not tested")
-	turnFlag = flag.String("turns", "", "store whose turns are played for TestRatioGate, which starts this process")
+	gateFlag = flag.Float64("gate", 0, "maximum CPU time of hot relative to otter; 0 disables TestRatioGate")
+	turnFlag = flag.String("turns", "", "store to run in a child process of TestRatioGate")
 )
 
-// A gateCase is a stream of the gate.
+// A gateCase is one workload of TestRatioGate.
 type gateCase struct {
 	name   string
 	dup    int
 	hotKey bool
-	batch  int // of hot; otter has none
+	batch  int // batch size for hot; otter has no batches
 }
 
 var gateCases = []gateCase{
@@ -38,13 +38,11 @@ const (
 	gateTurn   = 1 << 18 // messages
 )
 
-// TestRatioGate holds hot to a ratio with otter: of all processor time of 8 turns that
-// they take one after the other, each in a process of its own. So the collection of the
-// garbage that a store makes, which comes once in several turns, counts against it and
-// not against the other.
+// TestRatioGate compares the CPU time of hot and otter over 8 alternating turns. Each runs in its
+// own process, so it pays for its own garbage collection.
 func TestRatioGate(t *testing.T) {
 	if *gateFlag == 0 {
-		t.Skip("set -gate 0.5 to hold the hot table to half of otter's processor time")
+		t.Skip("runs in make bench-dedup-gate")
 	}
 	hot, otter := startTurns(t, "hot"), startTurns(t, "otter")
 	for _, c := range gateCases {
@@ -53,7 +51,7 @@ func TestRatioGate(t *testing.T) {
 		for round := range gateRounds + 1 {
 			of, against := hot.play(), otter.play()
 			if round == 0 {
-				continue // filled the stores
+				continue // warm-up
 			}
 			cost[0] += of
 			cost[1] += against
@@ -69,7 +67,7 @@ func TestRatioGate(t *testing.T) {
 	}
 }
 
-// turns is a process that plays a turn whenever it is told to.
+// turns is a child process that runs one benchmark turn on request.
 type turns struct {
 	t   testing.TB
 	in  io.Writer
@@ -99,24 +97,23 @@ func startTurns(t testing.TB, store string) *turns {
 	return &turns{t, in, bufio.NewScanner(out)}
 }
 
-// play returns the processor time of the next turn, in nanoseconds.
+// next runs a turn and returns its CPU time in nanoseconds.
 func (p *turns) play() (cpu float64) {
 	p.t.Helper()
 	fmt.Fprintln(p.in)
 	if !p.out.Scan() {
-		p.t.Fatal("the process that plays turns has ended: ", p.out.Err())
+		p.t.Fatal("the child process exited: ", p.out.Err())
 	}
 	if _, err := fmt.Sscanf(p.out.Text(), "cpu-ns %g", &cpu); err != nil {
-		p.t.Fatalf("instead of a turn's processor time: %s", p.out.Text())
+		p.t.Fatalf("unexpected child output: %s", p.out.Text())
 	}
 	return cpu
 }
 
-// TestTurns plays the turns of a store, one for each line of standard input. The first
-// turn of a case fills the store until ids have expired.
+// TestTurns is the child of TestRatioGate. It runs one turn per line of standard input.
 func TestTurns(t *testing.T) {
 	if *turnFlag == "" {
-		t.Skip("played by TestRatioGate")
+		return
 	}
 	of := subjects[slices.IndexFunc(subjects, func(s subject) bool { return s.name == *turnFlag })]
 	told := bufio.NewScanner(os.Stdin)

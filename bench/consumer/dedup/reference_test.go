@@ -8,8 +8,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// TestReferenceBatchErrors: a slice that is used again holds no claims of an earlier
-// batch after an error.
+// After an error, a reused slice must not contain claims from an earlier batch.
 func TestReferenceBatchErrors(t *testing.T) {
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -18,10 +17,10 @@ func TestReferenceBatchErrors(t *testing.T) {
 		keys []dedup.Key
 		now  dedup.Time
 	}{
-		"the caller has gone": {ended, []dedup.Key{dedup.Key("c"), dedup.Key("d")}, 1},
-		"an empty key":        {t.Context(), []dedup.Key{dedup.Key("c"), nil}, 1},
-		"too few keys":        {t.Context(), []dedup.Key{dedup.Key("c")}, 1},
-		"a negative time":     {t.Context(), []dedup.Key{dedup.Key("c"), dedup.Key("d")}, -1},
+		"cancelled":       {ended, []dedup.Key{dedup.Key("c"), dedup.Key("d")}, 1},
+		"an empty key":    {t.Context(), []dedup.Key{dedup.Key("c"), nil}, 1},
+		"too few keys":    {t.Context(), []dedup.Key{dedup.Key("c")}, 1},
+		"a negative time": {t.Context(), []dedup.Key{dedup.Key("c"), dedup.Key("d")}, -1},
 	} {
 		store := newReference(t, dedup.Lifetimes{Lease: 5, TTL: 5})
 		claims := make([]dedup.Claim, 2)
@@ -39,7 +38,7 @@ func TestReferenceBatchErrors(t *testing.T) {
 	}
 }
 
-// TestReferenceTokensEnd: after the largest token there is none, and never token 0.
+// Tokens must not wrap around to 0.
 func TestReferenceTokensEnd(t *testing.T) {
 	store := newReference(t, dedup.Lifetimes{Lease: 5, TTL: 5})
 	if err := store.Complete(t.Context(), dedup.Key("a"), math.MaxUint64-1, nil, 1); err != nil {

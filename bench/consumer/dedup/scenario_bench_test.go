@@ -18,9 +18,9 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-var scenarioFlag = flag.String("scenario", "", "a scenario's file, or the name of an embedded one: BenchmarkClaim claims what it sends to its hottest partition")
+var scenarioFlag = flag.String("scenario", "", "scenario file or embedded name whose hottest partition sizes BenchmarkClaim")
 
-// A partitionCounter is the strategy key-hash that counts what goes where.
+// A partitionCounter wraps key hashing and counts records per partition.
 type partitionCounter struct{ counts []atomic.Int64 }
 
 func (c *partitionCounter) Builder(s strategy.StreamInfo) (partition.Builder, error) {
@@ -30,7 +30,7 @@ func (c *partitionCounter) Builder(s strategy.StreamInfo) (partition.Builder, er
 		if err != nil {
 			return nil, err
 		}
-		if c.counts == nil { // of the first partition count; more partitions come later
+		if c.counts == nil { // count only the initial partitions
 			c.counts = make([]atomic.Int64, partitions)
 		}
 		return counting{router, c}, nil
@@ -51,8 +51,7 @@ func (c counting) Route(b *partition.Batch, slots []int32) {
 	}
 }
 
-// hottest runs a scenario and returns its hottest partition and how many records it
-// gets per second, mean of the run.
+// hottest returns a scenario's hottest partition and its mean records per second.
 func hottest(tb testing.TB, name string) (hottest int, rate float64, duration time.Duration) {
 	var content io.Reader
 	var err error
@@ -84,10 +83,8 @@ func hottest(tb testing.TB, name string) (hottest int, rate float64, duration ti
 	return hottest, float64(slices.Max(counts)) / duration.Seconds(), duration
 }
 
-// benchmarkScenario claims, with one consumer, as many ids as the hottest partition of
-// a scenario gets during its run, of which a tenth is redelivered; as many are
-// remembered. Whose records they are is nothing to a claim, which is of the message.
-// carries is how many such partitions one processor could claim for.
+// benchmarkScenario claims as many IDs as the scenario's hottest partition receives, with 10%
+// redeliveries. The carries metric is the number of such partitions that one core could serve.
 func benchmarkScenario(b *testing.B) {
 	at, rate, duration := hottest(b, *scenarioFlag)
 	b.Logf("%s: partition %d is the hottest with %.0f records/s", *scenarioFlag, at, rate)
@@ -115,7 +112,6 @@ func benchmarkScenario(b *testing.B) {
 	}
 }
 
-// TestHottestPartition: the workload of an embedded scenario is played and counted.
 func TestHottestPartition(t *testing.T) {
 	at, rate, duration := hottest(t, "quiet-baseline")
 	// 20,000 records/s on 12 partitions, and an imbalance of 1.2 at most.

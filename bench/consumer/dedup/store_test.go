@@ -16,8 +16,7 @@ func newReference(t testing.TB, lifetimes dedup.Lifetimes) *dedup.Reference {
 	return store
 }
 
-// TestReference runs the shared suite on the reference, in nanoseconds and in
-// milliseconds, and as a new process finds it.
+// This runs the conformance suite on the reference store.
 func TestReference(t *testing.T) {
 	open := func(t testing.TB, lifetimes dedup.Lifetimes) dedup.Store { return newReference(t, lifetimes) }
 	t.Run("tick=1ns", func(t *testing.T) {

@@ -13,23 +13,21 @@ import (
 )
 
 const (
-	idBytes = 16 // as a UUID has
+	idBytes = 16 // the size of a UUID
 	// tick is the time between two messages: the resolution of the coarsest store.
 	tick = dedup.Time(time.Millisecond)
 )
 
-// A stream is what one topic delivers: new ids, and a share of redeliveries of ids
-// that came not long ago. So many messages come within a TTL that n ids are
-// remembered once the first ones have expired.
+// A stream generates new IDs and recent redeliveries, with n live IDs in the steady state.
 type stream struct {
-	n      int  // ids that are remembered
+	n      int  // live IDs
 	dup    int  // percentage of redeliveries
-	hotKey bool // all redeliveries are of one id, which is claimed again when it has expired
-	// ownClock: the store's own clock counts, nothing expires while a benchmark runs.
+	hotKey bool // all redeliveries have the same ID
+	// ownClock means that the store uses real time, so nothing expires during the benchmark.
 	ownClock bool
 
 	random *rand.Rand
-	events int // generated so far, or left out: the time of the next one in ticks
+	events int // time of the next message, in ticks
 	issued int // ids so far
 }
 
@@ -37,8 +35,7 @@ func newStream(n, dup int, hotKey bool) *stream {
 	return &stream{n: n, dup: dup, hotKey: hotKey, random: rand.New(rand.NewPCG(1, uint64(n)))}
 }
 
-// ttl is how long a claim is remembered. Nothing is completed here: the lease is as
-// long, so that what is timed is the claim alone.
+// ttl returns both the TTL and the lease. Claims are never completed, so only Claim is timed.
 func (s *stream) ttl() dedup.Time {
 	if s.ownClock {
 		return dedup.Time(24 * time.Hour)
@@ -46,27 +43,26 @@ func (s *stream) ttl() dedup.Time {
 	return dedup.Time(s.window()) * tick
 }
 
-// window is how many messages come within a TTL.
+// window returns the number of messages per TTL.
 func (s *stream) window() int { return s.n * 100 / max(1, 100-s.dup) }
 
 func (s *stream) lifetimes() dedup.Lifetimes {
 	return dedup.Lifetimes{Lease: time.Duration(s.ttl()), TTL: time.Duration(s.ttl())}
 }
 
-// An outcome is what a claim must meet.
+// An outcome is the expected result of a claim.
 type outcome uint8
 
 const (
 	wins   outcome = iota // a new id
 	loses                 // a redelivery
-	either                // the hot id: who wins it is not determined
+	either                // the hot ID, whose winner depends on scheduling
 )
 
-// A block is a part of a stream: ids one after the other, the time of the first, one
-// tick between two.
+// A block holds consecutive messages of a stream, one tick apart.
 type block struct {
 	ids      []byte
-	text     string // the same, for stores of strings: they keep a part of it
+	text     string // the IDs as one string, which maps can slice without copying
 	expected []outcome
 	from     dedup.Time
 }
@@ -74,10 +70,10 @@ type block struct {
 func (b *block) key(i int) dedup.Key { return b.ids[i*idBytes : (i+1)*idBytes : (i+1)*idBytes] }
 func (b *block) id(i int) string     { return b.text[i*idBytes : (i+1)*idBytes] }
 
-// blockSize is small beside the TTL, since the blocks of several consumers overlap.
+// blockSize is much smaller than the window, because consumers process blocks concurrently.
 func (s *stream) blockSize() int { return min(1024, max(64, s.n/128)) }
 
-// blocks generates the next messages, at least so many.
+// blocks generates at least the given number of messages.
 func (s *stream) blocks(messages int) []block {
 	size := s.blockSize()
 	blocks := make([]block, (messages+size-1)/size)
@@ -87,9 +83,8 @@ func (s *stream) blocks(messages int) []block {
 		b.expected = make([]outcome, size)
 		b.from = dedup.Time(s.events) * tick
 		for j := range size {
-			// A redelivery is of an id that came between a tenth of a TTL ago, when
-			// all consumers are past it, and nine tenths, when it still is
-			// remembered.
+			// Redeliver IDs that are 10% to 90% of a TTL old, so they are certainly claimed and
+			// still live.
 			number := uint64(s.issued)
 			switch redelivered := s.issued >= s.n && s.random.IntN(100) < s.dup; {
 			case redelivered && s.hotKey:
@@ -106,8 +101,7 @@ func (s *stream) blocks(messages int) []block {
 			binary.LittleEndian.PutUint64(id[8:], number)
 		}
 		if s.issued <= s.n {
-			// Time passes as if the redeliveries came, too, so that no more than n
-			// ids are remembered later on.
+			// Advance time for the omitted redeliveries, to keep at most n IDs live.
 			s.events += size * (s.window() - s.n) / s.n
 		}
 		b.text = string(b.ids)
@@ -117,7 +111,7 @@ func (s *stream) blocks(messages int) []block {
 
 // A claimer is a store under the benchmark.
 type claimer interface {
-	// claim tells whether the caller won the id; key and id are the same bytes.
+	// claim reports whether the claim succeeded. key and id hold the same bytes.
 	claim(key dedup.Key, id string, now dedup.Time) (bool, error)
 }
 
@@ -126,27 +120,26 @@ type batchClaimer interface {
 	claimBatch(keys []dedup.Key, now dedup.Time, won []bool) error
 }
 
-// A sweeper does not drop expired records by itself; it is called twice in a TTL.
+// A sweeper needs explicit sweeps, which run twice per TTL.
 type sweeper interface{ sweep(now dedup.Time) }
 
-// A timekeeper takes the time from elsewhere; it is told once per block.
+// A timekeeper has a clock that must be set before each block.
 type timekeeper interface{ setTime(now dedup.Time) }
 
-// A player lets one or several consumers claim what a stream delivers.
+// A driver feeds a stream to a store.
 type player struct {
 	stream  *stream
 	claimer claimer
 	batch   int // messages claimed in one step
 
-	consumers int // 0: as many as there are processors
+	consumers int // defaults to GOMAXPROCS
 
 	wrong   atomic.Int64
 	hotWins atomic.Int64
 }
 
-// play claims the blocks with several consumers. Each takes
-// the next block, but waits for others that are far behind, so that what is expected
-// of an id does not depend on who is scheduled when.
+// run claims the blocks concurrently. It limits how far consumers drift apart, so expected
+// outcomes do not depend on scheduling.
 func (p *player) play(tb testing.TB, blocks []block) {
 	consumers := p.consumers
 	if consumers == 0 {
@@ -154,7 +147,7 @@ func (p *player) play(tb testing.TB, blocks []block) {
 	}
 	ahead := int64(max(1, p.stream.n/20/p.stream.blockSize()))
 	progress := make([]struct {
-		block atomic.Int64 // that is worked on
+		block atomic.Int64 // current block
 		_     [56]byte
 	}, consumers)
 	var next atomic.Int64
@@ -236,9 +229,8 @@ func (p *player) claim(b *block, keys []dedup.Key, won []bool) error {
 	return nil
 }
 
-// check counts what was answered wrongly. The hot id may be won once in each TTL, and
-// must be won again soon after: consumers are a twentieth of a TTL apart at most, and
-// its next delivery may be as far.
+// check counts wrong outcomes. The hot ID must be won once per TTL, with a tolerance for drift
+// between consumers.
 func (p *player) check() int64 {
 	wrong := p.wrong.Load()
 	if p.stream.hotKey && !p.stream.ownClock {
@@ -248,7 +240,7 @@ func (p *player) check() int64 {
 	return wrong
 }
 
-// heap is what the process holds after a collection, in bytes.
+// heap returns the live heap size after a garbage collection.
 func heap() float64 {
 	runtime.GC()
 	runtime.GC()
@@ -257,8 +249,8 @@ func heap() float64 {
 	return float64(m.HeapAlloc)
 }
 
-// warm plays two turns of the TTL and returns the bytes that the store then holds for
-// each id it must remember. before is the heap without the store.
+// warm runs for two TTLs and returns the bytes per live ID. before is the heap size without the
+// store.
 func (p *player) warm(tb testing.TB, before float64) float64 {
 	turns := 2*p.stream.window() + p.stream.window()/4
 	for p.stream.events < turns {

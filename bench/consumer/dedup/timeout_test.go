@@ -12,11 +12,11 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// A hanging store does not answer while it hangs, and heeds contexts.
+// A hanging store can block every call until its context ends.
 type hanging struct {
 	dedup.Cache
 	hangs atomic.Bool
-	asked []string // while it hung
+	asked []string // calls made while hanging
 }
 
 func (h *hanging) wait(ctx context.Context, call string) error {
@@ -70,15 +70,13 @@ func (h *hanging) Forget(ctx context.Context, key dedup.Key) error {
 	return h.Cache.Forget(ctx, key)
 }
 
-// soon is the timeout of stores that hang here; patience is far longer, so that whoever
-// waits for the caller's context instead is found out.
+// soon is the store timeout. patience is much longer, to expose calls that ignore the timeout.
 const (
 	soon     = 5 * time.Millisecond
 	patience = time.Minute
 )
 
-// TestWithTimeout: each call to a store that hangs ends in time, says why, and is the
-// store's failure; a caller that goes is not.
+// A timeout counts as a store failure, but cancellation by the caller does not.
 func TestWithTimeout(t *testing.T) {
 	inner := &hanging{Cache: newReference(t, dedup.Lifetimes{Lease: 50, TTL: 100})}
 	store, err := dedup.WithTimeout(inner, soon)
@@ -107,14 +105,14 @@ func TestWithTimeout(t *testing.T) {
 		for _, ctx := range []context.Context{t.Context(), patient} {
 			if err := call(ctx); !errors.Is(err, context.DeadlineExceeded) || ctx.Err() != nil {
 				t.Errorf("%s: %v", name, err)
-			} else if got, want := err.Error(), "no answer within 5ms: read: context deadline exceeded"; got != want {
+			} else if got, want := err.Error(), "no response within 5ms: read: context deadline exceeded"; got != want {
 				t.Errorf("%s: %q, want %q", name, got, want)
 			}
 		}
 		gone, cancel := context.WithCancel(t.Context())
 		cancel()
 		if err := call(gone); !errors.Is(err, context.Canceled) || err.Error() != "read: context canceled" {
-			t.Errorf("%s of a caller that is gone: %v", name, err)
+			t.Errorf("%s after cancellation: %v", name, err)
 		}
 	}
 
@@ -128,7 +126,7 @@ func TestWithTimeout(t *testing.T) {
 			t.Errorf("%s: %s, %v, want %s", row.policy, verdict, err, row.verdict)
 		}
 	}
-	// After the effect, too, the policy's timeout counts and not FinishTimeout.
+	// The store timeout also limits Complete, ahead of FinishTimeout.
 	inner.hangs.Store(false)
 	began := time.Now()
 	verdict, _, err := newGuard(t, store, dedup.FailClosed).Do(patient, dedup.Key("p2"), applies(func() { inner.hangs.Store(true) }))
@@ -146,9 +144,8 @@ func TestWithTimeout(t *testing.T) {
 	}
 }
 
-// TestWithTimeoutKeepsAbilities: batches, and what a store tells of itself, are there
-// behind a timeout.
-func TestWithTimeoutKeepsAbilities(t *testing.T) {
+// WithTimeout must preserve batching and the optional methods.
+func TestWithTimeoutKeepsCapabilities(t *testing.T) {
 	reference := newReference(t, dedup.Lifetimes{Lease: 5, TTL: 5})
 	store, err := dedup.WithTimeout(reference, time.Minute)
 	if err != nil {
@@ -179,15 +176,14 @@ func TestWithTimeoutKeepsAbilities(t *testing.T) {
 	}
 }
 
-// TestTwoTierHangs: a tier that hangs is down after its timeout, and is asked once when a
-// message is claimed and once when it is completed.
+// A hung tier is called only once per claim and once per completion.
 func TestTwoTierHangs(t *testing.T) {
 	for _, row := range []struct {
 		claims     dedup.Claims
 		hangs      string
 		policy     dedup.FailurePolicy
 		claimed    bool
-		claimAsks  []string // of the tier that hangs
+		claimAsks  []string // expected calls to the hung tier
 		finishAsks []string
 	}{
 		{dedup.ClaimsDurable, "hot", dedup.DurableOnly, true, []string{"peek"}, []string{"peek"}},
@@ -242,8 +238,7 @@ func TestTwoTierHangs(t *testing.T) {
 	}
 }
 
-// TestTwoTierHitAllocates: a duplicate that the hot tier knows costs no allocation where
-// there is no timeout, in either mode.
+// A hot hit without a timeout must not allocate.
 func TestTwoTierHitAllocates(t *testing.T) {
 	for _, claims := range bothClaims {
 		lifetimes := dedup.Lifetimes{Lease: 50, TTL: 100}

@@ -12,27 +12,26 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/testseed"
 )
 
-// The chaos test lets consumers work on tiers whose calls fail at random, before they are
-// made or after, and takes turns between them at each call of a tier. One consumer runs at
-// a time and time is counted in ticks, so a random seed repeats a run exactly.
+// The chaos test fails tier calls at random, before or after they take effect, and switches
+// consumers at every call. Only one consumer runs at a time, so a seed reproduces a run exactly.
 
 const (
 	chaosLease  = 10
 	chaosHotTTL = 15
-	// chaosCall is how long a call of the two tiers takes at most, with all its calls of
-	// a tier: half of the lease, which is what a completion holds a key for.
+	// chaosCall is the maximum duration of a TwoTier call. The guarantees assume at most half a
+	// lease.
 	chaosCall = chaosLease / 2
 )
 
-// A chaosCase says what fails and what is promised nevertheless.
+// A chaosCase lists the failing tiers and the guarantees that must still hold.
 type chaosCase struct {
 	claims     dedup.Claims
 	policy     dedup.FailurePolicy
 	fails      string // hot, durable or both
 	exclusive  bool   // one claim of a key at a time
-	never      bool   // what is completed is never claimed again; else not while the hot tier has it
+	never      bool   // a completed key is never claimed again, even after the hot TTL
 	rightful   bool   // no claim is lost within its lease
-	increasing bool   // tokens
+	increasing bool   // tokens increase
 }
 
 func (c chaosCase) String() string {
@@ -49,29 +48,29 @@ func chaosCases() (cases []chaosCase) {
 	return append(cases,
 		chaosCase{dedup.ClaimsHot, dedup.FailOpen, "durable", true, false, true, true},
 		chaosCase{dedup.ClaimsDurable, dedup.FailOpen, "durable", false, false, false, false},
-		// Both policies give up exclusion where the tier with the claims fails; what is
-		// left is that no claim is freed by another one, which TestFailOpen… pin down.
+		// Failing open gives up mutual exclusion when the claiming tier fails. The TestFailOpen
+		// tests cover the remaining guarantees.
 		chaosCase{dedup.ClaimsHot, dedup.FailOpen, "hot", false, true, false, false},
 	)
 }
 
-// A stretch is a call of the two tiers: what it was asked at, and when it answered.
+// An interval is the start and end time of a TwoTier call.
 type stretch struct {
 	asked, told dedup.Time
 	err         error
 }
 
-// A holding is a claim that was won, and what became of it.
+// A holding is the history of a successful claim.
 type holding struct {
 	key       string
 	claimed   stretch
 	token     dedup.Token
 	expires   dedup.Time
 	completes []stretch
-	release   *stretch // nil without; told is 0 while it is under way
+	release   *stretch // nil if not released; its end is 0 during the call
 }
 
-// A sighting is a claim that was not won.
+// A sighting is a claim that found an existing record.
 type sighting struct {
 	key     string
 	asked   dedup.Time
@@ -79,10 +78,10 @@ type sighting struct {
 	token   dedup.Token
 }
 
-// A turn is a consumer that waits to go on.
+// A turn is a consumer that waits to be scheduled.
 type turn struct {
 	resume chan struct{}
-	began  dedup.Time // of its call; -1 between calls
+	began  dedup.Time // start of the current call, or -1
 	wakes  dedup.Time
 	over   bool
 }
@@ -100,7 +99,7 @@ type chaos struct {
 	faults   int
 }
 
-// yield lets others go on, until at least the given time.
+// yield runs other consumers until at least the given time.
 func (c *chaos) yield(until dedup.Time) {
 	me := c.current
 	me.wakes = until
@@ -108,7 +107,7 @@ func (c *chaos) yield(until dedup.Time) {
 	<-me.resume
 }
 
-// hook is what happens around the calls of a tier.
+// hook injects faults and scheduling points around a tier's calls.
 func (c *chaos) hook(cache dedup.Cache, fails bool) *faulty {
 	fault := func() error {
 		if fails && c.rng.IntN(20) == 0 {
@@ -123,7 +122,7 @@ func (c *chaos) hook(cache dedup.Cache, fails bool) *faulty {
 	}
 }
 
-// run lets consumers work, and returns when all have ended.
+// run schedules the consumers until all have finished.
 func (c *chaos) run(consumers, rounds int, stores []*dedup.TwoTier, flush func()) {
 	c.yielded = make(chan struct{})
 	for i := range consumers {
@@ -173,7 +172,7 @@ func (c *chaos) run(consumers, rounds int, stores []*dedup.TwoTier, flush func()
 	}
 }
 
-// call is one call of the two tiers.
+// call runs and times one TwoTier call.
 func (c *chaos) call(do func(now dedup.Time) error) stretch {
 	me := c.current
 	asked := c.clock
@@ -220,7 +219,7 @@ func (c *chaos) consume(store *dedup.TwoTier) {
 	}
 }
 
-// check returns what was promised and not kept.
+// check returns the violated guarantees.
 func (c *chaos) check() (broken []string) {
 	say := func(format string, args ...any) { broken = append(broken, fmt.Sprintf(format, args...)) }
 	for i, a := range c.holdings {
@@ -244,7 +243,7 @@ func (c *chaos) check() (broken []string) {
 			}
 			for _, done := range a.completes {
 				remembered := c.never && done.err == nil
-				if !c.never { // by the hot tier, if it still had this claim and no other
+				if !c.never { // only the hot tier's weaker guarantee applies
 					remembered = c.alone(a) && done.told <= a.expires && !errors.Is(done.err, dedup.ErrLost) && b.claimed.told <= c.firstCompletion(a)+chaosHotTTL
 				}
 				if remembered && b.claimed.asked > done.told {
@@ -298,8 +297,7 @@ func (c *chaos) firstCompletion(a *holding) dedup.Time {
 	return first
 }
 
-// alone tells whether nobody else had the key in the lease of a claim, which happens where
-// exclusion is given up.
+// alone reports whether no other claim of the key overlapped this claim's lease.
 func (c *chaos) alone(a *holding) bool {
 	for _, b := range c.holdings {
 		if b != a && b.key == a.key && b.claimed.asked <= a.expires && b.expires >= a.claimed.asked {
@@ -309,10 +307,9 @@ func (c *chaos) alone(a *holding) bool {
 	return true
 }
 
-// late tells whether a claim may be lost within its lease: if the policy let it be made
-// although another one had been completed, or if another one was completed when its lease
-// was nearly over, with a hot tier that fails: that is recorded although nobody knows
-// whether it still has the key, since its effect was applied.
+// late reports whether a claim may legitimately be lost within its lease. That happens if failing
+// open granted it after a completion, or if an earlier claim completed near its expiry while the
+// hot tier was failing.
 func (c *chaos) late(a *holding) bool {
 	open := c.policy == dedup.FailOpen
 	if !open && (c.claims != dedup.ClaimsHot || c.fails == "durable") {
@@ -331,7 +328,7 @@ func (c *chaos) late(a *holding) bool {
 	return false
 }
 
-// runChaos runs one seed; spoil may put something around the durable tier.
+// runChaos runs one seed. spoil optionally wraps the durable tier.
 func runChaos(t testing.TB, of chaosCase, seed uint64, spoil func(dedup.Cache) dedup.Cache) *chaos {
 	c := &chaos{chaosCase: of, rng: rand.New(rand.NewPCG(seed, 0))}
 	lifetimes := dedup.Lifetimes{Lease: chaosLease, TTL: chaosHotTTL}
@@ -362,11 +359,9 @@ func runChaos(t testing.TB, of chaosCase, seed uint64, spoil func(dedup.Cache) d
 	return c
 }
 
-// TestTwoTierChaos: what is promised holds whichever calls fail, before they are made or
-// after.
 func TestTwoTierChaos(t *testing.T) {
 	first, runs := testseed.Get(t), 60
-	if long() {
+	if !testing.Short() {
 		runs = 2000
 	}
 	for _, of := range chaosCases() {
@@ -397,7 +392,7 @@ func TestTwoTierChaos(t *testing.T) {
 			}
 			t.Logf("%d claims, %d completed, %d lost, %d faults", claims, done, lost, faults)
 			if faults < runs || claims < 10*runs || lost == 0 {
-				t.Errorf("%d claims, %d lost, %d faults: the test tests nothing", claims, lost, faults)
+				t.Errorf("too little coverage: %d claims, %d lost, %d faults", claims, lost, faults)
 			}
 		})
 	}
@@ -443,8 +438,8 @@ func (c careless) Release(ctx context.Context, key dedup.Key, token dedup.Token,
 	return c.Cache.Release(ctx, key, token, now)
 }
 
-// TestTwoTierChaosFinds: the checks see tiers that are wrong.
-func TestTwoTierChaosFinds(t *testing.T) {
+// As a control, the checks must detect broken tiers.
+func TestTwoTierChaosDetectsBugs(t *testing.T) {
 	for _, what := range []string{"drops completions", "completes for anybody", "releases for anybody"} {
 		found := 0
 		for seed := range uint64(40) {

@@ -10,11 +10,10 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// A faulty cache asks a function before each call, and one after each call that was made,
-// whether the caller gets an error instead.
+// A faulty cache has hooks that can fail a call before or after it takes effect.
 type faulty struct {
 	dedup.Cache
-	before, after func(call string) error // nil is none
+	before, after func(call string) error // optional
 }
 
 func (f *faulty) do(call string, do func() error) error {
@@ -58,7 +57,7 @@ func (f *faulty) Forget(ctx context.Context, key dedup.Key) error {
 	return f.do("forget", func() error { return f.Cache.Forget(ctx, key) })
 }
 
-// once fails the first call of a name.
+// once fails the first call with the given name.
 func failsOnce(name string) func(string) error {
 	return func(call string) error {
 		if call != name {
@@ -75,12 +74,11 @@ var hots = map[string]func(testing.TB, dedup.Lifetimes) dedup.Cache{
 	"reference": func(t testing.TB, l dedup.Lifetimes) dedup.Cache { return newReference(t, l) },
 }
 
-// TestFailOpenFreesOnlyItsOwn: two processes on a durable tier, which one of them cannot
-// reach. It claims in its hot tier; whatever it does with that claim, and although the two
-// tiers' numbers are equal, the other one's claim stays.
+// A fallback claim in one process must never free another process's durable claim, even if their
+// token numbers match.
 func TestFailOpenFreesOnlyItsOwn(t *testing.T) {
 	for kind, newHot := range hots {
-		for tokens := range 6 { // that the durable tier is ahead
+		for tokens := range 6 { // how far the durable counter is ahead
 			for _, completes := range []bool{false, true} {
 				key := dedup.Key("k")
 				durable := newReference(t, dedup.Lifetimes{Lease: 10, TTL: 1000})
@@ -121,7 +119,7 @@ func TestFailOpenFreesOnlyItsOwn(t *testing.T) {
 				if err := b.Complete(t.Context(), key, held.Token, []byte("b"), 5); err != nil {
 					t.Errorf("%s: B completes within its lease: %v", kind, err)
 				}
-				if completes { // and now A learns that it was not alone
+				if completes { // A now learns that its claim was lost
 					if err := a.Complete(t.Context(), key, open.Token, []byte("a"), 6); err != nil && !errors.Is(err, dedup.ErrLost) {
 						t.Error(err)
 					}
@@ -135,8 +133,8 @@ func TestFailOpenFreesOnlyItsOwn(t *testing.T) {
 	}
 }
 
-// TestFailOpenAfterOutage: a claim that was made without the durable tier is completed
-// there once it is back, once, and is lost if another process has completed the key.
+// A fallback claim can be completed after the outage, unless another process completed the key
+// first.
 func TestFailOpenAfterOutage(t *testing.T) {
 	for kind, newHot := range hots {
 		for _, overtaken := range []bool{false, true} {
@@ -177,11 +175,9 @@ func TestFailOpenAfterOutage(t *testing.T) {
 	}
 }
 
-// TestFailOpenLostAnswer: the durable tier makes a claim and its answer is lost. The
-// effect is applied under a claim of the hot tier, whose completion meets the claim that
-// nobody knows of. It is told that the durable tier does not have it, the hot tier does,
-// and nothing is applied again.
-func TestFailOpenLostAnswer(t *testing.T) {
+// A durable claim succeeds but its response is lost, so the effect runs under a fallback claim.
+// Complete then reports an error, and the hot tier prevents a duplicate.
+func TestFailOpenLostResponse(t *testing.T) {
 	for kind, newHot := range hots {
 		durable := &faulty{Cache: newReference(t, dedup.Lifetimes{Lease: 10, TTL: 1000}), after: failsOnce("claim")}
 		store := tiers(t, newHot(t, dedup.Lifetimes{Lease: 10, TTL: 100}), durable, dedup.TwoTierOptions{Claims: dedup.ClaimsDurable, HotTTL: 100, FailurePolicy: dedup.FailOpen})
@@ -199,7 +195,7 @@ func TestFailOpenLostAnswer(t *testing.T) {
 			guard.now = now
 			guard.want("k", dedup.Skipped, never(t))
 		}
-		// Completing again, when that claim is over, makes up for it.
+		// Complete succeeds once the orphaned claim has expired.
 		if err := store.Complete(t.Context(), dedup.Key("k"), token, nil, 100); err != nil {
 			t.Errorf("%s: %v", kind, err)
 		}
@@ -208,14 +204,13 @@ func TestFailOpenLostAnswer(t *testing.T) {
 	}
 }
 
-// TestClaimsHotLateCompletion: a completion after the lease, while somebody asks for the
-// key before it is written: the first of the two has the key, and the other one waits.
+// When a late completion races with a new claim, whichever starts first wins.
 func TestClaimsHotLateCompletion(t *testing.T) {
 	for kind, newHot := range hots {
 		key := dedup.Key("k")
 		durable := &faulty{Cache: newReference(t, dedup.Lifetimes{Lease: 10, TTL: 1000})}
 		store := tiers(t, newHot(t, dedup.Lifetimes{Lease: 10, TTL: 100}), durable, dedup.TwoTierOptions{Claims: dedup.ClaimsHot, HotTTL: 100})
-		a, err := store.Claim(t.Context(), key, 1) // until 11
+		a, err := store.Claim(t.Context(), key, 1) // expires at 11
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -252,16 +247,15 @@ func TestClaimsHotLateCompletion(t *testing.T) {
 	}
 }
 
-// TestClaimsHotLookIsNoClaim: a completion within the lease, whose durable write takes
-// until long after it, while somebody looks the key up. Nobody else was told that it is
-// theirs, so it is not lost.
-func TestClaimsHotLookIsNoClaim(t *testing.T) {
+// A slow durable write must not lose its claim merely because another consumer is looking up the
+// key.
+func TestClaimsHotLookupDuringCompletion(t *testing.T) {
 	for kind, newHot := range hots {
 		for _, asks := range []dedup.Time{12, 16, 30} { // A holds the key again until 15
 			key := dedup.Key("k")
 			durable := &faulty{Cache: newReference(t, dedup.Lifetimes{Lease: 10, TTL: 1000})}
 			store := tiers(t, newHot(t, dedup.Lifetimes{Lease: 10, TTL: 100}), durable, dedup.TwoTierOptions{Claims: dedup.ClaimsHot, HotTTL: 100})
-			a, err := store.Claim(t.Context(), key, 1) // until 11
+			a, err := store.Claim(t.Context(), key, 1) // expires at 11
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -272,7 +266,7 @@ func TestClaimsHotLookIsNoClaim(t *testing.T) {
 					return nil
 				}
 				durable.after = nil
-				durable.before = func(call string) error { // C has the hot claim and looks
+				durable.before = func(call string) error { // C holds the hot claim and reads the durable tier
 					if call == "peek" {
 						close(looking)
 						<-goOn
@@ -308,9 +302,8 @@ func TestClaimsHotLookIsNoClaim(t *testing.T) {
 	}
 }
 
-// TestClaimsHotTwoInstances: a consumer that was thrown out of its group and its heir in
-// another process have different tokens, the heir the larger one, so that a receiver can
-// refuse the other; the first completion counts, and the second is told.
+// After a rebalance, the new owner has the larger token. The first completion wins, and the second
+// gets ErrLost.
 func TestClaimsHotTwoInstances(t *testing.T) {
 	for kind, newHot := range hots {
 		for _, zombieFirst := range []bool{false, true} {
@@ -344,9 +337,7 @@ func TestClaimsHotTwoInstances(t *testing.T) {
 	}
 }
 
-// TestClaimsHotFailOpen: a claim that the durable tier made while the hot one was down
-// has a number that a claim of the hot tier has too. They are two claims: the second to
-// complete has lost, and neither gives back the other's.
+// A hot claim and a fallback claim with the same number must be treated as different claims.
 func TestClaimsHotFailOpen(t *testing.T) {
 	for kind, newHot := range hots {
 		for ahead := range 6 {
@@ -391,9 +382,8 @@ func TestClaimsHotFailOpen(t *testing.T) {
 	}
 }
 
-// TestTokensAreOfOneTier: a tier whose own tokens are so large that they could be taken
-// for those of the other one is refused, and holds nothing.
-func TestTokensAreOfOneTier(t *testing.T) {
+// A tier whose tokens reach the fallback bit is rejected.
+func TestOversizedTokens(t *testing.T) {
 	lifetimes := dedup.Lifetimes{Lease: 10, TTL: 100}
 	large := dedup.Record{Outcome: dedup.InProgress, Token: 1 << 62, Expires: 1}
 	for _, claims := range bothClaims {
@@ -409,10 +399,8 @@ func TestTokensAreOfOneTier(t *testing.T) {
 	}
 }
 
-// TestReleaseSaysWhatStays: where the hot tier keeps the copy of a claim that is given
-// back, the consumers of this process wait for its lease. Under FailClosed that is an
-// error, and the same call gives it back.
-func TestReleaseSaysWhatStays(t *testing.T) {
+// Under FailClosed, Release reports a hot copy that it could not remove, and can be repeated.
+func TestReleaseReportsStaleCopy(t *testing.T) {
 	for _, policy := range []dedup.FailurePolicy{dedup.FailClosed, dedup.DurableOnly, dedup.FailOpen} {
 		fast := &faulty{Cache: newReference(t, dedup.Lifetimes{Lease: 10, TTL: 100})}
 		durable := newReference(t, dedup.Lifetimes{Lease: 10, TTL: 1000})
@@ -437,9 +425,8 @@ func TestReleaseSaysWhatStays(t *testing.T) {
 	}
 }
 
-// TestResultGone: the hot tier rounds ends up and knows a completion for a little longer
-// than the durable one, which has its result. Until both agree the delivery waits: it
-// neither goes without the result nor is it an error.
+// Rounding can keep a hot record alive after its durable result has expired. The delivery must
+// then wait.
 func TestResultGone(t *testing.T) {
 	const ms = dedup.Time(time.Millisecond)
 	for _, claims := range bothClaims {

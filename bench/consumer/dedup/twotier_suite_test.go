@@ -10,7 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup/storetest"
 )
 
-// tiers makes a store of two tiers whose hot one remembers for hotTTL.
+// tiers returns a two-tier store with the given hot TTL.
 func tiers(t testing.TB, fast dedup.Cache, durable dedup.Store, options dedup.TwoTierOptions) *dedup.TwoTier {
 	t.Helper()
 	if options.Promotion == 0 {
@@ -26,8 +26,7 @@ func tiers(t testing.TB, fast dedup.Cache, durable dedup.Store, options dedup.Tw
 	return store
 }
 
-// hotLifetimes are those of a hot tier that forgets after ttl, and no later than the
-// durable tier does.
+// hotLifetimes limits the hot TTL to both ttl and the durable TTL.
 func hotLifetimes(durable dedup.Lifetimes, ttl time.Duration) dedup.Lifetimes {
 	if durable.Forever() || durable.TTL > ttl {
 		durable.TTL = ttl
@@ -44,7 +43,7 @@ func newTable(t testing.TB, lifetimes dedup.Lifetimes) *hot.Table {
 	return table
 }
 
-// newRounding has ends in milliseconds, as in programs.
+// newRounding returns a table with millisecond resolution.
 func newRounding(t testing.TB, lifetimes dedup.Lifetimes) *hot.Table {
 	t.Helper()
 	table, err := hot.New(hot.Options{Lifetimes: lifetimes, Secret: [16]byte{1}})
@@ -54,9 +53,8 @@ func newRounding(t testing.TB, lifetimes dedup.Lifetimes) *hot.Table {
 	return table
 }
 
-// TestTwoTier runs the shared suite in both claim modes, on hot tiers that keep
-// results and that do not, for as long as the durable one and for one tick, so that
-// nearly everything has to be promoted.
+// This runs the conformance suite in both claim modes, with each kind of hot tier. A hot TTL of
+// one tick forces promotion.
 func TestTwoTier(t *testing.T) {
 	const refresh, keep = dedup.PromotionRefreshes, dedup.PromotionKeepsTime
 	for _, row := range []struct {
@@ -94,7 +92,7 @@ func twoTierSuite(t *testing.T, claims dedup.Claims, kind string, ttl time.Durat
 		NoSliding: true, EarlyExpires: true, ForgetsExpired: kind == "table" && claims == dedup.ClaimsHot,
 		Rounds: 50, Latest: 1 << 40,
 	}
-	if claims == dedup.ClaimsDurable { // claims in the hot tier end with their process
+	if claims == dedup.ClaimsDurable { // hot claims do not survive a restart
 		subject.Reopen = func(t testing.TB, store dedup.Store, lifetimes dedup.Lifetimes) dedup.Store {
 			return compose(t, store.(recorded).durable, lifetimes)
 		}
@@ -102,7 +100,7 @@ func twoTierSuite(t *testing.T, claims dedup.Claims, kind string, ttl time.Durat
 	storetest.Run(t, subject)
 }
 
-// recorded is a store that knows its durable tier.
+// recorded exposes a store's durable tier.
 type recorded struct {
 	*dedup.TwoTier
 	durable dedup.Store

@@ -14,7 +14,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// stub is a filter that makes no mistakes.
+// stub is an exact filter.
 type stub struct {
 	mu      sync.Mutex
 	keys    map[string]bool
@@ -49,7 +49,7 @@ func (s *stub) wipe() {
 	s.trusted = false
 }
 
-// A pair is two tiers that the test sees into.
+// A pair is a TwoTier with access to both tiers.
 type pair struct {
 	*dedup.TwoTier
 	t            testing.TB
@@ -58,8 +58,7 @@ type pair struct {
 	calls        []string
 }
 
-// newPair has a hot tier that remembers for 5 ticks and a durable one that never
-// forgets.
+// newPair returns a pair with a hot TTL of 5 ticks and no durable expiry.
 func newPair(t testing.TB, claims dedup.Claims, change ...func(*dedup.TwoTierOptions)) *pair {
 	t.Helper()
 	p := &pair{t: t, hotReference: newReference(t, dedup.Lifetimes{Lease: 5, TTL: 5})}
@@ -82,7 +81,7 @@ func (p *pair) claim(key string, now dedup.Time) dedup.Claim {
 	return claim
 }
 
-// consume sends an e-mail unless it was sent, in the words of the example.
+// consume sends an e-mail unless it is a duplicate, and describes the outcome.
 func (p *pair) consume(key string, now dedup.Time, sent *[]string) string {
 	p.t.Helper()
 	claim := p.claim(key, now)
@@ -101,9 +100,8 @@ func (p *pair) consume(key string, now dedup.Time, sent *[]string) string {
 
 var bothClaims = []dedup.Claims{dedup.ClaimsDurable, dedup.ClaimsHot}
 
-// TestWE1Script: the five steps of the e-mail example on real tiers: a hot TTL of 5 and
-// a durable tier that does not forget.
-func TestWE1Script(t *testing.T) {
+// This runs the five steps of "keyspread dedup demo" in both claim modes.
+func TestDemoSteps(t *testing.T) {
 	for _, claims := range bothClaims {
 		var sent []string
 		p := newPair(t, claims)
@@ -129,10 +127,8 @@ func TestWE1Script(t *testing.T) {
 	}
 }
 
-// TestE3ConsultedBeforeEverySend: no send without a claim that was won, whatever the
-// hot tier remembers; and the durable tier decides on everything the hot one does not
-// know.
-func TestE3ConsultedBeforeEverySend(t *testing.T) {
+// Every send requires a successful claim, whatever the hot tier contains.
+func TestConsultedBeforeEverySend(t *testing.T) {
 	for _, claims := range bothClaims {
 		p := newPair(t, claims)
 		var sent []string
@@ -148,8 +144,8 @@ func TestE3ConsultedBeforeEverySend(t *testing.T) {
 	}
 }
 
-// TestE5RecordHolds: status, and when it was written.
-func TestE5RecordHolds(t *testing.T) {
+// A record holds its status and write time.
+func TestRecordHolds(t *testing.T) {
 	for _, claims := range bothClaims {
 		p := newPair(t, claims)
 		claim := p.claim("e100", 7)
@@ -169,9 +165,8 @@ func TestE5RecordHolds(t *testing.T) {
 	}
 }
 
-// TestE8DurableBeforeNew: a hot miss asks the durable tier before the message counts as
-// new, and a hot hit does not.
-func TestE8DurableBeforeNew(t *testing.T) {
+// A hot miss consults the durable tier, and a hot hit does not.
+func TestDurableBeforeNew(t *testing.T) {
 	for claims, want := range map[dedup.Claims][]string{
 		dedup.ClaimsDurable: {"hot peek", "durable claim", "hot remember"},
 		dedup.ClaimsHot:     {"hot claim", "durable peek"},
@@ -186,9 +181,8 @@ func TestE8DurableBeforeNew(t *testing.T) {
 	}
 }
 
-// TestE10TwoLifetimes: the hot TTL is one setting and the durable retention another:
-// the same hot tier before one that keeps for ever, for 20 ticks, or for 5.
-func TestE10TwoLifetimes(t *testing.T) {
+// The hot and durable TTLs are independent.
+func TestTwoLifetimes(t *testing.T) {
 	for _, claims := range bothClaims {
 		for retention, until := range map[dedup.Time]dedup.Time{0: 1 << 40, 20: 20, 5: 5} {
 			durable := newReference(t, dedup.Lifetimes{Lease: 5, TTL: time.Duration(retention)})
@@ -203,7 +197,7 @@ func TestE10TwoLifetimes(t *testing.T) {
 				t.Errorf("claims %s, retention %d: at %d %s", claims, retention, until, got)
 			}
 			if retention > 0 {
-				// The copy that was just made does not outlive what it is a copy of.
+				// A promoted copy must not outlive the durable record.
 				if got := p.consume("e100", until+1, &sent); got != "sent" {
 					t.Errorf("claims %s, retention %d: at %d %s", claims, retention, until+1, got)
 				}
@@ -218,9 +212,8 @@ func TestE10TwoLifetimes(t *testing.T) {
 	}
 }
 
-// TestE13LongOutage: after the hot tier was emptied, or has let everything expire, a
-// redelivery is not new.
-func TestE13LongOutage(t *testing.T) {
+// Duplicates are still detected after the hot tier is flushed or has expired.
+func TestLongOutage(t *testing.T) {
 	for _, claims := range bothClaims {
 		p := newPair(t, claims)
 		var sent []string
@@ -242,9 +235,8 @@ func TestE13LongOutage(t *testing.T) {
 	}
 }
 
-// TestE16ClaimOrder: expire; a hot hit is no; a durable hit is copied to hot and is no;
-// else "in progress" is written, and it is yes.
-func TestE16ClaimOrder(t *testing.T) {
+// This checks the sequence of tier calls for a new key, a hot hit and a durable hit.
+func TestClaimOrder(t *testing.T) {
 	for claims, want := range map[dedup.Claims]struct{ hit, promoted []string }{
 		dedup.ClaimsDurable: {[]string{"hot peek"}, []string{"hot peek", "durable claim", "hot remember"}},
 		dedup.ClaimsHot:     {[]string{"hot claim"}, []string{"hot claim", "durable peek", "hot release", "hot remember"}},
@@ -264,15 +256,14 @@ func TestE16ClaimOrder(t *testing.T) {
 			}
 		}
 		ask(5, dedup.Done, want.hit)      // the last instant of the hot copy
-		ask(6, dedup.Done, want.promoted) // expired there
-		ask(11, dedup.Done, want.hit)     // the copy, for another 5 ticks
+		ask(6, dedup.Done, want.promoted) // expired in the hot tier
+		ask(11, dedup.Done, want.hit)     // the promoted copy lasts 5 more ticks
 		ask(12, dedup.Done, want.promoted)
 	}
 }
 
-// TestE17MarkWritesBoth: marking writes durable, then hot; the status comes from hot,
-// then durable, then none.
-func TestE17MarkWritesBoth(t *testing.T) {
+// Complete writes the durable tier first. Peek reads the hot tier first.
+func TestCompleteWritesBothTiers(t *testing.T) {
 	for _, claims := range bothClaims {
 		p := newPair(t, claims)
 		claim := p.claim("e100", 0)
@@ -282,7 +273,7 @@ func TestE17MarkWritesBoth(t *testing.T) {
 			}
 		})
 		if len(calls) != 3 || calls[1] != "durable complete" || calls[2] != "hot remember" && calls[2] != "hot complete" {
-			t.Errorf("claims %s: marking asks %v", claims, calls)
+			t.Errorf("claims %s: Complete made calls %v", claims, calls)
 		}
 		for now, want := range map[dedup.Time][]string{1: {"hot peek"}, 6: {"hot peek", "durable peek"}} {
 			calls := callsOf(&p.calls, func() {
@@ -298,7 +289,7 @@ func TestE17MarkWritesBoth(t *testing.T) {
 		if _, ok, err := p.Peek(t.Context(), dedup.Key("e101"), 1); ok || err != nil {
 			t.Errorf("claims %s: status of an unknown key: %v, %v", claims, ok, err)
 		}
-		// The durable tier refuses: nothing is marked in the hot one.
+		// If the durable write fails, the hot tier must not record a completion.
 		claim = p.claim("e102", 0)
 		p.durable.down.Store(true)
 		if err := p.Complete(t.Context(), dedup.Key("e102"), claim.Token, nil, 0); !errors.Is(err, errDown) {
@@ -310,7 +301,7 @@ func TestE17MarkWritesBoth(t *testing.T) {
 	}
 }
 
-// TestTwoTierCompleteAgain: repeating a completion leaves the hot copy where it is.
+// Repeating a completion must not change the hot copy.
 func TestTwoTierCompleteAgain(t *testing.T) {
 	for _, claims := range bothClaims {
 		p := newPair(t, claims)
@@ -326,9 +317,9 @@ func TestTwoTierCompleteAgain(t *testing.T) {
 	}
 }
 
-// TestWE4Promotion: sent and marked at tick 0, hot TTL 5, redelivered at 6, 7, 8, 9.
-// Whether a copy keeps the old time or gets a new one is 4 durable reads or 1.
-func TestWE4Promotion(t *testing.T) {
+// With a hot TTL of 5, redeliveries at ticks 6 to 9 cost 4 durable reads if promotion keeps the
+// original time, and 1 if it refreshes.
+func TestPromotion(t *testing.T) {
 	for _, claims := range bothClaims {
 		for promotion, want := range map[dedup.Promotion]uint64{dedup.PromotionKeepsTime: 4, dedup.PromotionRefreshes: 1} {
 			p := newPair(t, claims, func(o *dedup.TwoTierOptions) { o.Promotion = promotion })
@@ -357,9 +348,8 @@ func TestWE4Promotion(t *testing.T) {
 	}
 }
 
-// TestP12FilterIsNotTheTruth: with a filter, without one, with one that is wiped and
-// with one that is never trusted, the outcomes are the same and the reads are not.
-func TestP12FilterIsNotTheTruth(t *testing.T) {
+// A filter changes the number of reads but never the outcomes, even if wiped or untrusted.
+func TestFilterDoesNotChangeOutcomes(t *testing.T) {
 	const messages = 400
 	run := func(filter *stub, wipe bool) (sent []string, stats dedup.TwoTierStats) {
 		p := newPair(t, dedup.ClaimsHot, func(o *dedup.TwoTierOptions) {
@@ -370,7 +360,7 @@ func TestP12FilterIsNotTheTruth(t *testing.T) {
 		for i := range messages {
 			now := dedup.Time(i)
 			p.consume(fmt.Sprint("e", i), now, &sent)
-			p.consume(fmt.Sprint("e", i*7%(i+1)), now, &sent) // an earlier one again
+			p.consume(fmt.Sprint("e", i*7%(i+1)), now, &sent) // a duplicate
 			if wipe && i == messages/2 {
 				filter.wipe()
 			}
@@ -407,8 +397,7 @@ func TestP12FilterIsNotTheTruth(t *testing.T) {
 	}
 }
 
-// TestTwoTierFetchesResults: a hot tier that keeps no results has them fetched, and only
-// where there is one.
+// Results are fetched from the durable tier only if they exist and the hot tier lacks them.
 func TestTwoTierFetchesResults(t *testing.T) {
 	for _, claims := range bothClaims {
 		durable := newReference(t, dedup.Lifetimes{Lease: 5})
@@ -430,8 +419,7 @@ func TestTwoTierFetchesResults(t *testing.T) {
 	}
 }
 
-// TestTwoTierForgetfulHot: many consumers, and a hot tier that forgets what is done at
-// once: each key is applied once.
+// Each key is applied once, even if the hot tier drops completions immediately.
 func TestTwoTierForgetfulHot(t *testing.T) {
 	for _, claims := range bothClaims {
 		const keys, consumers = 60, 16
@@ -478,8 +466,7 @@ func TestTwoTierForgetfulHot(t *testing.T) {
 	}
 }
 
-// TestTwoTierProcesses: with ClaimsDurable, processes with hot tiers of their own share
-// out the keys, and one sees at once what another gave back.
+// With ClaimsDurable, processes with separate hot tiers see each other's claims and releases.
 func TestTwoTierProcesses(t *testing.T) {
 	durable := newReference(t, dedup.Lifetimes{Lease: 5})
 	process := func() *pair {
@@ -508,7 +495,6 @@ func TestTwoTierProcesses(t *testing.T) {
 	}
 }
 
-// TestNewTwoTierRefuses: settings that are missing or contradict each other.
 func TestNewTwoTierRefuses(t *testing.T) {
 	lifetimes := dedup.Lifetimes{Lease: 5, TTL: 5}
 	good := dedup.TwoTierOptions{Claims: dedup.ClaimsHot, HotTTL: 5, Promotion: dedup.PromotionRefreshes, FailurePolicy: dedup.FailClosed}

@@ -9,9 +9,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// TestClaimsHotTokensAfterRestart: claims of a hot tier that was not completed are known
-// nowhere after a restart, and still the next process's tokens are larger, so that a
-// receiver refuses the late worker and not its heir.
+// Tokens must increase across a restart, although unfinished hot claims are lost.
 func TestClaimsHotTokensAfterRestart(t *testing.T) {
 	for kind, open := range map[string]func(dedup.Lifetimes) dedup.Cache{
 		"table":     func(l dedup.Lifetimes) dedup.Cache { return newTable(t, l) },
@@ -21,7 +19,7 @@ func TestClaimsHotTokensAfterRestart(t *testing.T) {
 		durable := newReference(t, dedup.Lifetimes{Lease: time.Second})
 		now := dedup.Time(1_750_000_000_000_000_000)
 		if kind == "table" {
-			now = 1 << 41 // a table that counts nanoseconds takes up to 1 << 43
+			now = 1 << 41 // within the table's limit of 1 << 43
 		}
 		last := dedup.Token(0)
 		for restart := range 5 {
@@ -36,10 +34,10 @@ func TestClaimsHotTokensAfterRestart(t *testing.T) {
 				if record, ok, err := store.Peek(t.Context(), key, now); err != nil || !ok || record.Token != last {
 					t.Fatalf("%s: peek %+v, %v, %v", kind, record, ok, err)
 				}
-				now = now.Add(lifetimes.Lease + 1) // it crashes; the next one takes over
+				now = now.Add(lifetimes.Lease + 1) // a crash followed by a takeover
 			}
 		}
-		// A tier that loses its counters while the process lives.
+		// The hot tier can also restart while the process keeps running.
 		if kind == "reference" {
 			fast := &replaced{Cache: open(lifetimes)}
 			store := tiers(t, fast, durable, dedup.TwoTierOptions{Claims: dedup.ClaimsHot, HotTTL: lifetimes.TTL})
@@ -56,11 +54,10 @@ func TestClaimsHotTokensAfterRestart(t *testing.T) {
 	}
 }
 
-// A replaced cache is one that is started anew in its place.
+// A replaced cache can be swapped for an empty one.
 type replaced struct{ dedup.Cache }
 
-// TestClaimsHotFirstClaims: many consumers make their first claims at once: one wins each
-// key, with the token that completes it.
+// Concurrent first claims must have one winner per key, with a valid token.
 func TestClaimsHotFirstClaims(t *testing.T) {
 	lifetimes := dedup.Lifetimes{Lease: time.Hour, TTL: time.Hour}
 	for range 50 {

@@ -14,9 +14,8 @@ type inTransaction struct{ *dedup.Reference }
 
 func (inTransaction) Transactional() bool { return true }
 
-// TestTransactionIsNoTier: a store within a transaction, whose completions may yet be
-// rolled back, is refused as a tier, and told what to do.
-func TestTransactionIsNoTier(t *testing.T) {
+// A transactional store is rejected as a tier, because its completions may be rolled back.
+func TestTransactionalTierIsRejected(t *testing.T) {
 	lifetimes := dedup.Lifetimes{Lease: 5, TTL: 5}
 	for _, claims := range bothClaims {
 		_, err := dedup.NewTwoTier(newReference(t, lifetimes), inTransaction{newReference(t, lifetimes)}, dedup.TwoTierOptions{
@@ -28,8 +27,8 @@ func TestTransactionIsNoTier(t *testing.T) {
 	}
 }
 
-// TestGuardInTransaction: a guard there cannot fail open, leaves giving back to the
-// rollback, and does not call applied what the transaction will not keep.
+// In a transaction, a guard cannot fail open and must not report an effect that will be rolled
+// back as applied.
 func TestGuardInTransaction(t *testing.T) {
 	reference := newReference(t, dedup.Lifetimes{Lease: 5, TTL: 5})
 	if _, err := dedup.NewGuard(inTransaction{reference}, dedup.FailOpen, dedup.Now); err == nil {
@@ -52,7 +51,7 @@ func TestGuardInTransaction(t *testing.T) {
 	}
 }
 
-// aborted is a transaction that takes nothing more once it has failed.
+// aborted rejects all calls after a failure, like a Postgres transaction.
 type aborted struct {
 	inTransaction
 	failed bool
@@ -72,8 +71,7 @@ func (a *aborted) Release(ctx context.Context, key dedup.Key, token dedup.Token,
 	return a.inTransaction.Release(ctx, key, token, now)
 }
 
-// TestDoInTx: the hot tier learns of what the durable one has, and of nothing else,
-// whatever the transaction says.
+// The hot tier caches only committed completions, whatever the transaction reports.
 func TestDoInTx(t *testing.T) {
 	const key = "p1"
 	p := newPair(t, dedup.ClaimsDurable)
@@ -126,7 +124,7 @@ func TestDoInTx(t *testing.T) {
 	if len(calls) != 1 || calls[0] != "hot peek" {
 		t.Errorf("a duplicate asks %v, want the hot tier alone", calls)
 	}
-	// Forgotten there, it comes back from the durable tier.
+	// After the hot TTL, the record is promoted again.
 	now = 7
 	if verdict, result, err := do(commits); verdict != dedup.Skipped || result != "r" || err != nil || !inHot() {
 		t.Errorf("later: %s with %q, %v, in the hot tier: %v", verdict, result, err, inHot())
@@ -140,8 +138,8 @@ func TestDoInTx(t *testing.T) {
 	}
 }
 
-// TestDoInTxDown: the tiers' policy decides about the hot tier; that the durable one
-// cannot be asked after the commit takes nothing back.
+// The failure policy applies to the hot tier. A durable read failure after the commit does not
+// change the verdict.
 func TestDoInTxDown(t *testing.T) {
 	for policy, want := range map[dedup.FailurePolicy]dedup.Verdict{
 		dedup.FailClosed: dedup.Wait, dedup.DurableOnly: dedup.Applied, dedup.FailOpen: dedup.Applied,
@@ -163,7 +161,7 @@ func TestDoInTxDown(t *testing.T) {
 			t.Errorf("%s, durable tier down after the commit: %s, %v", policy, verdict, err)
 		}
 		if _, ok, _ := p.hotReference.Peek(t.Context(), dedup.Key("p2"), 0); ok {
-			t.Errorf("%s: the hot tier knows what nobody could look up", policy)
+			t.Errorf("%s: the hot tier cached an unverified completion", policy)
 		}
 	}
 }

@@ -17,9 +17,8 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup/bolt"
 )
 
-// BenchmarkGroupCommit times claims of new keys by some goroutines at once: ours
-// beside bbolt's own two ways to write, on the same kind of file. claims/commit is
-// how many share the two syncs of a transaction.
+// BenchmarkGroupCommit compares concurrent claims with bbolt's Update and Batch. claims/commit is
+// the mean group size.
 func BenchmarkGroupCommit(b *testing.B) {
 	for _, goroutines := range []int{1, 8, 64} {
 		name := func(store string) string { return fmt.Sprintf("store=%s/goroutines=%d", store, goroutines) }
@@ -64,8 +63,7 @@ func BenchmarkGroupCommit(b *testing.B) {
 	}
 }
 
-// share divides the rounds of a benchmark among goroutines, each round with a key of
-// its own.
+// share divides the benchmark's iterations among goroutines, with a new key for each.
 func share(b *testing.B, goroutines int, do func(key []byte) error) {
 	b.Helper()
 	var next atomic.Int64
@@ -90,7 +88,7 @@ func share(b *testing.B, goroutines int, do func(key []byte) error) {
 	b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "claims/s")
 }
 
-// paymentID is a random-looking 36-byte id, the same for the same number.
+// paymentID returns a deterministic, random-looking 36-byte ID.
 func paymentID(i uint64) dedup.Key {
 	var id uuid.UUID
 	x := i

@@ -209,7 +209,11 @@ func TestDamagedFile(t *testing.T) {
 	seed := testseed.Get(t)
 	rng := rand.New(rand.NewPCG(seed, 1))
 	refused, failed, lived := 0, 0, 0
-	for round := range 150 {
+	rounds := 150
+	if testing.Short() {
+		rounds = 30
+	}
+	for round := range rounds {
 		open := round%3 == 0
 		path := damaged(t, intact, func(b []byte) []byte {
 			if open {
@@ -270,7 +274,7 @@ func pagesOf(b []byte, kind uint16) (pages []int) {
 }
 
 // Open must reject structural corruption and release the lock.
-func TestOpenLooksAtPages(t *testing.T) {
+func TestOpenChecksPages(t *testing.T) {
 	intact := sample(t)
 	branches, leaves, lists := pagesOf(intact, branch), pagesOf(intact, leaf), pagesOf(intact, freeList)
 	if len(branches) == 0 || len(lists) == 0 {
@@ -568,7 +572,7 @@ func TestCheckFindsMissing(t *testing.T) {
 }
 
 // Tokens must not wrap around, and existing records must stay readable.
-func TestTokensEnd(t *testing.T) {
+func TestTokenExhaustion(t *testing.T) {
 	store, path := create(t, bolt.Options{Lifetimes: short})
 	const largest = dedup.Token(1<<64 - 1)
 	if err := store.Complete(ctx, dedup.Key("last"), largest, nil, 0); err != nil {

@@ -12,8 +12,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup/bolt"
 )
 
-// A claim that a process made and completed is known to the next one. What is over is
-// deleted by a sweep, which a program does each hour or so.
+// Completions survive a restart. Call Sweep periodically to delete expired records.
 func Example() {
 	folder, err := os.MkdirTemp("", "claims")
 	if err != nil {
@@ -32,7 +31,7 @@ func Example() {
 			log.Fatal(err)
 		}
 		fmt.Printf("%s %q\n", claim.Outcome, claim.Result)
-		if claim.Outcome == dedup.Claimed { // apply the effect, then
+		if claim.Outcome == dedup.Claimed { // apply the effect here
 			if err := store.Complete(ctx, key, claim.Token, []byte("receipt"), now); err != nil {
 				log.Fatal(err)
 			}

@@ -8,9 +8,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup/filter"
 )
 
-// TestFilterFollowsStore: a cuckoo filter is rebuilt from the keys of a file, follows
-// its sweeps, and says "certainly not" of no key that the file has, over several
-// turnovers of the window. It never overflows, so deletions and additions balance.
+// A cuckoo filter that follows the store's sweeps must never miss a stored key or overflow.
 func TestFilterFollowsStore(t *testing.T) {
 	const window, batch, total = 2000, 100, 12_000
 	set, err := filter.NewCuckoo(filter.CuckooOptions{Keys: window + 2*batch, Seed: [16]byte{1}})
@@ -54,7 +52,7 @@ func TestFilterFollowsStore(t *testing.T) {
 				t.Fatal(err)
 			}
 			if !warm.MayContain(key) {
-				t.Fatalf("at %d the filter says of %s that it is certainly new", i, key)
+				t.Fatalf("at %d: false negative for %s", i, key)
 			}
 		}
 	}

@@ -16,13 +16,11 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup/bolt"
 )
 
-// fullFolder names a folder to the test below when it runs in a process of its own.
+// fullFolder is the environment variable that passes a directory to the child process.
 const fullFolder = "KEYSPREAD_BOLT_FULL"
 
-// TestFullDisk claims and completes until there is no space, in a process whose files
-// may have no more than 512 KiB. Then both are errors, what was answered before is
-// still known, and when there is space again what was applied is completed and the
-// store goes on.
+// With a file size limit of 512 KiB, writes must fail cleanly and existing records must stay
+// readable. Writes must resume when the limit is lifted.
 func TestFullDisk(t *testing.T) {
 	if folder := os.Getenv(fullFolder); folder != "" {
 		signal.Ignore(syscall.SIGXFSZ)
@@ -48,8 +46,7 @@ func TestFullDisk(t *testing.T) {
 	t.Logf("%s", out)
 }
 
-// TestFullFileSystem is TestFullDisk on a file system of 512 KiB, where this process
-// may mount one.
+// This repeats TestFullDisk on a real 512 KiB file system. It needs permission to mount.
 func TestFullFileSystem(t *testing.T) {
 	folder := t.TempDir()
 	if err := syscall.Mount("tmpfs", folder, "tmpfs", 0, "size=512k"); err != nil {
@@ -66,7 +63,7 @@ func TestFullFileSystem(t *testing.T) {
 func fillDisk(t *testing.T, path string, scarce, ample func()) {
 	store := reopen(t, path, bolt.Options{Lifetimes: short, NoSync: true})
 	won := make(map[string]dedup.Token)
-	owed := make(map[string]dedup.Token) // applied, and not completed for want of space
+	owed := make(map[string]dedup.Token) // completions that failed for lack of space
 	var failure error
 	next := 0
 	for ; next < 20; next++ { // held while the disk fills up
@@ -80,7 +77,7 @@ func fillDisk(t *testing.T, path string, scarce, ample func()) {
 	scarce()
 	for failures := 0; failures < 20; next++ {
 		if next == 100_000 {
-			t.Fatal("there was always space")
+			t.Fatal("the disk never filled up")
 		}
 		key := paymentID(uint64(next))
 		claim, err := store.Claim(ctx, key, 0)

@@ -9,8 +9,7 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/testseed"
 )
 
-// FuzzRecord: bytes are either refused or are exactly what the record they are read
-// as is written as, so no two files mean the same.
+// FuzzRecord checks that every accepted value encodes back to the same bytes.
 func FuzzRecord(f *testing.F) {
 	f.Add([]byte("k"), []byte{})
 	f.Add([]byte("k"), make([]byte, headBytes))
@@ -39,9 +38,7 @@ var someRecords = []dedup.Record{
 	{Outcome: dedup.Done, Token: 8, Expires: 1 << 60, Written: 1 << 59, Result: bytes.Repeat([]byte("paid"), 100), HasResult: true},
 }
 
-// TestRecordChecksum: of a record and its key no bit can change, no byte be lost or
-// added, and no part be another record's, without its being refused. A record is read
-// back as it was written.
+// Any flipped bit, truncation, extension or splice of a record or its key must be detected.
 func TestRecordChecksum(t *testing.T) {
 	key := dedup.Key("payment-1")
 	for _, r := range someRecords {

@@ -19,7 +19,6 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/testseed"
 )
 
-// TestStore runs the suite of all stores.
 func TestStore(t *testing.T) {
 	paths := make(map[dedup.Store]string)
 	open := func(t testing.TB, path string, lifetimes dedup.Lifetimes) dedup.Store {
@@ -45,8 +44,7 @@ func TestStore(t *testing.T) {
 	})
 }
 
-// create opens a new store that is closed with the test. Without syncs, since those
-// tests do not turn on them.
+// create opens a temporary store without fsync.
 func create(t testing.TB, options bolt.Options) (store *bolt.Store, path string) {
 	t.Helper()
 	path = filepath.Join(t.TempDir(), "claims")
@@ -69,10 +67,8 @@ var (
 	short = dedup.Lifetimes{Lease: 10, TTL: 100}
 )
 
-// TestAgainstReference makes the same random calls of this store and of the
-// reference, with times that step forwards and sometimes back, and a restart now and
-// then. Tokens differ where the file was reopened, so they are compared by order of
-// first use: here both count up by one, and stay equal.
+// This compares random calls with the reference store, including restarts and backward clock
+// steps.
 func TestAgainstReference(t *testing.T) {
 	for _, lifetimes := range []dedup.Lifetimes{short, {Lease: 10}, {Lease: 10, TTL: 30, Sliding: true}} {
 		t.Run(fmt.Sprintf("%+v", lifetimes), func(t *testing.T) {
@@ -93,7 +89,7 @@ func TestAgainstReference(t *testing.T) {
 				key := dedup.Key(fmt.Sprintf("key-%d", rng.IntN(30)))
 				token := dedup.Token(rng.IntN(8_000))
 				if r, ok, _ := want.Peek(ctx, key, 0); ok && rng.IntN(3) > 0 {
-					token = r.Token // the holder's, also if its lease is over
+					token = r.Token // the holder's token, even if expired
 				}
 				result := bytes.Repeat([]byte{'r'}, rng.IntN(3))
 				var got, expect [2]any
@@ -147,7 +143,7 @@ func TestAgainstReference(t *testing.T) {
 	}
 }
 
-// emptyIsNil lets an empty result equal a missing one, as the contract does.
+// emptyIsNil treats empty and nil results as equal.
 func emptyIsNil(v any) any {
 	switch v := v.(type) {
 	case dedup.Claim:
@@ -168,8 +164,7 @@ func emptyIsNil(v any) any {
 	return v
 }
 
-// TestTokensGrowAcrossRestarts: a token fences only if no later claim repeats it,
-// also one that a completion brought in from elsewhere.
+// Tokens must keep increasing after a restart, even past tokens issued by another tier.
 func TestTokensGrowAcrossRestarts(t *testing.T) {
 	store, path := create(t, bolt.Options{Lifetimes: short})
 	last := dedup.Token(0)
@@ -195,9 +190,8 @@ func TestTokensGrowAcrossRestarts(t *testing.T) {
 	}
 }
 
-// TestE10Retention: how long the file keeps completions is its own setting, and
-// without one it keeps them for ever, through sweeps and restarts.
-func TestE10Retention(t *testing.T) {
+// Without a TTL, completions survive all sweeps and restarts.
+func TestRetention(t *testing.T) {
 	for _, row := range []struct {
 		ttl  time.Duration
 		kept bool
@@ -229,8 +223,7 @@ func TestE10Retention(t *testing.T) {
 	}
 }
 
-// TestGroupsShareCommits: claims of many goroutines share transactions, each gets its
-// own answer, and each key has one winner.
+// Concurrent claims must share transactions and still have one winner per key.
 func TestGroupsShareCommits(t *testing.T) {
 	store := reopen(t, filepath.Join(t.TempDir(), "claims"), bolt.Options{Lifetimes: short})
 	const goroutines, rounds = 32, 40
@@ -279,8 +272,7 @@ func TestGroupsShareCommits(t *testing.T) {
 	}
 }
 
-// TestDuplicatesDoNotWrite: a claim that meets a live record is answered without a
-// transaction, in whatever state the record is.
+// Claiming a live record must not start a write transaction.
 func TestDuplicatesDoNotWrite(t *testing.T) {
 	store, _ := create(t, bolt.Options{Lifetimes: short})
 	key := dedup.Key("p1")
@@ -314,7 +306,7 @@ func TestDuplicatesDoNotWrite(t *testing.T) {
 	}
 }
 
-// TestContext: a caller that gives up while it waits for its turn leaves no claim.
+// A claim that is cancelled while queued must leave no record.
 func TestContext(t *testing.T) {
 	store, _ := create(t, bolt.Options{Lifetimes: short})
 	gone, cancel := context.WithCancel(ctx)
@@ -344,7 +336,7 @@ func TestContext(t *testing.T) {
 	t.Logf("%d claimed, %d gave up in time", claimed, gaveUp)
 }
 
-// TestClose: what waits is answered, what comes later gets ErrClosed, twice is fine.
+// Close finishes queued calls, rejects later ones and can be repeated.
 func TestClose(t *testing.T) {
 	store, _ := create(t, bolt.Options{Lifetimes: short})
 	var wg sync.WaitGroup

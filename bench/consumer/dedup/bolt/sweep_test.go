@@ -16,7 +16,7 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/testseed"
 )
 
-// fill completes keys at instants from 0 on, one a tick.
+// fill completes one key per tick, starting at 0.
 func fill(t testing.TB, store *bolt.Store, keys []dedup.Key) {
 	t.Helper()
 	for i := 0; i < len(keys); i += 1000 {
@@ -45,8 +45,7 @@ func ids(n int) []dedup.Key {
 	return keys
 }
 
-// TestSweepLimit: a sweep deletes what is over and nothing else, at most as many as
-// it is told, and the next goes on: however it is cut, the same records stay.
+// Repeated limited sweeps must delete exactly the expired records.
 func TestSweepLimit(t *testing.T) {
 	var reported []string
 	store, _ := create(t, bolt.Options{
@@ -55,7 +54,7 @@ func TestSweepLimit(t *testing.T) {
 	})
 	keys := ids(5000)
 	fill(t, store, keys)
-	const now = 3000 // completions at 0…1999 are over: 1999+1000 < 3000
+	const now = 3000 // completions at 0 to 1999 have expired
 	total := 0
 	for _, limit := range []int{1, 7, 600, 600, 600, 600, 600, 0, 0, 5} {
 		n, err := store.Sweep(ctx, now, limit)
@@ -78,7 +77,7 @@ func TestSweepLimit(t *testing.T) {
 		t.Errorf("told of %d keys, want 2000", len(reported))
 	}
 	for i, key := range keys {
-		// Asked of an instant when all are valid: what is absent was deleted.
+		// At time 0 nothing is expired, so a missing record was deleted.
 		if _, ok, err := store.Peek(ctx, key, 0); ok != (i >= 2000) || err != nil {
 			t.Fatalf("key %d: there %v, %v", i, ok, err)
 		}
@@ -95,7 +94,6 @@ func TestSweepLimit(t *testing.T) {
 	}
 }
 
-// TestSweepLimitBelowZero is no sweep of all, as it is none in dedup/postgres.
 func TestSweepLimitBelowZero(t *testing.T) {
 	store, _ := create(t, bolt.Options{Lifetimes: short})
 	if _, err := store.Claim(ctx, dedup.Key("k"), 1); err != nil {
@@ -109,9 +107,8 @@ func TestSweepLimitBelowZero(t *testing.T) {
 	}
 }
 
-// TestSweepBesideClaims: a key that is claimed anew while the sweep runs stays, and
-// an abandoned claim is swept like a completion.
-func TestSweepBesideClaims(t *testing.T) {
+// A key that is claimed again during a sweep must survive it.
+func TestSweepDuringClaims(t *testing.T) {
 	store, _ := create(t, bolt.Options{Lifetimes: dedup.Lifetimes{Lease: 50, TTL: 50}})
 	keys := ids(4000)
 	claims := make([]dedup.Claim, len(keys))
@@ -151,7 +148,7 @@ func TestSweepBesideClaims(t *testing.T) {
 	}
 }
 
-// TestSweepStops: a context that ends stops a sweep, and the next one finishes it.
+// The next sweep resumes after a cancelled one.
 func TestSweepStops(t *testing.T) {
 	cancelled, cancel := context.WithCancel(ctx)
 	swept := 0
@@ -215,9 +212,8 @@ func BenchmarkSweep(b *testing.B) {
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/float64(len(keys)/10), "ns/deleted")
 }
 
-// BenchmarkFileSize reports the bytes of file per record without a result, ids of 36
-// bytes in random order; and, with records that live as long as a window
-// over which the store has turned over twice, the bytes of the file then.
+// BenchmarkFileSize reports file bytes per record for random 36-byte IDs, both after loading and
+// after two TTLs of sweeping.
 func BenchmarkFileSize(b *testing.B) {
 	for _, n := range []int{100_000, 1_000_000} {
 		b.Run(fmt.Sprintf("records=%d", n), func(b *testing.B) {
@@ -262,8 +258,8 @@ func BenchmarkFileSize(b *testing.B) {
 	})
 }
 
-// BenchmarkClaimBesideSweep times claims of four goroutines, with syncs, alone and
-// while a sweep deletes 50,000 of 100,000 records: what the sweep costs them.
+// BenchmarkClaimBesideSweep measures how much a sweep of 50,000 records slows four claiming
+// goroutines.
 func BenchmarkClaimBesideSweep(b *testing.B) {
 	for _, sweeping := range []bool{false, true} {
 		b.Run(fmt.Sprintf("sweep=%v", sweeping), func(b *testing.B) {

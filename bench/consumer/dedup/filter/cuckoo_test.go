@@ -21,7 +21,7 @@ func newCuckoo(t testing.TB, keys, bits, seed int) *Cuckoo {
 	return c
 }
 
-// TestCuckooHoldsItsKeys: as many keys as it was made for go in, at any size.
+// A filter of any size must hold its nominal capacity.
 func TestCuckooHoldsItsKeys(t *testing.T) {
 	for _, keys := range []int{1, 2, 3, 10, 100, 1000, 50_000} {
 		for _, bits := range []int{12, 16} {
@@ -43,7 +43,7 @@ func TestCuckooHoldsItsKeys(t *testing.T) {
 	}
 }
 
-// TestCuckooFull: a key that finds no place is an error and changes not one bit.
+// A failed insertion must leave the filter unchanged.
 func TestCuckooFull(t *testing.T) {
 	for _, bits := range []int{12, 16} {
 		c := newCuckoo(t, 2000, bits, 1)
@@ -82,7 +82,7 @@ func TestCuckooFull(t *testing.T) {
 	}
 }
 
-// TestCuckooOther: the other bucket of the other bucket is the first.
+// The alternate bucket function must be its own inverse.
 func TestCuckooOther(t *testing.T) {
 	for _, keys := range []int{1, 7, 1000, 43_200_000} {
 		c := &Cuckoo{buckets: uint64(CuckooBuckets(keys)), slot: 1<<12 - 1, seed: seed{1, 2}}
@@ -96,10 +96,8 @@ func TestCuckooOther(t *testing.T) {
 	}
 }
 
-// TestP11RollingWindow: a cuckoo filter follows a window by deleting what leaves it:
-// over many times its size nothing in the window is missing, and it ends as full as
-// it began, empty when all is deleted.
-func TestP11RollingWindow(t *testing.T) {
+// A filter that deletes old keys must track a rolling window without false negatives or leaks.
+func TestRollingWindow(t *testing.T) {
 	const window, total = 2000, 40_000
 	c := newCuckoo(t, window, 12, 1)
 	for i := range uint64(total) {
@@ -134,9 +132,8 @@ func TestP11RollingWindow(t *testing.T) {
 	}
 }
 
-// TestCuckooBesideWriters: while others add, kick and delete, keys that stay in are
-// found by every lookup.
-func TestCuckooBesideWriters(t *testing.T) {
+// Concurrent insertions and deletions must not hide other keys.
+func TestCuckooConcurrentWrites(t *testing.T) {
 	const stay, churn = 3000, 800
 	c := newCuckoo(t, stay+churn, 12, 1)
 	for i := range uint64(stay) {
@@ -219,7 +216,7 @@ func FuzzCuckoo(f *testing.F) {
 				} else if c.hasRoom(k) {
 					t.Fatalf("step %d: full, but key %d has an empty slot", step, key)
 				}
-			case count[key] > 0: // only what is in
+			case count[key] > 0: // delete only members
 				if !c.Delete(k) {
 					t.Fatalf("step %d: key %d was not there to delete", step, key)
 				}
@@ -250,7 +247,7 @@ func FuzzCuckoo(f *testing.F) {
 	})
 }
 
-// TestFind compares the search of all slots at once with the obvious one.
+// This compares the bit-parallel search with a simple loop.
 func TestFind(t *testing.T) {
 	seed := testseed.Get(t)
 	rng := rand.New(rand.NewPCG(seed, 1))

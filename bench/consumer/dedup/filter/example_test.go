@@ -14,9 +14,8 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup/hot"
 )
 
-// A filter before a file spares the look-up of messages that are new, which most are.
-// After each start it is rebuilt from the file, in the background if that takes long:
-// until then it answers "maybe", which costs reads and nothing else.
+// A filter saves the durable read for most new messages. Rebuild it after each start. Until then,
+// every key is looked up.
 func Example() {
 	folder, err := os.MkdirTemp("", "claims")
 	if err != nil {

@@ -19,13 +19,13 @@ func numbered(i uint64) dedup.Key {
 	return binary.LittleEndian.AppendUint64([]byte("payment-"), i)
 }
 
-// fixed is the seed of filter i of a test that repeats exactly.
+// fixed returns a reproducible seed for filter i.
 func fixed(i int) (s [16]byte) {
 	binary.LittleEndian.PutUint64(s[:], uint64(i)+1)
 	return s
 }
 
-// sets makes one of each kind for some keys.
+// sets returns one filter of each kind with the given capacity.
 func sets(t testing.TB, keys int) map[string]Set {
 	t.Helper()
 	bloom, err := NewBloom(BloomOptions{Keys: keys, Rate: 0.01, Seed: fixed(1)})
@@ -43,9 +43,8 @@ func sets(t testing.TB, keys int) map[string]Set {
 	return made
 }
 
-// TestP10NoFalseNegatives: whatever was added, in any number and from any number of
-// goroutines, is never "certainly not", neither meanwhile nor afterwards.
-func TestP10NoFalseNegatives(t *testing.T) {
+// Added keys must always match, including during concurrent insertions.
+func TestNoFalseNegatives(t *testing.T) {
 	const goroutines, each = 4, 5000
 	for name, set := range sets(t, goroutines*each) {
 		t.Run(name, func(t *testing.T) {
@@ -57,7 +56,7 @@ func TestP10NoFalseNegatives(t *testing.T) {
 							t.Error(err)
 							return
 						}
-						// Its own last key, and one from long ago that others' kicks move.
+						// Check the newest key, and an old key that other insertions may move.
 						for _, key := range []uint64{g*each + i, g*each + i*7919%(i+1)} {
 							if !set.MayContain(numbered(key)) {
 								t.Errorf("key %d is missing after %d", key, i)
@@ -95,9 +94,8 @@ func TestP10NoFalseNegatives(t *testing.T) {
 	})
 }
 
-// falsePositives measures the rate among keys that were not added, over filters with
-// different seeds, and returns its mean and the bound of its error at α = 1e-6. The
-// filters are the sample, not the keys asked of each: those share its accidents.
+// falsePositives returns the mean false-positive rate over differently seeded filters, and its
+// error bound at α = 1e-6. Each filter is one sample, because its lookups are correlated.
 func falsePositives(build func(replication int) Set, keys, asked int) (mean, bound float64) {
 	const replications = 24
 	rates := make([]float64, replications)
@@ -182,7 +180,7 @@ func TestFalsePositives(t *testing.T) {
 	}
 }
 
-// sevenLanes is a filter that forgets to look at one of its eight lanes.
+// sevenLanes is a broken filter that ignores one lane.
 type sevenLanes struct{ *Bloom }
 
 func (s sevenLanes) MayContain(key dedup.Key) bool {
@@ -200,8 +198,7 @@ func (s sevenLanes) MayContain(key dedup.Key) bool {
 	return true
 }
 
-// TestBloomRate compares the formula with the sum over the binomial that it stands
-// for, and with the bits per key that it asks for.
+// The closed form must match the direct binomial sum.
 func TestBloomRate(t *testing.T) {
 	for _, row := range []struct{ keys, blocks int }{{1, 1}, {10, 1}, {300, 10}, {20_000, 823}, {1_000_000, 41_130}} {
 		load := distuv.Binomial{N: float64(row.keys), P: 1 / float64(row.blocks)}
@@ -227,8 +224,7 @@ func TestBloomRate(t *testing.T) {
 	}
 }
 
-// TestRandomSeeds: two filters of one size answer differently unless told otherwise,
-// so that false positives of one are not those of all.
+// Default seeds must differ, so that filters do not share false positives.
 func TestRandomSeeds(t *testing.T) {
 	seeds := make(map[seed]bool)
 	for range 3 {
@@ -243,7 +239,6 @@ func TestRandomSeeds(t *testing.T) {
 	}
 }
 
-// TestOptions: what cannot be is an error that names the value.
 func TestOptions(t *testing.T) {
 	for _, o := range []BloomOptions{{Keys: 0, Rate: 0.01}, {Keys: -1, Rate: 0.01}, {Keys: 1}, {Keys: 1, Rate: 0.9}, {Keys: 1, Rate: math.NaN()}, {Keys: 1, Rate: 1e-9}} {
 		if _, err := NewBloom(o); err == nil {
@@ -308,7 +303,6 @@ func BenchmarkSets(b *testing.B) {
 	_ = sink
 }
 
-// TestNoAllocations: neither a lookup nor an addition allocates.
 func TestNoAllocations(t *testing.T) {
 	for name, set := range sets(t, 100_000) {
 		warm := NewWarm(set)

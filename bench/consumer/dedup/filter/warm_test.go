@@ -13,10 +13,8 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/testseed"
 )
 
-// A tier is a durable store with a filter before it, as one consumer uses them: a
-// delivery that the filter calls new is not looked up, every effect is claimed and
-// completed in the store, and then added. It counts what a filter can change, the
-// reads, and what it must not, the effects.
+// A tier is a store behind a filter. It counts reads, which the filter may change, and effects,
+// which it must not.
 type tier struct {
 	store  *dedup.Reference
 	filter interface {
@@ -58,8 +56,7 @@ func (d *tier) deliver(t testing.TB, key dedup.Key) {
 			return
 		}
 	}
-	// The key is new, says the filter or the store, and is not asked for again:
-	// this is where a filter that lacks a key does its damage.
+	// A false negative causes a duplicate here.
 	d.effects[string(key)]++
 	if err := d.store.Complete(ctx, key, 1, nil, 0); err != nil {
 		t.Fatal(err)
@@ -67,7 +64,7 @@ func (d *tier) deliver(t testing.TB, key dedup.Key) {
 	d.filter.Add(key)
 }
 
-// keys are those of a store's, as a rebuild takes them.
+// keys yields keys in the form that Rebuild expects.
 func (d *tier) keys() iter.Seq2[dedup.Key, error] {
 	return func(yield func(dedup.Key, error) bool) {
 		for key := range d.effects {
@@ -78,7 +75,7 @@ func (d *tier) keys() iter.Seq2[dedup.Key, error] {
 	}
 }
 
-// rawBloom is a set that is believed whatever became of it.
+// rawBloom is a filter that is always trusted.
 type rawBloom struct{ *Bloom }
 
 func (r rawBloom) Add(key dedup.Key) { _ = r.Bloom.Add(key) }
@@ -101,15 +98,14 @@ func warmed(t testing.TB, set Set) *Warm {
 	return w
 }
 
-// TestP10NoFalseNegativesWhileWarm: with a filter that was rebuilt, every repeat is
-// recognised; and "maybe" goes to the store, since taken for "seen" it drops first
-// deliveries, as many as the rate says.
-func TestP10NoFalseNegativesWhileWarm(t *testing.T) {
+// A rebuilt filter must catch every duplicate. Treating matches as duplicates must drop messages
+// at the false-positive rate.
+func TestNoFalseNegativesWhileWarm(t *testing.T) {
 	const keys = 20_000
 	d := newTier(t, warmed(t, newBloom(t, keys, 0.01, 1)))
 	for i := range uint64(keys) {
 		d.deliver(t, numbered(i))
-		d.deliver(t, numbered(i/2)) // a repeat, of the same moment or long ago
+		d.deliver(t, numbered(i/2)) // a duplicate
 	}
 	for key, n := range d.effects {
 		if n != 1 {
@@ -128,8 +124,7 @@ func TestP10NoFalseNegativesWhileWarm(t *testing.T) {
 	for i := range uint64(keys) {
 		certain.deliver(t, numbered(i))
 	}
-	// The filter fills as it goes, so the rate is that of each fill, summed; the
-	// bound is five deviations.
+	// Sum the rate over all fill levels, and allow five standard deviations.
 	want, blocks := 0.0, BloomBlocks(keys, 0.01)
 	for i := range keys {
 		want += BloomRate(i, blocks)
@@ -139,10 +134,8 @@ func TestP10NoFalseNegativesWhileWarm(t *testing.T) {
 	}
 }
 
-// TestP12FilterIsNotTheTruth wipes the filter now and then: reads become more,
-// effects stay the same. The same wipes of a set that is believed all the same apply
-// effects twice.
-func TestP12FilterIsNotTheTruth(t *testing.T) {
+// Wiping a Warm only adds reads. As a control, wiping an always-trusted filter causes duplicates.
+func TestWipeDoesNotChangeOutcomes(t *testing.T) {
 	const keys, wipes = 6000, 5
 	seed := testseed.Get(t)
 	run := func(wipe func(d *tier), rebuild func(d *tier), filter interface {
@@ -194,13 +187,13 @@ func TestP12FilterIsNotTheTruth(t *testing.T) {
 		t.Errorf("seed %d: reads %d kept, %d wiped, %d of %d never trusted", seed, kept.reads, wiped.reads, never.reads, never.deliveries)
 	}
 	if twice(believed) == 0 {
-		t.Errorf("seed %d: a wiped set that is believed did no harm: the test tests nothing", seed)
+		t.Errorf("seed %d: the control caused no duplicates", seed)
 	}
 }
 
-// TestWE8PrefilterReads: of deliveries of which 1 % are repeats, a filter with 1 %
-// false positives sends 0.01 + 0.99 × 0.01 = 1.99 % to the store.
-func TestWE8PrefilterReads(t *testing.T) {
+// With 1% duplicates and 1% false positives, 0.01 + 0.99 × 0.01 = 1.99% of deliveries reach the
+// store.
+func TestPrefilterReads(t *testing.T) {
 	const keys, fresh = 40_000, 99_000
 	if want := 0.01 + 0.99*0.01; math.Abs(want-0.0199) > 1e-15 {
 		t.Fatal(want)
@@ -209,14 +202,13 @@ func TestWE8PrefilterReads(t *testing.T) {
 	if math.Abs(rate-0.01) > 5e-5 {
 		t.Fatalf("sized for 1 %%, the rate is %g", rate)
 	}
-	// The filter holds what it was made for throughout: deliveries are asked, and
-	// not added. Errors of the rate by 24 filters, as everywhere.
+	// Keys are looked up but not added, so each filter stays at its nominal capacity.
 	mean, bound := falsePositives(func(r int) Set { return newBloom(t, keys, 0.01, r) }, keys, 30_000)
 	reads := 0.01 + 0.99*mean
 	if math.Abs(reads-0.0199) > 0.99*bound+5e-5 {
 		t.Errorf("reads %.4f %% of deliveries, want 1.99 %% ± %.4f", 100*reads, 99*bound)
 	}
-	// And one run, counted: each hundredth delivery a repeat.
+	// Also count one run in which every 100th delivery is a duplicate.
 	filter := warmed(t, newBloom(t, keys, 0.01, 1))
 	for i := range uint64(keys) {
 		filter.Add(numbered(i))
@@ -235,9 +227,8 @@ func TestWE8PrefilterReads(t *testing.T) {
 	}
 }
 
-// TestT8NoIsNotAClaim: two consumers may both be told "certainly not", and only the
-// store's claim lets one of them through.
-func TestT8NoIsNotAClaim(t *testing.T) {
+// Two consumers can both get a filter miss. Only the claim decides between them.
+func TestMissDoesNotReplaceClaim(t *testing.T) {
 	w := warmed(t, newBloom(t, 100, 0.01, 1))
 	store, err := dedup.NewReference(dedup.Lifetimes{Lease: 10})
 	if err != nil {
@@ -246,11 +237,11 @@ func TestT8NoIsNotAClaim(t *testing.T) {
 	key := numbered(1)
 	for consumer := range 2 {
 		if w.MayContain(key) {
-			t.Fatalf("consumer %d was told maybe", consumer)
+			t.Fatalf("consumer %d got a match", consumer)
 		}
 	}
 	won := 0
-	for range 2 { // neither read the store: both were told "no"
+	for range 2 { // both skipped the read
 		claim, err := store.Claim(t.Context(), key, 0)
 		if err != nil {
 			t.Fatal(err)
@@ -265,9 +256,8 @@ func TestT8NoIsNotAClaim(t *testing.T) {
 	}
 }
 
-// TestT8EmptyAfterRestart: a new filter lacks what the store has, and says "maybe"
-// until a rebuild is complete.
-func TestT8EmptyAfterRestart(t *testing.T) {
+// A new filter must match every key until its rebuild completes.
+func TestEmptyAfterRestart(t *testing.T) {
 	d := newTier(t, warmed(t, newBloom(t, 1000, 0.01, 1)))
 	for i := range uint64(1000) {
 		d.deliver(t, numbered(i))
@@ -313,10 +303,9 @@ func TestT8EmptyAfterRestart(t *testing.T) {
 	}
 }
 
-// TestT8DeleteOfNonMember: deleting a key that is not in takes the fingerprint of one
-// that is, if they are equal, and that one is then missing. A Warm stops trusting
-// the filter as soon as it can see such a deletion.
-func TestT8DeleteOfNonMember(t *testing.T) {
+// Deleting a non-member can remove a member with the same fingerprint. Warm becomes untrusted when
+// it detects a wrong deletion.
+func TestDeleteOfNonMember(t *testing.T) {
 	c := newCuckoo(t, 1000, 12, 1)
 	member := numbered(0)
 	if err := c.Add(member); err != nil {
@@ -330,10 +319,10 @@ func TestT8DeleteOfNonMember(t *testing.T) {
 		}
 	}
 	if !c.MayContain(numbered(twin)) {
-		t.Fatal("the twin is no twin")
+		t.Fatal("the keys do not collide")
 	}
 	if !c.Delete(numbered(twin)) || c.MayContain(member) {
-		t.Error("deleting a twin left the member in: the trap is not shown")
+		t.Error("deleting a colliding key did not remove the member")
 	}
 
 	w := warmed(t, newCuckoo(t, 1000, 12, 1))
@@ -344,15 +333,14 @@ func TestT8DeleteOfNonMember(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := w.Forget(numbered(1 << 40)); err == nil || w.Trusted() || !w.MayContain(numbered(1<<41)) {
-		t.Errorf("a stranger was forgotten: %v, trusted %v", err, w.Trusted())
+		t.Errorf("Forget of a non-member: %v, trusted %v", err, w.Trusted())
 	}
 	if err := warmed(t, newBloom(t, 10, 0.1, 1)).Forget(member); err == nil {
 		t.Error("a Bloom filter forgot a key")
 	}
 }
 
-// TestFullIsNotTrusted: when a key finds no place, every key is "maybe", and a larger
-// set that is rebuilt is trusted again.
+// A full filter matches every key until it is replaced and rebuilt.
 func TestFullIsNotTrusted(t *testing.T) {
 	w := warmed(t, newCuckoo(t, 50, 12, 1))
 	var keys []dedup.Key
@@ -388,9 +376,8 @@ func TestFullIsNotTrusted(t *testing.T) {
 	}
 }
 
-// TestRebuildMeanwhile: keys that are added during a rebuild stay, and a rebuild
-// during which the set was distrusted or replaced does not count.
-func TestRebuildMeanwhile(t *testing.T) {
+// A rebuild keeps concurrently added keys, and fails after a concurrent Distrust or Replace.
+func TestConcurrentRebuild(t *testing.T) {
 	const old, each = 5000, 5000
 	w := NewWarm(newBloom(t, old+2*each, 0.01, 1))
 	var wg sync.WaitGroup

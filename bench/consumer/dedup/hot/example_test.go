@@ -10,9 +10,8 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup/hot"
 )
 
-// A table alone, where a restart may forget: for cache invalidations, say, or log lines.
-// Its first token is the time of day, so that a process which starts again gives out
-// larger ones than the process before it.
+// A table can be used alone if duplicates after a restart are harmless. Starting tokens at the
+// current time keeps them increasing across restarts.
 func Example() {
 	table, err := hot.New(hot.Options{
 		Lifetimes:  dedup.Lifetimes{Lease: 30 * time.Second, TTL: time.Hour},

@@ -26,8 +26,7 @@ func newTable(t testing.TB, o Options) *Table {
 	return table
 }
 
-// TestCollidingPlaces: keys that agree in segment, tag and both blocks, and differ in
-// one bit of the rest of the fingerprint, are told apart.
+// Fingerprints that differ in a single stored bit must be distinct.
 func TestCollidingPlaces(t *testing.T) {
 	table := newTable(t, Options{Shards: 1, Secret: [16]byte{1}})
 	in, err := table.instant(0)
@@ -46,7 +45,7 @@ func TestCollidingPlaces(t *testing.T) {
 			t.Fatalf("claim %d again: %+v, %v", i, claim, err)
 		}
 	}
-	// Each bit that is kept tells two keys apart, in whatever part it is.
+	// Try each bit of the fingerprint.
 	kept := 0
 	for bit := range 128 {
 		table.Flush()
@@ -72,8 +71,7 @@ func TestCollidingPlaces(t *testing.T) {
 	}
 }
 
-// TestCrowded: more fingerprints for two blocks than they have slots, which only the
-// secret can bring about, is an error, not a table that grows without end.
+// Too many fingerprints for one pair of blocks must give an error rather than unbounded growth.
 func TestCrowded(t *testing.T) {
 	table := newTable(t, Options{Shards: 1, Secret: [16]byte{1}})
 	in, _ := table.instant(0)
@@ -99,10 +97,8 @@ func TestCrowded(t *testing.T) {
 	}
 }
 
-// twins returns two keys of 32 bytes that murmur3 maps to the same 128 bits under
-// every seed: words are mixed before they meet the seed, so that one bit of a mixed word
-// can be changed, and the change undone two words later. See J.-P. Aumasson and D. J. Bernstein,
-// "Hash-flooding DoS reloaded", 2012, on the 32-bit and 64-bit variants.
+// twins returns two 32-byte keys whose 128-bit murmur3 hashes collide for every seed. See Aumasson
+// and Bernstein, "Hash-flooding DoS reloaded", 2012.
 func twins() (a, b []byte) {
 	const c1, c2 = 0x87c37b91114253d5, 0x4cf5ad432745937f
 	unmul := func(x, odd uint64) uint64 { // x divided by an odd number, modulo 2^64
@@ -117,17 +113,14 @@ func twins() (a, b []byte) {
 	block := func(k1, k2 uint64) []byte {
 		return binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(nil, first(k1)), second(k2))
 	}
-	// Into h1 goes k1, rotated by 27, plus h2, times 5: bit 36 of k1 becomes the top
-	// bit, which no carry leaves. Into h2 goes k2, rotated by 31, plus h1: bit 32 of
-	// k2 becomes the top bit and meets that of h1. A block later the top bit of k1
-	// meets what is left in h1.
+	// Bit 36 of k1 rotates into the top bit of h1, where it causes no carry. Bit 32 of k2 cancels
+	// that difference in h2, and the top bit of the next k1 cancels it in h1.
 	a = append(block(0, 0), block(0, 0)...)
 	b = append(block(1<<36, 1<<32), block(1<<63, 0)...)
 	return a, b
 }
 
-// TestCraftedIDs: keys that collide under murmur3 whatever its seed, so that a client
-// could have another's payment skipped, are two keys here.
+// Keys crafted to collide under murmur3 must be distinct in the table.
 func TestCraftedIDs(t *testing.T) {
 	a, b := twins()
 	random := rand.New(rand.NewPCG(3, 4))
@@ -148,7 +141,6 @@ func TestCraftedIDs(t *testing.T) {
 	}
 }
 
-// TestSecretsDiffer: tables do not share a secret unless told to.
 func TestSecretsDiffer(t *testing.T) {
 	one, two := newTable(t, Options{}), newTable(t, Options{})
 	if one.secret == two.secret {

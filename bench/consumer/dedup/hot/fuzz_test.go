@@ -11,13 +11,13 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/testseed"
 )
 
-// A pair plays the same on a table and on the reference.
+// A pair applies the same operations to a table and the reference store.
 type pair struct {
 	t         rapid.TB
 	table     *hot.Table
 	reference *dedup.Reference
 	now       dedup.Time
-	token     dedup.Token // of the last claim that was won
+	token     dedup.Token // from the last successful claim
 	tokens    [8]dedup.Token
 }
 
@@ -34,12 +34,12 @@ func newPair(t rapid.TB, sliding bool, shards int) *pair {
 	return &pair{t: t, table: table, reference: reference}
 }
 
-// play does one thing to both and compares what they say. Keys are few and tokens
-// mostly right, so that records meet each other.
+// step applies one operation to both stores and compares the results. It uses few keys, to force
+// conflicts.
 func (p *pair) play(op, n, step byte) {
 	p.t.Helper()
 	if step < 64 {
-		p.now += dedup.Time(step) // else several things happen at one time
+		p.now += dedup.Time(step) // some operations share a timestamp
 	}
 	k := key(int(n))
 	token := p.tokens[n%8]
@@ -143,7 +143,7 @@ func FuzzTable(f *testing.F) {
 	})
 }
 
-func TestTableIsTheReference(t *testing.T) {
+func TestMatchesReference(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		p := newPair(t, rapid.Bool().Draw(t, "sliding"), 1)
 		for _, op := range rapid.SliceOfN(rapid.SliceOfN(rapid.Byte(), 3, 3), 100, 1000).Draw(t, "ops") {
@@ -152,9 +152,8 @@ func TestTableIsTheReference(t *testing.T) {
 	})
 }
 
-// TestClockOfManyMinds: callers whose clocks differ, forwards and back. What the table
-// holds, the reference holds, too; what it misses had expired for one of them.
-func TestClockOfManyMinds(t *testing.T) {
+// With skewed clocks, a record may be missing only if it had expired for some caller.
+func TestSkewedClocks(t *testing.T) {
 	seed := testseed.Get(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	table := open(t, hot.Options{Lifetimes: dedup.Lifetimes{Lease: 40, TTL: 40}, Resolution: 1, Shards: 1})

@@ -30,8 +30,7 @@ func TestStore(t *testing.T) {
 	})
 }
 
-// TestStoreOfOneShard has the suite meet a table that grows from 16 slots and counts
-// in milliseconds, as programs do.
+// This runs the suite on a table that starts small and has millisecond resolution.
 func TestStoreOfOneShard(t *testing.T) {
 	storetest.Run(t, storetest.Subject{
 		Open: func(t testing.TB, l dedup.Lifetimes) dedup.Store {
@@ -53,7 +52,7 @@ func open(t testing.TB, o hot.Options) *hot.Table {
 	return table
 }
 
-// ticks are the lifetimes of most tests here.
+// ticks holds the default lifetimes of these tests.
 var ticks = dedup.Lifetimes{Lease: 3, TTL: 5}
 
 func key(n int) dedup.Key { return binary.LittleEndian.AppendUint64(nil, uint64(n)) }
@@ -82,9 +81,7 @@ func TestOptions(t *testing.T) {
 	}
 }
 
-// TestE12OneWinner: of 64 goroutines that claim one key at once, one gets it, a
-// thousand times over.
-func TestE12OneWinner(t *testing.T) {
+func TestOneWinner(t *testing.T) {
 	table := open(t, hot.Options{Lifetimes: ticks, Resolution: 1})
 	const goroutines, rounds = 64, 1000
 	for round := range rounds {
@@ -111,8 +108,7 @@ func TestE12OneWinner(t *testing.T) {
 	}
 }
 
-// TestOneWinnerWhileGrowing has 64 goroutines claim the same keys in orders of their
-// own, while the table grows from one segment to dozens, is swept, and readers ask.
+// Each key must have one winner among 64 goroutines while the table grows and is swept.
 func TestOneWinnerWhileGrowing(t *testing.T) {
 	table := open(t, hot.Options{Lifetimes: ticks, Resolution: 1, Shards: 1})
 	const goroutines = 64
@@ -142,7 +138,7 @@ func TestOneWinnerWhileGrowing(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, uint64(g)))
 			n, step := random.IntN(keys), 2*random.IntN(keys/2)+1
 			for step%5 == 0 {
-				step += 2 // prime to keys
+				step += 2 // coprime to the key count
 			}
 			for range keys / 4 {
 				n = (n + step) % keys
@@ -180,9 +176,8 @@ func TestOneWinnerWhileGrowing(t *testing.T) {
 	}
 }
 
-// TestE15StrictExpiry: written at 0 with TTL 5, a record is valid at 5 and over at 6,
-// in units of the resolution; between two units it lives on to the next.
-func TestE15StrictExpiry(t *testing.T) {
+// A record written at 0 with TTL 5 is live at 5 and expired at 6, in resolution units.
+func TestStrictExpiry(t *testing.T) {
 	for _, resolution := range []dedup.Time{1, 7, 1e6} {
 		table := open(t, hot.Options{
 			Lifetimes:  dedup.Lifetimes{Lease: 3 * time.Duration(resolution), TTL: 5 * time.Duration(resolution)},
@@ -196,7 +191,7 @@ func TestE15StrictExpiry(t *testing.T) {
 			mustClaim(t, table, key(n), written+3*resolution, dedup.InProgress)
 			again := mustClaim(t, table, key(n), written+4*resolution, dedup.Claimed)
 			if !again.TookOver {
-				t.Error("takeover not told")
+				t.Error("TookOver is not set")
 			}
 			written += 4 * resolution
 			if err := table.Complete(ctx, key(n), again.Token, nil, written); err != nil {
@@ -206,14 +201,13 @@ func TestE15StrictExpiry(t *testing.T) {
 				t.Errorf("ttl ends at %d, want %d", met.Expires, written+5*resolution)
 			}
 			if claim := mustClaim(t, table, key(n), written+6*resolution, dedup.Claimed); claim.TookOver {
-				t.Error("a completion was taken for a claim")
+				t.Error("TookOver is set for an expired completion")
 			}
 		}
 	}
 }
 
-// TestExpiryIsNeverEarly: with a coarse resolution a record lives at least its
-// lifetime, and less than two units longer.
+// A coarse resolution may extend a lifetime by under two units but never shortens it.
 func TestExpiryIsNeverEarly(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		resolution := rapid.Int64Range(1, 1000).Draw(t, "resolution")
@@ -236,9 +230,8 @@ func TestExpiryIsNeverEarly(t *testing.T) {
 	})
 }
 
-// TestE19NewIDIsNotCaught: a new id is never taken for an old one, not even among half
-// a million.
-func TestE19NewIDIsNotCaught(t *testing.T) {
+// Half a million distinct IDs must cause no false match.
+func TestNoFalseMatches(t *testing.T) {
 	table := open(t, hot.Options{Lifetimes: dedup.Lifetimes{Lease: 5, TTL: 5}, Resolution: 1})
 	old := mustClaim(t, table, dedup.Key("welcome-e100"), 0, dedup.Claimed)
 	if err := table.Complete(ctx, dedup.Key("welcome-e100"), old.Token, nil, 0); err != nil {
@@ -255,9 +248,8 @@ func TestE19NewIDIsNotCaught(t *testing.T) {
 	}
 }
 
-// TestP4ClaimThenProcessThenDone: claim and check are one step, the effect comes
-// between claim and completion, and what the next one meets says which.
-func TestP4ClaimThenProcessThenDone(t *testing.T) {
+// A key moves from free to in progress to done.
+func TestClaimThenProcessThenDone(t *testing.T) {
 	table := open(t, hot.Options{Lifetimes: ticks, Resolution: 1})
 	payment := dedup.Key("payment-1")
 	charges := 0
@@ -291,7 +283,7 @@ func TestP4ClaimThenProcessThenDone(t *testing.T) {
 	}
 }
 
-// TestFull: nothing that is remembered makes room for something new.
+// A full table must not evict live records.
 func TestFull(t *testing.T) {
 	table := open(t, hot.Options{Lifetimes: dedup.Lifetimes{Lease: 3, TTL: 100}, Resolution: 1, MaxEntries: 10_000})
 	tokens := make([]dedup.Token, 10_000)
@@ -325,7 +317,7 @@ func TestFull(t *testing.T) {
 	if _, err := table.Claim(ctx, key(20_002), 100); !errors.Is(err, dedup.ErrFull) {
 		t.Fatalf("claim of a full table: %v", err)
 	}
-	// All but one have expired: as many again find room, and no more.
+	// Each expired record frees exactly one slot.
 	for n := range len(tokens) - 1 {
 		mustClaim(t, table, key(30_000+n), 101, dedup.Claimed)
 	}
@@ -344,8 +336,8 @@ func TestFull(t *testing.T) {
 	}
 }
 
-// TestFullUnderRace: concurrent claims of new keys never exceed the maximum, and what
-// a record that is remembered with an early end frees is found.
+// Concurrent claims must respect MaxEntries, and remembered records that expire early must be
+// reclaimed.
 func TestFullUnderRace(t *testing.T) {
 	const limit = 2_000
 	table := open(t, hot.Options{Lifetimes: dedup.Lifetimes{Lease: 50, TTL: 50}, Resolution: 1, MaxEntries: limit})
@@ -375,7 +367,6 @@ func TestFullUnderRace(t *testing.T) {
 	}
 }
 
-// TestTokens: they grow with each claim, above the first and those from elsewhere.
 func TestTokens(t *testing.T) {
 	table := open(t, hot.Options{Lifetimes: ticks, Resolution: 1, FirstToken: 1 << 60})
 	last := dedup.Token(1<<60 - 1)
@@ -397,7 +388,7 @@ func TestTokens(t *testing.T) {
 	}
 }
 
-// TestTimes: what a slot cannot keep is refused or lives for ever, never shorter.
+// Times outside a slot's range are rejected or treated as never expiring.
 func TestTimes(t *testing.T) {
 	table := open(t, hot.Options{Lifetimes: dedup.Lifetimes{Lease: math.MaxInt64, TTL: math.MaxInt64}, Resolution: 1})
 	for _, now := range []dedup.Time{-1, hot.MaxUnits + 1, dedup.MaxTime} {
@@ -409,7 +400,7 @@ func TestTimes(t *testing.T) {
 	if met := mustClaim(t, table, key(1), hot.MaxUnits, dedup.InProgress); met.Expires != dedup.MaxTime {
 		t.Errorf("expires at %d", met.Expires)
 	}
-	// With the resolution of a program, all times of this and the next centuries.
+	// The default resolution covers the next two centuries.
 	table = open(t, hot.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute, TTL: 24 * time.Hour}})
 	now := dedup.Time(time.Date(2247, 1, 1, 0, 0, 0, 1, time.UTC).UnixNano())
 	mustClaim(t, table, key(1), now, dedup.Claimed)
@@ -417,7 +408,7 @@ func TestTimes(t *testing.T) {
 	mustClaim(t, table, key(1), now.Add(time.Minute+2*time.Millisecond), dedup.Claimed)
 }
 
-// TestClockStepsBack: no record is missing that had not expired at the latest time.
+// Moving the clock back must not lose live records.
 func TestClockStepsBack(t *testing.T) {
 	table := open(t, hot.Options{Lifetimes: dedup.Lifetimes{Lease: 100, TTL: 100}, Resolution: 1})
 	for n := range 5000 {
@@ -430,7 +421,7 @@ func TestClockStepsBack(t *testing.T) {
 	mustClaim(t, table, key(9000), 100, dedup.InProgress)
 }
 
-// TestSliding: a claim that meets a completion renews it, and never shortens it.
+// A duplicate extends a sliding TTL and never shortens it.
 func TestSliding(t *testing.T) {
 	table := open(t, hot.Options{Lifetimes: dedup.Lifetimes{Lease: 3, TTL: 5, Sliding: true}, Resolution: 1})
 	claim := mustClaim(t, table, key(1), 10, dedup.Claimed)
@@ -448,9 +439,7 @@ func TestSliding(t *testing.T) {
 	mustClaim(t, table, key(1), 44, dedup.Claimed)
 }
 
-// TestE6ZeroAllocations: a claim that meets a record, one in place of an expired one,
-// and a batch of them allocate nothing.
-func TestE6ZeroAllocations(t *testing.T) {
+func TestZeroAllocations(t *testing.T) {
 	table := open(t, hot.Options{Lifetimes: dedup.Lifetimes{Lease: 1, TTL: 1}, Resolution: 1})
 	k := key(1)
 	now := dedup.Time(0)
@@ -485,9 +474,8 @@ func TestE6ZeroAllocations(t *testing.T) {
 	}
 }
 
-// TestSweepGivesMemoryBack: joined and shrunk segments hold what is left, and can grow
-// again.
-func TestSweepGivesMemoryBack(t *testing.T) {
+// Shrunk and merged segments must keep their records and be able to grow again.
+func TestSweepReleasesMemory(t *testing.T) {
 	table := open(t, hot.Options{Lifetimes: dedup.Lifetimes{Lease: 10, TTL: 10}, Resolution: 1, Shards: 4})
 	const n = 100_000
 	for i := range n {
@@ -502,7 +490,7 @@ func TestSweepGivesMemoryBack(t *testing.T) {
 		t.Errorf("swept %d, want %d", got, n*99/100)
 	}
 	for range 8 {
-		table.Sweep(11) // each joins what is left of two
+		table.Sweep(11) // each sweep merges one level
 	}
 	if got := table.Bytes(); got > full/20 {
 		t.Errorf("%d of %d bytes left for a hundredth of the records", got, full)
@@ -519,7 +507,7 @@ func TestSweepGivesMemoryBack(t *testing.T) {
 	}
 }
 
-// TestBatch: a batch answers as single claims do, equal keys in order.
+// A batch must match sequential claims, including repeated keys.
 func TestBatch(t *testing.T) {
 	table := open(t, hot.Options{Lifetimes: ticks, Resolution: 1})
 	single, err := dedup.NewReference(ticks)
@@ -550,8 +538,7 @@ func TestBatch(t *testing.T) {
 	}
 }
 
-// TestBytesPerEntry measures what the runtime holds at a million records: after they
-// came in one by one, and after two turns of the TTL.
+// This measures heap use for a million records, after loading and after two TTLs.
 func TestBytesPerEntry(t *testing.T) {
 	const n = 1_000_000
 	heap := func() float64 {
@@ -579,7 +566,7 @@ func TestBytesPerEntry(t *testing.T) {
 			t.Errorf("turn %d: %.1f B per record, at most 36", turn, perEntry)
 		}
 		if math.Abs(own-perEntry) > 0.04*perEntry {
-			t.Errorf("turn %d: Bytes tells %.2f B per record, the runtime %.2f", turn, own, perEntry)
+			t.Errorf("turn %d: Bytes reports %.2f B per record, the runtime %.2f", turn, own, perEntry)
 		}
 	}
 	runtime.KeepAlive(table)

@@ -13,7 +13,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
 )
 
-// at is a clock that stands still.
+// at returns a fixed clock.
 func at(now dedup.Time) func() dedup.Time { return func() dedup.Time { return now } }
 
 // pays inserts a payment into the ledger.
@@ -24,8 +24,8 @@ func pays(payment dedup.Key) postgres.Effect {
 	}
 }
 
-// TestApply: applied once with its claim; a failed effect leaves neither a row nor a
-// claim, and is told as what it is, not as an aborted transaction.
+// The effect commits with its claim. A failed effect leaves neither, and its own error is
+// returned.
 func TestApply(t *testing.T) {
 	ctx := t.Context()
 	store, pool := open(t, lifetimes)
@@ -45,12 +45,12 @@ func TestApply(t *testing.T) {
 		_, err := tx.Exec(ctx, "insert into nowhere values (1)") // aborts the transaction
 		return nil, err
 	})
-	if verdict != dedup.Wait || err == nil || contains(err, "25P02") || contains(err, "give the claim back") || !contains(err, "42P01") {
+	if verdict != dedup.Wait || err == nil || contains(err, "25P02") || contains(err, "release failed") || !contains(err, "42P01") {
 		t.Errorf("aborted: %s, %v, want the effect's error alone", verdict, err)
 	}
 	verdict, _, err = store.Apply(ctx, key(1), at(0), func(ctx context.Context, tx pgx.Tx, _ dedup.Token) ([]byte, error) {
 		_, _ = tx.Exec(ctx, "insert into nowhere values (1)")
-		return nil, nil // it has not noticed
+		return nil, nil // the effect ignores the error
 	})
 	if verdict != dedup.Wait || !errors.Is(err, dedup.ErrStoreDown) {
 		t.Errorf("aborted and not noticed: %s, %v, want wait", verdict, err)
@@ -62,7 +62,7 @@ func TestApply(t *testing.T) {
 		}
 	}
 
-	// The caller goes once the effect has begun: it is finished.
+	// Cancellation after the effect has started must not prevent the commit.
 	going, cancel := context.WithCancel(ctx)
 	verdict, _, err = store.Apply(going, key(2), at(0), func(ctx context.Context, tx pgx.Tx, token dedup.Token) ([]byte, error) {
 		defer cancel()
@@ -97,8 +97,8 @@ func TestApply(t *testing.T) {
 	}
 }
 
-// TestApplyWaitsForAnother: two consumers get a payment at once. The second waits for the
-// first's transaction, for longer than a lease here, and then skips or applies.
+// A second consumer waits for the first transaction, even beyond the lease, and then skips or
+// applies.
 func TestApplyWaitsForAnother(t *testing.T) {
 	ctx := t.Context()
 	store, pool := open(t, dedup.Lifetimes{Lease: 50 * time.Millisecond, TTL: time.Hour})
@@ -130,8 +130,7 @@ func TestApplyWaitsForAnother(t *testing.T) {
 	}
 }
 
-// TestHotTierBeforeTransactions: a hot tier over a store within a transaction lost
-// payments that were rolled back: it is refused. Before the transaction it does no harm.
+// A hot tier must never cache a rolled-back payment.
 func TestHotTierBeforeTransactions(t *testing.T) {
 	ctx := t.Context()
 	store, pool := open(t, dedup.Lifetimes{Lease: time.Minute, TTL: time.Hour})
@@ -153,14 +152,14 @@ func TestHotTierBeforeTransactions(t *testing.T) {
 		t.Error("a guard that fails open within a transaction is accepted")
 	}
 	if store.Transactional() || !store.InTx(tx).Transactional() {
-		t.Error("transactional is the wrong one of both")
+		t.Error("Transactional returned the wrong value")
 	}
 
 	tiers, err := dedup.NewTwoTier(table, store, options)
 	if err != nil {
 		t.Fatal(err)
 	}
-	// By hand: a guard within the transaction, which is rolled back after all.
+	// Use a guard in a manual transaction, with and without a commit.
 	for _, commit := range []bool{false, true} {
 		verdict, receipt, err := tiers.DoInTx(ctx, key(1), dedup.Now(), func(ctx context.Context) (dedup.Verdict, []byte, error) {
 			tx, err := pool.Begin(ctx)
@@ -204,7 +203,7 @@ func TestHotTierBeforeTransactions(t *testing.T) {
 		if verdict != want || string(receipt) != "receipt" || err != nil || ledger.charges(key(2)) != 1 {
 			t.Errorf("delivery %d: %s with %q, %v, %d charges", i, verdict, receipt, err, ledger.charges(key(2)))
 		}
-		if got := tiers.Stats().Durable.Reads - before.Reads; got != 1 { // the completion, or the receipt
+		if got := tiers.Stats().Durable.Reads - before.Reads; got != 1 { // one read, for the completion or the result
 			t.Errorf("delivery %d: %d reads of the durable tier, want 1", i, got)
 		}
 	}

@@ -14,8 +14,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
 )
 
-// Effects outside of the database: a guard over the table, with a second for each answer
-// of the server.
+// For external effects, use a guard and a timeout.
 func Example() {
 	ctx := context.Background()
 	pool, err := pgxpool.New(ctx, "postgres://payments@db/payments?connect_timeout=2")
@@ -39,17 +38,17 @@ func Example() {
 		log.Fatal(err)
 	}
 	verdict, receipt, err := guard.Do(ctx, dedup.Key("payment-1"), func(ctx context.Context, token dedup.Token) ([]byte, error) {
-		return []byte("receipt"), nil // ask the bank
+		return []byte("receipt"), nil // call the payment provider here
 	})
 	fmt.Println(verdict, receipt, err)
 
-	if _, err := claims.Sweep(ctx, dedup.Now(), 0); err != nil { // each minute or each hour
+	if _, err := claims.Sweep(ctx, dedup.Now(), 0); err != nil { // run this periodically
 		log.Fatal(err)
 	}
 }
 
-// Effects in the same database commit with their claim. A hot tier spares duplicates of
-// the last minutes the transaction.
+// Effects in the same database commit with their claim. The hot tier skips recent duplicates
+// without a transaction.
 func ExampleStore_Apply() {
 	ctx := context.Background()
 	pool, err := pgxpool.New(ctx, "postgres://payments@db/payments")

@@ -14,7 +14,7 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/testserver"
 )
 
-// lifetimes of tests that do not say otherwise, in ticks.
+// lifetimes holds the default lifetimes, in ticks.
 var lifetimes = dedup.Lifetimes{Lease: 10, TTL: 100}
 
 func openPool(t testing.TB, dsn string) *pgxpool.Pool {
@@ -39,8 +39,7 @@ func newStore(t testing.TB, db postgres.DB, options postgres.Options) *postgres.
 	return store
 }
 
-// open returns an empty store with a pool of its own, which does not wait for the
-// disk: for tests in which nothing crashes.
+// open returns an empty store with synchronous_commit off.
 func open(t testing.TB, lifetimes dedup.Lifetimes) (*postgres.Store, *pgxpool.Pool) {
 	t.Helper()
 	pool := openPool(t, testserver.Postgres(t)+" synchronous_commit=off")
@@ -68,7 +67,7 @@ func complete(t testing.TB, store dedup.Store, key dedup.Key, token dedup.Token,
 	}
 }
 
-// eventually waits for something that another process does.
+// eventually polls until a condition holds.
 func eventually(t testing.TB, what string, is func() bool) {
 	t.Helper()
 	for deadline := time.Now().Add(30 * time.Second); !is(); time.Sleep(5 * time.Millisecond) {
@@ -78,5 +77,5 @@ func eventually(t testing.TB, what string, is func() bool) {
 	}
 }
 
-// contains tells whether an error says something.
+// contains checks the text of an error.
 func contains(err error, what string) bool { return err != nil && strings.Contains(err.Error(), what) }

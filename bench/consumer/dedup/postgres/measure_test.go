@@ -15,15 +15,11 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/testserver"
 )
 
-// TestBytesPerEntry measures what a completed record takes on disk: 36-byte ids (a
-// UUID as text), no result, in the table and its two indexes. Two figures: written
-// once, and as the store writes it, where the completion is a second version of the
-// row and the space of the first is left for others by vacuum. With
-// KEYSPREAD_MEASURE=1 it loads a million, see make measure-dedup.
+// This measures disk use per completed 36-byte ID, for rows written once and for rows claimed and
+// then completed. Set KEYSPREAD_MEASURE=1 for a million rows.
 //
-// The least that a row can take: 24 B of header, 37 of key padded to 40, 17 of other
-// columns padded to 24, and 4 of pointer are 92 B; an entry of the primary key is 52 B
-// and one of the other index 20 B, before splits leave pages partly empty.
+// The minimum is 92 B per row (24 header, 40 key, 24 other columns, 4 pointer), plus index entries
+// of 52 B and 20 B.
 func TestBytesPerEntry(t *testing.T) {
 	n := 20_000
 	if os.Getenv("KEYSPREAD_MEASURE") == "1" {
@@ -93,7 +89,7 @@ func TestBytesPerEntry(t *testing.T) {
 		if err := twice.ClaimBatch(ctx, keys, now, claims[:len(keys)]); err != nil {
 			t.Fatal(err)
 		}
-		// What Complete does to the table, for a whole batch.
+		// This has the same effect as calling Complete on each key.
 		if _, err := pool.Exec(ctx, "update twice set done = true, expires = $1 where key = any ($2)", int64(now)+int64(l.TTL), raw(keys)); err != nil {
 			t.Fatal(err)
 		}

@@ -18,10 +18,9 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/testserver"
 )
 
-// TestP5RebalanceRace: a rebalance hands a partition on while its old consumer still
-// works on the last batch, so that both process the same messages. Claims give each
-// to one of them. Reading first and writing then charges all of them twice.
-func TestP5RebalanceRace(t *testing.T) {
+// During a rebalance two consumers process the same batch. Claims apply each message once, whereas
+// read-then-write applies it twice.
+func TestRebalanceRace(t *testing.T) {
 	const messages = 200
 	ctx := context.Background()
 	dsn := testserver.Postgres(t) + " synchronous_commit=off"
@@ -72,7 +71,7 @@ func TestP5RebalanceRace(t *testing.T) {
 				var seen bool
 				err := pool.QueryRow(ctx, "select exists (select from seen where key = $1)", []byte(key(i))).Scan(&seen)
 				looked.Done()
-				looked.Wait() // both have looked before one of them writes
+				looked.Wait() // both read before either writes
 				if err == nil && !seen {
 					charge(i)
 					_, err = pool.Exec(ctx, "insert into seen values ($1)", []byte(key(i)))
@@ -104,10 +103,9 @@ func fill(t testing.TB, pool *pgxpool.Pool, n int) {
 	}
 }
 
-// TestWP4SweepBatches is the sweep of W-P4 on a table a thousandth of its size: 500
-// rows/s kept for 24 h and swept each whole hour in batches of 10,000. Just before a
-// sweep there are 25 hours of rows, and the sweep takes one hour's in 180 batches.
-func TestWP4SweepBatches(t *testing.T) {
+// This is a 1:1000 model of 500 rows/s with a 24 h TTL and hourly sweeps. The table peaks at 25
+// hours of rows, and a sweep takes 180 batches.
+func TestSweepBatches(t *testing.T) {
 	const (
 		scale   = 1000
 		perHour = 500 * 3600 / scale
@@ -116,7 +114,7 @@ func TestWP4SweepBatches(t *testing.T) {
 	)
 	ctx := context.Background()
 	store, pool := open(t, dedup.Lifetimes{Lease: 1, TTL: 24 * perHour})
-	fill(t, pool, hours*perHour) // a row a tick; the last hour's have just been written
+	fill(t, pool, hours*perHour) // one row per tick
 	if sizes, err := store.Measure(ctx); err != nil || sizes.Records*scale != 45_000_000 {
 		t.Errorf("%d rows before the sweep, %v", sizes.Records*scale, err)
 	}
@@ -145,10 +143,8 @@ func TestWP4SweepBatches(t *testing.T) {
 	}
 }
 
-// TestP15TheTableGrowsUntilItIsSwept: nothing expires by itself. Expired rows count
-// as absent, take room, and go with the sweep; claimed ones and those that last for
-// ever stay.
-func TestP15TheTableGrowsUntilItIsSwept(t *testing.T) {
+// Expired rows count as absent but use space until they are swept.
+func TestTheTableGrowsUntilItIsSwept(t *testing.T) {
 	ctx := context.Background()
 	store, pool := open(t, dedup.Lifetimes{Lease: 1000, TTL: 10})
 	const rows = 500
@@ -194,8 +190,7 @@ func TestP15TheTableGrowsUntilItIsSwept(t *testing.T) {
 	}
 }
 
-// TestSweepAndClaimUseTheirIndexes: the plans that Postgres chooses must not read the
-// whole table.
+// Claims and sweeps must not scan the whole table.
 func TestSweepAndClaimUseTheirIndexes(t *testing.T) {
 	ctx := context.Background()
 	store, pool := open(t, lifetimes)
@@ -260,10 +255,9 @@ func scans(t testing.TB, tx pgx.Tx) map[string]int64 {
 	return counts
 }
 
-// TestE7SystemOfRecord: the durable tier survives what a cache does not. Completions
-// and claims that were answered are there after the server was killed, with results,
-// tokens and lifetimes. Latencies are reported as measured, and not judged.
-func TestE7SystemOfRecord(t *testing.T) {
+// Acknowledged claims and completions must survive a server kill. Latencies are logged but not
+// checked.
+func TestSystemOfRecord(t *testing.T) {
 	ctx := context.Background()
 	server := testserver.NewPostgres(t)
 	pool := openPool(t, server.Address())

@@ -19,14 +19,12 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/testserver"
 )
 
-// TestStore does without waiting for the disk; TestE7 does not.
+// This runs without synchronous commits. TestSystemOfRecord covers durability.
 func TestStore(t *testing.T) {
 	const withoutWaiting = " synchronous_commit=off"
-	rounds := 10
-	if !testing.Short() {
-		rounds = 300
-	}
-	var servers sync.Map // of stores
+	testserver.SkipIfShort(t)
+	const rounds = 300
+	var servers sync.Map // store to DSN
 	open := func(t testing.TB, dsn string, options postgres.Options) dedup.Store {
 		store := newStore(t, openPool(t, dsn), options)
 		servers.Store(store, dsn)
@@ -54,9 +52,9 @@ func TestStore(t *testing.T) {
 	})
 }
 
-// TestTokensGrowAlsoAfterATokenFromElsewhere: a hot tier that owns the claims
-// completes here with tokens that the sequence has not reached.
-func TestTokensGrowAlsoAfterATokenFromElsewhere(t *testing.T) {
+// A hot tier may complete with tokens that the sequence has not reached. Later tokens must still
+// be larger.
+func TestExternalTokens(t *testing.T) {
 	store, _ := open(t, lifetimes)
 	complete(t, store, key(1), 1_000_000, "", 0)
 	if c := claim(t, store, key(1), 101, dedup.Claimed); c.Token <= 1_000_000 {
@@ -67,9 +65,8 @@ func TestTokensGrowAlsoAfterATokenFromElsewhere(t *testing.T) {
 	}
 }
 
-// TestTokensGrowOverTakeovers lets eight consumers take over one key that expires at
-// once, so that all of them wait for each other: tokens must grow in the order in
-// which the claims were made, which their times give.
+// Eight consumers repeatedly take over one key. Tokens must increase in claim order despite lock
+// waits.
 func TestTokensGrowOverTakeovers(t *testing.T) {
 	ctx := context.Background()
 	store, pool := open(t, dedup.Lifetimes{Lease: 1, TTL: 1})
@@ -154,8 +151,7 @@ func TestBatchesDoNotDeadlock(t *testing.T) {
 	}
 }
 
-// TestADuplicateWritesNothing: a claim that meets a record takes no transaction
-// number, which is what lets the server answer without a write to its log.
+// A duplicate must not allocate a transaction ID, which would require a WAL write.
 func TestADuplicateWritesNothing(t *testing.T) {
 	ctx := context.Background()
 	store, pool := open(t, lifetimes)
@@ -190,7 +186,7 @@ func TestADuplicateWritesNothing(t *testing.T) {
 	}
 }
 
-// TestNamesAreQuoted uses names that would end a statement, were they not quoted.
+// These names would allow SQL injection if they were not quoted.
 func TestNamesAreQuoted(t *testing.T) {
 	ctx := context.Background()
 	pool := openPool(t, testserver.Postgres(t))
@@ -247,7 +243,7 @@ func TestMigrateAtTheSameTime(t *testing.T) {
 	group.Wait()
 }
 
-// TestClocks: the caller's clock is the caller's to the tick; the server's ignores it.
+// The store uses the caller's time exactly, unless ServerClock is set.
 func TestClocks(t *testing.T) {
 	ctx := context.Background()
 	pool := openPool(t, testserver.Postgres(t))
@@ -273,15 +269,15 @@ func TestClocks(t *testing.T) {
 	}
 	claim(t, caller, key(1), 15, dedup.InProgress)
 	if c := claim(t, caller, key(1), 16, dedup.Claimed); !c.TookOver {
-		t.Error("a takeover that was not told")
+		t.Error("TookOver is not set")
 	}
-	// At the end of time nothing overflows.
+	// Times near MaxTime must not overflow.
 	if c := claim(t, caller, key(2), dedup.MaxTime-3, dedup.Claimed); c.Expires != dedup.MaxTime {
 		t.Errorf("the lease ends at %d", c.Expires)
 	}
 }
 
-// TestErrors: each says what was attempted, and where there is something to do, what.
+// Errors name the operation and, if possible, a fix.
 func TestErrors(t *testing.T) {
 	ctx := context.Background()
 	dsn := testserver.Postgres(t)
@@ -326,7 +322,7 @@ func TestErrors(t *testing.T) {
 		_, err = store.Claim(soon, key(2), 0)
 		wantError(t, err, "claim in table")
 		if !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("%v is no exceeded deadline", err)
+			t.Errorf("got %v, want DeadlineExceeded", err)
 		}
 	})
 	t.Run("serialization", func(t *testing.T) {
@@ -398,7 +394,7 @@ func TestErrors(t *testing.T) {
 		_, err = exhausted.Claim(soon, key(8), 0)
 		wantError(t, err, "claim in table")
 		if !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("%v is no exceeded deadline", err)
+			t.Errorf("got %v, want DeadlineExceeded", err)
 		}
 	})
 	t.Run("closed", func(t *testing.T) {
@@ -423,7 +419,7 @@ func wantError(t *testing.T, err error, parts ...string) {
 	}
 	for _, part := range parts {
 		if !strings.Contains(err.Error(), part) {
-			t.Errorf("error %q says nothing of %q", err, part)
+			t.Errorf("error %q does not contain %q", err, part)
 		}
 	}
 }

@@ -8,8 +8,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// TestSweepLimit: at most as many as the limit, all with 0 and in several transactions,
-// none with a limit below 0: as dedup/bolt does.
+// A limit of 0 deletes all expired rows, and a negative limit is an error.
 func TestSweepLimit(t *testing.T) {
 	ctx := context.Background()
 	store, pool := open(t, dedup.Lifetimes{Lease: 1, TTL: 10})

@@ -54,11 +54,8 @@ func charge(ctx context.Context, store *postgres.Store, pool *pgxpool.Pool, key 
 	return tx, claim.Outcome, within.Complete(ctx, key, claim.Token, []byte("receipt"), now)
 }
 
-// TestP9DedupRowAndLedgerRowCommitTogether ends a transaction in four ways. In each,
-// claim and effect are both there, or neither is; the next delivery then applies the
-// effect if, and only if, it is not there. This is what a relational store can do and
-// Redis cannot.
-func TestP9DedupRowAndLedgerRowCommitTogether(t *testing.T) {
+// However a transaction ends, the claim and the effect are both committed or both absent.
+func TestDedupRowAndLedgerRowCommitTogether(t *testing.T) {
 	ctx := context.Background()
 	dsn := testserver.Postgres(t)
 	pool := openPool(t, dsn)
@@ -91,7 +88,7 @@ func TestP9DedupRowAndLedgerRowCommitTogether(t *testing.T) {
 			if err := row.end(tx); err != nil {
 				t.Fatal(err)
 			}
-			tx.Rollback(ctx) // gives the connection back, whatever became of it
+			tx.Rollback(ctx) // returns the connection to the pool
 			// The server may take a moment to notice.
 			want := 0
 			if row.kept {
@@ -127,11 +124,9 @@ func TestP9DedupRowAndLedgerRowCommitTogether(t *testing.T) {
 	}
 }
 
-// TestT3CrashOfTheServer kills the server between claim and commit, and after the
-// commit: the open transaction is undone as a whole, the other is kept as a whole.
-// A claim outside of a transaction is the contrast: the effect alone survives, and
-// the redelivery after its lease applies it again.
-func TestT3CrashOfTheServer(t *testing.T) {
+// A server kill rolls back an open transaction and keeps a committed one. As a control, an effect
+// outside the claim's transaction is applied twice.
+func TestCrashOfTheServer(t *testing.T) {
 	ctx := context.Background()
 	server := testserver.NewPostgres(t)
 	pool := openPool(t, server.Address())
@@ -162,7 +157,7 @@ func TestT3CrashOfTheServer(t *testing.T) {
 		t.Fatalf("a killed server answered: %v", err)
 	}
 	server.Restart()
-	pool.Reset() // its connections are of the server that was killed
+	pool.Reset() // drop the dead connections
 
 	for _, row := range []struct {
 		name          string
@@ -189,8 +184,7 @@ func TestT3CrashOfTheServer(t *testing.T) {
 	}
 }
 
-// TestInTxWaits: who claims a key of an open transaction waits for its end, and then
-// finds the key done, or free.
+// A claim of a key held by an open transaction waits for that transaction to end.
 func TestInTxWaits(t *testing.T) {
 	ctx := context.Background()
 	store, pool := open(t, lifetimes)

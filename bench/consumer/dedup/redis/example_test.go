@@ -10,8 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup/redis"
 )
 
-// A guard over Redis. The server's settings are looked at once, at the start: under some
-// it forgets what it must not. A server that hangs takes 200 ms of each message.
+// Check the server's settings at startup, and set a timeout in case it hangs.
 func Example() {
 	ctx := context.Background()
 	client, err := redis.Dial("redis://localhost:6379/0?dial_timeout=500ms&write_timeout=500ms")
@@ -39,7 +38,7 @@ func Example() {
 		log.Fatal(err)
 	}
 	verdict, receipt, err := guard.Do(ctx, dedup.Key("payment-1"), func(ctx context.Context, token dedup.Token) ([]byte, error) {
-		return []byte("receipt"), nil // ask the bank
+		return []byte("receipt"), nil // call the payment provider here
 	})
 	fmt.Println(verdict, receipt, err)
 }

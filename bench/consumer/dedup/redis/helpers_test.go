@@ -15,7 +15,7 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/testserver"
 )
 
-// lifetimes of tests that do not wait for their end.
+// lifetimes is long enough that nothing expires during a test.
 var lifetimes = dedup.Lifetimes{Lease: time.Minute, TTL: time.Hour}
 
 func dial(t testing.TB, url string) rueidis.Client {
@@ -75,7 +75,7 @@ func do(t testing.TB, client rueidis.Client, words ...string) rueidis.RedisResul
 	return reply
 }
 
-// info reads a number that the server tells of itself.
+// info returns a numeric field of INFO.
 func info(t testing.TB, client rueidis.Client, name string) int64 {
 	t.Helper()
 	text, err := do(t, client, "INFO", "everything").ToString()
@@ -91,6 +91,6 @@ func info(t testing.TB, client rueidis.Client, name string) int64 {
 			return n
 		}
 	}
-	t.Fatalf("the server does not tell %s", name)
+	t.Fatalf("INFO has no field %s", name)
 	return 0
 }

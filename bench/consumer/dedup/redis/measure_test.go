@@ -14,16 +14,11 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/testserver"
 )
 
-// TestBytesPerEntry measures what a completed record takes in the server's memory:
-// 36-byte ids (a UUID as text), no result, with and without a TTL. The bounds are
-// loose: half and twice the 87.8 B of a key with an empty value that was reported for
-// 67 million keys (redis/redis issue 5716). With KEYSPREAD_MEASURE=1 it loads a
-// million, see make measure-dedup.
+// This measures used_memory per completed 36-byte ID, with and without a TTL. The bounds are half
+// and twice the 87.8 B reported in github.com/redis/redis/issues/5716. Set KEYSPREAD_MEASURE=1 for
+// a million keys.
 //
-// What it counts is used_memory, which the allocator's fragmentation and the
-// append-only file's buffers come on top of. Redis doubles its tables, so that a byte
-// count per entry moves by up to 16 B, or 32 B with expiry, between two doublings:
-// sizes just below and just above one are measured.
+// Redis doubles its hash tables, so sizes just below and above a doubling are measured.
 func TestBytesPerEntry(t *testing.T) {
 	sizes := []int{16_000, 32_000}
 	if os.Getenv("KEYSPREAD_MEASURE") == "1" {
@@ -39,7 +34,7 @@ func TestBytesPerEntry(t *testing.T) {
 		for _, n := range sizes {
 			load(t, store, random, n-loaded)
 			loaded = n
-			// Resizing goes on in the background; it holds two tables.
+			// Wait for rehashing, which temporarily keeps two tables.
 			time.Sleep(200 * time.Millisecond)
 			perEntry := float64(info(t, client, "used_memory")-before) / float64(n)
 			t.Logf("measured: redis, ttl %s, %d entries of 36 B: %.1f B/entry", ttl, n, perEntry)

@@ -18,11 +18,9 @@ import (
 )
 
 func TestStore(t *testing.T) {
-	var servers sync.Map // of stores
-	rounds := 50
-	if !testing.Short() {
-		rounds = 1000
-	}
+	var servers sync.Map // store to URL
+	testserver.SkipIfShort(t)
+	const rounds = 1000
 	open := func(t testing.TB, url string, l dedup.Lifetimes) dedup.Store {
 		store := newStore(t, dial(t, url), l)
 		servers.Store(store, url)
@@ -30,7 +28,7 @@ func TestStore(t *testing.T) {
 	}
 	storetest.Run(t, storetest.Subject{
 		Open: func(t testing.TB, l dedup.Lifetimes) dedup.Store { return open(t, testserver.Redis(t), l) },
-		// The data outlives its client; TestE7 kills the server.
+		// This only reconnects. TestSurvivesARestart kills the server.
 		Reopen: func(t testing.TB, store dedup.Store, l dedup.Lifetimes) dedup.Store {
 			url, _ := servers.Load(store)
 			return open(t, url.(string), l)
@@ -39,14 +37,12 @@ func TestStore(t *testing.T) {
 	})
 }
 
-// TestStrictToTheMillisecond looks at a claim all the time while it ends. A record of
-// lifetime d written at w is there in the millisecond w+d, and not in the next.
+// A record written at w with lifetime d must exist during millisecond w+d and not after it.
 func TestStrictToTheMillisecond(t *testing.T) {
 	ctx := context.Background()
 	store, client := open(t, dedup.Lifetimes{Lease: 5 * time.Millisecond, TTL: time.Hour})
-	// The server freezes its idea of now when a script begins, at the latest at the
-	// first time that the script reads, and at the earliest when the script before
-	// it ended.
+	// Redis freezes its clock when a script starts. That time lies between the end of the previous
+	// script and this script's first clock reading.
 	const look = `
 		local function ms() local t = redis.call('TIME'); return t[1] * 1000 + math.floor(t[2] / 1000) end
 		local before = ms()
@@ -55,7 +51,7 @@ func TestStrictToTheMillisecond(t *testing.T) {
 	onEdge := 0
 	for round := 0; onEdge < 3; round++ {
 		if round == 200 {
-			t.Fatalf("in %d rounds the last valid millisecond was met only %d times: this machine is too busy to tell", round, onEdge)
+			t.Fatalf("in %d rounds the last valid millisecond was sampled only %d times: the machine is too busy", round, onEdge)
 		}
 		last := int64(claim(t, store, key(round), dedup.Claimed).Expires) / int64(time.Millisecond)
 		var earliest int64
@@ -83,10 +79,9 @@ func TestStrictToTheMillisecond(t *testing.T) {
 	}
 }
 
-// TestP5RebalanceRace: a rebalance hands a partition on while its old consumer still
-// works on the last batch, so that both process the same messages. Claims give each
-// to one of them. GET and then SET charges all of them twice.
-func TestP5RebalanceRace(t *testing.T) {
+// During a rebalance two consumers process the same batch. Claims apply each message once, whereas
+// GET then SET applies it twice.
+func TestRebalanceRace(t *testing.T) {
 	const messages = 500
 	ctx := context.Background()
 	url := testserver.Redis(t)
@@ -138,10 +133,8 @@ func TestP5RebalanceRace(t *testing.T) {
 	}
 }
 
-// TestP9OneCommand: a claim, a duplicate, a completion and a release each cost one
-// command, and so one round trip; a batch costs one for each of its distinct keys, and
-// all of them travel together.
-func TestP9OneCommand(t *testing.T) {
+// Each operation costs one command. A batch pipelines one command per distinct key.
+func TestOneCommand(t *testing.T) {
 	ctx := context.Background()
 	server := testserver.NewRedis(t)
 	client := dial(t, server.Address())
@@ -167,7 +160,7 @@ func TestP9OneCommand(t *testing.T) {
 		return n
 	}
 	warm := claim(t, store, key(0), dedup.Claimed)
-	complete(t, store, key(0), warm.Token, "") // the server has the scripts now
+	complete(t, store, key(0), warm.Token, "") // loads the scripts
 	store.Release(ctx, key(0), warm.Token, 0)
 	var c dedup.Claim
 	for _, row := range []struct {
@@ -196,9 +189,8 @@ func TestP9OneCommand(t *testing.T) {
 	}
 }
 
-// TestP15RecordsExpireByThemselves: nobody asks for the keys again, and the server
-// drops them.
-func TestP15RecordsExpireByThemselves(t *testing.T) {
+// The server deletes expired keys even if they are never read again.
+func TestRecordsExpireByThemselves(t *testing.T) {
 	client := dial(t, testserver.NewRedis(t).Address())
 	store := newStore(t, client, dedup.Lifetimes{Lease: time.Minute, TTL: 20 * time.Millisecond})
 	const n = 500
@@ -228,9 +220,9 @@ func TestP15RecordsExpireByThemselves(t *testing.T) {
 	}
 }
 
-// TestE7SurvivesARestart: with appendfsync always, what was answered is there after
-// the server was killed. Without an append-only file nothing is, and Check says so.
-func TestE7SurvivesARestart(t *testing.T) {
+// Records survive a server kill with appendfsync always. Without an append-only file they do not,
+// and Check warns about it.
+func TestSurvivesARestart(t *testing.T) {
 	ctx := context.Background()
 	for _, durable := range []bool{true, false} {
 		t.Run(fmt.Sprintf("durable %v", durable), func(t *testing.T) {
@@ -290,8 +282,7 @@ func TestE7SurvivesARestart(t *testing.T) {
 	}
 }
 
-// TestScriptsAreLoadedAgain: a server that forgot the scripts gets them again, within
-// the same call.
+// A call must reload flushed scripts transparently.
 func TestScriptsAreLoadedAgain(t *testing.T) {
 	ctx := context.Background()
 	server := testserver.NewRedis(t)
@@ -322,8 +313,8 @@ func TestScriptsAreLoadedAgain(t *testing.T) {
 	}
 }
 
-// TestTokensBeyondTheNumbersOfLua: tokens stay exact where doubles are not.
-func TestTokensBeyondTheNumbersOfLua(t *testing.T) {
+// Tokens above 2^53 must stay exact.
+func TestLargeTokens(t *testing.T) {
 	ctx := context.Background()
 	store, _ := open(t, lifetimes)
 	const large = dedup.Token(1)<<53 + 10
@@ -352,8 +343,7 @@ func TestTokensBeyondTheNumbersOfLua(t *testing.T) {
 	}
 }
 
-// TestFullMemory: new claims fail and say that the store is full; what was claimed
-// before can still be completed and released, and duplicates are told.
+// When memory is full, only new claims fail.
 func TestFullMemory(t *testing.T) {
 	ctx := context.Background()
 	server := testserver.NewRedis(t)
@@ -361,7 +351,7 @@ func TestFullMemory(t *testing.T) {
 	store := newStore(t, client, lifetimes)
 	done, held, given := claim(t, store, key(1), dedup.Claimed), claim(t, store, key(2), dedup.Claimed), claim(t, store, key(3), dedup.Claimed)
 	complete(t, store, key(1), done.Token, "receipt")
-	if err := store.Release(ctx, []byte("warm"), 1, 0); err != nil { // the script is there
+	if err := store.Release(ctx, []byte("warm"), 1, 0); err != nil { // loads the script
 		t.Fatal(err)
 	}
 	do(t, client, "CONFIG", "SET", "maxmemory", "1")
@@ -390,7 +380,7 @@ func TestFullMemory(t *testing.T) {
 	claim(t, store, key(5), dedup.Claimed)
 }
 
-func TestCheckNamesWhatLosesRecords(t *testing.T) {
+func TestCheck(t *testing.T) {
 	ctx := context.Background()
 	server := testserver.NewRedis(t, "--appendonly", "yes", "--appendfsync", "always")
 	client := dial(t, server.Address())
@@ -401,10 +391,10 @@ func TestCheckNamesWhatLosesRecords(t *testing.T) {
 	}{
 		{nil, nil},
 		{[]string{"maxmemory-policy", "allkeys-lru", "maxmemory", "100mb"}, []string{"maxmemory-policy allkeys-lru: evicts completions"}},
-		{[]string{"maxmemory-policy", "volatile-ttl"}, []string{"maxmemory-policy volatile-ttl: evicts what expires soonest"}},
+		{[]string{"maxmemory-policy", "volatile-ttl"}, []string{"maxmemory-policy volatile-ttl: evicts claims in progress"}},
 		{[]string{"maxmemory", "0"}, []string{"maxmemory-policy volatile-ttl: as soon as maxmemory is set"}},
-		{[]string{"maxmemory-policy", "noeviction", "appendfsync", "everysec"}, []string{"appendfsync everysec: a crash of the machine"}},
-		{[]string{"appendonly", "no"}, []string{"appendonly no: a restart forgets"}},
+		{[]string{"maxmemory-policy", "noeviction", "appendfsync", "everysec"}, []string{"appendfsync everysec: a machine crash"}},
+		{[]string{"appendonly", "no"}, []string{"appendonly no: a restart loses"}},
 	} {
 		if row.set != nil {
 			do(t, client, append([]string{"CONFIG", "SET"}, row.set...)...)
@@ -422,7 +412,7 @@ func TestCheckNamesWhatLosesRecords(t *testing.T) {
 			}
 		}
 	}
-	// Evictions that happened are told, too.
+	// Past evictions are also reported.
 	do(t, client, "CONFIG", "SET", "appendonly", "yes")
 	for i := range 300 {
 		do(t, client, "SET", fmt.Sprint("filler", i), strings.Repeat("x", 1000), "EX", "1000")
@@ -538,8 +528,7 @@ func TestOptionsAndErrors(t *testing.T) {
 	}
 }
 
-// TestGuardOnOtherClock: the lease is counted by the server's clock, and a guard judges
-// how much of it is left by its own, however far apart the two are.
+// The guard's lease check must work however far its clock is from the server's.
 func TestGuardOnOtherClock(t *testing.T) {
 	store, _ := open(t, dedup.Lifetimes{Lease: time.Minute, TTL: time.Hour})
 	for i, began := range []dedup.Time{0, dedup.Now() - dedup.Time(24*time.Hour), dedup.Now() + dedup.Time(24*time.Hour)} {
@@ -548,7 +537,7 @@ func TestGuardOnOtherClock(t *testing.T) {
 			want dedup.Verdict
 		}{{31 * time.Second, dedup.Wait}, {30 * time.Second, dedup.Applied}} {
 			now := began - dedup.Time(row.took)
-			guard, err := dedup.NewGuard(store, dedup.FailClosed, func() dedup.Time { // later with each look
+			guard, err := dedup.NewGuard(store, dedup.FailClosed, func() dedup.Time { // advances on each call
 				now = now.Add(row.took)
 				return now
 			})

@@ -14,11 +14,10 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup/storetest"
 )
 
-// inChild marks the process in which the suite runs on wrong stores and fails.
+// inChild marks the child process that runs the suite on broken stores.
 const inChild = "KEYSPREAD_WRONG_STORES"
 
-// TestSuiteRejectsWrongStores shows that the suite can fail: for each mistake the
-// tests that are there to find it do, and a store without a mistake passes.
+// Each deliberate bug must fail the tests meant to catch it, and a correct store must pass.
 func TestSuiteRejectsWrongStores(t *testing.T) {
 	if os.Getenv(inChild) != "" {
 		for _, w := range wrongStores {
@@ -34,7 +33,7 @@ func TestSuiteRejectsWrongStores(t *testing.T) {
 		t.Fatalf("the suite passes wrong stores:\n%s", out)
 	}
 	if strings.Contains(string(out), "panic:") || strings.Contains(string(out), "DATA RACE") {
-		t.Fatalf("the suite does not fail but breaks off:\n%s", out)
+		t.Fatalf("the suite crashed:\n%s", out)
 	}
 	failed := map[string]bool{}
 	for _, match := range regexp.MustCompile(`(?m)^ *--- FAIL: TestSuiteRejectsWrongStores/(\S+)`).FindAllStringSubmatch(string(out), -1) {
@@ -62,12 +61,11 @@ func TestSuiteRejectsWrongStores(t *testing.T) {
 	}
 }
 
-// rewritten is a name as the output of tests has it.
+// rewritten returns a subtest name as go test prints it.
 func rewritten(name string) string { return strings.ReplaceAll(name, " ", "_") }
 
-// TestSuiteWithOwnClock runs the suite on a store that has its own clock, tells
-// only milliseconds apart, keeps no results and forgets expired claims: the suite
-// must not ask more of it.
+// The suite must accept a minimal store, which has its own clock and keeps neither results nor
+// expired claims.
 func TestSuiteWithOwnClock(t *testing.T) {
 	storetest.Run(t, storetest.Subject{
 		Open: func(t testing.TB, lifetimes dedup.Lifetimes) dedup.Store {
@@ -81,7 +79,7 @@ func TestSuiteWithOwnClock(t *testing.T) {
 	})
 }
 
-// ownClock is the least that a store may be.
+// ownClock is a store with no optional capabilities.
 type ownClock struct {
 	store *dedup.Reference
 	began time.Time
@@ -111,7 +109,7 @@ func (o *ownClock) Peek(ctx context.Context, key dedup.Key, _ dedup.Time) (dedup
 	return record, ok, err
 }
 
-// open makes the reference of a store that is wrong in one way.
+// open returns the reference store that a broken store wraps.
 func open(t testing.TB, lifetimes dedup.Lifetimes) *dedup.Reference {
 	reference, err := dedup.NewReference(lifetimes)
 	if err != nil {

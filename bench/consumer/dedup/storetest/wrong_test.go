@@ -13,8 +13,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup/storetest"
 )
 
-// A wrongStore has one mistake. fails are the tests of the suite that must notice;
-// none for a store that is right.
+// A wrongStore has one deliberate bug. fails lists the tests that must detect it.
 type wrongStore struct {
 	name   string
 	fails  string
@@ -104,7 +103,7 @@ func (c *changed) Forget(ctx context.Context, key dedup.Key) error {
 	return c.Reference.Forget(ctx, key)
 }
 
-// wrong makes a store of the reference with a change.
+// wrong returns a modified reference store.
 func wrong(name, fails string, change func(c *changed, lifetimes dedup.Lifetimes)) wrongStore {
 	return wrongStore{name: name, fails: fails, open: func(reference *dedup.Reference, lifetimes dedup.Lifetimes) dedup.Store {
 		c := &changed{Reference: reference}
@@ -113,7 +112,7 @@ func wrong(name, fails string, change func(c *changed, lifetimes dedup.Lifetimes
 	}}
 }
 
-// wrongKeys makes a store that takes some keys for one another.
+// wrongKeys returns a store that confuses some keys.
 func wrongKeys(name string, key func(dedup.Key) dedup.Key) wrongStore {
 	return wrong(name, "NoOverMatching", func(c *changed, _ dedup.Lifetimes) { c.key = key })
 }
@@ -128,16 +127,15 @@ func wrongLifetimes(name, fails string, change func(l *dedup.Lifetimes)) wrongSt
 	})
 }
 
-// errRefused is what some wrong stores answer.
 var errRefused = errors.New("refused")
 
-// unbounded is a lifetime that the suite never lets end.
+// unbounded is a lifetime that never expires during the suite.
 const unbounded = 1 << 40 * time.Nanosecond
 
 var wrongStores = []wrongStore{
 	wrong("right", "", func(*changed, dedup.Lifetimes) {}),
 
-	// One step that is two.
+	// Atomicity.
 	wrong("check-then-set", "OneWinner ConcurrentMixed", func(c *changed, _ dedup.Lifetimes) {
 		c.claim = func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
 			if _, exists, err := c.Peek(ctx, key, now); exists || err != nil {
@@ -198,7 +196,7 @@ var wrongStores = []wrongStore{
 		}
 	}),
 
-	// The clocks.
+	// Expiry.
 	wrongLifetimes("one tick too long", "StrictExpiry Sliding History", func(l *dedup.Lifetimes) {
 		l.Lease++
 		if l.TTL > 0 {
@@ -213,7 +211,7 @@ var wrongStores = []wrongStore{
 			return c.Reference.Claim(ctx, key, now)
 		}
 	}),
-	wrong("a look sees what expired", "StrictExpiry ReleaseFrees", func(c *changed, _ dedup.Lifetimes) {
+	wrong("peek returns expired records", "StrictExpiry ReleaseFrees", func(c *changed, _ dedup.Lifetimes) {
 		var mu sync.Mutex
 		last := map[string]dedup.Record{}
 		c.peek = func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Record, bool, error) {
@@ -236,7 +234,7 @@ var wrongStores = []wrongStore{
 	wrongLifetimes("the ttl is as short as the lease", "LeaseAndTTLApart StrictExpiry Forever", func(l *dedup.Lifetimes) { l.TTL = l.Lease }),
 	wrongLifetimes("nothing expires", "StrictExpiry LeaseAndTTLApart ExpiredThenClaimedOnce Takeover History",
 		func(l *dedup.Lifetimes) { l.Lease, l.TTL = unbounded, unbounded }),
-	wrongLifetimes("for ever is a long time", "Forever", func(l *dedup.Lifetimes) {
+	wrongLifetimes("ttl 0 expires", "Forever", func(l *dedup.Lifetimes) {
 		if l.TTL == 0 {
 			l.TTL = 1e6
 		}
@@ -290,7 +288,7 @@ var wrongStores = []wrongStore{
 	}),
 
 	// Fencing.
-	wrong("complete without a look at the token", "Takeover History", func(c *changed, _ dedup.Lifetimes) {
+	wrong("complete ignores the token", "Takeover History", func(c *changed, _ dedup.Lifetimes) {
 		c.complete = func(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
 			if record, exists, _ := c.Reference.Peek(ctx, key, now); exists && token != 0 {
 				token = record.Token
@@ -298,7 +296,7 @@ var wrongStores = []wrongStore{
 			return c.Reference.Complete(ctx, key, token, result, now)
 		}
 	}),
-	wrong("release without a look at the token", "Takeover ReleaseFrees", func(c *changed, _ dedup.Lifetimes) {
+	wrong("release ignores the token", "Takeover ReleaseFrees", func(c *changed, _ dedup.Lifetimes) {
 		c.release = func(ctx context.Context, key dedup.Key, token dedup.Token, now dedup.Time) error {
 			if record, exists, _ := c.Reference.Peek(ctx, key, now); exists && token != 0 && record.Outcome == dedup.InProgress {
 				token = record.Token
@@ -306,7 +304,7 @@ var wrongStores = []wrongStore{
 			return c.Reference.Release(ctx, key, token, now)
 		}
 	}),
-	wrong("release of what is done", "ReleaseFrees", func(c *changed, _ dedup.Lifetimes) {
+	wrong("release deletes completions", "ReleaseFrees", func(c *changed, _ dedup.Lifetimes) {
 		c.release = func(ctx context.Context, key dedup.Key, token dedup.Token, now dedup.Time) error {
 			if record, exists, _ := c.Reference.Peek(ctx, key, now); exists && record.Outcome == dedup.Done && record.Token == token {
 				return c.Reference.Forget(ctx, key)
@@ -344,7 +342,7 @@ var wrongStores = []wrongStore{
 			return c.Reference.Complete(ctx, key, token, result, now)
 		}
 	}),
-	wrong("took over says nothing", "Takeover Batch History", func(c *changed, _ dedup.Lifetimes) {
+	wrong("TookOver is never set", "Takeover Batch History", func(c *changed, _ dedup.Lifetimes) {
 		c.claim = func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
 			claim, err := c.Reference.Claim(ctx, key, now)
 			claim.TookOver = false
@@ -358,7 +356,7 @@ var wrongStores = []wrongStore{
 			return err
 		}
 	}),
-	wrong("took over whatever was there", "Takeover", func(c *changed, _ dedup.Lifetimes) {
+	wrong("TookOver is set after completions", "Takeover", func(c *changed, _ dedup.Lifetimes) {
 		var mu sync.Mutex
 		seen := map[string]bool{}
 		c.claim = func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
@@ -431,7 +429,7 @@ var wrongStores = []wrongStore{
 		}
 		return dedup.Key{sum}
 	}),
-	wrong("old entries make room", "ManyKeys", func(c *changed, _ dedup.Lifetimes) {
+	wrong("evicts old entries", "ManyKeys", func(c *changed, _ dedup.Lifetimes) {
 		var mu sync.Mutex
 		var order []string
 		c.claim = func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
@@ -482,7 +480,7 @@ var wrongStores = []wrongStore{
 			for i, key := range keys {
 				claim, err := c.Reference.Claim(ctx, key, now)
 				if err != nil {
-					clear(claims) // and nobody knows of the claims that were made
+					clear(claims) // hides the claims that succeeded
 					return err
 				}
 				if i >= len(claims) {
@@ -494,20 +492,20 @@ var wrongStores = []wrongStore{
 		}
 	}),
 
-	// What is taken over from another store.
-	wrong("what is remembered overwrites", "Cache", func(c *changed, _ dedup.Lifetimes) {
+	// Caching.
+	wrong("remember always overwrites", "Cache", func(c *changed, _ dedup.Lifetimes) {
 		c.remember = func(ctx context.Context, key dedup.Key, record dedup.Record, now dedup.Time) error {
 			_ = c.Reference.Forget(ctx, key)
 			return c.Reference.Remember(ctx, key, record, now)
 		}
 	}),
-	wrong("what is remembered gets the own ttl", "Cache", func(c *changed, l dedup.Lifetimes) {
+	wrong("remember ignores the expiry", "Cache", func(c *changed, l dedup.Lifetimes) {
 		c.remember = func(ctx context.Context, key dedup.Key, record dedup.Record, now dedup.Time) error {
 			record.Expires = l.TTLEnd(now)
 			return c.Reference.Remember(ctx, key, record, now)
 		}
 	}),
-	wrong("forgets only what is in progress", "Cache", func(c *changed, _ dedup.Lifetimes) {
+	wrong("forget keeps completions", "Cache", func(c *changed, _ dedup.Lifetimes) {
 		c.forget = func(ctx context.Context, key dedup.Key) error {
 			if record, exists, _ := c.Reference.Peek(ctx, key, 0); exists && record.Outcome == dedup.Done {
 				return nil
@@ -516,7 +514,7 @@ var wrongStores = []wrongStore{
 		}
 	}),
 
-	// A new process.
+	// Restarts.
 	{name: "right after a restart", open: unchanged, reopen: func(store dedup.Store) dedup.Store { return store }},
 	{name: "empty after a restart", fails: "Restart", open: unchanged, reopen: func(store dedup.Store) dedup.Store {
 		store.(*dedup.Reference).Flush()
