@@ -30,6 +30,7 @@ const batch = 16
 // ClaimBatch implements [dedup.BatchStore]. It overlaps cache misses, so it is faster than Claim
 // on large tables.
 func (t *Table) ClaimBatch(ctx context.Context, keys []dedup.Key, now dedup.Time, claims []dedup.Claim) error {
+	clear(claims)
 	if err := ctx.Err(); err != nil {
 		return err
 	}

@@ -107,6 +107,7 @@ func (s *Store) Claim(ctx context.Context, key dedup.Key, now dedup.Time) (dedup
 // ClaimBatch implements [dedup.BatchStore] with one atomic statement. Sliding TTLs and
 // concurrently changed keys need further statements.
 func (s *Store) ClaimBatch(ctx context.Context, keys []dedup.Key, now dedup.Time, claims []dedup.Claim) error {
+	clear(claims)
 	if err := dedup.CheckBatch(keys, claims); err != nil {
 		return err
 	}

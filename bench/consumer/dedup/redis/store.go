@@ -139,13 +139,13 @@ func (s *Store) claimed(reply rueidis.RedisResult) (dedup.Claim, error) {
 
 // ClaimBatch implements [dedup.BatchStore] with one pipeline. The batch is not atomic.
 func (s *Store) ClaimBatch(ctx context.Context, keys []dedup.Key, _ dedup.Time, claims []dedup.Claim) error {
+	clear(claims)
 	if err := dedup.CheckBatch(keys, claims); err != nil {
 		return err
 	}
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	clear(claims)
 	first := make(map[string]int, len(keys)) // index of each key's first occurrence
 	var calls []call
 	var at []int

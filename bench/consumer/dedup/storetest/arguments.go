@@ -55,7 +55,12 @@ func badArguments(t *testing.T, subject Subject) {
 		}
 		refused("batch with room for fewer claims", store.ClaimBatch(t.Context(), []dedup.Key{dedup.Key("b1"), dedup.Key("b2"), dedup.Key("b3")}, s.now, claims))
 		s.absent("b1")
-		refused("batch after the context ended", store.ClaimBatch(cancelled, []dedup.Key{dedup.Key("b1"), dedup.Key("b2")}, s.now, claims))
+		claims[0].Outcome = dedup.Claimed // left over from an earlier batch
+		keys := []dedup.Key{dedup.Key("b1"), dedup.Key("b2")}
+		refused("batch after the context ended", store.ClaimBatch(cancelled, keys, s.now, claims))
+		if claims[0].Outcome != 0 {
+			t.Error("a failed batch left a stale claim in its output")
+		}
 		s.absent("b1")
 	}
 
