@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/storetest"
 )
 
 // After an error, a reused slice must not contain claims from an earlier batch.
@@ -55,4 +56,30 @@ func TestReferenceTokensEnd(t *testing.T) {
 	if claim, err := store.Claim(t.Context(), dedup.Key("b"), 1); err != nil || claim.Outcome != dedup.InProgress {
 		t.Errorf("a key that is held: %+v, %v", claim, err)
 	}
+}
+
+func newReference(t testing.TB, lifetimes dedup.Lifetimes) *dedup.Reference {
+	t.Helper()
+	store, err := dedup.NewReference(lifetimes)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return store
+}
+
+// This runs the conformance suite on the reference store.
+func TestReference(t *testing.T) {
+	open := func(t testing.TB, lifetimes dedup.Lifetimes) dedup.Store { return newReference(t, lifetimes) }
+	t.Run("tick=1ns", func(t *testing.T) {
+		storetest.Run(t, storetest.Subject{
+			Open:   open,
+			Reopen: func(_ testing.TB, store dedup.Store, _ dedup.Lifetimes) dedup.Store { return store },
+		})
+	})
+	t.Run("tick=1ms", func(t *testing.T) {
+		storetest.Run(t, storetest.Subject{Open: open, Tick: 1e6, Rounds: 100})
+	})
+	t.Run("model", func(t *testing.T) {
+		storetest.Run(t, storetest.Subject{Open: open, Latest: 1 << 40, Rounds: 100})
+	})
 }

@@ -253,3 +253,44 @@ func CheckCompletion(key Key, token Token, result []byte) error {
 	}
 	return nil
 }
+
+// Optional methods of a [Store].
+type (
+	hasLifetimes  interface{ Lifetimes() Lifetimes }
+	transactional interface{ Transactional() bool }
+	wrapper       interface{ Unwrap() Store }
+)
+
+// capability finds an optional interface in store or in the stores that it wraps.
+func capability[T any](store Store) (found T, ok bool) {
+	for store != nil {
+		if found, ok = store.(T); ok {
+			return found, true
+		}
+		outer, is := store.(wrapper)
+		if !is {
+			break
+		}
+		store = outer.Unwrap()
+	}
+	return found, false
+}
+
+// isTransactional reports whether the store's writes can still be rolled back by the caller.
+func isTransactional(store Store) bool {
+	of, ok := capability[transactional](store)
+	return ok && of.Transactional()
+}
+
+// A Prefilter is an approximate set of the keys in a durable tier. A miss saves a read, and a
+// match is always confirmed with the store. It must be safe for concurrent use. See package
+// filter.
+type Prefilter interface {
+	// MayContain is false only if the key was certainly never added.
+	MayContain(key Key) bool
+	// Add makes MayContain true for the key.
+	Add(key Key)
+	// Trusted reports whether the filter contains every key of the durable tier. After a restart
+	// it must be false until the filter is rebuilt.
+	Trusted() bool
+}

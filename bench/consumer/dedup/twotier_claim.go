@@ -3,8 +3,77 @@ package dedup
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 )
+
+// claimDurable implements Claim for ClaimsDurable. It caches completions and this process's
+// claims. It does not cache other processes' claims, because it would not see their release.
+func (t *TwoTier) claimDurable(ctx context.Context, key Key, now Time) (Claim, error) {
+	record, ok, hotErr := t.hotTier.peek(ctx, key, now)
+	if hotErr != nil && (t.options.FailurePolicy == FailClosed || ctx.Err() != nil) {
+		return Claim{}, hotErr
+	}
+	if ok {
+		return t.hotHit(ctx, key, record, now)
+	}
+	claim, err := t.durableTier.claim(ctx, key, now)
+	if err != nil {
+		if t.options.FailurePolicy != FailOpen || ctx.Err() != nil || hotErr != nil {
+			return Claim{}, errors.Join(err, hotErr)
+		}
+		return t.claimWithoutDurable(ctx, key, now, err)
+	}
+	if err := t.durableTier.checkToken(claim); err != nil {
+		return Claim{}, err
+	}
+	switch {
+	case hotErr != nil:
+	case claim.Outcome == Claimed:
+		t.copy(ctx, key, Record{Outcome: InProgress, Token: claim.Token, Expires: claim.Expires, Written: now}, now)
+	case claim.Outcome == Done:
+		t.promote(ctx, key, claim.asRecord(), now)
+	}
+	return claim, nil
+}
+
+// claimWithoutDurable makes a fallback claim in the hot tier. If the failed durable claim actually
+// succeeded, it expires with its lease.
+func (t *TwoTier) claimWithoutDurable(ctx context.Context, key Key, now Time, down error) (Claim, error) {
+	claim, err := t.hotTier.claim(ctx, key, now)
+	if err != nil {
+		return Claim{}, errors.Join(down, err)
+	}
+	if claim.Outcome != Claimed {
+		return claim, nil
+	}
+	if claim.Token < fallbackBit {
+		if err := t.lift(ctx, key, &claim, fallbackBit, now); err != nil {
+			return Claim{}, errors.Join(down, err, t.dropHotClaim(ctx, key, claim.Token, now))
+		}
+	}
+	t.unprotected.Add(1)
+	return claim, nil
+}
+
+// releaseDurable releases the hot copy first. In the other order it could delete the copy of a
+// newer claim. A leftover copy only delays this process until the lease expires.
+func (t *TwoTier) releaseDurable(ctx context.Context, key Key, token Token, now Time) error {
+	hotErr := t.hotTier.release(ctx, key, token, now)
+	switch {
+	case token >= fallbackBit:
+		return hotErr // a fallback claim has no durable record
+	case hotErr != nil && ctx.Err() != nil:
+		return hotErr
+	case errors.Is(hotErr, ErrLost), t.options.FailurePolicy != FailClosed:
+		hotErr = nil
+	}
+	err := t.durableTier.release(ctx, key, token, now)
+	if errors.Is(err, ErrLost) {
+		return err
+	}
+	return errors.Join(err, hotErr)
+}
 
 // claimHot implements Claim for ClaimsHot. It reads the durable tier while holding the hot claim.
 // If it read first, another consumer could complete the key, and the hot tier could lose it,
@@ -167,4 +236,47 @@ func (t *TwoTier) hold(ctx context.Context, key Key, token Token, now Time) (hol
 		return holdKept, nil
 	}
 	return holdRenewed, nil
+}
+
+// fallbackBit marks a token issued by the secondary tier during an outage. The tiers count
+// independently, so the bit routes Complete and Release to the right tier. Time-based tokens stay
+// below it until the year 2116.
+const fallbackBit Token = 1 << 62
+
+// checkToken rejects a new token that would be mistaken for a fallback token.
+func (t *tier) checkToken(claim Claim) error {
+	if claim.Outcome == Claimed && claim.Token >= fallbackBit {
+		return fmt.Errorf("%s tier: token %d must be below %d: start with smaller tokens, or flush the tier if it is a cache", t.name, claim.Token, fallbackBit)
+	}
+	return nil
+}
+
+// lift adds floor to a hot claim's token. Later hot tokens continue from there.
+func (t *TwoTier) lift(ctx context.Context, key Key, claim *Claim, floor Token, now Time) error {
+	token := floor + claim.Token
+	err := t.remember(ctx, key, Record{Outcome: InProgress, Token: token, Expires: claim.Expires, Written: now}, now)
+	if err == nil {
+		claim.Token = token
+	}
+	return err
+}
+
+// markFallback sets fallbackBit on a durable claim under ClaimsHot, where every durable claim is a
+// fallback.
+func (t *TwoTier) markFallback(record Record) Record {
+	if t.options.Claims == ClaimsHot && record.Outcome == InProgress {
+		record.Token |= fallbackBit
+	}
+	return record
+}
+
+func (r Record) asClaim() Claim {
+	return Claim{
+		Outcome: r.Outcome, Token: r.Token, Expires: r.Expires, Written: r.doneAt(),
+		Result: r.Result, HasResult: r.HasResult,
+	}
+}
+
+func (c Claim) asRecord() Record {
+	return Record{Outcome: c.Outcome, Token: c.Token, Expires: c.Expires, Written: c.Written, Result: c.Result, HasResult: c.HasResult}
 }
