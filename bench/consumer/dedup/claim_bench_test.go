@@ -100,7 +100,7 @@ func BenchmarkClaim(b *testing.B) {
 		for _, of := range subjects {
 			for _, batch := range append([]int{1}, of.batches...) {
 				const dup = 10
-				var p *player // reused across -count and -cpu values
+				var p *driver // reused across -count and -cpu values
 				var perEntry float64
 				b.Run(fmt.Sprintf("store=%s/n=%s/dup=%d/keys=%s/batch=%d", of.name, short(of.n), dup, keys, batch), func(b *testing.B) {
 					if p == nil || of.durable { // durable stores are closed with b
@@ -117,11 +117,11 @@ func BenchmarkClaim(b *testing.B) {
 }
 
 // ready opens a store and brings it to a steady state. Durable stores are only filled.
-func (of subject) ready(tb testing.TB, dup int, hotKey bool, batch int) (*player, float64) {
+func (of subject) ready(tb testing.TB, dup int, hotKey bool, batch int) (*driver, float64) {
 	before := heap()
 	s := newStream(of.n, dup, hotKey)
 	s.ownClock = of.own
-	p := &player{stream: s, claimer: of.open(tb, s), batch: batch}
+	p := &driver{stream: s, claimer: of.open(tb, s), batch: batch}
 	if of.durable {
 		p.batch = 64
 		defer func() { p.batch = batch }()
@@ -131,14 +131,14 @@ func (of subject) ready(tb testing.TB, dup int, hotKey bool, batch int) (*player
 }
 
 // timeClaims times n claims and reports what they cost.
-func timeClaims(b *testing.B, p *player, n int) {
+func timeClaims(b *testing.B, p *driver, n int) {
 	blocks := p.stream.blocks(n)
 	messages := len(blocks) * p.stream.blockSize()
 	runtime.GC()
 	b.ReportAllocs()
 	b.ResetTimer()
 	before := cpuTime()
-	p.play(b, blocks)
+	p.run(b, blocks)
 	cpu := cpuTime() - before
 	b.StopTimer()
 	wall := b.Elapsed()
@@ -148,7 +148,7 @@ func timeClaims(b *testing.B, p *player, n int) {
 	wrong := p.check()
 	b.ReportMetric(100*float64(wrong)/float64(p.stream.events), "wrong-%")
 	if wrong != 0 {
-		b.Fatalf("%d wrong answers", wrong)
+		b.Fatalf("%d wrong outcomes", wrong)
 	}
 }
 
@@ -171,7 +171,7 @@ func TestBenchmarkStores(t *testing.T) {
 			for _, batch := range append([]int{1}, of.batches...) {
 				p, _ := of.ready(t, 10, hotKey, batch)
 				if wrong := p.check(); wrong != 0 {
-					t.Errorf("%s, hot key %v, batch %d: %d of %d answers wrong", of.name, hotKey, batch, wrong, p.stream.events)
+					t.Errorf("%s, hot key %v, batch %d: %d of %d outcomes wrong", of.name, hotKey, batch, wrong, p.stream.events)
 				}
 			}
 		}
@@ -179,7 +179,7 @@ func TestBenchmarkStores(t *testing.T) {
 	// The check must catch stores with wrong expiry.
 	for name, c := range map[string]claimer{"forgets": always(true), "never forgets": always(false)} {
 		s := newStream(1e4, 10, false)
-		p := &player{stream: s, claimer: c, batch: 1}
+		p := &driver{stream: s, claimer: c, batch: 1}
 		p.warm(t, 0)
 		if p.check() == 0 {
 			t.Errorf("a store that %s passes", name)

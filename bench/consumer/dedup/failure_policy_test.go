@@ -320,7 +320,7 @@ func TestTwoTierLostIsNotDown(t *testing.T) {
 			zombie, _ := store.Claim(t.Context(), dedup.Key("k"), 0)
 			successor, err := store.Claim(t.Context(), dedup.Key("k"), 3)
 			if err != nil || successor.Outcome != dedup.Claimed || !successor.TookOver {
-				t.Fatalf("%s, %s: heir %+v, %v", claims, policy, successor, err)
+				t.Fatalf("%s, %s: successor %+v, %v", claims, policy, successor, err)
 			}
 			if err := store.Complete(t.Context(), dedup.Key("k"), zombie.Token, nil, 3); !errors.Is(err, dedup.ErrLost) {
 				t.Errorf("%s, %s: %v, want ErrLost", claims, policy, err)
@@ -338,9 +338,9 @@ func TestTwoTierLostIsNotDown(t *testing.T) {
 				t.Errorf("%s, %s: claim after cancellation: %+v, %v", claims, policy, claim, err)
 			}
 			// Cancellation during the durable call must not leave a claim.
-			going, cancel := context.WithCancel(t.Context())
+			cancellable, cancel := context.WithCancel(t.Context())
 			durable.while = cancel
-			if claim, err := store.Claim(going, dedup.Key("new"), 3); !errors.Is(err, context.Canceled) {
+			if claim, err := store.Claim(cancellable, dedup.Key("new"), 3); !errors.Is(err, context.Canceled) {
 				t.Errorf("%s, %s: claim cancelled in flight: %+v, %v", claims, policy, claim, err)
 			}
 			durable.while = nil

@@ -55,7 +55,7 @@ func (c *consumer) handle(ctx context.Context, rng *rand.Rand, key string) (ack 
 	}
 	asked := time.Now().UnixNano()
 	tell := func(kind eventKind, token dedup.Token) {
-		c.report(event{kind: kind, key: key, token: uint64(token), asked: asked, at: time.Now().UnixNano()})
+		c.report(event{kind: kind, key: key, token: uint64(token), start: asked, at: time.Now().UnixNano()})
 	}
 	claim, err := c.store.Claim(ctx, dedup.Key(key), c.now())
 	switch {
@@ -72,9 +72,9 @@ func (c *consumer) handle(ctx context.Context, rng *rand.Rand, key string) (ack 
 		return true
 	}
 	tell(claimed, claim.Token)
-	dawdle(rng)
+	jitter(rng)
 	tell(applied, claim.Token)
-	dawdle(rng)
+	jitter(rng)
 	for {
 		err = c.store.Complete(ctx, dedup.Key(key), claim.Token, []byte(receipt(key, claim.Token)), c.now())
 		if err == nil || errors.Is(err, dedup.ErrLost) || !c.patient || ctx.Err() != nil {
@@ -98,7 +98,7 @@ func (c *consumer) handle(ctx context.Context, rng *rand.Rand, key string) (ack 
 func (c *consumer) handleInTx(ctx context.Context, rng *rand.Rand, key string) (ack bool) {
 	asked := time.Now().UnixNano()
 	tell := func(kind eventKind, token dedup.Token) {
-		c.report(event{kind: kind, key: key, token: uint64(token), asked: asked, at: time.Now().UnixNano()})
+		c.report(event{kind: kind, key: key, token: uint64(token), start: asked, at: time.Now().UnixNano()})
 	}
 	ack, err := func() (bool, error) {
 		tx, err := c.pool.Begin(ctx)
@@ -115,11 +115,11 @@ func (c *consumer) handleInTx(ctx context.Context, rng *rand.Rand, key string) (
 			tell(skipped, claim.Token)
 			return true, nil
 		}
-		dawdle(rng)
+		jitter(rng)
 		if _, err := tx.Exec(ctx, "INSERT INTO ledger (key, token) VALUES ($1, $2)", key, int64(claim.Token)); err != nil {
 			return false, err
 		}
-		dawdle(rng)
+		jitter(rng)
 		if err := claims.Complete(ctx, dedup.Key(key), claim.Token, []byte(receipt(key, claim.Token)), c.now()); err != nil {
 			return false, err
 		}
@@ -136,7 +136,7 @@ func (c *consumer) handleInTx(ctx context.Context, rng *rand.Rand, key string) (
 }
 
 // jitter randomly sleeps up to 3 ms, so that kills hit every step.
-func dawdle(rng *rand.Rand) {
+func jitter(rng *rand.Rand) {
 	if rng.IntN(2) == 0 {
 		time.Sleep(time.Duration(rng.IntN(3000)) * time.Microsecond)
 	}

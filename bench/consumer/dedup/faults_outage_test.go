@@ -89,7 +89,7 @@ func TestOutage(t *testing.T) {
 }
 
 // longLease never expires during a test, so no effect may be repeated.
-const leisure = time.Hour
+const longLease = time.Hour
 
 // once fails the test if an effect was repeated at all.
 func once(t *testing.T, r *record) {
@@ -101,7 +101,7 @@ func once(t *testing.T, r *record) {
 
 func openBolt(t *testing.T, path string) *bolt.Store {
 	t.Helper()
-	store, err := bolt.Open(path, bolt.Options{Lifetimes: dedup.Lifetimes{Lease: leisure}, NoSync: true})
+	store, err := bolt.Open(path, bolt.Options{Lifetimes: dedup.Lifetimes{Lease: longLease}, NoSync: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -111,7 +111,7 @@ func openBolt(t *testing.T, path string) *bolt.Store {
 
 func newHot(t *testing.T) *hot.Table {
 	t.Helper()
-	table, err := hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: leisure, TTL: leisure}, Secret: [16]byte{1}})
+	table, err := hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: longLease, TTL: longLease}, Secret: [16]byte{1}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -123,12 +123,12 @@ func TestHotFlush(t *testing.T) {
 	seed := testseed.Get(t)
 	table := newHot(t)
 	store, err := dedup.NewTwoTier(table, openBolt(t, filepath.Join(t.TempDir(), "claims")), dedup.TwoTierOptions{
-		Claims: dedup.ClaimsDurable, Promotion: dedup.PromotionRefreshes, HotTTL: leisure, FailurePolicy: dedup.FailClosed,
+		Claims: dedup.ClaimsDurable, Promotion: dedup.PromotionRefreshes, HotTTL: longLease, FailurePolicy: dedup.FailClosed,
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := newRecord(leisure)
+	r := newRecord(longLease)
 	during(t, &consumer{store: store, now: wallClock}, r, seed, func(rng *rand.Rand) {
 		for range 40 {
 			time.Sleep(time.Duration(rng.IntN(10)) * time.Millisecond)
@@ -143,7 +143,7 @@ func TestHotFlush(t *testing.T) {
 func TestHotOwnerRestart(t *testing.T) {
 	seed := testseed.Get(t)
 	durable := openBolt(t, filepath.Join(t.TempDir(), "claims"))
-	r := newRecord(leisure)
+	r := newRecord(longLease)
 	next := 0
 	for restart := range 6 {
 		set, err := filter.NewBloom(filter.BloomOptions{Keys: 100_000, Rate: 0.01, Seed: [16]byte{1}})
@@ -157,7 +157,7 @@ func TestHotOwnerRestart(t *testing.T) {
 			}
 		}
 		store, err := dedup.NewTwoTier(newHot(t), durable, dedup.TwoTierOptions{
-			Claims: dedup.ClaimsHot, Promotion: dedup.PromotionRefreshes, HotTTL: leisure, Filter: warm, FailurePolicy: dedup.FailClosed,
+			Claims: dedup.ClaimsHot, Promotion: dedup.PromotionRefreshes, HotTTL: longLease, Filter: warm, FailurePolicy: dedup.FailClosed,
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -184,7 +184,7 @@ func TestClockBackwards(t *testing.T) {
 		"hot":  func(t *testing.T) dedup.Store { return newHot(t) },
 		"two tiers": func(t *testing.T) dedup.Store {
 			store, err := dedup.NewTwoTier(newHot(t), openBolt(t, filepath.Join(t.TempDir(), "claims")), dedup.TwoTierOptions{
-				Claims: dedup.ClaimsDurable, Promotion: dedup.PromotionRefreshes, HotTTL: leisure, FailurePolicy: dedup.FailClosed,
+				Claims: dedup.ClaimsDurable, Promotion: dedup.PromotionRefreshes, HotTTL: longLease, FailurePolicy: dedup.FailClosed,
 			})
 			if err != nil {
 				t.Fatal(err)
@@ -195,7 +195,7 @@ func TestClockBackwards(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			seed := testseed.Get(t)
 			var back atomic.Int64
-			r := newRecord(leisure)
+			r := newRecord(longLease)
 			c := &consumer{store: open(t), now: func() dedup.Time { return wallClock() - dedup.Time(back.Load()) }}
 			during(t, c, r, seed, func(rng *rand.Rand) {
 				for range 30 {

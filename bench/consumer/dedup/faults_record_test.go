@@ -15,7 +15,7 @@ type event struct {
 	kind   eventKind
 	key    string
 	token  uint64
-	asked  int64 // start of the call, in Unix nanoseconds
+	start  int64 // start of the call, in Unix nanoseconds
 	at     int64 // end of the call
 	holder int   // which consumer process, from 0
 }
@@ -35,12 +35,12 @@ const (
 )
 
 func (e event) String() string {
-	return fmt.Sprintf("!%c %s %d %d %d\n", e.kind, e.key, e.token, e.asked, e.at)
+	return fmt.Sprintf("!%c %s %d %d %d\n", e.kind, e.key, e.token, e.start, e.at)
 }
 
 func parseEvent(line string, holder int) (e event, err error) {
 	var kind rune
-	_, err = fmt.Sscanf(line, "!%c %s %d %d %d", &kind, &e.key, &e.token, &e.asked, &e.at)
+	_, err = fmt.Sscanf(line, "!%c %s %d %d %d", &kind, &e.key, &e.token, &e.start, &e.at)
 	e.kind, e.holder = eventKind(kind), holder
 	return e, err
 }
@@ -93,8 +93,8 @@ func (r *record) add(e event) {
 	}
 	switch e.kind {
 	case claimed:
-		if k.completedAt != 0 && e.asked > k.completedAt {
-			violate("claimed %s after it was completed", time.Duration(e.asked-k.completedAt))
+		if k.completedAt != 0 && e.start > k.completedAt {
+			violate("claimed %s after it was completed", time.Duration(e.start-k.completedAt))
 		}
 		if _, twice := k.claims[e.token]; twice {
 			violate("the token was given twice")
@@ -107,11 +107,11 @@ func (r *record) add(e event) {
 		}
 		for _, before := range k.effects {
 			first, second := before, claim
-			if first.asked > second.asked {
+			if first.start > second.start {
 				first, second = second, first
 			}
 			// The first lease cannot have started before its Claim call.
-			if gap := time.Duration(second.at - first.asked); gap < r.lease {
+			if gap := time.Duration(second.at - first.start); gap < r.lease {
 				violate("applied again under a claim given %s after token %d was asked for, within its lease", gap, before.token)
 			}
 		}

@@ -92,7 +92,7 @@ func TestGuardLateKeepsNewerClaim(t *testing.T) {
 		t.Errorf("%s, %v, want wait and ErrLate", verdict, err)
 	}
 	if record, ok, err := reference.Peek(t.Context(), dedup.Key("p1"), guard.now); !ok || err != nil || record.Token != successor.Token || record.Outcome != dedup.InProgress {
-		t.Errorf("%+v, %v, %v, want the heir's claim", record, ok, err)
+		t.Errorf("%+v, %v, %v, want the successor's claim", record, ok, err)
 	}
 }
 

@@ -261,7 +261,7 @@ func TestSlowWorker(t *testing.T) {
 					t.Errorf("the new token %d is not above %d", successor, token)
 				}
 				receive(successor)
-				return []byte("heir"), nil
+				return []byte("successor"), nil
 			})
 			receive(token)
 			return []byte("slow"), nil
@@ -277,8 +277,8 @@ func TestSlowWorker(t *testing.T) {
 			t.Errorf("receiver fences %v: %d charges, want %d", receiverFences, charges, want)
 		}
 		// The late completion must not overwrite the newer one.
-		if got := guard.want("p1", dedup.Skipped, never(t)); string(got) != "heir" {
-			t.Errorf("result %q, want the heir's", got)
+		if got := guard.want("p1", dedup.Skipped, never(t)); string(got) != "successor" {
+			t.Errorf("result %q, want the successor's", got)
 		}
 	}
 }
@@ -298,7 +298,7 @@ func TestNoOverwriting(t *testing.T) {
 	}
 	record, ok, err := store.Peek(t.Context(), dedup.Key("p1"), guard.now)
 	if err != nil || !ok || record.Outcome != dedup.InProgress || record.Token != successor.Token {
-		t.Errorf("%+v, %v, %v, want the heir's claim", record, ok, err)
+		t.Errorf("%+v, %v, %v, want the successor's claim", record, ok, err)
 	}
 }
 

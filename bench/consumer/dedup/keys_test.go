@@ -55,7 +55,7 @@ func TestParseFields(t *testing.T) {
 		{"a+a", "twice"}, {"a!+a", "twice"}, {"a b", "character"}, {"a\x00", "character"}, {"a!b", "character"}, {"\xff", "character"},
 	} {
 		if _, err := dedup.ParseFieldsForced(row.text); err == nil || !strings.Contains(err.Error(), row.says) {
-			t.Errorf("%q: %v, want an error that says %q", row.text, err, row.says)
+			t.Errorf("%q: %v, want an error containing %q", row.text, err, row.says)
 		}
 	}
 }
@@ -72,7 +72,7 @@ func TestDeliveryIDsRefused(t *testing.T) {
 			t.Errorf("%s is accepted", name)
 			continue
 		}
-		if !strings.Contains(err.Error(), "!") || !strings.Contains(err.Error(), "changes") && !strings.Contains(err.Error(), "change") {
+		if !strings.Contains(err.Error(), "!") || !strings.Contains(err.Error(), "change") {
 			t.Errorf("%s: the error lacks a reason or a fix: %v", name, err)
 		}
 		if _, err := dedup.ParseFieldsForced(name); err != nil {
@@ -123,7 +123,7 @@ func TestNaturalKey(t *testing.T) {
 		}
 		for _, says := range row.says {
 			if !strings.Contains(err.Error(), says) {
-				t.Errorf("error %q does not say %q", err, says)
+				t.Errorf("error %q does not contain %q", err, says)
 			}
 		}
 	}

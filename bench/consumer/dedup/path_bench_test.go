@@ -132,7 +132,7 @@ func (f *pathFixture) run(b *testing.B, path string, hotKey bool) {
 	b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "claims/s")
 	b.ReportMetric(100*float64(wrong.Load())/float64(b.N), "wrong-%")
 	if wrong.Load() != 0 {
-		b.Fatalf("%d of %d answers wrong", wrong.Load(), b.N)
+		b.Fatalf("%d of %d outcomes wrong", wrong.Load(), b.N)
 	}
 }
 

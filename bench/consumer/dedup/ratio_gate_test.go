@@ -49,7 +49,7 @@ func TestRatioGate(t *testing.T) {
 		var cost [2]float64
 		var ratios []float64
 		for round := range gateRounds + 1 {
-			of, against := hot.play(), otter.play()
+			of, against := hot.next(), otter.next()
 			if round == 0 {
 				continue // warm-up
 			}
@@ -98,7 +98,7 @@ func startTurns(t testing.TB, store string) *turns {
 }
 
 // next runs a turn and returns its CPU time in nanoseconds.
-func (p *turns) play() (cpu float64) {
+func (p *turns) next() (cpu float64) {
 	p.t.Helper()
 	fmt.Fprintln(p.in)
 	if !p.out.Scan() {
@@ -119,7 +119,7 @@ func TestTurns(t *testing.T) {
 	told := bufio.NewScanner(os.Stdin)
 	for _, c := range gateCases {
 		s := newStream(of.n, c.dup, c.hotKey)
-		p := &player{stream: s, claimer: of.open(t, s), batch: 1}
+		p := &driver{stream: s, claimer: of.open(t, s), batch: 1}
 		if slices.Contains(of.batches, c.batch) {
 			p.batch = c.batch
 		}
@@ -130,16 +130,16 @@ func TestTurns(t *testing.T) {
 			var cpu float64
 			if round == 0 {
 				for claims := 0; claims < 9*s.n/4 || s.events < s.window(); claims += 1 << 16 {
-					p.play(t, s.blocks(1<<16))
+					p.run(t, s.blocks(1<<16))
 				}
 			} else {
 				blocks := s.blocks(gateTurn)
 				before := cpuTime()
-				p.play(t, blocks)
+				p.run(t, blocks)
 				cpu = float64(cpuTime() - before)
 			}
 			if wrong := p.check(); wrong != 0 {
-				fmt.Printf("%d wrong answers of %s to %s\n", wrong, of.name, c.name)
+				fmt.Printf("%d wrong outcomes of %s to %s\n", wrong, of.name, c.name)
 				return
 			}
 			fmt.Println("cpu-ns", cpu)
@@ -154,7 +154,7 @@ func BenchmarkClaimRatio(b *testing.B) {
 	for _, c := range gateCases {
 		var ours, theirs float64
 		for round := range gateRounds + 1 {
-			of, against := hot.play(), otter.play()
+			of, against := hot.next(), otter.next()
 			if round > 0 { // round 0 is a warm-up
 				ours, theirs = ours+of, theirs+against
 			}

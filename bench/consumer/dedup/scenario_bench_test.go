@@ -93,7 +93,7 @@ func benchmarkScenario(b *testing.B) {
 			of.n = max(10_000, int(rate*duration.Seconds()*0.9))
 		}
 		for _, batch := range append([]int{1}, of.batches...) {
-			var p *player
+			var p *driver
 			var perEntry float64
 			b.Run(fmt.Sprintf("store=%s/n=%d/dup=10/keys=uniform/batch=%d/partition=%d", of.name, of.n, batch, at), func(b *testing.B) {
 				if p == nil || of.durable {

@@ -127,7 +127,7 @@ type sweeper interface{ sweep(now dedup.Time) }
 type timekeeper interface{ setTime(now dedup.Time) }
 
 // A driver feeds a stream to a store.
-type player struct {
+type driver struct {
 	stream  *stream
 	claimer claimer
 	batch   int // messages claimed in one step
@@ -140,7 +140,7 @@ type player struct {
 
 // run claims the blocks concurrently. It limits how far consumers drift apart, so expected
 // outcomes do not depend on scheduling.
-func (p *player) play(tb testing.TB, blocks []block) {
+func (p *driver) run(tb testing.TB, blocks []block) {
 	consumers := p.consumers
 	if consumers == 0 {
 		consumers = runtime.GOMAXPROCS(0)
@@ -182,7 +182,7 @@ func (p *player) play(tb testing.TB, blocks []block) {
 }
 
 // claim claims one block.
-func (p *player) claim(b *block, keys []dedup.Key, won []bool) error {
+func (p *driver) claim(b *block, keys []dedup.Key, won []bool) error {
 	if t, is := p.claimer.(timekeeper); is {
 		t.setTime(b.from)
 	}
@@ -231,7 +231,7 @@ func (p *player) claim(b *block, keys []dedup.Key, won []bool) error {
 
 // check counts wrong outcomes. The hot ID must be won once per TTL, with a tolerance for drift
 // between consumers.
-func (p *player) check() int64 {
+func (p *driver) check() int64 {
 	wrong := p.wrong.Load()
 	if p.stream.hotKey && !p.stream.ownClock {
 		lives := int64(dedup.Time(p.stream.events-p.stream.window()) * tick / p.stream.ttl())
@@ -251,10 +251,10 @@ func heap() float64 {
 
 // warm runs for two TTLs and returns the bytes per live ID. before is the heap size without the
 // store.
-func (p *player) warm(tb testing.TB, before float64) float64 {
+func (p *driver) warm(tb testing.TB, before float64) float64 {
 	turns := 2*p.stream.window() + p.stream.window()/4
 	for p.stream.events < turns {
-		p.play(tb, p.stream.blocks(min(1<<16, p.stream.n)))
+		p.run(tb, p.stream.blocks(min(1<<16, p.stream.n)))
 	}
 	return (heap() - before) / float64(p.stream.n)
 }

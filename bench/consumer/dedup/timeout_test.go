@@ -98,7 +98,7 @@ func TestWithTimeout(t *testing.T) {
 		}
 	}
 	if err := calls["release"](patient); !errors.Is(err, dedup.ErrLost) {
-		t.Errorf("release of what is done: %v, want ErrLost as it is", err)
+		t.Errorf("release of a completed key: %v, want ErrLost as it is", err)
 	}
 	inner.hangs.Store(true)
 	for name, call := range calls {
@@ -217,7 +217,7 @@ func TestTwoTierHangs(t *testing.T) {
 				t.Errorf("%s, %v, want claimed %v", claim.Outcome, err, row.claimed)
 			}
 			if !slices.Equal(tier.asked, row.claimAsks) {
-				t.Errorf("a claim asks the tier that hangs for %v, want %v", tier.asked, row.claimAsks)
+				t.Errorf("a claim calls the hung tier with %v, want %v", tier.asked, row.claimAsks)
 			}
 			tier.asked = nil
 			err = store.Complete(t.Context(), dedup.Key("held"), held.Token, nil, 0)
@@ -225,7 +225,7 @@ func TestTwoTierHangs(t *testing.T) {
 				t.Errorf("complete: %v", err)
 			}
 			if !slices.Equal(tier.asked, row.finishAsks) {
-				t.Errorf("a completion asks the tier that hangs for %v, want %v", tier.asked, row.finishAsks)
+				t.Errorf("a completion calls the hung tier with %v, want %v", tier.asked, row.finishAsks)
 			}
 			tier.hangs.Store(false)
 			if err := store.Complete(t.Context(), dedup.Key("held"), held.Token, nil, 0); err != nil {

@@ -55,19 +55,19 @@ func chaosCases() (cases []chaosCase) {
 }
 
 // An interval is the start and end time of a TwoTier call.
-type stretch struct {
-	asked, told dedup.Time
-	err         error
+type interval struct {
+	start, end dedup.Time
+	err        error
 }
 
 // A holding is the history of a successful claim.
 type holding struct {
 	key       string
-	claimed   stretch
+	claimed   interval
 	token     dedup.Token
 	expires   dedup.Time
-	completes []stretch
-	release   *stretch // nil if not released; its end is 0 during the call
+	completes []interval
+	release   *interval // nil if not released; its end is 0 during the call
 }
 
 // A sighting is a claim that found an existing record.
@@ -173,13 +173,13 @@ func (c *chaos) run(consumers, rounds int, stores []*dedup.TwoTier, flush func()
 }
 
 // call runs and times one TwoTier call.
-func (c *chaos) call(do func(now dedup.Time) error) stretch {
+func (c *chaos) call(do func(now dedup.Time) error) interval {
 	me := c.current
 	asked := c.clock
 	me.began = asked
 	err := do(asked)
 	me.began = -1
-	return stretch{asked, c.clock, err}
+	return interval{asked, c.clock, err}
 }
 
 const chaosKeys = 12
@@ -195,7 +195,7 @@ func (c *chaos) consume(store *dedup.TwoTier) {
 		return
 	}
 	if claim.Outcome != dedup.Claimed {
-		c.sights = append(c.sights, sighting{name, claimed.asked, claim.Outcome, claim.Token})
+		c.sights = append(c.sights, sighting{name, claimed.start, claim.Outcome, claim.Token})
 		return
 	}
 	h := &holding{key: name, claimed: claimed, token: claim.Token, expires: claim.Expires}
@@ -206,7 +206,7 @@ func (c *chaos) consume(store *dedup.TwoTier) {
 	switch c.rng.IntN(4) {
 	case 0: // it crashes
 	case 1:
-		h.release = &stretch{asked: c.clock}
+		h.release = &interval{start: c.clock}
 		*h.release = c.call(func(now dedup.Time) error { return store.Release(ctx, key, claim.Token, now) })
 	default:
 		for range 1 + c.rng.IntN(3) {
@@ -230,34 +230,34 @@ func (c *chaos) check() (broken []string) {
 			if a.token == b.token && c.increasing {
 				say("two claims of key %s have token %d", a.key, a.token)
 			}
-			if c.increasing && a.claimed.told < b.claimed.asked && a.token > b.token {
+			if c.increasing && a.claimed.end < b.claimed.start && a.token > b.token {
 				say("key %s: token %d and later %d", a.key, a.token, b.token)
 			}
-			free := a.release != nil && a.release.asked <= b.claimed.told
+			free := a.release != nil && a.release.start <= b.claimed.end
 			for _, done := range a.completes {
-				free = free || errors.Is(done.err, dedup.ErrLost) && done.asked <= b.claimed.told
+				free = free || errors.Is(done.err, dedup.ErrLost) && done.start <= b.claimed.end
 			}
-			if c.exclusive && i < j && b.claimed.told <= a.expires && a.claimed.told <= b.expires && !free {
+			if c.exclusive && i < j && b.claimed.end <= a.expires && a.claimed.end <= b.expires && !free {
 				say("key %s is claimed twice: from %d till %d with token %d, and from %d till %d with token %d",
-					a.key, a.claimed.told, a.expires, a.token, b.claimed.told, b.expires, b.token)
+					a.key, a.claimed.end, a.expires, a.token, b.claimed.end, b.expires, b.token)
 			}
 			for _, done := range a.completes {
 				remembered := c.never && done.err == nil
 				if !c.never { // only the hot tier's weaker guarantee applies
-					remembered = c.alone(a) && done.told <= a.expires && !errors.Is(done.err, dedup.ErrLost) && b.claimed.told <= c.firstCompletion(a)+chaosHotTTL
+					remembered = c.alone(a) && done.end <= a.expires && !errors.Is(done.err, dedup.ErrLost) && b.claimed.end <= c.firstCompletion(a)+chaosHotTTL
 				}
-				if remembered && b.claimed.asked > done.told {
-					say("key %s was completed at %d (%v) and claimed at %d", a.key, done.told, done.err, b.claimed.asked)
+				if remembered && b.claimed.start > done.end {
+					say("key %s was completed at %d (%v) and claimed at %d", a.key, done.end, done.err, b.claimed.start)
 				}
 			}
 		}
 		if c.rightful {
-			if a.release != nil && errors.Is(a.release.err, dedup.ErrLost) && a.release.told <= a.expires {
-				say("key %s, token %d: the release at %d is lost, the lease ends at %d", a.key, a.token, a.release.told, a.expires)
+			if a.release != nil && errors.Is(a.release.err, dedup.ErrLost) && a.release.end <= a.expires {
+				say("key %s, token %d: the release at %d is lost, the lease ends at %d", a.key, a.token, a.release.end, a.expires)
 			}
 			for _, done := range a.completes {
-				if errors.Is(done.err, dedup.ErrLost) && done.told <= a.expires && !c.late(a) {
-					say("key %s, token %d: the completion at %d is lost, the lease ends at %d", a.key, a.token, done.told, a.expires)
+				if errors.Is(done.err, dedup.ErrLost) && done.end <= a.expires && !c.late(a) {
+					say("key %s, token %d: the completion at %d is lost, the lease ends at %d", a.key, a.token, done.end, a.expires)
 				}
 			}
 		}
@@ -269,8 +269,8 @@ func (c *chaos) check() (broken []string) {
 				continue
 			}
 			known = true
-			if r := h.release; r != nil && r.err == nil && r.told < s.asked && s.outcome == dedup.InProgress && c.policy == dedup.FailClosed {
-				say("key %s is in progress at %d with token %d, which was released at %d", s.key, s.asked, s.token, r.told)
+			if r := h.release; r != nil && r.err == nil && r.end < s.asked && s.outcome == dedup.InProgress && c.policy == dedup.FailClosed {
+				say("key %s is in progress at %d with token %d, which was released at %d", s.key, s.asked, s.token, r.end)
 			}
 			if s.outcome == dedup.Done && len(h.completes) == 0 && c.policy != dedup.FailOpen {
 				say("key %s is done with token %d, which was not completed", s.key, s.token)
@@ -286,11 +286,11 @@ func (c *chaos) check() (broken []string) {
 // firstCompletion returns when the hot TTL of a completed claim starts at the earliest. The holder of an
 // expired claim may complete the key concurrently, and a second completion does not renew the TTL.
 func (c *chaos) firstCompletion(a *holding) dedup.Time {
-	first := a.completes[0].asked
+	first := a.completes[0].start
 	for _, b := range c.holdings {
 		for _, done := range b.completes {
-			if b.key == a.key && done.told >= a.claimed.asked && !errors.Is(done.err, dedup.ErrLost) {
-				first = min(first, done.asked)
+			if b.key == a.key && done.end >= a.claimed.start && !errors.Is(done.err, dedup.ErrLost) {
+				first = min(first, done.start)
 			}
 		}
 	}
@@ -300,7 +300,7 @@ func (c *chaos) firstCompletion(a *holding) dedup.Time {
 // alone reports whether no other claim of the key overlapped this claim's lease.
 func (c *chaos) alone(a *holding) bool {
 	for _, b := range c.holdings {
-		if b != a && b.key == a.key && b.claimed.asked <= a.expires && b.expires >= a.claimed.asked {
+		if b != a && b.key == a.key && b.claimed.start <= a.expires && b.expires >= a.claimed.start {
 			return false
 		}
 	}
@@ -320,7 +320,7 @@ func (c *chaos) late(a *holding) bool {
 			continue
 		}
 		for _, done := range b.completes {
-			if !errors.Is(done.err, dedup.ErrLost) && (open || done.told > b.expires-chaosCall) {
+			if !errors.Is(done.err, dedup.ErrLost) && (open || done.end > b.expires-chaosCall) {
 				return true
 			}
 		}

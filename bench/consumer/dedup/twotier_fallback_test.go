@@ -291,14 +291,14 @@ func TestClaimsHotLookupDuringCompletion(t *testing.T) {
 				return nil
 			}
 			if err := store.Complete(t.Context(), key, a.Token, nil, 6); err != nil {
-				t.Errorf("%s, a look at %d: A's completion: %v", kind, asks, err)
+				t.Errorf("%s, a lookup of %d: A's completion: %v", kind, asks, err)
 			}
 			close(goOn)
 			if c := <-answer; c.Outcome == dedup.Claimed {
-				t.Errorf("%s, a look at %d: %+v, want it in progress or done", kind, asks, c)
+				t.Errorf("%s, a lookup of %d: %+v, want it in progress or done", kind, asks, c)
 			}
 			if c, err := store.Claim(t.Context(), key, asks+1); err != nil || c.Outcome != dedup.Done {
-				t.Errorf("%s, after a look at %d: %+v, %v, want done", kind, asks, c, err)
+				t.Errorf("%s, after a lookup of %d: %+v, %v, want done", kind, asks, c, err)
 			}
 		}
 	}
@@ -321,10 +321,10 @@ func TestClaimsHotTwoInstances(t *testing.T) {
 			}
 			successor, err := b.Claim(t.Context(), key, 50)
 			if err != nil || successor.Outcome != dedup.Claimed || successor.Token <= zombie.Token {
-				t.Fatalf("%s: heir %+v, %v, want a token above %d", kind, successor, err, zombie.Token)
+				t.Fatalf("%s: successor %+v, %v, want a token above %d", kind, successor, err, zombie.Token)
 			}
 			late := func() error { return a.Complete(t.Context(), key, zombie.Token, []byte("zombie"), 51) }
-			valid := func() error { return b.Complete(t.Context(), key, successor.Token, []byte("heir"), 51) }
+			valid := func() error { return b.Complete(t.Context(), key, successor.Token, []byte("successor"), 51) }
 			first, second := valid, late
 			if zombieFirst {
 				first, second = late, valid

@@ -173,10 +173,10 @@ func TestDurableBeforeNew(t *testing.T) {
 	} {
 		p := newPair(t, claims)
 		if got := callsOf(&p.calls, func() { p.claim("new", 0) }); !slices.Equal(got, want) {
-			t.Errorf("claims %s: a new key asks %v, want %v", claims, got, want)
+			t.Errorf("claims %s: a new key calls %v, want %v", claims, got, want)
 		}
 		if got := callsOf(&p.calls, func() { p.claim("new", 0) }); len(got) != 1 {
-			t.Errorf("claims %s: a key in progress asks %v, want the hot tier only", claims, got)
+			t.Errorf("claims %s: a key in progress calls %v, want the hot tier only", claims, got)
 		}
 	}
 }
@@ -252,7 +252,7 @@ func TestClaimOrder(t *testing.T) {
 				}
 			})
 			if !slices.Equal(got, calls) {
-				t.Errorf("claims %s: at %d the tiers are asked %v, want %v", claims, now, got, calls)
+				t.Errorf("claims %s: at %d tier calls are %v, want %v", claims, now, got, calls)
 			}
 		}
 		ask(5, dedup.Done, want.hit)      // the last instant of the hot copy
@@ -283,7 +283,7 @@ func TestCompleteWritesBothTiers(t *testing.T) {
 				}
 			})
 			if !slices.Equal(calls, want) {
-				t.Errorf("claims %s: status at %d asks %v, want %v", claims, now, calls, want)
+				t.Errorf("claims %s: status at %d calls %v, want %v", claims, now, calls, want)
 			}
 		}
 		if _, ok, err := p.Peek(t.Context(), dedup.Key("e101"), 1); ok || err != nil {
@@ -312,7 +312,7 @@ func TestTwoTierCompleteAgain(t *testing.T) {
 			}
 		}
 		if got := callsOf(&p.calls, func() { p.claim("e100", 2) }); len(got) != 1 {
-			t.Errorf("claims %s: after completing twice a claim asks %v, want the hot tier only", claims, got)
+			t.Errorf("claims %s: after completing twice a claim calls %v, want the hot tier only", claims, got)
 		}
 	}
 }
@@ -387,7 +387,7 @@ func TestFilterDoesNotChangeOutcomes(t *testing.T) {
 	}
 	p := newPair(t, dedup.ClaimsHot, func(o *dedup.TwoTierOptions) { o.Filter = newStub(true) })
 	if got := callsOf(&p.calls, func() { _, _, _ = p.Peek(t.Context(), dedup.Key("new"), 0) }); !slices.Equal(got, []string{"hot peek"}) {
-		t.Errorf("a look at a new key asks %v, want the hot tier only", got)
+		t.Errorf("a lookup of a new key calls %v, want the hot tier only", got)
 	}
 	if reads["untrusted"] != reads["none"] || !(reads["warm"] < reads["wiped"] && reads["wiped"] < reads["none"]) {
 		t.Errorf("durable reads %v, want warm < wiped < none = untrusted", reads)

@@ -95,11 +95,11 @@ func TestDoInTx(t *testing.T) {
 		transaction func(context.Context) (dedup.Verdict, []byte, error)
 		want        error
 	}{
-		"rolled back, and says applied":   {says(dedup.Applied, nil), dedup.ErrNotCommitted},
-		"commit failed, and says applied": {says(dedup.Applied, failed), failed},
-		"waits":                           {says(dedup.Wait, nil), dedup.ErrInProgress},
-		"failed":                          {says(dedup.Wait, failed), failed},
-		"no verdict":                      {says(0, failed), failed},
+		"rolled back but reported as applied":   {says(dedup.Applied, nil), dedup.ErrNotCommitted},
+		"commit failed but reported as applied": {says(dedup.Applied, failed), failed},
+		"waits":                                 {says(dedup.Wait, nil), dedup.ErrInProgress},
+		"failed":                                {says(dedup.Wait, failed), failed},
+		"no verdict":                            {says(0, failed), failed},
 	} {
 		verdict, result, err := do(row.transaction)
 		if verdict != dedup.Wait || result != "" || !errors.Is(err, row.want) || inHot() {
@@ -122,7 +122,7 @@ func TestDoInTx(t *testing.T) {
 		}
 	})
 	if len(calls) != 1 || calls[0] != "hot peek" {
-		t.Errorf("a duplicate asks %v, want the hot tier alone", calls)
+		t.Errorf("a duplicate calls %v, want the hot tier alone", calls)
 	}
 	// After the hot TTL, the record is promoted again.
 	now = 7

@@ -546,7 +546,7 @@ func TestDamagedKey(t *testing.T) {
 		}
 	}
 	if missed > 0 || reported == 0 {
-		t.Errorf("seed %d: %d keys were taken for new, %d were errors", seed, missed, reported)
+		t.Errorf("seed %d: %d keys looked new, %d were errors", seed, missed, reported)
 	}
 }
 

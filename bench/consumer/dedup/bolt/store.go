@@ -16,7 +16,7 @@ import (
 // Lifetimes returns the configured lifetimes.
 func (s *Store) Lifetimes() dedup.Lifetimes { return s.lifetimes }
 
-// Retention returns the TTL, or [dedup.Forever] if there is none. See [dedup.Guard.Retention].
+// Retention returns the TTL, or [dedup.Forever] without one. See [dedup.Guard.Retention].
 // It returns 0 with NoSync, because a machine crash can then lose records.
 func (s *Store) Retention() time.Duration {
 	if s.db.NoSync {

@@ -74,7 +74,7 @@ func TestSweepLimit(t *testing.T) {
 	}
 	slices.Sort(reported)
 	if reported = slices.Compact(reported); len(reported) != 2000 {
-		t.Errorf("told of %d keys, want 2000", len(reported))
+		t.Errorf("reported %d keys, want 2000", len(reported))
 	}
 	for i, key := range keys {
 		// At time 0 nothing is expired, so a missing record was deleted.
@@ -143,7 +143,7 @@ func TestSweepDuringClaims(t *testing.T) {
 	}
 	for _, i := range again {
 		if _, ok, err := store.Peek(ctx, keys[i], 101); !ok || err != nil {
-			t.Fatalf("seed %d: key %d was swept though claimed anew: %v", seed, i, err)
+			t.Fatalf("seed %d: key %d was swept though claimed again: %v", seed, i, err)
 		}
 	}
 }

@@ -259,10 +259,7 @@ func BenchmarkSets(b *testing.B) {
 	for i := range keys {
 		keys[i] = dedup.Key(fmt.Sprintf("%08x-0000-4000-8000-%012x", uint32(i)*2654435761, i))
 	}
-	s, err := newSeed([16]byte{})
-	if err != nil {
-		b.Fatal(err)
-	}
+	s := newSeed([16]byte{})
 	var sink uint64
 	b.Run("set=murmur3-only", func(b *testing.B) {
 		b.ReportAllocs()

@@ -36,7 +36,7 @@ func newPair(t rapid.TB, sliding bool, shards int) *pair {
 
 // step applies one operation to both stores and compares the results. It uses few keys, to force
 // conflicts.
-func (p *pair) play(op, n, step byte) {
+func (p *pair) step(op, n, step byte) {
 	p.t.Helper()
 	if step < 64 {
 		p.now += dedup.Time(step) // some operations share a timestamp
@@ -138,7 +138,7 @@ func FuzzTable(f *testing.F) {
 		}
 		p := newPair(t, ops[0]&1 != 0, 1+int(ops[0]>>6))
 		for ops = ops[1:]; len(ops) >= 3; ops = ops[3:] {
-			p.play(ops[0], ops[1], ops[2])
+			p.step(ops[0], ops[1], ops[2])
 		}
 	})
 }
@@ -147,7 +147,7 @@ func TestMatchesReference(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		p := newPair(t, rapid.Bool().Draw(t, "sliding"), 1)
 		for _, op := range rapid.SliceOfN(rapid.SliceOfN(rapid.Byte(), 3, 3), 100, 1000).Draw(t, "ops") {
-			p.play(op[0], op[1], op[2])
+			p.step(op[0], op[1], op[2])
 		}
 	})
 }

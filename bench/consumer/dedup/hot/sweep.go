@@ -131,7 +131,7 @@ type capacity struct {
 	limit int64
 	held  atomic.Int64
 
-	// quiet is a lower bound on all expiry times, so a full table is not rescanned for every
+	// quiet is a lower bound on all expiry times, so a full table is not rescanned forevery
 	// rejected claim. fresh tracks the earliest expiry written during a scan.
 	quiet, fresh atomic.Uint64
 	search       sync.Mutex

@@ -150,7 +150,7 @@ func TestTheTableGrowsUntilItIsSwept(t *testing.T) {
 	const rows = 500
 	fill(t, pool, rows)
 	claim(t, store, key(1), 0, dedup.Claimed)
-	complete(t, store, key(1), 1<<40, "", dedup.MaxTime-5) // lasts for ever
+	complete(t, store, key(1), 1<<40, "", dedup.MaxTime-5) // lasts forever
 	records := func() int64 {
 		t.Helper()
 		sizes, err := store.Measure(ctx)

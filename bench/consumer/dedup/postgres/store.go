@@ -90,7 +90,7 @@ func (s *Store) Transactional() bool {
 // Lifetimes returns the configured lifetimes.
 func (s *Store) Lifetimes() dedup.Lifetimes { return s.lifetimes }
 
-// Retention returns the TTL, or [dedup.Forever] if there is none. See [dedup.Guard.Retention].
+// Retention returns the TTL, or [dedup.Forever] without one. See [dedup.Guard.Retention].
 // It assumes that the server does not lose committed transactions.
 func (s *Store) Retention() time.Duration { return cmp.Or(s.lifetimes.TTL, dedup.Forever) }
 

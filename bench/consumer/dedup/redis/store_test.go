@@ -373,7 +373,7 @@ func TestFullMemory(t *testing.T) {
 		t.Errorf("a batch in full memory: %v", err)
 	}
 	if claims[0].Outcome != dedup.Done || claims[1].Outcome != 0 {
-		t.Errorf("%+v, want the first told and the second left", claims)
+		t.Errorf("%+v, want only the first filled in", claims)
 	}
 	do(t, client, "CONFIG", "SET", "maxmemory", "0")
 	claim(t, store, key(4), dedup.Claimed)

@@ -32,11 +32,11 @@ func takeover(t *testing.T, subject Subject) {
 	if held.Outcome != dedup.InProgress || held.Token != successor.Token {
 		t.Fatalf("a stale token changed the new claim: %s with token %d", held.Outcome, held.Token)
 	}
-	s.complete("k", successor.Token, []byte("heir"))
+	s.complete("k", successor.Token, []byte("successor"))
 	s.losesComplete("k", zombie.Token)
 	s.losesRelease("k", zombie.Token)
 	done := s.wantOutcome("k", dedup.Done)
-	if done.Token != successor.Token || (!subject.ForgetsResults && string(done.Result) != "heir") {
+	if done.Token != successor.Token || (!subject.ForgetsResults && string(done.Result) != "successor") {
 		t.Errorf("done by token %d with %q, want the second consumer's", done.Token, done.Result)
 	}
 
