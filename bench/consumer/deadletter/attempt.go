@@ -18,7 +18,8 @@ type attempt struct {
 
 func (f *attempt) incompatible() (Disposition, error) {
 	return f.unprocessed(ErrIncompatible, Entry{
-		Disposition: Incompatible, Reason: "incompatible with the current schema", Note: "needs manual handling: " + f.schema.Finding,
+		Disposition: Incompatible, Reason: "incompatible with the current schema",
+		Note:  "needs manual handling: " + f.schema.Finding,
 		Check: &Check{Of: SchemaCheck, Finding: f.schema.Finding},
 	})
 }

@@ -68,7 +68,8 @@ func ReadAudit(r io.Reader, name string) (*Audit, error) {
 		counts[Count{State: r.State, Disposition: r.Disposition}]++
 		a.Records = append(a.Records, AuditRecord{
 			ID: r.ID, State: r.State, Disposition: r.Disposition, Class: r.Failure.Class, Service: r.Failure.Service,
-			Error: r.Failure.Error, Parent: r.Failure.Parent, Replays: r.Replays, Quarantined: Timestamp(r.Quarantined), Since: Timestamp(r.Since),
+			Error: r.Failure.Error, Parent: r.Failure.Parent, Replays: r.Replays, Quarantined: Timestamp(r.Quarantined),
+			Since:      Timestamp(r.Since),
 			ApprovedBy: r.ApprovedBy, Actor: r.Actor, Reason: r.Reason, Note: r.Note,
 		})
 	}

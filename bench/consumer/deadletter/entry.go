@@ -81,7 +81,8 @@ const (
 
 var dispositionNames = [...]string{
 	Reprocessed: "reprocessed", Transformed: "transformed", Bounced: "bounced",
-	AlreadyDone: "already-done", Incompatible: "incompatible", Unsafe: "unsafe", PastRetention: "past-retention", Refused: "refused", Superseded: "superseded",
+	AlreadyDone: "already-done", Incompatible: "incompatible", Unsafe: "unsafe", PastRetention: "past-retention",
+	Refused: "refused", Superseded: "superseded",
 }
 
 // State returns the final state that corresponds to d.

@@ -144,7 +144,8 @@ func outageOfPayments(journal string) error {
 	down := time.Date(2026, 3, 1, 10, 0, 0, 0, time.UTC)
 	approved, err := c.queue.ApproveBy(&deadletter.Policy{
 		Name: "payments-down", ApprovedBy: "on-call lead", Service: "payments", Class: deadletter.DependencyDown,
-		From: deadletter.Timestamp(down.UnixNano()), To: deadletter.Timestamp(down.Add(30 * time.Minute).UnixNano()), Max: 500,
+		From: deadletter.Timestamp(down.UnixNano()), To: deadletter.Timestamp(down.Add(30 * time.Minute).UnixNano()),
+		Max: 500,
 	}, clock())
 	if err != nil {
 		return err

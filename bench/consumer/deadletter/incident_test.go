@@ -38,7 +38,8 @@ func (in incident) run(t *testing.T) tally {
 	ctx := t.Context()
 	now := func() deadletter.Time { return 100 }
 	queue := newQueue(t, in.order)
-	claims, effects, got := newStore(t), map[string]int{}, tally{by: map[deadletter.Disposition]int{}, states: map[deadletter.State]int{}}
+	claims, effects, got := newStore(t), map[string]int{}, tally{by: map[deadletter.Disposition]int{},
+		states: map[deadletter.State]int{}}
 	charge := func(id string, payload []byte) ([]byte, error) {
 		var payment struct{ Cents int }
 		decoder := json.NewDecoder(bytes.NewReader(payload))
@@ -74,7 +75,8 @@ func (in incident) run(t *testing.T) tally {
 	if in.skipIdempotency {
 		claims = newStore(t)
 	}
-	replayer, err := deadletter.NewReplayer(queue, claims, deadletter.ReplayerOptions{Actor: "test", Schemas: schemas, Clock: now})
+	replayer, err := deadletter.NewReplayer(queue, claims,
+		deadletter.ReplayerOptions{Actor: "test", Schemas: schemas, Clock: now})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -93,9 +95,10 @@ func (in incident) run(t *testing.T) tally {
 				m.Version, m.Payload = 1, []byte(`{"amount":"12.00"}`)
 			}
 		}
-		disposition, err := replayer.Replay(ctx, id, m, func(_ context.Context, payload []byte, _ dedup.Token) ([]byte, error) {
-			return charge(id, payload)
-		})
+		disposition, err := replayer.Replay(ctx, id, m,
+			func(_ context.Context, payload []byte, _ dedup.Token) ([]byte, error) {
+				return charge(id, payload)
+			})
 		if !errors.Is(err, errorOf[disposition]) && disposition != deadletter.Bounced {
 			t.Fatalf("%s: %v", id, err)
 		}
@@ -182,8 +185,10 @@ func TestAblation(t *testing.T) {
 				applied: span(0, 11), old: span(12, 14), order: deadletter.SchemaFirst,
 				skipSchema: row.skipSchema, skipIdempotency: row.skipIdempotency, lenient: row.lenient,
 			}.run(t)
-			if got.replayed != row.replayed || got.twice != row.twice || got.bounced != row.bounced || got.misread != row.misread || got.success() != row.success {
-				t.Errorf("replayed %d, twice %d, bounced %d, misread %d, success %v; want %+v", got.replayed, got.twice, got.bounced, got.misread, got.success(), row)
+			if got.replayed != row.replayed || got.twice != row.twice || got.bounced != row.bounced ||
+				got.misread != row.misread || got.success() != row.success {
+				t.Errorf("replayed %d, twice %d, bounced %d, misread %d, success %v; want %+v",
+					got.replayed, got.twice, got.bounced, got.misread, got.success(), row)
 			}
 		})
 	}
@@ -191,7 +196,8 @@ func TestAblation(t *testing.T) {
 
 func TestIncident(t *testing.T) {
 	got := incident{applied: span(0, 11), old: span(12, 14), order: deadletter.SchemaFirst}.run(t)
-	if got.by[deadletter.AlreadyDone] != 12 || got.by[deadletter.Incompatible] != 3 || got.by[deadletter.Reprocessed] != 185 {
+	if got.by[deadletter.AlreadyDone] != 12 || got.by[deadletter.Incompatible] != 3 ||
+		got.by[deadletter.Reprocessed] != 185 {
 		t.Errorf("dispositions %v, want 12 already done, 3 incompatible, 185 reprocessed", got.by)
 	}
 	if got.states[deadletter.Replayed] != 185 || got.states[deadletter.Archived] != 15 {
@@ -201,9 +207,11 @@ func TestIncident(t *testing.T) {
 
 // A message that fails both checks is archived by whichever runs first.
 func TestOverlap(t *testing.T) {
-	for order, want := range map[deadletter.Order][2]int{deadletter.SchemaFirst: {3, 11}, deadletter.IdempotencyFirst: {2, 12}} {
+	for order, want := range map[deadletter.Order][2]int{deadletter.SchemaFirst: {3, 11},
+		deadletter.IdempotencyFirst: {2, 12}} {
 		got := incident{applied: span(0, 11), old: []int{0, 12, 13}, order: order}.run(t)
-		if got.by[deadletter.Incompatible] != want[0] || got.by[deadletter.AlreadyDone] != want[1] || got.by[deadletter.Reprocessed] != 186 {
+		if got.by[deadletter.Incompatible] != want[0] || got.by[deadletter.AlreadyDone] != want[1] ||
+			got.by[deadletter.Reprocessed] != 186 {
 			t.Errorf("%s: %v, want %d incompatible, %d already done, 186 reprocessed", order, got.by, want[0], want[1])
 		}
 	}

@@ -58,7 +58,8 @@ func (j *journal) load(fresh *Queue) (*Queue, error) {
 		return fresh, syncDir(filepath.Dir(path))
 	}
 	if queue.order != fresh.order {
-		return nil, fmt.Errorf("journal %s uses check order %s, not %s: use the same order or start a new journal", path, queue.order, fresh.order)
+		return nil, fmt.Errorf("journal %s uses check order %s, not %s: use the same order or start a new journal",
+			path, queue.order, fresh.order)
 	}
 	return queue, nil
 }

@@ -96,7 +96,8 @@ func continueTorn(t *testing.T, text []byte, want []deadletter.Record) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, tail, err := deadletter.Read(bytes.NewReader(again), path); err != nil || tail.Torn != 0 || tail.Bytes != int64(len(again)) {
+	if _, tail, err := deadletter.Read(bytes.NewReader(again), path); err != nil || tail.Torn != 0 ||
+		tail.Bytes != int64(len(again)) {
 		t.Fatalf("after %d bytes and one more step: %+v, %v", len(text), tail, err)
 	}
 }
@@ -158,7 +159,8 @@ func TestSecondWriter(t *testing.T) {
 	if err := queue.Close(); err != nil {
 		t.Error(err)
 	}
-	if err := queue.Move(step("a", deadletter.Start, deadletter.Quarantined, deadletter.SchemaFirst)); !errors.Is(err, os.ErrClosed) {
+	if err := queue.Move(step("a", deadletter.Start, deadletter.Quarantined, deadletter.SchemaFirst)); !errors.Is(err,
+		os.ErrClosed) {
 		t.Errorf("a step on a closed queue: %v", err)
 	}
 }
@@ -166,7 +168,8 @@ func TestSecondWriter(t *testing.T) {
 // A journal cannot be reopened with a different check order.
 func TestJournalCheckOrder(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "journal")
-	for i, order := range []deadletter.Order{deadletter.SchemaFirst, deadletter.IdempotencyFirst, deadletter.SchemaFirst, 0} {
+	for i, order := range []deadletter.Order{deadletter.SchemaFirst, deadletter.IdempotencyFirst, deadletter.SchemaFirst,
+		0} {
 		queue, err := deadletter.Open(path, order)
 		if (err == nil) != (i%2 == 0) {
 			t.Errorf("%s: %v", order, err)
@@ -266,7 +269,8 @@ func TestLongStrings(t *testing.T) {
 
 // Open must not modify a file that is not a journal.
 func TestOtherFile(t *testing.T) {
-	for _, text := range []string{"key", "key,count\n", "{\"schema\":\"keyspread/journal/v1\",\"order\":\"schema-first\"}\n", "{\"schema\":\"keyspread/spread/v1\""} {
+	for _, text := range []string{"key", "key,count\n",
+		"{\"schema\":\"keyspread/journal/v1\",\"order\":\"schema-first\"}\n", "{\"schema\":\"keyspread/spread/v1\""} {
 		path := filepath.Join(t.TempDir(), "other")
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
@@ -295,10 +299,12 @@ func TestConvertedJournal(t *testing.T) {
 	text, _ := written(t)
 	converted := bytes.ReplaceAll(text, []byte("\n"), []byte("\r\n"))
 	_, _, err := deadletter.Read(bytes.NewReader(converted), "journal")
-	if wrong := (*deadletter.JournalError)(nil); !errors.As(err, &wrong) || wrong.Line != 1 || !strings.Contains(err.Error(), "CRLF") {
+	if wrong := (*deadletter.JournalError)(nil); !errors.As(err, &wrong) || wrong.Line != 1 ||
+		!strings.Contains(err.Error(), "CRLF") {
 		t.Errorf("error %v", err)
 	}
-	if _, _, err := deadletter.Read(strings.NewReader("something else\r\n"), "text"); err == nil || strings.Contains(err.Error(), "CRLF") {
+	if _, _, err := deadletter.Read(strings.NewReader("something else\r\n"), "text"); err == nil ||
+		strings.Contains(err.Error(), "CRLF") {
 		t.Errorf("error %v", err)
 	}
 }

@@ -43,9 +43,12 @@ func LintPolicies(policies []*Policy, queue *Queue, journal string, now Time) *L
 	for _, p := range policies {
 		one := PolicyLint{Policy: *p, Warnings: []string{}}
 		if p.OlderThan > 0 {
-			one.Warnings = append(one.Warnings, "The policy selects records by age, even if their cause is not fixed. It requires --unsafe.")
+			one.Warnings = append(one.Warnings,
+				"The policy selects records by age, even if their cause is not fixed. It requires --unsafe.")
 		} else if window := time.Duration(p.To - p.From); window > longWindow {
-			one.Warnings = append(one.Warnings, fmt.Sprintf("A window of %.0f hours probably spans several incidents. Narrow it to the outage of %s.", window.Hours(), p.Service))
+			one.Warnings = append(one.Warnings,
+				fmt.Sprintf("A window of %.0f hours probably spans several incidents. Narrow it to the outage of %s.",
+					window.Hours(), p.Service))
 		}
 		if queue != nil {
 			ids, before := queue.matching(p, now)
@@ -71,7 +74,9 @@ func (q *Queue) unknownNames(p *Policy) (warnings []string) {
 	}{{"service", p.Service, services}, {"class", string(p.Class), classes}} {
 		if named.name != "" && len(named.known) > 0 && !named.known[named.name] {
 			delete(named.known, "")
-			warnings = append(warnings, fmt.Sprintf("No record has %s %q. The journal contains: %s.", named.what, named.name, cmp.Or(strings.Join(slices.Sorted(maps.Keys(named.known)), ", "), "none")))
+			warnings = append(warnings,
+				fmt.Sprintf("No record has %s %q. The journal contains: %s.",
+					named.what, named.name, cmp.Or(strings.Join(slices.Sorted(maps.Keys(named.known)), ", "), "none")))
 		}
 	}
 	return warnings

@@ -136,9 +136,11 @@ func (q *Queue) Approve(ids []string, by, reason string, now Time) error {
 			return fmt.Errorf("approve %q: %w", id, ErrNotFound)
 		}
 		if r.State == Quarantined {
-			entries = append(entries, Entry{Time: now, ID: id, From: Quarantined, To: UnderReview, Actor: by, Reason: "selected for replay"})
+			entries = append(entries, Entry{Time: now, ID: id, From: Quarantined, To: UnderReview, Actor: by,
+				Reason: "selected for replay"})
 		}
-		entries = append(entries, Entry{Time: now, ID: id, From: UnderReview, To: first, Actor: by, Reason: reason, ApprovedBy: by})
+		entries = append(entries, Entry{Time: now, ID: id, From: UnderReview, To: first, Actor: by, Reason: reason,
+			ApprovedBy: by})
 	}
 	return q.Move(entries...)
 }

@@ -54,14 +54,16 @@ func TestNarrowPolicy(t *testing.T) {
 // Lint must warn about a misspelled service or class.
 func TestLintNames(t *testing.T) {
 	queue := newQueue(t, deadletter.SchemaFirst)
-	move(t, queue, deadletter.Arrival("first", 60, "consumer", deadletter.Failure{Class: deadletter.DependencyDown, Service: "payments"}))
+	move(t, queue, deadletter.Arrival("first", 60, "consumer",
+		deadletter.Failure{Class: deadletter.DependencyDown, Service: "payments"}))
 	right, wrong := outage(), outage()
 	wrong.Service, wrong.Class = "payment", "dependancy-down"
 	lint := deadletter.LintPolicies([]*deadletter.Policy{&right, &wrong}, queue, "journal", 200)
 	if warnings := lint.Policies[0].Warnings; len(warnings) > 0 {
 		t.Errorf("warnings %q", warnings)
 	}
-	want := []string{`No record has service "payment". The journal contains: payments.`, `No record has class "dependancy-down". The journal contains: dependency-down.`}
+	want := []string{`No record has service "payment". The journal contains: payments.`,
+		`No record has class "dependancy-down". The journal contains: dependency-down.`}
 	if got := lint.Policies[1].Warnings; !slices.Equal(got, want) {
 		t.Errorf("warnings %q, want %q", got, want)
 	}
@@ -100,7 +102,8 @@ func TestSelection(t *testing.T) {
 		t.Errorf("beyond its maximum: %v, %v", got, err)
 	}
 	broad := deadletter.Policy{Name: "old", ApprovedBy: "on-call", OlderThan: 100, Unsafe: true}
-	if got, err := queue.Select(&broad, 161); err != nil || !slices.Equal(got, []string{"early", "other service", "other class"}) {
+	if got, err := queue.Select(&broad, 161); err != nil ||
+		!slices.Equal(got, []string{"early", "other service", "other class"}) {
 		t.Errorf("older than 100 at 161: %v, %v", got, err)
 	}
 
@@ -134,7 +137,8 @@ func TestFrozenSelection(t *testing.T) {
 // Only unapproved records expire.
 func TestRetention(t *testing.T) {
 	queue := newQueue(t, deadletter.SchemaFirst)
-	for id, state := range map[string]deadletter.State{"a": deadletter.Quarantined, "b": deadletter.UnderReview, "c": deadletter.SchemaCheck} {
+	for id, state := range map[string]deadletter.State{"a": deadletter.Quarantined, "b": deadletter.UnderReview,
+		"c": deadletter.SchemaCheck} {
 		reach(t, queue, id, state)
 	}
 	for _, row := range []struct {
@@ -145,7 +149,8 @@ func TestRetention(t *testing.T) {
 			t.Errorf("at %d: %d, %v, want %d", row.now, got, err, row.want)
 		}
 	}
-	if r, _ := queue.Get("a"); r.State != deadletter.Archived || r.Disposition != deadletter.PastRetention || r.Reason == "" {
+	if r, _ := queue.Get("a"); r.State != deadletter.Archived || r.Disposition != deadletter.PastRetention ||
+		r.Reason == "" {
 		t.Errorf("%+v", r)
 	}
 }

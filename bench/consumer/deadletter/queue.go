@@ -186,7 +186,8 @@ func (e *Entry) sanitize() error {
 	}
 	for _, name := range names {
 		if !utf8.ValidString(name) || len(name) > maxText {
-			return e.refused(fmt.Errorf("invalid ID of %d bytes: use at most %d bytes of UTF-8, e.g. topic/partition/offset", len(name), maxText))
+			return e.refused(fmt.Errorf("invalid ID of %d bytes: use at most %d bytes of UTF-8, e.g. topic/partition/offset",
+				len(name), maxText))
 		}
 	}
 	for _, text := range texts {

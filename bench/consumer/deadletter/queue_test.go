@@ -18,7 +18,8 @@ func step(id string, from, to deadletter.State, order deadletter.Order) deadlett
 	e := deadletter.Entry{Time: 5, ID: id, From: from, To: to, Actor: "test", Reason: "why not", Note: "by hand"}
 	first, _ := order.Checks()
 	if from == deadletter.Start {
-		e.Failure = &deadletter.Failure{Class: deadletter.DependencyDown, Service: "payments", Error: errProvider.Error(), Origin: 3}
+		e.Failure = &deadletter.Failure{Class: deadletter.DependencyDown, Service: "payments", Error: errProvider.Error(),
+			Origin: 3}
 		e.Failure.Retention = dedup.Forever
 	}
 	if from == deadletter.UnderReview && to == first {
@@ -45,7 +46,8 @@ func reach(t *testing.T, queue *deadletter.Queue, id string, state deadletter.St
 	t.Helper()
 	first, second := queue.Order().Checks()
 	at := deadletter.Start
-	for _, next := range []deadletter.State{deadletter.Quarantined, deadletter.UnderReview, first, second, deadletter.Replayed} {
+	for _, next := range []deadletter.State{deadletter.Quarantined, deadletter.UnderReview, first, second,
+		deadletter.Replayed} {
 		if at == state {
 			return
 		}
@@ -168,7 +170,8 @@ func anyEntry(t *rapid.T, queue *deadletter.Queue) deadletter.Entry {
 	case 1:
 		e.Check = nil
 	case 2:
-		e.Check = &deadletter.Check{Of: rapid.SampledFrom(states).Draw(t, "of"), Passed: rapid.Bool().Draw(t, "passed"), Finding: "something"}
+		e.Check = &deadletter.Check{Of: rapid.SampledFrom(states).Draw(t, "of"), Passed: rapid.Bool().Draw(t, "passed"),
+			Finding: "something"}
 	case 3:
 		e.Disposition = rapid.SampledFrom(deadletter.Dispositions()).Draw(t, "disposition")
 	case 4:

@@ -70,7 +70,8 @@ func TestWithoutApproval(t *testing.T) {
 	if !errors.Is(err, deadletter.ErrNotApproved) || calls != 0 || d.state("a") != deadletter.UnderReview {
 		t.Errorf("%v, %d calls, now %s", err, calls, d.state("a"))
 	}
-	if _, err := d.replayer.Replay(t.Context(), "b", deadletter.Message{Key: dedup.Key("b"), Version: 1}, count(&calls, nil)); !errors.Is(err, deadletter.ErrNotFound) {
+	if _, err := d.replayer.Replay(t.Context(), "b", deadletter.Message{Key: dedup.Key("b"), Version: 1},
+		count(&calls, nil)); !errors.Is(err, deadletter.ErrNotFound) {
 		t.Errorf("unknown record: %v", err)
 	}
 }
@@ -85,24 +86,27 @@ func TestSameStore(t *testing.T) {
 		if err != nil || claim.Outcome != dedup.Claimed {
 			t.Fatal(claim, err)
 		}
-		if _, err := d.replayer.Replay(t.Context(), "a", m, count(&calls, nil)); !errors.Is(err, deadletter.ErrBusy) || d.state("a").Final() {
+		if _, err := d.replayer.Replay(t.Context(), "a", m, count(&calls, nil)); !errors.Is(err, deadletter.ErrBusy) ||
+			d.state("a").Final() {
 			t.Errorf("%s: while the consumer holds the claim: %v, now %s", order, err, d.state("a"))
 		}
 		if err := d.claims.Complete(t.Context(), m.Key, claim.Token, nil, d.now); err != nil {
 			t.Fatal(err)
 		}
-		if got, err := d.replayer.Replay(t.Context(), "a", m, count(&calls, nil)); got != deadletter.AlreadyDone || err != nil || calls != 0 {
+		if got, err := d.replayer.Replay(t.Context(), "a", m, count(&calls, nil)); got != deadletter.AlreadyDone ||
+			err != nil || calls != 0 {
 			t.Errorf("%s: after the consumer did it: %s, %v, %d calls", order, got, err, calls)
 		}
 
 		m = d.arrive(t, "b")
-		_, err = d.replayer.Replay(t.Context(), "b", m, func(ctx context.Context, _ []byte, token dedup.Token) ([]byte, error) {
-			claim, err := d.claims.Claim(ctx, m.Key, d.now)
-			if err != nil || claim.Outcome != dedup.InProgress || claim.Token != token {
-				t.Errorf("%s: Claim during the replay = %+v, %v", order, claim, err)
-			}
-			return nil, nil
-		})
+		_, err = d.replayer.Replay(t.Context(), "b", m,
+			func(ctx context.Context, _ []byte, token dedup.Token) ([]byte, error) {
+				claim, err := d.claims.Claim(ctx, m.Key, d.now)
+				if err != nil || claim.Outcome != dedup.InProgress || claim.Token != token {
+					t.Errorf("%s: Claim during the replay = %+v, %v", order, claim, err)
+				}
+				return nil, nil
+			})
 		if err != nil {
 			t.Error(err)
 		}
@@ -125,7 +129,8 @@ func TestBounce(t *testing.T) {
 		}
 		next, ok := d.queue.Get("a~1")
 		if !ok || next.State != deadletter.Quarantined || next.Quarantined != 100 || next.Since != 200 || next.Replays != 1 ||
-			next.Failure != (deadletter.Failure{Class: deadletter.DependencyDown, Service: "payments", Error: errProvider.Error(), Parent: "a", Message: "a", Retention: dedup.Forever}) {
+			next.Failure != (deadletter.Failure{Class: deadletter.DependencyDown, Service: "payments",
+				Error: errProvider.Error(), Parent: "a", Message: "a", Retention: dedup.Forever}) {
 			t.Fatalf("%s: the next record is %+v", order, next)
 		}
 		policy := outage()
@@ -138,7 +143,8 @@ func TestBounce(t *testing.T) {
 		if _, err := d.replayer.Replay(t.Context(), "a~1", m, count(&calls, errors.New("unheard of"))); err == nil {
 			t.Error("no error")
 		}
-		if last, _ := d.queue.Get("a~2"); last.Replays != 2 || last.Quarantined != 100 || last.Failure.Class != deadletter.Unclassified || last.Failure.Message != "a" {
+		if last, _ := d.queue.Get("a~2"); last.Replays != 2 || last.Quarantined != 100 ||
+			last.Failure.Class != deadletter.Unclassified || last.Failure.Message != "a" {
 			t.Errorf("%s: the last record is %+v", order, last)
 		}
 	}
@@ -177,16 +183,20 @@ func TestConversion(t *testing.T) {
 			d := newFixture(t, order, schemas)
 			m := d.arrive(t, "a")
 			m.Version, m.Payload = row.version, []byte(row.payload)
-			got, err := d.replayer.Replay(t.Context(), "a", m, func(_ context.Context, payload []byte, _ dedup.Token) ([]byte, error) {
-				if string(payload) != "1200 cents" {
-					t.Errorf("%s: version %d of %q: the consumer gets %q", order, row.version, row.payload, payload)
-				}
-				return nil, nil
-			})
-			if r, _ := d.queue.Get("a"); got != row.want || !errors.Is(err, errorOf[got]) || !strings.Contains(r.Note, row.note) {
-				t.Errorf("%s: version %d of %q: %s, %v, note %q; want %s, %q", order, row.version, row.payload, got, err, r.Note, row.want, row.note)
+			got, err := d.replayer.Replay(t.Context(), "a", m,
+				func(_ context.Context, payload []byte, _ dedup.Token) ([]byte, error) {
+					if string(payload) != "1200 cents" {
+						t.Errorf("%s: version %d of %q: the consumer gets %q", order, row.version, row.payload, payload)
+					}
+					return nil, nil
+				})
+			if r, _ := d.queue.Get("a"); got != row.want || !errors.Is(err, errorOf[got]) ||
+				!strings.Contains(r.Note, row.note) {
+				t.Errorf("%s: version %d of %q: %s, %v, note %q; want %s, %q",
+					order, row.version, row.payload, got, err, r.Note, row.want, row.note)
 			}
-			if claim, err := d.claims.Claim(t.Context(), m.Key, d.now); err != nil || (claim.Outcome == dedup.Claimed) != (row.want == deadletter.Incompatible) {
+			if claim, err := d.claims.Claim(t.Context(), m.Key, d.now); err != nil ||
+				(claim.Outcome == dedup.Claimed) != (row.want == deadletter.Incompatible) {
 				t.Errorf("%s: %q: afterwards the key is %s, %v", order, row.payload, claim.Outcome, err)
 			}
 		}
@@ -217,12 +227,14 @@ func TestResend(t *testing.T) {
 			}
 			return err
 		}
-		if got, err := d.replayer.Resend(t.Context(), "a", m, consume); got != deadletter.Reprocessed || err != nil || effects != 1 {
+		if got, err := d.replayer.Resend(t.Context(), "a", m, consume); got != deadletter.Reprocessed || err != nil ||
+			effects != 1 {
 			t.Errorf("%s: %s, %v, %d effects", order, got, err, effects)
 		}
 
 		// The consumer may quarantine the resent message again.
-		move(t, d.queue, deadletter.Arrival("dlt/0/17", d.now, "consumer", deadletter.Failure{Class: deadletter.Defect, Parent: "a"}))
+		move(t, d.queue, deadletter.Arrival("dlt/0/17", d.now, "consumer",
+			deadletter.Failure{Class: deadletter.Defect, Parent: "a"}))
 		if r, _ := d.queue.Get("a"); r.Disposition != deadletter.Bounced {
 			t.Errorf("%s: its parent is %s", order, r.Disposition)
 		}
@@ -256,7 +268,8 @@ func TestResume(t *testing.T) {
 					want = deadletter.AlreadyDone
 				}
 				calls := 0
-				if got, err := d.replayer.Replay(t.Context(), "a", m, count(&calls, nil)); got != want || !errors.Is(err, errorOf[got]) || (calls == 1) != (want == deadletter.Reprocessed) {
+				if got, err := d.replayer.Replay(t.Context(), "a", m, count(&calls, nil)); got != want ||
+					!errors.Is(err, errorOf[got]) || (calls == 1) != (want == deadletter.Reprocessed) {
 					t.Errorf("%s, done %v, version %d: %s, %v, %d calls; want %s", order, done, version, got, err, calls, want)
 				}
 			}
@@ -277,7 +290,8 @@ func TestInterrupted(t *testing.T) {
 		t.Errorf("%s, %v, now %s", got, err, d.state("a"))
 	}
 	calls := 0
-	if got, err := d.replayer.Replay(t.Context(), "a", m, count(&calls, nil)); got != deadletter.Reprocessed || err != nil || calls != 1 {
+	if got, err := d.replayer.Replay(t.Context(), "a", m, count(&calls, nil)); got != deadletter.Reprocessed ||
+		err != nil || calls != 1 {
 		t.Errorf("again: %s, %v, %d calls", got, err, calls)
 	}
 }
@@ -376,7 +390,8 @@ func TestMaybeApplied(t *testing.T) {
 			}
 			m := d.arrive(t, "a")
 			calls := 0
-			if got, err := replayer.Replay(t.Context(), "a", m, count(&calls, dedup.ErrMaybeApplied)); got != deadletter.Bounced {
+			if got, err := replayer.Replay(t.Context(), "a", m,
+				count(&calls, dedup.ErrMaybeApplied)); got != deadletter.Bounced {
 				t.Fatalf("%s: %s, %v", order, got, err)
 			}
 			if err := d.queue.Approve([]string{"a~1"}, "on-call", "the provider is back", d.now); err != nil {
@@ -390,7 +405,8 @@ func TestMaybeApplied(t *testing.T) {
 			if safe {
 				want = deadletter.Reprocessed
 			}
-			if got, err := replayer.Replay(t.Context(), "a~1", m, count(&calls, nil)); got != want || !errors.Is(err, errorOf[got]) || (calls == 2) != safe {
+			if got, err := replayer.Replay(t.Context(), "a~1", m, count(&calls, nil)); got != want ||
+				!errors.Is(err, errorOf[got]) || (calls == 2) != safe {
 				t.Errorf("%s, safe %v: %s, %v, %d calls", order, safe, got, err, calls)
 			}
 		}

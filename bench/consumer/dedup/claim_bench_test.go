@@ -102,15 +102,16 @@ func BenchmarkClaim(b *testing.B) {
 				const dup = 10
 				var p *driver // reused across -count and -cpu values
 				var perEntry float64
-				b.Run(fmt.Sprintf("store=%s/n=%s/dup=%d/keys=%s/batch=%d", of.name, short(of.n), dup, keys, batch), func(b *testing.B) {
-					if p == nil || of.durable { // durable stores are closed with b
-						p, perEntry = of.ready(b, dup, keys == "hot", batch)
-					}
-					timeClaims(b, p, b.N)
-					if !of.durable {
-						b.ReportMetric(perEntry, "B/entry")
-					}
-				})
+				b.Run(fmt.Sprintf("store=%s/n=%s/dup=%d/keys=%s/batch=%d", of.name, short(of.n), dup, keys, batch),
+					func(b *testing.B) {
+						if p == nil || of.durable { // durable stores are closed with b
+							p, perEntry = of.ready(b, dup, keys == "hot", batch)
+						}
+						timeClaims(b, p, b.N)
+						if !of.durable {
+							b.ReportMetric(perEntry, "B/entry")
+						}
+					})
 			}
 		}
 	}

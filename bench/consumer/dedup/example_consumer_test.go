@@ -64,12 +64,13 @@ func (c *transfers) handle(ctx context.Context, p transfer) (acknowledge bool) {
 		return true
 	}
 	// The store has no TTL, so the origin of the message is not needed.
-	verdict, receipt, err := c.guard.DoAtMostOnce(ctx, key, 0, func(ctx context.Context, token dedup.Token) ([]byte, error) {
-		ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
-		defer cancel()
-		receipt, err := c.charge(ctx, p, token)
-		return []byte(receipt), err
-	})
+	verdict, receipt, err := c.guard.DoAtMostOnce(ctx, key, 0,
+		func(ctx context.Context, token dedup.Token) ([]byte, error) {
+			ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+			defer cancel()
+			receipt, err := c.charge(ctx, p, token)
+			return []byte(receipt), err
+		})
 	if errors.Is(err, dedup.ErrUnknownOutcome) {
 		fmt.Println("quarantine:", err) // See package deadletter.
 		return true

@@ -138,13 +138,14 @@ func TestGuardStoreDown(t *testing.T) {
 			guard := newGuard(t, store, row.policy)
 			store.down.Store(true)
 			effects := 0
-			verdict, result, err := guard.Do(t.Context(), dedup.Key("p1"), func(_ context.Context, token dedup.Token) ([]byte, error) {
-				effects++
-				if token != 0 {
-					t.Errorf("token %d without a claim", token)
-				}
-				return []byte("ch_1"), nil
-			})
+			verdict, result, err := guard.Do(t.Context(), dedup.Key("p1"),
+				func(_ context.Context, token dedup.Token) ([]byte, error) {
+					effects++
+					if token != 0 {
+						t.Errorf("token %d without a claim", token)
+					}
+					return []byte("ch_1"), nil
+				})
 			if effects != row.effects || verdict != row.verdict {
 				t.Errorf("%d effects, %s, want %d, %s", effects, verdict, row.effects, row.verdict)
 			}
@@ -165,7 +166,8 @@ func TestGuardStoreDown(t *testing.T) {
 				store.down.Store(true)
 				return []byte("ch_2"), nil
 			})
-			if verdict != dedup.Unprotected || string(result) != "ch_2" || !errors.Is(err, dedup.ErrStoreDown) || !errors.Is(err, errDown) {
+			if verdict != dedup.Unprotected || string(result) != "ch_2" || !errors.Is(err, dedup.ErrStoreDown) ||
+				!errors.Is(err, errDown) {
 				t.Errorf("down after the effect: %s with %q, %v, want unprotected and an error", verdict, result, err)
 			}
 			store.down.Store(false)
@@ -239,7 +241,8 @@ func TestTwoTierDown(t *testing.T) {
 
 			fast.down.Store(row.down != "durable")
 			durable.down.Store(row.down != "hot")
-			for key, want := range map[string]string{"fresh": row.want.fresh, "both": row.want.both, "durable": row.want.durableOnly} {
+			for key, want := range map[string]string{"fresh": row.want.fresh, "both": row.want.both,
+				"durable": row.want.durableOnly} {
 				claim, err := store.Claim(t.Context(), dedup.Key(key), 1)
 				got := claim.Outcome.String()
 				if err != nil {
@@ -255,7 +258,8 @@ func TestTwoTierDown(t *testing.T) {
 					t.Errorf("claim of %s: result %q", key, claim.Result)
 				}
 				if want == claimed { // a second local consumer must not also win
-					if again, err := store.Claim(t.Context(), dedup.Key(key), 1); err != nil || again.Outcome != dedup.InProgress || again.Token != claim.Token {
+					if again, err := store.Claim(t.Context(), dedup.Key(key), 1); err != nil || again.Outcome != dedup.InProgress ||
+						again.Token != claim.Token {
 						t.Errorf("second claim of %s: %+v, %v, want in progress", key, again, err)
 					}
 				}
@@ -271,7 +275,8 @@ func TestTwoTierDown(t *testing.T) {
 			}
 			fast.down.Store(false)
 			durable.down.Store(false)
-			if claim, err := store.Claim(t.Context(), dedup.Key("fresh"), 3); row.want.fresh == refused && (err != nil || claim.Outcome != dedup.Claimed) {
+			if claim, err := store.Claim(t.Context(), dedup.Key("fresh"), 3); row.want.fresh == refused &&
+				(err != nil || claim.Outcome != dedup.Claimed) {
 				t.Errorf("a claim that failed in the outage holds the key after it: %+v, %v", claim, err)
 			}
 			_, inDurable, _ := durable.Peek(t.Context(), dedup.Key("held"), 3)
@@ -368,7 +373,8 @@ func TestTwoTierHotBackAgain(t *testing.T) {
 			t.Fatalf("%+v, %v", claim, err)
 		}
 		fast.down.Store(false)
-		if again, err := store.Claim(t.Context(), dedup.Key("k"), 1); err != nil || again.Outcome != dedup.InProgress || again.Token != claim.Token {
+		if again, err := store.Claim(t.Context(), dedup.Key("k"), 1); err != nil || again.Outcome != dedup.InProgress ||
+			again.Token != claim.Token {
 			t.Errorf("%+v, %v, want in progress by token %d", again, err, claim.Token)
 		}
 		if err := store.Release(t.Context(), dedup.Key("k"), claim.Token, 2); err != nil {

@@ -225,7 +225,8 @@ func openConsumer(ctx context.Context, a assignment) (*consumer, error) {
 	var err error
 	switch a.Store {
 	case "bolt":
-		c.store, err = bolt.Open(a.Address, bolt.Options{Lifetimes: dedup.Lifetimes{Lease: faultLease}, LockTimeout: 20 * time.Second})
+		c.store, err = bolt.Open(a.Address,
+			bolt.Options{Lifetimes: dedup.Lifetimes{Lease: faultLease}, LockTimeout: 20 * time.Second})
 	case "redis":
 		client, dialErr := redis.Dial(a.Address)
 		if dialErr != nil {
@@ -269,7 +270,8 @@ func TestConsumerProcess(t *testing.T) {
 	}
 	// A small write to a pipe is atomic.
 	c.report = func(e event) { _, _ = os.Stdout.WriteString(e.String()) }
-	q := &queue{rng: rand.New(rand.NewPCG(a.Seed, 99)), open: a.Open, acked: a.Acked, next: a.Next, limit: 1 << 30, report: c.report}
+	q := &queue{rng: rand.New(rand.NewPCG(a.Seed, 99)), open: a.Open, acked: a.Acked, next: a.Next, limit: 1 << 30,
+		report: c.report}
 	if a.Drain {
 		q.limit, q.acked = 0, nil
 	}

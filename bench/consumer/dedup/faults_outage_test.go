@@ -157,14 +157,16 @@ func TestHotOwnerRestart(t *testing.T) {
 			}
 		}
 		store, err := dedup.NewTwoTier(newHot(t), durable, dedup.TwoTierOptions{
-			Claims: dedup.ClaimsHot, Promotion: dedup.PromotionRefreshes, HotTTL: longLease, Filter: warm, FailurePolicy: dedup.FailClosed,
+			Claims: dedup.ClaimsHot, Promotion: dedup.PromotionRefreshes, HotTTL: longLease, Filter: warm,
+			FailurePolicy: dedup.FailClosed,
 		})
 		if err != nil {
 			t.Fatal(err)
 		}
 		c := &consumer{store: store, now: wallClock, report: r.add}
 		_, acked := r.split()
-		q := &queue{rng: rand.New(rand.NewPCG(seed, uint64(restart))), acked: acked, next: next, limit: next + 200, report: r.add}
+		q := &queue{rng: rand.New(rand.NewPCG(seed, uint64(restart))), acked: acked, next: next, limit: next + 200,
+			report: r.add}
 		// New keys, and all of the old ones once more.
 		q.open = append(q.open, acked...)
 		c.work(t.Context(), q, seed)
@@ -184,7 +186,8 @@ func TestClockBackwards(t *testing.T) {
 		"hot":  func(t *testing.T) dedup.Store { return newHot(t) },
 		"two tiers": func(t *testing.T) dedup.Store {
 			store, err := dedup.NewTwoTier(newHot(t), openBolt(t, filepath.Join(t.TempDir(), "claims")), dedup.TwoTierOptions{
-				Claims: dedup.ClaimsDurable, Promotion: dedup.PromotionRefreshes, HotTTL: longLease, FailurePolicy: dedup.FailClosed,
+				Claims: dedup.ClaimsDurable, Promotion: dedup.PromotionRefreshes, HotTTL: longLease,
+				FailurePolicy: dedup.FailClosed,
 			})
 			if err != nil {
 				t.Fatal(err)

@@ -81,7 +81,8 @@ func kill(t *testing.T, a assignment, kills int, seed uint64) {
 	rows := verify(t, a, r)
 	t.Logf("%d kills in %s: %d keys, %d completed, %d skipped, %d claims lost, %d effects repeated after a lease; "+
 		"%d kills between claim and effect, %d between effect and completion; %d ledger rows",
-		kills, killed.Round(time.Millisecond), len(r.keys), r.counts[completed], r.counts[skipped], r.counts[lost], r.repeats, notApplied, notCompleted, rows)
+		kills, killed.Round(time.Millisecond), len(r.keys), r.counts[completed], r.counts[skipped], r.counts[lost], r.repeats,
+		notApplied, notCompleted, rows)
 	if r.counts[completed] == 0 || r.counts[skipped] == 0 && kills > 20 {
 		t.Error("the run had no completions or no duplicates")
 	}
@@ -95,10 +96,11 @@ func TestKillsDetectVolatileStore(t *testing.T) {
 	r := newRecord(faultLease)
 	for round := range 20 {
 		open, acked := r.split()
-		run(t, assignment{Store: "memory", Seed: uint64(round), Open: open, Acked: acked, Next: round * 1000}, r, round, func(process *os.Process) {
-			time.Sleep(50 * time.Millisecond)
-			_ = process.Kill()
-		})
+		run(t, assignment{Store: "memory", Seed: uint64(round), Open: open, Acked: acked, Next: round * 1000}, r, round,
+			func(process *os.Process) {
+				time.Sleep(50 * time.Millisecond)
+				_ = process.Kill()
+			})
 		if len(r.violations) > 0 {
 			t.Logf("found after %d kills: %s", round+1, r.violations[0])
 			return

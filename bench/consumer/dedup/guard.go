@@ -333,7 +333,8 @@ func (g *Guard) DoMatching(ctx context.Context, key Key, parameters []byte, effe
 		}
 		own = result
 		if len(result) > MaxResultBytes-digestBytes {
-			tooLong = fmt.Errorf("applied %x, but its result of %d bytes is not kept (limit %d): return a reference instead", shortKey(key), len(result), MaxResultBytes-digestBytes)
+			tooLong = fmt.Errorf("applied %x, but its result of %d bytes is not kept (limit %d): return a reference instead",
+				shortKey(key), len(result), MaxResultBytes-digestBytes)
 			result = nil
 		}
 		return append(bytes.Clone(digest), result...), nil

@@ -84,14 +84,17 @@ func TestGuardLateKeepsNewerClaim(t *testing.T) {
 	store.during = func() {
 		guard.now += 11
 		var err error
-		if successor, err = reference.Claim(t.Context(), dedup.Key("p1"), guard.now); err != nil || successor.Outcome != dedup.Claimed {
+		if successor, err = reference.Claim(t.Context(), dedup.Key("p1"), guard.now); err != nil ||
+			successor.Outcome != dedup.Claimed {
 			t.Fatal(successor, err)
 		}
 	}
-	if verdict, _, err := guard.Do(t.Context(), dedup.Key("p1"), never(t)); verdict != dedup.Wait || !errors.Is(err, dedup.ErrLate) {
+	if verdict, _, err := guard.Do(t.Context(), dedup.Key("p1"), never(t)); verdict != dedup.Wait ||
+		!errors.Is(err, dedup.ErrLate) {
 		t.Errorf("%s, %v, want wait and ErrLate", verdict, err)
 	}
-	if record, ok, err := reference.Peek(t.Context(), dedup.Key("p1"), guard.now); !ok || err != nil || record.Token != successor.Token || record.Outcome != dedup.InProgress {
+	if record, ok, err := reference.Peek(t.Context(), dedup.Key("p1"), guard.now); !ok || err != nil ||
+		record.Token != successor.Token || record.Outcome != dedup.InProgress {
 		t.Errorf("%+v, %v, %v, want the successor's claim", record, ok, err)
 	}
 }
@@ -101,7 +104,8 @@ func TestGuardCancelledDuringClaim(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	store := &slow{Store: newReference(t, dedup.Lifetimes{Lease: 10, TTL: 100}), during: cancel}
 	guard := newGuard(t, store, dedup.FailOpen)
-	if verdict, _, err := guard.Do(ctx, dedup.Key("p1"), never(t)); verdict != dedup.Wait || !errors.Is(err, context.Canceled) {
+	if verdict, _, err := guard.Do(ctx, dedup.Key("p1"), never(t)); verdict != dedup.Wait ||
+		!errors.Is(err, context.Canceled) {
 		t.Errorf("%s, %v, want wait and the context's end", verdict, err)
 	}
 	guard.want("p1", dedup.Applied, applies(func() {}))
@@ -118,9 +122,12 @@ func TestGuardOverTwoTiers(t *testing.T) {
 		{dedup.FailClosed, dedup.FailClosed, verdicts{wait, wait}, verdicts{wait, skip}, verdicts{wait, wait}},
 		{dedup.FailClosed, dedup.DurableOnly, verdicts{applied, skip}, verdicts{wait, skip}, verdicts{wait, wait}},
 		{dedup.FailClosed, dedup.FailOpen, verdicts{applied, skip}, verdicts{unprotected, skip}, verdicts{wait, wait}},
-		{dedup.FailOpen, dedup.FailClosed, verdicts{unprotected, unprotected}, verdicts{unprotected, skip}, verdicts{unprotected, unprotected}},
-		{dedup.FailOpen, dedup.DurableOnly, verdicts{applied, skip}, verdicts{unprotected, skip}, verdicts{unprotected, unprotected}},
-		{dedup.FailOpen, dedup.FailOpen, verdicts{applied, skip}, verdicts{unprotected, skip}, verdicts{unprotected, unprotected}},
+		{dedup.FailOpen, dedup.FailClosed, verdicts{unprotected, unprotected}, verdicts{unprotected, skip},
+			verdicts{unprotected, unprotected}},
+		{dedup.FailOpen, dedup.DurableOnly, verdicts{applied, skip}, verdicts{unprotected, skip},
+			verdicts{unprotected, unprotected}},
+		{dedup.FailOpen, dedup.FailOpen, verdicts{applied, skip}, verdicts{unprotected, skip},
+			verdicts{unprotected, unprotected}},
 		{dedup.DurableOnly, dedup.DurableOnly, verdicts{applied, skip}, verdicts{wait, skip}, verdicts{wait, wait}},
 	} {
 		for down, want := range map[string]verdicts{"hot": row.hot, "durable": row.durable, "both": row.both} {
@@ -136,15 +143,17 @@ func TestGuardOverTwoTiers(t *testing.T) {
 					p.durable.down.Store(down != "hot")
 					for key, want := range map[string]dedup.Verdict{"fresh": want.fresh, "done": want.done} {
 						effects, token := 0, dedup.Token(0)
-						verdict, _, err := guard.Do(t.Context(), dedup.Key(key), func(_ context.Context, got dedup.Token) ([]byte, error) {
-							effects++
-							token = got
-							return nil, nil
-						})
+						verdict, _, err := guard.Do(t.Context(), dedup.Key(key),
+							func(_ context.Context, got dedup.Token) ([]byte, error) {
+								effects++
+								token = got
+								return nil, nil
+							})
 						if verdict != want {
 							t.Errorf("%s: %s (%v), want %s", key, verdict, err, want)
 						}
-						if (verdict == wait || verdict == unprotected) != errors.Is(err, errDown) || errors.Is(err, errDown) != errors.Is(err, dedup.ErrStoreDown) {
+						if (verdict == wait || verdict == unprotected) != errors.Is(err, errDown) ||
+							errors.Is(err, errDown) != errors.Is(err, dedup.ErrStoreDown) {
 							t.Errorf("%s: %s with error %v", key, verdict, err)
 						}
 						if wantEffects := map[dedup.Verdict]int{applied: 1, unprotected: 1}[want]; effects != wantEffects {

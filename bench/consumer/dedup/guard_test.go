@@ -254,18 +254,19 @@ func TestSlowWorker(t *testing.T) {
 			newest = max(newest, token)
 			charges++
 		}
-		verdict, result, err := guard.Do(t.Context(), dedup.Key("p1"), func(_ context.Context, token dedup.Token) ([]byte, error) {
-			guard.now = 3 // longer than the lease
-			guard.want("p1", dedup.Applied, func(_ context.Context, successor dedup.Token) ([]byte, error) {
-				if successor <= token {
-					t.Errorf("the new token %d is not above %d", successor, token)
-				}
-				receive(successor)
-				return []byte("successor"), nil
+		verdict, result, err := guard.Do(t.Context(), dedup.Key("p1"),
+			func(_ context.Context, token dedup.Token) ([]byte, error) {
+				guard.now = 3 // longer than the lease
+				guard.want("p1", dedup.Applied, func(_ context.Context, successor dedup.Token) ([]byte, error) {
+					if successor <= token {
+						t.Errorf("the new token %d is not above %d", successor, token)
+					}
+					receive(successor)
+					return []byte("successor"), nil
+				})
+				receive(token)
+				return []byte("slow"), nil
 			})
-			receive(token)
-			return []byte("slow"), nil
-		})
 		if verdict != dedup.Overtaken || !errors.Is(err, dedup.ErrLost) || string(result) != "slow" {
 			t.Errorf("%s with %q, %v, want overtaken and ErrLost", verdict, result, err)
 		}
@@ -395,9 +396,10 @@ func TestDoMatching(t *testing.T) {
 	guard := newGuard(t, newReference(t, dedup.Lifetimes{Lease: 5, TTL: 100}), dedup.FailClosed)
 	for _, result := range []string{"", "ch_1", strings.Repeat("r", dedup.MaxResultBytes-16)} {
 		key := dedup.Key(fmt.Sprint("p", len(result)))
-		verdict, got, err := guard.DoMatching(t.Context(), key, []byte("10.00 EUR"), func(context.Context, dedup.Token) ([]byte, error) {
-			return []byte(result), nil
-		})
+		verdict, got, err := guard.DoMatching(t.Context(), key, []byte("10.00 EUR"),
+			func(context.Context, dedup.Token) ([]byte, error) {
+				return []byte(result), nil
+			})
 		if verdict != dedup.Applied || string(got) != result || err != nil {
 			t.Errorf("first: %s with %.20q, %v", verdict, got, err)
 		}
@@ -415,12 +417,14 @@ func TestDoMatching(t *testing.T) {
 	if verdict != dedup.Applied || string(got) != long || err == nil {
 		t.Errorf("long result: %s with %d bytes, %v", verdict, len(got), err)
 	}
-	if verdict, _, err := guard.DoMatching(t.Context(), dedup.Key("long"), nil, never(t)); verdict != dedup.Skipped || err != nil {
+	if verdict, _, err := guard.DoMatching(t.Context(), dedup.Key("long"), nil, never(t)); verdict != dedup.Skipped ||
+		err != nil {
 		t.Errorf("long result again: %s, %v", verdict, err)
 	}
 
 	guard.want("plain", dedup.Applied, applies(func() {}))
-	if verdict, _, err := guard.DoMatching(t.Context(), dedup.Key("plain"), nil, never(t)); verdict != dedup.Wait || err == nil {
+	if verdict, _, err := guard.DoMatching(t.Context(), dedup.Key("plain"), nil, never(t)); verdict != dedup.Wait ||
+		err == nil {
 		t.Errorf("completed without parameters: %s, %v", verdict, err)
 	}
 }

@@ -39,7 +39,8 @@ func parseFields(text string, forceAll bool) (Fields, error) {
 			return Fields{}, fmt.Errorf("key fields %q: %s is listed twice", text, name)
 		}
 		if why := deliveryField(name); why != "" && !forced && !forceAll {
-			return Fields{}, fmt.Errorf("key fields %q: %s %s: use a business ID, or write %s! to override", text, name, why, name)
+			return Fields{}, fmt.Errorf("key fields %q: %s %s: use a business ID, or write %s! to override",
+				text, name, why, name)
 		}
 		f.written = append(f.written, strings.TrimSpace(part))
 		f.names = append(f.names, name)
@@ -81,7 +82,8 @@ func (f Fields) AppendKey(dst []byte, value func(name string) (text string, ok b
 		case text == "":
 			return dst, fmt.Errorf("field %s is empty, but the dedup key requires it", name)
 		case len(text) > MaxKeyBytes:
-			return dst, fmt.Errorf("field %s of %d bytes exceeds the key limit of %d: use an identifier", name, len(text), MaxKeyBytes)
+			return dst, fmt.Errorf("field %s of %d bytes exceeds the key limit of %d: use an identifier",
+				name, len(text), MaxKeyBytes)
 		}
 		key = binary.AppendUvarint(key, uint64(len(text)))
 		key = append(key, text...)
@@ -105,20 +107,26 @@ const (
 var deliveryFields = map[string]string{
 	"deliveryid": perDelivery, "deliverytag": perDelivery, "deliverycount": perDelivery, "deliveryattempt": perDelivery,
 	"deliverynumber": perDelivery, "redelivered": perDelivery, "redeliverycount": perDelivery,
-	"attempt": perDelivery, "attempts": perDelivery, "attemptid": perDelivery, "attemptnumber": perDelivery, "attemptcount": perDelivery,
-	"retry": perDelivery, "retries": perDelivery, "retrycount": perDelivery, "retryattempt": perDelivery, "retryid": perDelivery,
+	"attempt": perDelivery, "attempts": perDelivery, "attemptid": perDelivery, "attemptnumber": perDelivery,
+	"attemptcount": perDelivery,
+	"retry":        perDelivery, "retries": perDelivery, "retrycount": perDelivery, "retryattempt": perDelivery,
+	"retryid":       perDelivery,
 	"receipthandle": perDelivery, "receiptid": perDelivery, "ackid": perDelivery, "locktoken": perDelivery,
 	"approximatereceivecount": perDelivery, "receivecount": perDelivery, "consumertag": perDelivery,
 
-	"messageid": perSend, "msgid": perSend, "brokermessageid": perSend, "brokerid": perSend, "sqsmessageid": perSend, "pubsubmessageid": perSend,
+	"messageid": perSend, "msgid": perSend, "brokermessageid": perSend, "brokerid": perSend, "sqsmessageid": perSend,
+	"pubsubmessageid": perSend,
 
 	"offset": perPlace, "recordoffset": perPlace, "messageoffset": perPlace, "kafkaoffset": perPlace,
-	"partition": perPlace, "partitionid": perPlace, "kafkapartition": perPlace, "partitionoffset": perPlace, "topicpartition": perPlace,
-	"topic": perPlace, "kafkatopic": perPlace, "topicname": perPlace, "queue": perPlace, "queuename": perPlace,
+	"partition": perPlace, "partitionid": perPlace, "kafkapartition": perPlace, "partitionoffset": perPlace,
+	"topicpartition": perPlace,
+	"topic":          perPlace, "kafkatopic": perPlace, "topicname": perPlace, "queue": perPlace, "queuename": perPlace,
 	"leaderepoch": perPlace, "ledgerid": perPlace, "entryid": perPlace, "shardid": perPlace, "broker": perPlace,
 
-	"deliveredat": perMoment, "receivedat": perMoment, "consumedat": perMoment, "processedat": perMoment, "deliverytime": perMoment,
-	"receivedtime": perMoment, "enqueuedat": perMoment, "enqueuedtime": perMoment, "logappendtime": perMoment, "ingestiontime": perMoment,
+	"deliveredat": perMoment, "receivedat": perMoment, "consumedat": perMoment, "processedat": perMoment,
+	"deliverytime": perMoment,
+	"receivedtime": perMoment, "enqueuedat": perMoment, "enqueuedtime": perMoment, "logappendtime": perMoment,
+	"ingestiontime": perMoment,
 }
 
 // deliveryField returns the reason for rejecting a field, or "". It ignores case, separators and
@@ -155,11 +163,14 @@ func (f Fields) Warnings() []string {
 	var warnings []string
 	for _, name := range f.names {
 		switch last := normalize(lastOfPath(name)); {
-		case strings.HasSuffix(last, "timestamp"), strings.HasSuffix(last, "createdat"), last == "time", last == "date", last == "ts":
-			warnings = append(warnings, fmt.Sprintf("%s: a retry may have a new timestamp, and different effects may share one", name))
+		case strings.HasSuffix(last, "timestamp"), strings.HasSuffix(last,
+			"createdat"), last == "time", last == "date", last == "ts":
+			warnings = append(warnings,
+				fmt.Sprintf("%s: a retry may have a new timestamp, and different effects may share one", name))
 		case last == "payload", last == "body", last == "payloadhash", last == "bodyhash", last == "contenthash", last == "checksum", last == "value":
 			warnings = append(warnings, fmt.Sprintf("%s: the value changes if a retry is serialised differently", name))
-		case len(f.names) == 1 && (last == "userid" || last == "customerid" || last == "accountid" || last == "tenantid" || last == "recipient"):
+		case len(f.names) == 1 && (last == "userid" || last == "customerid" || last == "accountid" || last == "tenantid" ||
+			last == "recipient"):
 			warnings = append(warnings, fmt.Sprintf("%s alone: a second effect for the same %s would be skipped", name, name))
 		}
 	}

@@ -47,12 +47,15 @@ func TestParseFields(t *testing.T) {
 		t.Errorf("Names: %q", got)
 	}
 	forced, err := dedup.ParseFields("message_id!+recipient")
-	if err != nil || forced.String() != "message_id!+recipient" || !slices.Equal(forced.Names(), []string{"message_id", "recipient"}) {
+	if err != nil || forced.String() != "message_id!+recipient" ||
+		!slices.Equal(forced.Names(), []string{"message_id", "recipient"}) {
 		t.Errorf("forced: %q, %q, %v", forced, forced.Names(), err)
 	}
 	for _, row := range []struct{ text, says string }{
-		{"", "name the fields"}, {"  ", "name the fields"}, {"a+", "missing"}, {"+a", "missing"}, {"a++b", "missing"}, {"!", "missing"},
-		{"a+a", "twice"}, {"a!+a", "twice"}, {"a b", "character"}, {"a\x00", "character"}, {"a!b", "character"}, {"\xff", "character"},
+		{"", "name the fields"}, {"  ", "name the fields"}, {"a+", "missing"}, {"+a", "missing"}, {"a++b", "missing"},
+		{"!", "missing"},
+		{"a+a", "twice"}, {"a!+a", "twice"}, {"a b", "character"}, {"a\x00", "character"}, {"a!b", "character"},
+		{"\xff", "character"},
 	} {
 		if _, err := dedup.ParseFieldsForced(row.text); err == nil || !strings.Contains(err.Error(), row.says) {
 			t.Errorf("%q: %v, want an error containing %q", row.text, err, row.says)
@@ -63,8 +66,10 @@ func TestParseFields(t *testing.T) {
 // Transport metadata is rejected in any spelling, unless it is forced.
 func TestDeliveryIDsRefused(t *testing.T) {
 	for _, name := range []string{
-		"delivery_id", "deliveryId", "DELIVERY-ID", "Delivery.Id", "headers.delivery-id", "meta/deliveryId", "delivery_tag", "receipt_handle",
-		"ReceiptHandle", "attempt", "retry_count", "offset", "partition", "topic", "broker_id", "message_id", "messageId", "ackId", "lock_token",
+		"delivery_id", "deliveryId", "DELIVERY-ID", "Delivery.Id", "headers.delivery-id", "meta/deliveryId", "delivery_tag",
+		"receipt_handle",
+		"ReceiptHandle", "attempt", "retry_count", "offset", "partition", "topic", "broker_id", "message_id", "messageId",
+		"ackId", "lock_token",
 		"payment_id+offset", "email_id + attempt", "received_at", "redelivered", "kafka.offset", "leader_epoch",
 	} {
 		_, err := dedup.ParseFields(name)
@@ -85,8 +90,10 @@ func TestDeliveryIDsRefused(t *testing.T) {
 		}
 	}
 	for _, name := range []string{
-		"payment_id", "paymentId", "email_id", "recipient", "order_id", "user_id", "event_id", "idempotency_key", "aggregate_id+sequence",
-		"delivery_address_id", "shipment_delivery", "partition_key", "topic_title", "offset_account", "tenant+invoice", "größe",
+		"payment_id", "paymentId", "email_id", "recipient", "order_id", "user_id", "event_id", "idempotency_key",
+		"aggregate_id+sequence",
+		"delivery_address_id", "shipment_delivery", "partition_key", "topic_title", "offset_account", "tenant+invoice",
+		"größe",
 	} {
 		if _, err := dedup.ParseFields(name); err != nil {
 			t.Errorf("%s: %v", name, err)
@@ -194,7 +201,8 @@ func FuzzFieldsKey(f *testing.F) {
 				t.Fatalf("%q and %q, %q, %q share key %q", other, a, b, c, key)
 			}
 		}
-		if two, err := fields(t, "a+b").Key(values(map[string]string{"a": a + b, "b": c})); err == nil && string(two) == string(key) {
+		if two, err := fields(t, "a+b").Key(values(map[string]string{"a": a + b, "b": c})); err == nil &&
+			string(two) == string(key) {
 			t.Fatalf("two fields and three share key %q", key)
 		}
 	})
@@ -308,7 +316,8 @@ func TestUserIDIsWrong(t *testing.T) {
 		t.Errorf("%+v, want one charge for two payments", got)
 	}
 	for text, warnings := range map[string]int{
-		"user_id": 1, "user_id+payment_id": 0, "user_id+amount+timestamp": 1, "payload_hash": 1, "createdAt+body": 2, "email_id+recipient": 0,
+		"user_id": 1, "user_id+payment_id": 0, "user_id+amount+timestamp": 1, "payload_hash": 1, "createdAt+body": 2,
+		"email_id+recipient": 0,
 	} {
 		if got := fields(t, text).Warnings(); len(got) != warnings {
 			t.Errorf("%s: warnings %q, want %d", text, got, warnings)

@@ -76,7 +76,8 @@ type turns struct {
 
 func startTurns(t testing.TB, store string) *turns {
 	t.Helper()
-	c := exec.Command(os.Args[0], "-test.run", "^TestTurns$", "-turns", store, "-test.cpu", fmt.Sprint(runtime.GOMAXPROCS(0)))
+	c := exec.Command(os.Args[0], "-test.run", "^TestTurns$", "-turns", store, "-test.cpu",
+		fmt.Sprint(runtime.GOMAXPROCS(0)))
 	c.Stderr = os.Stderr
 	in, err := c.StdinPipe()
 	if err != nil {

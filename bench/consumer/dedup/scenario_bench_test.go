@@ -18,7 +18,8 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-var scenarioFlag = flag.String("scenario", "", "scenario file or embedded name whose hottest partition sizes BenchmarkClaim")
+var scenarioFlag = flag.String("scenario", "",
+	"scenario file or embedded name whose hottest partition sizes BenchmarkClaim")
 
 // A partitionCounter wraps key hashing and counts records per partition.
 type partitionCounter struct{ counts []atomic.Int64 }
@@ -95,19 +96,20 @@ func benchmarkScenario(b *testing.B) {
 		for _, batch := range append([]int{1}, of.batches...) {
 			var p *driver
 			var perEntry float64
-			b.Run(fmt.Sprintf("store=%s/n=%d/dup=10/keys=uniform/batch=%d/partition=%d", of.name, of.n, batch, at), func(b *testing.B) {
-				if p == nil || of.durable {
-					p, perEntry = of.ready(b, 10, false, batch)
-					p.consumers = 1
-				}
-				timeClaims(b, p, b.N)
-				if !of.durable {
-					b.ReportMetric(perEntry, "B/entry")
-				}
-				claims := float64(b.N) / b.Elapsed().Seconds()
-				b.ReportMetric(rate, "arrivals/s")
-				b.ReportMetric(claims/rate, "carries")
-			})
+			b.Run(fmt.Sprintf("store=%s/n=%d/dup=10/keys=uniform/batch=%d/partition=%d", of.name, of.n, batch, at),
+				func(b *testing.B) {
+					if p == nil || of.durable {
+						p, perEntry = of.ready(b, 10, false, batch)
+						p.consumers = 1
+					}
+					timeClaims(b, p, b.N)
+					if !of.durable {
+						b.ReportMetric(perEntry, "B/entry")
+					}
+					claims := float64(b.N) / b.Elapsed().Seconds()
+					b.ReportMetric(rate, "arrivals/s")
+					b.ReportMetric(claims/rate, "carries")
+				})
 		}
 	}
 }

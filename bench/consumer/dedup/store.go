@@ -249,7 +249,8 @@ func CheckCompletion(key Key, token Token, result []byte) error {
 		return errors.New("token 0: use the token returned by Claim")
 	}
 	if len(result) > MaxResultBytes {
-		return fmt.Errorf("result of %d bytes exceeds the limit of %d: store a reference instead", len(result), MaxResultBytes)
+		return fmt.Errorf("result of %d bytes exceeds the limit of %d: store a reference instead",
+			len(result), MaxResultBytes)
 	}
 	return nil
 }

@@ -130,7 +130,8 @@ func TestWithTimeout(t *testing.T) {
 	inner.hangs.Store(false)
 	began := time.Now()
 	verdict, _, err := newGuard(t, store, dedup.FailClosed).Do(patient, dedup.Key("p2"), applies(func() { inner.hangs.Store(true) }))
-	if took := time.Since(began); verdict != dedup.Unprotected || !errors.Is(err, context.DeadlineExceeded) || took > dedup.FinishTimeout/2 {
+	if took := time.Since(began); verdict != dedup.Unprotected || !errors.Is(err, context.DeadlineExceeded) ||
+		took > dedup.FinishTimeout/2 {
 		t.Errorf("%s after %s, %v", verdict, took, err)
 	}
 
@@ -152,7 +153,8 @@ func TestWithTimeoutKeepsCapabilities(t *testing.T) {
 		t.Fatal(err)
 	}
 	claims := make([]dedup.Claim, 2)
-	if err := store.(dedup.BatchStore).ClaimBatch(t.Context(), []dedup.Key{dedup.Key("a"), dedup.Key("b")}, 0, claims); err != nil || claims[1].Outcome != dedup.Claimed {
+	if err := store.(dedup.BatchStore).ClaimBatch(t.Context(), []dedup.Key{dedup.Key("a"), dedup.Key("b")}, 0,
+		claims); err != nil || claims[1].Outcome != dedup.Claimed {
 		t.Errorf("%+v, %v", claims, err)
 	}
 	if _, err := dedup.NewTwoTier(newReference(t, dedup.Lifetimes{Lease: 5, TTL: 6}), store, dedup.TwoTierOptions{
@@ -213,7 +215,8 @@ func TestTwoTierHangs(t *testing.T) {
 			}
 			tier.hangs.Store(true)
 			claim, err := store.Claim(t.Context(), dedup.Key("new"), 0)
-			if (claim.Outcome == dedup.Claimed) != row.claimed || row.claimed != (err == nil) || err != nil && !errors.Is(err, context.DeadlineExceeded) {
+			if (claim.Outcome == dedup.Claimed) != row.claimed || row.claimed != (err == nil) ||
+				err != nil && !errors.Is(err, context.DeadlineExceeded) {
 				t.Errorf("%s, %v, want claimed %v", claim.Outcome, err, row.claimed)
 			}
 			if !slices.Equal(tier.asked, row.claimAsks) {
@@ -242,7 +245,8 @@ func TestTwoTierHangs(t *testing.T) {
 func TestTwoTierHitAllocates(t *testing.T) {
 	for _, claims := range bothClaims {
 		lifetimes := dedup.Lifetimes{Lease: 50, TTL: 100}
-		store := tiers(t, newTable(t, lifetimes), newReference(t, lifetimes), dedup.TwoTierOptions{Claims: claims, HotTTL: 100})
+		store := tiers(t, newTable(t, lifetimes), newReference(t, lifetimes),
+			dedup.TwoTierOptions{Claims: claims, HotTTL: 100})
 		key := dedup.Key("k")
 		claim, err := store.Claim(t.Context(), key, 0)
 		if err == nil {

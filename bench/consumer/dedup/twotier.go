@@ -315,7 +315,9 @@ var ErrNotCommitted = errors.New("the completion is not in the durable tier: the
 //
 // It requires [ClaimsDurable]. The durable tier must be a non-transactional store on the same
 // table.
-func (t *TwoTier) DoInTx(ctx context.Context, key Key, now Time, transaction func(ctx context.Context) (Verdict, []byte, error)) (Verdict, []byte, error) {
+func (t *TwoTier) DoInTx(
+	ctx context.Context, key Key, now Time, transaction func(ctx context.Context) (Verdict, []byte, error),
+) (Verdict, []byte, error) {
 	if err := CheckKey(key); err != nil {
 		return Wait, nil, err
 	}

@@ -244,7 +244,8 @@ func (c *chaos) check() (broken []string) {
 			for _, done := range a.completes {
 				remembered := c.never && done.err == nil
 				if !c.never { // only the hot tier's weaker guarantee applies
-					remembered = c.alone(a) && done.end <= a.expires && !errors.Is(done.err, dedup.ErrLost) && b.claimed.end <= c.firstCompletion(a)+chaosHotTTL
+					remembered = c.alone(a) && done.end <= a.expires && !errors.Is(done.err, dedup.ErrLost) &&
+						b.claimed.end <= c.firstCompletion(a)+chaosHotTTL
 				}
 				if remembered && b.claimed.start > done.end {
 					say("key %s was completed at %d (%v) and claimed at %d", a.key, done.end, done.err, b.claimed.start)
@@ -269,7 +270,8 @@ func (c *chaos) check() (broken []string) {
 				continue
 			}
 			known = true
-			if r := h.release; r != nil && r.err == nil && r.end < s.asked && s.outcome == dedup.InProgress && c.policy == dedup.FailClosed {
+			if r := h.release; r != nil && r.err == nil && r.end < s.asked && s.outcome == dedup.InProgress &&
+				c.policy == dedup.FailClosed {
 				say("key %s is in progress at %d with token %d, which was released at %d", s.key, s.asked, s.token, r.end)
 			}
 			if s.outcome == dedup.Done && len(h.completes) == 0 && c.policy != dedup.FailOpen {
@@ -351,9 +353,10 @@ func runChaos(t testing.TB, of chaosCase, seed uint64, spoil func(dedup.Cache) d
 				flush = reference.Flush
 			}
 		}
-		stores = append(stores, tiers(t, c.hook(fast, of.fails != "durable"), c.hook(durable, of.fails != "hot"), dedup.TwoTierOptions{
-			Claims: of.claims, HotTTL: chaosHotTTL, FailurePolicy: of.policy,
-		}))
+		stores = append(stores, tiers(t, c.hook(fast, of.fails != "durable"), c.hook(durable, of.fails != "hot"),
+			dedup.TwoTierOptions{
+				Claims: of.claims, HotTTL: chaosHotTTL, FailurePolicy: of.policy,
+			}))
 	}
 	c.run(6, 30, stores, flush)
 	return c
@@ -374,7 +377,8 @@ func TestTwoTierChaos(t *testing.T) {
 				}
 				if t.Failed() {
 					for _, h := range c.holdings {
-						t.Logf("key %s token %d: claimed %+v till %d, completes %+v, release %+v", h.key, h.token, h.claimed, h.expires, h.completes, h.release)
+						t.Logf("key %s token %d: claimed %+v till %d, completes %+v, release %+v",
+							h.key, h.token, h.claimed, h.expires, h.completes, h.release)
 					}
 					return
 				}

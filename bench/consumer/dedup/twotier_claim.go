@@ -246,7 +246,8 @@ const fallbackBit Token = 1 << 62
 // checkToken rejects a new token that would be mistaken for a fallback token.
 func (t *tier) checkToken(claim Claim) error {
 	if claim.Outcome == Claimed && claim.Token >= fallbackBit {
-		return fmt.Errorf("%s tier: token %d must be below %d: start with smaller tokens, or flush the tier if it is a cache", t.name, claim.Token, fallbackBit)
+		return fmt.Errorf("%s tier: token %d must be below %d: start with smaller tokens, or flush the tier if it is a cache",
+			t.name, claim.Token, fallbackBit)
 	}
 	return nil
 }
@@ -278,5 +279,6 @@ func (r Record) asClaim() Claim {
 }
 
 func (c Claim) asRecord() Record {
-	return Record{Outcome: c.Outcome, Token: c.Token, Expires: c.Expires, Written: c.Written, Result: c.Result, HasResult: c.HasResult}
+	return Record{Outcome: c.Outcome, Token: c.Token, Expires: c.Expires, Written: c.Written, Result: c.Result,
+		HasResult: c.HasResult}
 }

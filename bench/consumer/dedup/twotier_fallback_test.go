@@ -91,7 +91,8 @@ func TestFailOpenFreesOnlyItsOwn(t *testing.T) {
 				}
 				link := &flaky{Cache: durable}
 				short := dedup.Lifetimes{Lease: 10, TTL: 100}
-				a := tiers(t, newHot(t, short), link, dedup.TwoTierOptions{Claims: dedup.ClaimsDurable, HotTTL: 100, FailurePolicy: dedup.FailOpen})
+				a := tiers(t, newHot(t, short), link,
+					dedup.TwoTierOptions{Claims: dedup.ClaimsDurable, HotTTL: 100, FailurePolicy: dedup.FailOpen})
 				b := tiers(t, newHot(t, short), durable, dedup.TwoTierOptions{Claims: dedup.ClaimsDurable, HotTTL: 100})
 				if _, err := a.Claim(t.Context(), dedup.Key("warm"), 1); err != nil { // A has seen a token of the durable tier
 					t.Fatal(err)
@@ -116,7 +117,8 @@ func TestFailOpenFreesOnlyItsOwn(t *testing.T) {
 				}
 				record, ok, err := durable.Peek(t.Context(), key, 4)
 				if err != nil || !ok || record.Outcome != dedup.InProgress || record.Token != held.Token {
-					t.Errorf("%s, %d tokens ahead, completes %v: the durable tier has %+v, %v, %v, want B's claim", kind, tokens, completes, record, ok, err)
+					t.Errorf("%s, %d tokens ahead, completes %v: the durable tier has %+v, %v, %v, want B's claim",
+						kind, tokens, completes, record, ok, err)
 				}
 				if err := b.Complete(t.Context(), key, held.Token, []byte("b"), 5); err != nil {
 					t.Errorf("%s: B completes within its lease: %v", kind, err)
@@ -127,7 +129,8 @@ func TestFailOpenFreesOnlyItsOwn(t *testing.T) {
 					}
 					continue
 				}
-				if claim, err := a.Claim(t.Context(), key, 6); err != nil || claim.Outcome != dedup.Done || string(claim.Result) != "b" {
+				if claim, err := a.Claim(t.Context(), key, 6); err != nil || claim.Outcome != dedup.Done ||
+					string(claim.Result) != "b" {
 					t.Errorf("%s: A after the release: %+v, %v, want B's completion", kind, claim, err)
 				}
 			}
@@ -142,7 +145,8 @@ func TestFailOpenAfterOutage(t *testing.T) {
 		for _, overtaken := range []bool{false, true} {
 			key := dedup.Key("k")
 			durable := &flaky{Cache: newReference(t, dedup.Lifetimes{Lease: 10, TTL: 1000})}
-			store := tiers(t, newHot(t, dedup.Lifetimes{Lease: 10, TTL: 100}), durable, dedup.TwoTierOptions{Claims: dedup.ClaimsDurable, HotTTL: 100, FailurePolicy: dedup.FailOpen})
+			store := tiers(t, newHot(t, dedup.Lifetimes{Lease: 10, TTL: 100}), durable,
+				dedup.TwoTierOptions{Claims: dedup.ClaimsDurable, HotTTL: 100, FailurePolicy: dedup.FailOpen})
 			durable.down.Store(true)
 			claim, err := store.Claim(t.Context(), key, 1)
 			if err != nil || claim.Outcome != dedup.Claimed {
@@ -169,7 +173,8 @@ func TestFailOpenAfterOutage(t *testing.T) {
 				want = "other"
 			}
 			for now := dedup.Time(4); now < 1000; now += 90 {
-				if claim, err := store.Claim(t.Context(), key, now); err != nil || claim.Outcome != dedup.Done || string(claim.Result) != want {
+				if claim, err := store.Claim(t.Context(), key, now); err != nil || claim.Outcome != dedup.Done ||
+					string(claim.Result) != want {
 					t.Errorf("%s, overtaken %v, at %d: %+v, %v, want done with %q", kind, overtaken, now, claim, err, want)
 				}
 			}
@@ -182,7 +187,8 @@ func TestFailOpenAfterOutage(t *testing.T) {
 func TestFailOpenLostResponse(t *testing.T) {
 	for kind, newHot := range hots {
 		durable := &faulty{Cache: newReference(t, dedup.Lifetimes{Lease: 10, TTL: 1000}), after: failsOnce("claim")}
-		store := tiers(t, newHot(t, dedup.Lifetimes{Lease: 10, TTL: 100}), durable, dedup.TwoTierOptions{Claims: dedup.ClaimsDurable, HotTTL: 100, FailurePolicy: dedup.FailOpen})
+		store := tiers(t, newHot(t, dedup.Lifetimes{Lease: 10, TTL: 100}), durable,
+			dedup.TwoTierOptions{Claims: dedup.ClaimsDurable, HotTTL: 100, FailurePolicy: dedup.FailOpen})
 		guard := newGuard(t, store, dedup.FailOpen)
 		guard.now = 1
 		var token dedup.Token
@@ -211,7 +217,8 @@ func TestClaimsHotLateCompletion(t *testing.T) {
 	for kind, newHot := range hots {
 		key := dedup.Key("k")
 		durable := &faulty{Cache: newReference(t, dedup.Lifetimes{Lease: 10, TTL: 1000})}
-		store := tiers(t, newHot(t, dedup.Lifetimes{Lease: 10, TTL: 100}), durable, dedup.TwoTierOptions{Claims: dedup.ClaimsHot, HotTTL: 100})
+		store := tiers(t, newHot(t, dedup.Lifetimes{Lease: 10, TTL: 100}), durable,
+			dedup.TwoTierOptions{Claims: dedup.ClaimsHot, HotTTL: 100})
 		a, err := store.Claim(t.Context(), key, 1) // expires at 11
 		if err != nil {
 			t.Fatal(err)
@@ -256,7 +263,8 @@ func TestClaimsHotLookupDuringCompletion(t *testing.T) {
 		for _, asks := range []dedup.Time{12, 16, 30} { // A holds the key again until 15
 			key := dedup.Key("k")
 			durable := &faulty{Cache: newReference(t, dedup.Lifetimes{Lease: 10, TTL: 1000})}
-			store := tiers(t, newHot(t, dedup.Lifetimes{Lease: 10, TTL: 100}), durable, dedup.TwoTierOptions{Claims: dedup.ClaimsHot, HotTTL: 100})
+			store := tiers(t, newHot(t, dedup.Lifetimes{Lease: 10, TTL: 100}), durable,
+				dedup.TwoTierOptions{Claims: dedup.ClaimsHot, HotTTL: 100})
 			a, err := store.Claim(t.Context(), key, 1) // expires at 11
 			if err != nil {
 				t.Fatal(err)
@@ -312,7 +320,8 @@ func TestClaimsHotTwoInstances(t *testing.T) {
 			key := dedup.Key("k")
 			durable := newReference(t, dedup.Lifetimes{Lease: 10, TTL: 1000})
 			instance := func() *dedup.TwoTier {
-				return tiers(t, newHot(t, dedup.Lifetimes{Lease: 10, TTL: 100}), durable, dedup.TwoTierOptions{Claims: dedup.ClaimsHot, HotTTL: 100})
+				return tiers(t, newHot(t, dedup.Lifetimes{Lease: 10, TTL: 100}), durable,
+					dedup.TwoTierOptions{Claims: dedup.ClaimsHot, HotTTL: 100})
 			}
 			a, b := instance(), instance()
 			zombie, err := a.Claim(t.Context(), key, 1)
@@ -352,7 +361,8 @@ func TestClaimsHotFailOpen(t *testing.T) {
 					}
 				}
 				fast := &flaky{Cache: newHot(t, dedup.Lifetimes{Lease: 10, TTL: 100})}
-				store := tiers(t, fast, durable, dedup.TwoTierOptions{Claims: dedup.ClaimsHot, HotTTL: 100, FailurePolicy: dedup.FailOpen})
+				store := tiers(t, fast, durable,
+					dedup.TwoTierOptions{Claims: dedup.ClaimsHot, HotTTL: 100, FailurePolicy: dedup.FailOpen})
 				a, err := store.Claim(t.Context(), key, 1)
 				if err != nil {
 					t.Fatal(err)
@@ -406,13 +416,15 @@ func TestReleaseReportsStaleCopy(t *testing.T) {
 	for _, policy := range []dedup.FailurePolicy{dedup.FailClosed, dedup.DurableOnly, dedup.FailOpen} {
 		fast := &faulty{Cache: newReference(t, dedup.Lifetimes{Lease: 10, TTL: 100})}
 		durable := newReference(t, dedup.Lifetimes{Lease: 10, TTL: 1000})
-		store := tiers(t, fast, durable, dedup.TwoTierOptions{Claims: dedup.ClaimsDurable, HotTTL: 100, FailurePolicy: policy})
+		store := tiers(t, fast, durable,
+			dedup.TwoTierOptions{Claims: dedup.ClaimsDurable, HotTTL: 100, FailurePolicy: policy})
 		claim, err := store.Claim(t.Context(), dedup.Key("k"), 1)
 		if err != nil {
 			t.Fatal(err)
 		}
 		fast.before = failsOnce("release")
-		if err := store.Release(t.Context(), dedup.Key("k"), claim.Token, 2); errors.Is(err, errDown) != (policy == dedup.FailClosed) {
+		if err := store.Release(t.Context(), dedup.Key("k"), claim.Token, 2); errors.Is(err,
+			errDown) != (policy == dedup.FailClosed) {
 			t.Errorf("%s: %v", policy, err)
 		}
 		if _, ok, _ := durable.Peek(t.Context(), dedup.Key("k"), 2); ok {
@@ -433,7 +445,8 @@ func TestResultGone(t *testing.T) {
 	const ms = dedup.Time(time.Millisecond)
 	for _, claims := range bothClaims {
 		lifetimes := dedup.Lifetimes{Lease: time.Millisecond, TTL: 2 * time.Millisecond}
-		store := tiers(t, newRounding(t, lifetimes), newReference(t, lifetimes), dedup.TwoTierOptions{Claims: claims, HotTTL: lifetimes.TTL})
+		store := tiers(t, newRounding(t, lifetimes), newReference(t, lifetimes),
+			dedup.TwoTierOptions{Claims: claims, HotTTL: lifetimes.TTL})
 		guard := newGuard(t, store, dedup.FailClosed)
 		guard.now = ms + 1
 		receipt := func(context.Context, dedup.Token) ([]byte, error) { return []byte("receipt"), nil }
@@ -449,7 +462,8 @@ func TestResultGone(t *testing.T) {
 			t.Errorf("claims %s: at the TTL's end: %s, %q, %v", claims, verdict, result, err)
 		}
 		guard.now++
-		if verdict, result, err := match(never(t)); verdict != dedup.Wait || result != "" || !errors.Is(err, dedup.ErrInProgress) {
+		if verdict, result, err := match(never(t)); verdict != dedup.Wait || result != "" ||
+			!errors.Is(err, dedup.ErrInProgress) {
 			t.Errorf("claims %s: after it: %s, %q, %v, want wait", claims, verdict, result, err)
 		}
 		if record, ok, err := store.Peek(t.Context(), dedup.Key("k"), guard.now); ok || err != nil {
@@ -514,7 +528,8 @@ type replaced struct{ dedup.Cache }
 func TestClaimsHotFirstClaims(t *testing.T) {
 	lifetimes := dedup.Lifetimes{Lease: time.Hour, TTL: time.Hour}
 	for range 50 {
-		store := tiers(t, newTable(t, lifetimes), newReference(t, lifetimes), dedup.TwoTierOptions{Claims: dedup.ClaimsHot, HotTTL: lifetimes.TTL})
+		store := tiers(t, newTable(t, lifetimes), newReference(t, lifetimes),
+			dedup.TwoTierOptions{Claims: dedup.ClaimsHot, HotTTL: lifetimes.TTL})
 		var group sync.WaitGroup
 		var mu sync.Mutex
 		won := map[int]int{}

@@ -114,7 +114,8 @@ func TestDemoSteps(t *testing.T) {
 		step(0, "welcome-e100", "sent", 1)
 		step(1, "welcome-e100", "skipped_duplicate", 1)
 		fresh := newPair(t, claims)
-		if first, second := fresh.claim("race-1", 0), fresh.claim("race-1", 0); first.Outcome != dedup.Claimed || second.Outcome == dedup.Claimed {
+		if first, second := fresh.claim("race-1", 0), fresh.claim("race-1", 0); first.Outcome != dedup.Claimed ||
+			second.Outcome == dedup.Claimed {
 			t.Errorf("claims %s: two claims of race-1: %s and %s", claims, first.Outcome, second.Outcome)
 		}
 		for tick, want := range map[dedup.Time]bool{5: true, 6: false} {
@@ -331,7 +332,8 @@ func TestPromotion(t *testing.T) {
 			}
 			after := p.Stats().Durable
 			if got := after.Reads + after.Claims - before.Reads - before.Claims; got != want || len(sent) != 1 {
-				t.Errorf("claims %s, promotion %s: %d durable reads, %d sends, want %d and 1", claims, promotion, got, len(sent), want)
+				t.Errorf("claims %s, promotion %s: %d durable reads, %d sends, want %d and 1",
+					claims, promotion, got, len(sent), want)
 			}
 		}
 		// A copy that keeps its time is of use after a flush only.
@@ -381,7 +383,8 @@ func TestFilterDoesNotChangeOutcomes(t *testing.T) {
 			t.Errorf("filter %s changes the outcome (-none +%s):\n%s", name, name, diff)
 		}
 		if stats.Durable.Reads+stats.FilterSaved != plain.Durable.Reads {
-			t.Errorf("filter %s: %d reads and %d saved, want %d in all", name, stats.Durable.Reads, stats.FilterSaved, plain.Durable.Reads)
+			t.Errorf("filter %s: %d reads and %d saved, want %d in all",
+				name, stats.Durable.Reads, stats.FilterSaved, plain.Durable.Reads)
 		}
 		reads[name] = stats.Durable.Reads
 	}
@@ -393,7 +396,8 @@ func TestFilterDoesNotChangeOutcomes(t *testing.T) {
 		t.Errorf("durable reads %v, want warm < wiped < none = untrusted", reads)
 	}
 	if reads["warm"] != plain.Durable.Reads-messages {
-		t.Errorf("%d durable reads with a warm filter, want one for each of %d new messages less than %d", reads["warm"], messages, plain.Durable.Reads)
+		t.Errorf("%d durable reads with a warm filter, want one for each of %d new messages less than %d",
+			reads["warm"], messages, plain.Durable.Reads)
 	}
 }
 
@@ -401,7 +405,8 @@ func TestFilterDoesNotChangeOutcomes(t *testing.T) {
 func TestTwoTierFetchesResults(t *testing.T) {
 	for _, claims := range bothClaims {
 		durable := newReference(t, dedup.Lifetimes{Lease: 5})
-		p := &pair{t: t, TwoTier: tiers(t, newTable(t, dedup.Lifetimes{Lease: 5, TTL: 5}), durable, dedup.TwoTierOptions{Claims: claims, HotTTL: 5})}
+		p := &pair{t: t, TwoTier: tiers(t, newTable(t, dedup.Lifetimes{Lease: 5, TTL: 5}), durable,
+			dedup.TwoTierOptions{Claims: claims, HotTTL: 5})}
 		for _, result := range []string{"", "ch_1"} {
 			key := "k" + result
 			claim := p.claim(key, 0)
@@ -470,7 +475,8 @@ func TestTwoTierForgetfulHot(t *testing.T) {
 func TestTwoTierProcesses(t *testing.T) {
 	durable := newReference(t, dedup.Lifetimes{Lease: 5})
 	process := func() *pair {
-		return &pair{t: t, TwoTier: tiers(t, newReference(t, dedup.Lifetimes{Lease: 5, TTL: 5}), durable, dedup.TwoTierOptions{Claims: dedup.ClaimsDurable, HotTTL: 5})}
+		return &pair{t: t, TwoTier: tiers(t, newReference(t, dedup.Lifetimes{Lease: 5, TTL: 5}), durable,
+			dedup.TwoTierOptions{Claims: dedup.ClaimsDurable, HotTTL: 5})}
 	}
 	a, b := process(), process()
 	first := a.claim("k", 0)
@@ -497,7 +503,8 @@ func TestTwoTierProcesses(t *testing.T) {
 
 func TestNewTwoTierRefuses(t *testing.T) {
 	lifetimes := dedup.Lifetimes{Lease: 5, TTL: 5}
-	good := dedup.TwoTierOptions{Claims: dedup.ClaimsHot, HotTTL: 5, Promotion: dedup.PromotionRefreshes, FailurePolicy: dedup.FailClosed}
+	good := dedup.TwoTierOptions{Claims: dedup.ClaimsHot, HotTTL: 5, Promotion: dedup.PromotionRefreshes,
+		FailurePolicy: dedup.FailClosed}
 	if _, err := dedup.NewTwoTier(newReference(t, lifetimes), newReference(t, lifetimes), good); err != nil {
 		t.Fatal(err)
 	}

@@ -18,9 +18,10 @@ func (inTransaction) Transactional() bool { return true }
 func TestTransactionalTierIsRejected(t *testing.T) {
 	lifetimes := dedup.Lifetimes{Lease: 5, TTL: 5}
 	for _, claims := range bothClaims {
-		_, err := dedup.NewTwoTier(newReference(t, lifetimes), inTransaction{newReference(t, lifetimes)}, dedup.TwoTierOptions{
-			Claims: claims, HotTTL: 5, Promotion: dedup.PromotionRefreshes, FailurePolicy: dedup.FailClosed,
-		})
+		_, err := dedup.NewTwoTier(newReference(t, lifetimes), inTransaction{newReference(t, lifetimes)},
+			dedup.TwoTierOptions{
+				Claims: claims, HotTTL: 5, Promotion: dedup.PromotionRefreshes, FailurePolicy: dedup.FailClosed,
+			})
 		if err == nil || !strings.Contains(err.Error(), "DoInTx") {
 			t.Errorf("claims %s: %v", claims, err)
 		}
@@ -130,7 +131,8 @@ func TestDoInTx(t *testing.T) {
 		t.Errorf("later: %s with %q, %v, in the hot tier: %v", verdict, result, err, inHot())
 	}
 
-	if verdict, _, err := newPair(t, dedup.ClaimsHot).DoInTx(t.Context(), dedup.Key(key), 0, commits); verdict != dedup.Wait || err == nil {
+	if verdict, _, err := newPair(t, dedup.ClaimsHot).DoInTx(t.Context(), dedup.Key(key), 0,
+		commits); verdict != dedup.Wait || err == nil {
 		t.Errorf("ClaimsHot: %s, %v", verdict, err)
 	}
 	if verdict, _, err := p.DoInTx(t.Context(), nil, 0, commits); verdict != dedup.Wait || err == nil {
@@ -149,7 +151,8 @@ func TestDoInTxDown(t *testing.T) {
 			return dedup.Applied, nil, p.durable.Complete(t.Context(), dedup.Key("p1"), 1, nil, 0)
 		}
 		p.hot.down.Store(true)
-		if verdict, _, err := p.DoInTx(t.Context(), dedup.Key("p1"), 0, commits); verdict != want || (want == dedup.Wait) != errors.Is(err, errDown) {
+		if verdict, _, err := p.DoInTx(t.Context(), dedup.Key("p1"), 0, commits); verdict != want ||
+			(want == dedup.Wait) != errors.Is(err, errDown) {
 			t.Errorf("%s without the hot tier: %s, %v, want %s", policy, verdict, err, want)
 		}
 		p.hot.down.Store(false)

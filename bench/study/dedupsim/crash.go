@@ -193,7 +193,8 @@ func runCrashPolicy(ctx context.Context, rule crashRule, p CrashParameters) (*Cr
 	for _, step := range crashSteps() {
 		for _, schedule := range p.Redeliveries {
 			for _, hotLost := range []bool{false, true} {
-				run, err := runCrashTrial(ctx, rule, p, CrashRun{CrashAt: step, Redeliveries: slices.Clone(schedule), HotLost: hotLost})
+				run, err := runCrashTrial(ctx, rule, p,
+					CrashRun{CrashAt: step, Redeliveries: slices.Clone(schedule), HotLost: hotLost})
 				if err != nil {
 					return nil, err
 				}
@@ -356,13 +357,18 @@ func (c *crashTrial) ack(now dedup.Time) {
 func (r *CrashResult) advise() {
 	for _, p := range r.Policies {
 		if p.Lost > 0 {
-			r.Warnings = append(r.Warnings, fmt.Sprintf("%s: %d of %d runs lose the message, because an unfinished claim is treated as done.", p.Name, p.Lost, p.Runs))
+			r.Warnings = append(r.Warnings,
+				fmt.Sprintf("%s: %d of %d runs lose the message, because an unfinished claim is treated as done.",
+					p.Name, p.Lost, p.Runs))
 		}
 		if p.Duplicate > 0 {
-			r.Warnings = append(r.Warnings, fmt.Sprintf("%s: %d of %d runs apply the effect twice, after a crash between effect and completion.", p.Name, p.Duplicate, p.Runs))
+			r.Warnings = append(r.Warnings,
+				fmt.Sprintf("%s: %d of %d runs apply the effect twice, after a crash between effect and completion.",
+					p.Name, p.Duplicate, p.Runs))
 		}
 		if p.Stuck > 0 {
-			r.Warnings = append(r.Warnings, fmt.Sprintf("%s: %d of %d runs are stuck, because the lease outlasts the last delivery.", p.Name, p.Stuck, p.Runs))
+			r.Warnings = append(r.Warnings,
+				fmt.Sprintf("%s: %d of %d runs are stuck, because the lease outlasts the last delivery.", p.Name, p.Stuck, p.Runs))
 		}
 	}
 	r.Advice = append(r.Advice,

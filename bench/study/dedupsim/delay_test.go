@@ -123,7 +123,8 @@ func TestParametersRoundTrip(t *testing.T) {
 }
 
 func FuzzParseDelay(f *testing.F) {
-	for _, text := range []string{"6h", "uniform:1h..24h", "exponential:6h", "list:1h,2h", "fixed:1.5d", ":", "uniform:..", "list:,"} {
+	for _, text := range []string{"6h", "uniform:1h..24h", "exponential:6h", "list:1h,2h", "fixed:1.5d", ":", "uniform:..",
+		"list:,"} {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {

@@ -115,7 +115,8 @@ func TestCompleteWritesBothTiers(t *testing.T) {
 		now   dedup.Time
 		there bool
 	}{{e100, 5, true}, {e100, 6, true}, {e101, 6, false}} {
-		if _, found, err := m.tiers.store.Peek(m.ctx, dedup.Key(row.mail.EmailID), row.now); err != nil || found != row.there {
+		if _, found, err := m.tiers.store.Peek(m.ctx, dedup.Key(row.mail.EmailID), row.now); err != nil ||
+			found != row.there {
 			t.Errorf("status of %s at %d: %v, %v", row.mail.EmailID, row.now, found, err)
 		}
 	}

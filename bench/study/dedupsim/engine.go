@@ -95,9 +95,10 @@ func newSimulation(ctx context.Context, p *SimulateParameters) (*simulation, err
 	if (hot || p.Durable) && p.Filter != FilterCertain {
 		o := stackOptions{
 			hot: hot, durable: p.Durable, claims: p.Claims, promotion: p.Promotion,
-			hotLifetimes:     dedup.Lifetimes{Lease: p.ticks(p.Lease), TTL: p.ticks(p.TTL), Sliding: p.Sliding},
-			durableLifetimes: dedup.Lifetimes{Lease: p.ticks(p.Lease), TTL: p.ticks(p.DurableTTL), Sliding: p.Sliding && p.DurableTTL > 0 && !hot},
-			failurePolicy:    p.FailurePolicy,
+			hotLifetimes: dedup.Lifetimes{Lease: p.ticks(p.Lease), TTL: p.ticks(p.TTL), Sliding: p.Sliding},
+			durableLifetimes: dedup.Lifetimes{Lease: p.ticks(p.Lease), TTL: p.ticks(p.DurableTTL), Sliding: p.Sliding &&
+				p.DurableTTL > 0 && !hot},
+			failurePolicy: p.FailurePolicy,
 		}
 		if c.filter != nil {
 			o.filter = c.filter

@@ -100,7 +100,8 @@ func (m messages) next(i int64, k int) nextDelivery {
 	switch random.choose(c.Crash, c.LostAck, c.Retry) {
 	case 0:
 		n.cause = causeCrash
-		n.crash = diesBeforeClaim + crash(random.choose(c.CrashAt.BeforeClaim, c.CrashAt.AfterClaim, c.CrashAt.AfterEffect, c.CrashAt.AfterComplete))
+		n.crash = diesBeforeClaim + crash(random.choose(c.CrashAt.BeforeClaim, c.CrashAt.AfterClaim, c.CrashAt.AfterEffect,
+			c.CrashAt.AfterComplete))
 	case 1:
 		n.cause = causeLostAck
 	case 2:

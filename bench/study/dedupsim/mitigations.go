@@ -34,14 +34,16 @@ func (r *SizeResult) mitigations() error {
 		if err != nil {
 			return err
 		}
-		r.addMitigation("shorter ttl", fmt.Sprintf("Use a TTL of %s, the longest redelivery delay plus the margin.", required), keys, 0)
+		r.addMitigation("shorter ttl",
+			fmt.Sprintf("Use a TTL of %s, the longest redelivery delay plus the margin.", required), keys, 0)
 	} else if required == 0 {
 		half := p.TTL / 2
 		keys, err := toInt64("keys of a shorter ttl", countIn(p.Rate, half))
 		if err != nil {
 			return err
 		}
-		r.addMitigation("half the ttl, for scale", fmt.Sprintf("A TTL of %s is shown for comparison only. Later redeliveries would be applied twice.", half), keys, 0)
+		r.addMitigation("half the ttl, for scale",
+			fmt.Sprintf("A TTL of %s is shown for comparison only. Later redeliveries would be applied twice.", half), keys, 0)
 	}
 
 	if p.HotWindow < p.TTL {
@@ -86,7 +88,8 @@ func (r *SizeResult) advise() {
 		if s.Load == nil || *s.Load <= 1 {
 			continue
 		}
-		text := fmt.Sprintf("%s: %s claims/s exceeds the measured %s/s (%s).", s.Store, units.FormatNumber(p.Rate), units.FormatCount(ceilOf(s.ClaimsPerSecond)), ClaimsCaveat)
+		text := fmt.Sprintf("%s: %s claims/s exceeds the measured %s/s (%s).",
+			s.Store, units.FormatNumber(p.Rate), units.FormatCount(ceilOf(s.ClaimsPerSecond)), ClaimsCaveat)
 		if s.BatchLoad != nil {
 			text += fmt.Sprintf(" Batches of %d reach %s/s.", ClaimBatch, units.FormatCount(ceilOf(s.BatchClaimsPerSecond)))
 		}
@@ -94,7 +97,8 @@ func (r *SizeResult) advise() {
 	}
 	if s := r.Partitions; s != nil && s.HottestKeys > s.MeanKeys {
 		r.Advice = append(r.Advice, fmt.Sprintf(
-			"The hottest partition holds %s keys, %.2f times the mean. Size every consumer for it.", units.FormatCount(s.HottestKeys), float64(s.HottestKeys)/float64(s.MeanKeys)))
+			"The hottest partition holds %s keys, %.2f times the mean. Size every consumer for it.",
+			units.FormatCount(s.HottestKeys), float64(s.HottestKeys)/float64(s.MeanKeys)))
 	}
 	r.Advice = append(r.Advice, "A filter saves durable reads for new keys. Confirm every match with the store, or messages will be lost.")
 }
@@ -123,10 +127,13 @@ func (r *SizeResult) adviseMemory() {
 		stores += " Too large: " + strings.Join(not, ", ") + "."
 	}
 	if r.Bytes > memory {
-		r.Warnings = append(r.Warnings, fmt.Sprintf("At %s B/entry, %.4g GB does not fit in %.4g GB.%s", units.FormatCount(r.Parameters.EntryBytes), r.GB, gb(memory), stores))
+		r.Warnings = append(r.Warnings,
+			fmt.Sprintf("At %s B/entry, %.4g GB does not fit in %.4g GB.%s",
+				units.FormatCount(r.Parameters.EntryBytes), r.GB, gb(memory), stores))
 		return
 	}
-	r.Advice = append(r.Advice, fmt.Sprintf("At %s B/entry, %.4g GB fits in %.4g GB.%s", units.FormatCount(r.Parameters.EntryBytes), r.GB, gb(memory), stores))
+	r.Advice = append(r.Advice, fmt.Sprintf("At %s B/entry, %.4g GB fits in %.4g GB.%s",
+		units.FormatCount(r.Parameters.EntryBytes), r.GB, gb(memory), stores))
 }
 
 // A TTL of longTTL times the required TTL or more is reported as too long.
@@ -164,7 +171,8 @@ func (r *SizeResult) checkTTL() error {
 		v.Text = fmt.Sprintf("A TTL of %s covers delays of %[1]s, assuming no clock skew or restart time.", p.TTL)
 	default:
 		v.Verdict = "enough"
-		v.Text = fmt.Sprintf("A TTL of %s covers delays of %s with a margin of %s.", p.TTL, p.LongestRedelivery, p.TTL-p.LongestRedelivery)
+		v.Text = fmt.Sprintf("A TTL of %s covers delays of %s with a margin of %s.",
+			p.TTL, p.LongestRedelivery, p.TTL-p.LongestRedelivery)
 	}
 	return nil
 }

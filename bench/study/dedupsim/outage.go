@@ -150,7 +150,8 @@ func (o *outageTracker) stats(c *simulation) *OutageStats {
 	}
 	u := &OutageStats{
 		Arrived: o.arrived, Duplicates: o.duplicates, LaterDuplicates: o.laterDuplicates,
-		Backlog: o.backlog, Delayed: o.delayed, DelayMax: o.delayMax, Waiting: append([]BacklogPoint{}, o.waiting...), Notes: []string{},
+		Backlog: o.backlog, Delayed: o.delayed, DelayMax: o.delayMax, Waiting: append([]BacklogPoint{}, o.waiting...),
+		Notes: []string{},
 	}
 	if o.delayed > 0 {
 		u.DelayMean = Duration(o.delaySum / float64(o.delayed) * 1e9)

@@ -39,10 +39,12 @@ func TestOutageOfOneTier(t *testing.T) {
 			p.Outage = &StoreOutage{From: 200 * tick, Until: 300 * tick, Tier: row.tier}
 			r := simulate(t, p)
 			if (r.Outage.Backlog > 0) != row.waits || (r.MissedDuplicates > 0) != row.duplicates {
-				t.Errorf("%s tier down, %s, claims %s: backlog %d, %d duplicates: %+v", row.tier, row.policy, claims, r.Outage.Backlog, r.MissedDuplicates, r.Reasons)
+				t.Errorf("%s tier down, %s, claims %s: backlog %d, %d duplicates: %+v",
+					row.tier, row.policy, claims, r.Outage.Backlog, r.MissedDuplicates, r.Reasons)
 			}
 			if !row.duplicates && r.Once != r.Effects {
-				t.Errorf("%s tier down, %s, claims %s: %d of %d once, %d lost, %d stuck", row.tier, row.policy, claims, r.Once, r.Effects, r.Lost, r.Stuck)
+				t.Errorf("%s tier down, %s, claims %s: %d of %d once, %d lost, %d stuck",
+					row.tier, row.policy, claims, r.Once, r.Effects, r.Lost, r.Stuck)
 			}
 			for _, why := range r.Reasons {
 				if why.Reason != "outage" && why.Reason != "unrecorded" {
@@ -78,9 +80,12 @@ func TestExpectedFollowsTierAndPolicy(t *testing.T) {
 					}
 					r := simulate(t, p)
 					o := r.Outage
-					if !expected(o.Duplicates, o.ExpectedDuplicates) || !expected(o.LaterDuplicates, o.ExpectedLaterDuplicates) || !expected(o.Backlog, o.ExpectedBacklog) {
-						t.Errorf("%s, %s tier down, %s, claims %s: %d duplicates (expected %s), %d later (%s), backlog %d (%s)", delay, tier, policy, claims,
-							o.Duplicates, formatOptional(o.ExpectedDuplicates), o.LaterDuplicates, formatOptional(o.ExpectedLaterDuplicates), o.Backlog, formatOptional(o.ExpectedBacklog))
+					if !expected(o.Duplicates, o.ExpectedDuplicates) || !expected(o.LaterDuplicates, o.ExpectedLaterDuplicates) ||
+						!expected(o.Backlog, o.ExpectedBacklog) {
+						t.Errorf("%s, %s tier down, %s, claims %s: %d duplicates (expected %s), %d later (%s), backlog %d (%s)",
+							delay, tier, policy, claims,
+							o.Duplicates, formatOptional(o.ExpectedDuplicates), o.LaterDuplicates, formatOptional(o.ExpectedLaterDuplicates),
+							o.Backlog, formatOptional(o.ExpectedBacklog))
 					}
 					if o.Duplicates != r.reasonCount("outage") || o.LaterDuplicates != r.reasonCount("unrecorded") {
 						t.Errorf("%+v, but %+v", o, r.Reasons)
@@ -106,17 +111,21 @@ func TestExpectedOfOneTier(t *testing.T) {
 	alone.Delay, alone.FailurePolicy = Delay{"uniform", []Duration{60 * tick, hour}}, dedup.FailOpen
 	alone.Outage = &StoreOutage{50 * 60 * tick, 70 * 60 * tick, TierHot}
 	o := simulate(t, alone).Outage
-	if !expected(o.Duplicates, o.ExpectedDuplicates) || !expected(o.LaterDuplicates, o.ExpectedLaterDuplicates) || o.Duplicates < 100 {
-		t.Errorf("hot alone: %d (%s), %d later (%s)", o.Duplicates, formatOptional(o.ExpectedDuplicates), o.LaterDuplicates, formatOptional(o.ExpectedLaterDuplicates))
+	if !expected(o.Duplicates, o.ExpectedDuplicates) || !expected(o.LaterDuplicates, o.ExpectedLaterDuplicates) ||
+		o.Duplicates < 100 {
+		t.Errorf("hot alone: %d (%s), %d later (%s)",
+			o.Duplicates, formatOptional(o.ExpectedDuplicates), o.LaterDuplicates, formatOptional(o.ExpectedLaterDuplicates))
 	}
 	chain := alone
 	chain.Durable, chain.Redeliveries, chain.Causes = true, 3, Causes{LostAck: 1}
 	chain.Outage = &StoreOutage{40 * 60 * tick, 60 * 60 * tick, TierAll}
 	o = simulate(t, chain).Outage
 	// Three redeliveries of one message are not independent: three times the variance.
-	if o.ExpectedDuplicates == nil || math.Abs(float64(o.Duplicates)-*o.ExpectedDuplicates) > 4.9*math.Sqrt(3**o.ExpectedDuplicates) ||
+	if o.ExpectedDuplicates == nil ||
+		math.Abs(float64(o.Duplicates)-*o.ExpectedDuplicates) > 4.9*math.Sqrt(3**o.ExpectedDuplicates) ||
 		!expected(o.LaterDuplicates, o.ExpectedLaterDuplicates) {
-		t.Errorf("chain: %d (%s), %d later (%s)", o.Duplicates, formatOptional(o.ExpectedDuplicates), o.LaterDuplicates, formatOptional(o.ExpectedLaterDuplicates))
+		t.Errorf("chain: %d (%s), %d later (%s)",
+			o.Duplicates, formatOptional(o.ExpectedDuplicates), o.LaterDuplicates, formatOptional(o.ExpectedLaterDuplicates))
 	}
 	for want, change := range map[string]func(*SimulateParameters){
 		"key user_id":          func(p *SimulateParameters) { p.Key = "user_id" },
@@ -150,7 +159,8 @@ func TestExpectedAtASteadyRate(t *testing.T) {
 	p.FailurePolicy = dedup.FailClosed
 	o := simulate(t, p).Outage
 	if math.Abs(*o.ExpectedBacklog-backlog) > 1e-6*backlog || math.Abs((*o.ExpectedDrain-drain).Seconds()) > 1e-3 {
-		t.Errorf("backlog %g and drain %s expected, %g and %s at a steady rate", *o.ExpectedBacklog, o.ExpectedDrain, backlog, drain)
+		t.Errorf("backlog %g and drain %s expected, %g and %s at a steady rate",
+			*o.ExpectedBacklog, o.ExpectedDrain, backlog, drain)
 	}
 }
 
@@ -169,7 +179,8 @@ func TestDelayOfFailingClosed(t *testing.T) {
 	}
 	p.Capacity = 20
 	o = simulate(t, p).Outage
-	if o.Drain == nil || math.Abs((*o.Drain-100*tick).Seconds()) > 2 || o.Delayed < 1990 || o.DelayMax < 99*tick || o.DelayMax > 101*tick || o.DelayMean < 40*tick {
+	if o.Drain == nil || math.Abs((*o.Drain-100*tick).Seconds()) > 2 || o.Delayed < 1990 || o.DelayMax < 99*tick ||
+		o.DelayMax > 101*tick || o.DelayMean < 40*tick {
 		t.Errorf("capacity 20/s: %+v, drained in %v", o, o.Drain)
 	}
 	peak := int64(0)
@@ -179,7 +190,8 @@ func TestDelayOfFailingClosed(t *testing.T) {
 			t.Errorf("points at %s and %s", o.Waiting[i-1].At, w.At)
 		}
 	}
-	if last := o.Waiting[len(o.Waiting)-1]; peak != o.Backlog || last.Deliveries != 0 || len(o.Waiting) > maxWaitingPoints {
+	if last := o.Waiting[len(o.Waiting)-1]; peak != o.Backlog || last.Deliveries != 0 ||
+		len(o.Waiting) > maxWaitingPoints {
 		t.Errorf("%d points, peak %d of a backlog of %d, last %+v", len(o.Waiting), peak, o.Backlog, last)
 	}
 	// Nothing queues while the durable tier can serve claims.
@@ -202,10 +214,12 @@ func TestDrainNeedsTraffic(t *testing.T) {
 	} {
 		p.Capacity = capacity
 		o := simulate(t, p).Outage
-		if o.Drain != nil || (o.ExpectedDrain != nil) != (capacity > 11) || !strings.Contains(strings.Join(o.Notes, "\n"), want) {
+		if o.Drain != nil || (o.ExpectedDrain != nil) != (capacity > 11) ||
+			!strings.Contains(strings.Join(o.Notes, "\n"), want) {
 			t.Errorf("capacity %g: drained in %v, expected %v, %q", capacity, o.Drain, o.ExpectedDrain, o.Notes)
 		}
-		if capacity == 12 && (math.Abs(o.ExpectedDrain.Seconds()-1100) > 1 || !strings.Contains(o.Notes[0], "13,000 messages (21m40s)")) {
+		if capacity == 12 && (math.Abs(o.ExpectedDrain.Seconds()-1100) > 1 ||
+			!strings.Contains(o.Notes[0], "13,000 messages (21m40s)")) {
 			t.Errorf("%v, %q", o.ExpectedDrain, o.Notes)
 		}
 	}

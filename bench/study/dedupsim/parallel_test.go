@@ -70,7 +70,8 @@ func TestRunAllErrors(t *testing.T) {
 	}
 	within, cancel := context.WithCancel(context.Background())
 	o := SimulateOptions{Progress: cancel}
-	if _, err := Simulate(within, []SimulateParameters{good, good}, o); err == nil || !strings.Contains(err.Error(), context.Canceled.Error()) {
+	if _, err := Simulate(within, []SimulateParameters{good, good}, o); err == nil ||
+		!strings.Contains(err.Error(), context.Canceled.Error()) {
 		t.Errorf("got %v, want context.Canceled", err)
 	}
 }
@@ -93,7 +94,8 @@ func TestTiersLabel(t *testing.T) {
 
 func TestDurationText(t *testing.T) {
 	for span, want := range map[Duration]string{
-		24 * hour: "24h", 48 * hour: "2d", 90 * 24 * hour: "90d", 49 * hour: "49h", 90 * 60 * tick: "1h30m", 0: "0s", tick / 4: "250ms", 36 * hour: "36h",
+		24 * hour: "24h", 48 * hour: "2d", 90 * 24 * hour: "90d", 49 * hour: "49h", 90 * 60 * tick: "1h30m", 0: "0s",
+		tick / 4: "250ms", 36 * hour: "36h",
 	} {
 		if got := span.String(); got != want {
 			t.Errorf("%d ns: %s, want %s", span, got, want)

@@ -222,7 +222,8 @@ func (p *SimulateParameters) checkMessages() error {
 	case len(p.Trace) > 0:
 		return nil
 	case p.Messages < 1 || p.Messages > maxMessages:
-		return fmt.Errorf("%s messages: must be between 1 and %s; lower the rate to cover more time", units.FormatCount(p.Messages), units.FormatCount(maxMessages))
+		return fmt.Errorf("%s messages: must be between 1 and %s; lower the rate to cover more time",
+			units.FormatCount(p.Messages), units.FormatCount(maxMessages))
 	case !(p.Rate > 0) || math.IsInf(p.Rate, 0):
 		return fmt.Errorf("rate %g: must be positive", p.Rate)
 	case float64(p.Messages)/p.Rate > maxDuration.Seconds():
@@ -310,7 +311,8 @@ func (p *SimulateParameters) checkStores() error {
 			return fmt.Errorf("filter of %d keys: must be between 1 and %d", p.FilterKeys, maxFilterKeys)
 		}
 	}
-	if (p.Filter == FilterPrefilter || p.Filter == FilterBlind) && !(p.Hot && p.TTL > 0 && p.Durable && p.Claims == ClaimsHot) {
+	if (p.Filter == FilterPrefilter || p.Filter == FilterBlind) &&
+		!(p.Hot && p.TTL > 0 && p.Durable && p.Claims == ClaimsHot) {
 		return fmt.Errorf("filter %s: requires both tiers and claims %s", p.Filter, ClaimsHot)
 	}
 	return errors.Join(
@@ -329,7 +331,8 @@ func (p *SimulateParameters) checkOutage() error {
 		}
 	}
 	if p.FailurePolicy == dedup.DurableOnly && p.Hot && p.TTL > 0 && p.Durable && p.Claims == ClaimsHot {
-		return fmt.Errorf("failure policy %s cannot be used with claims %s: use claims %s or policy %s", p.FailurePolicy, p.Claims, ClaimsDurable, dedup.FailClosed)
+		return fmt.Errorf("failure policy %s cannot be used with claims %s: use claims %s or policy %s",
+			p.FailurePolicy, p.Claims, ClaimsDurable, dedup.FailClosed)
 	}
 	if !(p.Capacity >= 0) || math.IsInf(p.Capacity, 0) {
 		return fmt.Errorf("capacity %g: must be positive, or 0 for no limit", p.Capacity)

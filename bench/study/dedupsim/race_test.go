@@ -23,11 +23,14 @@ func TestRaces(t *testing.T) {
 			t.Fatal(err)
 		}
 		unsafe, atomic := r.Protocols[0], r.Protocols[1]
-		if r.Interleavings != row.interleavings || unsafe.Interleavings != row.interleavings || atomic.Interleavings != row.interleavings {
-			t.Errorf("n = %d: %d, %d, %d interleavings, want %d", row.n, r.Interleavings, unsafe.Interleavings, atomic.Interleavings, row.interleavings)
+		if r.Interleavings != row.interleavings || unsafe.Interleavings != row.interleavings ||
+			atomic.Interleavings != row.interleavings {
+			t.Errorf("n = %d: %d, %d, %d interleavings, want %d",
+				row.n, r.Interleavings, unsafe.Interleavings, atomic.Interleavings, row.interleavings)
 		}
 		if unsafe.Failing != row.failing || atomic.Failing != 0 {
-			t.Errorf("n = %d: get-then-set fails in %d, want %d; atomic in %d", row.n, unsafe.Failing, row.failing, atomic.Failing)
+			t.Errorf("n = %d: get-then-set fails in %d, want %d; atomic in %d",
+				row.n, unsafe.Failing, row.failing, atomic.Failing)
 		}
 		if row.times != nil && !slices.Equal(unsafe.AppliedTimes, row.times) {
 			t.Errorf("n = %d: applied %v, want %v", row.n, unsafe.AppliedTimes, row.times)
@@ -78,7 +81,8 @@ func TestSingleThreadPasses(t *testing.T) {
 		}
 		p := r.Protocols[0]
 		if p.Sequential != factorial || p.SequentialFailing != 0 || p.Failing == 0 {
-			t.Errorf("n = %d: %d of %d sequential orders fail and %d interleavings", n, p.SequentialFailing, p.Sequential, p.Failing)
+			t.Errorf("n = %d: %d of %d sequential orders fail and %d interleavings",
+				n, p.SequentialFailing, p.Sequential, p.Failing)
 		}
 	}
 }
@@ -108,7 +112,8 @@ func TestRebalanceRace(t *testing.T) {
 
 func TestRaceRefuses(t *testing.T) {
 	for _, n := range []int{-1, 0, 1, MaxRaceConsumers + 1} {
-		if _, err := Race(context.Background(), RaceParameters{Consumers: n}); err == nil || !strings.Contains(err.Error(), "between 2 and 5") {
+		if _, err := Race(context.Background(), RaceParameters{Consumers: n}); err == nil ||
+			!strings.Contains(err.Error(), "between 2 and 5") {
 			t.Errorf("%d consumers: %v", n, err)
 		}
 	}

@@ -28,18 +28,26 @@ const (
 )
 
 var reasonTexts = map[reason]Reason{
-	duplicateExpired:    {"duplicate", "forgotten", 0, "The record had expired. Use a longer TTL or add a durable tier."},
-	duplicateFlushed:    {"duplicate", "flushed", 0, "The hot tier was flushed. Add a durable tier."},
-	duplicateOutage:     {"duplicate", "outage", 0, "The store was down, so the message was not checked. Fail closed to wait instead."},
-	duplicateUnrecorded: {"duplicate", "unrecorded", 0, "The first delivery was not recorded because the store was down. Fail closed to wait instead."},
-	duplicateOtherKey:   {"duplicate", "other-key", 0, "The redelivery had a different dedup key. Use a stable business ID."},
-	duplicateCrash:      {"duplicate", "crash", 0, "The consumer crashed between effect and completion. Use one transaction or an idempotency key."},
-	duplicateTakeover:   {"duplicate", "takeover", 0, "The lease expired during processing. Use a longer lease or check the fencing token."},
-	duplicateBlind:      {"duplicate", "blind-filter", 0, "An emptied filter reported the key as new. Rebuild the filter before trusting it."},
-	duplicateNoStore:    {"duplicate", "no-store", 0, "No dedup store is configured."},
-	lossFalseMerge:      {"loss", "false-merge", 0, "Another effect has the same dedup key. Use a unique key."},
-	lossFilter:          {"loss", "filter", 0, "A filter false positive was treated as a duplicate. Confirm matches with the store."},
-	lossInProgress:      {"loss", "in-progress", 0, "A crashed consumer's claim was treated as done. Wait for claims in progress."},
+	duplicateExpired: {"duplicate", "forgotten", 0, "The record had expired. Use a longer TTL or add a durable tier."},
+	duplicateFlushed: {"duplicate", "flushed", 0, "The hot tier was flushed. Add a durable tier."},
+	duplicateOutage: {"duplicate", "outage", 0,
+		"The store was down, so the message was not checked. Fail closed to wait instead."},
+	duplicateUnrecorded: {"duplicate", "unrecorded", 0,
+		"The first delivery was not recorded because the store was down. Fail closed to wait instead."},
+	duplicateOtherKey: {"duplicate", "other-key", 0,
+		"The redelivery had a different dedup key. Use a stable business ID."},
+	duplicateCrash: {"duplicate", "crash", 0,
+		"The consumer crashed between effect and completion. Use one transaction or an idempotency key."},
+	duplicateTakeover: {"duplicate", "takeover", 0,
+		"The lease expired during processing. Use a longer lease or check the fencing token."},
+	duplicateBlind: {"duplicate", "blind-filter", 0,
+		"An emptied filter reported the key as new. Rebuild the filter before trusting it."},
+	duplicateNoStore: {"duplicate", "no-store", 0, "No dedup store is configured."},
+	lossFalseMerge:   {"loss", "false-merge", 0, "Another effect has the same dedup key. Use a unique key."},
+	lossFilter: {"loss", "filter", 0,
+		"A filter false positive was treated as a duplicate. Confirm matches with the store."},
+	lossInProgress: {"loss", "in-progress", 0,
+		"A crashed consumer's claim was treated as done. Wait for claims in progress."},
 }
 
 // duplicateReason explains why attempt w repeats an effect.

@@ -42,7 +42,8 @@ func check(t *testing.T, r *Run) {
 		t.Errorf("reasons %v, want %d duplicates and %d losses", why, r.MissedDuplicates, r.Lost)
 	}
 	if applied := r.Effects - r.Lost - r.Stuck; r.Applications != applied+r.MissedDuplicates {
-		t.Errorf("%d applications of %d effects that were applied, %d missed duplicates", r.Applications, applied, r.MissedDuplicates)
+		t.Errorf("%d applications of %d effects that were applied, %d missed duplicates",
+			r.Applications, applied, r.MissedDuplicates)
 	}
 }
 
@@ -175,7 +176,8 @@ func TestSweepTTL(t *testing.T) {
 	}
 	for _, p := range points {
 		if p.Duplicates != want[p.TTL/hour] || p.Redeliveries != 24 || p.WithDurable != 0 {
-			t.Errorf("ttl %s: %d of %d duplicated, %d with a durable tier, want %d", p.TTL, p.Duplicates, p.Redeliveries, p.WithDurable, want[p.TTL/hour])
+			t.Errorf("ttl %s: %d of %d duplicated, %d with a durable tier, want %d",
+				p.TTL, p.Duplicates, p.Redeliveries, p.WithDurable, want[p.TTL/hour])
 		}
 		if math.Abs(p.Expected-p.Share) > 1e-12 {
 			t.Errorf("ttl %s: share %g, expected %g", p.TTL, p.Share, p.Expected)
@@ -193,14 +195,16 @@ func TestHotLifetime(t *testing.T) {
 		p := plain()
 		p.Tick, p.Lease, p.RetryAfter = Duration(time.Minute), Duration(time.Minute), Duration(time.Minute)
 		p.Messages, p.Rate, p.Redelivered, p.Delay = 1500, 1, 1, delay
-		points, err := SweepTTL(context.Background(), p, []Duration{0, hour, 6 * hour, 12 * hour, 24 * hour}, SimulateOptions{})
+		points, err := SweepTTL(context.Background(), p, []Duration{0, hour, 6 * hour, 12 * hour, 24 * hour},
+			SimulateOptions{})
 		if err != nil {
 			t.Fatal(err)
 		}
 		last := int64(math.MaxInt64)
 		for _, point := range points {
 			if !within(point.Duplicates, float64(point.Redeliveries), point.Expected) {
-				t.Errorf("%s, ttl %s: %d of %d duplicated, expected share %g", text, point.TTL, point.Duplicates, point.Redeliveries, point.Expected)
+				t.Errorf("%s, ttl %s: %d of %d duplicated, expected share %g",
+					text, point.TTL, point.Duplicates, point.Redeliveries, point.Expected)
 			}
 			if point.Duplicates > last {
 				t.Errorf("%s: a longer ttl of %s lets more through", text, point.TTL)
@@ -336,7 +340,8 @@ func TestMemoryOnly(t *testing.T) {
 func TestTierPurposes(t *testing.T) {
 	r := simulate(t, short(DefaultSimulation()))
 	hot, durable := r.tier("hot"), r.tier("durable")
-	if !strings.HasPrefix(hot.Purpose, "latency") || !strings.HasPrefix(durable.Purpose, "correctness") || hot.Calls == 0 || durable.Calls == 0 {
+	if !strings.HasPrefix(hot.Purpose, "latency") || !strings.HasPrefix(durable.Purpose, "correctness") ||
+		hot.Calls == 0 || durable.Calls == 0 {
 		t.Errorf("%+v", r.Tiers)
 	}
 }
@@ -357,7 +362,8 @@ func TestCauses(t *testing.T) {
 			t.Errorf("%+v", c)
 		}
 	}
-	if r.MissedDuplicates != r.reasonCount("crash") || r.Lost != 0 || r.Stuck != 0 || !within(r.MissedDuplicates, float64(r.Causes[0].Redeliveries), 0.25) {
+	if r.MissedDuplicates != r.reasonCount("crash") || r.Lost != 0 || r.Stuck != 0 ||
+		!within(r.MissedDuplicates, float64(r.Causes[0].Redeliveries), 0.25) {
 		t.Errorf("%+v", r.Reasons)
 	}
 }
@@ -518,7 +524,8 @@ func TestFailurePolicyIsRequired(t *testing.T) {
 		t.Errorf("the default is %s", p.FailurePolicy)
 	}
 	p.Outage = &StoreOutage{From: hour, Until: 2 * hour, Tier: TierAll}
-	if _, err := runOne(context.Background(), p, SimulateOptions{}); err == nil || !strings.Contains(err.Error(), "has no default") {
+	if _, err := runOne(context.Background(), p, SimulateOptions{}); err == nil ||
+		!strings.Contains(err.Error(), "has no default") {
 		t.Error(err)
 	}
 }
@@ -549,7 +556,8 @@ func TestFailOpen(t *testing.T) {
 func TestFailOpenLeavesNoRecords(t *testing.T) {
 	r := simulate(t, outage(dedup.FailOpen))
 	// Messages from the last 50 s of the outage are redelivered after it.
-	if o := r.Outage; o.LaterDuplicates == 0 || !within(o.LaterDuplicates, 24.75*50, 1.0/99) || o.LaterDuplicates != r.reasonCount("unrecorded") {
+	if o := r.Outage; o.LaterDuplicates == 0 || !within(o.LaterDuplicates, 24.75*50, 1.0/99) ||
+		o.LaterDuplicates != r.reasonCount("unrecorded") {
 		t.Errorf("%d later duplicates: %+v", o.LaterDuplicates, r.Reasons)
 	}
 }
@@ -563,7 +571,8 @@ func TestFailClosed(t *testing.T) {
 	if math.Abs(*o.ExpectedBacklog-15_000) > 1e-6 || math.Abs(float64(o.Backlog)-15_000) > 150 {
 		t.Errorf("backlog %d, expected %g", o.Backlog, *o.ExpectedBacklog)
 	}
-	if o.Drain == nil || o.ExpectedDrain == nil || math.Abs(o.ExpectedDrain.Seconds()-1200) > 1e-6 || math.Abs(o.Drain.Seconds()-1200) > 60 {
+	if o.Drain == nil || o.ExpectedDrain == nil || math.Abs(o.ExpectedDrain.Seconds()-1200) > 1e-6 ||
+		math.Abs(o.Drain.Seconds()-1200) > 60 {
 		t.Errorf("drained after %v, expected %v", o.Drain, o.ExpectedDrain)
 	}
 }
@@ -641,7 +650,8 @@ func TestExactlyOnce(t *testing.T) {
 		}
 		r := simulate(t, p)
 		if r.Once != r.Effects {
-			t.Errorf("seed %d: %d of %d once, %d twice, %d lost, %d stuck: %+v\n%+v", seed, r.Once, r.Effects, r.Twice, r.Lost, r.Stuck, r.Reasons, p)
+			t.Errorf("seed %d: %d of %d once, %d twice, %d lost, %d stuck: %+v\n%+v",
+				seed, r.Once, r.Effects, r.Twice, r.Lost, r.Stuck, r.Reasons, p)
 		}
 	}
 }
@@ -655,7 +665,8 @@ func TestSimulateAllLabels(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := []string{r.Runs[0].Label, r.Runs[1].Label}; !slices.Equal(got, []string{"key=payment_id ttl=1h", "key=user_id ttl=2h"}) {
+	if got := []string{r.Runs[0].Label, r.Runs[1].Label}; !slices.Equal(got,
+		[]string{"key=payment_id ttl=1h", "key=user_id ttl=2h"}) {
 		t.Errorf("%q", got)
 	}
 }
@@ -733,7 +744,8 @@ func TestTrace(t *testing.T) {
 		t.Errorf("%+v", r)
 	}
 	p.Trace[2].Fields = nil
-	if _, err := runOne(context.Background(), p, SimulateOptions{}); err == nil || !strings.Contains(err.Error(), "trace, delivery 3") {
+	if _, err := runOne(context.Background(), p, SimulateOptions{}); err == nil ||
+		!strings.Contains(err.Error(), "trace, delivery 3") {
 		t.Error(err)
 	}
 }
@@ -782,7 +794,8 @@ func TestFilterIsRebuilt(t *testing.T) {
 		p.FilterRebuild = after
 		r := simulate(t, p)
 		if want := int64(1); (after < 20*hour) != (r.FilterRebuilds == want) || r.MissedDuplicates != 0 || r.Lost != 0 {
-			t.Errorf("rebuilt after %s: %d rebuilds, %d duplicates, %d lost", after, r.FilterRebuilds, r.MissedDuplicates, r.Lost)
+			t.Errorf("rebuilt after %s: %d rebuilds, %d duplicates, %d lost",
+				after, r.FilterRebuilds, r.MissedDuplicates, r.Lost)
 		}
 		reads = append(reads, r.DurableReads)
 	}
@@ -793,7 +806,8 @@ func TestFilterIsRebuilt(t *testing.T) {
 	// The durable tier cannot be read while it is down.
 	p.FilterRebuild = 1000 * tick
 	p.Outage, p.FailurePolicy = &StoreOutage{10_500 * tick, 12_000 * tick, TierDurable}, dedup.FailOpen
-	if r := simulate(t, p); r.FilterRebuilds != 1 || r.reasonCount("outage") == 0 || r.MissedDuplicates != r.reasonCount("outage")+r.reasonCount("unrecorded") {
+	if r := simulate(t, p); r.FilterRebuilds != 1 || r.reasonCount("outage") == 0 ||
+		r.MissedDuplicates != r.reasonCount("outage")+r.reasonCount("unrecorded") {
 		t.Errorf("%d rebuilds, %+v", r.FilterRebuilds, r.Reasons)
 	}
 }

@@ -225,13 +225,17 @@ func (p *SizeParameters) complete() error {
 	}{
 		{!(p.Rate > 0) || math.IsInf(p.Rate, 0), fmt.Sprintf("rate %g: must be positive", p.Rate)},
 		{p.TTL <= 0, fmt.Sprintf("ttl %s: must be positive", p.TTL)},
-		{p.EntryBytes <= 0 || p.EntryBytes > maxEntryBytes, fmt.Sprintf("entry of %d bytes: must be between 1 and %d", p.EntryBytes, maxEntryBytes)},
-		{p.OverheadBytes < 0 || p.OverheadBytes > maxEntryBytes, fmt.Sprintf("overhead of %d bytes: must be between 0 and %d", p.OverheadBytes, maxEntryBytes)},
+		{p.EntryBytes <= 0 || p.EntryBytes > maxEntryBytes,
+			fmt.Sprintf("entry of %d bytes: must be between 1 and %d", p.EntryBytes, maxEntryBytes)},
+		{p.OverheadBytes < 0 || p.OverheadBytes > maxEntryBytes,
+			fmt.Sprintf("overhead of %d bytes: must be between 0 and %d", p.OverheadBytes, maxEntryBytes)},
 		{p.LongestRedelivery < 0, fmt.Sprintf("longest redelivery %s: must not be negative", p.LongestRedelivery)},
 		{*p.Margin < 0, fmt.Sprintf("margin %s: must not be negative", *p.Margin)},
-		{p.HotWindow < 0 || p.HotWindow > p.TTL, fmt.Sprintf("hot window %s: must be between 0 and the ttl %s", p.HotWindow, p.TTL)},
+		{p.HotWindow < 0 || p.HotWindow > p.TTL,
+			fmt.Sprintf("hot window %s: must be between 0 and the ttl %s", p.HotWindow, p.TTL)},
 		{p.Partitions < 0, fmt.Sprintf("%d partitions: must not be negative", p.Partitions)},
-		{!(p.HottestShare >= 0 && p.HottestShare <= 1), fmt.Sprintf("hottest share %g: must be between 0 and 1", p.HottestShare)},
+		{!(p.HottestShare >= 0 && p.HottestShare <= 1),
+			fmt.Sprintf("hottest share %g: must be between 0 and 1", p.HottestShare)},
 		{p.MemoryBytes < 0, fmt.Sprintf("memory of %d bytes: must not be negative", p.MemoryBytes)},
 		{p.Shards < 0, fmt.Sprintf("%d shards: must be positive", p.Shards)},
 		{p.Retention < 0, fmt.Sprintf("retention %s: must not be negative", p.Retention)},
@@ -286,7 +290,8 @@ func (r *SizeResult) count() error {
 		{Name: "all included", Formula: "keys · entry", EntryBytes: p.EntryBytes},
 		{Name: "payload plus overhead", Formula: "keys · (entry + overhead)", EntryBytes: p.EntryBytes + p.OverheadBytes},
 	} {
-		if estimate.Bytes, err = toInt64("bytes = "+estimate.Formula, times(big.NewInt(r.Keys), estimate.EntryBytes)); err != nil {
+		if estimate.Bytes, err = toInt64("bytes = "+estimate.Formula,
+			times(big.NewInt(r.Keys), estimate.EntryBytes)); err != nil {
 			return err
 		}
 		estimate.GB, estimate.GiB = gb(estimate.Bytes), gib(estimate.Bytes)

@@ -66,7 +66,8 @@ func TestSizeJSON(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{`"schema":"keyspread/dedup-size/v1"`, `"basis":"modelled"`, `"keys":43200000`, `"bytes":6480000000`} {
+	for _, want := range []string{`"schema":"keyspread/dedup-size/v1"`, `"basis":"modelled"`, `"keys":43200000`,
+		`"bytes":6480000000`} {
 		if !strings.Contains(string(text), want) {
 			t.Errorf("no %s in %s", want, text)
 		}
@@ -85,7 +86,8 @@ func TestFilters(t *testing.T) {
 		return FilterSize{}
 	}
 	one, tenth := find("bloom", 0.01), find("bloom", 0.001)
-	if !near(one.BitsPerKey, 9.585, 0.0005) || one.Hashes != 7 || !near(one.MB, 51.76, 0.005) || !near(one.TwoGenerationsMB, 103.52, 0.005) {
+	if !near(one.BitsPerKey, 9.585, 0.0005) || one.Hashes != 7 || !near(one.MB, 51.76, 0.005) ||
+		!near(one.TwoGenerationsMB, 103.52, 0.005) {
 		t.Errorf("1 %%: %+v", one)
 	}
 	if !near(one.FalsePositive, 0.01004, 0.000005) {
@@ -95,7 +97,8 @@ func TestFilters(t *testing.T) {
 		t.Errorf("0.1 %%: %+v", tenth)
 	}
 	cuckoo := find("cuckoo", 0.01)
-	if cuckoo.Kind != "cuckoo" || cuckoo.Fingerprint != 12 || !near(cuckoo.BitsPerKey, 12.632, 0.0005) || !near(cuckoo.MB, 68.21, 0.005) || !near(cuckoo.FalsePositive, 0.00195, 0.00001) {
+	if cuckoo.Kind != "cuckoo" || cuckoo.Fingerprint != 12 || !near(cuckoo.BitsPerKey, 12.632, 0.0005) ||
+		!near(cuckoo.MB, 68.21, 0.005) || !near(cuckoo.FalsePositive, 0.00195, 0.00001) {
 		t.Errorf("%+v", cuckoo)
 	}
 	if !near(one.DroppedPerTTL, 432_000, 1e-6) {
@@ -238,7 +241,8 @@ func TestMitigations(t *testing.T) {
 		"two tiers":   {1_800_000, 270_000_000},
 	}
 	for _, w := range r.Mitigations {
-		if got := [2]int64{w.Keys, w.Bytes}; got != want[w.Name] || !near(w.Saved, 1-float64(w.Bytes)/float64(r.Bytes), 1e-12) || w.Text == "" {
+		if got := [2]int64{w.Keys, w.Bytes}; got != want[w.Name] ||
+			!near(w.Saved, 1-float64(w.Bytes)/float64(r.Bytes), 1e-12) || w.Text == "" {
 			t.Errorf("%+v, want %v", w, want[w.Name])
 		}
 		if w.Name == "two tiers" && w.DurableBytes != r.Bytes {
@@ -295,7 +299,8 @@ func TestSizeExact(t *testing.T) {
 
 func TestStoreSizes(t *testing.T) {
 	for _, s := range size(t, payments()).Stores {
-		if (s.Bytes == nil) != (s.BytesPerEntry == 0) || (s.Basis == "not measured") != (s.BytesPerEntry == 0) || s.Source == "" {
+		if (s.Bytes == nil) != (s.BytesPerEntry == 0) || (s.Basis == "not measured") != (s.BytesPerEntry == 0) ||
+			s.Source == "" {
 			t.Errorf("%+v", s)
 		}
 		if s.Store == "redis, keys with empty values" && (!near(s.BytesPerEntry, 87.8, 0.05) || !near(*s.GB, 3.79, 0.005)) {
@@ -350,7 +355,8 @@ func TestTTLFollowsFromRedelivery(t *testing.T) {
 func TestMarginOfZero(t *testing.T) {
 	p := payments()
 	p.TTL, p.LongestRedelivery, p.Margin = 12*hour, 12*hour, new(Duration(0))
-	if r := size(t, p); r.TTL.Required != 12*hour || r.TTL.Verdict != "enough" || !strings.Contains(r.TTL.Text, "clock skew") {
+	if r := size(t, p); r.TTL.Required != 12*hour || r.TTL.Verdict != "enough" ||
+		!strings.Contains(r.TTL.Text, "clock skew") {
 		t.Errorf("%+v", r.TTL)
 	}
 	p.TTL = 12*hour - 1
@@ -378,13 +384,15 @@ func TestStoreLoad(t *testing.T) {
 		}
 	}
 	text := strings.Join(r.Warnings, "\n")
-	for store, warned := range map[string]bool{"postgres: 2,000 claims": true, "bolt: 2,000 claims": true, "redis: 2,000 claims": false, "hot: 2,000 claims": false} {
+	for store, warned := range map[string]bool{"postgres: 2,000 claims": true, "bolt: 2,000 claims": true,
+		"redis: 2,000 claims": false, "hot: 2,000 claims": false} {
 		if strings.Contains(text, store) != warned {
 			t.Errorf("%s: warned %v, want %v: %q", store, !warned, warned, text)
 		}
 	}
 	p.Rate = 30_000
-	if text := strings.Join(size(t, p).Warnings, "\n"); !strings.Contains(text, "postgres: 30,000 claims/s exceeds the measured 501/s") || !strings.Contains(text, "21,093") {
+	if text := strings.Join(size(t, p).Warnings, "\n"); !strings.Contains(text,
+		"postgres: 30,000 claims/s exceeds the measured 501/s") || !strings.Contains(text, "21,093") {
 		t.Errorf("%q", text)
 	}
 }
@@ -404,12 +412,14 @@ func TestMemoryPerStore(t *testing.T) {
 		t.Errorf("%v", nodes)
 	}
 	text := strings.Join(r.Warnings, "\n")
-	if !strings.Contains(text, "6.48 GB does not fit in 4 GB. Fits: hot (1.486 GB)") || !strings.Contains(text, "Too large: redis (6.255 GB)") {
+	if !strings.Contains(text, "6.48 GB does not fit in 4 GB. Fits: hot (1.486 GB)") ||
+		!strings.Contains(text, "Too large: redis (6.255 GB)") {
 		t.Errorf("%q", text)
 	}
 	p.MemoryBytes = 64e9
 	r = size(t, p)
-	if text := strings.Join(r.Warnings, "\n"); strings.Contains(text, "not fit") || !strings.Contains(strings.Join(r.Advice, "\n"), "fits in 64 GB") {
+	if text := strings.Join(r.Warnings, "\n"); strings.Contains(text, "not fit") ||
+		!strings.Contains(strings.Join(r.Advice, "\n"), "fits in 64 GB") {
 		t.Errorf("%q, %q", text, r.Advice)
 	}
 	for _, s := range size(t, payments()).Stores {
@@ -450,7 +460,8 @@ func TestFiltersThatCanBeBuilt(t *testing.T) {
 		}
 		kinds[f.Kind+" "+f.Constructor]++
 	}
-	if kinds["bloom "] != 4 || kinds["split-block-bloom NewBloom"] != 4 || kinds["cuckoo NewCuckoo"] != 2 || kinds["cuckoo "] != 2 {
+	if kinds["bloom "] != 4 || kinds["split-block-bloom NewBloom"] != 4 || kinds["cuckoo NewCuckoo"] != 2 ||
+		kinds["cuckoo "] != 2 {
 		t.Errorf("%v", kinds)
 	}
 }
@@ -464,7 +475,8 @@ func TestMitigationText(t *testing.T) {
 	for _, w := range r.Mitigations {
 		names, texts = append(names, w.Name), append(texts, w.Text)
 	}
-	if text := strings.Join(texts, "\n"); strings.Contains(text, "1 nodes") || !strings.Contains(text, "comparison only") || slices.Contains(names, "shorter ttl") {
+	if text := strings.Join(texts, "\n"); strings.Contains(text, "1 nodes") ||
+		!strings.Contains(text, "comparison only") || slices.Contains(names, "shorter ttl") {
 		t.Errorf("%q, %q", names, texts)
 	}
 	p.Retention = 90 * 24 * hour

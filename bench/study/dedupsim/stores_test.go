@@ -12,7 +12,8 @@ import (
 
 // The published entry size must still match the hot table.
 func TestHotConstant(t *testing.T) {
-	table, err := hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: 1000, TTL: 1000}, Resolution: 1, Secret: [16]byte{1}})
+	table, err := hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: 1000, TTL: 1000}, Resolution: 1,
+		Secret: [16]byte{1}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -30,7 +31,8 @@ func TestHotConstant(t *testing.T) {
 	}
 	c := storeConstants[0]
 	if got := float64(table.Bytes()) / n; c.Store != "hot" || got < c.BytesPerEntryMin || got > c.BytesPerEntryMax {
-		t.Errorf("%s: %.1f B a record, %g to %g in the table of constants: measure it again", c.Store, got, c.BytesPerEntryMin, c.BytesPerEntryMax)
+		t.Errorf("%s: %.1f B a record, %g to %g in the table of constants: measure it again",
+			c.Store, got, c.BytesPerEntryMin, c.BytesPerEntryMax)
 	}
 }
 
@@ -43,7 +45,8 @@ func TestStoreConstants(t *testing.T) {
 		if timed := c.ClaimsPerSecond > 0; timed != (c.ClaimsSource != "") || timed != (c.Basis == "measured") {
 			t.Errorf("%s: %g claims a second, %s, source %q", c.Store, c.ClaimsPerSecond, c.Basis, c.ClaimsSource)
 		}
-		if c.Basis == "measured" && !(strings.Contains(c.Source, "2026-") && strings.Contains(c.Source, "make ") || strings.Contains(c.Source, "Benchmark")) {
+		if c.Basis == "measured" && !(strings.Contains(c.Source, "2026-") && strings.Contains(c.Source, "make ") ||
+			strings.Contains(c.Source, "Benchmark")) {
 			t.Errorf("%s: source %q has no date or no command", c.Store, c.Source)
 		}
 	}

@@ -36,7 +36,8 @@ func newStack(o stackOptions) (*stack, error) {
 	s := &stack{}
 	var err error
 	if o.hot {
-		if s.table, err = hot.New(hot.Options{Lifetimes: o.hotLifetimes, Resolution: 1, Secret: fixedSecret, Shards: 1}); err != nil {
+		if s.table, err = hot.New(hot.Options{Lifetimes: o.hotLifetimes, Resolution: 1, Secret: fixedSecret,
+			Shards: 1}); err != nil {
 			return nil, err
 		}
 		s.hot = &probe{Cache: s.table, tier: TierHot}

@@ -22,7 +22,9 @@ func (run *Run) advise(r *SimulateResult) {
 		r.Warnings = append(r.Warnings, fmt.Sprintf("%s%s %s. %s", prefix, units.FormatCount(why.Count), what, why.Text))
 	}
 	if run.Stuck > 0 {
-		r.Warnings = append(r.Warnings, fmt.Sprintf("%s%s effects are stuck behind crashed claims. Shorten the lease of %s.", prefix, units.FormatCount(run.Stuck), run.Parameters.Lease))
+		r.Warnings = append(r.Warnings,
+			fmt.Sprintf("%s%s effects are stuck behind crashed claims. Shorten the lease of %s.",
+				prefix, units.FormatCount(run.Stuck), run.Parameters.Lease))
 	}
 	p := &run.Parameters
 	run.adviseLength(r)
@@ -38,7 +40,8 @@ func (run *Run) advise(r *SimulateResult) {
 	case p.TTL < longest:
 		r.Advice = append(r.Advice, fmt.Sprintf("%sTo catch every redelivery, use a TTL of %s plus a margin, or add a durable tier.", prefix, longest))
 	case p.TTL == longest:
-		r.Advice = append(r.Advice, fmt.Sprintf("%sThe TTL equals the longest redelivery delay. Add a margin for clock skew.", prefix))
+		r.Advice = append(r.Advice, fmt.Sprintf("%sThe TTL equals the longest redelivery delay. Add a margin for clock skew.",
+			prefix))
 	}
 }
 

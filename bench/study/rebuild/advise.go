@@ -51,7 +51,8 @@ func Advise(s *Scenario) (*Advice, error) {
 	}
 	m, feed := s.ReadModels, s.feed(keys)
 	a := &Advice{
-		Schema: AdviceSchema, Basis: "modelled", Scenario: s.Name, Fits: ChangeFeed, Rules: []Rule{}, Remedies: []string{}, Feed: feed,
+		Schema: AdviceSchema, Basis: "modelled", Scenario: s.Name, Fits: ChangeFeed, Rules: []Rule{}, Remedies: []string{},
+		Feed: feed,
 		Costs: Costs{
 			ReadModels: m.Count, BackDays: float64(m.Back), Rebuilds: float64(m.Changes) * float64(m.Back) / daysPerYear,
 			StoredEvents: int64(s.History.Events), Upcasters: len(s.History.Versions) - 1,
@@ -61,7 +62,8 @@ func Advise(s *Scenario) (*Advice, error) {
 	if h := feed.Coverage.History; h >= 1 {
 		a.rule(ChangeFeed, "The changefeed retention of %s covers all required history.", s.Changefeed.Retention)
 	} else if m.Changes > 0 || m.Audit != "none" {
-		gaps = append(gaps, fmt.Sprintf("Read models need %s of history, but a retention of %s covers only %s.", s.lookback(), s.Changefeed.Retention, units.FormatPercent(h)))
+		gaps = append(gaps, fmt.Sprintf("Read models need %s of history, but a retention of %s covers only %s.",
+			s.lookback(), s.Changefeed.Retention, units.FormatPercent(h)))
 		a.Remedies = append(a.Remedies, fmt.Sprintf("Raise the retention to %s.", m.Back))
 	}
 	if lost := feed.Intents.Lost; m.Audit == "why" && lost > 0 {

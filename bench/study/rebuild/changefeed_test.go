@@ -135,7 +135,8 @@ func TestAsOfShares(t *testing.T) {
 		{"changefeed.snapshot=false", "1000", 15, []float64{1, 0}}, // each entity exceeds the sample cap
 		{"changefeed.snapshot=false", "3", 3, []float64{1, 0}},
 	} {
-		s := read(t, "ledger", row.set, "changefeed.retention=20d", "history.entities.count="+row.entities, "history.entities.distribution=uniform", "history.events=42000000",
+		s := read(t, "ledger", row.set, "changefeed.retention=20d", "history.entities.count="+row.entities,
+			"history.entities.distribution=uniform", "history.events=42000000",
 			"history.intents=[{name: paid, changes: balance}]")
 		keys, err := s.entities()
 		if err != nil {

@@ -116,7 +116,8 @@ func (s *Scenario) feed(keys *partition.KeyTable) FeedResult {
 func (s *Scenario) retentions() []Days {
 	const steps = 10
 	reach := s.lookback()
-	list := []Days{min(s.Changefeed.Retention, reach), reach / (16 * steps), reach / (8 * steps), reach / (4 * steps), reach / (2 * steps)}
+	list := []Days{min(s.Changefeed.Retention, reach), reach / (16 * steps), reach / (8 * steps), reach / (4 * steps),
+		reach / (2 * steps)}
 	for i := range steps + 1 {
 		list = append(list, reach*Days(i)/steps)
 	}

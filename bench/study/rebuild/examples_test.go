@@ -51,7 +51,8 @@ func TestBacklog(t *testing.T) {
 
 func TestRebuildTime(t *testing.T) {
 	for _, row := range []struct{ rate, seconds, tolerance float64 }{
-		{33_000, 1212.1, 0.05}, {40_000, 1000, 0}, {2e6 / 382, 7640, 1e-6}, {750, 53_333, 0.5}, {1e6 / (12 * 3600), 1_728_000, 1e-6},
+		{33_000, 1212.1, 0.05}, {40_000, 1000, 0}, {2e6 / 382, 7640, 1e-6}, {750, 53_333, 0.5},
+		{1e6 / (12 * 3600), 1_728_000, 1e-6},
 	} {
 		got := newEstimator(entities(t, 40_000_000), row.rate, 0).time(1)
 		about(t, "seconds at "+strconv.FormatFloat(row.rate, 'f', 1, 64)+"/s", got.Seconds, row.seconds, row.tolerance)
@@ -95,7 +96,8 @@ func TestRetentionWindow(t *testing.T) {
 		percent       float64
 		events        int64
 	}{
-		{"7d", "7y", 0.27397, 109_589}, {"30d", "7y", 1.17417, 469_667}, {"7d", "5y", 0.38356, 109_589}, {"30d", "5y", 1.64384, 469_667}, {"2555d", "7y", 100, 40_000_000},
+		{"7d", "7y", 0.27397, 109_589}, {"30d", "7y", 1.17417, 469_667}, {"7d", "5y", 0.38356, 109_589},
+		{"30d", "5y", 1.64384, 469_667}, {"2555d", "7y", 100, 40_000_000},
 	} {
 		s := read(t, "ledger", "changefeed.retention="+row.retention, "readModels.at="+row.at)
 		got := s.feed(entities(t, s.backlog()))
@@ -107,7 +109,8 @@ func TestRetentionWindow(t *testing.T) {
 }
 
 func TestIntentLoss(t *testing.T) {
-	intents := []Intent{{Changes: "plan"}, {Changes: "plan"}, {Changes: "plan"}, {Changes: "address"}, {Changes: "address"}, {}}
+	intents := []Intent{{Changes: "plan"}, {Changes: "plan"}, {Changes: "plan"}, {Changes: "address"},
+		{Changes: "address"}, {}}
 	events := []int64{100, 100, 100, 100, 100, 100}
 	got := intentLoss(intents, events, false)
 	about(t, "bits", got.Bits, 1.35098, 0.000005)
@@ -115,7 +118,8 @@ func TestIntentLoss(t *testing.T) {
 	if got.Bits = 0; got != (IntentLoss{Events: 600, Visible: 500, Kinds: 2, Recovered: 200, Lost: 400}) {
 		t.Errorf("got %+v", got)
 	}
-	if got := intentLoss(intents, events, true); got != (IntentLoss{Events: 600, Visible: 500, Kinds: 2, Recovered: 500, Lost: 100}) {
+	if got := intentLoss(intents, events,
+		true); got != (IntentLoss{Events: 600, Visible: 500, Kinds: 2, Recovered: 500, Lost: 100}) {
 		t.Errorf("with a reason column %+v", got)
 	}
 }

@@ -47,7 +47,9 @@ const (
 
 // newLog generates a shuffled log in which entities appear in proportion to their record counts.
 // Intents are drawn by weight, and versions follow each other in order.
-func newLog(keys *partition.KeyTable, intents []Intent, versions []Version, events int, seed uint64) (*eventLog, error) {
+func newLog(
+	keys *partition.KeyTable, intents []Intent, versions []Version, events int, seed uint64,
+) (*eventLog, error) {
 	if _, err := checkLog(intents, versions); err != nil {
 		return nil, err
 	}

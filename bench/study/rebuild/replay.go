@@ -189,7 +189,8 @@ func (m *readModel) snapshot() *modelSnapshot {
 type snapshotError struct{ Made, Wanted int }
 
 func (e *snapshotError) Error() string {
-	return fmt.Sprintf("a snapshot of projection version %d cannot seed version %d: replay from the start", e.Made, e.Wanted)
+	return fmt.Sprintf("a snapshot of projection version %d cannot seed version %d: replay from the start",
+		e.Made, e.Wanted)
 }
 
 // A digest is an order-independent hash of a read model: Σ SHA-256(entity, state) modulo 2^256.

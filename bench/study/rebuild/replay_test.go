@@ -27,7 +27,8 @@ func testLog(t interface{ Fatal(...any) }, events int, seed uint64, counts ...in
 // Every replay of a log keyed by entity must build the same read model.
 func TestDigest(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		log := testLog(rt, rapid.IntRange(1, 2000).Draw(rt, "events"), rapid.Uint64().Draw(rt, "seed"), 50, 20, 10, 5, 3, 2, 1, 1)
+		log := testLog(rt, rapid.IntRange(1, 2000).Draw(rt, "events"), rapid.Uint64().Draw(rt, "seed"), 50, 20, 10, 5, 3, 2,
+			1, 1)
 		upcasters := newUpcasters(log.Versions)
 		want, _ := replay(t, log.topic(1, log.byEntity(1)), replayOptions{Upcasters: upcasters})
 		n := rapid.IntRange(1, 40).Draw(rt, "partitions")
@@ -76,7 +77,8 @@ func TestEffects(t *testing.T) {
 	_, live := replay(t, topic, replayOptions{Workers: 4, Effect: func(*event) { sent.Add(1) }})
 	_, rebuild := replay(t, topic, replayOptions{Workers: 4})
 	if sent.Load() != want || live.Suppressed != 0 || rebuild.Suppressed != want {
-		t.Errorf("%d effects: live ran %d and suppressed %d, rebuild suppressed %d", want, sent.Load(), live.Suppressed, rebuild.Suppressed)
+		t.Errorf("%d effects: live ran %d and suppressed %d, rebuild suppressed %d",
+			want, sent.Load(), live.Suppressed, rebuild.Suppressed)
 	}
 }
 

@@ -109,7 +109,8 @@ func (s *Scenario) complete(d *config.Document) error {
 		return d.ErrorAt("readModels.at", "is after the end of the history", "use at most history.length")
 	}
 	if s.GrowTo > 0 && s.GrowTo <= s.Partitions {
-		return d.ErrorAt("growTo", fmt.Sprintf("%d is not above the current %d partitions", s.GrowTo, s.Partitions), "a topic can only grow")
+		return d.ErrorAt("growTo", fmt.Sprintf("%d is not above the current %d partitions", s.GrowTo, s.Partitions),
+			"a topic can only grow")
 	}
 	if len(h.Versions) == 0 {
 		h.Versions = []Version{{Fields: []Field{{Name: "id"}}}}
@@ -141,7 +142,8 @@ func (s *Scenario) entities() (*partition.KeyTable, error) {
 	if err != nil {
 		return nil, err
 	}
-	return workload.KeySpace{Distribution: distribution, KeyCount: s.History.Entities.Count, Records: s.backlog()}.Keys(uint64(s.RandomSeed))
+	return workload.KeySpace{Distribution: distribution, KeyCount: s.History.Entities.Count,
+		Records: s.backlog()}.Keys(uint64(s.RandomSeed))
 }
 
 // A SchemaChange alters the changefeed's source table.

@@ -143,7 +143,8 @@ func (s *Scenario) methods(ctx context.Context, log *eventLog) ([]method, error)
 	half := len(log.Events) / 2
 	upcasters := newUpcasters(log.Versions)
 	reference := log.topic(n, log.byEntity(n))
-	before, _, err := log.until(half).topic(n, log.byEntity(n)).replay(ctx, replayOptions{Projection: projection, Upcasters: upcasters})
+	before, _, err := log.until(half).topic(n, log.byEntity(n)).replay(ctx,
+		replayOptions{Projection: projection, Upcasters: upcasters})
 	if err != nil {
 		return nil, err
 	}
@@ -156,8 +157,10 @@ func (s *Scenario) methods(ctx context.Context, log *eventLog) ([]method, error)
 		{"one worker per partition", reference, replayOptions{Workers: n}},
 		{"from a halfway snapshot", reference, replayOptions{Workers: n, From: snapshot}},
 		{"from a snapshot of an older projection", reference, replayOptions{Workers: n, From: &older}},
-		{fmt.Sprintf("copied to a topic of %d partitions", other), log.topic(other, log.byEntity(other)), replayOptions{Workers: other}},
-		{fmt.Sprintf("grown to %d partitions without copying", other), log.topic(max(n, other), grown(log.byEntity(n), log.byEntity(other), half)), replayOptions{Workers: other}},
+		{fmt.Sprintf("copied to a topic of %d partitions", other), log.topic(other, log.byEntity(other)),
+			replayOptions{Workers: other}},
+		{fmt.Sprintf("grown to %d partitions without copying", other),
+			log.topic(max(n, other), grown(log.byEntity(n), log.byEntity(other), half)), replayOptions{Workers: other}},
 		{"keyed by session instead of entity", log.topic(n, log.bySession(n)), replayOptions{Workers: n}},
 		{"1% redelivered, with a checkpoint", reference, replayOptions{Workers: n, Redeliver: twice, Checkpoint: true}},
 		{"1% redelivered, without a checkpoint", reference, replayOptions{Workers: n, Redeliver: twice}},
@@ -167,7 +170,8 @@ func (s *Scenario) methods(ctx context.Context, log *eventLog) ([]method, error)
 	}
 	if len(upcasters) > 0 {
 		missing := append([]upcaster{nil}, upcasters[1:]...)
-		list = append(list, method{"without the upcaster of version 1", reference, replayOptions{Workers: n, Projection: projection, Upcasters: missing}})
+		list = append(list, method{"without the upcaster of version 1", reference,
+			replayOptions{Workers: n, Projection: projection, Upcasters: missing}})
 	}
 	return list, nil
 }
@@ -193,12 +197,15 @@ func (r *Result) replay(ctx context.Context, s *Scenario, log *eventLog, clock f
 		}
 		if clock != nil && i < 2 {
 			seconds := clock().Sub(begun).Seconds()
-			r.Timings = append(r.Timings, Timing{max(1, w.replay.Workers), runtime.GOMAXPROCS(0), counts.Applied, seconds, seconds * float64(r.Backlog) / float64(counts.Applied)})
+			r.Timings = append(r.Timings,
+				Timing{max(1, w.replay.Workers), runtime.GOMAXPROCS(0), counts.Applied, seconds,
+					seconds * float64(r.Backlog) / float64(counts.Applied)})
 		}
 		if first == nil {
 			first = m
 		}
-		r.Replays = append(r.Replays, ReplayResult{Name: w.name, Digest: m.digest(log.Keys).String(), Wrong: m.mismatches(first), Counts: counts})
+		r.Replays = append(r.Replays,
+			ReplayResult{Name: w.name, Digest: m.digest(log.Keys).String(), Wrong: m.mismatches(first), Counts: counts})
 	}
 	return nil
 }

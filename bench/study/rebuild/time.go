@@ -98,6 +98,7 @@ func (s *Scenario) repartition(keys *partition.KeyTable, c *estimator) (*Reparti
 	churn := churner.Churn(s.GrowTo)
 	return &Repartition{
 		From: s.Partitions, To: s.GrowTo, Entities: churn.Keys, EntitiesMoved: churn.KeysMoved,
-		EventsCopied: backlogAt(int64(s.History.Events), s.History.Length, s.ReadModels.At, s.ReadModels.At), ReadModels: s.ReadModels.Count, Seconds: c.time(s.GrowTo).Seconds,
+		EventsCopied: backlogAt(int64(s.History.Events), s.History.Length, s.ReadModels.At, s.ReadModels.At),
+		ReadModels:   s.ReadModels.Count, Seconds: c.time(s.GrowTo).Seconds,
 	}, nil
 }

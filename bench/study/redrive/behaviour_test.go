@@ -13,7 +13,8 @@ import (
 
 // Records that arrive after an approval are not part of it.
 func TestFrozenSelection(t *testing.T) {
-	s := outage(redrive.Redrive{Name: "slow", At: 105, Rate: 5}, redrive.Redrive{Name: "again", At: 105, Every: 10, Rate: redrive.Unlimited})
+	s := outage(redrive.Redrive{Name: "slow", At: 105, Rate: 5},
+		redrive.Redrive{Name: "again", At: 105, Every: 10, Rate: redrive.Unlimited})
 	s.LateRetries, s.Schema = redrive.LateRetries{}, redrive.Schema{}
 	s.Failures[0].Transient = true
 	r := simulate(t, s)
@@ -54,7 +55,8 @@ func TestHeldKeysGrow(t *testing.T) {
 	s := outage(slow, fast)
 	s.LateRetries, s.Schema, s.Ticks, s.Messages.Until = redrive.LateRetries{}, redrive.Schema{}, 200, 0
 	r := simulate(t, s)
-	if len(r.Warnings) != 1 || !strings.HasPrefix(r.Warnings[0], "slow: held keys") || !strings.Contains(r.Warnings[0], "20 messages") {
+	if len(r.Warnings) != 1 || !strings.HasPrefix(r.Warnings[0], "slow: held keys") ||
+		!strings.Contains(r.Warnings[0], "20 messages") {
 		t.Errorf("warnings %q", r.Warnings)
 	}
 	if fast := r.Runs[1]; fast.Waiting != 0 {
@@ -93,8 +95,10 @@ func TestSchemaChanges(t *testing.T) {
 	} {
 		s := outage(redrive.Redrive{Name: "both"})
 		s.LateRetries, s.Schema = redrive.LateRetries{}, redrive.Schema{Changes: []redrive.Change{{At: 115, Kind: kind}}}
-		if run := simulate(t, s).Runs[0]; run.Reprocessed != want[0] || run.Transformed != want[1] || run.Incompatible != want[2] {
-			t.Errorf("%s: %d reprocessed, %d transformed, %d incompatible; want %v", kind, run.Reprocessed, run.Transformed, run.Incompatible, want)
+		if run := simulate(t, s).Runs[0]; run.Reprocessed != want[0] || run.Transformed != want[1] ||
+			run.Incompatible != want[2] {
+			t.Errorf("%s: %d reprocessed, %d transformed, %d incompatible; want %v",
+				kind, run.Reprocessed, run.Transformed, run.Incompatible, want)
 		}
 	}
 }
@@ -102,7 +106,8 @@ func TestSchemaChanges(t *testing.T) {
 // Selecting by age alone requires Unsafe.
 func TestBroadRule(t *testing.T) {
 	s := outage(redrive.Redrive{Name: "old", OlderThan: 10})
-	if _, err := redrive.Simulate(t.Context(), s); !errors.Is(err, deadletter.ErrBroad) || !strings.Contains(err.Error(), "redrives[0].olderThan") {
+	if _, err := redrive.Simulate(t.Context(), s); !errors.Is(err, deadletter.ErrBroad) ||
+		!strings.Contains(err.Error(), "redrives[0].olderThan") {
 		t.Errorf("%v", err)
 	}
 	s.Unsafe = true
@@ -136,7 +141,9 @@ func TestSlowRate(t *testing.T) {
 func TestFarTicks(t *testing.T) {
 	s := outage(
 		redrive.Redrive{Name: "retries", Retries: &redrive.Retries{Attempts: 1, Every: math.MaxInt}},
-		redrive.Redrive{Name: "policy", Policy: &redrive.Policy{Service: "payments", Class: deadletter.DependencyDown, From: 100, To: math.MaxInt, Max: 200}},
+		redrive.Redrive{Name: "policy",
+			Policy: &redrive.Policy{Service: "payments", Class: deadletter.DependencyDown, From: 100, To: math.MaxInt,
+				Max: 200}},
 	)
 	s.LateRetries, s.Schema = redrive.LateRetries{}, redrive.Schema{}
 	r := simulate(t, s)
@@ -150,8 +157,10 @@ func TestFarTicks(t *testing.T) {
 
 // Validate must reject rates that UnmarshalText rejects, or saved results would not load.
 func TestRates(t *testing.T) {
-	for _, rate := range []redrive.Rate{-1, 2 * redrive.MaxMessages, 1e30, redrive.Rate(math.NaN()), redrive.Rate(math.Inf(1))} {
-		if err := outage(redrive.Redrive{Name: "rate", Rate: rate}).Validate(); err == nil || !strings.Contains(err.Error(), "redrives[0].rate") {
+	for _, rate := range []redrive.Rate{-1, 2 * redrive.MaxMessages, 1e30, redrive.Rate(math.NaN()),
+		redrive.Rate(math.Inf(1))} {
+		if err := outage(redrive.Redrive{Name: "rate", Rate: rate}).Validate(); err == nil ||
+			!strings.Contains(err.Error(), "redrives[0].rate") {
 			t.Errorf("%g: %v", float64(rate), err)
 		}
 	}

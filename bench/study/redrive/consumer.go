@@ -132,9 +132,10 @@ func (r *run) handle(d *delivery) (handleResult, error) {
 	if r.consumer.guard == nil {
 		return result, r.apply(r.ctx, d)
 	}
-	verdict, _, err := r.consumer.guard.Do(r.ctx, messageKey(d.message), func(ctx context.Context, _ dedup.Token) ([]byte, error) {
-		return nil, r.apply(ctx, d)
-	})
+	verdict, _, err := r.consumer.guard.Do(r.ctx, messageKey(d.message),
+		func(ctx context.Context, _ dedup.Token) ([]byte, error) {
+			return nil, r.apply(ctx, d)
+		})
 	if verdict == dedup.Skipped {
 		result = doneBefore
 	}

@@ -21,8 +21,9 @@ func outage(redrives ...redrive.Redrive) *redrive.Scenario {
 		Topic:       redrive.Topic{Partitions: 6},
 		Failures:    []redrive.Failure{{From: 100, To: 109, Service: "payments", Class: deadletter.DependencyDown}},
 		LateRetries: redrive.LateRetries{Messages: []redrive.Range{{2000, 2011}}, After: 10},
-		Schema:      redrive.Schema{Changes: []redrive.Change{{At: 0, Kind: redrive.Breaks}}, Old: []redrive.Range{{2012, 2014}}},
-		Redrives:    redrives,
+		Schema: redrive.Schema{Changes: []redrive.Change{{At: 0, Kind: redrive.Breaks}},
+			Old: []redrive.Range{{2012, 2014}}},
+		Redrives: redrives,
 	}
 }
 
@@ -55,7 +56,8 @@ func TestAblation(t *testing.T) {
 		s := outage(redrive.Redrive{Name: "redrive", Checks: row.checks})
 		s.Schema.Lenient = row.lenient
 		run := simulate(t, s).Runs[0]
-		if run.Sent != row.sent || run.Twice != row.twice || run.Bounced != row.bounced || run.Misread != row.misread || run.Success == nil || *run.Success != row.success {
+		if run.Sent != row.sent || run.Twice != row.twice || run.Bounced != row.bounced || run.Misread != row.misread ||
+			run.Success == nil || *run.Success != row.success {
 			t.Errorf("lenient %v, checks %s: sent %d, twice %d, bounced %d, misread %d, success %v; want %+v",
 				row.lenient, row.checks, run.Sent, run.Twice, run.Bounced, run.Misread, *run.Success, row)
 		}
@@ -71,12 +73,14 @@ func TestIncident(t *testing.T) {
 
 // A message that fails both checks is archived by whichever runs first.
 func TestOverlap(t *testing.T) {
-	s := outage(redrive.Redrive{Name: "schema first", Order: deadletter.SchemaFirst}, redrive.Redrive{Name: "idempotency first", Order: deadletter.IdempotencyFirst})
+	s := outage(redrive.Redrive{Name: "schema first", Order: deadletter.SchemaFirst},
+		redrive.Redrive{Name: "idempotency first", Order: deadletter.IdempotencyFirst})
 	s.Schema.Old = []redrive.Range{{2000, 2000}, {2012, 2013}}
 	r := simulate(t, s)
 	for i, want := range [][2]int64{{3, 11}, {2, 12}} {
 		if run := r.Runs[i]; run.Incompatible != want[0] || run.AlreadyDone != want[1] || run.Reprocessed != 186 {
-			t.Errorf("%s: %d incompatible, %d already done, %d reprocessed; want %v, 186", run.Name, run.Incompatible, run.AlreadyDone, run.Reprocessed, want)
+			t.Errorf("%s: %d incompatible, %d already done, %d reprocessed; want %v, 186",
+				run.Name, run.Incompatible, run.AlreadyDone, run.Reprocessed, want)
 		}
 	}
 }
@@ -85,7 +89,8 @@ func TestOrder(t *testing.T) {
 	r := simulate(t, outage(redrive.Redrive{Name: "fifo"}, redrive.Redrive{Name: "lifo", Direction: redrive.LIFO}))
 	for i, inversions := range []int64{925, 1265} {
 		run := r.Runs[i]
-		if *run.Begin != (redrive.Begin{Tick: 120, Depth: 200, OldestTicks: 20}) || run.Sent != 185 || run.Live+run.Reprocessed != 2385 {
+		if *run.Begin != (redrive.Begin{Tick: 120, Depth: 200, OldestTicks: 20}) || run.Sent != 185 ||
+			run.Live+run.Reprocessed != 2385 {
 			t.Errorf("%s: begins with %+v, sent %d, handled %d", run.Name, run.Begin, run.Sent, run.Live+run.Reprocessed)
 		}
 		if run.Reordered != 185 || run.Inversions != inversions {
@@ -95,11 +100,13 @@ func TestOrder(t *testing.T) {
 }
 
 func TestHoldKey(t *testing.T) {
-	r := simulate(t, outage(redrive.Redrive{Name: "fifo", Keys: redrive.HoldKey}, redrive.Redrive{Name: "lifo", Keys: redrive.HoldKey, Direction: redrive.LIFO}))
+	r := simulate(t, outage(redrive.Redrive{Name: "fifo", Keys: redrive.HoldKey},
+		redrive.Redrive{Name: "lifo", Keys: redrive.HoldKey, Direction: redrive.LIFO}))
 	for i, want := range [][2]int64{{0, 0}, {345, 1665}} {
 		run := r.Runs[i]
 		if run.Begin.Depth != 400 || run.Sent != 385 || run.Reordered != want[0] || run.Inversions != want[1] {
-			t.Errorf("%s: depth %d, sent %d, %d reordered, %d inversions; want 400, 385, %v", run.Name, run.Begin.Depth, run.Sent, run.Reordered, run.Inversions, want)
+			t.Errorf("%s: depth %d, sent %d, %d reordered, %d inversions; want 400, 385, %v",
+				run.Name, run.Begin.Depth, run.Sent, run.Reordered, run.Inversions, want)
 		}
 	}
 }
@@ -156,7 +163,8 @@ func TestDrain(t *testing.T) {
 		live, headroom float64
 	}{{6, 29, 3, 5}, {8, 37, 4, 4}, {7, 31, 3.5, 4.5}, {5, 24, 2.5, 5.5}, {7, 33, 3.5, 4.5}, {7, 31, 3.5, 4.5}} {
 		got := drain.Partitions[p]
-		if got.Keys != want.keys || got.Backlog != want.backlog || got.Live != want.live || *got.Headroom != want.headroom || *got.Ticks > 9.25 || (*got.Ticks == 9.25) != (p == 1) {
+		if got.Keys != want.keys || got.Backlog != want.backlog || got.Live != want.live || *got.Headroom != want.headroom ||
+			*got.Ticks > 9.25 || (*got.Ticks == 9.25) != (p == 1) {
 			t.Errorf("partition %d: %+v, headroom %g, ticks %g; want %+v", p, got, *got.Headroom, *got.Ticks, want)
 		}
 	}

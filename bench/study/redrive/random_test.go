@@ -15,15 +15,22 @@ func anyScenario(t *rapid.T) *redrive.Scenario {
 	number := func(name string, from, to int) int { return rapid.IntRange(from, to).Draw(t, name) }
 	yes := func(name string) bool { return rapid.Bool().Draw(t, name) }
 	s := &redrive.Scenario{
-		Name: "any", Unsafe: true, Ticks: 60, RandomSeed: uint64(number("seed", 0, 9)), Steps: []string{"charge", "e-mail"}[:number("steps", 1, 2)],
-		Messages:    redrive.Messages{PerTick: number("perTick", 1, 10), Until: number("until", 20, 59), Keys: number("keys", 1, 12), Distribution: rapid.SampledFrom([]string{"", "zipf:1.1"}).Draw(t, "distribution")},
-		Topic:       redrive.Topic{Partitions: number("partitions", 1, 4), Capacity: number("capacity", 0, 8)},
-		Retries:     redrive.Retries{Attempts: number("attempts", 0, 3), Every: number("every", 1, 4), Blocking: yes("blocking")},
-		LateRetries: redrive.LateRetries{Messages: []redrive.Range{{First: 20, Last: 20 + number("late", 0, 80)}}, After: number("after", 1, 30)},
-		Schema:      redrive.Schema{Lenient: yes("lenient")},
+		Name: "any", Unsafe: true, Ticks: 60, RandomSeed: uint64(number("seed", 0, 9)),
+		Steps: []string{"charge", "e-mail"}[:number("steps", 1, 2)],
+		Messages: redrive.Messages{PerTick: number("perTick", 1, 10), Until: number("until", 20, 59),
+			Keys: number("keys", 1, 12), Distribution: rapid.SampledFrom([]string{"", "zipf:1.1"}).Draw(t, "distribution")},
+		Topic: redrive.Topic{Partitions: number("partitions", 1, 4), Capacity: number("capacity", 0, 8)},
+		Retries: redrive.Retries{Attempts: number("attempts", 0, 3), Every: number("every", 1, 4),
+			Blocking: yes("blocking")},
+		LateRetries: redrive.LateRetries{Messages: []redrive.Range{{First: 20, Last: 20 + number("late", 0, 80)}},
+			After: number("after", 1, 30)},
+		Schema: redrive.Schema{Lenient: yes("lenient")},
 	}
 	for at := range number("changes", 0, 3) {
-		s.Schema.Changes = append(s.Schema.Changes, redrive.Change{At: 15 * at, Kind: rapid.SampledFrom([]redrive.ChangeKind{redrive.Compatible, redrive.Converts, redrive.Breaks}).Draw(t, "kind")})
+		s.Schema.Changes = append(s.Schema.Changes,
+			redrive.Change{At: 15 * at,
+				Kind: rapid.SampledFrom([]redrive.ChangeKind{redrive.Compatible, redrive.Converts, redrive.Breaks}).Draw(t,
+					"kind")})
 		s.Schema.Old = []redrive.Range{{First: 30, Last: 50}}
 	}
 	for range number("failures", 1, 3) {
@@ -34,17 +41,20 @@ func anyScenario(t *rapid.T) *redrive.Scenario {
 		})
 	}
 	r := redrive.Redrive{
-		Name: "any", At: number("at", 0, 50), Every: number("again", 0, 5), Order: rapid.SampledFrom([]deadletter.Order{deadletter.SchemaFirst, deadletter.IdempotencyFirst}).Draw(t, "order"),
+		Name: "any", At: number("at", 0, 50), Every: number("again", 0, 5),
+		Order:     rapid.SampledFrom([]deadletter.Order{deadletter.SchemaFirst, deadletter.IdempotencyFirst}).Draw(t, "order"),
 		Rate:      redrive.Rate(rapid.SampledFrom([]redrive.Rate{redrive.Unlimited, redrive.Safe, 0.5, 3}).Draw(t, "rate")),
 		Direction: rapid.SampledFrom([]redrive.Direction{redrive.FIFO, redrive.LIFO}).Draw(t, "direction"),
-		Keys:      rapid.SampledFrom([]redrive.KeyPolicy{redrive.SkipAhead, redrive.HoldKey, redrive.SequenceGuard}).Draw(t, "policy"),
+		Keys: rapid.SampledFrom([]redrive.KeyPolicy{redrive.SkipAhead, redrive.HoldKey, redrive.SequenceGuard}).Draw(t,
+			"policy"),
 		Retention: number("retention", 0, 20),
 	}
 	switch number("approval", 0, 2) {
 	case 1:
 		r.OlderThan = number("olderThan", 1, 20)
 	case 2:
-		r.Policy = &redrive.Policy{Service: "payments", Class: deadletter.DependencyDown, From: 0, To: number("policyTo", 0, 59), Max: number("max", 1, 200)}
+		r.Policy = &redrive.Policy{Service: "payments", Class: deadletter.DependencyDown, From: 0,
+			To: number("policyTo", 0, 59), Max: number("max", 1, 200)}
 	}
 	s.Redrives = []redrive.Redrive{r}
 	return s
@@ -73,7 +83,8 @@ func TestBothChecks(t *testing.T) {
 func TestAnyChecks(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := anyScenario(t)
-		s.Redrives[0].Checks = rapid.SampledFrom([]redrive.Checks{redrive.NoCheck, redrive.SchemaOnly, redrive.Idempotency}).Draw(t, "checks")
+		s.Redrives[0].Checks = rapid.SampledFrom([]redrive.Checks{redrive.NoCheck, redrive.SchemaOnly,
+			redrive.Idempotency}).Draw(t, "checks")
 		if _, err := redrive.Simulate(context.Background(), s); err != nil {
 			t.Fatal(err)
 		}

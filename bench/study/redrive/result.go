@@ -105,13 +105,17 @@ type Point struct {
 func (r *Result) warn() {
 	for i, run := range r.Runs {
 		if run.Refused > 0 {
-			r.Warnings = append(r.Warnings, fmt.Sprintf("%s: more records match than the policy allows, so none were approved.", run.Name))
+			r.Warnings = append(r.Warnings,
+				fmt.Sprintf("%s: more records match than the policy allows, so none were approved.", run.Name))
 		}
 		if run.Drain != nil && run.Drain.SafeRate != nil && *run.Drain.SafeRate == 0 {
-			r.Warnings = append(r.Warnings, fmt.Sprintf("%s: no rate is safe, because a partition with a backlog has no spare capacity.", run.Name))
+			r.Warnings = append(r.Warnings,
+				fmt.Sprintf("%s: no rate is safe, because a partition with a backlog has no spare capacity.", run.Name))
 		}
-		if last := len(run.Series) - 1; r.Scenario.Redrives[i].Keys == HoldKey && run.Begin != nil && run.Series[last].Depth > int64(run.Begin.Depth) {
-			r.Warnings = append(r.Warnings, fmt.Sprintf("%s: held keys make the queue grow to %d records from %d. Set every: 1 and a rate above %d messages per tick.", run.Name, run.Series[last].Depth, run.Begin.Depth, r.Scenario.Messages.PerTick))
+		if last := len(run.Series) - 1; r.Scenario.Redrives[i].Keys == HoldKey && run.Begin != nil &&
+			run.Series[last].Depth > int64(run.Begin.Depth) {
+			r.Warnings = append(r.Warnings,
+				fmt.Sprintf("%s: held keys make the queue grow to %d records from %d. Set every: 1 and a rate above %d messages per tick.", run.Name, run.Series[last].Depth, run.Begin.Depth, r.Scenario.Messages.PerTick))
 		}
 	}
 }
@@ -125,9 +129,11 @@ type Outcome struct {
 // Outcomes returns the record count of every outcome, in display order.
 func (out *Run) Outcomes() []Outcome {
 	return []Outcome{
-		{"reprocessed", out.Reprocessed}, {"transformed", out.Transformed}, {"misread", out.Misread}, {"superseded", out.Superseded},
+		{"reprocessed", out.Reprocessed}, {"transformed", out.Transformed}, {"misread", out.Misread},
+		{"superseded", out.Superseded},
 		{"done by a retry", out.DoneMeanwhile}, {"bounced", out.Bounced}, {"in flight", out.InFlight},
-		{"already done", out.AlreadyDone}, {"incompatible", out.Incompatible}, {"past retention", out.PastRetention}, {"waiting", out.Waiting},
+		{"already done", out.AlreadyDone}, {"incompatible", out.Incompatible}, {"past retention", out.PastRetention},
+		{"waiting", out.Waiting},
 	}
 }
 

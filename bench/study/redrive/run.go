@@ -89,7 +89,8 @@ func Simulate(ctx context.Context, s *Scenario) (*Result, error) {
 func runRedrive(ctx context.Context, t *traffic, redrive *Redrive) (*Run, error) {
 	r := &run{
 		traffic: t, ctx: ctx, redrive: redrive, result: &Run{Name: redrive.Name, Alerts: t.Alerts.enabled()},
-		last: make([]int32, t.Messages.Keys), queues: make([]partitionQueue, t.partitions()), order: reorderTracker{handled: make([][]int32, t.Messages.Keys)},
+		last: make([]int32, t.Messages.Keys), queues: make([]partitionQueue, t.partitions()),
+		order: reorderTracker{handled: make([][]int32, t.Messages.Keys)},
 	}
 	if r.retries = t.Retries; redrive.Retries != nil {
 		r.retries = *redrive.Retries

@@ -14,7 +14,8 @@ var conclusions = map[string]func(runs map[string]*redrive.Run) map[string]bool{
 		none, both, narrow := runs["no check"], runs["both checks"], runs["both, narrow policy, safe rate"]
 		return map[string]bool{
 			"98.5% success hides 12 duplicates": *none.Success == 0.985 && none.Twice == 12,
-			"200 = 185 + 12 + 3":                both.Letters == 200 && both.Reprocessed == 185 && both.AlreadyDone == 12 && both.Incompatible == 3 && both.Twice == 0,
+			"200 = 185 + 12 + 3": both.Letters == 200 && both.Reprocessed == 185 && both.AlreadyDone == 12 &&
+				both.Incompatible == 3 && both.Twice == 0,
 			"undecodable records await review":  narrow.Waiting == 3 && narrow.Incompatible == 0,
 			"the safe rate spares live traffic": narrow.LagMax <= 8 && both.LagMax >= 37,
 		}
@@ -22,16 +23,18 @@ var conclusions = map[string]func(runs map[string]*redrive.Run) map[string]bool{
 	"slow-leak": func(runs map[string]*redrive.Run) map[string]bool {
 		newest, oldest := runs["newest first"], runs["oldest first"]
 		return map[string]bool{
-			"the depth is the same":    newest.DepthMax == 5 && oldest.DepthMax == 5,
-			"only the age alert fires": newest.Alerts[0].Name == "age" && *newest.Alerts[0].Tick == 51 && newest.Alerts[1].Tick == nil,
-			"FIFO raises no alert":     oldest.Alerts[0].Tick == nil,
+			"the depth is the same": newest.DepthMax == 5 && oldest.DepthMax == 5,
+			"only the age alert fires": newest.Alerts[0].Name == "age" && *newest.Alerts[0].Tick == 51 &&
+				newest.Alerts[1].Tick == nil,
+			"FIFO raises no alert": oldest.Alerts[0].Tick == nil,
 		}
 	},
 	"broad-age": func(runs map[string]*redrive.Run) map[string]bool {
 		broad, narrow := runs["older than 10 ticks"], runs["narrow policy, both checks"]
 		return map[string]bool{
 			"the broad policy repeats the failure": broad.Bounced > 800 && broad.Twice == 48,
-			"the narrow policy ends it":            narrow.Bounced == 0 && narrow.Twice == 0 && narrow.Waiting == 0 && narrow.AlreadyDone == 48,
+			"the narrow policy ends it": narrow.Bounced == 0 && narrow.Twice == 0 && narrow.Waiting == 0 &&
+				narrow.AlreadyDone == 48,
 			"the success alert fires first":        broad.Alerts[0].Name == "success",
 			"the broad policy has the lower depth": broad.DepthMax < narrow.DepthMax,
 		}
@@ -47,7 +50,8 @@ var conclusions = map[string]func(runs map[string]*redrive.Run) map[string]bool{
 	"later-step": func(runs map[string]*redrive.Run) map[string]bool {
 		return map[string]bool{
 			"a claim for the message is not enough": runs["a claim for each message"].TwiceByStep[0].Messages == 200,
-			"per-step claims prevent duplicates":    runs["a claim for each step"].Twice == 0 && runs["a claim for each step"].Reprocessed == 200,
+			"per-step claims prevent duplicates": runs["a claim for each step"].Twice == 0 &&
+				runs["a claim for each step"].Reprocessed == 200,
 		}
 	},
 	"retries": func(runs map[string]*redrive.Run) map[string]bool {

@@ -49,7 +49,8 @@ func (r *run) open() error {
 	d.backlog = make([]int, r.partitions())
 	d.quarantined.counts, d.age.counts = make([]int, r.Ticks), make([]int, r.Ticks)
 	d.policy, d.rate = r.policy(r.redrive), cmp.Or(r.redrive.Rate, Unlimited)
-	d.versions = versions(r.Schema.Changes, r.redrive.Checks == BothChecks || r.redrive.Checks == SchemaOnly || r.redrive.Checks == "")
+	d.versions = versions(r.Schema.Changes, r.redrive.Checks == BothChecks || r.redrive.Checks == SchemaOnly ||
+		r.redrive.Checks == "")
 	d.schemas = &deadletter.Schemas{Versions: d.versions[:1]}
 	var err error
 	if d.queue, err = deadletter.New(cmp.Or(r.redrive.Order, deadletter.SchemaFirst)); err != nil {
@@ -61,7 +62,8 @@ func (r *run) open() error {
 			return err
 		}
 	}
-	d.replayer, err = deadletter.NewReplayer(d.queue, store, deadletter.ReplayerOptions{Actor: "redrive", Schemas: d.schemas, Clock: r.clock})
+	d.replayer, err = deadletter.NewReplayer(d.queue, store,
+		deadletter.ReplayerOptions{Actor: "redrive", Schemas: d.schemas, Clock: r.clock})
 	return err
 }
 

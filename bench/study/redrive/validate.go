@@ -27,7 +27,8 @@ func (e *fieldError) Unwrap() error { return e.Err }
 
 // Validate returns an error for the first invalid field.
 func (s *Scenario) Validate() error {
-	for _, check := range []func() *fieldError{s.checkSize, s.checkTraffic, s.checkFailures, s.checkSchema, s.checkRedrives} {
+	for _, check := range []func() *fieldError{s.checkSize, s.checkTraffic, s.checkFailures, s.checkSchema,
+		s.checkRedrives} {
 		if wrong := check(); wrong != nil {
 			return wrong
 		}
@@ -38,15 +39,22 @@ func (s *Scenario) Validate() error {
 func (s *Scenario) checkSize() *fieldError {
 	switch {
 	case s.Ticks < 1 || s.Ticks > MaxTicks:
-		return &fieldError{Field: "ticks", Problem: fmt.Sprintf("%d is not between 1 and %d", s.Ticks, MaxTicks), Fix: "use fewer, longer ticks"}
+		return &fieldError{Field: "ticks", Problem: fmt.Sprintf("%d is not between 1 and %d", s.Ticks, MaxTicks),
+			Fix: "use fewer, longer ticks"}
 	case s.Messages.PerTick < 1 || s.Messages.PerTick > MaxMessages/(s.lastArrival()+1):
-		return &fieldError{Field: "messages.perTick", Problem: fmt.Sprintf("%d per tick for %d ticks is not between 1 and %d messages", s.Messages.PerTick, s.lastArrival()+1, MaxMessages), Fix: "scale down the traffic"}
+		return &fieldError{Field: "messages.perTick",
+			Problem: fmt.Sprintf("%d per tick for %d ticks is not between 1 and %d messages",
+				s.Messages.PerTick, s.lastArrival()+1, MaxMessages), Fix: "scale down the traffic"}
 	case s.Messages.Until < 0:
 		return &fieldError{Field: "messages.until", Problem: "is negative", Fix: "remove it"}
 	case s.Messages.Keys < 1 || s.Messages.Keys > MaxMessages:
-		return &fieldError{Field: "messages.keys", Problem: fmt.Sprintf("%d is not between 1 and %d", s.Messages.Keys, MaxMessages), Fix: "set the number of distinct keys"}
+		return &fieldError{Field: "messages.keys",
+			Problem: fmt.Sprintf("%d is not between 1 and %d",
+				s.Messages.Keys, MaxMessages), Fix: "set the number of distinct keys"}
 	case s.Topic.Partitions < 0 || s.partitions()*s.Ticks > maxLags:
-		return &fieldError{Field: "topic.partitions", Problem: fmt.Sprintf("%d partitions × %d ticks exceeds %d samples", s.Topic.Partitions, s.Ticks, maxLags), Fix: "use fewer, longer ticks"}
+		return &fieldError{Field: "topic.partitions",
+			Problem: fmt.Sprintf("%d partitions × %d ticks exceeds %d samples",
+				s.Topic.Partitions, s.Ticks, maxLags), Fix: "use fewer, longer ticks"}
 	case s.Topic.Capacity < 0:
 		return &fieldError{Field: "topic.capacity", Problem: "is negative", Fix: "remove it"}
 	}
@@ -77,16 +85,20 @@ func (s *Scenario) checkFailures() *fieldError {
 		field := fmt.Sprintf("failures[%d].", i)
 		switch {
 		case f.From < 0 || f.To < f.From:
-			return &fieldError{Field: field + "to", Problem: fmt.Sprintf("%d..%d is not a valid range", f.From, f.To), Fix: "set the first and last tick"}
+			return &fieldError{Field: field + "to", Problem: fmt.Sprintf("%d..%d is not a valid range", f.From, f.To),
+				Fix: "set the first and last tick"}
 		case f.Step != "" && !slices.Contains(s.steps(), f.Step):
 			return &fieldError{Field: field + "step", Problem: fmt.Sprintf("unknown step %q", f.Step), Fix: "add it to steps"}
 		}
 	}
 	if len(s.Failures) > maxList {
-		return &fieldError{Field: "failures", Problem: fmt.Sprintf("%d entries exceed the limit of %d", len(s.Failures), maxList), Fix: "merge some failures"}
+		return &fieldError{Field: "failures",
+			Problem: fmt.Sprintf("%d entries exceed the limit of %d", len(s.Failures), maxList), Fix: "merge some failures"}
 	}
 	if len(s.steps()) > maxSteps {
-		return &fieldError{Field: "steps", Problem: fmt.Sprintf("%d entries exceed the limit of %d", len(s.steps()), maxSteps), Fix: "remove steps that never fail"}
+		return &fieldError{Field: "steps",
+			Problem: fmt.Sprintf("%d entries exceed the limit of %d",
+				len(s.steps()), maxSteps), Fix: "remove steps that never fail"}
 	}
 	if len(s.LateRetries.Messages) > 0 && s.LateRetries.After < 1 {
 		return &fieldError{Field: "lateRetries.after", Problem: "is missing", Fix: "set the delay in ticks"}
@@ -96,16 +108,19 @@ func (s *Scenario) checkFailures() *fieldError {
 
 func (s *Scenario) checkSchema() *fieldError {
 	if n := len(s.Schema.Changes); n > maxList {
-		return &fieldError{Field: "schema.changes", Problem: fmt.Sprintf("%d entries exceed the limit of %d", n, maxList), Fix: "remove compatible changes"}
+		return &fieldError{Field: "schema.changes", Problem: fmt.Sprintf("%d entries exceed the limit of %d", n, maxList),
+			Fix: "remove compatible changes"}
 	}
 	for i, c := range s.Schema.Changes {
 		if i > 0 && c.At < s.Schema.Changes[i-1].At {
-			return &fieldError{Field: fmt.Sprintf("schema.changes[%d].at", i), Problem: "is earlier than the previous change", Fix: "sort the changes by time"}
+			return &fieldError{Field: fmt.Sprintf("schema.changes[%d].at", i), Problem: "is earlier than the previous change",
+				Fix: "sort the changes by time"}
 		}
 	}
 	for i, old := range s.Schema.Old {
 		if s.version(old.First/s.Messages.PerTick) < 2 {
-			return &fieldError{Field: fmt.Sprintf("schema.old[%d]", i), Problem: "no older version exists at that time", Fix: "add an earlier change, e.g. changes: [{at: 0, kind: breaks}]"}
+			return &fieldError{Field: fmt.Sprintf("schema.old[%d]", i), Problem: "no older version exists at that time",
+				Fix: "add an earlier change, e.g. changes: [{at: 0, kind: breaks}]"}
 		}
 	}
 	return nil
@@ -119,7 +134,9 @@ func (s *Scenario) checkRedrives() *fieldError {
 			return &fieldError{Field: field + ".name", Problem: "is used twice", Fix: "choose another name"}
 		}
 		if r.Rate != Unlimited && !(r.Rate >= 0 && r.Rate <= MaxMessages) {
-			return &fieldError{Field: field + ".rate", Problem: fmt.Sprintf("%g is not between 0 and %d messages per tick", float64(r.Rate), MaxMessages), Fix: "use e.g. 20 or unlimited"}
+			return &fieldError{Field: field + ".rate",
+				Problem: fmt.Sprintf("%g is not between 0 and %d messages per tick",
+					float64(r.Rate), MaxMessages), Fix: "use e.g. 20 or unlimited"}
 		}
 		if r.Policy != nil && r.OlderThan > 0 {
 			return &fieldError{Field: field + ".olderThan", Problem: "cannot be combined with policy", Fix: "remove one of them"}

@@ -23,7 +23,8 @@ func BenchmarkGroupCommit(b *testing.B) {
 	for _, goroutines := range []int{1, 8, 64} {
 		name := func(store string) string { return fmt.Sprintf("store=%s/goroutines=%d", store, goroutines) }
 		b.Run(name("bolt"), func(b *testing.B) {
-			store, err := bolt.Open(filepath.Join(b.TempDir(), "claims"), bolt.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute}})
+			store, err := bolt.Open(filepath.Join(b.TempDir(), "claims"),
+				bolt.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute}})
 			if err != nil {
 				b.Fatal(err)
 			}

@@ -566,7 +566,8 @@ func TestCheckFindsMissing(t *testing.T) {
 	if err := store.Check(ctx); err == nil || !strings.Contains(err.Error(), "records, want") {
 		t.Errorf("%v", err)
 	}
-	if err := reopen(t, damaged(t, intact, func(b []byte) []byte { return b }), bolt.Options{Lifetimes: short}).Check(ctx); err != nil {
+	if err := reopen(t, damaged(t, intact, func(b []byte) []byte { return b }),
+		bolt.Options{Lifetimes: short}).Check(ctx); err != nil {
 		t.Errorf("a whole file: %v", err)
 	}
 }
@@ -580,7 +581,8 @@ func TestTokenExhaustion(t *testing.T) {
 	}
 	for range 2 {
 		for i := range 3 {
-			if c, err := store.Claim(ctx, dedup.Key(fmt.Sprint("new ", i)), 1); err == nil || c.Token != 0 || !strings.Contains(err.Error(), "out of tokens") {
+			if c, err := store.Claim(ctx, dedup.Key(fmt.Sprint("new ", i)), 1); err == nil || c.Token != 0 ||
+				!strings.Contains(err.Error(), "out of tokens") {
 				t.Errorf("%+v, %v", c, err)
 			}
 		}

@@ -31,11 +31,12 @@ func TestFilterFollowsStore(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	store = reopen(t, path, bolt.Options{Lifetimes: dedup.Lifetimes{Lease: 1, TTL: window - 1}, NoSync: true, Swept: func(key dedup.Key) {
-		if err := warm.Forget(key); err != nil {
-			t.Error(err)
-		}
-	}})
+	store = reopen(t, path, bolt.Options{Lifetimes: dedup.Lifetimes{Lease: 1, TTL: window - 1}, NoSync: true,
+		Swept: func(key dedup.Key) {
+			if err := warm.Forget(key); err != nil {
+				t.Error(err)
+			}
+		}})
 	if err := warm.Rebuild(t.Context(), store.Keys(ctx)); err != nil {
 		t.Fatal(err)
 	}

@@ -192,7 +192,8 @@ func (s *Store) checkBuckets() error {
 func explainOpen(err error, options Options) error {
 	switch {
 	case errors.Is(err, bolterrors.ErrTimeout):
-		return fmt.Errorf("the file is already open (waited %s): share one store, or use a server for several processes: %w", options.LockTimeout, err)
+		return fmt.Errorf("the file is already open (waited %s): share one store, or use a server for several processes: %w",
+			options.LockTimeout, err)
 	case strings.HasPrefix(err.Error(), "file size too small"), errors.Is(err, bolterrors.ErrInvalid),
 		errors.Is(err, bolterrors.ErrChecksum), errors.Is(err, bolterrors.ErrVersionMismatch):
 		return fmt.Errorf("not a bolt file, or damaged: choose another path or restore the file from a backup: %w", err)

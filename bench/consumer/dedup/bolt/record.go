@@ -124,7 +124,8 @@ func get(records *bbolt.Bucket, key dedup.Key) (r dedup.Record, found bool, err 
 	}
 	if at, value = cursor.Prev(); at != nil {
 		if err := verifyNeighbour(at, value, bytes.Compare(at, key) < 0); err != nil {
-			return r, false, fmt.Errorf("dedup store: key %q: previous record %q: %w: restore the file from a backup", key, at, err)
+			return r, false, fmt.Errorf("dedup store: key %q: previous record %q: %w: restore the file from a backup",
+				key, at, err)
 		}
 	}
 	return r, false, nil

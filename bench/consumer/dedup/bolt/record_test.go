@@ -35,7 +35,8 @@ var someRecords = []dedup.Record{
 	{Outcome: dedup.InProgress, Token: 1, Expires: 2},
 	{Outcome: dedup.Done, Token: 7, Expires: 9, Written: 3},
 	{Outcome: dedup.Done, Token: 1 << 63, Expires: dedup.MaxTime, Written: 3, Result: []byte("p"), HasResult: true},
-	{Outcome: dedup.Done, Token: 8, Expires: 1 << 60, Written: 1 << 59, Result: bytes.Repeat([]byte("paid"), 100), HasResult: true},
+	{Outcome: dedup.Done, Token: 8, Expires: 1 << 60, Written: 1 << 59, Result: bytes.Repeat([]byte("paid"), 100),
+		HasResult: true},
 }
 
 // Any flipped bit, truncation, extension or splice of a record or its key must be detected.
@@ -43,7 +44,8 @@ func TestRecordChecksum(t *testing.T) {
 	key := dedup.Key("payment-1")
 	for _, r := range someRecords {
 		value := appendRecord([]byte("before"), key, r)[len("before"):]
-		if got, err := parseRecord(key, value); err != nil || got.Outcome != r.Outcome || got.Token != r.Token || got.Expires != r.Expires ||
+		if got, err := parseRecord(key, value); err != nil || got.Outcome != r.Outcome || got.Token != r.Token ||
+			got.Expires != r.Expires ||
 			got.Written != r.Written || got.HasResult != r.HasResult || !bytes.Equal(got.Result, r.Result) {
 			t.Fatalf("%+v was read as %+v, %v", r, got, err)
 		}
@@ -75,7 +77,8 @@ func TestRecordChecksum(t *testing.T) {
 			}
 			theirs := appendRecord(nil, key, other)
 			for n := 1; n < min(len(value), len(theirs)); n++ {
-				if mixed := append(bytes.Clone(value[:n]), theirs[n:]...); !bytes.Equal(mixed, theirs) && !bytes.Equal(mixed, value) {
+				if mixed := append(bytes.Clone(value[:n]), theirs[n:]...); !bytes.Equal(mixed, theirs) &&
+					!bytes.Equal(mixed, value) {
 					refused("the end of another record", key, mixed)
 				}
 			}

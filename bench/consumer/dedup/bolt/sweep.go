@@ -125,7 +125,9 @@ func (s *Store) deleteExpired(ctx context.Context, expired []dedup.Key, now dedu
 
 // scan visits records in key order, starting at from, until it has seen limit valid records. It
 // returns the key at which to resume, or nil at the end. Slices are valid only during visit.
-func (s *Store) scan(from []byte, limit int, visit func(key dedup.Key, r dedup.Record, err error) bool) (next []byte, err error) {
+func (s *Store) scan(
+	from []byte, limit int, visit func(key dedup.Key, r dedup.Record, err error) bool,
+) (next []byte, err error) {
 	err = s.view(func(records *bbolt.Bucket) error {
 		var last dedup.Key // the last valid key
 		cursor := records.Cursor()

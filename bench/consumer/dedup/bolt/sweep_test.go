@@ -266,7 +266,8 @@ func BenchmarkClaimBesideSweep(b *testing.B) {
 			var took []time.Duration
 			for b.Loop() {
 				b.StopTimer()
-				store := reopen(b, filepath.Join(b.TempDir(), "claims"), bolt.Options{Lifetimes: dedup.Lifetimes{Lease: 1 << 40, TTL: 1000}})
+				store := reopen(b, filepath.Join(b.TempDir(), "claims"),
+					bolt.Options{Lifetimes: dedup.Lifetimes{Lease: 1 << 40, TTL: 1000}})
 				fill(b, store, ids(100_000))
 				b.StartTimer()
 				stop := make(chan struct{})

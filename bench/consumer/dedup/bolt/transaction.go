@@ -128,7 +128,8 @@ func explain(err error) error {
 // isFull reports whether err was caused by a full disk, a quota or a file size limit.
 func isFull(err error) bool {
 	for _, cause := range noSpace {
-		if errors.Is(err, cause) || strings.HasPrefix(err.Error(), resizeError) && strings.Contains(err.Error(), cause.Error()) {
+		if errors.Is(err, cause) || strings.HasPrefix(err.Error(), resizeError) &&
+			strings.Contains(err.Error(), cause.Error()) {
 			return true
 		}
 	}

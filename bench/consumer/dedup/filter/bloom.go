@@ -55,11 +55,13 @@ func NewBloom(o BloomOptions) (*Bloom, error) {
 		return nil, fmt.Errorf("bloom filter for %d keys: need at least 1", o.Keys)
 	}
 	if !(o.Rate >= MinRate && o.Rate <= MaxRate) {
-		return nil, fmt.Errorf("bloom filter with a false-positive rate of %g: must be between %g and %g", o.Rate, float64(MinRate), MaxRate)
+		return nil, fmt.Errorf("bloom filter with a false-positive rate of %g: must be between %g and %g",
+			o.Rate, float64(MinRate), MaxRate)
 	}
 	blocks := BloomBlocks(o.Keys, o.Rate)
 	if int64(blocks) > maxBlocks {
-		return nil, fmt.Errorf("bloom filter for %d keys at %g needs %d bytes, but the limit is %d: split the keys", o.Keys, o.Rate, int64(blocks)*blockBytes, int64(maxBlocks)*blockBytes)
+		return nil, fmt.Errorf("bloom filter for %d keys at %g needs %d bytes, but the limit is %d: split the keys",
+			o.Keys, o.Rate, int64(blocks)*blockBytes, int64(maxBlocks)*blockBytes)
 	}
 	seed := newSeed(o.Seed)
 	return &Bloom{seed: seed, blocks: make([][laneCount / 2]atomic.Uint64, blocks)}, nil

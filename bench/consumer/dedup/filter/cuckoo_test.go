@@ -38,7 +38,8 @@ func TestCuckooHoldsItsKeys(t *testing.T) {
 			}
 		}
 	}
-	if bitsPerKey := float64(newCuckoo(t, 1_000_000, 12, 1).Bytes()) * 8 / 1_000_000; bitsPerKey < 12.63 || bitsPerKey > 12.64 {
+	if bitsPerKey := float64(newCuckoo(t, 1_000_000, 12, 1).Bytes()) * 8 / 1_000_000; bitsPerKey < 12.63 ||
+		bitsPerKey > 12.64 {
 		t.Errorf("%.3f bits a key, want 12.632", bitsPerKey)
 	}
 }
@@ -89,7 +90,8 @@ func TestCuckooOther(t *testing.T) {
 		for i := range uint64(2000) {
 			fingerprint, first := c.locate(numbered(i))
 			second := c.other(fingerprint, first)
-			if fingerprint == 0 || fingerprint > c.slot || first >= c.buckets || second >= c.buckets || c.other(fingerprint, second) != first {
+			if fingerprint == 0 || fingerprint > c.slot || first >= c.buckets || second >= c.buckets ||
+				c.other(fingerprint, second) != first {
 				t.Fatalf("%d buckets, key %d: fingerprint %d, buckets %d and %d", c.buckets, i, fingerprint, first, second)
 			}
 		}

@@ -23,7 +23,8 @@ func Example() {
 	}
 	defer os.RemoveAll(folder)
 	ctx, now := context.Background(), dedup.Now()
-	durable, err := bolt.Open(filepath.Join(folder, "claims.db"), bolt.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute}})
+	durable, err := bolt.Open(filepath.Join(folder, "claims.db"),
+		bolt.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute}})
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -38,7 +39,8 @@ func Example() {
 	}
 	warm := filter.NewWarm(set)
 	tiers, err := dedup.NewTwoTier(fast, durable, dedup.TwoTierOptions{
-		Claims: dedup.ClaimsHot, HotTTL: time.Hour, Promotion: dedup.PromotionRefreshes, Filter: warm, FailurePolicy: dedup.FailClosed,
+		Claims: dedup.ClaimsHot, HotTTL: time.Hour, Promotion: dedup.PromotionRefreshes, Filter: warm,
+		FailurePolicy: dedup.FailClosed,
 	})
 	if err != nil {
 		log.Fatal(err)
@@ -52,7 +54,8 @@ func Example() {
 			log.Fatal(err)
 		}
 		stats := tiers.Stats()
-		fmt.Printf("%s %s: trusted %v, %d reads, %d saved\n", id, claim.Outcome, warm.Trusted(), stats.Durable.Reads, stats.FilterSaved)
+		fmt.Printf("%s %s: trusted %v, %d reads, %d saved\n",
+			id, claim.Outcome, warm.Trusted(), stats.Durable.Reads, stats.FilterSaved)
 	}
 	apply("p1")
 	if err := warm.Rebuild(ctx, durable.Keys(ctx)); err != nil {

@@ -78,7 +78,8 @@ func TestNoFalseNegatives(t *testing.T) {
 		rapid.Check(t, func(t *rapid.T) {
 			keys := rapid.SliceOfNDistinct(rapid.SliceOfN(rapid.Byte(), 1, 40), 1, 200, func(k []byte) string { return string(k) }).Draw(t, "keys")
 			capacity := rapid.IntRange(1, 300).Draw(t, "capacity")
-			bloom, err := NewBloom(BloomOptions{Keys: capacity, Rate: rapid.Float64Range(MinRate, MaxRate).Draw(t, "rate"), Seed: fixed(1)})
+			bloom, err := NewBloom(BloomOptions{Keys: capacity, Rate: rapid.Float64Range(MinRate, MaxRate).Draw(t, "rate"),
+				Seed: fixed(1)})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -240,7 +241,8 @@ func TestRandomSeeds(t *testing.T) {
 }
 
 func TestOptions(t *testing.T) {
-	for _, o := range []BloomOptions{{Keys: 0, Rate: 0.01}, {Keys: -1, Rate: 0.01}, {Keys: 1}, {Keys: 1, Rate: 0.9}, {Keys: 1, Rate: math.NaN()}, {Keys: 1, Rate: 1e-9}} {
+	for _, o := range []BloomOptions{{Keys: 0, Rate: 0.01}, {Keys: -1, Rate: 0.01}, {Keys: 1}, {Keys: 1, Rate: 0.9},
+		{Keys: 1, Rate: math.NaN()}, {Keys: 1, Rate: 1e-9}} {
 		if _, err := NewBloom(o); err == nil {
 			t.Errorf("bloom %+v was made", o)
 		}

@@ -184,7 +184,8 @@ func TestWipeDoesNotChangeOutcomes(t *testing.T) {
 		}
 	}
 	if kept.reads >= wiped.reads || wiped.reads >= never.reads || never.reads != never.deliveries {
-		t.Errorf("seed %d: reads %d kept, %d wiped, %d of %d never trusted", seed, kept.reads, wiped.reads, never.reads, never.deliveries)
+		t.Errorf("seed %d: reads %d kept, %d wiped, %d of %d never trusted",
+			seed, kept.reads, wiped.reads, never.reads, never.deliveries)
 	}
 	if twice(believed) == 0 {
 		t.Errorf("seed %d: the control caused no duplicates", seed)

@@ -92,7 +92,9 @@ func (t *Table) claim(f fingerprint, in instant, claim *dedup.Claim) error {
 
 // claimLocked finishes a claim, given the result of s.find, and unlocks s. It returns false if the
 // caller must retry.
-func (t *Table) claimLocked(s *segment, v uint64, p place, found bool, f fingerprint, in instant, claim *dedup.Claim) (bool, error) {
+func (t *Table) claimLocked(
+	s *segment, v uint64, p place, found bool, f fingerprint, in instant, claim *dedup.Claim,
+) (bool, error) {
 	tookOver := false
 	if found {
 		w := p.state()
@@ -149,7 +151,9 @@ func (t *Table) claimFor(w, token uint64) dedup.Claim {
 
 // write stores a record in a locked segment and unlocks it. If token is 0, it allocates one. It
 // returns false if it had to make room and the caller must retry.
-func (t *Table) write(s *segment, v uint64, p place, found bool, f fingerprint, w, token uint64, in instant) (uint64, bool, error) {
+func (t *Table) write(
+	s *segment, v uint64, p place, found bool, f fingerprint, w, token uint64, in instant,
+) (uint64, bool, error) {
 	if !found {
 		if !t.capacity.reserve() {
 			s.unlockUnchanged(v)

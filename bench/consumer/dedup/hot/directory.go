@@ -79,7 +79,8 @@ func (t *Table) replace(old *segment, by ...*segment) bool {
 
 // sizes lists the allowed block counts of a segment. Each fills a size class of the Go allocator
 // to at least 95%.
-var sizes = [...]int{1, 2, 3, 4, 5, 6, 8, 10, 12, 15, 18, 24, 30, 36, 42, 48, 54, 64, 72, 84, 96, 108, 128, 146, 182, 219, 256, 292, 329, 365, 402, 438, 475, 512}
+var sizes = [...]int{1, 2, 3, 4, 5, 6, 8, 10, 12, 15, 18, 24, 30, 36, 42, 48, 54, 64, 72, 84, 96, 108, 128, 146, 182,
+	219, 256, 292, 329, 365, 402, 438, 475, 512}
 
 const maxBlocks = 512
 

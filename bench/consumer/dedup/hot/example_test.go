@@ -26,10 +26,11 @@ func Example() {
 		log.Fatal(err)
 	}
 	for range 2 {
-		verdict, _, err := guard.Do(context.Background(), dedup.Key("page-7"), func(context.Context, dedup.Token) ([]byte, error) {
-			fmt.Println("invalidate page 7")
-			return nil, nil
-		})
+		verdict, _, err := guard.Do(context.Background(), dedup.Key("page-7"),
+			func(context.Context, dedup.Token) ([]byte, error) {
+				fmt.Println("invalidate page 7")
+				return nil, nil
+			})
 		if err != nil {
 			log.Fatal(err)
 		}

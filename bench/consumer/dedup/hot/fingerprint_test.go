@@ -40,10 +40,12 @@ func TestCollidingPlaces(t *testing.T) {
 	for i := range 16 {
 		f := fingerprint{base ^ 1<<(32+i), lo}
 		var claim dedup.Claim
-		if err := table.claim(f, in, &claim); err != nil || claim.Outcome != dedup.Claimed || claim.Token != dedup.Token(i+1) {
+		if err := table.claim(f, in, &claim); err != nil || claim.Outcome != dedup.Claimed ||
+			claim.Token != dedup.Token(i+1) {
 			t.Fatalf("claim %d: %+v, %v", i, claim, err)
 		}
-		if err := table.claim(f, in, &claim); err != nil || claim.Outcome != dedup.InProgress || claim.Token != dedup.Token(i+1) {
+		if err := table.claim(f, in, &claim); err != nil || claim.Outcome != dedup.InProgress ||
+			claim.Token != dedup.Token(i+1) {
 			t.Fatalf("claim %d again: %+v, %v", i, claim, err)
 		}
 	}

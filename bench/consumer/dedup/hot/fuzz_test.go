@@ -55,7 +55,8 @@ func (p *pair) step(op, n, step byte) {
 			p.t.Fatalf("at %d, key %d: takeover of nothing", p.now, n)
 		}
 		got.TookOver, want.TookOver, want.Result = false, false, nil
-		if err != nil || got.Outcome != want.Outcome || got.Token != want.Token || got.Expires != want.Expires || got.HasResult != want.HasResult {
+		if err != nil || got.Outcome != want.Outcome || got.Token != want.Token || got.Expires != want.Expires ||
+			got.HasResult != want.HasResult {
 			p.t.Fatalf("at %d, claim of key %d: %+v, %v, want %+v", p.now, n, got, err, want)
 		}
 		if got.Outcome == dedup.Claimed {
@@ -82,7 +83,8 @@ func (p *pair) step(op, n, step byte) {
 		if token == 0 {
 			return
 		}
-		record := dedup.Record{Outcome: dedup.InProgress + dedup.Outcome(op>>4&1), Token: token + dedup.Token(n>>6), Expires: p.now + dedup.Time(step)}
+		record := dedup.Record{Outcome: dedup.InProgress + dedup.Outcome(op>>4&1), Token: token + dedup.Token(n>>6),
+			Expires: p.now + dedup.Time(step)}
 		if op>>5&3 == 3 {
 			record.Expires = dedup.MaxTime
 		}
@@ -117,7 +119,8 @@ func (p *pair) step(op, n, step byte) {
 	}
 	got, ok, err := p.table.Peek(ctx, k, p.now)
 	want, wantOK, _ := p.reference.Peek(ctx, k, p.now)
-	if err != nil || ok != wantOK || got.Outcome != want.Outcome || got.Token != want.Token || got.Expires != want.Expires || got.HasResult != want.HasResult {
+	if err != nil || ok != wantOK || got.Outcome != want.Outcome || got.Token != want.Token ||
+		got.Expires != want.Expires || got.HasResult != want.HasResult {
 		p.t.Fatalf("at %d, key %d: %+v, %v, %v, want %+v, %v", p.now, n, got, ok, err, want, wantOK)
 	}
 }

@@ -213,7 +213,8 @@ func TestExpiryIsNeverEarly(t *testing.T) {
 		resolution := rapid.Int64Range(1, 1000).Draw(t, "resolution")
 		lease := rapid.Int64Range(1, 5000).Draw(t, "lease")
 		written := dedup.Time(rapid.Int64Range(0, 1<<40).Draw(t, "written"))
-		table, err := hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: time.Duration(lease), TTL: 1}, Resolution: time.Duration(resolution), Shards: 1})
+		table, err := hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: time.Duration(lease), TTL: 1},
+			Resolution: time.Duration(resolution), Shards: 1})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -377,7 +378,8 @@ func TestTokens(t *testing.T) {
 		}
 		last = claim.Token
 	}
-	if err := table.Remember(ctx, key(5000), dedup.Record{Outcome: dedup.Done, Token: math.MaxUint64 - 9, Expires: 4}, 0); err != nil {
+	if err := table.Remember(ctx, key(5000), dedup.Record{Outcome: dedup.Done, Token: math.MaxUint64 - 9, Expires: 4},
+		0); err != nil {
 		t.Fatal(err)
 	}
 	if met := mustClaim(t, table, key(5000), 4, dedup.Done); met.Token != math.MaxUint64-9 {
@@ -549,7 +551,8 @@ func TestBytesPerEntry(t *testing.T) {
 	}
 	before := heap()
 	ttl := n
-	table := open(t, hot.Options{Lifetimes: dedup.Lifetimes{Lease: time.Duration(ttl), TTL: time.Duration(ttl)}, Resolution: 1})
+	table := open(t, hot.Options{Lifetimes: dedup.Lifetimes{Lease: time.Duration(ttl), TTL: time.Duration(ttl)},
+		Resolution: 1})
 	k := key(0)
 	for turn := range 3 {
 		for i := range n {

@@ -20,7 +20,9 @@ type Effect func(ctx context.Context, tx pgx.Tx, token dedup.Token) (result []by
 // out whether it succeeded.
 //
 // All consumers must use the same clock, normally [dedup.Now].
-func (s *Store) Apply(ctx context.Context, key dedup.Key, clock func() dedup.Time, effect Effect) (dedup.Verdict, []byte, error) {
+func (s *Store) Apply(
+	ctx context.Context, key dedup.Key, clock func() dedup.Time, effect Effect,
+) (dedup.Verdict, []byte, error) {
 	if s.Transactional() {
 		return dedup.Wait, nil, errors.New("postgres: Apply cannot run in a transaction of the caller: use a dedup.Guard")
 	}

@@ -32,12 +32,13 @@ func TestApply(t *testing.T) {
 	ledger := newLedger(t, pool)
 
 	refused := errors.New("no such account")
-	verdict, _, err := store.Apply(ctx, key(1), at(0), func(ctx context.Context, tx pgx.Tx, _ dedup.Token) ([]byte, error) {
-		if _, err := pays(key(1))(ctx, tx, 0); err != nil {
-			return nil, err
-		}
-		return nil, refused
-	})
+	verdict, _, err := store.Apply(ctx, key(1), at(0),
+		func(ctx context.Context, tx pgx.Tx, _ dedup.Token) ([]byte, error) {
+			if _, err := pays(key(1))(ctx, tx, 0); err != nil {
+				return nil, err
+			}
+			return nil, refused
+		})
 	if verdict != dedup.Wait || !errors.Is(err, refused) || ledger.charges(key(1)) != 0 {
 		t.Errorf("refused: %s, %v, %d charges", verdict, err, ledger.charges(key(1)))
 	}
@@ -45,7 +46,8 @@ func TestApply(t *testing.T) {
 		_, err := tx.Exec(ctx, "insert into nowhere values (1)") // aborts the transaction
 		return nil, err
 	})
-	if verdict != dedup.Wait || err == nil || contains(err, "25P02") || contains(err, "release failed") || !contains(err, "42P01") {
+	if verdict != dedup.Wait || err == nil || contains(err, "25P02") || contains(err, "release failed") ||
+		!contains(err, "42P01") {
 		t.Errorf("aborted: %s, %v, want the effect's error alone", verdict, err)
 	}
 	verdict, _, err = store.Apply(ctx, key(1), at(0), func(ctx context.Context, tx pgx.Tx, _ dedup.Token) ([]byte, error) {
@@ -64,10 +66,11 @@ func TestApply(t *testing.T) {
 
 	// Cancellation after the effect has started must not prevent the commit.
 	going, cancel := context.WithCancel(ctx)
-	verdict, _, err = store.Apply(going, key(2), at(0), func(ctx context.Context, tx pgx.Tx, token dedup.Token) ([]byte, error) {
-		defer cancel()
-		return pays(key(2))(ctx, tx, token)
-	})
+	verdict, _, err = store.Apply(going, key(2), at(0),
+		func(ctx context.Context, tx pgx.Tx, token dedup.Token) ([]byte, error) {
+			defer cancel()
+			return pays(key(2))(ctx, tx, token)
+		})
 	if verdict != dedup.Applied || err != nil || ledger.charges(key(2)) != 1 {
 		t.Errorf("caller goes: %s, %v", verdict, err)
 	}
@@ -76,10 +79,11 @@ func TestApply(t *testing.T) {
 	if _, err := pool.Exec(ctx, "create table once (payment bytea unique deferrable initially deferred)"); err != nil {
 		t.Fatal(err)
 	}
-	verdict, receipt, err := store.Apply(ctx, key(3), at(0), func(ctx context.Context, tx pgx.Tx, _ dedup.Token) ([]byte, error) {
-		_, err := tx.Exec(ctx, "insert into once values ('x'), ('x')")
-		return []byte("receipt"), err
-	})
+	verdict, receipt, err := store.Apply(ctx, key(3), at(0),
+		func(ctx context.Context, tx pgx.Tx, _ dedup.Token) ([]byte, error) {
+			_, err := tx.Exec(ctx, "insert into once values ('x'), ('x')")
+			return []byte("receipt"), err
+		})
 	if verdict != dedup.Wait || receipt != nil || !contains(err, "23505") {
 		t.Errorf("commit fails: %s with %q, %v", verdict, receipt, err)
 	}
@@ -139,7 +143,8 @@ func TestHotTierBeforeTransactions(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	options := dedup.TwoTierOptions{Claims: dedup.ClaimsDurable, HotTTL: time.Minute, Promotion: dedup.PromotionRefreshes, FailurePolicy: dedup.DurableOnly}
+	options := dedup.TwoTierOptions{Claims: dedup.ClaimsDurable, HotTTL: time.Minute, Promotion: dedup.PromotionRefreshes,
+		FailurePolicy: dedup.DurableOnly}
 	tx, err := pool.Begin(ctx)
 	if err != nil {
 		t.Fatal(err)
@@ -161,24 +166,25 @@ func TestHotTierBeforeTransactions(t *testing.T) {
 	}
 	// Use a guard in a manual transaction, with and without a commit.
 	for _, commit := range []bool{false, true} {
-		verdict, receipt, err := tiers.DoInTx(ctx, key(1), dedup.Now(), func(ctx context.Context) (dedup.Verdict, []byte, error) {
-			tx, err := pool.Begin(ctx)
-			if err != nil {
-				return dedup.Wait, nil, err
-			}
-			defer tx.Rollback(ctx)
-			guard, err := dedup.NewGuard(store.InTx(tx), dedup.FailClosed, dedup.Now)
-			if err != nil {
-				return dedup.Wait, nil, err
-			}
-			verdict, result, err := guard.Do(ctx, key(1), func(ctx context.Context, token dedup.Token) ([]byte, error) {
-				return pays(key(1))(ctx, tx, token)
+		verdict, receipt, err := tiers.DoInTx(ctx, key(1), dedup.Now(),
+			func(ctx context.Context) (dedup.Verdict, []byte, error) {
+				tx, err := pool.Begin(ctx)
+				if err != nil {
+					return dedup.Wait, nil, err
+				}
+				defer tx.Rollback(ctx)
+				guard, err := dedup.NewGuard(store.InTx(tx), dedup.FailClosed, dedup.Now)
+				if err != nil {
+					return dedup.Wait, nil, err
+				}
+				verdict, result, err := guard.Do(ctx, key(1), func(ctx context.Context, token dedup.Token) ([]byte, error) {
+					return pays(key(1))(ctx, tx, token)
+				})
+				if commit && err == nil {
+					err = tx.Commit(ctx)
+				}
+				return verdict, result, err
 			})
-			if commit && err == nil {
-				err = tx.Commit(ctx)
-			}
-			return verdict, result, err
-		})
 		want, charges := dedup.Wait, 0
 		if commit {
 			want, charges = dedup.Applied, 1
@@ -193,9 +199,10 @@ func TestHotTierBeforeTransactions(t *testing.T) {
 	}
 	for i := range 3 {
 		before := tiers.Stats().Durable
-		verdict, receipt, err := tiers.DoInTx(ctx, key(2), dedup.Now(), func(ctx context.Context) (dedup.Verdict, []byte, error) {
-			return store.Apply(ctx, key(2), dedup.Now, pays(key(2)))
-		})
+		verdict, receipt, err := tiers.DoInTx(ctx, key(2), dedup.Now(),
+			func(ctx context.Context) (dedup.Verdict, []byte, error) {
+				return store.Apply(ctx, key(2), dedup.Now, pays(key(2)))
+			})
 		want := dedup.Skipped
 		if i == 0 {
 			want = dedup.Applied

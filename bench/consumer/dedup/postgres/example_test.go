@@ -22,7 +22,8 @@ func Example() {
 		log.Fatal(err)
 	}
 	defer pool.Close()
-	claims, err := postgres.New(pool, postgres.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute, TTL: 48 * time.Hour}})
+	claims, err := postgres.New(pool,
+		postgres.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute, TTL: 48 * time.Hour}})
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -37,9 +38,10 @@ func Example() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	verdict, receipt, err := guard.Do(ctx, dedup.Key("payment-1"), func(ctx context.Context, token dedup.Token) ([]byte, error) {
-		return []byte("receipt"), nil // call the payment provider here
-	})
+	verdict, receipt, err := guard.Do(ctx, dedup.Key("payment-1"),
+		func(ctx context.Context, token dedup.Token) ([]byte, error) {
+			return []byte("receipt"), nil // call the payment provider here
+		})
 	fmt.Println(verdict, receipt, err)
 
 	if _, err := claims.Sweep(ctx, dedup.Now(), 0); err != nil { // run this periodically
@@ -56,7 +58,8 @@ func ExampleStore_Apply() {
 		log.Fatal(err)
 	}
 	defer pool.Close()
-	claims, err := postgres.New(pool, postgres.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute, TTL: 48 * time.Hour}})
+	claims, err := postgres.New(pool,
+		postgres.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute, TTL: 48 * time.Hour}})
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -45,7 +45,8 @@ func TestBytesPerEntry(t *testing.T) {
 		t.Helper()
 		per := func(bytes int64) float64 { return float64(bytes) / float64(n) }
 		total := per(sizes.Heap + sizes.Indexes)
-		t.Logf("measured: postgres, %s, %d entries of 36 B: %.1f B/entry (heap %.1f, indexes %.1f)", what, n, total, per(sizes.Heap), per(sizes.Indexes))
+		t.Logf("measured: postgres, %s, %d entries of 36 B: %.1f B/entry (heap %.1f, indexes %.1f)",
+			what, n, total, per(sizes.Heap), per(sizes.Indexes))
 		if total < least || total > most {
 			t.Errorf("%s: %.1f B/entry, want %g to %g", what, total, least, most)
 		}
@@ -90,7 +91,8 @@ func TestBytesPerEntry(t *testing.T) {
 			t.Fatal(err)
 		}
 		// This has the same effect as calling Complete on each key.
-		if _, err := pool.Exec(ctx, "update twice set done = true, expires = $1 where key = any ($2)", int64(now)+int64(l.TTL), raw(keys)); err != nil {
+		if _, err := pool.Exec(ctx, "update twice set done = true, expires = $1 where key = any ($2)",
+			int64(now)+int64(l.TTL), raw(keys)); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -138,7 +138,8 @@ func TestSweepBatches(t *testing.T) {
 		t.Errorf("%d rows in %d batches, want 1,800,000 in 180", rows*scale, batches)
 	}
 	var oldest int64
-	if err := pool.QueryRow(ctx, "select min(expires) from dedup_claims").Scan(&oldest); err != nil || oldest != perHour+1 {
+	if err := pool.QueryRow(ctx, "select min(expires) from dedup_claims").Scan(&oldest); err != nil ||
+		oldest != perHour+1 {
 		t.Errorf("the oldest row left expires at %d (%v), want %d, which is valid for this instant", oldest, err, perHour+1)
 	}
 }
@@ -289,7 +290,8 @@ func TestSystemOfRecord(t *testing.T) {
 		if i%2 == 0 {
 			want = dedup.Record{Outcome: dedup.Done, Token: tokens[i], Expires: 101, HasResult: true}
 		}
-		if !ok || record.Outcome != want.Outcome || record.Token != want.Token || record.Expires != want.Expires || record.HasResult != want.HasResult ||
+		if !ok || record.Outcome != want.Outcome || record.Token != want.Token || record.Expires != want.Expires ||
+			record.HasResult != want.HasResult ||
 			want.HasResult && string(record.Result) != fmt.Sprint(i) {
 			t.Errorf("key %d after a crash: %+v (%v), want %+v", i, record, ok, want)
 		}
@@ -303,7 +305,8 @@ func TestSystemOfRecord(t *testing.T) {
 		of   []time.Duration
 	}{{"new", claims}, {"duplicate", duplicates}, {"complete", completions}} {
 		slices.Sort(row.of)
-		fmt.Fprintf(&report, " %s p50 %s p90 %s;", row.name, row.of[len(row.of)/2].Round(time.Microsecond), row.of[len(row.of)*9/10].Round(time.Microsecond))
+		fmt.Fprintf(&report, " %s p50 %s p90 %s;",
+			row.name, row.of[len(row.of)/2].Round(time.Microsecond), row.of[len(row.of)*9/10].Round(time.Microsecond))
 	}
 	t.Logf("measured on this machine, Unix socket, one connection:%s", report.String())
 }

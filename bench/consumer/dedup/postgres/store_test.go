@@ -259,7 +259,8 @@ func TestClocks(t *testing.T) {
 		t.Errorf("token %d, want %d", claimed.Token, c.Token)
 	}
 	complete(t, server, key(1), c.Token, "", 0)
-	if record, ok, err := server.Peek(ctx, key(1), dedup.MaxTime); err != nil || !ok || record.Expires-c.Expires < dedup.Time(58*time.Minute) {
+	if record, ok, err := server.Peek(ctx, key(1), dedup.MaxTime); err != nil || !ok ||
+		record.Expires-c.Expires < dedup.Time(58*time.Minute) {
 		t.Errorf("%+v, %v, %v", record, ok, err)
 	}
 	caller := newStore(t, pool, postgres.Options{Lifetimes: lifetimes, Table: "caller"})

@@ -21,7 +21,8 @@ type ledger struct {
 
 func newLedger(t testing.TB, pool *pgxpool.Pool) ledger {
 	t.Helper()
-	if _, err := pool.Exec(context.Background(), "create table if not exists ledger (payment bytea not null)"); err != nil {
+	if _, err := pool.Exec(context.Background(),
+		"create table if not exists ledger (payment bytea not null)"); err != nil {
 		t.Fatal(err)
 	}
 	return ledger{t, pool}
@@ -30,7 +31,8 @@ func newLedger(t testing.TB, pool *pgxpool.Pool) ledger {
 // charges counts the effects of a payment.
 func (l ledger) charges(key dedup.Key) (n int) {
 	l.t.Helper()
-	if err := l.pool.QueryRow(context.Background(), "select count(*) from ledger where payment = $1", []byte(key)).Scan(&n); err != nil {
+	if err := l.pool.QueryRow(context.Background(), "select count(*) from ledger where payment = $1",
+		[]byte(key)).Scan(&n); err != nil {
 		l.t.Fatal(err)
 	}
 	return n
@@ -38,7 +40,9 @@ func (l ledger) charges(key dedup.Key) (n int) {
 
 // charge applies the effect of a payment within a transaction that also claims and
 // completes it, and leaves the transaction open.
-func charge(ctx context.Context, store *postgres.Store, pool *pgxpool.Pool, key dedup.Key, now dedup.Time) (pgx.Tx, dedup.Outcome, error) {
+func charge(
+	ctx context.Context, store *postgres.Store, pool *pgxpool.Pool, key dedup.Key, now dedup.Time,
+) (pgx.Tx, dedup.Outcome, error) {
 	tx, err := pool.Begin(ctx)
 	if err != nil {
 		return nil, 0, err

@@ -37,8 +37,9 @@ func Example() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	verdict, receipt, err := guard.Do(ctx, dedup.Key("payment-1"), func(ctx context.Context, token dedup.Token) ([]byte, error) {
-		return []byte("receipt"), nil // call the payment provider here
-	})
+	verdict, receipt, err := guard.Do(ctx, dedup.Key("payment-1"),
+		func(ctx context.Context, token dedup.Token) ([]byte, error) {
+			return []byte("receipt"), nil // call the payment provider here
+		})
 	fmt.Println(verdict, receipt, err)
 }

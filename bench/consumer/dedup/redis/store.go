@@ -77,7 +77,8 @@ func New(client rueidis.Client, options Options) (*Store, error) {
 	}
 	l := options.Lifetimes
 	if l.Lease < time.Millisecond || !l.Forever() && l.TTL < time.Millisecond {
-		return nil, fmt.Errorf("redis dedup store: lease %s, ttl %s: Redis counts milliseconds, so use at least 1ms", l.Lease, l.TTL)
+		return nil, fmt.Errorf("redis dedup store: lease %s, ttl %s: Redis counts milliseconds, so use at least 1ms",
+			l.Lease, l.TTL)
 	}
 	s := &Store{client: client, prefix: options.Prefix, lease: milliseconds(l.Lease), lifetimes: l}
 	if s.prefix == "" {
@@ -243,7 +244,8 @@ func (s *Store) Remember(ctx context.Context, key dedup.Key, record dedup.Record
 	if record.Expires != dedup.MaxTime {
 		until = strconv.FormatInt(int64(record.Expires)/int64(time.Millisecond), 10)
 	}
-	return explain("remember", rememberScript.run(ctx, s.client, s.names(key), decimal(record.Token), value(record), until).Error())
+	return explain("remember", rememberScript.run(ctx, s.client, s.names(key), decimal(record.Token), value(record),
+		until).Error())
 }
 
 // Forget implements [dedup.Cache].

@@ -260,7 +260,8 @@ func TestSurvivesARestart(t *testing.T) {
 				case ok != durable:
 					t.Fatalf("key %d after a crash: found %v, want %v", i, ok, durable)
 				case !durable:
-				case record.Token != tokens[i] || (record.Outcome == dedup.Done) != (i%2 == 0) || i%2 == 0 && string(record.Result) != fmt.Sprint(i):
+				case record.Token != tokens[i] || (record.Outcome == dedup.Done) != (i%2 == 0) ||
+					i%2 == 0 && string(record.Result) != fmt.Sprint(i):
 					t.Errorf("key %d after a crash: %+v", i, record)
 				}
 			}
@@ -318,7 +319,8 @@ func TestLargeTokens(t *testing.T) {
 	ctx := context.Background()
 	store, _ := open(t, lifetimes)
 	const large = dedup.Token(1)<<53 + 10
-	if err := store.Remember(ctx, key(1), dedup.Record{Outcome: dedup.InProgress, Token: large, Expires: dedup.MaxTime}, 0); err != nil {
+	if err := store.Remember(ctx, key(1), dedup.Record{Outcome: dedup.InProgress, Token: large, Expires: dedup.MaxTime},
+		0); err != nil {
 		t.Fatal(err)
 	}
 	for _, token := range []dedup.Token{large - 1, large + 1} {
@@ -349,7 +351,8 @@ func TestFullMemory(t *testing.T) {
 	server := testserver.NewRedis(t)
 	client := dial(t, server.Address())
 	store := newStore(t, client, lifetimes)
-	done, held, given := claim(t, store, key(1), dedup.Claimed), claim(t, store, key(2), dedup.Claimed), claim(t, store, key(3), dedup.Claimed)
+	done, held, given := claim(t, store, key(1), dedup.Claimed), claim(t, store, key(2), dedup.Claimed), claim(t, store,
+		key(3), dedup.Claimed)
 	complete(t, store, key(1), done.Token, "receipt")
 	if err := store.Release(ctx, []byte("warm"), 1, 0); err != nil { // loads the script
 		t.Fatal(err)
@@ -390,10 +393,12 @@ func TestCheck(t *testing.T) {
 		want []string
 	}{
 		{nil, nil},
-		{[]string{"maxmemory-policy", "allkeys-lru", "maxmemory", "100mb"}, []string{"maxmemory-policy allkeys-lru: evicts completions"}},
+		{[]string{"maxmemory-policy", "allkeys-lru", "maxmemory", "100mb"},
+			[]string{"maxmemory-policy allkeys-lru: evicts completions"}},
 		{[]string{"maxmemory-policy", "volatile-ttl"}, []string{"maxmemory-policy volatile-ttl: evicts claims in progress"}},
 		{[]string{"maxmemory", "0"}, []string{"maxmemory-policy volatile-ttl: as soon as maxmemory is set"}},
-		{[]string{"maxmemory-policy", "noeviction", "appendfsync", "everysec"}, []string{"appendfsync everysec: a machine crash"}},
+		{[]string{"maxmemory-policy", "noeviction", "appendfsync", "everysec"},
+			[]string{"appendfsync everysec: a machine crash"}},
 		{[]string{"appendonly", "no"}, []string{"appendonly no: a restart loses"}},
 	} {
 		if row.set != nil {
@@ -443,7 +448,8 @@ func TestCluster(t *testing.T) {
 	_, busPort, _ := net.SplitHostPort(bus.Addr().String())
 	listener.Close()
 	bus.Close()
-	server := testserver.NewRedis(t, "--cluster-enabled", "yes", "--bind", "127.0.0.1", "--port", port, "--cluster-port", busPort, "--databases", "1")
+	server := testserver.NewRedis(t, "--cluster-enabled", "yes", "--bind", "127.0.0.1", "--port", port, "--cluster-port",
+		busPort, "--databases", "1")
 	node := dial(t, server.Address())
 	do(t, node, "CLUSTER", "ADDSLOTSRANGE", "0", "16383")
 	for deadline := time.Now().Add(20 * time.Second); ; time.Sleep(20 * time.Millisecond) {

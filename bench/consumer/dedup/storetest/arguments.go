@@ -49,11 +49,13 @@ func badArguments(t *testing.T, subject Subject) {
 
 	if store, ok := s.store.(dedup.BatchStore); ok {
 		claims := make([]dedup.Claim, 2)
-		refused("batch with an empty key", store.ClaimBatch(t.Context(), []dedup.Key{dedup.Key("in batch"), nil}, s.now, claims))
+		refused("batch with an empty key",
+			store.ClaimBatch(t.Context(), []dedup.Key{dedup.Key("in batch"), nil}, s.now, claims))
 		if record, ok := s.peek("in batch"); (claims[0].Outcome != 0) != ok {
 			t.Errorf("batch with an empty key: outcome of the first is %d, the store has %+v", claims[0].Outcome, record)
 		}
-		refused("batch with room for fewer claims", store.ClaimBatch(t.Context(), []dedup.Key{dedup.Key("b1"), dedup.Key("b2"), dedup.Key("b3")}, s.now, claims))
+		refused("batch with room for fewer claims",
+			store.ClaimBatch(t.Context(), []dedup.Key{dedup.Key("b1"), dedup.Key("b2"), dedup.Key("b3")}, s.now, claims))
 		s.absent("b1")
 		claims[0].Outcome = dedup.Claimed // left over from an earlier batch
 		keys := []dedup.Key{dedup.Key("b1"), dedup.Key("b2")}

@@ -54,12 +54,14 @@ func batch(t *testing.T, subject Subject) {
 		if claim.Token == 0 || claim.Token != tokens[names[i]] {
 			t.Errorf("claim %d of %q has token %d, want %d", i, names[i], claim.Token, tokens[names[i]])
 		}
-		if takes := names[i] == "crashed" && claim.Outcome == dedup.Claimed; claim.TookOver != takes && (claim.TookOver || !subject.ForgetsExpired) {
+		if takes := names[i] == "crashed" && claim.Outcome == dedup.Claimed; claim.TookOver != takes &&
+			(claim.TookOver || !subject.ForgetsExpired) {
 			t.Errorf("claim %d of %q took over: %v", i, names[i], claim.TookOver)
 		}
 		if isDone := names[i] == "done"; claim.HasResult != isDone {
 			t.Errorf("claim %d of %q has a result: %v", i, names[i], claim.HasResult)
-		} else if result := string(claim.Result); isDone && !subject.ForgetsResults && result != "r" || !isDone && claim.Result != nil {
+		} else if result := string(claim.Result); isDone && !subject.ForgetsResults && result != "r" ||
+			!isDone && claim.Result != nil {
 			t.Errorf("claim %d of %q has result %q", i, names[i], result)
 		}
 	}

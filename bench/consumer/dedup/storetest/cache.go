@@ -27,7 +27,8 @@ func cache(t *testing.T, subject Subject) {
 	}
 
 	// A completion keeps its token, expiry and result.
-	remember("done", dedup.Record{Outcome: dedup.Done, Token: 1000, Expires: until(9), Result: []byte("r"), HasResult: true})
+	remember("done", dedup.Record{Outcome: dedup.Done, Token: 1000, Expires: until(9), Result: []byte("r"),
+		HasResult: true})
 	claim := s.wantOutcome("done", dedup.Done)
 	if claim.Token != 1000 || !claim.HasResult || (!subject.ForgetsResults && string(claim.Result) != "r") {
 		t.Errorf("%+v, want token 1000 and result r", claim)

@@ -76,7 +76,8 @@ func (t *trial) race(key, how string) {
 	}
 	for _, claim := range claims {
 		if claim.Token != token || (claim.Outcome != dedup.Claimed && claim.Outcome != dedup.InProgress) {
-			t.Fatalf("a loser of %s (%s) got %s with token %d, want in progress with the winner's %d", key, how, claim.Outcome, claim.Token, token)
+			t.Fatalf("a loser of %s (%s) got %s with token %d, want in progress with the winner's %d",
+				key, how, claim.Outcome, claim.Token, token)
 		}
 	}
 }

@@ -56,7 +56,8 @@ func leaseExpires(t *trial, epoch dedup.Time, lifetime int) {
 	record, ok := t.peek("k")
 	t.inTime(lifetime)
 	if second.Outcome != dedup.InProgress || second.Token != first.Token {
-		t.Fatalf("on the last instant of the lease: %s with token %d, want in progress with %d", second.Outcome, second.Token, first.Token)
+		t.Fatalf("on the last instant of the lease: %s with token %d, want in progress with %d",
+			second.Outcome, second.Token, first.Token)
 	}
 	t.expires(second.Expires, written.Add(t.subject.units(lifetime)))
 	if !ok || record.Outcome != dedup.InProgress || record.Token != first.Token {

@@ -71,7 +71,8 @@ func (c *comparison) step() {
 	name := rapid.SampledFrom([]string{"a", "b", "ab"}).Draw(c.T, "key")
 	key := dedup.Key(c.prefix + name)
 	ctx := c.test.Context()
-	switch op := rapid.SampledFrom([]string{"claim", "claim", "claim", "complete", "release", "peek", "batch"}).Draw(c.T, "call"); op {
+	switch op := rapid.SampledFrom([]string{"claim", "claim", "claim", "complete", "release", "peek", "batch"}).Draw(c.T,
+		"call"); op {
 	case "claim":
 		got, err := c.own.Claim(ctx, key, c.now)
 		if err != nil {
@@ -147,8 +148,10 @@ func (c *comparison) compareClaim(name string, got, want dedup.Claim) {
 		c.issued[name] = append(c.issued[name], tokens{got.Token, want.Token})
 	}
 	c.compareRecord(name, "claim",
-		dedup.Record{Outcome: got.Outcome, Token: got.Token, Expires: got.Expires, Result: got.Result, HasResult: got.HasResult},
-		dedup.Record{Outcome: want.Outcome, Token: want.Token, Expires: want.Expires, Result: want.Result, HasResult: want.HasResult})
+		dedup.Record{Outcome: got.Outcome, Token: got.Token, Expires: got.Expires, Result: got.Result,
+			HasResult: got.HasResult},
+		dedup.Record{Outcome: want.Outcome, Token: want.Token, Expires: want.Expires, Result: want.Result,
+			HasResult: want.HasResult})
 }
 
 func (c *comparison) compareRecord(name, call string, got, want dedup.Record) {

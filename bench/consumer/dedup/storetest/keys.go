@@ -13,13 +13,16 @@ import (
 func lookalikes() []string {
 	keys := []string{
 		"a", "aa", "aaa", "A", "a ", " a", "a\n", "a\r\n", "a\t", "\x00", "\x00\x00", "a\x00", "a\x00b", "a\x00c", "\x00a",
-		"%", "_", "a%", "a_", "*", "a*", "?", "[a]", "a/b", "a/", "/a", "a:b", "a:", ":a", "a+b", "a|b", "a,b", "{a}b", "{a}c", "{a}", "{}a",
+		"%", "_", "a%", "a_", "*", "a*", "?", "[a]", "a/b", "a/", "/a", "a:b", "a:", ":a", "a+b", "a|b", "a,b", "{a}b",
+		"{a}c", "{a}", "{}a",
 		"1", "01", "1.0", "+1", "0x1", "1e0", "'", "''", `"`, `\`, `\\`, `\x00`, "NULL", "null", "nil", "true",
-		"\u00e9", "e\u0301", "\ufb01", "fi", "\u212a", "K", "k", "\ufeffa", "\xff", "\xfe", "\xff\xfe", "\xc3", "\xc3\x28", "\xed\xa0\x80", "\ufffd",
+		"\u00e9", "e\u0301", "\ufb01", "fi", "\u212a", "K", "k", "\ufeffa", "\xff", "\xfe", "\xff\xfe", "\xc3", "\xc3\x28",
+		"\xed\xa0\x80", "\ufffd",
 		"id-1", "id-10", "id-100", "id-1 ", "e-mail", "email",
 	}
 	longest := strings.Repeat("long/", dedup.MaxKeyBytes/5+1)[:dedup.MaxKeyBytes]
-	keys = append(keys, longest, longest[:dedup.MaxKeyBytes-1], longest[1:], longest[:dedup.MaxKeyBytes-1]+"\x00", "\x00"+longest[1:])
+	keys = append(keys, longest, longest[:dedup.MaxKeyBytes-1], longest[1:], longest[:dedup.MaxKeyBytes-1]+"\x00",
+		"\x00"+longest[1:])
 	base := "0123456789abcdef"
 	keys = append(keys, base)
 	for bit := range len(base) * 8 {

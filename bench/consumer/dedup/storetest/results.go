@@ -63,7 +63,8 @@ func completeAgain(t *testing.T, subject Subject) {
 	claim := s.claim("k")
 	s.inTime(4)
 	if claim.Outcome != dedup.Done || !claim.HasResult || (!subject.ForgetsResults && string(claim.Result) != "first") {
-		t.Errorf("%s with %q (has a result: %v), want done with the first result", claim.Outcome, claim.Result, claim.HasResult)
+		t.Errorf("%s with %q (has a result: %v), want done with the first result",
+			claim.Outcome, claim.Result, claim.HasResult)
 	}
 	s.expires(claim.Expires, written.Add(subject.units(4)))
 	s.wait(4)

@@ -143,7 +143,8 @@ func (t *trial) holds(key string, outcome dedup.Outcome, token dedup.Token) dedu
 	t.Helper()
 	record, ok := t.peek(key)
 	if !ok || record.Outcome != outcome || record.Token != token {
-		t.Fatalf("peek %q: %s with token %d (found: %v), want %s with %d", short(key), record.Outcome, record.Token, ok, outcome, token)
+		t.Fatalf("peek %q: %s with token %d (found: %v), want %s with %d",
+			short(key), record.Outcome, record.Token, ok, outcome, token)
 	}
 	return record
 }

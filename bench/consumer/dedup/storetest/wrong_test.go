@@ -105,11 +105,12 @@ func (c *changed) Forget(ctx context.Context, key dedup.Key) error {
 
 // wrong returns a modified reference store.
 func wrong(name, fails string, change func(c *changed, lifetimes dedup.Lifetimes)) wrongStore {
-	return wrongStore{name: name, fails: fails, open: func(reference *dedup.Reference, lifetimes dedup.Lifetimes) dedup.Store {
-		c := &changed{Reference: reference}
-		change(c, lifetimes)
-		return c
-	}}
+	return wrongStore{name: name, fails: fails,
+		open: func(reference *dedup.Reference, lifetimes dedup.Lifetimes) dedup.Store {
+			c := &changed{Reference: reference}
+			change(c, lifetimes)
+			return c
+		}}
 }
 
 // wrongKeys returns a store that confuses some keys.
@@ -226,11 +227,12 @@ var wrongStores = []wrongStore{
 			return record, exists, err
 		}
 	}),
-	wrongLifetimes("the lease lasts as long as the ttl", "LeaseAndTTLApart StrictExpiry Takeover", func(l *dedup.Lifetimes) {
-		if l.TTL > 0 {
-			l.Lease = l.TTL
-		}
-	}),
+	wrongLifetimes("the lease lasts as long as the ttl", "LeaseAndTTLApart StrictExpiry Takeover",
+		func(l *dedup.Lifetimes) {
+			if l.TTL > 0 {
+				l.Lease = l.TTL
+			}
+		}),
 	wrongLifetimes("the ttl is as short as the lease", "LeaseAndTTLApart StrictExpiry Forever", func(l *dedup.Lifetimes) { l.TTL = l.Lease }),
 	wrongLifetimes("nothing expires", "StrictExpiry LeaseAndTTLApart ExpiredThenClaimedOnce Takeover History",
 		func(l *dedup.Lifetimes) { l.Lease, l.TTL = unbounded, unbounded }),
@@ -250,28 +252,29 @@ var wrongStores = []wrongStore{
 			return record, exists, err
 		}
 	}),
-	wrong("the ttl starts with the claim", "StrictExpiry LeaseAndTTLApart CompleteAfterLeaseUntaken History", func(c *changed, _ dedup.Lifetimes) {
-		var mu sync.Mutex
-		claimed := map[string]dedup.Time{}
-		c.claim = func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
-			claim, err := c.Reference.Claim(ctx, key, now)
-			if claim.Outcome == dedup.Claimed {
+	wrong("the ttl starts with the claim", "StrictExpiry LeaseAndTTLApart CompleteAfterLeaseUntaken History",
+		func(c *changed, _ dedup.Lifetimes) {
+			var mu sync.Mutex
+			claimed := map[string]dedup.Time{}
+			c.claim = func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
+				claim, err := c.Reference.Claim(ctx, key, now)
+				if claim.Outcome == dedup.Claimed {
+					mu.Lock()
+					claimed[string(key)] = now
+					mu.Unlock()
+				}
+				return claim, err
+			}
+			c.complete = func(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
 				mu.Lock()
-				claimed[string(key)] = now
+				at, ok := claimed[string(key)]
 				mu.Unlock()
+				if record, exists, _ := c.Reference.Peek(ctx, key, now); ok && exists && record.Token == token || !exists && ok {
+					now = at
+				}
+				return c.Reference.Complete(ctx, key, token, result, now)
 			}
-			return claim, err
-		}
-		c.complete = func(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
-			mu.Lock()
-			at, ok := claimed[string(key)]
-			mu.Unlock()
-			if record, exists, _ := c.Reference.Peek(ctx, key, now); ok && exists && record.Token == token || !exists && ok {
-				now = at
-			}
-			return c.Reference.Complete(ctx, key, token, result, now)
-		}
-	}),
+		}),
 	wrong("after the ttl every delivery is new", "ExpiredThenClaimedOnce", func(c *changed, _ dedup.Lifetimes) {
 		var mu sync.Mutex
 		completed := map[string]bool{}
@@ -306,7 +309,8 @@ var wrongStores = []wrongStore{
 	}),
 	wrong("release deletes completions", "ReleaseFrees", func(c *changed, _ dedup.Lifetimes) {
 		c.release = func(ctx context.Context, key dedup.Key, token dedup.Token, now dedup.Time) error {
-			if record, exists, _ := c.Reference.Peek(ctx, key, now); exists && record.Outcome == dedup.Done && record.Token == token {
+			if record, exists, _ := c.Reference.Peek(ctx, key, now); exists && record.Outcome == dedup.Done &&
+				record.Token == token {
 				return c.Reference.Forget(ctx, key)
 			}
 			return c.Reference.Release(ctx, key, token, now)
@@ -320,14 +324,16 @@ var wrongStores = []wrongStore{
 			return ctx.Err()
 		}
 	}),
-	wrong("a late completion is refused though untaken", "CompleteAfterLeaseUntaken History", func(c *changed, _ dedup.Lifetimes) {
-		c.complete = func(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
-			if _, exists, _ := c.Reference.Peek(ctx, key, now); !exists && ctx.Err() == nil && dedup.CheckCompletion(key, token, result) == nil {
-				return dedup.ErrLost
+	wrong("a late completion is refused though untaken", "CompleteAfterLeaseUntaken History",
+		func(c *changed, _ dedup.Lifetimes) {
+			c.complete = func(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
+				if _, exists, _ := c.Reference.Peek(ctx, key, now); !exists && ctx.Err() == nil &&
+					dedup.CheckCompletion(key, token, result) == nil {
+					return dedup.ErrLost
+				}
+				return c.Reference.Complete(ctx, key, token, result, now)
 			}
-			return c.Reference.Complete(ctx, key, token, result, now)
-		}
-	}),
+		}),
 	wrong("tokens count down", "TokensIncrease Takeover History", func(c *changed, _ dedup.Lifetimes) {
 		const top = dedup.Token(1 << 50)
 		c.claim = func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
