@@ -47,7 +47,8 @@ func (f *attempt) unprocessed(kind error, last Entry) (Disposition, error) {
 	return disposition, fmt.Errorf("record %q: %w: %s", f.record.ID, kind, last.Check.Finding)
 }
 
-// reopen journals the decision about an unsafe record, unless there is none or it is journaled already.
+// reopen journals an operator's decision about an unsafe record. It does nothing unless the record
+// is still archived.
 func (f *attempt) reopen() error {
 	if f.record.State != Archived {
 		return nil

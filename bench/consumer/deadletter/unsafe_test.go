@@ -48,7 +48,7 @@ type system struct {
 	store   *bolt.Store
 	now     deadletter.Time
 	charges map[string]int
-	offset  int // of the last duplicate
+	offset  int // offset of the last duplicate
 }
 
 func newSystem(t rapid.TB, dir string, ttl time.Duration) *system {

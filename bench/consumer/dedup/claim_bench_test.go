@@ -131,7 +131,7 @@ func (of subject) ready(tb testing.TB, dup int, hotKey bool, batch int) (*driver
 	return p, perEntry
 }
 
-// timeClaims times n claims and reports what they cost.
+// timeClaims reports the wall-clock and CPU time of n claims.
 func timeClaims(b *testing.B, p *driver, n int) {
 	blocks := p.stream.blocks(n)
 	messages := len(blocks) * p.stream.blockSize()

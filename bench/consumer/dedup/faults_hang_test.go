@@ -119,7 +119,7 @@ func TestHang(t *testing.T) {
 				}
 			}
 			if verdict, err := do("before"); verdict != dedup.Skipped || err != nil {
-				t.Errorf("what was completed before: %s, %v", verdict, err)
+				t.Errorf("earlier completion: %s, %v", verdict, err)
 			}
 		})
 	}

@@ -128,7 +128,7 @@ func (r *record) add(e event) {
 			k.completedAt = e.at
 		}
 	case corrupt:
-		violate("met a completion with another's result")
+		violate("found a completion with another's result")
 	}
 }
 

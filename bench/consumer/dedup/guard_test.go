@@ -144,7 +144,7 @@ func TestOnceAmongMany(t *testing.T) {
 		}
 		group.Wait()
 		if effects.Load() != 1 || applied.Load() != 1 {
-			t.Fatalf("%d effects, %d consumers that say so, want 1 and 1", effects.Load(), applied.Load())
+			t.Fatalf("%d effects and %d Applied verdicts, want 1 and 1", effects.Load(), applied.Load())
 		}
 	}
 }

@@ -25,7 +25,7 @@ func TestInvalidScenarios(t *testing.T) {
 		{"at: 5y", "at: 8y", "readModels.at"},
 		{"growTo: 18", "growTo: 6", "growTo: 6 is not above"},
 		{"amount=0", "amount=none", "the default of amount"},
-		{"[id, amount]", "[a, b, c, d, e, f, g, h, i]", "version 3 has 9 fields"},
+		{"[id, amount]", "[a, b, c, d, e, f, g, h, i]", "versions[2].fields: has 9"},
 		{"[id, amount]", "[id, id]", `version 3 has "id" twice`},
 		{"change: rename", "change: renamed", `"renamed"`},
 		{"zipf:1", "zipf:0", "zipf"},

@@ -254,7 +254,7 @@ func TestOptions(t *testing.T) {
 	}
 }
 
-// BenchmarkSets times each set at a million keys, beside the hash alone.
+// BenchmarkSets times each set at a million keys, with the hash alone as a baseline.
 func BenchmarkSets(b *testing.B) {
 	const n = 1 << 20
 	keys := make([]dedup.Key, 2*n)

@@ -277,7 +277,7 @@ func TestClaimThenProcessThenDone(t *testing.T) {
 		t.Errorf("second delivery: %v", o)
 	}
 	if met := mustClaim(t, table, payment, 2, dedup.Done); !met.HasResult || met.Result != nil {
-		t.Errorf("prior result: %+v, want only that there is one", met)
+		t.Errorf("got %+v, want HasResult without a result", met)
 	}
 	if charges != 1 {
 		t.Errorf("%d charges, want 1", charges)

@@ -173,7 +173,7 @@ func TestTheTableGrowsUntilItIsSwept(t *testing.T) {
 		t.Errorf("%d rows after the sweep, want 1", n)
 	}
 	if n, err := store.Sweep(ctx, dedup.MaxTime, 10); err != nil || n != 0 {
-		t.Errorf("swept %d of what never expires, %v", n, err)
+		t.Errorf("swept %d rows without expiry, %v", n, err)
 	}
 
 	// Two sweepers do not wait for each other, nor for a consumer that holds a row.

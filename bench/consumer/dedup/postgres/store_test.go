@@ -293,7 +293,7 @@ func TestErrors(t *testing.T) {
 		_, err = missing.Claim(ctx, key(1), 0)
 		wantError(t, err, `claim in table "missing"`, "call Migrate")
 		_, err = missing.Sweep(ctx, 0, -1)
-		wantError(t, err, "at most -1")
+		wantError(t, err, "limit -1")
 	})
 	t.Run("blocked by a transaction", func(t *testing.T) {
 		tx, err := pool.Begin(ctx)
@@ -368,7 +368,7 @@ func TestErrors(t *testing.T) {
 			ends <- err
 		}()
 		err = errors.Join(<-ends, <-ends) // one of them is the victim
-		wantError(t, err, "different orders", "40P01")
+		wantError(t, err, "use ClaimBatch", "40P01")
 	})
 	t.Run("no connection left", func(t *testing.T) {
 		config, err := pgxpool.ParseConfig(dsn)
