@@ -21,16 +21,20 @@ type fieldError struct {
 	Err     error // the underlying policy error, if any
 }
 
+func invalidField(field, problem, fix string) *fieldError {
+	return &fieldError{Field: field, Problem: problem, Fix: fix}
+}
+
 func (e *fieldError) Error() string { return e.Field + ": " + e.Problem + "; " + e.Fix }
 
 func (e *fieldError) Unwrap() error { return e.Err }
 
 // Validate returns an error for the first invalid field.
 func (s *Scenario) Validate() error {
-	for _, check := range []func() *fieldError{s.checkSize, s.checkTraffic, s.checkFailures, s.checkSchema,
-		s.checkRedrives} {
-		if wrong := check(); wrong != nil {
-			return wrong
+	checks := []func() *fieldError{s.checkSize, s.checkTraffic, s.checkFailures, s.checkSchema, s.checkRedrives}
+	for _, check := range checks {
+		if invalid := check(); invalid != nil {
+			return invalid
 		}
 	}
 	return nil
@@ -39,24 +43,22 @@ func (s *Scenario) Validate() error {
 func (s *Scenario) checkSize() *fieldError {
 	switch {
 	case s.Ticks < 1 || s.Ticks > MaxTicks:
-		return &fieldError{Field: "ticks", Problem: fmt.Sprintf("%d is not between 1 and %d", s.Ticks, MaxTicks),
-			Fix: "use fewer, longer ticks"}
+		return invalidField("ticks", fmt.Sprintf("%d is not between 1 and %d", s.Ticks, MaxTicks), "use fewer, longer ticks")
 	case s.Messages.PerTick < 1 || s.Messages.PerTick > MaxMessages/(s.lastArrival()+1):
-		return &fieldError{Field: "messages.perTick",
-			Problem: fmt.Sprintf("%d per tick for %d ticks is not between 1 and %d messages",
-				s.Messages.PerTick, s.lastArrival()+1, MaxMessages), Fix: "scale down the traffic"}
+		return invalidField("messages.perTick",
+			fmt.Sprintf("%d per tick for %d ticks is not between 1 and %d messages",
+				s.Messages.PerTick, s.lastArrival()+1, MaxMessages), "scale down the traffic")
 	case s.Messages.Until < 0:
-		return &fieldError{Field: "messages.until", Problem: "is negative", Fix: "remove it"}
+		return invalidField("messages.until", "is negative", "remove it")
 	case s.Messages.Keys < 1 || s.Messages.Keys > MaxMessages:
-		return &fieldError{Field: "messages.keys",
-			Problem: fmt.Sprintf("%d is not between 1 and %d",
-				s.Messages.Keys, MaxMessages), Fix: "set the number of distinct keys"}
+		return invalidField("messages.keys", fmt.Sprintf("%d is not between 1 and %d", s.Messages.Keys, MaxMessages),
+			"set the number of distinct keys")
 	case s.Topic.Partitions < 0 || s.partitions()*s.Ticks > maxLags:
-		return &fieldError{Field: "topic.partitions",
-			Problem: fmt.Sprintf("%d partitions × %d ticks exceeds %d samples",
-				s.Topic.Partitions, s.Ticks, maxLags), Fix: "use fewer, longer ticks"}
+		return invalidField("topic.partitions",
+			fmt.Sprintf("%d partitions × %d ticks exceeds %d samples", s.Topic.Partitions, s.Ticks, maxLags),
+			"use fewer, longer ticks")
 	case s.Topic.Capacity < 0:
-		return &fieldError{Field: "topic.capacity", Problem: "is negative", Fix: "remove it"}
+		return invalidField("topic.capacity", "is negative", "remove it")
 	}
 	return nil
 }
@@ -64,18 +66,18 @@ func (s *Scenario) checkSize() *fieldError {
 func (s *Scenario) checkTraffic() *fieldError {
 	if s.Messages.Distribution != "" {
 		if _, err := workload.ParseDistribution(s.Messages.Distribution); err != nil {
-			return &fieldError{Field: "messages.distribution", Problem: err.Error(), Fix: "use e.g. zipf:1.05, or remove it"}
+			return invalidField("messages.distribution", err.Error(), "use e.g. zipf:1.05, or remove it")
 		}
 	}
 	client, err := s.client()
 	if err != nil {
-		return &fieldError{Field: "topic.client", Problem: err.Error(), Fix: "use e.g. java"}
+		return invalidField("topic.client", err.Error(), "use e.g. java")
 	}
 	if err := client.Allows(s.partitions()); err != nil {
-		return &fieldError{Field: "topic.partitions", Problem: err.Error(), Fix: "change the partition count or the client"}
+		return invalidField("topic.partitions", err.Error(), "change the partition count or the client")
 	}
 	if !client.Place([]byte(keyName(0)), s.partitions()).Decided() {
-		return &fieldError{Field: "topic.client", Problem: client.Name + " does not partition by key", Fix: "use e.g. java"}
+		return invalidField("topic.client", client.Name+" does not partition by key", "use e.g. java")
 	}
 	return nil
 }
@@ -85,42 +87,41 @@ func (s *Scenario) checkFailures() *fieldError {
 		field := fmt.Sprintf("failures[%d].", i)
 		switch {
 		case f.From < 0 || f.To < f.From:
-			return &fieldError{Field: field + "to", Problem: fmt.Sprintf("%d..%d is not a valid range", f.From, f.To),
-				Fix: "set the first and last tick"}
+			return invalidField(field+"to", fmt.Sprintf("%d..%d is not a valid range", f.From, f.To),
+				"set the first and last tick")
 		case f.Step != "" && !slices.Contains(s.steps(), f.Step):
-			return &fieldError{Field: field + "step", Problem: fmt.Sprintf("unknown step %q", f.Step), Fix: "add it to steps"}
+			return invalidField(field+"step", fmt.Sprintf("unknown step %q", f.Step), "add it to steps")
 		}
 	}
 	if len(s.Failures) > maxList {
-		return &fieldError{Field: "failures",
-			Problem: fmt.Sprintf("%d entries exceed the limit of %d", len(s.Failures), maxList), Fix: "merge some failures"}
+		return invalidField("failures", fmt.Sprintf("%d entries exceed the limit of %d", len(s.Failures), maxList),
+			"merge some failures")
 	}
 	if len(s.steps()) > maxSteps {
-		return &fieldError{Field: "steps",
-			Problem: fmt.Sprintf("%d entries exceed the limit of %d",
-				len(s.steps()), maxSteps), Fix: "remove steps that never fail"}
+		return invalidField("steps", fmt.Sprintf("%d entries exceed the limit of %d", len(s.steps()), maxSteps),
+			"remove steps that never fail")
 	}
 	if len(s.LateRetries.Messages) > 0 && s.LateRetries.After < 1 {
-		return &fieldError{Field: "lateRetries.after", Problem: "is missing", Fix: "set the delay in ticks"}
+		return invalidField("lateRetries.after", "is missing", "set the delay in ticks")
 	}
 	return nil
 }
 
 func (s *Scenario) checkSchema() *fieldError {
 	if n := len(s.Schema.Changes); n > maxList {
-		return &fieldError{Field: "schema.changes", Problem: fmt.Sprintf("%d entries exceed the limit of %d", n, maxList),
-			Fix: "remove compatible changes"}
+		return invalidField("schema.changes", fmt.Sprintf("%d entries exceed the limit of %d", n, maxList),
+			"remove compatible changes")
 	}
 	for i, c := range s.Schema.Changes {
 		if i > 0 && c.At < s.Schema.Changes[i-1].At {
-			return &fieldError{Field: fmt.Sprintf("schema.changes[%d].at", i), Problem: "is earlier than the previous change",
-				Fix: "sort the changes by time"}
+			return invalidField(fmt.Sprintf("schema.changes[%d].at", i), "is earlier than the previous change",
+				"sort the changes by time")
 		}
 	}
 	for i, old := range s.Schema.Old {
 		if s.version(old.First/s.Messages.PerTick) < 2 {
-			return &fieldError{Field: fmt.Sprintf("schema.old[%d]", i), Problem: "no older version exists at that time",
-				Fix: "add an earlier change, e.g. changes: [{at: 0, kind: breaks}]"}
+			return invalidField(fmt.Sprintf("schema.old[%d]", i), "no older version exists at that time",
+				"add an earlier change, e.g. changes: [{at: 0, kind: breaks}]")
 		}
 	}
 	return nil
@@ -131,25 +132,25 @@ func (s *Scenario) checkRedrives() *fieldError {
 		r := &s.Redrives[i]
 		field := fmt.Sprintf("redrives[%d]", i)
 		if slices.ContainsFunc(s.Redrives[:i], func(before Redrive) bool { return before.Name == r.Name }) {
-			return &fieldError{Field: field + ".name", Problem: "is used twice", Fix: "choose another name"}
+			return invalidField(field+".name", "is used twice", "choose another name")
 		}
 		if r.Rate != Unlimited && !(r.Rate >= 0 && r.Rate <= MaxMessages) {
-			return &fieldError{Field: field + ".rate",
-				Problem: fmt.Sprintf("%g is not between 0 and %d messages per tick",
-					float64(r.Rate), MaxMessages), Fix: "use e.g. 20 or unlimited"}
+			return invalidField(field+".rate",
+				fmt.Sprintf("%g is not between 0 and %d messages per tick", float64(r.Rate), MaxMessages),
+				"use e.g. 20 or unlimited")
 		}
 		if r.Policy != nil && r.OlderThan > 0 {
-			return &fieldError{Field: field + ".olderThan", Problem: "cannot be combined with policy", Fix: "remove one of them"}
+			return invalidField(field+".olderThan", "cannot be combined with policy", "remove one of them")
 		}
 		policy := s.policy(r)
 		if policy == nil {
 			continue
 		}
-		if wrong := (*deadletter.PolicyError)(nil); errors.As(policy.Validate(), &wrong) {
+		if invalid := (*deadletter.PolicyError)(nil); errors.As(policy.Validate(), &invalid) {
 			if r.Policy != nil {
 				field += ".policy"
 			}
-			return &fieldError{Field: field + "." + wrong.Field, Problem: wrong.Problem, Fix: wrong.Fix, Err: wrong}
+			return &fieldError{Field: field + "." + invalid.Field, Problem: invalid.Problem, Fix: invalid.Fix, Err: invalid}
 		}
 	}
 	return nil
