@@ -217,9 +217,9 @@ func (c *trial) newCollectors(duration int64) (list []sim.Observer, err error) {
 // enterPhase switches routers and transfers their state.
 func (c *trial) enterPhase(phase int) {
 	if phase > 0 {
-		partition.PassOn(c.phases[c.phase].router, c.phases[phase].router)
+		partition.TransferState(c.phases[c.phase].router, c.phases[phase].router)
 		if plain := c.phases[phase].clientRouter; plain != nil {
-			partition.PassOn(c.phases[c.phase].clientRouter, plain)
+			partition.TransferState(c.phases[c.phase].clientRouter, plain)
 		}
 	}
 	c.phase, c.phaseEnd = phase, math.MaxInt64

@@ -15,36 +15,36 @@ const MaxPartitions = math.MaxInt32
 // key: a hash, a reduction to n partitions, and what happens to null and empty
 // keys. The registry holds one for every library and option; see [Clients].
 type Client struct {
-	Name      string    // preset name, as in --client
-	Aliases   []string  // other names for the same mapping: wrappers and frameworks
-	System    string    // the partitioned system: Kafka, Pulsar, Flink, …
-	Unit      string    // what the number 0…n-1 counts: partition, shard, node, subtask
-	Hash      Hash      // hash of the serialized key
-	Reduction Reduction // from the hash to 0…n-1
-	Null      Rule      // what happens to a null key
-	Empty     Rule      // what happens to an empty key
-	Keyed     Rule      // what happens to any other key: Hashed, unless the client ignores keys
-	Default   bool      // the library does this unless told otherwise
-	Option    string    // how it is chosen in the library; empty if there is no choice
-	Custom    bool      // no client brings it, see [CustomMapping]
-	Text      bool      // keys are text: invalid UTF-8 is refused
-	MaxCount  int       // most partitions the system or a custom mapping allows, 0 if only [MaxPartitions] limits it
-	MaxRunes  int       // longest key in characters, 0 if only the system's record size limits it
-	Size      int       // length of every key in bytes, 0 if it is free: a Java Long has 8
-	Checked   Check     // how far this entry was verified
-	Version   string    // versions of the library it was verified against
-	Source    string    // where the mapping is defined
-	Caveats   []string  // what a reader of its placements must know each time
-	Notes     []string  // what else a user of this preset should know
+	Name      string       // preset name, as in --client
+	Aliases   []string     // other names for the same mapping: wrappers and frameworks
+	System    string       // the partitioned system: Kafka, Pulsar, Flink, …
+	Unit      string       // what the number 0…n-1 counts: partition, shard, node, subtask
+	Hash      Hash         // hash of the serialized key
+	Reduction Reduction    // from the hash to 0…n-1
+	Null      Rule         // what happens to a null key
+	Empty     Rule         // what happens to an empty key
+	Keyed     Rule         // what happens to any other key: Hashed, unless the client ignores keys
+	Default   bool         // the library does this unless told otherwise
+	Option    string       // how it is chosen in the library; empty if there is no choice
+	Custom    bool         // no client brings it, see [CustomMapping]
+	Text      bool         // keys are text: invalid UTF-8 is refused
+	MaxCount  int          // most partitions the system or a custom mapping allows, 0 if only [MaxPartitions] limits it
+	MaxRunes  int          // longest key in characters, 0 if only the system's record size limits it
+	Size      int          // length of every key in bytes, 0 if it is free: a Java Long has 8
+	Checked   Verification // how far this entry was verified
+	Version   string       // versions of the library it was verified against
+	Source    string       // where the mapping is defined
+	Caveats   []string     // what a reader of its placements must know each time
+	Notes     []string     // what else a user of this preset should know
 }
 
-// A Check says how an entry of the registry was verified.
-type Check string
+// A Verification says how an entry of the registry was verified.
+type Verification string
 
 const (
-	Run  Check = "run"  // compared with the real client's code, key by key
-	Read Check = "read" // read in the client's source, not executed
-	Doc  Check = "doc"  // taken from documentation
+	VerifiedByRunning Verification = "run"  // compared with the real client's code, key by key
+	Read              Verification = "read" // read in the client's source, not executed
+	VerifiedByDocs    Verification = "doc"  // taken from documentation
 )
 
 // A Digest is the hash of a key, before it is reduced to a partition count. A
@@ -87,9 +87,9 @@ func (c *Client) Reduce(d Digest, n int) int {
 	return c.Reduction.Reduce(d, n)
 }
 
-// Settle returns the placement of a key that [Client.Digest] answered with d
+// PlaceDigest returns the placement of a key that [Client.Digest] answered with d
 // and rule.
-func (c *Client) Settle(d Digest, rule Rule, n int) Placement {
+func (c *Client) PlaceDigest(d Digest, rule Rule, n int) Placement {
 	switch rule {
 	case Hashed:
 		return Placement(c.Reduce(d, n))
@@ -120,9 +120,9 @@ func (c *Client) RuleOf(key []byte) Rule {
 	return Hashed
 }
 
-// Why says in words why a key is not placed by its bytes: what the client does
+// UnplacedReason says in words why a key is not placed by its bytes: what the client does
 // instead, or why it cannot take the key. It is empty for a key that is placed.
-func (c *Client) Why(key []byte) string {
+func (c *Client) UnplacedReason(key []byte) string {
 	rule := c.RuleOf(key)
 	switch {
 	case rule == Hashed || rule == PartitionZero:
@@ -146,8 +146,8 @@ func (c *Client) Why(key []byte) string {
 // partitions: the signed 32-bit hash, or the slot, token, hash key or key group
 // of the system.
 func (c *Client) Raw(d Digest, n int) string {
-	if c.Reduction.Through != nil {
-		return strconv.Itoa(c.Reduction.Through(d, n))
+	if c.Reduction.Intermediate != nil {
+		return strconv.Itoa(c.Reduction.Intermediate(d, n))
 	}
 	switch c.Hash.Bits {
 	case 128:
@@ -159,9 +159,9 @@ func (c *Client) Raw(d Digest, n int) string {
 	}
 }
 
-// Like returns the preset that makes the client's library place keys as another
+// CompatiblePreset returns the preset that makes the client's library place keys as another
 // client does, if there is one and it is not c itself.
-func (c *Client) Like(other *Client) (alike *Client, ok bool) {
+func (c *Client) CompatiblePreset(other *Client) (alike *Client, ok bool) {
 	for i := range registry {
 		r := &registry[i]
 		if r.Source != c.Source || r.Name == c.Name || r.Hash.Name != other.Hash.Name || r.Reduction.Name != other.Reduction.Name {

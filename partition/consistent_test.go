@@ -96,10 +96,10 @@ const manyHashes = 200_000
 // reduced calls use with the partitions of so many hashes on both sides of a change.
 func reduced(c partition.Change, hashes uint64, use func(from, to int)) {
 	at := func(s partition.Side) func(h uint32) int {
-		if prepare := s.Client.Reduction.For; prepare != nil {
+		if prepare := s.Client.Reduction.Prepare; prepare != nil {
 			return prepare(int32(s.Partitions))
 		}
-		return func(h uint32) int { return s.Client.Reduction.Of32(h, int32(s.Partitions)) }
+		return func(h uint32) int { return s.Client.Reduction.Reduce32(h, int32(s.Partitions)) }
 	}
 	from, to := at(c.From), at(c.To)
 	for i := range hashes {
@@ -172,7 +172,7 @@ func TestMonotone(t *testing.T) {
 		}
 		n, m := rapid.IntRange(1, 60).Draw(t, "from"), rapid.IntRange(1, 60).Draw(t, "to")
 		for _, h := range rapid.SliceOfN(rapid.Uint32(), 50, 50).Draw(t, "hashes") {
-			from, to := c.Reduction.Of32(h, int32(n)), c.Reduction.Of32(h, int32(m))
+			from, to := c.Reduction.Reduce32(h, int32(n)), c.Reduction.Reduce32(h, int32(m))
 			if from < 0 || from >= n || to < 0 || to >= m {
 				t.Fatalf("%s, hash %08x: partitions %d of %d and %d of %d", name, h, from, n, to, m)
 			}

@@ -18,26 +18,26 @@ import (
 // reduction. Records without a key are for a partitioner of one's own to place; what
 // is assumed is that it leaves them to the client's default.
 type CustomMapping struct {
-	Name      string // of the family
-	Parameter string // what may stand after the colon, in words; empty if nothing may
-	Pattern   string // regular expression that parameters match
-	Default   string // parameter if none is given
-	About     string // in a sentence
-	Source    string // where it is published
+	Name        string // of the family
+	Parameter   string // what may stand after the colon, in words; empty if nothing may
+	Pattern     string // regular expression that parameters match
+	Default     string // parameter if none is given
+	Description string // in a sentence
+	Source      string // where it is published
 
 	make func(c *Client, parameter string) error // sets Reduction and MaxCount
 }
 
 var customs = []CustomMapping{
 	{
-		Name: "jump", About: "moves the least when partitions are added at the end, and needs no memory",
+		Name: "jump", Description: "moves the least when partitions are added at the end, and needs no memory",
 		Source: "https://arxiv.org/abs/1406.2294",
 		make:   func(c *Client, _ string) error { c.Reduction = jumpReduction; return nil },
 	},
 	{
 		Name: "rendezvous", Parameter: "weights of partitions 0, 1, … as in 3/1/1.5, others weigh 1", Pattern: "[0-9][0-9eE.+/-]*",
-		About:  "the partition with the highest score for the key: moves the least, and knows weights",
-		Source: "https://doi.org/10.1109/90.663936",
+		Description: "the partition with the highest score for the key: moves the least, and knows weights",
+		Source:      "https://doi.org/10.1109/90.663936",
 		make: func(c *Client, parameter string) error {
 			var w Weights
 			if parameter != "" {
@@ -52,8 +52,8 @@ var customs = []CustomMapping{
 	},
 	{
 		Name: "ring", Parameter: "points of each partition, 1 to 10000", Pattern: "[0-9]+", Default: "100",
-		About:  "the next point on a circle: moves the least, but is not even",
-		Source: "https://doi.org/10.1145/258533.258660",
+		Description: "the next point on a circle: moves the least, but is not even",
+		Source:      "https://doi.org/10.1145/258533.258660",
 		make: func(c *Client, parameter string) error {
 			points, err := strconv.Atoi(parameter)
 			if err != nil || points < 1 || points > ringMaxPoints {
@@ -65,8 +65,8 @@ var customs = []CustomMapping{
 	},
 	{
 		Name: "maglev", Parameter: "slots of the table, a prime", Pattern: "[0-9]+", Default: "65537",
-		About:  "a table that partitions fill in turn: even, and moves a little more than the least",
-		Source: "https://www.usenix.org/conference/nsdi16/technical-sessions/presentation/eisenbud",
+		Description: "a table that partitions fill in turn: even, and moves a little more than the least",
+		Source:      "https://www.usenix.org/conference/nsdi16/technical-sessions/presentation/eisenbud",
 		make: func(c *Client, parameter string) error {
 			size, err := strconv.Atoi(parameter)
 			if err != nil {
@@ -81,8 +81,8 @@ var customs = []CustomMapping{
 	},
 	{
 		Name: "bounded", Parameter: "what a partition takes over the mean load, above 1, and maybe the points of each, as in 1.25/100", Pattern: "[0-9.]+(/[0-9]+)?", Default: "1.25",
-		About:  "a ring on which full partitions are passed over: depends on the loads of all keys, so it places tables of keys and no key alone",
-		Source: "https://arxiv.org/abs/1608.01350",
+		Description: "a ring on which full partitions are passed over: depends on the loads of all keys, so it places tables of keys and no key alone",
+		Source:      "https://arxiv.org/abs/1608.01350",
 		make: func(c *Client, parameter string) error {
 			b, err := ParseBoundedLoads(parameter)
 			if err != nil {
@@ -136,8 +136,8 @@ func (m CustomMapping) With(parameter string) (*Client, error) {
 	}
 	c := &Client{
 		System: "Kafka", Unit: "partition", Hash: murmur2Hash, Null: Sticky, Custom: true,
-		Option: "a partitioner of your own", Checked: Doc, Source: m.Source,
-		Notes: []string{m.About, "no client brings it: every producer of the topic needs the same partitioner of your own"},
+		Option: "a partitioner of your own", Checked: VerifiedByDocs, Source: m.Source,
+		Notes: []string{m.Description, "no client brings it: every producer of the topic needs the same partitioner of your own"},
 	}
 	if err := m.make(c, parameter); err != nil {
 		return nil, fmt.Errorf("client %s:%s: %w", m.Name, parameter, err)

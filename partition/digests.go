@@ -44,8 +44,8 @@ func (d *Digests) loads(t *KeyTable) []int64 {
 }
 
 func newDigests(t *KeyTable, c *Client) *Digests {
-	if t.hidden != nil {
-		return t.hidden.digests(t, c)
+	if t.redacted != nil {
+		return t.redacted.digests(t, c)
 	}
 	d := &Digests{client: c}
 	d.setRules(t)
@@ -110,12 +110,12 @@ func (d *Digests) Place(placements []Placement, n int) {
 		for i, p := range d.assigned.of(n) {
 			placements[i] = Placement(p)
 		}
-	} else if reduce := d.client.Reduction.For; d.narrow != nil && reduce != nil {
+	} else if reduce := d.client.Reduction.Prepare; d.narrow != nil && reduce != nil {
 		at := reduce(int32(n))
 		for i, h := range d.narrow {
 			placements[i] = Placement(at(h))
 		}
-	} else if of32 := d.client.Reduction.Of32; d.narrow != nil && of32 != nil {
+	} else if of32 := d.client.Reduction.Reduce32; d.narrow != nil && of32 != nil {
 		for i, h := range d.narrow {
 			placements[i] = Placement(of32(h, int32(n)))
 		}
@@ -126,7 +126,7 @@ func (d *Digests) Place(placements []Placement, n int) {
 	}
 	for i, rule := range d.rules {
 		if rule != Hashed {
-			placements[i] = d.client.Settle(Digest{}, rule, n)
+			placements[i] = d.client.PlaceDigest(Digest{}, rule, n)
 		}
 	}
 }
@@ -144,5 +144,5 @@ func (d *Digests) PlaceKey(i, n int) Placement {
 	} else {
 		digest = d.wide[i]
 	}
-	return d.client.Settle(digest, d.Rule(i), n)
+	return d.client.PlaceDigest(digest, d.Rule(i), n)
 }

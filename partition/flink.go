@@ -47,7 +47,7 @@ var flinkSubtask = func() Reduction {
 	r := narrow("key-group", "floor((u mod P)·n / P), P = default maximum parallelism", func(h uint32, n int32) int {
 		return int(int64(group(h, int(n))) * int64(n) / int64(FlinkKeyGroups(int(n))))
 	})
-	r.Through = func(d Digest, n int) int { return group(uint32(d.Lo), n) }
+	r.Intermediate = func(d Digest, n int) int { return group(uint32(d.Lo), n) }
 	return r
 }()
 

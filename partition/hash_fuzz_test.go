@@ -531,7 +531,7 @@ func FuzzPlace(f *testing.F) {
 					t.Fatalf("%s, key %x, n=%d: partition %d is out of range", c.Name, key, n, p)
 				}
 				d, rule := c.Digest(key)
-				if later := c.Settle(d, rule, n); got != later {
+				if later := c.PlaceDigest(d, rule, n); got != later {
 					t.Fatalf("%s, key %x, n=%d: Place gives %v, Digest and Settle %v", c.Name, key, n, got, later)
 				}
 				if rule != Hashed {
@@ -548,8 +548,8 @@ func FuzzPlace(f *testing.F) {
 						t.Fatalf("%s, key %x: Sum and Sum32 differ", c.Name, key)
 					}
 				}
-				if c.Reduction.Of32 != nil {
-					if narrow := c.Reduction.Of32(uint32(d.Lo), int32(n)); narrow != c.Reduce(d, n) {
+				if c.Reduction.Reduce32 != nil {
+					if narrow := c.Reduction.Reduce32(uint32(d.Lo), int32(n)); narrow != c.Reduce(d, n) {
 						t.Fatalf("%s, key %x, n=%d: Of32 gives %d, Reduce %d", c.Name, key, n, narrow, c.Reduce(d, n))
 					}
 				}

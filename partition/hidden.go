@@ -9,7 +9,7 @@ import (
 	"unicode/utf8"
 )
 
-// Hidden says what is known of keys whose bytes are not known: a table with hidden
+// Redacted says what is known of keys whose bytes are not known: a table with hidden
 // keys (see [KeyTable.Hide]) holds of each its digests, so that every client that
 // uses one of the hashes can be replayed at any partition count. The null key and
 // the empty key are never hidden.
@@ -23,7 +23,7 @@ import (
 //     and int64. Of shorter and of text keys even fewer steps are needed, and Size and
 //     RunesMax tell the length.
 //   - A longer key is found by whoever has it among candidates and hashes them.
-type Hidden struct {
+type Redacted struct {
 	// Hashes are those of which a key's digests are, at least one. Of a hash that this
 	// version does not know, only Name and Bits are set.
 	Hashes []Hash
@@ -64,7 +64,7 @@ func HashNamed(name string, e KeyEncoding) (Hash, error) {
 func (h Hash) bytes() int { return (h.Bits + 7) / 8 }
 
 // Len is the length of the digests of one key in bytes.
-func (h *Hidden) Len() int {
+func (h *Redacted) Len() int {
 	n := 0
 	for _, hash := range h.Hashes {
 		n += hash.bytes()
@@ -76,8 +76,8 @@ func (h *Hidden) Len() int {
 // table of hidden keys holds them: in the order of the hashes, big-endian, each in
 // as many bytes as its bits need. It takes the key into account in UTF8, RunesMax
 // and Size, which begin as true, 0 and 0. Every hash must be a known one.
-func (h *Hidden) AppendDigests(dst, key []byte) []byte {
-	h.note(&Hidden{UTF8: utf8.Valid(key), RunesMax: utf8.RuneCount(key), Size: len(key)})
+func (h *Redacted) AppendDigests(dst, key []byte) []byte {
+	h.note(&Redacted{UTF8: utf8.Valid(key), RunesMax: utf8.RuneCount(key), Size: len(key)})
 	var word [16]byte
 	for _, hash := range h.Hashes {
 		d := hash.Sum(key)
@@ -89,7 +89,7 @@ func (h *Hidden) AppendDigests(dst, key []byte) []byte {
 }
 
 // note takes what is true of other keys into account.
-func (h *Hidden) note(other *Hidden) {
+func (h *Redacted) note(other *Redacted) {
 	switch {
 	case other.RunesMax == 0:
 		return
@@ -106,8 +106,8 @@ func (h *Hidden) note(other *Hidden) {
 
 // Common returns what is known of the keys of both tables together: the hashes
 // that both have, in the order of h, and no names. Both have one encoding.
-func (h *Hidden) Common(other *Hidden) *Hidden {
-	common := &Hidden{Encoding: h.Encoding, UTF8: h.UTF8, RunesMax: h.RunesMax, Size: h.Size}
+func (h *Redacted) Common(other *Redacted) *Redacted {
+	common := &Redacted{Encoding: h.Encoding, UTF8: h.UTF8, RunesMax: h.RunesMax, Size: h.Size}
 	common.note(other)
 	for _, hash := range h.Hashes {
 		if other.find(hash.Name) >= 0 {
@@ -119,7 +119,7 @@ func (h *Hidden) Common(other *Hidden) *Hidden {
 
 // Project appends those digests of a hidden key that other has, too, in the order
 // of other, whose hashes are all among those of h.
-func (h *Hidden) Project(dst, digests []byte, other *Hidden) []byte {
+func (h *Redacted) Project(dst, digests []byte, other *Redacted) []byte {
 	for _, hash := range other.Hashes {
 		from, bytes := h.place(h.find(hash.Name))
 		dst = append(dst, digests[from:from+bytes]...)
@@ -128,12 +128,12 @@ func (h *Hidden) Project(dst, digests []byte, other *Hidden) []byte {
 }
 
 // find returns the index of the hash with the name, or -1.
-func (h *Hidden) find(name string) int {
+func (h *Redacted) find(name string) int {
 	return slices.IndexFunc(h.Hashes, func(hash Hash) bool { return hash.Name == name })
 }
 
 // place returns where the digest of the i'th hash begins, and its length.
-func (h *Hidden) place(i int) (from, bytes int) {
+func (h *Redacted) place(i int) (from, bytes int) {
 	for _, hash := range h.Hashes[:i] {
 		from += hash.bytes()
 	}
@@ -141,7 +141,7 @@ func (h *Hidden) place(i int) (from, bytes int) {
 }
 
 // names lists the hashes for a message.
-func (h *Hidden) names() string {
+func (h *Redacted) names() string {
 	list := make([]string, len(h.Hashes))
 	for i, hash := range h.Hashes {
 		list[i] = hash.Name
@@ -152,31 +152,31 @@ func (h *Hidden) names() string {
 	return list[0]
 }
 
-// Hide declares that the keys of the table, but for the null key and the empty
+// MarkRedacted declares that the keys of the table, but for the null key and the empty
 // one, are hidden: what was added is not their bytes but their digests, see
 // [Hidden.AppendDigests]. It panics if a key has another length than digests have.
-func (t *KeyTable) Hide(h *Hidden) {
+func (t *KeyTable) MarkRedacted(h *Redacted) {
 	for i := range t.Len() {
 		if n := len(t.Key(i)); n != 0 && n != h.Len() {
 			panic(fmt.Sprintf("key %d has %d bytes, not digests of %d", i, n, h.Len()))
 		}
 	}
-	t.hidden = h
+	t.redacted = h
 }
 
-// Hidden returns what is known of the hidden keys of the table, nil if the bytes
+// Redacted returns what is known of the hidden keys of the table, nil if the bytes
 // of all keys are known.
-func (t *KeyTable) Hidden() *Hidden { return t.hidden }
+func (t *KeyTable) Redacted() *Redacted { return t.redacted }
 
-// hides reports whether key i is hidden.
-func (t *KeyTable) hides(i int) bool { return t.hidden != nil && len(t.Key(i)) > 0 }
+// isRedacted reports whether key i is hidden.
+func (t *KeyTable) isRedacted(i int) bool { return t.redacted != nil && len(t.Key(i)) > 0 }
 
-// Replays returns an error unless it can be said where the client puts every key
+// CheckClient returns an error unless it can be said where the client puts every key
 // of the table, if the texts of keys became bytes with the given encoding. That can
 // be said of all keys whose bytes are known. Ask before [NewDigests], with the client
 // as the registry has it.
-func (t *KeyTable) Replays(c *Client, e KeyEncoding) error {
-	h := t.hidden
+func (t *KeyTable) CheckClient(c *Client, e KeyEncoding) error {
+	h := t.redacted
 	switch {
 	case h == nil:
 		return nil
@@ -195,7 +195,7 @@ func (t *KeyTable) Replays(c *Client, e KeyEncoding) error {
 
 // rule returns what the client does with the hidden keys. The error says that it
 // depends on what is not known of them.
-func (h *Hidden) rule(c *Client) (Rule, error) {
+func (h *Redacted) rule(c *Client) (Rule, error) {
 	unknown := func(what string) (Rule, error) {
 		return Refused, fmt.Errorf("%s takes %s, and of its keys only hashes are known: %s cannot be replayed; make it without --redact", c.Name, what, c.Name)
 	}
@@ -217,10 +217,10 @@ func (h *Hidden) rule(c *Client) (Rule, error) {
 // RuleOf returns what the client does with key i, see [Client.RuleOf]. It panics
 // if that is not known, see [KeyTable.Replays].
 func (t *KeyTable) RuleOf(i int, c *Client) Rule {
-	if !t.hides(i) {
+	if !t.isRedacted(i) {
 		return c.RuleOf(t.Key(i))
 	}
-	rule, err := t.hidden.rule(c)
+	rule, err := t.redacted.rule(c)
 	if err != nil {
 		panic(err)
 	}
@@ -231,25 +231,25 @@ func (t *KeyTable) RuleOf(i int, c *Client) Rule {
 // encoding. Of a hidden key it is its name, or else what [Hidden.Short]
 // returns.
 func (t *KeyTable) Text(i int, e KeyEncoding) KeyText {
-	if !t.hides(i) {
+	if !t.isRedacted(i) {
 		return NewKeyText(t.Key(i), e)
 	}
-	if name, ok := t.hidden.Names[i]; ok {
+	if name, ok := t.redacted.Names[i]; ok {
 		return TextOf(name)
 	}
-	return TextOf(t.hidden.Short(t.Key(i)))
+	return TextOf(t.redacted.Short(t.Key(i)))
 }
 
 // Short returns a short form of the digests of a key: the first, as in
 // murmur2:1a2b3c4d.
-func (h *Hidden) Short(digests []byte) string {
+func (h *Redacted) Short(digests []byte) string {
 	hash := h.Hashes[0]
 	return hash.Name + ":" + hex.EncodeToString(digests[:hash.bytes()])
 }
 
 // digests are the digests of a table of hidden keys. It panics if the table does
 // not have those of the client.
-func (h *Hidden) digests(t *KeyTable, c *Client) *Digests {
+func (h *Redacted) digests(t *KeyTable, c *Client) *Digests {
 	d := &Digests{client: c}
 	d.setRules(t)
 	at := h.find(c.Hash.Name)

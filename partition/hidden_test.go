@@ -11,7 +11,7 @@ import (
 
 // hide returns the table with the keys hidden behind the hashes.
 func hide(t interface{ Fatal(...any) }, table *partition.KeyTable, e partition.KeyEncoding, hashes ...string) *partition.KeyTable {
-	h := &partition.Hidden{Encoding: e, UTF8: true}
+	h := &partition.Redacted{Encoding: e, UTF8: true}
 	for _, name := range hashes {
 		hash, err := partition.HashNamed(name, e)
 		if err != nil {
@@ -29,7 +29,7 @@ func hide(t interface{ Fatal(...any) }, table *partition.KeyTable, e partition.K
 			t.Fatal(err)
 		}
 	}
-	hidden.Hide(h)
+	hidden.MarkRedacted(h)
 	return &hidden
 }
 
@@ -83,7 +83,7 @@ func TestHiddenKeys(t *testing.T) {
 		placements := make([]partition.Placement, table.Len())
 		for _, registered := range partition.Clients() {
 			c := registered.ForEncoding(e)
-			if err := hidden.Replays(registered, e); err != nil {
+			if err := hidden.CheckClient(registered, e); err != nil {
 				refused++
 				if contains(hashes, c.Hash.Name) && !c.Text && c.MaxRunes == 0 {
 					t.Fatalf("%s: %v, but its hash is there", c.Name, err)
@@ -138,7 +138,7 @@ func TestHiddenDigests(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		h := &partition.Hidden{Hashes: []partition.Hash{hash}, UTF8: true}
+		h := &partition.Redacted{Hashes: []partition.Hash{hash}, UTF8: true}
 		if got := h.Short(h.AppendDigests(nil, []byte(row.key))); got != row.want {
 			t.Errorf("%s of %q: %s, want %s", row.hash, row.key, got, row.want)
 		}
@@ -165,7 +165,7 @@ func TestShortKeysAreNoSecret(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	h := &partition.Hidden{Hashes: []partition.Hash{murmur2}, UTF8: true}
+	h := &partition.Redacted{Hashes: []partition.Hash{murmur2}, UTF8: true}
 	for _, key := range []string{"7421", "user", "\x00\x00\x04\xd2", "\xff\xfe\x80\x00"} {
 		x := binary.BigEndian.Uint32(h.AppendDigests(nil, []byte(key)))
 		x = backwards(backwards(x, 15)*inverse, 13)
@@ -198,18 +198,18 @@ func TestReplays(t *testing.T) {
 			t.Fatal(err)
 		}
 		got := ""
-		if err := hidden.Replays(c, partition.Raw); err != nil {
+		if err := hidden.CheckClient(c, partition.Raw); err != nil {
 			got = err.Error()
 		}
 		if got != want {
 			t.Errorf("%s: %s\nwant %s", name, got, want)
 		}
-		if err := table.Replays(c, partition.JSON); err != nil {
+		if err := table.CheckClient(c, partition.JSON); err != nil {
 			t.Errorf("%s: %v, of keys that are not hidden", name, err)
 		}
 	}
 	c, _ := partition.Lookup("java")
-	if err := hidden.Replays(c, partition.Int64); err == nil || !strings.Contains(err.Error(), "give --key-encoding raw") {
+	if err := hidden.CheckClient(c, partition.Int64); err == nil || !strings.Contains(err.Error(), "give --key-encoding raw") {
 		t.Errorf("another encoding: %v", err)
 	}
 	if _, err := partition.HashNamed("murmur4", partition.Raw); err == nil || !strings.Contains(err.Error(), "murmur2, crc32, fnv1a") {

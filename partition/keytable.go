@@ -16,14 +16,14 @@ const MaxKeys = math.MaxInt32
 // A table does not look for duplicates; whoever fills it does (see the package
 // bench/workload).
 type KeyTable struct {
-	arena   []byte
-	ends    []int   // end of key i in the arena
-	null    int     // 1 + index of the null key, 0 if there is none
-	records []int64 // records with key i
-	bytes   []int64 // bytes of those records; nil as long as all are 0
-	tenant  []int32 // index into tenants; nil as long as all are 0
-	tenants []string
-	hidden  *Hidden // nil if the bytes of all keys are known
+	arena    []byte
+	ends     []int   // end of key i in the arena
+	null     int     // 1 + index of the null key, 0 if there is none
+	records  []int64 // records with key i
+	bytes    []int64 // bytes of those records; nil as long as all are 0
+	tenant   []int32 // index into tenants; nil as long as all are 0
+	tenants  []string
+	redacted *Redacted // nil if the bytes of all keys are known
 
 	totalRecords, totalBytes int64
 }

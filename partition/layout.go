@@ -13,8 +13,8 @@ type Topic struct {
 	Members    int    `json:"members"`    // of a consumer group of its own; 0 shares the group of the first topic
 }
 
-// A LaidOut router has slots that are not just the partitions it was built for.
-type LaidOut interface {
+// A LayoutRouter router has slots that are not just the partitions it was built for.
+type LayoutRouter interface {
 	Router
 
 	// Layout says what the slots are. It must not be changed.
@@ -23,7 +23,7 @@ type LaidOut interface {
 
 // LayoutOf returns the layout of a router that was built for so many partitions.
 func LayoutOf(r Router, partitions int) Layout {
-	if l, ok := r.(LaidOut); ok {
+	if l, ok := r.(LayoutRouter); ok {
 		return l.Layout()
 	}
 	return Layout{{Partitions: partitions}}

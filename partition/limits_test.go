@@ -19,7 +19,7 @@ func TestKinesisKeyLength(t *testing.T) {
 		strings.Repeat("é", 256): true, strings.Repeat("é", 257): false,
 	} {
 		if got := kinesis.Place([]byte(text), 12); got.Decided() != allowed {
-			t.Errorf("%d bytes: %v, want allowed %v (%s)", len(text), got, allowed, kinesis.Why([]byte(text)))
+			t.Errorf("%d bytes: %v, want allowed %v (%s)", len(text), got, allowed, kinesis.UnplacedReason([]byte(text)))
 		}
 	}
 }

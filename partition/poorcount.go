@@ -2,7 +2,7 @@ package partition
 
 import "fmt"
 
-// PoorCount returns why the client spreads keys unevenly over n partitions that
+// CountWarning returns why the client spreads keys unevenly over n partitions that
 // it spreads evenly over their neighbours; empty if no reason is known.
 //
 // Java's String.hashCode is a polynomial in 31, so that modulo 31 little but the
@@ -12,7 +12,7 @@ import "fmt"
 // partitions, and on multiples of these, load the heaviest 1.7, 2.8 and 1.8 times
 // the mean; on 29, 33 or 61 it is 1.1 at most. UUIDs are long enough. The figures are
 // measured, see TestPoorCount.
-func (c *Client) PoorCount(n int) string {
+func (c *Client) CountWarning(n int) string {
 	if name := c.Hash.Name; name != "javahash" && name != "javahash-utf8" {
 		return ""
 	}

@@ -27,7 +27,7 @@ func TestPoorCount(t *testing.T) {
 	said := regexp.MustCompile(`the heaviest gets ([0-9.]+)× the mean`)
 	warned := 0
 	for _, c := range Clients() {
-		if c.PoorCount(31) == "" {
+		if c.CountWarning(31) == "" {
 			if c.Hash.Sum32 != nil && c.Reduction.Dividend != nil && !c.IgnoresKey() {
 				if got := imbalance(c, "user-%d", 31); got > 1.1 {
 					t.Errorf("%s: imbalance %.2f at 31, and no warning", c.Name, got)
@@ -37,9 +37,9 @@ func TestPoorCount(t *testing.T) {
 		}
 		warned++
 		for _, n := range []int{30, 31, 32, 60, 62, 64, 93, 124} {
-			match := said.FindStringSubmatch(c.PoorCount(n))
+			match := said.FindStringSubmatch(c.CountWarning(n))
 			if match == nil {
-				t.Fatalf("%s at %d: %q", c.Name, n, c.PoorCount(n))
+				t.Fatalf("%s at %d: %q", c.Name, n, c.CountWarning(n))
 			}
 			want, _ := strconv.ParseFloat(match[1], 64)
 			if got := imbalance(c, "user-%d", n); got < want-0.1 || got > want+0.1 {
@@ -47,8 +47,8 @@ func TestPoorCount(t *testing.T) {
 			}
 		}
 		for _, n := range []int{12, 24, 29, 33, 36, 48, 61, 63} {
-			if got := imbalance(c, "user-%d", n); c.PoorCount(n) != "" || got > 1.1 {
-				t.Errorf("%s at %d: imbalance %.2f, warning %q", c.Name, n, got, c.PoorCount(n))
+			if got := imbalance(c, "user-%d", n); c.CountWarning(n) != "" || got > 1.1 {
+				t.Errorf("%s at %d: imbalance %.2f, warning %q", c.Name, n, got, c.CountWarning(n))
 			}
 		}
 	}

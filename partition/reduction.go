@@ -2,15 +2,15 @@ package partition
 
 // A Reduction maps the digest of a key to one of n partitions.
 type Reduction struct {
-	Name    string                      // mask, unsigned, abs-after, …
-	Formula string                      // in words of arithmetic: i signed, u unsigned 32-bit hash
-	Reduce  func(d Digest, n int) int   // n must be positive
-	Of32    func(h uint32, n int32) int // the same for a 32-bit hash; nil for wider ones
-	Through func(d Digest, n int) int   // the number in between that users know; nil if there is none
+	Name         string                      // mask, unsigned, abs-after, …
+	Formula      string                      // in words of arithmetic: i signed, u unsigned 32-bit hash
+	Reduce       func(d Digest, n int) int   // n must be positive
+	Reduce32     func(h uint32, n int32) int // the same for a 32-bit hash; nil for wider ones
+	Intermediate func(d Digest, n int) int   // the number in between that users know; nil if there is none
 
-	// For returns Of32 for one n where a table has to be made for it first; else it is
+	// Prepare returns Of32 for one n where a table has to be made for it first; else it is
 	// nil, and Of32 is as fast.
-	For func(n int32) func(h uint32) int
+	Prepare func(n int32) func(h uint32) int
 
 	// Assign returns the partition of every key of a table, where that depends on the
 	// loads of all of them; else it is nil. Of32 then is for keys in no table.
@@ -35,10 +35,10 @@ type Reduction struct {
 // narrow makes a Reduction of a 32-bit hash.
 func narrow(name, formula string, of32 func(h uint32, n int32) int) Reduction {
 	return Reduction{
-		Name:    name,
-		Formula: formula,
-		Of32:    of32,
-		Reduce:  func(d Digest, n int) int { return of32(uint32(d.Lo), int32(n)) },
+		Name:     name,
+		Formula:  formula,
+		Reduce32: of32,
+		Reduce:   func(d Digest, n int) int { return of32(uint32(d.Lo), int32(n)) },
 	}
 }
 

@@ -84,7 +84,7 @@ func TestEdgeKeys(t *testing.T) {
 		}
 	}
 	// crc32 with the reduction of sarama's custom partitioner is another mapping.
-	if got := absAfter.Of32(0xffffffff, 12); got != 1 {
+	if got := absAfter.Reduce32(0xffffffff, 12); got != 1 {
 		t.Errorf("abs-after of ffffffff: got %d, want 1", got)
 	}
 }
@@ -109,14 +109,14 @@ func TestEdgeKeysCatchWrongReductions(t *testing.T) {
 	checked := 0
 	for _, c := range Clients() {
 		for _, wrong := range words {
-			if c.Reduction.Of32 == nil || equal(c.Reduction, wrong) {
+			if c.Reduction.Reduce32 == nil || equal(c.Reduction, wrong) {
 				continue
 			}
 			rows, noticed := 0, false
 			for _, edge := range edgeKeys {
 				if want, ok := edge.want[c.Name]; ok {
 					rows++
-					noticed = noticed || wrong.Of32(c.Hash.Sum32(edge.bytes(t)), 12) != want
+					noticed = noticed || wrong.Reduce32(c.Hash.Sum32(edge.bytes(t)), 12) != want
 				}
 			}
 			if rows > 1 {
@@ -162,7 +162,7 @@ func TestWhatCountsCanShow(t *testing.T) {
 				negative, shown := 0, 0
 				for range keys {
 					h := random.Uint32()
-					differs := mistake.right.Of32(h, n) != mistake.wrong.Of32(h, n)
+					differs := mistake.right.Reduce32(h, n) != mistake.wrong.Reduce32(h, n)
 					if h < 1<<31 {
 						if differs {
 							t.Fatalf("%s and %s differ for %08x, n=%d, which is not negative", mistake.right.Name, mistake.wrong.Name, h, n)
@@ -218,7 +218,7 @@ func drawCount(t *rapid.T) int32 {
 
 func TestAbsBeforeEqualsAbsAfter(t *testing.T) {
 	check := func(h uint32, n int32) error {
-		if before, after := absBefore.Of32(h, n), absAfter.Of32(h, n); before != after {
+		if before, after := absBefore.Reduce32(h, n), absAfter.Reduce32(h, n); before != after {
 			return fmt.Errorf("%08x, n=%d: abs-before gives %d, abs-after %d", h, n, before, after)
 		}
 		return nil
@@ -241,7 +241,7 @@ func TestMaskEqualsUnsignedForPowersOfTwo(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		h := drawHash(t)
 		for n := int32(1); n > 0; n <<= 1 {
-			if a, b := mask.Of32(h, n), unsigned.Of32(h, n); a != b {
+			if a, b := mask.Reduce32(h, n), unsigned.Reduce32(h, n); a != b {
 				t.Fatalf("%08x, n=%d: mask gives %d, unsigned %d", h, n, a, b)
 			}
 		}
@@ -268,7 +268,7 @@ func TestReductionsByDefinition(t *testing.T) {
 			{absBefore, abs(i) % wide},
 			{zeroMinAbs, spring},
 		} {
-			if got := c.r.Of32(h, n); int64(got) != c.want {
+			if got := c.r.Reduce32(h, n); int64(got) != c.want {
 				t.Fatalf("%s of %08x, n=%d: got %d, want %d", c.r.Name, h, n, got, c.want)
 			}
 		}

@@ -214,7 +214,7 @@ func commonRanges(n, m int) float64 {
 func movedOf(r Reduction, size, n, m int) float64 {
 	moved := 0
 	for h := range size {
-		if r.Of32(uint32(h), int32(n)) != r.Of32(uint32(h), int32(m)) {
+		if r.Reduce32(uint32(h), int32(n)) != r.Reduce32(uint32(h), int32(m)) {
 			moved++
 		}
 	}
@@ -352,29 +352,29 @@ func run(p string, k int) string {
 	return fmt.Sprintf("%d%s … %d%s+%d", k, p, k, p, k-1)
 }
 
-// A Reach is a partition count that a change could lead to.
-type Reach struct {
+// A Forecast is a partition count that a change could lead to.
+type Forecast struct {
 	Partitions int
 	Expected   float64 // share of keys that move, NaN if no formula is known
 	Optimum    float64 // the least possible
 	CleanSplit bool
 }
 
-// Reach returns what theory says of the change to m partitions.
-func (c Change) Reach(m int) Reach {
+// Forecast returns what theory says of the change to m partitions.
+func (c Change) Forecast(m int) Forecast {
 	c.To.Partitions = m
 	expected, _ := c.Expected()
-	return Reach{m, expected, c.Optimum(), c.CleanSplit()}
+	return Forecast{m, expected, c.Optimum(), c.CleanSplit()}
 }
 
 // Sweep returns the change to every count above From.Partitions up to largest,
 // cheapest first; among equals the smaller count.
-func (c Change) Sweep(largest int) []Reach {
-	var list []Reach
+func (c Change) Sweep(largest int) []Forecast {
+	var list []Forecast
 	for m := c.From.Partitions + 1; m <= largest; m++ {
-		list = append(list, c.Reach(m))
+		list = append(list, c.Forecast(m))
 	}
-	slices.SortStableFunc(list, func(a, b Reach) int { return cmp.Compare(a.Expected, b.Expected) })
+	slices.SortStableFunc(list, func(a, b Forecast) int { return cmp.Compare(a.Expected, b.Expected) })
 	return list
 }
 

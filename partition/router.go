@@ -23,9 +23,9 @@ type Splitter interface {
 	Splits(key int) bool
 }
 
-// An Open router also places records of keys that its table lacks, such as those
+// An KeyRouter router also places records of keys that its table lacks, such as those
 // of users who came after it was made. All routers of this module are open.
-type Open interface {
+type KeyRouter interface {
 	Router
 
 	// RouteKey returns the slot of the only record of a batch, whose key is given
@@ -34,10 +34,10 @@ type Open interface {
 	RouteKey(key []byte, b *Batch) int32
 }
 
-// A Fixer is a Router that knows keys all of whose records it sends to one slot
+// A FixedRouter is a Router that knows keys all of whose records it sends to one slot
 // without looking at anything else or remembering them. Whoever knows that slot
 // need not ask for it, and may ask in vain.
-type Fixer interface {
+type FixedRouter interface {
 	Router
 
 	// Fixed returns the slot of such a key; ok is false for other keys.
@@ -46,7 +46,7 @@ type Fixer interface {
 
 // FixedSlot returns what a router says if it is a [Fixer]; else no key is fixed.
 func FixedSlot(r Router, key int) (slot int32, ok bool) {
-	if f, is := r.(Fixer); is {
+	if f, is := r.(FixedRouter); is {
 		return f.Fixed(key)
 	}
 	return 0, false
@@ -66,9 +66,9 @@ func SplitsKey(r Router, key int) bool {
 // The error says why these keys or so many partitions cannot be routed.
 type Builder func(keys *KeyTable, partitions int) (Router, error)
 
-// An Heir is a Router that can go on with what another one has learnt that was
+// An StatefulRouter is a Router that can go on with what another one has learnt that was
 // built alike for fewer partitions, such as which keys are hot: a topic has grown.
-type Heir interface {
+type StatefulRouter interface {
 	Router
 
 	// Inherit takes over from a router that is not used any more. It is called before
@@ -76,9 +76,9 @@ type Heir interface {
 	Inherit(from Router)
 }
 
-// PassOn lets the second router inherit from the first if it is an [Heir].
-func PassOn(from, to Router) {
-	if h, ok := to.(Heir); ok {
+// TransferState lets the second router inherit from the first if it is an [Heir].
+func TransferState(from, to Router) {
+	if h, ok := to.(StatefulRouter); ok {
 		h.Inherit(from)
 	}
 }

@@ -63,11 +63,11 @@ func newMapping[P narrowInt](c *Client, placements []Placement, u *unkeyed) *map
 // replays returns an error unless it can be said where the client, which may be one
 // for an encoding, puts every key of the table.
 func replays(keys *KeyTable, c *Client) error {
-	h := keys.Hidden()
+	h := keys.Redacted()
 	if h == nil {
 		return nil
 	}
-	if err := keys.Replays(c, h.Encoding); err != nil {
+	if err := keys.CheckClient(c, h.Encoding); err != nil {
 		return err
 	}
 	if hashed := c.ForEncoding(h.Encoding); hashed.Hash.Name != c.Hash.Name {
@@ -78,14 +78,14 @@ func replays(keys *KeyTable, c *Client) error {
 
 // refused is the error about key i of the table.
 func refused(keys *KeyTable, i int, c *Client) error {
-	if keys.hides(i) {
+	if keys.isRedacted(i) {
 		return fmt.Errorf("client %s cannot take key %d: it is hidden, and not of %d bytes", c.Name, i, c.Size)
 	}
 	key := keys.Key(i)
 	if key == nil {
 		return fmt.Errorf("client %s cannot take the null key, which is key %d", c.Name, i)
 	}
-	return fmt.Errorf("client %s cannot take key %d, %q: %s", c.Name, i, key[:min(len(key), 80)], c.Why(key))
+	return fmt.Errorf("client %s cannot take key %d, %q: %s", c.Name, i, key[:min(len(key), 80)], c.UnplacedReason(key))
 }
 
 func (m *mappingRouter[P]) Route(b *Batch, slots []int32) {

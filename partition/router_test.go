@@ -387,7 +387,7 @@ func TestRoutingDoesNotDependOnBatches(t *testing.T) {
 				return r
 			}
 			want := route(make1(), b)
-			cut, single := make1(), make1().(Open)
+			cut, single := make1(), make1().(KeyRouter)
 			got := make([]int32, b.Len())
 			for from := 0; from < b.Len(); {
 				to := min(from+rapid.IntRange(1, 60).Draw(t, "length"), b.Len())

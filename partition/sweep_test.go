@@ -57,7 +57,7 @@ func TestDividend(t *testing.T) {
 		remainders[r.Name] = true
 		for _, h := range append([]uint32{0, 1, 1<<31 - 1, 1 << 31, 1<<31 + 1, 1<<32 - 1}, random.Uint32(), random.Uint32(), random.Uint32()) {
 			for _, n := range []int{1, 2, 3, 12, 1000, 1 << 20, 1<<31 - 1} {
-				if got, want := int(r.Dividend(h)%uint32(n)), r.Of32(h, int32(n)); got != want {
+				if got, want := int(r.Dividend(h)%uint32(n)), r.Reduce32(h, int32(n)); got != want {
 					t.Errorf("%s of %#x at %d: the dividend gives %d, the reduction %d", r.Name, h, n, got, want)
 				}
 			}

@@ -47,7 +47,7 @@ func (t *tables[T]) of(n int) T {
 // reduction returns that of a 32-bit hash through a table.
 func (t *tables[T]) reduction(name, formula string, bucket func(table T, key uint64) int) Reduction {
 	r := narrow(name, formula, func(h uint32, n int32) int { return bucket(t.of(int(n)), uint64(h)) })
-	r.For = func(n int32) func(h uint32) int {
+	r.Prepare = func(n int32) func(h uint32) int {
 		table := t.of(int(n))
 		return func(h uint32) int { return bucket(table, uint64(h)) }
 	}

@@ -75,7 +75,7 @@ func compare(t *testing.T, client *partition.Client, file goldenFile, keys []str
 	if file.Version == "" || file.Library == "" || !strings.Contains(client.Version, strings.TrimPrefix(file.Version, "v")) {
 		t.Errorf("vectors of %s %s, but the registry says version %q", file.Library, file.Version, client.Version)
 	}
-	if client.Checked != partition.Run {
+	if client.Checked != partition.VerifiedByRunning {
 		t.Errorf("the registry says checked %q, but here are vectors", client.Checked)
 	}
 	if len(file.PartitionCounts) > 0 && !slices.Equal(file.PartitionCounts, goldenCounts) {

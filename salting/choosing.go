@@ -39,7 +39,7 @@ type choosingRouter[P narrowInt] struct {
 
 // newChoosing makes the router of a strategy, whose name is for errors.
 func newChoosing[P narrowInt](name string, t TwoChoices, keys *partition.KeyTable, n int) (*choosingRouter[P], error) {
-	if keys.Hidden() != nil {
+	if keys.Redacted() != nil {
 		return nil, fmt.Errorf("%s: of these keys only hashes are known, which are not enough for a second choice: use a file made without --redact", name)
 	}
 	plain, err := partition.NewMapping(t.Client, t.Unkeyed)(keys, n)
@@ -159,7 +159,7 @@ func (r *choosingRouter[P]) choicesOf(key []byte, b *partition.Batch) (c choices
 		first, second := r.Of(key, r.n)
 		return choices[P]{P(first), P(second)}, true
 	}
-	slot := r.plain.(partition.Open).RouteKey(key, b)
+	slot := r.plain.(partition.KeyRouter).RouteKey(key, b)
 	return only[P](slot), slot >= 0
 }
 

@@ -231,7 +231,7 @@ func (r *isolatedRouter) RouteKey(key []byte, b *partition.Batch) int32 {
 	if key != nil && r.now.isHot(key, b) {
 		s = &r.hot
 	}
-	slot := s.router.(partition.Open).RouteKey(key, b)
+	slot := s.router.(partition.KeyRouter).RouteKey(key, b)
 	if slot < 0 {
 		return slot
 	}
@@ -242,8 +242,8 @@ func (r *isolatedRouter) RouteKey(key []byte, b *partition.Batch) int32 {
 func (r *isolatedRouter) Inherit(from partition.Router) {
 	if before, ok := from.(*isolatedRouter); ok {
 		passOn(before.now, r.now)
-		partition.PassOn(before.others.router, r.others.router)
-		partition.PassOn(before.hot.router, r.hot.router)
+		partition.TransferState(before.others.router, r.others.router)
+		partition.TransferState(before.hot.router, r.hot.router)
 	}
 }
 

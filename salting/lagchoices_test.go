@@ -41,7 +41,7 @@ func TestLagChoicesByHand(t *testing.T) {
 		}
 		// One with more partitions goes on with what is known: 1 before 0.
 		heir := build(t, l.Builder(), table(t, "01", "02"), 4)
-		partition.PassOn(r, heir)
+		partition.TransferState(r, heir)
 		if got := route(heir, batch(0)); got[0] != 1 {
 			t.Errorf("the heir sends to %v, want 1", got)
 		}

@@ -113,7 +113,7 @@ func TestHeirsGoOn(t *testing.T) {
 		before := build(t, builder, keys, 12)
 		route(before, &first)
 		heir, fresh := build(t, builder, keys, 24), build(t, builder, keys, 24)
-		partition.PassOn(before, heir)
+		partition.TransferState(before, heir)
 		if slices.Equal(route(heir, &second), route(fresh, &second)) {
 			t.Errorf("%s: with the detector of its predecessor a router does what it does without", name)
 		}

@@ -147,7 +147,7 @@ func TestUnknownKeysGoWhereTheyWouldBeCold(t *testing.T) {
 		for i := range int32(2000) {
 			b := batch(10 + i%190)
 			b.First = int(i)
-			got := r.(partition.Open).RouteKey(all.Key(int(b.Key[0])), b)
+			got := r.(partition.KeyRouter).RouteKey(all.Key(int(b.Key[0])), b)
 			if slot := route(want, b)[0]; got != slot {
 				t.Errorf("%s: unknown user-%d is on %d, want %d", name, b.Key[0], got, slot)
 				break

@@ -130,7 +130,7 @@ func (s Salted) check() error {
 
 // extend returns a copy of the table with all salts of each hot key behind it.
 func (s Salted) extend(keys *partition.KeyTable, hot []int32) (*partition.KeyTable, error) {
-	if keys.Hidden() != nil {
+	if keys.Redacted() != nil {
 		return nil, errHidden
 	}
 	if len(hot)*s.Salts > partition.MaxKeys-keys.Len() {
@@ -273,7 +273,7 @@ func (r *saltedRouter) take(b *partition.Batch, list []int32, choices []choice) 
 
 // RouteKey implements [partition.Open]: an unknown key is not hot.
 func (r *saltedRouter) RouteKey(key []byte, b *partition.Batch) int32 {
-	return r.wrapped.(partition.Open).RouteKey(key, b)
+	return r.wrapped.(partition.KeyRouter).RouteKey(key, b)
 }
 
 // Splits implements [partition.Splitter]: keys that are hot at some time may be

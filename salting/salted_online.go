@@ -11,7 +11,7 @@ import (
 type onlineRouter struct {
 	Salted
 	keys    *partition.KeyTable
-	wrapped partition.Open
+	wrapped partition.KeyRouter
 	layout  partition.Layout
 	now     heat
 	turns   map[turn]int32 // salt whose turn it is
@@ -34,7 +34,7 @@ type turn struct {
 
 func (s Salted) online(wrapped partition.Builder, keys *partition.KeyTable, partitions int) (partition.Router, error) {
 	if s.Place == Hashed {
-		if keys.Hidden() != nil {
+		if keys.Redacted() != nil {
 			return nil, errHidden
 		}
 		for i := range keys.Len() { // no salt can be written into any key if not into the first
@@ -50,7 +50,7 @@ func (s Salted) online(wrapped partition.Builder, keys *partition.KeyTable, part
 	if err != nil {
 		return nil, err
 	}
-	open, ok := router.(partition.Open)
+	open, ok := router.(partition.KeyRouter)
 	if !ok {
 		return nil, errors.New("salted: the wrapped router takes no keys that its table lacks")
 	}
@@ -150,6 +150,6 @@ func (r *onlineRouter) Inherit(from partition.Router) {
 	if before, ok := from.(*onlineRouter); ok {
 		passOn(before.now, r.now)
 		r.turns, r.ever = before.turns, before.ever
-		partition.PassOn(before.wrapped, r.wrapped)
+		partition.TransferState(before.wrapped, r.wrapped)
 	}
 }

@@ -395,10 +395,10 @@ func TestSaltedRefuses(t *testing.T) {
 		}
 	}
 
-	hidden := &partition.Hidden{Hashes: []partition.Hash{client(t, "java").Hash}, UTF8: true}
+	hidden := &partition.Redacted{Hashes: []partition.Hash{client(t, "java").Hash}, UTF8: true}
 	digests := hidden.AppendDigests(nil, []byte("user-8831"))
 	keys := table(t, string(digests))
-	keys.Hide(hidden)
+	keys.MarkRedacted(hidden)
 	if _, err := good.Builder(plain(t, "java"))(keys, 3); err == nil || !strings.Contains(err.Error(), "only hashes are known") {
 		t.Errorf("hidden keys: error %v", err)
 	}

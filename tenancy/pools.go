@@ -105,7 +105,7 @@ func (p *pool) route(b *partition.Batch, slots []int32) {
 // RouteKey implements [partition.Open].
 func (r *pooledRouter) RouteKey(key []byte, b *partition.Batch) int32 {
 	p := &r.pools[r.poolOf(b, 0)]
-	slot := p.router.(partition.Open).RouteKey(key, b)
+	slot := p.router.(partition.KeyRouter).RouteKey(key, b)
 	if slot < 0 {
 		return slot
 	}
@@ -138,7 +138,7 @@ func (r *pooledRouter) Inherit(from partition.Router) {
 	}
 	for i := range r.pools {
 		if i == 0 || r.pools[i].router != r.pools[i-1].router { // shared ones inherit once
-			partition.PassOn(before.pools[i].router, r.pools[i].router)
+			partition.TransferState(before.pools[i].router, r.pools[i].router)
 		}
 	}
 }

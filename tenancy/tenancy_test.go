@@ -184,7 +184,7 @@ func TestRoutersAgree(t *testing.T) {
 				continue
 			}
 			one := b.Part(i, i+1)
-			if slot := fast.(partition.Open).RouteKey(w.keys.Key(int(k)), &one); slot != got[i] {
+			if slot := fast.(partition.KeyRouter).RouteKey(w.keys.Key(int(k)), &one); slot != got[i] {
 				rt.Fatalf("key %d by its bytes: slot %d, want %d", k, slot, got[i])
 			}
 			if slot, ok := partition.FixedSlot(fast, int(k)); !ok || slot != got[i] || partition.SplitsKey(fast, int(k)) {

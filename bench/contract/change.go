@@ -221,7 +221,7 @@ func (k *checker) sideOf(other *Contract) partition.Side {
 func (k *checker) churner(from partition.Side, to partition.Mapping) *placement.Churner {
 	keys := k.keys
 	switch {
-	case keys.Hidden() != nil: // Redacted keys need no conversion.
+	case keys.Redacted() != nil: // Redacted keys need no conversion.
 	case from.Encoding == k.KeyEncoding && to.Encoding == k.KeyEncoding:
 		// The keys are already encoded.
 		from.Mapping, to = forEncodedKeys(from.Mapping), forEncodedKeys(to)

@@ -64,7 +64,7 @@ func (c *Contract) Check(keys *partition.KeyTable, o Options) *Verdict {
 // Replays returns an error if the keys are redacted and lack the hash of any client involved.
 func (c *Contract) Replays(keys *partition.KeyTable, o Options) error {
 	for _, client := range append([]*partition.Client{c.Client, cmp.Or(o.Client, c.Client)}, c.AllowedClients...) {
-		if err := keys.Replays(client, c.KeyEncoding); err != nil {
+		if err := keys.CheckClient(client, c.KeyEncoding); err != nil {
 			return err
 		}
 	}

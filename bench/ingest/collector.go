@@ -30,7 +30,7 @@ type collector struct {
 	sum      Summary
 	profile  *profile.Profile       // collects the timeline; if nil, times are not parsed
 	trace    *workload.TraceBuilder // if set, receives the rows instead of the counter
-	hidden   *partition.Hidden      // set for a redacted profile
+	hidden   *partition.Redacted    // set for a redacted profile
 	encoded  []byte                 // buffer for the current key
 
 	totals   profile.Totals
@@ -217,7 +217,7 @@ func (in *collector) finish() (*partition.KeyTable, error) {
 			"so this input cannot show a hot key; if a column holds counts, choose it with --columns")
 	}
 	if in.hidden != nil {
-		table.Hide(in.hidden)
+		table.MarkRedacted(in.hidden)
 	}
 	records, _ := table.Total()
 	in.sum.Observed = in.observed(table, records)

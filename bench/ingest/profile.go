@@ -166,7 +166,7 @@ func readProfile(src *source, in *collector) error {
 // addProfile adds the keys one by one, because the key encoding may reject or merge some of them.
 func (in *collector) addProfile(p *profile.Profile) error {
 	keys := p.Keys
-	in.hidden, in.producer = keys.Hidden(), p.Producer
+	in.hidden, in.producer = keys.Redacted(), p.Producer
 	for i := range keys.Len() {
 		key := keys.Key(i)
 		readErr := in.add(row{

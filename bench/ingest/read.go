@@ -198,7 +198,7 @@ func ReadProfile(r io.Reader, name string, o Options) (*profile.Profile, Summary
 		p.Partitions = observed.Totals
 		p.Producer, _ = observed.producer(o.Encoding)
 	}
-	if h := keys.Hidden(); h != nil {
+	if h := keys.Redacted(); h != nil {
 		p.Encoding = h.Encoding
 	}
 	return p, in.summary(), nil

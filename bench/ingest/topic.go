@@ -135,7 +135,7 @@ func (t *Topic) matches(client *partition.Client) bool {
 		return false
 	}
 	o := t.Observed
-	if o.keys.Hidden() != nil {
+	if o.keys.Redacted() != nil {
 		p := t.producer
 		return p != nil && p.Encoding == t.Encoding && p.Client.Hash.Name == client.Hash.Name &&
 			p.Client.Reduction.Name == client.Reduction.Name
@@ -167,7 +167,7 @@ func (t *Topic) place(m partition.Mapping, text string) int {
 // Encode returns the input's keys in t.Encoding. The keys must have been read with the
 // stated encoding, or as raw if none was stated. It fails if a key does not fit a detected encoding.
 func (t *Topic) Encode(keys *partition.KeyTable) (*partition.KeyTable, error) {
-	if t.Observed == nil || t.Observed.encoding == t.Encoding || keys.Hidden() != nil {
+	if t.Observed == nil || t.Observed.encoding == t.Encoding || keys.Redacted() != nil {
 		return keys, nil
 	}
 	encoded, err := keys.Encode(t.Encoding)

@@ -132,7 +132,7 @@ type Churner struct {
 func NewChurner(texts *partition.KeyTable, from partition.Side, to partition.Mapping) (*Churner, error) {
 	c := &Churner{from: from, to: to, keys: texts}
 	for _, m := range []partition.Mapping{from.Mapping, to} {
-		if err := texts.Replays(m.Client, m.Encoding); err != nil {
+		if err := texts.CheckClient(m.Client, m.Encoding); err != nil {
 			return nil, fmt.Errorf("the keys are redacted: %w", err)
 		}
 	}
@@ -140,13 +140,13 @@ func NewChurner(texts *partition.KeyTable, from partition.Side, to partition.Map
 		return nil, err
 	}
 	source := texts
-	if from.Encoding == to.Encoding && from.Encoding != partition.Raw && texts.Hidden() == nil {
+	if from.Encoding == to.Encoding && from.Encoding != partition.Raw && texts.Redacted() == nil {
 		merged, err := merge(texts, from.Encoding)
 		if err != nil {
 			return nil, err
 		}
 		c.keys, c.displayEncoding, source = merged, from.Encoding, merged
-	} else if texts.Hidden() == nil {
+	} else if texts.Redacted() == nil {
 		var err error
 		if source, err = encode(texts, from.Encoding); err != nil {
 			return nil, err
@@ -323,7 +323,7 @@ func (c *Churner) Sweep(largest int, stop func() error) (*ChurnSweep, error) {
 		if err := stop(); err != nil {
 			return nil, err
 		}
-		reach := c.change(m).Reach(m)
+		reach := c.change(m).Forecast(m)
 		c.digests.Place(c.after, reach.Partitions)
 		count := SweepPoint{
 			Partitions: reach.Partitions, ExpectedShare: finite(reach.Expected),

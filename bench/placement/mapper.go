@@ -56,13 +56,13 @@ func (m *Mapper) Map(name string, key []byte) (placements []KeyPlacement, differ
 	}
 	for i, client := range m.Clients {
 		digest, rule := client.Digest(key)
-		reason := client.Why(key)
+		reason := client.UnplacedReason(key)
 		if reason != "" && !client.IgnoresKey() {
 			m.unplaced[[2]string{client.Name, reason}]++
 		}
 		for j, n := range m.Partitions {
 			p := KeyPlacement{KeyText: partition.TextOf(name), Client: client.Name, Partitions: n, Unit: client.Unit, Reason: reason}
-			if number, ok := client.Settle(digest, rule, n).Partition(); ok {
+			if number, ok := client.PlaceDigest(digest, rule, n).Partition(); ok {
 				p.Partition = &number
 			}
 			if m.Hashes && rule == partition.Hashed {
@@ -97,7 +97,7 @@ func (m *Mapper) Agreement() (notes []string) {
 					reference.Name, client.Name, units.FormatCount(a.same), units.Plural(a.total, "key")))
 			}
 		}
-		if preset, ok := client.Like(reference); ok && differ {
+		if preset, ok := client.CompatiblePreset(reference); ok && differ {
 			notes = append(notes, fmt.Sprintf("To make %s match %s, use %s (preset %s).", client.Name, reference.Name, preset.Option, preset.Name))
 		}
 	}

@@ -187,7 +187,7 @@ func TestRedactedProfileGivesTheSame(t *testing.T) {
 		n := rapid.IntRange(1, 40).Draw(t, "partitions")
 		some := []*partition.Client{}
 		for _, c := range partition.Clients() {
-			if keys.Replays(c, e) == nil {
+			if keys.CheckClient(c, e) == nil {
 				some = append(some, c)
 			}
 		}

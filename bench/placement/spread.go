@@ -371,7 +371,7 @@ func spreadWarnings(client *partition.Client, undecided []Undecided, n int) []st
 			list = append(list, fmt.Sprintf("Excluded %s with a null or empty key, which %s does not hash (%s).", units.Plural(u.Records, "record"), client.Name, u.Rule))
 		}
 	}
-	if poor := client.PoorCount(n); poor != "" {
+	if poor := client.CountWarning(n); poor != "" {
 		list = append(list, poor)
 	}
 	return list

@@ -108,7 +108,7 @@ func (a *planner) churn(from, to int) (*placement.Churn, error) {
 		return nil, nil
 	}
 	mapping := partition.Mapping{Client: a.Client, Encoding: a.Encoding}
-	if a.Keys.Hidden() == nil { // The keys are already encoded.
+	if a.Keys.Redacted() == nil { // The keys are already encoded.
 		mapping = partition.Mapping{Client: a.Client.ForEncoding(a.Encoding), Encoding: partition.Raw}
 	}
 	churner, err := placement.NewChurner(a.Keys, partition.Side{Mapping: mapping, Partitions: from}, mapping)
@@ -121,7 +121,7 @@ func (a *planner) churn(from, to int) (*placement.Churn, error) {
 // placement returns the routing configuration for producers. It returns nil if the plan has hot
 // keys that are redacted or synthetic.
 func (a *planner) placement(p *Proposal) *deploy.Plan {
-	if len(p.HotKeys) > 0 && (a.ShowKey != nil || a.Random || a.Keys.Hidden() != nil) {
+	if len(p.HotKeys) > 0 && (a.ShowKey != nil || a.Random || a.Keys.Redacted() != nil) {
 		return nil
 	}
 	routing := &deploy.Plan{Schema: deploy.Schema, Client: a.Client.Name, KeyEncoding: a.Encoding.String(), Partitions: p.Partitions}

@@ -77,7 +77,7 @@ func (f *File) restoreRedaction(p *Profile) error {
 			h.Names[i] = *name
 		}
 	}
-	p.Keys.Hide(h)
+	p.Keys.MarkRedacted(h)
 	p.Encoding, p.Secret = h.Encoding, f.Redacted.Secret
 	return nil
 }
@@ -188,7 +188,7 @@ func (f *File) checkPartitions() error {
 	return nil
 }
 
-func (r *RedactedFile) hidden() (*partition.Hidden, error) {
+func (r *RedactedFile) hidden() (*partition.Redacted, error) {
 	e, err := partition.ParseKeyEncoding(r.KeyEncoding)
 	if err != nil {
 		return nil, fmt.Errorf("redacted.keyEncoding: %w", err)
@@ -196,7 +196,7 @@ func (r *RedactedFile) hidden() (*partition.Hidden, error) {
 	if r.RunesMax < 0 || r.RunesMax > MaxKeySize || r.Size < 0 || r.Size > MaxKeySize {
 		return nil, fmt.Errorf("redacted.runesMax is %d and size %d: want 0 to %d", r.RunesMax, r.Size, MaxKeySize)
 	}
-	h := &partition.Hidden{Encoding: e, UTF8: r.UTF8, RunesMax: r.RunesMax, Size: r.Size, Names: map[int]string{}}
+	h := &partition.Redacted{Encoding: e, UTF8: r.UTF8, RunesMax: r.RunesMax, Size: r.Size, Names: map[int]string{}}
 	seen := map[string]bool{}
 	for i, file := range r.Hashes {
 		hash := partition.Hash{Name: file.Name, Bits: file.Bits}

@@ -128,7 +128,7 @@ func (p *Profile) File(topKeys int) (*File, error) {
 	for i := range f.Sources {
 		f.Sources[i].Name = validText(f.Sources[i].Name)
 	}
-	switch h := p.Keys.Hidden(); {
+	switch h := p.Keys.Redacted(); {
 	case topKeys < 0 || topKeys > MaxTopKeys:
 		return nil, fmt.Errorf("%d top keys: want 0 to %d", topKeys, MaxTopKeys)
 	case h != nil:

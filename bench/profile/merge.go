@@ -22,7 +22,7 @@ var ErrMixedRedaction = errors.New("cannot merge redacted and unredacted profile
 type Merger struct {
 	only      *Profile // the first profile, until a second is added
 	counter   *Counter
-	hidden    *partition.Hidden
+	hidden    *partition.Redacted
 	names     map[string]string // pseudonyms by digest
 	encoding  partition.KeyEncoding
 	timeline  *Timeline
@@ -59,7 +59,7 @@ func (m *Merger) Add(p *Profile) error {
 		first := m.only
 		m.only, m.counter, m.encoding = nil, NewCounter(), first.Encoding
 		m.secret = first.Secret
-		if h := first.Keys.Hidden(); h != nil {
+		if h := first.Keys.Redacted(); h != nil {
 			m.hidden = h.Common(h)
 			m.names = map[string]string{}
 		}
@@ -70,7 +70,7 @@ func (m *Merger) Add(p *Profile) error {
 	if p.Encoding != m.encoding {
 		return fmt.Errorf("it has key encoding %v, but earlier profiles have %v", p.Encoding, m.encoding)
 	}
-	h := p.Keys.Hidden()
+	h := p.Keys.Redacted()
 	if (h == nil) != (m.hidden == nil) {
 		return ErrMixedRedaction
 	}
@@ -86,7 +86,7 @@ func (m *Merger) Add(p *Profile) error {
 }
 
 // align reduces the keys merged so far to the hashes that h also has.
-func (m *Merger) align(h *partition.Hidden) error {
+func (m *Merger) align(h *partition.Redacted) error {
 	common := m.hidden.Common(h)
 	if len(common.Hashes) == 0 {
 		return fmt.Errorf("no hash in common: it has %s, but earlier profiles have %s", hashNames(h), hashNames(m.hidden))
@@ -100,7 +100,7 @@ func (m *Merger) align(h *partition.Hidden) error {
 	m.hidden = common
 	old, errs := m.counter.Table(), m.counter.Errors()
 	m.counter = NewCounter()
-	old.Hide(before)
+	old.MarkRedacted(before)
 	names := m.names
 	m.names = map[string]string{}
 	for digests, name := range names {
@@ -118,7 +118,7 @@ func (m *Merger) name(digests []byte, name string) {
 }
 
 // collisions returns the expected number of digest collisions among n redacted keys.
-func collisions(h *partition.Hidden, n int) float64 {
+func collisions(h *partition.Redacted, n int) float64 {
 	if h == nil {
 		return 0
 	}
@@ -129,7 +129,7 @@ func collisions(h *partition.Hidden, n int) float64 {
 	return math.Ldexp(float64(n)*float64(n-1)/2, -bits)
 }
 
-func hashNames(h *partition.Hidden) string {
+func hashNames(h *partition.Redacted) string {
 	var names []string
 	for _, hash := range h.Hashes {
 		names = append(names, hash.Name)
@@ -138,7 +138,7 @@ func hashNames(h *partition.Hidden) string {
 }
 
 func (m *Merger) add(p *Profile) error {
-	if h := p.Keys.Hidden(); h != nil {
+	if h := p.Keys.Redacted(); h != nil {
 		for i, name := range h.Names {
 			m.name(h.Project(nil, p.Keys.Key(i), m.hidden), name)
 		}
@@ -162,7 +162,7 @@ func (m *Merger) add(p *Profile) error {
 }
 
 func (m *Merger) addKeys(p *Profile) error {
-	h := p.Keys.Hidden()
+	h := p.Keys.Redacted()
 	var scratch []byte
 	for i := range p.Keys.Len() {
 		key := p.Keys.Key(i)
@@ -211,7 +211,7 @@ func (m *Merger) Profile() (*Profile, []string, error) {
 	keys := m.counter.Table()
 	if m.hidden != nil {
 		m.hidden.Names = named
-		keys.Hide(m.hidden)
+		keys.MarkRedacted(m.hidden)
 	}
 	p := &Profile{Keys: keys, Errors: m.counter.Errors(), Sources: m.sources, Secret: m.secret}
 	if len(m.timeline.Records) > 0 {

@@ -70,7 +70,7 @@ func plainKeys(p *profile.Profile) []plainKey {
 // diffProfiles compares everything except the sources.
 func diffProfiles(want, got *profile.Profile) string {
 	names := func(p *profile.Profile) any {
-		if h := p.Keys.Hidden(); h != nil {
+		if h := p.Keys.Redacted(); h != nil {
 			return []any{profile.HashNames(h), h.Encoding.String(), h.UTF8, h.RunesMax, h.Size, len(h.Names)}
 		}
 		return p.Encoding.String()
@@ -302,13 +302,13 @@ func TestMerge(t *testing.T) {
 			"(a b) c": merged(t, merged(t, a, b), c), "a (b c)": merged(t, a, merged(t, b, c)), "c a b": merged(t, c, a, b), "(c b) a": merged(t, merged(t, c, b), a),
 		} {
 			keys := func(p *profile.Profile) []plainKey {
-				if h := p.Keys.Hidden(); h != nil { // Merging with whole normalises the order of the hashes.
+				if h := p.Keys.Redacted(); h != nil { // Merging with whole normalises the order of the hashes.
 					p = merged(t, whole, p)
 				}
 				return sortedKeys(p)
 			}
 			want := sortedKeys(whole)
-			if whole.Keys.Hidden() != nil {
+			if whole.Keys.Redacted() != nil {
 				want = sortedKeys(merged(t, whole, whole))
 			}
 			if diff := cmp.Diff(want, keys(got)); diff != "" {
@@ -369,7 +369,7 @@ func TestMergeConflicts(t *testing.T) {
 func TestRedactHides(t *testing.T) {
 	p := profileOf(t, "key,count,tenant\nhush-one,5,acme\n,3,acme\n\\N,2,umbrella\nhush-two,1,\n", ingest.Options{})
 	redacted := redactedWith(t, p, "s", "murmur2", "crc32")
-	h := redacted.Keys.Hidden()
+	h := redacted.Keys.Redacted()
 	for i, name := range h.Names {
 		h.Names[i] = fmt.Sprintf("%x", name)
 	}

@@ -23,10 +23,10 @@ type Redaction struct {
 // still give the same partitions. Keys with equal digests are merged. The warnings count merged
 // and recoverable keys. A profile that is already redacted is returned unchanged.
 func (p *Profile) Redact(r Redaction) (redacted *Profile, warnings []string, err error) {
-	if p.Keys.Hidden() != nil {
+	if p.Keys.Redacted() != nil {
 		return p, nil, nil
 	}
-	h := &partition.Hidden{Hashes: r.Hashes, Encoding: p.Encoding, UTF8: true, Names: map[int]string{}}
+	h := &partition.Redacted{Hashes: r.Hashes, Encoding: p.Encoding, UTF8: true, Names: map[int]string{}}
 	counter := NewCounter()
 	tenants := map[string]string{"": ""}
 	var digests []byte
@@ -61,7 +61,7 @@ func (p *Profile) Redact(r Redaction) (redacted *Profile, warnings []string, err
 	}
 	copied := *p
 	copied.Keys = counter.Table()
-	copied.Keys.Hide(h)
+	copied.Keys.MarkRedacted(h)
 	copied.Errors = counter.Errors()
 	copied.Secret = r.Secret
 	return &copied, warnings, nil
@@ -72,7 +72,7 @@ func (p *Profile) Redact(r Redaction) (redacted *Profile, warnings []string, err
 const shortKey = 8
 
 // recoverable returns a warning if keys can be recovered from their digests, and "" otherwise.
-func (p *Profile) recoverable(h *partition.Hidden) string {
+func (p *Profile) recoverable(h *partition.Redacted) string {
 	short, keys := 0, 0
 	for i := range p.Keys.Len() {
 		n := len(p.Keys.Key(i))

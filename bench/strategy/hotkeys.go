@@ -186,8 +186,8 @@ func FindKeys(keys *partition.KeyTable, encoding partition.KeyEncoding, names []
 		if err != nil {
 			return nil, fmt.Errorf("keys[%d]: %w", i, err)
 		}
-		if hidden := keys.Hidden(); hidden != nil && len(key) > 0 {
-			key = (&partition.Hidden{Hashes: hidden.Hashes}).AppendDigests(nil, key)
+		if hidden := keys.Redacted(); hidden != nil && len(key) > 0 {
+			key = (&partition.Redacted{Hashes: hidden.Hashes}).AppendDigests(nil, key)
 		}
 		written[i] = string(key)
 		numbers[written[i]] = -1

@@ -24,7 +24,7 @@ func (s *streamPlan) buildKeys() error {
 		return err
 	}
 	if h := p.hidden(); h != nil {
-		s.keys.Hide(h)
+		s.keys.MarkRedacted(h)
 	}
 	return nil
 }

@@ -682,7 +682,7 @@ func TestRedactedProfile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	hidden := &partition.Hidden{Hashes: []partition.Hash{java}, UTF8: true, Names: map[int]string{2: "k-2"}}
+	hidden := &partition.Redacted{Hashes: []partition.Hash{java}, UTF8: true, Names: map[int]string{2: "k-2"}}
 	table := new(partition.KeyTable)
 	for _, key := range []string{"a", "", "b"} {
 		digests := []byte(nil) // the null key in the middle
@@ -693,17 +693,17 @@ func TestRedactedProfile(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	table.Hide(hidden)
+	table.MarkRedacted(hidden)
 	traffic := Traffic{Duration: time.Second, Rate: 1000, Profile: table, Groups: Population{2, nil}}
 	f := recordTraffic(t, traffic, 1)
 	f.check(t)
-	h := f.Keys().Hidden()
+	h := f.Keys().Redacted()
 	if h == nil || f.Keys().Len() != 2 || h.Names[1] != "k-2" || string(f.Keys().Key(1)) != string(table.Key(2)) {
 		t.Errorf("%d keys, hidden %+v", f.Keys().Len(), h)
 	}
 	traffic.Key, traffic.Order = ByGroup, ByUser
 	f = recordTraffic(t, traffic, 1)
-	if f.Keys().Hidden() != nil || f.EntityName(1) != "k-2" || f.EntityName(0) != fmt.Sprintf("%x", table.Key(0)) {
+	if f.Keys().Redacted() != nil || f.EntityName(1) != "k-2" || f.EntityName(0) != fmt.Sprintf("%x", table.Key(0)) {
 		t.Errorf("entities %q and %q", f.EntityName(0), f.EntityName(1))
 	}
 	traffic.Key, traffic.Order, traffic.Sessions = BySession, "", Sessions{Records: 1}

@@ -235,7 +235,7 @@ func (t Traffic) checkKeys() *TrafficError {
 	default:
 		return fieldError("key", "write user, session, tenant, tenant+user or group", "%q is unknown", t.Key)
 	}
-	if t.Profile != nil && t.Profile.Hidden() != nil {
+	if t.Profile != nil && t.Profile.Redacted() != nil {
 		if key := t.key(); key == BySession || key == ByTenantUser {
 			return fieldError("key", "write key: user, tenant or group, or use an unredacted profile",
 				"the profile is redacted, but %s keys need user names", key)

@@ -58,11 +58,11 @@ func (p *userSet) name(i int) string {
 }
 
 // hidden returns the redaction details, or nil if user names are not redacted.
-func (p *userSet) hidden() *partition.Hidden {
+func (p *userSet) hidden() *partition.Redacted {
 	if p.table == nil {
 		return nil
 	}
-	return p.table.Hidden()
+	return p.table.Redacted()
 }
 
 // add adds a user with a tenant and a group copied from random users.
@@ -120,7 +120,7 @@ func tableUsers(table *partition.KeyTable) (p *userSet, null float64, err error)
 		if err != nil {
 			return nil, 0, err
 		}
-		if h := table.Hidden(); h != nil && h.Names[i] != "" {
+		if h := table.Redacted(); h != nil && h.Names[i] != "" {
 			names[at] = h.Names[i]
 		}
 		weights = append(weights, float64(table.Records(i)))
@@ -135,10 +135,10 @@ func tableUsers(table *partition.KeyTable) (p *userSet, null float64, err error)
 	if null == 1 {
 		return nil, 0, fieldError("profile", "give keys with counts above 0", "all keys are null")
 	}
-	if h := table.Hidden(); h != nil {
+	if h := table.Redacted(); h != nil {
 		hidden := *h
 		hidden.Names = names
-		named.Hide(&hidden)
+		named.MarkRedacted(&hidden)
 	}
 	p = &userSet{base: named.Len(), table: named, weights: func() ([]float64, error) { return weights, nil }}
 	if len(tenants) > 1 || tenants[0] != "" {

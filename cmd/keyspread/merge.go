@@ -118,7 +118,7 @@ func readPart(r *runner, path string, stated ingest.Settings, redaction *profile
 	if redaction == nil {
 		return p, nil
 	}
-	if existing := p.Keys.Hidden(); existing == nil {
+	if existing := p.Keys.Redacted(); existing == nil {
 		// The hashes must be computed from the real key bytes.
 		if p.Keys, err = in.topic.Encode(p.Keys); err != nil {
 			return nil, fmt.Errorf("%s: %w", path, err)

@@ -19,7 +19,7 @@ func (p *Plan) Loads(keys *partition.KeyTable) ([]float64, error) {
 	switch {
 	case p.TwoChoices != nil:
 		return nil, errors.New("with two choices the partition of a record depends on those before it")
-	case keys.Hidden() != nil:
+	case keys.Redacted() != nil:
 		return nil, errors.New("of these keys only hashes are known")
 	}
 	salts, err := p.salts()

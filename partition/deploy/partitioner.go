@@ -51,7 +51,7 @@ type Options struct {
 // All records require consistency: none goes elsewhere because a partition has no
 // leader. The same key twice in the table is refused.
 func New(keys *partition.KeyTable, build partition.Builder, o Options) (kgo.Partitioner, error) {
-	if keys.Hidden() != nil {
+	if keys.Redacted() != nil {
 		return nil, errors.New("partitioner: of these keys only hashes are known")
 	}
 	index := make(map[string]int32, keys.Len())
@@ -85,7 +85,7 @@ func (p *partitioner) ForTopic(topic string) kgo.TopicPartitioner {
 	return &topicPartitioner{
 		partitioner: p,
 		topic:       topic,
-		routers:     make(map[int]partition.Open),
+		routers:     make(map[int]partition.KeyRouter),
 		batch:       partition.Batch{Time: make([]int64, 1), Key: make([]int32, 1), Bytes: make([]int32, 1)},
 		slot:        make([]int32, 1),
 	}
@@ -96,10 +96,10 @@ func (p *partitioner) ForTopic(topic string) kgo.TopicPartitioner {
 type topicPartitioner struct {
 	*partitioner
 	topic   string
-	routers map[int]partition.Open // by number of partitions; nil if there can be none
-	last    partition.Open         // the one that was made last
-	records int                    // partitioned so far
-	batch   partition.Batch        // of one record
+	routers map[int]partition.KeyRouter // by number of partitions; nil if there can be none
+	last    partition.KeyRouter         // the one that was made last
+	records int                         // partitioned so far
+	batch   partition.Batch             // of one record
 	slot    []int32
 }
 
@@ -118,7 +118,7 @@ func (t *topicPartitioner) Partition(r *kgo.Record, n int) int {
 			t.OnError(t.topic, err)
 		}
 		if router != nil && t.last != nil {
-			partition.PassOn(t.last, router)
+			partition.TransferState(t.last, router)
 		}
 		t.routers[n], t.last = router, router
 	}
@@ -150,12 +150,12 @@ func (t *topicPartitioner) Partition(r *kgo.Record, n int) int {
 }
 
 // router makes the router for a number of partitions.
-func (t *topicPartitioner) router(n int) (partition.Open, error) {
+func (t *topicPartitioner) router(n int) (partition.KeyRouter, error) {
 	r, err := t.build(t.keys, n)
 	if err != nil {
 		return nil, fmt.Errorf("topic %q with %d partitions: %w", t.topic, n, err)
 	}
-	open, ok := r.(partition.Open)
+	open, ok := r.(partition.KeyRouter)
 	if !ok {
 		return nil, fmt.Errorf("topic %q: the router takes no keys that its table lacks", t.topic)
 	}

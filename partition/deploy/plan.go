@@ -305,7 +305,7 @@ func (n *namedKeys) add(text partition.KeyText) (int32, error) {
 	if k, known := n.index[string(key)]; known {
 		return k, nil
 	}
-	if why := n.client.Why(key); why != "" {
+	if why := n.client.UnplacedReason(key); why != "" {
 		return 0, fmt.Errorf("client %s does not place key %q by its bytes: %s", n.client.Name, b, why)
 	}
 	k, err := n.table.Add(key, 0, 0, 0)

@@ -209,8 +209,8 @@ func TestDetectSameKeysTwice(t *testing.T) {
 	}
 	det := d.Verdict()
 	wantFinding(t, det, detect.SeveralWriters, "java/12 librdkafka/12")
-	if det.Writers[0].Share != 1 || det.Writers[1].Share != 1 || det.SeveralKeys < 400 || len(det.Several) != 10 {
-		t.Errorf("shares %v and %v, %d keys on several partitions, %d listed", det.Writers[0].Share, det.Writers[1].Share, det.SeveralKeys, len(det.Several))
+	if det.Writers[0].Share != 1 || det.Writers[1].Share != 1 || det.SplitKeyCount < 400 || len(det.SplitKeys) != 10 {
+		t.Errorf("shares %v and %v, %d keys on several partitions, %d listed", det.Writers[0].Share, det.Writers[1].Share, det.SplitKeyCount, len(det.SplitKeys))
 	}
 	// A key on k of 12 partitions meets any mapping with probability k/12.
 	if want := float64(det.Pairs) / 500 / 12; math.Abs(det.Scores[0].Chance-want) > 1e-12 {
@@ -299,11 +299,11 @@ func TestDetectIgnoredKeys(t *testing.T) {
 	}
 	det := spread.Verdict()
 	wantFinding(t, det, detect.NoMatch, "")
-	if !strings.Contains(det.Conclusion, "keys are ignored (round robin, random, sticky)") || det.SeveralKeys != 200 {
-		t.Errorf("%d keys on several partitions: %s", det.SeveralKeys, det.Conclusion)
+	if !strings.Contains(det.Conclusion, "keys are ignored (round robin, random, sticky)") || det.SplitKeyCount != 200 {
+		t.Errorf("%d keys on several partitions: %s", det.SplitKeyCount, det.Conclusion)
 	}
-	if len(det.Several[0].Partitions) != 0 || !slices.IsSortedFunc(det.Several, func(a, b detect.SplitKey) int { return strings.Compare(a.Key, b.Key) }) {
-		t.Errorf("keys on too many partitions to list come first: %v", det.Several)
+	if len(det.SplitKeys[0].Partitions) != 0 || !slices.IsSortedFunc(det.SplitKeys, func(a, b detect.SplitKey) int { return strings.Compare(a.Key, b.Key) }) {
+		t.Errorf("keys on too many partitions to list come first: %v", det.SplitKeys)
 	}
 	det = fixed.Verdict()
 	wantFinding(t, det, detect.NoMatch, "")
@@ -400,8 +400,8 @@ func TestDetectEncoding(t *testing.T) {
 	det = observe(t, []int{12}, encodings, texts, raw(t, "java", 12))
 	wantFinding(t, det, detect.OneWriter, "java/12")
 	for _, score := range det.Scores {
-		if score.Encoding == partition.Int64 && (score.Keys != 20 || score.Undecided != 480) {
-			t.Errorf("int64: %d keys, %d undecided, want 20 and 480", score.Keys, score.Undecided)
+		if score.Encoding == partition.Int64 && (score.Keys != 20 || score.Skipped != 480) {
+			t.Errorf("int64: %d keys, %d undecided, want 20 and 480", score.Keys, score.Skipped)
 		}
 	}
 }

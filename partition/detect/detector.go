@@ -200,8 +200,8 @@ type Detection struct {
 	// one unless several wrote to the topic, and at most three.
 	Writers []Writer
 
-	SeveralKeys int        // keys seen on more than one partition
-	Several     []SplitKey // the first of them, most partitions first
+	SplitKeyCount int        // keys seen on more than one partition
+	SplitKeys     []SplitKey // the first of them, most partitions first
 }
 
 // A Finding classifies a [Detection].
@@ -236,7 +236,7 @@ type Score struct {
 	Description string  // all of that in words, long lists of clients cut short
 	Match       int     // keys seen on the predicted partition, perhaps among others
 	Keys        int     // keys that the hypothesis predicts
-	Undecided   int     // other keys: no value of the encoding, or refused by the client
+	Skipped     int     // other keys: no value of the encoding, or refused by the client
 	Share       float64 // Match / Keys, 0 without keys
 	Chance      float64 // Share to expect of a mapping that has nothing to do with these keys
 	Log10P      float64 // decimal logarithm of the probability that such a mapping has Match or more

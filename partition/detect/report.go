@@ -23,7 +23,7 @@ func (s *search) report() Detection {
 		Writers:      s.weighedWriters(),
 		Scores:       s.scores(),
 	}
-	det.SeveralKeys, det.Several = s.splitKeys()
+	det.SplitKeyCount, det.SplitKeys = s.splitKeys()
 	switch {
 	case len(det.Writers) > 0:
 		for _, w := range det.Writers {
@@ -63,7 +63,7 @@ func (s *search) finding(det *Detection) Finding {
 func fits(scores []Score) []Score {
 	var fit []Score
 	for _, score := range scores {
-		if score.Match == score.Keys && score.Undecided == 0 {
+		if score.Match == score.Keys && score.Skipped == 0 {
 			fit = append(fit, score)
 		}
 	}
@@ -116,7 +116,7 @@ func (s *search) score(r result) Score {
 		Partitions:  r.partitions,
 		Match:       r.tally.match,
 		Keys:        r.tally.decided,
-		Undecided:   len(s.keys) - r.tally.decided,
+		Skipped:     len(s.keys) - r.tally.decided,
 		Log10P:      r.logP / math.Ln10,
 		Significant: r.significant,
 	}
@@ -263,9 +263,9 @@ func (s *search) noMatch(det *Detection) string {
 		}
 	}
 	switch {
-	case det.SeveralKeys*2 > repeated && repeated > 0:
-		fmt.Fprintf(&said, ". %d of the %s with more than one record are on several partitions: keys are ignored (round robin, random, sticky), or partitions are set by something else than the key", det.SeveralKeys, count(repeated, "key"))
-	case repeated >= 10 && det.SeveralKeys == 0:
+	case det.SplitKeyCount*2 > repeated && repeated > 0:
+		fmt.Fprintf(&said, ". %d of the %s with more than one record are on several partitions: keys are ignored (round robin, random, sticky), or partitions are set by something else than the key", det.SplitKeyCount, count(repeated, "key"))
+	case repeated >= 10 && det.SplitKeyCount == 0:
 		fmt.Fprintf(&said, ". Each of the %d keys with more than one record stays on one partition, so the key does decide: a custom partitioner, another key encoding (tried: %s), or another partition count", repeated, s.encodingList())
 	default:
 		fmt.Fprintf(&said, ". Keys are ignored, or there is a custom partitioner, another key encoding (tried: %s), or another partition count", s.encodingList())

@@ -119,14 +119,14 @@ func Detect(d detect.Detection) *reports.Document {
 	convert := func(s detect.Score, weight *float64) score {
 		return score{
 			Clients: s.Clients, Mappings: s.Mappings, KeyEncoding: s.Encoding.String(), Partitions: s.Partitions,
-			Match: s.Match, Keys: s.Keys, Undecided: s.Undecided, Share: s.Share, Chance: s.Chance,
+			Match: s.Match, Keys: s.Keys, Undecided: s.Skipped, Share: s.Share, Chance: s.Chance,
 			Log10P: s.Log10P, Significant: s.Significant, Description: s.Description, Weight: weight,
 		}
 	}
 	r := &detectResult{
 		Schema: schema("detect"), Finding: d.Finding.String(), Conclusion: d.Conclusion, Partitions: d.Partitions,
 		Samples: d.Samples, NullSamples: d.NullSamples, EmptySamples: d.EmptySamples, Keys: d.Keys, Sampled: d.Sampled,
-		Pairs: d.Pairs, Unexplained: d.Unexplained, SplitKeyCount: d.SeveralKeys, Warnings: nonNil(d.Warnings),
+		Pairs: d.Pairs, Unexplained: d.Unexplained, SplitKeyCount: d.SplitKeyCount, Warnings: nonNil(d.Warnings),
 		Writers: []score{}, Scores: []score{}, SplitKeys: []splitKey{},
 	}
 	for _, s := range d.Scores {
@@ -135,7 +135,7 @@ func Detect(d detect.Detection) *reports.Document {
 	for _, w := range d.Writers {
 		r.Writers = append(r.Writers, convert(w.Score, &w.Weight))
 	}
-	for _, k := range d.Several {
+	for _, k := range d.SplitKeys {
 		r.SplitKeys = append(r.SplitKeys, splitKey{partition.TextOf(k.Key), k.Partitions})
 	}
 	return detection(r)

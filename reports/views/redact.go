@@ -101,9 +101,9 @@ func (r *Redactor) Detection(d detect.Detection) detect.Detection {
 	if r == nil {
 		return d
 	}
-	d.Several = slices.Clone(d.Several)
-	for i, k := range d.Several {
-		d.Several[i].Key = r.Name(k.Key)
+	d.SplitKeys = slices.Clone(d.SplitKeys)
+	for i, k := range d.SplitKeys {
+		d.SplitKeys[i].Key = r.Name(k.Key)
 	}
 	return d
 }
