@@ -33,11 +33,11 @@ const boundedPoints = 100
 func ParseBoundedLoads(text string) (b BoundedLoads, err error) {
 	factor, points, given := strings.Cut(text, "/")
 	if b.Factor, err = strconv.ParseFloat(factor, 64); err != nil {
-		return b, fmt.Errorf("%q is not a factor: want what a partition takes over the mean, as in 1.25", factor)
+		return b, fmt.Errorf("%q is not a factor: use a multiple of the mean partition load, such as 1.25", factor)
 	}
 	if b.Points = boundedPoints; given {
 		if b.Points, err = strconv.Atoi(points); err != nil {
-			return b, fmt.Errorf("%q is not a number of points for each partition: want 1 to %d, as in 1.25/100", points, ringMaxPoints)
+			return b, fmt.Errorf("%q is not a number of points per partition: want 1 to %d, as in 1.25/100", points, ringMaxPoints)
 		}
 	}
 	return b, b.Check()
@@ -49,7 +49,7 @@ func (b BoundedLoads) Check() error {
 		return fmt.Errorf("factor %v is out of range: want above 1, up to 1000, as in 1.25", b.Factor)
 	}
 	if b.Points < 1 || b.Points > ringMaxPoints {
-		return fmt.Errorf("%d points for each partition: want 1 to %d", b.Points, ringMaxPoints)
+		return fmt.Errorf("%d points per partition: want 1 to %d", b.Points, ringMaxPoints)
 	}
 	return nil
 }
@@ -153,7 +153,7 @@ func boundedReduction(b BoundedLoads) Reduction {
 		r, err := NewRing(n, b.Points)
 		return r, n * b.Points, err
 	})
-	r := rings.reduction("bounded:"+b.String(), "first point of a ring at or after mix(u) whose partition is not full, keys heaviest first", (*Ring).Bucket)
+	r := rings.reduction("bounded:"+b.String(), "first ring point at or after mix(u) whose partition has room, heaviest keys first", (*Ring).Bucket)
 	r.Assign = func(hashes []uint32, loads []int64, n int) []int32 {
 		keys := make([]uint64, len(hashes))
 		for i, h := range hashes {

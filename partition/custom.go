@@ -30,13 +30,13 @@ type CustomMapping struct {
 
 var customs = []CustomMapping{
 	{
-		Name: "jump", Description: "moves the least when partitions are added at the end, and needs no memory",
+		Name: "jump", Description: "Moves the fewest possible keys when partitions are added, and needs no lookup table.",
 		Source: "https://arxiv.org/abs/1406.2294",
 		make:   func(c *Client, _ string) error { c.Reduction = jumpReduction; return nil },
 	},
 	{
-		Name: "rendezvous", Parameter: "weights of partitions 0, 1, … as in 3/1/1.5, others weigh 1", Pattern: "[0-9][0-9eE.+/-]*",
-		Description: "the partition with the highest score for the key: moves the least, and knows weights",
+		Name: "rendezvous", Parameter: "partition weights, such as 3/1/1.5 (unlisted partitions have weight 1)", Pattern: "[0-9][0-9eE.+/-]*",
+		Description: "Picks the highest-scoring partition. Moves the fewest possible keys and supports weights.",
 		Source:      "https://doi.org/10.1109/90.663936",
 		make: func(c *Client, parameter string) error {
 			var w Weights
@@ -51,21 +51,21 @@ var customs = []CustomMapping{
 		},
 	},
 	{
-		Name: "ring", Parameter: "points of each partition, 1 to 10000", Pattern: "[0-9]+", Default: "100",
-		Description: "the next point on a circle: moves the least, but is not even",
+		Name: "ring", Parameter: "the number of ring points per partition, 1 to 10000", Pattern: "[0-9]+", Default: "100",
+		Description: "Picks the next point on a hash ring. Moves few keys, but partitions get unequal shares.",
 		Source:      "https://doi.org/10.1145/258533.258660",
 		make: func(c *Client, parameter string) error {
 			points, err := strconv.Atoi(parameter)
 			if err != nil || points < 1 || points > ringMaxPoints {
-				return fmt.Errorf("%q is not a number of points for each partition: want 1 to %d, as in ring:100", parameter, ringMaxPoints)
+				return fmt.Errorf("%q is not a number of points per partition: want 1 to %d, as in ring:100", parameter, ringMaxPoints)
 			}
 			c.Reduction, c.MaxCount = ringReduction(points), ringMaxSize/points
 			return nil
 		},
 	},
 	{
-		Name: "maglev", Parameter: "slots of the table, a prime", Pattern: "[0-9]+", Default: "65537",
-		Description: "a table that partitions fill in turn: even, and moves a little more than the least",
+		Name: "maglev", Parameter: "the lookup table size, a prime number", Pattern: "[0-9]+", Default: "65537",
+		Description: "Uses an evenly filled lookup table. Moves slightly more keys than the minimum.",
 		Source:      "https://www.usenix.org/conference/nsdi16/technical-sessions/presentation/eisenbud",
 		make: func(c *Client, parameter string) error {
 			size, err := strconv.Atoi(parameter)
@@ -80,8 +80,8 @@ var customs = []CustomMapping{
 		},
 	},
 	{
-		Name: "bounded", Parameter: "what a partition takes over the mean load, above 1, and maybe the points of each, as in 1.25/100", Pattern: "[0-9.]+(/[0-9]+)?", Default: "1.25",
-		Description: "a ring on which full partitions are passed over: depends on the loads of all keys, so it places tables of keys and no key alone",
+		Name: "bounded", Parameter: "the load limit as a multiple of the mean, and optionally the ring points, as in 1.25/100", Pattern: "[0-9.]+(/[0-9]+)?", Default: "1.25",
+		Description: "Uses a hash ring and skips full partitions. Requires the load of every key.",
 		Source:      "https://arxiv.org/abs/1608.01350",
 		make: func(c *Client, parameter string) error {
 			b, err := ParseBoundedLoads(parameter)
@@ -89,7 +89,7 @@ var customs = []CustomMapping{
 				return err
 			}
 			c.Reduction, c.MaxCount = boundedReduction(b), ringMaxSize/b.Points
-			c.Caveats = []string{"depends on the loads of all keys: producers need a table of them, and a key that it lacks goes where an empty ring has it; a key that is heavier than a partition's capacity goes to the emptiest: isolate such keys"}
+			c.Caveats = []string{"Producers need a table of all key loads; unlisted keys use the plain ring. Isolate any key that exceeds a partition's capacity."}
 			return nil
 		},
 	},
@@ -136,8 +136,8 @@ func (m CustomMapping) With(parameter string) (*Client, error) {
 	}
 	c := &Client{
 		System: "Kafka", Unit: "partition", Hash: murmur2Hash, Null: Sticky, Custom: true,
-		Option: "a partitioner of your own", Checked: VerifiedByDocs, Source: m.Source,
-		Notes: []string{m.Description, "no client brings it: every producer of the topic needs the same partitioner of your own"},
+		Option: "custom partitioner", Checked: VerifiedByDocs, Source: m.Source,
+		Notes: []string{m.Description, "No client includes this partitioner. Every producer of the topic must implement it."},
 	}
 	if err := m.make(c, parameter); err != nil {
 		return nil, fmt.Errorf("client %s:%s: %w", m.Name, parameter, err)

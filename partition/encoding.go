@@ -111,7 +111,7 @@ func (e KeyEncoding) AppendKey(dst []byte, text string) ([]byte, error) {
 	switch e.kind {
 	case jsonKind:
 		if !utf8.ValidString(text) {
-			return nil, errors.New("not valid UTF-8, so it has no JSON form: give the bytes with --key-encoding hex")
+			return nil, errors.New("not valid UTF-8, which JSON requires: use --key-encoding hex for binary keys")
 		}
 		return appendJSON(dst, text), nil
 	case int32Kind:
@@ -127,7 +127,7 @@ func (e KeyEncoding) AppendKey(dst []byte, text string) ([]byte, error) {
 		return appendUUID(dst, text)
 	case avroKind:
 		if !utf8.ValidString(text) {
-			return nil, errors.New("not valid UTF-8, so it is no Avro string: give the bytes with --key-encoding hex")
+			return nil, errors.New("not valid UTF-8, which Avro requires: use --key-encoding hex for binary keys")
 		}
 		dst = append(dst, 0)
 		dst = binary.BigEndian.AppendUint32(dst, e.schemaID)
@@ -136,7 +136,7 @@ func (e KeyEncoding) AppendKey(dst []byte, text string) ([]byte, error) {
 	case hexKind:
 		b, err := hex.DecodeString(text)
 		if err != nil {
-			return nil, errors.New("not hexadecimal: want an even number of digits 0-9 a-f and nothing else")
+			return nil, errors.New("not hexadecimal: want an even number of the digits 0-9 and a-f")
 		}
 		return append(dst, b...), nil
 	case base64Kind:
@@ -151,7 +151,7 @@ func parseInt(text string, bits int) (int64, error) {
 	case errors.Is(err, strconv.ErrRange):
 		return 0, fmt.Errorf("does not fit in int%d", bits)
 	case err != nil:
-		return 0, fmt.Errorf("not a decimal integer, so not an int%d", bits)
+		return 0, fmt.Errorf("not a decimal integer, which int%d requires", bits)
 	}
 	return n, nil
 }

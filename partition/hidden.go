@@ -158,7 +158,7 @@ func (h *Redacted) names() string {
 func (t *KeyTable) MarkRedacted(h *Redacted) {
 	for i := range t.Len() {
 		if n := len(t.Key(i)); n != 0 && n != h.Len() {
-			panic(fmt.Sprintf("key %d has %d bytes, not digests of %d", i, n, h.Len()))
+			panic(fmt.Sprintf("redacted key %d has %d bytes, want %d", i, n, h.Len()))
 		}
 	}
 	t.redacted = h
@@ -181,7 +181,7 @@ func (t *KeyTable) CheckClient(c *Client, e KeyEncoding) error {
 	case h == nil:
 		return nil
 	case h.Encoding != e:
-		return fmt.Errorf("its keys were hashed with key encoding %v, not %v, and cannot be had otherwise: give --key-encoding %[1]v, or make it again", h.Encoding, e)
+		return fmt.Errorf("the keys were redacted with key encoding %v, not %v: use --key-encoding %[1]v, or recreate the profile", h.Encoding, e)
 	case h.RunesMax == 0:
 		return nil
 	}
@@ -190,26 +190,26 @@ func (t *KeyTable) CheckClient(c *Client, e KeyEncoding) error {
 	if err != nil || rule != Hashed || h.find(c.Hash.Name) >= 0 {
 		return err
 	}
-	return fmt.Errorf("it holds hashes for %s only: %s (%s) cannot be replayed; make it with --hashes %[3]s, or without --redact", h.names(), c.Name, c.Hash.Name)
+	return fmt.Errorf("the redacted profile has only %s hashes, but %s needs %s: recreate it with --hashes %[3]s or without --redact", h.names(), c.Name, c.Hash.Name)
 }
 
 // rule returns what the client does with the hidden keys. The error says that it
 // depends on what is not known of them.
 func (h *Redacted) rule(c *Client) (Rule, error) {
 	unknown := func(what string) (Rule, error) {
-		return Refused, fmt.Errorf("%s takes %s, and of its keys only hashes are known: %s cannot be replayed; make it without --redact", c.Name, what, c.Name)
+		return Refused, fmt.Errorf("%s accepts only %s, and some redacted keys do not qualify: recreate the profile without --redact", c.Name, what)
 	}
 	switch {
 	case c.Size > 0 && h.Size == 0:
-		return unknown(fmt.Sprintf("keys of %d bytes only", c.Size))
+		return unknown(fmt.Sprintf("keys of %d bytes", c.Size))
 	case c.Size > 0 && h.Size != c.Size:
 		return Refused, nil
 	case c.Keyed != Hashed:
 		return c.Keyed, nil
 	case c.Text && !h.UTF8:
-		return unknown("keys of valid UTF-8 only, which some are not")
+		return unknown("UTF-8 keys")
 	case c.MaxRunes > 0 && h.RunesMax > c.MaxRunes:
-		return unknown(fmt.Sprintf("keys of up to %d characters only, which some exceed", c.MaxRunes))
+		return unknown(fmt.Sprintf("keys of up to %d characters", c.MaxRunes))
 	}
 	return Hashed, nil
 }

@@ -190,8 +190,8 @@ func TestReplays(t *testing.T) {
 		"java":             "",
 		"librdkafka":       "",
 		"kafka-go":         "", // ignores the key
-		"librdkafka-fnv1a": "it holds hashes for murmur2, crc32, javahash and md5 only: librdkafka-fnv1a (fnv1a) cannot be replayed; make it with --hashes fnv1a, or without --redact",
-		"spring-hashcode":  "spring-hashcode takes keys of valid UTF-8 only, which some are not, and of its keys only hashes are known: spring-hashcode cannot be replayed; make it without --redact",
+		"librdkafka-fnv1a": "the redacted profile has only murmur2, crc32, javahash and md5 hashes, but librdkafka-fnv1a needs fnv1a: recreate it with --hashes fnv1a or without --redact",
+		"spring-hashcode":  "spring-hashcode accepts only UTF-8 keys, and some redacted keys do not qualify: recreate the profile without --redact",
 	} {
 		c, err := partition.Lookup(name)
 		if err != nil {
@@ -209,7 +209,7 @@ func TestReplays(t *testing.T) {
 		}
 	}
 	c, _ := partition.Lookup("java")
-	if err := hidden.CheckClient(c, partition.Int64); err == nil || !strings.Contains(err.Error(), "give --key-encoding raw") {
+	if err := hidden.CheckClient(c, partition.Int64); err == nil || !strings.Contains(err.Error(), "use --key-encoding raw") {
 		t.Errorf("another encoding: %v", err)
 	}
 	if _, err := partition.HashNamed("murmur4", partition.Raw); err == nil || !strings.Contains(err.Error(), "murmur2, crc32, fnv1a") {

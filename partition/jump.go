@@ -32,5 +32,5 @@ var jumpReduction = func() Reduction {
 // movedToNew is [Reduction.Moved] of what moves keys to new partitions only, of
 // which each gets as much as every other.
 func movedToNew(n, m int) (share float64, by string) {
-	return float64(max(n, m)-min(n, m)) / float64(max(n, m)), "|N − M|/max(N, M): only to new partitions, or from those that go"
+	return float64(max(n, m)-min(n, m)) / float64(max(n, m)), "|N − M|/max(N, M): keys move only to added or from removed partitions"
 }

@@ -48,7 +48,7 @@ func NewKeyTable(c KeyColumns) (*KeyTable, error) {
 		return nil, errTooManyKeys
 	}
 	if len(c.Records) != n || c.Bytes != nil && len(c.Bytes) != n || c.Tenant != nil && len(c.Tenant) != n {
-		return nil, fmt.Errorf("columns of %d keys, %d records, %d bytes and %d tenants do not fit together", n, len(c.Records), len(c.Bytes), len(c.Tenant))
+		return nil, fmt.Errorf("column lengths differ: %d keys, %d record counts, %d byte counts, %d tenants", n, len(c.Records), len(c.Bytes), len(c.Tenant))
 	}
 	t := &KeyTable{
 		arena: c.Arena, ends: c.Ends, records: c.Records, bytes: c.Bytes, tenant: c.Tenant, tenants: c.Tenants, null: c.Null + 1,
@@ -56,7 +56,7 @@ func NewKeyTable(c KeyColumns) (*KeyTable, error) {
 	end := 0
 	for i, e := range c.Ends {
 		if e < end || e > len(c.Arena) || i == c.Null && e != end {
-			return nil, fmt.Errorf("key %d ends at %d, and the one before at %d of %d", i, e, end, len(c.Arena))
+			return nil, fmt.Errorf("key %d has invalid end offset %d (previous offset %d, arena size %d)", i, e, end, len(c.Arena))
 		}
 		end = e
 		var bytes int64
@@ -69,7 +69,7 @@ func NewKeyTable(c KeyColumns) (*KeyTable, error) {
 	}
 	for i, tenant := range c.Tenant {
 		if tenant < 0 || int(tenant) >= len(c.Tenants) {
-			return nil, fmt.Errorf("key %d has tenant %d of %d", i, tenant, len(c.Tenants))
+			return nil, fmt.Errorf("key %d has tenant index %d, but there are %d tenants", i, tenant, len(c.Tenants))
 		}
 	}
 	if t.arena == nil {
@@ -159,7 +159,7 @@ func (t *KeyTable) grow(records, bytes int64) error {
 // with these would have failed.
 func (t *KeyTable) WithRecords(records []int64) (*KeyTable, error) {
 	if len(records) != t.Len() {
-		return nil, fmt.Errorf("%d numbers of records for %d keys", len(records), t.Len())
+		return nil, fmt.Errorf("got %d record counts for %d keys", len(records), t.Len())
 	}
 	view := *t
 	view.records, view.totalRecords, view.totalBytes = records, 0, 0

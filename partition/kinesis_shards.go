@@ -25,7 +25,7 @@ func KinesisShards(r io.Reader) (*Client, int, error) {
 		StreamDescription struct{ Shards []kinesisShard }
 	}
 	if err := json.NewDecoder(r).Decode(&list); err != nil {
-		return nil, 0, fmt.Errorf("not the JSON of aws kinesis list-shards: %w", err)
+		return nil, 0, fmt.Errorf("expected the JSON output of aws kinesis list-shards: %w", err)
 	}
 	starts, err := shardStarts(append(list.Shards, list.StreamDescription.Shards...))
 	if err != nil {

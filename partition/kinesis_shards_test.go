@@ -42,7 +42,7 @@ func TestKinesisShards(t *testing.T) {
 
 func TestKinesisShardsRefused(t *testing.T) {
 	for name, row := range map[string]struct{ json, want string }{
-		"no JSON":    {"shards", "not the JSON of aws kinesis list-shards"},
+		"no JSON":    {"shards", "JSON output of aws kinesis list-shards"},
 		"empty":      {`{"Shards": []}`, "no open shard"},
 		"gap":        {strings.Replace(threeShards, "113427455640312821154458202477256070485", "113427455640312821154458202477256070486", 1), "must cover every hash key once"},
 		"incomplete": {strings.Replace(threeShards, `"SequenceNumberRange": {"StartingSequenceNumber": "3"}}`, `"SequenceNumberRange": {"EndingSequenceNumber": "4"}}`, 1), "end at 299999999999999999999999999999999999999"},

@@ -69,7 +69,7 @@ func suggestion(name string) string {
 		}
 	}
 	if len(near) == 0 {
-		return "keyspread map --clients lists the known ones"
+		return "run keyspread map --clients for a list"
 	}
 	slices.SortFunc(near, func(a, b candidate) int {
 		if a.distance != b.distance {

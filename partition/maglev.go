@@ -63,14 +63,14 @@ func NewMaglev(buckets, size int) (*Maglev, error) {
 // any length reach all of them only if their number is prime.
 func checkMaglevSize(size int) error {
 	if size < 2 || size > maglevMaxSize {
-		return fmt.Errorf("maglev: a table of %d slots: want a prime from 2 to %d", size, maglevMaxSize)
+		return fmt.Errorf("maglev: table size %d is out of range: want a prime from 2 to %d", size, maglevMaxSize)
 	}
 	if isPrime := func(n int) bool { return big.NewInt(int64(n)).ProbablyPrime(0) }; !isPrime(size) { // certain below 2^64
 		near := size
 		for !isPrime(near) {
 			near++
 		}
-		return fmt.Errorf("maglev: a table of %d slots: the number must be prime, such as %d", size, near)
+		return fmt.Errorf("maglev: table size %d must be prime, such as %d", size, near)
 	}
 	return nil
 }

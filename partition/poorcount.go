@@ -21,8 +21,7 @@ func (c *Client) CountWarning(n int) string {
 		heavy   string
 	}{{31, "2.8"}, {32, "1.8"}, {30, "1.7"}} { // the worst first
 		if n%poor.divisor == 0 {
-			return fmt.Sprintf("Java's hashCode (31·h + character) spreads short numbered keys unevenly over multiples of %d partitions: "+
-				"of user-0…user-99999 the heaviest gets %s× the mean; choose a count that neither 30 nor 31 nor 32 divides", poor.divisor, poor.heavy)
+			return fmt.Sprintf("Java's hashCode spreads short numbered keys unevenly over multiples of %d partitions (imbalance %s×). Avoid multiples of 30, 31 and 32.", poor.divisor, poor.heavy)
 		}
 	}
 	return ""

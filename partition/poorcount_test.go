@@ -24,7 +24,7 @@ func TestPoorCount(t *testing.T) {
 		}
 		return float64(slices.Max(load)) * float64(n) / keys
 	}
-	said := regexp.MustCompile(`the heaviest gets ([0-9.]+)× the mean`)
+	said := regexp.MustCompile(`imbalance ([0-9.]+)×`)
 	warned := 0
 	for _, c := range Clients() {
 		if c.CountWarning(31) == "" {

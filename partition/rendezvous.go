@@ -48,7 +48,7 @@ func ParseWeights(text string) (Weights, error) {
 	for part := range strings.SplitSeq(text, "/") {
 		weight, err := strconv.ParseFloat(part, 64)
 		if err != nil || !(weight >= 1e-6 && weight <= 1e6) {
-			return nil, fmt.Errorf("%q is not a weight: want numbers from 1e-6 to 1e6, that of partition 0 first, as in 3/1/1.5", part)
+			return nil, fmt.Errorf("%q is not a weight: want numbers from 1e-6 to 1e6 in partition order, as in 3/1/1.5", part)
 		}
 		if len(w) == maxWeights {
 			return nil, fmt.Errorf("more than %d weights", maxWeights)
@@ -138,7 +138,7 @@ func rendezvousReduction(w Weights) Reduction {
 	}
 	r.Monotone = true
 	r.Moved = func(n, m int) (float64, string) {
-		return 1 - w.Sum(min(n, m))/w.Sum(max(n, m)), "the weight of new partitions, or of those that go, over the weight of all"
+		return 1 - w.Sum(min(n, m))/w.Sum(max(n, m)), "weight of the added or removed partitions / total weight"
 	}
 	return r
 }

@@ -87,12 +87,12 @@ func (c Change) Expected() (share float64, reason string) {
 		if why := related(from, to); why != "" {
 			return math.NaN(), why
 		}
-		return c.apart("unrelated hashes")
+		return c.apart("independent hashes")
 	}
 	if f, ok := c.remainders(); ok {
 		formula := "1 − min(N, M)/lcm(N, M)"
 		if f < 1 {
-			formula = fmt.Sprintf("1 − f·min(N, M)/lcm(N, M), f = %.4g since %s and %s part where the hash has its top bit set", f, from.Reduction.Name, to.Reduction.Name)
+			formula = fmt.Sprintf("1 − f·min(N, M)/lcm(N, M), f = %.4g because %s and %s differ for negative hashes", f, from.Reduction.Name, to.Reduction.Name)
 		}
 		return 1 - f*float64(min(n, m))/lcm(n, m), formula
 	}
@@ -102,7 +102,7 @@ func (c Change) Expected() (share float64, reason string) {
 		}
 		switch from.Reduction.Name {
 		case evenRanges.Name, evenTokens.Name:
-			return 1 - commonRanges(min(n, m), max(n, m)), "1 − what equal ranges have in common"
+			return 1 - commonRanges(min(n, m), max(n, m)), "1 − overlap of the old and new ranges"
 		case evenSlots.Name:
 			return movedOf(from.Reduction, RedisSlots, n, m), "counted over the 16384 slots"
 		case flinkSubtask.Name:
@@ -111,7 +111,7 @@ func (c Change) Expected() (share float64, reason string) {
 		}
 	}
 	if from.Custom != to.Custom || from.Custom && !sameFamily(from, to) {
-		return c.apart("unrelated mappings")
+		return c.apart("independent mappings")
 	}
 	return math.NaN(), fmt.Sprintf("no formula for %s to %s", from.Reduction.Name, to.Reduction.Name)
 }
@@ -129,14 +129,14 @@ func (c Change) apart(as string) (share float64, reason string) {
 	from, to := c.From.client().Reduction, c.To.client().Reduction
 	n, m := c.From.Partitions, c.To.Partitions
 	if from.Shares == nil && to.Shares == nil {
-		return 1 - 1/float64(max(n, m)), "1 − 1/max(N, M), as for " + as
+		return 1 - 1/float64(max(n, m)), "1 − 1/max(N, M), assuming " + as
 	}
 	a, b := from.shares(n), to.shares(m)
 	stay := 0.0
 	for p := range min(n, m) {
 		stay += a[p] * b[p]
 	}
-	return 1 - stay, "1 − Σ share·share over common partitions, as for " + as
+	return 1 - stay, "1 − Σ old share·new share, assuming " + as
 }
 
 // shares returns what each of n partitions gets of uniform hashes.
@@ -237,9 +237,9 @@ func related(a, b *Client) string {
 		return ""
 	}
 	if a.Hash.Name == b.Hash.Name {
-		return fmt.Sprintf("%s does not mix: related keys have related hashes, so the share depends on the keys", a.Hash.Name)
+		return fmt.Sprintf("%s does not mix its input well, so the share depends on the keys", a.Hash.Name)
 	}
-	return fmt.Sprintf("%s and %s are related hashes, so the share depends on the keys", a.Hash.Name, b.Hash.Name)
+	return fmt.Sprintf("%s and %s are correlated, so the share depends on the keys", a.Hash.Name, b.Hash.Name)
 }
 
 // family names what hashes have in common.
@@ -311,24 +311,24 @@ func (c Change) Split() string {
 	case n == m && c.CleanSplit():
 		return "no key moves"
 	case c.CleanSplit() && n == 1:
-		return fmt.Sprintf("clean split: %s 0 feeds all", unit)
+		return fmt.Sprintf("clean split: %s 0 is divided among all new ones", unit)
 	case c.CleanSplit() && remainders:
-		return fmt.Sprintf("clean split: %s p feeds exactly %s", unit, every("p", n, m/n))
+		return fmt.Sprintf("clean split: %s p splits into %s", unit, every("p", n, m/n))
 	case c.CleanSplit():
-		return fmt.Sprintf("clean split: %s p feeds exactly %s", unit, run("p", m/n))
+		return fmt.Sprintf("clean split: %s p splits into %s", unit, run("p", m/n))
 	case c.clean(m, n) && m == 1:
-		return fmt.Sprintf("clean merge: %s 0 receives all", unit)
+		return fmt.Sprintf("clean merge: %s 0 receives all keys", unit)
 	case c.clean(m, n) && remainders:
-		return fmt.Sprintf("clean merge: %s q receives exactly %s", unit, every("q", m, n/m))
+		return fmt.Sprintf("clean merge: %s q combines %s", unit, every("q", m, n/m))
 	case c.clean(m, n):
-		return fmt.Sprintf("clean merge: %s q receives exactly %s", unit, run("q", n/m))
+		return fmt.Sprintf("clean merge: %s q combines %s", unit, run("q", n/m))
 	case c.From.client().Reduction.Monotone && c.From.Equal(c.To.Mapping) && n < m:
-		return fmt.Sprintf("new %ss take from all old ones, and no key moves between old ones", unit)
+		return fmt.Sprintf("keys move only to the new %ss", unit)
 	case c.From.client().Reduction.Monotone && c.From.Equal(c.To.Mapping):
-		return fmt.Sprintf("%ss that go leave their keys to all others, and no other key moves", unit)
+		return fmt.Sprintf("keys move only from the removed %ss", unit)
 	case remainders && c.From.Equal(c.To.Mapping):
 		each := lcm(n, m)
-		return fmt.Sprintf("no clean split: each old %s feeds up to %.0f new ones and each new one is fed by up to %.0f", unit, each/float64(n), each/float64(m))
+		return fmt.Sprintf("no clean split: each old %s sends keys to up to %.0f new ones, and each new one receives keys from up to %.0f", unit, each/float64(n), each/float64(m))
 	}
 	return "no clean split"
 }

@@ -176,7 +176,7 @@ func TestExpectedOfUnrelatedHashes(t *testing.T) {
 		{"kafkajs-legacy", "kafkajs", "raw", "raw", ""}, {"java", "spring-hashcode", "raw", "raw", ""}, {"librdkafka", "pulsar-go", "raw", "raw", ""},
 		{"java", "java", "raw", "json", ""}, {"java", "java", "avro:1", "avro:2", ""}, {"kafkajs-legacy", "kafkajs-legacy", "raw", "avro:7", ""},
 		{"java", "librdkafka", "raw", "avro:7", ""},
-		{"sarama", "spring-hashcode", "raw", "raw", "fnv1a and javahash are related"}, {"pulsar-go", "sarama", "raw", "raw", "javahash-utf8 and fnv1a are related"},
+		{"sarama", "spring-hashcode", "raw", "raw", "fnv1a and javahash are correlated"}, {"pulsar-go", "sarama", "raw", "raw", "javahash-utf8 and fnv1a are correlated"},
 		{"librdkafka", "librdkafka", "avro:1", "avro:2", "crc32 does not mix"}, {"sarama", "sarama", "avro:1", "avro:2", "fnv1a does not mix"},
 		{"sarama", "sarama", "raw", "json", "fnv1a does not mix"},
 	} {
@@ -246,7 +246,7 @@ func TestUnmaskedExpectation(t *testing.T) {
 func TestNoExpectation(t *testing.T) {
 	for want, c := range map[string]partition.Change{
 		"kafka-go ignores the key": {From: side(t, "kafka-go", 6, "raw"), To: side(t, "java", 6, "raw")},
-		"are related hashes":       {From: side(t, "spring-hashcode", 6, "int32"), To: side(t, "spring-hashcode", 6, "int64")},
+		"are correlated":           {From: side(t, "spring-hashcode", 6, "int32"), To: side(t, "spring-hashcode", 6, "int64")},
 		"nothing changes":          resize(t, "kinesis", 6, 6),
 	} {
 		share, why := c.Expected()
@@ -264,17 +264,17 @@ func TestSplitInWords(t *testing.T) {
 		change partition.Change
 		want   string
 	}{
-		{resize(t, "java", 12, 24), "clean split: partition p feeds exactly p and p+12"},
-		{resize(t, "java", 6, 18), "clean split: partition p feeds exactly p, p+6 and p+12"},
-		{resize(t, "java", 6, 24), "clean split: partition p feeds exactly p, p+6, …, p+18"},
-		{resize(t, "kinesis", 4, 8), "clean split: shard p feeds exactly 2p and 2p+1"},
-		{resize(t, "kinesis", 4, 12), "clean split: shard p feeds exactly 3p … 3p+2"},
-		{resize(t, "java", 12, 6), "clean merge: partition q receives exactly q and q+6"},
-		{resize(t, "kinesis", 8, 4), "clean merge: shard q receives exactly 2q and 2q+1"},
-		{resize(t, "java", 12, 18), "no clean split: each old partition feeds up to 3 new ones and each new one is fed by up to 2"},
+		{resize(t, "java", 12, 24), "clean split: partition p splits into p and p+12"},
+		{resize(t, "java", 6, 18), "clean split: partition p splits into p, p+6 and p+12"},
+		{resize(t, "java", 6, 24), "clean split: partition p splits into p, p+6, …, p+18"},
+		{resize(t, "kinesis", 4, 8), "clean split: shard p splits into 2p and 2p+1"},
+		{resize(t, "kinesis", 4, 12), "clean split: shard p splits into 3p … 3p+2"},
+		{resize(t, "java", 12, 6), "clean merge: partition q combines q and q+6"},
+		{resize(t, "kinesis", 8, 4), "clean merge: shard q combines 2q and 2q+1"},
+		{resize(t, "java", 12, 18), "no clean split: each old partition sends keys to up to 3 new ones, and each new one receives keys from up to 2"},
 		{resize(t, "java", 12, 12), "no key moves"},
 		{other("java", "kafkajs", 12, 12), "no key moves"},
-		{other("java", "unmasked-murmur2", 8, 16), "clean split: partition p feeds exactly p and p+8"},
+		{other("java", "unmasked-murmur2", 8, 16), "clean split: partition p splits into p and p+8"},
 		{other("java", "unmasked-murmur2", 6, 12), "no clean split"},
 		{other("java", "sarama", 6, 12), "no clean split"},
 		{other("java", "kafka-go", 6, 12), "records are not placed by their key"},

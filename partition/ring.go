@@ -43,10 +43,10 @@ func NewRing(buckets, points int) (*Ring, error) {
 		return nil, fmt.Errorf("ring: %w", err)
 	}
 	if points < 1 || points > ringMaxPoints {
-		return nil, fmt.Errorf("ring: %d points for each partition: want 1 to %d", points, ringMaxPoints)
+		return nil, fmt.Errorf("ring: %d points per partition: want 1 to %d", points, ringMaxPoints)
 	}
 	if buckets > ringMaxSize/points {
-		return nil, fmt.Errorf("ring: %d partitions with %d points each are more than %d points", buckets, points, ringMaxSize)
+		return nil, fmt.Errorf("ring: %d partitions with %d points each exceed the limit of %d points", buckets, points, ringMaxSize)
 	}
 	size := buckets * points
 	r := &Ring{buckets: buckets, shift: 64 - bits.Len(uint(size))}
@@ -131,7 +131,7 @@ func ringReduction(points int) Reduction {
 		for _, s := range t.of(max(n, m)).Shares()[min(n, m):] {
 			share += s
 		}
-		return share, "the arcs of new partitions, or of those that go"
+		return share, "share of the ring owned by the added or removed partitions"
 	}
 	return r
 }

@@ -71,7 +71,7 @@ func replays(keys *KeyTable, c *Client) error {
 		return err
 	}
 	if hashed := c.ForEncoding(h.Encoding); hashed.Hash.Name != c.Hash.Name {
-		return fmt.Errorf("the keys are hidden and were hashed with key encoding %v: %s would hash others", h.Encoding, c.Name)
+		return fmt.Errorf("the keys were redacted with key encoding %v, but client %s uses a different encoding", h.Encoding, c.Name)
 	}
 	return nil
 }
@@ -79,13 +79,13 @@ func replays(keys *KeyTable, c *Client) error {
 // refused is the error about key i of the table.
 func refused(keys *KeyTable, i int, c *Client) error {
 	if keys.isRedacted(i) {
-		return fmt.Errorf("client %s cannot take key %d: it is hidden, and not of %d bytes", c.Name, i, c.Size)
+		return fmt.Errorf("client %s rejects redacted key %d: it is not %d bytes long", c.Name, i, c.Size)
 	}
 	key := keys.Key(i)
 	if key == nil {
-		return fmt.Errorf("client %s cannot take the null key, which is key %d", c.Name, i)
+		return fmt.Errorf("client %s rejects the null key (key %d)", c.Name, i)
 	}
-	return fmt.Errorf("client %s cannot take key %d, %q: %s", c.Name, i, key[:min(len(key), 80)], c.UnplacedReason(key))
+	return fmt.Errorf("client %s rejects key %d, %q: %s", c.Name, i, key[:min(len(key), 80)], c.UnplacedReason(key))
 }
 
 func (m *mappingRouter[P]) Route(b *Batch, slots []int32) {
@@ -115,7 +115,7 @@ func (m *mappingRouter[P]) RouteKey(key []byte, b *Batch) int32 {
 // spread places a record that the client does not place by its key.
 func (m *mappingRouter[P]) spread(p Placement, b *Batch, i int) int32 {
 	if p.Rule() == Refused {
-		panic(fmt.Sprintf("partition: client %s cannot take a record without a key", m.client.Name))
+		panic(fmt.Sprintf("partition: client %s rejects null keys", m.client.Name))
 	}
 	return m.unkeyed.place(p.Rule(), b, i)
 }

@@ -141,7 +141,7 @@ func TestMappingNamesTheKeyThatIsRefused(t *testing.T) {
 	}
 	r := build(t, NewMapping(c, DefaultUnkeyed(c)), table(t, "good"), 3)
 	defer func() {
-		if got := fmt.Sprint(recover()); !strings.Contains(got, "spring-hashcode cannot take a record without a key") {
+		if got := fmt.Sprint(recover()); !strings.Contains(got, "spring-hashcode rejects null keys") {
 			t.Errorf("a null key: %s", got)
 		}
 	}()

@@ -61,7 +61,7 @@ func (d *Digests) Sweep(ctx context.Context, t *KeyTable, counts []int, yield fu
 		checkCount(n)
 	}
 	if d.Len() != t.Len() {
-		panic("the digests are those of another table")
+		panic("partition: the digests belong to a different key table")
 	}
 	if d.narrow == nil || d.client.Reduction.Dividend == nil {
 		return d.sweepSlowly(ctx, t, counts, yield)

@@ -18,11 +18,11 @@ func (q Quota) Check() error {
 	const most = 1e12
 	switch {
 	case q.Rate < 1 || q.Rate > most:
-		return fmt.Errorf("quota of %d a second: want 1 to 1e12", q.Rate)
+		return fmt.Errorf("quota of %d/s is out of range: want 1 to 1e12", q.Rate)
 	case q.Burst < 1 || q.Burst > most:
-		return fmt.Errorf("quota with a burst of %d: want 1 to 1e12", q.Burst)
+		return fmt.Errorf("quota burst of %d is out of range: want 1 to 1e12", q.Burst)
 	case q.Burst/q.Rate > 1e9:
-		return fmt.Errorf("quota of %d a second with a burst of %d: the burst takes more than 30 years to come back", q.Rate, q.Burst)
+		return fmt.Errorf("quota of %d/s needs over 30 years to refill a burst of %d: lower the burst", q.Rate, q.Burst)
 	}
 	return nil
 }

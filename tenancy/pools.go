@@ -35,7 +35,7 @@ const notFixed = -1
 // newPooled makes the router of pools that are complete.
 func newPooled(layout partition.Layout, pools []pool, of []int32, owner TenantOf, keys int) (*pooledRouter, error) {
 	if n := layout.Slots(); n > partition.MaxPartitions {
-		return nil, fmt.Errorf("%d partitions of all topics are more than %d", n, partition.MaxPartitions)
+		return nil, fmt.Errorf("the topics have %d partitions in total, above the limit of %d", n, partition.MaxPartitions)
 	}
 	r := &pooledRouter{layout: layout, pools: pools, of: of, owner: owner, fixed: make([]int32, 1+keys)}
 	r.fixed[0] = notFixed

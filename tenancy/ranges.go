@@ -65,18 +65,18 @@ func (s Ranges) check(partitions int) (rest int, err error) {
 		case r.Members < 0:
 			return 0, fmt.Errorf("range %d has %d members: want 0 or more", i, r.Members)
 		case r.Members > 0 && r.Topic == "":
-			return 0, fmt.Errorf("range %d: members belong to a topic of its own", i)
+			return 0, fmt.Errorf("range %d: members requires a separate topic", i)
 		case r.Topic == "":
 			rest -= r.Partitions
 		}
 	}
 	if rest < 1 {
-		return 0, fmt.Errorf("%d of %d partitions are given to tenants, which leaves none for the others: want at most %d, or topics of their own",
+		return 0, fmt.Errorf("%d of %d partitions are dedicated, which leaves none for other tenants: dedicate at most %d, or use separate topics",
 			partitions-rest, partitions, partitions-1)
 	}
 	for tenant, r := range s.Of {
 		if r < Shared || int(r) >= len(s.Ranges) {
-			return 0, fmt.Errorf("tenant %d has range %d of %d", tenant, r, len(s.Ranges))
+			return 0, fmt.Errorf("tenant %d refers to range %d, but the range count is %d", tenant, r, len(s.Ranges))
 		}
 	}
 	return rest, nil
@@ -100,7 +100,7 @@ func (j *join) add(r Range) error {
 	}
 	layout := partition.LayoutOf(router, r.Partitions)
 	if r.Topic != "" && len(layout) > 1 {
-		return errors.New("a topic of a tenant's own cannot hold a strategy that has further topics")
+		return errors.New("a tenant's separate topic cannot use a strategy that adds topics")
 	}
 	j.pools = append(j.pools, pool{router: router})
 	j.layouts, j.ranges = append(j.layouts, layout), append(j.ranges, r)

@@ -31,7 +31,7 @@ type Shuffle struct {
 func (s Shuffle) Builder(wrapped partition.Builder) partition.Builder {
 	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
 		if s.Partitions < 1 || s.Partitions > partitions {
-			return nil, fmt.Errorf("shards of %d partitions: want 1 to %d, which is all", s.Partitions, partitions)
+			return nil, fmt.Errorf("shard size of %d partitions is out of range: want 1 to %d", s.Partitions, partitions)
 		}
 		all, err := simple(wrapped, keys, partitions)
 		if err != nil {
@@ -58,7 +58,7 @@ func simple(build partition.Builder, keys *partition.KeyTable, partitions int) (
 		return nil, err
 	}
 	if l := partition.LayoutOf(r, partitions); len(l) != 1 || l.Slots() != partitions {
-		return nil, errors.New("a shard cannot hold a strategy that has topics or partitions besides")
+		return nil, errors.New("shuffle sharding cannot wrap a strategy that adds topics or partitions")
 	}
 	return r, nil
 }

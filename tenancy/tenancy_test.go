@@ -115,11 +115,11 @@ func TestRanges(t *testing.T) {
 func TestRangesRefuses(t *testing.T) {
 	w := newTown(t, 10, 3)
 	for want, s := range map[string]tenancy.Ranges{
-		"12 of 12 partitions are given to tenants, which leaves none": {Ranges: []tenancy.Range{{Partitions: 6}, {Partitions: 6}}},
-		"range 0 has 0 partitions":                                    {Ranges: []tenancy.Range{{}}},
-		"range 0 has -1 members":                                      {Ranges: []tenancy.Range{{Partitions: 1, Members: -1}}},
-		"range 0: members belong to a topic of its own":               {Ranges: []tenancy.Range{{Partitions: 1, Members: 1}}},
-		"tenant 1 has range 1 of 1":                                   {Of: []int32{0, 1}, Ranges: []tenancy.Range{{Partitions: 1}}},
+		"12 of 12 partitions are dedicated":          {Ranges: []tenancy.Range{{Partitions: 6}, {Partitions: 6}}},
+		"range 0 has 0 partitions":                   {Ranges: []tenancy.Range{{}}},
+		"range 0 has -1 members":                     {Ranges: []tenancy.Range{{Partitions: 1, Members: -1}}},
+		"range 0: members requires a separate topic": {Ranges: []tenancy.Range{{Partitions: 1, Members: 1}}},
+		"tenant 1 refers to range 1":                 {Of: []int32{0, 1}, Ranges: []tenancy.Range{{Partitions: 1}}},
 	} {
 		if _, err := s.Builder(plain(t))(w.keys, 12); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %s", err, want)

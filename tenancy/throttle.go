@@ -24,7 +24,7 @@ type Throttle struct {
 func (t Throttle) Admission() (Admission, error) {
 	for _, rate := range append(slices.Sorted(maps.Values(t.Overrides)), t.Rate) {
 		if rate < 1 || rate > 1e12 {
-			return nil, fmt.Errorf("throttle at %d a second: want 1 to 1e12", rate)
+			return nil, fmt.Errorf("throttle rate of %d/s is out of range: want 1 to 1e12", rate)
 		}
 	}
 	switch {

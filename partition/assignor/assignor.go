@@ -42,7 +42,7 @@ func Parse(name string) (Assignor, error) {
 		}
 		known = append(known, string(a))
 	}
-	return "", fmt.Errorf("unknown assignor %q: want %s", name, strings.Join(known, ", "))
+	return "", fmt.Errorf("unknown assignor %q: use one of %s", name, strings.Join(known, ", "))
 }
 
 // A Topic is one that a group reads.

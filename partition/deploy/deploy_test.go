@@ -365,7 +365,7 @@ func TestRecordsThatCannotBePartitionedFail(t *testing.T) {
 		t.Errorf("on %d, told %q", got, told)
 	}
 
-	if _, err := deploy.New(table(t, "a", "b", "a"), own, o); err == nil || !strings.Contains(err.Error(), `key "a" is there twice, as number 0 and 2`) {
+	if _, err := deploy.New(table(t, "a", "b", "a"), own, o); err == nil || !strings.Contains(err.Error(), `key "a" is listed twice, at indexes 0 and 2`) {
 		t.Errorf("a key twice: %v", err)
 	}
 	null := new(partition.KeyTable)

@@ -18,9 +18,9 @@ import (
 func (p *Plan) Loads(keys *partition.KeyTable) ([]float64, error) {
 	switch {
 	case p.TwoChoices != nil:
-		return nil, errors.New("with two choices the partition of a record depends on those before it")
+		return nil, errors.New("cannot compute loads for two choices: placement depends on record order")
 	case keys.Redacted() != nil:
-		return nil, errors.New("of these keys only hashes are known")
+		return nil, errors.New("cannot compute loads for redacted keys")
 	}
 	salts, err := p.salts()
 	if err != nil {

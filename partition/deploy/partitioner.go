@@ -52,16 +52,16 @@ type Options struct {
 // leader. The same key twice in the table is refused.
 func New(keys *partition.KeyTable, build partition.Builder, o Options) (kgo.Partitioner, error) {
 	if keys.Redacted() != nil {
-		return nil, errors.New("partitioner: of these keys only hashes are known")
+		return nil, errors.New("partitioner: redacted keys are not supported")
 	}
 	index := make(map[string]int32, keys.Len())
 	for i := range keys.Len() {
 		key := keys.Key(i)
 		if key == nil {
-			return nil, errors.New("partitioner: the null key cannot be treated in a way of its own")
+			return nil, errors.New("partitioner: the key table must not contain the null key")
 		}
 		if at, twice := index[string(key)]; twice {
-			return nil, fmt.Errorf("partitioner: key %q is there twice, as number %d and %d", key, at, i)
+			return nil, fmt.Errorf("partitioner: key %q is listed twice, at indexes %d and %d", key, at, i)
 		}
 		index[string(key)] = int32(i)
 	}
@@ -157,10 +157,10 @@ func (t *topicPartitioner) router(n int) (partition.KeyRouter, error) {
 	}
 	open, ok := r.(partition.KeyRouter)
 	if !ok {
-		return nil, fmt.Errorf("topic %q: the router takes no keys that its table lacks", t.topic)
+		return nil, fmt.Errorf("topic %q: the router does not implement partition.KeyRouter", t.topic)
 	}
 	if l := partition.LayoutOf(r, n); len(l) != 1 || l.Slots() != n {
-		return nil, fmt.Errorf("topic %q: the router wants %d topics with %d partitions, which a partitioner cannot choose", t.topic, len(l), l.Slots())
+		return nil, fmt.Errorf("topic %q: the router needs %d topics with %d partitions, but a partitioner cannot change the topic", t.topic, len(l), l.Slots())
 	}
 	return open, nil
 }

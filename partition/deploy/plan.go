@@ -90,7 +90,7 @@ func Load(r io.Reader) (*Plan, error) {
 	}
 	p := &file.Plan
 	if p.Partitions == 0 && file.Plans != nil {
-		return nil, errors.New("plan: it has no placement, since none of its plans is feasible (see plans[0].because), or its hot keys are redacted or those of a distribution: make it from the keys themselves")
+		return nil, errors.New("plan: the file has no placement: either no plan is feasible (see plans[0].because), or the hot keys are redacted or synthetic and the plan must be made from real keys")
 	}
 	if err := p.Check(); err != nil {
 		return nil, err
@@ -106,11 +106,11 @@ type advice struct {
 func wrongSchema(schema string) error {
 	switch {
 	case schema == "":
-		return fmt.Errorf("plan: there is no schema: want %q", Schema)
+		return fmt.Errorf("plan: missing schema: want %q", Schema)
 	case strings.HasPrefix(schema, "keyspread/plan/"):
-		return fmt.Errorf("plan: schema %q is another version than this program reads, %q", schema, Schema)
+		return fmt.Errorf("plan: schema %q is an unsupported version: want %q", schema, Schema)
 	}
-	return fmt.Errorf("plan: schema %q is no plan: want %q", schema, Schema)
+	return fmt.Errorf("plan: schema %q is not a plan: want %q", schema, Schema)
 }
 
 // Check returns an error that names the first field that is wrong.
@@ -129,7 +129,7 @@ func (p *Plan) Partitioner(o Options) (kgo.Partitioner, error) {
 	}
 	if names := p.ranges(); names != nil {
 		if o.Tenant == nil {
-			return nil, errors.New("plan: some tenants have partitions of their own: say in Options.Tenant whose a record is")
+			return nil, errors.New("plan: Options.Tenant is required because some tenants have dedicated partitions")
 		}
 		o.tenants = make(map[string]int32, len(names))
 		for i, name := range names {
@@ -156,7 +156,7 @@ func (p *Plan) Builder(seed uint64) (*partition.KeyTable, partition.Builder, err
 		return nil, nil, fmt.Errorf("plan: %w", err)
 	}
 	if c.System != "Kafka" {
-		return nil, nil, fmt.Errorf("plan: client %s is one of %s, and plans are for Kafka", c.Name, c.System)
+		return nil, nil, fmt.Errorf("plan: client %s is for %s, but plans support only Kafka", c.Name, c.System)
 	}
 	encoding := partition.Raw
 	if p.KeyEncoding != "" {
@@ -165,7 +165,7 @@ func (p *Plan) Builder(seed uint64) (*partition.KeyTable, partition.Builder, err
 		}
 	}
 	if c.NeedsLoads() {
-		return nil, nil, fmt.Errorf("plan: %s needs the loads of all keys, which a plan does not hold: want a mapping of the key alone, such as ring", c.Name)
+		return nil, nil, fmt.Errorf("plan: %s needs the loads of all keys, which plans do not store: use another partitioner, such as ring", c.Name)
 	}
 	if err := c.Allows(p.Partitions); err != nil {
 		return nil, nil, fmt.Errorf("plan: %w", err)
@@ -268,7 +268,7 @@ func (p *Plan) isolated(keys *namedKeys) (isolated salting.Isolated, err error) 
 		hot = append(hot, k)
 	}
 	if len(hot) == 0 {
-		return isolated, fmt.Errorf("%s: there are no keys", where)
+		return isolated, fmt.Errorf("%s: the key list is empty", where)
 	}
 	switch p.Isolated.Place {
 	case "", "hashed":
@@ -300,13 +300,13 @@ func (n *namedKeys) add(text partition.KeyText) (int32, error) {
 	}
 	key, err := n.encoding.AppendKey(nil, string(b))
 	if err != nil {
-		return 0, fmt.Errorf("key %q is no %s: %w", b, n.encoding, err)
+		return 0, fmt.Errorf("key %q is not a valid %s: %w", b, n.encoding, err)
 	}
 	if k, known := n.index[string(key)]; known {
 		return k, nil
 	}
 	if why := n.client.UnplacedReason(key); why != "" {
-		return 0, fmt.Errorf("client %s does not place key %q by its bytes: %s", n.client.Name, b, why)
+		return 0, fmt.Errorf("client %s does not hash key %q: %s", n.client.Name, b, why)
 	}
 	k, err := n.table.Add(key, 0, 0, 0)
 	if err != nil {

@@ -52,7 +52,7 @@ func (p *Plan) checkTenants() error {
 	}
 	if p.Others != nil {
 		if p.Others.Partitions != 0 {
-			return errors.New("plan: otherTenants have the partitions that are left: leave partitions out")
+			return errors.New("plan: otherTenants share the remaining partitions: remove otherTenants.partitions")
 		}
 		if err := check("otherTenants", *p.Others); err != nil {
 			return err
@@ -62,7 +62,7 @@ func (p *Plan) checkTenants() error {
 	case limited && p.QuotaBy != "records" && p.QuotaBy != "bytes":
 		return fmt.Errorf("plan: quotaBy is %q: want records or bytes", p.QuotaBy)
 	case p.Isolated != nil && p.ranges() != nil:
-		return errors.New("plan: isolated keys and tenants would both have the last partitions: leave one of them out")
+		return errors.New("plan: isolated keys cannot be combined with dedicated tenant partitions: remove one of them")
 	}
 	return nil
 }

@@ -61,12 +61,12 @@ func TestTenantsOfPlan(t *testing.T) {
 
 func TestWrongTenantsOfPlan(t *testing.T) {
 	for _, row := range []struct{ old, new, want string }{
-		{`"partitions":3`, `"partitions":11`, "which leaves none for the others"},
+		{`"partitions":3`, `"partitions":11`, "12 of 12 partitions are dedicated"},
 		{`"partitions":3`, `"partitions":-3`, `tenants["acme"]: -3 partitions`},
-		{`"burst":900`, `"burst":0`, `tenants["acme"]: quota with a burst of 0`},
+		{`"burst":900`, `"burst":0`, `tenants["acme"]: quota burst of 0`},
 		{`"quotaBy":"records"`, `"quotaBy":"years"`, `quotaBy is "years"`},
-		{`"otherTenants":{`, `"otherTenants":{"partitions":2,`, "leave partitions out"},
-		{`"salted"`, `"isolated":{"keys":[{"key":"x"}],"partitions":1},"salted"`, "leave one of them out"},
+		{`"otherTenants":{`, `"otherTenants":{"partitions":2,`, "remove otherTenants.partitions"},
+		{`"salted"`, `"isolated":{"keys":[{"key":"x"}],"partitions":1},"salted"`, "cannot be combined"},
 	} {
 		if _, err := deploy.Load(strings.NewReader(strings.Replace(tenantPlan, row.old, row.new, 1))); err == nil || !strings.Contains(err.Error(), row.want) {
 			t.Errorf("%s: error %v, want %s", row.new, err, row.want)

@@ -166,7 +166,7 @@ func TestDetectPowersOfTwo(t *testing.T) {
 	if w := det.Writers[0]; !slices.Contains(w.Clients, "unmasked-murmur2") || len(w.Mappings) != 2 {
 		t.Errorf("on 16 partitions: %v, %v; want both mappings", w.Clients, w.Mappings)
 	}
-	wantWarning(t, det, "with 17 they would differ")
+	wantWarning(t, det, "differ with 17")
 
 	det = observe(t, []int{12}, nil, users(500), raw(t, "unmasked-murmur2", 12))
 	wantFinding(t, det, detect.OneWriter, "unmasked-murmur2/12")
@@ -223,7 +223,7 @@ func TestDetectGrowth(t *testing.T) {
 	for _, counts := range [][]int{{12}, nil} {
 		det := observe(t, counts, nil, users(1000), grown)
 		wantFinding(t, det, detect.SeveralWriters, "java/12 java/6")
-		if !strings.Contains(det.Conclusion, "has grown") || det.Partitions != 12 {
+		if !strings.Contains(det.Conclusion, "Partitions were added") || det.Partitions != 12 {
 			t.Errorf("%d partitions: %s", det.Partitions, det.Conclusion)
 		}
 	}
@@ -243,14 +243,14 @@ func TestDetectWrongCount(t *testing.T) {
 	for _, given := range []int{10, 13, 18, 24, 36} {
 		det := observe(t, []int{given}, nil, users(500), raw(t, "java", 12))
 		wantFinding(t, det, detect.OneWriter, "java/12")
-		wantWarning(t, det, fmt.Sprintf("not a count given (%d)", given))
+		wantWarning(t, det, fmt.Sprintf("instead of the given %d", given))
 		if best := det.Scores[0]; best.Partitions != 12 || best.Share != 1 {
 			t.Errorf("given %d: best score is %s", given, best.Description)
 		}
 	}
 	det := observe(t, []int{11, 12}, nil, users(500), raw(t, "java", 12))
 	wantFinding(t, det, detect.OneWriter, "java/12")
-	wantWarning(t, det, "partition 11 was seen, which a topic of 11 partitions does not have")
+	wantWarning(t, det, "partition 11, so the topic cannot have 11 partitions")
 	for _, score := range det.Scores {
 		if score.Partitions != 12 {
 			t.Errorf("an impossible count was scored: %s", score.Description)
@@ -299,7 +299,7 @@ func TestDetectIgnoredKeys(t *testing.T) {
 	}
 	det := spread.Verdict()
 	wantFinding(t, det, detect.NoMatch, "")
-	if !strings.Contains(det.Conclusion, "keys are ignored (round robin, random, sticky)") || det.SplitKeyCount != 200 {
+	if !strings.Contains(det.Conclusion, "ignores keys") || det.SplitKeyCount != 200 {
 		t.Errorf("%d keys on several partitions: %s", det.SplitKeyCount, det.Conclusion)
 	}
 	if len(det.SplitKeys[0].Partitions) != 0 || !slices.IsSortedFunc(det.SplitKeys, func(a, b detect.SplitKey) int { return strings.Compare(a.Key, b.Key) }) {
@@ -307,7 +307,7 @@ func TestDetectIgnoredKeys(t *testing.T) {
 	}
 	det = fixed.Verdict()
 	wantFinding(t, det, detect.NoMatch, "")
-	if !strings.Contains(det.Conclusion, "so the key does decide") {
+	if !strings.Contains(det.Conclusion, "Each key stays on one partition") {
 		t.Errorf("every key keeps its partition: %s", det.Conclusion)
 	}
 }
@@ -415,13 +415,13 @@ func TestDetectFewKeys(t *testing.T) {
 		fit     []string // a client of each mapping that fits
 		need    string
 	}{
-		{15, map[string]int{"TT0124": 10}, []string{"java"}, "take at least 4 keys"},
-		{15, map[string]int{"TT0124": 9}, []string{"librdkafka", "spring-hashcode"}, "take at least 4 keys"},
-		{15, map[string]int{"TT0124": 3}, []string{"unmasked-murmur2"}, "take at least 4 keys"},
-		{10, map[string]int{"354afe16-939a-4ea8-8e17-8bb0840b6886": 4, "f562ac3b-2224-4e25-a0ab-56094e10c239": 5}, []string{"java"}, "take at least 5 keys"},
-		{10, map[string]int{"354afe16-939a-4ea8-8e17-8bb0840b6886": 9, "f562ac3b-2224-4e25-a0ab-56094e10c239": 6}, []string{"librdkafka"}, "take at least 5 keys"},
-		{12, map[string]int{"100:48069": 6}, []string{"kafkajs-legacy", "librdkafka"}, "take at least 4 keys"},
-		{12, map[string]int{"100:48069": 9}, []string{"java", "unmasked-murmur2"}, "take at least 4 keys"},
+		{15, map[string]int{"TT0124": 10}, []string{"java"}, "at least 4 keys"},
+		{15, map[string]int{"TT0124": 9}, []string{"librdkafka", "spring-hashcode"}, "at least 4 keys"},
+		{15, map[string]int{"TT0124": 3}, []string{"unmasked-murmur2"}, "at least 4 keys"},
+		{10, map[string]int{"354afe16-939a-4ea8-8e17-8bb0840b6886": 4, "f562ac3b-2224-4e25-a0ab-56094e10c239": 5}, []string{"java"}, "at least 5 keys"},
+		{10, map[string]int{"354afe16-939a-4ea8-8e17-8bb0840b6886": 9, "f562ac3b-2224-4e25-a0ab-56094e10c239": 6}, []string{"librdkafka"}, "at least 5 keys"},
+		{12, map[string]int{"100:48069": 6}, []string{"kafkajs-legacy", "librdkafka"}, "at least 4 keys"},
+		{12, map[string]int{"100:48069": 9}, []string{"java", "unmasked-murmur2"}, "at least 4 keys"},
 	} {
 		d := detect.New(nil, nil, []int{row.n})
 		for text, p := range row.samples {
@@ -465,7 +465,7 @@ func TestDetectForgottenMask(t *testing.T) {
 		if det.Finding != detect.PartlyExplained || !strings.Contains(det.Writers[0].Mappings[0], "murmur2") {
 			t.Errorf("absolute value on %d: %v by %s\n%s", n, det.Finding, wrote(det), det.Conclusion)
 		}
-		wantWarning(t, det, "another sign rule")
+		wantWarning(t, det, "sign rule other than")
 	}
 }
 
@@ -487,7 +487,7 @@ func TestDetectHotKey(t *testing.T) {
 	if det.Samples != 10500 || det.Keys != 501 || det.Writers[0].Match != 500 || det.Unexplained != 1 {
 		t.Errorf("%d samples, %d keys, %d match, %d unexplained", det.Samples, det.Keys, det.Writers[0].Match, det.Unexplained)
 	}
-	wantWarning(t, det, "1 of 501 pairs")
+	wantWarning(t, det, "1 of 501 key-partition pairs")
 }
 
 // Null and empty keys are left out of the score, and tell clients of one mapping
@@ -511,14 +511,14 @@ func TestDetectSpecialKeys(t *testing.T) {
 
 	det := run("librdkafka", nil, []int{3, 7, 3})
 	wantFinding(t, det, detect.OneWriter, "librdkafka/12")
-	wantWarning(t, det, "the empty key was on partitions 3, 7, which fits librdkafka, kafka-go-crc32, not ruby-kafka, librdkafka-consistent, sarama-crc32, kafka-go-crc32-consistent")
+	wantWarning(t, det, "empty key appears on partitions 3, 7. This matches librdkafka, kafka-go-crc32, but not ruby-kafka, librdkafka-consistent, sarama-crc32, kafka-go-crc32-consistent")
 	if det.EmptySamples != 3 || det.Keys != 300 || det.Samples != 303 {
 		t.Errorf("%d empty, %d keys, %d samples", det.EmptySamples, det.Keys, det.Samples)
 	}
 
 	det = run("java", []int{1, 2}, nil)
 	wantFinding(t, det, detect.OneWriter, "java/12")
-	wantWarning(t, det, "the null key was on partitions 1, 2, which fits java,")
+	wantWarning(t, det, "null key appears on partitions 1, 2. This matches java,")
 	wantWarning(t, det, "not librdkafka-murmur2, kafka-go-murmur2-consistent")
 	if det.NullSamples != 2 || det.Keys != 300 {
 		t.Errorf("%d null, %d keys", det.NullSamples, det.Keys)
@@ -536,7 +536,7 @@ func TestDetectSpecialKeys(t *testing.T) {
 func TestDetectOnePartition(t *testing.T) {
 	det := observe(t, []int{1}, nil, users(100), func(int, string) int { return 0 })
 	wantFinding(t, det, detect.Ambiguous, "")
-	if !strings.Contains(det.Conclusion, "with one partition") || len(det.Scores) != 1 {
+	if !strings.Contains(det.Conclusion, "partition 0") || len(det.Scores) != 1 {
 		t.Errorf("%d scores: %s", len(det.Scores), det.Conclusion)
 	}
 }
@@ -656,7 +656,7 @@ func TestDetectManyKeys(t *testing.T) {
 	}
 	det := forth.Verdict()
 	wantFinding(t, det, detect.OneWriter, "java/12")
-	wantWarning(t, det, "more than 1048576 distinct keys: 1 of 2 is scored")
+	wantWarning(t, det, "more than 1048576 distinct keys, so 1 in 2")
 	if math.Abs(float64(det.Keys)-keys/2) > 5*math.Sqrt(keys)/2 || det.Sampled != 2 || det.Samples != keys || det.Writers[0].Share != 1 {
 		t.Errorf("%d keys, 1 of %d, %d samples, share %v", det.Keys, det.Sampled, det.Samples, det.Writers[0].Share)
 	}
@@ -733,7 +733,7 @@ func TestStrays(t *testing.T) {
 	if det.Finding != detect.OneWriter || det.Writers[0].Partitions != 24 || !slices.Contains(det.Writers[0].Clients, "java") {
 		t.Errorf("got %s", det.Conclusion)
 	}
-	wantWarning(t, det, "1 pair of key and partition beyond partition 23, up to 99")
+	wantWarning(t, det, "1 key-partition pair above partition 23 (up to partition 99)")
 }
 
 // TestOnlyClientsThatIgnoreKeys asserts that a detector without any hypothesis

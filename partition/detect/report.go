@@ -129,10 +129,7 @@ func (s *search) score(r result) Score {
 		score.Mappings = append(score.Mappings, mapping)
 		said = append(said, names(alike)+" ("+mapping+")")
 	}
-	score.Description = strings.Join(said, " or ") + fmt.Sprintf(" on %s", count(r.partitions, "partition"))
-	if r.encoding != partition.Raw {
-		score.Description += " with " + r.encoding.String() + " keys"
-	}
+	score.Description = strings.Join(said, " or ") + topicSuffix(r.partitions, r.encoding)
 	if score.Keys > 0 {
 		score.Share = float64(score.Match) / float64(score.Keys)
 		score.Chance = r.tally.expected(r.partitions) / float64(score.Keys)
@@ -222,113 +219,6 @@ func (s *search) warn(format string, args ...any) {
 	s.warnings = append(s.warnings, fmt.Sprintf(format, args...))
 }
 
-// conclusion says the finding in a sentence or two.
-func (s *search) conclusion(det *Detection) string {
-	switch det.Finding {
-	case NoKeys:
-		return "no keys to judge by: only null or empty keys, which clients do not place by hash"
-	case NoMatch:
-		return s.noMatch(det)
-	case Ambiguous:
-		return s.ambiguous(det)
-	case SeveralWriters:
-		return severalWriters(det)
-	}
-	w := det.Writers[0]
-	said := fmt.Sprintf("written by %s: %d of %s are where it puts them; chance would be %s",
-		w.Description, w.Match, count(w.Keys, "distinct key"), rounded(w.Chance*float64(w.Keys)))
-	if det.Finding == PartlyExplained {
-		said = "partly " + said + fmt.Sprintf(". The other %d of %s of key and partition fit no known client", det.Unexplained, count(det.Pairs, "pair"))
-	}
-	return said
-}
-
-func (s *search) noMatch(det *Detection) string {
-	var said strings.Builder
-	said.WriteString("no client's mapping explains these keys")
-	if best := det.Scores; len(best) > 0 {
-		fmt.Fprintf(&said, ": the best, %s, has %d of %d; chance would be %s",
-			best[0].Description, best[0].Match, best[0].Keys, rounded(best[0].Chance*float64(best[0].Keys)))
-		switch {
-		case len(s.regulars) > 0:
-			said.WriteString(", but no more than expected of so regular keys")
-		case best[0].Significant:
-			said.WriteString(", so that it may have written a few")
-		}
-	}
-	repeated := 0
-	for _, r := range s.repeated {
-		if r {
-			repeated++
-		}
-	}
-	switch {
-	case det.SplitKeyCount*2 > repeated && repeated > 0:
-		fmt.Fprintf(&said, ". %d of the %s with more than one record are on several partitions: keys are ignored (round robin, random, sticky), or partitions are set by something else than the key", det.SplitKeyCount, count(repeated, "key"))
-	case repeated >= 10 && det.SplitKeyCount == 0:
-		fmt.Fprintf(&said, ". Each of the %d keys with more than one record stays on one partition, so the key does decide: a custom partitioner, another key encoding (tried: %s), or another partition count", repeated, s.encodingList())
-	default:
-		fmt.Fprintf(&said, ". Keys are ignored, or there is a custom partitioner, another key encoding (tried: %s), or another partition count", s.encodingList())
-	}
-	return said.String()
-}
-
-func (s *search) encodingList() string {
-	var names []string
-	for _, e := range s.encodings {
-		names = append(names, e.String())
-	}
-	return strings.Join(names, ", ")
-}
-
-func (s *search) ambiguous(det *Detection) string {
-	if len(s.writers) > 0 {
-		said := "written by " + det.Writers[0].Description
-		for _, r := range s.writers[0].rivals[:min(3, len(s.writers[0].rivals))] {
-			said += ", or as well by " + s.score(r).Description
-		}
-		return said + fmt.Sprintf(": %s cannot tell", count(det.Keys, "key"))
-	}
-	fit := fits(det.Scores)
-	if s.required == 0 {
-		return "every key is on partition 0, which with one partition is where every client puts it"
-	}
-	var names []string
-	for _, score := range fit[:min(4, len(fit))] {
-		names = append(names, score.Description)
-	}
-	said := fmt.Sprintf("%s cannot tell: ", count(det.Keys, "key"))
-	if det.Keys > 1 {
-		said = fmt.Sprintf("%d keys are too few to tell: ", det.Keys)
-	}
-	said += strings.Join(names, " and ")
-	if more := len(fit) - len(names); more > 0 {
-		said += fmt.Sprintf(" and %d more", more)
-	}
-	fitting := "fits, which may be an accident"
-	if len(fit) > 1 {
-		fitting = "fit, some or all by accident"
-	}
-	return said + fmt.Sprintf(" %s; take at least %d keys", fitting, s.required)
-}
-
-func severalWriters(det *Detection) string {
-	var parts []string
-	counts := make(map[int]bool)
-	hashes := make(map[string]bool)
-	for _, w := range det.Writers {
-		parts = append(parts, fmt.Sprintf("about %s %s", percent(w.Weight), w.Description))
-		counts[w.Partitions] = true
-		hashes[w.Mappings[0]] = true
-	}
-	said := fmt.Sprintf("written in %d ways: %s; together they explain %d of %s of key and partition",
-		len(parts), strings.Join(parts, ", "), det.Pairs-det.Unexplained, count(det.Pairs, "pair"))
-	if len(counts) > 1 && len(hashes) == 1 {
-		said += ". The topic has grown: keys were written before and after"
-	}
-	return said
-}
-
 // byMapping returns the clients of a result in groups that place every key alike
 // at every count.
 func (r *result) byMapping() [][]*partition.Client {
@@ -352,28 +242,21 @@ func names(clients []*partition.Client) string {
 	for _, c := range clients {
 		list = append(list, c.Name)
 	}
-	if len(list) > shown+1 {
-		list = append(list[:shown], fmt.Sprintf("%d others", len(list)-shown))
-	}
-	last := len(list) - 1
-	if last == 0 {
-		return list[0]
-	}
-	return strings.Join(list[:last], ", ") + " or " + list[last]
+	return joinWords(list, "or", shown)
 }
 
 // caveats adds what a reader must know beside the conclusion.
 func (s *search) caveats(det *Detection) {
 	if s.level > 0 {
-		s.warn("more than %d distinct keys: 1 of %d is scored, chosen by a hash of the key", maxKeys, det.Sampled)
+		s.warn("The input has more than %d distinct keys, so 1 in %d was sampled.", maxKeys, det.Sampled)
 	}
 	if det.Finding == OneWriter && det.Unexplained > 0 {
-		s.warn("%d of %s of key and partition are elsewhere: records with an explicit partition, or another producer", det.Unexplained, count(det.Pairs, "pair"))
+		s.warn("The client does not explain %d of %s. They may come from another producer or an explicit partition.", det.Unexplained, count(det.Pairs, "key-partition pair"))
 	}
 	for i := range s.writers {
 		w := &s.writers[i]
 		if len(s.writers) == 1 && len(s.counts) > 0 && !slices.Contains(s.counts, w.partitions) {
-			s.warn("%s fits with %d partitions, which is not a count given (%s): the count is wrong, or these keys were written before the topic grew", w.client0().Name, w.partitions, list(s.counts))
+			s.warn("Client %s matches with %d partitions instead of the given %s. The count is wrong, or the records predate a resize.", w.client0().Name, w.partitions, list(s.counts))
 		}
 		s.ties(&w.result)
 		if len(s.writers) > 1 {
@@ -401,7 +284,7 @@ func (s *search) rivals(w *writer) {
 			return o.encoding == r.encoding && o.partitions == r.partitions && slices.Contains(r.clients, o.client0())
 		})
 		if !isWriter {
-			s.warn("%s may as well be %s", w.client0().Name, s.score(r).Description)
+			s.warn("The records attributed to %s also match %s.", w.client0().Name, s.score(r).Description)
 			return
 		}
 	}
@@ -416,12 +299,12 @@ func (s *search) ties(r *result) {
 		other := group[0]
 		n := r.partitions
 		if one.Hash.Name != other.Hash.Name || differAt(one, other, n) {
-			s.warn("%s and %s differ, but not for these keys: more keys would tell them apart", one.Name, other.Name)
+			s.warn("Clients %s and %s agree on these keys. A larger sample would distinguish them.", one.Name, other.Name)
 			continue
 		}
 		for n++; !differAt(one, other, n); n++ {
 		}
-		s.warn("%s and %s put every key on the same of %d partitions; with %d they would differ", one.Name, other.Name, r.partitions, n)
+		s.warn("Clients %s and %s agree on every key with %d partitions, but differ with %d.", one.Name, other.Name, r.partitions, n)
 	}
 }
 
@@ -462,7 +345,7 @@ func (s *search) signRule(w *writer) {
 		}
 	}
 	if keys[0] >= 20 && match[0]*100 >= keys[0]*99 && match[1]*10 < keys[1]*9 {
-		s.warn("all but negative hashes fit (%d of %d; of negative ones %d of %d): the writer uses %s and another sign rule than %s, perhaps an absolute value",
+		s.warn("%d of %d non-negative hashes match, but only %d of %d negative ones. The producer uses %s with a sign rule other than %s, perhaps abs().",
 			match[0], keys[0], match[1], keys[1], w.client.Hash.Name, w.client.Reduction.Name)
 	}
 }
@@ -484,7 +367,7 @@ func (s *search) special(w *writer, what string, key []byte, seen []int32) {
 		}
 	}
 	if len(fit) > 0 && len(not) > 0 {
-		s.warn("the %s was on %s %s, which fits %s, not %s", what, plural(len(seen), "partition"), list(seen), strings.Join(fit, ", "), strings.Join(not, ", "))
+		s.warn("The %s appears on %s %s. This matches %s, but not %s.", what, plural(len(seen), "partition"), list(seen), strings.Join(fit, ", "), strings.Join(not, ", "))
 	}
 }
 
@@ -499,19 +382,4 @@ func plural(n int, noun string) string {
 
 func list[T any](values []T) string {
 	return strings.Trim(strings.ReplaceAll(fmt.Sprint(values), " ", ", "), "[]")
-}
-
-// rounded writes an expected number of keys: whole from 10 on.
-func rounded(x float64) string {
-	if x >= 10 {
-		return fmt.Sprintf("%.0f", x)
-	}
-	return fmt.Sprintf("%.2g", x)
-}
-
-func percent(share float64) string {
-	if share >= 0.1 {
-		return fmt.Sprintf("%.0f %%", 100*share)
-	}
-	return fmt.Sprintf("%.1f %%", 100*share)
 }

@@ -45,7 +45,6 @@ type search struct {
 	required int      // keys that would be enough for a finding with the given counts
 	tested   int      // hypotheses of the latest pass
 	writers  []writer
-	regulars []result // rejected by regular
 	warnings []string
 }
 
@@ -80,9 +79,7 @@ func (d *Detector) Verdict() Detection {
 	if second := other.verdict(); len(second.Writers) > 0 && second.Unexplained*100 <= second.Pairs {
 		return second
 	}
-	d.encodings = append([]partition.KeyEncoding{partition.Raw}, otherEncodings...)
-	verdict.Conclusion = (&search{Detector: d}).noMatch(&verdict)
-	d.encodings = d.encodings[:1]
+	verdict.Conclusion = d.describeNoMatch(&verdict, slices.Concat(d.encodings, otherEncodings))
 	return verdict
 }
 
@@ -107,10 +104,10 @@ func (s *search) candidates() (given, all []int) {
 		if n <= s.highest {
 			beyond, pairs := s.beyond(n)
 			if beyond*strays > pairs {
-				s.warn("partition %d was seen, which a topic of %d partitions does not have", s.highest, n)
+				s.warn("The sample contains partition %d, so the topic cannot have %d partitions.", s.highest, n)
 				continue
 			}
-			s.warn("%s of key and partition beyond partition %d, up to %d: counted as strays", count(beyond, "pair"), n-1, s.highest)
+			s.warn("Ignored %s above partition %d (up to partition %d) as outliers.", count(beyond, "key-partition pair"), n-1, s.highest)
 		}
 		given = append(given, n)
 		limit = max(limit, n)
@@ -182,7 +179,7 @@ func (s *search) choose(ranked []result, pairs int) (w writer, ok bool) {
 		predictions := s.predict(r.hypothesis)
 		switch {
 		case s.regular(&r, predictions):
-			s.regulars = append(s.regulars, r)
+			continue
 		case ok:
 			w.rivals = append(w.rivals, r)
 		default:
