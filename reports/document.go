@@ -112,6 +112,9 @@ const (
 	GitHub   Format = "github"   // GitHub Actions annotations
 )
 
+// CommonFormats returns the formats that every result supports.
+func CommonFormats() []Format { return []Format{Text, Markdown, CSV, JSON} }
+
 var encoders = map[Format]func(io.Writer, *Document) error{
 	Text:     encodeText,
 	Markdown: encodeMarkdown,

@@ -41,7 +41,7 @@ type textWriter struct {
 
 func encodeText(w io.Writer, d *Document) error {
 	t := textWriter{blockWriter{w: w}, d.Verbose}
-	if len(d.Sections) > 0 {
+	if len(d.Sections) > 0 && d.Title != "" {
 		t.heading(d.Title, "=")
 	}
 	if err := t.document(d); err != nil {

@@ -129,10 +129,10 @@ func (a *planner) explainPreference(plans []*Proposal) {
 func (a *planner) names(p *Proposal) string {
 	var names []string
 	for _, key := range p.HotKeys {
-if len(names) == 2 {
-return strings.Join(names, ", ") + " and " + units.Plural(len(p.HotKeys)-2, "more key")
-}
-names = append(names, fmt.Sprintf("%s (%s)", key.Name(), units.FormatPercent(key.Share)))
+		if len(names) == 2 {
+			return strings.Join(names, ", ") + " and " + units.Plural(len(p.HotKeys)-2, "more key")
+		}
+		names = append(names, fmt.Sprintf("%s (%s)", key.Name(), units.FormatPercent(key.Share)))
 	}
 	return strings.Join(names, " and ")
 }

@@ -20,8 +20,8 @@ import (
 func (m Migration) JSONSchema() *jsonschema.Schema {
 	s := config.EnumSchema(m.Names())
 	s.Description = "at-once: producers continue, so records of moved keys can be reordered. " +
-"drain-first: producers pause until the backlog is processed. " +
-"new-topic: producers switch to a new topic, and consumers finish each key's old records first."
+		"drain-first: producers pause until the backlog is processed. " +
+		"new-topic: producers switch to a new topic, and consumers finish each key's old records first."
 	return s
 }
 

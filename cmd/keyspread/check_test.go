@@ -3,17 +3,11 @@ package main
 import (
 	"bytes"
 	"context"
-	"errors"
-	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
-
-	"github.com/goccy/go-yaml"
 )
 
 // TestCheckExitCodes asserts that a pipeline can tell a broken contract from bad
@@ -122,102 +116,4 @@ func TestJobSummary(t *testing.T) {
 	if strings.Contains(stdout.String(), "::error") || !strings.Contains(stderr.String(), "\n::error file=") {
 		t.Errorf("annotations on standard output, or none:\n%s\n%s", stdout.String(), stderr.String())
 	}
-}
-
-// TestReadmeWorkflow runs the steps of the README's workflow of GitHub Actions on the
-// README's contract and on a topic, in a repository whose last commit changes their
-// partitions: to 24, which is fine, and then to 42.
-func TestReadmeWorkflow(t *testing.T) {
-	if _, err := exec.LookPath("git"); err != nil {
-		if os.Getenv("KEYSPREAD_SERVICES") == "required" {
-			t.Fatal("git is not installed")
-		}
-		t.Skip("git is not installed")
-	}
-	contract, commands := readmeWorkflow(t)
-	t.Chdir(t.TempDir())
-	t.Setenv("GITHUB_STEP_SUMMARY", "summary.md")
-	git := func(args ...string) {
-		t.Helper()
-		if out, err := exec.Command("git", append([]string{"-c", "user.name=Test", "-c", "user.email=test@example.com"}, args...)...).CombinedOutput(); err != nil {
-			t.Fatalf("git %v: %v\n%s", args, err, out)
-		}
-	}
-	write := func(path, text string) {
-		t.Helper()
-		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(text), 0o644)); err != nil {
-			t.Fatal(err)
-		}
-	}
-	var keys strings.Builder
-	for i := range 5000 {
-		fmt.Fprintf(&keys, "user-%d,1\n", i)
-	}
-	write("contracts/orders.csv", keys.String())
-	git("init", "-q")
-	for _, change := range []struct {
-		partitions string
-		code       int
-		summary    string
-	}{
-		{"12", exitOK, ""},
-		{"24", exitOK, "### orders: the contract is kept (7 rules)"},
-		{"42", exitCheckFailed, "### orders: 1 of 7 rules is broken: change"},
-	} {
-		write("contracts/orders.yaml", strings.Replace(contract, "partitions: 12", "partitions: "+change.partitions, 1))
-		write("topics/orders.yaml", "kind: KafkaTopic\napiVersion: kafka.strimzi.io/v1beta2\nmetadata: {name: orders}\nspec: {partitions: "+change.partitions+"}\n")
-		git("add", ".")
-		git("commit", "-q", "-m", change.partitions+" partitions")
-		if change.summary == "" { // the base branch
-			continue
-		}
-		for _, command := range commands {
-			var args []string
-			for _, word := range strings.Fields(command)[1:] {
-				if paths, _ := filepath.Glob(word); len(paths) > 0 { // as the shell does
-					args = append(args, paths...)
-				} else {
-					args = append(args, word)
-				}
-			}
-			var stdout, stderr bytes.Buffer
-			if code := run(context.Background(), args, nil, &stdout, &stderr); code != change.code {
-				t.Errorf("%s partitions: %s: exit code %d: %s%s", change.partitions, command, code, stdout.String(), stderr.String())
-			}
-		}
-		if summary, err := os.ReadFile("summary.md"); err != nil || !strings.Contains(string(summary), change.summary) {
-			t.Errorf("job summary %v:\n%s", err, summary)
-		}
-	}
-}
-
-// readmeWorkflow returns the README's contract, and the commands of its workflow.
-func readmeWorkflow(t *testing.T) (contract string, commands []string) {
-	t.Helper()
-	readme, err := os.ReadFile("../../README.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	var workflow struct {
-		Jobs map[string]struct{ Steps []struct{ Run string } }
-	}
-	for _, block := range regexp.MustCompile("(?ms)^```yaml\n(.*?)^```$").FindAllStringSubmatch(string(readme), -1) {
-		switch {
-		case strings.HasPrefix(block[1], "topic:"):
-			contract = block[1]
-		case strings.Contains(block[1], "keyspread check"):
-			if err := yaml.Unmarshal([]byte(block[1]), &workflow); err != nil {
-				t.Fatal(err)
-			}
-		}
-	}
-	for _, step := range workflow.Jobs["keys"].Steps {
-		if strings.HasPrefix(step.Run, "keyspread check ") {
-			commands = append(commands, step.Run)
-		}
-	}
-	if contract == "" || len(commands) != 2 {
-		t.Fatalf("the README has a contract of %d bytes and the commands %q", len(contract), commands)
-	}
-	return contract, commands
 }

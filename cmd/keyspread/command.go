@@ -117,7 +117,7 @@ func (r *runner) run(act action) error {
 // outputFlags declares the output flags. Every command has text, Markdown, CSV and JSON.
 func (r *runner) outputFlags(more ...reports.Format) {
 	r.group = "Output"
-	formats := append([]reports.Format{reports.Text, reports.Markdown, reports.CSV, reports.JSON}, more...)
+	formats := append(reports.CommonFormats(), more...)
 	parse := func(s string) (reports.Format, error) {
 		if s == "md" {
 			return reports.Markdown, nil

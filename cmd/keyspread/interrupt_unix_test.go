@@ -52,8 +52,7 @@ const hung = 10 * time.Second
 func interrupt(t *testing.T, args []string, sig os.Signal) (code int, took time.Duration) {
 	t.Helper()
 	for wait := 200 * time.Millisecond; ; wait *= 2 {
-		cmd := exec.Command(os.Args[0], args...)
-		cmd.Env = append(os.Environ(), asCommand+"=1")
+		cmd := exec.Command("keyspread", args...)
 		stdin, err := cmd.StdinPipe() // never written to
 		if err != nil {
 			t.Fatal(err)

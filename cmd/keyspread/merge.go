@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/profile"
@@ -85,6 +86,9 @@ func newRedaction(r *runner, hashes []string, encoding partition.KeyEncoding, to
 }
 
 func mergeInputs(r *runner, stated ingest.Settings, redaction *profile.Redaction) (*profile.Profile, error) {
+	if i := slices.Index(r.args, "-"); i >= 0 && slices.Contains(r.args[i+1:], "-") {
+		return nil, usagef("- is given twice, but standard input can be read only once")
+	}
 	merger, err := profile.NewMerger(r.input.Bucket)
 	if err != nil {
 		return nil, usagef("--bucket: %w", err)

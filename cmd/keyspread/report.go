@@ -22,7 +22,7 @@ Examples:
 
 func defineReport(r *runner) action {
 	title := "Keys and partitions"
-	bind(r, &title, nonEmpty, "title TEXT", "title of the document")
+	bind(r, &title, func(s string) (string, error) { return s, nil }, "title TEXT", "title of the document")
 	r.outputFlags(reports.Bench)
 	r.figuresFlag()
 	return func() (*reports.Document, error) {

@@ -1,46 +1,108 @@
 package main
 
 import (
-	"context"
+	"flag"
+	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
+	"github.com/rogpeppe/go-internal/diff"
 	"github.com/rogpeppe/go-internal/testscript"
 )
 
-// asCommand in the environment makes this test binary the command itself, so that
-// a test can send it signals.
-const asCommand = "KEYSPREAD_TEST_COMMAND"
+var update = flag.Bool("update", false, "rewrite the golden files and the output in the documentation")
 
-func TestMain(m *testing.M) {
-	if os.Getenv(asCommand) != "" {
-		main()
+// TestMain puts the command on the PATH of all tests.
+func TestMain(m *testing.M) { testscript.Main(m, map[string]func(){"keyspread": main}) }
+
+// checkGolden fails the test if got differs from the contents of the file.
+func checkGolden(t *testing.T, path, got string) {
+	t.Helper()
+	if *update {
+		writeFile(t, path, got)
 	}
-	testscript.Main(m, map[string]func(){
-		"keyspread": func() {
-			os.Exit(run(context.Background(), os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
+	if d := diff.Diff(path, []byte(readText(t, path)), "got", []byte(got)); d != nil {
+		t.Errorf("output changed; if that is intended, run make golden\n%s", d)
+	}
+}
+
+func readText(t *testing.T, path string) string {
+	t.Helper()
+	data, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(data)
+}
+
+func writeFile(t *testing.T, path, text string) {
+	t.Helper()
+	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func absolute(t *testing.T, path string) string {
+	t.Helper()
+	path, err := filepath.Abs(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+// TestScripts runs the scripts in testdata/script. Their extra command "golden" is like "exec", but
+// also records the output and the exit code, which must match testdata/golden/SCRIPT.txt.
+// "golden -stderr" leaves out standard output.
+func TestScripts(t *testing.T) {
+	variables := map[string]string{
+		"JOURNAL":  absolute(t, "../../bench/consumer/deadletter/testdata/payments.journal"),
+		"INPUTS":   absolute(t, inputs),
+		"CAPTURED": absolute(t, filepath.Join(inputs, captured)),
+	}
+	testscript.Run(t, testscript.Params{
+		Dir:             "testdata/script",
+		ContinueOnError: true,
+		Cmds:            map[string]func(*testscript.TestScript, bool, []string){"golden": recordCommand},
+		Setup: func(env *testscript.Env) error {
+			replacements := []string{env.WorkDir, "$WORK"}
+			for name, path := range variables {
+				env.Setenv(name, path)
+				replacements = append(replacements, path, "$"+name)
+			}
+			transcript := new(strings.Builder)
+			env.Values["transcript"] = transcript
+			env.Defer(func() {
+				if name := strings.TrimPrefix(filepath.Base(env.WorkDir), "script-"); transcript.Len() > 0 {
+					checkGolden(t, "testdata/golden/"+name+".txt", strings.NewReplacer(replacements...).Replace(transcript.String()))
+				}
+			})
+			return nil
 		},
 	})
 }
 
-// TestScripts runs the command as users do: each file in testdata/script is a
-// session with its expected output.
-func TestScripts(t *testing.T) {
-	testscript.Run(t, testscript.Params{
-		Dir:             "testdata/script",
-		UpdateScripts:   *update,
-		ContinueOnError: true,
-		Setup: func(env *testscript.Env) error {
-			journal, err := filepath.Abs("../../bench/consumer/deadletter/testdata/payments.journal")
-			env.Setenv("JOURNAL", journal)
-			if err != nil {
-				return err
-			}
-			dir, err := filepath.Abs(inputs)
-			env.Setenv("INPUTS", dir)
-			env.Setenv("CAPTURED", filepath.Join(dir, captured))
-			return err
-		},
-	})
+func recordCommand(ts *testscript.TestScript, wantFailure bool, args []string) {
+	onlyStderr := args[0] == "-stderr"
+	if onlyStderr {
+		args = args[1:]
+	}
+	err := ts.Exec(args[0], args[1:]...)
+	transcript := ts.Value("transcript").(*strings.Builder)
+	fmt.Fprintf(transcript, "$ %s\n", strings.Join(args, " "))
+	for line := range strings.Lines(ts.ReadFile("stderr")) {
+		transcript.WriteString("! " + line)
+	}
+	if !onlyStderr {
+		transcript.WriteString(ts.ReadFile("stdout"))
+	}
+	if err != nil {
+		fmt.Fprintf(transcript, "[%v]\n", err)
+	}
+	transcript.WriteString("\n")
+	if wantFailure != (err != nil) {
+		ts.Fatalf("got error %v, want failure: %v", err, wantFailure)
+	}
 }

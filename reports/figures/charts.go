@@ -21,7 +21,7 @@ import (
 // A chart with more lines or rows than these limits is illegible, so the rest are left out.
 const (
 	maxLines = 14
-	maxRows  = 24
+	maxRows  = 20
 )
 
 // overloaded is the multiple of the even share above which a bar is highlighted.
@@ -53,6 +53,8 @@ func (c *canvas) lines(chart *reports.Chart) error {
 			style.Width, style.Dashes = 1.4, []vg.Length{2, 3}
 		} else if len(points) <= 25 {
 			p.Add(markers(points, style.Color, 3))
+		} else if len(points) > 500 {
+			style.Width, style.Dashes = 0.8, nil
 		}
 		p.Add(&plotter.Line{XYs: points, LineStyle: style})
 		legend = append(legend, legendEntry{series.Name, style})

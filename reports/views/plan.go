@@ -55,7 +55,8 @@ func Plan(a *plan.Advice) *reports.Document {
 		c.AddPoint("these keys", float64(n.Partitions), max(1, n.Imbalance))
 		c.AddPoint("maximum that the consumers allow", float64(n.Partitions), max(1, n.Allowed)).Reference = true
 		if best.Feasible && n.Partitions == best.Partitions {
-			c.AddPoint("recommended count", float64(n.Partitions), max(1, n.Imbalance))
+			c.AddPoint("recommended count", float64(n.Partitions), 1)
+			c.AddPoint("recommended count", float64(n.Partitions), max(1, n.Allowed)).Reference = true
 		}
 	}
 	d.AddChart(c)

@@ -191,5 +191,12 @@ func Catalog(scenarios, strategies []Entry) *reports.Document {
 	}
 	add("scenario", scenarios)
 	add("strategy", strategies)
+	if strategies == nil { // The JSON of redrive scenarios is a plain list with capitalised names.
+		var entries []map[string]string
+		for _, e := range scenarios {
+			entries = append(entries, map[string]string{"Name": e.Name, "Text": e.Text})
+		}
+		d.Result = entries
+	}
 	return d
 }

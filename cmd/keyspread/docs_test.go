@@ -1,0 +1,204 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"unicode/utf8"
+
+	"github.com/invopop/jsonschema"
+
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/scenario"
+	"github.com/keyspread/keyspread/partition"
+)
+
+var (
+	consoleBlock   = regexp.MustCompile("(?ms)^```console\n.*?^```\n")
+	namedYAMLBlock = regexp.MustCompile("(?ms)^```yaml\n(# (\\S+)\n.*?)^```\n")
+	generatedBlock = regexp.MustCompile(`(?s)(<!-- generated: (\w+) -->\n).*?(<!-- end -->)`)
+	localLink      = regexp.MustCompile(`\]\(([^):#]+)[)#]`)
+	makeCommand    = regexp.MustCompile("(?m)(?:^|`)make ([a-z-]+)")
+)
+
+// TestDocumentation runs the commands in the README and the guides, and checks their output,
+// figures, generated sections, links and make targets.
+func TestDocumentation(t *testing.T) {
+	paths, _ := filepath.Glob("guides/*.md")
+	for _, path := range append(paths, "../../README.md", "../../.github/CONTRIBUTING.md") {
+		t.Run(filepath.Base(path), func(t *testing.T) {
+			t.Parallel()
+			text := readText(t, path)
+			dir := exampleDirectory(t, text)
+			text = consoleBlock.ReplaceAllStringFunc(text, func(block string) string { return runBlock(t, dir, block) })
+			text = generatedBlock.ReplaceAllStringFunc(text, func(block string) string {
+				parts := generatedBlock.FindStringSubmatch(block)
+				return parts[1] + generate(t, parts[2]) + parts[3]
+			})
+			checkGolden(t, path, text)
+			for _, link := range localLink.FindAllStringSubmatch(text, -1) {
+				target := filepath.Join(filepath.Dir(path), link[1])
+				if filepath.Ext(target) == ".svg" {
+					checkGolden(t, target, readText(t, filepath.Join(dir, "out", filepath.Base(target))))
+				} else if _, err := os.Stat(target); err != nil {
+					t.Errorf("broken link: %v", err)
+				}
+			}
+			for _, target := range makeCommand.FindAllStringSubmatch(text, -1) {
+				if !strings.Contains(readText(t, "../../Makefile"), "\n"+target[1]+":") {
+					t.Errorf("the Makefile has no target %s", target[1])
+				}
+			}
+		})
+	}
+}
+
+// exampleDirectory returns a directory with a file for each YAML block that starts with "# NAME".
+func exampleDirectory(t *testing.T, text string) string {
+	dir := t.TempDir()
+	if err := os.Symlink(absolute(t, "../../bench"), filepath.Join(dir, "bench")); err != nil {
+		t.Fatal(err)
+	}
+	for _, file := range namedYAMLBlock.FindAllStringSubmatch(text, -1) {
+		writeFile(t, filepath.Join(dir, file[2]), file[1])
+	}
+	return dir
+}
+
+func runBlock(t *testing.T, dir, block string) string {
+	result := "```console\n"
+	for line := range strings.Lines(block) {
+		if command, ok := strings.CutPrefix(line, "$ "); ok {
+			output := shell(t, dir, command)
+			checkWidth(t, output)
+			result += line + output
+		}
+	}
+	return result + "```\n"
+}
+
+func shell(t *testing.T, dir, script string) string {
+	t.Helper()
+	var stderr strings.Builder
+	cmd := exec.CommandContext(t.Context(), "sh", "-ec", script)
+	cmd.Dir, cmd.Stderr = dir, &stderr
+	output, err := cmd.Output()
+	if err != nil {
+		t.Errorf("$ %s\n%v\n%s", script, err, &stderr)
+	}
+	return string(output)
+}
+
+func checkWidth(t *testing.T, output string) {
+	t.Helper()
+	for line := range strings.SplitSeq(output, "\n") {
+		if utf8.RuneCountInString(line) > 100 {
+			t.Errorf("line is wider than 100 columns: %s", line)
+		}
+	}
+}
+
+func generate(t *testing.T, section string) (text string) {
+	switch section {
+	case "encodings":
+		return "```text\n" + partition.KeyEncodingHelp + "\n```\n"
+	case "metrics":
+		for _, m := range metrics.Table {
+			text += fmt.Sprintf("| `%s` | %s | %s |\n", m.Name, m.Label, m.Help)
+		}
+		return "| Name | Label | Definition |\n|---|---|---|\n" + text
+	case "scenario":
+		var schema jsonschema.Schema
+		if err := json.Unmarshal(scenario.Schema(), &schema); err != nil {
+			t.Fatal(err)
+		}
+		return fieldList(&schema, "", map[string]bool{})
+	}
+	t.Fatalf("unknown generated section %q", section)
+	return ""
+}
+
+// fieldList returns the described fields of a schema as a nested list. A repeated group of fields
+// is expanded only once.
+func fieldList(s *jsonschema.Schema, indent string, seen map[string]bool) (text string) {
+	if s == nil {
+		return ""
+	}
+	for _, alternative := range slices.Concat(s.OneOf, s.AnyOf, []*jsonschema.Schema{s.Items, s.Then, s.Else}) {
+		text += fieldList(alternative, indent, seen)
+	}
+	for field := s.Properties.Oldest(); field != nil; field = field.Next() {
+		entry := strings.TrimSuffix(fmt.Sprintf("- `%s`: %s", field.Key, field.Value.Description), ": ")
+		if len(field.Value.Enum) > 0 {
+			entry += " Values: " + strings.Join(strings.Fields(fmt.Sprintln(field.Value.Enum...)), ", ") + "."
+		}
+		children := fieldList(field.Value, indent+"  ", seen)
+		if seen[entry] && children != "" {
+			entry, children = entry+" See above.", ""
+		}
+		seen[entry] = true
+		text += indent + entry + "\n" + children
+	}
+	return text
+}
+
+// TestHelp records the help of every command and runs its examples.
+func TestHelp(t *testing.T) {
+	var all string
+	var visit func(path string, c command)
+	visit = func(path string, c command) {
+		all += "$ " + path + " --help\n" + shell(t, "", path+" --help") + "\n"
+		if _, examples, ok := strings.Cut(c.help, "Examples:\n"); ok {
+			t.Run(path, func(t *testing.T) {
+				if testing.Short() {
+					t.Skip("runs in make test-long")
+				}
+				shell(t, t.TempDir(), "kcat() { echo 3 user-8831; }\n"+examples)
+			})
+		}
+		for _, sub := range c.subcommands {
+			visit(path+" "+sub.name, sub)
+		}
+	}
+	visit("keyspread", rootCommand)
+	checkWidth(t, all)
+	checkGolden(t, "testdata/golden/help.txt", all)
+}
+
+func TestBashCompletion(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs bash; runs in make test-long")
+	}
+	for line, want := range map[string]string{"spr": "spread", "dedup si": "size simulate", "plan keys.csv --cons": "--consumer-rate", "plan k": ""} {
+		script := `source <(keyspread completion bash); COMP_WORDS=(keyspread ` + line + `)
+			COMP_CWORD=$((${#COMP_WORDS[@]} - 1)); _keyspread; echo -n "${COMPREPLY[*]}"`
+		if got := shell(t, "", "bash -c '"+script+"'"); got != want {
+			t.Errorf("%q completes to %q, want %q", line, got, want)
+		}
+	}
+}
+
+// TestGuideWorkflow runs the GitHub Actions step of the CI guide in a real git repository.
+func TestGuideWorkflow(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs git; runs in make test-long")
+	}
+	guide := readText(t, "guides/ci.md")
+	dir, step := exampleDirectory(t, guide), regexp.MustCompile(`run: (keyspread check .*)`).FindStringSubmatch(guide)[1]
+	path := filepath.Join(dir, "orders.yaml")
+	original := readText(t, path)
+	const commit = "git add orders.yaml; git -c user.name=test -c user.email=test@example.com commit -qm change; "
+	shell(t, dir, "git init -q; "+commit+"keyspread merge example:flights -o sample.json")
+	for _, c := range []struct{ partitions, exit string }{{"24", "0\n"}, {"42", "3\n"}} {
+		writeFile(t, path, strings.Replace(original, "partitions: 12", "partitions: "+c.partitions, 1))
+		if got := shell(t, dir, commit+"set +e; GITHUB_STEP_SUMMARY=summary.md "+step+" >&2; echo $?"); got != c.exit {
+			t.Errorf("%s partitions: exit code %q, want %q", c.partitions, got, c.exit)
+		}
+	}
+}
