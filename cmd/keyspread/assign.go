@@ -19,7 +19,7 @@ var assignCommand = command{
 	summary: "Show the load of each consumer under each assignor",
 	help: inputHelp + `
 
-Each INPUT is one topic. by-load is not a Kafka assignor: it shows what knowing the loads would gain.
+Each INPUT is one topic. by-load is not a Kafka assignor: it balances the actual loads.
 
 Examples:
   keyspread assign example:flights -p 12 --members 5

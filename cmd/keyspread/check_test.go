@@ -82,11 +82,11 @@ func TestFromWithoutGit(t *testing.T) {
 	if err := os.WriteFile("orders.yaml", []byte("topic: orders\nclient: java\npartitions: 2\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	for from, want := range map[string]string{"main": "keyspread: --from main: there is no such file, and no git to read it as a revision\n", "orders.yaml": ""} {
+	for from, want := range map[string]string{"main": "keyspread: --base main: no such file, and git is not installed\n", "orders.yaml": ""} {
 		var stderr bytes.Buffer
-		code := run(context.Background(), []string{"check", "--from", from, "orders.yaml"}, nil, io.Discard, &stderr)
+		code := run(context.Background(), []string{"check", "--base", from, "orders.yaml"}, nil, io.Discard, &stderr)
 		if (code == exitOK) != (want == "") || stderr.String() != want {
-			t.Errorf("--from %s: exit code %d: %s", from, code, stderr.String())
+			t.Errorf("--base %s: exit code %d: %s", from, code, stderr.String())
 		}
 	}
 }
@@ -109,7 +109,7 @@ func TestJobSummary(t *testing.T) {
 		}
 	}
 	text, err := os.ReadFile(summary)
-	const heading = "### orders: 1 of 1 rule is broken: partitions\n\n| rule |"
+	const heading = "## Contract check\n\nTopic orders fails"
 	if err != nil || !strings.HasPrefix(string(text), "# Before\n\n"+heading) || strings.Count(string(text), "\n\n"+heading) != 2 {
 		t.Errorf("summary %v:\n%s", err, text)
 	}

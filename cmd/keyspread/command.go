@@ -261,7 +261,7 @@ func (r *runner) note(line string) {
 	if r.redactor != nil {
 		line = redactQuotes(line)
 	}
-	fmt.Fprintf(r.cli.App.ErrWriter, "keyspread: %s\n", reports.EscapeControls(line))
+	fmt.Fprintf(r.cli.App.ErrWriter, "%s: %s\n", r.path, reports.EscapeControls(line))
 }
 
 func (r *runner) notef(format string, args ...any) { r.note(fmt.Sprintf(format, args...)) }

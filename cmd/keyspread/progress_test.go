@@ -39,7 +39,7 @@ func TestTimeLeftWithoutTerminal(t *testing.T) {
 	for total, want := range map[int]string{50: "", 155: "keyspread: x: estimated time left: 2.5 min\n"} {
 		synctest.Test(t, func(t *testing.T) {
 			var stderr strings.Builder
-			r := &runner{cli: cli.NewContext(&cli.App{ErrWriter: &stderr}, nil, nil), noted: map[string]bool{}}
+			r := &runner{path: "keyspread", cli: cli.NewContext(&cli.App{ErrWriter: &stderr}, nil, nil), noted: map[string]bool{}}
 			p := r.progress("x", total)
 			for range total {
 				time.Sleep(time.Second)

@@ -138,7 +138,7 @@ func TestRedactedNames(t *testing.T) {
 		}
 		return found[0]
 	}
-	spread := []string{"spread", "list.csv", "-p", "2", "--figures", "figures"}
+	spread := []string{"spread", "list.csv", "-p", "2", "--verbose", "--figures", "figures"}
 	text := outputs(t, append(spread, "--redact"), "")
 	counted := map[string]int{}
 	for _, hash := range name.FindAllString(text, -1) {
