@@ -117,5 +117,3 @@ func TestLock(t *testing.T) {
 	}
 	reopen(t, path, bolt.Options{Lifetimes: short})
 }
-
-func second[T any](_ T, err error) error { return err }

@@ -52,9 +52,7 @@ func TestCuckooFull(t *testing.T) {
 		refused := 0
 		for i := uint64(0); refused < 20; i++ {
 			before := make([]uint64, len(c.words))
-			for w := range c.words {
-				before[w] = c.words[w]
-			}
+			copy(before, c.words)
 			switch err := c.Add(numbered(i)); {
 			case errors.Is(err, ErrFull):
 				refused++
