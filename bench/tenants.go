@@ -109,8 +109,7 @@ func (c *trial) setVictims(r *Result, shares []tenantShare) {
 // p99 returns a tenant's p99 latency in nanoseconds, or NaN without samples.
 func (c *trial) p99(tenant int) float64 { return c.tenants.Loads()[tenant].Latency.Quantile(0.99) }
 
-// maxListedVictims is how many tenants a result lists because they suffer, beside
-// [maxListedTenants] with most work.
+// maxListedVictims is the number of affected tenants listed in addition to the largest ones.
 const maxListedVictims = 10
 
 // tenantsToList returns the largest tenants, followed by the noisy and most affected ones.

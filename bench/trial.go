@@ -280,8 +280,7 @@ func (c *trial) route(b *partition.Batch) {
 	}
 }
 
-// result works off what is left and makes the result. Each of calm has each the same
-// without one noisy tenant.
+// result processes the remaining backlog and gathers the metrics.
 func (c *trial) result() (*Result, error) {
 	for _, each := range append(slices.Clip(c.baselines), c) {
 		if each.quota != nil {

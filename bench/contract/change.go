@@ -1,7 +1,6 @@
 package contract
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -79,7 +78,7 @@ type step struct {
 	reshuffles bool // this step alone is not a clean split
 }
 
-func (s step) String() string { return s.from + " to " + s.to }
+func (s step) String() string { return s.field + " from " + s.from + " to " + s.to }
 
 // steps lists the fields that differ.
 func steps(from, to partition.Side) (list []step) {
@@ -105,14 +104,14 @@ func (k *checker) changeRule() *RuleResult {
 	r, c := k.result(RuleChange, Share), k.verdict.Change
 	r.Allowed, r.Passed = []string{"clean split"}, true
 	if c.New {
-		r.Message = fmt.Sprintf("new topic: %s does not define %s", c.Since, k.Topic)
+		r.Message = fmt.Sprintf("The topic is new: %s does not define %s.", c.Since, k.Topic)
 		return r
 	}
 	from, to := k.sideOf(k.baseline.Contract), k.proposed()
 	list := steps(from, to)
 	if len(list) == 0 {
 		r.Observed = new(0.0)
-		r.Message = fmt.Sprintf("%s and client %s, unchanged since %s", units.Plural(to.Partitions, to.Client.Unit), to.Client.Name, c.Since)
+		r.Message = fmt.Sprintf("The topic still has %s and client %s, as in %s.", units.Plural(to.Partitions, to.Client.Unit), to.Client.Name, c.Since)
 		return r
 	}
 	r.Line = k.LineOf(list[0].field)
@@ -121,37 +120,33 @@ func (k *checker) changeRule() *RuleResult {
 	}
 	allowed := k.baseline.Contract.AllowedGrowth
 	listed := allowed == nil || from.Partitions == to.Partitions || slices.Contains(allowed, to.Partitions)
-	what := fmt.Sprintf("%s: %s, %s", joinSteps(list), c.moves(), c.Split)
-	if !c.CleanSplit {
-		what = fmt.Sprintf("%s: %s, no clean split", joinSteps(list), c.moves())
-	}
+	r.Message = fmt.Sprintf("Changing %s moves %s.",
+		joinSteps(list), describeMove(c.KeysMovedShare, c.ExpectedShare, c.CleanSplit))
 	switch {
 	case to.Partitions < from.Partitions:
-		r.Passed = false
-		r.Message = fmt.Sprintf("%s instead of %s: a topic cannot shrink; create a new topic", count(to.Partitions), units.Plural(from.Partitions, from.Client.Unit))
+		r.Passed, r.Message = false, shrinkMessage(from.Partitions, to.Partitions)
 		return r
 	case from.Client.IgnoresKey() && to.Client.IgnoresKey():
-		r.Message = joinSteps(list) + ": the client ignores keys"
+		r.Message = "Changing " + joinSteps(list) + " is safe because the client ignores keys."
 		return r
 	case c.CleanSplit && listed:
-		r.Message = what
 		return r
 	}
 	list[0].reshuffles = list[0].reshuffles || !listed // A partition change is always first.
 	missing := k.unacknowledged(list)
-	if len(missing) == 0 {
-		r.Message = fmt.Sprintf("%s; acknowledged: %s", what, strings.Join(c.Acknowledged, "; "))
+	if r.Passed = len(missing) == 0; r.Passed {
+		r.Message += " This is acknowledged: " + strings.Join(c.Acknowledged, "; ") + "."
 		return r
 	}
-	r.Passed = false
 	advice := suggestAlternative(from, to)
 	if !listed {
-		advice = fmt.Sprintf("%s allows growth to %s", c.Since, cmp.Or(join(countNames(allowed), "or"), "no other count"))
+		advice = fmt.Sprintf("Follow the contract in %s (%s)", c.Since, describeGrowth(allowed))
 	}
-	r.Message = fmt.Sprintf("%s; %s, or add acknowledged: {from: %s, to: %s, because: …}", what, advice, missing[0].from, missing[0].to)
+	accept := fmt.Sprintf("add acknowledged: {from: %s, to: %s, because: …}", missing[0].from, missing[0].to)
 	if k.manifest {
-		r.Message = fmt.Sprintf("%s; %s, or accept it with --warn-only", what, advice)
+		accept = "accept it with --warn-only"
 	}
+	r.Message += " " + advice + ", or " + accept + "."
 	return r
 }
 
@@ -170,24 +165,42 @@ func (k *checker) unacknowledged(list []step) (missing []step) {
 	return missing
 }
 
-// moves describes the share of moved keys, using the sample if available.
-func (c *Change) moves() string {
-	switch {
-	case c.KeysMovedShare != nil:
-		return sampleShareText(*c.KeysMovedShare) + " move"
-	case c.ExpectedShare != nil:
-		return expectedShareText(*c.ExpectedShare) + " move"
+// describeMove describes the share of moved keys, preferring the sampled to the expected value.
+func describeMove(sampled, expected *float64, cleanSplit bool) string {
+	text := "keys"
+	if sampled != nil {
+		text = sampleShareText(*sampled)
+	} else if expected != nil {
+		text = expectedShareText(*expected)
 	}
-	return "keys move"
+	if cleanSplit {
+		return text + " in a clean split"
+	}
+	return text + " without a clean split"
+}
+
+func describeGrowth(allowed []int) string {
+	if len(allowed) == 0 {
+		return "no growth"
+	}
+	var counts []string
+	for _, n := range allowed {
+		counts = append(counts, count(n))
+	}
+	return "growth to " + join(counts, "or")
+}
+
+func shrinkMessage(from, to int) string {
+	return fmt.Sprintf("A topic cannot shrink from %s to %s partitions. Create a new topic.", count(from), count(to))
 }
 
 // suggestAlternative recommends a safer change.
 func suggestAlternative(from, to partition.Side) string {
 	if to.Partitions%from.Partitions != 0 {
 		clean := (to.Partitions/from.Partitions + 1) * from.Partitions
-		return "grow to " + count(clean)
+		return "Grow to " + count(clean)
 	}
-	return "migrate to a new topic"
+	return "Migrate to a new topic"
 }
 
 func joinSteps(list []step) string {

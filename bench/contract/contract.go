@@ -1,25 +1,12 @@
-// Package plan answers how many partitions a topic needs, and whether it still keeps
-// what it was promised.
+// Package contract checks a topic against declared limits, usually in CI.
 //
-// [Advise] ranks partition counts and strategies for keys and a [Demand]:
-//
-//	advice, err := plan.Advise(ctx, plan.Source{Keys: keys, Client: java}, demand)
-//	fmt.Println(advice.Plans[0].Partitions, advice.Plans[0].Because)
-//
-// A [Contract] states limits for one topic, and [Contract.Check] compares them with the
-// keys that are written to it, with the contracts of other topics and with what the
-// contract said before:
-//
-//	contracts, err := plan.Parse(file, "orders.yaml")
+//	contracts, err := contract.Parse(file, "orders.yaml")
 //	keys, _, err := ingest.Read(sample, "orders.csv", ingest.Options{Encoding: contracts[0].KeyEncoding})
-//	verdict := contracts[0].Check(keys, plan.Options{})
-//	fmt.Println(verdict.Kept)
+//	verdict := contracts[0].Check(keys, contract.Options{})
+//	fmt.Println(verdict.Passed)
 //
-// [Parse] reads contracts, the topics of Strimzi and topicctl, and plan files. [Options]
-// check what a change would make of the topic: another partition count or another
-// client, or a new revision of the contract.
-//
-// Left out: strategies that split all keys, such as two choices, which simulate compares.
+// Rules can also compare a contract with related topics ([Link]), with an earlier version
+// ([ReadRevision]) or with a proposed change ([Options]). The package never contacts a broker.
 package contract
 
 import (

@@ -28,23 +28,23 @@ func (k *checker) coPartitionedWith() *RuleResult {
 		if from.Partitions == to.Partitions && (partition.Change{From: from, To: to}).CleanSplit() {
 			continue
 		}
-		problem := fmt.Sprintf("%s has %s", topic, differences(to, from))
+		problem := fmt.Sprintf("Topic %s has %s", topic, differences(to, from))
 		moved, format := k.movedShare(from, to)
 		if moved == nil {
 			r.Observed = nil
 		} else {
-			problem += fmt.Sprintf(" (%s are co-located)", format(1-*moved))
+			problem += fmt.Sprintf(", so %s are co-located", format(1-*moved))
 			if r.Observed != nil {
 				r.Observed = new(min(1-*moved, *r.Observed))
 			}
 		}
-		problems = append(problems, problem+": a join needs the same count, client and key encoding")
+		problems = append(problems, problem+".")
 	}
 	if len(problems) > 0 {
-		r.Passed, r.Message = false, strings.Join(problems, "; ")
+		r.Passed, r.Message = false, strings.Join(problems, " ")+" Joins need the same count, client and key encoding."
 		return r
 	}
-	r.Message = fmt.Sprintf("keys are on the same partitions as in %s", join(k.CoPartitionedWith, "and"))
+	r.Message = fmt.Sprintf("Keys are on the same partitions as in %s.", join(k.CoPartitionedWith, "and"))
 	return r
 }
 
@@ -81,21 +81,16 @@ func (k *checker) deadLetterOf() *RuleResult {
 	}
 	n := k.checked.Partitions
 	r.Limit, r.Observed, r.Passed = new(float64(source.Partitions)), new(float64(n)), n >= source.Partitions
-	if r.Passed {
-		r.Message = fmt.Sprintf("%s ≥ %s in %s: failed records can keep their partition number", units.Plural(n, k.client.Unit), count(source.Partitions), source.Topic)
-		return r
+	r.Message = fmt.Sprintf("The topic has %s, and its source %s has %s.",
+		units.Plural(n, k.client.Unit), source.Topic, count(source.Partitions))
+	if !r.Passed {
+		r.Message += " Add partitions so that failed records can keep their partition number."
 	}
-	lost := fmt.Sprintf("%d to %d", n, source.Partitions-1)
-	if n == source.Partitions-1 {
-		lost = fmt.Sprint(n)
-	}
-	r.Message = fmt.Sprintf("%s < %s in %s: failed records from partition %s have no matching partition; use at least %s",
-		units.Plural(n, k.client.Unit), count(source.Partitions), source.Topic, lost, count(source.Partitions))
 	return r
 }
 
 func unknownTopic(topic string) string {
-	return fmt.Sprintf("no contract found for %s; pass its file too", topic)
+	return fmt.Sprintf("Topic %s has no contract in the given files.", topic)
 }
 
 // Workers describes a consumer's thread pool, which assigns records to threads by key hash.
@@ -143,7 +138,7 @@ func (k *checker) workers() *RuleResult {
 		reached /= gcd(k.checked.Partitions, w.Count)
 	}
 	if by.IgnoresKey() {
-		r.Limit, r.Message = new(float64(w.Count)), fmt.Sprintf("%s does not hash keys; name the workers' hash, as in {count: %d, hash: murmur2}", by.Name, w.Count)
+		r.Limit, r.Message = new(float64(w.Count)), fmt.Sprintf("Client %s does not hash keys. Name the workers' hash, as in {count: %d, hash: murmur2}.", by.Name, w.Count)
 		return r
 	}
 	r.Limit, r.Observed, r.Passed = new(float64(w.Count)), new(float64(reached)), reached == w.Count
@@ -153,10 +148,10 @@ func (k *checker) workers() *RuleResult {
 		seen = fmt.Sprintf(" (%s in the sample)", count(k.busyWorkers(by)))
 	}
 	if r.Passed {
-		r.Message = fmt.Sprintf("with %s and worker hash %s, each %s can use all %s%s", partitions, by.Hash.Name, k.client.Unit, workers, seen)
+		r.Message = fmt.Sprintf("With %s and worker hash %s, each %s can use all %s%s.", partitions, by.Hash.Name, k.client.Unit, workers, seen)
 		return r
 	}
-	r.Message = fmt.Sprintf("%s selects both %s and worker, so each of %s uses only %s of %s%s; use another hash or %s workers",
+	r.Message = fmt.Sprintf("Hash %s selects both %s and worker, so each of %s uses only %s of %s%s. Use another hash or %s workers.",
 		by.Hash.Name, k.client.Unit, partitions, count(reached), workers, seen, count(coprime(w.Count, k.checked.Partitions)))
 	return r
 }
@@ -214,12 +209,12 @@ func (k *checker) offsetAsVersion() *RuleResult {
 	none := 0.0
 	r.Limit, r.Observed, r.Passed = &none, &none, true
 	if from == to {
-		r.Message = "the partition count is fixed, so offsets are valid versions"
+		r.Message = "The partition count is fixed, so offsets are valid versions."
 		return r
 	}
 	share, format := k.movedShare(from, to)
 	if r.Observed = share; share != nil && *share == 0 {
-		r.Message = "no keys move, so offsets are valid versions"
+		r.Message = "No keys move, so offsets are valid versions."
 		return r
 	}
 	r.Passed = false
@@ -227,7 +222,7 @@ func (k *checker) offsetAsVersion() *RuleResult {
 	if share != nil {
 		moved = format(*share)
 	}
-	r.Message = fmt.Sprintf("the %s from %s to %s moves %s, so their updates can be lost; store a version in the record",
+	r.Message = fmt.Sprintf("The %s from %s to %s moves %s, so their updates can be lost. Store a version in the record.",
 		change, count(from.Partitions), count(to.Partitions), moved)
 	return r
 }

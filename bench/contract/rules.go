@@ -1,15 +1,17 @@
 package contract
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"slices"
 	"strconv"
 	"strings"
 
+	"gonum.org/v1/gonum/floats"
+
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/partition/deploy"
 )
 
 // result returns a new, failing result for a rule.
@@ -24,77 +26,103 @@ func (k *checker) result(rule string, unit Unit) *RuleResult {
 // unmeasured explains why a metric has no value.
 func (k *checker) unmeasured() string {
 	if records, _ := k.keys.Total(); records == 0 {
-		return "cannot be measured: the sample has no records"
+		return "the sample has no records"
 	}
 	if k.sample.records > 0 && k.sample.load == 0 {
-		return "cannot be measured: the contract is in bytes, and the sample has no sizes; add a bytes column"
+		return "the contract is in bytes and the sample has no bytes column"
 	}
 	if k.client.IgnoresKey() {
-		return fmt.Sprintf("cannot be measured: %s ignores the key (%s)", k.client.Name, k.client.Keyed)
+		return fmt.Sprintf("%s ignores the key (%s)", k.client.Name, k.client.Keyed)
 	}
-	return fmt.Sprintf("cannot be measured: %s partitions no records by key", k.client.Name)
+	return fmt.Sprintf("%s partitions no records by key", k.client.Name)
+}
+
+// limitResult compares a ratio or share with its limit. The message starts with subject.
+func (k *checker) limitResult(rule string, unit Unit, subject string, observed *float64, limit float64) *RuleResult {
+	r := k.result(rule, unit)
+	r.Limit, r.Observed = &limit, observed
+	if observed == nil {
+		r.Message = subject + " cannot be measured because " + k.unmeasured() + "."
+		return r
+	}
+	relation := "above"
+	if r.Passed = *observed <= limit; r.Passed {
+		relation = "within"
+	}
+	value, bound := formatAgainstLimit(*observed, limit, 1, "×")
+	if unit == Share {
+		value, bound = formatAgainstLimit(*observed, limit, 100, "%")
+	}
+	r.Message = fmt.Sprintf("%s is %s, %s the limit of %s.", subject, value, relation, bound)
+	return r
 }
 
 func (k *checker) maxImbalance() *RuleResult {
 	if k.MaxImbalance == 0 {
 		return nil
 	}
-	r := k.result(RuleMaxImbalance, Ratio)
-	if k.Placement != nil && k.plannedImbalance(r) {
-		return r
-	}
-	if k.hiddenPlacement {
-		k.warn("The plan's hot keys are redacted, so the imbalance assumes plain %s. Regenerate it without --redact.", k.client.Name)
-	}
-	r.Limit, r.Observed = &k.MaxImbalance, k.spread.Imbalance
-	if r.Observed == nil {
-		r.Message = "imbalance " + k.unmeasured()
-		return r
-	}
-	r.Passed = *r.Observed <= *r.Limit
-	heaviest, total := k.spread.Load[0], 0.0
+	subject, imbalance, hot := "Imbalance", k.spread.Imbalance, k.spread.HotKey
+	var loads []float64
 	for _, l := range k.spread.Load {
-		total += float64(k.By.Of(l.Records, l.Bytes))
-		if k.By.Of(l.Records, l.Bytes) > k.By.Of(heaviest.Records, heaviest.Bytes) {
-			heaviest = l
+		loads = append(loads, float64(k.By.Of(l.Records, l.Bytes)))
+	}
+	if planned, err := k.plannedLoads(); err != nil {
+		k.warn("The imbalance ignores the plan's routing: %v.", err)
+	} else if total := floats.Sum(planned); total > 0 {
+		subject, loads, hot = "Imbalance with the plan's routing", planned, nil
+		imbalance = new(max(1, slices.Max(loads)*float64(len(loads))/total))
+		if math.Abs(*imbalance/k.MaxImbalance-1) <= 1e-9 { // Do not fail because of rounding.
+			imbalance = &k.MaxImbalance
 		}
 	}
-	observed, limit := formatAgainstLimit(*r.Observed, *r.Limit, 1, "×")
-	share := units.FormatPercent(float64(k.By.Of(heaviest.Records, heaviest.Bytes)) / total)
-	if r.Passed {
-		r.Message = fmt.Sprintf("imbalance %s ≤ %s: %s %d of %s is the busiest, with %s of the %s",
-			observed, limit, k.spread.Unit, heaviest.Partition, count(k.checked.Partitions), share, k.spread.By)
+	r := k.limitResult(RuleMaxImbalance, Ratio, subject, imbalance, k.MaxImbalance)
+	if imbalance == nil {
 		return r
 	}
-	r.Message = fmt.Sprintf("imbalance %s > %s: %s %d of %s has %s of the %s",
-		observed, limit, k.spread.Unit, heaviest.Partition, count(k.checked.Partitions), share, k.spread.By)
-	if hot := k.spread.HotKey; hot != nil {
-		r.Message += fmt.Sprintf(", and key %s alone has %s", k.showKey(hot.KeyText).Name(),
-			units.FormatPercent(float64(k.By.Of(hot.Records, hot.TopKey.Bytes))/total))
+	total := floats.Sum(loads)
+	r.Message += fmt.Sprintf(" %s of the %s go to %s %d",
+		units.FormatPercent(slices.Max(loads)/total), k.spread.By, k.spread.Unit, floats.MaxIdx(loads))
+	if !r.Passed && hot != nil {
+		share := float64(k.By.Of(hot.Records, hot.Bytes)) / total
+		r.Message += fmt.Sprintf(", and key %s alone has %s", k.showKey(hot.KeyText).Name(), units.FormatPercent(share))
 	}
+	r.Message += "."
 	return r
+}
+
+// plannedLoads returns the partition loads under a plan file's custom routing, or nil without one.
+func (k *checker) plannedLoads() ([]float64, error) {
+	if k.hiddenPlacement {
+		return nil, errors.New("its hot keys are redacted; regenerate it without --redact")
+	}
+	if k.Placement == nil {
+		return nil, nil
+	}
+	weights := make([]int64, k.keys.Len())
+	for i := range weights {
+		weights[i] = k.By.Of(k.keys.Records(i), k.keys.Bytes(i))
+	}
+	weighted, err := k.keys.WithRecords(weights)
+	if err != nil {
+		return nil, err
+	}
+	plan := *k.Placement
+	plan.Client, plan.Partitions = k.client.Name, k.checked.Partitions
+	return plan.Loads(weighted)
 }
 
 func (k *checker) maxKeyShare() *RuleResult {
 	if k.MaxKeyShare == 0 {
 		return nil
 	}
-	r := k.result(RuleMaxKeyShare, Share)
-	r.Limit = new(float64(k.MaxKeyShare))
+	const subject = "The largest key's share"
 	if k.sample.top < 0 {
-		r.Message = "the largest key's share " + k.unmeasured()
-		return r
+		return k.limitResult(RuleMaxKeyShare, Share, subject, nil, float64(k.MaxKeyShare))
 	}
 	share := float64(k.sample.topLoad) / float64(k.sample.load)
-	r.Observed, r.Passed = &share, share <= float64(k.MaxKeyShare)
-	observed, limit := formatAgainstLimit(share, float64(k.MaxKeyShare), 100, "%")
-	sign := "≤"
-	if !r.Passed {
-		sign = ">"
-	}
-	name := k.showKey(k.keys.Text(k.sample.top, k.KeyEncoding)).Name()
-	r.Message = fmt.Sprintf("share %s %s %s: key %s has %s of %s", observed, sign, limit, name,
-		units.FormatCount(k.sample.topLoad), units.Plural(k.sample.load, strings.TrimSuffix(string(k.spread.By), "s")))
+	r := k.limitResult(RuleMaxKeyShare, Share, subject, &share, float64(k.MaxKeyShare))
+	r.Message += fmt.Sprintf(" Key %s has %s of %s %s.", k.showKey(k.keys.Text(k.sample.top, k.KeyEncoding)).Name(),
+		units.FormatCount(k.sample.topLoad), units.FormatCount(k.sample.load), k.spread.By)
 	return r
 }
 
@@ -103,40 +131,25 @@ func (k *checker) minDistinctKeys() *RuleResult {
 		return nil
 	}
 	r := k.countKeys(RuleMinDistinctKeys, k.MinDistinctKeys)
-	if r.Passed {
-		r.Message = fmt.Sprintf("%s ≥ %s required", k.distinctKeys(), count(k.MinDistinctKeys))
-	} else {
-		r.Message = fmt.Sprintf("%s < %s required", k.distinctKeys(), count(k.MinDistinctKeys))
-		if k.client.IgnoresKey() {
-			r.Message += fmt.Sprintf(", since %s ignores the key (%s)", k.client.Name, k.client.Keyed)
-		}
+	r.Message += ", and the minimum is " + count(k.MinDistinctKeys) + "."
+	if k.client.IgnoresKey() {
+		r.Message += " Client " + k.client.Name + " ignores keys."
 	}
 	return r
-}
-
-func (k *checker) distinctKeys() string {
-	return units.Plural(k.sample.keys, "distinct key")
 }
 
 // enoughKeys implements the partitions rule, which requires at least one key per partition.
 func (k *checker) enoughKeys() *RuleResult {
 	n := k.checked.Partitions
 	r := k.countKeys(RulePartitions, n)
-	if r.Passed {
-		r.Message = fmt.Sprintf("%s ≥ %s", k.distinctKeys(), units.Plural(n, k.spread.Unit))
-		return r
-	}
-	r.Message = fmt.Sprintf("%s < %s: %s", k.distinctKeys(), units.Plural(n, k.spread.Unit), idle(n-k.sample.keys, k.spread.Unit))
-	if k.acceptsIdle() {
-		r.Passed = true
-		r.Message += fmt.Sprintf(", which minDistinctKeys %s accepts", count(k.MinDistinctKeys))
-		k.warn("%s.", r.Message)
+	r.Message += " for " + units.Plural(n, k.spread.Unit) + "."
+	if !r.Passed {
+		r.Message += " At least " + count(n-k.sample.keys) + " will be idle."
+		if r.Passed = k.acceptsIdle(); r.Passed {
+			k.warn("%s", r.Message)
+		}
 	}
 	return r
-}
-
-func idle(n int, unit string) string {
-	return fmt.Sprintf("at least %s would be idle", units.Plural(n, unit))
 }
 
 // acceptsIdle reports whether the contract explicitly allows fewer keys than partitions.
@@ -149,6 +162,7 @@ func (k *checker) countKeys(rule string, lower int) *RuleResult {
 	r := k.result(rule, Keys)
 	limit, observed := float64(lower), float64(k.sample.keys)
 	r.Limit, r.Observed, r.Passed = &limit, &observed, k.sample.keys >= lower
+	r.Message = "The sample has " + units.Plural(k.sample.keys, "distinct key")
 	return r
 }
 
@@ -163,56 +177,19 @@ func (k *checker) allowedGrowth() *RuleResult {
 	for _, allowed := range k.AllowedGrowth {
 		r.Allowed = append(r.Allowed, strconv.Itoa(allowed))
 	}
-	switch {
-	case n == present:
-		r.Message = fmt.Sprintf("%s, unchanged", units.Plural(n, k.spread.Unit))
-		if moves := k.moves(); len(moves) > 0 {
-			r.Message += "; allowed growth: " + strings.Join(moves, ", ")
+	r.Message = "The topic has " + units.Plural(present, k.spread.Unit) + "."
+	for _, g := range k.verdict.Growth {
+		if g.Proposed {
+			r.Message = fmt.Sprintf("Growing from %s to %s moves %s.",
+				count(present), count(n), describeMove(g.KeysMovedShare, g.ExpectedShare, g.CleanSplit))
 		}
-	case r.Passed:
-		r.Message = fmt.Sprintf("growth from %s to %s", count(present), k.proposedMove())
-	case n < present:
-		r.Message = fmt.Sprintf("%s instead of %s: a topic cannot shrink", count(n), units.Plural(present, k.spread.Unit))
-	case len(k.AllowedGrowth) == 0:
-		r.Message = fmt.Sprintf("growth from %s to %s: the contract allows no growth", count(present), k.proposedMove())
-	default:
-		r.Message = fmt.Sprintf("growth from %s to %s: the contract allows only %s", count(present), k.proposedMove(), join(countNames(k.AllowedGrowth), "or"))
+	}
+	if n < present {
+		r.Message = shrinkMessage(present, n)
+	} else {
+		r.Message += " The contract allows " + describeGrowth(k.AllowedGrowth) + "."
 	}
 	return r
-}
-
-// moves describes key movement for the first few allowed counts.
-func (k *checker) moves() []string {
-	var list []string
-	for i, g := range k.verdict.Growth {
-		if i == shownMoves {
-			return append(list, fmt.Sprintf("and %d more", len(k.verdict.Growth)-i))
-		}
-		list = append(list, g.move())
-	}
-	return list
-}
-
-// shownMoves limits the counts listed in one message.
-const shownMoves = 4
-
-func (k *checker) proposedMove() string {
-	at := slices.IndexFunc(k.verdict.Growth, func(g Growth) bool { return g.Proposed })
-	return k.verdict.Growth[at].move()
-}
-
-func (g Growth) move() string {
-	clean := "no clean split"
-	if g.CleanSplit {
-		clean = "clean split"
-	}
-	switch {
-	case g.KeysMovedShare == nil && g.ExpectedShare == nil:
-		return fmt.Sprintf("%s (%s)", count(g.Partitions), clean)
-	case g.KeysMovedShare == nil:
-		return fmt.Sprintf("%s (%s move, %s)", count(g.Partitions), expectedShareText(*g.ExpectedShare), clean)
-	}
-	return fmt.Sprintf("%s (%s of keys move, %s)", count(g.Partitions), units.FormatPercent(*g.KeysMovedShare), clean)
 }
 
 func (k *checker) allowedClients() *RuleResult {
@@ -225,33 +202,23 @@ func (k *checker) allowedClients() *RuleResult {
 	for _, client := range k.AllowedClients {
 		r.Allowed = append(r.Allowed, client.Name)
 	}
-	var problems, matching []string
+	var problems []string
 	for _, c := range k.verdict.Clients {
 		if c.Share == nil {
 			r.Observed = nil
 		} else if r.Observed != nil && *c.Share < *r.Observed {
 			r.Observed = c.Share
 		}
-		switch {
-		case !c.Allowed && len(k.AllowedClients) == 0:
-			problems = append(problems, fmt.Sprintf("%s instead of %s: the contract allows no other client (%s)", c.Client, k.Client.Name, k.describeAgreement(c)))
-		case !c.Allowed:
-			problems = append(problems, fmt.Sprintf("%s instead of %s: the contract allows only %s (%s)", c.Client, k.Client.Name, join(r.Allowed, "or"), k.describeAgreement(c)))
-		case c.First != nil || c.Keys == 0:
-			problems = append(problems, fmt.Sprintf("%s %s", c.Client, k.describeAgreement(c)))
-		default:
-			matching = append(matching, c.Client)
+		agreement := fmt.Sprintf("Client %s %s.", c.Client, k.describeAgreement(c))
+		if !c.Allowed {
+			agreement += " It is not in allowedClients."
+		}
+		if !c.Allowed || c.First != nil || c.Keys == 0 {
+			problems = append(problems, agreement)
 		}
 	}
-	switch {
-	case len(problems) > 0:
-		r.Passed, r.Message = false, strings.Join(problems, "; ")
-	case len(matching) == 0:
-		r.Message = fmt.Sprintf("only %s is allowed", k.Client.Name)
-	case len(matching) == 1:
-		r.Message = fmt.Sprintf("%s matches %s on all keys", matching[0], k.Client.Name)
-	default:
-		r.Message = fmt.Sprintf("%s match %s on all keys", join(matching, "and"), k.Client.Name)
+	if r.Passed, r.Message = len(problems) == 0, strings.Join(problems, " "); r.Passed {
+		r.Message = "All allowed clients place the keys as " + k.Client.Name + " does."
 	}
 	return r
 }
@@ -266,8 +233,8 @@ func (k *checker) describeAgreement(c ClientResult) string {
 	if c.First == nil {
 		return fmt.Sprintf("matches %s on all keys", k.Client.Name)
 	}
-	return fmt.Sprintf("matches %[4]s on %[1]s of keys, %[2]s of %[3]s; key %[5]s goes to %[6]s instead of %[7]s",
-		units.FormatPercent(*c.Share), count(c.Matching), count(c.Keys), k.Client.Name, c.First.Name(), c.First.Other, c.First.Present)
+	return fmt.Sprintf("matches %s on only %s of keys: key %s goes to %s instead of %s",
+		k.Client.Name, units.FormatPercent(*c.Share), c.First.Name(), c.First.Other, c.First.Present)
 }
 
 // addWarnings reports risks that do not fail any rule.
@@ -298,7 +265,8 @@ func (k *checker) addWarnings() {
 			k.warn("Growth to %s is allowed, but the imbalance would be %s > %s.", count(g.Partitions), observed, limit)
 		}
 		if k.sample.keys >= k.checked.Partitions && g.Partitions > k.sample.keys && !k.acceptsIdle() {
-			k.warn("Growth to %s is allowed, but %s.", count(g.Partitions), idle(g.Partitions-k.sample.keys, k.spread.Unit))
+			k.warn("Growth to %s is allowed, but at least %s would be idle.",
+				count(g.Partitions), units.Plural(g.Partitions-k.sample.keys, k.spread.Unit))
 		}
 	}
 	for _, client := range k.AllowedClients {
@@ -325,58 +293,4 @@ func (k *checker) warnClient(client *partition.Client) {
 
 func (k *checker) warn(format string, args ...any) {
 	k.verdict.Warnings = append(k.verdict.Warnings, fmt.Sprintf(format, args...))
-}
-
-// plannedImbalance evaluates maxImbalance under a plan's custom routing. It returns false if the
-// loads cannot be computed.
-func (k *checker) plannedImbalance(r *RuleResult) bool {
-	p := *k.Placement
-	p.Client, p.Partitions = k.client.Name, k.checked.Partitions
-	loads, err := k.plannedLoads(&p)
-	if err != nil {
-		k.warn("The imbalance ignores the plan's routing: %v.", err)
-		return false
-	}
-	heaviest, sum := 0, 0.0
-	for i, load := range loads {
-		sum += load
-		if load > loads[heaviest] {
-			heaviest = i
-		}
-	}
-	if sum == 0 {
-		return false
-	}
-	share := loads[heaviest] / sum
-	imbalance := max(1, loads[heaviest]*float64(len(loads))/sum)
-	if math.Abs(imbalance-k.MaxImbalance) <= 1e-9*imbalance {
-		imbalance = k.MaxImbalance // Do not fail because of floating-point error.
-	}
-	r.Limit, r.Observed = &k.MaxImbalance, &imbalance
-	r.Passed = *r.Observed <= *r.Limit
-	sign := "≤"
-	if !r.Passed {
-		sign = ">"
-	}
-	observed, limit := formatAgainstLimit(*r.Observed, *r.Limit, 1, "×")
-	placed := "hot keys"
-	if len(p.Tenants) > 0 {
-		placed = "tenants"
-	}
-	r.Message = fmt.Sprintf("imbalance %s %s %s: %s %d of %s has %s of the %s, with %s routed as planned",
-		observed, sign, limit, k.spread.Unit, heaviest, count(len(loads)), units.FormatPercent(share), k.spread.By, placed)
-	return true
-}
-
-// plannedLoads returns the load of each partition in the contract's unit.
-func (k *checker) plannedLoads(p *deploy.Plan) ([]float64, error) {
-	weights := make([]int64, k.keys.Len())
-	for i := range weights {
-		weights[i] = k.By.Of(k.keys.Records(i), k.keys.Bytes(i))
-	}
-	weighted, err := k.keys.WithRecords(weights)
-	if err != nil {
-		return nil, err
-	}
-	return p.Loads(weighted)
 }

@@ -9,7 +9,6 @@ import (
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/scenario"
-	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -49,25 +48,18 @@ func (k *checker) maxReorderedShare() *RuleResult {
 	if k.MaxReorderedShare == 0 {
 		return nil
 	}
-	r := k.result(RuleMaxReorderedShare, Share)
-	r.Limit = new(float64(k.MaxReorderedShare))
+	limit := float64(k.MaxReorderedShare)
 	if k.simulation == nil {
-		r.Message = fmt.Sprintf("scenario %s was not simulated", k.Scenario)
+		r := k.result(RuleMaxReorderedShare, Share)
+		r.Limit, r.Message = &limit, "Scenario "+k.Scenario+" was not simulated."
 		return r
 	}
-	worst := k.simulation.Worst
-	r.Observed, r.Passed = &worst.ReorderedShare, worst.ReorderedShare <= float64(k.MaxReorderedShare)
-	observed, limit := formatAgainstLimit(worst.ReorderedShare, float64(k.MaxReorderedShare), 100, "%")
-	sign, advice := "≤", ""
-	if !r.Passed {
-		sign, advice = ">", fmt.Sprintf("; see keyspread simulate %s", k.Scenario)
-	}
-	traffic := "sampled keys"
+	worst, keys := k.simulation.Worst, "the sampled keys"
 	if k.simulation.OwnKeys {
-		traffic = "its own keys"
+		keys = "its own keys"
 	}
-	r.Message = fmt.Sprintf("reordered share %s %s %s: %s of %s in scenario %s (%s, %s)%s",
-		observed, sign, limit, units.FormatCount(worst.ReorderedRecords), units.Plural(worst.Records, "record"), k.simulation.Scenario, traffic, worst.Label, advice)
+	r := k.limitResult(RuleMaxReorderedShare, Share, "The share of reordered records", &worst.ReorderedShare, limit)
+	r.Message += fmt.Sprintf(" Scenario %s was simulated with %s and %s.", k.simulation.Scenario, keys, worst.Label)
 	return r
 }
 

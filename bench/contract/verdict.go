@@ -121,13 +121,6 @@ func formatAgainstLimit(observed, limit, factor float64, unit string) (string, s
 
 func count(n int) string { return units.FormatCount(int64(n)) }
 
-func countNames(counts []int) (names []string) {
-	for _, n := range counts {
-		names = append(names, count(n))
-	}
-	return names
-}
-
 // join formats a list such as "a, b or c".
 func join(names []string, conjunction string) string {
 	if len(names) < 2 {

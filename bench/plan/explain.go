@@ -202,7 +202,7 @@ func (a *planner) explainPlan(p *Proposal) []string {
 // notes lists the assumptions behind the advice.
 func (a *planner) notes() []string {
 	d := a.demand
-	list := []string{"Feasible plans were simulated at the planned rate, not measured on a broker."}
+	list := []string{}
 	switch _, size := a.Keys.Total(); {
 	case d.By == placement.Bytes && size > 0:
 		list = append(list, "Loads and contract limits are in bytes.")

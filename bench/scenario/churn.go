@@ -54,7 +54,7 @@ func FromChurn(r *placement.Churn, source string) (string, error) {
 	case r.Effects == nil:
 		return "", fmt.Errorf("%s does not write to a topic", r.From.Client)
 	case r.Effects.Parameters.Lag == 0 || r.Effects.Parameters.DrainRate == 0:
-		return "", errors.New("the lag and drain rate are required; set --lag and --rate")
+		return "", errors.New("the lag and drain rate are required; set --lag and --consumer-rate")
 	case fullest == 0:
 		return "", errors.New("no records are partitioned by key")
 	}

@@ -222,7 +222,7 @@ func (Resequencer) Rules() []config.Rule {
 // Victims configures noisy-neighbour analysis. A victim is a tenant whose p99 latency is much
 // higher than in the same run without the noisy tenant.
 type Victims struct {
-	Of    []string `json:"of,omitempty" jsonschema:"minItems=1,maxItems=10,uniqueItems=true,example=tenant-0" jsonschema_description:"Noisy tenants, up to 10: the traffic is played once more without each. Default: the one with the highest rate at any time."`
+	Of    []string `json:"of,omitempty" jsonschema:"minItems=1,maxItems=10,uniqueItems=true,example=tenant-0" help:"Noisy tenants; each adds a simulation. Default: the tenant with the highest peak rate."`
 	Above float64  `json:"above,omitempty" jsonschema:"minimum=1,example=2" help:"Factor by which a victim's p99 latency increases. Default 2."`
 }
 

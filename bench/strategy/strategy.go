@@ -93,7 +93,7 @@ func (*RoundRobin) Builder(StreamInfo) (partition.Builder, error) {
 // Sticky ignores keys and fills one batch at a time. Its fields override topic.producer.
 type Sticky struct {
 	Until  StickyUntil     `json:"until,omitempty" help:"Switch partitions after batch.size bytes (KIP-794) or after each batch (KIP-480)."`
-	Batch  *units.Size     `json:"batch,omitempty" positive:"true" jsonschema:"maximum=2147483647,example=16KiB" help:"The producer's batch.size. Overrides topic.producer.batch."`
+	Batch  *units.Size     `json:"batch,omitempty" positive:"true" jsonschema:"maximum=2147483647,example=16KiB" help:"Overrides topic.producer.batch."`
 	Linger *units.Duration `json:"linger,omitempty" help:"Overrides topic.producer.linger."`
 }
 

@@ -217,7 +217,7 @@ func (s Sharing) Admission(at StreamInfo) (*Admission, error) {
 	return s.Quota.admission(at.Tenants)
 }
 
-// Scheduling implements Disciplined.
+// Scheduling implements TenantPolicy.
 func (s Sharing) Scheduling(at StreamInfo) (d Scheduling, err error) {
 	if s.Quota != nil && s.Quota.At == atConsumers {
 		d.Quota = func() (*Admission, error) { return s.Quota.admission(at.Tenants) }

@@ -68,9 +68,6 @@ type Rate struct {
 	Bytes     bool // PerSecond counts bytes instead of records
 }
 
-// IsZero reports whether the rate is zero in either unit.
-func (r Rate) IsZero() bool { return r.PerSecond == 0 }
-
 func (r Rate) String() string {
 	switch size := Size(r.PerSecond); {
 	case r.Bytes && float64(size) == r.PerSecond:
