@@ -8,17 +8,11 @@ import (
 	"github.com/keyspread/keyspread/bench/scenario"
 )
 
-// BenchmarkStrategy times every strategy of every embedded scenario: generation,
-// routing, consumers and all that is measured of them. Beside the speed stand what
-// the strategy gains and costs, which are the same each time. The names are those of
-// keyspread simulate --format bench as long as there is one processor, whose number
-// package testing otherwise puts behind them.
+// BenchmarkStrategy times the whole pipeline for every strategy in every embedded scenario. With
+// -cpu 1, its names match keyspread simulate --format bench:
 //
 //	go test -run '^$' -bench Strategy -cpu 1 -count 6 ./bench > strategies.txt
 //	go tool benchstat -col /strategy strategies.txt
-//	keyspread simulate vip-tenant --format bench > vip-tenant.txt
-//	go tool benchstat -table .name vip-tenant.txt strategies.txt
-//	keyspread report result.json strategies.txt
 func BenchmarkStrategy(b *testing.B) {
 	for _, name := range scenario.Examples() {
 		content, file, err := scenario.OpenExample(name)

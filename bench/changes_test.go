@@ -17,7 +17,7 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// changing is a scenario in which everything changes while records wait.
+// changing resizes the topic and the group and switches assignors, all under lag.
 const changing = `
 name: changing
 workload:
@@ -35,9 +35,8 @@ changes:
 migrations: [at-once, drain-first, new-topic]
 `
 
-// TestChangesAreDetermined asserts that neither goroutines nor batches change a byte of
-// what changes during the run cost.
-func TestChangesAreDetermined(t *testing.T) {
+// Change costs must not depend on the number of workers or the batch size.
+func TestChangesAreDeterministic(t *testing.T) {
 	want := asJSON(t, run(t, read(t, changing), bench.RunOptions{Workers: 1}))
 	if got := asJSON(t, run(t, read(t, changing), bench.RunOptions{Workers: 8})); got != want {
 		t.Errorf("8 workers: %s", cmp.Diff(want, got))
@@ -50,11 +49,14 @@ func TestChangesAreDetermined(t *testing.T) {
 	}
 }
 
-// TestMigrationsOfKeys asserts for many random seeds that only partitions added at
-// once cost order, that all migrations have the same records, and that each says what
-// it costs instead.
+// Only at-once migration may reorder records. The others must hold records back and give the same
+// loads.
 func TestMigrationsOfKeys(t *testing.T) {
-	for seed := range 20 {
+	seeds := 20
+	if testing.Short() {
+		seeds = 3
+	}
+	for seed := range seeds {
 		results := run(t, read(t, strings.Replace(changing, "name: changing", fmt.Sprintf("name: changing\nrandomSeed: %d", seed+1), 1)), bench.RunOptions{})
 		once, drained, replaced := results[0], results[1], results[2]
 		for i, want := range []string{"key-hash at-once", "key-hash drain-first", "key-hash new-topic", "salted(top=3, salts=3) at-once"} {
@@ -76,7 +78,7 @@ func TestMigrationsOfKeys(t *testing.T) {
 		if *drained.ChangeHeld <= *replaced.ChangeHeld {
 			t.Errorf("random seed %d: producers hold %d records, and readers of a new topic %d", seed+1, *drained.ChangeHeld, *replaced.ChangeHeld)
 		}
-		for _, r := range results[4:] { // salts lose order by themselves, but not across a growth
+		for _, r := range results[4:] { // Salting reorders records, but not across the resize.
 			if r.ReorderedRecords == 0 || r.Changes[1].Reordered != 0 || r.Changes[2].Reordered != 0 {
 				t.Errorf("random seed %d, %s: %d records reordered, changes %+v", seed+1, r.Label, r.ReorderedRecords, r.Changes)
 			}
@@ -84,9 +86,9 @@ func TestMigrationsOfKeys(t *testing.T) {
 	}
 }
 
-// TestMembersComeAndGo plays by hand what joining and leaving does to a backlog: ten
-// records come each second to each of two partitions, and one member does ten in all.
-func TestMembersComeAndGo(t *testing.T) {
+// The expected values are computed by hand: two partitions receive 10 records/s each, and a member
+// processes 10/s.
+func TestMembersJoinAndLeave(t *testing.T) {
 	results := run(t, read(t, `
 name: members
 workload: {duration: 100s, rate: 20/s, arrivals: constant, users: {count: 1}}
@@ -97,12 +99,11 @@ changes: [{at: 10s, members: 3}, {at: 50s, members: 1}]
 `), bench.RunOptions{})
 	r := results[0]
 	join, leave := r.Changes[0], r.Changes[1]
-	// After ten seconds half of 200 records wait, and two members take 20 a second.
+	// After 10 s, 100 records are pending. Two members process them in 5 s.
 	if join.Backlog < 99 || join.Backlog > 101 || join.BacklogSeconds < 4.8 || join.BacklogSeconds > 5.2 {
 		t.Errorf("when members join: %+v", join)
 	}
-	// Two members just keep up, so that after they are one again it has what waits, and
-	// in the end 50 seconds of half of the records.
+	// The backlog stays at 100 until the members leave. It then grows by 10/s for 50 s.
 	if leave.Backlog < 95 || leave.Backlog > 105 || leave.BacklogSeconds < 9.5 || leave.BacklogSeconds > 10.5 {
 		t.Errorf("when members leave: %+v", leave)
 	}
@@ -111,9 +112,8 @@ changes: [{at: 10s, members: 3}, {at: 50s, members: 1}]
 	}
 }
 
-// TestChurnScenario plays the scenario of a change: the lag at the change is the one
-// that was asked for, it is gone when churn says so, and the keys that are reordered
-// are some of those that churn moves.
+// The generated scenario must reproduce the lag and drain time that churn predicts, and reorder no
+// more keys than move.
 func TestChurnScenario(t *testing.T) {
 	const source, lag, rate = "example:flights", 4000, 500
 	content, file, err := scenario.OpenInput(source)
@@ -150,19 +150,18 @@ func TestChurnScenario(t *testing.T) {
 	}
 	for _, r := range results {
 		if math.Abs(float64(r.LagMax)-lag) > .05*lag {
-			t.Errorf("%s: %d records wait on the fullest partition, want %d", r.Label, r.LagMax, lag)
+			t.Errorf("%s: maximum lag %d, want %d", r.Label, r.LagMax, lag)
 		}
 		if want := *change.Effects.Order.WindowSeconds; math.Abs(*r.ChangeBacklogSeconds-want) > .05*want {
-			t.Errorf("%s: they are done after %g s, want %g", r.Label, *r.ChangeBacklogSeconds, want)
+			t.Errorf("%s: backlog drains in %g s, want %g", r.Label, *r.ChangeBacklogSeconds, want)
 		}
 		if lost := r.KeysReordered > 0; lost != (r.Migration == "at-once") || r.KeysReordered > change.KeysMoved {
-			t.Errorf("%s: the order of %d keys is lost, and %d move", r.Label, r.KeysReordered, change.KeysMoved)
+			t.Errorf("%s: %d keys reordered, %d moved", r.Label, r.KeysReordered, change.KeysMoved)
 		}
 	}
 }
 
-// TestChurnScenarioNames asserts that any file name and distribution is read again as
-// it was written.
+// Special characters in source names must survive YAML quoting and variable expansion.
 func TestChurnScenarioNames(t *testing.T) {
 	change := &placement.Churn{
 		From: placement.Side{Client: "java", Partitions: 1, KeyEncoding: "raw"}, To: placement.Side{Client: "java", Partitions: 2, KeyEncoding: "raw"}, SameMapping: true,
@@ -188,17 +187,15 @@ func TestChurnScenarioNames(t *testing.T) {
 	}
 }
 
-// TestChurnScenarioLimits asserts that what cannot be simulated is refused instead of
-// written.
 func TestChurnScenarioLimits(t *testing.T) {
 	for _, row := range []struct {
 		lag  int64
 		rate float64
 		want string
 	}{
-		{1e12, 1, "1,000,000,000,000 records at 1 a second take more than a year"},
-		{math.MaxInt64, 1e-300, "take more than a year"},
-		{5, 1e12, "it would have workload.rate: 5e+11 records/s are above 1e+09"},
+		{1e12, 1, "1,000,000,000,000 records at 1/s take too long"},
+		{math.MaxInt64, 1e-300, "take too long"},
+		{5, 1e12, "workload.rate: 5e+11"},
 	} {
 		change := &placement.Churn{
 			From: placement.Side{Client: "java", Partitions: 1, KeyEncoding: "raw"}, To: placement.Side{Client: "java", Partitions: 2, KeyEncoding: "raw"}, SameMapping: true,

@@ -11,7 +11,7 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// lastForHot sends one key to the last partition, and others where they go anyway.
+// lastForHot sends one key to the last partition and leaves other keys to the wrapped router.
 type lastForHot struct {
 	partition.Router
 	hot  int32
@@ -27,7 +27,7 @@ func (r lastForHot) Route(b *partition.Batch, slots []int32) {
 	}
 }
 
-// LastForHot is a strategy with a parameter, written outside of package bench.
+// LastForHot is a custom strategy with one parameter.
 type LastForHot struct {
 	Key string `json:"key"`
 }
@@ -49,7 +49,7 @@ func (s LastForHot) Builder(of strategy.StreamInfo) (partition.Builder, error) {
 	}, nil
 }
 
-// A router of your own is compared with those of the scenario on the same records.
+// This example compares a custom router with key hashing on the same traffic.
 func Example_customStrategy() {
 	const text = `
 name: last
@@ -72,9 +72,9 @@ consumers: {service: {rate: 5000/s}}
 		return
 	}
 	for _, r := range results {
-		fmt.Printf("%s: imbalance %.1f, the last partition has %.0f %%\n", r.Label, *r.Imbalance, 100*float64(r.Load[5].Records)/float64(r.Records))
+		fmt.Printf("%s: imbalance %.1f, the last partition has %.0f%%\n", r.Label, *r.Imbalance, 100*float64(r.Load[5].Records)/float64(r.Records))
 	}
 	// Output:
-	// key-hash: imbalance 3.5, the last partition has 9 %
-	// last-for-hot(key=user-7): imbalance 3.5, the last partition has 59 %
+	// key-hash: imbalance 3.5, the last partition has 9%
+	// last-for-hot(key=user-7): imbalance 3.5, the last partition has 59%
 }

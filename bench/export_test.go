@@ -2,7 +2,6 @@ package bench
 
 import "github.com/keyspread/keyspread/salting/hotkeys"
 
-// Detected returns a result with what becomes of switches.
 func Detected(truth hotkeys.Source, end int64, switches []hotkeys.Switch) *Result {
 	d := newDetectionScore(truth, end)
 	for _, s := range switches {
@@ -13,7 +12,6 @@ func Detected(truth hotkeys.Source, end int64, switches []hotkeys.Switch) *Resul
 	return r
 }
 
-// MarkOptimal marks the Pareto-optimal of some results.
 func MarkOptimal(results []*Result) { markOptimal(results) }
 
 // WithBatchSize sets the number of records per batch, which must not affect results.

@@ -9,9 +9,9 @@ import (
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
-// TestDetectionAgainstWhatIsKnown follows switches by hand. Key 1 is hot from 10 to 30
-// and from 50 to 60, key 2 from 40 on, key 3 never; the run ends at 100.
-func TestDetectionAgainstWhatIsKnown(t *testing.T) {
+// The expected values are computed by hand. Key 1 is hot at 10-30 s and 50-60 s, and key 2 from 40
+// s. The run ends at 100 s.
+func TestDetectionScore(t *testing.T) {
 	truth, err := hotkeys.AboveRate(hotkeys.Rates{Base: []float64{0, 1, 1, 1, 1}, Windows: []hotkeys.Window{
 		{Key: 1, From: 10e9, To: 30e9, Rate: 9}, {Key: 1, From: 50e9, To: 60e9, Rate: 9}, {Key: 2, From: 40e9, To: 300e9, Rate: 9},
 	}}, 5)
@@ -21,12 +21,12 @@ func TestDetectionAgainstWhatIsKnown(t *testing.T) {
 	r := bench.Detected(truth, 100e9, []hotkeys.Switch{
 		{Key: 1, Source: 0, At: 12e9, Hot: true}, // 2 s late
 		{Key: 1, Source: 1, At: 15e9, Hot: true}, // 5 s late
-		{Key: 1, Source: 0, At: 20e9},            // too early
-		{Key: 1, Source: 0, At: 25e9, Hot: true}, // again: no new delay
+		{Key: 1, Source: 0, At: 20e9},            // unflagged too early
+		{Key: 1, Source: 0, At: 25e9, Hot: true}, // flagged again; adds no delay
 		{Key: 1, Source: 0, At: 31e9},            // cools after 1 s
-		{Key: 1, Source: 1, At: 55e9},            // hot in both spells: no delay; cools before the end
-		{Key: 3, Source: 0, At: 70e9, Hot: true}, // false, until the end
-		{Key: 4, Source: 4, At: 80e9, Hot: true}, // false
+		{Key: 1, Source: 1, At: 55e9},            // spans both hot periods; the second has zero delay
+		{Key: 3, Source: 0, At: 70e9, Hot: true}, // false positive until the end
+		{Key: 4, Source: 4, At: 80e9, Hot: true}, // false positive
 		{Key: 4, Source: 4, At: 83e9},
 	})
 	if *r.HotKeys != 3 || *r.FalseHotKeys != 2 || *r.MissedHotKeys != 1 || *r.HotSwitches != 9 {
@@ -52,9 +52,8 @@ strategies: [key-hash, {salted: {above: 300/s, salts: 4}}, {salted: {above: 300/
 changes: [{at: 18s, partitions: 18}]
 `
 
-// TestOnlineDetection asserts the delays of a key at three times the threshold, what
-// detection costs beside what is known, and that neither the length of batches nor
-// another partition count changes what is detected.
+// Online detection must find a key at three times the threshold quickly, across a resize and with
+// any batch size.
 func TestOnlineDetection(t *testing.T) {
 	results := run(t, read(t, online), bench.RunOptions{})
 	for _, r := range results[2:] {
@@ -63,7 +62,7 @@ func TestOnlineDetection(t *testing.T) {
 				r.Label, *r.HotKeys, *r.FalseHotKeys, *r.MissedHotKeys, *r.HotSwitches)
 			continue
 		}
-		// The window covers 3 to 6 s, of which a third is enough.
+		// The window spans 3 to 6 s, and the key crosses the threshold after a third of it.
 		if mean, highest := *r.DetectionMeanSeconds, *r.DetectionMaxSeconds; mean < 1 || highest > 2.2 || mean > highest {
 			t.Errorf("%s: detected after %v s, %v s at most, want 1 to 2 s", r.Label, mean, highest)
 		}
@@ -71,9 +70,9 @@ func TestOnlineDetection(t *testing.T) {
 			t.Errorf("%s: cool after %v s, want up to 6 s", r.Label, cool)
 		}
 		if r.KeysReordered == 0 || len(r.WorstKeys) == 0 || r.WorstKeys[0].Name() != "user-8831" {
-			t.Errorf("%s: no order is lost: %+v", r.Label, r.WorstKeys)
+			t.Errorf("%s: the hot key was not reordered: %+v", r.Label, r.WorstKeys)
 		}
-		// Nothing is told of known rates.
+		// Detection metrics do not apply when rates are known.
 		if known := results[1]; known.HotSwitches != nil || known.DetectionMeanSeconds != nil {
 			t.Errorf("%s has delays", known.Label)
 		}
@@ -91,15 +90,15 @@ func TestOnlineDetection(t *testing.T) {
 
 func TestDetectionIsChecked(t *testing.T) {
 	for parameters, want := range map[string]string{
-		"top: 3, detect: online":                    "detect: producers detect only what is above a threshold",
-		"above: 300/s, window: 6s":                  "window: what is known needs no window",
-		"above: 300/s, cool: 50 %":                  "cool: what is known needs no hysteresis",
-		"above: 300/s, detect: online, cool: 120 %": "is not from above 0 to 100 %",
+		"top: 3, detect: online":                    "detect: online detection needs a threshold",
+		"above: 300/s, window: 6s":                  "window: applies only to online",
+		"above: 300/s, cool: 50 %":                  "cool: applies only to online",
+		"above: 300/s, detect: online, cool: 120 %": `cool: "120 %"`,
 		"above: 300/s, detect: offline":             `"offline"`,
 		"above: 0/s, detect: online":                "every key is above 0/s",
 		"above: 300/s, detect: online, window: 0s":  "window",
 		"above: 300/s, detect: online, windows: 3s": "did you mean window?",
-		"above: 100 %, detect: online":              "no key has more than 100%",
+		"above: 100 %, detect: online":              "no key can exceed 100%",
 	} {
 		text := strings.Replace(online, "above: 300/s, salts: 4, detect: online, window: 6s", parameters, 1)
 		if _, err := scenario.Read(strings.NewReader(text), "t.yaml", scenario.Options{}); err == nil || !strings.Contains(err.Error(), want) {
@@ -108,9 +107,8 @@ func TestDetectionIsChecked(t *testing.T) {
 	}
 }
 
-// TestSwitchesCostOrder: a key that is isolated all the time keeps its order; one
-// that is detected moves when it becomes hot, while its last records still wait at
-// home, and when it cools.
+// A permanently isolated key stays in order. A detected key changes partition while it has a
+// backlog, and is reordered.
 func TestSwitchesCostOrder(t *testing.T) {
 	head, _, _ := strings.Cut(online, "strategies")
 	text := strings.Replace(head, "rate: 1200/s", "rate: 700/s", 1) + "strategies: [{isolated: {keys: [user-8831], partitions: 3}}, {isolated: {above: 300/s, partitions: 3, detect: online, window: 6s}}]\n"
@@ -120,17 +118,16 @@ func TestSwitchesCostOrder(t *testing.T) {
 	}
 	moved := results[1]
 	if moved.KeysReordered != 1 || moved.ReorderedRecords < 100 || moved.ReorderedRecords > 4000 || moved.FanOutMax != 2 {
-		t.Errorf("%s: %d records of %d keys are reordered over %d partitions, want some hundred of one over 2",
+		t.Errorf("%s: %d records of %d keys reordered on %d partitions, want 100 to 4000 of 1 key on 2",
 			moved.Label, moved.ReorderedRecords, moved.KeysReordered, moved.FanOutMax)
 	}
 }
 
-// TestDetectionTakesBoundedMemory: many producers with many counters are refused.
 func TestDetectionTakesBoundedMemory(t *testing.T) {
 	for _, strat := range []string{"{salted: {above: 0.001/s, detect: online}}", "{w-choices: {above: 0.01 %}}"} {
 		s := read(t, strings.Replace(strings.Replace(online, "producers: 3", "producers: 1000000", 1), "users: {count: 500", "users: {count: 50000", 1),
 			"strategies=["+strat+"]")
-		if _, err := bench.Run(t.Context(), s, bench.RunOptions{}); err == nil || !strings.Contains(err.Error(), "take too much memory: want 16777216 in all: write ") {
+		if _, err := bench.Run(t.Context(), s, bench.RunOptions{}); err == nil || !strings.Contains(err.Error(), "limit of 16777216 counters") {
 			t.Errorf("%s: error %v", strat, err)
 		}
 	}

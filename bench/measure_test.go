@@ -12,8 +12,7 @@ import (
 	"github.com/keyspread/keyspread/bench/scenario"
 )
 
-// slow has two consumers that get a thousand records a second each, of which they do
-// two thousand.
+// slow runs two consumers at 50% utilisation.
 const slow = `
 name: slow
 workload: {duration: 60s, rate: 2000/s, users: {count: 1000}, arrivals: constant}
@@ -23,8 +22,7 @@ strategies: [round-robin]
 assert: ["loadMax <= 1"]
 `
 
-// TestLoadCountsSlowTimes compares with arithmetic: half a second of work comes each
-// second, 30 in all, and what a consumer can do is its speed times its time.
+// Each consumer receives 30 s of work. Its capacity is the sum of speed × time.
 func TestLoadCountsSlowTimes(t *testing.T) {
 	for change, want := range map[string]float64{
 		"":                                0.5,
@@ -32,13 +30,13 @@ func TestLoadCountsSlowTimes(t *testing.T) {
 		"{at: 10s, member: 1, speed: 0.5, until: 30s}":         30 / (40 + 20*0.5),
 		"{at: 10s, member: 1, stop: true, until: 40s}":         30.0 / 30,
 		"{at: 10s, member: 1, stop: true, until: 50s}":         30.0 / 20,
-		"{at: 10s, member: 0, speed: 2}":                       30.0 / 60, // of the other
+		"{at: 10s, member: 0, speed: 2}":                       30.0 / 60, // member 1 is the busiest
 		"{at: 0s, member: 1, speed: 0.000001}":                 30 / 60e-6,
-		"{at: 30s, member: 1, stop: true, sessionTimeout: 0s}": 45.0 / 60, // the other does it all then
+		"{at: 30s, member: 1, stop: true, sessionTimeout: 0s}": 45.0 / 60, // member 0 takes over
 	} {
 		for _, threads := range []string{"per-member", "per-partition"} {
 			if strings.Contains(change, "sessionTimeout") && threads == "per-partition" {
-				want = 30.0 / 60 // the partition goes on, with another owner
+				want = 30.0 / 60 // The partition's thread continues on another member.
 			}
 			s := read(t, strings.Replace(slow, "CHANGE", change, 1), "consumers.threads="+threads)
 			results := run(t, s, bench.RunOptions{})
@@ -46,16 +44,15 @@ func TestLoadCountsSlowTimes(t *testing.T) {
 			if math.Abs(r.LoadMax-want) > 0.002*want {
 				t.Errorf("%q %s: load %g, want %g", change, threads, r.LoadMax, want)
 			}
-			warned := len(r.Warnings) > 0 && strings.Contains(r.Warnings[0], "more work than it can do")
+			warned := len(r.Warnings) > 0 && strings.Contains(r.Warnings[0], "cannot keep up")
 			if over := r.LoadMax > 1; warned != over || len(bench.Violations(s, results)) > 0 != over {
-				t.Errorf("%q %s: load %g, warnings %q, breaches %v", change, threads, r.LoadMax, r.Warnings, bench.Violations(s, results))
+				t.Errorf("%q %s: load %g, warnings %q, violations %v", change, threads, r.LoadMax, r.Warnings, bench.Violations(s, results))
 			}
 		}
 	}
 }
 
-// TestLoadOfAddedPartitions: a partition that is there for half of the run can do
-// half as much.
+// A partition that exists for half of the run has half the capacity.
 func TestLoadOfAddedPartitions(t *testing.T) {
 	r := run(t, read(t, `
 name: grows
@@ -76,8 +73,7 @@ changes: [{at: 10s, partitions: 8}]
 	}
 }
 
-// TestSeriesReachesTheDrain of a consumer so slow that it works on for twenty times
-// the run, and of one that does for a million times.
+// The lag series must cover both the run and a drain that takes far longer.
 func TestSeriesReachesTheDrain(t *testing.T) {
 	for speed, drained := range map[string]float64{"0.02": 500, "0.00001": 1e6} {
 		r := run(t, read(t, `
@@ -92,9 +88,9 @@ strategies: [key-hash]
 			t.Errorf("speed %s: drained at %g, want %g; %d points until %+v", speed, end, drained, len(r.Series), last)
 		}
 		if r.Series[0].Seconds != 1 || r.Series[19].Seconds != 20 {
-			t.Errorf("speed %s: the run itself has lost its points: %+v", speed, r.Series[:20])
+			t.Errorf("speed %s: points within the run are missing: %+v", speed, r.Series[:20])
 		}
-		// The last record came at 20 s and is done in the end.
+		// The last record arrives at 20 s and finishes last.
 		if math.Abs(r.AgeMaxSeconds-(drained-20)) > 0.001*drained || math.Abs(r.AgeMaxSeconds-*r.LatencyMaxSeconds) > 1e-9*drained {
 			t.Errorf("speed %s: largest age %g, latency %g", speed, r.AgeMaxSeconds, *r.LatencyMaxSeconds)
 		}
@@ -104,8 +100,8 @@ strategies: [key-hash]
 	}
 }
 
-// TestLagSpells: bursts of twice what a consumer does, each drained before the next.
-func TestLagSpells(t *testing.T) {
+// Two bursts arrive at twice the consumer's throughput. Each drains completely.
+func TestLagEpisodes(t *testing.T) {
 	r := run(t, read(t, `
 name: bursts
 workload:
@@ -118,14 +114,13 @@ topic: {partitions: [1]}
 consumers: {service: {rate: 1000/s}}
 strategies: [key-hash]
 `), bench.RunOptions{})[0]
-	// 1000/s more than it can do: above 1000 from 11 s on, down to 500 at 19.5 s.
+	// Lag grows by 1,000/s. It passes 1,000 at 11 s and falls to 500 at 19.5 s.
 	if r.LagAbove != 1000 || r.LagEpisodes != 2 || *r.LagFromSeconds < 11 || *r.LagFromSeconds > 12 || *r.LagUntilSeconds != 40 || math.Abs(r.LagLongestSeconds-8) > 1 || math.Abs(r.LagTotalSeconds-16) > 2 {
 		t.Errorf("above %d: %d times, from %g until %g, longest %g of %g", r.LagAbove, r.LagEpisodes, *r.LagFromSeconds, *r.LagUntilSeconds, r.LagLongestSeconds, r.LagTotalSeconds)
 	}
 }
 
-// TestHeavyKeys asserts what is said of keys that dominate, by what is known of them:
-// twelve salts of user-8831 reach five of six partitions.
+// With murmur2, twelve salts of user-8831 reach five of six partitions.
 func TestHeavyKeys(t *testing.T) {
 	results := run(t, read(t, `
 name: heavy
@@ -157,8 +152,7 @@ strategies: [key-hash, {salted: {keys: [user-8831], salts: 12}}, two-choices]
 	}
 }
 
-// TestTopKeyOfTheHeaviest recounts every key of a small stream without a router of
-// its own: with one partition all records are on it.
+// With one partition, the top key's count follows directly from the Zipf weights.
 func TestTopKeyOfTheHeaviest(t *testing.T) {
 	r := run(t, read(t, `
 name: one
@@ -173,7 +167,7 @@ strategies: [key-hash]
 	}
 }
 
-// TestBytesImbalance: sizes are what differs, when all records go in turn.
+// Round-robin balances record counts, but variable sizes leave a small byte imbalance.
 func TestBytesImbalance(t *testing.T) {
 	r := run(t, read(t, small, "topic.partitions=[4]"), bench.RunOptions{})[5]
 	if r.Strategy != "round-robin" || *r.Imbalance > 1.002 || *r.BytesImbalance < 1.002 || *r.BytesImbalance > 1.05 {
@@ -237,7 +231,7 @@ assert: ["lag <= 10"]`)
 		}
 	}
 	if got := bench.Violations(s, results); len(got) != 2 {
-		t.Errorf("breaches %v, want 2", got)
+		t.Errorf("violations %v, want 2", got)
 	}
 }
 
@@ -290,9 +284,9 @@ func TestPeakUtilisation(t *testing.T) {
 		if math.Abs(r.UtilisationMax/c.want-1) > 0.05 {
 			t.Errorf("%s: peak utilisation %.3f, want %.3f", name, r.UtilisationMax, c.want)
 		}
-		breaches := bench.Violations(c.scenario, results)
-		if over := c.want > 1; warns(r, "overloaded") != over || len(breaches) > 0 != over {
-			t.Errorf("%s: warnings %q, breaches %v", name, r.Warnings, breaches)
+		violations := bench.Violations(c.scenario, results)
+		if over := c.want > 1; warns(r, "overloaded") != over || len(violations) > 0 != over {
+			t.Errorf("%s: warnings %q, violations %v", name, r.Warnings, violations)
 		}
 	}
 }
@@ -369,7 +363,7 @@ func TestBurstInRepeatedTrace(t *testing.T) {
 }
 
 func TestNoEffectWarning(t *testing.T) {
-	const none = "the strategy has no effect"
+	const none = "The strategy has no effect"
 	for _, c := range []struct{ strategy, set, want string }{
 		{"key-hash", "", ""},
 		{"salted: {top: 1}", "", ""},
@@ -377,14 +371,14 @@ func TestNoEffectWarning(t *testing.T) {
 		{"shared: {quota: {rate: 10/s}}", "", ""},
 		{"salted: {top: 1, salts: 1}", "", none},
 		{"salted: {top: 1, salts: 1}", "changes=[{at: 1s, partitions: 8}]", none},
-		{"salted: {above: 1000/s}", "workload.nullShare=0.2", "no key is hot, so " + none},
-		{"isolated: {above: 1000/s}", "", "the handling of hot keys has no effect"},
+		{"salted: {above: 1000/s}", "workload.nullShare=0.2", "No key is hot. " + none},
+		{"isolated: {above: 1000/s}", "", "hot-key handling has no effect"},
 		{"two-choices", "topic.partitions=[1]", none},
 		{"two-choices", "consumers.members=1", "one consumer reads all partitions"},
 		{"shared: {quota: {rate: 1e6/s}}", "", none},
 		{"shared: {fair: true}", "workload.tenants.count=1", none},
-		{"shared: {fair: true, quota: {rate: 1e6/s}}", "", "the quota has no effect"},
-		{"dedicated: {top: 1, fair: true}", "workload.tenants.count=2", "fair queuing has no effect"},
+		{"shared: {fair: true, quota: {rate: 1e6/s}}", "", "The quota has no effect"},
+		{"dedicated: {top: 1, fair: true}", "workload.tenants.count=2", "Fair queuing has no effect"},
 		{"shuffle-shard: {partitions: 4}", "", "has no effect"},
 	} {
 		set := []string{"workload.duration=2s", "workload.tenants={count: 5}", "strategies=[" + c.strategy + "]"}
@@ -398,7 +392,7 @@ func TestNoEffectWarning(t *testing.T) {
 	}
 }
 
-// runResequencer runs a split key with a re-sequencer of the limits.
+// runResequencer simulates two-choices with the given resequencer settings.
 func runResequencer(t *testing.T, limits string) *bench.Result {
 	t.Helper()
 	text := fmt.Sprintf(`
@@ -420,11 +414,11 @@ changes: [{at: 10s, partitions: 8}]
 	return results[0]
 }
 
-// TestResequencerLimits asserts that a re-sequencer with ample limits does what the
-// figures without limits say, that tight ones hold, and what they cost.
+// Generous limits must match the unlimited metrics. Tight limits must hold, at the cost of late
+// records.
 func TestResequencerLimits(t *testing.T) {
 	if r := runResequencer(t, ""); r.LimitedLateShare != nil || r.LimitedHeldMax != nil {
-		t.Error("there are figures of a re-sequencer that is not there")
+		t.Error("got resequencer metrics without a resequencer")
 	}
 	ample := runResequencer(t, ", resequencer: {records: 1000000, wait: 1h}")
 	if *ample.LimitedLateShare != 0 || *ample.LimitedGivenUp != 0 || *ample.LimitedMaxSeconds != ample.ResequencerMaxSeconds ||
@@ -445,7 +439,7 @@ func TestResequencerLimits(t *testing.T) {
 
 func TestResequencerNeedsLimits(t *testing.T) {
 	const text = "name: x\nworkload: {duration: 1s, rate: 10/s, users: {count: 5}}\nconsumers: {service: {rate: 5/s}, resequencer: {%s}}\nstrategies: [key-hash]\n"
-	for limits, want := range map[string]string{"": "nothing limits it", "records: -1": "-1 is not from 1", "wait: 0s": "0s is not above 0"} {
+	for limits, want := range map[string]string{"": "no limit is set", "records: -1": "records: -1 must", "wait: 0s": "wait: 0s must"} {
 		_, err := scenario.Read(strings.NewReader(fmt.Sprintf(text, limits)), "x.yaml", scenario.Options{})
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("resequencer {%s}: %v, want %q", limits, err, want)

@@ -14,8 +14,8 @@ import (
 	"github.com/keyspread/keyspread/bench/scenario"
 )
 
-// TestOutcomeRunsAgain runs the scenario in a result again, which has a dollar in its
-// name and in a key, and variables that were set the first time only.
+// The scenario saved in a result must reproduce that result, even with dollar signs and without
+// the original variables.
 func TestOutcomeRunsAgain(t *testing.T) {
 	const text = `
 name: costs $$5
@@ -55,8 +55,8 @@ strategies: [key-hash, salted: {keys: ["$$HOME"]}]
 	}
 }
 
-// traded returns a result with what strategies balance against each other.
-func traded(partitions int, imbalance, reordered, state float64) *bench.Result {
+// paretoResult returns a result with the metrics that Pareto ranking uses.
+func paretoResult(partitions int, imbalance, reordered, state float64) *bench.Result {
 	return &bench.Result{Partitions: partitions, Summary: metrics.Summary{
 		BalanceSummary:  metrics.BalanceSummary{Imbalance: &imbalance},
 		OrderingSummary: metrics.OrderingSummary{ReorderedShare: reordered},
@@ -74,27 +74,26 @@ func withP99(r *bench.Result, seconds float64) *bench.Result {
 	return r
 }
 
-// TestParetoByHand marks rows whose order is easy to see.
 func TestParetoByHand(t *testing.T) {
 	variants := []struct {
 		what    string
 		result  *bench.Result
 		optimal bool
 	}{
-		{"keeps all order", traded(12, 2.1, 0, 1), true},
-		{"even", traded(12, 1.0004, 0.052, 1.6), true},
-		{"0.0003 more even, more order lost", traded(12, 1.0001, 0.058, 1.6), false},
-		{"in between", traded(12, 1.33, 0.037, 1), true},
-		{"the same", traded(12, 1.33, 0.037, 1), true},
-		{"worse in all", traded(12, 1.44, 0.071, 1.01), false},
-		{"worse, at another count", traded(24, 3, 0.2, 2), true},
-		{"least reordering", withP99(traded(8, 1.33, 0.037, 1), 16), true},
-		{"worse in all but latency", withP99(traded(8, 1.44, 0.071, 1), 1.6), true},
-		{"worse in latency only", withP99(traded(8, 1.44, 0.071, 1), 3), false},
-		{"lower latency by chance", withP99(traded(8, 1.5, 0.071, 1), 1.55), false},
-		{"rejects records", traded(8, 1.33, 0.037, 1), false},
+		{"keeps all order", paretoResult(12, 2.1, 0, 1), true},
+		{"even", paretoResult(12, 1.0004, 0.052, 1.6), true},
+		{"0.0003 more even, more order lost", paretoResult(12, 1.0001, 0.058, 1.6), false},
+		{"in between", paretoResult(12, 1.33, 0.037, 1), true},
+		{"the same", paretoResult(12, 1.33, 0.037, 1), true},
+		{"worse in all", paretoResult(12, 1.44, 0.071, 1.01), false},
+		{"worse, at another count", paretoResult(24, 3, 0.2, 2), true},
+		{"least reordering", withP99(paretoResult(8, 1.33, 0.037, 1), 16), true},
+		{"worse in all but latency", withP99(paretoResult(8, 1.44, 0.071, 1), 1.6), true},
+		{"worse in latency only", withP99(paretoResult(8, 1.44, 0.071, 1), 3), false},
+		{"lower latency by chance", withP99(paretoResult(8, 1.5, 0.071, 1), 1.55), false},
+		{"rejects records", paretoResult(8, 1.33, 0.037, 1), false},
 		{"without records", &bench.Result{Partitions: 6}, true},
-		{"best in all, but its consumers do not keep up", overloaded(traded(12, 1, 0, 1)), false},
+		{"best in all, but its consumers do not keep up", overloaded(paretoResult(12, 1, 0, 1)), false},
 	}
 	var results []*bench.Result
 	for _, r := range variants {
@@ -108,13 +107,12 @@ func TestParetoByHand(t *testing.T) {
 	}
 }
 
-// TestParetoProperties asserts on any results that one at least is optimal, and that
-// each other is beaten by an optimal one.
+// A result must be optimal if and only if no optimal result dominates it.
 func TestParetoProperties(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		results := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) *bench.Result {
 			level := func(name string) float64 { return float64(rapid.IntRange(0, 3).Draw(t, name)) }
-			return traded(12, 1+level("imbalance"), level("reordered")/10, 1+level("state"))
+			return paretoResult(12, 1+level("imbalance"), level("reordered")/10, 1+level("state"))
 		}), 1, 12).Draw(t, "results")
 		bench.MarkOptimal(results)
 		noWorse := func(a, b *bench.Result) bool {

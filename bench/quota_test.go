@@ -18,7 +18,8 @@ import (
 	"github.com/keyspread/keyspread/tenancy"
 )
 
-// quotas is small with quotas: 10 tenants of whom the first has half of the traffic.
+// quotas extends the small scenario with quotas. The first of 10 tenants sends half of the
+// traffic.
 var quotas = strings.NewReplacer(
 	"tenants: {count: 10}", `tenants: {count: 10, distribution: "hotset:10%,50%"}`, "strategies:\n", `strategies:
   - shared
@@ -28,16 +29,16 @@ var quotas = strings.NewReplacer(
   - dedicated: {top: 1, quota: {rate: 200kB/s, over: throttle, overrides: [{tenants: [tenant-3], rate: 10kB/s}]}}
 `).Replace(small)
 
-// TestQuotasConserve: what is sent enters, is rejected, or still waits when the run ends,
-// and the figures of tenants add up. A quota that nobody reaches changes nothing.
+// Every record must be admitted, rejected or held, and tenant counts must add up. An unreached
+// quota has no effect.
 func TestQuotasConserve(t *testing.T) {
 	results := run(t, read(t, quotas), bench.RunOptions{})
-	variants := len(results) / 2 // of a partition count
+	variants := len(results) / 2 // results per partition count
 	free, unreached := results[0], results[1]
 	for i, r := range results {
 		if r.QuotaDelayed == nil {
 			if i%variants != 0 && strings.HasPrefix(r.Label, "shared") {
-				t.Errorf("%s: no figures", r.Label)
+				t.Errorf("%s: quota metrics are missing", r.Label)
 			}
 			continue
 		}
@@ -49,7 +50,7 @@ func TestQuotasConserve(t *testing.T) {
 			delayed, rejected, held = delayed+d.Delayed, rejected+d.Rejected, held+d.Held
 		}
 		if delayed != int64(*r.QuotaDelayed) || rejected != int64(*r.QuotaRejected) || held != int64(*r.QuotaHeld) {
-			t.Errorf("%s: %d, %d and %d records of tenants, want %d, %d and %d", r.Label, delayed, rejected, held, *r.QuotaDelayed, *r.QuotaRejected, *r.QuotaHeld)
+			t.Errorf("%s: tenant totals are %d, %d and %d, want %d, %d and %d", r.Label, delayed, rejected, held, *r.QuotaDelayed, *r.QuotaRejected, *r.QuotaHeld)
 		}
 		rejects := strings.Contains(r.Label, "reject")
 		if unreached := strings.Contains(r.Label, "1000000000/s"); unreached != (delayed+rejected+held == 0) || !unreached && rejects != (rejected > 0) || rejects && delayed+held > 0 {
@@ -63,8 +64,11 @@ func TestQuotasConserve(t *testing.T) {
 	}
 }
 
-// TestQuotasAreDetermined: where the stream is cut into batches changes nothing.
-func TestQuotasAreDetermined(t *testing.T) {
+// Results must not depend on the batch size.
+func TestQuotasAreDeterministic(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs in make test-long")
+	}
 	want := asJSON(t, run(t, read(t, quotas), bench.RunOptions{Workers: 1}))
 	for _, batch := range []int{1, 7, 20000} {
 		s := read(t, quotas)
@@ -74,8 +78,7 @@ func TestQuotasAreDetermined(t *testing.T) {
 	}
 }
 
-// A spy is shared with routers that note all that enters: one for each time that the
-// traffic is played.
+// A spy is the shared strategy with routers that log every admitted record.
 type spy struct {
 	strategy.Shared
 	routers []*spyingRouter
@@ -112,8 +115,8 @@ func (r *spyingRouter) Route(b *partition.Batch, slots []int32) {
 	r.Router.Route(b, slots)
 }
 
-// TestQuotaHolds: records enter in the order of their times, each as it was sent, and a
-// full token bucket of each tenant has room for all that do.
+// Admitted records must be unchanged and in time order, and must conform to an independent token
+// bucket.
 func TestQuotaHolds(t *testing.T) {
 	const form = `
 name: quota
@@ -127,7 +130,7 @@ consumers: {service: {rate: 1000/s}}
 			t.Fatal(err)
 		}
 		inBytes, over := rapid.Bool().Draw(t, "bytes"), rapid.SampledFrom([]strategy.OverQuota{"delay", "reject"}).Draw(t, "over")
-		quota := tenancy.Quota{Rate: rapid.Int64Range(180, 20_000).Draw(t, "rate")} // the burst has room for every record
+		quota := tenancy.Quota{Rate: rapid.Int64Range(180, 20_000).Draw(t, "rate")} // The burst must fit the largest record.
 		quota.Burst = quota.Rate / 2
 		all, some := new(spy), new(spy)
 		some.Quota = &strategy.TenantQuota{Rate: units.Rate{PerSecond: float64(quota.Rate), Bytes: inBytes}, Burst: 5e8, Over: over}
@@ -139,7 +142,7 @@ consumers: {service: {rate: 1000/s}}
 		if _, err := bench.Run(t.Context(), s, bench.RunOptions{Workers: 1, SkipVictims: true}); err != nil {
 			t.Fatal(err)
 		}
-		sent := map[entered]int64{} // when, by everything else
+		sent := map[entered]int64{} // send time of each record
 		for _, router := range all.routers {
 			for _, r := range router.entered {
 				time := r.time
@@ -153,7 +156,7 @@ consumers: {service: {rate: 1000/s}}
 	})
 }
 
-// checkEntered checks what entered, given when it was sent.
+// checkEntered compares admitted records with their send times and the quota.
 func checkEntered(t *rapid.T, all []entered, sent map[entered]int64, quota tenancy.Quota, inBytes, onTime bool) {
 	buckets, met, last := map[int32]*tenancy.Bucket{}, map[entered]bool{}, int64(0)
 	for _, r := range all {
@@ -175,8 +178,7 @@ func checkEntered(t *rapid.T, all []entered, sent map[entered]int64, quota tenan
 	}
 }
 
-// TestQuotaAtConsumers: nothing is lost, the tenant waits for itself where consumers go on
-// with others, and everybody does where they cannot. Batches change nothing.
+// A consumer-side quota loses no records. Without fair queuing, it also delays other tenants.
 func TestQuotaAtConsumers(t *testing.T) {
 	text := crowded[:strings.Index(crowded, "  - shared")] + `  - shared
   - shared: {fair: true, quota: {rate: 1e9/s, at: consumers}}
@@ -188,7 +190,7 @@ func TestQuotaAtConsumers(t *testing.T) {
 	free, unreached, fair, waiting, throttled := results[0], results[1], results[2], results[3], results[4]
 	for _, r := range results {
 		if r.Records != free.Records || r.ReorderedRecords != 0 {
-			t.Errorf("%s: %d records of %d, %d overtaken", r.Label, r.Records, free.Records, r.ReorderedRecords)
+			t.Errorf("%s: %d records of %d, %d reordered", r.Label, r.Records, free.Records, r.ReorderedRecords)
 		}
 	}
 	if *unreached.QuotaDelayed != 0 || *unreached.LatencyP50Seconds > *free.LatencyP50Seconds {
@@ -200,7 +202,7 @@ func TestQuotaAtConsumers(t *testing.T) {
 		}
 	}
 	if *waiting.LatencyP50Seconds < 10**fair.LatencyP50Seconds {
-		t.Errorf("half of the records take %g s, with turns %g s", *waiting.LatencyP50Seconds, *fair.LatencyP50Seconds)
+		t.Errorf("median latency is %g s without fair queuing and %g s with it", *waiting.LatencyP50Seconds, *fair.LatencyP50Seconds)
 	}
 	for _, batch := range []int{1, 20000} {
 		s := read(t, text)
@@ -210,7 +212,7 @@ func TestQuotaAtConsumers(t *testing.T) {
 	}
 }
 
-// TestThrottleWindow: it is that of brokers that say nothing unless another is given.
+// The default window must match Kafka's: 11 samples of 1 s.
 func TestThrottleWindow(t *testing.T) {
 	results := run(t, read(t, crowded[:strings.Index(crowded, "  - shared")]+`  - shared: {quota: {rate: 200/s, over: throttle}}
   - shared: {quota: {rate: 200/s, over: throttle, window: {samples: 11, sample: 1s}}}
@@ -218,10 +220,10 @@ func TestThrottleWindow(t *testing.T) {
 `), bench.RunOptions{SkipVictims: true})
 	silent, same, shorter := results[0], results[1], results[2]
 	if *same.QuotaDelayMaxSeconds != *silent.QuotaDelayMaxSeconds || same.Records != silent.Records {
-		t.Errorf("at most %g s, without a window %g s", *same.QuotaDelayMaxSeconds, *silent.QuotaDelayMaxSeconds)
+		t.Errorf("maximum delay is %g s, but %g s with the default window", *same.QuotaDelayMaxSeconds, *silent.QuotaDelayMaxSeconds)
 	}
 	if *shorter.QuotaDelayMaxSeconds == *silent.QuotaDelayMaxSeconds {
-		t.Errorf("at most %g s whatever the window is", *silent.QuotaDelayMaxSeconds)
+		t.Errorf("maximum delay is %g s regardless of the window", *silent.QuotaDelayMaxSeconds)
 	}
 }
 
@@ -239,8 +241,8 @@ func TestLatencyIncludesThrottling(t *testing.T) {
 	for _, c := range []struct {
 		name, shared, more string
 		seconds            int
-		max                float64 // 0: null
-		breaches           int
+		max                float64 // 0 means nil
+		violations         int
 	}{
 		{"delayed", "quota: {rate: 1/s}", "", 200, 99.1, 0},
 		{"fair", "fair: true, quota: {rate: 1/s}", "", 200, 99.1, 0},
@@ -261,13 +263,13 @@ assert: ["p99 <= 1h", "latencyMaxSeconds <= 1h", "tenantP99MaxSeconds <= 1h"]`, 
 				t.Errorf("%s: maximum latency %s, want %g", c.name, asJSON(t, got), c.max)
 			}
 		}
-		if got := bench.Violations(s, results); len(got) != c.breaches {
-			t.Errorf("%s: breaches %v, want %d", c.name, got, c.breaches)
+		if got := bench.Violations(s, results); len(got) != c.violations {
+			t.Errorf("%s: violations %v, want %d", c.name, got, c.violations)
 		}
 	}
 }
 
-// crowded has more records than consumers can do, half of them of one tenant.
+// crowded overloads its consumers. One tenant sends half of the records.
 const crowded = `
 name: crowded
 workload: {duration: 10s, rate: 3000/s, users: {count: 500}, tenants: {count: 10, distribution: "hotset:10%,50%"}, sizes: {uniform: {min: 10B, max: 2KiB}}}
@@ -279,8 +281,7 @@ strategies:
   - dedicated: {top: 1, fair: true, weights: [{tenants: [tenant-2], weight: 3}]}
 `
 
-// TestFairWithOneTenant: with nobody to take turns with, the result is the same to the
-// byte.
+// With one tenant, fair queuing must be identical to FIFO.
 func TestFairWithOneTenant(t *testing.T) {
 	one := strings.Replace(crowded, `{count: 10, distribution: "hotset:10%,50%"}`, "{count: 1}", 1)
 	one = one[:strings.Index(one, "  - dedicated")]
@@ -294,13 +295,13 @@ func TestFairWithOneTenant(t *testing.T) {
 	}
 }
 
-// TestFairness: turns keep the order of keys, need no longer for everything, and help all
-// but the tenant who sends most; where the stream is cut into batches changes nothing.
+// Fair queuing must preserve key order and drain time, and lower the median latency, with any
+// batch size.
 func TestFairness(t *testing.T) {
 	want := run(t, read(t, crowded), bench.RunOptions{Workers: 1})
 	plain, fair := want[0], want[1]
 	if fair.ReorderedRecords != 0 || fair.Records != plain.Records || fair.DrainSeconds != plain.DrainSeconds || *fair.LatencyP50Seconds > 0.5**plain.LatencyP50Seconds {
-		t.Errorf("%s\nwithout turns %s", asJSON(t, fair), asJSON(t, plain))
+		t.Errorf("%s\nwithout fair queuing: %s", asJSON(t, fair), asJSON(t, plain))
 	}
 	for _, batch := range []int{1, 20000} {
 		s := read(t, crowded)
@@ -310,11 +311,11 @@ func TestFairness(t *testing.T) {
 	}
 }
 
-// TestFairOrderOfGroups: a key of several tenants is not kept in order by turns.
+// Fair queuing reorders a key that several tenants share.
 func TestFairOrderOfGroups(t *testing.T) {
 	groups := strings.Replace(crowded, "workload: {", "workload: {key: group, groups: {count: 30}, ", 1)
 	results := run(t, read(t, groups), bench.RunOptions{})
 	if results[0].ReorderedRecords != 0 || results[1].ReorderedRecords == 0 {
-		t.Errorf("%d records overtaken, with turns %d", results[0].ReorderedRecords, results[1].ReorderedRecords)
+		t.Errorf("%d records reordered without fair queuing, %d with it", results[0].ReorderedRecords, results[1].ReorderedRecords)
 	}
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/keyspread/keyspread/bench/scenario"
 )
 
-// small is a scenario with everything that a run can have.
+// small is a short scenario that uses most features.
 const small = `
 name: small
 workload:
@@ -61,9 +61,9 @@ func asJSON(t testing.TB, v any) string {
 	return string(text)
 }
 
-// TestRunIsDetermined asserts that neither the number of goroutines, nor where the
-// stream is cut into batches, nor what runs beside a strategy changes a byte.
-func TestRunIsDetermined(t *testing.T) {
+// Results must not depend on the number of workers, the batch size or the other strategies in the
+// run.
+func TestRunIsDeterministic(t *testing.T) {
 	want := run(t, read(t, small), bench.RunOptions{Workers: 1, Runs: 2})
 	for _, workers := range []int{2, 8} {
 		if got := run(t, read(t, small), bench.RunOptions{Workers: workers, Runs: 2}); asJSON(t, got) != asJSON(t, want) {
@@ -93,15 +93,14 @@ func TestRunIsDetermined(t *testing.T) {
 			t.Fatal(err)
 		}
 		got := run(t, s, bench.RunOptions{})
-		got[0].ParetoOptimal = row.ParetoOptimal // which is about the others
+		got[0].ParetoOptimal = row.ParetoOptimal // This field depends on the other strategies.
 		if len(got) != 1 || asJSON(t, got[0]) != asJSON(t, row) {
 			t.Errorf("%s alone: %s", kept.Name, cmp.Diff(asJSON(t, row), asJSON(t, got[0])))
 		}
 	}
 }
 
-// TestRunConserves asserts that every record is in one load, one window, and that
-// figures are within their bounds.
+// Every record must be counted in exactly one partition and one window.
 func TestRunConserves(t *testing.T) {
 	for _, r := range run(t, read(t, small), bench.RunOptions{}) {
 		var loads, windows, bytes int64
@@ -132,9 +131,8 @@ func TestRunConserves(t *testing.T) {
 	}
 }
 
-// TestOneSaltIsTheClient asserts that a key that is split into one part is not
-// split.
-func TestOneSaltIsTheClient(t *testing.T) {
+// Salting with one salt must equal key hashing.
+func TestOneSaltEqualsKeyHash(t *testing.T) {
 	s := read(t, strings.Replace(small, "salts: 3", "salts: 1", 1))
 	results := run(t, s, bench.RunOptions{})
 	plain, salted := results[0], results[1]
@@ -145,8 +143,8 @@ func TestOneSaltIsTheClient(t *testing.T) {
 	}
 }
 
-// TestSaltsOfOneKey asserts what twelve salts of user-8831 do on six partitions, by
-// hand: they reach five, one of which has four of twelve records (W-K3).
+// Computed by hand: twelve salts of user-8831 reach five of six partitions, and one partition gets
+// four salts.
 func TestSaltsOfOneKey(t *testing.T) {
 	s := read(t, `
 name: one key
@@ -169,8 +167,7 @@ strategies: [key-hash, {salted: {keys: [user-8831], salts: 12, choose: turn}}, {
 	}
 }
 
-// TestImbalanceAcrossGrowth asserts that a partition is held to the records that it
-// would have had if all partitions that existed had the same.
+// An added partition's even share covers only the time since it was added.
 func TestImbalanceAcrossGrowth(t *testing.T) {
 	results := run(t, read(t, `
 name: grows
@@ -182,7 +179,7 @@ changes: [{at: 10s, partitions: 8}]
 `), bench.RunOptions{})
 	r := results[0]
 	if math.Abs(*r.Imbalance-1) > 1e-3 {
-		t.Errorf("imbalance %g of records in turn", *r.Imbalance)
+		t.Errorf("round-robin has imbalance %g", *r.Imbalance)
 	}
 	for i, l := range r.Load { // 50,000 over 4, then 50,000 over 8
 		if want := map[bool]int64{true: 18750, false: 6250}[i < 4]; l.Records < want-2 || l.Records > want+2 {
@@ -191,8 +188,7 @@ changes: [{at: 10s, partitions: 8}]
 	}
 }
 
-// TestTimesScale asserts that a run ten times as fast in all has a tenth of the
-// latencies: records are the same, since a time slice has as many of them.
+// Scaling all rates by ten must divide latencies by ten and leave counts unchanged.
 func TestTimesScale(t *testing.T) {
 	const form = `
 name: scales
@@ -205,7 +201,7 @@ strategies: [key-hash, two-choices]
 	fast := run(t, read(t, strings.NewReplacer("DURATION", "10s", "RATE", "2000/s", "SERVICE", "800/s").Replace(form)), bench.RunOptions{})
 	for i := range slow {
 		for _, name := range []string{"latencyMeanSeconds", "latencyP50Seconds", "latencyP99Seconds", "latencyMaxSeconds"} {
-			// Histograms have buckets of 1 in 128 or less.
+			// Histogram buckets have a relative width of at most 1/128.
 			if a, b := *slow[i].Value(name), 10**fast[i].Value(name); math.Abs(a-b) > 0.01*a {
 				t.Errorf("%s: %s is %g, and ten times %g", slow[i].Label, name, a, b/10)
 			}
@@ -218,7 +214,7 @@ strategies: [key-hash, two-choices]
 	}
 }
 
-// TestEmbeddedScenarios plays a tenth of the traffic of each.
+// Each embedded scenario runs at a tenth of its rate.
 func TestEmbeddedScenarios(t *testing.T) {
 	for _, name := range scenario.Examples() {
 		t.Run(name, func(t *testing.T) {
@@ -250,8 +246,7 @@ func TestEmbeddedScenarios(t *testing.T) {
 	}
 }
 
-// TestBreaches asserts which assertions are broken, by which value.
-func TestBreaches(t *testing.T) {
+func TestViolations(t *testing.T) {
 	s := read(t, small+`
 assert:
   - "imbalance <= 100"
@@ -271,11 +266,11 @@ assert:
 		"two-choices orderedKeyShare >=", "two-choices orderedKeyShare >=",
 	}
 	if !slices.Equal(got, want) {
-		t.Errorf("broken: %q, want %q", got, want)
+		t.Errorf("violations %q, want %q", got, want)
 	}
 }
 
-// TestRunsGiveIntervals asserts that medians lie within the range of the runs.
+// Each median must lie within its interval.
 func TestRunsGiveIntervals(t *testing.T) {
 	s := read(t, strings.Replace(small, "[4, 6]", "[4]", 1))
 	one, several := run(t, s, bench.RunOptions{}), run(t, s, bench.RunOptions{Runs: 5})
@@ -311,7 +306,7 @@ func read(t testing.TB, text string, set ...string) *scenario.Scenario {
 	return s
 }
 
-// randomScenario draws a small scenario with any combination of what there is.
+// randomScenario generates a small scenario with a random combination of features.
 func randomScenario(t *rapid.T) string {
 	pick := func(what string, from ...string) string { return rapid.SampledFrom(from).Draw(t, what) }
 	var b strings.Builder
@@ -342,10 +337,10 @@ func randomScenario(t *rapid.T) string {
 	return b.String()
 }
 
-// TestRandomScenarios holds what is so in every run, whatever is combined, and that the
-// scenario in a result gives the same again, with another number of goroutines.
+// Invariants must hold for any scenario, and the saved scenario must reproduce the result with
+// more workers.
 func TestRandomScenarios(t *testing.T) {
-	play := func(t *rapid.T, text string, workers int) *bench.Outcome {
+	simulate := func(t *rapid.T, text string, workers int) *bench.Outcome {
 		s, err := scenario.Read(strings.NewReader(text), "random.yaml", scenario.Options{})
 		if err != nil {
 			t.Fatalf("%v\n%s", err, text)
@@ -358,7 +353,7 @@ func TestRandomScenarios(t *testing.T) {
 	}
 	rapid.Check(t, func(t *rapid.T) {
 		text := randomScenario(t)
-		first := play(t, text, 1)
+		first := simulate(t, text, 1)
 		for _, r := range first.Results {
 			var records int64
 			var even float64
@@ -372,13 +367,13 @@ func TestRandomScenarios(t *testing.T) {
 			case r.Records > 0 && *r.Imbalance < 1-1e-9:
 				t.Errorf("%s: imbalance %g", r.Label, *r.Imbalance)
 			case r.ReorderedRecords > 0 && (!split || r.HeldShare == 0 || r.ResequencerMax == 0 || r.ExtentMax == 0 || r.KeysReordered == 0):
-				t.Errorf("%s: %d records overtaken: %s", r.Label, r.ReorderedRecords, asJSONText(r))
+				t.Errorf("%s: %d records reordered: %s", r.Label, r.ReorderedRecords, asJSONText(r))
 			case r.ReorderedRecords == 0 && (r.HeldShare > 0 || r.ResequencerMax > 0 || r.ExtentMax > 0 || r.KeysReordered > 0):
-				t.Errorf("%s: no record overtaken: %s", r.Label, asJSONText(r))
+				t.Errorf("%s: no record reordered: %s", r.Label, asJSONText(r))
 			}
 		}
-		if again := play(t, string(first.Scenario), 3); asJSONText(again) != asJSONText(first) {
-			t.Errorf("the scenario in the result gives another one\n%s", text)
+		if again := simulate(t, string(first.Scenario), 3); asJSONText(again) != asJSONText(first) {
+			t.Errorf("rerunning the saved scenario gave a different result\n%s", text)
 		}
 		if t.Failed() {
 			t.Log(text)

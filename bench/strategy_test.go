@@ -17,9 +17,7 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// TestStrategyParameters asserts labels, and which keys each selection calls hot:
-// user-0 has 3,333 of 5,000 records/s, user-1 has 1,667, and user-9 comes for a
-// while.
+// The rates are 3,333/s for user-0, 1,667/s for user-1, and 4,000/s for user-9 in the second half.
 func TestStrategyParameters(t *testing.T) {
 	const form = `
 name: parameters
@@ -44,7 +42,7 @@ strategies: [%s]
 		results := run(t, read(t, fmt.Sprintf(form, row.strategy)), bench.RunOptions{})
 		if r := results[0]; r.Label != row.label || r.HotKeys == nil || *r.HotKeys != row.hot {
 			t.Errorf("%s: %s with %d hot keys, want %s with %d", row.strategy, r.Label, *r.HotKeys, row.label, row.hot)
-		} else if warned := strings.Contains(strings.Join(r.Warnings, "\n"), "no key is hot"); warned != (row.hot == 0) {
+		} else if warned := strings.Contains(strings.Join(r.Warnings, "\n"), "No key is hot"); warned != (row.hot == 0) {
 			t.Errorf("%s: warnings %q", row.strategy, r.Warnings)
 		}
 	}
@@ -57,8 +55,8 @@ strategies: [%s]
 	}
 }
 
-// TestListedKeys asserts that keys in strategies that no record has are refused with
-// their place, whatever the keys of a run are, and that those it has are found.
+// For every kind of key, listed keys must be found, and unknown keys must be reported with their
+// position.
 func TestListedKeys(t *testing.T) {
 	const form = `
 name: listed
@@ -67,11 +65,11 @@ consumers: {service: {rate: 1000/s}}
 strategies: [{salted: {keys: [%s], place: placed}}]
 `
 	for _, row := range []struct{ workload, right, wrong, fix string }{
-		{"duration: 2s, rate: 500/s, users: {count: 5}, tenants: {count: 2}, key: tenant", "tenant-1", "user-1", "write one of the run's keys, each of which is a tenant"},
-		{"duration: 2s, rate: 500/s, users: {count: 5}, groups: {count: 2}, key: group", "country-0", "country-2", "write one of the run's keys, each of which is a group"},
-		{"duration: 2s, rate: 500/s, users: {count: 5}, sessions: {records: 3}, key: session", "user-0/s0", "user-0", "write one of the run's keys, each of which is a session"},
-		{`replay: {trace: "example:flights", speed: 10000}`, "LAX-LAS", "LAX-LOS", "write one of the run's keys"},
-		{`duration: 2s, rate: 500/s, profile: "example:npm"`, "react", "raect", "write one of the run's keys"},
+		{"duration: 2s, rate: 500/s, users: {count: 5}, tenants: {count: 2}, key: tenant", "tenant-1", "user-1", "use a key from the workload, which is keyed by tenant"},
+		{"duration: 2s, rate: 500/s, users: {count: 5}, groups: {count: 2}, key: group", "country-0", "country-2", "use a key from the workload, which is keyed by group"},
+		{"duration: 2s, rate: 500/s, users: {count: 5}, sessions: {records: 3}, key: session", "user-0/s0", "user-0", "use a key from the workload, which is keyed by session"},
+		{`replay: {trace: "example:flights", speed: 10000}`, "LAX-LAS", "LAX-LOS", "use a key from the workload"},
+		{`duration: 2s, rate: 500/s, profile: "example:npm"`, "react", "raect", "use a key from the workload"},
 	} {
 		s := read(t, fmt.Sprintf(form, row.workload, row.right))
 		if r := run(t, s, bench.RunOptions{})[0]; *r.HotKeys != 1 || r.FanOutMax < 2 {
@@ -85,7 +83,7 @@ strategies: [{salted: {keys: [%s], place: placed}}]
 	}
 }
 
-// TestListedHiddenKeys finds a key by its name in a profile that holds only hashes.
+// Keys must be found by name in a redacted profile, which contains only hashes.
 func TestListedHiddenKeys(t *testing.T) {
 	p, _, err := ingest.ReadProfile(strings.NewReader("key,count\nuser-1042,10\nuser-8831,500\n"), "-", ingest.Options{})
 	if err != nil {
@@ -126,8 +124,7 @@ strategies: [{salted: {keys: [user-8831], salts: 3, choose: turn, place: placed}
 	}
 }
 
-// TestKeyEncodings asserts that keys are hashed as the encoding writes them, where
-// the users are synthetic: as JSON they have quotes.
+// Synthetic keys must be encoded before hashing. JSON adds quotes.
 func TestKeyEncodings(t *testing.T) {
 	const form = `
 name: encodings
@@ -143,13 +140,12 @@ consumers: {service: {rate: 100000/s}}
 		}
 		return -1
 	}
-	// murmur2 of user-0 and of "user-0", as keyspread map gives them.
 	if raw, quoted := slot("raw"), slot("json"); raw != placeOf(t, "user-0") || quoted != placeOf(t, `"user-0"`) || raw == quoted {
 		t.Errorf("on partitions %d and %d, want %d and %d", raw, quoted, placeOf(t, "user-0"), placeOf(t, `"user-0"`))
 	}
 }
 
-// placeOf returns where the Java client puts a key of twelve partitions.
+// placeOf returns the Java client's partition for a key, out of twelve.
 func placeOf(t *testing.T, key string) int {
 	t.Helper()
 	client, err := partition.Lookup("java")
@@ -163,7 +159,7 @@ func placeOf(t *testing.T, key string) int {
 	return p
 }
 
-// byNumber is a strategy whose parameter has a meaning where it is 0.
+// byNumber is a custom strategy with parameters.
 type byNumber struct {
 	By   int    `json:"by,omitempty"`
 	Name string `json:"name,omitempty"`
@@ -173,7 +169,7 @@ func (byNumber) Builder(s strategy.StreamInfo) (partition.Builder, error) {
 	return s.ClientBuilder(), nil
 }
 
-// byChannel has a parameter that cannot be shown.
+// byChannel has a parameter that JSON cannot encode.
 type byChannel struct {
 	C chan int `json:"c"`
 }
@@ -182,8 +178,6 @@ func (byChannel) Builder(s strategy.StreamInfo) (partition.Builder, error) {
 	return s.ClientBuilder(), nil
 }
 
-// TestAddStrategy asserts labels, parameters and results of strategies from outside,
-// and what is refused.
 func TestAddStrategy(t *testing.T) {
 	const form = `
 name: outside
@@ -247,24 +241,22 @@ strategies: [key-hash, two-choices, {lag-choices: {every: 200ms, delay: 200ms}},
 changes: [{at: 20s, partitions: 16}]
 `
 
-// TestLagChoices asserts what a router sees that knows lag: a member that is slow for
-// a while, which counts of records do not show. Old news are worse than fresh ones,
-// and producers that add what they have sent mend part of that. The length of batches
-// changes nothing, though lag is looked at between them.
+// Routing by lag must avoid a slow consumer that record counts cannot reveal. Stale lag works less
+// well, and addOwn partly compensates.
 func TestLagChoices(t *testing.T) {
 	results := run(t, read(t, slowConsumer), bench.RunOptions{})
-	blind, fresh, old, mended := results[1], results[2], results[3], results[4]
-	if *fresh.LatencyP99Seconds > 0.2**blind.LatencyP99Seconds {
-		t.Errorf("p99 is %v s by lag and %v s by counts", *fresh.LatencyP99Seconds, *blind.LatencyP99Seconds)
+	byCount, fresh, old, corrected := results[1], results[2], results[3], results[4]
+	if *fresh.LatencyP99Seconds > 0.2**byCount.LatencyP99Seconds {
+		t.Errorf("p99 is %v s by lag and %v s by counts", *fresh.LatencyP99Seconds, *byCount.LatencyP99Seconds)
 	}
-	if !(fresh.LagMax < mended.LagMax && mended.LagMax < old.LagMax) {
-		t.Errorf("largest lags: %d by fresh news, %d by old news with own records added, %d by old news: want them to rise", fresh.LagMax, mended.LagMax, old.LagMax)
+	if !(fresh.LagMax < corrected.LagMax && corrected.LagMax < old.LagMax) {
+		t.Errorf("maximum lag is %d when fresh, %d when stale with addOwn and %d when stale; want increasing values", fresh.LagMax, corrected.LagMax, old.LagMax)
 	}
 	for _, r := range results[2:] {
 		if r.FanOutMax > 4 { // two choices before and two after the growth
 			t.Errorf("%s: a key reaches %d partitions", r.Label, r.FanOutMax)
 		}
-		if !strings.Contains(strings.Join(r.Warnings, "\n"), "forgets its counts") {
+		if !strings.Contains(strings.Join(r.Warnings, "\n"), "reset their load counters") {
 			t.Errorf("%s: warnings %q", r.Label, r.Warnings)
 		}
 	}
@@ -282,8 +274,8 @@ func TestLagChoices(t *testing.T) {
 	}
 }
 
-// TestHeadsInScenarios asserts that the ways of heads are what they say: the floor
-// of each, and what they cost.
+// Strategies that spread frequent keys widely must beat two-choices, at the cost of higher
+// fan-out.
 func TestHeadsInScenarios(t *testing.T) {
 	results := run(t, read(t, `
 name: heads
@@ -292,7 +284,7 @@ topic: {partitions: [24], client: java}
 consumers: {members: 12, service: {rate: 5000/s}}
 strategies: [key-hash, two-choices, w-choices, {w-choices: {head: known}}, d-choices, {d-choices: {head: known, above: 1 %}}, greedy-d, round-robin-head, {d-choices: {window: 5s}}, least-loaded, {least-loaded: {count: all}}]
 `), bench.RunOptions{})
-	const n, p1 = 24, 0.2321 // of user-0: 1 / sum of k^-1.2
+	const n, p1 = 24, 0.2321 // p1 is the share of user-0: 1 / Σ k^-1.2.
 	two := *results[1].Imbalance
 	if floor := p1 / 2 * n; two < 0.97*floor {
 		t.Errorf("two choices have an imbalance of %v, below the floor %v", two, floor)
@@ -313,7 +305,7 @@ strategies: [key-hash, two-choices, w-choices, {w-choices: {head: known}}, d-cho
 		t.Errorf("%v of the keys keep their order with w-choices, %v if all are spread", w, lowest)
 	}
 	for parameters, want := range map[string]string{
-		"head: known, window: 5s": "known keys need no window", "above: 0.0001 %": "is not from", "above: 100 %": "is not from", "head: guessed": "guessed",
+		"head: known, window: 5s": "window: applies only", "above: 0.0001 %": "d-choices.above: ", "above: 100 %": "d-choices.above: ", "head: guessed": "guessed",
 	} {
 		head, _, _ := strings.Cut(slowConsumer, "strategies")
 		text := head + "strategies: [{d-choices: {" + parameters + "}}]\n"
@@ -323,10 +315,8 @@ strategies: [key-hash, two-choices, w-choices, {w-choices: {head: known}}, d-cho
 	}
 }
 
-// TestCustomClients asserts that a topic's client may be a custom mapping: nothing of
-// its order is lost, also when the topic grows, but by the change; and that bounded
-// loads go by the rates of the keys, so that no partition has much more than allowed,
-// while a ring with as few points has.
+// Custom mappings must preserve order. The bounded-load mapping must use key rates and beat a
+// plain ring.
 func TestCustomClients(t *testing.T) {
 	const text = `
 name: custom
@@ -351,25 +341,27 @@ strategies: [key-hash]
 	for _, client := range []string{"jump", "rendezvous", "rendezvous:2/1", "ring", "maglev", "bounded"} {
 		r := run(client, "")
 		if r.ReorderedRecords != 0 || r.OrderedKeyShare != 1 || r.FanOutMax != 1 {
-			t.Errorf("%s: %d records overtaken, %v of the keys in order", client, r.ReorderedRecords, r.OrderedKeyShare)
+			t.Errorf("%s: %d records reordered, %v of the keys in order", client, r.ReorderedRecords, r.OrderedKeyShare)
 		}
 		grown := run(client, "changes: [{at: 15s, partitions: 8}]")
 		if moved := 1 - grown.OrderedKeyShare; moved < .05 || moved > .5 {
 			t.Errorf("%s: %v of the keys move from 6 to 8 partitions", client, moved)
 		}
 	}
-	// Rates are means: counts scatter by a few per cent around them.
+	// Allow 3% for sampling noise.
 	bounded, ring := run("bounded:1.1/1", ""), run("ring:1", "")
 	if *bounded.Imbalance > 1.1*1.03 || *ring.Imbalance < 1.3 {
 		t.Errorf("imbalance %.3f with bounded loads of 1.1, %.3f on the ring", *bounded.Imbalance, *ring.Imbalance)
 	}
 }
 
-// TestSkewCurves holds the curves of imbalance against skew to their published shape:
-// with the share p of the heaviest key on d of N partitions none gets below
-// max(1, N·p/d). Two choices lie on it where it is well above 1, key hashing above it,
-// and the choices of heads stay even.
+// Imbalance against skew must have its published shape. If the largest key has share p and uses d
+// of N partitions, the lower bound is max(1, N·p/d). Two-choices follows the bound, key hashing
+// exceeds it, and d-choices and w-choices stay near 1.
 func TestSkewCurves(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs in make test-long")
+	}
 	const n, keys = 20, 10_000
 	file, err := scenario.ReadFile(strings.NewReader(`
 name: skew
@@ -389,7 +381,7 @@ strategies: [key-hash, two-choices, d-choices, w-choices]
 	if err != nil || len(scs) != 20 {
 		t.Fatalf("%d scenarios, %v", len(scs), err)
 	}
-	before := 0.0 // of two choices
+	before := 0.0 // previous imbalance of two-choices
 	for i, s := range scs {
 		z, sum := float64(i+1)/10, 0.0
 		for k := range keys {
@@ -402,12 +394,12 @@ strategies: [key-hash, two-choices, d-choices, w-choices]
 				t.Errorf("z=%.1f, %s: imbalance %v below its floor %v", z, r.Strategy, *r.Imbalance, *r.ImbalanceFloor)
 			}
 			if d == 0 {
-				if *r.Imbalance > map[string]float64{"w-choices": 1.02, "d-choices": 1.15}[r.Strategy] { // d is chosen by an expectation
+				if *r.Imbalance > map[string]float64{"w-choices": 1.02, "d-choices": 1.15}[r.Strategy] { // d is only an estimate.
 					t.Errorf("z=%.1f, %s: imbalance %v, want it even", z, r.Strategy, *r.Imbalance)
 				}
 				continue
 			}
-			// Of 200,000 records a share has a standard deviation of 0.0011 at most.
+			// With 200,000 records, a share's standard deviation is at most 0.0011.
 			floor := max(1, n*p/d)
 			if math.Abs(*r.ImbalanceFloor-floor) > n*0.005/d {
 				t.Errorf("z=%.1f, %s: floor %v, want %v", z, r.Strategy, *r.ImbalanceFloor, floor)

@@ -17,8 +17,7 @@ topic: {partitions: [8]}
 consumers: {service: {rate: 600/s, distribution: exponential}}
 `
 
-// TestTenantsAddUp asserts that figures of tenants add up to those of all, with every
-// strategy for tenants.
+// Per-tenant metrics must add up to the totals under every tenant strategy.
 func TestTenantsAddUp(t *testing.T) {
 	s := read(t, tenantScenario+`
 strategies: [key-hash, two-choices, dedicated: {top: 1, partitions: 3}, dedicated: {top: 2, topics: true, members: 1}, shuffle-shard: {partitions: 2}]
@@ -45,15 +44,13 @@ strategies: [key-hash, two-choices, dedicated: {top: 1, partitions: 3}, dedicate
 			}
 		}
 		if end := r.Series[len(r.Series)-1]; r.DrainSeconds > 0 && late == 0 {
-			t.Errorf("%s: nobody's records are late, and all is done at %g s", r.Label, end.Seconds)
+			t.Errorf("%s: no tenant has lag at the end, but draining lasts until %g s", r.Label, end.Seconds)
 		}
 	}
 }
 
-// TestCalmRun asserts that without the noisy tenant all others have the same records
-// and the same luck: where it has partitions and consumers of its own it changes
-// nothing for them.
-func TestCalmRun(t *testing.T) {
+// Removing a fully isolated tenant must not change the other tenants' latency at all.
+func TestBaselineRun(t *testing.T) {
 	s := read(t, tenantScenario+`
 victims: {of: [tenant-0, tenant-2], above: 1}
 strategies: [key-hash, dedicated: {tenants: [tenant-0, tenant-2], partitions: 1, topics: true, members: 1}]
@@ -61,20 +58,19 @@ strategies: [key-hash, dedicated: {tenants: [tenant-0, tenant-2], partitions: 1,
 	results := run(t, s, bench.RunOptions{})
 	shared, apart := results[0], results[1]
 	if *shared.Victims != 10 || shared.NoisyTenants[0].Victims+shared.NoisyTenants[1].Victims != 10 || shared.NoisyTenants[0].Victims < 9 {
-		t.Errorf("on the same partitions %d tenants suffer: %+v", *shared.Victims, shared.NoisyTenants)
+		t.Errorf("%d victims on shared partitions: %+v", *shared.Victims, shared.NoisyTenants)
 	}
 	if *apart.Victims != 0 || apart.VictimsAbove != 1 {
-		t.Errorf("%d tenants suffer from others that have consumers of their own", *apart.Victims)
+		t.Errorf("%d victims despite dedicated consumers", *apart.Victims)
 	}
 	for _, l := range apart.TenantLoads {
 		if noisy := l.Tenant == "tenant-0" || l.Tenant == "tenant-2"; noisy != (l.BaselineP99Seconds == nil) || !noisy && *l.BaselineP99Seconds != *l.LatencyP99Seconds {
-			t.Errorf("%s: p99 %v, without a tenant that is elsewhere %v", l.Tenant, l.LatencyP99Seconds, l.BaselineP99Seconds)
+			t.Errorf("%s: p99 %v, baseline %v", l.Tenant, l.LatencyP99Seconds, l.BaselineP99Seconds)
 		}
 	}
 }
 
-// TestNoisyTenant asserts whose victims are looked for: the tenant with the highest rate
-// at any time, or whom the scenario names.
+// The noisy tenant defaults to the one with the highest peak rate.
 func TestNoisyTenant(t *testing.T) {
 	const burst = `
 workload.hot=[{key: tenant-7, rate: 9000/s, from: 2s, to: 3s}]`
@@ -97,9 +93,9 @@ workload.hot=[{key: tenant-7, rate: 9000/s, from: 2s, to: 3s}]`
 	}
 }
 
-func TestWrongVictims(t *testing.T) {
+func TestInvalidVictims(t *testing.T) {
 	for _, row := range []struct{ text, want string }{
-		{tenantScenario + "victims: {of: [tenant-99]}", `victims.of[0]: there is no tenant "tenant-99"`},
+		{tenantScenario + "victims: {of: [tenant-99]}", `victims.of[0]: unknown tenant "tenant-99"`},
 		{strings.Replace(tenantScenario, `tenants: {count: 12, distribution: "zipf:1.5"}, `, "", 1) + "victims: {above: 3}", "victims: the workload has no tenants"},
 	} {
 		if _, err := bench.Run(context.Background(), read(t, row.text), bench.RunOptions{}); err == nil || !strings.Contains(err.Error(), row.want) {
@@ -108,9 +104,11 @@ func TestWrongVictims(t *testing.T) {
 	}
 }
 
-// TestTenantScenarios plays the embedded scenarios about tenants, whose assertions are
-// what they conclude.
+// The embedded tenant scenarios state their conclusions as assertions, which must hold.
 func TestTenantScenarios(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs in make test-long")
+	}
 	for _, name := range []string{"noisy-neighbour", "huge-tenant", "many-tenants", "shifting-tenants", "hot-user"} {
 		content, file, err := scenario.OpenExample(name)
 		if err != nil {
@@ -121,7 +119,7 @@ func TestTenantScenarios(t *testing.T) {
 			t.Fatal(err)
 		}
 		if len(s.Assert) < 2 {
-			t.Errorf("%s concludes nothing", name)
+			t.Errorf("%s has too few assertions", name)
 		}
 		for _, b := range bench.Violations(s, run(t, s, bench.RunOptions{})) {
 			t.Errorf("%s: %s", name, b)

@@ -2,11 +2,13 @@ package config_test
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 	"unicode/utf8"
 
 	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/internal/golden"
 )
 
 type limits struct {
@@ -34,7 +36,7 @@ type size string
 
 func (s *size) UnmarshalText(text []byte) error {
 	if !strings.HasSuffix(string(text), "kg") {
-		return config.Problemf("write 5kg", "%s has no unit", config.Quote(string(text)))
+		return config.Problemf("use 5kg", "%s has no unit", config.Quote(string(text)))
 	}
 	*s = size(text)
 	return nil
@@ -67,7 +69,7 @@ func decode(text string, set ...string) (*target, error) {
 	return v, err
 }
 
-// TestMissing asserts that what is missing is shown as it could be written.
+// Errors for missing fields must suggest a value.
 func TestMissing(t *testing.T) {
 	var v struct {
 		Rate   int      `json:"rate" jsonschema:"example=7"`
@@ -77,8 +79,8 @@ func TestMissing(t *testing.T) {
 	}
 	_, _, err := config.Load(strings.NewReader("{}"), "t.yaml", v)
 	for _, want := range []string{
-		"rate: is missing; write for example rate: 7\n", "keys: is missing; write for example keys: [a]\n",
-		"limits: is missing; write it with fields below it, such as rate\n", "name: is missing\n",
+		"rate: is missing; use a value such as 7\n", "keys: is missing; use a value such as [a]\n",
+		"limits: is missing; add fields such as rate\n", "name: is missing\n",
 	} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("error %v, want %q", err, want)
@@ -86,46 +88,48 @@ func TestMissing(t *testing.T) {
 	}
 }
 
-// TestErrors asserts place, problem and fix of each kind of mistake.
 func TestErrors(t *testing.T) {
+	var messages []string
 	for _, row := range []struct{ text, want string }{
-		{"name: a\nnam: b", `t.yaml:2:1: unknown field "nam"; did you mean name?`},
-		{"name: a\nzzzzzzzz: b", `t.yaml:2:1: unknown field "zzzzzzzz"; there are name, on, limits`},
-		{"name: a\nname: b", `t.yaml:2:1: name: given on line 1 already; keep one of them`},
-		{"on: true", `t.yaml:1: name: is missing`},
-		{"name: a\nlimits:\n  share: 1", `t.yaml:2: limits.rate: is missing`},
-		{"name: 2024", `t.yaml:1:7: name: 2024 is not a text; put it in quotes`},
-		{"name:", `t.yaml:1:7: name: has no value; write one, or leave the field out`},
-		{"name: [a]", `t.yaml:1:7: name: a list is not a text`},
-		{"name: a\non: yes", `t.yaml:2:5: on: "yes" is neither true nor false`},
-		{"name: a\nlimits: {rate: '5'}", `t.yaml:2:16: limits.rate: "5" is not a number; write a number, without quotes`},
-		{"name: a\nlimits: {rate: 1.5}", `t.yaml:2:16: limits.rate: 1.5 is not a whole number; write 2`},
-		{"name: a\nlimits: {rate: 0x10}", `t.yaml:2:16: limits.rate: 0x10 is not a finite number in plain digits`},
-		{"name: a\nlimits: {rate: 012}", `t.yaml:2:16: limits.rate: 012 is not a finite number in plain digits`},
-		{"name: a\nlimits: {rate: 1, share: .nan}", `t.yaml:2:26: limits.share: .nan is not a finite number`},
-		{"name: a\nlimits: {rate: 1, seed: -1}", `t.yaml:2:25: limits.seed: -1 is out of range`},
-		{"name: a\nlimits: 5", `t.yaml:2:9: limits: 5 is not a mapping of fields; write fields below it, such as rate`},
-		{"name: a\nlist: 5", `t.yaml:2:7: list: 5 is not a list; write it in brackets`},
-		{"name: a\nlist: [1, x]", `t.yaml:2:11: list[1]: "x" is not a number`},
-		{"name: a\nitems: [{rate: 1}, {rat: 1}]", `t.yaml:2:21: items[1]: unknown field "rat"; did you mean rate?`},
-		{"name: a\nkind: heav", `t.yaml:2:7: kind: unknown "heav"; did you mean heavy?`},
-		{"name: a\nkind: {heavy: {rate: 1}, plain: {}}", `t.yaml:2:8: kind: 2 names where one is chosen`},
-		{"name: a\nkind: {heavy: {rat: 1}}", `t.yaml:2:16: kind.heavy: unknown field "rat"; did you mean rate?`},
-		{"name: a\ncolor: rad", `t.yaml:2:8: color: unknown "rad"; did you mean red?`},
-		{"name: a\nsize: 5", `t.yaml:2:7: size: "5" has no unit; write 5kg`},
-		{"name: a\nsize: $M", `t.yaml:2:7: size: $M is not set; set it in the environment, or write $$ for a dollar`},
-		{"name: a$", `t.yaml:1:7: name: "a$" has a $ without a name`},
-		{"name: &x a\nsize: *x", `t.yaml:1:7: a YAML anchor, which is not read; write the value itself`},
-		{"name: !!str a", `t.yaml:1:7: a YAML tag, which is not read`},
-		{"name: a\n<<: {on: true}", `t.yaml:2:1: the name of a field is mergekey`},
-		{"name: [a", `t.yaml:1:7: not YAML: `},
-		{"name: a\nlimits:\n  \trate: 1\n  \tshare: 1", `t.yaml:4:3: not YAML: the line is indented with a tab; indent with spaces`},
-		{"name: a\n\tb: c", `t.yaml:2:1: not YAML: the line is indented with a tab`},
-		{"limits:\n  rate: 1\n    share: 1", `t.yaml:2:9: not YAML: mapping value is not allowed in this context; indent the fields of one level alike`},
-		{"name: a\nkind: {heavy: {rate: 0}}", `t.yaml:2:22: kind.heavy.rate: 0 is not from 1 to 9; write for example 7`},
-		{"- a", `t.yaml:1:1: a list is not a mapping of fields`},
+		{"name: a\nnam: b", "t.yaml:2:1: "},
+		{"name: a\nzzzzzzzz: b", "t.yaml:2:1: "},
+		{"name: a\nname: b", "t.yaml:2:1: "},
+		{"on: true", "t.yaml:1: "},
+		{"name: a\nlimits:\n  share: 1", "t.yaml:2: "},
+		{"name: true", "t.yaml:1:7: "},
+		{"name:", "t.yaml:1:7: "},
+		{"name: [a]", "t.yaml:1:7: "},
+		{"name: a\non: yes", "t.yaml:2:5: "},
+		{"name: a\nlimits: {rate: '5'}", "t.yaml:2:16: "},
+		{"name: a\nlimits: {rate: 1.5}", "t.yaml:2:16: "},
+		{"name: a\nlimits: {rate: 0x10}", "t.yaml:2:16: "},
+		{"name: a\nlimits: {rate: 012}", "t.yaml:2:16: "},
+		{"name: a\nlimits: {rate: 1, share: .nan}", "t.yaml:2:26: "},
+		{"name: a\nlimits: {rate: 1, seed: -1}", "t.yaml:2:25: "},
+		{"name: a\nlimits: 5", "t.yaml:2:9: "},
+		{"name: a\nlist: 5", "t.yaml:2:7: "},
+		{"name: a\nlist: [1, x]", "t.yaml:2:11: "},
+		{"name: a\nitems: [{rate: 1}, {rat: 1}]", "t.yaml:2:21: "},
+		{"name: a\nkind: heav", "t.yaml:2:7: "},
+		{"name: a\nkind: {heavy: {rate: 1}, plain: {}}", "t.yaml:2:8: "},
+		{"name: a\nkind: {heavy: {rat: 1}}", "t.yaml:2:16: "},
+		{"name: a\ncolor: rad", "t.yaml:2:8: "},
+		{"name: a\nsize: 5", "t.yaml:2:7: "},
+		{"name: a\nsize: $M", "t.yaml:2:7: "},
+		{"name: a$", "t.yaml:1:7: "},
+		{"name: &x a\nsize: *x", "t.yaml:1:7: "},
+		{"name: !!str a", "t.yaml:1:7: "},
+		{"name: a\n<<: {on: true}", "t.yaml:2:1: "},
+		{"name: [a", "t.yaml:1:7: "},
+		{"name: a\nlimits:\n  \trate: 1\n  \tshare: 1", "t.yaml:4:3: "},
+		{"name: a\n\tb: c", "t.yaml:2:1: "},
+		{"limits:\n  rate: 1\n    share: 1", "t.yaml:2:9: "},
+		{"name: a\nkind: {heavy: {rate: 0}}", "t.yaml:2:22: "},
+		{"- a", "t.yaml:1:1: "},
 	} {
 		_, err := decode(row.text)
+		message, _, _ := strings.Cut(fmt.Sprint(err), "\n")
+		messages = append(messages, message)
 		if err == nil || !strings.HasPrefix(err.Error(), row.want) {
 			t.Errorf("%q:\n got %v\nwant %s", row.text, err, row.want)
 		}
@@ -133,6 +137,7 @@ func TestErrors(t *testing.T) {
 			t.Errorf("%q: no excerpt in %v", row.text, err)
 		}
 	}
+	golden.Check(t, messages)
 }
 
 func TestDecode(t *testing.T) {
@@ -149,7 +154,7 @@ func TestDecode(t *testing.T) {
 
 func (v target) kindRate() int { return v.Kind.at.Rate }
 
-// TestSet changes and adds values by their path; what is wrong names the flag.
+// Overrides can add or replace values. Their errors must name the flag.
 func TestSet(t *testing.T) {
 	const text = "name: a\nkind: heavy\nitems: [{rate: 1}]\n"
 	v, err := decode(text, "limits.rate=5", "kind.heavy.rate=9", "items[0].rate=2", "items[1].rate=3", "list=[4, 5]", "name=b c", "on=true")
@@ -158,12 +163,12 @@ func TestSet(t *testing.T) {
 	}
 	for set, want := range map[string]string{
 		"limits.rat=5":    `--set limits.rat=5: limits: unknown field "rat"; did you mean rate?`,
-		"name=5":          `--set name=5: name: 5 is not a text`,
-		"items[3].rate=5": `--set items[3].rate=5: there is no items[3]: the list has 1 item, [0]`,
-		"items[x].rate=5": `--set items[x].rate=5: the path "items[x].rate" has no number in its brackets`,
-		"name.x=5":        `--set name.x=5: there is no name.x: what is around it is "a"`,
-		".x=5":            `--set .x=5: the path ".x" has an empty name`,
-		"name=[":          `--set name=[: not YAML`,
+		"name=[5]":        "--set name=[5]: name: a list is not a string",
+		"items[3].rate=5": "--set items[3].rate=5: cannot set items[3]",
+		"items[x].rate=5": `--set items[x].rate=5: invalid path "items[x].rate"`,
+		"name.x=5":        `--set name.x=5: cannot set name.x: its parent is "a"`,
+		".x=5":            `--set .x=5: invalid path ".x"`,
+		"name=[":          "--set name=[: invalid YAML",
 		"on=":             `--set on=: on: has no value`,
 	} {
 		if _, err := decode(text, set); err == nil || !strings.HasPrefix(err.Error(), want) {
@@ -172,8 +177,7 @@ func TestSet(t *testing.T) {
 	}
 }
 
-// FuzzDecode asserts that no text makes the parser panic, and that errors point
-// into the file.
+// Load must not panic, and its errors must be printable and point into the file.
 func FuzzDecode(f *testing.F) {
 	for _, text := range []string{"name: a\nlimits: {rate: 1}\n", "- a\n- b: [c]", "a: |\n  x\n", "---\n...\n", "a: &b c\nd: *b", "? a\n: b", "{", "name: $N${N}$$"} {
 		f.Add(text)
@@ -182,7 +186,7 @@ func FuzzDecode(f *testing.F) {
 		_, err := decode(text)
 		e := (*config.Error)(nil)
 		if err != nil && !errors.As(err, &e) {
-			t.Fatalf("%v, which is no Error", err)
+			t.Fatalf("got %v, want a *config.Error", err)
 		}
 		if err != nil && e.Line > strings.Count(text, "\n")+strings.Count(text, "\r")+1 {
 			t.Errorf("line %d of %q: %v", e.Line, text, err)

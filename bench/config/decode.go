@@ -175,7 +175,7 @@ func (d *Document) entries(n *Node, path string, to Entries) error {
 		return d.errorAtNode(n, path, n.describe()+" is not a mapping", "use braces, as in {a: b}")
 	}
 	if len(n.Fields) == 0 {
-		return d.errorAtNode(n, path, "the mapping is empty", "")
+		return d.errorAtNode(n, path, "must not be empty", "add an entry")
 	}
 	for _, f := range n.Fields {
 		if f.Value.Kind != String && f.Value.Kind != Number {

@@ -6,8 +6,7 @@ import (
 	"testing"
 )
 
-// TestDepth nests as deep as is allowed and one deeper; 50,000 deep must be refused
-// before the parser, whose memory grows with the square of it, sees them.
+// Deep nesting must be rejected before parsing, which needs quadratic memory.
 func TestDepth(t *testing.T) {
 	brackets := func(n int) string { return "a: " + strings.Repeat("[", n) + strings.Repeat("]", n) + "\n" }
 	braces := func(n int) string { return "a: " + strings.Repeat("{b: ", n) + "1" + strings.Repeat("}", n) + "\n" }
@@ -26,7 +25,7 @@ func TestDepth(t *testing.T) {
 			t.Errorf("%.20s…, %d bytes: %v", row.text, len(row.text), err)
 		}
 		if row.deep && wrong != nil && (wrong.Line == 0 || wrong.Column == 0 || wrong.Fix == "") {
-			t.Errorf("%.20s…: no place or no fix in %v", row.text, wrong)
+			t.Errorf("%.20s…: missing position or fix in %v", row.text, wrong)
 		}
 	}
 }

@@ -47,13 +47,12 @@ func client(t testing.TB, name string) *partition.Client {
 	return c
 }
 
-// contract parses the limits of a contract of a topic of java on some partitions.
+// newContract returns a contract for the Java client with the given extra YAML.
 func newContract(t testing.TB, partitions int, limits string) *contract.Contract {
 	t.Helper()
 	return parse(t, fmt.Sprintf("topic: orders\nclient: java\npartitions: %d\n%s\n", partitions, limits))[0]
 }
 
-// result returns the result of a rule.
 func result(t testing.TB, v *contract.Verdict, rule string) contract.RuleResult {
 	t.Helper()
 	at := slices.IndexFunc(v.Rules, func(r contract.RuleResult) bool { return r.Rule == rule })
@@ -63,15 +62,13 @@ func result(t testing.TB, v *contract.Verdict, rule string) contract.RuleResult 
 	return v.Rules[at]
 }
 
-// countries are the keys of B05 of the public cases, with 80 % of the records in
-// one.
+// countries returns twelve country codes, one of which has 80% of the records.
 func countries(t testing.TB) *partition.KeyTable {
 	return table(t, []string{"US", "DE", "GB", "FR", "CZ", "PL", "AT", "HU", "IT", "ES", "NL", "SE"},
 		880, 20, 20, 20, 20, 20, 20, 20, 20, 20, 20, 20)
 }
 
-// TestCountries is B05 of the public cases: a shared library changed the key to
-// the country, 12 values on 48 partitions.
+// A shared library changed the key to the country, leaving 12 keys for 48 partitions:
 // https://www.michal-drozd.com/en/blog/kafka-partition-skew-contracts/
 func TestCountries(t *testing.T) {
 	c := newContract(t, 48, "maxImbalance: 1.5\nmaxKeyShare: 20 %\nminDistinctKeys: 480")
@@ -85,10 +82,10 @@ func TestCountries(t *testing.T) {
 		line            int
 		message         string
 	}{
-		{"maxImbalance", 1.5, 38.4, 4, "imbalance 38.4× > 1.5×: partition 8 of 48 has 80.0 % of the records, key US alone 80.0 %"},
-		{"maxKeyShare", 0.2, 0.8, 5, "share 80.0 % > 20 %: key US has 880 of 1,100 records"},
-		{"minDistinctKeys", 480, 12, 6, "12 distinct keys < 480: too few"},
-		{"partitions", 48, 12, 3, "12 distinct keys < 48 partitions: at least 36 partitions stay idle"},
+		{"maxImbalance", 1.5, 38.4, 4, "Imbalance is 38.4×, above the limit of 1.5×. 80.0% of the records go to partition 8, and key US alone has 80.0%."},
+		{"maxKeyShare", 0.2, 0.8, 5, "The largest key's share is 80.0%, above the limit of 20%. Key US has 880 of 1,100 records."},
+		{"minDistinctKeys", 480, 12, 6, "The sample has 12 distinct keys, and the minimum is 480."},
+		{"partitions", 48, 12, 3, "The sample has 12 distinct keys for 48 partitions. At least 36 will be idle."},
 	} {
 		got := v.Rules[i]
 		if got.Rule != want.rule || got.Passed || *got.Limit != want.limit || math.Abs(*got.Observed-want.observed) > 1e-12 ||
@@ -98,8 +95,7 @@ func TestCountries(t *testing.T) {
 	}
 }
 
-// TestLimits asserts of each limit that what is equal to it keeps the contract and
-// what is just beyond it does not.
+// Limits are inclusive: an equal value passes, and a slightly worse one fails.
 func TestLimits(t *testing.T) {
 	countries := countries(t)
 	users := numbered(t, 1000)
@@ -108,7 +104,7 @@ func TestLimits(t *testing.T) {
 		partitions int
 		limit      string
 		rule       string
-		kept       bool
+		passed     bool
 	}{
 		{countries, 48, "maxImbalance: 38.4", "maxImbalance", true},
 		{countries, 48, "maxImbalance: 38.3999999", "maxImbalance", false},
@@ -132,53 +128,51 @@ func TestLimits(t *testing.T) {
 	} {
 		v := newContract(t, row.partitions, row.limit).Check(row.keys, contract.Options{})
 		got := result(t, v, row.rule)
-		if got.Passed != row.kept || got.Message == "" {
+		if got.Passed != row.passed || got.Message == "" {
 			t.Errorf("%d partitions, %s: %+v", row.partitions, row.limit, got)
 		}
-		if kept := !slices.ContainsFunc(v.Rules, func(r contract.RuleResult) bool { return !r.Passed }); kept != v.Passed {
-			t.Errorf("%d partitions, %s: kept %v with %+v", row.partitions, row.limit, v.Passed, v.Rules)
+		if passed := !slices.ContainsFunc(v.Rules, func(r contract.RuleResult) bool { return !r.Passed }); passed != v.Passed {
+			t.Errorf("%d partitions, %s: passed %v with %+v", row.partitions, row.limit, v.Passed, v.Rules)
 		}
 	}
 }
 
-// TestMessagesTellApart asserts that a figure close to its limit is shown on its
-// side of it.
-func TestMessagesTellApart(t *testing.T) {
+// Rounding must not hide which side of the limit a value is on.
+func TestRoundingNearLimit(t *testing.T) {
 	keys := table(t, []string{"a", "b"}, 2000100, 7999900)
 	for limit, want := range map[string]string{
-		"80 %": "share 79.999 % ≤ 80 %", "0.79999": "share 79.999 % ≤ 79.999 %", "0.79998": "share 80.0 % > 79.998 %", "0.799991": "share 79.999 % ≤ 79.9991 %", "0.7": "share 80.0 % > 70 %",
+		"80 %": "79.999%, within the limit of 80%", "0.79999": "79.999%, within the limit of 79.999%", "0.79998": "80.0%, above the limit of 79.998%", "0.799991": "79.999%, within the limit of 79.9991%", "0.7": "80.0%, above the limit of 70%",
 	} {
 		got := result(t, newContract(t, 1, "maxKeyShare: "+limit).Check(keys, contract.Options{}), "maxKeyShare").Message
-		if !strings.HasPrefix(got, want+":") {
+		if !strings.Contains(got, want) {
 			t.Errorf("limit %s: %s, want %s", limit, got, want)
 		}
 	}
-	const little = "share 0.02 % ≤ 50 %:" // and not 0.0 %
+	const little = "The largest key's share is 0.02%" // not 0.0%
 	if got := result(t, newContract(t, 1, "maxKeyShare: 50 %").Check(numbered(t, 5000), contract.Options{}), "maxKeyShare").Message; !strings.HasPrefix(got, little) {
 		t.Errorf("%s, want %s", got, little)
 	}
 }
 
-// TestProposals asserts which counts and clients a pull request may propose.
 func TestProposals(t *testing.T) {
 	keys := numbered(t, 1000)
 	c := newContract(t, 12, "maxImbalance: 1.4\nallowedGrowth: [6, 12, 24, 48]\nallowedClients: [franz-go]")
 	for _, row := range []struct {
 		partitions int
 		client     string
-		broken     string // rules
+		broken     string // names of the failing rules
 		message    string
 	}{
-		{0, "", "", "12 partitions, the present count; allowed growth: 24 (48.9 % of keys move, clean split), 48 (75.5 % of keys move, clean split)"},
-		{12, "java", "", "12 partitions, the present count"},
-		{24, "", "", "growth from 12 to 24 (48.9 % of keys move, clean split)"},
-		{18, "", "allowedGrowth", "growth from 12 to 18 (67.1 % of keys move, no clean split): not one of 6, 12, 24 or 48"},
-		{6, "", "allowedGrowth", "6 instead of 12 partitions: a topic cannot shrink"},
-		{0, "franz-go", "", "franz-go places all keys as java does"},
-		{0, "kafka-streams", "", "franz-go places all keys as java does"}, // an alias of java
-		{0, "kafkajs", "allowedClients", "kafkajs instead of java: not one of franz-go (places all keys as java does)"},
-		{0, "sarama", "allowedClients", "sarama instead of java: not one of franz-go (places 8.8 % of the keys (88 of 1,000) as java does, the first difference is key user-0: 1 instead of 7)"},
-		{18, "sarama", "allowedGrowth allowedClients", "sarama instead of java"},
+		{0, "", "", "allows growth to 6, 12, 24 or 48"},
+		{12, "java", "", "has 12 partitions"},
+		{24, "", "", "12 to 24 moves 48.9% of the keys in a clean split"},
+		{18, "", "allowedGrowth", "12 to 18 moves 67.1% of the keys without a clean split"},
+		{6, "", "allowedGrowth", "cannot shrink from 12 to 6"},
+		{0, "franz-go", "", "place the keys as java does"},
+		{0, "kafka-streams", "", "place the keys as java does"}, // an alias of java
+		{0, "kafkajs", "allowedClients", "kafkajs matches java on all keys. It is not in allowedClients"},
+		{0, "sarama", "allowedClients", "8.8% of keys: key user-0 goes to 1 instead of 7"},
+		{18, "sarama", "allowedGrowth allowedClients", "Client sarama"},
 	} {
 		p := contract.Options{Partitions: row.partitions}
 		if row.client != "" {
@@ -200,22 +194,22 @@ func TestProposals(t *testing.T) {
 		}
 	}
 
-	// A contract that says nothing of growth or clients allows neither.
+	// Without allowedGrowth and allowedClients, every proposal fails.
 	silent := newContract(t, 12, "")
 	v := silent.Check(keys, contract.Options{Partitions: 24, Client: client(t, "franz-go")})
-	if growth := result(t, v, "allowedGrowth"); growth.Passed || !strings.HasSuffix(growth.Message, "the contract allows none") || growth.Line != 3 {
-		t.Errorf("growth without a word: %+v", growth)
+	if growth := result(t, v, "allowedGrowth"); growth.Passed || !strings.HasSuffix(growth.Message, "allows no growth.") || growth.Line != 3 {
+		t.Errorf("undeclared growth: %+v", growth)
 	}
-	if clients := result(t, v, "allowedClients"); clients.Passed || !strings.Contains(clients.Message, "the contract allows no other client") || clients.Line != 2 {
-		t.Errorf("a client without a word: %+v", clients)
+	if clients := result(t, v, "allowedClients"); clients.Passed || !strings.Contains(clients.Message, "not in allowedClients") || clients.Line != 2 {
+		t.Errorf("undeclared client: %+v", clients)
 	}
 	if v := silent.Check(keys, contract.Options{}); len(v.Rules) != 1 || len(v.Growth) != 0 || len(v.Clients) != 0 {
 		t.Errorf("without limits: %+v", v)
 	}
 }
 
-// TestGrowthFigures compares the growth of a verdict with theory.
-func TestGrowthFigures(t *testing.T) {
+// Key movement for each count must match the formula.
+func TestGrowthMetrics(t *testing.T) {
 	v := newContract(t, 12, "allowedGrowth: [24, 18]").Check(numbered(t, 20000), contract.Options{Partitions: 20})
 	if len(v.Growth) != 3 {
 		t.Fatalf("growth %+v", v.Growth)
@@ -232,55 +226,53 @@ func TestGrowthFigures(t *testing.T) {
 	}
 }
 
-// TestAcceptedIdle asserts that a contract may say that its keys are few, and is
-// told what that means.
+// A minDistinctKeys below the partition count turns idle partitions into a warning.
 func TestAcceptedIdle(t *testing.T) {
 	c := newContract(t, 48, "minDistinctKeys: 10")
 	v := c.Check(countries(t), contract.Options{})
-	if !v.Passed || !slices.Contains(v.Warnings, "12 distinct keys < 48 partitions: at least 36 partitions stay idle, which minDistinctKeys 10 accepts") {
+	if !v.Passed || !slices.Contains(v.Warnings, "The sample has 12 distinct keys for 48 partitions. At least 36 will be idle.") {
 		t.Errorf("verdict %+v", v)
 	}
 	if v := c.Check(numbered(t, 1000), contract.Options{}); !v.Passed ||
-		!slices.Contains(v.Warnings, "minDistinctKeys 10 is below the 48 partitions: the contract accepts that some stay idle") {
+		!slices.Contains(v.Warnings, "With minDistinctKeys 10 and 48 partitions, the contract allows idle partitions.") {
 		t.Errorf("verdict %+v", v)
 	}
-	// Full partitions today are no consent to idle ones tomorrow.
+	// A minimum equal to the current count does not accept idle partitions after growth.
 	grown := newContract(t, 12, "minDistinctKeys: 12\nallowedGrowth: [48]")
 	if v := grown.Check(countries(t), contract.Options{Partitions: 48}); result(t, v, "partitions").Passed {
 		t.Errorf("verdict %+v", v)
 	}
 	if v := grown.Check(countries(t), contract.Options{}); !v.Passed ||
-		!slices.Contains(v.Warnings, "growth to 48 is allowed, but there at least 36 partitions would stay idle") {
+		!slices.Contains(v.Warnings, "Growth to 48 is allowed, but at least 36 partitions would be idle.") {
 		t.Errorf("verdict %+v", v)
 	}
 }
 
-// TestWarnings asserts that growth which would break a limit, and clients that
-// agree for now, are told of.
+// Risks that appear only at an allowed future count must produce warnings.
 func TestWarnings(t *testing.T) {
 	keys := numbered(t, 200)
 	for limits, want := range map[string]string{
-		"maxImbalance: 1.5\nallowedGrowth: [96]":                     "growth to 96 is allowed, but there the imbalance would be",
-		"allowedGrowth: [16]":                                        "allowedGrowth lists 16, which is not above the present 16 partitions and allows nothing: leave it out",
-		"allowedGrowth: [12, 16, 8]":                                 "allowedGrowth lists 12, 16 and 8, which are not above the present 16 partitions and allow nothing: leave them out",
-		"allowedClients: [unmasked-murmur2]":                         "unmasked-murmur2 places these keys as java does at 16, though it is another mapping (murmur2, unsigned): other keys or counts may differ",
-		"allowedClients: [unmasked-murmur2]\nallowedGrowth: [32,48]": "unmasked-murmur2 places all keys as java does at 16, but at 48, which is allowed,",
+		"maxImbalance: 1.5\nallowedGrowth: [96]":                     "Growth to 96 is allowed, but the imbalance",
+		"allowedGrowth: [16]":                                        "Remove 16 from allowedGrowth",
+		"allowedGrowth: [12, 16, 8]":                                 "Remove 12, 16 and 8 from allowedGrowth",
+		"allowedClients: [unmasked-murmur2]":                         "Client unmasked-murmur2 matches java at 16 partitions but uses another mapping",
+		"allowedClients: [unmasked-murmur2]\nallowedGrowth: [32,48]": "Client unmasked-murmur2 matches java at 16 partitions. At the allowed count 48",
 	} {
 		v := newContract(t, 16, limits).Check(keys, contract.Options{})
 		if !v.Passed || len(v.Warnings) != 1 || !strings.HasPrefix(v.Warnings[0], want) {
-			t.Errorf("%s: kept %v, warnings %q, want %q", limits, v.Passed, v.Warnings, want)
+			t.Errorf("%s: passed %v, warnings %q, want %q", limits, v.Passed, v.Warnings, want)
 		}
 	}
 }
 
-// TestNothingToMeasure asserts that a contract is never kept for want of data.
+// A rule that cannot be measured must fail.
 func TestNothingToMeasure(t *testing.T) {
 	const limits = "maxImbalance: 1000\nmaxKeyShare: 1\nminDistinctKeys: 1\nallowedClients: [kafka-go]"
 	ignoring := parse(t, "topic: t\nclient: kafka-go\npartitions: 1\n"+limits)[0].Check(numbered(t, 9), contract.Options{})
 	empty := newContract(t, 1, "maxImbalance: 1000\nmaxKeyShare: 1\nminDistinctKeys: 1").Check(table(t, []string{"a", "b"}, 0, 0), contract.Options{})
 	for _, v := range []*contract.Verdict{ignoring, empty} {
 		if v.Passed {
-			t.Errorf("kept: %+v", v)
+			t.Errorf("passed: %+v", v)
 		}
 		for _, r := range v.Rules {
 			if r.Passed && r.Rule != "allowedClients" {
@@ -288,16 +280,15 @@ func TestNothingToMeasure(t *testing.T) {
 			}
 		}
 	}
-	if got := result(t, ignoring, "maxKeyShare").Message; got != "the heaviest key's share cannot be measured: kafka-go ignores the key (round robin)" {
+	if got := result(t, ignoring, "maxKeyShare").Message; got != "The largest key's share cannot be measured because kafka-go ignores the key (round robin)." {
 		t.Error(got)
 	}
-	if got := result(t, empty, "maxImbalance").Message; got != "imbalance cannot be measured: there are no records" {
+	if got := result(t, empty, "maxImbalance").Message; got != "Imbalance cannot be measured because the sample has no records." {
 		t.Error(got)
 	}
 }
 
-// TestUncountedKeys asserts that null keys and keys without records count for no
-// limit on keys.
+// Null keys and keys without records do not count towards key limits.
 func TestUncountedKeys(t *testing.T) {
 	keys := table(t, []string{"a", "b", "c"}, 3, 1, 0)
 	if _, err := keys.Add(nil, 96, 0, 0); err != nil {
@@ -322,8 +313,7 @@ func TestUncountedKeys(t *testing.T) {
 	}
 }
 
-// TestKeyEncoding asserts that keys are compared as the clients see them and shown
-// as they were written.
+// Keys must be hashed in encoded form and shown in decoded form.
 func TestKeyEncoding(t *testing.T) {
 	c := parse(t, "{topic: t, client: java, partitions: 12, keyEncoding: int64, maxKeyShare: 1, allowedGrowth: [24], allowedClients: [sarama]}")[0]
 	var keys partition.KeyTable
@@ -337,7 +327,7 @@ func TestKeyEncoding(t *testing.T) {
 		}
 	}
 	v := c.Check(&keys, contract.Options{})
-	if got := result(t, v, "maxKeyShare").Message; !strings.Contains(got, "key 99 has 100 of 5,050") {
+	if got := result(t, v, "maxKeyShare").Message; !strings.Contains(got, "Key 99 has 100 of 5,050") {
 		t.Error(got)
 	}
 	if first := v.Clients[0].First; first == nil || *first.Key != "0" {
@@ -348,7 +338,7 @@ func TestKeyEncoding(t *testing.T) {
 	}
 }
 
-// TestShowKey asserts that no key is shown but as the options say.
+// Every key in a verdict must pass through ShowKey.
 func TestShowKey(t *testing.T) {
 	c := newContract(t, 48, "maxImbalance: 1.5\nmaxKeyShare: 20 %\nallowedGrowth: [96]\nallowedClients: [sarama]")
 	v := c.Check(countries(t), contract.Options{ShowKey: func(partition.KeyText) partition.KeyText { return partition.TextOf("hidden") }})
@@ -361,8 +351,7 @@ func TestShowKey(t *testing.T) {
 	}
 }
 
-// TestTightening asserts that a tighter limit never turns a broken rule into a kept
-// one, nor a broken contract.
+// Tightening a limit must never turn a failure into a pass.
 func TestTightening(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		var keys partition.KeyTable
@@ -392,11 +381,11 @@ func TestTightening(t *testing.T) {
 		before, after := loose.Check(&keys, p), tight.Check(&keys, p)
 		for i, r := range before.Rules {
 			if !r.Passed && after.Rules[i].Passed {
-				rt.Errorf("tighter, and kept: %+v, was %+v", after.Rules[i], r)
+				rt.Errorf("the tighter rule passes: %+v, was %+v", after.Rules[i], r)
 			}
 		}
 		if !before.Passed && after.Passed {
-			rt.Error("a tighter contract is kept")
+			rt.Error("only the tighter contract passes")
 		}
 	})
 }

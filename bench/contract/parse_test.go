@@ -11,11 +11,12 @@ import (
 
 	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/contract"
+	"github.com/keyspread/keyspread/bench/internal/golden"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 )
 
-// everyField is a contract that states all there is.
+// everyField sets all limits that need a key sample.
 const everyField = `# of the orders team
 topic: orders
 client: kafka-streams   # an alias of java
@@ -71,12 +72,11 @@ func TestParse(t *testing.T) {
 	}
 	none := parse(t, "{topic: t, client: java, partitions: 1, allowedGrowth: [], allowedClients: []}")[0]
 	if none.AllowedGrowth == nil || none.AllowedClients == nil {
-		t.Error("an empty list is not stated")
+		t.Error("an empty list was decoded as nil")
 	}
 }
 
-// TestParseDocuments has several contracts in one file, beside documents that hold
-// nothing.
+// Empty documents are skipped, and line numbers refer to the whole file.
 func TestParseDocuments(t *testing.T) {
 	contracts := parse(t, "---\n# nothing here\n---\n\n---\ntopic: a\nclient: java\npartitions: 1\n...\n---\n---\n\ntopic: b # last\nclient: sarama\npartitions: 2\n---\n")
 	if len(contracts) != 2 || contracts[0].Topic != "a" || contracts[1].Topic != "b" || contracts[1].Line != 13 || contracts[1].LineOf("partitions") != 15 {
@@ -84,74 +84,59 @@ func TestParseDocuments(t *testing.T) {
 	}
 }
 
-// TestParseErrors asserts that every mistake is told with its place and what to
-// write instead.
 func TestParseErrors(t *testing.T) {
 	const start = "topic: t\nclient: java\npartitions: 12\n"
-	for text, want := range map[string]string{
-		"":                 "orders.yaml: no contract in it; write at least topic, client and partitions",
-		"# nothing\n":      "no contract in it",
-		"topic: t\n":       "orders.yaml:1: client is missing; a contract states topic, client and partitions",
-		"key,count\na,1\n": "orders.yaml:1:1: not a contract; write fields, such as topic: orders; the contract is named before",
-		"- topic: t\n":     "not a contract; write several contracts as documents, with --- on a line between them",
-		"topic: [\n":       "not YAML: ",
-		"%YAML 1.2\n---\n": "not YAML: unexpected directive",
-
-		start + "maxImbalence: 1.5\n":                        `orders.yaml:4:1: unknown field "maxImbalence"; did you mean maxImbalance?`,
-		start + "max-key-share: 1\n":                         "did you mean maxKeyShare?",
-		start + "AllowedClients: []\n":                       "did you mean allowedClients?",
-		start + "retention: 7d\n":                            `unknown field "retention"; there are topic, client, partitions, keyEncoding, by, maxImbalance, maxKeyShare, minDistinctKeys, allowedGrowth, allowedClients, maxReorderedShare, scenario, strategy, coPartitionedWith, deadLetterOf, workers, offsetAsVersion, acknowledged`,
-		start + "partitions: 24\n":                           "orders.yaml:4:1: partitions: given on line 3 already",
-		start + "maxImbalance:\n":                            "orders.yaml:4:1: maxImbalance: has no value",
-		start + "maxImbalance: 0.9\n":                        "orders.yaml:4:15: maxImbalance: 0.9 is below 1; write 1 or more, as in 1.5",
-		start + "maxImbalance: high\n":                       `maxImbalance: "high" is not a number in plain digits`,
-		start + "maxImbalance: \"1.5\"\n":                    "is not a number in plain digits",
-		start + "maxImbalance: .inf\n":                       ".inf is not a number",
-		start + "maxImbalance: .nan\n":                       ".nan is not a number",
-		start + "maxImbalance: true\n":                       "true is not a number",
-		start + "maxImbalance: [1.5]\n":                      "a list is not a number",
-		start + "maxImbalance: !!float 2\n":                  "a YAML tag, which is not read; write the value itself",
-		start + "maxImbalance: &a 1.5\n":                     "a YAML anchor, which is not read; write the value itself",
-		start + "maxKeyShare: 20\n":                          "orders.yaml:4:14: maxKeyShare: 20 is above 1; write 20 %, if that is meant",
-		start + "maxKeyShare: 0\n":                           "0 is out of range; write a share above 0, up to 1 or 100 %, as in 0.2 or 20 %",
-		start + "maxKeyShare: 120 %\n":                       `"120 %" is above 1`,
-		start + "maxKeyShare: -1 %\n":                        "is out of range",
-		start + "maxKeyShare: \" %\"\n":                      "is not a share",
-		start + "maxKeyShare: half\n":                        `"half" is not a share`,
-		start + "minDistinctKeys: 0\n":                       "minDistinctKeys: 0 is below 1; write a whole number from 1 to 2147483647",
-		start + "minDistinctKeys: 1e3\n":                     "is not a whole number in plain digits",
-		start + "minDistinctKeys: 10.0\n":                    "10.0 is not a whole number in plain digits; write 10",
-		start + "minDistinctKeys: '100'\n":                   `"100" is not a whole number in plain digits; write 100, without quotes`,
-		start + "minDistinctKeys: 012\n":                     "012 is not a whole number in plain digits",
-		start + "minDistinctKeys: 0x10\n":                    "0x10 is not a whole number in plain digits",
-		start + "allowedGrowth: 24\n":                        "orders.yaml:4:16: allowedGrowth: 24 is not a list; write a list, as in [24, 48]",
-		start + "allowedGrowth: [24, 24]\n":                  "orders.yaml:4:21: allowedGrowth: 24 is listed twice",
-		start + "allowedGrowth: [1000001]\n":                 "1000001 is above 1000000",
-		start + "allowedClients: java\n":                     `"java" is not a list; write a list, as in [java, franz-go]`,
-		start + "allowedClients: [jva]\n":                    `orders.yaml:4:18: allowedClients: unknown client "jva": did you mean java`,
-		start + "allowedClients: [7]\n":                      "7 is not the name of a client",
-		start + "allowedClients:\n- java\n- kafka-streams\n": `"kafka-streams" is listed twice`,
-		start + "keyEncoding: utf8\n":                        `keyEncoding: unknown key encoding "utf8": want one of raw`,
-		start + "keyEncoding: 7\n":                           "7 is not a key encoding",
-		start + "---\n" + start:                              `orders.yaml:5: topic: "t" has a contract on line 1 already`,
-		"topic: ''\n":                                        `"" is not the name of a topic`,
-		"topic: [t]\n":                                       "a list is not the name of a topic",
-		"topic: t\nclient: Java\n":                           `client: unknown client "Java": names are lower case, want "java"`,
-		"topic: t\nclient: java\npartitions: 0":              "partitions: 0 is below 1; write a whole number from 1 to 1000000",
-	} {
-		_, err := contract.Parse(strings.NewReader(text), "orders.yaml")
-		problem := (*config.Error)(nil)
-		if !errors.As(err, &problem) {
-			t.Errorf("%q: %v, which is no ContractError", text, err)
-			continue
-		}
-		if first, _, _ := strings.Cut(err.Error(), "\n"); !strings.Contains(first, want) {
-			t.Errorf("%q:\n%s\ndoes not say\n%s", text, first, want)
-		}
-	}
+	checkParseErrors(t,
+		"",
+		"# nothing\n",
+		"topic: t\n",
+		"key,count\na,1\n",
+		"- topic: t\n",
+		"topic: [\n",
+		"%YAML 1.2\n---\n",
+		start+"maxImbalence: 1.5\n",
+		start+"max-key-share: 1\n",
+		start+"AllowedClients: []\n",
+		start+"retention: 7d\n",
+		start+"partitions: 24\n",
+		start+"maxImbalance:\n",
+		start+"maxImbalance: 0.9\n",
+		start+"maxImbalance: high\n",
+		start+"maxImbalance: \"1.5\"\n",
+		start+"maxImbalance: .inf\n",
+		start+"maxImbalance: .nan\n",
+		start+"maxImbalance: true\n",
+		start+"maxImbalance: [1.5]\n",
+		start+"maxImbalance: !!float 2\n",
+		start+"maxImbalance: &a 1.5\n",
+		start+"maxKeyShare: 20\n",
+		start+"maxKeyShare: 0\n",
+		start+"maxKeyShare: 120 %\n",
+		start+"maxKeyShare: -1 %\n",
+		start+"maxKeyShare: \" %\"\n",
+		start+"maxKeyShare: half\n",
+		start+"minDistinctKeys: 0\n",
+		start+"minDistinctKeys: '100'\n",
+		start+"minDistinctKeys: 012\n",
+		start+"minDistinctKeys: 0x10\n",
+		start+"allowedGrowth: 24\n",
+		start+"allowedGrowth: [24, 24]\n",
+		start+"allowedGrowth: [1000001]\n",
+		start+"allowedClients: java\n",
+		start+"allowedClients: [jva]\n",
+		start+"allowedClients: [7]\n",
+		start+"allowedClients:\n- java\n- kafka-streams\n",
+		start+"keyEncoding: utf8\n",
+		start+"keyEncoding: 7\n",
+		start+"---\n"+start,
+		"topic: ''\n",
+		"topic: [t]\n",
+		"topic: t\nclient: Java\npartitions: 1",
+		"topic: t\nclient: java\npartitions: 0",
+	)
 
 	_, err := contract.Parse(strings.NewReader(start+"maxImbalance: 0.9\nmaxKeyShare: 1\n"), "orders.yaml")
-	want := "orders.yaml:4:15: maxImbalance: 0.9 is below 1; write 1 or more, as in 1.5: the heaviest partition's load / the mean load\n" +
+	want := "orders.yaml:4:15: maxImbalance: 0.9 must be at least 1; use a value such as 1.5\n" +
 		"    2 | client: java\n" +
 		"    3 | partitions: 12\n" +
 		">   4 | maxImbalance: 0.9\n" +
@@ -174,13 +159,12 @@ type brokenReader struct{}
 
 func (brokenReader) Read([]byte) (int, error) { return 0, errBroken }
 
-// forOthers reports whether a contract is in a file that another tool reads, too.
-func forOthers(contracts []*contract.Contract) bool {
+// isForeign reports whether any contract comes from a manifest or plan file.
+func isForeign(contracts []*contract.Contract) bool {
 	return slices.ContainsFunc(contracts, func(c *contract.Contract) bool { return c.ClientAssumed || c.Placement != nil })
 }
 
-// FuzzParse asserts that a file never panics, that what was accepted is in its
-// range, and that messages can be shown.
+// Parse must not panic, accept values out of range, or put control characters in errors.
 func FuzzParse(f *testing.F) {
 	f.Add(everyField)
 	f.Add("topic: a\nclient: java\npartitions: 1\n---\ntopic: b\nclient: java\npartitions: 1\n")
@@ -203,10 +187,9 @@ func FuzzParse(f *testing.F) {
 			}
 			return
 		}
-		// What the YAML parser drops in silence would be a limit that nobody checks. Of a
-		// file for another tool only two fields are read.
-		if _, err := contract.Parse(strings.NewReader(text+"\nunknown: 1\n"), "fuzz.yaml"); err == nil && !forOthers(contracts) {
-			t.Error("a line behind it was dropped")
+		// The parser must not silently drop trailing fields, because they could be limits.
+		if _, err := contract.Parse(strings.NewReader(text+"\nunknown: 1\n"), "fuzz.yaml"); err == nil && !isForeign(contracts) {
+			t.Error("a trailing unknown field was ignored")
 		}
 		for _, c := range contracts {
 			if c.Topic == "" || c.Client == nil || c.Partitions < 1 || c.Partitions > contract.MaxPartitions || c.Line < 1 ||
@@ -244,7 +227,6 @@ spec:
     strategy: in-zone
 `
 
-// TestManifests reads topics as other tools declare them, beside other resources.
 func TestManifests(t *testing.T) {
 	for _, row := range []struct {
 		text, topic      string
@@ -261,23 +243,19 @@ func TestManifests(t *testing.T) {
 			t.Errorf("%s\nread as %+v", row.text, c)
 		}
 	}
-	for text, want := range map[string]string{
-		strings.Replace(kafkaTopic, "partitions: 12", "partitions: 0", 1):        "orders.yaml:8:15: spec.partitions: 0 is below 1",
-		strings.Replace(kafkaTopic, "  partitions: 12\n", "", 1):                 "orders.yaml:7: spec.partitions: is missing: the broker's default decides",
-		strings.Replace(kafkaTopic, "  name: orders\n", "", 1):                   "metadata.name: is missing",
-		strings.Replace(topicctl, "partitions: 9", "partitions: '9'", 1):         `spec.partitions: "9" is not a whole number in plain digits; write 9, without quotes`,
-		"apiVersion: v1\nkind: ConfigMap\n":                                      "no contract in it",
-		kafkaTopic + "---\n" + kafkaTopic:                                        `"orders" has a contract on line 1 already`,
-		`{"schema": "keyspread/plan/v1", "plans": []}`:                           "contract: the plan has none, since none of its plans is feasible",
-		`{"schema": "keyspread/plan/v1", "contract": {"topic": "t", "typo": 1}}`: `unknown field "typo"`,
-	} {
-		if _, err := contract.Parse(strings.NewReader(text), "orders.yaml"); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s\n%v\ndoes not say\n%s", text, err, want)
-		}
-	}
+	checkParseErrors(t,
+		strings.Replace(kafkaTopic, "partitions: 12", "partitions: 0", 1),
+		strings.Replace(kafkaTopic, "  partitions: 12\n", "", 1),
+		strings.Replace(kafkaTopic, "  name: orders\n", "", 1),
+		strings.Replace(topicctl, "partitions: 9", "partitions: '9'", 1),
+		"apiVersion: v1\nkind: ConfigMap\n",
+		kafkaTopic+"---\n"+kafkaTopic,
+		`{"schema": "keyspread/plan/v1", "plans": []}`,
+		`{"schema": "keyspread/plan/v1", "contract": {"topic": "t", "typo": 1}}`,
+	)
 }
 
-// planFile is what keyspread plan writes, with a placement of hot keys.
+// planFile is a template for the output of keyspread plan.
 const planFile = `{
   "schema": "keyspread/plan/v1",
   "client": "java",
@@ -300,15 +278,14 @@ const planFile = `{
 }
 `
 
-// TestPlanFile asserts that a plan is held to its limits with hot keys placed as it
-// says.
+// The imbalance of a plan file must reflect its hot-key routing.
 func TestPlanFile(t *testing.T) {
 	keys := numbered(t, 4000)
 	if _, err := keys.Add([]byte("hot"), 8000, 0, 0); err != nil {
 		t.Fatal(err)
 	}
 	for routing, want := range map[string]float64{
-		"": 0.75 * 4, // a quarter of the users beside the hot key
+		"": 0.75 * 4, // the hot key plus a quarter of the users
 		`"salted": [{"key": "hot", "salts": 4, "place": "placed"}],`: 1,
 		`"salted": [{"key": "hot", "salts": 2, "place": "placed"}],`: 5. / 12 * 4,
 		`"isolated": {"keys": [{"key": "hot"}], "partitions": 1},`:   8. / 12 * 4,
@@ -322,7 +299,7 @@ func TestPlanFile(t *testing.T) {
 		if math.Abs(*r.Observed-want) > 0.1 || r.Passed != (want < 1.2) {
 			t.Errorf("%s: %+v, observed %v, want %v", routing, r, *r.Observed, want)
 		}
-		if placed := strings.HasSuffix(r.Message, "with hot keys placed as the plan says"); placed != (routing != "") {
+		if placed := strings.Contains(r.Message, "plan's routing"); placed != (routing != "") {
 			t.Errorf("%s: %s", routing, r.Message)
 		}
 	}
@@ -339,17 +316,32 @@ func TestPlanFile(t *testing.T) {
 	}
 
 	chosen := parse(t, fmt.Sprintf(planFile, `"twoChoices": {"seed": 1},`))[0].Check(keys, contract.Options{})
-	if r := result(t, chosen, contract.RuleMaxImbalance); r.Passed || len(chosen.Warnings) != 1 || !strings.Contains(chosen.Warnings[0], "judged without it: with two choices") {
+	if r := result(t, chosen, contract.RuleMaxImbalance); r.Passed || len(chosen.Warnings) != 1 || !strings.Contains(chosen.Warnings[0], "ignores the plan's routing") {
 		t.Errorf("%+v, %q", r, chosen.Warnings)
 	}
 	redacted := strings.Replace(fmt.Sprintf(planFile, ""), "\n  \"partitions\": 4,", "", 1)
-	if v := parse(t, redacted)[0].Check(keys, contract.Options{}); v.Passed || len(v.Warnings) != 1 || !strings.Contains(v.Warnings[0], "does not name its hot keys") {
+	if v := parse(t, redacted)[0].Check(keys, contract.Options{}); v.Passed || len(v.Warnings) != 1 || !strings.Contains(v.Warnings[0], "hot keys are redacted") {
 		t.Errorf("a redacted plan: %q", v.Warnings)
 	}
-	if _, err := contract.Parse(strings.NewReader(strings.Replace(redacted, "plan/v1", "plan/v2", 1)), "plan.json"); err == nil || !strings.Contains(err.Error(), `"keyspread/plan/v2" is neither a contract nor a plan that this keyspread reads; give`) {
+	if _, err := contract.Parse(strings.NewReader(strings.Replace(redacted, "plan/v1", "plan/v2", 1)), "plan.json"); err == nil || !strings.Contains(err.Error(), `"keyspread/plan/v2" is not supported`) {
 		t.Errorf("a plan of another version: %v", err)
 	}
-	if _, err := contract.Parse(strings.NewReader(fmt.Sprintf(planFile, `"salted": [{"key": "hot", "salts": 0}],`)), "plan.json"); err == nil || !strings.Contains(err.Error(), "0 salts: want 1 to 65536; make it again") {
+	if _, err := contract.Parse(strings.NewReader(fmt.Sprintf(planFile, `"salted": [{"key": "hot", "salts": 0}],`)), "plan.json"); err == nil || !strings.Contains(err.Error(), "65536; regenerate") {
 		t.Errorf("a wrong placement: %v", err)
 	}
+}
+
+// checkParseErrors requires every input to fail, and compares the first line of each error with a golden file.
+func checkParseErrors(t *testing.T, inputs ...string) {
+	t.Helper()
+	var messages []string
+	for _, text := range inputs {
+		_, err := contract.Parse(strings.NewReader(text), "orders.yaml")
+		if _, ok := errors.AsType[*config.Error](err); !ok {
+			t.Errorf("%q: got %v, want a *config.Error", text, err)
+		}
+		message, _, _ := strings.Cut(fmt.Sprint(err), "\n")
+		messages = append(messages, message)
+	}
+	golden.Check(t, messages)
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// growing is a topic that grows under load, which loses order.
+// growing adds partitions under load, which reorders records.
 const growing = `name: growing
 workload: {duration: 20s, rate: 6000/s, users: {count: 1000}}
 topic: {partitions: [4]}
@@ -34,8 +34,7 @@ func simulated(t testing.TB, c *contract.Contract, sc string, keys *partition.Ke
 	return s
 }
 
-// TestMaxReorderedShare asserts that the scenario is run with what the contract says:
-// client, count, strategy and keys.
+// The simulation must use the contract's partition count and strategy, and the sampled keys.
 func TestMaxReorderedShare(t *testing.T) {
 	const rule = "scenario: growing.yaml\nmaxReorderedShare: "
 	keys := numbered(t, 500)
@@ -45,29 +44,28 @@ func TestMaxReorderedShare(t *testing.T) {
 		t.Fatalf("%s over %d with %d keys, own %v: %v reordered", w.Label, w.Partitions, w.Keys, s.OwnKeys, w.ReorderedShare)
 	}
 	r := result(t, c.Check(keys, contract.Options{Simulation: s}), contract.RuleMaxReorderedShare)
-	if r.Passed || *r.Observed != s.Worst.ReorderedShare || !strings.Contains(r.Message, "in scenario growing with the keys of the sample, strategy key-hash; keyspread simulate growing.yaml shows why") {
+	if r.Passed || *r.Observed != s.Worst.ReorderedShare || !strings.Contains(r.Message, "growing was simulated with the sampled keys and key-hash") {
 		t.Errorf("%+v", r)
 	}
 	if r := result(t, newContract(t, 12, rule+"50 %").Check(keys, contract.Options{Simulation: s}), contract.RuleMaxReorderedShare); !r.Passed {
 		t.Errorf("%+v", r)
 	}
 	if r := result(t, c.Check(keys, contract.Options{}), contract.RuleMaxReorderedShare); r.Passed {
-		t.Errorf("kept without a simulation: %+v", r)
+		t.Errorf("passed without a simulation: %+v", r)
 	}
 
 	own := simulated(t, newContract(t, 12, rule+"1 %\nstrategy: two-choices"), growing, nil, contract.Options{Partitions: 8})
 	if w := own.Worst; w.Strategy != "two-choices" || w.Partitions != 8 || w.Keys != 1000 || !own.OwnKeys {
 		t.Errorf("%s over %d with %d keys, own %v", w.Label, w.Partitions, w.Keys, own.OwnKeys)
 	}
-	// Records of a key stay in order as long as its partition does.
+	// Without a resize, nothing is reordered.
 	still := strings.Replace(growing, "changes: [{at: 10s, partitions: 24}]\n", "", 1)
 	if s := simulated(t, c, still, keys, contract.Options{}); s.Worst.ReorderedShare != 0 {
 		t.Errorf("%v reordered though nothing changes", s.Worst.ReorderedShare)
 	}
 }
 
-// TestSampleIsKey asserts that the keys of a sample are those of the records, whatever
-// the scenario makes its keys of.
+// Sampled keys replace the scenario's key setting as well as its users.
 func TestSampleIsKey(t *testing.T) {
 	grouped := strings.Replace(growing, "users: {count: 1000}", "users: {count: 1000}, groups: {count: 7}, key: group, order: user", 1)
 	if s := simulated(t, newContract(t, 12, ""), grouped, numbered(t, 300), contract.Options{}); s.Worst.Keys != 300 {

@@ -12,7 +12,6 @@ import (
 	"github.com/keyspread/keyspread/partition/assignor"
 )
 
-// assign shares out topics, which must not fail.
 func assign(t *testing.T, topics []placement.GroupTopic, assignors []assignor.Assignor, members ...int) []*placement.Assignment {
 	t.Helper()
 	r, err := placement.Assign(context.Background(), topics, placement.Records, assignors, members)
@@ -22,9 +21,9 @@ func assign(t *testing.T, topics []placement.GroupTopic, assignors []assignor.As
 	return r.Assignments
 }
 
-// TestAssignCases are published questions.
+// These cases come from public reports.
 func TestAssignCases(t *testing.T) {
-	// A03: https://github.com/zendesk/ruby-kafka/issues/647
+	// https://github.com/zendesk/ruby-kafka/issues/647
 	topics := []placement.GroupTopic{placement.EvenTopic("t0", 4), placement.EvenTopic("t1", 1), placement.EvenTopic("t2", 1)}
 	both := assign(t, topics, []assignor.Assignor{assignor.Range, assignor.RoundRobin}, 3)
 	for i, want := range []struct {
@@ -32,25 +31,24 @@ func TestAssignCases(t *testing.T) {
 		useful   int
 	}{{4, 4}, {2, 6}} {
 		if a := both[i]; a.Heaviest != want.heaviest || *a.UsefulMembers != want.useful || a.Idle != 0 {
-			t.Errorf("A03, %s: %d at most, %d useful members, %d idle, want %+v", a.Assignor, a.Heaviest, *a.UsefulMembers, a.Idle, want)
+			t.Errorf("%s: highest load %d, %d useful members, %d idle; want %+v", a.Assignor, a.Heaviest, *a.UsefulMembers, a.Idle, want)
 		}
 	}
 
-	// A07: one of 16 partitions has 70 % of the traffic and its part of the rest.
+	// One of 16 partitions has 70% of the traffic plus an even share of the rest.
 	hot := placement.GroupTopic{Topic: "orgs", Load: slices.Repeat([]int64{1875}, 16)}
 	hot.Load[6] = 71875
 	for _, a := range assign(t, []placement.GroupTopic{hot}, assignor.All(), 16, 40) {
 		if math.Abs(*a.Speedup-1.39) > 0.005 || a.Heaviest != 71875 || *a.Floor != *a.Imbalance || a.Idle != len(a.Members)-16 {
-			t.Errorf("A07, %s with %d members: %.3f times one member's, %d idle", a.Assignor, len(a.Members), *a.Speedup, a.Idle)
+			t.Errorf("%s with %d members: speed-up %.3f, %d idle", a.Assignor, len(a.Members), *a.Speedup, a.Idle)
 		}
 		if a.Assignor == string(assignor.ByLoad) && *a.UsefulMembers != 2 {
-			t.Errorf("A07: %d members are useful if loads are known, want 2", *a.UsefulMembers)
+			t.Errorf("load-aware assignment has %d useful members, want 2", *a.UsefulMembers)
 		}
 	}
 }
 
-// TestAssignBounds tries all assignments of a few partitions: none is below the floor,
-// and the members are said to be useful that the assignor makes use of.
+// The lower bound and UsefulMembers are compared with exhaustive search.
 func TestAssignBounds(t *testing.T) {
 	reached := 0
 	for seed := range uint64(150) {
@@ -86,12 +84,11 @@ func TestAssignBounds(t *testing.T) {
 		}
 	}
 	if all := 150 * 2 * 9; reached < all*3/4 {
-		t.Errorf("only %d of %d floors can be reached", reached, all)
+		t.Errorf("only %d of %d lower bounds are tight", reached, all)
 	}
 }
 
-// lightest tries all ways to share out what is left and returns the least load that the
-// heaviest member can have.
+// lightest returns the optimal load of the busiest member by trying every assignment.
 func lightest(left, carried []int64) int64 {
 	if len(left) == 0 {
 		return slices.Max(carried)
@@ -101,13 +98,12 @@ func lightest(left, carried []int64) int64 {
 		carried[m] += left[0]
 		best = min(best, lightest(left[1:], carried))
 		if carried[m] -= left[0]; carried[m] == 0 {
-			break // the members after it carry nothing either
+			break // The remaining members are also empty, and so equivalent.
 		}
 	}
 	return best
 }
 
-// TestAssignSteps follows a member who joins and leaves.
 func TestAssignSteps(t *testing.T) {
 	steps := assign(t, []placement.GroupTopic{placement.EvenTopic("b", 4), placement.EvenTopic("a", 8)}, []assignor.Assignor{assignor.RoundRobin, assignor.Sticky}, 3, 4, 3)
 	var moved, before []int
@@ -121,7 +117,7 @@ func TestAssignSteps(t *testing.T) {
 			t.Errorf("%d members: %d partitions, the first of %s", len(a.Members), partitions, first.Topic)
 		}
 	}
-	// In turn, partition p stays if p mod 3 is p mod 4: 0, 1 and 2 of 12.
+	// With round-robin, partition p stays if p mod 3 = p mod 4, which holds for 0, 1 and 2.
 	if want := []int{0, 0, 9, 3, 9, 3}; !slices.Equal(moved, want) {
 		t.Errorf("%v move, want %v", moved, want)
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// mapping returns what "java" or "java/avro:1" names.
+// mapping parses a client with an optional encoding, such as "java/avro:1".
 func mapping(t testing.TB, name string) partition.Mapping {
 	t.Helper()
 	name, encoding, ok := strings.Cut(name, "/")
@@ -54,8 +54,8 @@ func texts(t testing.TB, n int, key func(i int) string) *partition.KeyTable {
 	return table(t, keys, records)
 }
 
-// TestChurnCounts asserts exact numbers of moved keys, of user-0 to user-99999
-// under Kafka's mapping, from an independent program.
+// The expected counts for user-0 to user-99999 come from an independent implementation of Kafka's
+// partitioner.
 func TestChurnCounts(t *testing.T) {
 	keys := users(t, 100_000)
 	for _, row := range []struct{ n, m, moved int }{
@@ -73,9 +73,13 @@ func TestChurnCounts(t *testing.T) {
 	}
 }
 
-// TestChurnOfUUIDs is R01 of the public cases: random UUIDs against the theory.
-// https://github.com/karafka/karafka/issues/2804 and https://github.com/apache/pulsar/issues/23603
+// Random UUIDs must match the formula. The cases are from
+// https://github.com/karafka/karafka/issues/2804 and
+// https://github.com/apache/pulsar/issues/23603.
 func TestChurnOfUUIDs(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs in make test-long")
+	}
 	random := rand.New(rand.NewPCG(1, 2))
 	keys := texts(t, 100_000, func(int) string {
 		var b [16]byte
@@ -102,14 +106,14 @@ func TestChurnOfUUIDs(t *testing.T) {
 	}
 }
 
-// TestCleanSplit asserts that growing to a multiple feeds exactly p, p+N, ….
+// After growth to a multiple of N, keys from partition p go only to p, p+N, p+2N and so on.
 func TestCleanSplit(t *testing.T) {
 	keys := users(t, 20_000)
 	for _, n := range []int{1, 3, 6, 12} {
 		for k := 1; k <= 5; k++ {
 			got := churner(t, keys, "java", n, "java").Churn(k * n)
 			if !got.CleanSplit {
-				t.Errorf("%d to %d is no clean split", n, k*n)
+				t.Errorf("%d to %d is not reported as a clean split", n, k*n)
 			}
 			if len(got.Flow) != k*n {
 				t.Errorf("%d to %d: %d cells, want one for each new partition", n, k*n, len(got.Flow))
@@ -126,8 +130,7 @@ func TestCleanSplit(t *testing.T) {
 	}
 }
 
-// TestChangeOfMapping asserts what moves when the client or the key encoding
-// changes, with the count or without.
+// Changing the client or key encoding moves keys even at the same partition count.
 func TestChangeOfMapping(t *testing.T) {
 	ids := texts(t, 50_000, func(i int) string { return fmt.Sprint(100_000 + i) })
 	for _, row := range []struct {
@@ -168,16 +171,15 @@ func TestChangeOfMapping(t *testing.T) {
 			t.Errorf("%s to %s: %d keys moved, want none", row.from, row.to, got.KeysMoved)
 		}
 	}
-	// A long and an int of the same number have one hash code: the formula for
-	// unrelated hashes would say 91.7 %.
+	// Small Java ints and longs have equal hash codes, so the 91.7% for unrelated hashes does not
+	// apply.
 	if got := churner(t, ids, "spring-hashcode/int32", 12, "spring-hashcode/int64").Churn(12); got.KeysMoved != 0 {
 		t.Errorf("%d keys moved from int to long", got.KeysMoved)
 	}
 }
 
-// TestTextsOfOneKey asserts that texts which both sides encode alike are one key,
-// and that they are shown in one spelling.
-func TestTextsOfOneKey(t *testing.T) {
+// Spellings that encode to the same bytes must count as one key.
+func TestEquivalentSpellings(t *testing.T) {
 	spelled := table(t, [][]byte{[]byte("7"), []byte("007"), []byte("8"), nil}, []int64{1, 2, 4, 8})
 	got := churner(t, spelled, "java/int64", 3, "java/int64").Churn(7)
 	if got.Keys != 2 || got.Records != 7 || len(got.Undecided) != 1 || got.Undecided[0] != (placement.UndecidedFlow{From: "sticky", To: "sticky", Keys: 1, Records: 8}) {
@@ -204,9 +206,8 @@ func TestEncodingErrors(t *testing.T) {
 	}
 }
 
-// TestSidesThatDoNotDecide asserts that what a client does not place by the key
-// is counted apart.
-func TestSidesThatDoNotDecide(t *testing.T) {
+// Keys that either client does not hash must be counted separately.
+func TestChurnUnhashedKeys(t *testing.T) {
 	keys := table(t, [][]byte{[]byte("a"), {}, nil}, []int64{1, 10, 100})
 	got := churner(t, keys, "java", 6, "librdkafka").Churn(6)
 	want := []placement.UndecidedFlow{
@@ -248,7 +249,6 @@ func TestTenantsTouched(t *testing.T) {
 	}
 }
 
-// TestEffects asserts the arithmetic of what a change does to running systems.
 func TestEffects(t *testing.T) {
 	c := churner(t, users(t, 100_000), "java", 12, "java")
 	c.Parameters = placement.EffectParameters{Lag: 120_000, DrainRate: 2_000, StateBytes: 10e9, RestoreRate: 50e6}
@@ -259,7 +259,7 @@ func TestEffects(t *testing.T) {
 	if got.State.Of != "state" || got.State.BytesMoved != 6_654_100_000 || *got.State.SecondsAll != 200 || math.Abs(*got.State.SecondsMoved-133.082) > 1e-9 {
 		t.Errorf("state: %+v", got.State)
 	}
-	// R02 of the public cases: a consumer that takes offsets for versions.
+	// Consumers that use offsets as versions lose updates:
 	// https://www.slideshare.net/Dainius/dont-change-the-partition-count-for-kafka-topics
 	if got.Compaction != (placement.Compaction{KeysLeftBehind: 66_541, OffsetAsVersion: "fail"}) {
 		t.Errorf("compaction: %+v", got.Compaction)
@@ -278,11 +278,11 @@ func TestEffects(t *testing.T) {
 	}
 }
 
-// TestCoPartitioned is J01 of the public cases: a stream of 6 partitions joins
-// tables of 6, not one of 1. https://github.com/confluentinc/ksql/issues/7275
+// A stream with 6 partitions can join a table with 6, but not a table with 1:
+// https://github.com/confluentinc/ksql/issues/7275
 func TestCoPartitioned(t *testing.T) {
 	keys := users(t, 100)
-	judge := func(from string, n int, to string, m int) string {
+	describe := func(from string, n int, to string, m int) string {
 		c := churner(t, keys, from, n, to)
 		c.Parameters.CoPartitioned = []int{6, 1, 12}
 		var list []string
@@ -295,10 +295,10 @@ func TestCoPartitioned(t *testing.T) {
 		return strings.Join(list, " ")
 	}
 	for got, want := range map[string]string{
-		judge("java", 6, "java", 6):     "6:true:true 1:false:false 12:false:false",
-		judge("java", 6, "java", 12):    "6:true:false 1:false:false 12:false:true",
-		judge("java", 6, "kafkajs", 12): "6:true:false 1:false:false 12:false:true",
-		judge("java", 6, "sarama", 6):   "6:true:false 1:false:false 12:false:false",
+		describe("java", 6, "java", 6):     "6:true:true 1:false:false 12:false:false",
+		describe("java", 6, "java", 12):    "6:true:false 1:false:false 12:false:true",
+		describe("java", 6, "kafkajs", 12): "6:true:false 1:false:false 12:false:true",
+		describe("java", 6, "sarama", 6):   "6:true:false 1:false:false 12:false:false",
 	} {
 		if got != want {
 			t.Errorf("got %s, want %s", got, want)
@@ -310,7 +310,7 @@ func TestShrinkingWarns(t *testing.T) {
 	for name, want := range map[string]int{"java": 1, "pulsar-java": 1, "redis-cluster": 0} {
 		found := 0
 		for _, warning := range churner(t, users(t, 10), name, 12, name).Churn(6).Warnings {
-			if strings.Contains(warning, "cannot reduce a partition count: this is a new topic") {
+			if strings.Contains(warning, "cannot reduce a partition count") {
 				found++
 			}
 		}
@@ -348,7 +348,7 @@ func TestSweep(t *testing.T) {
 	if _, err := c.Sweep(48, func() error { return stop }); err != stop {
 		t.Errorf("got %v", err)
 	}
-	// Without a formula the keys decide.
+	// Without a formula, counts are sorted by actual movement.
 	ids, err := churner(t, users(t, 1000), "sarama/avro:1", 12, "sarama/avro:2").Sweep(20, func() error { return nil })
 	if err != nil {
 		t.Fatal(err)
@@ -360,8 +360,7 @@ func TestSweep(t *testing.T) {
 	}
 }
 
-// TestChurnConserves asserts that nothing is lost: rows and columns of the flow
-// are the loads of the two spreads, and sums are the totals.
+// Row and column sums of the flow matrix must equal the partition loads before and after.
 func TestChurnConserves(t *testing.T) {
 	names := []string{"java", "librdkafka", "sarama", "kafka-go", "spring-hashcode", "kinesis", "cassandra", "redis-cluster", "flink", "unmasked-murmur2"}
 	encodings := []string{"raw", "json", "avro:1", "avro:2"}
@@ -425,7 +424,7 @@ func TestChurnConserves(t *testing.T) {
 			rt.Fatalf("%d records and %d keys with the undecided, want %d and %d", apart, got.Keys+undecided, total, len(keys))
 		}
 		if undecided > 0 {
-			return // then a side's spread may hold more than the flow
+			return // The flow matrix omits keys that only one side hashes.
 		}
 		for _, check := range []struct {
 			side partition.Side

@@ -20,8 +20,7 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// numbered returns a table of keys with one record each: prefix and a number
-// from first to last.
+// numbered returns the keys prefix+first to prefix+last, with one record each.
 func numbered(t testing.TB, prefix string, first, last int) *partition.KeyTable {
 	t.Helper()
 	var keys [][]byte
@@ -48,7 +47,7 @@ func keyCounts(r *placement.Spread) []int {
 	return counts
 }
 
-// check compares a figure that must exist.
+// check fails if a metric is nil or outside the tolerance.
 func check(t *testing.T, what string, got *float64, want, tolerance float64) {
 	t.Helper()
 	if got == nil {
@@ -65,8 +64,7 @@ func checkVerdict(t *testing.T, r *placement.Spread, want metrics.Verdict, reaso
 	}
 }
 
-// TestChiSquaredOfUsers asserts the statistics of user-0 … user-99999, computed
-// independently; p to three decimals where it was.
+// The expected statistics for user-0 to user-99999 were computed independently.
 func TestChiSquaredOfUsers(t *testing.T) {
 	keys := numbered(t, "user-", 0, 99_999)
 	for _, row := range []struct {
@@ -92,8 +90,8 @@ func TestChiSquaredOfUsers(t *testing.T) {
 	}
 }
 
-// TestNearlyConsecutiveIDs is B01 of the public cases: what 62 random keys would
-// do. https://gist.github.com/mageddo/343e3da94be8305f200d7d2111fef6d5
+// The imbalance of 62 consecutive IDs is consistent with chance:
+// https://gist.github.com/mageddo/343e3da94be8305f200d7d2111fef6d5
 func TestNearlyConsecutiveIDs(t *testing.T) {
 	r := spread(t, numbered(t, "", 72313, 72374), "java", 20)
 	if want := []int{1, 2, 2, 4, 0, 3, 7, 2, 2, 5, 6, 1, 5, 4, 3, 1, 5, 1, 3, 5}; !slices.Equal(keyCounts(r), want) {
@@ -103,14 +101,13 @@ func TestNearlyConsecutiveIDs(t *testing.T) {
 	check(t, "CV", r.CV, .611, .0005)
 	check(t, "chi-squared", r.ChiSquared, 23.16, .005)
 	check(t, "p", r.PValue, .23, .005)
-	// Equal keys: the placement test must meet the exact distribution.
+	// With equal weights, the placement test must match the exact occupancy distribution.
 	exact := r.Occupancy.KeysMaxPValue
 	check(t, "p of the imbalance", r.ImbalancePValue, exact, 5*math.Sqrt(exact*(1-exact)/metrics.Placements))
 	checkVerdict(t, r, metrics.FewKeys, "is what 62 random keys would do: p = 0.23")
 }
 
-// TestObservedLoads is B02: six consumers, keys unknown.
-// https://github.com/travisdesell/ngafid2.0/pull/307
+// The loads of six consumers are from https://github.com/travisdesell/ngafid2.0/pull/307.
 func TestObservedLoads(t *testing.T) {
 	r := placement.ObservedSpread(counted(97, 73, 81, 76, 93, 79), placement.Records)
 	check(t, "imbalance", r.Imbalance, 1.166, .0005)
@@ -127,7 +124,7 @@ func TestObservedLoads(t *testing.T) {
 	}
 }
 
-// TestHotKeyVerdict is B03: 80 % of the records have one key.
+// One key has 80% of the records:
 // https://github.com/j3-signalroom/kafka_cluster-topic-key_distribution_analyzer-tool
 func TestHotKeyVerdict(t *testing.T) {
 	keys, records := [][]byte{[]byte("hot-key")}, []int64{8000}
@@ -145,7 +142,7 @@ func TestHotKeyVerdict(t *testing.T) {
 	}
 }
 
-// TestCountryCodes is B05: 12 countries on 48 partitions.
+// Twelve country codes are spread over 48 partitions:
 // https://www.michal-drozd.com/en/blog/kafka-partition-skew-contracts/
 func TestCountryCodes(t *testing.T) {
 	want := map[string]int{"US": 8, "DE": 13, "GB": 9, "FR": 6, "CZ": 38, "PL": 36, "AT": 41, "HU": 15, "IT": 33, "ES": 16, "NL": 2, "SE": 12}
@@ -173,7 +170,7 @@ func TestCountryCodes(t *testing.T) {
 	checkVerdict(t, r, metrics.FewKeys, "key US alone has 80.0 % of the records, all of the excess; 12 keys can use at most 12 of 48 partitions: up to 1 on one (expected 1.9) and 36 idle (expected 37.3)")
 }
 
-// TestUUIDs is B07: Java's hashCode on random UUIDs is even at 100,000 keys.
+// Java's hashCode spreads 100,000 random UUIDs evenly:
 // https://github.com/spring-cloud/spring-cloud-stream/issues/3117
 func TestUUIDs(t *testing.T) {
 	rng := rand.New(rand.NewPCG(11, 12))
@@ -196,7 +193,7 @@ func TestUUIDs(t *testing.T) {
 	checkVerdict(t, r, metrics.FewKeys, "is what 20 random keys would do")
 }
 
-// TestConstantKeyVerdict is B08. https://github.com/boom-astro/boom/issues/194
+// All records have the same key: https://github.com/boom-astro/boom/issues/194
 func TestConstantKeyVerdict(t *testing.T) {
 	r := spread(t, table(t, [][]byte{[]byte("ztf")}, []int64{1000}), "rust-rdkafka", 15)
 	checkVerdict(t, r, metrics.FewKeys, "imbalance 15.0×; the only key can use one of 15 partitions, 14 stay idle")
@@ -204,9 +201,8 @@ func TestConstantKeyVerdict(t *testing.T) {
 	check(t, "ceiling share", r.CeilingShare, 1./15, 1e-12)
 }
 
-// TestUnfairHash: keys that a client's hash does not spread are not fair however
-// many they are. String.hashCode weighs characters with powers of 31, so that on
-// 31 partitions only the last one counts.
+// String.hashCode multiplies by 31, so with 31 partitions only the last character of a short key
+// matters.
 func TestUnfairHash(t *testing.T) {
 	var keys [][]byte
 	for i := range 2000 {
@@ -216,8 +212,7 @@ func TestUnfairHash(t *testing.T) {
 	checkVerdict(t, r, metrics.Uneven, "random placement of these 2,000 keys rarely does as much: p < 0.0001; the keys are spread less evenly than a fair hash spreads them: p < 0.0001")
 }
 
-// TestSpreadsTestsFewCounts: a sweep is not compared with random placements, a
-// few counts are, and a stopped context stops both.
+// The placement test runs only for up to TestedCounts partition counts.
 func TestSpreadsTestsFewCounts(t *testing.T) {
 	s := placement.NewSpreader(numbered(t, "user-", 0, 99), client(t, "java"), partition.Raw)
 	counts := make([]int, placement.TestedCounts+1)
@@ -242,11 +237,11 @@ func TestSpreadsTestsFewCounts(t *testing.T) {
 	stopped, cancel := context.WithCancel(context.Background())
 	cancel()
 	if _, err := s.Spreads(stopped, counts, 1); !errors.Is(err, context.Canceled) {
-		t.Errorf("error %v, want that of the context", err)
+		t.Errorf("got %v, want context.Canceled", err)
 	}
 }
 
-// TestSpreadsAreDeterministic: the same to the byte on any GOMAXPROCS.
+// Results must not depend on GOMAXPROCS.
 func TestSpreadsAreDeterministic(t *testing.T) {
 	keys, records := [][]byte{}, []int64{}
 	for i := range 6000 {
@@ -270,8 +265,8 @@ func TestSpreadsAreDeterministic(t *testing.T) {
 	}
 }
 
-// TestFiguresInJSON: all figures are there, and those that do not exist are null.
-func TestFiguresInJSON(t *testing.T) {
+// Metrics that do not apply must be null in JSON, not omitted.
+func TestMetricsInJSON(t *testing.T) {
 	numbers := []string{"imbalance", "ceilingShare", "gini", "entropy", "chiSquared", "pValue", "imbalancePValue", "verdict"}
 	for what, row := range map[string]struct {
 		r    *placement.Spread
@@ -310,12 +305,12 @@ func TestFiguresInJSON(t *testing.T) {
 			t.Errorf("%s: no reason", what)
 		}
 		if diff := cmp.Diff(row.null, null); diff != "" {
-			t.Errorf("%s: null figures (-want +got):\n%s", what, diff)
+			t.Errorf("%s: null metrics (-want +got):\n%s", what, diff)
 		}
 	}
 }
 
-// TestReasonNamesKeys: whatever the key's bytes, the reason is text.
+// The reason must show any key as printable text.
 func TestReasonNamesKeys(t *testing.T) {
 	for _, row := range []struct {
 		key  []byte
@@ -329,7 +324,7 @@ func TestReasonNamesKeys(t *testing.T) {
 			t.Errorf("%q: %s", row.key, r.Reason)
 		}
 	}
-	// Another name, as redaction gives it, and judged again.
+	// Classifying again after redaction must remove the original name.
 	r := spread(t, table(t, [][]byte{[]byte("secret"), []byte("x")}, []int64{100, 1}), "java", 2)
 	name := "k-1f3a"
 	r.HotKey.Key = &name
@@ -339,7 +334,7 @@ func TestReasonNamesKeys(t *testing.T) {
 	}
 }
 
-// counted returns loads of so many records.
+// counted returns partition loads with the given record counts.
 func counted(records ...int64) []placement.Load {
 	loads := make([]placement.Load, len(records))
 	for p, n := range records {

@@ -18,7 +18,7 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// keyList draws a CSV of keys with counts, bytes and tenants.
+// keyList generates a random CSV of keys with counts, bytes and tenants.
 func keyList(t *rapid.T, key *rapid.Generator[string]) string {
 	var b strings.Builder
 	b.WriteString("key,count,bytes,tenant\n")
@@ -40,7 +40,7 @@ func keyList(t *rapid.T, key *rapid.Generator[string]) string {
 	return b.String()
 }
 
-// saved returns the profile as a file has it.
+// saved returns the profile's JSON file content.
 func saved(t *rapid.T, p *profile.Profile) string {
 	file, err := p.File(rapid.IntRange(0, 100).Draw(t, "top keys"))
 	if err != nil {
@@ -61,8 +61,8 @@ func readKeys(t *rapid.T, text string, e partition.KeyEncoding) *partition.KeyTa
 	return keys
 }
 
-// results are the spreads and the churn of keys under clients, as JSON, with names
-// in the place of keys.
+// results returns the spreads for each client as JSON. It passes every key through the name
+// function.
 func results(t *rapid.T, keys *partition.KeyTable, clients []*partition.Client, e partition.KeyEncoding, n int, name func(partition.KeyText) partition.KeyText) []byte {
 	var all []any
 	for _, c := range clients {
@@ -111,10 +111,8 @@ func asIs(k partition.KeyText) partition.KeyText { return k }
 
 var anyText = rapid.OneOf(rapid.StringMatching(`[a-e]{0,2}`), rapid.String(), rapid.Just("\xff\x80"), rapid.Just("null"), rapid.Just("a\r\nb"))
 
-// TestProfileGivesTheSame is the law of open profiles: whatever is made of a key
-// source is made of its profile, byte for byte, under every client and with any key
-// encoding.
-func TestProfileGivesTheSame(t *testing.T) {
+// A profile must give exactly the same results as its source, for every client and key encoding.
+func TestProfileMatchesSource(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		e, key := partition.Raw, anyText
 		if rapid.Bool().Draw(t, "int64") {
@@ -138,9 +136,9 @@ func TestProfileGivesTheSame(t *testing.T) {
 	})
 }
 
-// TestRedactedProfileGivesTheSame is the law of redacted ones: the clients whose
-// hashes are there give the same results, with other names for keys.
-func TestRedactedProfileGivesTheSame(t *testing.T) {
+// A redacted profile must give the same results apart from key names, for the clients whose hashes
+// it contains.
+func TestRedactedProfileMatchesSource(t *testing.T) {
 	name := func(text string) string { return fmt.Sprintf("key-%x", text) }
 	rename := func(k partition.KeyText) partition.KeyText {
 		text, err := k.Bytes()
@@ -201,8 +199,7 @@ func TestRedactedProfileGivesTheSame(t *testing.T) {
 	})
 }
 
-// TestHeaviestKeys asserts that the top keys are the heaviest, wherever they stand:
-// here among light ones, after the first ten.
+// The top keys must be ranked correctly wherever they occur in the input.
 func TestHeaviestKeys(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var b strings.Builder

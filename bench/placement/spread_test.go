@@ -39,8 +39,7 @@ func client(t testing.TB, name string) *partition.Client {
 	return c
 }
 
-// TestConstantKey is B08 of the public cases: one key, 15 partitions, one used.
-// https://github.com/boom-astro/boom/issues/194
+// A constant key uses one of 15 partitions: https://github.com/boom-astro/boom/issues/194
 func TestConstantKey(t *testing.T) {
 	keys := table(t, [][]byte{[]byte("ztf")}, []int64{1000})
 	for name, want := range map[string]int{"rust-rdkafka": 10, "java": 9} {
@@ -51,8 +50,8 @@ func TestConstantKey(t *testing.T) {
 	}
 }
 
-// TestHotKey is B03 of the public cases: 80 % of the records have one key. More
-// partitions make the imbalance worse and hardly help the hot one.
+// If one key has 80% of the records, more partitions increase the imbalance and barely reduce its
+// partition's load:
 // https://github.com/j3-signalroom/kafka_cluster-topic-key_distribution_analyzer-tool
 func TestHotKey(t *testing.T) {
 	keys, records := [][]byte{[]byte("hot-key")}, []int64{8000}
@@ -72,8 +71,7 @@ func TestHotKey(t *testing.T) {
 	}
 }
 
-// TestSpreadAddsUp compares a spread with the mapping applied key by key, and
-// asserts that nothing is lost between loads and undecided records.
+// Loads must match placing each key individually, and no record may be lost.
 func TestSpreadAddsUp(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		name := rapid.SampledFrom([]string{"java", "librdkafka", "sarama", "kafka-go", "spring-hashcode", "kinesis", "cassandra", "redis-cluster"}).Draw(rt, "client")
@@ -138,7 +136,7 @@ func TestSpreadAddsUp(t *testing.T) {
 	})
 }
 
-// TestSpreadShowsKeys asserts that keys come back as the user wrote them.
+// Keys must be shown in decoded form.
 func TestSpreadShowsKeys(t *testing.T) {
 	key, err := partition.Int64.AppendKey(nil, "8831")
 	if err != nil {
@@ -157,8 +155,8 @@ func TestSpreadShowsKeys(t *testing.T) {
 	}
 }
 
-// weigh returns two tables of the same keys: one whose bytes are the records of the
-// other.
+// weigh returns two tables of the same keys. Byte counts in the first equal record counts in the
+// second.
 func weigh(t *testing.T, random *rand.Rand, keys int) (bytes, records *partition.KeyTable) {
 	t.Helper()
 	bytes, records = &partition.KeyTable{}, &partition.KeyTable{}
@@ -181,28 +179,28 @@ func weigh(t *testing.T, random *rand.Rand, keys int) (bytes, records *partition
 	return bytes, records
 }
 
-// figuresOf returns a spread without what tells of bytes or records apart.
-func figuresOf(r *placement.Spread, by placement.Weight) placement.Spread {
-	figures := *r
-	figures.By, figures.Records, figures.Bytes, figures.BytesImbalance, figures.Reason, figures.Warnings = "", r.Of(r.Records, r.Bytes), 0, nil, "", nil
-	figures.Load, figures.TopKeys, figures.Undecided = nil, nil, nil
+// metricsOf normalises a spread so that results by bytes and by records can be compared.
+func metricsOf(r *placement.Spread, by placement.Weight) placement.Spread {
+	normalised := *r
+	normalised.By, normalised.Records, normalised.Bytes, normalised.BytesImbalance, normalised.Reason, normalised.Warnings = "", r.Of(r.Records, r.Bytes), 0, nil, "", nil
+	normalised.Load, normalised.TopKeys, normalised.Undecided = nil, nil, nil
 	for _, l := range r.Load {
-		figures.Load = append(figures.Load, placement.Load{Partition: l.Partition, Keys: l.Keys, Records: by.Of(l.Records, l.Bytes)})
+		normalised.Load = append(normalised.Load, placement.Load{Partition: l.Partition, Keys: l.Keys, Records: by.Of(l.Records, l.Bytes)})
 	}
 	for _, k := range r.TopKeys {
 		k.Records, k.Bytes = by.Of(k.Records, k.Bytes), 0
-		figures.TopKeys = append(figures.TopKeys, k)
+		normalised.TopKeys = append(normalised.TopKeys, k)
 	}
 	for _, u := range r.Undecided {
 		u.Records, u.Bytes = by.Of(u.Records, u.Bytes), 0
-		figures.Undecided = append(figures.Undecided, u)
+		normalised.Undecided = append(normalised.Undecided, u)
 	}
 	if r.HotKey != nil {
 		hot := *r.HotKey
 		hot.Records, hot.Bytes = by.Of(hot.Records, hot.Bytes), 0
-		figures.HotKey = &hot
+		normalised.HotKey = &hot
 	}
-	return figures
+	return normalised
 }
 
 // spreads returns the spread at every count, with or without the placement test.
@@ -222,10 +220,8 @@ func spreads(t *testing.T, s *placement.Spreader, counts []int, tested bool) []*
 	return list
 }
 
-// TestByBytes: weighed by bytes, keys have the figures that they have by records if
-// their records are as many; so has a sweep. The imbalance of bytes is there whatever
-// keys are weighed by. Random placements, which take most of the time, are compared
-// where there are few keys: they know of a key its weight alone.
+// Weighting by bytes must equal weighting by the same numbers of records. The slow placement test
+// runs only on the small inputs.
 func TestByBytes(t *testing.T) {
 	random := rand.New(rand.NewPCG(11, 1))
 	for _, keys := range []int{5, 300, 3000} {
@@ -242,7 +238,7 @@ func TestByBytes(t *testing.T) {
 					if len(list) <= placement.TestedCounts && (got[i].ImbalancePValue != nil) != (tested && got[i].Imbalance != nil) {
 						t.Fatalf("%s, %d keys at %d: compared with random placements: %v", name, keys, list[i], got[i].ImbalancePValue != nil)
 					}
-					if diff := gocmp.Diff(figuresOf(want[i], placement.Records), figuresOf(got[i], placement.Bytes)); diff != "" {
+					if diff := gocmp.Diff(metricsOf(want[i], placement.Records), metricsOf(got[i], placement.Bytes)); diff != "" {
 						t.Fatalf("%s, %d keys at %d (-records +bytes):\n%s", name, keys, list[i], diff)
 					}
 					if diff := gocmp.Diff(got[i].Imbalance, unweighed[i].BytesImbalance); diff != "" || got[i].By != placement.Bytes || unweighed[i].By != placement.Records {
@@ -253,11 +249,11 @@ func TestByBytes(t *testing.T) {
 		}
 	}
 	if _, err := placement.ParseWeight("messages"); err == nil {
-		t.Error("messages is a weight")
+		t.Error("ParseWeight accepted an unknown unit")
 	}
 }
 
-// TestObservedBytes: counted bytes are judged by their imbalance alone.
+// Measured bytes are classified by imbalance alone, without a statistical test.
 func TestObservedBytes(t *testing.T) {
 	r := placement.ObservedSpread([]placement.Load{{Bytes: 300}, {Bytes: 100}, {Bytes: 200}}, placement.Bytes)
 	if *r.Imbalance != 1.5 || *r.BytesImbalance != 1.5 || *r.Verdict != "uneven" || r.PValue != nil || r.Counted != "" {
@@ -268,7 +264,7 @@ func TestObservedBytes(t *testing.T) {
 	}
 }
 
-// TestTenants compares the tenants of random keys with sums key by key.
+// Tenant totals must match a direct sum over keys.
 func TestTenants(t *testing.T) {
 	for seed := range uint64(20) {
 		random := rand.New(rand.NewPCG(seed, 7))
@@ -292,7 +288,7 @@ func TestTenants(t *testing.T) {
 				c := client(t, "java")
 				all := map[string]*placement.TenantSpread{}
 				reached := map[string]map[int]bool{}
-				var seen []string // in this order
+				var seen []string
 				for i := range keys.Len() {
 					name := of[string(keys.Key(i))]
 					if name == "" {

@@ -13,7 +13,6 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// counts returns first…last.
 func counts(first, last int) []int {
 	var list []int
 	for n := first; n <= last; n++ {
@@ -22,7 +21,7 @@ func counts(first, last int) []int {
 	return list
 }
 
-// TestSpreaderSweep: a compact spread is a spread, less what it leaves out.
+// A compact spread must equal a full spread in every field that it keeps.
 func TestSpreaderSweep(t *testing.T) {
 	random := rand.New(rand.NewPCG(5, 1))
 	keys, records := [][]byte{nil, {}, {0xff}}, []int64{70, 80, 90}
@@ -35,7 +34,7 @@ func TestSpreaderSweep(t *testing.T) {
 	for name, records := range map[string][]int64{"even": records, "hot key": heavy, "no records": make([]int64, len(records))} {
 		for _, c := range []string{"java", "librdkafka", "ruby-kafka", "sarama", "spring-hashcode", "kafka-go", "cassandra", "flink"} {
 			spreader := placement.NewSpreader(table(t, keys, records), client(t, c), partition.Raw)
-			list := append(counts(1, 150), 997, 12, 400) // 12 twice
+			list := append(counts(1, 150), 997, 12, 400) // includes a duplicate
 			swept, err := spreader.Sweep(context.Background(), list)
 			if err != nil {
 				t.Fatal(err)
@@ -54,9 +53,11 @@ func TestSpreaderSweep(t *testing.T) {
 	}
 }
 
-// TestSpreaderSweepManyKeys: the heaviest key of the heaviest partition is found where it
-// is not one of the heaviest of all.
+// The hot key must be found even if it is not among the largest keys overall.
 func TestSpreaderSweepManyKeys(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs in make test-long")
+	}
 	var keys partition.KeyTable
 	for i := range 300_000 {
 		if _, err := keys.Add(fmt.Appendf(nil, "user-%d", i), 1, 0, 0); err != nil {
@@ -76,7 +77,7 @@ func TestSpreaderSweepManyKeys(t *testing.T) {
 	}
 }
 
-// TestSpreadsSweeps: many counts, or few of very many partitions, are swept.
+// Spreads switches to compact results above its limits.
 func TestSpreadsSweeps(t *testing.T) {
 	spreader := placement.NewSpreader(table(t, [][]byte{[]byte("a"), []byte("b")}, []int64{3, 1}), client(t, "java"), partition.Raw)
 	for _, row := range []struct {
@@ -104,10 +105,10 @@ func TestSpreadsSweeps(t *testing.T) {
 	}
 }
 
-// TestFloor: no imbalance is below the floor, and one key alone reaches it.
+// The lower bound is the largest key's share times the partition count.
 func TestFloor(t *testing.T) {
 	spreader := placement.NewSpreader(table(t, [][]byte{[]byte("a"), []byte("b"), nil}, []int64{3, 1, 100}), client(t, "java"), partition.Raw)
-	for n, want := range map[int]float64{1: 1, 2: 1.5, 8: 6} { // the null key is not placed by its bytes
+	for n, want := range map[int]float64{1: 1, 2: 1.5, 8: 6} { // The null key is excluded.
 		r := spreader.Spread(n)
 		if *r.Floor != want || *r.Imbalance < *r.Floor {
 			t.Errorf("at %d: floor %v, imbalance %v, want %v", n, *r.Floor, *r.Imbalance, want)
@@ -115,7 +116,7 @@ func TestFloor(t *testing.T) {
 	}
 }
 
-// BenchmarkSpreaderSweep makes the results of 1…1000 partitions, figures included.
+// BenchmarkSpreaderSweep computes spreads for 1 to 1,000 partitions.
 func BenchmarkSpreaderSweep(b *testing.B) {
 	for _, size := range []int{5000, 1_000_000} {
 		b.Run(fmt.Sprintf("keys=%d", size), func(b *testing.B) {

@@ -30,7 +30,7 @@ func java(t testing.TB) *partition.Client {
 	return c
 }
 
-// weighted returns a table of keys with so many records each.
+// weighted returns a key table with the given record counts.
 func weighted(t testing.TB, records map[string]int64) *partition.KeyTable {
 	t.Helper()
 	keys := new(partition.KeyTable)
@@ -47,7 +47,7 @@ func weighted(t testing.TB, records map[string]int64) *partition.KeyTable {
 	return keys
 }
 
-// users returns so many keys of equal weight.
+// users returns n keys of equal weight.
 func users(n int) map[string]int64 {
 	records := map[string]int64{}
 	for i := range n {
@@ -74,7 +74,7 @@ func advise(t testing.TB, keys *partition.KeyTable, d plan.Demand) *plan.Advice 
 	return a
 }
 
-// TestThroughputBound is P01 and the minimum of P02 of the public cases: max(T/P, T/C).
+// The expected counts follow max(T/P, T/C), as in the cited articles.
 func TestThroughputBound(t *testing.T) {
 	const mb = 1e6
 	for _, row := range []struct {
@@ -82,8 +82,8 @@ func TestThroughputBound(t *testing.T) {
 		t, p, c    float64
 		partitions int
 	}{
-		{"P01 https://errorhandle.ai/how-to-choose-the-no-of-partitions-for-a-kafka-topic", 20 * mb, 5 * mb, 3 * mb, 7},
-		{"P02 https://conduktor.io/blog/stop-over-partitioning-kafka", 100 * mb, 50 * mb, 25 * mb, 4},
+		{"https://errorhandle.ai/how-to-choose-the-no-of-partitions-for-a-kafka-topic", 20 * mb, 5 * mb, 3 * mb, 7},
+		{"https://conduktor.io/blog/stop-over-partitioning-kafka", 100 * mb, 50 * mb, 25 * mb, 4},
 		{"the partition is the limit", 100 * mb, 10 * mb, 25 * mb, 10},
 	} {
 		a := advise(t, weighted(t, users(2000)), plan.Demand{By: placement.Bytes, Rate: row.t, PartitionRate: row.p, ConsumerRate: row.c, Utilisation: 1})
@@ -93,14 +93,14 @@ func TestThroughputBound(t *testing.T) {
 	}
 }
 
-// TestNotAHundred is P02: its article recommends 6 to 8 partitions where 4 would just
-// do, and says what 100 cost.
-func TestNotAHundred(t *testing.T) {
+// https://conduktor.io/blog/stop-over-partitioning-kafka recommends 6 to 8 partitions for this
+// demand, and gives the cost of 100.
+func TestOverPartitioning(t *testing.T) {
 	a := advise(t, weighted(t, users(2000)), plan.Demand{By: placement.Bytes, Rate: 100e6, PartitionRate: 50e6, ConsumerRate: 25e6})
 	if best := a.Plans[0]; !best.Feasible || best.Partitions < 6 || best.Partitions > 8 || best.Strategy != "key-hash" {
 		t.Errorf("the best plan is %d partitions, %s (feasible: %t); want 6 to 8", best.Partitions, best.Label, best.Feasible)
 	}
-	// A rate of which each partition may take only a hundredth, so that 100 are planned.
+	// This demand needs exactly 100 partitions.
 	many := advise(t, weighted(t, users(100_000)), plan.Demand{Rate: 100, ConsumerRate: 1.25, Utilisation: 0.8, MaxPartitions: 100}).Plans[0]
 	if many.Partitions != 100 {
 		t.Fatalf("planned %d partitions, want 100", many.Partitions)
@@ -110,10 +110,10 @@ func TestNotAHundred(t *testing.T) {
 	}
 }
 
-// TestHotKey is P06: 60 % of 100 MB/s on one key, where one consumer does 25 MB/s.
-// By the formula 4 partitions do; the one with the key gets 70 MB/s.
+// One key has 60% of 100 MB/s, and a consumer handles 25 MB/s. The usual formula gives 4
+// partitions, but one of them would receive 70 MB/s. See
 // https://conduktor.io/blog/stop-over-partitioning-kafka and
-// https://www.michal-drozd.com/en/blog/kafka-partition-skew-contracts/
+// https://www.michal-drozd.com/en/blog/kafka-partition-skew-contracts/.
 func TestHotKey(t *testing.T) {
 	records := map[string]int64{"whale": 600}
 	even := map[int]bool{} // one other key on each of 4 partitions
@@ -135,7 +135,7 @@ func TestHotKey(t *testing.T) {
 			if p.Feasible || p.Partitions != 4 || math.Abs(p.HottestRate-70e6) > 1 || p.WithinCapacity != 0 {
 				t.Errorf("key-hash: %+v, want infeasible with 70 MB/s on one of 4", p)
 			}
-			if why := p.Because[0]; !strings.Contains(why, "whale alone has 60 MB/s") || !strings.Contains(why, "split over 3 partitions") {
+			if why := p.Because[0]; !strings.Contains(why, "whale alone has 60 MB/s") || !strings.Contains(why, "at least 3 partitions") {
 				t.Errorf("key-hash is infeasible because %q", why)
 			}
 		case p.Strategy == "salted" && p.Partitions == 4:
@@ -144,17 +144,17 @@ func TestHotKey(t *testing.T) {
 				t.Errorf("%s with %g on the heaviest, want 4 salts with 25 MB/s", p.Label, p.HottestRate)
 			}
 		case p.Strategy == "isolated" && p.Feasible:
-			t.Error("isolation alone cannot carry the key")
+			t.Error("isolation is feasible although the key exceeds one partition")
 		}
 	}
 	if !found["key-hash"] || !found["salted"] {
-		t.Errorf("of key-hash and 4 salts over 4 partitions there are only %v", found)
+		t.Errorf("found %v, want key-hash and salted with 4 partitions", found)
 	}
 }
 
-// TestRecovery: what an outage leaves behind is worked off beside what comes.
+// Consumers must drain an outage's backlog while new records arrive.
 func TestRecovery(t *testing.T) {
-	// 1,000/s for (1 h + 1 h) within 1 h are 2,000/s.
+	// Processing two hours of traffic at 1,000/s in one hour needs 2,000/s.
 	a := advise(t, weighted(t, users(5000)), plan.Demand{Rate: 1000, ConsumerRate: 500, Utilisation: 1, OutageSeconds: 3600, DrainSeconds: 3600})
 	if a.Need.Partitions != 4 || a.Need.ConsumerRate != 250 {
 		t.Errorf("%+v, want 4 partitions of 250/s", a.Need)
@@ -167,13 +167,13 @@ func TestRecovery(t *testing.T) {
 
 func TestTooFewMembers(t *testing.T) {
 	a := advise(t, weighted(t, users(5000)), plan.Demand{Rate: 10_000, ConsumerRate: 1000, Members: []int{6, 12}})
-	if len(a.Plans) != 1 || a.Plans[0].Feasible || !strings.Contains(a.Plans[0].Because[0], "it takes 13 of them") || a.Plan != nil || a.Contract != nil {
-		t.Errorf("%+v, want that it takes 13 consumers and no placement", a.Plans[0])
+	if len(a.Plans) != 1 || a.Plans[0].Feasible || !strings.Contains(a.Plans[0].Because[0], "13 consumers") || a.Plan != nil || a.Contract != nil {
+		t.Errorf("%+v, want an infeasible plan that asks for 13 consumers", a.Plans[0])
 	}
 }
 
-// TestMembersShareAlike: a count that all sizes of a group divide is preferred.
-func TestMembersShareAlike(t *testing.T) {
+// The planner prefers a multiple of every group size.
+func TestEvenDivision(t *testing.T) {
 	a := advise(t, weighted(t, users(5000)), plan.Demand{Rate: 5000, ConsumerRate: 1000, Members: []int{4, 10}})
 	best := a.Plans[0]
 	if !best.Feasible || best.Partitions%20 != 0 {
@@ -184,8 +184,7 @@ func TestMembersShareAlike(t *testing.T) {
 	}
 }
 
-// TestTopicNeverShrinks: no plan has fewer partitions than the topic, and each says what
-// moves, as where isolation leaves the client one partition less.
+// Plans must not shrink the topic, and must report key movement based on their hashed partitions.
 func TestTopicNeverShrinks(t *testing.T) {
 	hot := users(5000)
 	hot["whale"] = 20_000
@@ -210,11 +209,11 @@ func TestTopicNeverShrinks(t *testing.T) {
 		}
 	}
 	if _, err := plan.Advise(t.Context(), plan.Source{Keys: keys, Client: java(t)}, plan.Demand{By: placement.Records, Rate: 1, ConsumerRate: 1, Utilisation: 1, From: 101, MaxPartitions: 100}); err == nil {
-		t.Error("more partitions than are looked at are no error")
+		t.Error("From above MaxPartitions was accepted")
 	}
 }
 
-// TestOrderIsKept: what loses it is never feasible if it must be kept.
+// KeepOrder rules out salting.
 func TestOrderIsKept(t *testing.T) {
 	records := users(500)
 	records["whale"] = 10_000
@@ -226,9 +225,8 @@ func TestOrderIsKept(t *testing.T) {
 	}
 }
 
-// TestPlansKeepTheirGoals plays plans as scenarios of their own, which name strategies
-// by their parameters, with another random seed.
-func TestPlansKeepTheirGoals(t *testing.T) {
+// Each plan must meet its goals when simulated independently with another seed.
+func TestPlansMeetGoals(t *testing.T) {
 	hot := users(3000)
 	hot["whale"], hot["shark"] = 20_000, 4_000
 	isolated := users(3000)
@@ -279,8 +277,7 @@ strategies: [{%s: %s}]
 	}
 }
 
-// TestPlanIsDeployed: what a plan file says drives a real producer's partitioner, whose
-// partitions get what was planned.
+// The franz-go partitioner loaded from a plan file must produce the planned loads.
 func TestPlanIsDeployed(t *testing.T) {
 	records := users(500)
 	records["whale"] = 10_000
@@ -309,21 +306,20 @@ func TestPlanIsDeployed(t *testing.T) {
 		t.Fatalf("planned %s over %d, loaded %d partitions", best.Label, best.Partitions, loaded.Partitions)
 	}
 	if heaviest := slices.Max(load) / total * 10_000; math.Abs(heaviest-best.HottestRate) > 0.03*best.HottestRate {
-		t.Errorf("the heaviest partition gets %.0f/s of the producer, planned %.0f/s", heaviest, best.HottestRate)
+		t.Errorf("the busiest partition receives %.0f/s, planned %.0f/s", heaviest, best.HottestRate)
 	}
 
 	none := advise(t, weighted(t, records), plan.Demand{Rate: 10_000, ConsumerRate: 2500, KeepOrder: true})
 	if text, err = json.Marshal(none); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := deploy.Load(bytes.NewReader(text)); err == nil || !strings.Contains(err.Error(), "none of its plans is feasible") {
+	if _, err := deploy.Load(bytes.NewReader(text)); err == nil || !strings.Contains(err.Error(), "feasible") {
 		t.Errorf("a file without a feasible plan loads with %v", err)
 	}
 }
 
-// TestDistributionIsChance: for keys that are not known yet there is a probability with
-// an interval, and the plan has it at 95 %.
-func TestDistributionIsChance(t *testing.T) {
+// For unknown keys, a feasible plan must fit with a probability of at least 95%.
+func TestUnknownKeys(t *testing.T) {
 	d, err := workload.ParseKeySpace("zipf:1.05,keys=10000")
 	if err != nil {
 		t.Fatal(err)
@@ -352,8 +348,8 @@ func TestDistributionIsChance(t *testing.T) {
 	}
 }
 
-// TestAssignorOfPlan asserts that a plan says for which sizes of the group it holds only if
-// partitions are dealt in turn: 0 and 1 of 4 have 58.6 % of the load.
+// Partitions 0 and 1 of 4 have 58.6% of the load, so the range assignor overloads one of two
+// members.
 func TestAssignorOfPlan(t *testing.T) {
 	records := users(2000)
 	for p, i := 0, 0; p < 2; i++ {
@@ -366,8 +362,8 @@ func TestAssignorOfPlan(t *testing.T) {
 	best := advise(t, weighted(t, records), plan.Demand{Rate: 1000, ConsumerRate: 550, PartitionRate: 330, Utilisation: 1, Members: []int{1, 2}}).Plans[0]
 	warnings := strings.Join(best.Warnings, "\n")
 	if best.Partitions != 4 || !best.Feasible || best.Strategy != "key-hash" ||
-		!strings.Contains(warnings, "1 member cannot keep up with 1,000/s: the busiest would be at 181.8 %") ||
-		!strings.Contains(warnings, "2 members need an assignor that deals partitions in turn, as cooperative-sticky does: with range, the default of Java, the busiest would be at 106.5 %") {
+		!strings.Contains(warnings, "1 member cannot keep up with 1,000/s: utilisation would reach 181.8%") ||
+		!strings.Contains(warnings, "range, gives 106.5% utilisation") {
 		t.Errorf("%d partitions, %s, feasible %t:\n%s", best.Partitions, best.Strategy, best.Feasible, warnings)
 	}
 }

@@ -12,14 +12,13 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// drawn returns up to 40 keys, of which some may be hot.
-func drawn(t *rapid.T) []int64 {
+// drawRecords generates record counts for up to 40 keys, some of them hot.
+func drawRecords(t *rapid.T) []int64 {
 	return rapid.SliceOfN(rapid.OneOf(rapid.Int64Range(1, 20), rapid.Int64Range(1, 1000)), 1, 40).Draw(t, "records")
 }
 
-// arithmetic returns an adviser for keys with so many records each, at a rate of one
-// record a second for each.
-func arithmetic(t *rapid.T, records []int64, consumer float64) *planner {
+// testPlanner returns a planner in which each key's record count is its rate per second.
+func testPlanner(t *rapid.T, records []int64, consumer float64) *planner {
 	java, err := partition.Lookup("java")
 	if err != nil {
 		t.Fatal(err)
@@ -38,7 +37,7 @@ func arithmetic(t *rapid.T, records []int64, consumer float64) *planner {
 	return &planner{Source: Source{Keys: keys, Client: java}, demand: d, loads: newLoads(keys, java, d.By, d.MaxPartitions)}
 }
 
-// fewest returns the least count of a strategy, infinity if there is none.
+// fewest returns the smallest partition count that fits, or infinity.
 func fewest(t *rapid.T, a *planner, strategy string) float64 {
 	w, err := a.smallest(context.Background(), strategy, a.demand.MaxPartitions)
 	if err != nil {
@@ -50,27 +49,25 @@ func fewest(t *rapid.T, a *planner, strategy string) float64 {
 	return float64(w.partitions)
 }
 
-// TestMoreCapacityNeverNeedsMorePartitions holds for the keys as the client places them.
 func TestMoreCapacityNeverNeedsMorePartitions(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		records := drawn(t)
+		records := drawRecords(t)
 		consumer := rapid.Float64Range(10, 2000).Draw(t, "consumer rate")
 		more := consumer * rapid.Float64Range(1, 3).Draw(t, "times")
-		before, after := fewest(t, arithmetic(t, records, consumer), keyHash), fewest(t, arithmetic(t, records, more), keyHash)
+		before, after := fewest(t, testPlanner(t, records, consumer), keyHash), fewest(t, testPlanner(t, records, more), keyHash)
 		if after > before {
 			t.Fatalf("%g partitions with consumers of %g, %g with %g", before, consumer, after, more)
 		}
 	})
 }
 
-// TestHotKeyHelpsNobody: records of one more key make no infeasible demand feasible,
-// and no plan smaller.
-func TestHotKeyHelpsNobody(t *testing.T) {
+// Adding a key's traffic must never make a plan smaller or an infeasible demand feasible.
+func TestExtraKeyNeverShrinksPlan(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		records := drawn(t)
+		records := drawRecords(t)
 		consumer := rapid.Float64Range(10, 2000).Draw(t, "consumer rate")
 		hot := append(records[:len(records):len(records)], rapid.Int64Range(1, 5000).Draw(t, "hot"))
-		before, after := arithmetic(t, records, consumer), arithmetic(t, hot, consumer)
+		before, after := testPlanner(t, records, consumer), testPlanner(t, hot, consumer)
 		if few, now := fewest(t, before, keyHash), fewest(t, after, keyHash); now < few {
 			t.Fatalf("%g partitions before, %g after", few, now)
 		}

@@ -17,8 +17,7 @@ import (
 	"github.com/keyspread/keyspread/partition/deploy"
 )
 
-// tenantKeys returns keys of tenants, who have so many records altogether in as many
-// keys of different weights.
+// tenantKeys splits each tenant's record count into keys with 1 to 7 records.
 func tenantKeys(t testing.TB, records ...int64) *partition.KeyTable {
 	keys, names := new(partition.KeyTable), []string{""}
 	for tenant := range records {
@@ -37,10 +36,8 @@ func tenantKeys(t testing.TB, records ...int64) *partition.KeyTable {
 	return keys
 }
 
-// TestAdviseTenants holds plans of random tenants to what they promise, with the loads
-// that producers make which read the file: no partition gets more than it may, nor does
-// one whatever a small tenant does within its quota; the range of a large one takes its
-// quota.
+// Under the deployed plan, no partition may exceed its limit, even if a small tenant sends its
+// whole quota to one partition.
 func TestAdviseTenants(t *testing.T) {
 	for seed := range uint64(20) {
 		random := rand.New(rand.NewPCG(seed, 5))
@@ -76,27 +73,27 @@ func TestAdviseTenants(t *testing.T) {
 		}
 		const upper = 2000 * (1 + 1e-6)
 		if heaviest := slices.Max(loads); heaviest > upper || heaviest < 0.999*a.Plans[0].HottestRate || heaviest > 1.001*a.Plans[0].HottestRate {
-			t.Errorf("a partition gets %g of 2000, the plan says %g", heaviest, a.Plans[0].HottestRate)
+			t.Errorf("the busiest partition receives %g (limit 2000), planned %g", heaviest, a.Plans[0].HottestRate)
 		}
 		shared := file.Partitions
 		for _, own := range file.Tenants {
 			shared -= own.Partitions
 		}
 		if noisy := slices.Max(loads[:shared]) + float64(file.Others.Rate); noisy > upper {
-			t.Errorf("a small tenant that sends its quota to one partition makes it %g", noisy)
+			t.Errorf("a small tenant can raise a partition's load to %g", noisy)
 		}
 		for tenant, n := range records {
 			name := fmt.Sprint("tenant-", tenant)
 			if quota, limited := file.Quota(name); !limited || quota.Rate < n {
-				t.Errorf("%s sends %d a second, and may send %+v", name, n, quota)
+				t.Errorf("%s sends %d/s but has quota %+v", name, n, quota)
 			}
 			if own := file.Tenants[name]; (own.Partitions > 0) != (n >= 1000) {
-				t.Errorf("%s with %d records a second has %d partitions of its own", name, n, own.Partitions)
+				t.Errorf("%s sends %d/s and has %d dedicated partitions", name, n, own.Partitions)
 			}
 		}
 		verdict := check(t, text, keys)
 		if !verdict.Passed {
-			t.Errorf("the contract of the plan is broken: %+v", verdict.Rules)
+			t.Errorf("the plan fails its own contract: %+v", verdict.Rules)
 		}
 		if t.Failed() {
 			t.Fatalf("random seed %d: %s", seed, text)
@@ -104,7 +101,7 @@ func TestAdviseTenants(t *testing.T) {
 	}
 }
 
-// check holds keys to the contract in a plan file.
+// check evaluates the contract in a plan file.
 func check(t testing.TB, text []byte, keys *partition.KeyTable) *contract.Verdict {
 	contracts, err := contract.Parse(bytes.NewReader(text), "plan.json")
 	if err != nil {

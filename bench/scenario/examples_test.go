@@ -12,8 +12,7 @@ import (
 	"github.com/keyspread/keyspread/bench/scenario"
 )
 
-// TestInputs reads each embedded input and counts it independently of the
-// readers.
+// The row counts are checked without the ingest package.
 func TestInputs(t *testing.T) {
 	rows := map[string]int{"flights": 25000, "npm": 5000}
 	first := map[string]string{"flights": "time,key,tenant,bytes", "npm": "key,count,tenant"}
@@ -42,14 +41,12 @@ func TestInputs(t *testing.T) {
 }
 
 func TestUnknownInput(t *testing.T) {
-	if _, _, err := scenario.OpenInput("example:nothing"); err == nil || !strings.Contains(err.Error(), "example:flights and example:npm") {
+	if _, _, err := scenario.OpenInput("example:nothing"); err == nil || !strings.Contains(err.Error(), "example:flights or example:npm") {
 		t.Errorf("got error %v", err)
 	}
 }
 
-// TestScenarios asserts that every embedded scenario opens, says what it is about
-// before anything else, and is found with and without the prefix. What they mean
-// package bench tests.
+// Every embedded scenario must start with a comment and contain its name and a question.
 func TestScenarios(t *testing.T) {
 	names := scenario.Examples()
 	if len(names) < 8 || !slices.IsSorted(names) {

@@ -8,9 +8,8 @@ import (
 	"github.com/keyspread/keyspread/partition/assignor"
 )
 
-// FollowOwners returns who owns each partition of a topic after each step, whose
-// text begins with the members that are absent. The group takes the next of several
-// assignors at each step.
+// FollowOwners returns the owner of each partition after each rebalance. Each step starts with the
+// absent members and uses the next assignor in the comma-separated list.
 func FollowOwners(assignors string, partitions, members int, steps []string) (list []string) {
 	names, now := strings.Split(assignors, ","), new(assignor.Owners)
 	for i, step := range steps {

@@ -14,11 +14,12 @@ import (
 	validator "github.com/santhosh-tekuri/jsonschema/v6"
 
 	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/internal/golden"
 	"github.com/keyspread/keyspread/bench/scenario"
 )
 
-// designExample is the scenario that the design document shows.
-const designExample = `name: black-friday
+// blackFriday is a typical scenario that the tests modify.
+const blackFriday = `name: black-friday
 randomSeed: 42
 workload:
   duration: 10m
@@ -48,136 +49,139 @@ func read(t testing.TB, text string, set ...string) *scenario.Scenario {
 	return s
 }
 
-func TestDesignExample(t *testing.T) {
-	s := read(t, designExample)
+func TestRead(t *testing.T) {
+	s := read(t, blackFriday)
 	if s.Workload.Rate != 50000 || s.Workload.Hot[0].From.String() != "1m" || s.Consumers.Service.Rate.PerSecond != 6000 || len(s.Strategies) != 4 ||
 		s.Strategies[1].Label() != "salted(above=500/s)" || s.Strategies[2].Label() != "isolated(top=10, partitions=4)" || s.Changes[0].Partitions != 24 {
 		t.Errorf("%+v", s)
 	}
 }
 
-// TestScenarioErrors asserts place, problem and fix of what is impossible.
+// Each error must point to the invalid value. The wording is in a golden file.
 func TestScenarioErrors(t *testing.T) {
 	schema := compiled(t)
-	// What depends on other fields or on files, which no schema knows.
-	beyond := []string{
+	// The editor schema cannot detect these errors.
+	notInSchema := []string{
 		"1e10/s", "11m", "to: 40m", "warmup: 10m", "keys.csv", "min: 5B, max: 2B", "keyEncoding: utf9", "partitions: 6", "at: 15m", "6MB/s", "quantiles: {0.5: 1ms}", "member: 40",
-		"partitions: 12}", "top: 3, detect", "- key-hash", "salty:", "at: 10m", "max: 2kB", "2000000", "usr-", "User8831", "[1]", "[12, 30]",
+		"partitions: 12}", "- key-hash", "salty:", "at: 10m", "max: 2kB", "2000000", "usr-", "User8831", "[1]", "[12, 30]",
 		"{at: 5m, members: 24}", "members: 12}", "assignor: coop", "migrations: [new-topic]",
+		"zipf:0", "zopf", "key: session", "key: group", "101 %", "{2: 5B}", "above: 0.01", "<=", "imbalance", "replay", "name: ' '",
 	}
-	for _, row := range []struct{ old, new, at, want string }{
-		{"rate: 50000/s", "rate: 0/s", `0/s`, `workload.rate: 0/s is not above 0; write for example 50000/s`},
-		{"rate: 50000/s", "rate: 50000", `50000`, `workload.rate: "50000" is not a rate in records; write for example 50000/s`},
-		{"rate: 50000/s", "rate: 20MB/s", `20MB`, `workload.rate: "20MB/s" is not a rate in records`},
-		{"rate: 50000/s", "rate: 1e10/s", `1e10`, `workload.rate: 1e+10 records/s are above 1e+09`},
-		{"duration: 10m", "duration: 10", `10`, `workload.duration: "10" is not a time with a unit; write for example 10m`},
-		{"duration: 10m", "duraton: 10m", `duraton`, `workload: unknown field "duraton"; did you mean duration?`},
-		{"zipf:1.05", "zipf:0", `"zipf:0`, `workload.users.distribution: "0": S is not above 0`},
-		{"zipf:1.05", "zopf:1", `"zopf`, `workload.users.distribution: "zopf": unknown distribution; did you mean zipf?`},
-		{"count: 1000000", "count: 0", `0,`, `workload.users.count: 0 is not from 1`},
-		{"from: 1m, to: 4m", "from: 11m", `11m}`, `workload.hot[0].from: 11m0s is not within the run, which lasts 10m0s`},
-		{"from: 1m, to: 4m", "from: 1m, to: 40m", `40m}`, `workload.hot[0].to: 40m0s is after the run`},
-		{"poisson ", "{bursts: {onShare: 20 %, period: 0s}} ", `0s}`, `workload.arrivals.bursts.period: 0s is not above 0`},
-		{"poisson ", "poison ", `poison`, `workload.arrivals: unknown "poison"; did you mean poisson?`},
-		{"producers: 5", "producers: -5", `-5`, `workload.producers: -5 is not from 1`},
-		{"producers: 5", "key: session", `workload:`, `workload.sessions: keys are sessions, and it is not said how long they last`},
-		{"producers: 5", "key: group", `workload:`, `workload.groups: keys are groups, and there are none`},
-		{"producers: 5", "nullShare: 1.5", `1.5`, `workload.nullShare: 1.5 is not from 0 to 1`},
-		{"producers: 5", "warmup: 10m", `10m`, `workload.warmup: 10m is not shorter than the run, 10m`},
-		{"users:   {count: 1000000, distribution: \"zipf:1.05\"}", "profile: keys.csv", `keys.csv`, `workload.profile: no embedded input "keys.csv"`},
-		{"producers: 5", "sizes: {uniform: {min: 5B, max: 2B}}", `2B`, `workload.sizes.uniform.max: 2 is below min, 5`},
-		{"producers: 5", "sizes: fixed", `fixed`, `workload.sizes: fixed has no value`},
-		{"producers: 5", "sizes: {quantiles: {2: 5B}}", `5B`, `workload.sizes.quantiles: "2" is not a share from 0 to 1`},
-		{"client: java", "client: jova", `jova`, `topic.client: unknown client "jova": did you mean java? (keyspread map --clients lists all)`},
-		{"client: java", "client: ring:x", `ring:x`, `topic.client: client ring:x: "x" is not a number of points for each partition`},
-		{"client: java", "keyEncoding: utf9", `utf9`, `topic.keyEncoding: `},
-		{"partitions: [12],", "partitions: [12, 0],", `0],`, `topic.partitions[1]: 0 is not from 1 to 10000`},
-		{"partitions: [12],", "partitions: [],", `partitions`, `topic.partitions: the list is empty`},
-		{"partitions: [12],", "partitions: [1],", `4}`, `strategies[2].isolated.partitions: 4 of 1 partitions for hot keys leave none for others; name a topic of their own, as in topic: hot`},
-		{"partitions: [12],", "partitions: [12, 30],", `24}`, `changes[0].partitions: the topic would shrink from 30 to 24 partitions, which Kafka does not do; write more than 30`},
-		{"partitions: [12],", "partitions: [12, 12],", `12],`, `topic.partitions[1]: 12 is listed twice`},
-		{"partitions: 24", "partitions: 6", `6}`, `changes[0].partitions: the topic would shrink from 12 to 6 partitions, which Kafka does not do; write more than 12`},
-		{"at: 5m", "at: 15m", `15m`, `changes[0].at: 15m is not within the run, which lasts 10m`},
-		{"rate: 6000/s", "rate: 0/s", `0/s`, `consumers.service.rate: 0/s is not above 0`},
-		{"rate: 6000/s", "rate: 6MB/s", `6MB`, `consumers.service.rate: 6MB/s counts bytes, and records have no sizes`},
-		{"rate: 6000/s, distribution: exponential", "quantiles: {0.5: 1ms}", `quantiles`, `consumers.service.quantiles: the last share is 0.5`},
-		{"rate: 6000/s, distribution: exponential", "distribution: constant", `consumers`, `consumers.service.rate: is missing; write for example rate: 6000/s`},
-		{"members: 12,", "changes: [{at: 1m, member: 40, stop: true, until: 2m}],", `40`, `consumers.changes[0].member: 40 is not from 0 to 11`},
-		{"members: 12,", "members: 12, changes: [{at: 1m, member: 4}],", `at: 1m`, `consumers.changes[0]: it does not say what changes`},
-		{"threads: per-member", "threads: per-record", `per-record`, `consumers.threads: unknown "per-record"; there are per-member, per-partition`},
-		{"salts: 8", "salts: 0", `0}`, `strategies[1].salted.salts: 0 is not from 1 to 65536`},
-		{"salts: 8", "salt: 8", `salt:`, `strategies[1].salted: unknown field "salt"; did you mean salts?`},
-		{"above: 500/s", "above: 500", `500,`, `strategies[1].salted.above: "500" is neither a rate nor a share; write for example 500/s, or 1 %`},
-		{"above: 500/s", "top: 3, above: 500/s", `salted`, `strategies[1].salted: above, top and keys exclude each other`},
-		{"above: 500/s", "top: 3, detect: online", `online`, `strategies[1].salted.detect: producers detect only what is above a threshold; write for example above: 500/s`},
-		{"partitions: 4}", "partitions: 12}", `12}`, `strategies[2].isolated.partitions: 12 of 12 partitions for hot keys leave none for others; write at most 11`},
-		{"- two-choices", "- three-choices", `three`, `strategies[3]: unknown "three-choices"; did you mean two-choices?`},
-		{"- two-choices", "- key-hash", `key-hash`, `strategies[3]: key-hash is listed twice`},
-		{"imbalance <=", "imblance <=", `"salted`, `assert[0]: unknown figure "imblance"; did you mean imbalance?`},
-		{"salted: imbalance", "salty: imbalance", `"salty`, `assert[0]: no strategy of the scenario is "salty"; did you mean salted?`},
-		{"imbalance <= 1.5", "imbalance about 1.5", `"salted`, `assert[0]: "salted: imbalance about 1.5" is not an assertion; write for example`},
-		{"imbalance <= 1.5", "imbalance == 1.5", `"salted`, `assert[0]: "salted: imbalance == 1.5" compares for equality`},
-		{"imbalance <= 1.5", "imbalance <= 2s", `"salted`, `assert[0]: "2s" is not a share or a ratio, which imbalance is; write for example imbalance <= 1.5`},
-		{"imbalance <= 1.5", "lagMax <= 500 %", `"salted`, `assert[0]: "500 %" is not a plain number, which lagMax is; write for example lagMax <= 500`},
-		{"imbalance <= 1.5", "lag <= 1s", `"salted`, `assert[0]: "1s" is not a plain number, which lagMax is; write for example lag <= 500`},
-		{"imbalance <= 1.5", "p95 <= 1s", `"salted`, `assert[0]: unknown figure "p95"; did you mean p99?`},
-		{"members: 12,", "members: 0,", `0,`, `consumers.members: 0 is below 1; write for example 12`},
-		{"members: 12,", "members: -1,", `-1,`, `consumers.members: -1 is below 1`},
-		{"members: 12,", "members: 12, changes: [{at: 10m, member: 4, stop: true, sessionTimeout: 1s}],", `10m`, `consumers.changes[0].at: 10m is not within the run, which lasts 10m; write a time before 10m`},
-		{"members: 12,", "members: 12, changes: [{at: 9m, member: 4, stop: true, until: 11m}],", `11m`, `consumers.changes[0].until: 11m is after the run, which lasts 10m; write a time up to 10m, or leave it out for never`},
-		{"members: 12,", "members: 12, changes: [{at: 9m, member: 4, speed: 0}],", `0}`, `consumers.changes[0].speed: 0 is not above 0; write for example 0.5`},
-		{"members: 12,", "members: 12, changes: [{at: 9m, member: 4, speed: 0 %}],", `0 %`, `consumers.changes[0].speed: "0 %" is not above 0`},
-		{"members: 12,", "members: 12, changes: [{at: 9m, member: 4, speed: 0.5, stop: true}],", `at`, `consumers.changes[0]: a member that stops has no speed`},
-		{"members: 12,", "members: 12, changes: [{at: 9m, member: 4, speed: 0.5, sessionTimeout: 1s}],", `1s`, `consumers.changes[0].sessionTimeout: only a member that stops leaves its group`},
-		{"rate: 6000/s", "rate: 6000/s, quantiles: {1: 1ms}", `quantiles`, `consumers.service.quantiles: the rate says already`},
-		{"rate: 6000/s, distribution: exponential", "quantiles: {}", `{}`, `consumers.service.quantiles: the mapping is empty`},
-		{"producers: 5", "producers: 0", `0`, `workload.producers: 0 is not from 1 to 1048576; write for example 5`},
-		{"producers: 5", "nullShare: 101 %", `101`, `workload.nullShare: "101 %" is not from 0 to 1`},
-		{"producers: 5", "sizes: {lognormal: {median: 5kB, sigma: 1, max: 2kB}}", `2kB`, `workload.sizes.lognormal.max: 2kB is below the median, 5kB; write the larger number as max`},
-		{"producers: 5", "sizes: {lognormal: {median: 5kB, sigma: -1}}", `-1`, `workload.sizes.lognormal.sigma: -1 is below 0`},
-		{"producers: 5", "warmup: 1", `1`, `workload.warmup: "1" is not a time with a unit`},
-		{"producers: 5", "replay: {trace: example:flights}", `users`, `workload.users: they are given more than once`},
-		{"poisson ", "{bursts: {onShare: 0, period: 1s}} ", `0,`, `workload.arrivals.bursts.onShare: 0 is not above 0 and up to 1; write for example 0.2`},
-		{"poisson ", "{diurnal: {amplitude: 0 %}} ", `0 %`, `workload.arrivals.diurnal.amplitude: "0 %" is not above 0 and up to 1`},
-		{"count: 200,", "count: 2000000,", `2000000`, `workload.tenants.count: 2000000 tenants of 1000000 users: some would have none; write at most 1000000`},
-		{"key: user-8831", "key: usr-8831", `usr`, `workload.hot[0].key: "usr-8831" is none of the users; did you mean user-8831?`},
-		{"key: user-8831", "key: User8831", `User`, `workload.hot[0].key: "User8831" is none of the users; did you mean user-8831?`},
-		{"key: user-8831", "key: ''", `''`, `workload.hot[0].key: it is empty; write for example user-8831`},
-		{"from: 1m, to: 4m", "from: 1m, to: 0s", `0s`, `workload.hot[0].to: 0s is not above 0; write for example 4m`},
-		{"salts: 8", "salts: 70000", `70000`, `strategies[1].salted.salts: 70000 is not from 1 to 65536`},
-		{"top: 10,", "top: 0,", `0,`, `strategies[2].isolated.top: 0 is below 1; write for example 10`},
-		{"top: 10,", "keys: [user-1, usr-2],", `usr-2`, `strategies[2].isolated.keys[1]: no record has the key "usr-2"; write one of the run's keys, each of which is a user`},
-		{"members: 12,", "members: 12, changes: [{at: 9m, member: 4, stop: true}],", `consumers`, `consumers.changes[0].until: member 4 never returns, so that nobody reads its partitions; write for example until: 2m, or sessionTimeout: 10s`},
-		{"top: 10,", "keys: [],", `keys`, `strategies[2].isolated.keys: the list is empty; write for example [user-8831]`},
-		{"top: 10,", "top: 10, members: 0,", `0,`, `strategies[2].isolated.members: 0 is below 1`},
-		{"partitions: 24", "partitions: 20000", `20000`, `changes[0].partitions: 20000 is not from 1 to 10000`},
-		{"at: 5m", "at: 0s", `0s`, `changes[0].at: 0s is not above 0`},
-		{"partitions: 24}]", "partitions: 24}, {at: 5m, members: 24}]", `5m, members`, `changes[1].at: 5m is not after 5m; write changes in the order of their times`},
-		{"partitions: 24}", "members: 12}", `12}`, `changes[0].members: the group has 12 members already`},
-		{"partitions: 24}", "members: 0}", `0}`, `changes[0].members: 0 is below 1`},
-		{"partitions: 24}", "assignor: cooperative-sticky}", `coop`, `changes[0].assignor: the group uses cooperative-sticky already`},
-		{"partitions: 24}", "assignor: sticki}", `sticki`, `changes[0].assignor: unknown "sticki"`},
-		{", partitions: 24}", "}", `at: 5m}`, `changes[0]: it does not say what changes; write partitions, members or assignor`},
-		{"producers: 5", "producers: 5\nmigrations: [at-one]", `at-one`, `migrations[0]: unknown "at-one"; did you mean at-once?`},
-		{"changes: [{at: 5m, partitions: 24}]", "migrations: [new-topic]", `migrations`, `migrations: no change adds partitions; write for example changes: [{at: 5m, partitions: 24}]`},
-		{"- two-choices", "- shared: {quota: {rate: 5/s, at: consumers, over: reject}}", `reject`, `strategies[3].shared.quota.over: a consumer cannot reject what is in the topic; write delay, or reject at producers`},
-		{"- two-choices", "- shared: {quota: {rate: 5/s, window: {samples: 5}}}", `window`, `strategies[3].shared.quota.window: only Kafka's throttle looks at a mean; write over: throttle`},
-		{"name: black-friday", "name: ' '", `' '`, `name: it is empty`},
-		{"name: black-friday", "", ``, `name: is missing; write for example name: black-friday`},
-		{"{key: user-8831, ", "{", `hot`, `workload.hot[0].key: is missing; write for example key: user-8831`},
+	var messages []string
+	for _, row := range []struct{ old, new, at, field string }{
+		{"rate: 50000/s", "rate: 0/s", `0/s`, "workload.rate"},
+		{"rate: 50000/s", "rate: 5/x", `5/x`, "workload.rate"},
+		{"rate: 50000/s", "rate: 20MB/s", `20MB`, "workload.rate"},
+		{"rate: 50000/s", "rate: 1e10/s", `1e10`, "workload.rate"},
+		{"duration: 10m", "duration: 10", `10`, "workload.duration"},
+		{"duration: 10m", "duraton: 10m", `duraton`, "workload"},
+		{"zipf:1.05", "zipf:0", `"zipf:0`, "workload.users.distribution"},
+		{"zipf:1.05", "zopf:1", `"zopf`, "workload.users.distribution"},
+		{"count: 1000000", "count: 0", `0,`, "workload.users.count"},
+		{"from: 1m, to: 4m", "from: 11m", `11m}`, "workload.hot[0].from"},
+		{"from: 1m, to: 4m", "from: 1m, to: 40m", `40m}`, "workload.hot[0].to"},
+		{"poisson ", "{bursts: {onShare: 20 %, period: 0s}} ", `0s}`, "workload.arrivals.bursts.period"},
+		{"poisson ", "poison ", `poison`, "workload.arrivals"},
+		{"producers: 5", "producers: -5", `-5`, "workload.producers"},
+		{"producers: 5", "key: session", `workload:`, "workload.sessions"},
+		{"producers: 5", "key: group", `workload:`, "workload.groups"},
+		{"producers: 5", "nullShare: 1.5", `1.5`, "workload.nullShare"},
+		{"producers: 5", "warmup: 10m", `10m`, "workload.warmup"},
+		{"users:   {count: 1000000, distribution: \"zipf:1.05\"}", "profile: keys.csv", `keys.csv`, "workload.profile"},
+		{"producers: 5", "sizes: {uniform: {min: 5B, max: 2B}}", `2B`, "workload.sizes.uniform.max"},
+		{"producers: 5", "sizes: fixed", `fixed`, "workload.sizes"},
+		{"producers: 5", "sizes: {quantiles: {2: 5B}}", `5B`, "workload.sizes.quantiles"},
+		{"client: java", "client: jova", `jova`, "topic.client"},
+		{"client: java", "client: ring:x", `ring:x`, "topic.client"},
+		{"client: java", "keyEncoding: utf9", `utf9`, "topic.keyEncoding"},
+		{"partitions: [12],", "partitions: [12, 0],", `0],`, "topic.partitions[1]"},
+		{"partitions: [12],", "partitions: [],", `partitions`, "topic.partitions"},
+		{"partitions: [12],", "partitions: [1],", `4}`, "strategies[2].isolated.partitions"},
+		{"partitions: [12],", "partitions: [12, 30],", `24}`, "changes[0].partitions"},
+		{"partitions: [12],", "partitions: [12, 12],", `12],`, "topic.partitions[1]"},
+		{"partitions: 24", "partitions: 6", `6}`, "changes[0].partitions"},
+		{"at: 5m", "at: 15m", `15m`, "changes[0].at"},
+		{"rate: 6000/s", "rate: 0/s", `0/s`, "consumers.service.rate"},
+		{"rate: 6000/s", "rate: 6MB/s", `6MB`, "consumers.service.rate"},
+		{"rate: 6000/s, distribution: exponential", "quantiles: {0.5: 1ms}", `quantiles`, "consumers.service.quantiles"},
+		{"rate: 6000/s, distribution: exponential", "distribution: constant", `consumers`, "consumers.service.rate"},
+		{"members: 12,", "changes: [{at: 1m, member: 40, stop: true, until: 2m}],", `40`, "consumers.changes[0].member"},
+		{"members: 12,", "members: 12, changes: [{at: 1m, member: 4}],", `at: 1m`, "consumers.changes[0]"},
+		{"threads: per-member", "threads: per-record", `per-record`, "consumers.threads"},
+		{"salts: 8", "salts: 0", `0}`, "strategies[1].salted.salts"},
+		{"salts: 8", "salt: 8", `salt:`, "strategies[1].salted"},
+		{"above: 500/s", "above: 0.01", `0.01`, "strategies[1].salted.above"},
+		{"above: 500/s", "top: 3, above: 500/s", `salted`, "strategies[1].salted"},
+		{"above: 500/s", "top: 3, detect: online", `online`, "strategies[1].salted.detect"},
+		{"partitions: 4}", "partitions: 12}", `12}`, "strategies[2].isolated.partitions"},
+		{"- two-choices", "- three-choices", `three`, "strategies[3]"},
+		{"- two-choices", "- key-hash", `key-hash`, "strategies[3]"},
+		{"imbalance <=", "imblance <=", `"salted`, "assert[0]"},
+		{"salted: imbalance", "salty: imbalance", `"salty`, "assert[0]"},
+		{"imbalance <= 1.5", "imbalance about 1.5", `"salted`, "assert[0]"},
+		{"imbalance <= 1.5", "imbalance == 1.5", `"salted`, "assert[0]"},
+		{"imbalance <= 1.5", "imbalance <= 2s", `"salted`, "assert[0]"},
+		{"imbalance <= 1.5", "lagMax <= 500 %", `"salted`, "assert[0]"},
+		{"imbalance <= 1.5", "lag <= 1s", `"salted`, "assert[0]"},
+		{"imbalance <= 1.5", "p95 <= 1s", `"salted`, "assert[0]"},
+		{"members: 12,", "members: 0,", `0,`, "consumers.members"},
+		{"members: 12,", "members: -1,", `-1,`, "consumers.members"},
+		{"members: 12,", "members: 12, changes: [{at: 10m, member: 4, stop: true, sessionTimeout: 1s}],", `10m`, "consumers.changes[0].at"},
+		{"members: 12,", "members: 12, changes: [{at: 9m, member: 4, stop: true, until: 11m}],", `11m`, "consumers.changes[0].until"},
+		{"members: 12,", "members: 12, changes: [{at: 9m, member: 4, speed: 0}],", `0}`, "consumers.changes[0].speed"},
+		{"members: 12,", "members: 12, changes: [{at: 9m, member: 4, speed: 0 %}],", `0 %`, "consumers.changes[0].speed"},
+		{"members: 12,", "members: 12, changes: [{at: 9m, member: 4, speed: 0.5, stop: true}],", `at`, "consumers.changes[0]"},
+		{"members: 12,", "members: 12, changes: [{at: 9m, member: 4, speed: 0.5, sessionTimeout: 1s}],", `1s`, "consumers.changes[0].sessionTimeout"},
+		{"rate: 6000/s", "rate: 6000/s, quantiles: {1: 1ms}", `quantiles`, "consumers.service.quantiles"},
+		{"rate: 6000/s, distribution: exponential", "quantiles: {}", `{}`, "consumers.service.quantiles"},
+		{"producers: 5", "producers: 0", `0`, "workload.producers"},
+		{"producers: 5", "nullShare: 101 %", `101`, "workload.nullShare"},
+		{"producers: 5", "sizes: {lognormal: {median: 5kB, sigma: 1, max: 2kB}}", `2kB`, "workload.sizes.lognormal.max"},
+		{"producers: 5", "sizes: {lognormal: {median: 5kB, sigma: -1}}", `-1`, "workload.sizes.lognormal.sigma"},
+		{"producers: 5", "warmup: 1", `1`, "workload.warmup"},
+		{"producers: 5", "replay: {trace: example:flights}", `users`, "workload.users"},
+		{"poisson ", "{bursts: {onShare: 0, period: 1s}} ", `0,`, "workload.arrivals.bursts.onShare"},
+		{"poisson ", "{diurnal: {amplitude: 0 %}} ", `0 %`, "workload.arrivals.diurnal.amplitude"},
+		{"count: 200,", "count: 2000000,", `2000000`, "workload.tenants.count"},
+		{"key: user-8831", "key: usr-8831", `usr`, "workload.hot[0].key"},
+		{"key: user-8831", "key: User8831", `User`, "workload.hot[0].key"},
+		{"key: user-8831", "key: ''", `''`, "workload.hot[0].key"},
+		{"from: 1m, to: 4m", "from: 1m, to: 0s", `0s`, "workload.hot[0].to"},
+		{"salts: 8", "salts: 70000", `70000`, "strategies[1].salted.salts"},
+		{"top: 10,", "top: 0,", `0,`, "strategies[2].isolated.top"},
+		{"top: 10,", "keys: [user-1, usr-2],", `usr-2`, "strategies[2].isolated.keys[1]"},
+		{"members: 12,", "members: 12, changes: [{at: 9m, member: 4, stop: true}],", `consumers`, "consumers.changes[0].until"},
+		{"top: 10,", "keys: [],", `keys`, "strategies[2].isolated.keys"},
+		{"top: 10,", "top: 10, members: 0,", `0,`, "strategies[2].isolated.members"},
+		{"partitions: 24", "partitions: 20000", `20000`, "changes[0].partitions"},
+		{"at: 5m", "at: 0s", `0s`, "changes[0].at"},
+		{"partitions: 24}]", "partitions: 24}, {at: 5m, members: 24}]", `5m, members`, "changes[1].at"},
+		{"partitions: 24}", "members: 12}", `12}`, "changes[0].members"},
+		{"partitions: 24}", "members: 0}", `0}`, "changes[0].members"},
+		{"partitions: 24}", "assignor: cooperative-sticky}", `coop`, "changes[0].assignor"},
+		{"partitions: 24}", "assignor: sticki}", `sticki`, "changes[0].assignor"},
+		{", partitions: 24}", "}", `at: 5m}`, "changes[0]"},
+		{"producers: 5", "producers: 5\nmigrations: [at-one]", `at-one`, "migrations[0]"},
+		{"changes: [{at: 5m, partitions: 24}]", "migrations: [new-topic]", `migrations`, "migrations"},
+		{"- two-choices", "- shared: {quota: {rate: 5/s, at: consumers, over: reject}}", `reject`, "strategies[3].shared.quota.over"},
+		{"- two-choices", "- shared: {quota: {rate: 5/s, window: {samples: 5}}}", `window`, "strategies[3].shared.quota.window"},
+		{"name: black-friday", "name: ' '", `' '`, "name"},
+		{"name: black-friday", "", ``, "name"},
+		{"{key: user-8831, ", "{", `hot`, "workload.hot[0].key"},
 	} {
-		if strings.Count(designExample, row.old) < 1 {
+		if strings.Count(blackFriday, row.old) < 1 {
 			t.Fatalf("%q is not in the example", row.old)
 		}
-		text := strings.Replace(designExample, row.old, row.new, 1)
+		text := strings.Replace(blackFriday, row.old, row.new, 1)
 		_, err := scenario.Read(strings.NewReader(text), "t.yaml", scenario.Options{})
 		invalid := (*config.Error)(nil)
 		if !errors.As(err, &invalid) {
 			t.Errorf("%s: %v", row.new, err)
 			continue
 		}
-		if said := invalid.Field + ": " + invalid.Problem + "; " + invalid.Fix; !strings.HasPrefix(said, row.want) {
-			t.Errorf("%s:\n got %s\nwant %s", row.new, said, row.want)
+		messages = append(messages, strings.Split(invalid.Error(), "\n")[0])
+		if invalid.Field != row.field {
+			t.Errorf("%s: error in field %s, want %s", row.new, invalid.Field, row.field)
 		}
 		var written any
 		if err := yaml.Unmarshal([]byte(text), &written); err != nil {
@@ -187,9 +191,9 @@ func TestScenarioErrors(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		hidden := slices.ContainsFunc(beyond, func(part string) bool { return strings.Contains(row.new, part) })
+		hidden := slices.ContainsFunc(notInSchema, func(part string) bool { return strings.Contains(row.new, part) })
 		if err := schema.Validate(tree(t, asJSON)); (err == nil) != hidden {
-			t.Errorf("%s: the schema says %v, of %s", row.new, err, row.want)
+			t.Errorf("%s: schema validation returned %v for %s", row.new, err, row.field)
 		}
 		lines := strings.Split(text, "\n")
 		line := lines[min(len(lines), invalid.Line)-1]
@@ -201,13 +205,13 @@ func TestScenarioErrors(t *testing.T) {
 			t.Errorf("%s: %s:%d:%d is %s, want %s", row.new, invalid.Name, invalid.Line, invalid.Column, at, row.at)
 		}
 	}
+	golden.Check(t, messages)
 }
 
-// TestEmbeddedScenariosAreValid holds them to the parser and to the schema, and
-// asserts that a scenario with its defaults is one that can be read again.
+// Valid scenarios must satisfy the schema and survive a JSON round trip.
 func TestEmbeddedScenariosAreValid(t *testing.T) {
 	schema := compiled(t)
-	texts := map[string]string{"black-friday": designExample, "x": everything}
+	texts := map[string]string{"black-friday": blackFriday, "x": everything}
 	for _, name := range scenario.Examples() {
 		content, _, err := scenario.OpenExample(name)
 		if err != nil {
@@ -225,7 +229,7 @@ func TestEmbeddedScenariosAreValid(t *testing.T) {
 	for name, text := range texts {
 		s := read(t, text)
 		if name != "black-friday" && (s.Name != name || s.Question == "") {
-			t.Errorf("%s is called %s and asks %q", name, s.Name, s.Question)
+			t.Errorf("%s has name %s and question %q", name, s.Name, s.Question)
 		}
 		resolved, err := json.Marshal(s)
 		if err != nil {
@@ -263,7 +267,7 @@ func tree(t *testing.T, text []byte) any {
 	return v
 }
 
-// everything is a scenario with every kind of field, as the schema test changes it.
+// everything is a scenario with every kind of field.
 const everything = `{"name": "x", "question": "?", "randomSeed": 3, "workload": {"duration": "10s", "rate": "1e3/s",
 "arrivals": {"bursts": {"onShare": 0.5, "period": "2s", "exponential": true}}, "users": {"count": 10, "distribution": "zipf:1"},
 "tenants": {"count": 2}, "groups": {"count": 2, "name": "g"}, "key": "session", "order": "user", "sessions": {"records": 3},
@@ -271,11 +275,10 @@ const everything = `{"name": "x", "question": "?", "randomSeed": 3, "workload": 
 "topic": {"partitions": [3, 4], "client": "java", "keyEncoding": "raw", "producer": {"sticky": "batch", "batch": "16KiB", "linger": "5ms"}},
 "consumers": {"members": 3, "threads": "per-partition", "assignor": "range", "service": {"rate": "2MB/s", "distribution": "exponential"},
 "changes": [{"at": "1s", "member": 1, "speed": 0.5, "until": "2s"}, {"at": "3s", "member": 0, "stop": true, "sessionTimeout": "1s"}]},
-"strategies": ["key-hash", {"salted": {"above": "1 %", "salts": 4, "choose": "turn", "place": "placed"}}, {"isolated": {"keys": ["user-1"], "partitions": 2, "topic": "hot"}}, {"sticky": {"until": "bytes"}}],
+"strategies": ["key-hash", {"salted": {"above": "1 %", "salts": 4, "choose": "turn", "place": "placed"}}, {"isolated": {"keys": ["user-1/s0"], "partitions": 2, "topic": "hot"}}, {"sticky": {"until": "bytes"}}],
 "changes": [{"at": "5s", "partitions": 8}, {"at": "6s", "members": 5, "assignor": "round-robin"}], "migrations": ["at-once", "drain-first"], "victims": {"of": ["tenant-1"], "above": 3}, "assert": ["imbalance <= 9"]}`
 
-// TestSchemaVariables asserts that every value may come from the environment, as the
-// parser takes it, and that no name of a field is one of YAML 1.1's truths.
+// The schema and decoder must both accept variables. No field name may be a YAML 1.1 boolean.
 func TestSchemaVariables(t *testing.T) {
 	const text = `{"name": "$NAME", "randomSeed": "$N", "workload": {"duration": "$TIME", "rate": "${N}/s", "users": {"count": "$N", "distribution": "zipf:$N"}, "arrivals": "$A", "nullShare": "$N"},
 "topic": {"partitions": ["$N"], "client": "$CLIENT"}, "consumers": {"members": "$N", "service": {"rate": "${N}MB/s"}}, "strategies": ["$S", {"salted": {"above": "$N/s", "salts": "$N"}}], "assert": ["imbalance <= $N"]}`
@@ -290,85 +293,81 @@ func TestSchemaVariables(t *testing.T) {
 	if err != nil || s.RandomSeed != 1 || s.Topic.Partitions[0] != 1 {
 		t.Errorf("%v: %+v", err, s)
 	}
-	for _, truth := range []string{"y", "n", "yes", "no", "on", "off", "true", "false"} {
-		if strings.Contains(strings.ToLower(string(scenario.Schema())), `"`+truth+`":`) {
-			t.Errorf("a field is called %s, which is a truth for YAML 1.1", truth)
+	for _, boolean := range []string{"y", "n", "yes", "no", "on", "off", "true", "false"} {
+		if strings.Contains(strings.ToLower(string(scenario.Schema())), `"`+boolean+`":`) {
+			t.Errorf("field name %s is a boolean in YAML 1.1", boolean)
 		}
 	}
 }
 
-// TestIndependentErrors asserts that mistakes are told together if they have nothing
-// to do with each other.
+// Independent errors must be reported together.
 func TestIndependentErrors(t *testing.T) {
-	text := strings.NewReplacer("duration: 10m", "duraton: 10m", "rate: 6000/s", "rate: 6000", "salts: 8", "salts: 0", "partitions: [12],", "partitions: [0, 3, 3],").Replace(designExample)
+	text := strings.NewReplacer("duration: 10m", "duraton: 10m", "rate: 6000/s", "rate: fast", "salts: 8", "salts: 0", "partitions: [12],", "partitions: [0, 3],").Replace(blackFriday)
 	_, err := scenario.Read(strings.NewReader(text), "t.yaml", scenario.Options{})
 	var several config.Errors
 	if !errors.As(err, &several) || len(several) != 4 {
 		t.Fatalf("%v", err)
 	}
-	for i, want := range []string{`unknown field "duraton"`, `"6000" is not a rate`, `0 is not from 1`, `0 is not from 1`} {
+	for i, want := range []string{`unknown field "duraton"`, `"fast" is not a rate`, "0 must be at least 1", "0 must be at least 1"} {
 		if got := several[[]int{0, 2, 3, 1}[i]]; !strings.HasPrefix(got.Problem, want) {
 			t.Errorf("%v, want %s", got, want)
 		}
 	}
-	text = strings.NewReplacer("at: 5m", "at: 15m", "partitions: 4}", "partitions: 12}", "salted: imbalance", "salty: imbalance").Replace(designExample)
+	text = strings.NewReplacer("at: 5m", "at: 15m", "partitions: 4}", "partitions: 12}", "salted: imbalance", "salty: imbalance").Replace(blackFriday)
 	if _, err = scenario.Read(strings.NewReader(text), "t.yaml", scenario.Options{}); !errors.As(err, &several) || len(several) != 3 {
 		t.Errorf("%v", err)
 	}
 }
 
-// TestAssertionWords asserts that the words of tables name figures.
-func TestAssertionWords(t *testing.T) {
-	for word, figure := range map[string]string{
+func TestAssertionAliases(t *testing.T) {
+	for word, metric := range map[string]string{
 		"busiest <= 90 %": "utilisationMax", "lag < 500": "lagMax", "p99 <= 250ms": "latencyP99Seconds", "latency p50 <= 1s": "latencyP50Seconds", "reordered <= 0.1 %": "reorderedShare",
 		"salted: fan-out <= 8": "fanOutMax", "unsplit keys >= 99 %": "orderedKeyShare", "latencyP99Seconds <= 0.25": "latencyP99Seconds",
 	} {
-		s := read(t, strings.Replace(designExample, "salted: imbalance <= 1.5", word, 1))
-		if limits := s.Limits; limits[0].Metric != figure {
-			t.Errorf("%s is about %s, want %s", word, limits[0].Metric, figure)
+		s := read(t, strings.Replace(blackFriday, "salted: imbalance <= 1.5", word, 1))
+		if limits := s.Limits; limits[0].Metric != metric {
+			t.Errorf("%s selects metric %s, want %s", word, limits[0].Metric, metric)
 		}
 	}
 }
 
-// TestOnlySomeStrategies asserts that limits of strategies that are left out are
-// noted and left out, and that a misspelt one is still wrong.
+// Assertions about excluded strategies are skipped with a note, but misspelled names are still
+// errors.
 func TestOnlySomeStrategies(t *testing.T) {
 	var notes []string
 	o := scenario.Options{Strategies: []string{"key-hash"}, Note: func(text string) { notes = append(notes, text) }}
-	s, err := scenario.Read(strings.NewReader(designExample), "t.yaml", o)
+	s, err := scenario.Read(strings.NewReader(blackFriday), "t.yaml", o)
 	if err != nil || len(s.Limits) != 1 || len(notes) != 1 || !strings.Contains(notes[0], "assert[0] is not checked") {
 		t.Errorf("%v, %q", err, notes)
 	}
-	if _, err := scenario.Read(strings.NewReader(strings.Replace(designExample, "salted: imb", "salty: imb", 1)), "t.yaml", o); err == nil {
-		t.Error("no strategy is called salty")
+	if _, err := scenario.Read(strings.NewReader(strings.Replace(blackFriday, "salted: imb", "salty: imb", 1)), "t.yaml", o); err == nil {
+		t.Error("the unknown strategy salty was accepted")
 	}
 }
 
-// TestNewKeys asserts that a hot key of another name is noted.
 func TestNewKeys(t *testing.T) {
 	var notes []string
-	text := strings.Replace(designExample, "user-8831,", "merchant-1,", 1)
+	text := strings.Replace(blackFriday, "user-8831,", "merchant-1,", 1)
 	if _, err := scenario.Read(strings.NewReader(text), "t.yaml", scenario.Options{Note: func(text string) { notes = append(notes, text) }}); err != nil {
 		t.Fatal(err)
 	}
-	if want := `workload.hot[0].key: hot key "merchant-1" is none of the users: it is added`; !slices.Equal(notes, []string{want}) {
+	if want := `workload.hot[0].key: "merchant-1" is not an existing user and is added as a new key`; !slices.Equal(notes, []string{want}) {
 		t.Errorf("%q, want %s", notes, want)
 	}
 }
 
-// TestOwners follows who reads what while members leave and return.
 func TestOwners(t *testing.T) {
 	for _, row := range []struct {
 		assignor string
-		steps    []string // absent members: owners of 7 partitions
+		steps    []string // absent members, a colon, and the owner of each partition
 	}{
 		{"range", []string{": 0001122", "1: 0000222", ": 0001122"}},
 		{"round-robin", []string{": 0120120", "1: 0202020", ": 0120120"}},
 		{"cooperative-sticky", []string{": 0120120", "1: 0020222", ": 0120120"}},
-		{"range,cooperative-sticky,round-robin", []string{": 0001122", ": 0001122", ": 0120120"}}, // another assignor, which keeps what is balanced
+		{"range,cooperative-sticky,round-robin", []string{": 0001122", ": 0001122", ": 0120120"}}, // Sticky keeps a balanced assignment.
 	} {
 		got := scenario.FollowOwners(row.assignor, 7, 3, row.steps)
-		if row.assignor == "cooperative-sticky" { // it is enough that it balances, and moves no more than it must
+		if row.assignor == "cooperative-sticky" { // Any balanced assignment with minimal movement is valid.
 			if !strings.HasPrefix(got[0], "0120120") || moved(got[0], got[1], "1") > 0 || !balanced(got[1]) || !balanced(got[2]) {
 				t.Errorf("%s: %q", row.assignor, got)
 			}
@@ -394,7 +393,7 @@ func balanced(owners string) bool {
 	return highest-lowest <= 1
 }
 
-// moved counts partitions that changed hands without need.
+// moved counts the partitions taken from members that are still present.
 func moved(before, after, gone string) (n int) {
 	for i := range before {
 		if before[i] != after[i] && string(before[i]) != gone {

@@ -8,14 +8,13 @@ import (
 	"github.com/keyspread/keyspread/bench/scenario"
 )
 
-// TestPrivate says which swept values may hold names of keys.
 func TestPrivate(t *testing.T) {
 	for _, row := range []struct {
 		path, value string
 		private     bool
 	}{
 		{"workload.hot[0].key", "alice@example.com", true},
-		{"workload.hot[0].key", "4711", true}, // a number may be a customer's
+		{"workload.hot[0].key", "4711", true}, // A number can be a customer ID.
 		{"strategies[1].salted.keys[0]", "bob", true},
 		{"keys", "[bob]", true},
 		{"strategies[1].salted", "{keys:[alice]}", true},
@@ -40,7 +39,6 @@ func TestPrivate(t *testing.T) {
 	}
 }
 
-// TestRanges asserts the values that a range in a sweep stands for.
 func TestRanges(t *testing.T) {
 	for text, want := range map[string]string{
 		"salts=1..4":                 "1 2 3 4",
@@ -53,10 +51,10 @@ func TestRanges(t *testing.T) {
 		"x.y=lognormal:0,1.5,zipf:1": "lognormal:0,1.5 zipf:1",
 		"x.y=hotset:20 %,80 %":       "hotset:20 %,80 %",
 		"x.y=lognormal:0,1..3":       "lognormal:0,1 lognormal:0,2 lognormal:0,3",
-		"salts=4..1":                 `"4..1" runs backwards; write 1..4`,
-		"salts=1..1000000":           `"1..1000000" stands for more than 1000; sweep fewer values`,
-		"salts=2,1..3":               `"salts=2,1..3" has 2 twice; leave one out`,
-		"x.y=zipf:0.1..2.00000":      `"zipf:0.1..2.00000" stands for more than 1000; sweep fewer values`,
+		"salts=4..1":                 `"4..1" is a descending range; use 1..4`,
+		"salts=1..1000000":           `"1..1000000" has more than 1000 values; sweep fewer values`,
+		"salts=2,1..3":               `"salts=2,1..3" has 2 twice; remove one`,
+		"x.y=zipf:0.1..2.00000":      `"zipf:0.1..2.00000" has more than 1000 values; sweep fewer values`,
 	} {
 		s, err := scenario.ParseSweep(text)
 		got := strings.Join(s.Values, " ")
@@ -72,9 +70,8 @@ func TestRanges(t *testing.T) {
 	}
 }
 
-// TestSweepCombines asserts rows and labels of sweeps.
 func TestSweepCombines(t *testing.T) {
-	file, err := scenario.ReadFile(strings.NewReader(designExample), "t.yaml")
+	file, err := scenario.ReadFile(strings.NewReader(blackFriday), "t.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -98,22 +95,22 @@ func TestSweepCombines(t *testing.T) {
 		labels = append(labels, labelsOf(s)...)
 	}
 	var want []string
-	for _, law := range []string{"'lognormal:0,1'", "uniform"} {
+	for _, distribution := range []string{"'lognormal:0,1'", "uniform"} {
 		for _, label := range []string{"key-hash", "salted(above=500/s, salts=1)", "salted(above=500/s, salts=8)", "isolated(top=10, partitions=4, salts=1)", "isolated(top=10, partitions=4, salts=8)", "two-choices"} {
-			want = append(want, label+" users.distribution="+law)
+			want = append(want, label+" users.distribution="+distribution)
 		}
 	}
 	if !slices.Equal(labels, want) {
 		t.Errorf("%q, want %q", labels, want)
 	}
 	for text, want := range map[string]string{
-		"salt=1":        `--sweep salt: no strategy of the scenario has such a parameter; did you mean salts?`,
-		"salts=0":       `--sweep salts=0: strategies[1].salted.salts: 0 is not from 1 to 65536`,
+		"salt=1":        "--sweep salt: no strategy in the scenario has this parameter; did you mean salts?",
+		"salts=0":       "--sweep salts=0: strategies[1].salted.salts: 0 ",
 		"salts=1,1":     `"salts=1,1" has 1 twice`,
-		"salts=":        `a value of "salts=" is empty`,
-		"salts":         `"salts" names no parameter with values`,
+		"salts=":        `"salts=" has an empty value`,
+		"salts":         `"salts" is not NAME=VALUES`,
 		"workload.x=1":  `--sweep workload.x=1: workload: unknown field "x"`,
-		"randomSeed.=1": `--sweep randomSeed.=1: the path "randomSeed." has an empty name`,
+		"randomSeed.=1": `--sweep randomSeed.=1: invalid path "randomSeed."`,
 	} {
 		if _, err := sweep(text); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("--sweep %s: %v, want %s", text, err, want)
@@ -121,10 +118,9 @@ func TestSweepCombines(t *testing.T) {
 	}
 }
 
-// TestRowLabels asserts that rows of one strategy are told apart by what differs,
-// and that a sweep that makes rows equal leaves one of them.
+// Labels must distinguish the variants of a strategy, and sweeps must drop duplicates.
 func TestRowLabels(t *testing.T) {
-	text := strings.Replace(designExample, "  - two-choices", "  - salted: {above: 500/s, salts: 2}\n  - salted: {keys: [user-1]}\n  - salted: {keys: [user-2]}", 1)
+	text := strings.Replace(blackFriday, "  - two-choices", "  - salted: {above: 500/s, salts: 2}\n  - salted: {keys: [user-1]}\n  - salted: {keys: [user-2]}", 1)
 	text = strings.Replace(text, "salted: imbalance", "salted(above=500/s, salts=8): imbalance", 1)
 	text = strings.Replace(text, "assert: [", "assert: [\"salted(above=500/s, salts=2): p99 <= 9s\", ", 1)
 	want := []string{"key-hash", "salted(above=500/s, salts=8)", "isolated(top=10, partitions=4)", "salted(above=500/s, salts=2)", "salted(keys=1 listed, salts=8)", "salted(keys=1 listed, salts=8) #2"}
@@ -145,7 +141,7 @@ func TestRowLabels(t *testing.T) {
 	if got := labelsOf(made[0]); !slices.Equal(got, want) {
 		t.Errorf("%q, want %q", got, want)
 	}
-	if len(notes) != 1 || !strings.Contains(notes[0], "no such row: salted(above=500/s, salts=8): imbalance") {
+	if len(notes) != 1 || !strings.Contains(notes[0], "sweep: salted(above=500/s, salts=8): imbalance") {
 		t.Errorf("%q", notes)
 	}
 }

@@ -9,15 +9,14 @@ import (
 	"github.com/keyspread/keyspread/bench/strategy"
 )
 
-// TestStrategiesAreRegistered asserts that every strategy has what a user needs: a
-// name, a sentence, and a place in the schema.
+// Every strategy needs a description that also appears in the schema.
 func TestStrategiesAreRegistered(t *testing.T) {
 	schema := string(scenario.Schema())
 	var names []string
 	for _, s := range strategy.All() {
 		names = append(names, s.Name)
 		if !strings.HasSuffix(s.Help, ".") || !strings.Contains(schema, s.Help) {
-			t.Errorf("%s: %q is no sentence of the schema", s.Name, s.Help)
+			t.Errorf("%s: description %q is not a sentence or is missing from the schema", s.Name, s.Help)
 		}
 		var made strategy.Spec
 		made.Choose(s.Name)
