@@ -29,10 +29,11 @@ jobs:
       - uses: actions/setup-go@v5
         with:
           go-version-file: go.mod
-      - name: benchmarks of base and change, alternating so that drift hits both
+      - name: run benchmarks on base and head in turn, to cancel drift
         env:
           BASE: ${{ github.event.pull_request.base.sha }}
         run: |
+          .ci/services
           git worktree add ../base "$BASE"
           for round in 1 2 3 4 5 6; do
             (cd ../base && go test -run '^$' -bench . -benchmem ./...) >> base.txt
