@@ -129,3 +129,13 @@ func TestParetoProperties(t *testing.T) {
 		}
 	})
 }
+
+func TestRenameScenario(t *testing.T) {
+	const text = `{"randomSeed":18446744073709551615,"strategies":[{"dedicated":{"salted":{"keys":["K"]},` +
+		`"tenants":["T"]}}],"victims":{"of":["T"]},"workload":{"groups":{"name":"K"},"hot":[{"key":"K"}],"key":"user"}}`
+	o := bench.Outcome{Scenario: json.RawMessage(text)}
+	o.Rename(bench.Renaming{Key: func(string) string { return "k" }, Tenant: func(string) string { return "t" }})
+	if want := strings.NewReplacer("K", "k", "T", "t").Replace(text); string(o.Scenario) != want {
+		t.Errorf("got %s, want %s", o.Scenario, want)
+	}
+}

@@ -3,6 +3,7 @@ package bench
 import (
 	"bytes"
 	"encoding/json"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -66,74 +67,42 @@ func longestFirst(pairs []string) *strings.Replacer {
 	return strings.NewReplacer(slices.Concat(list...)...)
 }
 
-// groupName distinguishes groups.name, which prefixes keys, from other fields called name.
-const groupName = "groups.name"
-
-// renameJSON redacts key, group and tenant names in JSON and preserves the order of fields.
+// renameJSON redacts key, group and tenant names in a scenario or in strategy parameters.
 func renameJSON(text json.RawMessage, rename Renaming) json.RawMessage {
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.UseNumber()
-	var out bytes.Buffer
-	if err := rewrite(d, &out, "", false, rename); err != nil {
+	var tree any
+	if d.Decode(&tree) != nil {
 		return text
 	}
-	return out.Bytes()
+	text, _ = marshalUnescaped(rename.value(tree, ""))
+	return text
 }
 
-// rewrite copies and redacts the next JSON value, which belongs to the given field.
-func rewrite(d *json.Decoder, out *bytes.Buffer, field string, inList bool, rename Renaming) error {
-	t, err := d.Token()
-	if err != nil {
-		return err
-	}
-	switch t := t.(type) {
-	case json.Delim:
-		out.WriteByte(byte(t))
-		for first := true; d.More(); first = false {
-			if !first {
-				out.WriteByte(',')
-			}
-			name := field
-			if t == '{' {
-				key, err := d.Token()
-				if err != nil {
-					return err
-				}
-				name, _ = key.(string)
-				writeJSON(out, name)
-				out.WriteByte(':')
-				if field == "groups" && name == "name" {
-					name = groupName
-				}
-			}
-			if err := rewrite(d, out, name, inList || t == '[', rename); err != nil {
-				return err
-			}
+// These match the paths of names. A path looks like ".workload.hot[].key".
+var (
+	keyPathRE    = regexp.MustCompile(`(\.keys\[\]|\[\].*\.keys?|\.groups\.name)$`)
+	tenantPathRE = regexp.MustCompile(`\.(tenants|of)\[\]$`)
+)
+
+// value redacts the decoded JSON value at a path.
+func (rename Renaming) value(v any, path string) any {
+	switch v := v.(type) {
+	case map[string]any:
+		for name, field := range v {
+			v[name] = rename.value(field, path+"."+name)
 		}
-		end, err := d.Token()
-		if err != nil {
-			return err
+	case []any:
+		for i, item := range v {
+			v[i] = rename.value(item, path+"[]")
 		}
-		out.WriteByte(byte(end.(json.Delim)))
-		return nil
 	case string:
-		switch {
-		case inList && (field == "keys" || field == "key") || field == groupName:
-			t = rename.Key(t)
-		case inList && (field == "tenants" || field == "of"): // victims.of
-			t = rename.Tenant(t)
+		if keyPathRE.MatchString(path) {
+			return rename.Key(v)
 		}
-		writeJSON(out, t)
-		return nil
+		if tenantPathRE.MatchString(path) {
+			return rename.Tenant(v)
+		}
 	}
-	writeJSON(out, t)
-	return nil
-}
-
-func writeJSON(out *bytes.Buffer, v any) {
-	text, err := marshalUnescaped(v)
-	if err != nil {
-		panic(err)
-	}
-	out.Write(text)
+	return v
 }

@@ -119,6 +119,18 @@ func (d *Document) StringAt(path string) string {
 	return ""
 }
 
+// Choices returns the items of the list at path that select the named option.
+func (d *Document) Choices(path, name string) (items []*Node) {
+	if list := d.At(path); list != nil {
+		for _, item := range list.Items {
+			if item.Text == name || item.field(name) != nil {
+				items = append(items, item)
+			}
+		}
+	}
+	return items
+}
+
 // Select filters and orders a top-level list of choices by name. Names that are not in the list
 // are added with default parameters.
 func (d *Document) Select(path string, names []string, origin string) {
@@ -128,18 +140,11 @@ func (d *Document) Select(path string, names []string, origin string) {
 		list.Line, list.Column, list.Origin = before.Line, before.Column, before.Origin
 	}
 	for _, name := range names {
-		found := false
-		if exact {
-			for _, item := range before.Items {
-				if item.Kind == String && item.Text == name || item.Kind == Map && item.field(name) != nil {
-					list.Items = append(list.Items, item)
-					found = true
-				}
-			}
+		items := d.Choices(path, name)
+		if items == nil {
+			items = []*Node{{Kind: String, Text: name, Origin: origin}}
 		}
-		if !found {
-			list.Items = append(list.Items, &Node{Kind: String, Text: name, Origin: origin})
-		}
+		list.Items = append(list.Items, items...)
 	}
 	if f := d.Root.field(path); f != nil {
 		f.Value = list

@@ -125,8 +125,7 @@ type Churner struct {
 }
 
 // NewChurner encodes and hashes raw keys for both sides. If the sides share an encoding,
-// equivalent keys such as 7 and 07 in int64 are merged. A key that cannot be encoded yields an
-// [*EncodingError].
+// equivalent keys such as 7 and 07 in int64 are merged. A key that cannot be encoded is an error.
 //
 // A redacted table must contain the hashes that both clients need.
 func NewChurner(texts *partition.KeyTable, from partition.Side, to partition.Mapping) (*Churner, error) {
@@ -166,63 +165,26 @@ func NewChurner(texts *partition.KeyTable, from partition.Side, to partition.Map
 	return c, nil
 }
 
-// An EncodingError reports a key that is invalid in a key encoding.
-type EncodingError struct {
-	Text     string
-	Encoding partition.KeyEncoding
-	Err      error
-}
-
-func (e *EncodingError) Error() string {
-	return fmt.Sprintf("cannot encode key %q as %s: %v", e.Text, e.Encoding, e.Err)
-}
-
-func (e *EncodingError) Unwrap() error { return e.Err }
-
 // encode encodes the keys and preserves their indexes.
 func encode(texts *partition.KeyTable, encoding partition.KeyEncoding) (*partition.KeyTable, error) {
 	if encoding == partition.Raw {
 		return texts, nil
 	}
-	var table partition.KeyTable
-	err := forEachEncoded(texts, encoding, func(i int, key []byte) error {
-		_, err := table.Add(key, texts.Records(i), 0, 0)
-		return err
-	})
-	return &table, err
+	keys, err := texts.Encode(encoding)
+	if err != nil {
+		return nil, fmt.Errorf("key encoding %s: %w", encoding, err)
+	}
+	return keys, nil
 }
 
 // merge encodes the keys and combines any that become equal.
 func merge(texts *partition.KeyTable, encoding partition.KeyEncoding) (*partition.KeyTable, error) {
+	keys, err := encode(texts, encoding)
 	counter := profile.NewCounter()
-	err := forEachEncoded(texts, encoding, func(i int, key []byte) error {
-		return counter.Add(key, texts.Records(i), texts.Bytes(i), texts.Tenant(i))
-	})
-	return counter.Table(), err
-}
-
-// forEachEncoded calls use with each encoded key, or nil for the null key. The bytes are valid
-// only during the call.
-func forEachEncoded(texts *partition.KeyTable, encoding partition.KeyEncoding, use func(i int, key []byte) error) error {
-	var buf []byte
-	for i := range texts.Len() {
-		text := texts.Key(i)
-		if text == nil {
-			if err := use(i, nil); err != nil {
-				return err
-			}
-			continue
-		}
-		key, err := encoding.AppendKey(buf[:0], string(text))
-		if err != nil {
-			return &EncodingError{string(text), encoding, err}
-		}
-		if err := use(i, key); err != nil {
-			return err
-		}
-		buf = key
+	for i := 0; err == nil && i < keys.Len(); i++ {
+		err = counter.Add(keys.Key(i), texts.Records(i), texts.Bytes(i), texts.Tenant(i))
 	}
-	return nil
+	return counter.Table(), err
 }
 
 func (c *Churner) change(m int) partition.Change {

@@ -199,8 +199,7 @@ func TestEncodingErrors(t *testing.T) {
 	keys := table(t, [][]byte{[]byte("1"), nil, []byte("user-7")}, []int64{1, 1, 1})
 	for _, row := range [][2]string{{"java", "java/int64"}, {"java/int64", "java"}, {"java/int64", "java/int64"}} {
 		_, err := placement.NewChurner(keys, partition.Side{Mapping: mapping(t, row[0]), Partitions: 6}, mapping(t, row[1]))
-		var invalid *placement.EncodingError
-		if !errors.As(err, &invalid) || invalid.Text != "user-7" || invalid.Encoding != partition.Int64 || !strings.Contains(err.Error(), `"user-7"`) {
+		if err == nil || !strings.Contains(err.Error(), "int64") || !strings.Contains(err.Error(), `"user-7"`) {
 			t.Errorf("%v: %v", row, err)
 		}
 	}

@@ -1,7 +1,6 @@
 package placement
 
 import (
-	"cmp"
 	"math/bits"
 	"slices"
 	"strings"
@@ -55,19 +54,9 @@ func newTenantIndex(keys *partition.KeyTable, by Weight) *tenantIndex {
 	if len(list) == 0 {
 		return &tenantIndex{}
 	}
-	order := make([]int, len(list))
-	for i := range order {
-		order[i] = i
-	}
-	slices.SortStableFunc(order, func(a, b int) int {
-		return cmp.Compare(by.Of(list[b].Records, list[b].Bytes), by.Of(list[a].Records, list[a].Bytes))
-	})
-	order = order[:min(TopTenants, len(order))]
+	order := heaviestKeys(len(list), TopTenants, func(i int) int64 { return by.Of(list[i].Records, list[i].Bytes) })
 	t := &tenantIndex{count: len(list), rank: make([]int8, len(of))}
-	rank := make([]int8, len(list))
-	for i := range rank {
-		rank[i] = -1
-	}
+	rank := slices.Repeat([]int8{-1}, len(list))
 	total := by.Of(keys.Total())
 	for r, at := range order {
 		rank[at] = int8(r)

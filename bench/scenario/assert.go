@@ -93,48 +93,30 @@ func parseLimitValue(text string, unit units.Kind) (float64, error) {
 // that --strategy excludes. In a sweep, a label may name parameter values that are not in the
 // file.
 func (s *Scenario) checkAsserts(o Options, swept bool) (string, *config.Problem) {
-	s.Limits = nil
-	var labels []string
+	labels := map[string]string{} // accepted spelling to Limit.label
+	for _, spec := range s.Strategies {
+		full := spec.Label(spec.Differences(s.Strategies)...)
+		labels[full], labels[spec.Label()] = spec.Label(), spec.Label()
+		labels[spec.Name] = ""
+		for _, m := range s.Migrations {
+			labels[full+" "+string(m)] = full + " " + string(m)
+		}
+	}
 	for i, text := range s.Assert {
-		l, problem := parseLimit(string(text))
-		if problem != nil {
-			return config.Item("assert", i), problem
-		}
-		known := l.Strategy == ""
-		for _, strat := range s.Strategies {
-			for _, m := range s.Migrations {
-				label := strat.Label(strat.Differences(s.Strategies)...) + " " + string(m)
-				if labels = append(labels, label); l.Strategy == label {
-					known, l.label = true, label
-				}
-			}
-			if known {
-				break
-			}
-			plain, shown := strat.Label(), strat.Label(strat.Differences(s.Strategies)...)
-			switch labels = append(labels, strat.Name, plain, shown); l.Strategy {
-			case strat.Name:
-				known, l.label = true, ""
-			case plain, shown:
-				known, l.label = true, plain
-			}
-			if known {
-				break
-			}
-		}
-		name, _, hasParameters := strings.Cut(l.Strategy, "(")
-		if !known && o.Strategies != nil && slices.Contains(strategy.All().Names(), name) && !slices.Contains(o.Strategies, name) {
-			if o.Note != nil {
-				o.Note(fmt.Sprintf("assert[%d] is not checked because --strategy excludes it: %s", i, text))
-			}
+		l, _ := parseLimit(string(text)) // The decoder has checked the syntax.
+		name, _, _ := strings.Cut(l.Strategy, "(")
+		_, listed := labels[name]
+		switch label, known := labels[l.Strategy]; {
+		case known || l.Strategy == "":
+			l.label = label
+		case swept && listed:
+			l.label = l.Strategy
+		case !listed && o.Strategies != nil && slices.Contains(strategy.All().Names(), name):
+			o.Note(fmt.Sprintf("assert[%d] is not checked because --strategy excludes it: %s", i, text))
 			continue
-		}
-		if !known && swept && hasParameters && slices.Contains(labels, name) {
-			known, l.label = true, l.Strategy
-		}
-		if !known {
-			slices.Sort(labels)
-			return config.Item("assert", i), config.Problemf(config.Suggest(l.Strategy, slices.Compact(labels)), "the scenario has no strategy %s", config.Quote(l.Strategy))
+		default:
+			fix := config.Suggest(l.Strategy, slices.Sorted(maps.Keys(labels)))
+			return config.Item("assert", i), config.Problemf(fix, "the scenario has no strategy %s", config.Quote(l.Strategy))
 		}
 		s.Limits = append(s.Limits, l)
 	}

@@ -26,7 +26,7 @@ func (s *Scenario) check(d *config.Document, o Options, swept bool) error {
 			invalid.Add(d.ErrorAt(path, problem.Text, problem.Fix))
 		}
 	}
-	if len(invalid) == 0 && o.Note != nil {
+	if len(invalid) == 0 {
 		s.noteNewKeys(o.Note)
 	}
 	return invalid.Err()
@@ -41,9 +41,6 @@ func (s *Scenario) checkTraffic() (string, *config.Problem) {
 	}
 	t, path, err := s.traffic()
 	if err != nil {
-		if law := (*workload.DistributionError)(nil); errors.As(err, &law) {
-			return path, config.Problemf(law.Fix, "%s: %s", config.Quote(law.Value), law.Problem)
-		}
 		return path, config.Problemf("", "%v", err)
 	}
 	err = t.Validate()

@@ -92,6 +92,9 @@ func override(path, value, flag string) config.Edit {
 // scenario decodes the file with additional edits. If swept is set, duplicate strategies are
 // allowed.
 func (f *File) scenario(o Options, sweepEdits []config.Edit, swept bool) (*Scenario, error) {
+	if o.Note == nil {
+		o.Note = func(string) {}
+	}
 	if o.Open == nil {
 		o.Open = Opener(filepath.Dir(f.name))
 	}
@@ -139,17 +142,6 @@ func (f *File) Question() string {
 // them, because their tenant selection has no default.
 const AllStrategies = "all"
 
-func hasStrategy(d *config.Document, name string) bool {
-	for _, f := range d.Root.Fields {
-		if f.Name == "strategies" {
-			return slices.ContainsFunc(f.Value.Items, func(item *config.Node) bool {
-				return item.Text == name || len(item.Fields) == 1 && item.Fields[0].Name == name
-			})
-		}
-	}
-	return false
-}
-
 // selectStrategies applies [Options.Strategies] to the document.
 func selectStrategies(d *config.Document, names []string) error {
 	if names == nil {
@@ -157,7 +149,9 @@ func selectStrategies(d *config.Document, names []string) error {
 	}
 	known := strategy.All().Names()
 	if slices.Equal(names, []string{AllStrategies}) {
-		names = slices.DeleteFunc(slices.Clone(known), func(name string) bool { return strategy.ForTenants(name) && !hasStrategy(d, name) })
+		names = slices.DeleteFunc(slices.Clone(known), func(name string) bool {
+			return strategy.ForTenants(name) && d.Choices("strategies", name) == nil
+		})
 	}
 	for i, name := range names {
 		problem := func(text, fix string) error {
@@ -207,14 +201,6 @@ const tracePath = "workload.replay.trace"
 // profileRE matches the start of a profile file.
 var profileRE = regexp.MustCompile(`^\s*\{\s*"schema"\s*:\s*"keyspread/profile/`)
 
-func forwardWarnings(o ingest.Options, summary ingest.Summary) {
-	for _, warning := range summary.Warnings {
-		if o.Note != nil {
-			o.Note(warning)
-		}
-	}
-}
-
 // loadInputs resolves the client and key encoding, and reads the trace or profile.
 func (s *Scenario) loadInputs(d *config.Document, o Options) error {
 	var err error
@@ -226,88 +212,91 @@ func (s *Scenario) loadInputs(d *config.Document, o Options) error {
 		return d.ErrorAt("topic.client", err.Error(), "")
 	}
 	s.Client = client.ForEncoding(s.Encoding)
-
-	// If the input records partitions, it supplies the topic settings that the scenario omits.
-	resolve := func(summary ingest.Summary, name string) *ingest.Topic {
-		var stated ingest.Settings
-		if d.At("topic.client") != nil {
-			stated.Clients = []*partition.Client{client}
-		}
-		if d.At("topic.keyEncoding") != nil {
-			stated.Encoding = &s.Encoding
-		}
-		if d.At("topic.partitions") != nil {
-			stated.Partitions = s.Topic.Partitions
-		}
-		topic := ingest.ResolveTopic(summary.Observed, stated)
-		topic.Notify(name, o.Note)
-		if topic.Observed != nil {
-			s.Client, s.Encoding = topic.Clients[0].ForEncoding(topic.Encoding), topic.Encoding
-			s.Topic.Client, s.Topic.KeyEncoding = ClientName(s.Client.Name), s.Encoding.String()
-			if stated.Partitions == nil {
-				s.Topic.Partitions = []int{topic.Partitions}
-			}
-		}
-		return topic
-	}
-	read := func(path, name string, use func(io.Reader, string, ingest.Options) error) error {
-		if name == "" {
-			return nil
-		}
-		failed := func(err error, fix string) error {
-			invalid := d.ErrorAt(path, err.Error(), fix)
-			invalid.Err = err
-			return invalid
-		}
-		r, shown, err := o.Open(name)
-		if err != nil {
-			return failed(err, "")
-		}
-		defer r.Close()
-		in := bufio.NewReaderSize(r, 1<<10)
-		if start, _ := in.Peek(1 << 10); path == tracePath && profileRE.Match(start) {
-			return d.ErrorAt(path, config.Quote(name)+" is a profile, not a trace", "replace replay with profile, duration and rate")
-		}
-		options := o.Files
-		options.Encoding, options.Note = s.Encoding, o.Note
-		switch err := use(in, shown, options); {
-		case err != nil && s.Encoding != partition.Raw:
-			return failed(err, "check topic.keyEncoding")
-		case err != nil:
-			return failed(err, "")
-		}
-		return nil
-	}
 	if replay := s.Workload.Replay; replay != nil {
-		if err := read(tracePath, replay.Trace, func(r io.Reader, name string, o ingest.Options) (err error) {
-			var summary ingest.Summary
-			s.inputs.trace, summary, err = ingest.ReadTrace(r, name, o)
-			s.inputs.hasBytes, s.inputs.hasNull = summary.HasBytes, summary.HasNull
-			forwardWarnings(o, summary)
-			if err != nil {
-				return err
-			}
-			return s.inputs.trace.Encode(resolve(summary, name).Encode)
-		}); err != nil {
+		if err := s.readInput(d, o, tracePath, replay.Trace); err != nil {
 			return err
 		}
 	}
-	if o.Profile != nil && s.Workload.Profile != "" {
-		s.inputs.profile = o.Profile
-		_, bytes := o.Profile.Total()
-		s.inputs.hasBytes, s.inputs.hasNull = bytes > 0, o.Profile.HasNull()
+	switch {
+	case s.Workload.Profile == "":
 		return nil
+	case o.Profile == nil:
+		return s.readInput(d, o, "workload.profile", s.Workload.Profile)
 	}
-	return read("workload.profile", s.Workload.Profile, func(r io.Reader, name string, o ingest.Options) (err error) {
-		var summary ingest.Summary
-		s.inputs.profile, summary, err = ingest.Read(r, name, o)
-		s.inputs.hasBytes, s.inputs.hasNull = summary.HasBytes, summary.HasNull
-		forwardWarnings(o, summary)
-		if err == nil {
-			s.inputs.profile, err = resolve(summary, name).Encode(s.inputs.profile)
+	_, size := o.Profile.Total()
+	s.inputs.profile, s.inputs.hasBytes, s.inputs.hasNull = o.Profile, size > 0, o.Profile.HasNull()
+	return nil
+}
+
+// readInput reads the trace or profile that the field at path names.
+func (s *Scenario) readInput(d *config.Document, o Options, path, name string) error {
+	fix := ""
+	fail := func(err error) error {
+		e := d.ErrorAt(path, err.Error(), fix)
+		e.Err = err
+		return e
+	}
+	r, displayName, err := o.Open(name)
+	if err != nil {
+		return fail(err)
+	}
+	defer r.Close()
+	in := bufio.NewReader(r)
+	if start, _ := in.Peek(1 << 10); path == tracePath && profileRE.Match(start) {
+		return d.ErrorAt(path, config.Quote(name)+" is a profile, not a trace", "replace replay with profile, duration and rate")
+	}
+	if s.Encoding != partition.Raw {
+		fix = "check topic.keyEncoding"
+	}
+	o.Files.Encoding, o.Files.Note = s.Encoding, o.Note
+	var summary ingest.Summary
+	if path == tracePath {
+		s.inputs.trace, summary, err = ingest.ReadTrace(in, displayName, o.Files)
+	} else {
+		s.inputs.profile, summary, err = ingest.Read(in, displayName, o.Files)
+	}
+	for _, warning := range summary.Warnings {
+		o.Note(warning)
+	}
+	if err != nil {
+		return fail(err)
+	}
+	s.inputs.hasBytes, s.inputs.hasNull = summary.HasBytes, summary.HasNull
+	topic := s.detectTopic(d, summary)
+	topic.Notify(name, o.Note)
+	if path == tracePath {
+		err = s.inputs.trace.Encode(topic.Encode)
+	} else {
+		s.inputs.profile, err = topic.Encode(s.inputs.profile)
+	}
+	if err != nil {
+		return fail(err)
+	}
+	return nil
+}
+
+// detectTopic fills in the topic settings that the file omits, if the input records partitions.
+func (s *Scenario) detectTopic(d *config.Document, summary ingest.Summary) *ingest.Topic {
+	var stated ingest.Settings
+	if d.At("topic.client") != nil {
+		client, _ := partition.Lookup(string(s.Topic.Client)) // loadInputs has checked the name.
+		stated.Clients = []*partition.Client{client}
+	}
+	if d.At("topic.keyEncoding") != nil {
+		stated.Encoding = &s.Encoding
+	}
+	if d.At("topic.partitions") != nil {
+		stated.Partitions = s.Topic.Partitions
+	}
+	topic := ingest.ResolveTopic(summary.Observed, stated)
+	if topic.Observed != nil {
+		s.Client, s.Encoding = topic.Clients[0].ForEncoding(topic.Encoding), topic.Encoding
+		s.Topic.Client, s.Topic.KeyEncoding = ClientName(s.Client.Name), s.Encoding.String()
+		if stated.Partitions == nil {
+			s.Topic.Partitions = []int{topic.Partitions}
 		}
-		return err
-	})
+	}
+	return topic
 }
 
 // Opener returns a function for [Options.Open] that opens embedded inputs and files relative to dir.
