@@ -57,14 +57,17 @@ func TestMigrationsOfKeys(t *testing.T) {
 		seeds = 3
 	}
 	for seed := range seeds {
-		results := run(t, read(t, strings.Replace(changing, "name: changing", fmt.Sprintf("name: changing\nrandomSeed: %d", seed+1), 1)), bench.RunOptions{})
+		results := run(t, read(t, strings.Replace(changing, "name: changing",
+			fmt.Sprintf("name: changing\nrandomSeed: %d", seed+1), 1)), bench.RunOptions{})
 		once, drained, replaced := results[0], results[1], results[2]
-		for i, want := range []string{"key-hash at-once", "key-hash drain-first", "key-hash new-topic", "salted(top=3, salts=3) at-once"} {
+		for i, want := range []string{"key-hash at-once", "key-hash drain-first", "key-hash new-topic",
+			"salted(top=3, salts=3) at-once"} {
 			if results[i].Label != want {
 				t.Fatalf("row %d is %s, want %s", i, results[i].Label, want)
 			}
 		}
-		if once.ReorderedRecords == 0 || *once.ChangeReordered == 0 || *once.ChangeHeld != 0 || *once.ChangePauseSeconds != 0 {
+		if once.ReorderedRecords == 0 || *once.ChangeReordered == 0 || *once.ChangeHeld != 0 ||
+			*once.ChangePauseSeconds != 0 {
 			t.Errorf("random seed %d, at once: %d records reordered, changes %+v", seed+1, once.ReorderedRecords, once.Changes)
 		}
 		for _, r := range results[1:3] {
@@ -76,7 +79,8 @@ func TestMigrationsOfKeys(t *testing.T) {
 			}
 		}
 		if *drained.ChangeHeld <= *replaced.ChangeHeld {
-			t.Errorf("random seed %d: producers hold %d records, and readers of a new topic %d", seed+1, *drained.ChangeHeld, *replaced.ChangeHeld)
+			t.Errorf("random seed %d: producers hold %d records, and readers of a new topic %d",
+				seed+1, *drained.ChangeHeld, *replaced.ChangeHeld)
 		}
 		for _, r := range results[4:] { // Salting reorders records, but not across the resize.
 			if r.ReorderedRecords == 0 || r.Changes[1].Reordered != 0 || r.Changes[2].Reordered != 0 {
@@ -164,8 +168,10 @@ func TestChurnScenario(t *testing.T) {
 // Special characters in source names must survive YAML quoting and variable expansion.
 func TestChurnScenarioNames(t *testing.T) {
 	change := &placement.Churn{
-		From: placement.Side{Client: "java", Partitions: 1, KeyEncoding: "raw"}, To: placement.Side{Client: "java", Partitions: 2, KeyEncoding: "raw"}, SameMapping: true,
-		Records: 5, Flow: []placement.Flow{{Records: 5}}, Effects: &placement.Effects{Parameters: placement.EffectParameters{Lag: 5, DrainRate: 10}},
+		From: placement.Side{Client: "java", Partitions: 1, KeyEncoding: "raw"},
+		To:   placement.Side{Client: "java", Partitions: 2, KeyEncoding: "raw"}, SameMapping: true,
+		Records: 5, Flow: []placement.Flow{{Records: 5}},
+		Effects: &placement.Effects{Parameters: placement.EffectParameters{Lag: 5, DrainRate: 10}},
 	}
 	for _, source := range []string{"a b.csv", `C:\keys "x".csv`, "$HOME: #1.csv", "zipf:1.5,keys=7"} {
 		text, err := scenario.FromChurn(change, source)
@@ -198,8 +204,10 @@ func TestChurnScenarioLimits(t *testing.T) {
 		{5, 1e12, "workload.rate: 5e+11"},
 	} {
 		change := &placement.Churn{
-			From: placement.Side{Client: "java", Partitions: 1, KeyEncoding: "raw"}, To: placement.Side{Client: "java", Partitions: 2, KeyEncoding: "raw"}, SameMapping: true,
-			Records: 5, Flow: []placement.Flow{{Records: 5}}, Effects: &placement.Effects{Parameters: placement.EffectParameters{Lag: row.lag, DrainRate: row.rate}},
+			From: placement.Side{Client: "java", Partitions: 1, KeyEncoding: "raw"},
+			To:   placement.Side{Client: "java", Partitions: 2, KeyEncoding: "raw"}, SameMapping: true,
+			Records: 5, Flow: []placement.Flow{{Records: 5}},
+			Effects: &placement.Effects{Parameters: placement.EffectParameters{Lag: row.lag, DrainRate: row.rate}},
 		}
 		if text, err := scenario.FromChurn(change, "keys.csv"); err == nil || !strings.Contains(err.Error(), row.want) {
 			t.Errorf("%d records at %g/s: %v, want %s\n%s", row.lag, row.rate, err, row.want, text)

@@ -72,7 +72,8 @@ consumers: {service: {rate: 5000/s}}
 		return
 	}
 	for _, r := range results {
-		fmt.Printf("%s: imbalance %.1f, the last partition has %.0f%%\n", r.Label, *r.Imbalance, 100*float64(r.Load[5].Records)/float64(r.Records))
+		fmt.Printf("%s: imbalance %.1f, the last partition has %.0f%%\n",
+			r.Label, *r.Imbalance, 100*float64(r.Load[5].Records)/float64(r.Records))
 	}
 	// Output:
 	// key-hash: imbalance 3.5, the last partition has 9%

@@ -91,7 +91,8 @@ func (c *copiedBatch) set(b *partition.Batch) {
 	c.time = append(c.time[:0], b.Time...)
 	c.Batch = partition.Batch{
 		Slice: b.Slice, First: b.First, Time: c.time,
-		Key: c.copy(0, b.Key), Entity: c.copy(1, b.Entity), Tenant: c.copy(2, b.Tenant), Bytes: c.copy(3, b.Bytes), Source: c.copy(4, b.Source),
+		Key: c.copy(0, b.Key), Entity: c.copy(1, b.Entity), Tenant: c.copy(2, b.Tenant), Bytes: c.copy(3, b.Bytes),
+		Source: c.copy(4, b.Source),
 	}
 }
 

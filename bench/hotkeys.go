@@ -36,25 +36,25 @@ func watchKeys(s *scenario.Scenario, rates *workload.Rates) *metrics.KeyWatch {
 	return metrics.NewKeyWatch(len(mean), list)
 }
 
-func (c *trial) heaviest(slot int) *Heaviest {
+func (t *trial) heaviest(slot int) *Heaviest {
 	h := &Heaviest{Slot: slot}
-	if key, n, ok := c.keyLoads.Top(slot); ok {
-		h.TopKey = &KeyLoad{c.stream.keys.Text(int(key), c.scenario.Encoding), n}
+	if key, n, ok := t.keyLoads.Top(slot); ok {
+		h.TopKey = &KeyLoad{t.stream.keys.Text(int(key), t.scenario.Encoding), n}
 	}
 	return h
 }
 
 // heavyKeys lists the dominant keys and how the strategy splits them.
-func (c *trial) heavyKeys() []HeavyKey {
-	highest := c.phases[len(c.phases)-1].partitions
+func (t *trial) heavyKeys() []HeavyKey {
+	partitions := t.phases[len(t.phases)-1].partitions
 	list := []HeavyKey{}
-	for _, k := range peaks(c.stream.rates, 0.5/float64(highest)) {
-		h := HeavyKey{KeyText: c.stream.keys.Text(int(k.key), c.scenario.Encoding), PeakShare: k.share, Splits: []KeySplit{}}
-		for _, p := range c.phases {
-			slots, of := salting.Parts(p.router, int(k.key))
+	for _, k := range peaks(t.stream.rates, 0.5/float64(partitions)) {
+		h := HeavyKey{KeyText: t.stream.keys.Text(int(k.key), t.scenario.Encoding), PeakShare: k.share, Splits: []KeySplit{}}
+		for _, p := range t.phases {
+			slots, available := salting.Parts(p.router, int(k.key))
 			if parts := len(slots); parts > 0 {
 				slices.Sort(slots)
-				h.Splits = append(h.Splits, KeySplit{p.partitions, parts, min(parts, of), len(slices.Compact(slots))})
+				h.Splits = append(h.Splits, KeySplit{p.partitions, parts, min(parts, available), len(slices.Compact(slots))})
 			}
 		}
 		list = append(list, h)
@@ -80,7 +80,7 @@ func peaks(r *workload.Rates, share float64) []peak {
 	}
 	slices.Sort(times)
 	lowest := -1.0 // lowest total rate at any time
-	highest := map[int32]float64{}
+	peakShare := map[int32]float64{}
 	for _, t := range slices.Compact(times) {
 		if t >= r.Duration {
 			break
@@ -99,23 +99,23 @@ func peaks(r *workload.Rates, share float64) []peak {
 			lowest = total
 		}
 		for k, rate := range now {
-			highest[k] = max(highest[k], (r.Base[k]+rate)/total)
+			peakShare[k] = max(peakShare[k], (r.Base[k]+rate)/total)
 		}
 	}
 	if lowest > 0 {
 		for _, w := range r.ShareWindows(share) {
-			highest[w.Key] = max(highest[w.Key], min(1, w.Rate/lowest))
+			peakShare[w.Key] = max(peakShare[w.Key], min(1, w.Rate/lowest))
 		}
 		for k, rate := range r.Base {
 			if rate/lowest >= share { // A steady key's share peaks when total traffic is lowest.
-				highest[int32(k)] = max(highest[int32(k)], rate/lowest)
+				peakShare[int32(k)] = max(peakShare[int32(k)], rate/lowest)
 			}
 		}
 	}
 	var list []peak
-	for _, k := range slices.Sorted(maps.Keys(highest)) {
-		if highest[k] >= share {
-			list = append(list, peak{k, highest[k]})
+	for _, k := range slices.Sorted(maps.Keys(peakShare)) {
+		if peakShare[k] >= share {
+			list = append(list, peak{k, peakShare[k]})
 		}
 	}
 	slices.SortStableFunc(list, func(a, b peak) int { return cmp.Compare(b.share, a.share) })
@@ -123,11 +123,11 @@ func peaks(r *workload.Rates, share float64) []peak {
 }
 
 // entityName returns the name of the key, user or tenant whose ordering is measured.
-func (c *trial) entityName(i int) partition.KeyText {
-	if c.stream.Entities() > 0 {
-		return partition.TextOf(c.stream.EntityName(i))
+func (t *trial) entityName(i int) partition.KeyText {
+	if t.stream.Entities() > 0 {
+		return partition.TextOf(t.stream.EntityName(i))
 	}
-	return c.stream.keys.Text(i, c.scenario.Encoding)
+	return t.stream.keys.Text(i, t.scenario.Encoding)
 }
 
 // A detectionScore compares the keys that producers flag as hot with the true hot periods.
@@ -198,12 +198,12 @@ func (d *detectionScore) onSwitch(s hotkeys.Switch) {
 // score evaluates an interval during which a producer flagged a key. If ended is false, the key
 // was still flagged at the end of the run.
 func (d *detectionScore) score(w producerKey, hot interval, ended bool) {
-	right, last := false, interval{}
+	overlaps, last := false, interval{}
 	for i, s := range d.hotPeriods[w.key] {
 		if s.to <= hot.from || s.from >= hot.to {
 			continue
 		}
-		right, last = true, s
+		overlaps, last = true, s
 		at := hotPeriod{w.key, i}
 		if d.detectedBy[at] == nil {
 			d.detectedBy[at] = make(map[int]bool)
@@ -215,7 +215,7 @@ func (d *detectionScore) score(w producerKey, hot interval, ended bool) {
 		d.delays = append(d.delays, max(0, hot.from-s.from))
 	}
 	switch {
-	case !right:
+	case !overlaps:
 		d.falsePositives[w.key] = true
 	case ended && hot.to > last.to:
 		d.coolDowns = append(d.coolDowns, hot.to-last.to)
@@ -240,8 +240,8 @@ func (d *detectionScore) finish(r *Result) {
 			}
 		}
 	}
-	hot, invalid, not := len(d.flagged), len(d.falsePositives), len(missed)
-	r.HotKeys, r.FalseHotKeys, r.MissedHotKeys, r.HotSwitches = &hot, &invalid, &not, &d.switches
+	hot, falseKeys, missedKeys := len(d.flagged), len(d.falsePositives), len(missed)
+	r.HotKeys, r.FalseHotKeys, r.MissedHotKeys, r.HotSwitches = &hot, &falseKeys, &missedKeys, &d.switches
 	if len(d.delays) > 0 {
 		r.DetectionMeanSeconds, r.DetectionMaxSeconds = finite(meanSeconds(d.delays)), finite(seconds(slices.Max(d.delays)))
 	}

@@ -13,7 +13,8 @@ import (
 // s. The run ends at 100 s.
 func TestDetectionScore(t *testing.T) {
 	truth, err := hotkeys.AboveRate(hotkeys.Rates{Base: []float64{0, 1, 1, 1, 1}, Windows: []hotkeys.Window{
-		{Key: 1, From: 10e9, To: 30e9, Rate: 9}, {Key: 1, From: 50e9, To: 60e9, Rate: 9}, {Key: 2, From: 40e9, To: 300e9, Rate: 9},
+		{Key: 1, From: 10e9, To: 30e9, Rate: 9}, {Key: 1, From: 50e9, To: 60e9, Rate: 9},
+		{Key: 2, From: 40e9, To: 300e9, Rate: 9},
 	}}, 5)
 	if err != nil {
 		t.Fatal(err)
@@ -30,7 +31,8 @@ func TestDetectionScore(t *testing.T) {
 		{Key: 4, Source: 4, At: 83e9},
 	})
 	if *r.HotKeys != 3 || *r.FalseHotKeys != 2 || *r.MissedHotKeys != 1 || *r.HotSwitches != 9 {
-		t.Errorf("%d hot, %d false, %d missed, %d switches, want 3, 2, 1 (key 2), 9", *r.HotKeys, *r.FalseHotKeys, *r.MissedHotKeys, *r.HotSwitches)
+		t.Errorf("%d hot, %d false, %d missed, %d switches, want 3, 2, 1 (key 2), 9",
+			*r.HotKeys, *r.FalseHotKeys, *r.MissedHotKeys, *r.HotSwitches)
 	}
 	if mean, highest, cool := *r.DetectionMeanSeconds, *r.DetectionMaxSeconds, *r.CoolingMeanSeconds; mean != 7.0/3 || highest != 5 || cool != 1 {
 		t.Errorf("delays of %v s on average and %v s at most, cool after %v s, want 7/3, 5, 1", mean, highest, cool)
@@ -101,7 +103,8 @@ func TestDetectionIsChecked(t *testing.T) {
 		"above: 100 %, detect: online":              "no key can exceed 100%",
 	} {
 		text := strings.Replace(online, "above: 300/s, salts: 4, detect: online, window: 6s", parameters, 1)
-		if _, err := scenario.Read(strings.NewReader(text), "t.yaml", scenario.Options{}); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := scenario.Read(strings.NewReader(text), "t.yaml", scenario.Options{}); err == nil ||
+			!strings.Contains(err.Error(), want) {
 			t.Errorf("%s: error %v, want %q", parameters, err, want)
 		}
 	}
@@ -111,7 +114,8 @@ func TestDetectionIsChecked(t *testing.T) {
 // backlog, and is reordered.
 func TestSwitchesCostOrder(t *testing.T) {
 	head, _, _ := strings.Cut(online, "strategies")
-	text := strings.Replace(head, "rate: 1200/s", "rate: 700/s", 1) + "strategies: [{isolated: {keys: [user-8831], partitions: 3}}, {isolated: {above: 300/s, partitions: 3, detect: online, window: 6s}}]\n"
+	text := strings.Replace(head, "rate: 1200/s", "rate: 700/s",
+		1) + "strategies: [{isolated: {keys: [user-8831], partitions: 3}}, {isolated: {above: 300/s, partitions: 3, detect: online, window: 6s}}]\n"
 	results := run(t, read(t, text), bench.RunOptions{})
 	if still := results[0]; still.ReorderedRecords != 0 {
 		t.Errorf("%s: %d records are reordered", still.Label, still.ReorderedRecords)
@@ -125,9 +129,11 @@ func TestSwitchesCostOrder(t *testing.T) {
 
 func TestDetectionTakesBoundedMemory(t *testing.T) {
 	for _, strat := range []string{"{salted: {above: 0.001/s, detect: online}}", "{w-choices: {above: 0.01 %}}"} {
-		s := read(t, strings.Replace(strings.Replace(online, "producers: 3", "producers: 1000000", 1), "users: {count: 500", "users: {count: 50000", 1),
+		s := read(t, strings.Replace(strings.Replace(online, "producers: 3", "producers: 1000000", 1),
+			"users: {count: 500", "users: {count: 50000", 1),
 			"strategies=["+strat+"]")
-		if _, err := bench.Run(t.Context(), s, bench.RunOptions{}); err == nil || !strings.Contains(err.Error(), "limit of 16777216 counters") {
+		if _, err := bench.Run(t.Context(), s, bench.RunOptions{}); err == nil ||
+			!strings.Contains(err.Error(), "limit of 16777216 counters") {
 			t.Errorf("%s: error %v", strat, err)
 		}
 	}

@@ -14,14 +14,14 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 )
 
-func (c *trial) setBalance(r *Result) {
-	records, bytes := c.loads.Records(), c.loads.Bytes()
-	layout := c.sim.Layout()
+func (t *trial) setBalance(r *Result) {
+	records, bytes := t.loads.Records(), t.loads.Bytes()
+	layout := t.sim.Layout()
 	worst, worstBytes, heaviest := 0.0, 0.0, 0
-	existing := c.slotsPerPhase()
+	existing := t.slotsPerPhase()
 	for slot, n := range records {
 		topic, number := layout.At(slot)
-		even, evenBytes := c.evenLoad(slot, existing)
+		even, evenBytes := t.evenLoad(slot, existing)
 		r.Load = append(r.Load, SlotLoad{layout[topic].Name, number, n, bytes[slot], even})
 		r.Records += n
 		r.Bytes += bytes[slot]
@@ -32,29 +32,29 @@ func (c *trial) setBalance(r *Result) {
 			worstBytes = max(worstBytes, float64(bytes[slot])/evenBytes)
 		}
 	}
-	r.HeavyKeys = c.heavyKeys()
+	r.HeavyKeys = t.heavyKeys()
 	if r.Bytes > 0 {
 		r.BytesImbalance = &worstBytes
 	}
 	if r.Records > 0 {
-		r.Imbalance, r.Heaviest = &worst, c.heaviest(heaviest)
-		r.WindowImbalanceP50, r.WindowImbalanceP99 = finite(c.loads.WindowImbalance(0.5)), finite(c.loads.WindowImbalance(0.99))
+		r.Imbalance, r.Heaviest = &worst, t.heaviest(heaviest)
+		r.WindowImbalanceP50, r.WindowImbalanceP99 = finite(t.loads.WindowImbalance(0.5)), finite(t.loads.WindowImbalance(0.99))
 	}
-	r.ImbalanceFloor = c.imbalanceLowerBound(r)
-	for _, w := range c.loads.Windows() {
+	r.ImbalanceFloor = t.imbalanceLowerBound(r)
+	for _, w := range t.loads.Windows() {
 		r.Windows = append(r.Windows, WindowLoad{seconds(w.Start), w.Records, w.Imbalance, w.Slot})
 	}
-	for _, server := range c.sim.Servers() {
-		r.UtilisationMax = max(r.UtilisationMax, server.Load(c.stream.Duration()), server.Peak.Utilisation)
+	for _, server := range t.sim.Servers() {
+		r.UtilisationMax = max(r.UtilisationMax, server.Load(t.stream.Duration()), server.Peak.Utilisation)
 	}
-	r.LoadMax, _ = c.busiest()
+	r.LoadMax, _ = t.busiest()
 }
 
 // imbalanceLowerBound returns max(1, N·p/d), where the largest key has share p and uses d of N
 // partitions. It returns nil if the partition count changes.
-func (c *trial) imbalanceLowerBound(r *Result) *float64 {
-	records, slots := c.keyLoads.Heaviest()
-	if slots == 0 || len(c.phases) > 1 {
+func (t *trial) imbalanceLowerBound(r *Result) *float64 {
+	records, slots := t.keyLoads.Heaviest()
+	if slots == 0 || len(t.phases) > 1 {
 		return nil
 	}
 	return finite(max(1, float64(records)/float64(slots)*float64(len(r.Load))/float64(r.Records)))
@@ -62,9 +62,9 @@ func (c *trial) imbalanceLowerBound(r *Result) *float64 {
 
 // busiest returns the highest whole-run utilisation of any consumer thread, and that thread's
 // capacity relative to one that never slows or stops.
-func (c *trial) busiest() (load, capacity float64) {
-	duration := c.stream.Duration()
-	for _, server := range c.sim.Servers() {
+func (t *trial) busiest() (load, capacity float64) {
+	duration := t.stream.Duration()
+	for _, server := range t.sim.Servers() {
 		if l := server.Load(duration); l > load {
 			load, capacity = l, float64(server.Capacity)/float64(duration)
 		}
@@ -73,9 +73,9 @@ func (c *trial) busiest() (load, capacity float64) {
 }
 
 // evenLoad returns the load that a slot would have if every phase were perfectly balanced.
-func (c *trial) evenLoad(slot int, existing []int) (records, bytes float64) {
-	for i, p := range c.phases {
-		if c.createdAt[slot] > p.from {
+func (t *trial) evenLoad(slot int, existing []int) (records, bytes float64) {
+	for i, p := range t.phases {
+		if t.createdAt[slot] > p.from {
 			continue
 		}
 		records += float64(p.records) / float64(existing[i])
@@ -84,10 +84,10 @@ func (c *trial) evenLoad(slot int, existing []int) (records, bytes float64) {
 	return records, bytes
 }
 
-func (c *trial) slotsPerPhase() []int {
-	counts := make([]int, len(c.phases))
-	for i, p := range c.phases {
-		for _, since := range c.createdAt {
+func (t *trial) slotsPerPhase() []int {
+	counts := make([]int, len(t.phases))
+	for i, p := range t.phases {
+		for _, since := range t.createdAt {
 			if since <= p.from {
 				counts[i]++
 			}
@@ -113,16 +113,16 @@ const (
 	drainPoints  = 200
 )
 
-func (c *trial) setLatency(r *Result) {
-	r.LagMax, r.AgeMaxSeconds = c.lag.Max().Value, seconds(c.lag.AgeMax().Value)
-	r.DrainSeconds = seconds(max(0, c.lag.Drained()-c.stream.Duration()))
-	if h := &c.latency.Total; h.Count() > 0 {
+func (t *trial) setLatency(r *Result) {
+	r.LagMax, r.AgeMaxSeconds = t.lag.Max().Value, seconds(t.lag.AgeMax().Value)
+	r.DrainSeconds = seconds(max(0, t.lag.Drained()-t.stream.Duration()))
+	if h := &t.latency.Total; h.Count() > 0 {
 		r.LatencyMeanSeconds, r.LatencyMaxSeconds = finite(seconds(h.Mean())), maxLatency(h)
 		r.LatencyP50Seconds, r.LatencyP99Seconds = finite(seconds(h.Quantile(0.5))), finite(seconds(h.Quantile(0.99)))
 	}
-	c.setLagEpisodes(r)
-	samples := c.lag.Samples()
-	within := sort.Search(len(samples), func(i int) bool { return samples[i].Time > c.stream.Duration() })
+	t.setLagEpisodes(r)
+	samples := t.lag.Samples()
+	within := sort.Search(len(samples), func(i int) bool { return samples[i].Time > t.stream.Duration() })
 	after := min(len(samples)-within, max(drainPoints, seriesPoints-within))
 	r.Series = append(downsample(samples[:within], seriesPoints-after), downsample(samples[within:], after)...)
 }
@@ -130,13 +130,13 @@ func (c *trial) setLatency(r *Result) {
 // minLagThreshold prevents short random queues from counting as lag episodes.
 const minLagThreshold = 100
 
-func (c *trial) setLagEpisodes(r *Result) {
-	second := 1e9 / c.service.Mean() // records processed per second
-	if c.service.PerByte {
+func (t *trial) setLagEpisodes(r *Result) {
+	second := 1e9 / t.service.Mean() // records processed per second
+	if t.service.PerByte {
 		second *= float64(r.Records) / max(float64(r.Bytes), 1)
 	}
 	r.LagAbove = max(minLagThreshold, int64(second+0.5))
-	spells := c.lag.Spells(r.LagAbove)
+	spells := t.lag.Spells(r.LagAbove)
 	r.LagEpisodes, r.LagTotalSeconds, r.LagLongestSeconds = spells.Count, seconds(spells.Total), seconds(spells.Longest)
 	if spells.Count > 0 {
 		r.LagFromSeconds, r.LagUntilSeconds = finite(seconds(spells.From)), finite(seconds(spells.Until))
@@ -145,15 +145,15 @@ func (c *trial) setLagEpisodes(r *Result) {
 
 // downsample reduces samples to a maximum number of points and preserves peaks. The last sample
 // stays separate, so the series ends at zero lag.
-func downsample(samples []metrics.LagSample, highest int) (list []SeriesPoint) {
-	if n := len(samples); n > highest && highest > 1 {
-		return append(mergeSamples(samples[:n-1], highest-1), mergeSamples(samples[n-1:], 1)...)
+func downsample(samples []metrics.LagSample, maxPoints int) (list []SeriesPoint) {
+	if n := len(samples); n > maxPoints && maxPoints > 1 {
+		return append(mergeSamples(samples[:n-1], maxPoints-1), mergeSamples(samples[n-1:], 1)...)
 	}
-	return mergeSamples(samples, highest)
+	return mergeSamples(samples, maxPoints)
 }
 
-func mergeSamples(samples []metrics.LagSample, highest int) (list []SeriesPoint) {
-	each := max(1, (len(samples)+highest-1)/max(highest, 1))
+func mergeSamples(samples []metrics.LagSample, maxPoints int) (list []SeriesPoint) {
+	each := max(1, (len(samples)+maxPoints-1)/max(maxPoints, 1))
 	for from := 0; from < len(samples); from += each {
 		var p SeriesPoint
 		for _, s := range samples[from:min(from+each, len(samples))] {
@@ -169,51 +169,52 @@ func mergeSamples(samples []metrics.LagSample, highest int) (list []SeriesPoint)
 // maxWorstKeys limits the length of Result.WorstKeys.
 const maxWorstKeys = 5
 
-func (c *trial) setOrdering(r *Result) {
-	o := c.order
+func (t *trial) setOrdering(r *Result) {
+	o := t.order
 	r.ReorderedShare, r.ReorderedRecords, r.KeysReordered = o.ReorderedShare(), o.Reordered(), o.EntitiesReordered()
 	r.ExtentMax, r.LateMaxSeconds, r.FreeRunMax = o.ExtentMax(), seconds(o.LateTimeMax()), o.FreeRunMax()
 	r.ResequencerMax, r.HeldShare = o.ResequencerMax(), o.HeldShare()
 	r.ResequencerMeanSeconds, r.ResequencerMaxSeconds = seconds(o.DelayMean()), seconds(o.DelayMax())
-	if c.resequencing != nil {
-		setResequencer(r, c.resequencing)
+	if t.resequencing != nil {
+		setResequencer(r, t.resequencing)
 	}
 	f := o.Fanout()
 	r.Keys, r.FanOutMax, r.FanOutMean, r.OrderedKeyShare, r.OrderedRecordShare = f.Entities, f.Max, f.MeanOfAll(), f.OrderedShare(), f.OrderedRecordShare()
 	r.WorstKeys = []ReorderedKey{}
 	for _, w := range o.Worst(maxWorstKeys) {
 		r.WorstKeys = append(r.WorstKeys, ReorderedKey{
-			KeyText: c.entityName(w.Entity), Records: w.Records, Reordered: w.Reordered,
+			KeyText: t.entityName(w.Entity), Records: w.Records, Reordered: w.Reordered,
 			ExtentMax: w.ExtentMax, ResequencerMax: w.ResequencerMax, FanOut: o.FanoutOf(w.Entity),
 		})
 	}
 }
 
-func (c *trial) setWarnings(r *Result) {
+func (t *trial) setWarnings(r *Result) {
 	r.Warnings = []string{}
 	add := func(format string, values ...any) { r.Warnings = append(r.Warnings, fmt.Sprintf(format, values...)) }
-	selected := "member"
-	if c.scenario.Consumers.Threads == "per-partition" {
-		selected = "partition"
+	unit := "member"
+	if t.scenario.Consumers.Threads == "per-partition" {
+		unit = "partition"
 	}
-	peak := slices.MaxFunc(c.sim.Servers(), func(a, b sim.ServerLoad) int {
+	peak := slices.MaxFunc(t.sim.Servers(), func(a, b sim.ServerLoad) int {
 		return cmp.Compare(a.Peak.LowerBound, b.Peak.LowerBound)
 	}).Peak
 	if r.LoadMax > 1 {
 		slow := ""
-		if _, capacity := c.busiest(); capacity < 1 {
+		if _, capacity := t.busiest(); capacity < 1 {
 			slow = fmt.Sprintf(" at %s of its normal capacity", units.FormatPercent(capacity))
 		}
-		add("The busiest %s cannot keep up%s. Lag and latency grow with the length of the run.", selected, slow)
+		add("The busiest %s cannot keep up%s. Lag and latency grow with the length of the run.", unit, slow)
 	} else if peak.LowerBound > 1 {
 		add("A %s is temporarily overloaded: utilisation is %s from %v to %v.",
-			selected, units.FormatPercent(peak.Utilisation), units.Duration(peak.From), units.Duration(peak.To))
+			unit, units.FormatPercent(peak.Utilisation), units.Duration(peak.From), units.Duration(peak.To))
 	}
-	r.Warnings = append(r.Warnings, c.noEffectWarnings(r)...)
-	if _, is := c.spec.Value.(strategy.LoadCounting); is && len(c.phases) > 1 {
+	r.Warnings = append(r.Warnings, t.noEffectWarnings(r)...)
+	if _, is := t.spec.Value.(strategy.LoadCounting); is && len(t.phases) > 1 {
 		add("Producers reset their load counters when partitions are added.")
 	}
-	if c.scenario.Consumers.Threads == "per-partition" && slices.ContainsFunc(c.scenario.Changes, func(c scenario.TopicChange) bool { return c.Members > 0 }) {
+	if t.scenario.Consumers.Threads == "per-partition" &&
+		slices.ContainsFunc(t.scenario.Changes, func(c scenario.TopicChange) bool { return c.Members > 0 }) {
 		add("The number of members has no effect because each partition has its own thread.")
 	}
 	if r.Records == 0 {
@@ -221,14 +222,14 @@ func (c *trial) setWarnings(r *Result) {
 	}
 }
 
-func (c *trial) setChangeCosts(r *Result) {
-	for i, m := range c.migrations {
-		change := c.scenario.Changes[i]
+func (t *trial) setChangeCosts(r *Result) {
+	for i, m := range t.migrations {
+		change := t.scenario.Changes[i]
 		cost := ChangeCost{
 			AtSeconds: seconds(m.At()), Partitions: change.Partitions, Members: change.Members, Assignor: change.Assignor,
 			Backlog: m.Backlog(), BacklogSeconds: seconds(m.Gone() - m.At()), Reordered: int(m.Overtaken()),
 		}
-		switch migration := c.spec.Migration.Mode(); {
+		switch migration := t.spec.Migration.Mode(); {
 		case change.Partitions == 0: // Only adding partitions holds records back.
 		case migration == sim.DrainFirst:
 			cost.Held, cost.PauseSeconds = int(m.During()), cost.BacklogSeconds
@@ -237,8 +238,10 @@ func (c *trial) setChangeCosts(r *Result) {
 			cost.Held, cost.PauseSeconds = int(held), seconds(longest)
 		}
 		r.Changes = append(r.Changes, cost)
-		r.ChangeBacklogSeconds, r.ChangeReordered = maxOptional(r.ChangeBacklogSeconds, cost.BacklogSeconds), maxOptional(r.ChangeReordered, cost.Reordered)
-		r.ChangeHeld, r.ChangePauseSeconds = maxOptional(r.ChangeHeld, cost.Held), maxOptional(r.ChangePauseSeconds, cost.PauseSeconds)
+		r.ChangeBacklogSeconds, r.ChangeReordered = maxOptional(r.ChangeBacklogSeconds,
+			cost.BacklogSeconds), maxOptional(r.ChangeReordered, cost.Reordered)
+		r.ChangeHeld, r.ChangePauseSeconds = maxOptional(r.ChangeHeld, cost.Held), maxOptional(r.ChangePauseSeconds,
+			cost.PauseSeconds)
 	}
 }
 
@@ -258,8 +261,8 @@ func setResequencer(r *Result, m *metrics.Resequencing) {
 }
 
 // noEffectWarnings reports a strategy or option that changed nothing.
-func (c *trial) noEffectWarnings(r *Result) (warnings []string) {
-	if c.isKeyHash() || r.Records == 0 {
+func (t *trial) noEffectWarnings(r *Result) (warnings []string) {
+	if t.isKeyHash() || r.Records == 0 {
 		return nil
 	}
 	warn := func(applies bool, text string) {
@@ -267,9 +270,10 @@ func (c *trial) noEffectWarnings(r *Result) (warnings []string) {
 			warnings = append(warnings, text)
 		}
 	}
-	throttled := c.quotaStats != nil && slices.ContainsFunc(c.quotaStats.tenants, func(h metrics.HeldUp) bool { return h.All() > 0 })
+	throttled := t.quotaStats != nil &&
+		slices.ContainsFunc(t.quotaStats.tenants, func(h metrics.HeldUp) bool { return h.All() > 0 })
 	noHotKey := r.HotKeys != nil && *r.HotKeys == 0
-	if !c.rerouted && !throttled && !c.sim.Reordered() {
+	if !t.rerouted && !throttled && !t.sim.Reordered() {
 		text := "The strategy has no effect: it behaves exactly like key-hash."
 		if noHotKey {
 			text = "No key is hot. " + text
@@ -277,10 +281,11 @@ func (c *trial) noEffectWarnings(r *Result) (warnings []string) {
 		return []string{text}
 	}
 	warn(noHotKey, "No key is hot, so hot-key handling has no effect.")
-	warn(c.quotaStats != nil && !throttled, "The quota has no effect because no tenant exceeds it.")
-	warn(c.fair && !c.sim.Reordered(), "Fair queuing has no effect: all records are processed in arrival order.")
-	warn(c.rerouted && len(c.sim.Servers()) == 1, "Partitioning has no effect on latency because one consumer reads all partitions.")
-	shard, is := c.spec.Value.(*strategy.ShuffleShard)
+	warn(t.quotaStats != nil && !throttled, "The quota has no effect because no tenant exceeds it.")
+	warn(t.fair && !t.sim.Reordered(), "Fair queuing has no effect: all records are processed in arrival order.")
+	warn(t.rerouted && len(t.sim.Servers()) == 1,
+		"Partitioning has no effect on latency because one consumer reads all partitions.")
+	shard, is := t.spec.Value.(*strategy.ShuffleShard)
 	warn(is && shard.Partitions >= len(r.Load), "Shuffle sharding has no effect because every tenant uses all partitions.")
 	return warnings
 }

@@ -46,7 +46,8 @@ func TestLoadCountsSlowTimes(t *testing.T) {
 			}
 			warned := len(r.Warnings) > 0 && strings.Contains(r.Warnings[0], "cannot keep up")
 			if over := r.LoadMax > 1; warned != over || len(bench.Violations(s, results)) > 0 != over {
-				t.Errorf("%q %s: load %g, warnings %q, violations %v", change, threads, r.LoadMax, r.Warnings, bench.Violations(s, results))
+				t.Errorf("%q %s: load %g, warnings %q, violations %v",
+					change, threads, r.LoadMax, r.Warnings, bench.Violations(s, results))
 			}
 		}
 	}
@@ -84,17 +85,20 @@ consumers: {members: 1, service: {rate: 2000/s}, changes: [{at: 0s, member: 0, s
 strategies: [key-hash]
 `), bench.RunOptions{})[0]
 		last := r.Series[len(r.Series)-1]
-		if end := r.DurationSeconds + r.DrainSeconds; math.Abs(end-drained) > 0.01*drained || last.Seconds < end || last.LagTotal > 0 || len(r.Series) > 600 {
+		if end := r.DurationSeconds + r.DrainSeconds; math.Abs(end-drained) > 0.01*drained || last.Seconds < end ||
+			last.LagTotal > 0 || len(r.Series) > 600 {
 			t.Errorf("speed %s: drained at %g, want %g; %d points until %+v", speed, end, drained, len(r.Series), last)
 		}
 		if r.Series[0].Seconds != 1 || r.Series[19].Seconds != 20 {
 			t.Errorf("speed %s: points within the run are missing: %+v", speed, r.Series[:20])
 		}
 		// The last record arrives at 20 s and finishes last.
-		if math.Abs(r.AgeMaxSeconds-(drained-20)) > 0.001*drained || math.Abs(r.AgeMaxSeconds-*r.LatencyMaxSeconds) > 1e-9*drained {
+		if math.Abs(r.AgeMaxSeconds-(drained-20)) > 0.001*drained ||
+			math.Abs(r.AgeMaxSeconds-*r.LatencyMaxSeconds) > 1e-9*drained {
 			t.Errorf("speed %s: largest age %g, latency %g", speed, r.AgeMaxSeconds, *r.LatencyMaxSeconds)
 		}
-		if r.LagEpisodes != 1 || *r.LagFromSeconds < 2 || *r.LagFromSeconds > 3 || *r.LagUntilSeconds < drained/4 || *r.LagUntilSeconds > r.DurationSeconds+r.DrainSeconds {
+		if r.LagEpisodes != 1 || *r.LagFromSeconds < 2 || *r.LagFromSeconds > 3 || *r.LagUntilSeconds < drained/4 ||
+			*r.LagUntilSeconds > r.DurationSeconds+r.DrainSeconds {
 			t.Errorf("speed %s: lag %d times, from %g until %g", speed, r.LagEpisodes, *r.LagFromSeconds, *r.LagUntilSeconds)
 		}
 	}
@@ -115,8 +119,10 @@ consumers: {service: {rate: 1000/s}}
 strategies: [key-hash]
 `), bench.RunOptions{})[0]
 	// Lag grows by 1,000/s. It passes 1,000 at 11 s and falls to 500 at 19.5 s.
-	if r.LagAbove != 1000 || r.LagEpisodes != 2 || *r.LagFromSeconds < 11 || *r.LagFromSeconds > 12 || *r.LagUntilSeconds != 40 || math.Abs(r.LagLongestSeconds-8) > 1 || math.Abs(r.LagTotalSeconds-16) > 2 {
-		t.Errorf("above %d: %d times, from %g until %g, longest %g of %g", r.LagAbove, r.LagEpisodes, *r.LagFromSeconds, *r.LagUntilSeconds, r.LagLongestSeconds, r.LagTotalSeconds)
+	if r.LagAbove != 1000 || r.LagEpisodes != 2 || *r.LagFromSeconds < 11 || *r.LagFromSeconds > 12 ||
+		*r.LagUntilSeconds != 40 || math.Abs(r.LagLongestSeconds-8) > 1 || math.Abs(r.LagTotalSeconds-16) > 2 {
+		t.Errorf("above %d: %d times, from %g until %g, longest %g of %g",
+			r.LagAbove, r.LagEpisodes, *r.LagFromSeconds, *r.LagUntilSeconds, r.LagLongestSeconds, r.LagTotalSeconds)
 	}
 }
 
@@ -137,14 +143,16 @@ strategies: [key-hash, {salted: {keys: [user-8831], salts: 12}}, two-choices]
 		if len(r.HeavyKeys) != 1 || r.HeavyKeys[0].Name() != "user-8831" || math.Abs(r.HeavyKeys[0].PeakShare-0.75) > 0.01 {
 			t.Fatalf("%s: %s", r.Label, asJSON(t, r.HeavyKeys))
 		}
-		if l := r.Load[r.Heaviest.Slot]; math.Abs(float64(l.Records)/l.Even-*r.Imbalance) > 1e-9 || top.Name() != "user-8831" {
+		if l := r.Load[r.Heaviest.Slot]; math.Abs(float64(l.Records)/l.Even-*r.Imbalance) > 1e-9 ||
+			top.Name() != "user-8831" {
 			t.Errorf("%s: heaviest %s of %s", r.Label, asJSON(t, r.Heaviest), asJSON(t, r.Load))
 		}
 	}
 	if n := results[0].Heaviest.TopKey.Records; n < 11_600 || n > 12_400 {
 		t.Errorf("%d records of the hot key, want 12,000", n)
 	}
-	want := [][]bench.KeySplit{{}, {{Partitions: 6, Parts: 12, Possible: 6, Reached: 5}}, {{Partitions: 6, Parts: 2, Possible: 2, Reached: results[2].FanOutMax}}}
+	want := [][]bench.KeySplit{{}, {{Partitions: 6, Parts: 12, Possible: 6, Reached: 5}},
+		{{Partitions: 6, Parts: 2, Possible: 2, Reached: results[2].FanOutMax}}}
 	for i, r := range results {
 		if got := asJSON(t, r.HeavyKeys[0].Splits); got != asJSON(t, want[i]) {
 			t.Errorf("%s: %s, want %s", r.Label, got, asJSON(t, want[i]))
@@ -277,7 +285,8 @@ func TestPeakUtilisation(t *testing.T) {
 		"diurnal":     {read(t, steady, "workload.arrivals={diurnal: {amplitude: 0.8, day: 1m}}"), 0.9},
 		"slow member": {read(t, steady, slowed), 2},
 		"slow thread": {read(t, steady, slowed, "consumers.threads=per-partition"), 2},
-		"trace":       {replay(t, 1800, botBurst, "consumers: {service: {rate: 20/s}}\nassert: [busiest <= 1]"), (40 + 20.0/6) / 20},
+		"trace": {replay(t, 1800, botBurst, "consumers: {service: {rate: 20/s}}\nassert: [busiest <= 1]"),
+			(40 + 20.0/6) / 20},
 	} {
 		results := run(t, c.scenario, bench.RunOptions{SkipVictims: true})
 		r := results[0]
@@ -421,25 +430,33 @@ func TestResequencerLimits(t *testing.T) {
 		t.Error("got resequencer metrics without a resequencer")
 	}
 	ample := runResequencer(t, ", resequencer: {records: 1000000, wait: 1h}")
-	if *ample.LimitedLateShare != 0 || *ample.LimitedGivenUp != 0 || *ample.LimitedMaxSeconds != ample.ResequencerMaxSeconds ||
-		math.Abs(*ample.LimitedMeanSeconds-ample.ResequencerMeanSeconds) > 1e-9 || int64(*ample.LimitedHeldMax) < ample.ResequencerMax || ample.ReorderedRecords == 0 {
+	if *ample.LimitedLateShare != 0 || *ample.LimitedGivenUp != 0 ||
+		*ample.LimitedMaxSeconds != ample.ResequencerMaxSeconds ||
+		math.Abs(*ample.LimitedMeanSeconds-ample.ResequencerMeanSeconds) > 1e-9 ||
+		int64(*ample.LimitedHeldMax) < ample.ResequencerMax || ample.ReorderedRecords == 0 {
 		t.Errorf("with ample limits: late %v, given up %d, waits %v and %v, %d held; without %v, %v, %d",
-			*ample.LimitedLateShare, *ample.LimitedGivenUp, *ample.LimitedMeanSeconds, *ample.LimitedMaxSeconds, *ample.LimitedHeldMax,
+			*ample.LimitedLateShare, *ample.LimitedGivenUp, *ample.LimitedMeanSeconds, *ample.LimitedMaxSeconds,
+			*ample.LimitedHeldMax,
 			ample.ResequencerMeanSeconds, ample.ResequencerMaxSeconds, ample.ResequencerMax)
 	}
 	short := runResequencer(t, ", resequencer: {wait: 2ms}")
-	if *short.LimitedMaxSeconds > 0.002 || *short.LimitedLateShare <= 0 || *short.LimitedMeanSeconds >= *ample.LimitedMeanSeconds {
-		t.Errorf("with 2 ms: late %v, waits %v and %v", *short.LimitedLateShare, *short.LimitedMeanSeconds, *short.LimitedMaxSeconds)
+	if *short.LimitedMaxSeconds > 0.002 || *short.LimitedLateShare <= 0 ||
+		*short.LimitedMeanSeconds >= *ample.LimitedMeanSeconds {
+		t.Errorf("with 2 ms: late %v, waits %v and %v",
+			*short.LimitedLateShare, *short.LimitedMeanSeconds, *short.LimitedMaxSeconds)
 	}
 	small := runResequencer(t, ", resequencer: {records: 3}")
-	if *small.LimitedHeldMax != 3 || *small.LimitedLateShare <= 0 || math.Abs(*small.LimitedLateShare-float64(*small.LimitedGivenUp)/float64(small.Records)) > 1e-12 {
-		t.Errorf("with room for 3: %d held, %d given up, late %v of %d", *small.LimitedHeldMax, *small.LimitedGivenUp, *small.LimitedLateShare, small.Records)
+	if *small.LimitedHeldMax != 3 || *small.LimitedLateShare <= 0 ||
+		math.Abs(*small.LimitedLateShare-float64(*small.LimitedGivenUp)/float64(small.Records)) > 1e-12 {
+		t.Errorf("with room for 3: %d held, %d given up, late %v of %d",
+			*small.LimitedHeldMax, *small.LimitedGivenUp, *small.LimitedLateShare, small.Records)
 	}
 }
 
 func TestResequencerNeedsLimits(t *testing.T) {
 	const text = "name: x\nworkload: {duration: 1s, rate: 10/s, users: {count: 5}}\nconsumers: {service: {rate: 5/s}, resequencer: {%s}}\nstrategies: [key-hash]\n"
-	for limits, want := range map[string]string{"": "no limit is set", "records: -1": "records: -1 must", "wait: 0s": "wait: 0s must"} {
+	for limits, want := range map[string]string{"": "no limit is set", "records: -1": "records: -1 must",
+		"wait: 0s": "wait: 0s must"} {
 		_, err := scenario.Read(strings.NewReader(fmt.Sprintf(text, limits)), "x.yaml", scenario.Options{})
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("resequencer {%s}: %v, want %q", limits, err, want)

@@ -29,7 +29,8 @@ func RunAll(ctx context.Context, scs []*scenario.Scenario, o RunOptions) (*Outco
 		return nil, fmt.Errorf("scenario %s: %w", first.Name, err)
 	}
 	text = bytes.ReplaceAll(text, []byte("$"), []byte("$$")) // Prevent variable expansion on a rerun.
-	out := &Outcome{Schema: ResultSchema, Scenario: text, RandomSeed: uint64(first.RandomSeed), Results: []*Result{}, Violations: []Violation{}}
+	out := &Outcome{Schema: ResultSchema, Scenario: text, RandomSeed: uint64(first.RandomSeed),
+		Results: []*Result{}, Violations: []Violation{}}
 	o.estimate(scs...)
 	o.Estimate = nil
 	for _, s := range scs {
@@ -113,7 +114,8 @@ func (b Violation) String() string {
 	if b.Value != nil {
 		value = fmt.Sprintf("%.6g", *b.Value)
 	}
-	return fmt.Sprintf("%s with %d partitions: %s is %s, expected %s %.6g", b.Label, b.Partitions, b.Metric, value, b.Operator, b.Limit)
+	return fmt.Sprintf("%s with %d partitions: %s is %s, expected %s %.6g",
+		b.Label, b.Partitions, b.Metric, value, b.Operator, b.Limit)
 }
 
 // median combines runs with different seeds into medians and 95% ranges.

@@ -35,12 +35,13 @@ type producerQuota struct {
 }
 
 // newProducerQuota returns nil if the strategy does not limit producers.
-func newProducerQuota(s strategy.Strategy, at strategy.StreamInfo, stats *quotaStats, sizes bool) (*producerQuota, error) {
+func newProducerQuota(s strategy.Strategy, info strategy.StreamInfo, stats *quotaStats,
+	sizes bool) (*producerQuota, error) {
 	policy, ok := s.(strategy.TenantPolicy)
 	if !ok {
 		return nil, nil
 	}
-	a, err := policy.Admission(at)
+	a, err := policy.Admission(info)
 	if a == nil || err != nil {
 		return nil, err
 	}
@@ -48,7 +49,7 @@ func newProducerQuota(s strategy.Strategy, at strategy.StreamInfo, stats *quotaS
 		return nil, errNoSizes
 	}
 	return &producerQuota{
-		Admission: a, quotaStats: stats, unnamed: at.Tenants.Unnamed(), next: math.MaxInt64,
+		Admission: a, quotaStats: stats, unnamed: info.Tenants.Unnamed(), next: math.MaxInt64,
 		waiting: minheap.Heap[delayedRecord]{Less: (*delayedRecord).before},
 	}, nil
 }
@@ -139,7 +140,7 @@ type delayedRecord struct {
 }
 
 func newDelayedRecord(b *partition.Batch, i int, at, number int64) delayedRecord {
-	of := func(column []int32) int32 {
+	value := func(column []int32) int32 {
 		if column == nil {
 			return 0
 		}
@@ -147,7 +148,7 @@ func newDelayedRecord(b *partition.Batch, i int, at, number int64) delayedRecord
 	}
 	return delayedRecord{
 		sent: b.Time[i], at: at, sequence: number, slice: b.Slice, first: b.First + i,
-		key: b.Key[i], entity: of(b.Entity), tenant: b.Tenant[i], bytes: of(b.Bytes), source: of(b.Source),
+		key: b.Key[i], entity: value(b.Entity), tenant: b.Tenant[i], bytes: value(b.Bytes), source: value(b.Source),
 	}
 }
 
@@ -173,21 +174,22 @@ func (r *delayedRecord) before(other *delayedRecord) bool {
 const quantumBytes = 16 << 10
 
 // configureConsumers applies the strategy's fair queuing and consumer-side quota to c.
-func configureConsumers(c *sim.Config, s strategy.Strategy, at strategy.StreamInfo, stats *quotaStats, sizes bool) error {
+func configureConsumers(c *sim.Config, s strategy.Strategy, info strategy.StreamInfo, stats *quotaStats,
+	sizes bool) error {
 	policy, ok := s.(strategy.TenantPolicy)
 	if !ok {
 		return nil
 	}
-	d, err := policy.Scheduling(at)
+	d, err := policy.Scheduling(info)
 	if err != nil {
 		return err
 	}
 	if c.Fair = d.FairQueue; c.Fair != nil && c.Fair.Quantum == 0 {
-		turn := c.Service.Mean()
+		quantum := c.Service.Mean()
 		if c.Service.PerByte {
-			turn *= quantumBytes
+			quantum *= quantumBytes
 		}
-		c.Fair.Quantum = max(1, int64(turn))
+		c.Fair.Quantum = max(1, int64(quantum))
 	}
 	if d.Quota == nil {
 		return nil
@@ -201,7 +203,7 @@ func configureConsumers(c *sim.Config, s strategy.Strategy, at strategy.StreamIn
 	}
 	c.Intake = &sim.Intake{Bytes: first.Bytes, Quota: func() tenancy.Admission {
 		a, _ := d.Quota() // The same call succeeded above.
-		return &consumerQuota{a.Admission, stats, at.Tenants.Unnamed()}
+		return &consumerQuota{a.Admission, stats, info.Tenants.Unnamed()}
 	}}
 	return nil
 }
@@ -246,21 +248,22 @@ func (h *quotaStats) count(tenant int32, sent, at int64, ok bool) bool {
 	return false
 }
 
-func (c *trial) setQuotas(r *Result) {
-	if c.quotaStats == nil {
+func (t *trial) setQuotas(r *Result) {
+	if t.quotaStats == nil {
 		return
 	}
 	var all metrics.HeldUp
-	order := make([]int, 0, len(c.quotaStats.tenants))
-	for tenant, h := range c.quotaStats.tenants {
+	order := make([]int, 0, len(t.quotaStats.tenants))
+	for tenant, h := range t.quotaStats.tenants {
 		all.Add(h)
 		if h.All() > 0 {
 			order = append(order, tenant)
 		}
 	}
-	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(c.quotaStats.tenants[b].All(), c.quotaStats.tenants[a].All()) })
+	slices.SortStableFunc(order,
+		func(a, b int) int { return cmp.Compare(t.quotaStats.tenants[b].All(), t.quotaStats.tenants[a].All()) })
 	for _, tenant := range order[:min(maxListedTenants, len(order))] {
-		r.TenantDelays = append(r.TenantDelays, newTenantDelay(c.stream.tenants.Names[tenant], c.quotaStats.tenants[tenant]))
+		r.TenantDelays = append(r.TenantDelays, newTenantDelay(t.stream.tenants.Names[tenant], t.quotaStats.tenants[tenant]))
 	}
 	total := newTenantDelay("", all)
 	delayed, rejected, held := int(total.Delayed), int(total.Rejected), int(total.Held)
@@ -281,16 +284,16 @@ func newTenantDelay(tenant string, h metrics.HeldUp) TenantDelay {
 
 // recordUnadmitted includes a record that never reached the topic in the latency histograms.
 // Otherwise a quota would look better the more records it blocked.
-func (c *trial) recordUnadmitted(tenant int32, sent, wait int64) {
-	if sent < int64(c.scenario.Workload.Warmup) {
+func (t *trial) recordUnadmitted(tenant int32, sent, wait int64) {
+	if sent < int64(t.scenario.Workload.Warmup) {
 		return
 	}
 	if wait != metrics.Never {
-		c.unfinished[tenant]++
+		t.unfinished[tenant]++
 	}
-	c.tenants.Loads()[tenant].Latency.Add(wait)
-	if c.latency != nil {
-		c.latency.Total.Add(wait)
+	t.tenants.Loads()[tenant].Latency.Add(wait)
+	if t.latency != nil {
+		t.latency.Total.Add(wait)
 	}
 }
 
@@ -306,8 +309,8 @@ func maxLatency(h interface {
 }
 
 // markIncompleteLatencies flags the latency metrics that depend on rejected or held records.
-func (c *trial) markIncompleteLatencies(r *Result) {
-	if c.quota == nil || *r.QuotaRejected+*r.QuotaHeld == 0 {
+func (t *trial) markIncompleteLatencies(r *Result) {
+	if t.quota == nil || *r.QuotaRejected+*r.QuotaHeld == 0 {
 		return
 	}
 	mark := func(name string, q, value float64, unfinished, all int64) {
@@ -315,17 +318,17 @@ func (c *trial) markIncompleteLatencies(r *Result) {
 			r.IncompleteLatencies = append(r.IncompleteLatencies, name)
 		}
 	}
-	h, unfinished := &c.latency.Total, int64(0)
-	for _, n := range c.unfinished {
+	h, unfinished := &t.latency.Total, int64(0)
+	for _, n := range t.unfinished {
 		unfinished += n
 	}
 	mark("latencyMeanSeconds", 1, h.Mean(), unfinished, h.Count())
 	mark("latencyP50Seconds", 0.5, h.Quantile(0.5), unfinished, h.Count())
 	mark("latencyP99Seconds", 0.99, h.Quantile(0.99), unfinished, h.Count())
 	mark("latencyMaxSeconds", 1, h.Quantile(1), unfinished, h.Count())
-	for tenant, l := range c.tenants.Loads() {
-		if !slices.Contains(c.stream.noisy, int32(tenant)) {
-			mark("tenantP99MaxSeconds", 0.99, c.p99(tenant), c.unfinished[tenant], l.Latency.Count())
+	for tenant, l := range t.tenants.Loads() {
+		if !slices.Contains(t.stream.noisy, int32(tenant)) {
+			mark("tenantP99MaxSeconds", 0.99, t.p99(tenant), t.unfinished[tenant], l.Latency.Count())
 		}
 	}
 	r.IncompleteLatencies = slices.Compact(r.IncompleteLatencies)

@@ -50,10 +50,12 @@ func TestQuotasConserve(t *testing.T) {
 			delayed, rejected, held = delayed+d.Delayed, rejected+d.Rejected, held+d.Held
 		}
 		if delayed != int64(*r.QuotaDelayed) || rejected != int64(*r.QuotaRejected) || held != int64(*r.QuotaHeld) {
-			t.Errorf("%s: tenant totals are %d, %d and %d, want %d, %d and %d", r.Label, delayed, rejected, held, *r.QuotaDelayed, *r.QuotaRejected, *r.QuotaHeld)
+			t.Errorf("%s: tenant totals are %d, %d and %d, want %d, %d and %d",
+				r.Label, delayed, rejected, held, *r.QuotaDelayed, *r.QuotaRejected, *r.QuotaHeld)
 		}
 		rejects := strings.Contains(r.Label, "reject")
-		if unreached := strings.Contains(r.Label, "1000000000/s"); unreached != (delayed+rejected+held == 0) || !unreached && rejects != (rejected > 0) || rejects && delayed+held > 0 {
+		if unreached := strings.Contains(r.Label, "1000000000/s"); unreached != (delayed+rejected+held == 0) ||
+			!unreached && rejects != (rejected > 0) || rejects && delayed+held > 0 {
 			t.Errorf("%s: %d delayed, %d rejected, %d held", r.Label, delayed, rejected, held)
 		}
 	}
@@ -110,7 +112,8 @@ type spyingRouter struct {
 
 func (r *spyingRouter) Route(b *partition.Batch, slots []int32) {
 	for i := range b.Len() {
-		r.entered = append(r.entered, entered{b.Time[i], b.Slice, b.First + i, b.Key[i], b.Tenant[i], b.Bytes[i], b.Source[i]})
+		r.entered = append(r.entered,
+			entered{b.Time[i], b.Slice, b.First + i, b.Key[i], b.Tenant[i], b.Bytes[i], b.Source[i]})
 	}
 	r.Router.Route(b, slots)
 }
@@ -129,11 +132,13 @@ consumers: {service: {rate: 1000/s}}
 		if err != nil {
 			t.Fatal(err)
 		}
-		inBytes, over := rapid.Bool().Draw(t, "bytes"), rapid.SampledFrom([]strategy.OverQuota{"delay", "reject"}).Draw(t, "over")
+		inBytes, over := rapid.Bool().Draw(t,
+			"bytes"), rapid.SampledFrom([]strategy.OverQuota{"delay", "reject"}).Draw(t, "over")
 		quota := tenancy.Quota{Rate: rapid.Int64Range(180, 20_000).Draw(t, "rate")} // The burst must fit the largest record.
 		quota.Burst = quota.Rate / 2
 		all, some := new(spy), new(spy)
-		some.Quota = &strategy.TenantQuota{Rate: units.Rate{PerSecond: float64(quota.Rate), Bytes: inBytes}, Burst: 5e8, Over: over}
+		some.Quota = &strategy.TenantQuota{Rate: units.Rate{PerSecond: float64(quota.Rate), Bytes: inBytes},
+			Burst: 5e8, Over: over}
 		for i, strat := range []*spy{all, some} {
 			if err := s.AddStrategy(fmt.Sprint("spy", i), strat); err != nil {
 				t.Fatal(err)
@@ -202,11 +207,13 @@ func TestQuotaAtConsumers(t *testing.T) {
 		}
 	}
 	if *waiting.LatencyP50Seconds < 10**fair.LatencyP50Seconds {
-		t.Errorf("median latency is %g s without fair queuing and %g s with it", *waiting.LatencyP50Seconds, *fair.LatencyP50Seconds)
+		t.Errorf("median latency is %g s without fair queuing and %g s with it",
+			*waiting.LatencyP50Seconds, *fair.LatencyP50Seconds)
 	}
 	for _, batch := range []int{1, 20000} {
 		s := read(t, text)
-		if got, want := asJSON(t, run(t, s, bench.RunOptions{SkipVictims: true}.WithBatchSize(batch))), asJSON(t, results); got != want {
+		if got, want := asJSON(t, run(t, s, bench.RunOptions{SkipVictims: true}.WithBatchSize(batch))), asJSON(t,
+			results); got != want {
 			t.Errorf("batches of %d: %s", batch, cmp.Diff(want, got))
 		}
 	}
@@ -220,7 +227,8 @@ func TestThrottleWindow(t *testing.T) {
 `), bench.RunOptions{SkipVictims: true})
 	silent, same, shorter := results[0], results[1], results[2]
 	if *same.QuotaDelayMaxSeconds != *silent.QuotaDelayMaxSeconds || same.Records != silent.Records {
-		t.Errorf("maximum delay is %g s, but %g s with the default window", *same.QuotaDelayMaxSeconds, *silent.QuotaDelayMaxSeconds)
+		t.Errorf("maximum delay is %g s, but %g s with the default window",
+			*same.QuotaDelayMaxSeconds, *silent.QuotaDelayMaxSeconds)
 	}
 	if *shorter.QuotaDelayMaxSeconds == *silent.QuotaDelayMaxSeconds {
 		t.Errorf("maximum delay is %g s regardless of the window", *silent.QuotaDelayMaxSeconds)
@@ -246,7 +254,8 @@ func TestLatencyIncludesThrottling(t *testing.T) {
 	}{
 		{"delayed", "quota: {rate: 1/s}", "", 200, 99.1, 0},
 		{"fair", "fair: true, quota: {rate: 1/s}", "", 200, 99.1, 0},
-		{"rebalance", "quota: {rate: 1/s}", ", changes: [{at: 90s, member: 0, stop: true, until: 150s, sessionTimeout: 20s}]", 200, 151, 0},
+		{"rebalance", "quota: {rate: 1/s}",
+			", changes: [{at: 90s, member: 0, stop: true, until: 150s, sessionTimeout: 20s}]", 200, 151, 0},
 		{"held", "quota: {rate: 1/s}", "", 10, 99, 3},
 		{"rejected", "quota: {rate: 1/s, over: reject}", "", 200, 0, 3},
 	} {
@@ -300,7 +309,8 @@ func TestFairWithOneTenant(t *testing.T) {
 func TestFairness(t *testing.T) {
 	want := run(t, read(t, crowded), bench.RunOptions{Workers: 1})
 	plain, fair := want[0], want[1]
-	if fair.ReorderedRecords != 0 || fair.Records != plain.Records || fair.DrainSeconds != plain.DrainSeconds || *fair.LatencyP50Seconds > 0.5**plain.LatencyP50Seconds {
+	if fair.ReorderedRecords != 0 || fair.Records != plain.Records || fair.DrainSeconds != plain.DrainSeconds ||
+		*fair.LatencyP50Seconds > 0.5**plain.LatencyP50Seconds {
 		t.Errorf("%s\nwithout fair queuing: %s", asJSON(t, fair), asJSON(t, plain))
 	}
 	for _, batch := range []int{1, 20000} {
@@ -316,6 +326,7 @@ func TestFairOrderOfGroups(t *testing.T) {
 	groups := strings.Replace(crowded, "workload: {", "workload: {key: group, groups: {count: 30}, ", 1)
 	results := run(t, read(t, groups), bench.RunOptions{})
 	if results[0].ReorderedRecords != 0 || results[1].ReorderedRecords == 0 {
-		t.Errorf("%d records reordered without fair queuing, %d with it", results[0].ReorderedRecords, results[1].ReorderedRecords)
+		t.Errorf("%d records reordered without fair queuing, %d with it",
+			results[0].ReorderedRecords, results[1].ReorderedRecords)
 	}
 }

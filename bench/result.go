@@ -108,7 +108,8 @@ func (n *BenchmarkNames) Of(r *Result) string { return n.Row(r.Label, r.Partitio
 // Row returns the name for a label and partition count. Duplicates get the suffix #01 and so on,
 // as in package testing.
 func (n *BenchmarkNames) Row(label string, partitions int) string {
-	name := fmt.Sprintf("Strategy/scenario=%s/strategy=%s/partitions=%d", benchmarkPart(n.scenario), benchmarkPart(label), partitions)
+	name := fmt.Sprintf("Strategy/scenario=%s/strategy=%s/partitions=%d",
+		benchmarkPart(n.scenario), benchmarkPart(label), partitions)
 	n.taken[name]++
 	if again := n.taken[name] - 1; again > 0 {
 		name += fmt.Sprintf("#%02d", again)
@@ -119,7 +120,8 @@ func (n *BenchmarkNames) Row(label string, partitions int) string {
 // benchmarkPart replaces separators and invisible characters with underscores.
 func benchmarkPart(s string) string {
 	return strings.Map(func(r rune) rune {
-		if unicode.IsSpace(r) || !unicode.IsPrint(r) || unicode.Is(unicode.Other_Default_Ignorable_Code_Point, r) || unicode.Is(unicode.Variation_Selector, r) || strings.ContainsRune(`/=*\`, r) {
+		if unicode.IsSpace(r) || !unicode.IsPrint(r) || unicode.Is(unicode.Other_Default_Ignorable_Code_Point, r) ||
+			unicode.Is(unicode.Variation_Selector, r) || strings.ContainsRune(`/=*\`, r) {
 			return '_'
 		}
 		return r

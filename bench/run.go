@@ -124,7 +124,8 @@ func Run(ctx context.Context, s *scenario.Scenario, o RunOptions) ([]*Result, er
 }
 
 // runPass is the pipeline: scenario → workload → strategy → sim → metrics → result.
-func runPass(ctx context.Context, s *scenario.Scenario, specs []trialSpec, seed uint64, o RunOptions) ([]*Result, error) {
+func runPass(ctx context.Context, s *scenario.Scenario, specs []trialSpec, seed uint64, o RunOptions) ([]*Result,
+	error) {
 	// The scenario defines a workload, which all trials share.
 	stream, err := openStream(ctx, s, seed, o)
 	if err != nil {

@@ -115,9 +115,12 @@ func TestRunConserves(t *testing.T) {
 			}
 		}
 		if loads != r.Records || windows != r.Records || bytes != r.Bytes || bytes == 0 {
-			t.Errorf("%s: %d records, of which %d in loads and %d in windows; %d of %d bytes", r.Label, r.Records, loads, windows, bytes, r.Bytes)
+			t.Errorf("%s: %d records, of which %d in loads and %d in windows; %d of %d bytes",
+				r.Label, r.Records, loads, windows, bytes, r.Bytes)
 		}
-		if *r.Imbalance < 1 || r.UtilisationMax < r.LoadMax || r.OrderedKeyShare > 1 || r.ReorderedRecords > r.Records || r.FanOutMax > len(r.Load) || *r.LatencyP50Seconds > *r.LatencyP99Seconds || *r.LatencyP99Seconds > *r.LatencyMaxSeconds {
+		if *r.Imbalance < 1 || r.UtilisationMax < r.LoadMax || r.OrderedKeyShare > 1 ||
+			r.ReorderedRecords > r.Records || r.FanOutMax > len(r.Load) || *r.LatencyP50Seconds > *r.LatencyP99Seconds ||
+			*r.LatencyP99Seconds > *r.LatencyMaxSeconds {
 			t.Errorf("%s: %s", r.Label, asJSON(t, r))
 		}
 		if want := map[string]int{"isolated": 10}[r.Strategy]; want == 0 {
@@ -159,7 +162,8 @@ strategies: [key-hash, {salted: {keys: [user-8831], salts: 12, choose: turn}}, {
 		fanOut    int
 	}{{6, 1}, {2, 5}, {6, 1}} {
 		if r := results[i]; math.Abs(*r.Imbalance-want.imbalance) > 1e-4 || r.FanOutMax != want.fanOut {
-			t.Errorf("%s: imbalance %g over %d partitions, want %g over %d", r.Label, *r.Imbalance, r.FanOutMax, want.imbalance, want.fanOut)
+			t.Errorf("%s: imbalance %g over %d partitions, want %g over %d",
+				r.Label, *r.Imbalance, r.FanOutMax, want.imbalance, want.fanOut)
 		}
 	}
 	if hot := results[1].HotKeys; hot == nil || *hot != 1 {
@@ -197,8 +201,10 @@ topic: {partitions: [4], client: java}
 consumers: {service: {rate: SERVICE, distribution: exponential}}
 strategies: [key-hash, two-choices]
 `
-	slow := run(t, read(t, strings.NewReplacer("DURATION", "100s", "RATE", "200/s", "SERVICE", "80/s").Replace(form)), bench.RunOptions{})
-	fast := run(t, read(t, strings.NewReplacer("DURATION", "10s", "RATE", "2000/s", "SERVICE", "800/s").Replace(form)), bench.RunOptions{})
+	slow := run(t, read(t,
+		strings.NewReplacer("DURATION", "100s", "RATE", "200/s", "SERVICE", "80/s").Replace(form)), bench.RunOptions{})
+	fast := run(t, read(t, strings.NewReplacer("DURATION", "10s", "RATE", "2000/s", "SERVICE",
+		"800/s").Replace(form)), bench.RunOptions{})
 	for i := range slow {
 		for _, name := range []string{"latencyMeanSeconds", "latencyP50Seconds", "latencyP99Seconds", "latencyMaxSeconds"} {
 			// Histogram buckets have a relative width of at most 1/128.
@@ -316,24 +322,36 @@ func randomScenario(t *rapid.T) string {
 	key := pick("key", "user", "tenant", "tenant+user", "group", "session")
 	add("workload:\n  duration: 2s\n  key: %s\n  order: %s", key, pick("order", "key", "user", "tenant"))
 	add("  rate: %s", pick("rate", "1/s", "90/s", "1500/s"))
-	add("  arrivals: %s", pick("arrivals", "poisson", "constant", "bursts", "{bursts: {onShare: 10 %, period: 300ms, exponential: true}}", "{diurnal: {amplitude: 1, day: 1s}}"))
-	add("  users: {count: %s, distribution: %q}", pick("users", "5", "300"), pick("distribution", "uniform", "zipf:1.2", "hotset:10%,80%"))
+	add("  arrivals: %s", pick("arrivals", "poisson", "constant", "bursts",
+		"{bursts: {onShare: 10 %, period: 300ms, exponential: true}}", "{diurnal: {amplitude: 1, day: 1s}}"))
+	add("  users: {count: %s, distribution: %q}",
+		pick("users", "5", "300"), pick("distribution", "uniform", "zipf:1.2", "hotset:10%,80%"))
 	add("  tenants: {count: 5, distribution: \"zipf:1\"}\n  groups: {count: 4}\n  sessions: {records: 3}")
 	if key != "session" {
-		add("  hot: %s", pick("hot", "[]", "[{key: user-3, rate: 500/s, from: 300ms, to: 1500ms}]", "[{key: user-1, rate: 900/s}, {key: user-2, rate: 9/s, from: 1s}]"))
+		add("  hot: %s", pick("hot", "[]", "[{key: user-3, rate: 500/s, from: 300ms, to: 1500ms}]",
+			"[{key: user-1, rate: 900/s}, {key: user-2, rate: 9/s, from: 1s}]"))
 	}
 	add("  producers: %s\n  nullShare: %s", pick("producers", "1", "3"), pick("null keys", "0", "0", "20 %", "100 %"))
 	add("  sizes: %s", pick("sizes", "{fixed: 1KiB}", "{lognormal: {median: 500B, sigma: 1}}"))
-	add("topic: {partitions: [%s], client: %s}", pick("partitions", "2", "6", "13"), pick("client", "java", "librdkafka", "kafka-go", "jump"))
-	add("consumers:\n  members: %s\n  threads: %s\n  assignor: %s", pick("members", "2", "5", "20"), pick("threads", "per-member", "per-partition"), pick("assignor", "cooperative-sticky", "round-robin", "range"))
-	add("  service: %s", pick("service", "{rate: 400/s}", "{rate: 5000/s, distribution: exponential}", "{rate: 1MB/s}", "{quantiles: {0.5: 1ms, 1: 20ms}}"))
-	add("  changes: %s", pick("members change", "[]", "[{at: 500ms, member: 1, speed: 0.3, until: 1s}]", "[{at: 500ms, member: 0, stop: true, until: 1s}]", "[{at: 400ms, member: 1, stop: true, sessionTimeout: 200ms}]"))
+	add("topic: {partitions: [%s], client: %s}",
+		pick("partitions", "2", "6", "13"), pick("client", "java", "librdkafka", "kafka-go", "jump"))
+	add("consumers:\n  members: %s\n  threads: %s\n  assignor: %s", pick("members", "2", "5", "20"),
+		pick("threads", "per-member", "per-partition"), pick("assignor", "cooperative-sticky", "round-robin", "range"))
+	add("  service: %s", pick("service", "{rate: 400/s}", "{rate: 5000/s, distribution: exponential}",
+		"{rate: 1MB/s}", "{quantiles: {0.5: 1ms, 1: 20ms}}"))
+	add("  changes: %s",
+		pick("members change", "[]", "[{at: 500ms, member: 1, speed: 0.3, until: 1s}]",
+			"[{at: 500ms, member: 0, stop: true, until: 1s}]", "[{at: 400ms, member: 1, stop: true, sessionTimeout: 200ms}]"))
 	add("changes: %s", pick("growth", "[]", "[{at: 600ms, members: 25}]", "[{at: 700ms, partitions: 15}]",
 		"[{at: 700ms, partitions: 15}, {at: 800ms, members: 21}]\nmigrations: [at-once, drain-first, new-topic]"))
 	add("strategies:\n  - key-hash\n  - %s\n  - %s\n  - %s",
-		pick("salted", "salted: {top: 2, salts: 3}", "salted: {above: 100/s, choose: turn, place: placed}", "salted: {above: 5 %, choose: record}"),
-		pick("isolated", "isolated: {top: 1}", "isolated: {above: 100/s, topic: hot, partitions: 3, members: 2, salts: 4}", "isolated: {top: 3, topic: hot, partitions: 2, place: turn}"),
-		pick("other", "round-robin", "sticky", "two-choices", "w-choices", "d-choices", "greedy-d", "round-robin-head", "lag-choices: {every: 100ms}", "least-loaded"))
+		pick("salted", "salted: {top: 2, salts: 3}", "salted: {above: 100/s, choose: turn, place: placed}",
+			"salted: {above: 5 %, choose: record}"),
+		pick("isolated", "isolated: {top: 1}",
+			"isolated: {above: 100/s, topic: hot, partitions: 3, members: 2, salts: 4}",
+			"isolated: {top: 3, topic: hot, partitions: 2, place: turn}"),
+		pick("other", "round-robin", "sticky", "two-choices", "w-choices", "d-choices", "greedy-d", "round-robin-head",
+			"lag-choices: {every: 100ms}", "least-loaded"))
 	return b.String()
 }
 
@@ -363,10 +381,12 @@ func TestRandomScenarios(t *testing.T) {
 			split := r.FanOutMax > 1 && r.OrderedKeyShare < 1
 			switch {
 			case r.Records != first.Results[0].Records || records != r.Records || math.Abs(even-float64(records)) > 1e-6*even:
-				t.Errorf("%s: %d records, %d in partitions, %g if they were even, and %d with key-hash", r.Label, r.Records, records, even, first.Results[0].Records)
+				t.Errorf("%s: %d records, %d in partitions, %g if they were even, and %d with key-hash",
+					r.Label, r.Records, records, even, first.Results[0].Records)
 			case r.Records > 0 && *r.Imbalance < 1-1e-9:
 				t.Errorf("%s: imbalance %g", r.Label, *r.Imbalance)
-			case r.ReorderedRecords > 0 && (!split || r.HeldShare == 0 || r.ResequencerMax == 0 || r.ExtentMax == 0 || r.KeysReordered == 0):
+			case r.ReorderedRecords > 0 &&
+				(!split || r.HeldShare == 0 || r.ResequencerMax == 0 || r.ExtentMax == 0 || r.KeysReordered == 0):
 				t.Errorf("%s: %d records reordered: %s", r.Label, r.ReorderedRecords, asJSONText(r))
 			case r.ReorderedRecords == 0 && (r.HeldShare > 0 || r.ResequencerMax > 0 || r.ExtentMax > 0 || r.KeysReordered > 0):
 				t.Errorf("%s: no record reordered: %s", r.Label, asJSONText(r))

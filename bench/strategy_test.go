@@ -37,7 +37,8 @@ strategies: [%s]
 		{"{salted: {top: 1}}", "salted(top=1)", 2}, // user-0, then user-9
 		{"{salted: {keys: [user-1, user-9], salts: 3}}", "salted(keys=2 listed, salts=3)", 2},
 		{"{isolated: {top: 2, partitions: 2, place: turn}}", "isolated(top=2, partitions=2, place=turn)", 3},
-		{"{isolated: {above: 3000/s, topic: hot, partitions: 3, members: 2, salts: 4}}", "isolated(above=3000/s, partitions=3, topic=hot, members=2, salts=4)", 2},
+		{"{isolated: {above: 3000/s, topic: hot, partitions: 3, members: 2, salts: 4}}",
+			"isolated(above=3000/s, partitions=3, topic=hot, members=2, salts=4)", 2},
 	} {
 		results := run(t, read(t, fmt.Sprintf(form, row.strategy)), bench.RunOptions{})
 		if r := results[0]; r.Label != row.label || r.HotKeys == nil || *r.HotKeys != row.hot {
@@ -47,9 +48,11 @@ strategies: [%s]
 		}
 	}
 	for _, row := range []struct{ label, text string }{
-		{"sticky(until=batch, batch=2KiB, linger=5ms)", "{sticky: {until: batch, batch: 2KiB, linger: 5ms}}"}, {"round-robin", "round-robin"},
+		{"sticky(until=batch, batch=2KiB, linger=5ms)", "{sticky: {until: batch, batch: 2KiB, linger: 5ms}}"},
+		{"round-robin", "round-robin"},
 	} {
-		if r := run(t, read(t, fmt.Sprintf(form, row.text)), bench.RunOptions{})[0]; r.Label != row.label || r.HotKeys != nil {
+		if r := run(t, read(t, fmt.Sprintf(form, row.text)), bench.RunOptions{})[0]; r.Label != row.label ||
+			r.HotKeys != nil {
 			t.Errorf("%s is %s", row.text, r.Label)
 		}
 	}
@@ -65,9 +68,12 @@ consumers: {service: {rate: 1000/s}}
 strategies: [{salted: {keys: [%s], place: placed}}]
 `
 	for _, row := range []struct{ workload, right, wrong, fix string }{
-		{"duration: 2s, rate: 500/s, users: {count: 5}, tenants: {count: 2}, key: tenant", "tenant-1", "user-1", "use a key from the workload, which is keyed by tenant"},
-		{"duration: 2s, rate: 500/s, users: {count: 5}, groups: {count: 2}, key: group", "country-0", "country-2", "use a key from the workload, which is keyed by group"},
-		{"duration: 2s, rate: 500/s, users: {count: 5}, sessions: {records: 3}, key: session", "user-0/s0", "user-0", "use a key from the workload, which is keyed by session"},
+		{"duration: 2s, rate: 500/s, users: {count: 5}, tenants: {count: 2}, key: tenant", "tenant-1", "user-1",
+			"use a key from the workload, which is keyed by tenant"},
+		{"duration: 2s, rate: 500/s, users: {count: 5}, groups: {count: 2}, key: group", "country-0", "country-2",
+			"use a key from the workload, which is keyed by group"},
+		{"duration: 2s, rate: 500/s, users: {count: 5}, sessions: {records: 3}, key: session", "user-0/s0", "user-0",
+			"use a key from the workload, which is keyed by session"},
 		{`replay: {trace: "example:flights", speed: 10000}`, "LAX-LAS", "LAX-LOS", "use a key from the workload"},
 		{`duration: 2s, rate: 500/s, profile: "example:npm"`, "react", "raect", "use a key from the workload"},
 	} {
@@ -75,9 +81,11 @@ strategies: [{salted: {keys: [%s], place: placed}}]
 		if r := run(t, s, bench.RunOptions{})[0]; *r.HotKeys != 1 || r.FanOutMax < 2 {
 			t.Errorf("%s: %d hot keys on %d partitions", row.right, *r.HotKeys, r.FanOutMax)
 		}
-		_, err := scenario.Read(strings.NewReader(fmt.Sprintf(form, row.workload, row.right+", "+row.wrong)), "t.yaml", scenario.Options{})
+		_, err := scenario.Read(strings.NewReader(fmt.Sprintf(form, row.workload, row.right+", "+row.wrong)), "t.yaml",
+			scenario.Options{})
 		invalid := (*config.Error)(nil)
-		if !errors.As(err, &invalid) || invalid.Line != 5 || invalid.Field != "strategies[0].salted.keys[1]" || invalid.Fix != row.fix {
+		if !errors.As(err, &invalid) || invalid.Line != 5 || invalid.Field != "strategies[0].salted.keys[1]" ||
+			invalid.Fix != row.fix {
 			t.Errorf("%s: error %v", row.wrong, err)
 		}
 	}
@@ -119,7 +127,8 @@ strategies: [{salted: {keys: [user-8831], salts: 3, choose: turn, place: placed}
 	if r := run(t, s, bench.RunOptions{})[0]; r.FanOutMax != 3 || *r.Imbalance > 2.1 { // 3 of 6 partitions
 		t.Errorf("%d partitions, imbalance %g", r.FanOutMax, *r.Imbalance)
 	}
-	if _, err := scenario.Read(strings.NewReader(strings.Replace(text, "user-8831", "user-8832", 1)), "t.yaml", scenario.Options{Open: open}); err == nil || !strings.Contains(err.Error(), `no record has the key "user-8832"`) {
+	if _, err := scenario.Read(strings.NewReader(strings.Replace(text, "user-8831", "user-8832", 1)), "t.yaml",
+		scenario.Options{Open: open}); err == nil || !strings.Contains(err.Error(), `no record has the key "user-8832"`) {
 		t.Error(err)
 	}
 }
@@ -140,7 +149,8 @@ consumers: {service: {rate: 100000/s}}
 		}
 		return -1
 	}
-	if raw, quoted := slot("raw"), slot("json"); raw != placeOf(t, "user-0") || quoted != placeOf(t, `"user-0"`) || raw == quoted {
+	if raw, quoted := slot("raw"), slot("json"); raw != placeOf(t, "user-0") || quoted != placeOf(t, `"user-0"`) ||
+		raw == quoted {
 		t.Errorf("on partitions %d and %d, want %d and %d", raw, quoted, placeOf(t, "user-0"), placeOf(t, `"user-0"`))
 	}
 }
@@ -207,7 +217,8 @@ consumers: {service: {rate: 100000/s}}
 		t.Errorf("imbalances %v, %v, %v", *results[0].Imbalance, *results[1].Imbalance, *results[2].Imbalance)
 	}
 	outcome, err := bench.RunAll(t.Context(), []*scenario.Scenario{s}, bench.RunOptions{})
-	if err != nil || !strings.Contains(string(outcome.Scenario), `"strategies":["key-hash",{"numbers":{"by":3}},"turns"]`) {
+	if err != nil ||
+		!strings.Contains(string(outcome.Scenario), `"strategies":["key-hash",{"numbers":{"by":3}},"turns"]`) {
 		t.Errorf("%v: %s", err, outcome.Scenario)
 	}
 	for _, invalid := range []struct {
@@ -250,7 +261,8 @@ func TestLagChoices(t *testing.T) {
 		t.Errorf("p99 is %v s by lag and %v s by counts", *fresh.LatencyP99Seconds, *byCount.LatencyP99Seconds)
 	}
 	if !(fresh.LagMax < corrected.LagMax && corrected.LagMax < old.LagMax) {
-		t.Errorf("maximum lag is %d when fresh, %d when stale with addOwn and %d when stale; want increasing values", fresh.LagMax, corrected.LagMax, old.LagMax)
+		t.Errorf("maximum lag is %d when fresh, %d when stale with addOwn and %d when stale; want increasing values",
+			fresh.LagMax, corrected.LagMax, old.LagMax)
 	}
 	for _, r := range results[2:] {
 		if r.FanOutMax > 4 { // two choices before and two after the growth
@@ -266,9 +278,11 @@ func TestLagChoices(t *testing.T) {
 			t.Errorf("%s: batches of 11 change the result", r.Label)
 		}
 	}
-	for parameters, want := range map[string]string{"every: 1us": "less than", "every: 0s": "every", "delays: 1s": "did you mean delay?"} {
+	for parameters, want := range map[string]string{"every: 1us": "less than", "every: 0s": "every",
+		"delays: 1s": "did you mean delay?"} {
 		invalid := strings.Replace(slowConsumer, "every: 200ms, delay: 200ms", parameters, 1)
-		if _, err := scenario.Read(strings.NewReader(invalid), "t.yaml", scenario.Options{}); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := scenario.Read(strings.NewReader(invalid), "t.yaml", scenario.Options{}); err == nil ||
+			!strings.Contains(err.Error(), want) {
 			t.Errorf("%s: error %v, want %q", parameters, err, want)
 		}
 	}
@@ -297,7 +311,8 @@ strategies: [key-hash, two-choices, w-choices, {w-choices: {head: known}}, d-cho
 		if *r.Imbalance > limit || *r.Imbalance > two {
 			t.Errorf("%s: imbalance %v, want at most %v", r.Label, *r.Imbalance, limit)
 		}
-		if want := map[string]int{"greedy-d": 6}[r.Strategy]; want > 0 && r.FanOutMax > want+1 || r.Strategy == "w-choices" && r.FanOutMax != n {
+		if want := map[string]int{"greedy-d": 6}[r.Strategy]; want > 0 && r.FanOutMax > want+1 ||
+			r.Strategy == "w-choices" && r.FanOutMax != n {
 			t.Errorf("%s: a key reaches %d partitions", r.Label, r.FanOutMax)
 		}
 	}
@@ -305,11 +320,13 @@ strategies: [key-hash, two-choices, w-choices, {w-choices: {head: known}}, d-cho
 		t.Errorf("%v of the keys keep their order with w-choices, %v if all are spread", w, lowest)
 	}
 	for parameters, want := range map[string]string{
-		"head: known, window: 5s": "window: applies only", "above: 0.0001 %": "d-choices.above: ", "above: 100 %": "d-choices.above: ", "head: guessed": "guessed",
+		"head: known, window: 5s": "window: applies only", "above: 0.0001 %": "d-choices.above: ",
+		"above: 100 %": "d-choices.above: ", "head: guessed": "guessed",
 	} {
 		head, _, _ := strings.Cut(slowConsumer, "strategies")
 		text := head + "strategies: [{d-choices: {" + parameters + "}}]\n"
-		if _, err := scenario.Read(strings.NewReader(text), "t.yaml", scenario.Options{}); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := scenario.Read(strings.NewReader(text), "t.yaml", scenario.Options{}); err == nil ||
+			!strings.Contains(err.Error(), want) {
 			t.Errorf("%s: error %v, want %q", parameters, err, want)
 		}
 	}
@@ -406,7 +423,8 @@ strategies: [key-hash, two-choices, d-choices, w-choices]
 			}
 			if d == 2 {
 				if floor > 1.5 && *r.Imbalance > 1.05*floor || *r.Imbalance < before-0.02 {
-					t.Errorf("z=%.1f: imbalance of two choices %v, want the floor %v and no less than before, %v", z, *r.Imbalance, floor, before)
+					t.Errorf("z=%.1f: imbalance of two choices %v, want the floor %v and no less than before, %v",
+						z, *r.Imbalance, floor, before)
 				}
 				before = *r.Imbalance
 			}

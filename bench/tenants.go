@@ -22,15 +22,15 @@ type tenantShare struct {
 	baseline                     *trial  // the baseline that helps this tenant most; nil for noisy tenants
 }
 
-func (c *trial) setFairness(r *Result) {
-	shares := c.shares()
+func (t *trial) setFairness(r *Result) {
+	shares := t.shares()
 	if len(shares) == 0 {
 		return
 	}
 	var rates, relative []float64
 	var missed, entitled float64
 	for _, s := range shares {
-		l := &c.tenants.Loads()[s.tenant]
+		l := &t.tenants.Loads()[s.tenant]
 		rates = append(rates, float64(l.Records-l.Late))
 		relative = append(relative, s.processed/s.fairShare)
 		missed += max(0, s.fairShare-s.processed)
@@ -38,34 +38,35 @@ func (c *trial) setFairness(r *Result) {
 	}
 	r.Fairness, r.ThroughputFairness = finite(metrics.Jain(relative)), finite(metrics.Jain(rates))
 	r.MissedShare = finite(missed / entitled)
-	c.setVictims(r, shares)
+	t.setVictims(r, shares)
 	r.TenantLoads = []TenantLoad{}
 	for _, s := range tenantsToList(shares) {
-		r.TenantLoads = append(r.TenantLoads, c.tenantLoad(s, r.VictimsAbove))
+		r.TenantLoads = append(r.TenantLoads, t.tenantLoad(s, r.VictimsAbove))
 	}
 }
 
 // shares computes the max-min fair share of every named tenant that has traffic.
-func (c *trial) shares() (list []tenantShare) {
+func (t *trial) shares() (list []tenantShare) {
 	var demand, weights []float64
-	for tenant, l := range c.tenants.Loads() {
+	for tenant, l := range t.tenants.Loads() {
 		work := l.Records
-		if c.service.PerByte {
+		if t.service.PerByte {
 			work = l.Bytes
 		}
-		if work == 0 || c.stream.tenants.Names[tenant] == "" {
+		if work == 0 || t.stream.tenants.Names[tenant] == "" {
 			continue
 		}
 		done := float64(l.Records-l.Late) / float64(l.Records)
 		demand = append(demand, float64(work))
-		if c.weight != nil {
-			weights = append(weights, float64(c.weight(int32(tenant))))
+		if t.weight != nil {
+			weights = append(weights, float64(t.weight(int32(tenant))))
 		}
-		list = append(list, tenantShare{tenant: tenant, demand: float64(work), processed: done * float64(work), slowdown: math.Inf(1)})
+		list = append(list,
+			tenantShare{tenant: tenant, demand: float64(work), processed: done * float64(work), slowdown: math.Inf(1)})
 	}
 	var capacity float64
-	for _, server := range c.sim.Servers() {
-		capacity += float64(server.Capacity) / c.service.Mean()
+	for _, server := range t.sim.Servers() {
+		capacity += float64(server.Capacity) / t.service.Mean()
 	}
 	for i, entitled := range metrics.MaxMin(demand, weights, capacity) {
 		list[i].fairShare = entitled
@@ -74,40 +75,40 @@ func (c *trial) shares() (list []tenantShare) {
 }
 
 // setVictims compares each tenant's p99 latency with the baselines.
-func (c *trial) setVictims(r *Result, shares []tenantShare) {
+func (t *trial) setVictims(r *Result, shares []tenantShare) {
 	worst := 0.0
-	if len(c.baselines) > 0 {
+	if len(t.baselines) > 0 {
 		r.Victims = new(int)
 	}
 	r.NoisyTenants = []NoisyTenant{}
-	for _, other := range c.baselines {
-		r.NoisyTenants = append(r.NoisyTenants, NoisyTenant{Tenant: c.stream.tenants.Names[other.spec.excluded]})
+	for _, other := range t.baselines {
+		r.NoisyTenants = append(r.NoisyTenants, NoisyTenant{Tenant: t.stream.tenants.Names[other.spec.excluded]})
 	}
-	r.VictimsAbove = c.scenario.VictimThreshold()
+	r.VictimsAbove = t.scenario.VictimThreshold()
 	for i := range shares {
 		s := &shares[i]
-		if slices.ContainsFunc(c.baselines, func(other *trial) bool { return other.spec.excluded == int32(s.tenant) }) {
+		if slices.ContainsFunc(t.baselines, func(other *trial) bool { return other.spec.excluded == int32(s.tenant) }) {
 			continue
 		}
-		p99, highest := c.p99(s.tenant), 0
+		p99, culprit := t.p99(s.tenant), 0
 		if p99 > worst { // Unlike max, this ignores NaN.
 			worst = p99
 		}
-		for j, other := range c.baselines {
+		for j, other := range t.baselines {
 			if slowdown := p99 / other.p99(s.tenant); s.baseline == nil || slowdown > s.slowdown {
-				s.slowdown, s.baseline, highest = slowdown, other, j
+				s.slowdown, s.baseline, culprit = slowdown, other, j
 			}
 		}
 		if s.baseline != nil && s.slowdown > r.VictimsAbove {
 			*r.Victims++
-			r.NoisyTenants[highest].Victims++
+			r.NoisyTenants[culprit].Victims++
 		}
 	}
 	r.TenantP99MaxSeconds = finite(seconds(worst))
 }
 
 // p99 returns a tenant's p99 latency in nanoseconds, or NaN without samples.
-func (c *trial) p99(tenant int) float64 { return c.tenants.Loads()[tenant].Latency.Quantile(0.99) }
+func (t *trial) p99(tenant int) float64 { return t.tenants.Loads()[tenant].Latency.Quantile(0.99) }
 
 // maxListedVictims is the number of affected tenants listed in addition to the largest ones.
 const maxListedVictims = 10
@@ -120,24 +121,24 @@ func tenantsToList(shares []tenantShare) []tenantShare {
 	return shares[:min(maxListedTenants+maxListedVictims, len(shares))]
 }
 
-func (c *trial) tenantLoad(s tenantShare, above float64) TenantLoad {
-	l := &c.tenants.Loads()[s.tenant]
-	duration := seconds(c.stream.Duration())
-	t := TenantLoad{
-		Tenant: c.stream.tenants.Names[s.tenant], Records: l.Records, Bytes: l.Bytes,
+func (t *trial) tenantLoad(s tenantShare, above float64) TenantLoad {
+	l := &t.tenants.Loads()[s.tenant]
+	duration := seconds(t.stream.Duration())
+	load := TenantLoad{
+		Tenant: t.stream.tenants.Names[s.tenant], Records: l.Records, Bytes: l.Bytes,
 		DoneRate: float64(l.Records-l.Late) / duration, EntitledRate: s.fairShare / s.demand * float64(l.Records) / duration,
-		WorkShare: float64(l.Work) / float64(c.tenants.Work()), Partitions: c.tenants.Reach(s.tenant),
-		LagMean: c.tenants.Lag(s.tenant), LagEnd: l.Late, Load: c.tenants.OnSlots(s.tenant),
+		WorkShare: float64(l.Work) / float64(t.tenants.Work()), Partitions: t.tenants.Reach(s.tenant),
+		LagMean: t.tenants.Lag(s.tenant), LagEnd: l.Late, Load: t.tenants.OnSlots(s.tenant),
 	}
 	if h := &l.Latency; h.Count() > 0 {
-		t.LatencyP50Seconds, t.LatencyP99Seconds = finite(seconds(h.Quantile(0.5))), finite(seconds(h.Quantile(0.99)))
-		t.LatencyMaxSeconds = maxLatency(h)
+		load.LatencyP50Seconds, load.LatencyP99Seconds = finite(seconds(h.Quantile(0.5))), finite(seconds(h.Quantile(0.99)))
+		load.LatencyMaxSeconds = maxLatency(h)
 	}
 	if s.baseline != nil {
-		t.Noisy, t.BaselineP99Seconds = c.stream.tenants.Names[s.baseline.spec.excluded], finite(seconds(s.baseline.p99(s.tenant)))
-		t.Victim = s.slowdown > above
+		load.Noisy, load.BaselineP99Seconds = t.stream.tenants.Names[s.baseline.spec.excluded], finite(seconds(s.baseline.p99(s.tenant)))
+		load.Victim = s.slowdown > above
 	}
-	return t
+	return load
 }
 
 const maxListedTenants = 20
@@ -146,15 +147,15 @@ const maxListedTenants = 20
 const noTenant = -1
 
 // watchTenants selects the noisy and largest tenants for detailed reporting.
-func watchTenants(s *scenario.Scenario, of *sharedStream) (err error) {
-	f := of.tenants
-	if of.noisy, err = noisyTenants(s, f, of.rates); err != nil {
+func watchTenants(s *scenario.Scenario, stream *sharedStream) (err error) {
+	f := stream.tenants
+	if stream.noisy, err = noisyTenants(s, f, stream.rates); err != nil {
 		return err
 	}
-	of.listed = slices.Clone(of.noisy)
+	stream.listed = slices.Clone(stream.noisy)
 	for _, tenant := range f.ByRate()[:min(maxListedTenants, len(f.Names))] {
-		if !slices.Contains(of.listed, tenant) {
-			of.listed = append(of.listed, tenant)
+		if !slices.Contains(stream.listed, tenant) {
+			stream.listed = append(stream.listed, tenant)
 		}
 	}
 	return nil

@@ -36,7 +36,8 @@ strategies: [key-hash, two-choices, dedicated: {top: 1, partitions: 3}, dedicate
 			}
 		}
 		if len(r.TenantLoads) != 12 || records != r.Records || bytes != r.Bytes || math.Abs(work-1) > 1e-9 {
-			t.Errorf("%s: %d tenants have %d records, %d bytes and %g of the work; all have %d and %d", r.Label, len(r.TenantLoads), records, bytes, work, r.Records, r.Bytes)
+			t.Errorf("%s: %d tenants have %d records, %d bytes and %g of the work; all have %d and %d",
+				r.Label, len(r.TenantLoads), records, bytes, work, r.Records, r.Bytes)
 		}
 		for slot, l := range r.Load {
 			if onSlots[slot] != l.Records {
@@ -57,14 +58,16 @@ strategies: [key-hash, dedicated: {tenants: [tenant-0, tenant-2], partitions: 1,
 `)
 	results := run(t, s, bench.RunOptions{})
 	shared, apart := results[0], results[1]
-	if *shared.Victims != 10 || shared.NoisyTenants[0].Victims+shared.NoisyTenants[1].Victims != 10 || shared.NoisyTenants[0].Victims < 9 {
+	if *shared.Victims != 10 || shared.NoisyTenants[0].Victims+shared.NoisyTenants[1].Victims != 10 ||
+		shared.NoisyTenants[0].Victims < 9 {
 		t.Errorf("%d victims on shared partitions: %+v", *shared.Victims, shared.NoisyTenants)
 	}
 	if *apart.Victims != 0 || apart.VictimsAbove != 1 {
 		t.Errorf("%d victims despite dedicated consumers", *apart.Victims)
 	}
 	for _, l := range apart.TenantLoads {
-		if noisy := l.Tenant == "tenant-0" || l.Tenant == "tenant-2"; noisy != (l.BaselineP99Seconds == nil) || !noisy && *l.BaselineP99Seconds != *l.LatencyP99Seconds {
+		if noisy := l.Tenant == "tenant-0" || l.Tenant == "tenant-2"; noisy != (l.BaselineP99Seconds == nil) ||
+			!noisy && *l.BaselineP99Seconds != *l.LatencyP99Seconds {
 			t.Errorf("%s: p99 %v, baseline %v", l.Tenant, l.LatencyP99Seconds, l.BaselineP99Seconds)
 		}
 	}
@@ -83,7 +86,8 @@ workload.hot=[{key: tenant-7, rate: 9000/s, from: 2s, to: 3s}]`
 		if err != nil {
 			t.Fatal(err)
 		}
-		s, err := file.Scenario(scenario.Options{Set: append([]string{"workload.key=tenant"}, strings.Split(row.set, "\n")[1:]...)})
+		s, err := file.Scenario(scenario.Options{Set: append([]string{"workload.key=tenant"},
+			strings.Split(row.set, "\n")[1:]...)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -96,9 +100,11 @@ workload.hot=[{key: tenant-7, rate: 9000/s, from: 2s, to: 3s}]`
 func TestInvalidVictims(t *testing.T) {
 	for _, row := range []struct{ text, want string }{
 		{tenantScenario + "victims: {of: [tenant-99]}", `victims.of[0]: unknown tenant "tenant-99"`},
-		{strings.Replace(tenantScenario, `tenants: {count: 12, distribution: "zipf:1.5"}, `, "", 1) + "victims: {above: 3}", "victims: the workload has no tenants"},
+		{strings.Replace(tenantScenario, `tenants: {count: 12, distribution: "zipf:1.5"}, `, "",
+			1) + "victims: {above: 3}", "victims: the workload has no tenants"},
 	} {
-		if _, err := bench.Run(context.Background(), read(t, row.text), bench.RunOptions{}); err == nil || !strings.Contains(err.Error(), row.want) {
+		if _, err := bench.Run(context.Background(), read(t, row.text), bench.RunOptions{}); err == nil ||
+			!strings.Contains(err.Error(), row.want) {
 			t.Errorf("error %v, want %s", err, row.want)
 		}
 	}

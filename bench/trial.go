@@ -81,197 +81,197 @@ type phase struct {
 const windowsPerRun = 100
 
 // newTrial connects a strategy's routers and quotas to a simulator and its collectors.
-func newTrial(s *scenario.Scenario, job trialSpec, of *sharedStream, seed uint64) (*trial, error) {
-	c := &trial{scenario: s, spec: job, stream: of}
-	invalid := func(err error) error {
-		return fmt.Errorf("strategy %s with %d partitions: %w", job.FullLabel(), job.partitions, err)
+func newTrial(s *scenario.Scenario, spec trialSpec, stream *sharedStream, seed uint64) (*trial, error) {
+	t := &trial{scenario: s, spec: spec, stream: stream}
+	fail := func(err error) error {
+		return fmt.Errorf("strategy %s with %d partitions: %w", spec.FullLabel(), spec.partitions, err)
 	}
 	unkeyed := partition.DefaultUnkeyed(s.Client)
 	if p := s.Topic.Producer; p != nil {
 		unkeyed = p.Apply(unkeyed)
 	}
 	unkeyed.Seed = seed
-	duration := of.Duration()
-	c.phases = []phase{{partitions: job.partitions}}
+	duration := stream.Duration()
+	t.phases = []phase{{partitions: spec.partitions}}
 	for _, growth := range s.Resizes(duration) {
-		c.phases = append(c.phases, phase{from: int64(growth.At), partitions: growth.Partitions})
+		t.phases = append(t.phases, phase{from: int64(growth.At), partitions: growth.Partitions})
 	}
 	info := strategy.StreamInfo{
-		Client: s.Client, Unkeyed: unkeyed, Encoding: s.Encoding, Keys: of.keys, Rates: of.rates, Seed: seed,
-		Partitions: c.phases[len(c.phases)-1].partitions,
-		OnHotKeys:  func(n int) { c.hotKeys = &n }, Tenants: of.tenants, Producers: s.Workload.Producers,
+		Client: s.Client, Unkeyed: unkeyed, Encoding: s.Encoding, Keys: stream.keys, Rates: stream.rates, Seed: seed,
+		Partitions: t.phases[len(t.phases)-1].partitions,
+		OnHotKeys:  func(n int) { t.hotKeys = &n }, Tenants: stream.tenants, Producers: s.Workload.Producers,
 		OnDetect: func(truth hotkeys.Source) func(hotkeys.Switch) {
-			c.detection = newDetectionScore(truth, of.Duration())
-			return c.detection.onSwitch
+			t.detection = newDetectionScore(truth, stream.Duration())
+			return t.detection.onSwitch
 		},
 	}
-	build, err := job.Value.Builder(info)
+	build, err := spec.Value.Builder(info)
 	if err != nil {
-		return nil, invalid(err)
+		return nil, fail(err)
 	}
-	if of.tenants != nil {
-		c.quotaStats = &quotaStats{make([]metrics.HeldUp, len(of.tenants.Names)), duration}
+	if stream.tenants != nil {
+		t.quotaStats = &quotaStats{make([]metrics.HeldUp, len(stream.tenants.Names)), duration}
 	}
-	if c.quota, err = newProducerQuota(job.Value, info, c.quotaStats, s.HasSizes()); err != nil {
-		return nil, invalid(err)
+	if t.quota, err = newProducerQuota(spec.Value, info, t.quotaStats, s.HasSizes()); err != nil {
+		return nil, fail(err)
 	}
-	if c.quota != nil {
-		c.quota.recordUnadmitted, c.unfinished = c.recordUnadmitted, make([]int64, len(of.tenants.Names))
+	if t.quota != nil {
+		t.quota.recordUnadmitted, t.unfinished = t.recordUnadmitted, make([]int64, len(stream.tenants.Names))
 	}
-	config := s.SimConfig(job.partitions, seed, duration)
-	if err := configureConsumers(&config, job.Value, info, c.quotaStats, s.HasSizes()); err != nil {
-		return nil, invalid(err)
+	config := s.SimConfig(spec.partitions, seed, duration)
+	if err := configureConsumers(&config, spec.Value, info, t.quotaStats, s.HasSizes()); err != nil {
+		return nil, fail(err)
 	}
-	if c.quota == nil && config.Intake == nil {
-		c.quotaStats = nil
+	if t.quota == nil && config.Intake == nil {
+		t.quotaStats = nil
 	}
-	if c.fair = config.Fair != nil; c.fair {
-		c.weight = config.Fair.Weight
+	if t.fair = config.Fair != nil; t.fair {
+		t.weight = config.Fair.Weight
 	}
-	for i := range c.phases {
-		p := &c.phases[i]
-		if p.router, err = build(of.keys, p.partitions); err != nil {
-			return nil, invalid(err)
+	for i := range t.phases {
+		p := &t.phases[i]
+		if p.router, err = build(stream.keys, p.partitions); err != nil {
+			return nil, fail(err)
 		}
-		if job.excluded == noTenant && !c.isKeyHash() {
-			if p.clientRouter, err = info.ClientBuilder()(of.keys, p.partitions); err != nil {
-				return nil, invalid(err)
+		if spec.excluded == noTenant && !t.isKeyHash() {
+			if p.clientRouter, err = info.ClientBuilder()(stream.keys, p.partitions); err != nil {
+				return nil, fail(err)
 			}
 		}
 		layout := partition.LayoutOf(p.router, p.partitions)
 		if i == 0 {
 			config.Layout = layout
 		} else {
-			config.Growths = append(config.Growths, sim.Growth{At: p.from, Layout: layout, Migration: job.Migration.Mode()})
+			config.Growths = append(config.Growths, sim.Growth{At: p.from, Layout: layout, Migration: spec.Migration.Mode()})
 		}
 	}
-	c.lagPoller = newLagPoller(c.phases, config.Since())
-	c.enterPhase(0)
-	c.createdAt, c.service = config.Since(), config.Service
-	observers, err := c.newCollectors(duration)
+	t.lagPoller = newLagPoller(t.phases, config.Since())
+	t.enterPhase(0)
+	t.createdAt, t.service = config.Since(), config.Service
+	observers, err := t.newCollectors(duration)
 	if err != nil {
-		return nil, invalid(err)
+		return nil, fail(err)
 	}
-	if c.lagPoller != nil {
-		observers = append(observers, c.lagPoller.feed)
+	if t.lagPoller != nil {
+		observers = append(observers, t.lagPoller.feed)
 	}
-	if c.sim, err = sim.New(config, observers...); err != nil {
-		return nil, invalid(err)
+	if t.sim, err = sim.New(config, observers...); err != nil {
+		return nil, fail(err)
 	}
-	if job.excluded == noTenant {
-		for _, tenant := range of.noisy {
-			baseline, err := newTrial(s, trialSpec{job.Variant, job.partitions, tenant}, of, seed)
+	if spec.excluded == noTenant {
+		for _, tenant := range stream.noisy {
+			baseline, err := newTrial(s, trialSpec{spec.Variant, spec.partitions, tenant}, stream, seed)
 			if err != nil {
 				return nil, err
 			}
-			c.baselines = append(c.baselines, baseline)
+			t.baselines = append(t.baselines, baseline)
 		}
 	}
-	return c, nil
+	return t, nil
 }
 
 // newCollectors creates the metric collectors. A baseline trial needs only tenant latencies.
-func (c *trial) newCollectors(duration int64) (list []sim.Observer, err error) {
-	warmup := int64(c.scenario.Workload.Warmup)
-	if c.stream.tenants != nil {
-		c.tenants = metrics.NewTenants(len(c.stream.tenants.Names), len(c.createdAt), warmup, duration)
-		list = append(list, c.tenants)
+func (t *trial) newCollectors(duration int64) (list []sim.Observer, err error) {
+	warmup := int64(t.scenario.Workload.Warmup)
+	if t.stream.tenants != nil {
+		t.tenants = metrics.NewTenants(len(t.stream.tenants.Names), len(t.createdAt), warmup, duration)
+		list = append(list, t.tenants)
 	}
-	if c.spec.excluded != noTenant {
+	if t.spec.excluded != noTenant {
 		return list, nil
 	}
-	if c.tenants != nil {
-		c.tenants.Watch(c.stream.listed, len(c.createdAt))
+	if t.tenants != nil {
+		t.tenants.Watch(t.stream.listed, len(t.createdAt))
 	}
-	entities := c.stream.Entities()
+	entities := t.stream.Entities()
 	var splits func(int) bool
 	if entities == 0 {
-		entities = c.stream.keys.Len()
-		if router := c.phases[0].router; len(c.phases) == 1 { // After a resize, any key can be reordered.
-			splits = func(key int) bool { return c.mayReorder(router, key) }
+		entities = t.stream.keys.Len()
+		if router := t.phases[0].router; len(t.phases) == 1 { // After a resize, any key can be reordered.
+			splits = func(key int) bool { return t.mayReorder(router, key) }
 		}
 	}
-	c.latency = metrics.NewLatency(warmup)
-	c.loads = metrics.NewLoads(c.createdAt, max(1, (duration+windowsPerRun-1)/windowsPerRun))
-	c.lag = metrics.NewLag(len(c.createdAt), metrics.LagStep(duration), duration).LastArrival(duration)
-	if c.fair {
-		c.lag.AnyOrder()
+	t.latency = metrics.NewLatency(warmup)
+	t.loads = metrics.NewLoads(t.createdAt, max(1, (duration+windowsPerRun-1)/windowsPerRun))
+	t.lag = metrics.NewLag(len(t.createdAt), metrics.LagStep(duration), duration).LastArrival(duration)
+	if t.fair {
+		t.lag.AnyOrder()
 	}
-	c.order = metrics.NewOrder(entities, len(c.createdAt), splits)
-	c.keyLoads = metrics.NewKeyLoads(c.stream.watch, len(c.createdAt))
-	list = append(list, c.latency, c.loads, c.lag, c.order, c.keyLoads)
-	if r := c.scenario.Consumers.Resequencer; r != nil {
+	t.order = metrics.NewOrder(entities, len(t.createdAt), splits)
+	t.keyLoads = metrics.NewKeyLoads(t.stream.watch, len(t.createdAt))
+	list = append(list, t.latency, t.loads, t.lag, t.order, t.keyLoads)
+	if r := t.scenario.Consumers.Resequencer; r != nil {
 		limits := resequence.Limits{Records: r.Records, Wait: time.Duration(r.Wait)}
-		if c.resequencing, err = metrics.NewResequencing(entities, splits, limits); err != nil {
+		if t.resequencing, err = metrics.NewResequencing(entities, splits, limits); err != nil {
 			return nil, err
 		}
-		list = append(list, c.resequencing)
+		list = append(list, t.resequencing)
 	}
-	for _, change := range c.scenario.Changes {
+	for _, change := range t.scenario.Changes {
 		m := metrics.NewChangeover(int64(change.At))
-		c.migrations, list = append(c.migrations, m), append(list, m)
+		t.migrations, list = append(t.migrations, m), append(list, m)
 	}
 	return list, nil
 }
 
 // enterPhase switches routers and transfers their state.
-func (c *trial) enterPhase(phase int) {
+func (t *trial) enterPhase(phase int) {
 	if phase > 0 {
-		partition.TransferState(c.phases[c.phase].router, c.phases[phase].router)
-		if plain := c.phases[phase].clientRouter; plain != nil {
-			partition.TransferState(c.phases[c.phase].clientRouter, plain)
+		partition.TransferState(t.phases[t.phase].router, t.phases[phase].router)
+		if plain := t.phases[phase].clientRouter; plain != nil {
+			partition.TransferState(t.phases[t.phase].clientRouter, plain)
 		}
 	}
-	c.phase, c.phaseEnd = phase, math.MaxInt64
-	if phase+1 < len(c.phases) {
-		c.phaseEnd = c.phases[phase+1].from
+	t.phase, t.phaseEnd = phase, math.MaxInt64
+	if phase+1 < len(t.phases) {
+		t.phaseEnd = t.phases[phase+1].from
 	}
 }
 
 // push passes records through the producer quota, if any, and routes them.
-func (c *trial) push(b *partition.Batch) {
-	if c.quota != nil {
-		c.quota.pass(b, c.route)
+func (t *trial) push(b *partition.Batch) {
+	if t.quota != nil {
+		t.quota.pass(b, t.route)
 		return
 	}
-	c.route(b)
+	t.route(b)
 }
 
 // route assigns partitions and passes the records to the simulator. It splits the batch at phase
 // boundaries and lag samples.
-func (c *trial) route(b *partition.Batch) {
+func (t *trial) route(b *partition.Batch) {
 	for {
 		n := b.Len()
 		if n == 0 {
 			return
 		}
-		if now := b.Time[0]; now >= c.phaseEnd {
-			c.enterPhase(c.phase + 1)
+		if now := b.Time[0]; now >= t.phaseEnd {
+			t.enterPhase(t.phase + 1)
 			continue
-		} else if c.lagPoller != nil && now >= c.lagPoller.next {
-			c.lagPoller.poll(now, c.sim, c.phases[c.phase].router)
+		} else if t.lagPoller != nil && now >= t.lagPoller.next {
+			t.lagPoller.poll(now, t.sim, t.phases[t.phase].router)
 		}
-		until := c.phaseEnd
-		if c.lagPoller != nil {
-			until = min(until, c.lagPoller.next)
+		until := t.phaseEnd
+		if t.lagPoller != nil {
+			until = min(until, t.lagPoller.next)
 		}
 		to := n
 		if b.Time[n-1] >= until {
 			to = sort.Search(n, func(i int) bool { return b.Time[i] >= until })
 		}
 		part := b.Part(0, to)
-		p := &c.phases[c.phase]
-		if cap(c.slots) < to {
-			c.slots = make([]int32, to)
+		p := &t.phases[t.phase]
+		if cap(t.slots) < to {
+			t.slots = make([]int32, to)
 		}
-		slots := c.slots[:to]
+		slots := t.slots[:to]
 		p.router.Route(&part, slots)
-		c.compareWithClient(&part, slots)
+		t.compareWithClient(&part, slots)
 		p.records += int64(to)
 		for _, bytes := range part.Bytes {
 			p.bytes += int64(bytes)
 		}
-		c.sim.Push(&part, slots)
+		t.sim.Push(&part, slots)
 		if to == n {
 			return
 		}
@@ -281,33 +281,34 @@ func (c *trial) route(b *partition.Batch) {
 }
 
 // result processes the remaining backlog and gathers the metrics.
-func (c *trial) result() (*Result, error) {
-	for _, each := range append(slices.Clip(c.baselines), c) {
+func (t *trial) result() (*Result, error) {
+	for _, each := range append(slices.Clip(t.baselines), t) {
 		if each.quota != nil {
 			each.quota.close(each.route)
 		}
 		if err := each.sim.Finish(); err != nil {
-			return nil, fmt.Errorf("strategy %s with %d partitions: %w", c.spec.FullLabel(), c.spec.partitions, err)
+			return nil, fmt.Errorf("strategy %s with %d partitions: %w", t.spec.FullLabel(), t.spec.partitions, err)
 		}
 	}
 	r := &Result{
-		Strategy: c.spec.Name, Label: c.spec.FullLabel(), Parameters: c.spec.Parameters(), Basis: "modelled", Partitions: c.spec.partitions, Runs: 1,
-		Migration: c.spec.Migration, Sweep: c.spec.Settings(), HotKeys: c.hotKeys, variant: c.spec.Variant,
+		Strategy: t.spec.Name, Label: t.spec.FullLabel(), Parameters: t.spec.Parameters(), Basis: "modelled",
+		Partitions: t.spec.partitions, Runs: 1,
+		Migration: t.spec.Migration, Sweep: t.spec.Settings(), HotKeys: t.hotKeys, variant: t.spec.Variant,
 	}
-	r.DurationSeconds, r.Tenants = seconds(c.stream.Duration()), len(c.stream.Tenants())
-	if c.detection != nil {
-		c.detection.finish(r)
+	r.DurationSeconds, r.Tenants = seconds(t.stream.Duration()), len(t.stream.Tenants())
+	if t.detection != nil {
+		t.detection.finish(r)
 	}
-	c.setQuotas(r)
-	c.setBalance(r)
-	c.setLatency(r)
-	c.setOrdering(r)
-	c.setChangeCosts(r)
-	if c.tenants != nil {
-		c.setFairness(r)
+	t.setQuotas(r)
+	t.setBalance(r)
+	t.setLatency(r)
+	t.setOrdering(r)
+	t.setChangeCosts(r)
+	if t.tenants != nil {
+		t.setFairness(r)
 	}
-	c.setWarnings(r)
-	c.markIncompleteLatencies(r)
+	t.setWarnings(r)
+	t.markIncompleteLatencies(r)
 	return r, nil
 }
 
@@ -343,28 +344,28 @@ func (l *lagPoller) poll(now int64, s *sim.Sim, r partition.Router) {
 
 // send pushes a batch without the excluded tenant's records. Other records keep their IDs, so
 // their random processing times match the main trial.
-func (c *trial) send(b *partition.Batch) {
-	if c.spec.excluded == noTenant {
-		c.push(b)
+func (t *trial) send(b *partition.Batch) {
+	if t.spec.excluded == noTenant {
+		t.push(b)
 		return
 	}
 	for from, n := 0, b.Len(); from < n; from++ {
 		to := from
-		for to < n && b.Tenant[to] != c.spec.excluded {
+		for to < n && b.Tenant[to] != t.spec.excluded {
 			to++
 		}
 		if to > from {
-			c.filtered = b.Part(from, to)
-			c.push(&c.filtered)
+			t.filtered = b.Part(from, to)
+			t.push(&t.filtered)
 		}
 		from = to
 	}
 }
 
 // mayReorder reports whether a key spans several partitions or several tenants' fair queues.
-func (c *trial) mayReorder(router partition.Router, key int) bool {
-	if c.fair && c.stream.tenants != nil {
-		if _, one := c.stream.tenants.Owner(key); !one {
+func (t *trial) mayReorder(router partition.Router, key int) bool {
+	if t.fair && t.stream.tenants != nil {
+		if _, one := t.stream.tenants.Owner(key); !one {
 			return true
 		}
 	}
@@ -373,22 +374,22 @@ func (c *trial) mayReorder(router partition.Router, key int) bool {
 
 // compareWithClient also routes the batch with the client's partitioner, to detect strategies that
 // have no effect. It stops after the first difference.
-func (c *trial) compareWithClient(b *partition.Batch, slots []int32) {
-	plain := c.phases[c.phase].clientRouter
+func (t *trial) compareWithClient(b *partition.Batch, slots []int32) {
+	plain := t.phases[t.phase].clientRouter
 	if plain == nil {
 		return
 	}
-	c.clientSlots = slices.Grow(c.clientSlots[:0], len(slots))[:len(slots)]
-	plain.Route(b, c.clientSlots)
-	if !slices.Equal(slots, c.clientSlots) {
-		c.rerouted = true
-		for i := range c.phases {
-			c.phases[i].clientRouter = nil
+	t.clientSlots = slices.Grow(t.clientSlots[:0], len(slots))[:len(slots)]
+	plain.Route(b, t.clientSlots)
+	if !slices.Equal(slots, t.clientSlots) {
+		t.rerouted = true
+		for i := range t.phases {
+			t.phases[i].clientRouter = nil
 		}
 	}
 }
 
-func (c *trial) isKeyHash() bool {
-	_, is := c.spec.Value.(*strategy.KeyHash)
+func (t *trial) isKeyHash() bool {
+	_, is := t.spec.Value.(*strategy.KeyHash)
 	return is
 }

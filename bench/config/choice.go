@@ -86,7 +86,8 @@ func (d *Document) choice(n *Node, path string, c Choice) error {
 		f := n.Fields[0]
 		at, name, parameters = f.keyNode(), f.Name, f.Value
 	case n.Kind == Map:
-		return d.errorAtNode(n, path, fmt.Sprintf("expected one option, found %d", len(n.Fields)), "indent its parameters below it")
+		return d.errorAtNode(n, path, fmt.Sprintf("expected one option, found %d", len(n.Fields)),
+			"indent its parameters below it")
 	default:
 		return d.errorAtNode(n, path, n.describe()+" is not one of "+strings.Join(names, ", "), "")
 	}

@@ -141,9 +141,11 @@ func TestErrors(t *testing.T) {
 }
 
 func TestDecode(t *testing.T) {
-	v, err := decode("# comment\n---\nname: \"$WHO$$\"\nlimits: {rate: $N, share: 1_000.5, seed: 18446744073709551615}\nlist: [1e3, 2_000]\nkind: heavy\nsize: ${N}kg\n---\n# end\n")
+	v, err := decode(
+		"# comment\n---\nname: \"$WHO$$\"\nlimits: {rate: $N, share: 1_000.5, seed: 18446744073709551615}\nlist: [1e3, 2_000]\nkind: heavy\nsize: ${N}kg\n---\n# end\n")
 	if err == nil {
-		if v.Name != "me: too$" || v.Limits.Rate != 12 || v.Limits.Share != 1000.5 || v.Limits.Seed != 1<<64-1 || v.List[0] != 1000 || v.List[1] != 2000 || v.kindRate() != 7 || v.Size != "12kg" {
+		if v.Name != "me: too$" || v.Limits.Rate != 12 || v.Limits.Share != 1000.5 || v.Limits.Seed != 1<<64-1 ||
+			v.List[0] != 1000 || v.List[1] != 2000 || v.kindRate() != 7 || v.Size != "12kg" {
 			err = errors.New("wrong values")
 		}
 	}
@@ -157,8 +159,10 @@ func (v target) kindRate() int { return v.Kind.at.Rate }
 // Overrides can add or replace values. Their errors must name the flag.
 func TestSet(t *testing.T) {
 	const text = "name: a\nkind: heavy\nitems: [{rate: 1}]\n"
-	v, err := decode(text, "limits.rate=5", "kind.heavy.rate=9", "items[0].rate=2", "items[1].rate=3", "list=[4, 5]", "name=b c", "on=true")
-	if err != nil || v.Limits.Rate != 5 || v.kindRate() != 9 || v.Items[0].Rate != 2 || v.Items[1].Rate != 3 || v.List[1] != 5 || v.Name != "b c" || !v.On {
+	v, err := decode(text, "limits.rate=5", "kind.heavy.rate=9", "items[0].rate=2", "items[1].rate=3",
+		"list=[4, 5]", "name=b c", "on=true")
+	if err != nil || v.Limits.Rate != 5 || v.kindRate() != 9 || v.Items[0].Rate != 2 || v.Items[1].Rate != 3 ||
+		v.List[1] != 5 || v.Name != "b c" || !v.On {
 		t.Errorf("%v: %+v", err, v)
 	}
 	for set, want := range map[string]string{
@@ -179,7 +183,8 @@ func TestSet(t *testing.T) {
 
 // Load must not panic, and its errors must be printable and point into the file.
 func FuzzDecode(f *testing.F) {
-	for _, text := range []string{"name: a\nlimits: {rate: 1}\n", "- a\n- b: [c]", "a: |\n  x\n", "---\n...\n", "a: &b c\nd: *b", "? a\n: b", "{", "name: $N${N}$$"} {
+	for _, text := range []string{"name: a\nlimits: {rate: 1}\n", "- a\n- b: [c]", "a: |\n  x\n", "---\n...\n",
+		"a: &b c\nd: *b", "? a\n: b", "{", "name: $N${N}$$"} {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {

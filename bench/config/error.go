@@ -166,7 +166,8 @@ func truncate(text string, runes int) string {
 // IsTypo reports whether input is within two edits of name, ignoring case, hyphens and
 // underscores.
 func IsTypo(input, name string) bool {
-	return len(input) <= len(name)+2 && smetrics.WagnerFischer(foldName(input), foldName(name), 1, 1, 1) <= min(2, len(name)/3)
+	return len(input) <= len(name)+2 &&
+		smetrics.WagnerFischer(foldName(input), foldName(name), 1, 1, 1) <= min(2, len(name)/3)
 }
 
 // Suggest returns "did you mean …?" for a close match, and otherwise lists the valid names.

@@ -131,7 +131,8 @@ func (d *Document) convertMap(n *Node, values []*ast.MappingValueNode) error {
 			f.Name = k.Value
 		case *ast.IntegerNode, *ast.FloatNode, *ast.BoolNode, *ast.NullNode:
 		default:
-			return d.errorAtNode(at, "", "unsupported field name of type "+strings.ToLower(v.Key.Type().String()), "list the fields explicitly")
+			return d.errorAtNode(at, "",
+				"unsupported field name of type "+strings.ToLower(v.Key.Type().String()), "list the fields explicitly")
 		}
 		if before := n.field(f.Name); before != nil {
 			problem := "is set twice"

@@ -89,9 +89,11 @@ func steps(from, to partition.Side) (list []step) {
 			list = append(list, step{field, before, after, !(partition.Change{From: from, To: alone}).CleanSplit()})
 		}
 	}
-	add(RulePartitions, fmt.Sprint(from.Partitions), fmt.Sprint(to.Partitions), func(s *partition.Side) { s.Partitions = to.Partitions })
+	add(RulePartitions, fmt.Sprint(from.Partitions), fmt.Sprint(to.Partitions),
+		func(s *partition.Side) { s.Partitions = to.Partitions })
 	add(clientField, from.Client.Name, to.Client.Name, func(s *partition.Side) { s.Client = to.Client })
-	add(keyEncodingField, from.Encoding.String(), to.Encoding.String(), func(s *partition.Side) { s.Encoding = to.Encoding })
+	add(keyEncodingField, from.Encoding.String(), to.Encoding.String(),
+		func(s *partition.Side) { s.Encoding = to.Encoding })
 	return list
 }
 
@@ -111,7 +113,8 @@ func (k *checker) changeRule() *RuleResult {
 	list := steps(from, to)
 	if len(list) == 0 {
 		r.Observed = new(0.0)
-		r.Message = fmt.Sprintf("The topic still has %s and client %s, as in %s.", units.Plural(to.Partitions, to.Client.Unit), to.Client.Name, c.Since)
+		r.Message = fmt.Sprintf("The topic still has %s and client %s, as in %s.",
+			units.Plural(to.Partitions, to.Client.Unit), to.Client.Name, c.Since)
 		return r
 	}
 	r.Line = k.LineOf(list[0].field)
@@ -213,7 +216,8 @@ func joinSteps(list []step) string {
 
 // proposed returns the configuration being checked.
 func (k *checker) proposed() partition.Side {
-	return partition.Side{Mapping: partition.Mapping{Client: k.client, Encoding: k.KeyEncoding}, Partitions: k.checked.Partitions}
+	return partition.Side{Mapping: partition.Mapping{Client: k.client, Encoding: k.KeyEncoding},
+		Partitions: k.checked.Partitions}
 }
 
 // sideOf returns the configuration of another topic or version. If either file names no client,

@@ -88,7 +88,8 @@ type checker struct {
 }
 
 func newChecker(c *Contract, keys *partition.KeyTable, o Options) *checker {
-	k := &checker{Contract: c, keys: keys, client: cmp.Or(o.Client, c.Client), showKey: o.ShowKey, baseline: o.Baseline, simulation: o.Simulation}
+	k := &checker{Contract: c, keys: keys, client: cmp.Or(o.Client, c.Client), showKey: o.ShowKey,
+		baseline: o.Baseline, simulation: o.Simulation}
 	k.topic = o.Topic
 	if keys == nil {
 		k.keys = new(partition.KeyTable)

@@ -82,8 +82,11 @@ func TestCountries(t *testing.T) {
 		line            int
 		message         string
 	}{
-		{"maxImbalance", 1.5, 38.4, 4, "Imbalance is 38.4×, above the limit of 1.5×. 80.0% of the records go to partition 8, and key US alone has 80.0%."},
-		{"maxKeyShare", 0.2, 0.8, 5, "The largest key's share is 80.0%, above the limit of 20%. Key US has 880 of 1,100 records."},
+		{"maxImbalance",
+			1.5, 38.4, 4,
+			"Imbalance is 38.4×, above the limit of 1.5×. 80.0% of the records go to partition 8, and key US alone has 80.0%."},
+		{"maxKeyShare",
+			0.2, 0.8, 5, "The largest key's share is 80.0%, above the limit of 20%. Key US has 880 of 1,100 records."},
 		{"minDistinctKeys", 480, 12, 6, "The sample has 12 distinct keys, and the minimum is 480."},
 		{"partitions", 48, 12, 3, "The sample has 12 distinct keys for 48 partitions. At least 36 will be idle."},
 	} {
@@ -131,7 +134,8 @@ func TestLimits(t *testing.T) {
 		if got.Passed != row.passed || got.Message == "" {
 			t.Errorf("%d partitions, %s: %+v", row.partitions, row.limit, got)
 		}
-		if passed := !slices.ContainsFunc(v.Rules, func(r contract.RuleResult) bool { return !r.Passed }); passed != v.Passed {
+		if passed := !slices.ContainsFunc(v.Rules,
+			func(r contract.RuleResult) bool { return !r.Passed }); passed != v.Passed {
 			t.Errorf("%d partitions, %s: passed %v with %+v", row.partitions, row.limit, v.Passed, v.Rules)
 		}
 	}
@@ -141,7 +145,9 @@ func TestLimits(t *testing.T) {
 func TestRoundingNearLimit(t *testing.T) {
 	keys := table(t, []string{"a", "b"}, 2000100, 7999900)
 	for limit, want := range map[string]string{
-		"80 %": "79.999%, within the limit of 80%", "0.79999": "79.999%, within the limit of 79.999%", "0.79998": "80.0%, above the limit of 79.998%", "0.799991": "79.999%, within the limit of 79.9991%", "0.7": "80.0%, above the limit of 70%",
+		"80 %": "79.999%, within the limit of 80%", "0.79999": "79.999%, within the limit of 79.999%",
+		"0.79998": "80.0%, above the limit of 79.998%", "0.799991": "79.999%, within the limit of 79.9991%",
+		"0.7": "80.0%, above the limit of 70%",
 	} {
 		got := result(t, newContract(t, 1, "maxKeyShare: "+limit).Check(keys, contract.Options{}), "maxKeyShare").Message
 		if !strings.Contains(got, want) {
@@ -149,7 +155,8 @@ func TestRoundingNearLimit(t *testing.T) {
 		}
 	}
 	const little = "The largest key's share is 0.02%" // not 0.0%
-	if got := result(t, newContract(t, 1, "maxKeyShare: 50 %").Check(numbered(t, 5000), contract.Options{}), "maxKeyShare").Message; !strings.HasPrefix(got, little) {
+	if got := result(t, newContract(t, 1, "maxKeyShare: 50 %").Check(numbered(t, 5000), contract.Options{}),
+		"maxKeyShare").Message; !strings.HasPrefix(got, little) {
 		t.Errorf("%s, want %s", got, little)
 	}
 }
@@ -187,9 +194,11 @@ func TestProposals(t *testing.T) {
 			}
 		}
 		if strings.Join(broken, " ") != row.broken || !strings.Contains(strings.Join(messages, "\n"), row.message) {
-			t.Errorf("%d, %s: broken %q\n%s\nwant %q, %s", row.partitions, row.client, broken, strings.Join(messages, "\n"), row.broken, row.message)
+			t.Errorf("%d, %s: broken %q\n%s\nwant %q, %s",
+				row.partitions, row.client, broken, strings.Join(messages, "\n"), row.broken, row.message)
 		}
-		if row.partitions > 0 && v.Partitions != row.partitions || v.Present != (contract.Side{Client: "java", Partitions: 12}) {
+		if row.partitions > 0 && v.Partitions != row.partitions ||
+			v.Present != (contract.Side{Client: "java", Partitions: 12}) {
 			t.Errorf("%d, %s: checked %s/%d, present %v", row.partitions, row.client, v.Client, v.Partitions, v.Present)
 		}
 	}
@@ -197,10 +206,12 @@ func TestProposals(t *testing.T) {
 	// Without allowedGrowth and allowedClients, every proposal fails.
 	silent := newContract(t, 12, "")
 	v := silent.Check(keys, contract.Options{Partitions: 24, Client: client(t, "franz-go")})
-	if growth := result(t, v, "allowedGrowth"); growth.Passed || !strings.HasSuffix(growth.Message, "allows no growth.") || growth.Line != 3 {
+	if growth := result(t, v, "allowedGrowth"); growth.Passed ||
+		!strings.HasSuffix(growth.Message, "allows no growth.") || growth.Line != 3 {
 		t.Errorf("undeclared growth: %+v", growth)
 	}
-	if clients := result(t, v, "allowedClients"); clients.Passed || !strings.Contains(clients.Message, "not in allowedClients") || clients.Line != 2 {
+	if clients := result(t, v, "allowedClients"); clients.Passed ||
+		!strings.Contains(clients.Message, "not in allowedClients") || clients.Line != 2 {
 		t.Errorf("undeclared client: %+v", clients)
 	}
 	if v := silent.Check(keys, contract.Options{}); len(v.Rules) != 1 || len(v.Growth) != 0 || len(v.Clients) != 0 {
@@ -219,7 +230,8 @@ func TestGrowthMetrics(t *testing.T) {
 	} {
 		got := v.Growth[i]
 		expected := map[int]float64{18: 2. / 3, 20: 0.8, 24: 0.5}[got.Partitions]
-		if got.Partitions != want.Partitions || got.Allowed != want.Allowed || got.Proposed != want.Proposed || got.CleanSplit != want.CleanSplit ||
+		if got.Partitions != want.Partitions || got.Allowed != want.Allowed || got.Proposed != want.Proposed ||
+			got.CleanSplit != want.CleanSplit ||
 			math.Abs(*got.KeysMovedShare-expected) > 0.02 || int64(got.KeysMoved) != got.RecordsMoved || *got.Imbalance < 1 {
 			t.Errorf("growth %+v, want %+v and %v moved", got, want, expected)
 		}
@@ -230,7 +242,8 @@ func TestGrowthMetrics(t *testing.T) {
 func TestAcceptedIdle(t *testing.T) {
 	c := newContract(t, 48, "minDistinctKeys: 10")
 	v := c.Check(countries(t), contract.Options{})
-	if !v.Passed || !slices.Contains(v.Warnings, "The sample has 12 distinct keys for 48 partitions. At least 36 will be idle.") {
+	if !v.Passed ||
+		!slices.Contains(v.Warnings, "The sample has 12 distinct keys for 48 partitions. At least 36 will be idle.") {
 		t.Errorf("verdict %+v", v)
 	}
 	if v := c.Check(numbered(t, 1000), contract.Options{}); !v.Passed ||
@@ -269,7 +282,8 @@ func TestWarnings(t *testing.T) {
 func TestNothingToMeasure(t *testing.T) {
 	const limits = "maxImbalance: 1000\nmaxKeyShare: 1\nminDistinctKeys: 1\nallowedClients: [kafka-go]"
 	ignoring := parse(t, "topic: t\nclient: kafka-go\npartitions: 1\n"+limits)[0].Check(numbered(t, 9), contract.Options{})
-	empty := newContract(t, 1, "maxImbalance: 1000\nmaxKeyShare: 1\nminDistinctKeys: 1").Check(table(t, []string{"a", "b"}, 0, 0), contract.Options{})
+	empty := newContract(t, 1, "maxImbalance: 1000\nmaxKeyShare: 1\nminDistinctKeys: 1").Check(table(t,
+		[]string{"a", "b"}, 0, 0), contract.Options{})
 	for _, v := range []*contract.Verdict{ignoring, empty} {
 		if v.Passed {
 			t.Errorf("passed: %+v", v)
@@ -280,10 +294,12 @@ func TestNothingToMeasure(t *testing.T) {
 			}
 		}
 	}
-	if got := result(t, ignoring, "maxKeyShare").Message; got != "The largest key's share cannot be measured because kafka-go ignores the key (round robin)." {
+	if got := result(t, ignoring,
+		"maxKeyShare").Message; got != "The largest key's share cannot be measured because kafka-go ignores the key (round robin)." {
 		t.Error(got)
 	}
-	if got := result(t, empty, "maxImbalance").Message; got != "Imbalance cannot be measured because the sample has no records." {
+	if got := result(t, empty,
+		"maxImbalance").Message; got != "Imbalance cannot be measured because the sample has no records." {
 		t.Error(got)
 	}
 }
@@ -304,18 +320,21 @@ func TestUncountedKeys(t *testing.T) {
 	if v := newContract(t, 2, "minDistinctKeys: 3").Check(keys, contract.Options{}); v.Passed {
 		t.Errorf("a key without records counts: %+v", v)
 	}
-	if v := newContract(t, 2, "allowedClients: [librdkafka-murmur2-random]").Check(keys, contract.Options{}); !v.Passed || v.Clients[0].Keys != 3 {
+	if v := newContract(t, 2, "allowedClients: [librdkafka-murmur2-random]").Check(keys,
+		contract.Options{}); !v.Passed || v.Clients[0].Keys != 3 {
 		t.Errorf("null keys that neither places: %+v", v)
 	}
 	// librdkafka's murmur2 puts null keys on the partition of the empty key.
-	if v := newContract(t, 2, "allowedClients: [librdkafka-murmur2]").Check(keys, contract.Options{}); v.Passed || v.Clients[0].First.Key != nil {
+	if v := newContract(t, 2, "allowedClients: [librdkafka-murmur2]").Check(keys, contract.Options{}); v.Passed ||
+		v.Clients[0].First.Key != nil {
 		t.Errorf("null keys that one places: %+v", v)
 	}
 }
 
 // Keys must be hashed in encoded form and shown in decoded form.
 func TestKeyEncoding(t *testing.T) {
-	c := parse(t, "{topic: t, client: java, partitions: 12, keyEncoding: int64, maxKeyShare: 1, allowedGrowth: [24], allowedClients: [sarama]}")[0]
+	c := parse(t,
+		"{topic: t, client: java, partitions: 12, keyEncoding: int64, maxKeyShare: 1, allowedGrowth: [24], allowedClients: [sarama]}")[0]
 	var keys partition.KeyTable
 	for i := range 100 {
 		key, err := c.KeyEncoding.AppendKey(nil, fmt.Sprint(i))
@@ -341,7 +360,8 @@ func TestKeyEncoding(t *testing.T) {
 // Every key in a verdict must pass through ShowKey.
 func TestShowKey(t *testing.T) {
 	c := newContract(t, 48, "maxImbalance: 1.5\nmaxKeyShare: 20 %\nallowedGrowth: [96]\nallowedClients: [sarama]")
-	v := c.Check(countries(t), contract.Options{ShowKey: func(partition.KeyText) partition.KeyText { return partition.TextOf("hidden") }})
+	v := c.Check(countries(t),
+		contract.Options{ShowKey: func(partition.KeyText) partition.KeyText { return partition.TextOf("hidden") }})
 	shown := *v.Clients[0].First.Key
 	for _, r := range v.Rules {
 		shown += " " + r.Message
@@ -373,9 +393,11 @@ func TestTightening(t *testing.T) {
 		tight.MaxImbalance = rapid.Float64Range(1, loose.MaxImbalance).Draw(rt, "tighter maxImbalance")
 		tight.MaxKeyShare = units.Share(rapid.Float64Range(0.001, float64(loose.MaxKeyShare)).Draw(rt, "tighter maxKeyShare"))
 		tight.MinDistinctKeys = rapid.IntRange(loose.MinDistinctKeys, 50).Draw(rt, "tighter minDistinctKeys")
-		tight.AllowedGrowth = loose.AllowedGrowth[:rapid.IntRange(0, len(loose.AllowedGrowth)).Draw(rt, "tighter allowedGrowth")]
+		tight.AllowedGrowth = loose.AllowedGrowth[:rapid.IntRange(0, len(loose.AllowedGrowth)).Draw(rt,
+			"tighter allowedGrowth")]
 		if rapid.Bool().Draw(rt, "more clients to agree") {
-			tight.AllowedClients = []*partition.Client{client(t, rapid.SampledFrom([]string{"franz-go", "sarama"}).Draw(rt, "client"))}
+			tight.AllowedClients = []*partition.Client{client(t,
+				rapid.SampledFrom([]string{"franz-go", "sarama"}).Draw(rt, "client"))}
 		}
 		p := contract.Options{Partitions: rapid.IntRange(0, 30).Draw(rt, "proposed")}
 		before, after := loose.Check(&keys, p), tight.Check(&keys, p)

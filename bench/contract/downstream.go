@@ -52,7 +52,8 @@ func (k *checker) coPartitionedWith() *RuleResult {
 func differences(has, instead partition.Side) string {
 	var list []string
 	if has.Partitions != instead.Partitions {
-		list = append(list, fmt.Sprintf("%s instead of %s", units.Plural(has.Partitions, has.Client.Unit), count(instead.Partitions)))
+		list = append(list,
+			fmt.Sprintf("%s instead of %s", units.Plural(has.Partitions, has.Client.Unit), count(instead.Partitions)))
 	}
 	if has.Client != instead.Client {
 		list = append(list, fmt.Sprintf("client %s instead of %s", has.Client.Name, instead.Client.Name))
@@ -138,7 +139,8 @@ func (k *checker) workers() *RuleResult {
 		reached /= gcd(k.checked.Partitions, w.Count)
 	}
 	if by.IgnoresKey() {
-		r.Limit, r.Message = new(float64(w.Count)), fmt.Sprintf("Client %s does not hash keys. Name the workers' hash, as in {count: %d, hash: murmur2}.", by.Name, w.Count)
+		r.Limit, r.Message = new(float64(w.Count)), fmt.Sprintf(
+			"Client %s does not hash keys. Name the workers' hash, as in {count: %d, hash: murmur2}.", by.Name, w.Count)
 		return r
 	}
 	r.Limit, r.Observed, r.Passed = new(float64(w.Count)), new(float64(reached)), reached == w.Count
@@ -148,10 +150,12 @@ func (k *checker) workers() *RuleResult {
 		seen = fmt.Sprintf(" (%s in the sample)", count(k.busyWorkers(by)))
 	}
 	if r.Passed {
-		r.Message = fmt.Sprintf("With %s and worker hash %s, each %s can use all %s%s.", partitions, by.Hash.Name, k.client.Unit, workers, seen)
+		r.Message = fmt.Sprintf("With %s and worker hash %s, each %s can use all %s%s.",
+			partitions, by.Hash.Name, k.client.Unit, workers, seen)
 		return r
 	}
-	r.Message = fmt.Sprintf("Hash %s selects both %s and worker, so each of %s uses only %s of %s%s. Use another hash or %s workers.",
+	r.Message = fmt.Sprintf(
+		"Hash %s selects both %s and worker, so each of %s uses only %s of %s%s. Use another hash or %s workers.",
 		by.Hash.Name, k.client.Unit, partitions, count(reached), workers, seen, count(coprime(w.Count, k.checked.Partitions)))
 	return r
 }

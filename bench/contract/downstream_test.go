@@ -27,9 +27,11 @@ acknowledged:
 
 func TestParseRules(t *testing.T) {
 	c := parse(t, everyRule)[0]
-	if c.MaxReorderedShare != 0.001 || c.Scenario != "growing-topic" || c.Strategy != "salted" || strings.Join(c.CoPartitionedWith, " ") != "payments refunds" ||
+	if c.MaxReorderedShare != 0.001 || c.Scenario != "growing-topic" || c.Strategy != "salted" ||
+		strings.Join(c.CoPartitionedWith, " ") != "payments refunds" ||
 		c.DeadLetterOf != "checkout" || c.Workers.Count != 8 || c.Workers.Hash != "crc32" || !c.OffsetAsVersion ||
-		len(c.Acknowledged) != 2 || c.Acknowledged[0] != (contract.Acknowledgement{From: "12", To: "18", Because: "consumers are drained first"}) {
+		len(c.Acknowledged) != 2 || c.Acknowledged[0] != (contract.Acknowledgement{From: "12", To: "18",
+		Because: "consumers are drained first"}) {
 		t.Errorf("parsed as %+v", c)
 	}
 	const start = "topic: t\nclient: java\npartitions: 12\n"
@@ -68,7 +70,8 @@ func TestCoPartitioning(t *testing.T) {
 	}
 	for _, topic := range []string{"t1", "t3"} {
 		list[0].CoPartitionedWith = []string{topic}
-		if r := result(t, list[0].Check(numbered(t, 100), contract.Options{}), contract.RuleCoPartitionedWith); !r.Passed || *r.Observed != 1 {
+		if r := result(t, list[0].Check(numbered(t, 100), contract.Options{}),
+			contract.RuleCoPartitionedWith); !r.Passed || *r.Observed != 1 {
 			t.Errorf("%s: %+v", topic, r)
 		}
 	}
@@ -94,7 +97,8 @@ func TestCoPartitionedKeys(t *testing.T) {
 		}
 	}
 	// Growing only one topic breaks the join.
-	list := parse(t, "topic: a\nclient: java\npartitions: 12\ncoPartitionedWith: [b]\n---\ntopic: b\nclient: java\npartitions: 12\n")
+	list := parse(t,
+		"topic: a\nclient: java\npartitions: 12\ncoPartitionedWith: [b]\n---\ntopic: b\nclient: java\npartitions: 12\n")
 	if r := result(t, list[0].Check(nil, contract.Options{Partitions: 24}), contract.RuleCoPartitionedWith); r.Passed {
 		t.Errorf("%+v", r)
 	}
@@ -102,9 +106,11 @@ func TestCoPartitionedKeys(t *testing.T) {
 
 // Rules about another topic must fail until its contract is linked.
 func TestUnknownTopics(t *testing.T) {
-	orders := parse(t, "topic: orders-dlt\nclient: java\npartitions: 12\ncoPartitionedWith: [payments]\ndeadLetterOf: payments\n")[0]
+	orders := parse(t,
+		"topic: orders-dlt\nclient: java\npartitions: 12\ncoPartitionedWith: [payments]\ndeadLetterOf: payments\n")[0]
 	v := orders.Check(nil, contract.Options{})
-	if len(v.Rules) != 2 || v.Rules[0].Passed || v.Rules[1].Passed || !strings.Contains(v.Rules[0].Message, "payments has no contract") {
+	if len(v.Rules) != 2 || v.Rules[0].Passed || v.Rules[1].Passed ||
+		!strings.Contains(v.Rules[0].Message, "payments has no contract") {
 		t.Errorf("%+v", v.Rules)
 	}
 	contract.Link([]*contract.Contract{orders, parse(t, "topic: payments\nclient: java\npartitions: 12")[0]})
@@ -120,7 +126,8 @@ func TestDeadLetters(t *testing.T) {
 		11: "The topic has 11 partitions, and its source orders has 12. Add",
 		1:  "The topic has 1 partition, and its source orders has 12. Add",
 	} {
-		list := parse(t, fmt.Sprintf("topic: orders\nclient: java\npartitions: 12\n---\ntopic: orders-dlt\nclient: java\npartitions: %d\ndeadLetterOf: orders", partitions))
+		list := parse(t,
+			fmt.Sprintf("topic: orders\nclient: java\npartitions: 12\n---\ntopic: orders-dlt\nclient: java\npartitions: %d\ndeadLetterOf: orders", partitions))
 		r := result(t, list[1].Check(nil, contract.Options{}), contract.RuleDeadLetterOf)
 		if r.Passed != (partitions >= 12) || !strings.HasPrefix(r.Message, want) {
 			t.Errorf("%d: %+v", partitions, r)
@@ -144,7 +151,8 @@ func TestOffsetAsVersion(t *testing.T) {
 		{"allowedGrowth: [24, 48]", contract.Options{}, 0.75},
 		{"", contract.Options{Baseline: &contract.Baseline{Name: "main", Contract: newContract(t, 6, "")}}, 0.5},
 	} {
-		r := result(t, newContract(t, 12, "offsetAsVersion: true\n"+row.limits).Check(keys, row.o), contract.RuleOffsetAsVersion)
+		r := result(t, newContract(t, 12, "offsetAsVersion: true\n"+row.limits).Check(keys, row.o),
+			contract.RuleOffsetAsVersion)
 		if r.Passed != (row.moved == 0) || math.Abs(*r.Observed-row.moved) > 0.02 {
 			t.Errorf("%s, %+v: %+v", row.limits, row.o, r)
 		}
@@ -180,13 +188,16 @@ func TestWorkers(t *testing.T) {
 		if row.hash != "" {
 			hash = ", hash: " + row.hash
 		}
-		c := parse(t, fmt.Sprintf("{topic: t, client: %s, partitions: %d, workers: {count: %d%s}}", row.client, row.partitions, row.workers, hash))[0]
+		c := parse(t, fmt.Sprintf("{topic: t, client: %s, partitions: %d, workers: {count: %d%s}}",
+			row.client, row.partitions, row.workers, hash))[0]
 		r := result(t, c.Check(keys, contract.Options{}), contract.RuleWorkers)
-		if r.Passed != (row.reached == row.workers) || int(*r.Observed) != row.reached || !strings.Contains(r.Message, fmt.Sprintf("(%d in the sample)", row.reached)) {
+		if r.Passed != (row.reached == row.workers) || int(*r.Observed) != row.reached ||
+			!strings.Contains(r.Message, fmt.Sprintf("(%d in the sample)", row.reached)) {
 			t.Errorf("%+v: %+v", row, r)
 		}
 	}
-	ignoring := parse(t, "{topic: t, client: kafka-go, partitions: 12, workers: {count: 8}}")[0].Check(nil, contract.Options{})
+	ignoring := parse(t, "{topic: t, client: kafka-go, partitions: 12, workers: {count: 8}}")[0].Check(nil,
+		contract.Options{})
 	if r := result(t, ignoring, contract.RuleWorkers); r.Passed || !strings.Contains(r.Message, "Name the workers' hash") {
 		t.Errorf("%+v", r)
 	}

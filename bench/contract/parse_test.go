@@ -48,7 +48,8 @@ func TestParse(t *testing.T) {
 	c := contracts[0]
 	if c.Topic != "orders" || c.Client.Name != "java" || c.Partitions != 12 || c.KeyEncoding.String() != "avro:42" ||
 		c.MaxImbalance != 1.5 || c.MaxKeyShare != 0.333 || c.MinDistinctKeys != 1000 ||
-		len(c.AllowedGrowth) != 2 || c.AllowedGrowth[1] != 48 || len(c.AllowedClients) != 2 || c.AllowedClients[1].Name != "kafkajs" {
+		len(c.AllowedGrowth) != 2 || c.AllowedGrowth[1] != 48 || len(c.AllowedClients) != 2 ||
+		c.AllowedClients[1].Name != "kafkajs" {
 		t.Errorf("parsed as %+v", c)
 	}
 	if c.Name != "orders.yaml" || c.Line != 2 || c.LineOf("maxKeyShare") != 7 || c.LineOf("allowedClients") != 10 {
@@ -56,7 +57,8 @@ func TestParse(t *testing.T) {
 	}
 
 	lower := parse(t, "{topic: 2024, client: java, partitions: 1}")[0]
-	if lower.Topic != "2024" || lower.KeyEncoding != partition.Raw || lower.AllowedGrowth != nil || lower.AllowedClients != nil ||
+	if lower.Topic != "2024" ||
+		lower.KeyEncoding != partition.Raw || lower.AllowedGrowth != nil || lower.AllowedClients != nil ||
 		lower.MaxImbalance != 0 || lower.MaxKeyShare != 0 || lower.MinDistinctKeys != 0 || lower.LineOf("maxImbalance") != 1 {
 		t.Errorf("parsed as %+v", lower)
 	}
@@ -67,7 +69,8 @@ func TestParse(t *testing.T) {
 			t.Errorf("maxKeyShare: %s is %v, want %v", text, got, want)
 		}
 	}
-	if windows := parse(t, "\ufeff"+strings.ReplaceAll(everyField, "\n", "\r\n"))[0]; windows.MaxKeyShare != 0.333 || windows.AllowedClients[1].Name != "kafkajs" {
+	if windows := parse(t, "\ufeff"+strings.ReplaceAll(everyField, "\n",
+		"\r\n"))[0]; windows.MaxKeyShare != 0.333 || windows.AllowedClients[1].Name != "kafkajs" {
 		t.Errorf("parsed as %+v", windows)
 	}
 	none := parse(t, "{topic: t, client: java, partitions: 1, allowedGrowth: [], allowedClients: []}")[0]
@@ -78,8 +81,10 @@ func TestParse(t *testing.T) {
 
 // Empty documents are skipped, and line numbers refer to the whole file.
 func TestParseDocuments(t *testing.T) {
-	contracts := parse(t, "---\n# nothing here\n---\n\n---\ntopic: a\nclient: java\npartitions: 1\n...\n---\n---\n\ntopic: b # last\nclient: sarama\npartitions: 2\n---\n")
-	if len(contracts) != 2 || contracts[0].Topic != "a" || contracts[1].Topic != "b" || contracts[1].Line != 13 || contracts[1].LineOf("partitions") != 15 {
+	contracts := parse(t,
+		"---\n# nothing here\n---\n\n---\ntopic: a\nclient: java\npartitions: 1\n...\n---\n---\n\ntopic: b # last\nclient: sarama\npartitions: 2\n---\n")
+	if len(contracts) != 2 || contracts[0].Topic != "a" || contracts[1].Topic != "b" ||
+		contracts[1].Line != 13 || contracts[1].LineOf("partitions") != 15 {
 		t.Errorf("parsed as %+v", contracts)
 	}
 }
@@ -145,7 +150,8 @@ func TestParseErrors(t *testing.T) {
 	if err == nil || err.Error() != want {
 		t.Errorf("error:\n%v\nwant:\n%s", err, want)
 	}
-	if _, err := contract.Parse(strings.NewReader(strings.Repeat("#", 1<<20+1)), "orders.yaml"); err == nil || !strings.Contains(err.Error(), "larger than 1 MiB") {
+	if _, err := contract.Parse(strings.NewReader(strings.Repeat("#", 1<<20+1)), "orders.yaml"); err == nil ||
+		!strings.Contains(err.Error(), "larger than 1 MiB") {
 		t.Errorf("a large file: %v", err)
 	}
 	if _, err := contract.Parse(brokenReader{}, "orders.yaml"); !errors.Is(err, errBroken) {
@@ -188,12 +194,14 @@ func FuzzParse(f *testing.F) {
 			return
 		}
 		// The parser must not silently drop trailing fields, because they could be limits.
-		if _, err := contract.Parse(strings.NewReader(text+"\nunknown: 1\n"), "fuzz.yaml"); err == nil && !isForeign(contracts) {
+		if _, err := contract.Parse(strings.NewReader(text+"\nunknown: 1\n"), "fuzz.yaml"); err == nil &&
+			!isForeign(contracts) {
 			t.Error("a trailing unknown field was ignored")
 		}
 		for _, c := range contracts {
 			if c.Topic == "" || c.Client == nil || c.Partitions < 1 || c.Partitions > contract.MaxPartitions || c.Line < 1 ||
-				c.MaxImbalance != 0 && !(c.MaxImbalance >= 1) || !(c.MaxKeyShare >= 0 && c.MaxKeyShare <= 1) || c.MinDistinctKeys < 0 {
+				c.MaxImbalance != 0 && !(c.MaxImbalance >= 1) || !(c.MaxKeyShare >= 0 && c.MaxKeyShare <= 1) ||
+				c.MinDistinctKeys < 0 {
 				t.Errorf("accepted %+v", c)
 			}
 		}
@@ -239,7 +247,8 @@ func TestManifests(t *testing.T) {
 	} {
 		list := parse(t, row.text)
 		c := list[0]
-		if len(list) != 1 || c.Topic != row.topic || c.Partitions != row.partitions || c.LineOf("partitions") != row.line || !c.ClientAssumed || c.Client.Name != contract.AssumedClient {
+		if len(list) != 1 || c.Topic != row.topic || c.Partitions != row.partitions ||
+			c.LineOf("partitions") != row.line || !c.ClientAssumed || c.Client.Name != contract.AssumedClient {
 			t.Errorf("%s\nread as %+v", row.text, c)
 		}
 	}
@@ -291,7 +300,8 @@ func TestPlanFile(t *testing.T) {
 		`"isolated": {"keys": [{"key": "hot"}], "partitions": 1},`:   8. / 12 * 4,
 	} {
 		c := parse(t, fmt.Sprintf(planFile, routing))[0]
-		if c.Topic != "orders" || c.MinDistinctKeys != 40 || c.LineOf("maxImbalance") == 0 || (c.Placement == nil) != (routing == "") {
+		if c.Topic != "orders" ||
+			c.MinDistinctKeys != 40 || c.LineOf("maxImbalance") == 0 || (c.Placement == nil) != (routing == "") {
 			t.Fatalf("read as %+v", c)
 		}
 		v := c.Check(keys, contract.Options{})
@@ -304,29 +314,35 @@ func TestPlanFile(t *testing.T) {
 		}
 	}
 
-	few, text := new(partition.KeyTable), strings.Replace(strings.ReplaceAll(planFile, `"partitions": 4`, `"partitions": 3`), "1.2000000000000002", "1.2", 1)
+	few, text := new(partition.KeyTable), strings.Replace(strings.ReplaceAll(planFile, `"partitions": 4`,
+		`"partitions": 3`), "1.2000000000000002", "1.2", 1)
 	for key, records := range map[string]int64{"a": 40, "b": 30, "c": 30} {
 		if _, err := few.Add([]byte(key), records, 0, 0); err != nil {
 			t.Fatal(err)
 		}
 	}
 	alone := fmt.Sprintf(text, `"isolated": {"keys": [{"key": "a"}, {"key": "b"}], "partitions": 2, "place": "turn"},`)
-	if r := result(t, parse(t, alone)[0].Check(few, contract.Options{}), contract.RuleMaxImbalance); !r.Passed || *r.Observed != 1.2 {
+	if r := result(t, parse(t, alone)[0].Check(few, contract.Options{}), contract.RuleMaxImbalance); !r.Passed ||
+		*r.Observed != 1.2 {
 		t.Errorf("40 of 100 records on one of 3 partitions, limit 1.2: %+v, observed %v", r, *r.Observed)
 	}
 
 	chosen := parse(t, fmt.Sprintf(planFile, `"twoChoices": {"seed": 1},`))[0].Check(keys, contract.Options{})
-	if r := result(t, chosen, contract.RuleMaxImbalance); r.Passed || len(chosen.Warnings) != 1 || !strings.Contains(chosen.Warnings[0], "ignores the plan's routing") {
+	if r := result(t, chosen, contract.RuleMaxImbalance); r.Passed || len(chosen.Warnings) != 1 ||
+		!strings.Contains(chosen.Warnings[0], "ignores the plan's routing") {
 		t.Errorf("%+v, %q", r, chosen.Warnings)
 	}
 	redacted := strings.Replace(fmt.Sprintf(planFile, ""), "\n  \"partitions\": 4,", "", 1)
-	if v := parse(t, redacted)[0].Check(keys, contract.Options{}); v.Passed || len(v.Warnings) != 1 || !strings.Contains(v.Warnings[0], "hot keys are redacted") {
+	if v := parse(t, redacted)[0].Check(keys, contract.Options{}); v.Passed || len(v.Warnings) != 1 ||
+		!strings.Contains(v.Warnings[0], "hot keys are redacted") {
 		t.Errorf("a redacted plan: %q", v.Warnings)
 	}
-	if _, err := contract.Parse(strings.NewReader(strings.Replace(redacted, "plan/v1", "plan/v2", 1)), "plan.json"); err == nil || !strings.Contains(err.Error(), `"keyspread/plan/v2" is not supported`) {
+	if _, err := contract.Parse(strings.NewReader(strings.Replace(redacted, "plan/v1", "plan/v2", 1)),
+		"plan.json"); err == nil || !strings.Contains(err.Error(), `"keyspread/plan/v2" is not supported`) {
 		t.Errorf("a plan of another version: %v", err)
 	}
-	if _, err := contract.Parse(strings.NewReader(fmt.Sprintf(planFile, `"salted": [{"key": "hot", "salts": 0}],`)), "plan.json"); err == nil || !strings.Contains(err.Error(), "65536; regenerate") {
+	if _, err := contract.Parse(strings.NewReader(fmt.Sprintf(planFile, `"salted": [{"key": "hot", "salts": 0}],`)),
+		"plan.json"); err == nil || !strings.Contains(err.Error(), "65536; regenerate") {
 		t.Errorf("a wrong placement: %v", err)
 	}
 }

@@ -240,7 +240,8 @@ func (k *checker) describeAgreement(c ClientResult) string {
 // addWarnings reports risks that do not fail any rule.
 func (k *checker) addWarnings() {
 	if k.acceptsIdle() && k.sample.keys >= k.checked.Partitions { // Otherwise enoughKeys has already warned.
-		k.warn("With minDistinctKeys %s and %s, the contract allows idle partitions.", count(k.MinDistinctKeys), units.Plural(k.Contract.Partitions, k.spread.Unit))
+		k.warn("With minDistinctKeys %s and %s, the contract allows idle partitions.",
+			count(k.MinDistinctKeys), units.Plural(k.Contract.Partitions, k.spread.Unit))
 	}
 	if s := k.sample; s.keys < k.keys.Len() && len(k.spread.Undecided) == 0 {
 		k.warn("Ignored %s without records.", units.Plural(k.keys.Len()-s.keys, "key"))
@@ -252,7 +253,8 @@ func (k *checker) addWarnings() {
 		}
 	}
 	if len(past) > 0 {
-		k.warn("Remove %s from allowedGrowth. The topic already has %s.", join(past, "and"), units.Plural(k.Contract.Partitions, k.spread.Unit))
+		k.warn("Remove %s from allowedGrowth. The topic already has %s.",
+			join(past, "and"), units.Plural(k.Contract.Partitions, k.spread.Unit))
 	}
 	balanced := k.MaxImbalance > 0 && k.spread.Imbalance != nil && *k.spread.Imbalance <= k.MaxImbalance
 	for _, g := range k.verdict.Growth {
@@ -278,12 +280,14 @@ func (k *checker) addWarnings() {
 func (k *checker) warnClient(client *partition.Client) {
 	at := slices.IndexFunc(k.verdict.Clients, func(c ClientResult) bool { return c.Client == client.Name })
 	own := partition.Mapping{Client: k.Client, Encoding: k.KeyEncoding}
-	if at < 0 || k.verdict.Clients[at].First != nil || own.Equal(partition.Mapping{Client: client, Encoding: k.KeyEncoding}) {
+	if at < 0 || k.verdict.Clients[at].First != nil ||
+		own.Equal(partition.Mapping{Client: client, Encoding: k.KeyEncoding}) {
 		return
 	}
 	for _, g := range k.verdict.Growth {
 		if r := k.compare(client, g.Partitions); g.Allowed && r.First != nil {
-			k.warn("Client %s matches %s at %s partitions. At the allowed count %s, only %s of keys match.", client.Name, k.Client.Name, count(k.checked.Partitions), count(g.Partitions), units.FormatPercent(*r.Share))
+			k.warn("Client %s matches %s at %s partitions. At the allowed count %s, only %s of keys match.",
+				client.Name, k.Client.Name, count(k.checked.Partitions), count(g.Partitions), units.FormatPercent(*r.Share))
 			return
 		}
 	}

@@ -24,7 +24,8 @@ type Simulation struct {
 
 // Simulate runs a scenario with the contract's client, key encoding and partition count, or the
 // proposed ones. If keys is not nil, it replaces the scenario's users, except in a trace replay.
-func (c *Contract) Simulate(ctx context.Context, file *scenario.File, keys *partition.KeyTable, o Options, read scenario.Options, run bench.RunOptions) (*Simulation, error) {
+func (c *Contract) Simulate(ctx context.Context, file *scenario.File, keys *partition.KeyTable, o Options,
+	read scenario.Options, run bench.RunOptions) (*Simulation, error) {
 	read.Set = append(slices.Clone(read.Set),
 		fmt.Sprintf("topic.client=%q", cmp.Or(o.Client, c.Client).Name),
 		fmt.Sprintf("topic.keyEncoding=%q", c.KeyEncoding))
@@ -40,7 +41,8 @@ func (c *Contract) Simulate(ctx context.Context, file *scenario.File, keys *part
 	if err != nil {
 		return nil, err
 	}
-	worst := slices.MaxFunc(results, func(a, b *bench.Result) int { return cmp.Compare(a.ReorderedShare, b.ReorderedShare) })
+	worst := slices.MaxFunc(results,
+		func(a, b *bench.Result) int { return cmp.Compare(a.ReorderedShare, b.ReorderedShare) })
 	return &Simulation{Scenario: s.Name, OwnKeys: keys == nil || s.Workload.Replay != nil, Worst: worst}, nil
 }
 

@@ -21,7 +21,8 @@ strategies: [key-hash, two-choices]
 `
 
 // simulated runs the scenario of a contract.
-func simulated(t testing.TB, c *contract.Contract, sc string, keys *partition.KeyTable, o contract.Options) *contract.Simulation {
+func simulated(t testing.TB, c *contract.Contract, sc string, keys *partition.KeyTable,
+	o contract.Options) *contract.Simulation {
 	t.Helper()
 	file, err := scenario.ReadFile(strings.NewReader(sc), "growing.yaml")
 	if err != nil {
@@ -40,21 +41,25 @@ func TestMaxReorderedShare(t *testing.T) {
 	keys := numbered(t, 500)
 	c := newContract(t, 12, rule+"0.01 %")
 	s := simulated(t, c, growing, keys, contract.Options{})
-	if w := s.Worst; w.Strategy != contract.DefaultStrategy || w.Partitions != 12 || w.Keys != 500 || s.OwnKeys || w.ReorderedShare < 0.001 {
+	if w := s.Worst; w.Strategy != contract.DefaultStrategy || w.Partitions != 12 || w.Keys != 500 || s.OwnKeys ||
+		w.ReorderedShare < 0.001 {
 		t.Fatalf("%s over %d with %d keys, own %v: %v reordered", w.Label, w.Partitions, w.Keys, s.OwnKeys, w.ReorderedShare)
 	}
 	r := result(t, c.Check(keys, contract.Options{Simulation: s}), contract.RuleMaxReorderedShare)
-	if r.Passed || *r.Observed != s.Worst.ReorderedShare || !strings.Contains(r.Message, "growing was simulated with the sampled keys and key-hash") {
+	if r.Passed || *r.Observed != s.Worst.ReorderedShare ||
+		!strings.Contains(r.Message, "growing was simulated with the sampled keys and key-hash") {
 		t.Errorf("%+v", r)
 	}
-	if r := result(t, newContract(t, 12, rule+"50 %").Check(keys, contract.Options{Simulation: s}), contract.RuleMaxReorderedShare); !r.Passed {
+	if r := result(t, newContract(t, 12, rule+"50 %").Check(keys, contract.Options{Simulation: s}),
+		contract.RuleMaxReorderedShare); !r.Passed {
 		t.Errorf("%+v", r)
 	}
 	if r := result(t, c.Check(keys, contract.Options{}), contract.RuleMaxReorderedShare); r.Passed {
 		t.Errorf("passed without a simulation: %+v", r)
 	}
 
-	own := simulated(t, newContract(t, 12, rule+"1 %\nstrategy: two-choices"), growing, nil, contract.Options{Partitions: 8})
+	own := simulated(t, newContract(t, 12, rule+"1 %\nstrategy: two-choices"), growing, nil,
+		contract.Options{Partitions: 8})
 	if w := own.Worst; w.Strategy != "two-choices" || w.Partitions != 8 || w.Keys != 1000 || !own.OwnKeys {
 		t.Errorf("%s over %d with %d keys, own %v", w.Label, w.Partitions, w.Keys, own.OwnKeys)
 	}
@@ -67,7 +72,8 @@ func TestMaxReorderedShare(t *testing.T) {
 
 // Sampled keys replace the scenario's key setting as well as its users.
 func TestSampleIsKey(t *testing.T) {
-	grouped := strings.Replace(growing, "users: {count: 1000}", "users: {count: 1000}, groups: {count: 7}, key: group, order: user", 1)
+	grouped := strings.Replace(growing, "users: {count: 1000}",
+		"users: {count: 1000}, groups: {count: 7}, key: group, order: user", 1)
 	if s := simulated(t, newContract(t, 12, ""), grouped, numbered(t, 300), contract.Options{}); s.Worst.Keys != 300 {
 		t.Errorf("%d keys", s.Worst.Keys)
 	}

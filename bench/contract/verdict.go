@@ -113,7 +113,8 @@ func formatAgainstLimit(observed, limit, factor float64, unit string) (string, s
 	}
 	for ; ; decimals++ {
 		text := strconv.FormatFloat(observed, 'f', decimals, 64)
-		if shown, _ := strconv.ParseFloat(text, 64); cmp.Compare(shown, limit) == cmp.Compare(observed, limit) && (shown > 0 || observed <= 0) || decimals == 15 {
+		if shown, _ := strconv.ParseFloat(text, 64); cmp.Compare(shown, limit) == cmp.Compare(observed, limit) &&
+			(shown > 0 || observed <= 0) || decimals == 15 {
 			return text + unit, written + unit
 		}
 	}

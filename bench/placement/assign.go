@@ -81,7 +81,8 @@ func EvenTopic(name string, partitions int) GroupTopic {
 
 // Assign runs each assignor through a sequence of group sizes. The newest members leave first. It
 // fails if a topic is listed twice, the total load overflows, or ctx ends.
-func Assign(ctx context.Context, topics []GroupTopic, by Weight, assignors []assignor.Assignor, members []int) (*Assignments, error) {
+func Assign(ctx context.Context, topics []GroupTopic, by Weight, assignors []assignor.Assignor,
+	members []int) (*Assignments, error) {
 	topics = slices.SortedFunc(slices.Values(topics), func(a, b GroupTopic) int { return cmp.Compare(a.Topic, b.Topic) })
 	r := &Assignments{Basis: "modelled", By: by, Topics: topics, Warnings: []string{}}
 	g, err := newGroupLoads(topics)
@@ -102,10 +103,10 @@ func Assign(ctx context.Context, topics []GroupTopic, by Weight, assignors []ass
 				return nil, err
 			}
 			owners := a.Rebalance(g.topics, groupOf(n), before[i])
-			one := g.assignment(owners, n)
-			one.Assignor, one.MembersBefore, one.UsefulMembers = string(a), present, useful[i]
-			one.Moved = moved(before[i], owners)
-			r.Assignments = append(r.Assignments, one)
+			item := g.assignment(owners, n)
+			item.Assignor, item.MembersBefore, item.UsefulMembers = string(a), present, useful[i]
+			item.Moved = moved(before[i], owners)
+			r.Assignments = append(r.Assignments, item)
 			before[i] = owners
 		}
 		present = n

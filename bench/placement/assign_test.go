@@ -12,7 +12,8 @@ import (
 	"github.com/keyspread/keyspread/partition/assignor"
 )
 
-func assign(t *testing.T, topics []placement.GroupTopic, assignors []assignor.Assignor, members ...int) []*placement.Assignment {
+func assign(t *testing.T, topics []placement.GroupTopic, assignors []assignor.Assignor,
+	members ...int) []*placement.Assignment {
 	t.Helper()
 	r, err := placement.Assign(context.Background(), topics, placement.Records, assignors, members)
 	if err != nil {
@@ -24,14 +25,16 @@ func assign(t *testing.T, topics []placement.GroupTopic, assignors []assignor.As
 // These cases come from public reports.
 func TestAssignCases(t *testing.T) {
 	// https://github.com/zendesk/ruby-kafka/issues/647
-	topics := []placement.GroupTopic{placement.EvenTopic("t0", 4), placement.EvenTopic("t1", 1), placement.EvenTopic("t2", 1)}
+	topics := []placement.GroupTopic{placement.EvenTopic("t0", 4), placement.EvenTopic("t1", 1),
+		placement.EvenTopic("t2", 1)}
 	both := assign(t, topics, []assignor.Assignor{assignor.Range, assignor.RoundRobin}, 3)
 	for i, want := range []struct {
 		heaviest int64
 		useful   int
 	}{{4, 4}, {2, 6}} {
 		if a := both[i]; a.Heaviest != want.heaviest || *a.UsefulMembers != want.useful || a.Idle != 0 {
-			t.Errorf("%s: highest load %d, %d useful members, %d idle; want %+v", a.Assignor, a.Heaviest, *a.UsefulMembers, a.Idle, want)
+			t.Errorf("%s: highest load %d, %d useful members, %d idle; want %+v",
+				a.Assignor, a.Heaviest, *a.UsefulMembers, a.Idle, want)
 		}
 	}
 
@@ -39,7 +42,8 @@ func TestAssignCases(t *testing.T) {
 	hot := placement.GroupTopic{Topic: "orgs", Load: slices.Repeat([]int64{1875}, 16)}
 	hot.Load[6] = 71875
 	for _, a := range assign(t, []placement.GroupTopic{hot}, assignor.All(), 16, 40) {
-		if math.Abs(*a.Speedup-1.39) > 0.005 || a.Heaviest != 71875 || *a.Floor != *a.Imbalance || a.Idle != len(a.Members)-16 {
+		if math.Abs(*a.Speedup-1.39) > 0.005 || a.Heaviest != 71875 || *a.Floor != *a.Imbalance ||
+			a.Idle != len(a.Members)-16 {
 			t.Errorf("%s with %d members: speed-up %.3f, %d idle", a.Assignor, len(a.Members), *a.Speedup, a.Idle)
 		}
 		if a.Assignor == string(assignor.ByLoad) && *a.UsefulMembers != 2 {
@@ -66,19 +70,19 @@ func TestAssignBounds(t *testing.T) {
 		for _, a := range []assignor.Assignor{assignor.Range, assignor.ByLoad} {
 			lowest, useful := int64(math.MaxInt64), 0
 			for _, n := range steps {
-				one := assign(t, []placement.GroupTopic{topic}, []assignor.Assignor{a}, n)[0]
+				item := assign(t, []placement.GroupTopic{topic}, []assignor.Assignor{a}, n)[0]
 				best := float64(lightest(topic.Load, make([]int64, n))) * float64(n) / float64(total)
-				if *one.Floor > best+1e-9 || *one.Imbalance < best-1e-9 {
-					t.Fatalf("seed %d, %d members: floor %g, best %g, %s %g", seed, n, *one.Floor, best, a, *one.Imbalance)
+				if *item.Floor > best+1e-9 || *item.Imbalance < best-1e-9 {
+					t.Fatalf("seed %d, %d members: floor %g, best %g, %s %g", seed, n, *item.Floor, best, a, *item.Imbalance)
 				}
-				if best-*one.Floor < 1e-9 {
+				if best-*item.Floor < 1e-9 {
 					reached++
 				}
-				if one.Heaviest < lowest {
-					lowest, useful = one.Heaviest, n
+				if item.Heaviest < lowest {
+					lowest, useful = item.Heaviest, n
 				}
-				if n == len(steps) && *one.UsefulMembers != useful {
-					t.Errorf("seed %d, %s: %d useful members, want %d", seed, a, *one.UsefulMembers, useful)
+				if n == len(steps) && *item.UsefulMembers != useful {
+					t.Errorf("seed %d, %s: %d useful members, want %d", seed, a, *item.UsefulMembers, useful)
 				}
 			}
 		}
@@ -105,7 +109,8 @@ func lightest(left, carried []int64) int64 {
 }
 
 func TestAssignSteps(t *testing.T) {
-	steps := assign(t, []placement.GroupTopic{placement.EvenTopic("b", 4), placement.EvenTopic("a", 8)}, []assignor.Assignor{assignor.RoundRobin, assignor.Sticky}, 3, 4, 3)
+	steps := assign(t, []placement.GroupTopic{placement.EvenTopic("b", 4), placement.EvenTopic("a", 8)},
+		[]assignor.Assignor{assignor.RoundRobin, assignor.Sticky}, 3, 4, 3)
 	var moved, before []int
 	for _, a := range steps {
 		moved, before = append(moved, a.Moved), append(before, a.MembersBefore)
@@ -128,15 +133,18 @@ func TestAssignSteps(t *testing.T) {
 
 func TestAssignLimits(t *testing.T) {
 	huge := []placement.GroupTopic{{Topic: "a", Load: []int64{math.MaxInt64}}, {Topic: "b", Load: []int64{1}}}
-	if _, err := placement.Assign(context.Background(), huge, placement.Records, assignor.All(), []int{1}); err == nil || !strings.Contains(err.Error(), "exceeds") {
+	if _, err := placement.Assign(context.Background(), huge, placement.Records, assignor.All(),
+		[]int{1}); err == nil || !strings.Contains(err.Error(), "exceeds") {
 		t.Errorf("more than an int64: %v", err)
 	}
 	stopped, stop := context.WithCancel(context.Background())
 	stop()
-	if _, err := placement.Assign(stopped, []placement.GroupTopic{placement.EvenTopic("t", 3)}, placement.Partitions, assignor.All(), []int{1}); err != context.Canceled {
+	if _, err := placement.Assign(stopped, []placement.GroupTopic{placement.EvenTopic("t", 3)},
+		placement.Partitions, assignor.All(), []int{1}); err != context.Canceled {
 		t.Errorf("stopped: %v", err)
 	}
-	many := assign(t, []placement.GroupTopic{placement.EvenTopic("t", placement.SearchedPartitions+1)}, []assignor.Assignor{assignor.Range}, 2)[0]
+	many := assign(t, []placement.GroupTopic{placement.EvenTopic("t", placement.SearchedPartitions+1)},
+		[]assignor.Assignor{assignor.Range}, 2)[0]
 	if many.UsefulMembers != nil {
 		t.Errorf("%d useful members of %d partitions", *many.UsefulMembers, placement.SearchedPartitions+1)
 	}

@@ -360,7 +360,8 @@ func changeWarnings(change partition.Change, undecided []UndecidedFlow) []string
 		list = append(list, to.System+" cannot reduce a partition count. This change needs a new topic.")
 	}
 	if from.System != to.System {
-		list = append(list, fmt.Sprintf("%s and %s are different systems, so this change needs a data migration.", from.System, to.System))
+		list = append(list, fmt.Sprintf("%s and %s are different systems, so this change needs a data migration.",
+			from.System, to.System))
 	}
 	for _, u := range undecided {
 		list = append(list, fmt.Sprintf("Excluded %s with %s not partitioned by key (before: %s, after: %s).",
@@ -373,7 +374,8 @@ func changeWarnings(change partition.Change, undecided []UndecidedFlow) []string
 	}
 	if from.System == "Flink" && to.System == "Flink" && change.From.Partitions != change.To.Partitions &&
 		partition.FlinkKeyGroups(change.From.Partitions) != partition.FlinkKeyGroups(change.To.Partitions) {
-		list = append(list, "Flink's default key-group count changes. A job restored from a savepoint keeps its count, so fewer keys move.")
+		list = append(list,
+			"Flink's default key-group count changes. A job restored from a savepoint keeps its count, so fewer keys move.")
 	}
 	return list
 }

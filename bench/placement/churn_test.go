@@ -64,8 +64,10 @@ func TestChurnCounts(t *testing.T) {
 		{12, 12, 0},
 	} {
 		got := churner(t, keys, "java", row.n, "java").Churn(row.m)
-		if got.KeysMoved != row.moved || got.Keys != 100_000 || got.RecordsMoved != int64(row.moved) || got.BytesMoved != 10*int64(row.moved) {
-			t.Errorf("%d to %d: %d keys, %d records, %d bytes moved; want %d keys", row.n, row.m, got.KeysMoved, got.RecordsMoved, got.BytesMoved, row.moved)
+		if got.KeysMoved != row.moved || got.Keys != 100_000 || got.RecordsMoved != int64(row.moved) ||
+			got.BytesMoved != 10*int64(row.moved) {
+			t.Errorf("%d to %d: %d keys, %d records, %d bytes moved; want %d keys",
+				row.n, row.m, got.KeysMoved, got.RecordsMoved, got.BytesMoved, row.moved)
 		}
 		if math.Abs(*got.KeysMovedShare-*got.ExpectedShare) > 0.005 {
 			t.Errorf("%d to %d: share %v, expected %v", row.n, row.m, *got.KeysMovedShare, *got.ExpectedShare)
@@ -100,7 +102,8 @@ func TestChurnOfUUIDs(t *testing.T) {
 		for _, name := range []string{"java", "librdkafka", "sarama", "pulsar-java"} {
 			got := churner(t, keys, name, row.n, name).Churn(row.m)
 			if math.Abs(*got.ExpectedShare-row.moved) > 0.00005 || math.Abs(*got.KeysMovedShare-*got.ExpectedShare) > 0.005 {
-				t.Errorf("%s %d to %d: %v moved, expected %v, want %v", name, row.n, row.m, *got.KeysMovedShare, *got.ExpectedShare, row.moved)
+				t.Errorf("%s %d to %d: %v moved, expected %v, want %v",
+					name, row.n, row.m, *got.KeysMovedShare, *got.ExpectedShare, row.moved)
 			}
 		}
 	}
@@ -160,12 +163,14 @@ func TestChangeOfMapping(t *testing.T) {
 		}
 		if math.IsNaN(row.expected) {
 			if got.ExpectedShare != nil || got.ExpectedBy == "" {
-				t.Errorf("%s to %s: expected %v (%s), want none with a reason", row.from, row.to, *got.ExpectedShare, got.ExpectedBy)
+				t.Errorf("%s to %s: expected %v (%s), want none with a reason",
+					row.from, row.to, *got.ExpectedShare, got.ExpectedBy)
 			}
 			continue
 		}
 		if math.Abs(*got.ExpectedShare-row.expected) > 1e-12 || math.Abs(*got.KeysMovedShare-row.expected) > 0.007 {
-			t.Errorf("%s/%d to %s/%d: %v moved, expected %v (%s), want %v", row.from, row.n, row.to, row.m, *got.KeysMovedShare, *got.ExpectedShare, got.ExpectedBy, row.expected)
+			t.Errorf("%s/%d to %s/%d: %v moved, expected %v (%s), want %v",
+				row.from, row.n, row.to, row.m, *got.KeysMovedShare, *got.ExpectedShare, got.ExpectedBy, row.expected)
 		}
 		if row.expected == 0 && got.KeysMoved != 0 {
 			t.Errorf("%s to %s: %d keys moved, want none", row.from, row.to, got.KeysMoved)
@@ -182,7 +187,8 @@ func TestChangeOfMapping(t *testing.T) {
 func TestEquivalentSpellings(t *testing.T) {
 	spelled := table(t, [][]byte{[]byte("7"), []byte("007"), []byte("8"), nil}, []int64{1, 2, 4, 8})
 	got := churner(t, spelled, "java/int64", 3, "java/int64").Churn(7)
-	if got.Keys != 2 || got.Records != 7 || len(got.Undecided) != 1 || got.Undecided[0] != (placement.UndecidedFlow{From: "sticky", To: "sticky", Keys: 1, Records: 8}) {
+	if got.Keys != 2 || got.Records != 7 || len(got.Undecided) != 1 ||
+		got.Undecided[0] != (placement.UndecidedFlow{From: "sticky", To: "sticky", Keys: 1, Records: 8}) {
 		t.Errorf("%d keys, %d records, undecided %+v", got.Keys, got.Records, got.Undecided)
 	}
 	for _, k := range got.TopMoved {
@@ -210,7 +216,8 @@ func TestChurnUnhashedKeys(t *testing.T) {
 	keys := table(t, [][]byte{[]byte("a"), {}, nil}, []int64{1, 10, 100})
 	got := churner(t, keys, "java", 6, "librdkafka").Churn(6)
 	want := []placement.UndecidedFlow{
-		{From: "hashed", To: "random, sticky", Keys: 1, Records: 10}, {From: "sticky", To: "random, sticky", Keys: 1, Records: 100},
+		{From: "hashed", To: "random, sticky", Keys: 1, Records: 10},
+		{From: "sticky", To: "random, sticky", Keys: 1, Records: 100},
 	}
 	if got.Keys != 1 || got.Records != 1 || fmt.Sprint(got.Undecided) != fmt.Sprint(want) || len(got.Warnings) != 2 {
 		t.Errorf("%d keys, %d records, undecided %+v, warnings %q", got.Keys, got.Records, got.Undecided, got.Warnings)
@@ -255,7 +262,8 @@ func TestEffects(t *testing.T) {
 	if got.Order.Keys != 66_541 || *got.Order.WindowSeconds != 60 {
 		t.Errorf("order: %+v", got.Order)
 	}
-	if got.State.Of != "state" || got.State.BytesMoved != 6_654_100_000 || *got.State.SecondsAll != 200 || math.Abs(*got.State.SecondsMoved-133.082) > 1e-9 {
+	if got.State.Of != "state" || got.State.BytesMoved != 6_654_100_000 || *got.State.SecondsAll != 200 ||
+		math.Abs(*got.State.SecondsMoved-133.082) > 1e-9 {
 		t.Errorf("state: %+v", got.State)
 	}
 	// Consumers that use offsets as versions lose updates:
@@ -269,7 +277,8 @@ func TestEffects(t *testing.T) {
 
 	c.Parameters = placement.EffectParameters{}
 	got = c.Churn(18).Effects
-	if got.Order.WindowSeconds != nil || got.State.Of != "records" || got.State.BytesMoved != 665_410 || got.Parameters.RestoreRate != placement.DefaultRestoreRate {
+	if got.Order.WindowSeconds != nil || got.State.Of != "records" ||
+		got.State.BytesMoved != 665_410 || got.Parameters.RestoreRate != placement.DefaultRestoreRate {
 		t.Errorf("without parameters: %+v", got)
 	}
 	if got := churner(t, users(t, 10), "redis-cluster", 3, "redis-cluster").Churn(6).Effects; got != nil {
@@ -330,7 +339,8 @@ func TestSweep(t *testing.T) {
 	}
 	for i, r := range got.Counts {
 		want := c.Churn(r.Partitions)
-		if r.KeysMoved != want.KeysMoved || r.RecordsMoved != want.RecordsMoved || *r.ExpectedShare != *want.ExpectedShare || r.CleanSplit != want.CleanSplit {
+		if r.KeysMoved != want.KeysMoved || r.RecordsMoved != want.RecordsMoved ||
+			*r.ExpectedShare != *want.ExpectedShare || r.CleanSplit != want.CleanSplit {
 			t.Errorf("%d: %+v, want %+v", r.Partitions, r, want)
 		}
 		if r.CleanSplit != (r.Partitions%12 == 0) {
@@ -338,7 +348,8 @@ func TestSweep(t *testing.T) {
 		}
 		if i > 0 {
 			before := got.Counts[i-1]
-			if *before.ExpectedShare > *r.ExpectedShare || *before.ExpectedShare == *r.ExpectedShare && before.Partitions > r.Partitions {
+			if *before.ExpectedShare > *r.ExpectedShare ||
+				*before.ExpectedShare == *r.ExpectedShare && before.Partitions > r.Partitions {
 				t.Errorf("%d comes before %d", before.Partitions, r.Partitions)
 			}
 		}
@@ -361,7 +372,8 @@ func TestSweep(t *testing.T) {
 
 // Row and column sums of the flow matrix must equal the partition loads before and after.
 func TestChurnConserves(t *testing.T) {
-	names := []string{"java", "librdkafka", "sarama", "kafka-go", "spring-hashcode", "kinesis", "cassandra", "redis-cluster", "flink", "unmasked-murmur2"}
+	names := []string{"java", "librdkafka", "sarama", "kafka-go", "spring-hashcode", "kinesis", "cassandra",
+		"redis-cluster", "flink", "unmasked-murmur2"}
 	encodings := []string{"raw", "json", "avro:1", "avro:2"}
 	rapid.Check(t, func(rt *rapid.T) {
 		source := rapid.SliceOfNDistinct(rapid.StringN(0, 12, -1), 1, 60, rapid.ID[string]).Draw(rt, "keys")
@@ -377,7 +389,8 @@ func TestChurnConserves(t *testing.T) {
 			records = append(records, rapid.Int64Range(0, 1000).Draw(rt, "records"))
 		}
 		from := partition.Side{
-			Mapping:    mapping(t, rapid.SampledFrom(names).Draw(rt, "from")+"/"+rapid.SampledFrom(encodings).Draw(rt, "from encoding")),
+			Mapping: mapping(t,
+				rapid.SampledFrom(names).Draw(rt, "from")+"/"+rapid.SampledFrom(encodings).Draw(rt, "from encoding")),
 			Partitions: rapid.IntRange(1, 40).Draw(rt, "n"),
 		}
 		to := mapping(t, rapid.SampledFrom(names).Draw(rt, "to")+"/"+rapid.SampledFrom(encodings).Draw(rt, "to encoding"))
@@ -407,7 +420,8 @@ func TestChurnConserves(t *testing.T) {
 				rt.Fatalf("flow is not sorted: %+v", got.Flow)
 			}
 		}
-		if sum.Keys != got.Keys || sum.Records != got.Records || moved.Keys != got.KeysMoved || moved.Records != got.RecordsMoved {
+		if sum.Keys != got.Keys || sum.Records != got.Records || moved.Keys != got.KeysMoved ||
+			moved.Records != got.RecordsMoved {
 			rt.Fatalf("flow has %+v, of it moved %+v; totals %+v", sum, moved, got)
 		}
 		total, apart := int64(0), got.Records
@@ -435,7 +449,8 @@ func TestChurnConserves(t *testing.T) {
 					rt.Fatal(err)
 				}
 			}
-			spread := placement.NewSpreader(table(t, encoded, records), check.side.Client, check.side.Encoding).Spread(check.side.Partitions)
+			spread := placement.NewSpreader(table(t, encoded, records), check.side.Client,
+				check.side.Encoding).Spread(check.side.Partitions)
 			for p, l := range spread.Load {
 				if l.Keys != check.sums[p].Keys || l.Records != check.sums[p].Records {
 					rt.Fatalf("%s: partition %d has %+v, the flow %+v", check.side.Client.Name, p, l, check.sums[p])

@@ -76,7 +76,8 @@ func TestChiSquaredOfUsers(t *testing.T) {
 	}{
 		{"java", 6, 5.246, .387, []int{16711, 16589, 16593, 16489, 16840, 16778}},
 		{"java", 12, 10.721, .467, nil}, {"java", 50, 50.283, .422, nil}, {"java", 100, 111.870, .178, nil},
-		{"librdkafka", 6, 3.533, 0, nil}, {"librdkafka", 12, 9.068, 0, nil}, {"librdkafka", 50, 45.272, 0, nil}, {"librdkafka", 100, 99.112, 0, nil},
+		{"librdkafka", 6, 3.533, 0, nil}, {"librdkafka", 12, 9.068, 0, nil}, {"librdkafka", 50, 45.272, 0, nil},
+		{"librdkafka", 100, 99.112, 0, nil},
 	} {
 		r := placement.NewSpreader(keys, client(t, row.client), partition.Raw).Spread(row.n)
 		check(t, fmt.Sprintf("%s on %d: chi-squared", row.client, row.n), r.ChiSquared, row.statistic, 0.00051)
@@ -119,7 +120,8 @@ func TestObservedLoads(t *testing.T) {
 	if r.Records != 499 || r.Counted != "records" || r.Basis != "measured" || len(r.Warnings) != 1 || r.HotKey != nil {
 		t.Errorf("%+v", r)
 	}
-	if r = placement.ObservedSpread(counted(0, 0), placement.Records); r.Verdict != nil || r.Imbalance != nil || r.Idle != 2 {
+	if r = placement.ObservedSpread(counted(0, 0), placement.Records); r.Verdict != nil || r.Imbalance != nil ||
+		r.Idle != 2 {
 		t.Errorf("without load: %+v", r)
 	}
 }
@@ -133,7 +135,8 @@ func TestHotKeyVerdict(t *testing.T) {
 	}
 	for n, imbalance := range map[int]float64{3: 2.6, 6: 5.01, 12: 9.81} {
 		r := spread(t, table(t, keys, records), "java", n)
-		checkVerdict(t, r, metrics.HotKey, fmt.Sprintf("key hot-key alone has 80.0 %% of the records, %s of the excess; no hash of whole keys gets below %.2f×",
+		checkVerdict(t, r, metrics.HotKey, fmt.Sprintf(
+			"key hot-key alone has 80.0 %% of the records, %s of the excess; no hash of whole keys gets below %.2f×",
 			map[int]string{3: "> 99.9 %", 6: "99.8 %", 12: "99.8 %"}[n], .8*float64(n)))
 		check(t, "ceiling share", r.CeilingShare, 1/imbalance, .005/imbalance)
 		if *r.HotKey.Key != "hot-key" || *r.HotKey.Partition != *r.TopKeys[0].Partition {
@@ -145,7 +148,8 @@ func TestHotKeyVerdict(t *testing.T) {
 // Twelve country codes are spread over 48 partitions:
 // https://www.michal-drozd.com/en/blog/kafka-partition-skew-contracts/
 func TestCountryCodes(t *testing.T) {
-	want := map[string]int{"US": 8, "DE": 13, "GB": 9, "FR": 6, "CZ": 38, "PL": 36, "AT": 41, "HU": 15, "IT": 33, "ES": 16, "NL": 2, "SE": 12}
+	want := map[string]int{"US": 8, "DE": 13, "GB": 9, "FR": 6, "CZ": 38, "PL": 36, "AT": 41, "HU": 15, "IT": 33,
+		"ES": 16, "NL": 2, "SE": 12}
 	var keys [][]byte
 	var records []int64
 	for country := range want {
@@ -167,7 +171,8 @@ func TestCountryCodes(t *testing.T) {
 	if r.PValue != nil {
 		t.Errorf("12 keys are too few for chi-square on 48 partitions, p = %v", *r.PValue)
 	}
-	checkVerdict(t, r, metrics.FewKeys, "key US alone has 80.0 % of the records, all of the excess; 12 keys can use at most 12 of 48 partitions: up to 1 on one (expected 1.9) and 36 idle (expected 37.3)")
+	checkVerdict(t, r, metrics.FewKeys,
+		"key US alone has 80.0 % of the records, all of the excess; 12 keys can use at most 12 of 48 partitions: up to 1 on one (expected 1.9) and 36 idle (expected 37.3)")
 }
 
 // Java's hashCode spreads 100,000 random UUIDs evenly:
@@ -179,7 +184,8 @@ func TestUUIDs(t *testing.T) {
 		a, b := rng.Uint64()&^0xf000|0x4000, rng.Uint64()&^(3<<62)|2<<62
 		keys[i] = fmt.Appendf(nil, "%08x-%04x-%04x-%04x-%012x", a>>32, a>>16&0xffff, a&0xffff, b>>48, b&(1<<48-1))
 	}
-	hashed := placement.NewSpreader(table(t, keys, slices.Repeat([]int64{1}, len(keys))), client(t, "spring-hashcode"), partition.Raw)
+	hashed := placement.NewSpreader(table(t, keys, slices.Repeat([]int64{1}, len(keys))),
+		client(t, "spring-hashcode"), partition.Raw)
 	for n, imbalance := range map[int]float64{8: 1.007, 16: 1.02, 24: 1.025} {
 		r := hashed.Spread(n)
 		check(t, "imbalance", r.Imbalance, imbalance, .01)
@@ -209,7 +215,8 @@ func TestUnfairHash(t *testing.T) {
 		keys = append(keys, fmt.Appendf(nil, "%c%c%c", 'a'+i%20, 'A'+i/20%20, '0'+2*(i/400)))
 	}
 	r := spread(t, table(t, keys, slices.Repeat([]int64{1}, len(keys))), "spring-hashcode", 31)
-	checkVerdict(t, r, metrics.Uneven, "random placement of these 2,000 keys rarely does as much: p < 0.0001; the keys are spread less evenly than a fair hash spreads them: p < 0.0001")
+	checkVerdict(t, r, metrics.Uneven,
+		"random placement of these 2,000 keys rarely does as much: p < 0.0001; the keys are spread less evenly than a fair hash spreads them: p < 0.0001")
 }
 
 // The placement test runs only for up to TestedCounts partition counts.
@@ -229,7 +236,8 @@ func TestSpreadsTestsFewCounts(t *testing.T) {
 			if r.Partitions != i+1 || tested != (n <= placement.TestedCounts) || r.Verdict == nil {
 				t.Errorf("%d counts, at %d: tested %v", n, r.Partitions, tested)
 			}
-			if tested && *r.PlacementTest != (placement.PlacementTest{Placements: 10000, Keys: 100, ExactKeys: 100, RandomSeed: 42}) {
+			if tested &&
+				*r.PlacementTest != (placement.PlacementTest{Placements: 10000, Keys: 100, ExactKeys: 100, RandomSeed: 42}) {
 				t.Errorf("%+v", r.PlacementTest)
 			}
 		}
@@ -267,19 +275,23 @@ func TestSpreadsAreDeterministic(t *testing.T) {
 
 // Metrics that do not apply must be null in JSON, not omitted.
 func TestMetricsInJSON(t *testing.T) {
-	numbers := []string{"imbalance", "ceilingShare", "gini", "entropy", "chiSquared", "pValue", "imbalancePValue", "verdict"}
+	numbers := []string{"imbalance", "ceilingShare", "gini", "entropy", "chiSquared", "pValue", "imbalancePValue",
+		"verdict"}
 	for what, row := range map[string]struct {
 		r    *placement.Spread
 		null []string
 	}{
-		"many keys":                     {spread(t, numbered(t, "user-", 0, 99), "java", 3), nil},
-		"one partition":                 {spread(t, numbered(t, "user-", 0, 99), "java", 1), nil},
-		"one key":                       {spread(t, numbered(t, "user-", 0, 0), "java", 3), []string{"pValue"}},
-		"a client that ignores keys":    {spread(t, numbered(t, "user-", 0, 99), "kafka-go", 3), numbers},
-		"keys without records":          {spread(t, table(t, [][]byte{[]byte("a")}, []int64{0}), "java", 3), []string{"imbalance", "ceilingShare", "gini", "entropy", "pValue", "imbalancePValue", "verdict"}},
-		"no keys":                       {spread(t, &partition.KeyTable{}, "java", 3), numbers},
-		"counted loads":                 {placement.ObservedSpread(counted(9, 11), placement.Records), []string{"imbalancePValue"}},
-		"counted bytes":                 {placement.ObservedSpread([]placement.Load{{Bytes: 9}, {Bytes: 11}}, placement.Bytes), []string{"chiSquared", "pValue", "imbalancePValue"}},
+		"many keys":                  {spread(t, numbered(t, "user-", 0, 99), "java", 3), nil},
+		"one partition":              {spread(t, numbered(t, "user-", 0, 99), "java", 1), nil},
+		"one key":                    {spread(t, numbered(t, "user-", 0, 0), "java", 3), []string{"pValue"}},
+		"a client that ignores keys": {spread(t, numbered(t, "user-", 0, 99), "kafka-go", 3), numbers},
+		"keys without records": {spread(t, table(t, [][]byte{[]byte("a")}, []int64{0}), "java", 3),
+			[]string{"imbalance", "ceilingShare", "gini", "entropy", "pValue", "imbalancePValue", "verdict"}},
+		"no keys": {spread(t, &partition.KeyTable{}, "java", 3), numbers},
+		"counted loads": {placement.ObservedSpread(counted(9, 11), placement.Records),
+			[]string{"imbalancePValue"}},
+		"counted bytes": {placement.ObservedSpread([]placement.Load{{Bytes: 9}, {Bytes: 11}},
+			placement.Bytes), []string{"chiSquared", "pValue", "imbalancePValue"}},
 		"counted loads without records": {placement.ObservedSpread(counted(0), placement.Records), numbers},
 	} {
 		text, err := json.Marshal(row.r)
@@ -316,8 +328,10 @@ func TestReasonNamesKeys(t *testing.T) {
 		key  []byte
 		want string
 	}{
-		{[]byte("user-1"), "key user-1 alone"}, {[]byte(""), `key "" alone`}, {[]byte("a b"), `key "a b" alone`}, {[]byte("null"), `key "null" alone`},
-		{[]byte{0xc3, 0x28}, "key 0xc328 alone"}, {bytes.Repeat([]byte("é"), 100), "key " + strings.Repeat("é", 64) + "… alone"},
+		{[]byte("user-1"), "key user-1 alone"}, {[]byte(""), `key "" alone`}, {[]byte("a b"), `key "a b" alone`},
+		{[]byte("null"), `key "null" alone`},
+		{[]byte{0xc3, 0x28}, "key 0xc328 alone"},
+		{bytes.Repeat([]byte("é"), 100), "key " + strings.Repeat("é", 64) + "… alone"},
 	} {
 		r := spread(t, table(t, [][]byte{row.key, []byte("x"), []byte("y")}, []int64{100, 1, 1}), "java", 2)
 		if !strings.Contains(r.Reason, row.want) {

@@ -61,7 +61,8 @@ func (m *Mapper) Map(name string, key []byte) (placements []KeyPlacement, differ
 			m.unplaced[[2]string{client.Name, reason}]++
 		}
 		for j, n := range m.Partitions {
-			p := KeyPlacement{KeyText: partition.TextOf(name), Client: client.Name, Partitions: n, Unit: client.Unit, Reason: reason}
+			p := KeyPlacement{KeyText: partition.TextOf(name), Client: client.Name, Partitions: n, Unit: client.Unit,
+				Reason: reason}
 			if number, ok := client.PlaceDigest(digest, rule, n).Partition(); ok {
 				p.Partition = &number
 			}
@@ -98,7 +99,8 @@ func (m *Mapper) Agreement() (notes []string) {
 			}
 		}
 		if preset, ok := client.CompatiblePreset(reference); ok && differ {
-			notes = append(notes, fmt.Sprintf("To make %s match %s, use %s (preset %s).", client.Name, reference.Name, preset.Option, preset.Name))
+			notes = append(notes, fmt.Sprintf("To make %s match %s, use %s (preset %s).",
+				client.Name, reference.Name, preset.Option, preset.Name))
 		}
 	}
 	return notes
@@ -107,7 +109,8 @@ func (m *Mapper) Agreement() (notes []string) {
 // Warnings returns the clients' caveats and the number of keys that have no fixed partition.
 func (m *Mapper) Warnings() (warnings []string) {
 	for cause, n := range m.unplaced {
-		warnings = append(warnings, fmt.Sprintf("%s: no fixed partition for %s (%s)", cause[0], units.Plural(n, "key"), cause[1]))
+		warnings = append(warnings,
+			fmt.Sprintf("%s: no fixed partition for %s (%s)", cause[0], units.Plural(n, "key"), cause[1]))
 	}
 	slices.Sort(warnings)
 	for _, client := range m.Clients {

@@ -40,7 +40,8 @@ func (s *Spreader) observe(r *Spread) {
 		}
 		for _, part := range parts {
 			r.Load[part.Partition].Keys++
-			if part.Partition == busiest && s.keys.Key(i) != nil && r.Of(part.Records, part.Bytes) > r.Of(hot.Records, hot.Bytes) {
+			if part.Partition == busiest && s.keys.Key(i) != nil &&
+				r.Of(part.Records, part.Bytes) > r.Of(hot.Records, hot.Bytes) {
 				hot, hotIndex = part, i
 			}
 		}
@@ -85,7 +86,8 @@ func ObservedSpreads(loads []ingest.PartitionLoads, wanted Weight) ([]*Spread, e
 	var results []*Spread
 	if !slices.ContainsFunc(loads, func(l ingest.PartitionLoads) bool { return l.HasRecords || l.HasBytes || l.HasLag }) {
 		topic := loads[0]
-		return nil, fmt.Errorf("the input has no loads for topic %q; use the output of kafka-get-offsets or kafka-log-dirs, "+"or run keyspread spread KEYS -p %d", topic.Topic, topic.Partitions[len(topic.Partitions)-1].Partition+1)
+		return nil, fmt.Errorf(
+			"the input has no loads for topic %q; use the output of kafka-get-offsets or kafka-log-dirs, "+"or run keyspread spread KEYS -p %d", topic.Topic, topic.Partitions[len(topic.Partitions)-1].Partition+1)
 	}
 	// Exporters report offsets, sizes and lag together. Keep the series that --by selects.
 	loads = slices.Clone(loads)
@@ -125,7 +127,8 @@ func ObservedSpreads(loads []ingest.PartitionLoads, wanted Weight) ([]*Spread, e
 			if by == Lag {
 				l.Records = l.Lag
 			}
-			for what, left := range map[string]int64{"records": math.MaxInt64 - records - l.Records, "bytes": math.MaxInt64 - bytes - l.Bytes} {
+			for what, left := range map[string]int64{"records": math.MaxInt64 - records - l.Records,
+				"bytes": math.MaxInt64 - bytes - l.Bytes} {
 				if left < 0 { // Both terms are non-negative, so this cannot overflow.
 					return nil, fmt.Errorf("topic %q: the total number of %s exceeds %d", topic.Topic, what, int64(math.MaxInt64))
 				}
@@ -158,7 +161,8 @@ func unusedLag(partitions []ingest.PartitionLoad) string {
 	if worst.Lag == 0 {
 		return "Consumer lag is zero."
 	}
-	return fmt.Sprintf("Consumer lag is %.0f records, with %d on partition %d. Use --by lag to analyse it.", total, worst.Lag, worst.Partition)
+	return fmt.Sprintf("Consumer lag is %.0f records, with %d on partition %d. Use --by lag to analyse it.",
+		total, worst.Lag, worst.Partition)
 }
 
 // observedLoads is the input for one spread: a topic's load or one group's lag.
@@ -210,7 +214,8 @@ func (o *observedLoads) join(other observedLoads) {
 		l.Records, l.Bytes = max(l.Records, known.Records), max(l.Bytes, known.Bytes)
 		byNumber[l.Partition] = l
 	}
-	o.Partitions = slices.SortedFunc(maps.Values(byNumber), func(a, b ingest.PartitionLoad) int { return cmp.Compare(a.Partition, b.Partition) })
+	o.Partitions = slices.SortedFunc(maps.Values(byNumber),
+		func(a, b ingest.PartitionLoad) int { return cmp.Compare(a.Partition, b.Partition) })
 	o.HasBytes, o.Group = o.HasBytes || other.HasBytes, ""
 	o.groups, o.lags = append(o.groups, other.groups...), append(o.lags, other.lags...)
 }

@@ -63,7 +63,8 @@ func readKeys(t *rapid.T, text string, e partition.KeyEncoding) *partition.KeyTa
 
 // results returns the spreads for each client as JSON. It passes every key through the name
 // function.
-func results(t *rapid.T, keys *partition.KeyTable, clients []*partition.Client, e partition.KeyEncoding, n int, name func(partition.KeyText) partition.KeyText) []byte {
+func results(t *rapid.T, keys *partition.KeyTable, clients []*partition.Client, e partition.KeyEncoding, n int,
+	name func(partition.KeyText) partition.KeyText) []byte {
 	var all []any
 	for _, c := range clients {
 		spreader := placement.NewSpreader(keys, c, e)
@@ -90,7 +91,8 @@ func results(t *rapid.T, keys *partition.KeyTable, clients []*partition.Client, 
 	return text
 }
 
-func churns(t *rapid.T, keys *partition.KeyTable, c *partition.Client, e partition.KeyEncoding, n int, name func(partition.KeyText) partition.KeyText) []byte {
+func churns(t *rapid.T, keys *partition.KeyTable, c *partition.Client, e partition.KeyEncoding, n int,
+	name func(partition.KeyText) partition.KeyText) []byte {
 	m := partition.Mapping{Client: c, Encoding: e}
 	churner, err := placement.NewChurner(keys, partition.Side{Mapping: m, Partitions: n}, m)
 	if err != nil {
@@ -109,7 +111,8 @@ func churns(t *rapid.T, keys *partition.KeyTable, c *partition.Client, e partiti
 
 func asIs(k partition.KeyText) partition.KeyText { return k }
 
-var anyText = rapid.OneOf(rapid.StringMatching(`[a-e]{0,2}`), rapid.String(), rapid.Just("\xff\x80"), rapid.Just("null"), rapid.Just("a\r\nb"))
+var anyText = rapid.OneOf(rapid.StringMatching(`[a-e]{0,2}`), rapid.String(), rapid.Just("\xff\x80"),
+	rapid.Just("null"), rapid.Just("a\r\nb"))
 
 // A profile must give exactly the same results as its source, for every client and key encoding.
 func TestProfileMatchesSource(t *testing.T) {
@@ -126,11 +129,13 @@ func TestProfileMatchesSource(t *testing.T) {
 		file := saved(t, p)
 		n := rapid.IntRange(1, 40).Draw(t, "partitions")
 		some := rapid.SliceOfN(rapid.SampledFrom(partition.Clients()), 1, 3).Draw(t, "clients")
-		if got, want := results(t, readKeys(t, file, e), some, e, n, asIs), results(t, readKeys(t, list, e), some, e, n, asIs); !bytes.Equal(got, want) {
+		if got, want := results(t, readKeys(t, file, e), some, e, n, asIs), results(t, readKeys(t, list, e), some, e,
+			n, asIs); !bytes.Equal(got, want) {
 			t.Fatalf("spread differs:\n%s", cmp.Diff(string(want), string(got)))
 		}
 		texts, profiled := readKeys(t, list, partition.Raw), readKeys(t, file, partition.Raw)
-		if got, want := churns(t, profiled, some[0], e, n, asIs), churns(t, texts, some[0], e, n, asIs); !bytes.Equal(got, want) {
+		if got, want := churns(t, profiled, some[0], e, n, asIs), churns(t, texts, some[0], e, n,
+			asIs); !bytes.Equal(got, want) {
 			t.Fatalf("churn differs:\n%s", cmp.Diff(string(want), string(got)))
 		}
 	})
@@ -156,8 +161,10 @@ func TestRedactedProfileMatchesSource(t *testing.T) {
 			e, key = partition.Int64, rapid.OneOf(rapid.StringMatching(`0?[1-9]`), rapid.StringMatching(`-?[1-9][0-9]{0,17}`))
 		}
 		list := keyList(t, key)
-		list = strings.NewReplacer(",acme\n", ",tenant-acme\n", ",umbrella\n", ",tenant-umbrella\n", ",µ\n", ",tenant-µ\n").Replace(list)
-		p, _, err := ingest.ReadProfile(strings.NewReader(strings.ReplaceAll(list, ",tenant-", ",")), "-", ingest.Options{Encoding: e})
+		list = strings.NewReplacer(",acme\n", ",tenant-acme\n", ",umbrella\n", ",tenant-umbrella\n", ",µ\n",
+			",tenant-µ\n").Replace(list)
+		p, _, err := ingest.ReadProfile(strings.NewReader(strings.ReplaceAll(list, ",tenant-", ",")), "-",
+			ingest.Options{Encoding: e})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -190,10 +197,12 @@ func TestRedactedProfileMatchesSource(t *testing.T) {
 			}
 		}
 		some = rapid.SliceOfN(rapid.SampledFrom(some), 1, 3).Draw(t, "clients")
-		if got, want := results(t, keys, some, e, n, asIs), results(t, readKeys(t, list, e), some, e, n, rename); !bytes.Equal(got, want) {
+		if got, want := results(t, keys, some, e, n, asIs), results(t, readKeys(t, list, e), some, e, n,
+			rename); !bytes.Equal(got, want) {
 			t.Fatalf("spread differs:\n%s", cmp.Diff(string(want), string(got)))
 		}
-		if got, want := churns(t, keys, some[0], e, n, asIs), churns(t, readKeys(t, list, partition.Raw), some[0], e, n, rename); !bytes.Equal(got, want) {
+		if got, want := churns(t, keys, some[0], e, n, asIs), churns(t, readKeys(t, list, partition.Raw), some[0], e,
+			n, rename); !bytes.Equal(got, want) {
 			t.Fatalf("churn differs:\n%s", cmp.Diff(string(want), string(got)))
 		}
 	})
@@ -216,7 +225,8 @@ func TestHeaviestKeys(t *testing.T) {
 		for at, k := range r.TopKeys {
 			rank := 0
 			for i, n := range counts {
-				if local := fmt.Sprintf("k%d", i); local != *k.Key && (n > k.Records || n == k.Records && indexOf(local) < indexOf(*k.Key)) {
+				if local := fmt.Sprintf("k%d", i); local != *k.Key &&
+					(n > k.Records || n == k.Records && indexOf(local) < indexOf(*k.Key)) {
 					rank++
 				}
 			}

@@ -362,13 +362,16 @@ func sortUndecided(undecided map[partition.Rule]Undecided) []Undecided {
 func spreadWarnings(client *partition.Client, undecided []Undecided, n int) []string {
 	list := []string{}
 	if client.IgnoresKey() {
-		return append(list, fmt.Sprintf("Client %s ignores keys (%s), so it does not preserve per-key order.", client.Name, client.Keyed))
+		return append(list,
+			fmt.Sprintf("Client %s ignores keys (%s), so it does not preserve per-key order.", client.Name, client.Keyed))
 	}
 	for _, u := range undecided {
 		if u.Rule == partition.Refused.String() {
-			list = append(list, fmt.Sprintf("Excluded %s with %s that %s rejects.", units.Plural(u.Keys, "key"), units.Plural(u.Records, "record"), client.Name))
+			list = append(list, fmt.Sprintf("Excluded %s with %s that %s rejects.",
+				units.Plural(u.Keys, "key"), units.Plural(u.Records, "record"), client.Name))
 		} else {
-			list = append(list, fmt.Sprintf("Excluded %s with a null or empty key, which %s does not hash (%s).", units.Plural(u.Records, "record"), client.Name, u.Rule))
+			list = append(list, fmt.Sprintf("Excluded %s with a null or empty key, which %s does not hash (%s).",
+				units.Plural(u.Records, "record"), client.Name, u.Rule))
 		}
 	}
 	if poor := client.CountWarning(n); poor != "" {

@@ -65,8 +65,10 @@ func TestHotKey(t *testing.T) {
 	}{{3, 0, .8668, 2.6}, {6, 3, .8344, 5.01}, {12, 3, .8179, 9.81}} {
 		got := spreader.Spread(row.n)
 		share := float64(got.Load[row.partition].Records) / 10000
-		if *got.TopKeys[0].Partition != row.partition || math.Abs(share-row.share) > 1e-9 || math.Abs(*got.Imbalance-row.imbalance) > 0.006 {
-			t.Errorf("at %d: partition %d, share %v, imbalance %v; want %v", row.n, *got.TopKeys[0].Partition, share, *got.Imbalance, row)
+		if *got.TopKeys[0].Partition != row.partition || math.Abs(share-row.share) > 1e-9 ||
+			math.Abs(*got.Imbalance-row.imbalance) > 0.006 {
+			t.Errorf("at %d: partition %d, share %v, imbalance %v; want %v",
+				row.n, *got.TopKeys[0].Partition, share, *got.Imbalance, row)
 		}
 	}
 }
@@ -74,9 +76,11 @@ func TestHotKey(t *testing.T) {
 // Loads must match placing each key individually, and no record may be lost.
 func TestSpreadAddsUp(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		name := rapid.SampledFrom([]string{"java", "librdkafka", "sarama", "kafka-go", "spring-hashcode", "kinesis", "cassandra", "redis-cluster"}).Draw(rt, "client")
+		name := rapid.SampledFrom([]string{"java", "librdkafka", "sarama", "kafka-go", "spring-hashcode", "kinesis",
+			"cassandra", "redis-cluster"}).Draw(rt, "client")
 		n := rapid.IntRange(1, 40).Draw(rt, "partitions")
-		texts := rapid.SliceOfNDistinct(rapid.SliceOfN(rapid.Byte(), 0, 20), 1, 60, func(b []byte) string { return string(b) }).Draw(rt, "keys")
+		texts := rapid.SliceOfNDistinct(rapid.SliceOfN(rapid.Byte(), 0, 20), 1, 60,
+			func(b []byte) string { return string(b) }).Draw(rt, "keys")
 		var keys [][]byte
 		var records []int64
 		for _, text := range texts {
@@ -117,7 +121,8 @@ func TestSpreadAddsUp(t *testing.T) {
 			apart += u.Records
 		}
 		if apart != undecided || sum+apart != total || got.Records != total {
-			rt.Fatalf("loads %d and undecided %d of %d records; want undecided %d of %d", sum, apart, got.Records, undecided, total)
+			rt.Fatalf("loads %d and undecided %d of %d records; want undecided %d of %d",
+				sum, apart, got.Records, undecided, total)
 		}
 		if (got.Imbalance == nil) != (sum == 0) {
 			rt.Fatalf("imbalance %v with %d records placed", got.Imbalance, sum)
@@ -146,7 +151,8 @@ func TestSpreadShowsKeys(t *testing.T) {
 	if *got.TopKeys[0].Key != "8831" || *got.TopKeys[0].Partition != 0 || got.KeyEncoding != "int64" {
 		t.Errorf("got %q on %d (%s), want 8831 on 0 (int64)", *got.TopKeys[0].Key, *got.TopKeys[0].Partition, got.KeyEncoding)
 	}
-	got = placement.NewSpreader(table(t, [][]byte{{0xc3, 0x28}, nil}, []int64{2, 1}), client(t, "java"), partition.Raw).Spread(12)
+	got = placement.NewSpreader(table(t, [][]byte{{0xc3, 0x28}, nil}, []int64{2, 1}), client(t, "java"),
+		partition.Raw).Spread(12)
 	if *got.TopKeys[0].Key != "\ufffd(" || got.TopKeys[0].KeyHex != "c328" || got.TopKeys[1].Key != nil {
 		t.Errorf("got %+v", got.TopKeys)
 	}
@@ -185,7 +191,8 @@ func metricsOf(r *placement.Spread, by placement.Weight) placement.Spread {
 	normalised.By, normalised.Records, normalised.Bytes, normalised.BytesImbalance, normalised.Reason, normalised.Warnings = "", r.Of(r.Records, r.Bytes), 0, nil, "", nil
 	normalised.Load, normalised.TopKeys, normalised.Undecided = nil, nil, nil
 	for _, l := range r.Load {
-		normalised.Load = append(normalised.Load, placement.Load{Partition: l.Partition, Keys: l.Keys, Records: by.Of(l.Records, l.Bytes)})
+		normalised.Load = append(normalised.Load,
+			placement.Load{Partition: l.Partition, Keys: l.Keys, Records: by.Of(l.Records, l.Bytes)})
 	}
 	for _, k := range r.TopKeys {
 		k.Records, k.Bytes = by.Of(k.Records, k.Bytes), 0
@@ -233,15 +240,18 @@ func TestByBytes(t *testing.T) {
 			byBytes.WeighBy(placement.Bytes)
 			for _, list := range [][]int{{1, 2, 12, 40}, counts(1, 80)} {
 				tested := keys <= 300
-				got, want, unweighed := spreads(t, byBytes, list, tested), spreads(t, byRecords, list, tested), spreads(t, plain, list, false)
+				got, want, unweighed := spreads(t, byBytes, list, tested), spreads(t, byRecords, list, tested), spreads(t,
+					plain, list, false)
 				for i := range list {
 					if len(list) <= placement.TestedCounts && (got[i].ImbalancePValue != nil) != (tested && got[i].Imbalance != nil) {
-						t.Fatalf("%s, %d keys at %d: compared with random placements: %v", name, keys, list[i], got[i].ImbalancePValue != nil)
+						t.Fatalf("%s, %d keys at %d: compared with random placements: %v",
+							name, keys, list[i], got[i].ImbalancePValue != nil)
 					}
 					if diff := gocmp.Diff(metricsOf(want[i], placement.Records), metricsOf(got[i], placement.Bytes)); diff != "" {
 						t.Fatalf("%s, %d keys at %d (-records +bytes):\n%s", name, keys, list[i], diff)
 					}
-					if diff := gocmp.Diff(got[i].Imbalance, unweighed[i].BytesImbalance); diff != "" || got[i].By != placement.Bytes || unweighed[i].By != placement.Records {
+					if diff := gocmp.Diff(got[i].Imbalance, unweighed[i].BytesImbalance); diff != "" ||
+						got[i].By != placement.Bytes || unweighed[i].By != placement.Records {
 						t.Fatalf("%s, %d keys at %d: the imbalance of bytes by bytes and by records:\n%s", name, keys, list[i], diff)
 					}
 				}

@@ -21,13 +21,13 @@ func (s *Spreader) Sweep(ctx context.Context, counts []int) ([]*Spread, error) {
 	s.heaviest = heaviestKeys(s.keys.Len(), sweepHeaviest, s.weightOf)
 	meters := sync.Pool{New: func() any { return new(metrics.Meter) }}
 	swept := make(map[int]*Spread, len(counts))
-	var one sync.Mutex
+	var mu sync.Mutex
 	err := s.digests.Sweep(ctx, s.keys, counts, func(h partition.Histogram) {
 		meter := meters.Get().(*metrics.Meter)
 		r := s.compact(h, meter)
 		meters.Put(meter)
-		one.Lock()
-		defer one.Unlock()
+		mu.Lock()
+		defer mu.Unlock()
 		swept[h.Partitions] = r
 		s.reportProgress()
 	})

@@ -31,8 +31,10 @@ func TestSpreaderSweep(t *testing.T) {
 	const hot = 1500
 	heavy := append([]int64{}, records...)
 	heavy[hot] = 20_000
-	for name, records := range map[string][]int64{"even": records, "hot key": heavy, "no records": make([]int64, len(records))} {
-		for _, c := range []string{"java", "librdkafka", "ruby-kafka", "sarama", "spring-hashcode", "kafka-go", "cassandra", "flink"} {
+	for name, records := range map[string][]int64{"even": records, "hot key": heavy,
+		"no records": make([]int64, len(records))} {
+		for _, c := range []string{"java", "librdkafka", "ruby-kafka", "sarama", "spring-hashcode", "kafka-go",
+			"cassandra", "flink"} {
 			spreader := placement.NewSpreader(table(t, keys, records), client(t, c), partition.Raw)
 			list := append(counts(1, 150), 997, 12, 400) // includes a duplicate
 			swept, err := spreader.Sweep(context.Background(), list)
@@ -79,7 +81,8 @@ func TestSpreaderSweepManyKeys(t *testing.T) {
 
 // Spreads switches to compact results above its limits.
 func TestSpreadsSweeps(t *testing.T) {
-	spreader := placement.NewSpreader(table(t, [][]byte{[]byte("a"), []byte("b")}, []int64{3, 1}), client(t, "java"), partition.Raw)
+	spreader := placement.NewSpreader(table(t, [][]byte{[]byte("a"), []byte("b")}, []int64{3, 1}),
+		client(t, "java"), partition.Raw)
 	for _, row := range []struct {
 		counts          []int
 		compact, tested bool
@@ -94,8 +97,10 @@ func TestSpreadsSweeps(t *testing.T) {
 		if err != nil || len(results) != len(row.counts) {
 			t.Fatalf("%d results of %d counts, %v", len(results), len(row.counts), err)
 		}
-		if r := results[1]; r.Compact() != row.compact || (r.PlacementTest != nil) != row.tested || r.Partitions != row.counts[1] {
-			t.Errorf("%d counts: compact %v, tested %v at %d", len(row.counts), r.Compact(), r.PlacementTest != nil, r.Partitions)
+		if r := results[1]; r.Compact() != row.compact || (r.PlacementTest != nil) != row.tested ||
+			r.Partitions != row.counts[1] {
+			t.Errorf("%d counts: compact %v, tested %v at %d",
+				len(row.counts), r.Compact(), r.PlacementTest != nil, r.Partitions)
 		}
 	}
 	ctx, cancel := context.WithCancel(context.Background())
@@ -107,7 +112,8 @@ func TestSpreadsSweeps(t *testing.T) {
 
 // The lower bound is the largest key's share times the partition count.
 func TestFloor(t *testing.T) {
-	spreader := placement.NewSpreader(table(t, [][]byte{[]byte("a"), []byte("b"), nil}, []int64{3, 1, 100}), client(t, "java"), partition.Raw)
+	spreader := placement.NewSpreader(table(t, [][]byte{[]byte("a"), []byte("b"), nil}, []int64{3, 1, 100}),
+		client(t, "java"), partition.Raw)
 	for n, want := range map[int]float64{1: 1, 2: 1.5, 8: 6} { // The null key is excluded.
 		r := spreader.Spread(n)
 		if *r.Floor != want || *r.Imbalance < *r.Floor {

@@ -32,11 +32,11 @@ type tenantIndex struct {
 func newTenantIndex(keys *partition.KeyTable, by Weight) *tenantIndex {
 	index := map[string]int{}
 	var list []TenantSpread
-	of := make([]int32, 0, 1024)
+	tenantOf := make([]int32, 0, 1024)
 	for i := range keys.Len() {
 		name := keys.Tenant(i)
 		if name == "" {
-			of = append(of, -1)
+			tenantOf = append(tenantOf, -1)
 			continue
 		}
 		at, known := index[name]
@@ -45,7 +45,7 @@ func newTenantIndex(keys *partition.KeyTable, by Weight) *tenantIndex {
 			index[name] = at
 			list = append(list, TenantSpread{Tenant: strings.ToValidUTF8(name, "\uFFFD")})
 		}
-		of = append(of, int32(at))
+		tenantOf = append(tenantOf, int32(at))
 		t := &list[at]
 		t.Records += keys.Records(i)
 		t.Bytes += keys.Bytes(i)
@@ -55,7 +55,7 @@ func newTenantIndex(keys *partition.KeyTable, by Weight) *tenantIndex {
 		return &tenantIndex{}
 	}
 	order := heaviestKeys(len(list), TopTenants, func(i int) int64 { return by.Of(list[i].Records, list[i].Bytes) })
-	t := &tenantIndex{count: len(list), rank: make([]int8, len(of))}
+	t := &tenantIndex{count: len(list), rank: make([]int8, len(tenantOf))}
 	rank := slices.Repeat([]int8{-1}, len(list))
 	total := by.Of(keys.Total())
 	for r, at := range order {
@@ -66,7 +66,7 @@ func newTenantIndex(keys *partition.KeyTable, by Weight) *tenantIndex {
 		}
 		t.top = append(t.top, tenant)
 	}
-	for i, at := range of {
+	for i, at := range tenantOf {
 		if t.rank[i] = -1; at >= 0 {
 			t.rank[i] = rank[at]
 		}

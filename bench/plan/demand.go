@@ -58,7 +58,8 @@ func (d *Demand) Check() error {
 		least float64
 	}{
 		{"rate", d.Rate, 1e-6}, {"partition rate", d.PartitionRate, 0},
-		{"growth", d.GrowthPerYear, -0.999}, {"horizon", d.HorizonYears, 0}, {"outage", d.OutageSeconds, 0}, {"drain time", d.DrainSeconds, 0},
+		{"growth", d.GrowthPerYear, -0.999}, {"horizon", d.HorizonYears, 0}, {"outage", d.OutageSeconds, 0},
+		{"drain time", d.DrainSeconds, 0},
 		{"latency", d.LatencyP99Seconds, 0}, {"retention", d.RetentionSeconds, 0}, {"record size", d.RecordBytes, 0},
 	} {
 		if !(f.value >= f.least) || math.IsInf(f.value, 0) {

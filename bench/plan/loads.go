@@ -56,7 +56,8 @@ type loads struct {
 }
 
 func newLoads(keys *partition.KeyTable, client *partition.Client, by placement.Weight, upper int) *loads {
-	l := &loads{keys: keys, digests: partition.NewDigests(keys, client), by: by, maxPartitions: upper, keyHash: make([][]float64, upper+1)}
+	l := &loads{keys: keys, digests: partition.NewDigests(keys, client), by: by, maxPartitions: upper,
+		keyHash: make([][]float64, upper+1)}
 	l.total = float64(by.Of(keys.Total()))
 	for i := range keys.Len() {
 		share := float64(l.weight(i)) / l.total
@@ -126,25 +127,25 @@ func roundRobinShares(shares []float64, members int) []float64 {
 	if members == 0 || members >= len(shares) {
 		return shares
 	}
-	of := make([]float64, members)
+	byMember := make([]float64, members)
 	for p, share := range shares {
-		of[p%members] += share
+		byMember[p%members] += share
 	}
-	return of
+	return byMember
 }
 
 // rangeShares returns each member's load under the range assignor.
 func rangeShares(shares []float64, members int) []float64 {
-	of := make([]float64, members)
+	byMember := make([]float64, members)
 	each, more := len(shares)/members, len(shares)%members
 	for p, share := range shares {
 		if first := more * (each + 1); p < first {
-			of[p/(each+1)] += share
+			byMember[p/(each+1)] += share
 		} else {
-			of[more+(p-first)/each] += share
+			byMember[more+(p-first)/each] += share
 		}
 	}
-	return of
+	return byMember
 }
 
 // weights returns the key weights for random placement, with salted keys split and isolated keys

@@ -160,7 +160,8 @@ func (a *planner) advice(plans []*Proposal, counts []Count) *Advice {
 	d := a.demand
 	return &Advice{
 		Schema: deploy.Schema, Basis: "modelled", Parameters: *d, Plans: plans, Counts: counts,
-		Need:    Need{Rate: d.designRate(), ConsumerRate: d.consumerLimit(), PartitionRate: d.partitionLimit(), Partitions: d.throughputBound(), Consumers: ceil(d.designRate() / d.consumerLimit()), Broker: d.broker()},
+		Need: Need{Rate: d.designRate(), ConsumerRate: d.consumerLimit(), PartitionRate: d.partitionLimit(),
+			Partitions: d.throughputBound(), Consumers: ceil(d.designRate() / d.consumerLimit()), Broker: d.broker()},
 		Explain: append(d.explain(), a.explainPlan(plans[0])...), Notes: a.notes(),
 	}
 }
@@ -183,21 +184,24 @@ func newPlanner(s Source, d *Demand) (*planner, error) {
 	case s.Client.System != "Kafka":
 		return nil, demandErrorf("client %s is for %s; plans support only Kafka", s.Client.Name, s.Client.System)
 	case s.Client.NeedsLoads():
-		return nil, demandErrorf("%s needs the load of every key, which producers do not know; use a mapping such as ring", s.Client.Name)
+		return nil, demandErrorf(
+			"%s needs the load of every key, which producers do not know; use a mapping such as ring", s.Client.Name)
 	case records == 0:
 		return nil, errors.New("the input has no records")
 	case size > 0:
 		d.RecordBytes = float64(size) / float64(records)
 	}
 	if rate := d.recordRate(); !(rate >= workload.MinRate && rate <= workload.MaxRate) {
-		return nil, demandErrorf("the rate of %g records/s must be from %g to %g", rate, workload.MinRate, float64(workload.MaxRate))
+		return nil, demandErrorf("the rate of %g records/s must be from %g to %g",
+			rate, workload.MinRate, float64(workload.MaxRate))
 	}
 	by := d.By
 	if size == 0 {
 		by = placement.Records // Assume equal record sizes.
 	}
 	client := s.Client.ForEncoding(s.Encoding)
-	return &planner{Source: s, demand: d, loads: newLoads(s.Keys, client, by, d.MaxPartitions), tried: map[candidate]*Proposal{}}, nil
+	return &planner{Source: s, demand: d, loads: newLoads(s.Keys, client, by, d.MaxPartitions),
+		tried: map[candidate]*Proposal{}}, nil
 }
 
 // plans returns the proposals of all strategies, ranked.

@@ -86,7 +86,8 @@ func TestThroughputBound(t *testing.T) {
 		{"https://conduktor.io/blog/stop-over-partitioning-kafka", 100 * mb, 50 * mb, 25 * mb, 4},
 		{"the partition is the limit", 100 * mb, 10 * mb, 25 * mb, 10},
 	} {
-		a := advise(t, weighted(t, users(2000)), plan.Demand{By: placement.Bytes, Rate: row.t, PartitionRate: row.p, ConsumerRate: row.c, Utilisation: 1})
+		a := advise(t, weighted(t, users(2000)),
+			plan.Demand{By: placement.Bytes, Rate: row.t, PartitionRate: row.p, ConsumerRate: row.c, Utilisation: 1})
 		if a.Need.Partitions != row.partitions {
 			t.Errorf("%s: %d partitions, want %d", row.name, a.Need.Partitions, row.partitions)
 		}
@@ -96,12 +97,14 @@ func TestThroughputBound(t *testing.T) {
 // https://conduktor.io/blog/stop-over-partitioning-kafka recommends 6 to 8 partitions for this
 // demand, and gives the cost of 100.
 func TestOverPartitioning(t *testing.T) {
-	a := advise(t, weighted(t, users(2000)), plan.Demand{By: placement.Bytes, Rate: 100e6, PartitionRate: 50e6, ConsumerRate: 25e6})
+	a := advise(t, weighted(t, users(2000)),
+		plan.Demand{By: placement.Bytes, Rate: 100e6, PartitionRate: 50e6, ConsumerRate: 25e6})
 	if best := a.Plans[0]; !best.Feasible || best.Partitions < 6 || best.Partitions > 8 || best.Strategy != "key-hash" {
 		t.Errorf("the best plan is %d partitions, %s (feasible: %t); want 6 to 8", best.Partitions, best.Label, best.Feasible)
 	}
 	// This demand needs exactly 100 partitions.
-	many := advise(t, weighted(t, users(100_000)), plan.Demand{Rate: 100, ConsumerRate: 1.25, Utilisation: 0.8, MaxPartitions: 100}).Plans[0]
+	many := advise(t, weighted(t, users(100_000)),
+		plan.Demand{Rate: 100, ConsumerRate: 1.25, Utilisation: 0.8, MaxPartitions: 100}).Plans[0]
 	if many.Partitions != 100 {
 		t.Fatalf("planned %d partitions, want 100", many.Partitions)
 	}
@@ -135,7 +138,8 @@ func TestHotKey(t *testing.T) {
 			if p.Feasible || p.Partitions != 4 || math.Abs(p.HottestRate-70e6) > 1 || p.WithinCapacity != 0 {
 				t.Errorf("key-hash: %+v, want infeasible with 70 MB/s on one of 4", p)
 			}
-			if why := p.Because[0]; !strings.Contains(why, "whale alone has 60 MB/s") || !strings.Contains(why, "at least 3 partitions") {
+			if why := p.Because[0]; !strings.Contains(why, "whale alone has 60 MB/s") ||
+				!strings.Contains(why, "at least 3 partitions") {
 				t.Errorf("key-hash is infeasible because %q", why)
 			}
 		case p.Strategy == "salted" && p.Partitions == 4:
@@ -155,11 +159,13 @@ func TestHotKey(t *testing.T) {
 // Consumers must drain an outage's backlog while new records arrive.
 func TestRecovery(t *testing.T) {
 	// Processing two hours of traffic at 1,000/s in one hour needs 2,000/s.
-	a := advise(t, weighted(t, users(5000)), plan.Demand{Rate: 1000, ConsumerRate: 500, Utilisation: 1, OutageSeconds: 3600, DrainSeconds: 3600})
+	a := advise(t, weighted(t, users(5000)),
+		plan.Demand{Rate: 1000, ConsumerRate: 500, Utilisation: 1, OutageSeconds: 3600, DrainSeconds: 3600})
 	if a.Need.Partitions != 4 || a.Need.ConsumerRate != 250 {
 		t.Errorf("%+v, want 4 partitions of 250/s", a.Need)
 	}
-	grown := advise(t, weighted(t, users(5000)), plan.Demand{Rate: 1000, ConsumerRate: 500, Utilisation: 1, GrowthPerYear: 1, HorizonYears: 3})
+	grown := advise(t, weighted(t, users(5000)),
+		plan.Demand{Rate: 1000, ConsumerRate: 500, Utilisation: 1, GrowthPerYear: 1, HorizonYears: 3})
 	if grown.Need.Rate != 8000 || grown.Need.Partitions != 16 {
 		t.Errorf("%+v, want 8,000/s and 16 partitions", grown.Need)
 	}
@@ -167,7 +173,8 @@ func TestRecovery(t *testing.T) {
 
 func TestTooFewMembers(t *testing.T) {
 	a := advise(t, weighted(t, users(5000)), plan.Demand{Rate: 10_000, ConsumerRate: 1000, Members: []int{6, 12}})
-	if len(a.Plans) != 1 || a.Plans[0].Feasible || !strings.Contains(a.Plans[0].Because[0], "13 consumers") || a.Plan != nil || a.Contract != nil {
+	if len(a.Plans) != 1 || a.Plans[0].Feasible || !strings.Contains(a.Plans[0].Because[0], "13 consumers") ||
+		a.Plan != nil || a.Contract != nil {
 		t.Errorf("%+v, want an infeasible plan that asks for 13 consumers", a.Plans[0])
 	}
 }
@@ -208,7 +215,9 @@ func TestTopicNeverShrinks(t *testing.T) {
 			t.Errorf("%s over %d partitions: %+v, want that %.2f of the keys move", p.Label, p.Partitions, p, want)
 		}
 	}
-	if _, err := plan.Advise(t.Context(), plan.Source{Keys: keys, Client: java(t)}, plan.Demand{By: placement.Records, Rate: 1, ConsumerRate: 1, Utilisation: 1, From: 101, MaxPartitions: 100}); err == nil {
+	if _, err := plan.Advise(t.Context(), plan.Source{Keys: keys, Client: java(t)},
+		plan.Demand{By: placement.Records, Rate: 1, ConsumerRate: 1, Utilisation: 1, From: 101,
+			MaxPartitions: 100}); err == nil {
 		t.Error("From above MaxPartitions was accepted")
 	}
 }
@@ -262,10 +271,12 @@ strategies: [{%s: %s}]
 			}
 			r := results[0]
 			if r.LoadMax > 0.82 || *r.LatencyP99Seconds > 0.06 {
-				t.Errorf("%s, %s over %d: the busiest consumer is at %.3f, p99 %.4f s", name, p.Label, p.Partitions, r.LoadMax, *r.LatencyP99Seconds)
+				t.Errorf("%s, %s over %d: the busiest consumer is at %.3f, p99 %.4f s",
+					name, p.Label, p.Partitions, r.LoadMax, *r.LatencyP99Seconds)
 			}
 			if math.Abs(r.LoadMax-p.Utilisation) > 0.02 || math.Abs(*r.Imbalance-p.Imbalance) > 0.05*p.Imbalance {
-				t.Errorf("%s, %s over %d: utilisation %.3f and imbalance %.3f, planned %.3f and %.3f", name, p.Label, p.Partitions, r.LoadMax, *r.Imbalance, p.Utilisation, p.Imbalance)
+				t.Errorf("%s, %s over %d: utilisation %.3f and imbalance %.3f, planned %.3f and %.3f",
+					name, p.Label, p.Partitions, r.LoadMax, *r.Imbalance, p.Utilisation, p.Imbalance)
 			}
 			if lost := p.Strategy == "salted"; lost != (r.ReorderedShare > 0) || lost != (*p.ReorderedShare > 0) {
 				t.Errorf("%s, %s: reordered %g, planned %g", name, p.Label, r.ReorderedShare, *p.ReorderedShare)
@@ -338,7 +349,8 @@ func TestUnknownKeys(t *testing.T) {
 		interval := p.WithinCapacityInterval
 		if p.Feasible {
 			feasible++
-			if !(p.WithinCapacity >= 0.95 && interval[0] < interval[1] && interval[0] <= p.WithinCapacity && p.WithinCapacity <= interval[1]) {
+			if !(p.WithinCapacity >= 0.95 && interval[0] < interval[1] && interval[0] <= p.WithinCapacity &&
+				p.WithinCapacity <= interval[1]) {
 				t.Errorf("%s over %d: within capacity %g %v", p.Label, p.Partitions, p.WithinCapacity, interval)
 			}
 		}
@@ -359,7 +371,8 @@ func TestAssignorOfPlan(t *testing.T) {
 			p++
 		}
 	}
-	best := advise(t, weighted(t, records), plan.Demand{Rate: 1000, ConsumerRate: 550, PartitionRate: 330, Utilisation: 1, Members: []int{1, 2}}).Plans[0]
+	best := advise(t, weighted(t, records),
+		plan.Demand{Rate: 1000, ConsumerRate: 550, PartitionRate: 330, Utilisation: 1, Members: []int{1, 2}}).Plans[0]
 	warnings := strings.Join(best.Warnings, "\n")
 	if best.Partitions != 4 || !best.Feasible || best.Strategy != "key-hash" ||
 		!strings.Contains(warnings, "1 member cannot keep up with 1,000/s: utilisation would reach 181.8%") ||

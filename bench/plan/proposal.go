@@ -22,9 +22,11 @@ func (a *planner) describe(ctx context.Context, w candidate) (*Proposal, error) 
 	shares := a.loads.shares(w)
 	hottest := slices.Max(shares)
 	p := &Proposal{
-		candidate: w, Partitions: w.partitions, Strategy: w.strategy, Label: w.label(), HotKeys: []HotKey{}, Because: []string{}, Warnings: []string{},
+		candidate: w, Partitions: w.partitions, Strategy: w.strategy, Label: w.label(), HotKeys: []HotKey{},
+		Because: []string{}, Warnings: []string{},
 		HottestRate: hottest * d.designRate(), Imbalance: hottest * float64(w.partitions),
-		Utilisation: slices.Max(roundRobinShares(shares, d.largestGroup())) * d.designRate() / d.ConsumerRate, Cost: d.cost(w.partitions),
+		Utilisation: slices.Max(roundRobinShares(shares, d.largestGroup())) * d.designRate() / d.ConsumerRate,
+		Cost:        d.cost(w.partitions),
 	}
 	within, all := a.placements(w, metrics.Placements)
 	p.SimilarKeys = float64(within) / float64(all)
@@ -124,7 +126,8 @@ func (a *planner) placement(p *Proposal) *deploy.Plan {
 	if len(p.HotKeys) > 0 && (a.ShowKey != nil || a.Random || a.Keys.Redacted() != nil) {
 		return nil
 	}
-	routing := &deploy.Plan{Schema: deploy.Schema, Client: a.Client.Name, KeyEncoding: a.Encoding.String(), Partitions: p.Partitions}
+	routing := &deploy.Plan{Schema: deploy.Schema, Client: a.Client.Name, KeyEncoding: a.Encoding.String(),
+		Partitions: p.Partitions}
 	for _, key := range p.HotKeys {
 		switch p.Strategy {
 		case isolated:
@@ -133,7 +136,8 @@ func (a *planner) placement(p *Proposal) *deploy.Plan {
 			}
 			routing.Isolated.Keys = append(routing.Isolated.Keys, key.KeyText)
 		case salted:
-			routing.Salted = append(routing.Salted, deploy.SaltedKey{KeyText: key.KeyText, Salts: p.candidate.salts, Place: "placed"})
+			routing.Salted = append(routing.Salted,
+				deploy.SaltedKey{KeyText: key.KeyText, Salts: p.candidate.salts, Place: "placed"})
 		}
 	}
 	return routing
@@ -201,7 +205,8 @@ func (a *planner) counts(ctx context.Context, planned int) ([]Count, error) {
 		if err := a.loads.compute(ctx, n); err != nil {
 			return nil, err
 		}
-		list = append(list, Count{n, slices.Max(a.loads.keyHash[n]) * float64(n), d.partitionLimitAt(n) / d.designRate() * float64(n)})
+		list = append(list,
+			Count{n, slices.Max(a.loads.keyHash[n]) * float64(n), d.partitionLimitAt(n) / d.designRate() * float64(n)})
 	}
 	return list, nil
 }
@@ -230,7 +235,8 @@ const (
 
 func (d *Demand) cost(n int) Cost {
 	replicas := n * max(1, d.Replication)
-	c := Cost{Replicas: replicas, IndexBytes: indexBytes * float64(replicas), OpenFiles: openFiles * replicas, FailoverSeconds: failoverSeconds * float64(n)}
+	c := Cost{Replicas: replicas, IndexBytes: indexBytes * float64(replicas), OpenFiles: openFiles * replicas,
+		FailoverSeconds: failoverSeconds * float64(n)}
 	if d.Brokers > 0 {
 		c.ReplicasPerBroker = float64(replicas) / float64(d.Brokers)
 	}

@@ -43,7 +43,8 @@ func (a *planner) strategyPlans(ctx context.Context, strategy string, largest in
 
 // robustAlternative returns a larger plan that divides evenly among consumers and would also fit
 // different keys, or nil. If base already qualifies, the search starts at twice its size.
-func (a *planner) robustAlternative(ctx context.Context, strategy string, base *Proposal, largest int) (*Proposal, error) {
+func (a *planner) robustAlternative(ctx context.Context, strategy string, base *Proposal,
+	largest int) (*Proposal, error) {
 	next := a.demand.nextDivisible(base.Partitions)
 	if base.SimilarKeys >= confidence && a.demand.isDivisible(base.Partitions) {
 		next = 2 * base.Partitions
@@ -186,7 +187,8 @@ const hotFraction = 0.25
 // keysAbove counts the keys that exceed a fraction of the partition limit.
 func (a *planner) keysAbove(part float64) int {
 	n := 0
-	for n < len(a.loads.hot) && a.loads.hot[n].share*a.demand.designRate() > part*a.demand.partitionLimit()*(1+roundingSlack) {
+	for n < len(a.loads.hot) &&
+		a.loads.hot[n].share*a.demand.designRate() > part*a.demand.partitionLimit()*(1+roundingSlack) {
 		n++
 	}
 	return n
@@ -287,7 +289,8 @@ func (a *planner) placements(w candidate, all int64) (within, _ int64) {
 // finally score.
 func (a *planner) compare(x, y *Proposal) int {
 	rank := func(p *Proposal) []float64 {
-		return []float64{indicator(!p.Feasible), indicator(a.losesOrder(p.Strategy)), indicator(!a.demand.dividesEvenly(p.Partitions)), a.score(p)}
+		return []float64{indicator(!p.Feasible), indicator(a.losesOrder(p.Strategy)),
+			indicator(!a.demand.dividesEvenly(p.Partitions)), a.score(p)}
 	}
 	return cmp.Or(slices.Compare(rank(x), rank(y)), cmp.Compare(x.Partitions, y.Partitions))
 }

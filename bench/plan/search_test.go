@@ -34,7 +34,8 @@ func testPlanner(t *rapid.T, records []int64, consumer float64) *planner {
 	if err := d.Check(); err != nil {
 		t.Fatal(err)
 	}
-	return &planner{Source: Source{Keys: keys, Client: java}, demand: d, loads: newLoads(keys, java, d.By, d.MaxPartitions)}
+	return &planner{Source: Source{Keys: keys, Client: java}, demand: d,
+		loads: newLoads(keys, java, d.By, d.MaxPartitions)}
 }
 
 // fewest returns the smallest partition count that fits, or infinity.
@@ -54,7 +55,8 @@ func TestMoreCapacityNeverNeedsMorePartitions(t *testing.T) {
 		records := drawRecords(t)
 		consumer := rapid.Float64Range(10, 2000).Draw(t, "consumer rate")
 		more := consumer * rapid.Float64Range(1, 3).Draw(t, "times")
-		before, after := fewest(t, testPlanner(t, records, consumer), keyHash), fewest(t, testPlanner(t, records, more), keyHash)
+		before, after := fewest(t, testPlanner(t, records, consumer), keyHash), fewest(t,
+			testPlanner(t, records, more), keyHash)
 		if after > before {
 			t.Fatalf("%g partitions with consumers of %g, %g with %g", before, consumer, after, more)
 		}

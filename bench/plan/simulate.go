@@ -113,7 +113,8 @@ func (a *planner) builder(w candidate, at strategy.StreamInfo) partition.Builder
 	if w.strategy == isolated {
 		return salting.Isolated{Hot: hotkeys.List(hot...), Partitions: w.hot, InTurn: true}.Builder(at.ClientBuilder())
 	}
-	return salting.Salted{Hot: hotkeys.List(hot...), Salts: w.salts, Place: salting.Placed, Encoding: at.Encoding, Seed: at.Seed}.Builder(at.ClientBuilder())
+	return salting.Salted{Hot: hotkeys.List(hot...), Salts: w.salts, Place: salting.Placed, Encoding: at.Encoding,
+		Seed: at.Seed}.Builder(at.ClientBuilder())
 }
 
 // overload returns the first goal that a simulation misses, or "". Utilisation and imbalance
@@ -128,11 +129,13 @@ func (d *Demand) overload(r *bench.Result) string {
 	case r.LoadMax > 1:
 		return fmt.Sprintf("A consumer is overloaded, with a simulated utilisation of %s.", units.FormatPercent(r.LoadMax))
 	case r.LoadMax > d.Utilisation*slack:
-		return fmt.Sprintf("Simulated utilisation is %s, above the target of %s.", units.FormatPercent(r.LoadMax), units.FormatPercent(d.Utilisation))
+		return fmt.Sprintf("Simulated utilisation is %s, above the target of %s.",
+			units.FormatPercent(r.LoadMax), units.FormatPercent(d.Utilisation))
 	case d.MaxImbalance > 0 && r.Imbalance != nil && *r.Imbalance > d.MaxImbalance*slack:
 		return fmt.Sprintf("Simulated imbalance is %.3g×, above the target of %.3g×.", *r.Imbalance, d.MaxImbalance)
 	case d.LatencyP99Seconds > 0 && r.LatencyP99Seconds != nil && *r.LatencyP99Seconds > d.LatencyP99Seconds:
-		return fmt.Sprintf("Simulated p99 latency is %s, above the target of %s.", units.FormatSeconds(*r.LatencyP99Seconds), units.FormatSeconds(d.LatencyP99Seconds))
+		return fmt.Sprintf("Simulated p99 latency is %s, above the target of %s.",
+			units.FormatSeconds(*r.LatencyP99Seconds), units.FormatSeconds(d.LatencyP99Seconds))
 	}
 	return ""
 }

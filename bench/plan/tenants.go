@@ -107,9 +107,12 @@ func (a *planner) tenants() (large []*tenantRange, rest *tenantRange) {
 func (a *planner) fit(t *tenantRange, headroom float64, upper int) string {
 	allowed := a.demand.partitionLimit() / a.demand.designRate() * (1 + roundingSlack)
 	for _, i := range t.keys {
-		if share := float64(a.loads.weight(i)) / a.loads.total; share+headroom > allowed && a.loads.digests.Rule(i).Decides() {
-			return fmt.Sprintf("Key %s alone has %s, too much for a partition limit of %s. Plan without --per-tenant to split it.",
-				a.show(hotKey{index: i}).Name(), a.demand.FormatRate(share*a.demand.designRate()), a.demand.FormatRate(a.demand.partitionLimit()))
+		if share := float64(a.loads.weight(i)) / a.loads.total; share+headroom > allowed &&
+			a.loads.digests.Rule(i).Decides() {
+			return fmt.Sprintf(
+				"Key %s alone has %s, too much for a partition limit of %s. Plan without --per-tenant to split it.",
+				a.show(hotKey{index: i}).Name(), a.demand.FormatRate(share*a.demand.designRate()),
+				a.demand.FormatRate(a.demand.partitionLimit()))
 		}
 	}
 	for n := max(1, ceil(t.share/allowed)); n <= upper; n++ {
@@ -156,8 +159,10 @@ func (a *planner) rangeFitProbability(t *tenantRange, headroom float64) float64 
 }
 
 // tenantPlan builds and simulates the per-tenant plan.
-func (a *planner) tenantPlan(ctx context.Context, large []*tenantRange, rest *tenantRange) (*Proposal, *deploy.Plan, error) {
-	p := &Proposal{Strategy: tiered, Label: fmt.Sprintf("%s(%s apart)", tiered, units.Plural(len(large), "tenant")), HotKeys: []HotKey{}, Because: []string{}, Warnings: []string{}}
+func (a *planner) tenantPlan(ctx context.Context, large []*tenantRange, rest *tenantRange) (*Proposal,
+	*deploy.Plan, error) {
+	p := &Proposal{Strategy: tiered, Label: fmt.Sprintf("%s(%s apart)", tiered, units.Plural(len(large), "tenant")),
+		HotKeys: []HotKey{}, Because: []string{}, Warnings: []string{}}
 	strategy, shares, problem := a.ranges(p, large, rest)
 	if problem == "" {
 		problem = a.demand.consumerOverload(shares)
@@ -189,7 +194,8 @@ func (a *planner) tenantPlan(ctx context.Context, large []*tenantRange, rest *te
 
 // ranges sizes all ranges. It returns the strategy, each partition's share of the load, and any
 // reason for failure.
-func (a *planner) ranges(p *Proposal, large []*tenantRange, rest *tenantRange) (tiers *strategy.Tiered, shares []float64, problem string) {
+func (a *planner) ranges(p *Proposal, large []*tenantRange, rest *tenantRange) (tiers *strategy.Tiered,
+	shares []float64, problem string) {
 	d, tiers := a.demand, &strategy.Tiered{Tiers: []strategy.Tier{}}
 	if problem = d.infeasibleReason(); problem != "" {
 		return tiers, nil, problem
@@ -206,15 +212,19 @@ func (a *planner) ranges(p *Proposal, large []*tenantRange, rest *tenantRange) (
 		p.SimilarKeys *= a.rangeFitProbability(t, headroom)
 		shares = append(shares, t.partitions...)
 		n := len(t.partitions)
-		load := fmt.Sprintf("%s for %s (busiest %s)", units.Plural(n, "partition"), d.FormatRate(t.share*d.designRate()), d.FormatRate(slices.Max(t.partitions)*d.designRate()))
+		load := fmt.Sprintf("%s for %s (busiest %s)", units.Plural(n, "partition"),
+			d.FormatRate(t.share*d.designRate()), d.FormatRate(slices.Max(t.partitions)*d.designRate()))
 		quota := float64(a.quota(t, rest).Rate)
 		allowed := d.FormatRate(quota)
 		if t == rest {
-			p.Because = append(p.Because, fmt.Sprintf("Shared by %s: %s. The quota is %s per tenant.", units.Plural(t.tenants, "small tenant"), load, allowed))
+			p.Because = append(p.Because, fmt.Sprintf("Shared by %s: %s. The quota is %s per tenant.",
+				units.Plural(t.tenants, "small tenant"), load, allowed))
 			continue
 		}
-		tiers.Tiers = append(tiers.Tiers, strategy.Tier{TenantSelection: strategy.TenantSelection{Tenants: []string{t.name}}, Partitions: n})
-		p.Because = append(p.Because, fmt.Sprintf("Tenant %s gets %s. Its quota is %s, %s above its rate.", a.showTenant(t.name), load, allowed, units.FormatPercent(max(0, quota/(t.share*d.designRate())-1))))
+		tiers.Tiers = append(tiers.Tiers,
+			strategy.Tier{TenantSelection: strategy.TenantSelection{Tenants: []string{t.name}}, Partitions: n})
+		p.Because = append(p.Because, fmt.Sprintf("Tenant %s gets %s. Its quota is %s, %s above its rate.",
+			a.showTenant(t.name), load, allowed, units.FormatPercent(max(0, quota/(t.share*d.designRate())-1))))
 	}
 	return tiers, shares, ""
 }
@@ -233,7 +243,8 @@ func (d *Demand) consumerOverload(shares []float64) string {
 	if busiest <= d.consumerLimit()*(1+roundingSlack) {
 		return ""
 	}
-	return fmt.Sprintf("One of %d consumers receives %s, above the limit of %s.", d.largestGroup(), d.FormatRate(busiest), d.FormatRate(d.consumerLimit()))
+	return fmt.Sprintf("One of %d consumers receives %s, above the limit of %s.",
+		d.largestGroup(), d.FormatRate(busiest), d.FormatRate(d.consumerLimit()))
 }
 
 // tenantPlacement returns the routing and quota configuration for producers.

@@ -50,7 +50,8 @@ func TestAdviseTenants(t *testing.T) {
 		}
 		keys := tenantKeys(t, records...)
 		total, _ := keys.Total()
-		d := plan.Demand{By: placement.Records, Rate: float64(total), ConsumerRate: 2500, Utilisation: 0.8, MaxPartitions: 500}
+		d := plan.Demand{By: placement.Records, Rate: float64(total), ConsumerRate: 2500, Utilisation: 0.8,
+			MaxPartitions: 500}
 		a, err := plan.AdviseTenants(context.Background(), plan.Source{Keys: keys, Client: java(t), RandomSeed: 1}, d)
 		if err != nil {
 			t.Fatal(err)
@@ -72,7 +73,8 @@ func TestAdviseTenants(t *testing.T) {
 			t.Fatal(err)
 		}
 		const upper = 2000 * (1 + 1e-6)
-		if heaviest := slices.Max(loads); heaviest > upper || heaviest < 0.999*a.Plans[0].HottestRate || heaviest > 1.001*a.Plans[0].HottestRate {
+		if heaviest := slices.Max(loads); heaviest > upper || heaviest < 0.999*a.Plans[0].HottestRate ||
+			heaviest > 1.001*a.Plans[0].HottestRate {
 			t.Errorf("the busiest partition receives %g (limit 2000), planned %g", heaviest, a.Plans[0].HottestRate)
 		}
 		shared := file.Partitions
@@ -112,7 +114,8 @@ func check(t testing.TB, text []byte, keys *partition.KeyTable) *contract.Verdic
 
 func TestAdviseTenantsRefuses(t *testing.T) {
 	d := plan.Demand{By: placement.Records, Rate: 10_000, ConsumerRate: 2500, Utilisation: 0.8, MaxPartitions: 500}
-	if _, err := plan.AdviseTenants(context.Background(), plan.Source{Keys: weighted(t, users(100)), Client: java(t)}, d); err == nil || !strings.Contains(err.Error(), "the keys have no tenants") {
+	if _, err := plan.AdviseTenants(context.Background(), plan.Source{Keys: weighted(t, users(100)),
+		Client: java(t)}, d); err == nil || !strings.Contains(err.Error(), "the keys have no tenants") {
 		t.Errorf("error %v", err)
 	}
 	whale := tenantKeys(t, 500, 1)
@@ -123,7 +126,8 @@ func TestAdviseTenantsRefuses(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if p := a.Plans[0]; p.Feasible || !strings.Contains(p.Because[0], "whale alone has") || a.Plan != nil || a.Contract != nil {
+	if p := a.Plans[0]; p.Feasible || !strings.Contains(p.Because[0], "whale alone has") || a.Plan != nil ||
+		a.Contract != nil {
 		t.Errorf("a key larger than a partition: feasible %v, %s", p.Feasible, p.Because)
 	}
 }

@@ -17,27 +17,29 @@ import (
 // check validates constraints that span sections of the file. It reports the first error in each
 // section.
 func (s *Scenario) check(d *config.Document, o Options, swept bool) error {
-	var invalid config.Errors
+	var errs config.Errors
 	for _, check := range []func() (path string, problem *config.Problem){
 		s.checkTraffic, s.checkNames, s.checkListedKeys, s.checkTopic, func() (string, *config.Problem) { return s.checkStrategies(swept) }, s.checkConsumers,
 		func() (string, *config.Problem) { return s.checkAsserts(o, swept) },
 	} {
 		if path, problem := check(); problem != nil {
-			invalid.Add(d.ErrorAt(path, problem.Text, problem.Fix))
+			errs.Add(d.ErrorAt(path, problem.Text, problem.Fix))
 		}
 	}
-	if len(invalid) == 0 {
+	if len(errs) == 0 {
 		s.noteNewKeys(o.Note)
 	}
-	return invalid.Err()
+	return errs.Err()
 }
 
 func (s *Scenario) checkTraffic() (string, *config.Problem) {
 	if s.keysEncoded() && s.Encoding != partition.Raw && s.Workload.Key != KeyScope(workload.ByUser) {
-		return "topic.keyEncoding", config.Problemf("use raw, or set key: user", "keys derived from an input file support only the raw encoding")
+		return "topic.keyEncoding", config.Problemf("use raw, or set key: user",
+			"keys derived from an input file support only the raw encoding")
 	}
 	if (s.Workload.NullShare > 0 || s.inputs.hasNull) && s.Client.Null == partition.Refused {
-		return "workload.nullShare", config.Problemf("use another client, or remove the null keys", "client %s cannot send records without a key", s.Client.Name)
+		return "workload.nullShare", config.Problemf("use another client, or remove the null keys",
+			"client %s cannot send records without a key", s.Client.Name)
 	}
 	t, path, err := s.traffic()
 	if err != nil {
@@ -51,7 +53,8 @@ func (s *Scenario) checkTraffic() (string, *config.Problem) {
 		return "workload", config.Problemf("", "%v", err)
 	}
 	if run := s.Workload.Duration; run > 0 && s.Workload.Warmup >= run {
-		return "workload.warmup", config.Problemf("use a shorter warm-up", "%s is not shorter than the run, %s", s.Workload.Warmup, run)
+		return "workload.warmup", config.Problemf("use a shorter warm-up", "%s is not shorter than the run, %s",
+			s.Workload.Warmup, run)
 	}
 	return "", nil
 }
@@ -99,20 +102,21 @@ func (s *Scenario) checkTopic() (string, *config.Problem) {
 }
 
 func (s *Scenario) checkStrategies(swept bool) (string, *config.Problem) {
-	for i, strat := range s.Strategies {
+	for i, spec := range s.Strategies {
 		path := config.Item("strategies", i)
-		if isolated, ok := strat.Value.(*strategy.Isolated); ok && isolated.Topic == "" {
+		if isolated, ok := spec.Value.(*strategy.Isolated); ok && isolated.Topic == "" {
 			if lowest := slices.Min(s.Topic.Partitions); isolated.Partitions >= lowest {
 				fix := "add topic: hot for a separate topic"
 				if lowest > 1 {
 					fix = fmt.Sprintf("use at most %d, or ", lowest-1) + fix
 				}
-				return config.Join(path, "isolated.partitions"), config.Problemf(fix, "reserving %d of %d partitions leaves none for other keys", isolated.Partitions, lowest)
+				return config.Join(path, "isolated.partitions"), config.Problemf(fix,
+					"reserving %d of %d partitions leaves none for other keys", isolated.Partitions, lowest)
 			}
 		}
 		for _, other := range s.Strategies[:i] {
-			if other.Equal(strat) && !swept {
-				return path, config.Problemf("remove one", "%s is listed twice", strat.Label())
+			if other.Equal(spec) && !swept {
+				return path, config.Problemf("remove one", "%s is listed twice", spec.Label())
 			}
 		}
 	}
@@ -125,16 +129,19 @@ func (s *Scenario) checkConsumers() (string, *config.Problem) {
 	c := s.Consumers
 	switch {
 	case c.Service.Rate != nil && c.Service.Rate.Bytes && !s.HasSizes():
-		return "consumers.service.rate", config.Problemf("add workload.sizes, or use a record rate", "%s is a byte rate, but the records have no sizes", *c.Service.Rate)
+		return "consumers.service.rate", config.Problemf("add workload.sizes, or use a record rate",
+			"%s is a byte rate, but the records have no sizes", *c.Service.Rate)
 	}
 	for i, m := range c.Changes {
 		path := config.Item("consumers.changes", i)
 		run := s.duration()
 		switch {
 		case run > 0 && m.At >= run:
-			return path + ".at", config.Problemf("use a time before "+run.String(), "%s is outside the run, which lasts %s", m.At, run)
+			return path + ".at", config.Problemf("use a time before "+run.String(),
+				"%s is outside the run, which lasts %s", m.At, run)
 		case m.Until != nil && run > 0 && *m.Until > run:
-			return path + ".until", config.Problemf("use at most "+run.String()+", or remove the field", "%s is after the run, which lasts %s", *m.Until, run)
+			return path + ".until", config.Problemf("use at most "+run.String()+", or remove the field",
+				"%s is after the run, which lasts %s", *m.Until, run)
 		case m.Until != nil && *m.Until <= m.At:
 			return path + ".until", config.Problemf("use a later time", "%s is not after %s", *m.Until, m.At)
 		}
@@ -211,13 +218,15 @@ func (s *Scenario) checkNames() (string, *config.Problem) {
 		*Population
 	}{{"tenants", w.Tenants}, {"groups", w.Groups.population()}} {
 		if p.Population != nil && p.Count > w.Users.Count {
-			return "workload." + p.field + ".count", config.Problemf(fmt.Sprintf("use at most %d", w.Users.Count), "cannot fill %d %s with %d users", p.Count, p.field, w.Users.Count)
+			return "workload." + p.field + ".count", config.Problemf(fmt.Sprintf("use at most %d", w.Users.Count),
+				"cannot fill %d %s with %d users", p.Count, p.field, w.Users.Count)
 		}
 	}
 	populations := s.populations()
 	for i, h := range w.Hot {
 		if matched := correctTypo(h.Key, populations); matched != "" && !isSynthetic(h.Key, populations) {
-			return config.Item("workload.hot", i) + ".key", config.Problemf("did you mean "+matched+"?", "unknown user %s", config.Quote(h.Key))
+			return config.Item("workload.hot", i) + ".key", config.Problemf("did you mean "+matched+"?",
+				"unknown user %s", config.Quote(h.Key))
 		}
 	}
 	return "", nil
@@ -231,9 +240,9 @@ func (s *Scenario) checkListedKeys() (string, *config.Problem) {
 	if s.keysEncoded() {
 		encoding = s.Encoding
 	}
-	for i, strat := range s.Strategies {
-		of, lists := strat.Value.(interface{ ListedKeys() []string })
-		if !lists || s.areUsers(of.ListedKeys()) {
+	for i, spec := range s.Strategies {
+		selection, ok := spec.Value.(interface{ ListedKeys() []string })
+		if !ok || s.areUsers(selection.ListedKeys()) {
 			continue
 		}
 		if keys == nil {
@@ -247,8 +256,8 @@ func (s *Scenario) checkListedKeys() (string, *config.Problem) {
 			}
 			keys = stream.Keys()
 		}
-		path := config.Join(config.Item("strategies", i), strat.Name+".keys")
-		numbers, err := strategy.FindKeys(keys, encoding, of.ListedKeys())
+		path := config.Join(config.Item("strategies", i), spec.Name+".keys")
+		numbers, err := strategy.FindKeys(keys, encoding, selection.ListedKeys())
 		if err != nil {
 			return path, config.Problemf("", "%v", err)
 		}
@@ -257,7 +266,8 @@ func (s *Scenario) checkListedKeys() (string, *config.Problem) {
 			if s.Workload.Users != nil {
 				fix += ", which is keyed by " + string(s.Workload.Key)
 			}
-			return config.Item(path, j), config.Problemf(fix, "no record has the key %s", config.Quote(of.ListedKeys()[j]))
+			return config.Item(path, j), config.Problemf(fix, "no record has the key %s",
+				config.Quote(selection.ListedKeys()[j]))
 		}
 	}
 	return "", nil
@@ -271,7 +281,8 @@ func (s *Scenario) areUsers(names []string) bool {
 	}
 	populations := s.populations()
 	return !slices.ContainsFunc(names, func(name string) bool {
-		return !isSynthetic(name, populations) && !slices.ContainsFunc(s.Workload.Hot, func(h HotKeySpec) bool { return h.Key == name })
+		return !isSynthetic(name, populations) &&
+			!slices.ContainsFunc(s.Workload.Hot, func(h HotKeySpec) bool { return h.Key == name })
 	})
 }
 
@@ -279,8 +290,10 @@ func (s *Scenario) areUsers(names []string) bool {
 func (s *Scenario) noteNewKeys(note func(string)) {
 	populations := s.populations()
 	for i, h := range s.Workload.Hot {
-		if populations != nil && !isSynthetic(h.Key, populations) && workload.Scope(s.Workload.Key) != workload.ByTenantUser && workload.Scope(s.Workload.Key) != workload.BySession {
-			note(fmt.Sprintf("workload.hot[%d].key: %s is not an existing user and is added as a new key", i, config.Quote(h.Key)))
+		if populations != nil && !isSynthetic(h.Key, populations) &&
+			workload.Scope(s.Workload.Key) != workload.ByTenantUser && workload.Scope(s.Workload.Key) != workload.BySession {
+			note(fmt.Sprintf("workload.hot[%d].key: %s is not an existing user and is added as a new key",
+				i, config.Quote(h.Key)))
 		}
 	}
 }

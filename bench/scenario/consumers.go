@@ -62,7 +62,8 @@ func (s *Scenario) checkChanges(n int) (string, *config.Problem) {
 		case c.At <= at:
 			return path + ".at", config.Problemf("list changes in time order", "%s is not after %s", c.At, at)
 		case s.duration() > 0 && c.At >= s.duration():
-			return path + ".at", config.Problemf("use a time before "+s.duration().String(), "%s is outside the run, which lasts %s", c.At, s.duration())
+			return path + ".at", config.Problemf("use a time before "+s.duration().String(),
+				"%s is outside the run, which lasts %s", c.At, s.duration())
 		case c.Members == members:
 			return path + ".members", config.Problemf("change or remove the field", "the group already has %d members", members)
 		case c.Assignor != "" && c.Assignor == assignor:
@@ -92,7 +93,8 @@ func (s *Scenario) checkChanges(n int) (string, *config.Problem) {
 func (s *Scenario) checkGrowth(n, grown int) *config.Problem {
 	switch {
 	case grown < n:
-		return config.Problemf(fmt.Sprintf("use more than %d", n), "Kafka cannot shrink a topic from %d to %d partitions", n, grown)
+		return config.Problemf(fmt.Sprintf("use more than %d", n),
+			"Kafka cannot shrink a topic from %d to %d partitions", n, grown)
 	case grown == n:
 		return config.Problemf("use a larger count", "the topic already has %d partitions", n)
 	}
@@ -187,7 +189,8 @@ func (s *Scenario) simulationPath(field string) string {
 	list, rest, _ := strings.Cut(field, "[")
 	digits, name, _ := strings.Cut(rest, "].")
 	index, err := strconv.Atoi(strings.TrimSuffix(digits, "]"))
-	names := map[string]string{"From": "at", "At": "at", "To": "until", "Factor": "speed", "Member": "member", "SessionTimeout": "sessionTimeout"}
+	names := map[string]string{"From": "at", "At": "at", "To": "until", "Factor": "speed", "Member": "member",
+		"SessionTimeout": "sessionTimeout"}
 	if err == nil && (list == "Stops" || list == "Speeds") {
 		for i, m := range s.Consumers.Changes {
 			if m.Stop != (list == "Stops") {

@@ -41,7 +41,8 @@ func TestInputs(t *testing.T) {
 }
 
 func TestUnknownInput(t *testing.T) {
-	if _, _, err := scenario.OpenInput("example:nothing"); err == nil || !strings.Contains(err.Error(), "example:flights or example:npm") {
+	if _, _, err := scenario.OpenInput("example:nothing"); err == nil ||
+		!strings.Contains(err.Error(), "example:flights or example:npm") {
 		t.Errorf("got error %v", err)
 	}
 }
@@ -59,7 +60,8 @@ func TestScenarios(t *testing.T) {
 			continue
 		}
 		text, err := io.ReadAll(content)
-		if err != nil || !strings.HasPrefix(string(text), "# ") || !strings.Contains(string(text), "\nname: "+name+"\n") || !strings.Contains(string(text), "?\n") {
+		if err != nil || !strings.HasPrefix(string(text), "# ") ||
+			!strings.Contains(string(text), "\nname: "+name+"\n") || !strings.Contains(string(text), "?\n") {
 			t.Errorf("%s: %v\n%.300s", name, err, text)
 		}
 	}

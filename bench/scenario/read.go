@@ -98,7 +98,8 @@ func (f *File) scenario(o Options, sweepEdits []config.Edit, swept bool) (*Scena
 	if o.Open == nil {
 		o.Open = Opener(filepath.Dir(f.name))
 	}
-	edits := []config.Edit{func(d *config.Document) error { return selectStrategies(d, o.Strategies) }, config.Overrides(o.Set)}
+	edits := []config.Edit{func(d *config.Document) error { return selectStrategies(d, o.Strategies) },
+		config.Overrides(o.Set)}
 	if o.Partitions != nil {
 		list := strings.ReplaceAll(fmt.Sprint(o.Partitions), " ", ", ")
 		edits = append(edits, override("topic.partitions", list, "--partitions"))
@@ -122,8 +123,8 @@ func (f *File) scenario(o Options, sweepEdits []config.Edit, swept bool) (*Scena
 		return nil, err
 	}
 	var variants []Variant
-	for _, strat := range s.Strategies {
-		variants = append(variants, Variant{Spec: strat})
+	for _, spec := range s.Strategies {
+		variants = append(variants, Variant{Spec: spec})
 	}
 	s.setVariants(variants)
 	return s, nil
@@ -243,7 +244,8 @@ func (s *Scenario) readInput(d *config.Document, o Options, path, name string) e
 	defer r.Close()
 	in := bufio.NewReader(r)
 	if start, _ := in.Peek(1 << 10); path == tracePath && profileRE.Match(start) {
-		return d.ErrorAt(path, config.Quote(name)+" is a profile, not a trace", "replace replay with profile, duration and rate")
+		return d.ErrorAt(path, config.Quote(name)+" is a profile, not a trace",
+			"replace replay with profile, duration and rate")
 	}
 	if s.Encoding != partition.Raw {
 		fix = "check topic.keyEncoding"

@@ -188,7 +188,8 @@ func defaultScenario() *Scenario {
 	return &Scenario{
 		RandomSeed: 1,
 		Topic:      TopicSpec{Partitions: []int{12}, Client: "java", KeyEncoding: "raw"},
-		Consumers:  Consumers{Threads: "per-member", Assignor: "cooperative-sticky", Service: Service{Distribution: "constant"}},
+		Consumers: Consumers{Threads: "per-member", Assignor: "cooperative-sticky",
+			Service: Service{Distribution: "constant"}},
 	}
 }
 
@@ -249,7 +250,8 @@ type (
 
 // Names implements config.Enum.
 func (KeyScope) Names() []string {
-	return []string{string(workload.ByUser), string(workload.BySession), string(workload.ByTenant), string(workload.ByTenantUser), string(workload.ByGroup)}
+	return []string{string(workload.ByUser), string(workload.BySession), string(workload.ByTenant),
+		string(workload.ByTenantUser), string(workload.ByGroup)}
 }
 func (OrderScope) Names() []string {
 	return []string{string(workload.ByKey), string(workload.ByUser), string(workload.ByTenant)}

@@ -51,8 +51,10 @@ func read(t testing.TB, text string, set ...string) *scenario.Scenario {
 
 func TestRead(t *testing.T) {
 	s := read(t, blackFriday)
-	if s.Workload.Rate != 50000 || s.Workload.Hot[0].From.String() != "1m" || s.Consumers.Service.Rate.PerSecond != 6000 || len(s.Strategies) != 4 ||
-		s.Strategies[1].Label() != "salted(above=500/s)" || s.Strategies[2].Label() != "isolated(top=10, partitions=4)" || s.Changes[0].Partitions != 24 {
+	if s.Workload.Rate != 50000 || s.Workload.Hot[0].From.String() != "1m" ||
+		s.Consumers.Service.Rate.PerSecond != 6000 || len(s.Strategies) != 4 ||
+		s.Strategies[1].Label() != "salted(above=500/s)" ||
+		s.Strategies[2].Label() != "isolated(top=10, partitions=4)" || s.Changes[0].Partitions != 24 {
 		t.Errorf("%+v", s)
 	}
 }
@@ -62,10 +64,12 @@ func TestScenarioErrors(t *testing.T) {
 	schema := compiled(t)
 	// The editor schema cannot detect these errors.
 	notInSchema := []string{
-		"1e10/s", "11m", "to: 40m", "warmup: 10m", "keys.csv", "min: 5B, max: 2B", "keyEncoding: utf9", "partitions: 6", "at: 15m", "6MB/s", "quantiles: {0.5: 1ms}", "member: 40",
+		"1e10/s", "11m", "to: 40m", "warmup: 10m", "keys.csv", "min: 5B, max: 2B", "keyEncoding: utf9",
+		"partitions: 6", "at: 15m", "6MB/s", "quantiles: {0.5: 1ms}", "member: 40",
 		"partitions: 12}", "- key-hash", "salty:", "at: 10m", "max: 2kB", "2000000", "usr-", "User8831", "[1]", "[12, 30]",
 		"{at: 5m, members: 24}", "members: 12}", "assignor: coop", "migrations: [new-topic]",
-		"zipf:0", "zopf", "key: session", "key: group", "101 %", "{2: 5B}", "above: 0.01", "<=", "imbalance", "replay", "name: ' '",
+		"zipf:0", "zopf", "key: session", "key: group", "101 %", "{2: 5B}", "above: 0.01", "<=", "imbalance", "replay",
+		"name: ' '",
 	}
 	var messages []string
 	for _, row := range []struct{ old, new, at, field string }{
@@ -126,12 +130,16 @@ func TestScenarioErrors(t *testing.T) {
 		{"imbalance <= 1.5", "p95 <= 1s", `"salted`, "assert[0]"},
 		{"members: 12,", "members: 0,", `0,`, "consumers.members"},
 		{"members: 12,", "members: -1,", `-1,`, "consumers.members"},
-		{"members: 12,", "members: 12, changes: [{at: 10m, member: 4, stop: true, sessionTimeout: 1s}],", `10m`, "consumers.changes[0].at"},
-		{"members: 12,", "members: 12, changes: [{at: 9m, member: 4, stop: true, until: 11m}],", `11m`, "consumers.changes[0].until"},
+		{"members: 12,", "members: 12, changes: [{at: 10m, member: 4, stop: true, sessionTimeout: 1s}],",
+			`10m`, "consumers.changes[0].at"},
+		{"members: 12,", "members: 12, changes: [{at: 9m, member: 4, stop: true, until: 11m}],",
+			`11m`, "consumers.changes[0].until"},
 		{"members: 12,", "members: 12, changes: [{at: 9m, member: 4, speed: 0}],", `0}`, "consumers.changes[0].speed"},
 		{"members: 12,", "members: 12, changes: [{at: 9m, member: 4, speed: 0 %}],", `0 %`, "consumers.changes[0].speed"},
-		{"members: 12,", "members: 12, changes: [{at: 9m, member: 4, speed: 0.5, stop: true}],", `at`, "consumers.changes[0]"},
-		{"members: 12,", "members: 12, changes: [{at: 9m, member: 4, speed: 0.5, sessionTimeout: 1s}],", `1s`, "consumers.changes[0].sessionTimeout"},
+		{"members: 12,", "members: 12, changes: [{at: 9m, member: 4, speed: 0.5, stop: true}],",
+			`at`, "consumers.changes[0]"},
+		{"members: 12,", "members: 12, changes: [{at: 9m, member: 4, speed: 0.5, sessionTimeout: 1s}],",
+			`1s`, "consumers.changes[0].sessionTimeout"},
 		{"rate: 6000/s", "rate: 6000/s, quantiles: {1: 1ms}", `quantiles`, "consumers.service.quantiles"},
 		{"rate: 6000/s, distribution: exponential", "quantiles: {}", `{}`, "consumers.service.quantiles"},
 		{"producers: 5", "producers: 0", `0`, "workload.producers"},
@@ -150,7 +158,8 @@ func TestScenarioErrors(t *testing.T) {
 		{"salts: 8", "salts: 70000", `70000`, "strategies[1].salted.salts"},
 		{"top: 10,", "top: 0,", `0,`, "strategies[2].isolated.top"},
 		{"top: 10,", "keys: [user-1, usr-2],", `usr-2`, "strategies[2].isolated.keys[1]"},
-		{"members: 12,", "members: 12, changes: [{at: 9m, member: 4, stop: true}],", `consumers`, "consumers.changes[0].until"},
+		{"members: 12,", "members: 12, changes: [{at: 9m, member: 4, stop: true}],",
+			`consumers`, "consumers.changes[0].until"},
 		{"top: 10,", "keys: [],", `keys`, "strategies[2].isolated.keys"},
 		{"top: 10,", "top: 10, members: 0,", `0,`, "strategies[2].isolated.members"},
 		{"partitions: 24", "partitions: 20000", `20000`, "changes[0].partitions"},
@@ -163,8 +172,10 @@ func TestScenarioErrors(t *testing.T) {
 		{", partitions: 24}", "}", `at: 5m}`, "changes[0]"},
 		{"producers: 5", "producers: 5\nmigrations: [at-one]", `at-one`, "migrations[0]"},
 		{"changes: [{at: 5m, partitions: 24}]", "migrations: [new-topic]", `migrations`, "migrations"},
-		{"- two-choices", "- shared: {quota: {rate: 5/s, at: consumers, over: reject}}", `reject`, "strategies[3].shared.quota.over"},
-		{"- two-choices", "- shared: {quota: {rate: 5/s, window: {samples: 5}}}", `window`, "strategies[3].shared.quota.window"},
+		{"- two-choices", "- shared: {quota: {rate: 5/s, at: consumers, over: reject}}",
+			`reject`, "strategies[3].shared.quota.over"},
+		{"- two-choices", "- shared: {quota: {rate: 5/s, window: {samples: 5}}}",
+			`window`, "strategies[3].shared.quota.window"},
 		{"name: black-friday", "name: ' '", `' '`, "name"},
 		{"name: black-friday", "", ``, "name"},
 		{"{key: user-8831, ", "{", `hot`, "workload.hot[0].key"},
@@ -302,27 +313,33 @@ func TestSchemaVariables(t *testing.T) {
 
 // Independent errors must be reported together.
 func TestIndependentErrors(t *testing.T) {
-	text := strings.NewReplacer("duration: 10m", "duraton: 10m", "rate: 6000/s", "rate: fast", "salts: 8", "salts: 0", "partitions: [12],", "partitions: [0, 3],").Replace(blackFriday)
+	text := strings.NewReplacer("duration: 10m", "duraton: 10m", "rate: 6000/s", "rate: fast", "salts: 8",
+		"salts: 0", "partitions: [12],", "partitions: [0, 3],").Replace(blackFriday)
 	_, err := scenario.Read(strings.NewReader(text), "t.yaml", scenario.Options{})
 	var several config.Errors
 	if !errors.As(err, &several) || len(several) != 4 {
 		t.Fatalf("%v", err)
 	}
-	for i, want := range []string{`unknown field "duraton"`, `"fast" is not a rate`, "0 must be at least 1", "0 must be at least 1"} {
+	for i, want := range []string{`unknown field "duraton"`, `"fast" is not a rate`, "0 must be at least 1",
+		"0 must be at least 1"} {
 		if got := several[[]int{0, 2, 3, 1}[i]]; !strings.HasPrefix(got.Problem, want) {
 			t.Errorf("%v, want %s", got, want)
 		}
 	}
-	text = strings.NewReplacer("at: 5m", "at: 15m", "partitions: 4}", "partitions: 12}", "salted: imbalance", "salty: imbalance").Replace(blackFriday)
-	if _, err = scenario.Read(strings.NewReader(text), "t.yaml", scenario.Options{}); !errors.As(err, &several) || len(several) != 3 {
+	text = strings.NewReplacer("at: 5m", "at: 15m", "partitions: 4}", "partitions: 12}", "salted: imbalance",
+		"salty: imbalance").Replace(blackFriday)
+	if _, err = scenario.Read(strings.NewReader(text), "t.yaml", scenario.Options{}); !errors.As(err, &several) ||
+		len(several) != 3 {
 		t.Errorf("%v", err)
 	}
 }
 
 func TestAssertionAliases(t *testing.T) {
 	for word, metric := range map[string]string{
-		"busiest <= 90 %": "utilisationMax", "lag < 500": "lagMax", "p99 <= 250ms": "latencyP99Seconds", "latency p50 <= 1s": "latencyP50Seconds", "reordered <= 0.1 %": "reorderedShare",
-		"salted: fan-out <= 8": "fanOutMax", "unsplit keys >= 99 %": "orderedKeyShare", "latencyP99Seconds <= 0.25": "latencyP99Seconds",
+		"busiest <= 90 %": "utilisationMax", "lag < 500": "lagMax", "p99 <= 250ms": "latencyP99Seconds",
+		"latency p50 <= 1s": "latencyP50Seconds", "reordered <= 0.1 %": "reorderedShare",
+		"salted: fan-out <= 8": "fanOutMax", "unsplit keys >= 99 %": "orderedKeyShare",
+		"latencyP99Seconds <= 0.25": "latencyP99Seconds",
 	} {
 		s := read(t, strings.Replace(blackFriday, "salted: imbalance <= 1.5", word, 1))
 		if limits := s.Limits; limits[0].Metric != metric {
@@ -340,7 +357,8 @@ func TestOnlySomeStrategies(t *testing.T) {
 	if err != nil || len(s.Limits) != 1 || len(notes) != 1 || !strings.Contains(notes[0], "assert[0] is not checked") {
 		t.Errorf("%v, %q", err, notes)
 	}
-	if _, err := scenario.Read(strings.NewReader(strings.Replace(blackFriday, "salted: imb", "salty: imb", 1)), "t.yaml", o); err == nil {
+	if _, err := scenario.Read(strings.NewReader(strings.Replace(blackFriday, "salted: imb", "salty: imb", 1)),
+		"t.yaml", o); err == nil {
 		t.Error("the unknown strategy salty was accepted")
 	}
 }
@@ -348,7 +366,8 @@ func TestOnlySomeStrategies(t *testing.T) {
 func TestNewKeys(t *testing.T) {
 	var notes []string
 	text := strings.Replace(blackFriday, "user-8831,", "merchant-1,", 1)
-	if _, err := scenario.Read(strings.NewReader(text), "t.yaml", scenario.Options{Note: func(text string) { notes = append(notes, text) }}); err != nil {
+	if _, err := scenario.Read(strings.NewReader(text), "t.yaml",
+		scenario.Options{Note: func(text string) { notes = append(notes, text) }}); err != nil {
 		t.Fatal(err)
 	}
 	if want := `workload.hot[0].key: "merchant-1" is not an existing user and is added as a new key`; !slices.Equal(notes, []string{want}) {
@@ -364,11 +383,13 @@ func TestOwners(t *testing.T) {
 		{"range", []string{": 0001122", "1: 0000222", ": 0001122"}},
 		{"round-robin", []string{": 0120120", "1: 0202020", ": 0120120"}},
 		{"cooperative-sticky", []string{": 0120120", "1: 0020222", ": 0120120"}},
-		{"range,cooperative-sticky,round-robin", []string{": 0001122", ": 0001122", ": 0120120"}}, // Sticky keeps a balanced assignment.
+		{"range,cooperative-sticky,round-robin",
+			[]string{": 0001122", ": 0001122", ": 0120120"}}, // Sticky keeps a balanced assignment.
 	} {
 		got := scenario.FollowOwners(row.assignor, 7, 3, row.steps)
 		if row.assignor == "cooperative-sticky" { // Any balanced assignment with minimal movement is valid.
-			if !strings.HasPrefix(got[0], "0120120") || moved(got[0], got[1], "1") > 0 || !balanced(got[1]) || !balanced(got[2]) {
+			if !strings.HasPrefix(got[0], "0120120") || moved(got[0], got[1], "1") > 0 || !balanced(got[1]) ||
+				!balanced(got[2]) {
 				t.Errorf("%s: %q", row.assignor, got)
 			}
 			continue

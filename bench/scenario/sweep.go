@@ -135,42 +135,43 @@ func (f *File) Sweep(o Options, sweeps []Sweep) ([]*Scenario, error) {
 	}
 	note := o.Note
 	o.Note = nil // Do not repeat warnings for each combination.
-	var outside, within []Sweep
+	var scenarioSweeps, parameterSweeps []Sweep
 	for i, s := range sweeps {
 		if slices.ContainsFunc(sweeps[:i], func(other Sweep) bool { return other.Path == s.Path }) {
 			return nil, &config.Error{Name: "--sweep " + s.Path, Problem: "is listed twice", Fix: "list all values in one flag"}
 		}
 		if strings.ContainsAny(s.Path, ".[") || s.Path == "randomSeed" { // a scenario path
-			outside = append(outside, s)
+			scenarioSweeps = append(scenarioSweeps, s)
 			continue
 		}
 		if names := plain.parameterNames(); !slices.Contains(names, s.Path) {
 			return nil, &config.Error{Name: "--sweep " + s.Path, Problem: "no strategy in the scenario has this parameter",
 				Fix: config.Suggest(s.Path, names) + " (other settings need a path, such as workload.rate)"}
 		}
-		within = append(within, s)
+		parameterSweeps = append(parameterSweeps, s)
 	}
-	if product(outside) > maxSweep || product(within) > maxSweep {
+	if product(scenarioSweeps) > maxSweep || product(parameterSweeps) > maxSweep {
 		return nil, tooManyRows()
 	}
-	var scs []*Scenario
+	var scenarios []*Scenario
 	matched := make([]bool, len(plain.Limits))
 	count := 0
-	for _, settings := range combinations(outside) {
+	for _, settings := range combinations(scenarioSweeps) {
 		s, err := f.scenario(o, sweepEdits(settings, ""), true)
 		if err != nil {
 			return nil, err
 		}
 		var variants []Variant
-		for i, strat := range s.Strategies {
-			var local []Sweep
-			for _, sweep := range within {
-				if slices.Contains(config.Fields(strat.Value), sweep.Path) {
-					local = append(local, sweep)
+		for i, spec := range s.Strategies {
+			var applicable []Sweep
+			for _, sweep := range parameterSweeps {
+				if slices.Contains(config.Fields(spec.Value), sweep.Path) {
+					applicable = append(applicable, sweep)
 				}
 			}
-			for _, chosen := range combinations(local) {
-				varied, err := f.scenario(o, append(sweepEdits(settings, ""), sweepEdits(chosen, fmt.Sprintf("strategies[%d].%s.", i, strat.Name))...), true)
+			for _, chosen := range combinations(applicable) {
+				varied, err := f.scenario(o, append(sweepEdits(settings, ""),
+					sweepEdits(chosen, fmt.Sprintf("strategies[%d].%s.", i, spec.Name))...), true)
 				if err != nil {
 					return nil, err
 				}
@@ -184,18 +185,19 @@ func (f *File) Sweep(o Options, sweeps []Sweep) ([]*Scenario, error) {
 		for i := range matched {
 			matched[i] = matched[i] || i >= len(s.Limits) || slices.ContainsFunc(s.Variants, s.Limits[i].AppliesTo)
 		}
-		scs = append(scs, s)
+		scenarios = append(scenarios, s)
 	}
 	for i, is := range matched {
 		if !is && note != nil {
 			note("assertion matches no result of the sweep: " + plain.Limits[i].Text)
 		}
 	}
-	return scs, nil
+	return scenarios, nil
 }
 
 func tooManyRows() error {
-	return &config.Error{Name: "--sweep", Problem: fmt.Sprintf("more than %d results", maxSweep), Fix: "sweep fewer values"}
+	return &config.Error{Name: "--sweep",
+		Problem: fmt.Sprintf("more than %d results", maxSweep), Fix: "sweep fewer values"}
 }
 
 // product counts the combinations. It stops above maxSweep to avoid overflow.
@@ -234,8 +236,8 @@ func combinations(sweeps []Sweep) [][]Setting {
 
 // parameterNames returns the sorted parameter names of all strategies in the scenario.
 func (s *Scenario) parameterNames() (names []string) {
-	for _, strat := range s.Strategies {
-		names = append(names, config.Fields(strat.Value)...)
+	for _, spec := range s.Strategies {
+		names = append(names, config.Fields(spec.Value)...)
 	}
 	slices.Sort(names)
 	return slices.Compact(names)

@@ -65,7 +65,8 @@ func TestRanges(t *testing.T) {
 			t.Errorf("%s: %s, want %s", text, got, want)
 		}
 	}
-	if s, err := scenario.ParseSweep("x.y=zipf:0.1..2.0"); err != nil || len(s.Values) != 20 || !slices.IsSorted(s.Values) || s.Values[19] != "zipf:2.0" {
+	if s, err := scenario.ParseSweep("x.y=zipf:0.1..2.0"); err != nil || len(s.Values) != 20 ||
+		!slices.IsSorted(s.Values) || s.Values[19] != "zipf:2.0" {
 		t.Errorf("%v, %v", s.Values, err)
 	}
 }
@@ -96,7 +97,8 @@ func TestSweepCombines(t *testing.T) {
 	}
 	var want []string
 	for _, distribution := range []string{"'lognormal:0,1'", "uniform"} {
-		for _, label := range []string{"key-hash", "salted(above=500/s, salts=1)", "salted(above=500/s, salts=8)", "isolated(top=10, partitions=4, salts=1)", "isolated(top=10, partitions=4, salts=8)", "two-choices"} {
+		for _, label := range []string{"key-hash", "salted(above=500/s, salts=1)", "salted(above=500/s, salts=8)",
+			"isolated(top=10, partitions=4, salts=1)", "isolated(top=10, partitions=4, salts=8)", "two-choices"} {
 			want = append(want, label+" users.distribution="+distribution)
 		}
 	}
@@ -120,24 +122,29 @@ func TestSweepCombines(t *testing.T) {
 
 // Labels must distinguish the variants of a strategy, and sweeps must drop duplicates.
 func TestRowLabels(t *testing.T) {
-	text := strings.Replace(blackFriday, "  - two-choices", "  - salted: {above: 500/s, salts: 2}\n  - salted: {keys: [user-1]}\n  - salted: {keys: [user-2]}", 1)
+	text := strings.Replace(blackFriday, "  - two-choices",
+		"  - salted: {above: 500/s, salts: 2}\n  - salted: {keys: [user-1]}\n  - salted: {keys: [user-2]}", 1)
 	text = strings.Replace(text, "salted: imbalance", "salted(above=500/s, salts=8): imbalance", 1)
 	text = strings.Replace(text, "assert: [", "assert: [\"salted(above=500/s, salts=2): p99 <= 9s\", ", 1)
-	want := []string{"key-hash", "salted(above=500/s, salts=8)", "isolated(top=10, partitions=4)", "salted(above=500/s, salts=2)", "salted(keys=1 listed, salts=8)", "salted(keys=1 listed, salts=8) #2"}
+	want := []string{"key-hash", "salted(above=500/s, salts=8)", "isolated(top=10, partitions=4)",
+		"salted(above=500/s, salts=2)", "salted(keys=1 listed, salts=8)", "salted(keys=1 listed, salts=8) #2"}
 	s := read(t, text)
 	if got := labelsOf(s); !slices.Equal(got, want) {
 		t.Errorf("%q, want %q", got, want)
 	}
-	file, err := scenario.ReadFile(strings.NewReader(strings.Split(text, "  - salted: {keys")[0]+text[strings.Index(text, "assert"):]), "t.yaml")
+	file, err := scenario.ReadFile(strings.NewReader(strings.Split(text,
+		"  - salted: {keys")[0]+text[strings.Index(text, "assert"):]), "t.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
 	var notes []string
-	made, err := file.Sweep(scenario.Options{Note: func(text string) { notes = append(notes, text) }}, []scenario.Sweep{{Path: "salts", Values: []string{"1", "2", "4"}}})
+	made, err := file.Sweep(scenario.Options{Note: func(text string) { notes = append(notes, text) }},
+		[]scenario.Sweep{{Path: "salts", Values: []string{"1", "2", "4"}}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	want = []string{"key-hash", "salted(above=500/s, salts=1)", "salted(above=500/s, salts=2)", "salted(above=500/s, salts=4)", "isolated(top=10, partitions=4, salts=1)", "isolated(top=10, partitions=4, salts=2)", "isolated(top=10, partitions=4, salts=4)"}
+	want = []string{"key-hash", "salted(above=500/s, salts=1)", "salted(above=500/s, salts=2)",
+		"salted(above=500/s, salts=4)", "isolated(top=10, partitions=4, salts=1)", "isolated(top=10, partitions=4, salts=2)", "isolated(top=10, partitions=4, salts=4)"}
 	if got := labelsOf(made[0]); !slices.Equal(got, want) {
 		t.Errorf("%q, want %q", got, want)
 	}

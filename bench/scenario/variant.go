@@ -21,7 +21,8 @@ func (s *Scenario) setVariants(variants []Variant) {
 	var strategies []strategy.Spec
 	for _, r := range variants {
 		for _, r.Migration = range migrations {
-			if !slices.ContainsFunc(s.Variants, func(other Variant) bool { return other.Equal(r.Spec) && other.Migration == r.Migration }) {
+			if !slices.ContainsFunc(s.Variants,
+				func(other Variant) bool { return other.Equal(r.Spec) && other.Migration == r.Migration }) {
 				s.Variants = append(s.Variants, r)
 				strategies = append(strategies, r.Spec)
 			}
@@ -41,23 +42,23 @@ func (s *Scenario) setVariants(variants []Variant) {
 // AddStrategy adds a custom strategy to the comparison. Its name must be unique, and its JSON
 // fields appear as parameters in results. The scenario in a saved result then cannot be run again
 // as it is.
-func (s *Scenario) AddStrategy(name string, strat strategy.Strategy) error {
+func (s *Scenario) AddStrategy(name string, custom strategy.Strategy) error {
 	known := strategy.All().Names()
 	for _, r := range s.Variants {
 		known = append(known, r.Name)
 	}
 	switch {
-	case name == "" || strat == nil:
+	case name == "" || custom == nil:
 		return fmt.Errorf("scenario %s: a strategy needs a name and a value", s.Name)
 	case slices.Contains(known, name):
 		return fmt.Errorf("scenario %s: strategy %s already exists; choose another name", s.Name, config.Quote(name))
 	}
-	if _, err := json.Marshal(strat); err != nil {
+	if _, err := json.Marshal(custom); err != nil {
 		return fmt.Errorf("scenario %s: strategy %s: %w", s.Name, config.Quote(name), err)
 	}
-	of := strategy.Spec{Selected: config.Selected[strategy.Strategy]{Name: name, Value: strat}}
-	s.Strategies = append(s.Strategies, of)
-	s.setVariants(append(slices.Clone(s.Variants), Variant{Spec: of}))
+	spec := strategy.Spec{Selected: config.Selected[strategy.Strategy]{Name: name, Value: custom}}
+	s.Strategies = append(s.Strategies, spec)
+	s.setVariants(append(slices.Clone(s.Variants), Variant{Spec: spec}))
 	return nil
 }
 

@@ -48,11 +48,11 @@ func (s *Scenario) traffic() (workload.Traffic, string, error) {
 		p.to.Count = p.from.Count
 		p.to.Distribution = workload.Uniform{}
 		if p.from.Distribution != "" {
-			law, err := workload.ParseDistribution(string(p.from.Distribution))
+			distribution, err := workload.ParseDistribution(string(p.from.Distribution))
 			if err != nil {
 				return t, "workload." + p.path + ".distribution", err
 			}
-			p.to.Distribution = law
+			p.to.Distribution = distribution
 		}
 	}
 	if w.Groups != nil {
@@ -63,7 +63,8 @@ func (s *Scenario) traffic() (workload.Traffic, string, error) {
 		if err != nil {
 			return t, fmt.Sprintf("workload.hot[%d].key", i), err
 		}
-		t.Hot = append(t.Hot, workload.HotKey{Key: key, Rate: float64(h.Rate), From: time.Duration(h.From), To: time.Duration(h.To)})
+		t.Hot = append(t.Hot,
+			workload.HotKey{Key: key, Rate: float64(h.Rate), From: time.Duration(h.From), To: time.Duration(h.To)})
 	}
 	return t, "", nil
 }

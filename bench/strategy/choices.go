@@ -41,8 +41,8 @@ func (Heads) Rules() []config.Rule {
 }
 
 // Builder implements Strategy.
-func (h *Heads) Builder(at StreamInfo) (partition.Builder, error) {
-	heads := salting.Heads{Client: at.Client, Unkeyed: at.Unkeyed, Way: h.way, Seed: at.Seed}
+func (h *Heads) Builder(info StreamInfo) (partition.Builder, error) {
+	heads := salting.Heads{Client: info.Client, Unkeyed: info.Unkeyed, Way: h.way, Seed: info.Seed}
 	if h.Above != nil {
 		heads.Share = float64(*h.Above)
 	}
@@ -50,7 +50,7 @@ func (h *Heads) Builder(at StreamInfo) (partition.Builder, error) {
 		heads.Window = int64(*h.Window)
 	}
 	if h.Head == headKnown {
-		heads.Rates = at.Rates.Mean()
+		heads.Rates = info.Rates.Mean()
 		return heads.Builder(), nil
 	}
 	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
@@ -60,7 +60,7 @@ func (h *Heads) Builder(at StreamInfo) (partition.Builder, error) {
 			share = 1 / float64(5*partitions)
 		}
 		counted.Counters = counters(10/share, keys)
-		if err := checkCounters(counted.Counters, at.Producers); err != nil {
+		if err := checkCounters(counted.Counters, info.Producers); err != nil {
 			return nil, fmt.Errorf("%w; set head: known or increase above", err)
 		}
 		return counted.Builder()(keys, partitions)
@@ -68,8 +68,8 @@ func (h *Heads) Builder(at StreamInfo) (partition.Builder, error) {
 }
 
 // counters caps the size of a frequency sketch at the number of keys.
-func counters(highest float64, keys *partition.KeyTable) int {
-	return int(max(1, min(math.Ceil(highest), float64(keys.Len()))))
+func counters(upper float64, keys *partition.KeyTable) int {
+	return int(max(1, min(math.Ceil(upper), float64(keys.Len()))))
 }
 
 // maxCounters limits the total sketch size over all producers. A counter takes 60 bytes, or 120
@@ -116,8 +116,8 @@ func newHeads(way salting.HeadWay) *Heads { return &Heads{Head: headDetected, wa
 type TwoChoices struct{}
 
 // Builder implements Strategy.
-func (*TwoChoices) Builder(at StreamInfo) (partition.Builder, error) {
-	return salting.TwoChoices{Client: at.Client, Unkeyed: at.Unkeyed, Seed: at.Seed}.Builder(), nil
+func (*TwoChoices) Builder(info StreamInfo) (partition.Builder, error) {
+	return salting.TwoChoices{Client: info.Client, Unkeyed: info.Unkeyed, Seed: info.Seed}.Builder(), nil
 }
 
 // CountsLoad implements LoadCounting.
@@ -145,9 +145,9 @@ func (l *LagChoices) Check() (string, *config.Problem) {
 }
 
 // Builder implements Strategy.
-func (l *LagChoices) Builder(at StreamInfo) (partition.Builder, error) {
+func (l *LagChoices) Builder(info StreamInfo) (partition.Builder, error) {
 	return salting.LagChoices{
-		TwoChoices: salting.TwoChoices{Client: at.Client, Unkeyed: at.Unkeyed, Seed: at.Seed},
+		TwoChoices: salting.TwoChoices{Client: info.Client, Unkeyed: info.Unkeyed, Seed: info.Seed},
 		Every:      int64(l.Every), Delay: int64(*l.Delay), AddOwn: l.AddOwn,
 	}.Builder(), nil
 }

@@ -108,12 +108,12 @@ func (h HotSelection) detect(s StreamInfo, truth hotkeys.Source) (hotkeys.Online
 	if h.Cool != nil {
 		t.Cool = float64(*h.Cool)
 	}
-	highest := 10 / t.Share
+	upper := 10 / t.Share
 	if above.Share == 0 {
 		t.Rate = above.Rate / float64(producers)
-		highest = 10 * peakRate(s.Rates) / above.Rate
+		upper = 10 * peakRate(s.Rates) / above.Rate
 	}
-	t.Counters = counters(highest, s.Keys)
+	t.Counters = counters(upper, s.Keys)
 	if err := checkCounters(t.Counters, producers); err != nil {
 		return nil, fmt.Errorf("above %s: %w; use a higher threshold", above, err)
 	}
@@ -126,17 +126,17 @@ func (h HotSelection) detect(s StreamInfo, truth hotkeys.Source) (hotkeys.Online
 // peakRate returns the highest total rate during the run.
 func peakRate(r *workload.Rates) float64 {
 	total := r.BasePeak()
-	highest := total
-	for _, at := range r.Windows {
+	upper := total
+	for _, info := range r.Windows {
 		now := total
 		for _, w := range r.Windows {
-			if w.From <= at.From && at.From < w.To {
+			if w.From <= info.From && info.From < w.To {
 				now += w.Rate
 			}
 		}
-		highest = max(highest, now)
+		upper = max(upper, now)
 	}
-	return highest
+	return upper
 }
 
 func (h HotSelection) find(s StreamInfo) (hotkeys.Source, error) {
@@ -220,7 +220,8 @@ func (t *Threshold) UnmarshalText(text []byte) (err error) {
 	}
 	// A bare 0.01 could mean 1% or 0.01/s.
 	if err != nil || t.Rate < 1 && !bytes.ContainsAny(text, "/%") {
-		return config.Problemf("use a value such as 500/s or 1%", "%s is not a rate or percentage", config.Quote(string(text)))
+		return config.Problemf("use a value such as 500/s or 1%", "%s is not a rate or percentage",
+			config.Quote(string(text)))
 	}
 	return nil
 }
@@ -264,14 +265,15 @@ func (SaltBy) Names() []string    { return []string{"random", "turn", "record"} 
 func (SaltPlace) Names() []string { return []string{"hashed", "placed"} }
 
 // Builder implements Strategy.
-func (s *Salted) Builder(at StreamInfo) (partition.Builder, error) {
-	hot, online, err := s.source(at)
+func (s *Salted) Builder(info StreamInfo) (partition.Builder, error) {
+	hot, online, err := s.source(info)
 	if err != nil {
 		return nil, err
 	}
 	return salting.Salted{
-		Hot: hot, Detect: online, Salts: s.Salts, Choose: saltChoices[s.Choose], Place: saltPlaces[s.Place], Encoding: at.Encoding, Seed: at.Seed,
-	}.Builder(at.ClientBuilder()), nil
+		Hot: hot, Detect: online, Salts: s.Salts, Choose: saltChoices[s.Choose], Place: saltPlaces[s.Place],
+		Encoding: info.Encoding, Seed: info.Seed,
+	}.Builder(info.ClientBuilder()), nil
 }
 
 // Isolated reserves partitions for hot keys. See [salting.Isolated].
@@ -309,20 +311,21 @@ func (s *Isolated) Check() (string, *config.Problem) {
 }
 
 // Builder implements Strategy.
-func (s *Isolated) Builder(at StreamInfo) (partition.Builder, error) {
-	hot, online, err := s.source(at)
+func (s *Isolated) Builder(info StreamInfo) (partition.Builder, error) {
+	hot, online, err := s.source(info)
 	if err != nil {
 		return nil, err
 	}
 	isolated := salting.Isolated{
-		Hot: hot, Detect: online, Partitions: s.Partitions, OwnTopic: s.Topic != "", Name: s.Topic, Members: s.Members, InTurn: s.Place == "turn",
+		Hot: hot, Detect: online, Partitions: s.Partitions, OwnTopic: s.Topic != "",
+		Name: s.Topic, Members: s.Members, InTurn: s.Place == "turn",
 	}
 	if s.Salts > 1 {
-		within := salting.Salted{Hot: hot, Salts: s.Salts, Encoding: at.Encoding, Seed: at.Seed}
+		within := salting.Salted{Hot: hot, Salts: s.Salts, Encoding: info.Encoding, Seed: info.Seed}
 		if online != nil {
 			within.Detect = hotkeys.Always{}
 		}
-		isolated.Within = within.Builder(at.ClientBuilder())
+		isolated.Within = within.Builder(info.ClientBuilder())
 	}
-	return isolated.Builder(at.ClientBuilder()), nil
+	return isolated.Builder(info.ClientBuilder()), nil
 }

@@ -107,7 +107,8 @@ func (q *TenantQuota) Check() (string, *config.Problem) {
 			return path, problem
 		}
 		if o.Rate.Bytes != q.Rate.Bytes {
-			return path, config.Problemf("use records for both or bytes for both", "%s and %s have different units", o.Rate, q.Rate)
+			return path, config.Problemf("use records for both or bytes for both", "%s and %s have different units",
+				o.Rate, q.Rate)
 		}
 	}
 	return "", nil
@@ -122,23 +123,24 @@ func quotaProblem(w units.Rate) *config.Problem {
 
 // admission creates a rate limiter for the quota.
 func (q *TenantQuota) admission(f *TenantInfo) (*Admission, error) {
-	local := map[int32]int64{} // overridden rates by tenant
-	of := slices.Repeat([]int32{tenancy.Shared}, len(f.Names))
+	byTenant := map[int32]int64{} // overridden rates by tenant
+	assigned := slices.Repeat([]int32{tenancy.Shared}, len(f.Names))
 	for i, o := range q.Overrides {
-		selected, err := o.find(f, of)
+		selected, err := o.find(f, assigned)
 		if err != nil {
 			return nil, fmt.Errorf("quota.overrides[%d]: %w", i, err)
 		}
 		for _, tenant := range selected {
-			of[tenant], local[tenant] = int32(i), int64(o.Rate.PerSecond)
+			assigned[tenant], byTenant[tenant] = int32(i), int64(o.Rate.PerSecond)
 		}
 	}
 	if q.Over == overThrottle {
-		a, err := q.Window.throttle(int64(q.Rate.PerSecond), local).Admission()
+		a, err := q.Window.throttle(int64(q.Rate.PerSecond), byTenant).Admission()
 		return &Admission{a, q.Rate.Bytes}, err
 	}
-	quotas := tenancy.Quotas{Default: q.bucket(int64(q.Rate.PerSecond)), Overrides: map[int32]tenancy.Quota{}, Reject: q.Over == overReject}
-	for tenant, rate := range local {
+	quotas := tenancy.Quotas{Default: q.bucket(int64(q.Rate.PerSecond)), Overrides: map[int32]tenancy.Quota{},
+		Reject: q.Over == overReject}
+	for tenant, rate := range byTenant {
 		quotas.Overrides[tenant] = q.bucket(rate)
 	}
 	a, err := quotas.Admission()
@@ -172,15 +174,15 @@ type TenantWeight struct {
 
 // fairQueueOptions resolves tenant weights. Unlisted tenants have weight 1.
 func fairQueueOptions(f *TenantInfo, weights []TenantWeight) (*fairqueue.Options, error) {
-	of, local := slices.Repeat([]int32{tenancy.Shared}, len(f.Names)), map[int32]int64{}
+	assigned, byTenant := slices.Repeat([]int32{tenancy.Shared}, len(f.Names)), map[int32]int64{}
 	for i, w := range weights {
-		selected, err := w.find(f, of)
+		selected, err := w.find(f, assigned)
 		if err != nil {
 			return nil, fmt.Errorf("weights[%d]: %w", i, err)
 		}
 		for _, tenant := range selected {
-			of[tenant], local[tenant] = int32(i), int64(w.Weight)
+			assigned[tenant], byTenant[tenant] = int32(i), int64(w.Weight)
 		}
 	}
-	return &fairqueue.Options{Weight: func(tenant int32) int64 { return max(1, local[tenant]) }}, nil
+	return &fairqueue.Options{Weight: func(tenant int32) int64 { return max(1, byTenant[tenant]) }}, nil
 }

@@ -24,7 +24,8 @@ func TestStrategiesAreRegistered(t *testing.T) {
 			t.Errorf("%s: label %s, parameters %s", s.Name, made.Label(), made.Parameters())
 		}
 	}
-	if got, want := strings.Join(names, " "), "key-hash round-robin sticky salted isolated two-choices w-choices d-choices greedy-d round-robin-head lag-choices least-loaded shared dedicated tiered shuffle-shard"; got != want {
+	if got, want := strings.Join(names,
+		" "), "key-hash round-robin sticky salted isolated two-choices w-choices d-choices greedy-d round-robin-head lag-choices least-loaded shared dedicated tiered shuffle-shard"; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
 }

@@ -98,8 +98,8 @@ type Sticky struct {
 }
 
 // Builder implements Strategy.
-func (s *Sticky) Builder(at StreamInfo) (partition.Builder, error) {
-	return partition.NewSticky(ProducerSpec{Sticky: s.Until, Batch: s.Batch, Linger: s.Linger}.Apply(at.Unkeyed)), nil
+func (s *Sticky) Builder(info StreamInfo) (partition.Builder, error) {
+	return partition.NewSticky(ProducerSpec{Sticky: s.Until, Batch: s.Batch, Linger: s.Linger}.Apply(info.Unkeyed)), nil
 }
 
 // Apply returns u with the fields that p sets.

@@ -49,9 +49,9 @@ func (TenantSelection) Rules() []config.Rule {
 
 // find returns the indexes of the selected tenants. Only tenants that are still marked
 // [tenancy.Shared] are eligible.
-func (s TenantSelection) find(f *TenantInfo, of []int32) ([]int32, error) {
+func (s TenantSelection) find(f *TenantInfo, assigned []int32) ([]int32, error) {
 	if s.Top > 0 {
-		free := slices.DeleteFunc(f.ByRate(), func(tenant int32) bool { return of[tenant] != tenancy.Shared })
+		free := slices.DeleteFunc(f.ByRate(), func(tenant int32) bool { return assigned[tenant] != tenancy.Shared })
 		return free[:min(s.Top, len(free))], nil
 	}
 	var found []int32
@@ -60,7 +60,7 @@ func (s TenantSelection) find(f *TenantInfo, of []int32) ([]int32, error) {
 		switch {
 		case tenant < 0:
 			return nil, fmt.Errorf("tenants[%d]: unknown tenant %s", i, config.Quote(name))
-		case of[tenant] != tenancy.Shared || slices.Contains(found, int32(tenant)):
+		case assigned[tenant] != tenancy.Shared || slices.Contains(found, int32(tenant)):
 			return nil, fmt.Errorf("tenants[%d]: %s is already selected; list each tenant once", i, config.Quote(name))
 		}
 		found = append(found, int32(tenant))
@@ -86,24 +86,24 @@ func (Dedicated) Rules() []config.Rule {
 }
 
 // Builder implements Strategy.
-func (d *Dedicated) Builder(at StreamInfo) (partition.Builder, error) {
-	if at.Tenants == nil {
+func (d *Dedicated) Builder(info StreamInfo) (partition.Builder, error) {
+	if info.Tenants == nil {
 		return nil, ErrNoTenants
 	}
-	s := tenancy.Ranges{Of: slices.Repeat([]int32{tenancy.Shared}, len(at.Tenants.Names)), Owner: at.Tenants.Owner}
-	selected, err := d.find(at.Tenants, s.Of)
+	s := tenancy.Ranges{Of: slices.Repeat([]int32{tenancy.Shared}, len(info.Tenants.Names)), Owner: info.Tenants.Owner}
+	selected, err := d.find(info.Tenants, s.Of)
 	if err != nil {
 		return nil, err
 	}
 	for _, tenant := range selected {
 		r := tenancy.Range{Partitions: d.Partitions, Members: d.Members}
 		if d.Topics {
-			r.Topic = at.Tenants.Names[tenant]
+			r.Topic = info.Tenants.Names[tenant]
 		}
 		s.Of[tenant] = int32(len(s.Ranges))
 		s.Ranges = append(s.Ranges, r)
 	}
-	return d.wrap(at, s.Builder)
+	return d.wrap(info, s.Builder)
 }
 
 // Tiered reserves partitions for groups of tenants.
@@ -115,8 +115,10 @@ type Tiered struct {
 // Check implements config.Checker.
 func (t *Tiered) Check() (string, *config.Problem) {
 	for i, tier := range t.Tiers {
-		if tier.Topic != "" && slices.ContainsFunc(t.Tiers[:i], func(before Tier) bool { return before.Topic == tier.Topic }) {
-			return config.Item("tiers", i) + ".topic", config.Problemf("use another topic or merge the tiers", "another tier already uses %s", config.Quote(tier.Topic))
+		if tier.Topic != "" &&
+			slices.ContainsFunc(t.Tiers[:i], func(before Tier) bool { return before.Topic == tier.Topic }) {
+			return config.Item("tiers", i) + ".topic", config.Problemf("use another topic or merge the tiers",
+				"another tier already uses %s", config.Quote(tier.Topic))
 		}
 	}
 	return "", nil
@@ -139,13 +141,13 @@ func (Tier) Rules() []config.Rule {
 }
 
 // Builder implements Strategy.
-func (t *Tiered) Builder(at StreamInfo) (partition.Builder, error) {
-	if at.Tenants == nil {
+func (t *Tiered) Builder(info StreamInfo) (partition.Builder, error) {
+	if info.Tenants == nil {
 		return nil, ErrNoTenants
 	}
-	s := tenancy.Ranges{Of: slices.Repeat([]int32{tenancy.Shared}, len(at.Tenants.Names)), Owner: at.Tenants.Owner}
+	s := tenancy.Ranges{Of: slices.Repeat([]int32{tenancy.Shared}, len(info.Tenants.Names)), Owner: info.Tenants.Owner}
 	for i, tier := range t.Tiers {
-		selected, err := tier.find(at.Tenants, s.Of)
+		selected, err := tier.find(info.Tenants, s.Of)
 		if err != nil {
 			return nil, fmt.Errorf("tiers[%d]: %w", i, err)
 		}
@@ -154,7 +156,7 @@ func (t *Tiered) Builder(at StreamInfo) (partition.Builder, error) {
 		}
 		s.Ranges = append(s.Ranges, tenancy.Range{Partitions: tier.Partitions, Topic: tier.Topic, Members: tier.Members})
 	}
-	return t.wrap(at, s.Builder)
+	return t.wrap(info, s.Builder)
 }
 
 // ShuffleShard limits each tenant to a pseudo-random subset of the partitions.
@@ -164,22 +166,23 @@ type ShuffleShard struct {
 }
 
 // Builder implements Strategy.
-func (s *ShuffleShard) Builder(at StreamInfo) (partition.Builder, error) {
-	if at.Tenants == nil {
+func (s *ShuffleShard) Builder(info StreamInfo) (partition.Builder, error) {
+	if info.Tenants == nil {
 		return nil, ErrNoTenants
 	}
-	return s.wrap(at, tenancy.Shuffle{Names: at.Tenants.Names, Partitions: s.Partitions, Owner: at.Tenants.Owner}.Builder)
+	return s.wrap(info,
+		tenancy.Shuffle{Names: info.Tenants.Names, Partitions: s.Partitions, Owner: info.Tenants.Owner}.Builder)
 }
 
 // Shared lets all tenants use all partitions.
 type Shared struct{ Sharing }
 
 // Builder implements Strategy.
-func (s *Shared) Builder(at StreamInfo) (partition.Builder, error) {
-	if at.Tenants == nil {
+func (s *Shared) Builder(info StreamInfo) (partition.Builder, error) {
+	if info.Tenants == nil {
 		return nil, ErrNoTenants
 	}
-	return s.wrap(at, func(within partition.Builder) partition.Builder { return within })
+	return s.wrap(info, func(within partition.Builder) partition.Builder { return within })
 }
 
 // Sharing holds the options that all tenant strategies support.
@@ -198,11 +201,11 @@ func (Sharing) Rules() []config.Rule {
 }
 
 // wrap applies a tenant router to the client's partitioner, or to the salted one if configured.
-func (s Sharing) wrap(at StreamInfo, wrap func(partition.Builder) partition.Builder) (partition.Builder, error) {
-	within := at.ClientBuilder()
+func (s Sharing) wrap(info StreamInfo, wrap func(partition.Builder) partition.Builder) (partition.Builder, error) {
+	within := info.ClientBuilder()
 	if s.Salted != nil {
 		var err error
-		if within, err = s.Salted.Builder(at); err != nil {
+		if within, err = s.Salted.Builder(info); err != nil {
 			return nil, err
 		}
 	}
@@ -210,20 +213,20 @@ func (s Sharing) wrap(at StreamInfo, wrap func(partition.Builder) partition.Buil
 }
 
 // Admission implements TenantPolicy.
-func (s Sharing) Admission(at StreamInfo) (*Admission, error) {
+func (s Sharing) Admission(info StreamInfo) (*Admission, error) {
 	if s.Quota == nil || s.Quota.At == atConsumers {
 		return nil, nil
 	}
-	return s.Quota.admission(at.Tenants)
+	return s.Quota.admission(info.Tenants)
 }
 
 // Scheduling implements TenantPolicy.
-func (s Sharing) Scheduling(at StreamInfo) (d Scheduling, err error) {
+func (s Sharing) Scheduling(info StreamInfo) (d Scheduling, err error) {
 	if s.Quota != nil && s.Quota.At == atConsumers {
-		d.Quota = func() (*Admission, error) { return s.Quota.admission(at.Tenants) }
+		d.Quota = func() (*Admission, error) { return s.Quota.admission(info.Tenants) }
 	}
 	if s.Fair {
-		d.FairQueue, err = fairQueueOptions(at.Tenants, s.Weights)
+		d.FairQueue, err = fairQueueOptions(info.Tenants, s.Weights)
 	}
 	return d, err
 }
