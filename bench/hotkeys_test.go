@@ -128,13 +128,13 @@ func TestSwitchesCostOrder(t *testing.T) {
 }
 
 func TestDetectionTakesBoundedMemory(t *testing.T) {
-	for _, strat := range []string{"{salted: {above: 0.001/s, detect: online}}", "{w-choices: {above: 0.01 %}}"} {
+	for _, spec := range []string{"{salted: {above: 0.001/s, detect: online}}", "{w-choices: {above: 0.01 %}}"} {
 		s := read(t, strings.Replace(strings.Replace(online, "producers: 3", "producers: 1000000", 1),
 			"users: {count: 500", "users: {count: 50000", 1),
-			"strategies=["+strat+"]")
+			"strategies=["+spec+"]")
 		if _, err := bench.Run(t.Context(), s, bench.RunOptions{}); err == nil ||
 			!strings.Contains(err.Error(), "limit of 16777216 counters") {
-			t.Errorf("%s: error %v", strat, err)
+			t.Errorf("%s: error %v", spec, err)
 		}
 	}
 }

@@ -38,7 +38,8 @@ func (t *trial) setBalance(r *Result) {
 	}
 	if r.Records > 0 {
 		r.Imbalance, r.Heaviest = &worst, t.heaviest(heaviest)
-		r.WindowImbalanceP50, r.WindowImbalanceP99 = finite(t.loads.WindowImbalance(0.5)), finite(t.loads.WindowImbalance(0.99))
+		r.WindowImbalanceP50 = finite(t.loads.WindowImbalance(0.5))
+		r.WindowImbalanceP99 = finite(t.loads.WindowImbalance(0.99))
 	}
 	r.ImbalanceFloor = t.imbalanceLowerBound(r)
 	for _, w := range t.loads.Windows() {
@@ -179,7 +180,8 @@ func (t *trial) setOrdering(r *Result) {
 		setResequencer(r, t.resequencing)
 	}
 	f := o.Fanout()
-	r.Keys, r.FanOutMax, r.FanOutMean, r.OrderedKeyShare, r.OrderedRecordShare = f.Entities, f.Max, f.MeanOfAll(), f.OrderedShare(), f.OrderedRecordShare()
+	r.Keys, r.FanOutMax, r.FanOutMean = f.Entities, f.Max, f.MeanOfAll()
+	r.OrderedKeyShare, r.OrderedRecordShare = f.OrderedShare(), f.OrderedRecordShare()
 	r.WorstKeys = []ReorderedKey{}
 	for _, w := range o.Worst(maxWorstKeys) {
 		r.WorstKeys = append(r.WorstKeys, ReorderedKey{

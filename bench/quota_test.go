@@ -139,8 +139,8 @@ consumers: {service: {rate: 1000/s}}
 		all, some := new(spy), new(spy)
 		some.Quota = &strategy.TenantQuota{Rate: units.Rate{PerSecond: float64(quota.Rate), Bytes: inBytes},
 			Burst: 5e8, Over: over}
-		for i, strat := range []*spy{all, some} {
-			if err := s.AddStrategy(fmt.Sprint("spy", i), strat); err != nil {
+		for i, spec := range []*spy{all, some} {
+			if err := s.AddStrategy(fmt.Sprint("spy", i), spec); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -135,7 +135,8 @@ func (t *trial) tenantLoad(s tenantShare, above float64) TenantLoad {
 		load.LatencyMaxSeconds = maxLatency(h)
 	}
 	if s.baseline != nil {
-		load.Noisy, load.BaselineP99Seconds = t.stream.tenants.Names[s.baseline.spec.excluded], finite(seconds(s.baseline.p99(s.tenant)))
+		load.Noisy = t.stream.tenants.Names[s.baseline.spec.excluded]
+		load.BaselineP99Seconds = finite(seconds(s.baseline.p99(s.tenant)))
 		load.Victim = s.slowdown > above
 	}
 	return load

@@ -87,7 +87,9 @@ func ObservedSpreads(loads []ingest.PartitionLoads, wanted Weight) ([]*Spread, e
 	if !slices.ContainsFunc(loads, func(l ingest.PartitionLoads) bool { return l.HasRecords || l.HasBytes || l.HasLag }) {
 		topic := loads[0]
 		return nil, fmt.Errorf(
-			"the input has no loads for topic %q; use the output of kafka-get-offsets or kafka-log-dirs, "+"or run keyspread spread KEYS -p %d", topic.Topic, topic.Partitions[len(topic.Partitions)-1].Partition+1)
+			"the input has no loads for topic %q; use the output of kafka-get-offsets or kafka-log-dirs, "+
+				"or run keyspread spread KEYS -p %d",
+			topic.Topic, topic.Partitions[len(topic.Partitions)-1].Partition+1)
 	}
 	// Exporters report offsets, sizes and lag together. Keep the series that --by selects.
 	loads = slices.Clone(loads)

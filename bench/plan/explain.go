@@ -109,7 +109,8 @@ func (a *planner) change(p *Proposal) []string {
 		return nil
 	}
 	var list []string
-	if heaviest := slices.Max(a.loads.keyHash[d.From]) * d.designRate(); heaviest > d.partitionLimitAt(d.From)*(1+roundingSlack) {
+	heaviest := slices.Max(a.loads.keyHash[d.From]) * d.designRate()
+	if heaviest > d.partitionLimitAt(d.From)*(1+roundingSlack) {
 		list = append(list, fmt.Sprintf("With the current %s, the busiest would receive %s, above the limit of %s.",
 			units.Plural(d.From, "partition"), d.FormatRate(heaviest), d.FormatRate(d.partitionLimitAt(d.From))))
 	}

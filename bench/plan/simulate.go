@@ -88,7 +88,9 @@ randomSeed: %d
 workload: {duration: %v, warmup: %v, rate: %v, profile: keys, %s}
 topic: {partitions: [%d], client: "%s", keyEncoding: "%v"}
 consumers: {members: %d, service: {rate: %s, distribution: exponential}}
-`, a.RandomSeed, units.Duration(duration), units.Duration(duration/10), units.RecordRate(rate), sizes, w.partitions, a.Client.Name, a.Encoding, d.members(w.partitions), units.Rate{PerSecond: d.ConsumerRate, Bytes: d.By == placement.Bytes})
+`, a.RandomSeed, units.Duration(duration), units.Duration(duration/10), units.RecordRate(rate), sizes,
+		w.partitions, a.Client.Name, a.Encoding, d.members(w.partitions),
+		units.Rate{PerSecond: d.ConsumerRate, Bytes: d.By == placement.Bytes})
 	return scenario.Read(strings.NewReader(text), "plan", scenario.Options{Profile: a.Keys})
 }
 

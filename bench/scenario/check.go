@@ -19,7 +19,9 @@ import (
 func (s *Scenario) check(d *config.Document, o Options, swept bool) error {
 	var errs config.Errors
 	for _, check := range []func() (path string, problem *config.Problem){
-		s.checkTraffic, s.checkNames, s.checkListedKeys, s.checkTopic, func() (string, *config.Problem) { return s.checkStrategies(swept) }, s.checkConsumers,
+		s.checkTraffic, s.checkNames, s.checkListedKeys, s.checkTopic,
+		func() (string, *config.Problem) { return s.checkStrategies(swept) },
+		s.checkConsumers,
 		func() (string, *config.Problem) { return s.checkAsserts(o, swept) },
 	} {
 		if path, problem := check(); problem != nil {

@@ -21,7 +21,8 @@ import (
 // churnScenario adds partitions while a backlog exists. The consumer is paused until the requested
 // lag builds up. The busiest partition then runs at 50% utilisation, so the lag drains before the
 // run ends.
-var churnScenario = template.Must(template.New("scenario").Parse(`# The topic grows from {{.From}} to {{.To}} partitions. Consumers pause until the
+var churnScenario = template.Must(template.New("scenario").Parse(
+	`# The topic grows from {{.From}} to {{.To}} partitions. Consumers pause until the
 # busiest partition has a lag of about {{.Waiting}}.
 name: from-{{.From}}-to-{{.To}}
 question: What does it cost to grow from {{.From}} to {{.To}} partitions with a lag of {{.Waiting}}?

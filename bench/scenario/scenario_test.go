@@ -28,7 +28,7 @@ workload:
   users:   {count: 1000000, distribution: "zipf:1.05"}
   tenants: {count: 200, distribution: "zipf:1.2"}
   hot: [{key: user-8831, rate: 5000/s, from: 1m, to: 4m}]
-  producers: 5                 # independent sources; two-choices counts locally per source
+  producers: 5                 # each producer keeps its own load counters
 topic: {partitions: [12], client: java}
 consumers: {members: 12, threads: per-member, assignor: cooperative-sticky, service: {rate: 6000/s, distribution: exponential}}
 strategies:
