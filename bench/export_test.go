@@ -2,7 +2,7 @@ package bench
 
 import "github.com/keyspread/keyspread/salting/hotkeys"
 
-func Detected(truth hotkeys.Source, end int64, switches []hotkeys.Switch) *Result {
+func Detected(truth hotkeys.Source, end int64, switches []hotkeys.Transition) *Result {
 	d := newDetectionScore(truth, end)
 	for _, s := range switches {
 		d.onSwitch(s)

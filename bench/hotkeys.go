@@ -21,7 +21,7 @@ const (
 
 // watchKeys selects the busiest keys for per-partition counting.
 func watchKeys(s *scenario.Scenario, rates *workload.Rates) *metrics.KeyWatch {
-	n := min(metrics.WatchedKeys, max(minWatchedKeys, watchedCounters/s.MaxPartitions()))
+	n := min(metrics.MaxWatchedKeys, max(minWatchedKeys, watchedCounters/s.MaxPartitions()))
 	mean := rates.Mean()
 	var list []int32 // highest rate first
 	before := func(a, b int32) int { return cmp.Or(cmp.Compare(mean[b], mean[a]), cmp.Compare(a, b)) }
@@ -183,7 +183,7 @@ func newDetectionScore(truth hotkeys.Source, end int64) *detectionScore {
 }
 
 // onSwitch records that a producer flagged or unflagged a key.
-func (d *detectionScore) onSwitch(s hotkeys.Switch) {
+func (d *detectionScore) onSwitch(s hotkeys.Transition) {
 	d.switches++
 	w := producerKey{int32(s.Key), s.Source}
 	if s.Hot {

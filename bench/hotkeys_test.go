@@ -19,7 +19,7 @@ func TestDetectionScore(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := bench.Detected(truth, 100e9, []hotkeys.Switch{
+	r := bench.Detected(truth, 100e9, []hotkeys.Transition{
 		{Key: 1, Source: 0, At: 12e9, Hot: true}, // 2 s late
 		{Key: 1, Source: 1, At: 15e9, Hot: true}, // 5 s late
 		{Key: 1, Source: 0, At: 20e9},            // unflagged too early

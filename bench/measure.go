@@ -137,7 +137,7 @@ func (t *trial) setLagEpisodes(r *Result) {
 		second *= float64(r.Records) / max(float64(r.Bytes), 1)
 	}
 	r.LagAbove = max(minLagThreshold, int64(second+0.5))
-	spells := t.lag.Spells(r.LagAbove)
+	spells := t.lag.Episodes(r.LagAbove)
 	r.LagEpisodes, r.LagTotalSeconds, r.LagLongestSeconds = spells.Count, seconds(spells.Total), seconds(spells.Longest)
 	if spells.Count > 0 {
 		r.LagFromSeconds, r.LagUntilSeconds = finite(seconds(spells.From)), finite(seconds(spells.Until))
@@ -229,14 +229,14 @@ func (t *trial) setChangeCosts(r *Result) {
 		change := t.scenario.Changes[i]
 		cost := ChangeCost{
 			AtSeconds: seconds(m.At()), Partitions: change.Partitions, Members: change.Members, Assignor: change.Assignor,
-			Backlog: m.Backlog(), BacklogSeconds: seconds(m.Gone() - m.At()), Reordered: int(m.Overtaken()),
+			Backlog: m.Backlog(), BacklogSeconds: seconds(m.Drained() - m.At()), Reordered: int(m.Overtaken()),
 		}
 		switch migration := t.spec.Migration.Mode(); {
 		case change.Partitions == 0: // Only adding partitions holds records back.
 		case migration == sim.DrainFirst:
-			cost.Held, cost.PauseSeconds = int(m.During()), cost.BacklogSeconds
+			cost.Held, cost.PauseSeconds = int(m.SentWhileDraining()), cost.BacklogSeconds
 		case migration == sim.NewTopic:
-			held, longest := m.Behind()
+			held, longest := m.Blocked()
 			cost.Held, cost.PauseSeconds = int(held), seconds(longest)
 		}
 		r.Changes = append(r.Changes, cost)
@@ -257,7 +257,7 @@ func maxOptional[T int | float64](a *T, b T) *T {
 
 func setResequencer(r *Result, m *metrics.Resequencing) {
 	counts := m.Counts()
-	givenUp := int(counts.GivenUp)
+	givenUp := int(counts.Skipped)
 	r.LimitedLateShare, r.LimitedGivenUp, r.LimitedHeldMax = finite(m.LateShare()), &givenUp, &counts.HeldMax
 	r.LimitedMeanSeconds, r.LimitedMaxSeconds = finite(seconds(m.DelayMean())), finite(seconds(counts.WaitMax))
 }
@@ -273,7 +273,7 @@ func (t *trial) noEffectWarnings(r *Result) (warnings []string) {
 		}
 	}
 	throttled := t.quotaStats != nil &&
-		slices.ContainsFunc(t.quotaStats.tenants, func(h metrics.HeldUp) bool { return h.All() > 0 })
+		slices.ContainsFunc(t.quotaStats.tenants, func(h metrics.ThrottleStats) bool { return h.Total() > 0 })
 	noHotKey := r.HotKeys != nil && *r.HotKeys == 0
 	if !t.rerouted && !throttled && !t.sim.Reordered() {
 		text := "The strategy has no effect: it behaves exactly like key-hash."

@@ -201,7 +201,7 @@ func configureConsumers(c *sim.Config, s strategy.Strategy, info strategy.Stream
 	if first.Bytes && !sizes {
 		return errNoSizes
 	}
-	c.Intake = &sim.Intake{Bytes: first.Bytes, Quota: func() tenancy.Admission {
+	c.Quota = &sim.ConsumerQuota{Bytes: first.Bytes, New: func() tenancy.Admission {
 		a, _ := d.Quota() // The same call succeeded above.
 		return &consumerQuota{a.Admission, stats, info.Tenants.Unnamed()}
 	}}
@@ -228,7 +228,7 @@ func (i *consumerQuota) Admit(tenant int32, now, units int64) (at int64, ok bool
 
 // quotaStats counts throttled records per tenant.
 type quotaStats struct {
-	tenants []metrics.HeldUp
+	tenants []metrics.ThrottleStats
 	end     int64 // end of the run, in nanoseconds
 }
 
@@ -240,7 +240,7 @@ func (h *quotaStats) count(tenant int32, sent, at int64, ok bool) bool {
 		t.Rejected++
 	case at >= h.end:
 		t.Held++
-		t.Longest = max(t.Longest, at-sent)
+		t.DelayMax = max(t.DelayMax, at-sent)
 	default:
 		t.Delay(at - sent)
 		return true
@@ -252,16 +252,18 @@ func (t *trial) setQuotas(r *Result) {
 	if t.quotaStats == nil {
 		return
 	}
-	var all metrics.HeldUp
+	var all metrics.ThrottleStats
 	order := make([]int, 0, len(t.quotaStats.tenants))
 	for tenant, h := range t.quotaStats.tenants {
 		all.Add(h)
-		if h.All() > 0 {
+		if h.Total() > 0 {
 			order = append(order, tenant)
 		}
 	}
 	slices.SortStableFunc(order,
-		func(a, b int) int { return cmp.Compare(t.quotaStats.tenants[b].All(), t.quotaStats.tenants[a].All()) })
+		func(a, b int) int {
+			return cmp.Compare(t.quotaStats.tenants[b].Total(), t.quotaStats.tenants[a].Total())
+		})
 	for _, tenant := range order[:min(maxListedTenants, len(order))] {
 		r.TenantDelays = append(r.TenantDelays, newTenantDelay(t.stream.tenants.Names[tenant], t.quotaStats.tenants[tenant]))
 	}
@@ -271,13 +273,13 @@ func (t *trial) setQuotas(r *Result) {
 	r.QuotaDelayMeanSeconds, r.QuotaDelayMaxSeconds = total.DelayMeanSeconds, total.DelayMaxSeconds
 }
 
-func newTenantDelay(tenant string, h metrics.HeldUp) TenantDelay {
+func newTenantDelay(tenant string, h metrics.ThrottleStats) TenantDelay {
 	t := TenantDelay{Tenant: tenant, Delayed: h.Delayed, Rejected: h.Rejected, Held: h.Held}
 	if h.Delayed > 0 {
-		t.DelayMeanSeconds = finite(seconds(h.Mean()))
+		t.DelayMeanSeconds = finite(seconds(h.DelayMean()))
 	}
 	if h.Delayed+h.Held > 0 {
-		t.DelayMaxSeconds = finite(seconds(float64(h.Longest)))
+		t.DelayMaxSeconds = finite(seconds(float64(h.DelayMax)))
 	}
 	return t
 }

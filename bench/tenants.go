@@ -127,8 +127,8 @@ func (t *trial) tenantLoad(s tenantShare, above float64) TenantLoad {
 	load := TenantLoad{
 		Tenant: t.stream.tenants.Names[s.tenant], Records: l.Records, Bytes: l.Bytes,
 		DoneRate: float64(l.Records-l.Late) / duration, EntitledRate: s.fairShare / s.demand * float64(l.Records) / duration,
-		WorkShare: float64(l.Work) / float64(t.tenants.Work()), Partitions: t.tenants.Reach(s.tenant),
-		LagMean: t.tenants.Lag(s.tenant), LagEnd: l.Late, Load: t.tenants.OnSlots(s.tenant),
+		WorkShare: float64(l.Work) / float64(t.tenants.Work()), Partitions: t.tenants.Fanout(s.tenant),
+		LagMean: t.tenants.Lag(s.tenant), LagEnd: l.Late, Load: t.tenants.SlotRecords(s.tenant),
 	}
 	if h := &l.Latency; h.Count() > 0 {
 		load.LatencyP50Seconds, load.LatencyP99Seconds = finite(seconds(h.Quantile(0.5))), finite(seconds(h.Quantile(0.99)))

@@ -53,10 +53,10 @@ type trial struct {
 	loads        *metrics.Loads
 	lag          *metrics.Lag
 	order        *metrics.Order
-	resequencing *metrics.Resequencing // nil without a resequencer
-	migrations   []*metrics.Changeover // one per change in the scenario
-	tenants      *metrics.Tenants      // nil if the workload has no tenants
-	createdAt    []int64               // creation time of each slot (a partition of any topic)
+	resequencing *metrics.Resequencing     // nil without a resequencer
+	migrations   []*metrics.MigrationStats // one per change in the scenario
+	tenants      *metrics.Tenants          // nil if the workload has no tenants
+	createdAt    []int64                   // creation time of each slot (a partition of any topic)
 	slots        []int32
 	filtered     partition.Batch // scratch batch for send
 
@@ -100,7 +100,7 @@ func newTrial(s *scenario.Scenario, spec trialSpec, stream *sharedStream, seed u
 		Client: s.Client, Unkeyed: unkeyed, Encoding: s.Encoding, Keys: stream.keys, Rates: stream.rates, Seed: seed,
 		Partitions: t.phases[len(t.phases)-1].partitions,
 		OnHotKeys:  func(n int) { t.hotKeys = &n }, Tenants: stream.tenants, Producers: s.Workload.Producers,
-		OnDetect: func(truth hotkeys.Source) func(hotkeys.Switch) {
+		OnDetect: func(truth hotkeys.Source) func(hotkeys.Transition) {
 			t.detection = newDetectionScore(truth, stream.Duration())
 			return t.detection.onSwitch
 		},
@@ -110,7 +110,7 @@ func newTrial(s *scenario.Scenario, spec trialSpec, stream *sharedStream, seed u
 		return nil, fail(err)
 	}
 	if stream.tenants != nil {
-		t.quotaStats = &quotaStats{make([]metrics.HeldUp, len(stream.tenants.Names)), duration}
+		t.quotaStats = &quotaStats{make([]metrics.ThrottleStats, len(stream.tenants.Names)), duration}
 	}
 	if t.quota, err = newProducerQuota(spec.Value, info, t.quotaStats, s.HasSizes()); err != nil {
 		return nil, fail(err)
@@ -122,7 +122,7 @@ func newTrial(s *scenario.Scenario, spec trialSpec, stream *sharedStream, seed u
 	if err := configureConsumers(&config, spec.Value, info, t.quotaStats, s.HasSizes()); err != nil {
 		return nil, fail(err)
 	}
-	if t.quota == nil && config.Intake == nil {
+	if t.quota == nil && config.Quota == nil {
 		t.quotaStats = nil
 	}
 	if t.fair = config.Fair != nil; t.fair {
@@ -142,12 +142,12 @@ func newTrial(s *scenario.Scenario, spec trialSpec, stream *sharedStream, seed u
 		if i == 0 {
 			config.Layout = layout
 		} else {
-			config.Growths = append(config.Growths, sim.Growth{At: p.from, Layout: layout, Migration: spec.Migration.Mode()})
+			config.Resizes = append(config.Resizes, sim.Resize{At: p.from, Layout: layout, Migration: spec.Migration.Mode()})
 		}
 	}
-	t.lagPoller = newLagPoller(t.phases, config.Since())
+	t.lagPoller = newLagPoller(t.phases, config.SlotStartTimes())
 	t.enterPhase(0)
-	t.createdAt, t.service = config.Since(), config.Service
+	t.createdAt, t.service = config.SlotStartTimes(), config.Service
 	observers, err := t.newCollectors(duration)
 	if err != nil {
 		return nil, fail(err)
@@ -195,7 +195,7 @@ func (t *trial) newCollectors(duration int64) (list []sim.Observer, err error) {
 	t.loads = metrics.NewLoads(t.createdAt, max(1, (duration+windowsPerRun-1)/windowsPerRun))
 	t.lag = metrics.NewLag(len(t.createdAt), metrics.LagStep(duration), duration).LastArrival(duration)
 	if t.fair {
-		t.lag.AnyOrder()
+		t.lag.Unordered()
 	}
 	t.order = metrics.NewOrder(entities, len(t.createdAt), splits)
 	t.keyLoads = metrics.NewKeyLoads(t.stream.watch, len(t.createdAt))
@@ -208,7 +208,7 @@ func (t *trial) newCollectors(duration int64) (list []sim.Observer, err error) {
 		list = append(list, t.resequencing)
 	}
 	for _, change := range t.scenario.Changes {
-		m := metrics.NewChangeover(int64(change.At))
+		m := metrics.NewMigrationStats(int64(change.At))
 		t.migrations, list = append(t.migrations, m), append(list, m)
 	}
 	return list, nil

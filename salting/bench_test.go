@@ -40,8 +40,8 @@ func BenchmarkRoute(b *testing.B) {
 	}
 	java := plain(b, "java")
 	detect := hotkeys.Threshold{Share: .001, Window: 1e8}
-	heads := func(way salting.HeadWay, rates []float64) partition.Builder {
-		return salting.Heads{Client: client(b, "java"), Unkeyed: partition.StickyPerBytes(), Way: way, Rates: rates}.Builder()
+	heads := func(way salting.HeadPolicy, rates []float64) partition.Builder {
+		return salting.Heads{Client: client(b, "java"), Unkeyed: partition.StickyPerBytes(), Policy: way, Rates: rates}.Builder()
 	}
 	slots := make([]int32, length)
 	for _, row := range []struct {
@@ -50,7 +50,7 @@ func BenchmarkRoute(b *testing.B) {
 	}{
 		{"plain", java},
 		{"salted/random", salting.Salted{Hot: hot, Salts: 8}.Builder(java)},
-		{"salted/turn", salting.Salted{Hot: hot, Salts: 8, Choose: salting.ByTurn}.Builder(java)},
+		{"salted/turn", salting.Salted{Hot: hot, Salts: 8, Choose: salting.ByRoundRobin}.Builder(java)},
 		{"salted/placed", salting.Salted{Hot: hot, Salts: 8, Place: salting.Placed}.Builder(java)},
 		{"isolated", salting.Isolated{Hot: hot, Partitions: 8}.Builder(java)},
 		{"salted/detected", salting.Salted{Detect: detect, Salts: 8}.Builder(java)},
@@ -63,7 +63,7 @@ func BenchmarkRoute(b *testing.B) {
 		{"greedy-d/known", heads(salting.GreedyD, rates.Base)},
 		{"round-robin-head/known", heads(salting.RoundRobin, rates.Base)},
 		{"lag-choices", salting.LagChoices{
-			TwoChoices: salting.TwoChoices{Client: client(b, "java"), Unkeyed: partition.StickyPerBytes()}, Every: 1e9,
+			TwoChoices: salting.TwoChoices{Client: client(b, "java"), Unkeyed: partition.StickyPerBytes()}, Interval: 1e9,
 		}.Builder()},
 		{"least-loaded", salting.LeastLoaded{}.Builder()},
 		{"round-robin", partition.NewRoundRobin()},

@@ -156,7 +156,7 @@ func (r *choosingRouter[P]) RouteKey(key []byte, b *partition.Batch) int32 {
 // cannot take it.
 func (r *choosingRouter[P]) choicesOf(key []byte, b *partition.Batch) (c choices[P], ok bool) {
 	if r.places(key) {
-		first, second := r.Of(key, r.n)
+		first, second := r.Partitions(key, r.n)
 		return choices[P]{P(first), P(second)}, true
 	}
 	slot := r.plain.(partition.KeyRouter).RouteKey(key, b)

@@ -28,8 +28,8 @@ type Heads struct {
 	Client *partition.Client
 	// Unkeyed says where records go that the client does not place by key.
 	Unkeyed partition.Unkeyed
-	// Way is what is done with head keys.
-	Way HeadWay
+	// Policy is what is done with head keys.
+	Policy HeadPolicy
 	// Share is that of all records with a key above which a key is in the head, 0 to
 	// less than 1; 0 is a fifth of the even share of a partition, 1/(5N), as in the
 	// paper, whose range is up to 2/N.
@@ -51,12 +51,12 @@ type Heads struct {
 	Candidate func(key []byte, j, n int) int
 }
 
-// A HeadWay says where records of head keys go.
-type HeadWay uint8
+// A HeadPolicy says where records of head keys go.
+type HeadPolicy uint8
 
 const (
 	// WChoices: to the least loaded of all partitions, the lowest if equal.
-	WChoices HeadWay = iota
+	WChoices HeadPolicy = iota
 	// DChoices: to the least loaded of d choices of the key, the first if equal; d is
 	// the smallest number that promises an even load and the same for all head keys.
 	DChoices
@@ -70,7 +70,7 @@ const (
 var headWays = [...]string{"w-choices", "d-choices", "greedy-d", "round-robin-head"}
 
 // String returns the name of the strategy.
-func (w HeadWay) String() string {
+func (w HeadPolicy) String() string {
 	if int(w) < len(headWays) {
 		return headWays[w]
 	}
@@ -87,7 +87,7 @@ func (h Heads) of(key []byte, j, n int) int {
 	case h.Candidate != nil:
 		return h.Candidate(key, j, n)
 	case j < 2:
-		first, second := h.tail().Of(key, n)
+		first, second := h.tail().Partitions(key, n)
 		return [2]int{first, second}[j]
 	}
 	return int(murmur3.SeedSum64(partition.Draw(h.Seed, candidateStream, 0, j), key) % uint64(n))
@@ -107,7 +107,7 @@ func (h Heads) tail() TwoChoices {
 func (h Heads) Builder() partition.Builder {
 	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
 		if err := h.check(keys.Len()); err != nil {
-			return nil, fmt.Errorf("%s: %w", h.Way, err)
+			return nil, fmt.Errorf("%s: %w", h.Policy, err)
 		}
 		switch {
 		case partitions <= 1<<7:
@@ -121,7 +121,7 @@ func (h Heads) Builder() partition.Builder {
 
 func (h Heads) check(keys int) error {
 	switch {
-	case int(h.Way) >= len(headWays):
+	case int(h.Policy) >= len(headWays):
 		return errors.New("unknown way")
 	case !(h.Share >= 0 && h.Share < 1):
 		return fmt.Errorf("share %v of a head key is out of range: want 0 to less than 1", h.Share)

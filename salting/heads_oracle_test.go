@@ -37,8 +37,8 @@ func zipfRates(z float64) []float64 {
 	return rates
 }
 
-func heads(way salting.HeadWay, rates []float64) salting.Heads {
-	return salting.Heads{Client: grouping, Unkeyed: partition.StickyPerBytes(), Way: way, Rates: rates, Candidate: candidate}
+func heads(way salting.HeadPolicy, rates []float64) salting.Heads {
+	return salting.Heads{Client: grouping, Unkeyed: partition.StickyPerBytes(), Policy: way, Rates: rates, Candidate: candidate}
 }
 
 // TestHeadReferenceRuns asserts the largest load and the state of every way with
@@ -70,7 +70,7 @@ func TestHeadReferenceRuns(t *testing.T) {
 		if head, d := headOf(rates, row.n); head != row.head || d != row.d {
 			t.Errorf("z=%v, W=%d: a head of %d with d=%d, want %d with %d", row.z, row.n, head, d, row.head, row.d)
 		}
-		for way, want := range map[salting.HeadWay]maxState{
+		for way, want := range map[salting.HeadPolicy]maxState{
 			salting.DChoices: row.dc, salting.WChoices: row.wc, salting.RoundRobin: row.rr, salting.GreedyD: row.greedy,
 		} {
 			maximum, state := routeReference(t, heads(way, rates).Builder(), keys, stream, row.n)
@@ -209,7 +209,7 @@ func TestDetectedHeads(t *testing.T) {
 		{2, 100, maxState{10001, 3264}, maxState{10383, 1801}, 1.65},
 	} {
 		stream := reference(row.z)
-		for way, want := range map[salting.HeadWay]maxState{salting.WChoices: row.w, salting.DChoices: row.d} {
+		for way, want := range map[salting.HeadPolicy]maxState{salting.WChoices: row.w, salting.DChoices: row.d} {
 			maximum, state := routeReference(t, heads(way, nil).Builder(), keys, stream, row.n)
 			t.Logf("z=%v, W=%d: %v %d / %d, with the true head %v", row.z, row.n, way, maximum, state, want)
 			if float64(state) > row.times*float64(want.state) {

@@ -46,7 +46,7 @@ type producer struct {
 type found struct{ reach []int32 }
 
 func newHeads[P narrowInt](h Heads, keys *partition.KeyTable, n int) (partition.Router, error) {
-	choosing, err := newChoosing[P](h.Way.String(), h.tail(), keys, n)
+	choosing, err := newChoosing[P](h.Policy.String(), h.tail(), keys, n)
 	if err != nil {
 		return nil, err
 	}
@@ -64,7 +64,7 @@ func newHeads[P narrowInt](h Heads, keys *partition.KeyTable, n int) (partition.
 	if r.counters = h.Counters; r.counters == 0 {
 		c := math.Ceil(10 / r.share)
 		if c > hotkeys.MaxCounters {
-			return nil, fmt.Errorf("%s: a share of %v takes %.0f counters, more than %d", h.Way, r.share, c, hotkeys.MaxCounters)
+			return nil, fmt.Errorf("%s: a share of %v takes %.0f counters, more than %d", h.Policy, r.share, c, hotkeys.MaxCounters)
 		}
 		r.counters = int(c)
 	}
@@ -99,7 +99,7 @@ func (r *headRouter[P]) know(keys *partition.KeyTable) error {
 	r.known = newNumbering(set)
 	r.reach = make([][]int32, len(head))
 	common := 0
-	if r.Way == DChoices {
+	if r.Policy == DChoices {
 		common = candidatesOfHead(parts, r.n)
 	}
 	for _, s := range head {
@@ -114,7 +114,7 @@ func (r *headRouter[P]) know(keys *partition.KeyTable) error {
 
 // degree returns how many choices a head key has, n for all.
 func (r *headRouter[P]) degree(share float64, common int) int {
-	switch r.Way {
+	switch r.Policy {
 	case DChoices:
 		return common
 	case GreedyD:
@@ -132,7 +132,7 @@ func (r *headRouter[P]) candidates(list []int32, key []byte, d int) ([]int32, er
 	for j := len(list); j < d; j++ {
 		p := r.of(key, j, r.n)
 		if outside(p, r.n) {
-			return nil, fmt.Errorf("%s: candidate %d of key %q is %d: want 0 to %d", r.Way, j, key, p, r.n-1)
+			return nil, fmt.Errorf("%s: candidate %d of key %q is %d: want 0 to %d", r.Policy, j, key, p, r.n-1)
 		}
 		list = append(list, int32(p))
 	}
@@ -152,7 +152,7 @@ func (r *headRouter[P]) place(b *partition.Batch, i int) choices[P] {
 // candidates, nil for all partitions.
 func (r *headRouter[P]) best(source int, reach []int32) int32 {
 	p := r.meets(source)
-	if r.Way == RoundRobin {
+	if r.Policy == RoundRobin {
 		slot := p.turn
 		if p.turn++; int(p.turn) == r.n {
 			p.turn = 0
@@ -212,7 +212,7 @@ func (r *headRouter[P]) see(source int, id uint64, now int64) (d int) {
 	if least := r.share * float64(n); least < 1 || float64(e.Count) <= least {
 		return 0
 	}
-	if r.Way == DChoices && n >= p.next {
+	if r.Policy == DChoices && n >= p.next {
 		p.d = r.common(p.seen)
 		p.next = n + n/8 + 1 // what each record costs stays the same
 	}
@@ -285,7 +285,7 @@ func (r *headRouter[P]) Splits(key int) bool {
 		return c.first != c.second || r.Rates == nil && r.n > 1
 	}
 	reach := r.reach[r.known.of(int32(key))]
-	if r.Way == RoundRobin || len(reach) == 0 {
+	if r.Policy == RoundRobin || len(reach) == 0 {
 		return r.n > 1
 	}
 	return slices.ContainsFunc(reach, func(p int32) bool { return p != reach[0] })

@@ -23,7 +23,7 @@ func TestHeadsByHand(t *testing.T) {
 	b := batch(0, 0, 1, 0, 0, 0, 2, 0, 0)
 	b.Source = []int32{0, 0, 0, 0, 0, 1, 0, 0, 1}
 	for _, row := range []struct {
-		way  salting.HeadWay
+		way  salting.HeadPolicy
 		want []int32
 	}{
 		// Loads of producer 0: 1000 1100 (key 1: 1 or 2) 1110 1111 2111 (key 2: 3 or 1)
@@ -34,13 +34,13 @@ func TestHeadsByHand(t *testing.T) {
 		// Turns of head records alone, whatever the load.
 		{salting.RoundRobin, []int32{0, 1, 2, 2, 3, 0, 3, 0, 1}},
 	} {
-		h.Way = row.way
+		h.Policy = row.way
 		r := build(t, h.Builder(), keys, 4)
 		if got := route(r, b); !slices.Equal(got, row.want) {
 			t.Errorf("%v: %v, want %v", row.way, got, row.want)
 		}
 		slots, of := salting.Parts(r, 0)
-		if want := map[salting.HeadWay]int{salting.WChoices: 4, salting.GreedyD: 3, salting.RoundRobin: 4}[row.way]; len(slots) != want || of != 4 {
+		if want := map[salting.HeadPolicy]int{salting.WChoices: 4, salting.GreedyD: 3, salting.RoundRobin: 4}[row.way]; len(slots) != want || of != 4 {
 			t.Errorf("%v: parts %v of %d, want %d of 4", row.way, slots, of, want)
 		}
 	}
@@ -59,7 +59,7 @@ func TestHeadsAreNotBelowTheFloor(t *testing.T) {
 				first++
 			}
 		}
-		for _, way := range []salting.HeadWay{salting.WChoices, salting.DChoices, salting.GreedyD, salting.RoundRobin} {
+		for _, way := range []salting.HeadPolicy{salting.WChoices, salting.DChoices, salting.GreedyD, salting.RoundRobin} {
 			builder := heads(way, zipfRates(z)).Builder()
 			slots, _ := salting.Parts(build(t, builder, keys, n), 0)
 			slices.Sort(slots)
@@ -78,14 +78,14 @@ func TestHeadsAreNotBelowTheFloor(t *testing.T) {
 func TestHeadsRefuse(t *testing.T) {
 	good := salting.Heads{Client: client(t, "java"), Unkeyed: partition.StickyPerBytes()}
 	for want, change := range map[string]func(h *salting.Heads){
-		"d-choices: share 1 of a head key is out of range": func(h *salting.Heads) { h.Way, h.Share = salting.DChoices, 1 },
+		"d-choices: share 1 of a head key is out of range": func(h *salting.Heads) { h.Policy, h.Share = salting.DChoices, 1 },
 		"w-choices: -1 counters":                           func(h *salting.Heads) { h.Counters = -1 },
 		"w-choices: window of 1 ns":                        func(h *salting.Heads) { h.Window = 1 },
 		"w-choices: 1 rates of 2 keys":                     func(h *salting.Heads) { h.Rates = []float64{1} },
 		"w-choices: rate of key 1 is NaN":                  func(h *salting.Heads) { h.Rates = []float64{1, math.NaN()} },
 		"w-choices: a share of 1e-09 takes":                func(h *salting.Heads) { h.Share = 1e-9 },
-		"greedy-d: candidates 4 and 9 of key":              func(h *salting.Heads) { h.Way, h.Candidate = salting.GreedyD, digit },
-		"HeadWay(9): unknown way":                          func(h *salting.Heads) { h.Way = 9 },
+		"greedy-d: candidates 4 and 9 of key":              func(h *salting.Heads) { h.Policy, h.Candidate = salting.GreedyD, digit },
+		"HeadWay(9): unknown way":                          func(h *salting.Heads) { h.Policy = 9 },
 	} {
 		h := good
 		change(&h)

@@ -29,11 +29,11 @@ type Isolated struct {
 	// Builder. It is given the same table of keys, so that it may be a [Salted] with
 	// the same Hot, or one with Detect of [hotkeys.Always].
 	Within partition.Builder
-	// InTurn places them in turn instead, in the order of their numbers: as evenly
+	// RoundRobin places them in turn instead, in the order of their numbers: as evenly
 	// as their number allows, while a hash of few keys leaves partitions empty. The
 	// producer must choose the partition. Keys that are detected have no order on which
 	// producers could agree.
-	InTurn bool
+	RoundRobin bool
 }
 
 // Builder returns the Builder of the strategy "isolated" around another one, which
@@ -61,7 +61,7 @@ func (s Isolated) Builder(wrapped partition.Builder) partition.Builder {
 			return nil, err
 		}
 		switch {
-		case s.InTurn:
+		case s.RoundRobin:
 			r.hot.router = newTurns(r.ever, s.Partitions)
 		case s.Within != nil:
 			r.hot.router, err = s.Within(keys, s.Partitions)
@@ -87,7 +87,7 @@ func (s Isolated) check(partitions int) error {
 		return fmt.Errorf("isolated: %w", err)
 	}
 	switch {
-	case s.Detect != nil && s.InTurn:
+	case s.Detect != nil && s.RoundRobin:
 		return errors.New("isolated: producers that detect hot keys by themselves cannot agree on their turns: place them by hash")
 	case s.Partitions < 1 || s.Partitions > partition.MaxPartitions:
 		return fmt.Errorf("isolated: %d partitions for hot keys: want 1 or more", s.Partitions)
@@ -98,7 +98,7 @@ func (s Isolated) check(partitions int) error {
 		return fmt.Errorf("isolated: %d members: want 0 or more", s.Members)
 	case !s.OwnTopic && (s.Members > 0 || s.Name != ""):
 		return errors.New("isolated: members and a name belong to a topic of its own")
-	case s.Within != nil && s.InTurn:
+	case s.Within != nil && s.RoundRobin:
 		return errors.New("isolated: hot keys cannot be placed in turn and by a builder of their own at once")
 	}
 	return nil

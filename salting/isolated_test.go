@@ -39,7 +39,7 @@ func TestIsolatedKeysHaveTheLastPartitions(t *testing.T) {
 }
 
 func TestIsolatedKeysTakeTurns(t *testing.T) {
-	isolated := salting.Isolated{Hot: hotkeys.List(3, 500, 7, 8, 9), Partitions: 2, InTurn: true}
+	isolated := salting.Isolated{Hot: hotkeys.List(3, 500, 7, 8, 9), Partitions: 2, RoundRobin: true}
 	r := build(t, isolated.Builder(plain(t, "java")), users(t, 501), 6)
 	if got, want := route(r, batch(3, 7, 8, 9, 500, 3)), []int32{4, 5, 4, 5, 4, 4}; !slices.Equal(got, want) {
 		t.Errorf("%v, want %v", got, want)
@@ -79,7 +79,7 @@ func TestIsolatedNests(t *testing.T) {
 func TestSaltedWithinIsolated(t *testing.T) {
 	hot := hotkeys.List(1)
 	for _, place := range []salting.Place{salting.Placed, salting.Hashed} {
-		salted := salting.Salted{Hot: hot, Salts: 4, Place: place, Choose: salting.ByTurn}
+		salted := salting.Salted{Hot: hot, Salts: 4, Place: place, Choose: salting.ByRoundRobin}
 		isolated := salting.Isolated{Hot: hot, Partitions: 4, Within: salted.Builder(plain(t, "java"))}
 		r := build(t, isolated.Builder(plain(t, "java")), table(t, "user-1042", "user-8831", "user-2207"), 10)
 		slots := route(r, batch(0, 1, 1, 1, 1, 2))
@@ -142,7 +142,7 @@ func TestIsolatedRefuses(t *testing.T) {
 		"-1 members":                            func(s *salting.Isolated) { s.OwnTopic, s.Members = true, -1 },
 		"belong to a topic of its own":          func(s *salting.Isolated) { s.Members = 1 },
 		"hot keys 0 to 9 are not among":         func(s *salting.Isolated) { s.Hot = hotkeys.List(0, 9) },
-		"in turn and by a builder of their own": func(s *salting.Isolated) { s.InTurn, s.Within = true, plain(t, "java") },
+		"in turn and by a builder of their own": func(s *salting.Isolated) { s.RoundRobin, s.Within = true, plain(t, "java") },
 	} {
 		s := good
 		change(&s)

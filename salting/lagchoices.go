@@ -20,8 +20,8 @@ import (
 type LagChoices struct {
 	// TwoChoices are the two partitions of each key.
 	TwoChoices
-	// Every is how far observations are apart, in ns, 1 or more.
-	Every int64
+	// Interval is how far observations are apart, in ns, 1 or more.
+	Interval int64
 	// Delay is how old an observation is when producers get it, in ns, 0 or more.
 	Delay int64
 	// AddOwn adds to the lag what this producer has sent since the observation came.
@@ -33,8 +33,8 @@ type LagChoices struct {
 func (l LagChoices) Builder() partition.Builder {
 	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
 		switch {
-		case l.Every < 1:
-			return nil, fmt.Errorf("lag-choices: observations every %d ns: want 1 or more", l.Every)
+		case l.Interval < 1:
+			return nil, fmt.Errorf("lag-choices: observations every %d ns: want 1 or more", l.Interval)
 		case l.Delay < 0:
 			return nil, fmt.Errorf("lag-choices: observations of %d ns ago: want 0 or more", l.Delay)
 		case partitions <= 1<<7:
@@ -63,7 +63,7 @@ func newLagChoices[P narrowInt](l LagChoices, keys *partition.KeyTable, n int) (
 }
 
 // LagTiming implements [partition.LagObserver].
-func (r *lagRouter[P]) LagTiming() (every, delay int64) { return r.Every, r.Delay }
+func (r *lagRouter[P]) LagTiming() (every, delay int64) { return r.Interval, r.Delay }
 
 // ObserveLag implements [partition.LagObserver].
 func (r *lagRouter[P]) ObserveLag(_ int64, lag []int64) {

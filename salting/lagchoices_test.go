@@ -25,7 +25,7 @@ func TestLagChoicesByHand(t *testing.T) {
 		// 3 break, then 6, 5, 5; key 02 finds 6 and 5, a tie at 6, 6 and 7.
 		{true, []int32{0, 1, 0, 1, 1, 0, 2, 2, 0}},
 	} {
-		l := salting.LagChoices{TwoChoices: two, Every: 100, Delay: 7, AddOwn: row.addOwn}
+		l := salting.LagChoices{TwoChoices: two, Interval: 100, Delay: 7, AddOwn: row.addOwn}
 		r := build(t, l.Builder(), table(t, "01", "02"), 3)
 		got := route(r, batch(0, 0, 0))
 		o := r.(partition.LagObserver)
@@ -46,7 +46,7 @@ func TestLagChoicesByHand(t *testing.T) {
 			t.Errorf("the heir sends to %v, want 1", got)
 		}
 	}
-	for _, l := range []salting.LagChoices{{TwoChoices: two}, {TwoChoices: two, Every: 1, Delay: -1}} {
+	for _, l := range []salting.LagChoices{{TwoChoices: two}, {TwoChoices: two, Interval: 1, Delay: -1}} {
 		if _, err := l.Builder()(table(t, "01"), 3); err == nil || !strings.HasPrefix(err.Error(), "lag-choices: observations") {
 			t.Error(err)
 		}
@@ -59,7 +59,7 @@ func TestLagChoicesWithoutLagAreTwoChoices(t *testing.T) {
 	keys := users(t, 40)
 	b := bursting()
 	want := route(build(t, two.Builder(), keys, 12), b)
-	r := build(t, salting.LagChoices{TwoChoices: two, Every: 1}.Builder(), keys, 12)
+	r := build(t, salting.LagChoices{TwoChoices: two, Interval: 1}.Builder(), keys, 12)
 	if got := route(r, b); !slices.Equal(got, want) {
 		t.Error("without observations it is not what two choices do")
 	}

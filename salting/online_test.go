@@ -36,9 +36,9 @@ func TestDetectedKeysAreSaltedForATime(t *testing.T) {
 	java := client(t, "java")
 	keys := users(t, 10)
 	for _, placed := range []bool{false, true} {
-		var switches []hotkeys.Switch
-		s := salting.Salted{Salts: 4, Choose: salting.ByTurn, Detect: hotkeys.Threshold{
-			Rate: 100, Window: 10 * second, Counters: 50, Switched: func(s hotkeys.Switch) { switches = append(switches, s) },
+		var switches []hotkeys.Transition
+		s := salting.Salted{Salts: 4, Choose: salting.ByRoundRobin, Detect: hotkeys.Threshold{
+			Rate: 100, Window: 10 * second, Counters: 50, OnTransition: func(s hotkeys.Transition) { switches = append(switches, s) },
 		}}
 		if placed {
 			s.Place = salting.Placed
@@ -76,7 +76,7 @@ func TestDetectedKeysAreSaltedForATime(t *testing.T) {
 func TestDetectedKeysAreIsolatedForATime(t *testing.T) {
 	var on, off int64
 	s := salting.Isolated{Partitions: 3, Detect: hotkeys.Threshold{
-		Rate: 100, Window: 10 * second, Counters: 50, Switched: func(s hotkeys.Switch) {
+		Rate: 100, Window: 10 * second, Counters: 50, OnTransition: func(s hotkeys.Transition) {
 			if s.Hot {
 				on = s.At
 			} else {
@@ -103,7 +103,7 @@ func TestHeirsGoOn(t *testing.T) {
 	first, second := b.Part(0, half), b.Part(half, half+20)
 	keys, java := users(t, 10), plain(t, "java")
 	detect := hotkeys.Threshold{Rate: 100, Window: 10e9, Counters: 50}
-	salted := salting.Salted{Salts: 4, Choose: salting.ByTurn, Place: salting.Placed, Detect: detect}
+	salted := salting.Salted{Salts: 4, Choose: salting.ByRoundRobin, Place: salting.Placed, Detect: detect}
 	isolated := salting.Isolated{Partitions: 3, Detect: detect}
 	within := isolated
 	within.Within = salting.Salted{Salts: 4, Place: salting.Placed, Detect: hotkeys.Always{}}.Builder(java)
@@ -140,7 +140,7 @@ func TestOnlineRefuses(t *testing.T) {
 		"salted: keys are hot by what is known or by what is detected": salting.Salted{Hot: hotkeys.List(1), Detect: detect, Salts: 2}.Builder(java),
 		"salted: nothing says":                       salting.Salted{Salts: 2}.Builder(java),
 		"isolated: hot keys: rate 0":                 salting.Isolated{Partitions: 1, Detect: hotkeys.Threshold{Window: 9, Counters: 1}}.Builder(java),
-		"isolated: producers that detect":            salting.Isolated{Partitions: 1, Detect: detect, InTurn: true}.Builder(java),
+		"isolated: producers that detect":            salting.Isolated{Partitions: 1, Detect: detect, RoundRobin: true}.Builder(java),
 		`salted: key "user-0" with a salt is no key`: salting.Salted{Detect: detect, Salts: 2, Encoding: whole}.Builder(java),
 	} {
 		if _, err := builder(keys, 4); err == nil || !strings.HasPrefix(err.Error(), want) {

@@ -17,13 +17,13 @@ func TestParts(t *testing.T) {
 	java := client(t, "java")
 	plain := partition.NewMapping(java, partition.StickyPerBytes())
 	hot := hotkeys.List(0)
-	salted := salting.Salted{Hot: hot, Salts: 8, Choose: salting.ByTurn}
-	placed := salting.Salted{Hot: hot, Salts: 8, Choose: salting.ByTurn, Place: salting.Placed}
+	salted := salting.Salted{Hot: hot, Salts: 8, Choose: salting.ByRoundRobin}
+	placed := salting.Salted{Hot: hot, Salts: 8, Choose: salting.ByRoundRobin, Place: salting.Placed}
 	detect := hotkeys.Threshold{Rate: 1, Window: 2, Counters: 9} // every key is hot
-	online := salting.Salted{Detect: detect, Salts: 8, Choose: salting.ByTurn}
+	online := salting.Salted{Detect: detect, Salts: 8, Choose: salting.ByRoundRobin}
 	onlinePlaced := online
 	onlinePlaced.Place = salting.Placed
-	always := salting.Salted{Detect: hotkeys.Always{}, Salts: 8, Choose: salting.ByTurn}
+	always := salting.Salted{Detect: hotkeys.Always{}, Salts: 8, Choose: salting.ByRoundRobin}
 	for name, row := range map[string]struct {
 		builder partition.Builder
 		parts   int // of user-8831

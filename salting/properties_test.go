@@ -17,13 +17,13 @@ func compositions(t testing.TB, hot hotkeys.Source) map[string]partition.Builder
 	key := partition.NewMapping(librdkafka, partition.DefaultUnkeyed(librdkafka))
 	two := salting.TwoChoices{Client: librdkafka, Unkeyed: partition.DefaultUnkeyed(librdkafka), Seed: 3}.Builder()
 	random := salting.Salted{Hot: hot, Salts: 3, Seed: 9}
-	turns := salting.Salted{Hot: hot, Salts: 4, Choose: salting.ByTurn, Place: salting.Placed}
+	turns := salting.Salted{Hot: hot, Salts: 4, Choose: salting.ByRoundRobin, Place: salting.Placed}
 	record := salting.Salted{Hot: hot, Salts: 5, Choose: salting.ByRecord}
 	isolated := salting.Isolated{Hot: hot, Partitions: 2}
-	own := salting.Isolated{Hot: hot, Partitions: 3, OwnTopic: true, InTurn: true}
-	head := func(way salting.HeadWay, rates []float64, window int64) partition.Builder {
+	own := salting.Isolated{Hot: hot, Partitions: 3, OwnTopic: true, RoundRobin: true}
+	head := func(way salting.HeadPolicy, rates []float64, window int64) partition.Builder {
 		return salting.Heads{
-			Client: librdkafka, Unkeyed: partition.DefaultUnkeyed(librdkafka), Way: way, Share: .1, Rates: rates, Window: window, Seed: 3,
+			Client: librdkafka, Unkeyed: partition.DefaultUnkeyed(librdkafka), Policy: way, Share: .1, Rates: rates, Window: window, Seed: 3,
 		}.Builder()
 	}
 	// One record or two in the window make a key hot.
@@ -49,13 +49,13 @@ func compositions(t testing.TB, hot hotkeys.Source) map[string]partition.Builder
 		"round-robin head":        head(salting.RoundRobin, nil, 0),
 		"w-choices in isolated":   isolated.Builder(head(salting.WChoices, nil, 30)),
 		"salted, detected":        online(salting.ByRandom, salting.Hashed).Builder(key),
-		"placed, detected":        online(salting.ByTurn, salting.Placed).Builder(key),
-		"detected over two":       online(salting.ByTurn, salting.Hashed).Builder(two),
+		"placed, detected":        online(salting.ByRoundRobin, salting.Placed).Builder(key),
+		"detected over two":       online(salting.ByRoundRobin, salting.Hashed).Builder(two),
 		"isolated, detected":      apart.Builder(key),
 		"isolated two, detected":  apart.Builder(two),
 		"salted in isolated, too": both.Builder(key),
 		"detected over isolated":  online(salting.ByRecord, salting.Hashed).Builder(isolated.Builder(key)),
-		"lag choices":             salting.LagChoices{TwoChoices: salting.TwoChoices{Client: librdkafka, Unkeyed: partition.DefaultUnkeyed(librdkafka), Seed: 3}, Every: 1, AddOwn: true}.Builder(),
+		"lag choices":             salting.LagChoices{TwoChoices: salting.TwoChoices{Client: librdkafka, Unkeyed: partition.DefaultUnkeyed(librdkafka), Seed: 3}, Interval: 1, AddOwn: true}.Builder(),
 		"least loaded":            salting.LeastLoaded{}.Builder(),
 		"least loaded of all":     salting.LeastLoaded{Global: true}.Builder(),
 		"salted in isolated":      within.Builder(key),

@@ -43,8 +43,8 @@ type Choice uint8
 const (
 	// ByRandom: a random one.
 	ByRandom Choice = iota
-	// ByTurn: each producer takes the salts of a key in turn, from 0 on.
-	ByTurn
+	// ByRoundRobin: each producer takes the salts of a key in turn, from 0 on.
+	ByRoundRobin
 	// ByRecord: a hash of what identifies the record. A record that is sent twice
 	// gets the same salt, whatever the seed is, so that the same consumer sees it.
 	ByRecord
@@ -222,7 +222,7 @@ func (r *saltedRouter) choose(b *partition.Batch, list []int32) []choice {
 		r.choices = make([]choice, b.Len())
 	}
 	choices := r.choices[:len(list)]
-	if r.Choose == ByTurn {
+	if r.Choose == ByRoundRobin {
 		r.take(b, list, choices)
 		return choices
 	}

@@ -93,7 +93,7 @@ func (r *onlineRouter) Route(b *partition.Batch, slots []int32) {
 
 // salt returns the salt of record i, whose key has a number.
 func (r *onlineRouter) salt(key uint64, b *partition.Batch, i int, d saltDraws) int32 {
-	if r.Choose != ByTurn {
+	if r.Choose != ByRoundRobin {
 		return d.salt(b.First + i)
 	}
 	t := turn{key, sourceOf(b, i)}

@@ -102,7 +102,7 @@ func TestSaltedKeysLandWhereTheClientPutsThem(t *testing.T) {
 		{"java", 50, []int32{9, 34, 1, 41, 9, 17, 31, 26, 31, 45, 8, 9}, 9, 3},
 		{"librdkafka", 6, []int32{4, 4, 0, 4, 5, 5, 5, 1, 4, 4, 5, 5}, 4, 5},
 	} {
-		salted := salting.Salted{Hot: hotkeys.List(1), Salts: 12, Choose: salting.ByTurn}
+		salted := salting.Salted{Hot: hotkeys.List(1), Salts: 12, Choose: salting.ByRoundRobin}
 		r := build(t, salted.Builder(plain(t, row.client)), table(t, "user-1042", "user-8831"), row.n)
 		slots := route(r, batch(repeat(1, 12)...))
 		distinct, largest := spread(slots)
@@ -122,7 +122,7 @@ func TestWK3(t *testing.T) {
 	} {
 		for salts, want := range shares {
 			for _, volume := range []int{1, 10, 100} {
-				salted := salting.Salted{Hot: hotkeys.List(0), Salts: salts, Choose: salting.ByTurn}
+				salted := salting.Salted{Hot: hotkeys.List(0), Salts: salts, Choose: salting.ByRoundRobin}
 				r := build(t, salted.Builder(plain(t, name)), table(t, "user-8831"), 6)
 				_, largest := spread(route(r, batch(repeat(0, salts*volume)...)))
 				if got := fmt.Sprintf("%d/%d", largest/volume, salts); got != want || largest%volume != 0 {
@@ -144,7 +144,7 @@ func TestShards(t *testing.T) {
 		{"java", 2, []int{1, 1}}, {"java", 4, []int{2, 2}}, {"java", 8, []int{3}}, {"java", 32, []int{7}}, {"java", 64, []int{13}},
 		{"java", 16, []int{2, 3, 3, 3, 4, 1}}, {"sarama", 16, []int{2, 2, 2, 2, 4, 4}},
 	} {
-		salted := salting.Salted{Hot: hotkeys.List(0), Salts: row.shards, Choose: salting.ByTurn, Codec: salting.Codec{Separator: '='}}
+		salted := salting.Salted{Hot: hotkeys.List(0), Salts: row.shards, Choose: salting.ByRoundRobin, Codec: salting.Codec{Separator: '='}}
 		r := build(t, salted.Builder(plain(t, row.client)), table(t, "player-000001#shard"), 6)
 		counts := make([]int, 6)
 		for _, slot := range route(r, batch(repeat(0, row.shards)...)) {
@@ -252,7 +252,7 @@ func TestSaltsReachAsManyPartitionsAsTheorySays(t *testing.T) {
 		}
 
 		const keys = 2000
-		salted := salting.Salted{Hot: hotkeys.List(sequence(keys)...), Salts: row.k, Choose: salting.ByTurn}
+		salted := salting.Salted{Hot: hotkeys.List(sequence(keys)...), Salts: row.k, Choose: salting.ByRoundRobin}
 		r := build(t, salted.Builder(plain(t, "java")), users(t, keys), row.n)
 		var all, sum, squares, share, shareSquares float64
 		for key := range int32(keys) {
@@ -300,7 +300,7 @@ func sequence(n int) []int32 {
 
 // TestPlacedSaltsFollowTheKeysOwnPartition: (p0 + i) mod N.
 func TestPlacedSaltsFollowTheKeysOwnPartition(t *testing.T) {
-	salted := salting.Salted{Hot: hotkeys.List(0), Salts: 4, Choose: salting.ByTurn, Place: salting.Placed}
+	salted := salting.Salted{Hot: hotkeys.List(0), Salts: 4, Choose: salting.ByRoundRobin, Place: salting.Placed}
 	r := build(t, salted.Builder(plain(t, "java")), table(t, "user-1042"), 6) // partition 4
 	if got, want := route(r, batch(repeat(0, 6)...)), []int32{4, 5, 0, 1, 4, 5}; !slices.Equal(got, want) {
 		t.Errorf("%v, want %v", got, want)
@@ -363,7 +363,7 @@ func TestSaltsAreChosen(t *testing.T) {
 	// Each producer has its own turns.
 	b = batch(repeat(1, 6)...)
 	b.Source = []int32{0, 0, 3, 0, 3, 1}
-	s := salting.Salted{Hot: hotkeys.List(0, 1), Salts: 2, Choose: salting.ByTurn, Place: salting.Placed}
+	s := salting.Salted{Hot: hotkeys.List(0, 1), Salts: 2, Choose: salting.ByRoundRobin, Place: salting.Placed}
 	start := int32(client(t, "java").Place([]byte("user-1"), 6))
 	want := []int32{0, 1, 0, 0, 1, 0}
 	for i := range want {
@@ -402,7 +402,7 @@ func TestSaltedRefuses(t *testing.T) {
 	if _, err := good.Builder(plain(t, "java"))(keys, 3); err == nil || !strings.Contains(err.Error(), "only hashes are known") {
 		t.Errorf("hidden keys: error %v", err)
 	}
-	good.Place, good.Choose = salting.Placed, salting.ByTurn // user-8831 is on 3 of 6
+	good.Place, good.Choose = salting.Placed, salting.ByRoundRobin // user-8831 is on 3 of 6
 	if got := route(build(t, good.Builder(plain(t, "java")), keys, 6), batch(0, 0, 0)); !slices.Equal(got, []int32{3, 4, 3}) {
 		t.Errorf("placed salts of a hidden key: %v, want [3 4 3]", got)
 	}
@@ -423,7 +423,7 @@ func (s *spy) Route(b *partition.Batch, _ []int32) {
 // TestSaltedKeysKeepTheirEntity: whose order matters is not changed by salts.
 func TestSaltedKeysKeepTheirEntity(t *testing.T) {
 	s := new(spy)
-	salted := salting.Salted{Hot: hotkeys.List(1), Salts: 2, Choose: salting.ByTurn}
+	salted := salting.Salted{Hot: hotkeys.List(1), Salts: 2, Choose: salting.ByRoundRobin}
 	r := build(t, salted.Builder(func(*partition.KeyTable, int) (partition.Router, error) { return s, nil }), users(t, 3), 5)
 	route(r, batch(0, 1, 2, 1))
 	if !slices.Equal(s.last.Key, []int32{0, 3, 2, 4}) || !slices.Equal(s.last.Entity, []int32{0, 1, 2, 1}) {
@@ -446,7 +446,7 @@ func TestSaltsOfOtherEncodings(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := salting.Salted{Hot: hotkeys.List(0), Salts: 3, Choose: salting.ByTurn, Encoding: partition.JSON}
+	s := salting.Salted{Hot: hotkeys.List(0), Salts: 3, Choose: salting.ByRoundRobin, Encoding: partition.JSON}
 	got := route(build(t, s.Builder(plain(t, "java")), table(t, string(encoded)), 50), batch(repeat(0, 3)...))
 	for salt, slot := range got {
 		want, _ := client(t, "java").Place(fmt.Appendf(nil, `"user-8831#%d"`, salt), 50).Partition()
@@ -496,7 +496,7 @@ func TestHotKeysAreThoseOfEachRecordsTime(t *testing.T) {
 		}
 		b := stream(t)
 		n, k := rapid.IntRange(1, 9).Draw(t, "partitions"), rapid.IntRange(2, 5).Draw(t, "salts")
-		s := salting.Salted{Hot: source, Salts: k, Choose: salting.ByTurn}
+		s := salting.Salted{Hot: source, Salts: k, Choose: salting.ByRoundRobin}
 		router, err := s.Builder(partition.NewMapping(java, partition.StickyPerBytes()))(keys, n)
 		if err != nil {
 			t.Fatal(err)

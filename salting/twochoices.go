@@ -32,8 +32,8 @@ type TwoChoices struct {
 	Candidates func(key []byte, n int) (first, second int)
 }
 
-// Of returns the two partitions of a key that the client places by it.
-func (t TwoChoices) Of(key []byte, n int) (first, second int) {
+// Partitions returns the two partitions of a key that the client places by it.
+func (t TwoChoices) Partitions(key []byte, n int) (first, second int) {
 	if t.Candidates != nil {
 		return t.Candidates(key, n)
 	}

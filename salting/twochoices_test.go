@@ -46,7 +46,7 @@ func TestTwoChoicesAreTheClientsAndASeededHash(t *testing.T) {
 	for key := range int32(all) {
 		// Ten records are shared between the two.
 		slots := route(r, batch(repeat(key, 10)...))
-		first, second := two.Of(keys.Key(int(key)), n)
+		first, second := two.Partitions(keys.Key(int(key)), n)
 		if p, _ := java.Place(keys.Key(int(key)), n).Partition(); p != first {
 			t.Fatalf("the first choice of user-%d is %d, the client's is %d", key, first, p)
 		}

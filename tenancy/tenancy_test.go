@@ -131,7 +131,7 @@ func TestRangesRefuses(t *testing.T) {
 // nobody else meets it there.
 func TestSaltedWithinRange(t *testing.T) {
 	w := newTown(t, 300, 3)
-	salted := salting.Salted{Hot: hotkeys.List(4), Salts: 16, Choose: salting.ByTurn, Place: salting.Placed}
+	salted := salting.Salted{Hot: hotkeys.List(4), Salts: 16, Choose: salting.ByRoundRobin, Place: salting.Placed}
 	s := tenancy.Ranges{Of: []int32{tenancy.Shared, 0}, Ranges: []tenancy.Range{{Partitions: 4}}, Owner: w.owner}
 	r := build(t, s.Builder(salted.Builder(plain(t))), w.keys, 12)
 	b := &partition.Batch{Time: make([]int64, 16), Key: slices.Repeat([]int32{4}, 16), Tenant: slices.Repeat([]int32{1}, 16)}

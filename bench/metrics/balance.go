@@ -23,14 +23,14 @@ func Imbalance(loads []int64) float64 {
 // is NaN if there is no load.
 func CeilingShare(loads []int64) float64 { return 1 / Imbalance(loads) }
 
-// Floor returns the least imbalance that any hash of whole keys can have on n
+// MinImbalance returns the least imbalance that any hash of whole keys can have on n
 // partitions, 1 or more: the heaviest key, on a partition of its own, against the
 // mean of all records,
 //
 //	max(1, key · n / records)
 //
 // It is NaN if there are no records.
-func Floor(key, records int64, n int) float64 {
+func MinImbalance(key, records int64, n int) float64 {
 	return max(1, float64(key)*float64(n)/float64(records))
 }
 

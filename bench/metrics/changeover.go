@@ -2,12 +2,12 @@ package metrics
 
 import "github.com/keyspread/keyspread/partition"
 
-// A Changeover finds out what a change during the run does to the records that wait
+// A MigrationStats finds out what a change during the run does to the records that wait
 // at that time, the old ones, and to those that are sent later. It is an observer of a
 // simulation.
 //
 // It keeps 16 bytes for each old record, and 32 or so for each entity that has some.
-type Changeover struct {
+type MigrationStats struct {
 	at       int64
 	old      []oldRecord
 	entities map[int32]*split
@@ -30,13 +30,13 @@ type split struct {
 	first int64 // when the first later record is done
 }
 
-// NewChangeover returns a collector for a change at a time.
-func NewChangeover(at int64) *Changeover {
-	return &Changeover{at: at, gone: at, entities: map[int32]*split{}}
+// NewMigrationStats returns a collector for a change at a time.
+func NewMigrationStats(at int64) *MigrationStats {
+	return &MigrationStats{at: at, gone: at, entities: map[int32]*split{}}
 }
 
 // Arrive implements the observer.
-func (c *Changeover) Arrive(b *partition.Batch, _ []int32, _, done []int64) {
+func (c *MigrationStats) Arrive(b *partition.Batch, _ []int32, _, done []int64) {
 	if b.Time[0] >= c.at && b.Time[0] >= c.gone && c.open == 0 {
 		return
 	}
@@ -65,7 +65,7 @@ func (c *Changeover) Arrive(b *partition.Batch, _ []int32, _, done []int64) {
 }
 
 // keep keeps an old record, unless it is done before the change after all.
-func (c *Changeover) keep(entity int32, done int64) {
+func (c *MigrationStats) keep(entity int32, done int64) {
 	if done <= c.at {
 		return
 	}
@@ -83,8 +83,8 @@ func (c *Changeover) keep(entity int32, done int64) {
 	c.old = append(c.old, oldRecord{entity, done})
 }
 
-// Settle implements the observer.
-func (c *Changeover) Settle(b *partition.Batch, _ []int32, _, done []int64) {
+// Resolve implements the observer.
+func (c *MigrationStats) Resolve(b *partition.Batch, _ []int32, _, done []int64) {
 	entities := b.Entities()
 	for i, end := range done {
 		s := c.entities[entities[i]]
@@ -101,25 +101,25 @@ func (c *Changeover) Settle(b *partition.Batch, _ []int32, _, done []int64) {
 }
 
 // Finish implements the observer.
-func (c *Changeover) Finish() {}
+func (c *MigrationStats) Finish() {}
 
 // At returns the time of the change.
-func (c *Changeover) At() int64 { return c.at }
+func (c *MigrationStats) At() int64 { return c.at }
 
 // Backlog returns how many old records there are: sent before the change and not done
 // by then.
-func (c *Changeover) Backlog() int64 { return int64(len(c.old)) }
+func (c *MigrationStats) Backlog() int64 { return int64(len(c.old)) }
 
-// Gone returns when the last old record is done, the time of the change without any.
-func (c *Changeover) Gone() int64 { return c.gone }
+// Drained returns when the last old record is done, the time of the change without any.
+func (c *MigrationStats) Drained() int64 { return c.gone }
 
-// During returns how many records are sent from the change until then.
-func (c *Changeover) During() int64 { return c.during }
+// SentWhileDraining returns how many records are sent from the change until then.
+func (c *MigrationStats) SentWhileDraining() int64 { return c.during }
 
-// Behind returns how many records are sent while an old one of their entity is not
+// Blocked returns how many records are sent while an old one of their entity is not
 // done, and the longest time from the first such record of an entity until its old
 // ones are done.
-func (c *Changeover) Behind() (records, longest int64) {
+func (c *MigrationStats) Blocked() (records, longest int64) {
 	for _, s := range c.entities {
 		if s.later != unknown {
 			longest = max(longest, s.gone-s.later)
@@ -130,7 +130,7 @@ func (c *Changeover) Behind() (records, longest int64) {
 
 // Overtaken returns how many old records a later one of their entity overtook: the
 // order that the change costs.
-func (c *Changeover) Overtaken() (records int64) {
+func (c *MigrationStats) Overtaken() (records int64) {
 	for _, o := range c.old {
 		if o.entity >= 0 && o.done > c.entities[o.entity].first {
 			records++

@@ -2,8 +2,8 @@ package metrics
 
 import "github.com/keyspread/keyspread/partition"
 
-// WatchedKeys is how many keys a [KeyWatch] has at most.
-const WatchedKeys = 255
+// MaxWatchedKeys is how many keys a [KeyWatch] has at most.
+const MaxWatchedKeys = 255
 
 // A KeyWatch is a choice of keys whose records are counted one by one.
 type KeyWatch struct {
@@ -13,7 +13,7 @@ type KeyWatch struct {
 
 // NewKeyWatch watches some of so many keys, the first [WatchedKeys] of the list.
 func NewKeyWatch(keys int, list []int32) *KeyWatch {
-	w := &KeyWatch{keys: list[:min(len(list), WatchedKeys)], number: make([]uint8, 1+keys)}
+	w := &KeyWatch{keys: list[:min(len(list), MaxWatchedKeys)], number: make([]uint8, 1+keys)}
 	for i, k := range w.keys {
 		w.number[1+k] = uint8(1 + i)
 	}
@@ -42,8 +42,8 @@ func (l *KeyLoads) Arrive(b *partition.Batch, slots []int32, _, _ []int64) {
 	}
 }
 
-// Settle implements the observer.
-func (l *KeyLoads) Settle(*partition.Batch, []int32, []int64, []int64) {}
+// Resolve implements the observer.
+func (l *KeyLoads) Resolve(*partition.Batch, []int32, []int64, []int64) {}
 
 // Finish implements the observer.
 func (l *KeyLoads) Finish() {}

@@ -189,8 +189,8 @@ func (l *Lag) cross(s *slotLag, time, done int64) {
 	s.border = (done + l.step - 1) / l.step * l.step
 }
 
-// Settle implements the observer.
-func (l *Lag) Settle(b *partition.Batch, slots []int32, _, done []int64) {
+// Resolve implements the observer.
+func (l *Lag) Resolve(b *partition.Batch, slots []int32, _, done []int64) {
 	for i := range l.slots {
 		l.slots[i].aside = unknown
 	}
@@ -281,19 +281,19 @@ func (l *Lag) AgeMax() LagPeak { return l.oldest }
 // Drained returns when the last record is done, in ns since the start of the run.
 func (l *Lag) Drained() int64 { return l.last }
 
-// LagSpells are the times in which a slot lags.
-type LagSpells struct {
+// LagEpisodes are the times in which a slot lags.
+type LagEpisodes struct {
 	Count       int
 	From, Until int64 // of the first spell, and of the last one, ns since the start of the run
 	Total       int64 // ns
 	Longest     int64 // ns
 }
 
-// Spells returns when more than so many records waited on the worst slot. A spell
+// Episodes returns when more than so many records waited on the worst slot. A spell
 // begins at the first sample with more and ends at the first with no more than half
 // of that: what goes up and down around the limit is one spell. A spell between two
 // samples lasts from one to the other.
-func (l *Lag) Spells(above int64) (s LagSpells) {
+func (l *Lag) Episodes(above int64) (s LagEpisodes) {
 	from, lags := int64(0), false
 	for _, sample := range l.samples {
 		if !lags && sample.Peak > above {

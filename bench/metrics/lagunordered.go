@@ -11,9 +11,9 @@ type unordered struct {
 	taken   int         // of oldest
 }
 
-// AnyOrder makes the collector take records in any order, as consumers do that take turns
+// Unordered makes the collector take records in any order, as consumers do that take turns
 // between tenants, and returns it. All must have times when they arrive.
-func (l *Lag) AnyOrder() *Lag {
+func (l *Lag) Unordered() *Lag {
 	l.unordered = &unordered{waiting: make([]int64, len(l.slots))}
 	return l
 }

@@ -31,8 +31,8 @@ func (l *Latency) Arrive(b *partition.Batch, _ []int32, begun, done []int64) {
 	l.add(b.SendTimes(), begun, done)
 }
 
-// Settle implements the observer.
-func (l *Latency) Settle(b *partition.Batch, slots []int32, begun, done []int64) {
+// Resolve implements the observer.
+func (l *Latency) Resolve(b *partition.Batch, slots []int32, begun, done []int64) {
 	l.Arrive(b, slots, begun, done)
 }
 

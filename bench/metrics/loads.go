@@ -63,8 +63,8 @@ func (l *Loads) Arrive(b *partition.Batch, slots []int32, _, _ []int64) {
 	}
 }
 
-// Settle implements the observer.
-func (l *Loads) Settle(*partition.Batch, []int32, []int64, []int64) {}
+// Resolve implements the observer.
+func (l *Loads) Resolve(*partition.Batch, []int32, []int64, []int64) {}
 
 // Finish implements the observer.
 func (l *Loads) Finish() { l.close() }

@@ -160,8 +160,8 @@ func (o *Order) arrive(e int32, v *entityOrder, now, done int64) {
 	}
 }
 
-// Settle implements the observer.
-func (o *Order) Settle(b *partition.Batch, _ []int32, _, done []int64) {
+// Resolve implements the observer.
+func (o *Order) Resolve(b *partition.Batch, _ []int32, _, done []int64) {
 	from, kept := 0, 0
 	for i, e := range b.Entities() {
 		if e < 0 || o.watched.index(e) < 0 {

@@ -51,17 +51,17 @@ const placementsPerStream = 100
 // the order of [Weights.Add] does not matter. It is NaN without records and for
 // more than [PlacementPartitionsMax] partitions.
 func (w *Weights) PlacementTest(partitions int, heaviest int64, seed uint64) float64 {
-	reached, ok := w.Reaching(partitions, heaviest, Placements, seed)
+	reached, ok := w.CountOverloads(partitions, heaviest, Placements, seed)
 	if !ok {
 		return math.NaN()
 	}
 	return float64(1+reached) / (Placements + 1)
 }
 
-// Reaching returns in how many of a number of random placements, a multiple of 100, a
+// CountOverloads returns in how many of a number of random placements, a multiple of 100, a
 // partition has so many records or more, as [Weights.PlacementTest] draws them. It is
 // not ok where that is NaN.
-func (w *Weights) Reaching(partitions int, heaviest, placements int64, seed uint64) (reached int64, ok bool) {
+func (w *Weights) CountOverloads(partitions int, heaviest, placements int64, seed uint64) (reached int64, ok bool) {
 	switch {
 	case w.sum == 0 || partitions < 1 || partitions > PlacementPartitionsMax:
 		return 0, false

@@ -80,8 +80,8 @@ func (r *Resequencing) Arrive(b *partition.Batch, _ []int32, _, done []int64) {
 	}
 }
 
-// Settle implements the observer.
-func (r *Resequencing) Settle(b *partition.Batch, _ []int32, _, done []int64) {
+// Resolve implements the observer.
+func (r *Resequencing) Resolve(b *partition.Batch, _ []int32, _, done []int64) {
 	from, kept := 0, 0
 	for i, e := range b.Entities() {
 		if e < 0 || r.watched.index(e) < 0 {
@@ -128,7 +128,7 @@ func (r *Resequencing) Counts() resequence.Counts { return r.buffer.Counts() }
 
 // LateShare returns the share of all records that came when their turn was over: what
 // is left out of order, or has to be dropped; 0 if there are no records.
-func (r *Resequencing) LateShare() float64 { return share(r.buffer.Counts().Passed, r.records) }
+func (r *Resequencing) LateShare() float64 { return share(r.buffer.Counts().Late, r.records) }
 
 // DelayMean returns how long a record waits on average, in ns, over all records; 0 if
 // there are none.

@@ -24,10 +24,10 @@ type Tenants struct {
 // A TenantLoad is what became of one tenant's records.
 type TenantLoad struct {
 	Records int64
-	Bytes   int64 // 0 if unknown
-	Work    int64 // how long consumers were at them, ns
-	Late    int64 // records that were not done when the traffic ended
-	Latency Rough // from the application's send until done, ns, without the warm-up
+	Bytes   int64            // 0 if unknown
+	Work    int64            // how long consumers were at them, ns
+	Late    int64            // records that were not done when the traffic ended
+	Latency CompactHistogram // from the application's send until done, ns, without the warm-up
 
 	there wide // how long its records were there within the run, ns
 }
@@ -89,8 +89,8 @@ func (t *Tenants) add(l *TenantLoad, sent, time, begun, done int64) {
 	}
 }
 
-// Settle implements the observer.
-func (t *Tenants) Settle(b *partition.Batch, _ []int32, begun, done []int64) {
+// Resolve implements the observer.
+func (t *Tenants) Resolve(b *partition.Batch, _ []int32, begun, done []int64) {
 	for i, tenant := range b.Tenant {
 		l := &t.all[tenant]
 		if done[i] <= t.end {
@@ -110,8 +110,8 @@ func (t *Tenants) Loads() []TenantLoad { return t.all }
 // included, until the traffic ended.
 func (t *Tenants) Lag(tenant int) float64 { return t.all[tenant].there.float() / float64(t.end) }
 
-// OnSlots returns the records of a tenant on each slot, nil unless it is watched.
-func (t *Tenants) OnSlots(tenant int) []int64 {
+// SlotRecords returns the records of a tenant on each slot, nil unless it is watched.
+func (t *Tenants) SlotRecords(tenant int) []int64 {
 	if t.row == nil || t.row[tenant] == 0 {
 		return nil
 	}
@@ -126,8 +126,8 @@ func (t *Tenants) Work() (sum int64) {
 	return sum
 }
 
-// Reach returns how many slots the records of a tenant went to.
-func (t *Tenants) Reach(tenant int) int {
+// Fanout returns how many slots the records of a tenant went to.
+func (t *Tenants) Fanout(tenant int) int {
 	n := 0
 	for _, word := range t.reach[tenant*t.words : (tenant+1)*t.words] {
 		n += bits.OnesCount64(word)
@@ -135,10 +135,10 @@ func (t *Tenants) Reach(tenant int) int {
 	return n
 }
 
-// Rough is a [Histogram] for thousands of which there is room: a quantile is up to
+// CompactHistogram is a [Histogram] for thousands of which there is room: a quantile is up to
 // 3.2 % off, and only buckets between the least and the largest number take memory.
 // The zero value is ready to use.
-type Rough struct {
+type CompactHistogram struct {
 	first  int // bucket that counts begins with
 	counts []uint32
 	n      int64
@@ -148,7 +148,7 @@ type Rough struct {
 const roughBits = 4
 
 // Add counts a number, 0 or more, or [Never].
-func (r *Rough) Add(x int64) {
+func (r *CompactHistogram) Add(x int64) {
 	r.n++
 	r.most = max(r.most, x)
 	if x == Never {
@@ -164,7 +164,7 @@ func (r *Rough) Add(x int64) {
 
 // makeRoom makes room for a bucket and those of its power of two, and returns where
 // it is in counts.
-func (r *Rough) makeRoom(bucket int) int {
+func (r *CompactHistogram) makeRoom(bucket int) int {
 	first := bucket >> roughBits << roughBits
 	end := first + 1<<roughBits
 	if r.counts != nil {
@@ -179,14 +179,14 @@ func (r *Rough) makeRoom(bucket int) int {
 }
 
 // Count returns how many numbers were counted.
-func (r *Rough) Count() int64 { return r.n }
+func (r *CompactHistogram) Count() int64 { return r.n }
 
 // Max returns the largest number other than [Never], 0 if there are none.
-func (r *Rough) Max() int64 { return r.most }
+func (r *CompactHistogram) Max() int64 { return r.most }
 
 // Quantile returns the smallest number that at least a share q, in (0, 1], of all do
 // not exceed; NaN if there are no numbers.
-func (r *Rough) Quantile(q float64) float64 {
+func (r *CompactHistogram) Quantile(q float64) float64 {
 	if r.n == 0 {
 		return math.NaN()
 	}

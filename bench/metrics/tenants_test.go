@@ -15,8 +15,8 @@ func TestTenants(t *testing.T) {
 	c := NewTenants(3, 70, 5, 100).Watch([]int32{1}, 70)
 	b := &partition.Batch{Time: []int64{0, 10, 20, 30, 40}, Tenant: []int32{0, 1, 0, 1, 0}, Bytes: []int32{1, 2, 3, 4, 5}}
 	c.Arrive(b, []int32{0, 69, 69, 69, 3}, []int64{0, 10, 25, unknown, 90}, []int64{5, 15, 30, unknown, 110})
-	c.Settle(&partition.Batch{Time: []int64{30}, Tenant: []int32{1}}, []int32{69}, []int64{unknown}, []int64{unknown})
-	c.Settle(&partition.Batch{Time: []int64{30}, Tenant: []int32{1}}, []int32{69}, []int64{60}, []int64{70})
+	c.Resolve(&partition.Batch{Time: []int64{30}, Tenant: []int32{1}}, []int32{69}, []int64{unknown}, []int64{unknown})
+	c.Resolve(&partition.Batch{Time: []int64{30}, Tenant: []int32{1}}, []int32{69}, []int64{60}, []int64{70})
 	c.Finish()
 	for tenant, want := range []struct {
 		TenantLoad
@@ -30,12 +30,12 @@ func TestTenants(t *testing.T) {
 	} {
 		got := c.Loads()[tenant]
 		if got.Records != want.Records || got.Bytes != want.Bytes || got.Work != want.Work || got.Late != want.Late ||
-			got.Latency.Count() != want.timed || got.Latency.Max() != want.most || c.Reach(tenant) != want.reach || c.Lag(tenant) != want.lag {
-			t.Errorf("tenant %d: %+v reaches %d, lag %g, want %+v", tenant, got, c.Reach(tenant), c.Lag(tenant), want)
+			got.Latency.Count() != want.timed || got.Latency.Max() != want.most || c.Fanout(tenant) != want.reach || c.Lag(tenant) != want.lag {
+			t.Errorf("tenant %d: %+v reaches %d, lag %g, want %+v", tenant, got, c.Fanout(tenant), c.Lag(tenant), want)
 		}
 	}
-	if loads := c.OnSlots(1); loads[69] != 2 || loads[3] != 0 || c.OnSlots(0) != nil {
-		t.Errorf("records of tenant 1 on each slot: %v; of tenant 0, who is not watched: %v", loads, c.OnSlots(0))
+	if loads := c.SlotRecords(1); loads[69] != 2 || loads[3] != 0 || c.SlotRecords(0) != nil {
+		t.Errorf("records of tenant 1 on each slot: %v; of tenant 0, who is not watched: %v", loads, c.SlotRecords(0))
 	}
 }
 
@@ -71,7 +71,7 @@ func TestTenantsMemory(t *testing.T) {
 // TestRough compares quantiles with those of the fine histogram.
 func TestRough(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
-		var rough Rough
+		var rough CompactHistogram
 		var fine Histogram
 		for _, x := range rapid.SliceOfN(rapid.Int64Range(0, math.MaxInt64), 1, 100).Draw(r, "x") {
 			x >>= uint(rapid.IntRange(0, 62).Draw(r, "shift"))
@@ -85,7 +85,7 @@ func TestRough(t *testing.T) {
 			}
 		}
 	})
-	if !math.IsNaN(new(Rough).Quantile(0.5)) {
+	if !math.IsNaN(new(CompactHistogram).Quantile(0.5)) {
 		t.Error("there is no quantile of nothing")
 	}
 }

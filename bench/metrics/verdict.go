@@ -24,11 +24,11 @@ const (
 	Significance        = 0.01 // p below it is not chance
 )
 
-// Figures are what a verdict is made of. Keys and loads are those that are placed
+// VerdictInput are what a verdict is made of. Keys and loads are those that are placed
 // by key.
-type Figures struct {
+type VerdictInput struct {
 	Unit       string // what is loaded: partition, shard, node, subtask
-	Of         string // what loads are made of: records, also if empty, or bytes
+	LoadUnit   string // what loads are made of: records, also if empty, or bytes
 	Partitions int
 	Keys       int     // distinct
 	Load       int64   // of all partitions, at least 1
@@ -63,7 +63,7 @@ func ExcessShare(key, load int64, mean float64, n int) float64 {
 	return math.NaN()
 }
 
-// Judge returns the verdict, the first that applies:
+// Classify returns the verdict, the first that applies:
 //
 //	few-keys  fewer than [FewKeysPerPartition] distinct keys per partition
 //	hot-key   imbalance > [UnevenImbalance], and the heaviest key of the heaviest
@@ -74,7 +74,7 @@ func ExcessShare(key, load int64, mean float64, n int) float64 {
 //
 // and the reason, one sentence of words and figures: the imbalance, the share of
 // the top key, and whether chance does as much.
-func (f Figures) Judge() (Verdict, string) {
+func (f VerdictInput) Classify() (Verdict, string) {
 	switch v := f.Verdict(); v {
 	case FewKeys:
 		return v, f.reason(f.share(f.hot()), f.fewKeys())
@@ -87,7 +87,7 @@ func (f Figures) Judge() (Verdict, string) {
 
 // Verdict returns the verdict of [Figures.Judge] without its reason, which may
 // take some milliseconds to find.
-func (f Figures) Verdict() Verdict {
+func (f VerdictInput) Verdict() Verdict {
 	chance := !(f.PValue < Significance) && !(f.ImbalancePValue < Significance)
 	switch {
 	case f.Keys < FewKeysPerPartition*f.Partitions:
@@ -101,18 +101,20 @@ func (f Figures) Verdict() Verdict {
 	}
 }
 
-func (f Figures) of() string {
-	if f.Of == "" {
+func (f VerdictInput) of() string {
+	if f.LoadUnit == "" {
 		return "records"
 	}
-	return f.Of
+	return f.LoadUnit
 }
 
 // hot reports whether one key makes the imbalance.
-func (f Figures) hot() bool { return f.Imbalance > UnevenImbalance && f.HotKeyExcess >= HotKeyExcess }
+func (f VerdictInput) hot() bool {
+	return f.Imbalance > UnevenImbalance && f.HotKeyExcess >= HotKeyExcess
+}
 
 // reason joins the parts of a sentence that are not empty.
-func (f Figures) reason(parts ...string) string {
+func (f VerdictInput) reason(parts ...string) string {
 	var b strings.Builder
 	b.WriteString("imbalance " + ratio(f.Imbalance))
 	if f.Partitions == 1 {
@@ -127,7 +129,7 @@ func (f Figures) reason(parts ...string) string {
 }
 
 // share tells of the heaviest key.
-func (f Figures) share(hot bool) string {
+func (f VerdictInput) share(hot bool) string {
 	switch {
 	case f.Keys == 1:
 		return ""
@@ -144,8 +146,8 @@ func (f Figures) share(hot bool) string {
 // floor tells what no hash can mend: some partition has at least the heaviest key,
 // which need not be the hot one. A key below the fair share is heavy only by the company it has, which may
 // be chance.
-func (f Figures) floor() string {
-	floor := Floor(max(f.TopLoad, f.HotKeyLoad), f.Load, f.Partitions)
+func (f VerdictInput) floor() string {
+	floor := MinImbalance(max(f.TopLoad, f.HotKeyLoad), f.Load, f.Partitions)
 	if floor <= 1 {
 		return f.noise()
 	}
@@ -153,7 +155,7 @@ func (f Figures) floor() string {
 }
 
 // fewKeys sets the occupancy beside the expected one.
-func (f Figures) fewKeys() string {
+func (f VerdictInput) fewKeys() string {
 	if f.Keys == 1 {
 		stay := "stay"
 		if f.Partitions == 2 {
@@ -179,7 +181,7 @@ func (f Figures) fewKeys() string {
 }
 
 // noise tells whether chance does as much.
-func (f Figures) noise() string {
+func (f VerdictInput) noise() string {
 	placement := "random placement of these " + Plural(int64(f.Keys), "key")
 	weights := judged(f.ImbalancePValue, placement+" does as much", placement+" rarely does as much")
 	keys := judged(f.PValue, "the keys are spread as a fair hash spreads them", "the keys are spread less evenly than a fair hash spreads them")
@@ -193,21 +195,21 @@ func (f Figures) noise() string {
 	}
 }
 
-// JudgeLoads returns the verdict on records per partition of which no keys are
+// ClassifyLoads returns the verdict on records per partition of which no keys are
 // known, its reason, and the warning that goes with it: few-keys for fewer than
 // [FewKeysPerPartition] records per partition, since keys are not more than
 // records; else uneven for an imbalance above [UnevenImbalance], else fair.
 // [RecordCounts] gives the p in the reason. It does not change the verdict,
 // because keys with many records make it small under any hash. There must be at
 // least one record.
-func JudgeLoads(unit string, loads []int64) (v Verdict, reason, warning string) {
+func ClassifyLoads(unit string, loads []int64) (v Verdict, reason, warning string) {
 	var records int64
 	for _, l := range loads {
 		records += l
 	}
 	imbalance := Imbalance(loads)
 	if len(loads) == 1 {
-		v, reason = Fair, Figures{Unit: unit, Partitions: 1, Imbalance: imbalance}.reason()
+		v, reason = Fair, VerdictInput{Unit: unit, Partitions: 1, Imbalance: imbalance}.reason()
 		if records < FewKeysPerPartition {
 			v = FewKeys
 		}
@@ -234,11 +236,11 @@ func JudgeLoads(unit string, loads []int64) (v Verdict, reason, warning string) 
 	return v, subject + " are " + judged(test.P, "consistent with a fair hash", "more uneven than independent records would be, as keys with many records are under any hash"), LoadsWarning
 }
 
-// JudgeBytes does the same with bytes, of which no test says what chance would do:
+// ClassifyBytes does the same with bytes, of which no test says what chance would do:
 // uneven for an imbalance above [UnevenImbalance], else fair. There must be at least
 // one byte.
-func JudgeBytes(unit string, loads []int64) (v Verdict, reason, warning string) {
-	f := Figures{Unit: unit, Partitions: len(loads), Imbalance: Imbalance(loads)}
+func ClassifyBytes(unit string, loads []int64) (v Verdict, reason, warning string) {
+	f := VerdictInput{Unit: unit, Partitions: len(loads), Imbalance: Imbalance(loads)}
 	if v = Fair; f.Imbalance > UnevenImbalance {
 		v = Uneven
 	}

@@ -31,7 +31,7 @@ func TestSplitKeys(t *testing.T) {
 		var w metrics.Weights
 		w.AddSplit(row.load, row.parts)
 		for heaviest, want := range map[int64]int64{row.heaviest: 1000, row.heaviest + 1: 0} {
-			if reached, ok := w.Reaching(12, heaviest, 1000, 7); !ok || reached != want {
+			if reached, ok := w.CountOverloads(12, heaviest, 1000, 7); !ok || reached != want {
 				t.Errorf("%d records in %d parts reach %d in %d placements of 1000, want %d", row.load, row.parts, heaviest, reached, want)
 			}
 		}
@@ -42,7 +42,7 @@ func TestSplitKeys(t *testing.T) {
 	w.AddSplit(200, 2)
 	w.AddSplit(200, 2)
 	const all = 100_000
-	reached, _ := w.Reaching(12, 200, all, 7)
+	reached, _ := w.CountOverloads(12, 200, all, 7)
 	if share := float64(reached) / all; math.Abs(share-0.25) > 5*math.Sqrt(0.25*0.75/all) {
 		t.Errorf("they meet in %.4f of the placements, want 0.25", share)
 	}

@@ -54,7 +54,7 @@ func (r *Spread) Classify() {
 	if r.HotKey == nil {
 		verdict, r.Reason, _ = r.classifyLoads(load)
 	} else {
-		verdict, r.Reason = r.verdictInput(load, keys).Judge()
+		verdict, r.Reason = r.verdictInput(load, keys).Classify()
 	}
 	r.Verdict = &verdict
 }
@@ -62,14 +62,14 @@ func (r *Spread) Classify() {
 // classifyLoads gives a verdict when keys are unknown.
 func (r *Spread) classifyLoads(load []int64) (v metrics.Verdict, reason, warning string) {
 	if r.By == Lag { // No statistical test applies to lag, so treat it like bytes.
-		v, _, _ = metrics.JudgeBytes(r.Unit, load)
+		v, _, _ = metrics.ClassifyBytes(r.Unit, load)
 		share := float64(slices.Max(load)) / float64(sum(load))
 		return v, fmt.Sprintf("The worst %s, %d, has %s of the lag.", r.Unit, heaviest(load), units.FormatPercent(share)), ""
 	}
 	if r.By == Bytes {
-		return metrics.JudgeBytes(r.Unit, load)
+		return metrics.ClassifyBytes(r.Unit, load)
 	}
-	return metrics.JudgeLoads(r.Unit, load)
+	return metrics.ClassifyLoads(r.Unit, load)
 }
 
 // measure sets the metrics that depend only on per-partition totals. The bytes slice may be nil.
@@ -104,11 +104,11 @@ func (r *Spread) setOccupancy(keys []int64) {
 }
 
 // verdictInput gathers the inputs for a verdict. It requires r.HotKey.
-func (r *Spread) verdictInput(load, keys []int64) metrics.Figures {
+func (r *Spread) verdictInput(load, keys []int64) metrics.VerdictInput {
 	hot := r.Of(r.HotKey.Records, r.HotKey.TopKey.Bytes)
-	f := metrics.Figures{
+	f := metrics.VerdictInput{
 		Unit: r.Unit, Partitions: r.Partitions, Imbalance: *r.Imbalance, Idle: r.Idle,
-		Of: string(r.By), Load: sum(load), Keys: int(sum(keys)), KeysMax: int(slices.Max(keys)),
+		LoadUnit: string(r.By), Load: sum(load), Keys: int(sum(keys)), KeysMax: int(slices.Max(keys)),
 		HotKey: r.HotKey.Name(), HotKeyLoad: hot, HotKeyExcess: orNaN(r.HotKey.ExcessShare),
 		TopLoad: hot,
 		PValue:  orNaN(r.PValue), ImbalancePValue: orNaN(r.ImbalancePValue),

@@ -288,7 +288,7 @@ func (s *Spreader) newSpread(n int) *Spread {
 func (s *Spreader) measure(r *Spread, meter *metrics.Meter, load, keys, bytes []int64) {
 	r.measure(meter, load, keys, bytes)
 	r.CVExpected = finite(metrics.ExpectedCV(r.Partitions, s.weights.S2()))
-	r.Floor = finite(metrics.Floor(s.weights.Heaviest(), s.weights.Records(), r.Partitions))
+	r.Floor = finite(metrics.MinImbalance(s.weights.Heaviest(), s.weights.Records(), r.Partitions))
 }
 
 // Test compares r with random placements of the same keys and updates its verdict. It does nothing

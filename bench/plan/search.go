@@ -278,7 +278,7 @@ func (a *planner) placements(w candidate, all int64) (within, _ int64) {
 		rate   float64
 	}{{w.hashedPartitions(), d.partitionLimitAt(w.partitions)}, {d.consumers(w.hashedPartitions()), d.consumerLimit()}} {
 		share := limit.rate/d.designRate()*(1+roundingSlack) - a.loads.undecided/float64(limit.places)
-		if reached, ok := weights.Reaching(limit.places, int64(max(0, share*a.loads.total))+1, all, a.RandomSeed); ok {
+		if reached, ok := weights.CountOverloads(limit.places, int64(max(0, share*a.loads.total))+1, all, a.RandomSeed); ok {
 			over = max(over, reached)
 		}
 	}

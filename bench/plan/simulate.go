@@ -113,7 +113,7 @@ func (a *planner) builder(w candidate, at strategy.StreamInfo) partition.Builder
 		}
 	}
 	if w.strategy == isolated {
-		return salting.Isolated{Hot: hotkeys.List(hot...), Partitions: w.hot, InTurn: true}.Builder(at.ClientBuilder())
+		return salting.Isolated{Hot: hotkeys.List(hot...), Partitions: w.hot, RoundRobin: true}.Builder(at.ClientBuilder())
 	}
 	return salting.Salted{Hot: hotkeys.List(hot...), Salts: w.salts, Place: salting.Placed, Encoding: at.Encoding,
 		Seed: at.Seed}.Builder(at.ClientBuilder())

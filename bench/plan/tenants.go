@@ -151,7 +151,7 @@ func (a *planner) rangeFitProbability(t *tenantRange, headroom float64) float64 
 		}
 	}
 	upper := (a.demand.partitionLimit()/a.demand.designRate()*(1+roundingSlack) - headroom) * a.loads.total
-	over, ok := weights.Reaching(len(t.partitions), int64(upper)+1, metrics.Placements, a.RandomSeed)
+	over, ok := weights.CountOverloads(len(t.partitions), int64(upper)+1, metrics.Placements, a.RandomSeed)
 	if !ok {
 		return 1
 	}

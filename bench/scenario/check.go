@@ -151,7 +151,7 @@ func (s *Scenario) checkConsumers() (string, *config.Problem) {
 	for _, n := range s.Topic.Partitions {
 		simConfig := s.SimConfig(n, 0, 1<<40)
 		simConfig.Layout = partition.Layout{{Partitions: n}}
-		simConfig.Growths = nil
+		simConfig.Resizes = nil
 		_, err := sim.New(simConfig)
 		if invalid := (*sim.ConfigError)(nil); errors.As(err, &invalid) {
 			return s.simulationPath(invalid.Field), config.Problemf("", "%s", invalid.Problem)

@@ -108,7 +108,7 @@ func (s *Scenario) checkGrowth(n, grown int) *config.Problem {
 // of members, so absent members are represented as stopped and rebalanced.
 func (s *Scenario) applyGroupChanges(config *sim.Config) {
 	owned := new(assignor.Owners)
-	config.Owners = ownersFunc(s.Consumers.Assignor, owned)
+	config.Assignor = ownersFunc(s.Consumers.Assignor, owned)
 	members, highest := config.Members, config.Members
 	for _, c := range s.Changes {
 		highest = max(highest, c.Members)
@@ -119,7 +119,7 @@ func (s *Scenario) applyGroupChanges(config *sim.Config) {
 	}
 	for _, c := range s.Changes {
 		if c.Assignor != "" {
-			config.Regroups = append(config.Regroups, sim.Regroup{At: int64(c.At), Owners: ownersFunc(c.Assignor, owned)})
+			config.AssignorChanges = append(config.AssignorChanges, sim.AssignorChange{At: int64(c.At), Assignor: ownersFunc(c.Assignor, owned)})
 		}
 		if c.Members == 0 {
 			continue
@@ -175,9 +175,9 @@ func (s *Scenario) SimConfig(n int, seed uint64, duration int64) sim.Config {
 			config.Stops = append(config.Stops, stop)
 			continue
 		}
-		config.Speeds = append(config.Speeds, sim.Speed{Member: m.Member, At: int64(m.At), Factor: float64(*m.Speed)})
+		config.Speeds = append(config.Speeds, sim.SpeedChange{Member: m.Member, At: int64(m.At), Factor: float64(*m.Speed)})
 		if m.Until != nil {
-			config.Speeds = append(config.Speeds, sim.Speed{Member: m.Member, At: int64(*m.Until), Factor: 1})
+			config.Speeds = append(config.Speeds, sim.SpeedChange{Member: m.Member, At: int64(*m.Until), Factor: 1})
 		}
 	}
 	s.applyGroupChanges(&config)
@@ -222,7 +222,7 @@ func (s *Scenario) simulationPath(field string) string {
 
 // ownersFunc adapts an assignor for the simulator and keeps its current assignment in now. Topics
 // with their own consumer group use round-robin assignment.
-func ownersFunc(a Assignor, now *assignor.Owners) sim.Owners {
+func ownersFunc(a Assignor, now *assignor.Owners) sim.Assignor {
 	return func(l partition.Layout, group int, present []bool) []int32 {
 		var members []assignor.Member
 		for m := range group {
@@ -236,7 +236,7 @@ func ownersFunc(a Assignor, now *assignor.Owners) sim.Owners {
 		}
 		topics, slots := sharedTopics(l)
 		*now = assign.Rebalance(topics, members, *now)
-		all := sim.Deal(l, group, present)
+		all := sim.RoundRobin(l, group, present)
 		for t, owners := range *now {
 			copy(all[slots[t]:], owners)
 		}

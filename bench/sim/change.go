@@ -66,7 +66,7 @@ func later[T any](column []T, done []int64) []T {
 	}
 	kept := column[:0]
 	for i, d := range done {
-		if d == Later {
+		if d == Unknown {
 			kept = append(kept, column[i])
 		}
 	}
@@ -124,13 +124,13 @@ func (s *Sim) settle(now int64) {
 	for i, slot := range a.slots {
 		v := &s.servers[s.server[slot]]
 		if a.from[i] > now { // its member is at it still
-			begun[i], done[i] = Later, Later
+			begun[i], done[i] = Unknown, Unknown
 			continue
 		}
 		start, end := s.serveSlowly(v, max(now, v.free, s.opens(entities[i], a.batch.Time[i])), a.works[i])
-		if end == Later {
+		if end == Unknown {
 			s.block(v, slot, start)
-			a.from[i], start = start, Later
+			a.from[i], start = start, Unknown
 		} else {
 			s.settled(entities[i], a.batch.Time[i], end)
 			if s.handed != nil {
@@ -140,7 +140,7 @@ func (s *Sim) settle(now int64) {
 		begun[i], done[i] = start, end
 	}
 	for _, o := range s.observers {
-		o.Settle(&a.batch, a.slots, begun, done)
+		o.Resolve(&a.batch, a.slots, begun, done)
 	}
 	a.keep(done)
 }

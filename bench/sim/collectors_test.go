@@ -25,8 +25,8 @@ func TestCollectorsAgainstReference(t *testing.T) {
 		order := metrics.NewOrder(3, n, split)
 		lag := metrics.NewLag(n, step, s.config.Duration).LastArrival(slices.Max(s.batch.Time))
 		latency := metrics.NewLatency(warmup).WithWait()
-		loads := metrics.NewLoads(s.config.Since(), step)
-		changeover := metrics.NewChangeover(rapid.Int64Range(1, longest).Draw(t, "changeover"))
+		loads := metrics.NewLoads(s.config.SlotStartTimes(), step)
+		changeover := metrics.NewMigrationStats(rapid.Int64Range(1, longest).Draw(t, "changeover"))
 		s.play(t, rapid.IntRange(1, 9).Draw(t, "batch"), order, lag, latency, loads, changeover)
 		checkOrder(t, s, order)
 		checkFanout(t, s, order)
@@ -195,7 +195,7 @@ func checkLatency(t *rapid.T, s *scenario, got *metrics.Latency, warmup int64) {
 	checkHistogram(t, &got.Wait, waits)
 }
 
-func checkChangeover(t *rapid.T, s *scenario, got *metrics.Changeover) {
+func checkChangeover(t *rapid.T, s *scenario, got *metrics.MigrationStats) {
 	type totals struct{ backlog, gone, during, behind, longest, overtaken int64 }
 	want := totals{gone: got.At()}
 	var old, later []*record
@@ -230,8 +230,8 @@ func checkChangeover(t *rapid.T, s *scenario, got *metrics.Changeover) {
 			want.overtaken++
 		}
 	}
-	have := totals{backlog: got.Backlog(), gone: got.Gone(), during: got.During(), overtaken: got.Overtaken()}
-	if have.behind, have.longest = got.Behind(); have != want {
+	have := totals{backlog: got.Backlog(), gone: got.Drained(), during: got.SentWhileDraining(), overtaken: got.Overtaken()}
+	if have.behind, have.longest = got.Blocked(); have != want {
 		t.Fatalf("change at %d: %+v, want %+v", got.At(), have, want)
 	}
 }
@@ -283,7 +283,7 @@ func checkLoads(t *rapid.T, s *scenario, got *metrics.Loads, window int64) {
 	for _, w := range got.Windows() {
 		loads := inWindow[w.Start]
 		var sum, exist int64
-		for slot, since := range s.config.Since() {
+		for slot, since := range s.config.SlotStartTimes() {
 			sum += loads[slot]
 			if since <= w.Start || loads[slot] > 0 {
 				exist++

@@ -11,24 +11,24 @@ import (
 // A Config describes a topic and those who read it. All times are in
 // nanoseconds since the start of the run.
 type Config struct {
-	Layout   partition.Layout // what the slots are at the beginning; Members below, not the layout, says how many read the first topic
-	Members  int              // of the consumer group of the first topic, from 1; it reads the topics without members of their own too
-	Threads  Threads
-	Owners   Owners // nil: [Deal]
-	Regroups []Regroup
-	Service  Service
-	Speeds   []Speed
-	Stops    []Stop
-	Growths  []Growth // in rising order of time
+	Layout          partition.Layout // what the slots are at the beginning; Members below, not the layout, says how many read the first topic
+	Members         int              // of the consumer group of the first topic, from 1; it reads the topics without members of their own too
+	Threads         Threads
+	Assignor        Assignor // nil: [Deal]
+	AssignorChanges []AssignorChange
+	Service         Service
+	Speeds          []SpeedChange
+	Stops           []Stop
+	Resizes         []Resize // in rising order of time
 
 	// Fair makes servers take turns between tenants, instead of taking records in the
 	// order in which they arrived; costs are times at normal speed, in ns. A server then
 	// reads ahead as far as it must. Nothing may change hands during the run.
 	Fair *fairqueue.Options
 
-	// Intake holds servers back from tenants that are above their quotas. Nothing may
+	// Quota holds servers back from tenants that are above their quotas. Nothing may
 	// change hands during the run.
-	Intake *Intake
+	Quota *ConsumerQuota
 
 	Seed     uint64 // random seed of the run
 	Duration int64  // of the run, above 0; what is left then is still worked off
@@ -53,21 +53,21 @@ func (t Threads) String() string {
 	return fmt.Sprintf("Threads(%d)", int(t))
 }
 
-// Owners says which member reads each slot of a layout, given who is in the
+// Assignor says which member reads each slot of a layout, given who is in the
 // group. Members are numbered from 0: first those of the group of the first
 // topic, then, topic after topic, those of the groups of the others. It must name
 // members that are present and of the group of the slot's topic.
-type Owners func(layout partition.Layout, members int, present []bool) []int32
+type Assignor func(layout partition.Layout, members int, present []bool) []int32
 
-// A Regroup is another assignor, which the group has from a time on.
-type Regroup struct {
-	At     int64 // above 0, in rising order
-	Owners Owners
+// A AssignorChange is another assignor, which the group has from a time on.
+type AssignorChange struct {
+	At       int64 // above 0, in rising order
+	Assignor Assignor
 }
 
-// A Speed makes a member faster or slower from a time on, until the next one
+// A SpeedChange makes a member faster or slower from a time on, until the next one
 // for it.
-type Speed struct {
+type SpeedChange struct {
 	Member int
 	At     int64
 	Factor float64 // of the normal speed, from 0.000001 to 1000, taken in steps of 0.000001
@@ -85,10 +85,10 @@ type Stop struct {
 	SessionTimeout int64 // 0 or more; if To comes first, nobody notices
 }
 
-// A Growth adds partitions. From At on slots are those of Layout, which has the
+// A Resize adds partitions. From At on slots are those of Layout, which has the
 // same topics as before with at least as many partitions each. Records that were
 // written before stay in their partition.
-type Growth struct {
+type Resize struct {
 	At        int64 // above 0
 	Layout    partition.Layout
 	Migration Migration
@@ -146,7 +146,7 @@ func (c *Config) checkLayouts() error {
 		return wrong("Layout", "its topics have %d members together, which is above %d", n, maxMembers)
 	}
 	before, at := c.Layout, int64(0)
-	for i, g := range c.Growths {
+	for i, g := range c.Resizes {
 		field := fmt.Sprintf("Growths[%d]", i)
 		if g.At <= at {
 			return wrong(field+".At", "%d ns is not after %d", g.At, at)
@@ -172,11 +172,11 @@ func (c *Config) checkLayouts() error {
 
 func (c *Config) checkChanges() error {
 	members, at := members(c.Layout, c.Members), int64(0)
-	for i, r := range c.Regroups {
+	for i, r := range c.AssignorChanges {
 		switch field := fmt.Sprintf("Regroups[%d]", i); {
 		case r.At <= at || r.At > maxTime:
 			return wrong(field+".At", "%d ns is not after %d and up to %d", r.At, at, int64(maxTime))
-		case r.Owners == nil:
+		case r.Assignor == nil:
 			return wrong(field+".Owners", "there is none")
 		}
 		at = r.At

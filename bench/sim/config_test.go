@@ -30,16 +30,16 @@ func TestConfigErrors(t *testing.T) {
 			c.Members = 1
 			c.Layout = append(c.Layout, partition.Topic{Partitions: 1, Members: maxMembers / 2}, partition.Topic{Partitions: 1, Members: maxMembers / 2})
 		}},
-		{"Growths[0].At", func(c *Config) { c.Growths = []Growth{{At: 0, Layout: c.Layout}} }},
-		{"shrinks from 4 to 3", func(c *Config) { c.Growths = []Growth{{At: 5, Layout: partition.Layout{{Partitions: 3}}}} }},
-		{"it has 0 topics", func(c *Config) { c.Growths = []Growth{{At: 5}} }},
+		{"Growths[0].At", func(c *Config) { c.Resizes = []Resize{{At: 0, Layout: c.Layout}} }},
+		{"shrinks from 4 to 3", func(c *Config) { c.Resizes = []Resize{{At: 5, Layout: partition.Layout{{Partitions: 3}}}} }},
+		{"it has 0 topics", func(c *Config) { c.Resizes = []Resize{{At: 5}} }},
 		{"has 1 members, before there were 0", func(c *Config) {
-			c.Growths = []Growth{{At: 5, Layout: partition.Layout{{Partitions: 4, Members: 1}}}}
+			c.Resizes = []Resize{{At: 5, Layout: partition.Layout{{Partitions: 4, Members: 1}}}}
 		}},
-		{"Speeds[0].Member: 2", func(c *Config) { c.Speeds = []Speed{{Member: 2, Factor: 1}} }},
-		{"Speeds[0].Factor: 0", func(c *Config) { c.Speeds = []Speed{{}} }},
-		{"Speeds[0].Factor: NaN", func(c *Config) { c.Speeds = []Speed{{Factor: math.NaN()}} }},
-		{"Speeds[0].At", func(c *Config) { c.Speeds = []Speed{{At: -1, Factor: 1}} }},
+		{"Speeds[0].Member: 2", func(c *Config) { c.Speeds = []SpeedChange{{Member: 2, Factor: 1}} }},
+		{"Speeds[0].Factor: 0", func(c *Config) { c.Speeds = []SpeedChange{{}} }},
+		{"Speeds[0].Factor: NaN", func(c *Config) { c.Speeds = []SpeedChange{{Factor: math.NaN()}} }},
+		{"Speeds[0].At", func(c *Config) { c.Speeds = []SpeedChange{{At: -1, Factor: 1}} }},
 		{"Stops[0].Member: -1", func(c *Config) { c.Stops = []Stop{{Member: -1, To: 1}} }},
 		{"never returns", func(c *Config) { c.Stops = []Stop{{From: 5}} }},
 		{"Stops[0].To: 4 ns is not after 5", func(c *Config) { c.Stops = []Stop{{From: 5, To: 4}} }},
@@ -65,10 +65,10 @@ func TestConfigErrors(t *testing.T) {
 			c.Stops = []Stop{{Member: 0, From: 1, Rebalance: true}, {Member: 1, From: 1, Rebalance: true}}
 		}},
 		{"returned 1 owners", func(c *Config) {
-			c.Owners = func(partition.Layout, int, []bool) []int32 { return []int32{0} }
+			c.Assignor = func(partition.Layout, int, []bool) []int32 { return []int32{0} }
 		}},
 		{"who is not in its group", func(c *Config) {
-			c.Owners = func(partition.Layout, int, []bool) []int32 { return []int32{0, 1, 2, 0} }
+			c.Assignor = func(partition.Layout, int, []bool) []int32 { return []int32{0, 1, 2, 0} }
 		}},
 	} {
 		c := sound()
@@ -84,7 +84,7 @@ func TestConfigErrors(t *testing.T) {
 // TestEndOfTime overloads a server so much that its times leave the range.
 func TestEndOfTime(t *testing.T) {
 	s, err := New(Config{Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: Service{Rate: 1e-4}, Duration: 1000,
-		Speeds: []Speed{{Factor: 1e-6}}})
+		Speeds: []SpeedChange{{Factor: 1e-6}}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -106,7 +106,7 @@ func TestDeal(t *testing.T) {
 		{[]bool{false, true, true, false}, []int32{1, 1, 1, 2, 2, 1, 1}},
 		{[]bool{false, false, true, true}, []int32{-1, -1, -1, 2, 3, -1, -1}},
 	} {
-		got := Deal(l, 2, row.present)
+		got := RoundRobin(l, 2, row.present)
 		for i := range row.want {
 			if got[i] != row.want[i] {
 				t.Errorf("present %v: %v, want %v", row.present, got, row.want)

@@ -17,7 +17,7 @@ import (
 func drawSteady(t *rapid.T, tenants int32) *scenario {
 	s := drawScenario(t)
 	c := &s.config
-	c.Growths, c.Regroups, s.last = nil, nil, c.Layout
+	c.Resizes, c.AssignorChanges, s.last = nil, nil, c.Layout
 	for i := range c.Stops {
 		if c.Stops[i].Rebalance = false; c.Stops[i].To == 0 {
 			c.Stops[i].To = c.Stops[i].From + 500
@@ -116,7 +116,7 @@ func TestCollectorsWithTurns(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawSteady(t, 3)
 		n, step := s.last.Slots(), rapid.Int64Range(1, 500).Draw(t, "step")
-		got, order, lag, latency := &ends{}, metrics.NewOrder(3, n, nil), metrics.NewLag(n, step, s.config.Duration).AnyOrder(), metrics.NewLatency(0).WithWait()
+		got, order, lag, latency := &ends{}, metrics.NewOrder(3, n, nil), metrics.NewLag(n, step, s.config.Duration).Unordered(), metrics.NewLatency(0).WithWait()
 		s.playFairly(t, rapid.IntRange(1, 7).Draw(t, "batch"), &fairqueue.Options{Quantum: 50}, got, order, lag, latency)
 		for i, r := range s.records {
 			r.begun, r.done = got.begun[i], got.done[i]
@@ -148,7 +148,7 @@ func TestFairTurns(t *testing.T) {
 func TestFairRefusesChanges(t *testing.T) {
 	_, err := sim.New(sim.Config{
 		Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: sim.Service{Rate: 1e7}, Duration: 1000, Fair: &fairqueue.Options{Quantum: 100},
-		Growths: []sim.Growth{{At: 150, Layout: partition.Layout{{Partitions: 2}}}},
+		Resizes: []sim.Resize{{At: 150, Layout: partition.Layout{{Partitions: 2}}}},
 	})
 	if wrong := (*sim.ConfigError)(nil); !errors.As(err, &wrong) || wrong.Field != "Fair" {
 		t.Errorf("error %v", err)

@@ -7,11 +7,11 @@ import (
 	"github.com/keyspread/keyspread/tenancy"
 )
 
-// An Intake is the quota of each tenant at each server: what is above it is in the topic
+// An ConsumerQuota is the quota of each tenant at each server: what is above it is in the topic
 // and stays there. A server that takes turns between tenants goes on with the others. One
 // that does not must wait, since it can take nothing that arrived later.
-type Intake struct {
-	Quota func() tenancy.Admission // of one server; it delays, and rejects nothing
+type ConsumerQuota struct {
+	New   func() tenancy.Admission // of one server; it delays, and rejects nothing
 	Bytes bool                     // what it counts, else records
 }
 

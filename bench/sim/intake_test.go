@@ -13,8 +13,8 @@ import (
 )
 
 // quotas returns an intake with a token bucket for each tenant.
-func quotas(q tenancy.Quota) *sim.Intake {
-	return &sim.Intake{Quota: func() tenancy.Admission {
+func quotas(q tenancy.Quota) *sim.ConsumerQuota {
+	return &sim.ConsumerQuota{New: func() tenancy.Admission {
 		a, err := tenancy.Quotas{Default: q}.Admission()
 		if err != nil {
 			panic(err)
@@ -35,7 +35,7 @@ func TestIntake(t *testing.T) {
 	} {
 		got := &ends{}
 		s, err := sim.New(sim.Config{
-			Layout: partition.Layout{{Partitions: 1}}, Members: 1, Duration: 1000, Fair: row.fair, Intake: quotas(tenancy.Quota{Rate: 1e7, Burst: 1}),
+			Layout: partition.Layout{{Partitions: 1}}, Members: 1, Duration: 1000, Fair: row.fair, Quota: quotas(tenancy.Quota{Rate: 1e7, Burst: 1}),
 			Service: sim.Service{Distribution: sim.FromQuantiles, Quantiles: []sim.Quantile{{Share: 0, Time: 10}, {Share: 1, Time: 10}}},
 		}, got)
 		if err != nil {
@@ -59,11 +59,11 @@ func TestIntakeOfAll(t *testing.T) {
 		if rapid.Bool().Draw(t, "turns") {
 			fair := fairqueue.Options{Quantum: rapid.Int64Range(1, 300).Draw(t, "quantum")}
 			s.playFairly(t, 3, &fair, want)
-			s.config.Intake = quotas(tenancy.Quota{Rate: 1e12, Burst: 1e6})
+			s.config.Quota = quotas(tenancy.Quota{Rate: 1e12, Burst: 1e6})
 			s.playFairly(t, 3, &fair, got)
 		} else {
 			s.play(t, 5, want)
-			s.config.Intake = quotas(tenancy.Quota{Rate: 1e12, Burst: 1e6})
+			s.config.Quota = quotas(tenancy.Quota{Rate: 1e12, Burst: 1e6})
 			s.playFairly(t, 3, nil, got)
 		}
 		if !slices.Equal(got.begun, want.begun) || !slices.Equal(got.done, want.done) || !slices.Equal(got.slots, want.slots) {
@@ -79,7 +79,7 @@ func TestIntakeHolds(t *testing.T) {
 		s := drawSteady(t, 3)
 		s.config.Speeds, s.config.Stops, s.config.Threads = nil, nil, sim.PerPartition
 		quota := tenancy.Quota{Rate: rapid.Int64Range(1e6, 1e8).Draw(t, "rate"), Burst: rapid.Int64Range(1, 5).Draw(t, "burst")}
-		s.config.Intake = quotas(quota)
+		s.config.Quota = quotas(quota)
 		fair := fairqueue.Options{Quantum: rapid.Int64Range(1, 300).Draw(t, "quantum")}
 		got, again := &ends{}, &ends{}
 		s.playFairly(t, 1, &fair, got)

@@ -55,22 +55,22 @@ func (s *fedSlot) at(t int64) int64 {
 func (f *LagFeed) Arrive(b *partition.Batch, slots []int32, _, done []int64) {
 	for i, slot := range slots {
 		s := &f.slots[slot]
-		if s.later == len(s.records) && done[i] != Later {
+		if s.later == len(s.records) && done[i] != Unknown {
 			s.later++
 		}
 		s.records = append(s.records, fedRecord{b.Time[i], done[i]})
 	}
 }
 
-// Settle implements [Observer].
-func (f *LagFeed) Settle(_ *partition.Batch, slots []int32, _, done []int64) {
+// Resolve implements [Observer].
+func (f *LagFeed) Resolve(_ *partition.Batch, slots []int32, _, done []int64) {
 	for i := range f.slots {
 		f.queue[i] = f.slots[i].later
 	}
 	for i, slot := range slots {
 		s := &f.slots[slot]
 		at := f.queue[slot]
-		for s.records[at].done != Later {
+		for s.records[at].done != Unknown {
 			at++
 		}
 		s.records[at].done = done[i]
@@ -78,7 +78,7 @@ func (f *LagFeed) Settle(_ *partition.Batch, slots []int32, _, done []int64) {
 	}
 	for i := range f.slots {
 		s := &f.slots[i]
-		for s.later < len(s.records) && s.records[s.later].done != Later {
+		for s.later < len(s.records) && s.records[s.later].done != Unknown {
 			s.later++
 		}
 	}

@@ -58,7 +58,7 @@ type sentBatch struct {
 }
 
 // newLines returns those of servers, nil if they take records as they arrive.
-func newLines(turns *fairqueue.Options, intake *Intake, servers int) *lines {
+func newLines(turns *fairqueue.Options, intake *ConsumerQuota, servers int) *lines {
 	if turns == nil && intake == nil {
 		return nil
 	}
@@ -71,7 +71,7 @@ func newLines(turns *fairqueue.Options, intake *Intake, servers int) *lines {
 			l.Queue = fairqueue.New[waitingRecord](fairqueue.Options{Quantum: 1})
 		}
 		if intake != nil {
-			l.intake = &inlet{Admission: intake.Quota(), bytes: intake.Bytes, overtaking: l.fair}
+			l.intake = &inlet{Admission: intake.New(), bytes: intake.Bytes, overtaking: l.fair}
 		}
 	}
 	return f

@@ -65,7 +65,7 @@ type older struct {
 
 // barriers returns those of the growths.
 func (c *Config) barriers() (list []*barrier) {
-	for _, g := range c.Growths {
+	for _, g := range c.Resizes {
 		if g.Migration != AtOnce {
 			list = append(list, &barrier{at: g.At, single: g.Migration == NewTopic, older: map[int32]older{}})
 		}
@@ -89,7 +89,7 @@ func (w *barrier) arrive(entities []int32, done []int64) {
 		}
 		if who, ok := w.who(entities[i]); ok {
 			o := w.older[who]
-			if end == Later {
+			if end == Unknown {
 				o.open++
 				w.open++
 			} else {
@@ -122,7 +122,7 @@ func (w *barrier) opens(entity int32) int64 {
 	if o := w.older[who]; o.open == 0 {
 		return o.done
 	}
-	return Later
+	return Unknown
 }
 
 // closed reports whether the barrier keeps any record back that is sent at a time.
@@ -155,9 +155,9 @@ func (s *Sim) serveKeptBack(b *partition.Batch, slots []int32, works []int64) {
 		slot := slots[i]
 		v := &s.servers[s.server[slot]]
 		start, end := s.serveSlowly(v, max(time, v.free, s.opens(entities[i], time)), works[i])
-		if end == Later {
+		if end == Unknown {
 			s.setAside(v, b, i, slot, works[i], start)
-			start = Later
+			start = Unknown
 		} else if s.handed != nil {
 			s.handed[slot] = end
 		}

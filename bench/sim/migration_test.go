@@ -24,10 +24,10 @@ func TestMigrations(t *testing.T) {
 		{sim.NewTopic, []int64{100, 200, 300, 400, 250, 500, 500}, 0},
 	} {
 		t.Run(c.migration.String(), func(t *testing.T) {
-			got, change := &ends{}, metrics.NewChangeover(150)
+			got, change := &ends{}, metrics.NewMigrationStats(150)
 			s, err := sim.New(sim.Config{
 				Layout: partition.Layout{{Partitions: 1}}, Members: 2, Threads: sim.PerPartition, Service: sim.Service{Rate: 1e7}, Duration: 1000,
-				Growths: []sim.Growth{{At: 150, Layout: partition.Layout{{Partitions: 2}}, Migration: c.migration}},
+				Resizes: []sim.Resize{{At: 150, Layout: partition.Layout{{Partitions: 2}}, Migration: c.migration}},
 			}, got, change)
 			if err != nil {
 				t.Fatal(err)
@@ -40,10 +40,10 @@ func TestMigrations(t *testing.T) {
 			if !slices.Equal(got.done, c.done) {
 				t.Errorf("done %v, want %v", got.done, c.done)
 			}
-			behind, longest := change.Behind()
-			if change.Overtaken() != c.overtaken || behind != 2 || longest != 249 || change.Gone() != 400 || change.Backlog() != 3 || change.During() != 3 {
+			behind, longest := change.Blocked()
+			if change.Overtaken() != c.overtaken || behind != 2 || longest != 249 || change.Drained() != 400 || change.Backlog() != 3 || change.SentWhileDraining() != 3 {
 				t.Errorf("overtaken %d, behind %d for %d, gone %d, backlog %d, during %d",
-					change.Overtaken(), behind, longest, change.Gone(), change.Backlog(), change.During())
+					change.Overtaken(), behind, longest, change.Drained(), change.Backlog(), change.SentWhileDraining())
 			}
 		})
 	}
@@ -55,11 +55,11 @@ func TestMigrations(t *testing.T) {
 func TestMigrationsTakeLonger(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawScenario(t)
-		if len(s.config.Growths) != 1 {
+		if len(s.config.Resizes) != 1 {
 			t.Skip("it does not grow once")
 		}
-		s.config.Stops, s.config.Regroups = nil, nil
-		growth := &s.config.Growths[0]
+		s.config.Stops, s.config.AssignorChanges = nil, nil
+		growth := &s.config.Resizes[0]
 		var before *ends
 		for _, growth.Migration = range []sim.Migration{sim.AtOnce, sim.NewTopic, sim.DrainFirst} {
 			now := &ends{}
@@ -83,15 +83,15 @@ func TestMigrationsKeepOrder(t *testing.T) {
 		s.batch.Entity = nil
 		for i, key := range s.batch.Key { // a hash of the key
 			layout := s.config.Layout
-			for _, g := range s.config.Growths {
+			for _, g := range s.config.Resizes {
 				if g.At <= s.batch.Time[i] {
 					layout = g.Layout
 				}
 			}
 			s.slots[i] = (key + 1) % int32(layout[0].Partitions)
 		}
-		for i := range s.config.Growths {
-			s.config.Growths[i].Migration = rapid.SampledFrom([]sim.Migration{sim.DrainFirst, sim.NewTopic}).Draw(t, "kept by")
+		for i := range s.config.Resizes {
+			s.config.Resizes[i].Migration = rapid.SampledFrom([]sim.Migration{sim.DrainFirst, sim.NewTopic}).Draw(t, "kept by")
 		}
 		order := metrics.NewOrder(3, s.last.Slots(), nil)
 		s.play(t, 5, order)

@@ -17,14 +17,14 @@ type Observer interface {
 	// of partitions or members have [Later] in both columns.
 	Arrive(b *partition.Batch, slots []int32, begun, done []int64)
 
-	// Settle is told after such a change of all records that had Later, in the
+	// Resolve is told after such a change of all records that had Later, in the
 	// order in which they arrived. Those that wait even longer have it again.
 	// The batch has no names of records.
-	Settle(b *partition.Batch, slots []int32, begun, done []int64)
+	Resolve(b *partition.Batch, slots []int32, begun, done []int64)
 
 	// Finish is called once, when all records are done.
 	Finish()
 }
 
-// Later stands for a time that is not known yet.
-const Later = math.MaxInt64
+// Unknown stands for a time that is not known yet.
+const Unknown = math.MaxInt64

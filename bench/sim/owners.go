@@ -12,10 +12,10 @@ func members(l partition.Layout, first int) int {
 	return first
 }
 
-// Deal gives the partitions of a group, topic after topic, to its present members
+// RoundRobin gives the partitions of a group, topic after topic, to its present members
 // in turn, as Kafka's round-robin assignor does for a group in which everybody
 // subscribes to all of its topics. A slot of a group that nobody is in gets -1.
-func Deal(l partition.Layout, group int, present []bool) []int32 {
+func RoundRobin(l partition.Layout, group int, present []bool) []int32 {
 	owners := make([]int32, 0, l.Slots())
 	var main []int32
 	for m := range group {

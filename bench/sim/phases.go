@@ -23,10 +23,10 @@ type phase struct {
 func (c *Config) phases() ([]phase, error) {
 	count := members(c.Layout, c.Members)
 	times := []int64{0}
-	for _, g := range c.Growths {
+	for _, g := range c.Resizes {
 		times = append(times, g.At)
 	}
-	for _, r := range c.Regroups {
+	for _, r := range c.AssignorChanges {
 		times = append(times, r.At)
 	}
 	for _, s := range c.Stops {
@@ -78,7 +78,7 @@ func (s *Stop) absence() (leave, back int64, away bool) {
 // layoutAt returns the layout at a time.
 func (c *Config) layoutAt(t int64) partition.Layout {
 	l := c.Layout
-	for _, g := range c.Growths {
+	for _, g := range c.Resizes {
 		if g.At <= t {
 			l = g.Layout
 		}
@@ -88,14 +88,14 @@ func (c *Config) layoutAt(t int64) partition.Layout {
 
 // own fills in who owns what, given the layout of the phase and the last one.
 func (c *Config) own(p *phase, l, last partition.Layout) error {
-	owners := c.Owners
-	for _, r := range c.Regroups {
+	owners := c.Assignor
+	for _, r := range c.AssignorChanges {
 		if r.At <= p.from {
-			owners = r.Owners
+			owners = r.Assignor
 		}
 	}
 	if owners == nil {
-		owners = Deal
+		owners = RoundRobin
 	}
 	owned := owners(l, c.Members, p.present)
 	if len(owned) != l.Slots() {
@@ -193,7 +193,7 @@ func finish(stretches []stretch, at int, start, work int64) (begun, done, busy i
 	for stretches[at].speed == 0 || stretches[at+1].from <= start {
 		at++
 		if at == len(stretches)-1 {
-			return Later, Later, 0, 0, false
+			return Unknown, Unknown, 0, 0, false
 		}
 		start = max(start, stretches[at].from)
 	}
@@ -215,21 +215,21 @@ func finish(stretches []stretch, at int, start, work int64) (begun, done, busy i
 		left = left.minus(room)
 		busy += until - start
 	}
-	return begun, Later, 0, 0, false
+	return begun, Unknown, 0, 0, false
 }
 
 var errNever = fmt.Errorf("records would take beyond %d years: the consumers are far too slow", 2*maxTime/(365*24*3600*second))
 
-// Since returns from when on each slot exists, by the last layout of the run,
+// SlotStartTimes returns from when on each slot exists, by the last layout of the run,
 // which is how observers know slots.
-func (c *Config) Since() []int64 {
+func (c *Config) SlotStartTimes() []int64 {
 	last := c.layoutAt(math.MaxInt64)
 	since := make([]int64, 0, last.Slots())
 	for i, t := range last {
 		for n := range t.Partitions {
 			from := int64(0)
 			if n >= c.Layout[i].Partitions {
-				for _, g := range c.Growths {
+				for _, g := range c.Resizes {
 					if n < g.Layout[i].Partitions {
 						from = g.At
 						break

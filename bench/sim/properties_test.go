@@ -22,7 +22,7 @@ func TestBatchesAndObserversChangeNothing(t *testing.T) {
 		one := s.play(t, 1, alone)
 		runtime.GOMAXPROCS(rapid.SampledFrom([]int{2, 8}).Draw(t, "threads of the machine"))
 		other := s.play(t, rapid.IntRange(2, 7).Draw(t, "batch"), metrics.NewOrder(3, s.last.Slots(), nil), beside,
-			metrics.NewLatency(0), metrics.NewLag(s.last.Slots(), 100, longest), metrics.NewLoads(s.config.Since(), 100))
+			metrics.NewLatency(0), metrics.NewLag(s.last.Slots(), 100, longest), metrics.NewLoads(s.config.SlotStartTimes(), 100))
 		if !slices.Equal(alone.begun, beside.begun) || !slices.Equal(alone.done, beside.done) || !slices.Equal(alone.slots, beside.slots) {
 			t.Fatalf("times differ: %v and %v", alone.done, beside.done)
 		}
@@ -49,11 +49,11 @@ func TestScaling(t *testing.T) {
 			c.Stops[i].To *= k
 			c.Stops[i].SessionTimeout *= k
 		}
-		for i := range c.Growths {
-			c.Growths[i].At *= k
+		for i := range c.Resizes {
+			c.Resizes[i].At *= k
 		}
-		for i := range c.Regroups {
-			c.Regroups[i].At *= k
+		for i := range c.AssignorChanges {
+			c.AssignorChanges[i].At *= k
 		}
 		for i := range s.batch.Time {
 			s.batch.Time[i] *= k
@@ -80,7 +80,7 @@ func TestPartitionsKeepTheirOrder(t *testing.T) {
 		}
 		last := make([]int64, s.last.Slots())
 		for i, slot := range got.slots {
-			if got.begun[i] < max(s.batch.Time[i], last[slot]) || got.done[i] <= got.begun[i] || got.done[i] == sim.Later {
+			if got.begun[i] < max(s.batch.Time[i], last[slot]) || got.done[i] <= got.begun[i] || got.done[i] == sim.Unknown {
 				t.Fatalf("record %d of slot %d arrives at %d and takes %d to %d, the one before until %d",
 					i, slot, s.batch.Time[i], got.begun[i], got.done[i], last[slot])
 			}
@@ -95,7 +95,7 @@ func TestServersDoNotIdle(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawScenario(t)
 		c := &s.config
-		c.Speeds, c.Stops, c.Growths, c.Regroups = nil, nil, nil, nil
+		c.Speeds, c.Stops, c.Resizes, c.AssignorChanges = nil, nil, nil, nil
 		for i, slot := range s.slots {
 			s.slots[i] = slot % int32(c.Layout.Slots())
 		}
@@ -103,9 +103,9 @@ func TestServersDoNotIdle(t *testing.T) {
 		got := &ends{}
 		run := s.play(t, 5, got)
 		present := slices.Repeat([]bool{true}, 10)
-		owners := sim.Deal(c.Layout, c.Members, present)
-		if c.Owners != nil {
-			owners = c.Owners(c.Layout, c.Members, present)
+		owners := sim.RoundRobin(c.Layout, c.Members, present)
+		if c.Assignor != nil {
+			owners = c.Assignor(c.Layout, c.Members, present)
 		}
 		free, work, busy := map[int]int64{}, map[int]int64{}, map[int]int64{}
 		for i, slot := range s.slots {
@@ -139,7 +139,7 @@ func TestFasterIsNeverLater(t *testing.T) {
 		s := drawScenario(t)
 		s.config.Service = sim.Service{Rate: 1e6, Distribution: sim.Exponential}
 		s.config.Speeds, s.config.Stops = nil, nil
-		s.config.Growths, s.config.Owners, s.config.Regroups = nil, nil, nil
+		s.config.Resizes, s.config.Assignor, s.config.AssignorChanges = nil, nil, nil
 		for i, slot := range s.slots {
 			s.slots[i] = slot % int32(s.config.Layout.Slots())
 		}
@@ -160,7 +160,7 @@ func TestGrowth(t *testing.T) {
 	got := &ends{}
 	s, err := sim.New(sim.Config{
 		Layout: partition.Layout{{Partitions: 1}, {Name: "hot", Partitions: 1}}, Members: 3, Service: sim.Service{Rate: 1e7}, Duration: 1000,
-		Growths: []sim.Growth{{At: 150, Layout: partition.Layout{{Partitions: 2}, {Name: "hot", Partitions: 1}}}},
+		Resizes: []sim.Resize{{At: 150, Layout: partition.Layout{{Partitions: 2}, {Name: "hot", Partitions: 1}}}},
 	}, got)
 	if err != nil {
 		t.Fatal(err)
@@ -182,8 +182,8 @@ func TestGrowth(t *testing.T) {
 	}
 	if want := []int64{0, 150, 0}; !slices.Equal((&sim.Config{
 		Layout:  partition.Layout{{Partitions: 1}, {Partitions: 1}},
-		Growths: []sim.Growth{{At: 150, Layout: partition.Layout{{Partitions: 2}, {Partitions: 1}}}},
-	}).Since(), want) {
+		Resizes: []sim.Resize{{At: 150, Layout: partition.Layout{{Partitions: 2}, {Partitions: 1}}}},
+	}).SlotStartTimes(), want) {
 		t.Errorf("Since is not %v", want)
 	}
 }

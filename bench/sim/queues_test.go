@@ -159,8 +159,8 @@ func (r *released) Arrive(b *partition.Batch, _ []int32, _, done []int64) {
 	}
 	r.times.AddDifferences(r.from, r.to)
 }
-func (r *released) Settle(*partition.Batch, []int32, []int64, []int64) {}
-func (r *released) Finish()                                            { r.last = 0 }
+func (r *released) Resolve(*partition.Batch, []int32, []int64, []int64) {}
+func (r *released) Finish()                                             { r.last = 0 }
 
 // runParallel splits one stream at random over servers. It returns the share of
 // records that are held and reordered, and the times until release.

@@ -96,15 +96,15 @@ func runReference(c sim.Config, last partition.Layout, records []*record) {
 		r.servers = append(r.servers, &worker{owner: -1})
 	}
 	layout := c.Layout
-	owners := c.Owners
+	owners := c.Assignor
 	assign := func() { r.assign(layout, owners) }
 	at := func(t int64, change func()) { heap.Push(&r.events, event{time: t, order: 1, change: change}) }
 	at(0, assign)
-	for _, g := range c.Growths {
+	for _, g := range c.Resizes {
 		at(g.At, func() { layout = g.Layout; assign() })
 	}
-	for _, g := range c.Regroups {
-		at(g.At, func() { owners = g.Owners; assign() })
+	for _, g := range c.AssignorChanges {
+		at(g.At, func() { owners = g.Assignor; assign() })
 	}
 	for _, s := range c.Speeds {
 		at(s.At, func() { r.pace(s.Member, func() { r.factors[s.Member] = s.Factor }) })
@@ -151,7 +151,7 @@ func runReference(c sim.Config, last partition.Layout, records []*record) {
 // waits reports whether a record that came after a growth must wait for one that is
 // not done and came before.
 func (r *reference) waits(rec *record, m sim.Migration) bool {
-	for _, g := range r.config.Growths {
+	for _, g := range r.config.Resizes {
 		if g.Migration != m || g.At > rec.time {
 			continue
 		}
@@ -210,8 +210,8 @@ func (r *reference) leave(member int, now int64) {
 }
 
 // assign gives slots to the members that are present.
-func (r *reference) assign(layout partition.Layout, owners sim.Owners) {
-	owned := sim.Deal(layout, r.config.Members, r.present)
+func (r *reference) assign(layout partition.Layout, owners sim.Assignor) {
+	owned := sim.RoundRobin(layout, r.config.Members, r.present)
 	if owners != nil {
 		owned = owners(layout, r.config.Members, r.present)
 	}

@@ -47,7 +47,7 @@ func TestResequencingAgainstReference(t *testing.T) {
 		if c.Waited != order.Held() || c.WaitMax != order.DelayMax() || math.Abs(got.DelayMean()-order.DelayMean()) > 1e-9*order.DelayMean() {
 			t.Fatalf("%d held, %d at most, %g on average; of order %d, %d, %g", c.Waited, c.WaitMax, got.DelayMean(), order.Held(), order.DelayMax(), order.DelayMean())
 		}
-		if c.GivenUp != 0 || c.Passed != 0 || int64(c.HeldMax) < order.ResequencerMax() {
+		if c.Skipped != 0 || c.Late != 0 || int64(c.HeldMax) < order.ResequencerMax() {
 			t.Fatalf("without limits: %+v, and %d of one entity waited at once", c, order.ResequencerMax())
 		}
 	})
@@ -126,7 +126,7 @@ func TestBoundedResequencing(t *testing.T) {
 			if wait > 0 && c.WaitMax > int64(wait) {
 				t.Errorf("a record waited %d, above the limit of %v", c.WaitMax, wait)
 			}
-			if uint64(c.Passed) != c.GivenUp || c.Added != c.Released+c.Passed {
+			if uint64(c.Late) != c.Skipped || c.Added != c.Released+c.Late {
 				t.Errorf("nothing is lost, but %+v", c)
 			}
 			late, delay = late+r.LateShare()/4, delay+r.DelayMean()/unit/4

@@ -44,8 +44,8 @@ func drawScenario(t *rapid.T) *scenario {
 	}).Draw(t, "service")
 	drawChanges(t, c, members)
 	s.last = c.Layout
-	if len(c.Growths) > 0 {
-		s.last = c.Growths[len(c.Growths)-1].Layout
+	if len(c.Resizes) > 0 {
+		s.last = c.Resizes[len(c.Resizes)-1].Layout
 	}
 	s.drawRecords(t)
 	return s
@@ -54,7 +54,7 @@ func drawScenario(t *rapid.T) *scenario {
 func drawChanges(t *rapid.T, c *sim.Config, members int) {
 	time := rapid.Int64Range(1, longest)
 	for range rapid.IntRange(0, 2).Draw(t, "speeds") {
-		c.Speeds = append(c.Speeds, sim.Speed{
+		c.Speeds = append(c.Speeds, sim.SpeedChange{
 			Member: rapid.IntRange(0, members-1).Draw(t, "member"),
 			At:     time.Draw(t, "at"),
 			Factor: rapid.SampledFrom([]float64{0.1, 0.333, 1, 3, 0.7}).Draw(t, "factor"),
@@ -90,24 +90,24 @@ func drawChanges(t *rapid.T, c *sim.Config, members int) {
 		}
 		at += time.Draw(t, "grown at") / 2
 		at = max(at, 1)
-		if n := len(c.Growths); n > 0 && c.Growths[n-1].At >= at {
+		if n := len(c.Resizes); n > 0 && c.Resizes[n-1].At >= at {
 			break
 		}
-		c.Growths = append(c.Growths, sim.Growth{At: at, Layout: grown, Migration: migration.Draw(t, "migration")})
+		c.Resizes = append(c.Resizes, sim.Resize{At: at, Layout: grown, Migration: migration.Draw(t, "migration")})
 		layout = grown
 	}
 	if rapid.Bool().Draw(t, "reversed owners") {
-		c.Owners = reversed
+		c.Assignor = reversed
 	}
 	if at := time.Draw(t, "regroup"); at%2 == 0 {
-		c.Regroups = []sim.Regroup{{At: at / 2, Owners: sim.Deal}, {At: at, Owners: reversed}}
+		c.AssignorChanges = []sim.AssignorChange{{At: at / 2, Assignor: sim.RoundRobin}, {At: at, Assignor: reversed}}
 	}
 }
 
 // reversed deals partitions from the last one on where there is an even number, so
 // that they change hands at a growth.
 func reversed(l partition.Layout, n int, present []bool) []int32 {
-	owners := sim.Deal(l, n, present)
+	owners := sim.RoundRobin(l, n, present)
 	if l.Slots()%2 == 0 {
 		for i, j := 0, l[0].Partitions-1; i < j; i, j = i+1, j-1 {
 			owners[i], owners[j] = owners[j], owners[i]
@@ -149,7 +149,7 @@ func (s *scenario) drawRecords(t *rapid.T) {
 	for i := range n {
 		time += rapid.Int64Range(0, gap).Draw(t, "after")
 		layout := s.config.Layout
-		for _, g := range s.config.Growths {
+		for _, g := range s.config.Resizes {
 			if g.At <= time {
 				layout = g.Layout
 			}
@@ -203,21 +203,21 @@ type ends struct {
 
 func (e *ends) Arrive(b *partition.Batch, slots []int32, begun, done []int64) {
 	for i := range b.Time {
-		if done[i] == sim.Later {
+		if done[i] == sim.Unknown {
 			e.open = append(e.open, len(e.done))
 		}
 		e.slots, e.begun, e.done = append(e.slots, slots[i]), append(e.begun, begun[i]), append(e.done, done[i])
 	}
 }
 
-func (e *ends) Settle(b *partition.Batch, slots []int32, begun, done []int64) {
+func (e *ends) Resolve(b *partition.Batch, slots []int32, begun, done []int64) {
 	var open []int
 	for i, at := range e.open {
 		if e.slots[at] != slots[i] {
 			panic("records that settle come in another order than they arrived")
 		}
 		e.begun[at], e.done[at] = begun[i], done[i]
-		if done[i] == sim.Later {
+		if done[i] == sim.Unknown {
 			open = append(open, at)
 		}
 	}

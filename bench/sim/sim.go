@@ -83,7 +83,7 @@ func New(c Config, observers ...Observer) (*Sim, error) {
 			s.server[slot] = int32(slot)
 		}
 	}
-	if s.lines = newLines(c.Fair, c.Intake, len(s.servers)); s.lines != nil && len(phases) > 1 {
+	if s.lines = newLines(c.Fair, c.Quota, len(s.servers)); s.lines != nil && len(phases) > 1 {
 		field := "Fair"
 		if c.Fair == nil {
 			field = "Intake"
@@ -211,9 +211,9 @@ func (s *Sim) serve(b *partition.Batch, slots []int32, works []int64) {
 		start := max(time, v.free)
 		end := start + work
 		if end > v.calm {
-			if start, end = s.serveSlowly(v, start, work); end == Later {
+			if start, end = s.serveSlowly(v, start, work); end == Unknown {
 				s.setAside(v, b, i, slot, work, start)
-				begun[i], done[i] = Later, Later
+				begun[i], done[i] = Unknown, Unknown
 				continue
 			}
 		} else {
@@ -239,9 +239,9 @@ func (s *Sim) serveConstant(b *partition.Batch, slots []int32, work int64) {
 		start := max(time, v.free)
 		end := start + work
 		if end > v.calm {
-			if start, end = s.serveSlowly(v, start, work); end == Later {
+			if start, end = s.serveSlowly(v, start, work); end == Unknown {
 				s.setAside(v, b, i, slots[i], work, start)
-				begun[i], done[i] = Later, Later
+				begun[i], done[i] = Unknown, Unknown
 				continue
 			}
 		} else {
@@ -258,7 +258,7 @@ func (s *Sim) serveConstant(b *partition.Batch, slots []int32, work int64) {
 func (s *Sim) serveSlowly(v *server, start, work int64) (begun, done int64) {
 	v.calm = -1
 	if start >= s.change && s.change != math.MaxInt64 || v.member == nobody {
-		return s.change, Later
+		return s.change, Unknown
 	}
 	stretches := s.speeds[v.member]
 	for stretches[v.stretch+1].from <= start {
@@ -266,10 +266,10 @@ func (s *Sim) serveSlowly(v *server, start, work int64) (begun, done int64) {
 	}
 	begun, done, busy, at, ok := finish(stretches, int(v.stretch), start, work)
 	if begun >= s.change && s.change != math.MaxInt64 {
-		return s.change, Later
+		return s.change, Unknown
 	}
 	if leave := s.leaves(v.member); leave != math.MaxInt64 && done > leave {
-		return leave, Later
+		return leave, Unknown
 	}
 	if !ok {
 		s.err = errNever

@@ -127,7 +127,7 @@ func startEvents(b *testing.B, stream *workload.Stream, router partition.Router,
 	split := func(k int) bool { return partition.SplitsKey(router, k) }
 	order = metrics.NewOrder(benchKeys, benchPartitions, split)
 	latency := metrics.NewLatency(0)
-	loads := metrics.NewLoads(config.Since(), 10_000_000_000)
+	loads := metrics.NewLoads(config.SlotStartTimes(), 10_000_000_000)
 	lag := metrics.NewLag(benchPartitions, metrics.LagStep(1000_000_000_000), stream.Duration())
 	s, err := sim.New(config, order, latency, loads, lag)
 	if err != nil {

@@ -19,7 +19,7 @@ type Heads struct {
 	Above  *units.Share    `json:"above,omitempty" jsonschema:"minimum=0.00001,exclusiveMaximum=1,example=1%" help:"Share of records above which a key is frequent. Default: a fifth of the mean partition load."`
 	Window *units.Duration `json:"window,omitempty" positive:"true" jsonschema:"example=1m" help:"Detection window. Default: the whole run so far."`
 
-	way salting.HeadWay
+	way salting.HeadPolicy
 }
 
 // HeadDetection selects how frequent keys are identified.
@@ -42,7 +42,7 @@ func (Heads) Rules() []config.Rule {
 
 // Builder implements Strategy.
 func (h *Heads) Builder(info StreamInfo) (partition.Builder, error) {
-	heads := salting.Heads{Client: info.Client, Unkeyed: info.Unkeyed, Way: h.way, Seed: info.Seed}
+	heads := salting.Heads{Client: info.Client, Unkeyed: info.Unkeyed, Policy: h.way, Seed: info.Seed}
 	if h.Above != nil {
 		heads.Share = float64(*h.Above)
 	}
@@ -110,7 +110,7 @@ func (l *LeastLoaded) Builder(StreamInfo) (partition.Builder, error) {
 // CountsLoad implements LoadCounting.
 func (*LeastLoaded) CountsLoad() {}
 
-func newHeads(way salting.HeadWay) *Heads { return &Heads{Head: headDetected, way: way} }
+func newHeads(way salting.HeadPolicy) *Heads { return &Heads{Head: headDetected, way: way} }
 
 // TwoChoices picks the less loaded of two candidate partitions per key. See [salting.TwoChoices].
 type TwoChoices struct{}
@@ -148,7 +148,7 @@ func (l *LagChoices) Check() (string, *config.Problem) {
 func (l *LagChoices) Builder(info StreamInfo) (partition.Builder, error) {
 	return salting.LagChoices{
 		TwoChoices: salting.TwoChoices{Client: info.Client, Unkeyed: info.Unkeyed, Seed: info.Seed},
-		Every:      int64(l.Every), Delay: int64(*l.Delay), AddOwn: l.AddOwn,
+		Interval:   int64(l.Every), Delay: int64(*l.Delay), AddOwn: l.AddOwn,
 	}.Builder(), nil
 }
 

@@ -106,7 +106,7 @@ func (h HotSelection) detect(s StreamInfo, truth hotkeys.Source) (hotkeys.Online
 		t.Window = int64(*h.Window)
 	}
 	if h.Cool != nil {
-		t.Cool = float64(*h.Cool)
+		t.CoolRatio = float64(*h.Cool)
 	}
 	upper := 10 / t.Share
 	if above.Share == 0 {
@@ -118,7 +118,7 @@ func (h HotSelection) detect(s StreamInfo, truth hotkeys.Source) (hotkeys.Online
 		return nil, fmt.Errorf("above %s: %w; use a higher threshold", above, err)
 	}
 	if s.OnDetect != nil {
-		t.Switched = s.OnDetect(truth)
+		t.OnTransition = s.OnDetect(truth)
 	}
 	return t, t.Check()
 }
@@ -256,7 +256,7 @@ type SaltBy string
 type SaltPlace string
 
 var (
-	saltChoices = map[SaltBy]salting.Choice{"random": salting.ByRandom, "turn": salting.ByTurn, "record": salting.ByRecord}
+	saltChoices = map[SaltBy]salting.Choice{"random": salting.ByRandom, "turn": salting.ByRoundRobin, "record": salting.ByRecord}
 	saltPlaces  = map[SaltPlace]salting.Place{"hashed": salting.Hashed, "placed": salting.Placed}
 )
 
@@ -318,7 +318,7 @@ func (s *Isolated) Builder(info StreamInfo) (partition.Builder, error) {
 	}
 	isolated := salting.Isolated{
 		Hot: hot, Detect: online, Partitions: s.Partitions, OwnTopic: s.Topic != "",
-		Name: s.Topic, Members: s.Members, InTurn: s.Place == "turn",
+		Name: s.Topic, Members: s.Members, RoundRobin: s.Place == "turn",
 	}
 	if s.Salts > 1 {
 		within := salting.Salted{Hot: hot, Salts: s.Salts, Encoding: info.Encoding, Seed: info.Seed}

@@ -50,7 +50,7 @@ type StreamInfo struct {
 	Producers int         // number of producers; 0 means 1
 	// OnDetect, if set, receives the true hot keys in order to score online detection. It returns
 	// a callback for each change in a producer's decision.
-	OnDetect func(truth hotkeys.Source) func(hotkeys.Switch)
+	OnDetect func(truth hotkeys.Source) func(hotkeys.Transition)
 }
 
 // ClientBuilder returns a builder for the client's own partitioner, which other strategies wrap.

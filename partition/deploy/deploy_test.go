@@ -162,7 +162,7 @@ func simulated(t testing.TB, name string, keys *partition.KeyTable, n int) parti
 	unkeyed.Seed = 99
 	build := partition.NewMapping(c, unkeyed)
 	build = salting.Salted{Hot: hotkeys.List(1), Salts: 8, Seed: 99}.Builder(build)
-	build = salting.Salted{Hot: hotkeys.List(2), Salts: 3, Seed: 99, Place: salting.Placed, Choose: salting.ByTurn}.Builder(build)
+	build = salting.Salted{Hot: hotkeys.List(2), Salts: 3, Seed: 99, Place: salting.Placed, Choose: salting.ByRoundRobin}.Builder(build)
 	build = salting.Isolated{Hot: hotkeys.List(2, 3, 4), Partitions: 3}.Builder(build)
 	r, err := build(keys, n)
 	if err != nil {

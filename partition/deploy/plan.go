@@ -227,7 +227,7 @@ func (p *Plan) salted(keys *namedKeys, seed uint64, build partition.Builder) (pa
 		switch s.Choose {
 		case "", "random":
 		case "turn":
-			way.Choose = salting.ByTurn
+			way.Choose = salting.ByRoundRobin
 		case "record":
 			way.Choose = salting.ByRecord
 		default:
@@ -273,7 +273,7 @@ func (p *Plan) isolated(keys *namedKeys) (isolated salting.Isolated, err error) 
 	switch p.Isolated.Place {
 	case "", "hashed":
 	case "turn":
-		isolated.InTurn = true
+		isolated.RoundRobin = true
 	default:
 		return isolated, fmt.Errorf("%s: place %q: want hashed or turn", where, p.Isolated.Place)
 	}

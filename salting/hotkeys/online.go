@@ -49,8 +49,8 @@ type Threshold struct {
 	// Rate is that of a key in the records of one producer, in records/s, above 0; or
 	// Share is, of all of them, from above 0 to less than 1. The other is 0.
 	Rate, Share float64
-	// Cool is below which part of that a hot key cools, from 0 to 1; 0 takes 0.8.
-	Cool float64
+	// CoolRatio is below which part of that a hot key cools, from 0 to 1; 0 takes 0.8.
+	CoolRatio float64
 	// Window in ns, 2 or more.
 	Window int64
 	// Counters of each half window of each producer, see [NewSpaceSaving]. All records
@@ -58,12 +58,12 @@ type Threshold struct {
 	// tenth of what a hot key has there is a good value. 0 is 10/Share; a rate needs
 	// them to be given.
 	Counters int
-	// Switched, unless it is nil, is told when a key becomes hot or cools.
-	Switched func(Switch)
+	// OnTransition, unless it is nil, is told when a key becomes hot or cools.
+	OnTransition func(Transition)
 }
 
-// A Switch is that a key becomes hot for a producer, or cools.
-type Switch struct {
+// A Transition is that a key becomes hot for a producer, or cools.
+type Transition struct {
 	Key    uint64
 	Source int
 	At     int64 // ns since the start of the run
@@ -82,8 +82,8 @@ func (t Threshold) Check() error {
 		return fmt.Errorf("hot keys: share %v is out of range: want above 0 to less than 1", t.Share)
 	case t.Share == 0 && !(t.Rate > 0) || math.IsInf(t.Rate, 1):
 		return fmt.Errorf("hot keys: rate %v is out of range: want a number of records/s above 0", t.Rate)
-	case !(t.Cool >= 0 && t.Cool <= 1):
-		return fmt.Errorf("hot keys: cool at %v of the threshold is out of range: want 0 to 1", t.Cool)
+	case !(t.CoolRatio >= 0 && t.CoolRatio <= 1):
+		return fmt.Errorf("hot keys: cool at %v of the threshold is out of range: want 0 to 1", t.CoolRatio)
 	case t.Window < 2:
 		return fmt.Errorf("hot keys: window of %d ns: want 2 or more", t.Window)
 	case t.counters() < 1 || t.counters() > MaxCounters:
@@ -101,8 +101,8 @@ func (t Threshold) counters() int {
 
 // Detector implements [Online].
 func (t Threshold) Detector() Detector {
-	d := &thresholdDetector{Threshold: t, cool: t.Cool}
-	if t.Cool == 0 {
+	d := &thresholdDetector{Threshold: t, cool: t.CoolRatio}
+	if t.CoolRatio == 0 {
 		d.cool = coolBelow
 	}
 	d.Counters = t.counters()
@@ -141,16 +141,16 @@ func (d *thresholdDetector) Hot(key uint64, source int, now int64) bool {
 	e := w.seen.Add(key)
 	limit, known := d.limit(w, now)
 	if w.mask&bitOf(key) == 0 || !w.has(key) {
-		if !known || float64(e.Sure()) <= limit {
+		if !known || float64(e.LowerBound()) <= limit {
 			return false
 		}
 		w.hot[key] = struct{}{}
 		w.mask |= bitOf(key)
-		d.tell(Switch{key, source, now, true})
+		d.tell(Transition{key, source, now, true})
 		return true
 	}
 	if known && float64(e.Count) < d.cool*limit {
-		d.forget(w, Switch{key, source, now, false})
+		d.forget(w, Transition{key, source, now, false})
 		return false
 	}
 	return true
@@ -186,12 +186,12 @@ func (d *thresholdDetector) look(w *watch, source int, now int64) {
 	limit, known := d.limit(w, now)
 	for _, key := range d.keys {
 		if e := w.seen.Estimate(key); known && float64(e.Count) < d.cool*limit {
-			d.forget(w, Switch{key, source, now, false})
+			d.forget(w, Transition{key, source, now, false})
 		}
 	}
 }
 
-func (d *thresholdDetector) forget(w *watch, s Switch) {
+func (d *thresholdDetector) forget(w *watch, s Transition) {
 	delete(w.hot, s.Key)
 	w.mask = 0
 	for key := range w.hot {
@@ -200,8 +200,8 @@ func (d *thresholdDetector) forget(w *watch, s Switch) {
 	d.tell(s)
 }
 
-func (d *thresholdDetector) tell(s Switch) {
-	if d.Switched != nil {
-		d.Switched(s)
+func (d *thresholdDetector) tell(s Transition) {
+	if d.OnTransition != nil {
+		d.OnTransition(s)
 	}
 }

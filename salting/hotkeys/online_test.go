@@ -15,7 +15,7 @@ const second = 1_000_000_000
 // follow sends records of one key, a time apart, and returns when it was hot.
 type follower struct {
 	detector hotkeys.Detector
-	switches []hotkeys.Switch
+	switches []hotkeys.Transition
 }
 
 func newFollower(t testing.TB, h hotkeys.Threshold) *follower {
@@ -24,7 +24,7 @@ func newFollower(t testing.TB, h hotkeys.Threshold) *follower {
 		t.Fatal(err)
 	}
 	f := new(follower)
-	h.Switched = func(s hotkeys.Switch) { f.switches = append(f.switches, s) }
+	h.OnTransition = func(s hotkeys.Transition) { f.switches = append(f.switches, s) }
 	f.detector = h.Detector()
 	return f
 }
@@ -84,13 +84,13 @@ func TestColdKeysCoolWithoutRecords(t *testing.T) {
 // stays cold, and a hot one stays hot.
 func TestHysteresisNeverFlaps(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		h := hotkeys.Threshold{Rate: 100, Window: 2 * second, Counters: 4, Cool: rapid.SampledFrom([]float64{0, .5, .8}).Draw(t, "cool")}
-		cool := h.Cool
+		h := hotkeys.Threshold{Rate: 100, Window: 2 * second, Counters: 4, CoolRatio: rapid.SampledFrom([]float64{0, .5, .8}).Draw(t, "cool")}
+		cool := h.CoolRatio
 		if cool == 0 {
 			cool = .8
 		}
 		switches := 0
-		h.Switched = func(s hotkeys.Switch) { switches++ }
+		h.OnTransition = func(s hotkeys.Transition) { switches++ }
 		d := h.Detector()
 		now := int64(0)
 		// Gaps between the records are those of rates within the band, with a margin for
@@ -127,8 +127,8 @@ func TestOneThresholdFlaps(t *testing.T) {
 	for _, cool := range []float64{.8, 1} {
 		const seed = 5
 		random := rand.New(rand.NewPCG(seed, 0))
-		h := hotkeys.Threshold{Rate: 100, Window: 2 * second, Counters: 4, Cool: cool}
-		h.Switched = func(hotkeys.Switch) { switches[cool]++ }
+		h := hotkeys.Threshold{Rate: 100, Window: 2 * second, Counters: 4, CoolRatio: cool}
+		h.OnTransition = func(hotkeys.Transition) { switches[cool]++ }
 		d, now := h.Detector(), int64(0)
 		for range 50_000 {
 			now += int64(random.ExpFloat64() * second / 100)
@@ -191,7 +191,7 @@ func TestThresholdsRefuse(t *testing.T) {
 		"exclude each other": func(h *hotkeys.Threshold) { h.Share = .1 },
 		"share 1 is out":     func(h *hotkeys.Threshold) { h.Rate, h.Share = 0, 1 },
 		"rate 0 is out":      func(h *hotkeys.Threshold) { h.Rate = 0 },
-		"cool at 2":          func(h *hotkeys.Threshold) { h.Cool = 2 },
+		"cool at 2":          func(h *hotkeys.Threshold) { h.CoolRatio = 2 },
 		"window of 1 ns":     func(h *hotkeys.Threshold) { h.Window = 1 },
 		"0 counters":         func(h *hotkeys.Threshold) { h.Counters = 0 },
 	} {

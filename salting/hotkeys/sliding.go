@@ -98,7 +98,7 @@ func (s *Sliding) AppendAbove(list []Estimate, limit float64) []Estimate {
 	}
 	// Of a key with counters in both halves one is above half the limit. One without a
 	// counter in the other half may have come there as often as any such key.
-	ofNow, ofOld := min(limit/2, limit-float64(s.old.Unseen())), min(limit/2, limit-float64(s.now.Unseen()))
+	ofNow, ofOld := min(limit/2, limit-float64(s.old.UntrackedMax())), min(limit/2, limit-float64(s.now.UntrackedMax()))
 	list = s.now.appendAbove(list, ofNow)
 	now := len(list)
 	list = s.old.appendAbove(list, ofOld)

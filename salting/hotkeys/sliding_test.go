@@ -63,7 +63,7 @@ func TestSliding(t *testing.T) {
 			}
 			for key, f := range truth {
 				e := s.Estimate(key)
-				if e.Count < f || e.Sure() > f || e.Error > n/int64(counters) {
+				if e.Count < f || e.LowerBound() > f || e.Error > n/int64(counters) {
 					t.Fatalf("key %d came %d times of %d within the window: %+v", key, f, n, e)
 				}
 				if float64(f) > limit && !listed[key] && f > n/int64(counters) {

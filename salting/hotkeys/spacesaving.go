@@ -67,8 +67,8 @@ type Estimate struct {
 	Count, Error int64
 }
 
-// Sure returns how often the key has come at least.
-func (e Estimate) Sure() int64 { return e.Count - e.Error }
+// LowerBound returns how often the key has come at least.
+func (e Estimate) LowerBound() int64 { return e.Count - e.Error }
 
 // MaxCounters is the largest capacity of a [SpaceSaving].
 const MaxCounters = 1 << 26
@@ -100,9 +100,9 @@ func (s *SpaceSaving) Capacity() int { return s.capacity }
 // Len returns how many counters are taken.
 func (s *SpaceSaving) Len() int { return s.capacity - int(s.from) }
 
-// Unseen returns how often a key without a counter may have come at most: 0 until
+// UntrackedMax returns how often a key without a counter may have come at most: 0 until
 // all counters are taken, then the smallest count.
-func (s *SpaceSaving) Unseen() int64 {
+func (s *SpaceSaving) UntrackedMax() int64 {
 	if s.from > 0 {
 		return s.floor
 	}
@@ -135,7 +135,7 @@ func (s *SpaceSaving) Estimate(key uint64) (e Estimate, held bool) {
 		c := &s.counters[p]
 		return Estimate{key, s.groups[c.group].count, c.error}, true
 	}
-	unseen := s.Unseen()
+	unseen := s.UntrackedMax()
 	return Estimate{key, unseen, unseen}, false
 }
 
@@ -182,7 +182,7 @@ func (s *SpaceSaving) Reset() {
 //
 // Source: Agarwal et al., "Mergeable Summaries", PODS 2012.
 func (s *SpaceSaving) Merge(other *SpaceSaving) {
-	own, others := s.Unseen(), other.Unseen()
+	own, others := s.UntrackedMax(), other.UntrackedMax()
 	list := s.List()
 	for i := range list {
 		e, _ := other.Estimate(list[i].Key)

@@ -66,7 +66,7 @@ func checkBounds(t *rapid.T, s *hotkeys.SpaceSaving, truth map[uint64]int64, n i
 		t.Fatalf("n is %d, want %d", s.N(), n)
 	}
 	limit := n / int64(c)
-	if unseen := s.Unseen(); unseen > limit {
+	if unseen := s.UntrackedMax(); unseen > limit {
 		t.Fatalf("unseen keys may have come %d times, more than n/c = %d", unseen, limit)
 	}
 	list := s.List()
@@ -75,7 +75,7 @@ func checkBounds(t *rapid.T, s *hotkeys.SpaceSaving, truth map[uint64]int64, n i
 	}
 	for i, e := range list {
 		f := truth[e.Key]
-		if e.Count < f || e.Sure() > f || e.Error > limit || e.Error < 0 {
+		if e.Count < f || e.LowerBound() > f || e.Error > limit || e.Error < 0 {
 			t.Fatalf("key %d came %d times: estimate %+v, n/c = %d", e.Key, f, e, limit)
 		}
 		if i > 0 && list[i-1].Count < e.Count {
@@ -115,7 +115,7 @@ func TestSpaceSaving(t *testing.T) {
 		for _, k := range one {
 			slow.add(k)
 			truthA[k]++
-			if e := a.Add(k); e.Key != k || e.Count < truthA[k] || e.Sure() > truthA[k] {
+			if e := a.Add(k); e.Key != k || e.Count < truthA[k] || e.LowerBound() > truthA[k] {
 				t.Fatalf("key %d has come %d times, estimate %+v", k, truthA[k], e)
 			}
 		}
@@ -170,7 +170,7 @@ func TestSpaceSavingByHand(t *testing.T) {
 		t.Errorf("a key without a counter: %+v, %v", e, held)
 	}
 	s.Reset()
-	if s.N() != 0 || s.Len() != 0 || s.Unseen() != 0 {
+	if s.N() != 0 || s.Len() != 0 || s.UntrackedMax() != 0 {
 		t.Error("reset leaves something")
 	}
 	for _, wrong := range []int{0, -1, hotkeys.MaxCounters + 1} {
@@ -200,7 +200,7 @@ func TestSpaceSavingFindsAmongMany(t *testing.T) {
 				t.Errorf("key %d came %d times and has no counter", k, f)
 			}
 		}
-		if held && (e.Count < f || e.Sure() > f || e.Error > n/c) {
+		if held && (e.Count < f || e.LowerBound() > f || e.Error > n/c) {
 			t.Errorf("key %d came %d times: %+v", k, f, e)
 		}
 	}

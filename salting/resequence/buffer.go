@@ -28,10 +28,10 @@ func (l Limits) Check() error {
 type Status uint8
 
 const (
-	Released Status = iota // at once, maybe with others that waited for it
-	Held                   // it waits for an earlier one
-	Passed                 // not taken: its turn is over, since it was given up, or released before
-	Repeated               // not taken: the same number waits already
+	Released  Status = iota // at once, maybe with others that waited for it
+	Held                    // it waits for an earlier one
+	Late                    // not taken: its turn is over, since it was given up, or released before
+	Duplicate               // not taken: the same number waits already
 )
 
 // String returns the status in words.
@@ -42,22 +42,22 @@ func (s Status) String() string {
 // Counts are what a Buffer did so far. Waits are in nanoseconds; a record that was
 // released at once waited 0.
 type Counts struct {
-	Added    int64 // records
-	Released int64
-	Waited   int64 // records that were held
-	Passed   int64
-	Repeated int64
+	Added      int64 // records
+	Released   int64
+	Waited     int64 // records that were held
+	Late       int64
+	Duplicates int64
 
 	HeldMax   int   // most records that waited at once
 	WaitTotal int64 // of all records that were released
 	WaitMax   int64
 
-	// GivenUp are numbers that did not come in time: those that come later are
+	// Skipped are numbers that did not come in time: those that come later are
 	// Passed. ForTime and ForRoom are how often some were given up at once, because
 	// a record had waited long enough or because the room was needed.
-	GivenUp uint64
-	ForTime int64
-	ForRoom int64
+	Skipped   uint64
+	Timeouts  int64
+	Overflows int64
 }
 
 // A Buffer puts the records of each key in order. Its methods must not be called at
@@ -135,8 +135,8 @@ func (b *Buffer[K, V]) Add(now int64, key K, sequence uint64, value V) Status {
 	for {
 		switch {
 		case sequence < l.next:
-			b.counts.Passed++
-			return Passed
+			b.counts.Late++
+			return Late
 		case sequence == l.next:
 			b.counts.Released++
 			l.next++
@@ -154,14 +154,14 @@ func (b *Buffer[K, V]) Add(now int64, key K, sequence uint64, value V) Status {
 			return 0
 		})
 		if found {
-			b.counts.Repeated++
-			return Repeated
+			b.counts.Duplicates++
+			return Duplicate
 		}
 		if b.limits.Records == 0 || b.held < b.limits.Records {
 			l.waiting = slices.Insert(l.waiting, at, b.hold(now, key, sequence, value))
 			return Held
 		}
-		b.counts.ForRoom++
+		b.counts.Overflows++
 		b.giveUp(now) // may have been what this record waits for
 	}
 }
@@ -180,7 +180,7 @@ func (b *Buffer[K, V]) Due() (at int64, ok bool) {
 // of now, so whoever wants waits to be exact calls it at [Buffer.Due].
 func (b *Buffer[K, V]) Expire(now int64) {
 	for at, ok := b.Due(); ok && at <= now; at, ok = b.Due() {
-		b.counts.ForTime++
+		b.counts.Timeouts++
 		b.giveUp(now)
 	}
 }
@@ -215,7 +215,7 @@ func (b *Buffer[K, V]) giveUp(now int64) {
 	l, last := b.lines[oldest.key], oldest.sequence
 	for l.next <= last {
 		first := b.slots[l.waiting[0]].sequence
-		b.counts.GivenUp += first - l.next
+		b.counts.Skipped += first - l.next
 		b.releaseFirst(now, l)
 	}
 	b.follow(now, l)

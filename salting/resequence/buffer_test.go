@@ -80,13 +80,13 @@ func TestGivingUp(t *testing.T) {
 	}
 	status(0, "a", 1, resequence.Released)
 	status(1, "a", 3, resequence.Held)
-	status(2, "a", 3, resequence.Repeated)
+	status(2, "a", 3, resequence.Duplicate)
 	status(3, "b", 2, resequence.Held)
 	if at, ok := b.Due(); !ok || at != 11 {
 		t.Errorf("due at %d, %v; want 11", at, ok)
 	}
 	status(4, "b", 4, resequence.Held) // room for it costs a-2
-	status(5, "a", 2, resequence.Passed)
+	status(5, "a", 2, resequence.Late)
 	b.Expire(12)
 	status(13, "b", 5, resequence.Held) // b-1 was given up at 13, since b-2 came at 3
 	status(13, "b", 3, resequence.Released)
@@ -97,8 +97,8 @@ func TestGivingUp(t *testing.T) {
 		t.Errorf("released %v, want %v", out, want)
 	}
 	counts := resequence.Counts{
-		Added: 9, Released: 7, Waited: 4, Passed: 1, Repeated: 1, HeldMax: 2,
-		WaitTotal: 3 + 10 + 9 + 0, WaitMax: 10, GivenUp: 2, ForTime: 1, ForRoom: 1,
+		Added: 9, Released: 7, Waited: 4, Late: 1, Duplicates: 1, HeldMax: 2,
+		WaitTotal: 3 + 10 + 9 + 0, WaitMax: 10, Skipped: 2, Timeouts: 1, Overflows: 1,
 	}
 	if got := b.Counts(); got != counts {
 		t.Errorf("counts %+v\nwant   %+v", got, counts)
@@ -109,7 +109,7 @@ func TestExpectAndForget(t *testing.T) {
 	var out []released
 	b := newBuffer(t, resequence.Limits{}, &out)
 	b.Expect(0, "k", 7)
-	if got := b.Add(1, "k", 6, 0); got != resequence.Passed {
+	if got := b.Add(1, "k", 6, 0); got != resequence.Late {
 		t.Errorf("number 6: %v", got)
 	}
 	b.Add(1, "k", 9, 0)
@@ -219,7 +219,7 @@ func TestProperties(t *testing.T) {
 			}
 		}
 		c := b.Counts()
-		if c.Added != int64(len(arrivals)) || c.Released != int64(len(out)) || c.Added != c.Released+c.Passed+c.Repeated || b.Held() != 0 {
+		if c.Added != int64(len(arrivals)) || c.Released != int64(len(out)) || c.Added != c.Released+c.Late+c.Duplicates || b.Held() != 0 {
 			t.Fatalf("counts do not add up: %+v with %d arrivals and %d released", c, len(arrivals), len(out))
 		}
 	})
