@@ -40,7 +40,7 @@ type choosingRouter[P narrowInt] struct {
 // newChoosing makes the router of a strategy, whose name is for errors.
 func newChoosing[P narrowInt](name string, t TwoChoices, keys *partition.KeyTable, n int) (*choosingRouter[P], error) {
 	if keys.Redacted() != nil {
-		return nil, fmt.Errorf("%s: of these keys only hashes are known, which are not enough for a second choice: use a file made without --redact", name)
+		return nil, fmt.Errorf("%s: cannot compute a second hash of redacted keys; use a file made without --redact", name)
 	}
 	plain, err := partition.NewMapping(t.Client, t.Unkeyed)(keys, n)
 	if err != nil {
@@ -62,7 +62,7 @@ func newChoosing[P narrowInt](name string, t TwoChoices, keys *partition.KeyTabl
 		} else {
 			var one int
 			if one, second = t.Candidates(key, n); outside(one, n) || outside(second, n) {
-				return nil, fmt.Errorf("%s: candidates %d and %d of key %q: want 0 to %d", name, one, second, key, n-1)
+				return nil, fmt.Errorf("%s: candidates %d and %d of key %q: must be from 0 to %d", name, one, second, key, n-1)
 			}
 			first = int32(one)
 		}

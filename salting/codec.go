@@ -42,7 +42,7 @@ const MaxSalt = math.MaxInt32
 // there is no such salt or the separator is a digit.
 func (c Codec) Append(dst, key []byte, salt int) []byte {
 	if salt < 0 || salt > MaxSalt {
-		panic(fmt.Sprintf("salting: salt %d is out of range: want 0 to %d", salt, MaxSalt))
+		panic(fmt.Sprintf("salting: salt %d must be from 0 to %d", salt, MaxSalt))
 	}
 	dst = append(dst, key...)
 	dst = append(dst, c.separator())
@@ -108,7 +108,7 @@ func (c Codec) separator() byte {
 	case c.Separator == 0:
 		return '#'
 	case c.Separator >= '0' && c.Separator <= '9':
-		panic(fmt.Sprintf("salting: %q cannot separate a key from a number", c.Separator))
+		panic(fmt.Sprintf("salting: separator %q must not be a digit", c.Separator))
 	}
 	return c.Separator
 }

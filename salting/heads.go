@@ -122,19 +122,19 @@ func (h Heads) Builder() partition.Builder {
 func (h Heads) check(keys int) error {
 	switch {
 	case int(h.Policy) >= len(headWays):
-		return errors.New("unknown way")
+		return errors.New("unknown head policy")
 	case !(h.Share >= 0 && h.Share < 1):
-		return fmt.Errorf("share %v of a head key is out of range: want 0 to less than 1", h.Share)
+		return fmt.Errorf("head key share %v must be at least 0 and below 1", h.Share)
 	case h.Counters < 0 || h.Counters > hotkeys.MaxCounters:
-		return fmt.Errorf("%d counters: want 1 to %d, or 0 for ten by the share", h.Counters, hotkeys.MaxCounters)
+		return fmt.Errorf("%d counters: must be from 1 to %d, or 0 for the default of 10/share", h.Counters, hotkeys.MaxCounters)
 	case h.Window < 0 || h.Window == 1:
-		return fmt.Errorf("window of %d ns: want 2 or more, or 0 for the whole stream", h.Window)
+		return fmt.Errorf("window of %d ns: must be 2 or more, or 0 for the whole stream", h.Window)
 	case h.Rates != nil && len(h.Rates) != keys:
-		return fmt.Errorf("%d rates of %d keys", len(h.Rates), keys)
+		return fmt.Errorf("got %d rates for %d keys", len(h.Rates), keys)
 	}
 	for k, rate := range h.Rates {
 		if !(rate >= 0) || math.IsInf(rate, 1) {
-			return fmt.Errorf("rate of key %d is %v: want a number of 0 or more", k, rate)
+			return fmt.Errorf("rate of key %d is %v: must be 0 or more", k, rate)
 		}
 	}
 	return nil

@@ -64,7 +64,7 @@ func newHeads[P narrowInt](h Heads, keys *partition.KeyTable, n int) (partition.
 	if r.counters = h.Counters; r.counters == 0 {
 		c := math.Ceil(10 / r.share)
 		if c > hotkeys.MaxCounters {
-			return nil, fmt.Errorf("%s: a share of %v takes %.0f counters, more than %d", h.Policy, r.share, c, hotkeys.MaxCounters)
+			return nil, fmt.Errorf("%s: share %v needs %.0f counters; the limit is %d", h.Policy, r.share, c, hotkeys.MaxCounters)
 		}
 		r.counters = int(c)
 	}
@@ -132,7 +132,7 @@ func (r *headRouter[P]) candidates(list []int32, key []byte, d int) ([]int32, er
 	for j := len(list); j < d; j++ {
 		p := r.of(key, j, r.n)
 		if outside(p, r.n) {
-			return nil, fmt.Errorf("%s: candidate %d of key %q is %d: want 0 to %d", r.Policy, j, key, p, r.n-1)
+			return nil, fmt.Errorf("%s: candidate %d of key %q is %d: must be from 0 to %d", r.Policy, j, key, p, r.n-1)
 		}
 		list = append(list, int32(p))
 	}

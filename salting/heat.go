@@ -27,9 +27,9 @@ type temperature struct {
 func (t temperature) check() error {
 	switch {
 	case t.known == nil && t.detected == nil:
-		return errors.New("nothing says which keys are hot")
+		return errors.New("no hot keys are configured; set Hot or Detect")
 	case t.known != nil && t.detected != nil:
-		return errors.New("keys are hot by what is known or by what is detected, not by both")
+		return errors.New("set either Hot or Detect, not both")
 	case t.detected != nil:
 		return t.detected.Check()
 	}

@@ -127,7 +127,7 @@ func (h *hotSet) ask(now int64) {
 func ever(source hotkeys.Source, keys int) (ever, always []int32, err error) {
 	ever, always = hotkeys.Ever(source)
 	if n := len(ever); n > 0 && (ever[0] < 0 || int(ever[n-1]) >= keys) {
-		return nil, nil, fmt.Errorf("hot keys %d to %d are not among the %d of the table", ever[0], ever[n-1], keys)
+		return nil, nil, fmt.Errorf("hot keys %d to %d are out of range for a table of %d keys", ever[0], ever[n-1], keys)
 	}
 	return ever, always, nil
 }

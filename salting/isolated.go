@@ -73,7 +73,7 @@ func (s Isolated) Builder(wrapped partition.Builder) partition.Builder {
 		}
 		r.number(s, others)
 		if n := r.layout.Slots(); n > partition.MaxPartitions {
-			return nil, fmt.Errorf("isolated: %d partitions of all topics are more than %d", n, partition.MaxPartitions)
+			return nil, fmt.Errorf("isolated: %d partitions in total exceed the limit of %d", n, partition.MaxPartitions)
 		}
 		r.fix(hot, keys.Len())
 		return r, nil
@@ -88,18 +88,18 @@ func (s Isolated) check(partitions int) error {
 	}
 	switch {
 	case s.Detect != nil && s.RoundRobin:
-		return errors.New("isolated: producers that detect hot keys by themselves cannot agree on their turns: place them by hash")
+		return errors.New("isolated: round-robin placement needs known hot keys; place detected keys by hash")
 	case s.Partitions < 1 || s.Partitions > partition.MaxPartitions:
-		return fmt.Errorf("isolated: %d partitions for hot keys: want 1 or more", s.Partitions)
+		return fmt.Errorf("isolated: %d partitions for hot keys: must be 1 or more", s.Partitions)
 	case !s.OwnTopic && s.Partitions >= partitions:
-		return fmt.Errorf("isolated: %d of %d partitions for hot keys leave none for others: want at most %d, or a topic of their own",
+		return fmt.Errorf("isolated: %d of %d partitions for hot keys leave none for other keys; use at most %d, or a separate topic",
 			s.Partitions, partitions, partitions-1)
 	case s.Members < 0:
-		return fmt.Errorf("isolated: %d members: want 0 or more", s.Members)
+		return fmt.Errorf("isolated: %d members: must be 0 or more", s.Members)
 	case !s.OwnTopic && (s.Members > 0 || s.Name != ""):
-		return errors.New("isolated: members and a name belong to a topic of its own")
+		return errors.New("isolated: members and name require a separate topic")
 	case s.Within != nil && s.RoundRobin:
-		return errors.New("isolated: hot keys cannot be placed in turn and by a builder of their own at once")
+		return errors.New("isolated: set either RoundRobin or Within, not both")
 	}
 	return nil
 }

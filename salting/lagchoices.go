@@ -34,9 +34,9 @@ func (l LagChoices) Builder() partition.Builder {
 	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
 		switch {
 		case l.Interval < 1:
-			return nil, fmt.Errorf("lag-choices: observations every %d ns: want 1 or more", l.Interval)
+			return nil, fmt.Errorf("lag-choices: polling interval of %d ns: must be 1 or more", l.Interval)
 		case l.Delay < 0:
-			return nil, fmt.Errorf("lag-choices: observations of %d ns ago: want 0 or more", l.Delay)
+			return nil, fmt.Errorf("lag-choices: delay of %d ns: must be 0 or more", l.Delay)
 		case partitions <= 1<<7:
 			return newLagChoices[int8](l, keys, partitions)
 		case partitions <= 1<<15:

@@ -119,11 +119,11 @@ func (s Salted) check() error {
 	}
 	switch {
 	case s.Salts < 1 || s.Salts > MaxSalts:
-		return fmt.Errorf("salted: %d salts: want 1 to %d", s.Salts, MaxSalts)
+		return fmt.Errorf("salted: %d salts: must be from 1 to %d", s.Salts, MaxSalts)
 	case s.Choose > ByRecord:
-		return fmt.Errorf("salted: unknown choice %d of salts", s.Choose)
+		return fmt.Errorf("salted: unknown salt choice %d", s.Choose)
 	case s.Place > Placed:
-		return fmt.Errorf("salted: unknown place %d of salts", s.Place)
+		return fmt.Errorf("salted: unknown salt placement %d", s.Place)
 	}
 	return nil
 }
@@ -134,7 +134,7 @@ func (s Salted) extend(keys *partition.KeyTable, hot []int32) (*partition.KeyTab
 		return nil, errHidden
 	}
 	if len(hot)*s.Salts > partition.MaxKeys-keys.Len() {
-		return nil, fmt.Errorf("%d salts of %d hot keys are too many", s.Salts, len(hot))
+		return nil, fmt.Errorf("%d salts for each of %d hot keys exceed the key table limit", s.Salts, len(hot))
 	}
 	table := new(partition.KeyTable)
 	for i := range keys.Len() {
@@ -156,17 +156,17 @@ func (s Salted) extend(keys *partition.KeyTable, hot []int32) (*partition.KeyTab
 	return table, nil
 }
 
-var errHidden = errors.New("salted: of these keys only hashes are known, so they cannot be written with a salt: use salts that are placed, or a file made without --redact")
+var errHidden = errors.New("salted: cannot append a salt to redacted keys; use placed salts or a file made without --redact")
 
 // salted returns the bytes of a key with a salt.
 func (s Salted) salted(key []byte, salt int) ([]byte, error) {
 	if key == nil {
-		return nil, errors.New("salted: the null key has no text to write a salt into")
+		return nil, errors.New("salted: cannot append a salt to the null key")
 	}
 	text := s.Encoding.Text(key)
 	salted, err := s.Encoding.AppendKey(nil, string(s.Codec.Append(nil, []byte(text), salt)))
 	if err != nil {
-		return nil, fmt.Errorf("salted: key %q with a salt is no key of encoding %s: %w; use salts that are placed", text, s.Encoding, err)
+		return nil, fmt.Errorf("salted: cannot append a salt to key %q in encoding %s: %w; use placed salts", text, s.Encoding, err)
 	}
 	return salted, nil
 }

@@ -52,7 +52,7 @@ func (s Salted) online(wrapped partition.Builder, keys *partition.KeyTable, part
 	}
 	open, ok := router.(partition.KeyRouter)
 	if !ok {
-		return nil, errors.New("salted: the wrapped router takes no keys that its table lacks")
+		return nil, errors.New("salted: hot key detection requires the wrapped router to be a partition.KeyRouter")
 	}
 	return &onlineRouter{
 		Salted: s, keys: keys, wrapped: open, layout: partition.LayoutOf(router, partitions), now: s.temperature().heat(keys.Len()),

@@ -1,9 +1,13 @@
 package metrics
 
 import (
+	"cmp"
 	"fmt"
 	"math"
+	"strconv"
 	"strings"
+
+	"github.com/keyspread/keyspread/bench/units"
 )
 
 // A Verdict is what is to be said of a balance, in one word.
@@ -63,28 +67,6 @@ func ExcessShare(key, load int64, mean float64, n int) float64 {
 	return math.NaN()
 }
 
-// Classify returns the verdict, the first that applies:
-//
-//	few-keys  fewer than [FewKeysPerPartition] distinct keys per partition
-//	hot-key   imbalance > [UnevenImbalance], and the heaviest key of the heaviest
-//	          partition has at least [HotKeyExcess] of that partition's excess
-//	uneven    imbalance > [UnevenImbalance], or one of the two p-values that
-//	          exist is below [Significance]
-//	fair      otherwise
-//
-// and the reason, one sentence of words and figures: the imbalance, the share of
-// the top key, and whether chance does as much.
-func (f VerdictInput) Classify() (Verdict, string) {
-	switch v := f.Verdict(); v {
-	case FewKeys:
-		return v, f.reason(f.share(f.hot()), f.fewKeys())
-	case HotKey:
-		return v, f.reason(f.share(true), f.floor())
-	default:
-		return v, f.reason(f.share(false), f.noise())
-	}
-}
-
 // Verdict returns the verdict of [Figures.Judge] without its reason, which may
 // take some milliseconds to find.
 func (f VerdictInput) Verdict() Verdict {
@@ -101,166 +83,138 @@ func (f VerdictInput) Verdict() Verdict {
 	}
 }
 
-func (f VerdictInput) of() string {
-	if f.LoadUnit == "" {
-		return "records"
-	}
-	return f.LoadUnit
-}
-
 // hot reports whether one key makes the imbalance.
 func (f VerdictInput) hot() bool {
 	return f.Imbalance > UnevenImbalance && f.HotKeyExcess >= HotKeyExcess
 }
 
-// reason joins the parts of a sentence that are not empty.
-func (f VerdictInput) reason(parts ...string) string {
-	var b strings.Builder
-	b.WriteString("imbalance " + ratio(f.Imbalance))
-	if f.Partitions == 1 {
-		return b.String() + ": one " + f.Unit + " takes everything"
-	}
-	for _, part := range parts {
-		if part != "" {
-			b.WriteString("; " + part)
-		}
-	}
-	return b.String()
-}
-
-// share tells of the heaviest key.
-func (f VerdictInput) share(hot bool) string {
+// pValue returns "p = 0.23", "p = 0.0031" or "p < 0.0001".
+func pValue(p float64) string {
 	switch {
+	case p < 0.0001:
+		return "p < 0.0001"
+	case p >= 0.095:
+		return "p = " + strconv.FormatFloat(p, 'f', 2, 64)
+	}
+	decimals := 1 - int(math.Floor(math.Log10(p))) // two significant digits
+	return "p = " + strconv.FormatFloat(p, 'f', decimals, 64)
+}
+
+// Classify returns the verdict and a reason of one or two sentences. The reason gives the cause of the
+// imbalance and whether chance explains it. It is meant to follow a sentence that states the imbalance.
+func (f VerdictInput) Classify() (Verdict, string) {
+	verdict := f.Verdict()
+	switch {
+	case f.Partitions == 1:
+		return verdict, singlePartitionReason(f.Unit)
 	case f.Keys == 1:
-		return ""
-	case !hot:
-		return fmt.Sprintf("no key has more than %s of the %s", Percent(float64(f.TopLoad)/float64(f.Load)), f.of())
+		return verdict, fmt.Sprintf("A single key can use only one %s.", f.Unit)
+	case verdict == FewKeys:
+		return verdict, f.fewKeysReason()
+	case verdict == HotKey:
+		return verdict, f.hotKeyReason()
 	}
-	excess := "all of the excess"
-	if f.HotKeyExcess < 1 {
-		excess = Percent(f.HotKeyExcess) + " of the excess"
-	}
-	return fmt.Sprintf("key %s alone has %s of the %s, %s", f.HotKey, Percent(float64(f.HotKeyLoad)/float64(f.Load)), f.of(), excess)
+	return verdict, strings.TrimSpace(fmt.Sprintf("%s The largest key has %s.", f.chance(), f.share(f.TopLoad)))
 }
 
-// floor tells what no hash can mend: some partition has at least the heaviest key,
-// which need not be the hot one. A key below the fair share is heavy only by the company it has, which may
-// be chance.
-func (f VerdictInput) floor() string {
-	floor := MinImbalance(max(f.TopLoad, f.HotKeyLoad), f.Load, f.Partitions)
-	if floor <= 1 {
-		return f.noise()
-	}
-	return fmt.Sprintf("no hash of whole keys gets below %s", ratio(floor))
+func singlePartitionReason(unit string) string { return "A single " + unit + " receives all the load." }
+
+func (f VerdictInput) share(load int64) string {
+	return units.FormatPercent(float64(load)/float64(f.Load)) + " of the " + cmp.Or(f.LoadUnit, "records")
 }
 
-// fewKeys sets the occupancy beside the expected one.
-func (f VerdictInput) fewKeys() string {
-	if f.Keys == 1 {
-		stay := "stay"
-		if f.Partitions == 2 {
-			stay = "stays"
-		}
-		return fmt.Sprintf("the only key can use one of %s, %s %s idle", Plural(int64(f.Partitions), f.Unit), Count(int64(f.Partitions-1)), stay)
+func (f VerdictInput) hotKeyReason() string {
+	cause := fmt.Sprintf("Key %s has %s", f.HotKey, f.share(f.HotKeyLoad))
+	if MinImbalance(f.HotKeyLoad, f.Load, f.Partitions) > UnevenImbalance {
+		cause += ", so no hash can balance them. "
+	} else {
+		cause += " and causes most of the excess. "
+	}
+	// The bound comes from the largest key, which may be on another partition.
+	if bound := MinImbalance(max(f.TopLoad, f.HotKeyLoad), f.Load, f.Partitions); bound > 1 {
+		return cause + "The lower bound is " + units.FormatRatio(bound) + "."
+	}
+	return strings.TrimSpace(cause + f.chance())
+}
+
+func (f VerdictInput) fewKeysReason() string {
+	keys := units.Plural(f.Keys, "key")
+	cause := keys + " are too few to ensure an even spread"
+	if f.Keys < f.Partitions {
+		cause = keys + " can use at most " + units.Plural(f.Keys, f.Unit)
+	}
+	// Among a few keys of similar size, naming one would be misleading.
+	if f.hot() && float64(f.HotKeyLoad) > UnevenImbalance*float64(f.Load)/float64(f.Keys) {
+		cause = fmt.Sprintf("Key %s, one of only %s, has %s", f.HotKey, keys, f.share(f.HotKeyLoad))
 	}
 	occupancy := NewOccupancy(f.Keys, f.Partitions)
-	usable := ""
-	if f.Keys < f.Partitions {
-		usable = fmt.Sprintf("can use at most %s of ", Count(int64(f.Keys)))
-	} else {
-		usable = "on "
-	}
 	p := f.PValue
-	if math.IsNaN(p) { // too sparse for chi-square, so the most crowded partition alone decides
+	if math.IsNaN(p) { // Too sparse for chi-square: test the largest key count instead.
 		p = 1 - occupancy.AtMost(f.KeysMax-1)
 	}
-	keys := Count(int64(f.Keys))
-	return fmt.Sprintf("%s keys %s%s: up to %s on one (expected %.1f) and %s idle (expected %.1f) is %s",
-		keys, usable, Plural(int64(f.Partitions), f.Unit), Count(int64(f.KeysMax)), occupancy.Mean(), Count(int64(f.Idle)), ExpectedIdle(f.Keys, f.Partitions),
-		judged(p, fmt.Sprintf("what %s random keys would do", keys), fmt.Sprintf("more uneven than %s random keys would be", keys)))
+	return fmt.Sprintf("%s. The key counts are %s for hashing (%s): up to %s per %s, %.1f expected.",
+		cause, normalOrUnusual(p), pValue(p), units.FormatCount(int64(f.KeysMax)), f.Unit, occupancy.Mean())
 }
 
-// noise tells whether chance does as much.
-func (f VerdictInput) noise() string {
-	placement := "random placement of these " + Plural(int64(f.Keys), "key")
-	weights := judged(f.ImbalancePValue, placement+" does as much", placement+" rarely does as much")
-	keys := judged(f.PValue, "the keys are spread as a fair hash spreads them", "the keys are spread less evenly than a fair hash spreads them")
-	switch {
-	case math.IsNaN(f.ImbalancePValue):
-		return keys
-	case f.PValue < Significance:
-		return weights + "; " + keys
-	default:
-		return weights
+// chance returns a sentence on the significance tests, or "" if neither has a result.
+func (f VerdictInput) chance() string {
+	if p := f.ImbalancePValue; !math.IsNaN(p) && !(f.PValue < Significance) {
+		return fmt.Sprintf("This is %s for hashing these keys (%s).", normalOrUnusual(p), pValue(p))
 	}
+	if p := f.PValue; !math.IsNaN(p) {
+		return fmt.Sprintf("The key counts per %s are %s for hashing (%s).", f.Unit, normalOrUnusual(p), pValue(p))
+	}
+	return ""
 }
 
-// ClassifyLoads returns the verdict on records per partition of which no keys are
-// known, its reason, and the warning that goes with it: few-keys for fewer than
-// [FewKeysPerPartition] records per partition, since keys are not more than
-// records; else uneven for an imbalance above [UnevenImbalance], else fair.
-// [RecordCounts] gives the p in the reason. It does not change the verdict,
-// because keys with many records make it small under any hash. There must be at
-// least one record.
+func normalOrUnusual(p float64) string {
+	if p < Significance {
+		return "unusually uneven"
+	}
+	return "normal"
+}
+
+// Warnings returned by [ClassifyLoads] and [ClassifyBytes].
+const (
+	LoadsWarning = "The input has no keys, so the p-value assumes independent records. It is too small if keys repeat."
+	BytesWarning = "The input has byte totals but no keys, so no significance test applies."
+)
+
+// ClassifyLoads classifies record counts per partition when the keys are unknown. The total must be positive.
+// The verdict is FewKeys below [FewKeysPerPartition] records per partition, Uneven above [UnevenImbalance],
+// and Fair otherwise. It ignores the p-value, which repeated keys make small under any hash.
 func ClassifyLoads(unit string, loads []int64) (v Verdict, reason, warning string) {
 	var records int64
 	for _, l := range loads {
 		records += l
 	}
-	imbalance := Imbalance(loads)
+	if p := RecordCounts(loads).P; p < Significance {
+		reason = fmt.Sprintf("This is too uneven for unique keys (%s), but repeated keys could explain it.", pValue(p))
+	} else if !math.IsNaN(p) {
+		reason = fmt.Sprintf("This is normal for hashing %s (%s).", units.Plural(records, "record"), pValue(p))
+	}
+	v = imbalanceVerdict(loads)
+	if records < FewKeysPerPartition*int64(len(loads)) {
+		v, reason = FewKeys, strings.TrimSpace(reason+" The input has too few records to ensure an even spread.")
+	}
 	if len(loads) == 1 {
-		v, reason = Fair, VerdictInput{Unit: unit, Partitions: 1, Imbalance: imbalance}.reason()
-		if records < FewKeysPerPartition {
-			v = FewKeys
-		}
-		return v, reason, LoadsWarning
+		reason = singlePartitionReason(unit)
 	}
-	test := RecordCounts(loads)
-	subject := fmt.Sprintf("imbalance %s; %s on %s", ratio(imbalance), Plural(records, "record"), Plural(int64(len(loads)), unit))
-	switch {
-	case records < FewKeysPerPartition*int64(len(loads)):
-		v = FewKeys
-		subject += fmt.Sprintf(" have at most %s, too few for any hash to be even", Plural(records, "key"))
-		if records == 1 {
-			subject = strings.Replace(subject, " have ", " has ", 1)
-		}
-		if !math.IsNaN(test.P) {
-			subject += "; they are " + judged(test.P, "consistent with a fair hash", "more uneven than independent records make them")
-		}
-		return v, subject, LoadsWarning
-	case imbalance > UnevenImbalance:
-		v = Uneven
-	default:
-		v = Fair
-	}
-	return v, subject + " are " + judged(test.P, "consistent with a fair hash", "more uneven than independent records would be, as keys with many records are under any hash"), LoadsWarning
+	return v, reason, LoadsWarning
 }
 
-// ClassifyBytes does the same with bytes, of which no test says what chance would do:
-// uneven for an imbalance above [UnevenImbalance], else fair. There must be at least
-// one byte.
+// ClassifyBytes classifies byte counts per partition when the keys are unknown. The total must be positive.
+// The verdict is Uneven above [UnevenImbalance] and Fair otherwise.
 func ClassifyBytes(unit string, loads []int64) (v Verdict, reason, warning string) {
-	f := VerdictInput{Unit: unit, Partitions: len(loads), Imbalance: Imbalance(loads)}
-	if v = Fair; f.Imbalance > UnevenImbalance {
-		v = Uneven
+	if len(loads) == 1 {
+		return Fair, singlePartitionReason(unit), BytesWarning
 	}
-	return v, f.reason("no keys are known, so that chance is not judged"), BytesWarning
+	return imbalanceVerdict(loads), "Byte totals alone cannot show the cause.", BytesWarning
 }
 
-// LoadsWarning goes with the verdict of [JudgeLoads].
-const LoadsWarning = "no keys are known: p tests records as if they were independent, each with a key of its own; keys with many records make it too small"
-
-// BytesWarning goes with the verdict of [JudgeBytes].
-const BytesWarning = "no keys are known, and bytes do not come one by one: nothing is said about what chance would do"
-
-// judged returns one of two statements with its p; nothing without p.
-func judged(p float64, chance, significant string) string {
-	switch {
-	case math.IsNaN(p):
-		return ""
-	case p < Significance:
-		return significant + ": " + pValue(p)
-	default:
-		return chance + ": " + pValue(p)
+func imbalanceVerdict(loads []int64) Verdict {
+	if Imbalance(loads) > UnevenImbalance {
+		return Uneven
 	}
+	return Fair
 }

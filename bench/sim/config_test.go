@@ -30,7 +30,7 @@ func TestConfigErrors(t *testing.T) {
 			c.Members = 1
 			c.Layout = append(c.Layout, partition.Topic{Partitions: 1, Members: maxMembers / 2}, partition.Topic{Partitions: 1, Members: maxMembers / 2})
 		}},
-		{"Growths[0].At", func(c *Config) { c.Resizes = []Resize{{At: 0, Layout: c.Layout}} }},
+		{"Resizes[0].At", func(c *Config) { c.Resizes = []Resize{{At: 0, Layout: c.Layout}} }},
 		{"shrinks from 4 to 3", func(c *Config) { c.Resizes = []Resize{{At: 5, Layout: partition.Layout{{Partitions: 3}}}} }},
 		{"it has 0 topics", func(c *Config) { c.Resizes = []Resize{{At: 5}} }},
 		{"has 1 members, before there were 0", func(c *Config) {
@@ -42,7 +42,7 @@ func TestConfigErrors(t *testing.T) {
 		{"Speeds[0].At", func(c *Config) { c.Speeds = []SpeedChange{{At: -1, Factor: 1}} }},
 		{"Stops[0].Member: -1", func(c *Config) { c.Stops = []Stop{{Member: -1, To: 1}} }},
 		{"never returns", func(c *Config) { c.Stops = []Stop{{From: 5}} }},
-		{"Stops[0].To: 4 ns is not after 5", func(c *Config) { c.Stops = []Stop{{From: 5, To: 4}} }},
+		{"Stops[0].To: 4 ns must be after 5", func(c *Config) { c.Stops = []Stop{{From: 5, To: 4}} }},
 		{"Stops[0].SessionTimeout", func(c *Config) { c.Stops = []Stop{{From: 5, To: 6, SessionTimeout: -1}} }},
 		{"stopped already", func(c *Config) { c.Stops = []Stop{{From: 5, To: 8}, {From: 8, To: 9}} }},
 		{"Service.Rate: 0", func(c *Config) { c.Service.Rate = 0 }},

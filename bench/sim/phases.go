@@ -60,7 +60,7 @@ func (c *Config) phases() ([]phase, error) {
 	for slot, m := range all[len(all)-1].owner {
 		if m < 0 {
 			topic, partition := last.At(slot)
-			return nil, wrong("Stops", "nobody is left in the end to read partition %d of topic %d", partition, topic)
+			return nil, wrong("Stops", "no consumer is left to read partition %d of topic %d", partition, topic)
 		}
 	}
 	return all, nil
@@ -99,7 +99,7 @@ func (c *Config) own(p *phase, l, last partition.Layout) error {
 	}
 	owned := owners(l, c.Members, p.present)
 	if len(owned) != l.Slots() {
-		return wrong("Owners", "it returned %d owners for %d slots", len(owned), l.Slots())
+		return wrong("Assignor", "the assignor returned %d owners for %d slots", len(owned), l.Slots())
 	}
 	p.owner = make([]int32, last.Slots())
 	for slot := range p.owner {
@@ -119,7 +119,7 @@ func (c *Config) own(p *phase, l, last partition.Layout) error {
 			same = same && from == to
 			m := owned[from]
 			if m >= 0 && (int(m) < low || int(m) >= high || !p.present[m]) {
-				return wrong("Owners", "slot %d was given to member %d, who is not in its group", from, m)
+				return wrong("Assignor", "slot %d is assigned to member %d, which is not in its group", from, m)
 			}
 			p.owner[to] = m
 			p.slot = append(p.slot, int32(to))
@@ -218,7 +218,7 @@ func finish(stretches []stretch, at int, start, work int64) (begun, done, busy i
 	return begun, Unknown, 0, 0, false
 }
 
-var errNever = fmt.Errorf("records would take beyond %d years: the consumers are far too slow", 2*maxTime/(365*24*3600*second))
+var errNever = fmt.Errorf("the consumers are too slow: processing would take more than %d years", 2*maxTime/(365*24*3600*second))
 
 // SlotStartTimes returns from when on each slot exists, by the last layout of the run,
 // which is how observers know slots.

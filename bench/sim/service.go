@@ -63,16 +63,16 @@ func (s Service) check() error {
 	switch s.Distribution {
 	case Constant, Exponential:
 		if !(s.Rate >= 1e-4 && s.Rate <= 1e9) {
-			return wrong("Service.Rate", "%g a second is not from 0.0001 to 1e9", s.Rate)
+			return wrong("Service.Rate", "%g/s must be from 0.0001 to 1e9", s.Rate)
 		}
 		if !s.PerByte && s.Rate > 1e7 {
-			return wrong("Service.Rate", "%g records/s is above 1e7, times of less than 100 ns are too coarse", s.Rate)
+			return wrong("Service.Rate", "%g records/s exceeds the limit of 1e7 (100 ns per record)", s.Rate)
 		}
 		if s.PerByte && s.Rate < 1000 {
-			return wrong("Service.Rate", "%g bytes/s is below 1000", s.Rate)
+			return wrong("Service.Rate", "%g bytes/s is below the minimum of 1000", s.Rate)
 		}
 		if len(s.Quantiles) > 0 {
-			return wrong("Service.Quantiles", "they are only for the distribution FromQuantiles")
+			return wrong("Service.Quantiles", "quantiles require the FromQuantiles distribution")
 		}
 	case FromQuantiles:
 		return s.checkQuantiles()
@@ -84,29 +84,29 @@ func (s Service) check() error {
 
 func (s Service) checkQuantiles() error {
 	if s.Rate != 0 || s.PerByte {
-		return wrong("Service.Rate", "the quantiles say how long records take; leave the rate out")
+		return wrong("Service.Rate", "a rate cannot be combined with quantiles; remove the rate")
 	}
 	if len(s.Quantiles) == 0 {
-		return wrong("Service.Quantiles", "there are none")
+		return wrong("Service.Quantiles", "at least one quantile is required")
 	}
 	before := Quantile{}
 	for i, q := range s.Quantiles {
 		field := fmt.Sprintf("Service.Quantiles[%d]", i)
 		switch {
 		case !(q.Share >= 0 && q.Share <= 1):
-			return wrong(field+".Share", "%g is not from 0 to 1", q.Share)
+			return wrong(field+".Share", "%g must be from 0 to 1", q.Share)
 		case i > 0 && q.Share <= before.Share:
-			return wrong(field+".Share", "%g is not above %g, the one before", q.Share, before.Share)
+			return wrong(field+".Share", "%g must be above the previous share, %g", q.Share, before.Share)
 		case q.Time < before.Time || q.Time > 3600*second:
-			return wrong(field+".Time", "%d ns is not from %d, the one before, to an hour", q.Time, before.Time)
+			return wrong(field+".Time", "%d ns must be between the previous time, %d ns, and one hour", q.Time, before.Time)
 		}
 		before = q
 	}
 	if before.Share != 1 {
-		return wrong("Service.Quantiles", "the last share is %g; give the longest time with share 1", before.Share)
+		return wrong("Service.Quantiles", "the last share is %g; add the maximum time with share 1", before.Share)
 	}
 	if s.Mean() < 1 {
-		return wrong("Service.Quantiles", "records take no time at all")
+		return wrong("Service.Quantiles", "the mean service time must be at least 1 ns")
 	}
 	return nil
 }
@@ -189,7 +189,7 @@ func (c *clock) times(b *partition.Batch) []int64 {
 
 func (c *clock) byBytes(times []int64, b *partition.Batch, base uint64) {
 	if b.Bytes == nil {
-		panic("sim: the service rate counts bytes, and the stream does not know sizes")
+		panic("sim: the service rate is in bytes, but the stream has no record sizes")
 	}
 	for i, size := range b.Bytes {
 		time := c.mean * float64(size)

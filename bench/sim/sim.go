@@ -86,9 +86,9 @@ func New(c Config, observers ...Observer) (*Sim, error) {
 	if s.lines = newLines(c.Fair, c.Quota, len(s.servers)); s.lines != nil && len(phases) > 1 {
 		field := "Fair"
 		if c.Fair == nil {
-			field = "Intake"
+			field = "Quota"
 		}
-		return nil, wrong(field, "partitions or members change during the run, and what waits for its turn cannot change hands: leave one of them out")
+		return nil, wrong(field, "fair queuing and consumer quotas cannot be combined with partition or membership changes; "+"remove one of them")
 	}
 	s.meters = make([]peakMeter, len(s.servers))
 	s.enter(0)
@@ -99,7 +99,7 @@ func New(c Config, observers ...Observer) (*Sim, error) {
 func (s *Sim) checkEnd() error {
 	for slot, m := range s.phases[len(s.phases)-1].owner {
 		if stretches := s.speeds[m]; stretches[len(stretches)-2].speed == 0 {
-			return wrong("Stops", "member %d is stopped in the end and owns slot %d", m, slot)
+			return wrong("Stops", "member %d never restarts but still owns slot %d", m, slot)
 		}
 	}
 	return nil

@@ -100,7 +100,7 @@ func TestPlanErrors(t *testing.T) {
 		"ring:10000 has at most 104 partitions, not 200":             with(`"client":"ring:10000","partitions":200`),
 		`plan: unknown key encoding "int"`:                           with(`"keyEncoding":"int"`),
 		"partition count 0 is out of range":                          with(`"partitions":0`),
-		"salted[0]: 0 salts: want 1 to 65536":                        with(`"salted":[{"key":"a"}]`),
+		"salted[0]: 0 salts: must be from 1 to 65536":                with(`"salted":[{"key":"a"}]`),
 		`salted[1]: key "a" is salted twice`:                         with(`"salted":[{"key":"a","salts":2},{"key":"a","salts":2}]`),
 		`salted[0]: place "here": want hashed or placed`:             with(`"salted":[{"key":"a","salts":2,"place":"here"}]`),
 		`salted[0]: choose "best": want random, turn or record`:      with(`"salted":[{"key":"a","salts":2,"choose":"best"}]`),

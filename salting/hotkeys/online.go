@@ -77,17 +77,17 @@ const coolBelow = 0.8
 func (t Threshold) Check() error {
 	switch {
 	case t.Rate != 0 && t.Share != 0:
-		return errors.New("hot keys: a rate and a share exclude each other")
+		return errors.New("hot keys: set either a rate or a share, not both")
 	case t.Share != 0 && !(t.Share > 0 && t.Share < 1):
-		return fmt.Errorf("hot keys: share %v is out of range: want above 0 to less than 1", t.Share)
+		return fmt.Errorf("hot keys: share %v must be above 0 and below 1", t.Share)
 	case t.Share == 0 && !(t.Rate > 0) || math.IsInf(t.Rate, 1):
-		return fmt.Errorf("hot keys: rate %v is out of range: want a number of records/s above 0", t.Rate)
+		return fmt.Errorf("hot keys: rate %v must be above 0", t.Rate)
 	case !(t.CoolRatio >= 0 && t.CoolRatio <= 1):
-		return fmt.Errorf("hot keys: cool at %v of the threshold is out of range: want 0 to 1", t.CoolRatio)
+		return fmt.Errorf("hot keys: cool ratio %v must be from 0 to 1", t.CoolRatio)
 	case t.Window < 2:
-		return fmt.Errorf("hot keys: window of %d ns: want 2 or more", t.Window)
+		return fmt.Errorf("hot keys: window of %d ns: must be 2 or more", t.Window)
 	case t.counters() < 1 || t.counters() > MaxCounters:
-		return fmt.Errorf("hot keys: %d counters: want 1 to %d", t.counters(), MaxCounters)
+		return fmt.Errorf("hot keys: %d counters: must be from 1 to %d", t.counters(), MaxCounters)
 	}
 	return nil
 }
@@ -130,7 +130,7 @@ func (d *thresholdDetector) Hot(key uint64, source int, now int64) bool {
 	for source >= len(d.watches) {
 		seen, err := NewSliding(d.Counters, d.Window)
 		if err != nil {
-			panic("hotkeys: a detector of unchecked parameters: " + err.Error())
+			panic("hotkeys: invalid Threshold: " + err.Error())
 		}
 		d.watches = append(d.watches, watch{seen: seen, hot: make(map[uint64]struct{})})
 	}

@@ -29,21 +29,21 @@ type Window struct {
 // Check returns an error that names the first value out of its range.
 func (r Rates) Check() error {
 	if len(r.Base) > math.MaxInt32 {
-		return fmt.Errorf("%d keys are more than %d", len(r.Base), math.MaxInt32)
+		return fmt.Errorf("%d keys exceed the limit of %d", len(r.Base), math.MaxInt32)
 	}
 	for k, rate := range r.Base {
 		if !(rate >= 0) || math.IsInf(rate, 1) {
-			return fmt.Errorf("rate of key %d is %v: want a number of records/s, 0 or more", k, rate)
+			return fmt.Errorf("rate of key %d is %v: must be 0 or more", k, rate)
 		}
 	}
 	for i, w := range slices.Concat(r.Windows, r.Overrides) {
 		switch {
 		case w.Key < 0 || int(w.Key) >= len(r.Base):
-			return fmt.Errorf("window %d: key %d is out of range: there are %d", i, w.Key, len(r.Base))
+			return fmt.Errorf("window %d: key %d is out of range for %d keys", i, w.Key, len(r.Base))
 		case w.From < 0 || w.To <= w.From:
-			return fmt.Errorf("window %d: from %d to %d ns: want a start of 0 or more and a later end", i, w.From, w.To)
+			return fmt.Errorf("window %d: from %d to %d ns: must start at 0 or later and end after its start", i, w.From, w.To)
 		case !(w.Rate >= 0) || math.IsInf(w.Rate, 1):
-			return fmt.Errorf("window %d: rate is %v: want a number of records/s, 0 or more", i, w.Rate)
+			return fmt.Errorf("window %d: rate is %v: must be 0 or more", i, w.Rate)
 		}
 	}
 	return nil
@@ -61,7 +61,7 @@ func List(keys ...int32) Source {
 // so there may be fewer than n. It refuses n below 1 and rates out of range.
 func Top(r Rates, n int) (Source, error) {
 	if n < 1 {
-		return nil, fmt.Errorf("top %d keys: want 1 or more", n)
+		return nil, fmt.Errorf("top %d keys: must be 1 or more", n)
 	}
 	return r.schedule(func(rank int, _, _ float64) bool { return rank < n })
 }
@@ -70,7 +70,7 @@ func Top(r Rates, n int) (Source, error) {
 // records at each time, 0 to less than 1.
 func AboveShare(r Rates, share float64) (Source, error) {
 	if !(share >= 0 && share < 1) {
-		return nil, fmt.Errorf("share %v is out of range: want 0 to less than 1", share)
+		return nil, fmt.Errorf("share %v must be at least 0 and below 1", share)
 	}
 	return r.schedule(func(_ int, rate, total float64) bool { return rate > share*total })
 }
@@ -79,7 +79,7 @@ func AboveShare(r Rates, share float64) (Source, error) {
 // at each time, 0 or more.
 func AboveRate(r Rates, rate float64) (Source, error) {
 	if !(rate >= 0) {
-		return nil, fmt.Errorf("rate %v is out of range: want a number of records/s, 0 or more", rate)
+		return nil, fmt.Errorf("rate %v must be 0 or more", rate)
 	}
 	return r.schedule(func(_ int, own, _ float64) bool { return own > rate })
 }

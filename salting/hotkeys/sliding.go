@@ -19,7 +19,7 @@ type Sliding struct {
 // and a window in ns: 2 or more, or 0 for the whole stream.
 func NewSliding(counters int, window int64) (*Sliding, error) {
 	if window < 0 || window == 1 {
-		return nil, fmt.Errorf("window of %d ns: want 2 or more, or 0 for the whole stream", window)
+		return nil, fmt.Errorf("window of %d ns: must be 2 or more, or 0 for the whole stream", window)
 	}
 	now, err := NewSpaceSaving(counters)
 	if err != nil {

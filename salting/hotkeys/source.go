@@ -57,7 +57,7 @@ func Ever(s Source) (ever, always []int32) {
 			return ever, always
 		}
 		if until <= now {
-			panic("hotkeys: a source says that it changes in the past")
+			panic("hotkeys: Source.Hot returned an expiry time that is not in the future")
 		}
 		now = until
 	}

@@ -77,7 +77,7 @@ const MaxCounters = 1 << 26
 // keys with more than a share θ of a stream, and to estimate them well, take 10/θ.
 func NewSpaceSaving(counters int) (*SpaceSaving, error) {
 	if counters < 1 || counters > MaxCounters {
-		return nil, fmt.Errorf("%d counters: want 1 to %d", counters, MaxCounters)
+		return nil, fmt.Errorf("%d counters: must be from 1 to %d", counters, MaxCounters)
 	}
 	size := bits.Len(uint(2*counters - 1)) // at least half of the table is empty
 	return &SpaceSaving{

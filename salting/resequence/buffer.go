@@ -16,10 +16,10 @@ type Limits struct {
 // Check returns an error if a limit is out of range.
 func (l Limits) Check() error {
 	if l.Records < 0 || l.Records > math.MaxInt32 {
-		return fmt.Errorf("resequence: room for %d records is out of range: want 1 to %d, or 0 for no limit", l.Records, math.MaxInt32)
+		return fmt.Errorf("resequence: the limit of %d records must be from 1 to %d, or 0 for no limit", l.Records, math.MaxInt32)
 	}
 	if l.Wait < 0 {
-		return fmt.Errorf("resequence: wait %v is negative: want a time, or 0 for no limit", l.Wait)
+		return fmt.Errorf("resequence: wait %v must be positive, or 0 for no limit", l.Wait)
 	}
 	return nil
 }
@@ -36,7 +36,7 @@ const (
 
 // String returns the status in words.
 func (s Status) String() string {
-	return [...]string{"released", "held", "passed", "repeated"}[s]
+	return [...]string{"released", "held", "late", "duplicate"}[s]
 }
 
 // Counts are what a Buffer did so far. Waits are in nanoseconds; a record that was
