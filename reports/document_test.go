@@ -9,9 +9,9 @@ import (
 	"testing"
 
 	"github.com/jedib0t/go-pretty/v6/text"
+	"gotest.tools/v3/golden"
 
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/reports/internal/golden"
 )
 
 func encode(t *testing.T, f Format, d *Document) string {
@@ -48,7 +48,7 @@ func TestEncoders(t *testing.T) {
 	reader.CloseWithError(errFull)
 	for format := range encoders {
 		got := encode(t, format, hostileDocument())
-		golden.Check(t, "testdata/hostile."+string(format), got)
+		golden.Assert(t, got, "hostile."+string(format))
 		if strings.Contains(got, "\x1b") {
 			t.Errorf("%s output contains an escape character", format)
 		}

@@ -7,8 +7,9 @@ import (
 	"testing"
 	"unicode/utf8"
 
+	"gotest.tools/v3/golden"
+
 	"github.com/keyspread/keyspread/bench/config"
-	"github.com/keyspread/keyspread/bench/internal/golden"
 )
 
 type limits struct {
@@ -137,7 +138,7 @@ func TestErrors(t *testing.T) {
 			t.Errorf("%q: no excerpt in %v", row.text, err)
 		}
 	}
-	golden.Check(t, messages)
+	golden.Assert(t, strings.Join(messages, "\n")+"\n", t.Name()+".golden")
 }
 
 func TestDecode(t *testing.T) {

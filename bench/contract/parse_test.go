@@ -9,9 +9,10 @@ import (
 	"testing"
 	"unicode/utf8"
 
+	"gotest.tools/v3/golden"
+
 	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/contract"
-	"github.com/keyspread/keyspread/bench/internal/golden"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -359,5 +360,5 @@ func checkParseErrors(t *testing.T, inputs ...string) {
 		message, _, _ := strings.Cut(fmt.Sprint(err), "\n")
 		messages = append(messages, message)
 	}
-	golden.Check(t, messages)
+	golden.Assert(t, strings.Join(messages, "\n")+"\n", t.Name()+".golden")
 }

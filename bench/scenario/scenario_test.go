@@ -12,9 +12,9 @@ import (
 	"github.com/goccy/go-yaml"
 	"github.com/google/go-cmp/cmp"
 	validator "github.com/santhosh-tekuri/jsonschema/v6"
+	"gotest.tools/v3/golden"
 
 	"github.com/keyspread/keyspread/bench/config"
-	"github.com/keyspread/keyspread/bench/internal/golden"
 	"github.com/keyspread/keyspread/bench/scenario"
 )
 
@@ -216,7 +216,7 @@ func TestScenarioErrors(t *testing.T) {
 			t.Errorf("%s: %s:%d:%d is %s, want %s", row.new, invalid.Name, invalid.Line, invalid.Column, at, row.at)
 		}
 	}
-	golden.Check(t, messages)
+	golden.Assert(t, strings.Join(messages, "\n")+"\n", t.Name()+".golden")
 }
 
 // Valid scenarios must satisfy the schema and survive a JSON round trip.

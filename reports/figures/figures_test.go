@@ -9,9 +9,10 @@ import (
 	"strings"
 	"testing"
 
+	"gotest.tools/v3/golden"
+
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/reports"
-	"github.com/keyspread/keyspread/reports/internal/golden"
 )
 
 // charts returns one chart of each type, with the given text in every label and x among the values.
@@ -41,7 +42,7 @@ func render(t *testing.T, c *reports.Chart, format string) []byte {
 
 func TestGolden(t *testing.T) {
 	for _, c := range charts("label", 80) {
-		golden.Check(t, "testdata/"+c.Name+".svg", string(render(t, c, "svg")))
+		golden.Assert(t, string(render(t, c, "svg")), c.Name+".svg")
 	}
 }
 

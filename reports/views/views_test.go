@@ -10,11 +10,12 @@ import (
 	"strings"
 	"testing"
 
+	"gotest.tools/v3/golden"
+
 	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/figures"
-	"github.com/keyspread/keyspread/reports/internal/golden"
 )
 
 // savedResults returns the files in testdata/saved by name. Commit 39843eb wrote them. They test
@@ -58,7 +59,7 @@ func TestOldResultsLoad(t *testing.T) {
 	for kind, data := range savedResults(t) {
 		all += string(data)
 		d := load(t, string(data))[0]
-		golden.Check(t, "testdata/saved/"+kind+".csv", strings.Join(first(strings.SplitAfter(encode(t, reports.CSV, d), "\n"), 4), ""))
+		golden.Assert(t, strings.Join(first(strings.SplitAfter(encode(t, reports.CSV, d), "\n"), 4), ""), "saved/"+kind+".csv")
 		for _, chart := range d.Charts {
 			if _, err := figures.Render(chart, "svg"); err != nil {
 				t.Errorf("%s: %v", kind, err)
@@ -88,7 +89,7 @@ func TestLoadErrors(t *testing.T) {
 		}
 		fmt.Fprintf(&got, "%q\n\t%v\n", data, err)
 	}
-	golden.Check(t, "testdata/errors.txt", got.String())
+	golden.Assert(t, got.String(), "errors.txt")
 }
 
 // renderAll reports whether data loads, and if so renders it in every way. Errors are allowed,
@@ -154,7 +155,7 @@ X/cpu=b/gomaxprocs=2,2,B/op,5,4,6
 	if got := encode(t, reports.CSV, d); got != want {
 		t.Errorf("got:\n%swant:\n%s", got, want)
 	}
-	golden.Check(t, "testdata/benchmarks.txt", encode(t, reports.Text, d))
+	golden.Assert(t, encode(t, reports.Text, d), "benchmarks.txt")
 }
 
 func TestKeyName(t *testing.T) {
