@@ -2,6 +2,7 @@ package strategy
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -249,6 +250,9 @@ type Salted struct {
 	Place  SaltPlace `json:"place,omitempty" help:"Subkeys are hashed like any key (default) or placed on consecutive partitions."`
 }
 
+// defaultSalts also applies when Salted is nested in a tenant strategy.
+const defaultSalts = 8
+
 // SaltBy selects how a record's salt is chosen.
 type SaltBy string
 
@@ -271,7 +275,8 @@ func (s *Salted) Builder(info StreamInfo) (partition.Builder, error) {
 		return nil, err
 	}
 	return salting.Salted{
-		Hot: hot, Detect: online, Salts: s.Salts, Choose: saltChoices[s.Choose], Place: saltPlaces[s.Place],
+		Hot: hot, Detect: online, Salts: cmp.Or(s.Salts, defaultSalts),
+		Choose: saltChoices[s.Choose], Place: saltPlaces[s.Place],
 		Encoding: info.Encoding, Seed: info.Seed,
 	}.Builder(info.ClientBuilder()), nil
 }
