@@ -131,7 +131,8 @@ func invisibleRune(s string) rune {
 		return utf8.RuneError
 	}
 	for _, r := range s {
-		if r != ' ' && unicode.In(r, unicode.C, unicode.Z, unicode.Variation_Selector) || 0xfdd0 <= r && r <= 0xfdef || r&0xfffe == 0xfffe {
+		if r != ' ' && unicode.In(r, unicode.C, unicode.Z, unicode.Variation_Selector) || 0xfdd0 <= r && r <= 0xfdef ||
+			r&0xfffe == 0xfffe {
 			return r
 		}
 	}

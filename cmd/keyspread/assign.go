@@ -41,10 +41,13 @@ func defineAssign(r *runner) action {
 		by        placement.Weight
 	)
 	group := placement.Group{By: placement.Partitions}
-	bind(r, &members, countList(maxMembers), "members,m N,...", "consumers in the group; a list is a sequence of sizes").required("4")
-	bind(r, &assignors, distinct(listOf(assignor.Parse)), "assignor NAME,...", "assignors to compare").def(joinNames(assignor.All()))
+	bind(r, &members, countList(maxMembers), "members,m N,...",
+		"consumers in the group; a list is a sequence of sizes").required("4")
+	bind(r, &assignors, distinct(listOf(assignor.Parse)), "assignor NAME,...",
+		"assignors to compare").def(joinNames(assignor.All()))
 	bindRepeated(r, &group.Topics, parseTopic, "topic NAME=PARTITIONS", "a topic with even load, instead of INPUT")
-	bind(r, &stated.Partitions, countList(maxGroupPartitions), "partitions,p N,...", "one partition count, or one per INPUT (default: detected, or 12)")
+	bind(r, &stated.Partitions, countList(maxGroupPartitions), "partitions,p N,...",
+		"one partition count, or one per INPUT (default: detected, or 12)")
 	r.clientFlag(&stated)
 	r.encodingFlag(&stated)
 	r.byFlag(&by)
@@ -110,7 +113,8 @@ func addTopics(r *runner, group *placement.Group, stated ingest.Settings, by pla
 		}
 	}
 	if len(counts) > 1 && len(counts) != withKeys {
-		return usagef("--partitions has %d counts for %s with keys; give one count, or one per input", len(counts), units.Plural(withKeys, "input"))
+		return usagef("--partitions has %d counts for %s with keys; give one count, or one per input", len(counts),
+			units.Plural(withKeys, "input"))
 	}
 	return nil
 }

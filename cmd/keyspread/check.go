@@ -91,7 +91,9 @@ func (o *checkOptions) run(r *runner) (*reports.Document, error) {
 }
 
 // prepare selects the contracts to check, and reads the --base revision if there is one.
-func (o *checkOptions) prepare(r *runner, all []*contract.Contract, hasSample bool) (selected []*contract.Contract, base *contract.Revision, err error) {
+func (o *checkOptions) prepare(
+	r *runner, all []*contract.Contract, hasSample bool,
+) (selected []*contract.Contract, base *contract.Revision, err error) {
 	if err := cmp.Or(r.conflict("base", "partitions"), r.protectInput(o.base)); err != nil {
 		return nil, nil, err
 	}
@@ -106,7 +108,8 @@ func (o *checkOptions) prepare(r *runner, all []*contract.Contract, hasSample bo
 		return nil, nil, err
 	}
 	selected, err = contract.Select(all, o.topic, hasSample)
-	if err == nil && !hasSample && base == nil && !slices.ContainsFunc(selected, func(c *contract.Contract) bool { return !c.NeedsKeys() }) {
+	if err == nil && !hasSample && base == nil &&
+		!slices.ContainsFunc(selected, func(c *contract.Contract) bool { return !c.NeedsKeys() }) {
 		err = errors.New("nothing to check; add a file of keys, or compare revisions with --base")
 	}
 	return selected, base, err
@@ -127,7 +130,10 @@ func readContracts(r *runner) (all []*contract.Contract, sample string, err erro
 		}
 		contracts, err := readFile(r, path, contract.Parse)
 		if e, ok := errors.AsType[*config.Error](err); ok {
-			finding := reports.Finding{Subject: path, Rule: "contract", Status: reports.Failed, Message: e.Problem + "; " + e.Fix, File: e.Name, Line: e.Line}
+			finding := reports.Finding{
+				Subject: path, Rule: "contract", Status: reports.Failed, Message: e.Problem + "; " + e.Fix, File: e.Name,
+				Line: e.Line,
+			}
 			err = errors.Join(err, r.reportToGitHub(&reports.Document{Findings: []reports.Finding{finding}}))
 		}
 		if err != nil {
@@ -139,7 +145,9 @@ func readContracts(r *runner) (all []*contract.Contract, sample string, err erro
 	return all, sample, nil
 }
 
-func checkContract(r *runner, c *contract.Contract, keys *partition.KeyTable, base *contract.Revision, o contract.Options) (_ *contract.Verdict, err error) {
+func checkContract(
+	r *runner, c *contract.Contract, keys *partition.KeyTable, base *contract.Revision, o contract.Options,
+) (_ *contract.Verdict, err error) {
 	if o.Baseline, err = base.Baseline(r.ctx, c); err != nil {
 		return nil, usageError(err)
 	}

@@ -58,7 +58,8 @@ func defineChurn(r *runner) action {
 	bind(r, &e.DrainRate, positiveRate, "consumer-rate,rate RATE", "throughput of one consumer").requires("lag")
 	bind(r, &e.StateBytes, positiveSize, "state-bytes SIZE", "total size of the state that is stored by key")
 	bind(r, &e.RestoreRate, positive(parseByteRate), "restore-rate RATE", "speed of restoring state (default 50MB/s)")
-	bind(r, &e.CoPartitioned, partitionCounts, "co-partitioned N,...", "partition counts of topics that are joined with this one")
+	bind(r, &e.CoPartitioned, partitionCounts, "co-partitioned N,...",
+		"partition counts of topics that are joined with this one")
 	bind(r, &o.scenario, nonEmpty, "scenario FILE", "save the change as a scenario for simulate").requires("lag")
 	r.inputFlags()
 	r.seedFlag()
@@ -111,7 +112,9 @@ func (o *churnOptions) validate(r *runner) error {
 }
 
 func (o *churnOptions) run(r *runner, path string) (*views.ChurnResults, error) {
-	stated := ingest.Settings{Partitions: []int{o.from}, Clients: o.both.Clients, Encoding: cmp.Or(o.fromEncoding, o.both.Encoding)}
+	stated := ingest.Settings{
+		Partitions: []int{o.from}, Clients: o.both.Clients, Encoding: cmp.Or(o.fromEncoding, o.both.Encoding),
+	}
 	if o.fromClient != nil {
 		stated.Clients = []*partition.Client{o.fromClient}
 	}
@@ -152,7 +155,9 @@ func (o *churnOptions) run(r *runner, path string) (*views.ChurnResults, error) 
 }
 
 // compare appends the changes from one mapping to another to the results.
-func (o *churnOptions) compare(ctx context.Context, in *input, from, to partition.Mapping, bar *progress, results *views.ChurnResults) error {
+func (o *churnOptions) compare(
+	ctx context.Context, in *input, from, to partition.Mapping, bar *progress, results *views.ChurnResults,
+) error {
 	counts := o.to
 	if counts == nil && o.sweep == 0 {
 		if from == to {

@@ -65,7 +65,8 @@ func defineDedupSize(r *runner) action {
 	bind(r, &p.EntryBytes, positiveSize, "entry-size SIZE", "size of one entry").required("150B")
 	bind(r, &p.TTL, duration, "ttl TIME", "how long an entry is kept (default --redelivery plus --margin)")
 	bind(r, &p.LongestRedelivery, duration, "redelivery TIME", "longest delay until a redelivery")
-	bind(r, &p.Margin, optional(dedupDuration), "margin TIME", "safety margin (default 10% of --redelivery)").requires("redelivery")
+	bind(r, &p.Margin, optional(dedupDuration), "margin TIME",
+		"safety margin (default 10% of --redelivery)").requires("redelivery")
 	bind(r, &p.OverheadBytes, positiveSize, "overhead SIZE", "store overhead per entry (default 112B)")
 	r.group = "Deployment"
 	bind(r, &p.Partitions, partitionCount, "partitions,p N", "also size one store per partition")
@@ -73,7 +74,8 @@ func defineDedupSize(r *runner) action {
 	bind(r, &p.MemoryBytes, positiveSize, "memory SIZE", "memory of one store node")
 	bind(r, &p.Shards, positiveCount, "shards N", "number of store nodes")
 	bind(r, &p.HotWindow, duration, "hot-window TIME", "TTL of the in-memory tier (default 1/24 of --ttl)")
-	bind(r, &p.FalsePositives, listOf(units.ParseShare), "false-positives SHARE,...", "filter error rates (default 1%,0.1%)")
+	bind(r, &p.FalsePositives, listOf(units.ParseShare), "false-positives SHARE,...",
+		"filter error rates (default 1%,0.1%)")
 	r.group = "Database cleanup"
 	bind(r, &p.Retention, duration, "retention TIME", "how long a row is kept (default --ttl)")
 	bind(r, &p.SweepInterval, duration, "sweep-every TIME", "interval between cleanups (default 1h)")
@@ -94,7 +96,8 @@ func defineDedupSize(r *runner) action {
 
 func defineDedupRace(r *runner) action {
 	p := dedupsim.RaceParameters{Consumers: 2}
-	bind(r, &p.Consumers, intRange(2, dedupsim.MaxRaceConsumers), "consumers,n N", "consumers that receive the same message")
+	bind(r, &p.Consumers, intRange(2, dedupsim.MaxRaceConsumers), "consumers,n N",
+		"consumers that receive the same message")
 	r.outputFlags()
 	return func() (*reports.Document, error) {
 		result, err := dedupsim.Race(r.ctx, p)
@@ -110,7 +113,8 @@ func defineDedupCrash(r *runner) action {
 	var schedules [][]int64
 	bind(r, &p.TTL, positiveCount, "ttl TICKS", "TTL of a completed entry in the hot tier")
 	bind(r, &p.Lease, positiveCount, "lease TICKS", "lease of an unfinished claim")
-	bindRepeated(r, &schedules, listOf(positiveCount), "redeliveries TICK,...", "redelivery times; the defaults are 1,6,7 and 6,7")
+	bindRepeated(r, &schedules, listOf(positiveCount), "redeliveries TICK,...",
+		"redelivery times; the defaults are 1,6,7 and 6,7")
 	r.outputFlags()
 	return func() (*reports.Document, error) {
 		if schedules != nil {
@@ -183,14 +187,16 @@ func dedupTrafficFlags(r *runner, p *dedupsim.SimulateParameters) {
 	bind(r, &p.Rate, positiveRate, "rate RATE", "message rate").def(units.RecordRate(p.Rate))
 	bind(r, &p.Redelivered, units.ParseShare, "redelivered SHARE", "share of messages that are redelivered")
 	bind(r, &p.Redeliveries, intRange(1, 1<<30), "redeliveries N", "redeliveries of each such message")
-	bind(r, &p.Delay, dedupsim.ParseDelay, "delay DELAY", "redelivery delay: 6h, uniform:1h..24h, exponential:6h or list:1h,2h")
+	bind(r, &p.Delay, dedupsim.ParseDelay, "delay DELAY",
+		"redelivery delay: 6h, uniform:1h..24h, exponential:6h or list:1h,2h")
 	causes, at := &p.Causes, &p.Causes.CrashAt
 	r.flag("causes NAME=WEIGHT,...", "causes of redelivery: crash, lost-ack, retry",
 		weights(map[string]*float64{"crash": &causes.Crash, "lost-ack": &causes.LostAck, "retry": &causes.Retry}))
-	r.flag("crash-at NAME=WEIGHT,...", "crash points: before-claim, after-claim, after-effect, after-mark", weights(map[string]*float64{
-		"before-claim": &at.BeforeClaim, "after-claim": &at.AfterClaim,
-		"after-effect": &at.AfterEffect, "after-mark": &at.AfterComplete,
-	}))
+	r.flag("crash-at NAME=WEIGHT,...", "crash points: before-claim, after-claim, after-effect, after-mark",
+		weights(map[string]*float64{
+			"before-claim": &at.BeforeClaim, "after-claim": &at.AfterClaim,
+			"after-effect": &at.AfterEffect, "after-mark": &at.AfterComplete,
+		}))
 	bind(r, &p.Users, positiveCount, "users N", "distinct values of user_id")
 	bind(r, &p.Amounts, positiveCount, "amounts N", "distinct values of amount")
 	bind(r, &p.Recipients, positiveCount, "recipients N", "messages per email_id")
@@ -215,10 +221,13 @@ func dedupStoreFlags(r *runner, p *dedupsim.SimulateParameters, vary func(*optio
 		return err
 	}))
 	vary(bind(r, &p.Claims, nonEmpty, "claims TIER", "tier that grants claims: hot or durable"))
-	vary(bind(r, &p.Promotion, nonEmpty, "promotion MODE", "TTL of an entry copied to the hot tier: refreshes or keeps-time"))
+	vary(bind(r, &p.Promotion, nonEmpty, "promotion MODE",
+		"TTL of an entry copied to the hot tier: refreshes or keeps-time"))
 	vary(bind(r, &p.InProgress, nonEmpty, "in-progress ACTION", "response to an unfinished claim: wait or skip"))
-	vary(bind(r, &p.Filter, nonEmpty, "filter MODE", "Bloom filter: none, prefilter, certain (trusts positives) or blind (not rebuilt after a flush)"))
-	vary(bind(r, &p.FailurePolicy, parseText[dedup.FailurePolicy], "failure-policy NAME", "behaviour in an outage: fail-open, fail-closed or durable-only"))
+	vary(bind(r, &p.Filter, nonEmpty, "filter MODE",
+		"Bloom filter: none, prefilter, certain (trusts positives) or blind (not rebuilt after a flush)"))
+	vary(bind(r, &p.FailurePolicy, parseText[dedup.FailurePolicy], "failure-policy NAME",
+		"behaviour in an outage: fail-open, fail-closed or durable-only"))
 	vary(bind(r, &p.Lease, dedupDuration, "lease TIME", "lease of an unfinished claim"))
 	vary(bind(r, &p.TTL, dedupDuration, "ttl TIME", "TTL of the hot tier"))
 	r.boolFlag(&p.Sliding, "sliding", "renew the TTL on every duplicate")
@@ -231,7 +240,8 @@ func dedupStoreFlags(r *runner, p *dedupsim.SimulateParameters, vary func(*optio
 
 func dedupFailureFlags(r *runner, p *dedupsim.SimulateParameters) {
 	r.group = "Failures"
-	bind(r, &p.FlushHot, listOf(dedupDuration), "flush TIME,...", "times at which the hot tier and the filter lose their data")
+	bind(r, &p.FlushHot, listOf(dedupDuration), "flush TIME,...",
+		"times at which the hot tier and the filter lose their data")
 	bind(r, &p.FilterRebuild, dedupDuration, "filter-rebuild TIME", "time to rebuild the filter after a flush")
 	r.flag("outage FROM..UNTIL", "store outage, such as 10m..20m", func(text string) error {
 		from, until, ok := strings.Cut(text, "..")

@@ -38,7 +38,8 @@ func (r *runner) inputFlags() {
 	r.group = "Input"
 	o := &r.input
 	o.Note = r.note
-	bind(r, &o.Format, ingest.ParseFormat, "input-format FORMAT", strings.ReplaceAll(ingest.FormatNames(), "|", ", ")).def(ingest.Auto)
+	bind(r, &o.Format, ingest.ParseFormat, "input-format FORMAT",
+		strings.ReplaceAll(ingest.FormatNames(), "|", ", ")).def(ingest.Auto)
 	r.flag("columns ROLE=COLUMN,...", "columns by name or position, such as key=order_id,count=3; the roles are key, count, bytes, tenant, time and partition",
 		func(text string) (err error) {
 			if o.Columns, err = ingest.ParseColumns(text); err != nil {
@@ -80,7 +81,9 @@ func (r *runner) clientFlag(s *ingest.Settings) {
 }
 
 // supportedClients checks every client. With --client all, it skips unsupported clients instead of failing.
-func (r *runner) supportedClients(clients []*partition.Client, check func(*partition.Client) error) ([]*partition.Client, error) {
+func (r *runner) supportedClients(
+	clients []*partition.Client, check func(*partition.Client) error,
+) ([]*partition.Client, error) {
 	var supported []*partition.Client
 	for i, client := range clients {
 		switch err := check(client); {
@@ -216,7 +219,9 @@ func (r *runner) readInput(path string, stated ingest.Settings, read inputReader
 }
 
 // readEncoded reads a source with a fixed key encoding, even if it detects another one.
-func (r *runner) readEncoded(path string, encoding partition.KeyEncoding, stated ingest.Settings, read inputReader) (*input, error) {
+func (r *runner) readEncoded(
+	path string, encoding partition.KeyEncoding, stated ingest.Settings, read inputReader,
+) (*input, error) {
 	if workload.IsKeySpace(path) {
 		keys, err := r.syntheticKeys(path, encoding)
 		return &input{name: path, keys: keys, topic: ingest.ResolveTopic(nil, stated)}, err
@@ -236,7 +241,8 @@ func (r *runner) readEncoded(path string, encoding partition.KeyEncoding, stated
 		if summary.Format == ingest.LoadTable && len(stated.Partitions) == 1 {
 			r.addEmptyPartitions(in.loads, stated.Partitions[0])
 		}
-		if summary.IntegerKeys && encoding == partition.Raw && in.topic.Detected == "" && !r.isSet("key-encoding", "from-key-encoding", "to-key-encoding") {
+		if summary.IntegerKeys && encoding == partition.Raw && in.topic.Detected == "" &&
+			!r.isSet("key-encoding", "from-key-encoding", "to-key-encoding") {
 			r.notef("%s: the integer keys are hashed as decimal text; if the producer writes them as long or int, "+
 				"use --key-encoding int64 or int32 (keyEncoding in a contract)", name)
 		}
@@ -308,7 +314,9 @@ func (r *runner) openScenario(builtins library, path string) (io.ReadCloser, str
 	return file, name, err
 }
 
-func (r *runner) listScenarios(builtins library, strategies []views.Entry, describe func(io.Reader, string) (string, error)) (*reports.Document, error) {
+func (r *runner) listScenarios(
+	builtins library, strategies []views.Entry, describe func(io.Reader, string) (string, error),
+) (*reports.Document, error) {
 	if len(r.args) > 0 {
 		return nil, usagef("--list takes no argument; remove %q", r.args[0])
 	}

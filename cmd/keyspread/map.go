@@ -89,9 +89,12 @@ func detectClients(r *runner, o mapOptions) (*reports.Document, error) {
 		}
 	}
 	detector := detect.New(o.clients, o.encodings, o.partitions)
-	summary, err := readFile(r, cmp.Or(r.cli.Args().First(), "-"), func(file io.Reader, name string) (ingest.Summary, error) {
-		return ingest.Samples(file, name, r.input, func(s ingest.Sample) error { return detector.Add(s.Key, s.Null, s.Partition) })
-	})
+	summary, err := readFile(r, cmp.Or(r.cli.Args().First(), "-"),
+		func(file io.Reader, name string) (ingest.Summary, error) {
+			return ingest.Samples(file, name, r.input, func(s ingest.Sample) error {
+				return detector.Add(s.Key, s.Null, s.Partition)
+			})
+		})
 	r.notes(summary.Warnings)
 	if err != nil {
 		return nil, err

@@ -70,7 +70,9 @@ func newRedaction(r *runner, hashes []string, encoding partition.KeyEncoding, to
 		}
 		return nil, nil
 	}
-	redaction := &profile.Redaction{Key: r.redactor.Name, Tenant: r.redactor.Tenant, Named: top, Secret: r.redactor.Name("")}
+	redaction := &profile.Redaction{
+		Key: r.redactor.Name, Tenant: r.redactor.Tenant, Named: top, Secret: r.redactor.Name(""),
+	}
 	seen := map[string]bool{}
 	for _, name := range hashes {
 		hash, err := partition.HashNamed(name, encoding)

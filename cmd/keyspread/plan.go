@@ -102,11 +102,14 @@ func demandFlags(r *runner, d *plan.Demand) {
 	bind(r, &d.ConsumerRate, rate, "consumer-rate RATE", "throughput of one consumer").required("2500/s")
 	bind(r, &d.Rate, rate, "rate RATE", "peak rate of the topic (default: from the input's timestamps)")
 	bind(r, &r.input.Bucket, positiveDuration, "peak TIME", "window for finding the peak rate in the input").def("1m")
-	bind(r, &d.GrowthPerYear, parseGrowth, "growth SHARE/PERIOD", "compound growth, such as 30%/y or 2%/mo").requires("horizon")
+	bind(r, &d.GrowthPerYear, parseGrowth, "growth SHARE/PERIOD",
+		"compound growth, such as 30%/y or 2%/mo").requires("horizon")
 	bind(r, &d.HorizonYears, parseYears, "horizon TIME", "how long the plan must last, such as 2y").requires("growth")
 	r.group = "Limits"
-	bind(r, &d.Utilisation, units.ParseShare, "utilisation SHARE", "maximum utilisation of any partition or consumer").def("80%")
-	bind(r, &d.Members, countList(maxMembers), "members,m N,...", "sizes of the consumer group (default: one per partition)")
+	bind(r, &d.Utilisation, units.ParseShare, "utilisation SHARE",
+		"maximum utilisation of any partition or consumer").def("80%")
+	bind(r, &d.Members, countList(maxMembers), "members,m N,...",
+		"sizes of the consumer group (default: one per partition)")
 	bind(r, &d.PartitionRate, rate, "partition-rate RATE", "maximum write throughput of one partition")
 	r.flag("recover OUTAGE/DRAIN", "consumer outage and time to catch up, such as 30m/2h", func(text string) (err error) {
 		outage, drain, _ := strings.Cut(text, "/")
@@ -118,9 +121,11 @@ func demandFlags(r *runner, d *plan.Demand) {
 		}
 		return nil
 	})
-	bind(r, &d.MaxImbalance, positive(units.ParseNumber), "max-imbalance RATIO", "maximum partition load divided by the mean")
+	bind(r, &d.MaxImbalance, positive(units.ParseNumber), "max-imbalance RATIO",
+		"maximum partition load divided by the mean")
 	bind(r, &d.LatencyP99Seconds, parseSeconds, "latency-p99 TIME", "maximum p99 latency")
-	bind(r, &d.MaxPartitions, partitionCount, "max-partitions N", "largest count to consider").def(plan.DefaultMaxPartitions)
+	bind(r, &d.MaxPartitions, partitionCount, "max-partitions N",
+		"largest count to consider").def(plan.DefaultMaxPartitions)
 	r.boolFlag(&d.KeepOrder, "keep-order", "never split a key")
 }
 
@@ -166,7 +171,10 @@ func planSource(r *runner, path string, stated ingest.Settings, d *plan.Demand) 
 	if d.From == 0 && in.topic.Detected != "" && !r.isSet("per-tenant") {
 		r.notef("planning a new topic; to grow the existing one, use --from %d", in.topic.Partitions)
 	}
-	s = plan.Source{Keys: in.keys, Client: in.topic.Clients[0], Encoding: in.topic.Encoding, RandomSeed: r.seed, Random: workload.IsKeySpace(path)}
+	s = plan.Source{
+		Keys: in.keys, Client: in.topic.Clients[0], Encoding: in.topic.Encoding, RandomSeed: r.seed,
+		Random: workload.IsKeySpace(path),
+	}
 	if r.redactor != nil {
 		s.ShowKey, s.ShowTenant = r.redactor.Key, r.redactor.Tenant
 	}

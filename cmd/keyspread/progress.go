@@ -23,7 +23,8 @@ const (
 // printEstimate announces a long simulation before it starts.
 func (r *runner) printEstimate(records, seconds float64) {
 	if seconds >= longRun.Seconds() {
-		r.notef("simulating %s million records; estimated time: roughly %s", units.FormatCount(int64(records/1e6)), units.FormatSeconds(seconds))
+		r.notef("simulating %s million records; estimated time: roughly %s", units.FormatCount(int64(records/1e6)),
+			units.FormatSeconds(seconds))
 	}
 }
 

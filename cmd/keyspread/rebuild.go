@@ -33,8 +33,13 @@ var rebuildCommand = command{
 	},
 }
 
-func rebuildSubcommand(name, summary string, analyse func(context.Context, *rebuild.Scenario) (*reports.Document, error)) command {
-	c := command{name: name, args: "SCENARIO", summary: summary, help: scenarioHelp + "\nBuilt-in scenarios: " + joinNames(rebuild.Names()) + "."}
+func rebuildSubcommand(
+	name, summary string, analyse func(context.Context, *rebuild.Scenario) (*reports.Document, error),
+) command {
+	c := command{
+		name: name, args: "SCENARIO", summary: summary,
+		help: scenarioHelp + "\nBuilt-in scenarios: " + joinNames(rebuild.Names()) + ".",
+	}
 	c.define = func(r *runner) action {
 		var show bool
 		var overrides []string

@@ -7,7 +7,8 @@ const secretVariable = "KEYSPREAD_REDACT_SECRET"
 
 func (r *runner) redactFlags() {
 	r.boolFlag(&r.redact, "redact", "replace keys and tenant names with pseudonyms")
-	bind(r, &r.secret, nonEmpty, "redact-secret TEXT", "redact with pseudonyms that are the same in every run; --redact also reads $"+secretVariable)
+	bind(r, &r.secret, nonEmpty, "redact-secret TEXT",
+		"redact with pseudonyms that are the same in every run; --redact also reads $"+secretVariable)
 }
 
 type redactedError struct{ err error }

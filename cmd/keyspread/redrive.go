@@ -140,7 +140,8 @@ func readQueue(file io.Reader, name string) (*deadletter.Queue, error) {
 
 func defineRedriveStates(r *runner) action {
 	var order deadletter.Order
-	bind(r, &order, parseText[deadletter.Order], "order ORDER", "order of the checks: schema-first or idempotency-first").def(deadletter.SchemaFirst)
+	bind(r, &order, parseText[deadletter.Order], "order ORDER",
+		"order of the checks: schema-first or idempotency-first").def(deadletter.SchemaFirst)
 	r.outputFlags()
 	return func() (*reports.Document, error) { return views.RedriveStates(order), nil }
 }

@@ -39,7 +39,8 @@ type simulateOptions struct {
 func defineSimulate(r *runner) action {
 	var o simulateOptions
 	var list, show, schema, validate bool
-	bind(r, &o.Strategies, listOf(nonEmpty), "strategy,s NAME,...|all", "strategies to compare (default: those in the scenario)")
+	bind(r, &o.Strategies, listOf(nonEmpty), "strategy,s NAME,...|all",
+		"strategies to compare (default: those in the scenario)")
 	bind(r, &o.Partitions, partitionCounts, "partitions,p N,...", "override the partition counts")
 	bindRepeated(r, &o.Set, nonEmpty, "set PATH=VALUE", "override a field, such as workload.rate=8000/s")
 	bindRepeated(r, &o.sweeps, scenario.ParseSweep, "sweep PATH=VALUE,...", "run once per value, such as salts=1..8")

@@ -28,7 +28,8 @@ Examples:
 const maxResults = 200_000
 
 func (r *runner) byFlag(by *placement.Weight) {
-	bind(r, by, placement.ParseWeight, "by UNIT", "unit of load: records, bytes or lag (default: the first that the input has)")
+	bind(r, by, placement.ParseWeight, "by UNIT",
+		"unit of load: records, bytes or lag (default: the first that the input has)")
 }
 
 func defineSpread(r *runner) action {

@@ -68,13 +68,17 @@ func (c *canvas) lines(chart *reports.Chart) error {
 }
 
 func markers(points plotter.XYs, fill color.Color, radius vg.Length) plot.Plotter {
-	return &plotter.Scatter{XYs: points, GlyphStyle: draw.GlyphStyle{Color: fill, Radius: radius, Shape: draw.CircleGlyph{}}}
+	return &plotter.Scatter{
+		XYs: points, GlyphStyle: draw.GlyphStyle{Color: fill, Radius: radius, Shape: draw.CircleGlyph{}},
+	}
 }
 
 // label returns a text at a data position. It is vertically centred.
 func label(x, y float64, s string, style text.Style, offset vg.Point) plot.Plotter {
 	style.YAlign = draw.YCenter
-	return &plotter.Labels{XYs: plotter.XYs{{X: x, Y: y}}, Labels: []string{s}, TextStyle: []text.Style{style}, Offset: offset}
+	return &plotter.Labels{
+		XYs: plotter.XYs{{X: x, Y: y}}, Labels: []string{s}, TextStyle: []text.Style{style}, Offset: offset,
+	}
 }
 
 func (c *canvas) bars(chart *reports.Chart) error {
@@ -83,7 +87,8 @@ func (c *canvas) bars(chart *reports.Chart) error {
 	if len(even) != n {
 		even = slices.Repeat([]float64{stat.Mean(b.Values, nil)}, n)
 	}
-	if err := cmp.Or(checkValues(chart.Y, slices.Concat(b.Values, even)...), checkValues(chart.Y, b.HighlightValue)); err != nil {
+	if err := cmp.Or(checkValues(chart.Y, slices.Concat(b.Values, even)...),
+		checkValues(chart.Y, b.HighlightValue)); err != nil {
 		return err
 	}
 	// Beyond maxBars partitions, each bar shows the maximum of a group, so that no peak is lost.
@@ -103,7 +108,9 @@ func (c *canvas) bars(chart *reports.Chart) error {
 			layer = high
 		}
 		layer.Bins = append(layer.Bins, bin(i, b.Values[i]))
-		reference.XYs = append(reference.XYs, plotter.XY{X: float64(first) - 0.5, Y: even[i]}, plotter.XY{X: float64(end) - 0.5, Y: even[i]})
+		reference.XYs = append(reference.XYs, plotter.XY{X: float64(first) - 0.5, Y: even[i]}, plotter.XY{
+			X: float64(end) - 0.5, Y: even[i],
+		})
 	}
 	p := c.newPlot(chart.X, chart.Y)
 	p.Add(normal, high)
@@ -112,7 +119,9 @@ func (c *canvas) bars(chart *reports.Chart) error {
 		legend = append(legend, swatch(fmt.Sprintf("above %g× the even share", overloaded), orange))
 	}
 	if b.Highlight != "" && b.HighlightIndex >= 0 && b.HighlightIndex < n {
-		p.Add(&plotter.Histogram{FillColor: vermillion, Bins: []plotter.HistogramBin{bin(b.HighlightIndex, b.HighlightValue)}})
+		p.Add(&plotter.Histogram{
+			FillColor: vermillion, Bins: []plotter.HistogramBin{bin(b.HighlightIndex, b.HighlightValue)},
+		})
 		legend = append(legend, swatch(shorten(b.Highlight, 50), vermillion))
 	}
 	p.Add(reference)
@@ -151,7 +160,9 @@ func (c *canvas) dots(chart *reports.Chart) error {
 		}
 		y := float64(-i)
 		p.Add(
-			&plotter.Line{XYs: plotter.XYs{{X: dot.Low, Y: y}, {X: dot.High, Y: y}}, LineStyle: draw.LineStyle{Color: darkBlue, Width: 1.6}},
+			&plotter.Line{
+				XYs: plotter.XYs{{X: dot.Low, Y: y}, {X: dot.High, Y: y}}, LineStyle: draw.LineStyle{Color: darkBlue, Width: 1.6},
+			},
 			markers(plotter.XYs{{X: dot.Value, Y: y}}, darkBlue, 4.5),
 			label(dot.High, y, chart.X.Unit.Format(dot.Value), legendStyle, vg.Point{X: 8}),
 		)

@@ -22,8 +22,16 @@ func charts(s string, x float64) []*reports.Chart {
 		{Name: "lines", Lines: []reports.Line{{Name: s, Points: []reports.Point{{X: 1, Y: x}, {X: 5, Y: x / 2}}}}},
 		{Name: "bars", Bars: &reports.Bars{Values: []float64{x, x / 4, 0}, Highlight: s, HighlightValue: x / 2}},
 		{Name: "dots", Dots: []reports.Dot{{Name: s, Value: x, Low: x / 2, High: x}}},
-		{Name: "heatmap", HeatMap: &reports.HeatMap{Rows: 1, Columns: 2, Cells: []reports.HeatCell{{Value: x}, {Column: 1, Value: x / 2}}}},
-		{Name: "panels", Panels: &reports.Panels{Metrics: []reports.Axis{axis}, Rows: []reports.PanelRow{{Name: s, Values: []float64{x}}}}},
+		{
+			Name: "heatmap", HeatMap: &reports.HeatMap{
+				Rows: 1, Columns: 2, Cells: []reports.HeatCell{{Value: x}, {Column: 1, Value: x / 2}},
+			},
+		},
+		{
+			Name: "panels", Panels: &reports.Panels{
+				Metrics: []reports.Axis{axis}, Rows: []reports.PanelRow{{Name: s, Values: []float64{x}}},
+			},
+		},
 	}
 	for _, c := range all {
 		c.Title, c.Subtitle, c.X, c.Y = s, s, axis, axis

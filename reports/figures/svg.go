@@ -54,6 +54,7 @@ func (c *measuredSVG) WriteTo(w io.Writer) (int64, error) {
 // describe adds a title and a description for screen readers.
 func describe(svg []byte, title, description string) []byte {
 	const root = `xmlns:xlink="http://www.w3.org/1999/xlink"`
-	described := fmt.Sprintf("%s role=\"img\">\n<title>%s</title>\n<desc>%s</desc>", root, html.EscapeString(title), html.EscapeString(description))
+	described := fmt.Sprintf("%s role=\"img\">\n<title>%s</title>\n<desc>%s</desc>", root, html.EscapeString(title),
+		html.EscapeString(description))
 	return bytes.Replace(svg, []byte(root+">"), []byte(described), 1)
 }

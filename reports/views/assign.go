@@ -21,8 +21,9 @@ func Assign(r *placement.Assignments) *reports.Document {
 		partitions += len(t.Load)
 	}
 	d := &reports.Document{
-		Title:    "Consumer assignment: " + list(topics, 4),
-		Basis:    fmt.Sprintf("Simulated with the assignors of franz-go: %s.", join(", client ", units.Plural(partitions, "partition"), client)),
+		Title: "Consumer assignment: " + list(topics, 4),
+		Basis: fmt.Sprintf("Simulated with the assignors of franz-go: %s.",
+			join(", client ", units.Plural(partitions, "partition"), client)),
 		Warnings: r.Warnings,
 		Rows:     assignRows(r, loads),
 		Result: struct {
@@ -62,7 +63,8 @@ func memberLoads(d *reports.Document, r *placement.Assignments, a *placement.Ass
 			}
 			names = append(names, name)
 		}
-		t.Add(count("consumer", m.Member), cell("load", loadUnit(r.By), m.Load), share("share", fraction(m.Load, r.Load)), text("partitions", list(names, 12)))
+		t.Add(count("consumer", m.Member), cell("load", loadUnit(r.By), m.Load), share("share", fraction(m.Load, r.Load)),
+			text("partitions", list(names, 12)))
 		bars.Values = append(bars.Values, float64(m.Load))
 	}
 	d.AddChart(&reports.Chart{

@@ -116,7 +116,9 @@ func distinctNames(runs []*benchfmt.Result) (map[*benchfmt.Result]string, error)
 	for _, r := range runs {
 		keys = append(keys, projection.Project(r))
 	}
-	fields := slices.DeleteFunc(benchproc.NonSingularFields(keys), func(f *benchproc.Field) bool { return f.Name == "target" || strings.HasPrefix(f.Name, "note") })
+	fields := slices.DeleteFunc(benchproc.NonSingularFields(keys), func(f *benchproc.Field) bool {
+		return f.Name == "target" || strings.HasPrefix(f.Name, "note")
+	})
 	names := map[*benchfmt.Result]string{}
 	for i, r := range runs {
 		names[r] = gomaxprocsSuffix.ReplaceAllString(string(r.Name), "")
@@ -171,13 +173,17 @@ func benchmarks(s *benchmarkResults) *reports.Document {
 	function := func(b benchmarkSummary) string { return string(benchfmt.Name(b.Name).Base()) }
 	for _, group := range groupBy(s.Results, function) {
 		t := d.Table(function(group[0]))
-		chart := &reports.Chart{Name: "benchmark-" + strings.ToLower(t.Title), Title: t.Title, Subtitle: join(" on ", "Measured", list(machine, 6)), X: logAxis("time per operation", units.KindSeconds)}
+		chart := &reports.Chart{
+			Name: "benchmark-" + strings.ToLower(t.Title), Title: t.Title,
+			Subtitle: join(" on ", "Measured", list(machine, 6)), X: logAxis("time per operation", units.KindSeconds),
+		}
 		for _, b := range group {
 			name := strings.TrimPrefix(b.Name, t.Title+"/")
 			row := reports.Row{text("benchmark", name), count("runs", b.Runs)}
 			for _, v := range b.Values {
 				row = append(row, v.cell(v.Unit))
-				csv.Add(text("benchmark", b.Name), count("runs", b.Runs), text("unit", v.Unit), number("median", v.Median), number("low", v.Low), number("high", v.High))
+				csv.Add(text("benchmark", b.Name), count("runs", b.Runs), text("unit", v.Unit), number("median", v.Median),
+					number("low", v.Low), number("high", v.High))
 				if v.Unit == "sec/op" && v.Low > 0 {
 					chart.Dots = append(chart.Dots, reports.Dot{Name: name, Value: v.Median, Low: v.Low, High: v.High})
 				}

@@ -27,12 +27,14 @@ func Check(s *CheckResults) *reports.Document {
 		topics = append(topics, v.Topic)
 		var failed []string
 		for _, r := range v.Rules {
-			finding, result := reports.Finding{Subject: v.Topic, Rule: r.Rule, Message: r.Message, File: v.Contract, Line: r.Line}, "pass"
+			finding, result := reports.Finding{Subject: v.Topic, Rule: r.Rule, Message: r.Message, File: v.Contract,
+				Line: r.Line}, "pass"
 			if !r.Passed {
 				finding.Status, result, failed = reports.Failed, "FAIL", append(failed, r.Rule)
 			}
 			d.Findings = append(d.Findings, finding)
-			t.Add(text("topic", v.Topic).If(len(s.Verdicts) > 1), text("rule", r.Rule), text("result", result), text("details", r.Message))
+			t.Add(text("topic", v.Topic).If(len(s.Verdicts) > 1), text("rule", r.Rule), text("result", result),
+				text("details", r.Message))
 			csv.Add(
 				text("topic", v.Topic), text("client", v.Client), count("partitions", v.Partitions), text("rule", r.Rule),
 				number("limit", r.Limit), number("observed", r.Observed), text("unit", r.Unit),
@@ -42,7 +44,8 @@ func Check(s *CheckResults) *reports.Document {
 		}
 		if len(failed) > 0 {
 			s.Passed = false
-			d.Summarize("Topic %s fails %d of %s: %s.", v.Topic, len(failed), units.Plural(len(v.Rules), "check"), list(failed, 8))
+			d.Summarize("Topic %s fails %d of %s: %s.", v.Topic, len(failed), units.Plural(len(v.Rules), "check"),
+				list(failed, 8))
 		}
 		for _, w := range v.Warnings {
 			d.Warnings = append(d.Warnings, v.Topic+": "+w)
@@ -74,7 +77,8 @@ func checkBasis(v *contract.Verdict) string {
 	if v.Basis == "measured" {
 		basis = "Measured"
 	}
-	return fmt.Sprintf("%s: %s, %s, %s, client %s.", basis, units.Plural(v.Records, "record"), units.Plural(v.Keys, "key"), units.Plural(v.Partitions, v.Unit), v.Client)
+	return fmt.Sprintf("%s: %s, %s, %s, client %s.", basis, units.Plural(v.Records, "record"),
+		units.Plural(v.Keys, "key"), units.Plural(v.Partitions, v.Unit), v.Client)
 }
 
 func checkDetails(d *reports.Document, v *contract.Verdict) {
@@ -82,7 +86,8 @@ func checkDetails(d *reports.Document, v *contract.Verdict) {
 		d.Note("%s: the file names no client, so %s is assumed.", v.Topic, v.Client)
 	}
 	if v.Present.Partitions != v.Partitions || v.Present.Client != v.Client {
-		d.Note("%s: checked as %s/%d. The contract has %s/%d.", v.Topic, v.Client, v.Partitions, v.Present.Client, v.Present.Partitions)
+		d.Note("%s: checked as %s/%d. The contract has %s/%d.", v.Topic, v.Client, v.Partitions, v.Present.Client,
+			v.Present.Partitions)
 	}
 	if v.NoKeys {
 		return
@@ -90,7 +95,8 @@ func checkDetails(d *reports.Document, v *contract.Verdict) {
 	if c := v.Change; c != nil && c.From != c.To {
 		d.VerboseTable(v.Topic+": change since "+c.Since).Add(
 			text("from", sideName(c.From)), text("to", sideName(c.To)), share("keys moved", c.KeysMovedShare),
-			share("records moved", c.RecordsMovedShare), share("expected", c.ExpectedShare), boolean("clean split", c.CleanSplit))
+			share("records moved", c.RecordsMovedShare), share("expected", c.ExpectedShare),
+			boolean("clean split", c.CleanSplit))
 	}
 	t := d.VerboseTable(v.Topic + ": other partition counts")
 	for _, g := range v.Growth {
@@ -103,6 +109,7 @@ func checkDetails(d *reports.Document, v *contract.Verdict) {
 		if k := c.First; k != nil {
 			example = fmt.Sprintf("%s: %s instead of %s", keyName(k.KeyText), k.Other, k.Present)
 		}
-		t.Add(text("client", c.Client), boolean("allowed", c.Allowed), share("same partition", c.Share), text("first difference", example))
+		t.Add(text("client", c.Client), boolean("allowed", c.Allowed), share("same partition", c.Share),
+			text("first difference", example))
 	}
 }

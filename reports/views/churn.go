@@ -78,7 +78,8 @@ func churnChanges(d *reports.Document, changes []*placement.Churn) {
 		d.Explain("%s: %s", changeName(r), sentence(r.Split))
 		moved := d.VerboseTable(changeName(r) + ": largest moved keys")
 		for _, k := range r.TopMoved {
-			moved.Add(text("key", keyName(k.KeyText)), count("records", k.Records), share("share", k.Share), count("from", k.From), count("to", k.To))
+			moved.Add(text("key", keyName(k.KeyText)), count("records", k.Records), share("share", k.Share),
+				count("from", k.From), count("to", k.To))
 		}
 		if r.Effects != nil {
 			churnEffects(d, r)
@@ -111,7 +112,8 @@ func churnEffects(d *reports.Document, r *placement.Churn) {
 	}
 	t := d.Table(name + ": joins with co-partitioned topics")
 	for _, c := range e.CoPartitioned {
-		t.Add(count("partitions", c.Partitions), boolean("works before", c.Before), boolean("works after", c.After), text("reason", c.Reason))
+		t.Add(count("partitions", c.Partitions), boolean("works before", c.Before), boolean("works after", c.After),
+			text("reason", c.Reason))
 	}
 }
 
@@ -127,7 +129,8 @@ func churnSweep(d *reports.Document, s *placement.ChurnSweep) {
 				share("of records", r.RecordsMovedShare), share("expected", r.ExpectedShare),
 				share("lower bound", r.OptimumShare), boolean("clean split", r.CleanSplit))
 		}
-		csv.Add(count("partitions", r.Partitions), share("expectedShare", r.ExpectedShare), share("optimumShare", r.OptimumShare),
+		csv.Add(count("partitions", r.Partitions), share("expectedShare", r.ExpectedShare),
+			share("optimumShare", r.OptimumShare),
 			count("keysMoved", r.KeysMoved), share("keysMovedShare", r.KeysMovedShare), count("recordsMoved", r.RecordsMoved),
 			share("recordsMovedShare", r.RecordsMovedShare), boolean("cleanSplit", r.CleanSplit))
 		to := placement.Side{Client: s.To.Client, KeyEncoding: s.To.KeyEncoding, Partitions: r.Partitions}
@@ -145,7 +148,8 @@ func flowRows(changes []*placement.Churn) reports.RowSource {
 	return func(add func(...reports.Cell) bool) error {
 		for _, r := range changes {
 			for _, f := range r.Flow {
-				add(text("fromClient", r.From.Client), count("fromPartitions", r.From.Partitions), text("fromKeyEncoding", r.From.KeyEncoding),
+				add(text("fromClient", r.From.Client), count("fromPartitions", r.From.Partitions),
+					text("fromKeyEncoding", r.From.KeyEncoding),
 					text("toClient", r.To.Client), count("toPartitions", r.To.Partitions), text("toKeyEncoding", r.To.KeyEncoding),
 					count("from", f.From), count("to", f.To), count("keys", f.Keys), count("records", f.Records))
 			}

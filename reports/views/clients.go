@@ -61,7 +61,8 @@ func clients(l *clientList) *reports.Document {
 			text("empty key", c.EmptyKey).Verbose(), text("aliases", strings.Join(c.Aliases, ", ")).Verbose())
 		csv.Add(text("client", c.Name), text("system", c.System), text("hash", c.Hash), text("reduction", c.Reduction),
 			text("nullKey", c.NullKey), text("emptyKey", c.EmptyKey), text("option", c.Option), text("checked", c.Checked),
-			boolean("default", c.Default), text("aliases", strings.Join(c.Aliases, " ")), text("version", c.Version), text("source", c.Source))
+			boolean("default", c.Default), text("aliases", strings.Join(c.Aliases, " ")), text("version", c.Version),
+			text("source", c.Source))
 		d.Explain("%s: %s. Source: %s", c.Name, join(". Setting: ", c.Formula, c.Option), c.Source)
 		for _, note := range slices.Concat(c.Caveats, c.Notes) {
 			d.Explain("%s: %s", c.Name, note)
@@ -160,7 +161,8 @@ func detection(r *detectResult) *reports.Document {
 		d.Note("Only one in %d distinct keys was scored, because the input is large.", r.Sampled)
 	}
 	for _, k := range first(r.SplitKeys, 1) {
-		d.Note("Found %s on more than one partition, such as %s (%s).", units.Plural(r.SplitKeyCount, "key"), keyName(k.KeyText), cmp.Or(list(k.Partitions, 8), "many"))
+		d.Note("Found %s on more than one partition, such as %s (%s).", units.Plural(r.SplitKeyCount, "key"),
+			keyName(k.KeyText), cmp.Or(list(k.Partitions, 8), "many"))
 	}
 	return d
 }

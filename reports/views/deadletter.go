@@ -27,7 +27,8 @@ func redriveStates(m *stateMachine) *reports.Document {
 	d.Summarize("A record is replayed only after it passes both the schema check and the idempotency check.")
 	t := d.Table("")
 	for i, e := range slices.Concat(m.Edges, m.Extensions) {
-		t.Add(text("from", e.From.String()), text("to", e.To.String()), text("when", e.When), text("extension", "yes").If(i >= len(m.Edges)).Verbose())
+		t.Add(text("from", e.From.String()), text("to", e.To.String()), text("when", e.When),
+			text("extension", "yes").If(i >= len(m.Edges)).Verbose())
 	}
 	d.Note("All other transitions are rejected.")
 	d.Rows = t.Each
@@ -53,7 +54,8 @@ func RedriveVerify(a *deadletter.Audit) *reports.Document {
 			text("quarantined", r.Quarantined.String()), text("since", r.Since.String()), text("approvedBy", r.ApprovedBy),
 			text("actor", r.Actor), text("reason", r.Reason), text("note", r.Note))
 		if r.State == deadletter.Archived {
-			archived.Add(text("record", r.ID), disposition(r.Disposition), text("by", r.Actor), text("reason", join(": ", r.Reason, r.Note)))
+			archived.Add(text("record", r.ID), disposition(r.Disposition), text("by", r.Actor),
+				text("reason", join(": ", r.Reason, r.Note)))
 		}
 	}
 	if a.TornBytes > 0 {
@@ -72,7 +74,8 @@ func RedriveLint(l *deadletter.Lint) *reports.Document {
 		p := result.Policy
 		byAge := p.OlderThan > 0
 		t.Add(text("policy", p.Name), text("service", cmp.Or(p.Service, "any")), text("class", cmp.Or(p.Class, "any")),
-			text("from", deadletter.Timestamp(p.From).String()).If(!byAge).Verbose(), text("to", deadletter.Timestamp(p.To).String()).If(!byAge).Verbose(),
+			text("from", deadletter.Timestamp(p.From).String()).If(!byAge).Verbose(),
+			text("to", deadletter.Timestamp(p.To).String()).If(!byAge).Verbose(),
 			seconds("olderThan", p.OlderThan.Seconds()).If(byAge), count("max", p.Max).If(!byAge),
 			count("matches", result.Matches), count("approved", result.Approved))
 		for _, w := range result.Warnings {
@@ -85,7 +88,8 @@ func RedriveLint(l *deadletter.Lint) *reports.Document {
 		d.Summarize("Policy %s exceeds its maximum, so it approves nothing.", p.Name)
 		d.Findings = append(d.Findings, reports.Finding{
 			Subject: p.Name, Rule: "max", Status: reports.Failed,
-			Message: fmt.Sprintf("%d matching and %d approved records exceed the maximum of %d", *result.Matches, *result.Approved, p.Max),
+			Message: fmt.Sprintf("%d matching and %d approved records exceed the maximum of %d", *result.Matches,
+				*result.Approved, p.Max),
 		})
 	}
 	if l.Journal != "" {

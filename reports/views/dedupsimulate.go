@@ -33,7 +33,8 @@ func DedupSimulate(r *dedupsim.SimulateResult) *reports.Document {
 	runs.Verbose = len(r.ByTTL) > 0
 	for _, run := range r.Runs {
 		name := text("run", run.Label)
-		runs.Add(name, count("once", run.Once), count("duplicated", run.Twice), count("lost", run.Lost), count("stuck", run.Stuck),
+		runs.Add(name, count("once", run.Once), count("duplicated", run.Twice), count("lost", run.Lost),
+			count("stuck", run.Stuck),
 			seconds("mean dedup latency", run.Latency.MeanSeconds),
 			count("missed duplicates", run.MissedDuplicates).Verbose(), count("false merges", run.FalseMerges).Verbose(),
 			seconds("max wait", run.WaitMax.Seconds()).Verbose(), count("peak entries (sampled)", run.PeakEntries).Verbose(),
@@ -61,9 +62,11 @@ func duplicatesByTTL(d *reports.Document, points []dedupsim.TTLPoint) {
 	}
 	for _, p := range points {
 		ttl := p.TTL.Seconds()
-		t.Add(text("TTL", p.TTL.String()), count("redeliveries", p.Redeliveries), count("duplicates, hot tier only", p.Duplicates),
+		t.Add(text("TTL", p.TTL.String()), count("redeliveries", p.Redeliveries),
+			count("duplicates, hot tier only", p.Duplicates),
 			share("share", p.Share), share("expected", p.Expected), count("with durable tier", p.WithDurable))
-		csv.Add(seconds("ttlSeconds", ttl), count("redeliveries", p.Redeliveries), count("slipped", p.Duplicates), share("share", p.Share),
+		csv.Add(seconds("ttlSeconds", ttl), count("redeliveries", p.Redeliveries), count("slipped", p.Duplicates),
+			share("share", p.Share),
 			share("expected", p.Expected), count("withDurable", p.WithDurable), count("peakEntries", p.PeakEntries))
 		c.AddPoint("hot tier only", ttl, p.Share)
 		c.AddPoint("expected from the delays", ttl, p.Expected).Reference = true
@@ -97,7 +100,8 @@ func storeOutages(d *reports.Document, runs []*dedupsim.Run) {
 		}
 		t.Add(text("run", name), count("duplicates during", o.Duplicates), count("duplicates after", o.LaterDuplicates),
 			count("backlog", o.Backlog), duration("drain time", o.Drain), duration("max delay", &o.DelayMax),
-			number("expected during", o.ExpectedDuplicates).Verbose(), number("expected after", o.ExpectedLaterDuplicates).Verbose(),
+			number("expected during", o.ExpectedDuplicates).Verbose(),
+			number("expected after", o.ExpectedLaterDuplicates).Verbose(),
 			number("expected backlog", o.ExpectedBacklog).Verbose(), duration("expected drain time", o.ExpectedDrain).Verbose())
 		for _, p := range o.Waiting {
 			c.AddPoint(name, p.At.Seconds(), float64(p.Deliveries))

@@ -18,12 +18,14 @@ func DedupSize(r *dedupsim.SizeResult) *reports.Document {
 		Title: "Dedup store size", Result: r, Rows: sizeRows(r).Each, Warnings: r.Warnings, Details: slices.Clone(r.Advice),
 		Basis: "Calculated as rate × TTL × entry size. The basis column gives the source of each entry size.",
 	}
-	d.Summarize("At %s with a TTL of %s, the store holds %s.", units.FormatRate(p.Rate), p.TTL, units.Plural(r.Keys, "key"))
+	d.Summarize("At %s with a TTL of %s, the store holds %s.", units.FormatRate(p.Rate), p.TTL,
+		units.Plural(r.Keys, "key"))
 	gigabytes := func(bytes int64) string {
 		if bytes < 1e9 || bytes >= 1e12 {
 			return units.FormatBytes(float64(bytes))
 		}
-		return fmt.Sprintf("%s GB (%s GiB)", units.FormatNumber(float64(bytes)/1e9), units.FormatNumber(float64(bytes)/(1<<30)))
+		return fmt.Sprintf("%s GB (%s GiB)", units.FormatNumber(float64(bytes)/1e9),
+			units.FormatNumber(float64(bytes)/(1<<30)))
 	}
 	for _, e := range r.Estimates {
 		d.Summarize("At %d bytes per entry (%s), that is %s.", e.EntryBytes, e.Name, gigabytes(e.Bytes))
@@ -52,7 +54,8 @@ func DedupSize(r *dedupsim.SizeResult) *reports.Document {
 func sizeDetails(d *reports.Document, r *dedupsim.SizeResult) {
 	t := d.VerboseTable("Ways to use less memory")
 	for _, m := range r.Mitigations {
-		t.Add(text("option", m.Name), count("keys", m.Keys), size("memory", m.Bytes), share("saved", m.Saved), size("disk", m.DurableBytes).If(m.DurableBytes > 0))
+		t.Add(text("option", m.Name), count("keys", m.Keys), size("memory", m.Bytes), share("saved", m.Saved),
+			size("disk", m.DurableBytes).If(m.DurableBytes > 0))
 		d.Explain("%s: %s", m.Name, sentence(m.Text))
 	}
 	t = d.VerboseTable("Filters in front of the durable tier")
@@ -63,14 +66,21 @@ func sizeDetails(d *reports.Document, r *dedupsim.SizeResult) {
 	}
 	d.Explain("A consumer that trusts a filter without checking the store loses one message per false positive.")
 	s, p := r.Sweep, r.Parameters
-	d.VerboseTable(fmt.Sprintf("A database table with a retention of %s, cleaned every %s", p.Retention, p.SweepInterval)).Add(
+	d.VerboseTable(fmt.Sprintf("A database table with a retention of %s, cleaned every %s", p.Retention,
+		p.SweepInterval)).Add(
 		count("rows needed", s.Rows), count("rows retained", s.RetainedRows), count("peak rows", s.PeakRows),
 		count("rows per cleanup", s.RowsPerSweep), count("delete statements", s.Batches))
 }
 
 func sizeCharts(d *reports.Document, r *dedupsim.SizeResult) {
-	memory := &reports.Chart{Name: "dedup-memory", Title: "Size by store", Subtitle: "Calculated. " + d.Summary[0], X: axis("size", units.KindBytes)}
-	claims := &reports.Chart{Name: "dedup-claims", Title: "Claim throughput by store", Subtitle: "Measured on " + dedupsim.ClaimsCaveat, X: logAxis("claims", units.KindRate)}
+	memory := &reports.Chart{
+		Name: "dedup-memory", Title: "Size by store", Subtitle: "Calculated. " + d.Summary[0],
+		X: axis("size", units.KindBytes),
+	}
+	claims := &reports.Chart{
+		Name: "dedup-claims", Title: "Claim throughput by store", Subtitle: "Measured on " + dedupsim.ClaimsCaveat,
+		X: logAxis("claims", units.KindRate),
+	}
 	add := func(c *reports.Chart, name string, x float64) {
 		if x > 0 {
 			c.Dots = append(c.Dots, reports.Dot{Name: name, Value: x, Low: x, High: x})
@@ -91,7 +101,8 @@ func sizeCharts(d *reports.Document, r *dedupsim.SizeResult) {
 func sizeRows(r *dedupsim.SizeResult) *reports.Table {
 	t, entry := new(reports.Table), float64(r.Parameters.EntryBytes)
 	add := func(part, name string, perEntry float64, keys int64, bytes *int64) {
-		t.Add(text("part", part), text("name", name), number("bytesPerEntry", perEntry).If(perEntry > 0), count("keys", keys), size("bytes", bytes))
+		t.Add(text("part", part), text("name", name), number("bytesPerEntry", perEntry).If(perEntry > 0),
+			count("keys", keys), size("bytes", bytes))
 	}
 	for _, e := range r.Estimates {
 		add("estimate", e.Name, float64(e.EntryBytes), r.Keys, &e.Bytes)

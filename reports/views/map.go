@@ -76,7 +76,8 @@ func mapDocument(header mapHeader, keys KeySource) *reports.Document {
 	d.Rows = func(add func(...reports.Cell) bool) error {
 		return keys(func(placements []placement.KeyPlacement) (ok bool) {
 			for _, p := range placements {
-				ok = add(keyCell(p.KeyText), text("client", p.Client), count("partitions", p.Partitions), count("partition", p.Partition))
+				ok = add(keyCell(p.KeyText), text("client", p.Client), count("partitions", p.Partitions),
+					count("partition", p.Partition))
 			}
 			return ok
 		})

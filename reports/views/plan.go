@@ -19,9 +19,10 @@ func Plan(a *plan.Advice) *reports.Document {
 		Details:  slices.Concat(best.Because, a.Explain),
 		Warnings: best.Warnings,
 		Notes:    slices.Clone(a.Notes),
-		Basis:    fmt.Sprintf("Simulated: %s per consumer, at most %s utilisation.", a.Parameters.FormatRate(a.Parameters.ConsumerRate), units.FormatPercent(a.Parameters.Utilisation)),
-		Result:   a,
-		Rows:     csv.Each,
+		Basis: fmt.Sprintf("Simulated: %s per consumer, at most %s utilisation.",
+			a.Parameters.FormatRate(a.Parameters.ConsumerRate), units.FormatPercent(a.Parameters.Utilisation)),
+		Result: a,
+		Rows:   csv.Each,
 	}
 	if best.Feasible {
 		d.Summarize("For %s, use %s with the %s strategy.", need, units.Plural(best.Partitions, "partition"), best.Label)
@@ -35,12 +36,14 @@ func Plan(a *plan.Advice) *reports.Document {
 			count("partitions", p.Partitions), text("strategy", p.Label), boolean("feasible", p.Feasible),
 			share("max utilisation", p.Utilisation), seconds("p99 latency", p.LatencyP99Seconds),
 			share("reordered", p.ReorderedShare), share("risk if keys change", 1-p.SimilarKeys),
-			ratio("imbalance", p.Imbalance).Verbose(), text("busiest partition", a.Parameters.FormatRate(p.HottestRate)).Verbose(),
+			ratio("imbalance", p.Imbalance).Verbose(),
+			text("busiest partition", a.Parameters.FormatRate(p.HottestRate)).Verbose(),
 		)
 		csv.Add(
 			count("partitions", p.Partitions), text("label", p.Label), boolean("feasible", p.Feasible),
 			share("similarKeys", p.SimilarKeys), rate("hottestRate", p.HottestRate), share("utilisation", p.Utilisation),
-			ratio("imbalance", p.Imbalance), seconds("latencyP99Seconds", p.LatencyP99Seconds), share("reorderedShare", p.ReorderedShare),
+			ratio("imbalance", p.Imbalance), seconds("latencyP99Seconds", p.LatencyP99Seconds),
+			share("reorderedShare", p.ReorderedShare),
 		)
 		if !p.Feasible {
 			d.Note("%s with %s is not feasible. %s", p.Label, units.Plural(p.Partitions, "partition"), sentence(p.Because[0]))

@@ -18,7 +18,9 @@ func Profile(p *profile.File) (*reports.Document, error) {
 		sources = append(sources, s.Name)
 	}
 	var csv reports.Table
-	d := &reports.Document{Title: "Key profile", Result: p, Rows: csv.Each, Basis: join(" from ", "Counted", list(sources, 4)) + "."}
+	d := &reports.Document{
+		Title: "Key profile", Result: p, Rows: csv.Each, Basis: join(" from ", "Counted", list(sources, 4)) + ".",
+	}
 	d.Summarize("The profile has %s and %s.", units.Plural(p.Records, "record"), units.Plural(p.Keys, "key"))
 	for _, k := range p.TopKeys {
 		csv.Add(text("key", keyName(k.KeyText)), count("count", k.Records), share("share", fraction(k.Records, p.Records)),
@@ -27,7 +29,8 @@ func Profile(p *profile.File) (*reports.Document, error) {
 	d.Table("").Rows = first(csv.Rows, 10)
 	t := d.VerboseTable("Largest of " + units.Plural(p.Tenants, "tenant"))
 	for _, n := range first(p.TopTenants, 10) {
-		t.Add(text("tenant", cmp.Or(n.Tenant, "(none)")), count("keys", n.Keys), count("records", n.Records), share("share", fraction(n.Records, p.Records)))
+		t.Add(text("tenant", cmp.Or(n.Tenant, "(none)")), count("keys", n.Keys), count("records", n.Records),
+			share("share", fraction(n.Records, p.Records)))
 	}
 	t = d.VerboseTable("Partitions in the input")
 	for _, n := range p.Partitions {
@@ -38,7 +41,8 @@ func Profile(p *profile.File) (*reports.Document, error) {
 		for _, h := range r.Hashes {
 			hashes = append(hashes, h.Name)
 		}
-		d.Note("The keys are redacted. The profile keeps their hashes (%s) for key encoding %s.", list(hashes, 10), r.KeyEncoding)
+		d.Note("The keys are redacted. The profile keeps their hashes (%s) for key encoding %s.", list(hashes, 10),
+			r.KeyEncoding)
 	}
 	if p.Timeline == nil {
 		return d, nil
@@ -57,10 +61,12 @@ func showTimeline(d *reports.Document, t *profile.Timeline) {
 	start := func(bucket int) string { return t.Start(bucket).UTC().Format(time.RFC3339) }
 	width, peak := float64(t.Width), slices.Max(t.Records)
 	d.Note("The timestamps run from %s to %s.", start(0), start(len(t.Records)))
-	d.Note("The busiest %s window starts at %s and has %s.", units.FormatSeconds(width), start(slices.Index(t.Records, peak)), units.FormatRate(float64(peak)/width))
+	d.Note("The busiest %s window starts at %s and has %s.", units.FormatSeconds(width),
+		start(slices.Index(t.Records, peak)), units.FormatRate(float64(peak)/width))
 	c := &reports.Chart{
 		Name: "timeline", Title: "Record rate over time", Subtitle: d.Basis,
-		X: axis("time since "+start(0), units.KindSeconds), Y: axis("rate in windows of "+units.FormatSeconds(width), units.KindRate),
+		X: axis("time since "+start(0), units.KindSeconds),
+		Y: axis("rate in windows of "+units.FormatSeconds(width), units.KindRate),
 	}
 	// Long timelines are thinned to about 1,000 points. Taking the maximum keeps the peaks.
 	step := len(t.Records)/1000 + 1

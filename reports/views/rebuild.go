@@ -15,7 +15,8 @@ func Rebuild(r *rebuild.Result) *reports.Document {
 	var csv reports.Table
 	d := &reports.Document{
 		Title: "Rebuild: " + r.Scenario, Result: r, Rows: csv.Each, Warnings: r.Warnings,
-		Basis: fmt.Sprintf("Simulated: one worker per partition at %s, live traffic of %s.", units.FormatRate(r.Rate), units.FormatRate(r.Live)),
+		Basis: fmt.Sprintf("Simulated: one worker per partition at %s, live traffic of %s.", units.FormatRate(r.Rate),
+			units.FormatRate(r.Live)),
 	}
 	best := r.Times[0]
 	t := d.Table("")
@@ -32,18 +33,23 @@ func Rebuild(r *rebuild.Result) *reports.Document {
 		t.Add(count("partitions", x.Partitions), seconds("rebuild time", x.Seconds), catchUp, ratio("speed-up", x.SpeedUp),
 			count("events in the largest partition", x.HottestEvents))
 		csv.Add(count("partitions", x.Partitions), seconds("seconds", x.Seconds), seconds("catchUpSeconds", x.CatchUpSeconds),
-			ratio("speedUp", x.SpeedUp), ratio("speedUpBound", x.SpeedUpBound), count("hottest", x.Hottest), count("hottestEvents", x.HottestEvents))
+			ratio("speedUp", x.SpeedUp), ratio("speedUpBound", x.SpeedUpBound), count("hottest", x.Hottest),
+			count("hottestEvents", x.HottestEvents))
 		n, serial := float64(x.Partitions), float64(r.Backlog)/r.Rate
 		c.AddPoint("these entities", n, x.Seconds)
 		c.AddPoint("even partitions", n, serial/n).Reference = true
 		c.AddPoint("largest entity alone", n, serial*r.HottestShare).Reference = true
 	}
 	d.AddChart(c)
-	d.Summarize("Replaying %s takes %s with %s.", units.Plural(r.Backlog, "event"), units.FormatSeconds(best.Seconds), units.Plural(best.Partitions, "partition"))
-	d.Summarize("Entity %s has %s of the events, which limits the speed-up to %s.", r.HottestEntity, units.FormatPercent(r.HottestShare), units.FormatRatio(1/r.HottestShare))
+	d.Summarize("Replaying %s takes %s with %s.", units.Plural(r.Backlog, "event"), units.FormatSeconds(best.Seconds),
+		units.Plural(best.Partitions, "partition"))
+	d.Summarize("Entity %s has %s of the events, which limits the speed-up to %s.", r.HottestEntity,
+		units.FormatPercent(r.HottestShare), units.FormatRatio(1/r.HottestShare))
 	if p := r.Repartition; p != nil {
-		d.Note("Going from %d to %d partitions moves %s of %s.", p.From, p.To, units.FormatCount(int64(p.EntitiesMoved)), units.Plural(p.Entities, "entity"))
-		d.Note("It copies %s and rebuilds %s, in %s each.", units.Plural(p.EventsCopied, "event"), units.Plural(p.ReadModels, "read model"), units.FormatSeconds(p.Seconds))
+		d.Note("Going from %d to %d partitions moves %s of %s.", p.From, p.To, units.FormatCount(int64(p.EntitiesMoved)),
+			units.Plural(p.Entities, "entity"))
+		d.Note("It copies %s and rebuilds %s, in %s each.", units.Plural(p.EventsCopied, "event"),
+			units.Plural(p.ReadModels, "read model"), units.FormatSeconds(p.Seconds))
 	}
 	replayTables(d, r)
 	coverage(d, &r.Feed, r.AsOf)
@@ -72,7 +78,8 @@ func replayTables(d *reports.Document, r *rebuild.Result) {
 func coverage(d *reports.Document, feed *rebuild.FeedResult, asOf []rebuild.AsOf) {
 	t := d.VerboseTable("Information available for a rebuild")
 	add := func(information string, covered float64) {
-		t.Add(text("information", information), share("event log", 1.0), share("changefeed kept for "+rebuild.Days(feed.RetentionDays).String(), covered))
+		t.Add(text("information", information), share("event log", 1.0),
+			share("changefeed kept for "+rebuild.Days(feed.RetentionDays).String(), covered))
 	}
 	add("current state", feed.Coverage.CurrentState)
 	add("history", feed.Coverage.History)
@@ -80,9 +87,11 @@ func coverage(d *reports.Document, feed *rebuild.FeedResult, asOf []rebuild.AsOf
 	for _, a := range asOf {
 		add("state "+rebuild.Days(a.DaysAgo).String()+" ago", float64(a.Answered)/float64(a.Answered+a.Unavailable+a.Wrong))
 	}
-	d.Explain("Even with unlimited retention, a changefeed loses the intent of %s of %s.", units.FormatCount(feed.Intents.Lost), units.Plural(feed.Intents.Events, "event"))
+	d.Explain("Even with unlimited retention, a changefeed loses the intent of %s of %s.",
+		units.FormatCount(feed.Intents.Lost), units.Plural(feed.Intents.Events, "event"))
 	for _, c := range feed.SchemaChanges {
-		d.Explain("The change to column %s (%s) after %s breaks %s.", c.Column, c.Change, rebuild.Days(c.AtDays), units.Plural(c.Consumers, "changefeed consumer"))
+		d.Explain("The change to column %s (%s) after %s breaks %s.", c.Column, c.Change, rebuild.Days(c.AtDays),
+			units.Plural(c.Consumers, "changefeed consumer"))
 	}
 	c := &reports.Chart{
 		Name: "rebuild-coverage", Title: "Changefeed coverage by retention", Subtitle: "Simulated.",
@@ -98,7 +107,9 @@ func coverage(d *reports.Document, feed *rebuild.FeedResult, asOf []rebuild.AsOf
 
 // RebuildAdvice recommends event sourcing or change data capture, with the reasons.
 func RebuildAdvice(a *rebuild.Advice) *reports.Document {
-	d := &reports.Document{Title: "Event log or changefeed: " + a.Scenario, Result: a, Basis: "Simulated: scenario " + a.Scenario + "."}
+	d := &reports.Document{
+		Title: "Event log or changefeed: " + a.Scenario, Result: a, Basis: "Simulated: scenario " + a.Scenario + ".",
+	}
 	if a.Fits == rebuild.EventLog {
 		d.Summarize("Use an event log (event sourcing).")
 	} else {
@@ -117,8 +128,10 @@ func RebuildAdvice(a *rebuild.Advice) *reports.Document {
 	add := func(area, log, feed string) {
 		t.Add(text("area", area), text("event log", log), text("changefeed", feed))
 	}
-	add("storage", units.Plural(c.StoredEvents, "event")+" and their backups", "a connector and "+rebuild.Days(a.Feed.RetentionDays).String()+" of database log")
+	add("storage", units.Plural(c.StoredEvents, "event")+" and their backups",
+		"a connector and "+rebuild.Days(a.Feed.RetentionDays).String()+" of database log")
 	add("schema changes", units.Plural(c.Upcasters, "upcaster"), units.Plural(a.Feed.Broken, "broken consumer"))
-	add("rebuilds", fmt.Sprintf("about %.0f replays of %s", c.Rebuilds, units.Plural(c.ReadModels, "projection")), "a full snapshot if the log expires too early")
+	add("rebuilds", fmt.Sprintf("about %.0f replays of %s", c.Rebuilds, units.Plural(c.ReadModels, "projection")),
+		"a full snapshot if the log expires too early")
 	return d
 }

@@ -27,7 +27,8 @@ func RedriveSimulate(r *redrive.Result) *reports.Document {
 		t.Add(text("redrive", run.Name), share("success rate", run.Success), count("applied twice", run.Twice),
 			count("reordered", run.Reordered), count("max depth", run.DepthMax), count("max age (ticks)", run.OldestMax),
 			count("added lag", maxAddedLag(run)).If(r.Scenario.Topic.Capacity > 0), text("first alert", alert).Verbose(),
-			count("superseded", run.Superseded).If(run.Superseded > 0), count("inversions", run.Inversions).Verbose(), count("gaps", run.Gaps).Verbose())
+			count("superseded", run.Superseded).If(run.Superseded > 0), count("inversions", run.Inversions).Verbose(),
+			count("gaps", run.Gaps).Verbose())
 		outcomes.Add(text("redrive", run.Name), count("records", run.Letters), text("outcomes", redriveOutcomes(run)))
 		if run.Twice > 0 {
 			duplicating++
@@ -41,7 +42,8 @@ func RedriveSimulate(r *redrive.Result) *reports.Document {
 			}
 		}
 	}
-	d.Summarize("Messages are applied twice in %d of %s, and reordered in %d.", duplicating, units.Plural(len(r.Runs), "redrive"), reordering)
+	d.Summarize("Messages are applied twice in %d of %s, and reordered in %d.", duplicating,
+		units.Plural(len(r.Runs), "redrive"), reordering)
 	safest := slices.MinFunc(r.Runs, func(a, b *redrive.Run) int {
 		return cmp.Or(cmp.Compare(a.Twice, b.Twice), cmp.Compare(a.Waiting, b.Waiting))
 	})
@@ -88,11 +90,13 @@ func safeRate(d *reports.Document, runs []*redrive.Run) {
 	if run.Drain.SafeTicks == nil {
 		d.Note("No replay rate is safe, because a partition with a backlog has no spare capacity.")
 	} else {
-		d.Note("The safe replay rate is %s messages per tick, which takes %s ticks.", units.FormatNumber(*run.Drain.SafeRate), units.FormatNumber(*run.Drain.SafeTicks))
+		d.Note("The safe replay rate is %s messages per tick, which takes %s ticks.",
+			units.FormatNumber(*run.Drain.SafeRate), units.FormatNumber(*run.Drain.SafeTicks))
 	}
 	t := d.VerboseTable("Backlog per partition: " + run.Name)
 	for _, p := range run.Drain.Partitions {
-		t.Add(count("partition", p.Partition), count("keys", p.Keys), count("backlog", p.Backlog), number("live messages per tick", p.Live),
+		t.Add(count("partition", p.Partition), count("keys", p.Keys), count("backlog", p.Backlog),
+			number("live messages per tick", p.Live),
 			number("spare capacity", p.Headroom), number("ticks to drain", p.Ticks))
 	}
 }
@@ -106,7 +110,9 @@ func totalAddedLag(p redrive.Point) (total int) {
 
 func redriveCharts(d *reports.Document, r *redrive.Result) {
 	chart := func(name, title string, y reports.Axis) *reports.Chart {
-		return &reports.Chart{Name: "redrive-" + name, Title: title, Subtitle: d.Basis, X: axis("tick", units.KindCount), Y: y}
+		return &reports.Chart{
+			Name: "redrive-" + name, Title: title, Subtitle: d.Basis, X: axis("tick", units.KindCount), Y: y,
+		}
 	}
 	depth := chart("depth", "Dead-letter queue depth", axis("records", units.KindCount))
 	age := chart("age", "Age of the oldest record", axis("ticks", units.KindCount))
@@ -140,7 +146,8 @@ func redriveRows(r *redrive.Result) reports.RowSource {
 		for _, run := range r.Runs {
 			for tick, p := range run.Series {
 				add(text("redrive", run.Name), count("tick", tick), count("depth", p.Depth), count("oldestTicks", p.Oldest),
-					count("oldestOriginTicks", p.OldestOrigin), count("arrived", p.Arrived), number("baseline", r.Scenario.Alerts.Baseline),
+					count("oldestOriginTicks", p.OldestOrigin), count("arrived", p.Arrived),
+					number("baseline", r.Scenario.Alerts.Baseline),
 					count("sent", p.Sent), share("success", p.Success), count("lag", p.Lag), count("addedLag", totalAddedLag(p)),
 					count("retrying", p.Retrying), count("done", p.Done), count("archived", p.Archived))
 			}

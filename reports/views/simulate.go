@@ -16,9 +16,14 @@ import (
 // Simulate compares the strategies of a simulation. Each violated assertion becomes a finding.
 func Simulate(o *bench.Outcome) *reports.Document {
 	header, r := o.Info(), o.Results[0]
-	v := simulation{Document: &reports.Document{Title: join(": ", "Simulation", header.Name), Result: o}, results: o.Results, entity: header.Entity()}
+	v := simulation{
+		Document: &reports.Document{Title: join(": ", "Simulation", header.Name), Result: o}, results: o.Results,
+		entity: header.Entity(),
+	}
 	v.severalCounts = len(groupBy(o.Results, func(r *bench.Result) int { return r.Partitions })) > 1
-	facts := []string{units.Plural(r.Records, "record"), units.Plural(r.Partitions, "partition"), fmt.Sprint("seed ", o.RandomSeed)}
+	facts := []string{
+		units.Plural(r.Records, "record"), units.Plural(r.Partitions, "partition"), fmt.Sprint("seed ", o.RandomSeed),
+	}
 	if slices.ContainsFunc(o.Results, func(other *bench.Result) bool { return other.Records != r.Records }) {
 		facts[0] += " in the first row"
 	}
@@ -29,7 +34,9 @@ func Simulate(o *bench.Outcome) *reports.Document {
 	v.subtitle = join(". ", header.Name, v.Basis)
 	v.Warnings = mergeWarnings(o.Results, func(r *bench.Result) (string, []string) { return v.name(r), r.Warnings })
 	for _, violation := range o.Violations {
-		v.Findings = append(v.Findings, reports.Finding{Subject: header.Name, Rule: violation.Assertion, Status: reports.Failed, Message: violation.String()})
+		v.Findings = append(v.Findings, reports.Finding{
+			Subject: header.Name, Rule: violation.Assertion, Status: reports.Failed, Message: violation.String(),
+		})
 		v.Summarize("Assertion failed: %s", sentence(violation.String()))
 	}
 	v.summarize()
@@ -84,7 +91,8 @@ func (v simulation) summarize() {
 		return
 	}
 	// A gain below 10% is within the noise of one run.
-	if best := slices.MinFunc(v.results, func(a, b *bench.Result) int { return cmp.Compare(p99(a), p99(b)) }); p99(best) < 0.9*p99(base) {
+	if best := slices.MinFunc(v.results,
+		func(a, b *bench.Result) int { return cmp.Compare(p99(a), p99(b)) }); p99(best) < 0.9*p99(base) {
 		v.Summarize("%s has the lowest p99 latency (%s). %s", v.name(best), units.FormatSeconds(p99(best)), v.ordering(best))
 	} else if base.ReorderedRecords > 0 {
 		v.Summarize("%s", v.ordering(base))
@@ -124,7 +132,8 @@ func (v simulation) overview() {
 		}
 		t.Add(append(row, boolean("Pareto-optimal", r.ParetoOptimal).If(len(v.results) > 1).Verbose())...)
 		if r.QuotaRejected != nil && *r.QuotaRejected+*r.QuotaDelayed+*r.QuotaHeld > 0 {
-			v.Note("%s: the quota delays %s and rejects %s.", v.name(r), units.Plural(*r.QuotaDelayed+*r.QuotaHeld, "record"), units.FormatCount(int64(*r.QuotaRejected)))
+			v.Note("%s: the quota delays %s and rejects %s.", v.name(r), units.Plural(*r.QuotaDelayed+*r.QuotaHeld, "record"),
+				units.FormatCount(int64(*r.QuotaRejected)))
 		}
 		if n := slices.IndexFunc(r.Load, func(l bench.SlotLoad) bool { return l.Topic != "" }); n >= 0 {
 			v.Note("%s also uses %s outside the topic.", v.name(r), units.Plural(len(r.Load)-n, "partition"))
@@ -147,7 +156,10 @@ func (v simulation) allMetrics(name string) {
 		}
 	}
 	for _, r := range v.results {
-		row := reports.Row{text("strategy", r.Strategy), text("label", r.Label), count("partitions", r.Partitions), count("runs", r.Runs), text("basis", r.Basis)}
+		row := reports.Row{
+			text("strategy", r.Strategy), text("label", r.Label), count("partitions", r.Partitions), count("runs", r.Runs),
+			text("basis", r.Basis),
+		}
 		b := reports.Benchmark{Name: names.Of(r)}
 		for _, m := range metrics.Table {
 			row = append(row, metricCell(m.Name, m, r))
@@ -165,7 +177,8 @@ func (v simulation) changes() {
 	t := v.Table("Changes during the run")
 	for _, r := range v.results {
 		for _, c := range r.Changes {
-			t.Add(text("strategy", v.name(r)), seconds("at", c.AtSeconds), count("partitions", c.Partitions).If(c.Partitions > 0),
+			t.Add(text("strategy", v.name(r)), seconds("at", c.AtSeconds),
+				count("partitions", c.Partitions).If(c.Partitions > 0),
 				count("consumers", c.Members).If(c.Members > 0), text("assignor", c.Assignor), count("backlog", c.Backlog),
 				seconds("drain time", c.BacklogSeconds), count("reordered", c.Reordered),
 				count("held back", c.Held).Verbose(), seconds("pause", c.PauseSeconds))
@@ -177,7 +190,8 @@ func (v simulation) keys() {
 	t := v.VerboseTable("The most reordered " + v.entity + " of each strategy")
 	for _, r := range v.results {
 		for _, k := range first(r.WorstKeys, 1) {
-			t.Add(text("strategy", v.name(r)), text(v.entity, keyName(k.KeyText)), share("reordered", fraction(k.Reordered, k.Records)),
+			t.Add(text("strategy", v.name(r)), text(v.entity, keyName(k.KeyText)),
+				share("reordered", fraction(k.Reordered, k.Records)),
 				count("partitions", k.FanOut), count("resequencer buffer", k.ResequencerMax))
 		}
 		for _, k := range r.HeavyKeys {
@@ -187,7 +201,8 @@ func (v simulation) keys() {
 					report = v.Note
 				}
 				if s.Reached < s.Possible {
-					report("%s: the %d parts of key %s hash to only %d of %d partitions.", v.name(r), s.Parts, keyName(k.KeyText), s.Reached, s.Partitions)
+					report("%s: the %d parts of key %s hash to only %d of %d partitions.", v.name(r), s.Parts, keyName(k.KeyText),
+						s.Reached, s.Partitions)
 				}
 			}
 		}
@@ -207,7 +222,8 @@ func (v simulation) tenants() {
 		slices.SortStableFunc(victims, func(a, b bench.TenantLoad) int { return cmp.Compare(b.Slowdown(), a.Slowdown()) })
 		t := v.VerboseTable(v.name(r) + ": largest and most affected tenants")
 		for _, l := range slices.Concat(first(noisy, 3), first(victims, 3)) {
-			t.Add(text("tenant", l.Tenant), rate("throughput", l.DoneRate), rate("fair share", l.EntitledRate), count("partitions", l.Partitions),
+			t.Add(text("tenant", l.Tenant), rate("throughput", l.DoneRate), rate("fair share", l.EntitledRate),
+				count("partitions", l.Partitions),
 				seconds("p99 latency", l.LatencyP99Seconds), seconds("without the noisy tenant", l.BaselineP99Seconds).If(l.Victim))
 		}
 		if len(victims) > 0 && (r.Strategy == "dedicated" || r.Strategy == "tiered") {

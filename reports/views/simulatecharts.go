@@ -40,7 +40,8 @@ func (v simulation) charts() {
 	v.AddChart(lag)
 	for i, r := range first(v.results, 12) {
 		suffix := fmt.Sprintf("-%d-%s-%d", i+1, r.Strategy, r.Partitions)
-		c := v.chart("load"+suffix, "Load per partition: "+v.name(r), axis("partition", units.KindCount), axis("records", units.KindCount))
+		c := v.chart("load"+suffix, "Load per partition: "+v.name(r), axis("partition", units.KindCount),
+			axis("records", units.KindCount))
 		c.Bars = new(reports.Bars)
 		for _, l := range r.Load {
 			c.Bars.Values, c.Bars.Even = append(c.Bars.Values, float64(l.Records)), append(c.Bars.Even, l.Even)
@@ -57,7 +58,10 @@ func (v simulation) tradeoffChart(results []*bench.Result) {
 	if len(results) < 2 {
 		return
 	}
-	c := &reports.Chart{Name: "tradeoff", Title: "Strategies on " + units.Plural(results[0].Partitions, "partition") + " (lower is better)", Subtitle: v.subtitle, Panels: new(reports.Panels)}
+	c := &reports.Chart{
+		Name: "tradeoff", Title: "Strategies on " + units.Plural(results[0].Partitions,
+			"partition") + " (lower is better)", Subtitle: v.subtitle, Panels: new(reports.Panels),
+	}
 	if v.severalCounts {
 		c.Name += fmt.Sprint("-", results[0].Partitions)
 	}
@@ -132,7 +136,8 @@ func (v simulation) tenantCharts(r *bench.Result, suffix string) {
 		logAxis("p99 latency, with a line to its value without the noisy tenant", units.KindSeconds), reports.Axis{})
 	throughput := v.chart("tenant-share"+suffix, "Throughput per tenant: "+v.name(r),
 		axis("throughput, with a line to the fair share", units.KindRate), reports.Axis{})
-	partitions := v.chart("tenant-map"+suffix, "Records per tenant and partition: "+v.name(r), axis("partition", units.KindCount), reports.Axis{})
+	partitions := v.chart("tenant-map"+suffix, "Records per tenant and partition: "+v.name(r),
+		axis("partition", units.KindCount), reports.Axis{})
 	dot := func(name string, x, reference float64) reports.Dot {
 		return reports.Dot{Name: name, Value: x, Low: min(x, reference), High: max(x, reference)}
 	}

@@ -36,7 +36,8 @@ func Spread(s *SpreadResults) *reports.Document {
 		balanceTable(d, results)
 		topKeyTables(d, first(results, 12))
 	}
-	manyCounts := s.LoadsOmitted || len(groupBy(results, func(r *placement.Spread) int { return r.Partitions })) > placement.TestedCounts
+	manyCounts := s.LoadsOmitted || len(groupBy(results,
+		func(r *placement.Spread) int { return r.Partitions })) > placement.TestedCounts
 	if manyCounts {
 		d.AddChart(imbalanceChart(results))
 	}
@@ -73,11 +74,13 @@ func summarizeSpreads(d *reports.Document, results []*placement.Spread) {
 	}
 	best, worst := slices.MinFunc(placed, byImbalance), slices.MaxFunc(placed, byImbalance)
 	if len(results) == 1 && len(worst.Load) > 0 {
-		d.Summarize("The busiest of %s has %s the mean %s.", units.Plural(worst.Partitions, worst.Unit), units.FormatRatio(*worst.Imbalance), loadName(worst.By))
+		d.Summarize("The busiest of %s has %s the mean %s.", units.Plural(worst.Partitions, worst.Unit),
+			units.FormatRatio(*worst.Imbalance), loadName(worst.By))
 		d.Summarize("%s", sentence(worst.Reason))
 		return
 	}
-	d.Summarize("Imbalance ranges from %s (%s) to %s (%s).", units.FormatRatio(*best.Imbalance), spreadName(best), units.FormatRatio(*worst.Imbalance), spreadName(worst))
+	d.Summarize("Imbalance ranges from %s (%s) to %s (%s).", units.FormatRatio(*best.Imbalance), spreadName(best),
+		units.FormatRatio(*worst.Imbalance), spreadName(worst))
 	if worst.Reason != "" {
 		d.Summarize("%s: %s", spreadName(worst), sentence(worst.Reason))
 	} else if value(worst.Floor) > metrics.UnevenImbalance {
@@ -191,7 +194,8 @@ func sweepTable(d *reports.Document, results []*placement.Spread) {
 		for _, group := range groupBy(client, func(r *placement.Spread) int { return bits.Len(uint(r.Partitions)) }) {
 			best, worst := slices.MinFunc(group, byImbalance), slices.MaxFunc(group, byImbalance)
 			t.Add(
-				text("client", best.Client), text("partitions", fmt.Sprintf("%d..%d", group[0].Partitions, group[len(group)-1].Partitions)),
+				text("client", best.Client), text("partitions",
+					fmt.Sprintf("%d..%d", group[0].Partitions, group[len(group)-1].Partitions)),
 				count("best count", best.Partitions).If(best.Imbalance != nil), ratio("imbalance", best.Imbalance),
 				ratio("lower bound", best.Floor), verdict(best),
 				count("worst count", worst.Partitions).If(worst.Imbalance != nil), ratio("worst imbalance", worst.Imbalance),
@@ -206,13 +210,17 @@ func topKeyTables(d *reports.Document, results []*placement.Spread) {
 	r := results[0]
 	keys := d.VerboseTable("Top keys and their partitions")
 	for i, k := range r.TopKeys {
-		row := reports.Row{text("key", keyName(k.KeyText)), cell(string(r.By), loadUnit(r.By), r.Of(k.Records, k.Bytes)), share("share", k.Share)}
+		row := reports.Row{
+			text("key", keyName(k.KeyText)), cell(string(r.By), loadUnit(r.By), r.Of(k.Records, k.Bytes)),
+			share("share", k.Share),
+		}
 		for _, r := range results {
 			row = append(row, count(spreadName(r), r.TopKeys[i].Partition))
 		}
 		keys.Add(row...)
 	}
-	tenants := d.VerboseTable(fmt.Sprintf("Largest of %s, and the number of partitions they use", units.Plural(r.TenantCount, "tenant")))
+	tenants := d.VerboseTable(fmt.Sprintf("Largest of %s, and the number of partitions they use",
+		units.Plural(r.TenantCount, "tenant")))
 	for i, t := range first(r.Tenants, 10) {
 		row := reports.Row{
 			text("tenant", cmp.Or(t.Tenant, "(none)")), cell(string(r.By), loadUnit(r.By), r.Of(t.Records, t.Bytes)),
@@ -233,7 +241,8 @@ func loadTables(d *reports.Document, r *placement.Spread) {
 	for _, l := range loads {
 		t.Add(
 			count(r.Unit, l.Partition), share("share", placedShare(r, l.Records, l.Bytes)),
-			count("records", l.Records).If(r.Records > 0 && r.By != placement.Lag), count("lag", l.Records).If(r.By == placement.Lag),
+			count("records", l.Records).If(r.Records > 0 && r.By != placement.Lag),
+			count("lag", l.Records).If(r.By == placement.Lag),
 			size("bytes", l.Bytes).If(r.Bytes > 0), count("keys", l.Keys).If(r.Keys > 0),
 		)
 	}
@@ -301,14 +310,16 @@ func spreadChart(r *placement.Spread) *reports.Chart {
 	}
 	for _, k := range r.TopKeys {
 		if k.Partition != nil {
-			bars.Highlight = fmt.Sprintf("top key %s (%s)", keyName(k.KeyText), units.FormatPercent(placedShare(r, k.Records, k.Bytes)))
+			bars.Highlight = fmt.Sprintf("top key %s (%s)", keyName(k.KeyText),
+				units.FormatPercent(placedShare(r, k.Records, k.Bytes)))
 			bars.HighlightIndex, bars.HighlightValue = *k.Partition, float64(r.Of(k.Records, k.Bytes))
 			break
 		}
 	}
 	return &reports.Chart{
-		Name:     "spread-" + spreadName(r) + weightSuffix(r.By),
-		Title:    fmt.Sprintf("%s, %s: imbalance %s", r.Client, units.Plural(r.Partitions, r.Unit), units.FormatRatio(*r.Imbalance)),
+		Name: "spread-" + spreadName(r) + weightSuffix(r.By),
+		Title: fmt.Sprintf("%s, %s: imbalance %s", r.Client, units.Plural(r.Partitions, r.Unit),
+			units.FormatRatio(*r.Imbalance)),
 		Subtitle: join(". ", r.Input, spreadBasis([]*placement.Spread{r})),
 		X:        axis(r.Unit, units.KindCount),
 		Y:        axis(string(r.By), loadUnit(r.By)),

@@ -59,7 +59,8 @@ func TestOldResultsLoad(t *testing.T) {
 	for kind, data := range savedResults(t) {
 		all += string(data)
 		d := load(t, string(data))[0]
-		golden.Assert(t, strings.Join(first(strings.SplitAfter(encode(t, reports.CSV, d), "\n"), 4), ""), "saved/"+kind+".csv")
+		golden.Assert(t, strings.Join(first(strings.SplitAfter(encode(t, reports.CSV, d), "\n"), 4), ""),
+			"saved/"+kind+".csv")
 		for _, chart := range d.Charts {
 			if _, err := figures.Render(chart, "svg"); err != nil {
 				t.Errorf("%s: %v", kind, err)
