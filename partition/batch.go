@@ -1,34 +1,30 @@
 package partition
 
-// NullKey stands in [Batch.Key] for a record without a key.
+// NullKey marks a record without a key in [Batch.Key].
 const NullKey = -1
 
-// A Batch is a stretch of a stream of records on their way to a topic, one
-// column for each property, in the order in which they are sent. All columns
-// that are not nil have the same length. Whoever is handed a batch must not
-// change it, nor keep it: its columns are used again for the next one.
+// A Batch holds consecutive records of a stream in columns, in send order. All non-nil columns
+// have the same length. The columns are reused, so a receiver must not modify or retain them.
 //
-// A stream is cut into time slices and each slice into batches; where the
-// batches are cut changes no result. Slice and First+i name record i of a batch
-// in a way that depends on nothing else, so that what is random about a record
-// is [Draw] of its name.
+// A stream is divided into time slices, and each slice into batches. The pair (Slice, First+i)
+// identifies record i. Routers pass this pair to [Draw], so results do not depend on batch
+// boundaries.
 type Batch struct {
-	Slice  int64   // number of the time slice, from 0
-	First  int     // index of the first record in the slice
-	Time   []int64 // when each record is sent, in nanoseconds since the start of the run; never falls
-	Sent   []int64 // when the application sent each record, if a quota may have delayed it until Time; nil: Time
+	Slice  int64   // index of the time slice
+	First  int     // index of the first record within the time slice
+	Time   []int64 // produce time in nanoseconds since the start of the run, ascending
+	Sent   []int64 // send time before any quota delay; nil means the same as Time
 	Key    []int32 // index in the stream's key table, or NullKey
-	Entity []int32 // whose order matters, such as the user where the key is a session, -1 for nobody; nil: the key
-	Tenant []int32 // index of the tenant; nil if there are none
-	Bytes  []int32 // size of each record; nil if unknown
-	Source []int32 // producer that sends it, from 0; nil: there is one
+	Entity []int32 // unit of ordering, such as a session's user, or -1 for none; nil means the key
+	Tenant []int32 // tenant index; nil if the stream has no tenants
+	Bytes  []int32 // record size; nil if unknown
+	Source []int32 // producer index; nil means a single producer
 }
 
 // Len returns the number of records.
 func (b *Batch) Len() int { return len(b.Time) }
 
-// Part returns records from up to, not including, to as a batch of their own,
-// which shares the columns. A record keeps its name.
+// Part returns the records in [from, to) as a batch that shares memory with b.
 func (b *Batch) Part(from, to int) Batch {
 	return Batch{
 		Slice:  b.Slice,
@@ -43,7 +39,6 @@ func (b *Batch) Part(from, to int) Batch {
 	}
 }
 
-// cut returns a part of a column that may be missing.
 func cut[T any](column []T, from, to int) []T {
 	if column == nil {
 		return nil
@@ -51,7 +46,7 @@ func cut[T any](column []T, from, to int) []T {
 	return column[from:to]
 }
 
-// Entities returns the column that says whose order matters.
+// Entities returns the Entity column, or the Key column if Entity is nil.
 func (b *Batch) Entities() []int32 {
 	if b.Entity == nil {
 		return b.Key

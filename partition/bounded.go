@@ -10,26 +10,24 @@ import (
 	"strings"
 )
 
-// BoundedLoads is consistent hashing with bounded loads: keys go around a [Ring] past
-// the buckets that are full. It is no function of a key, but of a table of all keys
-// with their loads, so whoever uses it must hand that table to every producer.
+// boundedLoads configures consistent hashing with bounded loads, in which keys skip full buckets
+// on a hash ring. Placement depends on the loads of all keys, so producers must share a table of
+// those loads.
 //
-// Source: Mirrokni, Thorup and Zadimoghaddam, "Consistent hashing with bounded loads",
-// SODA 2018 (arXiv 1608.01350), for keys of load 1.
+// Source: Mirrokni, Thorup and Zadimoghaddam, "Consistent hashing with bounded loads", SODA 2018
+// (arXiv 1608.01350). The paper covers keys with equal loads.
 type BoundedLoads struct {
-	// Factor times the mean load is what a bucket takes: above 1 and up to 1000, in
-	// steps of a millionth.
+	// Factor is the bucket capacity as a multiple of the mean load. It is in (1, 1000] and is
+	// rounded to six decimal places.
 	Factor float64
 
-	// Points of each bucket on the ring, see [NewRing].
+	// Points is the number of ring points per bucket.
 	Points int
 }
 
-// boundedPoints is the number of points if none is given.
 const boundedPoints = 100
 
-// ParseBoundedLoads reads a factor, or a factor and the points of each bucket, as in
-// 1.25 or 1.25/100.
+// parseBoundedLoads parses FACTOR or FACTOR/POINTS, such as 1.25/100.
 func ParseBoundedLoads(text string) (b BoundedLoads, err error) {
 	factor, points, given := strings.Cut(text, "/")
 	if b.Factor, err = strconv.ParseFloat(factor, 64); err != nil {
@@ -43,7 +41,6 @@ func ParseBoundedLoads(text string) (b BoundedLoads, err error) {
 	return b, b.Check()
 }
 
-// Check returns an error if a field is out of range.
 func (b BoundedLoads) Check() error {
 	if !(b.Factor > 1 && b.Factor <= 1000) {
 		return fmt.Errorf("factor %v is out of range: want above 1, up to 1000, as in 1.25", b.Factor)
@@ -54,7 +51,6 @@ func (b BoundedLoads) Check() error {
 	return nil
 }
 
-// String returns what [ParseBoundedLoads] reads.
 func (b BoundedLoads) String() string {
 	text := strconv.FormatFloat(b.Factor, 'f', -1, 64)
 	if b.Points != boundedPoints {
@@ -63,8 +59,7 @@ func (b BoundedLoads) String() string {
 	return text
 }
 
-// Capacity returns what each of n buckets takes of a total load, ⌈Factor·total/n⌉, in
-// exact arithmetic. The total is that of all keys, not of those placed so far.
+// Capacity returns ⌈Factor·total/n⌉. It uses integers to avoid rounding errors.
 func (b BoundedLoads) Capacity(total int64, n int) int64 {
 	const steps = 1_000_000
 	all := new(big.Int).Mul(big.NewInt(int64(math.Round(b.Factor*steps))), big.NewInt(total))
@@ -76,26 +71,20 @@ func (b BoundedLoads) Capacity(total int64, n int) int64 {
 	return all.Int64()
 }
 
-// A BoundedPlacement is where [BoundedLoads.Place] put keys.
 type BoundedPlacement struct {
-	Buckets   []int32 // of each key
-	Loads     []int64 // of each bucket
+	Buckets   []int32 // bucket per key
+	Loads     []int64 // load per bucket
 	Capacity  int64
-	Forwarded int   // keys that are not in the first bucket of the ring after their place
+	Forwarded int   // number of keys that skipped their first bucket
 	Probes    int64 // points that were looked at beyond each key's first
-	Over      []int // keys that fitted nowhere, heaviest first
+	Over      []int // indexes of the keys that fit in no bucket, heaviest first
 }
 
-// Place puts hashed keys with loads, 0 or more, into n buckets: the heaviest key
-// first, among equals that with the smaller index, each into the first bucket around
-// the ring that it does not take above the capacity.
+// Place assigns hashed keys, heaviest first, to the next bucket on the ring that has room. Loads
+// must not be negative.
 //
-// A key that is heavier than the capacity fits nowhere, and of keys nearly as heavy
-// not all may: these go to the emptiest bucket and are in Over. A bucket is above the
-// capacity only if such a key is in it, and there is none as long as no key is heavier
-// than Factor - 1 times the mean. Isolate heavier ones first.
-//
-// The ring must be that of n buckets with [BoundedLoads.Points] points.
+// A key that fits nowhere goes to the emptiest bucket, which then exceeds its capacity. This can
+// happen only if a key is heavier than (Factor-1) times the mean bucket load.
 func (b BoundedLoads) Place(ring *Ring, keys []uint64, loads []int64) BoundedPlacement {
 	var total int64
 	for _, load := range loads {
@@ -120,7 +109,8 @@ func (b BoundedLoads) Place(ring *Ring, keys []uint64, loads []int64) BoundedPla
 	return p
 }
 
-// room returns the bucket of a key, and false if there is no room for it.
+// findBucket returns the next bucket with room. If all are full, it returns the emptiest bucket
+// and false.
 func (p *BoundedPlacement) room(ring *Ring, key uint64, load int64) (bucket int32, ok bool) {
 	first := ring.at(mix(key))
 	for probe := range len(ring.owners) {
@@ -146,8 +136,8 @@ func (p *BoundedPlacement) room(ring *Ring, key uint64, load int64) (bucket int3
 	return int32(emptiest), false
 }
 
-// boundedReduction is that of a whole table of keys. A key that is in no table goes
-// where an empty ring has it.
+// boundedReduction places whole key tables with bounded loads. Keys outside the table use the
+// plain ring.
 func boundedReduction(b BoundedLoads) Reduction {
 	rings := newTables(func(n int) (*Ring, int, error) {
 		r, err := NewRing(n, b.Points)

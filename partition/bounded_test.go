@@ -11,8 +11,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestBoundedCapacity asserts capacities of 10,000 items in 100 buckets, and that a
-// factor such as 1.1, which has no exact float64, is taken as it is written.
+// TestBoundedCapacity includes factors such as 1.1 that are inexact as float64.
 func TestBoundedCapacity(t *testing.T) {
 	for _, row := range []struct {
 		factor float64
@@ -29,9 +28,7 @@ func TestBoundedCapacity(t *testing.T) {
 	}
 }
 
-// TestBoundedLoads asserts, for any keys, loads and buckets: no bucket is above the
-// capacity but by a key that fits nowhere, every key is in the first bucket that had
-// room when its turn came, and none is too heavy as long as keys are light.
+// TestBoundedLoads checks the guarantees of Place on random inputs.
 func TestBoundedLoads(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		b := partition.BoundedLoads{Factor: rapid.SampledFrom([]float64{1.01, 1.1, 1.25, 2}).Draw(t, "factor"), Points: rapid.IntRange(1, 5).Draw(t, "points")}
@@ -62,11 +59,11 @@ func TestBoundedLoads(t *testing.T) {
 		}
 		for bucket, load := range p.Loads {
 			if load > p.Capacity && !above[int32(bucket)] {
-				t.Fatalf("bucket %d has %d, above the capacity of %d, and no key that fits nowhere", bucket, load, p.Capacity)
+				t.Fatalf("bucket %d has load %d, above capacity %d, without an overflow key", bucket, load, p.Capacity)
 			}
 		}
 		if float64(heaviest) <= (b.Factor-1)*float64(total)/float64(n) && len(p.Over) > 0 {
-			t.Fatalf("keys up to %d of %d fit nowhere: %v", heaviest, total, p.Over)
+			t.Fatalf("heaviest key has load %d of %d, but keys %v overflowed", heaviest, total, p.Over)
 		}
 		if forwarded := replay(t, b, ring, keys, loads, p); forwarded != p.Forwarded {
 			t.Fatalf("%d forwarded, want %d", p.Forwarded, forwarded)
@@ -74,8 +71,8 @@ func TestBoundedLoads(t *testing.T) {
 	})
 }
 
-// replay places the keys in the same order by a plain search: the bucket of a key is
-// that with room whose nearest point, clockwise, is the nearest.
+// checkByLinearSearch compares p with a brute-force placement and returns the number of forwarded
+// keys.
 func replay(t *rapid.T, b partition.BoundedLoads, ring *partition.Ring, keys []uint64, loads []int64, p partition.BoundedPlacement) (forwarded int) {
 	order := make([]int, len(keys))
 	for i := range order {
@@ -96,22 +93,20 @@ func replay(t *rapid.T, b partition.BoundedLoads, ring *partition.Ring, keys []u
 		if best < 0 {
 			best = slices.Index(now, slices.Min(now))
 			if !slices.Contains(p.Over, i) {
-				t.Fatalf("key %d fits nowhere and is not said to", i)
+				t.Fatalf("key %d fits nowhere but is missing from Over", i)
 			}
 		} else if best != ring.Bucket(keys[i]) {
 			forwarded++
 		}
 		if int(p.Buckets[i]) != best {
-			t.Fatalf("key %d with %d is in bucket %d, want %d", i, loads[i], p.Buckets[i], best)
+			t.Fatalf("key %d with load %d is in bucket %d, want %d", i, loads[i], p.Buckets[i], best)
 		}
 		now[best] += loads[i]
 	}
 	return forwarded
 }
 
-// TestBoundedLoadsForwardLess asserts that more room means less forwarding, with what
-// a ring of one point each leaves to do: at factor 1.1 a good fifth or more of the
-// keys, at 2 a good deal less.
+// TestBoundedLoadsForwardLess checks that a higher capacity forwards fewer keys.
 func TestBoundedLoadsForwardLess(t *testing.T) {
 	const n, items = 100, 10_000
 	ring, err := partition.NewRing(n, 1)
@@ -126,17 +121,17 @@ func TestBoundedLoadsForwardLess(t *testing.T) {
 	for _, factor := range []float64{1.1, 1.25, 1.5, 2} {
 		p := partition.BoundedLoads{Factor: factor, Points: 1}.Place(ring, keys, loads)
 		if most := slices.Max(p.Loads); most > p.Capacity || len(p.Over) > 0 {
-			t.Errorf("factor %v: a bucket has %d of a capacity of %d", factor, most, p.Capacity)
+			t.Errorf("factor %v: max load %d, capacity %d", factor, most, p.Capacity)
 		}
 		if p.Forwarded >= last || p.Forwarded < items/50 {
-			t.Errorf("factor %v: %d forwarded, %d with less room", factor, p.Forwarded, last)
+			t.Errorf("factor %v: forwarded %d keys; the previous factor forwarded %d", factor, p.Forwarded, last)
 		}
 		last = p.Forwarded
 	}
 }
 
-// TestBoundedTable asserts that a table is placed by its loads, the null key aside,
-// and that what asks for one key agrees.
+// TestBoundedTable checks that Place, PlaceKey and the router agree, respect the capacity and
+// ignore the null key's load.
 func TestBoundedTable(t *testing.T) {
 	c := named(t, "bounded:1.25/1")
 	for _, weighted := range []bool{true, false} {
@@ -158,7 +153,7 @@ func TestBoundedTable(t *testing.T) {
 		d.Place(placements, 10)
 		for i, p := range placements {
 			if d.PlaceKey(i, 10) != p {
-				t.Fatalf("key %d: %v alone, %v in the table", i, d.PlaceKey(i, 10), p)
+				t.Fatalf("key %d: PlaceKey = %v, Place = %v", i, d.PlaceKey(i, 10), p)
 			}
 			if at, ok := p.Partition(); ok && weighted {
 				loads[at] += table.Records(i)
@@ -173,7 +168,7 @@ func TestBoundedTable(t *testing.T) {
 			want = partition.BoundedLoads{Factor: 1.25, Points: 1}.Capacity(300*301/2, 10)
 		}
 		if most := slices.Max(loads); most > want {
-			t.Errorf("weighted %v: a partition has %d of a capacity of %d", weighted, most, want)
+			t.Errorf("weighted %v: max load %d exceeds capacity %d", weighted, most, want)
 		}
 		router, err := partition.NewMapping(c, partition.StickyPerBytes())(&table, 10)
 		if err != nil {
@@ -199,6 +194,6 @@ func TestParseBoundedLoads(t *testing.T) {
 		}
 	}
 	if c := named(t, "bounded"); c.Name != "bounded:1.25" || !c.NeedsLoads() || named(t, "ring").NeedsLoads() {
-		t.Errorf("bounded is %s", c.Name)
+		t.Errorf("bounded resolved to %s, want bounded:1.25 with NeedsLoads", c.Name)
 	}
 }

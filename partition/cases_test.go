@@ -8,7 +8,7 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// at returns the placements of keys at one partition count, as in "6 8 1 any".
+// placeAll formats the placements of keys among n partitions, as in "6 8 1 any".
 func at(t *testing.T, client string, n int, keys ...string) string {
 	t.Helper()
 	c, err := partition.Lookup(client)
@@ -27,7 +27,7 @@ func at(t *testing.T, client string, n int, keys ...string) string {
 	return strings.Join(list, " ")
 }
 
-// A publicCase is a mapping that somebody reported.
+// A publicCase is a set of placements from a published issue or article.
 type publicCase struct {
 	id, url string
 	n       int
@@ -108,7 +108,6 @@ var publicCases = []publicCase{
 	},
 }
 
-// TestPublicCases asserts mappings that were reported in public.
 func TestPublicCases(t *testing.T) {
 	for _, c := range publicCases {
 		for client, want := range c.want {
@@ -119,8 +118,8 @@ func TestPublicCases(t *testing.T) {
 	}
 }
 
-// TestM09NullKey asserts the null-key column of librdkafka's own test.
-// https://github.com/confluentinc/librdkafka/blob/master/tests/0048-partitioner.c
+// TestLibrdkafkaNullKey uses the expected values from
+// https://github.com/confluentinc/librdkafka/blob/master/tests/0048-partitioner.c.
 func TestM09NullKey(t *testing.T) {
 	for _, row := range []struct {
 		client  string
@@ -144,9 +143,8 @@ func TestM09NullKey(t *testing.T) {
 	}
 }
 
-// TestM10EmptyKey asserts what switching librdkafka to murmur2_random does to
-// keys of zero bytes: they were spread at random and then share one partition.
-// https://github.com/confluentinc/librdkafka/issues/4510
+// TestEmptyKey checks that switching librdkafka to murmur2_random sends all empty keys to one
+// partition. See https://github.com/confluentinc/librdkafka/issues/4510.
 func TestM10EmptyKey(t *testing.T) {
 	for n, want := range map[int]string{7: "2", 10: "1", 17: "11"} {
 		for client, want := range map[string]string{
@@ -160,9 +158,8 @@ func TestM10EmptyKey(t *testing.T) {
 	}
 }
 
-// TestM11KafkaVectors asserts the vectors of Kafka's own unit test, also as
-// requirement W-K1 has them.
-// https://github.com/apache/kafka/blob/trunk/clients/src/test/java/org/apache/kafka/common/utils/UtilsTest.java
+// TestKafkaVectors uses the expected values from
+// https://github.com/apache/kafka/blob/trunk/clients/src/test/java/org/apache/kafka/common/utils/UtilsTest.java.
 func TestM11KafkaVectors(t *testing.T) {
 	murmur2(t, map[string]int32{
 		"21": -973932308, "foobar": -790332482, "a-little-bit-long-string": -985981536,
@@ -172,9 +169,8 @@ func TestM11KafkaVectors(t *testing.T) {
 	})
 }
 
-// TestM12KafkaJSVectors asserts the Java-generated vectors that KafkaJS uses, and
-// what KafkaJS's own legacy table calls murmur2.
-// https://github.com/tulios/kafkajs
+// TestKafkaJSVectors uses the Java-compatible and legacy test vectors from
+// https://github.com/tulios/kafkajs.
 func TestM12KafkaJSVectors(t *testing.T) {
 	murmur2(t, map[string]int32{
 		"0": 971027396, "1": -1993445489, "128": -326012175, "2187": -1508407203,
@@ -198,7 +194,6 @@ func murmur2(t *testing.T, vectors map[string]int32) {
 	}
 }
 
-// TestWK1 asserts requirement W-K1: murmur2 and its partitions for four users.
 func TestWK1(t *testing.T) {
 	murmur2(t, map[string]int32{
 		"user-1042": -507326824, "user-8831": 951251751, "user-2207": -116701837, "user-77519": 1141152774,
@@ -211,8 +206,6 @@ func TestWK1(t *testing.T) {
 	}
 }
 
-// TestWK2 asserts requirement W-K2: CRC-32 modulo 6 for four users, and for the
-// salts of one of them beside murmur2.
 func TestWK2(t *testing.T) {
 	if got, want := at(t, "librdkafka", 6, "user-1042", "user-8831", "user-2207", "user-77519"), "3 4 4 0"; got != want {
 		t.Errorf("crc32: got %s, want %s", got, want)

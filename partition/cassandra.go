@@ -6,20 +6,16 @@ import (
 	"math/bits"
 )
 
-// cassandraHash is the token of Cassandra's Murmur3Partitioner, as an unsigned
-// 64-bit pattern.
 var cassandraHash = Hash{Name: "murmur3-cassandra", Bits: 64, Sum: func(key []byte) Digest {
 	return Digest{Lo: uint64(cassandraToken(key))}
 }}
 
-// cassandraToken returns the token of a partition key: the first half of
-// MurmurHash3 x64 128 with seed 0, in which the tail bytes are signed, so that a
-// tail byte of 0x80 or more gives another value than the published hash. The
-// server maps the empty key to the minimum token, and moves a key that hashes to
-// the minimum to the maximum.
+// cassandraToken returns the Murmur3Partitioner token: the first half of MurmurHash3 x64 128 with
+// seed 0. Cassandra sign-extends the tail bytes, so a standard MurmurHash3 library gives different
+// results. The minimum token is reserved for the empty key.
 //
-// Source: Cassandra, utils/MurmurHash.java and dht/Murmur3Partitioner.java; the
-// signed tail: https://github.com/apache/cassandra-gocql-driver/issues/1033.
+// Source: Cassandra, utils/MurmurHash.java and dht/Murmur3Partitioner.java;
+// https://github.com/apache/cassandra-gocql-driver/issues/1033.
 func cassandraToken(key []byte) int64 {
 	if len(key) == 0 {
 		return math.MinInt64
@@ -70,8 +66,8 @@ func fmix64(k uint64) uint64 {
 	return k ^ k>>33
 }
 
-// evenTokens gives each of n nodes an equal range of tokens, from the smallest
-// token on. Real rings place nodes by configuration; this is our convention.
+// evenTokens assumes that n nodes own equal token ranges. Real clusters may be configured
+// differently.
 var evenTokens = Reduction{
 	Name:    "even-tokens",
 	Formula: "((token + 2^63)·n) >> 64",

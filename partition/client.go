@@ -7,56 +7,50 @@ import (
 	"unicode/utf8"
 )
 
-// MaxPartitions is the largest partition count that a mapping accepts: Kafka
-// counts partitions in a signed 32-bit integer.
+// MaxPartitions is the largest valid partition count. Kafka stores the count as an int32.
 const MaxPartitions = math.MaxInt32
 
-// A Client is one way in which real clients of a partitioned system place a
-// key: a hash, a reduction to n partitions, and what happens to null and empty
-// keys. The registry holds one for every library and option; see [Clients].
+// A Client describes one partitioner of a client library: its hash, its reduction to a partition
+// number, and its handling of null and empty keys. Use [Lookup] or [Clients] to get one.
 type Client struct {
 	Name      string       // preset name, as in --client
-	Aliases   []string     // other names for the same mapping: wrappers and frameworks
-	System    string       // the partitioned system: Kafka, Pulsar, Flink, …
-	Unit      string       // what the number 0…n-1 counts: partition, shard, node, subtask
+	Aliases   []string     // wrappers and frameworks that use the same partitioner
+	System    string       // Kafka, Pulsar, Flink, …
+	Unit      string       // the system's term: partition, shard, node or subtask
 	Hash      Hash         // hash of the serialized key
-	Reduction Reduction    // from the hash to 0…n-1
-	Null      Rule         // what happens to a null key
-	Empty     Rule         // what happens to an empty key
-	Keyed     Rule         // what happens to any other key: Hashed, unless the client ignores keys
-	Default   bool         // the library does this unless told otherwise
-	Option    string       // how it is chosen in the library; empty if there is no choice
-	Custom    bool         // no client brings it, see [CustomMapping]
-	Text      bool         // keys are text: invalid UTF-8 is refused
-	MaxCount  int          // most partitions the system or a custom mapping allows, 0 if only [MaxPartitions] limits it
-	MaxRunes  int          // longest key in characters, 0 if only the system's record size limits it
-	Size      int          // length of every key in bytes, 0 if it is free: a Java Long has 8
-	Checked   Verification // how far this entry was verified
-	Version   string       // versions of the library it was verified against
-	Source    string       // where the mapping is defined
-	Caveats   []string     // what a reader of its placements must know each time
-	Notes     []string     // what else a user of this preset should know
+	Reduction Reduction    // converts the hash to a partition number
+	Null      Rule         // handling of null keys
+	Empty     Rule         // handling of empty keys
+	Keyed     Rule         // handling of other keys; Hashed unless the client ignores keys
+	Default   bool         // whether this is the library's default partitioner
+	Option    string       // library setting that selects this partitioner, if any
+	Custom    bool         // whether this is a [CustomMapping]
+	Text      bool         // whether keys must be valid UTF-8
+	MaxCount  int          // maximum partition count; 0 means [MaxPartitions]
+	MaxRunes  int          // maximum key length in characters; 0 means unlimited
+	Size      int          // required key length in bytes; 0 means any
+	Checked   Verification // how the preset was verified
+	Version   string       // library versions used for verification
+	Source    string       // URL of the partitioner's definition
+	Caveats   []string     // warnings to show with every result
+	Notes     []string     // background information for the client list
 }
 
-// A Verification says how an entry of the registry was verified.
+// A Verification records how a preset was checked against the real client.
 type Verification string
 
 const (
-	VerifiedByRunning Verification = "run"  // compared with the real client's code, key by key
+	VerifiedByRunning Verification = "run"  // compared with the output of the real client
 	Read              Verification = "read" // read in the client's source, not executed
 	VerifiedByDocs    Verification = "doc"  // taken from documentation
 )
 
-// A Digest is the hash of a key, before it is reduced to a partition count. A
-// 32-bit hash is in the low half of Lo, a 64-bit hash in Lo, a 128-bit hash in
-// both.
+// A Digest is a key hash of up to 128 bits. Shorter hashes use the low bits of Lo.
 type Digest struct{ Hi, Lo uint64 }
 
-// Place returns where the client puts key when the topic has n partitions: the
-// partition, or the rule by which the client decides without the key. A nil
-// key is a null key. Place panics if n is not in 1…[MaxPartitions], or if a custom
-// mapping does not allow it (see [Client.Allows]), because the count is the caller's
-// own; keys are data and never panic.
+// Place returns the placement of key among n partitions. A nil key is Kafka's null key.
+//
+// Place accepts any key, but may panic if [Client.Allows] rejects n.
 func (c *Client) Place(key []byte, n int) Placement {
 	checkCount(n)
 	switch rule := c.RuleOf(key); rule {
@@ -69,9 +63,8 @@ func (c *Client) Place(key []byte, n int) Placement {
 	}
 }
 
-// Digest hashes key once, for [Client.Reduce] at many partition counts. If the
-// client does not hash this key, rule says what it does instead and the digest
-// is zero.
+// Digest hashes key for use with [Client.PlaceDigest] at several partition counts. The digest is
+// zero unless rule is [Hashed].
 func (c *Client) Digest(key []byte) (d Digest, rule Rule) {
 	if rule = c.RuleOf(key); rule != Hashed {
 		return Digest{}, rule
@@ -79,16 +72,13 @@ func (c *Client) Digest(key []byte) (d Digest, rule Rule) {
 	return c.Hash.Sum(key), Hashed
 }
 
-// Reduce returns the partition of a key with digest d among n partitions, for a
-// digest obtained with rule Hashed. Together with [Client.Digest] it gives what
-// [Client.Place] gives.
+// Reduce returns the partition, in [0, n), of a hashed key.
 func (c *Client) Reduce(d Digest, n int) int {
 	checkCount(n)
 	return c.Reduction.Reduce(d, n)
 }
 
-// PlaceDigest returns the placement of a key that [Client.Digest] answered with d
-// and rule.
+// PlaceDigest is like [Client.Place], but takes the results of [Client.Digest].
 func (c *Client) PlaceDigest(d Digest, rule Rule, n int) Placement {
 	switch rule {
 	case Hashed:
@@ -100,8 +90,7 @@ func (c *Client) PlaceDigest(d Digest, rule Rule, n int) Placement {
 	}
 }
 
-// RuleOf returns what the client does with key: a key is placed by its bytes if it
-// is [Hashed].
+// RuleOf returns the rule that the client applies to key.
 func (c *Client) RuleOf(key []byte) Rule {
 	switch {
 	case key == nil:
@@ -120,8 +109,8 @@ func (c *Client) RuleOf(key []byte) Rule {
 	return Hashed
 }
 
-// UnplacedReason says in words why a key is not placed by its bytes: what the client does
-// instead, or why it cannot take the key. It is empty for a key that is placed.
+// UnplacedReason explains why key has no fixed partition, for example "round robin" or "not valid
+// UTF-8". It returns "" if the key has a fixed partition.
 func (c *Client) UnplacedReason(key []byte) string {
 	rule := c.RuleOf(key)
 	switch {
@@ -142,9 +131,8 @@ func (c *Client) UnplacedReason(key []byte) string {
 	}
 }
 
-// Raw returns in decimal the number that the client reduces to one of n
-// partitions: the signed 32-bit hash, or the slot, token, hash key or key group
-// of the system.
+// Raw formats the value that the client reduces to a partition. Depending on the system, this is a
+// signed 32-bit hash, slot, token, hash key or key group.
 func (c *Client) Raw(d Digest, n int) string {
 	if c.Reduction.Intermediate != nil {
 		return strconv.Itoa(c.Reduction.Intermediate(d, n))
@@ -159,15 +147,15 @@ func (c *Client) Raw(d Digest, n int) string {
 	}
 }
 
-// CompatiblePreset returns the preset that makes the client's library place keys as another
-// client does, if there is one and it is not c itself.
+// CompatiblePreset returns a different preset of c's library that places keys in the same way as
+// other.
 func (c *Client) CompatiblePreset(other *Client) (alike *Client, ok bool) {
 	for i := range registry {
 		r := &registry[i]
 		if r.Source != c.Source || r.Name == c.Name || r.Hash.Name != other.Hash.Name || r.Reduction.Name != other.Reduction.Name {
 			continue
 		}
-		// Of two, rather the one that spreads null keys, as defaults do.
+		// Prefer a preset that spreads null keys, as default partitioners do.
 		if alike == nil || alike.Null == Hashed || alike.Null == PartitionZero {
 			alike = r
 		}
@@ -175,16 +163,14 @@ func (c *Client) CompatiblePreset(other *Client) (alike *Client, ok bool) {
 	return alike, alike != nil
 }
 
-// IgnoresKey reports whether the client never looks at the key, so that records
-// of one key are spread and their order is lost.
+// IgnoresKey reports whether the client ignores keys, and so does not preserve per-key ordering.
 func (c *Client) IgnoresKey() bool { return c.Keyed != Hashed }
 
-// NeedsLoads reports whether the client places keys by the loads of all of them, so
-// that a [Digests] of a table can say where they go and [Client.Place] cannot.
+// NeedsLoads reports whether placement depends on the loads of all keys. If so, use [Digests]
+// instead of [Client.Place].
 func (c *Client) NeedsLoads() bool { return c.Reduction.Assign != nil }
 
-// Allows returns an error if the system behind the client cannot have n
-// partitions (nodes, subtasks, …), although a mapping to so many is defined.
+// Allows returns an error if the client does not support n partitions.
 func (c *Client) Allows(n int) error {
 	if c.MaxCount > 0 && n > c.MaxCount {
 		return fmt.Errorf("%s has at most %d %ss, not %d", c.Name, c.MaxCount, c.Unit, n)
@@ -192,8 +178,7 @@ func (c *Client) Allows(n int) error {
 	return CheckCount(n)
 }
 
-// CheckCount returns an error unless n is a possible partition count,
-// 1…[MaxPartitions].
+// CheckCount returns an error unless n is between 1 and [MaxPartitions].
 func CheckCount(n int) error {
 	if n < 1 || n > MaxPartitions {
 		return fmt.Errorf("partition count %d is out of range: want 1 to %d", n, MaxPartitions)

@@ -7,8 +7,7 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// TestCheckValues asserts the table of check values published with the mappings
-// (partitions of four users and of the empty key at 6, 12 and 50).
+// TestCheckValues checks reference partitions for five keys at 6, 12 and 50 partitions.
 func TestCheckValues(t *testing.T) {
 	keys := []string{"user-1042", "user-8831", "user-2207", "user-77519", ""}
 	const any = "any"
@@ -54,7 +53,7 @@ func TestCheckValues(t *testing.T) {
 	}
 }
 
-// TestTokens asserts the published digests of the other systems.
+// TestTokens checks reference Redis slots and Cassandra tokens.
 func TestTokens(t *testing.T) {
 	for _, row := range []struct{ client, key, want string }{
 		{"redis-cluster", "user-1042", "2425"}, {"redis-cluster", "user-8831", "14939"},

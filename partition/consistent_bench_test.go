@@ -7,8 +7,7 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// BenchmarkReduce is the time from a hash to a partition, of a whole table: the
-// remainder of the Java client beside mappings for a partitioner of one's own.
+// BenchmarkReduce compares Java's modulo reduction with the consistent hashes.
 func BenchmarkReduce(b *testing.B) {
 	var table partition.KeyTable
 	for i := range 100_000 {
@@ -30,7 +29,7 @@ func BenchmarkReduce(b *testing.B) {
 	}
 }
 
-// BenchmarkTable is the time that the table of a mapping takes.
+// BenchmarkTable measures the construction of lookup tables.
 func BenchmarkTable(b *testing.B) {
 	for _, n := range []int{12, 1000} {
 		b.Run(fmt.Sprintf("ring=100/partitions=%d", n), func(b *testing.B) {

@@ -11,8 +11,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestJumpVectors asserts buckets that were computed with other software from the
-// published algorithm.
+// TestJumpVectors uses values from an independent implementation of the published algorithm.
 func TestJumpVectors(t *testing.T) {
 	counts := []int{2, 6, 8, 10, 12, 100, 1024}
 	for key, want := range map[uint64][]int{
@@ -31,8 +30,7 @@ func TestJumpVectors(t *testing.T) {
 	}
 }
 
-// TestConsistentVectors asserts buckets that a program of another language gives, which
-// was written from the formulas in the comments.
+// TestConsistentVectors uses values from an independent implementation of the documented formulas.
 func TestConsistentVectors(t *testing.T) {
 	ring := func(buckets, points int) *partition.Ring {
 		r, err := partition.NewRing(buckets, points)
@@ -68,7 +66,7 @@ func TestConsistentVectors(t *testing.T) {
 	}
 }
 
-// customClients are mappings of every family, some of them small or uneven.
+// customClients returns the named clients, or by default a varied selection of custom mappings.
 func customClients(t testing.TB, names ...string) []*partition.Client {
 	t.Helper()
 	if len(names) == 0 {
@@ -90,10 +88,10 @@ func named(t testing.TB, name string) *partition.Client {
 	return c
 }
 
-// manyHashes is how many 32-bit hashes, evenly spaced, stand for all.
+// manyHashes is the number of evenly spaced hashes used to sample the 32-bit range.
 const manyHashes = 200_000
 
-// reduced calls use with the partitions of so many hashes on both sides of a change.
+// forEachHash calls use with the old and new partition of evenly spaced hashes.
 func reduced(c partition.Change, hashes uint64, use func(from, to int)) {
 	at := func(s partition.Side) func(h uint32) int {
 		if prepare := s.Client.Reduction.Prepare; prepare != nil {
@@ -115,18 +113,17 @@ func changeOf(from *partition.Client, n int, to *partition.Client, m int) partit
 	}
 }
 
-// TestMovement compares what consistent hashes move with what they should, and
-// with the remainder, which moves nearly all.
+// TestMovement compares the fraction of moved keys with reference values.
 func TestMovement(t *testing.T) {
 	const (
 		near  = 0.003 // three standard deviations of a share of 200,000 keys
-		rough = 0.04  // what a ring's uneven arcs add
+		rough = 0.04  // allows for a ring's uneven arcs
 	)
 	for _, row := range []struct {
 		n, m    int
 		optimum float64
 		modulo  float64
-		maglev  float64 // of a table with 65537 slots, measured with other hashes
+		maglev  float64 // measured with 65537 slots and different hash functions
 	}{
 		{6, 7, .1429, .858, .1436}, {6, 12, .5, .498, .4990}, {10, 11, .0909, .908, .0934}, {100, 101, .0099, .990, .0158},
 	} {
@@ -157,9 +154,7 @@ func TestMovement(t *testing.T) {
 	}
 }
 
-// TestMonotone asserts, for any change of count, that consistent hashes move keys
-// only to new partitions or from those that go, and that Maglev, which does not,
-// says so.
+// TestMonotone checks that no key moves between two partitions that survive a resize.
 func TestMonotone(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		name := rapid.SampledFrom([]string{"jump", "rendezvous", "rendezvous:3/1/0.5", "ring:1", "ring:7", "ring"}).Draw(t, "client")
@@ -168,7 +163,7 @@ func TestMonotone(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !c.Reduction.Monotone {
-			t.Fatalf("%s does not say that it is monotone", name)
+			t.Fatalf("%s is not marked as monotone", name)
 		}
 		n, m := rapid.IntRange(1, 60).Draw(t, "from"), rapid.IntRange(1, 60).Draw(t, "to")
 		for _, h := range rapid.SliceOfN(rapid.Uint32(), 50, 50).Draw(t, "hashes") {
@@ -182,12 +177,11 @@ func TestMonotone(t *testing.T) {
 		}
 	})
 	if named(t, "maglev").Reduction.Monotone {
-		t.Error("maglev moves keys between old partitions, but says that it does not")
+		t.Error("maglev is wrongly marked as monotone")
 	}
 }
 
-// TestWeightsMoveNoMore asserts that raising the weight of one bucket moves keys to it
-// only, and as many as it should.
+// TestWeightIncrease checks that raising a bucket's weight moves keys only to that bucket.
 func TestWeightsMoveNoMore(t *testing.T) {
 	before, after := partition.Weights{1, 1, 1, 1}, partition.Weights{1, 1.5, 1, 1}
 	moved := 0
@@ -200,13 +194,12 @@ func TestWeightsMoveNoMore(t *testing.T) {
 			}
 		}
 	}
-	// It had 1/5 and has 1.5/5.5 of the keys.
+	// The bucket's share rises from 1/5 to 1.5/5.5.
 	if got, want := float64(moved)/20000, 1.5/5.5-.2; math.Abs(got-want) > 4*math.Sqrt(want/20000) {
 		t.Errorf("%.4f moved, want %.4f", got, want)
 	}
 }
 
-// TestRendezvousWithoutWeights asserts that equal weights change nothing.
 func TestRendezvousWithoutWeights(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		key, n := rapid.Uint64().Draw(t, "key"), rapid.IntRange(1, 300).Draw(t, "n")
@@ -217,8 +210,8 @@ func TestRendezvousWithoutWeights(t *testing.T) {
 	})
 }
 
-// TestShares compares what each partition gets of many hashes with what theory says,
-// by Pearson's chi-square with a bound that a right mapping exceeds once in millions.
+// TestShares compares observed and predicted partition shares with a chi-squared test (α below
+// about 1e-6).
 func TestShares(t *testing.T) {
 	for _, c := range append(customClients(t), named(t, "java")) {
 		for _, n := range []int{1, 2, 6, 12, 100} {
@@ -244,10 +237,10 @@ func TestShares(t *testing.T) {
 	}
 }
 
-// TestExpectedOfCustomMappings compares the theory of every pair of mappings with
-// many hashes.
+// TestExpectedOfCustomMappings compares predicted and observed movement for every pair of
+// mappings.
 func TestExpectedOfCustomMappings(t *testing.T) {
-	const hashes = 10_000 // of which a share has a standard deviation of 0.005 at most
+	const hashes = 10_000 // gives a standard deviation of at most 0.005
 	all := append(customClients(t), named(t, "java"))
 	compared := 0
 	for _, from := range all {
@@ -263,7 +256,7 @@ func TestExpectedOfCustomMappings(t *testing.T) {
 				}
 				compared++
 				moved := 0
-				fed := make([]int, count[1]) // 1 + the partition that feeds it, -1 if several do
+				fed := make([]int, count[1]) // 1 + the source partition, or -1 for several sources
 				reduced(change, hashes, func(a, b int) {
 					if a != b {
 						moved++
@@ -278,7 +271,7 @@ func TestExpectedOfCustomMappings(t *testing.T) {
 				if got := float64(moved) / hashes; math.Abs(got-want) > 0.02 {
 					t.Errorf("%s/%d to %s/%d: %.4f moved, want %.4f: %s", from.Name, count[0], to.Name, count[1], got, want, why)
 				}
-				if from.Name == "ring:1" { // few points may fall so that a split is clean by chance
+				if from.Name == "ring:1" { // with so few points, a split can be clean by chance
 					continue
 				}
 				if clean := count[1]%count[0] == 0 && !slices.Contains(fed, -1); change.CleanSplit() != clean {
@@ -288,11 +281,11 @@ func TestExpectedOfCustomMappings(t *testing.T) {
 		}
 	}
 	if compared < 300 {
-		t.Errorf("only %d changes have a theory", compared)
+		t.Errorf("only %d changes have a prediction", compared)
 	}
 }
 
-// TestMaglevSlots asserts that slots are shared out evenly and all of them.
+// TestMaglevSlots checks that slot counts differ by at most one.
 func TestMaglevSlots(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		size := rapid.SampledFrom([]int{2, 3, 5, 7, 11, 211, 1009}).Draw(t, "size")
@@ -310,8 +303,8 @@ func TestMaglevSlots(t *testing.T) {
 	})
 }
 
-// TestRingIsUneven asserts the spread of a ring's shares: a coefficient of variation
-// of about 1/√V with V points, over many buckets.
+// TestRingIsUneven checks that V points per bucket give a coefficient of variation of about
+// 1/√V.
 func TestRingIsUneven(t *testing.T) {
 	for _, points := range []int{1, 25, 100, 400} {
 		const buckets = 1000
@@ -323,8 +316,8 @@ func TestRingIsUneven(t *testing.T) {
 		for _, s := range r.Shares() {
 			square += (s*buckets - 1) * (s*buckets - 1)
 		}
-		// The standard error of a deviation of so many shares is some 1/√2000 of it, a
-		// few times more for one point, whose arcs have a long tail.
+		// The relative standard error is about 1/√2000. It is a few times larger with one point,
+		// where arc lengths have a long tail.
 		got, want := math.Sqrt(square/buckets), 1/math.Sqrt(float64(points))
 		if math.Abs(got/want-1) > 0.2 {
 			t.Errorf("%d points: coefficient of variation %.4f, want about %.4f", points, got, want)
@@ -332,7 +325,7 @@ func TestRingIsUneven(t *testing.T) {
 	}
 }
 
-// TestRingAgainstSearch compares a ring's table with a walk over all its points.
+// TestRingAgainstSearch compares ring lookups with a linear search.
 func TestRingAgainstSearch(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		buckets, points := rapid.IntRange(1, 40).Draw(t, "buckets"), rapid.IntRange(1, 20).Draw(t, "points")
@@ -365,8 +358,7 @@ func splitMix(x uint64) uint64 {
 	return x ^ x>>31
 }
 
-// TestCustomDigests asserts that a table is placed as its keys are one by one, also
-// at many counts at once.
+// TestCustomDigests checks that Digests.Place and Sweep agree with Client.Place.
 func TestCustomDigests(t *testing.T) {
 	var table partition.KeyTable
 	for i := range 500 {
@@ -387,7 +379,7 @@ func TestCustomDigests(t *testing.T) {
 			want[n] = make([]int64, n)
 			for i, p := range placements {
 				if one := c.Place(table.Key(i), n); one != p || d.PlaceKey(i, n) != p {
-					t.Fatalf("%s, %q among %d: %v in a table, %v alone", c.Name, table.Key(i), n, p, one)
+					t.Fatalf("%s, key %q, n=%d: Digests.Place = %v, Client.Place = %v", c.Name, table.Key(i), n, p, one)
 				}
 				if p.Decided() {
 					want[n][p] += table.Records(i)
@@ -426,7 +418,7 @@ func TestLookupCustom(t *testing.T) {
 			continue
 		}
 		if again := named(t, c.Name); again != c {
-			t.Errorf("%s and %s are two clients", name, c.Name)
+			t.Errorf("%s and %s resolve to different clients", name, c.Name)
 		}
 	}
 	for name, want := range map[string]string{
@@ -442,12 +434,12 @@ func TestLookupCustom(t *testing.T) {
 	for name, most := range map[string]int{"jump": partition.MaxPartitions, "rendezvous": 10000, "ring": 10485, "ring:1": 1 << 20, "maglev": 65537} {
 		c := named(t, name)
 		if c.Allows(most) != nil || c.Allows(most+1) == nil {
-			t.Errorf("%s with %d and one more partition: %v, %v", name, most, c.Allows(most), c.Allows(most+1))
+			t.Errorf("%s: limit %d: got %v at the limit and %v above it", name, most, c.Allows(most), c.Allows(most+1))
 		}
 	}
 	for _, c := range partition.Clients() {
 		if c.Custom || strings.Contains(c.Name, ":") {
-			t.Errorf("%s is among the clients", c.Name)
+			t.Errorf("Clients includes the custom mapping %s", c.Name)
 		}
 	}
 }
@@ -455,18 +447,18 @@ func TestLookupCustom(t *testing.T) {
 func TestNewRingRefused(t *testing.T) {
 	for _, row := range []struct{ buckets, points int }{{0, 1}, {1, 0}, {1, 10_001}, {105, 10_000}, {math.MaxInt32, 1}} {
 		if _, err := partition.NewRing(row.buckets, row.points); err == nil {
-			t.Errorf("a ring of %d buckets with %d points", row.buckets, row.points)
+			t.Errorf("accepted a ring of %d buckets with %d points", row.buckets, row.points)
 		}
 	}
 	for _, row := range []struct{ buckets, size int }{{0, 7}, {8, 7}, {1, 9}, {1, 1}, {1, 1 << 23}} {
 		if _, err := partition.NewMaglev(row.buckets, row.size); err == nil {
-			t.Errorf("a Maglev table of %d buckets with %d slots", row.buckets, row.size)
+			t.Errorf("accepted a Maglev table of %d buckets with %d slots", row.buckets, row.size)
 		}
 	}
 }
 
-// FuzzLookup asserts that any name is looked up without a panic, and that the name of
-// what is found finds the same client, which places a key where it says it can.
+// FuzzLookup checks that Lookup never panics, canonical names round-trip and placements are in
+// range.
 func FuzzLookup(f *testing.F) {
 	for _, name := range []string{"java", "jump", "ring:7", "maglev:211", "rendezvous:3/1e-3", "bounded:1.25/3", "ring:", "maglev:-1", "rendezvous:1//2", "bounded:1.0000000001", "JAVA"} {
 		f.Add(name)
@@ -477,7 +469,7 @@ func FuzzLookup(f *testing.F) {
 			return
 		}
 		if again, err := partition.Lookup(c.Name); err != nil || again != c {
-			t.Fatalf("%q is %s, which is %v, %v", name, c.Name, again, err)
+			t.Fatalf("%q has the canonical name %s, which resolves to %v, %v", name, c.Name, again, err)
 		}
 		if err := c.Allows(2); err == nil && c.Hash.Bits == 32 {
 			if p := c.Place([]byte("user-1"), 2); p.Decided() && p > 1 {

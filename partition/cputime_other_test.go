@@ -6,5 +6,5 @@ import "time"
 
 var started = time.Now()
 
-// cpuTime returns the time on the wall: that of the processor is not known here.
+// cpuTime falls back to wall-clock time on this platform.
 func cpuTime() time.Duration { return time.Since(started) }

@@ -7,23 +7,18 @@ import (
 	"sync"
 )
 
-// A CustomMapping is a family of mappings that no client brings: consistent hashes,
-// for a partitioner of one's own. Each stands for a [Client] whose name is that of
-// the family, a colon and the parameter, if there is one: see [Lookup].
+// A CustomMapping is a consistent hashing algorithm that users can deploy as a custom partitioner.
+// [Lookup] accepts it as NAME or NAME:PARAMETER.
 //
-// All of them hash the key with murmur2, as the Java client does and as a partitioner
-// of one's own can by a call of the same function, and reduce that hash, read as an
-// unsigned number, in another way. So keys that are known by their murmur2 hash only
-// can be replayed, and a change of the client to such a partitioner is one of the
-// reduction. Records without a key are for a partitioner of one's own to place; what
-// is assumed is that it leaves them to the client's default.
+// Every custom mapping starts from the unsigned murmur2 hash of the key, so it also works with
+// redacted keys. Null keys are assumed to use sticky partitioning.
 type CustomMapping struct {
-	Name        string // of the family
-	Parameter   string // what may stand after the colon, in words; empty if nothing may
-	Pattern     string // regular expression that parameters match
-	Default     string // parameter if none is given
-	Description string // in a sentence
-	Source      string // where it is published
+	Name        string
+	Parameter   string // description of the parameter; empty if it takes none
+	Pattern     string // regular expression for valid parameters
+	Default     string // default parameter
+	Description string // summary for the client list
+	Source      string // URL of the paper
 
 	make func(c *Client, parameter string) error // sets Reduction and MaxCount
 }
@@ -95,11 +90,10 @@ var customs = []CustomMapping{
 	},
 }
 
-// CustomMappings returns the families of mappings that no client brings. The slice is
-// the caller's.
+// CustomMappings returns a new slice of all custom mappings.
 func CustomMappings() []CustomMapping { return append([]CustomMapping(nil), customs...) }
 
-// CustomOf returns the family of a client's name, such as ring of ring:100.
+// CustomOf returns the custom mapping for a client name such as "ring:100".
 func CustomOf(name string) (m CustomMapping, ok bool) {
 	family, _, _ := strings.Cut(name, ":")
 	for _, m := range customs {
@@ -110,20 +104,19 @@ func CustomOf(name string) (m CustomMapping, ok bool) {
 	return CustomMapping{}, false
 }
 
-// Client returns the mapping of the family with its default parameter.
+// Client returns the mapping configured with its default parameter.
 func (m CustomMapping) Client() *Client {
 	c, err := m.With(m.Default)
 	if err != nil {
-		panic(err) // of the registry
+		panic(err) // default parameters are always valid
 	}
 	return c
 }
 
-// made are the clients of families that were asked for: a name has one.
-var made sync.Map // from the name to a *Client
+// customCache maps names to *Client, so that clients can be compared by pointer.
+var made sync.Map
 
-// With returns the mapping of the family with a parameter; none is the default. The
-// same parameter gives the same Client.
+// with returns the cached client for a parameter. An empty parameter selects the default.
 func (m CustomMapping) With(parameter string) (*Client, error) {
 	if parameter == "" {
 		parameter = m.Default
@@ -148,8 +141,8 @@ func (m CustomMapping) With(parameter string) (*Client, error) {
 	return kept.(*Client), nil
 }
 
-// lookupCustom returns the mapping of a name such as jump, ring or ring:100; ok is
-// false if it names no family.
+// lookupCustom resolves a name such as "jump" or "ring:100". It reports false if the name is not a
+// custom mapping.
 func lookupCustom(name string) (c *Client, ok bool, err error) {
 	m, ok := CustomOf(name)
 	if !ok {

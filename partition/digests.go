@@ -1,20 +1,20 @@
 package partition
 
-// Digests holds the hash of every key of a table under one client, so that the
-// table can be placed at any number of partition counts for one pass of
-// hashing.
+// Digests caches one client's hashes for a key table, so that the table can be placed at many
+// partition counts without rehashing.
 type Digests struct {
 	client *Client
-	narrow []uint32 // digests of up to 32 bits, or
-	wide   []Digest // longer ones
-	rules  []Rule   // what happens to each key; nil if every key is hashed
+	narrow []uint32 // used for hashes of up to 32 bits
+	wide   []Digest // used for longer hashes
+	rules  []Rule   // rule per key; nil if every key is hashed
 
-	// assigned are the partitions of all keys where those depend on all loads; else nil.
+	// assigned caches each key's partition for clients that need loads. It is nil for other
+	// clients.
 	assigned *tables[[]int32]
 }
 
-// NewDigests hashes every key of the table, or takes the digests of hidden keys. It
-// panics if these do not tell what the client does, see [KeyTable.Replays].
+// NewDigests hashes every key in the table. For redacted keys it reads the stored hashes, and
+// panics if [KeyTable.CheckClient] would fail.
 func NewDigests(t *KeyTable, c *Client) *Digests {
 	d := newDigests(t, c)
 	if c.NeedsLoads() {
@@ -26,8 +26,8 @@ func NewDigests(t *KeyTable, c *Client) *Digests {
 	return d
 }
 
-// loads returns the records of each key that the client hashes, 0 for others. In a
-// table without records every key counts as one.
+// loads returns the record count of each hashed key, and 0 for other keys. If the table has no
+// record counts, each hashed key counts as 1.
 func (d *Digests) loads(t *KeyTable) []int64 {
 	loads := make([]int64, d.Len())
 	records, _ := t.Total()
@@ -50,7 +50,7 @@ func newDigests(t *KeyTable, c *Client) *Digests {
 	d := &Digests{client: c}
 	d.setRules(t)
 	switch {
-	case c.Hash.Name == murmur2Hash.Name: // by far the most common, and faster as a whole
+	case c.Hash.Name == murmur2Hash.Name: // the common case has a SIMD implementation
 		d.narrow = make([]uint32, t.Len())
 		t.Murmur2(d.narrow)
 	case c.Hash.Sum32 != nil:
@@ -71,7 +71,6 @@ func newDigests(t *KeyTable, c *Client) *Digests {
 	return d
 }
 
-// setRules finds out what happens to each key.
 func (d *Digests) setRules(t *KeyTable) {
 	for i := range t.Len() {
 		if rule := t.RuleOf(i, d.client); rule != Hashed {
@@ -86,7 +85,7 @@ func (d *Digests) setRules(t *KeyTable) {
 // hashes reports whether the client hashes key i.
 func (d *Digests) hashes(i int) bool { return d.rules == nil || d.rules[i] == Hashed }
 
-// Rule returns what happens to key i.
+// Rule returns the rule that the client applies to key i.
 func (d *Digests) Rule(i int) Rule {
 	if d.rules == nil {
 		return Hashed
@@ -97,12 +96,11 @@ func (d *Digests) Rule(i int) Rule {
 // Len returns the number of keys.
 func (d *Digests) Len() int { return max(len(d.narrow), len(d.wide)) }
 
-// Client returns the client whose hashes these are.
+// Client returns the client passed to [NewDigests].
 func (d *Digests) Client() *Client { return d.client }
 
-// Place writes the placement of every key among n partitions to placements,
-// which must be [Digests.Len] long. It panics if n is not a possible partition
-// count.
+// Place writes each key's placement among n partitions to placements, which must have
+// [Digests.Len] elements. It panics if n is invalid.
 func (d *Digests) Place(placements []Placement, n int) {
 	checkCount(n)
 	placements = placements[:d.Len()]
@@ -131,8 +129,7 @@ func (d *Digests) Place(placements []Placement, n int) {
 	}
 }
 
-// PlaceKey returns the placement of key i among n partitions. It panics if n is
-// not a possible partition count.
+// PlaceKey returns the placement of key i among n partitions. It panics if n is invalid.
 func (d *Digests) PlaceKey(i, n int) Placement {
 	if d.assigned != nil && d.hashes(i) {
 		checkCount(n)

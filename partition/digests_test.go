@@ -7,8 +7,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestDigests asserts that placing a whole table is placing its keys one by one,
-// for every client.
+// TestDigests checks that Digests agrees with Client.Place for every client.
 func TestDigests(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		texts := rapid.SliceOfDistinct(rapid.String(), func(s string) string { return s }).Draw(t, "texts")
@@ -18,7 +17,7 @@ func TestDigests(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if rapid.Bool().Draw(t, "bytes that are no text") {
+		if rapid.Bool().Draw(t, "invalid UTF-8") {
 			if _, err := table.Add([]byte{0xff, 0x80, 0}, 1, 0, 0); err != nil {
 				t.Fatal(err)
 			}
@@ -41,7 +40,7 @@ func TestDigests(t *testing.T) {
 					t.Fatalf("%s, key %q at %d: got %v, want %v", client.Name, table.Key(i), n, got, want)
 				}
 				if alone := digests.PlaceKey(i, n); alone != got || digests.Rule(i).Decides() != got.Decided() {
-					t.Fatalf("%s, key %q at %d: alone %v, rule %v, want %v", client.Name, table.Key(i), n, alone, digests.Rule(i), got)
+					t.Fatalf("%s, key %q at %d: PlaceKey = %v, rule %v, want %v", client.Name, table.Key(i), n, alone, digests.Rule(i), got)
 				}
 			}
 		}

@@ -5,9 +5,7 @@ import (
 	"testing"
 )
 
-// TestMixIsSplitMix64 compares with the first outputs of SplitMix64 from state 0
-// and 1, as published with its reference implementation in Java's
-// SplittableRandom and recomputed from ORACLES' recipe.
+// TestMixIsSplitMix64 uses the first outputs of Java's SplittableRandom for seeds 0 and 1.
 func TestMixIsSplitMix64(t *testing.T) {
 	for _, row := range []struct {
 		state uint64
@@ -24,8 +22,8 @@ func TestMixIsSplitMix64(t *testing.T) {
 	}
 }
 
-// TestDrawDependsOnEveryPartOfItsName flips one part of the name at a time: half
-// of the bits must change. A part that is ignored, or added to another, fails.
+// TestDrawAvalanche checks that changing any argument flips half of the output bits. It catches
+// arguments that are ignored or that cancel each other.
 func TestDrawDependsOnEveryPartOfItsName(t *testing.T) {
 	const draws = 20_000
 	names := map[string]func(i uint64) (a, b uint64){
@@ -33,10 +31,10 @@ func TestDrawDependsOnEveryPartOfItsName(t *testing.T) {
 		"stream": func(i uint64) (a, b uint64) { return Draw(9, i, 3, 5), Draw(9, i+1, 3, 5) },
 		"slice":  func(i uint64) (a, b uint64) { return Draw(9, 7, int64(i), 5), Draw(9, 7, int64(i)+1, 5) },
 		"index":  func(i uint64) (a, b uint64) { return Draw(9, 7, 3, int(i)), Draw(9, 7, 3, int(i)+1) },
-		"slice for index": func(i uint64) (a, b uint64) {
+		"slice and index": func(i uint64) (a, b uint64) {
 			return Draw(9, 7, int64(i), 5), Draw(9, 7, int64(i)-1, 6)
 		},
-		"stream for slice": func(i uint64) (a, b uint64) { return Draw(9, i, 3, 5), Draw(9, i-1, 4, 5) },
+		"stream and slice": func(i uint64) (a, b uint64) { return Draw(9, i, 3, 5), Draw(9, i-1, 4, 5) },
 	}
 	for part, pair := range names {
 		changed := 0
@@ -44,7 +42,7 @@ func TestDrawDependsOnEveryPartOfItsName(t *testing.T) {
 			a, b := pair(i + 1)
 			changed += bits.OnesCount64(a ^ b)
 		}
-		// 64·draws fair coins have a deviation of 4·√draws; 6 of them are α = 2e-9.
+		// The standard deviation is 4·√draws ≈ 566. Six deviations give α = 2e-9.
 		if off := changed - 32*draws; off > 6*566 || off < -6*566 {
 			t.Errorf("%s: %d of %d bits change, want half", part, changed, 64*draws)
 		}

@@ -12,14 +12,13 @@ import (
 	"unicode/utf8"
 )
 
-// A KeyEncoding turns the text of a key, as it stands in a file or on the
-// command line, into the bytes that a serializer puts on the wire. Partitions
-// depend on the bytes: "8831" as text, as a long and as JSON are three keys.
+// A KeyEncoding converts a key from text to the bytes that a Kafka serializer would write. It
+// affects the partition: 8831 hashes differently as a string, a long and JSON.
 //
-// The zero value is Raw.
+// The zero value is [Raw].
 type KeyEncoding struct {
 	kind     encodingKind
-	schemaID uint32 // of avro
+	schemaID uint32 // Avro only
 }
 
 type encodingKind uint8
@@ -36,16 +35,16 @@ const (
 	base64Kind
 )
 
-// The encodings without a parameter; [ParseKeyEncoding] also makes avro:<id>.
+// Predefined encodings. Use [ParseKeyEncoding] for Avro, which needs a schema ID.
 var (
-	Raw        = KeyEncoding{kind: rawKind}        // the text's own bytes: String serializers
-	JSON       = KeyEncoding{kind: jsonKind}       // a JSON string, quoted, escaped as Jackson does
+	Raw        = KeyEncoding{kind: rawKind}        // unchanged text: StringSerializer
+	JSON       = KeyEncoding{kind: jsonKind}       // a JSON string, as written by Jackson
 	Int32      = KeyEncoding{kind: int32Kind}      // 4 bytes big-endian: IntegerSerializer
 	Int64      = KeyEncoding{kind: int64Kind}      // 8 bytes big-endian: LongSerializer
 	UUID       = KeyEncoding{kind: uuidKind}       // 36 lower-case characters: UUIDSerializer
 	UUIDBinary = KeyEncoding{kind: uuidBinaryKind} // the 16 bytes of a UUID
 	Hex        = KeyEncoding{kind: hexKind}        // bytes written in hexadecimal
-	Base64     = KeyEncoding{kind: base64Kind}     // bytes written in base64, padded or not, either alphabet
+	Base64     = KeyEncoding{kind: base64Kind}     // standard or URL-safe base64, with optional padding
 )
 
 var encodingNames = map[string]KeyEncoding{
@@ -53,7 +52,6 @@ var encodingNames = map[string]KeyEncoding{
 	"hex": Hex, "base64": Base64,
 }
 
-// KeyEncodingNames lists what [ParseKeyEncoding] takes, for usage texts.
 const KeyEncodingNames = "raw, json, int32, int64, uuid, uuid-binary, avro:<schema id>, hex, base64"
 
 // KeyEncodingHelp lists the bytes that each encoding produces, one encoding per line.
@@ -67,10 +65,8 @@ avro:ID      0x00, the 4-byte schema ID, then an Avro string (KafkaAvroSerialize
              a String); Avro records and numbers are not supported
 hex, base64  the bytes that the text decodes to`
 
-// ParseKeyEncoding returns the encoding with the given name: raw, json, int32,
-// int64, uuid, uuid-binary, hex, base64, or avro:<schema id> for the Confluent wire format of
-// an Avro string (a zero byte, the schema id in 4 bytes big-endian, the length
-// as a zigzag varint, the text), with an id from 0 to 2147483647.
+// ParseKeyEncoding returns the named encoding. [KeyEncodingHelp] lists the names. The name avro:ID
+// selects the Confluent wire format, with a schema ID from 0 to 2147483647.
 func ParseKeyEncoding(name string) (KeyEncoding, error) {
 	if e, ok := encodingNames[name]; ok {
 		return e, nil
@@ -101,9 +97,8 @@ func (e KeyEncoding) String() string {
 	return "invalid"
 }
 
-// AppendKey appends the key bytes of text to dst. The result is never nil, so
-// that an empty text in an encoding that allows it is the empty key, not the
-// null key. The error says why text is not a value of the encoding.
+// AppendKey appends the encoded text to dst, or returns an error if the text is invalid for the
+// encoding. A successful result is never nil, so it cannot be mistaken for the null key.
 func (e KeyEncoding) AppendKey(dst []byte, text string) ([]byte, error) {
 	if dst == nil {
 		dst = []byte{}
@@ -156,10 +151,8 @@ func parseInt(text string, bits int) (int64, error) {
 	return n, nil
 }
 
-// appendJSON appends text as a JSON string the way Jackson, Java's usual JSON
-// serializer, writes it: short escapes where JSON has them, \u00XX in capitals
-// for other control characters, everything else as it is. (Go's encoding/json
-// also escapes U+2028, and < > & by default, which would make other keys.)
+// appendJSON appends a JSON string exactly as Java's Jackson library writes it. Go's encoding/json
+// would change the hash, because it escapes more characters and uses lower-case hex digits.
 func appendJSON(dst []byte, text string) []byte {
 	const digits = "0123456789ABCDEF"
 	dst = append(dst, '"')
@@ -210,10 +203,9 @@ func appendBase64(dst []byte, text string) ([]byte, error) {
 	return append(dst, b...), nil
 }
 
-// Text returns the text whose key is the given bytes, the inverse of AppendKey up
-// to spelling: hexadecimal in lower case, base64 padded, UUIDs with hyphens.
-// Bytes that are no value of the encoding, and the null key, come back as they
-// are.
+// Text is the inverse of [KeyEncoding.AppendKey]. It returns the canonical form: lower-case hex,
+// padded base64 or a hyphenated UUID. Bytes that are invalid for the encoding are returned
+// unchanged.
 func (e KeyEncoding) Text(key []byte) string {
 	switch {
 	case e.kind == int32Kind && len(key) == 4:
@@ -240,11 +232,11 @@ func (e KeyEncoding) Text(key []byte) string {
 	return string(key)
 }
 
-// ForEncoding returns the client as it maps keys of encoding e. Only clients
-// that hash a Java object instead of bytes differ: with int32, int64 and uuid
-// the object is an Integer, a Long or a UUID, and its own hashCode counts. Pulsar's
-// Java client takes such keys as bytes, of which it hashes the Base64 text. Keys of
-// another length are refused.
+// ForEncoding adapts the client to keys in encoding e. Most clients hash bytes and are returned
+// unchanged.
+//
+// For integer and UUID keys, Spring and Flink use the Java object's hashCode. Pulsar's Java client
+// hashes the Base64 form of binary keys. An adapted client rejects keys of the wrong length.
 func (c *Client) ForEncoding(e KeyEncoding) *Client {
 	var name string
 	var hashCode func([]byte) uint32

@@ -16,13 +16,13 @@ func encoding(t testing.TB, name string) partition.KeyEncoding {
 		t.Fatal(err)
 	}
 	if e.String() != name {
-		t.Errorf("encoding %q calls itself %q", name, e)
+		t.Errorf("encoding %q: String() = %q", name, e)
 	}
 	return e
 }
 
-// TestKeyEncodings asserts bytes known from the serializers themselves; the
-// Avro rows follow the Confluent wire format and the Avro specification.
+// TestKeyEncodings uses the output of the real serializers. The Avro rows follow the Confluent
+// wire format and the Avro specification.
 func TestKeyEncodings(t *testing.T) {
 	for _, row := range []struct{ encoding, text, want string }{
 		{"raw", "8831", "38383331"},
@@ -57,8 +57,6 @@ func TestKeyEncodings(t *testing.T) {
 	}
 }
 
-// TestSerializersDecideThePartition asserts that one number is three keys
-// (Java, 12 partitions).
 func TestSerializersDecideThePartition(t *testing.T) {
 	java, err := partition.Lookup("java")
 	if err != nil {
@@ -87,7 +85,7 @@ func TestBadKeys(t *testing.T) {
 		{"hex", "zz", "not hexadecimal"},
 		{"base64", "AP8==", "not base64"},
 		{"base64", "A", "not base64"},
-		{"base64", "AP9=", "not base64"}, // bits beyond the last byte are set
+		{"base64", "AP9=", "not base64"}, // non-zero padding bits
 		{"base64", "AP8\n", "not base64"},
 		{"json", "\xff", "not valid UTF-8"},
 		{"avro:1", "\xff", "not valid UTF-8"},
@@ -114,8 +112,6 @@ func TestBadEncodingNames(t *testing.T) {
 	}
 }
 
-// TestEncodingRoundTrip asserts that the text shown for a key leads back to the
-// same bytes.
 func TestEncodingRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		name := rapid.SampledFrom([]string{"raw", "json", "int32", "int64", "uuid-binary", "avro:7", "hex", "base64"}).Draw(t, "encoding")
@@ -142,8 +138,7 @@ func TestEncodingRoundTrip(t *testing.T) {
 	})
 }
 
-// TestObjectHashes asserts that clients which hash a Java object see Long and
-// Integer keys, not their text.
+// TestObjectHashes checks that Spring and Flink use the hashCode of Integer, Long and UUID keys.
 func TestObjectHashes(t *testing.T) {
 	flink, err := partition.Lookup("flink")
 	if err != nil {
@@ -174,7 +169,7 @@ func TestObjectHashes(t *testing.T) {
 			t.Errorf("spring, %s %s: got %v, want %d", row.encoding, row.text, got, row.want)
 		}
 		if got := flink.ForEncoding(e).Place(key, 97); !got.Decided() {
-			t.Errorf("flink, %s %s: refused, but it can hash the object", row.encoding, row.text)
+			t.Errorf("flink rejected the %s key %s", row.encoding, row.text)
 		}
 	}
 	if java, _ := partition.Lookup("java"); java.ForEncoding(partition.Int64) != java {
@@ -182,8 +177,8 @@ func TestObjectHashes(t *testing.T) {
 	}
 }
 
-// TestPulsarBinaryKeys asserts what the Java client 5.0.1 does with keyBytes: it
-// hashes their Base64 text. The Long's partition was computed with other software.
+// TestPulsarBinaryKeys checks that binary keys are hashed as Base64 text, as in the Java client
+// 5.0.1. The partition of the Long was computed independently.
 func TestPulsarBinaryKeys(t *testing.T) {
 	pulsar, err := partition.Lookup("pulsar-java")
 	if err != nil {

@@ -8,9 +8,8 @@ const (
 	flinkMaxKeyGroups = 1 << 15
 )
 
-// flinkHash returns the non-negative number whose remainder by the maximum
-// parallelism is the key group: MurmurHash3 (x86, 32 bit) of the one int that
-// is the key object's hash code, made non-negative.
+// flinkHash returns the absolute value of the 32-bit MurmurHash3 of a Java hash code. The key
+// group is this value modulo the maximum parallelism.
 //
 // Source: Flink, MathUtils.murmurHash and KeyGroupRangeAssignment.
 func flinkHash(hashCode uint32) uint32 {
@@ -33,9 +32,8 @@ func flinkHash(hashCode uint32) uint32 {
 	}
 }
 
-// FlinkKeyGroups returns the number of key groups (the maximum parallelism)
-// that Flink chooses for an operator of the given parallelism: the next power of
-// two at or above one and a half times it, held in 128…32768.
+// FlinkKeyGroups returns Flink's default number of key groups (the maximum parallelism). This is
+// 1.5 times the parallelism, rounded up to a power of two and clamped to [128, 32768].
 func FlinkKeyGroups(parallelism int) int {
 	want := uint64(parallelism) + uint64(parallelism)/2
 	return int(min(max(uint64(1)<<bits.Len64(want-1), flinkMinKeyGroups), flinkMaxKeyGroups))
@@ -51,7 +49,6 @@ var flinkSubtask = func() Reduction {
 	return r
 }()
 
-// flinkOf makes Flink's hash of the hash code of one Java key type.
 func flinkOf(name string, hashCode func(key []byte) uint32) Hash {
 	return word("murmur3("+name+")", 31, func(key []byte) uint32 { return flinkHash(hashCode(key)) })
 }

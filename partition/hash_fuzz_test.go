@@ -20,20 +20,19 @@ import (
 	"github.com/twmb/murmur3"
 )
 
-// Every fuzz target here compares with an implementation that shares no code
-// with ours: another library, or the definition written another way (bit by bit,
-// in exact arithmetic, backwards). Run one with
+// Each fuzz target compares a hash with an independent implementation: another library or a direct
+// transcription of the definition. To run one:
 //
 //	go test ./partition -fuzz '^FuzzMurmur2$' -fuzztime 45s
 
-// trapKeys are keys that catch known mistakes: hashes at the edges of int32,
-// every length, signed tails, text that is not valid, tags.
+// seedKeys returns keys that expose common bugs: hashes at the int32 limits, all short lengths,
+// high tail bytes, invalid UTF-8 and Redis hash tags.
 func trapKeys() [][]byte {
 	var keys [][]byte
 	for _, s := range []string{
 		"a7d6506c", "3334f6a5", "a5d4305c", "027d5343", "e3871844", "039d77d8", // murmur2
 		"4e85ec36", "ffffffff", "9d0ad96d", // crc32
-		"c328", "eda080", "f09f98", "ff", "c080", "feff0069", // no UTF-8
+		"c328", "eda080", "f09f98", "ff", "c080", "feff0069", // invalid UTF-8
 	} {
 		key, err := hex.DecodeString(s)
 		if err != nil {
@@ -56,17 +55,16 @@ func trapKeys() [][]byte {
 	return keys
 }
 
-// trapCounts are partition counts at which wrong reductions show, and the limits.
+// seedCounts includes the limits and counts that expose wrong reductions.
 var trapCounts = []int{1, 2, 3, 6, 7, 12, 16, 50, 97, 1000, 1024, 1 << 30, MaxPartitions}
 
-// seed adds every trap key, with counts in turn.
 func seed(f *testing.F) {
 	for i, key := range trapKeys() {
 		f.Add(key, uint32(trapCounts[i%len(trapCounts)]))
 	}
 }
 
-// anyCount makes a partition count of any number.
+// anyCount maps n to a valid partition count.
 func anyCount(n uint32) int { return int(n%MaxPartitions) + 1 }
 
 // placer returns a function that checks a client's placement.
@@ -83,7 +81,6 @@ func placer(t *testing.T, key []byte, n int) func(client string, want int) {
 	}
 }
 
-// saramaPartition asks one of sarama's own partitioners.
 func saramaPartition(t *testing.T, p sarama.Partitioner, key []byte, n int) int {
 	got, err := p.Partition(&sarama.ProducerMessage{Key: sarama.ByteEncoder(key)}, int32(n))
 	if err != nil {
@@ -92,7 +89,6 @@ func saramaPartition(t *testing.T, p sarama.Partitioner, key []byte, n int) int 
 	return int(got)
 }
 
-// franzPartitioner returns franz-go's partitioner of keys.
 func franzPartitioner(hasher kgo.PartitionerHasher) func(key []byte, n int) int {
 	p := kgo.StickyKeyPartitioner(hasher).ForTopic("t")
 	return func(key []byte, n int) int { return p.Partition(&kgo.Record{Key: key}, n) }
@@ -111,8 +107,7 @@ func FuzzMurmur2(f *testing.F) {
 		if want := textbookMurmur2(key); got != want {
 			t.Fatalf("%x: got %08x, the definition gives %08x", key, got, want)
 		}
-		// At 2^31 partitions, where int has room for them, the partition is the
-		// masked hash itself.
+		// With 2^31 partitions, the partition equals the masked hash. This needs a 64-bit int.
 		if all := uint64(1) << 31; strconv.IntSize > 32 {
 			if want := franz(key, int(all)); int(got&0x7fffffff) != want {
 				t.Fatalf("%x: masked hash is %08x, franz-go's %08x", key, got&0x7fffffff, want)
@@ -157,7 +152,7 @@ func FuzzFNV1a(f *testing.F) {
 			reference := saramaPartition(t, referenceHash, key, n)
 			check("sarama-reference", reference)
 			check("kafka-go-reference", reference)
-			if math.MaxInt > math.MaxUint32 { // the preset is its answer on 64-bit platforms
+			if math.MaxInt > math.MaxUint32 { // the preset describes 64-bit platforms
 				check("franz-go-sarama-hasher", misnamed(key, n))
 			}
 		}
@@ -203,8 +198,8 @@ func FuzzCRC32(f *testing.F) {
 	})
 }
 
-// polynomial returns the sum of units[i]·31^(last-i), wrapping: the definition in
-// the documentation of String.hashCode, summed from the end.
+// polynomial returns the sum of units[i]·31^(last-i) modulo 2^32, the documented definition of
+// String.hashCode.
 func polynomial[T byte | uint16](units []T) uint32 {
 	var sum int32
 	power := int32(1)
@@ -222,7 +217,7 @@ func FuzzJavaStringHash(f *testing.F) {
 			t.Fatalf("pulsar-go, %x: got %08x, want %08x", key, got, want)
 		}
 		if !utf8.Valid(key) {
-			return // not a Java string: refused before hashing
+			return // clients reject invalid UTF-8 before hashing
 		}
 		want := polynomial(utf16.Encode([]rune(string(key))))
 		if got := javaStringHash(key); got != want {
@@ -231,8 +226,8 @@ func FuzzJavaStringHash(f *testing.F) {
 	})
 }
 
-// A double is a JavaScript number that happens to be whole: every operation is
-// done exactly and then rounded to 53 bits, ties to even.
+// A double emulates an integer-valued JavaScript number. Each operation rounds to 53 bits, with
+// ties to even.
 type double struct{ *big.Float }
 
 func newDouble(i int64) double {
@@ -259,7 +254,7 @@ func (a double) xor(b int32) double { return newDouble(int64(a.int32() ^ b)) }
 // unsignedShift is a >>> n.
 func (a double) unsignedShift(n uint) int32 { return int32(uint32(a.int32()) >> n) }
 
-// exactKafkaJS is KafkaJS's legacy hash in these numbers.
+// exactKafkaJS computes the legacy KafkaJS hash with emulated JavaScript numbers.
 func exactKafkaJS(key []byte) uint32 {
 	m := newDouble(0x5bd1e995)
 	unit := func(i int) int32 {
@@ -269,7 +264,7 @@ func exactKafkaJS(key []byte) uint32 {
 		return int32(key[i])
 	}
 	h := newDouble(-1756908916).xor(int32(len(key)))    // 0x9747b28c as int32
-	for i := 0; float64(i) < float64(len(key))/4; i++ { // not floored
+	for i := 0; float64(i) < float64(len(key))/4; i++ { // floating-point division, as in JavaScript
 		k := newDouble(0)
 		for j := range 4 {
 			k = k.plus(newDouble(int64(unit(4*i+j) << (8 * j))))
@@ -307,9 +302,8 @@ func FuzzKafkaJSFloat(f *testing.F) {
 	})
 }
 
-// signedMurmur3 is the first half of MurmurHash3 x64 128 in int64, laid out as
-// Cassandra's Java code is, in which bytes are signed when the tail is gathered.
-// With signed false it is the published algorithm, which twmb/murmur3 checks.
+// signedMurmur3 returns the first half of MurmurHash3 x64 128. If signed is true, it sign-extends
+// tail bytes as Cassandra does. Otherwise it must match twmb/murmur3.
 func signedMurmur3(key []byte, signed bool) int64 {
 	var c1, c2 uint64 = 0x87c37b91114253d5, 0x4cf5ad432745937f
 	var h1, h2 int64
@@ -382,8 +376,7 @@ func FuzzCassandraToken(f *testing.F) {
 	})
 }
 
-// bitwiseCRC16 is CRC-16/XMODEM as a division of polynomials, one bit at a time,
-// with the sixteen zero bits at the end written out.
+// bitwiseCRC16 computes CRC-16/XMODEM by polynomial long division.
 func bitwiseCRC16(data []byte) uint16 {
 	var remainder uint32
 	for _, b := range append(slices.Clone(data), 0, 0) {
@@ -438,7 +431,7 @@ func FuzzEvenRanges(f *testing.F) {
 		for _, n := range []int{anyCount(random), 1, 2, 3, 7, MaxPartitions} {
 			d := Digest{Hi: hi, Lo: lo}
 			digests := []*big.Int{d.Big(), new(big.Int).Sub(limit, big.NewInt(1))}
-			// Both sides of the border of a shard, of the last one too.
+			// Test both sides of shard boundaries, including the last.
 			width := new(big.Int).Div(limit, big.NewInt(int64(n)))
 			for _, k := range []int64{int64(hi % uint64(n)), int64(n - 1), int64(n)} {
 				border := new(big.Int).Mul(width, big.NewInt(k))
@@ -459,9 +452,7 @@ func FuzzEvenRanges(f *testing.F) {
 	})
 }
 
-// keyGroups restates Flink's default maximum parallelism as a search: the
-// smallest power of two from 128 on that reaches one and a half times the
-// parallelism, but no more than 32768.
+// keyGroups computes Flink's default maximum parallelism by repeated doubling.
 func keyGroups(parallelism int) int {
 	groups := 128
 	for groups < 32768 && groups < parallelism+parallelism/2 {
@@ -502,10 +493,8 @@ func FuzzFlink(f *testing.F) {
 	})
 }
 
-// FuzzPlace asks every client for every kind of key: it must not panic, a
-// decided placement must be in range, and hashing once and reducing later must
-// give the same. Clients of Java objects are asked as they take text, an Integer,
-// a Long and a UUID.
+// FuzzPlace checks, for every client and key type, that Place never panics, stays in range and
+// agrees with PlaceDigest.
 func FuzzPlace(f *testing.F) {
 	for i, key := range trapKeys() {
 		f.Add(key, i%7 == 0, uint32(trapCounts[i%len(trapCounts)]-1))
@@ -532,7 +521,7 @@ func FuzzPlace(f *testing.F) {
 				}
 				d, rule := c.Digest(key)
 				if later := c.PlaceDigest(d, rule, n); got != later {
-					t.Fatalf("%s, key %x, n=%d: Place gives %v, Digest and Settle %v", c.Name, key, n, got, later)
+					t.Fatalf("%s, key %x, n=%d: Place = %v, PlaceDigest = %v", c.Name, key, n, got, later)
 				}
 				if rule != Hashed {
 					if d != (Digest{}) || got.Decided() != (rule == PartitionZero) {
@@ -550,7 +539,7 @@ func FuzzPlace(f *testing.F) {
 				}
 				if c.Reduction.Reduce32 != nil {
 					if narrow := c.Reduction.Reduce32(uint32(d.Lo), int32(n)); narrow != c.Reduce(d, n) {
-						t.Fatalf("%s, key %x, n=%d: Of32 gives %d, Reduce %d", c.Name, key, n, narrow, c.Reduce(d, n))
+						t.Fatalf("%s, key %x, n=%d: Reduce32 = %d, Reduce = %d", c.Name, key, n, narrow, c.Reduce(d, n))
 					}
 				}
 			}

@@ -9,39 +9,32 @@ import (
 	"unicode/utf8"
 )
 
-// Redacted says what is known of keys whose bytes are not known: a table with hidden
-// keys (see [KeyTable.Hide]) holds of each its digests, so that every client that
-// uses one of the hashes can be replayed at any partition count. The null key and
-// the empty key are never hidden.
+// Redacted describes a [KeyTable] that stores hashes instead of keys. Any client that uses one of
+// these hashes can still place the keys at any partition count. Null and empty keys are never
+// redacted.
 //
-// That hides a key from readers, and not from somebody who wants to know it. The
-// hashes are public functions that can be computed backwards:
-//
-//   - A key whose length is known and which has no more bits than its digests can be
-//     computed from these: one of 4 bytes from murmur2 or from crc32 alone, in no time,
-//     and one of up to 8 bytes from both, in 2^32 steps at most. That is every int32
-//     and int64. Of shorter and of text keys even fewer steps are needed, and Size and
-//     RunesMax tell the length.
-//   - A longer key is found by whoever has it among candidates and hashes them.
+// Redaction prevents accidental disclosure, but does not stop an attacker. A 4-byte key can be
+// computed directly from its murmur2 or crc32 hash. An 8-byte key can be recovered from both in at
+// most 2^32 steps. Longer keys can be found by hashing guesses.
 type Redacted struct {
-	// Hashes are those of which a key's digests are, at least one. Of a hash that this
-	// version does not know, only Name and Bits are set.
+	// Hashes lists the stored hash functions and must not be empty. A hash that this version does
+	// not implement has only Name and Bits.
 	Hashes []Hash
 
-	// Encoding is how the texts of the keys became the bytes that were hashed.
+	// Encoding is the key encoding that was applied before hashing.
 	Encoding KeyEncoding
 
-	// What the rules of some clients depend on.
+	// These properties of the original keys determine whether a client accepts them.
 	UTF8     bool // every key is valid UTF-8
-	RunesMax int  // the longest key in characters, 0 if no key is hidden
-	Size     int  // the length of every key in bytes, 0 if they differ
+	RunesMax int  // maximum length in characters; 0 if no key is redacted
+	Size     int  // common length in bytes; 0 if lengths differ
 
-	// Names are what is shown of some keys, by their index in the table.
+	// Names holds optional display names by key index.
 	Names map[int]string
 }
 
-// HashNamed returns the hash that a client uses for keys of an encoding, by the
-// name of the hash or of the client. The error lists the names of hashes.
+// HashNamed looks up a hash by its own name or by a client name, for keys in encoding e. The error
+// lists the valid hash names.
 func HashNamed(name string, e KeyEncoding) (Hash, error) {
 	if c, err := Lookup(name); err == nil && !c.IgnoresKey() {
 		return c.ForEncoding(e).Hash, nil
@@ -60,10 +53,9 @@ func HashNamed(name string, e KeyEncoding) (Hash, error) {
 	return Hash{}, fmt.Errorf("unknown hash %q: want %s, or a client preset that hashes the key", name, strings.Join(names, ", "))
 }
 
-// bytes is the length of a digest of the hash, as a hidden key holds it.
 func (h Hash) bytes() int { return (h.Bits + 7) / 8 }
 
-// Len is the length of the digests of one key in bytes.
+// Len returns the size of one redacted key in bytes.
 func (h *Redacted) Len() int {
 	n := 0
 	for _, hash := range h.Hashes {
@@ -72,10 +64,8 @@ func (h *Redacted) Len() int {
 	return n
 }
 
-// AppendDigests appends the digests of a key, neither null nor empty, to dst, as a
-// table of hidden keys holds them: in the order of the hashes, big-endian, each in
-// as many bytes as its bits need. It takes the key into account in UTF8, RunesMax
-// and Size, which begin as true, 0 and 0. Every hash must be a known one.
+// AppendDigests appends the redacted form of a non-empty key to dst: one big-endian digest for
+// each of Hashes. It also updates UTF8, RunesMax and Size. Every hash must have a Sum function.
 func (h *Redacted) AppendDigests(dst, key []byte) []byte {
 	h.note(&Redacted{UTF8: utf8.Valid(key), RunesMax: utf8.RuneCount(key), Size: len(key)})
 	var word [16]byte
@@ -88,7 +78,6 @@ func (h *Redacted) AppendDigests(dst, key []byte) []byte {
 	return dst
 }
 
-// note takes what is true of other keys into account.
 func (h *Redacted) note(other *Redacted) {
 	switch {
 	case other.RunesMax == 0:
@@ -104,8 +93,8 @@ func (h *Redacted) note(other *Redacted) {
 	}
 }
 
-// Common returns what is known of the keys of both tables together: the hashes
-// that both have, in the order of h, and no names. Both have one encoding.
+// Common describes the union of two redacted tables with the same encoding. It keeps the hashes
+// that both have, in h's order, and drops Names.
 func (h *Redacted) Common(other *Redacted) *Redacted {
 	common := &Redacted{Encoding: h.Encoding, UTF8: h.UTF8, RunesMax: h.RunesMax, Size: h.Size}
 	common.note(other)
@@ -117,8 +106,8 @@ func (h *Redacted) Common(other *Redacted) *Redacted {
 	return common
 }
 
-// Project appends those digests of a hidden key that other has, too, in the order
-// of other, whose hashes are all among those of h.
+// Project converts a redacted key to the layout of other and appends it to dst. The hashes of
+// other must be a subset of h's.
 func (h *Redacted) Project(dst, digests []byte, other *Redacted) []byte {
 	for _, hash := range other.Hashes {
 		from, bytes := h.place(h.find(hash.Name))
@@ -127,12 +116,12 @@ func (h *Redacted) Project(dst, digests []byte, other *Redacted) []byte {
 	return dst
 }
 
-// find returns the index of the hash with the name, or -1.
+// find returns the index of the named hash, or -1.
 func (h *Redacted) find(name string) int {
 	return slices.IndexFunc(h.Hashes, func(hash Hash) bool { return hash.Name == name })
 }
 
-// place returns where the digest of the i'th hash begins, and its length.
+// span returns the offset and length of digest i within a redacted key.
 func (h *Redacted) place(i int) (from, bytes int) {
 	for _, hash := range h.Hashes[:i] {
 		from += hash.bytes()
@@ -140,7 +129,6 @@ func (h *Redacted) place(i int) (from, bytes int) {
 	return from, h.Hashes[i].bytes()
 }
 
-// names lists the hashes for a message.
 func (h *Redacted) names() string {
 	list := make([]string, len(h.Hashes))
 	for i, hash := range h.Hashes {
@@ -152,9 +140,8 @@ func (h *Redacted) names() string {
 	return list[0]
 }
 
-// MarkRedacted declares that the keys of the table, but for the null key and the empty
-// one, are hidden: what was added is not their bytes but their digests, see
-// [Hidden.AppendDigests]. It panics if a key has another length than digests have.
+// MarkRedacted declares that the table's non-empty keys came from [Redacted.AppendDigests]. It
+// panics if a key has the wrong length.
 func (t *KeyTable) MarkRedacted(h *Redacted) {
 	for i := range t.Len() {
 		if n := len(t.Key(i)); n != 0 && n != h.Len() {
@@ -164,17 +151,13 @@ func (t *KeyTable) MarkRedacted(h *Redacted) {
 	t.redacted = h
 }
 
-// Redacted returns what is known of the hidden keys of the table, nil if the bytes
-// of all keys are known.
+// Redacted returns the table's redaction details, or nil if it holds the original keys.
 func (t *KeyTable) Redacted() *Redacted { return t.redacted }
 
-// isRedacted reports whether key i is hidden.
 func (t *KeyTable) isRedacted(i int) bool { return t.redacted != nil && len(t.Key(i)) > 0 }
 
-// CheckClient returns an error unless it can be said where the client puts every key
-// of the table, if the texts of keys became bytes with the given encoding. That can
-// be said of all keys whose bytes are known. Ask before [NewDigests], with the client
-// as the registry has it.
+// CheckClient returns an error if the table is redacted and lacks the information to place keys
+// with client c and encoding e. Call it before [NewDigests].
 func (t *KeyTable) CheckClient(c *Client, e KeyEncoding) error {
 	h := t.redacted
 	switch {
@@ -193,8 +176,8 @@ func (t *KeyTable) CheckClient(c *Client, e KeyEncoding) error {
 	return fmt.Errorf("the redacted profile has only %s hashes, but %s needs %s: recreate it with --hashes %[3]s or without --redact", h.names(), c.Name, c.Hash.Name)
 }
 
-// rule returns what the client does with the hidden keys. The error says that it
-// depends on what is not known of them.
+// rule returns the rule that c applies to all redacted keys. It fails if c may reject some of
+// them, because they can no longer be identified.
 func (h *Redacted) rule(c *Client) (Rule, error) {
 	unknown := func(what string) (Rule, error) {
 		return Refused, fmt.Errorf("%s accepts only %s, and some redacted keys do not qualify: recreate the profile without --redact", c.Name, what)
@@ -214,8 +197,8 @@ func (h *Redacted) rule(c *Client) (Rule, error) {
 	return Hashed, nil
 }
 
-// RuleOf returns what the client does with key i, see [Client.RuleOf]. It panics
-// if that is not known, see [KeyTable.Replays].
+// RuleOf returns the rule that c applies to key i. It may panic if [KeyTable.CheckClient] would
+// fail.
 func (t *KeyTable) RuleOf(i int, c *Client) Rule {
 	if !t.isRedacted(i) {
 		return c.RuleOf(t.Key(i))
@@ -227,9 +210,8 @@ func (t *KeyTable) RuleOf(i int, c *Client) Rule {
 	return rule
 }
 
-// Text returns the text of key i as results hold it, if the keys were read with the
-// encoding. Of a hidden key it is its name, or else what [Hidden.Short]
-// returns.
+// Text decodes key i for output. A redacted key is shown by its display name, or else by
+// [Redacted.Short].
 func (t *KeyTable) Text(i int, e KeyEncoding) KeyText {
 	if !t.isRedacted(i) {
 		return NewKeyText(t.Key(i), e)
@@ -240,15 +222,12 @@ func (t *KeyTable) Text(i int, e KeyEncoding) KeyText {
 	return TextOf(t.redacted.Short(t.Key(i)))
 }
 
-// Short returns a short form of the digests of a key: the first, as in
-// murmur2:1a2b3c4d.
+// Short formats the first digest of a redacted key, as in "murmur2:1a2b3c4d".
 func (h *Redacted) Short(digests []byte) string {
 	hash := h.Hashes[0]
 	return hash.Name + ":" + hex.EncodeToString(digests[:hash.bytes()])
 }
 
-// digests are the digests of a table of hidden keys. It panics if the table does
-// not have those of the client.
 func (h *Redacted) digests(t *KeyTable, c *Client) *Digests {
 	d := &Digests{client: c}
 	d.setRules(t)

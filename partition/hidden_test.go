@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// hide returns the table with the keys hidden behind the hashes.
+// redact returns a redacted copy of the table with the named hashes.
 func hide(t interface{ Fatal(...any) }, table *partition.KeyTable, e partition.KeyEncoding, hashes ...string) *partition.KeyTable {
 	h := &partition.Redacted{Encoding: e, UTF8: true}
 	for _, name := range hashes {
@@ -33,7 +33,6 @@ func hide(t interface{ Fatal(...any) }, table *partition.KeyTable, e partition.K
 	return &hidden
 }
 
-// everyHash names the hashes of all clients that have one.
 func everyHash(e partition.KeyEncoding) []string {
 	seen, names := map[string]bool{}, []string{}
 	for _, c := range partition.Clients() {
@@ -45,8 +44,8 @@ func everyHash(e partition.KeyEncoding) []string {
 	return names
 }
 
-// TestHiddenKeys asserts that a table of hidden keys places each where the client
-// itself places the key, for every client, or says beforehand that it cannot.
+// TestRedactedKeys checks that redaction preserves placements for every client that CheckClient
+// accepts.
 func TestHiddenKeys(t *testing.T) {
 	refused, answered := 0, 0
 	rapid.Check(t, func(t *rapid.T) {
@@ -61,7 +60,7 @@ func TestHiddenKeys(t *testing.T) {
 			for _, text := range rapid.SliceOfDistinct(rapid.OneOf(rapid.String(), rapid.StringMatching(`[a-z]{250,260}`)), func(s string) string { return s }).Draw(t, "texts") {
 				add([]byte(text))
 			}
-			if rapid.Bool().Draw(t, "bytes that are no text") {
+			if rapid.Bool().Draw(t, "invalid UTF-8") {
 				add([]byte{0xff, 0x80, 0})
 			}
 		} else {
@@ -86,7 +85,7 @@ func TestHiddenKeys(t *testing.T) {
 			if err := hidden.CheckClient(registered, e); err != nil {
 				refused++
 				if contains(hashes, c.Hash.Name) && !c.Text && c.MaxRunes == 0 {
-					t.Fatalf("%s: %v, but its hash is there", c.Name, err)
+					t.Fatalf("%s: got error %v although its hash is stored", c.Name, err)
 				}
 				continue
 			}
@@ -95,16 +94,16 @@ func TestHiddenKeys(t *testing.T) {
 			d.Place(placements, n)
 			for i, got := range placements {
 				if want := c.Place(table.Key(i), n); got != want || d.PlaceKey(i, n) != want {
-					t.Fatalf("%s puts key %q at %v of %d, hidden at %v and %v", c.Name, table.Key(i), want, n, got, d.PlaceKey(i, n))
+					t.Fatalf("%s, key %q: want partition %v of %d, got %v and %v after redaction", c.Name, table.Key(i), want, n, got, d.PlaceKey(i, n))
 				}
 				if got, want := hidden.RuleOf(i, c), c.RuleOf(table.Key(i)); got != want {
-					t.Fatalf("%s has rule %v for key %q, hidden %v", c.Name, want, table.Key(i), got)
+					t.Fatalf("%s: want rule %v for key %q, got %v after redaction", c.Name, want, table.Key(i), got)
 				}
 			}
 		}
 	})
 	if refused < 100 || answered < 100 {
-		t.Errorf("%d refused and %d answered: the test shows nothing", refused, answered)
+		t.Errorf("%d clients rejected and %d accepted, want at least 100 of each", refused, answered)
 	}
 }
 
@@ -122,10 +121,8 @@ func int64Key(n int64) []byte {
 	return key
 }
 
-// TestHiddenDigests compares digests with published ones: murmur2 of "21" is Kafka's
-// own vector -973932308 (UtilsTest.java), crc32 of "123456789" the check value
-// cbf43926 of CRC-32/ISO-HDLC, FNV-1a of "foobar" bf9cf968 (RFC 9923), MD5 of "abc"
-// that of RFC 1321.
+// TestRedactedDigests uses published values: Kafka's UtilsTest.java (murmur2), the CRC-32/ISO-HDLC
+// check value, RFC 9923 (FNV-1a) and RFC 1321 (MD5).
 func TestHiddenDigests(t *testing.T) {
 	for _, row := range []struct{ hash, key, want string }{
 		{"murmur2", "21", "murmur2:c5f2f8ec"},
@@ -145,16 +142,15 @@ func TestHiddenDigests(t *testing.T) {
 	}
 }
 
-// TestShortKeysAreNoSecret computes keys of 4 bytes from their digests, step by step
-// backwards, and so shows what the comment of Hidden says: murmur2 of 4 bytes is
-// k·m, mixed and xored into the seed, and three steps at the end that lose nothing.
+// TestShortKeysAreRecoverable inverts murmur2 for 4-byte keys, to confirm the warning in the
+// Redacted documentation.
 func TestShortKeysAreNoSecret(t *testing.T) {
 	const m, inverse, seed = 0x5bd1e995, 0xe59b19bd, 0x9747b28c
 	one := uint32(m)
 	if one *= inverse; one != 1 {
 		t.Fatalf("%#x is not the inverse", uint32(inverse))
 	}
-	backwards := func(x uint32, shift int) uint32 { // of x ^= x >> shift
+	backwards := func(x uint32, shift int) uint32 { // inverts x ^= x >> shift
 		y := x
 		for range 32/shift + 1 {
 			y = x ^ y>>shift
@@ -205,7 +201,7 @@ func TestReplays(t *testing.T) {
 			t.Errorf("%s: %s\nwant %s", name, got, want)
 		}
 		if err := table.CheckClient(c, partition.JSON); err != nil {
-			t.Errorf("%s: %v, of keys that are not hidden", name, err)
+			t.Errorf("%s: got error %v for unredacted keys", name, err)
 		}
 	}
 	c, _ := partition.Lookup("java")
@@ -216,6 +212,6 @@ func TestReplays(t *testing.T) {
 		t.Errorf("unknown hash: %v", err)
 	}
 	if _, err := partition.HashNamed("kafka-go", partition.Raw); err == nil {
-		t.Error("a client that ignores keys has a hash")
+		t.Error("HashNamed accepted a client that ignores keys")
 	}
 }

@@ -5,9 +5,8 @@ import (
 	"unicode/utf8"
 )
 
-// javaStringHash returns Java's String.hashCode of a text: h = 31·h + unit over
-// its UTF-16 code units, wrapping. The caller has checked that key is valid
-// UTF-8, since what a Java string holds otherwise depends on its decoder.
+// javaStringHash returns Java's String.hashCode, which is computed over UTF-16 code units. The key
+// must be valid UTF-8.
 func javaStringHash(key []byte) uint32 {
 	var h uint32
 	for len(key) > 0 {
@@ -23,18 +22,15 @@ func javaStringHash(key []byte) uint32 {
 	return h
 }
 
-// javaIntegerHash returns Integer.hashCode of a 4-byte big-endian key: the
-// integer itself.
+// javaIntegerHash returns Integer.hashCode of a 4-byte big-endian key.
 func javaIntegerHash(key []byte) uint32 { return binary.BigEndian.Uint32(key) }
 
-// javaLongHash returns Long.hashCode of an 8-byte big-endian key: the low half
-// xor the high half.
+// javaLongHash returns Long.hashCode of an 8-byte big-endian key.
 func javaLongHash(key []byte) uint32 {
 	return binary.BigEndian.Uint32(key) ^ binary.BigEndian.Uint32(key[4:])
 }
 
-// javaUUIDHash returns UUID.hashCode of a 16-byte key: the xor of its four
-// words.
+// javaUUIDHash returns UUID.hashCode of a 16-byte key.
 func javaUUIDHash(key []byte) uint32 { return javaLongHash(key[:8]) ^ javaLongHash(key[8:]) }
 
 // javaUUIDTextHash is javaUUIDHash for a UUID in text form. Other text hashes as a String.

@@ -9,39 +9,37 @@ import (
 // MaxKeys is the largest number of distinct keys that a [KeyTable] holds.
 const MaxKeys = math.MaxInt32
 
-// A KeyTable holds distinct keys with their weights, compactly: the key bytes
-// stand one after another in an arena. Keys are numbered from 0 in the order in
-// which they were added. The zero value is an empty table.
+// A KeyTable stores distinct keys with their record counts, sizes and tenants. Keys are indexed
+// from 0 in insertion order, and their bytes share one buffer (the arena). The zero value is an
+// empty table.
 //
-// A table does not look for duplicates; whoever fills it does (see the package
-// bench/workload).
+// The caller is responsible for avoiding duplicate keys.
 type KeyTable struct {
 	arena    []byte
 	ends     []int   // end of key i in the arena
 	null     int     // 1 + index of the null key, 0 if there is none
 	records  []int64 // records with key i
-	bytes    []int64 // bytes of those records; nil as long as all are 0
-	tenant   []int32 // index into tenants; nil as long as all are 0
+	bytes    []int64 // total size of those records; nil while all are 0
+	tenant   []int32 // index into tenants; nil while all are 0
 	tenants  []string
-	redacted *Redacted // nil if the bytes of all keys are known
+	redacted *Redacted // nil unless the keys are redacted
 
 	totalRecords, totalBytes int64
 }
 
 // KeyColumns are the columns of a [KeyTable].
 type KeyColumns struct {
-	Arena   []byte  // the bytes of all keys, one after another
+	Arena   []byte  // all keys, concatenated
 	Ends    []int   // end of key i in the arena
 	Records []int64 // records with key i
-	Bytes   []int64 // bytes of those records; nil if they are unknown
-	Tenant  []int32 // index into Tenants of the tenant of key i; nil if all are 0
+	Bytes   []int64 // total size of those records; nil if unknown
+	Tenant  []int32 // index into Tenants for key i; nil if all are 0
 	Tenants []string
-	Null    int // index of the null key, which has no bytes; -1 if there is none
+	Null    int // index of the null key, or -1
 }
 
-// NewKeyTable returns a table of distinct keys that are in columns already; it keeps
-// these. It fails where adding the keys one by one would have failed, and if the
-// columns do not fit together.
+// NewKeyTable returns a table that takes ownership of the columns. It fails if the columns are
+// inconsistent, a count is negative or a total overflows.
 func NewKeyTable(c KeyColumns) (*KeyTable, error) {
 	n := len(c.Ends)
 	if n > MaxKeys {
@@ -80,10 +78,9 @@ func NewKeyTable(c KeyColumns) (*KeyTable, error) {
 
 var errTooManyKeys = fmt.Errorf("more than %d distinct keys", MaxKeys)
 
-// Add appends a key with its number of records and their total bytes, both
-// zero or more, and the index of its tenant (see [KeyTable.SetTenants]); it
-// returns the key's index. A nil key is the null key, of which a table holds at
-// most one.
+// Add appends a key and returns its index. The record and byte counts must not be negative. The
+// tenant is an index into the names given to [KeyTable.SetTenants]. The null key (nil) can be
+// added only once.
 func (t *KeyTable) Add(key []byte, records, bytes int64, tenant int) (int, error) {
 	i := len(t.ends)
 	if i == MaxKeys {
@@ -99,7 +96,7 @@ func (t *KeyTable) Add(key []byte, records, bytes int64, tenant int) (int, error
 		t.null = i + 1
 	}
 	if t.arena == nil {
-		t.arena = []byte{} // so that Key of an empty key is not nil
+		t.arena = []byte{} // keeps the empty key distinct from the null key
 	}
 	t.arena = append(t.arena, key...)
 	t.ends = append(t.ends, len(t.arena))
@@ -109,8 +106,8 @@ func (t *KeyTable) Add(key []byte, records, bytes int64, tenant int) (int, error
 	return i, nil
 }
 
-// appendSparse appends the value of key i to a column that takes no memory until
-// its first value other than 0: many inputs have neither bytes nor tenants.
+// appendSparse appends element i to a column that stays nil until its first non-zero value. This
+// saves memory for inputs without sizes or tenants.
 func appendSparse[T int32 | int64](column []T, i int, value T) []T {
 	if column == nil {
 		if value == 0 {
@@ -138,7 +135,6 @@ func (t *KeyTable) Count(i int, records, bytes int64) error {
 	return nil
 }
 
-// grow adds to the totals, or says why it cannot.
 func (t *KeyTable) grow(records, bytes int64) error {
 	if records < 0 || bytes < 0 {
 		return errors.New("records and bytes must not be negative")
@@ -154,9 +150,8 @@ func (t *KeyTable) grow(records, bytes int64) error {
 	return nil
 }
 
-// WithRecords returns the table with other numbers of records, one for each key: a view
-// that shares all else, to which no keys can be added. It fails where adding the keys
-// with these would have failed.
+// WithRecords returns a read-only view of the table with different record counts, one per key. It
+// fails if a count is negative or the total overflows.
 func (t *KeyTable) WithRecords(records []int64) (*KeyTable, error) {
 	if len(records) != t.Len() {
 		return nil, fmt.Errorf("got %d record counts for %d keys", len(records), t.Len())
@@ -189,14 +184,14 @@ func (t *KeyTable) Encode(e KeyEncoding) (*KeyTable, error) {
 	return &view, nil
 }
 
-// SetTenants gives the names of the tenants that [KeyTable.Add] numbered.
+// SetTenants sets the names for the tenant indexes passed to [KeyTable.Add].
 func (t *KeyTable) SetTenants(names []string) { t.tenants = names }
 
 // Len returns the number of distinct keys.
 func (t *KeyTable) Len() int { return len(t.ends) }
 
-// Key returns the bytes of key i, nil for the null key; of a hidden key its
-// digests, see [KeyTable.Hide]. They must not be changed.
+// Key returns the bytes of key i, or nil for the null key. For a redacted key it returns the
+// digests. The caller must not modify the result.
 func (t *KeyTable) Key(i int) []byte {
 	if i == t.null-1 {
 		return nil
@@ -222,7 +217,7 @@ func (t *KeyTable) Bytes(i int) int64 {
 	return t.bytes[i]
 }
 
-// Tenant returns the name of the tenant of key i, empty if there are none.
+// Tenant returns the tenant name of key i, or "" if the table has no tenants.
 func (t *KeyTable) Tenant(i int) string {
 	switch {
 	case len(t.tenants) == 0:
@@ -233,5 +228,5 @@ func (t *KeyTable) Tenant(i int) string {
 	return t.tenants[t.tenant[i]]
 }
 
-// Total returns the records and bytes of all keys together.
+// Total returns the record and byte counts summed over all keys.
 func (t *KeyTable) Total() (records, bytes int64) { return t.totalRecords, t.totalBytes }

@@ -47,8 +47,7 @@ func TestKeyTable(t *testing.T) {
 	}
 }
 
-// TestKeyTableWithout asserts that bytes and tenants may be left out, and that
-// bytes may come late.
+// TestKeyTableOptionalColumns checks that sizes and tenants can be omitted or added later.
 func TestKeyTableWithout(t *testing.T) {
 	var table partition.KeyTable
 	for _, key := range []string{"a", "b"} {
@@ -71,7 +70,7 @@ func TestKeyTableWithout(t *testing.T) {
 	}
 }
 
-// TestKeyTableLimits asserts that what exceeds a limit changes nothing.
+// TestKeyTableLimits checks that a failed update leaves the table unchanged.
 func TestKeyTableLimits(t *testing.T) {
 	var table partition.KeyTable
 	if _, err := table.Add(nil, math.MaxInt64, 1, 0); err != nil {
@@ -97,7 +96,7 @@ func TestKeyTableLimits(t *testing.T) {
 
 func second(_ int, err error) error { return err }
 
-// TestKeyOfTable asserts that appending to a key does not write into the next.
+// TestKeyCapacity checks that appending to a key does not overwrite the next key.
 func TestKeyOfTable(t *testing.T) {
 	var table partition.KeyTable
 	for _, key := range []string{"a", "b"} {
@@ -111,7 +110,6 @@ func TestKeyOfTable(t *testing.T) {
 	}
 }
 
-// TestNewKeyTable makes a table of columns, and of columns that do not fit together.
 func TestNewKeyTable(t *testing.T) {
 	good := partition.KeyColumns{
 		Arena: []byte("abcde"), Ends: []int{2, 2, 2, 5}, Records: []int64{1, 2, 3, 4}, Bytes: []int64{0, 9, 0, 0},
@@ -152,11 +150,11 @@ func TestNewKeyTable(t *testing.T) {
 		"too many bytes":      func(c *partition.KeyColumns) { c.Bytes = make([]int64, 5) },
 		"too few tenants":     func(c *partition.KeyColumns) { c.Tenant = c.Tenant[:1] },
 		"an unnamed tenant":   func(c *partition.KeyColumns) { c.Tenant = []int32{0, 1, 2, 0} },
-		"an end before":       func(c *partition.KeyColumns) { c.Ends = []int{2, 1, 2, 5} },
-		"an end outside":      func(c *partition.KeyColumns) { c.Ends = []int{2, 2, 2, 6} },
+		"decreasing offset":   func(c *partition.KeyColumns) { c.Ends = []int{2, 1, 2, 5} },
+		"offset past the end": func(c *partition.KeyColumns) { c.Ends = []int{2, 2, 2, 6} },
 		"null with bytes":     func(c *partition.KeyColumns) { c.Null = 3 },
 		"negative records":    func(c *partition.KeyColumns) { c.Records = []int64{1, 2, 3, -4} },
-		"too large a total":   func(c *partition.KeyColumns) { c.Records = []int64{1, 2, 3, math.MaxInt64} },
+		"total overflows":     func(c *partition.KeyColumns) { c.Records = []int64{1, 2, 3, math.MaxInt64} },
 		"negative byte count": func(c *partition.KeyColumns) { c.Bytes = []int64{1, 2, 3, -4} },
 	} {
 		c := good
@@ -167,8 +165,6 @@ func TestNewKeyTable(t *testing.T) {
 	}
 }
 
-// TestWithRecords asserts that a view has other numbers of records and the rest of the
-// table, which it does not change.
 func TestWithRecords(t *testing.T) {
 	var table partition.KeyTable
 	for i, key := range [][]byte{[]byte("a"), nil, {}} {
@@ -185,11 +181,11 @@ func TestWithRecords(t *testing.T) {
 		t.Errorf("%d records and %d bytes in total, %d of key 2", records, bytes, view.Records(2))
 	}
 	if records, _ := table.Total(); records != 3 || table.Records(2) != 2 {
-		t.Errorf("the table itself has %d records", records)
+		t.Errorf("the original table has %d records, want 3", records)
 	}
 	for _, wrong := range [][]int64{{1, 2}, {1, -2, 3}, {math.MaxInt64, 1, 0}} {
 		if _, err := table.WithRecords(wrong); err == nil {
-			t.Errorf("%v was taken", wrong)
+			t.Errorf("WithRecords accepted %v", wrong)
 		}
 	}
 }

@@ -7,21 +7,18 @@ import (
 	"unicode/utf8"
 )
 
-// A KeyText is the text of a key as results hold it in JSON, where it is
-// embedded beside the other fields of a row:
+// A KeyText is the JSON representation of a key. Result types embed it:
 //
 //	null key         {"key": null}
 //	valid UTF-8      {"key": "user-8831"}
 //	any other bytes  {"key": "\ufffd(", "keyHex": "c328"}
 type KeyText struct {
-	// Key is the text, nil for the null key. If KeyHex is set it is only for
-	// reading, with U+FFFD where the bytes are not UTF-8.
+	// Key is the text, or nil for the null key. Invalid UTF-8 is replaced by U+FFFD.
 	Key *string `json:"key"`
-	// KeyHex holds the text's bytes in hexadecimal if it is not valid UTF-8.
+	// KeyHex holds the exact bytes in hexadecimal if the key is not valid UTF-8.
 	KeyHex string `json:"keyHex,omitempty"`
 }
 
-// NewKeyText returns the text of a key of the given encoding, as results hold it.
 func NewKeyText(key []byte, encoding KeyEncoding) KeyText {
 	if key == nil {
 		return KeyText{}
@@ -29,7 +26,7 @@ func NewKeyText(key []byte, encoding KeyEncoding) KeyText {
 	return TextOf(encoding.Text(key))
 }
 
-// TextOf returns a text that is not that of the null key, as results hold it.
+// TextOf returns the KeyText for a non-null key.
 func TextOf(text string) KeyText {
 	if utf8.ValidString(text) {
 		return KeyText{Key: &text}
@@ -38,8 +35,8 @@ func TextOf(text string) KeyText {
 	return KeyText{Key: &readable, KeyHex: hex.EncodeToString([]byte(text))}
 }
 
-// Bytes returns the exact bytes of the text: nil for the null key, an empty slice
-// for an empty text. The error says that KeyHex is not hexadecimal.
+// Bytes returns the exact bytes of the text, or nil for the null key. It fails if KeyHex is not
+// hexadecimal.
 func (k KeyText) Bytes() ([]byte, error) {
 	switch {
 	case k.KeyHex != "":
@@ -55,12 +52,11 @@ func (k KeyText) Bytes() ([]byte, error) {
 	}
 }
 
-// nameRunes is how much of a long key a sentence shows.
+// nameRunes is the length at which [KeyText.Name] truncates keys.
 const nameRunes = 64
 
-// Name returns the key as a sentence shows it: null, in quotes where it could be
-// taken for something else, in hexadecimal if it is no text, of a long one the
-// beginning. It is valid UTF-8; whoever shows the sentence escapes it.
+// Name formats the key for a message. It quotes ambiguous keys, shows binary keys in hexadecimal
+// and truncates long keys. The result is valid UTF-8, but is not escaped.
 func (k KeyText) Name() string {
 	switch {
 	case k.Key == nil:

@@ -7,14 +7,13 @@ import (
 	"math/bits"
 )
 
-// md5Hash is Kinesis's: MD5 of the key as a 128-bit big-endian number.
+// md5Hash is the Kinesis hash key: the MD5 sum as a 128-bit big-endian number.
 var md5Hash = Hash{Name: "md5", Bits: 128, Sum: func(key []byte) Digest {
 	sum := md5.Sum(key)
 	return Digest{Hi: binary.BigEndian.Uint64(sum[:8]), Lo: binary.BigEndian.Uint64(sum[8:])}
 }}
 
-// evenRanges reduces a 128-bit hash key to one of n shards of equal width, as a
-// stream has them before its first split or merge.
+// evenRanges maps a hash key to one of n equal shards, as in a stream that was never resharded.
 var evenRanges = Reduction{
 	Name:    "even-ranges",
 	Formula: "min(floor(u / floor(2^128/n)), n-1)",
@@ -25,8 +24,7 @@ var evenRanges = Reduction{
 		// width = floor(2^128/n), by long division of 1·2^128.
 		hi, r := bits.Div64(1, 0, uint64(n))
 		lo, _ := bits.Div64(r, 0, uint64(n))
-		// d·n / 2^128 is the wanted shard or one less: rounding the width down only
-		// moves the shards' starts down.
+		// Because the width is rounded down, d·n / 2^128 may be one less than the correct shard.
 		q := scale(d, n)
 		if !less(d, mul(hi, lo, q+1)) {
 			q++
@@ -43,16 +41,14 @@ func scale(d Digest, n int) uint64 {
 	return hiHi + carry
 }
 
-// mul returns (hi, lo)·q, which the callers keep below 2^128.
+// mul128 returns (hi, lo)·q modulo 2^128.
 func mul(hi, lo, q uint64) Digest {
 	h, l := bits.Mul64(lo, q)
 	return Digest{Hi: hi*q + h, Lo: l}
 }
 
-// less reports whether a < b as 128-bit numbers.
 func less(a, b Digest) bool { return a.Hi < b.Hi || a.Hi == b.Hi && a.Lo < b.Lo }
 
-// Big returns the digest as an unsigned 128-bit number.
 func (d Digest) Big() *big.Int {
 	n := new(big.Int).SetUint64(d.Hi)
 	return n.Lsh(n, 64).Or(n, new(big.Int).SetUint64(d.Lo))

@@ -10,15 +10,14 @@ import (
 	"sort"
 )
 
-// streamRanges names a reduction to a stream's own shards.
+// streamRanges is the name of the reductions created by [KinesisShards].
 const streamRanges = "stream-ranges"
 
-// KinesisShards returns the kinesis preset for a stream's real shards, which are
-// uneven after splits and merges, and their number. It reads the JSON that aws
-// kinesis list-shards (or describe-stream) prints. Closed shards, those with an
-// ending sequence number, take no records and are passed over; shards are
-// numbered from 0 in the order of their hash-key ranges. It is an error if the
-// ranges leave a gap, overlap or do not reach from 0 to 2^128-1.
+// KinesisShards reads the JSON output of "aws kinesis list-shards" or "describe-stream". It
+// returns a client that uses the stream's actual hash key ranges, and the number of open shards.
+//
+// Open shards are numbered from 0 in hash key order. They must cover 0 to 2^128-1 without gaps or
+// overlaps.
 func KinesisShards(r io.Reader) (*Client, int, error) {
 	var list struct {
 		Shards            []kinesisShard
@@ -50,7 +49,7 @@ type kinesisShard struct {
 	SequenceNumberRange struct{ EndingSequenceNumber *string }
 }
 
-// shardStarts returns where the open shards begin, in order.
+// shardStarts returns the sorted starting hash keys of the open shards.
 func shardStarts(shards []kinesisShard) ([]Digest, error) {
 	type span struct {
 		id         string

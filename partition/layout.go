@@ -2,26 +2,26 @@ package partition
 
 import "fmt"
 
-// A Layout says what the slots of a [Router] are: partitions of one or more
-// topics, topic after topic.
+// A Layout lists the topics that a [Router] writes to. Their partitions are numbered consecutively
+// across all topics, and these numbers are called slots.
 type Layout []Topic
 
 // A Topic is one topic of a [Layout].
 type Topic struct {
-	Name       string `json:"name"`       // empty for the topic itself
+	Name       string `json:"name"`       // empty for the main topic
 	Partitions int    `json:"partitions"` // 1 to [MaxPartitions]
-	Members    int    `json:"members"`    // of a consumer group of its own; 0 shares the group of the first topic
+	Members    int    `json:"members"`    // size of a separate consumer group; 0 shares the main topic's group
 }
 
-// A LayoutRouter router has slots that are not just the partitions it was built for.
+// A LayoutRouter is a Router that may use additional topics or partitions.
 type LayoutRouter interface {
 	Router
 
-	// Layout says what the slots are. It must not be changed.
+	// Layout returns the router's topics. The caller must not modify the result.
 	Layout() Layout
 }
 
-// LayoutOf returns the layout of a router that was built for so many partitions.
+// LayoutOf returns r's layout. The default is one topic with the given partition count.
 func LayoutOf(r Router, partitions int) Layout {
 	if l, ok := r.(LayoutRouter); ok {
 		return l.Layout()
@@ -29,7 +29,7 @@ func LayoutOf(r Router, partitions int) Layout {
 	return Layout{{Partitions: partitions}}
 }
 
-// Slots returns the number of slots.
+// Slots returns the total number of partitions in all topics.
 func (l Layout) Slots() int {
 	n := 0
 	for _, t := range l {
@@ -38,8 +38,7 @@ func (l Layout) Slots() int {
 	return n
 }
 
-// At returns the topic and the partition behind a slot. It panics if there is no
-// such slot.
+// At returns the topic index and partition of a slot. It panics if the slot is out of range.
 func (l Layout) At(slot int) (topic, partition int) {
 	rest := slot
 	for i, t := range l {

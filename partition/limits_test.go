@@ -7,8 +7,7 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// TestKinesisKeyLength asserts that Kinesis counts characters: 256 are allowed,
-// however many bytes they take.
+// TestKinesisKeyLength checks that the limit of 256 applies to characters, not bytes.
 func TestKinesisKeyLength(t *testing.T) {
 	kinesis, err := partition.Lookup("kinesis")
 	if err != nil {
@@ -24,7 +23,6 @@ func TestKinesisKeyLength(t *testing.T) {
 	}
 }
 
-// TestSystemLimits asserts which systems cannot have so many partitions.
 func TestSystemLimits(t *testing.T) {
 	for _, row := range []struct {
 		client string

@@ -9,8 +9,8 @@ import (
 	"github.com/xrash/smetrics"
 )
 
-// Clients returns every preset, Kafka's first, in the order of the registry. The
-// slice is the caller's; the clients are shared and must not be changed.
+// Clients returns a new slice of all presets, with Kafka clients first. The clients are shared and
+// must not be modified.
 func Clients() []*Client {
 	all := make([]*Client, len(registry))
 	for i := range registry {
@@ -19,9 +19,8 @@ func Clients() []*Client {
 	return all
 }
 
-// Lookup returns the preset with the given name or alias, or the custom mapping of a
-// name such as jump or ring:100, see [CustomMapping]. The error for an unknown name
-// lists the nearest known ones.
+// Lookup returns the client for a preset name, an alias or a [CustomMapping] such as "ring:100".
+// The error for an unknown name suggests similar names.
 func Lookup(name string) (*Client, error) {
 	if c, ok := byName[name]; ok {
 		return c, nil
@@ -47,14 +46,13 @@ var byName = func() map[string]*Client {
 	return names
 }()
 
-// suggestion returns a phrase with the known names nearest to name.
 func suggestion(name string) string {
 	type candidate struct {
 		name     string
 		distance int
 	}
 	var near []candidate
-	head := name[:min(len(name), 64)] // no name is longer, and the comparison takes time
+	head := name[:min(len(name), 64)] // bounds the cost of the edit distance
 	names := slices.Collect(maps.Keys(byName))
 	for _, m := range customs {
 		names = append(names, m.Name)

@@ -6,26 +6,23 @@ import (
 	"strconv"
 )
 
-// maglevMaxSize is the largest table.
 const maglevMaxSize = 1 << 22
 
-// A Maglev is a table of slots that buckets have claimed in turn, each in its own
-// order. The buckets' numbers of slots differ by one at most. When a bucket comes or
-// goes a few keys move that need not.
+// A maglevTable is a lookup table in which all buckets own the same number of slots, to within
+// one. Changing the bucket count moves slightly more keys than the minimum.
 //
-// Source: Eisenbud et al., "Maglev: a fast and reliable software network load
-// balancer", NSDI 2016, section 3.4.
+// Source: Eisenbud et al., "Maglev: a fast and reliable software network load balancer", NSDI
+// 2016, section 3.4.
 type Maglev struct {
-	slots []int32 // bucket of each
+	slots []int32 // bucket per slot
 }
 
-// NewMaglev returns the table of buckets 0 to buckets-1 with a prime number of
-// slots, up to 4,194,304 and at least as many as buckets. It is even, and moves
-// little, if it has a hundred times as many.
+// newMaglev builds a table. The size must be prime and at least the bucket count, ideally 100
+// times larger.
 //
-// With a and b the first two numbers of SplitMix64 (see [Draw]) that starts at the
-// mixed bucket, its order begins at slot a mod size and goes on in steps of
-// b mod (size-1) + 1.
+// Buckets take turns claiming free slots. Let a and b be the first two outputs of SplitMix64
+// seeded with mix(bucket). The bucket starts at slot a mod size and advances by b mod (size-1) +
+// 1.
 func NewMaglev(buckets, size int) (*Maglev, error) {
 	if err := CheckCount(buckets); err != nil {
 		return nil, fmt.Errorf("maglev: %w", err)
@@ -59,13 +56,12 @@ func NewMaglev(buckets, size int) (*Maglev, error) {
 	}
 }
 
-// checkMaglevSize returns an error unless a table may have so many slots: steps of
-// any length reach all of them only if their number is prime.
+// checkMaglevSize requires a prime size, so that every step length visits all slots.
 func checkMaglevSize(size int) error {
 	if size < 2 || size > maglevMaxSize {
 		return fmt.Errorf("maglev: table size %d is out of range: want a prime from 2 to %d", size, maglevMaxSize)
 	}
-	if isPrime := func(n int) bool { return big.NewInt(int64(n)).ProbablyPrime(0) }; !isPrime(size) { // certain below 2^64
+	if isPrime := func(n int) bool { return big.NewInt(int64(n)).ProbablyPrime(0) }; !isPrime(size) { // exact below 2^64
 		near := size
 		for !isPrime(near) {
 			near++
@@ -75,10 +71,9 @@ func checkMaglevSize(size int) error {
 	return nil
 }
 
-// Bucket returns the bucket of a hashed key: that of slot mix(key) modulo the size.
 func (m *Maglev) Bucket(key uint64) int { return int(m.slots[mix(key)%uint64(len(m.slots))]) }
 
-// Shares returns the part of the slots that each of so many buckets has.
+// Shares returns the fraction of slots that each bucket owns.
 func (m *Maglev) Shares(buckets int) []float64 {
 	shares := make([]float64, buckets)
 	for _, b := range m.slots {
@@ -87,7 +82,6 @@ func (m *Maglev) Shares(buckets int) []float64 {
 	return shares
 }
 
-// maglevReduction is that to a table of so many slots.
 func maglevReduction(size int) Reduction {
 	t := newTables(func(n int) (*Maglev, int, error) {
 		m, err := NewMaglev(n, size)

@@ -2,26 +2,22 @@ package partition
 
 import "slices"
 
-// A multiple is a number of bins with the counts that divide it: a histogram of
-// remainders by it, folded, gives that of each of the counts.
+// A multiple groups partition counts that all divide bins. One histogram of hashes modulo bins
+// yields the histogram for each count.
 type multiple struct {
 	bins   int
 	counts []int
 }
 
-// commonMultiples distributes the counts among few multiples of up to limit bins.
-// A count above the limit is its own multiple. Every count is in the smallest of
-// the chosen multiples that it divides.
-//
-// This is set cover, and greedy: the multiple that most of the counts left divide
-// is taken first, the smallest of several. 1…1000 take 262 multiples of up to
-// 2^14, 239 of up to 2^15, and 500 (501…1000) if none is above 1000.
+// commonMultiples groups the counts under a few common multiples no larger than limit. A count
+// above the limit forms its own group. For example, the counts 1 to 1000 need 262 multiples with a
+// limit of 2^14.
 func commonMultiples(counts []int, limit int) []multiple {
 	counts = slices.Compact(slices.Sorted(slices.Values(counts)))
 	above, _ := slices.BinarySearch(counts, limit+1)
 	chosen := cover(counts[:above], limit)
 	multiples := make([]multiple, 0, len(chosen)+len(counts)-above)
-	at := make([]int, limit+1) // 1 + where the multiple of so many bins is
+	at := make([]int, limit+1) // 1 + index in multiples, by bin count
 	for _, bins := range chosen {
 		multiples = append(multiples, multiple{bins: bins})
 		at[bins] = len(multiples)
@@ -40,18 +36,18 @@ func commonMultiples(counts []int, limit int) []multiple {
 	return multiples
 }
 
-// cover returns numbers up to limit, ascending, so that every count, of which none
-// is above the limit, divides one of them.
+// cover returns a sorted set of numbers up to limit that includes a multiple of every count. It
+// solves this set cover problem greedily.
 func cover(counts []int, limit int) []int {
-	left := make([]bool, limit+1) // counts that divide no other count and nothing chosen yet
+	left := make([]bool, limit+1) // counts that still need a multiple
 	for _, n := range counts {
 		left[n] = true
 	}
-	gain := make([]int, limit+1) // how many of those left divide a number
+	gain := make([]int, limit+1) // gain[m] is the number of those counts that divide m
 	most := 0
 	for _, n := range counts {
 		for m := 2 * n; m <= limit && left[n]; m += n {
-			left[n] = !left[m] // if m is a count, a multiple of m is one of n
+			left[n] = !left[m] // covering the count m also covers n
 		}
 		for m := n; m <= limit && left[n]; m += n {
 			gain[m]++
@@ -65,7 +61,7 @@ func cover(counts []int, limit int) []int {
 		left[n] = false
 	}
 	var chosen []int
-	for ; most > 0; most-- { // gains only fall
+	for ; most > 0; most-- { // gains never increase
 		for bins := range gain {
 			if gain[bins] < most {
 				continue

@@ -2,18 +2,15 @@ package partition
 
 import "encoding/binary"
 
-// Constants of Kafka's MurmurHash2. The seed and the two mixing constants are
-// those of org.apache.kafka.common.utils.Utils.murmur2.
+// Constants from org.apache.kafka.common.utils.Utils.murmur2.
 const (
 	murmur2Seed = 0x9747b28c
 	murmur2M    = 0x5bd1e995
 	murmur2R    = 24
 )
 
-// Murmur2 returns the 32-bit MurmurHash2 of key as Kafka's Java client computes
-// it: seed 0x9747b28c, little-endian words, unsigned tail bytes. The client's
-// partition is this value with its top bit cleared, modulo the partition count.
-// [Murmur2Batch] is the same for many keys.
+// Murmur2 returns the 32-bit MurmurHash2 of key as Kafka's Java client computes it. That client's
+// partition is (hash & 0x7fffffff) modulo the partition count.
 //
 // Source: Kafka, clients/src/main/java/org/apache/kafka/common/utils/Utils.java.
 func Murmur2(key []byte) uint32 {
@@ -30,7 +27,7 @@ func Murmur2(key []byte) uint32 {
 	if i <= last {
 		h = murmur2Mix(h, binary.LittleEndian.Uint32(key[i:i+4]))
 	}
-	// The one to three bytes that are left are the top of the last four.
+	// Load the last four bytes and shift out those already hashed.
 	if tail := uint(len(key)) & 3; tail != 0 {
 		h ^= binary.LittleEndian.Uint32(key[last:]) >> (32 - 8*tail)
 		h *= murmur2M
@@ -49,14 +46,12 @@ func murmur2Short(h uint32, key []byte) uint32 {
 	return murmur2Final(h)
 }
 
-// murmur2Mix mixes one word of a key into the hash.
 func murmur2Mix(h, word uint32) uint32 {
 	word *= murmur2M
 	word ^= word >> murmur2R
 	return h*murmur2M ^ word*murmur2M
 }
 
-// murmur2Final is the mix at the end.
 func murmur2Final(h uint32) uint32 {
 	h ^= h >> 13
 	h *= murmur2M

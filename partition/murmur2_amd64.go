@@ -6,37 +6,32 @@ import "golang.org/x/sys/cpu"
 
 const (
 	murmur2Lanes     = 8
-	murmur2CallMax   = 1 << 12 // groups in one call: assembly cannot be preempted
-	murmur2SingleMax = 64      // keys hashed one by one, at most, before groups are tried again
+	murmur2CallMax   = 1 << 12 // groups per call, limited because assembly cannot be preempted
+	murmur2SingleMax = 64      // maximum keys hashed by scalar code before SIMD is retried
 )
 
 var murmur2AVX2 = cpu.X86.HasAVX2
 
-// murmur2Groups hashes keys that stand one after another in the arena, eight in
-// the eight lanes of a register, and returns how many of the groups of eight,
-// at least one, it has done. The first key starts at *ends, four or more bytes
-// into the arena; the ends of the keys follow. It stops before a group
+// murmur2Groups hashes consecutive keys in groups of eight with AVX2, and returns the number of
+// groups completed. The groups argument must be positive. *ends is the offset of the first key and
+// must be at least 4; the end offsets of the keys follow it.
 //
-//   - in which one key is so much longer than the others that hashing them one
-//     by one is faster: 4 × longest > total + 256 bytes, which was measured;
-//   - that stands so near to the arena's end that lanes which go on with the
-//     longest key would leave the arena;
-//   - of more than 2³¹-1 bytes. Lengths have 32 bits, offsets in the arena 64, so
-//     that the size of the arena itself has no limit.
+// It stops at a group that would read past the arena or exceeds 2³¹-1 bytes. It also stops if 4
+// × longest key > total + 256 bytes, where scalar code was measured to be faster.
 //
-// It loads the lanes one by one: VPGATHERDD measured no faster, and microcode
-// against Downfall (CVE-2022-40982) slows it down on many processors.
+// It avoids VPGATHERDD, which was no faster and is slowed by the Downfall mitigation
+// (CVE-2022-40982).
 //
 //go:noescape
 func murmur2Groups(hashes *uint32, arena []byte, ends *int, groups int) (done int)
 
-// murmur2Wide hashes the first keys of the table, all but fewer than eight, and
-// returns how many.
+// murmur2SIMD hashes a prefix of the table and returns its length. With AVX2, fewer than eight
+// keys remain.
 func (t *KeyTable) murmur2Wide(hashes []uint32) (done int) {
 	if !murmur2AVX2 {
 		return 0
 	}
-	single := 1 // the first keys are hashed one by one, until four bytes are behind
+	single := 1 // start with scalar code, because the assembly needs four preceding bytes
 	for {
 		groups := min((len(hashes)-done)/murmur2Lanes, murmur2CallMax)
 		if groups == 0 {
@@ -47,8 +42,8 @@ func (t *KeyTable) murmur2Wide(hashes []uint32) (done int) {
 			n = murmur2Groups(&hashes[done], t.arena, &t.ends[done-1], groups)
 			done += n * murmur2Lanes
 		}
-		// Where groups are refused, the next ones may well be, and to ask costs a
-		// tenth of hashing them: ask less often, until more goes well than not.
+		// A rejected group costs about 10% extra, and rejections tend to cluster. Back off
+		// exponentially, and reset after a successful run.
 		if n*murmur2Lanes >= single {
 			single = murmur2Lanes
 		}

@@ -2,8 +2,8 @@
 
 #include "textflag.h"
 
-// MIX mixes one word of each key into h (Y3): word*m or, where no whole word is
-// left (Y4), word*0 in Y5; then h*m (m is odd) or h*1. It uses Y5 and Y6.
+// MIX mixes one word of each key into h (Y3). Lanes with no words left (Y4)
+// multiply the word by 0 and h by 1, which leaves h unchanged. It clobbers Y5 and Y6.
 #define MIX(word) \
 	VPCMPGTD Y11, Y4, Y5; \
 	VPAND    Y15, Y5, Y5; \
@@ -18,17 +18,16 @@
 
 // func murmur2Groups(hashes *uint32, arena []byte, ends *int, groups int) (done int)
 //
-//	AX  bytes of each key that remain to be read in pairs of words
-//	BX  the arena                    Y0   words, Y1 words of the same keys
-//	CX  groups left                  Y2   8 * bytes in the tail
-//	DX  BX + bytes read of each key  Y3   h
-//	SI  ends                         Y4   whole words left
-//	DI  hashes                       Y11  0         Y14  1
-//	R8  …R15  starts of the eight    Y12  seed      Y15  m
-//	    keys, offsets in the arena   Y13  32
+//	AX      bytes left in the longest key   Y0, Y1  input words
+//	BX      arena                           Y2      tail length in bits
+//	CX      groups left                     Y3      h
+//	DX      arena + bytes read per key      Y4      whole words left
+//	SI      ends                            Y11     0      Y14  1
+//	DI      hashes                          Y12     seed   Y15  m
+//	R8-R15  offsets of the eight keys       Y13     32
 //
-// VSHUFPS works on halves of a register, so the lanes of Y0…Y4 stand for the
-// keys 0 1 4 5 2 3 6 7; VPERMQ puts the hashes in order.
+// VSHUFPS works within 128-bit halves, so the lanes hold the keys in the order
+// 0 1 4 5 2 3 6 7. The final VPERMQ restores the order.
 TEXT ·murmur2Groups(SB), NOSPLIT, $0-56
 	MOVQ         hashes+0(FP), DI
 	MOVQ         arena_base+8(FP), BX
@@ -46,7 +45,7 @@ TEXT ·murmur2Groups(SB), NOSPLIT, $0-56
 	VPBROADCASTD X15, Y15
 
 group:
-	// Lengths, and the longest. They fit 32 bits if all keys together do.
+	// Compute the lengths and their maximum. They fit in 32 bits if their sum does.
 	MOVQ         64(SI), DX
 	SUBQ         (SI), DX
 	CMPQ         DX, $0x7fffffff
@@ -64,14 +63,14 @@ group:
 	VPMAXUD      X1, X0, X0
 	VMOVD        X0, AX
 
-	// All lanes take as long as the longest key: leave keys of too unequal
-	// lengths to scalar code.
+	// Every lane runs as long as the longest key, so leave very unequal
+	// lengths to the scalar code.
 	LEAQ -256(AX*4), R8
 	CMPQ R8, DX
 	JGT  done
 
-	// Pairs of words are read as far as the longest key has words, in all
-	// lanes: the last key's must not leave the arena.
+	// Every lane reads as many bytes as the longest key. Stop if the last
+	// lane would read past the arena.
 	MOVQ (SI), R8
 	MOVQ 8(SI), R9
 	MOVQ 16(SI), R10
@@ -114,8 +113,7 @@ pair:
 	JGE         pair
 
 tail:
-	// The last four bytes of each key, those of the tail on top. A key ends where
-	// the next one starts.
+	// Load the last four bytes of each key and shift out those already hashed.
 	VPTEST      Y2, Y2
 	JEQ         final
 	MOVQ        64(SI), R8
@@ -133,7 +131,7 @@ tail:
 	VPXOR       Y0, Y3, Y3
 	VPCMPGTD    Y11, Y2, Y0
 	VPAND       Y15, Y0, Y0
-	VPOR        Y14, Y0, Y0            // m, or 1 where there is no tail
+	VPOR        Y14, Y0, Y0            // m, or 1 for keys without a tail
 	VPMULLD     Y0, Y3, Y3
 
 final:

@@ -36,17 +36,14 @@ func Murmur2Batch(hashes []uint32, keys [][]byte) {
 	}
 }
 
-// Murmur2 stores the [Murmur2] of key i of the table in hashes[i]. It panics if
-// hashes is shorter than the table. The null key hashes as the empty one.
-//
-// On amd64 with AVX2 it hashes eight keys at a time, unless the module is built
-// with the tag purego.
+// murmur2All stores the [Murmur2] of key i in hashes[i], treating the null key as empty. It uses
+// AVX2 where available, unless built with the purego tag.
 func (t *KeyTable) Murmur2(hashes []uint32) {
 	hashes = hashes[:len(t.ends)]
 	t.murmur2Each(hashes, t.murmur2Wide(hashes), len(hashes))
 }
 
-// murmur2Each hashes the keys from i to before stop, one by one.
+// murmur2Scalar hashes the keys in [i, stop) one at a time.
 func (t *KeyTable) murmur2Each(hashes []uint32, i, stop int) {
 	start := 0
 	if i > 0 {

@@ -9,8 +9,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// textbookMurmur2 is MurmurHash2 byte by byte, in the order of Java's code: the
-// plain loop that the others must equal.
+// textbookMurmur2 is an unoptimised reference implementation.
 func textbookMurmur2(key []byte) uint32 {
 	const m = 1540483477
 	h := uint32(2538058380) ^ uint32(len(key))
@@ -36,8 +35,7 @@ func textbookMurmur2(key []byte) uint32 {
 	return h
 }
 
-// checkBatch compares Murmur2Batch and KeyTable.Murmur2 with the plain loop.
-// Guards around the hashes show a write out of place.
+// checkBatch compares murmur2All with the reference. A guard value detects out-of-bounds writes.
 func checkBatch(t interface {
 	Helper()
 	Fatalf(string, ...any)
@@ -76,8 +74,8 @@ func checkBatch(t interface {
 	}
 }
 
-// TestMurmur2Lengths takes every length from 0 to 64, in bytes that make a
-// signed tail or a byte beyond the key visible.
+// TestMurmur2Lengths covers lengths 0 to 64, with fill bytes that expose sign extension and
+// out-of-bounds reads.
 func TestMurmur2Lengths(t *testing.T) {
 	for length := range 65 {
 		for _, fill := range []byte{0x00, 0x5a, 0x80, 0xff} {
@@ -96,9 +94,8 @@ func TestMurmur2Lengths(t *testing.T) {
 	}
 }
 
-// TestMurmur2BatchNeighbours takes four neighbours of all combinations of
-// lengths from 0 to 40: every pair of lengths for two of them, in all six
-// positions, beside two fixed ones.
+// TestMurmur2BatchNeighbours tries every pair of lengths up to 40 at every pair of positions among
+// four keys.
 func TestMurmur2BatchNeighbours(t *testing.T) {
 	const longest = 40
 	data := make([]byte, 4*longest)
@@ -123,7 +120,6 @@ func TestMurmur2BatchNeighbours(t *testing.T) {
 	}
 }
 
-// TestMurmur2BatchSizes takes batches of 0 to 9 keys, with null and empty ones.
 func TestMurmur2BatchSizes(t *testing.T) {
 	for size := range 10 {
 		keys := make([][]byte, size)
@@ -147,8 +143,7 @@ func TestMurmur2BatchProperty(t *testing.T) {
 	})
 }
 
-// TestMurmur2TableWithNull checks that the null key is hashed as the empty one,
-// which is what a caller who looks at its rule may ignore.
+// TestMurmur2TableWithNull checks that the null key is hashed as an empty key.
 func TestMurmur2TableWithNull(t *testing.T) {
 	var table KeyTable
 	for _, key := range [][]byte{[]byte("a"), nil, []byte("user-1042"), {}} {

@@ -11,17 +11,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// franzMurmur2 is franz-go's own hash, which it does not export: the very
-// function that its default partitioner calls, reached by name through the
-// linker, so that a comparison with it measures hashing and nothing else. (The
-// linker's ban on this concerns the standard library only. Should franz-go
-// rename the function, the tests do not link, and say so.)
+// franzMurmur2 links to franz-go's unexported hash, so that comparisons exclude partitioner
+// overhead. The tests fail to link if franz-go renames it.
 //
 //go:linkname franzMurmur2 github.com/twmb/franz-go/pkg/kgo.murmur2
 func franzMurmur2(b []byte) uint32
 
-// A keySet is a set of keys in both forms, slices of one block of memory and a
-// table.
+// A keySet holds the same keys as slices and as a table.
 type keySet struct {
 	keys  [][]byte
 	table KeyTable
@@ -49,26 +45,11 @@ func randomKeys(random *rand.Rand, count int, length func() int) *keySet {
 	return set
 }
 
-// BenchmarkMurmur2 compares Murmur2Batch with other ways to hash the same keys
-// in the same run. They take turns, pass by pass, so that a change of the
-// processor's frequency falls on all of them alike, and each is judged by its
-// fastest pass, so that a busy neighbour falls on none. A ratio x-… is the
-// other's time divided by Murmur2Batch's.
-//
-//	x-franz-go            franz-go's murmur2, called directly in a loop over the keys
-//	x-franz-go-partition  what a user of franz-go can call: Partition of its key partitioner. Besides
-//	                      the hash it includes an interface call, a function value, a test for a null
-//	                      key, the mask and the modulo
-//	x-textbook            a plain loop, byte by byte (textbookMurmur2)
-//	x-single              this package's Murmur2, called in a loop over the keys
-//	x-table               this package's KeyTable.Murmur2
-//
-// x-franz-go-table is x-franz-go divided by x-table: franz-go's time in units of
-// KeyTable.Murmur2's, which hashes eight keys at a time where it can.
-//
-// ns/key and MB/s are Murmur2Batch's.
+// BenchmarkMurmur2 measures hashing a key table. The x-franz-go-table metric is the speedup over
+// calling franz-go's hash in a loop. To reduce noise, the two alternate and the fastest pass of
+// each is used.
 func BenchmarkMurmur2(b *testing.B) {
-	const count = 1 << 14 // so many that the order of mixed lengths cannot be learnt
+	const count = 1 << 14 // too many lengths for the branch predictor to learn
 	random := rand.New(rand.NewPCG(42, 0))
 	fixed := func(n int) func() int { return func() int { return n } }
 	for _, c := range []struct {
@@ -139,7 +120,7 @@ func benchmarkMurmur2(b *testing.B, set *keySet) {
 	b.ReportMetric(ways[1].best.Seconds()/ways[5].best.Seconds(), "x-franz-go-table")
 	b.ReportMetric(batch*1e9/float64(len(set.keys)), "ns/key")
 	b.ReportMetric(float64(set.bytes)/batch/1e6, "MB/s")
-	b.ReportMetric(0, "ns/op") // of all ways together: no use
+	b.ReportMetric(0, "ns/op") // suppressed, because it covers both implementations
 }
 
 // BenchmarkPlace places one key of 16 bytes at a time.

@@ -8,7 +8,7 @@ import (
 	"unsafe"
 )
 
-// A fenced block of memory lies between two pages that cannot be touched.
+// A guardedMemory block lies between two inaccessible pages.
 type fenced []byte
 
 func newFenced(t *testing.T, pages int) fenced {
@@ -37,11 +37,10 @@ func lastOf[T any](block fenced, n int) []T {
 	return unsafe.Slice((*T)(unsafe.Pointer(unsafe.SliceData(block[start:]))), n)
 }
 
-// TestMurmur2TableFenced puts arenas directly behind and directly before a page
-// that cannot be read, and the ends and hashes of their keys likewise: a table's
-// hashes touch nothing beyond them.
+// TestMurmur2GuardPages places the inputs and outputs next to guard pages to detect out-of-bounds
+// access.
 func TestMurmur2TableFenced(t *testing.T) {
-	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true)) // a fault names the key lengths
+	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true)) // lets check report the failing lengths
 	arena, ends, hashes := newFenced(t, 4), newFenced(t, 1), newFenced(t, 1)
 	random := rand.New(rand.NewPCG(7, 5))
 	for i := range arena {
@@ -80,7 +79,7 @@ func TestMurmur2TableFenced(t *testing.T) {
 		check(lengths, false)
 		check(lengths, true)
 	}
-	for length := range 70 { // all of one length, both fences at once where that fills the block
+	for length := range 70 { // equal lengths; some fill the arena and touch both guard pages
 		count := min(len(arena)/max(length, 1), len(ends)/int(unsafe.Sizeof(0)))
 		lengths := make([]int, count)
 		for i := range lengths {

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// TestMurmur2GroupsDone shows that keys of equal lengths do go through the
-// assembly: results alone would not show that it refuses everything.
+// TestMurmur2GroupsDone checks that the assembly accepts keys of equal length. The scalar fallback
+// would otherwise hide a failure.
 func TestMurmur2GroupsDone(t *testing.T) {
 	if !murmur2AVX2 {
 		t.Skip("no AVX2")
@@ -31,9 +31,8 @@ func TestMurmur2WithoutAVX2(t *testing.T) {
 	checkBatch(t, keysOf(random, 4, 16, 16, 16, 16, 16, 16, 16, 16, 16, 36, 3, 0))
 }
 
-// TestMurmur2GroupsBeyond4GiB hashes keys on both sides of 2³¹ and 2³² in a large
-// arena of which only these pages exist, and tries to pass off a huge key as a
-// short one.
+// TestMurmur2GroupsBeyond4GiB uses a sparse arena to test offsets around 2³¹ and 2³², and
+// lengths that overflow 32 bits.
 func TestMurmur2GroupsBeyond4GiB(t *testing.T) {
 	if !murmur2AVX2 {
 		t.Skip("no AVX2")

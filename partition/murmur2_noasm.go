@@ -2,6 +2,5 @@
 
 package partition
 
-// murmur2Wide hashes no key of the table: there is no assembly for this
-// processor.
+// murmur2SIMD leaves all keys to the scalar code in builds without assembly.
 func (t *KeyTable) murmur2Wide([]uint32) (done int) { return 0 }

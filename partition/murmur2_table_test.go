@@ -7,7 +7,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// keysOf returns keys of the given lengths, neighbours in random bytes.
+// keysOf returns random keys with the given lengths.
 func keysOf(random *rand.Rand, lengths ...int) [][]byte {
 	keys := make([][]byte, len(lengths))
 	for i, length := range lengths {
@@ -19,8 +19,7 @@ func keysOf(random *rand.Rand, lengths ...int) [][]byte {
 	return keys
 }
 
-// TestMurmur2TablePairs takes all pairs of lengths from 0 to 40 beside six keys
-// of one length in a group of eight, at places that differ from pair to pair.
+// TestMurmur2TablePairs tries every pair of lengths up to 40 in two random SIMD lanes.
 func TestMurmur2TablePairs(t *testing.T) {
 	random := rand.New(rand.NewPCG(7, 1))
 	for a := range 41 {
@@ -30,7 +29,7 @@ func TestMurmur2TablePairs(t *testing.T) {
 				for i := range lengths {
 					lengths[i] = others
 				}
-				lengths[0], lengths[9] = 4, 48 // room on both sides of the group
+				lengths[0], lengths[9] = 4, 48 // padding before and after the group
 				at := random.Perm(8)
 				lengths[1+at[0]], lengths[1+at[1]] = a, b
 				checkBatch(t, keysOf(random, lengths...))
@@ -39,7 +38,6 @@ func TestMurmur2TablePairs(t *testing.T) {
 	}
 }
 
-// TestMurmur2TableSizes takes tables of 0 to 40 keys of one length.
 func TestMurmur2TableSizes(t *testing.T) {
 	random := rand.New(rand.NewPCG(7, 2))
 	for size := range 41 {
@@ -53,8 +51,7 @@ func TestMurmur2TableSizes(t *testing.T) {
 	}
 }
 
-// TestMurmur2TableUnequal takes long keys among short ones, from none to so many
-// that most groups of eight are refused.
+// TestMurmur2TableUnequal mixes long and short keys to exercise the scalar fallback.
 func TestMurmur2TableUnequal(t *testing.T) {
 	random := rand.New(rand.NewPCG(7, 3))
 	for range 300 {
@@ -70,7 +67,6 @@ func TestMurmur2TableUnequal(t *testing.T) {
 	}
 }
 
-// TestMurmur2Each hashes the whole table one by one, as is done without AVX2.
 func TestMurmur2Each(t *testing.T) {
 	random := rand.New(rand.NewPCG(7, 4))
 	set := randomKeys(random, 1000, func() int { return 1 + random.IntN(60) })
@@ -92,8 +88,7 @@ func TestMurmur2TableProperty(t *testing.T) {
 	})
 }
 
-// FuzzMurmur2Table makes keys of the given lengths, up to 300, of data over and
-// over.
+// FuzzMurmur2Table repeats data to fill keys of up to 300 bytes.
 func FuzzMurmur2Table(f *testing.F) {
 	f.Add([]byte("user-1042user-8831user-2207"), []byte{9, 9, 9, 9, 9, 9, 9, 9, 9, 9, 9, 9, 9, 9, 9, 9, 9})
 	f.Add([]byte("\xa7\xd6\x50\x6c\x33\x34\xf6\xa5\xff\x80\x00"), []byte{4, 0, 1, 2, 3, 4, 5, 6, 7, 8, 90, 1, 2, 3})

@@ -8,9 +8,8 @@ import (
 	"testing"
 )
 
-// TestPoorCount measures what the warning says: how much more than the mean the
-// heaviest partition gets of user-0…user-99999, at counts that it warns of and at
-// their neighbours.
+// TestCountWarning measures the imbalances that the warning quotes, and checks that nearby counts
+// are balanced.
 func TestPoorCount(t *testing.T) {
 	const keys = 100_000
 	imbalance := func(c *Client, format string, n int) float64 {
@@ -18,7 +17,7 @@ func TestPoorCount(t *testing.T) {
 		for i := range keys {
 			p, ok := c.Place(fmt.Appendf(nil, format, i), n).Partition()
 			if !ok {
-				t.Fatalf("%s places no key", c.Name)
+				t.Fatalf("%s did not place the key", c.Name)
 			}
 			load[p]++
 		}
@@ -43,7 +42,7 @@ func TestPoorCount(t *testing.T) {
 			}
 			want, _ := strconv.ParseFloat(match[1], 64)
 			if got := imbalance(c, "user-%d", n); got < want-0.1 || got > want+0.1 {
-				t.Errorf("%s at %d: imbalance %.2f, the warning says %v", c.Name, n, got, want)
+				t.Errorf("%s at %d: imbalance %.2f, but the warning quotes %v", c.Name, n, got, want)
 			}
 		}
 		for _, n := range []int{12, 24, 29, 33, 36, 48, 61, 63} {
@@ -53,6 +52,6 @@ func TestPoorCount(t *testing.T) {
 		}
 	}
 	if warned < 3 {
-		t.Errorf("%d clients are warned of: want spring-hashcode, pulsar-java and pulsar-go", warned)
+		t.Errorf("%d clients have a warning, want spring-hashcode, pulsar-java and pulsar-go", warned)
 	}
 }

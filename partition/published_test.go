@@ -17,7 +17,7 @@ func lookup(t *testing.T, name string) *partition.Client {
 	return c
 }
 
-// hash returns the signed 32-bit hash that a client makes of a key.
+// hash returns the client's signed 32-bit hash of a key.
 func hash(t *testing.T, client, key string) int32 {
 	t.Helper()
 	d, rule := lookup(t, client).Digest([]byte(key))
@@ -27,10 +27,8 @@ func hash(t *testing.T, client, key string) int32 {
 	return int32(d.Lo)
 }
 
-// bits reads a hash as it is published in hexadecimal.
 func bits(hexadecimal uint32) int32 { return int32(hexadecimal) }
 
-// TestPublishedHashes asserts hashes from other projects' tests and issues.
 func TestPublishedHashes(t *testing.T) {
 	for _, row := range []struct {
 		client, key string
@@ -54,7 +52,7 @@ func TestPublishedHashes(t *testing.T) {
 		{"kafkajs-legacy", "", 275646684, "KafkaJS 1.16.0"},
 		{"sarama", "1468509572224", math.MinInt32, "https://github.com/IBM/sarama/pull/709"},
 
-		// KafkaJS calls this table murmur2. It is not: right for kafkajs-legacy only.
+		// KafkaJS labels these values murmur2, but they match only its legacy hash.
 		{"kafkajs-legacy", "0", 272173970, "KafkaJS, legacy murmur2.spec.js"},
 		{"kafkajs-legacy", "1", 1311020360, "KafkaJS, legacy murmur2.spec.js"},
 		{"kafkajs-legacy", "128", 2053105854, "KafkaJS, legacy murmur2.spec.js"},
@@ -70,7 +68,6 @@ func TestPublishedHashes(t *testing.T) {
 	}
 }
 
-// TestPublishedPlacements asserts placements from issues.
 func TestPublishedPlacements(t *testing.T) {
 	const struct_ = `Struct{documentKey={"_id": "638d1b94ce8def06be68b439"}}`
 	const rms = "UFJPRDAuQVNTRVQuMzEwMQ.002.AC000HN.01_RMSVel"
@@ -100,8 +97,8 @@ func TestPublishedPlacements(t *testing.T) {
 		{"librdkafka", "66b91fdb-f1a0-458b-a8c6-cde77465c4f3", 9, 4, "https://github.com/IBM/sarama/issues/1213"},
 		{"librdkafka", "d4eeeb1b-8c45-4250-9c2c-131b38208ee8", 9, 5, "https://github.com/IBM/sarama/issues/1213"},
 
-		// Published as what Murmur2Random gives in .NET: 12. That is crc32, the setting
-		// was not in force.
+		// The issue reports partition 12 for Murmur2Random. That is the crc32 result, so the
+		// setting had not taken effect.
 		{"librdkafka-murmur2-random", rms, 30, 13, "https://github.com/confluentinc/confluent-kafka-dotnet/issues/1729"},
 		{"java", rms, 30, 13, "https://github.com/confluentinc/confluent-kafka-dotnet/issues/1729"},
 		{"librdkafka", rms, 30, 12, "https://github.com/confluentinc/confluent-kafka-dotnet/issues/1729"},
@@ -112,13 +109,12 @@ func TestPublishedPlacements(t *testing.T) {
 	}
 }
 
-// TestPublishedClaimsThatAreWrong asserts that two rules often given for Java are
-// not Java's, and why nobody noticed.
+// TestJavaMisconceptions refutes two common descriptions of Java's partitioner.
 func TestPublishedClaimsThatAreWrong(t *testing.T) {
 	java, unmasked := lookup(t, "java"), lookup(t, "unmasked-murmur2")
 
-	// "The seed is enough" (node-sinek issue 39) leaves out the mask. Its example
-	// has a positive hash, which hides that.
+	// node-sinek issue 39 fixes the seed but omits the sign mask. Its example has a positive hash,
+	// which hides the bug.
 	if a, b := java.Place([]byte("wu"), 10), unmasked.Place([]byte("wu"), 10); a != b {
 		t.Errorf("wu, n=10: java %v, unmasked %v; the published example agrees", a, b)
 	}
@@ -126,7 +122,7 @@ func TestPublishedClaimsThatAreWrong(t *testing.T) {
 		t.Errorf("21, n=10: java and unmasked both give %v, but its hash is negative", a)
 	}
 
-	// "Java uses abs(hash) % n" (librdkafka pull request 1816, sarama 1114).
+	// Java does not use abs(hash) % n, as claimed in librdkafka pull request 1816 and sarama 1114.
 	negative, agree := 0, 0
 	for i := range 1000 {
 		key := "user-" + strconv.Itoa(i)
@@ -148,9 +144,7 @@ func TestPublishedClaimsThatAreWrong(t *testing.T) {
 	}
 }
 
-// TestAgreementOfClients asserts how often pairs of clients agree on the 20,000
-// keys user-0, user-1, …: as often as chance would have it, unless they share a
-// hash.
+// TestAgreementOfClients checks that clients agree only by chance unless they share a hash.
 func TestAgreementOfClients(t *testing.T) {
 	const keys = 20000
 	for _, row := range []struct {
@@ -169,7 +163,7 @@ func TestAgreementOfClients(t *testing.T) {
 		{"sarama", "sarama-reference", 12, 0.5917},
 		{"sarama", "sarama-reference", 50, 0.5281},
 	} {
-		// Half a unit of the last published digit, and what doubles lose.
+		// The reference values are rounded to four decimal places.
 		if got := agreement(t, row.a, row.b, row.n, keys); math.Abs(got-row.want) > .00005+1e-9 {
 			t.Errorf("%s and %s, n=%d: agree for %.5f of keys, want %.4f", row.a, row.b, row.n, got, row.want)
 		}
@@ -182,7 +176,7 @@ func TestAgreementOfClients(t *testing.T) {
 	}
 }
 
-// agreement returns the share of keys that two clients place alike.
+// agreement returns the fraction of keys that two clients place on the same partition.
 func agreement(t *testing.T, a, b string, n, keys int) float64 {
 	t.Helper()
 	first, second := lookup(t, a), lookup(t, b)

@@ -1,8 +1,7 @@
 package partition
 
-// pulsarGoHash returns what the Pulsar Go client computes for its
-// JavaStringHash: 31·h + byte over the UTF-8 bytes, where Java takes UTF-16
-// code units, so that text outside ASCII differs.
+// pulsarGoHash reproduces JavaStringHash from the Pulsar Go client. It hashes UTF-8 bytes instead
+// of UTF-16 code units, so it differs from Java for non-ASCII keys.
 //
 // Source: pulsar-client-go, pulsar/internal/hash.go.
 func pulsarGoHash(key []byte) uint32 {

@@ -13,8 +13,8 @@ func redisSlot(key []byte) uint32 {
 	return uint32(crc16(hashTag(key))) & (RedisSlots - 1)
 }
 
-// hashTag returns the text between the first { and the next }, if there is any;
-// else the whole key.
+// hashTag returns the text between the first { and the next }. If that is missing or empty, it
+// returns the whole key.
 func hashTag(key []byte) []byte {
 	open := bytes.IndexByte(key, '{')
 	if open < 0 {
@@ -51,8 +51,8 @@ var crc16Table = func() (table [256]uint16) {
 	return table
 }()
 
-// evenSlots gives each of n nodes an equal run of slots. Which node holds a slot
-// is configuration in a real cluster; this is our convention.
+// evenSlots assumes that n nodes own equal slot ranges. Real clusters may be configured
+// differently.
 var evenSlots = narrow("even-slots", "floor(slot·n / 16384)", func(h uint32, n int32) int {
 	return int(uint64(h) * uint64(n) / RedisSlots)
 })

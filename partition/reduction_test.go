@@ -10,12 +10,11 @@ import (
 	"pgregory.net/rapid"
 )
 
-// An edgeKey is a key whose hash is at an edge of int32, found by brute force,
-// with the partition among 12 that each client gives it. Most other keys cannot
-// tell the reductions apart.
+// An edgeKey has a hash at an int32 boundary, where reductions differ. These keys were found by
+// brute force.
 type edgeKey struct {
-	key  string // text, or
-	hex  string // bytes in hexadecimal
+	key  string // text key
+	hex  string // binary key, used instead if set
 	hash Hash
 	sum  uint32
 	want map[string]int // client → partition among 12
@@ -54,7 +53,7 @@ var edgeKeys = []edgeKey{
 	}},
 	{key: "user-1227980079", hash: fnv1aHash, sum: 0, want: map[string]int{
 		"sarama": 0, "sarama-reference": 0, "librdkafka-fnv1a": 0, "franz-go-sarama-hasher": 0,
-		"pulsar-java": 9, "pulsar-go": 5, // of its Java hash
+		"pulsar-java": 9, "pulsar-go": 5, // these use Java's hashCode
 	}},
 	{hex: "4e85ec36", hash: crc32Hash, sum: 0x80000000, want: map[string]int{"librdkafka": 8, "sarama-crc32": 8, "kafka-go-crc32": 8, "ruby-kafka": 8}},
 	{hex: "ffffffff", hash: crc32Hash, sum: 0xffffffff, want: map[string]int{"librdkafka": 3, "sarama-crc32": 3, "kafka-go-crc32": 3, "ruby-kafka": 3}},
@@ -83,13 +82,12 @@ func TestEdgeKeys(t *testing.T) {
 			}
 		}
 	}
-	// crc32 with the reduction of sarama's custom partitioner is another mapping.
+	// Sarama's custom partitioner with crc32 differs from librdkafka, which gives 3.
 	if got := absAfter.Reduce32(0xffffffff, 12); got != 1 {
 		t.Errorf("abs-after of ffffffff: got %d, want 1", got)
 	}
 }
 
-// words are the reductions of a 32-bit hash that clients use.
 var words = []Reduction{mask, unsigned, absAfter, absBefore, zeroMinAbs}
 
 // equal reports whether two reductions are the same function.
@@ -103,8 +101,7 @@ func equal(a, b Reduction) bool {
 	return same(a) == same(b)
 }
 
-// TestEdgeKeysCatchWrongReductions gives each client each other client's
-// reduction and requires that an edge key notices.
+// TestEdgeKeysCatchWrongReductions checks that edgeKeys would detect any swapped reduction.
 func TestEdgeKeysCatchWrongReductions(t *testing.T) {
 	checked := 0
 	for _, c := range Clients() {
@@ -132,9 +129,8 @@ func TestEdgeKeysCatchWrongReductions(t *testing.T) {
 	}
 }
 
-// TestWhatCountsCanShow says which partition counts reveal which mistake, so
-// that nobody tests on powers of two alone: 1 and 2 hide every one, other powers
-// of two hide a missing mask, and keys with a non-negative hash hide all.
+// TestCountsThatHideBugs documents which partition counts hide a wrong reduction. Counts 1 and 2
+// hide all of them, and other powers of two hide a missing mask.
 func TestWhatCountsCanShow(t *testing.T) {
 	const keys = 400
 	random := rand.New(rand.NewPCG(7, 7))
@@ -148,7 +144,7 @@ func TestWhatCountsCanShow(t *testing.T) {
 	}
 	for _, mistake := range []struct {
 		right, wrong Reduction
-		hidden       string // a group that cannot show it, besides 1 and 2
+		hidden       string // group of counts that hides the bug, besides 1 and 2
 	}{
 		{mask, unsigned, "powers of two"},
 		{mask, absAfter, ""},
@@ -175,8 +171,8 @@ func TestWhatCountsCanShow(t *testing.T) {
 					}
 				}
 				hidden := group.name == "1, 2" || group.name == mistake.hidden
-				// An absolute value coincides for few negative hashes at large counts,
-				// for half of them at n = 4; a missing mask never does.
+				// For negative hashes, a missing mask always differs. An absolute value agrees for
+				// up to half of them (at n = 4).
 				enough := negative / 3
 				if mistake.right.Name == mask.Name && mistake.wrong.Name == unsigned.Name {
 					enough = negative
@@ -202,7 +198,7 @@ func TestNaiveAbs(t *testing.T) {
 	}
 }
 
-// edgeHashes and edgeCounts are added to random ones.
+// Boundary values to mix with the random inputs.
 var (
 	edgeHashes = []uint32{0, 1, 2, 1<<31 - 2, 1<<31 - 1, 1 << 31, 1<<31 + 1, math.MaxUint32 - 1, math.MaxUint32}
 	edgeCounts = []int32{1, 2, 3, 6, 7, 12, 16, 97, 1 << 14, 1<<14 + 1, 1 << 30, math.MaxInt32 - 1, math.MaxInt32}
@@ -248,7 +244,7 @@ func TestMaskEqualsUnsignedForPowersOfTwo(t *testing.T) {
 	})
 }
 
-// TestReductionsByDefinition compares each with its formula in wide integers.
+// TestReductionsByDefinition compares each reduction with its formula in 64-bit arithmetic.
 func TestReductionsByDefinition(t *testing.T) {
 	abs := func(i int64) int64 { return max(i, -i) }
 	rapid.Check(t, func(t *rapid.T) {
@@ -275,8 +271,6 @@ func TestReductionsByDefinition(t *testing.T) {
 	})
 }
 
-// TestPlacementsAreInRange takes every client's reduction over the whole range of
-// its digest.
 func TestPlacementsAreInRange(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := drawCount(t)
@@ -308,7 +302,7 @@ func TestCountsOutOfRangePanic(t *testing.T) {
 	beyond := uint64(MaxPartitions) + 1 // negative where int has 32 bits
 	for _, n := range []int{math.MinInt, -1, 0, int(beyond)} {
 		if CheckCount(n) == nil {
-			t.Errorf("CheckCount(%d) allows it", n)
+			t.Errorf("CheckCount(%d) returned no error", n)
 		}
 		func() {
 			defer func() {
@@ -321,8 +315,7 @@ func TestCountsOutOfRangePanic(t *testing.T) {
 	}
 }
 
-// TestFlinkKeyGroups asserts the default maximum parallelism at the values where
-// it steps.
+// TestFlinkKeyGroups checks the boundaries at which the number of key groups doubles.
 func TestFlinkKeyGroups(t *testing.T) {
 	for parallelism, want := range map[int]int{
 		1: 128, 2: 128, 85: 128, 86: 256, 170: 256, 171: 256, 172: 512, 341: 512, 342: 1024,

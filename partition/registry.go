@@ -1,6 +1,5 @@
 package partition
 
-// Where the mappings are defined.
 const (
 	kafkaSource      = "https://github.com/apache/kafka/blob/trunk/clients/src/main/java/org/apache/kafka/clients/producer/internals/BuiltInPartitioner.java"
 	librdkafkaSource = "https://github.com/confluentinc/librdkafka/blob/master/src/rdkafka_msg.c"
@@ -17,8 +16,8 @@ const (
 	nodeNote   = "Assumes that all nodes own equal ranges. A real cluster may be configured differently."
 )
 
-// registry holds every preset, in the order in which they are listed. A new
-// client is one entry here and its vectors in testdata.
+// registry holds every preset in display order. To add a client, add an entry here and generate
+// its test vectors (see testdata/clients).
 var registry = []Client{
 	{
 		Name: "java", Aliases: []string{"kafka-streams", "ksqldb", "spring-kafka"},

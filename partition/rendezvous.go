@@ -7,19 +7,14 @@ import (
 	"strings"
 )
 
-// rendezvousMaxCount keeps the time for a key, which grows with the number of
-// partitions, below some ten microseconds.
+// rendezvousMaxCount limits the O(n) lookup to tens of microseconds per key.
 const rendezvousMaxCount = 10_000
 
-// Rendezvous returns which of n buckets, 1 or more, has the highest score for a
-// hashed key. When a bucket comes or goes, whichever it is, only keys move that it
-// gets or had. The time grows with n. It panics if n is below 1.
+// rendezvous returns the highest-scoring of n ≥ 1 buckets. The score of bucket i is output i of
+// SplitMix64 seeded with mix(key), so ties cannot occur.
 //
-// The score of bucket i is number i of SplitMix64 (see [Draw]) that starts at the
-// mixed key, so that two buckets of a key never have the same.
-//
-// Source: Thaler and Ravishankar, "Using name-based mappings to increase hit
-// rates", IEEE/ACM Transactions on Networking 6, 1998.
+// Source: Thaler and Ravishankar, "Using name-based mappings to increase hit rates", IEEE/ACM
+// Transactions on Networking 6, 1998.
 func Rendezvous(key uint64, n int) int {
 	if n < 1 {
 		panic("rendezvous: " + strconv.Itoa(n) + " buckets: want 1 or more")
@@ -35,14 +30,13 @@ func Rendezvous(key uint64, n int) int {
 	return best
 }
 
-// Weights are those of buckets 0, 1, …, each above 0; further buckets weigh 1. A
-// partition of weight 3 gets three times as many keys as one of weight 1.
+// bucketWeights holds the positive weights of the first buckets. The remaining buckets have weight
+// 1. Buckets receive keys in proportion to their weight.
 type Weights []float64
 
-// maxWeights is how many partitions may have a weight of their own.
 const maxWeights = 1000
 
-// ParseWeights reads weights as in 3/1/1.5. The error says what is wrong.
+// parseWeights parses a list such as "3/1/1.5" and drops trailing weights of 1.
 func ParseWeights(text string) (Weights, error) {
 	var w Weights
 	for part := range strings.SplitSeq(text, "/") {
@@ -61,7 +55,6 @@ func ParseWeights(text string) (Weights, error) {
 	return w, nil
 }
 
-// String returns weights as [ParseWeights] reads them; of none it is empty.
 func (w Weights) String() string {
 	parts := make([]string, len(w))
 	for i, weight := range w {
@@ -70,7 +63,6 @@ func (w Weights) String() string {
 	return strings.Join(parts, "/")
 }
 
-// of returns the weight of bucket i.
 func (w Weights) of(i int) float64 {
 	if i < len(w) {
 		return w[i]
@@ -78,7 +70,7 @@ func (w Weights) of(i int) float64 {
 	return 1
 }
 
-// Sum returns the weight of the first n buckets together.
+// Sum returns the total weight of the first n buckets.
 func (w Weights) Sum(n int) float64 {
 	sum := 0.0
 	for _, weight := range w[:min(n, len(w))] {
@@ -87,11 +79,11 @@ func (w Weights) Sum(n int) float64 {
 	return sum + float64(max(0, n-len(w)))
 }
 
-// Rendezvous is the function of that name with weights: the highest −w/ln(u) wins,
-// where u in (0, 1) is the score divided by 2^64.
+// Rendezvous returns the bucket with the highest −weight/ln(u), where u is its unweighted score
+// scaled to (0, 1).
 //
-// Source: Schindelhauer and Schomaker, "Weighted distributed hash tables", SPAA
-// 2005 (their logarithmic method).
+// Source: the logarithmic method in Schindelhauer and Schomaker, "Weighted distributed hash
+// tables", SPAA 2005.
 func (w Weights) Rendezvous(key uint64, n int) int {
 	if n < 1 {
 		panic("rendezvous: " + strconv.Itoa(n) + " buckets: want 1 or more")
@@ -104,7 +96,7 @@ func (w Weights) Rendezvous(key uint64, n int) int {
 			best, highest = i, score
 		}
 	}
-	// The logarithm rises: of those that weigh 1 the highest u is enough.
+	// The remaining buckets have equal weight, so only the best one needs a logarithm.
 	rest, most := -1, uint64(0)
 	for i := len(w); i < n; i++ {
 		state += goldenGamma
@@ -118,10 +110,9 @@ func (w Weights) Rendezvous(key uint64, n int) int {
 	return best
 }
 
-// unit returns a number in (0, 1) with 53 bits of x.
+// unitInterval scales the top 53 bits of x to (0, 1).
 func unit(x uint64) float64 { return (float64(x>>11) + 0.5) / (1 << 53) }
 
-// rendezvousReduction takes the 32-bit hash as an unsigned number.
 func rendezvousReduction(w Weights) Reduction {
 	if len(w) == 0 {
 		r := narrow("rendezvous", "i with the highest score(u, i), i < n", func(h uint32, n int32) int { return Rendezvous(uint64(h), int(n)) })

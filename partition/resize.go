@@ -8,65 +8,50 @@ import (
 	"strings"
 )
 
-// A Mapping is how the text of a key becomes a place: the encoding makes bytes
-// of it and the client hashes and reduces those.
+// A Mapping combines a client with the encoding that serializes its keys.
 type Mapping struct {
 	Client   *Client
 	Encoding KeyEncoding
 }
 
-// A Side is one side of a [Change]: a mapping onto a number of partitions.
+// A Side is the configuration before or after a [Change].
 type Side struct {
 	Mapping
 	Partitions int // 1…MaxPartitions
 }
 
-// A Change is a move from one side to another: of the partition count, the
-// client, the key encoding, or any mixture. Its methods say what theory knows of
-// it without looking at a single key.
+// A Change describes a change of partition count, client or key encoding. Its methods predict the
+// effect analytically, without sample keys.
 type Change struct{ From, To Side }
 
-// client returns the mapping's client as it sees keys of the encoding.
 func (m Mapping) client() *Client { return m.Client.ForEncoding(m.Encoding) }
 
-// Equal reports whether two mappings place every key that both of them hash
-// alike, at every partition count.
+// Equal reports whether two mappings place hashed keys identically at every partition count.
 func (m Mapping) Equal(o Mapping) bool {
 	return m == o || m.Encoding == o.Encoding && alike(m.client(), o.client())
 }
 
 func alike(a, b *Client) bool {
 	return a.Hash.Name == b.Hash.Name && a.Reduction.Name == b.Reduction.Name && a.Keyed == b.Keyed &&
-		a.Reduction.Name != streamRanges // of which every stream has its own
+		a.Reduction.Name != streamRanges // shard ranges differ between streams
 }
 
-// Expected returns the share of keys that the change moves if hashes are uniform,
-// in [0, 1], and the formula with its reason. Where no formula is known the share
-// is NaN and the reason says why.
+// Expected returns the fraction of keys that move, assuming uniform hashes, and the formula used.
+// If no formula applies, it returns NaN and the reason. N and M below are the old and new
+// partition counts.
 //
-// One hash on both sides, reduced by a remainder (see [Change.remainders]), over
-// the residues of 32-bit hashes, of which the last round is incomplete: the error
-// is at most lcm/2^31.
+// If both sides take the same hash modulo the count, the result is accurate to lcm(N, M)/2^31. The
+// factor f is 1 unless the sides treat negative hashes differently:
 //
 //	moved = 1 − f·min(N, M) / lcm(N, M)
 //
-// One hash, cut into n equal ranges (Kinesis, Cassandra): the sum of what range p
-// of N and range p of M have in common. Redis Cluster and Flink have few slots or
-// key groups; they are counted.
+// If the sides are independent, for example because they use unrelated hashes:
 //
-// Two hashes that have nothing to do with one another, or one hash of unrelated
-// bytes: both sides are independent, and P(h1 mod N = h2 mod M) is the sum over
-// min(N, M) partitions of 1/N · 1/M:
+//	moved = 1 − Σ oldShare(p)·newShare(p)
+//	      = 1 − 1/max(N, M)  for equal shares
 //
-//	moved = 1 − 1/max(N, M)
-//
-// where 1/N gives way to what a partition gets if a custom mapping is uneven:
-//
-//	moved = 1 − Σ share(p)·share(p)
-//
-// Not every two hashes are unrelated, see [related]. A custom mapping mixes the hash
-// before it uses it, so it has nothing to do with a remainder of the same hash. What
-// one moves when the count changes it says itself: [Reduction.Moved].
+// Kinesis and Cassandra use the overlap of the old and new ranges. Redis slots and Flink key
+// groups are enumerated. Custom mappings supply [Reduction.Moved].
 func (c Change) Expected() (share float64, reason string) {
 	from, to := c.From.client(), c.To.client()
 	n, m := c.From.Partitions, c.To.Partitions
@@ -116,15 +101,15 @@ func (c Change) Expected() (share float64, reason string) {
 	return math.NaN(), fmt.Sprintf("no formula for %s to %s", from.Reduction.Name, to.Reduction.Name)
 }
 
-// sameFamily reports whether two custom mappings differ in their parameter only: then
-// they have much in common, such as the first points on a ring.
+// sameFamily reports whether two custom mappings differ only in their parameter. Such mappings are
+// correlated; for example, rings share their first points.
 func sameFamily(a, b *Client) bool {
 	x, _, _ := strings.Cut(a.Name, ":")
 	y, _, _ := strings.Cut(b.Name, ":")
 	return x == y
 }
 
-// apart is [Change.Expected] of two sides that have nothing to do with one another.
+// expectedIndependent implements [Change.Expected] for statistically independent sides.
 func (c Change) apart(as string) (share float64, reason string) {
 	from, to := c.From.client().Reduction, c.To.client().Reduction
 	n, m := c.From.Partitions, c.To.Partitions
@@ -139,7 +124,6 @@ func (c Change) apart(as string) (share float64, reason string) {
 	return 1 - stay, "1 − Σ old share·new share, assuming " + as
 }
 
-// shares returns what each of n partitions gets of uniform hashes.
 func (r Reduction) shares(n int) []float64 {
 	if r.Shares != nil {
 		return r.Shares(n)
@@ -147,9 +131,8 @@ func (r Reduction) shares(n int) []float64 {
 	return slices.Repeat([]float64{1 / float64(n)}, n)
 }
 
-// A fold is what a reduction by remainder does to a 32-bit hash whose top bit is
-// set and whose other bits are x: it takes the remainder of x, of 2^31 + x or of
-// 2^31 − x. Without the top bit all of them take that of x.
+// A signRule is the value that a modulo reduction uses for a negative hash whose low 31 bits are
+// x.
 type fold uint8
 
 const (
@@ -160,21 +143,20 @@ const (
 
 var folds = map[string]fold{
 	mask.Name: clears, unsigned.Name: keeps,
-	absAfter.Name: negates, absBefore.Name: negates, zeroMinAbs.Name: negates, // -2^31 alone differs
+	absAfter.Name: negates, absBefore.Name: negates, zeroMinAbs.Name: negates, // these differ only at -2^31
 }
 
-// remainders returns the factor f by which fewer keys stay than min/lcm, and
-// whether both sides take remainders of one hash at all.
+// moduloFactor returns the factor f in [Change.Expected]. It reports false unless both sides take
+// the same hash modulo the partition count.
 //
-// With x uniform, a key stays on partition a < min(N, M) if two congruences hold,
-// modulo N and modulo M. Both have one solution below the lcm if they agree
-// modulo g = gcd(N, M), else none. Without the top bit they read x ≡ a and agree
-// for every a. With it, by folds:
+// A key stays on partition a if its dividends are congruent to a modulo N and modulo M. By the
+// Chinese remainder theorem, this has one solution per lcm(N, M) hashes if the congruences agree
+// modulo g = gcd(N, M), and none otherwise. They always agree for non-negative hashes. For the
+// negative half, it depends on the sign rules:
 //
-//	the same:                  they agree for every a            f = 1
-//	clears and keeps:          x ≡ a, 2^31 + x ≡ a: if g | 2^31  f = 1, else (1 + 0)/2
-//	negates and another:       2a ≡ 0 or 2^31, for gcd(2, g) of g residues a:
-//	                                                             f = (1 + gcd(2, g)/g)/2
+//	same rule            always agree                    f = 1
+//	clear and keep       agree if g divides 2^31         f = 1, otherwise 1/2
+//	negate and another   agree for gcd(2, g) in g cases  f = (1 + gcd(2, g)/g)/2
 func (c Change) remainders() (f float64, ok bool) {
 	from, to := c.From.client(), c.To.client()
 	a, known := folds[from.Reduction.Name]
@@ -183,11 +165,11 @@ func (c Change) remainders() (f float64, ok bool) {
 		return 0, false
 	}
 	g := gcd(c.From.Partitions, c.To.Partitions)
-	agree := 1.0 // share of partitions a for which the congruences agree
+	agree := 1.0 // fraction of partitions for which the congruences agree
 	switch {
 	case a == b:
 	case a != negates && b != negates:
-		if g&(g-1) != 0 { // no power of two
+		if g&(g-1) != 0 { // not a power of two
 			agree = 0
 		}
 	default:
@@ -196,8 +178,8 @@ func (c Change) remainders() (f float64, ok bool) {
 	return (1 + agree) / 2, true
 }
 
-// commonRanges returns the share of [0, 1) on which floor(u·n) = floor(u·m), for
-// n ≤ m: range p of m begins below range p of n and ends first.
+// commonRanges returns the fraction of u in [0, 1) for which floor(u·n) = floor(u·m), given n
+// ≤ m:
 //
 //	Σ ((p+1)/m − p/n) for p < n/(m−n)
 func commonRanges(n, m int) float64 {
@@ -209,8 +191,7 @@ func commonRanges(n, m int) float64 {
 	return (count*float64(n) - float64(d)*count*(count-1)/2) / float64(n) / float64(m)
 }
 
-// movedOf returns the share of the values 0…size-1 that a reduction puts
-// elsewhere among m than among n.
+// countMoved returns the fraction of the hashes in [0, size) that move when n partitions become m.
 func movedOf(r Reduction, size, n, m int) float64 {
 	moved := 0
 	for h := range size {
@@ -221,14 +202,11 @@ func movedOf(r Reduction, size, n, m int) float64 {
 	return float64(moved) / float64(size)
 }
 
-// related says why two placements of a key, by different hashes or of different
-// bytes, are not as good as independent, or nothing if they are.
+// correlation explains why two clients' hashes are correlated despite a different hash function or
+// encoding. It returns "" if they can be treated as independent.
 //
-// A hash that mixes scatters even bytes that differ in one place. The others do
-// not: the sum of two CRC-32s of keys of one length depends on where and by what
-// the keys differ only, so that a changed prefix moves all keys of a length or
-// none. FNV-1a and Java's hash code keep the parity of the bytes in their last
-// bit, so that between the two of them every key moves if N and M are even.
+// CRC-32 is linear, so changing a prefix flips the same hash bits for all keys of one length.
+// FNV-1a and Java's hashCode both keep the parity of the input in their lowest bit.
 func related(a, b *Client) string {
 	if a.Hash.Name != b.Hash.Name && family(a.Hash) != family(b.Hash) {
 		return ""
@@ -242,11 +220,11 @@ func related(a, b *Client) string {
 	return fmt.Sprintf("%s and %s are correlated, so the share depends on the keys", a.Hash.Name, b.Hash.Name)
 }
 
-// family names what hashes have in common.
+// hashFamily returns the same name for hash functions that are correlated.
 func family(h Hash) string {
 	switch name := h.Name; {
 	case strings.HasPrefix(name, "murmur3("):
-		return "murmur3 of a hash code" // of one number as int and long the same
+		return "murmur3 of a hash code" // a small Integer and Long have the same hash code
 	case name == fnv1aHash.Name, strings.HasPrefix(name, "javahash"), strings.HasSuffix(name, ".hashCode"):
 		return "parity"
 	default:
@@ -262,25 +240,26 @@ func mixes(h Hash) bool {
 	return false
 }
 
-// Optimum returns the share of keys that any method must move for loads to be
-// even again, in [0, 1): |N−M| / max(N, M). It is 0 if the count stays.
+// Optimum returns the smallest fraction of keys that must move to restore an even load: |N−M| /
+// max(N, M).
 func (c Change) Optimum() float64 {
 	n, m := c.From.Partitions, c.To.Partitions
 	return float64(max(n, m)-min(n, m)) / float64(max(n, m))
 }
 
-// Shrinks reports whether there are fewer partitions after the change.
+// Shrinks reports whether the change reduces the partition count.
 func (c Change) Shrinks() bool { return c.To.Partitions < c.From.Partitions }
 
-// CleanSplit reports whether M = kN and the keys of a partition split into k that
-// receive from no other, whatever the keys are: with a remainder partition p
-// feeds exactly p, p+N, …, p+(k−1)N, with ranges kp … kp+k−1. A change that moves
-// nothing is a clean split with k = 1. For Flink it is false where the default
-// number of key groups changes, though groups may still fall apart neatly.
+// CleanSplit reports whether M = kN and each new partition receives keys from exactly one old
+// partition. Partition p splits into p, p+N, …, p+(k−1)N for modulo reductions, and into kp,
+// …, kp+k−1 for ranges.
+//
+// A change that moves no keys is a clean split. For Flink, CleanSplit is conservatively false if
+// the number of key groups changes.
 func (c Change) CleanSplit() bool { return c.clean(c.From.Partitions, c.To.Partitions) }
 
-// clean reports whether the partition among `few` follows from the one among
-// `many`, whichever side is which.
+// clean reports whether a key's partition at the larger count determines its partition at the
+// smaller count.
 func (c Change) clean(few, many int) bool {
 	if many%few != 0 || c.From.client().IgnoresKey() || c.To.client().IgnoresKey() {
 		return false
@@ -300,7 +279,7 @@ func (c Change) clean(few, many int) bool {
 	return c.From.client().Reduction.Name != flinkSubtask.Name || FlinkKeyGroups(few) == FlinkKeyGroups(many)
 }
 
-// Split says in words how partitions feed one another, whatever the keys are.
+// Split returns a phrase that describes how old partitions map to new ones.
 func (c Change) Split() string {
 	n, m := c.From.Partitions, c.To.Partitions
 	unit := c.To.Client.Unit
@@ -333,7 +312,7 @@ func (c Change) Split() string {
 	return "no clean split"
 }
 
-// every spells p, p+n, …, k places.
+// formatStride formats the k terms p, p+n, p+2n and so on.
 func every(p string, n, k int) string {
 	switch k {
 	case 2:
@@ -344,7 +323,7 @@ func every(p string, n, k int) string {
 	return fmt.Sprintf("%s, %s+%d, …, %s+%d", p, p, n, p, (k-1)*n)
 }
 
-// run spells kp … kp+k-1.
+// formatRange formats the range from kp to kp+k-1.
 func run(p string, k int) string {
 	if k == 2 {
 		return fmt.Sprintf("2%s and 2%s+1", p, p)
@@ -352,15 +331,15 @@ func run(p string, k int) string {
 	return fmt.Sprintf("%d%s … %d%s+%d", k, p, k, p, k-1)
 }
 
-// A Forecast is a partition count that a change could lead to.
+// A Forecast is the predicted effect of changing to a given partition count.
 type Forecast struct {
 	Partitions int
 	Expected   float64 // share of keys that move, NaN if no formula is known
-	Optimum    float64 // the least possible
+	Optimum    float64 // lower bound on Expected
 	CleanSplit bool
 }
 
-// Forecast returns what theory says of the change to m partitions.
+// Forecast predicts the effect of the change with m as the new partition count.
 func (c Change) Forecast(m int) Forecast {
 	c.To.Partitions = m
 	expected, _ := c.Expected()
@@ -385,6 +364,5 @@ func gcd(a, b int) int {
 	return a
 }
 
-// lcm is a float64 since the product of two partition counts may need 62 bits;
-// the quotients taken of it are exact as long as it is below 2^53.
+// lcm returns a float64 because the result can overflow a 32-bit int. It is exact below 2^53.
 func lcm(a, b int) float64 { return float64(a/gcd(a, b)) * float64(b) }

@@ -28,8 +28,7 @@ func resize(t testing.TB, client string, n, m int) partition.Change {
 	return partition.Change{From: side(t, client, n, "raw"), To: side(t, client, m, "raw")}
 }
 
-// TestChurnTheory asserts the table of exact shares: moved, optimum and how many
-// times the optimum moves.
+// TestChurnTheory checks exact values for the moved share, its lower bound and their ratio.
 func TestChurnTheory(t *testing.T) {
 	for _, row := range []struct {
 		n, m                   int
@@ -40,8 +39,8 @@ func TestChurnTheory(t *testing.T) {
 		{30, 60, 1. / 2, 1. / 2, 1}, {10, 11, 10. / 11, 1. / 11, 10}, {100, 101, 100. / 101, 1. / 101, 100},
 		{16, 20, 4. / 5, 1. / 5, 4}, {24, 30, 4. / 5, 1. / 5, 4}, {3, 5, 4. / 5, 2. / 5, 2}, {50, 100, 1. / 2, 1. / 2, 1},
 		{1, 6, 5. / 6, 5. / 6, 1},
-		// R01 of the public cases: https://github.com/karafka/karafka/issues/2804 and
-		// https://github.com/apache/pulsar/issues/23603
+		// Resizes from https://github.com/karafka/karafka/issues/2804 and
+		// https://github.com/apache/pulsar/issues/23603.
 		{5, 10, .5, .5, 1}, {10, 15, 2. / 3, 1. / 3, 2}, {10, 20, .5, .5, 1}, {12, 18, 2. / 3, 1. / 3, 2},
 		{16, 17, 16. / 17, 1. / 17, 16}, {48, 64, .75, .25, 3},
 	} {
@@ -57,8 +56,7 @@ func TestChurnTheory(t *testing.T) {
 
 func near(a, b float64) bool { return math.Abs(a-b) < 1e-12 }
 
-// TestChurnTheoryBruteForce counts residues for all pairs of counts: the share
-// that moves, and whether each new partition is fed by one old one.
+// TestChurnTheoryBruteForce checks Expected and CleanSplit by enumerating all residues.
 func TestChurnTheoryBruteForce(t *testing.T) {
 	for n := 1; n <= 60; n++ {
 		for m := 1; m <= 60; m++ {
@@ -88,10 +86,10 @@ func TestChurnTheoryBruteForce(t *testing.T) {
 	}
 }
 
-// TestExpectedOfReductions runs every pair of reductions of one hash over evenly
-// spaced hashes and compares the share that moves with the formula.
+// TestExpectedOfReductions compares predicted and observed movement between reductions of the same
+// hash.
 func TestExpectedOfReductions(t *testing.T) {
-	const step = 40009 // hashes apart; a prime
+	const step = 40009 // prime spacing between sampled hashes
 	for _, pair := range [][2]string{
 		{"java", "unmasked-murmur2"}, {"unmasked-murmur2", "java"}, {"sarama", "sarama-reference"},
 		{"librdkafka-fnv1a", "franz-go-sarama-hasher"}, {"sarama", "librdkafka-fnv1a"}, {"pulsar-java", "spring-hashcode"},
@@ -102,7 +100,7 @@ func TestExpectedOfReductions(t *testing.T) {
 				c := partition.Change{From: side(t, pair[0], n, "raw"), To: side(t, pair[1], m, "raw")}
 				want, why := c.Expected()
 				moved, total := 0, 0
-				fed := make([]int, m) // 1 + the partition that feeds it, -1 if several do
+				fed := make([]int, m) // 1 + the source partition, or -1 for several sources
 				for h := uint64(0); h < 1<<32; h += step {
 					d := partition.Digest{Lo: h}
 					switch c.From.Client.Hash.Bits {
@@ -131,7 +129,7 @@ func TestExpectedOfReductions(t *testing.T) {
 				}
 				clean := m%n == 0 && !slices.Contains(fed, -1)
 				if pair[0] == "flink" && n > 1 && partition.FlinkKeyGroups(n) != partition.FlinkKeyGroups(m) {
-					continue // key groups are cut anew; see CleanSplit
+					continue // the number of key groups changes; see CleanSplit
 				}
 				if c.CleanSplit() != clean {
 					t.Errorf("%s/%d to %s/%d: clean split %v, want %v (fed by %v)", pair[0], n, pair[1], m, c.CleanSplit(), clean, fed)
@@ -141,7 +139,6 @@ func TestExpectedOfReductions(t *testing.T) {
 	}
 }
 
-// encodedKeys returns keys as bytes.
 func encodedKeys(t *testing.T, keys int, key func(i int) string, e partition.KeyEncoding) *partition.KeyTable {
 	t.Helper()
 	var table partition.KeyTable
@@ -158,8 +155,8 @@ func encodedKeys(t *testing.T, keys int, key func(i int) string, e partition.Key
 	return &table
 }
 
-// TestExpectedOfUnrelatedHashes compares 1 − 1/max(N, M) with keys of four kinds,
-// and shows for the pairs without an expectation that it would be wrong.
+// TestExpectedOfUnrelatedHashes checks that 1 − 1/max(N, M) holds for independent hashes and
+// fails for correlated ones.
 func TestExpectedOfUnrelatedHashes(t *testing.T) {
 	const keys = 20000
 	kinds := map[string]func(i int) string{
@@ -170,7 +167,7 @@ func TestExpectedOfUnrelatedHashes(t *testing.T) {
 	tables := map[string]*partition.KeyTable{}
 	for _, row := range []struct {
 		from, to, fromEncoding, toEncoding string
-		reason                             string // of those without an expectation
+		reason                             string // set if Expected should return NaN
 	}{
 		{"librdkafka", "java", "raw", "raw", ""}, {"sarama", "java", "raw", "raw", ""}, {"librdkafka", "sarama", "raw", "raw", ""},
 		{"kafkajs-legacy", "kafkajs", "raw", "raw", ""}, {"java", "spring-hashcode", "raw", "raw", ""}, {"librdkafka", "pulsar-go", "raw", "raw", ""},
@@ -202,7 +199,7 @@ func TestExpectedOfUnrelatedHashes(t *testing.T) {
 				t.Errorf("%v: expected %v (%s)", row, want, why)
 			}
 			naive := 1 - 1/float64(max(counts[0], counts[1]))
-			// Six standard deviations of a share of independent keys.
+			// Six binomial standard deviations.
 			tolerance := 6 * math.Sqrt(naive*(1-naive)/keys)
 			for kind, d := range digests {
 				d.from.Place(before, counts[0])
@@ -221,13 +218,12 @@ func TestExpectedOfUnrelatedHashes(t *testing.T) {
 			}
 		}
 		if row.reason != "" && !wrong {
-			t.Errorf("%v: behaves as independent, so why is there no expectation?", row)
+			t.Errorf("%v: marked as correlated, but behaves as independent", row)
 		}
 	}
 }
 
-// TestUnmaskedExpectation asserts the published agreement of java with unmasked
-// murmur2: half at 12, all at 16.
+// TestUnmaskedExpectation checks the predictions for clients that differ only in sign handling.
 func TestUnmaskedExpectation(t *testing.T) {
 	for n, want := range map[int]float64{12: .5, 16: 0, 6: .5, 1: 0} {
 		c := partition.Change{From: side(t, "java", n, "raw"), To: side(t, "unmasked-murmur2", n, "raw")}
@@ -299,9 +295,8 @@ func TestSweepOfCounts(t *testing.T) {
 	}
 }
 
-// TestExpectedBounds asserts what holds for every change of count: no less than
-// the optimum moves, shrinking moves as much as growing back, and equality of
-// moved and optimum means that the larger count is a multiple.
+// TestExpectedBounds checks that movement is symmetric and at least the optimum. For modulo
+// reductions, it equals the optimum only if one count divides the other.
 func TestExpectedBounds(t *testing.T) {
 	clients := partition.Clients()
 	rapid.Check(t, func(rt *rapid.T) {
@@ -321,8 +316,8 @@ func TestExpectedBounds(t *testing.T) {
 		if !near(moved, again) {
 			rt.Fatalf("%s: %d to %d moves %v, back %v", c.Name, n, m, moved, again)
 		}
-		// Redis slots and Flink key groups do not divide evenly, so they may move a
-		// little less than a share of partitions.
+		// Redis slots and Flink key groups divide unevenly, so they can move less than the
+		// optimum.
 		if moved < change.Optimum()-0.13 || moved > 1 {
 			rt.Fatalf("%s: %d to %d moves %v, optimum %v", c.Name, n, m, moved, change.Optimum())
 		}

@@ -8,36 +8,30 @@ import (
 )
 
 const (
-	ringMaxPoints = 10_000  // for each bucket
-	ringMaxSize   = 1 << 20 // of all points
+	ringMaxPoints = 10_000  // per bucket
+	ringMaxSize   = 1 << 20 // total points
 )
 
-// A Ring is a circle of 2^64 places on which every bucket has a number of points. A
-// key belongs to the bucket of the first point at or after its own place, clockwise.
-// When a bucket comes or goes, whichever it is, only keys move that it gets or had.
-// How much a bucket gets is left to chance: with V points the standard deviation is
-// about 1/√V of the mean.
+// A hashRing gives each bucket several points on a circle of 2^64 positions. A key belongs to the
+// first point at or after its own position. With V points per bucket, the buckets' shares have a
+// coefficient of variation of about 1/√V.
 //
 // Source: Karger et al., "Consistent hashing and random trees", STOC 1997.
 type Ring struct {
 	buckets int
-	places  []uint64 // of the points, ascending
-	owners  []int32  // bucket of each
-	cells   []int32  // first point whose place has these leading bits, or more
-	shift   int      // from a place to its leading bits
+	places  []uint64 // sorted positions of the points
+	owners  []int32  // bucket per point
+	cells   []int32  // index of the first point at or after each position prefix
+	shift   int      // position >> shift is the prefix
 }
 
-// A ringPoint is a point with its bucket.
 type ringPoint struct {
 	place uint64
 	owner int32
 }
 
-// NewRing returns the ring of buckets 0 to buckets-1, which each have so many
-// points: 1 to 10,000, and up to 1,048,576 together.
-//
-// Point r of bucket b is at number r of SplitMix64 (see [Draw]) that starts at the
-// mixed b. Where two coincide the lower bucket has the place.
+// newRing builds a ring with the given number of points per bucket. Point r of bucket b is output
+// r of SplitMix64 seeded with mix(b). If points collide, the lower bucket wins.
 func NewRing(buckets, points int) (*Ring, error) {
 	if err := CheckCount(buckets); err != nil {
 		return nil, fmt.Errorf("ring: %w", err)
@@ -52,7 +46,8 @@ func NewRing(buckets, points int) (*Ring, error) {
 	r := &Ring{buckets: buckets, shift: 64 - bits.Len(uint(size))}
 	r.cells = make([]int32, 1<<bits.Len(uint(size))+1)
 
-	// Places are uniform: sorted by their leading bits they are nearly sorted.
+	// Positions are uniform, so a bucket sort on their leading bits takes linear time. This
+	// matters in a sweep, which builds a ring for every partition count.
 	r.each(points, func(p ringPoint) { r.cells[p.place>>r.shift+1]++ })
 	for i := 1; i < len(r.cells); i++ {
 		r.cells[i] += r.cells[i-1]
@@ -75,7 +70,6 @@ func NewRing(buckets, points int) (*Ring, error) {
 	return r, nil
 }
 
-// each calls use with every point, bucket after bucket.
 func (r *Ring) each(points int, use func(ringPoint)) {
 	for b := range r.buckets {
 		state := mix(uint64(b))
@@ -86,10 +80,9 @@ func (r *Ring) each(points int, use func(ringPoint)) {
 	}
 }
 
-// Bucket returns the bucket of a hashed key, whose place is the mixed key.
 func (r *Ring) Bucket(key uint64) int { return int(r.owners[r.at(mix(key))]) }
 
-// at returns the index of the first point at or after a place.
+// at returns the index of the first point at or after a position, wrapping around.
 func (r *Ring) at(place uint64) int {
 	i := int(r.cells[place>>r.shift])
 	for i < len(r.places) && r.places[i] < place {
@@ -101,10 +94,10 @@ func (r *Ring) at(place uint64) int {
 	return i
 }
 
-// Shares returns the part of the circle that each bucket has.
+// Shares returns the fraction of the ring that each bucket owns.
 func (r *Ring) Shares() []float64 {
 	shares := make([]float64, r.buckets)
-	last := r.places[len(r.places)-1] // the first point also has what is after the last one
+	last := r.places[len(r.places)-1] // the first arc wraps around
 	for i, place := range r.places {
 		width := place - last // modulo 2^64
 		if len(r.places) == 1 {
@@ -116,7 +109,6 @@ func (r *Ring) Shares() []float64 {
 	return shares
 }
 
-// ringReduction is that to a ring with so many points for each partition.
 func ringReduction(points int) Reduction {
 	make := func(n int) (*Ring, int, error) {
 		r, err := NewRing(n, points)

@@ -1,21 +1,18 @@
 package partition
 
-// A Router says where the records of a stream go. It is told of all of them in
-// their order and may keep state, such as the counts of a load balancer. The
-// plain one applies a client's mapping; wrappers, such as those of package salting,
-// divert some records and hand the others on.
+// A Router assigns the records of one stream to slots. A slot is a partition number, extended to
+// several topics by [Layout]. [NewMapping] creates the basic router, which packages salting and
+// tenancy wrap.
 //
-// A Router is for one stream and one goroutine. It is determined by what it was
-// built from and by the records: two that are built alike answer alike.
+// A Router receives records in order and may keep state. It must be deterministic, and is not safe
+// for concurrent use.
 type Router interface {
-	// Route writes the slot of each record of the batch, 0 to the layout's
-	// [Layout.Slots] - 1, into slots, which has the length of the batch.
+	// Route writes the slot of record i to slots[i]. The slice has the same length as the batch.
 	Route(b *Batch, slots []int32)
 }
 
-// A Splitter is a Router that says which keys it may ever send to more than one
-// slot. Records of other keys cannot overtake each other, so that nobody needs to
-// watch them. Of a Router that is no Splitter any key may be split.
+// A Splitter is a Router that reports which keys it may send to several slots. Only those keys
+// need to be checked for reordering.
 type Splitter interface {
 	Router
 
@@ -23,28 +20,26 @@ type Splitter interface {
 	Splits(key int) bool
 }
 
-// An KeyRouter router also places records of keys that its table lacks, such as those
-// of users who came after it was made. All routers of this module are open.
+// A KeyRouter is a Router that can also route keys that are not in its table. All routers in this
+// module implement it.
 type KeyRouter interface {
 	Router
 
-	// RouteKey returns the slot of the only record of a batch, whose key is given
-	// instead of its number; nil is the null key. The column Key is not read. The
-	// slot is -1 if the client cannot take the key.
+	// RouteKey routes a single-record batch using key instead of b.Key. A nil key is the null key.
+	// It returns -1 if the client rejects the key.
 	RouteKey(key []byte, b *Batch) int32
 }
 
-// A FixedRouter is a Router that knows keys all of whose records it sends to one slot
-// without looking at anything else or remembering them. Whoever knows that slot
-// need not ask for it, and may ask in vain.
+// A FixedRouter is a Router that always sends some keys to the same slot, without reading or
+// updating its state. Callers may cache those slots and skip Route.
 type FixedRouter interface {
 	Router
 
-	// Fixed returns the slot of such a key; ok is false for other keys.
+	// Fixed returns the key's slot, or false if the slot is not fixed.
 	Fixed(key int) (slot int32, ok bool)
 }
 
-// FixedSlot returns what a router says if it is a [Fixer]; else no key is fixed.
+// FixedSlot calls r.Fixed if r is a [FixedRouter], and reports false otherwise.
 func FixedSlot(r Router, key int) (slot int32, ok bool) {
 	if f, is := r.(FixedRouter); is {
 		return f.Fixed(key)
@@ -52,31 +47,29 @@ func FixedSlot(r Router, key int) (slot int32, ok bool) {
 	return 0, false
 }
 
-// SplitsKey reports whether a router may send records of the key to several
-// slots: what it says if it is a [Splitter], else true.
+// SplitsKey calls r.Splits if r is a [Splitter], and reports true otherwise.
 func SplitsKey(r Router, key int) bool {
 	s, ok := r.(Splitter)
 	return !ok || s.Splits(key)
 }
 
-// A Builder makes a Router of a table of keys for a partition count. A wrapper
-// takes the Builder of what it wraps, so that it can have it made for a part of
-// the partitions, or for keys of its own such as user-8831#7.
+// A Builder creates a Router for a key table and a partition count, or returns an error if it
+// cannot route them.
 //
-// The error says why these keys or so many partitions cannot be routed.
+// Wrappers take a Builder rather than a Router so that they can change the partition count or add
+// keys such as "user-8831#7".
 type Builder func(keys *KeyTable, partitions int) (Router, error)
 
-// An StatefulRouter is a Router that can go on with what another one has learnt that was
-// built alike for fewer partitions, such as which keys are hot: a topic has grown.
+// A StatefulRouter keeps its state, such as detected hot keys, when partitions are added.
 type StatefulRouter interface {
 	Router
 
-	// Inherit takes over from a router that is not used any more. It is called before
-	// the first record and does nothing if the other is of another kind.
+	// Inherit takes over the state of the router being replaced. It is called before the first
+	// record, and ignores routers of a different type.
 	Inherit(from Router)
 }
 
-// TransferState lets the second router inherit from the first if it is an [Heir].
+// TransferState calls to.Inherit(from) if to is a [StatefulRouter].
 func TransferState(from, to Router) {
 	if h, ok := to.(StatefulRouter); ok {
 		h.Inherit(from)

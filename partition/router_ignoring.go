@@ -1,19 +1,17 @@
 package partition
 
-// An ignoringRouter never looks at the key.
+// A keylessRouter ignores record keys.
 type ignoringRouter struct {
 	rule    Rule
 	unkeyed *unkeyed
 }
 
-// NewRoundRobin returns the Builder of "round-robin": every producer sends to the
-// partitions in turn, starting at 0, and does not look at the key. So do Java's
-// RoundRobinPartitioner and the default of kafka-go.
+// NewRoundRobin returns a Builder for the "round-robin" strategy. Each producer cycles through the
+// partitions from 0 and ignores keys, like Java's RoundRobinPartitioner and kafka-go's default.
 func NewRoundRobin() Builder { return newIgnoring(RoundRobin, StickyPerBytes()) }
 
-// NewSticky returns the Builder of "sticky": every producer keeps a partition for
-// a batch or for a number of bytes and does not look at the key. So does Java's
-// producer with partitioner.ignore.keys=true, or UniformStickyPartitioner.
+// NewSticky returns a Builder for the "sticky" strategy. Each producer stays on a partition for
+// one batch or a number of bytes and ignores keys, like Java with partitioner.ignore.keys=true.
 func NewSticky(u Unkeyed) Builder { return newIgnoring(Sticky, u) }
 
 func newIgnoring(rule Rule, u Unkeyed) Builder {
@@ -34,8 +32,8 @@ func (r *ignoringRouter) Route(b *Batch, slots []int32) {
 	}
 }
 
-// RouteKey implements [Open].
+// RouteKey implements [KeyRouter].
 func (r *ignoringRouter) RouteKey(_ []byte, b *Batch) int32 { return r.unkeyed.place(r.rule, b, 0) }
 
-// Splits implements [Splitter]: every key is split, but among one partition.
+// Splits implements [Splitter].
 func (r *ignoringRouter) Splits(int) bool { return r.unkeyed.n > 1 }

@@ -2,27 +2,23 @@ package partition
 
 import "fmt"
 
-// A mappingRouter places records as a client does: keyed ones by a table of where
-// each key goes, others by the client's rule for them. P is as narrow as the
-// number of partitions allows: at a million keys most of the time goes into reading
-// the table, and a smaller one stays in nearer caches.
+// A mappingRouter applies a client's partitioner using a precomputed placement per key. P is the
+// smallest integer type that fits, because cache misses dominate with a million keys.
 type mappingRouter[P narrowInt] struct {
 	client *Client
-	// placements holds a [Placement] of a null key, then one of each key of the table.
+	// placements[k+1] is the [Placement] of key k. Index 0 is for the null key.
 	placements []P
 	unkeyed    *unkeyed
 }
 
-// A narrowInt holds a partition or, below 0, a rule.
+// A narrowInt stores a [Placement].
 type narrowInt interface{ int8 | int16 | int32 }
 
-// NewMapping returns the Builder of what the client itself does: "key-hash". Keys
-// of another encoding than text need [Client.ForEncoding].
+// NewMapping returns a Builder for the "key-hash" strategy, which is the client's normal
+// behaviour. For keys that are not strings, pass the result of [Client.ForEncoding].
 //
-// The Builder refuses parameters and partition counts out of range, and keys that
-// the client cannot take: the first of them is named. That the client takes no
-// null key shows only when one is sent: [Router.Route] panics then, so whoever
-// sends null keys asks for [Client.Null] first.
+// The Builder fails if a parameter is out of range or the client rejects a key in the table.
+// [Router.Route] panics on a null key if c.Null is [Refused].
 func NewMapping(c *Client, u Unkeyed) Builder {
 	return func(keys *KeyTable, partitions int) (Router, error) {
 		if err := u.Check(); err != nil {
@@ -60,8 +56,8 @@ func newMapping[P narrowInt](c *Client, placements []Placement, u *unkeyed) *map
 	return m
 }
 
-// replays returns an error unless it can be said where the client, which may be one
-// for an encoding, puts every key of the table.
+// checkRedacted is like [KeyTable.CheckClient] for a client that is already adapted to an
+// encoding.
 func replays(keys *KeyTable, c *Client) error {
 	h := keys.Redacted()
 	if h == nil {
@@ -76,7 +72,6 @@ func replays(keys *KeyTable, c *Client) error {
 	return nil
 }
 
-// refused is the error about key i of the table.
 func refused(keys *KeyTable, i int, c *Client) error {
 	if keys.isRedacted(i) {
 		return fmt.Errorf("client %s rejects redacted key %d: it is not %d bytes long", c.Name, i, c.Size)
@@ -100,7 +95,7 @@ func (m *mappingRouter[P]) Route(b *Batch, slots []int32) {
 	}
 }
 
-// RouteKey implements [Open].
+// RouteKey implements [KeyRouter].
 func (m *mappingRouter[P]) RouteKey(key []byte, b *Batch) int32 {
 	p := m.client.Place(key, m.unkeyed.n)
 	switch {
@@ -112,7 +107,7 @@ func (m *mappingRouter[P]) RouteKey(key []byte, b *Batch) int32 {
 	return m.spread(p, b, 0)
 }
 
-// spread places a record that the client does not place by its key.
+// spread places a record whose key does not determine its partition.
 func (m *mappingRouter[P]) spread(p Placement, b *Batch, i int) int32 {
 	if p.Rule() == Refused {
 		panic(fmt.Sprintf("partition: client %s rejects null keys", m.client.Name))
@@ -120,13 +115,12 @@ func (m *mappingRouter[P]) spread(p Placement, b *Batch, i int) int32 {
 	return m.unkeyed.place(p.Rule(), b, i)
 }
 
-// Splits implements [Splitter]: only keys that the client does not look at are
-// split.
+// Splits implements [Splitter].
 func (m *mappingRouter[P]) Splits(key int) bool {
 	return m.placements[key+1] < 0 && m.unkeyed.n > 1
 }
 
-// Fixed implements [Fixer].
+// Fixed implements [FixedRouter].
 func (m *mappingRouter[P]) Fixed(key int) (slot int32, ok bool) {
 	p := m.placements[key+1]
 	return int32(p), p >= 0

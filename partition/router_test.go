@@ -12,7 +12,6 @@ import (
 	"pgregory.net/rapid"
 )
 
-// table returns a table of the keys.
 func table(t testing.TB, keys ...string) *KeyTable {
 	t.Helper()
 	table := new(KeyTable)
@@ -33,7 +32,7 @@ func build(t testing.TB, b Builder, keys *KeyTable, n int) Router {
 	return r
 }
 
-// keyless returns records without keys, one each step, of producers in turn.
+// keyless returns null-key records at a fixed interval, rotating over the producers.
 func keyless(records, sources int, step time.Duration, bytes int32) *Batch {
 	b := new(Batch)
 	for i := range records {
@@ -60,8 +59,7 @@ func client(t testing.TB, name string) *Client {
 	return c
 }
 
-// TestMappingAgreesWithClients compares with what the real clients answered for
-// four keys on 12 partitions.
+// TestMappingAgreesWithClients uses partitions recorded from the real clients.
 func TestMappingAgreesWithClients(t *testing.T) {
 	keys := table(t, "user-1042", "user-8831", "user-2207", "user-77519")
 	b := &Batch{Time: make([]int64, 6), Key: []int32{3, 0, 1, 2, 0, 3}}
@@ -84,8 +82,7 @@ func TestMappingAgreesWithClients(t *testing.T) {
 	}
 }
 
-// TestMappingIsPlace compares every client with its own Place, key by key, and
-// what it says about splitting with the rule.
+// TestMappingMatchesPlace checks Route, Splits and Fixed against Client.Place for every client.
 func TestMappingIsPlace(t *testing.T) {
 	keys := table(t, "")
 	for i := range 500 {
@@ -137,12 +134,12 @@ func TestMappingNamesTheKeyThatIsRefused(t *testing.T) {
 	c := client(t, "spring-hashcode")
 	_, err := NewMapping(c, DefaultUnkeyed(c))(table(t, "good", "bad\xff", "worse\xff"), 3)
 	if err == nil || !strings.Contains(err.Error(), `key 1, "bad\xff": not valid UTF-8`) {
-		t.Errorf("error %v does not name the first bad key and why", err)
+		t.Errorf("got error %v, want the first invalid key and the reason", err)
 	}
 	r := build(t, NewMapping(c, DefaultUnkeyed(c)), table(t, "good"), 3)
 	defer func() {
 		if got := fmt.Sprint(recover()); !strings.Contains(got, "spring-hashcode rejects null keys") {
-			t.Errorf("a null key: %s", got)
+			t.Errorf("null key: got panic %s", got)
 		}
 	}()
 	route(r, keyless(1, 1, 0, 1))
@@ -170,11 +167,11 @@ func TestRoutersRefuseParametersOutOfRange(t *testing.T) {
 	flink := client(t, "flink")
 	for name, b := range map[string]Builder{"key-hash": NewMapping(java, good), "sticky": NewSticky(good), "round-robin": NewRoundRobin()} {
 		if _, err := b(new(KeyTable), 0); err == nil {
-			t.Errorf("%s takes 0 partitions", name)
+			t.Errorf("%s accepted 0 partitions", name)
 		}
 	}
 	if _, err := NewMapping(flink, good)(new(KeyTable), flink.MaxCount+1); err == nil {
-		t.Error("flink has more subtasks than key groups")
+		t.Error("flink accepted more subtasks than key groups")
 	}
 }
 
@@ -184,7 +181,7 @@ func TestRoundRobinTakesTurnsForEachProducer(t *testing.T) {
 	if got, want := route(build(t, NewRoundRobin(), nil, 3), b), []int32{0, 1, 0, 2, 0, 0, 1, 1, 2}; !slices.Equal(got, want) {
 		t.Errorf("%v, want %v", got, want)
 	}
-	// A client that takes turns for null keys only does not count the others.
+	// Keyed records do not advance the round-robin counter.
 	b.Key = []int32{NullKey, 0, NullKey, 0, NullKey, 0, 0, 0, NullKey}
 	c := client(t, "kafkajs")
 	r := build(t, NewMapping(c, DefaultUnkeyed(c)), table(t, "user-1042"), 6)
@@ -193,7 +190,7 @@ func TestRoundRobinTakesTurnsForEachProducer(t *testing.T) {
 	}
 }
 
-// stretches returns where the slots change.
+// switchPoints returns the indexes at which the slot changes.
 func stretches(slots []int32) (ends []int) {
 	for i := 1; i < len(slots); i++ {
 		if slots[i] != slots[i-1] {
@@ -203,9 +200,8 @@ func stretches(slots []int32) (ends []int) {
 	return ends
 }
 
-// TestStickyUntilBytes: records of 1000 bytes reach 16384 with the 17th, so that
-// every stretch is a multiple of 17 records, and of those multiples one in n goes on
-// with the same partition.
+// With 1000-byte records, the 17th reaches the limit of 16384 bytes. The producer then picks a new
+// partition, which is the same one with probability 1/n.
 func TestStickyUntilBytes(t *testing.T) {
 	const n, turns = 8, 4000
 	b := keyless(17*turns, 1, time.Millisecond, 1000)
@@ -213,17 +209,16 @@ func TestStickyUntilBytes(t *testing.T) {
 	ends := stretches(slots)
 	for _, end := range ends {
 		if end%17 != 0 {
-			t.Fatalf("leaves a partition after record %d, which is no multiple of 17", end)
+			t.Fatalf("switched partition after record %d, want a multiple of 17", end)
 		}
 	}
-	// turns-1 trials that change with probability 7/8: 6 deviations are 125.
+	// Each trial switches with probability 7/8. The tolerance is six standard deviations.
 	if want := (turns - 1) * (n - 1) / n; math.Abs(float64(len(ends)-want)) > 125 {
 		t.Errorf("%d changes of partition, want about %d", len(ends), want)
 	}
 }
 
-// TestStickyUntilBatch: 16 records of 1000 bytes fit into 16384, the 17th opens a
-// batch at another partition.
+// A 16384-byte batch holds 16 records of 1000 bytes, so the 17th goes to another partition.
 func TestStickyUntilBatch(t *testing.T) {
 	u := StickyPerBatch()
 	u.Linger = time.Hour
@@ -238,19 +233,17 @@ func TestStickyUntilBatch(t *testing.T) {
 		t.Errorf("%d changes of partition, want 999", got)
 	}
 
-	// A record that alone is larger than a batch gets one of its own.
+	// An oversized record gets its own batch.
 	big := keyless(50, 1, time.Millisecond, 20_000)
 	if got := len(stretches(route(build(t, NewSticky(u), nil, 8), big))); got != 49 {
 		t.Errorf("%d changes of partition between 50 records larger than a batch, want 49", got)
 	}
-	// With one partition there is no other.
 	if got := len(stretches(route(build(t, NewSticky(u), nil, 1), big))); got != 0 {
-		t.Errorf("%d changes of partition where there is one", got)
+		t.Errorf("%d switches on a single-partition topic", got)
 	}
 }
 
-// TestStickyBatchesFillExactly: 16 records of 1024 bytes are exactly 16384, which
-// both kinds of producer send to one partition.
+// Sixteen records of 1024 bytes fill a batch exactly, so both sticky modes keep them together.
 func TestStickyBatchesFillExactly(t *testing.T) {
 	b := keyless(16*200, 1, time.Microsecond, 1024)
 	for _, u := range []Unkeyed{StickyPerBytes(), StickyPerBatch()} {
@@ -258,17 +251,16 @@ func TestStickyBatchesFillExactly(t *testing.T) {
 		ends := stretches(route(build(t, NewSticky(u), nil, 50), b))
 		for _, end := range ends {
 			if end%16 != 0 {
-				t.Fatalf("until %v: leaves a partition after record %d, which is no multiple of 16", u.Until, end)
+				t.Fatalf("until %v: switched partition after record %d, want a multiple of 16", u.Until, end)
 			}
 		}
-		if len(ends) < 180 { // 199, of which few go on with the same partition
+		if len(ends) < 180 { // a few of the 199 draws repeat the partition
 			t.Errorf("until %v: %d changes of partition", u.Until, len(ends))
 		}
 	}
 }
 
-// TestStickyBatchEndsWithLinger: records every millisecond, a linger of 5 ms: records
-// 0 to 4 are in the first batch.
+// At one record per millisecond, a linger of 5 ms gives batches of five records.
 func TestStickyBatchEndsWithLinger(t *testing.T) {
 	for linger, records := range map[time.Duration]int{0: 1, 5 * time.Millisecond: 5} {
 		u := StickyPerBatch()
@@ -281,8 +273,8 @@ func TestStickyBatchEndsWithLinger(t *testing.T) {
 	}
 }
 
-// TestStickyRandomKeepsForLinger: librdkafka chooses anew once more than 10 ms have
-// passed, so with records every millisecond after 11 of them.
+// librdkafka switches after more than 10 ms, which is every 11 records at one record per
+// millisecond.
 func TestStickyRandomKeepsForLinger(t *testing.T) {
 	c := client(t, "librdkafka")
 	const n, turns = 8, 4000
@@ -294,19 +286,19 @@ func TestStickyRandomKeepsForLinger(t *testing.T) {
 	ends := stretches(route(r, b))
 	for _, end := range ends {
 		if end%11 != 0 {
-			t.Fatalf("leaves a partition after record %d, which is no multiple of 11", end)
+			t.Fatalf("switched partition after record %d, want a multiple of 11", end)
 		}
 	}
 	if want := (turns - 1) * (n - 1) / n; math.Abs(float64(len(ends)-want)) > 125 {
 		t.Errorf("%d changes of partition, want about %d", len(ends), want)
 	}
 	if !SplitsKey(r, 0) {
-		t.Error("the empty key is split, but the router denies it")
+		t.Error("SplitsKey is false for the empty key")
 	}
 }
 
-// TestRandomPartitionsAreUniform: chi-square of independent draws, α = 1e-6, and
-// the counter-test that one partition with 5 % more fails it.
+// TestRandomPartitionsAreUniform uses a chi-squared test with α = 1e-6, and checks that it would
+// detect a 5% bias.
 func TestRandomPartitionsAreUniform(t *testing.T) {
 	c := client(t, "sarama")
 	const n, records = 12, 600_000
@@ -329,14 +321,13 @@ func TestRandomPartitionsAreUniform(t *testing.T) {
 		}
 		counts[0] += 0.05 * records / n
 		if got := chi(); got <= limit {
-			t.Errorf("seed %d: chi-square %.1f does not see 5 %% more on a partition", seed, got)
+			t.Errorf("seed %d: chi-square %.1f missed a 5%% bias", seed, got)
 		}
 	}
 }
 
 var nil0 = new(KeyTable)
 
-// TestProducersAreIndependent: what one producer does depends on no other.
 func TestProducersAreIndependent(t *testing.T) {
 	for name, builder := range routers(t) {
 		both := keyless(4000, 2, time.Millisecond/2, 700)
@@ -345,7 +336,7 @@ func TestProducersAreIndependent(t *testing.T) {
 			both.Source[i] = 0
 		}
 		if slices.Equal(all, route(build(t, builder, nil0, 7), both)) && name != "mapping/sarama" {
-			t.Errorf("%s: two producers do what one does", name)
+			t.Errorf("%s: two producers share their state", name)
 		}
 	}
 }
@@ -364,8 +355,8 @@ func routers(t testing.TB) map[string]Builder {
 	return builders
 }
 
-// TestRoutingDoesNotDependOnBatches cuts a random stream anywhere, down to single
-// records with their keys given as bytes.
+// TestRoutingDoesNotDependOnBatches checks that random batch boundaries and RouteKey give the same
+// slots.
 func TestRoutingDoesNotDependOnBatches(t *testing.T) {
 	keys := table(t, "", "user-1042", "user-8831", "user-2207")
 	for name, builder := range routers(t) {
@@ -408,20 +399,19 @@ func TestRoutingDoesNotDependOnBatches(t *testing.T) {
 				got[i] = single.RouteKey(key, &one)
 			}
 			if !slices.Equal(got, want) {
-				t.Fatalf("by the bytes of keys: %v, want %v", got, want)
+				t.Fatalf("RouteKey: got %v, want %v", got, want)
 			}
 		}))
 	}
 }
 
-// TestRoutingDoesNotAllocate covers the paths that keep state.
 func TestRoutingDoesNotAllocate(t *testing.T) {
 	for name, builder := range routers(t) {
 		r := build(t, builder, table(t, "user-1042"), 12)
 		b := keyless(4096, 5, time.Millisecond, 800)
 		slots := make([]int32, b.Len())
 		if got := testing.AllocsPerRun(5, func() { r.Route(b, slots) }); got > 0 {
-			t.Errorf("%s: %v allocations a batch", name, got)
+			t.Errorf("%s: %v allocations per batch", name, got)
 		}
 	}
 }

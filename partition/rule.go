@@ -2,20 +2,19 @@ package partition
 
 import "fmt"
 
-// A Rule says what a client does with one kind of key: null, empty or any
-// other. Only [Hashed] and [PartitionZero] lead to a partition that the key
-// alone determines.
+// A Rule describes how a client handles null, empty or ordinary keys. Only [Hashed] and
+// [PartitionZero] give a key a fixed partition.
 type Rule uint8
 
 const (
-	Hashed          Rule = iota // hashed like any other key; a null key as the empty one
+	Hashed          Rule = iota // hashed; a null key is treated as empty
 	PartitionZero               // always partition 0
 	Sticky                      // one partition for a batch or a number of bytes, then another
 	StickyRandom                // one random partition for a linger time, then another
 	Random                      // a random partition for each record
 	RandomAvailable             // a random partition for each record, among those with a leader
-	RoundRobin                  // the partitions in turn
-	Refused                     // the client cannot take such a key
+	RoundRobin                  // each partition in turn
+	Refused                     // the client rejects the key
 )
 
 var ruleNames = [...]string{
@@ -29,7 +28,7 @@ var ruleNames = [...]string{
 	Refused:         "refused",
 }
 
-// String returns the rule in the words used in tables and reasons.
+// String returns the name used in output.
 func (r Rule) String() string {
 	if int(r) < len(ruleNames) {
 		return ruleNames[r]
@@ -40,20 +39,16 @@ func (r Rule) String() string {
 // Decides reports whether the key alone determines the partition.
 func (r Rule) Decides() bool { return r == Hashed || r == PartitionZero }
 
-// A Placement is where a client puts a key: a partition from 0 to n-1, or the
-// [Rule] by which the client decides without the key. Negative values encode
-// the rule, so that a million placements stay four bytes each.
+// A Placement is either a partition number or, if the key has no fixed partition, the [Rule] that
+// applies. Rules are encoded as negative values to save memory.
 type Placement int32
 
-// undecided returns the Placement of a key that the client does not place by
-// its bytes.
 func undecided(r Rule) Placement { return -Placement(r) - 1 }
 
 // Decided reports whether the key alone determines the partition.
 func (p Placement) Decided() bool { return p >= 0 }
 
-// Partition returns the partition; ok is false if the client does not decide
-// from the key.
+// Partition returns the partition, or false if the key does not determine it.
 func (p Placement) Partition() (partition int, ok bool) {
 	if p < 0 {
 		return 0, false
@@ -61,7 +56,7 @@ func (p Placement) Partition() (partition int, ok bool) {
 	return int(p), true
 }
 
-// Rule returns why the placement is not decided, or [Hashed] if it is.
+// Rule returns [Hashed] for a fixed partition, and otherwise the rule that applies.
 func (p Placement) Rule() Rule {
 	if p >= 0 {
 		return Hashed
@@ -69,7 +64,7 @@ func (p Placement) Rule() Rule {
 	return Rule(-p - 1)
 }
 
-// String returns the partition in decimal, or the rule in words.
+// String returns the partition number or the rule name.
 func (p Placement) String() string {
 	if p >= 0 {
 		return fmt.Sprint(int32(p))

@@ -9,16 +9,15 @@ import (
 	"sync/atomic"
 )
 
-// A Histogram is what each of a number of partitions receives.
+// A Histogram holds the load of each partition at one partition count.
 type Histogram struct {
 	Partitions int
-	Records    []int64 // of partition 0, 1, …
-	Keys       []int64 // how many distinct keys
-	Bytes      []int64 // nil if the table has none
+	Records    []int64 // records per partition
+	Keys       []int64 // distinct keys per partition
+	Bytes      []int64 // bytes per partition; nil if sizes are unknown
 }
 
-// sized returns the histogram for n partitions, all of them empty, in the same
-// memory if that is enough.
+// reset clears the histogram and resizes it to n partitions, reusing its memory.
 func (h *Histogram) sized(n int, bytes bool) Histogram {
 	zeros := func(list []int64) []int64 {
 		list = slices.Grow(list[:0], n)[:n]
@@ -32,30 +31,22 @@ func (h *Histogram) sized(n int, bytes bool) Histogram {
 	return *h
 }
 
-// Limits of a sweep. The first two follow from measurements: with more bins in a
-// histogram, or fewer keys in a block, the processor waits for memory.
+// The first two limits were tuned by benchmark to keep the working set in the CPU cache.
 const (
-	sweepBins  = 1 << 14 // of a histogram for several counts: 128 KiB
-	sweepBlock = 1 << 16 // keys that are counted in one histogram after another: 768 KiB
-	sweepBatch = 1 << 21 // bins that are held at a time, unless one histogram has more
+	sweepBins  = 1 << 14 // maximum bins in a shared histogram (128 KiB)
+	sweepBlock = 1 << 16 // keys processed per block (768 KiB)
+	sweepBatch = 1 << 21 // maximum bins per worker, unless a single histogram is larger
 )
 
-// Sweep calls yield with the histogram of the table at every count, each once, in
-// no particular order and from up to GOMAXPROCS goroutines at the same time; counts
-// are 1 to [MaxPartitions]. The digests must be those of the table. Keys that the
-// client does not place by their bytes are in no histogram. The histogram is yield's
-// only until it returns.
+// Sweep calls yield with the table's histogram at each distinct partition count. Calls are
+// concurrent and unordered, and yield must not retain the histogram. Keys without a fixed
+// partition are omitted.
 //
-// The result is that of [Digests.Place] at every count. Where the partition is a
-// remainder (see [Reduction.Dividend]) it is had faster: since h mod n =
-// (h mod L) mod n for every n that divides L, the keys are counted by remainder at
-// few common multiples L, and these histograms folded. Each key takes about a
-// nanosecond for each multiple, of which 1…1000 have 262. Each goroutine holds up to
-// 2^21 bins at a time, or as many as the largest count has partitions, of 8 bytes, of
-// 16 where totals are very large, and of 8 more where keys have bytes.
+// For modulo reductions, Sweep is much faster than calling [Digests.Place] per count. If n divides
+// L, then h mod n = (h mod L) mod n, so one histogram modulo L serves all divisors of L.
 //
-// The error is that of the context, which is looked at often enough to stop within
-// a tenth of a second.
+// Sweep returns an error only if ctx is cancelled. It panics if a count is invalid or d was built
+// from another table.
 func (d *Digests) Sweep(ctx context.Context, t *KeyTable, counts []int, yield func(Histogram)) error {
 	for _, n := range counts {
 		checkCount(n)
@@ -76,8 +67,7 @@ func (d *Digests) Sweep(ctx context.Context, t *KeyTable, counts []int, yield fu
 	})
 }
 
-// batched divides multiples among as many batches as keep the workers busy, none of
-// them larger than [sweepBatch] unless one multiple is.
+// batched splits multiples into about one batch per worker, subject to sweepBatch.
 func batched(multiples []multiple, workers int) [][]multiple {
 	all := 0
 	for _, m := range multiples {
@@ -127,7 +117,7 @@ func together(ctx context.Context, workers, jobs int, start func() func(job int)
 	return nil
 }
 
-// sweepSlowly places every key at every count.
+// sweepEachCount places every key at every count. It works for any reduction.
 func (d *Digests) sweepSlowly(ctx context.Context, t *KeyTable, counts []int, yield func(Histogram)) error {
 	counts = slices.Compact(slices.Sorted(slices.Values(counts)))
 	hasBytes := t.hasBytes()
@@ -153,31 +143,29 @@ func (d *Digests) sweepSlowly(ctx context.Context, t *KeyTable, counts []int, yi
 	})
 }
 
-// hasBytes reports whether the table has bytes.
 func (t *KeyTable) hasBytes() bool {
 	_, bytes := t.Total()
 	return bytes > 0
 }
 
-// A sweep counts the keys of a table by remainder.
+// A sweep holds one worker's buffers for counting keys by remainder.
 type sweep struct {
 	digests *Digests
 	table   *KeyTable
 
-	// A bin is one word with the number of keys in its low bits and the records
-	// above, as long as both totals fit; else records and keys are apart. Zero
-	// means apart.
+	// If the totals fit, each bin packs the key count into its low keyBits bits and the record
+	// count above them. If keyBits is 0, keys are counted separately.
 	keyBits int
 
-	zero struct{ records, keys, bytes int64 } // of keys that are always in partition 0
+	zero struct{ records, keys, bytes int64 } // totals for keys with the PartitionZero rule
 
-	dividends []uint32 // of the block's keys
-	weights   []uint64 // what each key adds to its bin
-	ones      []uint64 // what each adds to a bin of keys; nil if they are not apart
-	bytes     []uint64 // what each adds to a bin of bytes; nil if there are none
+	dividends []uint32 // per key in the current block
+	weights   []uint64 // bin increment per key
+	ones      []uint64 // key count increments; nil if bins are packed
+	bytes     []uint64 // byte count increments; nil if sizes are unknown
 
 	yielded    Histogram
-	sums, more []uint64 // of folded bins
+	sums, more []uint64 // scratch space for foldBins
 }
 
 func newSweep(d *Digests, t *KeyTable) *sweep {
@@ -212,12 +200,12 @@ func newSweep(d *Digests, t *KeyTable) *sweep {
 // A tally is a histogram of remainders.
 type tally struct {
 	divisor
-	bins  []uint64 // as in sweep.keyBits
-	keys  []uint64 // nil if they are not apart
-	bytes []uint64 // nil if there are none
+	bins  []uint64 // record counts, possibly packed; see sweep.keyBits
+	keys  []uint64 // nil if bins are packed
+	bytes []uint64 // nil if sizes are unknown
 }
 
-// run yields the histograms of the counts of the multiples.
+// run yields a histogram for every count in multiples.
 func (s *sweep) run(ctx context.Context, multiples []multiple, yield func(Histogram)) error {
 	tallies := make([]tally, len(multiples))
 	for i, m := range multiples {
@@ -260,7 +248,7 @@ func (s *sweep) run(ctx context.Context, multiples []multiple, yield func(Histog
 	return nil
 }
 
-// load makes keys from…to-1 the current block.
+// load makes the keys in [from, to) the current block.
 func (s *sweep) load(from, to int) {
 	s.dividends, s.weights, s.bytes = s.dividends[:0], s.weights[:0], s.bytes[:0]
 	dividend := s.digests.client.Reduction.Dividend
@@ -280,8 +268,7 @@ func (s *sweep) load(from, to int) {
 	}
 }
 
-// count adds the weight of each key to the bin of its remainder by a, and to that
-// by b. Two at a time take less than twice the time of one.
+// countPair adds each key's weight to two histograms, which is faster than two separate passes.
 func count(a, b divisor, binsOfA, binsOfB []uint64, dividends []uint32, weights []uint64) {
 	binsOfA, binsOfB = binsOfA[:a.n], binsOfB[:b.n]
 	weights = weights[:len(dividends)]
@@ -292,7 +279,6 @@ func count(a, b divisor, binsOfA, binsOfB []uint64, dividends []uint32, weights 
 	}
 }
 
-// histogram folds a tally to n partitions.
 func (s *sweep) histogram(t tally, n int) Histogram {
 	h := s.yielded.sized(n, t.bytes != nil)
 	s.sums = folded(s.sums, t.bins, n)
@@ -319,8 +305,8 @@ func (s *sweep) histogram(t tally, n int) Histogram {
 	return h
 }
 
-// folded returns, in the memory of sums, those of the bins whose indexes have the same remainder by n,
-// which divides their number.
+// foldBins sums the bins whose indexes are equal modulo n, reusing sums. The number of bins must
+// be a multiple of n.
 func folded(sums, bins []uint64, n int) []uint64 {
 	sums = append(sums[:0], bins[:n]...)
 	for from := n; from < len(bins); from += n {

@@ -11,18 +11,14 @@ import (
 	"time"
 )
 
-// sweepKeys is how many keys BenchmarkSweep takes: go test -bench Sweep
-// -sweep-keys 10000000 ./partition.
-var sweepKeys = flag.Int("sweep-keys", 1_000_000, "keys of BenchmarkSweep")
+var sweepKeys = flag.Int("sweep-keys", 1_000_000, "number of keys in BenchmarkSweep")
 
-// BenchmarkSweep counts keys at 1…1000 partitions on one core and compares with
-// the plain loop in the same run: for each count, for each key, bins[hash % n]. Times are
-// those of the processor.
+// BenchmarkSweep measures the CPU time to sweep 1 to 1000 partitions on one core. The baselines
+// are extrapolated from every tenth count.
 //
-//	ns/key/count        of Sweep, histograms of records and keys
-//	x-modulo            time of the plain loop that counts records and keys, divided by Sweep's; it
-//	                    takes every tenth count
-//	x-modulo-records    the same for a loop that counts records only
+//	ns/key/count      cost of Sweep
+//	x-modulo          speedup over a hash % n loop that counts records and keys
+//	x-modulo-records  speedup over a loop that counts only records
 func BenchmarkSweep(b *testing.B) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	random := rand.New(rand.NewPCG(42, 2))

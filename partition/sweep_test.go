@@ -16,7 +16,6 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestDivisor compares with %, at the edges and for random numbers.
 func TestDivisor(t *testing.T) {
 	edges := []uint32{0, 1, 2, 1<<31 - 1, 1 << 31, 1<<31 + 1, 1<<32 - 2, 1<<32 - 1}
 	check := func(x uint32, n int) {
@@ -32,8 +31,8 @@ func TestDivisor(t *testing.T) {
 		for range 100 {
 			x := random.Uint32()
 			check(x, n)
-			check(x-x%uint32(n), n)   // the least with its quotient
-			check(x-x%uint32(n)-1, n) // the most with the one before
+			check(x-x%uint32(n), n)   // a multiple of n
+			check(x-x%uint32(n)-1, n) // just below a multiple of n
 		}
 	}
 	for range 1_000_000 {
@@ -45,7 +44,6 @@ func TestDivisor(t *testing.T) {
 	}
 }
 
-// TestDividend: a reduction that is a remainder is that of its dividend.
 func TestDividend(t *testing.T) {
 	random := rand.New(rand.NewPCG(3, 2))
 	remainders := map[string]bool{}
@@ -70,8 +68,7 @@ func TestDividend(t *testing.T) {
 	}
 }
 
-// TestCommonMultiples: every count is in one multiple, which it divides and which
-// keeps the limit, and 1…1000 take few.
+// TestCommonMultiples checks that each count is assigned to exactly one valid multiple.
 func TestCommonMultiples(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		counts := rapid.SliceOfN(rapid.OneOf(rapid.IntRange(1, 50), rapid.IntRange(1, 3000)), 1, 300).Draw(t, "counts")
@@ -106,8 +103,7 @@ func upTo(n int) []int {
 	return counts
 }
 
-// weighted returns a table of keys with random records, among them the null and
-// the empty key and bytes that are no text.
+// weighted returns a table that includes a null key, an empty key and invalid UTF-8.
 func weighted(t testing.TB, random *rand.Rand, keys int, records func() int64) *KeyTable {
 	t.Helper()
 	var table KeyTable
@@ -128,9 +124,8 @@ func weighted(t testing.TB, random *rand.Rand, keys int, records func() int64) *
 	return &table
 }
 
-// TestSweep compares every client's histogram at every count 1…3000 with %, key by
-// key: few keys with totals that leave a bin's word room for keys, and totals that
-// do not.
+// TestSweep compares Sweep with Place for packed bins ("light"), unpacked bins ("heavy") and
+// several blocks ("many").
 func TestSweep(t *testing.T) {
 	random := rand.New(rand.NewPCG(3, 3))
 	for name, table := range map[string]*KeyTable{
@@ -142,7 +137,7 @@ func TestSweep(t *testing.T) {
 		if name == "many" {
 			counts = append(upTo(20), 997, 1000, 2999)
 		}
-		swept := map[string]bool{} // clients that share a mapping are taken once
+		swept := map[string]bool{} // test each distinct mapping once
 		for _, c := range Clients() {
 			mapping := fmt.Sprint(c.Hash.Name, c.Reduction.Name, c.Null, c.Empty, c.Keyed)
 			if swept[mapping] || name == "many" && c.Reduction.Dividend == nil {
@@ -150,7 +145,7 @@ func TestSweep(t *testing.T) {
 			}
 			swept[mapping] = true
 			counts := counts
-			if c.Reduction.Dividend == nil { // placed at one count after another
+			if c.Reduction.Dividend == nil { // these reductions are slower
 				counts = upTo(300)
 			}
 			t.Run(name+"/"+c.Name, func(t *testing.T) { checkSweep(t, table, c, counts) })
@@ -199,7 +194,7 @@ func checkSweep(t *testing.T, table *KeyTable, c *Client, counts []int) {
 	}
 }
 
-// TestSweepCounts takes few, repeated and very large counts, and no key at all.
+// TestSweepCounts covers duplicate counts, very large counts and empty tables.
 func TestSweepCounts(t *testing.T) {
 	random := rand.New(rand.NewPCG(3, 4))
 	java, err := Lookup("java")
@@ -217,7 +212,7 @@ func TestSweepCounts(t *testing.T) {
 	}
 }
 
-// TestSweepStops: a sweep ends with its context, on both ways.
+// TestSweepStops checks cancellation for modulo and range reductions.
 func TestSweepStops(t *testing.T) {
 	table := weighted(t, rand.New(rand.NewPCG(3, 5)), 100, func() int64 { return 1 })
 	for _, name := range []string{"java", "cassandra"} {
@@ -232,9 +227,9 @@ func TestSweepStops(t *testing.T) {
 				cancel()
 			}
 		})
-		// Each goroutine may be in a call, and asks before the next.
+		// Workers may finish calls that are already in progress.
 		if most := 3 + 2*int64(runtime.GOMAXPROCS(0)); !errors.Is(err, context.Canceled) || calls.Load() > most {
-			t.Errorf("%s: %d calls and %v after cancelling in the third", name, calls.Load(), err)
+			t.Errorf("%s: got %d calls and error %v after cancelling in call 3", name, calls.Load(), err)
 		}
 	}
 }

@@ -2,27 +2,24 @@ package partition
 
 import "sync"
 
-// tables makes the tables of a consistent hash, one for each partition count, and
-// keeps those that were used last: a command places key after key at a few counts.
-// It may be used by several goroutines.
+// A tableCache builds and caches one lookup table per partition count. It is safe for concurrent
+// use.
 type tables[T any] struct {
 	make func(n int) (table T, size int, err error)
 
 	mutex sync.RWMutex
 	kept  map[int]T
-	size  int // of those that are kept
+	size  int // total entries in the cached tables
 }
 
-// tablesSize is the size of tables that are kept together, in entries of some 16
-// bytes, unless one alone is larger.
+// maxCacheEntries is the size at which a tableCache is cleared. An entry takes about 16 bytes.
 const tablesSize = 1 << 20
 
 func newTables[T any](make func(n int) (T, int, error)) *tables[T] {
 	return &tables[T]{make: make, kept: map[int]T{}}
 }
 
-// of returns the table for n partitions. It panics if there can be none: whoever
-// chooses the count asks [Client.Allows].
+// get returns the table for n partitions. It panics if [Client.Allows] would reject n.
 func (t *tables[T]) of(n int) T {
 	t.mutex.RLock()
 	table, ok := t.kept[n]
@@ -44,7 +41,7 @@ func (t *tables[T]) of(n int) T {
 	return table
 }
 
-// reduction returns that of a 32-bit hash through a table.
+// reduction returns a Reduction that looks up hashes in the cached tables.
 func (t *tables[T]) reduction(name, formula string, bucket func(table T, key uint64) int) Reduction {
 	r := narrow(name, formula, func(h uint32, n int32) int { return bucket(t.of(int(n)), uint64(h)) })
 	r.Prepare = func(n int32) func(h uint32) int {

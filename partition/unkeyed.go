@@ -6,69 +6,57 @@ import (
 	"time"
 )
 
-// Unkeyed says how a producer places the records that its client does not place
-// by their key: those without a key and, under some clients, those with an empty
-// key or all. [DefaultUnkeyed] returns what a client does unless told otherwise.
-//
-// Which of the fields matter depends on the client's [Rule]. Random, round robin
-// and the choice among available partitions need none: every partition is always
-// available here.
+// Unkeyed configures how producers place records that are not hashed, usually those with null
+// keys. Start from [DefaultUnkeyed]. The client's [Rule] determines which fields apply. All
+// partitions are assumed to be available.
 type Unkeyed struct {
-	// Seed determines what is random.
+	// Seed is the random seed.
 	Seed uint64
-	// Until says when a producer that is [Sticky] leaves a partition.
+	// Until selects when a [Sticky] producer switches partition.
 	Until StickyUntil
-	// BatchBytes is how many bytes fill a batch, 1 to 2147483647: batch.size.
+	// BatchBytes is the producer's batch.size, from 1 to 2147483647.
 	BatchBytes int
-	// Linger is how long a batch stays open from its first record on, 0 or more.
-	// It stands for linger.ms and for what a batch waits until the sender takes
-	// it. With 0 every record of a producer that is sticky until a new batch has
-	// a batch of its own.
+	// Linger is how long a batch stays open: linger.ms plus any wait for the sender. With 0, every
+	// record starts a new batch.
 	Linger time.Duration
-	// RandomLinger is how long a producer that is [StickyRandom] keeps a
-	// partition, 0 or more; with 0 every record goes to a random one. It is
-	// librdkafka's sticky.partitioning.linger.ms.
+	// RandomLinger is how long a [StickyRandom] producer stays on a partition (librdkafka's
+	// sticky.partitioning.linger.ms). With 0, every record goes to a random partition.
 	RandomLinger time.Duration
-	// RecordBytes is the size taken for each record of a batch that does not tell
-	// sizes, 1 or more.
+	// RecordBytes is the record size to assume if [Batch.Bytes] is nil. It must be positive.
 	RecordBytes int
 }
 
-// StickyUntil is when a sticky producer leaves a partition for another.
+// StickyUntil selects when a sticky producer switches partition.
 type StickyUntil uint8
 
 const (
-	// UntilBytes: as soon as BatchBytes were sent to it, for a random one, maybe
-	// the same: Java since 3.3 and franz-go. Real ones wait for the end of a batch,
-	// up to twice the bytes, and prefer partitions with short queues, which only a
-	// producer can see; neither is done here. A queue matters only where a
-	// broker is slow. (franz-go counts the record that reaches the limit for the next
-	// partition, Java and this package for the last one.)
+	// UntilBytes picks a random partition, possibly the same one, after BatchBytes bytes, like
+	// Java 3.3+ and franz-go. Real producers also finish the current batch and avoid slow brokers;
+	// this is not simulated. As in Java, the record that reaches the limit goes to the old
+	// partition, whereas franz-go sends it to the new one.
 	//
 	// Source: KIP-794; BuiltInPartitioner.updatePartitionInfo and nextPartition.
 	UntilBytes StickyUntil = iota
-	// UntilBatch: when a record does not fit into the open batch or the batch was
-	// sent, for a random other one: Java 2.4 to 3.2. Batches that the partition
-	// gets from keyed records are not counted.
+	// UntilBatch picks a different random partition when the batch is full or has been sent, like
+	// Java 2.4 to 3.2. Keyed records do not count towards the batch.
 	//
 	// Source: KIP-480; StickyPartitionCache.nextPartition.
 	UntilBatch
 )
 
-// Defaults of clients.
+// Default producer settings.
 const (
 	javaBatchBytes     = 16384                 // batch.size, Java producer configuration
 	javaLinger         = 0                     // linger.ms of Java 2.4 to 3.9, the versions with UntilBatch
 	javaLingerSince4   = 5 * time.Millisecond  // linger.ms since Kafka 4.0 (KIP-1030)
-	librdkafkaLinger   = 10 * time.Millisecond // sticky.partitioning.linger.ms, CONFIGURATION.md
-	franzBytes         = 64 << 10              // UniformBytesPartitioner of franz-go's default options
+	librdkafkaLinger   = 10 * time.Millisecond // sticky.partitioning.linger.ms, librdkafka
+	franzBytes         = 64 << 10              // UniformBytesPartitioner threshold, franz-go
 	franzBatchBytes    = 1_000_012             // ProducerBatchMaxBytes, franz-go
 	franzLinger        = 10 * time.Millisecond // ProducerLinger, franz-go
-	defaultRecordBytes = 1000                  // ours, for traffic without sizes
+	defaultRecordBytes = 1000                  // assumed when record sizes are unknown
 )
 
-// DefaultUnkeyed returns what the client does unless told otherwise, in the
-// version that the registry names. The seed is 0.
+// DefaultUnkeyed returns the client's default settings, with a seed of 0.
 func DefaultUnkeyed(c *Client) Unkeyed {
 	u := Unkeyed{
 		Until: UntilBytes, BatchBytes: javaBatchBytes, Linger: javaLingerSince4,
@@ -92,15 +80,15 @@ func StickyPerBatch() Unkeyed {
 	}
 }
 
-// StickyPerBytes returns the parameters of Java's producer since 3.3, which keeps
-// a partition for batch.size bytes (KIP-794).
+// StickyPerBytes returns the defaults of the current Java producer, which switches partition every
+// batch.size bytes (KIP-794).
 func StickyPerBytes() Unkeyed {
 	u := StickyPerBatch()
 	u.Until, u.Linger = UntilBytes, javaLingerSince4
 	return u
 }
 
-// Check returns an error that names the first field out of its range.
+// Check returns an error for the first field that is out of range.
 func (u Unkeyed) Check() error {
 	switch {
 	case u.Until > UntilBatch:
@@ -117,7 +105,7 @@ func (u Unkeyed) Check() error {
 	return nil
 }
 
-// String returns the word for it in scenarios and results.
+// String returns the name used in scenarios and results.
 func (u StickyUntil) String() string {
 	if u == UntilBatch {
 		return "batch"

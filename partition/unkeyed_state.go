@@ -2,40 +2,37 @@ package partition
 
 import "math/bits"
 
-// Streams of random draws, see [Draw].
+// Stream IDs for [Draw].
 const (
-	randomStream       = 100 // a partition for one record
-	stickyStream       = 101 // the next partition of a sticky producer
-	stickyRandomStream = 102 // the next partition of a producer that is sticky for a time
+	randomStream       = 100
+	stickyStream       = 101
+	stickyRandomStream = 102
 )
 
-// An unkeyed places records that are not placed by their key. Each producer has a
-// state of its own, as in reality.
+// An unkeyedPlacer places records that are not hashed. It keeps separate state for each producer.
 type unkeyed struct {
 	Unkeyed
 	n       int
 	sources []unkeyedSource
 }
 
-// An unkeyedSource is what one producer knows.
 type unkeyedSource struct {
-	turn   int32 // next partition of round robin; producers start at 0, as Java's and kafka-go's do
+	turn   int32 // next round-robin partition, starting at 0 as in Java and kafka-go
 	sticky heldPartition
 	random heldPartition
 }
 
-// A heldPartition is one that a producer keeps for a while.
+// A heldPartition is a sticky producer's current partition.
 type heldPartition struct {
 	partition int32
-	held      bool  // there is one
-	since     int64 // when it was chosen
-	bytes     int64 // sent to it since
+	held      bool  // false before the first record
+	since     int64 // time when the partition was chosen
+	bytes     int64 // bytes sent since then
 }
 
 func newUnkeyed(u Unkeyed, n int) *unkeyed { return &unkeyed{Unkeyed: u, n: n} }
 
-// place returns the partition of record i of the batch, whose client follows the
-// rule, which decides nothing and refuses nothing.
+// place returns the partition of record i. The rule must not be Hashed, PartitionZero or Refused.
 func (u *unkeyed) place(rule Rule, b *Batch, i int) int32 {
 	source := 0
 	if b.Source != nil {
@@ -65,7 +62,7 @@ func (u *unkeyed) place(rule Rule, b *Batch, i int) int32 {
 	panic("partition: no partition for the rule " + rule.String())
 }
 
-// draw returns a number below n that belongs to record i alone.
+// draw returns a reproducible random number in [0, n) for record i.
 func (u *unkeyed) draw(stream uint64, b *Batch, i, n int) int32 {
 	hi, _ := bits.Mul64(Draw(u.Seed, stream, b.Slice, b.First+i), uint64(n))
 	return int32(hi)
@@ -93,7 +90,7 @@ func (u *unkeyed) untilBatch(h *heldPartition, b *Batch, i int) int32 {
 		if !h.held || u.n == 1 {
 			next.partition = u.draw(stickyStream, b, i, u.n)
 		} else if next.partition = u.draw(stickyStream, b, i, u.n-1); next.partition >= h.partition {
-			next.partition++ // any but the last one
+			next.partition++ // skip the current partition
 		}
 		*h = next
 	}
@@ -101,9 +98,8 @@ func (u *unkeyed) untilBatch(h *heldPartition, b *Batch, i int) int32 {
 	return h.partition
 }
 
-// untilLinger does what librdkafka does in rd_kafka_msg_sticky_partition: a random
-// partition, maybe the same again, once more than the linger has passed since the
-// last was chosen.
+// untilLinger picks a random partition, possibly the same one, after RandomLinger has passed. It
+// follows librdkafka's rd_kafka_msg_sticky_partition.
 func (u *unkeyed) untilLinger(h *heldPartition, b *Batch, i int) int32 {
 	if now := b.Time[i]; !h.held || u.RandomLinger == 0 || now-h.since > int64(u.RandomLinger) {
 		*h = heldPartition{partition: u.draw(stickyRandomStream, b, i, u.n), held: true, since: now}

@@ -21,8 +21,7 @@ import (
 // goldenCounts are the partition counts that every vector file holds.
 var goldenCounts = []int{1, 2, 3, 6, 7, 8, 10, 12, 15, 16, 24, 48, 50, 64, 97, 100, 128, 1000, 1024, 10000}
 
-// A goldenFile is what one real client answered; testdata/clients holds the
-// programs that asked it.
+// A goldenFile holds the output of one real client. The generators are in testdata/clients.
 type goldenFile struct {
 	Client, Library, Version string
 
@@ -32,9 +31,8 @@ type goldenFile struct {
 	Rows            []goldenRow
 }
 
-// A goldenRow is one key. Partitions are null where the client does not decide
-// from the key. Hash, Value (slot or token) and Values (key groups) are there if
-// the library tells them.
+// A goldenRow holds the results for one key. Partitions are null if the key does not determine
+// them. Hash, Value (slot or token) and Values (key groups) are set if the library exposes them.
 type goldenRow struct {
 	KeyHex     string
 	Hash       *int64
@@ -44,14 +42,12 @@ type goldenRow struct {
 	Refused    bool
 }
 
-// withoutVectors are the presets that no library computes.
+// withoutVectors lists the presets that have no library to compare with.
 var withoutVectors = map[string]string{
 	"unmasked-murmur2": "a bug, not a library",
 	"kinesis":          "hashed by the service",
 }
 
-// TestGoldenVectors compares every row of every client's vectors with the preset
-// of that name.
 func TestGoldenVectors(t *testing.T) {
 	golden := readGolden(t)
 	keys := goldenKeys(t)
@@ -67,16 +63,16 @@ func TestGoldenVectors(t *testing.T) {
 		t.Run(client.Name, func(t *testing.T) { compare(t, client, file, keys) })
 	}
 	for name := range maps.Keys(golden) {
-		t.Errorf("vectors of %s, which is no preset", name)
+		t.Errorf("found vectors for unknown preset %s", name)
 	}
 }
 
 func compare(t *testing.T, client *partition.Client, file goldenFile, keys []string) {
 	if file.Version == "" || file.Library == "" || !strings.Contains(client.Version, strings.TrimPrefix(file.Version, "v")) {
-		t.Errorf("vectors of %s %s, but the registry says version %q", file.Library, file.Version, client.Version)
+		t.Errorf("vectors are from %s %s, but the preset has version %q", file.Library, file.Version, client.Version)
 	}
 	if client.Checked != partition.VerifiedByRunning {
-		t.Errorf("the registry says checked %q, but here are vectors", client.Checked)
+		t.Errorf("Checked = %q, want run for a preset with vectors", client.Checked)
 	}
 	if len(file.PartitionCounts) > 0 && !slices.Equal(file.PartitionCounts, goldenCounts) {
 		t.Errorf("partition counts %v, want %v", file.PartitionCounts, goldenCounts)
@@ -91,7 +87,7 @@ func compare(t *testing.T, client *partition.Client, file goldenFile, keys []str
 		compareRow(t, client, file.PartitionCounts, key, row)
 	}
 	if !slices.Equal(seen, keys) {
-		t.Errorf("%d rows are not the %d keys of keys.csv in their order", len(seen), len(keys))
+		t.Errorf("the %d rows do not match the %d keys in keys.csv", len(seen), len(keys))
 	}
 	compareNull(t, client, file)
 }
@@ -105,8 +101,8 @@ func compareRow(t *testing.T, client *partition.Client, counts []int, key []byte
 		return
 	}
 	if client.Name == "cassandra" && len(key) == 0 {
-		// The vector is the Go driver's 0; the server maps the empty key to the
-		// minimum token, and so do we.
+		// The Go driver returns 0 for the empty key. The preset follows the server, which uses the
+		// minimum token.
 		if *row.Value != 0 || int64(digest.Lo) != math.MinInt64 {
 			t.Errorf("empty key: driver %d, ours %d", *row.Value, int64(digest.Lo))
 		}
@@ -129,13 +125,13 @@ func compareRow(t *testing.T, client *partition.Client, counts []int, key []byte
 	}
 }
 
-// hashAsExposed is our hash in the form in which the library shows its own.
+// hashAsExposed converts a digest to the form that the library reports.
 func hashAsExposed(client *partition.Client, key []byte, d partition.Digest) int64 {
 	switch client.Name {
-	case "flink": // before its own mix
+	case "flink": // reports the plain hashCode
 		pulsar, _ := partition.Lookup("pulsar-java")
 		d, _ = pulsar.Digest(key)
-	case "pulsar-java": // masked
+	case "pulsar-java": // clears the sign bit
 		return int64(d.Lo & math.MaxInt32)
 	}
 	return int64(int32(d.Lo))
@@ -143,7 +139,7 @@ func hashAsExposed(client *partition.Client, key []byte, d partition.Digest) int
 
 func compareNull(t *testing.T, client *partition.Client, file goldenFile) {
 	if file.NullKeyRefused != (client.Null == partition.Refused) && len(file.PartitionCounts) > 0 {
-		t.Errorf("null key: registry says %v, library refused it: %v", client.Null, file.NullKeyRefused)
+		t.Errorf("null key: preset has rule %v; library rejects it: %v", client.Null, file.NullKeyRefused)
 	}
 	for i, want := range file.NullKey {
 		if got := client.Place(nil, goldenCounts[i]); !same(got, want) {
@@ -152,8 +148,7 @@ func compareNull(t *testing.T, client *partition.Client, file goldenFile) {
 	}
 }
 
-// same reports whether a placement is the partition that the client always chose,
-// or undecided where it chose several.
+// matchesVector reports whether got equals want. A nil want means no fixed partition.
 func same(got partition.Placement, want *int) bool {
 	p, ok := got.Partition()
 	if want == nil {
@@ -198,9 +193,8 @@ func readGolden(t *testing.T) map[string]goldenFile {
 	return golden
 }
 
-// goldenKeys returns the key list in hexadecimal and checks that it is the list
-// that catches mistakes: long enough, every length up to 40, and with keys that
-// tell the reductions apart.
+// goldenKeys returns the test keys in hexadecimal. It checks that they cover every length up to 40
+// and include enough negative hashes.
 func goldenKeys(t *testing.T) []string {
 	t.Helper()
 	f, err := os.Open("testdata/keys.csv")
@@ -237,8 +231,7 @@ func goldenKeys(t *testing.T) []string {
 	return keys
 }
 
-// TestGoldenVectorsCanFail puts a wrong reduction in the place of a right one: the
-// key list must notice.
+// TestGoldenVectorsCanFail checks that the vectors distinguish similar presets.
 func TestGoldenVectorsCanFail(t *testing.T) {
 	golden := readGolden(t)
 	for _, swap := range []struct{ vectors, preset string }{
@@ -263,12 +256,12 @@ func TestGoldenVectorsCanFail(t *testing.T) {
 			}
 		}
 		if differ < 100 {
-			t.Errorf("%s passes as %s but for %d placements", swap.preset, swap.vectors, differ)
+			t.Errorf("%s differs from the %s vectors in only %d placements", swap.preset, swap.vectors, differ)
 		}
 	}
 }
 
-// A serializerRow is what one of Kafka's own serializers wrote.
+// A serializerRow holds one output of a Kafka serializer.
 type serializerRow struct {
 	Serializer, Value, UTF16, Bits, Hex string
 
@@ -276,8 +269,7 @@ type serializerRow struct {
 	Partition12 int
 }
 
-// TestSerializers compares key encodings with Kafka's own serializers, and the
-// partitions of what those wrote.
+// TestSerializers compares key encodings and partitions with Kafka's Java serializers.
 func TestSerializers(t *testing.T) {
 	data, err := os.ReadFile("testdata/vectors/java-serializers.json")
 	if err != nil {
@@ -306,7 +298,7 @@ func TestSerializers(t *testing.T) {
 		}
 		encoding, ok := encodings[row.Serializer]
 		if !ok || strings.Contains(row.Value, "\ufffd") {
-			continue // floats, and texts that are no UTF-8 or are rewritten by Java itself
+			continue // no matching encoding, or the string is not valid Unicode
 		}
 		compared[row.Serializer]++
 		if got, err := encoding.AppendKey(nil, row.Value); err != nil || fmt.Sprintf("%x", got) != row.Hex {

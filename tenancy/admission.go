@@ -2,24 +2,23 @@ package tenancy
 
 import "fmt"
 
-// An Admission says when and whether the records of tenants enter a topic. It is asked
-// about all records in the order in which they are sent, and is for one goroutine.
+// An Admission delays or rejects records to enforce tenant quotas. It must receive records in send
+// order, and is not safe for concurrent use.
 type Admission interface {
-	// Admit returns when a record enters that is sent now, which is not before those of
-	// its tenant that came earlier; ok is false if it is rejected. Units are 1 for a
-	// record, or its bytes. A negative tenant is nobody's, and is never held up.
+	// Admit returns the time in nanoseconds at which a record sent at now enters the topic, or
+	// false if it is rejected. Each tenant's records stay in order. The units argument is 1 or the
+	// record size, depending on the quota. A negative tenant means no tenant and is never limited.
 	Admit(tenant int32, now, units int64) (at int64, ok bool)
 }
 
-// Quotas hold every tenant to a [Quota] with a token bucket.
+// Quotas configures one token bucket per tenant. A zero [Quota] means unlimited.
 type Quotas struct {
-	Default   Quota           // of each tenant; the zero value is none
-	Overrides map[int32]Quota // of single tenants, by their numbers; the zero value is none
-	Reject    bool            // what is above the quota, instead of delaying it
+	Default   Quota           // applies to each tenant without an override
+	Overrides map[int32]Quota // by tenant index
+	Reject    bool            // reject excess records instead of delaying them
 }
 
-// Admission returns the buckets, all of which are full. It is an error if a quota is
-// out of range.
+// Admission returns an Admission whose buckets start full. It fails if a quota is out of range.
 func (q Quotas) Admission() (Admission, error) {
 	if q.Default != (Quota{}) {
 		if err := q.Default.Check(); err != nil {
@@ -37,7 +36,7 @@ func (q Quotas) Admission() (Admission, error) {
 	return &buckets{Quotas: q, of: map[int32]*Bucket{}}, nil
 }
 
-// buckets are those of the tenants who have sent something; nil stands for no quota.
+// buckets creates each tenant's bucket on first use. A nil bucket means unlimited.
 type buckets struct {
 	Quotas
 	of map[int32]*Bucket

@@ -5,13 +5,13 @@ import (
 	"testing"
 )
 
-// TestQuotas: tenants have buckets of their own, and nobody's records pass.
+// TestQuotas covers the default quota, overrides and records without a tenant.
 func TestQuotas(t *testing.T) {
 	q := Quotas{Default: Quota{10, 1}, Overrides: map[int32]Quota{1: {100, 1}, 2: {}}}
 	for _, row := range []struct {
 		reject   bool
 		tenant   int32
-		at       int64 // of the third record that is sent at once
+		at       int64 // admission time of the last accepted record
 		accepted int
 	}{
 		{false, 0, 200_000_000, 3}, {false, 1, 20_000_000, 3}, {false, 2, 0, 3}, {false, -1, 0, 3},
@@ -35,11 +35,11 @@ func TestQuotas(t *testing.T) {
 	}
 	q.Overrides[3] = Quota{Rate: -1}
 	if _, err := q.Admission(); err == nil {
-		t.Error("a negative quota passes")
+		t.Error("accepted a negative quota")
 	}
 }
 
-// TestThrottlePause: 30 MB/s over a window of 10 s where 10 MB/s are allowed cost 20 s.
+// Sending 30 MB/s for 10 s against a quota of 10 MB/s causes a 20 s pause.
 func TestThrottlePause(t *testing.T) {
 	throttle := Throttle{Rate: 10e6, Samples: 11, Sample: second}
 	if pause := throttle.pause(10e6, 300e6, 50*second); pause != 20*second {
@@ -50,8 +50,8 @@ func TestThrottlePause(t *testing.T) {
 	}
 }
 
-// TestThrottleRate: whoever sends more all the time gets the quota in the long run, and
-// whoever sends less is never held up.
+// TestThrottleRate checks that a fast tenant converges to its quota and a slow tenant is never
+// delayed.
 func TestThrottleRate(t *testing.T) {
 	throttle := Throttle{Rate: 50, Samples: 11, Sample: second, Overrides: map[int32]int64{0: 1000}}
 	for _, rate := range []int64{900, 3000} {
@@ -75,12 +75,12 @@ func TestThrottleRate(t *testing.T) {
 		}
 		want := float64(min(rate, 1000)) * run / second
 		if got := float64(entered); math.Abs(got-want) > 0.15*want || held != (rate > 1000) {
-			t.Errorf("%d a second: %g entered, want about %g; held up: %v", rate, got, want, held)
+			t.Errorf("%d/s: admitted %g, want about %g; delayed: %v", rate, got, want, held)
 		}
 	}
 	for _, wrong := range []Throttle{{0, 11, second, nil}, {1, 1, second, nil}, {1, 11, 0, nil}, {1, 11, second, map[int32]int64{0: 0}}} {
 		if _, err := wrong.Admission(); err == nil {
-			t.Errorf("%+v passes", wrong)
+			t.Errorf("accepted invalid throttle %+v", wrong)
 		}
 	}
 }

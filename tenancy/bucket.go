@@ -6,10 +6,9 @@ import (
 	"math"
 )
 
-// A Quota says how much a tenant may send: Rate on average, and Burst at once after
-// it has sent nothing for a while. Both are in records, or both in bytes.
+// A Quota limits a tenant's average rate and burst size. Both use the same unit: records or bytes.
 type Quota struct {
-	Rate  int64 // a second, 1 to 1e12
+	Rate  int64 // per second, 1 to 1e12
 	Burst int64 // 1 to 1e12
 }
 
@@ -27,25 +26,26 @@ func (q Quota) Check() error {
 	return nil
 }
 
-// A Bucket holds one tenant to a [Quota]. It is a token bucket, which never lets more
-// than Burst + Rate·t through in any time t, written as the generic cell rate algorithm
-// (ITU-T I.371): instead of tokens it keeps the time at which the bucket is full again.
-// Times are exact, so that no rounding adds up.
+// A Bucket is a token bucket: it admits at most Burst + Rate·t units in any interval t.
+//
+// It uses the generic cell rate algorithm (ITU-T I.371), which stores the time at which the bucket
+// will be full. Unlike x/time/rate, it uses exact integer arithmetic, so rounding errors cannot
+// accumulate.
 type Bucket struct {
 	quota Quota
 	full  moment // when the bucket is full again
-	room  moment // how long an empty one takes to fill
+	room  moment // time to refill an empty bucket
 }
 
-// NewBucket returns a full bucket. The quota is in range.
+// NewBucket returns a full bucket. The quota must pass [Quota.Check].
 func NewBucket(q Quota) *Bucket {
 	b := &Bucket{quota: q}
 	b.room = b.after(moment{}, q.Burst)
 	return b
 }
 
-// Take takes so many units at a time in ns and reports whether they are there. If they
-// are not, nothing is taken. Times never fall.
+// Take removes units tokens if they are available at time now, and reports whether it did. Times
+// are in nanoseconds and must not decrease.
 func (b *Bucket) Take(now, units int64) bool {
 	full := b.after(b.since(now), units)
 	if b.minus(full, b.room).compare(moment{ns: now}) > 0 {
@@ -55,9 +55,9 @@ func (b *Bucket) Take(now, units int64) bool {
 	return true
 }
 
-// Wait takes so many units at the earliest time at which they are there, not before
-// now, and returns that time. What is taken later comes after. Units above the burst
-// wait until the bucket is full, and leave it in debt.
+// Wait reserves units tokens and returns the time at which they are available. It does not block,
+// and serves reservations in order. A request above the burst size waits for a full bucket and
+// leaves a negative balance.
 func (b *Bucket) Wait(now, units int64) (at int64) {
 	full := b.after(b.since(now), min(units, b.quota.Burst))
 	start := b.minus(full, b.room)
@@ -70,7 +70,7 @@ func (b *Bucket) Wait(now, units int64) (at int64) {
 	return start.ceiling()
 }
 
-// since returns when the bucket is full again if nothing is taken, from now on.
+// fullAt returns the time at which the bucket is full, but no earlier than now.
 func (b *Bucket) since(now int64) moment {
 	if b.full.compare(moment{ns: now}) < 0 {
 		return moment{ns: now}
@@ -78,21 +78,19 @@ func (b *Bucket) since(now int64) moment {
 	return b.full
 }
 
-// A moment is a time in ns with a fraction, which is part / Rate.
+// An exactTime is ns + part/Rate nanoseconds.
 type moment struct{ ns, part int64 }
 
 const second = 1_000_000_000
 
-// farthest is how far in debt a bucket can be, 73 years: times stay in range whatever
-// comes.
+// maxTime caps reservations at about 73 years to prevent overflow.
 const farthest = math.MaxInt64 / 4
 
-// after returns the time that so many units take to come, after a moment.
+// after returns m plus the time needed to earn units tokens.
 func (b *Bucket) after(m moment, units int64) moment {
 	rate := b.quota.Rate
 	m.ns += units / rate * second
-	// What is left is less than a second: units < rate ≤ 1e12, in two steps of less
-	// than 2⁶³ each.
+	// Multiply the remainder by 1e9 in two steps, because it can approach 1e12 and would overflow.
 	const half = 1_000_000
 	rest := units % rate * half
 	m.ns += rest / rate * (second / half)
@@ -102,7 +100,6 @@ func (b *Bucket) after(m moment, units int64) moment {
 	return m
 }
 
-// minus returns the difference of two moments.
 func (b *Bucket) minus(m, other moment) moment {
 	d := moment{m.ns - other.ns, m.part - other.part}
 	if d.part < 0 {

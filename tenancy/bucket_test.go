@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestBucket: the two sequences of "Fairness, quotas, shuffle sharding".
+// TestBucket checks reference decisions (1 means admitted) for steady and bursty arrivals.
 func TestBucket(t *testing.T) {
 	var even []int64
 	for i := range int64(21) {
@@ -37,7 +37,7 @@ func TestBucket(t *testing.T) {
 	}
 }
 
-// A tokenBucket is the textbook's, in exact fractions.
+// tokenBucket is a textbook implementation in exact rational arithmetic.
 type tokenBucket struct {
 	quota  Quota
 	tokens *big.Rat
@@ -57,7 +57,8 @@ func (b *tokenBucket) take(now, units int64) bool {
 	return true
 }
 
-// TestBucketIsTokenBucket: both take the same, and never more than burst + rate·t.
+// TestBucketIsTokenBucket compares Bucket with the textbook version and checks the bound burst +
+// rate·t.
 func TestBucketIsTokenBucket(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		q := Quota{rapid.Int64Range(1, 1_000_003).Draw(r, "rate"), rapid.Int64Range(1, 1000).Draw(r, "burst")}
@@ -74,13 +75,13 @@ func TestBucketIsTokenBucket(t *testing.T) {
 				taken += units
 			}
 			if most := new(big.Rat).Add(big.NewRat(q.Burst, 1), big.NewRat(q.Rate*now, second)); big.NewRat(taken, 1).Cmp(most) > 0 {
-				r.Fatalf("%d units by %d, at most %s", taken, now, most)
+				r.Fatalf("admitted %d units by time %d, want at most %s", taken, now, most)
 			}
 		}
 	})
 }
 
-// TestBucketWaits: what waits enters at the first time at which it may, and in order.
+// TestBucketWaits checks that records are admitted in order and as early as possible.
 func TestBucketWaits(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		q := Quota{rapid.Int64Range(1, 1_000_003).Draw(r, "rate"), rapid.Int64Range(1, 100).Draw(r, "burst")}
@@ -91,27 +92,27 @@ func TestBucketWaits(t *testing.T) {
 			early, first := *b, *b
 			at := b.Wait(now, units)
 			if at < max(now, last) {
-				r.Fatalf("a record of %d enters at %d, after one of %d", now, at, last)
+				r.Fatalf("record sent at %d was admitted at %d; the previous one at %d", now, at, last)
 			}
 			if !first.Take(at, units) || at > now && early.Take(at-1, units) {
-				r.Fatalf("%d units at %d enter at %d, which is not the first time", units, now, at)
+				r.Fatalf("%d units sent at %d were admitted at %d, which is not the earliest valid time", units, now, at)
 			}
 			last = at
 		}
 	})
 	b := NewBucket(Quota{Rate: 10, Burst: 5})
 	if at := b.Wait(0, 20); at != 0 {
-		t.Errorf("more than the burst waits until %d for a full bucket", at)
+		t.Errorf("oversized request on a full bucket waited until %d, want 0", at)
 	}
 	if at := b.Wait(0, 1); at != 1_600_000_000 {
-		t.Errorf("the next waits until %d, want 1.6 s: 16 units", at)
+		t.Errorf("next request waited until %d, want 1.6 s for 16 tokens", at)
 	}
 }
 
 func TestQuotaCheck(t *testing.T) {
 	for _, q := range []Quota{{0, 1}, {1, 0}, {1e12 + 1, 1}, {1, 1e12 + 1}, {1, 1e11}} {
 		if q.Check() == nil {
-			t.Errorf("%v passes", q)
+			t.Errorf("accepted invalid quota %v", q)
 		}
 	}
 	if err := (Quota{1e12, 1e12}).Check(); err != nil {
@@ -119,7 +120,7 @@ func TestQuotaCheck(t *testing.T) {
 	}
 }
 
-// TestBucketInDebt: however much is taken, nothing enters before its time for it.
+// TestBucketInDebt checks that huge reservations do not overflow the admission time.
 func TestBucketInDebt(t *testing.T) {
 	b, last := NewBucket(Quota{Rate: 1, Burst: 1}), int64(0)
 	for i := range 100 {

@@ -1,20 +1,12 @@
-// Package tenancy answers which partitions the records of a tenant may use, and how many
-// of them may come. Routers wrap a client's own placement or any other:
+// Package tenancy isolates tenants from each other with dedicated partitions and quotas.
 //
-//   - [Ranges] gives some tenants partitions or topics of their own, alone
-//     ("dedicated") or in groups ("tiered");
-//   - [Shuffle] gives every tenant a few partitions of all, so that hardly two tenants
-//     share all of theirs ("shuffle-shard").
-//
-// Each is a struct of parameters whose Builder method takes the [partition.Builder]
-// that places records within a tenant's partitions, so that the hot keys of a tenant
-// can be salted there:
+// [Ranges] dedicates partitions or topics to tenants or tiers. [Shuffle] implements shuffle
+// sharding. Both wrap a [partition.Builder] that places records within a tenant's partitions, so
+// they can be combined with salting:
 //
 //	build := tenancy.Shuffle{Names: tenants, Partitions: 3}.Builder(partition.NewMapping(java, unkeyed))
 //	router, err := build(keys, 24)
 //
-// An [Admission] says when and whether a record enters: [Quotas] hold tenants to a rate
-// with a token bucket, and [Throttle] as Kafka's brokers do.
-//
-// Left out: in which order consumers take the records of several tenants, see fairqueue.
+// An [Admission] limits each tenant's rate. [Quotas] uses token buckets, and [Throttle] simulates
+// Kafka's broker quotas. Package fairqueue provides fair scheduling in the consumer.
 package tenancy

@@ -6,33 +6,32 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// TenantOf says whose all records of a key of the table are; ok is false if they may
-// be several tenants' or nobody's.
+// TenantOf returns the tenant that owns a key. It reports false if the key has no tenant or may
+// have several.
 type TenantOf func(key int) (tenant int32, ok bool)
 
-// A pool is what some tenants may use: a router, and which slot of the whole each of
-// its slots is. Pools may share a router.
+// A pool is a set of slots with a router, which may be shared with other pools. The slots field
+// maps the router's output to slots in the overall layout.
 type pool struct {
 	router partition.Router
 	slots  []int32
 }
 
-// A pooledRouter places the records of each tenant in a pool.
+// A pooledRouter routes each record within its tenant's pool.
 type pooledRouter struct {
 	layout partition.Layout
 	pools  []pool
-	of     []int32 // the pool of each tenant; further ones and nobody have pool 0
+	of     []int32 // pool index per tenant; unknown tenants use pool 0
 	owner  TenantOf
 
-	// fixed has the slot of the null key and then of each key of the table. It is -1
-	// unless the key has one tenant, whose router always sends it there.
+	// fixed[k+1] caches the slot of key k if it never varies, and is notFixed otherwise. Index 0
+	// is for the null key.
 	fixed []int32
 	part  partition.Batch
 }
 
 const notFixed = -1
 
-// newPooled makes the router of pools that are complete.
 func newPooled(layout partition.Layout, pools []pool, of []int32, owner TenantOf, keys int) (*pooledRouter, error) {
 	if n := layout.Slots(); n > partition.MaxPartitions {
 		return nil, fmt.Errorf("the topics have %d partitions in total, above the limit of %d", n, partition.MaxPartitions)
@@ -50,7 +49,7 @@ func newPooled(layout partition.Layout, pools []pool, of []int32, owner TenantOf
 	return r, nil
 }
 
-// poolOfKey returns the pool of all records of a key, if they have one.
+// poolOfKey returns the pool of a key that belongs to exactly one tenant.
 func (r *pooledRouter) poolOfKey(key int) (p *pool, ok bool) {
 	if r.owner == nil {
 		return nil, false
@@ -62,7 +61,6 @@ func (r *pooledRouter) poolOfKey(key int) (p *pool, ok bool) {
 	return &r.pools[r.number(tenant)], true
 }
 
-// number returns the number of a tenant's pool.
 func (r *pooledRouter) number(tenant int32) int32 {
 	if tenant < 0 || int(tenant) >= len(r.of) {
 		return 0
@@ -70,7 +68,7 @@ func (r *pooledRouter) number(tenant int32) int32 {
 	return r.of[tenant]
 }
 
-// poolOf returns the number of the pool of record i.
+// poolOf returns the pool index of record i.
 func (r *pooledRouter) poolOf(b *partition.Batch, i int) int32 {
 	if b.Tenant == nil {
 		return 0
@@ -78,8 +76,8 @@ func (r *pooledRouter) poolOf(b *partition.Batch, i int) int32 {
 	return r.number(b.Tenant[i])
 }
 
-// Route implements [partition.Router]. Neighbouring records of one pool that are not
-// fixed are handed on together.
+// Route implements [partition.Router]. Consecutive uncached records for the same pool are routed
+// as one batch.
 func (r *pooledRouter) Route(b *partition.Batch, slots []int32) {
 	for i, n := 0, b.Len(); i < n; {
 		if slots[i] = r.fixed[b.Key[i]+1]; slots[i] != notFixed {
@@ -102,7 +100,7 @@ func (p *pool) route(b *partition.Batch, slots []int32) {
 	}
 }
 
-// RouteKey implements [partition.Open].
+// RouteKey implements [partition.KeyRouter].
 func (r *pooledRouter) RouteKey(key []byte, b *partition.Batch) int32 {
 	p := &r.pools[r.poolOf(b, 0)]
 	slot := p.router.(partition.KeyRouter).RouteKey(key, b)
@@ -112,7 +110,7 @@ func (r *pooledRouter) RouteKey(key []byte, b *partition.Batch) int32 {
 	return p.slots[slot]
 }
 
-// Splits implements [partition.Splitter]: a key of several tenants is split.
+// Splits implements [partition.Splitter]. A key shared by several tenants counts as split.
 func (r *pooledRouter) Splits(key int) bool {
 	if r.fixed[key+1] != notFixed {
 		return false
@@ -121,23 +119,23 @@ func (r *pooledRouter) Splits(key int) bool {
 	return !ok || partition.SplitsKey(p.router, key)
 }
 
-// Fixed implements [partition.Fixer].
+// Fixed implements [partition.FixedRouter].
 func (r *pooledRouter) Fixed(key int) (slot int32, ok bool) {
 	slot = r.fixed[key+1]
 	return slot, slot != notFixed
 }
 
-// Layout implements [partition.LaidOut].
+// Layout implements [partition.LayoutRouter].
 func (r *pooledRouter) Layout() partition.Layout { return r.layout }
 
-// Inherit implements [partition.Heir].
+// Inherit implements [partition.StatefulRouter].
 func (r *pooledRouter) Inherit(from partition.Router) {
 	before, ok := from.(*pooledRouter)
 	if !ok || len(before.pools) != len(r.pools) {
 		return
 	}
 	for i := range r.pools {
-		if i == 0 || r.pools[i].router != r.pools[i-1].router { // shared ones inherit once
+		if i == 0 || r.pools[i].router != r.pools[i-1].router { // transfer a shared router only once
 			partition.TransferState(before.pools[i].router, r.pools[i].router)
 		}
 	}

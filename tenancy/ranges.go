@@ -7,30 +7,29 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// Ranges gives some tenants partitions that no others use: one tenant each, or
-// several that are served alike. All others share the rest, so that nobody has to
-// wait behind a tenant who has a range.
+// Ranges dedicates partitions to individual tenants or to tiers. All other tenants share the
+// remaining partitions.
 //
-// The assignment is static. A tenant whose traffic outgrows its range waits behind
-// itself while others' partitions are idle.
+// The assignment is static: a tenant that outgrows its range builds up lag even if other
+// partitions are idle.
 type Ranges struct {
-	Of     []int32 // the number of the range of each tenant, by the tenant's; [Shared] for none
+	Of     []int32 // index into Ranges per tenant, or [Shared]
 	Ranges []Range
-	Owner  TenantOf // whose keys are; nil if unknown, which is slower
+	Owner  TenantOf // optional; speeds up routing
 }
 
-// Shared is the range of tenants who have none.
+// Shared marks a tenant without a dedicated range.
 const Shared = -1
 
-// A Range is some partitions.
+// A Range is a set of dedicated partitions.
 type Range struct {
 	Partitions int    // 1 or more
-	Topic      string // whose they all are; empty: the last ones of the topic itself, range after range
-	Members    int    // of a consumer group of that topic; 0: the consumers of the first topic
+	Topic      string // name of a separate topic; if empty, the range is at the end of the main topic
+	Members    int    // size of the separate topic's consumer group; 0 shares the main group
 }
 
-// Builder returns the Builder of the strategies "dedicated" and "tiered" around
-// another one, which is built for each range and for the rest.
+// Builder returns a Builder for the "dedicated" and "tiered" strategies. It calls wrapped once per
+// range and once for the shared partitions.
 func (s Ranges) Builder(wrapped partition.Builder) partition.Builder {
 	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
 		rest, err := s.check(partitions)
@@ -55,7 +54,7 @@ func (s Ranges) Builder(wrapped partition.Builder) partition.Builder {
 	}
 }
 
-// check returns how many partitions of the topic are left for those who share them.
+// check validates the ranges and returns the number of shared partitions.
 func (s Ranges) check(partitions int) (rest int, err error) {
 	rest = partitions
 	for i, r := range s.Ranges {
@@ -82,8 +81,8 @@ func (s Ranges) check(partitions int) (rest int, err error) {
 	return rest, nil
 }
 
-// A join puts routers side by side into one layout. Its first topic holds the first
-// topics of all that have none of their own; other topics follow.
+// A layoutBuilder combines the routers of all ranges into one layout. The main topic comes first,
+// followed by any separate topics.
 type join struct {
 	keys  *partition.KeyTable
 	build partition.Builder
@@ -107,7 +106,7 @@ func (j *join) add(r Range) error {
 	return nil
 }
 
-// finish numbers the slots of all.
+// finish assigns slots to every pool and returns the combined layout.
 func (j *join) finish() (partition.Layout, []pool) {
 	whole := partition.Layout{j.layouts[0][0]}
 	whole[0].Partitions = 0
@@ -130,7 +129,7 @@ func (j *join) finish() (partition.Layout, []pool) {
 	return whole, j.pools
 }
 
-// number gives the next n slots of a pool the numbers from first on.
+// appendSlots adds the slots in [first, first+n) to pool i.
 func (j *join) number(i, first, n int) {
 	for slot := range n {
 		j.pools[i].slots = append(j.pools[i].slots, int32(first+slot))

@@ -9,25 +9,25 @@ import (
 	"github.com/twmb/murmur3"
 )
 
-// Shuffle gives each tenant a few partitions of the topic, its shard. A tenant who
-// fills its shard delays only those who share some of it, and hardly anybody shares
-// all of it: with shards of 3 among 24 partitions one tenant in 2,024.
+// Shuffle gives each tenant a small subset of the partitions, called its shard. Shards rarely
+// overlap completely, which limits the impact of a noisy tenant. With 3 of 24 partitions, the
+// chance is 1 in 2,024.
 //
-// Which partitions a tenant has follows from its name alone, so that all producers
-// agree: those with the highest weights, a hash of the name and the partition
-// (rendezvous hashing; Thaler and Ravishankar 1998). So a partition that is added
-// enters few shards, and changes no others. The idea of shuffle sharding is that of
-// Amazon Route 53 (C. MacCarthaigh, "Workload isolation using shuffle-sharding").
+// Shards are chosen by rendezvous hashing of the tenant name (Thaler and Ravishankar, 1998).
+// Producers therefore need no coordination, and adding a partition changes few shards.
+//
+// Source: C. MacCarthaigh, "Workload isolation using shuffle-sharding".
 type Shuffle struct {
-	Names      []string // of the tenants, by their numbers
-	Partitions int      // of each shard, 1 or more
-	Owner      TenantOf // whose keys are; nil if unknown, which is slower
+	Names      []string // tenant names by index
+	Partitions int      // shard size, 1 or more
+	Owner      TenantOf // optional; speeds up routing
 }
 
-// Builder returns the Builder of the strategy "shuffle-shard" around another one,
-// which places records within a shard. There is one such router for all shards: if it
-// counts load, it counts that of the first partitions of all shards together, and so
-// on. Records of nobody use any partition.
+// Builder returns a Builder for the "shuffle-shard" strategy, in which wrapped places records
+// within a shard. Records without a tenant may use any partition.
+//
+// All shards share one inner router, so a load-aware router tracks load by position within the
+// shard rather than by partition.
 func (s Shuffle) Builder(wrapped partition.Builder) partition.Builder {
 	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
 		if s.Partitions < 1 || s.Partitions > partitions {
@@ -51,7 +51,7 @@ func (s Shuffle) Builder(wrapped partition.Builder) partition.Builder {
 	}
 }
 
-// simple builds a router whose slots are the partitions it is built for.
+// buildSingleTopic builds a router and rejects it if it adds topics or partitions.
 func simple(build partition.Builder, keys *partition.KeyTable, partitions int) (partition.Router, error) {
 	r, err := build(keys, partitions)
 	if err != nil {
@@ -63,7 +63,7 @@ func simple(build partition.Builder, keys *partition.KeyTable, partitions int) (
 	return r, nil
 }
 
-// span returns 0 to n-1.
+// sequence returns the numbers 0 to n-1.
 func span(n int) []int32 {
 	all := make([]int32, n)
 	for i := range all {
@@ -72,7 +72,7 @@ func span(n int) []int32 {
 	return all
 }
 
-// shard returns the k of n partitions that a tenant has, in rising order.
+// shard returns a tenant's k partitions out of n, sorted.
 func shard(name string, k, n int) []int32 {
 	hash := murmur3.StringSum64(name)
 	weight := func(p int32) uint64 { return partition.DrawAt(hash, int(p)) }

@@ -11,7 +11,7 @@ import (
 	"gonum.org/v1/gonum/stat/distuv"
 )
 
-// overlaps counts how many partitions the shards of so many pairs of tenants share.
+// overlaps returns a histogram of the number of partitions shared by pairs of tenants.
 func overlaps(shard func(name string, k, n int) []int32, pairs, k, n int) []float64 {
 	counts := make([]float64, k+1)
 	for i := range pairs {
@@ -27,8 +27,8 @@ func overlaps(shard func(name string, k, n int) []int32, pairs, k, n int) []floa
 	return counts
 }
 
-// fit returns the p-value of counts of overlaps against theory:
-// P(overlap = i) = C(k,i) C(n-k,k-i) / C(n,k). Rare ones are counted together.
+// fit returns the chi-squared p-value against the hypergeometric distribution, P(overlap = i) =
+// C(k,i) C(n-k,k-i) / C(n,k). Rare outcomes are pooled.
 func fit(counts []float64, pairs, k, n int) float64 {
 	var seen, want []float64
 	restSeen, restWant := 0.0, 0.0
@@ -49,8 +49,8 @@ func fit(counts []float64, pairs, k, n int) float64 {
 	return distuv.ChiSquared{K: float64(len(seen) - 1)}.Survival(stat.ChiSquare(seen, want))
 }
 
-// TestShuffleOverlap: shards overlap as random ones do, by the table of
-// "Fairness, quotas, shuffle sharding".
+// TestShuffleOverlap checks that shards overlap like random subsets. The table gives the exact
+// probabilities of no overlap and full overlap.
 func TestShuffleOverlap(t *testing.T) {
 	const pairs = 20_000
 	for _, row := range []struct {
@@ -71,7 +71,7 @@ func TestShuffleOverlap(t *testing.T) {
 			}
 		}
 	}
-	// The test can fail: neighbouring partitions are no shuffle.
+	// As a control, shards of consecutive partitions must fail the test.
 	run := func(name string, k, n int) []int32 {
 		first := shard(name, 1, n)[0]
 		var own []int32
@@ -81,12 +81,12 @@ func TestShuffleOverlap(t *testing.T) {
 		return own
 	}
 	if p := fit(overlaps(run, pairs, 3, 12), pairs, 3, 12); p > 1e-6 {
-		t.Errorf("runs of partitions pass for random ones: p %g", p)
+		t.Errorf("consecutive shards passed the randomness test: p = %g", p)
 	}
 }
 
-// TestShuffleGrows: a new partition enters k of n+1 shards, and each of those loses
-// one. No other shard changes.
+// TestShuffleGrows checks that a new partition replaces one partition in k/(n+1) of the shards and
+// leaves the rest unchanged.
 func TestShuffleGrows(t *testing.T) {
 	const tenants, k, n = 20_000, 3, 24
 	entered := 0

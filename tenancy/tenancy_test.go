@@ -13,7 +13,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// A town has keys of tenants: key i is that of tenant i mod its number.
+// A fixture is a key table in which key i belongs to tenant i mod tenants.
 type town struct {
 	keys    *partition.KeyTable
 	tenants int
@@ -32,7 +32,6 @@ func newTown(t testing.TB, keys, tenants int) town {
 
 func (w town) owner(key int) (int32, bool) { return int32(key % w.tenants), true }
 
-// names returns those of the tenants.
 func (w town) names() (names []string) {
 	for i := range w.tenants {
 		names = append(names, fmt.Sprint("tenant-", i))
@@ -40,8 +39,7 @@ func (w town) names() (names []string) {
 	return names
 }
 
-// batch returns a record of each key, in an order that mixes tenants, and one without
-// a key of each tenant.
+// batch returns keyed records with interleaved tenants, then one null-key record per tenant.
 func (w town) batch() *partition.Batch {
 	b := new(partition.Batch)
 	for i := range w.keys.Len() {
@@ -73,7 +71,7 @@ func build(t testing.TB, b partition.Builder, keys *partition.KeyTable, partitio
 	return r
 }
 
-// used returns the slots that the records of each tenant go to.
+// used returns the set of slots that each tenant uses.
 func (w town) used(r partition.Router) []map[int32]bool {
 	b := w.batch()
 	slots := make([]int32, b.Len())
@@ -88,7 +86,7 @@ func (w town) used(r partition.Router) []map[int32]bool {
 	return used
 }
 
-// TestRanges: tenants 1 and 2 have ranges of the topic, tenant 4 a topic of its own.
+// Tenants 1 and 2 get ranges in the main topic, and tenant 4 gets a separate topic.
 func TestRanges(t *testing.T) {
 	w := newTown(t, 3000, 6)
 	s := tenancy.Ranges{
@@ -127,8 +125,6 @@ func TestRangesRefuses(t *testing.T) {
 	}
 }
 
-// TestSaltedWithinRange: a hot key of a tenant is split within the tenant's range, and
-// nobody else meets it there.
 func TestSaltedWithinRange(t *testing.T) {
 	w := newTown(t, 300, 3)
 	salted := salting.Salted{Hot: hotkeys.List(4), Salts: 16, Choose: salting.ByRoundRobin, Place: salting.Placed}
@@ -148,12 +144,12 @@ func TestSaltedWithinRange(t *testing.T) {
 		}
 	}
 	if !partition.SplitsKey(r, 4) || partition.SplitsKey(r, 5) {
-		t.Error("only the hot key is split")
+		t.Error("want only the hot key to be split")
 	}
 }
 
-// TestRoutersAgree: what is known of keys changes no placement, keys that the table
-// lacks are placed like those it has, and what is fixed is where records go.
+// TestRoutersAgree checks that setting Owner does not change placements, and that RouteKey and
+// Fixed agree with Route.
 func TestRoutersAgree(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		tenants := rapid.IntRange(1, 12).Draw(rt, "tenants")
@@ -177,7 +173,7 @@ func TestRoutersAgree(t *testing.T) {
 		fast.Route(b, got)
 		slow.Route(b, want)
 		if !slices.Equal(got, want) {
-			rt.Fatalf("knowing whose keys are, %v; not knowing, %v", got, want)
+			rt.Fatalf("got %v with Owner and %v without", got, want)
 		}
 		for i, k := range b.Key {
 			if k == partition.NullKey {
@@ -185,13 +181,13 @@ func TestRoutersAgree(t *testing.T) {
 			}
 			one := b.Part(i, i+1)
 			if slot := fast.(partition.KeyRouter).RouteKey(w.keys.Key(int(k)), &one); slot != got[i] {
-				rt.Fatalf("key %d by its bytes: slot %d, want %d", k, slot, got[i])
+				rt.Fatalf("key %d: RouteKey = %d, want %d", k, slot, got[i])
 			}
 			if slot, ok := partition.FixedSlot(fast, int(k)); !ok || slot != got[i] || partition.SplitsKey(fast, int(k)) {
-				rt.Fatalf("key %d is fixed at %d (%v) or split, and goes to %d", k, slot, ok, got[i])
+				rt.Fatalf("key %d: FixedSlot = %d, %v; want slot %d and no splitting", k, slot, ok, got[i])
 			}
 			if !partition.SplitsKey(slow, int(k)) {
-				rt.Fatalf("key %d of unknown tenants is not split", k)
+				rt.Fatalf("key %d: SplitsKey is false without Owner", k)
 			}
 		}
 	})

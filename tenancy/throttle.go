@@ -6,21 +6,20 @@ import (
 	"slices"
 )
 
-// Throttle holds tenants to a rate as Kafka's brokers do (KIP-13, KIP-124, KIP-219): they
-// measure what a tenant has sent over a window, and when that is above the quota they
-// keep silent for as long as brings the mean back to it. So a burst passes at first and
-// then costs a long pause:
+// Throttle simulates Kafka's broker quotas (KIP-13, KIP-124, KIP-219). The broker measures each
+// tenant's rate over a sliding window, and mutes a tenant that exceeds the quota. A burst is
+// therefore accepted but followed by a pause:
 //
 //	pause = (observed − rate) / rate · window
 type Throttle struct {
-	Rate    int64 // units a second, such as producer_byte_rate; 1 to 1e12
-	Samples int   // of the window, the one that is open included, 2 to 1000: quota.window.num, 11 unless configured
-	Sample  int64 // length of each in ns, 1 to 1e12: quota.window.size.seconds, a second unless configured
+	Rate    int64 // units per second, 1 to 1e12 (producer_byte_rate)
+	Samples int   // samples per window, 2 to 1000 (quota.window.num; Kafka's default is 11)
+	Sample  int64 // sample length in ns, 1 to 1e12 (quota.window.size.seconds; Kafka's default is 1 s)
 
-	Overrides map[int32]int64 // rates of single tenants, by their numbers
+	Overrides map[int32]int64 // rates by tenant index
 }
 
-// Admission returns what throttles every tenant.
+// Admission returns an Admission that throttles each tenant. It fails if a field is out of range.
 func (t Throttle) Admission() (Admission, error) {
 	for _, rate := range append(slices.Sorted(maps.Values(t.Overrides)), t.Rate) {
 		if rate < 1 || rate > 1e12 {
@@ -41,12 +40,12 @@ type meters struct {
 	of map[int32]*meter
 }
 
-// A meter measures one tenant.
+// A meter measures one tenant's rate.
 type meter struct {
-	rate   int64   // that it may have
-	units  []int64 // of each sample, in a ring
-	newest int64   // number of the newest sample
-	silent int64   // until when the broker is
+	rate   int64   // allowed units per second
+	units  []int64 // ring buffer of units per sample
+	newest int64   // sequence number of the newest sample
+	silent int64
 }
 
 // Admit implements [Admission].
@@ -69,13 +68,13 @@ func (m *meters) Admit(tenant int32, now, units int64) (at int64, ok bool) {
 	return at, true
 }
 
-// add counts units in a sample and returns those of the window.
+// add records units in a sample and returns the total for the window.
 func (m *meter) add(sample, units int64) (total int64) {
 	n := int64(len(m.units))
 	for old := m.newest + 1; old <= sample && old <= m.newest+n; old++ {
 		m.units[old%n] = 0
 	}
-	if sample > m.newest+n { // everything is older
+	if sample > m.newest+n { // all samples have expired
 		clear(m.units)
 	}
 	m.newest = sample
@@ -86,9 +85,9 @@ func (m *meter) add(sample, units int64) (total int64) {
 	return total
 }
 
-// pause returns how long a broker is silent to a tenant with a rate of whom it has seen so
-// many units in the window which ends at a time. As Kafka does, it takes the window to be at least all samples
-// but the open one, so that what has just begun is not taken for a high rate.
+// pause returns the throttle time in nanoseconds for a tenant that sent units in the window ending
+// at time at. As in Kafka, the window always spans at least Samples-1 samples, so a new tenant's
+// rate is not overestimated.
 func (t Throttle) pause(allowed, units, at int64) int64 {
 	window := int64(t.Samples-1)*t.Sample + at%t.Sample
 	observed := float64(units) / (float64(window) / second)

@@ -1,10 +1,8 @@
-// Package assignor answers which member of a consumer group reads which partitions.
+// Package assignor computes which member of a consumer group reads each partition.
 //
-// Begin with [Assignor.Rebalance]. Kafka's own assignors are those of franz-go, driven
-// without a broker: every member joins with what it holds, the leader balances, and
-// cooperative groups go through as many rounds as they need. [ByLoad] is a yardstick:
-// what an assignor could do that knew the load of partitions. Left out are racks
-// (KIP-881), and the new protocol in which the broker assigns (KIP-848).
+// Start with [Assignor.Rebalance]. It runs franz-go's implementations of Kafka's assignors without
+// a broker. [ByLoad] shows for comparison how well a load-aware assignor could do. Rack awareness
+// (KIP-881) and broker-side assignment (KIP-848) are not supported.
 package assignor
 
 import (
@@ -14,23 +12,22 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// An Assignor is a rule by which the members of a group share its partitions.
+// An Assignor is a partition assignment strategy.
 type Assignor string
 
-// The assignors.
+// Supported assignors.
 const (
 	Range             Assignor = "range"
 	RoundRobin        Assignor = "round-robin"
 	Sticky            Assignor = "sticky"
 	CooperativeSticky Assignor = "cooperative-sticky"
-	ByLoad            Assignor = "by-load" // no client has it built in
+	ByLoad            Assignor = "by-load" // not available in real clients
 )
 
-// All returns the assignors, Kafka's first.
+// All returns every assignor, with Kafka's built-in ones first.
 func All() []Assignor { return []Assignor{Range, RoundRobin, Sticky, CooperativeSticky, ByLoad} }
 
-// Parse returns the assignor with the given name, as Kafka's protocols spell it or
-// with a hyphen.
+// Parse returns the named assignor. It also accepts Kafka's spelling "roundrobin".
 func Parse(name string) (Assignor, error) {
 	if name == "roundrobin" {
 		return RoundRobin, nil
@@ -45,38 +42,36 @@ func Parse(name string) (Assignor, error) {
 	return "", fmt.Errorf("unknown assignor %q: use one of %s", name, strings.Join(known, ", "))
 }
 
-// A Topic is one that a group reads.
+// A Topic describes a topic that the group consumes.
 type Topic struct {
 	Partitions int
-	Load       []int64 // of each partition; only ByLoad looks at it, nil counts each as 1
+	Load       []int64 // load per partition, used only by ByLoad; nil means equal loads
 }
 
 // A Member is a consumer in a group.
 type Member struct {
-	ID     int32 // names the member, 0 or more; it keeps it as long as it is there
-	Topics []int // it subscribes to, as indexes; nil: all
+	ID     int32 // non-negative and stable across rebalances
+	Topics []int // indexes of the subscribed topics; nil means all
 }
 
-// Owners has the ID of the member that reads each partition of each topic, None if
-// nobody does.
+// Owners holds the ID of the assigned member, indexed by topic and then by partition.
 type Owners [][]int32
 
-// None stands for the owner of a partition that nobody reads.
+// None marks an unassigned partition in [Owners].
 const None int32 = -1
 
-// Rebalance returns who reads what once the group has settled. Before is who did so
-// until now, nil in a new group; topics may have grown since, members come and gone.
+// Rebalance returns the assignment after a completed rebalance. The before argument is the
+// previous assignment, or nil for a new group. Members and partition counts may have changed since
+// then.
 //
-// Topics are in the order of their names and members in that of their names, too
-// (group.instance.id, or else the member id that the broker draws at random): that
-// order decides who gets one more.
+// Pass topics and members sorted by name (group.instance.id, or else the member ID). The order
+// decides which members get an extra partition.
 //
-// Members of a sticky group tell the leader what they held, as those of Java do. The
-// consumer of franz-go forgets it before it joins again under [Sticky], not under
-// [CooperativeSticky]: such a group is shared out as a new one each time.
+// [Sticky] keeps previous assignments, as the Java client does. The franz-go consumer discards
+// them when it rejoins under Sticky; pass nil for before to reproduce that.
 //
-// The result is the same every time, but for one case: where members subscribe to
-// different topics, the sticky assignors choose at random among equally good results.
+// The result is deterministic, except that sticky assignors break ties randomly when members have
+// different subscriptions.
 func (a Assignor) Rebalance(topics []Topic, members []Member, before Owners) Owners {
 	switch {
 	case len(members) == 0:
@@ -99,7 +94,6 @@ func (a Assignor) Rebalance(topics []Topic, members []Member, before Owners) Own
 	panic(fmt.Sprintf("assignor %q: want one of %v", a, All()))
 }
 
-// nobody returns owners of topics that nobody reads.
 func nobody(topics []Topic) Owners {
 	owners := make(Owners, len(topics))
 	for t, topic := range topics {

@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// group returns members 0 to n-1, who read all topics.
+// group returns n members that subscribe to all topics.
 func group(n int) []Member {
 	members := make([]Member, n)
 	for i := range members {
@@ -26,7 +26,6 @@ func topics(partitions ...int) []Topic {
 	return list
 }
 
-// each returns how many partitions each of n members reads.
 func each(owners Owners, n int) []int {
 	count := make([]int, n)
 	for _, partitions := range owners {
@@ -39,7 +38,6 @@ func each(owners Owners, n int) []int {
 	return count
 }
 
-// TestCases are published assignments.
 func TestCases(t *testing.T) {
 	for _, row := range []struct {
 		name     string
@@ -62,9 +60,7 @@ func TestCases(t *testing.T) {
 	}
 }
 
-// TestSubscriptions has the second example of the documentation of Kafka's
-// StickyAssignor: three topics of 1, 2 and 3 partitions, of which the members read one,
-// two and three.
+// TestSubscriptions uses the second example in Kafka's StickyAssignor documentation.
 func TestSubscriptions(t *testing.T) {
 	members := []Member{{0, []int{0}}, {1, []int{1, 0}}, {2, []int{0, 1, 2}}}
 	for assignor, want := range map[Assignor]Owners{
@@ -80,12 +76,12 @@ func TestSubscriptions(t *testing.T) {
 	}
 	unread := CooperativeSticky.Rebalance(topics(1, 2, 3), members[:2], Owners{{0}, {1, 1}, {2, 2, 2}})
 	if want := (Owners{{0}, {1, 1}, {None, None, None}}); fmt.Sprint(unread) != fmt.Sprint(want) {
-		t.Errorf("nobody reads the last topic: %v, want %v", unread, want)
+		t.Errorf("topic without subscribers: got %v, want %v", unread, want)
 	}
 }
 
-// TestStickyMovesLeast lets members come and go and topics grow: partitions are shared
-// out evenly, and no assignment as even leaves more of them where they were.
+// TestStickyMovesLeast checks that sticky assignments stay balanced and move the fewest possible
+// partitions as members and topics change.
 func TestStickyMovesLeast(t *testing.T) {
 	for _, assignor := range []Assignor{Sticky, CooperativeSticky} {
 		for seed := range uint64(300) {
@@ -98,14 +94,14 @@ func TestStickyMovesLeast(t *testing.T) {
 				}
 				after := assignor.Rebalance(read, members, before)
 				if again := assignor.Rebalance(read, members, before); fmt.Sprint(again) != fmt.Sprint(after) {
-					t.Fatalf("seed %d, %s: %v, then %v", seed, assignor, after, again)
+					t.Fatalf("seed %d, %s: not deterministic: got %v, then %v", seed, assignor, after, again)
 				}
 				all := read[0].Partitions + read[1].Partitions
-				fair, more := all/len(members), all%len(members) // that many members have one more
+				fair, more := all/len(members), all%len(members)
 				now, had, keep, above := each(after, 9), each(before, 9), 0, 0
 				for _, m := range members {
 					if n := now[m.ID]; n != fair && (n != fair+1 || more == 0) {
-						t.Fatalf("seed %d, %s: a member has %d of %d partitions among %d", seed, assignor, n, all, len(members))
+						t.Fatalf("seed %d, %s: a member has %d of %d partitions in a group of %d", seed, assignor, n, all, len(members))
 					}
 					keep += min(had[m.ID], fair)
 					if had[m.ID] > fair {
@@ -113,7 +109,7 @@ func TestStickyMovesLeast(t *testing.T) {
 					}
 				}
 				if kept := kept(before, after); kept != keep+min(above, more) {
-					t.Fatalf("seed %d, %s: %d partitions stay, %d can: before %v, after %v", seed, assignor, kept, keep+min(above, more), before, after)
+					t.Fatalf("seed %d, %s: kept %d partitions, want %d; before %v, after %v", seed, assignor, kept, keep+min(above, more), before, after)
 				}
 				before = after
 				read[0].Partitions += r.IntN(2) * r.IntN(10)
@@ -122,7 +118,7 @@ func TestStickyMovesLeast(t *testing.T) {
 	}
 }
 
-// kept counts the partitions that the same member reads as before.
+// kept counts the partitions whose owner did not change.
 func kept(before, after Owners) (n int) {
 	for t := range before {
 		for p, m := range before[t] {
@@ -134,8 +130,7 @@ func kept(before, after Owners) (n int) {
 	return n
 }
 
-// TestOneTopicIsAsGood asserts that taking all topics as one changes neither how many
-// partitions each member has nor how many stay.
+// TestMergingTopics checks that asOneTopic affects neither balance nor stickiness.
 func TestOneTopicIsAsGood(t *testing.T) {
 	for seed := range uint64(200) {
 		r := rand.New(rand.NewPCG(seed, 2))
@@ -152,7 +147,7 @@ func TestOneTopicIsAsGood(t *testing.T) {
 	}
 }
 
-// TestByLoad compares the heaviest member with the best of all assignments.
+// TestByLoad checks the 4/3 bound against a brute-force optimum.
 func TestByLoad(t *testing.T) {
 	for seed := range uint64(200) {
 		r := rand.New(rand.NewPCG(seed, 3))
@@ -165,12 +160,11 @@ func TestByLoad(t *testing.T) {
 			carried[m] += load[p]
 		}
 		if got, best := slices.Max(carried), least(load, make([]int64, members)); got < best || 3*got > 4*best {
-			t.Errorf("seed %d: loads %v on %d members: %d at most, want %d to 4/3 of it", seed, load, members, got, best)
+			t.Errorf("seed %d: loads %v on %d members: max load %d is not within 4/3 of the optimum %d", seed, load, members, got, best)
 		}
 	}
 }
 
-// least tries all assignments of the loads that are left.
 func least(left, carried []int64) int64 {
 	if len(left) == 0 {
 		return slices.Max(carried)
@@ -190,13 +184,13 @@ func TestNobody(t *testing.T) {
 			t.Errorf("%s without members: %v", a, got)
 		}
 		if got, err := Parse(string(a)); got != a || err != nil {
-			t.Errorf("%s is read as %s, %v", a, got, err)
+			t.Errorf("Parse(%q) = %s, %v", a, got, err)
 		}
 	}
 	if a, err := Parse("roundrobin"); a != RoundRobin || err != nil {
-		t.Errorf("roundrobin is read as %s, %v", a, err)
+		t.Errorf("Parse(roundrobin) = %s, %v", a, err)
 	}
 	if _, err := Parse("uniform"); err == nil {
-		t.Error("uniform is no error")
+		t.Error("Parse accepted an unknown assignor")
 	}
 }

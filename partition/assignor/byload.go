@@ -5,10 +5,9 @@ import (
 	"slices"
 )
 
-// byLoad gives the heaviest partition first, each to the member that has the least
-// load so far and, among those, the fewest partitions. No member carries more than
-// 4/3 of what the best assignment would give it (R. L. Graham, Bounds on Multiprocessing
-// Timing Anomalies, 1969), if all subscribe to all topics.
+// byLoad assigns partitions, heaviest first, to the least loaded member. Ties go to the member
+// with fewer partitions. If all members subscribe to all topics, the maximum load is within 4/3 of
+// the optimum (R. L. Graham, "Bounds on Multiprocessing Timing Anomalies", 1969).
 func byLoad(topics []Topic, members []Member) Owners {
 	type part struct {
 		topic, number int

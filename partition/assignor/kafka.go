@@ -8,8 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// balance lets the members join with what they hold and returns what the leader
-// gives them.
+// balance runs one round of the group protocol, starting from the assignment in held.
 func balance(b kgo.GroupBalancer, topics []Topic, members []Member, held Owners) Owners {
 	names, counts := make([]string, len(topics)), make(map[string]int32, len(topics))
 	for t, topic := range topics {
@@ -51,10 +50,10 @@ func balance(b kgo.GroupBalancer, topics []Topic, members []Member, held Owners)
 	return owners
 }
 
-// ordered returns a name for a topic or a member such that names sort as numbers do.
+// sortableName pads i with zeros so that names sort in numeric order.
 func ordered(i int) string { return fmt.Sprintf("%010d", i) }
 
-// holdings returns what each member holds, by the names of topics.
+// ownedPartitions returns each member's partitions by topic name.
 func holdings(names []string, members []Member, held Owners) []map[string][]int32 {
 	holds, place := make([]map[string][]int32, len(members)), make(map[int32]int, len(members))
 	for i, m := range members {
@@ -70,9 +69,8 @@ func holdings(names []string, members []Member, held Owners) []map[string][]int3
 	return holds
 }
 
-// settle rebalances a cooperative group until nobody has to give anything up. In each
-// round the leader holds back what another member still reads; that one gives it up
-// and joins again (KIP-429).
+// balanceCooperatively repeats the group protocol until no partition is revoked. Moving a
+// partition takes two rounds: one to revoke it and one to assign it (KIP-429).
 func settle(topics []Topic, members []Member, held Owners) Owners {
 	for {
 		given := balance(kgo.CooperativeStickyBalancer(), topics, members, held)
@@ -83,7 +81,6 @@ func settle(topics []Topic, members []Member, held Owners) Owners {
 	}
 }
 
-// givenUp reports whether a partition that somebody held has been given to nobody.
 func givenUp(held, given Owners) bool {
 	for t := range held {
 		for p, owner := range held[t] {
@@ -95,9 +92,9 @@ func givenUp(held, given Owners) bool {
 	return false
 }
 
-// asOneTopic calls rebalance with the partitions of all topics as those of a single
-// one. To the sticky assignors that is the same as long as all members subscribe to
-// all topics, but franz-go numbers topics in the order of a Go map, which is random.
+// asOneTopic merges all topics into one before calling rebalance. This makes the result
+// deterministic, because franz-go visits topics in random map order. Merging is valid only if all
+// members subscribe to all topics, so it is skipped otherwise.
 func asOneTopic(topics []Topic, members []Member, before Owners, rebalance func([]Topic, Owners) Owners) Owners {
 	if slices.ContainsFunc(members, func(m Member) bool { return m.Topics != nil }) {
 		return rebalance(topics, before)
@@ -108,7 +105,7 @@ func asOneTopic(topics []Topic, members []Member, before Owners, rebalance func(
 		if t < len(before) {
 			held = append(held, before[t]...)
 		}
-		for len(held) < all { // the topic has grown, or is new
+		for len(held) < all { // new partitions have no owner
 			held = append(held, None)
 		}
 	}

@@ -14,16 +14,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// TestLiveGroup lets real consumers join and leave one after another, and compares
-// what each of them is told to read with what Rebalance says. With several topics the
-// sticky assignors of franz-go choose at random, so theirs have one.
+// TestLiveGroup compares Rebalance with real consumers that join and leave a group. The sticky
+// cases use one topic, because franz-go is not deterministic with several.
 func TestLiveGroup(t *testing.T) {
 	for _, row := range []struct {
 		name     string
 		assignor Assignor
 		balancer func() kgo.GroupBalancer
 		topics   []Topic
-		forgets  bool // what members held
+		forgets  bool // members discard their assignment when they rejoin
 	}{
 		{"range", Range, kgo.RangeBalancer, topics(7, 4), false},
 		{"round-robin", RoundRobin, kgo.RoundRobinBalancer, topics(7, 4), false},
@@ -58,8 +57,7 @@ func TestLiveGroup(t *testing.T) {
 	}
 }
 
-// remembering is an assignor that tells the leader what its member held, as Java's
-// StickyAssignor does. The consumer of franz-go forgets it when it gives everything up.
+// javaSticky reports the member's previous assignment when it rejoins, like Java's StickyAssignor.
 type remembering struct {
 	kgo.GroupBalancer
 	held map[string][]int32
@@ -74,7 +72,7 @@ func (r *remembering) JoinGroupMetadata(topics []string, _ map[string][]int32, g
 	return r.GroupBalancer.JoinGroupMetadata(topics, r.held, generation)
 }
 
-// A liveGroup is a consumer group on a broker in this process.
+// A liveGroup is a consumer group on an in-process broker.
 type liveGroup struct {
 	*testing.T
 	ctx      context.Context
@@ -86,7 +84,7 @@ type liveGroup struct {
 
 	mu      sync.Mutex
 	reads   Owners
-	changed chan struct{} // has an element after a change
+	changed chan struct{} // signals that reads has changed
 }
 
 func newLiveGroup(t *testing.T, topics []Topic, balancer func() kgo.GroupBalancer) *liveGroup {
@@ -119,7 +117,7 @@ func (g *liveGroup) client(options ...kgo.Opt) *kgo.Client {
 
 func instance(member int32) string { return fmt.Sprintf("member-%d", member) }
 
-// join starts a consumer whose name decides its place in the group.
+// join starts a consumer with a static instance ID, which fixes the member order.
 func (g *liveGroup) join(member int32) {
 	g.members[member] = g.client(
 		kgo.ConsumerGroup("group"), kgo.InstanceID(instance(member)), kgo.ConsumeTopics(g.topics...), kgo.Balancers(g.balancer()),
@@ -129,8 +127,7 @@ func (g *liveGroup) join(member int32) {
 	)
 }
 
-// leave stops a consumer and takes it out of the group, which waits for one that has a
-// name to come back.
+// leave stops a consumer. Static members need an explicit LeaveGroup request.
 func (g *liveGroup) leave(member int32) {
 	g.members[member].Close()
 	name := instance(member)
@@ -142,7 +139,7 @@ func (g *liveGroup) leave(member int32) {
 	}
 }
 
-// set notes that partitions go from one reader to another, of whom one is nobody.
+// set records an assignment or a revocation.
 func (g *liveGroup) set(partitions map[string][]int32, from, to int32) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -150,7 +147,7 @@ func (g *liveGroup) set(partitions map[string][]int32, from, to int32) {
 		for _, p := range numbers {
 			owner := &g.reads[slices.Index(g.topics, topic)][p]
 			if *owner != from {
-				g.Errorf("partition %d of %s goes from %d to %d, but %d reads it", p, topic, from, to, *owner)
+				g.Errorf("partition %d of %s moved from member %d to %d, but its owner is %d", p, topic, from, to, *owner)
 			}
 			*owner = to
 		}
@@ -161,7 +158,6 @@ func (g *liveGroup) set(partitions map[string][]int32, from, to int32) {
 	}
 }
 
-// settlesOn waits until the members read what they should.
 func (g *liveGroup) settlesOn(want Owners) {
 	g.Helper()
 	for {
@@ -174,7 +170,7 @@ func (g *liveGroup) settlesOn(want Owners) {
 		select {
 		case <-g.changed:
 		case <-g.ctx.Done():
-			g.Fatalf("the group reads %s, want %v", reads, want)
+			g.Fatalf("assignment is %s, want %v", reads, want)
 		}
 	}
 }

@@ -10,8 +10,7 @@ import (
 	"github.com/keyspread/keyspread/partition/deploy"
 )
 
-// TestCustomMappings asserts that a plan makes a real producer use a mapping that no
-// client brings, and that the topic may grow under it.
+// TestCustomMappings checks plans with consistent hashing, before and after adding a partition.
 func TestCustomMappings(t *testing.T) {
 	for _, name := range []string{"jump", "rendezvous:3/1", "ring:50", "maglev:211"} {
 		c := client(t, name)

@@ -41,8 +41,7 @@ func table(t testing.TB, keys ...string) *partition.KeyTable {
 	return table
 }
 
-// traffic returns the keys of many records: a few hot, many cold, some empty, some
-// null (-1 in the batch). Every record is a millisecond after the one before.
+// traffic returns one record per millisecond, with a mix of hot, cold, empty and null keys.
 func traffic(t testing.TB, records int) (keys *partition.KeyTable, b *partition.Batch) {
 	names := []string{"", "user-8831", "bot-1", "bot-2", "vip"}
 	for i := range 2000 {
@@ -65,7 +64,7 @@ func traffic(t testing.TB, records int) (keys *partition.KeyTable, b *partition.
 	return keys, b
 }
 
-// records makes the records of a batch, whose values are their numbers.
+// records converts a batch to kgo records. Each value is the record's index.
 func records(keys *partition.KeyTable, b *partition.Batch, topic string) []*kgo.Record {
 	all := make([]*kgo.Record, b.Len())
 	for i, k := range b.Key {
@@ -78,14 +77,14 @@ func records(keys *partition.KeyTable, b *partition.Batch, topic string) []*kgo.
 	return all
 }
 
-// ticks is a clock that moves on by a millisecond each time it is asked.
+// ticks returns a clock that advances by one millisecond per call.
 func ticks() func() int64 {
 	var n atomic.Int64
 	return func() int64 { return (n.Add(1) - 1) * 1e6 }
 }
 
-// produce sends records, in their order, to a broker with a topic of n partitions
-// and returns the partition that each of them is read back from.
+// produce sends records to an in-process broker and returns the partition that each was consumed
+// from.
 func produce(t *testing.T, p kgo.Partitioner, all []*kgo.Record, topics map[string]int) []int32 {
 	t.Helper()
 	var seeds []kfake.Opt
@@ -134,7 +133,7 @@ func produce(t *testing.T, p kgo.Partitioner, all []*kgo.Record, topics map[stri
 				t.Fatal(err)
 			}
 			if string(r.Key) != string(all[i].Key) || (r.Key == nil) != (all[i].Key == nil) {
-				t.Errorf("record %d has the key %q, sent was %q", i, r.Key, all[i].Key)
+				t.Errorf("record %d has key %q, want %q", i, r.Key, all[i].Key)
 			}
 			on[i] = r.Partition
 			read++
@@ -154,8 +153,7 @@ const planText = `{
   "isolated": {"keys": [{"key": "bot-2"}, {"key": "bot-1"}, {"key": "vip"}], "partitions": 3, "place": "hashed"}
 }`
 
-// simulated builds by hand the router that the plan describes, with all keys in its
-// table.
+// simulated builds the router for planText by hand, with all keys in its table.
 func simulated(t testing.TB, name string, keys *partition.KeyTable, n int) partition.Router {
 	c := client(t, name)
 	unkeyed := partition.DefaultUnkeyed(c)
@@ -171,9 +169,8 @@ func simulated(t testing.TB, name string, keys *partition.KeyTable, n int) parti
 	return r
 }
 
-// TestWhatWasSimulatedIsDeployed sends ten thousand records with a real producer to
-// a broker and reads each from the partition that the simulation's router says,
-// whose table has all keys, while the plan names four.
+// TestProducerMatchesSimulation checks that a real producer sends each record to the simulated
+// partition.
 func TestWhatWasSimulatedIsDeployed(t *testing.T) {
 	for _, name := range []string{"java", "librdkafka", "sarama"} {
 		keys, b := traffic(t, 10_000)
@@ -201,8 +198,7 @@ func compare(t *testing.T, name string, b *partition.Batch, got, want []int32) {
 	}
 }
 
-// TestTwoChoicesAreDeployed with counts of one producer, through New and through a
-// plan.
+// TestTwoChoicesAreDeployed covers both New and Plan.Partitioner.
 func TestTwoChoicesAreDeployed(t *testing.T) {
 	java := client(t, "java")
 	keys, b := traffic(t, 10_000)
@@ -230,9 +226,8 @@ func TestTwoChoicesAreDeployed(t *testing.T) {
 	compare(t, "plan", b, produce(t, p, records(keys, b, "orders"), map[string]int{"orders": 12}), want)
 }
 
-// TestTopicsAndGoroutines: each topic has a router of its own, whatever their
-// number of partitions, and goroutines may produce to all of them at once. The keys
-// are not salted, so that order does not matter.
+// TestTopicsAndGoroutines checks that topics have independent routers and can be used
+// concurrently.
 func TestTopicsAndGoroutines(t *testing.T) {
 	plan := deploy.Plan{Schema: deploy.Schema, Client: "java", Partitions: 12}
 	p, err := plan.Partitioner(deploy.Options{})
@@ -266,8 +261,7 @@ func TestTopicsAndGoroutines(t *testing.T) {
 	group.Wait()
 }
 
-// TestGrowth: another number of partitions is another router, as when a topic grows
-// in the simulation, and the first one's state is still there if it comes back.
+// TestGrowth checks that each partition count has its own router, which keeps its state.
 func TestGrowth(t *testing.T) {
 	plan := deploy.Plan{
 		Schema: deploy.Schema, Client: "java", Partitions: 6,
@@ -279,7 +273,7 @@ func TestGrowth(t *testing.T) {
 	}
 	of, r := p.ForTopic("t"), &kgo.Record{Key: []byte("user-1042")}
 	var got []int
-	for _, n := range []int{6, 6, 12, 12, 6} { // user-1042 is on 4 of 6 and 4 of 12
+	for _, n := range []int{6, 6, 12, 12, 6} { // user-1042 hashes to partition 4 at both counts
 		got = append(got, of.Partition(r, n))
 	}
 	if want := []int{4, 5, 4, 5, 0}; !slices.Equal(got, want) {
@@ -287,8 +281,7 @@ func TestGrowth(t *testing.T) {
 	}
 }
 
-// TestConsistency: only records that the client itself sends anywhere may go
-// anywhere.
+// TestConsistency checks that only unhashed records may be rerouted.
 func TestConsistency(t *testing.T) {
 	key, empty, null := &kgo.Record{Key: []byte("k")}, &kgo.Record{Key: []byte{}}, &kgo.Record{}
 	isolated := &deploy.IsolatedKeys{Keys: []partition.KeyText{partition.TextOf("bot")}, Partitions: 1}
@@ -311,17 +304,17 @@ func TestConsistency(t *testing.T) {
 		}
 		of := p.ForTopic("t")
 		if of.RequiresConsistency(key) != row.key || of.RequiresConsistency(empty) != row.empty || of.RequiresConsistency(null) != row.null {
-			t.Errorf("%+v: consistency of a key %v, an empty one %v, none %v, want %v, %v, %v", row.plan,
+			t.Errorf("%+v: RequiresConsistency for a normal, empty and null key = %v, %v, %v, want %v, %v, %v", row.plan,
 				of.RequiresConsistency(key), of.RequiresConsistency(empty), of.RequiresConsistency(null), row.key, row.empty, row.null)
 		}
 	}
 	p, err := deploy.New(table(t), partition.NewRoundRobin(), deploy.Options{})
 	if err != nil || !p.ForTopic("t").RequiresConsistency(null) {
-		t.Errorf("a router that nothing is known of: %v, or records may go anywhere", err)
+		t.Errorf("New must require consistency for all records (error: %v)", err)
 	}
 }
 
-// TestRecordsThatCannotBePartitionedFail, with a reason, and not the program.
+// TestUnroutableRecordsFail checks that routing errors fail the record instead of panicking.
 func TestRecordsThatCannotBePartitionedFail(t *testing.T) {
 	var told []string
 	o := deploy.Options{OnError: func(topic string, err error) { told = append(told, topic+": "+err.Error()) }}
@@ -336,14 +329,14 @@ func TestRecordsThatCannotBePartitionedFail(t *testing.T) {
 	of := p.ForTopic("small")
 	for range 3 {
 		if got := of.Partition(&kgo.Record{Key: []byte("k")}, 3); got != -1 {
-			t.Errorf("on %d, want -1", got)
+			t.Errorf("got partition %d, want -1", got)
 		}
 	}
 	if len(told) != 1 || !strings.Contains(told[0], `small: topic "small" with 3 partitions: isolated: 3 of 3`) {
-		t.Errorf("told %q", told)
+		t.Errorf("OnError received %q", told)
 	}
 
-	// A client that refuses null keys and bytes that are no text.
+	// Spring rejects null keys and invalid UTF-8.
 	spring := deploy.Plan{Schema: deploy.Schema, Client: "spring-hashcode", Partitions: 6}
 	if p, err = spring.Partitioner(o); err != nil {
 		t.Fatal(err)
@@ -354,7 +347,7 @@ func TestRecordsThatCannotBePartitionedFail(t *testing.T) {
 		}
 	}
 
-	// A router with another topic.
+	// A partitioner cannot use a second topic.
 	told = nil
 	keys := table(t, "bot")
 	own := salting.Isolated{Hot: hotkeys.List(0), Partitions: 2, OwnTopic: true}.Builder(partition.NewRoundRobin())
@@ -362,22 +355,22 @@ func TestRecordsThatCannotBePartitionedFail(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := p.ForTopic("t").Partition(&kgo.Record{}, 6); got != -1 || len(told) != 1 || !strings.Contains(told[0], "2 topics with 8 partitions") {
-		t.Errorf("on %d, told %q", got, told)
+		t.Errorf("got partition %d and errors %q", got, told)
 	}
 
 	if _, err := deploy.New(table(t, "a", "b", "a"), own, o); err == nil || !strings.Contains(err.Error(), `key "a" is listed twice, at indexes 0 and 2`) {
-		t.Errorf("a key twice: %v", err)
+		t.Errorf("duplicate key: got error %v", err)
 	}
 	null := new(partition.KeyTable)
 	if _, err := null.Add(nil, 0, 0, 0); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := deploy.New(null, own, o); err == nil {
-		t.Error("the null key in the table is no error")
+		t.Error("New accepted the null key")
 	}
 }
 
-// TestRecordID: the same record gets the same salt.
+// TestRecordID checks that a resent record gets the same salt.
 func TestRecordID(t *testing.T) {
 	build := salting.Salted{Hot: hotkeys.List(0), Salts: 12, Place: salting.Placed, Choose: salting.ByRecord}.
 		Builder(partition.NewMapping(client(t, "java"), partition.StickyPerBytes()))
@@ -395,12 +388,11 @@ func TestRecordID(t *testing.T) {
 		}
 		first[id], seen[got] = got, true
 	}
-	if len(seen) < 10 { // of 12, with 50 records: fewer is less likely than 1e-6
+	if len(seen) < 10 { // 50 random records almost always reach 10 of 12 partitions
 		t.Errorf("50 records are on %d partitions", len(seen))
 	}
 }
 
-// BenchmarkPartition is what a record costs in the producer.
 func BenchmarkPartition(b *testing.B) {
 	plan, err := deploy.Load(strings.NewReader(fmt.Sprintf(planText, "java")))
 	if err != nil {

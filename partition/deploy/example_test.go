@@ -12,7 +12,7 @@ import (
 	"github.com/keyspread/keyspread/partition/deploy"
 )
 
-// planFile is what the README shows, and would be read from a file.
+// planFile would normally be read from a file.
 const planFile = `{
   "schema": "keyspread/plan/v1",
   "client": "java",
@@ -21,9 +21,8 @@ const planFile = `{
   "isolated": {"keys": [{"key": "bot-1"}], "partitions": 2}
 }`
 
-// A producer that places records as a plan says: user-8831 on up to eight partitions
-// in a row, bot-1 on one of the last two of the topic, every other key as the Java client
-// would on the other ten.
+// This producer splits user-8831 over eight partitions and isolates bot-1 on the last two. Other
+// keys are hashed over the first ten.
 func Example() {
 	plan, err := deploy.Load(strings.NewReader(planFile))
 	if err != nil {
@@ -36,7 +35,7 @@ func Example() {
 		return
 	}
 
-	cluster, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(12, "orders")) // stands for a real one
+	cluster, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(12, "orders")) // in-process broker
 	if err != nil {
 		fmt.Println(err)
 		return

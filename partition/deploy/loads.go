@@ -11,10 +11,8 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// Loads returns how many records of some keys, which are encoded, each partition of the
-// plan gets on average. Records that the client does not place by their key are left
-// out. With two choices a partition depends on the records before it, which is an
-// error.
+// Loads returns the expected number of records per partition for a table of encoded keys. It skips
+// keys that the client spreads or rejects. It fails for redacted keys and for two-choices plans.
 func (p *Plan) Loads(keys *partition.KeyTable) ([]float64, error) {
 	switch {
 	case p.TwoChoices != nil:
@@ -26,7 +24,7 @@ func (p *Plan) Loads(keys *partition.KeyTable) ([]float64, error) {
 	if err != nil {
 		return nil, err
 	}
-	inTurn := *p // of which one record for each salt shows what random ones do on average
+	inTurn := *p // one round-robin pass over the salts gives the expected load of random salting
 	inTurn.Salted = slices.Clone(p.Salted)
 	for i := range inTurn.Salted {
 		inTurn.Salted[i].Choose = "turn"
@@ -61,7 +59,7 @@ func (p *Plan) Loads(keys *partition.KeyTable) ([]float64, error) {
 	return loads, nil
 }
 
-// salts returns how many salts each encoded key has that is split.
+// salts maps each salted key, after encoding, to its number of salts.
 func (p *Plan) salts() (map[string]int, error) {
 	encoding, err := partition.ParseKeyEncoding(cmp.Or(p.KeyEncoding, "raw"))
 	if err != nil {

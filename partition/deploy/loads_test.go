@@ -10,8 +10,7 @@ import (
 	"github.com/keyspread/keyspread/partition/deploy"
 )
 
-// TestLoads compares the loads of a plan with those of key hashing, of which only the
-// hot keys are elsewhere.
+// TestLoads compares Loads with hand-computed values.
 func TestLoads(t *testing.T) {
 	var keys partition.KeyTable
 	add := func(key []byte, records int64) {
@@ -25,7 +24,7 @@ func TestLoads(t *testing.T) {
 	for i := range 1000 {
 		add(fmt.Appendf(nil, "user-%d", i), 1)
 	}
-	add(nil, 70) // which has no partition of its own
+	add(nil, 70) // null keys are not counted
 	java, err := partition.Lookup("java")
 	if err != nil {
 		t.Fatal(err)

@@ -10,46 +10,39 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// Options are what a partitioner needs besides a router. The zero value is
-// usable.
+// Options configures a partitioner. The zero value is valid.
 type Options struct {
-	// Seed determines what is random in the partitioner of a [Plan]. Every producer
-	// needs another one, so that not all of them go to the same partitions at the
-	// same time.
+	// Seed is the random seed for a [Plan]. Give each producer a different seed, or they will all
+	// pick the same partitions at the same time.
 	Seed uint64
-	// Now returns the time in nanoseconds since the start, for routers that keep a
-	// partition for a while or whose hot keys change. It is called for each record,
-	// from several goroutines at once. Nil is the time since the partitioner was made.
+	// Now returns the elapsed time in nanoseconds, for time-dependent routers. It must be safe for
+	// concurrent use. The default is the time since the partitioner was created.
 	Now func() int64
-	// RecordID identifies a record, such as by a hash of a header, so that one that is
-	// produced twice gets the same salt if the router chooses it by record. Nil counts
-	// the records of each topic.
+	// RecordID returns a stable ID for a record. If salts are chosen by record, a resent record
+	// then gets the same salt. The default is a per-topic counter.
 	RecordID func(r *kgo.Record) uint64
-	// OnError is told why records of a topic cannot be partitioned, once for each
-	// partition count; these records fail. Nil ignores it. The partitioner of the topic
-	// waits for it.
+	// OnError, if set, is called when a router cannot be built, which fails the topic's records.
+	// It runs synchronously, once per topic and partition count.
 	OnError func(topic string, err error)
 
-	// Tenant returns whose a record is, such as from a header. Only the partitioner of a
-	// [Plan] that gives tenants partitions of their own calls it, and cannot do without.
+	// Tenant returns a record's tenant, for example from a header. It is required if the [Plan]
+	// dedicates partitions to tenants.
 	Tenant func(r *kgo.Record) string
 
-	// tenants are the numbers of those who have partitions of their own; nil if nobody has.
+	// tenants maps the names of tenants with dedicated partitions to their indexes.
 	tenants map[string]int32
 
-	// free reports whether a record with this key may go to any partition that has
-	// a leader. Nil: none may.
+	// canReroute, if set, reports whether a key may go to any available partition.
 	free func(key []byte) bool
 }
 
-// New returns a partitioner of the routers that build makes, for a table of the keys
-// that it treats in a way of their own; the router must be a [partition.Open] one,
-// as all of this module are. A topic gets a router when its first record is
-// partitioned, and another one for every other number of partitions it has, as in
-// the simulation of a topic that grows; it inherits what a [partition.Heir] does.
+// New returns a partitioner that uses the routers created by build, which must implement
+// [partition.KeyRouter]. The table lists the keys with special handling, such as hot keys. New
+// rejects duplicate, null and redacted keys.
 //
-// All records require consistency: none goes elsewhere because a partition has no
-// leader. The same key twice in the table is refused.
+// A router is created for each topic and partition count on first use. A
+// [partition.StatefulRouter] keeps its state when partitions are added. Records are never rerouted
+// away from a partition without a leader.
 func New(keys *partition.KeyTable, build partition.Builder, o Options) (kgo.Partitioner, error) {
 	if keys.Redacted() != nil {
 		return nil, errors.New("partitioner: redacted keys are not supported")
@@ -72,11 +65,11 @@ func New(keys *partition.KeyTable, build partition.Builder, o Options) (kgo.Part
 	return &partitioner{Options: o, keys: keys, index: index, build: build}, nil
 }
 
-// A partitioner is shared by all topics and never changes.
+// A partitioner is immutable and shared by all topics.
 type partitioner struct {
 	Options
 	keys  *partition.KeyTable
-	index map[string]int32 // of each key of the table
+	index map[string]int32 // position of each key in keys
 	build partition.Builder
 }
 
@@ -91,15 +84,14 @@ func (p *partitioner) ForTopic(topic string) kgo.TopicPartitioner {
 	}
 }
 
-// A topicPartitioner has the routers of one topic. The client uses it for one record
-// at a time.
+// A topicPartitioner holds one topic's routers. It needs no lock because kgo serializes calls.
 type topicPartitioner struct {
 	*partitioner
 	topic   string
-	routers map[int]partition.KeyRouter // by number of partitions; nil if there can be none
-	last    partition.KeyRouter         // the one that was made last
-	records int                         // partitioned so far
-	batch   partition.Batch             // of one record
+	routers map[int]partition.KeyRouter // by partition count; nil if building failed
+	last    partition.KeyRouter         // most recently built router
+	records int                         // number of records seen
+	batch   partition.Batch             // reusable single-record batch
 	slot    []int32
 }
 
@@ -108,8 +100,8 @@ func (t *topicPartitioner) RequiresConsistency(r *kgo.Record) bool {
 	return t.free == nil || !t.free(r.Key)
 }
 
-// Partition implements [kgo.TopicPartitioner]. It returns -1, which fails the
-// record, if the router cannot be made or the client cannot take the key.
+// Partition implements [kgo.TopicPartitioner]. It returns -1, which fails the record, if the
+// router cannot be built or the client rejects the key.
 func (t *topicPartitioner) Partition(r *kgo.Record, n int) int {
 	router, ok := t.routers[n]
 	if !ok {
@@ -149,7 +141,6 @@ func (t *topicPartitioner) Partition(r *kgo.Record, n int) int {
 	return int(router.RouteKey(r.Key, b))
 }
 
-// router makes the router for a number of partitions.
 func (t *topicPartitioner) router(n int) (partition.KeyRouter, error) {
 	r, err := t.build(t.keys, n)
 	if err != nil {
@@ -165,7 +156,7 @@ func (t *topicPartitioner) router(n int) (partition.KeyRouter, error) {
 	return open, nil
 }
 
-// size is about what a record takes in a batch: its key, value and headers.
+// recordSize approximates the bytes that a record adds to a producer batch.
 func size(r *kgo.Record) int32 {
 	n := len(r.Key) + len(r.Value)
 	for _, h := range r.Headers {
@@ -174,8 +165,7 @@ func size(r *kgo.Record) int32 {
 	return int32(min(n, 1<<30))
 }
 
-// Topics returns a partitioner that uses one of its own for some topics, and rest
-// for the others.
+// Topics returns a partitioner that delegates to byTopic, or to fallback for unlisted topics.
 func Topics(own map[string]kgo.Partitioner, rest kgo.Partitioner) kgo.Partitioner {
 	return topics{own, rest}
 }

@@ -15,11 +15,10 @@ import (
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
-// Schema is the version of the format of a [Plan] file.
+// Schema identifies the format and version of [Plan] files.
 const Schema = "keyspread/plan/v1"
 
-// A Plan says for one topic which keys are not placed as the client does. Its file
-// is JSON:
+// A Plan lists the keys and tenants of a topic that need special placement. It is stored as JSON:
 //
 //	{
 //	  "schema": "keyspread/plan/v1",
@@ -32,39 +31,39 @@ const Schema = "keyspread/plan/v1"
 // A key that is both isolated and salted is split over the isolated partitions.
 type Plan struct {
 	Schema      string        `json:"schema"`
-	Client      string        `json:"client"`                // preset that places the other keys, of Kafka
-	KeyEncoding string        `json:"keyEncoding,omitempty"` // how texts of keys become bytes; empty is raw
-	Partitions  int           `json:"partitions"`            // of the topic the plan was made for
+	Client      string        `json:"client"`                // Kafka client preset for unlisted keys
+	KeyEncoding string        `json:"keyEncoding,omitempty"` // defaults to raw
+	Partitions  int           `json:"partitions"`            // planned partition count
 	Salted      []SaltedKey   `json:"salted,omitempty"`
 	Isolated    *IsolatedKeys `json:"isolated,omitempty"`
 	TwoChoices  *TwoChoices   `json:"twoChoices,omitempty"`
 
 	Tenants map[string]TenantPlan `json:"tenants,omitempty"`
-	Others  *TenantPlan           `json:"otherTenants,omitempty"` // each of them
-	QuotaBy string                `json:"quotaBy,omitempty"`      // records or bytes, which quotas count
+	Others  *TenantPlan           `json:"otherTenants,omitempty"` // quota for each unlisted tenant
+	QuotaBy string                `json:"quotaBy,omitempty"`      // quota unit: records or bytes
 }
 
-// A SaltedKey is split, see [salting.Salted].
+// A SaltedKey is a hot key that is split over several partitions. See [salting.Salted].
 type SaltedKey struct {
 	partition.KeyText
 	Salts  int    `json:"salts"`            // 1 to 65536
-	Place  string `json:"place,omitempty"`  // hashed (if empty) or placed
-	Choose string `json:"choose,omitempty"` // random (if empty), turn or record
+	Place  string `json:"place,omitempty"`  // hashed (default) or placed
+	Choose string `json:"choose,omitempty"` // random (default), turn or record
 }
 
-// IsolatedKeys have partitions of their own, see [salting.Isolated].
+// IsolatedKeys lists hot keys that use reserved partitions. See [salting.Isolated].
 type IsolatedKeys struct {
 	Keys       []partition.KeyText `json:"keys"`
-	Partitions int                 `json:"partitions"`      // the last ones of the topic
-	Place      string              `json:"place,omitempty"` // hashed (if empty) or turn, in the order of the file
+	Partitions int                 `json:"partitions"`      // number reserved at the end of the topic
+	Place      string              `json:"place,omitempty"` // hashed (default) or turn (round robin over Keys)
 }
 
-// TwoChoices gives every key a second partition, see [salting.TwoChoices].
+// TwoChoices gives every key a second candidate partition. See [salting.TwoChoices].
 type TwoChoices struct {
-	Seed uint64 `json:"seed"` // of the second choice, the same for all producers
+	Seed uint64 `json:"seed"` // seed of the second hash, shared by all producers
 }
 
-// Load reads a plan file and checks it.
+// Load reads and validates a plan file.
 func Load(r io.Reader) (*Plan, error) {
 	text, err := io.ReadAll(r)
 	if err != nil {
@@ -98,7 +97,8 @@ func Load(r io.Reader) (*Plan, error) {
 	return p, nil
 }
 
-// advice is what keyspread plan writes beside a placement: why it is as it is.
+// advice lists the explanatory fields that "keyspread plan" also writes, so that strict decoding
+// accepts them.
 type advice struct {
 	Topic, Input, Basis, Parameters, Need, Plans, Contract, Counts, Explain, Notes json.RawMessage
 }
@@ -113,15 +113,14 @@ func wrongSchema(schema string) error {
 	return fmt.Errorf("plan: schema %q is not a plan: want %q", schema, Schema)
 }
 
-// Check returns an error that names the first field that is wrong.
+// Check returns an error for the first invalid field.
 func (p *Plan) Check() error {
 	_, _, err := p.Builder(0)
 	return err
 }
 
-// Partitioner returns the partitioner that the plan describes. Records that the
-// client does not place by key may go to any partition with a leader, as the client
-// itself sends them, unless some partitions are isolated or records are counted.
+// Partitioner returns a partitioner that implements the plan. Records that the client does not
+// hash may go to any available partition, unless the plan reserves partitions or uses two choices.
 func (p *Plan) Partitioner(o Options) (kgo.Partitioner, error) {
 	keys, build, err := p.Builder(o.Seed)
 	if err != nil {
@@ -136,7 +135,7 @@ func (p *Plan) Partitioner(o Options) (kgo.Partitioner, error) {
 			o.tenants[name] = int32(i)
 		}
 	} else if p.Isolated == nil && p.TwoChoices == nil {
-		c, _ := partition.Lookup(p.Client) // found above
+		c, _ := partition.Lookup(p.Client) // validated by Builder
 		o.free = func(key []byte) bool {
 			rule := c.RuleOf(key)
 			return !rule.Decides() && rule != partition.Refused
@@ -145,8 +144,8 @@ func (p *Plan) Partitioner(o Options) (kgo.Partitioner, error) {
 	return New(keys, build, o)
 }
 
-// Builder returns the table of the keys that the plan names and the Builder of the
-// router it describes. The seed determines what is random.
+// Builder returns a table of the plan's keys and a Builder for its router, using the given random
+// seed.
 func (p *Plan) Builder(seed uint64) (*partition.KeyTable, partition.Builder, error) {
 	if p.Schema != Schema {
 		return nil, nil, wrongSchema(p.Schema)
@@ -178,7 +177,7 @@ func (p *Plan) Builder(seed uint64) (*partition.KeyTable, partition.Builder, err
 		build = salting.TwoChoices{Client: c, Unkeyed: unkeyed, Seed: p.TwoChoices.Seed}.Builder()
 	}
 	keys := &namedKeys{client: c, encoding: encoding, index: make(map[string]int32), table: new(partition.KeyTable)}
-	isolated, err := p.isolated(keys) // first, so that their numbers are in the order of the file
+	isolated, err := p.isolated(keys) // added first, so that key indexes follow the file order
 	if err != nil {
 		return nil, nil, err
 	}
@@ -198,9 +197,9 @@ func (p *Plan) Builder(seed uint64) (*partition.KeyTable, partition.Builder, err
 	return keys.table, build, nil
 }
 
-// salted wraps a Builder for each way in which keys are salted.
+// salted wraps build once for each distinct salting configuration.
 func (p *Plan) salted(keys *namedKeys, seed uint64, build partition.Builder) (partition.Builder, error) {
-	var ways []salting.Salted // without keys
+	var ways []salting.Salted
 	hot := make(map[int][]int32)
 	seen := make(map[int32]bool)
 	for i, s := range p.Salted {
@@ -249,7 +248,6 @@ func (p *Plan) salted(keys *namedKeys, seed uint64, build partition.Builder) (pa
 	return build, nil
 }
 
-// isolated returns how keys are isolated, if any are.
 func (p *Plan) isolated(keys *namedKeys) (isolated salting.Isolated, err error) {
 	if p.Isolated == nil {
 		return isolated, nil
@@ -262,7 +260,7 @@ func (p *Plan) isolated(keys *namedKeys) (isolated salting.Isolated, err error) 
 		if err != nil {
 			return isolated, fmt.Errorf("%s.keys[%d]: %w", where, i, err)
 		}
-		if int(k) < i { // each new key has the next number
+		if int(k) < i { // a new key would have index i
 			return isolated, fmt.Errorf("%s.keys[%d]: key %q is isolated twice", where, i, keys.table.Key(int(k)))
 		}
 		hot = append(hot, k)
@@ -281,7 +279,7 @@ func (p *Plan) isolated(keys *namedKeys) (isolated salting.Isolated, err error) 
 	return isolated, nil
 }
 
-// namedKeys collects the keys that a plan names.
+// namedKeys collects the keys listed in a plan.
 type namedKeys struct {
 	client   *partition.Client
 	encoding partition.KeyEncoding
@@ -289,7 +287,7 @@ type namedKeys struct {
 	table    *partition.KeyTable
 }
 
-// add returns the number of a key, a new one the first time.
+// add returns the index of a key, adding it to the table if necessary.
 func (n *namedKeys) add(text partition.KeyText) (int32, error) {
 	b, err := text.Bytes()
 	if err != nil {

@@ -13,7 +13,6 @@ import (
 	"github.com/keyspread/keyspread/partition/deploy"
 )
 
-// TestPlanRoundTrip: what is written is read back.
 func TestPlanRoundTrip(t *testing.T) {
 	plan, err := deploy.Load(strings.NewReader(fmt.Sprintf(planText, "java")))
 	if err != nil {
@@ -51,7 +50,7 @@ func TestPlanEncodings(t *testing.T) {
 		t.Errorf("the long 8831 is on %d, want 11", got)
 	}
 	if got := of.Partition(&kgo.Record{Key: []byte("8831")}, 12); got == 11 {
-		t.Error("the text 8831 is isolated, too")
+		t.Error("the string 8831 was isolated, want only the long")
 	}
 	hex := strings.Replace(plan, `{"key":"8831"}`, `{"key":"?","keyHex":"ff00"}`, 1)
 	hex = strings.Replace(hex, `"int64"`, `"raw"`, 1)
@@ -66,7 +65,8 @@ func TestPlanEncodings(t *testing.T) {
 	}
 }
 
-// TestPlanIsolatesInTurn in the order of the file, also keys that are salted.
+// TestPlanIsolatesInTurn checks that isolated keys are assigned in file order, even if they are
+// also salted.
 func TestPlanIsolatesInTurn(t *testing.T) {
 	p, err := deploy.Load(strings.NewReader(`{"schema":"keyspread/plan/v1","client":"java","partitions":6,
 		"salted":[{"key":"c","salts":2}],
@@ -121,7 +121,7 @@ func TestPlanErrors(t *testing.T) {
 	}
 }
 
-// with returns a plan with some fields instead of the usual ones, or besides them.
+// planWith returns a minimal plan with the given fields added or replaced.
 func with(fields string) string {
 	plan := `{"schema":"keyspread/plan/v1"`
 	for _, usual := range []string{`"client":"java"`, `"partitions":12`} {
@@ -132,14 +132,14 @@ func with(fields string) string {
 	return plan + "," + fields + "}"
 }
 
-// FuzzLoad: a plan that is read can be used.
+// FuzzLoad checks that every plan that loads can partition records.
 func FuzzLoad(f *testing.F) {
 	f.Add(fmt.Sprintf(planText, "java"))
 	f.Add(fmt.Sprintf(planText, "librdkafka"))
 	f.Add(with(`"twoChoices":{"seed":3},"salted":[{"key":"a","keyHex":"ff","salts":2,"choose":"record"}]`))
 	f.Fuzz(func(t *testing.T, text string) {
 		p, err := deploy.Load(strings.NewReader(text))
-		if err != nil || p.Partitions > 1e6 { // two choices count for each
+		if err != nil || p.Partitions > 1e6 { // two choices allocates a counter per partition
 			return
 		}
 		partitioner, err := p.Partitioner(deploy.Options{OnError: func(_ string, err error) { t.Fatal(err) }})

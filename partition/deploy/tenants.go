@@ -10,17 +10,17 @@ import (
 	"github.com/keyspread/keyspread/tenancy"
 )
 
-// A TenantPlan is what a tenant may use. As JSON, in "tenants":
+// A TenantPlan holds a tenant's dedicated partitions and quota, for example:
 //
-//	{"acme": {"partitions": 3, "rate": 7000, "burst": 7000}}
+//	{"partitions": 3, "rate": 7000, "burst": 7000}
 type TenantPlan struct {
-	Partitions int   `json:"partitions,omitempty"` // that nobody else uses, the last ones of the topic; 0: those of all others
-	Rate       int64 `json:"rate,omitempty"`       // that it may send on average, a second, in Plan.QuotaBy; 0: any
-	Burst      int64 `json:"burst,omitempty"`      // at once
+	Partitions int   `json:"partitions,omitempty"` // dedicated partitions at the end of the topic; 0 means shared
+	Rate       int64 `json:"rate,omitempty"`       // Plan.QuotaBy units per second; 0 means unlimited
+	Burst      int64 `json:"burst,omitempty"`      // token bucket size
 }
 
-// Quota returns how much a tenant may send, for [tenancy.NewBucket]; ok is false if there
-// is no limit. Producers hold themselves to it: a partitioner cannot delay records.
+// Quota returns a tenant's quota, or false if it is unlimited. A partitioner cannot delay records,
+// so the producer must enforce the quota with [tenancy.NewBucket].
 func (p *Plan) Quota(tenant string) (q tenancy.Quota, ok bool) {
 	own, named := p.Tenants[tenant]
 	if !named && p.Others != nil {
@@ -29,7 +29,6 @@ func (p *Plan) Quota(tenant string) (q tenancy.Quota, ok bool) {
 	return tenancy.Quota{Rate: own.Rate, Burst: own.Burst}, own.Rate > 0
 }
 
-// checkTenants returns what is wrong with quotas and ranges.
 func (p *Plan) checkTenants() error {
 	check := func(where string, t TenantPlan) error {
 		if t.Partitions < 0 {
@@ -67,8 +66,7 @@ func (p *Plan) checkTenants() error {
 	return nil
 }
 
-// ranges returns the tenants that have partitions of their own, by name; nil if there
-// are none.
+// dedicatedTenants returns the sorted names of the tenants with dedicated partitions.
 func (p *Plan) ranges() (names []string) {
 	for _, name := range slices.Sorted(maps.Keys(p.Tenants)) {
 		if p.Tenants[name].Partitions > 0 {
@@ -78,7 +76,7 @@ func (p *Plan) ranges() (names []string) {
 	return names
 }
 
-// apart gives these tenants their partitions, in which build places records.
+// dedicate wraps build so that tenants stay within their dedicated partitions.
 func (p *Plan) apart(build partition.Builder) partition.Builder {
 	names := p.ranges()
 	if names == nil {

@@ -16,15 +16,15 @@ const tenantPlan = `{"schema":"keyspread/plan/v1","client":"java","partitions":1
 	"tenants":{"acme":{"partitions":3,"rate":700,"burst":900},"zeta":{"partitions":1},"small":{"rate":5,"burst":5}},
 	"otherTenants":{"rate":50,"burst":60},"quotaBy":"records"}`
 
-// TestTenantsOfPlan: tenants have the last partitions in the order of their names, and
-// salts of a hot key stay within them.
+// TestPlanTenants checks that tenants get the last partitions in name order, and that salted keys
+// stay within them.
 func TestTenantsOfPlan(t *testing.T) {
 	p, err := deploy.Load(strings.NewReader(tenantPlan))
 	if err != nil {
 		t.Fatal(err)
 	}
 	if _, err := p.Partitioner(deploy.Options{}); err == nil || !strings.Contains(err.Error(), "Options.Tenant") {
-		t.Errorf("error %v: nobody says whose records are", err)
+		t.Errorf("got error %v, want one about Options.Tenant", err)
 	}
 	partitioner, err := p.Partitioner(deploy.Options{Tenant: func(r *kgo.Record) string { return string(r.Headers[0].Value) }})
 	if err != nil {
@@ -49,7 +49,7 @@ func TestTenantsOfPlan(t *testing.T) {
 			}
 		}
 		if tenant == "acme" && len(reached) != 3 {
-			t.Errorf("acme's keys, one of which is split, are on %d partitions", len(reached))
+			t.Errorf("acme uses %d partitions, want 3", len(reached))
 		}
 	}
 	for tenant, want := range map[string]tenancy.Quota{"acme": {Rate: 700, Burst: 900}, "zeta": {}, "small": {Rate: 5, Burst: 5}, "new": {Rate: 50, Burst: 60}} {

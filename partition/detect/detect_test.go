@@ -17,10 +17,10 @@ import (
 	"github.com/keyspread/keyspread/partition/detect"
 )
 
-// A writer puts key number i, which has the given text, on a partition.
+// A writer returns the partition for the key with index i.
 type writer func(i int, text string) int
 
-// client writes as a preset does, with n partitions and keys in an encoding.
+// client returns a writer that uses the named preset.
 func client(t testing.TB, name string, n int, encoding partition.KeyEncoding) writer {
 	c, err := partition.Lookup(name)
 	if err != nil {
@@ -42,7 +42,7 @@ func client(t testing.TB, name string, n int, encoding partition.KeyEncoding) wr
 
 func raw(t testing.TB, name string, n int) writer { return client(t, name, n, partition.Raw) }
 
-// share lets a write that share of the keys, in percent, and b the others.
+// share uses writer a for the given percentage of keys, and b for the rest.
 func share(percent int, a, b writer) writer {
 	return func(i int, text string) int {
 		if i*37%100 < percent {
@@ -78,7 +78,7 @@ func decimals(n int) []string {
 	return texts
 }
 
-// detect lets w write each of the texts once.
+// observe writes each key once with w and returns the detection.
 func observe(t testing.TB, counts []int, encodings []partition.KeyEncoding, texts []string, w writer) detect.Detection {
 	d := detect.New(nil, encodings, counts)
 	for i, text := range texts {
@@ -93,8 +93,7 @@ func add(t testing.TB, d *detect.Detector, text string, p int) {
 	}
 }
 
-// wrote returns the first client and the partition count of each writer, as in
-// "java/12", heaviest writer first.
+// formatWriters formats the detected writers, as in "java/12 sarama/12".
 func wrote(det detect.Detection) string {
 	var names []string
 	for _, w := range det.Writers {
@@ -130,8 +129,8 @@ func kafka(t testing.TB) []*partition.Client {
 	return hashing
 }
 
-// Every preset is recognised, in one group with exactly the presets that place
-// all these keys alike, whether or not the count is known.
+// Every preset must be detected, and grouped with exactly the presets that agree with it, with or
+// without a given count.
 func TestDetectPresets(t *testing.T) {
 	texts := append(users(500), uuids(500)...)
 	for _, n := range []int{6, 12, 16, 50, 97} {
@@ -153,7 +152,7 @@ func TestDetectPresets(t *testing.T) {
 						c.Name, n, counts, det.Finding, best.Match, best.Keys, group, best.Partitions, alike)
 				}
 				if second := det.Scores[1]; second.Share > 0.9 {
-					t.Errorf("%s on %d: %v has %v of the keys", c.Name, n, second.Clients, second.Share)
+					t.Errorf("%s on %d: runner-up %v matches %v of the keys", c.Name, n, second.Clients, second.Share)
 				}
 			}
 		}
@@ -184,10 +183,9 @@ func TestDetectMixes(t *testing.T) {
 				if t.Failed() {
 					t.Fatal(pair, percent, n)
 				}
-				// The share of the keys that both place alike belongs to either
-				// writer: four standard deviations of 2,000 keys, at half of them.
+				// The tolerance is four standard deviations for a 50% share of 2,000 keys.
 				if got := det.Writers[0].Weight; math.Abs(got-float64(percent)/100) > 0.045 || det.Unexplained != 0 {
-					t.Errorf("%v %d %% on %d: weight %.3f, %d unexplained", pair, percent, n, got, det.Unexplained)
+					t.Errorf("%v %d%% on %d: weight %.3f, %d unexplained", pair, percent, n, got, det.Unexplained)
 				}
 			}
 		}
@@ -200,7 +198,7 @@ func TestDetectThreeWriters(t *testing.T) {
 	wantFinding(t, det, detect.SeveralWriters, "sarama/12 java/12 librdkafka/12")
 }
 
-// Two services write the same keys: every key is on two partitions.
+// Two services write the same keys, so most keys are on two partitions.
 func TestDetectSameKeysTwice(t *testing.T) {
 	d := detect.New(nil, nil, []int{12})
 	for i, text := range users(500) {
@@ -212,7 +210,7 @@ func TestDetectSameKeysTwice(t *testing.T) {
 	if det.Writers[0].Share != 1 || det.Writers[1].Share != 1 || det.SplitKeyCount < 400 || len(det.SplitKeys) != 10 {
 		t.Errorf("shares %v and %v, %d keys on several partitions, %d listed", det.Writers[0].Share, det.Writers[1].Share, det.SplitKeyCount, len(det.SplitKeys))
 	}
-	// A key on k of 12 partitions meets any mapping with probability k/12.
+	// A key on k of 12 partitions matches a random mapping with probability k/12.
 	if want := float64(det.Pairs) / 500 / 12; math.Abs(det.Scores[0].Chance-want) > 1e-12 {
 		t.Errorf("chance %v, want %v", det.Scores[0].Chance, want)
 	}
@@ -227,7 +225,7 @@ func TestDetectGrowth(t *testing.T) {
 			t.Errorf("%d partitions: %s", det.Partitions, det.Conclusion)
 		}
 	}
-	// The same keys before and after.
+	// Write the same keys before and after the resize.
 	d := detect.New(nil, nil, []int{12})
 	for i, text := range users(500) {
 		add(t, d, text, raw(t, "librdkafka", 6)(i, text))
@@ -258,7 +256,7 @@ func TestDetectWrongCount(t *testing.T) {
 	}
 }
 
-// Writers that do not look at the key, or not as any client does, are nobody's.
+// Producers that ignore keys or use a custom partitioner must match no client.
 func TestDetectNoMatch(t *testing.T) {
 	random := rand.New(rand.NewPCG(3, 4))
 	writers := map[string]func(n int) writer{
@@ -290,7 +288,7 @@ func TestDetectIgnoredKeys(t *testing.T) {
 	spread := detect.New(nil, nil, []int{50})
 	fixed := detect.New(nil, nil, []int{50})
 	for i, text := range users(200) {
-		for range 5 * (1 + i%2*10) { // some keys on more partitions than are remembered
+		for range 5 * (1 + i%2*10) { // some keys exceed the limit of 16 tracked partitions
 			add(t, spread, text, random.IntN(50))
 		}
 		for range 3 {
@@ -303,18 +301,17 @@ func TestDetectIgnoredKeys(t *testing.T) {
 		t.Errorf("%d keys on several partitions: %s", det.SplitKeyCount, det.Conclusion)
 	}
 	if len(det.SplitKeys[0].Partitions) != 0 || !slices.IsSortedFunc(det.SplitKeys, func(a, b detect.SplitKey) int { return strings.Compare(a.Key, b.Key) }) {
-		t.Errorf("keys on too many partitions to list come first: %v", det.SplitKeys)
+		t.Errorf("want the most widely spread keys first, sorted by name; got %v", det.SplitKeys)
 	}
 	det = fixed.Verdict()
 	wantFinding(t, det, detect.NoMatch, "")
 	if !strings.Contains(det.Conclusion, "Each key stays on one partition") {
-		t.Errorf("every key keeps its partition: %s", det.Conclusion)
+		t.Errorf("wrong conclusion for a custom partitioner: %s", det.Conclusion)
 	}
 }
 
-// Of 2,000 random topics at most 2 on average may be given a writer
-// (Alpha); more than 8 have probability 2.4e-4 even then. Few keys are the
-// hardest, for there a quarter of the keys is soon reached.
+// Alpha allows 2 false positives in 2,000 random topics on average; more than 8 has probability
+// 2.4e-4. The samples are small because small samples reach the minimum effect most easily.
 func TestDetectFalsePositives(t *testing.T) {
 	random := rand.New(rand.NewPCG(7, 8))
 	named := 0
@@ -333,14 +330,13 @@ func TestDetectFalsePositives(t *testing.T) {
 			named++
 		}
 	}
-	t.Logf("%d of %d random topics were given a writer", named, topics)
+	t.Logf("%d false positives in %d random topics", named, topics)
 	if named > 8 {
-		t.Errorf("%d of %d random topics were given a writer, want at most 8", named, topics)
+		t.Errorf("%d false positives in %d random topics, want at most 8", named, topics)
 	}
 }
 
-// What one writer leaves over is no second writer: strays go anywhere. Each
-// topic has a false second writer with probability Alpha/2.
+// Random outliers must not be reported as a second writer. The allowed rate is Alpha/2 per topic.
 func TestDetectFalseMixes(t *testing.T) {
 	random := rand.New(rand.NewPCG(9, 10))
 	names := []string{"java", "librdkafka", "sarama", "kafkajs-legacy", "unmasked-murmur2", "spring-hashcode"}
@@ -357,15 +353,15 @@ func TestDetectFalseMixes(t *testing.T) {
 			return w(i, text)
 		})
 		if len(det.Writers) == 0 {
-			t.Errorf("%s with %d %% strays on %d: %v", names[topic%len(names)], stray, n, det.Finding)
+			t.Errorf("%s with %d%% outliers on %d: %v", names[topic%len(names)], stray, n, det.Finding)
 		}
 		if len(det.Writers) > 1 {
 			mixed++
 		}
 	}
-	t.Logf("%d of %d topics with one writer and strays were given a second", mixed, topics)
+	t.Logf("%d of %d topics have a false second writer", mixed, topics)
 	if mixed > 4 { // probability 1.7e-4 at a mean of 0.5
-		t.Errorf("%d of %d topics with one writer and strays were given a second, want at most 4", mixed, topics)
+		t.Errorf("%d of %d topics have a false second writer, want at most 4", mixed, topics)
 	}
 }
 
@@ -378,7 +374,7 @@ func TestDetectEncoding(t *testing.T) {
 	for _, name := range []string{"java", "librdkafka", "spring-hashcode"} {
 		for _, e := range encodings {
 			if name == "spring-hashcode" && (e == partition.Int32 || e == partition.Int64 || e == avro) {
-				continue // small Integers and Longs hash alike, and Avro is no text
+				continue // small Integers and Longs have equal hash codes, and Avro keys are binary
 			}
 			det := observe(t, []int{12}, encodings, decimals(500), client(t, name, 12, e))
 			wantFinding(t, det, detect.OneWriter, name+"/12")
@@ -395,24 +391,24 @@ func TestDetectEncoding(t *testing.T) {
 		t.Errorf("two encodings: %v and %v", det.Writers[0].Encoding, det.Writers[1].Encoding)
 	}
 
-	// Keys that an encoding cannot have written count against it.
+	// Keys that are invalid for an encoding lower its score.
 	texts := append(decimals(20), users(480)...)
 	det = observe(t, []int{12}, encodings, texts, raw(t, "java", 12))
 	wantFinding(t, det, detect.OneWriter, "java/12")
 	for _, score := range det.Scores {
 		if score.Encoding == partition.Int64 && (score.Keys != 20 || score.Skipped != 480) {
-			t.Errorf("int64: %d keys, %d undecided, want 20 and 480", score.Keys, score.Skipped)
+			t.Errorf("int64: %d keys, %d skipped, want 20 and 480", score.Keys, score.Skipped)
 		}
 	}
 }
 
-// Reported keys, one or two at a time (kafkajs issue 1154, node-rdkafka issue
-// 616, kafkajs issue 357): they fit, and do not prove.
+// One or two keys can match a client but are not conclusive. These come from KafkaJS issues 1154
+// and 357 and node-rdkafka issue 616.
 func TestDetectFewKeys(t *testing.T) {
 	for _, row := range []struct {
 		n       int
 		samples map[string]int
-		fit     []string // a client of each mapping that fits
+		fit     []string // one client per matching mapping
 		need    string
 	}{
 		{15, map[string]int{"TT0124": 10}, []string{"java"}, "at least 4 keys"},
@@ -432,7 +428,7 @@ func TestDetectFewKeys(t *testing.T) {
 		best := det.Scores[0]
 		for _, name := range row.fit {
 			if !slices.Contains(best.Clients, name) || !strings.Contains(det.Conclusion, name) {
-				t.Errorf("%v: %v do not hold %s: %s", row.samples, best.Clients, name, det.Conclusion)
+				t.Errorf("%v: clients %v or the conclusion omit %s: %s", row.samples, best.Clients, name, det.Conclusion)
 			}
 		}
 		if len(best.Mappings) != len(row.fit) || best.Significant || !strings.Contains(det.Conclusion, row.need) {
@@ -440,7 +436,7 @@ func TestDetectFewKeys(t *testing.T) {
 		}
 	}
 
-	// As many keys as the text asks for are enough.
+	// The suggested sample size must be exactly sufficient.
 	for n, need := range map[int]int{12: 4, 10: 5} {
 		det := observe(t, []int{n}, nil, users(need), raw(t, "librdkafka", n))
 		wantFinding(t, det, detect.OneWriter, fmt.Sprintf("librdkafka/%d", n))
@@ -449,8 +445,8 @@ func TestDetectFewKeys(t *testing.T) {
 	}
 }
 
-// A client that forgets Java's sign mask (platformatic/kafka issue 121) beside
-// Java: half of the keys are elsewhere.
+// A client that omits Java's sign mask places half of the keys differently (platformatic/kafka
+// issue 121).
 func TestDetectForgottenMask(t *testing.T) {
 	det := observe(t, []int{10}, nil, users(1000), share(50, raw(t, "java", 10), raw(t, "unmasked-murmur2", 10)))
 	if det.Finding != detect.SeveralWriters || det.Unexplained != 0 {
@@ -469,7 +465,7 @@ func TestDetectForgottenMask(t *testing.T) {
 	}
 }
 
-// A hot key is one key.
+// A hot key counts once, regardless of its record count.
 func TestDetectHotKey(t *testing.T) {
 	d := detect.New(nil, nil, []int{12})
 	for i, text := range users(500) {
@@ -477,7 +473,7 @@ func TestDetectHotKey(t *testing.T) {
 	}
 	wrong := raw(t, "librdkafka", 12)(0, "vip")
 	if wrong == raw(t, "java", 12)(0, "vip") {
-		t.Fatal("choose another key")
+		t.Fatal("the test needs a key on which the clients disagree")
 	}
 	for range 10000 {
 		add(t, d, "vip", wrong)
@@ -490,8 +486,7 @@ func TestDetectHotKey(t *testing.T) {
 	wantWarning(t, det, "1 of 501 key-partition pairs")
 }
 
-// Null and empty keys are left out of the score, and tell clients of one mapping
-// apart.
+// Null and empty keys are not scored, but they distinguish clients that share a mapping.
 func TestDetectSpecialKeys(t *testing.T) {
 	run := func(name string, null, empty []int) detect.Detection {
 		d := detect.New(nil, nil, []int{12})
@@ -525,7 +520,7 @@ func TestDetectSpecialKeys(t *testing.T) {
 	}
 
 	if det = run("java", nil, []int{9}); len(det.Warnings) != 0 {
-		t.Errorf("all of them put the empty key on 9: %v", det.Warnings)
+		t.Errorf("unexpected warnings for an empty key on partition 9: %v", det.Warnings)
 	}
 	d := detect.New(nil, nil, nil)
 	add(t, d, "", 3)
@@ -551,14 +546,14 @@ func TestDetectBadPartition(t *testing.T) {
 	if det := d.Verdict(); det.Samples != 0 {
 		t.Errorf("%d samples", det.Samples)
 	}
-	// A damaged line may hold any number: no search through a million counts.
+	// A corrupt partition number must not trigger a search over millions of counts.
 	add(t, d, "a", partition.MaxPartitions/2)
 	wantFinding(t, d.Verdict(), detect.NoMatch, "")
 	add(t, d, "a", partition.MaxPartitions-1)
 	wantFinding(t, d.Verdict(), detect.NoMatch, "")
 }
 
-// The stated probability is the binomial tail, exactly.
+// Log10P must equal the exact binomial tail.
 func TestDetectProbability(t *testing.T) {
 	zero := &partition.Client{
 		Name:      "zero",
@@ -640,10 +635,10 @@ func TestDetectOrder(t *testing.T) {
 	})
 }
 
-// Of more than a million keys a sample is scored, the same in any order.
+// Above a million keys, the detector must pick the same sample for any input order.
 func TestDetectManyKeys(t *testing.T) {
 	if testing.Short() {
-		t.Skip("1.2 million keys")
+		t.Skip("runs in make test-long")
 	}
 	const keys = 1_200_000
 	java := raw(t, "java", 12)
@@ -665,8 +660,7 @@ func TestDetectManyKeys(t *testing.T) {
 	}
 }
 
-// BenchmarkDetect measures the verdict on a million distinct keys, the adding
-// apart.
+// BenchmarkDetect measures Verdict and Add separately on a million distinct keys.
 func BenchmarkDetect(b *testing.B) {
 	const keys = 1_000_000
 	texts := users(keys)
@@ -700,8 +694,7 @@ func BenchmarkDetect(b *testing.B) {
 	})
 }
 
-// TestOtherEncodings asserts that keys which a Java service wrote as longs are
-// recognised from their decimal text without being told.
+// TestOtherEncodings checks that the key encoding is detected when none is given.
 func TestOtherEncodings(t *testing.T) {
 	for name, texts := range map[string][]string{"int64": decimals(300), "uuid-binary": uuids(300), "json": users(300)} {
 		encoding, err := partition.ParseKeyEncoding(name)
@@ -713,15 +706,14 @@ func TestOtherEncodings(t *testing.T) {
 			t.Errorf("%s: %s", name, det.Conclusion)
 		}
 	}
-	// Keys that nobody placed are still nobody's, and what was tried is said.
+	// Round robin must still match nothing, and the conclusion lists the encodings tried.
 	det := observe(t, []int{24}, nil, decimals(300), func(i int, _ string) int { return i * 7 % 24 })
 	if det.Finding != detect.NoMatch || !strings.Contains(det.Conclusion, "raw, int64, int32, uuid-binary, json") {
 		t.Errorf("round robin: %s", det.Conclusion)
 	}
 }
 
-// TestStrays asserts that a single line with a partition beyond the topic's does
-// not make the topic's count impossible.
+// TestOutliers checks that one out-of-range record does not invalidate the given partition count.
 func TestStrays(t *testing.T) {
 	java := raw(t, "java", 24)
 	det := observe(t, []int{24}, nil, users(500), func(i int, text string) int {
@@ -736,8 +728,6 @@ func TestStrays(t *testing.T) {
 	wantWarning(t, det, "1 key-partition pair above partition 23 (up to partition 99)")
 }
 
-// TestOnlyClientsThatIgnoreKeys asserts that a detector without any hypothesis
-// finds no match, instead of failing.
 func TestOnlyClientsThatIgnoreKeys(t *testing.T) {
 	kafkaGo, err := partition.Lookup("kafka-go")
 	if err != nil {

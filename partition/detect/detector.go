@@ -10,53 +10,49 @@ import (
 	"github.com/twmb/murmur3"
 )
 
-// Alpha bounds the probability that a [Detector] names a client for keys
-// that no client placed.
+// Alpha is the significance level: the highest probability that a [Detector] reports a client for
+// randomly placed keys.
 const Alpha = 0.001
 
 const (
-	maxKeys      = 1 << 20 // distinct keys that are scored; of more, a sample is
-	maxSightings = 16      // partitions remembered of one key; a key seen on more says nothing
-	maxSplitKeys = 10      // keys listed in Detection.Several
+	maxKeys      = 1 << 20 // above this many distinct keys, the keys are sampled
+	maxSightings = 16      // a key seen on more partitions than this is not scored
+	maxSplitKeys = 10      // maximum length of Detection.SplitKeys
 )
 
-// A Detector finds out which clients wrote a topic, from samples of keys and
-// the partitions they were read from. Its memory grows with the number of
-// distinct keys, up to about a million of them. Make one with [New],
-// call [Detector.Add] for every sample and then [Detector.Verdict]; the order
-// of the samples does not matter.
+// A Detector identifies the clients that wrote a topic from observed keys and partitions. Call
+// [Detector.Add] for each record, in any order, and then [Detector.Verdict]. It keeps at most
+// about a million distinct keys in memory.
 type Detector struct {
 	clients   []*partition.Client
 	encodings []partition.KeyEncoding
 	counts    []int
 
-	anyEncoding bool // none was given
+	anyEncoding bool // the caller did not specify an encoding
 
 	samples, nullSamples, emptySamples int
 
 	highest     int     // highest partition seen, -1 before the first sample
-	null, empty []int32 // partitions of the null and of the empty key, ascending
+	null, empty []int32 // sorted partitions on which null and empty keys were seen
 
-	// Distinct keys, without the null and the empty key. Few keys are seen on
-	// several partitions, so that seen holds a partition or, below zero, the
-	// place in several.
+	// These fields describe the distinct non-empty keys. Most keys appear on one partition, stored
+	// in seen[i]. If seen[i] is negative, the key's partitions are in several[^seen[i]].
 	index    map[string]int32
 	keys     []string
 	seen     []int32
-	repeated []bool    // more than one sample
-	several  [][]int32 // partitions, ascending; nil if there are more than maxSightings
+	repeated []bool    // whether the key has more than one record
+	several  [][]int32 // sorted; nil if the key exceeded maxSightings
 
-	// Of more than maxKeys keys those are kept whose token ends in this
-	// many zero bits. Which ones stay depends on the set of keys only.
+	// Only keys whose sampleHash ends in level zero bits are kept. This makes the sample
+	// independent of input order.
 	level uint
 }
 
-// New returns a detector that compares samples with what clients do to
-// keys in encodings, on a topic with one of the partition counts. Without
-// clients it takes every preset for Kafka; clients that ignore keys, and mappings that
-// no client brings, are skipped.
-// Without encodings it takes Raw, and others if that explains nothing. Without
-// counts it finds the partition count, too. New panics if a count is not in 1…[partition.MaxPartitions].
+// New returns a detector that tests the given clients, key encodings and partition counts. Any
+// argument may be empty: the detector then tries all Kafka presets, the common encodings, or all
+// plausible counts.
+//
+// Custom mappings and clients that ignore keys are skipped. New panics if a count is invalid.
 func New(clients []*partition.Client, encodings []partition.KeyEncoding, counts []int) *Detector {
 	for _, n := range counts {
 		if err := partition.CheckCount(n); err != nil {
@@ -81,8 +77,8 @@ func New(clients []*partition.Client, encodings []partition.KeyEncoding, counts 
 	}
 }
 
-// Add takes one record: the text of its key, which null says is absent, and the
-// partition at that it was read from. The error says that at is no partition.
+// Add records that a key was read from partition at. Set null for a record without a key. Add
+// returns an error if the partition is out of range.
 func (d *Detector) Add(text string, null bool, at int) error {
 	if at < 0 || at >= partition.MaxPartitions {
 		return fmt.Errorf("partition %d is out of range: want 0 to %d", at, partition.MaxPartitions-1)
@@ -111,7 +107,7 @@ func (d *Detector) addKey(text string, p int32) {
 		d.see(i, p)
 		return
 	}
-	text = strings.Clone(text) // the caller's may be part of a larger line
+	text = strings.Clone(text) // avoid retaining the caller's whole input line
 	d.index[text] = int32(len(d.keys))
 	d.keys = append(d.keys, text)
 	d.seen = append(d.seen, p)
@@ -121,7 +117,7 @@ func (d *Detector) addKey(text string, p int32) {
 	}
 }
 
-// see records that key i was also seen on partition p.
+// addSighting records that key i was also seen on partition p.
 func (d *Detector) see(i, p int32) {
 	switch at := d.seen[i]; {
 	case at == p:
@@ -137,16 +133,15 @@ func (d *Detector) see(i, p int32) {
 	}
 }
 
-// sampled reports whether a key belongs to the sample at the present level. The
-// token is a hash that no Kafka client uses, so that the choice has nothing to
-// do with the partition.
+// sampled reports whether a key is in the current sample. It uses a hash that no Kafka client
+// uses, so sampling is independent of the partition.
 func (d *Detector) sampled(text string) bool {
 	return token(text)&(1<<d.level-1) == 0
 }
 
 func token(text string) uint64 { return murmur3.StringSum64(text) }
 
-// thin raises the level, which drops about half of the keys.
+// downsample drops about half of the keys.
 func (d *Detector) thin() {
 	old := *d
 	d.level++
@@ -167,8 +162,8 @@ func (d *Detector) thin() {
 	}
 }
 
-// sightings appends to dst the partitions on which key i was seen, none if they
-// are too many to say anything.
+// sightings appends the partitions of key i to dst. It appends nothing if the key exceeded
+// maxSightings.
 func (d *Detector) sightings(dst []int32, i int) []int32 {
 	if at := d.seen[i]; at < 0 {
 		return append(dst, d.several[^at]...)
@@ -176,49 +171,46 @@ func (d *Detector) sightings(dst []int32, i int) []int32 {
 	return append(dst, d.seen[i])
 }
 
-// A Detection is what a [Detector] found out.
+// A Detection is the result of [Detector.Verdict].
 type Detection struct {
 	Finding    Finding
-	Conclusion string   // the finding in words
-	Warnings   []string // what limits it
+	Conclusion string   // the finding in one or two sentences
+	Warnings   []string // caveats, as complete sentences
 
 	Samples      int // records seen
-	NullSamples  int // of them without a key: left out, clients place them by other rules
-	EmptySamples int // of them with an empty key: left out for the same reason
-	Keys         int // other distinct keys, those of the sample if there is one
-	Sampled      int // 1 if all distinct keys were scored, else 1 of so many was: 2, 4, 8, …
-	Pairs        int // distinct pairs of a key and a partition it was seen on
-	Unexplained  int // pairs that none of the Writers accounts for
-	Partitions   int // largest partition count among the Writers; without any, that of the best score
+	NullSamples  int // records with a null key, which are not scored
+	EmptySamples int // records with an empty key, which are not scored
+	Keys         int // distinct keys scored
+	Sampled      int // one in this many distinct keys was scored; a power of two
+	Pairs        int // distinct key-partition pairs
+	Unexplained  int // pairs that no writer explains
+	Partitions   int // largest partition count among Writers, or else the best score's count
 
-	// Scores holds every hypothesis that was compared with all keys, best first
-	// by likelihood: those for the given partition counts and the Writers. Of
-	// many only the first are kept.
+	// Scores lists up to 50 hypotheses, most likely first.
 	Scores []Score
 
-	// Writers explain the samples together. There is none if no client does,
-	// one unless several wrote to the topic, and at most three.
+	// Writers lists up to three partitioners that together explain the sample.
 	Writers []Writer
 
 	SplitKeyCount int        // keys seen on more than one partition
-	SplitKeys     []SplitKey // the first of them, most partitions first
+	SplitKeys     []SplitKey // up to ten of those keys, most partitions first
 }
 
 // A Finding classifies a [Detection].
 type Finding uint8
 
 const (
-	NoKeys          Finding = iota // there is no key to judge by
-	NoMatch                        // no client's mapping explains the keys
-	Ambiguous                      // several do equally well, or there are too few keys to tell from chance
-	OneWriter                      // one mapping explains 99 % of the pairs or more
+	NoKeys          Finding = iota // the sample has only null or empty keys
+	NoMatch                        // no client explains the keys
+	Ambiguous                      // several clients fit equally well, or the sample is too small
+	OneWriter                      // one mapping explains at least 99% of the pairs
 	SeveralWriters                 // two or three mappings explain the keys
-	PartlyExplained                // one mapping explains more than chance does, but not all
+	PartlyExplained                // one mapping explains a significant part of the pairs
 )
 
 var findingNames = [...]string{"no keys", "no match", "ambiguous", "one writer", "several writers", "partly explained"}
 
-// String returns the finding in words.
+// String returns the name used in JSON output.
 func (f Finding) String() string {
 	if int(f) < len(findingNames) {
 		return findingNames[f]
@@ -226,36 +218,36 @@ func (f Finding) String() string {
 	return fmt.Sprintf("Finding(%d)", uint8(f))
 }
 
-// A Score says how well one hypothesis explains the keys. Every distinct key
-// counts once, however many records it has.
+// A Score measures how well one hypothesis (mapping, encoding and partition count) explains the
+// sample. Each distinct key counts once.
 type Score struct {
-	Clients     []string // names of the clients that agree on every key; defaults of libraries first
-	Mappings    []string // their hashes and reductions, as in "murmur2, mask"; several if these keys cannot tell
+	Clients     []string // clients that agree on every key, library defaults first
+	Mappings    []string // their distinct hashes and reductions, such as "murmur2, mask"
 	Encoding    partition.KeyEncoding
 	Partitions  int
-	Description string  // all of that in words, long lists of clients cut short
-	Match       int     // keys seen on the predicted partition, perhaps among others
-	Keys        int     // keys that the hypothesis predicts
-	Skipped     int     // other keys: no value of the encoding, or refused by the client
+	Description string  // readable summary of the fields above
+	Match       int     // keys seen on the predicted partition
+	Keys        int     // keys with a predicted partition
+	Skipped     int     // keys that the encoding or the client rejects
 	Share       float64 // Match / Keys, 0 without keys
-	Chance      float64 // Share to expect of a mapping that has nothing to do with these keys
-	Log10P      float64 // decimal logarithm of the probability that such a mapping has Match or more
-	Significant bool    // improbable by chance even as the best of all hypotheses; of a second or third writer, in what the others leave
+	Chance      float64 // expected Share under random placement
+	Log10P      float64 // log10 of the p-value of Match under random placement
+	Significant bool    // after Bonferroni correction; later writers are tested on the unexplained pairs
 }
 
-// A Writer is one of the explanations of a [Detection].
+// A Writer is a partitioner that wrote some or all of the sample.
 type Writer struct {
-	Score          // over all keys, not only those of this writer
+	Score          // computed over all keys
 	Weight float64 // estimated share of the pairs that this writer wrote
 }
 
 // A SplitKey is a key that was seen on several partitions.
 type SplitKey struct {
 	Key        string
-	Partitions []int // ascending; empty if more than 16
+	Partitions []int // sorted; empty if the key was seen on more than 16
 }
 
-// insert adds p to an ascending set.
+// insert adds p to a sorted set.
 func insert(set []int32, p int32) []int32 {
 	at, found := slices.BinarySearch(set, p)
 	if found {
@@ -264,7 +256,7 @@ func insert(set []int32, p int32) []int32 {
 	return slices.Insert(set, at, p)
 }
 
-// unique returns list without repetitions, in order of first appearance.
+// unique removes duplicates and preserves order.
 func unique[T comparable](list []T) []T {
 	var kept []T
 	for _, v := range list {
@@ -275,8 +267,7 @@ func unique[T comparable](list []T) []T {
 	return kept
 }
 
-// splitKeys returns the number of keys seen on several partitions, and those that
-// were seen on the most.
+// splitKeys counts the keys seen on several partitions and returns the most widely spread ones.
 func (d *Detector) splitKeys() (int, []SplitKey) {
 	var all []SplitKey
 	for i, at := range d.seen {

@@ -9,7 +9,6 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// report turns what the search found into a Detection.
 func (s *search) report() Detection {
 	_, unexplained := s.remaining()
 	det := Detection{
@@ -51,7 +50,7 @@ func (s *search) finding(det *Detection) Finding {
 		return OneWriter
 	case len(s.writers) == 1:
 		return PartlyExplained
-	case len(s.mappings) == 0: // only clients that ignore keys were asked for
+	case len(s.mappings) == 0: // all candidate clients ignore keys
 		return NoMatch
 	case s.required == 0, det.Keys < s.required && len(fits(det.Scores)) > 0:
 		return Ambiguous
@@ -59,7 +58,6 @@ func (s *search) finding(det *Detection) Finding {
 	return NoMatch
 }
 
-// fits returns the scores that explain every key.
 func fits(scores []Score) []Score {
 	var fit []Score
 	for _, score := range scores {
@@ -70,15 +68,13 @@ func fits(scores []Score) []Score {
 	return fit
 }
 
-// countPairs returns the number of distinct pairs of a key and a partition.
 func (s *search) countPairs() int {
 	alone := search{Detector: s.Detector}
 	_, pairs := alone.remaining()
 	return pairs
 }
 
-// scores returns the first ranking, into which the writers found with other
-// counts are sorted.
+// scores returns the initial ranking, plus any writers found at other partition counts.
 func (s *search) scores() []Score {
 	results := slices.Clone(s.first)
 	for _, w := range s.writers {
@@ -97,10 +93,9 @@ func (s *search) scores() []Score {
 	return scores
 }
 
-// client0 returns the first client of a result, which stands for it.
 func (r *result) client0() *partition.Client { return r.clients[0] }
 
-// overAll returns r with its tally over all keys, as if there were no writers.
+// rescore evaluates r against all keys, including those that other writers explain.
 func (s *search) overAll(r result) result {
 	alone := search{Detector: s.Detector}
 	keys, pairs := alone.remaining()
@@ -137,8 +132,7 @@ func (s *search) score(r result) Score {
 	return score
 }
 
-// weighedWriters returns the writers with their estimated weights, heaviest
-// first.
+// weightedWriters returns the writers in descending order of weight.
 func (s *search) weighedWriters() []Writer {
 	weights := s.weights()
 	var writers []Writer
@@ -157,12 +151,10 @@ func (s *search) weighedWriters() []Writer {
 	return writers
 }
 
-// weights estimates which share of the pairs each writer wrote, with an unknown
-// one who uses all partitions alike. Pairs on which writers agree are divided
-// between them in proportion, which is repeated until it is stable (expectation
-// maximisation of a mixture).
+// weights estimates each writer's share of the pairs by expectation maximisation. The mixture
+// includes an extra uniformly random writer for unexplained pairs.
 func (s *search) weights() []float64 {
-	var patterns [1 << maxWriters]int // pairs by the set of writers that explain them
+	var patterns [1 << maxWriters]int // pair counts, indexed by a bit mask of the matching writers
 	partitions := 1
 	var seen []int32
 	for i := range s.keys {
@@ -219,8 +211,7 @@ func (s *search) warn(format string, args ...any) {
 	s.warnings = append(s.warnings, fmt.Sprintf(format, args...))
 }
 
-// byMapping returns the clients of a result in groups that place every key alike
-// at every count.
+// byMapping groups the result's clients by equivalent hash and reduction.
 func (r *result) byMapping() [][]*partition.Client {
 	var groups [][]*partition.Client
 	for _, c := range r.clients {
@@ -235,7 +226,6 @@ func (r *result) byMapping() [][]*partition.Client {
 	return groups
 }
 
-// names lists clients for a sentence, of many only the first.
 func names(clients []*partition.Client) string {
 	const shown = 5
 	var list []string
@@ -245,7 +235,6 @@ func names(clients []*partition.Client) string {
 	return joinWords(list, "or", shown)
 }
 
-// caveats adds what a reader must know beside the conclusion.
 func (s *search) caveats(det *Detection) {
 	if s.level > 0 {
 		s.warn("The input has more than %d distinct keys, so 1 in %d was sampled.", maxKeys, det.Sampled)
@@ -276,8 +265,7 @@ func (s *search) caveats(det *Detection) {
 	}
 }
 
-// rivals warns of other clients that would do as well in the place of one of
-// several writers.
+// warnRivals warns if another client explains a writer's records equally well.
 func (s *search) rivals(w *writer) {
 	for _, r := range w.rivals {
 		isWriter := slices.ContainsFunc(s.writers, func(o writer) bool {
@@ -290,8 +278,7 @@ func (s *search) rivals(w *writer) {
 	}
 }
 
-// ties says why clients with different mappings are in one group, and what would
-// tell them apart.
+// warnTies warns about different mappings that the sample cannot distinguish.
 func (s *search) ties(r *result) {
 	groups := r.byMapping()
 	one := groups[0][0]
@@ -308,13 +295,13 @@ func (s *search) ties(r *result) {
 	}
 }
 
-// sameMapping reports whether two clients place every key alike at every count.
+// sameMapping reports whether two clients have the same hash and equivalent reductions.
 func sameMapping(a, b *partition.Client) bool {
 	return a.Hash.Name == b.Hash.Name && (a.Reduction.Name == b.Reduction.Name || !differAt(a, b, 97) && !differAt(a, b, 12))
 }
 
-// differAt reports whether two clients with the same hash reduce it differently
-// to n partitions, for any of a set of digests with and without the sign bit.
+// differAt reports whether two reductions disagree at n partitions. It probes 256 positive and
+// negative hashes.
 func differAt(a, b *partition.Client, n int) bool {
 	for i := range uint32(256) {
 		d := partition.Digest{Lo: uint64(1<<31 + i*0x9e3779b1)}
@@ -325,8 +312,8 @@ func differAt(a, b *partition.Client, n int) bool {
 	return false
 }
 
-// signRule recognises a client that has the right hash and its own way with
-// negative ones: then the keys of all other hashes fit.
+// warnSignRule warns if only keys with non-negative hashes match. The producer then uses the same
+// hash but handles its sign differently.
 func (s *search) signRule(w *writer) {
 	if w.client.Hash.Bits != 32 {
 		return
@@ -336,7 +323,7 @@ func (s *search) signRule(w *writer) {
 		if s.seen[i] < 0 || w.predictions[i] < 0 {
 			continue
 		}
-		key, _ := w.encoding.AppendKey(nil, text) // it has a prediction, so it has a form
+		key, _ := w.encoding.AppendKey(nil, text) // cannot fail, because the key has a prediction
 		d, _ := w.client.Digest(key)
 		sign := d.Lo >> 31 & 1
 		keys[sign]++
@@ -350,8 +337,8 @@ func (s *search) signRule(w *writer) {
 	}
 }
 
-// special separates the clients of a writer by what they do with null or empty
-// keys, where the samples show it.
+// warnUnkeyed uses the partitions of null or empty keys to distinguish clients that share a
+// mapping.
 func (s *search) special(w *writer, what string, key []byte, seen []int32) {
 	if len(seen) == 0 {
 		return

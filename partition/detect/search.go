@@ -11,63 +11,55 @@ import (
 const (
 	maxWriters = 3
 
-	// A writer must explain this share of the pairs that are left, beyond chance.
-	// Significance alone is not enough where chance is not what the yardstick
-	// assumes: numbered keys and round robin are both regular, and so is Java's
-	// string hash.
+	// minEffect is the share of the unexplained pairs that a writer must match beyond chance.
+	// Significance alone gives false positives: for sequential keys, Java's hashCode correlates
+	// with round robin.
 	leastEffect = 0.25
 
-	// The same for a writer with the hash of another writer and another
-	// reduction. A variant that is in no registry (murmur2 with an absolute
-	// value, say) is a function of the same hash, so that its keys meet the
-	// reductions that are in the registry several times as often as by chance.
+	// minVariantEffect replaces minEffect for a writer that has an earlier writer's hash but
+	// another reduction. Reductions of one hash are correlated, so an unknown reduction partly
+	// matches the known ones.
 	leastVariantEffect = 0.9
 
-	// Two results whose likelihoods differ by less than this factor are equally
-	// good.
+	// Two results are tied if their likelihood ratio is below tieRatio.
 	tieRatio = 20
 
-	strays     = 100     // a given count stands if at most 1 of so many pairs is beyond it
-	maxCounts  = 4096    // partition counts tried when none fits
-	workBudget = 1 << 27 // predictions per pass; more hypotheses are screened on a part of the keys
+	strays     = 100     // a given count is rejected if more than 1 in this many pairs exceed it
+	maxCounts  = 4096    // maximum number of partition counts to try
+	workBudget = 1 << 27 // predictions per pass; above this, hypotheses are screened on a subsample
 	screened   = 64      // hypotheses that survive screening
 	maxScores  = 50
 )
 
-// A search looks for the writers of a detector's samples.
+// A search holds the state of one detection run.
 type search struct {
 	*Detector
 	mappings []*mapping
 	given    []int // partition counts to start with
-	all      []int // those and every other that may have been in force earlier
+	all      []int // given, plus the counts that the topic may have had earlier
 
-	first    []result // with the given counts, over all keys
-	required int      // keys that would be enough for a finding with the given counts
-	tested   int      // hypotheses of the latest pass
+	first    []result // initial ranking, at the given counts
+	required int      // minimum number of keys for a significant result
+	tested   int      // number of hypotheses in the latest pass
 	writers  []writer
 	warnings []string
 }
 
 type writer struct {
 	result
-	rivals      []result // equally good in its place
-	predictions []int32  // of every key, -1 for none
+	rivals      []result // results tied with this one
+	predictions []int32  // predicted partition per key, or -1
 }
 
-// Verdict returns what the samples seen so far say. It takes time in proportion
-// to the number of distinct keys, seconds for a million.
+// Verdict analyses the samples added so far. A million distinct keys take a few seconds.
 //
-// A hypothesis (a mapping, an encoding, a partition count) is named only if the
-// probability of as many matches by chance, times the number of hypotheses
-// tried, is at most half of [Alpha] (the other half is for a second attempt
-// with other partition counts), and if the matches beyond chance are a quarter
-// of the pairs of key and partition. The search takes the likeliest such
-// hypothesis, then looks in the same way at the pairs that it leaves over, for
-// up to two more writers.
+// A hypothesis is accepted if its Bonferroni-corrected p-value is at most [Alpha]/2 and it matches
+// a quarter of the key-partition pairs beyond chance. The other half of Alpha covers a retry with
+// other partition counts. Verdict takes the most likely accepted hypothesis, then repeats the
+// search on the unexplained pairs for up to two more writers.
 //
-// If no encodings were given and the texts themselves explain nothing, the other
-// encodings without a parameter are tried, and taken if they explain 99% of the
-// pairs.
+// If no encoding was specified and raw keys do not match, other encodings are tried. They must
+// explain 99% of the pairs.
 func (d *Detector) Verdict() Detection {
 	verdict := d.verdict()
 	if !d.anyEncoding || verdict.Finding != NoMatch {
@@ -83,7 +75,7 @@ func (d *Detector) Verdict() Detection {
 	return verdict
 }
 
-// otherEncodings are tried when texts do not explain what was seen.
+// otherEncodings are tried when raw keys match no client.
 var otherEncodings = []partition.KeyEncoding{
 	partition.Int64, partition.Int32, partition.UUIDBinary, partition.JSON, partition.Hex, partition.Base64,
 }
@@ -95,9 +87,8 @@ func (d *Detector) verdict() Detection {
 	return s.report()
 }
 
-// candidates returns the partition counts to begin with and all that are worth
-// trying. A count is impossible for the topic if a higher partition was seen,
-// but keys may have been written when the topic was smaller.
+// candidates returns the partition counts to try first, and a wider list. The wider list includes
+// smaller counts, because records may predate a resize.
 func (s *search) candidates() (given, all []int) {
 	limit := max(24, 2*(s.highest+1))
 	for _, n := range s.counts {
@@ -126,8 +117,7 @@ func (s *search) candidates() (given, all []int) {
 	return given, all
 }
 
-// beyond returns how many pairs of key and partition there are with partition n
-// or a higher one, and how many in all.
+// beyond returns the number of pairs on partition n or above, and the total number of pairs.
 func (s *search) beyond(n int) (beyond, pairs int) {
 	var seen []int32
 	for i := range s.keys {
@@ -142,9 +132,9 @@ func (s *search) beyond(n int) (beyond, pairs int) {
 	return beyond, pairs
 }
 
-// explain finds the writers: first with the given counts, then with all.
+// findWriters tries the given partition counts first, and then all candidate counts.
 func (s *search) explain() {
-	if len(s.keys) == 0 || len(s.mappings) == 0 { // nothing to explain, or nothing to explain it with
+	if len(s.keys) == 0 || len(s.mappings) == 0 {
 		return
 	}
 	counts := s.given
@@ -166,8 +156,7 @@ func (s *search) explain() {
 	}
 }
 
-// choose returns the likeliest result that is significant and large enough, as a
-// writer.
+// choose returns the most likely result that is significant and has a large enough effect.
 func (s *search) choose(ranked []result, pairs int) (w writer, ok bool) {
 	for _, r := range ranked {
 		if ok && w.likelihood-r.likelihood > math.Log(tieRatio) {
@@ -189,11 +178,9 @@ func (s *search) choose(ranked []result, pairs int) (w writer, ok bool) {
 	return w, ok
 }
 
-// regular reports whether a result owes its matches to predictions and samples
-// that both prefer the same few partitions, as with numbered keys, of which
-// Java's string hash makes few values modulo some counts. It compares every
-// prediction with the pairs of all other keys, where it can be right by accident
-// only.
+// isSpurious reports whether a result matches only because predictions and observations both
+// favour a few partitions. This happens with Java's hashCode on sequential keys. The accidental
+// match rate is estimated by comparing each prediction with the partitions of all other keys.
 func (s *search) regular(r *result, predictions []int32) bool {
 	predicted, seen := make(map[int32]int), make(map[int32]int)
 	keys, match := 0, 0
@@ -219,8 +206,8 @@ func (s *search) regular(r *result, predictions []int32) bool {
 	for p, n := range predicted {
 		accidents += n * seen[p]
 	}
-	// Both are means of matches per key. For uniform predictions the first has
-	// a standard deviation of about sqrt(2·chance)/keys around the second.
+	// Both values are match rates per key. For uniform predictions, accident has mean chance and a
+	// standard deviation of about sqrt(2·chance)/keys.
 	accident := float64(accidents) / float64(keys) / float64(keys-1)
 	chance := r.tally.expected(r.partitions) / float64(keys)
 	if accident <= chance+5*math.Sqrt(2*chance)/float64(keys) {
@@ -230,7 +217,6 @@ func (s *search) regular(r *result, predictions []int32) bool {
 		float64(match) < leastEffect*float64(keys)+(1-leastEffect)*accident*float64(keys)
 }
 
-// leastEffect returns the effect that r must have beside the writers so far.
 func (s *search) leastEffect(r *result) float64 {
 	for _, w := range s.writers {
 		if r.client.Hash.Name == w.client.Hash.Name && r.client.Reduction.Name != w.client.Reduction.Name {
@@ -240,9 +226,8 @@ func (s *search) leastEffect(r *result) float64 {
 	return leastEffect
 }
 
-// prune drops writers that the others make superfluous: with a wrong count
-// given, the right client explains a part of the keys, until the right count
-// explains them all.
+// prune removes redundant writers. For example, the right client with the wrong partition count
+// explains some keys, but becomes redundant once the right count is found.
 func (s *search) prune() {
 	for i := 0; i < len(s.writers) && len(s.writers) > 1; {
 		w := s.writers[i]
@@ -258,15 +243,13 @@ func (s *search) prune() {
 	}
 }
 
-// threshold returns the natural logarithm of the largest probability that is
-// significant among so many hypotheses (Bonferroni).
+// threshold returns the natural logarithm of the Bonferroni-corrected significance level.
 func threshold(hypotheses int) float64 {
 	return math.Log(Alpha/2) - math.Log(float64(max(1, hypotheses)))
 }
 
-// rank compares hypotheses with the pairs that the writers leave over, and
-// returns the likeliest first, with the number of those pairs: all results, or
-// the significant ones. Hypotheses that predict the same are one result.
+// rank scores hypotheses on the unexplained pairs. It returns the results, most likely first, and
+// the number of those pairs. Unless all is set, it keeps only significant results.
 func (s *search) rank(hypotheses []hypothesis, all bool) (ranked []result, pairs int) {
 	keys, pairs := s.remaining()
 	if pairs == 0 {
@@ -291,8 +274,8 @@ func (s *search) rank(hypotheses []hypothesis, all bool) (ranked []result, pairs
 	return ranked, pairs
 }
 
-// required returns how many keys a single writer must have for the finding to be
-// significant, with n partitions; 0 if no number is enough.
+// requiredKeys returns the smallest sample that can be significant with n partitions, or 0 if n is
+// 1.
 func required(n, hypotheses int) int {
 	if n == 1 {
 		return 0
@@ -300,8 +283,8 @@ func required(n, hypotheses int) int {
 	return int(math.Ceil(-threshold(hypotheses) / math.Log(float64(n))))
 }
 
-// predicting returns how many tallies have a prediction. The others, such as
-// int64 keys where all texts are names, cannot succeed by chance either.
+// countPredicting counts the tallies with at least one prediction. The others cannot match by
+// chance, so they need no Bonferroni correction.
 func predicting(tallies []tally) int {
 	n := 0
 	for i := range tallies {
@@ -312,7 +295,7 @@ func predicting(tallies []tally) int {
 	return n
 }
 
-// screen returns the hypotheses that do best on a part of the keys, in their
+// screen keeps the hypotheses that score best on a subsample of the keys. It preserves their
 // order.
 func (s *search) screen(hypotheses []hypothesis, keys []int32, part int) []hypothesis {
 	if len(hypotheses) <= screened {
@@ -341,8 +324,7 @@ func (s *search) screen(hypotheses []hypothesis, keys []int32, part int) []hypot
 	return kept
 }
 
-// sample returns n of the keys: those with the smallest tokens, since the order
-// in which keys came must not matter.
+// sample returns the n keys with the smallest sampleHash, regardless of input order.
 func (s *search) sample(keys []int32, n int) []int32 {
 	type ticket struct {
 		token uint64
@@ -362,8 +344,8 @@ func (s *search) sample(keys []int32, n int) []int32 {
 	return drawn
 }
 
-// merge makes results of tallies, one for all hypotheses of an encoding and a
-// count that predict the same.
+// merge converts tallies to results. It combines hypotheses with the same encoding, count and
+// predictions.
 func (s *search) merge(hypotheses []hypothesis, tallies []tally, pairs int) []result {
 	type same struct {
 		encoding   partition.KeyEncoding
@@ -394,9 +376,8 @@ func (s *search) merge(hypotheses []hypothesis, tallies []tally, pairs int) []re
 	return merged
 }
 
-// sort puts the likeliest results first, among equals those of the first counts
-// and encodings, and in each the clients in the order in which a user thinks of
-// them: defaults before options.
+// sort orders results by descending likelihood, then by the order of the counts and encodings.
+// Within each result, default partitioners come first.
 func (s *search) sort(results []result) {
 	place := make(map[*partition.Client]int)
 	for i, c := range s.clients {
@@ -423,8 +404,7 @@ func (s *search) sort(results []result) {
 	})
 }
 
-// remaining returns the keys that have pairs which no writer explains, and the
-// number of those pairs.
+// remaining returns the keys with unexplained pairs, and the number of those pairs.
 func (s *search) remaining() (keys []int32, pairs int) {
 	var left, claimed []int32
 	for i := range int32(len(s.keys)) {
@@ -437,8 +417,8 @@ func (s *search) remaining() (keys []int32, pairs int) {
 	return keys, pairs
 }
 
-// split appends to left the partitions of key i that no writer explains, and to
-// claimed those on which the writers put the key.
+// split appends the unexplained partitions of key i to left, and the writers' predictions to
+// claimed.
 func (s *search) split(left, claimed []int32, i int32) (l, c []int32) {
 	for w := range s.writers {
 		if p := s.writers[w].predictions[i]; p >= 0 && !slices.Contains(claimed, p) {
@@ -452,8 +432,7 @@ func (s *search) split(left, claimed []int32, i int32) (l, c []int32) {
 	return left, claimed
 }
 
-// pass tallies the hypotheses, which stand in the order of the mappings, over
-// keys.
+// evaluate tallies each hypothesis over keys. The hypotheses must be grouped by encoding.
 func (s *search) pass(hypotheses []hypothesis, keys []int32) []tally {
 	tallies := make([]tally, len(hypotheses))
 	for start := 0; start < len(hypotheses); {
@@ -467,7 +446,6 @@ func (s *search) pass(hypotheses []hypothesis, keys []int32) []tally {
 	return tallies
 }
 
-// passEncoding is pass for hypotheses of one encoding.
 func (s *search) passEncoding(hypotheses []hypothesis, tallies []tally, keys []int32) {
 	var key []byte
 	var left, claimed []int32
@@ -498,7 +476,7 @@ func (s *search) passEncoding(hypotheses []hypothesis, tallies []tally, keys []i
 	}
 }
 
-// digest hashes a key for mapping m, unless the previous mapping has done it.
+// digest hashes a key, reusing the previous mapping's digest if possible.
 func (m *mapping) digest(key []byte, previous *mapping, d partition.Digest, rule partition.Rule) (partition.Digest, partition.Rule) {
 	if previous != nil && previous.client.Hash.Name == m.client.Hash.Name && m.client.RuleOf(key) == rule {
 		return d, rule
@@ -506,7 +484,7 @@ func (m *mapping) digest(key []byte, previous *mapping, d partition.Digest, rule
 	return m.client.Digest(key)
 }
 
-// predict returns where a hypothesis puts every key, -1 where it does not say.
+// predict returns the predicted partition of every key, or -1 for keys that are not hashed.
 func (s *search) predict(h hypothesis) []int32 {
 	predictions := make([]int32, len(s.keys))
 	var key []byte

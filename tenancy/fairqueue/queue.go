@@ -1,45 +1,41 @@
-// Package fairqueue answers whose record a consumer takes next, so that no tenant
-// waits behind the queue of another:
+// Package fairqueue schedules records fairly within a consumer, so that one tenant's backlog does
+// not block other tenants:
 //
 //	q := fairqueue.New[Record](fairqueue.Options{Quantum: 1})
 //	q.Push(record.Tenant, 1, record)
 //	record, ok := q.Pop()
 //
-// Left out: who may put how much into the queue, see package tenancy.
+// The queue is unbounded. See package tenancy for rate limits.
 package fairqueue
 
-// Options say how tenants take turns.
+// Options configures a [Queue].
 type Options struct {
-	// Quantum is what a tenant of weight 1 may have done in its turn, in the unit of
-	// costs, 1 or more. From the largest cost on every turn serves a record; with less
-	// some turns only save up for one.
+	// Quantum is the cost budget per turn for a tenant of weight 1. It must be positive. A record
+	// that costs more may wait several turns.
 	Quantum int64
-	// Weight returns how many times the quantum a tenant has, 1 or more. Nil is 1 for
-	// all.
+	// Weight returns a positive multiplier for a tenant's quantum. The default is 1.
 	Weight func(tenant int32) int64
 }
 
-// A Queue is deficit round robin (Shreedhar and Varghese 1995): tenants take turns, and
-// in each turn a tenant has records done for a quantum and what it has not used of the
-// last one. So tenants who always have something waiting get the same within a quantum
-// and the largest cost, whatever their records cost.
+// A Queue implements deficit round robin (Shreedhar and Varghese, 1995). Tenants take turns, and
+// unused budget carries over to the next turn. Backlogged tenants of equal weight receive equal
+// service, to within one quantum plus the largest cost.
 //
-// The records of one tenant stay in their order, and so do those of each key. With a
-// single tenant it is a plain queue. Push and Pop take constant time, if the quantum is
-// not below the costs. A Queue is for one goroutine.
+// Each tenant's records stay in order. Push and Pop take constant time if no cost exceeds the
+// quantum. A Queue is not safe for concurrent use.
 type Queue[T any] struct {
 	options Options
 	tenants map[int32]*line[T]
-	turn    *line[T] // whose turn it is: the first of a ring
+	turn    *line[T] // tenant currently being served
 	len     int
 }
 
-// A line is what waits of one tenant, in a ring of those who have something waiting.
+// A tenantQueue holds one tenant's pending records. Non-empty queues form a circular list.
 type line[T any] struct {
 	tenant     int32
 	quantum    int64
-	deficit    int64 // what the tenant may still have done
-	begun      bool  // its turn has: it has been given its quantum
+	deficit    int64 // remaining budget
+	begun      bool  // whether this turn's quantum has been added
 	items      []item[T]
 	taken      int
 	prev, next *line[T]
@@ -55,11 +51,11 @@ func New[T any](o Options) *Queue[T] {
 	return &Queue[T]{options: o, tenants: map[int32]*line[T]{}}
 }
 
-// Len returns how many records wait.
+// Len returns the number of queued records.
 func (q *Queue[T]) Len() int { return q.len }
 
-// Push puts a record of a tenant into the queue. The cost is above 0: 1, bytes, or the
-// time that it will take.
+// Push adds a record. The cost must be positive; typical values are 1, the record size or the
+// processing time.
 func (q *Queue[T]) Push(tenant int32, cost int64, value T) {
 	l := q.tenants[tenant]
 	if l == nil {
@@ -76,7 +72,7 @@ func (q *Queue[T]) Push(tenant int32, cost int64, value T) {
 	q.len++
 }
 
-// join puts a tenant at the end of the ring.
+// join adds a tenant to the end of the circular list.
 func (q *Queue[T]) join(l *line[T]) {
 	if q.turn == nil {
 		l.prev, l.next = l, l
@@ -87,7 +83,7 @@ func (q *Queue[T]) join(l *line[T]) {
 	l.prev.next, l.next.prev = l, l
 }
 
-// Pop takes the next record; ok is false if none waits.
+// Pop removes and returns the next record. It reports false if the queue is empty.
 func (q *Queue[T]) Pop() (value T, ok bool) {
 	if q.len == 0 {
 		return value, false
@@ -101,7 +97,7 @@ func (q *Queue[T]) Pop() (value T, ok bool) {
 		if next := &l.items[l.taken]; next.cost <= l.deficit {
 			l.deficit -= next.cost
 			value = next.value
-			*next = item[T]{} // whatever it refers to is free
+			*next = item[T]{} // allow garbage collection
 			q.len--
 			if l.taken++; l.taken == len(l.items) {
 				q.leave(l)
@@ -116,8 +112,8 @@ func (q *Queue[T]) Pop() (value T, ok bool) {
 	}
 }
 
-// leave takes a tenant with nothing waiting out of the ring. What it has not used is
-// gone: it would burst later.
+// leave removes an idle tenant from the circular list. It discards the unused budget to prevent a
+// later burst.
 func (q *Queue[T]) leave(l *line[T]) {
 	if q.turn = l.next; l.next == l {
 		q.turn = nil

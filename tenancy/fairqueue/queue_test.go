@@ -31,9 +31,8 @@ type record struct {
 	cost   int64
 }
 
-// TestFair: while several tenants have something waiting, what they have got differs by
-// no more than a turn and a record, for their weights; and each one's records stay in
-// their order.
+// TestFair checks the fairness bound for backlogged tenants, and that each tenant's records stay
+// in order.
 func TestFair(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		const most = 100 // largest cost
@@ -49,10 +48,10 @@ func TestFair(t *testing.T) {
 			waiting[tenant]++
 		}
 		served, last := make([]float64, tenants), slices.Repeat([]int{-1}, tenants)
-		for !slices.Contains(waiting, 0) { // all have something waiting
+		for !slices.Contains(waiting, 0) { // every tenant has a backlog
 			next, ok := q.Pop()
 			if !ok {
-				r.Fatal("nothing waits")
+				r.Fatal("the queue is unexpectedly empty")
 			}
 			if next.number <= last[next.tenant] {
 				r.Fatalf("record %d of tenant %d after %d", next.number, next.tenant, last[next.tenant])
@@ -62,7 +61,7 @@ func TestFair(t *testing.T) {
 			served[next.tenant] += float64(next.cost)
 			for a := range served {
 				for b := range served {
-					// Rounds that a and b are apart, in quanta: one, and a deficit each.
+					// Two tenants may differ by one round plus their unused budgets.
 					rounds := func(t int) float64 { return served[t] / float64(quantum*weights[t]) }
 					slack := 1 + float64(most)/float64(quantum*weights[a]) + float64(most)/float64(quantum*weights[b])
 					if rounds(a) > rounds(b)+slack {
@@ -74,11 +73,11 @@ func TestFair(t *testing.T) {
 	})
 }
 
-// TestIdle: who had nothing waiting has saved nothing up.
+// TestIdle checks that an idle tenant loses its unused budget.
 func TestIdle(t *testing.T) {
 	q := fairqueue.New[int32](fairqueue.Options{Quantum: 10})
 	q.Push(0, 1, 0)
-	q.Pop() // 9 of its turn are left
+	q.Pop() // leaves a budget of 9
 	for range 40 {
 		q.Push(0, 1, 0)
 		q.Push(1, 1, 1)
@@ -94,7 +93,7 @@ func TestIdle(t *testing.T) {
 	}
 }
 
-// TestOneTenant: it is a plain queue, whatever comes and goes.
+// TestOneTenant checks that a single tenant gets FIFO order.
 func TestOneTenant(t *testing.T) {
 	q := fairqueue.New[int](fairqueue.Options{Quantum: 3})
 	next := 0
@@ -108,7 +107,7 @@ func TestOneTenant(t *testing.T) {
 		}
 	}
 	if q.Len() != 1000-next {
-		t.Errorf("%d wait, want %d", q.Len(), 1000-next)
+		t.Errorf("Len() = %d, want %d", q.Len(), 1000-next)
 	}
 	for got, ok := q.Pop(); ok; got, ok = q.Pop() {
 		if got != next {
@@ -117,6 +116,6 @@ func TestOneTenant(t *testing.T) {
 		next++
 	}
 	if next != 1000 {
-		t.Errorf("%d came out", next)
+		t.Errorf("popped %d records, want 1000", next)
 	}
 }

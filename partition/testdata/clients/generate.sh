@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# Asks the real clients for their partitions and writes ../keys.csv and ../vectors/.
+# Runs the real client libraries and writes ../keys.csv and ../vectors/.
 #
 #   generate.sh [client...]      without arguments: all of them
 #
-# Needs package managers and compilers, installs nothing into the system and builds
-# in a temporary directory. A missing tool is an error, never a client left out.
+# Requires package managers and compilers, and fails if one is missing.
+# Builds in a temporary directory and installs nothing on the system.
 set -euo pipefail
 export LC_ALL=C.UTF-8
 
@@ -49,7 +49,7 @@ for client in "${clients[@]}"; do
 	go) ;;
 	ruby) need ruby ruby ;;
 	redis) need redis-server redis-server && need python3 python3 ;;
-	*) fail "no client \"$client\"; there are: ${all[*]}" ;;
+	*) fail "unknown client \"$client\"; choose from: ${all[*]}" ;;
 	esac
 done
 [ ${#missing[@]} -eq 0 ] || fail "${missing[@]}" "nothing was written"
@@ -66,7 +66,7 @@ java_client() {
 	javac -encoding UTF-8 -cp "$classpath" -d "$work/$client" "$here"/jvm/*.java "$here/$client"/*.java
 }
 
-# ask CLIENT: print its answers.
+# ask CLIENT: run the generator for one client.
 ask() {
 	case $1 in
 	java)
@@ -115,7 +115,7 @@ go build -o "$work/pack" ./partition/testdata/clients/pack
 go run ./partition/testdata/clients/keys >"$work/keys.csv"
 mv "$work/keys.csv" "$keys"
 for client in "${clients[@]}"; do
-	# In a file first: a program that fails half way must not leave a vector file.
+	# Buffer the output so that a failed generator leaves no partial vector file.
 	ask "$client" >"$work/answers"
 	"$work/pack" "$keys" "$counts" "$vectors" <"$work/answers"
 done

@@ -3,7 +3,7 @@ import org.apache.flink.runtime.state.KeyGroupRangeAssignment;
 import org.apache.flink.runtime.util.EnvironmentInformation;
 import vectors.Harness;
 
-/** Flink with text keys: the count is the parallelism, the maximum of it is Flink's own default for that. */
+/** Prints Flink subtasks for String keys, using the default maximum parallelism. */
 public final class FlinkVectors {
     public static void main(String[] args) throws IOException {
         Harness harness = new Harness(args);

@@ -8,18 +8,18 @@ import (
 )
 
 func franzPresets() []preset {
-	// Without options, to get what a user gets who sets none. It connects to nobody
-	// before it is used.
+	// A client without options exposes the default partitioner. It does not connect until it is
+	// used.
 	client, err := kgo.NewClient()
 	if err != nil {
 		log.Fatal(err)
 	}
 	standard, ok := client.OptValue(kgo.RecordPartitioner).(kgo.Partitioner)
 	if !ok {
-		log.Fatal("franz-go does not tell its default partitioner")
+		log.Fatal("cannot get the default partitioner from franz-go")
 	}
 	client.Close()
-	// This hasher takes any hash; its documentation names this one.
+	// The SaramaHasher documentation recommends FNV-1a.
 	fnv1a := func(key []byte) uint32 {
 		h := fnv.New32a()
 		h.Write(key)
@@ -33,8 +33,8 @@ func franzPresets() []preset {
 
 func franzPreset(name, algorithm string, partitioner kgo.Partitioner) preset {
 	p := partitioner.ForTopic("topic")
-	// Larger than the batch of the default, which changes partition after 64 KiB of
-	// keyless records: each call must choose anew.
+	// The default partitioner switches after 64 KiB, so a larger value forces a new choice on
+	// every call.
 	value := make([]byte, 128<<10)
 	return preset{
 		name: name, module: "github.com/twmb/franz-go", algorithm: algorithm,
@@ -51,7 +51,7 @@ func franzPreset(name, algorithm string, partitioner kgo.Partitioner) preset {
 	}
 }
 
-// idle tells an adaptive partitioner that nothing waits in any partition.
+// idle reports an empty queue for every partition to the adaptive partitioner.
 type idle struct{ rest int }
 
 func (i *idle) Rem() int { return i.rest }

@@ -9,7 +9,7 @@ import (
 	_ "github.com/gocql/gocql"
 )
 
-// Both hashes sit in internal packages; the linker reaches them all the same.
+// Both hashes are in internal packages, so they are accessed with go:linkname.
 
 //go:linkname pulsarHash github.com/apache/pulsar-client-go/pulsar/internal.JavaStringHash
 func pulsarHash(string) uint32
@@ -17,11 +17,10 @@ func pulsarHash(string) uint32
 //go:linkname cassandraToken github.com/gocql/gocql/internal/murmur.Murmur3H1
 func cassandraToken([]byte) int64
 
-// pulsarGo has no null key: a message without one carries the empty text.
+// pulsarGo treats a null key as an empty string, as the client does.
 func pulsarGo(counts []int) preset {
-	// Without batching a message without key goes to the next partition each time;
-	// with batching the next one comes after a while only. One router per count, as
-	// for a topic each: they count messages.
+	// Batching is disabled so that keyless messages change partition on every call. Routers are
+	// stateful, so each count gets its own.
 	route := map[int]func(*pulsar.ProducerMessage, uint32) int{}
 	for _, n := range counts {
 		route[n] = pulsar.NewDefaultRouter(pulsarHash, 0, math.MaxUint32, time.Hour, true)

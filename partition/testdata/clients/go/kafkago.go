@@ -3,14 +3,14 @@ package main
 import "github.com/segmentio/kafka-go"
 
 func kafkaGoPresets(counts []int) []preset {
-	// A balancer is told the ids of the partitions.
+	// Balancers take a list of partition IDs.
 	ids := map[int][]int{}
 	for _, n := range counts {
 		for i := range n {
 			ids[n] = append(ids[n], i)
 		}
 	}
-	// One balancer per count, as its documentation asks: round robin counts calls.
+	// Round robin is stateful, so each count gets its own balancer.
 	with := func(name, algorithm string, balancer func() kafka.Balancer) preset {
 		perCount := map[int]kafka.Balancer{}
 		for _, n := range counts {

@@ -1,1 +1,1 @@
-// Empty: lets the Go compiler accept the functions without body that are linked by name.
+// This empty file lets the compiler accept go:linkname declarations without a body.

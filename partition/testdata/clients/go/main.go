@@ -1,4 +1,4 @@
-// Go asks the partitioners of the Go clients.
+// This program prints the partitions chosen by the Go clients.
 //
 //	go run . KEYS COUNTS
 package main
@@ -16,13 +16,12 @@ import (
 
 const repeats = 24
 
-// preset is one setting of one client. Key is nil for the null key, and empty but
-// not nil for the empty key.
+// A preset is one client configuration. Its functions receive nil for the null key.
 type preset struct {
 	name, module, algorithm string
-	hash                    func(key []byte) int32 // nil: not to be had
+	hash                    func(key []byte) int32 // nil if the library does not expose its hash
 	partition               func(key []byte, n int) int
-	// value replaces partition for clients that answer in a unit of their own.
+	// value replaces partition for clients that return a token.
 	value func(key []byte) int64
 	unit  string
 }
@@ -68,13 +67,13 @@ func presets(counts []int) []preset {
 	return append(all, pulsarGo(counts), cassandra())
 }
 
-// ask calls one after another, so that a sticky or rotating choice shows.
+// ask calls the partitioner repeatedly to reveal random or round-robin placement.
 func (p preset) ask(out *bufio.Writer, key []byte, counts []int) {
 	name := "null"
 	if key != nil {
 		name = hex.EncodeToString(key)
 	} else if p.partition == nil {
-		return // without partitions there is no null key
+		return // these clients have no null key
 	}
 	for range repeats {
 		fmt.Fprintf(out, "row\t%s\t%s\t", p.name, name)
@@ -104,7 +103,7 @@ func lines(file string) []string {
 	return strings.Split(strings.TrimSuffix(string(data), "\n"), "\n")
 }
 
-// version reads what go.mod chose from the running program.
+// version returns a module's version from the build information.
 func version(module string) string {
 	info, ok := debug.ReadBuildInfo()
 	if !ok {

@@ -1,4 +1,4 @@
-// In Kafka's own package, because the sticky choice for null keys is not public.
+// This class is in Kafka's package because the sticky partitioner is not public.
 package org.apache.kafka.clients.producer.internals;
 
 import java.io.IOException;
@@ -15,7 +15,7 @@ import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.common.utils.internals.LogContext;
 import vectors.Harness;
 
-/** The default of Kafka's own producer. */
+/** Prints the partitions chosen by the Java producer's default partitioner. */
 public final class KafkaVectors {
     private static final String TOPIC = "topic";
     private static final Map<Integer, Cluster> CLUSTERS = new HashMap<>();
@@ -28,10 +28,10 @@ public final class KafkaVectors {
                 (key, n) -> key == null ? withoutKey(sticky, n) : BuiltInPartitioner.partitionForKey(key, n), null);
     }
 
-    /** A batch of one byte is full after each record, so each call chooses anew. */
+    /** A batch size of one byte forces a new choice on every call. */
     private static int withoutKey(BuiltInPartitioner sticky, int n) {
         Cluster cluster = CLUSTERS.computeIfAbsent(n, KafkaVectors::cluster);
-        // The choice outlives a smaller topic: give it up first.
+        // Discard the previous choice, which may be for a different partition count.
         sticky.updatePartitionInfo(sticky.peekCurrentPartitionInfo(cluster), 1, cluster);
         return sticky.peekCurrentPartitionInfo(cluster).partition();
     }

@@ -15,7 +15,7 @@ import org.apache.kafka.common.serialization.UUIDSerializer;
 import org.apache.kafka.common.utils.internals.AppInfoParser;
 import org.apache.kafka.common.utils.Utils;
 
-/** Which bytes Kafka's serializers make of a value, as JSON on standard output. */
+/** Prints the output of Kafka's serializers as JSON. */
 public final class SerializerVectors {
     private static final List<String> ROWS = new ArrayList<>();
 
@@ -34,7 +34,7 @@ public final class SerializerVectors {
         for (short v : new short[] {0, 1, -1, 8831, -8831, Short.MIN_VALUE, Short.MAX_VALUE}) {
             add(new ShortSerializer(), v);
         }
-        // The last one is a NaN with other bits than Java's own: do they survive?
+        // The last value tests whether a non-canonical NaN is preserved.
         for (double v : new double[] {0.0, -0.0, 1, -1, 8831, 0.1, 1e21, Double.MIN_VALUE, Double.MIN_NORMAL, Double.MAX_VALUE, -Double.MAX_VALUE,
             Double.POSITIVE_INFINITY, Double.NEGATIVE_INFINITY, Double.NaN, Double.longBitsToDouble(0xfff8000000000001L)}) {
             add(new DoubleSerializer(), v);
@@ -62,7 +62,7 @@ public final class SerializerVectors {
             StringBuilder units = new StringBuilder();
             s.chars().forEach(c -> units.append(String.format("%04x", c)));
             exact = ",\"utf16\":\"" + units + "\"";
-        } else if (value instanceof Double d) { // nor does text tell one NaN from another
+        } else if (value instanceof Double d) { // text does not preserve NaN payloads
             exact = String.format(",\"bits\":\"%016x\"", Double.doubleToRawLongBits(d));
         } else if (value instanceof Float f) {
             exact = String.format(",\"bits\":\"%08x\"", Float.floatToRawIntBits(f));

@@ -1,4 +1,4 @@
-package vectors; // named, so that a client program in a package of its own can import it
+package vectors; // classes in the default package cannot be imported
 
 import java.io.BufferedOutputStream;
 import java.io.FileOutputStream;
@@ -16,11 +16,11 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** What the programs for Java clients share: reads keys and counts, asks, prints the answers as pack reads them. */
+/** Shared code for the Java generators. Reads keys and counts, and prints the input for pack. */
 public final class Harness {
     private static final int REPEATS = 24;
 
-    /** Thrown by a client program for a key that the client cannot take. */
+    /** Thrown when the client rejects a key. */
     public static final class Refused extends RuntimeException {
         public Refused(String why) {
             super(why);
@@ -51,7 +51,7 @@ public final class Harness {
         counts = Files.readAllLines(Path.of(args[1])).stream().mapToInt(Integer::parseInt).toArray();
     }
 
-    /** A text key; strict, because a lenient decoder turns different invalid keys into the same text. */
+    /** Decodes UTF-8 strictly, because lenient decoding would merge different invalid keys. */
     public static String text(byte[] key) {
         try {
             return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(key)).toString();
@@ -64,7 +64,7 @@ public final class Harness {
         line("client", preset, library, version, algorithm, unit);
     }
 
-    /** Asks about all keys. The calls for one key follow one another, so that a sticky or rotating choice shows. */
+    /** Calls the partitioner repeatedly for each key to reveal random or round-robin placement. */
     public void rows(String preset, Hash hash, Partitioner partitioner, Partitioner values) {
         for (byte[] key : keys) {
             for (int i = 0; i < REPEATS; i++) {

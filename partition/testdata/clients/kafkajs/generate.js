@@ -1,4 +1,4 @@
-// Asks the default partitioners of KafkaJS 2 and KafkaJS 1.
+// Prints the partitions chosen by the default partitioners of KafkaJS 1 and 2.
 'use strict'
 const fs = require('fs')
 
@@ -16,13 +16,13 @@ const clients = [
 
 for (const { preset, name, algorithm } of clients) {
   const partition = require(name).Partitioners.DefaultPartitioner()
-  // Not part of the public interface, but the very function that the default uses.
+  // This is the internal hash function that the default partitioner calls.
   const murmur2 = require(`${name}/src/producer/partitioners/default/murmur2`)
   const out = [['client', preset, 'kafkajs', require(`${name}/package.json`).version, algorithm]]
   for (const hex of ['null', ...keys]) {
     const key = hex === 'null' ? null : Buffer.from(hex, 'hex')
     for (let call = 0; call < REPEATS; call++) {
-      // One topic per count: the round robin of keyless messages counts per topic.
+      // Use one topic per count, because the round-robin counter is per topic.
       const answers = metadata.map((partitionMetadata, i) =>
         partition({ topic: `topic-${i}`, partitionMetadata, message: { key, value: '' } })
       )

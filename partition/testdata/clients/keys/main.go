@@ -1,11 +1,10 @@
-// Keys writes the key list that every client is asked about: a header, then one line
-// per key with its bytes in hex and why it is there.
+// Keys writes the test keys as CSV. Each row has a key in hexadecimal and the reason for including
+// it.
 //
 //	keys > keys.csv
 //
-// Lines are in a fixed order and the random keys have a fixed seed, so the output never
-// changes unless this program does. A reason never contains a comma: programs in
-// other languages take what is before the first one.
+// The output is deterministic. Reasons contain no commas, so the generators do not need a CSV
+// parser.
 package main
 
 import (
@@ -20,7 +19,7 @@ import (
 	"strings"
 )
 
-// list keeps keys in order of arrival; a key that comes again only adds its reason.
+// list keeps keys in insertion order and merges the reasons of duplicates.
 type list struct {
 	keys []string
 	why  map[string][]string
@@ -67,8 +66,8 @@ func main() {
 	}
 }
 
-// edges are keys at the border of a reduction, found by brute force: there a mask, an
-// absolute value before or after the remainder, and an unsigned remainder part ways.
+// edges adds keys with hashes at the int32 boundaries, where reductions differ. They were found by
+// brute force.
 func edges(l *list) {
 	l.add("empty key", "")
 	l.addHex("murmur2 = 0x80000000", "a7d6506c")
@@ -98,7 +97,7 @@ func edges(l *list) {
 	l.add("Flink mix of hashCode = 0", "adka3yql")
 }
 
-// published are keys whose partition somebody wrote down in public.
+// published adds keys from other projects' tests, issues and documentation.
 func published(l *list) {
 	l.add("check value", "user-1042", "user-8831", "user-2207", "user-77519")
 	l.add("Kafka unit test", "21", "foobar", "a-little-bit-long-string", "a-little-bit-longer-string",
@@ -134,7 +133,7 @@ func published(l *list) {
 		"foo{{bar}}zap", "{bar", "foo{bar}{zap}", "bar", "{}", "foo{bar", "foo}bar{", "{a}", "}{a}", "{\x00}b")
 }
 
-// shapes are lengths and byte values: tail handling, sign extension, truncation.
+// shapes adds keys that test tail handling, sign extension and truncation.
 func shapes(l *list) {
 	const digits = "abcdefghijklmnopqrstuvwxyz0123456789ABCDEFGH"
 	high := make([]byte, 40)
@@ -158,7 +157,7 @@ func shapes(l *list) {
 	l.add("NUL inside", "a\x00b", "\x00a", "a\x00", "\x00\x00a\x00", "user-1042\x00", "user-1042\x00tenant-7")
 }
 
-// numbers are what the serializers of other languages make of the same value.
+// numbers adds numbers and UUIDs in several serializations.
 func numbers(l *list) {
 	for _, v := range []int64{0, 1, -1, math.MinInt64, math.MaxInt64, 1 << 53, 1<<53 + 1, 8831, math.MaxInt32 + 1} {
 		l.add(fmt.Sprintf("int64 %d big endian", v), string(binary.BigEndian.AppendUint64(nil, uint64(v))))
@@ -190,7 +189,7 @@ func numbers(l *list) {
 	l.addHex("schema registry magic byte; id 1 and 2; same payload", "0000000001"+"06616263", "0000000002"+"06616263")
 }
 
-// texts are what people put into keys, and bytes that are no text at all.
+// texts adds Unicode, punctuation and invalid UTF-8.
 func texts(l *list) {
 	l.add("é composed and decomposed", "caf\u00e9", "cafe\u0301")
 	l.add("multi-byte text", "ü", "Zürich", "Ключ", "ключ-42", "日本語", "キー", "열쇠", "مفتاح", "कुंजी", "กุญแจ", "κλειδί", "€")
@@ -219,7 +218,7 @@ func texts(l *list) {
 	}
 }
 
-// random keys come from the same generator and seed for ever.
+// random adds pseudo-random keys from a fixed seed.
 func random(l *list) {
 	source := rand.NewPCG(20260101, 12)
 	key := func(n int) string {

@@ -1,4 +1,4 @@
-/* Asks each partitioner that librdkafka exports, without a broker. */
+/* Prints the partitions chosen by each librdkafka partitioner. Needs no broker. */
 #include <librdkafka/rdkafka.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -35,7 +35,7 @@ static FILE *open_file(const char *name) {
 	return f;
 }
 
-/* key is NULL for the null key; an empty key has an address and no length. */
+/* key is NULL for the null key, and non-NULL with length 0 for the empty key. */
 static void ask(const rd_kafka_topic_t *topic, const char *hex, const void *key, size_t len) {
 	for (size_t p = 0; p < sizeof presets / sizeof *presets; p++)
 		for (int call = 0; call < REPEATS; call++) {
@@ -57,14 +57,14 @@ int main(int argc, char **argv) {
 		ncounts++;
 	fclose(f);
 
-	/* Without a broker to connect to it would warn about that. */
+	/* Suppress the warning that no broker is configured. */
 	rd_kafka_conf_t *conf = rd_kafka_conf_new();
 	if (rd_kafka_conf_set(conf, "log_level", "3", error, sizeof error) != RD_KAFKA_CONF_OK)
 		die(error);
 	rd_kafka_t *producer = rd_kafka_new(RD_KAFKA_PRODUCER, conf, error, sizeof error);
 	if (!producer)
 		die(error);
-	/* The random ones look up in the topic which partitions are available. */
+	/* The random partitioners need a topic to check partition availability. */
 	rd_kafka_topic_t *topic = rd_kafka_topic_new(producer, "topic", NULL);
 	if (!topic)
 		die("no topic handle");

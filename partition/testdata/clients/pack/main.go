@@ -1,21 +1,20 @@
-// Pack reads the answers of the real clients from standard input and writes one
-// compressed vector file per preset.
+// Pack reads generator output from standard input and writes one compressed vector file per
+// preset.
 //
 //	pack KEYS COUNTS OUTDIR < answers
 //
-// Two kinds of lines come in, their fields separated by tabs:
+// The input has two kinds of tab-separated lines. Trailing fields are optional.
 //
 //	client  preset  library  version  algorithm  unit
 //	row     preset  key      hash     partitions values
 //
-// A key is in hex, or "null". A hash is signed decimal or empty. Partitions are
-// separated by spaces, in the order of COUNTS; "refused" says that the client
-// cannot take the key, nothing that it does not answer in partitions. Values are
-// raw answers in the client's own unit (slot, token, key group): one for the key, or
-// one per partition count. Trailing fields may be missing.
+// The key is hexadecimal or "null". The hash is signed decimal or empty. Partitions are
+// space-separated in the order of COUNTS, "refused" if the client rejects the key, or empty if the
+// system has no partitions. Values are slots, tokens or key groups, either one per key or one per
+// count.
 //
-// Every row comes 24 times. Rows that differ are how a client shows that it does not
-// place this key by its bytes: all their partitions become null.
+// Each row is repeated 24 times. If the repetitions differ, the key does not determine the
+// partition, and its partitions are written as null.
 package main
 
 import (
@@ -36,7 +35,7 @@ import (
 
 const (
 	repeats = 24
-	// Below this many partitions two random choices are too often equal.
+	// With fewer partitions, random choices could all be equal by chance.
 	countForRandomness = 16
 	nullKey            = "null"
 )
@@ -47,7 +46,7 @@ type header struct {
 	Version   string `json:"version"`
 	Algorithm string `json:"algorithm"`
 	Unit      string `json:"unit,omitempty"`
-	// NullKey is null where the client has no null key or its answer was not asked for.
+	// NullKey is null if the client has no null key or it was not tested.
 	NullKey         []*int `json:"nullKey"`
 	NullKeyRefused  bool   `json:"nullKeyRefused,omitempty"`
 	PartitionCounts []int  `json:"partitionCounts"`
@@ -62,7 +61,7 @@ type row struct {
 	Refused    bool    `json:"refused,omitempty"`
 }
 
-// answers holds what one client said about one key, once per call.
+// answers holds one client's results for one key, over all calls.
 type answers struct {
 	hash, values string
 	refused      bool
@@ -200,8 +199,7 @@ func (c *client) add(key, hash, partitions, values string) error {
 	return nil
 }
 
-// partitions returns what all calls agreed on, one entry per partition count, nil
-// in all of them if the calls disagree.
+// partitions returns the partition for each count. All entries are nil if the calls disagree.
 func (a *answers) partitions(counts []int) ([]*int, error) {
 	if len(a.calls) != repeats {
 		return nil, fmt.Errorf("%d calls instead of %d", len(a.calls), repeats)
@@ -232,7 +230,7 @@ func (a *answers) partitions(counts []int) ([]*int, error) {
 	}
 	if varies > 0 {
 		if steady > 0 {
-			return nil, fmt.Errorf("differs from call to call at %d counts and is steady at %d", varies, steady)
+			return nil, fmt.Errorf("the partition varies at %d counts but is constant at %d", varies, steady)
 		}
 		return make([]*int, len(counts)), nil
 	}
@@ -241,7 +239,7 @@ func (a *answers) partitions(counts []int) ([]*int, error) {
 
 func (c *client) encode(keys []string, counts []int) ([]byte, error) {
 	if first := c.keys[keys[0]]; first != nil && !first.refused && len(first.calls[0]) == 0 {
-		counts = []int{} // answers in its own unit only
+		counts = []int{} // the client reports only slots or tokens
 	}
 	c.PartitionCounts = counts
 	if null := c.keys[nullKey]; null != nil {
@@ -298,13 +296,13 @@ func (c *client) encode(keys []string, counts []int) ([]byte, error) {
 	}
 	out.WriteString("\n]}\n")
 	if len(c.keys) > 0 {
-		return nil, fmt.Errorf("%d keys that the key list does not have", len(c.keys))
+		return nil, fmt.Errorf("%d keys are not in the key list", len(c.keys))
 	}
 	return out.Bytes(), nil
 }
 
-// write compresses file to path. It leaves a file with the same content alone, because
-// another Go release may compress the same content to other bytes.
+// write compresses file to path. It skips unchanged content, because gzip output can differ
+// between Go releases.
 func write(path string, file []byte) error {
 	old, err := os.ReadFile(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -315,7 +313,7 @@ func write(path string, file []byte) error {
 			return nil
 		}
 	}
-	// Neither name nor time goes into the gzip header: the same content gives the same bytes.
+	// The gzip header has no name or timestamp, which keeps the output reproducible.
 	var out bytes.Buffer
 	z, err := gzip.NewWriterLevel(&out, gzip.BestCompression)
 	if err != nil {

@@ -9,10 +9,10 @@ import org.apache.pulsar.client.impl.RoundRobinPartitionMessageRouterImpl;
 import org.apache.pulsar.client.impl.TypedMessageBuilderImpl;
 import vectors.Harness;
 
-/** Pulsar's default router with text keys. Its hash has the sign bit masked off already. */
+/** Prints the partitions chosen by Pulsar's default router. Its hash has the sign bit cleared. */
 public final class PulsarVectors {
     public static void main(String[] args) throws IOException {
-        // One per count, as for a topic each: they count messages.
+        // Routers are stateful, so each count gets its own.
         Map<Integer, RoundRobinPartitionMessageRouterImpl> routers = new HashMap<>();
         Harness harness = new Harness(args);
         harness.client("pulsar-java", "org.apache.pulsar:pulsar-client-original", PulsarVersion.getVersion(), "javahash, mask", "");
@@ -26,7 +26,7 @@ public final class PulsarVectors {
         }, null);
     }
 
-    /** Without batching a message without key goes to the next partition each time; with batching that would take a while. */
+    /** Batching is disabled so that keyless messages change partition on every call. */
     private static RoundRobinPartitionMessageRouterImpl router(int partitions) {
         return new RoundRobinPartitionMessageRouterImpl(HashingScheme.JavaStringHash, 0, false, 1);
     }

@@ -1,4 +1,4 @@
-"""Asks the default partitioners of kafka-python and aiokafka."""
+"""Prints the partitions chosen by kafka-python and aiokafka."""
 
 import csv
 import sys
@@ -11,7 +11,7 @@ REPEATS = 24
 
 
 class Cluster:
-    """The part of the cluster metadata that kafka-python's partitioner looks at: n partitions, all available."""
+    """Stub cluster metadata with n available partitions."""
 
     def __init__(self, n):
         self.partitions = set(range(n))

@@ -1,4 +1,4 @@
-"""Asks a real Redis server for the slot of every key, and stops it again."""
+"""Starts a temporary Redis server and prints the slot of every key."""
 
 import csv
 import socket
@@ -11,7 +11,7 @@ REPEATS = 24
 
 
 def free_port():
-    # The cluster bus takes the port 10000 above, which must exist and be free too.
+    # The cluster bus uses port + 10000, which must also be valid and free.
     for port in range(17000, 27000):
         try:
             for p in (port, port + 10000):

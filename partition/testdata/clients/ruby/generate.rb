@@ -1,7 +1,7 @@
-# ruby-kafka hashes with Zlib.crc32 of Ruby's standard library and takes the remainder of
-# the unsigned result. Its package registry is not among those this project uses, so
-# this asks the same function and takes the remainder itself. It says nothing about
-# the null key: that choice is ruby-kafka's own code.
+# ruby-kafka computes Zlib.crc32(key) modulo the partition count.
+# This script calls Ruby's Zlib directly instead of installing the gem.
+# It does not cover null keys,
+# which ruby-kafka handles in its own code.
 require "zlib"
 
 REPEATS = 24

@@ -10,7 +10,7 @@ import org.springframework.messaging.Message;
 import org.springframework.messaging.support.MessageBuilder;
 import vectors.Harness;
 
-/** Spring Cloud Stream with a partition key expression and its default selector, which is private: ask its handler. */
+/** Prints Spring Cloud Stream partitions. Uses PartitionHandler because the default selector is private. */
 public final class SpringVectors {
     public static void main(String[] args) throws IOException {
         Map<Integer, PartitionHandler> handlers = new HashMap<>();

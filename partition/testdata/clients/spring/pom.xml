@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Only names what to fetch: generate.sh asks Maven for the class path and compiles outside the tree. -->
+<!-- Lists dependencies only. generate.sh gets the class path from Maven and compiles in a temporary directory. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>com.github.keyspread.vectors</groupId>
