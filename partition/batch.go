@@ -30,16 +30,16 @@ func (b *Batch) Part(from, to int) Batch {
 		Slice:  b.Slice,
 		First:  b.First + from,
 		Time:   b.Time[from:to],
-		Sent:   cut(b.Sent, from, to),
+		Sent:   sliceColumn(b.Sent, from, to),
 		Key:    b.Key[from:to],
-		Entity: cut(b.Entity, from, to),
-		Tenant: cut(b.Tenant, from, to),
-		Bytes:  cut(b.Bytes, from, to),
-		Source: cut(b.Source, from, to),
+		Entity: sliceColumn(b.Entity, from, to),
+		Tenant: sliceColumn(b.Tenant, from, to),
+		Bytes:  sliceColumn(b.Bytes, from, to),
+		Source: sliceColumn(b.Source, from, to),
 	}
 }
 
-func cut[T any](column []T, from, to int) []T {
+func sliceColumn[T any](column []T, from, to int) []T {
 	if column == nil {
 		return nil
 	}

@@ -16,7 +16,7 @@ import (
 //
 // Source: Mirrokni, Thorup and Zadimoghaddam, "Consistent hashing with bounded loads", SODA 2018
 // (arXiv 1608.01350). The paper covers keys with equal loads.
-type BoundedLoads struct {
+type boundedLoads struct {
 	// Factor is the bucket capacity as a multiple of the mean load. It is in (1, 1000] and is
 	// rounded to six decimal places.
 	Factor float64
@@ -25,15 +25,15 @@ type BoundedLoads struct {
 	Points int
 }
 
-const boundedPoints = 100
+const defaultRingPoints = 100
 
 // parseBoundedLoads parses FACTOR or FACTOR/POINTS, such as 1.25/100.
-func ParseBoundedLoads(text string) (b BoundedLoads, err error) {
+func parseBoundedLoads(text string) (b boundedLoads, err error) {
 	factor, points, given := strings.Cut(text, "/")
 	if b.Factor, err = strconv.ParseFloat(factor, 64); err != nil {
 		return b, fmt.Errorf("%q is not a factor: use a multiple of the mean partition load, such as 1.25", factor)
 	}
-	if b.Points = boundedPoints; given {
+	if b.Points = defaultRingPoints; given {
 		if b.Points, err = strconv.Atoi(points); err != nil {
 			return b, fmt.Errorf("%q is not a number of points per partition: want 1 to %d, as in 1.25/100", points, ringMaxPoints)
 		}
@@ -41,7 +41,7 @@ func ParseBoundedLoads(text string) (b BoundedLoads, err error) {
 	return b, b.Check()
 }
 
-func (b BoundedLoads) Check() error {
+func (b boundedLoads) Check() error {
 	if !(b.Factor > 1 && b.Factor <= 1000) {
 		return fmt.Errorf("factor %v is out of range: want above 1, up to 1000, as in 1.25", b.Factor)
 	}
@@ -51,16 +51,16 @@ func (b BoundedLoads) Check() error {
 	return nil
 }
 
-func (b BoundedLoads) String() string {
+func (b boundedLoads) String() string {
 	text := strconv.FormatFloat(b.Factor, 'f', -1, 64)
-	if b.Points != boundedPoints {
+	if b.Points != defaultRingPoints {
 		text += "/" + strconv.Itoa(b.Points)
 	}
 	return text
 }
 
 // Capacity returns ⌈Factor·total/n⌉. It uses integers to avoid rounding errors.
-func (b BoundedLoads) Capacity(total int64, n int) int64 {
+func (b boundedLoads) Capacity(total int64, n int) int64 {
 	const steps = 1_000_000
 	all := new(big.Int).Mul(big.NewInt(int64(math.Round(b.Factor*steps))), big.NewInt(total))
 	each := big.NewInt(int64(n) * steps)
@@ -71,7 +71,7 @@ func (b BoundedLoads) Capacity(total int64, n int) int64 {
 	return all.Int64()
 }
 
-type BoundedPlacement struct {
+type boundedPlacement struct {
 	Buckets   []int32 // bucket per key
 	Loads     []int64 // load per bucket
 	Capacity  int64
@@ -85,12 +85,12 @@ type BoundedPlacement struct {
 //
 // A key that fits nowhere goes to the emptiest bucket, which then exceeds its capacity. This can
 // happen only if a key is heavier than (Factor-1) times the mean bucket load.
-func (b BoundedLoads) Place(ring *Ring, keys []uint64, loads []int64) BoundedPlacement {
+func (b boundedLoads) Place(ring *hashRing, keys []uint64, loads []int64) boundedPlacement {
 	var total int64
 	for _, load := range loads {
 		total += load
 	}
-	p := BoundedPlacement{
+	p := boundedPlacement{
 		Buckets: make([]int32, len(keys)), Loads: make([]int64, ring.buckets), Capacity: b.Capacity(total, ring.buckets),
 	}
 	order := make([]int32, len(keys))
@@ -99,7 +99,7 @@ func (b BoundedLoads) Place(ring *Ring, keys []uint64, loads []int64) BoundedPla
 	}
 	slices.SortStableFunc(order, func(x, y int32) int { return cmp.Compare(loads[y], loads[x]) })
 	for _, i := range order {
-		bucket, ok := p.room(ring, keys[i], loads[i])
+		bucket, ok := p.findBucket(ring, keys[i], loads[i])
 		if !ok {
 			p.Over = append(p.Over, int(i))
 		}
@@ -111,7 +111,7 @@ func (b BoundedLoads) Place(ring *Ring, keys []uint64, loads []int64) BoundedPla
 
 // findBucket returns the next bucket with room. If all are full, it returns the emptiest bucket
 // and false.
-func (p *BoundedPlacement) room(ring *Ring, key uint64, load int64) (bucket int32, ok bool) {
+func (p *boundedPlacement) findBucket(ring *hashRing, key uint64, load int64) (bucket int32, ok bool) {
 	first := ring.at(mix(key))
 	for probe := range len(ring.owners) {
 		at := first + probe
@@ -138,18 +138,18 @@ func (p *BoundedPlacement) room(ring *Ring, key uint64, load int64) (bucket int3
 
 // boundedReduction places whole key tables with bounded loads. Keys outside the table use the
 // plain ring.
-func boundedReduction(b BoundedLoads) Reduction {
-	rings := newTables(func(n int) (*Ring, int, error) {
-		r, err := NewRing(n, b.Points)
+func boundedReduction(b boundedLoads) Reduction {
+	rings := newTableCache(func(n int) (*hashRing, int, error) {
+		r, err := newRing(n, b.Points)
 		return r, n * b.Points, err
 	})
-	r := rings.reduction("bounded:"+b.String(), "first ring point at or after mix(u) whose partition has room, heaviest keys first", (*Ring).Bucket)
+	r := rings.reduction("bounded:"+b.String(), "first ring point at or after mix(u) whose partition has room, heaviest keys first", (*hashRing).Bucket)
 	r.Assign = func(hashes []uint32, loads []int64, n int) []int32 {
 		keys := make([]uint64, len(hashes))
 		for i, h := range hashes {
 			keys[i] = uint64(h)
 		}
-		return b.Place(rings.of(n), keys, loads).Buckets
+		return b.Place(rings.get(n), keys, loads).Buckets
 	}
 	return r
 }

@@ -1,4 +1,4 @@
-package partition_test
+package partition
 
 import (
 	"fmt"
@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/keyspread/keyspread/partition"
 	"pgregory.net/rapid"
 )
 
@@ -22,7 +21,7 @@ func TestBoundedCapacity(t *testing.T) {
 		{1.10, 10_000, 100, 110}, {1.25, 10_000, 100, 125}, {1.5, 10_000, 100, 150}, {2, 10_000, 100, 200},
 		{1.25, 10, 4, 4}, {1.000001, 7, 7, 2}, {1.1, 0, 3, 0}, {1000, math.MaxInt64, 1, math.MaxInt64},
 	} {
-		if got := (partition.BoundedLoads{Factor: row.factor, Points: 1}).Capacity(row.total, row.n); got != row.want {
+		if got := (boundedLoads{Factor: row.factor, Points: 1}).Capacity(row.total, row.n); got != row.want {
 			t.Errorf("%v, %d in %d buckets: capacity %d, want %d", row.factor, row.total, row.n, got, row.want)
 		}
 	}
@@ -31,14 +30,14 @@ func TestBoundedCapacity(t *testing.T) {
 // TestBoundedLoads checks the guarantees of Place on random inputs.
 func TestBoundedLoads(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		b := partition.BoundedLoads{Factor: rapid.SampledFrom([]float64{1.01, 1.1, 1.25, 2}).Draw(t, "factor"), Points: rapid.IntRange(1, 5).Draw(t, "points")}
+		b := boundedLoads{Factor: rapid.SampledFrom([]float64{1.01, 1.1, 1.25, 2}).Draw(t, "factor"), Points: rapid.IntRange(1, 5).Draw(t, "points")}
 		n := rapid.IntRange(1, 12).Draw(t, "buckets")
 		loads := rapid.SliceOf(rapid.OneOf(rapid.Just(int64(1)), rapid.Int64Range(0, 60))).Draw(t, "loads")
 		keys := make([]uint64, len(loads))
 		for i := range keys {
 			keys[i] = rapid.Uint64().Draw(t, "key")
 		}
-		ring, err := partition.NewRing(n, b.Points)
+		ring, err := newRing(n, b.Points)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -65,7 +64,7 @@ func TestBoundedLoads(t *testing.T) {
 		if float64(heaviest) <= (b.Factor-1)*float64(total)/float64(n) && len(p.Over) > 0 {
 			t.Fatalf("heaviest key has load %d of %d, but keys %v overflowed", heaviest, total, p.Over)
 		}
-		if forwarded := replay(t, b, ring, keys, loads, p); forwarded != p.Forwarded {
+		if forwarded := checkByLinearSearch(t, b, ring, keys, loads, p); forwarded != p.Forwarded {
 			t.Fatalf("%d forwarded, want %d", p.Forwarded, forwarded)
 		}
 	})
@@ -73,7 +72,7 @@ func TestBoundedLoads(t *testing.T) {
 
 // checkByLinearSearch compares p with a brute-force placement and returns the number of forwarded
 // keys.
-func replay(t *rapid.T, b partition.BoundedLoads, ring *partition.Ring, keys []uint64, loads []int64, p partition.BoundedPlacement) (forwarded int) {
+func checkByLinearSearch(t *rapid.T, b boundedLoads, ring *hashRing, keys []uint64, loads []int64, p boundedPlacement) (forwarded int) {
 	order := make([]int, len(keys))
 	for i := range order {
 		order[i] = i
@@ -109,7 +108,7 @@ func replay(t *rapid.T, b partition.BoundedLoads, ring *partition.Ring, keys []u
 // TestBoundedLoadsForwardLess checks that a higher capacity forwards fewer keys.
 func TestBoundedLoadsForwardLess(t *testing.T) {
 	const n, items = 100, 10_000
-	ring, err := partition.NewRing(n, 1)
+	ring, err := newRing(n, 1)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -119,7 +118,7 @@ func TestBoundedLoadsForwardLess(t *testing.T) {
 	}
 	last := items
 	for _, factor := range []float64{1.1, 1.25, 1.5, 2} {
-		p := partition.BoundedLoads{Factor: factor, Points: 1}.Place(ring, keys, loads)
+		p := boundedLoads{Factor: factor, Points: 1}.Place(ring, keys, loads)
 		if most := slices.Max(p.Loads); most > p.Capacity || len(p.Over) > 0 {
 			t.Errorf("factor %v: max load %d, capacity %d", factor, most, p.Capacity)
 		}
@@ -133,9 +132,9 @@ func TestBoundedLoadsForwardLess(t *testing.T) {
 // TestBoundedTable checks that Place, PlaceKey and the router agree, respect the capacity and
 // ignore the null key's load.
 func TestBoundedTable(t *testing.T) {
-	c := named(t, "bounded:1.25/1")
+	c := client(t, "bounded:1.25/1")
 	for _, weighted := range []bool{true, false} {
-		var table partition.KeyTable
+		var table KeyTable
 		for i := range 300 {
 			load := int64(0)
 			if weighted {
@@ -148,8 +147,8 @@ func TestBoundedTable(t *testing.T) {
 		if _, err := table.Add(nil, 1000*table.Records(0), 0, 0); err != nil {
 			t.Fatal(err)
 		}
-		d := partition.NewDigests(&table, c)
-		placements, loads := make([]partition.Placement, d.Len()), make([]int64, 10)
+		d := NewDigests(&table, c)
+		placements, loads := make([]Placement, d.Len()), make([]int64, 10)
 		d.Place(placements, 10)
 		for i, p := range placements {
 			if d.PlaceKey(i, 10) != p {
@@ -163,19 +162,19 @@ func TestBoundedTable(t *testing.T) {
 				t.Fatalf("key %d: %v", i, p)
 			}
 		}
-		want := partition.BoundedLoads{Factor: 1.25, Points: 1}.Capacity(300, 10)
+		want := boundedLoads{Factor: 1.25, Points: 1}.Capacity(300, 10)
 		if weighted {
-			want = partition.BoundedLoads{Factor: 1.25, Points: 1}.Capacity(300*301/2, 10)
+			want = boundedLoads{Factor: 1.25, Points: 1}.Capacity(300*301/2, 10)
 		}
 		if most := slices.Max(loads); most > want {
 			t.Errorf("weighted %v: max load %d exceeds capacity %d", weighted, most, want)
 		}
-		router, err := partition.NewMapping(c, partition.StickyPerBytes())(&table, 10)
+		router, err := NewMapping(c, StickyPerBytes())(&table, 10)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for i, p := range placements[:300] {
-			if slot, ok := partition.FixedSlot(router, i); !ok || slot != int32(p) {
+			if slot, ok := FixedSlot(router, i); !ok || slot != int32(p) {
 				t.Fatalf("key %d: the router sends it to %d, want %v", i, slot, p)
 			}
 		}
@@ -184,16 +183,16 @@ func TestBoundedTable(t *testing.T) {
 
 func TestParseBoundedLoads(t *testing.T) {
 	for text, want := range map[string]string{"1.25": "1.25", "1.250/100": "1.25", "2/1": "2/1", "1.000001": "1.000001"} {
-		if b, err := partition.ParseBoundedLoads(text); err != nil || b.String() != want {
+		if b, err := parseBoundedLoads(text); err != nil || b.String() != want {
 			t.Errorf("%s: got %v, %v", text, b, err)
 		}
 	}
 	for text, want := range map[string]string{"1": "want above 1", "NaN": "want above 1", "x": "not a factor", "1.2/0": "want 1 to 10000", "1.2/": "not a number of points", "": "not a factor", "1001": "up to 1000"} {
-		if _, err := partition.ParseBoundedLoads(text); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := parseBoundedLoads(text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", text, err, want)
 		}
 	}
-	if c := named(t, "bounded"); c.Name != "bounded:1.25" || !c.NeedsLoads() || named(t, "ring").NeedsLoads() {
+	if c := client(t, "bounded"); c.Name != "bounded:1.25" || !c.NeedsLoads() || client(t, "ring").NeedsLoads() {
 		t.Errorf("bounded resolved to %s, want bounded:1.25 with NeedsLoads", c.Name)
 	}
 }

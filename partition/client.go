@@ -52,14 +52,14 @@ type Digest struct{ Hi, Lo uint64 }
 //
 // Place accepts any key, but may panic if [Client.Allows] rejects n.
 func (c *Client) Place(key []byte, n int) Placement {
-	checkCount(n)
+	mustBeValidCount(n)
 	switch rule := c.RuleOf(key); rule {
 	case Hashed:
 		return Placement(c.Reduction.Reduce(c.Hash.Sum(key), n))
 	case PartitionZero:
 		return 0
 	default:
-		return undecided(rule)
+		return rulePlacement(rule)
 	}
 }
 
@@ -74,7 +74,7 @@ func (c *Client) Digest(key []byte) (d Digest, rule Rule) {
 
 // Reduce returns the partition, in [0, n), of a hashed key.
 func (c *Client) Reduce(d Digest, n int) int {
-	checkCount(n)
+	mustBeValidCount(n)
 	return c.Reduction.Reduce(d, n)
 }
 
@@ -86,7 +86,7 @@ func (c *Client) PlaceDigest(d Digest, rule Rule, n int) Placement {
 	case PartitionZero:
 		return 0
 	default:
-		return undecided(rule)
+		return rulePlacement(rule)
 	}
 }
 
@@ -139,7 +139,7 @@ func (c *Client) Raw(d Digest, n int) string {
 	}
 	switch c.Hash.Bits {
 	case 128:
-		return d.Big().String()
+		return d.bigInt().String()
 	case 64:
 		return strconv.FormatInt(int64(d.Lo), 10)
 	default:
@@ -149,18 +149,18 @@ func (c *Client) Raw(d Digest, n int) string {
 
 // CompatiblePreset returns a different preset of c's library that places keys in the same way as
 // other.
-func (c *Client) CompatiblePreset(other *Client) (alike *Client, ok bool) {
+func (c *Client) CompatiblePreset(other *Client) (preset *Client, ok bool) {
 	for i := range registry {
 		r := &registry[i]
 		if r.Source != c.Source || r.Name == c.Name || r.Hash.Name != other.Hash.Name || r.Reduction.Name != other.Reduction.Name {
 			continue
 		}
 		// Prefer a preset that spreads null keys, as default partitioners do.
-		if alike == nil || alike.Null == Hashed || alike.Null == PartitionZero {
-			alike = r
+		if preset == nil || preset.Null == Hashed || preset.Null == PartitionZero {
+			preset = r
 		}
 	}
-	return alike, alike != nil
+	return preset, preset != nil
 }
 
 // IgnoresKey reports whether the client ignores keys, and so does not preserve per-key ordering.
@@ -186,7 +186,7 @@ func CheckCount(n int) error {
 	return nil
 }
 
-func checkCount(n int) {
+func mustBeValidCount(n int) {
 	if n < 1 || n > MaxPartitions {
 		panic(CheckCount(n))
 	}

@@ -1,23 +1,21 @@
-package partition_test
+package partition
 
 import (
 	"fmt"
 	"testing"
-
-	"github.com/keyspread/keyspread/partition"
 )
 
 // BenchmarkReduce compares Java's modulo reduction with the consistent hashes.
 func BenchmarkReduce(b *testing.B) {
-	var table partition.KeyTable
+	var table KeyTable
 	for i := range 100_000 {
 		if _, err := table.Add(fmt.Appendf(nil, "user-%d", i), 1, 0, 0); err != nil {
 			b.Fatal(err)
 		}
 	}
 	for _, name := range []string{"java", "jump", "rendezvous", "rendezvous:3/2", "ring", "maglev"} {
-		d := partition.NewDigests(&table, named(b, name))
-		placements := make([]partition.Placement, d.Len())
+		d := NewDigests(&table, client(b, name))
+		placements := make([]Placement, d.Len())
 		for _, n := range []int{12, 100, 1000} {
 			b.Run(fmt.Sprintf("client=%s/partitions=%d", name, n), func(b *testing.B) {
 				for b.Loop() {
@@ -34,14 +32,14 @@ func BenchmarkTable(b *testing.B) {
 	for _, n := range []int{12, 1000} {
 		b.Run(fmt.Sprintf("ring=100/partitions=%d", n), func(b *testing.B) {
 			for b.Loop() {
-				if _, err := partition.NewRing(n, 100); err != nil {
+				if _, err := newRing(n, 100); err != nil {
 					b.Fatal(err)
 				}
 			}
 		})
 		b.Run(fmt.Sprintf("maglev=65537/partitions=%d", n), func(b *testing.B) {
 			for b.Loop() {
-				if _, err := partition.NewMaglev(n, 65537); err != nil {
+				if _, err := newMaglev(n, 65537); err != nil {
 					b.Fatal(err)
 				}
 			}

@@ -1,4 +1,4 @@
-package partition_test
+package partition
 
 import (
 	"fmt"
@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/keyspread/keyspread/partition"
 	"pgregory.net/rapid"
 )
 
@@ -23,7 +22,7 @@ func TestJumpVectors(t *testing.T) {
 		math.MaxUint64:     {1, 2, 7, 9, 10, 92, 313},
 	} {
 		for i, n := range counts {
-			if got := partition.Jump(key, n); got != want[i] {
+			if got := jump(key, n); got != want[i] {
 				t.Errorf("key %#x, %d buckets: got %d, want %d", key, n, got, want[i])
 			}
 		}
@@ -32,21 +31,21 @@ func TestJumpVectors(t *testing.T) {
 
 // TestConsistentVectors uses values from an independent implementation of the documented formulas.
 func TestConsistentVectors(t *testing.T) {
-	ring := func(buckets, points int) *partition.Ring {
-		r, err := partition.NewRing(buckets, points)
+	ring := func(buckets, points int) *hashRing {
+		r, err := newRing(buckets, points)
 		if err != nil {
 			t.Fatal(err)
 		}
 		return r
 	}
-	maglev := func(buckets, size int) *partition.Maglev {
-		m, err := partition.NewMaglev(buckets, size)
+	maglev := func(buckets, size int) *maglevTable {
+		m, err := newMaglev(buckets, size)
 		if err != nil {
 			t.Fatal(err)
 		}
 		return m
 	}
-	weights := partition.Weights{3, 1, 50}
+	weights := bucketWeights{3, 1, 50}
 	ring6, ring100, maglev6, maglev100 := ring(6, 100), ring(100, 7), maglev(6, 211), maglev(100, 65537)
 	for key, want := range map[uint64][]int{
 		0:                  {3, 3, 3, 2, 26, 5, 89},
@@ -57,7 +56,7 @@ func TestConsistentVectors(t *testing.T) {
 		math.MaxUint64:     {4, 26, 26, 3, 27, 5, 38},
 	} {
 		got := []int{
-			partition.Rendezvous(key, 6), partition.Rendezvous(key, 100), weights.Rendezvous(key, 100),
+			rendezvous(key, 6), rendezvous(key, 100), weights.Rendezvous(key, 100),
 			ring6.Bucket(key), ring100.Bucket(key), maglev6.Bucket(key), maglev100.Bucket(key),
 		}
 		if !slices.Equal(got, want) {
@@ -67,33 +66,24 @@ func TestConsistentVectors(t *testing.T) {
 }
 
 // customClients returns the named clients, or by default a varied selection of custom mappings.
-func customClients(t testing.TB, names ...string) []*partition.Client {
+func customClients(t testing.TB, names ...string) []*Client {
 	t.Helper()
 	if len(names) == 0 {
 		names = []string{"jump", "rendezvous", "rendezvous:3/1/0.5", "ring:1", "ring:7", "ring", "maglev:211", "maglev"}
 	}
-	var list []*partition.Client
+	var list []*Client
 	for _, name := range names {
-		list = append(list, named(t, name))
+		list = append(list, client(t, name))
 	}
 	return list
-}
-
-func named(t testing.TB, name string) *partition.Client {
-	t.Helper()
-	c, err := partition.Lookup(name)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return c
 }
 
 // manyHashes is the number of evenly spaced hashes used to sample the 32-bit range.
 const manyHashes = 200_000
 
 // forEachHash calls use with the old and new partition of evenly spaced hashes.
-func reduced(c partition.Change, hashes uint64, use func(from, to int)) {
-	at := func(s partition.Side) func(h uint32) int {
+func forEachHash(c Change, hashes uint64, use func(from, to int)) {
+	at := func(s Side) func(h uint32) int {
 		if prepare := s.Client.Reduction.Prepare; prepare != nil {
 			return prepare(int32(s.Partitions))
 		}
@@ -106,10 +96,10 @@ func reduced(c partition.Change, hashes uint64, use func(from, to int)) {
 	}
 }
 
-func changeOf(from *partition.Client, n int, to *partition.Client, m int) partition.Change {
-	return partition.Change{
-		From: partition.Side{Mapping: partition.Mapping{Client: from}, Partitions: n},
-		To:   partition.Side{Mapping: partition.Mapping{Client: to}, Partitions: m},
+func changeOf(from *Client, n int, to *Client, m int) Change {
+	return Change{
+		From: Side{Mapping: Mapping{Client: from}, Partitions: n},
+		To:   Side{Mapping: Mapping{Client: to}, Partitions: m},
 	}
 }
 
@@ -135,10 +125,10 @@ func TestMovement(t *testing.T) {
 			{"java", row.modulo, near}, {"jump", row.optimum, near}, {"rendezvous", row.optimum, near},
 			{"ring", row.optimum, rough}, {"maglev", row.maglev, near},
 		} {
-			c := named(t, want.client)
+			c := client(t, want.client)
 			change := changeOf(c, row.n, c, row.m)
 			moved := 0
-			reduced(change, manyHashes, func(from, to int) {
+			forEachHash(change, manyHashes, func(from, to int) {
 				if from != to {
 					moved++
 				}
@@ -158,7 +148,7 @@ func TestMovement(t *testing.T) {
 func TestMonotone(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		name := rapid.SampledFrom([]string{"jump", "rendezvous", "rendezvous:3/1/0.5", "ring:1", "ring:7", "ring"}).Draw(t, "client")
-		c, err := partition.Lookup(name)
+		c, err := Lookup(name)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -176,14 +166,14 @@ func TestMonotone(t *testing.T) {
 			}
 		}
 	})
-	if named(t, "maglev").Reduction.Monotone {
+	if client(t, "maglev").Reduction.Monotone {
 		t.Error("maglev is wrongly marked as monotone")
 	}
 }
 
 // TestWeightIncrease checks that raising a bucket's weight moves keys only to that bucket.
-func TestWeightsMoveNoMore(t *testing.T) {
-	before, after := partition.Weights{1, 1, 1, 1}, partition.Weights{1, 1.5, 1, 1}
+func TestWeightIncrease(t *testing.T) {
+	before, after := bucketWeights{1, 1, 1, 1}, bucketWeights{1, 1.5, 1, 1}
 	moved := 0
 	for key := range uint64(20000) {
 		from, to := before.Rendezvous(key, 5), after.Rendezvous(key, 5)
@@ -203,8 +193,8 @@ func TestWeightsMoveNoMore(t *testing.T) {
 func TestRendezvousWithoutWeights(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		key, n := rapid.Uint64().Draw(t, "key"), rapid.IntRange(1, 300).Draw(t, "n")
-		w := partition.Weights(slices.Repeat([]float64{rapid.SampledFrom([]float64{1, 1, 2.5}).Draw(t, "weight")}, n))
-		if got, want := w.Rendezvous(key, n), partition.Rendezvous(key, n); got != want {
+		w := bucketWeights(slices.Repeat([]float64{rapid.SampledFrom([]float64{1, 1, 2.5}).Draw(t, "weight")}, n))
+		if got, want := w.Rendezvous(key, n), rendezvous(key, n); got != want {
 			t.Fatalf("with equal weights %d, without %d", got, want)
 		}
 	})
@@ -213,10 +203,10 @@ func TestRendezvousWithoutWeights(t *testing.T) {
 // TestShares compares observed and predicted partition shares with a chi-squared test (α below
 // about 1e-6).
 func TestShares(t *testing.T) {
-	for _, c := range append(customClients(t), named(t, "java")) {
+	for _, c := range append(customClients(t), client(t, "java")) {
 		for _, n := range []int{1, 2, 6, 12, 100} {
 			got := make([]float64, n)
-			reduced(changeOf(c, n, c, n), manyHashes, func(p, _ int) { got[p]++ })
+			forEachHash(changeOf(c, n, c, n), manyHashes, func(p, _ int) { got[p]++ })
 			want := slices.Repeat([]float64{1 / float64(n)}, n)
 			if c.Reduction.Shares != nil {
 				want = c.Reduction.Shares(n)
@@ -241,7 +231,7 @@ func TestShares(t *testing.T) {
 // mappings.
 func TestExpectedOfCustomMappings(t *testing.T) {
 	const hashes = 10_000 // gives a standard deviation of at most 0.005
-	all := append(customClients(t), named(t, "java"))
+	all := append(customClients(t), client(t, "java"))
 	compared := 0
 	for _, from := range all {
 		for _, to := range all {
@@ -256,16 +246,16 @@ func TestExpectedOfCustomMappings(t *testing.T) {
 				}
 				compared++
 				moved := 0
-				fed := make([]int, count[1]) // 1 + the source partition, or -1 for several sources
-				reduced(change, hashes, func(a, b int) {
+				source := make([]int, count[1]) // 1 + the source partition, or -1 for several sources
+				forEachHash(change, hashes, func(a, b int) {
 					if a != b {
 						moved++
 					}
 					switch {
-					case fed[b] == 0:
-						fed[b] = 1 + a
-					case fed[b] != 1+a:
-						fed[b] = -1
+					case source[b] == 0:
+						source[b] = 1 + a
+					case source[b] != 1+a:
+						source[b] = -1
 					}
 				})
 				if got := float64(moved) / hashes; math.Abs(got-want) > 0.02 {
@@ -274,7 +264,7 @@ func TestExpectedOfCustomMappings(t *testing.T) {
 				if from.Name == "ring:1" { // with so few points, a split can be clean by chance
 					continue
 				}
-				if clean := count[1]%count[0] == 0 && !slices.Contains(fed, -1); change.CleanSplit() != clean {
+				if clean := count[1]%count[0] == 0 && !slices.Contains(source, -1); change.CleanSplit() != clean {
 					t.Errorf("%s/%d to %s/%d: clean split %v, want %v (%s)", from.Name, count[0], to.Name, count[1], change.CleanSplit(), clean, change.Split())
 				}
 			}
@@ -290,7 +280,7 @@ func TestMaglevSlots(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		size := rapid.SampledFrom([]int{2, 3, 5, 7, 11, 211, 1009}).Draw(t, "size")
 		n := rapid.IntRange(1, size).Draw(t, "buckets")
-		m, err := partition.NewMaglev(n, size)
+		m, err := newMaglev(n, size)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -308,7 +298,7 @@ func TestMaglevSlots(t *testing.T) {
 func TestRingIsUneven(t *testing.T) {
 	for _, points := range []int{1, 25, 100, 400} {
 		const buckets = 1000
-		r, err := partition.NewRing(buckets, points)
+		r, err := newRing(buckets, points)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -329,7 +319,7 @@ func TestRingIsUneven(t *testing.T) {
 func TestRingAgainstSearch(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		buckets, points := rapid.IntRange(1, 40).Draw(t, "buckets"), rapid.IntRange(1, 20).Draw(t, "points")
-		r, err := partition.NewRing(buckets, points)
+		r, err := newRing(buckets, points)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -360,7 +350,7 @@ func splitMix(x uint64) uint64 {
 
 // TestCustomDigests checks that Digests.Place and Sweep agree with Client.Place.
 func TestCustomDigests(t *testing.T) {
-	var table partition.KeyTable
+	var table KeyTable
 	for i := range 500 {
 		if _, err := table.Add(fmt.Appendf(nil, "user-%d", i), int64(i), 0, 0); err != nil {
 			t.Fatal(err)
@@ -371,8 +361,8 @@ func TestCustomDigests(t *testing.T) {
 	}
 	counts := []int{1, 2, 7, 12, 100}
 	for _, c := range customClients(t) {
-		d := partition.NewDigests(&table, c)
-		placements := make([]partition.Placement, d.Len())
+		d := NewDigests(&table, c)
+		placements := make([]Placement, d.Len())
 		want := map[int][]int64{}
 		for _, n := range counts {
 			d.Place(placements, n)
@@ -386,8 +376,8 @@ func TestCustomDigests(t *testing.T) {
 				}
 			}
 		}
-		got := make(chan partition.Histogram, len(counts))
-		if err := d.Sweep(t.Context(), &table, counts, func(h partition.Histogram) {
+		got := make(chan Histogram, len(counts))
+		if err := d.Sweep(t.Context(), &table, counts, func(h Histogram) {
 			h.Records = slices.Clone(h.Records)
 			got <- h
 		}); err != nil {
@@ -412,12 +402,12 @@ func TestLookupCustom(t *testing.T) {
 		"jump": "jump", "rendezvous": "rendezvous", "rendezvous:1/1": "rendezvous", "rendezvous:3/1.50/1": "rendezvous:3/1.5",
 		"ring": "ring:100", "ring:100": "ring:100", "ring:0100": "ring:100", "ring:1": "ring:1", "maglev": "maglev:65537", "maglev:7": "maglev:7",
 	} {
-		c, err := partition.Lookup(name)
+		c, err := Lookup(name)
 		if err != nil || c.Name != want || !c.Custom || c.Unit != "partition" || c.System != "Kafka" {
 			t.Errorf("%s: got %v, %v; want %s", name, c, err, want)
 			continue
 		}
-		if again := named(t, c.Name); again != c {
+		if again := client(t, c.Name); again != c {
 			t.Errorf("%s and %s resolve to different clients", name, c.Name)
 		}
 	}
@@ -427,31 +417,31 @@ func TestLookupCustom(t *testing.T) {
 		"maglev:99999999": "want a prime from 2 to 4194304", "rendezvous:0/1": `"0" is not a weight`, "rendezvous:1,2": "is not a weight", "rendezvous:NaN": "is not a weight",
 		"Ring": "did you mean ring", "jmup": "did you mean jump",
 	} {
-		if _, err := partition.Lookup(name); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := Lookup(name); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got error %v, want %q", name, err, want)
 		}
 	}
-	for name, most := range map[string]int{"jump": partition.MaxPartitions, "rendezvous": 10000, "ring": 10485, "ring:1": 1 << 20, "maglev": 65537} {
-		c := named(t, name)
+	for name, most := range map[string]int{"jump": MaxPartitions, "rendezvous": 10000, "ring": 10485, "ring:1": 1 << 20, "maglev": 65537} {
+		c := client(t, name)
 		if c.Allows(most) != nil || c.Allows(most+1) == nil {
 			t.Errorf("%s: limit %d: got %v at the limit and %v above it", name, most, c.Allows(most), c.Allows(most+1))
 		}
 	}
-	for _, c := range partition.Clients() {
+	for _, c := range Clients() {
 		if c.Custom || strings.Contains(c.Name, ":") {
 			t.Errorf("Clients includes the custom mapping %s", c.Name)
 		}
 	}
 }
 
-func TestNewRingRefused(t *testing.T) {
+func TestInvalidTableSizes(t *testing.T) {
 	for _, row := range []struct{ buckets, points int }{{0, 1}, {1, 0}, {1, 10_001}, {105, 10_000}, {math.MaxInt32, 1}} {
-		if _, err := partition.NewRing(row.buckets, row.points); err == nil {
+		if _, err := newRing(row.buckets, row.points); err == nil {
 			t.Errorf("accepted a ring of %d buckets with %d points", row.buckets, row.points)
 		}
 	}
 	for _, row := range []struct{ buckets, size int }{{0, 7}, {8, 7}, {1, 9}, {1, 1}, {1, 1 << 23}} {
-		if _, err := partition.NewMaglev(row.buckets, row.size); err == nil {
+		if _, err := newMaglev(row.buckets, row.size); err == nil {
 			t.Errorf("accepted a Maglev table of %d buckets with %d slots", row.buckets, row.size)
 		}
 	}
@@ -464,11 +454,11 @@ func FuzzLookup(f *testing.F) {
 		f.Add(name)
 	}
 	f.Fuzz(func(t *testing.T, name string) {
-		c, err := partition.Lookup(name)
+		c, err := Lookup(name)
 		if err != nil {
 			return
 		}
-		if again, err := partition.Lookup(c.Name); err != nil || again != c {
+		if again, err := Lookup(c.Name); err != nil || again != c {
 			t.Fatalf("%q has the canonical name %s, which resolves to %v, %v", name, c.Name, again, err)
 		}
 		if err := c.Allows(2); err == nil && c.Hash.Bits == 32 {

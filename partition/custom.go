@@ -20,24 +20,24 @@ type CustomMapping struct {
 	Description string // summary for the client list
 	Source      string // URL of the paper
 
-	make func(c *Client, parameter string) error // sets Reduction and MaxCount
+	configure func(c *Client, parameter string) error // sets Reduction and MaxCount
 }
 
 var customs = []CustomMapping{
 	{
 		Name: "jump", Description: "Moves the fewest possible keys when partitions are added, and needs no lookup table.",
-		Source: "https://arxiv.org/abs/1406.2294",
-		make:   func(c *Client, _ string) error { c.Reduction = jumpReduction; return nil },
+		Source:    "https://arxiv.org/abs/1406.2294",
+		configure: func(c *Client, _ string) error { c.Reduction = jumpReduction; return nil },
 	},
 	{
 		Name: "rendezvous", Parameter: "partition weights, such as 3/1/1.5 (unlisted partitions have weight 1)", Pattern: "[0-9][0-9eE.+/-]*",
 		Description: "Picks the highest-scoring partition. Moves the fewest possible keys and supports weights.",
 		Source:      "https://doi.org/10.1109/90.663936",
-		make: func(c *Client, parameter string) error {
-			var w Weights
+		configure: func(c *Client, parameter string) error {
+			var w bucketWeights
 			if parameter != "" {
 				var err error
-				if w, err = ParseWeights(parameter); err != nil {
+				if w, err = parseWeights(parameter); err != nil {
 					return err
 				}
 			}
@@ -49,7 +49,7 @@ var customs = []CustomMapping{
 		Name: "ring", Parameter: "the number of ring points per partition, 1 to 10000", Pattern: "[0-9]+", Default: "100",
 		Description: "Picks the next point on a hash ring. Moves few keys, but partitions get unequal shares.",
 		Source:      "https://doi.org/10.1145/258533.258660",
-		make: func(c *Client, parameter string) error {
+		configure: func(c *Client, parameter string) error {
 			points, err := strconv.Atoi(parameter)
 			if err != nil || points < 1 || points > ringMaxPoints {
 				return fmt.Errorf("%q is not a number of points per partition: want 1 to %d, as in ring:100", parameter, ringMaxPoints)
@@ -62,7 +62,7 @@ var customs = []CustomMapping{
 		Name: "maglev", Parameter: "the lookup table size, a prime number", Pattern: "[0-9]+", Default: "65537",
 		Description: "Uses an evenly filled lookup table. Moves slightly more keys than the minimum.",
 		Source:      "https://www.usenix.org/conference/nsdi16/technical-sessions/presentation/eisenbud",
-		make: func(c *Client, parameter string) error {
+		configure: func(c *Client, parameter string) error {
 			size, err := strconv.Atoi(parameter)
 			if err != nil {
 				return fmt.Errorf("%q is not a number of slots: want a prime, as in maglev:65537", parameter)
@@ -78,8 +78,8 @@ var customs = []CustomMapping{
 		Name: "bounded", Parameter: "the load limit as a multiple of the mean, and optionally the ring points, as in 1.25/100", Pattern: "[0-9.]+(/[0-9]+)?", Default: "1.25",
 		Description: "Uses a hash ring and skips full partitions. Requires the load of every key.",
 		Source:      "https://arxiv.org/abs/1608.01350",
-		make: func(c *Client, parameter string) error {
-			b, err := ParseBoundedLoads(parameter)
+		configure: func(c *Client, parameter string) error {
+			b, err := parseBoundedLoads(parameter)
 			if err != nil {
 				return err
 			}
@@ -106,7 +106,7 @@ func CustomOf(name string) (m CustomMapping, ok bool) {
 
 // Client returns the mapping configured with its default parameter.
 func (m CustomMapping) Client() *Client {
-	c, err := m.With(m.Default)
+	c, err := m.with(m.Default)
 	if err != nil {
 		panic(err) // default parameters are always valid
 	}
@@ -114,17 +114,17 @@ func (m CustomMapping) Client() *Client {
 }
 
 // customCache maps names to *Client, so that clients can be compared by pointer.
-var made sync.Map
+var customCache sync.Map
 
 // with returns the cached client for a parameter. An empty parameter selects the default.
-func (m CustomMapping) With(parameter string) (*Client, error) {
+func (m CustomMapping) with(parameter string) (*Client, error) {
 	if parameter == "" {
 		parameter = m.Default
 	}
 	if parameter != "" && m.Parameter == "" {
 		return nil, fmt.Errorf("client %s has no parameter: want %[1]s, not %[1]s:%[2]s", m.Name, parameter)
 	}
-	if c, ok := made.Load(m.Name + ":" + parameter); ok {
+	if c, ok := customCache.Load(m.Name + ":" + parameter); ok {
 		return c.(*Client), nil
 	}
 	c := &Client{
@@ -132,12 +132,12 @@ func (m CustomMapping) With(parameter string) (*Client, error) {
 		Option: "custom partitioner", Checked: VerifiedByDocs, Source: m.Source,
 		Notes: []string{m.Description, "No client includes this partitioner. Every producer of the topic must implement it."},
 	}
-	if err := m.make(c, parameter); err != nil {
+	if err := m.configure(c, parameter); err != nil {
 		return nil, fmt.Errorf("client %s:%s: %w", m.Name, parameter, err)
 	}
 	c.Name = c.Reduction.Name
-	kept, _ := made.LoadOrStore(c.Name, c)
-	made.Store(m.Name+":"+parameter, kept)
+	kept, _ := customCache.LoadOrStore(c.Name, c)
+	customCache.Store(m.Name+":"+parameter, kept)
 	return kept.(*Client), nil
 }
 
@@ -152,6 +152,6 @@ func lookupCustom(name string) (c *Client, ok bool, err error) {
 	if given && parameter == "" {
 		return nil, true, fmt.Errorf("client %q: the parameter is missing: want %s", name, m.Name)
 	}
-	c, err = m.With(parameter)
+	c, err = m.with(parameter)
 	return c, true, err
 }

@@ -10,7 +10,7 @@ type Digests struct {
 
 	// assigned caches each key's partition for clients that need loads. It is nil for other
 	// clients.
-	assigned *tables[[]int32]
+	assigned *tableCache[[]int32]
 }
 
 // NewDigests hashes every key in the table. For redacted keys it reads the stored hashes, and
@@ -19,7 +19,7 @@ func NewDigests(t *KeyTable, c *Client) *Digests {
 	d := newDigests(t, c)
 	if c.NeedsLoads() {
 		loads := d.loads(t)
-		d.assigned = newTables(func(n int) ([]int32, int, error) {
+		d.assigned = newTableCache(func(n int) ([]int32, int, error) {
 			return c.Reduction.Assign(d.narrow, loads, n), d.Len(), nil
 		})
 	}
@@ -52,7 +52,7 @@ func newDigests(t *KeyTable, c *Client) *Digests {
 	switch {
 	case c.Hash.Name == murmur2Hash.Name: // the common case has a SIMD implementation
 		d.narrow = make([]uint32, t.Len())
-		t.Murmur2(d.narrow)
+		t.murmur2All(d.narrow)
 	case c.Hash.Sum32 != nil:
 		d.narrow = make([]uint32, t.Len())
 		for i := range d.narrow {
@@ -102,10 +102,10 @@ func (d *Digests) Client() *Client { return d.client }
 // Place writes each key's placement among n partitions to placements, which must have
 // [Digests.Len] elements. It panics if n is invalid.
 func (d *Digests) Place(placements []Placement, n int) {
-	checkCount(n)
+	mustBeValidCount(n)
 	placements = placements[:d.Len()]
 	if d.assigned != nil {
-		for i, p := range d.assigned.of(n) {
+		for i, p := range d.assigned.get(n) {
 			placements[i] = Placement(p)
 		}
 	} else if reduce := d.client.Reduction.Prepare; d.narrow != nil && reduce != nil {
@@ -132,8 +132,8 @@ func (d *Digests) Place(placements []Placement, n int) {
 // PlaceKey returns the placement of key i among n partitions. It panics if n is invalid.
 func (d *Digests) PlaceKey(i, n int) Placement {
 	if d.assigned != nil && d.hashes(i) {
-		checkCount(n)
-		return Placement(d.assigned.of(n)[i])
+		mustBeValidCount(n)
+		return Placement(d.assigned.get(n)[i])
 	}
 	digest := Digest{}
 	if d.narrow != nil {

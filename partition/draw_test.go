@@ -24,7 +24,7 @@ func TestMixIsSplitMix64(t *testing.T) {
 
 // TestDrawAvalanche checks that changing any argument flips half of the output bits. It catches
 // arguments that are ignored or that cancel each other.
-func TestDrawDependsOnEveryPartOfItsName(t *testing.T) {
+func TestDrawAvalanche(t *testing.T) {
 	const draws = 20_000
 	names := map[string]func(i uint64) (a, b uint64){
 		"seed":   func(i uint64) (a, b uint64) { return Draw(i, 7, 3, 5), Draw(i+1, 7, 3, 5) },

@@ -52,7 +52,7 @@ var encodingNames = map[string]KeyEncoding{
 	"hex": Hex, "base64": Base64,
 }
 
-const KeyEncodingNames = "raw, json, int32, int64, uuid, uuid-binary, avro:<schema id>, hex, base64"
+const keyEncodingNames = "raw, json, int32, int64, uuid, uuid-binary, avro:<schema id>, hex, base64"
 
 // KeyEncodingHelp lists the bytes that each encoding produces, one encoding per line.
 const KeyEncodingHelp = `raw          the text unchanged (StringSerializer); also for keys that are already JSON
@@ -81,7 +81,7 @@ func ParseKeyEncoding(name string) (KeyEncoding, error) {
 	if name == "avro" {
 		return KeyEncoding{}, errors.New(`key encoding "avro" needs the schema id, as in avro:42`)
 	}
-	return KeyEncoding{}, fmt.Errorf("unknown key encoding %q: want one of %s", name, KeyEncodingNames)
+	return KeyEncoding{}, fmt.Errorf("unknown key encoding %q: want one of %s", name, keyEncodingNames)
 }
 
 // String returns the name that [ParseKeyEncoding] takes.
@@ -260,11 +260,11 @@ func (c *Client) ForEncoding(e KeyEncoding) *Client {
 	object.Text, object.Size = false, size
 	switch c.Name {
 	case "spring-hashcode":
-		object.Hash = word(name, 32, hashCode)
+		object.Hash = newHash32(name, 32, hashCode)
 	case "flink":
-		object.Hash = flinkOf(name, hashCode)
+		object.Hash = newFlinkHash(name, hashCode)
 	case "pulsar-java":
-		object.Hash = word("javahash of Base64", 32, func(key []byte) uint32 {
+		object.Hash = newHash32("javahash of Base64", 32, func(key []byte) uint32 {
 			return javaStringHash([]byte(base64.StdEncoding.EncodeToString(key)))
 		})
 	default:

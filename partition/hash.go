@@ -12,7 +12,7 @@ type Hash struct {
 	Sum32 func(key []byte) uint32 // like Sum; nil for hashes wider than 32 bits
 }
 
-func word(name string, bits int, sum32 func(key []byte) uint32) Hash {
+func newHash32(name string, bits int, sum32 func(key []byte) uint32) Hash {
 	return Hash{
 		Name:  name,
 		Bits:  bits,
@@ -22,12 +22,12 @@ func word(name string, bits int, sum32 func(key []byte) uint32) Hash {
 }
 
 var (
-	murmur2Hash = word("murmur2", 32, Murmur2)
-	crc32Hash   = word("crc32", 32, crc32.ChecksumIEEE)
-	fnv1aHash   = word("fnv1a", 32, FNV1a)
+	murmur2Hash = newHash32("murmur2", 32, Murmur2)
+	crc32Hash   = newHash32("crc32", 32, crc32.ChecksumIEEE)
+	fnv1aHash   = newHash32("fnv1a", 32, fnv1a)
 )
 
-func FNV1a(key []byte) uint32 {
+func fnv1a(key []byte) uint32 {
 	const prime = 0x01000193
 	h := uint32(0x811c9dc5)
 	for _, b := range key {

@@ -27,7 +27,7 @@ import (
 
 // seedKeys returns keys that expose common bugs: hashes at the int32 limits, all short lengths,
 // high tail bytes, invalid UTF-8 and Redis hash tags.
-func trapKeys() [][]byte {
+func seedKeys() [][]byte {
 	var keys [][]byte
 	for _, s := range []string{
 		"a7d6506c", "3334f6a5", "a5d4305c", "027d5343", "e3871844", "039d77d8", // murmur2
@@ -56,11 +56,11 @@ func trapKeys() [][]byte {
 }
 
 // seedCounts includes the limits and counts that expose wrong reductions.
-var trapCounts = []int{1, 2, 3, 6, 7, 12, 16, 50, 97, 1000, 1024, 1 << 30, MaxPartitions}
+var seedCounts = []int{1, 2, 3, 6, 7, 12, 16, 50, 97, 1000, 1024, 1 << 30, MaxPartitions}
 
-func seed(f *testing.F) {
-	for i, key := range trapKeys() {
-		f.Add(key, uint32(trapCounts[i%len(trapCounts)]))
+func addSeeds(f *testing.F) {
+	for i, key := range seedKeys() {
+		f.Add(key, uint32(seedCounts[i%len(seedCounts)]))
 	}
 }
 
@@ -97,7 +97,7 @@ func franzPartitioner(hasher kgo.PartitionerHasher) func(key []byte, n int) int 
 func FuzzMurmur2(f *testing.F) {
 	franz := franzPartitioner(nil)
 	murmur2 := sarama.NewMurmur2Partitioner("t")
-	seed(f)
+	addSeeds(f)
 	f.Fuzz(func(t *testing.T, key []byte, n uint32) {
 		key = append([]byte{}, key...) // never null
 		got := Murmur2(key)
@@ -136,10 +136,10 @@ func FuzzFNV1a(f *testing.F) {
 		compatible    = franzPartitioner(kgo.SaramaCompatHasher(standard))
 		misnamed      = franzPartitioner(kgo.SaramaHasher(standard))
 	)
-	seed(f)
+	addSeeds(f)
 	f.Fuzz(func(t *testing.T, key []byte, n uint32) {
 		key = append([]byte{}, key...)
-		if got, want := FNV1a(key), standard(key); got != want {
+		if got, want := fnv1a(key), standard(key); got != want {
 			t.Fatalf("%x: got %08x, want %08x", key, got, want)
 		}
 		for _, n := range []int{anyCount(n), 3, 12, 97, 1024} {
@@ -176,7 +176,7 @@ func bitwiseCRC32(key []byte) uint32 {
 
 func FuzzCRC32(f *testing.F) {
 	consistent := sarama.NewConsistentCRCHashPartitioner("t")
-	seed(f)
+	addSeeds(f)
 	f.Fuzz(func(t *testing.T, key []byte, n uint32) {
 		key = append([]byte{}, key...)
 		hash := bitwiseCRC32(key)
@@ -211,7 +211,7 @@ func polynomial[T byte | uint16](units []T) uint32 {
 }
 
 func FuzzJavaStringHash(f *testing.F) {
-	seed(f)
+	addSeeds(f)
 	f.Fuzz(func(t *testing.T, key []byte, n uint32) {
 		if got, want := pulsarGoHash(key), polynomial(key); got != want {
 			t.Fatalf("pulsar-go, %x: got %08x, want %08x", key, got, want)
@@ -288,7 +288,7 @@ func exactKafkaJS(key []byte) uint32 {
 }
 
 func FuzzKafkaJSFloat(f *testing.F) {
-	seed(f)
+	addSeeds(f)
 	f.Fuzz(func(t *testing.T, key []byte, n uint32) {
 		if len(key) > 1<<12 {
 			key = key[:1<<12] // exact arithmetic is slow
@@ -349,7 +349,7 @@ func signedMurmur3(key []byte, signed bool) int64 {
 }
 
 func FuzzCassandraToken(f *testing.F) {
-	seed(f)
+	addSeeds(f)
 	f.Fuzz(func(t *testing.T, key []byte, n uint32) {
 		published, _ := murmur3.Sum128(key)
 		if got := signedMurmur3(key, false); got != int64(published) {
@@ -393,7 +393,7 @@ func bitwiseCRC16(data []byte) uint16 {
 var tagPattern = regexp.MustCompile(`(?s)^[^{]*\{([^}]+)\}`)
 
 func FuzzRedisSlot(f *testing.F) {
-	seed(f)
+	addSeeds(f)
 	f.Fuzz(func(t *testing.T, key []byte, n uint32) {
 		tag := key
 		if match := tagPattern.FindSubmatch(key); match != nil {
@@ -430,7 +430,7 @@ func FuzzEvenRanges(f *testing.F) {
 		limit := new(big.Int).Lsh(big.NewInt(1), 128)
 		for _, n := range []int{anyCount(random), 1, 2, 3, 7, MaxPartitions} {
 			d := Digest{Hi: hi, Lo: lo}
-			digests := []*big.Int{d.Big(), new(big.Int).Sub(limit, big.NewInt(1))}
+			digests := []*big.Int{d.bigInt(), new(big.Int).Sub(limit, big.NewInt(1))}
 			// Test both sides of shard boundaries, including the last.
 			width := new(big.Int).Div(limit, big.NewInt(int64(n)))
 			for _, k := range []int64{int64(hi % uint64(n)), int64(n - 1), int64(n)} {
@@ -462,7 +462,7 @@ func keyGroups(parallelism int) int {
 }
 
 func FuzzFlink(f *testing.F) {
-	seed(f)
+	addSeeds(f)
 	for _, parallelism := range []uint32{84, 85, 170, 341, 21845, 32767, 32768} {
 		f.Add([]byte("user-1042"), parallelism)
 	}
@@ -496,8 +496,8 @@ func FuzzFlink(f *testing.F) {
 // FuzzPlace checks, for every client and key type, that Place never panics, stays in range and
 // agrees with PlaceDigest.
 func FuzzPlace(f *testing.F) {
-	for i, key := range trapKeys() {
-		f.Add(key, i%7 == 0, uint32(trapCounts[i%len(trapCounts)]-1))
+	for i, key := range seedKeys() {
+		f.Add(key, i%7 == 0, uint32(seedCounts[i%len(seedCounts)]-1))
 	}
 	clients := Clients()
 	for _, c := range Clients() {

@@ -67,7 +67,7 @@ func (h *Redacted) Len() int {
 // AppendDigests appends the redacted form of a non-empty key to dst: one big-endian digest for
 // each of Hashes. It also updates UTF8, RunesMax and Size. Every hash must have a Sum function.
 func (h *Redacted) AppendDigests(dst, key []byte) []byte {
-	h.note(&Redacted{UTF8: utf8.Valid(key), RunesMax: utf8.RuneCount(key), Size: len(key)})
+	h.mergeProperties(&Redacted{UTF8: utf8.Valid(key), RunesMax: utf8.RuneCount(key), Size: len(key)})
 	var word [16]byte
 	for _, hash := range h.Hashes {
 		d := hash.Sum(key)
@@ -78,7 +78,7 @@ func (h *Redacted) AppendDigests(dst, key []byte) []byte {
 	return dst
 }
 
-func (h *Redacted) note(other *Redacted) {
+func (h *Redacted) mergeProperties(other *Redacted) {
 	switch {
 	case other.RunesMax == 0:
 		return
@@ -97,7 +97,7 @@ func (h *Redacted) note(other *Redacted) {
 // that both have, in h's order, and drops Names.
 func (h *Redacted) Common(other *Redacted) *Redacted {
 	common := &Redacted{Encoding: h.Encoding, UTF8: h.UTF8, RunesMax: h.RunesMax, Size: h.Size}
-	common.note(other)
+	common.mergeProperties(other)
 	for _, hash := range h.Hashes {
 		if other.find(hash.Name) >= 0 {
 			common.Hashes = append(common.Hashes, hash)
@@ -110,7 +110,7 @@ func (h *Redacted) Common(other *Redacted) *Redacted {
 // other must be a subset of h's.
 func (h *Redacted) Project(dst, digests []byte, other *Redacted) []byte {
 	for _, hash := range other.Hashes {
-		from, bytes := h.place(h.find(hash.Name))
+		from, bytes := h.span(h.find(hash.Name))
 		dst = append(dst, digests[from:from+bytes]...)
 	}
 	return dst
@@ -122,7 +122,7 @@ func (h *Redacted) find(name string) int {
 }
 
 // span returns the offset and length of digest i within a redacted key.
-func (h *Redacted) place(i int) (from, bytes int) {
+func (h *Redacted) span(i int) (from, bytes int) {
 	for _, hash := range h.Hashes[:i] {
 		from += hash.bytes()
 	}
@@ -214,7 +214,7 @@ func (t *KeyTable) RuleOf(i int, c *Client) Rule {
 // [Redacted.Short].
 func (t *KeyTable) Text(i int, e KeyEncoding) KeyText {
 	if !t.isRedacted(i) {
-		return NewKeyText(t.Key(i), e)
+		return newKeyText(t.Key(i), e)
 	}
 	if name, ok := t.redacted.Names[i]; ok {
 		return TextOf(name)
@@ -234,7 +234,7 @@ func (h *Redacted) digests(t *KeyTable, c *Client) *Digests {
 	at := h.find(c.Hash.Name)
 	from, bytes := 0, 0
 	if at >= 0 {
-		from, bytes = h.place(at)
+		from, bytes = h.span(at)
 	}
 	sum := func(i int) (digest Digest) {
 		key := t.Key(i)

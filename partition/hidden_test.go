@@ -10,7 +10,7 @@ import (
 )
 
 // redact returns a redacted copy of the table with the named hashes.
-func hide(t interface{ Fatal(...any) }, table *partition.KeyTable, e partition.KeyEncoding, hashes ...string) *partition.KeyTable {
+func redact(t interface{ Fatal(...any) }, table *partition.KeyTable, e partition.KeyEncoding, hashes ...string) *partition.KeyTable {
 	h := &partition.Redacted{Encoding: e, UTF8: true}
 	for _, name := range hashes {
 		hash, err := partition.HashNamed(name, e)
@@ -19,21 +19,21 @@ func hide(t interface{ Fatal(...any) }, table *partition.KeyTable, e partition.K
 		}
 		h.Hashes = append(h.Hashes, hash)
 	}
-	var hidden partition.KeyTable
+	var redacted partition.KeyTable
 	for i := range table.Len() {
 		key := table.Key(i)
 		if len(key) > 0 {
 			key = h.AppendDigests(nil, key)
 		}
-		if _, err := hidden.Add(key, table.Records(i), table.Bytes(i), 0); err != nil {
+		if _, err := redacted.Add(key, table.Records(i), table.Bytes(i), 0); err != nil {
 			t.Fatal(err)
 		}
 	}
-	hidden.MarkRedacted(h)
-	return &hidden
+	redacted.MarkRedacted(h)
+	return &redacted
 }
 
-func everyHash(e partition.KeyEncoding) []string {
+func allHashNames(e partition.KeyEncoding) []string {
 	seen, names := map[string]bool{}, []string{}
 	for _, c := range partition.Clients() {
 		if name := c.ForEncoding(e).Hash.Name; !c.IgnoresKey() && !seen[name] {
@@ -46,8 +46,8 @@ func everyHash(e partition.KeyEncoding) []string {
 
 // TestRedactedKeys checks that redaction preserves placements for every client that CheckClient
 // accepts.
-func TestHiddenKeys(t *testing.T) {
-	refused, answered := 0, 0
+func TestRedactedKeys(t *testing.T) {
+	refused, accepted := 0, 0
 	rapid.Check(t, func(t *rapid.T) {
 		e := rapid.SampledFrom([]partition.KeyEncoding{partition.Raw, partition.Int64}).Draw(t, "encoding")
 		var table partition.KeyTable
@@ -75,35 +75,35 @@ func TestHiddenKeys(t *testing.T) {
 		if rapid.Bool().Draw(t, "null key") {
 			add(nil)
 		}
-		names := everyHash(e)
+		names := allHashNames(e)
 		hashes := rapid.SliceOfNDistinct(rapid.SampledFrom(names), 1, len(names), func(s string) string { return s }).Draw(t, "hashes")
-		hidden := hide(t, &table, e, hashes...)
+		redacted := redact(t, &table, e, hashes...)
 		n := rapid.IntRange(1, 1000).Draw(t, "partitions")
 		placements := make([]partition.Placement, table.Len())
 		for _, registered := range partition.Clients() {
 			c := registered.ForEncoding(e)
-			if err := hidden.CheckClient(registered, e); err != nil {
+			if err := redacted.CheckClient(registered, e); err != nil {
 				refused++
 				if contains(hashes, c.Hash.Name) && !c.Text && c.MaxRunes == 0 {
 					t.Fatalf("%s: got error %v although its hash is stored", c.Name, err)
 				}
 				continue
 			}
-			answered++
-			d := partition.NewDigests(hidden, c)
+			accepted++
+			d := partition.NewDigests(redacted, c)
 			d.Place(placements, n)
 			for i, got := range placements {
 				if want := c.Place(table.Key(i), n); got != want || d.PlaceKey(i, n) != want {
 					t.Fatalf("%s, key %q: want partition %v of %d, got %v and %v after redaction", c.Name, table.Key(i), want, n, got, d.PlaceKey(i, n))
 				}
-				if got, want := hidden.RuleOf(i, c), c.RuleOf(table.Key(i)); got != want {
+				if got, want := redacted.RuleOf(i, c), c.RuleOf(table.Key(i)); got != want {
 					t.Fatalf("%s: want rule %v for key %q, got %v after redaction", c.Name, want, table.Key(i), got)
 				}
 			}
 		}
 	})
-	if refused < 100 || answered < 100 {
-		t.Errorf("%d clients rejected and %d accepted, want at least 100 of each", refused, answered)
+	if refused < 100 || accepted < 100 {
+		t.Errorf("%d clients rejected and %d accepted, want at least 100 of each", refused, accepted)
 	}
 }
 
@@ -123,7 +123,7 @@ func int64Key(n int64) []byte {
 
 // TestRedactedDigests uses published values: Kafka's UtilsTest.java (murmur2), the CRC-32/ISO-HDLC
 // check value, RFC 9923 (FNV-1a) and RFC 1321 (MD5).
-func TestHiddenDigests(t *testing.T) {
+func TestRedactedDigests(t *testing.T) {
 	for _, row := range []struct{ hash, key, want string }{
 		{"murmur2", "21", "murmur2:c5f2f8ec"},
 		{"crc32", "123456789", "crc32:cbf43926"},
@@ -144,13 +144,13 @@ func TestHiddenDigests(t *testing.T) {
 
 // TestShortKeysAreRecoverable inverts murmur2 for 4-byte keys, to confirm the warning in the
 // Redacted documentation.
-func TestShortKeysAreNoSecret(t *testing.T) {
+func TestShortKeysAreRecoverable(t *testing.T) {
 	const m, inverse, seed = 0x5bd1e995, 0xe59b19bd, 0x9747b28c
 	one := uint32(m)
 	if one *= inverse; one != 1 {
 		t.Fatalf("%#x is not the inverse", uint32(inverse))
 	}
-	backwards := func(x uint32, shift int) uint32 { // inverts x ^= x >> shift
+	unshift := func(x uint32, shift int) uint32 { // inverts x ^= x >> shift
 		y := x
 		for range 32/shift + 1 {
 			y = x ^ y>>shift
@@ -164,24 +164,24 @@ func TestShortKeysAreNoSecret(t *testing.T) {
 	h := &partition.Redacted{Hashes: []partition.Hash{murmur2}, UTF8: true}
 	for _, key := range []string{"7421", "user", "\x00\x00\x04\xd2", "\xff\xfe\x80\x00"} {
 		x := binary.BigEndian.Uint32(h.AppendDigests(nil, []byte(key)))
-		x = backwards(backwards(x, 15)*inverse, 13)
+		x = unshift(unshift(x, 15)*inverse, 13)
 		start := uint32(seed) ^ 4
 		x ^= start * m
-		x = backwards(x*inverse, 24) * inverse
+		x = unshift(x*inverse, 24) * inverse
 		if got := string(binary.LittleEndian.AppendUint32(nil, x)); got != key {
 			t.Errorf("%q came back as %q", key, got)
 		}
 	}
 }
 
-func TestReplays(t *testing.T) {
+func TestCheckClient(t *testing.T) {
 	var table partition.KeyTable
 	for _, key := range []string{"", "user-7", "\xff"} {
 		if _, err := table.Add([]byte(key), 1, 0, 0); err != nil {
 			t.Fatal(err)
 		}
 	}
-	hidden := hide(t, &table, partition.Raw, "murmur2", "crc32", "javahash", "md5")
+	redacted := redact(t, &table, partition.Raw, "murmur2", "crc32", "javahash", "md5")
 	for name, want := range map[string]string{
 		"java":             "",
 		"librdkafka":       "",
@@ -194,7 +194,7 @@ func TestReplays(t *testing.T) {
 			t.Fatal(err)
 		}
 		got := ""
-		if err := hidden.CheckClient(c, partition.Raw); err != nil {
+		if err := redacted.CheckClient(c, partition.Raw); err != nil {
 			got = err.Error()
 		}
 		if got != want {
@@ -205,7 +205,7 @@ func TestReplays(t *testing.T) {
 		}
 	}
 	c, _ := partition.Lookup("java")
-	if err := hidden.CheckClient(c, partition.Int64); err == nil || !strings.Contains(err.Error(), "use --key-encoding raw") {
+	if err := redacted.CheckClient(c, partition.Int64); err == nil || !strings.Contains(err.Error(), "use --key-encoding raw") {
 		t.Errorf("another encoding: %v", err)
 	}
 	if _, err := partition.HashNamed("murmur4", partition.Raw); err == nil || !strings.Contains(err.Error(), "murmur2, crc32, fnv1a") {

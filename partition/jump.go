@@ -7,7 +7,7 @@ import "strconv"
 //
 // Source: Lamping and Veach, "A fast, minimal memory, consistent hash algorithm", 2014 (arXiv
 // 1406.2294).
-func Jump(key uint64, n int) int {
+func jump(key uint64, n int) int {
 	if n < 1 {
 		panic("jump: " + strconv.Itoa(n) + " buckets: want 1 or more")
 	}
@@ -21,7 +21,7 @@ func Jump(key uint64, n int) int {
 }
 
 var jumpReduction = func() Reduction {
-	r := narrow("jump", "jump(u, n)", func(h uint32, n int32) int { return Jump(uint64(h), int(n)) })
+	r := newReduction32("jump", "jump(u, n)", func(h uint32, n int32) int { return jump(uint64(h), int(n)) })
 	r.Monotone, r.Moved = true, movedToNew
 	return r
 }()

@@ -61,7 +61,7 @@ func NewKeyTable(c KeyColumns) (*KeyTable, error) {
 		if c.Bytes != nil {
 			bytes = c.Bytes[i]
 		}
-		if err := t.grow(c.Records[i], bytes); err != nil {
+		if err := t.addToTotals(c.Records[i], bytes); err != nil {
 			return nil, err
 		}
 	}
@@ -89,7 +89,7 @@ func (t *KeyTable) Add(key []byte, records, bytes int64, tenant int) (int, error
 	if key == nil && t.null != 0 {
 		return 0, errors.New("the null key was added twice")
 	}
-	if err := t.grow(records, bytes); err != nil {
+	if err := t.addToTotals(records, bytes); err != nil {
 		return 0, err
 	}
 	if key == nil {
@@ -121,7 +121,7 @@ func appendSparse[T int32 | int64](column []T, i int, value T) []T {
 // Count adds records and bytes to key i. It fails, and changes nothing, if a
 // total would exceed the range of int64.
 func (t *KeyTable) Count(i int, records, bytes int64) error {
-	if err := t.grow(records, bytes); err != nil {
+	if err := t.addToTotals(records, bytes); err != nil {
 		return err
 	}
 	t.records[i] += records
@@ -135,7 +135,7 @@ func (t *KeyTable) Count(i int, records, bytes int64) error {
 	return nil
 }
 
-func (t *KeyTable) grow(records, bytes int64) error {
+func (t *KeyTable) addToTotals(records, bytes int64) error {
 	if records < 0 || bytes < 0 {
 		return errors.New("records and bytes must not be negative")
 	}
@@ -159,7 +159,7 @@ func (t *KeyTable) WithRecords(records []int64) (*KeyTable, error) {
 	view := *t
 	view.records, view.totalRecords, view.totalBytes = records, 0, 0
 	for i, n := range records {
-		if err := view.grow(n, t.Bytes(i)); err != nil {
+		if err := view.addToTotals(n, t.Bytes(i)); err != nil {
 			return nil, err
 		}
 	}

@@ -48,7 +48,7 @@ func TestKeyTable(t *testing.T) {
 }
 
 // TestKeyTableOptionalColumns checks that sizes and tenants can be omitted or added later.
-func TestKeyTableWithout(t *testing.T) {
+func TestKeyTableOptionalColumns(t *testing.T) {
 	var table partition.KeyTable
 	for _, key := range []string{"a", "b"} {
 		if _, err := table.Add([]byte(key), 1, 0, 0); err != nil {
@@ -77,10 +77,10 @@ func TestKeyTableLimits(t *testing.T) {
 		t.Fatal(err)
 	}
 	for what, err := range map[string]error{
-		"second null key":  second(table.Add(nil, 0, 0, 0)),
-		"too many records": second(table.Add([]byte("a"), 1, 0, 0)),
-		"too many bytes":   second(table.Add([]byte("a"), 0, math.MaxInt64, 0)),
-		"negative records": second(table.Add([]byte("a"), -1, 0, 0)),
+		"second null key":  errorOf(table.Add(nil, 0, 0, 0)),
+		"too many records": errorOf(table.Add([]byte("a"), 1, 0, 0)),
+		"too many bytes":   errorOf(table.Add([]byte("a"), 0, math.MaxInt64, 0)),
+		"negative records": errorOf(table.Add([]byte("a"), -1, 0, 0)),
 		"negative bytes":   table.Count(0, 0, -1),
 		"more records":     table.Count(0, 1, 0),
 		"more bytes":       table.Count(0, 0, math.MaxInt64),
@@ -94,10 +94,10 @@ func TestKeyTableLimits(t *testing.T) {
 	}
 }
 
-func second(_ int, err error) error { return err }
+func errorOf(_ int, err error) error { return err }
 
 // TestKeyCapacity checks that appending to a key does not overwrite the next key.
-func TestKeyOfTable(t *testing.T) {
+func TestKeyCapacity(t *testing.T) {
 	var table partition.KeyTable
 	for _, key := range []string{"a", "b"} {
 		if _, err := table.Add([]byte(key), 1, 0, 0); err != nil {

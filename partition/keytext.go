@@ -19,7 +19,7 @@ type KeyText struct {
 	KeyHex string `json:"keyHex,omitempty"`
 }
 
-func NewKeyText(key []byte, encoding KeyEncoding) KeyText {
+func newKeyText(key []byte, encoding KeyEncoding) KeyText {
 	if key == nil {
 		return KeyText{}
 	}
@@ -62,14 +62,14 @@ func (k KeyText) Name() string {
 	case k.Key == nil:
 		return "null"
 	case k.KeyHex != "":
-		return beginning("0x" + k.KeyHex)
+		return truncate("0x" + k.KeyHex)
 	case *k.Key == "" || *k.Key == "null" || strings.ContainsAny(*k.Key, " \t\""):
-		return `"` + beginning(*k.Key) + `"`
+		return `"` + truncate(*k.Key) + `"`
 	}
-	return beginning(*k.Key)
+	return truncate(*k.Key)
 }
 
-func beginning(text string) string {
+func truncate(text string) string {
 	if utf8.RuneCountInString(text) <= nameRunes {
 		return text
 	}

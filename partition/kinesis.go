@@ -25,16 +25,16 @@ var evenRanges = Reduction{
 		hi, r := bits.Div64(1, 0, uint64(n))
 		lo, _ := bits.Div64(r, 0, uint64(n))
 		// Because the width is rounded down, d·n / 2^128 may be one less than the correct shard.
-		q := scale(d, n)
-		if !less(d, mul(hi, lo, q+1)) {
+		q := scale128(d, n)
+		if !less128(d, mul128(hi, lo, q+1)) {
 			q++
 		}
 		return int(min(q, uint64(n-1)))
 	},
 }
 
-// scale returns floor(d·n / 2^128).
-func scale(d Digest, n int) uint64 {
+// scale128 returns floor(d·n / 2^128).
+func scale128(d Digest, n int) uint64 {
 	hiHi, hiLo := bits.Mul64(d.Hi, uint64(n))
 	loHi, _ := bits.Mul64(d.Lo, uint64(n))
 	_, carry := bits.Add64(hiLo, loHi, 0)
@@ -42,14 +42,14 @@ func scale(d Digest, n int) uint64 {
 }
 
 // mul128 returns (hi, lo)·q modulo 2^128.
-func mul(hi, lo, q uint64) Digest {
+func mul128(hi, lo, q uint64) Digest {
 	h, l := bits.Mul64(lo, q)
 	return Digest{Hi: hi*q + h, Lo: l}
 }
 
-func less(a, b Digest) bool { return a.Hi < b.Hi || a.Hi == b.Hi && a.Lo < b.Lo }
+func less128(a, b Digest) bool { return a.Hi < b.Hi || a.Hi == b.Hi && a.Lo < b.Lo }
 
-func (d Digest) Big() *big.Int {
+func (d Digest) bigInt() *big.Int {
 	n := new(big.Int).SetUint64(d.Hi)
 	return n.Lsh(n, 64).Or(n, new(big.Int).SetUint64(d.Lo))
 }

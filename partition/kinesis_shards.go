@@ -36,7 +36,7 @@ func KinesisShards(r io.Reader) (*Client, int, error) {
 		Name:    streamRanges,
 		Formula: "the open shard whose hash-key range holds u",
 		Reduce: func(d Digest, _ int) int {
-			return sort.Search(len(starts), func(i int) bool { return less(d, starts[i]) }) - 1
+			return sort.Search(len(starts), func(i int) bool { return less128(d, starts[i]) }) - 1
 		},
 	}
 	return &kinesis, len(starts), nil

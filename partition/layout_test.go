@@ -2,7 +2,7 @@ package partition
 
 import "testing"
 
-func TestLayoutNumbersPartitionsTopicAfterTopic(t *testing.T) {
+func TestLayoutSlots(t *testing.T) {
 	l := Layout{{Partitions: 3}, {Name: "hot", Partitions: 2, Members: 2}}
 	if l.Slots() != 5 {
 		t.Fatalf("%d slots, want 5", l.Slots())

@@ -13,7 +13,7 @@ const maglevMaxSize = 1 << 22
 //
 // Source: Eisenbud et al., "Maglev: a fast and reliable software network load balancer", NSDI
 // 2016, section 3.4.
-type Maglev struct {
+type maglevTable struct {
 	slots []int32 // bucket per slot
 }
 
@@ -23,7 +23,7 @@ type Maglev struct {
 // Buckets take turns claiming free slots. Let a and b be the first two outputs of SplitMix64
 // seeded with mix(bucket). The bucket starts at slot a mod size and advances by b mod (size-1) +
 // 1.
-func NewMaglev(buckets, size int) (*Maglev, error) {
+func newMaglev(buckets, size int) (*maglevTable, error) {
 	if err := CheckCount(buckets); err != nil {
 		return nil, fmt.Errorf("maglev: %w", err)
 	}
@@ -33,7 +33,7 @@ func NewMaglev(buckets, size int) (*Maglev, error) {
 	if buckets > size {
 		return nil, fmt.Errorf("maglev: %d partitions do not fit in a table of %d slots", buckets, size)
 	}
-	m := &Maglev{slots: make([]int32, size)}
+	m := &maglevTable{slots: make([]int32, size)}
 	for i := range m.slots {
 		m.slots[i] = -1
 	}
@@ -71,10 +71,10 @@ func checkMaglevSize(size int) error {
 	return nil
 }
 
-func (m *Maglev) Bucket(key uint64) int { return int(m.slots[mix(key)%uint64(len(m.slots))]) }
+func (m *maglevTable) Bucket(key uint64) int { return int(m.slots[mix(key)%uint64(len(m.slots))]) }
 
 // Shares returns the fraction of slots that each bucket owns.
-func (m *Maglev) Shares(buckets int) []float64 {
+func (m *maglevTable) Shares(buckets int) []float64 {
 	shares := make([]float64, buckets)
 	for _, b := range m.slots {
 		shares[b] += 1 / float64(len(m.slots))
@@ -83,14 +83,14 @@ func (m *Maglev) Shares(buckets int) []float64 {
 }
 
 func maglevReduction(size int) Reduction {
-	t := newTables(func(n int) (*Maglev, int, error) {
-		m, err := NewMaglev(n, size)
+	t := newTableCache(func(n int) (*maglevTable, int, error) {
+		m, err := newMaglev(n, size)
 		return m, size, err
 	})
-	r := t.reduction("maglev:"+strconv.Itoa(size), fmt.Sprintf("slot mix(u) mod %d of a table", size), (*Maglev).Bucket)
-	r.Shares = func(n int) []float64 { return t.of(n).Shares(n) }
+	r := t.reduction("maglev:"+strconv.Itoa(size), fmt.Sprintf("slot mix(u) mod %d of a table", size), (*maglevTable).Bucket)
+	r.Shares = func(n int) []float64 { return t.get(n).Shares(n) }
 	r.Moved = func(n, m int) (float64, string) {
-		before, after, moved := t.of(n).slots, t.of(m).slots, 0
+		before, after, moved := t.get(n).slots, t.get(m).slots, 0
 		for i, b := range before {
 			if after[i] != b {
 				moved++

@@ -54,7 +54,7 @@ func cover(counts []int, limit int) []int {
 			most = max(most, gain[m])
 		}
 	}
-	strike := func(n int) {
+	markCovered := func(n int) {
 		for m := n; m <= limit && left[n]; m += n {
 			gain[m]--
 		}
@@ -69,8 +69,8 @@ func cover(counts []int, limit int) []int {
 			chosen = append(chosen, bins)
 			for d := 1; d*d <= bins; d++ {
 				if bins%d == 0 {
-					strike(d)
-					strike(bins / d)
+					markCovered(d)
+					markCovered(bins / d)
 				}
 			}
 		}

@@ -27,7 +27,7 @@ func murmur2Groups(hashes *uint32, arena []byte, ends *int, groups int) (done in
 
 // murmur2SIMD hashes a prefix of the table and returns its length. With AVX2, fewer than eight
 // keys remain.
-func (t *KeyTable) murmur2Wide(hashes []uint32) (done int) {
+func (t *KeyTable) murmur2SIMD(hashes []uint32) (done int) {
 	if !murmur2AVX2 {
 		return 0
 	}
@@ -49,7 +49,7 @@ func (t *KeyTable) murmur2Wide(hashes []uint32) (done int) {
 		}
 		if n < groups {
 			stop := min(done+single, len(hashes))
-			t.murmur2Each(hashes, done, stop)
+			t.murmur2Scalar(hashes, done, stop)
 			done = stop
 			single = min(2*single, murmur2SingleMax)
 		}

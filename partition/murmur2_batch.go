@@ -38,13 +38,13 @@ func Murmur2Batch(hashes []uint32, keys [][]byte) {
 
 // murmur2All stores the [Murmur2] of key i in hashes[i], treating the null key as empty. It uses
 // AVX2 where available, unless built with the purego tag.
-func (t *KeyTable) Murmur2(hashes []uint32) {
+func (t *KeyTable) murmur2All(hashes []uint32) {
 	hashes = hashes[:len(t.ends)]
-	t.murmur2Each(hashes, t.murmur2Wide(hashes), len(hashes))
+	t.murmur2Scalar(hashes, t.murmur2SIMD(hashes), len(hashes))
 }
 
 // murmur2Scalar hashes the keys in [i, stop) one at a time.
-func (t *KeyTable) murmur2Each(hashes []uint32, i, stop int) {
+func (t *KeyTable) murmur2Scalar(hashes []uint32, i, stop int) {
 	start := 0
 	if i > 0 {
 		start = t.ends[i-1]

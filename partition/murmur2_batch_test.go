@@ -56,7 +56,7 @@ func checkBatch(t interface {
 		hash func(hashes []uint32)
 	}{
 		{"Murmur2Batch", func(hashes []uint32) { Murmur2Batch(hashes, keys) }},
-		{"KeyTable.Murmur2", table.Murmur2},
+		{"KeyTable.Murmur2", table.murmur2All},
 	} {
 		hashes := make([]uint32, len(keys)+1)
 		for i := range hashes {
@@ -152,7 +152,7 @@ func TestMurmur2TableWithNull(t *testing.T) {
 		}
 	}
 	hashes := make([]uint32, table.Len())
-	table.Murmur2(hashes)
+	table.murmur2All(hashes)
 	for i, key := range []string{"a", "", "user-1042", ""} {
 		if want := textbookMurmur2([]byte(key)); hashes[i] != want {
 			t.Errorf("key %d %q: got %08x, want %08x", i, key, hashes[i], want)
@@ -170,7 +170,7 @@ func TestMurmur2BatchPanicsWhenHashesAreShort(t *testing.T) {
 	}
 	for name, hash := range map[string]func([]uint32){
 		"Murmur2Batch":     func(hashes []uint32) { Murmur2Batch(hashes, keys) },
-		"KeyTable.Murmur2": table.Murmur2,
+		"KeyTable.Murmur2": table.murmur2All,
 	} {
 		func() {
 			defer func() {
@@ -190,7 +190,7 @@ func TestMurmur2BatchDoesNotAllocate(t *testing.T) {
 	if n := testing.AllocsPerRun(10, func() { Murmur2Batch(hashes, set.keys) }); n != 0 {
 		t.Errorf("Murmur2Batch: %v allocations", n)
 	}
-	if n := testing.AllocsPerRun(10, func() { set.table.Murmur2(hashes) }); n != 0 {
+	if n := testing.AllocsPerRun(10, func() { set.table.murmur2All(hashes) }); n != 0 {
 		t.Errorf("KeyTable.Murmur2: %v allocations", n)
 	}
 }

@@ -100,7 +100,7 @@ func benchmarkMurmur2(b *testing.B, set *keySet) {
 				hashes[i] = Murmur2(key)
 			}
 		}},
-		{unit: "x-table", pass: func() { set.table.Murmur2(hashes) }},
+		{unit: "x-table", pass: func() { set.table.murmur2All(hashes) }},
 	}
 	for i := range ways {
 		ways[i].best = math.MaxInt64

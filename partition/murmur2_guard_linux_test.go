@@ -9,9 +9,9 @@ import (
 )
 
 // A guardedMemory block lies between two inaccessible pages.
-type fenced []byte
+type guardedMemory []byte
 
-func newFenced(t *testing.T, pages int) fenced {
+func newGuardedMemory(t *testing.T, pages int) guardedMemory {
 	t.Helper()
 	page := syscall.Getpagesize()
 	all, err := syscall.Mmap(-1, 0, (pages+2)*page, syscall.PROT_NONE, syscall.MAP_ANON|syscall.MAP_PRIVATE)
@@ -31,7 +31,7 @@ func newFenced(t *testing.T, pages int) fenced {
 }
 
 // lastOf returns the last n values that fit into the block.
-func lastOf[T any](block fenced, n int) []T {
+func lastOf[T any](block guardedMemory, n int) []T {
 	size := int(unsafe.Sizeof(*new(T)))
 	start := len(block) - n*size
 	return unsafe.Slice((*T)(unsafe.Pointer(unsafe.SliceData(block[start:]))), n)
@@ -39,9 +39,9 @@ func lastOf[T any](block fenced, n int) []T {
 
 // TestMurmur2GuardPages places the inputs and outputs next to guard pages to detect out-of-bounds
 // access.
-func TestMurmur2TableFenced(t *testing.T) {
+func TestMurmur2GuardPages(t *testing.T) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true)) // lets check report the failing lengths
-	arena, ends, hashes := newFenced(t, 4), newFenced(t, 1), newFenced(t, 1)
+	arena, ends, hashes := newGuardedMemory(t, 4), newGuardedMemory(t, 1), newGuardedMemory(t, 1)
 	random := rand.New(rand.NewPCG(7, 5))
 	for i := range arena {
 		arena[i] = byte(random.Uint32())
@@ -63,7 +63,7 @@ func TestMurmur2TableFenced(t *testing.T) {
 			table.arena = arena[len(arena)-size:]
 		}
 		got := lastOf[uint32](hashes, len(lengths))
-		table.Murmur2(got)
+		table.murmur2All(got)
 		for i := range lengths {
 			if want := textbookMurmur2(table.Key(i)); got[i] != want {
 				t.Fatalf("lengths %d, key %d: got %08x, want %08x", lengths, i, got[i], want)

@@ -3,4 +3,4 @@
 package partition
 
 // murmur2SIMD leaves all keys to the scalar code in builds without assembly.
-func (t *KeyTable) murmur2Wide([]uint32) (done int) { return 0 }
+func (t *KeyTable) murmur2SIMD([]uint32) (done int) { return 0 }

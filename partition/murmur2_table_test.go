@@ -67,11 +67,11 @@ func TestMurmur2TableUnequal(t *testing.T) {
 	}
 }
 
-func TestMurmur2Each(t *testing.T) {
+func TestMurmur2Scalar(t *testing.T) {
 	random := rand.New(rand.NewPCG(7, 4))
 	set := randomKeys(random, 1000, func() int { return 1 + random.IntN(60) })
 	hashes := make([]uint32, len(set.keys))
-	set.table.murmur2Each(hashes, 0, len(hashes))
+	set.table.murmur2Scalar(hashes, 0, len(hashes))
 	for i, key := range set.keys {
 		if want := textbookMurmur2(key); hashes[i] != want {
 			t.Fatalf("key %d, %x: got %08x, want %08x", i, key, hashes[i], want)

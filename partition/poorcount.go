@@ -12,12 +12,12 @@ func (c *Client) CountWarning(n int) string {
 	if name := c.Hash.Name; name != "javahash" && name != "javahash-utf8" {
 		return ""
 	}
-	for _, poor := range []struct {
-		divisor int
-		heavy   string
+	for _, known := range []struct {
+		divisor   int
+		imbalance string
 	}{{31, "2.8"}, {32, "1.8"}, {30, "1.7"}} { // worst first
-		if n%poor.divisor == 0 {
-			return fmt.Sprintf("Java's hashCode spreads short numbered keys unevenly over multiples of %d partitions (imbalance %s×). Avoid multiples of 30, 31 and 32.", poor.divisor, poor.heavy)
+		if n%known.divisor == 0 {
+			return fmt.Sprintf("Java's hashCode spreads short numbered keys unevenly over multiples of %d partitions (imbalance %s×). Avoid multiples of 30, 31 and 32.", known.divisor, known.imbalance)
 		}
 	}
 	return ""

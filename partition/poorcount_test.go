@@ -10,7 +10,7 @@ import (
 
 // TestCountWarning measures the imbalances that the warning quotes, and checks that nearby counts
 // are balanced.
-func TestPoorCount(t *testing.T) {
+func TestCountWarning(t *testing.T) {
 	const keys = 100_000
 	imbalance := func(c *Client, format string, n int) float64 {
 		load := make([]int, n)
@@ -23,7 +23,7 @@ func TestPoorCount(t *testing.T) {
 		}
 		return float64(slices.Max(load)) * float64(n) / keys
 	}
-	said := regexp.MustCompile(`imbalance ([0-9.]+)×`)
+	pattern := regexp.MustCompile(`imbalance ([0-9.]+)×`)
 	warned := 0
 	for _, c := range Clients() {
 		if c.CountWarning(31) == "" {
@@ -36,7 +36,7 @@ func TestPoorCount(t *testing.T) {
 		}
 		warned++
 		for _, n := range []int{30, 31, 32, 60, 62, 64, 93, 124} {
-			match := said.FindStringSubmatch(c.CountWarning(n))
+			match := pattern.FindStringSubmatch(c.CountWarning(n))
 			if match == nil {
 				t.Fatalf("%s at %d: %q", c.Name, n, c.CountWarning(n))
 			}

@@ -27,7 +27,7 @@ func hash(t *testing.T, client, key string) int32 {
 	return int32(d.Lo)
 }
 
-func bits(hexadecimal uint32) int32 { return int32(hexadecimal) }
+func signed(hexadecimal uint32) int32 { return int32(hexadecimal) }
 
 func TestPublishedHashes(t *testing.T) {
 	for _, row := range []struct {
@@ -41,11 +41,11 @@ func TestPublishedHashes(t *testing.T) {
 		{"java", "a-little-bit-longer-string", -1486304829, "Kafka, UtilsTest"},
 		{"java", "lkjh234lh9fiuh90y23oiuhsafujhadof229phr9h19h89h8", -58897971, "Kafka, UtilsTest"},
 		{"java", "abc", 479470107, "Kafka, UtilsTest"},
-		{"java", "kafka", bits(0xd067cf64), "librdkafka, rdmurmur2.c"},
-		{"java", "giberish123456789", bits(0x8f552b0c), "librdkafka, rdmurmur2.c"},
-		{"java", "1234", bits(0x9fc97b14), "librdkafka, rdmurmur2.c"},
-		{"java", "234", bits(0xe7c009ca), "librdkafka, rdmurmur2.c"},
-		{"java", "34", bits(0x873930da), "librdkafka, rdmurmur2.c"},
+		{"java", "kafka", signed(0xd067cf64), "librdkafka, rdmurmur2.c"},
+		{"java", "giberish123456789", signed(0x8f552b0c), "librdkafka, rdmurmur2.c"},
+		{"java", "1234", signed(0x9fc97b14), "librdkafka, rdmurmur2.c"},
+		{"java", "234", signed(0xe7c009ca), "librdkafka, rdmurmur2.c"},
+		{"java", "34", signed(0x873930da), "librdkafka, rdmurmur2.c"},
 		{"java", "", 275646681, "https://github.com/apache/kafka/pull/1069"},
 		{"java", "100:48069", 1009543857, "https://github.com/tulios/kafkajs/issues/357"},
 		{"kafkajs-legacy", "100:48069", 1713501762, "https://github.com/tulios/kafkajs/issues/357"},
@@ -69,7 +69,7 @@ func TestPublishedHashes(t *testing.T) {
 }
 
 func TestPublishedPlacements(t *testing.T) {
-	const struct_ = `Struct{documentKey={"_id": "638d1b94ce8def06be68b439"}}`
+	const structKey = `Struct{documentKey={"_id": "638d1b94ce8def06be68b439"}}`
 	const rms = "UFJPRDAuQVNTRVQuMzEwMQ.002.AC000HN.01_RMSVel"
 	for _, row := range []struct {
 		client, key string
@@ -87,8 +87,8 @@ func TestPublishedPlacements(t *testing.T) {
 		{"librdkafka", "354afe16-939a-4ea8-8e17-8bb0840b6886", 10, 9, "https://github.com/Blizzard/node-rdkafka/issues/616"},
 		{"java", "f562ac3b-2224-4e25-a0ab-56094e10c239", 10, 5, "https://github.com/Blizzard/node-rdkafka/issues/616"},
 		{"librdkafka", "f562ac3b-2224-4e25-a0ab-56094e10c239", 10, 6, "https://github.com/Blizzard/node-rdkafka/issues/616"},
-		{"java", struct_, 50, 40, "https://github.com/confluentinc/confluent-kafka-python/issues/1481"},
-		{"librdkafka", struct_, 50, 36, "https://github.com/confluentinc/confluent-kafka-python/issues/1481"},
+		{"java", structKey, 50, 40, "https://github.com/confluentinc/confluent-kafka-python/issues/1481"},
+		{"librdkafka", structKey, 50, 36, "https://github.com/confluentinc/confluent-kafka-python/issues/1481"},
 		{"librdkafka", "test", 840, 76, "https://github.com/twmb/franz-go/issues/669"},
 		{"librdkafka", "593b1335-381e-4281-b339-6c85cf06266a", 9, 5, "https://github.com/IBM/sarama/issues/1213"},
 		{"librdkafka", "53aaab45-67b3-468a-a9a7-b74c46868bd1", 9, 0, "https://github.com/IBM/sarama/issues/1213"},
@@ -110,7 +110,7 @@ func TestPublishedPlacements(t *testing.T) {
 }
 
 // TestJavaMisconceptions refutes two common descriptions of Java's partitioner.
-func TestPublishedClaimsThatAreWrong(t *testing.T) {
+func TestJavaMisconceptions(t *testing.T) {
 	java, unmasked := lookup(t, "java"), lookup(t, "unmasked-murmur2")
 
 	// node-sinek issue 39 fixes the seed but omits the sign mask. Its example has a positive hash,

@@ -2,15 +2,15 @@ package partition
 
 import "bytes"
 
-// RedisSlots is the number of hash slots of a Redis Cluster.
-const RedisSlots = 1 << 14
+// redisSlots is the number of hash slots of a Redis Cluster.
+const redisSlots = 1 << 14
 
 // redisSlot returns the hash slot of a key in a Redis Cluster: CRC-16/XMODEM of
 // its hash tag, modulo 16384.
 //
 // Source: the Redis Cluster specification, section "Key distribution model".
 func redisSlot(key []byte) uint32 {
-	return uint32(crc16(hashTag(key))) & (RedisSlots - 1)
+	return uint32(crc16(hashTag(key))) & (redisSlots - 1)
 }
 
 // hashTag returns the text between the first { and the next }. If that is missing or empty, it
@@ -53,6 +53,6 @@ var crc16Table = func() (table [256]uint16) {
 
 // evenSlots assumes that n nodes own equal slot ranges. Real clusters may be configured
 // differently.
-var evenSlots = narrow("even-slots", "floor(slot·n / 16384)", func(h uint32, n int32) int {
-	return int(uint64(h) * uint64(n) / RedisSlots)
+var evenSlots = newReduction32("even-slots", "floor(slot·n / 16384)", func(h uint32, n int32) int {
+	return int(uint64(h) * uint64(n) / redisSlots)
 })

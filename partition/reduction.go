@@ -27,12 +27,12 @@ type Reduction struct {
 	Dividend func(h uint32) uint32
 }
 
-func narrow(name, formula string, of32 func(h uint32, n int32) int) Reduction {
+func newReduction32(name, formula string, reduce32 func(h uint32, n int32) int) Reduction {
 	return Reduction{
 		Name:     name,
 		Formula:  formula,
-		Reduce32: of32,
-		Reduce:   func(d Digest, n int) int { return of32(uint32(d.Lo), int32(n)) },
+		Reduce32: reduce32,
+		Reduce:   func(d Digest, n int) int { return reduce32(uint32(d.Lo), int32(n)) },
 	}
 }
 
@@ -45,16 +45,16 @@ func (r Reduction) remainder(dividend func(h uint32) uint32) Reduction {
 // two. A wrong reduction is therefore easy to miss in tests.
 var (
 	// Java's Utils.toPositive. It is not an absolute value.
-	mask = narrow("mask", "(u & 0x7fffffff) mod n", func(h uint32, n int32) int {
+	mask = newReduction32("mask", "(u & 0x7fffffff) mod n", func(h uint32, n int32) int {
 		return int((h & 0x7fffffff) % uint32(n))
 	}).remainder(func(h uint32) uint32 { return h & 0x7fffffff })
 
-	unsigned = narrow("unsigned", "u mod n", func(h uint32, n int32) int {
+	unsigned = newReduction32("unsigned", "u mod n", func(h uint32, n int32) int {
 		return int(h % uint32(n))
 	}).remainder(func(h uint32) uint32 { return h })
 
 	// Sarama and kafka-go take the absolute value of the signed remainder.
-	absAfter = narrow("abs-after", "|i rem n|", func(h uint32, n int32) int {
+	absAfter = newReduction32("abs-after", "|i rem n|", func(h uint32, n int32) int {
 		r := int32(h) % n
 		if r < 0 {
 			r = -r
@@ -63,7 +63,7 @@ var (
 	}).remainder(absolute)
 
 	// librdkafka's fnv1a takes the absolute value first. The result always equals absAfter.
-	absBefore = narrow("abs-before", "uint32(|i|) mod n", func(h uint32, n int32) int {
+	absBefore = newReduction32("abs-before", "uint32(|i|) mod n", func(h uint32, n int32) int {
 		if int32(h) < 0 {
 			h = -h
 		}
@@ -71,7 +71,7 @@ var (
 	}).remainder(absolute)
 
 	// Spring maps -2^31 to 0, because its absolute value overflows.
-	zeroMinAbs = narrow("zero-min-abs", "i = -2^31: 0, else |i| mod n", func(h uint32, n int32) int {
+	zeroMinAbs = newReduction32("zero-min-abs", "i = -2^31: 0, else |i| mod n", func(h uint32, n int32) int {
 		i := int32(h)
 		switch {
 		case i == -1<<31:

@@ -31,7 +31,7 @@ func (e edgeKey) bytes(t *testing.T) []byte {
 	return key
 }
 
-var javaHash = word("javahash", 32, javaStringHash)
+var javaHash = newHash32("javahash", 32, javaStringHash)
 
 var edgeKeys = []edgeKey{
 	{hex: "a7d6506c", hash: murmur2Hash, sum: 0x80000000, want: map[string]int{"java": 0, "unmasked-murmur2": 8}},
@@ -88,7 +88,7 @@ func TestEdgeKeys(t *testing.T) {
 	}
 }
 
-var words = []Reduction{mask, unsigned, absAfter, absBefore, zeroMinAbs}
+var moduloReductions = []Reduction{mask, unsigned, absAfter, absBefore, zeroMinAbs}
 
 // equal reports whether two reductions are the same function.
 func equal(a, b Reduction) bool {
@@ -105,7 +105,7 @@ func equal(a, b Reduction) bool {
 func TestEdgeKeysCatchWrongReductions(t *testing.T) {
 	checked := 0
 	for _, c := range Clients() {
-		for _, wrong := range words {
+		for _, wrong := range moduloReductions {
 			if c.Reduction.Reduce32 == nil || equal(c.Reduction, wrong) {
 				continue
 			}
@@ -131,7 +131,7 @@ func TestEdgeKeysCatchWrongReductions(t *testing.T) {
 
 // TestCountsThatHideBugs documents which partition counts hide a wrong reduction. Counts 1 and 2
 // hide all of them, and other powers of two hide a missing mask.
-func TestWhatCountsCanShow(t *testing.T) {
+func TestCountsThatHideBugs(t *testing.T) {
 	const keys = 400
 	random := rand.New(rand.NewPCG(7, 7))
 	groups := []struct {

@@ -140,7 +140,7 @@ var registry = []Client{
 		Default: true, Option: "DefaultPartitioner (2.x), JavaCompatiblePartitioner (1.x)", Checked: VerifiedByRunning, Version: "2.2.4", Source: kafkaJSSource,
 	},
 	{
-		Name: "kafkajs-legacy", Hash: word("kafkajs-float", 32, kafkaJSFloat), Reduction: mask, Null: RoundRobin,
+		Name: "kafkajs-legacy", Hash: newHash32("kafkajs-float", 32, kafkaJSFloat), Reduction: mask, Null: RoundRobin,
 		Option: "DefaultPartitioner (1.x), LegacyPartitioner (2.x)", Checked: VerifiedByRunning, Version: "1.16.0, 2.2.4", Source: kafkaJSSource,
 		Notes: []string{"The default in KafkaJS 1.x. Upgrading to 2.x without LegacyPartitioner moves almost every key."},
 	},
@@ -150,7 +150,7 @@ var registry = []Client{
 		Notes: []string{"With hash_function: :murmur2, it matches the java preset."},
 	},
 	{
-		Name: "spring-hashcode", Hash: word("javahash", 32, javaStringHash), Reduction: zeroMinAbs, Null: Refused, Text: true,
+		Name: "spring-hashcode", Hash: newHash32("javahash", 32, javaStringHash), Reduction: zeroMinAbs, Null: Refused, Text: true,
 		Option: "Spring Cloud Stream with a partition key expression", Checked: VerifiedByRunning, Version: "5.0.4",
 		Source: "https://github.com/spring-cloud/spring-cloud-stream/blob/main/core/spring-cloud-stream/src/main/java/org/springframework/cloud/stream/binder/PartitionHandler.java",
 		Notes:  []string{"The default when a partition key expression is set. A null partition key is an error."},
@@ -161,20 +161,20 @@ var registry = []Client{
 		Caveats: []string{"Omits Java's sign mask, a bug found in several clients. Half of all keys differ from Java unless the partition count is a power of two."},
 	},
 	{
-		Name: "pulsar-java", System: "Pulsar", Hash: word("javahash", 32, javaStringHash), Reduction: mask, Null: RoundRobin, Text: true,
+		Name: "pulsar-java", System: "Pulsar", Hash: newHash32("javahash", 32, javaStringHash), Reduction: mask, Null: RoundRobin, Text: true,
 		Default: true, Option: "JavaStringHash", Checked: VerifiedByRunning, Version: "5.0.1",
 		Source: "https://github.com/apache/pulsar/blob/master/pulsar-client/src/main/java/org/apache/pulsar/client/impl/JavaStringHash.java",
 		Notes:  []string{"Binary keys (int32, int64 and uuid-binary) are hashed as Base64 text.", "The C++ and Python clients default to a different hash. All clients agree with Murmur3Hash."},
 	},
 	{
-		Name: "pulsar-go", System: "Pulsar", Hash: word("javahash-utf8", 32, pulsarGoHash), Reduction: unsigned, Null: RoundRobin, Empty: RoundRobin,
+		Name: "pulsar-go", System: "Pulsar", Hash: newHash32("javahash-utf8", 32, pulsarGoHash), Reduction: unsigned, Null: RoundRobin, Empty: RoundRobin,
 		Default: true, Option: "JavaStringHash", Checked: VerifiedByRunning, Version: "0.19.0",
 		Source:  "https://github.com/apache/pulsar-client-go/blob/master/pulsar/internal/hash.go",
 		Caveats: []string{"Differs from pulsar-java for non-ASCII keys. Negative hashes also differ, unless the partition count is a power of two."},
 	},
 	{
 		Name: "flink", System: "Flink", Unit: "subtask", MaxCount: flinkMaxKeyGroups,
-		Hash: flinkOf("javahash", javaStringHash), Reduction: flinkSubtask, Null: Refused, Text: true,
+		Hash: newFlinkHash("javahash", javaStringHash), Reduction: flinkSubtask, Null: Refused, Text: true,
 		Default: true, Checked: VerifiedByRunning, Version: "2.3.0",
 		Source:  "https://github.com/apache/flink/blob/master/flink-runtime/src/main/java/org/apache/flink/runtime/state/KeyGroupRangeAssignment.java",
 		Caveats: []string{"The partition count is the parallelism, with the default maximum parallelism. Use --key-encoding for Long, Integer or UUID keys."},
@@ -186,7 +186,7 @@ var registry = []Client{
 		Caveats: []string{"Assumes equal shards (no splits or merges) and no explicit hash keys."},
 	},
 	{
-		Name: "redis-cluster", System: "Redis Cluster", Unit: "node", MaxCount: RedisSlots, Hash: word("crc16-tag", 14, redisSlot), Reduction: evenSlots, Null: Refused,
+		Name: "redis-cluster", System: "Redis Cluster", Unit: "node", MaxCount: redisSlots, Hash: newHash32("crc16-tag", 14, redisSlot), Reduction: evenSlots, Null: Refused,
 		Default: true, Checked: VerifiedByRunning, Version: "7.0.15", Source: "https://redis.io/docs/latest/operate/oss_and_stack/reference/cluster-spec/",
 		Caveats: []string{nodeNote},
 	},

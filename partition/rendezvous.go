@@ -15,7 +15,7 @@ const rendezvousMaxCount = 10_000
 //
 // Source: Thaler and Ravishankar, "Using name-based mappings to increase hit rates", IEEE/ACM
 // Transactions on Networking 6, 1998.
-func Rendezvous(key uint64, n int) int {
+func rendezvous(key uint64, n int) int {
 	if n < 1 {
 		panic("rendezvous: " + strconv.Itoa(n) + " buckets: want 1 or more")
 	}
@@ -32,13 +32,13 @@ func Rendezvous(key uint64, n int) int {
 
 // bucketWeights holds the positive weights of the first buckets. The remaining buckets have weight
 // 1. Buckets receive keys in proportion to their weight.
-type Weights []float64
+type bucketWeights []float64
 
 const maxWeights = 1000
 
 // parseWeights parses a list such as "3/1/1.5" and drops trailing weights of 1.
-func ParseWeights(text string) (Weights, error) {
-	var w Weights
+func parseWeights(text string) (bucketWeights, error) {
+	var w bucketWeights
 	for part := range strings.SplitSeq(text, "/") {
 		weight, err := strconv.ParseFloat(part, 64)
 		if err != nil || !(weight >= 1e-6 && weight <= 1e6) {
@@ -55,7 +55,7 @@ func ParseWeights(text string) (Weights, error) {
 	return w, nil
 }
 
-func (w Weights) String() string {
+func (w bucketWeights) String() string {
 	parts := make([]string, len(w))
 	for i, weight := range w {
 		parts[i] = strconv.FormatFloat(weight, 'g', -1, 64)
@@ -63,7 +63,7 @@ func (w Weights) String() string {
 	return strings.Join(parts, "/")
 }
 
-func (w Weights) of(i int) float64 {
+func (w bucketWeights) at(i int) float64 {
 	if i < len(w) {
 		return w[i]
 	}
@@ -71,7 +71,7 @@ func (w Weights) of(i int) float64 {
 }
 
 // Sum returns the total weight of the first n buckets.
-func (w Weights) Sum(n int) float64 {
+func (w bucketWeights) Sum(n int) float64 {
 	sum := 0.0
 	for _, weight := range w[:min(n, len(w))] {
 		sum += weight
@@ -84,7 +84,7 @@ func (w Weights) Sum(n int) float64 {
 //
 // Source: the logarithmic method in Schindelhauer and Schomaker, "Weighted distributed hash
 // tables", SPAA 2005.
-func (w Weights) Rendezvous(key uint64, n int) int {
+func (w bucketWeights) Rendezvous(key uint64, n int) int {
 	if n < 1 {
 		panic("rendezvous: " + strconv.Itoa(n) + " buckets: want 1 or more")
 	}
@@ -92,7 +92,7 @@ func (w Weights) Rendezvous(key uint64, n int) int {
 	best, highest := 0, 0.0
 	for i := range min(n, len(w)) {
 		state += goldenGamma
-		if score := -w[i] / math.Log(unit(mix(state))); score > highest {
+		if score := -w[i] / math.Log(unitInterval(mix(state))); score > highest {
 			best, highest = i, score
 		}
 	}
@@ -104,26 +104,26 @@ func (w Weights) Rendezvous(key uint64, n int) int {
 			rest, most = i, score
 		}
 	}
-	if rest >= 0 && -1/math.Log(unit(most)) > highest {
+	if rest >= 0 && -1/math.Log(unitInterval(most)) > highest {
 		best = rest
 	}
 	return best
 }
 
 // unitInterval scales the top 53 bits of x to (0, 1).
-func unit(x uint64) float64 { return (float64(x>>11) + 0.5) / (1 << 53) }
+func unitInterval(x uint64) float64 { return (float64(x>>11) + 0.5) / (1 << 53) }
 
-func rendezvousReduction(w Weights) Reduction {
+func rendezvousReduction(w bucketWeights) Reduction {
 	if len(w) == 0 {
-		r := narrow("rendezvous", "i with the highest score(u, i), i < n", func(h uint32, n int32) int { return Rendezvous(uint64(h), int(n)) })
+		r := newReduction32("rendezvous", "i with the highest score(u, i), i < n", func(h uint32, n int32) int { return rendezvous(uint64(h), int(n)) })
 		r.Monotone, r.Moved = true, movedToNew
 		return r
 	}
-	r := narrow("rendezvous:"+w.String(), "i with the highest −wᵢ/ln(score(u, i)/2^64), i < n", func(h uint32, n int32) int { return w.Rendezvous(uint64(h), int(n)) })
+	r := newReduction32("rendezvous:"+w.String(), "i with the highest −wᵢ/ln(score(u, i)/2^64), i < n", func(h uint32, n int32) int { return w.Rendezvous(uint64(h), int(n)) })
 	r.Shares = func(n int) []float64 {
 		shares, all := make([]float64, n), w.Sum(n)
 		for i := range shares {
-			shares[i] = w.of(i) / all
+			shares[i] = w.at(i) / all
 		}
 		return shares
 	}

@@ -28,10 +28,10 @@ func (m Mapping) client() *Client { return m.Client.ForEncoding(m.Encoding) }
 
 // Equal reports whether two mappings place hashed keys identically at every partition count.
 func (m Mapping) Equal(o Mapping) bool {
-	return m == o || m.Encoding == o.Encoding && alike(m.client(), o.client())
+	return m == o || m.Encoding == o.Encoding && samePartitioner(m.client(), o.client())
 }
 
-func alike(a, b *Client) bool {
+func samePartitioner(a, b *Client) bool {
 	return a.Hash.Name == b.Hash.Name && a.Reduction.Name == b.Reduction.Name && a.Keyed == b.Keyed &&
 		a.Reduction.Name != streamRanges // shard ranges differ between streams
 }
@@ -69,12 +69,12 @@ func (c Change) Expected() (share float64, reason string) {
 		}
 	}
 	if c.From.Encoding != c.To.Encoding || from.Hash.Name != to.Hash.Name {
-		if why := related(from, to); why != "" {
+		if why := correlation(from, to); why != "" {
 			return math.NaN(), why
 		}
-		return c.apart("independent hashes")
+		return c.expectedIndependent("independent hashes")
 	}
-	if f, ok := c.remainders(); ok {
+	if f, ok := c.moduloFactor(); ok {
 		formula := "1 − min(N, M)/lcm(N, M)"
 		if f < 1 {
 			formula = fmt.Sprintf("1 − f·min(N, M)/lcm(N, M), f = %.4g because %s and %s differ for negative hashes", f, from.Reduction.Name, to.Reduction.Name)
@@ -89,14 +89,14 @@ func (c Change) Expected() (share float64, reason string) {
 		case evenRanges.Name, evenTokens.Name:
 			return 1 - commonRanges(min(n, m), max(n, m)), "1 − overlap of the old and new ranges"
 		case evenSlots.Name:
-			return movedOf(from.Reduction, RedisSlots, n, m), "counted over the 16384 slots"
+			return countMoved(from.Reduction, redisSlots, n, m), "counted over the 16384 slots"
 		case flinkSubtask.Name:
 			groups := max(FlinkKeyGroups(n), FlinkKeyGroups(m))
-			return movedOf(from.Reduction, groups, n, m), fmt.Sprintf("counted over %d key groups", groups)
+			return countMoved(from.Reduction, groups, n, m), fmt.Sprintf("counted over %d key groups", groups)
 		}
 	}
 	if from.Custom != to.Custom || from.Custom && !sameFamily(from, to) {
-		return c.apart("independent mappings")
+		return c.expectedIndependent("independent mappings")
 	}
 	return math.NaN(), fmt.Sprintf("no formula for %s to %s", from.Reduction.Name, to.Reduction.Name)
 }
@@ -110,7 +110,7 @@ func sameFamily(a, b *Client) bool {
 }
 
 // expectedIndependent implements [Change.Expected] for statistically independent sides.
-func (c Change) apart(as string) (share float64, reason string) {
+func (c Change) expectedIndependent(as string) (share float64, reason string) {
 	from, to := c.From.client().Reduction, c.To.client().Reduction
 	n, m := c.From.Partitions, c.To.Partitions
 	if from.Shares == nil && to.Shares == nil {
@@ -133,17 +133,17 @@ func (r Reduction) shares(n int) []float64 {
 
 // A signRule is the value that a modulo reduction uses for a negative hash whose low 31 bits are
 // x.
-type fold uint8
+type signRule uint8
 
 const (
-	clears  fold = iota // x
-	keeps               // 2^31 + x
-	negates             // 2^31 − x
+	clearSign signRule = iota // x
+	keepSign                  // 2^31 + x
+	negate                    // 2^31 − x
 )
 
-var folds = map[string]fold{
-	mask.Name: clears, unsigned.Name: keeps,
-	absAfter.Name: negates, absBefore.Name: negates, zeroMinAbs.Name: negates, // these differ only at -2^31
+var signRules = map[string]signRule{
+	mask.Name: clearSign, unsigned.Name: keepSign,
+	absAfter.Name: negate, absBefore.Name: negate, zeroMinAbs.Name: negate, // these differ only at -2^31
 }
 
 // moduloFactor returns the factor f in [Change.Expected]. It reports false unless both sides take
@@ -157,10 +157,10 @@ var folds = map[string]fold{
 //	same rule            always agree                    f = 1
 //	clear and keep       agree if g divides 2^31         f = 1, otherwise 1/2
 //	negate and another   agree for gcd(2, g) in g cases  f = (1 + gcd(2, g)/g)/2
-func (c Change) remainders() (f float64, ok bool) {
+func (c Change) moduloFactor() (f float64, ok bool) {
 	from, to := c.From.client(), c.To.client()
-	a, known := folds[from.Reduction.Name]
-	b, also := folds[to.Reduction.Name]
+	a, known := signRules[from.Reduction.Name]
+	b, also := signRules[to.Reduction.Name]
 	if !known || !also || c.From.Encoding != c.To.Encoding || from.Hash.Name != to.Hash.Name {
 		return 0, false
 	}
@@ -168,7 +168,7 @@ func (c Change) remainders() (f float64, ok bool) {
 	agree := 1.0 // fraction of partitions for which the congruences agree
 	switch {
 	case a == b:
-	case a != negates && b != negates:
+	case a != negate && b != negate:
 		if g&(g-1) != 0 { // not a power of two
 			agree = 0
 		}
@@ -192,7 +192,7 @@ func commonRanges(n, m int) float64 {
 }
 
 // countMoved returns the fraction of the hashes in [0, size) that move when n partitions become m.
-func movedOf(r Reduction, size, n, m int) float64 {
+func countMoved(r Reduction, size, n, m int) float64 {
 	moved := 0
 	for h := range size {
 		if r.Reduce32(uint32(h), int32(n)) != r.Reduce32(uint32(h), int32(m)) {
@@ -207,11 +207,11 @@ func movedOf(r Reduction, size, n, m int) float64 {
 //
 // CRC-32 is linear, so changing a prefix flips the same hash bits for all keys of one length.
 // FNV-1a and Java's hashCode both keep the parity of the input in their lowest bit.
-func related(a, b *Client) string {
-	if a.Hash.Name != b.Hash.Name && family(a.Hash) != family(b.Hash) {
+func correlation(a, b *Client) string {
+	if a.Hash.Name != b.Hash.Name && hashFamily(a.Hash) != hashFamily(b.Hash) {
 		return ""
 	}
-	if a.Hash.Name == b.Hash.Name && mixes(a.Hash) {
+	if a.Hash.Name == b.Hash.Name && mixesWell(a.Hash) {
 		return ""
 	}
 	if a.Hash.Name == b.Hash.Name {
@@ -221,7 +221,7 @@ func related(a, b *Client) string {
 }
 
 // hashFamily returns the same name for hash functions that are correlated.
-func family(h Hash) string {
+func hashFamily(h Hash) string {
 	switch name := h.Name; {
 	case strings.HasPrefix(name, "murmur3("):
 		return "murmur3 of a hash code" // a small Integer and Long have the same hash code
@@ -232,7 +232,7 @@ func family(h Hash) string {
 	}
 }
 
-func mixes(h Hash) bool {
+func mixesWell(h Hash) bool {
 	switch h.Name {
 	case murmur2Hash.Name, "kafkajs-float", md5Hash.Name, cassandraHash.Name, "murmur3(javahash)":
 		return true
@@ -267,7 +267,7 @@ func (c Change) clean(few, many int) bool {
 	if few == 1 {
 		return true
 	}
-	if f, ok := c.remainders(); ok {
+	if f, ok := c.moduloFactor(); ok {
 		return f == 1
 	}
 	if !c.From.Equal(c.To.Mapping) {
@@ -283,7 +283,7 @@ func (c Change) clean(few, many int) bool {
 func (c Change) Split() string {
 	n, m := c.From.Partitions, c.To.Partitions
 	unit := c.To.Client.Unit
-	_, remainders := c.remainders()
+	_, modulo := c.moduloFactor()
 	switch {
 	case c.From.client().IgnoresKey() || c.To.client().IgnoresKey():
 		return "records are not placed by their key"
@@ -291,21 +291,21 @@ func (c Change) Split() string {
 		return "no key moves"
 	case c.CleanSplit() && n == 1:
 		return fmt.Sprintf("clean split: %s 0 is divided among all new ones", unit)
-	case c.CleanSplit() && remainders:
-		return fmt.Sprintf("clean split: %s p splits into %s", unit, every("p", n, m/n))
+	case c.CleanSplit() && modulo:
+		return fmt.Sprintf("clean split: %s p splits into %s", unit, formatStride("p", n, m/n))
 	case c.CleanSplit():
-		return fmt.Sprintf("clean split: %s p splits into %s", unit, run("p", m/n))
+		return fmt.Sprintf("clean split: %s p splits into %s", unit, formatRange("p", m/n))
 	case c.clean(m, n) && m == 1:
 		return fmt.Sprintf("clean merge: %s 0 receives all keys", unit)
-	case c.clean(m, n) && remainders:
-		return fmt.Sprintf("clean merge: %s q combines %s", unit, every("q", m, n/m))
+	case c.clean(m, n) && modulo:
+		return fmt.Sprintf("clean merge: %s q combines %s", unit, formatStride("q", m, n/m))
 	case c.clean(m, n):
-		return fmt.Sprintf("clean merge: %s q combines %s", unit, run("q", n/m))
+		return fmt.Sprintf("clean merge: %s q combines %s", unit, formatRange("q", n/m))
 	case c.From.client().Reduction.Monotone && c.From.Equal(c.To.Mapping) && n < m:
 		return fmt.Sprintf("keys move only to the new %ss", unit)
 	case c.From.client().Reduction.Monotone && c.From.Equal(c.To.Mapping):
 		return fmt.Sprintf("keys move only from the removed %ss", unit)
-	case remainders && c.From.Equal(c.To.Mapping):
+	case modulo && c.From.Equal(c.To.Mapping):
 		each := lcm(n, m)
 		return fmt.Sprintf("no clean split: each old %s sends keys to up to %.0f new ones, and each new one receives keys from up to %.0f", unit, each/float64(n), each/float64(m))
 	}
@@ -313,7 +313,7 @@ func (c Change) Split() string {
 }
 
 // formatStride formats the k terms p, p+n, p+2n and so on.
-func every(p string, n, k int) string {
+func formatStride(p string, n, k int) string {
 	switch k {
 	case 2:
 		return fmt.Sprintf("%s and %s+%d", p, p, n)
@@ -324,7 +324,7 @@ func every(p string, n, k int) string {
 }
 
 // formatRange formats the range from kp to kp+k-1.
-func run(p string, k int) string {
+func formatRange(p string, k int) string {
 	if k == 2 {
 		return fmt.Sprintf("2%s and 2%s+1", p, p)
 	}

@@ -100,7 +100,7 @@ func TestExpectedOfReductions(t *testing.T) {
 				c := partition.Change{From: side(t, pair[0], n, "raw"), To: side(t, pair[1], m, "raw")}
 				want, why := c.Expected()
 				moved, total := 0, 0
-				fed := make([]int, m) // 1 + the source partition, or -1 for several sources
+				source := make([]int, m) // 1 + the source partition, or -1 for several sources
 				for h := uint64(0); h < 1<<32; h += step {
 					d := partition.Digest{Lo: h}
 					switch c.From.Client.Hash.Bits {
@@ -118,21 +118,21 @@ func TestExpectedOfReductions(t *testing.T) {
 						moved++
 					}
 					switch {
-					case fed[to] == 0:
-						fed[to] = 1 + from
-					case fed[to] != 1+from:
-						fed[to] = -1
+					case source[to] == 0:
+						source[to] = 1 + from
+					case source[to] != 1+from:
+						source[to] = -1
 					}
 				}
 				if got := float64(moved) / float64(total); !(math.Abs(got-want) < 0.004) {
 					t.Errorf("%s/%d to %s/%d: %v moved, %s gives %v", pair[0], n, pair[1], m, got, why, want)
 				}
-				clean := m%n == 0 && !slices.Contains(fed, -1)
+				clean := m%n == 0 && !slices.Contains(source, -1)
 				if pair[0] == "flink" && n > 1 && partition.FlinkKeyGroups(n) != partition.FlinkKeyGroups(m) {
 					continue // the number of key groups changes; see CleanSplit
 				}
 				if c.CleanSplit() != clean {
-					t.Errorf("%s/%d to %s/%d: clean split %v, want %v (fed by %v)", pair[0], n, pair[1], m, c.CleanSplit(), clean, fed)
+					t.Errorf("%s/%d to %s/%d: clean split %v, want %v (fed by %v)", pair[0], n, pair[1], m, c.CleanSplit(), clean, source)
 				}
 			}
 		}
@@ -252,7 +252,7 @@ func TestNoExpectation(t *testing.T) {
 	}
 }
 
-func TestSplitInWords(t *testing.T) {
+func TestSplitDescription(t *testing.T) {
 	other := func(from, to string, n, m int) partition.Change {
 		return partition.Change{From: side(t, from, n, "raw"), To: side(t, to, m, "raw")}
 	}

@@ -1,20 +1,20 @@
 package partition
 
 // A keylessRouter ignores record keys.
-type ignoringRouter struct {
+type keylessRouter struct {
 	rule    Rule
-	unkeyed *unkeyed
+	unkeyed *unkeyedPlacer
 }
 
 // NewRoundRobin returns a Builder for the "round-robin" strategy. Each producer cycles through the
 // partitions from 0 and ignores keys, like Java's RoundRobinPartitioner and kafka-go's default.
-func NewRoundRobin() Builder { return newIgnoring(RoundRobin, StickyPerBytes()) }
+func NewRoundRobin() Builder { return newKeyless(RoundRobin, StickyPerBytes()) }
 
 // NewSticky returns a Builder for the "sticky" strategy. Each producer stays on a partition for
 // one batch or a number of bytes and ignores keys, like Java with partitioner.ignore.keys=true.
-func NewSticky(u Unkeyed) Builder { return newIgnoring(Sticky, u) }
+func NewSticky(u Unkeyed) Builder { return newKeyless(Sticky, u) }
 
-func newIgnoring(rule Rule, u Unkeyed) Builder {
+func newKeyless(rule Rule, u Unkeyed) Builder {
 	return func(_ *KeyTable, partitions int) (Router, error) {
 		if err := u.Check(); err != nil {
 			return nil, err
@@ -22,18 +22,18 @@ func newIgnoring(rule Rule, u Unkeyed) Builder {
 		if err := CheckCount(partitions); err != nil {
 			return nil, err
 		}
-		return &ignoringRouter{rule, newUnkeyed(u, partitions)}, nil
+		return &keylessRouter{rule, newUnkeyed(u, partitions)}, nil
 	}
 }
 
-func (r *ignoringRouter) Route(b *Batch, slots []int32) {
+func (r *keylessRouter) Route(b *Batch, slots []int32) {
 	for i := range slots[:b.Len()] {
 		slots[i] = r.unkeyed.place(r.rule, b, i)
 	}
 }
 
 // RouteKey implements [KeyRouter].
-func (r *ignoringRouter) RouteKey(_ []byte, b *Batch) int32 { return r.unkeyed.place(r.rule, b, 0) }
+func (r *keylessRouter) RouteKey(_ []byte, b *Batch) int32 { return r.unkeyed.place(r.rule, b, 0) }
 
 // Splits implements [Splitter].
-func (r *ignoringRouter) Splits(int) bool { return r.unkeyed.n > 1 }
+func (r *keylessRouter) Splits(int) bool { return r.unkeyed.n > 1 }

@@ -8,7 +8,7 @@ type mappingRouter[P narrowInt] struct {
 	client *Client
 	// placements[k+1] is the [Placement] of key k. Index 0 is for the null key.
 	placements []P
-	unkeyed    *unkeyed
+	unkeyed    *unkeyedPlacer
 }
 
 // A narrowInt stores a [Placement].
@@ -27,7 +27,7 @@ func NewMapping(c *Client, u Unkeyed) Builder {
 		if err := c.Allows(partitions); err != nil {
 			return nil, err
 		}
-		if err := replays(keys, c); err != nil {
+		if err := checkRedacted(keys, c); err != nil {
 			return nil, err
 		}
 		placements := make([]Placement, 1+keys.Len())
@@ -35,7 +35,7 @@ func NewMapping(c *Client, u Unkeyed) Builder {
 		NewDigests(keys, c).Place(placements[1:], partitions)
 		for i, p := range placements[1:] {
 			if p.Rule() == Refused {
-				return nil, refused(keys, i, c)
+				return nil, refusedKeyError(keys, i, c)
 			}
 		}
 		switch {
@@ -48,7 +48,7 @@ func NewMapping(c *Client, u Unkeyed) Builder {
 	}
 }
 
-func newMapping[P narrowInt](c *Client, placements []Placement, u *unkeyed) *mappingRouter[P] {
+func newMapping[P narrowInt](c *Client, placements []Placement, u *unkeyedPlacer) *mappingRouter[P] {
 	m := &mappingRouter[P]{client: c, placements: make([]P, len(placements)), unkeyed: u}
 	for i, p := range placements {
 		m.placements[i] = P(p)
@@ -58,7 +58,7 @@ func newMapping[P narrowInt](c *Client, placements []Placement, u *unkeyed) *map
 
 // checkRedacted is like [KeyTable.CheckClient] for a client that is already adapted to an
 // encoding.
-func replays(keys *KeyTable, c *Client) error {
+func checkRedacted(keys *KeyTable, c *Client) error {
 	h := keys.Redacted()
 	if h == nil {
 		return nil
@@ -72,7 +72,7 @@ func replays(keys *KeyTable, c *Client) error {
 	return nil
 }
 
-func refused(keys *KeyTable, i int, c *Client) error {
+func refusedKeyError(keys *KeyTable, i int, c *Client) error {
 	if keys.isRedacted(i) {
 		return fmt.Errorf("client %s rejects redacted key %d: it is not %d bytes long", c.Name, i, c.Size)
 	}

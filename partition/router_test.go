@@ -83,7 +83,7 @@ func TestMappingAgreesWithClients(t *testing.T) {
 }
 
 // TestMappingMatchesPlace checks Route, Splits and Fixed against Client.Place for every client.
-func TestMappingIsPlace(t *testing.T) {
+func TestMappingMatchesPlace(t *testing.T) {
 	keys := table(t, "")
 	for i := range 500 {
 		if _, err := keys.Add(fmt.Appendf(nil, "user-%d", i), 0, 0, 0); err != nil {
@@ -130,7 +130,7 @@ func TestMappingIsPlace(t *testing.T) {
 	}
 }
 
-func TestMappingNamesTheKeyThatIsRefused(t *testing.T) {
+func TestMappingReportsRejectedKey(t *testing.T) {
 	c := client(t, "spring-hashcode")
 	_, err := NewMapping(c, DefaultUnkeyed(c))(table(t, "good", "bad\xff", "worse\xff"), 3)
 	if err == nil || !strings.Contains(err.Error(), `key 1, "bad\xff": not valid UTF-8`) {
@@ -191,7 +191,7 @@ func TestRoundRobinTakesTurnsForEachProducer(t *testing.T) {
 }
 
 // switchPoints returns the indexes at which the slot changes.
-func stretches(slots []int32) (ends []int) {
+func switchPoints(slots []int32) (ends []int) {
 	for i := 1; i < len(slots); i++ {
 		if slots[i] != slots[i-1] {
 			ends = append(ends, i)
@@ -206,7 +206,7 @@ func TestStickyUntilBytes(t *testing.T) {
 	const n, turns = 8, 4000
 	b := keyless(17*turns, 1, time.Millisecond, 1000)
 	slots := route(build(t, NewSticky(StickyPerBytes()), nil, n), b)
-	ends := stretches(slots)
+	ends := switchPoints(slots)
 	for _, end := range ends {
 		if end%17 != 0 {
 			t.Fatalf("switched partition after record %d, want a multiple of 17", end)
@@ -224,21 +224,21 @@ func TestStickyUntilBatch(t *testing.T) {
 	u.Linger = time.Hour
 	b := keyless(16*1000, 1, time.Millisecond, 1000)
 	slots := route(build(t, NewSticky(u), nil, 8), b)
-	for i, end := range stretches(slots) {
+	for i, end := range switchPoints(slots) {
 		if end != 16*(i+1) {
 			t.Fatalf("batch %d ends after record %d, want %d", i, end, 16*(i+1))
 		}
 	}
-	if got := len(stretches(slots)); got != 999 {
+	if got := len(switchPoints(slots)); got != 999 {
 		t.Errorf("%d changes of partition, want 999", got)
 	}
 
 	// An oversized record gets its own batch.
 	big := keyless(50, 1, time.Millisecond, 20_000)
-	if got := len(stretches(route(build(t, NewSticky(u), nil, 8), big))); got != 49 {
+	if got := len(switchPoints(route(build(t, NewSticky(u), nil, 8), big))); got != 49 {
 		t.Errorf("%d changes of partition between 50 records larger than a batch, want 49", got)
 	}
-	if got := len(stretches(route(build(t, NewSticky(u), nil, 1), big))); got != 0 {
+	if got := len(switchPoints(route(build(t, NewSticky(u), nil, 1), big))); got != 0 {
 		t.Errorf("%d switches on a single-partition topic", got)
 	}
 }
@@ -248,7 +248,7 @@ func TestStickyBatchesFillExactly(t *testing.T) {
 	b := keyless(16*200, 1, time.Microsecond, 1024)
 	for _, u := range []Unkeyed{StickyPerBytes(), StickyPerBatch()} {
 		u.Linger = time.Hour
-		ends := stretches(route(build(t, NewSticky(u), nil, 50), b))
+		ends := switchPoints(route(build(t, NewSticky(u), nil, 50), b))
 		for _, end := range ends {
 			if end%16 != 0 {
 				t.Fatalf("until %v: switched partition after record %d, want a multiple of 16", u.Until, end)
@@ -265,7 +265,7 @@ func TestStickyBatchEndsWithLinger(t *testing.T) {
 	for linger, records := range map[time.Duration]int{0: 1, 5 * time.Millisecond: 5} {
 		u := StickyPerBatch()
 		u.Linger = linger
-		ends := stretches(route(build(t, NewSticky(u), nil, 8), keyless(1000, 1, time.Millisecond, 10)))
+		ends := switchPoints(route(build(t, NewSticky(u), nil, 8), keyless(1000, 1, time.Millisecond, 10)))
 		if len(ends) != 1000/records-1 || ends[0] != records {
 			t.Errorf("linger %v: %d changes of partition, the first after %d records, want %d and %d",
 				linger, len(ends), ends[0], 1000/records-1, records)
@@ -283,7 +283,7 @@ func TestStickyRandomKeepsForLinger(t *testing.T) {
 	for i := range b.Key {
 		b.Key[i] = int32(i%2) - 1 // null and empty keys share the partition
 	}
-	ends := stretches(route(r, b))
+	ends := switchPoints(route(r, b))
 	for _, end := range ends {
 		if end%11 != 0 {
 			t.Fatalf("switched partition after record %d, want a multiple of 11", end)
@@ -306,7 +306,7 @@ func TestRandomPartitionsAreUniform(t *testing.T) {
 		u := DefaultUnkeyed(c)
 		u.Seed = seed
 		counts := make([]float64, n)
-		for _, slot := range route(build(t, NewMapping(c, u), nil0, n), keyless(records, 5, time.Millisecond, 10)) {
+		for _, slot := range route(build(t, NewMapping(c, u), noKeys, n), keyless(records, 5, time.Millisecond, 10)) {
 			counts[slot]++
 		}
 		chi := func() (sum float64) {
@@ -326,16 +326,16 @@ func TestRandomPartitionsAreUniform(t *testing.T) {
 	}
 }
 
-var nil0 = new(KeyTable)
+var noKeys = new(KeyTable)
 
 func TestProducersAreIndependent(t *testing.T) {
 	for name, builder := range routers(t) {
 		both := keyless(4000, 2, time.Millisecond/2, 700)
-		all := route(build(t, builder, nil0, 7), both)
+		all := route(build(t, builder, noKeys, 7), both)
 		for i := range both.Source {
 			both.Source[i] = 0
 		}
-		if slices.Equal(all, route(build(t, builder, nil0, 7), both)) && name != "mapping/sarama" {
+		if slices.Equal(all, route(build(t, builder, noKeys, 7), both)) && name != "mapping/sarama" {
 			t.Errorf("%s: two producers share their state", name)
 		}
 	}
@@ -370,15 +370,15 @@ func TestRoutingDoesNotDependOnBatches(t *testing.T) {
 				b.Source = append(b.Source, rapid.Int32Range(0, 3).Draw(t, "source"))
 				b.Bytes = append(b.Bytes, rapid.Int32Range(0, 9000).Draw(t, "bytes"))
 			}
-			make1 := func() Router {
+			newRouter := func() Router {
 				r, err := builder(keys, n)
 				if err != nil {
 					t.Fatal(err)
 				}
 				return r
 			}
-			want := route(make1(), b)
-			cut, single := make1(), make1().(KeyRouter)
+			want := route(newRouter(), b)
+			cut, single := newRouter(), newRouter().(KeyRouter)
 			got := make([]int32, b.Len())
 			for from := 0; from < b.Len(); {
 				to := min(from+rapid.IntRange(1, 60).Draw(t, "length"), b.Len())
@@ -416,7 +416,7 @@ func TestRoutingDoesNotAllocate(t *testing.T) {
 	}
 }
 
-func TestPartKeepsNames(t *testing.T) {
+func TestBatchPart(t *testing.T) {
 	b := keyless(10, 3, 1, 5)
 	b.Slice, b.First = 4, 100
 	part := b.Part(3, 7)

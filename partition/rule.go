@@ -43,7 +43,7 @@ func (r Rule) Decides() bool { return r == Hashed || r == PartitionZero }
 // applies. Rules are encoded as negative values to save memory.
 type Placement int32
 
-func undecided(r Rule) Placement { return -Placement(r) - 1 }
+func rulePlacement(r Rule) Placement { return -Placement(r) - 1 }
 
 // Decided reports whether the key alone determines the partition.
 func (p Placement) Decided() bool { return p >= 0 }

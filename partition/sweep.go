@@ -18,7 +18,7 @@ type Histogram struct {
 }
 
 // reset clears the histogram and resizes it to n partitions, reusing its memory.
-func (h *Histogram) sized(n int, bytes bool) Histogram {
+func (h *Histogram) reset(n int, bytes bool) Histogram {
 	zeros := func(list []int64) []int64 {
 		list = slices.Grow(list[:0], n)[:n]
 		clear(list)
@@ -49,19 +49,19 @@ const (
 // from another table.
 func (d *Digests) Sweep(ctx context.Context, t *KeyTable, counts []int, yield func(Histogram)) error {
 	for _, n := range counts {
-		checkCount(n)
+		mustBeValidCount(n)
 	}
 	if d.Len() != t.Len() {
 		panic("partition: the digests belong to a different key table")
 	}
 	if d.narrow == nil || d.client.Reduction.Dividend == nil {
-		return d.sweepSlowly(ctx, t, counts, yield)
+		return d.sweepEachCount(ctx, t, counts, yield)
 	}
 	multiples := commonMultiples(counts, max(1, min(sweepBins, d.Len())))
 	slices.SortStableFunc(multiples, func(a, b multiple) int { return a.bins - b.bins })
 	workers := runtime.GOMAXPROCS(0)
 	batches := batched(multiples, workers)
-	return together(ctx, min(workers, len(batches)), len(batches), func() func(i int) error {
+	return runWorkers(ctx, min(workers, len(batches)), len(batches), func() func(i int) error {
 		s := newSweep(d, t)
 		return func(i int) error { return s.run(ctx, batches[i], yield) }
 	})
@@ -87,9 +87,9 @@ func batched(multiples []multiple, workers int) [][]multiple {
 	return batches
 }
 
-// together calls the functions that so many workers have started with, each with the
+// runWorkers calls the functions that so many workers have started with, each with the
 // next of so many jobs, until all are done, one fails or the context ends.
-func together(ctx context.Context, workers, jobs int, start func() func(job int) error) error {
+func runWorkers(ctx context.Context, workers, jobs int, start func() func(job int) error) error {
 	var next atomic.Int64
 	var running sync.WaitGroup
 	errs := make([]error, workers)
@@ -118,16 +118,16 @@ func together(ctx context.Context, workers, jobs int, start func() func(job int)
 }
 
 // sweepEachCount places every key at every count. It works for any reduction.
-func (d *Digests) sweepSlowly(ctx context.Context, t *KeyTable, counts []int, yield func(Histogram)) error {
+func (d *Digests) sweepEachCount(ctx context.Context, t *KeyTable, counts []int, yield func(Histogram)) error {
 	counts = slices.Compact(slices.Sorted(slices.Values(counts)))
 	hasBytes := t.hasBytes()
-	return together(ctx, min(runtime.GOMAXPROCS(0), len(counts)), len(counts), func() func(i int) error {
+	return runWorkers(ctx, min(runtime.GOMAXPROCS(0), len(counts)), len(counts), func() func(i int) error {
 		placements := make([]Placement, d.Len())
 		var kept Histogram
 		return func(i int) error {
 			n := counts[i]
 			d.Place(placements, n)
-			h := kept.sized(n, hasBytes)
+			h := kept.reset(n, hasBytes)
 			for i, placement := range placements {
 				if p, ok := placement.Partition(); ok {
 					h.Records[p] += t.records[i]
@@ -228,12 +228,12 @@ func (s *sweep) run(ctx context.Context, multiples []multiple, yield func(Histog
 				unused := make([]uint64, 1)
 				b = tally{newDivisor(1), unused, unused, unused}
 			}
-			count(a.divisor, b.divisor, a.bins, b.bins, s.dividends, s.weights)
+			countPair(a.divisor, b.divisor, a.bins, b.bins, s.dividends, s.weights)
 			if s.ones != nil {
-				count(a.divisor, b.divisor, a.keys, b.keys, s.dividends, s.ones)
+				countPair(a.divisor, b.divisor, a.keys, b.keys, s.dividends, s.ones)
 			}
 			if s.bytes != nil {
-				count(a.divisor, b.divisor, a.bytes, b.bytes, s.dividends, s.bytes)
+				countPair(a.divisor, b.divisor, a.bytes, b.bytes, s.dividends, s.bytes)
 			}
 		}
 	}
@@ -269,7 +269,7 @@ func (s *sweep) load(from, to int) {
 }
 
 // countPair adds each key's weight to two histograms, which is faster than two separate passes.
-func count(a, b divisor, binsOfA, binsOfB []uint64, dividends []uint32, weights []uint64) {
+func countPair(a, b divisor, binsOfA, binsOfB []uint64, dividends []uint32, weights []uint64) {
 	binsOfA, binsOfB = binsOfA[:a.n], binsOfB[:b.n]
 	weights = weights[:len(dividends)]
 	for i, x := range dividends {
@@ -280,21 +280,21 @@ func count(a, b divisor, binsOfA, binsOfB []uint64, dividends []uint32, weights 
 }
 
 func (s *sweep) histogram(t tally, n int) Histogram {
-	h := s.yielded.sized(n, t.bytes != nil)
-	s.sums = folded(s.sums, t.bins, n)
+	h := s.yielded.reset(n, t.bytes != nil)
+	s.sums = foldBins(s.sums, t.bins, n)
 	if t.keys == nil {
 		for p, bin := range s.sums {
 			h.Records[p] = int64(bin >> s.keyBits)
 			h.Keys[p] = int64(bin & (1<<s.keyBits - 1))
 		}
 	} else {
-		s.more = folded(s.more, t.keys, n)
+		s.more = foldBins(s.more, t.keys, n)
 		for p, bin := range s.sums {
 			h.Records[p], h.Keys[p] = int64(bin), int64(s.more[p])
 		}
 	}
 	if t.bytes != nil {
-		s.more = folded(s.more, t.bytes, n)
+		s.more = foldBins(s.more, t.bytes, n)
 		for p, bin := range s.more {
 			h.Bytes[p] = int64(bin)
 		}
@@ -307,7 +307,7 @@ func (s *sweep) histogram(t tally, n int) Histogram {
 
 // foldBins sums the bins whose indexes are equal modulo n, reusing sums. The number of bins must
 // be a multiple of n.
-func folded(sums, bins []uint64, n int) []uint64 {
+func foldBins(sums, bins []uint64, n int) []uint64 {
 	sums = append(sums[:0], bins[:n]...)
 	for from := n; from < len(bins); from += n {
 		part := bins[from : from+n]

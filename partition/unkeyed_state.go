@@ -10,13 +10,13 @@ const (
 )
 
 // An unkeyedPlacer places records that are not hashed. It keeps separate state for each producer.
-type unkeyed struct {
+type unkeyedPlacer struct {
 	Unkeyed
 	n       int
-	sources []unkeyedSource
+	sources []producerState
 }
 
-type unkeyedSource struct {
+type producerState struct {
 	turn   int32 // next round-robin partition, starting at 0 as in Java and kafka-go
 	sticky heldPartition
 	random heldPartition
@@ -30,16 +30,16 @@ type heldPartition struct {
 	bytes     int64 // bytes sent since then
 }
 
-func newUnkeyed(u Unkeyed, n int) *unkeyed { return &unkeyed{Unkeyed: u, n: n} }
+func newUnkeyed(u Unkeyed, n int) *unkeyedPlacer { return &unkeyedPlacer{Unkeyed: u, n: n} }
 
 // place returns the partition of record i. The rule must not be Hashed, PartitionZero or Refused.
-func (u *unkeyed) place(rule Rule, b *Batch, i int) int32 {
+func (u *unkeyedPlacer) place(rule Rule, b *Batch, i int) int32 {
 	source := 0
 	if b.Source != nil {
 		source = int(b.Source[i])
 	}
 	for source >= len(u.sources) {
-		u.sources = append(u.sources, unkeyedSource{})
+		u.sources = append(u.sources, producerState{})
 	}
 	s := &u.sources[source]
 	switch rule {
@@ -63,19 +63,19 @@ func (u *unkeyed) place(rule Rule, b *Batch, i int) int32 {
 }
 
 // draw returns a reproducible random number in [0, n) for record i.
-func (u *unkeyed) draw(stream uint64, b *Batch, i, n int) int32 {
+func (u *unkeyedPlacer) draw(stream uint64, b *Batch, i, n int) int32 {
 	hi, _ := bits.Mul64(Draw(u.Seed, stream, b.Slice, b.First+i), uint64(n))
 	return int32(hi)
 }
 
-func (u *unkeyed) bytes(b *Batch, i int) int64 {
+func (u *unkeyedPlacer) bytes(b *Batch, i int) int64 {
 	if b.Bytes == nil {
 		return int64(u.RecordBytes)
 	}
 	return int64(b.Bytes[i])
 }
 
-func (u *unkeyed) untilBytes(h *heldPartition, b *Batch, i int) int32 {
+func (u *unkeyedPlacer) untilBytes(h *heldPartition, b *Batch, i int) int32 {
 	if !h.held || h.bytes >= int64(u.BatchBytes) {
 		*h = heldPartition{partition: u.draw(stickyStream, b, i, u.n), held: true}
 	}
@@ -83,7 +83,7 @@ func (u *unkeyed) untilBytes(h *heldPartition, b *Batch, i int) int32 {
 	return h.partition
 }
 
-func (u *unkeyed) untilBatch(h *heldPartition, b *Batch, i int) int32 {
+func (u *unkeyedPlacer) untilBatch(h *heldPartition, b *Batch, i int) int32 {
 	size, now := u.bytes(b, i), b.Time[i]
 	if !h.held || h.bytes+size > int64(u.BatchBytes) || now-h.since >= int64(u.Linger) {
 		next := heldPartition{held: true, since: now}
@@ -100,7 +100,7 @@ func (u *unkeyed) untilBatch(h *heldPartition, b *Batch, i int) int32 {
 
 // untilLinger picks a random partition, possibly the same one, after RandomLinger has passed. It
 // follows librdkafka's rd_kafka_msg_sticky_partition.
-func (u *unkeyed) untilLinger(h *heldPartition, b *Batch, i int) int32 {
+func (u *unkeyedPlacer) untilLinger(h *heldPartition, b *Batch, i int) int32 {
 	if now := b.Time[i]; !h.held || u.RandomLinger == 0 || now-h.since > int64(u.RandomLinger) {
 		*h = heldPartition{partition: u.draw(stickyRandomStream, b, i, u.n), held: true, since: now}
 	}

@@ -116,7 +116,7 @@ func compareRow(t *testing.T, client *partition.Client, counts []int, key []byte
 	}
 	for i, n := range counts {
 		got := client.Place(key, n)
-		if want := row.Partitions[i]; !same(got, want) {
+		if want := row.Partitions[i]; !matchesVector(got, want) {
 			t.Errorf("key %x at %d: got %v, want %v", key, n, got, show(want))
 		}
 		if len(row.Values) > 0 && client.Raw(digest, n) != strconv.Itoa(row.Values[i]) {
@@ -142,14 +142,14 @@ func compareNull(t *testing.T, client *partition.Client, file goldenFile) {
 		t.Errorf("null key: preset has rule %v; library rejects it: %v", client.Null, file.NullKeyRefused)
 	}
 	for i, want := range file.NullKey {
-		if got := client.Place(nil, goldenCounts[i]); !same(got, want) {
+		if got := client.Place(nil, goldenCounts[i]); !matchesVector(got, want) {
 			t.Errorf("null key at %d: got %v, want %v", goldenCounts[i], got, show(want))
 		}
 	}
 }
 
 // matchesVector reports whether got equals want. A nil want means no fixed partition.
-func same(got partition.Placement, want *int) bool {
+func matchesVector(got partition.Placement, want *int) bool {
 	p, ok := got.Partition()
 	if want == nil {
 		return !ok
@@ -250,7 +250,7 @@ func TestGoldenVectorsCanFail(t *testing.T) {
 		for _, row := range golden[swap.vectors].Rows {
 			key, _ := hex.DecodeString(row.KeyHex)
 			for i, n := range goldenCounts {
-				if !row.Refused && !same(client.Place(key, n), row.Partitions[i]) {
+				if !row.Refused && !matchesVector(client.Place(key, n), row.Partitions[i]) {
 					differ++
 				}
 			}

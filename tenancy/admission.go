@@ -33,13 +33,13 @@ func (q Quotas) Admission() (Admission, error) {
 			return nil, fmt.Errorf("tenant %d: %w", tenant, err)
 		}
 	}
-	return &buckets{Quotas: q, of: map[int32]*Bucket{}}, nil
+	return &buckets{Quotas: q, byTenant: map[int32]*Bucket{}}, nil
 }
 
 // buckets creates each tenant's bucket on first use. A nil bucket means unlimited.
 type buckets struct {
 	Quotas
-	of map[int32]*Bucket
+	byTenant map[int32]*Bucket
 }
 
 // Admit implements [Admission].
@@ -47,8 +47,8 @@ func (b *buckets) Admit(tenant int32, now, units int64) (at int64, ok bool) {
 	if tenant < 0 {
 		return now, true
 	}
-	bucket, met := b.of[tenant]
-	if !met {
+	bucket, seen := b.byTenant[tenant]
+	if !seen {
 		quota, own := b.Overrides[tenant]
 		if !own {
 			quota = b.Default
@@ -56,7 +56,7 @@ func (b *buckets) Admit(tenant int32, now, units int64) (at int64, ok bool) {
 		if quota != (Quota{}) {
 			bucket = NewBucket(quota)
 		}
-		b.of[tenant] = bucket
+		b.byTenant[tenant] = bucket
 	}
 	switch {
 	case bucket == nil:

@@ -14,11 +14,11 @@ type Quota struct {
 
 // Check returns an error if a quota is out of range.
 func (q Quota) Check() error {
-	const most = 1e12
+	const limit = 1e12
 	switch {
-	case q.Rate < 1 || q.Rate > most:
+	case q.Rate < 1 || q.Rate > limit:
 		return fmt.Errorf("quota of %d/s is out of range: want 1 to 1e12", q.Rate)
-	case q.Burst < 1 || q.Burst > most:
+	case q.Burst < 1 || q.Burst > limit:
 		return fmt.Errorf("quota burst of %d is out of range: want 1 to 1e12", q.Burst)
 	case q.Burst/q.Rate > 1e9:
 		return fmt.Errorf("quota of %d/s needs over 30 years to refill a burst of %d: lower the burst", q.Rate, q.Burst)
@@ -32,23 +32,23 @@ func (q Quota) Check() error {
 // will be full. Unlike x/time/rate, it uses exact integer arithmetic, so rounding errors cannot
 // accumulate.
 type Bucket struct {
-	quota Quota
-	full  moment // when the bucket is full again
-	room  moment // time to refill an empty bucket
+	quota  Quota
+	full   exactTime // when the bucket is full again
+	refill exactTime // time to refill an empty bucket
 }
 
 // NewBucket returns a full bucket. The quota must pass [Quota.Check].
 func NewBucket(q Quota) *Bucket {
 	b := &Bucket{quota: q}
-	b.room = b.after(moment{}, q.Burst)
+	b.refill = b.after(exactTime{}, q.Burst)
 	return b
 }
 
 // Take removes units tokens if they are available at time now, and reports whether it did. Times
 // are in nanoseconds and must not decrease.
 func (b *Bucket) Take(now, units int64) bool {
-	full := b.after(b.since(now), units)
-	if b.minus(full, b.room).compare(moment{ns: now}) > 0 {
+	full := b.after(b.fullAt(now), units)
+	if b.minus(full, b.refill).compare(exactTime{ns: now}) > 0 {
 		return false
 	}
 	b.full = full
@@ -59,49 +59,49 @@ func (b *Bucket) Take(now, units int64) bool {
 // and serves reservations in order. A request above the burst size waits for a full bucket and
 // leaves a negative balance.
 func (b *Bucket) Wait(now, units int64) (at int64) {
-	full := b.after(b.since(now), min(units, b.quota.Burst))
-	start := b.minus(full, b.room)
-	if b.full = b.after(b.since(now), units); b.full.ns > farthest {
-		b.full = moment{ns: farthest}
+	full := b.after(b.fullAt(now), min(units, b.quota.Burst))
+	start := b.minus(full, b.refill)
+	if b.full = b.after(b.fullAt(now), units); b.full.ns > maxTime {
+		b.full = exactTime{ns: maxTime}
 	}
-	if start.compare(moment{ns: now}) <= 0 {
+	if start.compare(exactTime{ns: now}) <= 0 {
 		return now
 	}
 	return start.ceiling()
 }
 
 // fullAt returns the time at which the bucket is full, but no earlier than now.
-func (b *Bucket) since(now int64) moment {
-	if b.full.compare(moment{ns: now}) < 0 {
-		return moment{ns: now}
+func (b *Bucket) fullAt(now int64) exactTime {
+	if b.full.compare(exactTime{ns: now}) < 0 {
+		return exactTime{ns: now}
 	}
 	return b.full
 }
 
 // An exactTime is ns + part/Rate nanoseconds.
-type moment struct{ ns, part int64 }
+type exactTime struct{ ns, part int64 }
 
 const second = 1_000_000_000
 
 // maxTime caps reservations at about 73 years to prevent overflow.
-const farthest = math.MaxInt64 / 4
+const maxTime = math.MaxInt64 / 4
 
 // after returns m plus the time needed to earn units tokens.
-func (b *Bucket) after(m moment, units int64) moment {
+func (b *Bucket) after(m exactTime, units int64) exactTime {
 	rate := b.quota.Rate
 	m.ns += units / rate * second
 	// Multiply the remainder by 1e9 in two steps, because it can approach 1e12 and would overflow.
-	const half = 1_000_000
-	rest := units % rate * half
-	m.ns += rest / rate * (second / half)
-	rest = rest%rate*(second/half) + m.part
+	const step = 1_000_000
+	rest := units % rate * step
+	m.ns += rest / rate * (second / step)
+	rest = rest%rate*(second/step) + m.part
 	m.ns += rest / rate
 	m.part = rest % rate
 	return m
 }
 
-func (b *Bucket) minus(m, other moment) moment {
-	d := moment{m.ns - other.ns, m.part - other.part}
+func (b *Bucket) minus(m, other exactTime) exactTime {
+	d := exactTime{m.ns - other.ns, m.part - other.part}
 	if d.part < 0 {
 		d.ns--
 		d.part += b.quota.Rate
@@ -109,11 +109,11 @@ func (b *Bucket) minus(m, other moment) moment {
 	return d
 }
 
-func (m moment) compare(other moment) int {
+func (m exactTime) compare(other exactTime) int {
 	return cmp.Or(cmp.Compare(m.ns, other.ns), cmp.Compare(m.part, other.part))
 }
 
-func (m moment) ceiling() int64 {
+func (m exactTime) ceiling() int64 {
 	if m.part > 0 {
 		return m.ns + 1
 	}

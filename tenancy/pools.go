@@ -19,10 +19,10 @@ type pool struct {
 
 // A pooledRouter routes each record within its tenant's pool.
 type pooledRouter struct {
-	layout partition.Layout
-	pools  []pool
-	of     []int32 // pool index per tenant; unknown tenants use pool 0
-	owner  TenantOf
+	layout      partition.Layout
+	pools       []pool
+	tenantPools []int32 // pool index per tenant; unknown tenants use pool 0
+	owner       TenantOf
 
 	// fixed[k+1] caches the slot of key k if it never varies, and is notFixed otherwise. Index 0
 	// is for the null key.
@@ -32,11 +32,11 @@ type pooledRouter struct {
 
 const notFixed = -1
 
-func newPooled(layout partition.Layout, pools []pool, of []int32, owner TenantOf, keys int) (*pooledRouter, error) {
+func newPooled(layout partition.Layout, pools []pool, tenantPools []int32, owner TenantOf, keys int) (*pooledRouter, error) {
 	if n := layout.Slots(); n > partition.MaxPartitions {
 		return nil, fmt.Errorf("the topics have %d partitions in total, above the limit of %d", n, partition.MaxPartitions)
 	}
-	r := &pooledRouter{layout: layout, pools: pools, of: of, owner: owner, fixed: make([]int32, 1+keys)}
+	r := &pooledRouter{layout: layout, pools: pools, tenantPools: tenantPools, owner: owner, fixed: make([]int32, 1+keys)}
 	r.fixed[0] = notFixed
 	for key := range keys {
 		r.fixed[1+key] = notFixed
@@ -58,14 +58,14 @@ func (r *pooledRouter) poolOfKey(key int) (p *pool, ok bool) {
 	if !ok {
 		return nil, false
 	}
-	return &r.pools[r.number(tenant)], true
+	return &r.pools[r.poolIndex(tenant)], true
 }
 
-func (r *pooledRouter) number(tenant int32) int32 {
-	if tenant < 0 || int(tenant) >= len(r.of) {
+func (r *pooledRouter) poolIndex(tenant int32) int32 {
+	if tenant < 0 || int(tenant) >= len(r.tenantPools) {
 		return 0
 	}
-	return r.of[tenant]
+	return r.tenantPools[tenant]
 }
 
 // poolOf returns the pool index of record i.
@@ -73,7 +73,7 @@ func (r *pooledRouter) poolOf(b *partition.Batch, i int) int32 {
 	if b.Tenant == nil {
 		return 0
 	}
-	return r.number(b.Tenant[i])
+	return r.poolIndex(b.Tenant[i])
 }
 
 // Route implements [partition.Router]. Consecutive uncached records for the same pool are routed

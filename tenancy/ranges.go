@@ -36,7 +36,7 @@ func (s Ranges) Builder(wrapped partition.Builder) partition.Builder {
 		if err != nil {
 			return nil, err
 		}
-		j := join{keys: keys, build: wrapped}
+		j := layoutBuilder{keys: keys, build: wrapped}
 		if err := j.add(Range{Partitions: rest}); err != nil {
 			return nil, err
 		}
@@ -45,12 +45,12 @@ func (s Ranges) Builder(wrapped partition.Builder) partition.Builder {
 				return nil, err
 			}
 		}
-		of := make([]int32, len(s.Of))
+		tenantPools := make([]int32, len(s.Of))
 		for tenant, r := range s.Of {
-			of[tenant] = 1 + r
+			tenantPools[tenant] = 1 + r
 		}
 		layout, pools := j.finish()
-		return newPooled(layout, pools, of, s.Owner, keys.Len())
+		return newPooled(layout, pools, tenantPools, s.Owner, keys.Len())
 	}
 }
 
@@ -83,7 +83,7 @@ func (s Ranges) check(partitions int) (rest int, err error) {
 
 // A layoutBuilder combines the routers of all ranges into one layout. The main topic comes first,
 // followed by any separate topics.
-type join struct {
+type layoutBuilder struct {
 	keys  *partition.KeyTable
 	build partition.Builder
 
@@ -92,7 +92,7 @@ type join struct {
 	ranges  []Range
 }
 
-func (j *join) add(r Range) error {
+func (j *layoutBuilder) add(r Range) error {
 	router, err := j.build(j.keys, r.Partitions)
 	if err != nil {
 		return err
@@ -107,30 +107,30 @@ func (j *join) add(r Range) error {
 }
 
 // finish assigns slots to every pool and returns the combined layout.
-func (j *join) finish() (partition.Layout, []pool) {
+func (j *layoutBuilder) finish() (partition.Layout, []pool) {
 	whole := partition.Layout{j.layouts[0][0]}
 	whole[0].Partitions = 0
 	for i, l := range j.layouts {
 		if j.ranges[i].Topic == "" {
-			j.number(i, whole[0].Partitions, l[0].Partitions)
+			j.appendSlots(i, whole[0].Partitions, l[0].Partitions)
 			whole[0].Partitions += l[0].Partitions
 		}
 	}
 	next := whole[0].Partitions
 	for i, l := range j.layouts {
-		further := l[1:]
+		extra := l[1:]
 		if r := j.ranges[i]; r.Topic != "" {
-			further = partition.Layout{{Name: r.Topic, Partitions: l[0].Partitions, Members: r.Members}}
+			extra = partition.Layout{{Name: r.Topic, Partitions: l[0].Partitions, Members: r.Members}}
 		}
-		whole = append(whole, further...)
-		j.number(i, next, further.Slots())
-		next += further.Slots()
+		whole = append(whole, extra...)
+		j.appendSlots(i, next, extra.Slots())
+		next += extra.Slots()
 	}
 	return whole, j.pools
 }
 
 // appendSlots adds the slots in [first, first+n) to pool i.
-func (j *join) number(i, first, n int) {
+func (j *layoutBuilder) appendSlots(i, first, n int) {
 	for slot := range n {
 		j.pools[i].slots = append(j.pools[i].slots, int32(first+slot))
 	}

@@ -33,26 +33,26 @@ func (s Shuffle) Builder(wrapped partition.Builder) partition.Builder {
 		if s.Partitions < 1 || s.Partitions > partitions {
 			return nil, fmt.Errorf("shard size of %d partitions is out of range: want 1 to %d", s.Partitions, partitions)
 		}
-		all, err := simple(wrapped, keys, partitions)
+		all, err := buildSingleTopic(wrapped, keys, partitions)
 		if err != nil {
 			return nil, err
 		}
-		within, err := simple(wrapped, keys, s.Partitions)
+		within, err := buildSingleTopic(wrapped, keys, s.Partitions)
 		if err != nil {
 			return nil, err
 		}
-		pools := []pool{{all, span(partitions)}}
-		of := make([]int32, len(s.Names))
+		pools := []pool{{all, sequence(partitions)}}
+		tenantPools := make([]int32, len(s.Names))
 		for tenant, name := range s.Names {
-			of[tenant] = int32(1 + tenant)
+			tenantPools[tenant] = int32(1 + tenant)
 			pools = append(pools, pool{within, shard(name, s.Partitions, partitions)})
 		}
-		return newPooled(partition.LayoutOf(all, partitions), pools, of, s.Owner, keys.Len())
+		return newPooled(partition.LayoutOf(all, partitions), pools, tenantPools, s.Owner, keys.Len())
 	}
 }
 
 // buildSingleTopic builds a router and rejects it if it adds topics or partitions.
-func simple(build partition.Builder, keys *partition.KeyTable, partitions int) (partition.Router, error) {
+func buildSingleTopic(build partition.Builder, keys *partition.KeyTable, partitions int) (partition.Router, error) {
 	r, err := build(keys, partitions)
 	if err != nil {
 		return nil, err
@@ -64,7 +64,7 @@ func simple(build partition.Builder, keys *partition.KeyTable, partitions int) (
 }
 
 // sequence returns the numbers 0 to n-1.
-func span(n int) []int32 {
+func sequence(n int) []int32 {
 	all := make([]int32, n)
 	for i := range all {
 		all[i] = int32(i)
@@ -76,7 +76,7 @@ func span(n int) []int32 {
 func shard(name string, k, n int) []int32 {
 	hash := murmur3.StringSum64(name)
 	weight := func(p int32) uint64 { return partition.DrawAt(hash, int(p)) }
-	all := span(n)
+	all := sequence(n)
 	slices.SortFunc(all, func(a, b int32) int {
 		if weight(a) > weight(b) || weight(a) == weight(b) && a < b {
 			return -1

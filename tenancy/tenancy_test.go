@@ -14,12 +14,12 @@ import (
 )
 
 // A fixture is a key table in which key i belongs to tenant i mod tenants.
-type town struct {
+type fixture struct {
 	keys    *partition.KeyTable
 	tenants int
 }
 
-func newTown(t testing.TB, keys, tenants int) town {
+func newFixture(t testing.TB, keys, tenants int) fixture {
 	t.Helper()
 	table := new(partition.KeyTable)
 	for i := range keys {
@@ -27,12 +27,12 @@ func newTown(t testing.TB, keys, tenants int) town {
 			t.Fatal(err)
 		}
 	}
-	return town{table, tenants}
+	return fixture{table, tenants}
 }
 
-func (w town) owner(key int) (int32, bool) { return int32(key % w.tenants), true }
+func (w fixture) owner(key int) (int32, bool) { return int32(key % w.tenants), true }
 
-func (w town) names() (names []string) {
+func (w fixture) names() (names []string) {
 	for i := range w.tenants {
 		names = append(names, fmt.Sprint("tenant-", i))
 	}
@@ -40,7 +40,7 @@ func (w town) names() (names []string) {
 }
 
 // batch returns keyed records with interleaved tenants, then one null-key record per tenant.
-func (w town) batch() *partition.Batch {
+func (w fixture) batch() *partition.Batch {
 	b := new(partition.Batch)
 	for i := range w.keys.Len() {
 		k := i * 7 % w.keys.Len()
@@ -72,7 +72,7 @@ func build(t testing.TB, b partition.Builder, keys *partition.KeyTable, partitio
 }
 
 // used returns the set of slots that each tenant uses.
-func (w town) used(r partition.Router) []map[int32]bool {
+func (w fixture) used(r partition.Router) []map[int32]bool {
 	b := w.batch()
 	slots := make([]int32, b.Len())
 	r.Route(b, slots)
@@ -88,7 +88,7 @@ func (w town) used(r partition.Router) []map[int32]bool {
 
 // Tenants 1 and 2 get ranges in the main topic, and tenant 4 gets a separate topic.
 func TestRanges(t *testing.T) {
-	w := newTown(t, 3000, 6)
+	w := newFixture(t, 3000, 6)
 	s := tenancy.Ranges{
 		Of:     []int32{tenancy.Shared, 0, 1, tenancy.Shared, 2},
 		Ranges: []tenancy.Range{{Partitions: 2}, {Partitions: 3}, {Partitions: 4, Topic: "vip", Members: 2}},
@@ -111,7 +111,7 @@ func TestRanges(t *testing.T) {
 }
 
 func TestRangesRefuses(t *testing.T) {
-	w := newTown(t, 10, 3)
+	w := newFixture(t, 10, 3)
 	for want, s := range map[string]tenancy.Ranges{
 		"12 of 12 partitions are dedicated":          {Ranges: []tenancy.Range{{Partitions: 6}, {Partitions: 6}}},
 		"range 0 has 0 partitions":                   {Ranges: []tenancy.Range{{}}},
@@ -126,7 +126,7 @@ func TestRangesRefuses(t *testing.T) {
 }
 
 func TestSaltedWithinRange(t *testing.T) {
-	w := newTown(t, 300, 3)
+	w := newFixture(t, 300, 3)
 	salted := salting.Salted{Hot: hotkeys.List(4), Salts: 16, Choose: salting.ByRoundRobin, Place: salting.Placed}
 	s := tenancy.Ranges{Of: []int32{tenancy.Shared, 0}, Ranges: []tenancy.Range{{Partitions: 4}}, Owner: w.owner}
 	r := build(t, s.Builder(salted.Builder(plain(t))), w.keys, 12)
@@ -153,7 +153,7 @@ func TestSaltedWithinRange(t *testing.T) {
 func TestRoutersAgree(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		tenants := rapid.IntRange(1, 12).Draw(rt, "tenants")
-		w := newTown(t, rapid.IntRange(tenants, 200).Draw(rt, "keys"), tenants)
+		w := newFixture(t, rapid.IntRange(tenants, 200).Draw(rt, "keys"), tenants)
 		partitions := rapid.IntRange(4, 40).Draw(rt, "partitions")
 		var with func(tenancy.TenantOf) partition.Builder
 		if rapid.Bool().Draw(rt, "shuffle") {

@@ -32,20 +32,20 @@ func (t Throttle) Admission() (Admission, error) {
 	case t.Sample < 1 || t.Sample > 1e12:
 		return nil, fmt.Errorf("throttle with samples of %d ns: want 1 to 1e12", t.Sample)
 	}
-	return &meters{Throttle: t, of: map[int32]*meter{}}, nil
+	return &meters{Throttle: t, byTenant: map[int32]*meter{}}, nil
 }
 
 type meters struct {
 	Throttle
-	of map[int32]*meter
+	byTenant map[int32]*meter
 }
 
 // A meter measures one tenant's rate.
 type meter struct {
-	rate   int64   // allowed units per second
-	units  []int64 // ring buffer of units per sample
-	newest int64   // sequence number of the newest sample
-	silent int64
+	rate       int64   // allowed units per second
+	units      []int64 // ring buffer of units per sample
+	newest     int64   // sequence number of the newest sample
+	mutedUntil int64
 }
 
 // Admit implements [Admission].
@@ -53,17 +53,17 @@ func (m *meters) Admit(tenant int32, now, units int64) (at int64, ok bool) {
 	if tenant < 0 {
 		return now, true
 	}
-	of := m.of[tenant]
-	if of == nil {
-		of = &meter{rate: m.Rate, units: make([]int64, m.Samples)}
-		if own, ok := m.Overrides[tenant]; ok {
-			of.rate = own
+	usage := m.byTenant[tenant]
+	if usage == nil {
+		usage = &meter{rate: m.Rate, units: make([]int64, m.Samples)}
+		if override, ok := m.Overrides[tenant]; ok {
+			usage.rate = override
 		}
-		m.of[tenant] = of
+		m.byTenant[tenant] = usage
 	}
-	at = max(now, of.silent)
-	if pause := m.pause(of.rate, of.add(at/m.Sample, units), at); pause > 0 {
-		of.silent = at + pause
+	at = max(now, usage.mutedUntil)
+	if pause := m.pause(usage.rate, usage.add(at/m.Sample, units), at); pause > 0 {
+		usage.mutedUntil = at + pause
 	}
 	return at, true
 }

@@ -75,7 +75,7 @@ const None int32 = -1
 func (a Assignor) Rebalance(topics []Topic, members []Member, before Owners) Owners {
 	switch {
 	case len(members) == 0:
-		return nobody(topics)
+		return unassigned(topics)
 	case a == ByLoad:
 		return byLoad(topics, members)
 	case a == Range:
@@ -88,13 +88,13 @@ func (a Assignor) Rebalance(topics []Topic, members []Member, before Owners) Own
 		})
 	case a == CooperativeSticky:
 		return asOneTopic(topics, members, before, func(topics []Topic, before Owners) Owners {
-			return settle(topics, members, before)
+			return balanceCooperatively(topics, members, before)
 		})
 	}
 	panic(fmt.Sprintf("assignor %q: want one of %v", a, All()))
 }
 
-func nobody(topics []Topic) Owners {
+func unassigned(topics []Topic) Owners {
 	owners := make(Owners, len(topics))
 	for t, topic := range topics {
 		owners[t] = make([]int32, topic.Partitions)

@@ -26,7 +26,7 @@ func topics(partitions ...int) []Topic {
 	return list
 }
 
-func each(owners Owners, n int) []int {
+func partitionsPerMember(owners Owners, n int) []int {
 	count := make([]int, n)
 	for _, partitions := range owners {
 		for _, m := range partitions {
@@ -38,7 +38,7 @@ func each(owners Owners, n int) []int {
 	return count
 }
 
-func TestCases(t *testing.T) {
+func TestPublishedAssignments(t *testing.T) {
 	for _, row := range []struct {
 		name     string
 		assignor Assignor
@@ -47,14 +47,14 @@ func TestCases(t *testing.T) {
 		want     []int
 	}{
 		// https://github.com/apache/kafka/pull/4079
-		{"A01", Range, topics(3, 3), 2, []int{4, 2}},
-		{"A01", RoundRobin, topics(3, 3), 2, []int{3, 3}},
+		{"Kafka 4079", Range, topics(3, 3), 2, []int{4, 2}},
+		{"Kafka 4079", RoundRobin, topics(3, 3), 2, []int{3, 3}},
 		// https://github.com/zendesk/ruby-kafka/issues/647
-		{"A03", Range, topics(4, 1, 1), 3, []int{4, 1, 1}},
-		{"A03", RoundRobin, topics(4, 1, 1), 3, []int{2, 2, 2}},
-		{"A03", Range, topics(4, 1, 1), 6, []int{3, 1, 1, 1, 0, 0}},
+		{"ruby-kafka 647", Range, topics(4, 1, 1), 3, []int{4, 1, 1}},
+		{"ruby-kafka 647", RoundRobin, topics(4, 1, 1), 3, []int{2, 2, 2}},
+		{"ruby-kafka 647", Range, topics(4, 1, 1), 6, []int{3, 1, 1, 1, 0, 0}},
 	} {
-		if got := each(row.assignor.Rebalance(row.topics, group(row.members), nil), row.members); !slices.Equal(got, row.want) {
+		if got := partitionsPerMember(row.assignor.Rebalance(row.topics, group(row.members), nil), row.members); !slices.Equal(got, row.want) {
 			t.Errorf("%s, %s: %v, want %v", row.name, row.assignor, got, row.want)
 		}
 	}
@@ -98,7 +98,7 @@ func TestStickyMovesLeast(t *testing.T) {
 				}
 				all := read[0].Partitions + read[1].Partitions
 				fair, more := all/len(members), all%len(members)
-				now, had, keep, above := each(after, 9), each(before, 9), 0, 0
+				now, had, keep, above := partitionsPerMember(after, 9), partitionsPerMember(before, 9), 0, 0
 				for _, m := range members {
 					if n := now[m.ID]; n != fair && (n != fair+1 || more == 0) {
 						t.Fatalf("seed %d, %s: a member has %d of %d partitions in a group of %d", seed, assignor, n, all, len(members))
@@ -131,14 +131,14 @@ func kept(before, after Owners) (n int) {
 }
 
 // TestMergingTopics checks that asOneTopic affects neither balance nor stickiness.
-func TestOneTopicIsAsGood(t *testing.T) {
+func TestMergingTopics(t *testing.T) {
 	for seed := range uint64(200) {
 		r := rand.New(rand.NewPCG(seed, 2))
 		read := topics(1+r.IntN(9), 1+r.IntN(9), 1+r.IntN(9))
 		before := Sticky.Rebalance(read, group(1+r.IntN(6)), nil)
 		n := 1 + r.IntN(6)
 		one, several := Sticky.Rebalance(read, group(n), before), balance(kgo.StickyBalancer(), read, group(n), before)
-		counts := [2][]int{each(one, n), each(several, n)}
+		counts := [2][]int{partitionsPerMember(one, n), partitionsPerMember(several, n)}
 		slices.Sort(counts[0])
 		slices.Sort(counts[1])
 		if !slices.Equal(counts[0], counts[1]) || kept(before, one) != kept(before, several) {
@@ -159,26 +159,26 @@ func TestByLoad(t *testing.T) {
 		for p, m := range ByLoad.Rebalance([]Topic{{len(load), load}}, group(members), nil)[0] {
 			carried[m] += load[p]
 		}
-		if got, best := slices.Max(carried), least(load, make([]int64, members)); got < best || 3*got > 4*best {
+		if got, best := slices.Max(carried), optimalMaxLoad(load, make([]int64, members)); got < best || 3*got > 4*best {
 			t.Errorf("seed %d: loads %v on %d members: max load %d is not within 4/3 of the optimum %d", seed, load, members, got, best)
 		}
 	}
 }
 
-func least(left, carried []int64) int64 {
+func optimalMaxLoad(left, carried []int64) int64 {
 	if len(left) == 0 {
 		return slices.Max(carried)
 	}
 	best := int64(1 << 62)
 	for m := range carried {
 		carried[m] += left[0]
-		best = min(best, least(left[1:], carried))
+		best = min(best, optimalMaxLoad(left[1:], carried))
 		carried[m] -= left[0]
 	}
 	return best
 }
 
-func TestNobody(t *testing.T) {
+func TestEmptyGroupAndParse(t *testing.T) {
 	for _, a := range All() {
 		if got := a.Rebalance(topics(2, 1), nil, nil); fmt.Sprint(got) != "[[-1 -1] [-1]]" {
 			t.Errorf("%s without members: %v", a, got)

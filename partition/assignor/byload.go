@@ -25,7 +25,7 @@ func byLoad(topics []Topic, members []Member) Owners {
 	}
 	slices.SortStableFunc(parts, func(a, b part) int { return cmp.Compare(b.load, a.load) })
 
-	owners := nobody(topics)
+	owners := unassigned(topics)
 	load, count := make([]int64, len(members)), make([]int, len(members))
 	for _, p := range parts {
 		least := -1

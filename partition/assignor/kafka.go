@@ -12,10 +12,10 @@ import (
 func balance(b kgo.GroupBalancer, topics []Topic, members []Member, held Owners) Owners {
 	names, counts := make([]string, len(topics)), make(map[string]int32, len(topics))
 	for t, topic := range topics {
-		names[t] = ordered(t)
+		names[t] = sortableName(t)
 		counts[names[t]] = int32(topic.Partitions)
 	}
-	holds := holdings(names, members, held)
+	holds := ownedPartitions(names, members, held)
 	joined := make([]kmsg.JoinGroupResponseMember, len(members))
 	for i, m := range members {
 		subscribed := names
@@ -26,7 +26,7 @@ func balance(b kgo.GroupBalancer, topics []Topic, members []Member, held Owners)
 			}
 			slices.Sort(subscribed)
 		}
-		joined[i].MemberID = ordered(i)
+		joined[i].MemberID = sortableName(i)
 		joined[i].ProtocolMetadata = b.JoinGroupMetadata(slices.Clone(subscribed), holds[i], 1)
 	}
 
@@ -38,11 +38,11 @@ func balance(b kgo.GroupBalancer, topics []Topic, members []Member, held Owners)
 	if err != nil {
 		panic(fmt.Sprintf("franz-go's %s assignor failed: %v", b.ProtocolName(), err))
 	}
-	given := plan.(*kgo.BalancePlan).AsMemberIDMap()
-	owners := nobody(topics)
+	assigned := plan.(*kgo.BalancePlan).AsMemberIDMap()
+	owners := unassigned(topics)
 	for i, m := range members {
 		for t, name := range names {
-			for _, p := range given[joined[i].MemberID][name] {
+			for _, p := range assigned[joined[i].MemberID][name] {
 				owners[t][p] = m.ID
 			}
 		}
@@ -51,17 +51,17 @@ func balance(b kgo.GroupBalancer, topics []Topic, members []Member, held Owners)
 }
 
 // sortableName pads i with zeros so that names sort in numeric order.
-func ordered(i int) string { return fmt.Sprintf("%010d", i) }
+func sortableName(i int) string { return fmt.Sprintf("%010d", i) }
 
 // ownedPartitions returns each member's partitions by topic name.
-func holdings(names []string, members []Member, held Owners) []map[string][]int32 {
-	holds, place := make([]map[string][]int32, len(members)), make(map[int32]int, len(members))
+func ownedPartitions(names []string, members []Member, held Owners) []map[string][]int32 {
+	holds, index := make([]map[string][]int32, len(members)), make(map[int32]int, len(members))
 	for i, m := range members {
-		holds[i], place[m.ID] = map[string][]int32{}, i
+		holds[i], index[m.ID] = map[string][]int32{}, i
 	}
 	for t, partitions := range held {
 		for p, owner := range partitions {
-			if i, there := place[owner]; there {
+			if i, ok := index[owner]; ok {
 				holds[i][names[t]] = append(holds[i][names[t]], int32(p))
 			}
 		}
@@ -71,20 +71,20 @@ func holdings(names []string, members []Member, held Owners) []map[string][]int3
 
 // balanceCooperatively repeats the group protocol until no partition is revoked. Moving a
 // partition takes two rounds: one to revoke it and one to assign it (KIP-429).
-func settle(topics []Topic, members []Member, held Owners) Owners {
+func balanceCooperatively(topics []Topic, members []Member, held Owners) Owners {
 	for {
-		given := balance(kgo.CooperativeStickyBalancer(), topics, members, held)
-		if !givenUp(held, given) {
-			return given
+		assigned := balance(kgo.CooperativeStickyBalancer(), topics, members, held)
+		if !anyRevoked(held, assigned) {
+			return assigned
 		}
-		held = given
+		held = assigned
 	}
 }
 
-func givenUp(held, given Owners) bool {
+func anyRevoked(held, assigned Owners) bool {
 	for t := range held {
 		for p, owner := range held[t] {
-			if owner != None && given[t][p] == None {
+			if owner != None && assigned[t][p] == None {
 				return true
 			}
 		}

@@ -27,7 +27,7 @@ func TestLiveGroup(t *testing.T) {
 		{"range", Range, kgo.RangeBalancer, topics(7, 4), false},
 		{"round-robin", RoundRobin, kgo.RoundRobinBalancer, topics(7, 4), false},
 		{"cooperative-sticky", CooperativeSticky, kgo.CooperativeStickyBalancer, topics(11), false},
-		{"sticky as in Java", Sticky, func() kgo.GroupBalancer { return &remembering{GroupBalancer: kgo.StickyBalancer()} }, topics(11), false},
+		{"sticky as in Java", Sticky, func() kgo.GroupBalancer { return &javaSticky{GroupBalancer: kgo.StickyBalancer()} }, topics(11), false},
 		{"sticky as in franz-go", Sticky, kgo.StickyBalancer, topics(11), true},
 	} {
 		t.Run(row.name, func(t *testing.T) {
@@ -51,24 +51,24 @@ func TestLiveGroup(t *testing.T) {
 					owners = nil
 				}
 				owners = row.assignor.Rebalance(row.topics, members, owners)
-				g.settlesOn(owners)
+				g.waitFor(owners)
 			}
 		})
 	}
 }
 
 // javaSticky reports the member's previous assignment when it rejoins, like Java's StickyAssignor.
-type remembering struct {
+type javaSticky struct {
 	kgo.GroupBalancer
 	held map[string][]int32
 }
 
-func (r *remembering) ParseSyncAssignment(given []byte) (held map[string][]int32, err error) {
-	r.held, err = r.GroupBalancer.ParseSyncAssignment(given)
+func (r *javaSticky) ParseSyncAssignment(assigned []byte) (held map[string][]int32, err error) {
+	r.held, err = r.GroupBalancer.ParseSyncAssignment(assigned)
 	return maps.Clone(r.held), err
 }
 
-func (r *remembering) JoinGroupMetadata(topics []string, _ map[string][]int32, generation int32) []byte {
+func (r *javaSticky) JoinGroupMetadata(topics []string, _ map[string][]int32, generation int32) []byte {
 	return r.GroupBalancer.JoinGroupMetadata(topics, r.held, generation)
 }
 
@@ -90,7 +90,7 @@ type liveGroup struct {
 func newLiveGroup(t *testing.T, topics []Topic, balancer func() kgo.GroupBalancer) *liveGroup {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	t.Cleanup(cancel)
-	g := &liveGroup{T: t, ctx: ctx, balancer: balancer, members: map[int32]*kgo.Client{}, reads: nobody(topics), changed: make(chan struct{}, 1)}
+	g := &liveGroup{T: t, ctx: ctx, balancer: balancer, members: map[int32]*kgo.Client{}, reads: unassigned(topics), changed: make(chan struct{}, 1)}
 	options := []kfake.Opt{kfake.NumBrokers(1)}
 	for i, topic := range topics {
 		g.topics = append(g.topics, fmt.Sprintf("topic-%d", i))
@@ -122,7 +122,7 @@ func (g *liveGroup) join(member int32) {
 	g.members[member] = g.client(
 		kgo.ConsumerGroup("group"), kgo.InstanceID(instance(member)), kgo.ConsumeTopics(g.topics...), kgo.Balancers(g.balancer()),
 		kgo.HeartbeatInterval(20*time.Millisecond),
-		kgo.OnPartitionsAssigned(func(_ context.Context, _ *kgo.Client, given map[string][]int32) { g.set(given, None, member) }),
+		kgo.OnPartitionsAssigned(func(_ context.Context, _ *kgo.Client, assigned map[string][]int32) { g.set(assigned, None, member) }),
 		kgo.OnPartitionsRevoked(func(_ context.Context, _ *kgo.Client, taken map[string][]int32) { g.set(taken, member, None) }),
 	)
 }
@@ -158,7 +158,7 @@ func (g *liveGroup) set(partitions map[string][]int32, from, to int32) {
 	}
 }
 
-func (g *liveGroup) settlesOn(want Owners) {
+func (g *liveGroup) waitFor(want Owners) {
 	g.Helper()
 	for {
 		g.mu.Lock()

@@ -171,7 +171,7 @@ func simulated(t testing.TB, name string, keys *partition.KeyTable, n int) parti
 
 // TestProducerMatchesSimulation checks that a real producer sends each record to the simulated
 // partition.
-func TestWhatWasSimulatedIsDeployed(t *testing.T) {
+func TestProducerMatchesSimulation(t *testing.T) {
 	for _, name := range []string{"java", "librdkafka", "sarama"} {
 		keys, b := traffic(t, 10_000)
 		all := records(keys, b, "orders")
@@ -244,14 +244,14 @@ func TestTopicsAndGoroutines(t *testing.T) {
 	var group sync.WaitGroup
 	for topic, n := range counts {
 		group.Go(func() {
-			of := byTopic.ForTopic(topic)
+			tp := byTopic.ForTopic(topic)
 			for i := range 1000 {
 				key := fmt.Appendf(nil, "user-%d", i)
 				want := i % n
 				if topic != "turns" {
 					want, _ = java.Place(key, n).Partition()
 				}
-				if got := of.Partition(&kgo.Record{Key: key}, n); got != want {
+				if got := tp.Partition(&kgo.Record{Key: key}, n); got != want {
 					t.Errorf("topic %s: record %d is on %d, want %d", topic, i, got, want)
 					return
 				}
@@ -271,10 +271,10 @@ func TestGrowth(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	of, r := p.ForTopic("t"), &kgo.Record{Key: []byte("user-1042")}
+	tp, r := p.ForTopic("t"), &kgo.Record{Key: []byte("user-1042")}
 	var got []int
 	for _, n := range []int{6, 6, 12, 12, 6} { // user-1042 hashes to partition 4 at both counts
-		got = append(got, of.Partition(r, n))
+		got = append(got, tp.Partition(r, n))
 	}
 	if want := []int{4, 5, 4, 5, 0}; !slices.Equal(got, want) {
 		t.Errorf("%v, want %v", got, want)
@@ -302,10 +302,10 @@ func TestConsistency(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		of := p.ForTopic("t")
-		if of.RequiresConsistency(key) != row.key || of.RequiresConsistency(empty) != row.empty || of.RequiresConsistency(null) != row.null {
+		tp := p.ForTopic("t")
+		if tp.RequiresConsistency(key) != row.key || tp.RequiresConsistency(empty) != row.empty || tp.RequiresConsistency(null) != row.null {
 			t.Errorf("%+v: RequiresConsistency for a normal, empty and null key = %v, %v, %v, want %v, %v, %v", row.plan,
-				of.RequiresConsistency(key), of.RequiresConsistency(empty), of.RequiresConsistency(null), row.key, row.empty, row.null)
+				tp.RequiresConsistency(key), tp.RequiresConsistency(empty), tp.RequiresConsistency(null), row.key, row.empty, row.null)
 		}
 	}
 	p, err := deploy.New(table(t), partition.NewRoundRobin(), deploy.Options{})
@@ -315,9 +315,9 @@ func TestConsistency(t *testing.T) {
 }
 
 // TestUnroutableRecordsFail checks that routing errors fail the record instead of panicking.
-func TestRecordsThatCannotBePartitionedFail(t *testing.T) {
-	var told []string
-	o := deploy.Options{OnError: func(topic string, err error) { told = append(told, topic+": "+err.Error()) }}
+func TestUnroutableRecordsFail(t *testing.T) {
+	var reported []string
+	o := deploy.Options{OnError: func(topic string, err error) { reported = append(reported, topic+": "+err.Error()) }}
 	plan := deploy.Plan{
 		Schema: deploy.Schema, Client: "java", Partitions: 6,
 		Isolated: &deploy.IsolatedKeys{Keys: []partition.KeyText{partition.TextOf("bot")}, Partitions: 3},
@@ -326,14 +326,14 @@ func TestRecordsThatCannotBePartitionedFail(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	of := p.ForTopic("small")
+	tp := p.ForTopic("small")
 	for range 3 {
-		if got := of.Partition(&kgo.Record{Key: []byte("k")}, 3); got != -1 {
+		if got := tp.Partition(&kgo.Record{Key: []byte("k")}, 3); got != -1 {
 			t.Errorf("got partition %d, want -1", got)
 		}
 	}
-	if len(told) != 1 || !strings.Contains(told[0], `small: topic "small" with 3 partitions: isolated: 3 of 3`) {
-		t.Errorf("OnError received %q", told)
+	if len(reported) != 1 || !strings.Contains(reported[0], `small: topic "small" with 3 partitions: isolated: 3 of 3`) {
+		t.Errorf("OnError received %q", reported)
 	}
 
 	// Spring rejects null keys and invalid UTF-8.
@@ -348,14 +348,14 @@ func TestRecordsThatCannotBePartitionedFail(t *testing.T) {
 	}
 
 	// A partitioner cannot use a second topic.
-	told = nil
+	reported = nil
 	keys := table(t, "bot")
 	own := salting.Isolated{Hot: hotkeys.List(0), Partitions: 2, OwnTopic: true}.Builder(partition.NewRoundRobin())
 	if p, err = deploy.New(keys, own, o); err != nil {
 		t.Fatal(err)
 	}
-	if got := p.ForTopic("t").Partition(&kgo.Record{}, 6); got != -1 || len(told) != 1 || !strings.Contains(told[0], "2 topics with 8 partitions") {
-		t.Errorf("got partition %d and errors %q", got, told)
+	if got := p.ForTopic("t").Partition(&kgo.Record{}, 6); got != -1 || len(reported) != 1 || !strings.Contains(reported[0], "2 topics with 8 partitions") {
+		t.Errorf("got partition %d and errors %q", got, reported)
 	}
 
 	if _, err := deploy.New(table(t, "a", "b", "a"), own, o); err == nil || !strings.Contains(err.Error(), `key "a" is listed twice, at indexes 0 and 2`) {
@@ -378,11 +378,11 @@ func TestRecordID(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	of := p.ForTopic("t")
+	tp := p.ForTopic("t")
 	first, seen := map[byte]int{}, map[int]bool{}
 	for i := range 1000 {
 		id := byte(i % 50)
-		got := of.Partition(&kgo.Record{Key: []byte("k"), Value: []byte{id}}, 12)
+		got := tp.Partition(&kgo.Record{Key: []byte("k"), Value: []byte{id}}, 12)
 		if was, ok := first[id]; ok && was != got {
 			t.Fatalf("record %d is on %d and %d", id, was, got)
 		}
@@ -404,10 +404,10 @@ func BenchmarkPartition(b *testing.B) {
 	}
 	for _, key := range []string{"user-8831", "vip", "user-77519"} {
 		b.Run(key, func(b *testing.B) {
-			of, r := p.ForTopic("t"), &kgo.Record{Key: []byte(key), Value: make([]byte, 100)}
+			tp, r := p.ForTopic("t"), &kgo.Record{Key: []byte(key), Value: make([]byte, 100)}
 			b.ReportAllocs()
 			for b.Loop() {
-				of.Partition(r, 12)
+				tp.Partition(r, 12)
 			}
 		})
 	}

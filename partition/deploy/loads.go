@@ -24,14 +24,14 @@ func (p *Plan) Loads(keys *partition.KeyTable) ([]float64, error) {
 	if err != nil {
 		return nil, err
 	}
-	inTurn := *p // one round-robin pass over the salts gives the expected load of random salting
-	inTurn.Salted = slices.Clone(p.Salted)
-	for i := range inTurn.Salted {
-		inTurn.Salted[i].Choose = "turn"
+	roundRobin := *p // one round-robin pass over the salts gives the expected load of random salting
+	roundRobin.Salted = slices.Clone(p.Salted)
+	for i := range roundRobin.Salted {
+		roundRobin.Salted[i].Choose = "turn"
 	}
 	var failed error
 	tenant := ""
-	partitioner, err := inTurn.Partitioner(Options{
+	partitioner, err := roundRobin.Partitioner(Options{
 		OnError: func(_ string, err error) { failed = err }, Tenant: func(*kgo.Record) string { return tenant },
 	})
 	if err != nil {

@@ -33,7 +33,7 @@ type Options struct {
 	tenants map[string]int32
 
 	// canReroute, if set, reports whether a key may go to any available partition.
-	free func(key []byte) bool
+	canReroute func(key []byte) bool
 }
 
 // New returns a partitioner that uses the routers created by build, which must implement
@@ -53,7 +53,7 @@ func New(keys *partition.KeyTable, build partition.Builder, o Options) (kgo.Part
 		if key == nil {
 			return nil, errors.New("partitioner: the key table must not contain the null key")
 		}
-		if at, twice := index[string(key)]; twice {
+		if at, duplicate := index[string(key)]; duplicate {
 			return nil, fmt.Errorf("partitioner: key %q is listed twice, at indexes %d and %d", key, at, i)
 		}
 		index[string(key)] = int32(i)
@@ -97,7 +97,7 @@ type topicPartitioner struct {
 
 // RequiresConsistency implements [kgo.TopicPartitioner].
 func (t *topicPartitioner) RequiresConsistency(r *kgo.Record) bool {
-	return t.free == nil || !t.free(r.Key)
+	return t.canReroute == nil || !t.canReroute(r.Key)
 }
 
 // Partition implements [kgo.TopicPartitioner]. It returns -1, which fails the record, if the
@@ -123,7 +123,7 @@ func (t *topicPartitioner) Partition(r *kgo.Record, n int) int {
 	if t.RecordID != nil {
 		b.First = int(t.RecordID(r))
 	}
-	b.Time[0], b.Bytes[0] = t.Now(), size(r)
+	b.Time[0], b.Bytes[0] = t.Now(), recordSize(r)
 	if t.tenants != nil {
 		tenant, known := t.tenants[t.Tenant(r)]
 		if !known {
@@ -146,18 +146,18 @@ func (t *topicPartitioner) router(n int) (partition.KeyRouter, error) {
 	if err != nil {
 		return nil, fmt.Errorf("topic %q with %d partitions: %w", t.topic, n, err)
 	}
-	open, ok := r.(partition.KeyRouter)
+	keyRouter, ok := r.(partition.KeyRouter)
 	if !ok {
 		return nil, fmt.Errorf("topic %q: the router does not implement partition.KeyRouter", t.topic)
 	}
 	if l := partition.LayoutOf(r, n); len(l) != 1 || l.Slots() != n {
 		return nil, fmt.Errorf("topic %q: the router needs %d topics with %d partitions, but a partitioner cannot change the topic", t.topic, len(l), l.Slots())
 	}
-	return open, nil
+	return keyRouter, nil
 }
 
 // recordSize approximates the bytes that a record adds to a producer batch.
-func size(r *kgo.Record) int32 {
+func recordSize(r *kgo.Record) int32 {
 	n := len(r.Key) + len(r.Value)
 	for _, h := range r.Headers {
 		n += len(h.Key) + len(h.Value)
@@ -166,19 +166,19 @@ func size(r *kgo.Record) int32 {
 }
 
 // Topics returns a partitioner that delegates to byTopic, or to fallback for unlisted topics.
-func Topics(own map[string]kgo.Partitioner, rest kgo.Partitioner) kgo.Partitioner {
-	return topics{own, rest}
+func Topics(byTopic map[string]kgo.Partitioner, fallback kgo.Partitioner) kgo.Partitioner {
+	return topics{byTopic, fallback}
 }
 
 type topics struct {
-	own  map[string]kgo.Partitioner
-	rest kgo.Partitioner
+	byTopic  map[string]kgo.Partitioner
+	fallback kgo.Partitioner
 }
 
 // ForTopic implements [kgo.Partitioner].
 func (t topics) ForTopic(topic string) kgo.TopicPartitioner {
-	if p, ok := t.own[topic]; ok {
+	if p, ok := t.byTopic[topic]; ok {
 		return p.ForTopic(topic)
 	}
-	return t.rest.ForTopic(topic)
+	return t.fallback.ForTopic(topic)
 }

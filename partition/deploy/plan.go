@@ -126,7 +126,7 @@ func (p *Plan) Partitioner(o Options) (kgo.Partitioner, error) {
 	if err != nil {
 		return nil, err
 	}
-	if names := p.ranges(); names != nil {
+	if names := p.dedicatedTenants(); names != nil {
 		if o.Tenant == nil {
 			return nil, errors.New("plan: Options.Tenant is required because some tenants have dedicated partitions")
 		}
@@ -136,7 +136,7 @@ func (p *Plan) Partitioner(o Options) (kgo.Partitioner, error) {
 		}
 	} else if p.Isolated == nil && p.TwoChoices == nil {
 		c, _ := partition.Lookup(p.Client) // validated by Builder
-		o.free = func(key []byte) bool {
+		o.canReroute = func(key []byte) bool {
 			rule := c.RuleOf(key)
 			return !rule.Decides() && rule != partition.Refused
 		}
@@ -190,7 +190,7 @@ func (p *Plan) Builder(seed uint64) (*partition.KeyTable, partition.Builder, err
 	if err := p.checkTenants(); err != nil {
 		return nil, nil, err
 	}
-	build = p.apart(build)
+	build = p.dedicate(build)
 	if _, err := build(keys.table, p.Partitions); err != nil {
 		return nil, nil, fmt.Errorf("plan: %w", err)
 	}
@@ -199,7 +199,7 @@ func (p *Plan) Builder(seed uint64) (*partition.KeyTable, partition.Builder, err
 
 // salted wraps build once for each distinct salting configuration.
 func (p *Plan) salted(keys *namedKeys, seed uint64, build partition.Builder) (partition.Builder, error) {
-	var ways []salting.Salted
+	var configs []salting.Salted
 	hot := make(map[int][]int32)
 	seen := make(map[int32]bool)
 	for i, s := range p.Salted {
@@ -215,35 +215,35 @@ func (p *Plan) salted(keys *namedKeys, seed uint64, build partition.Builder) (pa
 		if s.Salts < 1 || s.Salts > salting.MaxSalts {
 			return nil, fmt.Errorf("%s: %d salts: want 1 to %d", where, s.Salts, salting.MaxSalts)
 		}
-		way := salting.Salted{Salts: s.Salts, Seed: seed, Encoding: keys.encoding}
+		config := salting.Salted{Salts: s.Salts, Seed: seed, Encoding: keys.encoding}
 		switch s.Place {
 		case "", "hashed":
 		case "placed":
-			way.Place = salting.Placed
+			config.Place = salting.Placed
 		default:
 			return nil, fmt.Errorf("%s: place %q: want hashed or placed", where, s.Place)
 		}
 		switch s.Choose {
 		case "", "random":
 		case "turn":
-			way.Choose = salting.ByRoundRobin
+			config.Choose = salting.ByRoundRobin
 		case "record":
-			way.Choose = salting.ByRecord
+			config.Choose = salting.ByRecord
 		default:
 			return nil, fmt.Errorf("%s: choose %q: want random, turn or record", where, s.Choose)
 		}
 		at := 0
-		for at < len(ways) && ways[at] != way {
+		for at < len(configs) && configs[at] != config {
 			at++
 		}
-		if at == len(ways) {
-			ways = append(ways, way)
+		if at == len(configs) {
+			configs = append(configs, config)
 		}
 		hot[at] = append(hot[at], k)
 	}
-	for i, way := range ways {
-		way.Hot = hotkeys.List(hot[i]...)
-		build = way.Builder(build)
+	for i, config := range configs {
+		config.Hot = hotkeys.List(hot[i]...)
+		build = config.Builder(build)
 	}
 	return build, nil
 }

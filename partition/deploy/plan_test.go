@@ -45,11 +45,11 @@ func TestPlanEncodings(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	of := partitioner.ForTopic("t")
-	if got := of.Partition(&kgo.Record{Key: []byte{0, 0, 0, 0, 0, 0, 0x22, 0x7f}}, 12); got != 11 {
+	tp := partitioner.ForTopic("t")
+	if got := tp.Partition(&kgo.Record{Key: []byte{0, 0, 0, 0, 0, 0, 0x22, 0x7f}}, 12); got != 11 {
 		t.Errorf("the long 8831 is on %d, want 11", got)
 	}
-	if got := of.Partition(&kgo.Record{Key: []byte("8831")}, 12); got == 11 {
+	if got := tp.Partition(&kgo.Record{Key: []byte("8831")}, 12); got == 11 {
 		t.Error("the string 8831 was isolated, want only the long")
 	}
 	hex := strings.Replace(plan, `{"key":"8831"}`, `{"key":"?","keyHex":"ff00"}`, 1)
@@ -78,9 +78,9 @@ func TestPlanIsolatesInTurn(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	of := partitioner.ForTopic("t")
+	tp := partitioner.ForTopic("t")
 	for i, key := range []string{"a", "b", "c"} {
-		if got := of.Partition(&kgo.Record{Key: []byte(key)}, 6); got != 4+i%2 {
+		if got := tp.Partition(&kgo.Record{Key: []byte(key)}, 6); got != 4+i%2 {
 			t.Errorf("%s is on %d, want %d", key, got, 4+i%2)
 		}
 	}
@@ -94,26 +94,26 @@ func TestPlanErrors(t *testing.T) {
 		`unknown field "salt"`:                                       `{"schema":"keyspread/plan/v1","salt":[]}`,
 		"plan: unexpected end of JSON input":                         `{"schema":`,
 		"invalid character 'x' after top-level value":                `{"schema":"keyspread/plan/v1"} x`,
-		`plan: unknown client "jav"`:                                 with(`"client":"jav"`),
-		"client flink is for Flink":                                  with(`"client":"flink"`),
-		"bounded:1.25 needs the loads of all keys":                   with(`"client":"bounded"`),
-		"ring:10000 has at most 104 partitions, not 200":             with(`"client":"ring:10000","partitions":200`),
-		`plan: unknown key encoding "int"`:                           with(`"keyEncoding":"int"`),
-		"partition count 0 is out of range":                          with(`"partitions":0`),
-		"salted[0]: 0 salts: must be from 1 to 65536":                with(`"salted":[{"key":"a"}]`),
-		`salted[1]: key "a" is salted twice`:                         with(`"salted":[{"key":"a","salts":2},{"key":"a","salts":2}]`),
-		`salted[0]: place "here": want hashed or placed`:             with(`"salted":[{"key":"a","salts":2,"place":"here"}]`),
-		`salted[0]: choose "best": want random, turn or record`:      with(`"salted":[{"key":"a","salts":2,"choose":"best"}]`),
-		"salted[0]: the null key cannot be salted":                   with(`"salted":[{"salts":2}]`),
-		`salted[0]: key "a" is not a valid int64`:                    with(`"keyEncoding":"int64","salted":[{"key":"a","salts":2}]`),
-		`salted: key "5" with a salt is no key of encoding int64`:    with(`"keyEncoding":"int64","salted":[{"key":"5","salts":2}]`),
-		`client kafka-go does not hash key "a"`:                      with(`"client":"kafka-go","salted":[{"key":"a","salts":2}]`),
-		"isolated: the key list is empty":                            with(`"isolated":{"keys":[],"partitions":2}`),
-		`isolated.keys[1]: key "a" is isolated twice`:                with(`"isolated":{"keys":[{"key":"a"},{"key":"a"}],"partitions":2}`),
-		"isolated: 12 of 12 partitions for hot keys leave none":      with(`"isolated":{"keys":[{"key":"a"}],"partitions":12}`),
-		"isolated: 0 partitions for hot keys":                        with(`"isolated":{"keys":[{"key":"a"}]}`),
-		`isolated: place "placed": want hashed or turn`:              with(`"isolated":{"keys":[{"key":"a"}],"partitions":2,"place":"placed"}`),
-		`isolated.keys[0]: keyHex "f": encoding/hex: odd length hex`: with(`"isolated":{"keys":[{"keyHex":"f"}],"partitions":2}`),
+		`plan: unknown client "jav"`:                                 planWith(`"client":"jav"`),
+		"client flink is for Flink":                                  planWith(`"client":"flink"`),
+		"bounded:1.25 needs the loads of all keys":                   planWith(`"client":"bounded"`),
+		"ring:10000 has at most 104 partitions, not 200":             planWith(`"client":"ring:10000","partitions":200`),
+		`plan: unknown key encoding "int"`:                           planWith(`"keyEncoding":"int"`),
+		"partition count 0 is out of range":                          planWith(`"partitions":0`),
+		"salted[0]: 0 salts: must be from 1 to 65536":                planWith(`"salted":[{"key":"a"}]`),
+		`salted[1]: key "a" is salted twice`:                         planWith(`"salted":[{"key":"a","salts":2},{"key":"a","salts":2}]`),
+		`salted[0]: place "here": want hashed or placed`:             planWith(`"salted":[{"key":"a","salts":2,"place":"here"}]`),
+		`salted[0]: choose "best": want random, turn or record`:      planWith(`"salted":[{"key":"a","salts":2,"choose":"best"}]`),
+		"salted[0]: the null key cannot be salted":                   planWith(`"salted":[{"salts":2}]`),
+		`salted[0]: key "a" is not a valid int64`:                    planWith(`"keyEncoding":"int64","salted":[{"key":"a","salts":2}]`),
+		`salted: key "5" with a salt is no key of encoding int64`:    planWith(`"keyEncoding":"int64","salted":[{"key":"5","salts":2}]`),
+		`client kafka-go does not hash key "a"`:                      planWith(`"client":"kafka-go","salted":[{"key":"a","salts":2}]`),
+		"isolated: the key list is empty":                            planWith(`"isolated":{"keys":[],"partitions":2}`),
+		`isolated.keys[1]: key "a" is isolated twice`:                planWith(`"isolated":{"keys":[{"key":"a"},{"key":"a"}],"partitions":2}`),
+		"isolated: 12 of 12 partitions for hot keys leave none":      planWith(`"isolated":{"keys":[{"key":"a"}],"partitions":12}`),
+		"isolated: 0 partitions for hot keys":                        planWith(`"isolated":{"keys":[{"key":"a"}]}`),
+		`isolated: place "placed": want hashed or turn`:              planWith(`"isolated":{"keys":[{"key":"a"}],"partitions":2,"place":"placed"}`),
+		`isolated.keys[0]: keyHex "f": encoding/hex: odd length hex`: planWith(`"isolated":{"keys":[{"keyHex":"f"}],"partitions":2}`),
 	} {
 		if _, err := deploy.Load(strings.NewReader(plan)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s\n\terror %v\n\twant  %s", plan, err, want)
@@ -122,7 +122,7 @@ func TestPlanErrors(t *testing.T) {
 }
 
 // planWith returns a minimal plan with the given fields added or replaced.
-func with(fields string) string {
+func planWith(fields string) string {
 	plan := `{"schema":"keyspread/plan/v1"`
 	for _, usual := range []string{`"client":"java"`, `"partitions":12`} {
 		if name, _, _ := strings.Cut(usual, ":"); !strings.Contains(fields, name+":") || name == `"partitions"` && !strings.HasPrefix(fields, name) {
@@ -136,7 +136,7 @@ func with(fields string) string {
 func FuzzLoad(f *testing.F) {
 	f.Add(fmt.Sprintf(planText, "java"))
 	f.Add(fmt.Sprintf(planText, "librdkafka"))
-	f.Add(with(`"twoChoices":{"seed":3},"salted":[{"key":"a","keyHex":"ff","salts":2,"choose":"record"}]`))
+	f.Add(planWith(`"twoChoices":{"seed":3},"salted":[{"key":"a","keyHex":"ff","salts":2,"choose":"record"}]`))
 	f.Fuzz(func(t *testing.T, text string) {
 		p, err := deploy.Load(strings.NewReader(text))
 		if err != nil || p.Partitions > 1e6 { // two choices allocates a counter per partition
@@ -146,10 +146,10 @@ func FuzzLoad(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		of := partitioner.ForTopic("t")
+		tp := partitioner.ForTopic("t")
 		for _, s := range p.Salted {
 			b, _ := s.Bytes()
-			if got := of.Partition(&kgo.Record{Key: b}, p.Partitions); got < -1 || got >= p.Partitions {
+			if got := tp.Partition(&kgo.Record{Key: b}, p.Partitions); got < -1 || got >= p.Partitions {
 				t.Fatalf("key %q is on %d of %d", b, got, p.Partitions)
 			}
 		}

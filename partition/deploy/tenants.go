@@ -60,14 +60,14 @@ func (p *Plan) checkTenants() error {
 	switch {
 	case limited && p.QuotaBy != "records" && p.QuotaBy != "bytes":
 		return fmt.Errorf("plan: quotaBy is %q: want records or bytes", p.QuotaBy)
-	case p.Isolated != nil && p.ranges() != nil:
+	case p.Isolated != nil && p.dedicatedTenants() != nil:
 		return errors.New("plan: isolated keys cannot be combined with dedicated tenant partitions: remove one of them")
 	}
 	return nil
 }
 
 // dedicatedTenants returns the sorted names of the tenants with dedicated partitions.
-func (p *Plan) ranges() (names []string) {
+func (p *Plan) dedicatedTenants() (names []string) {
 	for _, name := range slices.Sorted(maps.Keys(p.Tenants)) {
 		if p.Tenants[name].Partitions > 0 {
 			names = append(names, name)
@@ -77,8 +77,8 @@ func (p *Plan) ranges() (names []string) {
 }
 
 // dedicate wraps build so that tenants stay within their dedicated partitions.
-func (p *Plan) apart(build partition.Builder) partition.Builder {
-	names := p.ranges()
+func (p *Plan) dedicate(build partition.Builder) partition.Builder {
+	names := p.dedicatedTenants()
 	if names == nil {
 		return build
 	}

@@ -18,7 +18,7 @@ const tenantPlan = `{"schema":"keyspread/plan/v1","client":"java","partitions":1
 
 // TestPlanTenants checks that tenants get the last partitions in name order, and that salted keys
 // stay within them.
-func TestTenantsOfPlan(t *testing.T) {
+func TestPlanTenants(t *testing.T) {
 	p, err := deploy.Load(strings.NewReader(tenantPlan))
 	if err != nil {
 		t.Fatal(err)
@@ -30,7 +30,7 @@ func TestTenantsOfPlan(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	of := partitioner.ForTopic("t")
+	tp := partitioner.ForTopic("t")
 	java, err := partition.Lookup("java")
 	if err != nil {
 		t.Fatal(err)
@@ -39,7 +39,7 @@ func TestTenantsOfPlan(t *testing.T) {
 		reached := map[int]bool{}
 		for _, key := range []string{"a", "b", "c", "d", "e", "f", "whale", "whale", "whale", "whale", "whale", "whale", "whale", "whale", "whale", "whale"} {
 			r := &kgo.Record{Key: []byte(key), Headers: []kgo.RecordHeader{{Key: "tenant", Value: []byte(tenant)}}}
-			got := of.Partition(r, 12)
+			got := tp.Partition(r, 12)
 			reached[got] = true
 			if home, _ := java.Place([]byte(key), own.partitions).Partition(); key != "whale" && got != own.first+home {
 				t.Errorf("%s of %q is on %d, want %d", key, tenant, got, own.first+home)
@@ -59,7 +59,7 @@ func TestTenantsOfPlan(t *testing.T) {
 	}
 }
 
-func TestWrongTenantsOfPlan(t *testing.T) {
+func TestPlanTenantErrors(t *testing.T) {
 	for _, row := range []struct{ old, new, want string }{
 		{`"partitions":3`, `"partitions":11`, "12 of 12 partitions are dedicated"},
 		{`"partitions":3`, `"partitions":-3`, `tenants["acme"]: -3 partitions`},

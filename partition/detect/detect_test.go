@@ -94,7 +94,7 @@ func add(t testing.TB, d *detect.Detector, text string, p int) {
 }
 
 // formatWriters formats the detected writers, as in "java/12 sarama/12".
-func wrote(det detect.Detection) string {
+func formatWriters(det detect.Detection) string {
 	var names []string
 	for _, w := range det.Writers {
 		names = append(names, fmt.Sprintf("%s/%d", w.Clients[0], w.Partitions))
@@ -104,8 +104,8 @@ func wrote(det detect.Detection) string {
 
 func wantFinding(t testing.TB, det detect.Detection, finding detect.Finding, writers string) {
 	t.Helper()
-	if det.Finding != finding || wrote(det) != writers {
-		t.Errorf("got %v by %q, want %v by %q\n%s\n%s", det.Finding, wrote(det), finding, writers, det.Conclusion, strings.Join(det.Warnings, "\n"))
+	if det.Finding != finding || formatWriters(det) != writers {
+		t.Errorf("got %v by %q, want %v by %q\n%s\n%s", det.Finding, formatWriters(det), finding, writers, det.Conclusion, strings.Join(det.Warnings, "\n"))
 	}
 }
 
@@ -135,21 +135,21 @@ func TestDetectPresets(t *testing.T) {
 	texts := append(users(500), uuids(500)...)
 	for _, n := range []int{6, 12, 16, 50, 97} {
 		for _, c := range kafka(t) {
-			var alike []string
+			var equivalent []string
 			for _, other := range kafka(t) {
 				differs := func(text string) bool { return c.Place([]byte(text), n) != other.Place([]byte(text), n) }
 				if !slices.ContainsFunc(texts, differs) {
-					alike = append(alike, other.Name)
+					equivalent = append(equivalent, other.Name)
 				}
 			}
-			slices.Sort(alike)
+			slices.Sort(equivalent)
 			for _, counts := range [][]int{{n}, nil} {
 				det := observe(t, counts, nil, texts, raw(t, c.Name, n))
 				best := det.Scores[0]
 				group := slices.Sorted(slices.Values(best.Clients))
-				if det.Finding != detect.OneWriter || best.Share != 1 || best.Keys != 1000 || best.Partitions != n || !slices.Equal(group, alike) {
+				if det.Finding != detect.OneWriter || best.Share != 1 || best.Keys != 1000 || best.Partitions != n || !slices.Equal(group, equivalent) {
 					t.Errorf("%s on %d, counts %v: %v, %d of %d keys, group %v on %d; want all keys, group %v",
-						c.Name, n, counts, det.Finding, best.Match, best.Keys, group, best.Partitions, alike)
+						c.Name, n, counts, det.Finding, best.Match, best.Keys, group, best.Partitions, equivalent)
 				}
 				if second := det.Scores[1]; second.Share > 0.9 {
 					t.Errorf("%s on %d: runner-up %v matches %v of the keys", c.Name, n, second.Clients, second.Share)
@@ -233,7 +233,7 @@ func TestDetectGrowth(t *testing.T) {
 	}
 	det := d.Verdict()
 	if det.Finding != detect.SeveralWriters || len(det.Writers) != 2 || det.Unexplained != 0 || det.Writers[0].Partitions+det.Writers[1].Partitions != 18 {
-		t.Errorf("same keys: %v by %s", det.Finding, wrote(det))
+		t.Errorf("same keys: %v by %s", det.Finding, formatWriters(det))
 	}
 }
 
@@ -314,7 +314,7 @@ func TestDetectIgnoredKeys(t *testing.T) {
 // 2.4e-4. The samples are small because small samples reach the minimum effect most easily.
 func TestDetectFalsePositives(t *testing.T) {
 	random := rand.New(rand.NewPCG(7, 8))
-	named := 0
+	falsePositives := 0
 	const topics = 2000
 	for topic := range topics {
 		n := []int{3, 6, 12, 16, 24}[topic%5]
@@ -327,12 +327,12 @@ func TestDetectFalsePositives(t *testing.T) {
 			}
 		}
 		if len(d.Verdict().Writers) > 0 {
-			named++
+			falsePositives++
 		}
 	}
-	t.Logf("%d false positives in %d random topics", named, topics)
-	if named > 8 {
-		t.Errorf("%d false positives in %d random topics, want at most 8", named, topics)
+	t.Logf("%d false positives in %d random topics", falsePositives, topics)
+	if falsePositives > 8 {
+		t.Errorf("%d false positives in %d random topics, want at most 8", falsePositives, topics)
 	}
 }
 
@@ -345,15 +345,15 @@ func TestDetectFalseMixes(t *testing.T) {
 	for topic := range topics {
 		n := []int{2, 3, 6, 12, 50}[topic%5]
 		w := raw(t, names[topic%len(names)], n)
-		stray := 1 + random.IntN(40)
+		outliers := 1 + random.IntN(40)
 		det := observe(t, [][]int{{n}, nil}[topic/5%2], nil, users(100+random.IntN(200)), func(i int, text string) int {
-			if random.IntN(100) < stray {
+			if random.IntN(100) < outliers {
 				return random.IntN(n)
 			}
 			return w(i, text)
 		})
 		if len(det.Writers) == 0 {
-			t.Errorf("%s with %d%% outliers on %d: %v", names[topic%len(names)], stray, n, det.Finding)
+			t.Errorf("%s with %d%% outliers on %d: %v", names[topic%len(names)], outliers, n, det.Finding)
 		}
 		if len(det.Writers) > 1 {
 			mixed++
@@ -459,7 +459,7 @@ func TestDetectForgottenMask(t *testing.T) {
 		}
 		det := observe(t, []int{n}, nil, users(5000), absolute)
 		if det.Finding != detect.PartlyExplained || !strings.Contains(det.Writers[0].Mappings[0], "murmur2") {
-			t.Errorf("absolute value on %d: %v by %s\n%s", n, det.Finding, wrote(det), det.Conclusion)
+			t.Errorf("absolute value on %d: %v by %s\n%s", n, det.Finding, formatWriters(det), det.Conclusion)
 		}
 		wantWarning(t, det, "sign rule other than")
 	}
@@ -643,19 +643,19 @@ func TestDetectManyKeys(t *testing.T) {
 	const keys = 1_200_000
 	java := raw(t, "java", 12)
 	two := kafka(t)[:2]
-	forth, back := detect.New(two, nil, []int{12}), detect.New(two, nil, []int{12})
+	forward, backward := detect.New(two, nil, []int{12}), detect.New(two, nil, []int{12})
 	for i := range keys {
 		a, b := fmt.Sprintf("user-%d", i), fmt.Sprintf("user-%d", keys-1-i)
-		add(t, forth, a, java(i, a))
-		add(t, back, b, java(i, b))
+		add(t, forward, a, java(i, a))
+		add(t, backward, b, java(i, b))
 	}
-	det := forth.Verdict()
+	det := forward.Verdict()
 	wantFinding(t, det, detect.OneWriter, "java/12")
 	wantWarning(t, det, "more than 1048576 distinct keys, so 1 in 2")
 	if math.Abs(float64(det.Keys)-keys/2) > 5*math.Sqrt(keys)/2 || det.Sampled != 2 || det.Samples != keys || det.Writers[0].Share != 1 {
 		t.Errorf("%d keys, 1 of %d, %d samples, share %v", det.Keys, det.Sampled, det.Samples, det.Writers[0].Share)
 	}
-	if diff := cmp.Diff(det, back.Verdict(), cmp.Comparer(func(a, b partition.KeyEncoding) bool { return a == b })); diff != "" {
+	if diff := cmp.Diff(det, backward.Verdict(), cmp.Comparer(func(a, b partition.KeyEncoding) bool { return a == b })); diff != "" {
 		t.Error(diff)
 	}
 }
@@ -714,7 +714,7 @@ func TestOtherEncodings(t *testing.T) {
 }
 
 // TestOutliers checks that one out-of-range record does not invalidate the given partition count.
-func TestStrays(t *testing.T) {
+func TestOutliers(t *testing.T) {
 	java := raw(t, "java", 24)
 	det := observe(t, []int{24}, nil, users(500), func(i int, text string) int {
 		if i == 77 {

@@ -104,7 +104,7 @@ func (d *Detector) addKey(text string, p int32) {
 	}
 	if i, ok := d.index[text]; ok {
 		d.repeated[i] = true
-		d.see(i, p)
+		d.addSighting(i, p)
 		return
 	}
 	text = strings.Clone(text) // avoid retaining the caller's whole input line
@@ -113,12 +113,12 @@ func (d *Detector) addKey(text string, p int32) {
 	d.seen = append(d.seen, p)
 	d.repeated = append(d.repeated, false)
 	for len(d.keys) > maxKeys {
-		d.thin()
+		d.downsample()
 	}
 }
 
 // addSighting records that key i was also seen on partition p.
-func (d *Detector) see(i, p int32) {
+func (d *Detector) addSighting(i, p int32) {
 	switch at := d.seen[i]; {
 	case at == p:
 	case at >= 0:
@@ -136,13 +136,13 @@ func (d *Detector) see(i, p int32) {
 // sampled reports whether a key is in the current sample. It uses a hash that no Kafka client
 // uses, so sampling is independent of the partition.
 func (d *Detector) sampled(text string) bool {
-	return token(text)&(1<<d.level-1) == 0
+	return sampleHash(text)&(1<<d.level-1) == 0
 }
 
-func token(text string) uint64 { return murmur3.StringSum64(text) }
+func sampleHash(text string) uint64 { return murmur3.StringSum64(text) }
 
 // downsample drops about half of the keys.
-func (d *Detector) thin() {
+func (d *Detector) downsample() {
 	old := *d
 	d.level++
 	d.index, d.keys, d.seen, d.repeated, d.several = make(map[string]int32), nil, nil, nil, nil

@@ -19,7 +19,7 @@ func (s *search) report() Detection {
 		Sampled:      1 << s.level,
 		Pairs:        s.countPairs(),
 		Unexplained:  unexplained,
-		Writers:      s.weighedWriters(),
+		Writers:      s.weightedWriters(),
 		Scores:       s.scores(),
 	}
 	det.SplitKeyCount, det.SplitKeys = s.splitKeys()
@@ -33,7 +33,7 @@ func (s *search) report() Detection {
 	}
 	det.Finding = s.finding(&det)
 	det.Conclusion = s.conclusion(&det)
-	s.caveats(&det)
+	s.addWarnings(&det)
 	det.Warnings = s.warnings
 	return det
 }
@@ -69,8 +69,8 @@ func fits(scores []Score) []Score {
 }
 
 func (s *search) countPairs() int {
-	alone := search{Detector: s.Detector}
-	_, pairs := alone.remaining()
+	baseline := search{Detector: s.Detector}
+	_, pairs := baseline.remaining()
 	return pairs
 }
 
@@ -79,10 +79,10 @@ func (s *search) scores() []Score {
 	results := slices.Clone(s.first)
 	for _, w := range s.writers {
 		known := slices.ContainsFunc(results, func(r result) bool {
-			return r.encoding == w.encoding && r.partitions == w.partitions && slices.Contains(r.clients, w.client0())
+			return r.encoding == w.encoding && r.partitions == w.partitions && slices.Contains(r.clients, w.firstClient())
 		})
 		if !known {
-			results = append(results, s.overAll(w.result))
+			results = append(results, s.rescore(w.result))
 		}
 	}
 	s.sort(results)
@@ -93,13 +93,13 @@ func (s *search) scores() []Score {
 	return scores
 }
 
-func (r *result) client0() *partition.Client { return r.clients[0] }
+func (r *result) firstClient() *partition.Client { return r.clients[0] }
 
 // rescore evaluates r against all keys, including those that other writers explain.
-func (s *search) overAll(r result) result {
-	alone := search{Detector: s.Detector}
-	keys, pairs := alone.remaining()
-	r.tally = alone.pass([]hypothesis{r.hypothesis}, keys)[0]
+func (s *search) rescore(r result) result {
+	baseline := search{Detector: s.Detector}
+	keys, pairs := baseline.remaining()
+	r.tally = baseline.evaluate([]hypothesis{r.hypothesis}, keys)[0]
 	r.likelihood = r.tally.logLikelihood(pairs, max(r.partitions, s.highest+1))
 	r.logP = r.tally.logP(r.partitions)
 	return r
@@ -118,13 +118,13 @@ func (s *search) score(r result) Score {
 	for _, c := range r.clients {
 		score.Clients = append(score.Clients, c.Name)
 	}
-	var said []string
-	for _, alike := range r.byMapping() {
-		mapping := alike[0].Hash.Name + ", " + alike[0].Reduction.Name
+	var descriptions []string
+	for _, group := range r.byMapping() {
+		mapping := group[0].Hash.Name + ", " + group[0].Reduction.Name
 		score.Mappings = append(score.Mappings, mapping)
-		said = append(said, names(alike)+" ("+mapping+")")
+		descriptions = append(descriptions, clientNames(group)+" ("+mapping+")")
 	}
-	score.Description = strings.Join(said, " or ") + topicSuffix(r.partitions, r.encoding)
+	score.Description = strings.Join(descriptions, " or ") + topicSuffix(r.partitions, r.encoding)
 	if score.Keys > 0 {
 		score.Share = float64(score.Match) / float64(score.Keys)
 		score.Chance = r.tally.expected(r.partitions) / float64(score.Keys)
@@ -133,11 +133,11 @@ func (s *search) score(r result) Score {
 }
 
 // weightedWriters returns the writers in descending order of weight.
-func (s *search) weighedWriters() []Writer {
+func (s *search) weightedWriters() []Writer {
 	weights := s.weights()
 	var writers []Writer
 	for i, w := range s.writers {
-		writers = append(writers, Writer{Score: s.score(s.overAll(w.result)), Weight: weights[i]})
+		writers = append(writers, Writer{Score: s.score(s.rescore(w.result)), Weight: weights[i]})
 	}
 	slices.SortStableFunc(writers, func(a, b Writer) int {
 		switch {
@@ -226,7 +226,7 @@ func (r *result) byMapping() [][]*partition.Client {
 	return groups
 }
 
-func names(clients []*partition.Client) string {
+func clientNames(clients []*partition.Client) string {
 	const shown = 5
 	var list []string
 	for _, c := range clients {
@@ -235,7 +235,7 @@ func names(clients []*partition.Client) string {
 	return joinWords(list, "or", shown)
 }
 
-func (s *search) caveats(det *Detection) {
+func (s *search) addWarnings(det *Detection) {
 	if s.level > 0 {
 		s.warn("The input has more than %d distinct keys, so 1 in %d was sampled.", maxKeys, det.Sampled)
 	}
@@ -245,11 +245,11 @@ func (s *search) caveats(det *Detection) {
 	for i := range s.writers {
 		w := &s.writers[i]
 		if len(s.writers) == 1 && len(s.counts) > 0 && !slices.Contains(s.counts, w.partitions) {
-			s.warn("Client %s matches with %d partitions instead of the given %s. The count is wrong, or the records predate a resize.", w.client0().Name, w.partitions, list(s.counts))
+			s.warn("Client %s matches with %d partitions instead of the given %s. The count is wrong, or the records predate a resize.", w.firstClient().Name, w.partitions, list(s.counts))
 		}
-		s.ties(&w.result)
+		s.warnTies(&w.result)
 		if len(s.writers) > 1 {
-			s.rivals(w)
+			s.warnRivals(w)
 		}
 	}
 	if len(s.writers) != 1 {
@@ -257,29 +257,29 @@ func (s *search) caveats(det *Detection) {
 	}
 	w := &s.writers[0]
 	if det.Finding == PartlyExplained {
-		s.signRule(w)
+		s.warnSignRule(w)
 	}
-	s.special(w, "null key", nil, s.null)
+	s.warnUnkeyed(w, "null key", nil, s.null)
 	if key, err := w.encoding.AppendKey(nil, ""); err == nil && len(key) == 0 {
-		s.special(w, "empty key", key, s.empty)
+		s.warnUnkeyed(w, "empty key", key, s.empty)
 	}
 }
 
 // warnRivals warns if another client explains a writer's records equally well.
-func (s *search) rivals(w *writer) {
+func (s *search) warnRivals(w *writer) {
 	for _, r := range w.rivals {
 		isWriter := slices.ContainsFunc(s.writers, func(o writer) bool {
-			return o.encoding == r.encoding && o.partitions == r.partitions && slices.Contains(r.clients, o.client0())
+			return o.encoding == r.encoding && o.partitions == r.partitions && slices.Contains(r.clients, o.firstClient())
 		})
 		if !isWriter {
-			s.warn("The records attributed to %s also match %s.", w.client0().Name, s.score(r).Description)
+			s.warn("The records attributed to %s also match %s.", w.firstClient().Name, s.score(r).Description)
 			return
 		}
 	}
 }
 
 // warnTies warns about different mappings that the sample cannot distinguish.
-func (s *search) ties(r *result) {
+func (s *search) warnTies(r *result) {
 	groups := r.byMapping()
 	one := groups[0][0]
 	for _, group := range groups[1:] {
@@ -314,7 +314,7 @@ func differAt(a, b *partition.Client, n int) bool {
 
 // warnSignRule warns if only keys with non-negative hashes match. The producer then uses the same
 // hash but handles its sign differently.
-func (s *search) signRule(w *writer) {
+func (s *search) warnSignRule(w *writer) {
 	if w.client.Hash.Bits != 32 {
 		return
 	}
@@ -339,7 +339,7 @@ func (s *search) signRule(w *writer) {
 
 // warnUnkeyed uses the partitions of null or empty keys to distinguish clients that share a
 // mapping.
-func (s *search) special(w *writer, what string, key []byte, seen []int32) {
+func (s *search) warnUnkeyed(w *writer, what string, key []byte, seen []int32) {
 	if len(seen) == 0 {
 		return
 	}

@@ -24,18 +24,18 @@ type hypothesis struct {
 // mappings returns the distinct mappings, grouped by encoding and then by hash so that neighbours
 // can share work.
 func (d *Detector) mappings() []*mapping {
-	type way struct {
+	type signature struct {
 		hash, reduction string
 		text            bool
 		maxRunes        int
 	}
 	var all []*mapping
 	for _, e := range d.encodings {
-		known := make(map[way]*mapping)
+		known := make(map[signature]*mapping)
 		start := len(all)
 		for _, c := range d.clients {
 			as := c.ForEncoding(e)
-			w := way{as.Hash.Name, as.Reduction.Name, as.Text, as.MaxRunes}
+			w := signature{as.Hash.Name, as.Reduction.Name, as.Text, as.MaxRunes}
 			if known[w] == nil {
 				known[w] = &mapping{encoding: e, client: as}
 				all = append(all, known[w])
@@ -67,15 +67,15 @@ func cross(mappings []*mapping, counts []int) []hypothesis {
 // a key, and the key was seen on k others. A random unclaimed partition then matches with
 // probability k/(n-m), which is usually 1/n.
 type tally struct {
-	decided int                 // keys with a prediction
-	trials  int                 // keys whose prediction could match an unexplained pair
-	match   int                 // trials that matched
-	pairs   [maxWriters + 1]int // sum of k over the trials, indexed by m
-	print   uint64              // hash of all predictions
+	decided     int                 // keys with a prediction
+	trials      int                 // keys whose prediction could match an unexplained pair
+	match       int                 // trials that matched
+	pairs       [maxWriters + 1]int // sum of k over the trials, indexed by m
+	fingerprint uint64              // hash of all predictions
 }
 
 func (t *tally) add(p, n int, left, claimed []int32) {
-	t.print = (t.print ^ uint64(p+1)) * 0x100000001b3
+	t.fingerprint = (t.fingerprint ^ uint64(p+1)) * 0x100000001b3
 	t.decided++
 	if slices.Contains(claimed, int32(p)) {
 		return
@@ -91,7 +91,7 @@ func (t *tally) add(p, n int, left, claimed []int32) {
 	}
 }
 
-func (t *tally) skip() { t.print *= 0x100000001b3 }
+func (t *tally) skip() { t.fingerprint *= 0x100000001b3 }
 
 func below(list []int32, n int) int {
 	k := 0

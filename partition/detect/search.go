@@ -14,21 +14,21 @@ const (
 	// minEffect is the share of the unexplained pairs that a writer must match beyond chance.
 	// Significance alone gives false positives: for sequential keys, Java's hashCode correlates
 	// with round robin.
-	leastEffect = 0.25
+	minEffect = 0.25
 
 	// minVariantEffect replaces minEffect for a writer that has an earlier writer's hash but
 	// another reduction. Reductions of one hash are correlated, so an unknown reduction partly
 	// matches the known ones.
-	leastVariantEffect = 0.9
+	minVariantEffect = 0.9
 
 	// Two results are tied if their likelihood ratio is below tieRatio.
 	tieRatio = 20
 
-	strays     = 100     // a given count is rejected if more than 1 in this many pairs exceed it
-	maxCounts  = 4096    // maximum number of partition counts to try
-	workBudget = 1 << 27 // predictions per pass; above this, hypotheses are screened on a subsample
-	screened   = 64      // hypotheses that survive screening
-	maxScores  = 50
+	outlierRatio = 100     // a given count is rejected if more than 1 in this many pairs exceed it
+	maxCounts    = 4096    // maximum number of partition counts to try
+	workBudget   = 1 << 27 // predictions per pass; above this, hypotheses are screened on a subsample
+	screened     = 64      // hypotheses that survive screening
+	maxScores    = 50
 )
 
 // A search holds the state of one detection run.
@@ -83,7 +83,7 @@ var otherEncodings = []partition.KeyEncoding{
 func (d *Detector) verdict() Detection {
 	s := &search{Detector: d, mappings: d.mappings()}
 	s.given, s.all = s.candidates()
-	s.explain()
+	s.findWriters()
 	return s.report()
 }
 
@@ -94,7 +94,7 @@ func (s *search) candidates() (given, all []int) {
 	for _, n := range s.counts {
 		if n <= s.highest {
 			beyond, pairs := s.beyond(n)
-			if beyond*strays > pairs {
+			if beyond*outlierRatio > pairs {
 				s.warn("The sample contains partition %d, so the topic cannot have %d partitions.", s.highest, n)
 				continue
 			}
@@ -133,7 +133,7 @@ func (s *search) beyond(n int) (beyond, pairs int) {
 }
 
 // findWriters tries the given partition counts first, and then all candidate counts.
-func (s *search) explain() {
+func (s *search) findWriters() {
 	if len(s.keys) == 0 || len(s.mappings) == 0 {
 		return
 	}
@@ -142,7 +142,7 @@ func (s *search) explain() {
 		ranked, pairs := s.rank(cross(s.mappings, counts), round == 0)
 		if round == 0 {
 			s.first = ranked
-			s.required = required(s.given[0], s.tested)
+			s.required = requiredKeys(s.given[0], s.tested)
 		}
 		best, ok := s.choose(ranked, pairs)
 		if !ok && round > 0 {
@@ -162,12 +162,12 @@ func (s *search) choose(ranked []result, pairs int) (w writer, ok bool) {
 		if ok && w.likelihood-r.likelihood > math.Log(tieRatio) {
 			break
 		}
-		if !r.significant || r.effect(pairs) < s.leastEffect(&r) {
+		if !r.significant || r.effect(pairs) < s.requiredEffect(&r) {
 			continue
 		}
 		predictions := s.predict(r.hypothesis)
 		switch {
-		case s.regular(&r, predictions):
+		case s.isSpurious(&r, predictions):
 			continue
 		case ok:
 			w.rivals = append(w.rivals, r)
@@ -181,7 +181,7 @@ func (s *search) choose(ranked []result, pairs int) (w writer, ok bool) {
 // isSpurious reports whether a result matches only because predictions and observations both
 // favour a few partitions. This happens with Java's hashCode on sequential keys. The accidental
 // match rate is estimated by comparing each prediction with the partitions of all other keys.
-func (s *search) regular(r *result, predictions []int32) bool {
+func (s *search) isSpurious(r *result, predictions []int32) bool {
 	predicted, seen := make(map[int32]int), make(map[int32]int)
 	keys, match := 0, 0
 	var left, claimed []int32
@@ -214,16 +214,16 @@ func (s *search) regular(r *result, predictions []int32) bool {
 		return false
 	}
 	return logBinomialTail(keys, match, min(1, accident)) > threshold(s.tested) ||
-		float64(match) < leastEffect*float64(keys)+(1-leastEffect)*accident*float64(keys)
+		float64(match) < minEffect*float64(keys)+(1-minEffect)*accident*float64(keys)
 }
 
-func (s *search) leastEffect(r *result) float64 {
+func (s *search) requiredEffect(r *result) float64 {
 	for _, w := range s.writers {
 		if r.client.Hash.Name == w.client.Hash.Name && r.client.Reduction.Name != w.client.Reduction.Name {
-			return leastVariantEffect
+			return minVariantEffect
 		}
 	}
-	return leastEffect
+	return minEffect
 }
 
 // prune removes redundant writers. For example, the right client with the wrong partition count
@@ -234,8 +234,8 @@ func (s *search) prune() {
 		others := *s
 		others.writers = slices.Delete(slices.Clone(s.writers), i, i+1)
 		keys, _ := others.remaining()
-		alone := others.pass([]hypothesis{w.hypothesis}, keys)[0]
-		if alone.logP(w.partitions) > threshold(s.tested) {
+		baseline := others.evaluate([]hypothesis{w.hypothesis}, keys)[0]
+		if baseline.logP(w.partitions) > threshold(s.tested) {
 			s.writers = others.writers
 			continue
 		}
@@ -259,9 +259,9 @@ func (s *search) rank(hypotheses []hypothesis, all bool) (ranked []result, pairs
 	if affordable := max(64, workBudget/len(hypotheses)); affordable < len(keys) {
 		hypotheses = s.screen(hypotheses, keys, affordable)
 	}
-	tallies := s.pass(hypotheses, keys)
+	tallies := s.evaluate(hypotheses, keys)
 	if s.tested == len(hypotheses) {
-		s.tested = predicting(tallies)
+		s.tested = countPredicting(tallies)
 	}
 	ranked = s.merge(hypotheses, tallies, pairs)
 	for i := range ranked {
@@ -276,7 +276,7 @@ func (s *search) rank(hypotheses []hypothesis, all bool) (ranked []result, pairs
 
 // requiredKeys returns the smallest sample that can be significant with n partitions, or 0 if n is
 // 1.
-func required(n, hypotheses int) int {
+func requiredKeys(n, hypotheses int) int {
 	if n == 1 {
 		return 0
 	}
@@ -285,7 +285,7 @@ func required(n, hypotheses int) int {
 
 // countPredicting counts the tallies with at least one prediction. The others cannot match by
 // chance, so they need no Bonferroni correction.
-func predicting(tallies []tally) int {
+func countPredicting(tallies []tally) int {
 	n := 0
 	for i := range tallies {
 		if tallies[i].decided > 0 {
@@ -307,7 +307,7 @@ func (s *search) screen(hypotheses []hypothesis, keys []int32, part int) []hypot
 		left, _ := s.split(nil, nil, i)
 		pairs += len(left)
 	}
-	tallies := s.pass(hypotheses, sample)
+	tallies := s.evaluate(hypotheses, sample)
 	order := make([]int, len(hypotheses))
 	likelihood := make([]float64, len(hypotheses))
 	for j, h := range hypotheses {
@@ -326,20 +326,20 @@ func (s *search) screen(hypotheses []hypothesis, keys []int32, part int) []hypot
 
 // sample returns the n keys with the smallest sampleHash, regardless of input order.
 func (s *search) sample(keys []int32, n int) []int32 {
-	type ticket struct {
+	type hashedKey struct {
 		token uint64
 		key   int32
 	}
-	tickets := make([]ticket, len(keys))
+	hashed := make([]hashedKey, len(keys))
 	for i, key := range keys {
-		tickets[i] = ticket{token(s.keys[key]), key}
+		hashed[i] = hashedKey{sampleHash(s.keys[key]), key}
 	}
-	slices.SortFunc(tickets, func(a, b ticket) int {
+	slices.SortFunc(hashed, func(a, b hashedKey) int {
 		return cmp.Or(cmp.Compare(a.token, b.token), cmp.Compare(s.keys[a.key], s.keys[b.key]))
 	})
 	drawn := make([]int32, n)
 	for i := range drawn {
-		drawn[i] = tickets[i].key
+		drawn[i] = hashed[i].key
 	}
 	return drawn
 }
@@ -347,19 +347,19 @@ func (s *search) sample(keys []int32, n int) []int32 {
 // merge converts tallies to results. It combines hypotheses with the same encoding, count and
 // predictions.
 func (s *search) merge(hypotheses []hypothesis, tallies []tally, pairs int) []result {
-	type same struct {
-		encoding   partition.KeyEncoding
-		partitions int
-		print      uint64
+	type identity struct {
+		encoding    partition.KeyEncoding
+		partitions  int
+		fingerprint uint64
 	}
 	var merged []result
-	known := make(map[same]int)
+	known := make(map[identity]int)
 	for j, h := range hypotheses {
 		t := tallies[j]
 		if t.decided == 0 {
 			continue
 		}
-		id := same{h.encoding, h.partitions, t.print}
+		id := identity{h.encoding, h.partitions, t.fingerprint}
 		if at, ok := known[id]; ok {
 			merged[at].clients = append(merged[at].clients, h.clients...)
 			continue
@@ -433,20 +433,20 @@ func (s *search) split(left, claimed []int32, i int32) (l, c []int32) {
 }
 
 // evaluate tallies each hypothesis over keys. The hypotheses must be grouped by encoding.
-func (s *search) pass(hypotheses []hypothesis, keys []int32) []tally {
+func (s *search) evaluate(hypotheses []hypothesis, keys []int32) []tally {
 	tallies := make([]tally, len(hypotheses))
 	for start := 0; start < len(hypotheses); {
 		end := start + 1
 		for end < len(hypotheses) && hypotheses[end].encoding == hypotheses[start].encoding {
 			end++
 		}
-		s.passEncoding(hypotheses[start:end], tallies[start:end], keys)
+		s.evaluateEncoding(hypotheses[start:end], tallies[start:end], keys)
 		start = end
 	}
 	return tallies
 }
 
-func (s *search) passEncoding(hypotheses []hypothesis, tallies []tally, keys []int32) {
+func (s *search) evaluateEncoding(hypotheses []hypothesis, tallies []tally, keys []int32) {
 	var key []byte
 	var left, claimed []int32
 	for _, i := range keys {

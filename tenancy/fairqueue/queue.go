@@ -25,20 +25,20 @@ type Options struct {
 // quantum. A Queue is not safe for concurrent use.
 type Queue[T any] struct {
 	options Options
-	tenants map[int32]*line[T]
-	turn    *line[T] // tenant currently being served
+	tenants map[int32]*tenantQueue[T]
+	turn    *tenantQueue[T] // tenant currently being served
 	len     int
 }
 
 // A tenantQueue holds one tenant's pending records. Non-empty queues form a circular list.
-type line[T any] struct {
+type tenantQueue[T any] struct {
 	tenant     int32
 	quantum    int64
 	deficit    int64 // remaining budget
-	begun      bool  // whether this turn's quantum has been added
+	credited   bool  // whether this turn's quantum has been added
 	items      []item[T]
 	taken      int
-	prev, next *line[T]
+	prev, next *tenantQueue[T]
 }
 
 type item[T any] struct {
@@ -48,7 +48,7 @@ type item[T any] struct {
 
 // New returns an empty queue.
 func New[T any](o Options) *Queue[T] {
-	return &Queue[T]{options: o, tenants: map[int32]*line[T]{}}
+	return &Queue[T]{options: o, tenants: map[int32]*tenantQueue[T]{}}
 }
 
 // Len returns the number of queued records.
@@ -59,7 +59,7 @@ func (q *Queue[T]) Len() int { return q.len }
 func (q *Queue[T]) Push(tenant int32, cost int64, value T) {
 	l := q.tenants[tenant]
 	if l == nil {
-		l = &line[T]{tenant: tenant, quantum: q.options.Quantum}
+		l = &tenantQueue[T]{tenant: tenant, quantum: q.options.Quantum}
 		if q.options.Weight != nil {
 			l.quantum *= q.options.Weight(tenant)
 		}
@@ -73,7 +73,7 @@ func (q *Queue[T]) Push(tenant int32, cost int64, value T) {
 }
 
 // join adds a tenant to the end of the circular list.
-func (q *Queue[T]) join(l *line[T]) {
+func (q *Queue[T]) join(l *tenantQueue[T]) {
 	if q.turn == nil {
 		l.prev, l.next = l, l
 		q.turn = l
@@ -90,8 +90,8 @@ func (q *Queue[T]) Pop() (value T, ok bool) {
 	}
 	for {
 		l := q.turn
-		if !l.begun {
-			l.begun = true
+		if !l.credited {
+			l.credited = true
 			l.deficit += l.quantum
 		}
 		if next := &l.items[l.taken]; next.cost <= l.deficit {
@@ -107,17 +107,17 @@ func (q *Queue[T]) Pop() (value T, ok bool) {
 			}
 			return value, true
 		}
-		l.begun = false
+		l.credited = false
 		q.turn = l.next
 	}
 }
 
 // leave removes an idle tenant from the circular list. It discards the unused budget to prevent a
 // later burst.
-func (q *Queue[T]) leave(l *line[T]) {
+func (q *Queue[T]) leave(l *tenantQueue[T]) {
 	if q.turn = l.next; l.next == l {
 		q.turn = nil
 	}
 	l.prev.next, l.next.prev = l.next, l.prev
-	l.items, l.taken, l.deficit, l.begun = l.items[:0], 0, 0, false
+	l.items, l.taken, l.deficit, l.credited = l.items[:0], 0, 0, false
 }
