@@ -34,21 +34,14 @@ func parseBoundedLoads(text string) (b boundedLoads, err error) {
 		return b, fmt.Errorf("%q is not a factor: use a multiple of the mean partition load, such as 1.25", factor)
 	}
 	if b.Points = defaultRingPoints; given {
-		if b.Points, err = strconv.Atoi(points); err != nil {
-			return b, fmt.Errorf("%q is not a number of points per partition: want 1 to %d, as in 1.25/100", points, ringMaxPoints)
+		if b.Points, err = parseRingPoints(points); err != nil {
+			return b, err
 		}
 	}
-	return b, b.Check()
-}
-
-func (b boundedLoads) Check() error {
 	if !(b.Factor > 1 && b.Factor <= 1000) {
-		return fmt.Errorf("factor %v is out of range: want above 1, up to 1000, as in 1.25", b.Factor)
+		return b, fmt.Errorf("factor %v is out of range: want above 1, up to 1000, as in 1.25", b.Factor)
 	}
-	if b.Points < 1 || b.Points > ringMaxPoints {
-		return fmt.Errorf("%d points per partition: want 1 to %d", b.Points, ringMaxPoints)
-	}
-	return nil
+	return b, nil
 }
 
 func (b boundedLoads) String() string {
@@ -76,7 +69,6 @@ type boundedPlacement struct {
 	Loads     []int64 // load per bucket
 	Capacity  int64
 	Forwarded int   // number of keys that skipped their first bucket
-	Probes    int64 // points that were looked at beyond each key's first
 	Over      []int // indexes of the keys that fit in no bucket, heaviest first
 }
 
@@ -114,35 +106,21 @@ func (b boundedLoads) Place(ring *hashRing, keys []uint64, loads []int64) bounde
 func (p *boundedPlacement) findBucket(ring *hashRing, key uint64, load int64) (bucket int32, ok bool) {
 	first := ring.at(mix(key))
 	for probe := range len(ring.owners) {
-		at := first + probe
-		if at >= len(ring.owners) {
-			at -= len(ring.owners)
-		}
-		bucket = ring.owners[at]
+		bucket = ring.owners[(first+probe)%len(ring.owners)]
 		if p.Loads[bucket] <= p.Capacity-load {
-			p.Probes += int64(probe)
 			if bucket != ring.owners[first] {
 				p.Forwarded++
 			}
 			return bucket, true
 		}
 	}
-	emptiest := 0
-	for i, other := range p.Loads {
-		if other < p.Loads[emptiest] {
-			emptiest = i
-		}
-	}
-	return int32(emptiest), false
+	return int32(slices.Index(p.Loads, slices.Min(p.Loads))), false
 }
 
 // boundedReduction places whole key tables with bounded loads. Keys outside the table use the
 // plain ring.
 func boundedReduction(b boundedLoads) Reduction {
-	rings := newTableCache(func(n int) (*hashRing, int, error) {
-		r, err := newRing(n, b.Points)
-		return r, n * b.Points, err
-	})
+	rings := newRingCache(b.Points)
 	r := rings.reduction("bounded:"+b.String(), "first ring point at or after mix(u) whose partition has room, heaviest keys first", (*hashRing).Bucket)
 	r.Assign = func(hashes []uint32, loads []int64, n int) []int32 {
 		keys := make([]uint64, len(hashes))

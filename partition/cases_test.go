@@ -29,10 +29,10 @@ func placeAll(t *testing.T, client string, n int, keys ...string) string {
 
 // A publicCase is a set of placements from a published issue or article.
 type publicCase struct {
-	url string
-	n       int
-	keys    []string
-	want    map[string]string // client → partitions
+	url  string
+	n    int
+	keys []string
+	want map[string]string // client → partitions
 }
 
 var publicCases = []publicCase{

@@ -40,9 +40,8 @@ type Client struct {
 type Verification string
 
 const (
-	VerifiedByRunning Verification = "run"  // compared with the output of the real client
-	Read              Verification = "read" // read in the client's source, not executed
-	VerifiedByDocs    Verification = "doc"  // taken from documentation
+	VerifiedByRunning Verification = "run" // compared with the output of the real client
+	VerifiedByDocs    Verification = "doc" // taken from documentation
 )
 
 // A Digest is a key hash of up to 128 bits. Shorter hashes use the low bits of Lo.
@@ -53,14 +52,8 @@ type Digest struct{ Hi, Lo uint64 }
 // Place accepts any key, but may panic if [Client.Allows] rejects n.
 func (c *Client) Place(key []byte, n int) Placement {
 	mustBeValidCount(n)
-	switch rule := c.RuleOf(key); rule {
-	case Hashed:
-		return Placement(c.Reduction.Reduce(c.Hash.Sum(key), n))
-	case PartitionZero:
-		return 0
-	default:
-		return rulePlacement(rule)
-	}
+	d, rule := c.Digest(key)
+	return c.PlaceDigest(d, rule, n)
 }
 
 // Digest hashes key for use with [Client.PlaceDigest] at several partition counts. The digest is

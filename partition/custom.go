@@ -50,9 +50,9 @@ var customs = []CustomMapping{
 		Description: "Picks the next point on a hash ring. Moves few keys, but partitions get unequal shares.",
 		Source:      "https://doi.org/10.1145/258533.258660",
 		configure: func(c *Client, parameter string) error {
-			points, err := strconv.Atoi(parameter)
-			if err != nil || points < 1 || points > ringMaxPoints {
-				return fmt.Errorf("%q is not a number of points per partition: want 1 to %d, as in ring:100", parameter, ringMaxPoints)
+			points, err := parseRingPoints(parameter)
+			if err != nil {
+				return err
 			}
 			c.Reduction, c.MaxCount = ringReduction(points), ringMaxSize/points
 			return nil

@@ -16,7 +16,16 @@ type Digests struct {
 // NewDigests hashes every key in the table. For redacted keys it reads the stored hashes, and
 // panics if [KeyTable.CheckClient] would fail.
 func NewDigests(t *KeyTable, c *Client) *Digests {
-	d := newDigests(t, c)
+	d := &Digests{client: c}
+	for i := range t.Len() {
+		if rule := t.RuleOf(i, c); rule != Hashed {
+			if d.rules == nil {
+				d.rules = make([]Rule, t.Len())
+			}
+			d.rules[i] = rule
+		}
+	}
+	d.hashKeys(t)
 	if c.NeedsLoads() {
 		loads := d.loads(t)
 		d.assigned = newTableCache(func(n int) ([]int32, int, error) {
@@ -24,6 +33,30 @@ func NewDigests(t *KeyTable, c *Client) *Digests {
 		})
 	}
 	return d
+}
+
+func (d *Digests) hashKeys(t *KeyTable) {
+	hash := d.client.Hash
+	if hash.Sum32 != nil {
+		d.narrow = make([]uint32, t.Len())
+	} else {
+		d.wide = make([]Digest, t.Len())
+	}
+	if t.redacted != nil {
+		hash.Sum = t.redacted.storedSum(hash)
+	} else if hash.Name == murmur2Hash.Name {
+		t.murmur2All(d.narrow)
+		return
+	}
+	for i := range t.Len() {
+		switch {
+		case !d.hashes(i):
+		case d.narrow != nil:
+			d.narrow[i] = uint32(hash.Sum(t.Key(i)).Lo)
+		default:
+			d.wide[i] = hash.Sum(t.Key(i))
+		}
+	}
 }
 
 // loads returns the record count of each hashed key, and 0 for other keys. If the table has no
@@ -41,45 +74,6 @@ func (d *Digests) loads(t *KeyTable) []int64 {
 		}
 	}
 	return loads
-}
-
-func newDigests(t *KeyTable, c *Client) *Digests {
-	if t.redacted != nil {
-		return t.redacted.digests(t, c)
-	}
-	d := &Digests{client: c}
-	d.setRules(t)
-	switch {
-	case c.Hash.Name == murmur2Hash.Name: // the common case has a SIMD implementation
-		d.narrow = make([]uint32, t.Len())
-		t.murmur2All(d.narrow)
-	case c.Hash.Sum32 != nil:
-		d.narrow = make([]uint32, t.Len())
-		for i := range d.narrow {
-			if d.hashes(i) {
-				d.narrow[i] = c.Hash.Sum32(t.Key(i))
-			}
-		}
-	default:
-		d.wide = make([]Digest, t.Len())
-		for i := range d.wide {
-			if d.hashes(i) {
-				d.wide[i] = c.Hash.Sum(t.Key(i))
-			}
-		}
-	}
-	return d
-}
-
-func (d *Digests) setRules(t *KeyTable) {
-	for i := range t.Len() {
-		if rule := t.RuleOf(i, d.client); rule != Hashed {
-			if d.rules == nil {
-				d.rules = make([]Rule, t.Len())
-			}
-			d.rules[i] = rule
-		}
-	}
 }
 
 // hashes reports whether the client hashes key i.

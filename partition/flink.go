@@ -1,6 +1,12 @@
 package partition
 
-import "math/bits"
+import (
+	"encoding/binary"
+	"math"
+	"math/bits"
+
+	"github.com/twmb/murmur3"
+)
 
 // Bounds of Flink's default maximum parallelism.
 const (
@@ -13,23 +19,9 @@ const (
 //
 // Source: Flink, MathUtils.murmurHash and KeyGroupRangeAssignment.
 func flinkHash(hashCode uint32) uint32 {
-	k := hashCode * 0xcc9e2d51
-	k = bits.RotateLeft32(k, 15) * 0x1b873593
-	h := bits.RotateLeft32(k, 13)*5 + 0xe6546b64
-	h ^= 4 // length in bytes
-	h ^= h >> 16
-	h *= 0x85ebca6b
-	h ^= h >> 13
-	h *= 0xc2b2ae35
-	h ^= h >> 16
-	switch i := int32(h); {
-	case i >= 0:
-		return h
-	case i != -1<<31:
-		return uint32(-i)
-	default:
-		return 0
-	}
+	var b [4]byte
+	binary.LittleEndian.PutUint32(b[:], hashCode)
+	return absolute(murmur3.Sum32(b[:])) & math.MaxInt32 // -2^31 becomes 0
 }
 
 // FlinkKeyGroups returns Flink's default number of key groups (the maximum parallelism). This is

@@ -1,7 +1,9 @@
 package partition
 
 import (
+	"encoding/binary"
 	"hash/crc32"
+	"hash/fnv"
 )
 
 // A Hash turns key bytes into a [Digest].
@@ -28,10 +30,12 @@ var (
 )
 
 func fnv1a(key []byte) uint32 {
-	const prime = 0x01000193
-	h := uint32(0x811c9dc5)
-	for _, b := range key {
-		h = (h ^ uint32(b)) * prime
-	}
-	return h
+	h := fnv.New32a()
+	h.Write(key)
+	return h.Sum32()
+}
+
+// digestOf decodes a 128-bit big-endian number.
+func digestOf(b [16]byte) Digest {
+	return Digest{Hi: binary.BigEndian.Uint64(b[:8]), Lo: binary.BigEndian.Uint64(b[8:])}
 }

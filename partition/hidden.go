@@ -213,8 +213,11 @@ func (t *KeyTable) RuleOf(i int, c *Client) Rule {
 // Text decodes key i for output. A redacted key is shown by its display name, or else by
 // [Redacted.Short].
 func (t *KeyTable) Text(i int, e KeyEncoding) KeyText {
+	if t.Key(i) == nil {
+		return KeyText{}
+	}
 	if !t.isRedacted(i) {
-		return newKeyText(t.Key(i), e)
+		return TextOf(e.Text(t.Key(i)))
 	}
 	if name, ok := t.redacted.Names[i]; ok {
 		return TextOf(name)
@@ -228,40 +231,19 @@ func (h *Redacted) Short(digests []byte) string {
 	return hash.Name + ":" + hex.EncodeToString(digests[:hash.bytes()])
 }
 
-func (h *Redacted) digests(t *KeyTable, c *Client) *Digests {
-	d := &Digests{client: c}
-	d.setRules(t)
-	at := h.find(c.Hash.Name)
-	from, bytes := 0, 0
-	if at >= 0 {
-		from, bytes = h.span(at)
-	}
-	sum := func(i int) (digest Digest) {
-		key := t.Key(i)
-		switch {
-		case !d.hashes(i):
-			return Digest{}
-		case len(key) == 0:
-			return c.Hash.Sum(key)
-		case at < 0:
-			panic("the table has no digests of " + c.Hash.Name)
+// storedSum returns a replacement for hash.Sum that reads the digest from a redacted key.
+func (h *Redacted) storedSum(hash Hash) func(key []byte) Digest {
+	index := h.find(hash.Name)
+	return func(key []byte) Digest {
+		if len(key) == 0 {
+			return hash.Sum(key)
 		}
-		for _, b := range key[from : from+bytes] {
-			digest.Hi = digest.Hi<<8 | digest.Lo>>56
-			digest.Lo = digest.Lo<<8 | uint64(b)
+		if index < 0 {
+			panic("partition: the table has no " + hash.Name + " digests")
 		}
-		return digest
+		var b [16]byte
+		offset, size := h.span(index)
+		copy(b[16-size:], key[offset:])
+		return digestOf(b)
 	}
-	if c.Hash.Sum32 != nil {
-		d.narrow = make([]uint32, t.Len())
-		for i := range d.narrow {
-			d.narrow[i] = uint32(sum(i).Lo)
-		}
-		return d
-	}
-	d.wide = make([]Digest, t.Len())
-	for i := range d.wide {
-		d.wide[i] = sum(i)
-	}
-	return d
 }

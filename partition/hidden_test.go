@@ -2,6 +2,8 @@ package partition_test
 
 import (
 	"encoding/binary"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -65,7 +67,7 @@ func TestRedactedKeys(t *testing.T) {
 			}
 		} else {
 			for _, n := range rapid.SliceOfDistinct(rapid.Int64(), func(n int64) int64 { return n }).Draw(t, "numbers") {
-				key, err := e.AppendKey(nil, itoa(n))
+				key, err := e.AppendKey(nil, strconv.FormatInt(n, 10))
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -84,7 +86,7 @@ func TestRedactedKeys(t *testing.T) {
 			c := registered.ForEncoding(e)
 			if err := redacted.CheckClient(registered, e); err != nil {
 				refused++
-				if contains(hashes, c.Hash.Name) && !c.Text && c.MaxRunes == 0 {
+				if slices.Contains(hashes, c.Hash.Name) && !c.Text && c.MaxRunes == 0 {
 					t.Fatalf("%s: got error %v although its hash is stored", c.Name, err)
 				}
 				continue
@@ -105,20 +107,6 @@ func TestRedactedKeys(t *testing.T) {
 	if refused < 100 || accepted < 100 {
 		t.Errorf("%d clients rejected and %d accepted, want at least 100 of each", refused, accepted)
 	}
-}
-
-func contains(list []string, s string) bool {
-	return strings.Contains("\x00"+strings.Join(list, "\x00")+"\x00", "\x00"+s+"\x00")
-}
-
-func itoa(n int64) string { return partition.Int64.Text(int64Key(n)) }
-
-func int64Key(n int64) []byte {
-	key := make([]byte, 8)
-	for i := range key {
-		key[i] = byte(n >> (56 - 8*i))
-	}
-	return key
 }
 
 // TestRedactedDigests uses published values: Kafka's UtilsTest.java (murmur2), the CRC-32/ISO-HDLC

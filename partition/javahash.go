@@ -2,20 +2,17 @@ package partition
 
 import (
 	"encoding/binary"
-	"unicode/utf8"
+	"unicode/utf16"
 )
 
 // javaStringHash returns Java's String.hashCode, which is computed over UTF-16 code units. The key
 // must be valid UTF-8.
 func javaStringHash(key []byte) uint32 {
 	var h uint32
-	for len(key) > 0 {
-		r, size := utf8.DecodeRune(key)
-		key = key[size:]
-		if r >= 0x10000 { // a surrogate pair
-			r -= 0x10000
-			h = 31*h + 0xd800 + uint32(r>>10)
-			r = 0xdc00 + r&0x3ff
+	for _, r := range string(key) {
+		if utf16.RuneLen(r) == 2 {
+			high, low := utf16.EncodeRune(r)
+			h, r = 31*h+uint32(high), low
 		}
 		h = 31*h + uint32(r)
 	}

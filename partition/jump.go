@@ -1,16 +1,11 @@
 package partition
 
-import "strconv"
-
 // jump returns the jump consistent hash of key for n ≥ 1 buckets, in O(log n) time. Adding
 // buckets moves keys only to the new ones.
 //
 // Source: Lamping and Veach, "A fast, minimal memory, consistent hash algorithm", 2014 (arXiv
 // 1406.2294).
 func jump(key uint64, n int) int {
-	if n < 1 {
-		panic("jump: " + strconv.Itoa(n) + " buckets: want 1 or more")
-	}
 	bucket, next := int64(-1), int64(0)
 	for next < int64(n) {
 		bucket = next

@@ -19,13 +19,6 @@ type KeyText struct {
 	KeyHex string `json:"keyHex,omitempty"`
 }
 
-func newKeyText(key []byte, encoding KeyEncoding) KeyText {
-	if key == nil {
-		return KeyText{}
-	}
-	return TextOf(encoding.Text(key))
-}
-
 // TextOf returns the KeyText for a non-null key.
 func TextOf(text string) KeyText {
 	if utf8.ValidString(text) {

@@ -2,15 +2,13 @@ package partition
 
 import (
 	"crypto/md5"
-	"encoding/binary"
 	"math/big"
 	"math/bits"
 )
 
 // md5Hash is the Kinesis hash key: the MD5 sum as a 128-bit big-endian number.
 var md5Hash = Hash{Name: "md5", Bits: 128, Sum: func(key []byte) Digest {
-	sum := md5.Sum(key)
-	return Digest{Hi: binary.BigEndian.Uint64(sum[:8]), Lo: binary.BigEndian.Uint64(sum[8:])}
+	return digestOf(md5.Sum(key))
 }}
 
 // evenRanges maps a hash key to one of n equal shards, as in a stream that was never resharded.

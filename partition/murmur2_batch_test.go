@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -51,26 +52,15 @@ func checkBatch(t interface {
 			t.Fatalf("add %x: %v", key, err)
 		}
 	}
-	for _, form := range []struct {
-		name string
-		hash func(hashes []uint32)
-	}{
-		{"Murmur2Batch", func(hashes []uint32) { Murmur2Batch(hashes, keys) }},
-		{"KeyTable.Murmur2", table.murmur2All},
-	} {
-		hashes := make([]uint32, len(keys)+1)
-		for i := range hashes {
-			hashes[i] = guard
+	hashes := slices.Repeat([]uint32{guard}, len(keys)+1)
+	table.murmur2All(hashes)
+	for i, key := range keys {
+		if want := textbookMurmur2(key); hashes[i] != want {
+			t.Fatalf("key %d of %d, %x: got %08x, want %08x", i, len(keys), key, hashes[i], want)
 		}
-		form.hash(hashes)
-		for i, key := range keys {
-			if want := textbookMurmur2(key); hashes[i] != want {
-				t.Fatalf("%s: key %d of %d, %x: got %08x, want %08x", form.name, i, len(keys), key, hashes[i], want)
-			}
-		}
-		if hashes[len(keys)] != guard {
-			t.Fatalf("%s wrote behind the hashes of %d keys", form.name, len(keys))
-		}
+	}
+	if hashes[len(keys)] != guard {
+		t.Fatalf("wrote past the end of %d hashes", len(keys))
 	}
 }
 
@@ -168,30 +158,20 @@ func TestMurmur2BatchPanicsWhenHashesAreShort(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for name, hash := range map[string]func([]uint32){
-		"Murmur2Batch":     func(hashes []uint32) { Murmur2Batch(hashes, keys) },
-		"KeyTable.Murmur2": table.murmur2All,
-	} {
-		func() {
-			defer func() {
-				if recover() == nil {
-					t.Errorf("%s: no panic for one hash and two keys", name)
-				}
-			}()
-			hash(make([]uint32, 1))
-		}()
-	}
+	defer func() {
+		if recover() == nil {
+			t.Error("no panic for one hash and two keys")
+		}
+	}()
+	table.murmur2All(make([]uint32, 1))
 }
 
 func TestMurmur2BatchDoesNotAllocate(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	set := randomKeys(random, 1000, func() int { return random.IntN(41) })
 	hashes := make([]uint32, len(set.keys))
-	if n := testing.AllocsPerRun(10, func() { Murmur2Batch(hashes, set.keys) }); n != 0 {
-		t.Errorf("Murmur2Batch: %v allocations", n)
-	}
 	if n := testing.AllocsPerRun(10, func() { set.table.murmur2All(hashes) }); n != 0 {
-		t.Errorf("KeyTable.Murmur2: %v allocations", n)
+		t.Errorf("murmur2All: %v allocations", n)
 	}
 }
 

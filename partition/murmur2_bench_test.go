@@ -7,8 +7,6 @@ import (
 	"testing"
 	"time"
 	_ "unsafe" // for go:linkname
-
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // franzMurmur2 links to franz-go's unexported hash, so that comparisons exclude partitioner
@@ -71,55 +69,22 @@ func BenchmarkMurmur2(b *testing.B) {
 
 func benchmarkMurmur2(b *testing.B, set *keySet) {
 	hashes := make([]uint32, len(set.keys))
-	record := new(kgo.Record)
-	partitioner := kgo.StickyKeyPartitioner(nil).ForTopic("t")
-	ways := []struct {
-		unit string
-		pass func()
-		best time.Duration
-	}{
-		{unit: "batch", pass: func() { Murmur2Batch(hashes, set.keys) }},
-		{unit: "x-franz-go", pass: func() {
-			for i, key := range set.keys {
-				hashes[i] = franzMurmur2(key)
-			}
-		}},
-		{unit: "x-franz-go-partition", pass: func() {
-			for i, key := range set.keys {
-				record.Key = key
-				hashes[i] = uint32(partitioner.Partition(record, 12))
-			}
-		}},
-		{unit: "x-textbook", pass: func() {
-			for i, key := range set.keys {
-				hashes[i] = textbookMurmur2(key)
-			}
-		}},
-		{unit: "x-single", pass: func() {
-			for i, key := range set.keys {
-				hashes[i] = Murmur2(key)
-			}
-		}},
-		{unit: "x-table", pass: func() { set.table.murmur2All(hashes) }},
-	}
-	for i := range ways {
-		ways[i].best = math.MaxInt64
-	}
+	ours, franz := math.Inf(1), math.Inf(1) // fastest pass, in seconds
 	b.ReportAllocs()
 	for b.Loop() {
-		for i := range ways {
-			start := time.Now()
-			ways[i].pass()
-			ways[i].best = min(ways[i].best, time.Since(start))
+		start := time.Now()
+		set.table.murmur2All(hashes)
+		ours = min(ours, time.Since(start).Seconds())
+
+		start = time.Now()
+		for i, key := range set.keys {
+			hashes[i] = franzMurmur2(key)
 		}
+		franz = min(franz, time.Since(start).Seconds())
 	}
-	batch := ways[0].best.Seconds()
-	for _, way := range ways[1:] {
-		b.ReportMetric(way.best.Seconds()/batch, way.unit)
-	}
-	b.ReportMetric(ways[1].best.Seconds()/ways[5].best.Seconds(), "x-franz-go-table")
-	b.ReportMetric(batch*1e9/float64(len(set.keys)), "ns/key")
-	b.ReportMetric(float64(set.bytes)/batch/1e6, "MB/s")
+	b.ReportMetric(franz/ours, "x-franz-go-table")
+	b.ReportMetric(ours*1e9/float64(len(set.keys)), "ns/key")
+	b.ReportMetric(float64(set.bytes)/ours/1e6, "MB/s")
 	b.ReportMetric(0, "ns/op") // suppressed, because it covers both implementations
 }
 

@@ -16,40 +16,24 @@ func redisSlot(key []byte) uint32 {
 // hashTag returns the text between the first { and the next }. If that is missing or empty, it
 // returns the whole key.
 func hashTag(key []byte) []byte {
-	open := bytes.IndexByte(key, '{')
-	if open < 0 {
-		return key
+	_, rest, _ := bytes.Cut(key, []byte("{"))
+	if tag, _, closed := bytes.Cut(rest, []byte("}")); closed && len(tag) > 0 {
+		return tag
 	}
-	length := bytes.IndexByte(key[open+1:], '}')
-	if length <= 0 {
-		return key
-	}
-	return key[open+1 : open+1+length]
+	return key
 }
 
 // crc16 is CRC-16/XMODEM: polynomial 0x1021, initial value 0, not reflected.
 func crc16(data []byte) uint16 {
 	var crc uint16
 	for _, b := range data {
-		crc = crc<<8 ^ crc16Table[byte(crc>>8)^b]
+		crc ^= uint16(b) << 8
+		for range 8 {
+			crc = crc<<1 ^ (crc>>15)*0x1021
+		}
 	}
 	return crc
 }
-
-var crc16Table = func() (table [256]uint16) {
-	for i := range table {
-		crc := uint16(i) << 8
-		for range 8 {
-			if crc&0x8000 != 0 {
-				crc = crc<<1 ^ 0x1021
-			} else {
-				crc <<= 1
-			}
-		}
-		table[i] = crc
-	}
-	return table
-}()
 
 // evenSlots assumes that n nodes own equal slot ranges. Real clusters may be configured
 // differently.

@@ -21,7 +21,10 @@ type Reduction struct {
 
 	// Shares, if set, returns each partition's fraction of uniform hashes. The default is 1/n.
 	Shares func(n int) []float64
-	Moved  func(n, m int) (share float64, by string)
+
+	// Moved, if set, returns the fraction of keys that move when n partitions
+	// become m, and the formula used.
+	Moved func(n, m int) (share float64, by string)
 
 	// Dividend is set if the partition equals Dividend(h) mod n.
 	Dividend func(h uint32) uint32
@@ -36,7 +39,9 @@ func newReduction32(name, formula string, reduce32 func(h uint32, n int32) int) 
 	}
 }
 
-func (r Reduction) remainder(dividend func(h uint32) uint32) Reduction {
+// newModulo returns the reduction dividend(h) mod n.
+func newModulo(name, formula string, dividend func(h uint32) uint32) Reduction {
+	r := newReduction32(name, formula, func(h uint32, n int32) int { return int(dividend(h) % uint32(n)) })
 	r.Dividend = dividend
 	return r
 }
@@ -45,42 +50,20 @@ func (r Reduction) remainder(dividend func(h uint32) uint32) Reduction {
 // two. A wrong reduction is therefore easy to miss in tests.
 var (
 	// Java's Utils.toPositive. It is not an absolute value.
-	mask = newReduction32("mask", "(u & 0x7fffffff) mod n", func(h uint32, n int32) int {
-		return int((h & 0x7fffffff) % uint32(n))
-	}).remainder(func(h uint32) uint32 { return h & 0x7fffffff })
+	mask = newModulo("mask", "(u & 0x7fffffff) mod n", func(h uint32) uint32 { return h & 0x7fffffff })
 
-	unsigned = newReduction32("unsigned", "u mod n", func(h uint32, n int32) int {
-		return int(h % uint32(n))
-	}).remainder(func(h uint32) uint32 { return h })
+	unsigned = newModulo("unsigned", "u mod n", func(h uint32) uint32 { return h })
 
 	// Sarama and kafka-go take the absolute value of the signed remainder.
-	absAfter = newReduction32("abs-after", "|i rem n|", func(h uint32, n int32) int {
-		r := int32(h) % n
-		if r < 0 {
-			r = -r
-		}
-		return int(r)
-	}).remainder(absolute)
+	absAfter = newModulo("abs-after", "|i rem n|", absolute)
 
 	// librdkafka's fnv1a takes the absolute value first. The result always equals absAfter.
-	absBefore = newReduction32("abs-before", "uint32(|i|) mod n", func(h uint32, n int32) int {
-		if int32(h) < 0 {
-			h = -h
-		}
-		return int(h % uint32(n))
-	}).remainder(absolute)
+	absBefore = newModulo("abs-before", "uint32(|i|) mod n", absolute)
 
 	// Spring maps -2^31 to 0, because its absolute value overflows.
-	zeroMinAbs = newReduction32("zero-min-abs", "i = -2^31: 0, else |i| mod n", func(h uint32, n int32) int {
-		i := int32(h)
-		switch {
-		case i == -1<<31:
-			return 0
-		case i < 0:
-			i = -i
-		}
-		return int(i % n)
-	}).remainder(func(h uint32) uint32 { return absolute(h) & 0x7fffffff })
+	zeroMinAbs = newModulo("zero-min-abs", "i = -2^31: 0, else |i| mod n", func(h uint32) uint32 {
+		return absolute(h) & 0x7fffffff
+	})
 )
 
 // absolute returns |int32(h)|, which is 2^31 for -2^31.

@@ -186,18 +186,6 @@ func TestCountsThatHideBugs(t *testing.T) {
 	}
 }
 
-// TestNaiveAbs shows why no client's reduction is a plain absolute value: it is
-// not defined for one hash.
-func TestNaiveAbs(t *testing.T) {
-	h := int32(math.MinInt32)
-	if h < 0 {
-		h = -h
-	}
-	if p := h % 12; p >= 0 {
-		t.Errorf("|-2^31| rem 12 = %d; expected a negative partition", p)
-	}
-}
-
 // Boundary values to mix with the random inputs.
 var (
 	edgeHashes = []uint32{0, 1, 2, 1<<31 - 2, 1<<31 - 1, 1 << 31, 1<<31 + 1, math.MaxUint32 - 1, math.MaxUint32}

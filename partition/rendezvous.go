@@ -16,9 +16,6 @@ const rendezvousMaxCount = 10_000
 // Source: Thaler and Ravishankar, "Using name-based mappings to increase hit rates", IEEE/ACM
 // Transactions on Networking 6, 1998.
 func rendezvous(key uint64, n int) int {
-	if n < 1 {
-		panic("rendezvous: " + strconv.Itoa(n) + " buckets: want 1 or more")
-	}
 	state := mix(key)
 	best, highest := 0, uint64(0)
 	for i := range n {
@@ -85,9 +82,6 @@ func (w bucketWeights) Sum(n int) float64 {
 // Source: the logarithmic method in Schindelhauer and Schomaker, "Weighted distributed hash
 // tables", SPAA 2005.
 func (w bucketWeights) Rendezvous(key uint64, n int) int {
-	if n < 1 {
-		panic("rendezvous: " + strconv.Itoa(n) + " buckets: want 1 or more")
-	}
 	state := mix(key)
 	best, highest := 0, 0.0
 	for i := range min(n, len(w)) {

@@ -1,7 +1,6 @@
 package partition
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -344,17 +343,6 @@ func (c Change) Forecast(m int) Forecast {
 	c.To.Partitions = m
 	expected, _ := c.Expected()
 	return Forecast{m, expected, c.Optimum(), c.CleanSplit()}
-}
-
-// Sweep returns the change to every count above From.Partitions up to largest,
-// cheapest first; among equals the smaller count.
-func (c Change) Sweep(largest int) []Forecast {
-	var list []Forecast
-	for m := c.From.Partitions + 1; m <= largest; m++ {
-		list = append(list, c.Forecast(m))
-	}
-	slices.SortStableFunc(list, func(a, b Forecast) int { return cmp.Compare(a.Expected, b.Expected) })
-	return list
 }
 
 func gcd(a, b int) int {

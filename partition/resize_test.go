@@ -281,17 +281,15 @@ func TestSplitDescription(t *testing.T) {
 	}
 }
 
-func TestSweepOfCounts(t *testing.T) {
+func TestForecast(t *testing.T) {
 	var got []string
-	for _, r := range resize(t, "java", 12, 12).Sweep(48)[:8] {
+	for _, m := range []int{24, 18, 36, 16, 48, 15, 20, 30} {
+		r := resize(t, "java", 12, 12).Forecast(m)
 		got = append(got, fmt.Sprintf("%d:%.4f:%v", r.Partitions, r.Expected, r.CleanSplit))
 	}
 	want := "24:0.5000:true 18:0.6667:false 36:0.6667:true 16:0.7500:false 48:0.7500:true 15:0.8000:false 20:0.8000:false 30:0.8000:false"
 	if strings.Join(got, " ") != want {
 		t.Errorf("got  %s\nwant %s", strings.Join(got, " "), want)
-	}
-	if list := resize(t, "java", 12, 12).Sweep(12); len(list) != 0 {
-		t.Errorf("a sweep to the present count lists %v", list)
 	}
 }
 

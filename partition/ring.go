@@ -110,11 +110,7 @@ func (r *hashRing) Shares() []float64 {
 }
 
 func ringReduction(points int) Reduction {
-	build := func(n int) (*hashRing, int, error) {
-		r, err := newRing(n, points)
-		return r, n * points, err
-	}
-	t := newTableCache(build)
+	t := newRingCache(points)
 	r := t.reduction("ring:"+strconv.Itoa(points), "first point of a ring at or after mix(u)", (*hashRing).Bucket)
 	r.Shares = func(n int) []float64 { return t.get(n).Shares() }
 	r.Monotone = true
@@ -126,4 +122,19 @@ func ringReduction(points int) Reduction {
 		return share, "share of the ring owned by the added or removed partitions"
 	}
 	return r
+}
+
+func parseRingPoints(text string) (int, error) {
+	points, err := strconv.Atoi(text)
+	if err != nil || points < 1 || points > ringMaxPoints {
+		return 0, fmt.Errorf("%q is not a number of points per partition: want 1 to %d", text, ringMaxPoints)
+	}
+	return points, nil
+}
+
+func newRingCache(points int) *tableCache[*hashRing] {
+	return newTableCache(func(n int) (*hashRing, int, error) {
+		r, err := newRing(n, points)
+		return r, n * points, err
+	})
 }

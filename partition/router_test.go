@@ -220,7 +220,7 @@ func TestStickyUntilBytes(t *testing.T) {
 
 // A 16384-byte batch holds 16 records of 1000 bytes, so the 17th goes to another partition.
 func TestStickyUntilBatch(t *testing.T) {
-	u := StickyPerBatch()
+	u := stickyPerBatch()
 	u.Linger = time.Hour
 	b := keyless(16*1000, 1, time.Millisecond, 1000)
 	slots := route(build(t, NewSticky(u), nil, 8), b)
@@ -246,7 +246,7 @@ func TestStickyUntilBatch(t *testing.T) {
 // Sixteen records of 1024 bytes fill a batch exactly, so both sticky modes keep them together.
 func TestStickyBatchesFillExactly(t *testing.T) {
 	b := keyless(16*200, 1, time.Microsecond, 1024)
-	for _, u := range []Unkeyed{StickyPerBytes(), StickyPerBatch()} {
+	for _, u := range []Unkeyed{StickyPerBytes(), stickyPerBatch()} {
 		u.Linger = time.Hour
 		ends := switchPoints(route(build(t, NewSticky(u), nil, 50), b))
 		for _, end := range ends {
@@ -263,7 +263,7 @@ func TestStickyBatchesFillExactly(t *testing.T) {
 // At one record per millisecond, a linger of 5 ms gives batches of five records.
 func TestStickyBatchEndsWithLinger(t *testing.T) {
 	for linger, records := range map[time.Duration]int{0: 1, 5 * time.Millisecond: 5} {
-		u := StickyPerBatch()
+		u := stickyPerBatch()
 		u.Linger = linger
 		ends := switchPoints(route(build(t, NewSticky(u), nil, 8), keyless(1000, 1, time.Millisecond, 10)))
 		if len(ends) != 1000/records-1 || ends[0] != records {
@@ -346,7 +346,7 @@ func routers(t testing.TB) map[string]Builder {
 	builders := map[string]Builder{
 		"round-robin":      NewRoundRobin(),
 		"sticky per bytes": NewSticky(StickyPerBytes()),
-		"sticky per batch": NewSticky(StickyPerBatch()),
+		"sticky per batch": NewSticky(stickyPerBatch()),
 	}
 	for _, name := range []string{"java", "librdkafka", "sarama", "kafkajs"} {
 		c := client(t, name)
@@ -423,4 +423,11 @@ func TestBatchPart(t *testing.T) {
 	if part.Slice != 4 || part.First != 103 || part.Len() != 4 || part.Time[0] != 3 || part.Source[0] != 0 || part.Tenant != nil || part.Entity != nil {
 		t.Errorf("part %+v", part)
 	}
+}
+
+// stickyPerBatch returns the defaults of Java 2.4 to 3.2 (KIP-480).
+func stickyPerBatch() Unkeyed {
+	u := StickyPerBytes()
+	u.Until, u.Linger = UntilBatch, 0
+	return u
 }

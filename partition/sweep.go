@@ -5,8 +5,9 @@ import (
 	"math/bits"
 	"runtime"
 	"slices"
-	"sync"
 	"sync/atomic"
+
+	"golang.org/x/sync/errgroup"
 )
 
 // A Histogram holds the load of each partition at one partition count.
@@ -61,7 +62,7 @@ func (d *Digests) Sweep(ctx context.Context, t *KeyTable, counts []int, yield fu
 	slices.SortStableFunc(multiples, func(a, b multiple) int { return a.bins - b.bins })
 	workers := runtime.GOMAXPROCS(0)
 	batches := batched(multiples, workers)
-	return runWorkers(ctx, min(workers, len(batches)), len(batches), func() func(i int) error {
+	return runWorkers(ctx, len(batches), func() func(i int) error {
 		s := newSweep(d, t)
 		return func(i int) error { return s.run(ctx, batches[i], yield) }
 	})
@@ -87,41 +88,34 @@ func batched(multiples []multiple, workers int) [][]multiple {
 	return batches
 }
 
-// runWorkers calls the functions that so many workers have started with, each with the
-// next of so many jobs, until all are done, one fails or the context ends.
-func runWorkers(ctx context.Context, workers, jobs int, start func() func(job int) error) error {
+// runWorkers runs jobs on up to GOMAXPROCS goroutines. Each goroutine calls
+// newWorker once, so that it can reuse its buffers across jobs.
+func runWorkers(ctx context.Context, jobs int, newWorker func() func(job int) error) error {
 	var next atomic.Int64
-	var running sync.WaitGroup
-	errs := make([]error, workers)
-	for w := range workers {
-		running.Go(func() {
-			work := start()
-			for errs[w] == nil {
+	var group errgroup.Group
+	for range min(runtime.GOMAXPROCS(0), jobs) {
+		group.Go(func() error {
+			work := newWorker()
+			for ctx.Err() == nil {
 				job := int(next.Add(1)) - 1
 				if job >= jobs {
-					return
+					return nil
 				}
-				if errs[w] = ctx.Err(); errs[w] == nil {
-					errs[w] = work(job)
+				if err := work(job); err != nil {
+					return err
 				}
 			}
-			next.Store(int64(jobs)) // an error ends the others
+			return ctx.Err()
 		})
 	}
-	running.Wait()
-	for _, err := range errs {
-		if err != nil {
-			return err
-		}
-	}
-	return nil
+	return group.Wait()
 }
 
 // sweepEachCount places every key at every count. It works for any reduction.
 func (d *Digests) sweepEachCount(ctx context.Context, t *KeyTable, counts []int, yield func(Histogram)) error {
 	counts = slices.Compact(slices.Sorted(slices.Values(counts)))
 	hasBytes := t.hasBytes()
-	return runWorkers(ctx, min(runtime.GOMAXPROCS(0), len(counts)), len(counts), func() func(i int) error {
+	return runWorkers(ctx, len(counts), func() func(i int) error {
 		placements := make([]Placement, d.Len())
 		var kept Histogram
 		return func(i int) error {

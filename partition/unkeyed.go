@@ -47,8 +47,7 @@ const (
 // Default producer settings.
 const (
 	javaBatchBytes     = 16384                 // batch.size, Java producer configuration
-	javaLinger         = 0                     // linger.ms of Java 2.4 to 3.9, the versions with UntilBatch
-	javaLingerSince4   = 5 * time.Millisecond  // linger.ms since Kafka 4.0 (KIP-1030)
+	javaLinger         = 5 * time.Millisecond  // linger.ms since Kafka 4.0 (KIP-1030)
 	librdkafkaLinger   = 10 * time.Millisecond // sticky.partitioning.linger.ms, librdkafka
 	franzBytes         = 64 << 10              // UniformBytesPartitioner threshold, franz-go
 	franzBatchBytes    = 1_000_012             // ProducerBatchMaxBytes, franz-go
@@ -58,10 +57,7 @@ const (
 
 // DefaultUnkeyed returns the client's default settings, with a seed of 0.
 func DefaultUnkeyed(c *Client) Unkeyed {
-	u := Unkeyed{
-		Until: UntilBytes, BatchBytes: javaBatchBytes, Linger: javaLingerSince4,
-		RandomLinger: librdkafkaLinger, RecordBytes: defaultRecordBytes,
-	}
+	u := StickyPerBytes()
 	switch c.Name {
 	case "franz-go":
 		u.BatchBytes, u.Linger = franzBytes, franzLinger
@@ -71,21 +67,13 @@ func DefaultUnkeyed(c *Client) Unkeyed {
 	return u
 }
 
-// StickyPerBatch returns the parameters of Java's producer 2.4 to 3.2, which keeps
-// a partition for one batch (KIP-480).
-func StickyPerBatch() Unkeyed {
-	return Unkeyed{
-		Until: UntilBatch, BatchBytes: javaBatchBytes, Linger: javaLinger,
-		RandomLinger: librdkafkaLinger, RecordBytes: defaultRecordBytes,
-	}
-}
-
 // StickyPerBytes returns the defaults of the current Java producer, which switches partition every
 // batch.size bytes (KIP-794).
 func StickyPerBytes() Unkeyed {
-	u := StickyPerBatch()
-	u.Until, u.Linger = UntilBytes, javaLingerSince4
-	return u
+	return Unkeyed{
+		Until: UntilBytes, BatchBytes: javaBatchBytes, Linger: javaLinger,
+		RandomLinger: librdkafkaLinger, RecordBytes: defaultRecordBytes,
+	}
 }
 
 // Check returns an error for the first field that is out of range.

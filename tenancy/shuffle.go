@@ -1,6 +1,7 @@
 package tenancy
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -77,13 +78,6 @@ func shard(name string, k, n int) []int32 {
 	hash := murmur3.StringSum64(name)
 	weight := func(p int32) uint64 { return partition.DrawAt(hash, int(p)) }
 	all := sequence(n)
-	slices.SortFunc(all, func(a, b int32) int {
-		if weight(a) > weight(b) || weight(a) == weight(b) && a < b {
-			return -1
-		}
-		return 1
-	})
-	own := slices.Clone(all[:k])
-	slices.Sort(own)
-	return own
+	slices.SortFunc(all, func(a, b int32) int { return cmp.Compare(weight(b), weight(a)) })
+	return slices.Sorted(slices.Values(all[:k]))
 }

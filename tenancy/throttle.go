@@ -74,9 +74,6 @@ func (m *meter) add(sample, units int64) (total int64) {
 	for old := m.newest + 1; old <= sample && old <= m.newest+n; old++ {
 		m.units[old%n] = 0
 	}
-	if sample > m.newest+n { // all samples have expired
-		clear(m.units)
-	}
 	m.newest = sample
 	m.units[sample%n] += units
 	for _, u := range m.units {

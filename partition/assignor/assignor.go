@@ -7,6 +7,7 @@ package assignor
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -97,10 +98,7 @@ func (a Assignor) Rebalance(topics []Topic, members []Member, before Owners) Own
 func unassigned(topics []Topic) Owners {
 	owners := make(Owners, len(topics))
 	for t, topic := range topics {
-		owners[t] = make([]int32, topic.Partitions)
-		for p := range owners[t] {
-			owners[t][p] = None
-		}
+		owners[t] = slices.Repeat([]int32{None}, topic.Partitions)
 	}
 	return owners
 }

@@ -2,10 +2,12 @@ package deploy
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -157,11 +159,9 @@ func (p *Plan) Builder(seed uint64) (*partition.KeyTable, partition.Builder, err
 	if c.System != "Kafka" {
 		return nil, nil, fmt.Errorf("plan: client %s is for %s, but plans support only Kafka", c.Name, c.System)
 	}
-	encoding := partition.Raw
-	if p.KeyEncoding != "" {
-		if encoding, err = partition.ParseKeyEncoding(p.KeyEncoding); err != nil {
-			return nil, nil, fmt.Errorf("plan: %w", err)
-		}
+	encoding, err := partition.ParseKeyEncoding(cmp.Or(p.KeyEncoding, "raw"))
+	if err != nil {
+		return nil, nil, fmt.Errorf("plan: %w", err)
 	}
 	if c.NeedsLoads() {
 		return nil, nil, fmt.Errorf("plan: %s needs the loads of all keys, which plans do not store: use another partitioner, such as ring", c.Name)
@@ -232,11 +232,9 @@ func (p *Plan) salted(keys *namedKeys, seed uint64, build partition.Builder) (pa
 		default:
 			return nil, fmt.Errorf("%s: choose %q: want random, turn or record", where, s.Choose)
 		}
-		at := 0
-		for at < len(configs) && configs[at] != config {
-			at++
-		}
-		if at == len(configs) {
+		at := slices.Index(configs, config)
+		if at < 0 {
+			at = len(configs)
 			configs = append(configs, config)
 		}
 		hot[at] = append(hot[at], k)

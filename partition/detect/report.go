@@ -1,6 +1,7 @@
 package detect
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -52,20 +53,10 @@ func (s *search) finding(det *Detection) Finding {
 		return PartlyExplained
 	case len(s.mappings) == 0: // all candidate clients ignore keys
 		return NoMatch
-	case s.required == 0, det.Keys < s.required && len(fits(det.Scores)) > 0:
+	case s.required == 0, det.Keys < s.required && slices.ContainsFunc(det.Scores, matchesAll):
 		return Ambiguous
 	}
 	return NoMatch
-}
-
-func fits(scores []Score) []Score {
-	var fit []Score
-	for _, score := range scores {
-		if score.Match == score.Keys && score.Skipped == 0 {
-			fit = append(fit, score)
-		}
-	}
-	return fit
 }
 
 func (s *search) countPairs() int {
@@ -139,15 +130,7 @@ func (s *search) weightedWriters() []Writer {
 	for i, w := range s.writers {
 		writers = append(writers, Writer{Score: s.score(s.rescore(w.result)), Weight: weights[i]})
 	}
-	slices.SortStableFunc(writers, func(a, b Writer) int {
-		switch {
-		case a.Weight > b.Weight:
-			return -1
-		case a.Weight < b.Weight:
-			return 1
-		}
-		return 0
-	})
+	slices.SortStableFunc(writers, func(a, b Writer) int { return cmp.Compare(b.Weight, a.Weight) })
 	return writers
 }
 
@@ -360,13 +343,15 @@ func (s *search) warnUnkeyed(w *writer, what string, key []byte, seen []int32) {
 
 func count(n int, noun string) string { return fmt.Sprintf("%d %s", n, plural(n, noun)) }
 
+func list[T any](values []T) string {
+	return strings.Trim(strings.ReplaceAll(fmt.Sprint(values), " ", ", "), "[]")
+}
+
+func matchesAll(s Score) bool { return s.Match == s.Keys && s.Skipped == 0 }
+
 func plural(n int, noun string) string {
 	if n == 1 {
 		return noun
 	}
 	return noun + "s"
-}
-
-func list[T any](values []T) string {
-	return strings.Trim(strings.ReplaceAll(fmt.Sprint(values), " ", ", "), "[]")
 }
