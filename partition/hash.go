@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"hash/crc32"
 	"hash/fnv"
+	"unicode/utf16"
 )
 
 // A Hash turns key bytes into a [Digest].
@@ -38,4 +39,103 @@ func fnv1a(key []byte) uint32 {
 // digestOf decodes a 128-bit big-endian number.
 func digestOf(b [16]byte) Digest {
 	return Digest{Hi: binary.BigEndian.Uint64(b[:8]), Lo: binary.BigEndian.Uint64(b[8:])}
+}
+
+// javaStringHash returns Java's String.hashCode, which is computed over UTF-16 code units. The key
+// must be valid UTF-8.
+func javaStringHash(key []byte) uint32 {
+	var h uint32
+	for _, r := range string(key) {
+		if utf16.RuneLen(r) == 2 {
+			high, low := utf16.EncodeRune(r)
+			h, r = 31*h+uint32(high), low
+		}
+		h = 31*h + uint32(r)
+	}
+	return h
+}
+
+// javaIntegerHash returns Integer.hashCode of a 4-byte big-endian key.
+func javaIntegerHash(key []byte) uint32 { return binary.BigEndian.Uint32(key) }
+
+// javaLongHash returns Long.hashCode of an 8-byte big-endian key.
+func javaLongHash(key []byte) uint32 {
+	return binary.BigEndian.Uint32(key) ^ binary.BigEndian.Uint32(key[4:])
+}
+
+// javaUUIDHash returns UUID.hashCode of a 16-byte key.
+func javaUUIDHash(key []byte) uint32 { return javaLongHash(key[:8]) ^ javaLongHash(key[8:]) }
+
+// javaUUIDTextHash is javaUUIDHash for a UUID in text form. Other text hashes as a String.
+func javaUUIDTextHash(key []byte) uint32 {
+	id, err := appendUUID(nil, string(key))
+	if err != nil {
+		return javaStringHash(key)
+	}
+	return javaUUIDHash(id)
+}
+
+// pulsarGoHash reproduces JavaStringHash from the Pulsar Go client. It hashes UTF-8 bytes instead
+// of UTF-16 code units, so it differs from Java for non-ASCII keys.
+//
+// Source: pulsar-client-go, pulsar/internal/hash.go.
+func pulsarGoHash(key []byte) uint32 {
+	var h uint32
+	for _, b := range key {
+		h = 31*h + uint32(b)
+	}
+	return h
+}
+
+// kafkaJSFloat reproduces the faulty murmur2 of KafkaJS 1.x. JavaScript rounds its products to 53
+// bits, and its main loop also processes the final partial word. The result differs from [Murmur2]
+// for most keys.
+//
+// Source: KafkaJS 1.16, src/producer/partitioners/legacy/murmur2.js;
+// https://github.com/tulios/kafkajs/issues/357.
+func kafkaJSFloat(key []byte) uint32 {
+	const m = float64(murmur2M)
+	at := func(i int) int32 { // reading past the end of a Buffer counts as 0
+		if i < len(key) {
+			return int32(key[i])
+		}
+		return 0
+	}
+
+	seed := uint32(murmur2Seed)
+	h := float64(int32(seed ^ uint32(len(key))))
+	for i := 0; i < len(key); i += 4 { // includes the final partial word
+		// The top byte is shifted as an int32, so the sum can be negative.
+		k := float64(at(i)) + float64(at(i+1)<<8) + float64(at(i+2)<<16) + float64(at(i+3)<<24)
+		k = float64(k * m)
+		k = float64(toInt32(k) ^ shiftRight(k, 24))
+		k = float64(k * m)
+		h = float64(h * m)
+		h = float64(toInt32(h) ^ toInt32(k))
+	}
+
+	tail := len(key) &^ 3
+	switch len(key) & 3 {
+	case 3:
+		h = float64(toInt32(h) ^ at(tail+2)<<16)
+		fallthrough
+	case 2:
+		h = float64(toInt32(h) ^ at(tail+1)<<8)
+		fallthrough
+	case 1:
+		h = float64(toInt32(h) ^ at(tail))
+		h = float64(h * m)
+	}
+
+	h = float64(toInt32(h) ^ shiftRight(h, 13))
+	h = float64(h * m)
+	return uint32(toInt32(h) ^ shiftRight(h, 15))
+}
+
+// toInt32 implements JavaScript's ToInt32 for values that fit in an int64.
+func toInt32(f float64) int32 { return int32(int64(f)) }
+
+// shiftRight implements JavaScript's f >>> n, converted to int32.
+func shiftRight(f float64, n uint) int32 {
+	return int32(uint32(toInt32(f)) >> n)
 }
