@@ -203,8 +203,12 @@ func TestRendezvousWithoutWeights(t *testing.T) {
 // TestShares compares observed and predicted partition shares with a chi-squared test (α below
 // about 1e-6).
 func TestShares(t *testing.T) {
+	counts := []int{1, 2, 6, 12, 100}
+	if testing.Short() {
+		counts = []int{12}
+	}
 	for _, c := range append(customClients(t), client(t, "java")) {
-		for _, n := range []int{1, 2, 6, 12, 100} {
+		for _, n := range counts {
 			got := make([]float64, n)
 			forEachHash(changeOf(c, n, c, n), manyHashes, func(p, _ int) { got[p]++ })
 			want := slices.Repeat([]float64{1 / float64(n)}, n)

@@ -322,6 +322,9 @@ func TestFlinkKeyGroups(t *testing.T) {
 // TestCountWarning measures the imbalances that the warning quotes, and checks that nearby counts
 // are balanced.
 func TestCountWarning(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs in make test-long")
+	}
 	const keys = 100_000
 	imbalance := func(c *Client, format string, n int) float64 {
 		load := make([]int, n)

@@ -89,13 +89,17 @@ func TestChurnTheoryBruteForce(t *testing.T) {
 // TestExpectedOfReductions compares predicted and observed movement between reductions of the same
 // hash.
 func TestExpectedOfReductions(t *testing.T) {
+	oldCounts := []int{1, 2, 5, 6, 8, 12, 16, 50, 64}
+	if testing.Short() {
+		oldCounts = []int{6}
+	}
 	const step = 40009 // prime spacing between sampled hashes
 	for _, pair := range [][2]string{
 		{"java", "unmasked-murmur2"}, {"unmasked-murmur2", "java"}, {"sarama", "sarama-reference"},
 		{"librdkafka-fnv1a", "franz-go-sarama-hasher"}, {"sarama", "librdkafka-fnv1a"}, {"pulsar-java", "spring-hashcode"},
 		{"redis-cluster", "redis-cluster"}, {"flink", "flink"}, {"cassandra", "cassandra"}, {"kinesis", "kinesis"},
 	} {
-		for _, n := range []int{1, 2, 5, 6, 8, 12, 16, 50, 64} {
+		for _, n := range oldCounts {
 			for _, m := range []int{1, 2, 6, 7, 12, 16, 24, 96, 100} {
 				c := partition.Change{From: side(t, pair[0], n, "raw"), To: side(t, pair[1], m, "raw")}
 				want, why := c.Expected()

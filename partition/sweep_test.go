@@ -130,13 +130,17 @@ func weighted(t testing.TB, random *rand.Rand, keys int, records func() int64) *
 // TestSweep compares Sweep with Place for packed bins ("light"), unpacked bins ("heavy") and
 // several blocks ("many").
 func TestSweep(t *testing.T) {
+	largest := 3000
+	if testing.Short() {
+		largest = 200
+	}
 	random := rand.New(rand.NewPCG(3, 3))
 	for name, table := range map[string]*KeyTable{
 		"light": weighted(t, random, 500, func() int64 { return random.Int64N(1000) }),
 		"heavy": weighted(t, random, 60, func() int64 { return random.Int64N(math.MaxInt64 / 60) }),
 		"many":  weighted(t, random, sweepBlock+1000, func() int64 { return random.Int64N(3) }),
 	} {
-		counts := upTo(3000)
+		counts := upTo(largest)
 		if name == "many" {
 			counts = append(upTo(20), 997, 1000, 2999)
 		}
@@ -199,6 +203,10 @@ func checkSweep(t *testing.T, table *KeyTable, c *Client, counts []int) {
 
 // TestSweepCounts covers duplicate counts, very large counts and empty tables.
 func TestSweepCounts(t *testing.T) {
+	huge := 3_000_000
+	if testing.Short() {
+		huge = 100_000
+	}
 	random := rand.New(rand.NewPCG(3, 4))
 	java, err := Lookup("java")
 	if err != nil {
@@ -207,7 +215,7 @@ func TestSweepCounts(t *testing.T) {
 	for _, keys := range []int{0, 1, 3, 5000} {
 		table := weighted(t, random, keys, func() int64 { return random.Int64N(10) })
 		checkSweep(t, table, java, []int{1})
-		checkSweep(t, table, java, []int{7, 13, 40_000, 80_000, 3_000_000})
+		checkSweep(t, table, java, []int{7, 13, 40_000, 80_000, huge})
 		var calls atomic.Int64
 		if err := NewDigests(table, java).Sweep(context.Background(), table, []int{6, 12, 6}, func(Histogram) { calls.Add(1) }); err != nil || calls.Load() != 2 {
 			t.Errorf("%d calls for 6, 12 and 6, %v", calls.Load(), err)

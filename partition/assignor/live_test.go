@@ -17,6 +17,9 @@ import (
 // TestLiveGroup compares Rebalance with real consumers that join and leave a group. The sticky
 // cases use one topic, because franz-go is not deterministic with several.
 func TestLiveGroup(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs in make test-long")
+	}
 	for _, row := range []struct {
 		name     string
 		assignor Assignor

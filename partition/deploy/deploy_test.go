@@ -172,6 +172,9 @@ func simulated(t testing.TB, name string, keys *partition.KeyTable, n int) parti
 // TestProducerMatchesSimulation checks that a real producer sends each record to the simulated
 // partition.
 func TestProducerMatchesSimulation(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs in make test-long")
+	}
 	for _, name := range []string{"java", "librdkafka", "sarama"} {
 		keys, b := traffic(t, 10_000)
 		all := records(keys, b, "orders")
@@ -200,6 +203,9 @@ func compare(t *testing.T, name string, b *partition.Batch, got, want []int32) {
 
 // TestTwoChoicesAreDeployed covers both New and Plan.Partitioner.
 func TestTwoChoicesAreDeployed(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs in make test-long")
+	}
 	java := client(t, "java")
 	keys, b := traffic(t, 10_000)
 	all := records(keys, b, "orders")

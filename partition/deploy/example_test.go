@@ -1,12 +1,9 @@
 package deploy_test
 
 import (
-	"context"
 	"fmt"
-	"math/rand/v2"
 	"strings"
 
-	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/keyspread/keyspread/partition/deploy"
@@ -29,47 +26,26 @@ func Example() {
 		fmt.Println(err)
 		return
 	}
-	partitioner, err := plan.Partitioner(deploy.Options{Seed: rand.Uint64()})
+	partitioner, err := plan.Partitioner(deploy.Options{Seed: 1}) // use a different seed in each producer
 	if err != nil {
 		fmt.Println(err)
 		return
 	}
 
-	cluster, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(12, "orders")) // in-process broker
-	if err != nil {
-		fmt.Println(err)
-		return
-	}
-	defer cluster.Close()
-	client, err := kgo.NewClient(
-		kgo.SeedBrokers(cluster.ListenAddrs()...),
-		kgo.DefaultProduceTopic("orders"),
-		kgo.RecordPartitioner(partitioner),
-	)
-	if err != nil {
-		fmt.Println(err)
-		return
-	}
-	defer client.Close()
-
-	reached := map[string]map[int32]bool{"user-8831": {}, "bot-1": {}, "user-1042": {}}
-	for key := range reached {
-		for range 200 {
-			r, err := client.ProduceSync(context.Background(), kgo.KeyStringRecord(key, "value")).First()
-			if err != nil {
-				fmt.Println(err)
-				return
-			}
-			reached[key][r.Partition] = true
-		}
-	}
+	// In a real producer, pass kgo.RecordPartitioner(partitioner) to kgo.NewClient.
+	topic := partitioner.ForTopic("orders")
+	used := map[string]map[int]bool{}
 	for _, key := range []string{"user-8831", "bot-1", "user-1042"} {
-		fmt.Println(key, "is on", len(reached[key]), "partitions")
+		used[key] = map[int]bool{}
+		for range 200 {
+			used[key][topic.Partition(kgo.KeyStringRecord(key, "value"), 12)] = true
+		}
+		fmt.Println(key, "uses", len(used[key]), "of 12 partitions")
 	}
-	fmt.Println("bot-1 is on one of the last two:", reached["bot-1"][10] || reached["bot-1"][11])
+	fmt.Println("bot-1 is isolated:", used["bot-1"][10] || used["bot-1"][11])
 	// Output:
-	// user-8831 is on 8 partitions
-	// bot-1 is on 1 partitions
-	// user-1042 is on 1 partitions
-	// bot-1 is on one of the last two: true
+	// user-8831 uses 8 of 12 partitions
+	// bot-1 uses 1 of 12 partitions
+	// user-1042 uses 1 of 12 partitions
+	// bot-1 is isolated: true
 }

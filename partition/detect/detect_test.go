@@ -132,8 +132,12 @@ func kafka(t testing.TB) []*partition.Client {
 // Every preset must be detected, and grouped with exactly the presets that agree with it, with or
 // without a given count.
 func TestDetectPresets(t *testing.T) {
+	partitions := []int{6, 12, 16, 50, 97}
+	if testing.Short() {
+		partitions = []int{12}
+	}
 	texts := append(users(500), uuids(500)...)
-	for _, n := range []int{6, 12, 16, 50, 97} {
+	for _, n := range partitions {
 		for _, c := range kafka(t) {
 			var equivalent []string
 			for _, other := range kafka(t) {
@@ -175,9 +179,13 @@ func TestDetectPowersOfTwo(t *testing.T) {
 }
 
 func TestDetectMixes(t *testing.T) {
+	partitions := []int{6, 12, 50}
+	if testing.Short() {
+		partitions = []int{12}
+	}
 	for _, pair := range [][2]string{{"java", "librdkafka"}, {"kafkajs-legacy", "java"}, {"sarama", "sarama-reference"}, {"java", "unmasked-murmur2"}} {
 		for _, percent := range []int{60, 90, 98} {
-			for _, n := range []int{6, 12, 50} {
+			for _, n := range partitions {
 				det := observe(t, []int{n}, nil, users(2000), share(percent, raw(t, pair[0], n), raw(t, pair[1], n)))
 				wantFinding(t, det, detect.SeveralWriters, fmt.Sprintf("%s/%d %s/%d", pair[0], n, pair[1], n))
 				if t.Failed() {
@@ -258,6 +266,10 @@ func TestDetectWrongCount(t *testing.T) {
 
 // Producers that ignore keys or use a custom partitioner must match no client.
 func TestDetectNoMatch(t *testing.T) {
+	partitions := []int{6, 12, 16, 50, 97}
+	if testing.Short() {
+		partitions = []int{6}
+	}
 	random := rand.New(rand.NewPCG(3, 4))
 	writers := map[string]func(n int) writer{
 		"random":      func(n int) writer { return func(int, string) int { return random.IntN(n) } },
@@ -270,7 +282,7 @@ func TestDetectNoMatch(t *testing.T) {
 		},
 	}
 	for name, w := range writers {
-		for _, n := range []int{6, 12, 16, 50, 97} {
+		for _, n := range partitions {
 			for _, texts := range [][]string{users(500), uuids(500), decimals(500)} {
 				for _, counts := range [][]int{{n}, nil} {
 					det := observe(t, counts, nil, texts, w(n))
@@ -313,6 +325,9 @@ func TestDetectIgnoredKeys(t *testing.T) {
 // Alpha allows 2 false positives in 2,000 random topics on average; more than 8 has probability
 // 2.4e-4. The samples are small because small samples reach the minimum effect most easily.
 func TestDetectFalsePositives(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs in make test-long")
+	}
 	random := rand.New(rand.NewPCG(7, 8))
 	falsePositives := 0
 	const topics = 2000
@@ -338,6 +353,9 @@ func TestDetectFalsePositives(t *testing.T) {
 
 // Random outliers must not be reported as a second writer. The allowed rate is Alpha/2 per topic.
 func TestDetectFalseMixes(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs in make test-long")
+	}
 	random := rand.New(rand.NewPCG(9, 10))
 	names := []string{"java", "librdkafka", "sarama", "kafkajs-legacy", "unmasked-murmur2", "spring-hashcode"}
 	mixed := 0
