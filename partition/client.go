@@ -145,7 +145,8 @@ func (c *Client) Raw(d Digest, n int) string {
 func (c *Client) CompatiblePreset(other *Client) (preset *Client, ok bool) {
 	for i := range registry {
 		r := &registry[i]
-		if r.Source != c.Source || r.Name == c.Name || r.Hash.Name != other.Hash.Name || r.Reduction.Name != other.Reduction.Name {
+		if r.Source != c.Source || r.Name == c.Name || r.Hash.Name != other.Hash.Name ||
+			r.Reduction.Name != other.Reduction.Name {
 			continue
 		}
 		// Prefer a preset that spreads null keys, as default partitioners do.
@@ -270,7 +271,8 @@ func (c *Client) CountWarning(n int) string {
 		imbalance string
 	}{{31, "2.8"}, {32, "1.8"}, {30, "1.7"}} { // worst first
 		if n%known.divisor == 0 {
-			return fmt.Sprintf("Java's hashCode spreads short numbered keys unevenly over multiples of %d partitions (imbalance %s×). Avoid multiples of 30, 31 and 32.", known.divisor, known.imbalance)
+			return fmt.Sprintf("Java's hashCode spreads short numbered keys unevenly over multiples of %d partitions "+
+				"(imbalance %s×). Avoid multiples of 30, 31 and 32.", known.divisor, known.imbalance)
 		}
 	}
 	return ""

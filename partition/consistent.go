@@ -31,7 +31,8 @@ var jumpReduction = func() Reduction {
 
 // movedToNew implements [Reduction.Moved] for monotone reductions with equal shares.
 func movedToNew(n, m int) (share float64, by string) {
-	return float64(max(n, m)-min(n, m)) / float64(max(n, m)), "|N − M|/max(N, M): keys move only to added or from removed partitions"
+	return float64(max(n, m)-min(n, m)) / float64(max(n, m)),
+		"|N − M|/max(N, M): keys move only to added or from removed partitions"
 }
 
 // rendezvousMaxCount limits the O(n) lookup to tens of microseconds per key.
@@ -136,11 +137,15 @@ func unitInterval(x uint64) float64 { return (float64(x>>11) + 0.5) / (1 << 53) 
 
 func rendezvousReduction(w bucketWeights) Reduction {
 	if len(w) == 0 {
-		r := newReduction32("rendezvous", "i with the highest score(u, i), i < n", func(h uint32, n int32) int { return rendezvous(uint64(h), int(n)) })
+		r := newReduction32("rendezvous", "i with the highest score(u, i), i < n", func(h uint32, n int32) int {
+			return rendezvous(uint64(h), int(n))
+		})
 		r.Monotone, r.Moved = true, movedToNew
 		return r
 	}
-	r := newReduction32("rendezvous:"+w.String(), "i with the highest −wᵢ/ln(score(u, i)/2^64), i < n", func(h uint32, n int32) int { return w.Rendezvous(uint64(h), int(n)) })
+	r := newReduction32("rendezvous:"+w.String(), "i with the highest −wᵢ/ln(score(u, i)/2^64), i < n", func(h uint32, n int32) int {
+		return w.Rendezvous(uint64(h), int(n))
+	})
 	r.Shares = func(n int) []float64 {
 		shares, all := make([]float64, n), w.Sum(n)
 		for i := range shares {
@@ -236,7 +241,8 @@ func maglevReduction(size int) Reduction {
 		m, err := newMaglev(n, size)
 		return m, size, err
 	})
-	r := t.reduction("maglev:"+strconv.Itoa(size), fmt.Sprintf("slot mix(u) mod %d of a table", size), (*maglevTable).Bucket)
+	r := t.reduction("maglev:"+strconv.Itoa(size), fmt.Sprintf("slot mix(u) mod %d of a table", size),
+		(*maglevTable).Bucket)
 	r.Shares = func(n int) []float64 { return t.get(n).Shares(n) }
 	r.Moved = func(n, m int) (float64, string) {
 		before, after, moved := t.get(n).slots, t.get(m).slots, 0

@@ -269,7 +269,8 @@ func TestExpectedOfCustomMappings(t *testing.T) {
 					continue
 				}
 				if clean := count[1]%count[0] == 0 && !slices.Contains(source, -1); change.CleanSplit() != clean {
-					t.Errorf("%s/%d to %s/%d: clean split %v, want %v (%s)", from.Name, count[0], to.Name, count[1], change.CleanSplit(), clean, change.Split())
+					t.Errorf("%s/%d to %s/%d: clean split %v, want %v (%s)",
+						from.Name, count[0], to.Name, count[1], change.CleanSplit(), clean, change.Split())
 				}
 			}
 		}

@@ -30,7 +30,8 @@ var customs = []CustomMapping{
 		configure: func(c *Client, _ string) error { c.Reduction = jumpReduction; return nil },
 	},
 	{
-		Name: "rendezvous", Parameter: "partition weights, such as 3/1/1.5 (unlisted partitions have weight 1)", Pattern: "[0-9][0-9eE.+/-]*",
+		Name: "rendezvous", Parameter: "partition weights, such as 3/1/1.5 (unlisted partitions have weight 1)",
+		Pattern:     "[0-9][0-9eE.+/-]*",
 		Description: "Picks the highest-scoring partition. Moves the fewest possible keys and supports weights.",
 		Source:      "https://doi.org/10.1109/90.663936",
 		configure: func(c *Client, parameter string) error {
@@ -75,7 +76,8 @@ var customs = []CustomMapping{
 		},
 	},
 	{
-		Name: "bounded", Parameter: "the load limit as a multiple of the mean, and optionally the ring points, as in 1.25/100", Pattern: "[0-9.]+(/[0-9]+)?", Default: "1.25",
+		Name: "bounded", Parameter: "the load limit as a multiple of the mean, and optionally the ring points, " +
+			"as in 1.25/100", Pattern: "[0-9.]+(/[0-9]+)?", Default: "1.25",
 		Description: "Uses a hash ring and skips full partitions. Requires the load of every key.",
 		Source:      "https://arxiv.org/abs/1608.01350",
 		configure: func(c *Client, parameter string) error {
@@ -84,7 +86,8 @@ var customs = []CustomMapping{
 				return err
 			}
 			c.Reduction, c.MaxCount = boundedReduction(b), ringMaxSize/b.Points
-			c.Caveats = []string{"Producers need a table of all key loads; unlisted keys use the plain ring. Isolate any key that exceeds a partition's capacity."}
+			c.Caveats = []string{"Producers need a table of all key loads; unlisted keys use the plain ring. " +
+				"Isolate any key that exceeds a partition's capacity."}
 			return nil
 		},
 	},
@@ -130,7 +133,8 @@ func (m CustomMapping) with(parameter string) (*Client, error) {
 	c := &Client{
 		System: "Kafka", Unit: "partition", Hash: murmur2Hash, Null: Sticky, Custom: true,
 		Option: "custom partitioner", Checked: VerifiedByDocs, Source: m.Source,
-		Notes: []string{m.Description, "No client includes this partitioner. Every producer of the topic must implement it."},
+		Notes: []string{m.Description, "No client includes this partitioner. " +
+			"Every producer of the topic must implement it."},
 	}
 	if err := m.configure(c, parameter); err != nil {
 		return nil, fmt.Errorf("client %s:%s: %w", m.Name, parameter, err)

@@ -74,7 +74,8 @@ func ParseKeyEncoding(name string) (KeyEncoding, error) {
 	if id, ok := strings.CutPrefix(name, "avro:"); ok {
 		n, err := strconv.ParseUint(id, 10, 31)
 		if err != nil {
-			return KeyEncoding{}, fmt.Errorf("key encoding %q: schema id %q is not a whole number from 0 to 2147483647, as in avro:42", name, id)
+			return KeyEncoding{}, fmt.Errorf("key encoding %q: schema id %q is not a whole number from 0 to 2147483647, "+
+				"as in avro:42", name, id)
 		}
 		return KeyEncoding{kind: avroKind, schemaID: uint32(n)}, nil
 	}
@@ -247,7 +248,7 @@ func (c *Client) ForEncoding(e KeyEncoding) *Client {
 	case int64Kind:
 		name, hashCode, size = "Long.hashCode", javaLongHash, 8
 	case uuidKind:
-		if c.Name == "pulsar-java" { // It hashes a text key directly.
+		if c.Name == "pulsar-java" { // Pulsar hashes a text UUID as an ordinary string.
 			return c
 		}
 		name, hashCode, size = "UUID.hashCode", javaUUIDTextHash, 36

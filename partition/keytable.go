@@ -46,15 +46,18 @@ func NewKeyTable(c KeyColumns) (*KeyTable, error) {
 		return nil, errTooManyKeys
 	}
 	if len(c.Records) != n || c.Bytes != nil && len(c.Bytes) != n || c.Tenant != nil && len(c.Tenant) != n {
-		return nil, fmt.Errorf("column lengths differ: %d keys, %d record counts, %d byte counts, %d tenants", n, len(c.Records), len(c.Bytes), len(c.Tenant))
+		return nil, fmt.Errorf("column lengths differ: %d keys, %d record counts, %d byte counts, %d tenants",
+			n, len(c.Records), len(c.Bytes), len(c.Tenant))
 	}
 	t := &KeyTable{
-		arena: c.Arena, ends: c.Ends, records: c.Records, bytes: c.Bytes, tenant: c.Tenant, tenants: c.Tenants, null: c.Null + 1,
+		arena: c.Arena, ends: c.Ends, records: c.Records, bytes: c.Bytes, tenant: c.Tenant, tenants: c.Tenants,
+		null: c.Null + 1,
 	}
 	end := 0
 	for i, e := range c.Ends {
 		if e < end || e > len(c.Arena) || i == c.Null && e != end {
-			return nil, fmt.Errorf("key %d has invalid end offset %d (previous offset %d, arena size %d)", i, e, end, len(c.Arena))
+			return nil, fmt.Errorf("key %d has invalid end offset %d (previous offset %d, arena size %d)",
+				i, e, end, len(c.Arena))
 		}
 		end = e
 		var bytes int64

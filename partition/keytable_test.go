@@ -224,7 +224,8 @@ func TestDigests(t *testing.T) {
 					t.Fatalf("%s, key %q at %d: got %v, want %v", client.Name, table.Key(i), n, got, want)
 				}
 				if alone := digests.PlaceKey(i, n); alone != got || digests.Rule(i).Decides() != got.Decided() {
-					t.Fatalf("%s, key %q at %d: PlaceKey = %v, rule %v, want %v", client.Name, table.Key(i), n, alone, digests.Rule(i), got)
+					t.Fatalf("%s, key %q at %d: PlaceKey = %v, rule %v, want %v",
+						client.Name, table.Key(i), n, alone, digests.Rule(i), got)
 				}
 			}
 		}

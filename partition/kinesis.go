@@ -111,7 +111,8 @@ func shardStarts(shards []kinesisShard) ([]Digest, error) {
 		start, ok1 := new(big.Int).SetString(s.HashKeyRange.StartingHashKey, 10)
 		end, ok2 := new(big.Int).SetString(s.HashKeyRange.EndingHashKey, 10)
 		if !ok1 || !ok2 {
-			return nil, fmt.Errorf("shard %q: hash-key range %q to %q is not two decimal numbers", s.ShardID, s.HashKeyRange.StartingHashKey, s.HashKeyRange.EndingHashKey)
+			return nil, fmt.Errorf("shard %q: hash-key range %q to %q is not two decimal numbers",
+				s.ShardID, s.HashKeyRange.StartingHashKey, s.HashKeyRange.EndingHashKey)
 		}
 		open = append(open, span{s.ShardID, start, end})
 	}
@@ -125,7 +126,8 @@ func shardStarts(shards []kinesisShard) ([]Digest, error) {
 	one := big.NewInt(1)
 	for _, s := range open {
 		if s.start.Cmp(next) != 0 || s.end.Cmp(s.start) < 0 {
-			return nil, fmt.Errorf("shard %q covers %v to %v, want a range that starts at %v: the open shards must cover every hash key once (is the list complete?)", s.id, s.start, s.end, next)
+			return nil, fmt.Errorf("shard %q covers %v to %v, want a range that starts at %v: "+
+				"the open shards must cover every hash key once (is the list complete?)", s.id, s.start, s.end, next)
 		}
 		low := new(big.Int).And(s.start, new(big.Int).SetUint64(1<<64-1))
 		starts = append(starts, Digest{Hi: new(big.Int).Rsh(s.start, 64).Uint64(), Lo: low.Uint64()})

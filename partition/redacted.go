@@ -50,7 +50,8 @@ func HashNamed(name string, e KeyEncoding) (Hash, error) {
 		}
 		names = append(names, h.Name)
 	}
-	return Hash{}, fmt.Errorf("unknown hash %q: want %s, or a client preset that hashes the key", name, strings.Join(names, ", "))
+	return Hash{}, fmt.Errorf("unknown hash %q: want %s, or a client preset that hashes the key",
+		name, strings.Join(names, ", "))
 }
 
 func (h Hash) bytes() int { return (h.Bits + 7) / 8 }
@@ -164,7 +165,8 @@ func (t *KeyTable) CheckClient(c *Client, e KeyEncoding) error {
 	case h == nil:
 		return nil
 	case h.Encoding != e:
-		return fmt.Errorf("the keys were redacted with key encoding %v, not %v: use --key-encoding %[1]v, or recreate the profile", h.Encoding, e)
+		return fmt.Errorf("the keys were redacted with key encoding %v, not %v: use --key-encoding %[1]v, "+
+			"or recreate the profile", h.Encoding, e)
 	case h.RunesMax == 0:
 		return nil
 	}
@@ -173,14 +175,16 @@ func (t *KeyTable) CheckClient(c *Client, e KeyEncoding) error {
 	if err != nil || rule != Hashed || h.find(c.Hash.Name) >= 0 {
 		return err
 	}
-	return fmt.Errorf("the redacted profile has only %s hashes, but %s needs %s: recreate it with --hashes %[3]s or without --redact", h.names(), c.Name, c.Hash.Name)
+	return fmt.Errorf("the redacted profile has only %s hashes, but %s needs %s: "+
+		"recreate it with --hashes %[3]s or without --redact", h.names(), c.Name, c.Hash.Name)
 }
 
 // rule returns the rule that c applies to all redacted keys. It fails if c may reject some of
 // them, because they can no longer be identified.
 func (h *Redacted) rule(c *Client) (Rule, error) {
 	unknown := func(what string) (Rule, error) {
-		return Refused, fmt.Errorf("%s accepts only %s, and some redacted keys do not qualify: recreate the profile without --redact", c.Name, what)
+		return Refused, fmt.Errorf("%s accepts only %s, and some redacted keys do not qualify: "+
+			"recreate the profile without --redact", c.Name, what)
 	}
 	switch {
 	case c.Size > 0 && h.Size == 0:

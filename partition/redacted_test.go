@@ -96,7 +96,8 @@ func TestRedactedKeys(t *testing.T) {
 			d.Place(placements, n)
 			for i, got := range placements {
 				if want := c.Place(table.Key(i), n); got != want || d.PlaceKey(i, n) != want {
-					t.Fatalf("%s, key %q: want partition %v of %d, got %v and %v after redaction", c.Name, table.Key(i), want, n, got, d.PlaceKey(i, n))
+					t.Fatalf("%s, key %q: want partition %v of %d, got %v and %v after redaction",
+						c.Name, table.Key(i), want, n, got, d.PlaceKey(i, n))
 				}
 				if got, want := redacted.RuleOf(i, c), c.RuleOf(table.Key(i)); got != want {
 					t.Fatalf("%s: want rule %v for key %q, got %v after redaction", c.Name, want, table.Key(i), got)

@@ -291,7 +291,7 @@ func TestCountsOutOfRangePanic(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	beyond := uint64(MaxPartitions) + 1 // negative where int has 32 bits
+	beyond := uint64(MaxPartitions) + 1 // converts to a negative int on 32-bit platforms
 	for _, n := range []int{math.MinInt, -1, 0, int(beyond)} {
 		if CheckCount(n) == nil {
 			t.Errorf("CheckCount(%d) returned no error", n)

@@ -21,9 +21,11 @@ const (
 
 // Notes that several presets share.
 const (
-	lingerNote = "Null keys stay on a random partition for sticky.partitioning.linger.ms. Unless that setting is 0, they bypass a custom partitioner."
-	indexNote  = "This balancer returns a list index, which equals the partition ID only if the IDs are 0 to n-1 (kafka-go issue 581)."
-	nodeNote   = "Assumes that all nodes own equal ranges. A real cluster may be configured differently."
+	lingerNote = "Null keys stay on a random partition for sticky.partitioning.linger.ms. Unless that setting is 0, " +
+		"they bypass a custom partitioner."
+	indexNote = "This balancer returns a list index, which equals the partition ID only if the IDs are 0 to n-1 " +
+		"(kafka-go issue 581)."
+	nodeNote = "Assumes that all nodes own equal ranges. A real cluster may be configured differently."
 )
 
 // registry holds every preset in display order. To add a client, add an entry here and generate
@@ -34,20 +36,25 @@ var registry = []Client{
 		Hash: murmur2Hash, Reduction: mask, Null: Sticky,
 		Default: true, Checked: VerifiedByRunning, Version: "4.4.0", Source: kafkaSource,
 		Notes: []string{
-			"An explicit partition, partitioner.class or partitioner.ignore.keys=true overrides the key hash. RoundRobinPartitioner and UniformStickyPartitioner ignore keys.",
-			"Null keys use round robin up to 2.3. They change partition with each batch in 2.4 to 3.2 (KIP-480), and every batch.size bytes from 3.3 (KIP-794).",
+			"An explicit partition, partitioner.class or partitioner.ignore.keys=true overrides the key hash. " +
+				"RoundRobinPartitioner and UniformStickyPartitioner ignore keys.",
+			"Null keys use round robin up to 2.3. They change partition with each batch in 2.4 to 3.2 (KIP-480), " +
+				"and every batch.size bytes from 3.3 (KIP-794).",
 			"Kafka Streams partitions windowed keys by the inner key only.",
 		},
 	},
 	{
-		Name:    "librdkafka",
-		Aliases: []string{"confluent-python", "confluent-kafka-python", "confluent-go", "confluent-kafka-go", "confluent-dotnet", "confluent-kafka-dotnet", "node-rdkafka", "karafka", "rust-rdkafka", "php-rdkafka"},
-		Hash:    crc32Hash, Reduction: unsigned, Null: StickyRandom, Empty: StickyRandom,
-		Default: true, Option: "partitioner=consistent_random", Checked: VerifiedByRunning, Version: "2.0.2, 2.16.0", Source: librdkafkaSource,
+		Name: "librdkafka",
+		Aliases: []string{"confluent-python", "confluent-kafka-python", "confluent-go", "confluent-kafka-go",
+			"confluent-dotnet", "confluent-kafka-dotnet", "node-rdkafka", "karafka", "rust-rdkafka", "php-rdkafka"},
+		Hash: crc32Hash, Reduction: unsigned, Null: StickyRandom, Empty: StickyRandom,
+		Default: true, Option: "partitioner=consistent_random", Checked: VerifiedByRunning, Version: "2.0.2, 2.16.0",
+		Source: librdkafkaSource,
 		Notes: []string{
 			"Empty keys are treated as null keys.",
 			lingerNote,
-			"Some wrappers ignore the partitioner setting outside the topic configuration. The rust-rdkafka and php-rdkafka wrappers were not verified.",
+			"Some wrappers ignore the partitioner setting outside the topic configuration. " +
+				"The rust-rdkafka and php-rdkafka wrappers were not verified.",
 		},
 	},
 	{
@@ -83,8 +90,10 @@ var registry = []Client{
 	},
 	{
 		Name: "franz-go-sarama-hasher", Hash: fnv1aHash, Reduction: unsigned, Null: Sticky,
-		Option: "StickyKeyPartitioner(SaramaHasher(fnv))", Checked: VerifiedByRunning, Version: "1.22.3", Source: franzSource,
-		Caveats: []string{"SaramaHasher does not match sarama; SaramaCompatHasher does. These results apply to 64-bit platforms only."},
+		Option: "StickyKeyPartitioner(SaramaHasher(fnv))", Checked: VerifiedByRunning, Version: "1.22.3",
+		Source: franzSource,
+		Caveats: []string{"SaramaHasher does not match sarama; SaramaCompatHasher does. " +
+			"These results apply to 64-bit platforms only."},
 	},
 	{
 		Name: "sarama", Hash: fnv1aHash, Reduction: absAfter, Null: Random,
@@ -119,7 +128,8 @@ var registry = []Client{
 	},
 	{
 		Name: "kafka-go-reference", Hash: fnv1aHash, Reduction: mask, Null: Random,
-		Option: "ReferenceHash", Checked: VerifiedByRunning, Version: "0.4.51", Source: kafkaGoSource, Caveats: []string{indexNote},
+		Option: "ReferenceHash", Checked: VerifiedByRunning, Version: "0.4.51", Source: kafkaGoSource,
+		Caveats: []string{indexNote},
 	},
 	{
 		Name: "kafka-go-crc32", Hash: crc32Hash, Reduction: unsigned, Null: Random, Empty: Random,
@@ -139,65 +149,81 @@ var registry = []Client{
 	},
 	{
 		Name: "kafka-python", Hash: murmur2Hash, Reduction: mask, Null: RandomAvailable,
-		Default: true, Checked: VerifiedByRunning, Version: "3.0.12", Source: "https://github.com/dpkp/kafka-python/blob/master/kafka/partitioner/default.py",
+		Default: true, Checked: VerifiedByRunning, Version: "3.0.12",
+		Source: "https://github.com/dpkp/kafka-python/blob/master/kafka/partitioner/default.py",
 	},
 	{
 		Name: "aiokafka", Hash: murmur2Hash, Reduction: mask, Null: RandomAvailable,
-		Default: true, Checked: VerifiedByRunning, Version: "0.14.0", Source: "https://github.com/aio-libs/aiokafka/blob/master/aiokafka/partitioner.py",
+		Default: true, Checked: VerifiedByRunning, Version: "0.14.0",
+		Source: "https://github.com/aio-libs/aiokafka/blob/master/aiokafka/partitioner.py",
 	},
 	{
 		Name: "kafkajs", Hash: murmur2Hash, Reduction: mask, Null: RoundRobin,
-		Default: true, Option: "DefaultPartitioner (2.x), JavaCompatiblePartitioner (1.x)", Checked: VerifiedByRunning, Version: "2.2.4", Source: kafkaJSSource,
+		Default: true, Option: "DefaultPartitioner (2.x), JavaCompatiblePartitioner (1.x)", Checked: VerifiedByRunning,
+		Version: "2.2.4", Source: kafkaJSSource,
 	},
 	{
 		Name: "kafkajs-legacy", Hash: newHash32("kafkajs-float", 32, kafkaJSFloat), Reduction: mask, Null: RoundRobin,
-		Option: "DefaultPartitioner (1.x), LegacyPartitioner (2.x)", Checked: VerifiedByRunning, Version: "1.16.0, 2.2.4", Source: kafkaJSSource,
+		Option: "DefaultPartitioner (1.x), LegacyPartitioner (2.x)", Checked: VerifiedByRunning,
+		Version: "1.16.0, 2.2.4", Source: kafkaJSSource,
 		Notes: []string{"The default in KafkaJS 1.x. Upgrading to 2.x without LegacyPartitioner moves almost every key."},
 	},
 	{
 		Name: "ruby-kafka", Hash: crc32Hash, Reduction: unsigned, Null: Random, Empty: PartitionZero,
-		Default: true, Checked: VerifiedByRunning, Version: "1.5.0 on Ruby 3.1.2", Source: "https://github.com/zendesk/ruby-kafka/blob/master/lib/kafka/partitioner.rb",
-		Notes: []string{"With hash_function: :murmur2, it matches the java preset."},
+		Default: true, Checked: VerifiedByRunning, Version: "1.5.0 on Ruby 3.1.2",
+		Source: "https://github.com/zendesk/ruby-kafka/blob/master/lib/kafka/partitioner.rb",
+		Notes:  []string{"With hash_function: :murmur2, it matches the java preset."},
 	},
 	{
-		Name: "spring-hashcode", Hash: newHash32("javahash", 32, javaStringHash), Reduction: zeroMinAbs, Null: Refused, Text: true,
+		Name: "spring-hashcode", Hash: newHash32("javahash", 32, javaStringHash), Reduction: zeroMinAbs, Null: Refused,
+		Text:   true,
 		Option: "Spring Cloud Stream with a partition key expression", Checked: VerifiedByRunning, Version: "5.0.4",
 		Source: "https://github.com/spring-cloud/spring-cloud-stream/blob/main/core/spring-cloud-stream/src/main/java/org/springframework/cloud/stream/binder/PartitionHandler.java",
 		Notes:  []string{"The default when a partition key expression is set. A null partition key is an error."},
 	},
 	{
 		Name: "unmasked-murmur2", Hash: murmur2Hash, Reduction: unsigned, Null: Random,
-		Option: "none (a common bug)", Checked: VerifiedByRunning, Source: "https://github.com/confluentinc/librdkafka/pull/1816",
-		Caveats: []string{"Omits Java's sign mask, a bug found in several clients. Half of all keys differ from Java unless the partition count is a power of two."},
+		Option: "none (a common bug)", Checked: VerifiedByRunning,
+		Source: "https://github.com/confluentinc/librdkafka/pull/1816",
+		Caveats: []string{"Omits Java's sign mask, a bug found in several clients. " +
+			"Half of all keys differ from Java unless the partition count is a power of two."},
 	},
 	{
-		Name: "pulsar-java", System: "Pulsar", Hash: newHash32("javahash", 32, javaStringHash), Reduction: mask, Null: RoundRobin, Text: true,
+		Name: "pulsar-java", System: "Pulsar", Hash: newHash32("javahash", 32, javaStringHash), Reduction: mask,
+		Null: RoundRobin, Text: true,
 		Default: true, Option: "JavaStringHash", Checked: VerifiedByRunning, Version: "5.0.1",
 		Source: "https://github.com/apache/pulsar/blob/master/pulsar-client/src/main/java/org/apache/pulsar/client/impl/JavaStringHash.java",
-		Notes:  []string{"Binary keys (int32, int64 and uuid-binary) are hashed as Base64 text.", "The C++ and Python clients default to a different hash. All clients agree with Murmur3Hash."},
+		Notes: []string{"Binary keys (int32, int64 and uuid-binary) are hashed as Base64 text.",
+			"The C++ and Python clients default to a different hash. All clients agree with Murmur3Hash."},
 	},
 	{
-		Name: "pulsar-go", System: "Pulsar", Hash: newHash32("javahash-utf8", 32, pulsarGoHash), Reduction: unsigned, Null: RoundRobin, Empty: RoundRobin,
+		Name: "pulsar-go", System: "Pulsar", Hash: newHash32("javahash-utf8", 32, pulsarGoHash), Reduction: unsigned,
+		Null: RoundRobin, Empty: RoundRobin,
 		Default: true, Option: "JavaStringHash", Checked: VerifiedByRunning, Version: "0.19.0",
-		Source:  "https://github.com/apache/pulsar-client-go/blob/master/pulsar/internal/hash.go",
-		Caveats: []string{"Differs from pulsar-java for non-ASCII keys. Negative hashes also differ, unless the partition count is a power of two."},
+		Source: "https://github.com/apache/pulsar-client-go/blob/master/pulsar/internal/hash.go",
+		Caveats: []string{"Differs from pulsar-java for non-ASCII keys. Negative hashes also differ, " +
+			"unless the partition count is a power of two."},
 	},
 	{
 		Name: "flink", System: "Flink", Unit: "subtask", MaxCount: flinkMaxKeyGroups,
 		Hash: newFlinkHash("javahash", javaStringHash), Reduction: flinkSubtask, Null: Refused, Text: true,
 		Default: true, Checked: VerifiedByRunning, Version: "2.3.0",
-		Source:  "https://github.com/apache/flink/blob/master/flink-runtime/src/main/java/org/apache/flink/runtime/state/KeyGroupRangeAssignment.java",
-		Caveats: []string{"The partition count is the parallelism, with the default maximum parallelism. Use --key-encoding for Long, Integer or UUID keys."},
+		Source: "https://github.com/apache/flink/blob/master/flink-runtime/src/main/java/org/apache/flink/runtime/state/KeyGroupRangeAssignment.java",
+		Caveats: []string{"The partition count is the parallelism, with the default maximum parallelism. " +
+			"Use --key-encoding for Long, Integer or UUID keys."},
 	},
 	{
-		Name: "kinesis", System: "Kinesis", Unit: "shard", Hash: md5Hash, Reduction: evenRanges, Null: Refused, Empty: Refused, Text: true, MaxRunes: 256,
+		Name: "kinesis", System: "Kinesis", Unit: "shard", Hash: md5Hash, Reduction: evenRanges, Null: Refused,
+		Empty: Refused, Text: true, MaxRunes: 256,
 		Default: true, Checked: VerifiedByDocs,
 		Source:  "https://docs.aws.amazon.com/kinesis/latest/APIReference/API_PutRecordsRequestEntry.html",
 		Caveats: []string{"Assumes equal shards (no splits or merges) and no explicit hash keys."},
 	},
 	{
-		Name: "redis-cluster", System: "Redis Cluster", Unit: "node", MaxCount: redisSlots, Hash: newHash32("crc16-tag", 14, redisSlot), Reduction: evenSlots, Null: Refused,
-		Default: true, Checked: VerifiedByRunning, Version: "7.0.15", Source: "https://redis.io/docs/latest/operate/oss_and_stack/reference/cluster-spec/",
+		Name: "redis-cluster", System: "Redis Cluster", Unit: "node", MaxCount: redisSlots,
+		Hash: newHash32("crc16-tag", 14, redisSlot), Reduction: evenSlots, Null: Refused,
+		Default: true, Checked: VerifiedByRunning, Version: "7.0.15",
+		Source:  "https://redis.io/docs/latest/operate/oss_and_stack/reference/cluster-spec/",
 		Caveats: []string{nodeNote},
 	},
 	{

@@ -76,7 +76,8 @@ func (c Change) Expected() (share float64, reason string) {
 	if f, ok := c.moduloFactor(); ok {
 		formula := "1 − min(N, M)/lcm(N, M)"
 		if f < 1 {
-			formula = fmt.Sprintf("1 − f·min(N, M)/lcm(N, M), f = %.4g because %s and %s differ for negative hashes", f, from.Reduction.Name, to.Reduction.Name)
+			formula = fmt.Sprintf("1 − f·min(N, M)/lcm(N, M), f = %.4g because %s and %s differ for negative hashes",
+				f, from.Reduction.Name, to.Reduction.Name)
 		}
 		return 1 - f*float64(min(n, m))/lcm(n, m), formula
 	}
@@ -306,7 +307,8 @@ func (c Change) Split() string {
 		return fmt.Sprintf("keys move only from the removed %ss", unit)
 	case modulo && c.From.Equal(c.To.Mapping):
 		each := lcm(n, m)
-		return fmt.Sprintf("no clean split: each old %s sends keys to up to %.0f new ones, and each new one receives keys from up to %.0f", unit, each/float64(n), each/float64(m))
+		return fmt.Sprintf("no clean split: each old %s sends keys to up to %.0f new ones, "+
+			"and each new one receives keys from up to %.0f", unit, each/float64(n), each/float64(m))
 	}
 	return "no clean split"
 }

@@ -48,7 +48,8 @@ func TestChurnTheory(t *testing.T) {
 			c := resize(t, client, row.n, row.m)
 			moved, why := c.Expected()
 			if !near(moved, row.moved) || !near(c.Optimum(), row.optimum) || !near(moved/c.Optimum(), row.excess) {
-				t.Errorf("%s %d to %d: moved %v (%s), optimum %v; want %v, %v, excess %v", client, row.n, row.m, moved, why, c.Optimum(), row.moved, row.optimum, row.excess)
+				t.Errorf("%s %d to %d: moved %v (%s), optimum %v; want %v, %v, excess %v",
+					client, row.n, row.m, moved, why, c.Optimum(), row.moved, row.optimum, row.excess)
 			}
 		}
 	}
@@ -136,7 +137,8 @@ func TestExpectedOfReductions(t *testing.T) {
 					continue // the number of key groups changes; see CleanSplit
 				}
 				if c.CleanSplit() != clean {
-					t.Errorf("%s/%d to %s/%d: clean split %v, want %v (fed by %v)", pair[0], n, pair[1], m, c.CleanSplit(), clean, source)
+					t.Errorf("%s/%d to %s/%d: clean split %v, want %v (fed by %v)",
+						pair[0], n, pair[1], m, c.CleanSplit(), clean, source)
 				}
 			}
 		}
@@ -217,7 +219,8 @@ func TestExpectedOfUnrelatedHashes(t *testing.T) {
 				off := math.Abs(float64(moved)/keys - naive)
 				wrong = wrong || off > tolerance
 				if row.reason == "" && off > tolerance {
-					t.Errorf("%s/%d %s to %s/%d %s, %s: %v moved, want %v", row.from, counts[0], row.fromEncoding, row.to, counts[1], row.toEncoding, kind, float64(moved)/keys, want)
+					t.Errorf("%s/%d %s to %s/%d %s, %s: %v moved, want %v",
+						row.from, counts[0], row.fromEncoding, row.to, counts[1], row.toEncoding, kind, float64(moved)/keys, want)
 				}
 			}
 		}
@@ -280,7 +283,8 @@ func TestSplitDescription(t *testing.T) {
 		{other("java", "kafka-go", 6, 12), "records are not placed by their key"},
 	} {
 		if got := row.change.Split(); got != row.want {
-			t.Errorf("%s/%d to %s/%d: %q, want %q", row.change.From.Client.Name, row.change.From.Partitions, row.change.To.Client.Name, row.change.To.Partitions, got, row.want)
+			t.Errorf("%s/%d to %s/%d: %q, want %q", row.change.From.Client.Name, row.change.From.Partitions,
+				row.change.To.Client.Name, row.change.To.Partitions, got, row.want)
 		}
 	}
 }

@@ -44,7 +44,8 @@ func newRing(buckets, points int) (*hashRing, error) {
 		return nil, fmt.Errorf("ring: %d points per partition: want 1 to %d", points, ringMaxPoints)
 	}
 	if buckets > ringMaxSize/points {
-		return nil, fmt.Errorf("ring: %d partitions with %d points each exceed the limit of %d points", buckets, points, ringMaxSize)
+		return nil, fmt.Errorf("ring: %d partitions with %d points each exceed the limit of %d points",
+			buckets, points, ringMaxSize)
 	}
 	size := buckets * points
 	r := &hashRing{buckets: buckets, shift: 64 - bits.Len(uint(size))}
@@ -254,7 +255,8 @@ func (p *boundedPlacement) findBucket(ring *hashRing, key uint64, load int64) (b
 // plain ring.
 func boundedReduction(b boundedLoads) Reduction {
 	rings := newRingCache(b.Points)
-	r := rings.reduction("bounded:"+b.String(), "first ring point at or after mix(u) whose partition has room, heaviest keys first", (*hashRing).Bucket)
+	r := rings.reduction("bounded:"+b.String(),
+		"first ring point at or after mix(u) whose partition has room, heaviest keys first", (*hashRing).Bucket)
 	r.Assign = func(hashes []uint32, loads []int64, n int) []int32 {
 		keys := make([]uint64, len(hashes))
 		for i, h := range hashes {

@@ -67,7 +67,8 @@ func checkRedacted(keys *KeyTable, c *Client) error {
 		return err
 	}
 	if hashed := c.ForEncoding(h.Encoding); hashed.Hash.Name != c.Hash.Name {
-		return fmt.Errorf("the keys were redacted with key encoding %v, but client %s uses a different encoding", h.Encoding, c.Name)
+		return fmt.Errorf("the keys were redacted with key encoding %v, but client %s uses a different encoding",
+			h.Encoding, c.Name)
 	}
 	return nil
 }

@@ -36,9 +36,10 @@ func FlinkKeyGroups(parallelism int) int {
 // flinkSubtask reduces a hash to one of n subtasks through its key group.
 var flinkSubtask = func() Reduction {
 	group := func(h uint32, n int) int { return int(h % uint32(FlinkKeyGroups(n))) }
-	r := newReduction32("key-group", "floor((u mod P)·n / P), P = default maximum parallelism", func(h uint32, n int32) int {
-		return int(int64(group(h, int(n))) * int64(n) / int64(FlinkKeyGroups(int(n))))
-	})
+	r := newReduction32("key-group", "floor((u mod P)·n / P), P = default maximum parallelism",
+		func(h uint32, n int32) int {
+			return int(int64(group(h, int(n))) * int64(n) / int64(FlinkKeyGroups(int(n))))
+		})
 	r.Intermediate = func(d Digest, n int) int { return group(uint32(d.Lo), n) }
 	return r
 }()

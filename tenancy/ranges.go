@@ -70,7 +70,8 @@ func (s Ranges) check(partitions int) (rest int, err error) {
 		}
 	}
 	if rest < 1 {
-		return 0, fmt.Errorf("%d of %d partitions are dedicated, which leaves none for other tenants: dedicate at most %d, or use separate topics",
+		return 0, fmt.Errorf("%d of %d partitions are dedicated, which leaves none for other tenants: "+
+			"dedicate at most %d, or use separate topics",
 			partitions-rest, partitions, partitions-1)
 	}
 	for tenant, r := range s.Of {

@@ -109,7 +109,8 @@ func TestStickyMovesLeast(t *testing.T) {
 					}
 				}
 				if kept := kept(before, after); kept != keep+min(above, more) {
-					t.Fatalf("seed %d, %s: kept %d partitions, want %d; before %v, after %v", seed, assignor, kept, keep+min(above, more), before, after)
+					t.Fatalf("seed %d, %s: kept %d partitions, want %d; before %v, after %v",
+						seed, assignor, kept, keep+min(above, more), before, after)
 				}
 				before = after
 				read[0].Partitions += r.IntN(2) * r.IntN(10)
@@ -160,7 +161,8 @@ func TestByLoad(t *testing.T) {
 			carried[m] += load[p]
 		}
 		if got, best := slices.Max(carried), optimalMaxLoad(load, make([]int64, members)); got < best || 3*got > 4*best {
-			t.Errorf("seed %d: loads %v on %d members: max load %d is not within 4/3 of the optimum %d", seed, load, members, got, best)
+			t.Errorf("seed %d: loads %v on %d members: max load %d is not within 4/3 of the optimum %d",
+				seed, load, members, got, best)
 		}
 	}
 }

@@ -151,7 +151,8 @@ func (t *topicPartitioner) router(n int) (partition.KeyRouter, error) {
 		return nil, fmt.Errorf("topic %q: the router does not implement partition.KeyRouter", t.topic)
 	}
 	if l := partition.LayoutOf(r, n); len(l) != 1 || l.Slots() != n {
-		return nil, fmt.Errorf("topic %q: the router needs %d topics with %d partitions, but a partitioner cannot change the topic", t.topic, len(l), l.Slots())
+		return nil, fmt.Errorf("topic %q: the router needs %d topics with %d partitions, "+
+			"but a partitioner cannot change the topic", t.topic, len(l), l.Slots())
 	}
 	return keyRouter, nil
 }

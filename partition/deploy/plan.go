@@ -91,7 +91,8 @@ func Load(r io.Reader) (*Plan, error) {
 	}
 	p := &file.Plan
 	if p.Partitions == 0 && file.Plans != nil {
-		return nil, errors.New("plan: the file has no placement: either no plan is feasible (see plans[0].because), or the hot keys are redacted or synthetic and the plan must be made from real keys")
+		return nil, errors.New("plan: the file has no placement: either no plan is feasible (see plans[0].because), " +
+			"or the hot keys are redacted or synthetic and the plan must be made from real keys")
 	}
 	if err := p.Check(); err != nil {
 		return nil, err
@@ -164,7 +165,8 @@ func (p *Plan) Builder(seed uint64) (*partition.KeyTable, partition.Builder, err
 		return nil, nil, fmt.Errorf("plan: %w", err)
 	}
 	if c.NeedsLoads() {
-		return nil, nil, fmt.Errorf("plan: %s needs the loads of all keys, which plans do not store: use another partitioner, such as ring", c.Name)
+		return nil, nil, fmt.Errorf("plan: %s needs the loads of all keys, which plans do not store: "+
+			"use another partitioner, such as ring", c.Name)
 	}
 	if err := c.Allows(p.Partitions); err != nil {
 		return nil, nil, fmt.Errorf("plan: %w", err)

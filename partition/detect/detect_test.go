@@ -105,7 +105,8 @@ func formatWriters(det detect.Detection) string {
 func wantFinding(t testing.TB, det detect.Detection, finding detect.Finding, writers string) {
 	t.Helper()
 	if det.Finding != finding || formatWriters(det) != writers {
-		t.Errorf("got %v by %q, want %v by %q\n%s\n%s", det.Finding, formatWriters(det), finding, writers, det.Conclusion, strings.Join(det.Warnings, "\n"))
+		t.Errorf("got %v by %q, want %v by %q\n%s\n%s",
+			det.Finding, formatWriters(det), finding, writers, det.Conclusion, strings.Join(det.Warnings, "\n"))
 	}
 }
 
@@ -216,7 +217,8 @@ func TestDetectSameKeysTwice(t *testing.T) {
 	det := d.Verdict()
 	wantFinding(t, det, detect.SeveralWriters, "java/12 librdkafka/12")
 	if det.Writers[0].Share != 1 || det.Writers[1].Share != 1 || det.SplitKeyCount < 400 || len(det.SplitKeys) != 10 {
-		t.Errorf("shares %v and %v, %d keys on several partitions, %d listed", det.Writers[0].Share, det.Writers[1].Share, det.SplitKeyCount, len(det.SplitKeys))
+		t.Errorf("shares %v and %v, %d keys on several partitions, %d listed",
+			det.Writers[0].Share, det.Writers[1].Share, det.SplitKeyCount, len(det.SplitKeys))
 	}
 	// A key on k of 12 partitions matches a random mapping with probability k/12.
 	if want := float64(det.Pairs) / 500 / 12; math.Abs(det.Scores[0].Chance-want) > 1e-12 {
@@ -378,7 +380,7 @@ func TestDetectFalseMixes(t *testing.T) {
 		}
 	}
 	t.Logf("%d of %d topics have a false second writer", mixed, topics)
-	if mixed > 4 { // probability 1.7e-4 at a mean of 0.5
+	if mixed > 4 { // 0.5 are expected; more than 4 has probability 1.7e-4
 		t.Errorf("%d of %d topics have a false second writer, want at most 4", mixed, topics)
 	}
 }
@@ -499,7 +501,8 @@ func TestDetectHotKey(t *testing.T) {
 	det := d.Verdict()
 	wantFinding(t, det, detect.OneWriter, "java/12")
 	if det.Samples != 10500 || det.Keys != 501 || det.Writers[0].Match != 500 || det.Unexplained != 1 {
-		t.Errorf("%d samples, %d keys, %d match, %d unexplained", det.Samples, det.Keys, det.Writers[0].Match, det.Unexplained)
+		t.Errorf("%d samples, %d keys, %d match, %d unexplained",
+			det.Samples, det.Keys, det.Writers[0].Match, det.Unexplained)
 	}
 	wantWarning(t, det, "1 of 501 key-partition pairs")
 }

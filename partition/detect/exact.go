@@ -7,15 +7,15 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// unseenPartitions is how many partitions above the highest one seen a sample may have missed.
+// unseenPartitions is the number of partition counts to try above the highest observed partition.
 const unseenPartitions = 1024
 
-// Exact returns a client, key encoding and partition count that place every key where it
-// was seen. It reports false if there is none, or if the fit could be chance (see [Alpha]).
-// Of equivalent clients it prefers a default. It ignores the counts given to [New].
+// Exact returns a client, key encoding and partition count that explain every key. It reports
+// false if none does, or if the match could be chance (see [Alpha]). It prefers default
+// partitioners and ignores the counts given to [New].
 //
-// Unlike [Detector.Verdict], it finds the partition count even if the sample covers only
-// one partition. It does not find a mix of clients.
+// Unlike [Detector.Verdict], it finds the partition count even if the sample covers only one
+// partition. It does not detect a mix of clients.
 func (d *Detector) Exact() (best partition.Side, found bool) {
 	if len(d.keys) == 0 || len(d.several) > 0 {
 		return best, false

@@ -223,12 +223,14 @@ func (s *search) addWarnings(det *Detection) {
 		s.warn("The input has more than %d distinct keys, so 1 in %d was sampled.", maxKeys, det.Sampled)
 	}
 	if det.Finding == OneWriter && det.Unexplained > 0 {
-		s.warn("The client does not explain %d of %s. They may come from another producer or an explicit partition.", det.Unexplained, count(det.Pairs, "key-partition pair"))
+		s.warn("The client does not explain %d of %s. They may come from another producer or an explicit partition.",
+			det.Unexplained, count(det.Pairs, "key-partition pair"))
 	}
 	for i := range s.writers {
 		w := &s.writers[i]
 		if len(s.writers) == 1 && len(s.counts) > 0 && !slices.Contains(s.counts, w.partitions) {
-			s.warn("Client %s matches with %d partitions instead of the given %s. The count is wrong, or the records predate a resize.", w.firstClient().Name, w.partitions, list(s.counts))
+			s.warn("Client %s matches with %d partitions instead of the given %s. The count is wrong, "+
+				"or the records predate a resize.", w.firstClient().Name, w.partitions, list(s.counts))
 		}
 		s.warnTies(&w.result)
 		if len(s.writers) > 1 {
@@ -274,13 +276,15 @@ func (s *search) warnTies(r *result) {
 		}
 		for n++; !differAt(one, other, n); n++ {
 		}
-		s.warn("Clients %s and %s agree on every key with %d partitions, but differ with %d.", one.Name, other.Name, r.partitions, n)
+		s.warn("Clients %s and %s agree on every key with %d partitions, but differ with %d.",
+			one.Name, other.Name, r.partitions, n)
 	}
 }
 
 // sameMapping reports whether two clients have the same hash and equivalent reductions.
 func sameMapping(a, b *partition.Client) bool {
-	return a.Hash.Name == b.Hash.Name && (a.Reduction.Name == b.Reduction.Name || !differAt(a, b, 97) && !differAt(a, b, 12))
+	return a.Hash.Name == b.Hash.Name && (a.Reduction.Name == b.Reduction.Name || !differAt(a, b, 97) &&
+		!differAt(a, b, 12))
 }
 
 // differAt reports whether two reductions disagree at n partitions. It probes 256 positive and
@@ -315,7 +319,8 @@ func (s *search) warnSignRule(w *writer) {
 		}
 	}
 	if keys[0] >= 20 && match[0]*100 >= keys[0]*99 && match[1]*10 < keys[1]*9 {
-		s.warn("%d of %d non-negative hashes match, but only %d of %d negative ones. The producer uses %s with a sign rule other than %s, perhaps abs().",
+		s.warn("%d of %d non-negative hashes match, but only %d of %d negative ones. "+
+			"The producer uses %s with a sign rule other than %s, perhaps abs().",
 			match[0], keys[0], match[1], keys[1], w.client.Hash.Name, w.client.Reduction.Name)
 	}
 }
@@ -337,7 +342,8 @@ func (s *search) warnUnkeyed(w *writer, what string, key []byte, seen []int32) {
 		}
 	}
 	if len(fit) > 0 && len(not) > 0 {
-		s.warn("The %s appears on %s %s. This matches %s, but not %s.", what, plural(len(seen), "partition"), list(seen), strings.Join(fit, ", "), strings.Join(not, ", "))
+		s.warn("The %s appears on %s %s. This matches %s, but not %s.",
+			what, plural(len(seen), "partition"), list(seen), strings.Join(fit, ", "), strings.Join(not, ", "))
 	}
 }
 

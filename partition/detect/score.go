@@ -132,7 +132,7 @@ func (t *tally) logLikelihood(pairs, m int) float64 {
 	if m == 1 || n == 0 {
 		return 0
 	}
-	stray := min(1, (1-x/n)*float64(m)/float64(m-1)) / float64(m) // probability of each other partition
+	stray := min(1, (1-x/n)*float64(m)/float64(m-1)) / float64(m) // probability of each unpredicted partition
 	if stray == 0 {
 		return 0
 	}

@@ -98,7 +98,8 @@ func (s *search) candidates() (given, all []int) {
 				s.warn("The sample contains partition %d, so the topic cannot have %d partitions.", s.highest, n)
 				continue
 			}
-			s.warn("Ignored %s above partition %d (up to partition %d) as outliers.", count(beyond, "key-partition pair"), n-1, s.highest)
+			s.warn("Ignored %s above partition %d (up to partition %d) as outliers.",
+				count(beyond, "key-partition pair"), n-1, s.highest)
 		}
 		given = append(given, n)
 		limit = max(limit, n)
