@@ -143,7 +143,7 @@ func TestParquetErrors(t *testing.T) {
 		{"count in text", parquetOf(t, []textCount{{"a", "1"}}), Options{}, `column count is a STRING in x; cast it to a BIGINT when exporting`},
 		{"fraction", parquetOf(t, []counts{{"a", ptr(1.0)}, {"b", ptr(1.5)}}), Options{}, `x:2: count "1.5": not a whole number of records; write digits only, or skip bad lines with --skip-bad 1`},
 		{"null count", parquetOf(t, []counts{{"a", nil}}), Options{}, `x:1: count "null": not a whole number of records; write digits only`},
-		{"encoding", good, encoded(t, "int32"), `x:1: key "a": not a decimal integer, so not an int32; --key-encoding is int32: choose the encoding that matches the keys`},
+		{"encoding", good, encoded(t, "int32"), `x:1: key "a": not a decimal integer, which int32 requires; --key-encoding is int32: choose the encoding that matches the keys`},
 		{"total", parquetOf(t, []struct {
 			Key   string `parquet:"key"`
 			Count int64  `parquet:"count"`
