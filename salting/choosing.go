@@ -8,36 +8,34 @@ import (
 
 func outside(p, n int) bool { return p < 0 || p >= n }
 
-// A narrowInt holds a partition, or a mark below 0. Narrow tables stay in near
-// caches.
+// A narrowInt holds a partition number or a negative marker. Using the smallest type keeps tables
+// in the CPU cache.
 type narrowInt interface{ int8 | int16 | int32 }
 
-// choices are the two partitions of a key. Below 0 the first is a mark: the record
-// is placed in another way.
+// choices holds the two candidate partitions of a key, or a negative marker.
 type choices[P narrowInt] struct{ first, second P }
 
 const (
-	leftMark = -1 // to the client
-	headMark = -2 // a head key, see Heads
+	leftMark = -1 // the client's partitioner places the record
+	headMark = -2 // a head key; see Heads
 )
 
-// A choosingRouter balances the load that each producer knows between the two
-// choices of each key. It is all of [TwoChoices] and the tail of [Heads].
+// A twoChoicesRouter implements [TwoChoices]. [Heads] and [LagChoices] build on it.
 type choosingRouter[P narrowInt] struct {
 	TwoChoices
 	plain   partition.Router
 	n       int
-	choices []choices[P] // of the null key, then of each key of the table
+	choices []choices[P] // indexed by key + 1; entry 0 is the null key
 	sent    []int64      // records by producer and partition
 
-	// special chooses for record i of a batch, whose key has a mark.
+	// special returns the candidates for record i when its key has a marker.
 	special func(b *partition.Batch, i int) choices[P]
 
 	part partition.Batch // scratch
 	slot [1]int32        // scratch
 }
 
-// newChoosing makes the router of a strategy, whose name is for errors.
+// newTwoChoicesRouter builds the router. name is the strategy name used in errors.
 func newChoosing[P narrowInt](name string, t TwoChoices, keys *partition.KeyTable, n int) (*choosingRouter[P], error) {
 	if keys.Redacted() != nil {
 		return nil, fmt.Errorf("%s: cannot compute a second hash of redacted keys; use a file made without --redact", name)
@@ -95,10 +93,9 @@ func (r *choosingRouter[P]) Route(b *partition.Batch, slots []int32) {
 	}
 }
 
-// choose returns the less loaded of the two and counts a record there; the counts of
-// the producer begin at from. It neither branches on which of the two it is, which
-// cannot be foretold, nor lets the address of a write depend on it, for which the
-// next records would wait.
+// choose returns the less loaded candidate and increments its count. The producer's counts start
+// at sent[from]. Updating both counts avoids an unpredictable branch and a data-dependent store
+// address.
 func (c choices[P]) choose(sent []int64, from int) int32 {
 	first, second := &sent[from+int(c.first)], &sent[from+int(c.second)]
 	isSecond := int64(uint64(*second-*first) >> 63)
@@ -107,10 +104,9 @@ func (c choices[P]) choose(sent []int64, from int) int32 {
 	return int32(c.first) ^ (int32(c.first)^int32(c.second))&-int32(isSecond)
 }
 
-// only is a choice of one.
 func only[P narrowInt](slot int32) choices[P] { return choices[P]{P(slot), P(slot)} }
 
-// lastSource returns the highest number of a producer of the batch.
+// lastSource returns the highest producer number in the batch.
 func lastSource(b *partition.Batch) int {
 	last := int32(0)
 	for _, source := range b.Source {
@@ -127,21 +123,21 @@ func sourceOf(b *partition.Batch, i int) int {
 	return int(b.Source[i])
 }
 
-// meet makes room for the counts of the producers up to the last.
+// growProducers allocates counts for producers 0 to last.
 func (r *choosingRouter[P]) meet(last int) {
 	for len(r.sent) < (last+1)*r.n {
 		r.sent = append(r.sent, make([]int64, r.n)...)
 	}
 }
 
-// leave leaves record i to the client: there is only one choice.
+// routeByClient returns the client's own placement of record i as the only candidate.
 func (r *choosingRouter[P]) leave(b *partition.Batch, i int) choices[P] {
 	r.part = b.Part(i, i+1)
 	r.plain.Route(&r.part, r.slot[:])
 	return only[P](r.slot[0])
 }
 
-// RouteKey implements [partition.Open].
+// RouteKey implements [partition.KeyRouter].
 func (r *choosingRouter[P]) RouteKey(key []byte, b *partition.Batch) int32 {
 	source := sourceOf(b, 0)
 	r.meet(source)
@@ -152,8 +148,8 @@ func (r *choosingRouter[P]) RouteKey(key []byte, b *partition.Batch) int32 {
 	return c.choose(r.sent, source*r.n)
 }
 
-// choicesOf returns those of a key that the table lacks; ok is false if the client
-// cannot take it.
+// choicesOf returns the candidates for a key outside the key table. ok is false if the client
+// rejects the key.
 func (r *choosingRouter[P]) choicesOf(key []byte, b *partition.Batch) (c choices[P], ok bool) {
 	if r.places(key) {
 		first, second := r.Partitions(key, r.n)
@@ -163,13 +159,12 @@ func (r *choosingRouter[P]) choicesOf(key []byte, b *partition.Batch) (c choices
 	return only[P](slot), slot >= 0
 }
 
-// places reports whether the client places records by a key that the table lacks.
+// hashesKey reports whether the key alone determines the client's partition.
 func (r *choosingRouter[P]) places(key []byte) bool {
 	return key != nil && r.Client.Place(key, r.n).Decided()
 }
 
-// Splits implements [partition.Splitter]: a key whose choices are the same stays
-// where it is.
+// Splits implements [partition.Splitter].
 func (r *choosingRouter[P]) Splits(key int) bool {
 	c := r.choices[key+1]
 	if c.first < 0 {

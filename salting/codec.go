@@ -7,39 +7,29 @@ import (
 	"strconv"
 )
 
-// A Codec writes a salt into the bytes of a key and takes it out again:
-// "user-8831" with salt 7 is "user-8831#7". It is for producers that split keys by
-// writing other ones, and for the consumers of their topic; producers that use the
-// package partition/deploy leave the key as it is and need none.
+// A Codec appends a salt to a key and removes it again: "user-8831" with salt 7 is "user-8831#7".
+// Producers that use partition/deploy keep their keys unchanged and do not need it.
 //
-// Every key comes back, whatever bytes it has, also from a topic in which some
-// records are salted and others are not, if all producers that write to the topic
-// use the codec for all keys: [Codec.Append] for those with a salt and
-// [Codec.AppendPlain] for the others. AppendPlain changes only keys that could be
-// mistaken for salted ones, that is those that end in the separator and a number,
-// perhaps with separators after that: it appends one more separator, so the
-// plain key "user#7" becomes "user#7#". All others are the same bytes with and
-// without the codec.
+// Any key can be decoded, provided that producers use [Codec.Append] for salted keys and
+// [Codec.AppendPlain] for all others. AppendPlain changes only keys that look salted, by appending
+// a separator: "user#7" becomes "user#7#". The encoding is one-to-one:
 //
-// So every string of bytes stands for exactly one key with or without a salt, in
-// both directions:
+//	suffix          meaning
+//	#NUMBER         the key before the last #, with salt NUMBER
+//	#NUMBER#…#      an unsalted key, after removing the last #
+//	anything else   an unsalted key
 //
-//	ends in             stands for
-//	#NUMBER             the key before the last #, salted with NUMBER
-//	#NUMBER##…#         the plain key without the last #
-//	anything else       the plain key itself
-//
-// A NUMBER is decimal, 0 to [MaxSalt], without leading zeros or sign.
+// NUMBER is a decimal from 0 to [MaxSalt], without a sign or leading zeros.
 type Codec struct {
-	// Separator stands between key and salt; 0 is '#'. A digit cannot separate.
+	// Separator precedes the salt. The default is '#'. It must not be a digit.
 	Separator byte
 }
 
 // MaxSalt is the largest salt of a [Codec].
 const MaxSalt = math.MaxInt32
 
-// Append appends to dst the key with a salt from 0 to [MaxSalt]. It panics if
-// there is no such salt or the separator is a digit.
+// Append appends the salted key to dst. It panics if salt is outside [0, MaxSalt] or the separator
+// is a digit.
 func (c Codec) Append(dst, key []byte, salt int) []byte {
 	if salt < 0 || salt > MaxSalt {
 		panic(fmt.Sprintf("salting: salt %d must be from 0 to %d", salt, MaxSalt))
@@ -49,7 +39,7 @@ func (c Codec) Append(dst, key []byte, salt int) []byte {
 	return strconv.AppendInt(dst, int64(salt), 10)
 }
 
-// AppendPlain appends to dst the key without a salt.
+// AppendPlain appends an unsalted key to dst, escaping it if it looks salted.
 func (c Codec) AppendPlain(dst, key []byte) []byte {
 	dst = append(dst, key...)
 	if c.looksSalted(key) {
@@ -58,9 +48,8 @@ func (c Codec) AppendPlain(dst, key []byte) []byte {
 	return dst
 }
 
-// Split returns the key that was given to [Codec.Append] or [Codec.AppendPlain],
-// a part of the bytes passed to it. For a salted key ok is true; else salt is 0. A
-// nil key is nil.
+// Split reverses [Codec.Append] and [Codec.AppendPlain]. ok reports whether the key was salted.
+// The returned key is a subslice of encoded, or nil if encoded is nil.
 func (c Codec) Split(encoded []byte) (key []byte, salt int, ok bool) {
 	if key, salt, ok = c.split(encoded); ok {
 		return key, salt, true
@@ -80,7 +69,6 @@ func (c Codec) looksSalted(key []byte) bool {
 	return ok
 }
 
-// split takes a salted key apart.
 func (c Codec) split(encoded []byte) (key []byte, salt int, ok bool) {
 	at := bytes.LastIndexByte(encoded, c.separator())
 	if at < 0 {

@@ -1,27 +1,20 @@
-// Package salting answers what can be done about a hot key, in routers that wrap
-// or replace a client's own placement:
+// Package salting provides routing strategies for hot keys:
 //
-//   - [Salted] splits hot keys into several, such as user-8831#0 to #7;
-//   - [Isolated] gives hot keys partitions of their own;
-//   - [TwoChoices] sends every record to the less loaded of two partitions;
-//   - [Heads] does so for most keys, and spreads frequent ones further: w-choices,
-//     d-choices, greedy-d and round-robin-head;
-//   - [LagChoices] takes that of two partitions on which fewer records wait;
-//   - [LeastLoaded] takes the least loaded of all, whatever the key, as a bound.
+//   - [Salted] splits a hot key into several keys, such as user-8831#0 to #7.
+//   - [Isolated] gives hot keys dedicated partitions.
+//   - [TwoChoices] sends each record to the less loaded of two partitions.
+//   - [Heads] extends TwoChoices with more partitions for frequent keys.
+//   - [LagChoices] chooses between two partitions by consumer lag.
+//   - [LeastLoaded] ignores keys and serves as a baseline for balance.
 //
-// Each is a struct of parameters whose Builder method returns the
-// [partition.Builder]. Salted and Isolated take the Builder that they wrap and say
-// which keys are hot by a [hotkeys.Source], or how producers detect them by a
-// [hotkeys.Online], so they compose: the way to split keys that have partitions of
-// their own is a Salted within an Isolated.
+// Each strategy is a struct of parameters with a method that returns a [partition.Builder]. Salted
+// and Isolated wrap another Builder and can be nested. They take known hot keys from a
+// [hotkeys.Source] or detect them with a [hotkeys.Online].
 //
 //	hot, err := hotkeys.AboveRate(rates, 500)
 //	build := salting.Salted{Hot: hot, Salts: 8}.Builder(partition.NewMapping(java, unkeyed))
 //	router, err := build(keys, 12)
 //
-// A [Codec] is for applications that put the salt into the key themselves.
-//
-// Left out: what splitting costs. The order of a split key's records is lost
-// between its parts, which bench/sim and bench/metrics show; package resequence
-// restores it downstream.
+// Applications that salt keys themselves can use a [Codec]. Splitting a key gives up its ordering
+// guarantee; package resequence restores the order downstream.
 package salting

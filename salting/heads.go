@@ -11,59 +11,53 @@ import (
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
-// Heads sends each record of a head key, one with a large share of all records, to
-// one of many partitions, and each other one to the less loaded of two, as
-// [TwoChoices] does. Loads are what this producer has sent, and every producer has
-// its own idea of the head unless it is known. The ways differ in where head keys
-// may go.
+// Heads spreads the most frequent keys (the head of the distribution) over many partitions, and
+// routes other keys like [TwoChoices]. Each producer counts only its own records as load.
 //
-// The most loaded partition has at least max(0, p1/d - 1/N) of all records more
-// than the mean, where p1 is the share of the most frequent key and d the number of
-// partitions it may use.
+// With N partitions, the busiest one exceeds the mean by at least p1/d - 1/N of all records, where
+// p1 is the share of the most frequent key and d is its number of candidate partitions.
 //
-// Source: Nasir et al., "When Two Choices Are not Enough: Balancing at Scale in
-// Distributed Stream Processing", ICDE 2016.
+// Source: Nasir et al., "When Two Choices Are not Enough: Balancing at Scale in Distributed Stream
+// Processing", ICDE 2016.
 type Heads struct {
-	// Client makes the first choice of each key.
+	// Client determines each key's first candidate partition.
 	Client *partition.Client
-	// Unkeyed says where records go that the client does not place by key.
+	// Unkeyed places the records that the client does not place by key.
 	Unkeyed partition.Unkeyed
-	// Policy is what is done with head keys.
+	// Policy selects how head keys are routed.
 	Policy HeadPolicy
-	// Share is that of all records with a key above which a key is in the head, 0 to
-	// less than 1; 0 is a fifth of the even share of a partition, 1/(5N), as in the
-	// paper, whose range is up to 2/N.
+	// Share is the fraction of keyed records above which a key is a head key. It must be in [0,
+	// 1). The default is 1/(5N), as in the paper.
 	Share float64
-	// Rates of all keys of the table, in any unit, tell the head from the start. Nil:
-	// each producer finds it out by [hotkeys.Sliding]. A key is then in the head while
-	// its largest possible count is above Share, so none is missed, but not among the
-	// first 1/Share records, where each key would be.
+	// Rates holds the known rate of every key in the table, in any unit. If it is nil, each
+	// producer detects head keys with [hotkeys.Sliding] once it has seen 1/Share records.
+	// Detection uses upper bounds, so it misses no head key.
 	Rates []float64
-	// Counters of each producer that finds out the head; 0 is 10/Share. With fewer,
-	// keys that have just got a counter look frequent.
+	// Counters is the sketch size per producer. The default is 10/Share; smaller sketches mistake
+	// rare keys for head keys.
 	Counters int
-	// Window in ns that each producer looks back; 0 is all of the stream.
+	// Window is the detection window in ns, or 0 for the whole stream.
 	Window int64
-	// Seed determines the choices after the first.
+	// Seed seeds the hashes for all candidates but the first.
 	Seed uint64
-	// Candidate, if it is set, makes choice j, from 0 on, of a key that the client
-	// places by it, each from 0 to n-1. It must know n choices of each.
+	// Candidate, if set, replaces the hashes. It must return a partition in [0, n) for every j in
+	// [0, n).
 	Candidate func(key []byte, j, n int) int
 }
 
-// A HeadPolicy says where records of head keys go.
+// A HeadPolicy selects the partition for a record with a head key. Ties go to the first candidate.
 type HeadPolicy uint8
 
 const (
-	// WChoices: to the least loaded of all partitions, the lowest if equal.
+	// WChoices picks the least loaded of all partitions.
 	WChoices HeadPolicy = iota
-	// DChoices: to the least loaded of d choices of the key, the first if equal; d is
-	// the smallest number that promises an even load and the same for all head keys.
+	// DChoices picks the least loaded of d candidates, where d is the smallest number expected to
+	// balance the load.
 	DChoices
-	// GreedyD: the same, but each head key with a share p has max(2, p·N) choices.
+	// GreedyD is like DChoices, but a key with share p has max(2, ⌈p·N⌉) candidates.
 	GreedyD
-	// RoundRobin: to all partitions in turn, whatever their load. Each producer has one
-	// turn for all head keys and starts at 0.
+	// RoundRobin cycles through all partitions from 0. Each producer has one counter for all head
+	// keys.
 	RoundRobin
 )
 
@@ -77,11 +71,9 @@ func (w HeadPolicy) String() string {
 	return fmt.Sprintf("HeadWay(%d)", uint8(w))
 }
 
-// candidateStream is the stream of [partition.Draw] for the seeds of choices after
-// the second.
+// candidateStream is the [partition.Draw] stream that seeds the third and later candidates.
 const candidateStream = 112
 
-// of returns choice j of a key.
 func (h Heads) of(key []byte, j, n int) int {
 	switch {
 	case h.Candidate != nil:
@@ -93,7 +85,7 @@ func (h Heads) of(key []byte, j, n int) int {
 	return int(murmur3.SeedSum64(partition.Draw(h.Seed, candidateStream, 0, j), key) % uint64(n))
 }
 
-// tail is what is done with other keys.
+// tail returns the strategy for keys outside the head.
 func (h Heads) tail() TwoChoices {
 	t := TwoChoices{Client: h.Client, Unkeyed: h.Unkeyed, Seed: h.Seed}
 	if h.Candidate != nil {
@@ -102,8 +94,8 @@ func (h Heads) tail() TwoChoices {
 	return t
 }
 
-// Builder returns the Builder of the strategy. It refuses what that of
-// [partition.NewMapping] does, and parameters out of range.
+// Builder returns the strategy's Builder, which fails on invalid parameters, redacted keys and
+// errors from [partition.NewMapping].
 func (h Heads) Builder() partition.Builder {
 	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
 		if err := h.check(keys.Len()); err != nil {

@@ -12,37 +12,36 @@ import (
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
-// A headRouter places head keys in a way of their own, and others as
-// choosingRouter does.
+// A headRouter implements [Heads].
 type headRouter[P narrowInt] struct {
 	choosingRouter[P]
 	Heads
 	keys  *partition.KeyTable
 	share float64
 
-	// Known heads are marked in choices.
+	// Used when Rates is set. Head keys then have headMarker in choices.
 	known numbering
-	reach [][]int32 // their candidates; nil: all partitions
+	reach [][]int32 // by head key; nil means all partitions
 
-	// Others are found out by each producer.
+	// Used when head keys are detected.
 	counters int
-	found    map[uint64]*found // head keys of any producer, and what they may reach
+	found    map[uint64]*found // shared by all producers
 	producer []producer
 
 	head   []hotkeys.Estimate // scratch
 	shares []float64          // scratch
 }
 
-// A producer is what one of them knows besides what it has sent.
+// A producer holds the per-producer state for head keys.
 type producer struct {
 	turn   int32
 	valley valley
 	seen   *hotkeys.Sliding // nil if heads are known
-	d      int              // choices of each head key
-	next   int64            // of how many records d is found out again
+	d      int              // number of candidates per head key
+	next   int64            // record count at which d is recomputed
 }
 
-// A found head key has its candidates, as many as any producer has asked for.
+// cachedCandidates holds the candidates computed so far for a detected head key.
 type found struct{ reach []int32 }
 
 func newHeads[P narrowInt](h Heads, keys *partition.KeyTable, n int) (partition.Router, error) {
@@ -72,7 +71,7 @@ func newHeads[P narrowInt](h Heads, keys *partition.KeyTable, n int) (partition.
 	return r, nil
 }
 
-// know finds out the head by the rates and marks it.
+// markHeadKeys selects the head keys from Rates and computes their candidates.
 func (r *headRouter[P]) know(keys *partition.KeyTable) error {
 	total := 0.0
 	for _, rate := range r.Rates {
@@ -84,7 +83,7 @@ func (r *headRouter[P]) know(keys *partition.KeyTable) error {
 	}
 	var head []share
 	for k, rate := range r.Rates {
-		// A key that is left to the client is in no head.
+		// Skip keys that the client does not hash.
 		if p := rate / total; p > r.share && r.choices[k+1].first >= 0 {
 			head = append(head, share{int32(k), p})
 		}
@@ -112,7 +111,7 @@ func (r *headRouter[P]) know(keys *partition.KeyTable) error {
 	return nil
 }
 
-// degree returns how many choices a head key has, n for all.
+// candidateCount returns the number of candidates for a head key. r.n means all partitions.
 func (r *headRouter[P]) degree(share float64, common int) int {
 	switch r.Policy {
 	case DChoices:
@@ -123,8 +122,7 @@ func (r *headRouter[P]) degree(share float64, common int) int {
 	return r.n
 }
 
-// candidates appends the choices of a key up to d of them to those that are there.
-// All partitions are no choice: then the list stays as it is.
+// candidates extends list to d candidates. It leaves list unchanged if d covers all partitions.
 func (r *headRouter[P]) candidates(list []int32, key []byte, d int) ([]int32, error) {
 	if d >= r.n {
 		return list, nil
@@ -139,7 +137,7 @@ func (r *headRouter[P]) candidates(list []int32, key []byte, d int) ([]int32, er
 	return list, nil
 }
 
-// place chooses for record i, whose key is marked.
+// place routes record i, whose key has a marker.
 func (r *headRouter[P]) place(b *partition.Batch, i int) choices[P] {
 	k := b.Key[i]
 	if r.choices[k+1].first != headMark {
@@ -148,8 +146,8 @@ func (r *headRouter[P]) place(b *partition.Batch, i int) choices[P] {
 	return only[P](r.best(sourceOf(b, i), r.reach[r.known.of(k)]))
 }
 
-// best returns where a producer sends the next record of a head key, given its
-// candidates, nil for all partitions.
+// best picks the partition for a record with a head key. An empty candidate list means all
+// partitions.
 func (r *headRouter[P]) best(source int, reach []int32) int32 {
 	p := r.meets(source)
 	if r.Policy == RoundRobin {
@@ -198,12 +196,12 @@ func (r *headRouter[P]) Route(b *partition.Batch, slots []int32) {
 	}
 }
 
-// see counts a record of a key and returns how many choices the key has if it is in
-// the producer's head, else 0.
+// observe counts a record and returns its key's number of candidates, or 0 if it is not a head
+// key.
 func (r *headRouter[P]) see(source int, id uint64, now int64) (d int) {
 	p := r.meets(source)
 	if p.seen == nil {
-		p.seen, _ = hotkeys.NewSliding(r.counters, r.Window) // both were checked
+		p.seen, _ = hotkeys.NewSliding(r.counters, r.Window) // The Builder validated the arguments.
 	}
 	if p.seen.Advance(now) {
 		p.next = 0
@@ -214,12 +212,12 @@ func (r *headRouter[P]) see(source int, id uint64, now int64) (d int) {
 	}
 	if r.Policy == DChoices && n >= p.next {
 		p.d = r.common(p.seen)
-		p.next = n + n/8 + 1 // what each record costs stays the same
+		p.next = n + n/8 + 1 // Growing intervals keep the amortised cost constant.
 	}
 	return r.degree(float64(e.Count)/float64(n), p.d)
 }
 
-// common returns the number of choices of all head keys of a producer.
+// estimateD computes the DChoices candidate count from a producer's sketch.
 func (r *headRouter[P]) common(seen *hotkeys.Sliding) int {
 	n := float64(seen.N())
 	r.head = seen.AppendAbove(r.head[:0], r.share*n)
@@ -230,14 +228,14 @@ func (r *headRouter[P]) common(seen *hotkeys.Sliding) int {
 	return candidatesOfHead(r.shares, r.n)
 }
 
-// reached returns the candidates of a head key that was found out.
+// detectedCandidates returns d candidates for a detected head key, or nil for all partitions.
 func (r *headRouter[P]) reached(id uint64, key []byte, d int) []int32 {
 	if d >= r.n {
 		return nil
 	}
 	f := r.found[id]
 	if f == nil {
-		if len(r.found) > 4*r.counters { // heads that came and went
+		if len(r.found) > 4*r.counters { // Bound the cache, which accumulates former head keys.
 			clear(r.found)
 		}
 		f = new(found)
@@ -246,22 +244,21 @@ func (r *headRouter[P]) reached(id uint64, key []byte, d int) []int32 {
 	if len(f.reach) < d {
 		list, err := r.candidates(f.reach, key, d)
 		if err != nil {
-			panic("salting: " + err.Error()) // Candidate broke its promise
+			panic("salting: " + err.Error()) // Heads.Candidate returned an invalid partition.
 		}
 		f.reach = list
 	}
 	return f.reach[:d]
 }
 
-// unknownKey tells numbers of keys that the table lacks from indices.
+// unknownKey is the bit that distinguishes hashed key IDs from key table indexes.
 const unknownKey = 1 << 63
 
-// idOf returns the number of a key that the table lacks: that of another one with a
-// probability of 2^-63.
+// idOf returns an ID for a key outside the key table. Two keys collide with probability 2^-63.
 func idOf(key []byte) uint64 { return murmur3.Sum64(key) | unknownKey }
 
-// RouteKey implements [partition.Open]. If the head is known, a key that the table
-// lacks is not in it.
+// RouteKey implements [partition.KeyRouter]. If Rates is set, keys outside the table are never
+// head keys.
 func (r *headRouter[P]) RouteKey(key []byte, b *partition.Batch) int32 {
 	if r.Rates != nil || !r.places(key) {
 		return r.choosingRouter.RouteKey(key, b)
@@ -275,7 +272,7 @@ func (r *headRouter[P]) RouteKey(key []byte, b *partition.Batch) int32 {
 	return c.choose(r.sent, source*r.n)
 }
 
-// Splits implements [partition.Splitter]: any key may be found to be in the head.
+// Splits implements [partition.Splitter]. With detection, any key may become a head key.
 func (r *headRouter[P]) Splits(key int) bool {
 	c := r.choices[key+1]
 	switch {
@@ -291,8 +288,7 @@ func (r *headRouter[P]) Splits(key int) bool {
 	return slices.ContainsFunc(reach, func(p int32) bool { return p != reach[0] })
 }
 
-// parts returns the choices of a key: those it has at the end if the head is found
-// out.
+// parts returns a key's candidates. With detection, they reflect the current sketches.
 func (r *headRouter[P]) parts(key int) (slots []int32, of int) {
 	c := r.choices[key+1]
 	if c.first == leftMark {

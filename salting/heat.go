@@ -7,18 +7,17 @@ import (
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
-// Heat says which records of a stream are hot. It is told of all of them.
+// A hotKeyClassifier identifies records with hot keys. It must see every record of the stream.
 type heat interface {
-	// mark returns which records of a batch are hot, in rising order. The list is used
-	// again.
+	// hotRecords returns the ascending indexes of the hot records in b. The next call reuses the
+	// slice.
 	mark(b *partition.Batch) []int32
 
-	// isHot reports whether the only record of a batch is hot, whose key, which the
-	// table lacks, is given; it is not nil.
+	// isHot classifies a single-record batch whose non-nil key is outside the key table.
 	isHot(key []byte, b *partition.Batch) bool
 }
 
-// A temperature is what is said of hot keys: by one of its fields.
+// hotKeyConfig selects how hot keys are identified. Set exactly one field.
 type temperature struct {
 	known    hotkeys.Source
 	detected hotkeys.Online
@@ -36,7 +35,6 @@ func (t temperature) check() error {
 	return nil
 }
 
-// heat returns the heat for so many keys.
 func (t temperature) heat(keys int) heat {
 	if t.detected != nil {
 		return &detectedHeat{detector: t.detected.Detector()}
@@ -44,7 +42,8 @@ func (t temperature) heat(keys int) heat {
 	return newHotSet(t.known, keys)
 }
 
-// ever returns the keys that are known to be hot at some time and all the time.
+// knownKeys returns the keys that are hot at some time and at all times. Both are nil with
+// detection.
 func (t temperature) ever(keys int) (some, always []int32, err error) {
 	if t.detected != nil {
 		return nil, nil, nil
@@ -52,13 +51,12 @@ func (t temperature) ever(keys int) (some, always []int32, err error) {
 	return ever(t.known, keys)
 }
 
-// A detectedHeat asks a detector.
+// An onlineClassifier adapts a [hotkeys.Detector]. Null keys are never hot.
 type detectedHeat struct {
 	detector hotkeys.Detector
 	list     []int32 // scratch
 }
 
-// mark implements heat. Records without a key are not hot.
 func (d *detectedHeat) mark(b *partition.Batch) []int32 {
 	d.list = d.list[:0]
 	for i, k := range b.Key {
@@ -69,12 +67,11 @@ func (d *detectedHeat) mark(b *partition.Batch) []int32 {
 	return d.list
 }
 
-// isHot implements heat.
 func (d *detectedHeat) isHot(key []byte, b *partition.Batch) bool {
 	return d.detector.Hot(idOf(key), sourceOf(b, 0), b.Time[0])
 }
 
-// passOn lets a router go on with what an earlier one has detected.
+// transferDetector preserves detection state when a router is replaced.
 func passOn(from, to heat) {
 	if a, ok := from.(*detectedHeat); ok {
 		if b, ok := to.(*detectedHeat); ok {
@@ -93,10 +90,10 @@ func allFixed(r partition.Router, keys int) bool {
 	return true
 }
 
-// A runner cuts a batch into runs of hot and of other records.
+// A runSplitter splits a batch into runs of consecutive hot or cold records.
 type runner struct{ part partition.Batch }
 
-// each calls do for each run in its order; the list names the hot records.
+// each calls do for each run in order. list holds the indexes of the hot records.
 func (r *runner) each(b *partition.Batch, list []int32, do func(part *partition.Batch, from, to int, hot bool)) {
 	run := func(from, to int, hot bool) {
 		if from < to {

@@ -9,9 +9,8 @@ import (
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
-// A keySet holds some keys of a table, a bit for each: a million keys take 125 kB,
-// which stays in a cache where four bytes for each key would not. Bit 0 is that of
-// the null key, which is never in it.
+// A keySet is a bitset of key indexes, small enough to stay in the CPU cache. Bit 0 represents the
+// null key and is never set.
 type keySet []uint64
 
 func newKeySet(keys int, in ...int32) keySet {
@@ -31,9 +30,8 @@ func (s keySet) has(key int32) uint64 {
 	return s[at/64] >> (at % 64) & 1
 }
 
-// among appends to list which of the keys are in the set; the first of them is
-// number first. The list has room for all. It does not branch on keys, because it
-// cannot be foretold which are in the set.
+// appendMatches appends first+i to list for every keys[i] in the set. list must have spare
+// capacity for all keys. The loop avoids an unpredictable branch on membership.
 func (s keySet) among(keys []int32, first int, list []int32) []int32 {
 	n := len(list)
 	list = list[:n+len(keys)]
@@ -44,10 +42,10 @@ func (s keySet) among(keys []int32, first int, list []int32) []int32 {
 	return list[:n]
 }
 
-// A numbering counts the keys of a set from 0 on in rising order.
+// A rankedSet numbers the keys of a set consecutively from 0, in ascending order.
 type numbering struct {
 	set    keySet
-	before []int32 // keys in words before each
+	before []int32 // number of keys in earlier words
 }
 
 func newNumbering(s keySet) numbering {
@@ -58,18 +56,17 @@ func newNumbering(s keySet) numbering {
 	return n
 }
 
-// of returns the number of a key of the set.
 func (n numbering) of(key int32) int32 {
 	at := uint32(key + 1)
 	return n.before[at/64] + int32(bits.OnesCount64(n.set[at/64]&(1<<(at%64)-1)))
 }
 
-// A hotSet follows a source through time.
+// A scheduledClassifier adapts a [hotkeys.Source]. Keys outside the key table are never hot.
 type hotSet struct {
 	source hotkeys.Source
 	set    keySet  // keys that are hot now
-	keys   []int32 // the same
-	until  int64   // when the source must be asked again
+	keys   []int32 // the members of set, as a list
+	until  int64   // when the set expires
 	asked  bool
 	list   []int32 // scratch
 }
@@ -78,7 +75,6 @@ func newHotSet(source hotkeys.Source, keys int) *hotSet {
 	return &hotSet{source: source, set: newKeySet(keys)}
 }
 
-// mark implements heat.
 func (h *hotSet) mark(b *partition.Batch) []int32 {
 	if cap(h.list) < b.Len() {
 		h.list = make([]int32, 0, b.Len())
@@ -94,11 +90,10 @@ func (h *hotSet) mark(b *partition.Batch) []int32 {
 	return h.list
 }
 
-// isHot implements heat: a key that the table lacks is not hot.
 func (h *hotSet) isHot([]byte, *partition.Batch) bool { return false }
 
-// stretch makes the set that of record from of the batch, and returns the first
-// record after it that may have another one.
+// advance updates the set for the time of record from. The set is then valid for records [from,
+// to).
 func (h *hotSet) stretch(b *partition.Batch, from int) (to int) {
 	if now := b.Time[from]; !h.asked || now >= h.until {
 		h.ask(now)
@@ -122,8 +117,7 @@ func (h *hotSet) ask(now int64) {
 	h.until, h.asked = until, true
 }
 
-// ever returns the keys that the source ever calls hot, and those of them that it
-// always does. The error says that they are not keys of the table.
+// knownHotKeys calls [hotkeys.Ever] and checks the result against the size of the key table.
 func ever(source hotkeys.Source, keys int) (ever, always []int32, err error) {
 	ever, always = hotkeys.Ever(source)
 	if n := len(ever); n > 0 && (ever[0] < 0 || int(ever[n-1]) >= keys) {

@@ -8,36 +8,33 @@ import (
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
-// Isolated gives hot keys partitions of their own, so that other keys do not wait
-// behind them. Each keeps its order, as long as it stays hot or does not.
+// Isolated sends hot keys to dedicated partitions, so that they do not delay other keys. A key
+// moves, and may be reordered, when it becomes hot or cold.
 type Isolated struct {
-	// Hot says which keys have partitions of their own, and when.
+	// Hot provides the keys to isolate. Set either Hot or Detect.
 	Hot hotkeys.Source
-	// Detect says how producers find that out instead, each by itself. A key moves
-	// when it becomes hot and when it cools, for each producer at another time.
+	// Detect makes each producer detect hot keys, so producers may move a key at different times.
 	Detect hotkeys.Online
-	// Partitions is the number of those partitions, 1 or more. Unless they are a
-	// topic of their own they are the last ones of the topic, which must have at
-	// least one more.
+	// Partitions is the number of dedicated partitions, at least 1. Without OwnTopic they are the
+	// last partitions of the topic, and at least one other must remain.
 	Partitions int
-	// OwnTopic makes them a topic of their own, with a name and Members consumers
-	// of a group of its own, or the consumers of the first topic if Members is 0.
+	// OwnTopic puts the dedicated partitions in a separate topic called Name. A separate group of
+	// Members consumers reads it, or the main group if Members is 0.
 	OwnTopic bool
 	Name     string
 	Members  int
-	// Within places the hot keys among their partitions; nil is the wrapped
-	// Builder. It is given the same table of keys, so that it may be a [Salted] with
-	// the same Hot, or one with Detect of [hotkeys.Always].
+	// Within routes hot keys among the dedicated partitions. The default is the wrapped Builder.
+	// To split the keys too, use a [Salted] with the same Hot, or with Detect set to
+	// [hotkeys.Always].
 	Within partition.Builder
-	// RoundRobin places them in turn instead, in the order of their numbers: as evenly
-	// as their number allows, while a hash of few keys leaves partitions empty. The
-	// producer must choose the partition. Keys that are detected have no order on which
-	// producers could agree.
+	// RoundRobin assigns hot keys to the dedicated partitions in key table order, which is more
+	// even than hashing a few keys. It needs a custom partitioner and cannot be combined with
+	// Detect or Within.
 	RoundRobin bool
 }
 
-// Builder returns the Builder of the strategy "isolated" around another one, which
-// places the keys that are not hot.
+// Builder returns the Builder for the "isolated" strategy. wrapped routes the keys that are not
+// hot.
 func (s Isolated) Builder(wrapped partition.Builder) partition.Builder {
 	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
 		if err := s.check(partitions); err != nil {
@@ -104,37 +101,34 @@ func (s Isolated) check(partitions int) error {
 	return nil
 }
 
-// An isolatedRouter sends hot records through one router and others through
-// another.
+// An isolatedRouter uses separate routers for hot and cold records.
 type isolatedRouter struct {
 	now    heat
 	online bool      // hot keys are detected
-	ever   numbering // of keys that are known to be hot at some time
-	always keySet    // hot all the time
+	ever   numbering // keys known to be hot at some time
+	always keySet    // keys that are always hot
 	others side
 	hot    side
 	layout partition.Layout
 
-	// othersFixed tells that the router of the others may be asked about hot records
-	// as well, since it does not remember them. Then a batch need not be cut.
+	// coldFixed means that hot records do not affect the cold router's state. It can then route a
+	// whole batch, and the slots of hot records are overwritten afterwards.
 	othersFixed bool
-	hotSlots    []int32 // of each key in ever, if they are fixed
-	hotFixed    bool    // so are those of all keys, among which others will be detected
+	hotSlots    []int32 // slot by rank in everHot; nil unless all are fixed
+	hotFixed    bool    // with detection: the hot router has a fixed slot for every key
 
 	runner
 }
 
-// A side is a router for some of the records, whose slots have other numbers in
-// the whole: those of its first topic are shifted, and so are those of further ones.
+// A subRouter is the hot or cold router, with the mapping from its slots to the combined layout.
 type side struct {
 	router        partition.Router
-	slots, topic  int32 // how many it has, and how many in its first topic
-	first, others int32 // what to add to them, and to the others
+	slots, topic  int32 // number of slots in total and in the first topic
+	first, others int32 // slot offsets for the first topic and for the others
 }
 
-// number makes the layout and numbers the slots of both sides in it. The first
-// topics of both share one topic, unless hot keys have one of their own; further
-// topics follow.
+// combineLayouts sets the layout and slot offsets. The first topics of the two routers come first,
+// merged unless OwnTopic is set. Any other topics follow.
 func (r *isolatedRouter) number(s Isolated, others int) {
 	a := partition.LayoutOf(r.others.router, others)
 	b := partition.LayoutOf(r.hot.router, s.Partitions)
@@ -150,7 +144,7 @@ func (r *isolatedRouter) number(s Isolated, others int) {
 	r.hot.first, r.hot.others = r.others.topic, r.others.slots
 }
 
-// slot returns the number in the whole of a slot of the side.
+// slot converts one of the router's slots to the combined layout.
 func (s side) slot(slot int32) int32 {
 	if slot < s.topic {
 		return slot + s.first
@@ -158,7 +152,7 @@ func (s side) slot(slot int32) int32 {
 	return slot + s.others
 }
 
-// fix finds out what need not be asked again for each record of a hot key.
+// cacheFixedSlots precomputes the placements that cannot change.
 func (r *isolatedRouter) fix(hot []int32, keys int) {
 	if r.online {
 		r.othersFixed, r.hotFixed = allFixed(r.others.router, keys), allFixed(r.hot.router, keys)
@@ -221,11 +215,10 @@ func (s *side) route(b *partition.Batch, slots []int32) {
 	}
 }
 
-// same reports whether all slots have the same numbers in the whole.
+// isIdentity reports whether the router's slots need no conversion.
 func (s *side) same() bool { return s.first == 0 && s.slots == s.topic }
 
-// RouteKey implements [partition.Open]: a key that the table lacks is hot if it is
-// detected to be.
+// RouteKey implements [partition.KeyRouter]. Only detection can make a key outside the table hot.
 func (r *isolatedRouter) RouteKey(key []byte, b *partition.Batch) int32 {
 	s := &r.others
 	if key != nil && r.now.isHot(key, b) {
@@ -238,7 +231,7 @@ func (r *isolatedRouter) RouteKey(key []byte, b *partition.Batch) int32 {
 	return s.slot(slot)
 }
 
-// Inherit implements [partition.Heir].
+// Inherit implements [partition.StatefulRouter].
 func (r *isolatedRouter) Inherit(from partition.Router) {
 	if before, ok := from.(*isolatedRouter); ok {
 		passOn(before.now, r.now)
@@ -247,7 +240,7 @@ func (r *isolatedRouter) Inherit(from partition.Router) {
 	}
 }
 
-// Splits implements [partition.Splitter]: a key that is hot for a time moves.
+// Splits implements [partition.Splitter]. A temporarily hot key counts as split because it moves.
 func (r *isolatedRouter) Splits(key int) bool {
 	switch k := int32(key); {
 	case r.online:
@@ -260,7 +253,7 @@ func (r *isolatedRouter) Splits(key int) bool {
 	return partition.SplitsKey(r.others.router, key)
 }
 
-// Fixed implements [partition.Fixer].
+// Fixed implements [partition.FixedRouter].
 func (r *isolatedRouter) Fixed(key int) (slot int32, ok bool) {
 	if r.online {
 		return 0, false
@@ -277,10 +270,10 @@ func (r *isolatedRouter) Fixed(key int) (slot int32, ok bool) {
 	return r.others.slot(slot), ok
 }
 
-// Layout implements [partition.LaidOut].
+// Layout implements [partition.LayoutRouter].
 func (r *isolatedRouter) Layout() partition.Layout { return r.layout }
 
-// A turnsRouter places some keys in turn.
+// A roundRobinKeyRouter assigns each key of a set to partition rank mod partitions.
 type turnsRouter struct {
 	number     numbering
 	partitions int32
@@ -299,7 +292,7 @@ func (r *turnsRouter) Route(b *partition.Batch, slots []int32) {
 // Splits implements [partition.Splitter].
 func (r *turnsRouter) Splits(int) bool { return false }
 
-// Fixed implements [partition.Fixer].
+// Fixed implements [partition.FixedRouter].
 func (r *turnsRouter) Fixed(key int) (slot int32, ok bool) {
 	return r.number.of(int32(key)) % r.partitions, true
 }

@@ -6,30 +6,25 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// LagChoices sends each record of a key to that of two partitions on which fewer
-// records wait for their consumer, by the last observation; if they are equal, to
-// the one to which this producer has sent fewer, as [TwoChoices] does. It sees what
-// counts of records do not, such as a slow consumer. But between two observations all
-// producers prefer the same partitions, so that these fill up, the more the older
-// the observation is.
+// LagChoices sends each record to whichever of its key's two candidate partitions had less
+// consumer lag at the last poll. On a tie, or without lag data, it behaves like [TwoChoices].
 //
-// Without observations it is TwoChoices.
-//
-// Source: the rule is the power of two choices; what stale loads do to it is in
-// Mitzenmacher, "How Useful Is Old Information?", IEEE TPDS 2000.
+// It adapts to slow consumers. However, all producers prefer the same partitions between polls, so
+// stale data can overload those partitions. See Mitzenmacher, "How Useful Is Old Information?",
+// IEEE TPDS 2000.
 type LagChoices struct {
-	// TwoChoices are the two partitions of each key.
+	// TwoChoices determines the candidates.
 	TwoChoices
-	// Interval is how far observations are apart, in ns, 1 or more.
+	// Interval is the time between polls in ns. It must be positive.
 	Interval int64
-	// Delay is how old an observation is when producers get it, in ns, 0 or more.
+	// Delay is the age of the lag data when producers receive it, in ns.
 	Delay int64
-	// AddOwn adds to the lag what this producer has sent since the observation came.
+	// AddOwn adds the producer's own records since the last poll to the lag.
 	AddOwn bool
 }
 
-// Builder returns the Builder of the strategy "lag-choices". It refuses what that of
-// [partition.NewMapping] does.
+// Builder returns the Builder for the "lag-choices" strategy. It fails like [TwoChoices.Builder],
+// and on an invalid Interval or Delay.
 func (l LagChoices) Builder() partition.Builder {
 	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
 		switch {
@@ -46,12 +41,12 @@ func (l LagChoices) Builder() partition.Builder {
 	}
 }
 
-// A lagRouter is a choosingRouter that looks at lag first.
+// A lagRouter implements [LagChoices].
 type lagRouter[P narrowInt] struct {
 	*choosingRouter[P]
 	LagChoices
 	lag    []int64
-	before []int64 // sent by each producer to each partition when lag was observed
+	before []int64 // copy of sent at the last poll
 }
 
 func newLagChoices[P narrowInt](l LagChoices, keys *partition.KeyTable, n int) (partition.Router, error) {
@@ -71,8 +66,8 @@ func (r *lagRouter[P]) ObserveLag(_ int64, lag []int64) {
 	r.before = append(r.before[:0], r.sent...)
 }
 
-// Inherit implements [partition.Heir]: what was observed is known until the next
-// time.
+// Inherit implements [partition.StatefulRouter]. The last lag data remains in use until the next
+// poll.
 func (r *lagRouter[P]) Inherit(from partition.Router) {
 	if o, ok := from.(interface{ observed() []int64 }); ok {
 		copy(r.lag, o.observed())
@@ -94,7 +89,7 @@ func (r *lagRouter[P]) Route(b *partition.Batch, slots []int32) {
 	}
 }
 
-// choose returns the better of the two and counts a record of a producer there.
+// choose returns the candidate with less lag and increments the producer's count for it.
 func (r *lagRouter[P]) choose(c choices[P], source int) int32 {
 	from := source * r.n
 	first, second := r.lag[c.first], r.lag[c.second]
@@ -111,7 +106,6 @@ func (r *lagRouter[P]) choose(c choices[P], source int) int32 {
 	return c.choose(r.sent, from)
 }
 
-// since returns what was sent since the observation.
 func (r *lagRouter[P]) since(at int) int64 {
 	if at < len(r.before) {
 		return r.sent[at] - r.before[at]
@@ -119,7 +113,7 @@ func (r *lagRouter[P]) since(at int) int64 {
 	return r.sent[at]
 }
 
-// RouteKey implements [partition.Open].
+// RouteKey implements [partition.KeyRouter].
 func (r *lagRouter[P]) RouteKey(key []byte, b *partition.Batch) int32 {
 	source := sourceOf(b, 0)
 	r.meet(source)

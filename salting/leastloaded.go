@@ -4,14 +4,11 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// LeastLoaded sends every record, whatever its key, to the partition that has got
-// the fewest records so far, the lowest if several have. It is as even as can be and
-// keeps the order of no key. Without Global and with records that all count the
-// same it does what round robin does; it is the bound that other routers are compared
-// with.
+// LeastLoaded ignores keys and sends each record to the partition with the fewest records so far,
+// the lowest on a tie. It gives the best possible balance and no ordering, as a baseline for other
+// strategies.
 type LeastLoaded struct {
-	// Global counts the records of all producers together, which real producers do not
-	// know of each other. Otherwise each counts its own.
+	// Global shares the counts between all producers, which real producers cannot do.
 	Global bool
 }
 
@@ -53,8 +50,8 @@ func (r *leastRouter) place(b *partition.Batch, i int) int32 {
 	return slot
 }
 
-// RouteKey implements [partition.Open].
+// RouteKey implements [partition.KeyRouter].
 func (r *leastRouter) RouteKey(_ []byte, b *partition.Batch) int32 { return r.place(b, 0) }
 
-// Splits implements [partition.Splitter]: every key is split, but among one partition.
+// Splits implements [partition.Splitter].
 func (r *leastRouter) Splits(int) bool { return r.n > 1 }

@@ -2,15 +2,14 @@ package salting
 
 import "github.com/keyspread/keyspread/partition"
 
-// A parted router makes several parts of some keys.
+// A partsRouter is a router that supports [Parts].
 type parted interface {
 	parts(key int) (slots []int32, of int)
 }
 
-// Parts returns the slot to which each part of a key leads, each of its salts or
-// both of its choices, and among how many slots they are: several parts that lead to
-// one slot are not apart. It is empty if the router makes no parts of the key, or
-// if they have no slot of their own.
+// Parts returns the slot of each salt or candidate of a key, possibly with duplicates, and the
+// number of slots available to it. The list is empty if r does not split the key or the slots are
+// not fixed.
 func Parts(r partition.Router, key int) (slots []int32, of int) {
 	if p, ok := r.(parted); ok {
 		return p.parts(key)
@@ -18,7 +17,6 @@ func Parts(r partition.Router, key int) (slots []int32, of int) {
 	return nil, 0
 }
 
-// parts returns the slots of the salts of a key that is hot at some time.
 func (r *saltedRouter) parts(key int) (slots []int32, of int) {
 	if r.ever.set.has(int32(key)) == 0 {
 		return nil, 0
@@ -41,7 +39,7 @@ func (r *saltedRouter) parts(key int) (slots []int32, of int) {
 	return slots, r.layout[0].Partitions
 }
 
-// parts returns the slots of the salts of a key that was hot.
+// parts returns the slot of each salt if the key has ever been detected as hot.
 func (r *onlineRouter) parts(key int) (slots []int32, of int) {
 	if !r.fixed || r.ever.has(int32(key)) == 0 {
 		return nil, 0
@@ -58,7 +56,6 @@ func (r *onlineRouter) parts(key int) (slots []int32, of int) {
 	return slots, r.layout[0].Partitions
 }
 
-// parts returns the slots of both choices.
 func (r *choosingRouter[P]) parts(key int) (slots []int32, of int) {
 	c := r.choices[key+1]
 	if c.first < 0 {
@@ -67,8 +64,7 @@ func (r *choosingRouter[P]) parts(key int) (slots []int32, of int) {
 	return []int32{int32(c.first), int32(c.second)}, r.n
 }
 
-// parts returns the slots of the parts that a key has while it is hot, or that it
-// has if it never is.
+// parts uses the hot router for keys that are ever hot, and the cold router otherwise.
 func (r *isolatedRouter) parts(key int) (slots []int32, of int) {
 	s := &r.others
 	if slots, _ := Parts(r.hot.router, key); r.ever.set.has(int32(key)) != 0 || r.online && len(slots) > 0 {

@@ -9,72 +9,68 @@ import (
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
-// Salted splits hot keys into several, such as user-8831#0 to user-8831#7, and
-// sends each record of a hot key with one of them. The order of its records then
-// holds only among those with the same salt.
+// Salted splits each hot key into several keys, such as user-8831#0 to user-8831#7. Order is
+// preserved only among records with the same salt.
 type Salted struct {
-	// Hot says which keys are split, and when.
+	// Hot provides the keys to split. Set either Hot or Detect.
 	Hot hotkeys.Source
-	// Detect says how producers find that out instead, each by itself. A key into which
-	// a salt cannot be written stays as it is then.
+	// Detect makes each producer detect hot keys. A detected key that cannot be salted is left
+	// unchanged.
 	Detect hotkeys.Online
-	// Salts is into how many parts, 1 to 65536. 1 leaves every key as it is.
+	// Salts is the number of salts per key, from 1 to [MaxSalts]. 1 disables salting.
 	Salts int
-	// Choose says which salt a record gets.
+	// Choose selects each record's salt.
 	Choose Choice
-	// Place says where a salt leads.
+	// Place maps salts to partitions.
 	Place Place
-	// Codec writes the salts into keys. Keys that are not hot are not changed:
-	// those few that [Codec.AppendPlain] would change are placed as they are.
+	// Codec appends the salts. Other keys are routed unchanged, without the escaping of
+	// [Codec.AppendPlain].
 	Codec Codec
-	// Encoding turns the text of a key, into which salts are written, into its
-	// bytes.
+	// Encoding is the key serialisation. Salts are appended to the key's text before it is
+	// encoded.
 	Encoding partition.KeyEncoding
-	// Seed determines what is random.
+	// Seed is the seed for ByRandom.
 	Seed uint64
 }
 
-// MaxSalts is the largest number of parts of a key.
+// MaxSalts is the largest number of salts per key.
 const MaxSalts = 1 << 16
 
-// A Choice says which salt a record of a hot key gets.
+// A Choice is a method of selecting a record's salt.
 type Choice uint8
 
 const (
-	// ByRandom: a random one.
+	// ByRandom picks a random salt.
 	ByRandom Choice = iota
-	// ByRoundRobin: each producer takes the salts of a key in turn, from 0 on.
+	// ByRoundRobin cycles through the salts from 0, separately for each producer and key.
 	ByRoundRobin
-	// ByRecord: a hash of what identifies the record. A record that is sent twice
-	// gets the same salt, whatever the seed is, so that the same consumer sees it.
+	// ByRecord hashes the record's identity, so that a resent record reaches the same consumer. It
+	// ignores Seed.
 	ByRecord
 )
 
-// A Place says which partition a salt of a key leads to.
+// A Place is a method of mapping salts to partitions.
 type Place uint8
 
 const (
-	// Hashed: that of the salted key, as for any other key. Two salts may meet on
-	// one partition, and more salts do not always help.
+	// Hashed hashes the salted key like any other key. Salts may collide, so more salts do not
+	// always help.
 	Hashed Place = iota
-	// Placed: salt i leads to the partition i after that of the key itself, around
-	// the topic: a key gets as many partitions as it has salts, up to all. The
-	// producer must choose the partition; the key stays as it is. All partitions
-	// of the topic of the wrapped router are used, so a router with partitions for
-	// some keys only, such as that of Isolated, cannot be wrapped.
+	// Placed sends salt i to partition (p + i) mod n, where p is the key's own partition. The key
+	// is unchanged, so it needs a custom partitioner. It uses the whole topic and must not wrap a
+	// router that reserves partitions, such as [Isolated].
 	Placed
 )
 
-// Streams of random draws, see [partition.Draw].
+// Stream numbers for [partition.Draw].
 const (
 	saltStream   = 110
 	recordStream = 111
 )
 
-// Builder returns the Builder of the strategy "salted" around another one, whose
-// router places all records, those of hot keys with their salts in the key. The
-// Builder refuses parameters out of range, and keys that a salt cannot be written
-// into, such as whole numbers of 8 bytes.
+// Builder returns the Builder for the "salted" strategy. wrapped routes all keys, including salted
+// ones. Building fails on invalid parameters and, with Hashed, on keys that cannot take a suffix,
+// such as int64 keys.
 func (s Salted) Builder(wrapped partition.Builder) partition.Builder {
 	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
 		if err := s.check(); err != nil {
@@ -128,7 +124,7 @@ func (s Salted) check() error {
 	return nil
 }
 
-// extend returns a copy of the table with all salts of each hot key behind it.
+// extend returns a copy of the key table with every salted variant of each hot key appended.
 func (s Salted) extend(keys *partition.KeyTable, hot []int32) (*partition.KeyTable, error) {
 	if keys.Redacted() != nil {
 		return nil, errHidden
@@ -158,7 +154,6 @@ func (s Salted) extend(keys *partition.KeyTable, hot []int32) (*partition.KeyTab
 
 var errHidden = errors.New("salted: cannot append a salt to redacted keys; use placed salts or a file made without --redact")
 
-// salted returns the bytes of a key with a salt.
 func (s Salted) salted(key []byte, salt int) ([]byte, error) {
 	if key == nil {
 		return nil, errors.New("salted: cannot append a salt to the null key")
@@ -171,25 +166,24 @@ func (s Salted) salted(key []byte, salt int) ([]byte, error) {
 	return salted, nil
 }
 
-// A choice is the number of a record's key among those that are ever hot, and its
-// salt.
+// A saltChoice holds a hot key's rank in everHot and the salt chosen for one record.
 type choice struct{ number, salt int32 }
 
-// A saltedRouter gives each record of a hot key a salt.
+// A saltedRouter implements [Salted] for known hot keys.
 type saltedRouter struct {
 	Salted
 	wrapped partition.Router
 	layout  partition.Layout
 	now     heat
-	ever    numbering // of keys that are hot at some time
-	hot     int       // how many they are
-	first   int32     // first salt of the first of them in the wrapped router's table
+	ever    numbering // keys that are hot at some time
+	hot     int       // size of everHot
+	first   int32     // index of the first salted key in the wrapped router's table
 
-	turns []uint16 // salt whose turn it is, of each producer and hot key
+	turns []uint16 // round-robin position by producer and hot key
 
 	salted  partition.Batch // scratch
 	keys    []int32         // scratch
-	choices []choice        // scratch: of hot records
+	choices []choice        // scratch
 }
 
 func (r *saltedRouter) Route(b *partition.Batch, slots []int32) {
@@ -216,7 +210,7 @@ func (r *saltedRouter) Route(b *partition.Batch, slots []int32) {
 	r.wrapped.Route(&r.salted, slots)
 }
 
-// choose chooses the salts of the records in the list.
+// choose selects a salt for each record index in list.
 func (r *saltedRouter) choose(b *partition.Batch, list []int32) []choice {
 	if len(r.choices) < len(list) {
 		r.choices = make([]choice, b.Len())
@@ -233,7 +227,7 @@ func (r *saltedRouter) choose(b *partition.Batch, list []int32) []choice {
 	return choices
 }
 
-// saltDraws draws the salts of the records of a slice that are not taken in turn.
+// saltDraws generates the ByRandom or ByRecord salts for one time slice of the stream.
 type saltDraws struct{ base, salts uint64 }
 
 func (s *Salted) draws(b *partition.Batch) saltDraws {
@@ -243,13 +237,11 @@ func (s *Salted) draws(b *partition.Batch) saltDraws {
 	return saltDraws{partition.DrawBase(s.Seed, saltStream, b.Slice), uint64(s.Salts)}
 }
 
-// salt returns that of a record by its index in the slice.
 func (d saltDraws) salt(index int) int32 {
 	hi, _ := bits.Mul64(partition.DrawAt(d.base, index), d.salts)
 	return int32(hi)
 }
 
-// take takes the salts whose turn it is.
 func (r *saltedRouter) take(b *partition.Batch, list []int32, choices []choice) {
 	last := lastSource(b)
 	for len(r.turns) < (last+1)*r.hot {
@@ -271,19 +263,17 @@ func (r *saltedRouter) take(b *partition.Batch, list []int32, choices []choice) 
 	}
 }
 
-// RouteKey implements [partition.Open]: an unknown key is not hot.
+// RouteKey implements [partition.KeyRouter]. Keys outside the table are never hot.
 func (r *saltedRouter) RouteKey(key []byte, b *partition.Batch) int32 {
 	return r.wrapped.(partition.KeyRouter).RouteKey(key, b)
 }
 
-// Splits implements [partition.Splitter]: keys that are hot at some time may be
-// split.
+// Splits implements [partition.Splitter].
 func (r *saltedRouter) Splits(key int) bool {
 	return r.ever.set.has(int32(key)) != 0 || partition.SplitsKey(r.wrapped, key)
 }
 
-// Fixed implements [partition.Fixer]: a key that is never hot is as in the wrapped
-// router.
+// Fixed implements [partition.FixedRouter].
 func (r *saltedRouter) Fixed(key int) (slot int32, ok bool) {
 	if r.ever.set.has(int32(key)) != 0 {
 		return 0, false
@@ -291,10 +281,10 @@ func (r *saltedRouter) Fixed(key int) (slot int32, ok bool) {
 	return partition.FixedSlot(r.wrapped, key)
 }
 
-// Layout implements [partition.LaidOut].
+// Layout implements [partition.LayoutRouter].
 func (r *saltedRouter) Layout() partition.Layout { return r.layout }
 
-// after returns the slot so many after another one, around its topic.
+// offsetSlot returns slot + salt, wrapping around within the slot's topic.
 func after(l partition.Layout, slot, salt int32) int32 {
 	topic := 0
 	start := int32(0)

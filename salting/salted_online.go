@@ -6,19 +6,19 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// An onlineRouter gives each record a salt whose key is detected to be hot. The
-// wrapped router does not know salted keys beforehand.
+// An onlineRouter implements [Salted] with detection. Salted keys are not in the key table, so
+// they are routed by RouteKey.
 type onlineRouter struct {
 	Salted
 	keys    *partition.KeyTable
 	wrapped partition.KeyRouter
 	layout  partition.Layout
 	now     heat
-	turns   map[turn]int32 // salt whose turn it is
-	ever    keySet         // keys that were hot
+	turns   map[turn]int32 // round-robin positions
+	ever    keySet         // keys detected as hot so far
 
-	// fixed tells that the wrapped router may be asked about records that get a salt as
-	// well, since it does not remember them. Then a batch need not be cut.
+	// fixed means that hot records do not affect the wrapped router's state. It can then route a
+	// whole batch, and the slots of hot records are overwritten afterwards.
 	fixed bool
 
 	runner
@@ -26,7 +26,6 @@ type onlineRouter struct {
 	one partition.Batch // scratch
 }
 
-// A turn is that of a key's salts at a producer.
 type turn struct {
 	key    uint64
 	source int
@@ -37,7 +36,7 @@ func (s Salted) online(wrapped partition.Builder, keys *partition.KeyTable, part
 		if keys.Redacted() != nil {
 			return nil, errHidden
 		}
-		for i := range keys.Len() { // no salt can be written into any key if not into the first
+		for i := range keys.Len() { // Use the first non-null key to check that the encoding allows salts.
 			if key := keys.Key(i); key != nil {
 				if _, err := s.salted(key, s.Salts-1); err != nil {
 					return nil, err
@@ -91,7 +90,6 @@ func (r *onlineRouter) Route(b *partition.Batch, slots []int32) {
 	})
 }
 
-// salt returns the salt of record i, whose key has a number.
 func (r *onlineRouter) salt(key uint64, b *partition.Batch, i int, d saltDraws) int32 {
 	if r.Choose != ByRoundRobin {
 		return d.salt(b.First + i)
@@ -102,7 +100,7 @@ func (r *onlineRouter) salt(key uint64, b *partition.Batch, i int, d saltDraws) 
 	return salt
 }
 
-// place returns the slot of a hot record, given its key as it is.
+// place routes the salted key. It falls back to the original key if salting or routing fails.
 func (r *onlineRouter) place(key []byte, salt int32, one *partition.Batch) int32 {
 	one.Entity = one.Entities()
 	if salted, err := r.write(key, salt); err == nil && key != nil {
@@ -113,7 +111,7 @@ func (r *onlineRouter) place(key []byte, salt int32, one *partition.Batch) int32
 	return r.wrapped.RouteKey(key, one)
 }
 
-// write returns a key with a salt, in memory that is used again.
+// encode returns the salted key. The next call may reuse the slice.
 func (r *onlineRouter) write(key []byte, salt int32) ([]byte, error) {
 	if r.Encoding == partition.Raw {
 		r.key = r.Codec.Append(r.key[:0], key, int(salt))
@@ -122,7 +120,7 @@ func (r *onlineRouter) write(key []byte, salt int32) ([]byte, error) {
 	return r.salted(key, int(salt))
 }
 
-// RouteKey implements [partition.Open].
+// RouteKey implements [partition.KeyRouter].
 func (r *onlineRouter) RouteKey(key []byte, b *partition.Batch) int32 {
 	if key == nil || !r.now.isHot(key, b) {
 		return r.wrapped.RouteKey(key, b)
@@ -139,13 +137,13 @@ func (r *onlineRouter) RouteKey(key []byte, b *partition.Batch) int32 {
 	return after(r.layout, slot, salt)
 }
 
-// Splits implements [partition.Splitter]: any key may be detected to be hot.
+// Splits implements [partition.Splitter]. Any key may become hot.
 func (r *onlineRouter) Splits(int) bool { return true }
 
-// Layout implements [partition.LaidOut].
+// Layout implements [partition.LayoutRouter].
 func (r *onlineRouter) Layout() partition.Layout { return r.layout }
 
-// Inherit implements [partition.Heir].
+// Inherit implements [partition.StatefulRouter].
 func (r *onlineRouter) Inherit(from partition.Router) {
 	if before, ok := from.(*onlineRouter); ok {
 		passOn(before.now, r.now)

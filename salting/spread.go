@@ -2,27 +2,21 @@ package salting
 
 import "math"
 
-// spreadSlack is how much more than its even share a partition may be expected to
-// get where [Heads] choose a number of candidates.
+// balanceTolerance is the excess share of all records that DChoices accepts.
 const spreadSlack = 1e-4
 
-// candidatesOfHead returns the smallest number d of candidates for each key of the
-// head with which n partitions can be even, n if fewer are not enough. Shares are
-// those of the head's keys in all records, the largest first. With h keys of d
-// candidates each,
+// minCandidates returns the smallest number d of candidates per head key that is expected to
+// balance n partitions, at most n. shares holds the head keys' traffic shares p1, p2, … in
+// descending order.
 //
-//	B = 1 - ((n-1)/n)^(h·d)
+// The candidates of the first h keys cover an expected fraction B = 1 - ((n-1)/n)^(h·d) of the
+// partitions. These partitions must also carry every other key whose candidates all fall among
+// them. So d ≥ max(2, p1·n), and for every h,
 //
-// is the share of partitions that one of them leads to, as is to be expected. They
-// must hold what the first h keys bring, and what others bring all of whose
-// candidates are among them: for every h,
+//	p1 + … + ph + B^d · (rest of the head) + B² · (tail) ≤ B + balanceTolerance
 //
-//	p1 + … + ph + B^d · (rest of the head) + B² · (tail) ≤ B + 1e-4
-//
-// and d ≥ max(2, p1·n).
-//
-// Source: Nasir et al., "When Two Choices Are not Enough", ICDE 2016, section IV.
-// Their program looks at two values of h only.
+// Source: Nasir et al., "When Two Choices Are not Enough", ICDE 2016, section IV. The authors'
+// program checks only two values of h.
 func candidatesOfHead(shares []float64, n int) int {
 	if len(shares) == 0 {
 		return 2
@@ -32,7 +26,7 @@ func candidatesOfHead(shares []float64, n int) int {
 		head += p
 	}
 	tail := math.Max(0, 1-head)
-	miss := math.Log1p(-1 / float64(n)) // of one candidate
+	miss := math.Log1p(-1 / float64(n)) // log probability that one candidate misses a given partition
 	for d := max(2, needed(shares[0], n)); d < n; d++ {
 		if isEven(shares, head, tail, miss, d) {
 			return d
@@ -41,7 +35,6 @@ func candidatesOfHead(shares []float64, n int) int {
 	return n
 }
 
-// needed returns how many of n partitions a key with a share needs.
 func needed(share float64, n int) int { return int(math.Ceil(share * float64(n))) }
 
 func isEven(shares []float64, head, tail, miss float64, d int) bool {

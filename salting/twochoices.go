@@ -6,33 +6,31 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// TwoChoices sends each record of a key to that of two partitions to which this
-// producer has sent fewer records so far, to the first if they are equal. Every
-// key has its own two, so it is on at most two partitions, and no table of hot
-// keys is needed. No producer knows what the others send.
+// TwoChoices gives each key two candidate partitions. A producer sends each record to the
+// candidate to which it has sent fewer records, the first on a tie. It needs no hot key detection
+// or coordination between producers.
 //
-// The most loaded partition has at least max(0, p1/2 - 1/N) of all records more
-// than the mean, where p1 is the share of the most frequent key.
+// The first candidate is the client's usual partition, and the second comes from a seeded hash.
+// With N partitions, they coincide for about one key in N. Records that the client does not place
+// by key keep their usual placement and count as load.
 //
-// The first choice is the client's own partition, the second a seeded hash; for
-// about one key in N they are the same and the key is not split. Records that the
-// client does not place by key go where it sends them; they count as sent.
+// The busiest partition exceeds the mean by at least p1/2 - 1/N of all records, where p1 is the
+// share of the most frequent key.
 //
-// Source: partial key grouping in Nasir et al., "The Power of Both Choices",
-// ICDE 2015, whose two candidates are two hashes.
+// Source: partial key grouping in Nasir et al., "The Power of Both Choices", ICDE 2015, which uses
+// two seeded hashes.
 type TwoChoices struct {
-	// Client makes the first choice.
+	// Client determines the first candidate.
 	Client *partition.Client
-	// Unkeyed says where records go that the client does not place by key.
+	// Unkeyed places the records that the client does not place by key.
 	Unkeyed partition.Unkeyed
-	// Seed determines the second choice.
+	// Seed seeds the hash for the second candidate.
 	Seed uint64
-	// Candidates, if it is set, makes both choices of a key that the client places
-	// by it, each from 0 to n-1.
+	// Candidates, if set, replaces both hashes. It must return partitions in [0, n).
 	Candidates func(key []byte, n int) (first, second int)
 }
 
-// Partitions returns the two partitions of a key that the client places by it.
+// Partitions returns the two candidates for a key. The key must be one that the client hashes.
 func (t TwoChoices) Partitions(key []byte, n int) (first, second int) {
 	if t.Candidates != nil {
 		return t.Candidates(key, n)
@@ -45,8 +43,8 @@ func (t TwoChoices) second(key []byte, n int) int {
 	return int(murmur3.SeedSum64(t.Seed, key) % uint64(n))
 }
 
-// Builder returns the Builder of the strategy "two-choices". It refuses what that
-// of [partition.NewMapping] does.
+// Builder returns the Builder for the "two-choices" strategy, which fails on redacted keys,
+// invalid candidates and errors from [partition.NewMapping].
 func (t TwoChoices) Builder() partition.Builder {
 	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
 		const name = "two-choices"

@@ -2,15 +2,14 @@ package salting
 
 import "math"
 
-// A valley finds the least loaded of all partitions, the first of several, among
-// counts that only grow. It looks at all of them only when it must: those that were
-// lowest then are raised one by one until they are as high as the next.
+// A minTracker finds the least loaded partition among counts that never decrease. After a full
+// scan, it checks only the partitions that had the minimum, until they catch up with the others.
 type valley struct {
-	height int64   // of the lowest
-	rim    int64   // of the lowest of the others, at least
-	floor  []int32 // all that may be below the rim, in rising order
-	level  []int32 // of these, those that were at the height
-	at     int     // in level: those before are higher by now
+	height int64   // current minimum count
+	rim    int64   // lower bound on the counts outside candidates
+	floor  []int32 // partitions that had the minimum at the last full scan, ascending
+	level  []int32 // candidates that had the minimum at the last refresh
+	at     int     // tied[:at] no longer have the minimum
 }
 
 // lowest returns the first partition with the smallest count.
@@ -25,7 +24,6 @@ func (v *valley) lowest(counts []int64) int32 {
 	}
 }
 
-// sink finds the new level.
 func (v *valley) sink(counts []int64) {
 	height := int64(math.MaxInt64)
 	for _, p := range v.floor {
@@ -43,7 +41,7 @@ func (v *valley) sink(counts []int64) {
 	}
 }
 
-// survey looks at all partitions and returns the smallest count.
+// scan rebuilds the candidates from all partitions and returns the minimum count.
 func (v *valley) survey(counts []int64) (height int64) {
 	height, v.rim = math.MaxInt64, math.MaxInt64
 	for _, c := range counts {

@@ -2,17 +2,17 @@ package metrics
 
 import "github.com/keyspread/keyspread/partition"
 
-// A MigrationStats finds out what a change during the run does to the records that wait
-// at that time, the old ones, and to those that are sent later. It is an observer of a
-// simulation.
+// MigrationStats measures how a change during the run, such as adding partitions, affects
+// ordering. The backlog consists of the records that were sent but not completed before the
+// change.
 //
-// It keeps 16 bytes for each old record, and 32 or so for each entity that has some.
+// It uses 16 bytes per backlog record and about 32 bytes per entity with a backlog.
 type MigrationStats struct {
 	at       int64
 	old      []oldRecord
 	entities map[int32]*split
-	open     int   // old records that have no time yet
-	gone     int64 // when the last of the others is done
+	open     int   // backlog records with an unknown completion time
+	gone     int64 // latest known completion time in the backlog
 
 	during, behind int64
 }
@@ -22,20 +22,19 @@ type oldRecord struct {
 	done   int64
 }
 
-// A split entity has old records, and may have later ones.
 type split struct {
-	open  int32 // old records that have no time yet
-	gone  int64 // when the last of the others is done
-	later int64 // when the first later record was sent, unknown without one
-	first int64 // when the first later record is done
+	open  int32 // backlog records with an unknown completion time
+	gone  int64 // latest known completion time in the backlog
+	later int64 // first send time after the change, or unknown
+	first int64 // earliest completion of a record sent after the change
 }
 
-// NewMigrationStats returns a collector for a change at a time.
+// NewMigrationStats returns a collector for a change at the given time.
 func NewMigrationStats(at int64) *MigrationStats {
 	return &MigrationStats{at: at, gone: at, entities: map[int32]*split{}}
 }
 
-// Arrive implements the observer.
+// Arrive implements sim.Observer.
 func (c *MigrationStats) Arrive(b *partition.Batch, _ []int32, _, done []int64) {
 	if b.Time[0] >= c.at && b.Time[0] >= c.gone && c.open == 0 {
 		return
@@ -56,7 +55,7 @@ func (c *MigrationStats) Arrive(b *partition.Batch, _ []int32, _, done []int64) 
 		if s == nil || entities[i] < 0 {
 			continue
 		}
-		if s.open > 0 || time < s.gone { // an old record without a time is not begun before the next change
+		if s.open > 0 || time < s.gone { // Unresolved records are still waiting.
 			c.behind++
 		}
 		s.later = min(s.later, time)
@@ -64,7 +63,6 @@ func (c *MigrationStats) Arrive(b *partition.Batch, _ []int32, _, done []int64) 
 	}
 }
 
-// keep keeps an old record, unless it is done before the change after all.
 func (c *MigrationStats) keep(entity int32, done int64) {
 	if done <= c.at {
 		return
@@ -83,7 +81,7 @@ func (c *MigrationStats) keep(entity int32, done int64) {
 	c.old = append(c.old, oldRecord{entity, done})
 }
 
-// Resolve implements the observer.
+// Resolve implements sim.Observer.
 func (c *MigrationStats) Resolve(b *partition.Batch, _ []int32, _, done []int64) {
 	entities := b.Entities()
 	for i, end := range done {
@@ -100,25 +98,25 @@ func (c *MigrationStats) Resolve(b *partition.Batch, _ []int32, _, done []int64)
 	}
 }
 
-// Finish implements the observer.
+// Finish implements sim.Observer.
 func (c *MigrationStats) Finish() {}
 
 // At returns the time of the change.
 func (c *MigrationStats) At() int64 { return c.at }
 
-// Backlog returns how many old records there are: sent before the change and not done
-// by then.
+// Backlog returns the number of records that were waiting or in progress at the change.
 func (c *MigrationStats) Backlog() int64 { return int64(len(c.old)) }
 
-// Drained returns when the last old record is done, the time of the change without any.
+// Drained returns when the last backlog record completes, or the time of the change if the backlog
+// is empty.
 func (c *MigrationStats) Drained() int64 { return c.gone }
 
-// SentWhileDraining returns how many records are sent from the change until then.
+// SentWhileDraining returns the number of records sent between the change and
+// [MigrationStats.Drained].
 func (c *MigrationStats) SentWhileDraining() int64 { return c.during }
 
-// Blocked returns how many records are sent while an old one of their entity is not
-// done, and the longest time from the first such record of an entity until its old
-// ones are done.
+// Blocked returns the number of records sent while their entity still had a backlog, and the
+// longest time that one of them would wait for that backlog to drain.
 func (c *MigrationStats) Blocked() (records, longest int64) {
 	for _, s := range c.entities {
 		if s.later != unknown {
@@ -128,8 +126,8 @@ func (c *MigrationStats) Blocked() (records, longest int64) {
 	return c.behind, longest
 }
 
-// Overtaken returns how many old records a later one of their entity overtook: the
-// order that the change costs.
+// Overtaken returns the number of backlog records overtaken by a record of the same entity sent
+// after the change.
 func (c *MigrationStats) Overtaken() (records int64) {
 	for _, o := range c.old {
 		if o.entity >= 0 && o.done > c.entities[o.entity].first {

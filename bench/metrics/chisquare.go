@@ -6,34 +6,28 @@ import (
 	"gonum.org/v1/gonum/stat/distuv"
 )
 
-// A ChiSquare is the result of Pearson's chi-square test of counts that a fair
-// hash would make equal on average.
+// A ChiSquare is the result of Pearson's chi-square test against a uniform distribution.
 type ChiSquare struct {
-	// Statistic is Σ (count - e)²/e with e the mean count; near DF if the hash
-	// is fair, 0 for a single partition, NaN without counts.
+	// Statistic is Σ (count - mean)²/mean. It is close to DF for a uniform hash, and NaN if all
+	// counts are 0.
 	Statistic float64
 	// DF is the number of degrees of freedom, partitions - 1.
 	DF int
-	// P is the probability that a fair hash gives this statistic or a larger
-	// one, in [0, 1]; 1 for a single partition. It is NaN where the chi-square
-	// distribution is no usable approximation: for total² < 10 · partitions or a
-	// total below 10, the limits of Koehler and Larntz, An Empirical
-	// Investigation of Goodness-of-Fit Statistics for Sparse Multinomials, JASA
-	// 75 (1980). [Occupancy] is exact there.
+	// P is the p-value, or 1 for a single partition. It is NaN if total < 10 or total² < 10 ·
+	// partitions, where the approximation is unreliable and [Occupancy] should be used. See
+	// Koehler and Larntz, "An Empirical Investigation of Goodness-of-Fit Statistics for Sparse
+	// Multinomials", JASA 75 (1980).
 	P float64
 }
 
-// KeyCounts tests the numbers of distinct keys per partition: does the hash
-// spread these keys as chance would? It must not be given records. Distinct keys
-// are placed independently of one another, but the records of one key go
-// together, so that any stream in which keys repeat fails the test however good
-// the hash is; for weighted keys there is [Weights.PlacementTest].
+// KeyCounts tests whether the numbers of distinct keys per partition are consistent with a uniform
+// hash. Do not pass record counts, because the records of a key are not placed independently. For
+// weighted keys, use [Weights.PlacementTest].
 func KeyCounts(keys []int64) ChiSquare { return chiSquare(keys) }
 
-// RecordCounts is the same test of records per partition, for loads of which no
-// keys are known. It holds only if records are independent, as when every key
-// occurs once. Where keys repeat, P is too small: a large P still speaks for a
-// fair hash, a small one says nothing.
+// RecordCounts applies the test of [KeyCounts] to records per partition, for inputs without keys.
+// It assumes that every key occurs once. Repeated keys make P too small, so a small P is
+// inconclusive.
 func RecordCounts(records []int64) ChiSquare { return chiSquare(records) }
 
 func chiSquare(counts []int64) ChiSquare {

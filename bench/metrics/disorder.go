@@ -2,17 +2,16 @@ package metrics
 
 import "iter"
 
-// disorder is what is kept of a watched entity whose records overtook each other: 16
-// bytes.
+// reorderStats holds the reordering metrics of one entity.
 type disorder struct {
-	reordered uint32 // records
-	buffer    uint32 // most that wait for an earlier one
-	extent    uint32 // largest
+	reordered uint32 // number of reordered records
+	buffer    uint32 // peak number of records waiting for an earlier one
+	extent    uint32 // largest reordering extent
 	freeFrom  uint32 // position of the last reordered record
 }
 
-// disorders has that of each watched entity, in pages that exist once one of their
-// entities needs them: most never do, and those that do are often neighbours.
+// A reorderTable holds reorderStats by entity. Pages are allocated on demand, because most
+// entities are never reordered.
 type disorders []*[disorderPage]disorder
 
 const disorderPage = 64
@@ -21,7 +20,6 @@ func newDisorders(entities int) disorders {
 	return make(disorders, (entities+disorderPage-1)/disorderPage)
 }
 
-// of returns that of an entity, to be changed.
 func (d disorders) of(entity int32) *disorder {
 	page := &d[entity/disorderPage]
 	if *page == nil {
@@ -30,7 +28,7 @@ func (d disorders) of(entity int32) *disorder {
 	return &(*page)[entity%disorderPage]
 }
 
-// all yields those of entities that have reordered records.
+// all yields the entities that have reordered records.
 func (d disorders) all() iter.Seq2[int, *disorder] {
 	return func(yield func(int, *disorder) bool) {
 		for i, page := range d {

@@ -1,20 +1,14 @@
-// Package metrics turns loads into figures: how unequal is the load of some
-// partitions, how unequal would it be by chance, and what is to be said of it?
+// Package metrics measures partition balance, lag, latency, ordering and fairness. It does not
+// depend on the strategies that it evaluates. [Table] lists the metrics of a simulation result.
 //
-// Start with [Imbalance], the word used in every report, and with
-// [Figures.Judge], which puts figures into a [Verdict] and a sentence. What
-// chance alone does is told by [ExpectedCV], by [KeyCounts] (are the keys spread
-// as a fair hash spreads them?), by [Weights.PlacementTest] (is the imbalance of
-// these weights more than random placement gives?) and, for few keys, by
-// [Occupancy]. The functions take loads and weights and know nothing of routers
-// or clients, so that no strategy marks its own homework.
+// For static loads, start with [Imbalance] or [Meter.Measure]. [ExpectedCV], [KeyCounts],
+// [Weights.PlacementTest] and [Occupancy] compare loads with random placement, and
+// [VerdictInput.Classify] summarises the results.
 //
-// Over time there are collectors, observers of a simulation (package sim): [Loads]
-// of slots, [Lag] and age of what waits, [Latency] of records, and [Order], which
-// says what becomes of the order of each key and what restoring it takes. They
-// work as records pass, in memory that does not grow with their number, but for
-// [Changeover], which keeps the records that wait when something changes. The plain
-// definitions of order are in [Reordering] and its neighbours.
+// Collectors such as [Loads], [Lag], [Latency], [Order] and [Tenants] implement sim.Observer and
+// process records as a stream. Read their results after the simulation has finished.
 //
-// Left out so far: churn and fairness.
+// A slot is a partition, numbered consecutively across all topics. An entity is the unit whose
+// record order matters, by default the key. Durations are in nanoseconds, and times count from the
+// start of the run.
 package metrics

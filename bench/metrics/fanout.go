@@ -2,18 +2,17 @@ package metrics
 
 import "math/bits"
 
-// reach is which slots an entity reached: 8 bytes, and a bit for each slot once
-// they are more than two.
+// slotUsage records the slots used by an entity. Up to two are stored inline, and more in a
+// bitset.
 type reach struct {
-	first  int32 // 1 + slot; 0: none
-	second int32 // 1 + slot; 0: none; below: -1 - index of a set with all of them
+	first  int32 // slot + 1, or 0 if unused
+	second int32 // like first; if negative, -1-second is an index into slotSets
 }
 
-// has reports whether the entity is known to reach a slot, counted from 1. It does
-// not branch, as which of two it is cannot be foretold.
+// has reports whether a 1-based slot is stored inline. Multiplying avoids an unpredictable branch.
 func (r reach) has(slot int32) bool { return int64(r.first-slot)*int64(r.second-slot) == 0 }
 
-// slotSets are sets of slots.
+// slotSets stores fixed-size bitsets of slots in one slice.
 type slotSets struct {
 	words  []uint64
 	perSet int
@@ -26,7 +25,7 @@ func (s *slotSets) set(r reach) []uint64 {
 	return s.words[from : from+s.perSet]
 }
 
-// add notes a slot, counted from 1, that is neither the first nor the second.
+// add records a 1-based slot that is not stored inline.
 func (s *slotSets) add(r *reach, slot int32) {
 	switch {
 	case r.first == 0:
@@ -51,7 +50,6 @@ func (s *slotSets) put(r *reach, slot int32) {
 	s.set(*r)[(slot-1)/64] |= 1 << (uint(slot-1) & 63)
 }
 
-// count returns how many slots an entity reached.
 func (s *slotSets) count(r reach) int {
 	switch {
 	case r.first == 0:
@@ -68,17 +66,17 @@ func (s *slotSets) count(r reach) int {
 	return n
 }
 
-// A Fanout says how far entities spread.
+// A Fanout summarises the number of slots used per entity.
 type Fanout struct {
-	Entities int     // that have records
-	Split    int     // of them, how many reach two slots or more
-	Max      int     // slots that one reaches, 0 if there are no records
-	Mean     float64 // slots that a split one reaches; 0 if none is
-	Records  int64   // of any entity
-	Ordered  int64   // of them, how many belong to entities that are not split
+	Entities int     // entities with at least one record
+	Split    int     // entities that use two or more slots
+	Max      int     // largest number of slots used by one entity
+	Mean     float64 // mean slots per split entity, or 0 if none is split
+	Records  int64   // records that have an entity
+	Ordered  int64   // records of entities that are not split
 }
 
-// MeanOfAll returns how many slots an entity reaches on average, 1 if there are none.
+// MeanOfAll returns the mean number of slots per entity, or 1 without entities.
 func (s Fanout) MeanOfAll() float64 {
 	if s.Entities == 0 {
 		return 1
@@ -86,8 +84,7 @@ func (s Fanout) MeanOfAll() float64 {
 	return 1 + float64(s.Split)*(s.Mean-1)/float64(s.Entities)
 }
 
-// OrderedShare returns the share of the entities that are not split, 1 if there
-// are none.
+// OrderedShare returns the fraction of entities that are not split, or 1 without entities.
 func (s Fanout) OrderedShare() float64 {
 	if s.Entities == 0 {
 		return 1
@@ -95,8 +92,8 @@ func (s Fanout) OrderedShare() float64 {
 	return share(int64(s.Entities-s.Split), int64(s.Entities))
 }
 
-// OrderedRecordShare returns the share of the records whose entity is not split, 1
-// if there are none.
+// OrderedRecordShare returns the fraction of records whose entity is not split, or 1 without
+// records.
 func (s Fanout) OrderedRecordShare() float64 {
 	if s.Records == 0 {
 		return 1
@@ -104,8 +101,8 @@ func (s Fanout) OrderedRecordShare() float64 {
 	return share(s.Ordered, s.Records)
 }
 
-// Fanout returns how many slots the records of entities reach. Where it is one,
-// their order is guaranteed; elsewhere it may be kept, but by luck.
+// Fanout returns the fan-out statistics. Order is guaranteed only for entities that use a single
+// slot.
 func (o *Order) Fanout() Fanout {
 	f := Fanout{Records: o.records, Ordered: o.records}
 	for _, word := range o.seen {
@@ -130,8 +127,7 @@ func (o *Order) Fanout() Fanout {
 	return f
 }
 
-// FanoutOf returns how many slots the records of an entity reach; 0 if it has
-// none.
+// FanoutOf returns the number of slots used by an entity.
 func (o *Order) FanoutOf(entity int) int {
 	if i := o.watched.index(int32(entity)); i >= 0 {
 		return o.sets.count(o.entities[i].reach)

@@ -2,25 +2,25 @@ package metrics
 
 import "math"
 
-// ThrottleStats counts records that do not enter a topic when they are sent, of a tenant or of
-// all. The zero value is ready to use.
+// ThrottleStats counts the records that a producer quota delays or rejects. The zero value is
+// ready to use.
 type ThrottleStats struct {
-	Delayed  int64 // enter later
-	Rejected int64 // never enter
-	Held     int64 // had not entered when the run ended
-	DelayMax int64 // that one was delayed or held, ns
+	Delayed  int64 // records written late
+	Rejected int64 // records never written
+	Held     int64 // records still waiting at the end of the run
+	DelayMax int64 // longest wait of a delayed or held record, in ns
 
-	delay wide // of all that were, ns
+	delay wide // total delay in ns
 }
 
-// Delay counts a record that enters later, by some ns.
+// Delay counts a record that was delayed by ns nanoseconds.
 func (h *ThrottleStats) Delay(ns int64) {
 	h.Delayed++
 	h.DelayMax = max(h.DelayMax, ns)
 	h.delay.add(uint64(ns))
 }
 
-// Add counts what another has.
+// Add merges other into h.
 func (h *ThrottleStats) Add(other ThrottleStats) {
 	h.Delayed += other.Delayed
 	h.Rejected += other.Rejected
@@ -30,10 +30,10 @@ func (h *ThrottleStats) Add(other ThrottleStats) {
 	h.delay.high += other.delay.high
 }
 
-// Total returns how many records they are.
+// Total returns the number of delayed, rejected and held records.
 func (h *ThrottleStats) Total() int64 { return h.Delayed + h.Rejected + h.Held }
 
-// DelayMean returns by how many ns records that enter later do, NaN if there are none.
+// DelayMean returns the mean delay of the delayed records in ns, or NaN if none was delayed.
 func (h *ThrottleStats) DelayMean() float64 {
 	if h.Delayed == 0 {
 		return math.NaN()

@@ -5,12 +5,11 @@ import (
 	"math/bits"
 )
 
-// A Histogram counts whole numbers, 0 or more, in buckets that are as wide as a
-// 128th of their lower bound at most, so that a quantile is at most 0.4 % off.
-// Mean, least and largest are exact. The zero value is ready to use.
+// A Histogram counts non-negative integers. Quantiles are accurate to 0.4%; the mean and maximum
+// are exact. The zero value is ready to use.
 //
-// Buckets are as in HdrHistogram (Tene, hdrhistogram.org): numbers below 256 have
-// one each, and each further power of two has 128.
+// The layout follows HdrHistogram (Tene, hdrhistogram.org): one bucket per value below 256, then
+// 128 buckets per power of two.
 type Histogram struct {
 	counts []int64
 	n      int64
@@ -29,20 +28,19 @@ const (
 	buckets = (64 - subBits) << subBits
 )
 
-// bucket returns the index of the bucket that holds a number.
 func bucket(x int64) int {
 	shift := max(bits.Len64(uint64(x))-subBits-1, 0)
 	return shift<<subBits + int(uint64(x)>>(uint(shift)&63))
 }
 
-// bounds returns the least and the largest number in a bucket.
+// bounds returns the inclusive range of bucket i.
 func bounds(i int) (low, high int64) {
 	shift := max(i>>subBits-1, 0)
 	low = int64(i-shift<<subBits) << shift
 	return low, low + 1<<shift - 1
 }
 
-// Add counts a number, 0 or more, or [Never].
+// Add counts x, which must be non-negative or [Never].
 func (h *Histogram) Add(x int64) {
 	if h.counts == nil {
 		h.counts = make([]int64, buckets)
@@ -59,7 +57,7 @@ func (h *Histogram) Add(x int64) {
 	h.most = max(h.most, x)
 }
 
-// AddDifferences counts to[i] - from[i] for every i, none of which is negative.
+// AddDifferences counts to[i] - from[i] for every i. The differences must not be negative.
 func (h *Histogram) AddDifferences(from, to []int64) {
 	if len(from) == 0 {
 		return
@@ -84,13 +82,13 @@ func (h *Histogram) AddDifferences(from, to []int64) {
 	h.sum.high += sum.high
 }
 
-// Count returns how many numbers were counted.
+// Count returns the number of values.
 func (h *Histogram) Count() int64 { return h.n }
 
-// Max returns the largest number other than [Never], 0 if there are none.
+// Max returns the largest value other than [Never], or 0 if the histogram is empty.
 func (h *Histogram) Max() int64 { return h.most }
 
-// Mean returns the mean, NaN if there are no numbers.
+// Mean returns the mean, or NaN if the histogram is empty.
 func (h *Histogram) Mean() float64 {
 	if h.never {
 		return math.Inf(1)
@@ -98,8 +96,7 @@ func (h *Histogram) Mean() float64 {
 	return h.sum.float() / float64(h.n)
 }
 
-// Quantile returns the smallest number that at least a share q, in (0, 1], of all
-// do not exceed, at most 0.4 % off; NaN if there are no numbers.
+// Quantile returns the nearest-rank q-quantile for q in (0, 1], or NaN if the histogram is empty.
 func (h *Histogram) Quantile(q float64) float64 {
 	if h.n == 0 {
 		return math.NaN()

@@ -2,16 +2,16 @@ package metrics
 
 import "github.com/keyspread/keyspread/partition"
 
-// MaxWatchedKeys is how many keys a [KeyWatch] has at most.
+// MaxWatchedKeys is the capacity of a [KeyWatch].
 const MaxWatchedKeys = 255
 
-// A KeyWatch is a choice of keys whose records are counted one by one.
+// A KeyWatch selects the keys whose records are counted individually.
 type KeyWatch struct {
 	keys   []int32
-	number []uint8 // of the null key, then of each key; 0: not watched
+	number []uint8 // row in KeyLoads.counts, indexed by key + 1; 0 if not watched
 }
 
-// NewKeyWatch watches some of so many keys, the first [WatchedKeys] of the list.
+// NewKeyWatch watches the first [MaxWatchedKeys] keys in list. keys is the size of the key table.
 func NewKeyWatch(keys int, list []int32) *KeyWatch {
 	w := &KeyWatch{keys: list[:min(len(list), MaxWatchedKeys)], number: make([]uint8, 1+keys)}
 	for i, k := range w.keys {
@@ -20,20 +20,19 @@ func NewKeyWatch(keys int, list []int32) *KeyWatch {
 	return w
 }
 
-// KeyLoads counts the records of watched keys on each slot. It is an observer of a
-// simulation.
+// KeyLoads counts the records of each watched key on each slot.
 type KeyLoads struct {
 	*KeyWatch
 	slots  int
-	counts []int64 // of what is not watched, then of each key, by slot
+	counts []int64 // one row of slots per watched key; row 0 counts all other keys
 }
 
-// NewKeyLoads returns a collector. Several may share a watch.
+// NewKeyLoads returns a collector. Several collectors may share w.
 func NewKeyLoads(w *KeyWatch, slots int) *KeyLoads {
 	return &KeyLoads{w, slots, make([]int64, (1+len(w.keys))*slots)}
 }
 
-// Arrive implements the observer.
+// Arrive implements sim.Observer.
 func (l *KeyLoads) Arrive(b *partition.Batch, slots []int32, _, _ []int64) {
 	keys, number, counts := b.Key, l.number, l.counts
 	slots = slots[:len(keys)]
@@ -42,14 +41,13 @@ func (l *KeyLoads) Arrive(b *partition.Batch, slots []int32, _, _ []int64) {
 	}
 }
 
-// Resolve implements the observer.
+// Resolve implements sim.Observer.
 func (l *KeyLoads) Resolve(*partition.Batch, []int32, []int64, []int64) {}
 
-// Finish implements the observer.
+// Finish implements sim.Observer.
 func (l *KeyLoads) Finish() {}
 
-// Heaviest returns the records of the watched key that has most, and how many slots
-// they are on; 0 if there are none.
+// Heaviest returns the record count of the largest watched key and the number of slots it uses.
 func (l *KeyLoads) Heaviest() (records int64, slots int) {
 	for i := range l.keys {
 		sum, reached := int64(0), 0
@@ -64,8 +62,8 @@ func (l *KeyLoads) Heaviest() (records int64, slots int) {
 	return records, slots
 }
 
-// Top returns the watched key with most records on a slot, the first of several in
-// the list; false if none has any.
+// Top returns the watched key with the most records on a slot, if any. Ties go to the key listed
+// first.
 func (l *KeyLoads) Top(slot int) (key int32, records int64, ok bool) {
 	for i, k := range l.keys {
 		if n := l.counts[(1+i)*l.slots+slot]; n > records {

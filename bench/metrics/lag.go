@@ -6,50 +6,49 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// Lag samples how many records of each partition have arrived and are not done,
-// those in work included, and how old the oldest of them is. It is an observer of
-// a simulation.
+// Lag samples the number of waiting and in-progress records per partition, and the age of the
+// oldest one.
 //
-// The maximum is exact: it is updated at every arrival. That takes 8 bytes for each
-// record that is waiting and will be done before the last arrival.
+// The maximum is exact, because it is updated at every arrival. This takes 8 bytes for each
+// waiting record that will complete before the last arrival.
 type Lag struct {
 	step, end int64
 	slots     []slotLag
 	next      int64 // time of the next sample
 	samples   []LagSample
-	last      int64 // when the last record is done
-	horizon   int64 // no record arrives after it
+	last      int64 // latest completion time
+	horizon   int64 // upper bound on arrival times
 	peak      int64 // largest lag of a slot since the last sample
 	most      LagPeak
 	oldest    LagPeak
 
-	unordered *unordered // nil: slots do their records in the order of their arrival
+	unordered *unordered // nil if slots are processed in FIFO order
 }
 
-// A LagSample is the state at one time.
+// A LagSample is the lag at one point in time.
 type LagSample struct {
 	Time  int64 // ns since the start of the run
-	Worst int64 // records, of the slot with most
-	Peak  int64 // records, the largest lag of a slot from the previous sample to this one
-	Total int64 // records, of all slots
-	Age   int64 // ns since the oldest record of any slot arrived, 0 if nothing waits
+	Worst int64 // largest lag of a slot, in records
+	Peak  int64 // largest lag of a slot since the previous sample
+	Total int64 // lag summed over all slots
+	Age   int64 // age of the oldest pending record in ns, or 0
 }
 
-// A LagPeak says where and when something was largest.
+// A LagPeak is a maximum lag or age, with the slot and time at which it occurred.
 type LagPeak struct {
 	Value int64
 	Slot  int
 	Time  int64
 }
 
-// slotLag follows a slot that does its records in the order of their arrival.
+// slotLag tracks the lag of a slot that is processed in FIFO order.
 type slotLag struct {
-	border  int64 // time of the first sample after the last record with a time is done
+	border  int64 // latest known completion time, rounded up to a sample time
 	arrived int64
-	timed   int64 // arrived records that have a time
-	aside   int64 // when the first one without a time arrived; unknown if there is none
+	timed   int64 // number of records with a known completion time
+	aside   int64 // arrival time of the first deferred record, or unknown
 	heads   []head
-	taken   int // heads that samples are through with
+	taken   int // index of the first head that future samples need
 
 	done    []int64 // completion times of consecutive records, in ascending order
 	dropped int64   // number of records before done[0]
@@ -70,20 +69,19 @@ func (s *slotLag) compact(now int64) {
 	s.done = slices.Grow(s.done, max(64, len(s.done)/8))
 }
 
-// A head is the record that is the first not done at some samples.
+// A queueHead is a record that is the oldest pending one at some sample time.
 type head struct {
-	until int64 // when it is done: it is not at samples before that
-	time  int64 // when it arrived
-	done  int64 // records of the slot that are done before
+	until int64 // completion time
+	time  int64 // arrival time
+	done  int64 // number of earlier records in the slot
 }
 
-// lagSamples is how many samples there are at most within a run, if they are taken
-// every second or more rarely, and as many after it.
+// maxLagSamples limits the number of samples during the run, and again while the backlog drains.
 const lagSamples = 10_000
 
-// LagStep returns how far samples of a run are apart, in ns: a second; for long
-// runs the shortest whole number of seconds that makes no more than 10,000 of them;
-// a tenth of a run of less than ten seconds.
+// LagStep returns the sampling interval for a run, in ns. It is the smallest whole number of
+// seconds that gives at most 10,000 samples, or a tenth of the duration for runs under ten
+// seconds.
 func LagStep(duration int64) int64 {
 	const second = 1_000_000_000
 	if duration < 10*second {
@@ -92,10 +90,9 @@ func LagStep(duration int64) int64 {
 	return second * max(1, (duration+lagSamples*second-1)/(lagSamples*second))
 }
 
-// NewLag returns a collector that samples at step, 2 step and so on, 1 ns or more
-// apart, until the end of the run. Then it samples on until everything is done, at a
-// multiple of the step that makes no more than 10,000 samples: when arrivals have
-// ended lag only falls.
+// NewLag returns a collector that samples every step ns; step must be positive. After duration,
+// sampling continues until the backlog has drained, at a longer interval if needed to stay within
+// 10,000 further samples.
 func NewLag(slots int, step, duration int64) *Lag {
 	l := &Lag{step: step, end: duration, slots: make([]slotLag, slots), next: step, horizon: unknown - 1}
 	for i := range l.slots {
@@ -111,14 +108,14 @@ func (l *Lag) LastArrival(t int64) *Lag {
 	return l
 }
 
-// raise records that the lag of a slot exceeds the peak since the last sample by one.
+// raise increments the peak lag of the current sampling interval.
 func (l *Lag) raise(slot int32, now int64) {
 	if l.peak++; l.peak > l.most.Value {
 		l.most = LagPeak{l.peak, int(slot), now}
 	}
 }
 
-// Arrive implements the observer.
+// Arrive implements sim.Observer.
 func (l *Lag) Arrive(b *partition.Batch, slots []int32, _, done []int64) {
 	times := b.Time
 	if times[len(times)-1] <= l.next {
@@ -138,7 +135,7 @@ func (l *Lag) Arrive(b *partition.Batch, slots []int32, _, done []int64) {
 	}
 }
 
-// arrive takes in records that are there at the next sample.
+// arrive adds records that arrive no later than the next sample.
 func (l *Lag) arrive(times []int64, slots []int32, done []int64) {
 	slots, done = slots[:len(times)], done[:len(times)]
 	last := l.last
@@ -179,7 +176,7 @@ func (l *Lag) arrive(times []int64, slots []int32, done []int64) {
 	l.last = last
 }
 
-// cross notes a record that is not done at the next sample of its slot.
+// addHead stores a record that will be the oldest in its slot at a future sample.
 func (l *Lag) cross(s *slotLag, time, done int64) {
 	if s.taken > 64 && s.taken > len(s.heads)/2 {
 		s.heads = s.heads[:copy(s.heads, s.heads[s.taken:])]
@@ -189,7 +186,7 @@ func (l *Lag) cross(s *slotLag, time, done int64) {
 	s.border = (done + l.step - 1) / l.step * l.step
 }
 
-// Resolve implements the observer.
+// Resolve implements sim.Observer.
 func (l *Lag) Resolve(b *partition.Batch, slots []int32, _, done []int64) {
 	for i := range l.slots {
 		l.slots[i].aside = unknown
@@ -214,7 +211,7 @@ func (l *Lag) Resolve(b *partition.Batch, slots []int32, _, done []int64) {
 	}
 }
 
-// Finish implements the observer.
+// Finish implements sim.Observer.
 func (l *Lag) Finish() {
 	for l.next <= l.end {
 		l.sample()
@@ -223,7 +220,7 @@ func (l *Lag) Finish() {
 	if now >= l.last {
 		return
 	}
-	// Slots know what they were at multiples of the step.
+	// The stored queue heads are valid only at multiples of the step.
 	left := (l.last - now + l.step - 1) / l.step
 	step := l.step * ((left + lagSamples - 1) / lagSamples)
 	for now < l.last {
@@ -233,7 +230,7 @@ func (l *Lag) Finish() {
 	}
 }
 
-// sample takes the next sample, when all that has arrived by then is known.
+// sample takes the next sample. All arrivals up to that time must have been added.
 func (l *Lag) sample() {
 	now := l.next
 	sample := LagSample{Time: now, Peak: l.peak}
@@ -268,31 +265,29 @@ func (l *Lag) sample() {
 // Step returns how far samples are apart, in ns.
 func (l *Lag) Step() int64 { return l.step }
 
-// Samples returns the samples in rising order of time.
+// Samples returns the samples in time order.
 func (l *Lag) Samples() []LagSample { return l.samples }
 
 // Max returns the largest lag of a slot at any time, in records.
 func (l *Lag) Max() LagPeak { return l.most }
 
-// AgeMax returns the largest age in ns that a record reaches until it is done, and
-// when it is.
+// AgeMax returns the longest time from a record's arrival to its completion, in ns.
 func (l *Lag) AgeMax() LagPeak { return l.oldest }
 
-// Drained returns when the last record is done, in ns since the start of the run.
+// Drained returns the completion time of the last record.
 func (l *Lag) Drained() int64 { return l.last }
 
-// LagEpisodes are the times in which a slot lags.
+// LagEpisodes summarises the periods in which lag exceeds a threshold.
 type LagEpisodes struct {
 	Count       int
-	From, Until int64 // of the first spell, and of the last one, ns since the start of the run
+	From, Until int64 // start of the first episode and end of the last
 	Total       int64 // ns
 	Longest     int64 // ns
 }
 
-// Episodes returns when more than so many records waited on the worst slot. A spell
-// begins at the first sample with more and ends at the first with no more than half
-// of that: what goes up and down around the limit is one spell. A spell between two
-// samples lasts from one to the other.
+// Episodes finds the periods in which the largest lag of a slot exceeds above. An episode ends
+// only when lag falls to half the threshold, so fluctuation around it counts once. An episode that
+// falls between two samples counts as one sampling interval.
 func (l *Lag) Episodes(above int64) (s LagEpisodes) {
 	from, lags := int64(0), false
 	for _, sample := range l.samples {
@@ -312,5 +307,5 @@ func (l *Lag) Episodes(above int64) (s LagEpisodes) {
 			s.Longest = max(s.Longest, sample.Time-from)
 		}
 	}
-	return s // the last sample is taken when all is done
+	return s // The last sample has no lag, so every episode has ended.
 }

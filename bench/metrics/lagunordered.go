@@ -2,17 +2,16 @@ package metrics
 
 import "container/heap"
 
-// unordered is what [Lag] knows of slots that do not do their records in the order in
-// which they arrive: each record that is not done.
+// unorderedLag tracks every pending record, for slots that are not processed in FIFO order.
 type unordered struct {
-	waiting []int64     // records of each slot
-	pending completions // of them, by slot instead of entity
-	oldest  []head      // of all slots in the order of arrival, those that are done in between included
-	taken   int         // of oldest
+	waiting []int64     // lag by slot
+	pending completions // the entity field holds the slot
+	oldest  []head      // records in arrival order; some may have completed
+	taken   int         // index of the first pending record in oldest
 }
 
-// Unordered makes the collector take records in any order, as consumers do that take turns
-// between tenants, and returns it. All must have times when they arrive.
+// Unordered allows records to complete out of arrival order, as under fair queuing, and returns l.
+// All completion times passed to Arrive must be known.
 func (l *Lag) Unordered() *Lag {
 	l.unordered = &unordered{waiting: make([]int64, len(l.slots))}
 	return l
@@ -31,8 +30,8 @@ func (u *unordered) arrive(slot int32, time, done int64) int64 {
 	return u.waiting[slot]
 }
 
-// advance forgets what is done by a time, and returns when the oldest record arrived that
-// is left.
+// advance drops the records completed by now and returns the arrival time of the oldest remaining
+// one.
 func (u *unordered) advance(now int64) (since int64) {
 	for len(u.pending) > 0 && u.pending[0].done <= now {
 		u.waiting[heap.Pop(&u.pending).(completion).entity]--

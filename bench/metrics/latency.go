@@ -6,18 +6,16 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// Latency collects how long records take, in ns. It is an observer of a
-// simulation.
+// Latency collects end-to-end record latencies.
 type Latency struct {
-	Total Histogram // from the application's send until done
+	Total Histogram // ns from the application's send to completion
 	Wait  Histogram // from the application's send until begun; empty unless asked for
 
 	warmup int64
 	waits  bool
 }
 
-// NewLatency returns a collector that leaves out records that are sent before
-// warmup.
+// NewLatency returns a collector that ignores records sent before warmup.
 func NewLatency(warmup int64) *Latency { return &Latency{warmup: warmup} }
 
 // WithWait makes the collector keep waiting times too, and returns it.
@@ -26,20 +24,20 @@ func (l *Latency) WithWait() *Latency {
 	return l
 }
 
-// Arrive implements the observer.
+// Arrive implements sim.Observer.
 func (l *Latency) Arrive(b *partition.Batch, _ []int32, begun, done []int64) {
 	l.add(b.SendTimes(), begun, done)
 }
 
-// Resolve implements the observer.
+// Resolve implements sim.Observer.
 func (l *Latency) Resolve(b *partition.Batch, slots []int32, begun, done []int64) {
 	l.Arrive(b, slots, begun, done)
 }
 
-// Finish implements the observer.
+// Finish implements sim.Observer.
 func (l *Latency) Finish() {}
 
-// add counts records after the warm-up that have a time; unknown ones come again.
+// add skips records sent during the warm-up, and deferred records, which Resolve reports later.
 func (l *Latency) add(times, begun, done []int64) {
 	for len(times) > 0 {
 		known, rest := 0, 0
@@ -56,5 +54,5 @@ func (l *Latency) add(times, begun, done []int64) {
 	}
 }
 
-// unknown stands in a column for a time that is not known yet.
+// unknown equals sim.Unknown, the completion time of a deferred record.
 const unknown = math.MaxInt64

@@ -7,29 +7,28 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// Loads counts what arrives at each slot, over the run and in windows of time. It
-// is an observer of a simulation.
+// Loads counts the records and bytes per slot, and measures imbalance per time window.
 type Loads struct {
 	records, bytes []int64
 	since          []int64
 	length         int64
 
-	window  []int64 // of each slot in the window that is open
-	end     int64   // of that window
+	window  []int64 // records per slot in the current window
+	end     int64   // end of the current window
 	windows []Window
 }
 
-// A Window is a stretch of the run.
+// A Window holds the load statistics of one time window.
 type Window struct {
 	Start     int64   // ns since the start of the run
-	Records   int64   // that arrived in it, 1 or more
-	Heaviest  int64   // of them on one slot
-	Slot      int     // the first such slot
-	Imbalance float64 // ≥ 1: heaviest / mean of the slots that existed when it began or got records
+	Records   int64   // number of arrivals, at least 1
+	Heaviest  int64   // records on the busiest slot
+	Slot      int     // busiest slot; the lowest one on a tie
+	Imbalance float64 // Heaviest / mean, over the slots that existed at Start or received records
 }
 
-// NewLoads returns a collector for slots of which each exists from a time on.
-// Windows have the given length in ns, 1 or more, and begin at 0.
+// NewLoads returns a collector. since holds the creation time of each slot, and window is the
+// positive window length in ns.
 func NewLoads(since []int64, window int64) *Loads {
 	n := len(since)
 	return &Loads{
@@ -38,7 +37,7 @@ func NewLoads(since []int64, window int64) *Loads {
 	}
 }
 
-// Arrive implements the observer.
+// Arrive implements sim.Observer.
 func (l *Loads) Arrive(b *partition.Batch, slots []int32, _, _ []int64) {
 	times := b.Time
 	if b.Bytes != nil {
@@ -63,13 +62,12 @@ func (l *Loads) Arrive(b *partition.Batch, slots []int32, _, _ []int64) {
 	}
 }
 
-// Resolve implements the observer.
+// Resolve implements sim.Observer.
 func (l *Loads) Resolve(*partition.Batch, []int32, []int64, []int64) {}
 
-// Finish implements the observer.
+// Finish implements sim.Observer.
 func (l *Loads) Finish() { l.close() }
 
-// close adds up the open window.
 func (l *Loads) close() {
 	w := Window{Start: l.end - l.length}
 	exist := 0
@@ -96,12 +94,11 @@ func (l *Loads) Records() []int64 { return l.records }
 // Bytes returns the bytes of each slot over the run, all 0 if sizes are unknown.
 func (l *Loads) Bytes() []int64 { return l.bytes }
 
-// Windows returns the windows in which anything arrived, in rising order.
+// Windows returns the non-empty windows in time order.
 func (l *Loads) Windows() []Window { return l.windows }
 
-// WindowImbalance returns the quantile of the windows' imbalance: the smallest
-// that at least a share q of them, in (0, 1], do not exceed. It is NaN without
-// windows.
+// WindowImbalance returns the q-quantile of the per-window imbalance for q in (0, 1], or NaN
+// without records.
 func (l *Loads) WindowImbalance(q float64) float64 {
 	if len(l.windows) == 0 {
 		return math.NaN()
@@ -114,8 +111,8 @@ func (l *Loads) WindowImbalance(q float64) float64 {
 	return all[rank(q, int64(len(all)))-1]
 }
 
-// rank returns which of n values in rising order, counted from 1, is their
-// q-quantile: the first that at least a share q of them do not exceed.
+// rank returns the 1-based position of the q-quantile among n sorted values (the nearest-rank
+// method).
 func rank(q float64, n int64) int64 {
 	return min(max(int64(math.Ceil(q*float64(n))), 1), n)
 }

@@ -5,8 +5,7 @@ import (
 	"slices"
 )
 
-// A Balance holds the figures of some loads that follow from the loads alone. Each
-// is what the function of its name returns; NaN where that has none.
+// A Balance describes how evenly n partitions are loaded. The ratios are NaN if all loads are 0.
 type Balance struct {
 	Imbalance    float64
 	CeilingShare float64
@@ -16,16 +15,11 @@ type Balance struct {
 	Idle         int
 }
 
-// A Meter measures loads again and again, as a sweep over partition counts does, in
-// the memory of the loads once. The zero value is ready to use; it is not for
-// concurrent use.
-//
-// What takes long is to sort the loads for [Gini]. Idle partitions need not be
-// sorted, and whole numbers are sorted by their digits; [Entropy] then takes one
-// logarithm for each value that occurs.
+// A Meter computes a [Balance] and reuses its buffers, for sweeps over many partition counts. The
+// zero value is ready to use. It is not safe for concurrent use.
 type Meter struct{ sorted, scratch []int64 }
 
-// Measure returns the figures of loads, none of which is negative.
+// Measure returns the balance of loads, which must not be negative.
 func (m *Meter) Measure(loads []int64) Balance {
 	m.sorted = m.sorted[:0]
 	for _, l := range loads {
@@ -41,14 +35,13 @@ func (m *Meter) Measure(loads []int64) Balance {
 	}
 }
 
-// Digits of a sort have so many bits. With fewer numbers than that has values, or
-// more than four digits, comparing is as fast.
+// Digit size of the radix sort.
 const (
 	digitBits   = 11
 	digitValues = 1 << digitBits
 )
 
-// sort sorts the loads, digit by digit from the lowest if they are many and small.
+// sort uses radix sort for many small values, because sorting dominates the cost of Measure.
 func (m *Meter) sort() {
 	var most int64
 	for _, l := range m.sorted {
@@ -62,7 +55,7 @@ func (m *Meter) sort() {
 	m.scratch = slices.Grow(m.scratch[:0], len(m.sorted))[:len(m.sorted)]
 	for digit := range digits {
 		shift := digit * digitBits
-		var starts [digitValues]int32 // where the numbers with each digit begin
+		var starts [digitValues]int32 // output offset by digit
 		for _, l := range m.sorted {
 			starts[l>>shift&(digitValues-1)]++
 		}

@@ -6,29 +6,23 @@ import (
 	"sort"
 )
 
-// An Occupancy is the exact distribution of the largest number of keys on one
-// partition when equal keys are hashed at random: what to expect of few keys,
-// for which no hash is even.
+// An Occupancy is the exact distribution of the largest key count on a partition under random
+// hashing. It applies even when keys are too few for a chi-square test.
 type Occupancy struct {
-	least  int       // no partition has fewer at most: ⌈keys/partitions⌉
+	least  int       // smallest possible maximum, ⌈keys/partitions⌉
 	atMost []float64 // P(max ≤ least + i), until it is 1
 }
 
-// NewOccupancy returns the distribution for keys ≥ 0 on partitions ≥ 1.
+// NewOccupancy returns the distribution for K = keys ≥ 0 and N = partitions ≥ 1.
 //
-// The number of ways to place K keys on N partitions with at most c on each is
-// K! [x^K] (Σ_{k≤c} x^k/k!)^N. Weighing each term with e^-λ λ^k, λ = K/N, makes
-// the factors Poisson probabilities and changes the coefficient by a known
-// factor only:
+// The number of placements with at most c keys per partition is K! [x^K] (Σ_{k≤c} x^k/k!)^N,
+// where [x^K] selects a coefficient. In terms of Poisson probabilities with λ = K/N,
 //
 //	P(max ≤ c) = [x^K] (Σ_{k≤c} Pois(λ; k) x^k)^N / Pois(K; K)
 //
-// and that coefficient is read off by Cauchy's integral on the unit circle as a
-// discrete Fourier sum. Its number of points is chosen so that what it folds in
-// from other coefficients is below 1e-30; the absolute error is below 1e-11
-// (against the recurrence over keys, in the tests). The cost grows as √keys times
-// the spread of the maximum: 0.2 ms for 100 keys on 10 partitions, 10 ms for
-// 100,000 on 10,000.
+// The coefficient is computed as a discrete Fourier sum on the unit circle, with enough points to
+// keep aliasing below 1e-30. The tested absolute error is below 1e-11. It takes about 0.2 ms for
+// 100 keys on 10 partitions and 10 ms for 100,000 keys on 10,000.
 func NewOccupancy(keys, partitions int) *Occupancy {
 	least := (keys + partitions - 1) / partitions
 	if keys <= 1 || partitions == 1 {
@@ -42,7 +36,7 @@ func NewOccupancy(keys, partitions int) *Occupancy {
 			continue
 		}
 		p := g.coefficient()
-		if len(o.atMost) > 0 { // rounding must not make it fall
+		if len(o.atMost) > 0 { // Keep the CDF monotonic despite rounding.
 			p = max(p, o.atMost[len(o.atMost)-1])
 		}
 		if c == keys || g.rare(c) {
@@ -98,7 +92,7 @@ type generatingFunction struct {
 	keys, partitions int
 	lambda           float64
 	low              int // first term that is not negligible
-	points           int // on the whole circle, even
+	points           int // even number of points on the full circle
 	cos, sin         []float64
 	re, im           []float64 // values at the points 0…points/2
 }
@@ -106,7 +100,7 @@ type generatingFunction struct {
 func newGeneratingFunction(keys, partitions int) *generatingFunction {
 	k := float64(keys)
 	g := &generatingFunction{keys: keys, partitions: partitions, lambda: k / float64(partitions)}
-	g.low = max(0, int(g.lambda-14*math.Sqrt(g.lambda)-60)) // below, all together < 1e-30
+	g.low = max(0, int(g.lambda-14*math.Sqrt(g.lambda)-60)) // Lower terms sum to less than 1e-30.
 	g.points = 2 * int(math.Ceil(6*math.Sqrt(k)+20))        // Pois(K; K ± points) < 1e-30
 	g.cos, g.sin = make([]float64, g.points), make([]float64, g.points)
 	for i := range g.points {
@@ -116,7 +110,6 @@ func newGeneratingFunction(keys, partitions int) *generatingFunction {
 	return g
 }
 
-// addTerm adds the term of x^k.
 func (g *generatingFunction) addTerm(k int) {
 	q := math.Exp(logPoisson(g.lambda, k))
 	step, at := k%g.points, 0
@@ -132,11 +125,11 @@ func (g *generatingFunction) addTerm(k int) {
 // rare reports whether P(max > c) is below 1e-13, by the union bound over the
 // partitions and the Poisson tail, which is heavier than the binomial one.
 func (g *generatingFunction) rare(c int) bool {
-	ratio := g.lambda / float64(c+2) // of the terms from c+1 on, at most
+	ratio := g.lambda / float64(c+2) // upper bound on the ratio of consecutive tail terms
 	return ratio < 1 && float64(g.partitions)*math.Exp(logPoisson(g.lambda, c+1))/(1-ratio) < 1e-13
 }
 
-// coefficient returns [x^keys] of the function's power, over Pois(keys; keys).
+// coefficient returns P(max ≤ c), where x^c is the last term added.
 func (g *generatingFunction) coefficient() float64 {
 	n := float64(g.partitions)
 	var sum float64
@@ -150,7 +143,7 @@ func (g *generatingFunction) coefficient() float64 {
 		angle := n*math.Atan2(g.im[j], g.re[j]) - 2*math.Pi*float64(turn)/float64(g.points)
 		term := math.Exp(size) * math.Cos(angle)
 		if j > 0 && j < g.points/2 {
-			term *= 2 // and its conjugate
+			term *= 2 // Include the complex conjugate.
 		}
 		sum += term
 	}

@@ -7,31 +7,25 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// Order finds out what becomes of the order of records of each entity, which is a
-// key unless the stream says otherwise. It is an observer of a simulation. The
-// definitions are those of RFC 4737 within an entity, in the order in which its
-// records are done; records that are done at the same time count as done in the
-// order in which they arrived. Beside it stands what somebody needs who restores
-// the order downstream, releasing a record when all before it are done (RFC 5236):
-// how many records wait, and for how long.
+// Order measures reordering within each entity by comparing completion order with arrival order,
+// as defined in RFC 4737. Records that complete at the same time count as in order. It also
+// measures the buffer size (RFC 5236) and delay of an unbounded resequencer that restores the
+// order downstream.
 //
-// Only entities whose records may reach several slots need to be watched, and of
-// those only records that are not done when the next one arrives: until the first
-// of them overtakes another a list is enough, then a [tangle] is kept. An entity
-// may have 4,294,967,295 records.
+// Only pending records are stored. An entity may have up to 2³²-1 records.
 type Order struct {
 	watched  watched
-	seen     []uint64 // a bit for each entity that is not watched and has records
+	seen     []uint64 // bitset of unwatched entities that have records
 	sets     slotSets
 	entities []entityOrder
 	disorder disorders
 	pending  pool
 	tangles  []tangle
-	spare    []int32 // tangles that are not in use
+	spare    []int32 // indexes of unused trackers
 	aside    []asideRecord
 
-	touched    int64 // see touch
-	records    int64 // of any entity
+	touched    int64 // see prefetch
+	records    int64 // records that have an entity
 	reordered  int64
 	extentMax  uint32
 	degreeMax  uint32
@@ -42,23 +36,26 @@ type Order struct {
 	delayMax   int64
 }
 
-// entityOrder is what is looked at when a record of a watched entity arrives: 24
-// bytes.
+// entityOrder is the per-entity state read at every arrival. It is kept to 24 bytes.
+//
+// If state is 0, at most one record is pending. If it is positive, it identifies a ring of earlier
+// pending records that will complete in order. If it is negative, -1-state is the index of a
+// reorderTracker.
 type entityOrder struct {
 	reach
-	last    int64  // when the last of its records is done
-	arrived uint32 // records
-	state   int32  // 0: at most one record is not done; above: that and those of a ring before it are not; below: -1 - index of a tangle
+	last    int64  // latest completion time
+	arrived uint32 // number of records
+	state   int32
 }
 
-// An asideRecord is a record of a watched entity that has no time yet.
+// A deferredRecord is a record whose completion time is not known yet.
 type asideRecord struct {
 	entity   int32
 	sequence uint32
 }
 
-// NewOrder returns a collector for so many entities and slots. Of the entities
-// only those that may reach several slots need to be watched; nil: all.
+// NewOrder returns a collector. It checks order only for entities that split reports as able to
+// use several slots. A nil split selects all entities.
 func NewOrder(entities, slots int, split func(entity int) bool) *Order {
 	o := &Order{watched: newWatched(entities, split), sets: newSlotSets(slots)}
 	o.entities = make([]entityOrder, o.watched.n)
@@ -69,7 +66,7 @@ func NewOrder(entities, slots int, split func(entity int) bool) *Order {
 	return o
 }
 
-// Arrive implements the observer.
+// Arrive implements sim.Observer.
 func (o *Order) Arrive(b *partition.Batch, slots []int32, _, done []int64) {
 	entities := b.Entities()
 	if o.watched.n == 0 {
@@ -106,11 +103,10 @@ func (o *Order) Arrive(b *partition.Batch, slots []int32, _, done []int64) {
 	}
 }
 
-// ahead is how many entities are looked up at the same time.
 const ahead = 128
 
-// touch looks entities up together, before each is needed: one after another would wait
-// for memory, since what is done with one cannot be foretold.
+// prefetch loads entity state into the CPU cache. Cache misses overlap in this loop, which the
+// unpredictable branches of the main loop prevent.
 func (o *Order) touch(entities []int32) {
 	sum := int64(0)
 	for _, e := range entities {
@@ -118,10 +114,9 @@ func (o *Order) touch(entities []int32) {
 			sum += o.entities[e].last
 		}
 	}
-	o.touched = sum // lest the compiler leave it out
+	o.touched = sum // Keep the compiler from removing the loads.
 }
 
-// see notes entities none of which is watched.
 func (o *Order) see(entities []int32) {
 	for _, e := range entities {
 		if e >= 0 {
@@ -131,8 +126,8 @@ func (o *Order) see(entities []int32) {
 	}
 }
 
-// arrive takes in a record that arrives before all others of its entity are known
-// to be done.
+// arrive is the slow path, used when the record is deferred or its entity may have pending
+// records.
 func (o *Order) arrive(e int32, v *entityOrder, now, done int64) {
 	if v.state < 0 {
 		t := &o.tangles[-1-v.state]
@@ -160,7 +155,7 @@ func (o *Order) arrive(e int32, v *entityOrder, now, done int64) {
 	}
 }
 
-// Resolve implements the observer.
+// Resolve implements sim.Observer.
 func (o *Order) Resolve(b *partition.Batch, _ []int32, _, done []int64) {
 	from, kept := 0, 0
 	for i, e := range b.Entities() {
@@ -183,7 +178,7 @@ func (o *Order) Resolve(b *partition.Batch, _ []int32, _, done []int64) {
 	}
 }
 
-// Finish implements the observer.
+// Finish implements sim.Observer.
 func (o *Order) Finish() {
 	o.sweep(unknown)
 	for i, d := range o.disorder.all() {
@@ -191,7 +186,7 @@ func (o *Order) Finish() {
 	}
 }
 
-// sweep lets go of all records that are done by a time.
+// sweep releases all records that have completed by now.
 func (o *Order) sweep(now int64) {
 	for i := range o.entities {
 		v := &o.entities[i]
@@ -208,8 +203,7 @@ func (o *Order) sweep(now int64) {
 	}
 }
 
-// makeRoom sweeps before more memory is taken, if there are so many pending
-// records that a look at all entities is worth it.
+// makeRoom tries to reclaim completed records before the pool grows.
 func (o *Order) makeRoom(now int64) {
 	if o.pending.full() && o.pending.worthSweeping(len(o.entities)) {
 		o.sweep(now)
@@ -217,18 +211,16 @@ func (o *Order) makeRoom(now int64) {
 	}
 }
 
-// The results, once the run is finished.
-
 // Records returns how many records have an entity.
 func (o *Order) Records() int64 { return o.records }
 
-// Reordered returns how many of them a later one of their entity overtook.
+// Reordered returns the number of records overtaken by a later record of the same entity.
 func (o *Order) Reordered() int64 { return o.reordered }
 
-// ReorderedShare returns their share of the records, 0 if there are none.
+// ReorderedShare returns the fraction of records that were reordered, or 0 without records.
 func (o *Order) ReorderedShare() float64 { return share(o.reordered, o.records) }
 
-// EntitiesReordered returns how many entities have such records.
+// EntitiesReordered returns the number of entities with reordered records.
 func (o *Order) EntitiesReordered() int {
 	n := 0
 	for range o.disorder.all() {
@@ -237,21 +229,23 @@ func (o *Order) EntitiesReordered() int {
 	return n
 }
 
-// ExtentMax returns the largest extent of a reordered record.
+// ExtentMax returns the largest distance, in records, between a record and the first one that
+// overtook it.
 func (o *Order) ExtentMax() int64 { return int64(o.extentMax) }
 
 // DegreeMax returns the largest n for which a record is n-reordered.
 func (o *Order) DegreeMax() int64 { return int64(o.degreeMax) }
 
-// LateTimeMax returns the largest late time of a reordered record, in ns.
+// LateTimeMax returns the longest time in ns by which a record trails the first one that overtook
+// it.
 func (o *Order) LateTimeMax() int64 { return o.lateMax }
 
-// FreeRunMax returns the longest stretch of records of an entity without a
-// reordered one, among the entities that have reordered records.
+// FreeRunMax returns the longest run of in-order records among entities that have reordered
+// records.
 func (o *Order) FreeRunMax() int64 { return int64(o.freeRunMax) }
 
-// ResequencerMax returns the largest number of records of one entity that wait at
-// the same time for an earlier one to be done.
+// ResequencerMax returns the peak number of records that a resequencer would buffer for one
+// entity.
 func (o *Order) ResequencerMax() int64 {
 	most := uint32(0)
 	for _, d := range o.disorder.all() {
@@ -260,14 +254,13 @@ func (o *Order) ResequencerMax() int64 {
 	return int64(most)
 }
 
-// Held returns how many records must wait so.
+// Held returns the number of records that a resequencer would delay.
 func (o *Order) Held() int64 { return o.held }
 
-// HeldShare returns their share of the records, 0 if there are none.
+// HeldShare returns the fraction of records that a resequencer would delay, or 0 without records.
 func (o *Order) HeldShare() float64 { return share(o.held, o.records) }
 
-// DelayMean returns how long a record waits so on average, in ns, over all
-// records; 0 if there are none.
+// DelayMean returns the mean resequencing delay over all records in ns, or 0 without records.
 func (o *Order) DelayMean() float64 {
 	if o.records == 0 {
 		return 0
@@ -275,21 +268,20 @@ func (o *Order) DelayMean() float64 {
 	return o.delay.float() / float64(o.records)
 }
 
-// DelayMax returns the longest such wait, in ns.
+// DelayMax returns the longest resequencing delay in ns.
 func (o *Order) DelayMax() int64 { return o.delayMax }
 
-// An EntityOrder is what became of the order of one entity.
+// An EntityOrder holds the ordering metrics of one entity.
 type EntityOrder struct {
 	Entity         int
 	Records        int64
 	Reordered      int64
 	ExtentMax      int64
 	ResequencerMax int64
-	Fanout         int // slots that its records reach
+	Fanout         int // number of slots used
 }
 
-// Worst returns up to n entities, those with the most reordered records first;
-// all of them have some.
+// Worst returns up to n entities that have reordered records, sorted by descending count.
 func (o *Order) Worst(n int) []EntityOrder {
 	var worst []EntityOrder
 	before := func(a, b EntityOrder) int {

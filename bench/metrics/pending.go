@@ -1,18 +1,18 @@
 package metrics
 
-// A pendingRecord is a record that is not done: 16 bytes. It stands in a list.
+// A pendingRecord is a linked-list node for a record that has not completed.
 type pendingRecord struct {
 	done     int64
-	sequence uint32 // number within its entity, from 1
-	next     int32  // 0: none
+	sequence uint32 // 1-based arrival position within the entity
+	next     int32  // 0 ends the list
 }
 
-// A pool holds pending records in lists. Index 0 is not used.
+// A pool allocates pendingRecords by index. Index 0 means nil.
 type pool struct {
 	records []pendingRecord
-	free    int32 // first of those not in use
+	free    int32 // head of the free list
 	inUse   int
-	patient int // in use after the last sweep
+	patient int // value of inUse after the last sweep
 }
 
 func (p *pool) take(done int64, sequence uint32) int32 {
@@ -41,21 +41,19 @@ func (p *pool) drop(at int32) {
 	p.free = at
 }
 
-// full reports whether the next record takes more memory.
+// full reports whether the next allocation would grow the pool.
 func (p *pool) full() bool { return p.free == 0 && len(p.records) == cap(p.records) }
 
-// worthSweeping reports whether to look at so many entities for records that are
-// done costs little for each that was added since the last time.
+// worthSweeping reports whether enough records were added since the last sweep to amortise a scan
+// of all entities.
 func (p *pool) worthSweeping(entities int) bool {
 	return p.inUse-p.patient > p.patient/2+entities/8+1024
 }
 
 func (p *pool) swept() { p.patient = p.inUse }
 
-// A ring is a list whose last record points to the first; its index is that of the
-// last, 0 if it is empty.
-
-// push appends a record to a ring.
+// push appends a record to a ring and returns the new ring. A ring is a circular list identified
+// by the index of its last record, or 0 if it is empty.
 func (p *pool) push(ring int32, done int64, sequence uint32) int32 {
 	at := p.take(done, sequence)
 	if ring == 0 {
@@ -68,7 +66,8 @@ func (p *pool) push(ring int32, done int64, sequence uint32) int32 {
 	return at
 }
 
-// dropUntil drops the records at the front of a ring that are done by a time.
+// dropUntil removes the records completed by now from the front of a non-empty ring and returns
+// the new ring.
 func (p *pool) dropUntil(ring int32, now int64) int32 {
 	for {
 		first := p.records[ring].next

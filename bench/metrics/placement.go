@@ -9,47 +9,39 @@ import (
 	"sync/atomic"
 )
 
-// The size of a [Weights.PlacementTest].
+// Limits of [Weights.PlacementTest].
 const (
-	// Placements is how many random placements are drawn.
+	// Placements is the number of random placements drawn.
 	Placements = 10_000
-	// PlacementKeys is how many keys, the heaviest, are placed one by one.
+	// PlacementKeys is the number of largest keys that are placed individually.
 	PlacementKeys = 4096
-	// PlacementPartitionsMax is the largest number of partitions tested. Beyond
-	// it the test would take seconds, and no keys are many enough.
+	// PlacementPartitionsMax is the largest partition count tested. More would take seconds.
 	PlacementPartitionsMax = 10_000
 )
 
-// placementsPerStream is how many placements share one random stream; it must
-// divide Placements. Results depend on it.
+// placementsPerStream is the number of placements per random stream. It must divide Placements.
+// Changing it changes the results for a given seed.
 const placementsPerStream = 100
 
-// PlacementTest returns the probability that keys of these weights, each placed
-// on a random partition independently of the others, load the heaviest partition
-// with heaviest records or more: small if the observed imbalance needs another
-// explanation than chance. It draws [Placements] placements and returns
+// PlacementTest estimates the probability that placing the keys at random puts at least heaviest
+// records on some partition. A small value means that chance does not explain the observed
+// imbalance. It returns
 //
-//	p = (1 + placements at least as heavy) / (Placements + 1)
+//	p = (1 + placements that reach heaviest) / (Placements + 1)
 //
-// which is never 0 and never too small on average (Davison and Hinkley, Bootstrap
-// Methods and Their Application, 1997, section 4.2). Its standard error is
-// sqrt(p(1-p)/10000): 0.001 at p = 0.01.
+// which is never 0 (Davison and Hinkley, Bootstrap Methods and Their Application, 1997, section
+// 4.2). The standard error is 0.001 at p = 0.01.
 //
-// The [PlacementKeys] heaviest keys are placed one by one. The others, the tail,
-// load partition i with T/n + X_i - mean(X), X_i independent and normal with
-// variance S2/n; T is the tail's sum of weights and S2 that of their squares. This
-// gives the tail's exact means, variances S2 (1/n)(1 - 1/n) and covariances -S2/n²
-// (balls into bins, as in [ExpectedCV]). Two refinements matter for the largest of
-// n loads: X_i gets the tail's skewness γ by the first Cornish-Fisher term,
-// z + γ/6 (z² - 1), and since the true loads are multiples of the weights'
-// greatest common divisor, half of it is granted as in any continuity correction.
-// Against the exact distribution for equal keys, 20,000 on 50 and on 500
-// partitions, p is within a tenth; a plain normal gives 0.7 and 0.3 of it at 0.01.
-// With few keys per partition p errs on the large side.
+// The [PlacementKeys] largest keys are placed individually. The remaining keys (the tail) add T/n
+// + X_i - mean(X) to partition i of n. T is the tail's total weight, S2 is its sum of squared
+// weights, and the X_i are independent normal variables with variance S2/n. This matches the exact
+// means and covariances. The tail's skewness γ is added by the Cornish-Fisher term γ/6 (z² -
+// 1), and half the weights' greatest common divisor serves as a continuity correction. For 20,000
+// equal keys on 50 or 500 partitions, p is within 10% of the exact value. With few keys per
+// partition, p is too large.
 //
-// The result is a function of its arguments and the weights, on any GOMAXPROCS;
-// the order of [Weights.Add] does not matter. It is NaN without records and for
-// more than [PlacementPartitionsMax] partitions.
+// The result does not depend on GOMAXPROCS or the order of the keys. It is NaN without records or
+// with more than [PlacementPartitionsMax] partitions.
 func (w *Weights) PlacementTest(partitions int, heaviest int64, seed uint64) float64 {
 	reached, ok := w.CountOverloads(partitions, heaviest, Placements, seed)
 	if !ok {
@@ -58,14 +50,14 @@ func (w *Weights) PlacementTest(partitions int, heaviest int64, seed uint64) flo
 	return float64(1+reached) / (Placements + 1)
 }
 
-// CountOverloads returns in how many of a number of random placements, a multiple of 100, a
-// partition has so many records or more, as [Weights.PlacementTest] draws them. It is
-// not ok where that is NaN.
+// CountOverloads counts the random placements that put at least heaviest records on some
+// partition. placements must be a multiple of 100. ok is false in the cases where
+// [Weights.PlacementTest] returns NaN.
 func (w *Weights) CountOverloads(partitions int, heaviest, placements int64, seed uint64) (reached int64, ok bool) {
 	switch {
 	case w.sum == 0 || partitions < 1 || partitions > PlacementPartitionsMax:
 		return 0, false
-	case partitions == 1: // spares the tail's rounding
+	case partitions == 1: // Avoid the rounding error of the tail approximation.
 		if heaviest > w.records {
 			return 0, true
 		}
@@ -91,17 +83,17 @@ func (w *Weights) CountOverloads(partitions int, heaviest, placements int64, see
 	return all.Load(), true
 }
 
-// placements is a placement test made ready.
+// A placementSampler holds the precomputed parameters of [Weights.PlacementTest].
 type placements struct {
 	head     []int64
 	split    []splitWeight
 	heaviest int64
 	seed     uint64
 
-	tailed    bool    // is there a tail?
-	threshold float64 // heaviest, less the tail's mean load and half a unit
-	scale     float64 // of X, with
-	skew      float64 // γ/6
+	tailed    bool
+	threshold float64 // heaviest minus the tail's mean load and the continuity correction
+	scale     float64 // scales the skewed normal variable to the tail's variance
+	skew      float64 // the tail's skewness divided by 6
 }
 
 func newPlacements(w *Weights, partitions int, heaviest int64, seed uint64) *placements {
@@ -115,8 +107,8 @@ func newPlacements(w *Weights, partitions int, heaviest int64, seed uint64) *pla
 	return t
 }
 
-// stream draws the placements of stream i and returns how many reach the
-// heaviest load. It uses loads, one a partition, as scratch.
+// stream draws the placements of random stream i and counts those that reach t.heaviest. loads is
+// scratch space.
 func (t *placements) stream(i int64, loads []int64) int64 {
 	source := rand.NewPCG(t.seed, splitMix64(uint64(i)))
 	normal := rand.New(source)
@@ -134,10 +126,8 @@ func (t *placements) stream(i int64, loads []int64) int64 {
 	return reached
 }
 
-// place adds every weight to a random load. Half a random number multiplied by
-// the number of loads picks one, two for each draw; loads then differ in
-// probability by less than 2^-32 · len(loads), a hundred thousandth of what
-// Placements could show.
+// place adds each weight to a random partition, using 32 random bits per weight. The relative bias
+// is below len(loads)/2³², far less than the sampling error.
 func place(weights, loads []int64, source *rand.PCG) {
 	n := uint64(len(loads))
 	for ; len(weights) >= 2; weights = weights[2:] {

@@ -2,24 +2,19 @@ package metrics
 
 import "slices"
 
-// The plain definitions of order on a finished sequence: the numbers of records,
-// from 1 in the order in which they were sent, in the order in which they were
-// done. [Order] finds the same for streams, as they run.
-
 // A Reordered is a record that a later one overtook.
 type Reordered struct {
-	Sequence int // its number
-	Position int // in the sequence, from 1
-	Earliest int // position of the first record with a larger number
+	Sequence int // 1-based send position
+	Position int // 1-based completion position
+	Earliest int // completion position of the first record that overtook it
 	Degree   int // how many records directly before have larger numbers; RFC 4737 calls the record n-reordered up to this n
 }
 
-// Extent returns how many positions the record is behind the first that overtook
-// it, 1 or more.
+// Extent returns the distance from the first record that overtook r.
 func (r Reordered) Extent() int { return r.Position - r.Earliest }
 
-// LateTime returns how much later the record is done than the first that overtook
-// it, given when each record of the sequence is.
+// LateTime returns the time by which r trails the first record that overtook it. times holds the
+// completion times.
 func (r Reordered) LateTime(times []int64) int64 { return times[r.Position-1] - times[r.Earliest-1] }
 
 // ByteOffset returns the bytes of records done before with larger numbers, which
@@ -34,9 +29,8 @@ func (r Reordered) ByteOffset(sequence []int, bytes []int64) int64 {
 	return sum
 }
 
-// Reordering returns the reordered records of a sequence without duplicates, in
-// their order, by RFC 4737, sections 3.3, 4.2 and 5.4: a record is reordered if a
-// larger number stands before it.
+// Reordering returns the records that follow a larger sequence number (RFC 4737, sections 3.3 and
+// 4.2).
 func Reordering(sequence []int) []Reordered {
 	var all []Reordered
 	expected := 1
@@ -55,9 +49,8 @@ func Reordering(sequence []int) []Reordered {
 	return all
 }
 
-// FreeRuns returns the lengths of the stretches without a reordered record: those
-// that one ends, which does not count, and the open one at the end (RFC 4737,
-// section 4.5).
+// FreeRuns returns the length of the in-order run before each reordered record, and of the final
+// run (RFC 4737, section 4.5).
 func FreeRuns(sequence []int) (runs []int, open int) {
 	expected := 1
 	for _, s := range sequence {
@@ -83,9 +76,8 @@ func Displacements(sequence []int) map[int]int {
 	return density
 }
 
-// BufferOccupancy returns after how many records a buffer that restores the order
-// of a complete sequence holds so many: the reorder buffer-occupancy density of
-// RFC 5236, section 5.2.
+// BufferOccupancy returns a histogram of the resequencing buffer's size after each record (RFC
+// 5236, section 5.2).
 func BufferOccupancy(sequence []int) map[int]int {
 	density := map[int]int{}
 	held := map[int]bool{}

@@ -7,26 +7,22 @@ import (
 	"github.com/keyspread/keyspread/salting/resequence"
 )
 
-// Resequencing plays a [resequence.Buffer] downstream of the consumers: every record
-// of a watched entity is handed to it when it is done. What [Order] says of a
-// re-sequencer is one with room and time without end; here both are limited, so that
-// the added latency and memory stand against the order that is restored. It is an
-// observer of a simulation.
+// Resequencing simulates a [resequence.Buffer] downstream of the consumers. Unlike the resequencer
+// assumed by [Order], it has size and time limits, so some records may remain out of order.
 type Resequencing struct {
 	watched watched
 	buffer  *resequence.Buffer[int32, struct{}]
-	sent    []uint64 // records of each watched entity
-	arrived int64    // records of watched entities
-	records int64    // of any entity
+	sent    []uint64 // record count by watched entity
+	arrived int64    // total records of watched entities
+	records int64    // records that have an entity
 	pending completions
-	aside   []completion // records that have no time yet
+	aside   []completion // records with an unknown completion time
 }
 
-// A completion is a record of a watched entity that is done, or will be.
 type completion struct {
 	done     int64
-	arrival  int64 // number among watched records
-	entity   int32 // as watched
+	arrival  int64 // arrival position, used to break ties
+	entity   int32 // index among the watched entities
 	sequence uint64
 }
 
@@ -46,9 +42,8 @@ func (c *completions) Pop() any {
 	return last
 }
 
-// NewResequencing returns a collector for so many entities. Of them only those that
-// may reach several slots need to be watched; nil: all. The error is that of the
-// limits.
+// NewResequencing returns a collector, or an error if limits are invalid. See [NewOrder] for
+// split.
 func NewResequencing(entities int, split func(entity int) bool, limits resequence.Limits) (*Resequencing, error) {
 	r := &Resequencing{watched: newWatched(entities, split)}
 	r.sent = make([]uint64, r.watched.n)
@@ -57,7 +52,7 @@ func NewResequencing(entities int, split func(entity int) bool, limits resequenc
 	return r, err
 }
 
-// Arrive implements the observer.
+// Arrive implements sim.Observer.
 func (r *Resequencing) Arrive(b *partition.Batch, _ []int32, _, done []int64) {
 	for i, e := range b.Entities() {
 		if e < 0 {
@@ -80,7 +75,7 @@ func (r *Resequencing) Arrive(b *partition.Batch, _ []int32, _, done []int64) {
 	}
 }
 
-// Resolve implements the observer.
+// Resolve implements sim.Observer.
 func (r *Resequencing) Resolve(b *partition.Batch, _ []int32, _, done []int64) {
 	from, kept := 0, 0
 	for i, e := range b.Entities() {
@@ -99,7 +94,7 @@ func (r *Resequencing) Resolve(b *partition.Batch, _ []int32, _, done []int64) {
 	r.aside = r.aside[:kept]
 }
 
-// Finish implements the observer.
+// Finish implements sim.Observer.
 func (r *Resequencing) Finish() {
 	r.advance(unknown)
 	for at, ok := r.buffer.Due(); ok; at, ok = r.buffer.Due() {
@@ -107,8 +102,8 @@ func (r *Resequencing) Finish() {
 	}
 }
 
-// advance hands the buffer what is done by a time: nothing that arrives later can be
-// done earlier.
+// advance passes the records completed by now to the buffer. No later arrival can complete before
+// them.
 func (r *Resequencing) advance(now int64) {
 	for len(r.pending) > 0 && r.pending[0].done <= now {
 		c := heap.Pop(&r.pending).(completion)
@@ -119,19 +114,14 @@ func (r *Resequencing) advance(now int64) {
 	}
 }
 
-// The results, once the run is finished. Nothing is lost in a simulation, so that every
-// number that was given up comes later, too late.
-
-// Counts returns what the buffer did. Records of entities that are not watched went by
-// it.
+// Counts returns the buffer's statistics. Records of unwatched entities bypass the buffer.
 func (r *Resequencing) Counts() resequence.Counts { return r.buffer.Counts() }
 
-// LateShare returns the share of all records that came when their turn was over: what
-// is left out of order, or has to be dropped; 0 if there are no records.
+// LateShare returns the fraction of records that arrived after the buffer had skipped them, or 0
+// without records.
 func (r *Resequencing) LateShare() float64 { return share(r.buffer.Counts().Late, r.records) }
 
-// DelayMean returns how long a record waits on average, in ns, over all records; 0 if
-// there are none.
+// DelayMean returns the mean buffering delay over all records in ns, or 0 without records.
 func (r *Resequencing) DelayMean() float64 {
 	if r.records == 0 {
 		return 0

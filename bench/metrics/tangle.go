@@ -5,41 +5,38 @@ import (
 	"sort"
 )
 
-// A tangle holds the records of an entity that are not done, once one of them
-// overtakes another. They stand in lanes; in a lane each record is done after the
-// one before. A new one goes to the first lane where that is so, as in patience
-// sorting, so that there are no more lanes than slots among the pending records.
-// The records are taken out as they are done, which is when the definitions of RFC
-// 4737 are applied to them.
+// A reorderTracker holds the pending records of an entity once they complete out of order. Records
+// are kept in lists sorted by completion time. As in patience sorting, a record joins the first
+// list that stays sorted, so there are no more lists than slots. Merging the lists gives the
+// completion order.
 type tangle struct {
 	entity int32
-	size   int // records that are not done, those aside included
+	size   int // pending records, including deferred ones
 	lanes  []lane
-	lead   int    // lane whose first record is done first
-	done   uint32 // records of the entity that are
-	most   uint32 // largest sequence of them
+	lead   int    // index of the list whose head completes first
+	done   uint32 // number of completed records
+	most   uint32 // largest completed sequence number
 	base   uint32 // how many were when none of a smaller sequence than most was missing
 
-	// peaks are, of the records that are done and have a larger sequence than all
-	// done before, those for which a smaller one is missing that is not missing for
-	// the peak before. The first peak above a sequence is what overtook it first.
+	// jumps lists the completed records that skipped at least one sequence number. The first jump
+	// above a sequence number is the record that first overtook it.
 	peaks []peak
 	// steps are records done since base, each the last one done with a sequence
 	// below all that were done after it; between two of them some are missing.
 	steps   []step
-	patient int // peaks and steps after the last look for those that are no longer needed
+	patient int // len(jumps) after the last pruning
 
-	aside   int     // records without a time
-	first   uint32  // sequence of the first of them
-	from    int64   // when the last record before it is done
-	waiting []int64 // when each record from there on is done
+	aside   int     // number of records with an unknown completion time
+	first   uint32  // sequence number of the first deferred record
+	from    int64   // latest completion time among the records before first
+	waiting []int64 // completion times from first onwards
 }
 
 type lane struct {
-	done        int64 // of the first record
+	done        int64 // copied from the first record
 	lastDone    int64
 	first, last int32
-	sequence    uint32 // of the first record
+	sequence    uint32 // copied from the first record
 }
 
 type peak struct {
@@ -50,11 +47,11 @@ type peak struct {
 
 type step struct{ sequence, position uint32 }
 
-// newTangle makes a tangle of the pending records of an entity.
+// newTracker moves the pending records of an entity into a reorderTracker.
 func (o *Order) newTangle(e int32, v *entityOrder, now int64) *tangle {
 	if len(o.spare) == 0 && len(o.tangles) == cap(o.tangles) && len(o.tangles) > len(o.entities)/64+64 {
 		state := v.state
-		v.state = 0 // this one is at work
+		v.state = 0 // Exclude this entity from the sweep.
 		o.sweep(now)
 		v.state = state
 	}
@@ -84,11 +81,11 @@ func (o *Order) newTangle(e int32, v *entityOrder, now int64) *tangle {
 	return t
 }
 
-// dissolve gives a tangle back in which nothing is pending.
+// releaseTracker returns an empty tracker to the free list.
 func (o *Order) dissolve(v *entityOrder) {
 	index := -1 - v.state
 	t := &o.tangles[index]
-	const room = 64 // kept for the next one
+	const room = 64 // largest slice capacity worth reusing
 	*t = tangle{lanes: kept(t.lanes, room), peaks: kept(t.peaks, room), steps: kept(t.steps, room)}
 	o.spare = append(o.spare, index)
 	v.state = 0
@@ -101,7 +98,7 @@ func kept[T any](s []T, room int) []T {
 	return s[:0]
 }
 
-// tangle adds the next record of the entity.
+// track adds the entity's next record to t.
 func (o *Order) tangle(v *entityOrder, t *tangle, now, done int64) {
 	v.arrived++
 	t.size++
@@ -123,14 +120,13 @@ func (o *Order) tangle(v *entityOrder, t *tangle, now, done int64) {
 	o.insert(t, v.arrived, done)
 }
 
-// hold counts a record that is held back.
+// hold counts a record that a resequencer would delay.
 func (o *Order) hold(delay int64) {
 	o.held++
 	o.delay.add(uint64(delay))
 	o.delayMax = max(o.delayMax, delay)
 }
 
-// insert puts a record into a lane.
 func (o *Order) insert(t *tangle, sequence uint32, done int64) {
 	at := o.pending.take(done, sequence)
 	for i := range t.lanes {
@@ -147,7 +143,8 @@ func (o *Order) insert(t *tangle, sequence uint32, done int64) {
 	}
 }
 
-// settle gives a time to a record that had none.
+// resolve sets the completion time of a deferred record. Resequencing delays are counted once all
+// times are known.
 func (o *Order) settle(v *entityOrder, t *tangle, sequence uint32, done int64) {
 	t.waiting[sequence-t.first] = done
 	v.last = max(v.last, done)
@@ -164,7 +161,7 @@ func (o *Order) settle(v *entityOrder, t *tangle, sequence uint32, done int64) {
 	t.waiting = nil
 }
 
-// untangle takes out the records that are done by a time, in that order.
+// drain processes the records completed by now, in completion order.
 func (o *Order) untangle(t *tangle, now int64) {
 	for len(t.lanes) > 0 {
 		l := &t.lanes[t.lead]
@@ -186,7 +183,6 @@ func (o *Order) untangle(t *tangle, now int64) {
 	}
 }
 
-// findLead finds the lane whose first record is done first.
 func (t *tangle) findLead() {
 	lead, done := 0, int64(unknown)
 	for i := range t.lanes {
@@ -201,7 +197,7 @@ func (t *tangle) findLead() {
 	t.lead = lead
 }
 
-// complete applies the definitions to the next record that is done.
+// complete updates the RFC 4737 metrics for the next completed record.
 func (o *Order) complete(t *tangle, sequence uint32, done int64) {
 	t.done++
 	position := t.done
@@ -231,7 +227,7 @@ func (o *Order) complete(t *tangle, sequence uint32, done int64) {
 		v.buffer = max(v.buffer, position-sequence)
 	}
 	o.degreeMax = max(o.degreeMax, position-1-t.below(sequence))
-	if t.done == t.most { // nothing is missing
+	if t.done == t.most { // All gaps are filled.
 		t.base = position
 		t.peaks, t.steps, t.patient = t.peaks[:0], t.steps[:0], 0
 		return
@@ -239,7 +235,7 @@ func (o *Order) complete(t *tangle, sequence uint32, done int64) {
 	t.step(o, sequence, position)
 }
 
-// overtaker returns the first record done that has a larger sequence.
+// overtaker returns the first completed record with a larger sequence number.
 func (t *tangle) overtaker(sequence uint32) *peak {
 	if t.peaks[0].sequence > sequence {
 		return &t.peaks[0]
@@ -273,7 +269,7 @@ func (t *tangle) step(o *Order, sequence, position uint32) {
 	}
 }
 
-// thin drops peaks and steps that no record can need any more.
+// prune drops the jumps whose skipped records have all completed.
 func (t *tangle) thin(o *Order) {
 	missing := make([]uint32, 0, t.size)
 	for _, l := range t.lanes {
@@ -287,7 +283,7 @@ func (t *tangle) thin(o *Order) {
 		}
 	}
 	slices.Sort(missing)
-	between := func(low, high uint32) bool { // is there a missing one from low to below high
+	between := func(low, high uint32) bool { // Is any sequence number in [low, high) pending?
 		i, _ := slices.BinarySearch(missing, low)
 		return i < len(missing) && missing[i] < high
 	}

@@ -7,33 +7,30 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// Tenants collects what becomes of the records of each tenant. It is an observer of a
-// simulation whose records have tenants.
-//
-// It keeps a few hundred bytes for each tenant who has records, and a bit for each
-// slot.
+// Tenants collects load and latency per tenant. Each active tenant takes up to about 1.5 kB, plus
+// one bit per slot.
 type Tenants struct {
 	warmup, end int64
 	all         []TenantLoad
-	words       int      // of reach, for each tenant
-	reach       []uint64 // which slots each tenant has used, a bit each
-	row         []uint8  // of each tenant in onSlots, from 1; 0: it is not watched
+	words       int      // bitset words per tenant
+	reach       []uint64 // bitset of the slots used by each tenant
+	row         []uint8  // 1-based row of each tenant in slotRecords; 0 if not watched
 	onSlots     [][]int64
 }
 
-// A TenantLoad is what became of one tenant's records.
+// A TenantLoad holds the metrics of one tenant.
 type TenantLoad struct {
 	Records int64
 	Bytes   int64            // 0 if unknown
-	Work    int64            // how long consumers were at them, ns
-	Late    int64            // records that were not done when the traffic ended
-	Latency CompactHistogram // from the application's send until done, ns, without the warm-up
+	Work    int64            // total processing time in ns
+	Late    int64            // records still pending when the traffic ended
+	Latency CompactHistogram // ns from send to completion, excluding the warm-up
 
-	there wide // how long its records were there within the run, ns
+	there wide // total time that records were pending during the run, in ns
 }
 
-// NewTenants returns a collector for so many tenants and slots. Latencies leave out
-// records that are sent before warmup; the traffic ends at duration.
+// NewTenants returns a collector for traffic that ends at duration. Latencies exclude records sent
+// before warmup.
 func NewTenants(tenants, slots int, warmup, duration int64) *Tenants {
 	words := (slots + 63) / 64
 	return &Tenants{
@@ -42,8 +39,7 @@ func NewTenants(tenants, slots int, warmup, duration int64) *Tenants {
 	}
 }
 
-// Watch makes the collector count the records of up to 255 tenants on each slot, and
-// returns it.
+// Watch enables per-slot record counts for up to 255 tenants and returns t.
 func (t *Tenants) Watch(tenants []int32, slots int) *Tenants {
 	t.row = make([]uint8, len(t.all))
 	for i, tenant := range tenants {
@@ -53,7 +49,7 @@ func (t *Tenants) Watch(tenants []int32, slots int) *Tenants {
 	return t
 }
 
-// Arrive implements the observer.
+// Arrive implements sim.Observer.
 func (t *Tenants) Arrive(b *partition.Batch, slots []int32, begun, done []int64) {
 	for i, tenant := range b.Tenant {
 		l := &t.all[tenant]
@@ -77,7 +73,7 @@ func (t *Tenants) Arrive(b *partition.Batch, slots []int32, begun, done []int64)
 	}
 }
 
-// add counts a record that has a time; others come again.
+// add skips deferred records, which Resolve reports later.
 func (t *Tenants) add(l *TenantLoad, sent, time, begun, done int64) {
 	if done == unknown {
 		return
@@ -89,28 +85,27 @@ func (t *Tenants) add(l *TenantLoad, sent, time, begun, done int64) {
 	}
 }
 
-// Resolve implements the observer.
+// Resolve implements sim.Observer.
 func (t *Tenants) Resolve(b *partition.Batch, _ []int32, begun, done []int64) {
 	for i, tenant := range b.Tenant {
 		l := &t.all[tenant]
 		if done[i] <= t.end {
-			l.Late-- // it was counted as one that waits
+			l.Late-- // Arrive counted the deferred record as late.
 		}
 		t.add(l, b.SendTimes()[i], b.Time[i], begun[i], done[i])
 	}
 }
 
-// Finish implements the observer.
+// Finish implements sim.Observer.
 func (t *Tenants) Finish() {}
 
-// Loads returns what became of each tenant's records.
+// Loads returns the metrics indexed by tenant.
 func (t *Tenants) Loads() []TenantLoad { return t.all }
 
-// Lag returns how many records of a tenant were there on average, those in work
-// included, until the traffic ended.
+// Lag returns a tenant's time-averaged number of waiting and in-progress records during the run.
 func (t *Tenants) Lag(tenant int) float64 { return t.all[tenant].there.float() / float64(t.end) }
 
-// SlotRecords returns the records of a tenant on each slot, nil unless it is watched.
+// SlotRecords returns a tenant's record count per slot, or nil if the tenant is not watched.
 func (t *Tenants) SlotRecords(tenant int) []int64 {
 	if t.row == nil || t.row[tenant] == 0 {
 		return nil
@@ -118,7 +113,7 @@ func (t *Tenants) SlotRecords(tenant int) []int64 {
 	return t.onSlots[t.row[tenant]-1]
 }
 
-// Work returns how long consumers were at records of all tenants, in ns.
+// Work returns the total processing time of all tenants in ns.
 func (t *Tenants) Work() (sum int64) {
 	for i := range t.all {
 		sum += t.all[i].Work
@@ -126,7 +121,7 @@ func (t *Tenants) Work() (sum int64) {
 	return sum
 }
 
-// Fanout returns how many slots the records of a tenant went to.
+// Fanout returns the number of slots used by a tenant.
 func (t *Tenants) Fanout(tenant int) int {
 	n := 0
 	for _, word := range t.reach[tenant*t.words : (tenant+1)*t.words] {
@@ -135,11 +130,10 @@ func (t *Tenants) Fanout(tenant int) int {
 	return n
 }
 
-// CompactHistogram is a [Histogram] for thousands of which there is room: a quantile is up to
-// 3.2 % off, and only buckets between the least and the largest number take memory.
-// The zero value is ready to use.
+// A CompactHistogram is a smaller [Histogram] whose quantiles are accurate to 3.2%. It allocates
+// buckets only for the observed range. The zero value is ready to use.
 type CompactHistogram struct {
-	first  int // bucket that counts begins with
+	first  int // bucket number of counts[0]
 	counts []uint32
 	n      int64
 	most   int64
@@ -147,7 +141,7 @@ type CompactHistogram struct {
 
 const roughBits = 4
 
-// Add counts a number, 0 or more, or [Never].
+// Add counts x, which must be non-negative or [Never].
 func (r *CompactHistogram) Add(x int64) {
 	r.n++
 	r.most = max(r.most, x)
@@ -162,8 +156,8 @@ func (r *CompactHistogram) Add(x int64) {
 	r.counts[at]++
 }
 
-// makeRoom makes room for a bucket and those of its power of two, and returns where
-// it is in counts.
+// grow extends counts to cover the power of two that contains bucket, and returns the bucket's
+// index.
 func (r *CompactHistogram) makeRoom(bucket int) int {
 	first := bucket >> roughBits << roughBits
 	end := first + 1<<roughBits
@@ -178,14 +172,13 @@ func (r *CompactHistogram) makeRoom(bucket int) int {
 	return bucket - first
 }
 
-// Count returns how many numbers were counted.
+// Count returns the number of values.
 func (r *CompactHistogram) Count() int64 { return r.n }
 
-// Max returns the largest number other than [Never], 0 if there are none.
+// Max returns the largest value other than [Never], or 0 if the histogram is empty.
 func (r *CompactHistogram) Max() int64 { return r.most }
 
-// Quantile returns the smallest number that at least a share q, in (0, 1], of all do
-// not exceed; NaN if there are no numbers.
+// Quantile returns the nearest-rank q-quantile for q in (0, 1], or NaN if the histogram is empty.
 func (r *CompactHistogram) Quantile(q float64) float64 {
 	if r.n == 0 {
 		return math.NaN()

@@ -10,56 +10,50 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 )
 
-// A Verdict is what is to be said of a balance, in one word.
+// A Verdict classifies how evenly load is distributed.
 type Verdict string
 
 const (
-	FewKeys Verdict = "few-keys" // too few distinct keys for any hash to be even
-	HotKey  Verdict = "hot-key"  // one key makes the imbalance
-	Uneven  Verdict = "uneven"   // a large imbalance, or a small one that is not chance
-	Fair    Verdict = "fair"     // nothing to see
+	FewKeys Verdict = "few-keys" // too few distinct keys to ensure an even spread
+	HotKey  Verdict = "hot-key"  // one key causes the imbalance
+	Uneven  Verdict = "uneven"   // the imbalance is large or statistically significant
+	Fair    Verdict = "fair"     // no problem found
 )
 
-// The limits between verdicts.
+// Thresholds used by [VerdictInput.Verdict].
 const (
-	FewKeysPerPartition = 10   // distinct keys per partition; fewer are few
-	UnevenImbalance     = 1.2  // larger is uneven whatever its cause
-	HotKeyExcess        = 0.5  // part of the excess that makes a key hot
-	Significance        = 0.01 // p below it is not chance
+	FewKeysPerPartition = 10   // minimum distinct keys per partition
+	UnevenImbalance     = 1.2  // largest acceptable imbalance
+	HotKeyExcess        = 0.5  // minimum [ExcessShare] of a hot key
+	Significance        = 0.01 // significance level for p-values
 )
 
-// VerdictInput are what a verdict is made of. Keys and loads are those that are placed
-// by key.
+// VerdictInput holds the statistics that determine a verdict. They cover only records that are
+// placed by key.
 type VerdictInput struct {
-	Unit       string // what is loaded: partition, shard, node, subtask
-	LoadUnit   string // what loads are made of: records, also if empty, or bytes
+	Unit       string // "partition", "shard", "node" or "subtask"
+	LoadUnit   string // "records" (the default) or "bytes"
 	Partitions int
-	Keys       int     // distinct
-	Load       int64   // of all partitions, at least 1
-	Imbalance  float64 // of the load
+	Keys       int     // number of distinct keys
+	Load       int64   // total load, at least 1
+	Imbalance  float64 // see [Imbalance]
 	Idle       int     // partitions without load
 	KeysMax    int     // most distinct keys on one partition
 
-	TopLoad int64 // of the heaviest key of all
+	TopLoad int64 // load of the largest key
 
-	// The heaviest key on the heaviest partition: its name as a reader should
-	// see it, its load, and [ExcessShare].
+	// Display name, load and [ExcessShare] of the largest key on the busiest partition.
 	HotKey       string
 	HotKeyLoad   int64
 	HotKeyExcess float64
 
-	PValue          float64 // of [KeyCounts]; NaN if undefined
-	ImbalancePValue float64 // of [Weights.PlacementTest]; NaN if not tested
+	PValue          float64 // from [KeyCounts]; NaN if undefined
+	ImbalancePValue float64 // from [Weights.PlacementTest]; NaN if not tested
 }
 
-// ExcessShare returns how much of a partition's excess over the mean load is one
-// key's doing: the part that would be gone if the key's records were spread over
-// all n partitions,
-//
-//	key · (1 - 1/n) / (load - mean)
-//
-// It is above 1 if the partition's other keys are lighter than their fair share,
-// and NaN if the partition has no excess.
+// ExcessShare returns the fraction of a partition's excess load that would disappear if one key
+// were spread over all n partitions: key · (1 - 1/n) / (load - mean). It can exceed 1, and is NaN
+// if load is not above mean.
 func ExcessShare(key, load int64, mean float64, n int) float64 {
 	if excess := float64(load) - mean; excess > 0 {
 		return float64(key) * (1 - 1/float64(n)) / excess
@@ -67,8 +61,8 @@ func ExcessShare(key, load int64, mean float64, n int) float64 {
 	return math.NaN()
 }
 
-// Verdict returns the verdict of [Figures.Judge] without its reason, which may
-// take some milliseconds to find.
+// Verdict returns the first of FewKeys, HotKey, Uneven and Fair that applies. It is cheaper than
+// [VerdictInput.Classify], which may take milliseconds.
 func (f VerdictInput) Verdict() Verdict {
 	chance := !(f.PValue < Significance) && !(f.ImbalancePValue < Significance)
 	switch {
@@ -83,7 +77,7 @@ func (f VerdictInput) Verdict() Verdict {
 	}
 }
 
-// hot reports whether one key makes the imbalance.
+// hot reports whether one key causes the imbalance.
 func (f VerdictInput) hot() bool {
 	return f.Imbalance > UnevenImbalance && f.HotKeyExcess >= HotKeyExcess
 }

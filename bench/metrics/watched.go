@@ -2,21 +2,21 @@ package metrics
 
 import "math/bits"
 
-// watched numbers some of many things densely: one bit for each, and a count for
-// every 64.
+// A denseIndex assigns consecutive indexes to a subset of the entities, using a bitset with prefix
+// counts.
 type watched struct {
 	all   bool
 	words []watchedWord
-	n     int // how many
+	n     int // size of the subset
 }
 
 type watchedWord struct {
 	set    uint64
-	before int32 // set in the words before
+	before int32 // number of bits set in earlier words
 }
 
-// newWatched returns those below n that are wanted; all if wanted is nil, or if
-// nearly all are.
+// newDenseIndex indexes the wanted entities in [0, n). It includes all of them if wanted is nil or
+// selects nearly all.
 func newWatched(n int, wanted func(int) bool) watched {
 	if wanted == nil {
 		return watched{all: true, n: n}
@@ -32,13 +32,13 @@ func newWatched(n int, wanted func(int) bool) watched {
 			w.n++
 		}
 	}
-	if w.n >= n-n/8 { // then numbering costs more than it saves
+	if w.n >= n-n/8 { // The memory saved would not justify the lookups.
 		return watched{all: true, n: n}
 	}
 	return w
 }
 
-// index returns the number of thing i, -1 if it is not watched.
+// index returns the index of entity i, or -1 if it is not in the subset.
 func (w *watched) index(i int32) int {
 	if w.all {
 		return int(i)
@@ -50,7 +50,6 @@ func (w *watched) index(i int32) int {
 	return int(word.before) + bits.OnesCount64(word.set&(1<<(uint(i)&63)-1))
 }
 
-// each calls f with each thing and its number.
 func (w *watched) each(f func(thing, index int)) {
 	if w.all {
 		for i := range w.n {

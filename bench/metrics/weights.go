@@ -8,14 +8,13 @@ import (
 	"slices"
 )
 
-// Weights keeps what figures need of the records of every key, in memory that
-// does not grow with the number of keys: the [PlacementKeys] heaviest keys one by
-// one, power sums of the others. The zero value is ready to use.
+// Weights summarises per-key record counts in bounded memory. It stores the [PlacementKeys]
+// largest counts and only power sums of the rest. The zero value is ready to use.
 type Weights struct {
 	Concentration
 	keys    int
 	records int64
-	most    int64 // of one key
+	most    int64 // records of the largest key
 	head    lightestFirst
 	split   []splitWeight
 	unit    int64 // greatest common divisor of all weights
@@ -25,8 +24,7 @@ type Weights struct {
 	}
 }
 
-// Add adds a key with the given number of records, zero or more. All records
-// together must be in the range of int64.
+// Add adds a key with a non-negative record count. The total must fit in an int64.
 func (w *Weights) Add(records int64) {
 	w.Concentration.Add(records)
 	w.keys++
@@ -62,9 +60,9 @@ type splitWeight struct {
 	parts   int
 }
 
-// AddSplit adds a key whose records are divided evenly among so many neighbouring
-// partitions, 1 or more, of which the first is random. All else of Weights takes it for
-// one key.
+// AddSplit adds a key whose records are divided evenly among parts ≥ 1 consecutive partitions,
+// starting at a random one. The split affects only random placements; other statistics count a
+// single key.
 func (w *Weights) AddSplit(records int64, parts int) {
 	w.Concentration.Add(records)
 	w.keys++
@@ -74,7 +72,6 @@ func (w *Weights) AddSplit(records int64, parts int) {
 	w.split = append(w.split, splitWeight{records, parts})
 }
 
-// place adds the weight to the loads.
 func (s splitWeight) place(loads []int64, source *rand.PCG) {
 	first, _ := bits.Mul64(source.Uint64(), uint64(len(loads)))
 	each, more := s.records/int64(s.parts), int(s.records%int64(s.parts))
@@ -87,7 +84,7 @@ func (s splitWeight) place(loads []int64, source *rand.PCG) {
 	}
 }
 
-// Records returns the records of all keys.
+// Records returns the total record count.
 func (w *Weights) Records() int64 { return w.records }
 
 // Heaviest returns the records of the heaviest key, 0 if none was added.
@@ -96,7 +93,7 @@ func (w *Weights) Heaviest() int64 { return w.most }
 // Keys returns how many keys were added.
 func (w *Weights) Keys() int { return w.keys }
 
-// heaviest returns the weights of the head, heaviest first.
+// heaviest returns the individually stored weights in descending order.
 func (w *Weights) heaviest() []int64 {
 	return slices.SortedFunc(slices.Values(w.head), func(a, b int64) int { return cmp.Compare(b, a) })
 }

@@ -2,7 +2,7 @@ package metrics
 
 import "math/bits"
 
-// wide is a sum of whole numbers that may exceed 64 bits.
+// uint128 holds sums of durations, which can overflow 64 bits.
 type wide struct{ high, low uint64 }
 
 func (w *wide) add(x uint64) {

@@ -6,16 +6,16 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// nobody is the member of a server without one: records only wait there.
+// noMember is the owner of unassigned partitions. Their records wait.
 const nobody = -1
 
-// aside holds records that wait beyond the next change, in the order in which
-// they arrived.
+// deferredRecords holds, in arrival order, the records that cannot be scheduled until a later
+// phase.
 type aside struct {
 	batch partition.Batch
 	slots []int32
 	works []int64
-	from  []int64 // when each may be begun: not before the member that is at it leaves
+	from  []int64 // earliest start times; an interrupted record waits until its consumer leaves the group
 }
 
 func (a *aside) len() int { return len(a.slots) }
@@ -34,7 +34,7 @@ func (a *aside) add(b *partition.Batch, i int, slot int32, work, from int64) {
 	a.from = append(a.from, from)
 }
 
-// appendOf appends value i of a column that may be missing.
+// appendOptional appends column[i] unless the column is nil.
 func appendOf[T any](to, column []T, i int) []T {
 	if column == nil {
 		return to
@@ -42,7 +42,7 @@ func appendOf[T any](to, column []T, i int) []T {
 	return append(to, column[i])
 }
 
-// keep drops all records but those that are later still.
+// keep retains only the records whose completion time is still Unknown.
 func (a *aside) keep(done []int64) {
 	b := &a.batch
 	b.Time = later(b.Time, done)
@@ -56,7 +56,7 @@ func (a *aside) keep(done []int64) {
 	a.works = later(a.works, done)
 	a.from = later(a.from, done)
 	if len(a.slots) == 0 {
-		*a = aside{} // there may have been millions
+		*a = aside{} // Free the buffers, which may be large.
 	}
 }
 
@@ -73,10 +73,8 @@ func later[T any](column []T, done []int64) []T {
 	return kept
 }
 
-// enter begins a phase: slots get their new owners, and what was set aside is
-// served as if it arrived now, in the order in which it did arrive. A partition
-// keeps its order: a member to whom it is handed begins when the record that the
-// member before was at is done.
+// enterPhase reassigns the slots and schedules the deferred records in arrival order. To preserve
+// partition order, a new owner waits until the previous owner has finished its current record.
 func (s *Sim) enter(next int) {
 	s.now = next
 	p := &s.phases[next]
@@ -87,7 +85,7 @@ func (s *Sim) enter(next int) {
 	for i := range s.servers {
 		v := &s.servers[i]
 		v.calm = -1
-		if v.free == v.held { // nothing was begun since
+		if v.free == v.held { // No record has started since the last handover, so cancel that wait.
 			v.free = v.before
 		}
 		v.held, v.before = 0, v.free
@@ -116,14 +114,14 @@ func (s *Sim) enter(next int) {
 	}
 }
 
-// settle serves what was set aside.
+// resolve schedules the deferred records and reports them to the observers.
 func (s *Sim) settle(now int64) {
 	a := &s.aside
 	n, entities := a.len(), a.batch.Entities()
 	begun, done := make([]int64, n), make([]int64, n)
 	for i, slot := range a.slots {
 		v := &s.servers[s.server[slot]]
-		if a.from[i] > now { // its member is at it still
+		if a.from[i] > now { // A stopped consumer still holds the record.
 			begun[i], done[i] = Unknown, Unknown
 			continue
 		}

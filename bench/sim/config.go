@@ -8,33 +8,31 @@ import (
 	"github.com/keyspread/keyspread/tenancy/fairqueue"
 )
 
-// A Config describes a topic and those who read it. All times are in
-// nanoseconds since the start of the run.
+// A Config describes the topics and their consumers. Times are in nanoseconds since the start of
+// the run.
 type Config struct {
-	Layout          partition.Layout // what the slots are at the beginning; Members below, not the layout, says how many read the first topic
-	Members         int              // of the consumer group of the first topic, from 1; it reads the topics without members of their own too
+	Layout          partition.Layout // initial topics; Layout[0].Members is ignored
+	Members         int              // size of the main group, which reads all topics without their own group
 	Threads         Threads
-	Assignor        Assignor // nil: [Deal]
+	Assignor        Assignor // nil means [RoundRobin]
 	AssignorChanges []AssignorChange
 	Service         Service
 	Speeds          []SpeedChange
 	Stops           []Stop
-	Resizes         []Resize // in rising order of time
+	Resizes         []Resize // in time order
 
-	// Fair makes servers take turns between tenants, instead of taking records in the
-	// order in which they arrived; costs are times at normal speed, in ns. A server then
-	// reads ahead as far as it must. Nothing may change hands during the run.
+	// Fair enables fair queuing between tenants, with unlimited read-ahead. A record's cost is its
+	// service time in ns. It cannot be combined with resizes, rebalances or assignor changes.
 	Fair *fairqueue.Options
 
-	// Quota holds servers back from tenants that are above their quotas. Nothing may
-	// change hands during the run.
+	// Quota throttles tenants at the consumers. It has the same restrictions as Fair.
 	Quota *ConsumerQuota
 
-	Seed     uint64 // random seed of the run
-	Duration int64  // of the run, above 0; what is left then is still worked off
+	Seed     uint64 // seed for service times
+	Duration int64  // must be positive; any remaining backlog is processed afterwards
 }
 
-// Threads says what a server is: who works on one record at a time.
+// Threads is the threading model of the consumers. Each thread is simulated as one server.
 type Threads int
 
 const (
@@ -42,7 +40,7 @@ const (
 	PerPartition                // one thread for each partition
 )
 
-// String returns the word of a scenario.
+// String returns the name used in scenario files.
 func (t Threads) String() string {
 	switch t {
 	case PerMember:
@@ -53,48 +51,44 @@ func (t Threads) String() string {
 	return fmt.Sprintf("Threads(%d)", int(t))
 }
 
-// Assignor says which member reads each slot of a layout, given who is in the
-// group. Members are numbered from 0: first those of the group of the first
-// topic, then, topic after topic, those of the groups of the others. It must name
-// members that are present and of the group of the slot's topic.
+// An Assignor returns the owner of each slot, or -1 for none. members is the size of the main
+// group. Members are numbered from 0: the main group first, then each topic's own group. An owner
+// must be present and belong to the group that reads the topic.
 type Assignor func(layout partition.Layout, members int, present []bool) []int32
 
-// A AssignorChange is another assignor, which the group has from a time on.
+// An AssignorChange switches the group to another assignor.
 type AssignorChange struct {
-	At       int64 // above 0, in rising order
+	At       int64 // must be positive and later than the previous change
 	Assignor Assignor
 }
 
-// A SpeedChange makes a member faster or slower from a time on, until the next one
-// for it.
+// A SpeedChange sets a member's processing speed until its next SpeedChange.
 type SpeedChange struct {
 	Member int
 	At     int64
-	Factor float64 // of the normal speed, from 0.000001 to 1000, taken in steps of 0.000001
+	Factor float64 // multiple of the normal speed, from 0.000001 to 1000, rounded to six decimals
 }
 
-// A Stop halts a member for a time. The record that it is at waits.
+// A Stop pauses a member, including its current record.
 //
-// With Rebalance the group waits for SessionTimeout, then gives its partitions to
-// the others. What the member had not finished by then, another does from the
-// beginning. It gets partitions again when it returns.
+// With Rebalance, the member's partitions are reassigned after SessionTimeout, and the new owner
+// restarts the interrupted record. The group rebalances again when the member returns.
 type Stop struct {
 	Member         int
-	From, To       int64 // To is after From; 0: it never returns, which takes Rebalance
+	From, To       int64 // To is 0 if the member never returns, which requires Rebalance
 	Rebalance      bool
-	SessionTimeout int64 // 0 or more; if To comes first, nobody notices
+	SessionTimeout int64 // a stop no longer than this causes no rebalance
 }
 
-// A Resize adds partitions. From At on slots are those of Layout, which has the
-// same topics as before with at least as many partitions each. Records that were
-// written before stay in their partition.
+// A Resize adds partitions. Layout must have the same topics as before, none with fewer
+// partitions. Existing records stay in their partitions.
 type Resize struct {
-	At        int64 // above 0
+	At        int64 // must be positive
 	Layout    partition.Layout
 	Migration Migration
 }
 
-// A ConfigError says which field of a [Config] makes no sense and why.
+// A ConfigError reports an invalid field of a [Config].
 type ConfigError struct {
 	Field   string // such as Stops[0].To
 	Problem string
@@ -110,7 +104,7 @@ func wrong(field, problem string, values ...any) error {
 const (
 	maxTime    = math.MaxInt64 / 4 // ns, 73 years
 	maxFactor  = 1000
-	speedUnit  = 1_000_000 // parts of the normal speed
+	speedUnit  = 1_000_000 // speeds are stored in millionths of the normal speed
 	maxMembers = 1 << 20
 )
 
@@ -142,7 +136,7 @@ func (c *Config) checkLayouts() error {
 			return wrong(fmt.Sprintf("Layout[%d]", i), "invalid topic with %d partitions and %d members", t.Partitions, t.Members)
 		}
 	}
-	if n := members(c.Layout, c.Members); n > maxMembers { // each of them takes memory
+	if n := members(c.Layout, c.Members); n > maxMembers {
 		return wrong("Layout", "the topics have %d members in total; the limit is %d", n, maxMembers)
 	}
 	before, at := c.Layout, int64(0)

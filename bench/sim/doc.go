@@ -1,8 +1,8 @@
-// Package sim plays what happens to the records of a topic and the members of
-// its consumer groups over time: when is each record begun, and when is it done?
+// Package sim simulates consumer groups. It computes when the processing of each record starts and
+// completes.
 //
-// Start with [New]: it takes a [Config] and observers, the collectors of package
-// metrics. Hand it batches and where a router placed them, then finish:
+// Call [New] with a [Config] and collectors from package metrics, push routed batches, then
+// finish:
 //
 //	latency := metrics.NewLatency(0)
 //	s, err := sim.New(config, latency)
@@ -13,23 +13,18 @@
 //	err = s.Finish()
 //	fmt.Println(latency.Total.Quantile(0.99))
 //
-// A server, which is a member or a partition, takes its records in the order in
-// which they arrive. A record is begun when it arrives or when the one before is
-// done, so that its end is known on arrival and no queue of events is needed. A
-// member that slows down, stops or comes back does so at a time known in
-// advance. Where partitions are added or change hands, records that have not
-// begun by then are set aside, in the order of their arrival, and go to their new
-// servers; they stay in their partition, as Kafka never moves what is written. A
-// [Migration] says whether records that come later wait for them. Where nothing changes
-// hands servers may take turns between tenants instead, see Config.Fair.
+// A slot is a partition, numbered consecutively across all topics. A server, as in queueing
+// theory, is a consumer thread that processes one record at a time. Servers are FIFO unless
+// [Config.Fair] is set, and speed changes are known in advance. A record's completion time can
+// therefore be computed on arrival, without an event queue.
 //
-// Times are whole nanoseconds. How long a record takes is drawn from its name
-// (see [partition.Draw]), so that all strategies meet the same records, and the
-// size of batches changes nothing.
+// Resizes and rebalances divide the run into phases. A record that cannot start in the current
+// phase is deferred and scheduled on its partition's next owner.
 //
-// What the model leaves out: brokers, replication and the network (a record is
-// there when it is sent), fetching and committing in batches, retries, the pause
-// of all members in a rebalance (only who is handed a partition waits for the
-// record that is in work), and the delay with which producers learn of new
+// Times are integer nanoseconds. Service times depend on a record's position in the stream (see
+// [partition.Draw]), so they are the same for every strategy and batch size.
+//
+// The model omits brokers, replication, network delay, fetch and commit batching, retries,
+// group-wide rebalance pauses (unless given as stops), and the delay before producers see new
 // partitions.
 package sim

@@ -7,25 +7,24 @@ import (
 	"github.com/keyspread/keyspread/tenancy"
 )
 
-// An ConsumerQuota is the quota of each tenant at each server: what is above it is in the topic
-// and stays there. A server that takes turns between tenants goes on with the others. One
-// that does not must wait, since it can take nothing that arrived later.
+// A ConsumerQuota limits each tenant's rate at each server. Throttled records stay in the topic.
+// With fair queuing the server continues with other tenants; otherwise a throttled record blocks
+// all later ones.
 type ConsumerQuota struct {
-	New   func() tenancy.Admission // of one server; it delays, and rejects nothing
-	Bytes bool                     // what it counts, else records
+	New   func() tenancy.Admission // creates the limiter for one server; it must not reject records
+	Bytes bool                     // count bytes instead of records
 }
 
-// An inlet is what a server has not taken in yet.
+// A throttleQueue holds a server's records until the quota admits them.
 type inlet struct {
 	tenancy.Admission
 	bytes      bool
-	overtaking bool // of records that are held back, by those of other tenants
+	overtaking bool // other tenants may overtake a throttled record
 	last       int64
 	held       heldRecords
-	count      int64 // of all that arrived
+	count      int64 // number of arrivals
 }
 
-// arrive decides when a record comes in.
 func (in *inlet) arrive(now int64, r waitingRecord) {
 	units := int64(1)
 	if in.bytes {
@@ -40,8 +39,8 @@ func (in *inlet) arrive(now int64, r waitingRecord) {
 	heap.Push(&in.held, heldRecord{at, in.count, r})
 }
 
-// takeIn lets in what comes first, if that is before a time, and reports whether there
-// is such a record.
+// admitNext admits the earliest throttled records if they are due before the given time, and
+// reports whether it did.
 func (l *line) takeIn(before int64) bool {
 	if l.intake == nil || l.intake.next() >= before {
 		return false
@@ -50,7 +49,6 @@ func (l *line) takeIn(before int64) bool {
 	return true
 }
 
-// takeInUntil lets in what comes up to a time.
 func (l *line) takeInUntil(now int64) {
 	if l.intake == nil {
 		return
@@ -61,7 +59,7 @@ func (l *line) takeInUntil(now int64) {
 	}
 }
 
-// next returns when the next record comes in.
+// next returns the earliest admission time.
 func (in *inlet) next() int64 {
 	if len(in.held) == 0 {
 		return math.MaxInt64
@@ -71,7 +69,7 @@ func (in *inlet) next() int64 {
 
 type heldRecord struct {
 	at     int64
-	number int64 // in the order of arrival
+	number int64 // arrival position, used to break ties
 	waitingRecord
 }
 

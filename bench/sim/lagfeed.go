@@ -2,33 +2,29 @@ package sim
 
 import "github.com/keyspread/keyspread/partition"
 
-// A LagFeed tells how far consumers are behind while a run goes on, as monitoring
-// would tell producers. It is an observer.
-//
-// It keeps 16 bytes for each record that is not done, or was not at the time of the
-// last question.
+// A LagFeed is an [Observer] that provides consumer lag during the run, for lag-aware routers. It
+// stores 16 bytes for each record until a call to At finds it completed.
 type LagFeed struct {
 	slots []fedSlot
-	queue []int // scratch
+	queue []int // scratch space for Resolve
 }
 
-// A fedSlot has the records of a slot, which are done in the order of their arrival.
+// A feedSlot holds the records of one slot, which complete in FIFO order.
 type fedSlot struct {
 	records []fedRecord
-	arrived int // how many of them had arrived at the last time that was asked about
-	later   int // the first that may have no time yet
+	arrived int // number of records that had arrived at the last query time
+	later   int // index of the first record whose completion time may be Unknown
 }
 
 type fedRecord struct{ time, done int64 }
 
-// NewLagFeed returns one for so many slots.
+// NewLagFeed returns a feed for the given number of slots.
 func NewLagFeed(slots int) *LagFeed {
 	return &LagFeed{slots: make([]fedSlot, slots), queue: make([]int, slots)}
 }
 
-// At writes how many records of each slot, up to the length of lag, had arrived by a
-// time and were not done. Times never fall, and all records that arrive until then
-// must have been pushed.
+// At fills lag with the number of pending records per slot at time t. t must not decrease between
+// calls, and all records up to t must have been pushed.
 func (f *LagFeed) At(t int64, lag []int64) {
 	for i := range lag {
 		lag[i] = f.slots[i].at(t)

@@ -5,28 +5,26 @@ import (
 	"github.com/keyspread/keyspread/tenancy/fairqueue"
 )
 
-// lines are what servers have that choose among the records that wait. Which one is next
-// depends on what arrives until then, so that records have no times on arrival: batches
-// are kept and handed to observers, in the order in which they arrived, when all of their
-// records have.
+// serverQueues holds pending records when fair queuing or quotas are enabled. Completion times
+// then depend on later arrivals, so each batch is buffered until all its records are scheduled.
+// Observers receive the batches in arrival order.
 type lines struct {
-	of      []line // each server
+	of      []line
 	sent    []*sentBatch
-	free    []*sentBatch // to be used again
-	records int          // in sent
-	patient int          // how many there were after the last look at all servers
+	free    []*sentBatch // batches available for reuse
+	records int          // number of buffered records
+	patient int          // value of records after the last catchUp
 
 	arrived   int64 // number of records so far
 	reordered bool
 }
 
-// A line is what waits for a server.
 type line struct {
 	*fairqueue.Queue[waitingRecord]
-	fair   bool   // between tenants; else the queue knows only one
-	since  int64  // when the first record came since there was none
-	last   int64  // number of the record that was begun last
-	intake *inlet // nil if all records come in when they arrive
+	fair   bool   // if false, all tenants share one FIFO queue
+	since  int64  // when the queue last became non-empty
+	last   int64  // arrival position of the most recently started record
+	intake *inlet // nil without a quota
 }
 
 type waitingRecord struct {
@@ -36,7 +34,6 @@ type waitingRecord struct {
 	work   int64
 }
 
-// join puts a record at the end of the line.
 func (l *line) join(now int64, r waitingRecord) {
 	if l.Len() == 0 {
 		l.since = now
@@ -48,16 +45,16 @@ func (l *line) join(now int64, r waitingRecord) {
 	}
 }
 
-// A sentBatch is a copy of a batch, with the columns for observers.
+// A bufferedBatch is a copy of a batch, with the results for the observers.
 type sentBatch struct {
 	partition.Batch
 	slots       []int32
 	begun, done []int64
-	first       int64 // number of its first record, in arrival order
-	open        int   // records without a time
+	first       int64 // arrival position of the first record
+	open        int   // number of records not yet scheduled
 }
 
-// newLines returns those of servers, nil if they take records as they arrive.
+// newServerQueues returns nil if neither fair queuing nor quotas are enabled.
 func newLines(turns *fairqueue.Options, intake *ConsumerQuota, servers int) *lines {
 	if turns == nil && intake == nil {
 		return nil
@@ -80,7 +77,6 @@ func newLines(turns *fairqueue.Options, intake *ConsumerQuota, servers int) *lin
 // Reordered reports whether fair queuing made a server take records out of arrival order.
 func (s *Sim) Reordered() bool { return s.lines != nil && s.lines.reordered }
 
-// lineUp lets records wait.
 func (s *Sim) lineUp(b *partition.Batch, slots []int32, works []int64) {
 	f := s.lines
 	of := f.keep(b, slots)
@@ -103,7 +99,7 @@ func (s *Sim) lineUp(b *partition.Batch, slots []int32, works []int64) {
 	}
 }
 
-// catchUp lets all servers work until a time, and hands on what has times.
+// catchUp runs all servers until now and passes fully scheduled batches to the observers.
 func (s *Sim) catchUp(now int64) {
 	f := s.lines
 	for server := range f.of {
@@ -122,13 +118,13 @@ func (s *Sim) catchUp(now int64) {
 	f.patient = f.records
 }
 
-// workUntil lets a server begin all that it begins before a time: what arrives at that
-// time may still be next.
+// workUntil schedules the records that start strictly before now. A record arriving at now could
+// still change later choices.
 func (s *Sim) workUntil(server int32, now int64) {
 	v, l := &s.servers[server], &s.lines.of[server]
 	for l.Len() > 0 || l.takeIn(now) {
 		start := s.awake(v, max(v.free, l.since))
-		l.takeInUntil(min(start, now-1)) // who comes later may still be before the others
+		l.takeInUntil(min(start, now-1)) // Records admitted by start compete to be next.
 		if start >= now {
 			return
 		}
@@ -148,7 +144,7 @@ func (s *Sim) workUntil(server int32, now int64) {
 	}
 }
 
-// awake returns when a server that is free from a time on is not stopped.
+// resumeTime returns the first time, no earlier than at, when v is not stopped.
 func (s *Sim) awake(v *server, at int64) int64 {
 	stretches := s.speeds[v.member]
 	i := int(v.stretch)
@@ -161,7 +157,6 @@ func (s *Sim) awake(v *server, at int64) int64 {
 	return at
 }
 
-// keep copies a batch.
 func (f *lines) keep(b *partition.Batch, slots []int32) *sentBatch {
 	of := new(sentBatch)
 	if n := len(f.free); n > 0 {

@@ -6,32 +6,26 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A Migration is how a topic comes by more partitions: what the records that are
-// sent after a [Growth] wait for. Their partitions are those of its layout in any
-// case, and whoever reads a partition takes its records in the order of their
-// times.
+// A Migration determines whether records sent after a [Resize] wait for older records. It does not
+// affect their placement.
 type Migration int
 
 const (
-	// AtOnce: for nothing. Partitions are added and producers go on. A key that moves
-	// may have records in two partitions, and the later ones may be done first.
+	// AtOnce adds partitions without waiting. Records of a key that moves may be processed out of
+	// order.
 	AtOnce Migration = iota
 
-	// DrainFirst: until all records are done that were sent before. Producers pause for
-	// so long and then send what they hold, so that no order is lost. Records that they
-	// hold count as lag of the partition that they are for.
+	// DrainFirst pauses the producers until all older records have completed, which preserves
+	// order. Records buffered by a producer count as lag on their target partition.
 	DrainFirst
 
-	// NewTopic: until those of the same entity are done that were sent before, of the key
-	// unless the stream says otherwise. Producers go on at once, with another topic that
-	// has the new partitions, and the group reads both until the old one is done.
-	// Partition n of both has one reader, who takes the old records first and stands
-	// still at a new one whose key has old ones elsewhere. It can know that, since
-	// nothing is added to the old topic any more.
+	// NewTopic switches the producers to a new, larger topic at once. One consumer reads partition
+	// n of both topics, old records first. It blocks on a new record until all old records of the
+	// same entity have completed.
 	NewTopic
 )
 
-// String returns the word of a scenario.
+// String returns the name used in scenario files.
 func (m Migration) String() string {
 	switch m {
 	case AtOnce:
@@ -44,26 +38,23 @@ func (m Migration) String() string {
 	return fmt.Sprintf("Migration(%d)", int(m))
 }
 
-// everybody stands for all entities where they wait together.
+// allEntities is the only backlog key of a DrainFirst barrier.
 const everybody = 0
 
-// A barrier keeps records back that are sent from a time on until older ones are
-// done.
+// A barrier blocks records sent after a resize until older records have completed.
 type barrier struct {
 	at     int64
-	single bool            // entities wait for their own records
-	older  map[int32]older // what was not done at that time, by entity
-	open   int             // records of them that have no time yet
-	last   int64           // when the last of the others is done
+	single bool            // a record waits only for its own entity
+	older  map[int32]older // records pending at the resize, by entity
+	open   int             // backlog records with an Unknown completion time
+	last   int64           // latest known completion time
 }
 
-// older are records that are waited for.
 type older struct {
-	open int   // that have no time yet
-	done int64 // when the last of the others is done
+	open int   // records with an Unknown completion time
+	done int64 // latest known completion time
 }
 
-// barriers returns those of the growths.
 func (c *Config) barriers() (list []*barrier) {
 	for _, g := range c.Resizes {
 		if g.Migration != AtOnce {
@@ -73,7 +64,7 @@ func (c *Config) barriers() (list []*barrier) {
 	return list
 }
 
-// who returns for whom a record of an entity is waited; ok is false if for nobody.
+// backlogKey returns the entity's key in w.backlogs. ok is false if the barrier does not apply.
 func (w *barrier) who(entity int32) (who int32, ok bool) {
 	if w.single {
 		return entity, entity >= 0
@@ -81,7 +72,7 @@ func (w *barrier) who(entity int32) (who int32, ok bool) {
 	return everybody, true
 }
 
-// arrive takes note of records that were sent before and are not done by then.
+// arrive adds the records that are still pending at the resize to the backlog.
 func (w *barrier) arrive(entities []int32, done []int64) {
 	for i, end := range done {
 		if end <= w.at {
@@ -101,7 +92,7 @@ func (w *barrier) arrive(entities []int32, done []int64) {
 	}
 }
 
-// settle takes note of when a record is done that had no time.
+// resolve records the completion time of a deferred backlog record.
 func (w *barrier) settle(entity int32, done int64) {
 	if who, ok := w.who(entity); ok {
 		o := w.older[who]
@@ -113,7 +104,7 @@ func (w *barrier) settle(entity int32, done int64) {
 	}
 }
 
-// opens returns when a record of an entity may be begun, Later if that is not known.
+// earliestStart returns when the barrier opens for an entity, or Unknown.
 func (w *barrier) opens(entity int32) int64 {
 	who, ok := w.who(entity)
 	if !ok {
@@ -125,10 +116,9 @@ func (w *barrier) opens(entity int32) int64 {
 	return Unknown
 }
 
-// closed reports whether the barrier keeps any record back that is sent at a time.
+// closed reports whether the barrier may block a record sent at time t.
 func (w *barrier) closed(t int64) bool { return w.at <= t && (w.open > 0 || w.last > t) }
 
-// keptBack reports whether any barrier is closed.
 func (s *Sim) keptBack(t int64) bool {
 	for _, w := range s.barriers {
 		if w.closed(t) {
@@ -138,7 +128,7 @@ func (s *Sim) keptBack(t int64) bool {
 	return false
 }
 
-// opens returns when the barriers let a record be begun.
+// earliestStart returns when all barriers are open for a record.
 func (s *Sim) opens(entity int32, sent int64) (at int64) {
 	for _, w := range s.barriers {
 		if w.at <= sent {
@@ -148,7 +138,7 @@ func (s *Sim) opens(entity int32, sent int64) (at int64) {
 	return at
 }
 
-// serveKeptBack is serve for records that wait for older ones.
+// serveBehindBarrier is like serve, but makes records wait for the barriers.
 func (s *Sim) serveKeptBack(b *partition.Batch, slots []int32, works []int64) {
 	entities := b.Entities()
 	for i, time := range b.Time {
@@ -165,7 +155,7 @@ func (s *Sim) serveKeptBack(b *partition.Batch, slots []int32, works []int64) {
 	}
 }
 
-// waitedFor tells barriers to come of records that were served.
+// addToBarriers reports scheduled records to the barriers of future resizes.
 func (s *Sim) waitedFor(b *partition.Batch) {
 	for _, w := range s.barriers {
 		if b.Time[0] < w.at {
@@ -174,7 +164,6 @@ func (s *Sim) waitedFor(b *partition.Batch) {
 	}
 }
 
-// settled tells barriers that a record that was set aside has a time.
 func (s *Sim) settled(entity int32, sent, done int64) {
 	for _, w := range s.barriers {
 		if sent < w.at {

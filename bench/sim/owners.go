@@ -2,7 +2,7 @@ package sim
 
 import "github.com/keyspread/keyspread/partition"
 
-// members returns how many members all groups have together.
+// totalMembers returns the size of all groups together, given the size of the main group.
 func members(l partition.Layout, first int) int {
 	for i, t := range l {
 		if i > 0 {
@@ -12,9 +12,8 @@ func members(l partition.Layout, first int) int {
 	return first
 }
 
-// RoundRobin gives the partitions of a group, topic after topic, to its present members
-// in turn, as Kafka's round-robin assignor does for a group in which everybody
-// subscribes to all of its topics. A slot of a group that nobody is in gets -1.
+// RoundRobin is an [Assignor] that matches Kafka's round-robin assignor when all members of a
+// group have the same subscription.
 func RoundRobin(l partition.Layout, group int, present []bool) []int32 {
 	owners := make([]int32, 0, l.Slots())
 	var main []int32
@@ -23,7 +22,7 @@ func RoundRobin(l partition.Layout, group int, present []bool) []int32 {
 			main = append(main, int32(m))
 		}
 	}
-	dealt := 0 // partitions of the main group
+	dealt := 0 // partitions assigned in the main group so far
 	following := group
 	for i, t := range l {
 		deck, next := main, &dealt

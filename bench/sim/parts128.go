@@ -2,10 +2,9 @@ package sim
 
 import "math/bits"
 
-// work128 is work in nanoseconds times parts of the normal speed.
+// work128 is an exact amount of work: nanoseconds multiplied by a speed in millionths.
 type work128 struct{ high, low uint64 }
 
-// parts returns the work that is done in a time at a speed.
 func parts(time int64, speed uint64) work128 {
 	high, low := bits.Mul64(uint64(time), speed)
 	return work128{high, low}
@@ -15,15 +14,14 @@ func (w work128) less(other work128) bool {
 	return w.high < other.high || w.high == other.high && w.low < other.low
 }
 
-// minus returns what is left of w when less than it is done.
 func (w work128) minus(done work128) work128 {
 	low, borrow := bits.Sub64(w.low, done.low, 0)
 	high, _ := bits.Sub64(w.high, done.high, borrow)
 	return work128{high, low}
 }
 
-// over returns how long w takes at a speed, rounded up to whole nanoseconds; ok is
-// false if that is out of range.
+// duration returns the time in ns that w takes at the given speed, rounded up. ok is false on
+// overflow.
 func (w work128) over(speed uint64) (time int64, ok bool) {
 	if w.high >= speed {
 		return 0, false

@@ -29,15 +29,15 @@ func (t tally) plus(u tally) tally { return tally{t.sum + u.sum, t.squares + u.s
 
 // A peakMeter finds the [Peak] of one server.
 type peakMeter struct {
-	open   tally       // of the current second
-	end    int64       // of that second, ns
+	open   tally       // arrivals in the current second
+	end    int64       // end of the current second, in ns
 	levels []peakLevel // intervals of level i last 2^i seconds
 	peak   Peak
 }
 
 // A peakLevel holds two consecutive intervals, so that its windows overlap by half.
 type peakLevel struct {
-	index             int64 // of current
+	index             int64 // interval number of current
 	previous, current tally
 }
 
@@ -100,7 +100,7 @@ func (s *Sim) closeMeter(server int) {
 }
 
 func (s *Sim) considerPeak(server int, from, to int64, t tally) {
-	root := t.sum / math.Sqrt(t.squares) // of the number of equal records that vary as much
+	root := t.sum / math.Sqrt(t.squares) // square root of the effective record count
 	if !(root > noiseMargin) || s.servers[server].member == nobody {
 		return
 	}

@@ -10,16 +10,15 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A phase is a stretch of the run in which slots, members and who owns what stay
-// the same.
+// A phase is a period with a constant layout, membership and assignment.
 type phase struct {
 	from    int64
-	present []bool  // who is in the group
-	owner   []int32 // of each slot of the last layout; -1 where there is no such partition yet
-	slot    []int32 // of the last layout, for each slot of the phase's own; nil if they are the same
+	present []bool  // group membership by member
+	owner   []int32 // member by final slot; -1 if unassigned or not yet created
+	slot    []int32 // maps this phase's slots to final slots; nil if they are equal
 }
 
-// phases cuts the run at its growths, rebalances and changes of assignor.
+// phases divides the run at every resize, rebalance and assignor change.
 func (c *Config) phases() ([]phase, error) {
 	count := members(c.Layout, c.Members)
 	times := []int64{0}
@@ -66,7 +65,7 @@ func (c *Config) phases() ([]phase, error) {
 	return all, nil
 }
 
-// absence returns from when to when a stopped member is out of the group.
+// absence returns the period in which a stopped member is out of the group.
 func (s *Stop) absence() (leave, back int64, away bool) {
 	leave, back = s.From+s.SessionTimeout, s.To
 	if back == 0 {
@@ -75,7 +74,6 @@ func (s *Stop) absence() (leave, back int64, away bool) {
 	return leave, back, s.Rebalance && leave < back
 }
 
-// layoutAt returns the layout at a time.
 func (c *Config) layoutAt(t int64) partition.Layout {
 	l := c.Layout
 	for _, g := range c.Resizes {
@@ -86,7 +84,7 @@ func (c *Config) layoutAt(t int64) partition.Layout {
 	return l
 }
 
-// own fills in who owns what, given the layout of the phase and the last one.
+// assign sets p.owner and p.slot, given the phase's layout l and the final layout.
 func (c *Config) own(p *phase, l, last partition.Layout) error {
 	owners := c.Assignor
 	for _, r := range c.AssignorChanges {
@@ -108,7 +106,7 @@ func (c *Config) own(p *phase, l, last partition.Layout) error {
 	p.slot = make([]int32, 0, len(owned))
 	same, start, following := true, 0, c.Members
 	for i, t := range l {
-		low, high := 0, c.Members // of the members that may own it
+		low, high := 0, c.Members // range of members eligible for this topic
 		if i > 0 && t.Members > 0 {
 			low, high = following, following+t.Members
 			following = high
@@ -132,14 +130,14 @@ func (c *Config) own(p *phase, l, last partition.Layout) error {
 	return nil
 }
 
-// A stretch is a time in which the speed of a member stays the same.
+// A speedInterval is a period in which a member's speed is constant.
 type stretch struct {
 	from  int64
-	speed uint64 // in parts of a million of the normal one
+	speed uint64 // millionths of the normal speed; 0 while stopped
 }
 
-// speeds returns the stretches of each member, from 0 on; behind the last one
-// stands another at the end of time.
+// speeds returns each member's speed intervals. Each list starts at time 0 and ends with a
+// sentinel at math.MaxInt64.
 func (c *Config) speeds() [][]stretch {
 	all := make([][]stretch, members(c.Layout, c.Members))
 	for m := range all {
@@ -186,9 +184,9 @@ func (c *Config) speedsOf(member int) []stretch {
 	return append(all, stretch{math.MaxInt64, 0})
 }
 
-// finish returns when a record is really begun and done on which a member works
-// from a time on, how long the member is at it, and the stretch in which it ends.
-// What never happens has [Later]; ok is false then.
+// schedule processes a record across speed changes, beginning no earlier than start, in interval
+// at. It returns the start and completion times, the time spent working and the index of the final
+// interval. If the record never completes, done is [Unknown] and ok is false.
 func finish(stretches []stretch, at int, start, work int64) (begun, done, busy int64, end int, ok bool) {
 	for stretches[at].speed == 0 || stretches[at+1].from <= start {
 		at++
@@ -220,8 +218,7 @@ func finish(stretches []stretch, at int, start, work int64) (begun, done, busy i
 
 var errNever = fmt.Errorf("the consumers are too slow: processing would take more than %d years", 2*maxTime/(365*24*3600*second))
 
-// SlotStartTimes returns from when on each slot exists, by the last layout of the run,
-// which is how observers know slots.
+// SlotStartTimes returns the creation time of each slot of the final layout.
 func (c *Config) SlotStartTimes() []int64 {
 	last := c.layoutAt(math.MaxInt64)
 	since := make([]int64, 0, last.Slots())

@@ -7,44 +7,41 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A Service says how long a server works on a record at normal speed.
+// A Service describes the processing time of a record at normal speed. Rate must be from 0.0001 to
+// 1e7 records/s or from 1000 to 1e9 bytes/s.
 type Service struct {
 	Distribution Distribution
-	Rate         float64    // what a server that never waits does in a second on average: 0.0001 to 1e7 records, or 1000 to 1e9 bytes; 0 for quantiles
-	PerByte      bool       // Rate counts bytes; the stream must know sizes
-	Quantiles    []Quantile // in rising order, the last of share 1; only for Quantiles
+	Rate         float64    // mean throughput of one server; 0 with FromQuantiles
+	PerByte      bool       // Rate is in bytes/s; the stream must have record sizes
+	Quantiles    []Quantile // for FromQuantiles only; ascending, ending with share 1
 }
 
-// A Distribution is how service times vary.
+// A Distribution is a type of service time distribution.
 type Distribution int
 
 const (
 	Constant      Distribution = iota // every record, or every byte, takes the same time
-	Exponential                       // times of a record follow the exponential law
-	FromQuantiles                     // times are drawn from a distribution function given by points
+	Exponential                       // exponentially distributed times
+	FromQuantiles                     // times interpolated from Service.Quantiles
 )
 
-// A Quantile is a point of a distribution function: the share of records that
-// take no longer than a time. Between points the function is a straight line; it
-// begins at share 0 and the time of the first point, or at no time at all if the
-// first share is above 0.
+// A Quantile states that a Share of the records take at most Time. The distribution is
+// interpolated linearly between quantiles. If the first share is above 0, it starts at (0, 0).
 type Quantile struct {
 	Share float64 // 0 to 1
 	Time  int64   // ns, 0 to an hour
 }
 
-// serviceStream is the stream of [partition.Draw] for service times: they belong
-// to the record, so that all strategies meet the same ones.
+// serviceStream is the [partition.Draw] stream for service times.
 const serviceStream = 200
 
-// maxService bounds a single service time, ns: longer than the longest that the
-// limits of Service allow, a record of 2 GiB at 1,000 bytes/s or the tail of an
-// exponential at one record in 10,000 s, so that none is cut short.
+// maxService caps one service time, in ns. It is high enough that no valid Service reaches it,
+// even with a 2 GiB record at 1,000 bytes/s.
 const maxService = 100_000_000 * second // 3 years
 
 const second = 1_000_000_000
 
-// Mean returns the mean time of a record in ns; of a byte with PerByte.
+// Mean returns the mean service time in ns per record, or per byte if PerByte is set.
 func (s Service) Mean() float64 {
 	if s.Distribution != FromQuantiles {
 		return second / s.Rate
@@ -111,20 +108,20 @@ func (s Service) checkQuantiles() error {
 	return nil
 }
 
-// A clock draws service times.
+// A serviceSampler draws service times.
 type clock struct {
 	Service
 	seed    uint64
-	mean    float64 // ns, of a record or a byte
+	mean    float64 // ns per record or byte
 	columns []int64
 	pieces  []piece
 }
 
-// A piece is one straight line of the inverse distribution function.
+// A segment is a linear piece of the inverse CDF.
 type piece struct {
-	to          uint64 // the last draw that belongs to it
+	to          uint64 // largest random value in the segment
 	share, time float64
-	slope       float64 // ns for each unit of the draw
+	slope       float64 // ns per unit of the random value
 }
 
 func newClock(s Service, seed uint64) clock {
@@ -150,7 +147,7 @@ func newClock(s Service, seed uint64) clock {
 	return c
 }
 
-// constant returns the time of every record, 0 if they differ.
+// constant returns the service time if it is the same for all records, or 0.
 func (c *clock) constant() int64 {
 	if c.Distribution == Constant && !c.PerByte {
 		return toTime(c.mean)
@@ -158,8 +155,7 @@ func (c *clock) constant() int64 {
 	return 0
 }
 
-// times returns the service time of each record of a batch, 1 or more. The column
-// is used again.
+// times returns a positive service time for each record. The next call reuses the slice.
 func (c *clock) times(b *partition.Batch) []int64 {
 	n := b.Len()
 	if cap(c.columns) < n {
@@ -212,18 +208,17 @@ func (c *clock) fromQuantiles(draw uint64) int64 {
 // toTime rounds to whole nanoseconds, 1 to maxService.
 func toTime(ns float64) int64 { return max(1, min(maxService, int64(ns+0.5))) }
 
-// exponential returns -ln(u), which follows the exponential law of mean 1 where u
-// is uniform: the draw over 2^64, rounded to 53 significant bits. It falls with
-// the draw, so that where the mean is longer every record takes longer.
+// exponential maps a uniform 64-bit value to an exponential variable with mean 1. It computes
+// -ln(u) for u = draw/2⁶⁴, using a table for speed.
 //
-// With u = 2^-k · m, 1 ≤ m < 2, and m = centre · (1 + d), |d| ≤ 2^-9, where centre
-// is that of the 256th part of [1, 2) with m in it,
+// Write u = 2^-k · centre · (1 + d), where centre is the nearest of 256 table entries in [1, 2)
+// and |d| ≤ 2^-9. Then
 //
-//	-ln(u) = k · ln 2 - ln(centre) - d + d²/2 - d³/3 + …
+//	-ln(u) ≈ k · ln 2 - ln(centre) - d + d²/2 - d³/3
 //
-// and what is left out is below 4e-12.
+// with an error below 4e-12.
 func exponential(draw uint64) float64 {
-	const fraction, bias = 52, 1023 // of a float64
+	const fraction, bias = 52, 1023 // float64 mantissa bits and exponent bias
 	f := math.Float64bits(float64(int64(draw>>1 | 1)))
 	part := &logarithms[f>>(fraction-8)&0xff]
 	m := math.Float64frombits(f&(1<<fraction-1) | bias<<fraction)
@@ -240,7 +235,7 @@ var logarithms = func() (table [256]struct{ inverse, log float64 }) {
 	return table
 }()
 
-// powers are the logarithms of powers of two.
+// powers[k] is ln(2^k).
 var powers = func() (table [64]float64) {
 	for k := range table {
 		table[k] = float64(k) * math.Ln2

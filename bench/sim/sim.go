@@ -7,46 +7,46 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A Sim works off a stream of records. It is for one goroutine.
+// A Sim is one simulation run. It is not safe for concurrent use.
 type Sim struct {
 	config    Config
-	layout    partition.Layout // the last one
+	layout    partition.Layout // final layout
 	clock     clock
 	phases    []phase
-	speeds    [][]stretch // of members
+	speeds    [][]stretch // by member
 	observers []Observer
 
-	now     int     // index of the phase
-	change  int64   // when the next one begins
-	server  []int32 // of each slot
+	now     int     // index of the current phase
+	change  int64   // start of the next phase
+	server  []int32 // server index by slot
 	servers []server
-	meters  []peakMeter // of each server
-	handed  []int64     // when the last record of each slot that has a time is done; nil unless partitions change hands
+	meters  []peakMeter // by server
+	handed  []int64     // latest known completion time by slot; nil if slots never change servers
 
-	lines    *lines // nil if servers take records as they arrive
+	lines    *lines // nil without fair queuing and quotas
 	aside    aside
 	barriers []*barrier
 	err      error
 
-	begun, done []int64 // columns for observers
+	begun, done []int64 // buffers passed to the observers
 	slots       []int32
 	part        partition.Batch
 }
 
-// A server works on one record at a time.
+// A server is a consumer thread. It processes one record at a time.
 type server struct {
-	free int64 // when what it has is done
-	calm int64 // a record that it begins next and has done by now takes just its service time; -1 if none
-	work int64 // of all that it was given, at normal speed
+	free int64 // when the last scheduled record completes
+	calm int64 // records completing by this time can skip serveGeneral; -1 if none can
+	work int64 // total service time at normal speed
 
-	held   int64 // when the partitions that it was handed are, see enter
-	before int64 // what free would be without that
+	held   int64 // value of free after waiting for the previous owners; see enterPhase
+	before int64 // value of free without that wait
 
-	excess  int64 // how much longer than that it was at it
-	busy    int64 // how long it was at work within the run; known once closed
+	excess  int64 // actual processing time minus work
+	busy    int64 // processing time within Config.Duration; valid once closed
 	closed  bool
 	member  int32
-	stretch int32 // of the member's speeds, not after the one at free
+	stretch int32 // index at which to start searching the member's speed intervals
 }
 
 // New prepares a run. The error is a [*ConfigError].
@@ -95,7 +95,7 @@ func New(c Config, observers ...Observer) (*Sim, error) {
 	return s, nil
 }
 
-// checkEnd checks that whoever owns partitions in the end works.
+// checkEnd checks that no partition ends up assigned to a stopped member.
 func (s *Sim) checkEnd() error {
 	for slot, m := range s.phases[len(s.phases)-1].owner {
 		if stretches := s.speeds[m]; stretches[len(stretches)-2].speed == 0 {
@@ -105,11 +105,11 @@ func (s *Sim) checkEnd() error {
 	return nil
 }
 
-// Layout returns what the slots of observers are: the last layout of the run.
+// Layout returns the final layout, which defines the slot numbers passed to observers.
 func (s *Sim) Layout() partition.Layout { return s.layout }
 
-// Push hands records in. Times never fall, from one batch to the next either. Each
-// slot is one of the layout at the time of the record.
+// Push adds records. Times must not decrease within or between batches. slots[i] refers to the
+// layout in effect when record i arrives.
 func (s *Sim) Push(b *partition.Batch, slots []int32) {
 	n := b.Len()
 	if s.err != nil {
@@ -134,8 +134,8 @@ func (s *Sim) Push(b *partition.Batch, slots []int32) {
 	}
 }
 
-// Advance tells that no record before a time comes any more, so that changes up to
-// then take place. It need not be called; no result depends on it.
+// Advance applies all changes up to now. No record may arrive before now afterwards. Calling it
+// brings observers up to date but does not change any result.
 func (s *Sim) Advance(now int64) {
 	if s.lines != nil {
 		s.catchUp(now)
@@ -145,8 +145,8 @@ func (s *Sim) Advance(now int64) {
 	}
 }
 
-// Finish works off what is left and tells observers. The error says that the
-// consumers are so slow that times are out of range.
+// Finish processes the remaining records and finishes the observers. It fails if the consumers are
+// so slow that completion times overflow.
 func (s *Sim) Finish() error {
 	if s.lines != nil {
 		s.catchUp(math.MaxInt64)
@@ -168,7 +168,7 @@ func (s *Sim) Finish() error {
 	return s.err
 }
 
-// arrive serves records that belong to the present phase.
+// arrive schedules records that all arrive in the current phase.
 func (s *Sim) arrive(b *partition.Batch, slots []int32) {
 	if s.lines != nil {
 		s.lineUp(b, slots, s.clock.times(b))
@@ -198,7 +198,7 @@ func (s *Sim) arrive(b *partition.Batch, slots []int32) {
 	}
 }
 
-// serve finds out when records are begun and done, given how long each takes.
+// serve computes start and completion times from the service times in works.
 func (s *Sim) serve(b *partition.Batch, slots []int32, works []int64) {
 	n := len(b.Time)
 	slots, works = slots[:n], works[:n]
@@ -227,8 +227,7 @@ func (s *Sim) serve(b *partition.Batch, slots []int32, works []int64) {
 	}
 }
 
-// serveConstant is serve for records that all take the same time and never change
-// hands.
+// serveConstant is a faster serve for a constant service time and slots that never change servers.
 func (s *Sim) serveConstant(b *partition.Batch, slots []int32, work int64) {
 	n := len(b.Time)
 	slots = slots[:n]
@@ -252,9 +251,8 @@ func (s *Sim) serveConstant(b *partition.Batch, slots []int32, work int64) {
 	}
 }
 
-// serveSlowly serves a record that the server would begin at start. If it must
-// wait for a later phase, done is Later, and begun from when on somebody may begin
-// it.
+// serveGeneral schedules one record, allowing for speed changes and phase boundaries. If the
+// record must be deferred, done is Unknown and begun is its earliest possible start.
 func (s *Sim) serveSlowly(v *server, start, work int64) (begun, done int64) {
 	v.calm = -1
 	if start >= s.change && s.change != math.MaxInt64 || v.member == nobody {
@@ -291,7 +289,7 @@ func (s *Sim) serveSlowly(v *server, start, work int64) (begun, done int64) {
 	return begun, done
 }
 
-// leaves returns when a member that is present leaves the group next.
+// nextDeparture returns when a current member next leaves the group.
 func (s *Sim) leaves(member int32) int64 {
 	for _, p := range s.phases[s.now+1:] {
 		if !p.present[member] {
@@ -301,15 +299,13 @@ func (s *Sim) leaves(member int32) int64 {
 	return math.MaxInt64
 }
 
-// setAside keeps record i of a batch until the phase in which it may be begun.
-// What comes to the server next waits behind it.
+// deferRecord postpones record i to a later phase. The server's subsequent records wait behind it.
 func (s *Sim) setAside(v *server, b *partition.Batch, i int, slot int32, work, from int64) {
 	s.aside.add(b, i, slot, work, from)
 	s.block(v, slot, from)
 }
 
-// block keeps a server from beginning anything before a time, and with it whoever
-// is handed the slot.
+// block prevents v and any later owner of slot from starting a record before until.
 func (s *Sim) block(v *server, slot int32, until int64) {
 	v.free = max(v.free, until)
 	if s.handed != nil {
@@ -317,7 +313,7 @@ func (s *Sim) block(v *server, slot int32, until int64) {
 	}
 }
 
-// resize returns a column of n values, which are not set.
+// withLength returns a slice of length n with arbitrary contents, reusing column if possible.
 func resize[T any](column []T, n int) []T {
 	if cap(column) < n {
 		return make([]T, n)

@@ -1,18 +1,17 @@
 package sim
 
-// A ServerLoad says how busy a server was.
+// A ServerLoad describes the utilisation of one consumer thread.
 type ServerLoad struct {
-	Member   int   // the last one, if the owner of a partition changes
-	Slot     int   // -1 for all slots of the member
-	Work     int64 // how long its records take at normal speed, ns
-	Busy     int64 // how long it was at work within the run, ns
-	Capacity int64 // how much work it could have done within the run: less than the run where it is slow, stopped or not there yet, ns
+	Member   int   // the final owner, if the partition was reassigned
+	Slot     int   // -1 with PerMember threads
+	Work     int64 // total service time at normal speed, in ns
+	Busy     int64 // time spent processing during the run, in ns
+	Capacity int64 // work possible during the run, in ns, allowing for speed changes, stops and late creation
 	Peak     Peak  // zero unless its lower bound exceeds the load over the whole run
 }
 
-// Load returns its work in relation to what it could do within the run: above 1 it
-// cannot keep up. One that can do less than a millionth of the run is taken to do
-// that.
+// Load returns Work divided by Capacity; above 1, the server cannot keep up. To keep the result
+// finite, the capacity is at least a millionth of run, the duration in ns.
 func (l ServerLoad) Load(run int64) float64 {
 	return float64(l.Work) / max(float64(l.Capacity), float64(run)/1e6, 1)
 }
@@ -38,10 +37,9 @@ func (s *Sim) Servers() []ServerLoad {
 	return loads
 }
 
-// close fixes how long the server was at work within the run.
 func (v *server) close(busy int64) { v.busy, v.closed = busy, true }
 
-// atWork returns for how long a member has any speed from one time to another.
+// uptime returns the time in [from, to) during which a member is not stopped.
 func atWork(stretches []stretch, from, to int64) int64 {
 	var sum int64
 	for i, s := range stretches[:len(stretches)-1] {
@@ -53,7 +51,7 @@ func atWork(stretches []stretch, from, to int64) int64 {
 	return sum
 }
 
-// overOwners sums f over the members that run a server from one time to another.
+// overOwners sums f over the members that own a server during [from, to).
 func (s *Sim) overOwners(server int, from, to int64, f func(speeds []stretch, from, to int64) int64) int64 {
 	if s.config.Threads == PerMember {
 		return f(s.speeds[server], from, to)
@@ -71,8 +69,7 @@ func (s *Sim) overOwners(server int, from, to int64, f func(speeds []stretch, fr
 	return sum
 }
 
-// capacity returns how much work, in ns at normal speed, a member can do from one
-// time to another.
+// capacity returns the work that a member can do during [from, to), in ns at normal speed.
 func capacity(stretches []stretch, from, to int64) int64 {
 	var sum float64
 	for i, s := range stretches[:len(stretches)-1] {

@@ -1,14 +1,10 @@
-// Package hotkeys says which keys of a stream are hot, and when. Routers that
-// treat hot keys in another way ask a [Source], which knows it, or an [Online] one,
-// which finds it out.
+// Package hotkeys identifies the hot keys of a stream over time.
 //
-// A source built by [Top], [AboveShare] or [AboveRate] knows the mean rate of every
-// key beforehand, see [Rates]: it is the best that a detector could do, without
-// delay and without mistakes. [List] takes the keys as given.
+// A [Source] provides hot keys that are known in advance. [List] takes a fixed set. [Top],
+// [AboveShare] and [AboveRate] derive it from the true [Rates], and so act as perfect detectors.
 //
-// A [Threshold] detects hot keys from the records that were sent, in bounded memory:
-// it counts them by [SpaceSaving] in a [Sliding] window, each producer for itself, as
-// real ones do.
+// A [Threshold] detects hot keys from the records sent, in bounded memory. Each producer counts
+// its own records with [SpaceSaving] sketches over a [Sliding] window:
 //
 //	detector := hotkeys.Threshold{Rate: 100, Window: 10e9, Counters: 500}.Detector()
 //	hot := detector.Hot(key, producer, now)

@@ -7,26 +7,24 @@ import (
 	"slices"
 )
 
-// An Online source finds out which keys are hot from the records that are sent.
-// It is parameters only: every router has a [Detector] of its own.
+// An Online configures hot key detection. It is stateless; each router creates its own [Detector].
 type Online interface {
-	// Check says what is wrong with the parameters.
+	// Check validates the parameters.
 	Check() error
 
-	// Detector returns one that has seen nothing yet.
+	// Detector returns a new, empty detector.
 	Detector() Detector
 }
 
-// A Detector says of each record whether its key is hot. It is told of all records
-// of a stream in their order, and knows of each producer only what this one has sent.
+// A Detector detects hot keys separately for each producer. It must see every record in order.
 type Detector interface {
-	// Hot counts a record and reports whether its key is hot for its producer, from
-	// this record on. Keys are numbers; times are in ns and never fall.
+	// Hot counts a record and reports whether its key is now hot for the producer source. now is
+	// in ns and must not decrease.
 	Hot(key uint64, source int, now int64) bool
 }
 
-// Always is an Online source to which all records that it is told of are hot, such
-// as those that another router has found to be.
+// Always treats every key as hot. Use it inside a router that has already selected the hot
+// records.
 type Always struct{}
 
 // Check implements [Online].
@@ -38,31 +36,27 @@ func (a Always) Detector() Detector { return a }
 // Hot implements [Detector].
 func (Always) Hot(uint64, int, int64) bool { return true }
 
-// Threshold is an Online source by rate or share, in a window, with hysteresis: a key
-// becomes hot when it has surely more than the threshold in the window, and cools when
-// it has surely less than a part of it. In between it stays what it is.
+// Threshold detects keys whose rate or share exceeds a limit in a [Sliding] window. It uses
+// hysteresis: a key becomes hot when the lower bound of its count exceeds the limit, and cold when
+// the upper bound falls below CoolRatio times the limit.
 //
-// The window is that of [Sliding], between half of Window and all of it; what came
-// before the start counts as nothing. A key that comes at r times the threshold, r
-// above 1, becomes hot within Window/r, or later by what errors of the counts take.
+// Apart from counting error, a key at r > 1 times the limit is detected within Window/r.
 type Threshold struct {
-	// Rate is that of a key in the records of one producer, in records/s, above 0; or
-	// Share is, of all of them, from above 0 to less than 1. The other is 0.
+	// Rate is the limit in records/s per producer. Share is the limit as a fraction of the
+	// producer's records, in (0, 1). Set exactly one.
 	Rate, Share float64
-	// CoolRatio is below which part of that a hot key cools, from 0 to 1; 0 takes 0.8.
+	// CoolRatio is at most 1. The default is 0.8.
 	CoolRatio float64
-	// Window in ns, 2 or more.
+	// Window is the window length in ns, at least 2.
 	Window int64
-	// Counters of each half window of each producer, see [NewSpaceSaving]. All records
-	// of a producer in half a window over Counters is the largest error of a count: a
-	// tenth of what a hot key has there is a good value. 0 is 10/Share; a rate needs
-	// them to be given.
+	// Counters is the sketch size per producer and half window; see [NewSpaceSaving]. It defaults
+	// to 10/Share and is required with Rate.
 	Counters int
-	// OnTransition, unless it is nil, is told when a key becomes hot or cools.
+	// OnTransition, if set, is called when a key becomes hot or cold.
 	OnTransition func(Transition)
 }
 
-// A Transition is that a key becomes hot for a producer, or cools.
+// A Transition records that a key became hot or cold for a producer.
 type Transition struct {
 	Key    uint64
 	Source int
@@ -70,7 +64,6 @@ type Transition struct {
 	Hot    bool
 }
 
-// coolBelow is the default of [Threshold.Cool].
 const coolBelow = 0.8
 
 // Check implements [Online].
@@ -112,15 +105,14 @@ func (t Threshold) Detector() Detector {
 type thresholdDetector struct {
 	Threshold
 	cool    float64
-	watches []watch // of producers
+	watches []watch
 	keys    []uint64
 }
 
-// A watch is what one producer knows.
 type watch struct {
 	seen *Sliding
 	hot  map[uint64]struct{}
-	mask uint64 // a bit of each hot key
+	mask uint64 // one-word Bloom filter that avoids most lookups in hot
 }
 
 func bitOf(key uint64) uint64 { return 1 << (key * 0x9E3779B97F4A7C15 >> 58) }
@@ -161,8 +153,8 @@ func (w *watch) has(key uint64) bool {
 	return hot
 }
 
-// limit returns how many records within the window are at the threshold; known is
-// false while there are too few of them to tell a share.
+// limit returns the threshold as a record count in the current window. known is false until the
+// window has enough records to estimate a share.
 func (d *thresholdDetector) limit(w *watch, now int64) (limit float64, known bool) {
 	if d.Share > 0 {
 		n := float64(w.seen.N())
@@ -171,12 +163,10 @@ func (d *thresholdDetector) limit(w *watch, now int64) (limit float64, known boo
 	return d.Rate * float64(w.seen.Covered(now)) / 1e9, true
 }
 
-// leastHot is how many records a key must have at the threshold before a share is
-// told by them.
+// minShareRecords is the smallest record count to which a share threshold may correspond.
 const leastHot = 10
 
-// look asks of all hot keys whether they have cooled, since some may have no
-// records any more.
+// expire rechecks all hot keys, so that a key becomes cold even if it has no more records.
 func (d *thresholdDetector) look(w *watch, source int, now int64) {
 	d.keys = d.keys[:0]
 	for key := range w.hot {

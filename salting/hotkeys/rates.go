@@ -8,25 +8,24 @@ import (
 	"slices"
 )
 
-// Rates are the known mean rates of keys in records per second: a base that never
-// changes, and windows in which a key has more.
+// Rates holds the known mean rate of each key in records/s: a base rate plus temporary changes.
 type Rates struct {
-	Base    []float64 // of each key of the stream's table, 0 or more
+	Base    []float64 // non-negative rates, indexed like the key table
 	Windows []Window
 
-	// Overrides replace the base rate of a key for a time. Those of one key must not overlap.
-	// They do not change the total that [AboveShare] refers to.
+	// Overrides temporarily replace a key's base rate and must not overlap for the same key. They
+	// do not change the total used by [AboveShare].
 	Overrides []Window
 }
 
-// A Window adds to the rate of a key for a time.
+// A Window temporarily changes the rate of a key.
 type Window struct {
-	Key      int32   // index in the stream's table of keys
-	From, To int64   // first nanosecond in it, and first after it
-	Rate     float64 // records/s more than the base, 0 or more
+	Key      int32   // index in the key table
+	From, To int64   // half-open interval in ns
+	Rate     float64 // non-negative records/s; added to the base rate, except in Overrides
 }
 
-// Check returns an error that names the first value out of its range.
+// Check reports the first invalid value.
 func (r Rates) Check() error {
 	if len(r.Base) > math.MaxInt32 {
 		return fmt.Errorf("%d keys exceed the limit of %d", len(r.Base), math.MaxInt32)
@@ -49,16 +48,15 @@ func (r Rates) Check() error {
 	return nil
 }
 
-// List returns a source of fixed keys, in any order, each once or more often.
+// List returns a source with a fixed set of keys. Order and duplicates are ignored.
 func List(keys ...int32) Source {
 	keys = slices.Clone(keys)
 	slices.Sort(keys)
 	return schedule{{0, slices.Compact(keys)}}
 }
 
-// Top returns a source of the n keys with the highest rates at each time. Among
-// equal rates it takes those with lower numbers; keys without any rate are not hot,
-// so there may be fewer than n. It refuses n below 1 and rates out of range.
+// Top returns a source of the n keys with the highest positive rates at each time. Ties go to the
+// lower key index. It fails if n < 1 or r is invalid.
 func Top(r Rates, n int) (Source, error) {
 	if n < 1 {
 		return nil, fmt.Errorf("top %d keys: must be 1 or more", n)
@@ -66,8 +64,8 @@ func Top(r Rates, n int) (Source, error) {
 	return r.schedule(func(rank int, _, _ float64) bool { return rank < n })
 }
 
-// AboveShare returns a source of the keys that have more than a share of all
-// records at each time, 0 to less than 1.
+// AboveShare returns a source of the keys whose share of the current traffic exceeds share, which
+// must be in [0, 1).
 func AboveShare(r Rates, share float64) (Source, error) {
 	if !(share >= 0 && share < 1) {
 		return nil, fmt.Errorf("share %v must be at least 0 and below 1", share)
@@ -75,8 +73,8 @@ func AboveShare(r Rates, share float64) (Source, error) {
 	return r.schedule(func(_ int, rate, total float64) bool { return rate > share*total })
 }
 
-// AboveRate returns a source of the keys that have more than a rate in records/s
-// at each time, 0 or more.
+// AboveRate returns a source of the keys whose current rate exceeds rate, which must not be
+// negative.
 func AboveRate(r Rates, rate float64) (Source, error) {
 	if !(rate >= 0) {
 		return nil, fmt.Errorf("rate %v must be 0 or more", rate)
@@ -87,8 +85,8 @@ func AboveRate(r Rates, rate float64) (Source, error) {
 // A ranking is a heap of all keys. The highest rate comes first, and then the lowest key.
 type ranking struct {
 	keys  []int32
-	index []int32   // of each key in keys
-	rates []float64 // of each key
+	index []int32   // position of each key in keys
+	rates []float64 // by key
 }
 
 func newRanking(rates []float64) *ranking {
@@ -139,7 +137,7 @@ func (r Rates) schedule(isHot func(rank int, rate, total float64) bool) (Source,
 	var phases schedule
 	for now := int64(0); ; now = changes[0].at {
 		more, total := map[int32]float64{}, baseTotal
-		for _, w := range r.Windows { // in their order, so that sums are the same each time
+		for _, w := range r.Windows { // A fixed order makes the floating-point sums reproducible.
 			if w.From <= now && now < w.To {
 				more[w.Key] += w.Rate
 				total += w.Rate

@@ -5,18 +5,16 @@ import (
 	"slices"
 )
 
-// Sliding counts the keys of the last stretch of a stream: a [SpaceSaving] of the
-// present half of a window and one of the half before, which take turns. What it
-// counts is between half a window and a whole one long. Without a window it counts
-// the whole stream.
+// Sliding counts keys in a sliding time window. It keeps one [SpaceSaving] sketch for the current
+// half window and one for the previous half, so it covers between half a window and a full window.
 type Sliding struct {
 	half     int64 // ns; 0 without a window
-	end      int64 // of the present half
+	end      int64 // end of the current half window
 	now, old *SpaceSaving
 }
 
-// NewSliding returns one with so many counters in each half, see [NewSpaceSaving],
-// and a window in ns: 2 or more, or 0 for the whole stream.
+// NewSliding returns a counter with the given sketch size per half window. window is in ns and
+// must be at least 2, or 0 to count the whole stream.
 func NewSliding(counters int, window int64) (*Sliding, error) {
 	if window < 0 || window == 1 {
 		return nil, fmt.Errorf("window of %d ns: must be 2 or more, or 0 for the whole stream", window)
@@ -33,8 +31,8 @@ func NewSliding(counters int, window int64) (*Sliding, error) {
 	return s, nil
 }
 
-// Advance moves the window on and reports whether it has turned: whether a half
-// has ended. Halves begin at multiples of their length. Times never fall.
+// Advance moves the window to now and reports whether a half window has ended. Half windows start
+// at multiples of their length. now must not decrease.
 func (s *Sliding) Advance(now int64) (turned bool) {
 	if s.half == 0 || now < s.end {
 		return false
@@ -42,15 +40,14 @@ func (s *Sliding) Advance(now int64) (turned bool) {
 	start := now - now%s.half
 	s.now, s.old = s.old, s.now
 	s.now.Reset()
-	if start > s.end { // nothing came in a whole half
+	if start > s.end { // The previous half window was empty.
 		s.old.Reset()
 	}
 	s.end = start + s.half
 	return true
 }
 
-// Add adds a key at the time of the last Advance and returns what is known of it
-// within the window.
+// Add counts a key at the time of the last Advance and returns its new estimate.
 func (s *Sliding) Add(key uint64) Estimate {
 	e := s.now.Add(key)
 	if s.half > 0 && s.old.n > 0 {
@@ -61,7 +58,7 @@ func (s *Sliding) Add(key uint64) Estimate {
 	return e
 }
 
-// Estimate returns what is known of a key within the window.
+// Estimate returns a key's estimated count in the window.
 func (s *Sliding) Estimate(key uint64) Estimate {
 	e, _ := s.now.Estimate(key)
 	if s.half > 0 {
@@ -72,7 +69,7 @@ func (s *Sliding) Estimate(key uint64) Estimate {
 	return e
 }
 
-// N returns how many keys came within the window.
+// N returns the number of records in the window.
 func (s *Sliding) N() int64 {
 	if s.half > 0 {
 		return s.now.n + s.old.n
@@ -80,9 +77,8 @@ func (s *Sliding) N() int64 {
 	return s.now.n
 }
 
-// Covered returns how much time the window covers, in ns: what came before the
-// start counts as time without keys, so that the first few do not look like many. It
-// is 0 without a window.
+// Covered returns the time covered in ns, or 0 without a window. It includes an empty half window
+// before the start, so that the first few records do not imply a high rate.
 func (s *Sliding) Covered(now int64) int64 {
 	if s.half == 0 {
 		return 0
@@ -90,14 +86,14 @@ func (s *Sliding) Covered(now int64) int64 {
 	return s.half + now - (s.end - s.half)
 }
 
-// AppendAbove appends to list, which is empty, the keys with a counter that may have
-// come more than limit times within the window, those with the largest counts first.
+// AppendAbove appends the tracked keys whose Count exceeds limit, in descending order. list must
+// be empty.
 func (s *Sliding) AppendAbove(list []Estimate, limit float64) []Estimate {
 	if s.half == 0 {
 		return s.now.AppendAbove(list, limit)
 	}
-	// Of a key with counters in both halves one is above half the limit. One without a
-	// counter in the other half may have come there as often as any such key.
+	// A key tracked in both halves must exceed limit/2 in one of them. A key tracked in only one
+	// half may have occurred up to UntrackedMax times in the other.
 	ofNow, ofOld := min(limit/2, limit-float64(s.old.UntrackedMax())), min(limit/2, limit-float64(s.now.UntrackedMax()))
 	list = s.now.appendAbove(list, ofNow)
 	now := len(list)
@@ -106,7 +102,7 @@ func (s *Sliding) AppendAbove(list []Estimate, limit float64) []Estimate {
 	for i, e := range list {
 		if i >= now {
 			if e, held := s.now.Estimate(e.Key); held && float64(e.Count) > ofNow {
-				continue // it was in the other half's list
+				continue // Already listed for the current half.
 			}
 		}
 		if e = s.Estimate(e.Key); float64(e.Count) > limit {

@@ -6,30 +6,26 @@ import (
 	"sort"
 )
 
-// A Source says which keys are hot at a time.
+// A Source provides hot keys that are known in advance.
 type Source interface {
-	// Hot returns the keys that are hot from now on, as indices into the stream's
-	// table of keys in rising order, and until when that holds: keys are the same
-	// before until, which is later than now, [Forever] if they never change. Times
-	// are nanoseconds since the start of the run. The slice must not be changed; it
-	// is valid until the next call.
+	// Hot returns the keys that are hot during [now, until), as ascending key table indexes. until
+	// is later than now, or [Forever]. Times are in ns since the start of the run. The slice is
+	// read-only and valid until the next call.
 	Hot(now int64) (keys []int32, until int64)
 }
 
-// Forever is the time of a change that never comes.
+// Forever is the expiry time of a hot key set that never changes.
 const Forever = math.MaxInt64
 
-// A schedule is a Source that is known beforehand: what is hot in which phase. It
-// may be shared, even between goroutines.
+// A schedule is a precomputed Source. It is safe for concurrent use.
 type schedule []phase
 
-// A phase lasts until the next one.
 type phase struct {
 	from int64
 	hot  []int32
 }
 
-// Hot implements [Source]. Before the start is as at the start.
+// Hot implements [Source]. Negative times use the first phase.
 func (s schedule) Hot(now int64) (keys []int32, until int64) {
 	next := sort.Search(len(s), func(i int) bool { return s[i].from > now })
 	until = Forever
@@ -42,9 +38,8 @@ func (s schedule) Hot(now int64) (keys []int32, until int64) {
 	return s[next-1].hot, until
 }
 
-// Ever returns the keys that the source ever calls hot, in rising order, and which
-// of them it calls hot all the time. It asks the source about all times from 0 on,
-// so the source must know them, as those of this package do.
+// Ever returns the keys that are hot at some time and the keys that are hot at all times, in
+// ascending order. It queries s from time 0 to [Forever].
 func Ever(s Source) (ever, always []int32) {
 	for now := int64(0); ; {
 		keys, until := s.Hot(now)
@@ -63,7 +58,7 @@ func Ever(s Source) (ever, always []int32) {
 	}
 }
 
-// union merges two rising lists.
+// union merges two sorted sets.
 func union(a, b []int32) []int32 {
 	if isWithin(b, a) {
 		return a
@@ -73,7 +68,7 @@ func union(a, b []int32) []int32 {
 	return slices.Compact(all)
 }
 
-// isWithin reports whether all of a rising list are in another.
+// isSubset reports whether whole contains part. Both must be sorted.
 func isWithin(part, whole []int32) bool {
 	at := 0
 	for _, k := range part {
@@ -87,7 +82,7 @@ func isWithin(part, whole []int32) bool {
 	return true
 }
 
-// intersection returns what two rising lists have in common.
+// intersection returns the common elements of two sorted sets.
 func intersection(a, b []int32) []int32 {
 	both := make([]int32, 0, min(len(a), len(b)))
 	for _, k := range a {

@@ -7,46 +7,40 @@ import (
 	"slices"
 )
 
-// SpaceSaving counts the keys of a stream in bounded memory: a fixed number of
-// counters, of which a key without one takes over a smallest. After n keys, with c
-// counters and f the true number of a key,
+// SpaceSaving estimates key frequencies with a fixed number of counters. When all are in use, a
+// new key replaces a key with the smallest count. After n records with c counters, a key with true
+// count f satisfies
 //
 //	f ≤ Count ≤ f + Error, and Error ≤ n/c
-//	every key with f > n/c has a counter
 //
-// Adding a key takes constant time: counters are kept in the order of their counts,
-// those with equal counts as a group. A counter takes 60 to 76 bytes.
+// and every key with f > n/c is tracked. Add takes constant time, and a counter takes 60 to 76
+// bytes.
 //
-// Keys are numbers, such as indices into a table, or hashes.
-//
-// Source: Metwally, Agrawal and El Abbadi, "Efficient Computation of Frequent and
-// Top-k Elements in Data Streams", ICDT 2005. Which of several smallest counters is
-// taken over is not said there; here it is about the one that has had its count for
-// longest, and always the same one for the same stream.
+// Source: Metwally, Agrawal and El Abbadi, "Efficient Computation of Frequent and Top-k Elements
+// in Data Streams", ICDT 2005. The paper leaves ties open; this implementation deterministically
+// evicts roughly the oldest counter.
 type SpaceSaving struct {
 	capacity int
 	n        int64
 	floor    int64 // the most that a key without a counter may have while counters are free
 
-	counters []counter // taken are those from the position from on, in rising order of counts
+	counters []counter // counters[from:] are in use, sorted by ascending count
 	from     int32
 	groups   []group
-	unused   []int32 // groups
-	table    []entry // at the hash of a key or after it
-	shift    uint    // of hashes to places in the table
+	unused   []int32 // indexes of free groups
+	table    []entry // hash table with linear probing
+	shift    uint    // hash >> shift is the first index to probe
 }
 
-// A counter is that of one key.
 type counter struct {
 	key   uint64
 	error int64
 	group int32
-	at    uint32 // in the table
+	at    uint32 // index in the hash table
 }
 
-// An entry is 0, or the hash of a key in the upper half and the position of its
-// counter plus 1 in the lower one: most keys without a counter are told from those
-// with one without looking at counters.
+// An entry holds a key's hash in the upper 32 bits and its counter position plus 1 in the lower 32
+// bits, or 0 if empty. The hash lets most failed lookups avoid reading a counter.
 type entry uint64
 
 func (e entry) hash() uint32    { return uint32(e >> 32) }
@@ -54,27 +48,26 @@ func (e entry) position() int32 { return int32(uint32(e)) - 1 }
 
 func newEntry(hash uint32, p int32) entry { return entry(hash)<<32 | entry(p+1) }
 
-// A group is a stretch of counters with the same count.
+// A group is a run of counters with the same count.
 type group struct {
 	count int64
 	last  int32 // position of its last counter
 }
 
-// An Estimate is what a [SpaceSaving] knows of a key: it has come Count times at
-// most, and Count - Error times at least.
+// An Estimate bounds a key's true count between Count - Error and Count.
 type Estimate struct {
 	Key          uint64
 	Count, Error int64
 }
 
-// LowerBound returns how often the key has come at least.
+// LowerBound returns the smallest possible true count.
 func (e Estimate) LowerBound() int64 { return e.Count - e.Error }
 
 // MaxCounters is the largest capacity of a [SpaceSaving].
 const MaxCounters = 1 << 26
 
-// NewSpaceSaving returns one with so many counters, 1 to [MaxCounters]. To find all
-// keys with more than a share θ of a stream, and to estimate them well, take 10/θ.
+// NewSpaceSaving returns a sketch with 1 to [MaxCounters] counters. Use 10/θ counters for good
+// estimates of keys with a share above θ.
 func NewSpaceSaving(counters int) (*SpaceSaving, error) {
 	if counters < 1 || counters > MaxCounters {
 		return nil, fmt.Errorf("%d counters: must be from 1 to %d", counters, MaxCounters)
@@ -91,17 +84,16 @@ func NewSpaceSaving(counters int) (*SpaceSaving, error) {
 	}, nil
 }
 
-// N returns how many keys have been added.
+// N returns the number of records counted.
 func (s *SpaceSaving) N() int64 { return s.n }
 
 // Capacity returns the number of counters.
 func (s *SpaceSaving) Capacity() int { return s.capacity }
 
-// Len returns how many counters are taken.
+// Len returns the number of counters in use.
 func (s *SpaceSaving) Len() int { return s.capacity - int(s.from) }
 
-// UntrackedMax returns how often a key without a counter may have come at most: 0 until
-// all counters are taken, then the smallest count.
+// UntrackedMax returns an upper bound on the count of any key without a counter.
 func (s *SpaceSaving) UntrackedMax() int64 {
 	if s.from > 0 {
 		return s.floor
@@ -109,7 +101,7 @@ func (s *SpaceSaving) UntrackedMax() int64 {
 	return s.groups[s.counters[0].group].count
 }
 
-// Add adds a key once and returns what is known of it now.
+// Add counts one occurrence of key and returns its new estimate.
 func (s *SpaceSaving) Add(key uint64) Estimate {
 	s.n++
 	if p, held := s.find(key); held {
@@ -118,8 +110,8 @@ func (s *SpaceSaving) Add(key uint64) Estimate {
 	if s.from > 0 {
 		return s.take(key)
 	}
-	// The first group has the smallest count, which is the new key's error. Its last
-	// counter need not be moved to be raised, and has had that count for longest.
+	// Evict the last counter of the lowest group, which can be incremented without moving it. Its
+	// count becomes the new key's error.
 	least := &s.groups[s.counters[0].group]
 	c := &s.counters[least.last]
 	s.forget(c.at)
@@ -128,8 +120,8 @@ func (s *SpaceSaving) Add(key uint64) Estimate {
 	return s.raise(least.last)
 }
 
-// Estimate returns what is known of a key. One without a counter has come
-// [SpaceSaving.Unseen] times at most, and all of that is its error.
+// Estimate returns a key's estimate and whether it has a counter. If not, Count and Error are
+// [SpaceSaving.UntrackedMax].
 func (s *SpaceSaving) Estimate(key uint64) (e Estimate, held bool) {
 	if p, held := s.find(key); held {
 		c := &s.counters[p]
@@ -139,13 +131,11 @@ func (s *SpaceSaving) Estimate(key uint64) (e Estimate, held bool) {
 	return Estimate{key, unseen, unseen}, false
 }
 
-// List returns all keys that have a counter, those with the largest counts first,
-// equal ones by key.
+// List returns all tracked keys, sorted by descending count and then by key.
 func (s *SpaceSaving) List() []Estimate { return s.AppendAbove(nil, 0) }
 
-// AppendAbove appends to list, which is empty, the keys with a counter whose Count
-// is above a limit, those with the largest counts first, equal ones by key. It looks
-// at no others.
+// AppendAbove appends the tracked keys whose Count exceeds limit, sorted like [SpaceSaving.List].
+// list must be empty.
 func (s *SpaceSaving) AppendAbove(list []Estimate, limit float64) []Estimate {
 	list = s.appendAbove(list, limit)
 	slices.SortFunc(list, largerFirst)
@@ -168,7 +158,7 @@ func largerFirst(a, b Estimate) int {
 	return cmp.Or(cmp.Compare(b.Count, a.Count), cmp.Compare(a.Key, b.Key))
 }
 
-// Reset forgets everything.
+// Reset empties the sketch.
 func (s *SpaceSaving) Reset() {
 	s.n, s.floor = 0, 0
 	s.from, s.groups, s.unused = int32(s.capacity), s.groups[:0], s.unused[:0]
@@ -209,7 +199,7 @@ func (s *SpaceSaving) Merge(other *SpaceSaving) {
 	}
 }
 
-// take gives a key a free counter, before all others: none has a smaller count.
+// insert assigns a free counter to key. It goes first, because 1 is the smallest count.
 func (s *SpaceSaving) take(key uint64) Estimate {
 	s.from--
 	p, count := s.from, s.floor+1
@@ -235,8 +225,8 @@ func (s *SpaceSaving) newGroup(count int64, last int32) int32 {
 	return int32(len(s.groups) - 1)
 }
 
-// raise adds one to the counter at p, which becomes the last of its group and then
-// the first of the next.
+// increment adds one to counter p, which moves to the end of its group and then joins the next
+// count's group.
 func (s *SpaceSaving) raise(p int32) Estimate {
 	g := s.counters[p].group
 	of := &s.groups[g]
@@ -275,7 +265,7 @@ func (s *SpaceSaving) swap(p, q int32) {
 	s.table[a.at], s.table[b.at] = newEntry(s.table[a.at].hash(), p), newEntry(s.table[b.at].hash(), q)
 }
 
-// hash returns that of a key. Its upper bits are where the key is looked for first.
+// hash is Fibonacci hashing, so the upper bits are the best distributed.
 func hash(key uint64) uint32 { return uint32(key * 0x9E3779B97F4A7C15 >> 32) }
 
 func (s *SpaceSaving) find(key uint64) (p int32, held bool) {
@@ -290,7 +280,7 @@ func (s *SpaceSaving) find(key uint64) (p int32, held bool) {
 	}
 }
 
-// remember enters the key of the counter at p into the table.
+// addEntry adds counter p to the hash table.
 func (s *SpaceSaving) remember(p int32) {
 	mask, h := uint32(len(s.table)-1), hash(s.counters[p].key)
 	at := h >> s.shift
@@ -301,8 +291,8 @@ func (s *SpaceSaving) remember(p int32) {
 	s.counters[p].at = at
 }
 
-// forget empties an entry of the table and closes the gap in the run of entries
-// after it, so that each is found from its hash on.
+// removeEntry deletes a hash table entry and shifts later entries back to keep their probe
+// sequences intact.
 func (s *SpaceSaving) forget(gap uint32) {
 	mask := uint32(len(s.table) - 1)
 	for at := gap; ; {
@@ -311,7 +301,7 @@ func (s *SpaceSaving) forget(gap uint32) {
 		if e == 0 {
 			break
 		}
-		if (at-e.hash()>>s.shift)&mask >= (at-gap)&mask { // the gap is between its hash and where it is
+		if (at-e.hash()>>s.shift)&mask >= (at-gap)&mask { // The gap is on this entry's probe sequence.
 			s.table[gap] = e
 			s.counters[e.position()].at = gap
 			gap = at

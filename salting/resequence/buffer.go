@@ -7,10 +7,10 @@ import (
 	"time"
 )
 
-// Limits say how much a Buffer holds and for how long.
+// Limits bounds the size and delay of a [Buffer]. Zero means no limit.
 type Limits struct {
-	Records int           // most that wait at once, of all keys together; 0: no limit
-	Wait    time.Duration // longest that a record waits; 0: no limit
+	Records int           // maximum buffered records over all keys
+	Wait    time.Duration // maximum time that a record is buffered
 }
 
 // Check returns an error if a limit is out of range.
@@ -24,74 +24,73 @@ func (l Limits) Check() error {
 	return nil
 }
 
-// A Status is what became of a record that was added.
+// A Status is the result of [Buffer.Add].
 type Status uint8
 
 const (
-	Released  Status = iota // at once, maybe with others that waited for it
-	Held                    // it waits for an earlier one
-	Late                    // not taken: its turn is over, since it was given up, or released before
-	Duplicate               // not taken: the same number waits already
+	Released  Status = iota // the record was released immediately
+	Held                    // the record is buffered until earlier records arrive
+	Late                    // rejected: its sequence number was already skipped or released
+	Duplicate               // rejected: its sequence number is already buffered
 )
 
-// String returns the status in words.
+// String returns the name in lower case.
 func (s Status) String() string {
 	return [...]string{"released", "held", "late", "duplicate"}[s]
 }
 
-// Counts are what a Buffer did so far. Waits are in nanoseconds; a record that was
-// released at once waited 0.
+// Counts holds the cumulative statistics of a [Buffer]. Waits are in nanoseconds.
 type Counts struct {
-	Added      int64 // records
+	Added      int64
 	Released   int64
 	Waited     int64 // records that were held
 	Late       int64
 	Duplicates int64
 
-	HeldMax   int   // most records that waited at once
-	WaitTotal int64 // of all records that were released
+	HeldMax   int   // peak number of buffered records
+	WaitTotal int64 // summed over released records
 	WaitMax   int64
 
-	// Skipped are numbers that did not come in time: those that come later are
-	// Passed. ForTime and ForRoom are how often some were given up at once, because
-	// a record had waited long enough or because the room was needed.
+	// Skipped counts the missing sequence numbers that the buffer stopped waiting for. Timeouts
+	// and Overflows count how often the time limit and the size limit forced a release.
 	Skipped   uint64
 	Timeouts  int64
 	Overflows int64
 }
 
-// A Buffer puts the records of each key in order. Its methods must not be called at
-// the same time, nor by the function that it releases records to. Time is the
-// caller's: in nanoseconds from any start, never falling.
+// A Buffer releases each key's records in sequence order. The caller supplies the time, in
+// nanoseconds from any origin, and it must not decrease. A Buffer is not safe for concurrent use,
+// and the release function must not call it.
 type Buffer[K comparable, V any] struct {
 	limits  Limits
 	release func(now int64, key K, sequence uint64, value V)
 
 	lines  map[K]*line
-	slots  []slot[K, V] // records that wait, and free slots
-	free   int32        // first free slot; none if it is 0
-	oldest int32        // record that waits longest, each points to the next; slot 0 stands for none
+	slots  []slot[K, V] // buffered records and free nodes; index 0 means nil
+	free   int32        // head of the free list
+	oldest int32        // head of the list of buffered records in arrival order
 	newest int32
 	held   int
 	counts Counts
 }
 
-// A line is the records of one key that wait.
+// A keyQueue holds the buffered records of one key.
 type line struct {
-	next    uint64  // number of the record whose turn it is
-	waiting []int32 // slots, by number
+	next    uint64  // next expected sequence number
+	waiting []int32 // node indexes, sorted by sequence number
 }
 
-// A slot is a record that waits.
+// A node holds one buffered record.
 type slot[K comparable, V any] struct {
 	key           K
 	sequence      uint64
 	value         V
 	since         int64
-	before, after int32 // among all that wait, by when they came
+	before, after int32 // neighbours in arrival order, across all keys
 }
 
-// New returns an empty Buffer. It calls release with every record whose turn it is.
+// New returns an empty Buffer that passes records to release in order. It fails if limits are
+// invalid.
 func New[K comparable, V any](limits Limits, release func(now int64, key K, sequence uint64, value V)) (*Buffer[K, V], error) {
 	if err := limits.Check(); err != nil {
 		return nil, err
@@ -102,10 +101,9 @@ func New[K comparable, V any](limits Limits, release func(now int64, key K, sequ
 	}, nil
 }
 
-// Expect says that the next record of a key in its turn has the number; unless it is
-// said the first has number 1. It is for a receiver that starts in the midst of a
-// key. Records of the key that wait stay or are released as if the numbers before had
-// come.
+// Expect advances a key's next expected sequence number, which is initially 1. Use it when
+// resuming in the middle of a stream. Buffered records are released as if all lower numbers had
+// arrived.
 func (b *Buffer[K, V]) Expect(now int64, key K, sequence uint64) {
 	l := b.line(key)
 	for len(l.waiting) > 0 && b.slots[l.waiting[0]].sequence < sequence {
@@ -115,8 +113,8 @@ func (b *Buffer[K, V]) Expect(now int64, key K, sequence uint64) {
 	b.follow(now, l)
 }
 
-// Forget drops what is known of a key, of which no record waits: the next one is
-// expected to have number 1 again. It returns false if records of it wait.
+// Forget drops a key's state, so that its sequence restarts at 1. If the key has buffered records,
+// it does nothing and returns false.
 func (b *Buffer[K, V]) Forget(key K) bool {
 	l := b.lines[key]
 	if l != nil && len(l.waiting) > 0 {
@@ -126,8 +124,8 @@ func (b *Buffer[K, V]) Forget(key K) bool {
 	return true
 }
 
-// Add takes a record in that comes now, and releases what has its turn, by time or by
-// number. Numbers begin at 1; 0 is Passed.
+// Add adds a record and releases all records that are now in sequence or have expired. Sequence
+// numbers start at 1; 0 is Late.
 func (b *Buffer[K, V]) Add(now int64, key K, sequence uint64, value V) Status {
 	b.Expire(now)
 	b.counts.Added++
@@ -162,12 +160,12 @@ func (b *Buffer[K, V]) Add(now int64, key K, sequence uint64, value V) Status {
 			return Held
 		}
 		b.counts.Overflows++
-		b.giveUp(now) // may have been what this record waits for
+		b.giveUp(now) // This may advance the same key, so check again.
 	}
 }
 
-// Due returns when the record that waits longest must be released, and false if there
-// is none or it may wait for ever.
+// Due returns when the oldest buffered record expires. ok is false if the buffer is empty or has
+// no time limit.
 func (b *Buffer[K, V]) Due() (at int64, ok bool) {
 	if b.oldest == 0 || b.limits.Wait == 0 {
 		return 0, false
@@ -175,9 +173,8 @@ func (b *Buffer[K, V]) Due() (at int64, ok bool) {
 	return b.slots[b.oldest].since + int64(b.limits.Wait), true
 }
 
-// Expire releases the records that have waited long enough by now, each with those of
-// its key before it, and gives up what they waited for. The records are released as
-// of now, so whoever wants waits to be exact calls it at [Buffer.Due].
+// Expire releases expired records and their buffered predecessors, skipping missing sequence
+// numbers. Call it at [Buffer.Due] to enforce the time limit exactly.
 func (b *Buffer[K, V]) Expire(now int64) {
 	for at, ok := b.Due(); ok && at <= now; at, ok = b.Due() {
 		b.counts.Timeouts++
@@ -185,21 +182,19 @@ func (b *Buffer[K, V]) Expire(now int64) {
 	}
 }
 
-// Flush releases all that waits, as of now, by when each came, and gives up what they
-// waited for.
+// Flush releases all buffered records, skipping missing sequence numbers.
 func (b *Buffer[K, V]) Flush(now int64) {
 	for b.oldest != 0 {
 		b.giveUp(now)
 	}
 }
 
-// Held returns how many records wait.
+// Held returns the number of buffered records.
 func (b *Buffer[K, V]) Held() int { return b.held }
 
-// Counts returns what was done so far.
+// Counts returns the statistics so far.
 func (b *Buffer[K, V]) Counts() Counts { return b.counts }
 
-// line returns that of a key.
 func (b *Buffer[K, V]) line(key K) *line {
 	l := b.lines[key]
 	if l == nil {
@@ -209,7 +204,7 @@ func (b *Buffer[K, V]) line(key K) *line {
 	return l
 }
 
-// giveUp releases the record that waits longest, with those of its key before it.
+// releaseOldest releases the oldest buffered record, after its buffered predecessors.
 func (b *Buffer[K, V]) giveUp(now int64) {
 	oldest := &b.slots[b.oldest]
 	l, last := b.lines[oldest.key], oldest.sequence
@@ -221,19 +216,19 @@ func (b *Buffer[K, V]) giveUp(now int64) {
 	b.follow(now, l)
 }
 
-// follow releases records of a line as long as the next one is there.
+// releaseReady releases a key's records up to the next gap.
 func (b *Buffer[K, V]) follow(now int64, l *line) {
 	for len(l.waiting) > 0 && b.slots[l.waiting[0]].sequence == l.next {
 		b.releaseFirst(now, l)
 	}
 }
 
-// releaseFirst releases the first record of a line, whatever is missing before it.
+// releaseFirst releases a key's first buffered record, even if earlier ones are missing.
 func (b *Buffer[K, V]) releaseFirst(now int64, l *line) {
 	i := l.waiting[0]
 	l.waiting = l.waiting[1:]
 	if len(l.waiting) == 0 {
-		l.waiting = nil // what was released before is still in there
+		l.waiting = nil // Free the backing array.
 	}
 	r := b.slots[i]
 	l.next = r.sequence + 1
@@ -244,7 +239,7 @@ func (b *Buffer[K, V]) releaseFirst(now int64, l *line) {
 	b.release(now, r.key, r.sequence, r.value)
 }
 
-// hold takes a slot for a record, the newest of those that wait.
+// hold appends a record to the arrival list and returns its node index.
 func (b *Buffer[K, V]) hold(now int64, key K, sequence uint64, value V) int32 {
 	r := slot[K, V]{key: key, sequence: sequence, value: value, since: now, before: b.newest}
 	i := b.free
@@ -267,7 +262,7 @@ func (b *Buffer[K, V]) hold(now int64, key K, sequence uint64, value V) int32 {
 	return i
 }
 
-// drop gives the slot of a record back.
+// drop moves node i to the free list.
 func (b *Buffer[K, V]) drop(i int32) {
 	r := &b.slots[i]
 	if r.before == 0 {
@@ -280,7 +275,7 @@ func (b *Buffer[K, V]) drop(i int32) {
 	} else {
 		b.slots[r.after].before = r.before
 	}
-	*r = slot[K, V]{after: b.free} // what it held can be freed
+	*r = slot[K, V]{after: b.free} // Clear the key and value for the garbage collector.
 	b.free = i
 	b.held--
 }
