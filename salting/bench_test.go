@@ -34,7 +34,7 @@ func BenchmarkRoute(b *testing.B) {
 			s.Source = append(s.Source, int32(i%5))
 		}
 	}
-	hot, err := hotkeys.Top(rates, 100) // 36 % of the records
+	hot, err := hotkeys.Top(rates, 100) // 36% of the records
 	if err != nil {
 		b.Fatal(err)
 	}

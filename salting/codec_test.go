@@ -13,7 +13,7 @@ func TestCodecWritesAndReads(t *testing.T) {
 	var c salting.Codec
 	for _, row := range []struct {
 		key     string
-		salt    int // -1: plain
+		salt    int // -1 for an unsalted key
 		encoded string
 	}{
 		{"user-8831", 7, "user-8831#7"},
@@ -25,10 +25,10 @@ func TestCodecWritesAndReads(t *testing.T) {
 		{"user#7", 2, "user#7#2"},
 		{"user#7#", -1, "user#7##"},
 		{"user#7#", 2, "user#7##2"},
-		{"user#", -1, "user#"}, // ends in no number
+		{"user#", -1, "user#"}, // no numeric suffix
 		{"user#", 2, "user##2"},
 		{"#", -1, "#"},
-		{"user#07", -1, "user#07"}, // no salt is written like that
+		{"user#07", -1, "user#07"}, // salts have no leading zeros
 		{"user#-1", -1, "user#-1"},
 		{"user#1x", -1, "user#1x"},
 		{"user#2147483647", -1, "user#2147483647#"},
@@ -52,19 +52,18 @@ func TestCodecWritesAndReads(t *testing.T) {
 		}
 	}
 	if key, _, ok := c.Split(nil); key != nil || ok {
-		t.Error("a nil key is something")
+		t.Error("Split(nil) must return a nil, unsalted key")
 	}
 	if c.AppendPlain(nil, nil) != nil {
-		t.Error("a nil key becomes something")
+		t.Error("AppendPlain(nil, nil) must return nil")
 	}
 }
 
-// pieces of keys that are likely to confuse a codec.
+// pieces are key fragments that resemble separators and salts.
 var pieces = []string{"#", "##", "0", "1", "7", "10", "2147483647", "2147483648", "user", "\x00", "\xff", "/", "é"}
 
-// TestEveryStringOfBytesIsOneKey proves that a topic which mixes salted and plain
-// keys can be read: every key comes back, and every string of bytes stands for
-// exactly one of them. Both together make the codec one to one in both directions.
+// Both round trips must be lossless: encoding then decoding a key, and decoding then encoding
+// arbitrary bytes.
 func TestEveryStringOfBytesIsOneKey(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := salting.Codec{Separator: rapid.SampledFrom([]byte{0, '#', '/', 0xff}).Draw(t, "separator")}
@@ -79,7 +78,7 @@ func TestEveryStringOfBytesIsOneKey(t *testing.T) {
 	})
 }
 
-// encode writes a key, plain if the salt is negative.
+// encode treats a negative salt as no salt.
 func encode(c salting.Codec, key []byte, salt int) []byte {
 	if salt < 0 {
 		return c.AppendPlain(nil, key)
@@ -87,7 +86,6 @@ func encode(c salting.Codec, key []byte, salt int) []byte {
 	return c.Append(nil, key, salt)
 }
 
-// again reads any bytes as a key and writes it again.
 func again(t interface{ Fatalf(string, ...any) }, c salting.Codec, encoded []byte) {
 	key, salt, ok := c.Split(encoded)
 	if !ok {
@@ -119,7 +117,7 @@ func FuzzCodec(f *testing.F) {
 func TestCodecPanics(t *testing.T) {
 	for name, f := range map[string]func(){
 		"a negative salt":   func() { salting.Codec{}.Append(nil, nil, -1) },
-		"a digit separates": func() { salting.Codec{Separator: '7'}.AppendPlain(nil, nil) },
+		"a digit separator": func() { salting.Codec{Separator: '7'}.AppendPlain(nil, nil) },
 	} {
 		func() {
 			defer func() {

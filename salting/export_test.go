@@ -1,7 +1,6 @@
 package salting
 
-// CandidatesOfHead is what DChoices computes.
 var CandidatesOfHead = candidatesOfHead
 
-// Lowest returns a function that finds the first of the lowest of growing counts.
+// Lowest returns the lowest method of a new minTracker.
 func Lowest() func(counts []int64) int32 { return new(valley).lowest }

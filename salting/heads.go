@@ -68,7 +68,7 @@ func (w HeadPolicy) String() string {
 	if int(w) < len(headWays) {
 		return headWays[w]
 	}
-	return fmt.Sprintf("HeadWay(%d)", uint8(w))
+	return fmt.Sprintf("HeadPolicy(%d)", uint8(w))
 }
 
 // candidateStream is the [partition.Draw] stream that seeds the third and later candidates.

@@ -11,7 +11,7 @@ import (
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
-// primes are the seeds of the reference candidates: those from 43 on.
+// primes holds the hash seeds of the reference simulator: the primes from 43 upwards.
 var primes = func() (list []uint64) {
 	for p := uint64(43); len(list) < 200; p += 2 {
 		prime := true
@@ -25,7 +25,7 @@ var primes = func() (list []uint64) {
 	return list
 }()
 
-// candidate is choice j with the authors' hashes.
+// candidate returns a key's jth candidate partition in the reference simulator.
 func candidate(key []byte, j, n int) int { return referenceHash(primes[j], key, n) }
 
 // zipfRates are the true rates of the keys k1, k2, … of the reference streams.
@@ -41,8 +41,7 @@ func heads(way salting.HeadPolicy, rates []float64) salting.Heads {
 	return salting.Heads{Client: grouping, Unkeyed: partition.StickyPerBytes(), Policy: way, Rates: rates, Candidate: candidate}
 }
 
-// TestHeadReferenceRuns asserts the largest load and the state of every way with
-// the true head, of the reference streams.
+// Every policy must reproduce the reference results exactly when the head keys are known.
 func TestHeadReferenceRuns(t *testing.T) {
 	keys := referenceKeys(t, 10_000)
 	for _, row := range []struct {
@@ -81,7 +80,7 @@ func TestHeadReferenceRuns(t *testing.T) {
 	}
 }
 
-// references are streams by exponent, which several tests use.
+// references caches the reference streams by Zipf exponent.
 var references = map[float64][]int32{}
 
 func reference(z float64) []int32 {
@@ -91,7 +90,7 @@ func reference(z float64) []int32 {
 	return references[z]
 }
 
-// headOf returns the size of the true head and its d.
+// headOf returns the number of head keys and the DChoices candidate count.
 func headOf(rates []float64, n int) (head, d int) {
 	total := 0.0
 	for _, rate := range rates {
@@ -106,7 +105,6 @@ func headOf(rates []float64, n int) (head, d int) {
 	return len(shares), salting.CandidatesOfHead(shares, n)
 }
 
-// TestCandidatesOfHead asserts d for more exponents, computed from the true shares.
 func TestCandidatesOfHead(t *testing.T) {
 	for z, want := range map[float64][]int{ // W = 5, 10, 20, 50, 100
 		0.8: {0, 2, 2, 2, 4}, 1.2: {2, 3, 11, 15, 26}, 1.6: {5, 10, 19, 32, 61}, 1.8: {5, 10, 20, 40, 79},
@@ -124,8 +122,8 @@ func TestCandidatesOfHead(t *testing.T) {
 	}
 }
 
-// TestNeverSplittingReferences asserts what is the best without splitting a key,
-// which the ways of heads beat where a key has more than an even share.
+// This checks the baselines that keep each key on one partition: online greedy, static two choices
+// and offline greedy.
 func TestNeverSplittingReferences(t *testing.T) {
 	keys := referenceKeys(t, 10_000)
 	for _, row := range []struct {
@@ -162,12 +160,12 @@ func TestNeverSplittingReferences(t *testing.T) {
 			t.Errorf("z=%v, W=%d: on-line greedy %d, static two choices %d, off-line greedy %d, want %+v", row.z, row.n, a, b, c, row)
 		}
 		if least := max(number[0], (len(stream)+row.n-1)/row.n); slices.Max(offline) < least {
-			t.Errorf("z=%v, W=%d: off-line greedy is below its floor %d", row.z, row.n, least)
+			t.Errorf("z=%v, W=%d: offline greedy is below the lower bound %d", row.z, row.n, least)
 		}
 	}
 }
 
-// remembered places a key once, where the load is least among candidates.
+// A staticPlacement permanently assigns each new key to its least loaded candidate.
 type remembered struct{ place, loads []int }
 
 func newRemembered(keys, n int) *remembered {
@@ -191,10 +189,9 @@ func (r *remembered) add(key int32, candidates []int) {
 	r.loads[r.place[key]]++
 }
 
-// TestDetectedHeads compares with the true head: the producers' own heads need no
-// more than 1.5 times the state, as long as enough keys are counted and no error is
-// added to a count. Only where d is nearly W is it more: a producer that finds W
-// leaves 97 choices, of which many are the same, for all 100 partitions.
+// Detected head keys may use at most 1.5 times as many (key, partition) pairs as known ones. The
+// last case allows more: estimating d as 100 instead of 97 replaces hashed candidates, many of
+// which collide, with all partitions.
 func TestDetectedHeads(t *testing.T) {
 	keys := referenceKeys(t, 10_000)
 	for _, row := range []struct {
@@ -222,16 +219,15 @@ func TestDetectedHeads(t *testing.T) {
 	}
 }
 
-// TestTrapOfAddedErrors shows what the program of the authors does with 100 counters
-// and the test (count + error)/n > theta: a key that has just got a counter passes, so
-// that all do, and keys are shuffled over all partitions. With counts alone, or with
-// enough counters, that does not happen.
+// The authors' simulator uses 100 counters and tests (count + error)/n > theta. Every newly
+// tracked key passes that test, so all keys are spread over all partitions. Heads avoids this by
+// using more counters and not adding the error.
 func TestTrapOfAddedErrors(t *testing.T) {
 	const n, sources = 50, 5
 	stream, keys := reference(1), referenceKeys(t, 10_000)
 	_, shuffled := routeReference(t, partition.NewRoundRobin(), keys, stream, n)
 	if shuffled != 216127 {
-		t.Errorf("the state of shuffling is %d, want 216127", shuffled)
+		t.Errorf("round robin uses %d key-partition pairs, want 216127", shuffled)
 	}
 	state := func(counters int, isHead func(e hotkeys.Estimate, total int64) bool) (state, head int) {
 		seen := make([]bool, keys.Len()*n)
@@ -262,21 +258,21 @@ func TestTrapOfAddedErrors(t *testing.T) {
 	const theta = 1.0 / (5 * n)
 	trapped, head := state(100, func(e hotkeys.Estimate, total int64) bool { return float64(e.Count+e.Error) > theta*float64(total) })
 	if trapped != shuffled || head < len(stream)*99/100 {
-		t.Errorf("the trap: a state of %d with %d records of head keys, want that of shuffling, %d", trapped, head, shuffled)
+		t.Errorf("with errors added: %d pairs and %d head records, want %d pairs as for round robin", trapped, head, shuffled)
 	}
 	few := heads(salting.WChoices, nil)
 	few.Counters = 100
 	if _, state := routeReference(t, few.Builder(), keys, stream, n); state < 5*20562 {
-		t.Errorf("with 100 counters w-choices have a state of %d: the trap is gone", state)
+		t.Errorf("w-choices with 100 counters uses only %d pairs, want false head keys", state)
 	}
-	// A new key has a count of about 0.003 of the records, since frequent keys hold some
-	// counters, and twice that with its error added: theta, 0.004, lies in between.
+	// With 260 counters, a new key's estimated share is about 0.003, or 0.006 with its error
+	// added. theta, 0.004, separates the two.
 	few.Counters = 260
 	if _, state := routeReference(t, few.Builder(), keys, stream, n); state > 2*20562 {
-		t.Errorf("with 260 counters w-choices have a state of %d: are errors added?", state)
+		t.Errorf("w-choices with 260 counters uses %d pairs; errors must not be added to counts", state)
 	}
 	right, head := state(10*5*n, func(e hotkeys.Estimate, total int64) bool { return float64(e.Count) > theta*float64(total) })
 	if right > 20562*3/2 || head > len(stream)/2 {
-		t.Errorf("without it: a state of %d with %d records of head keys, want about 20562", right, head)
+		t.Errorf("without errors added: %d pairs and %d head records, want about 20562 pairs", right, head)
 	}
 }

@@ -12,11 +12,11 @@ import (
 	"github.com/keyspread/keyspread/salting"
 )
 
-// digit makes the digits of a key its choices.
+// digit uses the key's jth digit as its jth candidate.
 func digit(key []byte, j, _ int) int { return int(key[j] - '0') }
 
-// TestHeadsByHand follows each way record by record. Of four partitions key 0 has
-// 70 % of all records, more than the 20 % that make a head, keys 1 and 2 have less.
+// The expected partitions were worked out by hand. Only key 0, with 70% of the records, exceeds
+// the 20% threshold.
 func TestHeadsByHand(t *testing.T) {
 	keys := table(t, "0123", "1200", "3100")
 	h := salting.Heads{Client: client(t, "java"), Unkeyed: partition.StickyPerBytes(), Share: .2, Rates: []float64{70, 15, 15}, Candidate: digit}
@@ -26,12 +26,12 @@ func TestHeadsByHand(t *testing.T) {
 		way  salting.HeadPolicy
 		want []int32
 	}{
-		// Loads of producer 0: 1000 1100 (key 1: 1 or 2) 1110 1111 2111 (key 2: 3 or 1)
-		// 2112; producer 1 has sent nothing.
+		// Producer 0's loads, one digit per partition: 1000, 1100, 1110, 1111, 2111, 2112.
+		// Producer 1 starts from zero.
 		{salting.WChoices, []int32{0, 1, 2, 3, 0, 0, 3, 1, 1}},
-		// 3 choices, 0, 1 and 2: ceil(0.7 · 4).
+		// Key 0 has ceil(0.7 · 4) = 3 candidates: partitions 0, 1 and 2.
 		{salting.GreedyD, []int32{0, 1, 2, 0, 1, 0, 3, 2, 1}},
-		// Turns of head records alone, whatever the load.
+		// Only head records advance the counter.
 		{salting.RoundRobin, []int32{0, 1, 2, 2, 3, 0, 3, 0, 1}},
 	} {
 		h.Policy = row.way
@@ -46,8 +46,8 @@ func TestHeadsByHand(t *testing.T) {
 	}
 }
 
-// TestHeadsAreNotBelowTheFloor asserts max - m/W ≥ m·max(0, p1/d - 1/W) and, with
-// all partitions for head keys, that loads are even.
+// The busiest partition must have at least 1/d of the largest key's records. WChoices must balance
+// the load almost exactly.
 func TestHeadsAreNotBelowTheFloor(t *testing.T) {
 	const n, records = 40, 200_000
 	keys := referenceKeys(t, 10_000)
@@ -66,10 +66,10 @@ func TestHeadsAreNotBelowTheFloor(t *testing.T) {
 			d := len(slices.Compact(slots))
 			excess := routeCounting(t, builder, keys, stream, n, nil) - records/n
 			if floor := math.Max(0, float64(first)/float64(d)-records/n); float64(excess) < floor {
-				t.Errorf("z=%v, %v: %d above the mean, less than the floor %v", z, way, excess, floor)
+				t.Errorf("z=%v, %v: excess %d is below the lower bound %v", z, way, excess, floor)
 			}
 			if way == salting.WChoices && excess > 5 {
-				t.Errorf("z=%v, %v: %d above the mean, want one of each producer at most", z, way, excess)
+				t.Errorf("z=%v, %v: excess %d, want at most one record per producer", z, way, excess)
 			}
 		}
 	}
@@ -78,14 +78,14 @@ func TestHeadsAreNotBelowTheFloor(t *testing.T) {
 func TestHeadsRefuse(t *testing.T) {
 	good := salting.Heads{Client: client(t, "java"), Unkeyed: partition.StickyPerBytes()}
 	for want, change := range map[string]func(h *salting.Heads){
-		"d-choices: share 1 of a head key is out of range": func(h *salting.Heads) { h.Policy, h.Share = salting.DChoices, 1 },
-		"w-choices: -1 counters":                           func(h *salting.Heads) { h.Counters = -1 },
-		"w-choices: window of 1 ns":                        func(h *salting.Heads) { h.Window = 1 },
-		"w-choices: 1 rates of 2 keys":                     func(h *salting.Heads) { h.Rates = []float64{1} },
-		"w-choices: rate of key 1 is NaN":                  func(h *salting.Heads) { h.Rates = []float64{1, math.NaN()} },
-		"w-choices: a share of 1e-09 takes":                func(h *salting.Heads) { h.Share = 1e-9 },
-		"greedy-d: candidates 4 and 9 of key":              func(h *salting.Heads) { h.Policy, h.Candidate = salting.GreedyD, digit },
-		"HeadWay(9): unknown way":                          func(h *salting.Heads) { h.Policy = 9 },
+		"d-choices: head key share 1 must be": func(h *salting.Heads) { h.Policy, h.Share = salting.DChoices, 1 },
+		"w-choices: -1 counters":              func(h *salting.Heads) { h.Counters = -1 },
+		"w-choices: window of 1 ns":           func(h *salting.Heads) { h.Window = 1 },
+		"w-choices: got 1 rates for 2 keys":   func(h *salting.Heads) { h.Rates = []float64{1} },
+		"w-choices: rate of key 1 is NaN":     func(h *salting.Heads) { h.Rates = []float64{1, math.NaN()} },
+		"w-choices: share 1e-09 needs":        func(h *salting.Heads) { h.Share = 1e-9 },
+		"greedy-d: candidates 4 and 9 of key": func(h *salting.Heads) { h.Policy, h.Candidate = salting.GreedyD, digit },
+		"HeadPolicy(9): unknown head policy":  func(h *salting.Heads) { h.Policy = 9 },
 	} {
 		h := good
 		change(&h)
@@ -95,8 +95,7 @@ func TestHeadsRefuse(t *testing.T) {
 	}
 }
 
-// TestLowest compares with looking at all counts, which grow where the lowest is and
-// elsewhere.
+// The tracker must match a full scan while random counts increase.
 func TestLowest(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(1, 9).Draw(t, "partitions")
@@ -110,14 +109,13 @@ func TestLowest(t *testing.T) {
 			if int(got) != want {
 				t.Fatalf("%d of %v, want %d", got, counts, want)
 			}
-			counts[got] += int64(rapid.IntRange(0, 1).Draw(t, "more there"))
+			counts[got] += int64(rapid.IntRange(0, 1).Draw(t, "increment of the minimum"))
 			counts[rapid.IntRange(0, n-1).Draw(t, "elsewhere")] += int64(rapid.IntRange(0, 3).Draw(t, "more"))
 		}
 	})
 }
 
-// TestLeastLoaded asserts that the most loaded partition has at most one record more
-// than the least loaded one, of all producers or of each.
+// Loads must differ by at most one record, globally or per producer.
 func TestLeastLoaded(t *testing.T) {
 	keys := users(t, 10)
 	b := new(partition.Batch)

@@ -13,8 +13,7 @@ import (
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
-// TestIsolatedKeysHaveTheLastPartitions: cold keys on the first eight of twelve as
-// the client puts them on eight, hot ones on the last four as it does on four.
+// Cold keys are hashed over the first eight partitions, and hot keys over the last four.
 func TestIsolatedKeysHaveTheLastPartitions(t *testing.T) {
 	const n, hot = 8, 4
 	keys := users(t, 1000)
@@ -46,7 +45,7 @@ func TestIsolatedKeysTakeTurns(t *testing.T) {
 	}
 }
 
-// TestIsolatedTopic: a topic of its own leaves all partitions to the others.
+// With OwnTopic, cold keys keep all partitions of the main topic.
 func TestIsolatedTopic(t *testing.T) {
 	isolated := salting.Isolated{Hot: hotkeys.List(1), Partitions: 3, OwnTopic: true, Name: "hot", Members: 2}
 	r := build(t, isolated.Builder(plain(t, "java")), table(t, "user-1042", "user-8831"), 12)
@@ -59,8 +58,7 @@ func TestIsolatedTopic(t *testing.T) {
 	}
 }
 
-// TestIsolatedNests two of them, one with a topic of its own inside: slots are
-// numbered topic after topic.
+// Nested routers must number their slots consecutively by topic.
 func TestIsolatedNests(t *testing.T) {
 	keys := table(t, "user-1042", "user-8831", "user-2207", "user-77519")
 	inner := salting.Isolated{Hot: hotkeys.List(1, 2), Partitions: 1, OwnTopic: true, Name: "inner"}
@@ -69,13 +67,13 @@ func TestIsolatedNests(t *testing.T) {
 	if got, want := partition.LayoutOf(r, 7), (partition.Layout{{Partitions: 7}, {Name: "inner", Partitions: 1}, {Name: "inner", Partitions: 1}}); !reflect.DeepEqual(got, want) {
 		t.Errorf("layout %v, want %v", got, want)
 	}
-	// user-1042 is on 4 of 6 for the Java client.
+	// The Java client maps user-1042 to partition 4 of 6.
 	if got, want := route(r, batch(0, 1, 2, 3)), []int32{4, 7, 8, 6}; !slices.Equal(got, want) {
 		t.Errorf("%v, want %v", got, want)
 	}
 }
 
-// TestSaltedWithinIsolated splits a hot key over its own partitions only.
+// Salts must stay within the dedicated partitions.
 func TestSaltedWithinIsolated(t *testing.T) {
 	hot := hotkeys.List(1)
 	for _, place := range []salting.Place{salting.Placed, salting.Hashed} {
@@ -88,13 +86,12 @@ func TestSaltedWithinIsolated(t *testing.T) {
 			t.Errorf("place %d: %v: want user-1042 on 4, user-2207 on 1, and user-8831 on the last four", place, slots)
 		}
 		if partition.SplitsKey(r, 0) || !partition.SplitsKey(r, 1) || partition.SplitsKey(r, 2) {
-			t.Error("only user-8831 is split")
+			t.Error("want only user-8831 to be split")
 		}
 	}
 }
 
-// TestIsolatedSidesSeeTheirOwnRecordsOnly: with routers that count what they are
-// given, the whole is the same as handing each record to its side by hand.
+// Stateful sub-routers must behave as if each received only its own records.
 func TestIsolatedSidesSeeTheirOwnRecordsOnly(t *testing.T) {
 	keys := users(t, 40)
 	two := salting.TwoChoices{Client: client(t, "java"), Unkeyed: partition.StickyPerBytes(), Seed: 3}.Builder()
@@ -136,13 +133,13 @@ func TestIsolatedSidesSeeTheirOwnRecordsOnly(t *testing.T) {
 func TestIsolatedRefuses(t *testing.T) {
 	good := salting.Isolated{Hot: hotkeys.List(0), Partitions: 2}
 	for want, change := range map[string]func(s *salting.Isolated){
-		"nothing says which keys are hot":       func(s *salting.Isolated) { s.Hot = nil },
-		"0 partitions for hot keys":             func(s *salting.Isolated) { s.Partitions = 0 },
-		"3 of 3 partitions for hot keys":        func(s *salting.Isolated) { s.Partitions = 3 },
-		"-1 members":                            func(s *salting.Isolated) { s.OwnTopic, s.Members = true, -1 },
-		"belong to a topic of its own":          func(s *salting.Isolated) { s.Members = 1 },
-		"hot keys 0 to 9 are not among":         func(s *salting.Isolated) { s.Hot = hotkeys.List(0, 9) },
-		"in turn and by a builder of their own": func(s *salting.Isolated) { s.RoundRobin, s.Within = true, plain(t, "java") },
+		"no hot keys are configured":       func(s *salting.Isolated) { s.Hot = nil },
+		"0 partitions for hot keys":        func(s *salting.Isolated) { s.Partitions = 0 },
+		"3 of 3 partitions for hot keys":   func(s *salting.Isolated) { s.Partitions = 3 },
+		"-1 members":                       func(s *salting.Isolated) { s.OwnTopic, s.Members = true, -1 },
+		"require a separate topic":         func(s *salting.Isolated) { s.Members = 1 },
+		"hot keys 0 to 9 are out of range": func(s *salting.Isolated) { s.Hot = hotkeys.List(0, 9) },
+		"either RoundRobin or Within":      func(s *salting.Isolated) { s.RoundRobin, s.Within = true, plain(t, "java") },
 	} {
 		s := good
 		change(&s)

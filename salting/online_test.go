@@ -12,8 +12,8 @@ import (
 
 const second = 1_000_000_000
 
-// bursting returns 60 s of records of ten users with 10 records/s each, of which user-0
-// has 500/s from 20 s to 40 s.
+// bursting returns 60 s of traffic from ten users at 10 records/s each. user-0 adds 500/s from 20
+// s to 40 s.
 func bursting() *partition.Batch {
 	b := new(partition.Batch)
 	for i := range int64(60 * 500) {
@@ -28,27 +28,25 @@ func bursting() *partition.Batch {
 	return b
 }
 
-// TestDetectedKeysAreSaltedForATime follows user-0, hot for 20 s, with the detector's
-// own switches as the reference: it is on its own partition before and after, with
-// the salts of the codec in between, and nobody else ever moves.
+// user-0 must be salted exactly while the detector reports it as hot. Other keys must never move.
 func TestDetectedKeysAreSaltedForATime(t *testing.T) {
 	const n = 12
 	java := client(t, "java")
 	keys := users(t, 10)
 	for _, placed := range []bool{false, true} {
-		var switches []hotkeys.Transition
+		var transitions []hotkeys.Transition
 		s := salting.Salted{Salts: 4, Choose: salting.ByRoundRobin, Detect: hotkeys.Threshold{
-			Rate: 100, Window: 10 * second, Counters: 50, OnTransition: func(s hotkeys.Transition) { switches = append(switches, s) },
+			Rate: 100, Window: 10 * second, Counters: 50, OnTransition: func(s hotkeys.Transition) { transitions = append(transitions, s) },
 		}}
 		if placed {
 			s.Place = salting.Placed
 		}
 		b := bursting()
 		slots := route(build(t, s.Builder(plain(t, "java")), keys, n), b)
-		if len(switches) != 2 || switches[0].Key != 0 || !switches[0].Hot || switches[1].Hot {
-			t.Fatalf("switches %+v, want user-0 on and off", switches)
+		if len(transitions) != 2 || transitions[0].Key != 0 || !transitions[0].Hot || transitions[1].Hot {
+			t.Fatalf("transitions %+v, want user-0 on and off", transitions)
 		}
-		on, off := switches[0].At, switches[1].At
+		on, off := transitions[0].At, transitions[1].At
 		if on < 20*second || on > 22*second || off < 40*second || off > 51*second {
 			t.Errorf("on at %d, off at %d", on, off)
 		}
@@ -71,8 +69,7 @@ func TestDetectedKeysAreSaltedForATime(t *testing.T) {
 	}
 }
 
-// TestDetectedKeysAreIsolatedForATime: hot records, and no others, are on the last
-// partitions.
+// Only hot records may use the dedicated partitions.
 func TestDetectedKeysAreIsolatedForATime(t *testing.T) {
 	var on, off int64
 	s := salting.Isolated{Partitions: 3, Detect: hotkeys.Threshold{
@@ -92,11 +89,11 @@ func TestDetectedKeysAreIsolatedForATime(t *testing.T) {
 		}
 	}
 	if on == 0 || off == 0 {
-		t.Error("user-0 was not hot for a time")
+		t.Error("want user-0 to become hot and then cold")
 	}
 }
 
-// TestHeirsGoOn: a key that is hot when partitions are added stays so.
+// A hot key must stay hot when partitions are added.
 func TestHeirsGoOn(t *testing.T) {
 	b := bursting()
 	half := slices.IndexFunc(b.Time, func(at int64) bool { return at >= 30*second })
@@ -115,7 +112,7 @@ func TestHeirsGoOn(t *testing.T) {
 		heir, fresh := build(t, builder, keys, 24), build(t, builder, keys, 24)
 		partition.TransferState(before, heir)
 		if slices.Equal(route(heir, &second), route(fresh, &second)) {
-			t.Errorf("%s: with the detector of its predecessor a router does what it does without", name)
+			t.Errorf("%s: TransferState had no effect", name)
 		}
 		reached := map[int32]bool{}
 		for i, slot := range route(heir, &second) {
@@ -137,11 +134,11 @@ func TestOnlineRefuses(t *testing.T) {
 		t.Fatal(err)
 	}
 	for want, builder := range map[string]partition.Builder{
-		"salted: keys are hot by what is known or by what is detected": salting.Salted{Hot: hotkeys.List(1), Detect: detect, Salts: 2}.Builder(java),
-		"salted: nothing says":                       salting.Salted{Salts: 2}.Builder(java),
-		"isolated: hot keys: rate 0":                 salting.Isolated{Partitions: 1, Detect: hotkeys.Threshold{Window: 9, Counters: 1}}.Builder(java),
-		"isolated: producers that detect":            salting.Isolated{Partitions: 1, Detect: detect, RoundRobin: true}.Builder(java),
-		`salted: key "user-0" with a salt is no key`: salting.Salted{Detect: detect, Salts: 2, Encoding: whole}.Builder(java),
+		"salted: set either Hot or Detect":             salting.Salted{Hot: hotkeys.List(1), Detect: detect, Salts: 2}.Builder(java),
+		"salted: no hot keys":                          salting.Salted{Salts: 2}.Builder(java),
+		"isolated: hot keys: rate 0":                   salting.Isolated{Partitions: 1, Detect: hotkeys.Threshold{Window: 9, Counters: 1}}.Builder(java),
+		"isolated: round-robin placement":              salting.Isolated{Partitions: 1, Detect: detect, RoundRobin: true}.Builder(java),
+		`salted: cannot append a salt to key "user-0"`: salting.Salted{Detect: detect, Salts: 2, Encoding: whole}.Builder(java),
 	} {
 		if _, err := builder(keys, 4); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("error %v, want %q", err, want)

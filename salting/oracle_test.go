@@ -17,14 +17,14 @@ import (
 	"github.com/keyspread/keyspread/salting"
 )
 
-// The reference runs of the papers on partial key grouping: a stream of a million
-// records of five producers, made by an exact recipe, and what key grouping and
-// two choices do to it. The numbers come from the published simulator of the ICDE
-// 2015 authors (https://github.com/anisnasir/SLBSimulator) and an independent
-// program, which agree.
+// The expected values come from the simulator published with the partial key grouping papers (ICDE
+// 2015, https://github.com/anisnasir/SLBSimulator), and an independent program confirmed them. As
+// in the papers, "key grouping" is plain key hashing, W is the partition count, m is the record
+// count, I is the maximum load minus the mean, and "state" is the number of distinct (key,
+// partition) pairs.
 
-// referenceStream returns the numbers of the keys k1, k2, … (from 0) of the Zipf
-// stream with exponent z.
+// referenceStream returns a million Zipf-distributed key indexes with exponent z. Index 0 is key
+// k1.
 func referenceStream(z float64) []int32 {
 	const keys, records = 10_000, 1_000_000
 	cdf := make([]float64, keys)
@@ -77,14 +77,14 @@ func add(t testing.TB, keys *partition.KeyTable, key string) {
 	}
 }
 
-// referenceHash is the partition by the authors' hash with a seed.
+// referenceHash is the reference simulator's partitioner.
 func referenceHash(seed uint64, key []byte, n int) int {
 	hi, _ := murmur3.SeedSum128(seed, seed, key)
 	p := int(int32(uint32(hi))) % n
 	return max(p, -p)
 }
 
-// grouping is key grouping with the authors' hash, as a client.
+// grouping is a client that hashes keys like the reference simulator.
 var grouping = &partition.Client{
 	Name: "key grouping",
 	Hash: partition.Hash{Name: "murmur3", Bits: 64, Sum: func(key []byte) partition.Digest {
@@ -97,7 +97,7 @@ var grouping = &partition.Client{
 	}},
 }
 
-// pair is two choices with the authors' hashes.
+// pair returns a key's two candidates in the reference simulator.
 func pair(key []byte, n int) (first, second int) {
 	return referenceHash(43, key, n), referenceHash(47, key, n)
 }
@@ -115,14 +115,14 @@ func routeReference(t testing.TB, build partition.Builder, keys *partition.KeyTa
 	for key := range keys.Len() {
 		count := countTrue(seen[key*n : (key+1)*n])
 		if state += count; count > 1 && !partition.SplitsKey(r, key) {
-			t.Fatalf("key %d is on %d partitions, but the router says that it is not split", key, count)
+			t.Fatalf("key %d is on %d partitions, but Splits is false", key, count)
 		}
 	}
 	return maximum, state
 }
 
-// routeCounting routes a stream of five producers in batches and returns the
-// largest load. It tells see of every record, unless that is nil.
+// routeCounting routes a stream from five producers and returns the largest load. It calls visit,
+// if not nil, for each record.
 func routeCounting(t testing.TB, build partition.Builder, keys *partition.KeyTable, stream []int32, n int, see func(key, slot int32)) (maximum int) {
 	t.Helper()
 	r, err := build(keys, n)
@@ -162,7 +162,6 @@ func countTrue(s []bool) (n int) {
 
 type maxState struct{ max, state int }
 
-// TestReferenceRuns asserts every cell of the tables, exactly.
 func TestReferenceRuns(t *testing.T) {
 	counts := []int{5, 10, 50, 100}
 	keys := referenceKeys(t, 10_000)
@@ -232,7 +231,6 @@ func TestReferenceRuns(t *testing.T) {
 	}
 }
 
-// TestReferenceHash checks the candidates of the tables.
 func TestReferenceHash(t *testing.T) {
 	same := map[int]int{5: 1952, 10: 945, 50: 213, 100: 107}
 	for i, n := range []int{5, 10, 50, 100} {
@@ -258,7 +256,7 @@ func TestReferenceHash(t *testing.T) {
 			}
 		}
 		if coincide != same[n] {
-			t.Errorf("W=%d: %d keys have one candidate twice, want %d", n, coincide, same[n])
+			t.Errorf("W=%d: %d keys have identical candidates, want %d", n, coincide, same[n])
 		}
 	}
 }
@@ -281,10 +279,9 @@ func lognormalStream(mu, sigma float64) (stream []int32, keys int) {
 	return stream, len(number)
 }
 
-// TestLognormalReferenceRuns asserts the log-normal streams LN1 and LN2.
 func TestLognormalReferenceRuns(t *testing.T) {
 	if testing.Short() {
-		t.Skip("20 million records")
+		t.Skip("runs in make test-long")
 	}
 	for _, run := range []struct {
 		name      string
@@ -323,7 +320,7 @@ func TestLognormalReferenceRuns(t *testing.T) {
 				t.Errorf("%s, W=%d: two choices I = %d, want %d", run.name, w, got, run.pkg[i])
 			}
 			if floor := max(0, p1/2-1/float64(w)); float64(maximum-len(stream)/w)/float64(len(stream)) < floor {
-				t.Errorf("%s, W=%d: two choices are below the floor %v", run.name, w, floor)
+				t.Errorf("%s, W=%d: two choices is below the lower bound %v", run.name, w, floor)
 			}
 		}
 	}

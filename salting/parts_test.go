@@ -10,7 +10,7 @@ import (
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
-// TestParts compares the slots of parts with those to which records are sent.
+// Parts must return exactly the slots that the key's records use.
 func TestParts(t *testing.T) {
 	const n = 12
 	keys := table(t, "user-8831", "user-1", "user-2")
@@ -26,7 +26,7 @@ func TestParts(t *testing.T) {
 	always := salting.Salted{Detect: hotkeys.Always{}, Salts: 8, Choose: salting.ByRoundRobin}
 	for name, row := range map[string]struct {
 		builder partition.Builder
-		parts   int // of user-8831
+		parts   int // expected for user-8831
 		of      int
 	}{
 		"salted":              {salted.Builder(plain), 8, n},
@@ -54,7 +54,7 @@ func TestParts(t *testing.T) {
 		slices.Sort(slots)
 		slices.Sort(reached)
 		if got, want := slices.Compact(slots), slices.Compact(reached); !slices.Equal(got, want) {
-			t.Errorf("%s: parts lead to %v, records go to %v", name, got, want)
+			t.Errorf("%s: Parts returned %v, but records use %v", name, got, want)
 		}
 		if slots, _ := salting.Parts(r, 1); name != "two-choices" && len(slots) > 0 {
 			t.Errorf("%s: a key that is not hot has parts %v", name, slots)

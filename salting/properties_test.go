@@ -11,7 +11,7 @@ import (
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
-// compositions returns Builders that wrap one another, for at least 4 partitions.
+// compositions returns single and nested strategies. They need at least 4 partitions.
 func compositions(t testing.TB, hot hotkeys.Source) map[string]partition.Builder {
 	librdkafka := client(t, "librdkafka")
 	key := partition.NewMapping(librdkafka, partition.DefaultUnkeyed(librdkafka))
@@ -38,7 +38,7 @@ func compositions(t testing.TB, hot hotkeys.Source) map[string]partition.Builder
 	within.Within = turns.Builder(key)
 	return map[string]partition.Builder{
 		"salted, random":          random.Builder(key),
-		"salted, placed, by turn": turns.Builder(key),
+		"salted, round robin":     turns.Builder(key),
 		"salted, by record":       record.Builder(key),
 		"isolated":                isolated.Builder(key),
 		"own topic":               own.Builder(key),
@@ -53,11 +53,11 @@ func compositions(t testing.TB, hot hotkeys.Source) map[string]partition.Builder
 		"detected over two":       online(salting.ByRoundRobin, salting.Hashed).Builder(two),
 		"isolated, detected":      apart.Builder(key),
 		"isolated two, detected":  apart.Builder(two),
-		"salted in isolated, too": both.Builder(key),
+		"both, detected":          both.Builder(key),
 		"detected over isolated":  online(salting.ByRecord, salting.Hashed).Builder(isolated.Builder(key)),
 		"lag choices":             salting.LagChoices{TwoChoices: salting.TwoChoices{Client: librdkafka, Unkeyed: partition.DefaultUnkeyed(librdkafka), Seed: 3}, Interval: 1, AddOwn: true}.Builder(),
 		"least loaded":            salting.LeastLoaded{}.Builder(),
-		"least loaded of all":     salting.LeastLoaded{Global: true}.Builder(),
+		"least loaded, global":    salting.LeastLoaded{Global: true}.Builder(),
 		"salted in isolated":      within.Builder(key),
 		"two choices in isolated": isolated.Builder(two),
 		"salted over two choices": random.Builder(two),
@@ -68,9 +68,8 @@ func compositions(t testing.TB, hot hotkeys.Source) map[string]partition.Builder
 	}
 }
 
-// TestBatchesAndSplits: where a stream is cut into batches changes nothing, two
-// routers built alike answer alike, a key that a router calls whole is on one slot,
-// and one that it calls fixed leaves no trace.
+// Routing must be deterministic, independent of batch boundaries, and consistent with Splits and
+// Fixed.
 func TestBatchesAndSplits(t *testing.T) {
 	keys := users(t, 40)
 	for name := range compositions(t, hotkeys.List()) {
@@ -102,7 +101,7 @@ func TestBatchesAndSplits(t *testing.T) {
 				if !slices.Equal(got, want) {
 					t.Fatalf("cut into batches: %v, want %v", got, want)
 				}
-				// Records of fixed keys leave no trace: without them nothing else changes.
+				// Omitting the records of fixed keys must not affect other records.
 				alone := make1()
 				for i, k := range b.Key {
 					if k != partition.NullKey {
@@ -129,7 +128,7 @@ func TestBatchesAndSplits(t *testing.T) {
 						continue
 					}
 					if was, ok := first[key]; ok && was != slot {
-						t.Fatalf("user-%d is on %d and %d, but the router says that it is not split", key, was, slot)
+						t.Fatalf("user-%d is on %d and %d, but Splits is false", key, was, slot)
 					}
 					first[key] = slot
 				}
@@ -138,8 +137,7 @@ func TestBatchesAndSplits(t *testing.T) {
 	}
 }
 
-// TestUnknownKeysGoWhereTheyWouldBeCold compares keys given as bytes with a router
-// whose table has them.
+// RouteKey must place a key outside the table as Route would if the table contained it.
 func TestUnknownKeysGoWhereTheyWouldBeCold(t *testing.T) {
 	known, all := users(t, 10), users(t, 200)
 	for name, builder := range compositions(t, hotkeys.List(2, 5)) {
@@ -156,7 +154,6 @@ func TestUnknownKeysGoWhereTheyWouldBeCold(t *testing.T) {
 	}
 }
 
-// TestRoutingDoesNotAllocate, once the state of every producer is there.
 func TestRoutingDoesNotAllocate(t *testing.T) {
 	keys := users(t, 100)
 	hot, err := hotkeys.Top(hotkeys.Rates{
@@ -178,7 +175,7 @@ func TestRoutingDoesNotAllocate(t *testing.T) {
 			r.Route(b, slots)
 		}
 		if got := testing.AllocsPerRun(5, func() { r.Route(b, slots) }); got > 0 {
-			t.Errorf("%s: %v allocations a batch", name, got)
+			t.Errorf("%s: %v allocations per batch", name, got)
 		}
 	}
 }

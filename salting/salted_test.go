@@ -23,7 +23,7 @@ func client(t testing.TB, name string) *partition.Client {
 	return c
 }
 
-// plain returns the Builder of a client's own placement.
+// plain returns the Builder for a client's default partitioner.
 func plain(t testing.TB, name string) partition.Builder {
 	t.Helper()
 	c := client(t, name)
@@ -57,7 +57,7 @@ func build(t testing.TB, b partition.Builder, keys *partition.KeyTable, n int) p
 	return r
 }
 
-// batch returns records of the keys, a nanosecond apart, of one producer.
+// batch returns one record per key, 1 ns apart, from a single producer.
 func batch(keys ...int32) *partition.Batch {
 	b := &partition.Batch{Key: keys}
 	for i := range keys {
@@ -72,11 +72,9 @@ func route(r partition.Router, b *partition.Batch) []int32 {
 	return slots
 }
 
-// repeat returns n times the key.
 func repeat(key int32, n int) []int32 { return slices.Repeat([]int32{key}, n) }
 
-// spread returns the number of slots that occur and the largest number of records
-// in one.
+// spread returns the number of distinct slots and the largest record count on a slot.
 func spread(slots []int32) (distinct, largest int) {
 	counts := make([]int, slices.Max(slots)+1)
 	for _, slot := range slots {
@@ -87,8 +85,8 @@ func spread(slots []int32) (distinct, largest int) {
 	return distinct, slices.Max(counts)
 }
 
-// TestSaltedKeysLandWhereTheClientPutsThem asserts the worked keys user-8831#0 to
-// #11, computed with murmur2 of the Java client and with CRC-32.
+// The expected partitions of user-8831#0 to #11 were computed with the Java client's murmur2 and
+// with CRC-32.
 func TestSaltedKeysLandWhereTheClientPutsThem(t *testing.T) {
 	for _, row := range []struct {
 		client            string
@@ -113,8 +111,8 @@ func TestSaltedKeysLandWhereTheClientPutsThem(t *testing.T) {
 	}
 }
 
-// TestWK3 asserts the largest share of a salted key's records on one partition: it
-// depends on the salts and not on the volume, and more salts are not always better.
+// The busiest partition's share of a salted key is independent of volume, and more salts do not
+// always reduce it.
 func TestWK3(t *testing.T) {
 	for name, shares := range map[string]map[int]string{
 		"java":       {2: "1/2", 3: "1/3", 4: "1/4", 6: "2/6", 8: "2/8", 12: "4/12", 16: "5/16", 24: "8/24", 48: "13/48", 96: "21/96"},
@@ -133,8 +131,8 @@ func TestWK3(t *testing.T) {
 	}
 }
 
-// TestShards is B09 of the public cases: a key is split as player-000001#shard=N, over 6
-// partitions. https://github.com/tiagomelo/kafka-partition-skew-example
+// The keys player-000001#shard=N on 6 partitions come from
+// https://github.com/tiagomelo/kafka-partition-skew-example.
 func TestShards(t *testing.T) {
 	for _, row := range []struct {
 		client string
@@ -156,15 +154,16 @@ func TestShards(t *testing.T) {
 	}
 }
 
-// occupancy holds what is known in closed form of k salts hashed to n partitions.
+// occupancy holds exact statistics for k salts hashed to n partitions: the mean and standard
+// deviation of the number D of partitions used, P(D = n), and the mean and p99 of the largest
+// share.
 type occupancy struct{ mean, sd, all, largest, p99 float64 }
 
-// occupancyOf computes it.
 func occupancyOf(n, k int) (o occupancy) {
 	fn, fk := float64(n), float64(k)
 	o.mean = fn * (1 - math.Pow(1-1/fn, fk))
 	o.sd = math.Sqrt(fn*(fn-1)*math.Pow(1-2/fn, fk) + fn*math.Pow(1-1/fn, fk) - fn*fn*math.Pow(1-1/fn, 2*fk))
-	// P(D = d) by adding one salt after the other.
+	// Compute P(D = d) by adding one salt at a time.
 	p := make([]float64, n+1)
 	p[0] = 1
 	for range k {
@@ -216,8 +215,8 @@ func maxAtMost(n, k, c int) float64 {
 	return p
 }
 
-// TestSaltsReachAsManyPartitionsAsTheorySays asserts the closed forms, then that the
-// salts of many keys, hashed as the Java client does, agree with them.
+// This checks the formulas against known values, and then murmur2's placement of 2,000 salted keys
+// against the formulas.
 func TestSaltsReachAsManyPartitionsAsTheorySays(t *testing.T) {
 	for _, row := range []struct {
 		n, k int
@@ -267,7 +266,8 @@ func TestSaltsReachAsManyPartitionsAsTheorySays(t *testing.T) {
 		mean, largest := sum/keys, share/keys
 		sd := math.Sqrt(squares/keys - mean*mean)
 		shareError := math.Sqrt((shareSquares/keys - largest*largest) / keys)
-		// Five standard errors, that of a deviation roughly that of a mean: α = 6e-7 each.
+		// Allow five standard errors (α = 6e-7). The mean's standard error also serves for the
+		// standard deviation.
 		if e := 5 * got.sd / math.Sqrt(keys); math.Abs(mean-got.mean) > e || math.Abs(sd-got.sd) > e {
 			t.Errorf("N=%d, K=%d: %.4f ± %.4f partitions of %d keys, want %.4f ± %.4f", row.n, row.k, mean, sd, keys, got.mean, got.sd)
 		}
@@ -275,10 +275,10 @@ func TestSaltsReachAsManyPartitionsAsTheorySays(t *testing.T) {
 			t.Errorf("N=%d, K=%d: largest share %.5f, want %.5f ± %.5f", row.n, row.k, largest, got.largest, e)
 		}
 		if e := 5*math.Sqrt(got.all*(1-got.all)/keys) + 1e-3; math.Abs(all/keys-got.all) > e {
-			t.Errorf("N=%d, K=%d: %.4f of the keys reach all, want %.4f ± %.4f", row.n, row.k, all/keys, got.all, e)
+			t.Errorf("N=%d, K=%d: %.4f of the keys use all partitions, want %.4f ± %.4f", row.n, row.k, all/keys, got.all, e)
 		}
 
-		// Placed salts are as even as can be.
+		// Placed salts must be spread as evenly as possible.
 		salted.Place = salting.Placed
 		r = build(t, salted.Builder(plain(t, "java")), users(t, keys), row.n)
 		for key := range int32(200) {
@@ -298,7 +298,6 @@ func sequence(n int) []int32 {
 	return keys
 }
 
-// TestPlacedSaltsFollowTheKeysOwnPartition: (p0 + i) mod N.
 func TestPlacedSaltsFollowTheKeysOwnPartition(t *testing.T) {
 	salted := salting.Salted{Hot: hotkeys.List(0), Salts: 4, Choose: salting.ByRoundRobin, Place: salting.Placed}
 	r := build(t, salted.Builder(plain(t, "java")), table(t, "user-1042"), 6) // partition 4
@@ -307,7 +306,6 @@ func TestPlacedSaltsFollowTheKeysOwnPartition(t *testing.T) {
 	}
 }
 
-// TestOneSaltIsTheWrappedRouter, exactly, keyless records included.
 func TestOneSaltIsTheWrappedRouter(t *testing.T) {
 	keys := users(t, 50)
 	b := new(partition.Batch)
@@ -321,11 +319,11 @@ func TestOneSaltIsTheWrappedRouter(t *testing.T) {
 			one := salting.Salted{Hot: hotkeys.List(sequence(50)...), Salts: 1, Place: place}
 			got := build(t, one.Builder(plain(t, name)), keys, 12)
 			if !slices.Equal(route(got, b), route(want, b)) {
-				t.Errorf("%s: one salt changes something", name)
+				t.Errorf("%s: a single salt changed the routing", name)
 			}
 			for key := range 50 {
 				if partition.SplitsKey(got, key) != partition.SplitsKey(want, key) {
-					t.Errorf("%s: one salt changes what is split", name)
+					t.Errorf("%s: a single salt changed Splits", name)
 				}
 			}
 		}
@@ -357,10 +355,10 @@ func TestSaltsAreChosen(t *testing.T) {
 		t.Error("random salts do not depend on the seed")
 	}
 	if !slices.Equal(route(router(salting.ByRecord, 1), b), route(router(salting.ByRecord, 2), b)) {
-		t.Error("salts of records depend on the seed")
+		t.Error("ByRecord salts depend on the seed")
 	}
 
-	// Each producer has its own turns.
+	// Each producer has its own round-robin position.
 	b = batch(repeat(1, 6)...)
 	b.Source = []int32{0, 0, 3, 0, 3, 1}
 	s := salting.Salted{Hot: hotkeys.List(0, 1), Salts: 2, Choose: salting.ByRoundRobin, Place: salting.Placed}
@@ -370,20 +368,20 @@ func TestSaltsAreChosen(t *testing.T) {
 		want[i] = (start + want[i]) % 6
 	}
 	if got := route(build(t, s.Builder(plain(t, "java")), keys, 6), b); !slices.Equal(got, want) {
-		t.Errorf("turns of three producers: %v, want %v", got, want)
+		t.Errorf("three producers: got %v, want %v", got, want)
 	}
 }
 
 func TestSaltedRefuses(t *testing.T) {
 	good := salting.Salted{Hot: hotkeys.List(0), Salts: 2}
 	for want, change := range map[string]func(s *salting.Salted){
-		"nothing says which keys are hot": func(s *salting.Salted) { s.Hot = nil },
-		"0 salts: want 1 to 65536":        func(s *salting.Salted) { s.Salts = 0 },
-		"65537 salts":                     func(s *salting.Salted) { s.Salts = salting.MaxSalts + 1 },
-		"unknown choice 9":                func(s *salting.Salted) { s.Choose = 9 },
-		"unknown place 9":                 func(s *salting.Salted) { s.Place = 9 },
-		"hot keys 0 to 7 are not among":   func(s *salting.Salted) { s.Hot = hotkeys.List(0, 7) },
-		`key "8831" with a salt is no key of encoding int64`: func(s *salting.Salted) {
+		"no hot keys are configured":       func(s *salting.Salted) { s.Hot = nil },
+		"0 salts: must be from 1 to 65536": func(s *salting.Salted) { s.Salts = 0 },
+		"65537 salts":                      func(s *salting.Salted) { s.Salts = salting.MaxSalts + 1 },
+		"unknown salt choice 9":            func(s *salting.Salted) { s.Choose = 9 },
+		"unknown salt placement 9":         func(s *salting.Salted) { s.Place = 9 },
+		"hot keys 0 to 7 are out of range": func(s *salting.Salted) { s.Hot = hotkeys.List(0, 7) },
+		`cannot append a salt to key "8831" in encoding int64`: func(s *salting.Salted) {
 			s.Encoding = partition.Int64
 		},
 	} {
@@ -399,16 +397,16 @@ func TestSaltedRefuses(t *testing.T) {
 	digests := hidden.AppendDigests(nil, []byte("user-8831"))
 	keys := table(t, string(digests))
 	keys.MarkRedacted(hidden)
-	if _, err := good.Builder(plain(t, "java"))(keys, 3); err == nil || !strings.Contains(err.Error(), "only hashes are known") {
-		t.Errorf("hidden keys: error %v", err)
+	if _, err := good.Builder(plain(t, "java"))(keys, 3); err == nil || !strings.Contains(err.Error(), "redacted keys") {
+		t.Errorf("redacted keys: error %v", err)
 	}
-	good.Place, good.Choose = salting.Placed, salting.ByRoundRobin // user-8831 is on 3 of 6
+	good.Place, good.Choose = salting.Placed, salting.ByRoundRobin // user-8831 hashes to partition 3 of 6.
 	if got := route(build(t, good.Builder(plain(t, "java")), keys, 6), batch(0, 0, 0)); !slices.Equal(got, []int32{3, 4, 3}) {
-		t.Errorf("placed salts of a hidden key: %v, want [3 4 3]", got)
+		t.Errorf("placed salts of a redacted key: %v, want [3 4 3]", got)
 	}
 	two := salting.TwoChoices{Client: client(t, "java"), Unkeyed: partition.StickyPerBytes()}
-	if _, err := two.Builder()(keys, 3); err == nil || !strings.Contains(err.Error(), "only hashes are known") {
-		t.Errorf("two choices of hidden keys: error %v", err)
+	if _, err := two.Builder()(keys, 3); err == nil || !strings.Contains(err.Error(), "redacted keys") {
+		t.Errorf("two choices with redacted keys: error %v", err)
 	}
 }
 
@@ -420,7 +418,7 @@ func (s *spy) Route(b *partition.Batch, _ []int32) {
 	s.last.Key, s.last.Entity = slices.Clone(b.Key), slices.Clone(b.Entity)
 }
 
-// TestSaltedKeysKeepTheirEntity: whose order matters is not changed by salts.
+// Ordering is measured per entity, so salting must change only the key.
 func TestSaltedKeysKeepTheirEntity(t *testing.T) {
 	s := new(spy)
 	salted := salting.Salted{Hot: hotkeys.List(1), Salts: 2, Choose: salting.ByRoundRobin}
@@ -436,11 +434,11 @@ func TestSaltedKeysKeepTheirEntity(t *testing.T) {
 		t.Errorf("entities %v, want %v", s.last.Entity, b.Entity)
 	}
 	if !partition.SplitsKey(r, 0) {
-		t.Error("a router that says nothing may split every key")
+		t.Error("a wrapped router without Splits must be assumed to split every key")
 	}
 }
 
-// TestSaltsOfOtherEncodings: the salt is written into the text.
+// For JSON keys, the salt goes inside the quotes.
 func TestSaltsOfOtherEncodings(t *testing.T) {
 	encoded, err := partition.JSON.AppendKey(nil, "user-8831")
 	if err != nil {
@@ -456,7 +454,7 @@ func TestSaltsOfOtherEncodings(t *testing.T) {
 	}
 }
 
-// rates are of 40 keys, of which some are hot for a time.
+// rates draws base rates and temporary bursts for 40 keys.
 func rates(t *rapid.T) hotkeys.Rates {
 	r := hotkeys.Rates{Base: make([]float64, 40)}
 	for k := range r.Base {
@@ -472,7 +470,7 @@ func rates(t *rapid.T) hotkeys.Rates {
 	return r
 }
 
-// stream draws records of 40 keys, of up to four producers, some without a key.
+// stream draws 200 records with 40 keys or a null key, from up to four producers.
 func stream(t *rapid.T) *partition.Batch {
 	b := &partition.Batch{Slice: rapid.Int64Range(0, 3).Draw(t, "slice"), First: rapid.IntRange(0, 9).Draw(t, "first")}
 	for now := int64(0); len(b.Time) < 200; {
@@ -484,8 +482,7 @@ func stream(t *rapid.T) *partition.Batch {
 	return b
 }
 
-// TestHotKeysAreThoseOfEachRecordsTime compares with asking, for every record
-// alone, which keys are hot.
+// The reference queries the hot keys separately for each record.
 func TestHotKeysAreThoseOfEachRecordsTime(t *testing.T) {
 	keys := users(t, 40)
 	java := client(t, "java")

@@ -12,18 +12,16 @@ import (
 	"github.com/keyspread/keyspread/salting"
 )
 
-// candidates makes a key's first byte its first choice, the second its second.
+// candidates uses the key's first two digits as its candidate partitions.
 func candidates(key []byte, _ int) (first, second int) { return int(key[0] - '0'), int(key[1] - '0') }
 
-// TestTwoChoicesByHand follows the rule record by record: fewer records of this
-// producer, the first candidate if equal.
 func TestTwoChoicesByHand(t *testing.T) {
 	two := salting.TwoChoices{Client: client(t, "java"), Unkeyed: partition.StickyPerBytes(), Candidates: candidates}
 	r := build(t, two.Builder(), table(t, "01", "10", "12", "22"), 3)
 	b := batch(0, 0, 0, 1, 1, 2, 2, 3, 3, 0, 0)
 	b.Source = []int32{0, 0, 0, 0, 0, 0, 0, 0, 0, 9, 9}
-	// Loads of producer 0 before each: 000 100 110 210 220 230 231 232 233. The third
-	// and the fifth record find a tie. Producer 9 has sent nothing yet.
+	// Producer 0's loads before each record, one digit per partition: 000 100 110 210 220 230 231
+	// 232 233. Ties go to the first candidate. Producer 9 starts from zero.
 	want := []int32{0, 1, 0, 1, 1, 2, 2, 2, 2, 0, 1}
 	if got := route(r, b); !slices.Equal(got, want) {
 		t.Errorf("%v, want %v", got, want)
@@ -35,7 +33,6 @@ func TestTwoChoicesByHand(t *testing.T) {
 	}
 }
 
-// TestTwoChoicesAreTheClientsAndASeededHash, and coincide for one key in n.
 func TestTwoChoicesAreTheClientsAndASeededHash(t *testing.T) {
 	const n, all = 12, 20_000
 	keys := users(t, all)
@@ -44,7 +41,6 @@ func TestTwoChoicesAreTheClientsAndASeededHash(t *testing.T) {
 	r := build(t, two.Builder(), keys, n)
 	whole := 0
 	for key := range int32(all) {
-		// Ten records are shared between the two.
 		slots := route(r, batch(repeat(key, 10)...))
 		first, second := two.Partitions(keys.Key(int(key)), n)
 		if p, _ := java.Place(keys.Key(int(key)), n).Partition(); p != first {
@@ -63,18 +59,17 @@ func TestTwoChoicesAreTheClientsAndASeededHash(t *testing.T) {
 		}
 	}
 	if want, sd := all/n, math.Sqrt(all*(n-1))/n; math.Abs(float64(whole-want)) > 5*sd {
-		t.Errorf("%d of %d keys have one choice twice, want %d ± %.0f", whole, all, want, 5*sd)
+		t.Errorf("%d of %d keys have identical candidates, want %d ± %.0f", whole, all, want, 5*sd)
 	}
 }
 
-// TestTwoChoicesCountWhatTheClientPlaces: records without a key are load, too.
 func TestTwoChoicesCountWhatTheClientPlaces(t *testing.T) {
 	two := salting.TwoChoices{Client: client(t, "kafkajs"), Unkeyed: partition.StickyPerBytes(), Candidates: candidates}
 	r := build(t, two.Builder(), table(t, "01"), 3)
 	if got, want := route(r, batch(-1, 0, 0, -1, 0)), []int32{0, 1, 0, 1, 0}; !slices.Equal(got, want) {
 		t.Errorf("%v, want %v", got, want)
 	}
-	// A client that puts them all on one partition.
+	// This client sends all null keys to one partition.
 	two.Client = client(t, "librdkafka-consistent")
 	r = build(t, two.Builder(), table(t, "01"), 3)
 	if got, want := route(r, batch(-1, -1, 0, 0, 0)), []int32{0, 0, 1, 1, 0}; !slices.Equal(got, want) {
@@ -84,10 +79,10 @@ func TestTwoChoicesCountWhatTheClientPlaces(t *testing.T) {
 
 func TestTwoChoicesRefuse(t *testing.T) {
 	two := salting.TwoChoices{Client: client(t, "java"), Unkeyed: partition.StickyPerBytes(), Candidates: candidates}
-	if _, err := two.Builder()(table(t, "01", "04"), 3); err == nil || !strings.Contains(err.Error(), `candidates 0 and 4 of key "04": want 0 to 2`) {
+	if _, err := two.Builder()(table(t, "01", "04"), 3); err == nil || !strings.Contains(err.Error(), `candidates 0 and 4 of key "04": must be from 0 to 2`) {
 		t.Errorf("error %v does not name the candidate", err)
 	}
 	if _, err := two.Builder()(table(t, "01"), 0); err == nil {
-		t.Error("two choices among 0 partitions")
+		t.Error("0 partitions were accepted")
 	}
 }

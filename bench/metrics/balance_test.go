@@ -15,11 +15,11 @@ func near(t *testing.T, what string, got, want, tolerance float64) {
 	}
 }
 
-// B02 of the public cases: https://github.com/travisdesell/ngafid2.0/pull/307
+// The loads were reported in https://github.com/travisdesell/ngafid2.0/pull/307.
 func TestUploadConsumers(t *testing.T) {
 	loads := []int64{97, 73, 81, 76, 93, 79}
 	near(t, "imbalance", metrics.Imbalance(loads), 1.166, 0.0005)
-	near(t, "CV", metrics.CV(loads), 0.106, 0.0005) // dividing by 5 gives 0.116
+	near(t, "CV", metrics.CV(loads), 0.106, 0.0005) // The sample standard deviation would give 0.116.
 }
 
 func TestBounds(t *testing.T) {
@@ -38,9 +38,8 @@ func TestBounds(t *testing.T) {
 	}
 }
 
-// TestExpectedCVOfZipf asserts exact values of S2 and of the expected CV for
-// Zipf weights, computed independently in exact arithmetic. Weights are scaled
-// to integers, which costs less than the tolerance.
+// The expected values were computed independently in exact arithmetic. Rounding the weights to
+// integers stays within the tolerance.
 func TestExpectedCVOfZipf(t *testing.T) {
 	for _, row := range []struct {
 		keys                   int
@@ -67,8 +66,7 @@ func TestExpectedCVOfZipf(t *testing.T) {
 	}
 }
 
-// TestExpectedCVIsTheMean places weighted keys at random many times: the mean of
-// CV² must meet the formula, and a formula off by one partition must not.
+// The mean CV² of random placements must match the formula for n partitions, but not for n+1.
 func TestExpectedCVIsTheMean(t *testing.T) {
 	const keys, partitions, rounds = 50, 8, 20000
 	var c metrics.Concentration
@@ -93,6 +91,6 @@ func TestExpectedCVIsTheMean(t *testing.T) {
 	want := math.Pow(metrics.ExpectedCV(partitions, c.S2()), 2)
 	near(t, "mean CV²", mean, want, 5*sigma) // α < 1e-6
 	if wrong := math.Pow(metrics.ExpectedCV(partitions+1, c.S2()), 2); math.Abs(mean-wrong) <= 5*sigma {
-		t.Errorf("the test cannot tell %d partitions from %d", partitions, partitions+1)
+		t.Errorf("the test cannot distinguish %d partitions from %d", partitions, partitions+1)
 	}
 }

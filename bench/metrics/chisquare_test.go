@@ -9,8 +9,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestChiSquareCriticalValues asserts P at tabled critical values. Two large
-// counts that lie d above and below the mean e have the statistic 2d²/e.
+// The critical values come from a chi-square table. Moving two counts by ±d from the mean e gives
+// the statistic 2d²/e.
 func TestChiSquareCriticalValues(t *testing.T) {
 	for _, row := range []struct {
 		df       int
@@ -27,7 +27,7 @@ func TestChiSquareCriticalValues(t *testing.T) {
 			counts[1] -= d
 			got := metrics.KeyCounts(counts)
 			near(t, "statistic", got.Statistic, critical, 1e-6*critical)
-			// The table has three decimals; dP/dx is below P.
+			// The tolerance allows for the table's three decimals.
 			near(t, fmt.Sprintf("P of %v at df %d", critical, row.df), got.P, p, p*0.0006)
 			if got.DF != row.df {
 				t.Errorf("df %d, want %d", got.DF, row.df)
@@ -36,7 +36,6 @@ func TestChiSquareCriticalValues(t *testing.T) {
 	}
 }
 
-// Cases B01, B02 and B07 of the public ones.
 func TestChiSquareOfCases(t *testing.T) {
 	for _, row := range []struct {
 		url          string
@@ -56,17 +55,15 @@ func TestChiSquareOfCases(t *testing.T) {
 	}
 }
 
-// TestChiSquareUndefined: one partition, nothing counted, and too little for the
-// chi-square distribution to be an approximation.
 func TestChiSquareUndefined(t *testing.T) {
 	if got := metrics.KeyCounts([]int64{7}); got != (metrics.ChiSquare{P: 1}) {
 		t.Errorf("one partition: %+v, want statistic 0, df 0, p 1", got)
 	}
 	if got := metrics.KeyCounts([]int64{0, 0, 0}); !math.IsNaN(got.Statistic) || !math.IsNaN(got.P) || got.DF != 2 {
-		t.Errorf("nothing counted: %+v", got)
+		t.Errorf("all counts zero: %+v", got)
 	}
-	// Two keys of a hundred partitions meet once in a hundred times; chi-square
-	// would say once in a hundred million.
+	// Two keys on 100 partitions collide with probability 0.01, but chi-square would give about
+	// 1e-8.
 	meet := make([]int64, 100)
 	meet[3] = 2
 	if got := metrics.KeyCounts(meet); !math.IsNaN(got.P) || math.Abs(got.Statistic-198) > 1e-9 {
@@ -85,7 +82,7 @@ func TestChiSquareProperties(t *testing.T) {
 		if !(got.Statistic >= 0) || !(got.P >= 0 && got.P <= 1) {
 			rt.Fatalf("%+v", got)
 		}
-		counts[0]++ // already the largest: the further away
+		counts[0]++ // Raising the largest count must not raise p.
 		if more := metrics.KeyCounts(counts); more.P > got.P+1e-12 {
 			rt.Fatalf("p rose from %v to %v", got.P, more.P)
 		}

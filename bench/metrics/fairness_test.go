@@ -8,7 +8,6 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestJain: the table of "Fairness, quotas, shuffle sharding", and W-K5.
 func TestJain(t *testing.T) {
 	for _, row := range []struct {
 		x    []float64
@@ -38,12 +37,11 @@ func TestJainProperties(t *testing.T) {
 			scaled[i] *= scale
 		}
 		if other := Jain(scaled); math.Abs(other-j) > 1e-9 {
-			r.Fatalf("%g, but scaled and in another order %g", j, other)
+			r.Fatalf("index changed from %g to %g after scaling and reversing", j, other)
 		}
 	})
 }
 
-// TestMaxMin: the table of "Fairness, quotas, shuffle sharding".
 func TestMaxMin(t *testing.T) {
 	for _, row := range []struct {
 		demands, weights []float64
@@ -67,8 +65,8 @@ func TestMaxMin(t *testing.T) {
 	}
 }
 
-// TestMaxMinProperties: nobody gets more than it asks for, nothing is wasted, and who
-// gets less than it asks for has no less for its weight than anybody else.
+// No allocation exceeds its demand, no capacity is wasted, and unmet demands have the largest
+// allocation per weight.
 func TestMaxMinProperties(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		n := rapid.IntRange(1, 20).Draw(r, "n")
@@ -80,7 +78,7 @@ func TestMaxMinProperties(t *testing.T) {
 		for i, share := range shares {
 			given, wanted = given+share, wanted+demands[i]
 			if share > demands[i]+1e-9 {
-				r.Fatalf("%d asks for %g and gets %g", i, demands[i], share)
+				r.Fatalf("tenant %d: demand %g, allocation %g", i, demands[i], share)
 			}
 			for j, other := range shares {
 				if share < demands[i]-1e-6 && share/weights[i] < other/weights[j]-1e-6 {
@@ -89,7 +87,7 @@ func TestMaxMinProperties(t *testing.T) {
 			}
 		}
 		if want := min(capacity, wanted); math.Abs(given-want) > 1e-6 {
-			r.Fatalf("%g is given away, want %g", given, want)
+			r.Fatalf("allocated %g, want %g", given, want)
 		}
 	})
 }

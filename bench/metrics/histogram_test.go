@@ -8,8 +8,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestHistogramBuckets checks every border: buckets follow each other, and none is
-// wider than a 128th of its lower bound.
+// Buckets must be contiguous and at most 1/128 as wide as their lower bound.
 func TestHistogramBuckets(t *testing.T) {
 	next := int64(0)
 	for i := range buckets {
@@ -25,10 +24,9 @@ func TestHistogramBuckets(t *testing.T) {
 		}
 		next = high + 1
 	}
-	t.Fatal("no bucket ends at the largest number")
+	t.Fatal("no bucket ends at MaxInt64")
 }
 
-// TestHistogram compares with sorted numbers of all sizes.
 func TestHistogram(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		shift := rapid.IntRange(0, 62).Draw(t, "shift")
@@ -60,7 +58,7 @@ func TestHistogram(t *testing.T) {
 	})
 	var none Histogram
 	if !math.IsNaN(none.Mean()) || !math.IsNaN(none.Quantile(.5)) || none.Max() != 0 || none.Count() != 0 {
-		t.Error("an empty histogram has figures")
+		t.Error("an empty histogram must return NaN or 0")
 	}
 }
 
@@ -68,7 +66,7 @@ func TestLagStep(t *testing.T) {
 	const second = 1_000_000_000
 	for _, row := range [][2]int64{{1, 1}, {second, second / 10}, {600 * second, second}, {10_000 * second, second}, {10_001 * second, 2 * second}, {86400 * second, 9 * second}} {
 		if got := LagStep(row[0]); got != row[1] {
-			t.Errorf("step of a run of %d ns is %d, want %d", row[0], got, row[1])
+			t.Errorf("LagStep(%d) = %d, want %d", row[0], got, row[1])
 		}
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestInequality asserts exact values, computed independently.
+// The expected values were computed independently.
 func TestInequality(t *testing.T) {
 	for _, row := range []struct {
 		loads                          []int64
@@ -22,7 +22,7 @@ func TestInequality(t *testing.T) {
 		{[]int64{1, 2, 3, 4, 5, 6}, .277778, .927790, .487950, 1.714286},
 		{[]int64{5, 0, 5, 1, 1, 0}, .555556, .638316, 1.080123, 2.5},
 		{[]int64{100, 1, 1, 1, 1, 1}, .785714, .149621, 2.108293, 5.714286},
-		{[]int64{97, 73, 81, 76, 93, 79}, .0578, .9969, .1058, 1.1663}, // B02 of the public cases
+		{[]int64{97, 73, 81, 76, 93, 79}, .0578, .9969, .1058, 1.1663}, // see TestUploadConsumers
 	} {
 		tolerance := 5.1e-7
 		if row.loads[0] == 97 {
@@ -52,12 +52,12 @@ func TestInequalityOfOneOrNone(t *testing.T) {
 	}
 }
 
-// TestInequalityProperties: the bounds, the definition of Gini as a double sum,
-// and that neither order nor scale of the loads matters.
+// The metrics must stay in range and ignore order and scale. Gini must match its definition as a
+// double sum.
 func TestInequalityProperties(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		loads := rapid.SliceOfN(rapid.Int64Range(0, 1<<40), 1, 30).Draw(rt, "loads")
-		loads[0]++ // some load
+		loads[0]++ // Avoid a zero total.
 		n, total := float64(len(loads)), 0.0
 		var differences float64
 		for _, a := range loads {
@@ -84,7 +84,7 @@ func TestInequalityProperties(t *testing.T) {
 		}
 		for what, f := range map[string]func([]int64) float64{"Gini": metrics.Gini, "entropy": metrics.Entropy, "ceiling share": metrics.CeilingShare, "CV": metrics.CV} {
 			if a, b := f(loads), f(other); math.Abs(a-b) > 1e-12*max(1, a) {
-				rt.Fatalf("%s: %v, of scaled loads in another order %v", what, a, b)
+				rt.Fatalf("%s changed from %v to %v after scaling and shuffling", what, a, b)
 			}
 		}
 	})

@@ -7,8 +7,6 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// BenchmarkKeyLoads times what counting the records of watched keys adds to each
-// record.
 func BenchmarkKeyLoads(b *testing.B) {
 	const keys, slots, records = 1_000_000, 64, 1 << 16
 	zipf := rand.NewZipf(rand.New(rand.NewPCG(1, 2)), 1.05, 1, keys-1)

@@ -15,7 +15,7 @@ func TestKeyLoads(t *testing.T) {
 		key     int32
 		records int64
 		ok      bool
-	}{{0, 2, true}, {0, 0, false}, {4, 2, true}} { // key 1 has three on slot 0, and is not watched
+	}{{0, 2, true}, {0, 0, false}, {4, 2, true}} { // Key 1 leads on slot 0 but is not watched.
 		if key, records, ok := l.Top(slot); records != want.records || ok != want.ok || ok && key != want.key {
 			t.Errorf("slot %d: %d of key %d, %v; want %+v", slot, records, key, ok, want)
 		}
@@ -24,7 +24,7 @@ func TestKeyLoads(t *testing.T) {
 		t.Errorf("the heaviest key has %d records on %d slots, want 3 on 2", records, slots)
 	}
 	if records, slots := NewKeyLoads(NewKeyWatch(5, list), 3).Heaviest(); records != 0 || slots != 0 {
-		t.Errorf("%d records on %d slots, and there are none", records, slots)
+		t.Errorf("empty collector: got %d records on %d slots", records, slots)
 	}
 	many := make([]int32, 1000)
 	for i := range many {
@@ -33,11 +33,11 @@ func TestKeyLoads(t *testing.T) {
 	l = NewKeyLoads(NewKeyWatch(1000, many), 1)
 	l.Arrive(&partition.Batch{Key: []int32{254, 255, 255}}, []int32{0, 0, 0}, nil, nil)
 	if key, records, ok := l.Top(0); key != 254 || records != 1 || !ok {
-		t.Errorf("%d of key %d, %v", records, key, ok)
+		t.Errorf("Top(0): %d records, key %d, ok %v", records, key, ok)
 	}
 }
 
-// TestSpells follows a limit of 10 by hand: a spell ends at 5 or less.
+// With a threshold of 10, an episode ends at a lag of 5 or less.
 func TestSpells(t *testing.T) {
 	l := &Lag{}
 	for i, worst := range []int64{0, 11, 8, 12, 5, 10, 40, 6, 6, 0} {
@@ -47,7 +47,7 @@ func TestSpells(t *testing.T) {
 		t.Errorf("%+v, want %+v", got, want)
 	}
 	if got := l.Episodes(40); got != (LagEpisodes{}) {
-		t.Errorf("%+v of a lag that never exceeds", got)
+		t.Errorf("got %+v, want no episodes", got)
 	}
 	l = &Lag{step: 60, samples: []LagSample{{Time: 60}, {Time: 120, Peak: 11}}}
 	if got, want := l.Episodes(10), (LagEpisodes{Count: 1, From: 60, Until: 120, Total: 60, Longest: 60}); got != want {

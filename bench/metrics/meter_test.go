@@ -8,9 +8,7 @@ import (
 	"github.com/keyspread/keyspread/bench/metrics"
 )
 
-// TestMeter: a meter that is used again and again gives what the functions give, to
-// the bit, for few and many loads, small and very large ones, with and without idle
-// partitions.
+// A reused Meter must exactly match the reference functions, which use a comparison sort.
 func TestMeter(t *testing.T) {
 	random := rand.New(rand.NewPCG(9, 1))
 	var meter metrics.Meter
@@ -40,7 +38,7 @@ func same(a, b metrics.Balance) bool {
 		equal(a.Gini, b.Gini) && equal(a.Entropy, b.Entropy) && a.Idle == b.Idle
 }
 
-// BenchmarkMeter measures 4000 busy partitions of 8000, as 5000 keys give them.
+// The 5,000 keys leave about half of the 8,000 partitions idle.
 func BenchmarkMeter(b *testing.B) {
 	random := rand.New(rand.NewPCG(9, 2))
 	loads := make([]int64, 8000)

@@ -10,8 +10,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestOccupancy asserts exact values, computed independently in rational
-// arithmetic.
+// The expected values were computed independently in rational arithmetic.
 func TestOccupancy(t *testing.T) {
 	for _, row := range []struct {
 		keys, partitions int
@@ -33,9 +32,8 @@ func TestOccupancy(t *testing.T) {
 	near(t, "P(max = 1) of 6 on 6", metrics.NewOccupancy(6, 6).AtMost(1), 5./324, 1e-12)
 }
 
-// TestOccupancyIsTheCount compares with the number of placements, counted in
-// integers by the recurrence over keys: of the (m+1)-th key's N · W(m, N)
-// placements those are lost in which it is the (c+1)-th on its partition.
+// The reference counts W(m, N), the placements of m keys on N partitions with at most c keys each.
+// A new key has N choices, minus those where its partition is already full:
 //
 //	W(m+1, N) = N W(m, N) - N C(m, c) W(m-c, N-1)
 func TestOccupancyIsTheCount(t *testing.T) {
@@ -105,19 +103,19 @@ func TestOccupancyIsADistribution(t *testing.T) {
 			last = p
 		}
 		if last != 1 || o.AtMost(least-1) != 0 {
-			rt.Fatalf("from %v to %v", o.AtMost(least-1), last)
+			rt.Fatalf("CDF ranges from %v to %v, want 0 to 1", o.AtMost(least-1), last)
 		}
 		if m := o.Mean(); m < float64(least) || m > float64(keys) {
 			rt.Fatalf("mean %v", m)
 		}
 		if q := o.Quantile(.9); o.AtMost(q) < .9 || o.AtMost(q-1) >= .9 && q > least {
-			rt.Fatalf("P(max ≤ %d) = %v is no 0.9-quantile", q, o.AtMost(q))
+			rt.Fatalf("wrong 0.9-quantile: P(max ≤ %d) = %v", q, o.AtMost(q))
 		}
 	})
 }
 
-// B05 of the public cases: 12 country codes on 48 partitions.
-// https://www.michal-drozd.com/en/blog/kafka-partition-skew-contracts/
+// The case of 12 country codes on 48 partitions comes from
+// https://www.michal-drozd.com/en/blog/kafka-partition-skew-contracts/.
 func TestExpectedIdle(t *testing.T) {
 	near(t, "idle", metrics.ExpectedIdle(12, 48), 37.28, 0.005)
 	near(t, "idle without keys", metrics.ExpectedIdle(0, 1), 1, 0)

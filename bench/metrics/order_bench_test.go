@@ -6,8 +6,7 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// BenchmarkOrderHot lets ten entities reach eight slots each, whose servers are
-// busy half of the time.
+// Ten entities use eight slots each, at about 50% utilisation.
 func BenchmarkOrderHot(b *testing.B) {
 	const n, entities, fan = 4096, 10, 8
 	var batches []partition.Batch

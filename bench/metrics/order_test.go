@@ -10,8 +10,6 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestOrderRows feeds the rows of ORACLES.md, section 7, as completion times of one
-// entity.
 func TestOrderRows(t *testing.T) {
 	for _, row := range sequences {
 		o := NewOrder(1, 1, nil)
@@ -39,8 +37,7 @@ func TestOrderRows(t *testing.T) {
 	}
 }
 
-// disordered is a stream of entities whose records go to servers at random, some
-// of which are slow: for a while, or so that they never catch up.
+// A randomStream sends records to random servers. Server 0 is periodically slow.
 type disordered struct {
 	batch partition.Batch
 	slots []int32
@@ -68,7 +65,6 @@ func newDisordered(seed uint64, n, entities, servers int, work, slow int64) *dis
 	return s
 }
 
-// feed hands the stream to a collector in batches.
 func (s *disordered) feed(o *Order) {
 	for from := 0; from < len(s.done); from += 100 {
 		to := min(from+100, len(s.done))
@@ -78,7 +74,7 @@ func (s *disordered) feed(o *Order) {
 	o.Finish()
 }
 
-// plain applies the definitions to the records of each entity.
+// reference computes the expected summary with package orderref.
 func (s *disordered) plain(entities int) string {
 	var reordered, extent, degree, free, buffer, held, delayMax int
 	var late int64
@@ -125,8 +121,7 @@ func summary(o *Order) string {
 	return fmt.Sprint(o.Reordered(), o.ExtentMax(), o.DegreeMax(), o.LateTimeMax(), o.FreeRunMax(), o.ResequencerMax(), o.Held(), o.DelayMax())
 }
 
-// TestOrderOfLongStreams has more pending and held records than small scenarios,
-// so that what is no longer needed is thrown away on the way.
+// These streams are long enough to trigger sweeping and pruning.
 func TestOrderOfLongStreams(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		seed := rapid.Uint64().Draw(t, "seed")
@@ -142,12 +137,11 @@ func TestOrderOfLongStreams(t *testing.T) {
 			t.Fatalf("%s, want %s", got, want)
 		}
 		if o.pending.inUse != 0 || len(o.spare) != len(o.tangles) {
-			t.Fatalf("%d records and %d of %d tangles are left", o.pending.inUse, len(o.tangles)-len(o.spare), len(o.tangles))
+			t.Fatalf("leaked %d records and %d of %d trackers", o.pending.inUse, len(o.tangles)-len(o.spare), len(o.tangles))
 		}
 	})
 }
 
-// TestOrderIsThrownAway checks that the paths for long streams are taken.
 func TestOrderIsThrownAway(t *testing.T) {
 	s := newDisordered(1, 60_000, 1, 3, 10, 3) // one server falls behind and catches up again
 	o := NewOrder(1, 3, nil)
@@ -157,14 +151,14 @@ func TestOrderIsThrownAway(t *testing.T) {
 		o.Arrive(&part, s.slots[from:from+100], nil, s.done[from:from+100])
 		thinned = thinned || o.tangles[0].patient > 0
 		if rest := len(o.tangles[0].peaks) + len(o.tangles[0].steps); rest > 3*o.tangles[0].size+200 {
-			t.Fatalf("%d peaks and steps for %d pending records", rest, o.tangles[0].size)
+			t.Fatalf("%d jumps for %d pending records", rest, o.tangles[0].size)
 		}
 		most = max(most, o.tangles[0].size)
 	}
 	if !thinned || most < 100 {
-		t.Errorf("thinned %v with at most %d pending records", thinned, most)
+		t.Errorf("pruned = %v with at most %d pending records", thinned, most)
 	}
-	// Entities that fall silent keep their last records until a sweep.
+	// Only a sweep reclaims the records of inactive entities.
 	const entities = 20_000
 	o = NewOrder(entities, 2, nil)
 	for e := range int32(entities) {
@@ -173,24 +167,22 @@ func TestOrderIsThrownAway(t *testing.T) {
 		o.Arrive(&b, []int32{0, 1, 0}, nil, []int64{now + 5, now + 3 + int64(e%4), now + 9})
 	}
 	if records := len(o.pending.records); records > entities/2 {
-		t.Errorf("%d records for entities of which none is active", records)
+		t.Errorf("%d records retained for inactive entities", records)
 	}
 	if tangles := len(o.tangles); tangles > entities/16 {
-		t.Errorf("%d tangles for entities of which none is active", tangles)
+		t.Errorf("%d trackers retained for inactive entities", tangles)
 	}
 }
 
-// TestOrderMemory holds the limits of DESIGN.md, section 8.
 func TestOrderMemory(t *testing.T) {
 	if size := unsafe.Sizeof(entityOrder{}) + unsafe.Sizeof(disorder{}); size > 40 {
-		t.Errorf("%d bytes for each entity, at most 40 are allowed", size)
+		t.Errorf("%d bytes per entity, want at most 40", size)
 	}
 	if size := unsafe.Sizeof(pendingRecord{}); size > 16 {
-		t.Errorf("%d bytes for each pending record, at most 16 are allowed", size)
+		t.Errorf("%d bytes per pending record, want at most 16", size)
 	}
 }
 
-// TestWatched numbers some of many.
 func TestWatched(t *testing.T) {
 	for _, n := range []int{1, 63, 64, 65, 1000} {
 		for every := 1; every < 9; every++ {
@@ -223,7 +215,7 @@ func TestWatched(t *testing.T) {
 	}
 }
 
-// TestFanout reaches more slots than fit into one word.
+// 200 slots need more than one bitset word.
 func TestFanout(t *testing.T) {
 	o := NewOrder(10, 200, func(e int) bool { return e < 5 })
 	for e := range int32(5) {
@@ -235,7 +227,7 @@ func TestFanout(t *testing.T) {
 	o.Finish()
 	for e, want := range []int{0, 40, 80, 120, 160, 0, 0, 0, 0, 1} {
 		if got := o.FanoutOf(e); got != want {
-			t.Errorf("entity %d reaches %d slots, want %d", e, got, want)
+			t.Errorf("entity %d uses %d slots, want %d", e, got, want)
 		}
 	}
 	f := o.Fanout()
@@ -243,7 +235,7 @@ func TestFanout(t *testing.T) {
 		t.Errorf("%+v, want %+v", f, want)
 	}
 	if f.MeanOfAll() != 401./5 || (Fanout{}).MeanOfAll() != 1 { // 40, 80, 120, 160 and 1
-		t.Errorf("an entity reaches %g slots on average", f.MeanOfAll())
+		t.Errorf("mean fan-out = %g", f.MeanOfAll())
 	}
 	if f.OrderedShare() != .2 || f.OrderedRecordShare() != .5 {
 		t.Errorf("ordered shares %g and %g", f.OrderedShare(), f.OrderedRecordShare())

@@ -8,7 +8,7 @@ import (
 	"github.com/keyspread/keyspread/bench/metrics"
 )
 
-// BenchmarkPlacementTest takes Zipf weights: 4,096 keys have no tail.
+// The 4,096-key case does not use the tail approximation.
 func BenchmarkPlacementTest(b *testing.B) {
 	for _, size := range [][2]int{{4096, 50}, {100_000, 50}, {100_000, 1000}, {200_000, 10_000}} {
 		b.Run(fmt.Sprintf("keys=%d/partitions=%d", size[0], size[1]), func(b *testing.B) {
@@ -25,7 +25,6 @@ func BenchmarkPlacementTest(b *testing.B) {
 	}
 }
 
-// BenchmarkWeights is the cost of a key, whatever the number of keys.
 func BenchmarkWeights(b *testing.B) {
 	var w metrics.Weights
 	i := 0

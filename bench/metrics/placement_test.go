@@ -25,11 +25,10 @@ func equal(keys int, records int64) *metrics.Weights {
 	return weights(slices.Repeat([]int64{records}, keys)...)
 }
 
-// reached returns how many placements a p-value stands for.
+// reached converts a p-value back to a count of placements.
 func reached(p float64) int { return int(math.Round(p*(metrics.Placements+1))) - 1 }
 
-// plausible reports whether a count of placements could come from the exact
-// probability, two-sided, α = 1e-6.
+// plausible is a two-sided binomial test of count against the exact probability, with α = 1e-6.
 func plausible(count int, exact float64) bool {
 	if exact == 1 {
 		return count == metrics.Placements
@@ -94,18 +93,17 @@ func exactMaximum(records []int64, n int) map[int64]float64 {
 	return p
 }
 
-// TestPlacementCounterTest: slightly wrong samplers must fail what the real one
-// passes above.
+// This checks the power of the tests above: slightly biased samplers must fail.
 func TestPlacementCounterTest(t *testing.T) {
 	o := metrics.NewOccupancy(60, 6)
 	exact := 1 - o.AtMost(14)
 	if !plausible(simulate(60, 15, func(rng *rand.Rand, _ int) int { return rng.IntN(6) }), exact) {
-		t.Error("a right sampler fails")
+		t.Error("the uniform sampler was rejected")
 	}
 	for name, pick := range map[string]func(*rand.Rand, int) int{
-		"four bits modulo 6":             func(rng *rand.Rand, _ int) int { return rng.IntN(16) % 6 },
-		"one number of 25 too many on 5": func(rng *rand.Rand, _ int) int { return min(rng.IntN(25), 23) % 6 },
-		"every tenth key in turn": func(rng *rand.Rand, key int) int {
+		"four bits modulo 6":          func(rng *rand.Rand, _ int) int { return rng.IntN(16) % 6 },
+		"4% bias towards partition 5": func(rng *rand.Rand, _ int) int { return min(rng.IntN(25), 23) % 6 },
+		"every tenth key round robin": func(rng *rand.Rand, key int) int {
 			if key%10 == 0 {
 				return key / 10
 			}
@@ -118,8 +116,7 @@ func TestPlacementCounterTest(t *testing.T) {
 	}
 }
 
-// simulate returns how many placements of equal keys on 6 partitions reach a
-// load.
+// simulate counts the placements of equal keys on 6 partitions whose maximum is at least load.
 func simulate(keys, load int, pick func(rng *rand.Rand, key int) int) int {
 	rng := rand.New(rand.NewPCG(3, 4))
 	count := 0
@@ -135,10 +132,8 @@ func simulate(keys, load int, pick func(rng *rand.Rand, key int) int) int {
 	return count
 }
 
-// TestPlacementWithTail compares the normal tail of equal keys, of which only
-// the first 4,096 are placed one by one, with the exact distribution, within the
-// error that the approximation is allowed besides chance: a tenth of p. Without
-// its skewness it would not pass.
+// The tail approximation must be within 10% of the exact probability, plus sampling error. An
+// uncorrected normal approximation must fail the same check.
 func TestPlacementWithTail(t *testing.T) {
 	for _, size := range [][2]int{{5000, 12}, {20_000, 50}, {20_000, 500}} {
 		keys, n := size[0], size[1]
@@ -172,8 +167,7 @@ func TestPlacementWithTail(t *testing.T) {
 	}
 }
 
-// TestPlacementOfZipf compares a tail of unequal keys with placements of all of
-// them, one by one.
+// The reference places every key individually, without the tail approximation.
 func TestPlacementOfZipf(t *testing.T) {
 	const keys, n, placements = 9000, 40, 4000
 	records := make([]int64, keys)
@@ -199,8 +193,7 @@ func TestPlacementOfZipf(t *testing.T) {
 	}
 }
 
-// TestPlacementIsDeterministic: the same on any GOMAXPROCS, and the values of
-// this release.
+// The expected counts are regression values. They must not depend on GOMAXPROCS.
 func TestPlacementIsDeterministic(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
 	exact, tailed := equal(500, 1), equal(6000, 1)
@@ -236,7 +229,7 @@ func TestPlacementProperties(t *testing.T) {
 			rt.Fatalf("p = %v", p)
 		}
 		if heaviest <= slices.Max(records) && p != 1 {
-			rt.Fatalf("p = %v of a load that the heaviest key has alone", p)
+			rt.Fatalf("p = %v, want 1 because the largest key alone reaches the load", p)
 		}
 		if lighter := weights(records...).PlacementTest(n, heaviest-1, seed); lighter < p {
 			rt.Fatalf("p falls from %v to %v for a lighter load", p, lighter)
@@ -247,12 +240,11 @@ func TestPlacementProperties(t *testing.T) {
 			other[i] *= 1000
 		}
 		if q := weights(other...).PlacementTest(n, 1000*heaviest, seed); q != p {
-			rt.Fatalf("p = %v, of scaled weights in another order %v", p, q)
+			rt.Fatalf("p changed from %v to %v after scaling and shuffling", p, q)
 		}
 	})
 }
 
-// TestPlacementOfTailIgnoresOrder: as above, with a tail.
 func TestPlacementOfTailIgnoresOrder(t *testing.T) {
 	ascending, descending := make([]int64, 5000), make([]int64, 5000)
 	for i := range ascending {

@@ -11,10 +11,10 @@ import (
 	"pgregory.net/rapid"
 )
 
-// The rows of ORACLES.md, section 7.
+// sequences lists completion orders with their known RFC 4737 and RFC 5236 metrics.
 var sequences = []struct {
 	sequence   []int
-	reordered  string // sequence (extent, degree)
+	reordered  string // sequence number (extent)
 	runs       []int
 	open       int
 	inversions int64
@@ -71,7 +71,7 @@ func TestReorderingRows(t *testing.T) {
 	}
 }
 
-// TestLateTime checks the times of ORACLES.md's second row.
+// Record 4 completes at 210, and record 5, the first to overtake it, at 148.
 func TestLateTime(t *testing.T) {
 	row := sequences[1]
 	r := Reordering(row.sequence)[0]
@@ -85,7 +85,6 @@ func TestLateTime(t *testing.T) {
 	}
 }
 
-// TestReorderingProperties holds what the definitions have in common.
 func TestReorderingProperties(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(1, 30).Draw(t, "n")
@@ -122,7 +121,7 @@ func TestReorderingProperties(t *testing.T) {
 			late = max(late, r.Position-r.Sequence)
 		}
 		if most := slices.Max(slices.Collect(maps.Keys(BufferOccupancy(sequence)))); most != late {
-			t.Fatalf("buffer of %d, the latest record is %d positions late", most, late)
+			t.Fatalf("peak buffer size %d differs from the largest displacement %d", most, late)
 		}
 	})
 }

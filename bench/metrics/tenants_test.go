@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestTenants: five records of two tenants, of which one is set aside and done later.
+// The fourth record is deferred twice before it completes.
 func TestTenants(t *testing.T) {
 	c := NewTenants(3, 70, 5, 100).Watch([]int32{1}, 70)
 	b := &partition.Batch{Time: []int64{0, 10, 20, 30, 40}, Tenant: []int32{0, 1, 0, 1, 0}, Bytes: []int32{1, 2, 3, 4, 5}}
@@ -31,15 +31,14 @@ func TestTenants(t *testing.T) {
 		got := c.Loads()[tenant]
 		if got.Records != want.Records || got.Bytes != want.Bytes || got.Work != want.Work || got.Late != want.Late ||
 			got.Latency.Count() != want.timed || got.Latency.Max() != want.most || c.Fanout(tenant) != want.reach || c.Lag(tenant) != want.lag {
-			t.Errorf("tenant %d: %+v reaches %d, lag %g, want %+v", tenant, got, c.Fanout(tenant), c.Lag(tenant), want)
+			t.Errorf("tenant %d: %+v, fan-out %d, lag %g; want %+v", tenant, got, c.Fanout(tenant), c.Lag(tenant), want)
 		}
 	}
 	if loads := c.SlotRecords(1); loads[69] != 2 || loads[3] != 0 || c.SlotRecords(0) != nil {
-		t.Errorf("records of tenant 1 on each slot: %v; of tenant 0, who is not watched: %v", loads, c.SlotRecords(0))
+		t.Errorf("records per slot: tenant 1 has %v, unwatched tenant 0 has %v", loads, c.SlotRecords(0))
 	}
 }
 
-// TestTenantsMemory holds 10 M records of 10,000 tenants to 1.5 kB for each tenant.
 func TestTenantsMemory(t *testing.T) {
 	const tenants, batch = 10_000, 10_000
 	random := rand.New(rand.NewPCG(1, 2))
@@ -63,12 +62,11 @@ func TestTenantsMemory(t *testing.T) {
 		c.Arrive(b, slots, begun, done)
 	}
 	if each := (heap() - before) / tenants; each > 1500 {
-		t.Errorf("%d bytes for each tenant", each)
+		t.Errorf("%d bytes per tenant, want at most 1500", each)
 	}
 	runtime.KeepAlive(c)
 }
 
-// TestRough compares quantiles with those of the fine histogram.
 func TestRough(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		var rough CompactHistogram
@@ -80,12 +78,12 @@ func TestRough(t *testing.T) {
 		}
 		for _, q := range []float64{0.01, 0.5, 0.99, 1} {
 			got, want := rough.Quantile(q), fine.Quantile(q)
-			if math.Abs(got-want) > 0.037*want+1e-9 { // 3.2 % and what the fine one is off
+			if math.Abs(got-want) > 0.037*want+1e-9 { // the combined error of both histograms
 				r.Fatalf("quantile %g: %g, want %g", q, got, want)
 			}
 		}
 	})
 	if !math.IsNaN(new(CompactHistogram).Quantile(0.5)) {
-		t.Error("there is no quantile of nothing")
+		t.Error("the quantile of an empty histogram must be NaN")
 	}
 }

@@ -21,8 +21,7 @@ func TestWilson(t *testing.T) {
 	}
 }
 
-// TestSplitKeys: a key that is divided among all partitions loads each alike, and one on
-// half of them makes two loads, whatever the first partition is.
+// With a single split key, the maximum load is the same in every placement.
 func TestSplitKeys(t *testing.T) {
 	for _, row := range []struct {
 		parts          int
@@ -36,14 +35,13 @@ func TestSplitKeys(t *testing.T) {
 			}
 		}
 	}
-	// Two halves of two keys meet on a partition where their first ones do: on 12 partitions
-	// with 2 parts each in 3 of 12 cases.
+	// Two keys that each cover 2 of 12 consecutive partitions overlap with probability 3/12.
 	var w metrics.Weights
 	w.AddSplit(200, 2)
 	w.AddSplit(200, 2)
 	const all = 100_000
 	reached, _ := w.CountOverloads(12, 200, all, 7)
 	if share := float64(reached) / all; math.Abs(share-0.25) > 5*math.Sqrt(0.25*0.75/all) {
-		t.Errorf("they meet in %.4f of the placements, want 0.25", share)
+		t.Errorf("the keys overlap in %.4f of the placements, want 0.25", share)
 	}
 }

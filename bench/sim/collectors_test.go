@@ -9,15 +9,14 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestCollectorsAgainstReference compares what collectors say with the plain
-// definitions applied to the records of the reference.
+// Each collector must match a direct computation on the reference simulator's records.
 func TestCollectorsAgainstReference(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawScenario(t)
 		runReference(s.config, s.last, s.records)
 		n := s.last.Slots()
 		split := func(e int) bool { return true }
-		if rapid.Bool().Draw(t, "watch only what is split") {
+		if rapid.Bool().Draw(t, "watch only split entities") {
 			split = func(e int) bool { return fanout(s.records)[int32(e)] > 1 }
 		}
 		step := rapid.Int64Range(1, 500).Draw(t, "step")
@@ -96,7 +95,7 @@ func checkOrder(t *rapid.T, s *scenario, got *metrics.Order) {
 	}
 }
 
-// fanout returns how many slots each entity reaches.
+// fanout returns the number of slots used by each entity.
 func fanout(records []*record) map[int32]int {
 	reached := map[int32]map[int]bool{}
 	for _, r := range records {
@@ -125,7 +124,7 @@ func checkFanout(t *rapid.T, s *scenario, got *metrics.Order) {
 			want.Mean += float64(n)
 		}
 		if got.FanoutOf(int(e)) != n {
-			t.Fatalf("entity %d reaches %d slots, want %d", e, got.FanoutOf(int(e)), n)
+			t.Fatalf("entity %d uses %d slots, want %d", e, got.FanoutOf(int(e)), n)
 		}
 	}
 	for _, r := range s.records {
@@ -156,7 +155,7 @@ func checkLag(t *rapid.T, s *scenario, got *metrics.Lag) {
 	for _, sample := range got.Samples() {
 		at := sample.Time
 		if at%got.Step() != 0 || at <= before || at-before > got.Step() && (before < s.config.Duration-got.Step() || last-s.config.Duration < 10_000*got.Step()) {
-			t.Fatalf("a sample at %d after that at %d, in steps of %d", at, before, got.Step())
+			t.Fatalf("sample at %d follows sample at %d; step is %d", at, before, got.Step())
 		}
 		peak, _, _ := lagAt(s.records, s.last.Slots(), before)
 		for _, r := range s.records {
@@ -176,7 +175,7 @@ func checkLag(t *rapid.T, s *scenario, got *metrics.Lag) {
 		oldest = max(oldest, r.done-r.time)
 	}
 	if before < last || before <= s.config.Duration-got.Step() {
-		t.Fatalf("no sample after %d of a run of %d that drains until %d", before, s.config.Duration, last)
+		t.Fatalf("last sample at %d, but the run ends at %d and drains at %d", before, s.config.Duration, last)
 	}
 	if got.Max().Value != most || got.AgeMax().Value != oldest {
 		t.Fatalf("largest lag %+v and age %+v, want %d and %d", got.Max(), got.AgeMax(), most, oldest)
@@ -290,7 +289,7 @@ func checkLoads(t *rapid.T, s *scenario, got *metrics.Loads, window int64) {
 			}
 		}
 		if w.Imbalance < 1 {
-			t.Fatalf("window %+v is more even than even", w)
+			t.Fatalf("window %+v has an imbalance below 1", w)
 		}
 		want := metrics.Window{Start: w.Start, Records: sum, Heaviest: slices.Max(loads), Slot: slices.Index(loads, slices.Max(loads))}
 		want.Imbalance = float64(want.Heaviest) * float64(exist) / float64(sum)

@@ -9,7 +9,6 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// TestConfigErrors breaks a sound configuration in one place each.
 func TestConfigErrors(t *testing.T) {
 	sound := func() Config {
 		return Config{Layout: partition.Layout{{Partitions: 4}}, Members: 2, Service: Service{Rate: 1000}, Duration: 1000}
@@ -24,16 +23,16 @@ func TestConfigErrors(t *testing.T) {
 		{"Duration: 0 ns", func(c *Config) { c.Duration = 0 }},
 		{"Threads", func(c *Config) { c.Threads = 2 }},
 		{"Members: 0", func(c *Config) { c.Members = 0 }},
-		{"Layout: it has no slots", func(c *Config) { c.Layout = nil }},
-		{"Layout[1]: 0 partitions", func(c *Config) { c.Layout = append(c.Layout, partition.Topic{}) }},
-		{"1048577 members together", func(c *Config) {
+		{"Layout: the layout has no partitions", func(c *Config) { c.Layout = nil }},
+		{"Layout[1]: invalid topic with 0 partitions", func(c *Config) { c.Layout = append(c.Layout, partition.Topic{}) }},
+		{"1048577 members in total", func(c *Config) {
 			c.Members = 1
 			c.Layout = append(c.Layout, partition.Topic{Partitions: 1, Members: maxMembers / 2}, partition.Topic{Partitions: 1, Members: maxMembers / 2})
 		}},
 		{"Resizes[0].At", func(c *Config) { c.Resizes = []Resize{{At: 0, Layout: c.Layout}} }},
 		{"shrinks from 4 to 3", func(c *Config) { c.Resizes = []Resize{{At: 5, Layout: partition.Layout{{Partitions: 3}}}} }},
-		{"it has 0 topics", func(c *Config) { c.Resizes = []Resize{{At: 5}} }},
-		{"has 1 members, before there were 0", func(c *Config) {
+		{"topics cannot change (0, was 1)", func(c *Config) { c.Resizes = []Resize{{At: 5}} }},
+		{"member count of topic 0 cannot change (1, was 0)", func(c *Config) {
 			c.Resizes = []Resize{{At: 5, Layout: partition.Layout{{Partitions: 4, Members: 1}}}}
 		}},
 		{"Speeds[0].Member: 2", func(c *Config) { c.Speeds = []SpeedChange{{Member: 2, Factor: 1}} }},
@@ -41,33 +40,33 @@ func TestConfigErrors(t *testing.T) {
 		{"Speeds[0].Factor: NaN", func(c *Config) { c.Speeds = []SpeedChange{{Factor: math.NaN()}} }},
 		{"Speeds[0].At", func(c *Config) { c.Speeds = []SpeedChange{{At: -1, Factor: 1}} }},
 		{"Stops[0].Member: -1", func(c *Config) { c.Stops = []Stop{{Member: -1, To: 1}} }},
-		{"never returns", func(c *Config) { c.Stops = []Stop{{From: 5}} }},
+		{"never restarts", func(c *Config) { c.Stops = []Stop{{From: 5}} }},
 		{"Stops[0].To: 4 ns must be after 5", func(c *Config) { c.Stops = []Stop{{From: 5, To: 4}} }},
 		{"Stops[0].SessionTimeout", func(c *Config) { c.Stops = []Stop{{From: 5, To: 6, SessionTimeout: -1}} }},
-		{"stopped already", func(c *Config) { c.Stops = []Stop{{From: 5, To: 8}, {From: 8, To: 9}} }},
+		{"already stopped", func(c *Config) { c.Stops = []Stop{{From: 5, To: 8}, {From: 8, To: 9}} }},
 		{"Service.Rate: 0", func(c *Config) { c.Service.Rate = 0 }},
 		{"Service.Rate: NaN", func(c *Config) { c.Service.Rate = math.NaN() }},
-		{"too coarse", func(c *Config) { c.Service.Rate = 2e7 }},
-		{"is below 1000", func(c *Config) { c.Service = Service{Rate: 10, PerByte: true} }},
+		{"exceeds the limit of 1e7", func(c *Config) { c.Service.Rate = 2e7 }},
+		{"minimum of 1000", func(c *Config) { c.Service = Service{Rate: 10, PerByte: true} }},
 		{"Service.Distribution: 7", func(c *Config) { c.Service.Distribution = 7 }},
-		{"only for the distribution", func(c *Config) { c.Service.Quantiles = []Quantile{{1, 1}} }},
-		{"leave the rate out", func(c *Config) { c.Service.Distribution = FromQuantiles }},
-		{"Quantiles: there are none", func(c *Config) { c.Service = Service{Distribution: FromQuantiles} }},
+		{"require the FromQuantiles distribution", func(c *Config) { c.Service.Quantiles = []Quantile{{1, 1}} }},
+		{"remove the rate", func(c *Config) { c.Service.Distribution = FromQuantiles }},
+		{"Quantiles: at least one", func(c *Config) { c.Service = Service{Distribution: FromQuantiles} }},
 		{"the last share is 0.5", func(c *Config) { c.Service = Service{Distribution: FromQuantiles, Quantiles: []Quantile{{.5, 9}}} }},
-		{"is not above 0.5", func(c *Config) {
+		{"above the previous share, 0.5", func(c *Config) {
 			c.Service = Service{Distribution: FromQuantiles, Quantiles: []Quantile{{.5, 9}, {.5, 10}, {1, 20}}}
 		}},
 		{"Quantiles[1].Time: 8 ns", func(c *Config) {
 			c.Service = Service{Distribution: FromQuantiles, Quantiles: []Quantile{{.5, 9}, {1, 8}}}
 		}},
-		{"no time at all", func(c *Config) { c.Service = Service{Distribution: FromQuantiles, Quantiles: []Quantile{{1, 0}}} }},
-		{"nobody is left", func(c *Config) {
+		{"at least 1 ns", func(c *Config) { c.Service = Service{Distribution: FromQuantiles, Quantiles: []Quantile{{1, 0}}} }},
+		{"no consumer is left", func(c *Config) {
 			c.Stops = []Stop{{Member: 0, From: 1, Rebalance: true}, {Member: 1, From: 1, Rebalance: true}}
 		}},
 		{"returned 1 owners", func(c *Config) {
 			c.Assignor = func(partition.Layout, int, []bool) []int32 { return []int32{0} }
 		}},
-		{"who is not in its group", func(c *Config) {
+		{"not in its group", func(c *Config) {
 			c.Assignor = func(partition.Layout, int, []bool) []int32 { return []int32{0, 1, 2, 0} }
 		}},
 	} {
@@ -81,7 +80,6 @@ func TestConfigErrors(t *testing.T) {
 	}
 }
 
-// TestEndOfTime overloads a server so much that its times leave the range.
 func TestEndOfTime(t *testing.T) {
 	s, err := New(Config{Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: Service{Rate: 1e-4}, Duration: 1000,
 		Speeds: []SpeedChange{{Factor: 1e-6}}})
@@ -91,11 +89,11 @@ func TestEndOfTime(t *testing.T) {
 	b := partition.Batch{Time: make([]int64, 1000), Key: make([]int32, 1000)}
 	s.Push(&b, make([]int32, 1000))
 	if err := s.Finish(); !errors.Is(err, errNever) {
-		t.Errorf("%v, want an error about the end of time", err)
+		t.Errorf("got %v, want errTimeOverflow", err)
 	}
 }
 
-// TestDeal deals two topics of a group and one with its own.
+// The second topic has its own group; the other two share the main group.
 func TestDeal(t *testing.T) {
 	l := partition.Layout{{Partitions: 3}, {Partitions: 2, Members: 2}, {Partitions: 2}}
 	for _, row := range []struct {

@@ -4,5 +4,5 @@ package sim_test
 
 import "time"
 
-// cpuTime returns 0: it is not known here.
+// cpuTime is not supported on this platform.
 func cpuTime() time.Duration { return 0 }

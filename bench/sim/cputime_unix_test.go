@@ -7,8 +7,7 @@ import (
 	"time"
 )
 
-// cpuTime returns the processor time that this process has used: on a busy machine
-// it says more than the clock on the wall.
+// cpuTime returns the process's CPU time, which is more stable than wall time on a busy machine.
 func cpuTime() time.Duration {
 	var u syscall.Rusage
 	if syscall.Getrusage(syscall.RUSAGE_SELF, &u) != nil {

@@ -10,7 +10,8 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// Is one member for each of twelve partitions enough for a busy key?
+// This example simulates the lag caused by a 20-second burst on one key, with one consumer per
+// partition.
 func Example() {
 	traffic := workload.Traffic{
 		Duration: time.Minute, Rate: 10_000, Arrivals: workload.Constant{},

@@ -13,7 +13,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// drawSteady is drawScenario without anything that changes hands, and with tenants.
+// drawSteady draws a scenario with tenants and without resizes or rebalances.
 func drawSteady(t *rapid.T, tenants int32) *scenario {
 	s := drawScenario(t)
 	c := &s.config
@@ -31,7 +31,7 @@ func drawSteady(t *rapid.T, tenants int32) *scenario {
 	return s
 }
 
-// playFairly plays it with turns, if there are any, and now and then catches up.
+// runFair is like run, with optional fair queuing and random calls to Advance.
 func (s *scenario) playFairly(t *rapid.T, batch int, fair *fairqueue.Options, observers ...sim.Observer) *sim.Sim {
 	s.config.Fair = fair
 	defer func() { s.config.Fair = nil }()
@@ -56,7 +56,7 @@ func (s *scenario) playFairly(t *rapid.T, batch int, fair *fairqueue.Options, ob
 	return run
 }
 
-// TestFairWithOneTenant: with nobody to take turns with, records are taken as they come.
+// With one tenant, fair queuing must match FIFO.
 func TestFairWithOneTenant(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawSteady(t, 1)
@@ -64,16 +64,16 @@ func TestFairWithOneTenant(t *testing.T) {
 		plain := s.play(t, 5, want)
 		fair := s.playFairly(t, rapid.IntRange(1, 7).Draw(t, "batch"), &fairqueue.Options{Quantum: rapid.Int64Range(1, 300).Draw(t, "quantum")}, got)
 		if !slices.Equal(got.begun, want.begun) || !slices.Equal(got.done, want.done) || !slices.Equal(got.slots, want.slots) {
-			t.Fatalf("done at %v, without turns at %v", got.done, want.done)
+			t.Fatalf("completion times %v, with FIFO %v", got.done, want.done)
 		}
 		if !slices.Equal(fair.Servers(), plain.Servers()) {
-			t.Fatalf("loads %+v, without turns %+v", fair.Servers(), plain.Servers())
+			t.Fatalf("loads %+v, with FIFO %+v", fair.Servers(), plain.Servers())
 		}
 	})
 }
 
-// TestFairServers: no server idles while a record waits or does two at once, each tenant's
-// records stay in their order, and neither batches nor catching up changes anything.
+// A server must process one record at a time, never idle while records wait, and keep each
+// tenant's order. Batch sizes and calls to Advance must not matter.
 func TestFairServers(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawSteady(t, 4)
@@ -83,10 +83,10 @@ func TestFairServers(t *testing.T) {
 		s.playFairly(t, 1, &fair, got)
 		s.playFairly(t, 7, &fair, again)
 		if !slices.Equal(got.begun, again.begun) || !slices.Equal(got.done, again.done) {
-			t.Fatalf("done at %v, in other batches at %v", got.done, again.done)
+			t.Fatalf("completion times %v, with another batch size %v", got.done, again.done)
 		}
 		for slot := range s.config.Layout.Slots() {
-			var order []int // of the slot, as begun
+			var order []int // the slot's records in start order
 			for i, at := range s.slots {
 				if int(at) == slot {
 					order = append(order, i)
@@ -96,10 +96,10 @@ func TestFairServers(t *testing.T) {
 			slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(got.begun[a], got.begun[b]) })
 			free, last := int64(0), map[int32]int{}
 			for _, i := range order {
-				first := arrived[0] // that waits
+				first := arrived[0] // oldest waiting record
 				arrived = slices.DeleteFunc(arrived, func(j int) bool { return j == i })
 				if begun := max(free, s.batch.Time[first]); got.begun[i] != begun || s.batch.Time[i] > begun {
-					t.Fatalf("record %d of %d is begun at %d; the server is free at %d and one waits since %d", i, s.batch.Time[i], got.begun[i], free, s.batch.Time[first])
+					t.Fatalf("record %d arrives at %d and starts at %d; server free at %d, oldest arrival %d", i, s.batch.Time[i], got.begun[i], free, s.batch.Time[first])
 				}
 				tenant := s.batch.Tenant[i]
 				if before, ok := last[tenant]; ok && before > i {
@@ -111,7 +111,6 @@ func TestFairServers(t *testing.T) {
 	})
 }
 
-// TestCollectorsWithTurns compares what collectors say with the plain definitions.
 func TestCollectorsWithTurns(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawSteady(t, 3)
@@ -127,7 +126,7 @@ func TestCollectorsWithTurns(t *testing.T) {
 	})
 }
 
-// TestFairTurns: three records of tenant 0 wait when one of tenant 1 comes.
+// Tenant 1's record arrives behind three waiting records of tenant 0 and overtakes two of them.
 func TestFairTurns(t *testing.T) {
 	got := &ends{}
 	s, err := sim.New(sim.Config{

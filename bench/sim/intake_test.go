@@ -12,7 +12,7 @@ import (
 	"github.com/keyspread/keyspread/tenancy/fairqueue"
 )
 
-// quotas returns an intake with a token bucket for each tenant.
+// quotas gives each tenant a token bucket.
 func quotas(q tenancy.Quota) *sim.ConsumerQuota {
 	return &sim.ConsumerQuota{New: func() tenancy.Admission {
 		a, err := tenancy.Quotas{Default: q}.Admission()
@@ -23,14 +23,14 @@ func quotas(q tenancy.Quota) *sim.ConsumerQuota {
 	}}
 }
 
-// TestIntake: four records of tenant 0 and then one of tenant 1 come at once to a server
-// that takes in one each 100 ns, and needs 10 ns for it.
+// Four records of tenant 0 and one of tenant 1 arrive together. The quota admits one record per
+// tenant every 100 ns, and processing takes 10 ns.
 func TestIntake(t *testing.T) {
 	for _, row := range []struct {
 		fair *fairqueue.Options
 		want []int64
 	}{
-		{nil, []int64{10, 110, 210, 310, 310 + 10}}, // the last waits behind all others
+		{nil, []int64{10, 110, 210, 310, 310 + 10}}, // Tenant 1 is blocked behind tenant 0.
 		{&fairqueue.Options{Quantum: 10}, []int64{10, 110, 210, 310, 20}},
 	} {
 		got := &ends{}
@@ -51,7 +51,6 @@ func TestIntake(t *testing.T) {
 	}
 }
 
-// TestIntakeOfAll: a quota that nobody reaches changes nothing, with turns or without.
 func TestIntakeOfAll(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawSteady(t, 3)
@@ -72,8 +71,8 @@ func TestIntakeOfAll(t *testing.T) {
 	})
 }
 
-// TestIntakeHolds: whoever takes turns begins nothing before it may take it in, works
-// whenever it has taken something in, and is not changed by batches or by catching up.
+// A fair server must not start a record before its admission, or idle while admitted records wait.
+// Batch sizes and calls to Advance must not matter.
 func TestIntakeHolds(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawSteady(t, 3)
@@ -85,11 +84,11 @@ func TestIntakeHolds(t *testing.T) {
 		s.playFairly(t, 1, &fair, got)
 		s.playFairly(t, 7, &fair, again)
 		if !slices.Equal(got.begun, again.begun) || !slices.Equal(got.done, again.done) {
-			t.Fatalf("done at %v, in other batches at %v", got.done, again.done)
+			t.Fatalf("completion times %v, with another batch size %v", got.done, again.done)
 		}
 		for slot := range s.config.Layout.Slots() {
 			buckets, free := map[int32]*tenancy.Bucket{}, int64(0)
-			var in, begun []int64 // when records come in, and are begun
+			var in, begun []int64
 			work := map[int64]int64{}
 			for i, at := range s.slots {
 				if int(at) != slot {
@@ -101,16 +100,16 @@ func TestIntakeHolds(t *testing.T) {
 				}
 				came := buckets[tenant].Wait(s.batch.Time[i], 1)
 				if got.begun[i] < came {
-					t.Fatalf("record %d of tenant %d is begun at %d, and comes in at %d", i, tenant, got.begun[i], came)
+					t.Fatalf("record %d of tenant %d starts at %d, before its admission at %d", i, tenant, got.begun[i], came)
 				}
 				in, begun = append(in, came), append(begun, got.begun[i])
 				work[got.begun[i]] = got.done[i]
 			}
 			slices.Sort(in)
 			slices.Sort(begun)
-			for i, at := range begun { // the n-th record begins when the server is free and n have come
+			for i, at := range begun { // The nth record starts once the server is free and n records are admitted.
 				if want := max(free, in[i]); at != want {
-					t.Fatalf("record %d of the server is begun at %d, want %d", i, at, want)
+					t.Fatalf("record %d starts at %d, want %d", i, at, want)
 				}
 				free = work[at]
 			}

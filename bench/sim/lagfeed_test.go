@@ -9,8 +9,7 @@ import (
 	"github.com/keyspread/keyspread/bench/sim"
 )
 
-// TestLagFeed compares with the reference at the times of observations, each told
-// before the records from then on are pushed.
+// The lag polled during the run must match the reference simulator.
 func TestLagFeed(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawScenario(t)
@@ -34,7 +33,7 @@ func TestLagFeed(t *testing.T) {
 				}
 			}
 			if !slices.Equal(got, want) {
-				t.Fatalf("at %d, %d ago: %v, want %v", now, delay, got, want)
+				t.Fatalf("time %d, delay %d: lag %v, want %v", now, delay, got, want)
 			}
 		}
 		for i := range s.batch.Len() {

@@ -10,9 +10,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestMigrations plays a growth from one partition to two by hand. Every record takes
-// 100. At the change key 0 has old records until 300, and key 1, which moves, until
-// 400; key 2 has none.
+// The topic grows from one partition to two at time 150, and each record takes 100 ns. Key 0 has a
+// backlog until 300. Key 1, which moves, has one until 400. Key 2 has none.
 func TestMigrations(t *testing.T) {
 	for _, c := range []struct {
 		migration sim.Migration
@@ -42,21 +41,20 @@ func TestMigrations(t *testing.T) {
 			}
 			behind, longest := change.Blocked()
 			if change.Overtaken() != c.overtaken || behind != 2 || longest != 249 || change.Drained() != 400 || change.Backlog() != 3 || change.SentWhileDraining() != 3 {
-				t.Errorf("overtaken %d, behind %d for %d, gone %d, backlog %d, during %d",
+				t.Errorf("overtaken %d, blocked %d for %d, drained %d, backlog %d, sent while draining %d",
 					change.Overtaken(), behind, longest, change.Drained(), change.Backlog(), change.SentWhileDraining())
 			}
 		})
 	}
 }
 
-// TestMigrationsTakeLonger holds that of one growth no record is done later at once
-// than with a new topic, nor later with that than if the old one is drained first; and
-// that the old records do not care.
+// Each record's completion time must satisfy AtOnce ≤ NewTopic ≤ DrainFirst, with equality for
+// records sent before the resize.
 func TestMigrationsTakeLonger(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawScenario(t)
 		if len(s.config.Resizes) != 1 {
-			t.Skip("it does not grow once")
+			t.Skip("needs exactly one resize")
 		}
 		s.config.Stops, s.config.AssignorChanges = nil, nil
 		growth := &s.config.Resizes[0]
@@ -66,7 +64,7 @@ func TestMigrationsTakeLonger(t *testing.T) {
 			s.play(t, 5, now)
 			for i, sent := range s.batch.Time {
 				if before != nil && (now.done[i] < before.done[i] || sent < growth.At && now.done[i] != before.done[i]) {
-					t.Fatalf("%v: record %d of %d is done at %d, not at %d", growth.Migration, i, sent, now.done[i], before.done[i])
+					t.Fatalf("%v: record %d sent at %d completes at %d; with the previous migration at %d", growth.Migration, i, sent, now.done[i], before.done[i])
 				}
 			}
 			before = now
@@ -74,14 +72,12 @@ func TestMigrationsTakeLonger(t *testing.T) {
 	})
 }
 
-// TestMigrationsKeepOrder holds that of keys which have one partition at a time no
-// record overtakes another if the topic drains first or is replaced, whatever else
-// happens. That some do at once is in TestMigrations.
+// With key hashing, DrainFirst and NewTopic must preserve order, even during stops and rebalances.
 func TestMigrationsKeepOrder(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawScenario(t)
 		s.batch.Entity = nil
-		for i, key := range s.batch.Key { // a hash of the key
+		for i, key := range s.batch.Key { // Route by key.
 			layout := s.config.Layout
 			for _, g := range s.config.Resizes {
 				if g.At <= s.batch.Time[i] {
@@ -91,7 +87,7 @@ func TestMigrationsKeepOrder(t *testing.T) {
 			s.slots[i] = (key + 1) % int32(layout[0].Partitions)
 		}
 		for i := range s.config.Resizes {
-			s.config.Resizes[i].Migration = rapid.SampledFrom([]sim.Migration{sim.DrainFirst, sim.NewTopic}).Draw(t, "kept by")
+			s.config.Resizes[i].Migration = rapid.SampledFrom([]sim.Migration{sim.DrainFirst, sim.NewTopic}).Draw(t, "ordered migration")
 		}
 		order := metrics.NewOrder(3, s.last.Slots(), nil)
 		s.play(t, 5, order)

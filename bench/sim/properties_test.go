@@ -11,8 +11,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestBatchesAndObserversChangeNothing plays the same records in other batches,
-// beside other observers and with more threads of the machine.
+// Results must not depend on batch size, other observers or GOMAXPROCS.
 func TestBatchesAndObserversChangeNothing(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
 	rapid.Check(t, func(t *rapid.T) {
@@ -20,7 +19,7 @@ func TestBatchesAndObserversChangeNothing(t *testing.T) {
 		alone, beside := &ends{}, &ends{}
 		runtime.GOMAXPROCS(1)
 		one := s.play(t, 1, alone)
-		runtime.GOMAXPROCS(rapid.SampledFrom([]int{2, 8}).Draw(t, "threads of the machine"))
+		runtime.GOMAXPROCS(rapid.SampledFrom([]int{2, 8}).Draw(t, "GOMAXPROCS"))
 		other := s.play(t, rapid.IntRange(2, 7).Draw(t, "batch"), metrics.NewOrder(3, s.last.Slots(), nil), beside,
 			metrics.NewLatency(0), metrics.NewLag(s.last.Slots(), 100, longest), metrics.NewLoads(s.config.SlotStartTimes(), 100))
 		if !slices.Equal(alone.begun, beside.begun) || !slices.Equal(alone.done, beside.done) || !slices.Equal(alone.slots, beside.slots) {
@@ -32,7 +31,7 @@ func TestBatchesAndObserversChangeNothing(t *testing.T) {
 	})
 }
 
-// TestScaling makes everything last longer by a factor.
+// Multiplying all input times by k must multiply all output times by k.
 func TestScaling(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawScenario(t)
@@ -61,15 +60,13 @@ func TestScaling(t *testing.T) {
 		s.play(t, 4, long)
 		for i, d := range short.done {
 			if long.done[i] != d*k || long.begun[i] != short.begun[i]*k {
-				t.Fatalf("record %d is done at %d, and %d times slower at %d", i, d, k, long.done[i])
+				t.Fatalf("record %d completes at %d; scaled by %d, at %d", i, d, k, long.done[i])
 			}
 		}
 	})
 }
 
-// TestPartitionsKeepTheirOrder holds what must be so in any run: every record is
-// done once, those of a partition in the order of their arrival, and none takes
-// less than no time.
+// Every record must complete exactly once, in partition order, after a positive service time.
 func TestPartitionsKeepTheirOrder(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawScenario(t)
@@ -81,7 +78,7 @@ func TestPartitionsKeepTheirOrder(t *testing.T) {
 		last := make([]int64, s.last.Slots())
 		for i, slot := range got.slots {
 			if got.begun[i] < max(s.batch.Time[i], last[slot]) || got.done[i] <= got.begun[i] || got.done[i] == sim.Unknown {
-				t.Fatalf("record %d of slot %d arrives at %d and takes %d to %d, the one before until %d",
+				t.Fatalf("record %d on slot %d arrives at %d and runs from %d to %d; its predecessor ends at %d",
 					i, slot, s.batch.Time[i], got.begun[i], got.done[i], last[slot])
 			}
 			last[slot] = got.done[i]
@@ -89,8 +86,8 @@ func TestPartitionsKeepTheirOrder(t *testing.T) {
 	})
 }
 
-// TestServersDoNotIdle checks that no server waits while a record does, and how
-// busy each is, where nothing changes.
+// With a fixed assignment, a server must never idle while records wait, and its reported load must
+// match its records.
 func TestServersDoNotIdle(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawScenario(t)
@@ -115,7 +112,7 @@ func TestServersDoNotIdle(t *testing.T) {
 			}
 			begun, done := got.begun[i], got.done[i]
 			if begun != max(s.batch.Time[i], free[server]) {
-				t.Fatalf("record %d is begun at %d, its server is free at %d", i, begun, free[server])
+				t.Fatalf("record %d starts at %d; its server is free at %d", i, begun, free[server])
 			}
 			free[server] = done
 			work[server] += done - begun
@@ -133,7 +130,6 @@ func TestServersDoNotIdle(t *testing.T) {
 	})
 }
 
-// TestFasterIsNeverLater gives the same records to faster servers.
 func TestFasterIsNeverLater(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawScenario(t)
@@ -155,7 +151,7 @@ func TestFasterIsNeverLater(t *testing.T) {
 	})
 }
 
-// TestGrowth plays a growth by hand: what waits stays where it is, on new owners.
+// Pending records stay in their partition, even if its owner changes.
 func TestGrowth(t *testing.T) {
 	got := &ends{}
 	s, err := sim.New(sim.Config{
@@ -165,8 +161,8 @@ func TestGrowth(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// Slot 1 is the hot topic, from 150 on it is slot 2. Member 0 owns the first
-	// partition all along; the hot one goes from member 1 to 2.
+	// At time 150, the hot topic's slot changes from 1 to 2 and its owner from member 1 to member
+	// 2. Member 0 keeps the first partition.
 	b := partition.Batch{Time: []int64{0, 0, 0, 149, 150, 150, 150}, Key: make([]int32, 7)}
 	s.Push(&b, []int32{0, 0, 1, 1, 0, 1, 2})
 	if err := s.Finish(); err != nil {
@@ -175,8 +171,8 @@ func TestGrowth(t *testing.T) {
 	if want := []int32{0, 0, 2, 2, 0, 1, 2}; !slices.Equal(got.slots, want) {
 		t.Errorf("slots %v, want %v", got.slots, want)
 	}
-	// The record of 149 is in work at member 1 until 249, so that member 2 begins
-	// the next one of that partition only then; member 1 is free for the new one.
+	// Member 1 processes the record sent at 149 until 249. Only then can member 2 continue the hot
+	// partition and member 1 start the new one.
 	if want := []int64{100, 200, 100, 249, 300, 349, 349}; !slices.Equal(got.done, want) {
 		t.Errorf("done %v, want %v", got.done, want)
 	}
@@ -184,6 +180,6 @@ func TestGrowth(t *testing.T) {
 		Layout:  partition.Layout{{Partitions: 1}, {Partitions: 1}},
 		Resizes: []sim.Resize{{At: 150, Layout: partition.Layout{{Partitions: 2}, {Partitions: 1}}}},
 	}).SlotStartTimes(), want) {
-		t.Errorf("Since is not %v", want)
+		t.Errorf("SlotStartTimes differs from %v", want)
 	}
 }

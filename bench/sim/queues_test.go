@@ -12,17 +12,17 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// The tests of this file compare simulated queues with closed forms (ORACLES.md,
-// sections 8 and 9). Records of a queue are not independent, so that errors come
-// from replications. KEYSPREAD_LONG=1 takes 10 M records each and all loads.
+// These tests compare the simulator with closed-form results from queueing theory. Waiting times
+// within a run are correlated, so each case pools independent replications. Without -short, a case
+// has 10 million records.
 const (
 	replications = 20
-	unit         = 1_000_000 // ns, mean service time
+	unit         = 1_000_000 // mean service time in ns
 )
 
 func long() bool { return os.Getenv("KEYSPREAD_LONG") == "1" }
 
-// recordsEach returns the records of each replication.
+// recordsEach returns the number of records per replication.
 func recordsEach(short int) int {
 	if long() {
 		return 10_000_000 / replications
@@ -30,8 +30,8 @@ func recordsEach(short int) int {
 	return short
 }
 
-// poissonBatches calls f with batches of records that arrive at a rate (in units)
-// and go to one of the slots at random.
+// poissonBatches calls f with Poisson arrivals on random slots. rate is in records per mean
+// service time.
 func poissonBatches(seed uint64, records, slots int, rate float64, f func(*partition.Batch, []int32)) {
 	const size = 4096
 	now := 0.0
@@ -50,18 +50,17 @@ func poissonBatches(seed uint64, records, slots int, rate float64, f func(*parti
 	}
 }
 
-// warmup is left out, so that queues that begin empty do not count.
+// warmup excludes the initial period, in which queues are shorter than in the steady state.
 const warmup = 2000 * unit
 
 func near(t *testing.T, what string, got, want, tolerance float64) {
 	t.Helper()
 	if !(math.Abs(got-want) <= tolerance*want) {
-		t.Errorf("%s is %.4f, want %.4f ± %.1f %%", what, got, want, tolerance*100)
+		t.Errorf("%s is %.4f, want %.4f ± %.1f%%", what, got, want, tolerance*100)
 	}
 }
 
-// runQueue returns latencies of one server, in replications with seeds of their
-// own.
+// runQueue simulates one server at utilisation rho and pools the latencies of all replications.
 func runQueue(t *testing.T, service sim.Service, rho float64, records int) *metrics.Latency {
 	t.Helper()
 	all := metrics.NewLatency(warmup).WithWait()
@@ -92,9 +91,9 @@ func TestMM1(t *testing.T) {
 		l := runQueue(t, sim.Service{Rate: 1e9 / unit, Distribution: sim.Exponential}, row.rho, recordsEach(100_000))
 		name := fmt.Sprintf("M/M/1 at %g: ", row.rho)
 		near(t, name+"mean wait", l.Wait.Mean()/unit, row.wait, .03)
-		near(t, name+"mean time", l.Total.Mean()/unit, row.wait+1, .03)
-		near(t, name+"p99 of times", l.Total.Quantile(.99)/unit, row.p99, .03)
-		near(t, name+"p99 of waits", l.Wait.Quantile(.99)/unit, row.waitP99, .03)
+		near(t, name+"mean latency", l.Total.Mean()/unit, row.wait+1, .03)
+		near(t, name+"p99 latency", l.Total.Quantile(.99)/unit, row.p99, .03)
+		near(t, name+"p99 wait", l.Wait.Quantile(.99)/unit, row.waitP99, .03)
 	}
 }
 
@@ -108,12 +107,11 @@ func TestMD1(t *testing.T) {
 		l := runQueue(t, sim.Service{Rate: 1e9 / unit}, row.rho, recordsEach(100_000))
 		name := fmt.Sprintf("M/D/1 at %g: ", row.rho)
 		near(t, name+"mean wait", l.Wait.Mean()/unit, row.wait, .03)
-		near(t, name+"p99 of waits", l.Wait.Quantile(.99)/unit, row.p99, .03)
+		near(t, name+"p99 wait", l.Wait.Quantile(.99)/unit, row.p99, .03)
 	}
 }
 
-// TestMG1 takes service times of two straight pieces: most are below a fifth of
-// the mean, the others up to eight times it, so that their variance is four.
+// The service time is a mixture of two uniform distributions, fitted to mean 1 and variance 4.
 func TestMG1(t *testing.T) {
 	const low = 0.2
 	highest := func(share float64) float64 { return 2*(1-low/2*(1-share))/share - low } // for mean 1
@@ -121,7 +119,7 @@ func TestMG1(t *testing.T) {
 		b := highest(share)
 		return (1-share)*low*low/3 + share*(low*low+low*b+b*b)/3
 	}
-	from, to := .1, .4 // the mean square falls with the share of the slow ones
+	from, to := .1, .4 // Bisect on the share of slow records; the second moment decreases with it.
 	for range 60 {
 		if middle := (from + to) / 2; square(middle) > 5 {
 			from = middle
@@ -142,7 +140,7 @@ func TestMG1(t *testing.T) {
 	}
 }
 
-// released follows one stream whose records are released in their order.
+// releaseLatency measures latency after an unbounded resequencer, for a single entity.
 type released struct {
 	times    metrics.Histogram
 	last     int64
@@ -162,8 +160,8 @@ func (r *released) Arrive(b *partition.Batch, _ []int32, _, done []int64) {
 func (r *released) Resolve(*partition.Batch, []int32, []int64, []int64) {}
 func (r *released) Finish()                                             { r.last = 0 }
 
-// runParallel splits one stream at random over servers. It returns the share of
-// records that are held and reordered, and the times until release.
+// runParallel spreads one entity randomly over servers. It returns the shares of held and
+// reordered records, and the latency including resequencing.
 func runParallel(t *testing.T, servers int, rate float64, records int) (held, reordered, mean float64, times *metrics.Histogram) {
 	t.Helper()
 	r := &released{}
@@ -194,7 +192,7 @@ func runParallel(t *testing.T, servers int, rate float64, records int) (held, re
 	return float64(heldRecords) / n, float64(late) / n, (latency + delay) / unit, &r.times
 }
 
-// TestResequencing holds the closed forms of K parallel M/M/1 queues.
+// The expected values are closed forms for k parallel M/M/1 queues.
 func TestResequencing(t *testing.T) {
 	for _, row := range []struct {
 		k               int
@@ -212,7 +210,7 @@ func TestResequencing(t *testing.T) {
 		if math.Abs(held-row.held) > .003 {
 			t.Errorf("%sheld share %.4f, want %.4f", name, held, row.held)
 		}
-		near(t, name+"mean with re-sequencing", mean, row.mean, .04)
+		near(t, name+"mean with resequencing", mean, row.mean, .04)
 		near(t, name+"mean until release", times.Mean()/unit, row.mean, .04)
 		near(t, name+"p99 until release", times.Quantile(.99)/unit, row.p99, .04)
 		theta := 1 - row.rho
@@ -225,8 +223,7 @@ func TestResequencing(t *testing.T) {
 	}
 }
 
-// TestUnlimitedHandlers holds the closed forms of M/M/∞: with thousands of
-// servers a record hardly ever waits.
+// With 16,384 servers, records almost never wait, so the closed forms for M/M/∞ apply.
 func TestUnlimitedHandlers(t *testing.T) {
 	for _, row := range []struct{ r, mean, free, reordered float64 }{
 		{.5, 1.230781, .786939, .178628}, {2, 1.751596, .432332, .402736}, {10, 2.979800, .099995, .666725},
@@ -240,7 +237,8 @@ func TestUnlimitedHandlers(t *testing.T) {
 	}
 }
 
-// TestLagArithmetic overloads a server and lets it recover (ORACLES.md, section 9).
+// A consumer of 1,000 records/s receives 1,200/s for 600 s and then 700/s. Lag reaches 120,000 and
+// drains in 400 s.
 func TestLagArithmetic(t *testing.T) {
 	const second = 1_000_000_000
 	lag := metrics.NewLag(1, second, 1100*second)
@@ -266,7 +264,7 @@ func TestLagArithmetic(t *testing.T) {
 	if p := lag.Max(); p != (metrics.LagPeak{Value: 120_001, Time: 719_995 * second / 1200}) {
 		t.Errorf("largest lag %+v, want 120001 just before 600 s", p)
 	}
-	// The oldest record is then one of the last that came at 1200/s.
+	// The last records of the overload wait longest.
 	if p := lag.AgeMax(); p.Time != 720*second || math.Abs(float64(p.Value)-120*second) > second/700 {
 		t.Errorf("largest age %+v, want 120 s after 720 s", p)
 	}

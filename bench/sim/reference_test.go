@@ -14,35 +14,34 @@ import (
 type record struct {
 	index       int // in order of arrival
 	time        int64
-	slot        int // of the last layout
+	slot        int // in the final layout
 	entity      int32
 	work        int64
 	begun, done int64
 }
 
-// A reference plays the same model as package sim in the plain way: a heap of
-// events, a queue for each partition, and servers that look for work whenever
-// anything happened.
+// reference is an independent discrete-event implementation of the model, with an event heap and a
+// queue per partition.
 type reference struct {
 	config  sim.Config
 	last    partition.Layout
 	records []*record
 	events  events
-	sent    []*record   // by producers, who hold them while they pause
+	sent    []*record   // buffered by paused producers
 	queues  [][]*record // by slot
 	servers []*worker
-	owner   []int32 // of slots
+	owner   []int32 // by slot
 	present []bool
 	factors []float64
-	stopped []int // how many stops hold
+	stopped []int // number of active stops by member
 	members int
 }
 
-// A worker is at one record at most.
+// A worker processes one record at a time.
 type worker struct {
-	owner   int32 // that it works for from now on; -1 nobody
+	owner   int32
 	at      *record
-	member  int32 // who is at the record
+	member  int32 // member processing the current record
 	left    int64 // work left, in millionths of ns
 	since   int64
 	version int
@@ -77,7 +76,7 @@ func (e *events) Pop() any {
 	return last
 }
 
-// runReference sets the times of all records.
+// runReference fills in the start and completion times of records.
 func runReference(c sim.Config, last partition.Layout, records []*record) {
 	r := &reference{config: c, last: last, records: records, queues: make([][]*record, last.Slots())}
 	r.members = c.Members
@@ -148,8 +147,7 @@ func runReference(c sim.Config, last partition.Layout, records []*record) {
 	}
 }
 
-// waits reports whether a record that came after a growth must wait for one that is
-// not done and came before.
+// waits reports whether a migration of type m blocks rec behind an older record.
 func (r *reference) waits(rec *record, m sim.Migration) bool {
 	for _, g := range r.config.Resizes {
 		if g.Migration != m || g.At > rec.time {
@@ -164,10 +162,10 @@ func (r *reference) waits(rec *record, m sim.Migration) bool {
 	return false
 }
 
-// clock is the time of the change that is made.
+// clock is the time of the change event being applied.
 var clock int64
 
-// pace changes the speed of a member and with it when its records will be done.
+// changeSpeed applies change and reschedules the member's records in progress.
 func (r *reference) pace(member int, change func()) {
 	before := r.speed(member)
 	change()
@@ -186,7 +184,7 @@ func (r *reference) speed(member int) int64 {
 	return int64(math.Round(r.factors[member] * 1e6))
 }
 
-// schedule plans when a worker is done.
+// schedule queues the completion event of worker i and invalidates earlier ones.
 func (r *reference) schedule(i int, now int64) {
 	w := r.servers[i]
 	w.since = now
@@ -196,7 +194,7 @@ func (r *reference) schedule(i int, now int64) {
 	}
 }
 
-// leave takes a member out of the group; what it is at goes back.
+// leave removes a member from the group and requeues its records in progress.
 func (r *reference) leave(member int, now int64) {
 	r.present[member] = false
 	for _, w := range r.servers {
@@ -209,7 +207,6 @@ func (r *reference) leave(member int, now int64) {
 	}
 }
 
-// assign gives slots to the members that are present.
 func (r *reference) assign(layout partition.Layout, owners sim.Assignor) {
 	owned := sim.RoundRobin(layout, r.config.Members, r.present)
 	if owners != nil {
@@ -232,7 +229,7 @@ func slotOf(l partition.Layout, topic, p int) int {
 	return p
 }
 
-// begin gives work to whoever can take it, until nobody can.
+// begin starts the oldest eligible record on each idle worker.
 func (r *reference) begin(now int64) {
 	for i, w := range r.servers {
 		if w.at != nil {
@@ -266,7 +263,7 @@ func (r *reference) begin(now int64) {
 	}
 }
 
-// held reports whether somebody is still at a record of one of the slots.
+// inProgress reports whether a record of any of the slots is being processed.
 func (r *reference) held(slots []int) bool {
 	for _, w := range r.servers {
 		if w.at != nil && slices.Contains(slots, w.at.slot) {
@@ -276,8 +273,8 @@ func (r *reference) held(slots []int) bool {
 	return false
 }
 
-// lagAt returns the largest lag of a slot at a time, that of all together, and the
-// largest age of a record that is not done.
+// lagAt returns the largest lag of a slot, the total lag and the age of the oldest pending record
+// at time t.
 func lagAt(records []*record, slots int, t int64) (worst, total, age int64) {
 	lags := make([]int64, slots)
 	for _, r := range records {
@@ -290,8 +287,7 @@ func lagAt(records []*record, slots int, t int64) (worst, total, age int64) {
 	return slices.Max(lags), total, age
 }
 
-// completions returns the records of each entity in the order in which they are
-// done.
+// completions returns each entity's records in completion order.
 func completions(records []*record) map[int32][]*record {
 	all := map[int32][]*record{}
 	for _, r := range records {

@@ -14,10 +14,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestResequencingAgainstReference asserts, for any scenario and limits, that the
-// buffer in a simulation does what one does that is handed the records of the plain
-// reference as they are done; and that without limits it agrees with what Order says,
-// which knows neither the buffer nor its rules.
+// The collector must match a Buffer fed from the reference simulator. Without limits it must also
+// match Order, which does not use Buffer.
 func TestResequencingAgainstReference(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawScenario(t)
@@ -27,7 +25,7 @@ func TestResequencingAgainstReference(t *testing.T) {
 			Wait:    time.Duration(rapid.SampledFrom([]int64{0, 0, 1, 20, 300}).Draw(t, "wait")),
 		}
 		split := func(e int) bool { return true }
-		if rapid.Bool().Draw(t, "watch only what is split") {
+		if rapid.Bool().Draw(t, "watch only split entities") {
 			split = func(e int) bool { return fanout(s.records)[int32(e)] > 1 }
 		}
 		got, err := metrics.NewResequencing(3, split, limits)
@@ -45,16 +43,15 @@ func TestResequencingAgainstReference(t *testing.T) {
 		}
 		c := got.Counts()
 		if c.Waited != order.Held() || c.WaitMax != order.DelayMax() || math.Abs(got.DelayMean()-order.DelayMean()) > 1e-9*order.DelayMean() {
-			t.Fatalf("%d held, %d at most, %g on average; of order %d, %d, %g", c.Waited, c.WaitMax, got.DelayMean(), order.Held(), order.DelayMax(), order.DelayMean())
+			t.Fatalf("held %d, max delay %d, mean delay %g; Order has %d, %d, %g", c.Waited, c.WaitMax, got.DelayMean(), order.Held(), order.DelayMax(), order.DelayMean())
 		}
 		if c.Skipped != 0 || c.Late != 0 || int64(c.HeldMax) < order.ResequencerMax() {
-			t.Fatalf("without limits: %+v, and %d of one entity waited at once", c, order.ResequencerMax())
+			t.Fatalf("without limits: %+v; Order's peak per entity is %d", c, order.ResequencerMax())
 		}
 	})
 }
 
-// byHand hands a buffer the records of the reference in the order in which they are
-// done, as a consumer would, and calls it whenever something is due.
+// referenceCounts feeds the reference records to a Buffer in completion order.
 func byHand(t *rapid.T, s *scenario, split func(e int) bool, limits resequence.Limits) resequence.Counts {
 	var records []*record
 	for _, r := range s.records {
@@ -95,10 +92,8 @@ func byHand(t *rapid.T, s *scenario, split func(e int) bool, limits resequence.L
 	return buffer.Counts()
 }
 
-// TestBoundedResequencing holds what limits do to a stream that is split at random
-// over parallel M/M/1 queues, for which the unlimited re-sequencer has closed forms: a
-// buffer with ample room agrees with them, and with less time the delay falls, the
-// share that comes too late rises, and no wait is above the limit.
+// Without a time limit, the buffer must match the closed forms for parallel M/M/1 queues. Shorter
+// limits must reduce the delay and increase the share of late records.
 func TestBoundedResequencing(t *testing.T) {
 	const servers, records = 4, 60_000
 	rate := .8 * servers
@@ -127,7 +122,7 @@ func TestBoundedResequencing(t *testing.T) {
 				t.Errorf("a record waited %d, above the limit of %v", c.WaitMax, wait)
 			}
 			if uint64(c.Late) != c.Skipped || c.Added != c.Released+c.Late {
-				t.Errorf("nothing is lost, but %+v", c)
+				t.Errorf("inconsistent counts for a lossless stream: %+v", c)
 			}
 			late, delay = late+r.LateShare()/4, delay+r.DelayMean()/unit/4
 			held, all = held+float64(c.Waited), all+float64(c.Added)
@@ -139,11 +134,11 @@ func TestBoundedResequencing(t *testing.T) {
 	}
 	near(t, "mean delay without limits", delays[0], 9.613333-5, .1)
 	if shares[0] != 0 || !slices.IsSorted(shares) || shares[len(shares)-1] < .1 {
-		t.Errorf("with waits up to %v the shares %v come too late", waits, shares)
+		t.Errorf("time limits %v give late shares %v, want increasing from 0", waits, shares)
 	}
 	slices.Reverse(delays)
 	if !slices.IsSorted(delays) {
-		t.Errorf("with less time delays do not fall: %v, shortest first", delays)
+		t.Errorf("delays %v do not increase with the time limit", delays)
 	}
 	t.Logf("waits up to %v: late %v; mean delays %v, shortest first", waits, shares, delays)
 }

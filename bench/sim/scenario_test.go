@@ -12,12 +12,12 @@ import (
 type scenario struct {
 	config  sim.Config
 	last    partition.Layout
-	batch   partition.Batch // all records; names count through slices of seven
-	slots   []int32         // of the layout at the time of each
+	batch   partition.Batch // all records, in time slices of seven
+	slots   []int32         // in the layout at each record's arrival
 	records []*record
 }
 
-const longest = 4000 // ns, of a random run
+const longest = 4000 // ns
 
 func drawScenario(t *rapid.T) *scenario {
 	s := &scenario{}
@@ -64,7 +64,7 @@ func drawChanges(t *rapid.T, c *sim.Config, members int) {
 		c.Speeds = c.Speeds[:1]
 	}
 	end := make([]int64, members)
-	gone := make([]bool, members) // for good; one member of each group stays
+	gone := make([]bool, members) // members that never return; each group keeps at least one
 	for range rapid.IntRange(0, 3).Draw(t, "stops") {
 		m := rapid.IntRange(0, members-1).Draw(t, "stopped")
 		s := sim.Stop{Member: m, From: end[m] + time.Draw(t, "from")/2, Rebalance: rapid.Bool().Draw(t, "rebalance")}
@@ -88,7 +88,7 @@ func drawChanges(t *rapid.T, c *sim.Config, members int) {
 		for i := range grown {
 			grown[i].Partitions += rapid.IntRange(0, 2).Draw(t, "grown")
 		}
-		at += time.Draw(t, "grown at") / 2
+		at += time.Draw(t, "resize time") / 2
 		at = max(at, 1)
 		if n := len(c.Resizes); n > 0 && c.Resizes[n-1].At >= at {
 			break
@@ -104,8 +104,8 @@ func drawChanges(t *rapid.T, c *sim.Config, members int) {
 	}
 }
 
-// reversed deals partitions from the last one on where there is an even number, so
-// that they change hands at a growth.
+// reversed reverses the first topic's round-robin assignment if the slot count is even, so that
+// resizes change owners.
 func reversed(l partition.Layout, n int, present []bool) []int32 {
 	owners := sim.RoundRobin(l, n, present)
 	if l.Slots()%2 == 0 {
@@ -116,8 +116,7 @@ func reversed(l partition.Layout, n int, present []bool) []int32 {
 	return owners
 }
 
-// serviceTimes are the times of records by their names, which the reference is
-// given: an idle server takes just as long.
+// serviceTimes obtains each record's service time by running it alone on an idle server.
 func (s *scenario) serviceTimes() []int64 {
 	works := make([]int64, s.batch.Len())
 	for i := range works {
@@ -137,7 +136,7 @@ func (s *scenario) serviceTimes() []int64 {
 	return works
 }
 
-// name returns the slice of record i and its index in it.
+// position returns record i's time slice and its index within that slice.
 func (s *scenario) name(i int) (slice int64, first int) { return int64(i / 7), i % 7 }
 
 func (s *scenario) drawRecords(t *rapid.T) {
@@ -173,7 +172,7 @@ func (s *scenario) drawRecords(t *rapid.T) {
 	}
 }
 
-// play runs the simulator in batches of at most so many records.
+// run simulates the scenario with the given maximum batch size.
 func (s *scenario) play(t rapid.TB, batch int, observers ...sim.Observer) *sim.Sim {
 	run, err := sim.New(s.config, observers...)
 	if err != nil {
@@ -193,11 +192,11 @@ func (s *scenario) play(t rapid.TB, batch int, observers ...sim.Observer) *sim.S
 	return run
 }
 
-// ends keeps what an observer is told.
+// A recorder is an Observer that stores every record's slot and times.
 type ends struct {
 	slots       []int32
 	begun, done []int64
-	open        []int // records that have no time yet
+	open        []int // indexes of deferred records
 	finished    int
 }
 
@@ -214,7 +213,7 @@ func (e *ends) Resolve(b *partition.Batch, slots []int32, begun, done []int64) {
 	var open []int
 	for i, at := range e.open {
 		if e.slots[at] != slots[i] {
-			panic("records that settle come in another order than they arrived")
+			panic("Resolve reported records out of arrival order")
 		}
 		e.begun[at], e.done[at] = begun[i], done[i]
 		if done[i] == sim.Unknown {
@@ -222,14 +221,13 @@ func (e *ends) Resolve(b *partition.Batch, slots []int32, begun, done []int64) {
 		}
 	}
 	if len(e.open) != b.Len() {
-		panic("other records settle than were set aside")
+		panic("Resolve did not report exactly the deferred records")
 	}
 	e.open = open
 }
 
 func (e *ends) Finish() { e.finished++ }
 
-// TestAgainstReference compares all times with those of the reference.
 func TestAgainstReference(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawScenario(t)
@@ -243,7 +241,7 @@ func TestAgainstReference(t *testing.T) {
 			}
 		}
 		if got.finished != 1 || len(got.open) != 0 {
-			t.Fatalf("finished %d times, %d records never settled", got.finished, len(got.open))
+			t.Fatalf("Finish called %d times, %d records unresolved", got.finished, len(got.open))
 		}
 	})
 }

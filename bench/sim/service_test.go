@@ -9,8 +9,7 @@ import (
 	"gonum.org/v1/gonum/stat"
 )
 
-// TestExponential compares with the logarithm everywhere that matters: near both
-// ends, at the borders of the table's parts, and at random.
+// The table lookup must match math.Log at the extremes, at table boundaries and at random points.
 func TestExponential(t *testing.T) {
 	draws := []uint64{0, 1, 2, 3, math.MaxUint64, math.MaxUint64 - 1, math.MaxUint64 - 1<<11, 1 << 63, 1<<63 - 1}
 	for shift := range 64 {
@@ -27,7 +26,7 @@ func TestExponential(t *testing.T) {
 	for _, draw := range draws {
 		want := -math.Log((float64(draw>>11) + float64(draw&(1<<11-1))*0x1p-11) * 0x1p-53)
 		if draw < 2 {
-			want = 63 * math.Ln2 // the longest
+			want = 63 * math.Ln2 // the largest possible value
 		}
 		x := exponential(draw)
 		if math.Abs(x-want) > 1e-11+2/float64(max(draw, 1)) { // the lowest bit is not used
@@ -40,9 +39,8 @@ func TestExponential(t *testing.T) {
 	}
 }
 
-// TestServiceTimes compares drawn times with their distribution functions by the
-// Kolmogorov–Smirnov statistic, whose limit for one in a million is 2.69/√n; a
-// wrong function must fail.
+// This is a Kolmogorov–Smirnov test with α = 1e-6, whose critical value is 2.69/√n. It must
+// also reject a distribution scaled by 3%.
 func TestServiceTimes(t *testing.T) {
 	const n = 200_000
 	limit := 2.69 / math.Sqrt(n)
@@ -93,10 +91,10 @@ func TestServiceTimes(t *testing.T) {
 			wrong = max(wrong, math.Abs(row.cdf(x*1.03)-at))
 		}
 		if distance > limit {
-			t.Errorf("%s: distance %g from the distribution function, at most %g by chance", row.name, distance, limit)
+			t.Errorf("%s: KS distance %g, want at most %g", row.name, distance, limit)
 		}
 		if wrong < limit {
-			t.Errorf("%s: times that are 3 %% longer would pass", row.name)
+			t.Errorf("%s: the test does not detect a 3%% error", row.name)
 		}
 	}
 	if times := newTestTimes(Service{Rate: 3e6, PerByte: true}, []int32{0, 1, 3, 3000}); !slices.Equal(times, []int64{1, 333, 1000, 1_000_000}) {
@@ -110,7 +108,7 @@ func TestServiceTimes(t *testing.T) {
 	}
 	hour := []Quantile{{0.5, 3600 * second}, {1, 3600 * second}}
 	if times := newTestTimes(Service{Distribution: FromQuantiles, Quantiles: hour}, make([]int32, 1000)); slices.Max(times) != 3600*second {
-		t.Errorf("half of the records take an hour, the longest %d ns", slices.Max(times))
+		t.Errorf("longest service time is %d ns, want one hour", slices.Max(times))
 	}
 }
 
@@ -119,7 +117,6 @@ func newTestTimes(s Service, bytes []int32) []int64 {
 	return c.times(&partition.Batch{Time: make([]int64, len(bytes)), Bytes: bytes})
 }
 
-// TestServiceTimesBelongToRecords cuts a slice into batches.
 func TestServiceTimesBelongToRecords(t *testing.T) {
 	c := newClock(Service{Rate: 1000, Distribution: Exponential}, 7)
 	whole := partition.Batch{Slice: 3, Time: make([]int64, 100), Key: make([]int32, 100)}

@@ -13,15 +13,13 @@ import (
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
-// The traffic of DESIGN.md, section 8: 1 M keys whose shares follow Zipf's law with
-// exponent 1, on 64 partitions.
+// The benchmarks use Zipf-distributed keys with exponent 1.
 const (
 	benchKeys       = 1_000_000
 	benchPartitions = 64
 	benchRate       = 100_000 // records/s
 )
 
-// benchRouter makes the router of a strategy.
 func benchRouter(b *testing.B, keys *partition.KeyTable, strategy string) partition.Router {
 	java, err := partition.Lookup("java")
 	if err != nil {
@@ -66,7 +64,7 @@ func BenchmarkEvents(b *testing.B) {
 	stream := benchStream(b)
 	for _, c := range []struct {
 		strategy string
-		rate     float64 // of a server in records/s, so that none is overloaded
+		rate     float64 // records/s per server, high enough to avoid overload
 	}{{"plain", 10_000}, {"salted-1", 6_000}, {"salted-10", 4_000}, {"two-choices", 4_000}} {
 		for _, d := range []struct {
 			name string
@@ -80,9 +78,8 @@ func BenchmarkEvents(b *testing.B) {
 	}
 }
 
-// BenchmarkMemory reports the live bytes of a run for each of its keys: what knows them
-// (B/key-known: their names and weights, and what draws them), which strategies that are
-// compared share, and router, queues and collectors (B/key), which each has.
+// BenchmarkMemory reports live heap per key. B/key-known covers the workload, which strategies
+// share. B/key covers one strategy's router, simulator and collectors.
 func BenchmarkMemory(b *testing.B) {
 	for _, strategy := range []string{"plain", "two-choices"} {
 		b.Run(strategy, func(b *testing.B) {
@@ -113,8 +110,7 @@ func liveHeap() float64 {
 	return float64(m.HeapAlloc)
 }
 
-// startEvents returns a function that works off the next records of a stream, and says
-// how many, and what becomes of their order.
+// startEvents sets up a run. push simulates the next batch and returns its length.
 func startEvents(b *testing.B, stream *workload.Stream, router partition.Router, service sim.Service) (push func() int, order *metrics.Order) {
 	stream, err := stream.From(0)
 	if err != nil {

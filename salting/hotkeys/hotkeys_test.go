@@ -12,7 +12,7 @@ import (
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
-// phases returns what a source says over time: the start of each phase and the keys.
+// phases returns the start time and hot keys of each phase of s.
 func phases(s hotkeys.Source) (starts []int64, keys [][]int32) {
 	for now := int64(0); ; {
 		hot, until := s.Hot(now)
@@ -27,14 +27,14 @@ func phases(s hotkeys.Source) (starts []int64, keys [][]int32) {
 var vip = hotkeys.Rates{
 	Base: []float64{50, 10, 30, 10, 0},
 	Windows: []hotkeys.Window{
-		{Key: 1, From: 100, To: 300, Rate: 25}, // 35
-		{Key: 4, From: 200, To: 400, Rate: 60}, // 60
-		{Key: 1, From: 250, To: 350, Rate: 30}, // 65 from 250 to 300, then 40
+		{Key: 1, From: 100, To: 300, Rate: 25}, // 35/s including the base
+		{Key: 4, From: 200, To: 400, Rate: 60}, // 60/s
+		{Key: 1, From: 250, To: 350, Rate: 30}, // 65/s until time 300, then 40/s
 	},
 }
 
-// TestSourcesOfKnownRates follows one example by hand. Totals: 100, then 125, 185,
-// 215, 190, 160, 100 from 100, 200, 250, 300, 350, 400 on.
+// The expected keys were worked out by hand. At times 0, 100, 200, 250, 300, 350 and 400, the
+// total rate becomes 100, 125, 185, 215, 190, 160 and 100.
 func TestSourcesOfKnownRates(t *testing.T) {
 	source := func(s hotkeys.Source, err error) hotkeys.Source {
 		if err != nil {
@@ -52,9 +52,9 @@ func TestSourcesOfKnownRates(t *testing.T) {
 		{"top 9", source(hotkeys.Top(vip, 9)), []int64{0, 200, 400}, [][]int32{{0, 1, 2, 3}, {0, 1, 2, 3, 4}, {0, 1, 2, 3}}},
 		{"above 30/s", source(hotkeys.AboveRate(vip, 30)), []int64{0, 100, 200, 350, 400}, [][]int32{{0}, {0, 1}, {0, 1, 4}, {0, 4}, {0}}},
 		{"above 0/s", source(hotkeys.AboveRate(vip, 0)), []int64{0, 200, 400}, [][]int32{{0, 1, 2, 3}, {0, 1, 2, 3, 4}, {0, 1, 2, 3}}},
-		{"above 28 %", source(hotkeys.AboveShare(vip, .28)), []int64{0, 100, 200, 250, 300, 350, 400}, [][]int32{{0, 2}, {0}, {4}, {1}, {4}, {0, 4}, {0, 2}}},
+		{"above 28%", source(hotkeys.AboveShare(vip, .28)), []int64{0, 100, 200, 250, 300, 350, 400}, [][]int32{{0, 2}, {0}, {4}, {1}, {4}, {0, 4}, {0, 2}}},
 		{"list", hotkeys.List(4, 2, 4), []int64{0}, [][]int32{{2, 4}}},
-		{"no list", hotkeys.List(), []int64{0}, [][]int32{{}}},
+		{"empty list", hotkeys.List(), []int64{0}, [][]int32{{}}},
 	} {
 		starts, keys := phases(row.source)
 		if !slices.Equal(starts, row.starts) || !slices.EqualFunc(keys, row.keys, slices.Equal) {
@@ -62,9 +62,9 @@ func TestSourcesOfKnownRates(t *testing.T) {
 		}
 	}
 
-	// A share of exactly the threshold, and a rate, are not above it.
+	// The threshold is exclusive.
 	if hot, _ := source(hotkeys.AboveShare(vip, .5)).Hot(0); len(hot) > 0 {
-		t.Errorf("a share of .5 is above .5: %v", hot)
+		t.Errorf("keys exactly at the threshold are hot: %v", hot)
 	}
 	ever, always := hotkeys.Ever(source(hotkeys.Top(vip, 2)))
 	if !slices.Equal(ever, []int32{0, 1, 2, 4}) || len(always) > 0 {
@@ -76,7 +76,6 @@ func TestSourcesOfKnownRates(t *testing.T) {
 	}
 }
 
-// TestSourcesAgreeWithRankingAllKeys at every time, among random rates.
 func TestSourcesAgreeWithRankingAllKeys(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(1, 12).Draw(t, "keys")
@@ -151,13 +150,13 @@ func TestSourcesAgreeWithRankingAllKeys(t *testing.T) {
 					t.Fatalf("%s at %d: %v, want %v", name, now, hot, want)
 				}
 				if now > 0 && now < until && !slices.Equal(hot, last) {
-					t.Fatalf("%s changes at %d, and said not before %d", name, now, until)
+					t.Fatalf("%s changed at %d, before its expiry at %d", name, now, until)
 				}
 				if now > 0 && now == until && slices.Equal(hot, last) {
-					t.Fatalf("%s said that it changes at %d and does not", name, now)
+					t.Fatalf("%s expired at %d without changing", name, now)
 				}
 				if next <= now {
-					t.Fatalf("%s at %d says until %d", name, now, next)
+					t.Fatalf("%s at %d: expiry %d is not in the future", name, now, next)
 				}
 				until, last = next, slices.Clone(hot)
 			}
@@ -177,16 +176,16 @@ func above(rates []float64, limit float64) (keys []int32) {
 func TestSourcesRefuse(t *testing.T) {
 	nan := math.NaN()
 	for want, make1 := range map[string]func() (hotkeys.Source, error){
-		"top 0 keys":                       func() (hotkeys.Source, error) { return hotkeys.Top(vip, 0) },
-		"share 1 is out of range":          func() (hotkeys.Source, error) { return hotkeys.AboveShare(vip, 1) },
-		"share NaN is out of range":        func() (hotkeys.Source, error) { return hotkeys.AboveShare(vip, nan) },
-		"rate -1 is out of range":          func() (hotkeys.Source, error) { return hotkeys.AboveRate(vip, -1) },
-		"rate of key 1 is NaN":             func() (hotkeys.Source, error) { return hotkeys.Top(hotkeys.Rates{Base: []float64{1, nan}}, 1) },
-		"window 0: key 2 is out of range":  windowed(hotkeys.Window{Key: 2, To: 1}),
-		"window 0: from 5 to 5 ns":         windowed(hotkeys.Window{From: 5, To: 5}),
-		"window 0: from -1 to 5 ns":        windowed(hotkeys.Window{From: -1, To: 5}),
-		"window 0: rate is -3":             windowed(hotkeys.Window{To: 5, Rate: -3}),
-		"window 0: rate is +Inf: want a n": windowed(hotkeys.Window{To: 5, Rate: math.Inf(1)}),
+		"top 0 keys":                      func() (hotkeys.Source, error) { return hotkeys.Top(vip, 0) },
+		"share 1 must be":                 func() (hotkeys.Source, error) { return hotkeys.AboveShare(vip, 1) },
+		"share NaN must be":               func() (hotkeys.Source, error) { return hotkeys.AboveShare(vip, nan) },
+		"rate -1 must be":                 func() (hotkeys.Source, error) { return hotkeys.AboveRate(vip, -1) },
+		"rate of key 1 is NaN":            func() (hotkeys.Source, error) { return hotkeys.Top(hotkeys.Rates{Base: []float64{1, nan}}, 1) },
+		"window 0: key 2 is out of range": windowed(hotkeys.Window{Key: 2, To: 1}),
+		"window 0: from 5 to 5 ns":        windowed(hotkeys.Window{From: 5, To: 5}),
+		"window 0: from -1 to 5 ns":       windowed(hotkeys.Window{From: -1, To: 5}),
+		"window 0: rate is -3":            windowed(hotkeys.Window{To: 5, Rate: -3}),
+		"window 0: rate is +Inf: must be": windowed(hotkeys.Window{To: 5, Rate: math.Inf(1)}),
 	} {
 		if _, err := make1(); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("error %v, want %q", err, want)

@@ -12,10 +12,10 @@ import (
 
 const second = 1_000_000_000
 
-// follow sends records of one key, a time apart, and returns when it was hot.
+// A recorder collects a detector's transitions.
 type follower struct {
-	detector hotkeys.Detector
-	switches []hotkeys.Transition
+	detector    hotkeys.Detector
+	transitions []hotkeys.Transition
 }
 
 func newFollower(t testing.TB, h hotkeys.Threshold) *follower {
@@ -24,12 +24,12 @@ func newFollower(t testing.TB, h hotkeys.Threshold) *follower {
 		t.Fatal(err)
 	}
 	f := new(follower)
-	h.OnTransition = func(s hotkeys.Transition) { f.switches = append(f.switches, s) }
+	h.OnTransition = func(s hotkeys.Transition) { f.transitions = append(f.transitions, s) }
 	f.detector = h.Detector()
 	return f
 }
 
-// send sends records of a key at a rate from one time to another, at equal distances.
+// send sends evenly spaced records during [from, to).
 func (f *follower) send(key uint64, from, to int64, rate float64) {
 	for i := 0; ; i++ {
 		at := from + int64(float64(i)/rate*second)
@@ -40,8 +40,8 @@ func (f *follower) send(key uint64, from, to int64, rate float64) {
 	}
 }
 
-// TestDetectionDelay: a key at r times the threshold is hot within window/r, and cools
-// within a window after its end. The half windows of 5 s begin at multiples of 5 s.
+// A key at r times the threshold must become hot within Window/r, and cold within one window after
+// the burst.
 func TestDetectionDelay(t *testing.T) {
 	for _, r := range []float64{1.2, 2, 4, 10} {
 		f := newFollower(t, hotkeys.Threshold{Rate: 100, Window: 10 * second, Counters: 10})
@@ -49,11 +49,11 @@ func TestDetectionDelay(t *testing.T) {
 		f.send(1, 0, start, 50)
 		f.send(1, start, end, 100*r)
 		f.send(1, end, end+20*second, 50)
-		if len(f.switches) != 2 || !f.switches[0].Hot || f.switches[1].Hot {
-			t.Errorf("%v times the threshold: switches %+v, want on and off", r, f.switches)
+		if len(f.transitions) != 2 || !f.transitions[0].Hot || f.transitions[1].Hot {
+			t.Errorf("%v times the threshold: transitions %+v, want on and off", r, f.transitions)
 			continue
 		}
-		on, off := f.switches[0].At-start, f.switches[1].At-end
+		on, off := f.transitions[0].At-start, f.transitions[1].At-end
 		if on <= 0 || float64(on) > 10*second/r {
 			t.Errorf("%v times the threshold: hot after %d ns, want at most %v", r, on, 10*second/r)
 		}
@@ -63,25 +63,23 @@ func TestDetectionDelay(t *testing.T) {
 	}
 }
 
-// TestColdKeysCoolWithoutRecords: others' records move the window on.
+// Records of other keys advance the window.
 func TestColdKeysCoolWithoutRecords(t *testing.T) {
 	f := newFollower(t, hotkeys.Threshold{Rate: 100, Window: 10 * second, Counters: 10})
 	f.send(1, 0, 10*second, 300)
 	f.send(2, 10*second, 40*second, 10)
-	if n := len(f.switches); n != 2 || f.switches[1].Hot || f.switches[1].Key != 1 || f.switches[1].At > 20*second {
-		t.Errorf("switches %+v, want key 1 to cool by 20 s", f.switches)
+	if n := len(f.transitions); n != 2 || f.transitions[1].Hot || f.transitions[1].Key != 1 || f.transitions[1].At > 20*second {
+		t.Errorf("transitions %+v, want key 1 to cool by 20 s", f.transitions)
 	}
-	// Nobody is at the threshold at the start just because few records came.
+	// The first few records must not be mistaken for a high rate.
 	f = newFollower(t, hotkeys.Threshold{Rate: 100, Window: 10 * second, Counters: 10})
 	f.send(3, 1, 60*second, 99)
-	if len(f.switches) > 0 {
-		t.Errorf("a key below the threshold: %+v", f.switches)
+	if len(f.transitions) > 0 {
+		t.Errorf("a key below the threshold: %+v", f.transitions)
 	}
 }
 
-// TestHysteresisNeverFlaps: with a rate that moves within the band, however it does,
-// a key changes at most once, and only in the direction in which it came: a cold one
-// stays cold, and a hot one stays hot.
+// A key must keep its state while its rate stays between the two thresholds.
 func TestHysteresisNeverFlaps(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		h := hotkeys.Threshold{Rate: 100, Window: 2 * second, Counters: 4, CoolRatio: rapid.SampledFrom([]float64{0, .5, .8}).Draw(t, "cool")}
@@ -89,12 +87,11 @@ func TestHysteresisNeverFlaps(t *testing.T) {
 		if cool == 0 {
 			cool = .8
 		}
-		switches := 0
-		h.OnTransition = func(s hotkeys.Transition) { switches++ }
+		transitions := 0
+		h.OnTransition = func(s hotkeys.Transition) { transitions++ }
 		d := h.Detector()
 		now := int64(0)
-		// Gaps between the records are those of rates within the band, with a margin for
-		// one record more or less in half a window.
+		// The margin allows for one record more or fewer per half window.
 		slowest, fastest := int64(second/(100*cool+2)), int64(second/(100-2))
 		steps := func(n int) {
 			for range n {
@@ -103,45 +100,44 @@ func TestHysteresisNeverFlaps(t *testing.T) {
 			}
 		}
 		steps(300)
-		if switches != 0 {
-			t.Fatalf("a cold key in the band switched %d times", switches)
+		if transitions != 0 {
+			t.Fatalf("a cold key in the band switched %d times", transitions)
 		}
-		for range 800 { // 400 a second: it becomes hot
+		for range 800 { // 400 records/s makes the key hot.
 			now += second / 400
 			d.Hot(7, 0, now)
 		}
-		if switches != 1 {
-			t.Fatalf("%d switches of a key at four times the threshold, want 1", switches)
+		if transitions != 1 {
+			t.Fatalf("%d transitions of a key at four times the threshold, want 1", transitions)
 		}
 		steps(600)
-		if switches != 1 {
-			t.Fatalf("a hot key in the band switched %d times", switches-1)
+		if transitions != 1 {
+			t.Fatalf("a hot key in the band switched %d times", transitions-1)
 		}
 	})
 }
 
-// TestOneThresholdFlaps is the counter-test: without a band a rate around the
-// threshold flaps.
+// Without hysteresis, a rate near the threshold causes many transitions.
 func TestOneThresholdFlaps(t *testing.T) {
-	switches := map[float64]int{}
+	transitions := map[float64]int{}
 	for _, cool := range []float64{.8, 1} {
 		const seed = 5
 		random := rand.New(rand.NewPCG(seed, 0))
 		h := hotkeys.Threshold{Rate: 100, Window: 2 * second, Counters: 4, CoolRatio: cool}
-		h.OnTransition = func(hotkeys.Transition) { switches[cool]++ }
+		h.OnTransition = func(hotkeys.Transition) { transitions[cool]++ }
 		d, now := h.Detector(), int64(0)
 		for range 50_000 {
 			now += int64(random.ExpFloat64() * second / 100)
 			d.Hot(7, 0, now)
 		}
 	}
-	if switches[1] < 10*switches[.8] || switches[1] < 50 {
-		t.Errorf("switches by part at which a key cools: %v", switches)
+	if transitions[1] < 10*transitions[.8] || transitions[1] < 50 {
+		t.Errorf("transitions by cool ratio: %v", transitions)
 	}
 }
 
-// TestDetectorsMissNoHeavyKey: every key with more than the threshold and the error of
-// counts in a window is hot at its end, and none with less than the threshold is.
+// A key must be hot if its count exceeds the threshold plus the sketch error, and cold below the
+// cooling threshold.
 func TestDetectorsMissNoHeavyKey(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		counters := rapid.IntRange(2, 12).Draw(t, "counters")
@@ -157,7 +153,7 @@ func TestDetectorsMissNoHeavyKey(t *testing.T) {
 			u := rapid.Uint64Range(0, 399).Draw(t, "u")
 			k := u * u / 8000
 			truth[k]++
-			hot[k] = d.Hot(k, 0, int64(i)) // of the first half window: all are counted
+			hot[k] = d.Hot(k, 0, int64(i)) // All records fall in the first half window.
 			limit := share * float64(i+1)
 			if hot[k] && float64(truth[k]) < .8*limit {
 				t.Fatalf("record %d: key %d with %d records is hot at a limit of %v", i, k, truth[k], limit)
@@ -169,7 +165,6 @@ func TestDetectorsMissNoHeavyKey(t *testing.T) {
 	})
 }
 
-// TestProducersDetectAlone: what one sends is nothing to another.
 func TestProducersDetectAlone(t *testing.T) {
 	d := hotkeys.Threshold{Rate: 100, Window: 10 * second, Counters: 10}.Detector()
 	for i := range 2000 {
@@ -177,7 +172,7 @@ func TestProducersDetectAlone(t *testing.T) {
 		first := d.Hot(1, 0, now)
 		second := i%10 == 0 && d.Hot(1, 3, now)
 		if i == 1999 && (!first || second) {
-			t.Errorf("hot for the producer that sends 200/s: %v, for that of 20/s: %v", first, second)
+			t.Errorf("hot at 200/s: %v, want true; hot at 20/s: %v, want false", first, second)
 		}
 	}
 }
@@ -188,12 +183,12 @@ func TestThresholdsRefuse(t *testing.T) {
 		t.Error(err)
 	}
 	for want, change := range map[string]func(h *hotkeys.Threshold){
-		"exclude each other": func(h *hotkeys.Threshold) { h.Share = .1 },
-		"share 1 is out":     func(h *hotkeys.Threshold) { h.Rate, h.Share = 0, 1 },
-		"rate 0 is out":      func(h *hotkeys.Threshold) { h.Rate = 0 },
-		"cool at 2":          func(h *hotkeys.Threshold) { h.CoolRatio = 2 },
-		"window of 1 ns":     func(h *hotkeys.Threshold) { h.Window = 1 },
-		"0 counters":         func(h *hotkeys.Threshold) { h.Counters = 0 },
+		"not both":        func(h *hotkeys.Threshold) { h.Share = .1 },
+		"share 1 must be": func(h *hotkeys.Threshold) { h.Rate, h.Share = 0, 1 },
+		"rate 0 must be":  func(h *hotkeys.Threshold) { h.Rate = 0 },
+		"cool ratio 2":    func(h *hotkeys.Threshold) { h.CoolRatio = 2 },
+		"window of 1 ns":  func(h *hotkeys.Threshold) { h.Window = 1 },
+		"0 counters":      func(h *hotkeys.Threshold) { h.Counters = 0 },
 	} {
 		h := good
 		change(&h)

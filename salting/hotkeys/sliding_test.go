@@ -8,9 +8,8 @@ import (
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
-// TestSliding compares with the true numbers in the window, which begins one half
-// before the present one: estimates are never below them, nor above by more than the
-// error, and all keys above a limit are listed.
+// Estimates must bound the exact counts of the current and previous half windows, and AppendAbove
+// must list all frequent keys.
 func TestSliding(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		counters, window := rapid.IntRange(1, 8).Draw(t, "counters"), rapid.SampledFrom([]int64{0, 2, 10, 41}).Draw(t, "window")
@@ -34,7 +33,7 @@ func TestSliding(t *testing.T) {
 			if half > 0 {
 				from = now - now%half - half
 				if n := len(records); n > 1 && turned != (records[n-2].at/half != now/half) || n == 1 && turned != (now >= half) {
-					t.Fatalf("at %d in a window of %d: turned %v", now, window, turned)
+					t.Fatalf("time %d, window %d: Advance returned %v", now, window, turned)
 				}
 				if covered := s.Covered(now); covered != now-from {
 					t.Fatalf("at %d the window covers %d ns, want %d", now, covered, now-from)
@@ -51,7 +50,7 @@ func TestSliding(t *testing.T) {
 				t.Fatalf("%d records in the window, want %d", s.N(), n)
 			}
 			if got := s.Estimate(e.Key); got != e {
-				t.Fatalf("estimate %+v, when it was added %+v", got, e)
+				t.Fatalf("Estimate returned %+v, Add returned %+v", got, e)
 			}
 			limit := float64(n) / 4
 			listed := map[uint64]bool{}
@@ -64,23 +63,22 @@ func TestSliding(t *testing.T) {
 			for key, f := range truth {
 				e := s.Estimate(key)
 				if e.Count < f || e.LowerBound() > f || e.Error > n/int64(counters) {
-					t.Fatalf("key %d came %d times of %d within the window: %+v", key, f, n, e)
+					t.Fatalf("key %d occurred %d times of %d within the window: %+v", key, f, n, e)
 				}
 				if float64(f) > limit && !listed[key] && f > n/int64(counters) {
-					t.Fatalf("key %d came %d times and is not listed above %v", key, f, limit)
+					t.Fatalf("key %d occurred %d times and is not listed above %v", key, f, limit)
 				}
 			}
 		}
 	})
 	for _, wrong := range []int64{-1, 1} {
 		if _, err := hotkeys.NewSliding(3, wrong); err == nil {
-			t.Errorf("a window of %d ns", wrong)
+			t.Errorf("a window of %d ns was accepted", wrong)
 		}
 	}
 }
 
-// TestSlidingListsSplitKeys: a key that has lost its counter in the present half is listed
-// for the one that it has in the half before.
+// A key evicted from the current half window must still be found in the previous one.
 func TestSlidingListsSplitKeys(t *testing.T) {
 	s, err := hotkeys.NewSliding(3, 40)
 	if err != nil {
@@ -88,7 +86,7 @@ func TestSlidingListsSplitKeys(t *testing.T) {
 	}
 	s.Add(0)
 	s.Advance(20)
-	for _, key := range []uint64{0, 0, 1, 1, 2, 2, 3} { // 3 takes the counter of 0
+	for _, key := range []uint64{0, 0, 1, 1, 2, 2, 3} { // Key 3 evicts key 0.
 		s.Add(key)
 	}
 	for _, e := range s.AppendAbove(nil, 2) {
@@ -96,5 +94,5 @@ func TestSlidingListsSplitKeys(t *testing.T) {
 			return
 		}
 	}
-	t.Errorf("key 0 came 3 times: %+v", s.AppendAbove(nil, 2))
+	t.Errorf("got %+v, want key 0 with count 3", s.AppendAbove(nil, 2))
 }

@@ -20,8 +20,7 @@ func sketch(t testing.TB, counters int) *hotkeys.SpaceSaving {
 	return s
 }
 
-// slowSpaceSaving follows the definition with a plain list: a key without a counter
-// takes over a smallest one.
+// slowSpaceSaving is a reference implementation that uses linear search.
 type slowSpaceSaving struct {
 	capacity int
 	list     []hotkeys.Estimate
@@ -47,8 +46,8 @@ func (s *slowSpaceSaving) add(key uint64) {
 	s.list[least] = hotkeys.Estimate{Key: key, Count: s.list[least].Count + 1, Error: s.list[least].Count}
 }
 
-// counts returns the counts of a list in falling order. They do not depend on which
-// of several smallest counters is taken over.
+// counts returns the counts in descending order. Unlike the keys, they do not depend on how
+// eviction ties are broken.
 func counts(list []hotkeys.Estimate) (counts []int64) {
 	for _, e := range list {
 		counts = append(counts, e.Count)
@@ -58,8 +57,7 @@ func counts(list []hotkeys.Estimate) (counts []int64) {
 	return counts
 }
 
-// checkBounds asserts what is promised after n keys with c counters, given the true
-// numbers.
+// checkBounds checks the documented error bounds for n records and c counters.
 func checkBounds(t *rapid.T, s *hotkeys.SpaceSaving, truth map[uint64]int64, n int64, c int) {
 	t.Helper()
 	if s.N() != n {
@@ -67,7 +65,7 @@ func checkBounds(t *rapid.T, s *hotkeys.SpaceSaving, truth map[uint64]int64, n i
 	}
 	limit := n / int64(c)
 	if unseen := s.UntrackedMax(); unseen > limit {
-		t.Fatalf("unseen keys may have come %d times, more than n/c = %d", unseen, limit)
+		t.Fatalf("UntrackedMax = %d, want at most n/c = %d", unseen, limit)
 	}
 	list := s.List()
 	if len(list) != s.Len() || len(list) > s.Capacity() {
@@ -76,10 +74,10 @@ func checkBounds(t *rapid.T, s *hotkeys.SpaceSaving, truth map[uint64]int64, n i
 	for i, e := range list {
 		f := truth[e.Key]
 		if e.Count < f || e.LowerBound() > f || e.Error > limit || e.Error < 0 {
-			t.Fatalf("key %d came %d times: estimate %+v, n/c = %d", e.Key, f, e, limit)
+			t.Fatalf("key %d occurred %d times: estimate %+v, n/c = %d", e.Key, f, e, limit)
 		}
 		if i > 0 && list[i-1].Count < e.Count {
-			t.Fatalf("%v is not in falling order", list)
+			t.Fatalf("%v is not in descending order", list)
 		}
 		if got, held := s.Estimate(e.Key); !held || got != e {
 			t.Fatalf("estimate %+v, %v, in the list %+v", got, held, e)
@@ -88,20 +86,18 @@ func checkBounds(t *rapid.T, s *hotkeys.SpaceSaving, truth map[uint64]int64, n i
 	for key, f := range truth {
 		e, held := s.Estimate(key)
 		if f > limit && !held {
-			t.Fatalf("key %d came %d times, more than n/c = %d, and has no counter", key, f, limit)
+			t.Fatalf("key %d occurred %d times, more than n/c = %d, and has no counter", key, f, limit)
 		}
 		if e.Count < f {
-			t.Fatalf("key %d came %d times, more than %d", key, f, e.Count)
+			t.Fatalf("key %d occurred %d times, more than %d", key, f, e.Count)
 		}
 	}
 }
 
-// TestSpaceSaving compares with the definition and asserts the bounds, of random
-// streams, of merged ones, and of streams that go on after a merge.
 func TestSpaceSaving(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		keys := rapid.SampledFrom([]uint64{1, 3, 12, 60}).Draw(t, "keys")
-		// Squares of uniform numbers: smaller keys are more frequent.
+		// Squaring makes small keys more frequent.
 		stream := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) uint64 {
 			u := rapid.Uint64Range(0, keys*keys-1).Draw(t, "u")
 			return u * u / (keys * keys * keys) << 40
@@ -116,7 +112,7 @@ func TestSpaceSaving(t *testing.T) {
 			slow.add(k)
 			truthA[k]++
 			if e := a.Add(k); e.Key != k || e.Count < truthA[k] || e.LowerBound() > truthA[k] {
-				t.Fatalf("key %d has come %d times, estimate %+v", k, truthA[k], e)
+				t.Fatalf("key %d occurred %d times, estimate %+v", k, truthA[k], e)
 			}
 		}
 		if got, want := counts(a.List()), counts(slow.list); !slices.Equal(got, want) {
@@ -155,13 +151,12 @@ func TestSpaceSaving(t *testing.T) {
 	})
 }
 
-// TestSpaceSavingByHand follows an example with two counters.
 func TestSpaceSavingByHand(t *testing.T) {
 	s := sketch(t, 2)
 	for _, k := range []uint64{7, 7, 8, 9, 9, 9} {
 		s.Add(k)
 	}
-	// 7: 2, 8: 1; 9 takes over 8 with 2 (error 1), then 3, 4.
+	// Key 9 evicts key 8 and inherits its count of 1 as error.
 	want := []hotkeys.Estimate{{Key: 9, Count: 4, Error: 1}, {Key: 7, Count: 2}}
 	if got := s.List(); !slices.Equal(got, want) {
 		t.Errorf("%+v, want %+v", got, want)
@@ -171,16 +166,15 @@ func TestSpaceSavingByHand(t *testing.T) {
 	}
 	s.Reset()
 	if s.N() != 0 || s.Len() != 0 || s.UntrackedMax() != 0 {
-		t.Error("reset leaves something")
+		t.Error("the sketch is not empty after Reset")
 	}
 	for _, wrong := range []int{0, -1, hotkeys.MaxCounters + 1} {
 		if _, err := hotkeys.NewSpaceSaving(wrong); err == nil {
-			t.Errorf("%d counters", wrong)
+			t.Errorf("%d counters were accepted", wrong)
 		}
 	}
 }
 
-// TestSpaceSavingFindsAmongMany asserts the bounds at a realistic size.
 func TestSpaceSavingFindsAmongMany(t *testing.T) {
 	const seed, n, c = 11, 1_000_000, 500
 	t.Logf("random seed %d", seed)
@@ -197,11 +191,11 @@ func TestSpaceSavingFindsAmongMany(t *testing.T) {
 		e, held := s.Estimate(k)
 		if f > n/c {
 			if heavy++; !held {
-				t.Errorf("key %d came %d times and has no counter", k, f)
+				t.Errorf("key %d occurred %d times and has no counter", k, f)
 			}
 		}
 		if held && (e.Count < f || e.LowerBound() > f || e.Error > n/c) {
-			t.Errorf("key %d came %d times: %+v", k, f, e)
+			t.Errorf("key %d occurred %d times: %+v", k, f, e)
 		}
 	}
 	if heavy < 20 {
@@ -209,7 +203,6 @@ func TestSpaceSavingFindsAmongMany(t *testing.T) {
 	}
 }
 
-// BenchmarkSpaceSaving adds keys of a Zipf stream.
 func BenchmarkSpaceSaving(b *testing.B) {
 	zipf := rand.NewZipf(rand.New(rand.NewPCG(1, 2)), 1.1, 1, 1<<20)
 	stream := make([]uint64, 1<<16)

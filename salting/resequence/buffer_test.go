@@ -14,7 +14,6 @@ import (
 	"pgregory.net/rapid"
 )
 
-// A released record, as the tests see it.
 type released struct {
 	at       int64
 	key      string
@@ -31,9 +30,8 @@ func newBuffer(t interface{ Fatal(...any) }, limits resequence.Limits, out *[]re
 	return b
 }
 
-// TestOccupancy compares a buffer without limits with the definitions of RFC 5236 and
-// RFC 4737 on the published sequences: what it holds after each record, and that all
-// comes out in order.
+// An unbounded buffer must release everything in order and match the buffer-occupancy density of
+// RFC 5236.
 func TestOccupancy(t *testing.T) {
 	for _, row := range []struct {
 		sequence []int
@@ -54,7 +52,7 @@ func TestOccupancy(t *testing.T) {
 			t.Errorf("%v: occupancy %v, want %v", row.sequence, density, want)
 		}
 		if got := b.Counts().HeldMax; got != row.most {
-			t.Errorf("%v: %d waited at once, want %d", row.sequence, got, row.most)
+			t.Errorf("%v: HeldMax = %d, want %d", row.sequence, got, row.most)
 		}
 		for i, r := range out {
 			if r.sequence != uint64(i+1) {
@@ -68,7 +66,6 @@ func TestOccupancy(t *testing.T) {
 	}
 }
 
-// TestGivingUp plays by hand what the limits do.
 func TestGivingUp(t *testing.T) {
 	var out []released
 	b := newBuffer(t, resequence.Limits{Records: 2, Wait: 10}, &out)
@@ -85,10 +82,10 @@ func TestGivingUp(t *testing.T) {
 	if at, ok := b.Due(); !ok || at != 11 {
 		t.Errorf("due at %d, %v; want 11", at, ok)
 	}
-	status(4, "b", 4, resequence.Held) // room for it costs a-2
+	status(4, "b", 4, resequence.Held) // The buffer is full, so a-2 is skipped.
 	status(5, "a", 2, resequence.Late)
 	b.Expire(12)
-	status(13, "b", 5, resequence.Held) // b-1 was given up at 13, since b-2 came at 3
+	status(13, "b", 5, resequence.Held) // b-2 expires now, so b-1 is skipped.
 	status(13, "b", 3, resequence.Released)
 	status(15, "a", 4, resequence.Released)
 	b.Flush(16)
@@ -116,32 +113,30 @@ func TestExpectAndForget(t *testing.T) {
 	b.Add(1, "k", 7, 0)
 	b.Add(1, "k", 11, 0)
 	if b.Forget("k") {
-		t.Error("a key was forgotten of which a record waits")
+		t.Error("Forget succeeded for a key with buffered records")
 	}
-	b.Expect(2, "k", 10) // 8 and 9 are someone else's
+	b.Expect(2, "k", 10) // Skips 8 and releases 9.
 	b.Add(3, "k", 10, 0)
 	if want := []released{{1, "k", 7}, {2, "k", 9}, {3, "k", 10}, {3, "k", 11}}; !slices.Equal(out, want) {
 		t.Errorf("released %v, want %v", out, want)
 	}
 	if !b.Forget("k") || b.Add(4, "k", 1, 0) != resequence.Released {
-		t.Error("a key that was forgotten does not begin with 1")
+		t.Error("the sequence did not restart at 1 after Forget")
 	}
 }
 
 func TestLimitsRefused(t *testing.T) {
 	tooMany := math.MaxInt32
-	tooMany++ // below 0 where an int has 32 bits
+	tooMany++ // Overflows to a negative value on 32-bit platforms.
 	for _, l := range []resequence.Limits{{Records: -1}, {Records: tooMany}, {Wait: -time.Second}} {
 		if _, err := resequence.New(l, func(int64, int, uint64, int) {}); err == nil {
-			t.Errorf("%+v was taken", l)
+			t.Errorf("%+v was accepted", l)
 		}
 	}
 }
 
-// TestProperties asserts, for any arrivals with losses and repetitions: what is
-// released is in order for each key and once, nobody waits longer than the limit nor
-// more than allowed, every record is accounted for, and without limits and losses all
-// is released.
+// With random delays, losses and duplicates, the buffer must release records in order and at most
+// once, respect its limits, and account for every record.
 func TestProperties(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		limits := resequence.Limits{
@@ -197,7 +192,7 @@ func TestProperties(t *testing.T) {
 				t.Fatalf("%v: %v, %d released, %d held", a, status, len(out)-before, b.Held())
 			}
 			if limits.Records > 0 && b.Held() > limits.Records {
-				t.Fatalf("%d records wait of %d", b.Held(), limits.Records)
+				t.Fatalf("%d records are buffered; the limit is %d", b.Held(), limits.Records)
 			}
 		}
 		for due, ok := b.Due(); ok; due, ok = b.Due() {
@@ -225,8 +220,7 @@ func TestProperties(t *testing.T) {
 	})
 }
 
-// BenchmarkBuffer is the time for a record of one key, in order and up to so many
-// places late.
+// BenchmarkBuffer adds records of one key that are up to disorder positions late.
 func BenchmarkBuffer(b *testing.B) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for _, disorder := range []int{0, 8, 1000} {
