@@ -14,8 +14,6 @@ func Imbalance(loads []int64) float64 {
 	return float64(heaviest) * float64(len(loads)) / total
 }
 
-func CeilingShare(loads []int64) float64 { return 1 / Imbalance(loads) }
-
 // MinImbalance returns a lower bound on the imbalance of any hash over n partitions, given the
 // record count of the largest key and the total: max(1, key · n / records). It is NaN if records
 // is 0.
@@ -60,13 +58,3 @@ func (c *Concentration) Add(records int64) {
 
 // S2 returns Σ p², in (0, 1], or NaN if nothing was added.
 func (c *Concentration) S2() float64 { return c.squares / (c.sum * c.sum) }
-
-func Idle(loads []int64) int {
-	idle := 0
-	for _, l := range loads {
-		if l == 0 {
-			idle++
-		}
-	}
-	return idle
-}

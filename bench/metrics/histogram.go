@@ -111,15 +111,3 @@ func (h *Histogram) Quantile(q float64) float64 {
 	}
 	return math.Inf(1)
 }
-
-// ShareUpTo returns the share of numbers that do not exceed x, to the width of a
-// bucket; NaN if there are no numbers.
-func (h *Histogram) ShareUpTo(x int64) float64 {
-	var sum int64
-	if h.n > 0 && x >= 0 {
-		for _, n := range h.counts[:bucket(x)+1] {
-			sum += n
-		}
-	}
-	return float64(sum) / float64(h.n)
-}

@@ -52,9 +52,6 @@ func TestHistogram(t *testing.T) {
 		if math.Abs(one.Mean()-mean) > 1e-12*mean || one.Mean() != many.Mean() || one.Max() != values[len(values)-1] || one.Max() != many.Max() {
 			t.Fatalf("means %g and %g, want %g; largest %d and %d", one.Mean(), many.Mean(), mean, one.Max(), many.Max())
 		}
-		if share := one.ShareUpTo(values[len(values)-1]); share != 1 {
-			t.Fatalf("share up to the largest %g", share)
-		}
 	})
 	var none Histogram
 	if !math.IsNaN(none.Mean()) || !math.IsNaN(none.Quantile(.5)) || none.Max() != 0 || none.Count() != 0 {

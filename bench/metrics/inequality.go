@@ -2,10 +2,7 @@ package metrics
 
 import (
 	"math"
-	"slices"
 )
-
-func Gini(loads []int64) float64 { return gini(busy(loads), len(loads)) }
 
 // gini returns the Gini coefficient of n partitions, given the non-zero loads in ascending order:
 //
@@ -31,8 +28,6 @@ func gini(sorted []int64, n int) float64 {
 	return sum / (float64(n) * total)
 }
 
-func Entropy(loads []int64) float64 { return entropy(busy(loads), len(loads)) }
-
 // entropy returns -Σ q ln q / ln n, where q is a partition's share of the load. It takes the same
 // arguments as gini.
 func entropy(sorted []int64, n int) float64 {
@@ -57,15 +52,4 @@ func entropy(sorted []int64, n int) float64 {
 		i += equal
 	}
 	return min(max(h/math.Log(float64(n)), 0), 1)
-}
-
-func busy(loads []int64) []int64 {
-	var sorted []int64
-	for _, l := range loads {
-		if l > 0 {
-			sorted = append(sorted, l)
-		}
-	}
-	slices.Sort(sorted)
-	return sorted
 }

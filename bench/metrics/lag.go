@@ -262,9 +262,6 @@ func (l *Lag) sample() {
 	l.next += l.step
 }
 
-// Step returns how far samples are apart, in ns.
-func (l *Lag) Step() int64 { return l.step }
-
 // Samples returns the samples in time order.
 func (l *Lag) Samples() []LagSample { return l.samples }
 

@@ -9,24 +9,16 @@ import (
 // Latency collects end-to-end record latencies.
 type Latency struct {
 	Total Histogram // ns from the application's send to completion
-	Wait  Histogram // from the application's send until begun; empty unless asked for
 
 	warmup int64
-	waits  bool
 }
 
 // NewLatency returns a collector that ignores records sent before warmup.
 func NewLatency(warmup int64) *Latency { return &Latency{warmup: warmup} }
 
-// WithWait makes the collector keep waiting times too, and returns it.
-func (l *Latency) WithWait() *Latency {
-	l.waits = true
-	return l
-}
-
 // Arrive implements sim.Observer.
-func (l *Latency) Arrive(b *partition.Batch, _ []int32, begun, done []int64) {
-	l.add(b.SendTimes(), begun, done)
+func (l *Latency) Arrive(b *partition.Batch, _ []int32, _, done []int64) {
+	l.add(b.SendTimes(), done)
 }
 
 // Resolve implements sim.Observer.
@@ -38,7 +30,7 @@ func (l *Latency) Resolve(b *partition.Batch, slots []int32, begun, done []int64
 func (l *Latency) Finish() {}
 
 // add skips records sent during the warm-up, and deferred records, which Resolve reports later.
-func (l *Latency) add(times, begun, done []int64) {
+func (l *Latency) add(times, done []int64) {
 	for len(times) > 0 {
 		known, rest := 0, 0
 		for known < len(times) && done[known] != unknown && times[known] >= l.warmup {
@@ -47,10 +39,7 @@ func (l *Latency) add(times, begun, done []int64) {
 		for rest = known; rest < len(times) && (done[rest] == unknown || times[rest] < l.warmup); rest++ {
 		}
 		l.Total.AddDifferences(times[:known], done[:known])
-		if l.waits {
-			l.Wait.AddDifferences(times[:known], begun[:known])
-		}
-		times, begun, done = times[rest:], begun[rest:], done[rest:]
+		times, done = times[rest:], done[rest:]
 	}
 }
 

@@ -7,12 +7,12 @@ import (
 
 // A Balance describes how evenly n partitions are loaded. The ratios are NaN if all loads are 0.
 type Balance struct {
-	Imbalance    float64
-	CeilingShare float64
-	CV           float64
-	Gini         float64
-	Entropy      float64
-	Idle         int
+	Imbalance    float64 // see [Imbalance]
+	CeilingShare float64 // 1 / Imbalance: the share of total capacity in use when the busiest partition saturates
+	CV           float64 // see [CV]
+	Gini         float64 // 0 if even, 1 - 1/n if one partition has all the load
+	Entropy      float64 // 1 if even, 0 if one of several partitions has all the load
+	Idle         int     // partitions without load
 }
 
 // A Meter computes a [Balance] and reuses its buffers, for sweeps over many partition counts. The

@@ -3,7 +3,6 @@ package metrics
 import (
 	"math"
 	"math/bits"
-	"sort"
 )
 
 // An Occupancy is the exact distribution of the largest key count on a partition under random
@@ -68,13 +67,6 @@ func (o *Occupancy) Mean() float64 {
 		mean += 1 - p
 	}
 	return mean
-}
-
-// Quantile returns the smallest c with AtMost(c) ≥ q, for q in (0, 1]: the median
-// for 0.5.
-func (o *Occupancy) Quantile(q float64) int {
-	i := sort.SearchFloat64s(o.atMost, q)
-	return o.least + min(i, len(o.atMost)-1)
 }
 
 // ExpectedIdle returns the number of partitions that are expected to get no key

@@ -28,7 +28,6 @@ type Order struct {
 	records    int64 // records that have an entity
 	reordered  int64
 	extentMax  uint32
-	degreeMax  uint32
 	lateMax    int64
 	freeRunMax uint32
 	held       int64
@@ -133,7 +132,7 @@ func (o *Order) arrive(e int32, v *entityOrder, now, done int64) {
 		t := &o.tangles[-1-v.state]
 		o.untangle(t, now)
 		if t.size > 0 || done == unknown {
-			o.tangle(v, t, now, done)
+			o.tangle(v, t, done)
 			return
 		}
 		o.dissolve(v)
@@ -144,7 +143,7 @@ func (o *Order) arrive(e int32, v *entityOrder, now, done int64) {
 	switch {
 	case done == unknown || done < v.last:
 		t := o.newTangle(e, v, now)
-		o.tangle(v, t, now, done)
+		o.tangle(v, t, done)
 	case now < v.last:
 		o.makeRoom(now)
 		v.state = o.pending.push(v.state, v.last, v.arrived)
@@ -233,9 +232,6 @@ func (o *Order) EntitiesReordered() int {
 // overtook it.
 func (o *Order) ExtentMax() int64 { return int64(o.extentMax) }
 
-// DegreeMax returns the largest n for which a record is n-reordered.
-func (o *Order) DegreeMax() int64 { return int64(o.degreeMax) }
-
 // LateTimeMax returns the longest time in ns by which a record trails the first one that overtook
 // it.
 func (o *Order) LateTimeMax() int64 { return o.lateMax }
@@ -278,7 +274,6 @@ type EntityOrder struct {
 	Reordered      int64
 	ExtentMax      int64
 	ResequencerMax int64
-	Fanout         int // number of slots used
 }
 
 // Worst returns up to n entities that have reordered records, sorted by descending count.
@@ -295,7 +290,7 @@ func (o *Order) Worst(n int) []EntityOrder {
 		if v.reordered == 0 || n < 1 || len(worst) == n && int64(v.reordered) <= worst[n-1].Reordered {
 			return
 		}
-		w := EntityOrder{entity, int64(o.entities[index].arrived), int64(v.reordered), int64(v.extent), int64(v.buffer), o.FanoutOf(entity)}
+		w := EntityOrder{entity, int64(o.entities[index].arrived), int64(v.reordered), int64(v.extent), int64(v.buffer)}
 		at, _ := slices.BinarySearchFunc(worst, w, before)
 		worst = slices.Insert(worst, at, w)
 		worst = worst[:min(len(worst), n)]

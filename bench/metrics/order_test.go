@@ -6,6 +6,7 @@ import (
 	"testing"
 	"unsafe"
 
+	"github.com/keyspread/keyspread/bench/internal/orderref"
 	"github.com/keyspread/keyspread/partition"
 	"pgregory.net/rapid"
 )
@@ -21,17 +22,17 @@ func TestOrderRows(t *testing.T) {
 		}
 		o.Arrive(&b, make([]int32, b.Len()), nil, done)
 		o.Finish()
-		reordered := Reordering(row.sequence)
-		extent, degree := 0, 0
+		reordered := orderref.Reordering(row.sequence)
+		extent := 0
 		for _, r := range reordered {
-			extent, degree = max(extent, r.Extent()), max(degree, r.Degree)
+			extent = max(extent, r.Extent())
 		}
 		longest := 0
 		if len(reordered) > 0 {
 			longest = slices.Max(append(row.runs, row.open))
 		}
-		got := fmt.Sprint(o.Reordered(), o.ExtentMax(), o.DegreeMax(), o.FreeRunMax(), o.ResequencerMax())
-		if want := fmt.Sprint(len(reordered), extent, degree, longest, row.buffer); got != want {
+		got := fmt.Sprint(o.Reordered(), o.ExtentMax(), o.FreeRunMax(), o.ResequencerMax())
+		if want := fmt.Sprint(len(reordered), extent, longest, row.buffer); got != want {
 			t.Errorf("%v: %s, want %s", row.sequence, got, want)
 		}
 	}
@@ -76,7 +77,7 @@ func (s *disordered) feed(o *Order) {
 
 // reference computes the expected summary with package orderref.
 func (s *disordered) plain(entities int) string {
-	var reordered, extent, degree, free, buffer, held, delayMax int
+	var reordered, extent, free, buffer, held, delayMax int
 	var late int64
 	for e := range entities {
 		var mine []int // records in order of arrival
@@ -94,15 +95,15 @@ func (s *disordered) plain(entities int) string {
 		for i, n := range sequence {
 			times[i] = s.done[mine[n-1]]
 		}
-		for _, r := range Reordering(sequence) {
+		for _, r := range orderref.Reordering(sequence) {
 			reordered++
-			extent, degree, late = max(extent, r.Extent()), max(degree, r.Degree), max(late, r.LateTime(times))
+			extent, late = max(extent, r.Extent()), max(late, r.LateTime(times))
 		}
-		runs, open := FreeRuns(sequence)
+		runs, open := orderref.FreeRuns(sequence)
 		if len(runs) > 0 {
 			free = max(free, slices.Max(append(runs, open)))
 		}
-		for n := range BufferOccupancy(sequence) {
+		for n := range orderref.BufferOccupancy(sequence) {
 			buffer = max(buffer, n)
 		}
 		last := int64(0)
@@ -114,11 +115,11 @@ func (s *disordered) plain(entities int) string {
 			}
 		}
 	}
-	return fmt.Sprint(reordered, extent, degree, late, free, buffer, held, delayMax)
+	return fmt.Sprint(reordered, extent, late, free, buffer, held, delayMax)
 }
 
 func summary(o *Order) string {
-	return fmt.Sprint(o.Reordered(), o.ExtentMax(), o.DegreeMax(), o.LateTimeMax(), o.FreeRunMax(), o.ResequencerMax(), o.Held(), o.DelayMax())
+	return fmt.Sprint(o.Reordered(), o.ExtentMax(), o.LateTimeMax(), o.FreeRunMax(), o.ResequencerMax(), o.Held(), o.DelayMax())
 }
 
 // These streams are long enough to trigger sweeping and pruning.
@@ -145,18 +146,17 @@ func TestOrderOfLongStreams(t *testing.T) {
 func TestOrderIsThrownAway(t *testing.T) {
 	s := newDisordered(1, 60_000, 1, 3, 10, 3) // one server falls behind and catches up again
 	o := NewOrder(1, 3, nil)
-	thinned, most := false, 0
+	most := 0
 	for from := 0; from < len(s.done); from += 100 {
 		part := s.batch.Part(from, from+100)
 		o.Arrive(&part, s.slots[from:from+100], nil, s.done[from:from+100])
-		thinned = thinned || o.tangles[0].patient > 0
-		if rest := len(o.tangles[0].peaks) + len(o.tangles[0].steps); rest > 3*o.tangles[0].size+200 {
+		if rest := len(o.tangles[0].peaks); rest > 3*o.tangles[0].size+200 {
 			t.Fatalf("%d jumps for %d pending records", rest, o.tangles[0].size)
 		}
 		most = max(most, o.tangles[0].size)
 	}
-	if !thinned || most < 100 {
-		t.Errorf("pruned = %v with at most %d pending records", thinned, most)
+	if most < 100 {
+		t.Errorf("at most %d records were pending, too few to need pruning", most)
 	}
 	// Only a sweep reclaims the records of inactive entities.
 	const entities = 20_000

@@ -7,6 +7,8 @@ import (
 	"runtime"
 	"sync"
 	"sync/atomic"
+
+	"github.com/keyspread/keyspread/bench/internal/splitmix"
 )
 
 // Limits of [Weights.PlacementTest].
@@ -110,7 +112,7 @@ func newPlacements(w *Weights, partitions int, heaviest int64, seed uint64) *pla
 // stream draws the placements of random stream i and counts those that reach t.heaviest. loads is
 // scratch space.
 func (t *placements) stream(i int64, loads []int64) int64 {
-	source := rand.NewPCG(t.seed, splitMix64(uint64(i)))
+	source := rand.NewPCG(t.seed, splitmix.Mix(uint64(i)+splitmix.Gamma))
 	normal := rand.New(source)
 	var reached int64
 	for range placementsPerStream {
@@ -160,13 +162,4 @@ func (t *placements) reachesWithTail(loads []int64, normal *rand.Rand) bool {
 		heaviest = max(heaviest, float64(l)+x)
 	}
 	return heaviest-sum/float64(len(loads)) >= t.threshold
-}
-
-// splitMix64 scatters neighbouring numbers, so that streams start far from one
-// another: the finaliser of SplitMix64 (Steele, Lea and Flood, OOPSLA 2014).
-func splitMix64(x uint64) uint64 {
-	x += 0x9E3779B97F4A7C15
-	x = (x ^ x>>30) * 0xBF58476D1CE4E5B9
-	x = (x ^ x>>27) * 0x94D049BB133111EB
-	return x ^ x>>31
 }

@@ -1,8 +1,7 @@
 package metrics
 
 import (
-	"container/heap"
-
+	"github.com/keyspread/keyspread/bench/internal/minheap"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting/resequence"
 )
@@ -15,7 +14,7 @@ type Resequencing struct {
 	sent    []uint64 // record count by watched entity
 	arrived int64    // total records of watched entities
 	records int64    // records that have an entity
-	pending completions
+	pending minheap.Heap[completion]
 	aside   []completion // records with an unknown completion time
 }
 
@@ -26,20 +25,8 @@ type completion struct {
 	sequence uint64
 }
 
-// completions is a heap, in the order in which records are done; those of one time in
-// the order in which they arrived.
-type completions []completion
-
-func (c completions) Len() int      { return len(c) }
-func (c completions) Swap(i, j int) { c[i], c[j] = c[j], c[i] }
-func (c completions) Less(i, j int) bool {
-	return c[i].done < c[j].done || c[i].done == c[j].done && c[i].arrival < c[j].arrival
-}
-func (c *completions) Push(x any) { *c = append(*c, x.(completion)) }
-func (c *completions) Pop() any {
-	last := (*c)[len(*c)-1]
-	*c = (*c)[:len(*c)-1]
-	return last
+func (c *completion) before(d *completion) bool {
+	return c.done < d.done || c.done == d.done && c.arrival < d.arrival
 }
 
 // NewResequencing returns a collector, or an error if limits are invalid. See [NewOrder] for
@@ -47,6 +34,7 @@ func (c *completions) Pop() any {
 func NewResequencing(entities int, split func(entity int) bool, limits resequence.Limits) (*Resequencing, error) {
 	r := &Resequencing{watched: newWatched(entities, split)}
 	r.sent = make([]uint64, r.watched.n)
+	r.pending.Less = (*completion).before
 	var err error
 	r.buffer, err = resequence.New(limits, func(int64, int32, uint64, struct{}) {})
 	return r, err
@@ -70,7 +58,7 @@ func (r *Resequencing) Arrive(b *partition.Batch, _ []int32, _, done []int64) {
 		if c.done == unknown {
 			r.aside = append(r.aside, c)
 		} else {
-			heap.Push(&r.pending, c)
+			r.pending.Push(c)
 		}
 	}
 }
@@ -88,7 +76,7 @@ func (r *Resequencing) Resolve(b *partition.Batch, _ []int32, _, done []int64) {
 			r.aside[kept] = c
 			kept++
 		} else {
-			heap.Push(&r.pending, c)
+			r.pending.Push(c)
 		}
 	}
 	r.aside = r.aside[:kept]
@@ -105,8 +93,8 @@ func (r *Resequencing) Finish() {
 // advance passes the records completed by now to the buffer. No later arrival can complete before
 // them.
 func (r *Resequencing) advance(now int64) {
-	for len(r.pending) > 0 && r.pending[0].done <= now {
-		c := heap.Pop(&r.pending).(completion)
+	for r.pending.Len() > 0 && r.pending.Items[0].done <= now {
+		c := r.pending.Pop()
 		for at, ok := r.buffer.Due(); ok && at < c.done; at, ok = r.buffer.Due() {
 			r.buffer.Expire(at)
 		}

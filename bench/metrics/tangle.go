@@ -16,15 +16,10 @@ type tangle struct {
 	lead   int    // index of the list whose head completes first
 	done   uint32 // number of completed records
 	most   uint32 // largest completed sequence number
-	base   uint32 // how many were when none of a smaller sequence than most was missing
 
 	// jumps lists the completed records that skipped at least one sequence number. The first jump
 	// above a sequence number is the record that first overtook it.
 	peaks []peak
-	// steps are records done since base, each the last one done with a sequence
-	// below all that were done after it; between two of them some are missing.
-	steps   []step
-	patient int // len(jumps) after the last pruning
 
 	aside   int     // number of records with an unknown completion time
 	first   uint32  // sequence number of the first deferred record
@@ -44,8 +39,6 @@ type peak struct {
 	sequence uint32
 	position uint32
 }
-
-type step struct{ sequence, position uint32 }
 
 // newTracker moves the pending records of an entity into a reorderTracker.
 func (o *Order) newTangle(e int32, v *entityOrder, now int64) *tangle {
@@ -76,7 +69,7 @@ func (o *Order) newTangle(e int32, v *entityOrder, now int64) *tangle {
 	}
 	t.size = pending
 	t.done = v.arrived - uint32(pending)
-	t.most, t.base = t.done, t.done
+	t.most = t.done
 	v.state = -1 - index
 	return t
 }
@@ -86,7 +79,7 @@ func (o *Order) dissolve(v *entityOrder) {
 	index := -1 - v.state
 	t := &o.tangles[index]
 	const room = 64 // largest slice capacity worth reusing
-	*t = tangle{lanes: kept(t.lanes, room), peaks: kept(t.peaks, room), steps: kept(t.steps, room)}
+	*t = tangle{lanes: kept(t.lanes, room), peaks: kept(t.peaks, room)}
 	o.spare = append(o.spare, index)
 	v.state = 0
 }
@@ -99,7 +92,7 @@ func kept[T any](s []T, room int) []T {
 }
 
 // track adds the entity's next record to t.
-func (o *Order) tangle(v *entityOrder, t *tangle, now, done int64) {
+func (o *Order) tangle(v *entityOrder, t *tangle, done int64) {
 	v.arrived++
 	t.size++
 	if done == unknown {
@@ -180,6 +173,9 @@ func (o *Order) untangle(t *tangle, now int64) {
 			l.first, l.done, l.sequence = next, r.done, r.sequence
 		}
 		t.findLead()
+		if len(t.peaks) > 2*t.size+64 { // Pruning leaves at most one jump per pending record.
+			t.thin(o)
+		}
 	}
 }
 
@@ -206,12 +202,6 @@ func (o *Order) complete(t *tangle, sequence uint32, done int64) {
 			t.peaks = append(t.peaks, peak{done, sequence, position})
 		}
 		t.most = sequence
-		if t.done == sequence { // nothing is missing, as has been so before
-			t.base = position
-			t.steps = t.steps[:0]
-			return
-		}
-		t.step(o, sequence, position)
 		return
 	}
 	v := o.disorder.of(t.entity)
@@ -226,13 +216,9 @@ func (o *Order) complete(t *tangle, sequence uint32, done int64) {
 	if position > sequence {
 		v.buffer = max(v.buffer, position-sequence)
 	}
-	o.degreeMax = max(o.degreeMax, position-1-t.below(sequence))
 	if t.done == t.most { // All gaps are filled.
-		t.base = position
-		t.peaks, t.steps, t.patient = t.peaks[:0], t.steps[:0], 0
-		return
+		t.peaks = t.peaks[:0]
 	}
-	t.step(o, sequence, position)
 }
 
 // overtaker returns the first completed record with a larger sequence number.
@@ -241,32 +227,6 @@ func (t *tangle) overtaker(sequence uint32) *peak {
 		return &t.peaks[0]
 	}
 	return &t.peaks[sort.Search(len(t.peaks), func(i int) bool { return t.peaks[i].sequence > sequence })]
-}
-
-// below returns the position of the last record done with a smaller sequence, and
-// forgets those since then: whatever is missing below them is below this one too.
-func (t *tangle) below(sequence uint32) uint32 {
-	n := len(t.steps)
-	for n > 0 && t.steps[n-1].sequence > sequence {
-		n--
-	}
-	t.steps = t.steps[:n]
-	if n == 0 {
-		return t.base
-	}
-	return t.steps[n-1].position
-}
-
-// step appends the record that was just done.
-func (t *tangle) step(o *Order, sequence, position uint32) {
-	if n := len(t.steps); n > 0 && t.steps[n-1].sequence+1 == sequence {
-		t.steps[n-1] = step{sequence, position}
-		return
-	}
-	t.steps = append(t.steps, step{sequence, position})
-	if len(t.steps)+len(t.peaks) > 2*t.patient+t.size+64 {
-		t.thin(o)
-	}
 }
 
 // prune drops the jumps whose skipped records have all completed.
@@ -294,11 +254,5 @@ func (t *tangle) thin(o *Order) {
 			before = p.sequence
 		}
 	}
-	steps := t.steps[:0]
-	for i, s := range t.steps {
-		if i == len(t.steps)-1 || between(s.sequence, t.steps[i+1].sequence) {
-			steps = append(steps, s)
-		}
-	}
-	t.peaks, t.steps, t.patient = peaks, steps, len(peaks)+len(steps)
+	t.peaks = peaks
 }

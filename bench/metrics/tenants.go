@@ -175,9 +175,6 @@ func (r *CompactHistogram) makeRoom(bucket int) int {
 // Count returns the number of values.
 func (r *CompactHistogram) Count() int64 { return r.n }
 
-// Max returns the largest value other than [Never], or 0 if the histogram is empty.
-func (r *CompactHistogram) Max() int64 { return r.most }
-
 // Quantile returns the nearest-rank q-quantile for q in (0, 1], or NaN if the histogram is empty.
 func (r *CompactHistogram) Quantile(q float64) float64 {
 	if r.n == 0 {
@@ -195,3 +192,6 @@ func (r *CompactHistogram) Quantile(q float64) float64 {
 	}
 	return math.Inf(1)
 }
+
+// Max returns the largest value other than [Never], or 0 if the histogram is empty.
+func (r *CompactHistogram) Max() int64 { return r.most }

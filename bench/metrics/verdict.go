@@ -37,7 +37,6 @@ type VerdictInput struct {
 	Keys       int     // number of distinct keys
 	Load       int64   // total load, at least 1
 	Imbalance  float64 // see [Imbalance]
-	Idle       int     // partitions without load
 	KeysMax    int     // most distinct keys on one partition
 
 	TopLoad int64 // load of the largest key

@@ -55,7 +55,7 @@ func TestVerdict(t *testing.T) {
 		{func(f *metrics.VerdictInput) { f.Keys, f.KeysMax, f.PValue = 119, 40, 1e-7 }, metrics.FewKeys,
 			few + "unusually uneven for hashing (p < 0.0001): up to 40 per partition, 15.3 expected."},
 		{func(f *metrics.VerdictInput) { // a constant key
-			f.Partitions, f.Keys, f.KeysMax, f.Imbalance, f.Idle, f.PValue = 15, 1, 1, 15, 14, nan
+			f.Partitions, f.Keys, f.KeysMax, f.Imbalance, f.PValue = 15, 1, 1, 15, nan
 			f.TopLoad, f.HotKeyLoad, f.HotKeyExcess = 100_000, 100_000, 1
 		}, metrics.FewKeys, "A single key can use only one partition."},
 		{func(f *metrics.VerdictInput) { f.Partitions, f.Keys, f.Imbalance, f.KeysMax = 1, 40, 1, 40 }, metrics.Fair,

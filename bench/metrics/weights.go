@@ -2,10 +2,11 @@ package metrics
 
 import (
 	"cmp"
-	"container/heap"
 	"math/bits"
 	"math/rand/v2"
 	"slices"
+
+	"github.com/keyspread/keyspread/bench/internal/minheap"
 )
 
 // Weights summarises per-key record counts in bounded memory. It stores the [PlacementKeys]
@@ -15,7 +16,7 @@ type Weights struct {
 	keys    int
 	records int64
 	most    int64 // records of the largest key
-	head    lightestFirst
+	head    minheap.Heap[int64]
 	split   []splitWeight
 	unit    int64 // greatest common divisor of all weights
 	tail    struct {
@@ -33,13 +34,14 @@ func (w *Weights) Add(records int64) {
 	if w.unit != 1 {
 		w.unit = greatestCommonDivisor(w.unit, records)
 	}
-	if len(w.head) < PlacementKeys {
-		heap.Push(&w.head, records)
+	if w.head.Len() < PlacementKeys {
+		w.head.Less = func(a, b *int64) bool { return *a < *b } // The zero Weights has no Less.
+		w.head.Push(records)
 		return
 	}
-	if records > w.head[0] {
-		records, w.head[0] = w.head[0], records
-		heap.Fix(&w.head, 0)
+	if records > w.head.Items[0] {
+		records, w.head.Items[0] = w.head.Items[0], records
+		w.head.FixTop()
 	}
 	x := float64(records)
 	w.tail.sum += records
@@ -50,7 +52,7 @@ func (w *Weights) Add(records int64) {
 // Clone returns a copy.
 func (w *Weights) Clone() *Weights {
 	c := *w
-	c.head, c.split = slices.Clone(w.head), slices.Clone(w.split)
+	c.head.Items, c.split = slices.Clone(w.head.Items), slices.Clone(w.split)
 	return &c
 }
 
@@ -95,7 +97,7 @@ func (w *Weights) Keys() int { return w.keys }
 
 // heaviest returns the individually stored weights in descending order.
 func (w *Weights) heaviest() []int64 {
-	return slices.SortedFunc(slices.Values(w.head), func(a, b int64) int { return cmp.Compare(b, a) })
+	return slices.SortedFunc(slices.Values(w.head.Items), func(a, b int64) int { return cmp.Compare(b, a) })
 }
 
 func greatestCommonDivisor(a, b int64) int64 {
@@ -104,12 +106,3 @@ func greatestCommonDivisor(a, b int64) int64 {
 	}
 	return a
 }
-
-// lightestFirst is a heap.
-type lightestFirst []int64
-
-func (h lightestFirst) Len() int           { return len(h) }
-func (h lightestFirst) Less(i, j int) bool { return h[i] < h[j] }
-func (h lightestFirst) Swap(i, j int)      { h[i], h[j] = h[j], h[i] }
-func (h *lightestFirst) Push(x any)        { *h = append(*h, x.(int64)) }
-func (h *lightestFirst) Pop() any          { panic("the head never shrinks") }

@@ -107,7 +107,7 @@ func (r *Spread) setOccupancy(keys []int64) {
 func (r *Spread) verdictInput(load, keys []int64) metrics.VerdictInput {
 	hot := r.Of(r.HotKey.Records, r.HotKey.TopKey.Bytes)
 	f := metrics.VerdictInput{
-		Unit: r.Unit, Partitions: r.Partitions, Imbalance: *r.Imbalance, Idle: r.Idle,
+		Unit: r.Unit, Partitions: r.Partitions, Imbalance: *r.Imbalance,
 		LoadUnit: string(r.By), Load: sum(load), Keys: int(sum(keys)), KeysMax: int(slices.Max(keys)),
 		HotKey: r.HotKey.Name(), HotKeyLoad: hot, HotKeyExcess: orNaN(r.HotKey.ExcessShare),
 		TopLoad: hot,

@@ -5,7 +5,9 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/keyspread/keyspread/bench/internal/orderref"
 	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/partition"
 	"pgregory.net/rapid"
 )
 
@@ -23,13 +25,13 @@ func TestCollectorsAgainstReference(t *testing.T) {
 		warmup := rapid.Int64Range(0, longest).Draw(t, "warmup")
 		order := metrics.NewOrder(3, n, split)
 		lag := metrics.NewLag(n, step, s.config.Duration).LastArrival(slices.Max(s.batch.Time))
-		latency := metrics.NewLatency(warmup).WithWait()
+		latency := newLatencies(warmup)
 		loads := metrics.NewLoads(s.config.SlotStartTimes(), step)
 		changeover := metrics.NewMigrationStats(rapid.Int64Range(1, longest).Draw(t, "changeover"))
 		s.play(t, rapid.IntRange(1, 9).Draw(t, "batch"), order, lag, latency, loads, changeover)
 		checkOrder(t, s, order)
 		checkFanout(t, s, order)
-		checkLag(t, s, lag)
+		checkLag(t, s, lag, step)
 		checkLatency(t, s, latency, warmup)
 		checkLoads(t, s, loads, step)
 		checkChangeover(t, s, changeover)
@@ -37,7 +39,7 @@ func TestCollectorsAgainstReference(t *testing.T) {
 }
 
 func checkOrder(t *rapid.T, s *scenario, got *metrics.Order) {
-	type totals struct{ records, reordered, entities, extent, degree, late, free, buffer, held, delayMax int64 }
+	type totals struct{ records, reordered, entities, extent, late, free, buffer, held, delayMax int64 }
 	var want totals
 	var delay float64
 	var worst []metrics.EntityOrder
@@ -51,20 +53,19 @@ func checkOrder(t *rapid.T, s *scenario, got *metrics.Order) {
 			sequence = append(sequence, slices.Index(byArrival, r)+1)
 			times = append(times, r.done)
 		}
-		mine := metrics.EntityOrder{Entity: int(e), Records: int64(len(records)), Fanout: fanout(s.records)[e]}
-		for _, r := range metrics.Reordering(sequence) {
+		mine := metrics.EntityOrder{Entity: int(e), Records: int64(len(records))}
+		for _, r := range orderref.Reordering(sequence) {
 			mine.Reordered++
 			mine.ExtentMax = max(mine.ExtentMax, int64(r.Extent()))
-			want.degree = max(want.degree, int64(r.Degree))
 			want.late = max(want.late, r.LateTime(times))
 		}
-		for occupancy := range metrics.BufferOccupancy(sequence) {
+		for occupancy := range orderref.BufferOccupancy(sequence) {
 			mine.ResequencerMax = max(mine.ResequencerMax, int64(occupancy))
 		}
 		if mine.Reordered > 0 {
 			want.entities++
 			worst = append(worst, mine)
-			runs, open := metrics.FreeRuns(sequence)
+			runs, open := orderref.FreeRuns(sequence)
 			want.free = max(want.free, int64(slices.Max(append(runs, open))))
 		}
 		want.records += mine.Records
@@ -81,7 +82,7 @@ func checkOrder(t *rapid.T, s *scenario, got *metrics.Order) {
 			}
 		}
 	}
-	have := totals{got.Records(), got.Reordered(), int64(got.EntitiesReordered()), got.ExtentMax(), got.DegreeMax(),
+	have := totals{got.Records(), got.Reordered(), int64(got.EntitiesReordered()), got.ExtentMax(),
 		got.LateTimeMax(), got.FreeRunMax(), got.ResequencerMax(), got.Held(), got.DelayMax()}
 	if have != want {
 		t.Fatalf("order %+v, want %+v", have, want)
@@ -143,7 +144,7 @@ func checkFanout(t *rapid.T, s *scenario, got *metrics.Order) {
 	}
 }
 
-func checkLag(t *rapid.T, s *scenario, got *metrics.Lag) {
+func checkLag(t *rapid.T, s *scenario, got *metrics.Lag, step int64) {
 	var last, most, oldest int64
 	for _, r := range s.records {
 		last = max(last, r.done)
@@ -154,8 +155,8 @@ func checkLag(t *rapid.T, s *scenario, got *metrics.Lag) {
 	before := int64(0)
 	for _, sample := range got.Samples() {
 		at := sample.Time
-		if at%got.Step() != 0 || at <= before || at-before > got.Step() && (before < s.config.Duration-got.Step() || last-s.config.Duration < 10_000*got.Step()) {
-			t.Fatalf("sample at %d follows sample at %d; step is %d", at, before, got.Step())
+		if at%step != 0 || at <= before || at-before > step && (before < s.config.Duration-step || last-s.config.Duration < 10_000*step) {
+			t.Fatalf("sample at %d follows sample at %d; step is %d", at, before, step)
 		}
 		peak, _, _ := lagAt(s.records, s.last.Slots(), before)
 		for _, r := range s.records {
@@ -174,7 +175,7 @@ func checkLag(t *rapid.T, s *scenario, got *metrics.Lag) {
 	for _, r := range s.records {
 		oldest = max(oldest, r.done-r.time)
 	}
-	if before < last || before <= s.config.Duration-got.Step() {
+	if before < last || before <= s.config.Duration-step {
 		t.Fatalf("last sample at %d, but the run ends at %d and drains at %d", before, s.config.Duration, last)
 	}
 	if got.Max().Value != most || got.AgeMax().Value != oldest {
@@ -182,7 +183,7 @@ func checkLag(t *rapid.T, s *scenario, got *metrics.Lag) {
 	}
 }
 
-func checkLatency(t *rapid.T, s *scenario, got *metrics.Latency, warmup int64) {
+func checkLatency(t *rapid.T, s *scenario, got latencies, warmup int64) {
 	var totals, waits []int64
 	for _, r := range s.records {
 		if r.time >= warmup {
@@ -191,7 +192,7 @@ func checkLatency(t *rapid.T, s *scenario, got *metrics.Latency, warmup int64) {
 		}
 	}
 	checkHistogram(t, &got.Total, totals)
-	checkHistogram(t, &got.Wait, waits)
+	checkHistogram(t, &got.wait.Total, waits)
 }
 
 func checkChangeover(t *rapid.T, s *scenario, got *metrics.MigrationStats) {
@@ -301,4 +302,24 @@ func checkLoads(t *rapid.T, s *scenario, got *metrics.Loads, window int64) {
 	if got.WindowImbalance(1) != worst {
 		t.Fatalf("imbalance of the worst window %g, want %g", got.WindowImbalance(1), worst)
 	}
+}
+
+// latencies also collects waiting times, by passing start times as completion times to a second collector.
+type latencies struct {
+	*metrics.Latency
+	wait *metrics.Latency
+}
+
+func newLatencies(warmup int64) latencies {
+	return latencies{metrics.NewLatency(warmup), metrics.NewLatency(warmup)}
+}
+
+func (l latencies) Arrive(b *partition.Batch, slots []int32, begun, done []int64) {
+	l.Latency.Arrive(b, slots, begun, done)
+	l.wait.Arrive(b, slots, begun, begun)
+}
+
+func (l latencies) Resolve(b *partition.Batch, slots []int32, begun, done []int64) {
+	l.Latency.Resolve(b, slots, begun, done)
+	l.wait.Resolve(b, slots, begun, begun)
 }

@@ -115,13 +115,13 @@ func TestCollectorsWithTurns(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawSteady(t, 3)
 		n, step := s.last.Slots(), rapid.Int64Range(1, 500).Draw(t, "step")
-		got, order, lag, latency := &ends{}, metrics.NewOrder(3, n, nil), metrics.NewLag(n, step, s.config.Duration).Unordered(), metrics.NewLatency(0).WithWait()
+		got, order, lag, latency := &ends{}, metrics.NewOrder(3, n, nil), metrics.NewLag(n, step, s.config.Duration).Unordered(), newLatencies(0)
 		s.playFairly(t, rapid.IntRange(1, 7).Draw(t, "batch"), &fairqueue.Options{Quantum: 50}, got, order, lag, latency)
 		for i, r := range s.records {
 			r.begun, r.done = got.begun[i], got.done[i]
 		}
 		checkOrder(t, s, order)
-		checkLag(t, s, lag)
+		checkLag(t, s, lag, step)
 		checkLatency(t, s, latency, 0)
 	})
 }

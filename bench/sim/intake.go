@@ -1,9 +1,9 @@
 package sim
 
 import (
-	"container/heap"
 	"math"
 
+	"github.com/keyspread/keyspread/bench/internal/minheap"
 	"github.com/keyspread/keyspread/tenancy"
 )
 
@@ -21,7 +21,7 @@ type inlet struct {
 	bytes      bool
 	overtaking bool // other tenants may overtake a throttled record
 	last       int64
-	held       heldRecords
+	held       minheap.Heap[heldRecord]
 	count      int64 // number of arrivals
 }
 
@@ -36,7 +36,7 @@ func (in *inlet) arrive(now int64, r waitingRecord) {
 		in.last = at
 	}
 	in.count++
-	heap.Push(&in.held, heldRecord{at, in.count, r})
+	in.held.Push(heldRecord{at, in.count, r})
 }
 
 // admitNext admits the earliest throttled records if they are due before the given time, and
@@ -54,17 +54,17 @@ func (l *line) takeInUntil(now int64) {
 		return
 	}
 	for l.intake.next() <= now {
-		r := heap.Pop(&l.intake.held).(heldRecord)
+		r := l.intake.held.Pop()
 		l.join(r.at, r.waitingRecord)
 	}
 }
 
 // next returns the earliest admission time.
 func (in *inlet) next() int64 {
-	if len(in.held) == 0 {
+	if in.held.Len() == 0 {
 		return math.MaxInt64
 	}
-	return in.held[0].at
+	return in.held.Items[0].at
 }
 
 type heldRecord struct {
@@ -73,19 +73,6 @@ type heldRecord struct {
 	waitingRecord
 }
 
-// heldRecords are a heap, in the order in which they come in.
-type heldRecords []heldRecord
-
-func (h heldRecords) Len() int      { return len(h) }
-func (h heldRecords) Swap(i, j int) { h[i], h[j] = h[j], h[i] }
-func (h heldRecords) Less(i, j int) bool {
-	return h[i].at < h[j].at || h[i].at == h[j].at && h[i].number < h[j].number
-}
-func (h *heldRecords) Push(x any) { *h = append(*h, x.(heldRecord)) }
-func (h *heldRecords) Pop() any {
-	n := len(*h) - 1
-	last := (*h)[n]
-	(*h)[n] = heldRecord{} // its memory is free
-	*h = (*h)[:n]
-	return last
+func (r *heldRecord) before(s *heldRecord) bool {
+	return r.at < s.at || r.at == s.at && r.number < s.number
 }

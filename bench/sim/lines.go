@@ -69,6 +69,7 @@ func newLines(turns *fairqueue.Options, intake *ConsumerQuota, servers int) *lin
 		}
 		if intake != nil {
 			l.intake = &inlet{Admission: intake.New(), bytes: intake.Bytes, overtaking: l.fair}
+			l.intake.held.Less = (*heldRecord).before
 		}
 	}
 	return f

@@ -3,7 +3,6 @@ package sim_test
 import (
 	"fmt"
 	"math"
-	"os"
 	"slices"
 	"testing"
 
@@ -20,11 +19,9 @@ const (
 	unit         = 1_000_000 // mean service time in ns
 )
 
-func long() bool { return os.Getenv("KEYSPREAD_LONG") == "1" }
-
 // recordsEach returns the number of records per replication.
 func recordsEach(short int) int {
-	if long() {
+	if !testing.Short() {
 		return 10_000_000 / replications
 	}
 	return short
@@ -61,9 +58,9 @@ func near(t *testing.T, what string, got, want, tolerance float64) {
 }
 
 // runQueue simulates one server at utilisation rho and pools the latencies of all replications.
-func runQueue(t *testing.T, service sim.Service, rho float64, records int) *metrics.Latency {
+func runQueue(t *testing.T, service sim.Service, rho float64, records int) latencies {
 	t.Helper()
-	all := metrics.NewLatency(warmup).WithWait()
+	all := newLatencies(warmup)
 	for seed := range uint64(replications) {
 		config := sim.Config{
 			Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: service,
@@ -85,15 +82,15 @@ func TestMM1(t *testing.T) {
 	for _, row := range []struct{ rho, wait, p99, waitP99 float64 }{
 		{.5, 1, 9.210340, 7.824046}, {.6, 1.5, 11.512925, 10.235861}, {.7, 2.333333, 15.350567, 14.161651}, {.8, 4, 23.025851, 21.910133},
 	} {
-		if !long() && row.rho != .5 && row.rho != .8 {
+		if testing.Short() && row.rho != .5 && row.rho != .8 {
 			continue
 		}
 		l := runQueue(t, sim.Service{Rate: 1e9 / unit, Distribution: sim.Exponential}, row.rho, recordsEach(100_000))
 		name := fmt.Sprintf("M/M/1 at %g: ", row.rho)
-		near(t, name+"mean wait", l.Wait.Mean()/unit, row.wait, .03)
+		near(t, name+"mean wait", l.wait.Total.Mean()/unit, row.wait, .03)
 		near(t, name+"mean latency", l.Total.Mean()/unit, row.wait+1, .03)
 		near(t, name+"p99 latency", l.Total.Quantile(.99)/unit, row.p99, .03)
-		near(t, name+"p99 wait", l.Wait.Quantile(.99)/unit, row.waitP99, .03)
+		near(t, name+"p99 wait", l.wait.Total.Quantile(.99)/unit, row.waitP99, .03)
 	}
 }
 
@@ -101,13 +98,13 @@ func TestMD1(t *testing.T) {
 	for _, row := range []struct{ rho, wait, p99 float64 }{
 		{.5, .5, 3.336256}, {.6, .75, 4.529613}, {.7, 1.166667, 6.485499}, {.8, 2, 10.355887},
 	} {
-		if !long() && row.rho != .5 && row.rho != .8 {
+		if testing.Short() && row.rho != .5 && row.rho != .8 {
 			continue
 		}
 		l := runQueue(t, sim.Service{Rate: 1e9 / unit}, row.rho, recordsEach(100_000))
 		name := fmt.Sprintf("M/D/1 at %g: ", row.rho)
-		near(t, name+"mean wait", l.Wait.Mean()/unit, row.wait, .03)
-		near(t, name+"p99 wait", l.Wait.Quantile(.99)/unit, row.p99, .03)
+		near(t, name+"mean wait", l.wait.Total.Mean()/unit, row.wait, .03)
+		near(t, name+"p99 wait", l.wait.Total.Quantile(.99)/unit, row.p99, .03)
 	}
 }
 
@@ -132,11 +129,11 @@ func TestMG1(t *testing.T) {
 	}}
 	near(t, "mean service", service.Mean(), unit, 1e-6)
 	for _, row := range []struct{ rho, wait float64 }{{.5, 2.5}, {.6, 3.75}, {.7, 5.833333}, {.8, 10}} {
-		if !long() && row.rho != .5 {
+		if testing.Short() && row.rho != .5 {
 			continue
 		}
 		l := runQueue(t, service, row.rho, recordsEach(200_000))
-		near(t, fmt.Sprintf("M/G/1 at %g: mean wait", row.rho), l.Wait.Mean()/unit, row.wait, .03)
+		near(t, fmt.Sprintf("M/G/1 at %g: mean wait", row.rho), l.wait.Total.Mean()/unit, row.wait, .03)
 	}
 }
 
@@ -202,7 +199,7 @@ func TestResequencing(t *testing.T) {
 		{1, .5, 2, 9.210340, 0}, {2, .5, 2.5, 10.016811, .25}, {4, .5, 3.270833, 11.035694, .53125}, {8, .5, 4.299237, 12.209818, .750977},
 		{2, .8, 7, 25.952393, .4}, {4, .8, 9.613333, 29.125969, .688}, {8, .8, 12.629818, 32.439255, .84375},
 	} {
-		if !long() && row.k == 8 {
+		if testing.Short() && row.k == 8 {
 			continue
 		}
 		held, _, mean, times := runParallel(t, row.k, row.rho*float64(row.k), recordsEach(30_000*row.k))
@@ -216,8 +213,8 @@ func TestResequencing(t *testing.T) {
 		theta := 1 - row.rho
 		for _, at := range []float64{2, 5, 10} {
 			want := (1 - math.Exp(-theta*at)) * math.Pow(1-row.rho*math.Exp(-theta*at), float64(row.k-1))
-			if got := times.ShareUpTo(int64(at * unit)); math.Abs(got-want) > .01 {
-				t.Errorf("%sshare released within %g is %.4f, want %.4f", name, at, got, want)
+			if low, high := times.Quantile(want-.01)/unit, times.Quantile(want+.01)/unit; at < low || at > high {
+				t.Errorf("%squantiles %.4f ± 0.01 are %g and %g, want them to enclose %g", name, want, low, high, at)
 			}
 		}
 	}

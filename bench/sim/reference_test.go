@@ -39,7 +39,6 @@ type reference struct {
 
 // A worker processes one record at a time.
 type worker struct {
-	owner   int32
 	at      *record
 	member  int32 // member processing the current record
 	left    int64 // work left, in millionths of ns
@@ -92,7 +91,7 @@ func runReference(c sim.Config, last partition.Layout, records []*record) {
 		n = last.Slots()
 	}
 	for range n {
-		r.servers = append(r.servers, &worker{owner: -1})
+		r.servers = append(r.servers, &worker{})
 	}
 	layout := c.Layout
 	owners := c.Assignor

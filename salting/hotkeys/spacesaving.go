@@ -22,7 +22,6 @@ import (
 type SpaceSaving struct {
 	capacity int
 	n        int64
-	floor    int64 // the most that a key without a counter may have while counters are free
 
 	counters []counter // counters[from:] are in use, sorted by ascending count
 	from     int32
@@ -87,16 +86,13 @@ func NewSpaceSaving(counters int) (*SpaceSaving, error) {
 // N returns the number of records counted.
 func (s *SpaceSaving) N() int64 { return s.n }
 
-// Capacity returns the number of counters.
-func (s *SpaceSaving) Capacity() int { return s.capacity }
-
 // Len returns the number of counters in use.
 func (s *SpaceSaving) Len() int { return s.capacity - int(s.from) }
 
 // UntrackedMax returns an upper bound on the count of any key without a counter.
 func (s *SpaceSaving) UntrackedMax() int64 {
 	if s.from > 0 {
-		return s.floor
+		return 0
 	}
 	return s.groups[s.counters[0].group].count
 }
@@ -160,58 +156,24 @@ func largerFirst(a, b Estimate) int {
 
 // Reset empties the sketch.
 func (s *SpaceSaving) Reset() {
-	s.n, s.floor = 0, 0
+	s.n = 0
 	s.from, s.groups, s.unused = int32(s.capacity), s.groups[:0], s.unused[:0]
 	clear(s.table)
-}
-
-// Merge adds what another one has counted, which does not change. Then everything
-// that [SpaceSaving] says holds of both streams together, with n the length of
-// both and c the smaller number of counters: a key that one side does not know has
-// come there as often as it may have.
-//
-// Source: Agarwal et al., "Mergeable Summaries", PODS 2012.
-func (s *SpaceSaving) Merge(other *SpaceSaving) {
-	own, others := s.UntrackedMax(), other.UntrackedMax()
-	list := s.List()
-	for i := range list {
-		e, _ := other.Estimate(list[i].Key)
-		list[i].Count += e.Count
-		list[i].Error += e.Error
-	}
-	for _, e := range other.List() {
-		if _, held := s.find(e.Key); !held {
-			list = append(list, Estimate{e.Key, e.Count + own, e.Error + own})
-		}
-	}
-	slices.SortFunc(list, largerFirst)
-	list = list[:min(len(list), s.capacity)]
-	n := s.n + other.n
-	s.Reset()
-	s.n, s.floor = n, own+others
-	for _, e := range list {
-		s.from--
-		if g := len(s.groups) - 1; g < 0 || s.groups[g].count != e.Count {
-			s.groups = append(s.groups, group{e.Count, s.from})
-		}
-		s.counters[s.from] = counter{key: e.Key, error: e.Error, group: int32(len(s.groups) - 1)}
-		s.remember(s.from)
-	}
 }
 
 // insert assigns a free counter to key. It goes first, because 1 is the smallest count.
 func (s *SpaceSaving) take(key uint64) Estimate {
 	s.from--
-	p, count := s.from, s.floor+1
+	p, count := s.from, int64(1)
 	c := &s.counters[p]
-	c.key, c.error = key, s.floor
+	c.key, c.error = key, 0
 	s.remember(p)
 	if next := int(p) + 1; next < s.capacity && s.groups[s.counters[next].group].count == count {
 		c.group = s.counters[next].group
 	} else {
 		c.group = s.newGroup(count, p)
 	}
-	return Estimate{key, count, s.floor}
+	return Estimate{key, count, 0}
 }
 
 func (s *SpaceSaving) newGroup(count int64, last int32) int32 {

@@ -68,8 +68,8 @@ func checkBounds(t *rapid.T, s *hotkeys.SpaceSaving, truth map[uint64]int64, n i
 		t.Fatalf("UntrackedMax = %d, want at most n/c = %d", unseen, limit)
 	}
 	list := s.List()
-	if len(list) != s.Len() || len(list) > s.Capacity() {
-		t.Fatalf("%d keys in the list, %d counters of %d taken", len(list), s.Len(), s.Capacity())
+	if len(list) != s.Len() || len(list) > c {
+		t.Fatalf("%d keys in the list, %d counters of %d taken", len(list), s.Len(), c)
 	}
 	for i, e := range list {
 		f := truth[e.Key]
@@ -102,17 +102,16 @@ func TestSpaceSaving(t *testing.T) {
 			u := rapid.Uint64Range(0, keys*keys-1).Draw(t, "u")
 			return u * u / (keys * keys * keys) << 40
 		}), 0, 300)
-		c1, c2 := rapid.IntRange(1, 20).Draw(t, "c1"), rapid.IntRange(1, 20).Draw(t, "c2")
-		a, _ := hotkeys.NewSpaceSaving(c1)
-		b, _ := hotkeys.NewSpaceSaving(c2)
-		slow := slowSpaceSaving{capacity: c1}
-		truthA, truthB := map[uint64]int64{}, map[uint64]int64{}
-		one, other := stream.Draw(t, "one"), stream.Draw(t, "other")
-		for _, k := range one {
+		counters := rapid.IntRange(1, 20).Draw(t, "counters")
+		a, _ := hotkeys.NewSpaceSaving(counters)
+		slow := slowSpaceSaving{capacity: counters}
+		truth := map[uint64]int64{}
+		records := stream.Draw(t, "records")
+		for _, k := range records {
 			slow.add(k)
-			truthA[k]++
-			if e := a.Add(k); e.Key != k || e.Count < truthA[k] || e.LowerBound() > truthA[k] {
-				t.Fatalf("key %d occurred %d times, estimate %+v", k, truthA[k], e)
+			truth[k]++
+			if e := a.Add(k); e.Key != k || e.Count < truth[k] || e.LowerBound() > truth[k] {
+				t.Fatalf("key %d occurred %d times, estimate %+v", k, truth[k], e)
 			}
 		}
 		if got, want := counts(a.List()), counts(slow.list); !slices.Equal(got, want) {
@@ -122,32 +121,10 @@ func TestSpaceSaving(t *testing.T) {
 		for _, e := range a.List() {
 			sum += e.Count
 		}
-		if sum != int64(len(one)) {
-			t.Fatalf("counts add up to %d, want %d", sum, len(one))
+		if sum != int64(len(records)) {
+			t.Fatalf("counts add up to %d, want %d", sum, len(records))
 		}
-		checkBounds(t, a, truthA, int64(len(one)), c1)
-		for _, k := range other {
-			b.Add(k)
-			truthB[k]++
-		}
-		checkBounds(t, b, truthB, int64(len(other)), c2)
-
-		before := b.List()
-		a.Merge(b)
-		if !slices.Equal(b.List(), before) {
-			t.Fatal("merging changes the other one")
-		}
-		for k, f := range truthB {
-			truthA[k] += f
-		}
-		n := int64(len(one) + len(other))
-		checkBounds(t, a, truthA, n, min(c1, c2))
-		for _, k := range stream.Draw(t, "more") {
-			a.Add(k)
-			truthA[k]++
-			n++
-		}
-		checkBounds(t, a, truthA, n, min(c1, c2))
+		checkBounds(t, a, truth, int64(len(records)), counters)
 	})
 }
 

@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/salting/resequence"
 	"pgregory.net/rapid"
 )
@@ -36,10 +35,16 @@ func TestOccupancy(t *testing.T) {
 	for _, row := range []struct {
 		sequence []int
 		most     int
+		density  map[int]int
 	}{
-		{[]int{1, 2, 3, 4, 5}, 0}, {[]int{1, 2, 3, 5, 6, 7, 8, 4, 9, 10}, 4}, {[]int{1, 2, 3, 4, 7, 5, 6, 8, 9, 10}, 1},
-		{[]int{1, 2, 3, 7, 8, 9, 10, 4, 5, 6, 11}, 4}, {[]int{1, 4, 2, 5, 3, 6, 7, 8}, 2}, {[]int{2, 1, 4, 3, 6, 5}, 1},
-		{[]int{5, 4, 3, 2, 1}, 4}, {[]int{2, 3, 4, 5, 6, 1}, 5},
+		{[]int{1, 2, 3, 4, 5}, 0, map[int]int{0: 5}},
+		{[]int{1, 2, 3, 5, 6, 7, 8, 4, 9, 10}, 4, map[int]int{0: 6, 1: 1, 2: 1, 3: 1, 4: 1}},
+		{[]int{1, 2, 3, 4, 7, 5, 6, 8, 9, 10}, 1, map[int]int{0: 8, 1: 2}},
+		{[]int{1, 2, 3, 7, 8, 9, 10, 4, 5, 6, 11}, 4, map[int]int{0: 5, 1: 1, 2: 1, 3: 1, 4: 3}},
+		{[]int{1, 4, 2, 5, 3, 6, 7, 8}, 2, map[int]int{0: 5, 1: 2, 2: 1}},
+		{[]int{2, 1, 4, 3, 6, 5}, 1, map[int]int{0: 3, 1: 3}},
+		{[]int{5, 4, 3, 2, 1}, 4, map[int]int{0: 1, 1: 1, 2: 1, 3: 1, 4: 1}},
+		{[]int{2, 3, 4, 5, 6, 1}, 5, map[int]int{0: 1, 1: 1, 2: 1, 3: 1, 4: 1, 5: 1}},
 	} {
 		var out []released
 		b := newBuffer(t, resequence.Limits{}, &out)
@@ -48,7 +53,7 @@ func TestOccupancy(t *testing.T) {
 			b.Add(int64(i), "k", uint64(s), 0)
 			density[b.Held()]++
 		}
-		if want := metrics.BufferOccupancy(row.sequence); fmt.Sprint(density) != fmt.Sprint(want) {
+		if want := row.density; fmt.Sprint(density) != fmt.Sprint(want) {
 			t.Errorf("%v: occupancy %v, want %v", row.sequence, density, want)
 		}
 		if got := b.Counts().HeldMax; got != row.most {
