@@ -65,6 +65,9 @@ func TestHeadReferenceRuns(t *testing.T) {
 		{2, 50, 12, 49, maxState{20577, 1601}, maxState{20002, 2176}, maxState{20828, 2104}, maxState{32974, 1426}},
 		{2, 100, 17, 97, maxState{10383, 1801}, maxState{10001, 3264}, maxState{10609, 3204}, maxState{16316, 1502}},
 	} {
+		if testing.Short() && (row.z != 1 || row.n != 50) {
+			continue
+		}
 		stream, rates := reference(row.z), zipfRates(row.z)
 		if head, d := headOf(rates, row.n); head != row.head || d != row.d {
 			t.Errorf("z=%v, W=%d: a head of %d with d=%d, want %d with %d", row.z, row.n, head, d, row.head, row.d)
@@ -125,6 +128,9 @@ func TestCandidatesOfHead(t *testing.T) {
 // This checks the baselines that keep each key on one partition: online greedy, static two choices
 // and offline greedy.
 func TestNeverSplittingReferences(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs in make test-long")
+	}
 	keys := referenceKeys(t, 10_000)
 	for _, row := range []struct {
 		z                     float64
@@ -205,6 +211,9 @@ func TestDetectedHeads(t *testing.T) {
 		{1.4, 100, maxState{10002, 15327}, maxState{11508, 11204}, 1.5},
 		{2, 100, maxState{10001, 3264}, maxState{10383, 1801}, 1.65},
 	} {
+		if testing.Short() && row.n != 50 {
+			continue
+		}
 		stream := reference(row.z)
 		for way, want := range map[salting.HeadPolicy]maxState{salting.WChoices: row.w, salting.DChoices: row.d} {
 			maximum, state := routeReference(t, heads(way, nil).Builder(), keys, stream, row.n)
@@ -223,6 +232,9 @@ func TestDetectedHeads(t *testing.T) {
 // tracked key passes that test, so all keys are spread over all partitions. Heads avoids this by
 // using more counters and not adding the error.
 func TestTrapOfAddedErrors(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs in make test-long")
+	}
 	const n, sources = 50, 5
 	stream, keys := reference(1), referenceKeys(t, 10_000)
 	_, shuffled := routeReference(t, partition.NewRoundRobin(), keys, stream, n)

@@ -198,6 +198,9 @@ func TestReferenceRuns(t *testing.T) {
 			[]maxState{{314472, 1382}, {303516, 1355}, {303439, 1396}, {303432, 1432}},
 		},
 	} {
+		if testing.Short() && run.z != 1 {
+			continue
+		}
 		stream := referenceStream(run.z)
 		if got := digest(stream); got != run.sha256 {
 			t.Errorf("z=%v: the stream's SHA-256 is %s, want %s", run.z, got, run.sha256)

@@ -40,6 +40,9 @@ func TestTenants(t *testing.T) {
 }
 
 func TestTenantsMemory(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs in make test-long")
+	}
 	const tenants, batch = 10_000, 10_000
 	random := rand.New(rand.NewPCG(1, 2))
 	b := &partition.Batch{Time: make([]int64, batch), Tenant: make([]int32, batch)}

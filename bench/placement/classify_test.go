@@ -87,7 +87,7 @@ func TestChiSquaredOfUsers(t *testing.T) {
 		if row.counts != nil && !slices.Equal(keyCounts(r), row.counts) {
 			t.Errorf("%s on %d: %v, want %v", row.client, row.n, keyCounts(r), row.counts)
 		}
-		checkVerdict(t, r, metrics.Fair, "as a fair hash spreads them")
+		checkVerdict(t, r, metrics.Fair, "normal for hashing")
 	}
 }
 
@@ -105,7 +105,7 @@ func TestNearlyConsecutiveIDs(t *testing.T) {
 	// With equal weights, the placement test must match the exact occupancy distribution.
 	exact := r.Occupancy.KeysMaxPValue
 	check(t, "p of the imbalance", r.ImbalancePValue, exact, 5*math.Sqrt(exact*(1-exact)/metrics.Placements))
-	checkVerdict(t, r, metrics.FewKeys, "is what 62 random keys would do: p = 0.23")
+	checkVerdict(t, r, metrics.FewKeys, "normal for hashing (p = 0.23)")
 }
 
 // The loads of six consumers are from https://github.com/travisdesell/ngafid2.0/pull/307.
@@ -116,7 +116,7 @@ func TestObservedLoads(t *testing.T) {
 	check(t, "Gini", r.Gini, .058, .0005)
 	check(t, "chi-squared", r.ChiSquared, 5.59, .005)
 	check(t, "p", r.PValue, .35, .005)
-	checkVerdict(t, r, metrics.Fair, "are consistent with a fair hash: p = 0.35")
+	checkVerdict(t, r, metrics.Fair, "normal for hashing 499 records (p = 0.35)")
 	if r.Records != 499 || r.Counted != "records" || r.Basis != "measured" || len(r.Warnings) != 1 || r.HotKey != nil {
 		t.Errorf("%+v", r)
 	}
@@ -136,8 +136,9 @@ func TestHotKeyVerdict(t *testing.T) {
 	for n, imbalance := range map[int]float64{3: 2.6, 6: 5.01, 12: 9.81} {
 		r := spread(t, table(t, keys, records), "java", n)
 		checkVerdict(t, r, metrics.HotKey, fmt.Sprintf(
-			"key hot-key alone has 80.0 %% of the records, %s of the excess; no hash of whole keys gets below %.2f×",
-			map[int]string{3: "> 99.9 %", 6: "99.8 %", 12: "99.8 %"}[n], .8*float64(n)))
+			"Key hot-key has 80.0%% of the records, so no hash can balance them. The lower bound is %.2f×.",
+			.8*float64(n)))
+		check(t, "excess share", r.HotKey.ExcessShare, map[int]float64{3: 1, 6: .998, 12: .998}[n], .0005)
 		check(t, "ceiling share", r.CeilingShare, 1/imbalance, .005/imbalance)
 		if *r.HotKey.Key != "hot-key" || *r.HotKey.Partition != *r.TopKeys[0].Partition {
 			t.Errorf("hot key %+v", r.HotKey)
@@ -172,7 +173,8 @@ func TestCountryCodes(t *testing.T) {
 		t.Errorf("12 keys are too few for chi-square on 48 partitions, p = %v", *r.PValue)
 	}
 	checkVerdict(t, r, metrics.FewKeys,
-		"key US alone has 80.0 % of the records, all of the excess; 12 keys can use at most 12 of 48 partitions: up to 1 on one (expected 1.9) and 36 idle (expected 37.3)")
+		"Key US, one of only 12 keys, has 80.0% of the records. "+
+			"The key counts are normal for hashing (p = 1.00): up to 1 per partition, 1.9 expected.")
 }
 
 // Java's hashCode spreads 100,000 random UUIDs evenly:
@@ -191,18 +193,18 @@ func TestUUIDs(t *testing.T) {
 		check(t, "imbalance", r.Imbalance, imbalance, .01)
 		if n == 24 {
 			hashed.Test(r, 1)
-			checkVerdict(t, r, metrics.Fair, "random placement of these 100,000 keys does as much")
+			checkVerdict(t, r, metrics.Fair, "normal for hashing these keys")
 		}
 		checkVerdict(t, r, metrics.Fair, "")
 	}
 	r := spread(t, table(t, keys[:20], slices.Repeat([]int64{1}, 20)), "spring-hashcode", 8)
-	checkVerdict(t, r, metrics.FewKeys, "is what 20 random keys would do")
+	checkVerdict(t, r, metrics.FewKeys, "key counts are normal for hashing")
 }
 
 // All records have the same key: https://github.com/boom-astro/boom/issues/194
 func TestConstantKeyVerdict(t *testing.T) {
 	r := spread(t, table(t, [][]byte{[]byte("ztf")}, []int64{1000}), "rust-rdkafka", 15)
-	checkVerdict(t, r, metrics.FewKeys, "imbalance 15.0×; the only key can use one of 15 partitions, 14 stay idle")
+	checkVerdict(t, r, metrics.FewKeys, "A single key can use only one partition.")
 	check(t, "p of the imbalance", r.ImbalancePValue, 1, 0)
 	check(t, "ceiling share", r.CeilingShare, 1./15, 1e-12)
 }
@@ -215,8 +217,8 @@ func TestUnfairHash(t *testing.T) {
 		keys = append(keys, fmt.Appendf(nil, "%c%c%c", 'a'+i%20, 'A'+i/20%20, '0'+2*(i/400)))
 	}
 	r := spread(t, table(t, keys, slices.Repeat([]int64{1}, len(keys))), "spring-hashcode", 31)
-	checkVerdict(t, r, metrics.Uneven,
-		"random placement of these 2,000 keys rarely does as much: p < 0.0001; the keys are spread less evenly than a fair hash spreads them: p < 0.0001")
+	checkVerdict(t, r, metrics.Uneven, "unusually uneven for hashing (p < 0.0001)")
+	check(t, "p of the imbalance", r.ImbalancePValue, 0, .0001)
 }
 
 // The placement test runs only for up to TestedCounts partition counts.
@@ -328,10 +330,10 @@ func TestReasonNamesKeys(t *testing.T) {
 		key  []byte
 		want string
 	}{
-		{[]byte("user-1"), "key user-1 alone"}, {[]byte(""), `key "" alone`}, {[]byte("a b"), `key "a b" alone`},
-		{[]byte("null"), `key "null" alone`},
-		{[]byte{0xc3, 0x28}, "key 0xc328 alone"},
-		{bytes.Repeat([]byte("é"), 100), "key " + strings.Repeat("é", 64) + "… alone"},
+		{[]byte("user-1"), "Key user-1 alone"}, {[]byte(""), `key "" alone`}, {[]byte("a b"), `key "a b",`},
+		{[]byte("null"), `Key "null",`},
+		{[]byte{0xc3, 0x28}, "Key 0xc328,"},
+		{bytes.Repeat([]byte("é"), 100), "Key " + strings.Repeat("é", 64) + "…,"},
 	} {
 		r := spread(t, table(t, [][]byte{row.key, []byte("x"), []byte("y")}, []int64{100, 1, 1}), "java", 2)
 		if !strings.Contains(r.Reason, row.want) {

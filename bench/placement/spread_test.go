@@ -269,7 +269,7 @@ func TestObservedBytes(t *testing.T) {
 	if *r.Imbalance != 1.5 || *r.BytesImbalance != 1.5 || *r.Verdict != "uneven" || r.PValue != nil || r.Counted != "" {
 		t.Errorf("%+v", r)
 	}
-	if want := "imbalance 1.50×; no keys are known, so that chance is not judged"; r.Reason != want {
+	if want := "Byte totals alone cannot show the cause."; r.Reason != want {
 		t.Errorf("got %q, want %q", r.Reason, want)
 	}
 }

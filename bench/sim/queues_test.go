@@ -199,7 +199,7 @@ func TestResequencing(t *testing.T) {
 		{1, .5, 2, 9.210340, 0}, {2, .5, 2.5, 10.016811, .25}, {4, .5, 3.270833, 11.035694, .53125}, {8, .5, 4.299237, 12.209818, .750977},
 		{2, .8, 7, 25.952393, .4}, {4, .8, 9.613333, 29.125969, .688}, {8, .8, 12.629818, 32.439255, .84375},
 	} {
-		if testing.Short() && row.k == 8 {
+		if testing.Short() && row.k != 2 {
 			continue
 		}
 		held, _, mean, times := runParallel(t, row.k, row.rho*float64(row.k), recordsEach(30_000*row.k))
@@ -225,6 +225,9 @@ func TestUnlimitedHandlers(t *testing.T) {
 	for _, row := range []struct{ r, mean, free, reordered float64 }{
 		{.5, 1.230781, .786939, .178628}, {2, 1.751596, .432332, .402736}, {10, 2.979800, .099995, .666725},
 	} {
+		if testing.Short() && row.r != 2 {
+			continue
+		}
 		held, reordered, mean, _ := runParallel(t, 16384, row.r, recordsEach(20_000))
 		name := fmt.Sprintf("M/M/∞ at %g: ", row.r)
 		near(t, name+"mean until release", mean, row.mean, .015)
