@@ -6,7 +6,7 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-func outside(p, n int) bool { return p < 0 || p >= n }
+func outOfRange(p, n int) bool { return p < 0 || p >= n }
 
 // A narrowInt holds a partition number or a negative marker. Using the smallest type keeps tables
 // in the CPU cache.
@@ -16,17 +16,17 @@ type narrowInt interface{ int8 | int16 | int32 }
 type choices[P narrowInt] struct{ first, second P }
 
 const (
-	leftMark = -1 // the client's partitioner places the record
-	headMark = -2 // a head key; see Heads
+	clientMarker = -1 // the client's partitioner places the record
+	headMarker   = -2 // a head key; see Heads
 )
 
 // A twoChoicesRouter implements [TwoChoices]. [Heads] and [LagChoices] build on it.
-type choosingRouter[P narrowInt] struct {
+type twoChoicesRouter[P narrowInt] struct {
 	TwoChoices
-	plain   partition.Router
-	n       int
-	choices []choices[P] // indexed by key + 1; entry 0 is the null key
-	sent    []int64      // records by producer and partition
+	clientRouter partition.Router
+	n            int
+	choices      []choices[P] // indexed by key + 1; entry 0 is the null key
+	sent         []int64      // records by producer and partition
 
 	// special returns the candidates for record i when its key has a marker.
 	special func(b *partition.Batch, i int) choices[P]
@@ -36,7 +36,7 @@ type choosingRouter[P narrowInt] struct {
 }
 
 // newTwoChoicesRouter builds the router. name is the strategy name used in errors.
-func newChoosing[P narrowInt](name string, t TwoChoices, keys *partition.KeyTable, n int) (*choosingRouter[P], error) {
+func newTwoChoicesRouter[P narrowInt](name string, t TwoChoices, keys *partition.KeyTable, n int) (*twoChoicesRouter[P], error) {
 	if keys.Redacted() != nil {
 		return nil, fmt.Errorf("%s: cannot compute a second hash of redacted keys; use a file made without --redact", name)
 	}
@@ -44,14 +44,14 @@ func newChoosing[P narrowInt](name string, t TwoChoices, keys *partition.KeyTabl
 	if err != nil {
 		return nil, err
 	}
-	r := &choosingRouter[P]{TwoChoices: t, plain: plain, n: n, choices: make([]choices[P], 1+keys.Len())}
-	r.special = r.leave
-	r.choices[0] = choices[P]{leftMark, leftMark}
+	r := &twoChoicesRouter[P]{TwoChoices: t, clientRouter: plain, n: n, choices: make([]choices[P], 1+keys.Len())}
+	r.special = r.routeByClient
+	r.choices[0] = choices[P]{clientMarker, clientMarker}
 	for i := range keys.Len() {
 		key := keys.Key(i)
 		first, ok := partition.FixedSlot(plain, i)
 		if !ok || key == nil {
-			r.choices[1+i] = choices[P]{leftMark, leftMark}
+			r.choices[1+i] = choices[P]{clientMarker, clientMarker}
 			continue
 		}
 		second := 0
@@ -59,7 +59,7 @@ func newChoosing[P narrowInt](name string, t TwoChoices, keys *partition.KeyTabl
 			second = t.second(key, n)
 		} else {
 			var one int
-			if one, second = t.Candidates(key, n); outside(one, n) || outside(second, n) {
+			if one, second = t.Candidates(key, n); outOfRange(one, n) || outOfRange(second, n) {
 				return nil, fmt.Errorf("%s: candidates %d and %d of key %q: must be from 0 to %d", name, one, second, key, n-1)
 			}
 			first = int32(one)
@@ -69,8 +69,8 @@ func newChoosing[P narrowInt](name string, t TwoChoices, keys *partition.KeyTabl
 	return r, nil
 }
 
-func (r *choosingRouter[P]) Route(b *partition.Batch, slots []int32) {
-	r.meet(lastSource(b))
+func (r *twoChoicesRouter[P]) Route(b *partition.Batch, slots []int32) {
+	r.growProducers(lastSource(b))
 	all, sent, keys := r.choices, r.sent, b.Key
 	slots = slots[:len(keys)]
 	if b.Source == nil {
@@ -104,7 +104,7 @@ func (c choices[P]) choose(sent []int64, from int) int32 {
 	return int32(c.first) ^ (int32(c.first)^int32(c.second))&-int32(isSecond)
 }
 
-func only[P narrowInt](slot int32) choices[P] { return choices[P]{P(slot), P(slot)} }
+func singleChoice[P narrowInt](slot int32) choices[P] { return choices[P]{P(slot), P(slot)} }
 
 // lastSource returns the highest producer number in the batch.
 func lastSource(b *partition.Batch) int {
@@ -124,23 +124,23 @@ func sourceOf(b *partition.Batch, i int) int {
 }
 
 // growProducers allocates counts for producers 0 to last.
-func (r *choosingRouter[P]) meet(last int) {
+func (r *twoChoicesRouter[P]) growProducers(last int) {
 	for len(r.sent) < (last+1)*r.n {
 		r.sent = append(r.sent, make([]int64, r.n)...)
 	}
 }
 
 // routeByClient returns the client's own placement of record i as the only candidate.
-func (r *choosingRouter[P]) leave(b *partition.Batch, i int) choices[P] {
+func (r *twoChoicesRouter[P]) routeByClient(b *partition.Batch, i int) choices[P] {
 	r.part = b.Part(i, i+1)
-	r.plain.Route(&r.part, r.slot[:])
-	return only[P](r.slot[0])
+	r.clientRouter.Route(&r.part, r.slot[:])
+	return singleChoice[P](r.slot[0])
 }
 
 // RouteKey implements [partition.KeyRouter].
-func (r *choosingRouter[P]) RouteKey(key []byte, b *partition.Batch) int32 {
+func (r *twoChoicesRouter[P]) RouteKey(key []byte, b *partition.Batch) int32 {
 	source := sourceOf(b, 0)
-	r.meet(source)
+	r.growProducers(source)
 	c, ok := r.choicesOf(key, b)
 	if !ok {
 		return -1
@@ -150,25 +150,25 @@ func (r *choosingRouter[P]) RouteKey(key []byte, b *partition.Batch) int32 {
 
 // choicesOf returns the candidates for a key outside the key table. ok is false if the client
 // rejects the key.
-func (r *choosingRouter[P]) choicesOf(key []byte, b *partition.Batch) (c choices[P], ok bool) {
-	if r.places(key) {
+func (r *twoChoicesRouter[P]) choicesOf(key []byte, b *partition.Batch) (c choices[P], ok bool) {
+	if r.hashesKey(key) {
 		first, second := r.Partitions(key, r.n)
 		return choices[P]{P(first), P(second)}, true
 	}
-	slot := r.plain.(partition.KeyRouter).RouteKey(key, b)
-	return only[P](slot), slot >= 0
+	slot := r.clientRouter.(partition.KeyRouter).RouteKey(key, b)
+	return singleChoice[P](slot), slot >= 0
 }
 
 // hashesKey reports whether the key alone determines the client's partition.
-func (r *choosingRouter[P]) places(key []byte) bool {
+func (r *twoChoicesRouter[P]) hashesKey(key []byte) bool {
 	return key != nil && r.Client.Place(key, r.n).Decided()
 }
 
 // Splits implements [partition.Splitter].
-func (r *choosingRouter[P]) Splits(key int) bool {
+func (r *twoChoicesRouter[P]) Splits(key int) bool {
 	c := r.choices[key+1]
 	if c.first < 0 {
-		return partition.SplitsKey(r.plain, key)
+		return partition.SplitsKey(r.clientRouter, key)
 	}
 	return c.first != c.second
 }

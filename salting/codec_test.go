@@ -64,7 +64,7 @@ var pieces = []string{"#", "##", "0", "1", "7", "10", "2147483647", "2147483648"
 
 // Both round trips must be lossless: encoding then decoding a key, and decoding then encoding
 // arbitrary bytes.
-func TestEveryStringOfBytesIsOneKey(t *testing.T) {
+func TestCodecIsBijective(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := salting.Codec{Separator: rapid.SampledFrom([]byte{0, '#', '/', 0xff}).Draw(t, "separator")}
 		key := bytes.Join(rapid.SliceOfN(rapid.Map(rapid.SampledFrom(pieces), func(s string) []byte { return []byte(s) }), 0, 6).Draw(t, "key"), nil)
@@ -74,7 +74,7 @@ func TestEveryStringOfBytesIsOneKey(t *testing.T) {
 		if !bytes.Equal(got, key) || ok != (salt >= 0) || gotSalt != max(salt, 0) {
 			t.Fatalf("%q with salt %d is %q, which is read as %q with salt %d, %v", key, salt, encoded, got, gotSalt, ok)
 		}
-		again(t, c, key)
+		checkReencode(t, c, key)
 	})
 }
 
@@ -86,7 +86,7 @@ func encode(c salting.Codec, key []byte, salt int) []byte {
 	return c.Append(nil, key, salt)
 }
 
-func again(t interface{ Fatalf(string, ...any) }, c salting.Codec, encoded []byte) {
+func checkReencode(t interface{ Fatalf(string, ...any) }, c salting.Codec, encoded []byte) {
 	key, salt, ok := c.Split(encoded)
 	if !ok {
 		salt = -1
@@ -102,7 +102,7 @@ func FuzzCodec(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, key []byte, salt int) {
 		var c salting.Codec
-		again(t, c, key)
+		checkReencode(t, c, key)
 		salt = max(salt, -1)
 		if salt > salting.MaxSalt {
 			salt %= salting.MaxSalt

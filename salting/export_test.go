@@ -1,6 +1,6 @@
 package salting
 
-var CandidatesOfHead = candidatesOfHead
+var MinCandidates = minCandidates
 
 // Lowest returns the lowest method of a new minTracker.
-func Lowest() func(counts []int64) int32 { return new(valley).lowest }
+func Lowest() func(counts []int64) int32 { return new(minTracker).lowest }

@@ -61,12 +61,12 @@ const (
 	RoundRobin
 )
 
-var headWays = [...]string{"w-choices", "d-choices", "greedy-d", "round-robin-head"}
+var headPolicyNames = [...]string{"w-choices", "d-choices", "greedy-d", "round-robin-head"}
 
 // String returns the name of the strategy.
 func (w HeadPolicy) String() string {
-	if int(w) < len(headWays) {
-		return headWays[w]
+	if int(w) < len(headPolicyNames) {
+		return headPolicyNames[w]
 	}
 	return fmt.Sprintf("HeadPolicy(%d)", uint8(w))
 }
@@ -74,7 +74,7 @@ func (w HeadPolicy) String() string {
 // candidateStream is the [partition.Draw] stream that seeds the third and later candidates.
 const candidateStream = 112
 
-func (h Heads) of(key []byte, j, n int) int {
+func (h Heads) candidate(key []byte, j, n int) int {
 	switch {
 	case h.Candidate != nil:
 		return h.Candidate(key, j, n)
@@ -113,7 +113,7 @@ func (h Heads) Builder() partition.Builder {
 
 func (h Heads) check(keys int) error {
 	switch {
-	case int(h.Policy) >= len(headWays):
+	case int(h.Policy) >= len(headPolicyNames):
 		return errors.New("unknown head policy")
 	case !(h.Share >= 0 && h.Share < 1):
 		return fmt.Errorf("head key share %v must be at least 0 and below 1", h.Share)

@@ -37,8 +37,8 @@ func zipfRates(z float64) []float64 {
 	return rates
 }
 
-func heads(way salting.HeadPolicy, rates []float64) salting.Heads {
-	return salting.Heads{Client: grouping, Unkeyed: partition.StickyPerBytes(), Policy: way, Rates: rates, Candidate: candidate}
+func heads(policy salting.HeadPolicy, rates []float64) salting.Heads {
+	return salting.Heads{Client: grouping, Unkeyed: partition.StickyPerBytes(), Policy: policy, Rates: rates, Candidate: candidate}
 }
 
 // Every policy must reproduce the reference results exactly when the head keys are known.
@@ -72,12 +72,12 @@ func TestHeadReferenceRuns(t *testing.T) {
 		if head, d := headOf(rates, row.n); head != row.head || d != row.d {
 			t.Errorf("z=%v, W=%d: a head of %d with d=%d, want %d with %d", row.z, row.n, head, d, row.head, row.d)
 		}
-		for way, want := range map[salting.HeadPolicy]maxState{
+		for policy, want := range map[salting.HeadPolicy]maxState{
 			salting.DChoices: row.dc, salting.WChoices: row.wc, salting.RoundRobin: row.rr, salting.GreedyD: row.greedy,
 		} {
-			maximum, state := routeReference(t, heads(way, rates).Builder(), keys, stream, row.n)
+			maximum, state := routeReference(t, heads(policy, rates).Builder(), keys, stream, row.n)
 			if got := (maxState{maximum, state}); got != want {
-				t.Errorf("z=%v, W=%d: %v %v, want %v", row.z, row.n, way, got, want)
+				t.Errorf("z=%v, W=%d: %v %v, want %v", row.z, row.n, policy, got, want)
 			}
 		}
 	}
@@ -105,10 +105,10 @@ func headOf(rates []float64, n int) (head, d int) {
 			shares = append(shares, p)
 		}
 	}
-	return len(shares), salting.CandidatesOfHead(shares, n)
+	return len(shares), salting.MinCandidates(shares, n)
 }
 
-func TestCandidatesOfHead(t *testing.T) {
+func TestMinCandidates(t *testing.T) {
 	for z, want := range map[float64][]int{ // W = 5, 10, 20, 50, 100
 		0.8: {0, 2, 2, 2, 4}, 1.2: {2, 3, 11, 15, 26}, 1.6: {5, 10, 19, 32, 61}, 1.8: {5, 10, 20, 40, 79},
 	} {
@@ -127,7 +127,7 @@ func TestCandidatesOfHead(t *testing.T) {
 
 // This checks the baselines that keep each key on one partition: online greedy, static two choices
 // and offline greedy.
-func TestNeverSplittingReferences(t *testing.T) {
+func TestUnsplitBaselines(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs in make test-long")
 	}
@@ -142,7 +142,7 @@ func TestNeverSplittingReferences(t *testing.T) {
 	} {
 		stream := reference(row.z)
 		number := make([]int, keys.Len())
-		online, potc := newRemembered(keys.Len(), row.n), newRemembered(keys.Len(), row.n)
+		online, potc := newStaticPlacement(keys.Len(), row.n), newStaticPlacement(keys.Len(), row.n)
 		all := make([]int, row.n)
 		for i := range all {
 			all[i] = i
@@ -172,17 +172,17 @@ func TestNeverSplittingReferences(t *testing.T) {
 }
 
 // A staticPlacement permanently assigns each new key to its least loaded candidate.
-type remembered struct{ place, loads []int }
+type staticPlacement struct{ place, loads []int }
 
-func newRemembered(keys, n int) *remembered {
-	r := &remembered{make([]int, keys), make([]int, n)}
+func newStaticPlacement(keys, n int) *staticPlacement {
+	r := &staticPlacement{make([]int, keys), make([]int, n)}
 	for i := range r.place {
 		r.place[i] = -1
 	}
 	return r
 }
 
-func (r *remembered) add(key int32, candidates []int) {
+func (r *staticPlacement) add(key int32, candidates []int) {
 	if r.place[key] < 0 {
 		best := candidates[0]
 		for _, p := range candidates[1:] {
@@ -215,14 +215,14 @@ func TestDetectedHeads(t *testing.T) {
 			continue
 		}
 		stream := reference(row.z)
-		for way, want := range map[salting.HeadPolicy]maxState{salting.WChoices: row.w, salting.DChoices: row.d} {
-			maximum, state := routeReference(t, heads(way, nil).Builder(), keys, stream, row.n)
-			t.Logf("z=%v, W=%d: %v %d / %d, with the true head %v", row.z, row.n, way, maximum, state, want)
+		for policy, want := range map[salting.HeadPolicy]maxState{salting.WChoices: row.w, salting.DChoices: row.d} {
+			maximum, state := routeReference(t, heads(policy, nil).Builder(), keys, stream, row.n)
+			t.Logf("z=%v, W=%d: %v %d / %d, with the true head %v", row.z, row.n, policy, maximum, state, want)
 			if float64(state) > row.times*float64(want.state) {
-				t.Errorf("z=%v, W=%d: the state of %v is %d, more than %v times %d", row.z, row.n, way, state, row.times, want.state)
+				t.Errorf("z=%v, W=%d: the state of %v is %d, more than %v times %d", row.z, row.n, policy, state, row.times, want.state)
 			}
 			if float64(maximum) > 1.01*float64(want.max) {
-				t.Errorf("z=%v, W=%d: the largest load of %v is %d, more than 1.01 times %d", row.z, row.n, way, maximum, want.max)
+				t.Errorf("z=%v, W=%d: the largest load of %v is %d, more than 1.01 times %d", row.z, row.n, policy, maximum, want.max)
 			}
 		}
 	}
@@ -231,7 +231,7 @@ func TestDetectedHeads(t *testing.T) {
 // The authors' simulator uses 100 counters and tests (count + error)/n > theta. Every newly
 // tracked key passes that test, so all keys are spread over all partitions. Heads avoids this by
 // using more counters and not adding the error.
-func TestTrapOfAddedErrors(t *testing.T) {
+func TestAddedErrorCausesFalseHeadKeys(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs in make test-long")
 	}
@@ -268,9 +268,9 @@ func TestTrapOfAddedErrors(t *testing.T) {
 		return countTrue(seen), head
 	}
 	const theta = 1.0 / (5 * n)
-	trapped, head := state(100, func(e hotkeys.Estimate, total int64) bool { return float64(e.Count+e.Error) > theta*float64(total) })
-	if trapped != shuffled || head < len(stream)*99/100 {
-		t.Errorf("with errors added: %d pairs and %d head records, want %d pairs as for round robin", trapped, head, shuffled)
+	inflated, head := state(100, func(e hotkeys.Estimate, total int64) bool { return float64(e.Count+e.Error) > theta*float64(total) })
+	if inflated != shuffled || head < len(stream)*99/100 {
+		t.Errorf("with errors added: %d pairs and %d head records, want %d pairs as for round robin", inflated, head, shuffled)
 	}
 	few := heads(salting.WChoices, nil)
 	few.Counters = 100

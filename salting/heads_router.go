@@ -14,18 +14,18 @@ import (
 
 // A headRouter implements [Heads].
 type headRouter[P narrowInt] struct {
-	choosingRouter[P]
+	twoChoicesRouter[P]
 	Heads
 	keys  *partition.KeyTable
 	share float64
 
 	// Used when Rates is set. Head keys then have headMarker in choices.
-	known numbering
-	reach [][]int32 // by head key; nil means all partitions
+	known           rankedSet
+	knownCandidates [][]int32 // by head key; nil means all partitions
 
 	// Used when head keys are detected.
 	counters int
-	found    map[uint64]*found // shared by all producers
+	cache    map[uint64]*cachedCandidates // shared by all producers
 	producer []producer
 
 	head   []hotkeys.Estimate // scratch
@@ -34,28 +34,28 @@ type headRouter[P narrowInt] struct {
 
 // A producer holds the per-producer state for head keys.
 type producer struct {
-	turn   int32
-	valley valley
-	seen   *hotkeys.Sliding // nil if heads are known
-	d      int              // number of candidates per head key
-	next   int64            // record count at which d is recomputed
+	nextPartition int32
+	tracker       minTracker
+	sketch        *hotkeys.Sliding // nil if heads are known
+	d             int              // number of candidates per head key
+	next          int64            // record count at which d is recomputed
 }
 
 // cachedCandidates holds the candidates computed so far for a detected head key.
-type found struct{ reach []int32 }
+type cachedCandidates struct{ list []int32 }
 
 func newHeads[P narrowInt](h Heads, keys *partition.KeyTable, n int) (partition.Router, error) {
-	choosing, err := newChoosing[P](h.Policy.String(), h.tail(), keys, n)
+	base, err := newTwoChoicesRouter[P](h.Policy.String(), h.tail(), keys, n)
 	if err != nil {
 		return nil, err
 	}
-	r := &headRouter[P]{choosingRouter: *choosing, Heads: h, keys: keys, share: h.Share}
+	r := &headRouter[P]{twoChoicesRouter: *base, Heads: h, keys: keys, share: h.Share}
 	r.special = r.place
 	if r.share == 0 {
 		r.share = 1 / float64(5*n)
 	}
 	if h.Rates != nil {
-		if err := r.know(keys); err != nil {
+		if err := r.markHeadKeys(keys); err != nil {
 			return nil, err
 		}
 		return r, nil
@@ -67,12 +67,12 @@ func newHeads[P narrowInt](h Heads, keys *partition.KeyTable, n int) (partition.
 		}
 		r.counters = int(c)
 	}
-	r.found = make(map[uint64]*found)
+	r.cache = make(map[uint64]*cachedCandidates)
 	return r, nil
 }
 
 // markHeadKeys selects the head keys from Rates and computes their candidates.
-func (r *headRouter[P]) know(keys *partition.KeyTable) error {
+func (r *headRouter[P]) markHeadKeys(keys *partition.KeyTable) error {
 	total := 0.0
 	for _, rate := range r.Rates {
 		total += rate
@@ -93,31 +93,31 @@ func (r *headRouter[P]) know(keys *partition.KeyTable) error {
 	for i, s := range head {
 		set.add(s.key)
 		parts[i] = s.part
-		r.choices[s.key+1] = choices[P]{headMark, headMark}
+		r.choices[s.key+1] = choices[P]{headMarker, headMarker}
 	}
-	r.known = newNumbering(set)
-	r.reach = make([][]int32, len(head))
-	common := 0
+	r.known = newRankedSet(set)
+	r.knownCandidates = make([][]int32, len(head))
+	sharedD := 0
 	if r.Policy == DChoices {
-		common = candidatesOfHead(parts, r.n)
+		sharedD = minCandidates(parts, r.n)
 	}
 	for _, s := range head {
-		reach, err := r.candidates(nil, keys.Key(int(s.key)), r.degree(s.part, common))
+		candidates, err := r.candidates(nil, keys.Key(int(s.key)), r.candidateCount(s.part, sharedD))
 		if err != nil {
 			return err
 		}
-		r.reach[r.known.of(s.key)] = reach
+		r.knownCandidates[r.known.rank(s.key)] = candidates
 	}
 	return nil
 }
 
 // candidateCount returns the number of candidates for a head key. r.n means all partitions.
-func (r *headRouter[P]) degree(share float64, common int) int {
+func (r *headRouter[P]) candidateCount(share float64, sharedD int) int {
 	switch r.Policy {
 	case DChoices:
-		return common
+		return sharedD
 	case GreedyD:
-		return min(r.n, max(2, needed(share, r.n)))
+		return min(r.n, max(2, partitionsNeeded(share, r.n)))
 	}
 	return r.n
 }
@@ -128,8 +128,8 @@ func (r *headRouter[P]) candidates(list []int32, key []byte, d int) ([]int32, er
 		return list, nil
 	}
 	for j := len(list); j < d; j++ {
-		p := r.of(key, j, r.n)
-		if outside(p, r.n) {
+		p := r.candidate(key, j, r.n)
+		if outOfRange(p, r.n) {
 			return nil, fmt.Errorf("%s: candidate %d of key %q is %d: must be from 0 to %d", r.Policy, j, key, p, r.n-1)
 		}
 		list = append(list, int32(p))
@@ -140,30 +140,30 @@ func (r *headRouter[P]) candidates(list []int32, key []byte, d int) ([]int32, er
 // place routes record i, whose key has a marker.
 func (r *headRouter[P]) place(b *partition.Batch, i int) choices[P] {
 	k := b.Key[i]
-	if r.choices[k+1].first != headMark {
-		return r.leave(b, i)
+	if r.choices[k+1].first != headMarker {
+		return r.routeByClient(b, i)
 	}
-	return only[P](r.best(sourceOf(b, i), r.reach[r.known.of(k)]))
+	return singleChoice[P](r.best(sourceOf(b, i), r.knownCandidates[r.known.rank(k)]))
 }
 
 // best picks the partition for a record with a head key. An empty candidate list means all
 // partitions.
-func (r *headRouter[P]) best(source int, reach []int32) int32 {
-	p := r.meets(source)
+func (r *headRouter[P]) best(source int, candidates []int32) int32 {
+	p := r.producerState(source)
 	if r.Policy == RoundRobin {
-		slot := p.turn
-		if p.turn++; int(p.turn) == r.n {
-			p.turn = 0
+		slot := p.nextPartition
+		if p.nextPartition++; int(p.nextPartition) == r.n {
+			p.nextPartition = 0
 		}
 		return slot
 	}
 	sent := r.sent[source*r.n : (source+1)*r.n]
-	if len(reach) == 0 {
-		return p.valley.lowest(sent)
+	if len(candidates) == 0 {
+		return p.tracker.lowest(sent)
 	}
-	slot := reach[0]
+	slot := candidates[0]
 	least := sent[slot]
-	for _, other := range reach[1:] {
+	for _, other := range candidates[1:] {
 		if sent[other] < least {
 			slot, least = other, sent[other]
 		}
@@ -171,7 +171,7 @@ func (r *headRouter[P]) best(source int, reach []int32) int32 {
 	return slot
 }
 
-func (r *headRouter[P]) meets(source int) *producer {
+func (r *headRouter[P]) producerState(source int) *producer {
 	for source >= len(r.producer) {
 		r.producer = append(r.producer, producer{})
 	}
@@ -180,17 +180,17 @@ func (r *headRouter[P]) meets(source int) *producer {
 
 func (r *headRouter[P]) Route(b *partition.Batch, slots []int32) {
 	if r.Rates != nil {
-		r.choosingRouter.Route(b, slots)
+		r.twoChoicesRouter.Route(b, slots)
 		return
 	}
-	r.meet(lastSource(b))
+	r.growProducers(lastSource(b))
 	for i, k := range b.Key[:len(slots)] {
 		c := r.choices[k+1]
 		source := sourceOf(b, i)
 		if c.first < 0 {
-			c = r.leave(b, i)
-		} else if d := r.see(source, uint64(k), b.Time[i]); d > 0 {
-			c = only[P](r.best(source, r.reached(uint64(k), r.keys.Key(int(k)), d)))
+			c = r.routeByClient(b, i)
+		} else if d := r.observe(source, uint64(k), b.Time[i]); d > 0 {
+			c = singleChoice[P](r.best(source, r.detectedCandidates(uint64(k), r.keys.Key(int(k)), d)))
 		}
 		slots[i] = c.choose(r.sent, source*r.n)
 	}
@@ -198,57 +198,57 @@ func (r *headRouter[P]) Route(b *partition.Batch, slots []int32) {
 
 // observe counts a record and returns its key's number of candidates, or 0 if it is not a head
 // key.
-func (r *headRouter[P]) see(source int, id uint64, now int64) (d int) {
-	p := r.meets(source)
-	if p.seen == nil {
-		p.seen, _ = hotkeys.NewSliding(r.counters, r.Window) // The Builder validated the arguments.
+func (r *headRouter[P]) observe(source int, id uint64, now int64) (d int) {
+	p := r.producerState(source)
+	if p.sketch == nil {
+		p.sketch, _ = hotkeys.NewSliding(r.counters, r.Window) // The Builder validated the arguments.
 	}
-	if p.seen.Advance(now) {
+	if p.sketch.Advance(now) {
 		p.next = 0
 	}
-	e, n := p.seen.Add(id), p.seen.N()
+	e, n := p.sketch.Add(id), p.sketch.N()
 	if least := r.share * float64(n); least < 1 || float64(e.Count) <= least {
 		return 0
 	}
 	if r.Policy == DChoices && n >= p.next {
-		p.d = r.common(p.seen)
+		p.d = r.estimateD(p.sketch)
 		p.next = n + n/8 + 1 // Growing intervals keep the amortised cost constant.
 	}
-	return r.degree(float64(e.Count)/float64(n), p.d)
+	return r.candidateCount(float64(e.Count)/float64(n), p.d)
 }
 
 // estimateD computes the DChoices candidate count from a producer's sketch.
-func (r *headRouter[P]) common(seen *hotkeys.Sliding) int {
+func (r *headRouter[P]) estimateD(seen *hotkeys.Sliding) int {
 	n := float64(seen.N())
 	r.head = seen.AppendAbove(r.head[:0], r.share*n)
 	r.shares = r.shares[:0]
 	for _, e := range r.head {
 		r.shares = append(r.shares, float64(e.Count)/n)
 	}
-	return candidatesOfHead(r.shares, r.n)
+	return minCandidates(r.shares, r.n)
 }
 
 // detectedCandidates returns d candidates for a detected head key, or nil for all partitions.
-func (r *headRouter[P]) reached(id uint64, key []byte, d int) []int32 {
+func (r *headRouter[P]) detectedCandidates(id uint64, key []byte, d int) []int32 {
 	if d >= r.n {
 		return nil
 	}
-	f := r.found[id]
+	f := r.cache[id]
 	if f == nil {
-		if len(r.found) > 4*r.counters { // Bound the cache, which accumulates former head keys.
-			clear(r.found)
+		if len(r.cache) > 4*r.counters { // Bound the cache, which accumulates former head keys.
+			clear(r.cache)
 		}
-		f = new(found)
-		r.found[id] = f
+		f = new(cachedCandidates)
+		r.cache[id] = f
 	}
-	if len(f.reach) < d {
-		list, err := r.candidates(f.reach, key, d)
+	if len(f.list) < d {
+		list, err := r.candidates(f.list, key, d)
 		if err != nil {
 			panic("salting: " + err.Error()) // Heads.Candidate returned an invalid partition.
 		}
-		f.reach = list
+		f.list = list
 	}
-	return f.reach[:d]
+	return f.list[:d]
 }
 
 // unknownKey is the bit that distinguishes hashed key IDs from key table indexes.
@@ -260,14 +260,14 @@ func idOf(key []byte) uint64 { return murmur3.Sum64(key) | unknownKey }
 // RouteKey implements [partition.KeyRouter]. If Rates is set, keys outside the table are never
 // head keys.
 func (r *headRouter[P]) RouteKey(key []byte, b *partition.Batch) int32 {
-	if r.Rates != nil || !r.places(key) {
-		return r.choosingRouter.RouteKey(key, b)
+	if r.Rates != nil || !r.hashesKey(key) {
+		return r.twoChoicesRouter.RouteKey(key, b)
 	}
 	source, id := sourceOf(b, 0), idOf(key)
-	r.meet(source)
+	r.growProducers(source)
 	c, _ := r.choicesOf(key, b)
-	if d := r.see(source, id, b.Time[0]); d > 0 {
-		c = only[P](r.best(source, r.reached(id, key, d)))
+	if d := r.observe(source, id, b.Time[0]); d > 0 {
+		c = singleChoice[P](r.best(source, r.detectedCandidates(id, key, d)))
 	}
 	return c.choose(r.sent, source*r.n)
 }
@@ -276,35 +276,35 @@ func (r *headRouter[P]) RouteKey(key []byte, b *partition.Batch) int32 {
 func (r *headRouter[P]) Splits(key int) bool {
 	c := r.choices[key+1]
 	switch {
-	case c.first == leftMark:
-		return partition.SplitsKey(r.plain, key)
-	case c.first != headMark:
+	case c.first == clientMarker:
+		return partition.SplitsKey(r.clientRouter, key)
+	case c.first != headMarker:
 		return c.first != c.second || r.Rates == nil && r.n > 1
 	}
-	reach := r.reach[r.known.of(int32(key))]
-	if r.Policy == RoundRobin || len(reach) == 0 {
+	candidates := r.knownCandidates[r.known.rank(int32(key))]
+	if r.Policy == RoundRobin || len(candidates) == 0 {
 		return r.n > 1
 	}
-	return slices.ContainsFunc(reach, func(p int32) bool { return p != reach[0] })
+	return slices.ContainsFunc(candidates, func(p int32) bool { return p != candidates[0] })
 }
 
 // parts returns a key's candidates. With detection, they reflect the current sketches.
-func (r *headRouter[P]) parts(key int) (slots []int32, of int) {
+func (r *headRouter[P]) parts(key int) (slots []int32, available int) {
 	c := r.choices[key+1]
-	if c.first == leftMark {
+	if c.first == clientMarker {
 		return nil, 0
 	}
 	d := 0
-	if c.first == headMark {
-		if slots = slices.Clone(r.reach[r.known.of(int32(key))]); len(slots) > 0 {
+	if c.first == headMarker {
+		if slots = slices.Clone(r.knownCandidates[r.known.rank(int32(key))]); len(slots) > 0 {
 			return slots, r.n
 		}
 		d = r.n
 	}
 	for i := range r.producer {
-		if s := r.producer[i].seen; s != nil && s.N() > 0 {
+		if s := r.producer[i].sketch; s != nil && s.N() > 0 {
 			if share := float64(s.Estimate(uint64(key)).Count) / float64(s.N()); share > r.share {
-				d = max(d, r.degree(share, r.producer[i].d))
+				d = max(d, r.candidateCount(share, r.producer[i].d))
 			}
 		}
 	}
@@ -314,7 +314,7 @@ func (r *headRouter[P]) parts(key int) (slots []int32, of int) {
 			slots = append(slots, p)
 		}
 	case d > 0:
-		slots = slices.Clone(r.reached(uint64(key), r.keys.Key(key), d))
+		slots = slices.Clone(r.detectedCandidates(uint64(key), r.keys.Key(key), d))
 	default:
 		slots = []int32{int32(c.first), int32(c.second)}
 	}

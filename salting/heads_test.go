@@ -23,8 +23,8 @@ func TestHeadsByHand(t *testing.T) {
 	b := batch(0, 0, 1, 0, 0, 0, 2, 0, 0)
 	b.Source = []int32{0, 0, 0, 0, 0, 1, 0, 0, 1}
 	for _, row := range []struct {
-		way  salting.HeadPolicy
-		want []int32
+		policy salting.HeadPolicy
+		want   []int32
 	}{
 		// Producer 0's loads, one digit per partition: 1000, 1100, 1110, 1111, 2111, 2112.
 		// Producer 1 starts from zero.
@@ -34,21 +34,21 @@ func TestHeadsByHand(t *testing.T) {
 		// Only head records advance the counter.
 		{salting.RoundRobin, []int32{0, 1, 2, 2, 3, 0, 3, 0, 1}},
 	} {
-		h.Policy = row.way
+		h.Policy = row.policy
 		r := build(t, h.Builder(), keys, 4)
 		if got := route(r, b); !slices.Equal(got, row.want) {
-			t.Errorf("%v: %v, want %v", row.way, got, row.want)
+			t.Errorf("%v: %v, want %v", row.policy, got, row.want)
 		}
-		slots, of := salting.Parts(r, 0)
-		if want := map[salting.HeadPolicy]int{salting.WChoices: 4, salting.GreedyD: 3, salting.RoundRobin: 4}[row.way]; len(slots) != want || of != 4 {
-			t.Errorf("%v: parts %v of %d, want %d of 4", row.way, slots, of, want)
+		slots, available := salting.Parts(r, 0)
+		if want := map[salting.HeadPolicy]int{salting.WChoices: 4, salting.GreedyD: 3, salting.RoundRobin: 4}[row.policy]; len(slots) != want || available != 4 {
+			t.Errorf("%v: parts %v of %d, want %d of 4", row.policy, slots, available, want)
 		}
 	}
 }
 
 // The busiest partition must have at least 1/d of the largest key's records. WChoices must balance
 // the load almost exactly.
-func TestHeadsAreNotBelowTheFloor(t *testing.T) {
+func TestHeadsLowerBound(t *testing.T) {
 	const n, records = 40, 200_000
 	keys := referenceKeys(t, 10_000)
 	for _, z := range []float64{1, 2} {
@@ -59,23 +59,23 @@ func TestHeadsAreNotBelowTheFloor(t *testing.T) {
 				first++
 			}
 		}
-		for _, way := range []salting.HeadPolicy{salting.WChoices, salting.DChoices, salting.GreedyD, salting.RoundRobin} {
-			builder := heads(way, zipfRates(z)).Builder()
+		for _, policy := range []salting.HeadPolicy{salting.WChoices, salting.DChoices, salting.GreedyD, salting.RoundRobin} {
+			builder := heads(policy, zipfRates(z)).Builder()
 			slots, _ := salting.Parts(build(t, builder, keys, n), 0)
 			slices.Sort(slots)
 			d := len(slices.Compact(slots))
 			excess := routeCounting(t, builder, keys, stream, n, nil) - records/n
 			if floor := math.Max(0, float64(first)/float64(d)-records/n); float64(excess) < floor {
-				t.Errorf("z=%v, %v: excess %d is below the lower bound %v", z, way, excess, floor)
+				t.Errorf("z=%v, %v: excess %d is below the lower bound %v", z, policy, excess, floor)
 			}
-			if way == salting.WChoices && excess > 5 {
-				t.Errorf("z=%v, %v: excess %d, want at most one record per producer", z, way, excess)
+			if policy == salting.WChoices && excess > 5 {
+				t.Errorf("z=%v, %v: excess %d, want at most one record per producer", z, policy, excess)
 			}
 		}
 	}
 }
 
-func TestHeadsRefuse(t *testing.T) {
+func TestHeadsErrors(t *testing.T) {
 	good := salting.Heads{Client: client(t, "java"), Unkeyed: partition.StickyPerBytes()}
 	for want, change := range map[string]func(h *salting.Heads){
 		"d-choices: head key share 1 must be": func(h *salting.Heads) { h.Policy, h.Share = salting.DChoices, 1 },
@@ -96,7 +96,7 @@ func TestHeadsRefuse(t *testing.T) {
 }
 
 // The tracker must match a full scan while random counts increase.
-func TestLowest(t *testing.T) {
+func TestMinTracker(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(1, 9).Draw(t, "partitions")
 		counts := make([]int64, n)

@@ -8,22 +8,22 @@ import (
 )
 
 // A hotKeyClassifier identifies records with hot keys. It must see every record of the stream.
-type heat interface {
+type hotKeyClassifier interface {
 	// hotRecords returns the ascending indexes of the hot records in b. The next call reuses the
 	// slice.
-	mark(b *partition.Batch) []int32
+	hotRecords(b *partition.Batch) []int32
 
 	// isHot classifies a single-record batch whose non-nil key is outside the key table.
 	isHot(key []byte, b *partition.Batch) bool
 }
 
 // hotKeyConfig selects how hot keys are identified. Set exactly one field.
-type temperature struct {
+type hotKeyConfig struct {
 	known    hotkeys.Source
 	detected hotkeys.Online
 }
 
-func (t temperature) check() error {
+func (t hotKeyConfig) check() error {
 	switch {
 	case t.known == nil && t.detected == nil:
 		return errors.New("no hot keys are configured; set Hot or Detect")
@@ -35,29 +35,29 @@ func (t temperature) check() error {
 	return nil
 }
 
-func (t temperature) heat(keys int) heat {
+func (t hotKeyConfig) classifier(keys int) hotKeyClassifier {
 	if t.detected != nil {
-		return &detectedHeat{detector: t.detected.Detector()}
+		return &onlineClassifier{detector: t.detected.Detector()}
 	}
-	return newHotSet(t.known, keys)
+	return newScheduledClassifier(t.known, keys)
 }
 
 // knownKeys returns the keys that are hot at some time and at all times. Both are nil with
 // detection.
-func (t temperature) ever(keys int) (some, always []int32, err error) {
+func (t hotKeyConfig) knownKeys(keys int) (some, always []int32, err error) {
 	if t.detected != nil {
 		return nil, nil, nil
 	}
-	return ever(t.known, keys)
+	return knownHotKeys(t.known, keys)
 }
 
 // An onlineClassifier adapts a [hotkeys.Detector]. Null keys are never hot.
-type detectedHeat struct {
+type onlineClassifier struct {
 	detector hotkeys.Detector
 	list     []int32 // scratch
 }
 
-func (d *detectedHeat) mark(b *partition.Batch) []int32 {
+func (d *onlineClassifier) hotRecords(b *partition.Batch) []int32 {
 	d.list = d.list[:0]
 	for i, k := range b.Key {
 		if k != partition.NullKey && d.detector.Hot(uint64(k), sourceOf(b, i), b.Time[i]) {
@@ -67,14 +67,14 @@ func (d *detectedHeat) mark(b *partition.Batch) []int32 {
 	return d.list
 }
 
-func (d *detectedHeat) isHot(key []byte, b *partition.Batch) bool {
+func (d *onlineClassifier) isHot(key []byte, b *partition.Batch) bool {
 	return d.detector.Hot(idOf(key), sourceOf(b, 0), b.Time[0])
 }
 
 // transferDetector preserves detection state when a router is replaced.
-func passOn(from, to heat) {
-	if a, ok := from.(*detectedHeat); ok {
-		if b, ok := to.(*detectedHeat); ok {
+func transferDetector(from, to hotKeyClassifier) {
+	if a, ok := from.(*onlineClassifier); ok {
+		if b, ok := to.(*onlineClassifier); ok {
 			b.detector = a.detector
 		}
 	}
@@ -91,10 +91,10 @@ func allFixed(r partition.Router, keys int) bool {
 }
 
 // A runSplitter splits a batch into runs of consecutive hot or cold records.
-type runner struct{ part partition.Batch }
+type runSplitter struct{ part partition.Batch }
 
 // each calls do for each run in order. list holds the indexes of the hot records.
-func (r *runner) each(b *partition.Batch, list []int32, do func(part *partition.Batch, from, to int, hot bool)) {
+func (r *runSplitter) each(b *partition.Batch, list []int32, do func(part *partition.Batch, from, to int, hot bool)) {
 	run := func(from, to int, hot bool) {
 		if from < to {
 			r.part = b.Part(from, to)

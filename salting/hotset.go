@@ -32,7 +32,7 @@ func (s keySet) has(key int32) uint64 {
 
 // appendMatches appends first+i to list for every keys[i] in the set. list must have spare
 // capacity for all keys. The loop avoids an unpredictable branch on membership.
-func (s keySet) among(keys []int32, first int, list []int32) []int32 {
+func (s keySet) appendMatches(keys []int32, first int, list []int32) []int32 {
 	n := len(list)
 	list = list[:n+len(keys)]
 	for i, k := range keys {
@@ -43,60 +43,60 @@ func (s keySet) among(keys []int32, first int, list []int32) []int32 {
 }
 
 // A rankedSet numbers the keys of a set consecutively from 0, in ascending order.
-type numbering struct {
+type rankedSet struct {
 	set    keySet
 	before []int32 // number of keys in earlier words
 }
 
-func newNumbering(s keySet) numbering {
-	n := numbering{s, make([]int32, len(s))}
+func newRankedSet(s keySet) rankedSet {
+	n := rankedSet{s, make([]int32, len(s))}
 	for i, word := range s[:len(s)-1] {
 		n.before[i+1] = n.before[i] + int32(bits.OnesCount64(word))
 	}
 	return n
 }
 
-func (n numbering) of(key int32) int32 {
+func (n rankedSet) rank(key int32) int32 {
 	at := uint32(key + 1)
 	return n.before[at/64] + int32(bits.OnesCount64(n.set[at/64]&(1<<(at%64)-1)))
 }
 
 // A scheduledClassifier adapts a [hotkeys.Source]. Keys outside the key table are never hot.
-type hotSet struct {
+type scheduledClassifier struct {
 	source hotkeys.Source
 	set    keySet  // keys that are hot now
 	keys   []int32 // the members of set, as a list
 	until  int64   // when the set expires
-	asked  bool
+	loaded bool
 	list   []int32 // scratch
 }
 
-func newHotSet(source hotkeys.Source, keys int) *hotSet {
-	return &hotSet{source: source, set: newKeySet(keys)}
+func newScheduledClassifier(source hotkeys.Source, keys int) *scheduledClassifier {
+	return &scheduledClassifier{source: source, set: newKeySet(keys)}
 }
 
-func (h *hotSet) mark(b *partition.Batch) []int32 {
+func (h *scheduledClassifier) hotRecords(b *partition.Batch) []int32 {
 	if cap(h.list) < b.Len() {
 		h.list = make([]int32, 0, b.Len())
 	}
 	h.list = h.list[:0]
 	for from := 0; from < b.Len(); {
-		to := h.stretch(b, from)
+		to := h.advance(b, from)
 		if len(h.keys) > 0 {
-			h.list = h.set.among(b.Key[from:to], from, h.list)
+			h.list = h.set.appendMatches(b.Key[from:to], from, h.list)
 		}
 		from = to
 	}
 	return h.list
 }
 
-func (h *hotSet) isHot([]byte, *partition.Batch) bool { return false }
+func (h *scheduledClassifier) isHot([]byte, *partition.Batch) bool { return false }
 
 // advance updates the set for the time of record from. The set is then valid for records [from,
 // to).
-func (h *hotSet) stretch(b *partition.Batch, from int) (to int) {
-	if now := b.Time[from]; !h.asked || now >= h.until {
-		h.ask(now)
+func (h *scheduledClassifier) advance(b *partition.Batch, from int) (to int) {
+	if now := b.Time[from]; !h.loaded || now >= h.until {
+		h.load(now)
 	}
 	n := b.Len()
 	if b.Time[n-1] < h.until {
@@ -105,7 +105,7 @@ func (h *hotSet) stretch(b *partition.Batch, from int) (to int) {
 	return from + sort.Search(n-from, func(i int) bool { return b.Time[from+i] >= h.until })
 }
 
-func (h *hotSet) ask(now int64) {
+func (h *scheduledClassifier) load(now int64) {
 	for _, k := range h.keys {
 		h.set.remove(k)
 	}
@@ -114,11 +114,11 @@ func (h *hotSet) ask(now int64) {
 	for _, k := range h.keys {
 		h.set.add(k)
 	}
-	h.until, h.asked = until, true
+	h.until, h.loaded = until, true
 }
 
 // knownHotKeys calls [hotkeys.Ever] and checks the result against the size of the key table.
-func ever(source hotkeys.Source, keys int) (ever, always []int32, err error) {
+func knownHotKeys(source hotkeys.Source, keys int) (ever, always []int32, err error) {
 	ever, always = hotkeys.Ever(source)
 	if n := len(ever); n > 0 && (ever[0] < 0 || int(ever[n-1]) >= keys) {
 		return nil, nil, fmt.Errorf("hot keys %d to %d are out of range for a table of %d keys", ever[0], ever[n-1], keys)

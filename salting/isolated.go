@@ -40,7 +40,7 @@ func (s Isolated) Builder(wrapped partition.Builder) partition.Builder {
 		if err := s.check(partitions); err != nil {
 			return nil, err
 		}
-		hot, always, err := s.temperature().ever(keys.Len())
+		hot, always, err := s.hotKeyConfig().knownKeys(keys.Len())
 		if err != nil {
 			return nil, err
 		}
@@ -49,17 +49,17 @@ func (s Isolated) Builder(wrapped partition.Builder) partition.Builder {
 			others -= s.Partitions
 		}
 		r := &isolatedRouter{
-			now:    s.temperature().heat(keys.Len()),
-			online: s.Detect != nil,
-			ever:   newNumbering(newKeySet(keys.Len(), hot...)),
-			always: newKeySet(keys.Len(), always...),
+			classifier: s.hotKeyConfig().classifier(keys.Len()),
+			online:     s.Detect != nil,
+			everHot:    newRankedSet(newKeySet(keys.Len(), hot...)),
+			alwaysHot:  newKeySet(keys.Len(), always...),
 		}
-		if r.others.router, err = wrapped(keys, others); err != nil {
+		if r.cold.router, err = wrapped(keys, others); err != nil {
 			return nil, err
 		}
 		switch {
 		case s.RoundRobin:
-			r.hot.router = newTurns(r.ever, s.Partitions)
+			r.hot.router = newRoundRobinKeyRouter(r.everHot, s.Partitions)
 		case s.Within != nil:
 			r.hot.router, err = s.Within(keys, s.Partitions)
 		default:
@@ -68,19 +68,19 @@ func (s Isolated) Builder(wrapped partition.Builder) partition.Builder {
 		if err != nil {
 			return nil, err
 		}
-		r.number(s, others)
+		r.combineLayouts(s, others)
 		if n := r.layout.Slots(); n > partition.MaxPartitions {
 			return nil, fmt.Errorf("isolated: %d partitions in total exceed the limit of %d", n, partition.MaxPartitions)
 		}
-		r.fix(hot, keys.Len())
+		r.cacheFixedSlots(hot, keys.Len())
 		return r, nil
 	}
 }
 
-func (s Isolated) temperature() temperature { return temperature{s.Hot, s.Detect} }
+func (s Isolated) hotKeyConfig() hotKeyConfig { return hotKeyConfig{s.Hot, s.Detect} }
 
 func (s Isolated) check(partitions int) error {
-	if err := s.temperature().check(); err != nil {
+	if err := s.hotKeyConfig().check(); err != nil {
 		return fmt.Errorf("isolated: %w", err)
 	}
 	switch {
@@ -103,34 +103,34 @@ func (s Isolated) check(partitions int) error {
 
 // An isolatedRouter uses separate routers for hot and cold records.
 type isolatedRouter struct {
-	now    heat
-	online bool      // hot keys are detected
-	ever   numbering // keys known to be hot at some time
-	always keySet    // keys that are always hot
-	others side
-	hot    side
-	layout partition.Layout
+	classifier hotKeyClassifier
+	online     bool      // hot keys are detected
+	everHot    rankedSet // keys known to be hot at some time
+	alwaysHot  keySet    // keys that are always hot
+	cold       subRouter
+	hot        subRouter
+	layout     partition.Layout
 
 	// coldFixed means that hot records do not affect the cold router's state. It can then route a
 	// whole batch, and the slots of hot records are overwritten afterwards.
-	othersFixed bool
-	hotSlots    []int32 // slot by rank in everHot; nil unless all are fixed
-	hotFixed    bool    // with detection: the hot router has a fixed slot for every key
+	coldFixed bool
+	hotSlots  []int32 // slot by rank in everHot; nil unless all are fixed
+	hotFixed  bool    // with detection: the hot router has a fixed slot for every key
 
-	runner
+	runSplitter
 }
 
 // A subRouter is the hot or cold router, with the mapping from its slots to the combined layout.
-type side struct {
-	router        partition.Router
-	slots, topic  int32 // number of slots in total and in the first topic
-	first, others int32 // slot offsets for the first topic and for the others
+type subRouter struct {
+	router                   partition.Router
+	slots, firstTopicSlots   int32 // number of slots in total and in the first topic
+	firstOffset, otherOffset int32 // slot offsets for the first topic and for the others
 }
 
 // combineLayouts sets the layout and slot offsets. The first topics of the two routers come first,
 // merged unless OwnTopic is set. Any other topics follow.
-func (r *isolatedRouter) number(s Isolated, others int) {
-	a := partition.LayoutOf(r.others.router, others)
+func (r *isolatedRouter) combineLayouts(s Isolated, others int) {
+	a := partition.LayoutOf(r.cold.router, others)
 	b := partition.LayoutOf(r.hot.router, s.Partitions)
 	if s.OwnTopic {
 		r.layout = partition.Layout{a[0], {Name: s.Name, Partitions: b[0].Partitions, Members: s.Members}}
@@ -138,31 +138,31 @@ func (r *isolatedRouter) number(s Isolated, others int) {
 		r.layout = partition.Layout{{Name: a[0].Name, Partitions: a[0].Partitions + b[0].Partitions, Members: a[0].Members}}
 	}
 	r.layout = append(append(r.layout, a[1:]...), b[1:]...)
-	r.others.slots, r.hot.slots = int32(a.Slots()), int32(b.Slots())
-	r.others.topic, r.hot.topic = int32(a[0].Partitions), int32(b[0].Partitions)
-	r.others.others = r.hot.topic
-	r.hot.first, r.hot.others = r.others.topic, r.others.slots
+	r.cold.slots, r.hot.slots = int32(a.Slots()), int32(b.Slots())
+	r.cold.firstTopicSlots, r.hot.firstTopicSlots = int32(a[0].Partitions), int32(b[0].Partitions)
+	r.cold.otherOffset = r.hot.firstTopicSlots
+	r.hot.firstOffset, r.hot.otherOffset = r.cold.firstTopicSlots, r.cold.slots
 }
 
 // slot converts one of the router's slots to the combined layout.
-func (s side) slot(slot int32) int32 {
-	if slot < s.topic {
-		return slot + s.first
+func (s subRouter) slot(slot int32) int32 {
+	if slot < s.firstTopicSlots {
+		return slot + s.firstOffset
 	}
-	return slot + s.others
+	return slot + s.otherOffset
 }
 
 // cacheFixedSlots precomputes the placements that cannot change.
-func (r *isolatedRouter) fix(hot []int32, keys int) {
+func (r *isolatedRouter) cacheFixedSlots(hot []int32, keys int) {
 	if r.online {
-		r.othersFixed, r.hotFixed = allFixed(r.others.router, keys), allFixed(r.hot.router, keys)
+		r.coldFixed, r.hotFixed = allFixed(r.cold.router, keys), allFixed(r.hot.router, keys)
 		return
 	}
-	r.othersFixed = true
+	r.coldFixed = true
 	r.hotSlots = make([]int32, 0, len(hot))
 	for _, k := range hot {
-		if _, ok := partition.FixedSlot(r.others.router, int(k)); !ok {
-			r.othersFixed = false
+		if _, ok := partition.FixedSlot(r.cold.router, int(k)); !ok {
+			r.coldFixed = false
 		}
 		if slot, ok := partition.FixedSlot(r.hot.router, int(k)); ok {
 			r.hotSlots = append(r.hotSlots, r.hot.slot(slot))
@@ -174,41 +174,41 @@ func (r *isolatedRouter) fix(hot []int32, keys int) {
 }
 
 func (r *isolatedRouter) Route(b *partition.Batch, slots []int32) {
-	list := r.now.mark(b)
+	list := r.classifier.hotRecords(b)
 	if len(list) == 0 {
-		r.others.route(b, slots)
+		r.cold.route(b, slots)
 		return
 	}
 	switch {
-	case r.othersFixed && r.hotSlots != nil:
-		r.others.route(b, slots)
+	case r.coldFixed && r.hotSlots != nil:
+		r.cold.route(b, slots)
 		for _, i := range list {
-			slots[i] = r.hotSlots[r.ever.of(b.Key[i])]
+			slots[i] = r.hotSlots[r.everHot.rank(b.Key[i])]
 		}
-	case r.othersFixed && r.hotFixed:
-		r.others.route(b, slots)
+	case r.coldFixed && r.hotFixed:
+		r.cold.route(b, slots)
 		for _, i := range list {
 			slot, _ := partition.FixedSlot(r.hot.router, int(b.Key[i]))
 			slots[i] = r.hot.slot(slot)
 		}
 	default:
-		if r.othersFixed {
-			r.others.route(b, slots)
+		if r.coldFixed {
+			r.cold.route(b, slots)
 		}
 		r.each(b, list, func(part *partition.Batch, from, to int, hot bool) {
 			switch {
 			case hot:
 				r.hot.route(part, slots[from:to])
-			case !r.othersFixed:
-				r.others.route(part, slots[from:to])
+			case !r.coldFixed:
+				r.cold.route(part, slots[from:to])
 			}
 		})
 	}
 }
 
-func (s *side) route(b *partition.Batch, slots []int32) {
+func (s *subRouter) route(b *partition.Batch, slots []int32) {
 	s.router.Route(b, slots)
-	if !s.same() {
+	if !s.isIdentity() {
 		for i, slot := range slots {
 			slots[i] = s.slot(slot)
 		}
@@ -216,12 +216,12 @@ func (s *side) route(b *partition.Batch, slots []int32) {
 }
 
 // isIdentity reports whether the router's slots need no conversion.
-func (s *side) same() bool { return s.first == 0 && s.slots == s.topic }
+func (s *subRouter) isIdentity() bool { return s.firstOffset == 0 && s.slots == s.firstTopicSlots }
 
 // RouteKey implements [partition.KeyRouter]. Only detection can make a key outside the table hot.
 func (r *isolatedRouter) RouteKey(key []byte, b *partition.Batch) int32 {
-	s := &r.others
-	if key != nil && r.now.isHot(key, b) {
+	s := &r.cold
+	if key != nil && r.classifier.isHot(key, b) {
 		s = &r.hot
 	}
 	slot := s.router.(partition.KeyRouter).RouteKey(key, b)
@@ -234,8 +234,8 @@ func (r *isolatedRouter) RouteKey(key []byte, b *partition.Batch) int32 {
 // Inherit implements [partition.StatefulRouter].
 func (r *isolatedRouter) Inherit(from partition.Router) {
 	if before, ok := from.(*isolatedRouter); ok {
-		passOn(before.now, r.now)
-		partition.TransferState(before.others.router, r.others.router)
+		transferDetector(before.classifier, r.classifier)
+		partition.TransferState(before.cold.router, r.cold.router)
 		partition.TransferState(before.hot.router, r.hot.router)
 	}
 }
@@ -245,12 +245,12 @@ func (r *isolatedRouter) Splits(key int) bool {
 	switch k := int32(key); {
 	case r.online:
 		return true
-	case r.always.has(k) != 0:
+	case r.alwaysHot.has(k) != 0:
 		return partition.SplitsKey(r.hot.router, key)
-	case r.ever.set.has(k) != 0:
+	case r.everHot.set.has(k) != 0:
 		return true
 	}
-	return partition.SplitsKey(r.others.router, key)
+	return partition.SplitsKey(r.cold.router, key)
 }
 
 // Fixed implements [partition.FixedRouter].
@@ -259,40 +259,40 @@ func (r *isolatedRouter) Fixed(key int) (slot int32, ok bool) {
 		return 0, false
 	}
 	k := int32(key)
-	isHot := r.always.has(k) != 0
+	isHot := r.alwaysHot.has(k) != 0
 	switch {
 	case isHot && r.hotSlots != nil:
-		return r.hotSlots[r.ever.of(k)], true
-	case isHot || r.ever.set.has(k) != 0:
+		return r.hotSlots[r.everHot.rank(k)], true
+	case isHot || r.everHot.set.has(k) != 0:
 		return 0, false
 	}
-	slot, ok = partition.FixedSlot(r.others.router, key)
-	return r.others.slot(slot), ok
+	slot, ok = partition.FixedSlot(r.cold.router, key)
+	return r.cold.slot(slot), ok
 }
 
 // Layout implements [partition.LayoutRouter].
 func (r *isolatedRouter) Layout() partition.Layout { return r.layout }
 
 // A roundRobinKeyRouter assigns each key of a set to partition rank mod partitions.
-type turnsRouter struct {
-	number     numbering
+type roundRobinKeyRouter struct {
+	keys       rankedSet
 	partitions int32
 }
 
-func newTurns(number numbering, partitions int) *turnsRouter {
-	return &turnsRouter{number, int32(partitions)}
+func newRoundRobinKeyRouter(number rankedSet, partitions int) *roundRobinKeyRouter {
+	return &roundRobinKeyRouter{number, int32(partitions)}
 }
 
-func (r *turnsRouter) Route(b *partition.Batch, slots []int32) {
+func (r *roundRobinKeyRouter) Route(b *partition.Batch, slots []int32) {
 	for i, k := range b.Key {
-		slots[i] = r.number.of(k) % r.partitions
+		slots[i] = r.keys.rank(k) % r.partitions
 	}
 }
 
 // Splits implements [partition.Splitter].
-func (r *turnsRouter) Splits(int) bool { return false }
+func (r *roundRobinKeyRouter) Splits(int) bool { return false }
 
 // Fixed implements [partition.FixedRouter].
-func (r *turnsRouter) Fixed(key int) (slot int32, ok bool) {
-	return r.number.of(int32(key)) % r.partitions, true
+func (r *roundRobinKeyRouter) Fixed(key int) (slot int32, ok bool) {
+	return r.keys.rank(int32(key)) % r.partitions, true
 }

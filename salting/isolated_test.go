@@ -37,7 +37,7 @@ func TestIsolatedKeysHaveTheLastPartitions(t *testing.T) {
 	}
 }
 
-func TestIsolatedKeysTakeTurns(t *testing.T) {
+func TestIsolatedRoundRobin(t *testing.T) {
 	isolated := salting.Isolated{Hot: hotkeys.List(3, 500, 7, 8, 9), Partitions: 2, RoundRobin: true}
 	r := build(t, isolated.Builder(plain(t, "java")), users(t, 501), 6)
 	if got, want := route(r, batch(3, 7, 8, 9, 500, 3)), []int32{4, 5, 4, 5, 4, 4}; !slices.Equal(got, want) {
@@ -92,7 +92,7 @@ func TestSaltedWithinIsolated(t *testing.T) {
 }
 
 // Stateful sub-routers must behave as if each received only its own records.
-func TestIsolatedSidesSeeTheirOwnRecordsOnly(t *testing.T) {
+func TestIsolatedSubRoutersAreIndependent(t *testing.T) {
 	keys := users(t, 40)
 	two := salting.TwoChoices{Client: client(t, "java"), Unkeyed: partition.StickyPerBytes(), Seed: 3}.Builder()
 	key := plain(t, "java")
@@ -130,7 +130,7 @@ func TestIsolatedSidesSeeTheirOwnRecordsOnly(t *testing.T) {
 	})
 }
 
-func TestIsolatedRefuses(t *testing.T) {
+func TestIsolatedErrors(t *testing.T) {
 	good := salting.Isolated{Hot: hotkeys.List(0), Partitions: 2}
 	for want, change := range map[string]func(s *salting.Isolated){
 		"no hot keys are configured":       func(s *salting.Isolated) { s.Hot = nil },

@@ -43,18 +43,18 @@ func (l LagChoices) Builder() partition.Builder {
 
 // A lagRouter implements [LagChoices].
 type lagRouter[P narrowInt] struct {
-	*choosingRouter[P]
+	*twoChoicesRouter[P]
 	LagChoices
-	lag    []int64
-	before []int64 // copy of sent at the last poll
+	lag        []int64
+	sentAtPoll []int64 // copy of sent at the last poll
 }
 
 func newLagChoices[P narrowInt](l LagChoices, keys *partition.KeyTable, n int) (partition.Router, error) {
-	choosing, err := newChoosing[P]("lag-choices", l.TwoChoices, keys, n)
+	base, err := newTwoChoicesRouter[P]("lag-choices", l.TwoChoices, keys, n)
 	if err != nil {
 		return nil, err
 	}
-	return &lagRouter[P]{choosingRouter: choosing, LagChoices: l, lag: make([]int64, n)}, nil
+	return &lagRouter[P]{twoChoicesRouter: base, LagChoices: l, lag: make([]int64, n)}, nil
 }
 
 // LagTiming implements [partition.LagObserver].
@@ -63,7 +63,7 @@ func (r *lagRouter[P]) LagTiming() (every, delay int64) { return r.Interval, r.D
 // ObserveLag implements [partition.LagObserver].
 func (r *lagRouter[P]) ObserveLag(_ int64, lag []int64) {
 	copy(r.lag, lag)
-	r.before = append(r.before[:0], r.sent...)
+	r.sentAtPoll = append(r.sentAtPoll[:0], r.sent...)
 }
 
 // Inherit implements [partition.StatefulRouter]. The last lag data remains in use until the next
@@ -77,7 +77,7 @@ func (r *lagRouter[P]) Inherit(from partition.Router) {
 func (r *lagRouter[P]) observed() []int64 { return r.lag }
 
 func (r *lagRouter[P]) Route(b *partition.Batch, slots []int32) {
-	r.meet(lastSource(b))
+	r.growProducers(lastSource(b))
 	keys := b.Key
 	slots = slots[:len(keys)]
 	for i, k := range keys {
@@ -94,8 +94,8 @@ func (r *lagRouter[P]) choose(c choices[P], source int) int32 {
 	from := source * r.n
 	first, second := r.lag[c.first], r.lag[c.second]
 	if r.AddOwn {
-		first += r.since(from + int(c.first))
-		second += r.since(from + int(c.second))
+		first += r.sentSincePoll(from + int(c.first))
+		second += r.sentSincePoll(from + int(c.second))
 	}
 	switch {
 	case first < second:
@@ -106,9 +106,9 @@ func (r *lagRouter[P]) choose(c choices[P], source int) int32 {
 	return c.choose(r.sent, from)
 }
 
-func (r *lagRouter[P]) since(at int) int64 {
-	if at < len(r.before) {
-		return r.sent[at] - r.before[at]
+func (r *lagRouter[P]) sentSincePoll(at int) int64 {
+	if at < len(r.sentAtPoll) {
+		return r.sent[at] - r.sentAtPoll[at]
 	}
 	return r.sent[at]
 }
@@ -116,7 +116,7 @@ func (r *lagRouter[P]) since(at int) int64 {
 // RouteKey implements [partition.KeyRouter].
 func (r *lagRouter[P]) RouteKey(key []byte, b *partition.Batch) int32 {
 	source := sourceOf(b, 0)
-	r.meet(source)
+	r.growProducers(source)
 	c, ok := r.choicesOf(key, b)
 	if !ok {
 		return -1

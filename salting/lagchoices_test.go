@@ -38,9 +38,9 @@ func TestLagChoicesByHand(t *testing.T) {
 			t.Errorf("AddOwn %v: got %v, want %v", row.addOwn, got, row.want)
 		}
 		// The lag data survives a resize, so partition 1 is still preferred.
-		heir := build(t, l.Builder(), table(t, "01", "02"), 4)
-		partition.TransferState(r, heir)
-		if got := route(heir, batch(0)); got[0] != 1 {
+		resized := build(t, l.Builder(), table(t, "01", "02"), 4)
+		partition.TransferState(r, resized)
+		if got := route(resized, batch(0)); got[0] != 1 {
 			t.Errorf("after the resize: got %v, want partition 1", got)
 		}
 	}

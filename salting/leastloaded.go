@@ -18,40 +18,40 @@ func (l LeastLoaded) Builder() partition.Builder {
 		if err := partition.CheckCount(partitions); err != nil {
 			return nil, err
 		}
-		return &leastRouter{LeastLoaded: l, n: partitions}, nil
+		return &leastLoadedRouter{LeastLoaded: l, n: partitions}, nil
 	}
 }
 
-type leastRouter struct {
+type leastLoadedRouter struct {
 	LeastLoaded
-	n       int
-	sent    []int64  // records by producer and partition
-	valleys []valley // by producer
+	n        int
+	sent     []int64      // records by producer and partition
+	trackers []minTracker // by producer
 }
 
-func (r *leastRouter) Route(b *partition.Batch, slots []int32) {
+func (r *leastLoadedRouter) Route(b *partition.Batch, slots []int32) {
 	for i := range slots[:b.Len()] {
 		slots[i] = r.place(b, i)
 	}
 }
 
-func (r *leastRouter) place(b *partition.Batch, i int) int32 {
+func (r *leastLoadedRouter) place(b *partition.Batch, i int) int32 {
 	source := 0
 	if !r.Global {
 		source = sourceOf(b, i)
 	}
-	for source >= len(r.valleys) {
-		r.valleys = append(r.valleys, valley{})
+	for source >= len(r.trackers) {
+		r.trackers = append(r.trackers, minTracker{})
 		r.sent = append(r.sent, make([]int64, r.n)...)
 	}
 	counts := r.sent[source*r.n : (source+1)*r.n]
-	slot := r.valleys[source].lowest(counts)
+	slot := r.trackers[source].lowest(counts)
 	counts[slot]++
 	return slot
 }
 
 // RouteKey implements [partition.KeyRouter].
-func (r *leastRouter) RouteKey(_ []byte, b *partition.Batch) int32 { return r.place(b, 0) }
+func (r *leastLoadedRouter) RouteKey(_ []byte, b *partition.Batch) int32 { return r.place(b, 0) }
 
 // Splits implements [partition.Splitter].
-func (r *leastRouter) Splits(int) bool { return r.n > 1 }
+func (r *leastLoadedRouter) Splits(int) bool { return r.n > 1 }

@@ -29,7 +29,7 @@ func bursting() *partition.Batch {
 }
 
 // user-0 must be salted exactly while the detector reports it as hot. Other keys must never move.
-func TestDetectedKeysAreSaltedForATime(t *testing.T) {
+func TestSaltedWithDetection(t *testing.T) {
 	const n = 12
 	java := client(t, "java")
 	keys := users(t, 10)
@@ -70,7 +70,7 @@ func TestDetectedKeysAreSaltedForATime(t *testing.T) {
 }
 
 // Only hot records may use the dedicated partitions.
-func TestDetectedKeysAreIsolatedForATime(t *testing.T) {
+func TestIsolatedWithDetection(t *testing.T) {
 	var on, off int64
 	s := salting.Isolated{Partitions: 3, Detect: hotkeys.Threshold{
 		Rate: 100, Window: 10 * second, Counters: 50, OnTransition: func(s hotkeys.Transition) {
@@ -94,7 +94,7 @@ func TestDetectedKeysAreIsolatedForATime(t *testing.T) {
 }
 
 // A hot key must stay hot when partitions are added.
-func TestHeirsGoOn(t *testing.T) {
+func TestDetectionSurvivesResize(t *testing.T) {
 	b := bursting()
 	half := slices.IndexFunc(b.Time, func(at int64) bool { return at >= 30*second })
 	first, second := b.Part(0, half), b.Part(half, half+20)
@@ -109,13 +109,13 @@ func TestHeirsGoOn(t *testing.T) {
 	} {
 		before := build(t, builder, keys, 12)
 		route(before, &first)
-		heir, fresh := build(t, builder, keys, 24), build(t, builder, keys, 24)
-		partition.TransferState(before, heir)
-		if slices.Equal(route(heir, &second), route(fresh, &second)) {
+		resized, fresh := build(t, builder, keys, 24), build(t, builder, keys, 24)
+		partition.TransferState(before, resized)
+		if slices.Equal(route(resized, &second), route(fresh, &second)) {
 			t.Errorf("%s: TransferState had no effect", name)
 		}
 		reached := map[int32]bool{}
-		for i, slot := range route(heir, &second) {
+		for i, slot := range route(resized, &second) {
 			if second.Key[i] == 0 {
 				reached[slot] = true
 			}
@@ -126,7 +126,7 @@ func TestHeirsGoOn(t *testing.T) {
 	}
 }
 
-func TestOnlineRefuses(t *testing.T) {
+func TestDetectionErrors(t *testing.T) {
 	java, keys := plain(t, "java"), users(t, 3)
 	detect := hotkeys.Threshold{Rate: 100, Window: 10e9, Counters: 50}
 	whole, err := partition.ParseKeyEncoding("int64")

@@ -123,7 +123,7 @@ func routeReference(t testing.TB, build partition.Builder, keys *partition.KeyTa
 
 // routeCounting routes a stream from five producers and returns the largest load. It calls visit,
 // if not nil, for each record.
-func routeCounting(t testing.TB, build partition.Builder, keys *partition.KeyTable, stream []int32, n int, see func(key, slot int32)) (maximum int) {
+func routeCounting(t testing.TB, build partition.Builder, keys *partition.KeyTable, stream []int32, n int, visit func(key, slot int32)) (maximum int) {
 	t.Helper()
 	r, err := build(keys, n)
 	if err != nil {
@@ -143,8 +143,8 @@ func routeCounting(t testing.TB, build partition.Builder, keys *partition.KeyTab
 		r.Route(&b, slots[:len(b.Key)])
 		for i, slot := range slots[:len(b.Key)] {
 			loads[slot]++
-			if see != nil {
-				see(b.Key[i], slot)
+			if visit != nil {
+				visit(b.Key[i], slot)
 			}
 		}
 	}

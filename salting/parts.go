@@ -3,36 +3,36 @@ package salting
 import "github.com/keyspread/keyspread/partition"
 
 // A partsRouter is a router that supports [Parts].
-type parted interface {
-	parts(key int) (slots []int32, of int)
+type partsRouter interface {
+	parts(key int) (slots []int32, available int)
 }
 
 // Parts returns the slot of each salt or candidate of a key, possibly with duplicates, and the
 // number of slots available to it. The list is empty if r does not split the key or the slots are
 // not fixed.
-func Parts(r partition.Router, key int) (slots []int32, of int) {
-	if p, ok := r.(parted); ok {
+func Parts(r partition.Router, key int) (slots []int32, available int) {
+	if p, ok := r.(partsRouter); ok {
 		return p.parts(key)
 	}
 	return nil, 0
 }
 
-func (r *saltedRouter) parts(key int) (slots []int32, of int) {
-	if r.ever.set.has(int32(key)) == 0 {
+func (r *saltedRouter) parts(key int) (slots []int32, available int) {
+	if r.everHot.set.has(int32(key)) == 0 {
 		return nil, 0
 	}
-	first := r.first + r.ever.of(int32(key))*int32(r.Salts)
+	first := r.first + r.everHot.rank(int32(key))*int32(r.Salts)
 	for salt := range int32(r.Salts) {
-		asked := first + salt
+		index := first + salt
 		if r.Place == Placed {
-			asked = int32(key)
+			index = int32(key)
 		}
-		slot, ok := partition.FixedSlot(r.wrapped, int(asked))
+		slot, ok := partition.FixedSlot(r.wrapped, int(index))
 		if !ok {
 			return nil, 0
 		}
 		if r.Place == Placed {
-			slot = after(r.layout, slot, salt)
+			slot = offsetSlot(r.layout, slot, salt)
 		}
 		slots = append(slots, slot)
 	}
@@ -40,14 +40,14 @@ func (r *saltedRouter) parts(key int) (slots []int32, of int) {
 }
 
 // parts returns the slot of each salt if the key has ever been detected as hot.
-func (r *onlineRouter) parts(key int) (slots []int32, of int) {
-	if !r.fixed || r.ever.has(int32(key)) == 0 {
+func (r *onlineRouter) parts(key int) (slots []int32, available int) {
+	if !r.fixed || r.everHot.has(int32(key)) == 0 {
 		return nil, 0
 	}
 	home, _ := partition.FixedSlot(r.wrapped, key)
 	one := partition.Batch{Time: make([]int64, 1), Key: []int32{int32(key)}}
 	for salt := range int32(r.Salts) {
-		slot := after(r.layout, home, salt)
+		slot := offsetSlot(r.layout, home, salt)
 		if r.Place == Hashed {
 			slot = r.place(r.keys.Key(key), salt, &one)
 		}
@@ -56,7 +56,7 @@ func (r *onlineRouter) parts(key int) (slots []int32, of int) {
 	return slots, r.layout[0].Partitions
 }
 
-func (r *choosingRouter[P]) parts(key int) (slots []int32, of int) {
+func (r *twoChoicesRouter[P]) parts(key int) (slots []int32, available int) {
 	c := r.choices[key+1]
 	if c.first < 0 {
 		return nil, 0
@@ -65,14 +65,14 @@ func (r *choosingRouter[P]) parts(key int) (slots []int32, of int) {
 }
 
 // parts uses the hot router for keys that are ever hot, and the cold router otherwise.
-func (r *isolatedRouter) parts(key int) (slots []int32, of int) {
-	s := &r.others
-	if slots, _ := Parts(r.hot.router, key); r.ever.set.has(int32(key)) != 0 || r.online && len(slots) > 0 {
+func (r *isolatedRouter) parts(key int) (slots []int32, available int) {
+	s := &r.cold
+	if slots, _ := Parts(r.hot.router, key); r.everHot.set.has(int32(key)) != 0 || r.online && len(slots) > 0 {
 		s = &r.hot
 	}
-	slots, of = Parts(s.router, key)
+	slots, available = Parts(s.router, key)
 	for i, slot := range slots {
 		slots[i] = s.slot(slot)
 	}
-	return slots, of
+	return slots, available
 }

@@ -25,9 +25,9 @@ func TestParts(t *testing.T) {
 	onlinePlaced.Place = salting.Placed
 	always := salting.Salted{Detect: hotkeys.Always{}, Salts: 8, Choose: salting.ByRoundRobin}
 	for name, row := range map[string]struct {
-		builder partition.Builder
-		parts   int // expected for user-8831
-		of      int
+		builder   partition.Builder
+		parts     int // expected for user-8831
+		available int
 	}{
 		"salted":              {salted.Builder(plain), 8, n},
 		"placed":              {placed.Builder(plain), 8, n},
@@ -43,9 +43,9 @@ func TestParts(t *testing.T) {
 		if strings.Contains(name, "detected") {
 			route(r, batch(repeat(0, 64)...))
 		}
-		slots, of := salting.Parts(r, 0)
-		if len(slots) != row.parts || of != row.of {
-			t.Errorf("%s: parts %v of %d, want %d of %d", name, slots, of, row.parts, row.of)
+		slots, available := salting.Parts(r, 0)
+		if len(slots) != row.parts || available != row.available {
+			t.Errorf("%s: parts %v of %d, want %d of %d", name, slots, available, row.parts, row.available)
 		}
 		if row.parts == 0 {
 			continue

@@ -17,13 +17,13 @@ func compositions(t testing.TB, hot hotkeys.Source) map[string]partition.Builder
 	key := partition.NewMapping(librdkafka, partition.DefaultUnkeyed(librdkafka))
 	two := salting.TwoChoices{Client: librdkafka, Unkeyed: partition.DefaultUnkeyed(librdkafka), Seed: 3}.Builder()
 	random := salting.Salted{Hot: hot, Salts: 3, Seed: 9}
-	turns := salting.Salted{Hot: hot, Salts: 4, Choose: salting.ByRoundRobin, Place: salting.Placed}
+	nextSalt := salting.Salted{Hot: hot, Salts: 4, Choose: salting.ByRoundRobin, Place: salting.Placed}
 	record := salting.Salted{Hot: hot, Salts: 5, Choose: salting.ByRecord}
 	isolated := salting.Isolated{Hot: hot, Partitions: 2}
 	own := salting.Isolated{Hot: hot, Partitions: 3, OwnTopic: true, RoundRobin: true}
-	head := func(way salting.HeadPolicy, rates []float64, window int64) partition.Builder {
+	head := func(policy salting.HeadPolicy, rates []float64, window int64) partition.Builder {
 		return salting.Heads{
-			Client: librdkafka, Unkeyed: partition.DefaultUnkeyed(librdkafka), Policy: way, Share: .1, Rates: rates, Window: window, Seed: 3,
+			Client: librdkafka, Unkeyed: partition.DefaultUnkeyed(librdkafka), Policy: policy, Share: .1, Rates: rates, Window: window, Seed: 3,
 		}.Builder()
 	}
 	// One record or two in the window make a key hot.
@@ -31,14 +31,14 @@ func compositions(t testing.TB, hot hotkeys.Source) map[string]partition.Builder
 	online := func(choose salting.Choice, place salting.Place) salting.Salted {
 		return salting.Salted{Detect: detect, Salts: 3, Choose: choose, Place: place, Seed: 9}
 	}
-	apart := salting.Isolated{Detect: detect, Partitions: 2}
-	both := apart
+	dedicated := salting.Isolated{Detect: detect, Partitions: 2}
+	both := dedicated
 	both.Within = salting.Salted{Detect: hotkeys.Always{}, Salts: 4, Place: salting.Placed}.Builder(key)
 	within := isolated
-	within.Within = turns.Builder(key)
+	within.Within = nextSalt.Builder(key)
 	return map[string]partition.Builder{
 		"salted, random":          random.Builder(key),
-		"salted, round robin":     turns.Builder(key),
+		"salted, round robin":     nextSalt.Builder(key),
 		"salted, by record":       record.Builder(key),
 		"isolated":                isolated.Builder(key),
 		"own topic":               own.Builder(key),
@@ -51,8 +51,8 @@ func compositions(t testing.TB, hot hotkeys.Source) map[string]partition.Builder
 		"salted, detected":        online(salting.ByRandom, salting.Hashed).Builder(key),
 		"placed, detected":        online(salting.ByRoundRobin, salting.Placed).Builder(key),
 		"detected over two":       online(salting.ByRoundRobin, salting.Hashed).Builder(two),
-		"isolated, detected":      apart.Builder(key),
-		"isolated two, detected":  apart.Builder(two),
+		"isolated, detected":      dedicated.Builder(key),
+		"isolated two, detected":  dedicated.Builder(two),
 		"both, detected":          both.Builder(key),
 		"detected over isolated":  online(salting.ByRecord, salting.Hashed).Builder(isolated.Builder(key)),
 		"lag choices":             salting.LagChoices{TwoChoices: salting.TwoChoices{Client: librdkafka, Unkeyed: partition.DefaultUnkeyed(librdkafka), Seed: 3}, Interval: 1, AddOwn: true}.Builder(),
@@ -62,9 +62,9 @@ func compositions(t testing.TB, hot hotkeys.Source) map[string]partition.Builder
 		"two choices in isolated": isolated.Builder(two),
 		"salted over two choices": random.Builder(two),
 		"salted over isolated":    record.Builder(isolated.Builder(key)),
-		"salted over salted":      random.Builder(turns.Builder(key)),
+		"salted over salted":      random.Builder(nextSalt.Builder(key)),
 		"isolated over own topic": isolated.Builder(own.Builder(key)),
-		"placed over own topic":   turns.Builder(own.Builder(key)),
+		"placed over own topic":   nextSalt.Builder(own.Builder(key)),
 	}
 }
 
@@ -82,16 +82,16 @@ func TestBatchesAndSplits(t *testing.T) {
 				builder := compositions(tt, source)[name]
 				n := rapid.IntRange(4, 9).Draw(t, "partitions")
 				b := stream(t)
-				make1 := func() partition.Router {
+				newRouter := func() partition.Router {
 					r, err := builder(keys, n)
 					if err != nil {
 						t.Fatal(err)
 					}
 					return r
 				}
-				r := make1()
+				r := newRouter()
 				want := route(r, b)
-				cut, got := make1(), make([]int32, b.Len())
+				cut, got := newRouter(), make([]int32, b.Len())
 				for from := 0; from < b.Len(); {
 					to := min(from+rapid.IntRange(1, 60).Draw(t, "length"), b.Len())
 					part := b.Part(from, to)
@@ -102,7 +102,7 @@ func TestBatchesAndSplits(t *testing.T) {
 					t.Fatalf("cut into batches: %v, want %v", got, want)
 				}
 				// Omitting the records of fixed keys must not affect other records.
-				alone := make1()
+				alone := newRouter()
 				for i, k := range b.Key {
 					if k != partition.NullKey {
 						if slot, ok := partition.FixedSlot(alone, int(k)); ok {
@@ -138,7 +138,7 @@ func TestBatchesAndSplits(t *testing.T) {
 }
 
 // RouteKey must place a key outside the table as Route would if the table contained it.
-func TestUnknownKeysGoWhereTheyWouldBeCold(t *testing.T) {
+func TestRouteKeyMatchesRoute(t *testing.T) {
 	known, all := users(t, 10), users(t, 200)
 	for name, builder := range compositions(t, hotkeys.List(2, 5)) {
 		r, want := build(t, builder, known, 9), build(t, builder, all, 9)

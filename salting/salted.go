@@ -82,16 +82,16 @@ func (s Salted) Builder(wrapped partition.Builder) partition.Builder {
 		if s.Detect != nil {
 			return s.online(wrapped, keys, partitions)
 		}
-		hot, _, err := ever(s.Hot, keys.Len())
+		hot, _, err := knownHotKeys(s.Hot, keys.Len())
 		if err != nil {
 			return nil, err
 		}
 		r := &saltedRouter{
-			Salted: s,
-			now:    newHotSet(s.Hot, keys.Len()),
-			ever:   newNumbering(newKeySet(keys.Len(), hot...)),
-			hot:    len(hot),
-			first:  int32(keys.Len()),
+			Salted:     s,
+			classifier: newScheduledClassifier(s.Hot, keys.Len()),
+			everHot:    newRankedSet(newKeySet(keys.Len(), hot...)),
+			hot:        len(hot),
+			first:      int32(keys.Len()),
 		}
 		table := keys
 		if s.Place == Hashed {
@@ -107,10 +107,10 @@ func (s Salted) Builder(wrapped partition.Builder) partition.Builder {
 	}
 }
 
-func (s Salted) temperature() temperature { return temperature{s.Hot, s.Detect} }
+func (s Salted) hotKeyConfig() hotKeyConfig { return hotKeyConfig{s.Hot, s.Detect} }
 
 func (s Salted) check() error {
-	if err := s.temperature().check(); err != nil {
+	if err := s.hotKeyConfig().check(); err != nil {
 		return fmt.Errorf("salted: %w", err)
 	}
 	switch {
@@ -127,7 +127,7 @@ func (s Salted) check() error {
 // extend returns a copy of the key table with every salted variant of each hot key appended.
 func (s Salted) extend(keys *partition.KeyTable, hot []int32) (*partition.KeyTable, error) {
 	if keys.Redacted() != nil {
-		return nil, errHidden
+		return nil, errRedacted
 	}
 	if len(hot)*s.Salts > partition.MaxKeys-keys.Len() {
 		return nil, fmt.Errorf("%d salts for each of %d hot keys exceed the key table limit", s.Salts, len(hot))
@@ -152,7 +152,7 @@ func (s Salted) extend(keys *partition.KeyTable, hot []int32) (*partition.KeyTab
 	return table, nil
 }
 
-var errHidden = errors.New("salted: cannot append a salt to redacted keys; use placed salts or a file made without --redact")
+var errRedacted = errors.New("salted: cannot append a salt to redacted keys; use placed salts or a file made without --redact")
 
 func (s Salted) salted(key []byte, salt int) ([]byte, error) {
 	if key == nil {
@@ -167,27 +167,27 @@ func (s Salted) salted(key []byte, salt int) ([]byte, error) {
 }
 
 // A saltChoice holds a hot key's rank in everHot and the salt chosen for one record.
-type choice struct{ number, salt int32 }
+type saltChoice struct{ rank, salt int32 }
 
 // A saltedRouter implements [Salted] for known hot keys.
 type saltedRouter struct {
 	Salted
-	wrapped partition.Router
-	layout  partition.Layout
-	now     heat
-	ever    numbering // keys that are hot at some time
-	hot     int       // size of everHot
-	first   int32     // index of the first salted key in the wrapped router's table
+	wrapped    partition.Router
+	layout     partition.Layout
+	classifier hotKeyClassifier
+	everHot    rankedSet // keys that are hot at some time
+	hot        int       // size of everHot
+	first      int32     // index of the first salted key in the wrapped router's table
 
-	turns []uint16 // round-robin position by producer and hot key
+	nextSalt []uint16 // round-robin position by producer and hot key
 
 	salted  partition.Batch // scratch
 	keys    []int32         // scratch
-	choices []choice        // scratch
+	choices []saltChoice    // scratch
 }
 
 func (r *saltedRouter) Route(b *partition.Batch, slots []int32) {
-	list := r.now.mark(b)
+	list := r.classifier.hotRecords(b)
 	if len(list) == 0 {
 		r.wrapped.Route(b, slots)
 		return
@@ -196,14 +196,14 @@ func (r *saltedRouter) Route(b *partition.Batch, slots []int32) {
 	if r.Place == Placed {
 		r.wrapped.Route(b, slots)
 		for j, i := range list {
-			slots[i] = after(r.layout, slots[i], choices[j].salt)
+			slots[i] = offsetSlot(r.layout, slots[i], choices[j].salt)
 		}
 		return
 	}
 	r.keys = append(r.keys[:0], b.Key...)
 	for j, i := range list {
 		c := choices[j]
-		r.keys[i] = r.first + c.number*int32(r.Salts) + c.salt
+		r.keys[i] = r.first + c.rank*int32(r.Salts) + c.salt
 	}
 	r.salted = *b
 	r.salted.Key, r.salted.Entity = r.keys, b.Entities()
@@ -211,18 +211,18 @@ func (r *saltedRouter) Route(b *partition.Batch, slots []int32) {
 }
 
 // choose selects a salt for each record index in list.
-func (r *saltedRouter) choose(b *partition.Batch, list []int32) []choice {
+func (r *saltedRouter) choose(b *partition.Batch, list []int32) []saltChoice {
 	if len(r.choices) < len(list) {
-		r.choices = make([]choice, b.Len())
+		r.choices = make([]saltChoice, b.Len())
 	}
 	choices := r.choices[:len(list)]
 	if r.Choose == ByRoundRobin {
-		r.take(b, list, choices)
+		r.chooseRoundRobin(b, list, choices)
 		return choices
 	}
 	d := r.draws(b)
 	for j, i := range list {
-		choices[j] = choice{r.ever.of(b.Key[i]), d.salt(b.First + int(i))}
+		choices[j] = saltChoice{r.everHot.rank(b.Key[i]), d.salt(b.First + int(i))}
 	}
 	return choices
 }
@@ -242,24 +242,24 @@ func (d saltDraws) salt(index int) int32 {
 	return int32(hi)
 }
 
-func (r *saltedRouter) take(b *partition.Batch, list []int32, choices []choice) {
+func (r *saltedRouter) chooseRoundRobin(b *partition.Batch, list []int32, choices []saltChoice) {
 	last := lastSource(b)
-	for len(r.turns) < (last+1)*r.hot {
-		r.turns = append(r.turns, make([]uint16, r.hot)...)
+	for len(r.nextSalt) < (last+1)*r.hot {
+		r.nextSalt = append(r.nextSalt, make([]uint16, r.hot)...)
 	}
-	turns, salts := r.turns, r.Salts
+	nextSalt, salts := r.nextSalt, r.Salts
 	for j, i := range list {
-		number := r.ever.of(b.Key[i])
+		number := r.everHot.rank(b.Key[i])
 		at := int(number)
 		if b.Source != nil {
 			at += int(b.Source[i]) * r.hot
 		}
-		salt := turns[at]
-		choices[j] = choice{number, int32(salt)}
+		salt := nextSalt[at]
+		choices[j] = saltChoice{number, int32(salt)}
 		if salt++; int(salt) == salts {
 			salt = 0
 		}
-		turns[at] = salt
+		nextSalt[at] = salt
 	}
 }
 
@@ -270,12 +270,12 @@ func (r *saltedRouter) RouteKey(key []byte, b *partition.Batch) int32 {
 
 // Splits implements [partition.Splitter].
 func (r *saltedRouter) Splits(key int) bool {
-	return r.ever.set.has(int32(key)) != 0 || partition.SplitsKey(r.wrapped, key)
+	return r.everHot.set.has(int32(key)) != 0 || partition.SplitsKey(r.wrapped, key)
 }
 
 // Fixed implements [partition.FixedRouter].
 func (r *saltedRouter) Fixed(key int) (slot int32, ok bool) {
-	if r.ever.set.has(int32(key)) != 0 {
+	if r.everHot.set.has(int32(key)) != 0 {
 		return 0, false
 	}
 	return partition.FixedSlot(r.wrapped, key)
@@ -285,7 +285,7 @@ func (r *saltedRouter) Fixed(key int) (slot int32, ok bool) {
 func (r *saltedRouter) Layout() partition.Layout { return r.layout }
 
 // offsetSlot returns slot + salt, wrapping around within the slot's topic.
-func after(l partition.Layout, slot, salt int32) int32 {
+func offsetSlot(l partition.Layout, slot, salt int32) int32 {
 	topic := 0
 	start := int32(0)
 	for slot-start >= int32(l[topic].Partitions) {

@@ -10,23 +10,23 @@ import (
 // they are routed by RouteKey.
 type onlineRouter struct {
 	Salted
-	keys    *partition.KeyTable
-	wrapped partition.KeyRouter
-	layout  partition.Layout
-	now     heat
-	turns   map[turn]int32 // round-robin positions
-	ever    keySet         // keys detected as hot so far
+	keys       *partition.KeyTable
+	wrapped    partition.KeyRouter
+	layout     partition.Layout
+	classifier hotKeyClassifier
+	nextSalt   map[producerKey]int32 // round-robin positions
+	everHot    keySet                // keys detected as hot so far
 
 	// fixed means that hot records do not affect the wrapped router's state. It can then route a
 	// whole batch, and the slots of hot records are overwritten afterwards.
 	fixed bool
 
-	runner
+	runSplitter
 	key []byte          // scratch
 	one partition.Batch // scratch
 }
 
-type turn struct {
+type producerKey struct {
 	key    uint64
 	source int
 }
@@ -34,7 +34,7 @@ type turn struct {
 func (s Salted) online(wrapped partition.Builder, keys *partition.KeyTable, partitions int) (partition.Router, error) {
 	if s.Place == Hashed {
 		if keys.Redacted() != nil {
-			return nil, errHidden
+			return nil, errRedacted
 		}
 		for i := range keys.Len() { // Use the first non-null key to check that the encoding allows salts.
 			if key := keys.Key(i); key != nil {
@@ -49,18 +49,18 @@ func (s Salted) online(wrapped partition.Builder, keys *partition.KeyTable, part
 	if err != nil {
 		return nil, err
 	}
-	open, ok := router.(partition.KeyRouter)
+	keyRouter, ok := router.(partition.KeyRouter)
 	if !ok {
 		return nil, errors.New("salted: hot key detection requires the wrapped router to be a partition.KeyRouter")
 	}
 	return &onlineRouter{
-		Salted: s, keys: keys, wrapped: open, layout: partition.LayoutOf(router, partitions), now: s.temperature().heat(keys.Len()),
-		turns: make(map[turn]int32), ever: newKeySet(keys.Len()), fixed: allFixed(router, keys.Len()),
+		Salted: s, keys: keys, wrapped: keyRouter, layout: partition.LayoutOf(router, partitions), classifier: s.hotKeyConfig().classifier(keys.Len()),
+		nextSalt: make(map[producerKey]int32), everHot: newKeySet(keys.Len()), fixed: allFixed(router, keys.Len()),
 	}, nil
 }
 
 func (r *onlineRouter) Route(b *partition.Batch, slots []int32) {
-	list, d := r.now.mark(b), r.draws(b)
+	list, d := r.classifier.hotRecords(b), r.draws(b)
 	if len(list) == 0 || r.fixed || r.Place == Placed {
 		r.wrapped.Route(b, slots)
 	}
@@ -68,11 +68,11 @@ func (r *onlineRouter) Route(b *partition.Batch, slots []int32) {
 		return
 	}
 	for _, i := range list {
-		r.ever.add(b.Key[i])
+		r.everHot.add(b.Key[i])
 	}
 	if r.Place == Placed {
 		for _, i := range list {
-			slots[i] = after(r.layout, slots[i], r.salt(uint64(b.Key[i]), b, int(i), d))
+			slots[i] = offsetSlot(r.layout, slots[i], r.salt(uint64(b.Key[i]), b, int(i), d))
 		}
 		return
 	}
@@ -94,16 +94,16 @@ func (r *onlineRouter) salt(key uint64, b *partition.Batch, i int, d saltDraws) 
 	if r.Choose != ByRoundRobin {
 		return d.salt(b.First + i)
 	}
-	t := turn{key, sourceOf(b, i)}
-	salt := r.turns[t]
-	r.turns[t] = (salt + 1) % int32(r.Salts)
+	t := producerKey{key, sourceOf(b, i)}
+	salt := r.nextSalt[t]
+	r.nextSalt[t] = (salt + 1) % int32(r.Salts)
 	return salt
 }
 
 // place routes the salted key. It falls back to the original key if salting or routing fails.
 func (r *onlineRouter) place(key []byte, salt int32, one *partition.Batch) int32 {
 	one.Entity = one.Entities()
-	if salted, err := r.write(key, salt); err == nil && key != nil {
+	if salted, err := r.encode(key, salt); err == nil && key != nil {
 		if slot := r.wrapped.RouteKey(salted, one); slot >= 0 {
 			return slot
 		}
@@ -112,7 +112,7 @@ func (r *onlineRouter) place(key []byte, salt int32, one *partition.Batch) int32
 }
 
 // encode returns the salted key. The next call may reuse the slice.
-func (r *onlineRouter) write(key []byte, salt int32) ([]byte, error) {
+func (r *onlineRouter) encode(key []byte, salt int32) ([]byte, error) {
 	if r.Encoding == partition.Raw {
 		r.key = r.Codec.Append(r.key[:0], key, int(salt))
 		return r.key, nil
@@ -122,7 +122,7 @@ func (r *onlineRouter) write(key []byte, salt int32) ([]byte, error) {
 
 // RouteKey implements [partition.KeyRouter].
 func (r *onlineRouter) RouteKey(key []byte, b *partition.Batch) int32 {
-	if key == nil || !r.now.isHot(key, b) {
+	if key == nil || !r.classifier.isHot(key, b) {
 		return r.wrapped.RouteKey(key, b)
 	}
 	salt := r.salt(idOf(key), b, 0, r.draws(b))
@@ -134,7 +134,7 @@ func (r *onlineRouter) RouteKey(key []byte, b *partition.Batch) int32 {
 	if slot < 0 {
 		return slot
 	}
-	return after(r.layout, slot, salt)
+	return offsetSlot(r.layout, slot, salt)
 }
 
 // Splits implements [partition.Splitter]. Any key may become hot.
@@ -146,8 +146,8 @@ func (r *onlineRouter) Layout() partition.Layout { return r.layout }
 // Inherit implements [partition.StatefulRouter].
 func (r *onlineRouter) Inherit(from partition.Router) {
 	if before, ok := from.(*onlineRouter); ok {
-		passOn(before.now, r.now)
-		r.turns, r.ever = before.turns, before.ever
+		transferDetector(before.classifier, r.classifier)
+		r.nextSalt, r.everHot = before.nextSalt, before.everHot
 		partition.TransferState(before.wrapped, r.wrapped)
 	}
 }

@@ -87,7 +87,7 @@ func spread(slots []int32) (distinct, largest int) {
 
 // The expected partitions of user-8831#0 to #11 were computed with the Java client's murmur2 and
 // with CRC-32.
-func TestSaltedKeysLandWhereTheClientPutsThem(t *testing.T) {
+func TestSaltedKnownPartitions(t *testing.T) {
 	for _, row := range []struct {
 		client            string
 		n                 int
@@ -113,7 +113,7 @@ func TestSaltedKeysLandWhereTheClientPutsThem(t *testing.T) {
 
 // The busiest partition's share of a salted key is independent of volume, and more salts do not
 // always reduce it.
-func TestWK3(t *testing.T) {
+func TestLargestShareBySaltCount(t *testing.T) {
 	for name, shares := range map[string]map[int]string{
 		"java":       {2: "1/2", 3: "1/3", 4: "1/4", 6: "2/6", 8: "2/8", 12: "4/12", 16: "5/16", 24: "8/24", 48: "13/48", 96: "21/96"},
 		"librdkafka": {2: "2/2", 6: "3/6", 12: "5/12", 24: "7/24", 48: "15/48", 96: "22/96"},
@@ -217,7 +217,7 @@ func maxAtMost(n, k, c int) float64 {
 
 // This checks the formulas against known values, and then murmur2's placement of 2,000 salted keys
 // against the formulas.
-func TestSaltsReachAsManyPartitionsAsTheorySays(t *testing.T) {
+func TestSaltOccupancy(t *testing.T) {
 	for _, row := range []struct {
 		n, k int
 		want occupancy
@@ -306,7 +306,7 @@ func TestPlacedSaltsFollowTheKeysOwnPartition(t *testing.T) {
 	}
 }
 
-func TestOneSaltIsTheWrappedRouter(t *testing.T) {
+func TestOneSaltHasNoEffect(t *testing.T) {
 	keys := users(t, 50)
 	b := new(partition.Batch)
 	for i := range 2000 {
@@ -330,7 +330,7 @@ func TestOneSaltIsTheWrappedRouter(t *testing.T) {
 	}
 }
 
-func TestSaltsAreChosen(t *testing.T) {
+func TestSaltChoice(t *testing.T) {
 	const salts, records = 8, 80_000
 	keys := users(t, 3)
 	b := batch(repeat(1, records)...)
@@ -372,7 +372,7 @@ func TestSaltsAreChosen(t *testing.T) {
 	}
 }
 
-func TestSaltedRefuses(t *testing.T) {
+func TestSaltedErrors(t *testing.T) {
 	good := salting.Salted{Hot: hotkeys.List(0), Salts: 2}
 	for want, change := range map[string]func(s *salting.Salted){
 		"no hot keys are configured":       func(s *salting.Salted) { s.Hot = nil },
@@ -393,10 +393,10 @@ func TestSaltedRefuses(t *testing.T) {
 		}
 	}
 
-	hidden := &partition.Redacted{Hashes: []partition.Hash{client(t, "java").Hash}, UTF8: true}
-	digests := hidden.AppendDigests(nil, []byte("user-8831"))
+	redacted := &partition.Redacted{Hashes: []partition.Hash{client(t, "java").Hash}, UTF8: true}
+	digests := redacted.AppendDigests(nil, []byte("user-8831"))
 	keys := table(t, string(digests))
-	keys.MarkRedacted(hidden)
+	keys.MarkRedacted(redacted)
 	if _, err := good.Builder(plain(t, "java"))(keys, 3); err == nil || !strings.Contains(err.Error(), "redacted keys") {
 		t.Errorf("redacted keys: error %v", err)
 	}
@@ -483,7 +483,7 @@ func stream(t *rapid.T) *partition.Batch {
 }
 
 // The reference queries the hot keys separately for each record.
-func TestHotKeysAreThoseOfEachRecordsTime(t *testing.T) {
+func TestHotKeysChangeWithinBatch(t *testing.T) {
 	keys := users(t, 40)
 	java := client(t, "java")
 	rapid.Check(t, func(t *rapid.T) {
@@ -502,7 +502,7 @@ func TestHotKeysAreThoseOfEachRecordsTime(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		slots, apart := route(router, b), route(isolated, b)
+		slots, dedicated := route(router, b), route(isolated, b)
 		type user struct{ source, key int32 }
 		turn := map[user]int{}
 		for i, key := range b.Key {
@@ -511,19 +511,19 @@ func TestHotKeysAreThoseOfEachRecordsTime(t *testing.T) {
 			}
 			text := fmt.Sprintf("user-%d", key)
 			want, _ := java.Place([]byte(text), n).Partition()
-			wantApart := want
+			wantDedicated := want
 			if hot, _ := source.Hot(b.Time[i]); slices.Contains(hot, key) {
 				u := user{b.Source[i], key}
 				want, _ = java.Place(fmt.Appendf(nil, "%s#%d", text, turn[u]%k), n).Partition()
 				turn[u]++
-				wantApart, _ = java.Place([]byte(text), 2).Partition()
-				wantApart += n
+				wantDedicated, _ = java.Place([]byte(text), 2).Partition()
+				wantDedicated += n
 			}
 			if int(slots[i]) != want {
 				t.Fatalf("salted: record %d at %d of %s is on %d, want %d", i, b.Time[i], text, slots[i], want)
 			}
-			if int(apart[i]) != wantApart {
-				t.Fatalf("isolated: record %d at %d of %s is on %d, want %d", i, b.Time[i], text, apart[i], wantApart)
+			if int(dedicated[i]) != wantDedicated {
+				t.Fatalf("isolated: record %d at %d of %s is on %d, want %d", i, b.Time[i], text, dedicated[i], wantDedicated)
 			}
 		}
 	})

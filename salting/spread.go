@@ -3,7 +3,7 @@ package salting
 import "math"
 
 // balanceTolerance is the excess share of all records that DChoices accepts.
-const spreadSlack = 1e-4
+const balanceTolerance = 1e-4
 
 // minCandidates returns the smallest number d of candidates per head key that is expected to
 // balance n partitions, at most n. shares holds the head keys' traffic shares p1, p2, … in
@@ -17,7 +17,7 @@ const spreadSlack = 1e-4
 //
 // Source: Nasir et al., "When Two Choices Are not Enough", ICDE 2016, section IV. The authors'
 // program checks only two values of h.
-func candidatesOfHead(shares []float64, n int) int {
+func minCandidates(shares []float64, n int) int {
 	if len(shares) == 0 {
 		return 2
 	}
@@ -27,22 +27,22 @@ func candidatesOfHead(shares []float64, n int) int {
 	}
 	tail := math.Max(0, 1-head)
 	miss := math.Log1p(-1 / float64(n)) // log probability that one candidate misses a given partition
-	for d := max(2, needed(shares[0], n)); d < n; d++ {
-		if isEven(shares, head, tail, miss, d) {
+	for d := max(2, partitionsNeeded(shares[0], n)); d < n; d++ {
+		if isBalanced(shares, head, tail, miss, d) {
 			return d
 		}
 	}
 	return n
 }
 
-func needed(share float64, n int) int { return int(math.Ceil(share * float64(n))) }
+func partitionsNeeded(share float64, n int) int { return int(math.Ceil(share * float64(n))) }
 
-func isEven(shares []float64, head, tail, miss float64, d int) bool {
+func isBalanced(shares []float64, head, tail, miss float64, d int) bool {
 	first := 0.0
 	for i, p := range shares {
 		first += p
 		covered := -math.Expm1(float64((i+1)*d) * miss)
-		if first+math.Pow(covered, float64(d))*(head-first)+covered*covered*tail > covered+spreadSlack {
+		if first+math.Pow(covered, float64(d))*(head-first)+covered*covered*tail > covered+balanceTolerance {
 			return false
 		}
 	}

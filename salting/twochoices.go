@@ -50,10 +50,10 @@ func (t TwoChoices) Builder() partition.Builder {
 		const name = "two-choices"
 		switch {
 		case partitions <= 1<<7:
-			return newChoosing[int8](name, t, keys, partitions)
+			return newTwoChoicesRouter[int8](name, t, keys, partitions)
 		case partitions <= 1<<15:
-			return newChoosing[int16](name, t, keys, partitions)
+			return newTwoChoicesRouter[int16](name, t, keys, partitions)
 		}
-		return newChoosing[int32](name, t, keys, partitions)
+		return newTwoChoicesRouter[int32](name, t, keys, partitions)
 	}
 }

@@ -33,7 +33,7 @@ func TestTwoChoicesByHand(t *testing.T) {
 	}
 }
 
-func TestTwoChoicesAreTheClientsAndASeededHash(t *testing.T) {
+func TestTwoChoicesDefaultCandidates(t *testing.T) {
 	const n, all = 12, 20_000
 	keys := users(t, all)
 	java := client(t, "java")
@@ -63,7 +63,7 @@ func TestTwoChoicesAreTheClientsAndASeededHash(t *testing.T) {
 	}
 }
 
-func TestTwoChoicesCountWhatTheClientPlaces(t *testing.T) {
+func TestTwoChoicesCountsNullKeys(t *testing.T) {
 	two := salting.TwoChoices{Client: client(t, "kafkajs"), Unkeyed: partition.StickyPerBytes(), Candidates: candidates}
 	r := build(t, two.Builder(), table(t, "01"), 3)
 	if got, want := route(r, batch(-1, 0, 0, -1, 0)), []int32{0, 1, 0, 1, 0}; !slices.Equal(got, want) {
@@ -77,7 +77,7 @@ func TestTwoChoicesCountWhatTheClientPlaces(t *testing.T) {
 	}
 }
 
-func TestTwoChoicesRefuse(t *testing.T) {
+func TestTwoChoicesErrors(t *testing.T) {
 	two := salting.TwoChoices{Client: client(t, "java"), Unkeyed: partition.StickyPerBytes(), Candidates: candidates}
 	if _, err := two.Builder()(table(t, "01", "04"), 3); err == nil || !strings.Contains(err.Error(), `candidates 0 and 4 of key "04": must be from 0 to 2`) {
 		t.Errorf("error %v does not name the candidate", err)

@@ -4,59 +4,59 @@ import "math"
 
 // A minTracker finds the least loaded partition among counts that never decrease. After a full
 // scan, it checks only the partitions that had the minimum, until they catch up with the others.
-type valley struct {
-	height int64   // current minimum count
-	rim    int64   // lower bound on the counts outside candidates
-	floor  []int32 // partitions that had the minimum at the last full scan, ascending
-	level  []int32 // candidates that had the minimum at the last refresh
-	at     int     // tied[:at] no longer have the minimum
+type minTracker struct {
+	min        int64   // current minimum count
+	othersMin  int64   // lower bound on the counts outside candidates
+	candidates []int32 // partitions that had the minimum at the last full scan, ascending
+	tied       []int32 // candidates that had the minimum at the last refresh
+	at         int     // tied[:at] no longer have the minimum
 }
 
 // lowest returns the first partition with the smallest count.
-func (v *valley) lowest(counts []int64) int32 {
+func (v *minTracker) lowest(counts []int64) int32 {
 	for {
-		for ; v.at < len(v.level); v.at++ {
-			if p := v.level[v.at]; counts[p] == v.height {
+		for ; v.at < len(v.tied); v.at++ {
+			if p := v.tied[v.at]; counts[p] == v.min {
 				return p
 			}
 		}
-		v.sink(counts)
+		v.refresh(counts)
 	}
 }
 
-func (v *valley) sink(counts []int64) {
-	height := int64(math.MaxInt64)
-	for _, p := range v.floor {
-		height = min(height, counts[p])
+func (v *minTracker) refresh(counts []int64) {
+	minimum := int64(math.MaxInt64)
+	for _, p := range v.candidates {
+		minimum = min(minimum, counts[p])
 	}
-	if len(v.floor) == 0 || height >= v.rim {
-		height = v.survey(counts)
+	if len(v.candidates) == 0 || minimum >= v.othersMin {
+		minimum = v.scan(counts)
 	}
-	v.height = height
-	v.level, v.at = v.level[:0], 0
-	for _, p := range v.floor {
-		if counts[p] == height {
-			v.level = append(v.level, p)
+	v.min = minimum
+	v.tied, v.at = v.tied[:0], 0
+	for _, p := range v.candidates {
+		if counts[p] == minimum {
+			v.tied = append(v.tied, p)
 		}
 	}
 }
 
 // scan rebuilds the candidates from all partitions and returns the minimum count.
-func (v *valley) survey(counts []int64) (height int64) {
-	height, v.rim = math.MaxInt64, math.MaxInt64
+func (v *minTracker) scan(counts []int64) (minimum int64) {
+	minimum, v.othersMin = math.MaxInt64, math.MaxInt64
 	for _, c := range counts {
-		height = min(height, c)
+		minimum = min(minimum, c)
 	}
-	if v.floor == nil {
-		v.floor, v.level = make([]int32, 0, len(counts)), make([]int32, 0, len(counts))
+	if v.candidates == nil {
+		v.candidates, v.tied = make([]int32, 0, len(counts)), make([]int32, 0, len(counts))
 	}
-	v.floor = v.floor[:0]
+	v.candidates = v.candidates[:0]
 	for p, c := range counts {
-		if c == height {
-			v.floor = append(v.floor, int32(p))
+		if c == minimum {
+			v.candidates = append(v.candidates, int32(p))
 		} else {
-			v.rim = min(v.rim, c)
+			v.othersMin = min(v.othersMin, c)
 		}
 	}
-	return height
+	return minimum
 }

@@ -8,35 +8,35 @@ import "github.com/keyspread/keyspread/partition"
 //
 // It uses 16 bytes per backlog record and about 32 bytes per entity with a backlog.
 type MigrationStats struct {
-	at       int64
-	old      []oldRecord
-	entities map[int32]*split
-	open     int   // backlog records with an unknown completion time
-	gone     int64 // latest known completion time in the backlog
+	at         int64
+	backlog    []backlogRecord
+	entities   map[int32]*entityBacklog
+	unresolved int   // backlog records with an unknown completion time
+	drained    int64 // latest known completion time in the backlog
 
-	during, behind int64
+	during, blocked int64
 }
 
-type oldRecord struct {
+type backlogRecord struct {
 	entity int32
 	done   int64
 }
 
-type split struct {
-	open  int32 // backlog records with an unknown completion time
-	gone  int64 // latest known completion time in the backlog
-	later int64 // first send time after the change, or unknown
-	first int64 // earliest completion of a record sent after the change
+type entityBacklog struct {
+	unresolved int32 // backlog records with an unknown completion time
+	drained    int64 // latest known completion time in the backlog
+	firstSent  int64 // first send time after the change, or unknown
+	firstDone  int64 // earliest completion of a record sent after the change
 }
 
 // NewMigrationStats returns a collector for a change at the given time.
 func NewMigrationStats(at int64) *MigrationStats {
-	return &MigrationStats{at: at, gone: at, entities: map[int32]*split{}}
+	return &MigrationStats{at: at, drained: at, entities: map[int32]*entityBacklog{}}
 }
 
 // Arrive implements sim.Observer.
 func (c *MigrationStats) Arrive(b *partition.Batch, _ []int32, _, done []int64) {
-	if b.Time[0] >= c.at && b.Time[0] >= c.gone && c.open == 0 {
+	if b.Time[0] >= c.at && b.Time[0] >= c.drained && c.unresolved == 0 {
 		return
 	}
 	entities := b.Entities()
@@ -44,41 +44,41 @@ func (c *MigrationStats) Arrive(b *partition.Batch, _ []int32, _, done []int64) 
 		end := done[i]
 		if time < c.at {
 			if end > c.at {
-				c.keep(entities[i], end)
+				c.addToBacklog(entities[i], end)
 			}
 			continue
 		}
-		if c.open > 0 || time < c.gone {
+		if c.unresolved > 0 || time < c.drained {
 			c.during++
 		}
 		s := c.entities[entities[i]]
 		if s == nil || entities[i] < 0 {
 			continue
 		}
-		if s.open > 0 || time < s.gone { // Unresolved records are still waiting.
-			c.behind++
+		if s.unresolved > 0 || time < s.drained { // Unresolved records are still waiting.
+			c.blocked++
 		}
-		s.later = min(s.later, time)
-		s.first = min(s.first, end)
+		s.firstSent = min(s.firstSent, time)
+		s.firstDone = min(s.firstDone, end)
 	}
 }
 
-func (c *MigrationStats) keep(entity int32, done int64) {
+func (c *MigrationStats) addToBacklog(entity int32, done int64) {
 	if done <= c.at {
 		return
 	}
 	s := c.entities[entity]
 	if s == nil {
-		s = &split{later: unknown, first: unknown}
+		s = &entityBacklog{firstSent: unknown, firstDone: unknown}
 		c.entities[entity] = s
 	}
 	if done == unknown {
-		c.open++
-		s.open++
+		c.unresolved++
+		s.unresolved++
 		return
 	}
-	c.gone, s.gone = max(c.gone, done), max(s.gone, done)
-	c.old = append(c.old, oldRecord{entity, done})
+	c.drained, s.drained = max(c.drained, done), max(s.drained, done)
+	c.backlog = append(c.backlog, backlogRecord{entity, done})
 }
 
 // Resolve implements sim.Observer.
@@ -89,11 +89,11 @@ func (c *MigrationStats) Resolve(b *partition.Batch, _ []int32, _, done []int64)
 		switch {
 		case end == unknown || s == nil:
 		case b.Time[i] >= c.at:
-			s.first = min(s.first, end)
+			s.firstDone = min(s.firstDone, end)
 		default:
-			c.open--
-			s.open--
-			c.keep(entities[i], end)
+			c.unresolved--
+			s.unresolved--
+			c.addToBacklog(entities[i], end)
 		}
 	}
 }
@@ -105,11 +105,11 @@ func (c *MigrationStats) Finish() {}
 func (c *MigrationStats) At() int64 { return c.at }
 
 // Backlog returns the number of records that were waiting or in progress at the change.
-func (c *MigrationStats) Backlog() int64 { return int64(len(c.old)) }
+func (c *MigrationStats) Backlog() int64 { return int64(len(c.backlog)) }
 
 // Drained returns when the last backlog record completes, or the time of the change if the backlog
 // is empty.
-func (c *MigrationStats) Drained() int64 { return c.gone }
+func (c *MigrationStats) Drained() int64 { return c.drained }
 
 // SentWhileDraining returns the number of records sent between the change and
 // [MigrationStats.Drained].
@@ -119,18 +119,18 @@ func (c *MigrationStats) SentWhileDraining() int64 { return c.during }
 // longest time that one of them would wait for that backlog to drain.
 func (c *MigrationStats) Blocked() (records, longest int64) {
 	for _, s := range c.entities {
-		if s.later != unknown {
-			longest = max(longest, s.gone-s.later)
+		if s.firstSent != unknown {
+			longest = max(longest, s.drained-s.firstSent)
 		}
 	}
-	return c.behind, longest
+	return c.blocked, longest
 }
 
 // Overtaken returns the number of backlog records overtaken by a record of the same entity sent
 // after the change.
 func (c *MigrationStats) Overtaken() (records int64) {
-	for _, o := range c.old {
-		if o.entity >= 0 && o.done > c.entities[o.entity].first {
+	for _, o := range c.backlog {
+		if o.entity >= 0 && o.done > c.entities[o.entity].firstDone {
 			records++
 		}
 	}

@@ -36,7 +36,7 @@ func TestChiSquareCriticalValues(t *testing.T) {
 	}
 }
 
-func TestChiSquareOfCases(t *testing.T) {
+func TestChiSquarePublishedCases(t *testing.T) {
 	for _, row := range []struct {
 		url          string
 		counts       []int64
@@ -64,9 +64,9 @@ func TestChiSquareUndefined(t *testing.T) {
 	}
 	// Two keys on 100 partitions collide with probability 0.01, but chi-square would give about
 	// 1e-8.
-	meet := make([]int64, 100)
-	meet[3] = 2
-	if got := metrics.KeyCounts(meet); !math.IsNaN(got.P) || math.Abs(got.Statistic-198) > 1e-9 {
+	collision := make([]int64, 100)
+	collision[3] = 2
+	if got := metrics.KeyCounts(collision); !math.IsNaN(got.P) || math.Abs(got.Statistic-198) > 1e-9 {
 		t.Errorf("two keys on 100 partitions: %+v", got)
 	}
 	if got := metrics.KeyCounts([]int64{9, 0}); !math.IsNaN(got.P) {

@@ -3,40 +3,40 @@ package metrics
 import "iter"
 
 // reorderStats holds the reordering metrics of one entity.
-type disorder struct {
-	reordered uint32 // number of reordered records
-	buffer    uint32 // peak number of records waiting for an earlier one
-	extent    uint32 // largest reordering extent
-	freeFrom  uint32 // position of the last reordered record
+type reorderStats struct {
+	reordered     uint32 // number of reordered records
+	buffer        uint32 // peak number of records waiting for an earlier one
+	extent        uint32 // largest reordering extent
+	lastReordered uint32 // position of the last reordered record
 }
 
 // A reorderTable holds reorderStats by entity. Pages are allocated on demand, because most
 // entities are never reordered.
-type disorders []*[disorderPage]disorder
+type reorderTable []*[reorderPageSize]reorderStats
 
-const disorderPage = 64
+const reorderPageSize = 64
 
-func newDisorders(entities int) disorders {
-	return make(disorders, (entities+disorderPage-1)/disorderPage)
+func newReorderTable(entities int) reorderTable {
+	return make(reorderTable, (entities+reorderPageSize-1)/reorderPageSize)
 }
 
-func (d disorders) of(entity int32) *disorder {
-	page := &d[entity/disorderPage]
+func (d reorderTable) at(entity int32) *reorderStats {
+	page := &d[entity/reorderPageSize]
 	if *page == nil {
-		*page = new([disorderPage]disorder)
+		*page = new([reorderPageSize]reorderStats)
 	}
-	return &(*page)[entity%disorderPage]
+	return &(*page)[entity%reorderPageSize]
 }
 
 // all yields the entities that have reordered records.
-func (d disorders) all() iter.Seq2[int, *disorder] {
-	return func(yield func(int, *disorder) bool) {
+func (d reorderTable) all() iter.Seq2[int, *reorderStats] {
+	return func(yield func(int, *reorderStats) bool) {
 		for i, page := range d {
 			if page == nil {
 				continue
 			}
 			for j := range page {
-				if v := &page[j]; v.reordered > 0 && !yield(i*disorderPage+j, v) {
+				if v := &page[j]; v.reordered > 0 && !yield(i*reorderPageSize+j, v) {
 					return
 				}
 			}

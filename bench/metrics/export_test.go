@@ -7,11 +7,11 @@ import (
 
 // Reference functions and accessors for the tests.
 
-func Gini(loads []int64) float64 { return gini(busy(loads), len(loads)) }
+func Gini(loads []int64) float64 { return gini(sortedNonZero(loads), len(loads)) }
 
-func Entropy(loads []int64) float64 { return entropy(busy(loads), len(loads)) }
+func Entropy(loads []int64) float64 { return entropy(sortedNonZero(loads), len(loads)) }
 
-func busy(loads []int64) []int64 {
+func sortedNonZero(loads []int64) []int64 {
 	var sorted []int64
 	for _, l := range loads {
 		if l > 0 {
@@ -37,6 +37,6 @@ func Idle(loads []int64) int {
 // Quantile returns the smallest c with AtMost(c) ≥ q, for q in (0, 1]: the median
 // for 0.5.
 func (o *Occupancy) Quantile(q float64) int {
-	i := sort.SearchFloat64s(o.atMost, q)
-	return o.least + min(i, len(o.atMost)-1)
+	i := sort.SearchFloat64s(o.cdf, q)
+	return o.min + min(i, len(o.cdf)-1)
 }

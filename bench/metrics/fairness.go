@@ -9,16 +9,16 @@ import (
 // Jain returns Jain's fairness index, (Σx)² / (n Σx²) (Jain, Chiu and Hawe, 1984). It ranges
 // from 1/n, if only one value is positive, to 1, if all values are equal or x is empty.
 func Jain(x []float64) float64 {
-	most := 0.0
+	largest := 0.0
 	for _, v := range x {
-		most = max(most, v)
+		largest = max(largest, v)
 	}
-	if most == 0 {
+	if largest == 0 {
 		return 1
 	}
 	var sum, squares float64
 	for _, v := range x {
-		v /= most // Scaling keeps the squares from overflowing.
+		v /= largest // Scaling keeps the squares from overflowing.
 		sum += v
 		squares += v * v
 	}

@@ -4,13 +4,13 @@ import "math/bits"
 
 // slotUsage records the slots used by an entity. Up to two are stored inline, and more in a
 // bitset.
-type reach struct {
+type slotUsage struct {
 	first  int32 // slot + 1, or 0 if unused
 	second int32 // like first; if negative, -1-second is an index into slotSets
 }
 
 // has reports whether a 1-based slot is stored inline. Multiplying avoids an unpredictable branch.
-func (r reach) has(slot int32) bool { return int64(r.first-slot)*int64(r.second-slot) == 0 }
+func (r slotUsage) has(slot int32) bool { return int64(r.first-slot)*int64(r.second-slot) == 0 }
 
 // slotSets stores fixed-size bitsets of slots in one slice.
 type slotSets struct {
@@ -20,13 +20,13 @@ type slotSets struct {
 
 func newSlotSets(slots int) slotSets { return slotSets{perSet: (slots + 63) / 64} }
 
-func (s *slotSets) set(r reach) []uint64 {
+func (s *slotSets) set(r slotUsage) []uint64 {
 	from := int(-1-r.second) * s.perSet
 	return s.words[from : from+s.perSet]
 }
 
 // add records a 1-based slot that is not stored inline.
-func (s *slotSets) add(r *reach, slot int32) {
+func (s *slotSets) add(r *slotUsage, slot int32) {
 	switch {
 	case r.first == 0:
 		r.first = slot
@@ -46,11 +46,11 @@ func (s *slotSets) add(r *reach, slot int32) {
 	s.put(r, slot)
 }
 
-func (s *slotSets) put(r *reach, slot int32) {
+func (s *slotSets) put(r *slotUsage, slot int32) {
 	s.set(*r)[(slot-1)/64] |= 1 << (uint(slot-1) & 63)
 }
 
-func (s *slotSets) count(r reach) int {
+func (s *slotSets) count(r slotUsage) int {
 	switch {
 	case r.first == 0:
 		return 0
@@ -112,7 +112,7 @@ func (o *Order) Fanout() Fanout {
 	reached := 0
 	for i := range o.entities {
 		v := &o.entities[i]
-		n := o.sets.count(v.reach)
+		n := o.sets.count(v.slotUsage)
 		f.Entities += min(n, 1)
 		f.Max = max(f.Max, n)
 		if n > 1 {
@@ -130,7 +130,7 @@ func (o *Order) Fanout() Fanout {
 // FanoutOf returns the number of slots used by an entity.
 func (o *Order) FanoutOf(entity int) int {
 	if i := o.watched.index(int32(entity)); i >= 0 {
-		return o.sets.count(o.entities[i].reach)
+		return o.sets.count(o.entities[i].slotUsage)
 	}
 	return int(o.seen[entity/64] >> (entity % 64) & 1)
 }

@@ -10,7 +10,7 @@ type ThrottleStats struct {
 	Held     int64 // records still waiting at the end of the run
 	DelayMax int64 // longest wait of a delayed or held record, in ns
 
-	delay wide // total delay in ns
+	delay uint128 // total delay in ns
 }
 
 // Delay counts a record that was delayed by ns nanoseconds.

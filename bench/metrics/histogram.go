@@ -13,9 +13,9 @@ import (
 type Histogram struct {
 	counts []int64
 	n      int64
-	sum    wide
-	least  int64
-	most   int64
+	sum    uint128
+	min    int64
+	max    int64
 	never  bool
 }
 
@@ -44,7 +44,7 @@ func bounds(i int) (low, high int64) {
 func (h *Histogram) Add(x int64) {
 	if h.counts == nil {
 		h.counts = make([]int64, buckets)
-		h.least = math.MaxInt64
+		h.min = math.MaxInt64
 	}
 	h.n++
 	if x == Never {
@@ -53,8 +53,8 @@ func (h *Histogram) Add(x int64) {
 	}
 	h.counts[bucket(x)]++
 	h.sum.add(uint64(x))
-	h.least = min(h.least, x)
-	h.most = max(h.most, x)
+	h.min = min(h.min, x)
+	h.max = max(h.max, x)
 }
 
 // AddDifferences counts to[i] - from[i] for every i. The differences must not be negative.
@@ -64,19 +64,19 @@ func (h *Histogram) AddDifferences(from, to []int64) {
 	}
 	if h.counts == nil {
 		h.counts = make([]int64, buckets)
-		h.least = math.MaxInt64
+		h.min = math.MaxInt64
 	}
 	counts, to := h.counts, to[:len(from)]
-	least, most := h.least, h.most
-	var sum wide
+	smallest, largest := h.min, h.max
+	var sum uint128
 	for i, t := range from {
 		x := to[i] - t
 		shift := uint(bits.Len64(uint64(x)|1<<subBits) - subBits - 1)
 		counts[shift<<subBits+uint(uint64(x)>>(shift&63))]++
 		sum.add(uint64(x))
-		least, most = min(least, x), max(most, x)
+		smallest, largest = min(smallest, x), max(largest, x)
 	}
-	h.least, h.most = least, most
+	h.min, h.max = smallest, largest
 	h.n += int64(len(from))
 	h.sum.add(sum.low)
 	h.sum.high += sum.high
@@ -86,7 +86,7 @@ func (h *Histogram) AddDifferences(from, to []int64) {
 func (h *Histogram) Count() int64 { return h.n }
 
 // Max returns the largest value other than [Never], or 0 if the histogram is empty.
-func (h *Histogram) Max() int64 { return h.most }
+func (h *Histogram) Max() int64 { return h.max }
 
 // Mean returns the mean, or NaN if the histogram is empty.
 func (h *Histogram) Mean() float64 {
@@ -105,7 +105,7 @@ func (h *Histogram) Quantile(q float64) float64 {
 	for i, n := range h.counts {
 		if left -= n; left <= 0 {
 			low, high := bounds(i)
-			low, high = max(low, h.least), min(high, h.most)
+			low, high = max(low, h.min), min(high, h.max)
 			return float64(low) + float64(high-low)/2
 		}
 	}

@@ -36,7 +36,7 @@ func TestInequality(t *testing.T) {
 	}
 }
 
-func TestInequalityOfOneOrNone(t *testing.T) {
+func TestInequalityEdgeCases(t *testing.T) {
 	near(t, "Gini of one partition", metrics.Gini([]int64{5}), 0, 0)
 	near(t, "entropy of one partition", metrics.Entropy([]int64{5}), 1, 0)
 	near(t, "ceiling share of one partition", metrics.CeilingShare([]int64{5}), 1, 0)

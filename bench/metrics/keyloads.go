@@ -7,15 +7,15 @@ const MaxWatchedKeys = 255
 
 // A KeyWatch selects the keys whose records are counted individually.
 type KeyWatch struct {
-	keys   []int32
-	number []uint8 // row in KeyLoads.counts, indexed by key + 1; 0 if not watched
+	keys []int32
+	row  []uint8 // row in KeyLoads.counts, indexed by key + 1; 0 if not watched
 }
 
 // NewKeyWatch watches the first [MaxWatchedKeys] keys in list. keys is the size of the key table.
 func NewKeyWatch(keys int, list []int32) *KeyWatch {
-	w := &KeyWatch{keys: list[:min(len(list), MaxWatchedKeys)], number: make([]uint8, 1+keys)}
+	w := &KeyWatch{keys: list[:min(len(list), MaxWatchedKeys)], row: make([]uint8, 1+keys)}
 	for i, k := range w.keys {
-		w.number[1+k] = uint8(1 + i)
+		w.row[1+k] = uint8(1 + i)
 	}
 	return w
 }
@@ -34,7 +34,7 @@ func NewKeyLoads(w *KeyWatch, slots int) *KeyLoads {
 
 // Arrive implements sim.Observer.
 func (l *KeyLoads) Arrive(b *partition.Batch, slots []int32, _, _ []int64) {
-	keys, number, counts := b.Key, l.number, l.counts
+	keys, number, counts := b.Key, l.row, l.counts
 	slots = slots[:len(keys)]
 	for i, k := range keys {
 		counts[int(number[k+1])*l.slots+int(slots[i])]++

@@ -38,7 +38,7 @@ func TestKeyLoads(t *testing.T) {
 }
 
 // With a threshold of 10, an episode ends at a lag of 5 or less.
-func TestSpells(t *testing.T) {
+func TestLagEpisodes(t *testing.T) {
 	l := &Lag{}
 	for i, worst := range []int64{0, 11, 8, 12, 5, 10, 40, 6, 6, 0} {
 		l.samples = append(l.samples, LagSample{Time: int64(i), Worst: worst, Peak: worst})

@@ -19,10 +19,10 @@ type Lag struct {
 	last      int64 // latest completion time
 	horizon   int64 // upper bound on arrival times
 	peak      int64 // largest lag of a slot since the last sample
-	most      LagPeak
+	max       LagPeak
 	oldest    LagPeak
 
-	unordered *unordered // nil if slots are processed in FIFO order
+	unordered *unorderedLag // nil if slots are processed in FIFO order
 }
 
 // A LagSample is the lag at one point in time.
@@ -43,12 +43,12 @@ type LagPeak struct {
 
 // slotLag tracks the lag of a slot that is processed in FIFO order.
 type slotLag struct {
-	border  int64 // latest known completion time, rounded up to a sample time
-	arrived int64
-	timed   int64 // number of records with a known completion time
-	aside   int64 // arrival time of the first deferred record, or unknown
-	heads   []head
-	taken   int // index of the first head that future samples need
+	nextSample int64 // latest known completion time, rounded up to a sample time
+	arrived    int64
+	scheduled  int64 // number of records with a known completion time
+	deferred   int64 // arrival time of the first deferred record, or unknown
+	heads      []queueHead
+	front      int // index of the first head that future samples need
 
 	done    []int64 // completion times of consecutive records, in ascending order
 	dropped int64   // number of records before done[0]
@@ -70,14 +70,14 @@ func (s *slotLag) compact(now int64) {
 }
 
 // A queueHead is a record that is the oldest pending one at some sample time.
-type head struct {
-	until int64 // completion time
-	time  int64 // arrival time
-	done  int64 // number of earlier records in the slot
+type queueHead struct {
+	done     int64 // completion time
+	time     int64 // arrival time
+	position int64 // number of earlier records in the slot
 }
 
 // maxLagSamples limits the number of samples during the run, and again while the backlog drains.
-const lagSamples = 10_000
+const maxLagSamples = 10_000
 
 // LagStep returns the sampling interval for a run, in ns. It is the smallest whole number of
 // seconds that gives at most 10,000 samples, or a tenth of the duration for runs under ten
@@ -87,7 +87,7 @@ func LagStep(duration int64) int64 {
 	if duration < 10*second {
 		return max(1, duration/10)
 	}
-	return second * max(1, (duration+lagSamples*second-1)/(lagSamples*second))
+	return second * max(1, (duration+maxLagSamples*second-1)/(maxLagSamples*second))
 }
 
 // NewLag returns a collector that samples every step ns; step must be positive. After duration,
@@ -96,7 +96,7 @@ func LagStep(duration int64) int64 {
 func NewLag(slots int, step, duration int64) *Lag {
 	l := &Lag{step: step, end: duration, slots: make([]slotLag, slots), next: step, horizon: unknown - 1}
 	for i := range l.slots {
-		l.slots[i].border, l.slots[i].aside = step, unknown
+		l.slots[i].nextSample, l.slots[i].deferred = step, unknown
 	}
 	return l
 }
@@ -110,8 +110,8 @@ func (l *Lag) LastArrival(t int64) *Lag {
 
 // raise increments the peak lag of the current sampling interval.
 func (l *Lag) raise(slot int32, now int64) {
-	if l.peak++; l.peak > l.most.Value {
-		l.most = LagPeak{l.peak, int(slot), now}
+	if l.peak++; l.peak > l.max.Value {
+		l.max = LagPeak{l.peak, int(slot), now}
 	}
 }
 
@@ -158,12 +158,12 @@ func (l *Lag) arrive(times []int64, slots []int32, done []int64) {
 				}
 				s.done = append(s.done, end)
 			}
-			if end > s.border {
+			if end > s.nextSample {
 				if end == unknown {
-					s.aside = min(s.aside, times[i])
+					s.deferred = min(s.deferred, times[i])
 					continue
 				}
-				l.cross(s, times[i], end)
+				l.addHead(s, times[i], end)
 			}
 		}
 		if age := end - times[i]; age > oldest {
@@ -171,43 +171,43 @@ func (l *Lag) arrive(times []int64, slots []int32, done []int64) {
 			l.oldest = LagPeak{age, int(slot), end}
 		}
 		last = max(last, end)
-		s.timed++
+		s.scheduled++
 	}
 	l.last = last
 }
 
 // addHead stores a record that will be the oldest in its slot at a future sample.
-func (l *Lag) cross(s *slotLag, time, done int64) {
-	if s.taken > 64 && s.taken > len(s.heads)/2 {
-		s.heads = s.heads[:copy(s.heads, s.heads[s.taken:])]
-		s.taken = 0
+func (l *Lag) addHead(s *slotLag, time, done int64) {
+	if s.front > 64 && s.front > len(s.heads)/2 {
+		s.heads = s.heads[:copy(s.heads, s.heads[s.front:])]
+		s.front = 0
 	}
-	s.heads = append(s.heads, head{done, time, s.timed})
-	s.border = (done + l.step - 1) / l.step * l.step
+	s.heads = append(s.heads, queueHead{done, time, s.scheduled})
+	s.nextSample = (done + l.step - 1) / l.step * l.step
 }
 
 // Resolve implements sim.Observer.
 func (l *Lag) Resolve(b *partition.Batch, slots []int32, _, done []int64) {
 	for i := range l.slots {
-		l.slots[i].aside = unknown
+		l.slots[i].deferred = unknown
 	}
 	for i, slot := range slots {
 		s := &l.slots[slot]
 		if done[i] == unknown {
-			s.aside = min(s.aside, b.Time[i])
+			s.deferred = min(s.deferred, b.Time[i])
 			continue
 		}
 		if done[i] <= l.horizon {
 			s.done = append(s.done, done[i])
 		}
-		if done[i] > s.border {
-			l.cross(s, b.Time[i], done[i])
+		if done[i] > s.nextSample {
+			l.addHead(s, b.Time[i], done[i])
 		}
 		if age := done[i] - b.Time[i]; age > l.oldest.Value {
 			l.oldest = LagPeak{age, int(slot), done[i]}
 		}
 		l.last = max(l.last, done[i])
-		s.timed++
+		s.scheduled++
 	}
 }
 
@@ -222,7 +222,7 @@ func (l *Lag) Finish() {
 	}
 	// The stored queue heads are valid only at multiples of the step.
 	left := (l.last - now + l.step - 1) / l.step
-	step := l.step * ((left + lagSamples - 1) / lagSamples)
+	step := l.step * ((left + maxLagSamples - 1) / maxLagSamples)
 	for now < l.last {
 		now += step
 		l.next = now
@@ -239,13 +239,13 @@ func (l *Lag) sample() {
 	}
 	for i := range l.slots {
 		s := &l.slots[i]
-		for s.taken < len(s.heads) && s.heads[s.taken].until <= now {
-			s.taken++
+		for s.front < len(s.heads) && s.heads[s.front].done <= now {
+			s.front++
 		}
-		lag, since := s.arrived-s.timed, s.aside
-		if s.taken < len(s.heads) {
-			h := &s.heads[s.taken]
-			lag, since = s.arrived-h.done, h.time
+		lag, since := s.arrived-s.scheduled, s.deferred
+		if s.front < len(s.heads) {
+			h := &s.heads[s.front]
+			lag, since = s.arrived-h.position, h.time
 		}
 		if l.unordered != nil {
 			lag, since = l.unordered.waiting[i], now
@@ -266,7 +266,7 @@ func (l *Lag) sample() {
 func (l *Lag) Samples() []LagSample { return l.samples }
 
 // Max returns the largest lag of a slot at any time, in records.
-func (l *Lag) Max() LagPeak { return l.most }
+func (l *Lag) Max() LagPeak { return l.max }
 
 // AgeMax returns the longest time from a record's arrival to its completion, in ns.
 func (l *Lag) AgeMax() LagPeak { return l.oldest }
@@ -286,10 +286,10 @@ type LagEpisodes struct {
 // only when lag falls to half the threshold, so fluctuation around it counts once. An episode that
 // falls between two samples counts as one sampling interval.
 func (l *Lag) Episodes(above int64) (s LagEpisodes) {
-	from, lags := int64(0), false
+	from, inEpisode := int64(0), false
 	for _, sample := range l.samples {
-		if !lags && sample.Peak > above {
-			lags, from = true, sample.Time
+		if !inEpisode && sample.Peak > above {
+			inEpisode, from = true, sample.Time
 			if sample.Worst <= above/2 {
 				from -= l.step
 			}
@@ -297,8 +297,8 @@ func (l *Lag) Episodes(above int64) (s LagEpisodes) {
 				s.From = from
 			}
 		}
-		if lags && sample.Worst <= above/2 {
-			lags = false
+		if inEpisode && sample.Worst <= above/2 {
+			inEpisode = false
 			s.Until = sample.Time
 			s.Total += sample.Time - from
 			s.Longest = max(s.Longest, sample.Time-from)

@@ -56,7 +56,7 @@ func (l *Loads) Arrive(b *partition.Batch, slots []int32, _, _ []int64) {
 		}
 		times, slots = times[n:], slots[n:]
 		if len(times) > 0 {
-			l.close()
+			l.closeWindow()
 			l.end = times[0] - times[0]%l.length + l.length
 		}
 	}
@@ -66,14 +66,14 @@ func (l *Loads) Arrive(b *partition.Batch, slots []int32, _, _ []int64) {
 func (l *Loads) Resolve(*partition.Batch, []int32, []int64, []int64) {}
 
 // Finish implements sim.Observer.
-func (l *Loads) Finish() { l.close() }
+func (l *Loads) Finish() { l.closeWindow() }
 
-func (l *Loads) close() {
+func (l *Loads) closeWindow() {
 	w := Window{Start: l.end - l.length}
-	exist := 0
+	activeSlots := 0
 	for slot, n := range l.window {
 		if l.since[slot] <= w.Start || n > 0 {
-			exist++
+			activeSlots++
 		}
 		w.Records += n
 		if n > w.Heaviest {
@@ -83,7 +83,7 @@ func (l *Loads) close() {
 		l.window[slot] = 0
 	}
 	if w.Records > 0 {
-		w.Imbalance = float64(w.Heaviest) * float64(exist) / float64(w.Records)
+		w.Imbalance = float64(w.Heaviest) * float64(activeSlots) / float64(w.Records)
 		l.windows = append(l.windows, w)
 	}
 }

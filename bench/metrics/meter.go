@@ -43,11 +43,11 @@ const (
 
 // sort uses radix sort for many small values, because sorting dominates the cost of Measure.
 func (m *Meter) sort() {
-	var most int64
+	var largest int64
 	for _, l := range m.sorted {
-		most = max(most, l)
+		largest = max(largest, l)
 	}
-	digits := (bits.Len64(uint64(most)) + digitBits - 1) / digitBits
+	digits := (bits.Len64(uint64(largest)) + digitBits - 1) / digitBits
 	if len(m.sorted) < digitValues/4 || digits > 4 {
 		slices.Sort(m.sorted)
 		return

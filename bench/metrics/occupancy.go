@@ -8,8 +8,8 @@ import (
 // An Occupancy is the exact distribution of the largest key count on a partition under random
 // hashing. It applies even when keys are too few for a chi-square test.
 type Occupancy struct {
-	least  int       // smallest possible maximum, ⌈keys/partitions⌉
-	atMost []float64 // P(max ≤ least + i), until it is 1
+	min int       // smallest possible maximum, ⌈keys/partitions⌉
+	cdf []float64 // P(max ≤ least + i), until it is 1
 }
 
 // NewOccupancy returns the distribution for K = keys ≥ 0 and N = partitions ≥ 1.
@@ -23,25 +23,25 @@ type Occupancy struct {
 // keep aliasing below 1e-30. The tested absolute error is below 1e-11. It takes about 0.2 ms for
 // 100 keys on 10 partitions and 10 ms for 100,000 keys on 10,000.
 func NewOccupancy(keys, partitions int) *Occupancy {
-	least := (keys + partitions - 1) / partitions
+	smallest := (keys + partitions - 1) / partitions
 	if keys <= 1 || partitions == 1 {
-		return &Occupancy{least: least, atMost: []float64{1}}
+		return &Occupancy{min: smallest, cdf: []float64{1}}
 	}
-	o := &Occupancy{least: least}
+	o := &Occupancy{min: smallest}
 	g := newGeneratingFunction(keys, partitions)
 	for c := g.low; ; c++ {
 		g.addTerm(c)
-		if c < least {
+		if c < smallest {
 			continue
 		}
 		p := g.coefficient()
-		if len(o.atMost) > 0 { // Keep the CDF monotonic despite rounding.
-			p = max(p, o.atMost[len(o.atMost)-1])
+		if len(o.cdf) > 0 { // Keep the CDF monotonic despite rounding.
+			p = max(p, o.cdf[len(o.cdf)-1])
 		}
-		if c == keys || g.rare(c) {
+		if c == keys || g.tailNegligible(c) {
 			p = 1
 		}
-		o.atMost = append(o.atMost, p)
+		o.cdf = append(o.cdf, p)
 		if p == 1 {
 			return o
 		}
@@ -50,20 +50,20 @@ func NewOccupancy(keys, partitions int) *Occupancy {
 
 // AtMost returns the probability that no partition has more than c keys.
 func (o *Occupancy) AtMost(c int) float64 {
-	switch i := c - o.least; {
+	switch i := c - o.min; {
 	case i < 0:
 		return 0
-	case i >= len(o.atMost):
+	case i >= len(o.cdf):
 		return 1
 	default:
-		return o.atMost[i]
+		return o.cdf[i]
 	}
 }
 
 // Mean returns the expected largest number of keys on one partition.
 func (o *Occupancy) Mean() float64 {
-	mean := float64(o.least)
-	for _, p := range o.atMost {
+	mean := float64(o.min)
+	for _, p := range o.cdf {
 		mean += 1 - p
 	}
 	return mean
@@ -114,9 +114,9 @@ func (g *generatingFunction) addTerm(k int) {
 	}
 }
 
-// rare reports whether P(max > c) is below 1e-13, by the union bound over the
+// tailNegligible reports whether P(max > c) is below 1e-13, by the union bound over the
 // partitions and the Poisson tail, which is heavier than the binomial one.
-func (g *generatingFunction) rare(c int) bool {
+func (g *generatingFunction) tailNegligible(c int) bool {
 	ratio := g.lambda / float64(c+2) // upper bound on the ratio of consecutive tail terms
 	return ratio < 1 && float64(g.partitions)*math.Exp(logPoisson(g.lambda, c+1))/(1-ratio) < 1e-13
 }

@@ -36,7 +36,7 @@ func TestOccupancy(t *testing.T) {
 // A new key has N choices, minus those where its partition is already full:
 //
 //	W(m+1, N) = N W(m, N) - N C(m, c) W(m-c, N-1)
-func TestOccupancyIsTheCount(t *testing.T) {
+func TestOccupancyMatchesExactCount(t *testing.T) {
 	worst := 0.0
 	for partitions := 1; partitions <= 12; partitions++ {
 		for _, keys := range []int{0, 1, 2, 3, 7, 12, 25, 60} {
@@ -93,7 +93,7 @@ func TestOccupancyIsADistribution(t *testing.T) {
 		keys := rapid.IntRange(0, 3000).Draw(rt, "keys")
 		partitions := rapid.IntRange(1, 500).Draw(rt, "partitions")
 		o := metrics.NewOccupancy(keys, partitions)
-		least := (keys + partitions - 1) / partitions
+		smallest := (keys + partitions - 1) / partitions
 		last := 0.0
 		for c := -1; c <= keys; c++ {
 			p := o.AtMost(c)
@@ -102,13 +102,13 @@ func TestOccupancyIsADistribution(t *testing.T) {
 			}
 			last = p
 		}
-		if last != 1 || o.AtMost(least-1) != 0 {
-			rt.Fatalf("CDF ranges from %v to %v, want 0 to 1", o.AtMost(least-1), last)
+		if last != 1 || o.AtMost(smallest-1) != 0 {
+			rt.Fatalf("CDF ranges from %v to %v, want 0 to 1", o.AtMost(smallest-1), last)
 		}
-		if m := o.Mean(); m < float64(least) || m > float64(keys) {
+		if m := o.Mean(); m < float64(smallest) || m > float64(keys) {
 			rt.Fatalf("mean %v", m)
 		}
-		if q := o.Quantile(.9); o.AtMost(q) < .9 || o.AtMost(q-1) >= .9 && q > least {
+		if q := o.Quantile(.9); o.AtMost(q) < .9 || o.AtMost(q-1) >= .9 && q > smallest {
 			rt.Fatalf("wrong 0.9-quantile: P(max ≤ %d) = %v", q, o.AtMost(q))
 		}
 	})

@@ -14,25 +14,25 @@ import (
 //
 // Only pending records are stored. An entity may have up to 2³²-1 records.
 type Order struct {
-	watched  watched
-	seen     []uint64 // bitset of unwatched entities that have records
-	sets     slotSets
-	entities []entityOrder
-	disorder disorders
-	pending  pool
-	tangles  []tangle
-	spare    []int32 // indexes of unused trackers
-	aside    []asideRecord
+	watched      denseIndex
+	seen         []uint64 // bitset of unwatched entities that have records
+	sets         slotSets
+	entities     []entityOrder
+	stats        reorderTable
+	pending      pool
+	trackers     []reorderTracker
+	freeTrackers []int32 // indexes of unused trackers
+	deferred     []deferredRecord
 
-	touched    int64 // see prefetch
-	records    int64 // records that have an entity
-	reordered  int64
-	extentMax  uint32
-	lateMax    int64
-	freeRunMax uint32
-	held       int64
-	delay      wide
-	delayMax   int64
+	prefetchSink int64 // see prefetch
+	records      int64 // records that have an entity
+	reordered    int64
+	extentMax    uint32
+	lateMax      int64
+	freeRunMax   uint32
+	held         int64
+	delay        uint128
+	delayMax     int64
 }
 
 // entityOrder is the per-entity state read at every arrival. It is kept to 24 bytes.
@@ -41,14 +41,14 @@ type Order struct {
 // pending records that will complete in order. If it is negative, -1-state is the index of a
 // reorderTracker.
 type entityOrder struct {
-	reach
+	slotUsage
 	last    int64  // latest completion time
 	arrived uint32 // number of records
 	state   int32
 }
 
 // A deferredRecord is a record whose completion time is not known yet.
-type asideRecord struct {
+type deferredRecord struct {
 	entity   int32
 	sequence uint32
 }
@@ -56,9 +56,9 @@ type asideRecord struct {
 // NewOrder returns a collector. It checks order only for entities that split reports as able to
 // use several slots. A nil split selects all entities.
 func NewOrder(entities, slots int, split func(entity int) bool) *Order {
-	o := &Order{watched: newWatched(entities, split), sets: newSlotSets(slots)}
+	o := &Order{watched: newDenseIndex(entities, split), sets: newSlotSets(slots)}
 	o.entities = make([]entityOrder, o.watched.n)
-	o.disorder = newDisorders(o.watched.n)
+	o.stats = newReorderTable(o.watched.n)
 	if !o.watched.all {
 		o.seen = make([]uint64, (entities+63)/64)
 	}
@@ -69,13 +69,13 @@ func NewOrder(entities, slots int, split func(entity int) bool) *Order {
 func (o *Order) Arrive(b *partition.Batch, slots []int32, _, done []int64) {
 	entities := b.Entities()
 	if o.watched.n == 0 {
-		o.see(entities)
+		o.markSeen(entities)
 		return
 	}
 	times, done, slots := b.Time[:len(entities)], done[:len(entities)], slots[:len(entities)]
 	for i, e := range entities {
-		if i%ahead == 0 && o.watched.all {
-			o.touch(entities[i:min(i+ahead, len(entities))])
+		if i%prefetchSize == 0 && o.watched.all {
+			o.prefetch(entities[i:min(i+prefetchSize, len(entities))])
 		}
 		if e < 0 {
 			continue
@@ -91,7 +91,7 @@ func (o *Order) Arrive(b *partition.Batch, slots []int32, _, done []int64) {
 		}
 		v := &o.entities[e]
 		if slot := slots[i] + 1; !v.has(slot) {
-			o.sets.add(&v.reach, slot)
+			o.sets.add(&v.slotUsage, slot)
 		}
 		if now, end := times[i], done[i]; now >= v.last && v.state == 0 && end != unknown {
 			v.arrived++
@@ -102,21 +102,21 @@ func (o *Order) Arrive(b *partition.Batch, slots []int32, _, done []int64) {
 	}
 }
 
-const ahead = 128
+const prefetchSize = 128
 
 // prefetch loads entity state into the CPU cache. Cache misses overlap in this loop, which the
 // unpredictable branches of the main loop prevent.
-func (o *Order) touch(entities []int32) {
+func (o *Order) prefetch(entities []int32) {
 	sum := int64(0)
 	for _, e := range entities {
 		if e >= 0 {
 			sum += o.entities[e].last
 		}
 	}
-	o.touched = sum // Keep the compiler from removing the loads.
+	o.prefetchSink = sum // Keep the compiler from removing the loads.
 }
 
-func (o *Order) see(entities []int32) {
+func (o *Order) markSeen(entities []int32) {
 	for _, e := range entities {
 		if e >= 0 {
 			o.records++
@@ -129,21 +129,21 @@ func (o *Order) see(entities []int32) {
 // records.
 func (o *Order) arrive(e int32, v *entityOrder, now, done int64) {
 	if v.state < 0 {
-		t := &o.tangles[-1-v.state]
-		o.untangle(t, now)
+		t := &o.trackers[-1-v.state]
+		o.drain(t, now)
 		if t.size > 0 || done == unknown {
-			o.tangle(v, t, done)
+			o.track(v, t, done)
 			return
 		}
-		o.dissolve(v)
+		o.releaseTracker(v)
 	}
 	if v.state > 0 {
 		v.state = o.pending.dropUntil(v.state, now)
 	}
 	switch {
 	case done == unknown || done < v.last:
-		t := o.newTangle(e, v, now)
-		o.tangle(v, t, done)
+		t := o.newTracker(e, v, now)
+		o.track(v, t, done)
 	case now < v.last:
 		o.makeRoom(now)
 		v.state = o.pending.push(v.state, v.last, v.arrived)
@@ -161,27 +161,27 @@ func (o *Order) Resolve(b *partition.Batch, _ []int32, _, done []int64) {
 		if e < 0 || o.watched.index(e) < 0 {
 			continue
 		}
-		a := o.aside[from]
+		a := o.deferred[from]
 		from++
 		if done[i] == unknown {
-			o.aside[kept] = a
+			o.deferred[kept] = a
 			kept++
 			continue
 		}
 		v := &o.entities[a.entity]
-		o.settle(v, &o.tangles[-1-v.state], a.sequence, done[i])
+		o.resolve(v, &o.trackers[-1-v.state], a.sequence, done[i])
 	}
-	o.aside = o.aside[:kept]
+	o.deferred = o.deferred[:kept]
 	if kept == 0 {
-		o.aside = nil
+		o.deferred = nil
 	}
 }
 
 // Finish implements sim.Observer.
 func (o *Order) Finish() {
 	o.sweep(unknown)
-	for i, d := range o.disorder.all() {
-		o.freeRunMax = max(o.freeRunMax, o.entities[i].arrived-d.freeFrom)
+	for i, d := range o.stats.all() {
+		o.freeRunMax = max(o.freeRunMax, o.entities[i].arrived-d.lastReordered)
 	}
 }
 
@@ -193,10 +193,10 @@ func (o *Order) sweep(now int64) {
 		case v.state > 0:
 			v.state = o.pending.dropUntil(v.state, now)
 		case v.state < 0:
-			t := &o.tangles[-1-v.state]
-			o.untangle(t, now)
+			t := &o.trackers[-1-v.state]
+			o.drain(t, now)
 			if t.size == 0 {
-				o.dissolve(v)
+				o.releaseTracker(v)
 			}
 		}
 	}
@@ -222,7 +222,7 @@ func (o *Order) ReorderedShare() float64 { return share(o.reordered, o.records) 
 // EntitiesReordered returns the number of entities with reordered records.
 func (o *Order) EntitiesReordered() int {
 	n := 0
-	for range o.disorder.all() {
+	for range o.stats.all() {
 		n++
 	}
 	return n
@@ -243,11 +243,11 @@ func (o *Order) FreeRunMax() int64 { return int64(o.freeRunMax) }
 // ResequencerMax returns the peak number of records that a resequencer would buffer for one
 // entity.
 func (o *Order) ResequencerMax() int64 {
-	most := uint32(0)
-	for _, d := range o.disorder.all() {
-		most = max(most, d.buffer)
+	largest := uint32(0)
+	for _, d := range o.stats.all() {
+		largest = max(largest, d.buffer)
 	}
-	return int64(most)
+	return int64(largest)
 }
 
 // Held returns the number of records that a resequencer would delay.
@@ -283,10 +283,10 @@ func (o *Order) Worst(n int) []EntityOrder {
 		return cmp.Or(cmp.Compare(b.Reordered, a.Reordered), cmp.Compare(a.Entity, b.Entity))
 	}
 	o.watched.each(func(entity, index int) {
-		if o.disorder[index/disorderPage] == nil {
+		if o.stats[index/reorderPageSize] == nil {
 			return
 		}
-		v := o.disorder.of(int32(index))
+		v := o.stats.at(int32(index))
 		if v.reordered == 0 || n < 1 || len(worst) == n && int64(v.reordered) <= worst[n-1].Reordered {
 			return
 		}

@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestOrderRows(t *testing.T) {
+func TestOrderKnownSequences(t *testing.T) {
 	for _, row := range sequences {
 		o := NewOrder(1, 1, nil)
 		b := partition.Batch{}
@@ -39,25 +39,25 @@ func TestOrderRows(t *testing.T) {
 }
 
 // A randomStream sends records to random servers. Server 0 is periodically slow.
-type disordered struct {
+type randomStream struct {
 	batch partition.Batch
 	slots []int32
 	done  []int64
 }
 
-func newDisordered(seed uint64, n, entities, servers int, work, slow int64) *disordered {
-	s := &disordered{}
+func newRandomStream(seed uint64, n, entities, servers int, work, slow int64) *randomStream {
+	s := &randomStream{}
 	free := make([]int64, servers)
 	now := int64(0)
 	for i := range n {
 		draw := partition.Draw(seed, 1, 0, i)
 		now += int64(draw >> 60)
 		server := int(draw>>8) & 0xffff % servers
-		takes := int64(draw>>32) % (2 * work)
+		serviceTime := int64(draw>>32) % (2 * work)
 		if server == 0 && (i/2000)%2 == 0 {
-			takes *= slow
+			serviceTime *= slow
 		}
-		free[server] = max(free[server], now) + takes + 1
+		free[server] = max(free[server], now) + serviceTime + 1
 		s.batch.Time = append(s.batch.Time, now)
 		s.batch.Key = append(s.batch.Key, int32(draw%uint64(entities)))
 		s.slots = append(s.slots, int32(server))
@@ -66,7 +66,7 @@ func newDisordered(seed uint64, n, entities, servers int, work, slow int64) *dis
 	return s
 }
 
-func (s *disordered) feed(o *Order) {
+func (s *randomStream) feed(o *Order) {
 	for from := 0; from < len(s.done); from += 100 {
 		to := min(from+100, len(s.done))
 		part := s.batch.Part(from, to)
@@ -76,24 +76,24 @@ func (s *disordered) feed(o *Order) {
 }
 
 // reference computes the expected summary with package orderref.
-func (s *disordered) plain(entities int) string {
+func (s *randomStream) reference(entities int) string {
 	var reordered, extent, free, buffer, held, delayMax int
 	var late int64
 	for e := range entities {
-		var mine []int // records in order of arrival
+		var indexes []int // records in order of arrival
 		for i, k := range s.batch.Key {
 			if int(k) == e {
-				mine = append(mine, i)
+				indexes = append(indexes, i)
 			}
 		}
-		sequence := make([]int, len(mine))
+		sequence := make([]int, len(indexes))
 		for i := range sequence {
 			sequence[i] = i + 1
 		}
-		slices.SortStableFunc(sequence, func(a, b int) int { return int(s.done[mine[a-1]] - s.done[mine[b-1]]) })
-		times := make([]int64, len(mine))
+		slices.SortStableFunc(sequence, func(a, b int) int { return int(s.done[indexes[a-1]] - s.done[indexes[b-1]]) })
+		times := make([]int64, len(indexes))
 		for i, n := range sequence {
-			times[i] = s.done[mine[n-1]]
+			times[i] = s.done[indexes[n-1]]
 		}
 		for _, r := range orderref.Reordering(sequence) {
 			reordered++
@@ -107,7 +107,7 @@ func (s *disordered) plain(entities int) string {
 			buffer = max(buffer, n)
 		}
 		last := int64(0)
-		for _, i := range mine {
+		for _, i := range indexes {
 			last = max(last, s.done[i])
 			if wait := int(last - s.done[i]); wait > 0 {
 				held++
@@ -131,32 +131,32 @@ func TestOrderOfLongStreams(t *testing.T) {
 		work := rapid.Int64Range(1, int64(12*servers)).Draw(t, "work")
 		slow := rapid.SampledFrom([]int64{1, 3, 50}).Draw(t, "slow")
 		n := rapid.SampledFrom([]int{300, 1000, 4000}).Draw(t, "records")
-		s := newDisordered(seed, n, entities, servers, work, slow)
+		s := newRandomStream(seed, n, entities, servers, work, slow)
 		o := NewOrder(entities, servers, nil)
 		s.feed(o)
-		if got, want := summary(o), s.plain(entities); got != want {
+		if got, want := summary(o), s.reference(entities); got != want {
 			t.Fatalf("%s, want %s", got, want)
 		}
-		if o.pending.inUse != 0 || len(o.spare) != len(o.tangles) {
-			t.Fatalf("leaked %d records and %d of %d trackers", o.pending.inUse, len(o.tangles)-len(o.spare), len(o.tangles))
+		if o.pending.inUse != 0 || len(o.freeTrackers) != len(o.trackers) {
+			t.Fatalf("leaked %d records and %d of %d trackers", o.pending.inUse, len(o.trackers)-len(o.freeTrackers), len(o.trackers))
 		}
 	})
 }
 
-func TestOrderIsThrownAway(t *testing.T) {
-	s := newDisordered(1, 60_000, 1, 3, 10, 3) // one server falls behind and catches up again
+func TestOrderReclaimsMemory(t *testing.T) {
+	s := newRandomStream(1, 60_000, 1, 3, 10, 3) // one server falls behind and catches up again
 	o := NewOrder(1, 3, nil)
-	most := 0
+	largest := 0
 	for from := 0; from < len(s.done); from += 100 {
 		part := s.batch.Part(from, from+100)
 		o.Arrive(&part, s.slots[from:from+100], nil, s.done[from:from+100])
-		if rest := len(o.tangles[0].peaks); rest > 3*o.tangles[0].size+200 {
-			t.Fatalf("%d jumps for %d pending records", rest, o.tangles[0].size)
+		if rest := len(o.trackers[0].jumps); rest > 3*o.trackers[0].size+200 {
+			t.Fatalf("%d jumps for %d pending records", rest, o.trackers[0].size)
 		}
-		most = max(most, o.tangles[0].size)
+		largest = max(largest, o.trackers[0].size)
 	}
-	if most < 100 {
-		t.Errorf("at most %d records were pending, too few to need pruning", most)
+	if largest < 100 {
+		t.Errorf("at most %d records were pending, too few to need pruning", largest)
 	}
 	// Only a sweep reclaims the records of inactive entities.
 	const entities = 20_000
@@ -169,13 +169,13 @@ func TestOrderIsThrownAway(t *testing.T) {
 	if records := len(o.pending.records); records > entities/2 {
 		t.Errorf("%d records retained for inactive entities", records)
 	}
-	if tangles := len(o.tangles); tangles > entities/16 {
-		t.Errorf("%d trackers retained for inactive entities", tangles)
+	if trackers := len(o.trackers); trackers > entities/16 {
+		t.Errorf("%d trackers retained for inactive entities", trackers)
 	}
 }
 
 func TestOrderMemory(t *testing.T) {
-	if size := unsafe.Sizeof(entityOrder{}) + unsafe.Sizeof(disorder{}); size > 40 {
+	if size := unsafe.Sizeof(entityOrder{}) + unsafe.Sizeof(reorderStats{}); size > 40 {
 		t.Errorf("%d bytes per entity, want at most 40", size)
 	}
 	if size := unsafe.Sizeof(pendingRecord{}); size > 16 {
@@ -183,10 +183,10 @@ func TestOrderMemory(t *testing.T) {
 	}
 }
 
-func TestWatched(t *testing.T) {
+func TestDenseIndex(t *testing.T) {
 	for _, n := range []int{1, 63, 64, 65, 1000} {
 		for every := 1; every < 9; every++ {
-			w := newWatched(n, func(i int) bool { return i%every == 0 })
+			w := newDenseIndex(n, func(i int) bool { return i%every == 0 })
 			if (every == 1 || n == 1) != w.all {
 				t.Fatalf("n %d, every %d: all is %v", n, every, w.all)
 			}
@@ -202,9 +202,9 @@ func TestWatched(t *testing.T) {
 				}
 			}
 			next := 0
-			w.each(func(thing, number int) {
-				if thing != next*every || number != next {
-					t.Fatalf("n %d, every %d: %d is number %d", n, every, thing, number)
+			w.each(func(entity, number int) {
+				if entity != next*every || number != next {
+					t.Fatalf("n %d, every %d: %d is number %d", n, every, entity, number)
 				}
 				next++
 			})

@@ -9,13 +9,13 @@ type pendingRecord struct {
 
 // A pool allocates pendingRecords by index. Index 0 means nil.
 type pool struct {
-	records []pendingRecord
-	free    int32 // head of the free list
-	inUse   int
-	patient int // value of inUse after the last sweep
+	records    []pendingRecord
+	free       int32 // head of the free list
+	inUse      int
+	afterSweep int // value of inUse after the last sweep
 }
 
-func (p *pool) take(done int64, sequence uint32) int32 {
+func (p *pool) alloc(done int64, sequence uint32) int32 {
 	p.inUse++
 	at := p.free
 	if at == 0 {
@@ -35,7 +35,7 @@ func (p *pool) take(done int64, sequence uint32) int32 {
 	return at
 }
 
-func (p *pool) drop(at int32) {
+func (p *pool) release(at int32) {
 	p.inUse--
 	p.records[at].next = p.free
 	p.free = at
@@ -47,15 +47,15 @@ func (p *pool) full() bool { return p.free == 0 && len(p.records) == cap(p.recor
 // worthSweeping reports whether enough records were added since the last sweep to amortise a scan
 // of all entities.
 func (p *pool) worthSweeping(entities int) bool {
-	return p.inUse-p.patient > p.patient/2+entities/8+1024
+	return p.inUse-p.afterSweep > p.afterSweep/2+entities/8+1024
 }
 
-func (p *pool) swept() { p.patient = p.inUse }
+func (p *pool) swept() { p.afterSweep = p.inUse }
 
 // push appends a record to a ring and returns the new ring. A ring is a circular list identified
 // by the index of its last record, or 0 if it is empty.
 func (p *pool) push(ring int32, done int64, sequence uint32) int32 {
-	at := p.take(done, sequence)
+	at := p.alloc(done, sequence)
 	if ring == 0 {
 		p.records[at].next = at
 		return at
@@ -76,10 +76,10 @@ func (p *pool) dropUntil(ring int32, now int64) int32 {
 			return ring
 		}
 		if first == ring {
-			p.drop(first)
+			p.release(first)
 			return 0
 		}
 		p.records[ring].next = r.next
-		p.drop(first)
+		p.release(first)
 	}
 }

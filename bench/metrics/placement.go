@@ -65,7 +65,7 @@ func (w *Weights) CountOverloads(partitions int, heaviest, placements int64, see
 		}
 		return placements, true
 	}
-	t := newPlacements(w, partitions, heaviest, seed)
+	t := newPlacementSampler(w, partitions, heaviest, seed)
 	streams := placements / placementsPerStream
 	var next, all atomic.Int64
 	var workers sync.WaitGroup
@@ -86,23 +86,23 @@ func (w *Weights) CountOverloads(partitions int, heaviest, placements int64, see
 }
 
 // A placementSampler holds the precomputed parameters of [Weights.PlacementTest].
-type placements struct {
+type placementSampler struct {
 	head     []int64
 	split    []splitWeight
 	heaviest int64
 	seed     uint64
 
-	tailed    bool
+	hasTail   bool
 	threshold float64 // heaviest minus the tail's mean load and the continuity correction
 	scale     float64 // scales the skewed normal variable to the tail's variance
 	skew      float64 // the tail's skewness divided by 6
 }
 
-func newPlacements(w *Weights, partitions int, heaviest int64, seed uint64) *placements {
-	t := &placements{head: w.heaviest(), split: w.split, heaviest: heaviest, seed: seed, tailed: w.tail.sum > 0}
-	if t.tailed {
+func newPlacementSampler(w *Weights, partitions int, heaviest int64, seed uint64) *placementSampler {
+	t := &placementSampler{head: w.heaviest(), split: w.split, heaviest: heaviest, seed: seed, hasTail: w.tail.sum > 0}
+	if t.hasTail {
 		n := float64(partitions)
-		t.threshold = float64(heaviest) - float64(w.tail.sum)/n - float64(w.unit)/2
+		t.threshold = float64(heaviest) - float64(w.tail.sum)/n - float64(w.gcd)/2
 		t.skew = w.tail.cubes * math.Sqrt(n) / math.Pow(w.tail.squares, 1.5) / 6
 		t.scale = math.Sqrt(w.tail.squares / n / (1 + 2*t.skew*t.skew))
 	}
@@ -111,7 +111,7 @@ func newPlacements(w *Weights, partitions int, heaviest int64, seed uint64) *pla
 
 // stream draws the placements of random stream i and counts those that reach t.heaviest. loads is
 // scratch space.
-func (t *placements) stream(i int64, loads []int64) int64 {
+func (t *placementSampler) stream(i int64, loads []int64) int64 {
 	source := rand.NewPCG(t.seed, splitmix.Mix(uint64(i)+splitmix.Gamma))
 	normal := rand.New(source)
 	var reached int64
@@ -121,7 +121,7 @@ func (t *placements) stream(i int64, loads []int64) int64 {
 		for _, s := range t.split {
 			s.place(loads, source)
 		}
-		if t.tailed && t.reachesWithTail(loads, normal) || !t.tailed && t.reaches(loads) {
+		if t.hasTail && t.reachesWithTail(loads, normal) || !t.hasTail && t.reaches(loads) {
 			reached++
 		}
 	}
@@ -143,7 +143,7 @@ func place(weights, loads []int64, source *rand.PCG) {
 	}
 }
 
-func (t *placements) reaches(loads []int64) bool {
+func (t *placementSampler) reaches(loads []int64) bool {
 	for _, l := range loads {
 		if l >= t.heaviest {
 			return true
@@ -152,7 +152,7 @@ func (t *placements) reaches(loads []int64) bool {
 	return false
 }
 
-func (t *placements) reachesWithTail(loads []int64, normal *rand.Rand) bool {
+func (t *placementSampler) reachesWithTail(loads []int64, normal *rand.Rand) bool {
 	var sum float64
 	heaviest := math.Inf(-1)
 	for _, l := range loads {

@@ -94,7 +94,7 @@ func exactMaximum(records []int64, n int) map[int64]float64 {
 }
 
 // This checks the power of the tests above: slightly biased samplers must fail.
-func TestPlacementCounterTest(t *testing.T) {
+func TestPlacementRejectsBiasedSamplers(t *testing.T) {
 	o := metrics.NewOccupancy(60, 6)
 	exact := 1 - o.AtMost(14)
 	if !plausible(simulate(60, 15, func(rng *rand.Rand, _ int) int { return rng.IntN(6) }), exact) {

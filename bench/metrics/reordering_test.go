@@ -37,7 +37,7 @@ var sequences = []struct {
 		map[int]int{0: 1, 1: 1, 2: 1, 3: 1, 4: 1, 5: 1}, 5},
 }
 
-func TestReorderingRows(t *testing.T) {
+func TestReferenceKnownSequences(t *testing.T) {
 	for _, row := range sequences {
 		var got []string
 		for _, r := range orderref.Reordering(row.sequence) {
@@ -54,8 +54,8 @@ func TestReorderingRows(t *testing.T) {
 		if !maps.Equal(occupancy, row.occupancy) {
 			t.Errorf("%v: buffer %v, want %v", row.sequence, occupancy, row.occupancy)
 		}
-		if most := slices.Max(slices.Collect(maps.Keys(occupancy))); most != row.buffer {
-			t.Errorf("%v: at most %d in the buffer, want %d", row.sequence, most, row.buffer)
+		if largest := slices.Max(slices.Collect(maps.Keys(occupancy))); largest != row.buffer {
+			t.Errorf("%v: at most %d in the buffer, want %d", row.sequence, largest, row.buffer)
 		}
 	}
 }
@@ -94,8 +94,8 @@ func TestReorderingProperties(t *testing.T) {
 			}
 			late = max(late, r.Position-r.Sequence)
 		}
-		if most := slices.Max(slices.Collect(maps.Keys(orderref.BufferOccupancy(sequence)))); most != late {
-			t.Fatalf("peak buffer size %d differs from the largest displacement %d", most, late)
+		if largest := slices.Max(slices.Collect(maps.Keys(orderref.BufferOccupancy(sequence)))); largest != late {
+			t.Fatalf("peak buffer size %d differs from the largest displacement %d", largest, late)
 		}
 	})
 }

@@ -9,13 +9,13 @@ import (
 // Resequencing simulates a [resequence.Buffer] downstream of the consumers. Unlike the resequencer
 // assumed by [Order], it has size and time limits, so some records may remain out of order.
 type Resequencing struct {
-	watched watched
-	buffer  *resequence.Buffer[int32, struct{}]
-	sent    []uint64 // record count by watched entity
-	arrived int64    // total records of watched entities
-	records int64    // records that have an entity
-	pending minheap.Heap[completion]
-	aside   []completion // records with an unknown completion time
+	watched  denseIndex
+	buffer   *resequence.Buffer[int32, struct{}]
+	sent     []uint64 // record count by watched entity
+	arrived  int64    // total records of watched entities
+	records  int64    // records that have an entity
+	pending  minheap.Heap[completion]
+	deferred []completion // records with an unknown completion time
 }
 
 type completion struct {
@@ -32,7 +32,7 @@ func (c *completion) before(d *completion) bool {
 // NewResequencing returns a collector, or an error if limits are invalid. See [NewOrder] for
 // split.
 func NewResequencing(entities int, split func(entity int) bool, limits resequence.Limits) (*Resequencing, error) {
-	r := &Resequencing{watched: newWatched(entities, split)}
+	r := &Resequencing{watched: newDenseIndex(entities, split)}
 	r.sent = make([]uint64, r.watched.n)
 	r.pending.Less = (*completion).before
 	var err error
@@ -56,7 +56,7 @@ func (r *Resequencing) Arrive(b *partition.Batch, _ []int32, _, done []int64) {
 		r.sent[index]++
 		c := completion{done[i], r.arrived, int32(index), r.sent[index]}
 		if c.done == unknown {
-			r.aside = append(r.aside, c)
+			r.deferred = append(r.deferred, c)
 		} else {
 			r.pending.Push(c)
 		}
@@ -70,16 +70,16 @@ func (r *Resequencing) Resolve(b *partition.Batch, _ []int32, _, done []int64) {
 		if e < 0 || r.watched.index(e) < 0 {
 			continue
 		}
-		c := r.aside[from]
+		c := r.deferred[from]
 		from++
 		if c.done = done[i]; c.done == unknown {
-			r.aside[kept] = c
+			r.deferred[kept] = c
 			kept++
 		} else {
 			r.pending.Push(c)
 		}
 	}
-	r.aside = r.aside[:kept]
+	r.deferred = r.deferred[:kept]
 }
 
 // Finish implements sim.Observer.

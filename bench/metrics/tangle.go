@@ -9,54 +9,54 @@ import (
 // are kept in lists sorted by completion time. As in patience sorting, a record joins the first
 // list that stays sorted, so there are no more lists than slots. Merging the lists gives the
 // completion order.
-type tangle struct {
-	entity int32
-	size   int // pending records, including deferred ones
-	lanes  []lane
-	lead   int    // index of the list whose head completes first
-	done   uint32 // number of completed records
-	most   uint32 // largest completed sequence number
+type reorderTracker struct {
+	entity      int32
+	size        int // pending records, including deferred ones
+	lists       []sortedList
+	next        int    // index of the list whose head completes first
+	completed   uint32 // number of completed records
+	maxSequence uint32 // largest completed sequence number
 
 	// jumps lists the completed records that skipped at least one sequence number. The first jump
 	// above a sequence number is the record that first overtook it.
-	peaks []peak
+	jumps []jump
 
-	aside   int     // number of records with an unknown completion time
-	first   uint32  // sequence number of the first deferred record
-	from    int64   // latest completion time among the records before first
-	waiting []int64 // completion times from first onwards
+	deferred int     // number of records with an unknown completion time
+	first    uint32  // sequence number of the first deferred record
+	from     int64   // latest completion time among the records before first
+	waiting  []int64 // completion times from first onwards
 }
 
-type lane struct {
+type sortedList struct {
 	done        int64 // copied from the first record
 	lastDone    int64
 	first, last int32
 	sequence    uint32 // copied from the first record
 }
 
-type peak struct {
+type jump struct {
 	done     int64
 	sequence uint32
 	position uint32
 }
 
 // newTracker moves the pending records of an entity into a reorderTracker.
-func (o *Order) newTangle(e int32, v *entityOrder, now int64) *tangle {
-	if len(o.spare) == 0 && len(o.tangles) == cap(o.tangles) && len(o.tangles) > len(o.entities)/64+64 {
+func (o *Order) newTracker(e int32, v *entityOrder, now int64) *reorderTracker {
+	if len(o.freeTrackers) == 0 && len(o.trackers) == cap(o.trackers) && len(o.trackers) > len(o.entities)/64+64 {
 		state := v.state
 		v.state = 0 // Exclude this entity from the sweep.
 		o.sweep(now)
 		v.state = state
 	}
 	var index int32
-	if n := len(o.spare); n > 0 {
-		index = o.spare[n-1]
-		o.spare = o.spare[:n-1]
+	if n := len(o.freeTrackers); n > 0 {
+		index = o.freeTrackers[n-1]
+		o.freeTrackers = o.freeTrackers[:n-1]
 	} else {
-		index = int32(len(o.tangles))
-		o.tangles = append(o.tangles, tangle{})
+		index = int32(len(o.trackers))
+		o.trackers = append(o.trackers, reorderTracker{})
 	}
-	t := &o.tangles[index]
+	t := &o.trackers[index]
 	t.entity = e
 	pending := 0
 	if v.last > now && v.arrived > 0 {
@@ -64,47 +64,47 @@ func (o *Order) newTangle(e int32, v *entityOrder, now int64) *tangle {
 		first := o.pending.records[ring].next
 		o.pending.records[ring].next = 0
 		r := &o.pending.records[first]
-		t.lanes = append(t.lanes, lane{r.done, v.last, first, ring, r.sequence})
+		t.lists = append(t.lists, sortedList{r.done, v.last, first, ring, r.sequence})
 		pending = int(v.arrived-r.sequence) + 1
 	}
 	t.size = pending
-	t.done = v.arrived - uint32(pending)
-	t.most = t.done
+	t.completed = v.arrived - uint32(pending)
+	t.maxSequence = t.completed
 	v.state = -1 - index
 	return t
 }
 
 // releaseTracker returns an empty tracker to the free list.
-func (o *Order) dissolve(v *entityOrder) {
+func (o *Order) releaseTracker(v *entityOrder) {
 	index := -1 - v.state
-	t := &o.tangles[index]
-	const room = 64 // largest slice capacity worth reusing
-	*t = tangle{lanes: kept(t.lanes, room), peaks: kept(t.peaks, room)}
-	o.spare = append(o.spare, index)
+	t := &o.trackers[index]
+	const maxCap = 64 // largest slice capacity worth reusing
+	*t = reorderTracker{lists: reuse(t.lists, maxCap), jumps: reuse(t.jumps, maxCap)}
+	o.freeTrackers = append(o.freeTrackers, index)
 	v.state = 0
 }
 
-func kept[T any](s []T, room int) []T {
-	if cap(s) > room {
+func reuse[T any](s []T, maxCap int) []T {
+	if cap(s) > maxCap {
 		return nil
 	}
 	return s[:0]
 }
 
 // track adds the entity's next record to t.
-func (o *Order) tangle(v *entityOrder, t *tangle, done int64) {
+func (o *Order) track(v *entityOrder, t *reorderTracker, done int64) {
 	v.arrived++
 	t.size++
 	if done == unknown {
-		if t.aside == 0 {
+		if t.deferred == 0 {
 			t.first, t.from = v.arrived, v.last
 		}
-		t.aside++
+		t.deferred++
 		t.waiting = append(t.waiting, unknown)
-		o.aside = append(o.aside, asideRecord{t.entity, v.arrived})
+		o.deferred = append(o.deferred, deferredRecord{t.entity, v.arrived})
 		return
 	}
-	if t.aside > 0 {
+	if t.deferred > 0 {
 		t.waiting = append(t.waiting, done)
 	} else if done < v.last {
 		o.hold(v.last - done)
@@ -120,29 +120,29 @@ func (o *Order) hold(delay int64) {
 	o.delayMax = max(o.delayMax, delay)
 }
 
-func (o *Order) insert(t *tangle, sequence uint32, done int64) {
-	at := o.pending.take(done, sequence)
-	for i := range t.lanes {
-		l := &t.lanes[i]
+func (o *Order) insert(t *reorderTracker, sequence uint32, done int64) {
+	at := o.pending.alloc(done, sequence)
+	for i := range t.lists {
+		l := &t.lists[i]
 		if l.lastDone < done || l.lastDone == done && o.pending.records[l.last].sequence < sequence {
 			o.pending.records[l.last].next = at
 			l.last, l.lastDone = at, done
 			return
 		}
 	}
-	t.lanes = append(t.lanes, lane{done, done, at, at, sequence})
-	if l := &t.lanes[t.lead]; done < l.done || done == l.done && sequence < l.sequence {
-		t.lead = len(t.lanes) - 1
+	t.lists = append(t.lists, sortedList{done, done, at, at, sequence})
+	if l := &t.lists[t.next]; done < l.done || done == l.done && sequence < l.sequence {
+		t.next = len(t.lists) - 1
 	}
 }
 
 // resolve sets the completion time of a deferred record. Resequencing delays are counted once all
 // times are known.
-func (o *Order) settle(v *entityOrder, t *tangle, sequence uint32, done int64) {
+func (o *Order) resolve(v *entityOrder, t *reorderTracker, sequence uint32, done int64) {
 	t.waiting[sequence-t.first] = done
 	v.last = max(v.last, done)
 	o.insert(t, sequence, done)
-	if t.aside--; t.aside > 0 {
+	if t.deferred--; t.deferred > 0 {
 		return
 	}
 	released := t.from
@@ -155,60 +155,60 @@ func (o *Order) settle(v *entityOrder, t *tangle, sequence uint32, done int64) {
 }
 
 // drain processes the records completed by now, in completion order.
-func (o *Order) untangle(t *tangle, now int64) {
-	for len(t.lanes) > 0 {
-		l := &t.lanes[t.lead]
+func (o *Order) drain(t *reorderTracker, now int64) {
+	for len(t.lists) > 0 {
+		l := &t.lists[t.next]
 		if l.done > now {
 			return
 		}
 		o.complete(t, l.sequence, l.done)
 		first := l.first
 		next := o.pending.records[first].next
-		o.pending.drop(first)
+		o.pending.release(first)
 		t.size--
 		if next == 0 {
-			t.lanes = slices.Delete(t.lanes, t.lead, t.lead+1)
+			t.lists = slices.Delete(t.lists, t.next, t.next+1)
 		} else {
 			r := &o.pending.records[next]
 			l.first, l.done, l.sequence = next, r.done, r.sequence
 		}
-		t.findLead()
-		if len(t.peaks) > 2*t.size+64 { // Pruning leaves at most one jump per pending record.
-			t.thin(o)
+		t.findNext()
+		if len(t.jumps) > 2*t.size+64 { // Pruning leaves at most one jump per pending record.
+			t.prune(o)
 		}
 	}
 }
 
-func (t *tangle) findLead() {
+func (t *reorderTracker) findNext() {
 	lead, done := 0, int64(unknown)
-	for i := range t.lanes {
-		l := &t.lanes[i]
+	for i := range t.lists {
+		l := &t.lists[i]
 		if l.done > done {
 			continue
 		}
-		if l.done < done || l.sequence < t.lanes[lead].sequence {
+		if l.done < done || l.sequence < t.lists[lead].sequence {
 			lead, done = i, l.done
 		}
 	}
-	t.lead = lead
+	t.next = lead
 }
 
 // complete updates the RFC 4737 metrics for the next completed record.
-func (o *Order) complete(t *tangle, sequence uint32, done int64) {
-	t.done++
-	position := t.done
-	if sequence > t.most {
-		if sequence > t.most+1 {
-			t.peaks = append(t.peaks, peak{done, sequence, position})
+func (o *Order) complete(t *reorderTracker, sequence uint32, done int64) {
+	t.completed++
+	position := t.completed
+	if sequence > t.maxSequence {
+		if sequence > t.maxSequence+1 {
+			t.jumps = append(t.jumps, jump{done, sequence, position})
 		}
-		t.most = sequence
+		t.maxSequence = sequence
 		return
 	}
-	v := o.disorder.of(t.entity)
+	v := o.stats.at(t.entity)
 	v.reordered++
 	o.reordered++
-	o.freeRunMax = max(o.freeRunMax, position-1-v.freeFrom)
-	v.freeFrom = position
+	o.freeRunMax = max(o.freeRunMax, position-1-v.lastReordered)
+	v.lastReordered = position
 	p := t.overtaker(sequence)
 	v.extent = max(v.extent, position-p.position)
 	o.extentMax = max(o.extentMax, position-p.position)
@@ -216,23 +216,23 @@ func (o *Order) complete(t *tangle, sequence uint32, done int64) {
 	if position > sequence {
 		v.buffer = max(v.buffer, position-sequence)
 	}
-	if t.done == t.most { // All gaps are filled.
-		t.peaks = t.peaks[:0]
+	if t.completed == t.maxSequence { // All gaps are filled.
+		t.jumps = t.jumps[:0]
 	}
 }
 
 // overtaker returns the first completed record with a larger sequence number.
-func (t *tangle) overtaker(sequence uint32) *peak {
-	if t.peaks[0].sequence > sequence {
-		return &t.peaks[0]
+func (t *reorderTracker) overtaker(sequence uint32) *jump {
+	if t.jumps[0].sequence > sequence {
+		return &t.jumps[0]
 	}
-	return &t.peaks[sort.Search(len(t.peaks), func(i int) bool { return t.peaks[i].sequence > sequence })]
+	return &t.jumps[sort.Search(len(t.jumps), func(i int) bool { return t.jumps[i].sequence > sequence })]
 }
 
 // prune drops the jumps whose skipped records have all completed.
-func (t *tangle) thin(o *Order) {
+func (t *reorderTracker) prune(o *Order) {
 	missing := make([]uint32, 0, t.size)
-	for _, l := range t.lanes {
+	for _, l := range t.lists {
 		for at := l.first; at != 0; at = o.pending.records[at].next {
 			missing = append(missing, o.pending.records[at].sequence)
 		}
@@ -247,12 +247,12 @@ func (t *tangle) thin(o *Order) {
 		i, _ := slices.BinarySearch(missing, low)
 		return i < len(missing) && missing[i] < high
 	}
-	peaks, before := t.peaks[:0], uint32(0)
-	for _, p := range t.peaks {
+	jumps, before := t.jumps[:0], uint32(0)
+	for _, p := range t.jumps {
 		if between(before, p.sequence) {
-			peaks = append(peaks, p)
+			jumps = append(jumps, p)
 			before = p.sequence
 		}
 	}
-	t.peaks = peaks
+	t.jumps = jumps
 }

@@ -13,9 +13,9 @@ type Tenants struct {
 	warmup, end int64
 	all         []TenantLoad
 	words       int      // bitset words per tenant
-	reach       []uint64 // bitset of the slots used by each tenant
+	usedSlots   []uint64 // bitset of the slots used by each tenant
 	row         []uint8  // 1-based row of each tenant in slotRecords; 0 if not watched
-	onSlots     [][]int64
+	slotRecords [][]int64
 }
 
 // A TenantLoad holds the metrics of one tenant.
@@ -26,7 +26,7 @@ type TenantLoad struct {
 	Late    int64            // records still pending when the traffic ended
 	Latency CompactHistogram // ns from send to completion, excluding the warm-up
 
-	there wide // total time that records were pending during the run, in ns
+	pendingTime uint128 // total time that records were pending during the run, in ns
 }
 
 // NewTenants returns a collector for traffic that ends at duration. Latencies exclude records sent
@@ -35,7 +35,7 @@ func NewTenants(tenants, slots int, warmup, duration int64) *Tenants {
 	words := (slots + 63) / 64
 	return &Tenants{
 		warmup: warmup, end: duration, all: make([]TenantLoad, tenants),
-		words: words, reach: make([]uint64, tenants*words),
+		words: words, usedSlots: make([]uint64, tenants*words),
 	}
 }
 
@@ -44,7 +44,7 @@ func (t *Tenants) Watch(tenants []int32, slots int) *Tenants {
 	t.row = make([]uint8, len(t.all))
 	for i, tenant := range tenants {
 		t.row[tenant] = uint8(i + 1)
-		t.onSlots = append(t.onSlots, make([]int64, slots))
+		t.slotRecords = append(t.slotRecords, make([]int64, slots))
 	}
 	return t
 }
@@ -57,7 +57,7 @@ func (t *Tenants) Arrive(b *partition.Batch, slots []int32, begun, done []int64)
 		if b.Bytes != nil {
 			l.Bytes += int64(b.Bytes[i])
 		}
-		t.reach[int(tenant)*t.words+int(slots[i])/64] |= 1 << (uint(slots[i]) % 64)
+		t.usedSlots[int(tenant)*t.words+int(slots[i])/64] |= 1 << (uint(slots[i]) % 64)
 		if done[i] > t.end {
 			l.Late++
 		}
@@ -68,7 +68,7 @@ func (t *Tenants) Arrive(b *partition.Batch, slots []int32, begun, done []int64)
 	}
 	for i, tenant := range b.Tenant {
 		if row := t.row[tenant]; row > 0 {
-			t.onSlots[row-1][slots[i]]++
+			t.slotRecords[row-1][slots[i]]++
 		}
 	}
 }
@@ -79,7 +79,7 @@ func (t *Tenants) add(l *TenantLoad, sent, time, begun, done int64) {
 		return
 	}
 	l.Work += done - begun
-	l.there.add(uint64(min(done, t.end) - min(time, t.end)))
+	l.pendingTime.add(uint64(min(done, t.end) - min(time, t.end)))
 	if sent >= t.warmup {
 		l.Latency.Add(done - sent)
 	}
@@ -103,14 +103,14 @@ func (t *Tenants) Finish() {}
 func (t *Tenants) Loads() []TenantLoad { return t.all }
 
 // Lag returns a tenant's time-averaged number of waiting and in-progress records during the run.
-func (t *Tenants) Lag(tenant int) float64 { return t.all[tenant].there.float() / float64(t.end) }
+func (t *Tenants) Lag(tenant int) float64 { return t.all[tenant].pendingTime.float() / float64(t.end) }
 
 // SlotRecords returns a tenant's record count per slot, or nil if the tenant is not watched.
 func (t *Tenants) SlotRecords(tenant int) []int64 {
 	if t.row == nil || t.row[tenant] == 0 {
 		return nil
 	}
-	return t.onSlots[t.row[tenant]-1]
+	return t.slotRecords[t.row[tenant]-1]
 }
 
 // Work returns the total processing time of all tenants in ns.
@@ -124,7 +124,7 @@ func (t *Tenants) Work() (sum int64) {
 // Fanout returns the number of slots used by a tenant.
 func (t *Tenants) Fanout(tenant int) int {
 	n := 0
-	for _, word := range t.reach[tenant*t.words : (tenant+1)*t.words] {
+	for _, word := range t.usedSlots[tenant*t.words : (tenant+1)*t.words] {
 		n += bits.OnesCount64(word)
 	}
 	return n
@@ -136,31 +136,31 @@ type CompactHistogram struct {
 	first  int // bucket number of counts[0]
 	counts []uint32
 	n      int64
-	most   int64
+	max    int64
 }
 
-const roughBits = 4
+const compactSubBits = 4
 
 // Add counts x, which must be non-negative or [Never].
 func (r *CompactHistogram) Add(x int64) {
 	r.n++
-	r.most = max(r.most, x)
+	r.max = max(r.max, x)
 	if x == Never {
 		return
 	}
-	shift := max(bits.Len64(uint64(x))-roughBits-1, 0)
-	at := shift<<roughBits + int(x>>uint(shift)) - r.first
+	shift := max(bits.Len64(uint64(x))-compactSubBits-1, 0)
+	at := shift<<compactSubBits + int(x>>uint(shift)) - r.first
 	if uint(at) >= uint(len(r.counts)) {
-		at = r.makeRoom(at + r.first)
+		at = r.grow(at + r.first)
 	}
 	r.counts[at]++
 }
 
 // grow extends counts to cover the power of two that contains bucket, and returns the bucket's
 // index.
-func (r *CompactHistogram) makeRoom(bucket int) int {
-	first := bucket >> roughBits << roughBits
-	end := first + 1<<roughBits
+func (r *CompactHistogram) grow(bucket int) int {
+	first := bucket >> compactSubBits << compactSubBits
+	end := first + 1<<compactSubBits
 	if r.counts != nil {
 		first, end = min(first, r.first), max(end, r.first+len(r.counts))
 	}
@@ -184,9 +184,9 @@ func (r *CompactHistogram) Quantile(q float64) float64 {
 	for i, n := range r.counts {
 		if left -= int64(n); left <= 0 {
 			bucket := r.first + i
-			shift := max(bucket>>roughBits-1, 0)
-			low := int64(bucket-shift<<roughBits) << shift
-			high := min(low+1<<shift-1, r.most)
+			shift := max(bucket>>compactSubBits-1, 0)
+			low := int64(bucket-shift<<compactSubBits) << shift
+			high := min(low+1<<shift-1, r.max)
 			return float64(low) + float64(high-low)/2
 		}
 	}
@@ -194,4 +194,4 @@ func (r *CompactHistogram) Quantile(q float64) float64 {
 }
 
 // Max returns the largest value other than [Never], or 0 if the histogram is empty.
-func (r *CompactHistogram) Max() int64 { return r.most }
+func (r *CompactHistogram) Max() int64 { return r.max }

@@ -70,17 +70,17 @@ func TestTenantsMemory(t *testing.T) {
 	runtime.KeepAlive(c)
 }
 
-func TestRough(t *testing.T) {
+func TestCompactHistogram(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
-		var rough CompactHistogram
+		var compact CompactHistogram
 		var fine Histogram
 		for _, x := range rapid.SliceOfN(rapid.Int64Range(0, math.MaxInt64), 1, 100).Draw(r, "x") {
 			x >>= uint(rapid.IntRange(0, 62).Draw(r, "shift"))
-			rough.Add(x)
+			compact.Add(x)
 			fine.Add(x)
 		}
 		for _, q := range []float64{0.01, 0.5, 0.99, 1} {
-			got, want := rough.Quantile(q), fine.Quantile(q)
+			got, want := compact.Quantile(q), fine.Quantile(q)
 			if math.Abs(got-want) > 0.037*want+1e-9 { // the combined error of both histograms
 				r.Fatalf("quantile %g: %g, want %g", q, got, want)
 			}

@@ -81,8 +81,8 @@ func (f VerdictInput) hot() bool {
 	return f.Imbalance > UnevenImbalance && f.HotKeyExcess >= HotKeyExcess
 }
 
-// pValue returns "p = 0.23", "p = 0.0031" or "p < 0.0001".
-func pValue(p float64) string {
+// formatPValue returns "p = 0.23", "p = 0.0031" or "p < 0.0001".
+func formatPValue(p float64) string {
 	switch {
 	case p < 0.0001:
 		return "p < 0.0001"
@@ -146,16 +146,16 @@ func (f VerdictInput) fewKeysReason() string {
 		p = 1 - occupancy.AtMost(f.KeysMax-1)
 	}
 	return fmt.Sprintf("%s. The key counts are %s for hashing (%s): up to %s per %s, %.1f expected.",
-		cause, normalOrUnusual(p), pValue(p), units.FormatCount(int64(f.KeysMax)), f.Unit, occupancy.Mean())
+		cause, normalOrUnusual(p), formatPValue(p), units.FormatCount(int64(f.KeysMax)), f.Unit, occupancy.Mean())
 }
 
 // chance returns a sentence on the significance tests, or "" if neither has a result.
 func (f VerdictInput) chance() string {
 	if p := f.ImbalancePValue; !math.IsNaN(p) && !(f.PValue < Significance) {
-		return fmt.Sprintf("This is %s for hashing these keys (%s).", normalOrUnusual(p), pValue(p))
+		return fmt.Sprintf("This is %s for hashing these keys (%s).", normalOrUnusual(p), formatPValue(p))
 	}
 	if p := f.PValue; !math.IsNaN(p) {
-		return fmt.Sprintf("The key counts per %s are %s for hashing (%s).", f.Unit, normalOrUnusual(p), pValue(p))
+		return fmt.Sprintf("The key counts per %s are %s for hashing (%s).", f.Unit, normalOrUnusual(p), formatPValue(p))
 	}
 	return ""
 }
@@ -182,9 +182,9 @@ func ClassifyLoads(unit string, loads []int64) (v Verdict, reason, warning strin
 		records += l
 	}
 	if p := RecordCounts(loads).P; p < Significance {
-		reason = fmt.Sprintf("This is too uneven for unique keys (%s), but repeated keys could explain it.", pValue(p))
+		reason = fmt.Sprintf("This is too uneven for unique keys (%s), but repeated keys could explain it.", formatPValue(p))
 	} else if !math.IsNaN(p) {
-		reason = fmt.Sprintf("This is normal for hashing %s (%s).", units.Plural(records, "record"), pValue(p))
+		reason = fmt.Sprintf("This is normal for hashing %s (%s).", units.Plural(records, "record"), formatPValue(p))
 	}
 	v = imbalanceVerdict(loads)
 	if records < FewKeysPerPartition*int64(len(loads)) {

@@ -109,7 +109,7 @@ func TestVerdictOnLoads(t *testing.T) {
 }
 
 // Here the largest key is not on the busiest partition.
-func TestFloorIsOfTheHeaviestKey(t *testing.T) {
+func TestLowerBoundUsesLargestKey(t *testing.T) {
 	f := metrics.VerdictInput{
 		Unit: "partition", Partitions: 37, Keys: 2832, Load: 15785, Imbalance: 2.6,
 		TopLoad: 853, HotKey: "hot", HotKeyLoad: 574, HotKeyExcess: 0.81,

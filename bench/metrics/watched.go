@@ -4,24 +4,24 @@ import "math/bits"
 
 // A denseIndex assigns consecutive indexes to a subset of the entities, using a bitset with prefix
 // counts.
-type watched struct {
+type denseIndex struct {
 	all   bool
-	words []watchedWord
+	words []indexWord
 	n     int // size of the subset
 }
 
-type watchedWord struct {
+type indexWord struct {
 	set    uint64
 	before int32 // number of bits set in earlier words
 }
 
 // newDenseIndex indexes the wanted entities in [0, n). It includes all of them if wanted is nil or
 // selects nearly all.
-func newWatched(n int, wanted func(int) bool) watched {
+func newDenseIndex(n int, wanted func(int) bool) denseIndex {
 	if wanted == nil {
-		return watched{all: true, n: n}
+		return denseIndex{all: true, n: n}
 	}
-	w := watched{words: make([]watchedWord, (n+63)/64)}
+	w := denseIndex{words: make([]indexWord, (n+63)/64)}
 	for i := range n {
 		word := &w.words[i/64]
 		if i%64 == 0 {
@@ -33,13 +33,13 @@ func newWatched(n int, wanted func(int) bool) watched {
 		}
 	}
 	if w.n >= n-n/8 { // The memory saved would not justify the lookups.
-		return watched{all: true, n: n}
+		return denseIndex{all: true, n: n}
 	}
 	return w
 }
 
 // index returns the index of entity i, or -1 if it is not in the subset.
-func (w *watched) index(i int32) int {
+func (w *denseIndex) index(i int32) int {
 	if w.all {
 		return int(i)
 	}
@@ -50,7 +50,7 @@ func (w *watched) index(i int32) int {
 	return int(word.before) + bits.OnesCount64(word.set&(1<<(uint(i)&63)-1))
 }
 
-func (w *watched) each(f func(thing, index int)) {
+func (w *denseIndex) each(f func(entity, index int)) {
 	if w.all {
 		for i := range w.n {
 			f(i, i)

@@ -15,10 +15,10 @@ type Weights struct {
 	Concentration
 	keys    int
 	records int64
-	most    int64 // records of the largest key
+	max     int64 // records of the largest key
 	head    minheap.Heap[int64]
 	split   []splitWeight
-	unit    int64 // greatest common divisor of all weights
+	gcd     int64 // greatest common divisor of all weights
 	tail    struct {
 		sum            int64
 		squares, cubes float64
@@ -30,9 +30,9 @@ func (w *Weights) Add(records int64) {
 	w.Concentration.Add(records)
 	w.keys++
 	w.records += records
-	w.most = max(w.most, records)
-	if w.unit != 1 {
-		w.unit = greatestCommonDivisor(w.unit, records)
+	w.max = max(w.max, records)
+	if w.gcd != 1 {
+		w.gcd = greatestCommonDivisor(w.gcd, records)
 	}
 	if w.head.Len() < PlacementKeys {
 		w.head.Less = func(a, b *int64) bool { return *a < *b } // The zero Weights has no Less.
@@ -69,8 +69,8 @@ func (w *Weights) AddSplit(records int64, parts int) {
 	w.Concentration.Add(records)
 	w.keys++
 	w.records += records
-	w.most = max(w.most, records)
-	w.unit = 1
+	w.max = max(w.max, records)
+	w.gcd = 1
 	w.split = append(w.split, splitWeight{records, parts})
 }
 
@@ -90,7 +90,7 @@ func (s splitWeight) place(loads []int64, source *rand.PCG) {
 func (w *Weights) Records() int64 { return w.records }
 
 // Heaviest returns the records of the heaviest key, 0 if none was added.
-func (w *Weights) Heaviest() int64 { return w.most }
+func (w *Weights) Heaviest() int64 { return w.max }
 
 // Keys returns how many keys were added.
 func (w *Weights) Keys() int { return w.keys }

@@ -330,7 +330,7 @@ func TestReasonNamesKeys(t *testing.T) {
 		key  []byte
 		want string
 	}{
-		{[]byte("user-1"), "Key user-1 alone"}, {[]byte(""), `key "" alone`}, {[]byte("a b"), `key "a b",`},
+		{[]byte("user-1"), "Key user-1,"}, {[]byte(""), `Key "",`}, {[]byte("a b"), `Key "a b",`},
 		{[]byte("null"), `Key "null",`},
 		{[]byte{0xc3, 0x28}, "Key 0xc328,"},
 		{bytes.Repeat([]byte("é"), 100), "Key " + strings.Repeat("é", 64) + "…,"},

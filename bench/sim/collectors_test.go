@@ -27,14 +27,14 @@ func TestCollectorsAgainstReference(t *testing.T) {
 		lag := metrics.NewLag(n, step, s.config.Duration).LastArrival(slices.Max(s.batch.Time))
 		latency := newLatencies(warmup)
 		loads := metrics.NewLoads(s.config.SlotStartTimes(), step)
-		changeover := metrics.NewMigrationStats(rapid.Int64Range(1, longest).Draw(t, "changeover"))
-		s.play(t, rapid.IntRange(1, 9).Draw(t, "batch"), order, lag, latency, loads, changeover)
+		migration := metrics.NewMigrationStats(rapid.Int64Range(1, longest).Draw(t, "change time"))
+		s.run(t, rapid.IntRange(1, 9).Draw(t, "batch"), order, lag, latency, loads, migration)
 		checkOrder(t, s, order)
 		checkFanout(t, s, order)
 		checkLag(t, s, lag, step)
 		checkLatency(t, s, latency, warmup)
 		checkLoads(t, s, loads, step)
-		checkChangeover(t, s, changeover)
+		checkMigrationStats(t, s, migration)
 	})
 }
 
@@ -53,25 +53,25 @@ func checkOrder(t *rapid.T, s *scenario, got *metrics.Order) {
 			sequence = append(sequence, slices.Index(byArrival, r)+1)
 			times = append(times, r.done)
 		}
-		mine := metrics.EntityOrder{Entity: int(e), Records: int64(len(records))}
+		stats := metrics.EntityOrder{Entity: int(e), Records: int64(len(records))}
 		for _, r := range orderref.Reordering(sequence) {
-			mine.Reordered++
-			mine.ExtentMax = max(mine.ExtentMax, int64(r.Extent()))
+			stats.Reordered++
+			stats.ExtentMax = max(stats.ExtentMax, int64(r.Extent()))
 			want.late = max(want.late, r.LateTime(times))
 		}
 		for occupancy := range orderref.BufferOccupancy(sequence) {
-			mine.ResequencerMax = max(mine.ResequencerMax, int64(occupancy))
+			stats.ResequencerMax = max(stats.ResequencerMax, int64(occupancy))
 		}
-		if mine.Reordered > 0 {
+		if stats.Reordered > 0 {
 			want.entities++
-			worst = append(worst, mine)
+			worst = append(worst, stats)
 			runs, open := orderref.FreeRuns(sequence)
 			want.free = max(want.free, int64(slices.Max(append(runs, open))))
 		}
-		want.records += mine.Records
-		want.reordered += mine.Reordered
-		want.extent = max(want.extent, mine.ExtentMax)
-		want.buffer = max(want.buffer, mine.ResequencerMax)
+		want.records += stats.Records
+		want.reordered += stats.Reordered
+		want.extent = max(want.extent, stats.ExtentMax)
+		want.buffer = max(want.buffer, stats.ResequencerMax)
 		released := int64(0)
 		for _, r := range byArrival {
 			released = max(released, r.done)
@@ -195,9 +195,9 @@ func checkLatency(t *rapid.T, s *scenario, got latencies, warmup int64) {
 	checkHistogram(t, &got.wait.Total, waits)
 }
 
-func checkChangeover(t *rapid.T, s *scenario, got *metrics.MigrationStats) {
-	type totals struct{ backlog, gone, during, behind, longest, overtaken int64 }
-	want := totals{gone: got.At()}
+func checkMigrationStats(t *rapid.T, s *scenario, got *metrics.MigrationStats) {
+	type totals struct{ backlog, drained, during, blocked, longest, overtaken int64 }
+	want := totals{drained: got.At()}
 	var old, later []*record
 	for _, r := range s.records {
 		switch {
@@ -205,17 +205,17 @@ func checkChangeover(t *rapid.T, s *scenario, got *metrics.MigrationStats) {
 			later = append(later, r)
 		case r.done > got.At():
 			old = append(old, r)
-			want.gone = max(want.gone, r.done)
+			want.drained = max(want.drained, r.done)
 		}
 	}
 	want.backlog = int64(len(old))
 	same := func(a, b *record) bool { return a.entity >= 0 && a.entity == b.entity }
 	for _, l := range later {
-		if l.time < want.gone {
+		if l.time < want.drained {
 			want.during++
 		}
 		if slices.ContainsFunc(old, func(o *record) bool { return same(o, l) && l.time < o.done }) {
-			want.behind++
+			want.blocked++
 		}
 	}
 	for _, o := range old {
@@ -230,8 +230,8 @@ func checkChangeover(t *rapid.T, s *scenario, got *metrics.MigrationStats) {
 			want.overtaken++
 		}
 	}
-	have := totals{backlog: got.Backlog(), gone: got.Drained(), during: got.SentWhileDraining(), overtaken: got.Overtaken()}
-	if have.behind, have.longest = got.Blocked(); have != want {
+	have := totals{backlog: got.Backlog(), drained: got.Drained(), during: got.SentWhileDraining(), overtaken: got.Overtaken()}
+	if have.blocked, have.longest = got.Blocked(); have != want {
 		t.Fatalf("change at %d: %+v, want %+v", got.At(), have, want)
 	}
 }

@@ -96,7 +96,7 @@ type ConfigError struct {
 
 func (e *ConfigError) Error() string { return "sim: " + e.Field + ": " + e.Problem }
 
-func wrong(field, problem string, values ...any) error {
+func configErrorf(field, problem string, values ...any) error {
 	return &ConfigError{Field: field, Problem: fmt.Sprintf(problem, values...)}
 }
 
@@ -110,13 +110,13 @@ const (
 
 func (c *Config) check() error {
 	if c.Duration <= 0 || c.Duration > maxTime {
-		return wrong("Duration", "%d ns must be from 1 to %d", c.Duration, int64(maxTime))
+		return configErrorf("Duration", "%d ns must be from 1 to %d", c.Duration, int64(maxTime))
 	}
 	if c.Threads != PerMember && c.Threads != PerPartition {
-		return wrong("Threads", "%d is neither PerMember nor PerPartition", int(c.Threads))
+		return configErrorf("Threads", "%d is neither PerMember nor PerPartition", int(c.Threads))
 	}
 	if c.Members < 1 || c.Members > maxMembers {
-		return wrong("Members", "%d must be from 1 to %d", c.Members, maxMembers)
+		return configErrorf("Members", "%d must be from 1 to %d", c.Members, maxMembers)
 	}
 	if err := c.checkLayouts(); err != nil {
 		return err
@@ -129,34 +129,34 @@ func (c *Config) check() error {
 
 func (c *Config) checkLayouts() error {
 	if c.Layout.Slots() < 1 {
-		return wrong("Layout", "the layout has no partitions")
+		return configErrorf("Layout", "the layout has no partitions")
 	}
 	for i, t := range c.Layout {
 		if t.Partitions < 1 || t.Members < 0 || t.Members > maxMembers {
-			return wrong(fmt.Sprintf("Layout[%d]", i), "invalid topic with %d partitions and %d members", t.Partitions, t.Members)
+			return configErrorf(fmt.Sprintf("Layout[%d]", i), "invalid topic with %d partitions and %d members", t.Partitions, t.Members)
 		}
 	}
-	if n := members(c.Layout, c.Members); n > maxMembers {
-		return wrong("Layout", "the topics have %d members in total; the limit is %d", n, maxMembers)
+	if n := totalMembers(c.Layout, c.Members); n > maxMembers {
+		return configErrorf("Layout", "the topics have %d members in total; the limit is %d", n, maxMembers)
 	}
 	before, at := c.Layout, int64(0)
 	for i, g := range c.Resizes {
 		field := fmt.Sprintf("Resizes[%d]", i)
 		if g.At <= at {
-			return wrong(field+".At", "%d ns must be after %d", g.At, at)
+			return configErrorf(field+".At", "%d ns must be after %d", g.At, at)
 		}
 		if g.Migration < AtOnce || g.Migration > NewTopic {
-			return wrong(field+".Migration", "%d is unknown", int(g.Migration))
+			return configErrorf(field+".Migration", "%d is unknown", int(g.Migration))
 		}
 		if len(g.Layout) != len(before) {
-			return wrong(field+".Layout", "the number of topics cannot change (%d, was %d)", len(g.Layout), len(before))
+			return configErrorf(field+".Layout", "the number of topics cannot change (%d, was %d)", len(g.Layout), len(before))
 		}
 		for j, t := range g.Layout {
 			if t.Partitions < before[j].Partitions {
-				return wrong(field+".Layout", "topic %d shrinks from %d to %d partitions; partitions can only be added", j, before[j].Partitions, t.Partitions)
+				return configErrorf(field+".Layout", "topic %d shrinks from %d to %d partitions; partitions can only be added", j, before[j].Partitions, t.Partitions)
 			}
 			if t.Members != before[j].Members {
-				return wrong(field+".Layout", "the member count of topic %d cannot change (%d, was %d)", j, t.Members, before[j].Members)
+				return configErrorf(field+".Layout", "the member count of topic %d cannot change (%d, was %d)", j, t.Members, before[j].Members)
 			}
 		}
 		before, at = g.Layout, g.At
@@ -165,13 +165,13 @@ func (c *Config) checkLayouts() error {
 }
 
 func (c *Config) checkChanges() error {
-	members, at := members(c.Layout, c.Members), int64(0)
+	members, at := totalMembers(c.Layout, c.Members), int64(0)
 	for i, r := range c.AssignorChanges {
 		switch field := fmt.Sprintf("AssignorChanges[%d]", i); {
 		case r.At <= at || r.At > maxTime:
-			return wrong(field+".At", "%d ns must be after %d and at most %d", r.At, at, int64(maxTime))
+			return configErrorf(field+".At", "%d ns must be after %d and at most %d", r.At, at, int64(maxTime))
 		case r.Assignor == nil:
-			return wrong(field+".Assignor", "an assignor is required")
+			return configErrorf(field+".Assignor", "an assignor is required")
 		}
 		at = r.At
 	}
@@ -179,30 +179,30 @@ func (c *Config) checkChanges() error {
 		field := fmt.Sprintf("Speeds[%d]", i)
 		switch {
 		case s.Member < 0 || s.Member >= members:
-			return wrong(field+".Member", "%d must be from 0 to %d", s.Member, members-1)
+			return configErrorf(field+".Member", "%d must be from 0 to %d", s.Member, members-1)
 		case s.At < 0 || s.At > maxTime:
-			return wrong(field+".At", "%d ns must be from 0 to %d", s.At, int64(maxTime))
+			return configErrorf(field+".At", "%d ns must be from 0 to %d", s.At, int64(maxTime))
 		case !(s.Factor >= 1.0/speedUnit && s.Factor <= maxFactor):
-			return wrong(field+".Factor", "%g must be from 0.000001 to %d", s.Factor, maxFactor)
+			return configErrorf(field+".Factor", "%g must be from 0.000001 to %d", s.Factor, maxFactor)
 		}
 	}
 	for i, s := range c.Stops {
 		field := fmt.Sprintf("Stops[%d]", i)
 		switch {
 		case s.Member < 0 || s.Member >= members:
-			return wrong(field+".Member", "%d must be from 0 to %d", s.Member, members-1)
+			return configErrorf(field+".Member", "%d must be from 0 to %d", s.Member, members-1)
 		case s.From < 0 || s.From > maxTime:
-			return wrong(field+".From", "%d ns must be from 0 to %d", s.From, int64(maxTime))
+			return configErrorf(field+".From", "%d ns must be from 0 to %d", s.From, int64(maxTime))
 		case s.To == 0 && !s.Rebalance:
-			return wrong(field+".To", "member %d never restarts, so its partitions are never read; set an end time or enable rebalance", s.Member)
+			return configErrorf(field+".To", "member %d never restarts, so its partitions are never read; set an end time or enable rebalance", s.Member)
 		case s.To != 0 && s.To <= s.From || s.To > maxTime:
-			return wrong(field+".To", "%d ns must be after %d and at most %d", s.To, s.From, int64(maxTime))
+			return configErrorf(field+".To", "%d ns must be after %d and at most %d", s.To, s.From, int64(maxTime))
 		case s.SessionTimeout < 0 || s.SessionTimeout > maxTime:
-			return wrong(field+".SessionTimeout", "%d ns must be from 0 to %d", s.SessionTimeout, int64(maxTime))
+			return configErrorf(field+".SessionTimeout", "%d ns must be from 0 to %d", s.SessionTimeout, int64(maxTime))
 		}
 		for _, other := range c.Stops[:i] {
 			if other.Member == s.Member && (other.To == 0 || s.From <= other.To) && (s.To == 0 || other.From <= s.To) {
-				return wrong(field, "member %d is already stopped at that time", s.Member)
+				return configErrorf(field, "member %d is already stopped at that time", s.Member)
 			}
 		}
 	}

@@ -10,15 +10,15 @@ import (
 )
 
 func TestConfigErrors(t *testing.T) {
-	sound := func() Config {
+	valid := func() Config {
 		return Config{Layout: partition.Layout{{Partitions: 4}}, Members: 2, Service: Service{Rate: 1000}, Duration: 1000}
 	}
-	if c := sound(); c.check() != nil {
+	if c := valid(); c.check() != nil {
 		t.Fatal(c.check())
 	}
 	for _, row := range []struct {
-		want  string
-		spoil func(*Config)
+		want   string
+		modify func(*Config)
 	}{
 		{"Duration: 0 ns", func(c *Config) { c.Duration = 0 }},
 		{"Threads", func(c *Config) { c.Threads = 2 }},
@@ -70,8 +70,8 @@ func TestConfigErrors(t *testing.T) {
 			c.Assignor = func(partition.Layout, int, []bool) []int32 { return []int32{0, 1, 2, 0} }
 		}},
 	} {
-		c := sound()
-		row.spoil(&c)
+		c := valid()
+		row.modify(&c)
 		_, err := New(c)
 		var wrong *ConfigError
 		if err == nil || !errors.As(err, &wrong) || !strings.Contains(err.Error(), row.want) {
@@ -80,7 +80,7 @@ func TestConfigErrors(t *testing.T) {
 	}
 }
 
-func TestEndOfTime(t *testing.T) {
+func TestTimeOverflow(t *testing.T) {
 	s, err := New(Config{Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: Service{Rate: 1e-4}, Duration: 1000,
 		Speeds: []SpeedChange{{Factor: 1e-6}}})
 	if err != nil {
@@ -88,13 +88,13 @@ func TestEndOfTime(t *testing.T) {
 	}
 	b := partition.Batch{Time: make([]int64, 1000), Key: make([]int32, 1000)}
 	s.Push(&b, make([]int32, 1000))
-	if err := s.Finish(); !errors.Is(err, errNever) {
+	if err := s.Finish(); !errors.Is(err, errTimeOverflow) {
 		t.Errorf("got %v, want errTimeOverflow", err)
 	}
 }
 
 // The second topic has its own group; the other two share the main group.
-func TestDeal(t *testing.T) {
+func TestRoundRobin(t *testing.T) {
 	l := partition.Layout{{Partitions: 3}, {Partitions: 2, Members: 2}, {Partitions: 2}}
 	for _, row := range []struct {
 		present []bool

@@ -32,7 +32,7 @@ func drawSteady(t *rapid.T, tenants int32) *scenario {
 }
 
 // runFair is like run, with optional fair queuing and random calls to Advance.
-func (s *scenario) playFairly(t *rapid.T, batch int, fair *fairqueue.Options, observers ...sim.Observer) *sim.Sim {
+func (s *scenario) runFair(t *rapid.T, batch int, fair *fairqueue.Options, observers ...sim.Observer) *sim.Sim {
 	s.config.Fair = fair
 	defer func() { s.config.Fair = nil }()
 	run, err := sim.New(s.config, observers...)
@@ -40,7 +40,7 @@ func (s *scenario) playFairly(t *rapid.T, batch int, fair *fairqueue.Options, ob
 		t.Fatal(err)
 	}
 	for from := 0; from < s.batch.Len(); {
-		slice, first := s.name(from)
+		slice, first := s.position(from)
 		to := min(from+batch, s.batch.Len(), from+7-first)
 		part := s.batch.Part(from, to)
 		part.Slice, part.First = slice, first
@@ -60,9 +60,9 @@ func (s *scenario) playFairly(t *rapid.T, batch int, fair *fairqueue.Options, ob
 func TestFairWithOneTenant(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawSteady(t, 1)
-		want, got := &ends{}, &ends{}
-		plain := s.play(t, 5, want)
-		fair := s.playFairly(t, rapid.IntRange(1, 7).Draw(t, "batch"), &fairqueue.Options{Quantum: rapid.Int64Range(1, 300).Draw(t, "quantum")}, got)
+		want, got := &recorder{}, &recorder{}
+		plain := s.run(t, 5, want)
+		fair := s.runFair(t, rapid.IntRange(1, 7).Draw(t, "batch"), &fairqueue.Options{Quantum: rapid.Int64Range(1, 300).Draw(t, "quantum")}, got)
 		if !slices.Equal(got.begun, want.begun) || !slices.Equal(got.done, want.done) || !slices.Equal(got.slots, want.slots) {
 			t.Fatalf("completion times %v, with FIFO %v", got.done, want.done)
 		}
@@ -79,9 +79,9 @@ func TestFairServers(t *testing.T) {
 		s := drawSteady(t, 4)
 		s.config.Speeds, s.config.Stops, s.config.Threads = nil, nil, sim.PerPartition
 		fair := fairqueue.Options{Quantum: rapid.Int64Range(1, 300).Draw(t, "quantum"), Weight: func(tenant int32) int64 { return 1 + int64(tenant) }}
-		got, again := &ends{}, &ends{}
-		s.playFairly(t, 1, &fair, got)
-		s.playFairly(t, 7, &fair, again)
+		got, again := &recorder{}, &recorder{}
+		s.runFair(t, 1, &fair, got)
+		s.runFair(t, 7, &fair, again)
 		if !slices.Equal(got.begun, again.begun) || !slices.Equal(got.done, again.done) {
 			t.Fatalf("completion times %v, with another batch size %v", got.done, again.done)
 		}
@@ -111,12 +111,12 @@ func TestFairServers(t *testing.T) {
 	})
 }
 
-func TestCollectorsWithTurns(t *testing.T) {
+func TestCollectorsWithFairQueuing(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawSteady(t, 3)
 		n, step := s.last.Slots(), rapid.Int64Range(1, 500).Draw(t, "step")
-		got, order, lag, latency := &ends{}, metrics.NewOrder(3, n, nil), metrics.NewLag(n, step, s.config.Duration).Unordered(), newLatencies(0)
-		s.playFairly(t, rapid.IntRange(1, 7).Draw(t, "batch"), &fairqueue.Options{Quantum: 50}, got, order, lag, latency)
+		got, order, lag, latency := &recorder{}, metrics.NewOrder(3, n, nil), metrics.NewLag(n, step, s.config.Duration).Unordered(), newLatencies(0)
+		s.runFair(t, rapid.IntRange(1, 7).Draw(t, "batch"), &fairqueue.Options{Quantum: 50}, got, order, lag, latency)
 		for i, r := range s.records {
 			r.begun, r.done = got.begun[i], got.done[i]
 		}
@@ -127,8 +127,8 @@ func TestCollectorsWithTurns(t *testing.T) {
 }
 
 // Tenant 1's record arrives behind three waiting records of tenant 0 and overtakes two of them.
-func TestFairTurns(t *testing.T) {
-	got := &ends{}
+func TestFairInterleavesTenants(t *testing.T) {
+	got := &recorder{}
 	s, err := sim.New(sim.Config{
 		Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: sim.Service{Rate: 1e7}, Duration: 1000, Fair: &fairqueue.Options{Quantum: 100},
 	}, got)
@@ -144,7 +144,7 @@ func TestFairTurns(t *testing.T) {
 	}
 }
 
-func TestFairRefusesChanges(t *testing.T) {
+func TestFairRejectsResize(t *testing.T) {
 	_, err := sim.New(sim.Config{
 		Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: sim.Service{Rate: 1e7}, Duration: 1000, Fair: &fairqueue.Options{Quantum: 100},
 		Resizes: []sim.Resize{{At: 150, Layout: partition.Layout{{Partitions: 2}}}},

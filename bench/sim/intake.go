@@ -16,19 +16,19 @@ type ConsumerQuota struct {
 }
 
 // A throttleQueue holds a server's records until the quota admits them.
-type inlet struct {
+type throttleQueue struct {
 	tenancy.Admission
 	bytes      bool
 	overtaking bool // other tenants may overtake a throttled record
 	last       int64
-	held       minheap.Heap[heldRecord]
+	held       minheap.Heap[throttledRecord]
 	count      int64 // number of arrivals
 }
 
-func (in *inlet) arrive(now int64, r waitingRecord) {
+func (in *throttleQueue) arrive(now int64, r waitingRecord) {
 	units := int64(1)
 	if in.bytes {
-		units = int64(r.of.Bytes[r.i])
+		units = int64(r.batch.Bytes[r.i])
 	}
 	at, _ := in.Admit(r.tenant, now, units)
 	if !in.overtaking {
@@ -36,43 +36,43 @@ func (in *inlet) arrive(now int64, r waitingRecord) {
 		in.last = at
 	}
 	in.count++
-	in.held.Push(heldRecord{at, in.count, r})
+	in.held.Push(throttledRecord{at, in.count, r})
 }
 
 // admitNext admits the earliest throttled records if they are due before the given time, and
 // reports whether it did.
-func (l *line) takeIn(before int64) bool {
-	if l.intake == nil || l.intake.next() >= before {
+func (l *serverQueue) admitNext(before int64) bool {
+	if l.throttle == nil || l.throttle.next() >= before {
 		return false
 	}
-	l.takeInUntil(l.intake.next())
+	l.admitUntil(l.throttle.next())
 	return true
 }
 
-func (l *line) takeInUntil(now int64) {
-	if l.intake == nil {
+func (l *serverQueue) admitUntil(now int64) {
+	if l.throttle == nil {
 		return
 	}
-	for l.intake.next() <= now {
-		r := l.intake.held.Pop()
-		l.join(r.at, r.waitingRecord)
+	for l.throttle.next() <= now {
+		r := l.throttle.held.Pop()
+		l.enqueue(r.at, r.waitingRecord)
 	}
 }
 
 // next returns the earliest admission time.
-func (in *inlet) next() int64 {
+func (in *throttleQueue) next() int64 {
 	if in.held.Len() == 0 {
 		return math.MaxInt64
 	}
 	return in.held.Items[0].at
 }
 
-type heldRecord struct {
+type throttledRecord struct {
 	at     int64
 	number int64 // arrival position, used to break ties
 	waitingRecord
 }
 
-func (r *heldRecord) before(s *heldRecord) bool {
+func (r *throttledRecord) before(s *throttledRecord) bool {
 	return r.at < s.at || r.at == s.at && r.number < s.number
 }

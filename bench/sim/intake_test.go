@@ -25,7 +25,7 @@ func quotas(q tenancy.Quota) *sim.ConsumerQuota {
 
 // Four records of tenant 0 and one of tenant 1 arrive together. The quota admits one record per
 // tenant every 100 ns, and processing takes 10 ns.
-func TestIntake(t *testing.T) {
+func TestQuota(t *testing.T) {
 	for _, row := range []struct {
 		fair *fairqueue.Options
 		want []int64
@@ -33,7 +33,7 @@ func TestIntake(t *testing.T) {
 		{nil, []int64{10, 110, 210, 310, 310 + 10}}, // Tenant 1 is blocked behind tenant 0.
 		{&fairqueue.Options{Quantum: 10}, []int64{10, 110, 210, 310, 20}},
 	} {
-		got := &ends{}
+		got := &recorder{}
 		s, err := sim.New(sim.Config{
 			Layout: partition.Layout{{Partitions: 1}}, Members: 1, Duration: 1000, Fair: row.fair, Quota: quotas(tenancy.Quota{Rate: 1e7, Burst: 1}),
 			Service: sim.Service{Distribution: sim.FromQuantiles, Quantiles: []sim.Quantile{{Share: 0, Time: 10}, {Share: 1, Time: 10}}},
@@ -51,19 +51,19 @@ func TestIntake(t *testing.T) {
 	}
 }
 
-func TestIntakeOfAll(t *testing.T) {
+func TestUnreachedQuotaHasNoEffect(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawSteady(t, 3)
-		want, got := &ends{}, &ends{}
-		if rapid.Bool().Draw(t, "turns") {
+		want, got := &recorder{}, &recorder{}
+		if rapid.Bool().Draw(t, "fair") {
 			fair := fairqueue.Options{Quantum: rapid.Int64Range(1, 300).Draw(t, "quantum")}
-			s.playFairly(t, 3, &fair, want)
+			s.runFair(t, 3, &fair, want)
 			s.config.Quota = quotas(tenancy.Quota{Rate: 1e12, Burst: 1e6})
-			s.playFairly(t, 3, &fair, got)
+			s.runFair(t, 3, &fair, got)
 		} else {
-			s.play(t, 5, want)
+			s.run(t, 5, want)
 			s.config.Quota = quotas(tenancy.Quota{Rate: 1e12, Burst: 1e6})
-			s.playFairly(t, 3, nil, got)
+			s.runFair(t, 3, nil, got)
 		}
 		if !slices.Equal(got.begun, want.begun) || !slices.Equal(got.done, want.done) || !slices.Equal(got.slots, want.slots) {
 			t.Fatalf("done at %v, without a quota at %v", got.done, want.done)
@@ -73,16 +73,16 @@ func TestIntakeOfAll(t *testing.T) {
 
 // A fair server must not start a record before its admission, or idle while admitted records wait.
 // Batch sizes and calls to Advance must not matter.
-func TestIntakeHolds(t *testing.T) {
+func TestQuotaProperties(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawSteady(t, 3)
 		s.config.Speeds, s.config.Stops, s.config.Threads = nil, nil, sim.PerPartition
 		quota := tenancy.Quota{Rate: rapid.Int64Range(1e6, 1e8).Draw(t, "rate"), Burst: rapid.Int64Range(1, 5).Draw(t, "burst")}
 		s.config.Quota = quotas(quota)
 		fair := fairqueue.Options{Quantum: rapid.Int64Range(1, 300).Draw(t, "quantum")}
-		got, again := &ends{}, &ends{}
-		s.playFairly(t, 1, &fair, got)
-		s.playFairly(t, 7, &fair, again)
+		got, again := &recorder{}, &recorder{}
+		s.runFair(t, 1, &fair, got)
+		s.runFair(t, 7, &fair, again)
 		if !slices.Equal(got.begun, again.begun) || !slices.Equal(got.done, again.done) {
 			t.Fatalf("completion times %v, with another batch size %v", got.done, again.done)
 		}
@@ -98,11 +98,11 @@ func TestIntakeHolds(t *testing.T) {
 				if buckets[tenant] == nil {
 					buckets[tenant] = tenancy.NewBucket(quota)
 				}
-				came := buckets[tenant].Wait(s.batch.Time[i], 1)
-				if got.begun[i] < came {
-					t.Fatalf("record %d of tenant %d starts at %d, before its admission at %d", i, tenant, got.begun[i], came)
+				admitted := buckets[tenant].Wait(s.batch.Time[i], 1)
+				if got.begun[i] < admitted {
+					t.Fatalf("record %d of tenant %d starts at %d, before its admission at %d", i, tenant, got.begun[i], admitted)
 				}
-				in, begun = append(in, came), append(begun, got.begun[i])
+				in, begun = append(in, admitted), append(begun, got.begun[i])
 				work[got.begun[i]] = got.done[i]
 			}
 			slices.Sort(in)

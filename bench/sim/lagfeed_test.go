@@ -41,7 +41,7 @@ func TestLagFeed(t *testing.T) {
 				observe(now - now%every)
 				next = now - now%every + every
 			}
-			slice, first := s.name(i)
+			slice, first := s.position(i)
 			part := s.batch.Part(i, i+1)
 			part.Slice, part.First = slice, first
 			run.Push(&part, s.slots[i:i+1])

@@ -8,177 +8,177 @@ import (
 // serverQueues holds pending records when fair queuing or quotas are enabled. Completion times
 // then depend on later arrivals, so each batch is buffered until all its records are scheduled.
 // Observers receive the batches in arrival order.
-type lines struct {
-	of      []line
-	sent    []*sentBatch
-	free    []*sentBatch // batches available for reuse
-	records int          // number of buffered records
-	patient int          // value of records after the last catchUp
+type serverQueues struct {
+	byServer     []serverQueue
+	batches      []*bufferedBatch
+	free         []*bufferedBatch // batches available for reuse
+	records      int              // number of buffered records
+	afterCatchUp int              // value of records after the last catchUp
 
 	arrived   int64 // number of records so far
 	reordered bool
 }
 
-type line struct {
+type serverQueue struct {
 	*fairqueue.Queue[waitingRecord]
-	fair   bool   // if false, all tenants share one FIFO queue
-	since  int64  // when the queue last became non-empty
-	last   int64  // arrival position of the most recently started record
-	intake *inlet // nil without a quota
+	fair     bool           // if false, all tenants share one FIFO queue
+	since    int64          // when the queue last became non-empty
+	last     int64          // arrival position of the most recently started record
+	throttle *throttleQueue // nil without a quota
 }
 
 type waitingRecord struct {
-	of     *sentBatch
+	batch  *bufferedBatch
 	i      int32
 	tenant int32
 	work   int64
 }
 
-func (l *line) join(now int64, r waitingRecord) {
+func (l *serverQueue) enqueue(now int64, r waitingRecord) {
 	if l.Len() == 0 {
 		l.since = now
 	}
 	if l.fair {
 		l.Push(r.tenant, r.work, r)
 	} else {
-		l.Push(nobody, 1, r)
+		l.Push(noMember, 1, r)
 	}
 }
 
 // A bufferedBatch is a copy of a batch, with the results for the observers.
-type sentBatch struct {
+type bufferedBatch struct {
 	partition.Batch
 	slots       []int32
 	begun, done []int64
 	first       int64 // arrival position of the first record
-	open        int   // number of records not yet scheduled
+	unscheduled int   // number of records not yet scheduled
 }
 
 // newServerQueues returns nil if neither fair queuing nor quotas are enabled.
-func newLines(turns *fairqueue.Options, intake *ConsumerQuota, servers int) *lines {
-	if turns == nil && intake == nil {
+func newServerQueues(fair *fairqueue.Options, quota *ConsumerQuota, servers int) *serverQueues {
+	if fair == nil && quota == nil {
 		return nil
 	}
-	f := &lines{of: make([]line, servers)}
-	for i := range f.of {
-		l := &f.of[i]
-		if l.fair = turns != nil; l.fair {
-			l.Queue = fairqueue.New[waitingRecord](*turns)
+	queues := &serverQueues{byServer: make([]serverQueue, servers)}
+	for i := range queues.byServer {
+		l := &queues.byServer[i]
+		if l.fair = fair != nil; l.fair {
+			l.Queue = fairqueue.New[waitingRecord](*fair)
 		} else {
 			l.Queue = fairqueue.New[waitingRecord](fairqueue.Options{Quantum: 1})
 		}
-		if intake != nil {
-			l.intake = &inlet{Admission: intake.New(), bytes: intake.Bytes, overtaking: l.fair}
-			l.intake.held.Less = (*heldRecord).before
+		if quota != nil {
+			l.throttle = &throttleQueue{Admission: quota.New(), bytes: quota.Bytes, overtaking: l.fair}
+			l.throttle.held.Less = (*throttledRecord).before
 		}
 	}
-	return f
+	return queues
 }
 
 // Reordered reports whether fair queuing made a server take records out of arrival order.
-func (s *Sim) Reordered() bool { return s.lines != nil && s.lines.reordered }
+func (s *Sim) Reordered() bool { return s.queues != nil && s.queues.reordered }
 
-func (s *Sim) lineUp(b *partition.Batch, slots []int32, works []int64) {
-	f := s.lines
-	of := f.keep(b, slots)
+func (s *Sim) enqueue(b *partition.Batch, slots []int32, works []int64) {
+	queues := s.queues
+	batch := queues.buffer(b, slots)
 	for i, now := range b.Time {
 		server := s.server[slots[i]]
 		s.workUntil(server, now)
-		tenant := int32(nobody)
+		tenant := int32(noMember)
 		if b.Tenant != nil {
 			tenant = b.Tenant[i]
 		}
-		l, r := &f.of[server], waitingRecord{of, int32(i), tenant, works[i]}
-		if l.intake != nil {
-			l.intake.arrive(now, r)
+		l, r := &queues.byServer[server], waitingRecord{batch, int32(i), tenant, works[i]}
+		if l.throttle != nil {
+			l.throttle.arrive(now, r)
 		} else {
-			l.join(now, r)
+			l.enqueue(now, r)
 		}
 	}
-	if f.records > 2*f.patient+1<<14 {
+	if queues.records > 2*queues.afterCatchUp+1<<14 {
 		s.catchUp(b.Time[b.Len()-1])
 	}
 }
 
 // catchUp runs all servers until now and passes fully scheduled batches to the observers.
 func (s *Sim) catchUp(now int64) {
-	f := s.lines
-	for server := range f.of {
+	queues := s.queues
+	for server := range queues.byServer {
 		s.workUntil(int32(server), now)
 	}
 	handed := 0
-	for ; handed < len(f.sent) && f.sent[handed].open == 0; handed++ {
-		of := f.sent[handed]
+	for ; handed < len(queues.batches) && queues.batches[handed].unscheduled == 0; handed++ {
+		batch := queues.batches[handed]
 		for _, o := range s.observers {
-			o.Arrive(&of.Batch, of.slots, of.begun, of.done)
+			o.Arrive(&batch.Batch, batch.slots, batch.begun, batch.done)
 		}
-		f.records -= of.Len()
-		f.free = append(f.free, of)
+		queues.records -= batch.Len()
+		queues.free = append(queues.free, batch)
 	}
-	f.sent = append(f.sent[:0], f.sent[handed:]...)
-	f.patient = f.records
+	queues.batches = append(queues.batches[:0], queues.batches[handed:]...)
+	queues.afterCatchUp = queues.records
 }
 
 // workUntil schedules the records that start strictly before now. A record arriving at now could
 // still change later choices.
 func (s *Sim) workUntil(server int32, now int64) {
-	v, l := &s.servers[server], &s.lines.of[server]
-	for l.Len() > 0 || l.takeIn(now) {
-		start := s.awake(v, max(v.free, l.since))
-		l.takeInUntil(min(start, now-1)) // Records admitted by start compete to be next.
+	v, l := &s.servers[server], &s.queues.byServer[server]
+	for l.Len() > 0 || l.admitNext(now) {
+		start := s.resumeTime(v, max(v.free, l.since))
+		l.admitUntil(min(start, now-1)) // Records admitted by start compete to be next.
 		if start >= now {
 			return
 		}
 		r, _ := l.Pop()
-		number := r.of.first + int64(r.i)
-		s.lines.reordered = s.lines.reordered || number < l.last
-		l.last = number
+		position := r.batch.first + int64(r.i)
+		s.queues.reordered = s.queues.reordered || position < l.last
+		l.last = position
 		end := start + r.work
-		if end > v.calm {
-			start, end = s.serveSlowly(v, start, r.work)
+		if end > v.fastUntil {
+			start, end = s.serveGeneral(v, start, r.work)
 		} else {
 			v.free = end
 			v.work += r.work
 		}
-		r.of.begun[r.i], r.of.done[r.i] = start, end
-		r.of.open--
+		r.batch.begun[r.i], r.batch.done[r.i] = start, end
+		r.batch.unscheduled--
 	}
 }
 
 // resumeTime returns the first time, no earlier than at, when v is not stopped.
-func (s *Sim) awake(v *server, at int64) int64 {
-	stretches := s.speeds[v.member]
-	i := int(v.stretch)
-	for stretches[i+1].from <= at {
+func (s *Sim) resumeTime(v *server, at int64) int64 {
+	intervals := s.speeds[v.member]
+	i := int(v.interval)
+	for intervals[i+1].from <= at {
 		i++
 	}
-	if stretches[i].speed == 0 {
-		return stretches[i+1].from
+	if intervals[i].speed == 0 {
+		return intervals[i+1].from
 	}
 	return at
 }
 
-func (f *lines) keep(b *partition.Batch, slots []int32) *sentBatch {
-	of := new(sentBatch)
-	if n := len(f.free); n > 0 {
-		of, f.free = f.free[n-1], f.free[:n-1]
+func (queues *serverQueues) buffer(b *partition.Batch, slots []int32) *bufferedBatch {
+	batch := new(bufferedBatch)
+	if n := len(queues.free); n > 0 {
+		batch, queues.free = queues.free[n-1], queues.free[:n-1]
 	}
 	n := b.Len()
-	of.Slice, of.First, of.open = b.Slice, b.First, n
-	of.Time, of.slots = append(of.Time[:0], b.Time...), append(of.slots[:0], slots...)
-	of.Sent = append(of.Sent[:0], b.Sent...)
-	of.begun, of.done = resize(of.begun, n), resize(of.done, n)
+	batch.Slice, batch.First, batch.unscheduled = b.Slice, b.First, n
+	batch.Time, batch.slots = append(batch.Time[:0], b.Time...), append(batch.slots[:0], slots...)
+	batch.Sent = append(batch.Sent[:0], b.Sent...)
+	batch.begun, batch.done = withLength(batch.begun, n), withLength(batch.done, n)
 	for _, column := range []struct {
 		to   *[]int32
 		from []int32
-	}{{&of.Key, b.Key}, {&of.Entity, b.Entity}, {&of.Tenant, b.Tenant}, {&of.Bytes, b.Bytes}, {&of.Source, b.Source}} {
+	}{{&batch.Key, b.Key}, {&batch.Entity, b.Entity}, {&batch.Tenant, b.Tenant}, {&batch.Bytes, b.Bytes}, {&batch.Source, b.Source}} {
 		if column.from != nil {
 			*column.to = append((*column.to)[:0], column.from...)
 		}
 	}
-	f.sent = append(f.sent, of)
-	of.first = f.arrived
-	f.arrived += int64(n)
-	f.records += n
-	return of
+	queues.batches = append(queues.batches, batch)
+	batch.first = queues.arrived
+	queues.arrived += int64(n)
+	queues.records += n
+	return batch
 }

@@ -39,37 +39,37 @@ func (m Migration) String() string {
 }
 
 // allEntities is the only backlog key of a DrainFirst barrier.
-const everybody = 0
+const allEntities = 0
 
 // A barrier blocks records sent after a resize until older records have completed.
 type barrier struct {
-	at     int64
-	single bool            // a record waits only for its own entity
-	older  map[int32]older // records pending at the resize, by entity
-	open   int             // backlog records with an Unknown completion time
-	last   int64           // latest known completion time
+	at         int64
+	perEntity  bool              // a record waits only for its own entity
+	backlogs   map[int32]backlog // records pending at the resize, by entity
+	unresolved int               // backlog records with an Unknown completion time
+	last       int64             // latest known completion time
 }
 
-type older struct {
-	open int   // records with an Unknown completion time
-	done int64 // latest known completion time
+type backlog struct {
+	unresolved int   // records with an Unknown completion time
+	done       int64 // latest known completion time
 }
 
 func (c *Config) barriers() (list []*barrier) {
 	for _, g := range c.Resizes {
 		if g.Migration != AtOnce {
-			list = append(list, &barrier{at: g.At, single: g.Migration == NewTopic, older: map[int32]older{}})
+			list = append(list, &barrier{at: g.At, perEntity: g.Migration == NewTopic, backlogs: map[int32]backlog{}})
 		}
 	}
 	return list
 }
 
 // backlogKey returns the entity's key in w.backlogs. ok is false if the barrier does not apply.
-func (w *barrier) who(entity int32) (who int32, ok bool) {
-	if w.single {
+func (w *barrier) backlogKey(entity int32) (key int32, ok bool) {
+	if w.perEntity {
 		return entity, entity >= 0
 	}
-	return everybody, true
+	return allEntities, true
 }
 
 // arrive adds the records that are still pending at the resize to the backlog.
@@ -78,48 +78,48 @@ func (w *barrier) arrive(entities []int32, done []int64) {
 		if end <= w.at {
 			continue
 		}
-		if who, ok := w.who(entities[i]); ok {
-			o := w.older[who]
+		if key, ok := w.backlogKey(entities[i]); ok {
+			o := w.backlogs[key]
 			if end == Unknown {
-				o.open++
-				w.open++
+				o.unresolved++
+				w.unresolved++
 			} else {
 				o.done = max(o.done, end)
 				w.last = max(w.last, end)
 			}
-			w.older[who] = o
+			w.backlogs[key] = o
 		}
 	}
 }
 
 // resolve records the completion time of a deferred backlog record.
-func (w *barrier) settle(entity int32, done int64) {
-	if who, ok := w.who(entity); ok {
-		o := w.older[who]
-		o.open--
-		w.open--
+func (w *barrier) resolve(entity int32, done int64) {
+	if key, ok := w.backlogKey(entity); ok {
+		o := w.backlogs[key]
+		o.unresolved--
+		w.unresolved--
 		o.done = max(o.done, done)
 		w.last = max(w.last, done)
-		w.older[who] = o
+		w.backlogs[key] = o
 	}
 }
 
 // earliestStart returns when the barrier opens for an entity, or Unknown.
-func (w *barrier) opens(entity int32) int64 {
-	who, ok := w.who(entity)
+func (w *barrier) earliestStart(entity int32) int64 {
+	key, ok := w.backlogKey(entity)
 	if !ok {
 		return 0
 	}
-	if o := w.older[who]; o.open == 0 {
+	if o := w.backlogs[key]; o.unresolved == 0 {
 		return o.done
 	}
 	return Unknown
 }
 
 // closed reports whether the barrier may block a record sent at time t.
-func (w *barrier) closed(t int64) bool { return w.at <= t && (w.open > 0 || w.last > t) }
+func (w *barrier) closed(t int64) bool { return w.at <= t && (w.unresolved > 0 || w.last > t) }
 
-func (s *Sim) keptBack(t int64) bool {
+func (s *Sim) anyBarrierClosed(t int64) bool {
 	for _, w := range s.barriers {
 		if w.closed(t) {
 			return true
@@ -129,34 +129,34 @@ func (s *Sim) keptBack(t int64) bool {
 }
 
 // earliestStart returns when all barriers are open for a record.
-func (s *Sim) opens(entity int32, sent int64) (at int64) {
+func (s *Sim) earliestStart(entity int32, sent int64) (at int64) {
 	for _, w := range s.barriers {
 		if w.at <= sent {
-			at = max(at, w.opens(entity))
+			at = max(at, w.earliestStart(entity))
 		}
 	}
 	return at
 }
 
 // serveBehindBarrier is like serve, but makes records wait for the barriers.
-func (s *Sim) serveKeptBack(b *partition.Batch, slots []int32, works []int64) {
+func (s *Sim) serveBehindBarrier(b *partition.Batch, slots []int32, works []int64) {
 	entities := b.Entities()
 	for i, time := range b.Time {
 		slot := slots[i]
 		v := &s.servers[s.server[slot]]
-		start, end := s.serveSlowly(v, max(time, v.free, s.opens(entities[i], time)), works[i])
+		start, end := s.serveGeneral(v, max(time, v.free, s.earliestStart(entities[i], time)), works[i])
 		if end == Unknown {
-			s.setAside(v, b, i, slot, works[i], start)
+			s.deferRecord(v, b, i, slot, works[i], start)
 			start = Unknown
-		} else if s.handed != nil {
-			s.handed[slot] = end
+		} else if s.slotDone != nil {
+			s.slotDone[slot] = end
 		}
 		s.begun[i], s.done[i] = start, end
 	}
 }
 
 // addToBarriers reports scheduled records to the barriers of future resizes.
-func (s *Sim) waitedFor(b *partition.Batch) {
+func (s *Sim) addToBarriers(b *partition.Batch) {
 	for _, w := range s.barriers {
 		if b.Time[0] < w.at {
 			w.arrive(b.Entities(), s.done)
@@ -164,10 +164,10 @@ func (s *Sim) waitedFor(b *partition.Batch) {
 	}
 }
 
-func (s *Sim) settled(entity int32, sent, done int64) {
+func (s *Sim) resolveInBarriers(entity int32, sent, done int64) {
 	for _, w := range s.barriers {
 		if sent < w.at {
-			w.settle(entity, done)
+			w.resolve(entity, done)
 		}
 	}
 }

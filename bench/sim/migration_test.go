@@ -23,7 +23,7 @@ func TestMigrations(t *testing.T) {
 		{sim.NewTopic, []int64{100, 200, 300, 400, 250, 500, 500}, 0},
 	} {
 		t.Run(c.migration.String(), func(t *testing.T) {
-			got, change := &ends{}, metrics.NewMigrationStats(150)
+			got, change := &recorder{}, metrics.NewMigrationStats(150)
 			s, err := sim.New(sim.Config{
 				Layout: partition.Layout{{Partitions: 1}}, Members: 2, Threads: sim.PerPartition, Service: sim.Service{Rate: 1e7}, Duration: 1000,
 				Resizes: []sim.Resize{{At: 150, Layout: partition.Layout{{Partitions: 2}}, Migration: c.migration}},
@@ -39,10 +39,10 @@ func TestMigrations(t *testing.T) {
 			if !slices.Equal(got.done, c.done) {
 				t.Errorf("done %v, want %v", got.done, c.done)
 			}
-			behind, longest := change.Blocked()
-			if change.Overtaken() != c.overtaken || behind != 2 || longest != 249 || change.Drained() != 400 || change.Backlog() != 3 || change.SentWhileDraining() != 3 {
+			blocked, longest := change.Blocked()
+			if change.Overtaken() != c.overtaken || blocked != 2 || longest != 249 || change.Drained() != 400 || change.Backlog() != 3 || change.SentWhileDraining() != 3 {
 				t.Errorf("overtaken %d, blocked %d for %d, drained %d, backlog %d, sent while draining %d",
-					change.Overtaken(), behind, longest, change.Drained(), change.Backlog(), change.SentWhileDraining())
+					change.Overtaken(), blocked, longest, change.Drained(), change.Backlog(), change.SentWhileDraining())
 			}
 		})
 	}
@@ -57,14 +57,14 @@ func TestMigrationsTakeLonger(t *testing.T) {
 			t.Skip("needs exactly one resize")
 		}
 		s.config.Stops, s.config.AssignorChanges = nil, nil
-		growth := &s.config.Resizes[0]
-		var before *ends
-		for _, growth.Migration = range []sim.Migration{sim.AtOnce, sim.NewTopic, sim.DrainFirst} {
-			now := &ends{}
-			s.play(t, 5, now)
+		resize := &s.config.Resizes[0]
+		var before *recorder
+		for _, resize.Migration = range []sim.Migration{sim.AtOnce, sim.NewTopic, sim.DrainFirst} {
+			now := &recorder{}
+			s.run(t, 5, now)
 			for i, sent := range s.batch.Time {
-				if before != nil && (now.done[i] < before.done[i] || sent < growth.At && now.done[i] != before.done[i]) {
-					t.Fatalf("%v: record %d sent at %d completes at %d; with the previous migration at %d", growth.Migration, i, sent, now.done[i], before.done[i])
+				if before != nil && (now.done[i] < before.done[i] || sent < resize.At && now.done[i] != before.done[i]) {
+					t.Fatalf("%v: record %d sent at %d completes at %d; with the previous migration at %d", resize.Migration, i, sent, now.done[i], before.done[i])
 				}
 			}
 			before = now
@@ -90,7 +90,7 @@ func TestMigrationsKeepOrder(t *testing.T) {
 			s.config.Resizes[i].Migration = rapid.SampledFrom([]sim.Migration{sim.DrainFirst, sim.NewTopic}).Draw(t, "ordered migration")
 		}
 		order := metrics.NewOrder(3, s.last.Slots(), nil)
-		s.play(t, 5, order)
+		s.run(t, 5, order)
 		if order.Reordered() > 0 {
 			t.Fatalf("%d records were overtaken", order.Reordered())
 		}

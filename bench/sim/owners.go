@@ -3,7 +3,7 @@ package sim
 import "github.com/keyspread/keyspread/partition"
 
 // totalMembers returns the size of all groups together, given the size of the main group.
-func members(l partition.Layout, first int) int {
+func totalMembers(l partition.Layout, first int) int {
 	for i, t := range l {
 		if i > 0 {
 			first += t.Members
@@ -22,23 +22,23 @@ func RoundRobin(l partition.Layout, group int, present []bool) []int32 {
 			main = append(main, int32(m))
 		}
 	}
-	dealt := 0 // partitions assigned in the main group so far
-	following := group
+	assigned := 0 // partitions assigned in the main group so far
+	nextMember := group
 	for i, t := range l {
-		deck, next := main, &dealt
+		eligible, next := main, &assigned
 		if i > 0 && t.Members > 0 {
-			deck, next = nil, new(int)
-			for m := following; m < following+t.Members; m++ {
+			eligible, next = nil, new(int)
+			for m := nextMember; m < nextMember+t.Members; m++ {
 				if present[m] {
-					deck = append(deck, int32(m))
+					eligible = append(eligible, int32(m))
 				}
 			}
-			following += t.Members
+			nextMember += t.Members
 		}
 		for range t.Partitions {
 			owner := int32(-1)
-			if len(deck) > 0 {
-				owner = deck[*next%len(deck)]
+			if len(eligible) > 0 {
+				owner = eligible[*next%len(eligible)]
 			}
 			owners = append(owners, owner)
 			*next++

@@ -5,7 +5,7 @@ import "math/bits"
 // work128 is an exact amount of work: nanoseconds multiplied by a speed in millionths.
 type work128 struct{ high, low uint64 }
 
-func parts(time int64, speed uint64) work128 {
+func workDone(time int64, speed uint64) work128 {
 	high, low := bits.Mul64(uint64(time), speed)
 	return work128{high, low}
 }
@@ -22,7 +22,7 @@ func (w work128) minus(done work128) work128 {
 
 // duration returns the time in ns that w takes at the given speed, rounded up. ok is false on
 // overflow.
-func (w work128) over(speed uint64) (time int64, ok bool) {
+func (w work128) duration(speed uint64) (time int64, ok bool) {
 	if w.high >= speed {
 		return 0, false
 	}

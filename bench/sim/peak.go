@@ -43,9 +43,9 @@ type peakLevel struct {
 
 // meter counts records for the servers that own their slots.
 func (s *Sim) meter(b *partition.Batch, slots []int32) {
-	meters, of, perByte := s.meters, s.server, s.config.Service.PerByte
+	meters, serverOf, perByte := s.meters, s.server, s.config.Service.PerByte
 	for i, now := range b.Time {
-		server := of[slots[i]]
+		server := serverOf[slots[i]]
 		m := &meters[server]
 		if now >= m.end {
 			s.closeSecond(int(server))
@@ -101,13 +101,13 @@ func (s *Sim) closeMeter(server int) {
 
 func (s *Sim) considerPeak(server int, from, to int64, t tally) {
 	root := t.sum / math.Sqrt(t.squares) // square root of the effective record count
-	if !(root > noiseMargin) || s.servers[server].member == nobody {
+	if !(root > noiseMargin) || s.servers[server].member == noMember {
 		return
 	}
 	to = min(to, s.config.Duration)
 	from = max(0, min(from, to-second))
 	// Stopped time counts at normal speed, or every restart would be an infinite peak.
-	available := s.overOwners(server, from, to, capacity) + to - from - s.overOwners(server, from, to, atWork)
+	available := s.overOwners(server, from, to, capacity) + to - from - s.overOwners(server, from, to, uptime)
 	utilisation := t.sum * s.config.Service.Mean() / float64(max(1, available))
 	certain := 1 - noiseMargin/root
 	if m, bound := &s.meters[server], utilisation*certain*certain; bound > m.peak.LowerBound {

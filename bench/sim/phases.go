@@ -20,7 +20,7 @@ type phase struct {
 
 // phases divides the run at every resize, rebalance and assignor change.
 func (c *Config) phases() ([]phase, error) {
-	count := members(c.Layout, c.Members)
+	count := totalMembers(c.Layout, c.Members)
 	times := []int64{0}
 	for _, g := range c.Resizes {
 		times = append(times, g.At)
@@ -51,7 +51,7 @@ func (c *Config) phases() ([]phase, error) {
 				p.present[s.Member] = false
 			}
 		}
-		if err := c.own(&p, c.layoutAt(t), last); err != nil {
+		if err := c.assign(&p, c.layoutAt(t), last); err != nil {
 			return nil, err
 		}
 		all = append(all, p)
@@ -59,7 +59,7 @@ func (c *Config) phases() ([]phase, error) {
 	for slot, m := range all[len(all)-1].owner {
 		if m < 0 {
 			topic, partition := last.At(slot)
-			return nil, wrong("Stops", "no consumer is left to read partition %d of topic %d", partition, topic)
+			return nil, configErrorf("Stops", "no consumer is left to read partition %d of topic %d", partition, topic)
 		}
 	}
 	return all, nil
@@ -85,7 +85,7 @@ func (c *Config) layoutAt(t int64) partition.Layout {
 }
 
 // assign sets p.owner and p.slot, given the phase's layout l and the final layout.
-func (c *Config) own(p *phase, l, last partition.Layout) error {
+func (c *Config) assign(p *phase, l, last partition.Layout) error {
 	owners := c.Assignor
 	for _, r := range c.AssignorChanges {
 		if r.At <= p.from {
@@ -97,19 +97,19 @@ func (c *Config) own(p *phase, l, last partition.Layout) error {
 	}
 	owned := owners(l, c.Members, p.present)
 	if len(owned) != l.Slots() {
-		return wrong("Assignor", "the assignor returned %d owners for %d slots", len(owned), l.Slots())
+		return configErrorf("Assignor", "the assignor returned %d owners for %d slots", len(owned), l.Slots())
 	}
 	p.owner = make([]int32, last.Slots())
 	for slot := range p.owner {
 		p.owner[slot] = -1
 	}
 	p.slot = make([]int32, 0, len(owned))
-	same, start, following := true, 0, c.Members
+	same, start, nextMember := true, 0, c.Members
 	for i, t := range l {
 		low, high := 0, c.Members // range of members eligible for this topic
 		if i > 0 && t.Members > 0 {
-			low, high = following, following+t.Members
-			following = high
+			low, high = nextMember, nextMember+t.Members
+			nextMember = high
 		}
 		for n := range t.Partitions {
 			from := len(p.slot)
@@ -117,7 +117,7 @@ func (c *Config) own(p *phase, l, last partition.Layout) error {
 			same = same && from == to
 			m := owned[from]
 			if m >= 0 && (int(m) < low || int(m) >= high || !p.present[m]) {
-				return wrong("Assignor", "slot %d is assigned to member %d, which is not in its group", from, m)
+				return configErrorf("Assignor", "slot %d is assigned to member %d, which is not in its group", from, m)
 			}
 			p.owner[to] = m
 			p.slot = append(p.slot, int32(to))
@@ -131,29 +131,29 @@ func (c *Config) own(p *phase, l, last partition.Layout) error {
 }
 
 // A speedInterval is a period in which a member's speed is constant.
-type stretch struct {
+type speedInterval struct {
 	from  int64
 	speed uint64 // millionths of the normal speed; 0 while stopped
 }
 
 // speeds returns each member's speed intervals. Each list starts at time 0 and ends with a
 // sentinel at math.MaxInt64.
-func (c *Config) speeds() [][]stretch {
-	all := make([][]stretch, members(c.Layout, c.Members))
+func (c *Config) speeds() [][]speedInterval {
+	all := make([][]speedInterval, totalMembers(c.Layout, c.Members))
 	for m := range all {
 		all[m] = c.speedsOf(m)
 	}
 	return all
 }
 
-func (c *Config) speedsOf(member int) []stretch {
-	factors := []stretch{{0, speedUnit}}
+func (c *Config) speedsOf(member int) []speedInterval {
+	factors := []speedInterval{{0, speedUnit}}
 	for _, s := range c.Speeds {
 		if s.Member == member {
-			factors = append(factors, stretch{s.At, uint64(math.Round(s.Factor * speedUnit))})
+			factors = append(factors, speedInterval{s.At, uint64(math.Round(s.Factor * speedUnit))})
 		}
 	}
-	slices.SortStableFunc(factors, func(a, b stretch) int { return cmp.Compare(a.from, b.from) })
+	slices.SortStableFunc(factors, func(a, b speedInterval) int { return cmp.Compare(a.from, b.from) })
 	speedAt := func(t int64) uint64 {
 		for _, s := range c.Stops {
 			if s.Member == member && s.From <= t && (s.To == 0 || t < s.To) {
@@ -175,48 +175,48 @@ func (c *Config) speedsOf(member int) []stretch {
 		}
 	}
 	slices.Sort(times)
-	var all []stretch
+	var all []speedInterval
 	for _, t := range slices.Compact(times) {
 		if speed := speedAt(t); len(all) == 0 || speed != all[len(all)-1].speed {
-			all = append(all, stretch{t, speed})
+			all = append(all, speedInterval{t, speed})
 		}
 	}
-	return append(all, stretch{math.MaxInt64, 0})
+	return append(all, speedInterval{math.MaxInt64, 0})
 }
 
 // schedule processes a record across speed changes, beginning no earlier than start, in interval
 // at. It returns the start and completion times, the time spent working and the index of the final
 // interval. If the record never completes, done is [Unknown] and ok is false.
-func finish(stretches []stretch, at int, start, work int64) (begun, done, busy int64, end int, ok bool) {
-	for stretches[at].speed == 0 || stretches[at+1].from <= start {
+func schedule(intervals []speedInterval, at int, start, work int64) (begun, done, busy int64, end int, ok bool) {
+	for intervals[at].speed == 0 || intervals[at+1].from <= start {
 		at++
-		if at == len(stretches)-1 {
+		if at == len(intervals)-1 {
 			return Unknown, Unknown, 0, 0, false
 		}
-		start = max(start, stretches[at].from)
+		start = max(start, intervals[at].from)
 	}
 	begun = start
-	for left := parts(work, speedUnit); at < len(stretches)-1; at++ {
-		s, until := stretches[at], stretches[at+1].from
+	for left := workDone(work, speedUnit); at < len(intervals)-1; at++ {
+		s, until := intervals[at], intervals[at+1].from
 		start = max(start, s.from)
 		if s.speed == 0 {
 			continue
 		}
-		room := parts(until-start, s.speed)
-		if !room.less(left) {
-			took, ok := left.over(s.speed)
+		available := workDone(until-start, s.speed)
+		if !available.less(left) {
+			took, ok := left.duration(s.speed)
 			if !ok || start+took > 2*maxTime {
 				break
 			}
 			return begun, start + took, busy + took, at, true
 		}
-		left = left.minus(room)
+		left = left.minus(available)
 		busy += until - start
 	}
 	return begun, Unknown, 0, 0, false
 }
 
-var errNever = fmt.Errorf("the consumers are too slow: processing would take more than %d years", 2*maxTime/(365*24*3600*second))
+var errTimeOverflow = fmt.Errorf("the consumers are too slow: processing would take more than %d years", 2*maxTime/(365*24*3600*second))
 
 // SlotStartTimes returns the creation time of each slot of the final layout.
 func (c *Config) SlotStartTimes() []int64 {

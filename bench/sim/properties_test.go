@@ -12,18 +12,18 @@ import (
 )
 
 // Results must not depend on batch size, other observers or GOMAXPROCS.
-func TestBatchesAndObserversChangeNothing(t *testing.T) {
+func TestDeterminism(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawScenario(t)
-		alone, beside := &ends{}, &ends{}
+		alone, withOthers := &recorder{}, &recorder{}
 		runtime.GOMAXPROCS(1)
-		one := s.play(t, 1, alone)
+		one := s.run(t, 1, alone)
 		runtime.GOMAXPROCS(rapid.SampledFrom([]int{2, 8}).Draw(t, "GOMAXPROCS"))
-		other := s.play(t, rapid.IntRange(2, 7).Draw(t, "batch"), metrics.NewOrder(3, s.last.Slots(), nil), beside,
+		other := s.run(t, rapid.IntRange(2, 7).Draw(t, "batch"), metrics.NewOrder(3, s.last.Slots(), nil), withOthers,
 			metrics.NewLatency(0), metrics.NewLag(s.last.Slots(), 100, longest), metrics.NewLoads(s.config.SlotStartTimes(), 100))
-		if !slices.Equal(alone.begun, beside.begun) || !slices.Equal(alone.done, beside.done) || !slices.Equal(alone.slots, beside.slots) {
-			t.Fatalf("times differ: %v and %v", alone.done, beside.done)
+		if !slices.Equal(alone.begun, withOthers.begun) || !slices.Equal(alone.done, withOthers.done) || !slices.Equal(alone.slots, withOthers.slots) {
+			t.Fatalf("times differ: %v and %v", alone.done, withOthers.done)
 		}
 		if !slices.Equal(one.Servers(), other.Servers()) {
 			t.Fatalf("loads differ: %+v and %+v", one.Servers(), other.Servers())
@@ -37,8 +37,8 @@ func TestScaling(t *testing.T) {
 		s := drawScenario(t)
 		s.config.Service = sim.Service{Rate: 1e7}
 		s.config.Speeds = nil
-		short, long := &ends{}, &ends{}
-		s.play(t, 4, short)
+		short, long := &recorder{}, &recorder{}
+		s.run(t, 4, short)
 		k := rapid.Int64Range(2, 1000).Draw(t, "factor")
 		c := &s.config
 		c.Service.Rate /= float64(k)
@@ -57,7 +57,7 @@ func TestScaling(t *testing.T) {
 		for i := range s.batch.Time {
 			s.batch.Time[i] *= k
 		}
-		s.play(t, 4, long)
+		s.run(t, 4, long)
 		for i, d := range short.done {
 			if long.done[i] != d*k || long.begun[i] != short.begun[i]*k {
 				t.Fatalf("record %d completes at %d; scaled by %d, at %d", i, d, k, long.done[i])
@@ -70,8 +70,8 @@ func TestScaling(t *testing.T) {
 func TestPartitionsKeepTheirOrder(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawScenario(t)
-		got := &ends{}
-		s.play(t, 5, got)
+		got := &recorder{}
+		s.run(t, 5, got)
 		if len(got.done) != s.batch.Len() {
 			t.Fatalf("%d records of %d", len(got.done), s.batch.Len())
 		}
@@ -97,8 +97,8 @@ func TestServersDoNotIdle(t *testing.T) {
 			s.slots[i] = slot % int32(c.Layout.Slots())
 		}
 		c.Duration = rapid.Int64Range(1, longest).Draw(t, "duration")
-		got := &ends{}
-		run := s.play(t, 5, got)
+		got := &recorder{}
+		run := s.run(t, 5, got)
 		present := slices.Repeat([]bool{true}, 10)
 		owners := sim.RoundRobin(c.Layout, c.Members, present)
 		if c.Assignor != nil {
@@ -139,10 +139,10 @@ func TestFasterIsNeverLater(t *testing.T) {
 		for i, slot := range s.slots {
 			s.slots[i] = slot % int32(s.config.Layout.Slots())
 		}
-		slow, fast := &ends{}, &ends{}
-		s.play(t, 5, slow)
+		slow, fast := &recorder{}, &recorder{}
+		s.run(t, 5, slow)
 		s.config.Service.Rate = 1.3e6
-		s.play(t, 5, fast)
+		s.run(t, 5, fast)
 		for i := range slow.done {
 			if fast.done[i] > slow.done[i] {
 				t.Fatalf("record %d: %d, with faster servers %d", i, slow.done[i], fast.done[i])
@@ -152,8 +152,8 @@ func TestFasterIsNeverLater(t *testing.T) {
 }
 
 // Pending records stay in their partition, even if its owner changes.
-func TestGrowth(t *testing.T) {
-	got := &ends{}
+func TestResize(t *testing.T) {
+	got := &recorder{}
 	s, err := sim.New(sim.Config{
 		Layout: partition.Layout{{Partitions: 1}, {Name: "hot", Partitions: 1}}, Members: 3, Service: sim.Service{Rate: 1e7}, Duration: 1000,
 		Resizes: []sim.Resize{{At: 150, Layout: partition.Layout{{Partitions: 2}, {Name: "hot", Partitions: 1}}}},

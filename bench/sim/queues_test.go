@@ -138,13 +138,13 @@ func TestMG1(t *testing.T) {
 }
 
 // releaseLatency measures latency after an unbounded resequencer, for a single entity.
-type released struct {
+type releaseLatency struct {
 	times    metrics.Histogram
 	last     int64
 	from, to []int64
 }
 
-func (r *released) Arrive(b *partition.Batch, _ []int32, _, done []int64) {
+func (r *releaseLatency) Arrive(b *partition.Batch, _ []int32, _, done []int64) {
 	r.from, r.to = r.from[:0], r.to[:0]
 	for i, time := range b.Time {
 		r.last = max(r.last, done[i])
@@ -154,14 +154,14 @@ func (r *released) Arrive(b *partition.Batch, _ []int32, _, done []int64) {
 	}
 	r.times.AddDifferences(r.from, r.to)
 }
-func (r *released) Resolve(*partition.Batch, []int32, []int64, []int64) {}
-func (r *released) Finish()                                             { r.last = 0 }
+func (r *releaseLatency) Resolve(*partition.Batch, []int32, []int64, []int64) {}
+func (r *releaseLatency) Finish()                                             { r.last = 0 }
 
 // runParallel spreads one entity randomly over servers. It returns the shares of held and
 // reordered records, and the latency including resequencing.
 func runParallel(t *testing.T, servers int, rate float64, records int) (held, reordered, mean float64, times *metrics.Histogram) {
 	t.Helper()
-	r := &released{}
+	r := &releaseLatency{}
 	var all, heldRecords, late int64
 	var delay, latency float64
 	for seed := range uint64(replications) {

@@ -39,7 +39,7 @@ type reference struct {
 
 // A worker processes one record at a time.
 type worker struct {
-	at      *record
+	current *record
 	member  int32 // member processing the current record
 	left    int64 // work left, in millionths of ns
 	since   int64
@@ -105,12 +105,12 @@ func runReference(c sim.Config, last partition.Layout, records []*record) {
 		at(g.At, func() { owners = g.Assignor; assign() })
 	}
 	for _, s := range c.Speeds {
-		at(s.At, func() { r.pace(s.Member, func() { r.factors[s.Member] = s.Factor }) })
+		at(s.At, func() { r.changeSpeed(s.Member, func() { r.factors[s.Member] = s.Factor }) })
 	}
 	for _, s := range c.Stops {
-		at(s.From, func() { r.pace(s.Member, func() { r.stopped[s.Member]++ }) })
+		at(s.From, func() { r.changeSpeed(s.Member, func() { r.stopped[s.Member]++ }) })
 		if s.To != 0 {
-			at(s.To, func() { r.pace(s.Member, func() { r.stopped[s.Member]-- }) })
+			at(s.To, func() { r.changeSpeed(s.Member, func() { r.stopped[s.Member]-- }) })
 		}
 		if leave := s.From + s.SessionTimeout; s.Rebalance && (s.To == 0 || leave < s.To) {
 			at(leave, func() { r.leave(s.Member, leave); assign() })
@@ -128,14 +128,14 @@ func runReference(c sim.Config, last partition.Layout, records []*record) {
 			e := heap.Pop(&r.events).(event)
 			switch {
 			case e.change != nil:
-				clock = now
+				serviceSampler = now
 				e.change()
 			case e.record != nil:
 				r.sent = append(r.sent, e.record)
-			case r.servers[e.worker].version == e.version && r.servers[e.worker].at != nil:
+			case r.servers[e.worker].version == e.version && r.servers[e.worker].current != nil:
 				w := r.servers[e.worker]
-				w.at.done = now
-				w.at = nil
+				w.current.done = now
+				w.current = nil
 			}
 		}
 		for len(r.sent) > 0 && !r.waits(r.sent[0], sim.DrainFirst) {
@@ -161,17 +161,17 @@ func (r *reference) waits(rec *record, m sim.Migration) bool {
 	return false
 }
 
-// clock is the time of the change event being applied.
-var clock int64
+// serviceSampler is the time of the change event being applied.
+var serviceSampler int64
 
 // changeSpeed applies change and reschedules the member's records in progress.
-func (r *reference) pace(member int, change func()) {
+func (r *reference) changeSpeed(member int, change func()) {
 	before := r.speed(member)
 	change()
 	for i, w := range r.servers {
-		if w.at != nil && int(w.member) == member {
-			w.left -= (clock - w.since) * before
-			r.schedule(i, clock)
+		if w.current != nil && int(w.member) == member {
+			w.left -= (serviceSampler - w.since) * before
+			r.schedule(i, serviceSampler)
 		}
 	}
 }
@@ -197,10 +197,10 @@ func (r *reference) schedule(i int, now int64) {
 func (r *reference) leave(member int, now int64) {
 	r.present[member] = false
 	for _, w := range r.servers {
-		if w.at != nil && int(w.member) == member {
-			q := &r.queues[w.at.slot]
-			*q = append([]*record{w.at}, *q...)
-			w.at = nil
+		if w.current != nil && int(w.member) == member {
+			q := &r.queues[w.current.slot]
+			*q = append([]*record{w.current}, *q...)
+			w.current = nil
 			w.version++
 		}
 	}
@@ -231,7 +231,7 @@ func slotOf(l partition.Layout, topic, p int) int {
 // begin starts the oldest eligible record on each idle worker.
 func (r *reference) begin(now int64) {
 	for i, w := range r.servers {
-		if w.at != nil {
+		if w.current != nil {
 			continue
 		}
 		var own []int
@@ -245,7 +245,7 @@ func (r *reference) begin(now int64) {
 				}
 			}
 		}
-		if member < 0 || r.speed(int(member)) == 0 || r.held(own) {
+		if member < 0 || r.speed(int(member)) == 0 || r.inProgress(own) {
 			continue
 		}
 		var first *record
@@ -256,16 +256,16 @@ func (r *reference) begin(now int64) {
 		}
 		if first != nil && !r.waits(first, sim.NewTopic) {
 			r.queues[first.slot] = r.queues[first.slot][1:]
-			w.at, w.member, w.left, first.begun = first, member, first.work*1e6, now
+			w.current, w.member, w.left, first.begun = first, member, first.work*1e6, now
 			r.schedule(i, now)
 		}
 	}
 }
 
 // inProgress reports whether a record of any of the slots is being processed.
-func (r *reference) held(slots []int) bool {
+func (r *reference) inProgress(slots []int) bool {
 	for _, w := range r.servers {
-		if w.at != nil && slices.Contains(slots, w.at.slot) {
+		if w.current != nil && slices.Contains(slots, w.current.slot) {
 			return true
 		}
 	}

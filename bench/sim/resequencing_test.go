@@ -33,9 +33,9 @@ func TestResequencingAgainstReference(t *testing.T) {
 			t.Fatal(err)
 		}
 		order := metrics.NewOrder(3, s.last.Slots(), split)
-		s.play(t, rapid.IntRange(1, 9).Draw(t, "batch"), got, order)
+		s.run(t, rapid.IntRange(1, 9).Draw(t, "batch"), got, order)
 
-		if want := byHand(t, s, split, limits); got.Counts() != want {
+		if want := referenceCounts(t, s, split, limits); got.Counts() != want {
 			t.Fatalf("limits %+v:\n got %+v\nwant %+v", limits, got.Counts(), want)
 		}
 		if limits != (resequence.Limits{}) {
@@ -52,7 +52,7 @@ func TestResequencingAgainstReference(t *testing.T) {
 }
 
 // referenceCounts feeds the reference records to a Buffer in completion order.
-func byHand(t *rapid.T, s *scenario, split func(e int) bool, limits resequence.Limits) resequence.Counts {
+func referenceCounts(t *rapid.T, s *scenario, split func(e int) bool, limits resequence.Limits) resequence.Counts {
 	var records []*record
 	for _, r := range s.records {
 		if r.entity >= 0 {

@@ -83,7 +83,7 @@ func drawChanges(t *rapid.T, c *sim.Config, members int) {
 	}
 	layout, at := c.Layout, int64(0)
 	migration := rapid.SampledFrom([]sim.Migration{sim.AtOnce, sim.DrainFirst, sim.NewTopic})
-	for range rapid.IntRange(0, 2).Draw(t, "growths") {
+	for range rapid.IntRange(0, 2).Draw(t, "resizes") {
 		grown := append(partition.Layout{}, layout...)
 		for i := range grown {
 			grown[i].Partitions += rapid.IntRange(0, 2).Draw(t, "grown")
@@ -99,7 +99,7 @@ func drawChanges(t *rapid.T, c *sim.Config, members int) {
 	if rapid.Bool().Draw(t, "reversed owners") {
 		c.Assignor = reversed
 	}
-	if at := time.Draw(t, "regroup"); at%2 == 0 {
+	if at := time.Draw(t, "assignor change"); at%2 == 0 {
 		c.AssignorChanges = []sim.AssignorChange{{At: at / 2, Assignor: sim.RoundRobin}, {At: at, Assignor: reversed}}
 	}
 }
@@ -120,13 +120,13 @@ func reversed(l partition.Layout, n int, present []bool) []int32 {
 func (s *scenario) serviceTimes() []int64 {
 	works := make([]int64, s.batch.Len())
 	for i := range works {
-		probe := &ends{}
+		probe := &recorder{}
 		alone, err := sim.New(sim.Config{Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: s.config.Service, Seed: s.config.Seed, Duration: 1 << 40}, probe)
 		if err != nil {
 			panic(err)
 		}
 		one := s.batch.Part(i, i+1)
-		one.Slice, one.First = s.name(i)
+		one.Slice, one.First = s.position(i)
 		alone.Push(&one, []int32{0})
 		if err := alone.Finish(); err != nil {
 			panic(err)
@@ -137,7 +137,7 @@ func (s *scenario) serviceTimes() []int64 {
 }
 
 // position returns record i's time slice and its index within that slice.
-func (s *scenario) name(i int) (slice int64, first int) { return int64(i / 7), i % 7 }
+func (s *scenario) position(i int) (slice int64, first int) { return int64(i / 7), i % 7 }
 
 func (s *scenario) drawRecords(t *rapid.T) {
 	n := rapid.IntRange(1, 120).Draw(t, "records")
@@ -173,13 +173,13 @@ func (s *scenario) drawRecords(t *rapid.T) {
 }
 
 // run simulates the scenario with the given maximum batch size.
-func (s *scenario) play(t rapid.TB, batch int, observers ...sim.Observer) *sim.Sim {
+func (s *scenario) run(t rapid.TB, batch int, observers ...sim.Observer) *sim.Sim {
 	run, err := sim.New(s.config, observers...)
 	if err != nil {
 		t.Fatalf("%+v: %v", s.config, err)
 	}
 	for from := 0; from < s.batch.Len(); {
-		slice, first := s.name(from)
+		slice, first := s.position(from)
 		to := min(from+batch, s.batch.Len(), from+7-first)
 		part := s.batch.Part(from, to)
 		part.Slice, part.First = slice, first
@@ -193,14 +193,14 @@ func (s *scenario) play(t rapid.TB, batch int, observers ...sim.Observer) *sim.S
 }
 
 // A recorder is an Observer that stores every record's slot and times.
-type ends struct {
+type recorder struct {
 	slots       []int32
 	begun, done []int64
 	open        []int // indexes of deferred records
 	finished    int
 }
 
-func (e *ends) Arrive(b *partition.Batch, slots []int32, begun, done []int64) {
+func (e *recorder) Arrive(b *partition.Batch, slots []int32, begun, done []int64) {
 	for i := range b.Time {
 		if done[i] == sim.Unknown {
 			e.open = append(e.open, len(e.done))
@@ -209,7 +209,7 @@ func (e *ends) Arrive(b *partition.Batch, slots []int32, begun, done []int64) {
 	}
 }
 
-func (e *ends) Resolve(b *partition.Batch, slots []int32, begun, done []int64) {
+func (e *recorder) Resolve(b *partition.Batch, slots []int32, begun, done []int64) {
 	var open []int
 	for i, at := range e.open {
 		if e.slots[at] != slots[i] {
@@ -226,13 +226,13 @@ func (e *ends) Resolve(b *partition.Batch, slots []int32, begun, done []int64) {
 	e.open = open
 }
 
-func (e *ends) Finish() { e.finished++ }
+func (e *recorder) Finish() { e.finished++ }
 
 func TestAgainstReference(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawScenario(t)
-		got := &ends{}
-		s.play(t, rapid.IntRange(1, 9).Draw(t, "batch"), got)
+		got := &recorder{}
+		s.run(t, rapid.IntRange(1, 9).Draw(t, "batch"), got)
 		runReference(s.config, s.last, s.records)
 		for i, r := range s.records {
 			if got.begun[i] != r.begun || got.done[i] != r.done || int(got.slots[i]) != r.slot {

@@ -60,72 +60,72 @@ func (s Service) check() error {
 	switch s.Distribution {
 	case Constant, Exponential:
 		if !(s.Rate >= 1e-4 && s.Rate <= 1e9) {
-			return wrong("Service.Rate", "%g/s must be from 0.0001 to 1e9", s.Rate)
+			return configErrorf("Service.Rate", "%g/s must be from 0.0001 to 1e9", s.Rate)
 		}
 		if !s.PerByte && s.Rate > 1e7 {
-			return wrong("Service.Rate", "%g records/s exceeds the limit of 1e7 (100 ns per record)", s.Rate)
+			return configErrorf("Service.Rate", "%g records/s exceeds the limit of 1e7 (100 ns per record)", s.Rate)
 		}
 		if s.PerByte && s.Rate < 1000 {
-			return wrong("Service.Rate", "%g bytes/s is below the minimum of 1000", s.Rate)
+			return configErrorf("Service.Rate", "%g bytes/s is below the minimum of 1000", s.Rate)
 		}
 		if len(s.Quantiles) > 0 {
-			return wrong("Service.Quantiles", "quantiles require the FromQuantiles distribution")
+			return configErrorf("Service.Quantiles", "quantiles require the FromQuantiles distribution")
 		}
 	case FromQuantiles:
 		return s.checkQuantiles()
 	default:
-		return wrong("Service.Distribution", "%d is unknown", int(s.Distribution))
+		return configErrorf("Service.Distribution", "%d is unknown", int(s.Distribution))
 	}
 	return nil
 }
 
 func (s Service) checkQuantiles() error {
 	if s.Rate != 0 || s.PerByte {
-		return wrong("Service.Rate", "a rate cannot be combined with quantiles; remove the rate")
+		return configErrorf("Service.Rate", "a rate cannot be combined with quantiles; remove the rate")
 	}
 	if len(s.Quantiles) == 0 {
-		return wrong("Service.Quantiles", "at least one quantile is required")
+		return configErrorf("Service.Quantiles", "at least one quantile is required")
 	}
 	before := Quantile{}
 	for i, q := range s.Quantiles {
 		field := fmt.Sprintf("Service.Quantiles[%d]", i)
 		switch {
 		case !(q.Share >= 0 && q.Share <= 1):
-			return wrong(field+".Share", "%g must be from 0 to 1", q.Share)
+			return configErrorf(field+".Share", "%g must be from 0 to 1", q.Share)
 		case i > 0 && q.Share <= before.Share:
-			return wrong(field+".Share", "%g must be above the previous share, %g", q.Share, before.Share)
+			return configErrorf(field+".Share", "%g must be above the previous share, %g", q.Share, before.Share)
 		case q.Time < before.Time || q.Time > 3600*second:
-			return wrong(field+".Time", "%d ns must be between the previous time, %d ns, and one hour", q.Time, before.Time)
+			return configErrorf(field+".Time", "%d ns must be between the previous time, %d ns, and one hour", q.Time, before.Time)
 		}
 		before = q
 	}
 	if before.Share != 1 {
-		return wrong("Service.Quantiles", "the last share is %g; add the maximum time with share 1", before.Share)
+		return configErrorf("Service.Quantiles", "the last share is %g; add the maximum time with share 1", before.Share)
 	}
 	if s.Mean() < 1 {
-		return wrong("Service.Quantiles", "the mean service time must be at least 1 ns")
+		return configErrorf("Service.Quantiles", "the mean service time must be at least 1 ns")
 	}
 	return nil
 }
 
 // A serviceSampler draws service times.
-type clock struct {
+type serviceSampler struct {
 	Service
-	seed    uint64
-	mean    float64 // ns per record or byte
-	columns []int64
-	pieces  []piece
+	seed     uint64
+	mean     float64 // ns per record or byte
+	buffer   []int64
+	segments []segment
 }
 
 // A segment is a linear piece of the inverse CDF.
-type piece struct {
+type segment struct {
 	to          uint64 // largest random value in the segment
 	share, time float64
 	slope       float64 // ns per unit of the random value
 }
 
-func newClock(s Service, seed uint64) clock {
-	c := clock{Service: s, seed: seed}
+func newServiceSampler(s Service, seed uint64) serviceSampler {
+	c := serviceSampler{Service: s, seed: seed}
 	if s.Distribution != FromQuantiles {
 		c.mean = s.Mean()
 		return c
@@ -136,19 +136,19 @@ func newClock(s Service, seed uint64) clock {
 			before = q
 			continue
 		}
-		p := piece{to: math.MaxUint64, share: before.Share * 0x1p64, time: float64(before.Time)}
+		p := segment{to: math.MaxUint64, share: before.Share * 0x1p64, time: float64(before.Time)}
 		if q.Share < 1 {
 			p.to = uint64(q.Share * 0x1p64)
 		}
 		p.slope = float64(q.Time-before.Time) / ((q.Share - before.Share) * 0x1p64)
-		c.pieces = append(c.pieces, p)
+		c.segments = append(c.segments, p)
 		before = q
 	}
 	return c
 }
 
 // constant returns the service time if it is the same for all records, or 0.
-func (c *clock) constant() int64 {
+func (c *serviceSampler) constant() int64 {
 	if c.Distribution == Constant && !c.PerByte {
 		return toTime(c.mean)
 	}
@@ -156,12 +156,12 @@ func (c *clock) constant() int64 {
 }
 
 // times returns a positive service time for each record. The next call reuses the slice.
-func (c *clock) times(b *partition.Batch) []int64 {
+func (c *serviceSampler) times(b *partition.Batch) []int64 {
 	n := b.Len()
-	if cap(c.columns) < n {
-		c.columns = make([]int64, n)
+	if cap(c.buffer) < n {
+		c.buffer = make([]int64, n)
 	}
-	times := c.columns[:n]
+	times := c.buffer[:n]
 	base := partition.DrawBase(c.seed, serviceStream, b.Slice)
 	switch {
 	case c.PerByte:
@@ -183,7 +183,7 @@ func (c *clock) times(b *partition.Batch) []int64 {
 	return times
 }
 
-func (c *clock) byBytes(times []int64, b *partition.Batch, base uint64) {
+func (c *serviceSampler) byBytes(times []int64, b *partition.Batch, base uint64) {
 	if b.Bytes == nil {
 		panic("sim: the service rate is in bytes, but the stream has no record sizes")
 	}
@@ -196,12 +196,12 @@ func (c *clock) byBytes(times []int64, b *partition.Batch, base uint64) {
 	}
 }
 
-func (c *clock) fromQuantiles(draw uint64) int64 {
+func (c *serviceSampler) fromQuantiles(draw uint64) int64 {
 	i := 0
-	for draw > c.pieces[i].to {
+	for draw > c.segments[i].to {
 		i++
 	}
-	p := &c.pieces[i]
+	p := &c.segments[i]
 	return toTime(p.time + (float64(draw)-p.share)*p.slope)
 }
 

@@ -69,7 +69,7 @@ func TestServiceTimes(t *testing.T) {
 			return 1 - math.Exp(-x/1e6/math.MaxInt32)
 		}},
 	} {
-		c := newClock(row.service, 42)
+		c := newServiceSampler(row.service, 42)
 		b := partition.Batch{Time: make([]int64, n)}
 		if row.bytes > 0 {
 			b.Bytes = slices.Repeat([]int32{row.bytes}, n)
@@ -113,12 +113,12 @@ func TestServiceTimes(t *testing.T) {
 }
 
 func newTestTimes(s Service, bytes []int32) []int64 {
-	c := newClock(s, 1)
+	c := newServiceSampler(s, 1)
 	return c.times(&partition.Batch{Time: make([]int64, len(bytes)), Bytes: bytes})
 }
 
-func TestServiceTimesBelongToRecords(t *testing.T) {
-	c := newClock(Service{Rate: 1000, Distribution: Exponential}, 7)
+func TestServiceTimesIgnoreBatching(t *testing.T) {
+	c := newServiceSampler(Service{Rate: 1000, Distribution: Exponential}, 7)
 	whole := partition.Batch{Slice: 3, Time: make([]int64, 100), Key: make([]int32, 100)}
 	want := slices.Clone(c.times(&whole))
 	for from := 0; from < 100; from += 9 {

@@ -11,20 +11,20 @@ import (
 type Sim struct {
 	config    Config
 	layout    partition.Layout // final layout
-	clock     clock
+	sampler   serviceSampler
 	phases    []phase
-	speeds    [][]stretch // by member
+	speeds    [][]speedInterval // by member
 	observers []Observer
 
-	now     int     // index of the current phase
-	change  int64   // start of the next phase
-	server  []int32 // server index by slot
-	servers []server
-	meters  []peakMeter // by server
-	handed  []int64     // latest known completion time by slot; nil if slots never change servers
+	phase    int     // index of the current phase
+	phaseEnd int64   // start of the next phase
+	server   []int32 // server index by slot
+	servers  []server
+	meters   []peakMeter // by server
+	slotDone []int64     // latest known completion time by slot; nil if slots never change servers
 
-	lines    *lines // nil without fair queuing and quotas
-	aside    aside
+	queues   *serverQueues // nil without fair queuing and quotas
+	deferred deferredRecords
 	barriers []*barrier
 	err      error
 
@@ -35,18 +35,18 @@ type Sim struct {
 
 // A server is a consumer thread. It processes one record at a time.
 type server struct {
-	free int64 // when the last scheduled record completes
-	calm int64 // records completing by this time can skip serveGeneral; -1 if none can
-	work int64 // total service time at normal speed
+	free      int64 // when the last scheduled record completes
+	fastUntil int64 // records completing by this time can skip serveGeneral; -1 if none can
+	work      int64 // total service time at normal speed
 
-	held   int64 // value of free after waiting for the previous owners; see enterPhase
-	before int64 // value of free without that wait
+	afterHandover  int64 // value of free after waiting for the previous owners; see enterPhase
+	beforeHandover int64 // value of free without that wait
 
-	excess  int64 // actual processing time minus work
-	busy    int64 // processing time within Config.Duration; valid once closed
-	closed  bool
-	member  int32
-	stretch int32 // index at which to start searching the member's speed intervals
+	excess   int64 // actual processing time minus work
+	busy     int64 // processing time within Config.Duration; valid once closed
+	closed   bool
+	member   int32
+	interval int32 // index at which to start searching the member's speed intervals
 }
 
 // New prepares a run. The error is a [*ConfigError].
@@ -59,7 +59,7 @@ func New(c Config, observers ...Observer) (*Sim, error) {
 		return nil, err
 	}
 	s := &Sim{
-		config: c, layout: c.layoutAt(math.MaxInt64), clock: newClock(c.Service, c.Seed),
+		config: c, layout: c.layoutAt(math.MaxInt64), sampler: newServiceSampler(c.Service, c.Seed),
 		phases: phases, speeds: c.speeds(), observers: observers, barriers: c.barriers(),
 	}
 	if err := s.checkEnd(); err != nil {
@@ -73,9 +73,9 @@ func New(c Config, observers ...Observer) (*Sim, error) {
 		for m := range s.servers {
 			s.servers[m].member = int32(m)
 		}
-		s.servers[len(s.speeds)].member = nobody
+		s.servers[len(s.speeds)].member = noMember
 		if len(phases) > 1 {
-			s.handed = make([]int64, slots)
+			s.slotDone = make([]int64, slots)
 		}
 	case PerPartition:
 		s.servers = make([]server, slots)
@@ -83,23 +83,23 @@ func New(c Config, observers ...Observer) (*Sim, error) {
 			s.server[slot] = int32(slot)
 		}
 	}
-	if s.lines = newLines(c.Fair, c.Quota, len(s.servers)); s.lines != nil && len(phases) > 1 {
+	if s.queues = newServerQueues(c.Fair, c.Quota, len(s.servers)); s.queues != nil && len(phases) > 1 {
 		field := "Fair"
 		if c.Fair == nil {
 			field = "Quota"
 		}
-		return nil, wrong(field, "fair queuing and consumer quotas cannot be combined with partition or membership changes; "+"remove one of them")
+		return nil, configErrorf(field, "fair queuing and consumer quotas cannot be combined with partition or membership changes; "+"remove one of them")
 	}
 	s.meters = make([]peakMeter, len(s.servers))
-	s.enter(0)
+	s.enterPhase(0)
 	return s, nil
 }
 
 // checkEnd checks that no partition ends up assigned to a stopped member.
 func (s *Sim) checkEnd() error {
 	for slot, m := range s.phases[len(s.phases)-1].owner {
-		if stretches := s.speeds[m]; stretches[len(stretches)-2].speed == 0 {
-			return wrong("Stops", "member %d never restarts but still owns slot %d", m, slot)
+		if intervals := s.speeds[m]; intervals[len(intervals)-2].speed == 0 {
+			return configErrorf("Stops", "member %d never restarts but still owns slot %d", m, slot)
 		}
 	}
 	return nil
@@ -116,7 +116,7 @@ func (s *Sim) Push(b *partition.Batch, slots []int32) {
 		return
 	}
 	for from := 0; from < n; {
-		if b.Time[n-1] < s.change {
+		if b.Time[n-1] < s.phaseEnd {
 			if from > 0 {
 				s.part = b.Part(from, n)
 				b = &s.part
@@ -124,12 +124,12 @@ func (s *Sim) Push(b *partition.Batch, slots []int32) {
 			s.arrive(b, slots[from:n])
 			return
 		}
-		to := from + sort.Search(n-from, func(i int) bool { return b.Time[from+i] >= s.change })
+		to := from + sort.Search(n-from, func(i int) bool { return b.Time[from+i] >= s.phaseEnd })
 		if to > from {
 			s.part = b.Part(from, to)
 			s.arrive(&s.part, slots[from:to])
 		}
-		s.enter(s.now + 1)
+		s.enterPhase(s.phase + 1)
 		from = to
 	}
 }
@@ -137,22 +137,22 @@ func (s *Sim) Push(b *partition.Batch, slots []int32) {
 // Advance applies all changes up to now. No record may arrive before now afterwards. Calling it
 // brings observers up to date but does not change any result.
 func (s *Sim) Advance(now int64) {
-	if s.lines != nil {
+	if s.queues != nil {
 		s.catchUp(now)
 	}
-	for s.change <= now && s.err == nil {
-		s.enter(s.now + 1)
+	for s.phaseEnd <= now && s.err == nil {
+		s.enterPhase(s.phase + 1)
 	}
 }
 
 // Finish processes the remaining records and finishes the observers. It fails if the consumers are
 // so slow that completion times overflow.
 func (s *Sim) Finish() error {
-	if s.lines != nil {
+	if s.queues != nil {
 		s.catchUp(math.MaxInt64)
 	}
-	for s.aside.len() > 0 && s.err == nil {
-		s.enter(s.now + 1)
+	for s.deferred.len() > 0 && s.err == nil {
+		s.enterPhase(s.phase + 1)
 	}
 	for i := range s.servers {
 		s.closeMeter(i)
@@ -170,29 +170,29 @@ func (s *Sim) Finish() error {
 
 // arrive schedules records that all arrive in the current phase.
 func (s *Sim) arrive(b *partition.Batch, slots []int32) {
-	if s.lines != nil {
-		s.lineUp(b, slots, s.clock.times(b))
+	if s.queues != nil {
+		s.enqueue(b, slots, s.sampler.times(b))
 		s.meter(b, slots)
 		return
 	}
 	n := b.Len()
-	if translation := s.phases[s.now].slot; translation != nil {
-		s.slots = resize(s.slots, n)
+	if translation := s.phases[s.phase].slot; translation != nil {
+		s.slots = withLength(s.slots, n)
 		for i, slot := range slots {
 			s.slots[i] = translation[slot]
 		}
 		slots = s.slots
 	}
-	s.begun, s.done = resize(s.begun, n), resize(s.done, n)
-	if constant := s.clock.constant(); s.keptBack(b.Time[0]) {
-		s.serveKeptBack(b, slots, s.clock.times(b))
-	} else if constant > 0 && s.handed == nil {
+	s.begun, s.done = withLength(s.begun, n), withLength(s.done, n)
+	if constant := s.sampler.constant(); s.anyBarrierClosed(b.Time[0]) {
+		s.serveBehindBarrier(b, slots, s.sampler.times(b))
+	} else if constant > 0 && s.slotDone == nil {
 		s.serveConstant(b, slots, constant)
 	} else {
-		s.serve(b, slots, s.clock.times(b))
+		s.serve(b, slots, s.sampler.times(b))
 	}
 	s.meter(b, slots)
-	s.waitedFor(b)
+	s.addToBarriers(b)
 	for _, o := range s.observers {
 		o.Arrive(b, slots, s.begun, s.done)
 	}
@@ -203,16 +203,16 @@ func (s *Sim) serve(b *partition.Batch, slots []int32, works []int64) {
 	n := len(b.Time)
 	slots, works = slots[:n], works[:n]
 	begun, done := s.begun[:n], s.done[:n]
-	servers, of, handed := s.servers, s.server, s.handed
+	servers, serverOf, slotDone := s.servers, s.server, s.slotDone
 	for i, time := range b.Time {
 		slot := slots[i]
-		v := &servers[of[slot]]
+		v := &servers[serverOf[slot]]
 		work := works[i]
 		start := max(time, v.free)
 		end := start + work
-		if end > v.calm {
-			if start, end = s.serveSlowly(v, start, work); end == Unknown {
-				s.setAside(v, b, i, slot, work, start)
+		if end > v.fastUntil {
+			if start, end = s.serveGeneral(v, start, work); end == Unknown {
+				s.deferRecord(v, b, i, slot, work, start)
 				begun[i], done[i] = Unknown, Unknown
 				continue
 			}
@@ -221,8 +221,8 @@ func (s *Sim) serve(b *partition.Batch, slots []int32, works []int64) {
 			v.work += work
 		}
 		begun[i], done[i] = start, end
-		if handed != nil {
-			handed[slot] = end
+		if slotDone != nil {
+			slotDone[slot] = end
 		}
 	}
 }
@@ -232,14 +232,14 @@ func (s *Sim) serveConstant(b *partition.Batch, slots []int32, work int64) {
 	n := len(b.Time)
 	slots = slots[:n]
 	begun, done := s.begun[:n], s.done[:n]
-	servers, of := s.servers, s.server
+	servers, serverOf := s.servers, s.server
 	for i, time := range b.Time {
-		v := &servers[of[slots[i]]]
+		v := &servers[serverOf[slots[i]]]
 		start := max(time, v.free)
 		end := start + work
-		if end > v.calm {
-			if start, end = s.serveSlowly(v, start, work); end == Unknown {
-				s.setAside(v, b, i, slots[i], work, start)
+		if end > v.fastUntil {
+			if start, end = s.serveGeneral(v, start, work); end == Unknown {
+				s.deferRecord(v, b, i, slots[i], work, start)
 				begun[i], done[i] = Unknown, Unknown
 				continue
 			}
@@ -253,45 +253,45 @@ func (s *Sim) serveConstant(b *partition.Batch, slots []int32, work int64) {
 
 // serveGeneral schedules one record, allowing for speed changes and phase boundaries. If the
 // record must be deferred, done is Unknown and begun is its earliest possible start.
-func (s *Sim) serveSlowly(v *server, start, work int64) (begun, done int64) {
-	v.calm = -1
-	if start >= s.change && s.change != math.MaxInt64 || v.member == nobody {
-		return s.change, Unknown
+func (s *Sim) serveGeneral(v *server, start, work int64) (begun, done int64) {
+	v.fastUntil = -1
+	if start >= s.phaseEnd && s.phaseEnd != math.MaxInt64 || v.member == noMember {
+		return s.phaseEnd, Unknown
 	}
-	stretches := s.speeds[v.member]
-	for stretches[v.stretch+1].from <= start {
-		v.stretch++
+	intervals := s.speeds[v.member]
+	for intervals[v.interval+1].from <= start {
+		v.interval++
 	}
-	begun, done, busy, at, ok := finish(stretches, int(v.stretch), start, work)
-	if begun >= s.change && s.change != math.MaxInt64 {
-		return s.change, Unknown
+	begun, done, busy, at, ok := schedule(intervals, int(v.interval), start, work)
+	if begun >= s.phaseEnd && s.phaseEnd != math.MaxInt64 {
+		return s.phaseEnd, Unknown
 	}
-	if leave := s.leaves(v.member); leave != math.MaxInt64 && done > leave {
+	if leave := s.nextDeparture(v.member); leave != math.MaxInt64 && done > leave {
 		return leave, Unknown
 	}
 	if !ok {
-		s.err = errNever
+		s.err = errTimeOverflow
 		return 2 * maxTime, 2 * maxTime
 	}
 	if done > s.config.Duration && !v.closed {
-		v.close(v.work + v.excess + atWork(stretches, begun, s.config.Duration))
+		v.close(v.work + v.excess + uptime(intervals, begun, s.config.Duration))
 	}
 	v.free = done
 	v.work += work
 	v.excess += busy - work
-	v.stretch = int32(at)
-	if stretches[at].speed == speedUnit {
-		v.calm = min(stretches[at+1].from, s.change)
+	v.interval = int32(at)
+	if intervals[at].speed == speedUnit {
+		v.fastUntil = min(intervals[at+1].from, s.phaseEnd)
 		if !v.closed {
-			v.calm = min(v.calm, s.config.Duration)
+			v.fastUntil = min(v.fastUntil, s.config.Duration)
 		}
 	}
 	return begun, done
 }
 
 // nextDeparture returns when a current member next leaves the group.
-func (s *Sim) leaves(member int32) int64 {
-	for _, p := range s.phases[s.now+1:] {
+func (s *Sim) nextDeparture(member int32) int64 {
+	for _, p := range s.phases[s.phase+1:] {
 		if !p.present[member] {
 			return p.from
 		}
@@ -300,21 +300,21 @@ func (s *Sim) leaves(member int32) int64 {
 }
 
 // deferRecord postpones record i to a later phase. The server's subsequent records wait behind it.
-func (s *Sim) setAside(v *server, b *partition.Batch, i int, slot int32, work, from int64) {
-	s.aside.add(b, i, slot, work, from)
+func (s *Sim) deferRecord(v *server, b *partition.Batch, i int, slot int32, work, from int64) {
+	s.deferred.add(b, i, slot, work, from)
 	s.block(v, slot, from)
 }
 
 // block prevents v and any later owner of slot from starting a record before until.
 func (s *Sim) block(v *server, slot int32, until int64) {
 	v.free = max(v.free, until)
-	if s.handed != nil {
-		s.handed[slot] = max(s.handed[slot], until)
+	if s.slotDone != nil {
+		s.slotDone[slot] = max(s.slotDone[slot], until)
 	}
 }
 
 // withLength returns a slice of length n with arbitrary contents, reusing column if possible.
-func resize[T any](column []T, n int) []T {
+func withLength[T any](column []T, n int) []T {
 	if cap(column) < n {
 		return make([]T, n)
 	}

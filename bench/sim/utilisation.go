@@ -21,7 +21,7 @@ func (s *Sim) Servers() []ServerLoad {
 	var loads []ServerLoad
 	for i := range s.servers {
 		v := &s.servers[i]
-		if v.member == nobody {
+		if v.member == noMember {
 			continue
 		}
 		l := ServerLoad{Member: int(v.member), Slot: -1, Work: v.work, Busy: v.busy}
@@ -40,10 +40,10 @@ func (s *Sim) Servers() []ServerLoad {
 func (v *server) close(busy int64) { v.busy, v.closed = busy, true }
 
 // uptime returns the time in [from, to) during which a member is not stopped.
-func atWork(stretches []stretch, from, to int64) int64 {
+func uptime(intervals []speedInterval, from, to int64) int64 {
 	var sum int64
-	for i, s := range stretches[:len(stretches)-1] {
-		low, high := max(from, s.from), min(to, stretches[i+1].from)
+	for i, s := range intervals[:len(intervals)-1] {
+		low, high := max(from, s.from), min(to, intervals[i+1].from)
 		if s.speed > 0 && low < high {
 			sum += high - low
 		}
@@ -52,7 +52,7 @@ func atWork(stretches []stretch, from, to int64) int64 {
 }
 
 // overOwners sums f over the members that own a server during [from, to).
-func (s *Sim) overOwners(server int, from, to int64, f func(speeds []stretch, from, to int64) int64) int64 {
+func (s *Sim) overOwners(server int, from, to int64, f func(speeds []speedInterval, from, to int64) int64) int64 {
 	if s.config.Threads == PerMember {
 		return f(s.speeds[server], from, to)
 	}
@@ -62,7 +62,7 @@ func (s *Sim) overOwners(server int, from, to int64, f func(speeds []stretch, fr
 		if i+1 < len(s.phases) {
 			until = min(to, s.phases[i+1].from)
 		}
-		if owner := p.owner[server]; owner != nobody {
+		if owner := p.owner[server]; owner != noMember {
 			sum += f(s.speeds[owner], max(from, p.from), until)
 		}
 	}
@@ -70,10 +70,10 @@ func (s *Sim) overOwners(server int, from, to int64, f func(speeds []stretch, fr
 }
 
 // capacity returns the work that a member can do during [from, to), in ns at normal speed.
-func capacity(stretches []stretch, from, to int64) int64 {
+func capacity(intervals []speedInterval, from, to int64) int64 {
 	var sum float64
-	for i, s := range stretches[:len(stretches)-1] {
-		if low, high := max(from, s.from), min(to, stretches[i+1].from); low < high {
+	for i, s := range intervals[:len(intervals)-1] {
+		if low, high := max(from, s.from), min(to, intervals[i+1].from); low < high {
 			sum += float64(high-low) * float64(s.speed) / speedUnit
 		}
 	}

@@ -173,9 +173,9 @@ func above(rates []float64, limit float64) (keys []int32) {
 	return keys
 }
 
-func TestSourcesRefuse(t *testing.T) {
+func TestSourceErrors(t *testing.T) {
 	nan := math.NaN()
-	for want, make1 := range map[string]func() (hotkeys.Source, error){
+	for want, newSource := range map[string]func() (hotkeys.Source, error){
 		"top 0 keys":                      func() (hotkeys.Source, error) { return hotkeys.Top(vip, 0) },
 		"share 1 must be":                 func() (hotkeys.Source, error) { return hotkeys.AboveShare(vip, 1) },
 		"share NaN must be":               func() (hotkeys.Source, error) { return hotkeys.AboveShare(vip, nan) },
@@ -187,7 +187,7 @@ func TestSourcesRefuse(t *testing.T) {
 		"window 0: rate is -3":            windowed(hotkeys.Window{To: 5, Rate: -3}),
 		"window 0: rate is +Inf: must be": windowed(hotkeys.Window{To: 5, Rate: math.Inf(1)}),
 	} {
-		if _, err := make1(); err == nil || !strings.HasPrefix(err.Error(), want) {
+		if _, err := newSource(); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("error %v, want %q", err, want)
 		}
 	}

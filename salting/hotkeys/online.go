@@ -64,7 +64,7 @@ type Transition struct {
 	Hot    bool
 }
 
-const coolBelow = 0.8
+const defaultCoolRatio = 0.8
 
 // Check implements [Online].
 func (t Threshold) Check() error {
@@ -96,7 +96,7 @@ func (t Threshold) counters() int {
 func (t Threshold) Detector() Detector {
 	d := &thresholdDetector{Threshold: t, cool: t.CoolRatio}
 	if t.CoolRatio == 0 {
-		d.cool = coolBelow
+		d.cool = defaultCoolRatio
 	}
 	d.Counters = t.counters()
 	return d
@@ -104,33 +104,33 @@ func (t Threshold) Detector() Detector {
 
 type thresholdDetector struct {
 	Threshold
-	cool    float64
-	watches []watch
-	keys    []uint64
+	cool      float64
+	producers []producerState
+	keys      []uint64
 }
 
-type watch struct {
-	seen *Sliding
-	hot  map[uint64]struct{}
-	mask uint64 // one-word Bloom filter that avoids most lookups in hot
+type producerState struct {
+	sketch *Sliding
+	hot    map[uint64]struct{}
+	mask   uint64 // one-word Bloom filter that avoids most lookups in hot
 }
 
 func bitOf(key uint64) uint64 { return 1 << (key * 0x9E3779B97F4A7C15 >> 58) }
 
 // Hot implements [Detector].
 func (d *thresholdDetector) Hot(key uint64, source int, now int64) bool {
-	for source >= len(d.watches) {
+	for source >= len(d.producers) {
 		seen, err := NewSliding(d.Counters, d.Window)
 		if err != nil {
 			panic("hotkeys: invalid Threshold: " + err.Error())
 		}
-		d.watches = append(d.watches, watch{seen: seen, hot: make(map[uint64]struct{})})
+		d.producers = append(d.producers, producerState{sketch: seen, hot: make(map[uint64]struct{})})
 	}
-	w := &d.watches[source]
-	if w.seen.Advance(now) && len(w.hot) > 0 {
-		d.look(w, source, now)
+	w := &d.producers[source]
+	if w.sketch.Advance(now) && len(w.hot) > 0 {
+		d.expire(w, source, now)
 	}
-	e := w.seen.Add(key)
+	e := w.sketch.Add(key)
 	limit, known := d.limit(w, now)
 	if w.mask&bitOf(key) == 0 || !w.has(key) {
 		if !known || float64(e.LowerBound()) <= limit {
@@ -138,36 +138,36 @@ func (d *thresholdDetector) Hot(key uint64, source int, now int64) bool {
 		}
 		w.hot[key] = struct{}{}
 		w.mask |= bitOf(key)
-		d.tell(Transition{key, source, now, true})
+		d.notify(Transition{key, source, now, true})
 		return true
 	}
 	if known && float64(e.Count) < d.cool*limit {
-		d.forget(w, Transition{key, source, now, false})
+		d.markCold(w, Transition{key, source, now, false})
 		return false
 	}
 	return true
 }
 
-func (w *watch) has(key uint64) bool {
+func (w *producerState) has(key uint64) bool {
 	_, hot := w.hot[key]
 	return hot
 }
 
 // limit returns the threshold as a record count in the current window. known is false until the
 // window has enough records to estimate a share.
-func (d *thresholdDetector) limit(w *watch, now int64) (limit float64, known bool) {
+func (d *thresholdDetector) limit(w *producerState, now int64) (limit float64, known bool) {
 	if d.Share > 0 {
-		n := float64(w.seen.N())
-		return d.Share * n, d.Share*n >= leastHot
+		n := float64(w.sketch.N())
+		return d.Share * n, d.Share*n >= minShareRecords
 	}
-	return d.Rate * float64(w.seen.Covered(now)) / 1e9, true
+	return d.Rate * float64(w.sketch.Covered(now)) / 1e9, true
 }
 
 // minShareRecords is the smallest record count to which a share threshold may correspond.
-const leastHot = 10
+const minShareRecords = 10
 
 // expire rechecks all hot keys, so that a key becomes cold even if it has no more records.
-func (d *thresholdDetector) look(w *watch, source int, now int64) {
+func (d *thresholdDetector) expire(w *producerState, source int, now int64) {
 	d.keys = d.keys[:0]
 	for key := range w.hot {
 		d.keys = append(d.keys, key)
@@ -175,22 +175,22 @@ func (d *thresholdDetector) look(w *watch, source int, now int64) {
 	slices.Sort(d.keys)
 	limit, known := d.limit(w, now)
 	for _, key := range d.keys {
-		if e := w.seen.Estimate(key); known && float64(e.Count) < d.cool*limit {
-			d.forget(w, Transition{key, source, now, false})
+		if e := w.sketch.Estimate(key); known && float64(e.Count) < d.cool*limit {
+			d.markCold(w, Transition{key, source, now, false})
 		}
 	}
 }
 
-func (d *thresholdDetector) forget(w *watch, s Transition) {
+func (d *thresholdDetector) markCold(w *producerState, s Transition) {
 	delete(w.hot, s.Key)
 	w.mask = 0
 	for key := range w.hot {
 		w.mask |= bitOf(key)
 	}
-	d.tell(s)
+	d.notify(s)
 }
 
-func (d *thresholdDetector) tell(s Transition) {
+func (d *thresholdDetector) notify(s Transition) {
 	if d.OnTransition != nil {
 		d.OnTransition(s)
 	}

@@ -13,24 +13,24 @@ import (
 const second = 1_000_000_000
 
 // A recorder collects a detector's transitions.
-type follower struct {
+type recorder struct {
 	detector    hotkeys.Detector
 	transitions []hotkeys.Transition
 }
 
-func newFollower(t testing.TB, h hotkeys.Threshold) *follower {
+func newRecorder(t testing.TB, h hotkeys.Threshold) *recorder {
 	t.Helper()
 	if err := h.Check(); err != nil {
 		t.Fatal(err)
 	}
-	f := new(follower)
+	f := new(recorder)
 	h.OnTransition = func(s hotkeys.Transition) { f.transitions = append(f.transitions, s) }
 	f.detector = h.Detector()
 	return f
 }
 
 // send sends evenly spaced records during [from, to).
-func (f *follower) send(key uint64, from, to int64, rate float64) {
+func (f *recorder) send(key uint64, from, to int64, rate float64) {
 	for i := 0; ; i++ {
 		at := from + int64(float64(i)/rate*second)
 		if at >= to {
@@ -44,7 +44,7 @@ func (f *follower) send(key uint64, from, to int64, rate float64) {
 // the burst.
 func TestDetectionDelay(t *testing.T) {
 	for _, r := range []float64{1.2, 2, 4, 10} {
-		f := newFollower(t, hotkeys.Threshold{Rate: 100, Window: 10 * second, Counters: 10})
+		f := newRecorder(t, hotkeys.Threshold{Rate: 100, Window: 10 * second, Counters: 10})
 		const start, end = 20 * second, 60 * second
 		f.send(1, 0, start, 50)
 		f.send(1, start, end, 100*r)
@@ -64,15 +64,15 @@ func TestDetectionDelay(t *testing.T) {
 }
 
 // Records of other keys advance the window.
-func TestColdKeysCoolWithoutRecords(t *testing.T) {
-	f := newFollower(t, hotkeys.Threshold{Rate: 100, Window: 10 * second, Counters: 10})
+func TestIdleKeysBecomeCold(t *testing.T) {
+	f := newRecorder(t, hotkeys.Threshold{Rate: 100, Window: 10 * second, Counters: 10})
 	f.send(1, 0, 10*second, 300)
 	f.send(2, 10*second, 40*second, 10)
 	if n := len(f.transitions); n != 2 || f.transitions[1].Hot || f.transitions[1].Key != 1 || f.transitions[1].At > 20*second {
 		t.Errorf("transitions %+v, want key 1 to cool by 20 s", f.transitions)
 	}
 	// The first few records must not be mistaken for a high rate.
-	f = newFollower(t, hotkeys.Threshold{Rate: 100, Window: 10 * second, Counters: 10})
+	f = newRecorder(t, hotkeys.Threshold{Rate: 100, Window: 10 * second, Counters: 10})
 	f.send(3, 1, 60*second, 99)
 	if len(f.transitions) > 0 {
 		t.Errorf("a key below the threshold: %+v", f.transitions)
@@ -165,7 +165,7 @@ func TestDetectorsMissNoHeavyKey(t *testing.T) {
 	})
 }
 
-func TestProducersDetectAlone(t *testing.T) {
+func TestProducersAreIndependent(t *testing.T) {
 	d := hotkeys.Threshold{Rate: 100, Window: 10 * second, Counters: 10}.Detector()
 	for i := range 2000 {
 		now := int64(i) * second / 200
@@ -177,7 +177,7 @@ func TestProducersDetectAlone(t *testing.T) {
 	}
 }
 
-func TestThresholdsRefuse(t *testing.T) {
+func TestThresholdErrors(t *testing.T) {
 	good := hotkeys.Threshold{Rate: 100, Window: second, Counters: 10}
 	if err := good.Check(); err != nil {
 		t.Error(err)

@@ -8,9 +8,9 @@ import (
 // Sliding counts keys in a sliding time window. It keeps one [SpaceSaving] sketch for the current
 // half window and one for the previous half, so it covers between half a window and a full window.
 type Sliding struct {
-	half     int64 // ns; 0 without a window
-	end      int64 // end of the current half window
-	now, old *SpaceSaving
+	half              int64 // ns; 0 without a window
+	end               int64 // end of the current half window
+	current, previous *SpaceSaving
 }
 
 // NewSliding returns a counter with the given sketch size per half window. window is in ns and
@@ -23,25 +23,25 @@ func NewSliding(counters int, window int64) (*Sliding, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Sliding{half: window / 2, now: now}
+	s := &Sliding{half: window / 2, current: now}
 	s.end = s.half
 	if window > 0 {
-		s.old, _ = NewSpaceSaving(counters)
+		s.previous, _ = NewSpaceSaving(counters)
 	}
 	return s, nil
 }
 
 // Advance moves the window to now and reports whether a half window has ended. Half windows start
 // at multiples of their length. now must not decrease.
-func (s *Sliding) Advance(now int64) (turned bool) {
+func (s *Sliding) Advance(now int64) (rotated bool) {
 	if s.half == 0 || now < s.end {
 		return false
 	}
 	start := now - now%s.half
-	s.now, s.old = s.old, s.now
-	s.now.Reset()
+	s.current, s.previous = s.previous, s.current
+	s.current.Reset()
 	if start > s.end { // The previous half window was empty.
-		s.old.Reset()
+		s.previous.Reset()
 	}
 	s.end = start + s.half
 	return true
@@ -49,9 +49,9 @@ func (s *Sliding) Advance(now int64) (turned bool) {
 
 // Add counts a key at the time of the last Advance and returns its new estimate.
 func (s *Sliding) Add(key uint64) Estimate {
-	e := s.now.Add(key)
-	if s.half > 0 && s.old.n > 0 {
-		old, _ := s.old.Estimate(key)
+	e := s.current.Add(key)
+	if s.half > 0 && s.previous.n > 0 {
+		old, _ := s.previous.Estimate(key)
 		e.Count += old.Count
 		e.Error += old.Error
 	}
@@ -60,9 +60,9 @@ func (s *Sliding) Add(key uint64) Estimate {
 
 // Estimate returns a key's estimated count in the window.
 func (s *Sliding) Estimate(key uint64) Estimate {
-	e, _ := s.now.Estimate(key)
+	e, _ := s.current.Estimate(key)
 	if s.half > 0 {
-		old, _ := s.old.Estimate(key)
+		old, _ := s.previous.Estimate(key)
 		e.Count += old.Count
 		e.Error += old.Error
 	}
@@ -72,9 +72,9 @@ func (s *Sliding) Estimate(key uint64) Estimate {
 // N returns the number of records in the window.
 func (s *Sliding) N() int64 {
 	if s.half > 0 {
-		return s.now.n + s.old.n
+		return s.current.n + s.previous.n
 	}
-	return s.now.n
+	return s.current.n
 }
 
 // Covered returns the time covered in ns, or 0 without a window. It includes an empty half window
@@ -90,18 +90,18 @@ func (s *Sliding) Covered(now int64) int64 {
 // be empty.
 func (s *Sliding) AppendAbove(list []Estimate, limit float64) []Estimate {
 	if s.half == 0 {
-		return s.now.AppendAbove(list, limit)
+		return s.current.AppendAbove(list, limit)
 	}
 	// A key tracked in both halves must exceed limit/2 in one of them. A key tracked in only one
 	// half may have occurred up to UntrackedMax times in the other.
-	ofNow, ofOld := min(limit/2, limit-float64(s.old.UntrackedMax())), min(limit/2, limit-float64(s.now.UntrackedMax()))
-	list = s.now.appendAbove(list, ofNow)
+	currentLimit, previousLimit := min(limit/2, limit-float64(s.previous.UntrackedMax())), min(limit/2, limit-float64(s.current.UntrackedMax()))
+	list = s.current.appendAbove(list, currentLimit)
 	now := len(list)
-	list = s.old.appendAbove(list, ofOld)
+	list = s.previous.appendAbove(list, previousLimit)
 	kept := list[:0]
 	for i, e := range list {
 		if i >= now {
-			if e, held := s.now.Estimate(e.Key); held && float64(e.Count) > ofNow {
+			if e, tracked := s.current.Estimate(e.Key); tracked && float64(e.Count) > currentLimit {
 				continue // Already listed for the current half.
 			}
 		}

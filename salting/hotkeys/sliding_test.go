@@ -27,13 +27,13 @@ func TestSliding(t *testing.T) {
 			now += rapid.SampledFrom([]int64{0, 0, 1, 3, 30}).Draw(t, "gap")
 			u := rapid.Uint64Range(0, 99).Draw(t, "u")
 			records = append(records, record{u * u / 1000, now})
-			turned := s.Advance(now)
+			rotated := s.Advance(now)
 			e := s.Add(u * u / 1000)
 			from := int64(0)
 			if half > 0 {
 				from = now - now%half - half
-				if n := len(records); n > 1 && turned != (records[n-2].at/half != now/half) || n == 1 && turned != (now >= half) {
-					t.Fatalf("time %d, window %d: Advance returned %v", now, window, turned)
+				if n := len(records); n > 1 && rotated != (records[n-2].at/half != now/half) || n == 1 && rotated != (now >= half) {
+					t.Fatalf("time %d, window %d: Advance returned %v", now, window, rotated)
 				}
 				if covered := s.Covered(now); covered != now-from {
 					t.Fatalf("at %d the window covers %d ns, want %d", now, covered, now-from)
@@ -71,15 +71,15 @@ func TestSliding(t *testing.T) {
 			}
 		}
 	})
-	for _, wrong := range []int64{-1, 1} {
-		if _, err := hotkeys.NewSliding(3, wrong); err == nil {
-			t.Errorf("a window of %d ns was accepted", wrong)
+	for _, invalid := range []int64{-1, 1} {
+		if _, err := hotkeys.NewSliding(3, invalid); err == nil {
+			t.Errorf("a window of %d ns was accepted", invalid)
 		}
 	}
 }
 
 // A key evicted from the current half window must still be found in the previous one.
-func TestSlidingListsSplitKeys(t *testing.T) {
+func TestSlidingListsEvictedKeys(t *testing.T) {
 	s, err := hotkeys.NewSliding(3, 40)
 	if err != nil {
 		t.Fatal(err)

@@ -60,7 +60,7 @@ func Ever(s Source) (ever, always []int32) {
 
 // union merges two sorted sets.
 func union(a, b []int32) []int32 {
-	if isWithin(b, a) {
+	if isSubset(b, a) {
 		return a
 	}
 	all := append(slices.Clone(a), b...)
@@ -69,7 +69,7 @@ func union(a, b []int32) []int32 {
 }
 
 // isSubset reports whether whole contains part. Both must be sorted.
-func isWithin(part, whole []int32) bool {
+func isSubset(part, whole []int32) bool {
 	at := 0
 	for _, k := range part {
 		for at < len(whole) && whole[at] < k {

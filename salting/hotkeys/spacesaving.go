@@ -100,26 +100,26 @@ func (s *SpaceSaving) UntrackedMax() int64 {
 // Add counts one occurrence of key and returns its new estimate.
 func (s *SpaceSaving) Add(key uint64) Estimate {
 	s.n++
-	if p, held := s.find(key); held {
-		return s.raise(p)
+	if p, tracked := s.find(key); tracked {
+		return s.increment(p)
 	}
 	if s.from > 0 {
-		return s.take(key)
+		return s.insert(key)
 	}
 	// Evict the last counter of the lowest group, which can be incremented without moving it. Its
 	// count becomes the new key's error.
 	least := &s.groups[s.counters[0].group]
 	c := &s.counters[least.last]
-	s.forget(c.at)
+	s.removeEntry(c.at)
 	c.key, c.error = key, least.count
-	s.remember(least.last)
-	return s.raise(least.last)
+	s.addEntry(least.last)
+	return s.increment(least.last)
 }
 
 // Estimate returns a key's estimate and whether it has a counter. If not, Count and Error are
 // [SpaceSaving.UntrackedMax].
-func (s *SpaceSaving) Estimate(key uint64) (e Estimate, held bool) {
-	if p, held := s.find(key); held {
+func (s *SpaceSaving) Estimate(key uint64) (e Estimate, tracked bool) {
+	if p, tracked := s.find(key); tracked {
 		c := &s.counters[p]
 		return Estimate{key, s.groups[c.group].count, c.error}, true
 	}
@@ -162,12 +162,12 @@ func (s *SpaceSaving) Reset() {
 }
 
 // insert assigns a free counter to key. It goes first, because 1 is the smallest count.
-func (s *SpaceSaving) take(key uint64) Estimate {
+func (s *SpaceSaving) insert(key uint64) Estimate {
 	s.from--
 	p, count := s.from, int64(1)
 	c := &s.counters[p]
 	c.key, c.error = key, 0
-	s.remember(p)
+	s.addEntry(p)
 	if next := int(p) + 1; next < s.capacity && s.groups[s.counters[next].group].count == count {
 		c.group = s.counters[next].group
 	} else {
@@ -189,10 +189,10 @@ func (s *SpaceSaving) newGroup(count int64, last int32) int32 {
 
 // increment adds one to counter p, which moves to the end of its group and then joins the next
 // count's group.
-func (s *SpaceSaving) raise(p int32) Estimate {
+func (s *SpaceSaving) increment(p int32) Estimate {
 	g := s.counters[p].group
-	of := &s.groups[g]
-	last, count := of.last, of.count+1
+	current := &s.groups[g]
+	last, count := current.last, current.count+1
 	if p != last {
 		s.swap(p, last)
 	}
@@ -204,16 +204,16 @@ func (s *SpaceSaving) raise(p int32) Estimate {
 			if alone {
 				s.unused = append(s.unused, g)
 			} else {
-				of.last--
+				current.last--
 			}
 			return Estimate{c.key, count, c.error}
 		}
 	}
 	if alone {
-		of.count = count
+		current.count = count
 		return Estimate{c.key, count, c.error}
 	}
-	of.last--
+	current.last--
 	c.group = s.newGroup(count, last)
 	return Estimate{c.key, count, c.error}
 }
@@ -230,7 +230,7 @@ func (s *SpaceSaving) swap(p, q int32) {
 // hash is Fibonacci hashing, so the upper bits are the best distributed.
 func hash(key uint64) uint32 { return uint32(key * 0x9E3779B97F4A7C15 >> 32) }
 
-func (s *SpaceSaving) find(key uint64) (p int32, held bool) {
+func (s *SpaceSaving) find(key uint64) (p int32, tracked bool) {
 	mask, h := uint32(len(s.table)-1), hash(key)
 	for at := h >> s.shift; ; at = (at + 1) & mask {
 		switch e := s.table[at]; {
@@ -243,7 +243,7 @@ func (s *SpaceSaving) find(key uint64) (p int32, held bool) {
 }
 
 // addEntry adds counter p to the hash table.
-func (s *SpaceSaving) remember(p int32) {
+func (s *SpaceSaving) addEntry(p int32) {
 	mask, h := uint32(len(s.table)-1), hash(s.counters[p].key)
 	at := h >> s.shift
 	for s.table[at] != 0 {
@@ -255,7 +255,7 @@ func (s *SpaceSaving) remember(p int32) {
 
 // removeEntry deletes a hash table entry and shifts later entries back to keep their probe
 // sequences intact.
-func (s *SpaceSaving) forget(gap uint32) {
+func (s *SpaceSaving) removeEntry(gap uint32) {
 	mask := uint32(len(s.table) - 1)
 	for at := gap; ; {
 		at = (at + 1) & mask

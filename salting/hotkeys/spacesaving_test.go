@@ -79,13 +79,13 @@ func checkBounds(t *rapid.T, s *hotkeys.SpaceSaving, truth map[uint64]int64, n i
 		if i > 0 && list[i-1].Count < e.Count {
 			t.Fatalf("%v is not in descending order", list)
 		}
-		if got, held := s.Estimate(e.Key); !held || got != e {
-			t.Fatalf("estimate %+v, %v, in the list %+v", got, held, e)
+		if got, tracked := s.Estimate(e.Key); !tracked || got != e {
+			t.Fatalf("estimate %+v, %v, in the list %+v", got, tracked, e)
 		}
 	}
 	for key, f := range truth {
-		e, held := s.Estimate(key)
-		if f > limit && !held {
+		e, tracked := s.Estimate(key)
+		if f > limit && !tracked {
 			t.Fatalf("key %d occurred %d times, more than n/c = %d, and has no counter", key, f, limit)
 		}
 		if e.Count < f {
@@ -138,21 +138,21 @@ func TestSpaceSavingByHand(t *testing.T) {
 	if got := s.List(); !slices.Equal(got, want) {
 		t.Errorf("%+v, want %+v", got, want)
 	}
-	if e, held := s.Estimate(8); held || e.Count != 2 || e.Error != 2 {
-		t.Errorf("a key without a counter: %+v, %v", e, held)
+	if e, tracked := s.Estimate(8); tracked || e.Count != 2 || e.Error != 2 {
+		t.Errorf("a key without a counter: %+v, %v", e, tracked)
 	}
 	s.Reset()
 	if s.N() != 0 || s.Len() != 0 || s.UntrackedMax() != 0 {
 		t.Error("the sketch is not empty after Reset")
 	}
-	for _, wrong := range []int{0, -1, hotkeys.MaxCounters + 1} {
-		if _, err := hotkeys.NewSpaceSaving(wrong); err == nil {
-			t.Errorf("%d counters were accepted", wrong)
+	for _, invalid := range []int{0, -1, hotkeys.MaxCounters + 1} {
+		if _, err := hotkeys.NewSpaceSaving(invalid); err == nil {
+			t.Errorf("%d counters were accepted", invalid)
 		}
 	}
 }
 
-func TestSpaceSavingFindsAmongMany(t *testing.T) {
+func TestSpaceSavingLargeStream(t *testing.T) {
 	const seed, n, c = 11, 1_000_000, 500
 	t.Logf("random seed %d", seed)
 	random := rand.New(rand.NewPCG(seed, 0))
@@ -165,13 +165,13 @@ func TestSpaceSavingFindsAmongMany(t *testing.T) {
 	}
 	heavy := 0
 	for k, f := range truth {
-		e, held := s.Estimate(k)
+		e, tracked := s.Estimate(k)
 		if f > n/c {
-			if heavy++; !held {
+			if heavy++; !tracked {
 				t.Errorf("key %d occurred %d times and has no counter", k, f)
 			}
 		}
-		if held && (e.Count < f || e.LowerBound() > f || e.Error > n/c) {
+		if tracked && (e.Count < f || e.LowerBound() > f || e.Error > n/c) {
 			t.Errorf("key %d occurred %d times: %+v", k, f, e)
 		}
 	}

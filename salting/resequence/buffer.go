@@ -14,12 +14,12 @@ type Limits struct {
 }
 
 // Check returns an error if a limit is out of range.
-func (l Limits) Check() error {
-	if l.Records < 0 || l.Records > math.MaxInt32 {
-		return fmt.Errorf("resequence: the limit of %d records must be from 1 to %d, or 0 for no limit", l.Records, math.MaxInt32)
+func (q Limits) Check() error {
+	if q.Records < 0 || q.Records > math.MaxInt32 {
+		return fmt.Errorf("resequence: the limit of %d records must be from 1 to %d, or 0 for no limit", q.Records, math.MaxInt32)
 	}
-	if l.Wait < 0 {
-		return fmt.Errorf("resequence: wait %v must be positive, or 0 for no limit", l.Wait)
+	if q.Wait < 0 {
+		return fmt.Errorf("resequence: wait %v must be positive, or 0 for no limit", q.Wait)
 	}
 	return nil
 }
@@ -65,8 +65,8 @@ type Buffer[K comparable, V any] struct {
 	limits  Limits
 	release func(now int64, key K, sequence uint64, value V)
 
-	lines  map[K]*line
-	slots  []slot[K, V] // buffered records and free nodes; index 0 means nil
+	queues map[K]*keyQueue
+	nodes  []node[K, V] // buffered records and free nodes; index 0 means nil
 	free   int32        // head of the free list
 	oldest int32        // head of the list of buffered records in arrival order
 	newest int32
@@ -75,18 +75,18 @@ type Buffer[K comparable, V any] struct {
 }
 
 // A keyQueue holds the buffered records of one key.
-type line struct {
+type keyQueue struct {
 	next    uint64  // next expected sequence number
 	waiting []int32 // node indexes, sorted by sequence number
 }
 
 // A node holds one buffered record.
-type slot[K comparable, V any] struct {
-	key           K
-	sequence      uint64
-	value         V
-	since         int64
-	before, after int32 // neighbours in arrival order, across all keys
+type node[K comparable, V any] struct {
+	key        K
+	sequence   uint64
+	value      V
+	since      int64
+	prev, next int32 // neighbours in arrival order, across all keys
 }
 
 // New returns an empty Buffer that passes records to release in order. It fails if limits are
@@ -97,7 +97,7 @@ func New[K comparable, V any](limits Limits, release func(now int64, key K, sequ
 	}
 	return &Buffer[K, V]{
 		limits: limits, release: release,
-		lines: map[K]*line{}, slots: make([]slot[K, V], 1),
+		queues: map[K]*keyQueue{}, nodes: make([]node[K, V], 1),
 	}, nil
 }
 
@@ -105,22 +105,22 @@ func New[K comparable, V any](limits Limits, release func(now int64, key K, sequ
 // resuming in the middle of a stream. Buffered records are released as if all lower numbers had
 // arrived.
 func (b *Buffer[K, V]) Expect(now int64, key K, sequence uint64) {
-	l := b.line(key)
-	for len(l.waiting) > 0 && b.slots[l.waiting[0]].sequence < sequence {
-		b.releaseFirst(now, l)
+	q := b.queue(key)
+	for len(q.waiting) > 0 && b.nodes[q.waiting[0]].sequence < sequence {
+		b.releaseFirst(now, q)
 	}
-	l.next = max(l.next, sequence)
-	b.follow(now, l)
+	q.next = max(q.next, sequence)
+	b.releaseReady(now, q)
 }
 
 // Forget drops a key's state, so that its sequence restarts at 1. If the key has buffered records,
 // it does nothing and returns false.
 func (b *Buffer[K, V]) Forget(key K) bool {
-	l := b.lines[key]
-	if l != nil && len(l.waiting) > 0 {
+	q := b.queues[key]
+	if q != nil && len(q.waiting) > 0 {
 		return false
 	}
-	delete(b.lines, key)
+	delete(b.queues, key)
 	return true
 }
 
@@ -129,21 +129,21 @@ func (b *Buffer[K, V]) Forget(key K) bool {
 func (b *Buffer[K, V]) Add(now int64, key K, sequence uint64, value V) Status {
 	b.Expire(now)
 	b.counts.Added++
-	l := b.line(key)
+	q := b.queue(key)
 	for {
 		switch {
-		case sequence < l.next:
+		case sequence < q.next:
 			b.counts.Late++
 			return Late
-		case sequence == l.next:
+		case sequence == q.next:
 			b.counts.Released++
-			l.next++
+			q.next++
 			b.release(now, key, sequence, value)
-			b.follow(now, l)
+			b.releaseReady(now, q)
 			return Released
 		}
-		at, found := slices.BinarySearchFunc(l.waiting, sequence, func(i int32, s uint64) int {
-			switch other := b.slots[i].sequence; {
+		at, found := slices.BinarySearchFunc(q.waiting, sequence, func(i int32, s uint64) int {
+			switch other := b.nodes[i].sequence; {
 			case other < s:
 				return -1
 			case other > s:
@@ -156,11 +156,11 @@ func (b *Buffer[K, V]) Add(now int64, key K, sequence uint64, value V) Status {
 			return Duplicate
 		}
 		if b.limits.Records == 0 || b.held < b.limits.Records {
-			l.waiting = slices.Insert(l.waiting, at, b.hold(now, key, sequence, value))
+			q.waiting = slices.Insert(q.waiting, at, b.hold(now, key, sequence, value))
 			return Held
 		}
 		b.counts.Overflows++
-		b.giveUp(now) // This may advance the same key, so check again.
+		b.releaseOldest(now) // This may advance the same key, so check again.
 	}
 }
 
@@ -170,7 +170,7 @@ func (b *Buffer[K, V]) Due() (at int64, ok bool) {
 	if b.oldest == 0 || b.limits.Wait == 0 {
 		return 0, false
 	}
-	return b.slots[b.oldest].since + int64(b.limits.Wait), true
+	return b.nodes[b.oldest].since + int64(b.limits.Wait), true
 }
 
 // Expire releases expired records and their buffered predecessors, skipping missing sequence
@@ -178,14 +178,14 @@ func (b *Buffer[K, V]) Due() (at int64, ok bool) {
 func (b *Buffer[K, V]) Expire(now int64) {
 	for at, ok := b.Due(); ok && at <= now; at, ok = b.Due() {
 		b.counts.Timeouts++
-		b.giveUp(now)
+		b.releaseOldest(now)
 	}
 }
 
 // Flush releases all buffered records, skipping missing sequence numbers.
 func (b *Buffer[K, V]) Flush(now int64) {
 	for b.oldest != 0 {
-		b.giveUp(now)
+		b.releaseOldest(now)
 	}
 }
 
@@ -195,43 +195,43 @@ func (b *Buffer[K, V]) Held() int { return b.held }
 // Counts returns the statistics so far.
 func (b *Buffer[K, V]) Counts() Counts { return b.counts }
 
-func (b *Buffer[K, V]) line(key K) *line {
-	l := b.lines[key]
-	if l == nil {
-		l = &line{next: 1}
-		b.lines[key] = l
+func (b *Buffer[K, V]) queue(key K) *keyQueue {
+	q := b.queues[key]
+	if q == nil {
+		q = &keyQueue{next: 1}
+		b.queues[key] = q
 	}
-	return l
+	return q
 }
 
 // releaseOldest releases the oldest buffered record, after its buffered predecessors.
-func (b *Buffer[K, V]) giveUp(now int64) {
-	oldest := &b.slots[b.oldest]
-	l, last := b.lines[oldest.key], oldest.sequence
-	for l.next <= last {
-		first := b.slots[l.waiting[0]].sequence
-		b.counts.Skipped += first - l.next
-		b.releaseFirst(now, l)
+func (b *Buffer[K, V]) releaseOldest(now int64) {
+	oldest := &b.nodes[b.oldest]
+	q, last := b.queues[oldest.key], oldest.sequence
+	for q.next <= last {
+		first := b.nodes[q.waiting[0]].sequence
+		b.counts.Skipped += first - q.next
+		b.releaseFirst(now, q)
 	}
-	b.follow(now, l)
+	b.releaseReady(now, q)
 }
 
 // releaseReady releases a key's records up to the next gap.
-func (b *Buffer[K, V]) follow(now int64, l *line) {
-	for len(l.waiting) > 0 && b.slots[l.waiting[0]].sequence == l.next {
-		b.releaseFirst(now, l)
+func (b *Buffer[K, V]) releaseReady(now int64, q *keyQueue) {
+	for len(q.waiting) > 0 && b.nodes[q.waiting[0]].sequence == q.next {
+		b.releaseFirst(now, q)
 	}
 }
 
 // releaseFirst releases a key's first buffered record, even if earlier ones are missing.
-func (b *Buffer[K, V]) releaseFirst(now int64, l *line) {
-	i := l.waiting[0]
-	l.waiting = l.waiting[1:]
-	if len(l.waiting) == 0 {
-		l.waiting = nil // Free the backing array.
+func (b *Buffer[K, V]) releaseFirst(now int64, q *keyQueue) {
+	i := q.waiting[0]
+	q.waiting = q.waiting[1:]
+	if len(q.waiting) == 0 {
+		q.waiting = nil // Free the backing array.
 	}
-	r := b.slots[i]
-	l.next = r.sequence + 1
+	r := b.nodes[i]
+	q.next = r.sequence + 1
 	b.drop(i)
 	b.counts.Released++
 	b.counts.WaitTotal += now - r.since
@@ -241,19 +241,19 @@ func (b *Buffer[K, V]) releaseFirst(now int64, l *line) {
 
 // hold appends a record to the arrival list and returns its node index.
 func (b *Buffer[K, V]) hold(now int64, key K, sequence uint64, value V) int32 {
-	r := slot[K, V]{key: key, sequence: sequence, value: value, since: now, before: b.newest}
+	r := node[K, V]{key: key, sequence: sequence, value: value, since: now, prev: b.newest}
 	i := b.free
 	if i == 0 {
-		i = int32(len(b.slots))
-		b.slots = append(b.slots, r)
+		i = int32(len(b.nodes))
+		b.nodes = append(b.nodes, r)
 	} else {
-		b.free = b.slots[i].after
-		b.slots[i] = r
+		b.free = b.nodes[i].next
+		b.nodes[i] = r
 	}
 	if b.newest == 0 {
 		b.oldest = i
 	} else {
-		b.slots[b.newest].after = i
+		b.nodes[b.newest].next = i
 	}
 	b.newest = i
 	b.counts.Waited++
@@ -264,18 +264,18 @@ func (b *Buffer[K, V]) hold(now int64, key K, sequence uint64, value V) int32 {
 
 // drop moves node i to the free list.
 func (b *Buffer[K, V]) drop(i int32) {
-	r := &b.slots[i]
-	if r.before == 0 {
-		b.oldest = r.after
+	r := &b.nodes[i]
+	if r.prev == 0 {
+		b.oldest = r.next
 	} else {
-		b.slots[r.before].after = r.after
+		b.nodes[r.prev].next = r.next
 	}
-	if r.after == 0 {
-		b.newest = r.before
+	if r.next == 0 {
+		b.newest = r.prev
 	} else {
-		b.slots[r.after].before = r.before
+		b.nodes[r.next].prev = r.prev
 	}
-	*r = slot[K, V]{after: b.free} // Clear the key and value for the garbage collector.
+	*r = node[K, V]{next: b.free} // Clear the key and value for the garbage collector.
 	b.free = i
 	b.held--
 }

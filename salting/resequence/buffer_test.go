@@ -34,7 +34,7 @@ func newBuffer(t interface{ Fatal(...any) }, limits resequence.Limits, out *[]re
 func TestOccupancy(t *testing.T) {
 	for _, row := range []struct {
 		sequence []int
-		most     int
+		heldMax  int
 		density  map[int]int
 	}{
 		{[]int{1, 2, 3, 4, 5}, 0, map[int]int{0: 5}},
@@ -56,8 +56,8 @@ func TestOccupancy(t *testing.T) {
 		if want := row.density; fmt.Sprint(density) != fmt.Sprint(want) {
 			t.Errorf("%v: occupancy %v, want %v", row.sequence, density, want)
 		}
-		if got := b.Counts().HeldMax; got != row.most {
-			t.Errorf("%v: HeldMax = %d, want %d", row.sequence, got, row.most)
+		if got := b.Counts().HeldMax; got != row.heldMax {
+			t.Errorf("%v: HeldMax = %d, want %d", row.sequence, got, row.heldMax)
 		}
 		for i, r := range out {
 			if r.sequence != uint64(i+1) {
@@ -71,7 +71,7 @@ func TestOccupancy(t *testing.T) {
 	}
 }
 
-func TestGivingUp(t *testing.T) {
+func TestLimitsSkipMissingRecords(t *testing.T) {
 	var out []released
 	b := newBuffer(t, resequence.Limits{Records: 2, Wait: 10}, &out)
 	status := func(now int64, key string, sequence uint64, want resequence.Status) {
@@ -130,12 +130,12 @@ func TestExpectAndForget(t *testing.T) {
 	}
 }
 
-func TestLimitsRefused(t *testing.T) {
+func TestInvalidLimits(t *testing.T) {
 	tooMany := math.MaxInt32
 	tooMany++ // Overflows to a negative value on 32-bit platforms.
-	for _, l := range []resequence.Limits{{Records: -1}, {Records: tooMany}, {Wait: -time.Second}} {
-		if _, err := resequence.New(l, func(int64, int, uint64, int) {}); err == nil {
-			t.Errorf("%+v was accepted", l)
+	for _, q := range []resequence.Limits{{Records: -1}, {Records: tooMany}, {Wait: -time.Second}} {
+		if _, err := resequence.New(q, func(int64, int, uint64, int) {}); err == nil {
+			t.Errorf("%+v was accepted", q)
 		}
 	}
 }
@@ -177,7 +177,7 @@ func TestProperties(t *testing.T) {
 
 		var out []released
 		b := newBuffer(t, limits, &out)
-		came := map[arrival]int64{}
+		arrivedAt := map[arrival]int64{}
 		now := int64(0)
 		for _, i := range order {
 			for next := now + rapid.Int64Range(0, 9).Draw(t, "gap"); now < next; {
@@ -188,8 +188,8 @@ func TestProperties(t *testing.T) {
 				b.Expire(now)
 			}
 			a := arrivals[i]
-			if _, again := came[a]; !again {
-				came[a] = now
+			if _, again := arrivedAt[a]; !again {
+				arrivedAt[a] = now
 			}
 			before, held := len(out), b.Held()
 			status := b.Add(now, a.key, a.sequence, 0)
@@ -204,8 +204,8 @@ func TestProperties(t *testing.T) {
 			now = max(now, due)
 			b.Expire(now)
 		}
-		if !lost && limits == (resequence.Limits{}) && (b.Held() > 0 || len(out) != len(came)) {
-			t.Fatalf("%d of %d released and %d held, though nothing was lost", len(out), len(came), b.Held())
+		if !lost && limits == (resequence.Limits{}) && (b.Held() > 0 || len(out) != len(arrivedAt)) {
+			t.Fatalf("%d of %d released and %d held, though nothing was lost", len(out), len(arrivedAt), b.Held())
 		}
 		b.Flush(now)
 		last := map[string]uint64{}
@@ -214,7 +214,7 @@ func TestProperties(t *testing.T) {
 				t.Fatalf("%s-%d after %d", r.key, r.sequence, last[r.key])
 			}
 			last[r.key] = r.sequence
-			if wait := r.at - came[arrival{r.key, r.sequence}]; limits.Wait > 0 && wait > int64(limits.Wait) {
+			if wait := r.at - arrivedAt[arrival{r.key, r.sequence}]; limits.Wait > 0 && wait > int64(limits.Wait) {
 				t.Fatalf("%v waited %d", r, wait)
 			}
 		}
