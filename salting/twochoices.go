@@ -3,6 +3,8 @@ package salting
 import (
 	"github.com/twmb/murmur3"
 
+	"fmt"
+
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -56,4 +58,171 @@ func (t TwoChoices) Builder() partition.Builder {
 		}
 		return newTwoChoicesRouter[int32](name, t, keys, partitions)
 	}
+}
+
+func outOfRange(p, n int) bool { return p < 0 || p >= n }
+
+// A narrowInt holds a partition number or a negative marker. Using the smallest type keeps tables
+// in the CPU cache.
+type narrowInt interface{ int8 | int16 | int32 }
+
+// choices holds the two candidate partitions of a key, or a negative marker.
+type choices[P narrowInt] struct{ first, second P }
+
+const (
+	clientMarker = -1 // the client's partitioner places the record
+	headMarker   = -2 // a head key; see Heads
+)
+
+// A twoChoicesRouter implements [TwoChoices]. [Heads] and [LagChoices] build on it.
+type twoChoicesRouter[P narrowInt] struct {
+	TwoChoices
+	clientRouter partition.Router
+	n            int
+	choices      []choices[P] // indexed by key + 1; entry 0 is the null key
+	sent         []int64      // records by producer and partition
+
+	// special returns the candidates for record i when its key has a marker.
+	special func(b *partition.Batch, i int) choices[P]
+
+	part partition.Batch // scratch
+	slot [1]int32        // scratch
+}
+
+// newTwoChoicesRouter builds the router. name is the strategy name used in errors.
+func newTwoChoicesRouter[P narrowInt](name string, t TwoChoices, keys *partition.KeyTable, n int) (*twoChoicesRouter[P], error) {
+	if keys.Redacted() != nil {
+		return nil, fmt.Errorf("%s: cannot compute a second hash of redacted keys; use a file made without --redact", name)
+	}
+	plain, err := partition.NewMapping(t.Client, t.Unkeyed)(keys, n)
+	if err != nil {
+		return nil, err
+	}
+	r := &twoChoicesRouter[P]{TwoChoices: t, clientRouter: plain, n: n, choices: make([]choices[P], 1+keys.Len())}
+	r.special = r.routeByClient
+	r.choices[0] = choices[P]{clientMarker, clientMarker}
+	for i := range keys.Len() {
+		key := keys.Key(i)
+		first, ok := partition.FixedSlot(plain, i)
+		if !ok || key == nil {
+			r.choices[1+i] = choices[P]{clientMarker, clientMarker}
+			continue
+		}
+		second := 0
+		if t.Candidates == nil {
+			second = t.second(key, n)
+		} else {
+			var one int
+			if one, second = t.Candidates(key, n); outOfRange(one, n) || outOfRange(second, n) {
+				return nil, fmt.Errorf("%s: candidates %d and %d of key %q: must be from 0 to %d", name, one, second, key, n-1)
+			}
+			first = int32(one)
+		}
+		r.choices[1+i] = choices[P]{P(first), P(second)}
+	}
+	return r, nil
+}
+
+func (r *twoChoicesRouter[P]) Route(b *partition.Batch, slots []int32) {
+	r.growProducers(lastSource(b))
+	all, sent, keys := r.choices, r.sent, b.Key
+	slots = slots[:len(keys)]
+	if b.Source == nil {
+		for i, k := range keys {
+			c := all[k+1]
+			if c.first < 0 {
+				c = r.special(b, i)
+			}
+			slots[i] = c.choose(sent, 0)
+		}
+		return
+	}
+	sources, n := b.Source[:len(keys)], r.n
+	for i, k := range keys {
+		c := all[k+1]
+		if c.first < 0 {
+			c = r.special(b, i)
+		}
+		slots[i] = c.choose(sent, int(sources[i])*n)
+	}
+}
+
+// choose returns the less loaded candidate and increments its count. The producer's counts start
+// at sent[from]. Updating both counts avoids an unpredictable branch and a data-dependent store
+// address.
+func (c choices[P]) choose(sent []int64, from int) int32 {
+	first, second := &sent[from+int(c.first)], &sent[from+int(c.second)]
+	isSecond := int64(uint64(*second-*first) >> 63)
+	*first += 1 - isSecond
+	*second += isSecond
+	return int32(c.first) ^ (int32(c.first)^int32(c.second))&-int32(isSecond)
+}
+
+func singleChoice[P narrowInt](slot int32) choices[P] { return choices[P]{P(slot), P(slot)} }
+
+// lastSource returns the highest producer number in the batch.
+func lastSource(b *partition.Batch) int {
+	last := int32(0)
+	for _, source := range b.Source {
+		last = max(last, source)
+	}
+	return int(last)
+}
+
+// sourceOf returns the producer of record i.
+func sourceOf(b *partition.Batch, i int) int {
+	if b.Source == nil {
+		return 0
+	}
+	return int(b.Source[i])
+}
+
+// growProducers allocates counts for producers 0 to last.
+func (r *twoChoicesRouter[P]) growProducers(last int) {
+	for len(r.sent) < (last+1)*r.n {
+		r.sent = append(r.sent, make([]int64, r.n)...)
+	}
+}
+
+// routeByClient returns the client's own placement of record i as the only candidate.
+func (r *twoChoicesRouter[P]) routeByClient(b *partition.Batch, i int) choices[P] {
+	r.part = b.Part(i, i+1)
+	r.clientRouter.Route(&r.part, r.slot[:])
+	return singleChoice[P](r.slot[0])
+}
+
+// RouteKey implements [partition.KeyRouter].
+func (r *twoChoicesRouter[P]) RouteKey(key []byte, b *partition.Batch) int32 {
+	source := sourceOf(b, 0)
+	r.growProducers(source)
+	c, ok := r.choicesOf(key, b)
+	if !ok {
+		return -1
+	}
+	return c.choose(r.sent, source*r.n)
+}
+
+// choicesOf returns the candidates for a key outside the key table. ok is false if the client
+// rejects the key.
+func (r *twoChoicesRouter[P]) choicesOf(key []byte, b *partition.Batch) (c choices[P], ok bool) {
+	if r.hashesKey(key) {
+		first, second := r.Partitions(key, r.n)
+		return choices[P]{P(first), P(second)}, true
+	}
+	slot := r.clientRouter.(partition.KeyRouter).RouteKey(key, b)
+	return singleChoice[P](slot), slot >= 0
+}
+
+// hashesKey reports whether the key alone determines the client's partition.
+func (r *twoChoicesRouter[P]) hashesKey(key []byte) bool {
+	return key != nil && r.Client.Place(key, r.n).Decided()
+}
+
+// Splits implements [partition.Splitter].
+func (r *twoChoicesRouter[P]) Splits(key int) bool {
+	c := r.choices[key+1]
+	if c.first < 0 {
+		return partition.SplitsKey(r.clientRouter, key)
+	}
+	return c.first != c.second
 }

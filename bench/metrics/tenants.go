@@ -1,8 +1,11 @@
 package metrics
 
 import (
-	"math"
 	"math/bits"
+
+	"cmp"
+	"math"
+	"slices"
 
 	"github.com/keyspread/keyspread/partition"
 )
@@ -130,68 +133,86 @@ func (t *Tenants) Fanout(tenant int) int {
 	return n
 }
 
-// A CompactHistogram is a smaller [Histogram] whose quantiles are accurate to 3.2%. It allocates
-// buckets only for the observed range. The zero value is ready to use.
-type CompactHistogram struct {
-	first  int // bucket number of counts[0]
-	counts []uint32
-	n      int64
-	max    int64
+// ThrottleStats counts the records that a producer quota delays or rejects. The zero value is
+// ready to use.
+type ThrottleStats struct {
+	Delayed  int64 // records written late
+	Rejected int64 // records never written
+	Held     int64 // records still waiting at the end of the run
+	DelayMax int64 // longest wait of a delayed or held record, in ns
+
+	delay uint128 // total delay in ns
 }
 
-const compactSubBits = 4
-
-// Add counts x, which must be non-negative or [Never].
-func (r *CompactHistogram) Add(x int64) {
-	r.n++
-	r.max = max(r.max, x)
-	if x == Never {
-		return
-	}
-	shift := max(bits.Len64(uint64(x))-compactSubBits-1, 0)
-	at := shift<<compactSubBits + int(x>>uint(shift)) - r.first
-	if uint(at) >= uint(len(r.counts)) {
-		at = r.grow(at + r.first)
-	}
-	r.counts[at]++
+// Delay counts a record that was delayed by ns nanoseconds.
+func (h *ThrottleStats) Delay(ns int64) {
+	h.Delayed++
+	h.DelayMax = max(h.DelayMax, ns)
+	h.delay.add(uint64(ns))
 }
 
-// grow extends counts to cover the power of two that contains bucket, and returns the bucket's
-// index.
-func (r *CompactHistogram) grow(bucket int) int {
-	first := bucket >> compactSubBits << compactSubBits
-	end := first + 1<<compactSubBits
-	if r.counts != nil {
-		first, end = min(first, r.first), max(end, r.first+len(r.counts))
-	}
-	counts := make([]uint32, end-first)
-	if r.counts != nil {
-		copy(counts[r.first-first:], r.counts)
-	}
-	r.first, r.counts = first, counts
-	return bucket - first
+// Add merges other into h.
+func (h *ThrottleStats) Add(other ThrottleStats) {
+	h.Delayed += other.Delayed
+	h.Rejected += other.Rejected
+	h.Held += other.Held
+	h.DelayMax = max(h.DelayMax, other.DelayMax)
+	h.delay.add(other.delay.low)
+	h.delay.high += other.delay.high
 }
 
-// Count returns the number of values.
-func (r *CompactHistogram) Count() int64 { return r.n }
+// Total returns the number of delayed, rejected and held records.
+func (h *ThrottleStats) Total() int64 { return h.Delayed + h.Rejected + h.Held }
 
-// Quantile returns the nearest-rank q-quantile for q in (0, 1], or NaN if the histogram is empty.
-func (r *CompactHistogram) Quantile(q float64) float64 {
-	if r.n == 0 {
+// DelayMean returns the mean delay of the delayed records in ns, or NaN if none was delayed.
+func (h *ThrottleStats) DelayMean() float64 {
+	if h.Delayed == 0 {
 		return math.NaN()
 	}
-	left := rank(q, r.n)
-	for i, n := range r.counts {
-		if left -= int64(n); left <= 0 {
-			bucket := r.first + i
-			shift := max(bucket>>compactSubBits-1, 0)
-			low := int64(bucket-shift<<compactSubBits) << shift
-			high := min(low+1<<shift-1, r.max)
-			return float64(low) + float64(high-low)/2
-		}
-	}
-	return math.Inf(1)
+	return h.delay.float() / float64(h.Delayed)
 }
 
-// Max returns the largest value other than [Never], or 0 if the histogram is empty.
-func (r *CompactHistogram) Max() int64 { return r.max }
+// Jain returns Jain's fairness index, (Σx)² / (n Σx²) (Jain, Chiu and Hawe, 1984). It ranges
+// from 1/n, if only one value is positive, to 1, if all values are equal or x is empty.
+func Jain(x []float64) float64 {
+	largest := 0.0
+	for _, v := range x {
+		largest = max(largest, v)
+	}
+	if largest == 0 {
+		return 1
+	}
+	var sum, squares float64
+	for _, v := range x {
+		v /= largest // Scaling keeps the squares from overflowing.
+		sum += v
+		squares += v * v
+	}
+	return sum * sum / (float64(len(x)) * squares)
+}
+
+// MaxMin returns the weighted max-min fair allocation of capacity. Small demands are met in full,
+// and the others share the remainder in proportion to their weights. Weights must be positive; nil
+// means equal weights.
+func MaxMin(demands, weights []float64, capacity float64) []float64 {
+	weight := func(i int) float64 {
+		if weights == nil {
+			return 1
+		}
+		return weights[i]
+	}
+	order := make([]int, len(demands))
+	left := 0.0 // total weight of the demands not yet allocated
+	for i := range demands {
+		order[i] = i
+		left += weight(i)
+	}
+	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(demands[a]/weight(a), demands[b]/weight(b)) })
+	shares := make([]float64, len(demands))
+	for _, i := range order {
+		shares[i] = min(demands[i], capacity*weight(i)/left)
+		capacity = math.Max(capacity-shares[i], 0)
+		left -= weight(i)
+	}
+	return shares
+}

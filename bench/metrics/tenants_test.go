@@ -6,6 +6,8 @@ import (
 	"runtime"
 	"testing"
 
+	"slices"
+
 	"github.com/keyspread/keyspread/partition"
 	"pgregory.net/rapid"
 )
@@ -70,23 +72,86 @@ func TestTenantsMemory(t *testing.T) {
 	runtime.KeepAlive(c)
 }
 
-func TestCompactHistogram(t *testing.T) {
-	rapid.Check(t, func(r *rapid.T) {
-		var compact CompactHistogram
-		var fine Histogram
-		for _, x := range rapid.SliceOfN(rapid.Int64Range(0, math.MaxInt64), 1, 100).Draw(r, "x") {
-			x >>= uint(rapid.IntRange(0, 62).Draw(r, "shift"))
-			compact.Add(x)
-			fine.Add(x)
+func TestJain(t *testing.T) {
+	for _, row := range []struct {
+		x    []float64
+		want float64
+	}{
+		{[]float64{1, 1, 1, 1}, 1}, {[]float64{1, 0, 0, 0}, .25}, {[]float64{10, 20, 30, 40}, .833333}, {[]float64{1, 2, 3, 4, 5, 6}, .807692},
+		{[]float64{5, 0, 5, 1, 1, 0}, .461538}, {[]float64{100, 1, 1, 1, 1, 1}, .183658}, {[]float64{90, 10}, .609756},
+		{[]float64{0, 0}, 1}, {nil, 1}, {[]float64{1e300, 1e300}, 1},
+	} {
+		if got := Jain(row.x); math.Abs(got-row.want) > 1e-6 {
+			t.Errorf("%v: %g, want %g", row.x, got, row.want)
 		}
-		for _, q := range []float64{0.01, 0.5, 0.99, 1} {
-			got, want := compact.Quantile(q), fine.Quantile(q)
-			if math.Abs(got-want) > 0.037*want+1e-9 { // the combined error of both histograms
-				r.Fatalf("quantile %g: %g, want %g", q, got, want)
-			}
+	}
+}
+
+func TestJainProperties(t *testing.T) {
+	rapid.Check(t, func(r *rapid.T) {
+		x := rapid.SliceOfN(rapid.Float64Range(0, 1e6), 1, 50).Draw(r, "x")
+		scale := rapid.Float64Range(0.001, 1000).Draw(r, "scale")
+		j := Jain(x)
+		if j < 1/float64(len(x))-1e-12 || j > 1+1e-12 {
+			r.Fatalf("%g is out of range", j)
+		}
+		scaled := slices.Clone(x)
+		slices.Reverse(scaled)
+		for i := range scaled {
+			scaled[i] *= scale
+		}
+		if other := Jain(scaled); math.Abs(other-j) > 1e-9 {
+			r.Fatalf("index changed from %g to %g after scaling and reversing", j, other)
 		}
 	})
-	if !math.IsNaN(new(CompactHistogram).Quantile(0.5)) {
-		t.Error("the quantile of an empty histogram must be NaN")
+}
+
+func TestMaxMin(t *testing.T) {
+	for _, row := range []struct {
+		demands, weights []float64
+		capacity         float64
+		want             []float64
+	}{
+		{[]float64{2, 2.6, 4, 5}, nil, 10, []float64{2, 2.6, 2.7, 2.7}},
+		{[]float64{100, 10, 10, 10, 10, 10}, nil, 60, []float64{10, 10, 10, 10, 10, 10}},
+		{[]float64{1000, 50, 50, 50}, nil, 200, []float64{50, 50, 50, 50}},
+		{[]float64{4, 2, 10, 4}, []float64{2.5, 4, .5, 1}, 16, []float64{4, 2, 6, 4}},
+		{[]float64{8, 8, 8}, []float64{1, 2, 3}, 12, []float64{2, 4, 6}},
+		{[]float64{1, 2}, nil, 9, []float64{1, 2}},
+	} {
+		got := MaxMin(row.demands, row.weights, row.capacity)
+		for i, want := range row.want {
+			if math.Abs(got[i]-want) > 1e-9 {
+				t.Errorf("demands %v, weights %v, capacity %g: %v, want %v", row.demands, row.weights, row.capacity, got, row.want)
+				break
+			}
+		}
 	}
+}
+
+// No allocation exceeds its demand, no capacity is wasted, and unmet demands have the largest
+// allocation per weight.
+func TestMaxMinProperties(t *testing.T) {
+	rapid.Check(t, func(r *rapid.T) {
+		n := rapid.IntRange(1, 20).Draw(r, "n")
+		demands := rapid.SliceOfN(rapid.Float64Range(0, 100), n, n).Draw(r, "demands")
+		weights := rapid.SliceOfN(rapid.Float64Range(0.1, 10), n, n).Draw(r, "weights")
+		capacity := rapid.Float64Range(0, 1000).Draw(r, "capacity")
+		shares := MaxMin(demands, weights, capacity)
+		given, wanted := 0.0, 0.0
+		for i, share := range shares {
+			given, wanted = given+share, wanted+demands[i]
+			if share > demands[i]+1e-9 {
+				r.Fatalf("tenant %d: demand %g, allocation %g", i, demands[i], share)
+			}
+			for j, other := range shares {
+				if share < demands[i]-1e-6 && share/weights[i] < other/weights[j]-1e-6 {
+					r.Fatalf("%d gets %g of %g at weight %g, %d has %g at weight %g", i, share, demands[i], weights[i], j, other, weights[j])
+				}
+			}
+		}
+		if want := min(capacity, wanted); math.Abs(given-want) > 1e-6 {
+			r.Fatalf("allocated %g, want %g", given, want)
+		}
+	})
 }

@@ -6,7 +6,13 @@ import (
 	"math/rand/v2"
 	"slices"
 
+	"math"
+	"runtime"
+	"sync"
+	"sync/atomic"
+
 	"github.com/keyspread/keyspread/bench/internal/minheap"
+	"github.com/keyspread/keyspread/bench/internal/splitmix"
 )
 
 // Weights summarises per-key record counts in bounded memory. It stores the [PlacementKeys]
@@ -105,4 +111,157 @@ func greatestCommonDivisor(a, b int64) int64 {
 		a, b = b, a%b
 	}
 	return a
+}
+
+// Limits of [Weights.PlacementTest].
+const (
+	// Placements is the number of random placements drawn.
+	Placements = 10_000
+	// PlacementKeys is the number of largest keys that are placed individually.
+	PlacementKeys = 4096
+	// PlacementPartitionsMax is the largest partition count tested. More would take seconds.
+	PlacementPartitionsMax = 10_000
+)
+
+// placementsPerStream is the number of placements per random stream. It must divide Placements.
+// Changing it changes the results for a given seed.
+const placementsPerStream = 100
+
+// PlacementTest estimates the probability that placing the keys at random puts at least heaviest
+// records on some partition. A small value means that chance does not explain the observed
+// imbalance. It returns
+//
+//	p = (1 + placements that reach heaviest) / (Placements + 1)
+//
+// which is never 0 (Davison and Hinkley, Bootstrap Methods and Their Application, 1997, section
+// 4.2). The standard error is 0.001 at p = 0.01.
+//
+// The [PlacementKeys] largest keys are placed individually. The remaining keys (the tail) add T/n
+// + X_i - mean(X) to partition i of n. T is the tail's total weight, S2 is its sum of squared
+// weights, and the X_i are independent normal variables with variance S2/n. This matches the exact
+// means and covariances. The tail's skewness γ is added by the Cornish-Fisher term γ/6 (z² -
+// 1), and half the weights' greatest common divisor serves as a continuity correction. For 20,000
+// equal keys on 50 or 500 partitions, p is within 10% of the exact value. With few keys per
+// partition, p is too large.
+//
+// The result does not depend on GOMAXPROCS or the order of the keys. It is NaN without records or
+// with more than [PlacementPartitionsMax] partitions.
+func (w *Weights) PlacementTest(partitions int, heaviest int64, seed uint64) float64 {
+	reached, ok := w.CountOverloads(partitions, heaviest, Placements, seed)
+	if !ok {
+		return math.NaN()
+	}
+	return float64(1+reached) / (Placements + 1)
+}
+
+// CountOverloads counts the random placements that put at least heaviest records on some
+// partition. placements must be a multiple of 100. ok is false in the cases where
+// [Weights.PlacementTest] returns NaN.
+func (w *Weights) CountOverloads(partitions int, heaviest, placements int64, seed uint64) (reached int64, ok bool) {
+	switch {
+	case w.sum == 0 || partitions < 1 || partitions > PlacementPartitionsMax:
+		return 0, false
+	case partitions == 1: // Avoid the rounding error of the tail approximation.
+		if heaviest > w.records {
+			return 0, true
+		}
+		return placements, true
+	}
+	t := newPlacementSampler(w, partitions, heaviest, seed)
+	streams := placements / placementsPerStream
+	var next, all atomic.Int64
+	var workers sync.WaitGroup
+	for range min(runtime.GOMAXPROCS(0), int(streams)) {
+		workers.Go(func() {
+			loads := make([]int64, partitions)
+			for {
+				i := next.Add(1) - 1
+				if i >= streams {
+					return
+				}
+				all.Add(t.stream(i, loads))
+			}
+		})
+	}
+	workers.Wait()
+	return all.Load(), true
+}
+
+// A placementSampler holds the precomputed parameters of [Weights.PlacementTest].
+type placementSampler struct {
+	head     []int64
+	split    []splitWeight
+	heaviest int64
+	seed     uint64
+
+	hasTail   bool
+	threshold float64 // heaviest minus the tail's mean load and the continuity correction
+	scale     float64 // scales the skewed normal variable to the tail's variance
+	skew      float64 // the tail's skewness divided by 6
+}
+
+func newPlacementSampler(w *Weights, partitions int, heaviest int64, seed uint64) *placementSampler {
+	t := &placementSampler{head: w.heaviest(), split: w.split, heaviest: heaviest, seed: seed, hasTail: w.tail.sum > 0}
+	if t.hasTail {
+		n := float64(partitions)
+		t.threshold = float64(heaviest) - float64(w.tail.sum)/n - float64(w.gcd)/2
+		t.skew = w.tail.cubes * math.Sqrt(n) / math.Pow(w.tail.squares, 1.5) / 6
+		t.scale = math.Sqrt(w.tail.squares / n / (1 + 2*t.skew*t.skew))
+	}
+	return t
+}
+
+// stream draws the placements of random stream i and counts those that reach t.heaviest. loads is
+// scratch space.
+func (t *placementSampler) stream(i int64, loads []int64) int64 {
+	source := rand.NewPCG(t.seed, splitmix.Mix(uint64(i)+splitmix.Gamma))
+	normal := rand.New(source)
+	var reached int64
+	for range placementsPerStream {
+		clear(loads)
+		place(t.head, loads, source)
+		for _, s := range t.split {
+			s.place(loads, source)
+		}
+		if t.hasTail && t.reachesWithTail(loads, normal) || !t.hasTail && t.reaches(loads) {
+			reached++
+		}
+	}
+	return reached
+}
+
+// place adds each weight to a random partition, using 32 random bits per weight. The relative bias
+// is below len(loads)/2³², far less than the sampling error.
+func place(weights, loads []int64, source *rand.PCG) {
+	n := uint64(len(loads))
+	for ; len(weights) >= 2; weights = weights[2:] {
+		r := source.Uint64()
+		loads[r>>32*n>>32] += weights[0]
+		loads[r&math.MaxUint32*n>>32] += weights[1]
+	}
+	if len(weights) == 1 {
+		high, _ := bits.Mul64(source.Uint64(), n)
+		loads[high] += weights[0]
+	}
+}
+
+func (t *placementSampler) reaches(loads []int64) bool {
+	for _, l := range loads {
+		if l >= t.heaviest {
+			return true
+		}
+	}
+	return false
+}
+
+func (t *placementSampler) reachesWithTail(loads []int64, normal *rand.Rand) bool {
+	var sum float64
+	heaviest := math.Inf(-1)
+	for _, l := range loads {
+		z := normal.NormFloat64()
+		x := t.scale * (z + t.skew*(z*z-1))
+		sum += x
+		heaviest = max(heaviest, float64(l)+x)
+	}
+	return heaviest-sum/float64(len(loads)) >= t.threshold
 }

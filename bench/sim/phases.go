@@ -1,11 +1,8 @@
 package sim
 
 import (
-	"cmp"
-	"fmt"
 	"math"
 	"slices"
-	"sort"
 
 	"github.com/keyspread/keyspread/partition"
 )
@@ -130,94 +127,6 @@ func (c *Config) assign(p *phase, l, last partition.Layout) error {
 	return nil
 }
 
-// A speedInterval is a period in which a member's speed is constant.
-type speedInterval struct {
-	from  int64
-	speed uint64 // millionths of the normal speed; 0 while stopped
-}
-
-// speeds returns each member's speed intervals. Each list starts at time 0 and ends with a
-// sentinel at math.MaxInt64.
-func (c *Config) speeds() [][]speedInterval {
-	all := make([][]speedInterval, totalMembers(c.Layout, c.Members))
-	for m := range all {
-		all[m] = c.speedsOf(m)
-	}
-	return all
-}
-
-func (c *Config) speedsOf(member int) []speedInterval {
-	factors := []speedInterval{{0, speedUnit}}
-	for _, s := range c.Speeds {
-		if s.Member == member {
-			factors = append(factors, speedInterval{s.At, uint64(math.Round(s.Factor * speedUnit))})
-		}
-	}
-	slices.SortStableFunc(factors, func(a, b speedInterval) int { return cmp.Compare(a.from, b.from) })
-	speedAt := func(t int64) uint64 {
-		for _, s := range c.Stops {
-			if s.Member == member && s.From <= t && (s.To == 0 || t < s.To) {
-				return 0
-			}
-		}
-		return factors[sort.Search(len(factors), func(i int) bool { return factors[i].from > t })-1].speed
-	}
-	var times []int64
-	for _, f := range factors {
-		times = append(times, f.from)
-	}
-	for _, s := range c.Stops {
-		if s.Member == member {
-			times = append(times, s.From)
-			if s.To != 0 {
-				times = append(times, s.To)
-			}
-		}
-	}
-	slices.Sort(times)
-	var all []speedInterval
-	for _, t := range slices.Compact(times) {
-		if speed := speedAt(t); len(all) == 0 || speed != all[len(all)-1].speed {
-			all = append(all, speedInterval{t, speed})
-		}
-	}
-	return append(all, speedInterval{math.MaxInt64, 0})
-}
-
-// schedule processes a record across speed changes, beginning no earlier than start, in interval
-// at. It returns the start and completion times, the time spent working and the index of the final
-// interval. If the record never completes, done is [Unknown] and ok is false.
-func schedule(intervals []speedInterval, at int, start, work int64) (begun, done, busy int64, end int, ok bool) {
-	for intervals[at].speed == 0 || intervals[at+1].from <= start {
-		at++
-		if at == len(intervals)-1 {
-			return Unknown, Unknown, 0, 0, false
-		}
-		start = max(start, intervals[at].from)
-	}
-	begun = start
-	for left := workDone(work, speedUnit); at < len(intervals)-1; at++ {
-		s, until := intervals[at], intervals[at+1].from
-		start = max(start, s.from)
-		if s.speed == 0 {
-			continue
-		}
-		available := workDone(until-start, s.speed)
-		if !available.less(left) {
-			took, ok := left.duration(s.speed)
-			if !ok || start+took > 2*maxTime {
-				break
-			}
-			return begun, start + took, busy + took, at, true
-		}
-		left = left.minus(available)
-		busy += until - start
-	}
-	return begun, Unknown, 0, 0, false
-}
-
-var errTimeOverflow = fmt.Errorf("the consumers are too slow: processing would take more than %d years", 2*maxTime/(365*24*3600*second))
-
 // SlotStartTimes returns the creation time of each slot of the final layout.
 func (c *Config) SlotStartTimes() []int64 {
 	last := c.layoutAt(math.MaxInt64)
@@ -237,4 +146,186 @@ func (c *Config) SlotStartTimes() []int64 {
 		}
 	}
 	return since
+}
+
+// totalMembers returns the size of all groups together, given the size of the main group.
+func totalMembers(l partition.Layout, first int) int {
+	for i, t := range l {
+		if i > 0 {
+			first += t.Members
+		}
+	}
+	return first
+}
+
+// RoundRobin is an [Assignor] that matches Kafka's round-robin assignor when all members of a
+// group have the same subscription.
+func RoundRobin(l partition.Layout, group int, present []bool) []int32 {
+	owners := make([]int32, 0, l.Slots())
+	var main []int32
+	for m := range group {
+		if present[m] {
+			main = append(main, int32(m))
+		}
+	}
+	assigned := 0 // partitions assigned in the main group so far
+	nextMember := group
+	for i, t := range l {
+		eligible, next := main, &assigned
+		if i > 0 && t.Members > 0 {
+			eligible, next = nil, new(int)
+			for m := nextMember; m < nextMember+t.Members; m++ {
+				if present[m] {
+					eligible = append(eligible, int32(m))
+				}
+			}
+			nextMember += t.Members
+		}
+		for range t.Partitions {
+			owner := int32(-1)
+			if len(eligible) > 0 {
+				owner = eligible[*next%len(eligible)]
+			}
+			owners = append(owners, owner)
+			*next++
+		}
+	}
+	return owners
+}
+
+// noMember is the owner of unassigned partitions. Their records wait.
+const noMember = -1
+
+// deferredRecords holds, in arrival order, the records that cannot be scheduled until a later
+// phase.
+type deferredRecords struct {
+	batch partition.Batch
+	slots []int32
+	works []int64
+	from  []int64 // earliest start times; an interrupted record waits until its consumer leaves the group
+}
+
+func (a *deferredRecords) len() int { return len(a.slots) }
+
+func (a *deferredRecords) add(b *partition.Batch, i int, slot int32, work, from int64) {
+	to := &a.batch
+	to.Time = append(to.Time, b.Time[i])
+	to.Sent = appendOptional(to.Sent, b.Sent, i)
+	to.Key = append(to.Key, b.Key[i])
+	to.Entity = appendOptional(to.Entity, b.Entity, i)
+	to.Tenant = appendOptional(to.Tenant, b.Tenant, i)
+	to.Bytes = appendOptional(to.Bytes, b.Bytes, i)
+	to.Source = appendOptional(to.Source, b.Source, i)
+	a.slots = append(a.slots, slot)
+	a.works = append(a.works, work)
+	a.from = append(a.from, from)
+}
+
+// appendOptional appends column[i] unless the column is nil.
+func appendOptional[T any](to, column []T, i int) []T {
+	if column == nil {
+		return to
+	}
+	return append(to, column[i])
+}
+
+// keep retains only the records whose completion time is still Unknown.
+func (a *deferredRecords) keep(done []int64) {
+	b := &a.batch
+	b.Time = keepUnresolved(b.Time, done)
+	b.Sent = keepUnresolved(b.Sent, done)
+	b.Key = keepUnresolved(b.Key, done)
+	b.Entity = keepUnresolved(b.Entity, done)
+	b.Tenant = keepUnresolved(b.Tenant, done)
+	b.Bytes = keepUnresolved(b.Bytes, done)
+	b.Source = keepUnresolved(b.Source, done)
+	a.slots = keepUnresolved(a.slots, done)
+	a.works = keepUnresolved(a.works, done)
+	a.from = keepUnresolved(a.from, done)
+	if len(a.slots) == 0 {
+		*a = deferredRecords{} // Free the buffers, which may be large.
+	}
+}
+
+func keepUnresolved[T any](column []T, done []int64) []T {
+	if len(column) == 0 {
+		return nil
+	}
+	kept := column[:0]
+	for i, d := range done {
+		if d == Unknown {
+			kept = append(kept, column[i])
+		}
+	}
+	return kept
+}
+
+// enterPhase reassigns the slots and schedules the deferred records in arrival order. To preserve
+// partition order, a new owner waits until the previous owner has finished its current record.
+func (s *Sim) enterPhase(next int) {
+	s.phase = next
+	p := &s.phases[next]
+	s.phaseEnd = math.MaxInt64
+	if next+1 < len(s.phases) {
+		s.phaseEnd = s.phases[next+1].from
+	}
+	for i := range s.servers {
+		v := &s.servers[i]
+		v.fastUntil = -1
+		if v.free == v.afterHandover { // No record has started since the last handover, so cancel that wait.
+			v.free = v.beforeHandover
+		}
+		v.afterHandover, v.beforeHandover = 0, v.free
+	}
+	for slot, owner := range p.owner {
+		switch s.config.Threads {
+		case PerMember:
+			if owner == noMember {
+				s.server[slot] = int32(len(s.servers) - 1)
+				continue
+			}
+			s.server[slot] = owner
+			if s.slotDone != nil {
+				v := &s.servers[owner]
+				v.free = max(v.free, s.slotDone[slot])
+				v.afterHandover = v.free
+			}
+		case PerPartition:
+			if v := &s.servers[slot]; v.member != owner {
+				v.member, v.interval = owner, 0
+			}
+		}
+	}
+	if s.deferred.len() > 0 {
+		s.resolve(p.from)
+	}
+}
+
+// resolve schedules the deferred records and reports them to the observers.
+func (s *Sim) resolve(now int64) {
+	a := &s.deferred
+	n, entities := a.len(), a.batch.Entities()
+	begun, done := make([]int64, n), make([]int64, n)
+	for i, slot := range a.slots {
+		v := &s.servers[s.server[slot]]
+		if a.from[i] > now { // A stopped consumer still holds the record.
+			begun[i], done[i] = Unknown, Unknown
+			continue
+		}
+		start, end := s.serveGeneral(v, max(now, v.free, s.earliestStart(entities[i], a.batch.Time[i])), a.works[i])
+		if end == Unknown {
+			s.block(v, slot, start)
+			a.from[i], start = start, Unknown
+		} else {
+			s.resolveInBarriers(entities[i], a.batch.Time[i], end)
+			if s.slotDone != nil {
+				s.slotDone[slot] = end
+			}
+		}
+		begun[i], done[i] = start, end
+	}
+	for _, o := range s.observers {
+		o.Resolve(&a.batch, a.slots, begun, done)
+	}
+	a.keep(done)
 }

@@ -1,278 +1,261 @@
 package sim_test
 
 import (
-	"fmt"
-	"math"
+	"cmp"
+	"errors"
 	"slices"
 	"testing"
 
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/tenancy"
+	"github.com/keyspread/keyspread/tenancy/fairqueue"
+	"pgregory.net/rapid"
 )
 
-// These tests compare the simulator with closed-form results from queueing theory. Waiting times
-// within a run are correlated, so each case pools independent replications. Without -short, a case
-// has 10 million records.
-const (
-	replications = 20
-	unit         = 1_000_000 // mean service time in ns
-)
-
-// recordsEach returns the number of records per replication.
-func recordsEach(short int) int {
-	if !testing.Short() {
-		return 10_000_000 / replications
+// drawSteady draws a scenario with tenants and without resizes or rebalances.
+func drawSteady(t *rapid.T, tenants int32) *scenario {
+	s := drawScenario(t)
+	c := &s.config
+	c.Resizes, c.AssignorChanges, s.last = nil, nil, c.Layout
+	for i := range c.Stops {
+		if c.Stops[i].Rebalance = false; c.Stops[i].To == 0 {
+			c.Stops[i].To = c.Stops[i].From + 500
+		}
 	}
-	return short
+	for i, slot := range s.slots {
+		s.slots[i] = slot % int32(c.Layout.Slots())
+		s.records[i].slot = int(s.slots[i])
+		s.batch.Tenant = append(s.batch.Tenant, rapid.Int32Range(0, tenants-1).Draw(t, "tenant"))
+	}
+	return s
 }
 
-// poissonBatches calls f with Poisson arrivals on random slots. rate is in records per mean
-// service time.
-func poissonBatches(seed uint64, records, slots int, rate float64, f func(*partition.Batch, []int32)) {
-	const size = 4096
-	now := 0.0
-	for slice := int64(0); records > 0; slice++ {
-		n := min(size, records)
-		b := partition.Batch{Slice: slice, Time: make([]int64, n), Key: make([]int32, n)}
-		to := make([]int32, n)
-		for i := range n {
-			u := (float64(partition.Draw(seed, 300, slice, i)>>11) + 0.5) * 0x1p-53
-			now += -math.Log(u) * unit / rate
-			b.Time[i] = int64(now)
-			to[i] = int32(partition.Draw(seed, 301, slice, i) >> 32 * uint64(slots) >> 32)
-		}
-		f(&b, to)
-		records -= n
-	}
-}
-
-// warmup excludes the initial period, in which queues are shorter than in the steady state.
-const warmup = 2000 * unit
-
-func near(t *testing.T, what string, got, want, tolerance float64) {
-	t.Helper()
-	if !(math.Abs(got-want) <= tolerance*want) {
-		t.Errorf("%s is %.4f, want %.4f ± %.1f%%", what, got, want, tolerance*100)
-	}
-}
-
-// runQueue simulates one server at utilisation rho and pools the latencies of all replications.
-func runQueue(t *testing.T, service sim.Service, rho float64, records int) latencies {
-	t.Helper()
-	all := newLatencies(warmup)
-	for seed := range uint64(replications) {
-		config := sim.Config{
-			Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: service,
-			Seed: seed, Duration: 1 << 50,
-		}
-		s, err := sim.New(config, all)
-		if err != nil {
-			t.Fatal(err)
-		}
-		poissonBatches(seed, records, 1, rho, s.Push)
-		if err := s.Finish(); err != nil {
-			t.Fatal(err)
-		}
-	}
-	return all
-}
-
-func TestMM1(t *testing.T) {
-	for _, row := range []struct{ rho, wait, p99, waitP99 float64 }{
-		{.5, 1, 9.210340, 7.824046}, {.6, 1.5, 11.512925, 10.235861}, {.7, 2.333333, 15.350567, 14.161651}, {.8, 4, 23.025851, 21.910133},
-	} {
-		if testing.Short() && row.rho != .5 && row.rho != .8 {
-			continue
-		}
-		l := runQueue(t, sim.Service{Rate: 1e9 / unit, Distribution: sim.Exponential}, row.rho, recordsEach(100_000))
-		name := fmt.Sprintf("M/M/1 at %g: ", row.rho)
-		near(t, name+"mean wait", l.wait.Total.Mean()/unit, row.wait, .03)
-		near(t, name+"mean latency", l.Total.Mean()/unit, row.wait+1, .03)
-		near(t, name+"p99 latency", l.Total.Quantile(.99)/unit, row.p99, .03)
-		near(t, name+"p99 wait", l.wait.Total.Quantile(.99)/unit, row.waitP99, .03)
-	}
-}
-
-func TestMD1(t *testing.T) {
-	for _, row := range []struct{ rho, wait, p99 float64 }{
-		{.5, .5, 3.336256}, {.6, .75, 4.529613}, {.7, 1.166667, 6.485499}, {.8, 2, 10.355887},
-	} {
-		if testing.Short() && row.rho != .5 && row.rho != .8 {
-			continue
-		}
-		l := runQueue(t, sim.Service{Rate: 1e9 / unit}, row.rho, recordsEach(100_000))
-		name := fmt.Sprintf("M/D/1 at %g: ", row.rho)
-		near(t, name+"mean wait", l.wait.Total.Mean()/unit, row.wait, .03)
-		near(t, name+"p99 wait", l.wait.Total.Quantile(.99)/unit, row.p99, .03)
-	}
-}
-
-// The service time is a mixture of two uniform distributions, fitted to mean 1 and variance 4.
-func TestMG1(t *testing.T) {
-	const low = 0.2
-	highest := func(share float64) float64 { return 2*(1-low/2*(1-share))/share - low } // for mean 1
-	square := func(share float64) float64 {
-		b := highest(share)
-		return (1-share)*low*low/3 + share*(low*low+low*b+b*b)/3
-	}
-	from, to := .1, .4 // Bisect on the share of slow records; the second moment decreases with it.
-	for range 60 {
-		if middle := (from + to) / 2; square(middle) > 5 {
-			from = middle
-		} else {
-			to = middle
-		}
-	}
-	service := sim.Service{Distribution: sim.FromQuantiles, Quantiles: []sim.Quantile{
-		{Share: 0, Time: 0}, {Share: 1 - from, Time: low * unit}, {Share: 1, Time: int64(highest(from) * unit)},
-	}}
-	near(t, "mean service", service.Mean(), unit, 1e-6)
-	for _, row := range []struct{ rho, wait float64 }{{.5, 2.5}, {.6, 3.75}, {.7, 5.833333}, {.8, 10}} {
-		if testing.Short() && row.rho != .5 {
-			continue
-		}
-		l := runQueue(t, service, row.rho, recordsEach(200_000))
-		near(t, fmt.Sprintf("M/G/1 at %g: mean wait", row.rho), l.wait.Total.Mean()/unit, row.wait, .03)
-	}
-}
-
-// releaseLatency measures latency after an unbounded resequencer, for a single entity.
-type releaseLatency struct {
-	times    metrics.Histogram
-	last     int64
-	from, to []int64
-}
-
-func (r *releaseLatency) Arrive(b *partition.Batch, _ []int32, _, done []int64) {
-	r.from, r.to = r.from[:0], r.to[:0]
-	for i, time := range b.Time {
-		r.last = max(r.last, done[i])
-		if time >= warmup {
-			r.from, r.to = append(r.from, time), append(r.to, r.last)
-		}
-	}
-	r.times.AddDifferences(r.from, r.to)
-}
-func (r *releaseLatency) Resolve(*partition.Batch, []int32, []int64, []int64) {}
-func (r *releaseLatency) Finish()                                             { r.last = 0 }
-
-// runParallel spreads one entity randomly over servers. It returns the shares of held and
-// reordered records, and the latency including resequencing.
-func runParallel(t *testing.T, servers int, rate float64, records int) (held, reordered, mean float64, times *metrics.Histogram) {
-	t.Helper()
-	r := &releaseLatency{}
-	var all, heldRecords, late int64
-	var delay, latency float64
-	for seed := range uint64(replications) {
-		order := metrics.NewOrder(1, servers, nil)
-		total := metrics.NewLatency(0)
-		config := sim.Config{
-			Layout: partition.Layout{{Partitions: servers}}, Members: 1, Threads: sim.PerPartition,
-			Service: sim.Service{Rate: 1e9 / unit, Distribution: sim.Exponential}, Seed: seed, Duration: 1 << 50,
-		}
-		s, err := sim.New(config, order, total, r)
-		if err != nil {
-			t.Fatal(err)
-		}
-		poissonBatches(seed, records, servers, rate, s.Push)
-		if err := s.Finish(); err != nil {
-			t.Fatal(err)
-		}
-		all += order.Records()
-		heldRecords += order.Held()
-		late += order.Reordered()
-		delay += order.DelayMean() / replications
-		latency += total.Total.Mean() / replications
-	}
-	n := float64(all)
-	return float64(heldRecords) / n, float64(late) / n, (latency + delay) / unit, &r.times
-}
-
-// The expected values are closed forms for k parallel M/M/1 queues.
-func TestResequencing(t *testing.T) {
-	for _, row := range []struct {
-		k               int
-		rho             float64
-		mean, p99, held float64
-	}{
-		{1, .5, 2, 9.210340, 0}, {2, .5, 2.5, 10.016811, .25}, {4, .5, 3.270833, 11.035694, .53125}, {8, .5, 4.299237, 12.209818, .750977},
-		{2, .8, 7, 25.952393, .4}, {4, .8, 9.613333, 29.125969, .688}, {8, .8, 12.629818, 32.439255, .84375},
-	} {
-		if testing.Short() && row.k != 2 {
-			continue
-		}
-		held, _, mean, times := runParallel(t, row.k, row.rho*float64(row.k), recordsEach(30_000*row.k))
-		name := fmt.Sprintf("%d queues at %g: ", row.k, row.rho)
-		if math.Abs(held-row.held) > .003 {
-			t.Errorf("%sheld share %.4f, want %.4f", name, held, row.held)
-		}
-		near(t, name+"mean with resequencing", mean, row.mean, .04)
-		near(t, name+"mean until release", times.Mean()/unit, row.mean, .04)
-		near(t, name+"p99 until release", times.Quantile(.99)/unit, row.p99, .04)
-		theta := 1 - row.rho
-		for _, at := range []float64{2, 5, 10} {
-			want := (1 - math.Exp(-theta*at)) * math.Pow(1-row.rho*math.Exp(-theta*at), float64(row.k-1))
-			if low, high := times.Quantile(want-.01)/unit, times.Quantile(want+.01)/unit; at < low || at > high {
-				t.Errorf("%squantiles %.4f ± 0.01 are %g and %g, want them to enclose %g", name, want, low, high, at)
-			}
-		}
-	}
-}
-
-// With 16,384 servers, records almost never wait, so the closed forms for M/M/∞ apply.
-func TestUnlimitedHandlers(t *testing.T) {
-	for _, row := range []struct{ r, mean, free, reordered float64 }{
-		{.5, 1.230781, .786939, .178628}, {2, 1.751596, .432332, .402736}, {10, 2.979800, .099995, .666725},
-	} {
-		if testing.Short() && row.r != 2 {
-			continue
-		}
-		held, reordered, mean, _ := runParallel(t, 16384, row.r, recordsEach(20_000))
-		name := fmt.Sprintf("M/M/∞ at %g: ", row.r)
-		near(t, name+"mean until release", mean, row.mean, .015)
-		if math.Abs(1-held-row.free) > .005 || math.Abs(reordered-row.reordered) > .005 {
-			t.Errorf("%snot held %.4f, reordered %.4f, want %.4f and %.4f", name, 1-held, reordered, row.free, row.reordered)
-		}
-	}
-}
-
-// A consumer of 1,000 records/s receives 1,200/s for 600 s and then 700/s. Lag reaches 120,000 and
-// drains in 400 s.
-func TestLagArithmetic(t *testing.T) {
-	const second = 1_000_000_000
-	lag := metrics.NewLag(1, second, 1100*second)
-	s, err := sim.New(sim.Config{
-		Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: sim.Service{Rate: 1000}, Duration: 1100 * second,
-	}, lag)
+// runFair is like run, with optional fair queuing and random calls to Advance.
+func (s *scenario) runFair(t *rapid.T, batch int, fair *fairqueue.Options, observers ...sim.Observer) *sim.Sim {
+	s.config.Fair = fair
+	defer func() { s.config.Fair = nil }()
+	run, err := sim.New(s.config, observers...)
 	if err != nil {
 		t.Fatal(err)
 	}
-	var b partition.Batch
-	for i := range int64(600 * 1200) {
-		b.Time = append(b.Time, i*second/1200)
+	for from := 0; from < s.batch.Len(); {
+		slice, first := s.position(from)
+		to := min(from+batch, s.batch.Len(), from+7-first)
+		part := s.batch.Part(from, to)
+		part.Slice, part.First = slice, first
+		if rapid.Bool().Draw(t, "catch up") {
+			run.Advance(part.Time[0])
+		}
+		run.Push(&part, s.slots[from:to])
+		from = to
 	}
-	for i := range int64(500*700 - 1) {
-		b.Time = append(b.Time, 600*second+(i+1)*second/700)
+	if err := run.Finish(); err != nil {
+		t.Fatal(err)
 	}
-	b.Key = make([]int32, b.Len())
-	s.Push(&b, make([]int32, b.Len()))
+	return run
+}
+
+// With one tenant, fair queuing must match FIFO.
+func TestFairWithOneTenant(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		s := drawSteady(t, 1)
+		want, got := &recorder{}, &recorder{}
+		plain := s.run(t, 5, want)
+		fair := s.runFair(t, rapid.IntRange(1, 7).Draw(t, "batch"), &fairqueue.Options{Quantum: rapid.Int64Range(1, 300).Draw(t, "quantum")}, got)
+		if !slices.Equal(got.begun, want.begun) || !slices.Equal(got.done, want.done) || !slices.Equal(got.slots, want.slots) {
+			t.Fatalf("completion times %v, with FIFO %v", got.done, want.done)
+		}
+		if !slices.Equal(fair.Servers(), plain.Servers()) {
+			t.Fatalf("loads %+v, with FIFO %+v", fair.Servers(), plain.Servers())
+		}
+	})
+}
+
+// A server must process one record at a time, never idle while records wait, and keep each
+// tenant's order. Batch sizes and calls to Advance must not matter.
+func TestFairServers(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		s := drawSteady(t, 4)
+		s.config.Speeds, s.config.Stops, s.config.Threads = nil, nil, sim.PerPartition
+		fair := fairqueue.Options{Quantum: rapid.Int64Range(1, 300).Draw(t, "quantum"), Weight: func(tenant int32) int64 { return 1 + int64(tenant) }}
+		got, again := &recorder{}, &recorder{}
+		s.runFair(t, 1, &fair, got)
+		s.runFair(t, 7, &fair, again)
+		if !slices.Equal(got.begun, again.begun) || !slices.Equal(got.done, again.done) {
+			t.Fatalf("completion times %v, with another batch size %v", got.done, again.done)
+		}
+		for slot := range s.config.Layout.Slots() {
+			var order []int // the slot's records in start order
+			for i, at := range s.slots {
+				if int(at) == slot {
+					order = append(order, i)
+				}
+			}
+			arrived := slices.Clone(order)
+			slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(got.begun[a], got.begun[b]) })
+			free, last := int64(0), map[int32]int{}
+			for _, i := range order {
+				first := arrived[0] // oldest waiting record
+				arrived = slices.DeleteFunc(arrived, func(j int) bool { return j == i })
+				if begun := max(free, s.batch.Time[first]); got.begun[i] != begun || s.batch.Time[i] > begun {
+					t.Fatalf("record %d arrives at %d and starts at %d; server free at %d, oldest arrival %d", i, s.batch.Time[i], got.begun[i], free, s.batch.Time[first])
+				}
+				tenant := s.batch.Tenant[i]
+				if before, ok := last[tenant]; ok && before > i {
+					t.Fatalf("record %d of tenant %d after %d", i, tenant, before)
+				}
+				free, last[tenant] = got.done[i], i
+			}
+		}
+	})
+}
+
+func TestCollectorsWithFairQueuing(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		s := drawSteady(t, 3)
+		n, step := s.last.Slots(), rapid.Int64Range(1, 500).Draw(t, "step")
+		got, order, lag, latency := &recorder{}, metrics.NewOrder(3, n, nil), metrics.NewLag(n, step, s.config.Duration).Unordered(), newLatencies(0)
+		s.runFair(t, rapid.IntRange(1, 7).Draw(t, "batch"), &fairqueue.Options{Quantum: 50}, got, order, lag, latency)
+		for i, r := range s.records {
+			r.begun, r.done = got.begun[i], got.done[i]
+		}
+		checkOrder(t, s, order)
+		checkLag(t, s, lag, step)
+		checkLatency(t, s, latency, 0)
+	})
+}
+
+// Tenant 1's record arrives behind three waiting records of tenant 0 and overtakes two of them.
+func TestFairInterleavesTenants(t *testing.T) {
+	got := &recorder{}
+	s, err := sim.New(sim.Config{
+		Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: sim.Service{Rate: 1e7}, Duration: 1000, Fair: &fairqueue.Options{Quantum: 100},
+	}, got)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.Push(&partition.Batch{Time: []int64{0, 1, 2, 3, 50}, Key: make([]int32, 5), Tenant: []int32{0, 0, 0, 0, 1}}, make([]int32, 5))
 	if err := s.Finish(); err != nil {
 		t.Fatal(err)
 	}
-	// When record 719,996 arrives, 599,995 are done.
-	if p := lag.Max(); p != (metrics.LagPeak{Value: 120_001, Time: 719_995 * second / 1200}) {
-		t.Errorf("largest lag %+v, want 120001 just before 600 s", p)
+	if want := []int64{100, 200, 400, 500, 300}; !slices.Equal(got.done, want) {
+		t.Errorf("done at %v, want %v", got.done, want)
 	}
-	// The last records of the overload wait longest.
-	if p := lag.AgeMax(); p.Time != 720*second || math.Abs(float64(p.Value)-120*second) > second/700 {
-		t.Errorf("largest age %+v, want 120 s after 720 s", p)
+}
+
+func TestFairRejectsResize(t *testing.T) {
+	_, err := sim.New(sim.Config{
+		Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: sim.Service{Rate: 1e7}, Duration: 1000, Fair: &fairqueue.Options{Quantum: 100},
+		Resizes: []sim.Resize{{At: 150, Layout: partition.Layout{{Partitions: 2}}}},
+	})
+	if wrong := (*sim.ConfigError)(nil); !errors.As(err, &wrong) || wrong.Field != "Fair" {
+		t.Errorf("error %v", err)
 	}
-	first := slices.IndexFunc(lag.Samples(), func(s metrics.LagSample) bool { return s.Time > 600*second && s.Worst <= 1 })
-	if at := lag.Samples()[first].Time; at != 1000*second {
-		t.Errorf("drained after %d s, want 1000 s", at/second)
+}
+
+// quotas gives each tenant a token bucket.
+func quotas(q tenancy.Quota) *sim.ConsumerQuota {
+	return &sim.ConsumerQuota{New: func() tenancy.Admission {
+		a, err := tenancy.Quotas{Default: q}.Admission()
+		if err != nil {
+			panic(err)
+		}
+		return a
+	}}
+}
+
+// Four records of tenant 0 and one of tenant 1 arrive together. The quota admits one record per
+// tenant every 100 ns, and processing takes 10 ns.
+func TestQuota(t *testing.T) {
+	for _, row := range []struct {
+		fair *fairqueue.Options
+		want []int64
+	}{
+		{nil, []int64{10, 110, 210, 310, 310 + 10}}, // Tenant 1 is blocked behind tenant 0.
+		{&fairqueue.Options{Quantum: 10}, []int64{10, 110, 210, 310, 20}},
+	} {
+		got := &recorder{}
+		s, err := sim.New(sim.Config{
+			Layout: partition.Layout{{Partitions: 1}}, Members: 1, Duration: 1000, Fair: row.fair, Quota: quotas(tenancy.Quota{Rate: 1e7, Burst: 1}),
+			Service: sim.Service{Distribution: sim.FromQuantiles, Quantiles: []sim.Quantile{{Share: 0, Time: 10}, {Share: 1, Time: 10}}},
+		}, got)
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.Push(&partition.Batch{Time: make([]int64, 5), Key: make([]int32, 5), Tenant: []int32{0, 0, 0, 0, 1}}, make([]int32, 5))
+		if err := s.Finish(); err != nil {
+			t.Fatal(err)
+		}
+		if !slices.Equal(got.done, row.want) {
+			t.Errorf("done at %v, want %v", got.done, row.want)
+		}
 	}
-	if got := s.Servers()[0]; got.Busy < 1049*second || got.Busy > 1100*second || got.Work != int64(b.Len())*second/1000 {
-		t.Errorf("load %+v", got)
-	}
+}
+
+func TestUnreachedQuotaHasNoEffect(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		s := drawSteady(t, 3)
+		want, got := &recorder{}, &recorder{}
+		if rapid.Bool().Draw(t, "fair") {
+			fair := fairqueue.Options{Quantum: rapid.Int64Range(1, 300).Draw(t, "quantum")}
+			s.runFair(t, 3, &fair, want)
+			s.config.Quota = quotas(tenancy.Quota{Rate: 1e12, Burst: 1e6})
+			s.runFair(t, 3, &fair, got)
+		} else {
+			s.run(t, 5, want)
+			s.config.Quota = quotas(tenancy.Quota{Rate: 1e12, Burst: 1e6})
+			s.runFair(t, 3, nil, got)
+		}
+		if !slices.Equal(got.begun, want.begun) || !slices.Equal(got.done, want.done) || !slices.Equal(got.slots, want.slots) {
+			t.Fatalf("done at %v, without a quota at %v", got.done, want.done)
+		}
+	})
+}
+
+// A fair server must not start a record before its admission, or idle while admitted records wait.
+// Batch sizes and calls to Advance must not matter.
+func TestQuotaProperties(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		s := drawSteady(t, 3)
+		s.config.Speeds, s.config.Stops, s.config.Threads = nil, nil, sim.PerPartition
+		quota := tenancy.Quota{Rate: rapid.Int64Range(1e6, 1e8).Draw(t, "rate"), Burst: rapid.Int64Range(1, 5).Draw(t, "burst")}
+		s.config.Quota = quotas(quota)
+		fair := fairqueue.Options{Quantum: rapid.Int64Range(1, 300).Draw(t, "quantum")}
+		got, again := &recorder{}, &recorder{}
+		s.runFair(t, 1, &fair, got)
+		s.runFair(t, 7, &fair, again)
+		if !slices.Equal(got.begun, again.begun) || !slices.Equal(got.done, again.done) {
+			t.Fatalf("completion times %v, with another batch size %v", got.done, again.done)
+		}
+		for slot := range s.config.Layout.Slots() {
+			buckets, free := map[int32]*tenancy.Bucket{}, int64(0)
+			var in, begun []int64
+			work := map[int64]int64{}
+			for i, at := range s.slots {
+				if int(at) != slot {
+					continue
+				}
+				tenant := s.batch.Tenant[i]
+				if buckets[tenant] == nil {
+					buckets[tenant] = tenancy.NewBucket(quota)
+				}
+				admitted := buckets[tenant].Wait(s.batch.Time[i], 1)
+				if got.begun[i] < admitted {
+					t.Fatalf("record %d of tenant %d starts at %d, before its admission at %d", i, tenant, got.begun[i], admitted)
+				}
+				in, begun = append(in, admitted), append(begun, got.begun[i])
+				work[got.begun[i]] = got.done[i]
+			}
+			slices.Sort(in)
+			slices.Sort(begun)
+			for i, at := range begun { // The nth record starts once the server is free and n records are admitted.
+				if want := max(free, in[i]); at != want {
+					t.Fatalf("record %d starts at %d, want %d", i, at, want)
+				}
+				free = work[at]
+			}
+		}
+	})
 }

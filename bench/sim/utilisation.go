@@ -1,5 +1,12 @@
 package sim
 
+import (
+	"math"
+	"math/bits"
+
+	"github.com/keyspread/keyspread/partition"
+)
+
 // A ServerLoad describes the utilisation of one consumer thread.
 type ServerLoad struct {
 	Member   int   // the final owner, if the partition was reassigned
@@ -78,4 +85,112 @@ func capacity(intervals []speedInterval, from, to int64) int64 {
 		}
 	}
 	return int64(sum)
+}
+
+// A Peak is the time window in which a server has its highest utilisation: the work that
+// arrives, at the mean service time, divided by the work that the server can do.
+//
+// Windows last 1, 2, 4, … seconds. Random arrivals overload some short window of any long
+// run, so the peak is the window with the highest lower bound, not the highest value.
+type Peak struct {
+	From, To    int64   // ns since the start of the run
+	Utilisation float64 // 1 is full utilisation
+	LowerBound  float64 // Utilisation less six standard deviations of Poisson arrivals
+}
+
+// noiseMargin is six standard deviations of the square root of a Poisson count.
+const noiseMargin = 3
+
+// A tally sums the sizes of records and their squares. A size is 1, or bytes if the
+// service rate is in bytes.
+type tally struct{ sum, squares float64 }
+
+func (t tally) plus(u tally) tally { return tally{t.sum + u.sum, t.squares + u.squares} }
+
+// A peakMeter finds the [Peak] of one server.
+type peakMeter struct {
+	open   tally       // arrivals in the current second
+	end    int64       // end of the current second, in ns
+	levels []peakLevel // intervals of level i last 2^i seconds
+	peak   Peak
+}
+
+// A peakLevel holds two consecutive intervals, so that its windows overlap by half.
+type peakLevel struct {
+	index             int64 // interval number of current
+	previous, current tally
+}
+
+// meter counts records for the servers that own their slots.
+func (s *Sim) meter(b *partition.Batch, slots []int32) {
+	meters, serverOf, perByte := s.meters, s.server, s.config.Service.PerByte
+	for i, now := range b.Time {
+		server := serverOf[slots[i]]
+		m := &meters[server]
+		if now >= m.end {
+			s.closeSecond(int(server))
+			m.end = (now/second + 1) * second
+		}
+		size := 1.0
+		if perByte {
+			size = float64(b.Bytes[i])
+		}
+		m.open = m.open.plus(tally{size, size * size})
+	}
+}
+
+func (s *Sim) closeSecond(server int) {
+	m := &s.meters[server]
+	if m.open.sum == 0 {
+		return
+	}
+	if m.levels == nil {
+		m.levels = make([]peakLevel, bits.Len64(uint64(s.config.Duration/second)))
+	}
+	s.considerPeak(server, m.end-second, m.end, m.open)
+	s.addToLevel(server, 0, m.end/second-1, m.open)
+	m.open = tally{}
+}
+
+// addToLevel adds t to an interval. Starting a new interval closes the current one.
+func (s *Sim) addToLevel(server, level int, index int64, t tally) {
+	levels := s.meters[server].levels
+	if level == len(levels) {
+		return
+	}
+	l := &levels[level]
+	if index != l.index {
+		length := int64(second) << level
+		s.considerPeak(server, (l.index-1)*length, (l.index+1)*length, l.previous.plus(l.current))
+		s.addToLevel(server, level+1, l.index/2, l.current)
+		if index != l.index+1 {
+			l.current = tally{}
+		}
+		*l = peakLevel{index: index, previous: l.current}
+	}
+	l.current = l.current.plus(t)
+}
+
+// closeMeter closes all open intervals at the end of the run.
+func (s *Sim) closeMeter(server int) {
+	s.closeSecond(server)
+	for level := range s.meters[server].levels {
+		s.addToLevel(server, level, -1, tally{})
+	}
+}
+
+func (s *Sim) considerPeak(server int, from, to int64, t tally) {
+	root := t.sum / math.Sqrt(t.squares) // square root of the effective record count
+	if !(root > noiseMargin) || s.servers[server].member == noMember {
+		return
+	}
+	to = min(to, s.config.Duration)
+	from = max(0, min(from, to-second))
+	// Stopped time counts at normal speed, or every restart would be an infinite peak.
+	available := s.overOwners(server, from, to, capacity) + to - from - s.overOwners(server, from, to, uptime)
+	utilisation := t.sum * s.config.Service.Mean() / float64(max(1, available))
+	certain := 1 - noiseMargin/root
+	if m, bound := &s.meters[server], utilisation*certain*certain; bound > m.peak.LowerBound {
+		m.peak = Peak{from, to, utilisation, bound}
+	}
 }

@@ -1,6 +1,9 @@
 package hotkeys
 
 import (
+	"cmp"
+	"container/heap"
+	"fmt"
 	"math"
 	"slices"
 	"sort"
@@ -91,4 +94,190 @@ func intersection(a, b []int32) []int32 {
 		}
 	}
 	return both
+}
+
+// Rates holds the known mean rate of each key in records/s: a base rate plus temporary changes.
+type Rates struct {
+	Base    []float64 // non-negative rates, indexed like the key table
+	Windows []Window
+
+	// Overrides temporarily replace a key's base rate and must not overlap for the same key. They
+	// do not change the total used by [AboveShare].
+	Overrides []Window
+}
+
+// A Window temporarily changes the rate of a key.
+type Window struct {
+	Key      int32   // index in the key table
+	From, To int64   // half-open interval in ns
+	Rate     float64 // non-negative records/s; added to the base rate, except in Overrides
+}
+
+// Check reports the first invalid value.
+func (r Rates) Check() error {
+	if len(r.Base) > math.MaxInt32 {
+		return fmt.Errorf("%d keys exceed the limit of %d", len(r.Base), math.MaxInt32)
+	}
+	for k, rate := range r.Base {
+		if !(rate >= 0) || math.IsInf(rate, 1) {
+			return fmt.Errorf("rate of key %d is %v: must be 0 or more", k, rate)
+		}
+	}
+	for i, w := range slices.Concat(r.Windows, r.Overrides) {
+		switch {
+		case w.Key < 0 || int(w.Key) >= len(r.Base):
+			return fmt.Errorf("window %d: key %d is out of range for %d keys", i, w.Key, len(r.Base))
+		case w.From < 0 || w.To <= w.From:
+			return fmt.Errorf("window %d: from %d to %d ns: must start at 0 or later and end after its start", i, w.From, w.To)
+		case !(w.Rate >= 0) || math.IsInf(w.Rate, 1):
+			return fmt.Errorf("window %d: rate is %v: must be 0 or more", i, w.Rate)
+		}
+	}
+	return nil
+}
+
+// List returns a source with a fixed set of keys. Order and duplicates are ignored.
+func List(keys ...int32) Source {
+	keys = slices.Clone(keys)
+	slices.Sort(keys)
+	return schedule{{0, slices.Compact(keys)}}
+}
+
+// Top returns a source of the n keys with the highest positive rates at each time. Ties go to the
+// lower key index. It fails if n < 1 or r is invalid.
+func Top(r Rates, n int) (Source, error) {
+	if n < 1 {
+		return nil, fmt.Errorf("top %d keys: must be 1 or more", n)
+	}
+	return r.schedule(func(rank int, _, _ float64) bool { return rank < n })
+}
+
+// AboveShare returns a source of the keys whose share of the current traffic exceeds share, which
+// must be in [0, 1).
+func AboveShare(r Rates, share float64) (Source, error) {
+	if !(share >= 0 && share < 1) {
+		return nil, fmt.Errorf("share %v must be at least 0 and below 1", share)
+	}
+	return r.schedule(func(_ int, rate, total float64) bool { return rate > share*total })
+}
+
+// AboveRate returns a source of the keys whose current rate exceeds rate, which must not be
+// negative.
+func AboveRate(r Rates, rate float64) (Source, error) {
+	if !(rate >= 0) {
+		return nil, fmt.Errorf("rate %v must be 0 or more", rate)
+	}
+	return r.schedule(func(_ int, own, _ float64) bool { return own > rate })
+}
+
+// A ranking is a heap of all keys. The highest rate comes first, and then the lowest key.
+type ranking struct {
+	keys  []int32
+	index []int32   // position of each key in keys
+	rates []float64 // by key
+}
+
+func newRanking(rates []float64) *ranking {
+	h := &ranking{keys: make([]int32, len(rates)), rates: slices.Clone(rates)}
+	for k := range h.keys {
+		h.keys[k] = int32(k)
+	}
+	h.index = slices.Clone(h.keys)
+	heap.Init(h)
+	return h
+}
+
+func (h *ranking) Len() int { return len(h.keys) }
+
+func (h *ranking) Less(i, j int) bool {
+	a, b := h.keys[i], h.keys[j]
+	return h.rates[a] > h.rates[b] || h.rates[a] == h.rates[b] && a < b
+}
+
+func (h *ranking) Swap(i, j int) {
+	h.keys[i], h.keys[j] = h.keys[j], h.keys[i]
+	h.index[h.keys[i]], h.index[h.keys[j]] = int32(i), int32(j)
+}
+
+func (h *ranking) Push(key any) {
+	h.index[key.(int32)] = int32(len(h.keys))
+	h.keys = append(h.keys, key.(int32))
+}
+
+func (h *ranking) Pop() any {
+	key := h.keys[len(h.keys)-1]
+	h.keys = h.keys[:len(h.keys)-1]
+	return key
+}
+
+// schedule returns the source of the keys that isHot selects. At each change of rates, isHot
+// is asked about the keys with a rate above 0, from rank 0 down, until it returns false.
+func (r Rates) schedule(isHot func(rank int, rate, total float64) bool) (Source, error) {
+	if err := r.Check(); err != nil {
+		return nil, err
+	}
+	baseTotal := 0.0
+	for _, rate := range r.Base {
+		baseTotal += rate
+	}
+	base, ranked := slices.Clone(r.Base), newRanking(r.Base)
+	changes := r.changes()
+	var phases schedule
+	for now := int64(0); ; now = changes[0].at {
+		more, total := map[int32]float64{}, baseTotal
+		for _, w := range r.Windows { // A fixed order makes the floating-point sums reproducible.
+			if w.From <= now && now < w.To {
+				more[w.Key] += w.Rate
+				total += w.Rate
+			}
+		}
+		for ; len(changes) > 0 && changes[0].at == now; changes = changes[1:] {
+			c := changes[0]
+			if c.setsBase {
+				base[c.key] = c.base
+			}
+			ranked.rates[c.key] = base[c.key] + more[c.key]
+			heap.Fix(ranked, int(ranked.index[c.key]))
+		}
+		hot := []int32{}
+		for ranked.Len() > 0 {
+			if rate := ranked.rates[ranked.keys[0]]; rate == 0 || !isHot(len(hot), rate, total) {
+				break
+			}
+			hot = append(hot, heap.Pop(ranked).(int32))
+		}
+		for _, key := range hot {
+			heap.Push(ranked, key)
+		}
+		slices.Sort(hot)
+		if n := len(phases); n == 0 || !slices.Equal(phases[n-1].hot, hot) {
+			phases = append(phases, phase{now, hot})
+		}
+		if len(changes) == 0 {
+			return phases, nil
+		}
+	}
+}
+
+// A change is the start or the end of a window or an override.
+type change struct {
+	at       int64
+	key      int32
+	setsBase bool
+	base     float64
+}
+
+// changes returns all changes by time. An override ends before the next one starts.
+func (r Rates) changes() (list []change) {
+	for _, w := range r.Windows {
+		list = append(list, change{at: w.From, key: w.Key}, change{at: w.To, key: w.Key})
+	}
+	for _, w := range r.Overrides {
+		list = append(list, change{w.To, w.Key, true, r.Base[w.Key]})
+	}
+	for _, w := range r.Overrides {
+		list = append(list, change{w.From, w.Key, true, w.Rate})
+	}
+	slices.SortStableFunc(list, func(a, b change) int { return cmp.Compare(a.at, b.at) })
+	return list
 }

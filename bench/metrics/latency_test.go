@@ -59,11 +59,23 @@ func TestHistogram(t *testing.T) {
 	}
 }
 
-func TestLagStep(t *testing.T) {
-	const second = 1_000_000_000
-	for _, row := range [][2]int64{{1, 1}, {second, second / 10}, {600 * second, second}, {10_000 * second, second}, {10_001 * second, 2 * second}, {86400 * second, 9 * second}} {
-		if got := LagStep(row[0]); got != row[1] {
-			t.Errorf("LagStep(%d) = %d, want %d", row[0], got, row[1])
+func TestCompactHistogram(t *testing.T) {
+	rapid.Check(t, func(r *rapid.T) {
+		var compact CompactHistogram
+		var fine Histogram
+		for _, x := range rapid.SliceOfN(rapid.Int64Range(0, math.MaxInt64), 1, 100).Draw(r, "x") {
+			x >>= uint(rapid.IntRange(0, 62).Draw(r, "shift"))
+			compact.Add(x)
+			fine.Add(x)
 		}
+		for _, q := range []float64{0.01, 0.5, 0.99, 1} {
+			got, want := compact.Quantile(q), fine.Quantile(q)
+			if math.Abs(got-want) > 0.037*want+1e-9 { // the combined error of both histograms
+				r.Fatalf("quantile %g: %g, want %g", q, got, want)
+			}
+		}
+	})
+	if !math.IsNaN(new(CompactHistogram).Quantile(0.5)) {
+		t.Error("the quantile of an empty histogram must be NaN")
 	}
 }

@@ -3,6 +3,8 @@ package metrics
 import (
 	"testing"
 
+	"math/rand/v2"
+
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -37,20 +39,21 @@ func TestKeyLoads(t *testing.T) {
 	}
 }
 
-// With a threshold of 10, an episode ends at a lag of 5 or less.
-func TestLagEpisodes(t *testing.T) {
-	l := &Lag{}
-	for i, worst := range []int64{0, 11, 8, 12, 5, 10, 40, 6, 6, 0} {
-		l.samples = append(l.samples, LagSample{Time: int64(i), Worst: worst, Peak: worst})
+func BenchmarkKeyLoads(b *testing.B) {
+	const keys, slots, records = 1_000_000, 64, 1 << 16
+	zipf := rand.NewZipf(rand.New(rand.NewPCG(1, 2)), 1.05, 1, keys-1)
+	batch := partition.Batch{Key: make([]int32, records)}
+	list, assigned := make([]int32, 64), make([]int32, records)
+	for i := range batch.Key {
+		batch.Key[i] = int32(zipf.Uint64())
+		assigned[i] = batch.Key[i] % slots
 	}
-	if got, want := l.Episodes(10), (LagEpisodes{Count: 2, From: 1, Until: 9, Total: 6, Longest: 3}); got != want {
-		t.Errorf("%+v, want %+v", got, want)
+	for i := range list {
+		list[i] = int32(i)
 	}
-	if got := l.Episodes(40); got != (LagEpisodes{}) {
-		t.Errorf("got %+v, want no episodes", got)
+	l := NewKeyLoads(NewKeyWatch(keys, list), slots)
+	for b.Loop() {
+		l.Arrive(&batch, assigned, nil, nil)
 	}
-	l = &Lag{step: 60, samples: []LagSample{{Time: 60}, {Time: 120, Peak: 11}}}
-	if got, want := l.Episodes(10), (LagEpisodes{Count: 1, From: 60, Until: 120, Total: 60, Longest: 60}); got != want {
-		t.Errorf("between samples: %+v, want %+v", got, want)
-	}
+	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/records, "ns/record")
 }

@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"iter"
 	"slices"
 	"sort"
 )
@@ -255,4 +256,130 @@ func (t *reorderTracker) prune(o *Order) {
 		}
 	}
 	t.jumps = jumps
+}
+
+// A pendingRecord is a linked-list node for a record that has not completed.
+type pendingRecord struct {
+	done     int64
+	sequence uint32 // 1-based arrival position within the entity
+	next     int32  // 0 ends the list
+}
+
+// A pool allocates pendingRecords by index. Index 0 means nil.
+type pool struct {
+	records    []pendingRecord
+	free       int32 // head of the free list
+	inUse      int
+	afterSweep int // value of inUse after the last sweep
+}
+
+func (p *pool) alloc(done int64, sequence uint32) int32 {
+	p.inUse++
+	at := p.free
+	if at == 0 {
+		if len(p.records) == 0 {
+			p.records = append(p.records, pendingRecord{})
+		}
+		at = int32(len(p.records))
+		if at < 0 {
+			panic("metrics: more than 2147483647 pending records of split keys")
+		}
+		p.records = append(p.records, pendingRecord{done: done, sequence: sequence})
+		return at
+	}
+	r := &p.records[at]
+	p.free = r.next
+	*r = pendingRecord{done: done, sequence: sequence}
+	return at
+}
+
+func (p *pool) release(at int32) {
+	p.inUse--
+	p.records[at].next = p.free
+	p.free = at
+}
+
+// full reports whether the next allocation would grow the pool.
+func (p *pool) full() bool { return p.free == 0 && len(p.records) == cap(p.records) }
+
+// worthSweeping reports whether enough records were added since the last sweep to amortise a scan
+// of all entities.
+func (p *pool) worthSweeping(entities int) bool {
+	return p.inUse-p.afterSweep > p.afterSweep/2+entities/8+1024
+}
+
+func (p *pool) swept() { p.afterSweep = p.inUse }
+
+// push appends a record to a ring and returns the new ring. A ring is a circular list identified
+// by the index of its last record, or 0 if it is empty.
+func (p *pool) push(ring int32, done int64, sequence uint32) int32 {
+	at := p.alloc(done, sequence)
+	if ring == 0 {
+		p.records[at].next = at
+		return at
+	}
+	last := &p.records[ring]
+	p.records[at].next = last.next
+	last.next = at
+	return at
+}
+
+// dropUntil removes the records completed by now from the front of a non-empty ring and returns
+// the new ring.
+func (p *pool) dropUntil(ring int32, now int64) int32 {
+	for {
+		first := p.records[ring].next
+		r := &p.records[first]
+		if r.done > now {
+			return ring
+		}
+		if first == ring {
+			p.release(first)
+			return 0
+		}
+		p.records[ring].next = r.next
+		p.release(first)
+	}
+}
+
+// reorderStats holds the reordering metrics of one entity.
+type reorderStats struct {
+	reordered     uint32 // number of reordered records
+	buffer        uint32 // peak number of records waiting for an earlier one
+	extent        uint32 // largest reordering extent
+	lastReordered uint32 // position of the last reordered record
+}
+
+// A reorderTable holds reorderStats by entity. Pages are allocated on demand, because most
+// entities are never reordered.
+type reorderTable []*[reorderPageSize]reorderStats
+
+const reorderPageSize = 64
+
+func newReorderTable(entities int) reorderTable {
+	return make(reorderTable, (entities+reorderPageSize-1)/reorderPageSize)
+}
+
+func (d reorderTable) at(entity int32) *reorderStats {
+	page := &d[entity/reorderPageSize]
+	if *page == nil {
+		*page = new([reorderPageSize]reorderStats)
+	}
+	return &(*page)[entity%reorderPageSize]
+}
+
+// all yields the entities that have reordered records.
+func (d reorderTable) all() iter.Seq2[int, *reorderStats] {
+	return func(yield func(int, *reorderStats) bool) {
+		for i, page := range d {
+			if page == nil {
+				continue
+			}
+			for j := range page {
+				if v := &page[j]; v.reordered > 0 && !yield(i*reorderPageSize+j, v) {
+					return
+				}
+			}
+		}
+	}
 }

@@ -266,3 +266,54 @@ func TestPlacementUndefined(t *testing.T) {
 	}
 	near(t, "p of one partition", equal(5000, 3).PlacementTest(1, 15_000, 1), 1, 0)
 }
+
+// With a single split key, the maximum load is the same in every placement.
+func TestSplitKeys(t *testing.T) {
+	for _, row := range []struct {
+		parts          int
+		load, heaviest int64
+	}{{12, 1200, 100}, {6, 1200, 200}, {5, 1204, 241}, {1, 1200, 1200}} {
+		var w metrics.Weights
+		w.AddSplit(row.load, row.parts)
+		for heaviest, want := range map[int64]int64{row.heaviest: 1000, row.heaviest + 1: 0} {
+			if reached, ok := w.CountOverloads(12, heaviest, 1000, 7); !ok || reached != want {
+				t.Errorf("%d records in %d parts reach %d in %d placements of 1000, want %d", row.load, row.parts, heaviest, reached, want)
+			}
+		}
+	}
+	// Two keys that each cover 2 of 12 consecutive partitions overlap with probability 3/12.
+	var w metrics.Weights
+	w.AddSplit(200, 2)
+	w.AddSplit(200, 2)
+	const all = 100_000
+	reached, _ := w.CountOverloads(12, 200, all, 7)
+	if share := float64(reached) / all; math.Abs(share-0.25) > 5*math.Sqrt(0.25*0.75/all) {
+		t.Errorf("the keys overlap in %.4f of the placements, want 0.25", share)
+	}
+}
+
+// The 4,096-key case does not use the tail approximation.
+func BenchmarkPlacementTest(b *testing.B) {
+	for _, size := range [][2]int{{4096, 50}, {100_000, 50}, {100_000, 1000}, {200_000, 10_000}} {
+		b.Run(fmt.Sprintf("keys=%d/partitions=%d", size[0], size[1]), func(b *testing.B) {
+			var w metrics.Weights
+			for i := range size[0] {
+				w.Add(int64(1e9 / float64(i+1)))
+			}
+			mean := int64(math.Round(21e9 / float64(size[1])))
+			for b.Loop() {
+				w.PlacementTest(size[1], 2*mean, 1)
+			}
+			b.ReportMetric(metrics.Placements*float64(min(size[0], metrics.PlacementKeys))*float64(b.N)/1e6/b.Elapsed().Seconds(), "Mkeys/s")
+		})
+	}
+}
+
+func BenchmarkWeights(b *testing.B) {
+	var w metrics.Weights
+	i := 0
+	for b.Loop() {
+		i++
+		w.Add(int64(i*7919) % 1000)
+	}
+}

@@ -1,0 +1,129 @@
+package sim
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"math/bits"
+	"slices"
+	"sort"
+)
+
+// work128 is an exact amount of work: nanoseconds multiplied by a speed in millionths.
+type work128 struct{ high, low uint64 }
+
+func workDone(time int64, speed uint64) work128 {
+	high, low := bits.Mul64(uint64(time), speed)
+	return work128{high, low}
+}
+
+func (w work128) less(other work128) bool {
+	return w.high < other.high || w.high == other.high && w.low < other.low
+}
+
+func (w work128) minus(done work128) work128 {
+	low, borrow := bits.Sub64(w.low, done.low, 0)
+	high, _ := bits.Sub64(w.high, done.high, borrow)
+	return work128{high, low}
+}
+
+// duration returns the time in ns that w takes at the given speed, rounded up. ok is false on
+// overflow.
+func (w work128) duration(speed uint64) (time int64, ok bool) {
+	if w.high >= speed {
+		return 0, false
+	}
+	quotient, rest := bits.Div64(w.high, w.low, speed)
+	if rest > 0 {
+		quotient++
+	}
+	return int64(quotient), quotient < maxTime
+}
+
+// A speedInterval is a period in which a member's speed is constant.
+type speedInterval struct {
+	from  int64
+	speed uint64 // millionths of the normal speed; 0 while stopped
+}
+
+// speeds returns each member's speed intervals. Each list starts at time 0 and ends with a
+// sentinel at math.MaxInt64.
+func (c *Config) speeds() [][]speedInterval {
+	all := make([][]speedInterval, totalMembers(c.Layout, c.Members))
+	for m := range all {
+		all[m] = c.speedsOf(m)
+	}
+	return all
+}
+
+func (c *Config) speedsOf(member int) []speedInterval {
+	factors := []speedInterval{{0, speedUnit}}
+	for _, s := range c.Speeds {
+		if s.Member == member {
+			factors = append(factors, speedInterval{s.At, uint64(math.Round(s.Factor * speedUnit))})
+		}
+	}
+	slices.SortStableFunc(factors, func(a, b speedInterval) int { return cmp.Compare(a.from, b.from) })
+	speedAt := func(t int64) uint64 {
+		for _, s := range c.Stops {
+			if s.Member == member && s.From <= t && (s.To == 0 || t < s.To) {
+				return 0
+			}
+		}
+		return factors[sort.Search(len(factors), func(i int) bool { return factors[i].from > t })-1].speed
+	}
+	var times []int64
+	for _, f := range factors {
+		times = append(times, f.from)
+	}
+	for _, s := range c.Stops {
+		if s.Member == member {
+			times = append(times, s.From)
+			if s.To != 0 {
+				times = append(times, s.To)
+			}
+		}
+	}
+	slices.Sort(times)
+	var all []speedInterval
+	for _, t := range slices.Compact(times) {
+		if speed := speedAt(t); len(all) == 0 || speed != all[len(all)-1].speed {
+			all = append(all, speedInterval{t, speed})
+		}
+	}
+	return append(all, speedInterval{math.MaxInt64, 0})
+}
+
+// schedule processes a record across speed changes, beginning no earlier than start, in interval
+// at. It returns the start and completion times, the time spent working and the index of the final
+// interval. If the record never completes, done is [Unknown] and ok is false.
+func schedule(intervals []speedInterval, at int, start, work int64) (begun, done, busy int64, end int, ok bool) {
+	for intervals[at].speed == 0 || intervals[at+1].from <= start {
+		at++
+		if at == len(intervals)-1 {
+			return Unknown, Unknown, 0, 0, false
+		}
+		start = max(start, intervals[at].from)
+	}
+	begun = start
+	for left := workDone(work, speedUnit); at < len(intervals)-1; at++ {
+		s, until := intervals[at], intervals[at+1].from
+		start = max(start, s.from)
+		if s.speed == 0 {
+			continue
+		}
+		available := workDone(until-start, s.speed)
+		if !available.less(left) {
+			took, ok := left.duration(s.speed)
+			if !ok || start+took > 2*maxTime {
+				break
+			}
+			return begun, start + took, busy + took, at, true
+		}
+		left = left.minus(available)
+		busy += until - start
+	}
+	return begun, Unknown, 0, 0, false
+}
+
+var errTimeOverflow = fmt.Errorf("the consumers are too slow: processing would take more than %d years", 2*maxTime/(365*24*3600*second))
