@@ -90,7 +90,9 @@ type twoChoicesRouter[P narrowInt] struct {
 }
 
 // newTwoChoicesRouter builds the router. name is the strategy name used in errors.
-func newTwoChoicesRouter[P narrowInt](name string, t TwoChoices, keys *partition.KeyTable, n int) (*twoChoicesRouter[P], error) {
+func newTwoChoicesRouter[P narrowInt](
+	name string, t TwoChoices, keys *partition.KeyTable, n int,
+) (*twoChoicesRouter[P], error) {
 	if keys.Redacted() != nil {
 		return nil, fmt.Errorf("%s: cannot compute a second hash of redacted keys; use a file made without --redact", name)
 	}

@@ -102,7 +102,7 @@ func NewLag(slots int, step, duration int64) *Lag {
 	return l
 }
 
-// LastArrival promises that no record arrives after t, in ns, and returns l. This saves
+// LastArrival declares that no record arrives after t, in ns, and returns l. This saves
 // memory when consumers are overloaded.
 func (l *Lag) LastArrival(t int64) *Lag {
 	l.horizon = t

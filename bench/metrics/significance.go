@@ -80,7 +80,7 @@ func Wilson(hits, trials int64) (low, high float64) {
 // hashing. It applies even when keys are too few for a chi-square test.
 type Occupancy struct {
 	min int       // smallest possible maximum, ⌈keys/partitions⌉
-	cdf []float64 // P(max ≤ least + i), until it is 1
+	cdf []float64 // P(max ≤ o.min + i); the last entry is 1
 }
 
 // NewOccupancy returns the distribution for K = keys ≥ 0 and N = partitions ≥ 1.

@@ -175,7 +175,10 @@ func (queues *serverQueues) buffer(b *partition.Batch, slots []int32) *bufferedB
 	for _, column := range []struct {
 		to   *[]int32
 		from []int32
-	}{{&batch.Key, b.Key}, {&batch.Entity, b.Entity}, {&batch.Tenant, b.Tenant}, {&batch.Bytes, b.Bytes}, {&batch.Source, b.Source}} {
+	}{
+		{&batch.Key, b.Key}, {&batch.Entity, b.Entity}, {&batch.Tenant, b.Tenant},
+		{&batch.Bytes, b.Bytes}, {&batch.Source, b.Source},
+	} {
 		if column.from != nil {
 			*column.to = append((*column.to)[:0], column.from...)
 		}

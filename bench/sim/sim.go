@@ -88,7 +88,8 @@ func New(c Config, observers ...Observer) (*Sim, error) {
 		if c.Fair == nil {
 			field = "Quota"
 		}
-		return nil, configErrorf(field, "fair queuing and consumer quotas cannot be combined with partition or membership changes; "+"remove one of them")
+		return nil, configErrorf(field, "fair queuing and consumer quotas cannot be combined with "+
+			"partition or membership changes; remove one of them")
 	}
 	s.meters = make([]peakMeter, len(s.servers))
 	s.enterPhase(0)

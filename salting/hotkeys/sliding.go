@@ -94,7 +94,8 @@ func (s *Sliding) AppendAbove(list []Estimate, limit float64) []Estimate {
 	}
 	// A key tracked in both halves must exceed limit/2 in one of them. A key tracked in only one
 	// half may have occurred up to UntrackedMax times in the other.
-	currentLimit, previousLimit := min(limit/2, limit-float64(s.previous.UntrackedMax())), min(limit/2, limit-float64(s.current.UntrackedMax()))
+	currentLimit := min(limit/2, limit-float64(s.previous.UntrackedMax()))
+	previousLimit := min(limit/2, limit-float64(s.current.UntrackedMax()))
 	list = s.current.appendAbove(list, currentLimit)
 	now := len(list)
 	list = s.previous.appendAbove(list, previousLimit)

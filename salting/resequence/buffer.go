@@ -14,12 +14,12 @@ type Limits struct {
 }
 
 // Check returns an error if a limit is out of range.
-func (q Limits) Check() error {
-	if q.Records < 0 || q.Records > math.MaxInt32 {
-		return fmt.Errorf("resequence: the limit of %d records must be from 1 to %d, or 0 for no limit", q.Records, math.MaxInt32)
+func (l Limits) Check() error {
+	if l.Records < 0 || l.Records > math.MaxInt32 {
+		return fmt.Errorf("resequence: the limit of %d records must be from 1 to %d, or 0 for no limit", l.Records, math.MaxInt32)
 	}
-	if q.Wait < 0 {
-		return fmt.Errorf("resequence: wait %v must be positive, or 0 for no limit", q.Wait)
+	if l.Wait < 0 {
+		return fmt.Errorf("resequence: wait %v must be positive, or 0 for no limit", l.Wait)
 	}
 	return nil
 }
@@ -91,7 +91,9 @@ type node[K comparable, V any] struct {
 
 // New returns an empty Buffer that passes records to release in order. It fails if limits are
 // invalid.
-func New[K comparable, V any](limits Limits, release func(now int64, key K, sequence uint64, value V)) (*Buffer[K, V], error) {
+func New[K comparable, V any](
+	limits Limits, release func(now int64, key K, sequence uint64, value V),
+) (*Buffer[K, V], error) {
 	if err := limits.Check(); err != nil {
 		return nil, err
 	}
