@@ -41,7 +41,8 @@ func BenchmarkRoute(b *testing.B) {
 	java := plain(b, "java")
 	detect := hotkeys.Threshold{Share: .001, Window: 1e8}
 	heads := func(policy salting.HeadPolicy, rates []float64) partition.Builder {
-		return salting.Heads{Client: client(b, "java"), Unkeyed: partition.StickyPerBytes(), Policy: policy, Rates: rates}.Builder()
+		return salting.Heads{Client: client(b, "java"), Unkeyed: partition.StickyPerBytes(), Policy: policy,
+			Rates: rates}.Builder()
 	}
 	slots := make([]int32, length)
 	for _, row := range []struct {

@@ -67,7 +67,8 @@ var pieces = []string{"#", "##", "0", "1", "7", "10", "2147483647", "2147483648"
 func TestCodecIsBijective(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := salting.Codec{Separator: rapid.SampledFrom([]byte{0, '#', '/', 0xff}).Draw(t, "separator")}
-		key := bytes.Join(rapid.SliceOfN(rapid.Map(rapid.SampledFrom(pieces), func(s string) []byte { return []byte(s) }), 0, 6).Draw(t, "key"), nil)
+		key := bytes.Join(rapid.SliceOfN(rapid.Map(rapid.SampledFrom(pieces), func(s string) []byte { return []byte(s) }),
+			0, 6).Draw(t, "key"), nil)
 		salt := rapid.IntRange(-1, salting.MaxSalt).Draw(t, "salt")
 		encoded := encode(c, key, salt)
 		got, gotSalt, ok := c.Split(encoded)

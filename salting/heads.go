@@ -118,7 +118,8 @@ func (h Heads) check(keys int) error {
 	case !(h.Share >= 0 && h.Share < 1):
 		return fmt.Errorf("head key share %v must be at least 0 and below 1", h.Share)
 	case h.Counters < 0 || h.Counters > hotkeys.MaxCounters:
-		return fmt.Errorf("%d counters: must be from 1 to %d, or 0 for the default of 10/share", h.Counters, hotkeys.MaxCounters)
+		return fmt.Errorf("%d counters: must be from 1 to %d, or 0 for the default of 10/share", h.Counters,
+			hotkeys.MaxCounters)
 	case h.Window < 0 || h.Window == 1:
 		return fmt.Errorf("window of %d ns: must be 2 or more, or 0 for the whole stream", h.Window)
 	case h.Rates != nil && len(h.Rates) != keys:

@@ -38,7 +38,9 @@ func zipfRates(z float64) []float64 {
 }
 
 func heads(policy salting.HeadPolicy, rates []float64) salting.Heads {
-	return salting.Heads{Client: grouping, Unkeyed: partition.StickyPerBytes(), Policy: policy, Rates: rates, Candidate: candidate}
+	return salting.Heads{
+		Client: grouping, Unkeyed: partition.StickyPerBytes(), Policy: policy, Rates: rates, Candidate: candidate,
+	}
 }
 
 // Every policy must reproduce the reference results exactly when the head keys are known.
@@ -162,8 +164,10 @@ func TestUnsplitBaselines(t *testing.T) {
 		for _, k := range order {
 			offline[slices.Index(offline, slices.Min(offline))] += number[k]
 		}
-		if a, b, c := slices.Max(online.loads), slices.Max(potc.loads), slices.Max(offline); a != row.online || b != row.potc || c != row.offline {
-			t.Errorf("z=%v, W=%d: on-line greedy %d, static two choices %d, off-line greedy %d, want %+v", row.z, row.n, a, b, c, row)
+		if a, b, c := slices.Max(online.loads), slices.Max(potc.loads), slices.Max(offline); a != row.online ||
+			b != row.potc || c != row.offline {
+			t.Errorf("z=%v, W=%d: on-line greedy %d, static two choices %d, off-line greedy %d, want %+v", row.z, row.n, a, b,
+				c, row)
 		}
 		if least := max(number[0], (len(stream)+row.n-1)/row.n); slices.Max(offline) < least {
 			t.Errorf("z=%v, W=%d: offline greedy is below the lower bound %d", row.z, row.n, least)
@@ -219,10 +223,12 @@ func TestDetectedHeads(t *testing.T) {
 			maximum, state := routeReference(t, heads(policy, nil).Builder(), keys, stream, row.n)
 			t.Logf("z=%v, W=%d: %v %d / %d, with the true head %v", row.z, row.n, policy, maximum, state, want)
 			if float64(state) > row.times*float64(want.state) {
-				t.Errorf("z=%v, W=%d: the state of %v is %d, more than %v times %d", row.z, row.n, policy, state, row.times, want.state)
+				t.Errorf("z=%v, W=%d: the state of %v is %d, more than %v times %d", row.z, row.n, policy, state, row.times,
+					want.state)
 			}
 			if float64(maximum) > 1.01*float64(want.max) {
-				t.Errorf("z=%v, W=%d: the largest load of %v is %d, more than 1.01 times %d", row.z, row.n, policy, maximum, want.max)
+				t.Errorf("z=%v, W=%d: the largest load of %v is %d, more than 1.01 times %d", row.z, row.n, policy, maximum,
+					want.max)
 			}
 		}
 	}
@@ -268,9 +274,12 @@ func TestAddedErrorCausesFalseHeadKeys(t *testing.T) {
 		return countTrue(seen), head
 	}
 	const theta = 1.0 / (5 * n)
-	inflated, head := state(100, func(e hotkeys.Estimate, total int64) bool { return float64(e.Count+e.Error) > theta*float64(total) })
+	inflated, head := state(100, func(e hotkeys.Estimate, total int64) bool {
+		return float64(e.Count+e.Error) > theta*float64(total)
+	})
 	if inflated != shuffled || head < len(stream)*99/100 {
-		t.Errorf("with errors added: %d pairs and %d head records, want %d pairs as for round robin", inflated, head, shuffled)
+		t.Errorf("with errors added: %d pairs and %d head records, want %d pairs as for round robin", inflated, head,
+			shuffled)
 	}
 	few := heads(salting.WChoices, nil)
 	few.Counters = 100
@@ -283,7 +292,9 @@ func TestAddedErrorCausesFalseHeadKeys(t *testing.T) {
 	if _, state := routeReference(t, few.Builder(), keys, stream, n); state > 2*20562 {
 		t.Errorf("w-choices with 260 counters uses %d pairs; errors must not be added to counts", state)
 	}
-	right, head := state(10*5*n, func(e hotkeys.Estimate, total int64) bool { return float64(e.Count) > theta*float64(total) })
+	right, head := state(10*5*n, func(e hotkeys.Estimate, total int64) bool {
+		return float64(e.Count) > theta*float64(total)
+	})
 	if right > 20562*3/2 || head > len(stream)/2 {
 		t.Errorf("without errors added: %d pairs and %d head records, want about 20562 pairs", right, head)
 	}

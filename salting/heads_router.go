@@ -63,7 +63,8 @@ func newHeads[P narrowInt](h Heads, keys *partition.KeyTable, n int) (partition.
 	if r.counters = h.Counters; r.counters == 0 {
 		c := math.Ceil(10 / r.share)
 		if c > hotkeys.MaxCounters {
-			return nil, fmt.Errorf("%s: share %v needs %.0f counters; the limit is %d", h.Policy, r.share, c, hotkeys.MaxCounters)
+			return nil, fmt.Errorf("%s: share %v needs %.0f counters; the limit is %d", h.Policy, r.share, c,
+				hotkeys.MaxCounters)
 		}
 		r.counters = int(c)
 	}

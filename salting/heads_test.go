@@ -19,7 +19,10 @@ func digit(key []byte, j, _ int) int { return int(key[j] - '0') }
 // the 20% threshold.
 func TestHeadsByHand(t *testing.T) {
 	keys := table(t, "0123", "1200", "3100")
-	h := salting.Heads{Client: client(t, "java"), Unkeyed: partition.StickyPerBytes(), Share: .2, Rates: []float64{70, 15, 15}, Candidate: digit}
+	h := salting.Heads{
+		Client: client(t, "java"), Unkeyed: partition.StickyPerBytes(), Share: .2, Rates: []float64{70, 15, 15},
+		Candidate: digit,
+	}
 	b := batch(0, 0, 1, 0, 0, 0, 2, 0, 0)
 	b.Source = []int32{0, 0, 0, 0, 0, 1, 0, 0, 1}
 	for _, row := range []struct {
@@ -40,7 +43,8 @@ func TestHeadsByHand(t *testing.T) {
 			t.Errorf("%v: %v, want %v", row.policy, got, row.want)
 		}
 		slots, available := salting.Parts(r, 0)
-		if want := map[salting.HeadPolicy]int{salting.WChoices: 4, salting.GreedyD: 3, salting.RoundRobin: 4}[row.policy]; len(slots) != want || available != 4 {
+		if want := map[salting.HeadPolicy]int{salting.WChoices: 4, salting.GreedyD: 3,
+			salting.RoundRobin: 4}[row.policy]; len(slots) != want || available != 4 {
 			t.Errorf("%v: parts %v of %d, want %d of 4", row.policy, slots, available, want)
 		}
 	}

@@ -32,7 +32,8 @@ func TestIsolatedKeysHaveTheLastPartitions(t *testing.T) {
 			t.Errorf("user-%d may be split", key)
 		}
 	}
-	if got, want := partition.LayoutOf(r, n+hot), (partition.Layout{{Partitions: n + hot}}); !reflect.DeepEqual(got, want) {
+	if got, want := partition.LayoutOf(r, n+hot),
+		(partition.Layout{{Partitions: n + hot}}); !reflect.DeepEqual(got, want) {
 		t.Errorf("layout %v, want %v", got, want)
 	}
 }
@@ -49,7 +50,8 @@ func TestIsolatedRoundRobin(t *testing.T) {
 func TestIsolatedTopic(t *testing.T) {
 	isolated := salting.Isolated{Hot: hotkeys.List(1), Partitions: 3, OwnTopic: true, Name: "hot", Members: 2}
 	r := build(t, isolated.Builder(plain(t, "java")), table(t, "user-1042", "user-8831"), 12)
-	if got, want := partition.LayoutOf(r, 12), (partition.Layout{{Partitions: 12}, {Name: "hot", Partitions: 3, Members: 2}}); !reflect.DeepEqual(got, want) {
+	if got, want := partition.LayoutOf(r, 12),
+		(partition.Layout{{Partitions: 12}, {Name: "hot", Partitions: 3, Members: 2}}); !reflect.DeepEqual(got, want) {
 		t.Errorf("layout %v, want %v", got, want)
 	}
 	hot, _ := client(t, "java").Place([]byte("user-8831"), 3).Partition()
@@ -64,7 +66,9 @@ func TestIsolatedNests(t *testing.T) {
 	inner := salting.Isolated{Hot: hotkeys.List(1, 2), Partitions: 1, OwnTopic: true, Name: "inner"}
 	outer := salting.Isolated{Hot: hotkeys.List(2, 3), Partitions: 1}
 	r := build(t, outer.Builder(inner.Builder(plain(t, "java"))), keys, 7)
-	if got, want := partition.LayoutOf(r, 7), (partition.Layout{{Partitions: 7}, {Name: "inner", Partitions: 1}, {Name: "inner", Partitions: 1}}); !reflect.DeepEqual(got, want) {
+	if got, want := partition.LayoutOf(r, 7),
+		(partition.Layout{{Partitions: 7}, {Name: "inner", Partitions: 1},
+			{Name: "inner", Partitions: 1}}); !reflect.DeepEqual(got, want) {
 		t.Errorf("layout %v, want %v", got, want)
 	}
 	// The Java client maps user-1042 to partition 4 of 6.
@@ -102,7 +106,8 @@ func TestIsolatedSubRoutersAreIndependent(t *testing.T) {
 			t.Fatal(err)
 		}
 		others := rapid.SampledFrom([]partition.Builder{two, key}).Draw(t, "others")
-		within := rapid.SampledFrom([]partition.Builder{two, key, salting.Salted{Hot: source, Salts: 3}.Builder(key)}).Draw(t, "within")
+		within := rapid.SampledFrom([]partition.Builder{two, key,
+			salting.Salted{Hot: source, Salts: 3}.Builder(key)}).Draw(t, "within")
 		var sides [2]partition.Router
 		isolated, err := salting.Isolated{Hot: source, Partitions: 4, Within: within}.Builder(others)(keys, 10)
 		if err == nil {

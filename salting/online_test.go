@@ -36,7 +36,9 @@ func TestSaltedWithDetection(t *testing.T) {
 	for _, placed := range []bool{false, true} {
 		var transitions []hotkeys.Transition
 		s := salting.Salted{Salts: 4, Choose: salting.ByRoundRobin, Detect: hotkeys.Threshold{
-			Rate: 100, Window: 10 * second, Counters: 50, OnTransition: func(s hotkeys.Transition) { transitions = append(transitions, s) },
+			Rate: 100, Window: 10 * second, Counters: 50, OnTransition: func(s hotkeys.Transition) {
+				transitions = append(transitions, s)
+			},
 		}}
 		if placed {
 			s.Place = salting.Placed
@@ -134,10 +136,13 @@ func TestDetectionErrors(t *testing.T) {
 		t.Fatal(err)
 	}
 	for want, builder := range map[string]partition.Builder{
-		"salted: set either Hot or Detect":             salting.Salted{Hot: hotkeys.List(1), Detect: detect, Salts: 2}.Builder(java),
-		"salted: no hot keys":                          salting.Salted{Salts: 2}.Builder(java),
-		"isolated: hot keys: rate 0":                   salting.Isolated{Partitions: 1, Detect: hotkeys.Threshold{Window: 9, Counters: 1}}.Builder(java),
-		"isolated: round-robin placement":              salting.Isolated{Partitions: 1, Detect: detect, RoundRobin: true}.Builder(java),
+		"salted: set either Hot or Detect": salting.Salted{Hot: hotkeys.List(1), Detect: detect,
+			Salts: 2}.Builder(java),
+		"salted: no hot keys": salting.Salted{Salts: 2}.Builder(java),
+		"isolated: hot keys: rate 0": salting.Isolated{Partitions: 1,
+			Detect: hotkeys.Threshold{Window: 9, Counters: 1}}.Builder(java),
+		"isolated: round-robin placement": salting.Isolated{Partitions: 1, Detect: detect,
+			RoundRobin: true}.Builder(java),
 		`salted: cannot append a salt to key "user-0"`: salting.Salted{Detect: detect, Salts: 2, Encoding: whole}.Builder(java),
 	} {
 		if _, err := builder(keys, 4); err == nil || !strings.HasPrefix(err.Error(), want) {

@@ -23,7 +23,8 @@ func compositions(t testing.TB, hot hotkeys.Source) map[string]partition.Builder
 	own := salting.Isolated{Hot: hot, Partitions: 3, OwnTopic: true, RoundRobin: true}
 	head := func(policy salting.HeadPolicy, rates []float64, window int64) partition.Builder {
 		return salting.Heads{
-			Client: librdkafka, Unkeyed: partition.DefaultUnkeyed(librdkafka), Policy: policy, Share: .1, Rates: rates, Window: window, Seed: 3,
+			Client: librdkafka, Unkeyed: partition.DefaultUnkeyed(librdkafka), Policy: policy, Share: .1, Rates: rates,
+			Window: window, Seed: 3,
 		}.Builder()
 	}
 	// One record or two in the window make a key hot.
@@ -37,25 +38,26 @@ func compositions(t testing.TB, hot hotkeys.Source) map[string]partition.Builder
 	within := isolated
 	within.Within = nextSalt.Builder(key)
 	return map[string]partition.Builder{
-		"salted, random":          random.Builder(key),
-		"salted, round robin":     nextSalt.Builder(key),
-		"salted, by record":       record.Builder(key),
-		"isolated":                isolated.Builder(key),
-		"own topic":               own.Builder(key),
-		"two choices":             two,
-		"w-choices":               head(salting.WChoices, nil, 0),
-		"d-choices":               head(salting.DChoices, nil, 0),
-		"greedy-d, window":        head(salting.GreedyD, nil, 40),
-		"round-robin head":        head(salting.RoundRobin, nil, 0),
-		"w-choices in isolated":   isolated.Builder(head(salting.WChoices, nil, 30)),
-		"salted, detected":        online(salting.ByRandom, salting.Hashed).Builder(key),
-		"placed, detected":        online(salting.ByRoundRobin, salting.Placed).Builder(key),
-		"detected over two":       online(salting.ByRoundRobin, salting.Hashed).Builder(two),
-		"isolated, detected":      dedicated.Builder(key),
-		"isolated two, detected":  dedicated.Builder(two),
-		"both, detected":          both.Builder(key),
-		"detected over isolated":  online(salting.ByRecord, salting.Hashed).Builder(isolated.Builder(key)),
-		"lag choices":             salting.LagChoices{TwoChoices: salting.TwoChoices{Client: librdkafka, Unkeyed: partition.DefaultUnkeyed(librdkafka), Seed: 3}, Interval: 1, AddOwn: true}.Builder(),
+		"salted, random":         random.Builder(key),
+		"salted, round robin":    nextSalt.Builder(key),
+		"salted, by record":      record.Builder(key),
+		"isolated":               isolated.Builder(key),
+		"own topic":              own.Builder(key),
+		"two choices":            two,
+		"w-choices":              head(salting.WChoices, nil, 0),
+		"d-choices":              head(salting.DChoices, nil, 0),
+		"greedy-d, window":       head(salting.GreedyD, nil, 40),
+		"round-robin head":       head(salting.RoundRobin, nil, 0),
+		"w-choices in isolated":  isolated.Builder(head(salting.WChoices, nil, 30)),
+		"salted, detected":       online(salting.ByRandom, salting.Hashed).Builder(key),
+		"placed, detected":       online(salting.ByRoundRobin, salting.Placed).Builder(key),
+		"detected over two":      online(salting.ByRoundRobin, salting.Hashed).Builder(two),
+		"isolated, detected":     dedicated.Builder(key),
+		"isolated two, detected": dedicated.Builder(two),
+		"both, detected":         both.Builder(key),
+		"detected over isolated": online(salting.ByRecord, salting.Hashed).Builder(isolated.Builder(key)),
+		"lag choices": salting.LagChoices{TwoChoices: salting.TwoChoices{Client: librdkafka,
+			Unkeyed: partition.DefaultUnkeyed(librdkafka), Seed: 3}, Interval: 1, AddOwn: true}.Builder(),
 		"least loaded":            salting.LeastLoaded{}.Builder(),
 		"least loaded, global":    salting.LeastLoaded{Global: true}.Builder(),
 		"salted in isolated":      within.Builder(key),
@@ -157,7 +159,9 @@ func TestRouteKeyMatchesRoute(t *testing.T) {
 func TestRoutingDoesNotAllocate(t *testing.T) {
 	keys := users(t, 100)
 	hot, err := hotkeys.Top(hotkeys.Rates{
-		Base: make([]float64, 100), Windows: []hotkeys.Window{{Key: 3, From: 0, To: 500, Rate: 5}, {Key: 7, From: 1000, To: 3000, Rate: 7}},
+		Base: make([]float64, 100), Windows: []hotkeys.Window{
+			{Key: 3, From: 0, To: 500, Rate: 5}, {Key: 7, From: 1000, To: 3000, Rate: 7},
+		},
 	}, 3)
 	if err != nil {
 		t.Fatal(err)

@@ -104,7 +104,9 @@ func pair(key []byte, n int) (first, second int) {
 
 // routeReference routes a stream of five producers in batches and returns the
 // largest load and the number of distinct pairs of key and partition.
-func routeReference(t testing.TB, build partition.Builder, keys *partition.KeyTable, stream []int32, n int) (maximum, state int) {
+func routeReference(
+	t testing.TB, build partition.Builder, keys *partition.KeyTable, stream []int32, n int,
+) (maximum, state int) {
 	t.Helper()
 	seen := make([]bool, keys.Len()*n)
 	maximum = routeCounting(t, build, keys, stream, n, func(key, slot int32) { seen[int(key)*n+int(slot)] = true })
@@ -123,7 +125,9 @@ func routeReference(t testing.TB, build partition.Builder, keys *partition.KeyTa
 
 // routeCounting routes a stream from five producers and returns the largest load. It calls visit,
 // if not nil, for each record.
-func routeCounting(t testing.TB, build partition.Builder, keys *partition.KeyTable, stream []int32, n int, visit func(key, slot int32)) (maximum int) {
+func routeCounting(
+	t testing.TB, build partition.Builder, keys *partition.KeyTable, stream []int32, n int, visit func(key, slot int32),
+) (maximum int) {
 	t.Helper()
 	r, err := build(keys, n)
 	if err != nil {
@@ -248,7 +252,8 @@ func TestReferenceHash(t *testing.T) {
 		if got, want := referenceHash(13, []byte("k1"), n), []int{3, 8, 48, 48}[i]; got != want {
 			t.Errorf("W=%d: key grouping sends k1 to %d, want %d", n, got, want)
 		}
-		r, err := salting.TwoChoices{Client: grouping, Unkeyed: partition.StickyPerBytes(), Candidates: pair}.Builder()(referenceKeys(t, 10_000), n)
+		r, err := salting.TwoChoices{Client: grouping, Unkeyed: partition.StickyPerBytes(),
+			Candidates: pair}.Builder()(referenceKeys(t, 10_000), n)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -161,7 +161,8 @@ func (s Salted) salted(key []byte, salt int) ([]byte, error) {
 	text := s.Encoding.Text(key)
 	salted, err := s.Encoding.AppendKey(nil, string(s.Codec.Append(nil, []byte(text), salt)))
 	if err != nil {
-		return nil, fmt.Errorf("salted: cannot append a salt to key %q in encoding %s: %w; use placed salts", text, s.Encoding, err)
+		return nil, fmt.Errorf("salted: cannot append a salt to key %q in encoding %s: %w; use placed salts", text,
+			s.Encoding, err)
 	}
 	return salted, nil
 }

@@ -54,8 +54,9 @@ func (s Salted) online(wrapped partition.Builder, keys *partition.KeyTable, part
 		return nil, errors.New("salted: hot key detection requires the wrapped router to be a partition.KeyRouter")
 	}
 	return &onlineRouter{
-		Salted: s, keys: keys, wrapped: keyRouter, layout: partition.LayoutOf(router, partitions), classifier: s.hotKeyConfig().classifier(keys.Len()),
-		nextSalt: make(map[producerKey]int32), everHot: newKeySet(keys.Len()), fixed: allFixed(router, keys.Len()),
+		Salted: s, keys: keys, wrapped: keyRouter, layout: partition.LayoutOf(router, partitions),
+		classifier: s.hotKeyConfig().classifier(keys.Len()),
+		nextSalt:   make(map[producerKey]int32), everHot: newKeySet(keys.Len()), fixed: allFixed(router, keys.Len()),
 	}, nil
 }
 

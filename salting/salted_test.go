@@ -115,7 +115,9 @@ func TestSaltedKnownPartitions(t *testing.T) {
 // always reduce it.
 func TestLargestShareBySaltCount(t *testing.T) {
 	for name, shares := range map[string]map[int]string{
-		"java":       {2: "1/2", 3: "1/3", 4: "1/4", 6: "2/6", 8: "2/8", 12: "4/12", 16: "5/16", 24: "8/24", 48: "13/48", 96: "21/96"},
+		"java": {
+			2: "1/2", 3: "1/3", 4: "1/4", 6: "2/6", 8: "2/8", 12: "4/12", 16: "5/16", 24: "8/24", 48: "13/48", 96: "21/96",
+		},
 		"librdkafka": {2: "2/2", 6: "3/6", 12: "5/12", 24: "7/24", 48: "15/48", 96: "22/96"},
 	} {
 		for salts, want := range shares {
@@ -139,10 +141,13 @@ func TestShards(t *testing.T) {
 		shards int
 		counts []int
 	}{
-		{"java", 2, []int{1, 1}}, {"java", 4, []int{2, 2}}, {"java", 8, []int{3}}, {"java", 32, []int{7}}, {"java", 64, []int{13}},
+		{"java", 2, []int{1, 1}}, {"java", 4, []int{2, 2}}, {"java", 8, []int{3}}, {"java", 32, []int{7}},
+		{"java", 64, []int{13}},
 		{"java", 16, []int{2, 3, 3, 3, 4, 1}}, {"sarama", 16, []int{2, 2, 2, 2, 4, 4}},
 	} {
-		salted := salting.Salted{Hot: hotkeys.List(0), Salts: row.shards, Choose: salting.ByRoundRobin, Codec: salting.Codec{Separator: '='}}
+		salted := salting.Salted{
+			Hot: hotkeys.List(0), Salts: row.shards, Choose: salting.ByRoundRobin, Codec: salting.Codec{Separator: '='},
+		}
 		r := build(t, salted.Builder(plain(t, row.client)), table(t, "player-000001#shard"), 6)
 		counts := make([]int, 6)
 		for _, slot := range route(r, batch(repeat(0, row.shards)...)) {
@@ -242,7 +247,9 @@ func TestSaltOccupancy(t *testing.T) {
 			got, want float64
 			near      float64
 		}{
-			{"E[D]", got.mean, row.want.mean, 6e-7}, {"sd D", got.sd, row.want.sd, 6e-7}, {"P(all)", got.all, row.want.all, 6e-7},
+			{"E[D]", got.mean, row.want.mean, 6e-7}, {"sd D", got.sd, row.want.sd, 6e-7}, {
+				"P(all)", got.all, row.want.all, 6e-7,
+			},
 			{"E[largest share]", got.largest, row.want.largest, 6e-7}, {"p99 share", got.p99, row.want.p99, 6e-5},
 		} {
 			if math.Abs(part.got-part.want) > part.near {
@@ -269,7 +276,8 @@ func TestSaltOccupancy(t *testing.T) {
 		// Allow five standard errors (α = 6e-7). The mean's standard error also serves for the
 		// standard deviation.
 		if e := 5 * got.sd / math.Sqrt(keys); math.Abs(mean-got.mean) > e || math.Abs(sd-got.sd) > e {
-			t.Errorf("N=%d, K=%d: %.4f ± %.4f partitions of %d keys, want %.4f ± %.4f", row.n, row.k, mean, sd, keys, got.mean, got.sd)
+			t.Errorf("N=%d, K=%d: %.4f ± %.4f partitions of %d keys, want %.4f ± %.4f", row.n, row.k, mean, sd, keys,
+				got.mean, got.sd)
 		}
 		if e := 5*shareError + 1e-9; math.Abs(largest-got.largest) > e {
 			t.Errorf("N=%d, K=%d: largest share %.5f, want %.5f ± %.5f", row.n, row.k, largest, got.largest, e)
@@ -284,7 +292,8 @@ func TestSaltOccupancy(t *testing.T) {
 		for key := range int32(200) {
 			distinct, largest := spread(route(r, batch(repeat(key, row.k)...)))
 			if distinct != min(row.n, row.k) || largest != (row.k+row.n-1)/row.n {
-				t.Fatalf("N=%d, K=%d: placed salts of key %d are on %d partitions, at most %d on one", row.n, row.k, key, distinct, largest)
+				t.Fatalf("N=%d, K=%d: placed salts of key %d are on %d partitions, at most %d on one", row.n, row.k, key,
+					distinct, largest)
 			}
 		}
 	}
@@ -401,7 +410,8 @@ func TestSaltedErrors(t *testing.T) {
 		t.Errorf("redacted keys: error %v", err)
 	}
 	good.Place, good.Choose = salting.Placed, salting.ByRoundRobin // user-8831 hashes to partition 3 of 6.
-	if got := route(build(t, good.Builder(plain(t, "java")), keys, 6), batch(0, 0, 0)); !slices.Equal(got, []int32{3, 4, 3}) {
+	if got := route(build(t, good.Builder(plain(t, "java")), keys, 6), batch(0, 0, 0)); !slices.Equal(got,
+		[]int32{3, 4, 3}) {
 		t.Errorf("placed salts of a redacted key: %v, want [3 4 3]", got)
 	}
 	two := salting.TwoChoices{Client: client(t, "java"), Unkeyed: partition.StickyPerBytes()}
@@ -422,7 +432,8 @@ func (s *spy) Route(b *partition.Batch, _ []int32) {
 func TestSaltedKeysKeepTheirEntity(t *testing.T) {
 	s := new(spy)
 	salted := salting.Salted{Hot: hotkeys.List(1), Salts: 2, Choose: salting.ByRoundRobin}
-	r := build(t, salted.Builder(func(*partition.KeyTable, int) (partition.Router, error) { return s, nil }), users(t, 3), 5)
+	r := build(t, salted.Builder(func(*partition.KeyTable, int) (partition.Router, error) { return s, nil }),
+		users(t, 3), 5)
 	route(r, batch(0, 1, 2, 1))
 	if !slices.Equal(s.last.Key, []int32{0, 3, 2, 4}) || !slices.Equal(s.last.Entity, []int32{0, 1, 2, 1}) {
 		t.Errorf("keys %v of entities %v, want 0 3 2 4 of 0 1 2 1", s.last.Key, s.last.Entity)
@@ -498,7 +509,8 @@ func TestHotKeysChangeWithinBatch(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		isolated, err := salting.Isolated{Hot: source, Partitions: 2}.Builder(partition.NewMapping(java, partition.StickyPerBytes()))(keys, n+2)
+		isolated, err := salting.Isolated{Hot: source,
+			Partitions: 2}.Builder(partition.NewMapping(java, partition.StickyPerBytes()))(keys, n+2)
 		if err != nil {
 			t.Fatal(err)
 		}

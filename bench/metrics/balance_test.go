@@ -132,7 +132,8 @@ func TestInequalityEdgeCases(t *testing.T) {
 		t.Errorf("entropy of one busy partition of two: %v, want 0 without a sign", h)
 	}
 	for _, loads := range [][]int64{{0}, {0, 0}} {
-		for what, f := range map[string]func([]int64) float64{"Gini": metrics.Gini, "entropy": metrics.Entropy, "ceiling share": metrics.CeilingShare} {
+		for what, f := range map[string]func([]int64) float64{"Gini": metrics.Gini, "entropy": metrics.Entropy,
+			"ceiling share": metrics.CeilingShare} {
 			if got := f(loads); !math.IsNaN(got) {
 				t.Errorf("%s of %v: got %v, want NaN", what, loads, got)
 			}
@@ -170,7 +171,8 @@ func TestInequalityProperties(t *testing.T) {
 		for i := range other {
 			other[i] *= 1000
 		}
-		for what, f := range map[string]func([]int64) float64{"Gini": metrics.Gini, "entropy": metrics.Entropy, "ceiling share": metrics.CeilingShare, "CV": metrics.CV} {
+		for what, f := range map[string]func([]int64) float64{"Gini": metrics.Gini, "entropy": metrics.Entropy,
+			"ceiling share": metrics.CeilingShare, "CV": metrics.CV} {
 			if a, b := f(loads), f(other); math.Abs(a-b) > 1e-12*max(1, a) {
 				rt.Fatalf("%s changed from %v to %v after scaling and shuffling", what, a, b)
 			}

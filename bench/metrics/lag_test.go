@@ -22,7 +22,8 @@ func TestLagEpisodes(t *testing.T) {
 
 func TestLagStep(t *testing.T) {
 	const second = 1_000_000_000
-	for _, row := range [][2]int64{{1, 1}, {second, second / 10}, {600 * second, second}, {10_000 * second, second}, {10_001 * second, 2 * second}, {86400 * second, 9 * second}} {
+	for _, row := range [][2]int64{{1, 1}, {second, second / 10}, {600 * second, second}, {10_000 * second, second},
+		{10_001 * second, 2 * second}, {86400 * second, 9 * second}} {
 		if got := LagStep(row[0]); got != row[1] {
 			t.Errorf("LagStep(%d) = %d, want %d", row[0], got, row[1])
 		}

@@ -14,7 +14,8 @@ func TestHistogramBuckets(t *testing.T) {
 	for i := range buckets {
 		low, high := bounds(i)
 		if low != next || bucket(low) != i || bucket(high) != i {
-			t.Fatalf("bucket %d is %d to %d, after %d; its bounds are in %d and %d", i, low, high, next, bucket(low), bucket(high))
+			t.Fatalf("bucket %d is %d to %d, after %d; its bounds are in %d and %d", i, low, high, next, bucket(low),
+				bucket(high))
 		}
 		if float64(high-low) > float64(low)/128 {
 			t.Fatalf("bucket %d, %d to %d, is too wide", i, low, high)
@@ -49,7 +50,8 @@ func TestHistogram(t *testing.T) {
 		for _, v := range values {
 			mean += float64(v) / float64(len(values))
 		}
-		if math.Abs(one.Mean()-mean) > 1e-12*mean || one.Mean() != many.Mean() || one.Max() != values[len(values)-1] || one.Max() != many.Max() {
+		if math.Abs(one.Mean()-mean) > 1e-12*mean || one.Mean() != many.Mean() || one.Max() != values[len(values)-1] ||
+			one.Max() != many.Max() {
 			t.Fatalf("means %g and %g, want %g; largest %d and %d", one.Mean(), many.Mean(), mean, one.Max(), many.Max())
 		}
 	})

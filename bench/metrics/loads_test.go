@@ -11,7 +11,8 @@ import (
 func TestKeyLoads(t *testing.T) {
 	list := []int32{4, 0, 2}
 	l := NewKeyLoads(NewKeyWatch(5, list), 3)
-	l.Arrive(&partition.Batch{Key: []int32{0, 0, 1, 1, 1, 2, partition.NullKey, 4, 4}}, []int32{0, 2, 0, 0, 0, 0, 1, 2, 2}, nil, nil)
+	l.Arrive(&partition.Batch{Key: []int32{0, 0, 1, 1, 1, 2, partition.NullKey, 4, 4}},
+		[]int32{0, 2, 0, 0, 0, 0, 1, 2, 2}, nil, nil)
 	l.Arrive(&partition.Batch{Key: []int32{0}}, []int32{0}, nil, nil)
 	for slot, want := range []struct {
 		key     int32

@@ -122,7 +122,8 @@ func (s *randomStream) reference(entities int) string {
 }
 
 func summary(o *Order) string {
-	return fmt.Sprint(o.Reordered(), o.ExtentMax(), o.LateTimeMax(), o.FreeRunMax(), o.ResequencerMax(), o.Held(), o.DelayMax())
+	return fmt.Sprint(o.Reordered(), o.ExtentMax(), o.LateTimeMax(), o.FreeRunMax(), o.ResequencerMax(), o.Held(),
+		o.DelayMax())
 }
 
 // These streams are long enough to trigger sweeping and pruning.
@@ -141,7 +142,8 @@ func TestOrderOfLongStreams(t *testing.T) {
 			t.Fatalf("%s, want %s", got, want)
 		}
 		if o.pending.inUse != 0 || len(o.freeTrackers) != len(o.trackers) {
-			t.Fatalf("leaked %d records and %d of %d trackers", o.pending.inUse, len(o.trackers)-len(o.freeTrackers), len(o.trackers))
+			t.Fatalf("leaked %d records and %d of %d trackers", o.pending.inUse, len(o.trackers)-len(o.freeTrackers),
+				len(o.trackers))
 		}
 	})
 }

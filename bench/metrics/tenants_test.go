@@ -32,7 +32,8 @@ func TestTenants(t *testing.T) {
 	} {
 		got := c.Loads()[tenant]
 		if got.Records != want.Records || got.Bytes != want.Bytes || got.Work != want.Work || got.Late != want.Late ||
-			got.Latency.Count() != want.timed || got.Latency.Max() != want.most || c.Fanout(tenant) != want.reach || c.Lag(tenant) != want.lag {
+			got.Latency.Count() != want.timed || got.Latency.Max() != want.most || c.Fanout(tenant) != want.reach ||
+			c.Lag(tenant) != want.lag {
 			t.Errorf("tenant %d: %+v, fan-out %d, lag %g; want %+v", tenant, got, c.Fanout(tenant), c.Lag(tenant), want)
 		}
 	}
@@ -77,7 +78,9 @@ func TestJain(t *testing.T) {
 		x    []float64
 		want float64
 	}{
-		{[]float64{1, 1, 1, 1}, 1}, {[]float64{1, 0, 0, 0}, .25}, {[]float64{10, 20, 30, 40}, .833333}, {[]float64{1, 2, 3, 4, 5, 6}, .807692},
+		{[]float64{1, 1, 1, 1}, 1}, {[]float64{1, 0, 0, 0}, .25}, {[]float64{10, 20, 30, 40}, .833333}, {
+			[]float64{1, 2, 3, 4, 5, 6}, .807692,
+		},
 		{[]float64{5, 0, 5, 1, 1, 0}, .461538}, {[]float64{100, 1, 1, 1, 1, 1}, .183658}, {[]float64{90, 10}, .609756},
 		{[]float64{0, 0}, 1}, {nil, 1}, {[]float64{1e300, 1e300}, 1},
 	} {
@@ -146,7 +149,8 @@ func TestMaxMinProperties(t *testing.T) {
 			}
 			for j, other := range shares {
 				if share < demands[i]-1e-6 && share/weights[i] < other/weights[j]-1e-6 {
-					r.Fatalf("%d gets %g of %g at weight %g, %d has %g at weight %g", i, share, demands[i], weights[i], j, other, weights[j])
+					r.Fatalf("%d gets %g of %g at weight %g, %d has %g at weight %g", i, share, demands[i], weights[i], j, other,
+						weights[j])
 				}
 			}
 		}

@@ -47,7 +47,8 @@ func TestPlacementOfEqualKeys(t *testing.T) {
 			exact := 1 - o.AtMost(c-1)
 			got := reached(w.PlacementTest(size[1], int64(7*c), 1))
 			if !plausible(got, exact) {
-				t.Errorf("%d keys on %d, P(max ≥ %d): %d of %d placements, exact %v", size[0], size[1], c, got, metrics.Placements, exact)
+				t.Errorf("%d keys on %d, P(max ≥ %d): %d of %d placements, exact %v", size[0], size[1], c, got,
+					metrics.Placements, exact)
 			}
 		}
 	}
@@ -62,7 +63,8 @@ func TestPlacementOfWeights(t *testing.T) {
 		w := weights(row.records...)
 		for heaviest, exact := range exactMaximum(row.records, row.n) {
 			if got := reached(w.PlacementTest(row.n, heaviest, 2)); !plausible(got, exact) {
-				t.Errorf("%v on %d, P(max ≥ %d): %d of %d placements, exact %v", row.records, row.n, heaviest, got, metrics.Placements, exact)
+				t.Errorf("%v on %d, P(max ≥ %d): %d of %d placements, exact %v", row.records, row.n, heaviest, got,
+					metrics.Placements, exact)
 			}
 		}
 	}
@@ -250,7 +252,8 @@ func TestPlacementOfTailIgnoresOrder(t *testing.T) {
 	for i := range ascending {
 		ascending[i], descending[i] = int64(i), int64(4*(4999-i))
 	}
-	near(t, "p", weights(descending...).PlacementTest(20, 4*660_000, 1), weights(ascending...).PlacementTest(20, 660_000, 1), 1e-3)
+	near(t, "p", weights(descending...).PlacementTest(20, 4*660_000, 1),
+		weights(ascending...).PlacementTest(20, 660_000, 1), 1e-3)
 }
 
 func TestPlacementUndefined(t *testing.T) {
@@ -277,7 +280,8 @@ func TestSplitKeys(t *testing.T) {
 		w.AddSplit(row.load, row.parts)
 		for heaviest, want := range map[int64]int64{row.heaviest: 1000, row.heaviest + 1: 0} {
 			if reached, ok := w.CountOverloads(12, heaviest, 1000, 7); !ok || reached != want {
-				t.Errorf("%d records in %d parts reach %d in %d placements of 1000, want %d", row.load, row.parts, heaviest, reached, want)
+				t.Errorf("%d records in %d parts reach %d in %d placements of 1000, want %d", row.load, row.parts, heaviest,
+					reached, want)
 			}
 		}
 	}
@@ -304,7 +308,8 @@ func BenchmarkPlacementTest(b *testing.B) {
 			for b.Loop() {
 				w.PlacementTest(size[1], 2*mean, 1)
 			}
-			b.ReportMetric(metrics.Placements*float64(min(size[0], metrics.PlacementKeys))*float64(b.N)/1e6/b.Elapsed().Seconds(), "Mkeys/s")
+			b.ReportMetric(metrics.Placements*float64(min(size[0],
+				metrics.PlacementKeys))*float64(b.N)/1e6/b.Elapsed().Seconds(), "Mkeys/s")
 		})
 	}
 }

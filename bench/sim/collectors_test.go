@@ -155,7 +155,8 @@ func checkLag(t *rapid.T, s *scenario, got *metrics.Lag, step int64) {
 	before := int64(0)
 	for _, sample := range got.Samples() {
 		at := sample.Time
-		if at%step != 0 || at <= before || at-before > step && (before < s.config.Duration-step || last-s.config.Duration < 10_000*step) {
+		if at%step != 0 || at <= before || at-before > step &&
+			(before < s.config.Duration-step || last-s.config.Duration < 10_000*step) {
 			t.Fatalf("sample at %d follows sample at %d; step is %d", at, before, step)
 		}
 		peak, _, _ := lagAt(s.records, s.last.Slots(), before)
@@ -230,7 +231,9 @@ func checkMigrationStats(t *rapid.T, s *scenario, got *metrics.MigrationStats) {
 			want.overtaken++
 		}
 	}
-	have := totals{backlog: got.Backlog(), drained: got.Drained(), during: got.SentWhileDraining(), overtaken: got.Overtaken()}
+	have := totals{
+		backlog: got.Backlog(), drained: got.Drained(), during: got.SentWhileDraining(), overtaken: got.Overtaken(),
+	}
 	if have.blocked, have.longest = got.Blocked(); have != want {
 		t.Fatalf("change at %d: %+v, want %+v", got.At(), have, want)
 	}
@@ -292,7 +295,9 @@ func checkLoads(t *rapid.T, s *scenario, got *metrics.Loads, window int64) {
 		if w.Imbalance < 1 {
 			t.Fatalf("window %+v has an imbalance below 1", w)
 		}
-		want := metrics.Window{Start: w.Start, Records: sum, Heaviest: slices.Max(loads), Slot: slices.Index(loads, slices.Max(loads))}
+		want := metrics.Window{
+			Start: w.Start, Records: sum, Heaviest: slices.Max(loads), Slot: slices.Index(loads, slices.Max(loads)),
+		}
 		want.Imbalance = float64(want.Heaviest) * float64(exist) / float64(sum)
 		if w != want {
 			t.Fatalf("window %+v, want %+v", w, want)

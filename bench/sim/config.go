@@ -133,7 +133,8 @@ func (c *Config) checkLayouts() error {
 	}
 	for i, t := range c.Layout {
 		if t.Partitions < 1 || t.Members < 0 || t.Members > maxMembers {
-			return configErrorf(fmt.Sprintf("Layout[%d]", i), "invalid topic with %d partitions and %d members", t.Partitions, t.Members)
+			return configErrorf(fmt.Sprintf("Layout[%d]", i), "invalid topic with %d partitions and %d members", t.Partitions,
+				t.Members)
 		}
 	}
 	if n := totalMembers(c.Layout, c.Members); n > maxMembers {
@@ -153,10 +154,12 @@ func (c *Config) checkLayouts() error {
 		}
 		for j, t := range g.Layout {
 			if t.Partitions < before[j].Partitions {
-				return configErrorf(field+".Layout", "topic %d shrinks from %d to %d partitions; partitions can only be added", j, before[j].Partitions, t.Partitions)
+				return configErrorf(field+".Layout", "topic %d shrinks from %d to %d partitions; partitions can only be added",
+					j, before[j].Partitions, t.Partitions)
 			}
 			if t.Members != before[j].Members {
-				return configErrorf(field+".Layout", "the member count of topic %d cannot change (%d, was %d)", j, t.Members, before[j].Members)
+				return configErrorf(field+".Layout", "the member count of topic %d cannot change (%d, was %d)", j, t.Members,
+					before[j].Members)
 			}
 		}
 		before, at = g.Layout, g.At
@@ -194,7 +197,8 @@ func (c *Config) checkChanges() error {
 		case s.From < 0 || s.From > maxTime:
 			return configErrorf(field+".From", "%d ns must be from 0 to %d", s.From, int64(maxTime))
 		case s.To == 0 && !s.Rebalance:
-			return configErrorf(field+".To", "member %d never restarts, so its partitions are never read; set an end time or enable rebalance", s.Member)
+			return configErrorf(field+".To",
+				"member %d never restarts, so its partitions are never read; set an end time or enable rebalance", s.Member)
 		case s.To != 0 && s.To <= s.From || s.To > maxTime:
 			return configErrorf(field+".To", "%d ns must be after %d and at most %d", s.To, s.From, int64(maxTime))
 		case s.SessionTimeout < 0 || s.SessionTimeout > maxTime:

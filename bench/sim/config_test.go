@@ -27,7 +27,8 @@ func TestConfigErrors(t *testing.T) {
 		{"Layout[1]: invalid topic with 0 partitions", func(c *Config) { c.Layout = append(c.Layout, partition.Topic{}) }},
 		{"1048577 members in total", func(c *Config) {
 			c.Members = 1
-			c.Layout = append(c.Layout, partition.Topic{Partitions: 1, Members: maxMembers / 2}, partition.Topic{Partitions: 1, Members: maxMembers / 2})
+			c.Layout = append(c.Layout, partition.Topic{Partitions: 1, Members: maxMembers / 2},
+				partition.Topic{Partitions: 1, Members: maxMembers / 2})
 		}},
 		{"Resizes[0].At", func(c *Config) { c.Resizes = []Resize{{At: 0, Layout: c.Layout}} }},
 		{"shrinks from 4 to 3", func(c *Config) { c.Resizes = []Resize{{At: 5, Layout: partition.Layout{{Partitions: 3}}}} }},
@@ -52,14 +53,20 @@ func TestConfigErrors(t *testing.T) {
 		{"require the FromQuantiles distribution", func(c *Config) { c.Service.Quantiles = []Quantile{{1, 1}} }},
 		{"remove the rate", func(c *Config) { c.Service.Distribution = FromQuantiles }},
 		{"Quantiles: at least one", func(c *Config) { c.Service = Service{Distribution: FromQuantiles} }},
-		{"the last share is 0.5", func(c *Config) { c.Service = Service{Distribution: FromQuantiles, Quantiles: []Quantile{{.5, 9}}} }},
+		{
+			"the last share is 0.5", func(c *Config) {
+				c.Service = Service{Distribution: FromQuantiles, Quantiles: []Quantile{{.5, 9}}}
+			},
+		},
 		{"above the previous share, 0.5", func(c *Config) {
 			c.Service = Service{Distribution: FromQuantiles, Quantiles: []Quantile{{.5, 9}, {.5, 10}, {1, 20}}}
 		}},
 		{"Quantiles[1].Time: 8 ns", func(c *Config) {
 			c.Service = Service{Distribution: FromQuantiles, Quantiles: []Quantile{{.5, 9}, {1, 8}}}
 		}},
-		{"at least 1 ns", func(c *Config) { c.Service = Service{Distribution: FromQuantiles, Quantiles: []Quantile{{1, 0}}} }},
+		{
+			"at least 1 ns", func(c *Config) { c.Service = Service{Distribution: FromQuantiles, Quantiles: []Quantile{{1, 0}}} },
+		},
 		{"no consumer is left", func(c *Config) {
 			c.Stops = []Stop{{Member: 0, From: 1, Rebalance: true}, {Member: 1, From: 1, Rebalance: true}}
 		}},
@@ -81,8 +88,9 @@ func TestConfigErrors(t *testing.T) {
 }
 
 func TestTimeOverflow(t *testing.T) {
-	s, err := New(Config{Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: Service{Rate: 1e-4}, Duration: 1000,
-		Speeds: []SpeedChange{{Factor: 1e-6}}})
+	s, err := New(Config{Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: Service{Rate: 1e-4},
+		Duration: 1000,
+		Speeds:   []SpeedChange{{Factor: 1e-6}}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -25,7 +25,8 @@ func TestMigrations(t *testing.T) {
 		t.Run(c.migration.String(), func(t *testing.T) {
 			got, change := &recorder{}, metrics.NewMigrationStats(150)
 			s, err := sim.New(sim.Config{
-				Layout: partition.Layout{{Partitions: 1}}, Members: 2, Threads: sim.PerPartition, Service: sim.Service{Rate: 1e7}, Duration: 1000,
+				Layout: partition.Layout{{Partitions: 1}}, Members: 2, Threads: sim.PerPartition,
+				Service: sim.Service{Rate: 1e7}, Duration: 1000,
 				Resizes: []sim.Resize{{At: 150, Layout: partition.Layout{{Partitions: 2}}, Migration: c.migration}},
 			}, got, change)
 			if err != nil {
@@ -40,7 +41,8 @@ func TestMigrations(t *testing.T) {
 				t.Errorf("done %v, want %v", got.done, c.done)
 			}
 			blocked, longest := change.Blocked()
-			if change.Overtaken() != c.overtaken || blocked != 2 || longest != 249 || change.Drained() != 400 || change.Backlog() != 3 || change.SentWhileDraining() != 3 {
+			if change.Overtaken() != c.overtaken || blocked != 2 || longest != 249 || change.Drained() != 400 ||
+				change.Backlog() != 3 || change.SentWhileDraining() != 3 {
 				t.Errorf("overtaken %d, blocked %d for %d, drained %d, backlog %d, sent while draining %d",
 					change.Overtaken(), blocked, longest, change.Drained(), change.Backlog(), change.SentWhileDraining())
 			}
@@ -64,7 +66,8 @@ func TestMigrationsTakeLonger(t *testing.T) {
 			s.run(t, 5, now)
 			for i, sent := range s.batch.Time {
 				if before != nil && (now.done[i] < before.done[i] || sent < resize.At && now.done[i] != before.done[i]) {
-					t.Fatalf("%v: record %d sent at %d completes at %d; with the previous migration at %d", resize.Migration, i, sent, now.done[i], before.done[i])
+					t.Fatalf("%v: record %d sent at %d completes at %d; with the previous migration at %d", resize.Migration, i,
+						sent, now.done[i], before.done[i])
 				}
 			}
 			before = now
@@ -87,7 +90,8 @@ func TestMigrationsKeepOrder(t *testing.T) {
 			s.slots[i] = (key + 1) % int32(layout[0].Partitions)
 		}
 		for i := range s.config.Resizes {
-			s.config.Resizes[i].Migration = rapid.SampledFrom([]sim.Migration{sim.DrainFirst, sim.NewTopic}).Draw(t, "ordered migration")
+			s.config.Resizes[i].Migration = rapid.SampledFrom([]sim.Migration{sim.DrainFirst, sim.NewTopic}).Draw(t,
+				"ordered migration")
 		}
 		order := metrics.NewOrder(3, s.last.Slots(), nil)
 		s.run(t, 5, order)

@@ -21,8 +21,10 @@ func TestDeterminism(t *testing.T) {
 		one := s.run(t, 1, alone)
 		runtime.GOMAXPROCS(rapid.SampledFrom([]int{2, 8}).Draw(t, "GOMAXPROCS"))
 		other := s.run(t, rapid.IntRange(2, 7).Draw(t, "batch"), metrics.NewOrder(3, s.last.Slots(), nil), withOthers,
-			metrics.NewLatency(0), metrics.NewLag(s.last.Slots(), 100, longest), metrics.NewLoads(s.config.SlotStartTimes(), 100))
-		if !slices.Equal(alone.begun, withOthers.begun) || !slices.Equal(alone.done, withOthers.done) || !slices.Equal(alone.slots, withOthers.slots) {
+			metrics.NewLatency(0), metrics.NewLag(s.last.Slots(), 100, longest),
+			metrics.NewLoads(s.config.SlotStartTimes(), 100))
+		if !slices.Equal(alone.begun, withOthers.begun) || !slices.Equal(alone.done, withOthers.done) ||
+			!slices.Equal(alone.slots, withOthers.slots) {
 			t.Fatalf("times differ: %v and %v", alone.done, withOthers.done)
 		}
 		if !slices.Equal(one.Servers(), other.Servers()) {
@@ -155,7 +157,8 @@ func TestFasterIsNeverLater(t *testing.T) {
 func TestResize(t *testing.T) {
 	got := &recorder{}
 	s, err := sim.New(sim.Config{
-		Layout: partition.Layout{{Partitions: 1}, {Name: "hot", Partitions: 1}}, Members: 3, Service: sim.Service{Rate: 1e7}, Duration: 1000,
+		Layout: partition.Layout{{Partitions: 1}, {Name: "hot", Partitions: 1}}, Members: 3,
+		Service: sim.Service{Rate: 1e7}, Duration: 1000,
 		Resizes: []sim.Resize{{At: 150, Layout: partition.Layout{{Partitions: 2}, {Name: "hot", Partitions: 1}}}},
 	}, got)
 	if err != nil {

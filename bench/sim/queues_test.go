@@ -63,8 +63,10 @@ func TestFairWithOneTenant(t *testing.T) {
 		s := drawSteady(t, 1)
 		want, got := &recorder{}, &recorder{}
 		plain := s.run(t, 5, want)
-		fair := s.runFair(t, rapid.IntRange(1, 7).Draw(t, "batch"), &fairqueue.Options{Quantum: rapid.Int64Range(1, 300).Draw(t, "quantum")}, got)
-		if !slices.Equal(got.begun, want.begun) || !slices.Equal(got.done, want.done) || !slices.Equal(got.slots, want.slots) {
+		fair := s.runFair(t, rapid.IntRange(1, 7).Draw(t, "batch"),
+			&fairqueue.Options{Quantum: rapid.Int64Range(1, 300).Draw(t, "quantum")}, got)
+		if !slices.Equal(got.begun, want.begun) || !slices.Equal(got.done, want.done) ||
+			!slices.Equal(got.slots, want.slots) {
 			t.Fatalf("completion times %v, with FIFO %v", got.done, want.done)
 		}
 		if !slices.Equal(fair.Servers(), plain.Servers()) {
@@ -79,7 +81,9 @@ func TestFairServers(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawSteady(t, 4)
 		s.config.Speeds, s.config.Stops, s.config.Threads = nil, nil, sim.PerPartition
-		fair := fairqueue.Options{Quantum: rapid.Int64Range(1, 300).Draw(t, "quantum"), Weight: func(tenant int32) int64 { return 1 + int64(tenant) }}
+		fair := fairqueue.Options{
+			Quantum: rapid.Int64Range(1, 300).Draw(t, "quantum"), Weight: func(tenant int32) int64 { return 1 + int64(tenant) },
+		}
 		got, again := &recorder{}, &recorder{}
 		s.runFair(t, 1, &fair, got)
 		s.runFair(t, 7, &fair, again)
@@ -100,7 +104,8 @@ func TestFairServers(t *testing.T) {
 				first := arrived[0] // oldest waiting record
 				arrived = slices.DeleteFunc(arrived, func(j int) bool { return j == i })
 				if begun := max(free, s.batch.Time[first]); got.begun[i] != begun || s.batch.Time[i] > begun {
-					t.Fatalf("record %d arrives at %d and starts at %d; server free at %d, oldest arrival %d", i, s.batch.Time[i], got.begun[i], free, s.batch.Time[first])
+					t.Fatalf("record %d arrives at %d and starts at %d; server free at %d, oldest arrival %d", i, s.batch.Time[i],
+						got.begun[i], free, s.batch.Time[first])
 				}
 				tenant := s.batch.Tenant[i]
 				if before, ok := last[tenant]; ok && before > i {
@@ -116,7 +121,8 @@ func TestCollectorsWithFairQueuing(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawSteady(t, 3)
 		n, step := s.last.Slots(), rapid.Int64Range(1, 500).Draw(t, "step")
-		got, order, lag, latency := &recorder{}, metrics.NewOrder(3, n, nil), metrics.NewLag(n, step, s.config.Duration).Unordered(), newLatencies(0)
+		got, order, lag, latency := &recorder{}, metrics.NewOrder(3, n, nil),
+			metrics.NewLag(n, step, s.config.Duration).Unordered(), newLatencies(0)
 		s.runFair(t, rapid.IntRange(1, 7).Draw(t, "batch"), &fairqueue.Options{Quantum: 50}, got, order, lag, latency)
 		for i, r := range s.records {
 			r.begun, r.done = got.begun[i], got.done[i]
@@ -131,12 +137,14 @@ func TestCollectorsWithFairQueuing(t *testing.T) {
 func TestFairInterleavesTenants(t *testing.T) {
 	got := &recorder{}
 	s, err := sim.New(sim.Config{
-		Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: sim.Service{Rate: 1e7}, Duration: 1000, Fair: &fairqueue.Options{Quantum: 100},
+		Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: sim.Service{Rate: 1e7}, Duration: 1000,
+		Fair: &fairqueue.Options{Quantum: 100},
 	}, got)
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.Push(&partition.Batch{Time: []int64{0, 1, 2, 3, 50}, Key: make([]int32, 5), Tenant: []int32{0, 0, 0, 0, 1}}, make([]int32, 5))
+	s.Push(&partition.Batch{Time: []int64{0, 1, 2, 3, 50}, Key: make([]int32, 5), Tenant: []int32{0, 0, 0, 0, 1}},
+		make([]int32, 5))
 	if err := s.Finish(); err != nil {
 		t.Fatal(err)
 	}
@@ -147,7 +155,8 @@ func TestFairInterleavesTenants(t *testing.T) {
 
 func TestFairRejectsResize(t *testing.T) {
 	_, err := sim.New(sim.Config{
-		Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: sim.Service{Rate: 1e7}, Duration: 1000, Fair: &fairqueue.Options{Quantum: 100},
+		Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: sim.Service{Rate: 1e7}, Duration: 1000,
+		Fair:    &fairqueue.Options{Quantum: 100},
 		Resizes: []sim.Resize{{At: 150, Layout: partition.Layout{{Partitions: 2}}}},
 	})
 	if wrong := (*sim.ConfigError)(nil); !errors.As(err, &wrong) || wrong.Field != "Fair" {
@@ -178,13 +187,17 @@ func TestQuota(t *testing.T) {
 	} {
 		got := &recorder{}
 		s, err := sim.New(sim.Config{
-			Layout: partition.Layout{{Partitions: 1}}, Members: 1, Duration: 1000, Fair: row.fair, Quota: quotas(tenancy.Quota{Rate: 1e7, Burst: 1}),
-			Service: sim.Service{Distribution: sim.FromQuantiles, Quantiles: []sim.Quantile{{Share: 0, Time: 10}, {Share: 1, Time: 10}}},
+			Layout: partition.Layout{{Partitions: 1}}, Members: 1, Duration: 1000, Fair: row.fair,
+			Quota: quotas(tenancy.Quota{Rate: 1e7, Burst: 1}),
+			Service: sim.Service{
+				Distribution: sim.FromQuantiles, Quantiles: []sim.Quantile{{Share: 0, Time: 10}, {Share: 1, Time: 10}},
+			},
 		}, got)
 		if err != nil {
 			t.Fatal(err)
 		}
-		s.Push(&partition.Batch{Time: make([]int64, 5), Key: make([]int32, 5), Tenant: []int32{0, 0, 0, 0, 1}}, make([]int32, 5))
+		s.Push(&partition.Batch{Time: make([]int64, 5), Key: make([]int32, 5), Tenant: []int32{0, 0, 0, 0, 1}},
+			make([]int32, 5))
 		if err := s.Finish(); err != nil {
 			t.Fatal(err)
 		}
@@ -208,7 +221,8 @@ func TestUnreachedQuotaHasNoEffect(t *testing.T) {
 			s.config.Quota = quotas(tenancy.Quota{Rate: 1e12, Burst: 1e6})
 			s.runFair(t, 3, nil, got)
 		}
-		if !slices.Equal(got.begun, want.begun) || !slices.Equal(got.done, want.done) || !slices.Equal(got.slots, want.slots) {
+		if !slices.Equal(got.begun, want.begun) || !slices.Equal(got.done, want.done) ||
+			!slices.Equal(got.slots, want.slots) {
 			t.Fatalf("done at %v, without a quota at %v", got.done, want.done)
 		}
 	})
@@ -220,7 +234,9 @@ func TestQuotaProperties(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawSteady(t, 3)
 		s.config.Speeds, s.config.Stops, s.config.Threads = nil, nil, sim.PerPartition
-		quota := tenancy.Quota{Rate: rapid.Int64Range(1e6, 1e8).Draw(t, "rate"), Burst: rapid.Int64Range(1, 5).Draw(t, "burst")}
+		quota := tenancy.Quota{
+			Rate: rapid.Int64Range(1e6, 1e8).Draw(t, "rate"), Burst: rapid.Int64Range(1, 5).Draw(t, "burst"),
+		}
 		s.config.Quota = quotas(quota)
 		fair := fairqueue.Options{Quantum: rapid.Int64Range(1, 300).Draw(t, "quantum")}
 		got, again := &recorder{}, &recorder{}

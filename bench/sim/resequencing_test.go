@@ -42,8 +42,10 @@ func TestResequencingAgainstReference(t *testing.T) {
 			return
 		}
 		c := got.Counts()
-		if c.Waited != order.Held() || c.WaitMax != order.DelayMax() || math.Abs(got.DelayMean()-order.DelayMean()) > 1e-9*order.DelayMean() {
-			t.Fatalf("held %d, max delay %d, mean delay %g; Order has %d, %d, %g", c.Waited, c.WaitMax, got.DelayMean(), order.Held(), order.DelayMax(), order.DelayMean())
+		if c.Waited != order.Held() || c.WaitMax != order.DelayMax() ||
+			math.Abs(got.DelayMean()-order.DelayMean()) > 1e-9*order.DelayMean() {
+			t.Fatalf("held %d, max delay %d, mean delay %g; Order has %d, %d, %g", c.Waited, c.WaitMax, got.DelayMean(),
+				order.Held(), order.DelayMax(), order.DelayMean())
 		}
 		if c.Skipped != 0 || c.Late != 0 || int64(c.HeldMax) < order.ResequencerMax() {
 			t.Fatalf("without limits: %+v; Order's peak per entity is %d", c, order.ResequencerMax())

@@ -28,7 +28,9 @@ func drawScenario(t *rapid.T) *scenario {
 	c.Threads = rapid.SampledFrom([]sim.Threads{sim.PerMember, sim.PerPartition}).Draw(t, "threads")
 	c.Layout = partition.Layout{{Partitions: rapid.IntRange(1, 4).Draw(t, "partitions")}}
 	if rapid.Bool().Draw(t, "second topic") {
-		c.Layout = append(c.Layout, partition.Topic{Name: "hot", Partitions: rapid.IntRange(1, 2).Draw(t, "more"), Members: rapid.IntRange(0, 2).Draw(t, "own members")})
+		c.Layout = append(c.Layout, partition.Topic{
+			Name: "hot", Partitions: rapid.IntRange(1, 2).Draw(t, "more"), Members: rapid.IntRange(0, 2).Draw(t, "own members"),
+		})
 	}
 	members := c.Members
 	for _, topic := range c.Layout[1:] {
@@ -121,7 +123,8 @@ func (s *scenario) serviceTimes() []int64 {
 	works := make([]int64, s.batch.Len())
 	for i := range works {
 		probe := &recorder{}
-		alone, err := sim.New(sim.Config{Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: s.config.Service, Seed: s.config.Seed, Duration: 1 << 40}, probe)
+		alone, err := sim.New(sim.Config{Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: s.config.Service,
+			Seed: s.config.Seed, Duration: 1 << 40}, probe)
 		if err != nil {
 			panic(err)
 		}
@@ -165,7 +168,9 @@ func (s *scenario) drawRecords(t *rapid.T) {
 			s.batch.Bytes = append(s.batch.Bytes, rapid.Int32Range(1, 60).Draw(t, "size"))
 		}
 		topic, p := layout.At(slot)
-		s.records = append(s.records, &record{index: i, time: time, slot: slotOf(s.last, topic, p), entity: s.batch.Entities()[i]})
+		s.records = append(s.records, &record{
+			index: i, time: time, slot: slotOf(s.last, topic, p), entity: s.batch.Entities()[i],
+		})
 	}
 	for i, work := range s.serviceTimes() {
 		s.records[i].work = work

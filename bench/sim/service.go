@@ -95,7 +95,8 @@ func (s Service) checkQuantiles() error {
 		case i > 0 && q.Share <= before.Share:
 			return configErrorf(field+".Share", "%g must be above the previous share, %g", q.Share, before.Share)
 		case q.Time < before.Time || q.Time > 3600*second:
-			return configErrorf(field+".Time", "%d ns must be between the previous time, %d ns, and one hour", q.Time, before.Time)
+			return configErrorf(field+".Time", "%d ns must be between the previous time, %d ns, and one hour", q.Time,
+				before.Time)
 		}
 		before = q
 	}

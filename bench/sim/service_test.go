@@ -61,13 +61,23 @@ func TestServiceTimes(t *testing.T) {
 		bytes   int32
 		cdf     func(x float64) float64
 	}{
-		{"exponential", Service{Rate: 1000, Distribution: Exponential}, 0, func(x float64) float64 { return 1 - math.Exp(-x/1e6) }},
-		{"exponential by bytes", Service{Rate: 1e6, PerByte: true, Distribution: Exponential}, 250, func(x float64) float64 { return 1 - math.Exp(-x/2.5e5) }},
+		{
+			"exponential", Service{Rate: 1000, Distribution: Exponential}, 0,
+			func(x float64) float64 { return 1 - math.Exp(-x/1e6) },
+		},
+		{
+			"exponential by bytes", Service{Rate: 1e6, PerByte: true, Distribution: Exponential}, 250,
+			func(x float64) float64 { return 1 - math.Exp(-x/2.5e5) },
+		},
 		{"quantiles", Service{Distribution: FromQuantiles, Quantiles: quantiles}, 0, piecewise},
-		{"slowest exponential", Service{Rate: 1e-4, Distribution: Exponential}, 0, func(x float64) float64 { return 1 - math.Exp(-x/1e13) }},
-		{"slowest exponential by bytes", Service{Rate: 1000, PerByte: true, Distribution: Exponential}, math.MaxInt32, func(x float64) float64 {
-			return 1 - math.Exp(-x/1e6/math.MaxInt32)
-		}},
+		{
+			"slowest exponential", Service{Rate: 1e-4, Distribution: Exponential}, 0,
+			func(x float64) float64 { return 1 - math.Exp(-x/1e13) },
+		},
+		{"slowest exponential by bytes", Service{Rate: 1000, PerByte: true, Distribution: Exponential}, math.MaxInt32,
+			func(x float64) float64 {
+				return 1 - math.Exp(-x/1e6/math.MaxInt32)
+			}},
 	} {
 		c := newServiceSampler(row.service, 42)
 		b := partition.Batch{Time: make([]int64, n)}
@@ -97,17 +107,20 @@ func TestServiceTimes(t *testing.T) {
 			t.Errorf("%s: the test does not detect a 3%% error", row.name)
 		}
 	}
-	if times := newTestTimes(Service{Rate: 3e6, PerByte: true}, []int32{0, 1, 3, 3000}); !slices.Equal(times, []int64{1, 333, 1000, 1_000_000}) {
+	if times := newTestTimes(Service{Rate: 3e6, PerByte: true}, []int32{0, 1, 3, 3000}); !slices.Equal(times,
+		[]int64{1, 333, 1000, 1_000_000}) {
 		t.Errorf("constant times by bytes: %v", times)
 	}
 	if times := newTestTimes(Service{Rate: 6000}, []int32{0, 9}); !slices.Equal(times, []int64{166_667, 166_667}) {
 		t.Errorf("constant times: %v", times)
 	}
-	if times := newTestTimes(Service{Rate: 1000, PerByte: true}, []int32{math.MaxInt32}); !slices.Equal(times, []int64{math.MaxInt32 * 1_000_000}) {
+	if times := newTestTimes(Service{Rate: 1000, PerByte: true}, []int32{math.MaxInt32}); !slices.Equal(times,
+		[]int64{math.MaxInt32 * 1_000_000}) {
 		t.Errorf("the largest record at the slowest rate: %v", times)
 	}
 	hour := []Quantile{{0.5, 3600 * second}, {1, 3600 * second}}
-	if times := newTestTimes(Service{Distribution: FromQuantiles, Quantiles: hour}, make([]int32, 1000)); slices.Max(times) != 3600*second {
+	if times := newTestTimes(Service{Distribution: FromQuantiles, Quantiles: hour},
+		make([]int32, 1000)); slices.Max(times) != 3600*second {
 		t.Errorf("longest service time is %d ns, want one hour", slices.Max(times))
 	}
 }

@@ -111,7 +111,9 @@ func liveHeap() float64 {
 }
 
 // startEvents sets up a run. push simulates the next batch and returns its length.
-func startEvents(b *testing.B, stream *workload.Stream, router partition.Router, service sim.Service) (push func() int, order *metrics.Order) {
+func startEvents(
+	b *testing.B, stream *workload.Stream, router partition.Router, service sim.Service,
+) (push func() int, order *metrics.Order) {
 	stream, err := stream.From(0)
 	if err != nil {
 		b.Fatal(err)

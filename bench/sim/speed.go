@@ -126,4 +126,5 @@ func schedule(intervals []speedInterval, at int, start, work int64) (begun, done
 	return begun, Unknown, 0, 0, false
 }
 
-var errTimeOverflow = fmt.Errorf("the consumers are too slow: processing would take more than %d years", 2*maxTime/(365*24*3600*second))
+var errTimeOverflow = fmt.Errorf("the consumers are too slow: processing would take more than %d years",
+	2*maxTime/(365*24*3600*second))

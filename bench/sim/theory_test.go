@@ -80,7 +80,8 @@ func runQueue(t *testing.T, service sim.Service, rho float64, records int) laten
 
 func TestMM1(t *testing.T) {
 	for _, row := range []struct{ rho, wait, p99, waitP99 float64 }{
-		{.5, 1, 9.210340, 7.824046}, {.6, 1.5, 11.512925, 10.235861}, {.7, 2.333333, 15.350567, 14.161651}, {.8, 4, 23.025851, 21.910133},
+		{.5, 1, 9.210340, 7.824046}, {.6, 1.5, 11.512925, 10.235861}, {.7, 2.333333, 15.350567, 14.161651},
+		{.8, 4, 23.025851, 21.910133},
 	} {
 		if testing.Short() && row.rho != .5 && row.rho != .8 {
 			continue
@@ -159,7 +160,9 @@ func (r *releaseLatency) Finish()                                             { 
 
 // runParallel spreads one entity randomly over servers. It returns the shares of held and
 // reordered records, and the latency including resequencing.
-func runParallel(t *testing.T, servers int, rate float64, records int) (held, reordered, mean float64, times *metrics.Histogram) {
+func runParallel(
+	t *testing.T, servers int, rate float64, records int,
+) (held, reordered, mean float64, times *metrics.Histogram) {
 	t.Helper()
 	r := &releaseLatency{}
 	var all, heldRecords, late int64
@@ -196,7 +199,9 @@ func TestResequencing(t *testing.T) {
 		rho             float64
 		mean, p99, held float64
 	}{
-		{1, .5, 2, 9.210340, 0}, {2, .5, 2.5, 10.016811, .25}, {4, .5, 3.270833, 11.035694, .53125}, {8, .5, 4.299237, 12.209818, .750977},
+		{1, .5, 2, 9.210340, 0}, {2, .5, 2.5, 10.016811, .25}, {4, .5, 3.270833, 11.035694, .53125}, {
+			8, .5, 4.299237, 12.209818, .750977,
+		},
 		{2, .8, 7, 25.952393, .4}, {4, .8, 9.613333, 29.125969, .688}, {8, .8, 12.629818, 32.439255, .84375},
 	} {
 		if testing.Short() && row.k != 2 {

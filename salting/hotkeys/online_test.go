@@ -68,7 +68,8 @@ func TestIdleKeysBecomeCold(t *testing.T) {
 	f := newRecorder(t, hotkeys.Threshold{Rate: 100, Window: 10 * second, Counters: 10})
 	f.send(1, 0, 10*second, 300)
 	f.send(2, 10*second, 40*second, 10)
-	if n := len(f.transitions); n != 2 || f.transitions[1].Hot || f.transitions[1].Key != 1 || f.transitions[1].At > 20*second {
+	if n := len(f.transitions); n != 2 || f.transitions[1].Hot || f.transitions[1].Key != 1 ||
+		f.transitions[1].At > 20*second {
 		t.Errorf("transitions %+v, want key 1 to cool by 20 s", f.transitions)
 	}
 	// The first few records must not be mistaken for a high rate.
@@ -82,7 +83,9 @@ func TestIdleKeysBecomeCold(t *testing.T) {
 // A key must keep its state while its rate stays between the two thresholds.
 func TestHysteresisNeverFlaps(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		h := hotkeys.Threshold{Rate: 100, Window: 2 * second, Counters: 4, CoolRatio: rapid.SampledFrom([]float64{0, .5, .8}).Draw(t, "cool")}
+		h := hotkeys.Threshold{
+			Rate: 100, Window: 2 * second, Counters: 4, CoolRatio: rapid.SampledFrom([]float64{0, .5, .8}).Draw(t, "cool"),
+		}
 		cool := h.CoolRatio
 		if cool == 0 {
 			cool = .8
@@ -159,7 +162,8 @@ func TestDetectorsMissNoHeavyKey(t *testing.T) {
 				t.Fatalf("record %d: key %d with %d records is hot at a limit of %v", i, k, truth[k], limit)
 			}
 			if limit >= 10 && !hot[k] && float64(truth[k]) > limit+float64((i+1)/counters) {
-				t.Fatalf("record %d: key %d with %d records is not hot at a limit of %v and an error of %d", i, k, truth[k], limit, (i+1)/counters)
+				t.Fatalf("record %d: key %d with %d records is not hot at a limit of %v and an error of %d", i, k, truth[k],
+					limit, (i+1)/counters)
 			}
 		}
 	})

@@ -12,7 +12,8 @@ import (
 // must list all frequent keys.
 func TestSliding(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		counters, window := rapid.IntRange(1, 8).Draw(t, "counters"), rapid.SampledFrom([]int64{0, 2, 10, 41}).Draw(t, "window")
+		counters, window := rapid.IntRange(1, 8).Draw(t, "counters"),
+			rapid.SampledFrom([]int64{0, 2, 10, 41}).Draw(t, "window")
 		s, err := hotkeys.NewSliding(counters, window)
 		if err != nil {
 			t.Fatal(err)

@@ -48,11 +48,26 @@ func TestSourcesOfKnownRates(t *testing.T) {
 		starts []int64
 		keys   [][]int32
 	}{
-		{"top 2", source(hotkeys.Top(vip, 2)), []int64{0, 100, 200, 250, 300, 400}, [][]int32{{0, 2}, {0, 1}, {0, 4}, {1, 4}, {0, 4}, {0, 2}}},
+		{
+			"top 2", source(hotkeys.Top(vip, 2)), []int64{0, 100, 200, 250, 300, 400}, [][]int32{
+				{0, 2}, {0, 1}, {0, 4}, {1, 4}, {0, 4}, {0, 2},
+			},
+		},
 		{"top 9", source(hotkeys.Top(vip, 9)), []int64{0, 200, 400}, [][]int32{{0, 1, 2, 3}, {0, 1, 2, 3, 4}, {0, 1, 2, 3}}},
-		{"above 30/s", source(hotkeys.AboveRate(vip, 30)), []int64{0, 100, 200, 350, 400}, [][]int32{{0}, {0, 1}, {0, 1, 4}, {0, 4}, {0}}},
-		{"above 0/s", source(hotkeys.AboveRate(vip, 0)), []int64{0, 200, 400}, [][]int32{{0, 1, 2, 3}, {0, 1, 2, 3, 4}, {0, 1, 2, 3}}},
-		{"above 28%", source(hotkeys.AboveShare(vip, .28)), []int64{0, 100, 200, 250, 300, 350, 400}, [][]int32{{0, 2}, {0}, {4}, {1}, {4}, {0, 4}, {0, 2}}},
+		{
+			"above 30/s", source(hotkeys.AboveRate(vip, 30)), []int64{0, 100, 200, 350, 400}, [][]int32{
+				{0}, {0, 1}, {0, 1, 4}, {0, 4}, {0},
+			},
+		},
+		{
+			"above 0/s", source(hotkeys.AboveRate(vip, 0)), []int64{0, 200, 400}, [][]int32{
+				{0, 1, 2, 3}, {0, 1, 2, 3, 4}, {0, 1, 2, 3},
+			},
+		},
+		{
+			"above 28%", source(hotkeys.AboveShare(vip, .28)), []int64{0, 100, 200, 250, 300, 350, 400},
+			[][]int32{{0, 2}, {0}, {4}, {1}, {4}, {0, 4}, {0, 2}},
+		},
 		{"list", hotkeys.List(4, 2, 4), []int64{0}, [][]int32{{2, 4}}},
 		{"empty list", hotkeys.List(), []int64{0}, [][]int32{{}}},
 	} {
@@ -86,7 +101,8 @@ func TestSourcesAgreeWithRankingAllKeys(t *testing.T) {
 		for range rapid.IntRange(0, 6).Draw(t, "windows") {
 			from := rapid.Int64Range(0, 30).Draw(t, "from")
 			r.Windows = append(r.Windows, hotkeys.Window{
-				Key: rapid.Int32Range(0, int32(n-1)).Draw(t, "key"), From: from, To: from + rapid.Int64Range(1, 30).Draw(t, "length"),
+				Key: rapid.Int32Range(0, int32(n-1)).Draw(t, "key"), From: from,
+				To:   from + rapid.Int64Range(1, 30).Draw(t, "length"),
 				Rate: float64(rapid.IntRange(0, 5).Draw(t, "more")),
 			})
 		}
@@ -115,7 +131,8 @@ func TestSourcesAgreeWithRankingAllKeys(t *testing.T) {
 			}
 			return rates, total
 		}
-		top, share, rate := rapid.IntRange(1, 14).Draw(t, "top"), rapid.SampledFrom([]float64{0, .1, .25, .5}).Draw(t, "share"), float64(rapid.IntRange(0, 9).Draw(t, "above"))
+		top, share, rate := rapid.IntRange(1, 14).Draw(t, "top"),
+			rapid.SampledFrom([]float64{0, .1, .25, .5}).Draw(t, "share"), float64(rapid.IntRange(0, 9).Draw(t, "above"))
 		for name, kind := range map[string]struct {
 			source func() (hotkeys.Source, error)
 			want   func(rates []float64, total float64) []int32
@@ -132,12 +149,14 @@ func TestSourcesAgreeWithRankingAllKeys(t *testing.T) {
 				slices.Sort(keys)
 				return keys
 			}},
-			"share": {func() (hotkeys.Source, error) { return hotkeys.AboveShare(r, share) }, func(rates []float64, total float64) []int32 {
-				return above(rates, share*total)
-			}},
-			"rate": {func() (hotkeys.Source, error) { return hotkeys.AboveRate(r, rate) }, func(rates []float64, _ float64) []int32 {
-				return above(rates, rate)
-			}},
+			"share": {func() (hotkeys.Source, error) { return hotkeys.AboveShare(r, share) },
+				func(rates []float64, total float64) []int32 {
+					return above(rates, share*total)
+				}},
+			"rate": {func() (hotkeys.Source, error) { return hotkeys.AboveRate(r, rate) },
+				func(rates []float64, _ float64) []int32 {
+					return above(rates, rate)
+				}},
 		} {
 			s, err := kind.source()
 			if err != nil {
@@ -176,11 +195,13 @@ func above(rates []float64, limit float64) (keys []int32) {
 func TestSourceErrors(t *testing.T) {
 	nan := math.NaN()
 	for want, newSource := range map[string]func() (hotkeys.Source, error){
-		"top 0 keys":                      func() (hotkeys.Source, error) { return hotkeys.Top(vip, 0) },
-		"share 1 must be":                 func() (hotkeys.Source, error) { return hotkeys.AboveShare(vip, 1) },
-		"share NaN must be":               func() (hotkeys.Source, error) { return hotkeys.AboveShare(vip, nan) },
-		"rate -1 must be":                 func() (hotkeys.Source, error) { return hotkeys.AboveRate(vip, -1) },
-		"rate of key 1 is NaN":            func() (hotkeys.Source, error) { return hotkeys.Top(hotkeys.Rates{Base: []float64{1, nan}}, 1) },
+		"top 0 keys":        func() (hotkeys.Source, error) { return hotkeys.Top(vip, 0) },
+		"share 1 must be":   func() (hotkeys.Source, error) { return hotkeys.AboveShare(vip, 1) },
+		"share NaN must be": func() (hotkeys.Source, error) { return hotkeys.AboveShare(vip, nan) },
+		"rate -1 must be":   func() (hotkeys.Source, error) { return hotkeys.AboveRate(vip, -1) },
+		"rate of key 1 is NaN": func() (hotkeys.Source, error) {
+			return hotkeys.Top(hotkeys.Rates{Base: []float64{1, nan}}, 1)
+		},
 		"window 0: key 2 is out of range": windowed(hotkeys.Window{Key: 2, To: 1}),
 		"window 0: from 5 to 5 ns":        windowed(hotkeys.Window{From: 5, To: 5}),
 		"window 0: from -1 to 5 ns":       windowed(hotkeys.Window{From: -1, To: 5}),

@@ -16,7 +16,8 @@ type Limits struct {
 // Check returns an error if a limit is out of range.
 func (l Limits) Check() error {
 	if l.Records < 0 || l.Records > math.MaxInt32 {
-		return fmt.Errorf("resequence: the limit of %d records must be from 1 to %d, or 0 for no limit", l.Records, math.MaxInt32)
+		return fmt.Errorf("resequence: the limit of %d records must be from 1 to %d, or 0 for no limit", l.Records,
+			math.MaxInt32)
 	}
 	if l.Wait < 0 {
 		return fmt.Errorf("resequence: wait %v must be positive, or 0 for no limit", l.Wait)

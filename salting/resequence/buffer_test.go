@@ -19,7 +19,9 @@ type released struct {
 	sequence uint64
 }
 
-func newBuffer(t interface{ Fatal(...any) }, limits resequence.Limits, out *[]released) *resequence.Buffer[string, int] {
+func newBuffer(
+	t interface{ Fatal(...any) }, limits resequence.Limits, out *[]released,
+) *resequence.Buffer[string, int] {
 	b, err := resequence.New(limits, func(now int64, key string, sequence uint64, _ int) {
 		*out = append(*out, released{now, key, sequence})
 	})
@@ -219,7 +221,8 @@ func TestProperties(t *testing.T) {
 			}
 		}
 		c := b.Counts()
-		if c.Added != int64(len(arrivals)) || c.Released != int64(len(out)) || c.Added != c.Released+c.Late+c.Duplicates || b.Held() != 0 {
+		if c.Added != int64(len(arrivals)) || c.Released != int64(len(out)) || c.Added != c.Released+c.Late+c.Duplicates ||
+			b.Held() != 0 {
 			t.Fatalf("counts do not add up: %+v with %d arrivals and %d released", c, len(arrivals), len(out))
 		}
 	})
@@ -239,7 +242,8 @@ func BenchmarkBuffer(b *testing.B) {
 			slices.SortStableFunc(sequence, func(x, y uint64) int { return cmp.Compare(place[x], place[y]) })
 			b.ReportAllocs()
 			n := 0
-			buffer, err := resequence.New(resequence.Limits{Records: 1 << 20, Wait: time.Hour}, func(int64, int32, uint64, struct{}) { n++ })
+			buffer, err := resequence.New(resequence.Limits{Records: 1 << 20, Wait: time.Hour},
+				func(int64, int32, uint64, struct{}) { n++ })
 			if err != nil {
 				b.Fatal(err)
 			}
