@@ -17,8 +17,8 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// changing resizes the topic and the group and switches assignors, all under lag.
-const changing = `
+// changingScenario resizes the topic and the group and switches assignors, all under lag.
+const changingScenario = `
 name: changing
 workload:
   duration: 10s
@@ -37,12 +37,12 @@ migrations: [at-once, drain-first, new-topic]
 
 // Change costs must not depend on the number of workers or the batch size.
 func TestChangesAreDeterministic(t *testing.T) {
-	want := asJSON(t, run(t, read(t, changing), bench.RunOptions{Workers: 1}))
-	if got := asJSON(t, run(t, read(t, changing), bench.RunOptions{Workers: 8})); got != want {
+	want := asJSON(t, run(t, read(t, changingScenario), bench.RunOptions{Workers: 1}))
+	if got := asJSON(t, run(t, read(t, changingScenario), bench.RunOptions{Workers: 8})); got != want {
 		t.Errorf("8 workers: %s", cmp.Diff(want, got))
 	}
 	for _, batch := range []int{1, 20000} {
-		s := read(t, changing)
+		s := read(t, changingScenario)
 		if got := asJSON(t, run(t, s, bench.RunOptions{}.WithBatchSize(batch))); got != want {
 			t.Errorf("batches of %d: %s", batch, cmp.Diff(want, got))
 		}
@@ -57,7 +57,7 @@ func TestMigrationsOfKeys(t *testing.T) {
 		seeds = 3
 	}
 	for seed := range seeds {
-		results := run(t, read(t, strings.Replace(changing, "name: changing",
+		results := run(t, read(t, strings.Replace(changingScenario, "name: changing",
 			fmt.Sprintf("name: changing\nrandomSeed: %d", seed+1), 1)), bench.RunOptions{})
 		once, drained, replaced := results[0], results[1], results[2]
 		for i, want := range []string{"key-hash at-once", "key-hash drain-first", "key-hash new-topic",

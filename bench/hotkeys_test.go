@@ -34,12 +34,12 @@ func TestDetectionScore(t *testing.T) {
 		t.Errorf("%d hot, %d false, %d missed, %d switches, want 3, 2, 1 (key 2), 9",
 			*r.HotKeys, *r.FalseHotKeys, *r.MissedHotKeys, *r.HotSwitches)
 	}
-	if mean, highest, cool := *r.DetectionMeanSeconds, *r.DetectionMaxSeconds, *r.CoolingMeanSeconds; mean != 7.0/3 || highest != 5 || cool != 1 {
-		t.Errorf("delays of %v s on average and %v s at most, cool after %v s, want 7/3, 5, 1", mean, highest, cool)
+	if mean, highest, cooldown := *r.DetectionMeanSeconds, *r.DetectionMaxSeconds, *r.CoolingMeanSeconds; mean != 7.0/3 || highest != 5 || cooldown != 1 {
+		t.Errorf("delays of %v s on average and %v s at most, cool after %v s, want 7/3, 5, 1", mean, highest, cooldown)
 	}
 }
 
-const online = `
+const onlineScenario = `
 name: online
 workload:
   duration: 40s
@@ -57,7 +57,7 @@ changes: [{at: 18s, partitions: 18}]
 // Online detection must find a key at three times the threshold quickly, across a resize and with
 // any batch size.
 func TestOnlineDetection(t *testing.T) {
-	results := run(t, read(t, online), bench.RunOptions{})
+	results := run(t, read(t, onlineScenario), bench.RunOptions{})
 	for _, r := range results[2:] {
 		if *r.HotKeys != 1 || *r.FalseHotKeys != 0 || *r.MissedHotKeys != 0 || *r.HotSwitches != 6 {
 			t.Errorf("%s: %d hot, %d false, %d missed, %d switches, want user-8831 on and off at 3 producers",
@@ -68,8 +68,8 @@ func TestOnlineDetection(t *testing.T) {
 		if mean, highest := *r.DetectionMeanSeconds, *r.DetectionMaxSeconds; mean < 1 || highest > 2.2 || mean > highest {
 			t.Errorf("%s: detected after %v s, %v s at most, want 1 to 2 s", r.Label, mean, highest)
 		}
-		if cool := *r.CoolingMeanSeconds; cool <= 0 || cool > 6 {
-			t.Errorf("%s: cool after %v s, want up to 6 s", r.Label, cool)
+		if cooldown := *r.CoolingMeanSeconds; cooldown <= 0 || cooldown > 6 {
+			t.Errorf("%s: cool after %v s, want up to 6 s", r.Label, cooldown)
 		}
 		if r.KeysReordered == 0 || len(r.WorstKeys) == 0 || r.WorstKeys[0].Name() != "user-8831" {
 			t.Errorf("%s: the hot key was not reordered: %+v", r.Label, r.WorstKeys)
@@ -82,7 +82,7 @@ func TestOnlineDetection(t *testing.T) {
 	if known, found := *results[1].Imbalance, *results[2].Imbalance; found > 1.15*known {
 		t.Errorf("imbalance %v if hot keys are detected, %v if they are known", found, known)
 	}
-	s := read(t, online)
+	s := read(t, onlineScenario)
 	for i, r := range run(t, s, bench.RunOptions{}.WithBatchSize(7)) {
 		if asJSON(t, r) != asJSON(t, results[i]) {
 			t.Errorf("%s: batches of 7 change the result", r.Label)
@@ -90,7 +90,7 @@ func TestOnlineDetection(t *testing.T) {
 	}
 }
 
-func TestDetectionIsChecked(t *testing.T) {
+func TestDetectionValidation(t *testing.T) {
 	for parameters, want := range map[string]string{
 		"top: 3, detect: online":                    "detect: online detection needs a threshold",
 		"above: 300/s, window: 6s":                  "window: applies only to online",
@@ -102,7 +102,7 @@ func TestDetectionIsChecked(t *testing.T) {
 		"above: 300/s, detect: online, windows: 3s": "did you mean window?",
 		"above: 100 %, detect: online":              "no key can exceed 100%",
 	} {
-		text := strings.Replace(online, "above: 300/s, salts: 4, detect: online, window: 6s", parameters, 1)
+		text := strings.Replace(onlineScenario, "above: 300/s, salts: 4, detect: online, window: 6s", parameters, 1)
 		if _, err := scenario.Read(strings.NewReader(text), "t.yaml", scenario.Options{}); err == nil ||
 			!strings.Contains(err.Error(), want) {
 			t.Errorf("%s: error %v, want %q", parameters, err, want)
@@ -112,13 +112,13 @@ func TestDetectionIsChecked(t *testing.T) {
 
 // A permanently isolated key stays in order. A detected key changes partition while it has a
 // backlog, and is reordered.
-func TestSwitchesCostOrder(t *testing.T) {
-	head, _, _ := strings.Cut(online, "strategies")
-	text := strings.Replace(head, "rate: 1200/s", "rate: 700/s",
+func TestSwitchesReorderRecords(t *testing.T) {
+	prefix, _, _ := strings.Cut(onlineScenario, "strategies")
+	text := strings.Replace(prefix, "rate: 1200/s", "rate: 700/s",
 		1) + "strategies: [{isolated: {keys: [user-8831], partitions: 3}}, {isolated: {above: 300/s, partitions: 3, detect: online, window: 6s}}]\n"
 	results := run(t, read(t, text), bench.RunOptions{})
-	if still := results[0]; still.ReorderedRecords != 0 {
-		t.Errorf("%s: %d records are reordered", still.Label, still.ReorderedRecords)
+	if unchanged := results[0]; unchanged.ReorderedRecords != 0 {
+		t.Errorf("%s: %d records are reordered", unchanged.Label, unchanged.ReorderedRecords)
 	}
 	moved := results[1]
 	if moved.KeysReordered != 1 || moved.ReorderedRecords < 100 || moved.ReorderedRecords > 4000 || moved.FanOutMax != 2 {
@@ -129,7 +129,7 @@ func TestSwitchesCostOrder(t *testing.T) {
 
 func TestDetectionTakesBoundedMemory(t *testing.T) {
 	for _, spec := range []string{"{salted: {above: 0.001/s, detect: online}}", "{w-choices: {above: 0.01 %}}"} {
-		s := read(t, strings.Replace(strings.Replace(online, "producers: 3", "producers: 1000000", 1),
+		s := read(t, strings.Replace(strings.Replace(onlineScenario, "producers: 3", "producers: 1000000", 1),
 			"users: {count: 500", "users: {count: 50000", 1),
 			"strategies=["+spec+"]")
 		if _, err := bench.Run(t.Context(), s, bench.RunOptions{}); err == nil ||

@@ -137,10 +137,10 @@ func (t *trial) setLagEpisodes(r *Result) {
 		second *= float64(r.Records) / max(float64(r.Bytes), 1)
 	}
 	r.LagAbove = max(minLagThreshold, int64(second+0.5))
-	spells := t.lag.Episodes(r.LagAbove)
-	r.LagEpisodes, r.LagTotalSeconds, r.LagLongestSeconds = spells.Count, seconds(spells.Total), seconds(spells.Longest)
-	if spells.Count > 0 {
-		r.LagFromSeconds, r.LagUntilSeconds = finite(seconds(spells.From)), finite(seconds(spells.Until))
+	episodes := t.lag.Episodes(r.LagAbove)
+	r.LagEpisodes, r.LagTotalSeconds, r.LagLongestSeconds = episodes.Count, seconds(episodes.Total), seconds(episodes.Longest)
+	if episodes.Count > 0 {
+		r.LagFromSeconds, r.LagUntilSeconds = finite(seconds(episodes.From)), finite(seconds(episodes.Until))
 	}
 }
 
@@ -257,8 +257,8 @@ func maxOptional[T int | float64](a *T, b T) *T {
 
 func setResequencer(r *Result, m *metrics.Resequencing) {
 	counts := m.Counts()
-	givenUp := int(counts.Skipped)
-	r.LimitedLateShare, r.LimitedGivenUp, r.LimitedHeldMax = finite(m.LateShare()), &givenUp, &counts.HeldMax
+	skipped := int(counts.Skipped)
+	r.LimitedLateShare, r.LimitedGivenUp, r.LimitedHeldMax = finite(m.LateShare()), &skipped, &counts.HeldMax
 	r.LimitedMeanSeconds, r.LimitedMaxSeconds = finite(seconds(m.DelayMean())), finite(seconds(counts.WaitMax))
 }
 

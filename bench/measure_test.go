@@ -23,7 +23,7 @@ assert: ["loadMax <= 1"]
 `
 
 // Each consumer receives 30 s of work. Its capacity is the sum of speed × time.
-func TestLoadCountsSlowTimes(t *testing.T) {
+func TestLoadIncludesSlowdowns(t *testing.T) {
 	for change, want := range map[string]float64{
 		"":                                0.5,
 		"{at: 1s, member: 1, speed: 0.2}": 30 / (1 + 59*0.2),
@@ -75,7 +75,7 @@ changes: [{at: 10s, partitions: 8}]
 }
 
 // The lag series must cover both the run and a drain that takes far longer.
-func TestSeriesReachesTheDrain(t *testing.T) {
+func TestSeriesCoversDrain(t *testing.T) {
 	for speed, drained := range map[string]float64{"0.02": 500, "0.00001": 1e6} {
 		r := run(t, read(t, `
 name: drains
@@ -161,7 +161,7 @@ strategies: [key-hash, {salted: {keys: [user-8831], salts: 12}}, two-choices]
 }
 
 // With one partition, the top key's count follows directly from the Zipf weights.
-func TestTopKeyOfTheHeaviest(t *testing.T) {
+func TestTopKeyOfBusiestPartition(t *testing.T) {
 	r := run(t, read(t, `
 name: one
 workload: {duration: 10s, rate: 1000/s, arrivals: constant, users: {count: 3, distribution: "zipf:1"}}
@@ -243,8 +243,8 @@ assert: ["lag <= 10"]`)
 	}
 }
 
-// warns reports whether a warning of r contains text.
-func warns(r *bench.Result, text string) bool {
+// hasWarning reports whether a warning of r contains text.
+func hasWarning(r *bench.Result, text string) bool {
 	return strings.Contains(strings.Join(r.Warnings, "\n"), text)
 }
 
@@ -259,8 +259,8 @@ func botBurst(ms int) (variants []string) {
 	return variants
 }
 
-// steady loads four consumers to 50%.
-const steady = `
+// steadyScenario loads four consumers to 50%.
+const steadyScenario = `
 name: steady
 workload: {duration: 60s, rate: 2000/s, users: {count: 1000}, sizes: {fixed: 1kB}}
 topic: {partitions: [4]}
@@ -277,14 +277,14 @@ func TestPeakUtilisation(t *testing.T) {
 		scenario *scenario.Scenario
 		want     float64
 	}{
-		"steady": {read(t, steady), 0.5},
-		"noisy": {read(t, steady, "workload.duration=2h", "workload.rate=9/s", "topic.partitions=[1]",
+		"steady": {read(t, steadyScenario), 0.5},
+		"noisy": {read(t, steadyScenario, "workload.duration=2h", "workload.rate=9/s", "topic.partitions=[1]",
 			"consumers.service.rate=10/s"), 0.9},
-		"bursts":      {read(t, steady, bursts), 2.5},
-		"bytes":       {read(t, steady, bursts, "consumers.service.rate=1MB/s"), 2.5},
-		"diurnal":     {read(t, steady, "workload.arrivals={diurnal: {amplitude: 0.8, day: 1m}}"), 0.9},
-		"slow member": {read(t, steady, slowed), 2},
-		"slow thread": {read(t, steady, slowed, "consumers.threads=per-partition"), 2},
+		"bursts":      {read(t, steadyScenario, bursts), 2.5},
+		"bytes":       {read(t, steadyScenario, bursts, "consumers.service.rate=1MB/s"), 2.5},
+		"diurnal":     {read(t, steadyScenario, "workload.arrivals={diurnal: {amplitude: 0.8, day: 1m}}"), 0.9},
+		"slow member": {read(t, steadyScenario, slowed), 2},
+		"slow thread": {read(t, steadyScenario, slowed, "consumers.threads=per-partition"), 2},
 		"trace": {replay(t, 1800, botBurst, "consumers: {service: {rate: 20/s}}\nassert: [busiest <= 1]"),
 			(40 + 20.0/6) / 20},
 	} {
@@ -294,7 +294,7 @@ func TestPeakUtilisation(t *testing.T) {
 			t.Errorf("%s: peak utilisation %.3f, want %.3f", name, r.UtilisationMax, c.want)
 		}
 		violations := bench.Violations(c.scenario, results)
-		if over := c.want > 1; warns(r, "overloaded") != over || len(violations) > 0 != over {
+		if over := c.want > 1; hasWarning(r, "overloaded") != over || len(violations) > 0 != over {
 			t.Errorf("%s: warnings %q, violations %v", name, r.Warnings, violations)
 		}
 	}
@@ -313,21 +313,21 @@ func TestHotKeysPerWindow(t *testing.T) {
 			return variants
 		}
 	}
-	either := func(is bool, yes, no float64) float64 {
+	ifElse := func(is bool, yes, no float64) float64 {
 		if is {
 			return yes
 		}
 		return no
 	}
 	noise := poisson(func(_, _ int) float64 { return 8 })
-	small := poisson(func(key, s int) float64 { return either(key == 0 && s/60 == 4, 13, 8) })
-	periodic := poisson(func(key, s int) float64 { return either(key == 0 && s%20 < 2, 40, 1) })
-	together := poisson(func(_, s int) float64 { return either(s/60 == 4, 30, 1) })
+	small := poisson(func(key, s int) float64 { return ifElse(key == 0 && s/60 == 4, 13, 8) })
+	periodic := poisson(func(key, s int) float64 { return ifElse(key == 0 && s%20 < 2, 40, 1) })
+	globalBurst := poisson(func(_, s int) float64 { return ifElse(s/60 == 4, 30, 1) })
 	trace := func(send func(int) []string, above string) *scenario.Scenario {
 		return replay(t, 600, send, "consumers: {service: {rate: 20/s}}\nstrategies: [salted: {above: "+above+"}]")
 	}
 	synthetic := func(set ...string) *scenario.Scenario { // 20/s per key
-		return read(t, steady, append(set, "workload.rate=200/s", "workload.users.count=10",
+		return read(t, steadyScenario, append(set, "workload.rate=200/s", "workload.users.count=10",
 			"strategies=[salted: {above: 30/s}]")...)
 	}
 	for name, c := range map[string]struct {
@@ -341,8 +341,8 @@ func TestHotKeysPerWindow(t *testing.T) {
 		"noise by share":         {trace(noise, "12%"), 0},
 		"small rise":             {trace(small, "10/s"), 1},
 		"periodic":               {trace(periodic, "10/s"), 1},
-		"all keys by rate":       {trace(together, "10/s"), 10},
-		"all keys by share":      {trace(together, "15%"), 0},
+		"all keys by rate":       {trace(globalBurst, "10/s"), 10},
+		"all keys by share":      {trace(globalBurst, "15%"), 0},
 		"poisson":                {synthetic(), 0},
 		"bursts":                 {synthetic(bursts), 10},
 		"bursts within a second": {synthetic("workload.arrivals={bursts: {onShare: 0.2, period: 10ms}}"), 0},
@@ -394,8 +394,8 @@ func TestNoEffectWarning(t *testing.T) {
 		if c.set != "" {
 			set = append(set, c.set)
 		}
-		r := run(t, read(t, steady, set...), bench.RunOptions{SkipVictims: true})[0]
-		if warns(r, "no effect") != (c.want != "") || !warns(r, c.want) {
+		r := run(t, read(t, steadyScenario, set...), bench.RunOptions{SkipVictims: true})[0]
+		if hasWarning(r, "no effect") != (c.want != "") || !hasWarning(r, c.want) {
 			t.Errorf("%s %s: warnings %q, want %q", c.strategy, c.set, r.Warnings, c.want)
 		}
 	}
@@ -429,19 +429,19 @@ func TestResequencerLimits(t *testing.T) {
 	if r := runResequencer(t, ""); r.LimitedLateShare != nil || r.LimitedHeldMax != nil {
 		t.Error("got resequencer metrics without a resequencer")
 	}
-	ample := runResequencer(t, ", resequencer: {records: 1000000, wait: 1h}")
-	if *ample.LimitedLateShare != 0 || *ample.LimitedGivenUp != 0 ||
-		*ample.LimitedMaxSeconds != ample.ResequencerMaxSeconds ||
-		math.Abs(*ample.LimitedMeanSeconds-ample.ResequencerMeanSeconds) > 1e-9 ||
-		int64(*ample.LimitedHeldMax) < ample.ResequencerMax || ample.ReorderedRecords == 0 {
+	highLimits := runResequencer(t, ", resequencer: {records: 1000000, wait: 1h}")
+	if *highLimits.LimitedLateShare != 0 || *highLimits.LimitedGivenUp != 0 ||
+		*highLimits.LimitedMaxSeconds != highLimits.ResequencerMaxSeconds ||
+		math.Abs(*highLimits.LimitedMeanSeconds-highLimits.ResequencerMeanSeconds) > 1e-9 ||
+		int64(*highLimits.LimitedHeldMax) < highLimits.ResequencerMax || highLimits.ReorderedRecords == 0 {
 		t.Errorf("with ample limits: late %v, given up %d, waits %v and %v, %d held; without %v, %v, %d",
-			*ample.LimitedLateShare, *ample.LimitedGivenUp, *ample.LimitedMeanSeconds, *ample.LimitedMaxSeconds,
-			*ample.LimitedHeldMax,
-			ample.ResequencerMeanSeconds, ample.ResequencerMaxSeconds, ample.ResequencerMax)
+			*highLimits.LimitedLateShare, *highLimits.LimitedGivenUp, *highLimits.LimitedMeanSeconds, *highLimits.LimitedMaxSeconds,
+			*highLimits.LimitedHeldMax,
+			highLimits.ResequencerMeanSeconds, highLimits.ResequencerMaxSeconds, highLimits.ResequencerMax)
 	}
 	short := runResequencer(t, ", resequencer: {wait: 2ms}")
 	if *short.LimitedMaxSeconds > 0.002 || *short.LimitedLateShare <= 0 ||
-		*short.LimitedMeanSeconds >= *ample.LimitedMeanSeconds {
+		*short.LimitedMeanSeconds >= *highLimits.LimitedMeanSeconds {
 		t.Errorf("with 2 ms: late %v, waits %v and %v",
 			*short.LimitedLateShare, *short.LimitedMeanSeconds, *short.LimitedMaxSeconds)
 	}

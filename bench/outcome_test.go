@@ -16,7 +16,7 @@ import (
 
 // The scenario saved in a result must reproduce that result, even with dollar signs and without
 // the original variables.
-func TestOutcomeRunsAgain(t *testing.T) {
+func TestOutcomeIsReproducible(t *testing.T) {
 	const text = `
 name: costs $$5
 question: "$QUESTION"
@@ -119,12 +119,12 @@ func TestParetoProperties(t *testing.T) {
 			return *a.Imbalance <= *b.Imbalance && a.ReorderedShare <= b.ReorderedShare && a.FanOutMean <= b.FanOutMean
 		}
 		for i, r := range results {
-			beaten := false
+			dominated := false
 			for _, o := range results {
-				beaten = beaten || o.ParetoOptimal && noWorse(o, r) && !noWorse(r, o)
+				dominated = dominated || o.ParetoOptimal && noWorse(o, r) && !noWorse(r, o)
 			}
-			if beaten == r.ParetoOptimal {
-				t.Fatalf("result %d: optimal %v, beaten by an optimal one %v", i, r.ParetoOptimal, beaten)
+			if dominated == r.ParetoOptimal {
+				t.Fatalf("result %d: optimal %v, beaten by an optimal one %v", i, r.ParetoOptimal, dominated)
 			}
 		}
 	})

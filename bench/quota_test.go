@@ -31,7 +31,7 @@ var quotas = strings.NewReplacer(
 
 // Every record must be admitted, rejected or held, and tenant counts must add up. An unreached
 // quota has no effect.
-func TestQuotasConserve(t *testing.T) {
+func TestQuotasConserveRecords(t *testing.T) {
 	results := run(t, read(t, quotas), bench.RunOptions{})
 	variants := len(results) / 2 // results per partition count
 	free, unreached := results[0], results[1]
@@ -86,7 +86,7 @@ type spy struct {
 	routers []*spyingRouter
 }
 
-type entered struct {
+type admittedRecord struct {
 	time       int64
 	slice      int64
 	number     int
@@ -107,20 +107,20 @@ func (s *spy) Builder(at strategy.StreamInfo) (partition.Builder, error) {
 
 type spyingRouter struct {
 	partition.Router
-	entered []entered
+	admitted []admittedRecord
 }
 
 func (r *spyingRouter) Route(b *partition.Batch, slots []int32) {
 	for i := range b.Len() {
-		r.entered = append(r.entered,
-			entered{b.Time[i], b.Slice, b.First + i, b.Key[i], b.Tenant[i], b.Bytes[i], b.Source[i]})
+		r.admitted = append(r.admitted,
+			admittedRecord{b.Time[i], b.Slice, b.First + i, b.Key[i], b.Tenant[i], b.Bytes[i], b.Source[i]})
 	}
 	r.Router.Route(b, slots)
 }
 
 // Admitted records must be unchanged and in time order, and must conform to an independent token
 // bucket.
-func TestQuotaHolds(t *testing.T) {
+func TestQuotaIsEnforced(t *testing.T) {
 	const form = `
 name: quota
 workload: {duration: 3s, rate: 900/s, users: {count: 40}, tenants: {count: 4, distribution: "zipf:1"}, producers: 2, sizes: {uniform: {min: 1B, max: 90B}}}
@@ -147,33 +147,33 @@ consumers: {service: {rate: 1000/s}}
 		if _, err := bench.Run(t.Context(), s, bench.RunOptions{Workers: 1, SkipVictims: true}); err != nil {
 			t.Fatal(err)
 		}
-		sent := map[entered]int64{} // send time of each record
+		sent := map[admittedRecord]int64{} // send time of each record
 		for _, router := range all.routers {
-			for _, r := range router.entered {
+			for _, r := range router.admitted {
 				time := r.time
 				r.time = 0
 				sent[r] = time
 			}
 		}
 		for _, router := range some.routers {
-			checkEntered(t, router.entered, sent, quota, inBytes, over == "reject")
+			checkAdmitted(t, router.admitted, sent, quota, inBytes, over == "reject")
 		}
 	})
 }
 
-// checkEntered compares admitted records with their send times and the quota.
-func checkEntered(t *rapid.T, all []entered, sent map[entered]int64, quota tenancy.Quota, inBytes, onTime bool) {
-	buckets, met, last := map[int32]*tenancy.Bucket{}, map[entered]bool{}, int64(0)
+// checkAdmitted compares admitted records with their send times and the quota.
+func checkAdmitted(t *rapid.T, all []admittedRecord, sent map[admittedRecord]int64, quota tenancy.Quota, inBytes, onTime bool) {
+	buckets, seen, last := map[int32]*tenancy.Bucket{}, map[admittedRecord]bool{}, int64(0)
 	for _, r := range all {
 		now, units := r.time, int64(1)
 		if inBytes {
 			units = int64(r.bytes)
 		}
 		r.time = 0
-		if at, ok := sent[r]; !ok || met[r] || now < at || now < last || onTime && now != at {
+		if at, ok := sent[r]; !ok || seen[r] || now < at || now < last || onTime && now != at {
 			t.Fatalf("%+v enters at %d after one at %d; it was sent at %d (%v)", r, now, last, at, ok)
 		}
-		met[r], last = true, now
+		seen[r], last = true, now
 		if buckets[r.tenant] == nil {
 			buckets[r.tenant] = tenancy.NewBucket(quota)
 		}
@@ -185,7 +185,7 @@ func checkEntered(t *rapid.T, all []entered, sent map[entered]int64, quota tenan
 
 // A consumer-side quota loses no records. Without fair queuing, it also delays other tenants.
 func TestQuotaAtConsumers(t *testing.T) {
-	text := crowded[:strings.Index(crowded, "  - shared")] + `  - shared
+	text := crowdedScenario[:strings.Index(crowdedScenario, "  - shared")] + `  - shared
   - shared: {fair: true, quota: {rate: 1e9/s, at: consumers}}
   - shared: {fair: true, quota: {rate: 200/s, at: consumers}}
   - shared: {quota: {rate: 200/s, at: consumers}}
@@ -221,7 +221,7 @@ func TestQuotaAtConsumers(t *testing.T) {
 
 // The default window must match Kafka's: 11 samples of 1 s.
 func TestThrottleWindow(t *testing.T) {
-	results := run(t, read(t, crowded[:strings.Index(crowded, "  - shared")]+`  - shared: {quota: {rate: 200/s, over: throttle}}
+	results := run(t, read(t, crowdedScenario[:strings.Index(crowdedScenario, "  - shared")]+`  - shared: {quota: {rate: 200/s, over: throttle}}
   - shared: {quota: {rate: 200/s, over: throttle, window: {samples: 11, sample: 1s}}}
   - shared: {quota: {rate: 200/s, over: throttle, window: {samples: 3, sample: 500ms}}}
 `), bench.RunOptions{SkipVictims: true})
@@ -278,8 +278,8 @@ assert: ["p99 <= 1h", "latencyMaxSeconds <= 1h", "tenantP99MaxSeconds <= 1h"]`, 
 	}
 }
 
-// crowded overloads its consumers. One tenant sends half of the records.
-const crowded = `
+// crowdedScenario overloads its consumers. One tenant sends half of the records.
+const crowdedScenario = `
 name: crowded
 workload: {duration: 10s, rate: 3000/s, users: {count: 500}, tenants: {count: 10, distribution: "hotset:10%,50%"}, sizes: {uniform: {min: 10B, max: 2KiB}}}
 topic: {partitions: [4], client: java}
@@ -292,7 +292,7 @@ strategies:
 
 // With one tenant, fair queuing must be identical to FIFO.
 func TestFairWithOneTenant(t *testing.T) {
-	one := strings.Replace(crowded, `{count: 10, distribution: "hotset:10%,50%"}`, "{count: 1}", 1)
+	one := strings.Replace(crowdedScenario, `{count: 10, distribution: "hotset:10%,50%"}`, "{count: 1}", 1)
 	one = one[:strings.Index(one, "  - dedicated")]
 	for _, text := range []string{one, strings.Replace(one, "rate: 1000/s", "rate: 1MB/s", 1)} {
 		results := run(t, read(t, text), bench.RunOptions{})
@@ -307,14 +307,14 @@ func TestFairWithOneTenant(t *testing.T) {
 // Fair queuing must preserve key order and drain time, and lower the median latency, with any
 // batch size.
 func TestFairness(t *testing.T) {
-	want := run(t, read(t, crowded), bench.RunOptions{Workers: 1})
+	want := run(t, read(t, crowdedScenario), bench.RunOptions{Workers: 1})
 	plain, fair := want[0], want[1]
 	if fair.ReorderedRecords != 0 || fair.Records != plain.Records || fair.DrainSeconds != plain.DrainSeconds ||
 		*fair.LatencyP50Seconds > 0.5**plain.LatencyP50Seconds {
 		t.Errorf("%s\nwithout fair queuing: %s", asJSON(t, fair), asJSON(t, plain))
 	}
 	for _, batch := range []int{1, 20000} {
-		s := read(t, crowded)
+		s := read(t, crowdedScenario)
 		if got := run(t, s, bench.RunOptions{}.WithBatchSize(batch)); asJSON(t, got) != asJSON(t, want) {
 			t.Errorf("batches of %d: %s", batch, cmp.Diff(asJSON(t, want), asJSON(t, got)))
 		}
@@ -323,7 +323,7 @@ func TestFairness(t *testing.T) {
 
 // Fair queuing reorders a key that several tenants share.
 func TestFairOrderOfGroups(t *testing.T) {
-	groups := strings.Replace(crowded, "workload: {", "workload: {key: group, groups: {count: 30}, ", 1)
+	groups := strings.Replace(crowdedScenario, "workload: {", "workload: {key: group, groups: {count: 30}, ", 1)
 	results := run(t, read(t, groups), bench.RunOptions{})
 	if results[0].ReorderedRecords != 0 || results[1].ReorderedRecords == 0 {
 		t.Errorf("%d records reordered without fair queuing, %d with it",

@@ -101,7 +101,7 @@ func TestRunIsDeterministic(t *testing.T) {
 }
 
 // Every record must be counted in exactly one partition and one window.
-func TestRunConserves(t *testing.T) {
+func TestRunConservesRecords(t *testing.T) {
 	for _, r := range run(t, read(t, small), bench.RunOptions{}) {
 		var loads, windows, bytes int64
 		for _, l := range r.Load {
@@ -277,7 +277,7 @@ assert:
 }
 
 // Each median must lie within its interval.
-func TestRunsGiveIntervals(t *testing.T) {
+func TestConfidenceIntervals(t *testing.T) {
 	s := read(t, strings.Replace(small, "[4, 6]", "[4]", 1))
 	one, several := run(t, s, bench.RunOptions{}), run(t, s, bench.RunOptions{Runs: 5})
 	for i, r := range several {

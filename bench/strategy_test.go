@@ -67,7 +67,7 @@ workload: {%s}
 consumers: {service: {rate: 1000/s}}
 strategies: [{salted: {keys: [%s], place: placed}}]
 `
-	for _, row := range []struct{ workload, right, wrong, fix string }{
+	for _, row := range []struct{ workload, valid, invalid, fix string }{
 		{"duration: 2s, rate: 500/s, users: {count: 5}, tenants: {count: 2}, key: tenant", "tenant-1", "user-1",
 			"use a key from the workload, which is keyed by tenant"},
 		{"duration: 2s, rate: 500/s, users: {count: 5}, groups: {count: 2}, key: group", "country-0", "country-2",
@@ -77,22 +77,22 @@ strategies: [{salted: {keys: [%s], place: placed}}]
 		{`replay: {trace: "example:flights", speed: 10000}`, "LAX-LAS", "LAX-LOS", "use a key from the workload"},
 		{`duration: 2s, rate: 500/s, profile: "example:npm"`, "react", "raect", "use a key from the workload"},
 	} {
-		s := read(t, fmt.Sprintf(form, row.workload, row.right))
+		s := read(t, fmt.Sprintf(form, row.workload, row.valid))
 		if r := run(t, s, bench.RunOptions{})[0]; *r.HotKeys != 1 || r.FanOutMax < 2 {
-			t.Errorf("%s: %d hot keys on %d partitions", row.right, *r.HotKeys, r.FanOutMax)
+			t.Errorf("%s: %d hot keys on %d partitions", row.valid, *r.HotKeys, r.FanOutMax)
 		}
-		_, err := scenario.Read(strings.NewReader(fmt.Sprintf(form, row.workload, row.right+", "+row.wrong)), "t.yaml",
+		_, err := scenario.Read(strings.NewReader(fmt.Sprintf(form, row.workload, row.valid+", "+row.invalid)), "t.yaml",
 			scenario.Options{})
 		invalid := (*config.Error)(nil)
 		if !errors.As(err, &invalid) || invalid.Line != 5 || invalid.Field != "strategies[0].salted.keys[1]" ||
 			invalid.Fix != row.fix {
-			t.Errorf("%s: error %v", row.wrong, err)
+			t.Errorf("%s: error %v", row.invalid, err)
 		}
 	}
 }
 
 // Keys must be found by name in a redacted profile, which contains only hashes.
-func TestListedHiddenKeys(t *testing.T) {
+func TestListedRedactedKeys(t *testing.T) {
 	p, _, err := ingest.ReadProfile(strings.NewReader("key,count\nuser-1042,10\nuser-8831,500\n"), "-", ingest.Options{})
 	if err != nil {
 		t.Fatal(err)
@@ -149,14 +149,14 @@ consumers: {service: {rate: 100000/s}}
 		}
 		return -1
 	}
-	if raw, quoted := slot("raw"), slot("json"); raw != placeOf(t, "user-0") || quoted != placeOf(t, `"user-0"`) ||
+	if raw, quoted := slot("raw"), slot("json"); raw != partitionOf(t, "user-0") || quoted != partitionOf(t, `"user-0"`) ||
 		raw == quoted {
-		t.Errorf("on partitions %d and %d, want %d and %d", raw, quoted, placeOf(t, "user-0"), placeOf(t, `"user-0"`))
+		t.Errorf("on partitions %d and %d, want %d and %d", raw, quoted, partitionOf(t, "user-0"), partitionOf(t, `"user-0"`))
 	}
 }
 
-// placeOf returns the Java client's partition for a key, out of twelve.
-func placeOf(t *testing.T, key string) int {
+// partitionOf returns the Java client's partition for a key, out of twelve.
+func partitionOf(t *testing.T, key string) int {
 	t.Helper()
 	client, err := partition.Lookup("java")
 	if err != nil {
@@ -233,7 +233,7 @@ consumers: {service: {rate: 100000/s}}
 
 // An explicit zero must survive in labels and saved scenarios, and must not overwrite the shared default.
 func TestExplicitZeroParameter(t *testing.T) {
-	s := read(t, steady, "strategies=[lag-choices: {delay: 0s}, lag-choices]")
+	s := read(t, steadyScenario, "strategies=[lag-choices: {delay: 0s}, lag-choices]")
 	for i, want := range []string{
 		`lag-choices(delay=0s) {"every":"1s","delay":"0s"}`, `lag-choices {"every":"1s","delay":"1s"}`,
 	} {
@@ -290,7 +290,7 @@ func TestLagChoices(t *testing.T) {
 
 // Strategies that spread frequent keys widely must beat two-choices, at the cost of higher
 // fan-out.
-func TestHeadsInScenarios(t *testing.T) {
+func TestHeadStrategies(t *testing.T) {
 	results := run(t, read(t, `
 name: heads
 workload: {duration: 20s, rate: 10000/s, users: {count: 1000, distribution: "zipf:1.2"}, producers: 2}
@@ -323,8 +323,8 @@ strategies: [key-hash, two-choices, w-choices, {w-choices: {head: known}}, d-cho
 		"head: known, window: 5s": "window: applies only", "above: 0.0001 %": "d-choices.above: ",
 		"above: 100 %": "d-choices.above: ", "head: guessed": "guessed",
 	} {
-		head, _, _ := strings.Cut(slowConsumer, "strategies")
-		text := head + "strategies: [{d-choices: {" + parameters + "}}]\n"
+		prefix, _, _ := strings.Cut(slowConsumer, "strategies")
+		text := prefix + "strategies: [{d-choices: {" + parameters + "}}]\n"
 		if _, err := scenario.Read(strings.NewReader(text), "t.yaml", scenario.Options{}); err == nil ||
 			!strings.Contains(err.Error(), want) {
 			t.Errorf("%s: error %v, want %q", parameters, err, want)

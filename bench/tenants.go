@@ -28,16 +28,16 @@ func (t *trial) setFairness(r *Result) {
 		return
 	}
 	var rates, relative []float64
-	var missed, entitled float64
+	var missed, fairShare float64
 	for _, s := range shares {
 		l := &t.tenants.Loads()[s.tenant]
 		rates = append(rates, float64(l.Records-l.Late))
 		relative = append(relative, s.processed/s.fairShare)
 		missed += max(0, s.fairShare-s.processed)
-		entitled += s.fairShare
+		fairShare += s.fairShare
 	}
 	r.Fairness, r.ThroughputFairness = finite(metrics.Jain(relative)), finite(metrics.Jain(rates))
-	r.MissedShare = finite(missed / entitled)
+	r.MissedShare = finite(missed / fairShare)
 	t.setVictims(r, shares)
 	r.TenantLoads = []TenantLoad{}
 	for _, s := range tenantsToList(shares) {
@@ -68,8 +68,8 @@ func (t *trial) shares() (list []tenantShare) {
 	for _, server := range t.sim.Servers() {
 		capacity += float64(server.Capacity) / t.service.Mean()
 	}
-	for i, entitled := range metrics.MaxMin(demand, weights, capacity) {
-		list[i].fairShare = entitled
+	for i, fairShare := range metrics.MaxMin(demand, weights, capacity) {
+		list[i].fairShare = fairShare
 	}
 	return list
 }
@@ -90,18 +90,18 @@ func (t *trial) setVictims(r *Result, shares []tenantShare) {
 		if slices.ContainsFunc(t.baselines, func(other *trial) bool { return other.spec.excluded == int32(s.tenant) }) {
 			continue
 		}
-		p99, culprit := t.p99(s.tenant), 0
+		p99, noisiestIndex := t.p99(s.tenant), 0
 		if p99 > worst { // Unlike max, this ignores NaN.
 			worst = p99
 		}
 		for j, other := range t.baselines {
 			if slowdown := p99 / other.p99(s.tenant); s.baseline == nil || slowdown > s.slowdown {
-				s.slowdown, s.baseline, culprit = slowdown, other, j
+				s.slowdown, s.baseline, noisiestIndex = slowdown, other, j
 			}
 		}
 		if s.baseline != nil && s.slowdown > r.VictimsAbove {
 			*r.Victims++
-			r.NoisyTenants[culprit].Victims++
+			r.NoisyTenants[noisiestIndex].Victims++
 		}
 	}
 	r.TenantP99MaxSeconds = finite(seconds(worst))

@@ -57,15 +57,15 @@ victims: {of: [tenant-0, tenant-2], above: 1}
 strategies: [key-hash, dedicated: {tenants: [tenant-0, tenant-2], partitions: 1, topics: true, members: 1}]
 `)
 	results := run(t, s, bench.RunOptions{})
-	shared, apart := results[0], results[1]
+	shared, isolated := results[0], results[1]
 	if *shared.Victims != 10 || shared.NoisyTenants[0].Victims+shared.NoisyTenants[1].Victims != 10 ||
 		shared.NoisyTenants[0].Victims < 9 {
 		t.Errorf("%d victims on shared partitions: %+v", *shared.Victims, shared.NoisyTenants)
 	}
-	if *apart.Victims != 0 || apart.VictimsAbove != 1 {
-		t.Errorf("%d victims despite dedicated consumers", *apart.Victims)
+	if *isolated.Victims != 0 || isolated.VictimsAbove != 1 {
+		t.Errorf("%d victims despite dedicated consumers", *isolated.Victims)
 	}
-	for _, l := range apart.TenantLoads {
+	for _, l := range isolated.TenantLoads {
 		if noisy := l.Tenant == "tenant-0" || l.Tenant == "tenant-2"; noisy != (l.BaselineP99Seconds == nil) ||
 			!noisy && *l.BaselineP99Seconds != *l.LatencyP99Seconds {
 			t.Errorf("%s: p99 %v, baseline %v", l.Tenant, l.LatencyP99Seconds, l.BaselineP99Seconds)

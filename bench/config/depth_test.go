@@ -20,12 +20,12 @@ func TestDepth(t *testing.T) {
 		{dashes(maxDepth), false}, {dashes(50_000), true},
 	} {
 		_, err := parseDocuments(strings.NewReader(row.text), "deep.yaml")
-		var wrong *Error
-		if deep := errors.As(err, &wrong) && strings.Contains(wrong.Problem, "nested more than"); deep != row.deep {
+		var configErr *Error
+		if deep := errors.As(err, &configErr) && strings.Contains(configErr.Problem, "nested more than"); deep != row.deep {
 			t.Errorf("%.20s…, %d bytes: %v", row.text, len(row.text), err)
 		}
-		if row.deep && wrong != nil && (wrong.Line == 0 || wrong.Column == 0 || wrong.Fix == "") {
-			t.Errorf("%.20s…: missing position or fix in %v", row.text, wrong)
+		if row.deep && configErr != nil && (configErr.Line == 0 || configErr.Column == 0 || configErr.Fix == "") {
+			t.Errorf("%.20s…: missing position or fix in %v", row.text, configErr)
 		}
 	}
 }

@@ -106,7 +106,7 @@ func TestAssumedClient(t *testing.T) {
 }
 
 // Shrinking fails even if acknowledged. Growth to a multiple always passes.
-func TestShrinkingIsRefused(t *testing.T) {
+func TestShrinkingIsRejected(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		from, to := rapid.IntRange(1, 200).Draw(rt, "from"), rapid.IntRange(1, 200).Draw(rt, "to")
 		text := fmt.Sprintf("{topic: t, client: java, partitions: %d, acknowledged: {from: %d, to: %d, because: ok}}",

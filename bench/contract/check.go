@@ -239,18 +239,18 @@ func (k *checker) compareClients() []ClientResult {
 
 // compare compares another client with the contract's client at n partitions.
 func (k *checker) compare(other *partition.Client, n int) ClientResult {
-	here, there := make([]partition.Placement, k.keys.Len()), make([]partition.Placement, k.keys.Len())
-	partition.NewDigests(k.keys, k.Client.ForEncoding(k.KeyEncoding)).Place(here, n)
-	partition.NewDigests(k.keys, other.ForEncoding(k.KeyEncoding)).Place(there, n)
+	ownPlacements, otherPlacements := make([]partition.Placement, k.keys.Len()), make([]partition.Placement, k.keys.Len())
+	partition.NewDigests(k.keys, k.Client.ForEncoding(k.KeyEncoding)).Place(ownPlacements, n)
+	partition.NewDigests(k.keys, other.ForEncoding(k.KeyEncoding)).Place(otherPlacements, n)
 	r := ClientResult{Client: other.Name}
-	for i := range here {
+	for i := range ownPlacements {
 		switch {
-		case !here[i].Decided() && !there[i].Decided():
+		case !ownPlacements[i].Decided() && !otherPlacements[i].Decided():
 			continue
-		case here[i] == there[i]:
+		case ownPlacements[i] == otherPlacements[i]:
 			r.Matching++
 		case r.First == nil:
-			r.First = &Difference{k.showKey(k.keys.Text(i, k.KeyEncoding)), here[i].String(), there[i].String()}
+			r.First = &Difference{k.showKey(k.keys.Text(i, k.KeyEncoding)), ownPlacements[i].String(), otherPlacements[i].String()}
 		}
 		r.Keys++
 	}

@@ -154,10 +154,10 @@ func TestRoundingNearLimit(t *testing.T) {
 			t.Errorf("limit %s: %s, want %s", limit, got, want)
 		}
 	}
-	const little = "The largest key's share is 0.02%" // not 0.0%
+	const smallShare = "The largest key's share is 0.02%" // not 0.0%
 	if got := result(t, newContract(t, 1, "maxKeyShare: 50 %").Check(numbered(t, 5000), contract.Options{}),
-		"maxKeyShare").Message; !strings.HasPrefix(got, little) {
-		t.Errorf("%s, want %s", got, little)
+		"maxKeyShare").Message; !strings.HasPrefix(got, smallShare) {
+		t.Errorf("%s, want %s", got, smallShare)
 	}
 }
 
@@ -204,8 +204,8 @@ func TestProposals(t *testing.T) {
 	}
 
 	// Without allowedGrowth and allowedClients, every proposal fails.
-	silent := newContract(t, 12, "")
-	v := silent.Check(keys, contract.Options{Partitions: 24, Client: client(t, "franz-go")})
+	noRules := newContract(t, 12, "")
+	v := noRules.Check(keys, contract.Options{Partitions: 24, Client: client(t, "franz-go")})
 	if growth := result(t, v, "allowedGrowth"); growth.Passed ||
 		!strings.HasSuffix(growth.Message, "allows no growth.") || growth.Line != 3 {
 		t.Errorf("undeclared growth: %+v", growth)
@@ -214,7 +214,7 @@ func TestProposals(t *testing.T) {
 		!strings.Contains(clients.Message, "not in allowedClients") || clients.Line != 2 {
 		t.Errorf("undeclared client: %+v", clients)
 	}
-	if v := silent.Check(keys, contract.Options{}); len(v.Rules) != 1 || len(v.Growth) != 0 || len(v.Clients) != 0 {
+	if v := noRules.Check(keys, contract.Options{}); len(v.Rules) != 1 || len(v.Growth) != 0 || len(v.Clients) != 0 {
 		t.Errorf("without limits: %+v", v)
 	}
 }

@@ -79,11 +79,11 @@ type Contract struct {
 	Name          string       `json:"-"` // path of the file
 	Line          int          `json:"-"` // first line of the contract in the file
 
-	lines            map[string]int // line of each field that the file sets
-	others           []*Contract    // see Link
-	manifest         bool           // the file belongs to another tool and cannot acknowledge a change
-	encodingDetected bool           // KeyEncoding comes from a sample, not from the file
-	hiddenPlacement  bool           // the plan file omits its hot keys because it is redacted
+	lines             map[string]int // line of each field that the file sets
+	others            []*Contract    // see Link
+	manifest          bool           // the file belongs to another tool and cannot acknowledge a change
+	encodingDetected  bool           // KeyEncoding comes from a sample, not from the file
+	redactedPlacement bool           // the plan file omits its hot keys because it is redacted
 }
 
 // Link lets contracts refer to each other by topic name. [Parse] links the contracts within one

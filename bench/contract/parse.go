@@ -172,7 +172,7 @@ func extractManifest(d *config.Document, namePath string) error {
 
 // readPlacement reads the custom routing of a plan file, if it has any.
 func (c *Contract) readPlacement(plan *config.Document, text []byte) error {
-	c.hiddenPlacement = plan.At("partitions") == nil
+	c.redactedPlacement = plan.At("partitions") == nil
 	if cmp.Or(plan.At("salted"), plan.At("isolated"), plan.At("twoChoices"), plan.At("tenants")) == nil {
 		return nil
 	}

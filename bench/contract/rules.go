@@ -92,7 +92,7 @@ func (k *checker) maxImbalance() *RuleResult {
 
 // plannedLoads returns the partition loads under a plan file's custom routing, or nil without one.
 func (k *checker) plannedLoads() ([]float64, error) {
-	if k.hiddenPlacement {
+	if k.redactedPlacement {
 		return nil, errors.New("its hot keys are redacted; regenerate it without --redact")
 	}
 	if k.Placement == nil {

@@ -64,8 +64,8 @@ func TestMaxReorderedShare(t *testing.T) {
 		t.Errorf("%s over %d with %d keys, own %v", w.Label, w.Partitions, w.Keys, own.OwnKeys)
 	}
 	// Without a resize, nothing is reordered.
-	still := strings.Replace(growing, "changes: [{at: 10s, partitions: 24}]\n", "", 1)
-	if s := simulated(t, c, still, keys, contract.Options{}); s.Worst.ReorderedShare != 0 {
+	noGrowth := strings.Replace(growing, "changes: [{at: 10s, partitions: 24}]\n", "", 1)
+	if s := simulated(t, c, noGrowth, keys, contract.Options{}); s.Worst.ReorderedShare != 0 {
 		t.Errorf("%v reordered though nothing changes", s.Worst.ReorderedShare)
 	}
 }

@@ -280,13 +280,13 @@ func (c Columns) index(header []string, withTime bool) (columnIndex, *ReadError)
 
 // timeRank returns the rank of the preferred time column in a header.
 func (c Columns) timeRank(header []string) int {
-	least := len(timeNames)
+	lowest := len(timeNames)
 	for _, name := range header {
 		if r, rank := c.role(columnName([]byte(name))); r == timeRole {
-			least = min(least, rank)
+			lowest = min(lowest, rank)
 		}
 	}
-	return least
+	return lowest
 }
 
 // describe lists the used and ignored columns. It warns if the input has no count but an ignored
@@ -389,13 +389,13 @@ func (c Columns) noKeyError(header []string) *ReadError {
 
 // noPairError reports that the key or partition column is missing where both are required.
 func (c Columns) noPairError(header []string) *ReadError {
-	lacks := slices.DeleteFunc([]role{keyRole, partitionRole}, func(r role) bool {
+	missing := slices.DeleteFunc([]role{keyRole, partitionRole}, func(r role) bool {
 		_, ok := c.find(header, r)
 		return ok
 	})
 	return &ReadError{
 		Field: "header", Problem: "no columns named key and partition, the columns are " + quoteList(header, shownColumns),
-		Fix: "choose them, as in " + c.suggest(header, lacks...) + " or pass key,partition without a header",
+		Fix: "choose them, as in " + c.suggest(header, missing...) + " or pass key,partition without a header",
 	}
 }
 

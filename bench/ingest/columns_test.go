@@ -143,7 +143,7 @@ func TestNamedTimes(t *testing.T) {
 	}
 }
 
-func TestNamedColumnsRefused(t *testing.T) {
+func TestNamedColumnsErrors(t *testing.T) {
 	type export struct {
 		ID    string `parquet:"order_id"`
 		Total int64  `parquet:"total"`
@@ -204,7 +204,7 @@ func TestNamedColumnsDetected(t *testing.T) {
 	}
 }
 
-func TestShellWord(t *testing.T) {
+func TestShellQuote(t *testing.T) {
 	for word, want := range map[string]string{
 		"key=order_id": "key=order_id", "count=count(*)": "'count=count(*)'", `key="a, b"`: `'key="a, b"'`, "it's": `'it'\''s'`, "": "''",
 	} {

@@ -323,25 +323,25 @@ func (c *consoleLayout) findKeyByShape(lines []consoleLine) bool {
 		func(l consoleLine) bool { return len(l.fields) > 0 && headerField.Match(l.fields[0]) }) {
 		key = 1
 	}
-	fewest, most := math.MaxInt, 0
+	lowest, highest := math.MaxInt, 0
 	for _, l := range lines {
-		fewest, most = min(fewest, len(l.fields)), max(most, len(l.fields))
+		lowest, highest = min(lowest, len(l.fields)), max(highest, len(l.fields))
 	}
-	if fewest != key+2 {
+	if lowest != key+2 {
 		return false
 	}
 	// Values may contain tabs, but keys do not. Other separators may occur in both.
 	if !bytes.Equal(c.separator, tabByte) {
 		common := len(c.separator) == 1 && bytes.ContainsAny(c.separator, ":-_./, ")
-		if most != fewest || common && !every(lines, consoleLine.endsWithJSON) {
+		if highest != lowest || common && !every(lines, consoleLine.endsWithJSON) {
 			return false
 		}
 		if common && key == 1 && !hasNoHeaders(lines) { // The second field may be another header.
 			return false
 		}
-		c.maxFields = most
+		c.maxFields = highest
 	}
-	c.key, c.minFields = fieldRange{key, key}, fewest
+	c.key, c.minFields = fieldRange{key, key}, lowest
 	return true
 }
 

@@ -43,7 +43,7 @@ func FuzzRead(f *testing.F) {
 		}
 		src := newSource(r, "x", 1+int(size))
 		table, sum, err := read(src, "x", o)
-		if most := 2*max(len(data), sampleSize) + 256; len(src.buf) > most {
+		if highest := 2*max(len(data), sampleSize) + 256; len(src.buf) > highest {
 			t.Errorf("a buffer of %d bytes for an input of %d", len(src.buf), len(data))
 		}
 		if err != nil {
@@ -338,26 +338,26 @@ func fuzzReader(data []byte, byByte bool, size uint8) *source {
 
 func checkBuffer(t *testing.T, src *source, size int) {
 	t.Helper()
-	if most := 2*max(size, sampleSize) + 512; len(src.buf) > most {
+	if highest := 2*max(size, sampleSize) + 512; len(src.buf) > highest {
 		t.Errorf("a buffer of %d bytes for an input of %d", len(src.buf), size)
 	}
 }
 
 func FuzzRows(f *testing.F) {
 	fuzzed := []Format{Uniq, KcatPK, KcatPOKS, "kcat-key:", ConsoleConsumer, NDJSON, KcatJSON, RpkJSON, Auto}
-	for which := range fuzzed {
+	for formatIndex := range fuzzed {
 		for _, seed := range []string{
 			"", "\n", "      2 a b\r\n      1 \n", "3 user-7\n0 \n", "3\t1042\ta\tb\t512\n0\t7\t\t-1", "user-7:{\"amount\":10}\n:x\n",
 			"CreateTime:1\tPartition:3\tOffset:1042\tDelivery:NONE\tNO_HEADERS\tuser-7\tvalue\nPartition:0\tnull\tx\n", rpkOutput,
 			"\xEF\xBB\xBF{\"key\":\"\\ud83d\\ude00\",\"count\":\"3\",\"bytes\":null,\"tenant\":7}{\"key\":null}\n{\"key\":\n{\"key\":1,\"partition\":2}",
 			`{"topic":"t","partition":3,"offset":1042,"ts":1767225600000,"key":"user-7","payload":[{"x":"}"},[]]}`,
 		} {
-			f.Add([]byte(seed), uint8(which), uint8(which*40), uint8(which))
+			f.Add([]byte(seed), uint8(formatIndex), uint8(formatIndex*40), uint8(formatIndex))
 		}
 	}
-	f.Fuzz(func(t *testing.T, data []byte, which, size, skip uint8) {
-		o := Options{Format: fuzzed[int(which)%len(fuzzed)], SkipBad: int(skip % 8)}
-		src := fuzzReader(data, which >= 128, size)
+	f.Fuzz(func(t *testing.T, data []byte, formatIndex, size, skip uint8) {
+		o := Options{Format: fuzzed[int(formatIndex)%len(fuzzed)], SkipBad: int(skip % 8)}
+		src := fuzzReader(data, formatIndex >= 128, size)
 		table, sum, err := read(src, "x", o)
 		if sum.Format == Parquet {
 			return // see FuzzParquet
@@ -369,7 +369,7 @@ func FuzzRows(f *testing.F) {
 			}
 		}
 		// The result must not depend on read sizes.
-		again, sum2, err2 := read(fuzzReader(data, which < 128, 255-size), "x", o)
+		again, sum2, err2 := read(fuzzReader(data, formatIndex < 128, 255-size), "x", o)
 		if (err == nil) != (err2 == nil) || err != nil && err.Error() != err2.Error() {
 			t.Fatalf("errors %v and %v", err, err2)
 		}
@@ -403,20 +403,20 @@ func FuzzRows(f *testing.F) {
 
 func FuzzLoads(f *testing.F) {
 	fuzzed := []Format{GetOffsets, ConsumerGroups, TopicsDescribe, LogDirs, Prometheus, Auto}
-	for which := range fuzzed {
+	for formatIndex := range fuzzed {
 		for _, seed := range []string{"", "orders:0:21\norders:1:\n", groupsOutput, topicsOutput, logDirsOutput, prometheusOutput, `{"partitions":[{"partition":"a-0","size":1},7]}`} {
-			f.Add([]byte(seed), uint8(which), uint8(which*40), uint8(which))
+			f.Add([]byte(seed), uint8(formatIndex), uint8(formatIndex*40), uint8(formatIndex))
 		}
 	}
-	f.Fuzz(func(t *testing.T, data []byte, which, size, skip uint8) {
-		o := Options{Format: fuzzed[int(which)%len(fuzzed)], SkipBad: int(skip % 8)}
-		src := fuzzReader(data, which >= 128, size)
+	f.Fuzz(func(t *testing.T, data []byte, formatIndex, size, skip uint8) {
+		o := Options{Format: fuzzed[int(formatIndex)%len(fuzzed)], SkipBad: int(skip % 8)}
+		src := fuzzReader(data, formatIndex >= 128, size)
 		_, loads, sum, err := readEither(src, "x", o)
 		if sum.Format == Parquet || sum.Keys > 0 {
 			return
 		}
 		checkBuffer(t, src, len(data))
-		_, again, sum2, err2 := readEither(fuzzReader(data, which < 128, 255-size), "x", o)
+		_, again, sum2, err2 := readEither(fuzzReader(data, formatIndex < 128, 255-size), "x", o)
 		if (err == nil) != (err2 == nil) {
 			t.Fatalf("errors %v and %v", err, err2)
 		}

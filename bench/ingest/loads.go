@@ -260,11 +260,11 @@ type loadColumns struct {
 
 func findLoadColumns(t table, names Columns) (c loadColumns, ok bool) {
 	header, names, isData := t.header(names)
-	index := func(r role, otherwise func(string) bool) int {
+	index := func(r role, fallback func(string) bool) int {
 		if name, ok := names.find(header, r); ok && r != unused {
 			return slices.Index(header, name)
 		}
-		return slices.IndexFunc(header, otherwise)
+		return slices.IndexFunc(header, fallback)
 	}
 	called := func(list ...string) func(string) bool {
 		return func(name string) bool { return slices.Contains(list, columnName([]byte(name))) }

@@ -15,11 +15,11 @@ import (
 
 // isUTF16JSON reports whether text starts like JSON in UTF-16, with either byte order.
 func isUTF16JSON(text []byte) bool {
-	const looked = 2 // characters
+	const prefixLen = 2 // characters
 	text = bytes.TrimPrefix(bytes.TrimPrefix(text, []byte(utf16LittleEndian)), []byte(utf16BigEndian))
 	for low := range 2 {
 		var characters []byte
-		for at := 0; at+1 < len(text) && len(characters) < looked; at += 2 {
+		for at := 0; at+1 < len(text) && len(characters) < prefixLen; at += 2 {
 			c, high := text[at+low], text[at+1-low]
 			if high != 0 || c == 0 || c > '~' {
 				break
@@ -28,7 +28,7 @@ func isUTF16JSON(text []byte) bool {
 				characters = append(characters, c)
 			}
 		}
-		if len(characters) == looked && (characters[0] == '{' || characters[0] == '[') {
+		if len(characters) == prefixLen && (characters[0] == '{' || characters[0] == '[') {
 			return true
 		}
 	}

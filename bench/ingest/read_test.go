@@ -402,7 +402,7 @@ func TestSamples(t *testing.T) {
 	}
 }
 
-func TestSamplesRefused(t *testing.T) {
+func TestSamplesErrors(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                     "no key,partition pairs in s.csv",
 		"key,count\na,1\n":     "s.csv:1: header: no columns named key and partition",

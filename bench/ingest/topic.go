@@ -104,10 +104,10 @@ func (t *Topic) useProducer(p *profile.Producer, evidence string, s Settings) {
 
 // assumeProducer handles a custom partitioner, and a sample too small to identify the client.
 func (t *Topic) assumeProducer(s Settings) {
-	least := t.Partitions
-	counts := slices.DeleteFunc(slices.Sorted(slices.Values(s.Partitions)), func(n int) bool { return n < least })
-	if least > 1 || len(counts) == 0 { // With one partition every client fits.
-		counts = append(counts, least)
+	lowest := t.Partitions
+	counts := slices.DeleteFunc(slices.Sorted(slices.Values(s.Partitions)), func(n int) bool { return n < lowest })
+	if lowest > 1 || len(counts) == 0 { // With one partition every client fits.
+		counts = append(counts, lowest)
 	}
 	for _, t.Partitions = range counts {
 		if t.exact = slices.ContainsFunc(t.Clients, t.matches); t.exact {
@@ -187,11 +187,11 @@ func (t *Topic) Notify(name string, note func(string)) {
 }
 
 func (t *Topic) imbalance() string {
-	var sum, most int64
+	var sum, highest int64
 	for _, p := range t.Observed.Totals {
-		sum, most = sum+p.Records, max(most, p.Records)
+		sum, highest = sum+p.Records, max(highest, p.Records)
 	}
-	return "measured imbalance " + units.FormatRatio(float64(most)*float64(t.Partitions)/float64(max(sum, 1)))
+	return "measured imbalance " + units.FormatRatio(float64(highest)*float64(t.Partitions)/float64(max(sum, 1)))
 }
 
 func (t *Topic) warn(format string, args ...any) {

@@ -138,8 +138,8 @@ func inputs(b *testing.B, f func(b *testing.B, in *input)) {
 }
 
 func newInput(b *testing.B, format string, repeated bool) *input {
-	folder := b.TempDir()
-	text, columnar := filepath.Join(folder, "keys.csv"), filepath.Join(folder, "keys.parquet")
+	dir := b.TempDir()
+	text, columnar := filepath.Join(dir, "keys.csv"), filepath.Join(dir, "keys.parquet")
 	in := &input{path: columnar, db: openDatabase(b, 1)}
 	list := records(repeated)
 	switch format {
@@ -231,17 +231,17 @@ func BenchmarkReadRatio(b *testing.B) {
 		for _, threads := range threadCounts() {
 			b.Run(fmt.Sprintf("%dthread", threads), func(b *testing.B) {
 				in.limit(b, threads)
-				var ours, theirs, wall, cpu []float64
+				var keyspreadRuns, duckDBRuns, wall, cpu []float64
 				for b.Loop() {
-					mine, other := in.keyspread(b), in.duckDB(b)
-					wall = append(wall, other.wall.Seconds()/mine.wall.Seconds())
-					cpu = append(cpu, other.cpu.Seconds()/mine.cpu.Seconds())
-					ours, theirs = append(ours, mine.cpu.Seconds()*1e3), append(theirs, other.cpu.Seconds()*1e3)
+					own, other := in.keyspread(b), in.duckDB(b)
+					wall = append(wall, other.wall.Seconds()/own.wall.Seconds())
+					cpu = append(cpu, other.cpu.Seconds()/own.cpu.Seconds())
+					keyspreadRuns, duckDBRuns = append(keyspreadRuns, own.cpu.Seconds()*1e3), append(duckDBRuns, other.cpu.Seconds()*1e3)
 				}
 				b.ReportMetric(0, "ns/op")
 				b.ReportMetric(median(wall), "wall-ratio")
-				b.ReportMetric(median(ours), "keyspread-cpu-ms")
-				b.ReportMetric(median(theirs), "duckdb-cpu-ms")
+				b.ReportMetric(median(keyspreadRuns), "keyspread-cpu-ms")
+				b.ReportMetric(median(duckDBRuns), "duckdb-cpu-ms")
 				if cpuTime() > 0 {
 					b.ReportMetric(median(cpu), "cpu-ratio")
 				}

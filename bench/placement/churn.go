@@ -285,11 +285,11 @@ func (c *Churner) Sweep(largest int, stop func() error) (*ChurnSweep, error) {
 		if err := stop(); err != nil {
 			return nil, err
 		}
-		reach := c.change(m).Forecast(m)
-		c.digests.Place(c.after, reach.Partitions)
+		forecast := c.change(m).Forecast(m)
+		c.digests.Place(c.after, forecast.Partitions)
 		count := SweepPoint{
-			Partitions: reach.Partitions, ExpectedShare: finite(reach.Expected),
-			OptimumShare: reach.Optimum, CleanSplit: reach.CleanSplit,
+			Partitions: forecast.Partitions, ExpectedShare: finite(forecast.Expected),
+			OptimumShare: forecast.Optimum, CleanSplit: forecast.CleanSplit,
 		}
 		r.Keys, r.Records = 0, 0
 		for i, before := range c.before {

@@ -185,8 +185,8 @@ func TestChangeOfMapping(t *testing.T) {
 
 // Spellings that encode to the same bytes must count as one key.
 func TestEquivalentSpellings(t *testing.T) {
-	spelled := table(t, [][]byte{[]byte("7"), []byte("007"), []byte("8"), nil}, []int64{1, 2, 4, 8})
-	got := churner(t, spelled, "java/int64", 3, "java/int64").Churn(7)
+	spellings := table(t, [][]byte{[]byte("7"), []byte("007"), []byte("8"), nil}, []int64{1, 2, 4, 8})
+	got := churner(t, spellings, "java/int64", 3, "java/int64").Churn(7)
 	if got.Keys != 2 || got.Records != 7 || len(got.Undecided) != 1 ||
 		got.Undecided[0] != (placement.UndecidedFlow{From: "sticky", To: "sticky", Keys: 1, Records: 8}) {
 		t.Errorf("%d keys, %d records, undecided %+v", got.Keys, got.Records, got.Undecided)
@@ -196,7 +196,7 @@ func TestEquivalentSpellings(t *testing.T) {
 			t.Errorf("key %q", *k.Key)
 		}
 	}
-	if got := churner(t, spelled, "java", 3, "java/int64").Churn(7); got.Keys != 3 {
+	if got := churner(t, spellings, "java", 3, "java/int64").Churn(7); got.Keys != 3 {
 		t.Errorf("raw to int64: %d keys, want 3 texts", got.Keys)
 	}
 }
@@ -371,7 +371,7 @@ func TestSweep(t *testing.T) {
 }
 
 // Row and column sums of the flow matrix must equal the partition loads before and after.
-func TestChurnConserves(t *testing.T) {
+func TestChurnConservesTotals(t *testing.T) {
 	names := []string{"java", "librdkafka", "sarama", "kafka-go", "spring-hashcode", "kinesis", "cassandra",
 		"redis-cluster", "flink", "unmasked-murmur2"}
 	encodings := []string{"raw", "json", "avro:1", "avro:2"}

@@ -128,13 +128,13 @@ func TestProfileMatchesSource(t *testing.T) {
 		}
 		file := saved(t, p)
 		n := rapid.IntRange(1, 40).Draw(t, "partitions")
-		some := rapid.SliceOfN(rapid.SampledFrom(partition.Clients()), 1, 3).Draw(t, "clients")
-		if got, want := results(t, readKeys(t, file, e), some, e, n, asIs), results(t, readKeys(t, list, e), some, e,
+		subset := rapid.SliceOfN(rapid.SampledFrom(partition.Clients()), 1, 3).Draw(t, "clients")
+		if got, want := results(t, readKeys(t, file, e), subset, e, n, asIs), results(t, readKeys(t, list, e), subset, e,
 			n, asIs); !bytes.Equal(got, want) {
 			t.Fatalf("spread differs:\n%s", cmp.Diff(string(want), string(got)))
 		}
 		texts, profiled := readKeys(t, list, partition.Raw), readKeys(t, file, partition.Raw)
-		if got, want := churns(t, profiled, some[0], e, n, asIs), churns(t, texts, some[0], e, n,
+		if got, want := churns(t, profiled, subset[0], e, n, asIs), churns(t, texts, subset[0], e, n,
 			asIs); !bytes.Equal(got, want) {
 			t.Fatalf("churn differs:\n%s", cmp.Diff(string(want), string(got)))
 		}
@@ -190,18 +190,18 @@ func TestRedactedProfileMatchesSource(t *testing.T) {
 		}
 		keys := readKeys(t, string(text), e)
 		n := rapid.IntRange(1, 40).Draw(t, "partitions")
-		some := []*partition.Client{}
+		subset := []*partition.Client{}
 		for _, c := range partition.Clients() {
 			if keys.CheckClient(c, e) == nil {
-				some = append(some, c)
+				subset = append(subset, c)
 			}
 		}
-		some = rapid.SliceOfN(rapid.SampledFrom(some), 1, 3).Draw(t, "clients")
-		if got, want := results(t, keys, some, e, n, asIs), results(t, readKeys(t, list, e), some, e, n,
+		subset = rapid.SliceOfN(rapid.SampledFrom(subset), 1, 3).Draw(t, "clients")
+		if got, want := results(t, keys, subset, e, n, asIs), results(t, readKeys(t, list, e), subset, e, n,
 			rename); !bytes.Equal(got, want) {
 			t.Fatalf("spread differs:\n%s", cmp.Diff(string(want), string(got)))
 		}
-		if got, want := churns(t, keys, some[0], e, n, asIs), churns(t, readKeys(t, list, partition.Raw), some[0], e,
+		if got, want := churns(t, keys, subset[0], e, n, asIs), churns(t, readKeys(t, list, partition.Raw), subset[0], e,
 			n, rename); !bytes.Equal(got, want) {
 			t.Fatalf("churn differs:\n%s", cmp.Diff(string(want), string(got)))
 		}

@@ -374,8 +374,8 @@ func spreadWarnings(client *partition.Client, undecided []Undecided, n int) []st
 				units.Plural(u.Records, "record"), client.Name, u.Rule))
 		}
 	}
-	if poor := client.CountWarning(n); poor != "" {
-		list = append(list, poor)
+	if warning := client.CountWarning(n); warning != "" {
+		list = append(list, warning)
 	}
 	return list
 }

@@ -111,7 +111,7 @@ func TestSpreadsSweeps(t *testing.T) {
 }
 
 // The lower bound is the largest key's share times the partition count.
-func TestFloor(t *testing.T) {
+func TestLowerBound(t *testing.T) {
 	spreader := placement.NewSpreader(table(t, [][]byte{[]byte("a"), []byte("b"), nil}, []int64{3, 1, 100}),
 		client(t, "java"), partition.Raw)
 	for n, want := range map[int]float64{1: 1, 2: 1.5, 8: 6} { // The null key is excluded.

@@ -53,17 +53,17 @@ func (d *Demand) Check() error {
 		return fmt.Errorf("the consumer rate of %g %s/s must be from %g to %g", d.ConsumerRate, d.By, lower, upper)
 	}
 	for _, f := range []struct {
-		name  string
-		value float64
-		least float64
+		name    string
+		value   float64
+		minimum float64
 	}{
 		{"rate", d.Rate, 1e-6}, {"partition rate", d.PartitionRate, 0},
 		{"growth", d.GrowthPerYear, -0.999}, {"horizon", d.HorizonYears, 0}, {"outage", d.OutageSeconds, 0},
 		{"drain time", d.DrainSeconds, 0},
 		{"latency", d.LatencyP99Seconds, 0}, {"retention", d.RetentionSeconds, 0}, {"record size", d.RecordBytes, 0},
 	} {
-		if !(f.value >= f.least) || math.IsInf(f.value, 0) {
-			return fmt.Errorf("%s %g must be finite and at least %g", f.name, f.value, f.least)
+		if !(f.value >= f.minimum) || math.IsInf(f.value, 0) {
+			return fmt.Errorf("%s %g must be finite and at least %g", f.name, f.value, f.minimum)
 		}
 	}
 	switch {

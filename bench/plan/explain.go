@@ -134,12 +134,12 @@ func (a *planner) explainPreference(plans []*Proposal) {
 		if !best.Feasible || !p.Feasible || p.Strategy != best.Strategy || p.Partitions >= best.Partitions {
 			continue
 		}
-		why := fmt.Sprintf("%d partitions fit today's keys, but have a %s risk of overload if the keys change.",
+		reason := fmt.Sprintf("%d partitions fit today's keys, but have a %s risk of overload if the keys change.",
 			p.Partitions, units.FormatPercent(1-p.SimilarKeys))
 		if !a.demand.isDivisible(p.Partitions) {
-			why += " They also divide unevenly among consumers."
+			reason += " They also divide unevenly among consumers."
 		}
-		best.Because = slices.Insert(best.Because, 2, why)
+		best.Because = slices.Insert(best.Because, 2, reason)
 	}
 }
 

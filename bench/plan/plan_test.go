@@ -138,9 +138,9 @@ func TestHotKey(t *testing.T) {
 			if p.Feasible || p.Partitions != 4 || math.Abs(p.HottestRate-70e6) > 1 || p.WithinCapacity != 0 {
 				t.Errorf("key-hash: %+v, want infeasible with 70 MB/s on one of 4", p)
 			}
-			if why := p.Because[0]; !strings.Contains(why, "whale alone has 60 MB/s") ||
-				!strings.Contains(why, "at least 3 partitions") {
-				t.Errorf("key-hash is infeasible because %q", why)
+			if reason := p.Because[0]; !strings.Contains(reason, "whale alone has 60 MB/s") ||
+				!strings.Contains(reason, "at least 3 partitions") {
+				t.Errorf("key-hash is infeasible because %q", reason)
 			}
 		case p.Strategy == "salted" && p.Partitions == 4:
 			found["salted"] = true

@@ -38,8 +38,8 @@ func testPlanner(t *rapid.T, records []int64, consumer float64) *planner {
 		loads: newLoads(keys, java, d.By, d.MaxPartitions)}
 }
 
-// fewest returns the smallest partition count that fits, or infinity.
-func fewest(t *rapid.T, a *planner, strategy string) float64 {
+// fewestPartitions returns the smallest partition count that fits, or infinity.
+func fewestPartitions(t *rapid.T, a *planner, strategy string) float64 {
 	w, err := a.smallest(context.Background(), strategy, a.demand.MaxPartitions)
 	if err != nil {
 		t.Fatal(err)
@@ -55,7 +55,7 @@ func TestMoreCapacityNeverNeedsMorePartitions(t *testing.T) {
 		records := drawRecords(t)
 		consumer := rapid.Float64Range(10, 2000).Draw(t, "consumer rate")
 		more := consumer * rapid.Float64Range(1, 3).Draw(t, "times")
-		before, after := fewest(t, testPlanner(t, records, consumer), keyHash), fewest(t,
+		before, after := fewestPartitions(t, testPlanner(t, records, consumer), keyHash), fewestPartitions(t,
 			testPlanner(t, records, more), keyHash)
 		if after > before {
 			t.Fatalf("%g partitions with consumers of %g, %g with %g", before, consumer, after, more)
@@ -70,12 +70,12 @@ func TestExtraKeyNeverShrinksPlan(t *testing.T) {
 		consumer := rapid.Float64Range(10, 2000).Draw(t, "consumer rate")
 		hot := append(records[:len(records):len(records)], rapid.Int64Range(1, 5000).Draw(t, "hot"))
 		before, after := testPlanner(t, records, consumer), testPlanner(t, hot, consumer)
-		if few, now := fewest(t, before, keyHash), fewest(t, after, keyHash); now < few {
+		if few, now := fewestPartitions(t, before, keyHash), fewestPartitions(t, after, keyHash); now < few {
 			t.Fatalf("%g partitions before, %g after", few, now)
 		}
 		feasible := func(a *planner) bool {
 			for _, strategy := range []string{keyHash, isolated, salted} {
-				if !math.IsInf(fewest(t, a, strategy), 1) {
+				if !math.IsInf(fewestPartitions(t, a, strategy), 1) {
 					return true
 				}
 			}

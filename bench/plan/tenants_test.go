@@ -112,7 +112,7 @@ func check(t testing.TB, text []byte, keys *partition.KeyTable) *contract.Verdic
 	return contracts[0].Check(keys, contract.Options{})
 }
 
-func TestAdviseTenantsRefuses(t *testing.T) {
+func TestAdviseTenantsErrors(t *testing.T) {
 	d := plan.Demand{By: placement.Records, Rate: 10_000, ConsumerRate: 2500, Utilisation: 0.8, MaxPartitions: 500}
 	if _, err := plan.AdviseTenants(context.Background(), plan.Source{Keys: weighted(t, users(100)),
 		Client: java(t)}, d); err == nil || !strings.Contains(err.Error(), "the keys have no tenants") {

@@ -365,8 +365,8 @@ func TestMergeConflicts(t *testing.T) {
 	}
 }
 
-// TestRedactHides asserts that no text of a key or tenant is in a redacted file.
-func TestRedactHides(t *testing.T) {
+// TestRedactRemovesText asserts that no text of a key or tenant is in a redacted file.
+func TestRedactRemovesText(t *testing.T) {
 	p := profileOf(t, "key,count,tenant\nhush-one,5,acme\n,3,acme\n\\N,2,umbrella\nhush-two,1,\n", ingest.Options{})
 	redacted := redactedWith(t, p, "s", "murmur2", "crc32")
 	h := redacted.Keys.Redacted()
@@ -523,7 +523,7 @@ func TestDamagedProfiles(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), row.want) {
 			t.Errorf("%s for %s: %v\nwant %s", row.new, row.old, err, row.want)
 		}
-		if wrong := (*ingest.ReadError)(nil); !errors.As(err, &wrong) {
+		if readErr := (*ingest.ReadError)(nil); !errors.As(err, &readErr) {
 			t.Errorf("%v is not a ReadError", err)
 		}
 		if _, err := profile.Parse([]byte(text)); err == nil {

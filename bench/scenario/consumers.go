@@ -113,9 +113,9 @@ func (s *Scenario) applyGroupChanges(config *sim.Config) {
 	for _, c := range s.Changes {
 		highest = max(highest, c.Members)
 	}
-	away := make([]int64, highest) // time at which each member left
+	leftAt := make([]int64, highest) // time at which each member left
 	absent := func(m int, until int64) {
-		config.Stops = append(config.Stops, sim.Stop{Member: m, From: away[m], To: until, Rebalance: true})
+		config.Stops = append(config.Stops, sim.Stop{Member: m, From: leftAt[m], To: until, Rebalance: true})
 	}
 	for _, c := range s.Changes {
 		if c.Assignor != "" {
@@ -128,7 +128,7 @@ func (s *Scenario) applyGroupChanges(config *sim.Config) {
 			absent(m, int64(c.At))
 		}
 		for m := c.Members; m < members; m++ {
-			away[m] = int64(c.At)
+			leftAt[m] = int64(c.At)
 		}
 		members = c.Members
 	}

@@ -87,12 +87,12 @@ func TestSweepCombines(t *testing.T) {
 		}
 		return file.Sweep(scenario.Options{}, list)
 	}
-	made, err := sweep("salts=1,8", "workload.users.distribution='lognormal:0,1',uniform")
+	swept, err := sweep("salts=1,8", "workload.users.distribution='lognormal:0,1',uniform")
 	if err != nil {
 		t.Fatal(err)
 	}
 	var labels []string
-	for _, s := range made {
+	for _, s := range swept {
 		labels = append(labels, labelsOf(s)...)
 	}
 	var want []string
@@ -138,14 +138,14 @@ func TestRowLabels(t *testing.T) {
 		t.Fatal(err)
 	}
 	var notes []string
-	made, err := file.Sweep(scenario.Options{Note: func(text string) { notes = append(notes, text) }},
+	swept, err := file.Sweep(scenario.Options{Note: func(text string) { notes = append(notes, text) }},
 		[]scenario.Sweep{{Path: "salts", Values: []string{"1", "2", "4"}}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	want = []string{"key-hash", "salted(above=500/s, salts=1)", "salted(above=500/s, salts=2)",
 		"salted(above=500/s, salts=4)", "isolated(top=10, partitions=4, salts=1)", "isolated(top=10, partitions=4, salts=2)", "isolated(top=10, partitions=4, salts=4)"}
-	if got := labelsOf(made[0]); !slices.Equal(got, want) {
+	if got := labelsOf(swept[0]); !slices.Equal(got, want) {
 		t.Errorf("%q, want %q", got, want)
 	}
 	if len(notes) != 1 || !strings.Contains(notes[0], "sweep: salted(above=500/s, salts=8): imbalance") {

@@ -19,7 +19,7 @@ type Heads struct {
 	Above  *units.Share    `json:"above,omitempty" jsonschema:"minimum=0.00001,exclusiveMaximum=1,example=1%" help:"Share of records above which a key is frequent. Default: a fifth of the mean partition load."`
 	Window *units.Duration `json:"window,omitempty" positive:"true" jsonschema:"example=1m" help:"Detection window. Default: the whole run so far."`
 
-	way salting.HeadPolicy
+	policy salting.HeadPolicy
 }
 
 // HeadDetection selects how frequent keys are identified.
@@ -42,7 +42,7 @@ func (Heads) Rules() []config.Rule {
 
 // Builder implements Strategy.
 func (h *Heads) Builder(info StreamInfo) (partition.Builder, error) {
-	heads := salting.Heads{Client: info.Client, Unkeyed: info.Unkeyed, Policy: h.way, Seed: info.Seed}
+	heads := salting.Heads{Client: info.Client, Unkeyed: info.Unkeyed, Policy: h.policy, Seed: info.Seed}
 	if h.Above != nil {
 		heads.Share = float64(*h.Above)
 	}
@@ -110,7 +110,7 @@ func (l *LeastLoaded) Builder(StreamInfo) (partition.Builder, error) {
 // CountsLoad implements LoadCounting.
 func (*LeastLoaded) CountsLoad() {}
 
-func newHeads(way salting.HeadPolicy) *Heads { return &Heads{Head: headDetected, way: way} }
+func newHeads(policy salting.HeadPolicy) *Heads { return &Heads{Head: headDetected, policy: policy} }
 
 // TwoChoices picks the less loaded of two candidate partitions per key. See [salting.TwoChoices].
 type TwoChoices struct{}

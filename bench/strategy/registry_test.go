@@ -18,10 +18,10 @@ func TestStrategiesAreRegistered(t *testing.T) {
 		if !strings.HasSuffix(s.Help, ".") || !strings.Contains(schema, s.Help) {
 			t.Errorf("%s: description %q is not a sentence or is missing from the schema", s.Name, s.Help)
 		}
-		var made strategy.Spec
-		made.Choose(s.Name)
-		if made.Name != s.Name || made.Label() != s.Name || !json.Valid(made.Parameters()) {
-			t.Errorf("%s: label %s, parameters %s", s.Name, made.Label(), made.Parameters())
+		var spec strategy.Spec
+		spec.Choose(s.Name)
+		if spec.Name != s.Name || spec.Label() != s.Name || !json.Valid(spec.Parameters()) {
+			t.Errorf("%s: label %s, parameters %s", s.Name, spec.Label(), spec.Parameters())
 		}
 	}
 	if got, want := strings.Join(names,

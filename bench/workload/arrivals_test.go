@@ -227,16 +227,16 @@ func TestBurstsExponential(t *testing.T) {
 	wantFit(t, "bursts", ons, ones(50), cellProbabilities(50, on.Quantile, controlOn.CDF))
 	wantFit(t, "pauses", offs, ones(50), cellProbabilities(50, off.Quantile, controlOff.CDF))
 
-	begun := []int64{0, 0}
+	starts := []int64{0, 0}
 	for seed := range uint64(100_000) {
 		first := drawBursts(b, 1, splitMix(mix(seed)))
 		if first[0].from == 0 {
-			begun[0]++
+			starts[0]++
 		} else {
-			begun[1]++
+			starts[1]++
 		}
 	}
-	wantFit(t, "beginnings", begun, []float64{0.25, 0.75}, []float64{0.26, 0.74})
+	wantFit(t, "beginnings", starts, []float64{0.25, 0.75}, []float64{0.26, 0.74})
 
 	// The peak is 4 times the rate, and records come within bursts only.
 	p := baseOf(b, 1000, 1000*time.Second).(*burstProcess)
@@ -314,13 +314,13 @@ func TestDiurnalBounds(t *testing.T) {
 		start := int64(random.unit() * 3e9)
 		end := start + 1 + int64(random.unit()*random.unit()*random.unit()*float64(p.day)*1.5)
 		low, high := p.bounds(start, end)
-		least, most := math.Inf(1), math.Inf(-1)
+		lowest, upper := math.Inf(1), math.Inf(-1)
 		for i := range 1001 {
 			x := p.relative(start + (end-start)*int64(i)/1000)
-			least, most = min(least, x), max(most, x)
+			lowest, upper = min(lowest, x), max(upper, x)
 		}
-		if low > least || high < most || low < least-0.01 || high > most+0.01 {
-			t.Fatalf("seed %d: bounds %g and %g of rates from %g to %g", seed, low, high, least, most)
+		if low > lowest || high < upper || low < lowest-0.01 || high > upper+0.01 {
+			t.Fatalf("seed %d: bounds %g and %g of rates from %g to %g", seed, low, high, lowest, upper)
 		}
 	}
 }

@@ -122,9 +122,9 @@ func newExactCDF(n int64, p float64) *exactCDF {
 	trials, q := float64(n), 1-p
 	mode := math.Floor((trials + 1) * p)
 	x := &exactCDF{deviation: math.Sqrt(trials * p * q)}
-	reach := math.Ceil(7 * x.deviation)
-	x.first = math.Max(0, mode-reach)
-	last := math.Min(trials, mode+reach)
+	span := math.Ceil(7 * x.deviation)
+	x.first = math.Max(0, mode-span)
+	last := math.Min(trials, mode+span)
 	x.sums = make([]float64, int(last-x.first)+1)
 	// Add the terms that logBinomial omits: δ(n) + ½·ln n − ½·ln 2π.
 	atMode := math.Exp(logBinomial(mode, trials, p, q) + logRoot(trials) - 0.5*math.Log(2*math.Pi))

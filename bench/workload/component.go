@@ -153,17 +153,17 @@ func (m *merger) open(all []*component) {
 
 func (m *merger) down(i int) {
 	for h := m.heap; ; {
-		least := i
+		lowest := i
 		for child := 2*i + 1; child <= 2*i+2 && child < len(h); child++ {
-			if h[child].before(h[least]) {
-				least = child
+			if h[child].before(h[lowest]) {
+				lowest = child
 			}
 		}
-		if least == i {
+		if lowest == i {
 			return
 		}
-		h[i], h[least] = h[least], h[i]
-		i = least
+		h[i], h[lowest] = h[lowest], h[i]
+		i = lowest
 	}
 }
 

@@ -110,8 +110,8 @@ func fillPowers(w []float64, x, s float64) {
 	)
 	for len(w) > 0 {
 		run := 1
-		if reach := x * small / math.Max(1, s); reach > few {
-			run = min(len(w), int(math.Min(2*reach, blockSize)))
+		if span := x * small / math.Max(1, s); span > few {
+			run = min(len(w), int(math.Min(2*span, blockSize)))
 		}
 		if run == 1 {
 			w[0] = math.Pow(x, -s)

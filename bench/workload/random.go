@@ -89,7 +89,7 @@ func exponentialByRejection(word uint64) float64 {
 		}
 		if layer := word % layers; layer == 0 {
 			beyond += exponentialTail // The tail is a shifted copy of the distribution.
-		} else if z.under(layer, random.unit(), math.Exp(-x)) {
+		} else if z.underCurve(layer, random.unit(), math.Exp(-x)) {
 			return beyond + x
 		}
 		word = random.next()
@@ -121,7 +121,7 @@ func normalByRejection(word uint64) float64 {
 		}
 		if layer := word % layers; layer == 0 {
 			return normalTail + normalBeyond(&random)
-		} else if z.under(layer, random.unit(), math.Exp(-x*x/2)) {
+		} else if z.underCurve(layer, random.unit(), math.Exp(-x*x/2)) {
 			return x
 		}
 		word = random.next()
@@ -139,8 +139,8 @@ func normalBeyond(random *splitMix) float64 {
 	}
 }
 
-// under reports whether a relative height within a layer is below the density.
-func (z *ziggurat) under(layer uint64, height, density float64) bool {
+// underCurve reports whether a relative height within a layer is below the density.
+func (z *ziggurat) underCurve(layer uint64, height, density float64) bool {
 	return z.y[layer]+height*(z.y[layer+1]-z.y[layer]) < density
 }
 

@@ -59,8 +59,8 @@ func TestReplay(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		workload.Replay
-		duration, lasts time.Duration
-		want            string
+		duration, wantDuration time.Duration
+		want                   string
 	}{
 		{"once", workload.Replay{}, 0, 1250 * time.Millisecond, once},
 		{"twice as fast", workload.Replay{Speed: 2}, 0, 625 * time.Millisecond, "0:user-7/acme=512 100:-/acme=7 250:user-8/zorg=100 250:user-9/acme=0 500:user-7/zorg=513"},
@@ -74,7 +74,7 @@ func TestReplay(t *testing.T) {
 		r.Trace = trace
 		f := workload.Record(t, workload.Traffic{Replay: &r, Duration: c.duration}, 1)
 		f.Check(t)
-		if got := describe(f); got != c.want || f.Duration() != int64(c.lasts) {
+		if got := describe(f); got != c.want || f.Duration() != int64(c.wantDuration) {
 			t.Errorf("%s: %v of\n%s, want\n%s", c.name, time.Duration(f.Duration()), got, c.want)
 		}
 		if got := strings.Join(workload.Content(f.Keys()), ", "); !strings.HasPrefix(got, `"user-7" 0 0`) || f.Keys().Len() != 3 {
@@ -83,7 +83,7 @@ func TestReplay(t *testing.T) {
 		counts := make([]float64, 3)
 		for _, k := range f.Key {
 			if k >= 0 {
-				counts[k] += 1 / c.lasts.Seconds()
+				counts[k] += 1 / c.wantDuration.Seconds()
 			}
 		}
 		if diff := cmp.Diff(counts, f.Rates().Base, workload.Near); diff != "" {

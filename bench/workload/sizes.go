@@ -98,24 +98,24 @@ func (l LogNormalSizes) validate() (parameter, problem, fix string) {
 }
 
 func (l LogNormalSizes) filler() filler {
-	most := float64(MaxSize)
+	upper := float64(MaxSize)
 	if l.Max > 0 {
-		most = float64(l.Max)
+		upper = float64(l.Max)
 	}
-	return logNormalFiller{math.Log2(l.Median), l.Sigma * math.Log2E, math.Log2(most), most}
+	return logNormalFiller{math.Log2(l.Median), l.Sigma * math.Log2E, math.Log2(upper), upper}
 }
 
 // A logNormalFiller works in base 2 so that it can use exp2.
 type logNormalFiller struct {
-	median, sigma, most float64 // logarithms to base 2
-	max                 float64
+	median, sigma, upper float64 // logarithms to base 2
+	max                  float64
 }
 
 func (l logNormalFiller) fill(column, _ []int32, base uint64, first int) {
 	for i := range column {
 		power := l.median + l.sigma*normal(partition.DrawAt(base, first+i))
 		switch {
-		case power >= l.most:
+		case power >= l.upper:
 			column[i] = int32(l.max)
 		case power < -1: // below half a byte
 			column[i] = 0
@@ -190,8 +190,8 @@ func (q Quantiles) filler() filler {
 	f := &quantileFiller{Quantiles: q}
 	for i := range f.lines {
 		low, high := float64(i)/quantileLines, float64(i+1)/quantileLines
-		bends := slices.ContainsFunc(q, func(p Quantile) bool { return p.Share > low && p.Share < high })
-		if bends {
+		hasBreakpoint := slices.ContainsFunc(q, func(p Quantile) bool { return p.Share > low && p.Share < high })
+		if hasBreakpoint {
 			f.lines[i].nonlinear = true
 			continue
 		}

@@ -16,7 +16,7 @@ type Stream struct {
 	slice     int64 // number of the current slice
 	open      bool
 	first     int // index in the slice at which the current batch starts
-	following int // index in the slice at which the next batch starts
+	nextIndex int // index in the slice at which the next batch starts
 
 	components []*component // the base traffic, then the hot keys
 	active     []*component // components that overlap the current slice
@@ -289,9 +289,9 @@ func (s *Stream) next() (recordColumns, bool) {
 		if !s.open {
 			s.openSlice()
 		}
-		s.first = s.following
+		s.first = s.nextIndex
 		if n := s.fill(); n > 0 {
-			s.following += n
+			s.nextIndex += n
 			return s.out.cut(n), true
 		}
 		s.open = false
@@ -313,7 +313,7 @@ func (s *Stream) openSlice() {
 	if len(s.active) > 1 {
 		s.merge.open(s.active)
 	}
-	s.open, s.following = true, 0
+	s.open, s.nextIndex = true, 0
 }
 
 func (s *Stream) fill() int {

@@ -725,12 +725,12 @@ func TestSizesFit(t *testing.T) {
 	logNormal := func(median, sigma float64) func(float64) float64 {
 		return func(x float64) float64 { return distuv.LogNormal{Mu: math.Log(median), Sigma: sigma}.CDF(x) }
 	}
-	quantiles := func(stretch float64) func(float64) float64 {
+	quantiles := func(scale float64) func(float64) float64 {
 		return func(x float64) float64 {
 			if x < 0 {
 				return 0
 			}
-			switch x /= stretch; {
+			switch x /= scale; {
 			case x < 1000:
 				return x / 2000
 			case x < 21_000:

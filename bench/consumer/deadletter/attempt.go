@@ -31,10 +31,10 @@ func (f *attempt) alreadyDone() (Disposition, error) {
 	})
 }
 
-func (f *attempt) unsafe(why string) (Disposition, error) {
+func (f *attempt) unsafe(cause string) (Disposition, error) {
 	return f.unprocessed(ErrUnsafe, Entry{
-		Disposition: Unsafe, Reason: why, Note: "ask the receiver whether the effect was applied",
-		Check: &Check{Of: IdempotencyCheck, Finding: why},
+		Disposition: Unsafe, Reason: cause, Note: "ask the receiver whether the effect was applied",
+		Check: &Check{Of: IdempotencyCheck, Finding: cause},
 	})
 }
 
@@ -77,17 +77,17 @@ func (f *attempt) replayed(storeErr error) (Disposition, error) {
 }
 
 // bounced journals a failed replay and quarantines the message as a new record.
-func (f *attempt) bounced(why error) (Disposition, error) {
+func (f *attempt) bounced(cause error) (Disposition, error) {
 	r := f.record
 	failure := r.Failure
-	failure.Class, failure.Error, failure.Parent = f.replayer.o.Classifier.Classify(why), why.Error(), r.ID
+	failure.Class, failure.Error, failure.Parent = f.replayer.o.Classifier.Classify(cause), cause.Error(), r.ID
 	if failure.Message == "" {
 		failure.Message = r.ID
 	}
 	next := Arrival(fmt.Sprintf("%s~%d", failure.Message, r.Replays+1), 0, f.replayer.o.Actor, failure)
 	next.Reason = "replay failed"
 	disposition, err := f.write(Entry{Disposition: Bounced, Reason: f.reason + ", but the handler failed"}, next)
-	return disposition, errors.Join(why, err)
+	return disposition, errors.Join(cause, err)
 }
 
 // write journals the passed checks, the final transition and any further entries atomically.

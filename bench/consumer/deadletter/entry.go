@@ -138,7 +138,7 @@ func (e *TransitionError) Error() string {
 
 func (e *TransitionError) Unwrap() error { return e.Err }
 
-func (e *Entry) refused(why error) error { return &TransitionError{e.ID, e.From, e.To, why} }
+func (e *Entry) refused(cause error) error { return &TransitionError{e.ID, e.From, e.To, cause} }
 
 // A Class categorises the failure that sent a message to the queue. Use the same names as in the
 // consumer's metrics and alerts.

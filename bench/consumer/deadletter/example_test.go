@@ -97,7 +97,7 @@ func Example() {
 		log.Fatal(err)
 	}
 	defer os.RemoveAll(dir)
-	if err := outageOfPayments(filepath.Join(dir, "payments.journal")); err != nil {
+	if err := paymentsOutage(filepath.Join(dir, "payments.journal")); err != nil {
 		log.Fatal(err)
 	}
 	// Output:
@@ -108,7 +108,7 @@ func Example() {
 	// payments.dlt/0/3: reprocessed
 }
 
-func outageOfPayments(journal string) error {
+func paymentsOutage(journal string) error {
 	ctx := context.Background()
 	now := time.Date(2026, 3, 1, 10, 0, 0, 0, time.UTC) // dedup.Now in production
 	clock := func() deadletter.Time { return deadletter.Time(now.UnixNano()) }

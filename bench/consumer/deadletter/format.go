@@ -195,7 +195,7 @@ func Read(r io.Reader, name string) (*Queue, Tail, error) {
 		text, err := lines.ReadSlice('\n')
 		size += int64(len(text))
 		switch {
-		case errors.Is(err, io.EOF) && queue == nil && !beginsHeader(text):
+		case errors.Is(err, io.EOF) && queue == nil && !isHeaderPrefix(text):
 			err = errNoJournal
 		case errors.Is(err, io.EOF):
 			tail.Torn = size - tail.Bytes
@@ -205,7 +205,7 @@ func Read(r io.Reader, name string) (*Queue, Tail, error) {
 			err = fmt.Errorf("invalid journal line: longer than %d bytes", maxLine)
 		case err != nil:
 			return nil, tail, fmt.Errorf("%s: %w", name, err)
-		case bytes.HasSuffix(text, []byte("\r\n")) && (queue != nil || beginsHeader(text)):
+		case bytes.HasSuffix(text, []byte("\r\n")) && (queue != nil || isHeaderPrefix(text)):
 			err = errCRLF
 		case queue == nil:
 			queue, last, err = readHeader(text[:len(text)-1])
@@ -232,9 +232,9 @@ var errCRLF = errors.New("line endings were converted to CRLF: use the original 
 
 var errNoJournal = errors.New("not a journal: invalid header")
 
-// beginsHeader reports whether text could be the start of a header. It keeps Open from truncating
+// isHeaderPrefix reports whether text could be the start of a header. It keeps Open from truncating
 // an unrelated file.
-func beginsHeader(text []byte) bool {
+func isHeaderPrefix(text []byte) bool {
 	const begin = `{"schema":"` + journalSchema + `"`
 	n := min(len(text), len(begin))
 	return string(text[:n]) == begin[:n]
@@ -244,7 +244,7 @@ func readHeader(text []byte) (*Queue, chain, error) {
 	var h header
 	after, err := readLine(text, chain{}, &h)
 	switch {
-	case errors.Is(err, ErrChain) && !beginsHeader(text):
+	case errors.Is(err, ErrChain) && !isHeaderPrefix(text):
 		return nil, after, errNoJournal
 	case err != nil:
 		return nil, after, err

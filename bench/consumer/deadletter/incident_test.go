@@ -129,16 +129,16 @@ func newStore(t testing.TB) dedup.Store {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return retaining{store, dedup.Forever}
+	return retentionStore{store, dedup.Forever}
 }
 
-// retaining declares a retention for a store that loses nothing during a test.
-type retaining struct {
+// retentionStore declares a retention for a store that loses nothing during a test.
+type retentionStore struct {
 	dedup.Store
 	retention time.Duration
 }
 
-func (r retaining) Retention() time.Duration { return r.retention }
+func (r retentionStore) Retention() time.Duration { return r.retention }
 
 // errorOf holds the errors that Replay returns for archived records.
 var errorOf = map[deadletter.Disposition]error{

@@ -109,9 +109,9 @@ func TestChangedJournal(t *testing.T) {
 		changed := slices.Clone(text)
 		changed[at] ^= 1
 		_, _, err := deadletter.Read(bytes.NewReader(changed), "orders.journal")
-		var wrong *deadletter.JournalError
+		var journalErr *deadletter.JournalError
 		line := 1 + bytes.Count(text[:at], []byte("\n"))
-		if !errors.As(err, &wrong) || wrong.Line != line || line > 1 && !errors.Is(err, deadletter.ErrChain) {
+		if !errors.As(err, &journalErr) || journalErr.Line != line || line > 1 && !errors.Is(err, deadletter.ErrChain) {
 			t.Fatalf("byte %d changed in line %d: %v", at, line, err)
 		}
 	}
@@ -127,7 +127,7 @@ func TestMissingLines(t *testing.T) {
 		swapped[at], swapped[at+1] = swapped[at+1], swapped[at]
 		for _, changed := range [][][]byte{without, swapped} {
 			_, _, err := deadletter.Read(bytes.NewReader(bytes.Join(changed, nil)), "orders.journal")
-			if wrong := (*deadletter.JournalError)(nil); !errors.As(err, &wrong) || wrong.Line != at+1 {
+			if journalErr := (*deadletter.JournalError)(nil); !errors.As(err, &journalErr) || journalErr.Line != at+1 {
 				t.Errorf("line %d: %v", at+1, err)
 			}
 		}
@@ -268,7 +268,7 @@ func TestLongStrings(t *testing.T) {
 }
 
 // Open must not modify a file that is not a journal.
-func TestOtherFile(t *testing.T) {
+func TestNotAJournal(t *testing.T) {
 	for _, text := range []string{"key", "key,count\n",
 		"{\"schema\":\"keyspread/journal/v1\",\"order\":\"schema-first\"}\n", "{\"schema\":\"keyspread/spread/v1\""} {
 		path := filepath.Join(t.TempDir(), "other")
@@ -299,7 +299,7 @@ func TestConvertedJournal(t *testing.T) {
 	text, _ := written(t)
 	converted := bytes.ReplaceAll(text, []byte("\n"), []byte("\r\n"))
 	_, _, err := deadletter.Read(bytes.NewReader(converted), "journal")
-	if wrong := (*deadletter.JournalError)(nil); !errors.As(err, &wrong) || wrong.Line != 1 ||
+	if journalErr := (*deadletter.JournalError)(nil); !errors.As(err, &journalErr) || journalErr.Line != 1 ||
 		!strings.Contains(err.Error(), "CRLF") {
 		t.Errorf("error %v", err)
 	}
@@ -314,7 +314,7 @@ var update = flag.Bool("update", false, "rewrite testdata/payments.journal")
 // The journal format must stay stable, so that existing journals remain readable.
 func TestJournalFormat(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "payments.journal")
-	if err := outageOfPayments(path); err != nil {
+	if err := paymentsOutage(path); err != nil {
 		t.Fatal(err)
 	}
 	got, err := os.ReadFile(path)

@@ -26,11 +26,11 @@ func TestKilledWriter(t *testing.T) {
 	if !testing.Short() {
 		kills = 100
 	}
-	const together = 4 // kills per journal
+	const killsPerJournal = 4 // kills per journal
 	dir, torn, records := t.TempDir(), 0, 0
 	rng := rand.New(rand.NewPCG(testseed.Get(t), 0))
 	for kill := range kills {
-		path := filepath.Join(dir, fmt.Sprint("journal-", kill/together))
+		path := filepath.Join(dir, fmt.Sprint("journal-", kill/killsPerJournal))
 		acknowledged := killWriter(t, path, time.Duration(rng.IntN(5000))*time.Microsecond)
 		file, err := os.Open(path)
 		if err != nil {

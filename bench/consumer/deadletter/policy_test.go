@@ -22,7 +22,7 @@ func TestNarrowPolicy(t *testing.T) {
 	if err := narrow.Validate(); err != nil {
 		t.Fatal(err)
 	}
-	for field, spoil := range map[string]func(p *deadletter.Policy){
+	for field, corrupt := range map[string]func(p *deadletter.Policy){
 		"name":       func(p *deadletter.Policy) { p.Name = "" },
 		"approvedBy": func(p *deadletter.Policy) { p.ApprovedBy = "" },
 		"service":    func(p *deadletter.Policy) { p.Service = "" },
@@ -33,9 +33,9 @@ func TestNarrowPolicy(t *testing.T) {
 		"olderThan":  func(p *deadletter.Policy) { p.OlderThan = 10 },
 	} {
 		p := outage()
-		spoil(&p)
-		var wrong *deadletter.PolicyError
-		if err := p.Validate(); !errors.As(err, &wrong) || wrong.Field != field || !errors.Is(err, deadletter.ErrBroad) {
+		corrupt(&p)
+		var journalErr *deadletter.PolicyError
+		if err := p.Validate(); !errors.As(err, &journalErr) || journalErr.Field != field || !errors.Is(err, deadletter.ErrBroad) {
 			t.Errorf("%s: %v", field, err)
 		}
 		if _, err := newQueue(t, deadletter.SchemaFirst).ApproveBy(&p, 200); !errors.Is(err, deadletter.ErrBroad) {
@@ -56,9 +56,9 @@ func TestLintNames(t *testing.T) {
 	queue := newQueue(t, deadletter.SchemaFirst)
 	move(t, queue, deadletter.Arrival("first", 60, "consumer",
 		deadletter.Failure{Class: deadletter.DependencyDown, Service: "payments"}))
-	right, wrong := outage(), outage()
-	wrong.Service, wrong.Class = "payment", "dependancy-down"
-	lint := deadletter.LintPolicies([]*deadletter.Policy{&right, &wrong}, queue, "journal", 200)
+	right, journalErr := outage(), outage()
+	journalErr.Service, journalErr.Class = "payment", "dependancy-down"
+	lint := deadletter.LintPolicies([]*deadletter.Policy{&right, &journalErr}, queue, "journal", 200)
 	if warnings := lint.Policies[0].Warnings; len(warnings) > 0 {
 		t.Errorf("warnings %q", warnings)
 	}
@@ -117,7 +117,7 @@ func TestSelection(t *testing.T) {
 func TestFrozenSelection(t *testing.T) {
 	queue := newQueue(t, deadletter.SchemaFirst)
 	for _, id := range []string{"a", "b", "c"} {
-		reach(t, queue, id, deadletter.Quarantined)
+		advanceTo(t, queue, id, deadletter.Quarantined)
 	}
 	chosen := []string{"a", "b"}
 	move(t, queue, step("b", deadletter.Quarantined, deadletter.Archived, deadletter.SchemaFirst)) // a concurrent change
@@ -139,7 +139,7 @@ func TestRetention(t *testing.T) {
 	queue := newQueue(t, deadletter.SchemaFirst)
 	for id, state := range map[string]deadletter.State{"a": deadletter.Quarantined, "b": deadletter.UnderReview,
 		"c": deadletter.SchemaCheck} {
-		reach(t, queue, id, state)
+		advanceTo(t, queue, id, state)
 	}
 	for _, row := range []struct {
 		now  deadletter.Time

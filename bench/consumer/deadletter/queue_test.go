@@ -41,8 +41,8 @@ func step(id string, from, to deadletter.State, order deadletter.Order) deadlett
 	return e
 }
 
-// reach creates a record and advances it to state.
-func reach(t *testing.T, queue *deadletter.Queue, id string, state deadletter.State) {
+// advanceTo creates a record and advances it to state.
+func advanceTo(t *testing.T, queue *deadletter.Queue, id string, state deadletter.State) {
 	t.Helper()
 	first, second := queue.Order().Checks()
 	at := deadletter.Start
@@ -67,7 +67,7 @@ func TestTransitions(t *testing.T) {
 		for _, from := range deadletter.States() {
 			for _, to := range deadletter.States() {
 				queue := newQueue(t, order)
-				reach(t, queue, "a", from)
+				advanceTo(t, queue, "a", from)
 				err := queue.Move(step("a", from, to, order))
 				drawn := slices.ContainsFunc(edges, func(e deadletter.Edge) bool { return e.From == from && e.To == to })
 				drawn = drawn && from != deadletter.Archived // Only unsafe records can be reopened.
@@ -101,7 +101,7 @@ func TestEvidence(t *testing.T) {
 	for _, row := range []struct {
 		name     string
 		from, to deadletter.State
-		spoil    func(e *deadletter.Entry)
+		corrupt  func(e *deadletter.Entry)
 		want     error
 	}{
 		{"no actor", quarantined, review, func(e *deadletter.Entry) { e.Actor = "" }, deadletter.ErrEvidence},
@@ -132,10 +132,10 @@ func TestEvidence(t *testing.T) {
 		{"known", quarantined, review, func(e *deadletter.Entry) { *e = step("a", start, quarantined, deadletter.SchemaFirst) }, deadletter.ErrDuplicate},
 	} {
 		queue := newQueue(t, deadletter.SchemaFirst)
-		reach(t, queue, "a", row.from)
+		advanceTo(t, queue, "a", row.from)
 		before, _ := queue.Get("a")
 		e := step("a", row.from, row.to, deadletter.SchemaFirst)
-		row.spoil(&e)
+		row.corrupt(&e)
 		if err := queue.Move(e); !errors.Is(err, row.want) {
 			t.Errorf("%s: %v, want %v", row.name, err, row.want)
 		}
@@ -250,8 +250,8 @@ func TestRandomHistories(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer again.Close()
-		if was, is := slices.Collect(queue.All()), slices.Collect(again.All()); !slices.Equal(was, is) {
-			t.Fatalf("in memory %+v\nin the journal %+v", was, is)
+		if before, is := slices.Collect(queue.All()), slices.Collect(again.All()); !slices.Equal(before, is) {
+			t.Fatalf("in memory %+v\nin the journal %+v", before, is)
 		}
 	})
 	t.Logf("%d replays", replayed)

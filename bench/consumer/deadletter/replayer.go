@@ -115,8 +115,8 @@ type Sender func(ctx context.Context, payload []byte) error
 // the effect has to call [dedup.Guard.DoAtMostOnce] with the origin of the first message.
 func (p *Replayer) Resend(ctx context.Context, id string, m Message, send Sender) (Disposition, error) {
 	return p.replay(ctx, id, m, nil, func(f *attempt) outcome {
-		verdict, err := p.claim(ctx, m.Key, f, func(context.Context, dedup.Token) ([]byte, error) { return nil, errFree })
-		if errors.Is(err, errFree) {
+		verdict, err := p.claim(ctx, m.Key, f, func(context.Context, dedup.Token) ([]byte, error) { return nil, errUnclaimed })
+		if errors.Is(err, errUnclaimed) {
 			if err = send(ctx, f.schema.Payload); err == nil {
 				verdict = dedup.Applied
 			}
@@ -128,7 +128,7 @@ func (p *Replayer) Resend(ctx context.Context, id string, m Message, send Sender
 // These errors make the guard release a claim without applying an effect.
 var (
 	errSchemaFailed = errors.New("the schema check has not passed")
-	errFree         = errors.New("the key is free")
+	errUnclaimed    = errors.New("the key is free")
 )
 
 // claim runs the idempotency check. If both checks pass, it runs effect while holding the claim.

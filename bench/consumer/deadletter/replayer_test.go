@@ -64,7 +64,7 @@ func count(calls *int, err error) func(context.Context, []byte, dedup.Token) ([]
 
 func TestWithoutApproval(t *testing.T) {
 	d := newFixture(t, deadletter.SchemaFirst, oneVersion)
-	reach(t, d.queue, "a", deadletter.UnderReview)
+	advanceTo(t, d.queue, "a", deadletter.UnderReview)
 	calls := 0
 	_, err := d.replayer.Replay(t.Context(), "a", deadletter.Message{Key: dedup.Key("a"), Version: 1}, count(&calls, nil))
 	if !errors.Is(err, deadletter.ErrNotApproved) || calls != 0 || d.state("a") != deadletter.UnderReview {
@@ -249,7 +249,7 @@ func TestResume(t *testing.T) {
 			for version := 1; version <= 2; version++ {
 				d := newFixture(t, order, two)
 				_, second := order.Checks()
-				reach(t, d.queue, "a", second)
+				advanceTo(t, d.queue, "a", second)
 				m := deadletter.Message{Key: dedup.Key("a"), Version: version}
 				if done {
 					claim, err := d.claims.Claim(t.Context(), m.Key, d.now)

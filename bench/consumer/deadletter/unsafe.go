@@ -13,18 +13,18 @@ import (
 func (p *Replayer) atMostOnce(ctx context.Context, key dedup.Key, r *Record, e dedup.Effect) (dedup.Verdict, error) {
 	origin, retention := min(r.Failure.Origin, r.Quarantined), r.Failure.Retention
 	verdict, _, err := p.guard.DoAtMostOnce(ctx, key, origin, func(ctx context.Context, t dedup.Token) ([]byte, error) {
-		var why string
+		var cause string
 		switch age := time.Duration(p.o.Clock() - origin); {
 		case retention <= 0:
-			why = "the consumer fails open or did not set Failure.Retention"
+			cause = "the consumer fails open or did not set Failure.Retention"
 		case retention != dedup.Forever && origin <= 0:
-			why = "the consumer did not set Failure.Origin"
+			cause = "the consumer did not set Failure.Origin"
 		case age > retention:
-			why = fmt.Sprintf("the message is %s old and dedup entries were kept for %s", age, retention)
+			cause = fmt.Sprintf("the message is %s old and dedup entries were kept for %s", age, retention)
 		default:
 			return e(ctx, t)
 		}
-		return nil, fmt.Errorf("%w: %s", dedup.ErrUnknownOutcome, why)
+		return nil, fmt.Errorf("%w: %s", dedup.ErrUnknownOutcome, cause)
 	})
 	return verdict, err
 }

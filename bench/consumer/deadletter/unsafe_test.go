@@ -358,7 +358,7 @@ type inTransaction struct{ dedup.Store }
 
 func (inTransaction) Transactional() bool { return true }
 
-func TestReplayerRefusesTransaction(t *testing.T) {
+func TestReplayerRejectsTransaction(t *testing.T) {
 	_, err := openPayments(filepath.Join(t.TempDir(), "journal"), inTransaction{newStore(t)}, dedup.Now)
 	if err == nil || !strings.Contains(err.Error(), "InTx") {
 		t.Errorf("got %v, want an error about InTx", err)

@@ -57,7 +57,7 @@ func claimBolt(tb testing.TB, s *stream) claimer {
 		tb.Fatal(err)
 	}
 	tb.Cleanup(func() { store.Close() })
-	return &ours{store: store}
+	return &storeClaimer{store: store}
 }
 
 func claimRedis(tb testing.TB, s *stream) claimer {
@@ -70,7 +70,7 @@ func claimRedis(tb testing.TB, s *stream) claimer {
 	if err != nil {
 		tb.Fatal(err)
 	}
-	return &ours{store: store}
+	return &storeClaimer{store: store}
 }
 
 func claimPostgres(tb testing.TB, s *stream) claimer {
@@ -86,7 +86,7 @@ func claimPostgres(tb testing.TB, s *stream) claimer {
 	if err := store.Migrate(context.Background()); err != nil {
 		tb.Fatal(err)
 	}
-	return &ours{store: store}
+	return &storeClaimer{store: store}
 }
 
 // BenchmarkClaim claims a message stream with -cpu consumers. With keys=hot, all redeliveries have
@@ -102,7 +102,7 @@ func BenchmarkClaim(b *testing.B) {
 				const dup = 10
 				var p *driver // reused across -count and -cpu values
 				var perEntry float64
-				b.Run(fmt.Sprintf("store=%s/n=%s/dup=%d/keys=%s/batch=%d", of.name, short(of.n), dup, keys, batch),
+				b.Run(fmt.Sprintf("store=%s/n=%s/dup=%d/keys=%s/batch=%d", of.name, formatPowerOfTen(of.n), dup, keys, batch),
 					func(b *testing.B) {
 						if p == nil || of.durable { // durable stores are closed with b
 							p, perEntry = of.ready(b, dup, keys == "hot", batch)
@@ -146,15 +146,15 @@ func timeClaims(b *testing.B, p *driver, n int) {
 	b.ReportMetric(float64(wall.Nanoseconds())/float64(messages), "ns/op")
 	b.ReportMetric(float64(cpu.Nanoseconds())/float64(messages), "cpu-ns/op")
 	b.ReportMetric(float64(messages)/wall.Seconds(), "claims/s")
-	wrong := p.check()
-	b.ReportMetric(100*float64(wrong)/float64(p.stream.events), "wrong-%")
-	if wrong != 0 {
-		b.Fatalf("%d wrong outcomes", wrong)
+	mismatches := p.check()
+	b.ReportMetric(100*float64(mismatches)/float64(p.stream.events), "wrong-%")
+	if mismatches != 0 {
+		b.Fatalf("%d wrong outcomes", mismatches)
 	}
 }
 
-// short writes a power of ten as 1e6.
-func short(n int) string {
+// formatPowerOfTen writes a power of ten as 1e6.
+func formatPowerOfTen(n int) string {
 	if zeros := len(strconv.Itoa(n)) - 1; strings.Trim(strconv.Itoa(n)[1:], "0") == "" && strconv.Itoa(n)[0] == '1' {
 		return "1e" + strconv.Itoa(zeros)
 	}
@@ -171,8 +171,8 @@ func TestBenchmarkStores(t *testing.T) {
 		for _, hotKey := range []bool{false, true} {
 			for _, batch := range append([]int{1}, of.batches...) {
 				p, _ := of.ready(t, 10, hotKey, batch)
-				if wrong := p.check(); wrong != 0 {
-					t.Errorf("%s, hot key %v, batch %d: %d of %d outcomes wrong", of.name, hotKey, batch, wrong, p.stream.events)
+				if mismatches := p.check(); mismatches != 0 {
+					t.Errorf("%s, hot key %v, batch %d: %d of %d outcomes wrong", of.name, hotKey, batch, mismatches, p.stream.events)
 				}
 			}
 		}

@@ -114,12 +114,12 @@ func (c *transfers) run(ctx context.Context, deliveries []transfer) {
 // This payment consumer has two tiers, periodic sweeps and a graceful shutdown. The bank fails
 // once, and two payments are delivered twice.
 func Example_consumer() {
-	folder, err := os.MkdirTemp("", "payments")
+	dir, err := os.MkdirTemp("", "payments")
 	if err != nil {
 		log.Fatal(err)
 	}
-	defer os.RemoveAll(folder)
-	consumer, err := openTransfers(filepath.Join(folder, "claims.db"))
+	defer os.RemoveAll(dir)
+	consumer, err := openTransfers(filepath.Join(dir, "claims.db"))
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -145,7 +145,7 @@ func Example_consumer() {
 	}
 
 	// After a restart the hot tier is empty, but the file has the records.
-	consumer, err = openTransfers(filepath.Join(folder, "claims.db"))
+	consumer, err = openTransfers(filepath.Join(dir, "claims.db"))
 	if err != nil {
 		log.Fatal(err)
 	}

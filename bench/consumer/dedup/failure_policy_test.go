@@ -157,7 +157,7 @@ func TestGuardStoreDown(t *testing.T) {
 			}
 			store.down.Store(false)
 			// Failing open left no record, so the effect is applied again.
-			guard.want("p1", dedup.Applied, applies(func() { effects++ }))
+			guard.want("p1", dedup.Applied, successfulEffect(func() { effects++ }))
 			if want := row.effects + 1; effects != want {
 				t.Errorf("%d effects after the outage, want %d", effects, want)
 			}
@@ -312,7 +312,7 @@ func TestTwoTierDown(t *testing.T) {
 }
 
 // Neither a lost claim nor a cancelled context counts as an outage.
-func TestTwoTierLostIsNotDown(t *testing.T) {
+func TestTwoTierLostClaimIsNotOutage(t *testing.T) {
 	for _, claims := range []dedup.Claims{dedup.ClaimsDurable, dedup.ClaimsHot} {
 		for _, policy := range []dedup.FailurePolicy{dedup.FailOpen, dedup.FailClosed, dedup.DurableOnly} {
 			if claims == dedup.ClaimsHot && policy == dedup.DurableOnly {
@@ -360,7 +360,7 @@ func TestTwoTierLostIsNotDown(t *testing.T) {
 }
 
 // A fallback claim in the durable tier must still be seen after the hot tier recovers.
-func TestTwoTierHotBackAgain(t *testing.T) {
+func TestTwoTierHotRecovers(t *testing.T) {
 	for _, filter := range []dedup.Prefilter{nil, newStub(true)} {
 		lifetimes := dedup.Lifetimes{Lease: 50, TTL: 100}
 		fast := &flaky{Cache: newReference(t, lifetimes)}

@@ -23,8 +23,8 @@ import (
 // machine.
 const faultLease = 250 * time.Millisecond
 
-// An assignment configures a consumer process.
-type assignment struct {
+// An consumerConfig configures a consumer process.
+type consumerConfig struct {
 	Store   string // bolt, postgres, postgres-tx, redis or memory
 	Address string
 	Seed    uint64
@@ -36,11 +36,11 @@ type assignment struct {
 
 // A consumer processes messages and reports each step as an event.
 type consumer struct {
-	store   dedup.Store
-	pool    *pgxpool.Pool // set where effects are rows that commit with the claim
-	now     func() dedup.Time
-	report  func(event)
-	patient bool // retry Complete until it succeeds
+	store         dedup.Store
+	pool          *pgxpool.Pool // set where effects are rows that commit with the claim
+	now           func() dedup.Time
+	report        func(event)
+	retryComplete bool // retry Complete until it succeeds
 }
 
 func wallClock() dedup.Time { return dedup.Time(time.Now().UnixNano()) }
@@ -53,52 +53,52 @@ func (c *consumer) handle(ctx context.Context, rng *rand.Rand, key string) (ack 
 	if c.pool != nil {
 		return c.handleInTx(ctx, rng, key)
 	}
-	asked := time.Now().UnixNano()
-	tell := func(kind eventKind, token dedup.Token) {
-		c.report(event{kind: kind, key: key, token: uint64(token), start: asked, at: time.Now().UnixNano()})
+	requestedAt := time.Now().UnixNano()
+	emit := func(kind eventKind, token dedup.Token) {
+		c.report(event{kind: kind, key: key, token: uint64(token), start: requestedAt, at: time.Now().UnixNano()})
 	}
 	claim, err := c.store.Claim(ctx, dedup.Key(key), c.now())
 	switch {
 	case err != nil:
-		tell(failed, 0)
+		emit(failed, 0)
 		return false
 	case claim.Outcome == dedup.InProgress:
 		return false
 	case claim.Outcome == dedup.Done:
 		if claim.HasResult && claim.Result != nil && string(claim.Result) != receipt(key, claim.Token) {
-			tell(corrupt, claim.Token)
+			emit(corrupt, claim.Token)
 		}
-		tell(skipped, claim.Token)
+		emit(skipped, claim.Token)
 		return true
 	}
-	tell(claimed, claim.Token)
+	emit(claimed, claim.Token)
 	jitter(rng)
-	tell(applied, claim.Token)
+	emit(applied, claim.Token)
 	jitter(rng)
 	for {
 		err = c.store.Complete(ctx, dedup.Key(key), claim.Token, []byte(receipt(key, claim.Token)), c.now())
-		if err == nil || errors.Is(err, dedup.ErrLost) || !c.patient || ctx.Err() != nil {
+		if err == nil || errors.Is(err, dedup.ErrLost) || !c.retryComplete || ctx.Err() != nil {
 			break
 		}
-		tell(failed, claim.Token)
+		emit(failed, claim.Token)
 		time.Sleep(5 * time.Millisecond)
 	}
 	switch {
 	case errors.Is(err, dedup.ErrLost):
-		tell(lost, claim.Token)
+		emit(lost, claim.Token)
 	case err != nil:
-		tell(failed, claim.Token)
+		emit(failed, claim.Token)
 	default:
-		tell(completed, claim.Token)
+		emit(completed, claim.Token)
 	}
 	return err == nil
 }
 
 // handleInTx is like handle, but the effect shares the claim's transaction.
 func (c *consumer) handleInTx(ctx context.Context, rng *rand.Rand, key string) (ack bool) {
-	asked := time.Now().UnixNano()
-	tell := func(kind eventKind, token dedup.Token) {
-		c.report(event{kind: kind, key: key, token: uint64(token), start: asked, at: time.Now().UnixNano()})
+	requestedAt := time.Now().UnixNano()
+	emit := func(kind eventKind, token dedup.Token) {
+		c.report(event{kind: kind, key: key, token: uint64(token), start: requestedAt, at: time.Now().UnixNano()})
 	}
 	ack, err := func() (bool, error) {
 		tx, err := c.pool.Begin(ctx)
@@ -112,7 +112,7 @@ func (c *consumer) handleInTx(ctx context.Context, rng *rand.Rand, key string) (
 			return false, err
 		}
 		if claim.Outcome == dedup.Done {
-			tell(skipped, claim.Token)
+			emit(skipped, claim.Token)
 			return true, nil
 		}
 		jitter(rng)
@@ -126,11 +126,11 @@ func (c *consumer) handleInTx(ctx context.Context, rng *rand.Rand, key string) (
 		if err := tx.Commit(ctx); err != nil {
 			return false, err
 		}
-		tell(completed, claim.Token)
+		emit(completed, claim.Token)
 		return true, nil
 	}()
 	if err != nil {
-		tell(failed, 0)
+		emit(failed, 0)
 	}
 	return ack
 }
@@ -220,7 +220,7 @@ func (c *consumer) work(ctx context.Context, q *queue, seed uint64) {
 }
 
 // openConsumer opens the store of an assignment.
-func openConsumer(ctx context.Context, a assignment) (*consumer, error) {
+func openConsumer(ctx context.Context, a consumerConfig) (*consumer, error) {
 	c := &consumer{now: wallClock}
 	var err error
 	switch a.Store {
@@ -260,7 +260,7 @@ func TestConsumerProcess(t *testing.T) {
 	if os.Getenv(consumerProcess) == "" {
 		return
 	}
-	var a assignment
+	var a consumerConfig
 	if err := json.NewDecoder(os.Stdin).Decode(&a); err != nil {
 		t.Fatal(err)
 	}

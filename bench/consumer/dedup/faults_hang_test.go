@@ -88,7 +88,7 @@ func TestHang(t *testing.T) {
 				t.Fatal(err)
 			}
 			do := func(key string) (dedup.Verdict, error) {
-				verdict, _, err := guard.Do(context.Background(), dedup.Key(key), applies(func() {}))
+				verdict, _, err := guard.Do(context.Background(), dedup.Key(key), successfulEffect(func() {}))
 				return verdict, err
 			}
 			if verdict, err := do("before"); verdict != dedup.Applied || err != nil {

@@ -19,7 +19,7 @@ import (
 // during runs a consumer concurrently with fault, drains the queue and returns the history.
 func during(t *testing.T, c *consumer, r *record, seed uint64, fault func(rng *rand.Rand)) {
 	t.Helper()
-	c.report, c.patient = r.add, true
+	c.report, c.retryComplete = r.add, true
 	working, stop := context.WithCancel(t.Context())
 	q := &queue{rng: rand.New(rand.NewPCG(seed, 99)), limit: 1 << 30, report: c.report}
 	ended := make(chan struct{})
@@ -65,7 +65,7 @@ func TestOutage(t *testing.T) {
 				server = testserver.NewPostgres(t)
 				migrate(t, server.Address())
 			}
-			a := assignment{Store: store, Address: server.Address()}
+			a := consumerConfig{Store: store, Address: server.Address()}
 			c, err := openConsumer(t.Context(), a)
 			if err != nil {
 				t.Fatal(err)
@@ -197,13 +197,13 @@ func TestClockBackwards(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			seed := testseed.Get(t)
-			var back atomic.Int64
+			var recoveredAt atomic.Int64
 			r := newRecord(longLease)
-			c := &consumer{store: open(t), now: func() dedup.Time { return wallClock() - dedup.Time(back.Load()) }}
+			c := &consumer{store: open(t), now: func() dedup.Time { return wallClock() - dedup.Time(recoveredAt.Load()) }}
 			during(t, c, r, seed, func(rng *rand.Rand) {
 				for range 30 {
 					time.Sleep(time.Duration(rng.IntN(8)) * time.Millisecond)
-					back.Add(rng.Int64N(int64(time.Hour)))
+					recoveredAt.Add(rng.Int64N(int64(time.Hour)))
 				}
 			})
 			once(t, r)

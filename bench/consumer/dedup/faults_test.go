@@ -39,12 +39,12 @@ func TestKills(t *testing.T) {
 				address = testserver.Postgres(t)
 				migrate(t, address)
 			}
-			kill(t, assignment{Store: store, Address: address}, kills, seed)
+			runWithKills(t, consumerConfig{Store: store, Address: address}, kills, seed)
 		})
 	}
 }
 
-func kill(t *testing.T, a assignment, kills int, seed uint64) {
+func runWithKills(t *testing.T, a consumerConfig, kills int, seed uint64) {
 	rng := rand.New(rand.NewPCG(seed, 1))
 	r := newRecord(faultLease)
 	r.inTx = a.Store == "postgres-tx"
@@ -56,9 +56,9 @@ func kill(t *testing.T, a assignment, kills int, seed uint64) {
 		slices.Sort(acked)
 		rng.Shuffle(len(acked), func(i, j int) { acked[i], acked[j] = acked[j], acked[i] })
 		a.Seed, a.Open, a.Acked, a.Next = rng.Uint64(), open, acked[:min(len(acked), 100)], round*1_000_000
-		life := time.Duration(rng.IntN(150_000)) * time.Microsecond
+		lifetime := time.Duration(rng.IntN(150_000)) * time.Microsecond
 		run(t, a, r, round, func(process *os.Process) {
-			time.Sleep(life)
+			time.Sleep(lifetime)
 			_ = process.Kill()
 		})
 		x, y := r.unfinished(round)
@@ -96,7 +96,7 @@ func TestKillsDetectVolatileStore(t *testing.T) {
 	r := newRecord(faultLease)
 	for round := range 20 {
 		open, acked := r.split()
-		run(t, assignment{Store: "memory", Seed: uint64(round), Open: open, Acked: acked, Next: round * 1000}, r, round,
+		run(t, consumerConfig{Store: "memory", Seed: uint64(round), Open: open, Acked: acked, Next: round * 1000}, r, round,
 			func(process *os.Process) {
 				time.Sleep(50 * time.Millisecond)
 				_ = process.Kill()
@@ -110,7 +110,7 @@ func TestKillsDetectVolatileStore(t *testing.T) {
 }
 
 // run starts a consumer process, calls during once it is ready and waits for it to exit.
-func run(t *testing.T, a assignment, r *record, holder int, during func(*os.Process)) {
+func run(t *testing.T, a consumerConfig, r *record, holder int, during func(*os.Process)) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
@@ -121,8 +121,8 @@ func run(t *testing.T, a assignment, r *record, holder int, during func(*os.Proc
 	child := exec.CommandContext(ctx, os.Args[0], "-test.run", "^TestConsumerProcess$")
 	child.Env = append(os.Environ(), consumerProcess+"=1")
 	child.Stdin = bytes.NewReader(input)
-	var trouble bytes.Buffer
-	child.Stderr = &trouble
+	var stderr bytes.Buffer
+	child.Stderr = &stderr
 	output, err := child.StdoutPipe()
 	if err != nil {
 		t.Fatal(err)
@@ -142,10 +142,10 @@ func run(t *testing.T, a assignment, r *record, holder int, during func(*os.Proc
 		during(child.Process)
 		<-ended
 	case <-ended:
-		t.Fatalf("consumer ended at once: %v, %v\n%s%s", child.Wait(), readErr, other, trouble.String())
+		t.Fatalf("consumer ended at once: %v, %v\n%s%s", child.Wait(), readErr, other, stderr.String())
 	}
 	if err := child.Wait(); err != nil && a.Drain {
-		t.Fatalf("consumer: %v\n%s%s", err, other, trouble.String())
+		t.Fatalf("consumer: %v\n%s%s", err, other, stderr.String())
 	}
 	if readErr != nil {
 		t.Fatal(readErr)
@@ -153,7 +153,7 @@ func run(t *testing.T, a assignment, r *record, holder int, during func(*os.Proc
 }
 
 // verify checks that the store has every completion and that the ledger has one row per key.
-func verify(t *testing.T, a assignment, r *record) (rows int) {
+func verify(t *testing.T, a consumerConfig, r *record) (rows int) {
 	ctx := t.Context()
 	c, err := openConsumer(ctx, a)
 	if err != nil {

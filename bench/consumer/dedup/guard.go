@@ -244,7 +244,7 @@ func (g *Guard) unprotected(ctx context.Context, key Key, effect Effect, down er
 		return Wait, nil, errors.Join(fmt.Errorf("apply %x without a claim: %w", shortKey(key), err), down)
 	}
 	err = fmt.Errorf("applied %x without a claim: %w", shortKey(key), down)
-	return Unprotected, result, unrecorded{err}
+	return Unprotected, result, unrecordedError{err}
 }
 
 // apply runs the effect and then completes or releases the claim, even if ctx has been cancelled.
@@ -265,22 +265,22 @@ func (g *Guard) apply(ctx context.Context, key Key, claim Claim, effect Effect) 
 	switch err := g.complete(after, key, claim.Token, kept); {
 	case errors.Is(err, ErrLost):
 		err = fmt.Errorf("applied %x: %w", shortKey(key), err)
-		return Overtaken, result, unrecorded{err}
+		return Overtaken, result, unrecordedError{err}
 	case err != nil:
 		if g.inTx { // the failed transaction rolls the effect back
 			return Wait, nil, fmt.Errorf("apply %x: %w: %w", shortKey(key), ErrStoreDown, err)
 		}
 		err = fmt.Errorf("applied %x, which is not recorded: %w: %w", shortKey(key), ErrStoreDown, err)
-		return Unprotected, result, unrecorded{err}
+		return Unprotected, result, unrecordedError{err}
 	}
 	return Applied, result, tooLong
 }
 
-// unrecorded is the error of an effect that was applied without a completion. It matches ErrMaybeApplied,
+// unrecordedError is the error of an effect that was applied without a completion. It matches ErrMaybeApplied,
 // so an enclosing effect that returns it keeps its own claim.
-type unrecorded struct{ error }
+type unrecordedError struct{ error }
 
-func (e unrecorded) Unwrap() []error { return []error{e.error, ErrMaybeApplied} }
+func (e unrecordedError) Unwrap() []error { return []error{e.error, ErrMaybeApplied} }
 
 // FinishTimeout limits the store call after an effect. That call ignores the caller's
 // cancellation, because an unrecorded effect could be repeated.

@@ -56,7 +56,7 @@ func TestGuardLate(t *testing.T) {
 			guard.now = 100
 			store.during = func() { guard.now += row.took }
 			effects := 0
-			verdict, _, err := guard.Do(t.Context(), dedup.Key("p1"), applies(func() { effects++ }))
+			verdict, _, err := guard.Do(t.Context(), dedup.Key("p1"), successfulEffect(func() { effects++ }))
 			if row.applied {
 				if verdict != dedup.Applied || err != nil || effects != 1 {
 					t.Errorf("%s, %v, %d effects, want applied", verdict, err, effects)
@@ -67,7 +67,7 @@ func TestGuardLate(t *testing.T) {
 				t.Errorf("%s, %v, %d effects, want wait and ErrLate", verdict, err, effects)
 			}
 			store.during = func() {}
-			guard.want("p1", dedup.Applied, applies(func() { effects++ })) // the claim was released, so no wait is needed
+			guard.want("p1", dedup.Applied, successfulEffect(func() { effects++ })) // the claim was released, so no wait is needed
 			if effects != 1 {
 				t.Errorf("%d effects", effects)
 			}
@@ -89,7 +89,7 @@ func TestGuardLateKeepsNewerClaim(t *testing.T) {
 			t.Fatal(successor, err)
 		}
 	}
-	if verdict, _, err := guard.Do(t.Context(), dedup.Key("p1"), never(t)); verdict != dedup.Wait ||
+	if verdict, _, err := guard.Do(t.Context(), dedup.Key("p1"), forbiddenEffect(t)); verdict != dedup.Wait ||
 		!errors.Is(err, dedup.ErrLate) {
 		t.Errorf("%s, %v, want wait and ErrLate", verdict, err)
 	}
@@ -104,11 +104,11 @@ func TestGuardCancelledDuringClaim(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	store := &slow{Store: newReference(t, dedup.Lifetimes{Lease: 10, TTL: 100}), during: cancel}
 	guard := newGuard(t, store, dedup.FailOpen)
-	if verdict, _, err := guard.Do(ctx, dedup.Key("p1"), never(t)); verdict != dedup.Wait ||
+	if verdict, _, err := guard.Do(ctx, dedup.Key("p1"), forbiddenEffect(t)); verdict != dedup.Wait ||
 		!errors.Is(err, context.Canceled) {
 		t.Errorf("%s, %v, want wait and the context's end", verdict, err)
 	}
-	guard.want("p1", dedup.Applied, applies(func() {}))
+	guard.want("p1", dedup.Applied, successfulEffect(func() {}))
 }
 
 // This verifies the failure policy table in the documentation of Guard.
@@ -138,7 +138,7 @@ func TestGuardOverTwoTiers(t *testing.T) {
 				t.Run(fmt.Sprintf("guard=%s/tiers=%s/down=%s/claims=%s", row.guard, row.tiers, down, claims), func(t *testing.T) {
 					p := newPair(t, claims, func(o *dedup.TwoTierOptions) { o.FailurePolicy = row.tiers })
 					guard := newGuard(t, p.TwoTier, row.guard)
-					guard.want("done", applied, applies(func() {}))
+					guard.want("done", applied, successfulEffect(func() {}))
 					p.hot.down.Store(down != "durable")
 					p.durable.down.Store(down != "hot")
 					for key, want := range map[string]dedup.Verdict{"fresh": want.fresh, "done": want.done} {

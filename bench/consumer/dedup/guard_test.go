@@ -61,17 +61,17 @@ func (w *watchedGuard) want(key string, want dedup.Verdict, effect dedup.Effect)
 	return result
 }
 
-// applies is an effect that cannot fail.
-func applies(apply func()) dedup.Effect {
+// successfulEffect is an effect that cannot fail.
+func successfulEffect(apply func()) dedup.Effect {
 	return func(context.Context, dedup.Token) ([]byte, error) {
 		apply()
 		return nil, nil
 	}
 }
 
-// never is an effect that must not happen.
-func never(t testing.TB) dedup.Effect {
-	return applies(func() {
+// forbiddenEffect is an effect that must not happen.
+func forbiddenEffect(t testing.TB) dedup.Effect {
+	return successfulEffect(func() {
 		t.Helper()
 		t.Error("the effect was applied again")
 	})
@@ -126,14 +126,14 @@ func TestRedeliveries(t *testing.T) {
 }
 
 // Of many concurrent consumers, one applies the message and the others wait or skip.
-func TestOnceAmongMany(t *testing.T) {
+func TestConcurrentConsumersApplyOnce(t *testing.T) {
 	guard := newGuard(t, newReference(t, dedup.Lifetimes{Lease: 5, TTL: 5}), dedup.FailClosed)
 	for round := range 100 {
 		var effects, applied atomic.Int32
 		var group sync.WaitGroup
 		for range 32 {
 			group.Go(func() {
-				verdict, _, err := guard.Do(t.Context(), dedup.Key(fmt.Sprint("k", round)), applies(func() { effects.Add(1) }))
+				verdict, _, err := guard.Do(t.Context(), dedup.Key(fmt.Sprint("k", round)), successfulEffect(func() { effects.Add(1) }))
 				if (verdict == dedup.Wait) != errors.Is(err, dedup.ErrInProgress) || verdict != dedup.Wait && err != nil {
 					t.Error(err)
 				}
@@ -165,7 +165,7 @@ func TestPriorResult(t *testing.T) {
 		t.Errorf("result %q, want ch_1", result)
 	}
 	for guard.now = 3; guard.now <= 7; guard.now++ {
-		if got := guard.want("p1", dedup.Skipped, never(t)); string(got) != "ch_1" {
+		if got := guard.want("p1", dedup.Skipped, forbiddenEffect(t)); string(got) != "ch_1" {
 			t.Errorf("result at %d is %q, want the first one", guard.now, got)
 		}
 	}
@@ -177,7 +177,7 @@ func TestPriorResult(t *testing.T) {
 		}
 	}
 	effects := 0
-	guard.want("p1", dedup.Applied, applies(func() { effects++ })) // the TTL has expired at tick 8
+	guard.want("p1", dedup.Applied, successfulEffect(func() { effects++ })) // the TTL has expired at tick 8
 	if effects != 1 {
 		t.Errorf("%d effects after the TTL", effects)
 	}
@@ -189,7 +189,7 @@ func TestRedeliveryIsNormal(t *testing.T) {
 	for range 2 {
 		for id := range 50 {
 			key := fmt.Sprint("p", id)
-			if verdict, _ := guard.do(dedup.Key(key), applies(func() { effects[key]++ })); !verdict.Acknowledge() {
+			if verdict, _ := guard.do(dedup.Key(key), successfulEffect(func() { effects[key]++ })); !verdict.Acknowledge() {
 				t.Fatalf("%s: %s", key, verdict)
 			}
 		}
@@ -212,18 +212,18 @@ func TestCrashAfterClaim(t *testing.T) {
 		t.Fatal(err)
 	}
 	for guard.now = 1; guard.now <= 5; guard.now++ {
-		guard.want("e100", dedup.Wait, never(t))
+		guard.want("e100", dedup.Wait, forbiddenEffect(t))
 	}
 	effects := 0
-	guard.want("e100", dedup.Applied, applies(func() { effects++ }))
-	guard.want("e100", dedup.Skipped, never(t))
+	guard.want("e100", dedup.Applied, successfulEffect(func() { effects++ }))
+	guard.want("e100", dedup.Skipped, forbiddenEffect(t))
 	if effects != 1 {
 		t.Errorf("%d effects, want 1: the message was lost", effects)
 	}
 }
 
 // A crash blocks a payment for the lease, so a lease of one day blocks it for a day.
-func TestLeaseApartFromLifetime(t *testing.T) {
+func TestLeaseIndependentOfTTL(t *testing.T) {
 	const second = 1
 	const day = 24 * 60 * 60 * second
 	for lease, stuck := range map[int]dedup.Time{30 * second: 31, day: day + 1} {
@@ -234,7 +234,7 @@ func TestLeaseApartFromLifetime(t *testing.T) {
 		}
 		for verdict := dedup.Wait; verdict == dedup.Wait; {
 			guard.now++
-			verdict, _ = guard.do(dedup.Key("p1"), applies(func() {}))
+			verdict, _ = guard.do(dedup.Key("p1"), successfulEffect(func() {}))
 		}
 		if guard.now != stuck {
 			t.Errorf("lease %d: stuck for %d, want %d", lease, guard.now, stuck)
@@ -278,7 +278,7 @@ func TestSlowWorker(t *testing.T) {
 			t.Errorf("receiver fences %v: %d charges, want %d", receiverFences, charges, want)
 		}
 		// The late completion must not overwrite the newer one.
-		if got := guard.want("p1", dedup.Skipped, never(t)); string(got) != "successor" {
+		if got := guard.want("p1", dedup.Skipped, forbiddenEffect(t)); string(got) != "successor" {
 			t.Errorf("result %q, want the successor's", got)
 		}
 	}
@@ -317,30 +317,30 @@ func TestGuardFailedEffect(t *testing.T) {
 	if verdict != dedup.Wait || !errors.Is(err, refused) || result != nil {
 		t.Errorf("%s with %q, %v, want wait and the effect's error", verdict, result, err)
 	}
-	guard.want("p1", dedup.Applied, applies(func() {}))
+	guard.want("p1", dedup.Applied, successfulEffect(func() {}))
 
 	timeout := fmt.Errorf("no answer from the bank: %w", dedup.ErrMaybeApplied)
 	verdict, _, err = guard.Do(t.Context(), dedup.Key("p2"), func(context.Context, dedup.Token) ([]byte, error) { return nil, timeout })
 	if verdict != dedup.Wait || !errors.Is(err, timeout) {
 		t.Errorf("%s, %v, want wait and the effect's error", verdict, err)
 	}
-	guard.want("p2", dedup.Wait, never(t))
+	guard.want("p2", dedup.Wait, forbiddenEffect(t))
 	guard.now = 6
-	guard.want("p2", dedup.Applied, applies(func() {}))
+	guard.want("p2", dedup.Applied, successfulEffect(func() {}))
 
 	ctx, cancel = context.WithCancel(t.Context())
-	verdict, _, err = guard.Do(ctx, dedup.Key("p3"), applies(cancel)) // cancelled during the effect
+	verdict, _, err = guard.Do(ctx, dedup.Key("p3"), successfulEffect(cancel)) // cancelled during the effect
 	if verdict != dedup.Applied || err != nil {
 		t.Errorf("%s, %v: cancellation prevented the completion", verdict, err)
 	}
-	guard.want("p3", dedup.Skipped, never(t))
+	guard.want("p3", dedup.Skipped, forbiddenEffect(t))
 
-	verdict, _, err = guard.Do(ctx, dedup.Key("p4"), never(t))
+	verdict, _, err = guard.Do(ctx, dedup.Key("p4"), forbiddenEffect(t))
 	if verdict != dedup.Wait || !errors.Is(err, context.Canceled) {
 		t.Errorf("%s, %v, want wait: the caller is gone", verdict, err)
 	}
 	for _, key := range []string{"", strings.Repeat("k", dedup.MaxKeyBytes+1)} {
-		if verdict, _, err := guard.Do(t.Context(), dedup.Key(key), never(t)); verdict != dedup.Wait || err == nil {
+		if verdict, _, err := guard.Do(t.Context(), dedup.Key(key), forbiddenEffect(t)); verdict != dedup.Wait || err == nil {
 			t.Errorf("key of %d bytes: %s, %v", len(key), verdict, err)
 		}
 	}
@@ -356,7 +356,7 @@ func TestGuardKeepsUncertainClaim(t *testing.T) {
 		"cancellation": func() error { return context.Canceled },
 		"unrecorded step": func() error {
 			store := &flaky{Cache: newReference(t, lifetimes)}
-			step := applies(func() { store.down.Store(true) })
+			step := successfulEffect(func() { store.down.Store(true) })
 			_, _, err := newGuard(t, store, dedup.FailClosed).Do(t.Context(), dedup.Key("p1/charge"), step)
 			return err
 		},
@@ -373,9 +373,9 @@ func TestGuardKeepsUncertainClaim(t *testing.T) {
 			if r := <-recovered; (r == "out of coffee") != (name == "panic") {
 				t.Errorf("recovered %v", r)
 			}
-			guard.want("p1", dedup.Wait, never(t))
+			guard.want("p1", dedup.Wait, forbiddenEffect(t))
 			guard.now = 6
-			guard.want("p1", dedup.Applied, applies(func() {}))
+			guard.want("p1", dedup.Applied, successfulEffect(func() {}))
 		})
 	}
 }
@@ -388,7 +388,7 @@ func TestGuardLongResult(t *testing.T) {
 	if verdict != dedup.Applied || len(result) != len(long) || err == nil || errors.Is(err, dedup.ErrStoreDown) {
 		t.Errorf("%s with %d bytes, %v, want applied with an error on the result", verdict, len(result), err)
 	}
-	guard.want("p1", dedup.Skipped, never(t))
+	guard.want("p1", dedup.Skipped, forbiddenEffect(t))
 }
 
 // A key that is reused with different parameters is neither applied nor skipped.
@@ -403,11 +403,11 @@ func TestDoMatching(t *testing.T) {
 		if verdict != dedup.Applied || string(got) != result || err != nil {
 			t.Errorf("first: %s with %.20q, %v", verdict, got, err)
 		}
-		verdict, got, err = guard.DoMatching(t.Context(), key, []byte("10.00 EUR"), never(t))
+		verdict, got, err = guard.DoMatching(t.Context(), key, []byte("10.00 EUR"), forbiddenEffect(t))
 		if verdict != dedup.Skipped || string(got) != result || err != nil {
 			t.Errorf("again: %s with %.20q, %v", verdict, got, err)
 		}
-		verdict, got, err = guard.DoMatching(t.Context(), key, []byte("99.00 EUR"), never(t))
+		verdict, got, err = guard.DoMatching(t.Context(), key, []byte("99.00 EUR"), forbiddenEffect(t))
 		if verdict != dedup.Wait || got != nil || !errors.Is(err, dedup.ErrMismatch) {
 			t.Errorf("other amount: %s with %.20q, %v, want ErrMismatch", verdict, got, err)
 		}
@@ -417,13 +417,13 @@ func TestDoMatching(t *testing.T) {
 	if verdict != dedup.Applied || string(got) != long || err == nil {
 		t.Errorf("long result: %s with %d bytes, %v", verdict, len(got), err)
 	}
-	if verdict, _, err := guard.DoMatching(t.Context(), dedup.Key("long"), nil, never(t)); verdict != dedup.Skipped ||
+	if verdict, _, err := guard.DoMatching(t.Context(), dedup.Key("long"), nil, forbiddenEffect(t)); verdict != dedup.Skipped ||
 		err != nil {
 		t.Errorf("long result again: %s, %v", verdict, err)
 	}
 
-	guard.want("plain", dedup.Applied, applies(func() {}))
-	if verdict, _, err := guard.DoMatching(t.Context(), dedup.Key("plain"), nil, never(t)); verdict != dedup.Wait ||
+	guard.want("plain", dedup.Applied, successfulEffect(func() {}))
+	if verdict, _, err := guard.DoMatching(t.Context(), dedup.Key("plain"), nil, forbiddenEffect(t)); verdict != dedup.Wait ||
 		err == nil {
 		t.Errorf("completed without parameters: %s, %v", verdict, err)
 	}

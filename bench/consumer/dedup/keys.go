@@ -38,9 +38,9 @@ func parseFields(text string, forceAll bool) (Fields, error) {
 		case slices.Contains(f.names, name):
 			return Fields{}, fmt.Errorf("key fields %q: %s is listed twice", text, name)
 		}
-		if why := deliveryField(name); why != "" && !forced && !forceAll {
+		if reason := deliveryField(name); reason != "" && !forced && !forceAll {
 			return Fields{}, fmt.Errorf("key fields %q: %s %s: use a business ID, or write %s! to override",
-				text, name, why, name)
+				text, name, reason, name)
 		}
 		f.written = append(f.written, strings.TrimSpace(part))
 		f.names = append(f.names, name)
@@ -132,13 +132,13 @@ var deliveryFields = map[string]string{
 // deliveryField returns the reason for rejecting a field, or "". It ignores case, separators and
 // any path prefix, as in headers.Delivery-Id.
 func deliveryField(name string) string {
-	if why := deliveryFields[normalize(name)]; why != "" {
-		return why
+	if reason := deliveryFields[normalize(name)]; reason != "" {
+		return reason
 	}
-	return deliveryFields[normalize(lastOfPath(name))]
+	return deliveryFields[normalize(lastPathElement(name))]
 }
 
-func lastOfPath(name string) string {
+func lastPathElement(name string) string {
 	return name[strings.LastIndexAny(name, "./:[")+1:]
 }
 
@@ -162,7 +162,7 @@ func normalize(name string) string {
 func (f Fields) Warnings() []string {
 	var warnings []string
 	for _, name := range f.names {
-		switch last := normalize(lastOfPath(name)); {
+		switch last := normalize(lastPathElement(name)); {
 		case strings.HasSuffix(last, "timestamp"), strings.HasSuffix(last,
 			"createdat"), last == "time", last == "date", last == "ts":
 			warnings = append(warnings,

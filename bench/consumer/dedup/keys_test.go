@@ -51,20 +51,20 @@ func TestParseFields(t *testing.T) {
 		!slices.Equal(forced.Names(), []string{"message_id", "recipient"}) {
 		t.Errorf("forced: %q, %q, %v", forced, forced.Names(), err)
 	}
-	for _, row := range []struct{ text, says string }{
+	for _, row := range []struct{ text, wantText string }{
 		{"", "name the fields"}, {"  ", "name the fields"}, {"a+", "missing"}, {"+a", "missing"}, {"a++b", "missing"},
 		{"!", "missing"},
 		{"a+a", "twice"}, {"a!+a", "twice"}, {"a b", "character"}, {"a\x00", "character"}, {"a!b", "character"},
 		{"\xff", "character"},
 	} {
-		if _, err := dedup.ParseFieldsForced(row.text); err == nil || !strings.Contains(err.Error(), row.says) {
-			t.Errorf("%q: %v, want an error containing %q", row.text, err, row.says)
+		if _, err := dedup.ParseFieldsForced(row.text); err == nil || !strings.Contains(err.Error(), row.wantText) {
+			t.Errorf("%q: %v, want an error containing %q", row.text, err, row.wantText)
 		}
 	}
 }
 
 // Transport metadata is rejected in any spelling, unless it is forced.
-func TestDeliveryIDsRefused(t *testing.T) {
+func TestDeliveryIDsRejected(t *testing.T) {
 	for _, name := range []string{
 		"delivery_id", "deliveryId", "DELIVERY-ID", "Delivery.Id", "headers.delivery-id", "meta/deliveryId", "delivery_tag",
 		"receipt_handle",
@@ -113,8 +113,8 @@ func TestNaturalKey(t *testing.T) {
 		t.Errorf("the order of fields makes another key: %q", swapped)
 	}
 	for _, row := range []struct {
-		change func(map[string]string)
-		says   []string
+		change   func(map[string]string)
+		wantText []string
 	}{
 		{func(m map[string]string) { delete(m, "recipient") }, []string{"no field recipient"}},
 		{func(m map[string]string) { m["recipient"] = "" }, []string{"recipient is empty"}},
@@ -128,9 +128,9 @@ func TestNaturalKey(t *testing.T) {
 		if err == nil || string(got) != "before" {
 			t.Fatalf("%v: key %q, error %v", changed, got, err)
 		}
-		for _, says := range row.says {
-			if !strings.Contains(err.Error(), says) {
-				t.Errorf("error %q does not contain %q", err, says)
+		for _, wantText := range row.wantText {
+			if !strings.Contains(err.Error(), wantText) {
+				t.Errorf("error %q does not contain %q", err, wantText)
 			}
 		}
 	}
@@ -139,7 +139,7 @@ func TestNaturalKey(t *testing.T) {
 	}
 }
 
-func TestAppendKeyAllocates(t *testing.T) {
+func TestAppendKeyAllocations(t *testing.T) {
 	f := fields(t, "email_id+recipient")
 	value := func(name string) (string, bool) { return name, true }
 	dst := make([]byte, 0, 64)
@@ -262,7 +262,7 @@ func charge(t testing.TB, key string, deliveries []payment) charged {
 	charges, all := map[string]int{}, map[string]bool{}
 	for _, p := range deliveries {
 		all[p["payment_id"]] = true
-		if _, _, err := guard.Do(t.Context(), keyOf(t, f, p), applies(func() { charges[p["payment_id"]]++ })); err != nil {
+		if _, _, err := guard.Do(t.Context(), keyOf(t, f, p), successfulEffect(func() { charges[p["payment_id"]]++ })); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -311,7 +311,7 @@ func TestPaymentID(t *testing.T) {
 }
 
 // Keying by user_id merges different payments, and Warnings reports it.
-func TestUserIDIsWrong(t *testing.T) {
+func TestUserIDMergesPayments(t *testing.T) {
 	if got := charge(t, "user_id", payments()[1:]); got != (charged{Charges: 1, FalseMerges: 1}) {
 		t.Errorf("%+v, want one charge for two payments", got)
 	}
@@ -347,7 +347,7 @@ func TestCompositeKey(t *testing.T) {
 		sends := 0
 		for _, recipient := range []string{"a@example.com", "b@example.com", "c@example.com"} {
 			message := map[string]string{"email_id": "welcome-e100", "recipient": recipient}
-			guard.do(keyOf(t, f, message), applies(func() { sends++ }))
+			guard.do(keyOf(t, f, message), successfulEffect(func() { sends++ }))
 		}
 		if sends != want {
 			t.Errorf("key %s: %d sends, want %d", key, sends, want)

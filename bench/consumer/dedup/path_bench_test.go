@@ -24,7 +24,7 @@ func BenchmarkPath(b *testing.B) {
 					continue // an id can be new, or expire, only once
 				}
 				var f *pathFixture
-				b.Run(fmt.Sprintf("path=%s/shards=%d/keys=%s/n=%s", path, shards, keys, short(n)), func(b *testing.B) {
+				b.Run(fmt.Sprintf("path=%s/shards=%d/keys=%s/n=%s", path, shards, keys, formatPowerOfTen(n)), func(b *testing.B) {
 					if f == nil {
 						f = newPathFixture(b, path, shards, n)
 					}
@@ -44,19 +44,19 @@ type pathFixture struct {
 }
 
 func newPathFixture(b *testing.B, path string, shards, n int) *pathFixture {
-	life := time.Duration(n - n/100)
-	table, err := hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: life, TTL: life}, Resolution: 1, Shards: shards})
+	lifetime := time.Duration(n - n/100)
+	table, err := hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: lifetime, TTL: lifetime}, Resolution: 1, Shards: shards})
 	if err != nil {
 		b.Fatal(err)
 	}
 	f := &pathFixture{store: table, n: uint64(n)}
 	if path == "durable" || path == "promote" {
-		durable, err := dedup.NewReference(dedup.Lifetimes{Lease: life})
+		durable, err := dedup.NewReference(dedup.Lifetimes{Lease: lifetime})
 		if err != nil {
 			b.Fatal(err)
 		}
 		if f.store, err = dedup.NewTwoTier(table, durable, dedup.TwoTierOptions{
-			Claims: dedup.ClaimsDurable, HotTTL: life, Promotion: dedup.PromotionRefreshes, FailurePolicy: dedup.FailClosed,
+			Claims: dedup.ClaimsDurable, HotTTL: lifetime, Promotion: dedup.PromotionRefreshes, FailurePolicy: dedup.FailClosed,
 		}); err != nil {
 			b.Fatal(err)
 		}
@@ -95,7 +95,7 @@ func newPathFixture(b *testing.B, path string, shards, n int) *pathFixture {
 // run benchmarks one path. Each consumer reserves 256 IDs at a time.
 func (f *pathFixture) run(b *testing.B, path string, hotKey bool) {
 	ctx := context.Background()
-	var wrong atomic.Int64
+	var mismatches atomic.Int64
 	b.ReportAllocs()
 	b.ResetTimer()
 	before := cpuTime()
@@ -122,7 +122,7 @@ func (f *pathFixture) run(b *testing.B, path string, hotKey bool) {
 			}
 			claim, err := f.store.Claim(ctx, pathKey(key, id), now)
 			if err != nil || claim.Outcome != want {
-				wrong.Add(1)
+				mismatches.Add(1)
 			}
 		}
 	})
@@ -130,9 +130,9 @@ func (f *pathFixture) run(b *testing.B, path string, hotKey bool) {
 	b.StopTimer()
 	b.ReportMetric(float64(cpu.Nanoseconds())/float64(b.N), "cpu-ns/op")
 	b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "claims/s")
-	b.ReportMetric(100*float64(wrong.Load())/float64(b.N), "wrong-%")
-	if wrong.Load() != 0 {
-		b.Fatalf("%d of %d outcomes wrong", wrong.Load(), b.N)
+	b.ReportMetric(100*float64(mismatches.Load())/float64(b.N), "wrong-%")
+	if mismatches.Load() != 0 {
+		b.Fatalf("%d of %d outcomes wrong", mismatches.Load(), b.N)
 	}
 }
 

@@ -14,17 +14,17 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup/hot"
 )
 
-// ours adapts a dedup.Store to the benchmark.
-type ours struct{ store dedup.Store }
+// storeClaimer adapts a dedup.Store to the benchmark.
+type storeClaimer struct{ store dedup.Store }
 
-func (o *ours) claim(key dedup.Key, _ string, now dedup.Time) (bool, error) {
+func (o *storeClaimer) claim(key dedup.Key, _ string, now dedup.Time) (bool, error) {
 	claim, err := o.store.Claim(context.Background(), key, now)
 	return claim.Outcome == dedup.Claimed, err
 }
 
 var claimsPool = sync.Pool{New: func() any { return new([]dedup.Claim) }}
 
-func (o *ours) claimBatch(keys []dedup.Key, now dedup.Time, won []bool) error {
+func (o *storeClaimer) claimBatch(keys []dedup.Key, now dedup.Time, won []bool) error {
 	pooled := claimsPool.Get().(*[]dedup.Claim)
 	defer claimsPool.Put(pooled)
 	for len(*pooled) < len(keys) {
@@ -45,23 +45,23 @@ func claimHot(tb testing.TB, s *stream) claimer {
 	if err != nil {
 		tb.Fatal(err)
 	}
-	return &ours{table}
+	return &storeClaimer{table}
 }
 
-// swept is the reference, which holds expired records until it is swept.
-type swept struct {
-	*ours
+// sweptReference is the reference, which holds expired records until it is swept.
+type sweptReference struct {
+	*storeClaimer
 	reference *dedup.Reference
 }
 
-func (s swept) sweep(now dedup.Time) { s.reference.Sweep(now) }
+func (s sweptReference) sweep(now dedup.Time) { s.reference.Sweep(now) }
 
 func claimReference(tb testing.TB, s *stream) claimer {
 	reference, err := dedup.NewReference(s.lifetimes())
 	if err != nil {
 		tb.Fatal(err)
 	}
-	return swept{&ours{reference}, reference}
+	return sweptReference{&storeClaimer{reference}, reference}
 }
 
 // The third-party maps do less work than a Store: they keep only an expiry, with no token, outcome

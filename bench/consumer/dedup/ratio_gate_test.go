@@ -117,7 +117,7 @@ func TestTurns(t *testing.T) {
 		return
 	}
 	of := subjects[slices.IndexFunc(subjects, func(s subject) bool { return s.name == *turnFlag })]
-	told := bufio.NewScanner(os.Stdin)
+	commands := bufio.NewScanner(os.Stdin)
 	for _, c := range gateCases {
 		s := newStream(of.n, c.dup, c.hotKey)
 		p := &driver{stream: s, claimer: of.open(t, s), batch: 1}
@@ -125,7 +125,7 @@ func TestTurns(t *testing.T) {
 			p.batch = c.batch
 		}
 		for round := range gateRounds + 1 {
-			if !told.Scan() {
+			if !commands.Scan() {
 				return
 			}
 			var cpu float64
@@ -139,8 +139,8 @@ func TestTurns(t *testing.T) {
 				p.run(t, blocks)
 				cpu = float64(cpuTime() - before)
 			}
-			if wrong := p.check(); wrong != 0 {
-				fmt.Printf("%d wrong outcomes of %s to %s\n", wrong, of.name, c.name)
+			if mismatches := p.check(); mismatches != 0 {
+				fmt.Printf("%d wrong outcomes of %s to %s\n", mismatches, of.name, c.name)
 				return
 			}
 			fmt.Println("cpu-ns", cpu)
@@ -153,19 +153,19 @@ func TestTurns(t *testing.T) {
 func BenchmarkClaimRatio(b *testing.B) {
 	hot, otter := startTurns(b, "hot"), startTurns(b, "otter")
 	for _, c := range gateCases {
-		var ours, theirs float64
+		var hotTime, otterTime float64
 		for round := range gateRounds + 1 {
 			of, against := hot.next(), otter.next()
 			if round > 0 { // round 0 is a warm-up
-				ours, theirs = ours+of, theirs+against
+				hotTime, otterTime = hotTime+of, otterTime+against
 			}
 		}
 		b.Run(c.name, func(b *testing.B) {
 			const messages = gateRounds * gateTurn
 			b.ReportMetric(0, "ns/op")
-			b.ReportMetric(ours/theirs, "x-otter")
-			b.ReportMetric(ours/messages, "cpu-ns/claim")
-			b.ReportMetric(theirs/messages, "otter-cpu-ns/claim")
+			b.ReportMetric(hotTime/otterTime, "x-otter")
+			b.ReportMetric(hotTime/messages, "cpu-ns/claim")
+			b.ReportMetric(otterTime/messages, "otter-cpu-ns/claim")
 		})
 	}
 }

@@ -40,7 +40,7 @@ func TestReferenceBatchErrors(t *testing.T) {
 }
 
 // Tokens must not wrap around to 0.
-func TestReferenceTokensEnd(t *testing.T) {
+func TestReferenceTokenExhaustion(t *testing.T) {
 	store := newReference(t, dedup.Lifetimes{Lease: 5, TTL: 5})
 	if err := store.Complete(t.Context(), dedup.Key("a"), math.MaxUint64-1, nil, 1); err != nil {
 		t.Fatal(err)

@@ -54,9 +54,9 @@ func (s *stream) lifetimes() dedup.Lifetimes {
 type outcome uint8
 
 const (
-	wins   outcome = iota // a new id
-	loses                 // a redelivery
-	either                // the hot ID, whose winner depends on scheduling
+	wantClaimed   outcome = iota // a new id
+	wantDuplicate                // a redelivery
+	wantEither                   // the hot ID, whose winner depends on scheduling
 )
 
 // A block holds consecutive messages of a stream, one tick apart.
@@ -88,9 +88,9 @@ func (s *stream) blocks(messages int) []block {
 			number := uint64(s.issued)
 			switch redelivered := s.issued >= s.n && s.random.IntN(100) < s.dup; {
 			case redelivered && s.hotKey:
-				b.expected[j], number = either, 1<<64-2
+				b.expected[j], number = wantEither, 1<<64-2
 			case redelivered:
-				b.expected[j] = loses
+				b.expected[j] = wantDuplicate
 				number -= uint64(s.n/10 + s.random.IntN(s.n*8/10))
 			default:
 				s.issued++
@@ -123,8 +123,8 @@ type batchClaimer interface {
 // A sweeper needs explicit sweeps, which run twice per TTL.
 type sweeper interface{ sweep(now dedup.Time) }
 
-// A timekeeper has a clock that must be set before each block.
-type timekeeper interface{ setTime(now dedup.Time) }
+// A clockSetter has a clock that must be set before each block.
+type clockSetter interface{ setTime(now dedup.Time) }
 
 // A driver feeds a stream to a store.
 type driver struct {
@@ -134,8 +134,8 @@ type driver struct {
 
 	consumers int // defaults to GOMAXPROCS
 
-	wrong   atomic.Int64
-	hotWins atomic.Int64
+	mismatches atomic.Int64
+	hotWins    atomic.Int64
 }
 
 // run claims the blocks concurrently. It limits how far consumers drift apart, so expected
@@ -183,7 +183,7 @@ func (p *driver) run(tb testing.TB, blocks []block) {
 
 // claim claims one block.
 func (p *driver) claim(b *block, keys []dedup.Key, won []bool) error {
-	if t, is := p.claimer.(timekeeper); is {
+	if t, is := p.claimer.(clockSetter); is {
 		t.setTime(b.from)
 	}
 	if s, is := p.claimer.(sweeper); is {
@@ -192,13 +192,13 @@ func (p *driver) claim(b *block, keys []dedup.Key, won []bool) error {
 			s.sweep(b.from)
 		}
 	}
-	var wrong, hotWins int64
-	judge := func(i int, won bool) {
+	var mismatches, hotWins int64
+	checkOutcome := func(i int, won bool) {
 		switch expected := b.expected[i]; {
-		case expected == either && won:
+		case expected == wantEither && won:
 			hotWins++
-		case expected != either && won != (expected == wins):
-			wrong++
+		case expected != wantEither && won != (expected == wantClaimed):
+			mismatches++
 		}
 	}
 	if p.batch == 1 {
@@ -207,7 +207,7 @@ func (p *driver) claim(b *block, keys []dedup.Key, won []bool) error {
 			if err != nil {
 				return err
 			}
-			judge(i, won)
+			checkOutcome(i, won)
 		}
 	} else {
 		batcher := p.claimer.(batchClaimer)
@@ -220,11 +220,11 @@ func (p *driver) claim(b *block, keys []dedup.Key, won []bool) error {
 				return err
 			}
 			for i := range n {
-				judge(from+i, won[i])
+				checkOutcome(from+i, won[i])
 			}
 		}
 	}
-	p.wrong.Add(wrong)
+	p.mismatches.Add(mismatches)
 	p.hotWins.Add(hotWins)
 	return nil
 }
@@ -232,12 +232,12 @@ func (p *driver) claim(b *block, keys []dedup.Key, won []bool) error {
 // check counts wrong outcomes. The hot ID must be won once per TTL, with a tolerance for drift
 // between consumers.
 func (p *driver) check() int64 {
-	wrong := p.wrong.Load()
+	mismatches := p.mismatches.Load()
 	if p.stream.hotKey && !p.stream.ownClock {
-		lives := int64(dedup.Time(p.stream.events-p.stream.window()) * tick / p.stream.ttl())
-		wrong += max(0, p.hotWins.Load()-lives-1) + max(0, lives*9/10-1-p.hotWins.Load())
+		ttlPeriods := int64(dedup.Time(p.stream.events-p.stream.window()) * tick / p.stream.ttl())
+		mismatches += max(0, p.hotWins.Load()-ttlPeriods-1) + max(0, ttlPeriods*9/10-1-p.hotWins.Load())
 	}
-	return wrong
+	return mismatches
 }
 
 // heap returns the live heap size after a garbage collection.

@@ -12,58 +12,58 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// A hanging store can block every call until its context ends.
-type hanging struct {
+// A hangingStore store can block every call until its context ends.
+type hangingStore struct {
 	dedup.Cache
-	hangs atomic.Bool
-	asked []string // calls made while hanging
+	hangs     atomic.Bool
+	hungCalls []string // calls made while hanging
 }
 
-func (h *hanging) wait(ctx context.Context, call string) error {
+func (h *hangingStore) wait(ctx context.Context, call string) error {
 	if !h.hangs.Load() {
 		return nil
 	}
-	h.asked = append(h.asked, call)
+	h.hungCalls = append(h.hungCalls, call)
 	<-ctx.Done()
 	return fmt.Errorf("read: %w", ctx.Err())
 }
 
-func (h *hanging) Claim(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
+func (h *hangingStore) Claim(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
 	if err := h.wait(ctx, "claim"); err != nil {
 		return dedup.Claim{}, err
 	}
 	return h.Cache.Claim(ctx, key, now)
 }
 
-func (h *hanging) Complete(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
+func (h *hangingStore) Complete(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
 	if err := h.wait(ctx, "complete"); err != nil {
 		return err
 	}
 	return h.Cache.Complete(ctx, key, token, result, now)
 }
 
-func (h *hanging) Release(ctx context.Context, key dedup.Key, token dedup.Token, now dedup.Time) error {
+func (h *hangingStore) Release(ctx context.Context, key dedup.Key, token dedup.Token, now dedup.Time) error {
 	if err := h.wait(ctx, "release"); err != nil {
 		return err
 	}
 	return h.Cache.Release(ctx, key, token, now)
 }
 
-func (h *hanging) Peek(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Record, bool, error) {
+func (h *hangingStore) Peek(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Record, bool, error) {
 	if err := h.wait(ctx, "peek"); err != nil {
 		return dedup.Record{}, false, err
 	}
 	return h.Cache.Peek(ctx, key, now)
 }
 
-func (h *hanging) Remember(ctx context.Context, key dedup.Key, record dedup.Record, now dedup.Time) error {
+func (h *hangingStore) Remember(ctx context.Context, key dedup.Key, record dedup.Record, now dedup.Time) error {
 	if err := h.wait(ctx, "remember"); err != nil {
 		return err
 	}
 	return h.Cache.Remember(ctx, key, record, now)
 }
 
-func (h *hanging) Forget(ctx context.Context, key dedup.Key) error {
+func (h *hangingStore) Forget(ctx context.Context, key dedup.Key) error {
 	if err := h.wait(ctx, "forget"); err != nil {
 		return err
 	}
@@ -72,18 +72,18 @@ func (h *hanging) Forget(ctx context.Context, key dedup.Key) error {
 
 // soon is the store timeout. patience is much longer, to expose calls that ignore the timeout.
 const (
-	soon     = 5 * time.Millisecond
-	patience = time.Minute
+	soon        = 5 * time.Millisecond
+	callTimeout = time.Minute
 )
 
 // A timeout counts as a store failure, but cancellation by the caller does not.
 func TestWithTimeout(t *testing.T) {
-	inner := &hanging{Cache: newReference(t, dedup.Lifetimes{Lease: 50, TTL: 100})}
+	inner := &hangingStore{Cache: newReference(t, dedup.Lifetimes{Lease: 50, TTL: 100})}
 	store, err := dedup.WithTimeout(inner, soon)
 	if err != nil {
 		t.Fatal(err)
 	}
-	patient, cancel := context.WithTimeout(t.Context(), patience)
+	longCtx, cancel := context.WithTimeout(t.Context(), callTimeout)
 	defer cancel()
 	key := dedup.Key("k")
 	calls := map[string]func(ctx context.Context) error{
@@ -93,16 +93,16 @@ func TestWithTimeout(t *testing.T) {
 		"release":  func(ctx context.Context) error { return store.Release(ctx, key, 1, 0) },
 	}
 	for _, name := range []string{"claim", "peek", "complete"} {
-		if err := calls[name](patient); err != nil {
+		if err := calls[name](longCtx); err != nil {
 			t.Errorf("%s of a store that answers: %v", name, err)
 		}
 	}
-	if err := calls["release"](patient); !errors.Is(err, dedup.ErrLost) {
+	if err := calls["release"](longCtx); !errors.Is(err, dedup.ErrLost) {
 		t.Errorf("release of a completed key: %v, want ErrLost as it is", err)
 	}
 	inner.hangs.Store(true)
 	for name, call := range calls {
-		for _, ctx := range []context.Context{t.Context(), patient} {
+		for _, ctx := range []context.Context{t.Context(), longCtx} {
 			if err := call(ctx); !errors.Is(err, context.DeadlineExceeded) || ctx.Err() != nil {
 				t.Errorf("%s: %v", name, err)
 			} else if got, want := err.Error(), "no response within 5ms: read: context deadline exceeded"; got != want {
@@ -121,7 +121,7 @@ func TestWithTimeout(t *testing.T) {
 		verdict dedup.Verdict
 	}{{dedup.FailOpen, dedup.Unprotected}, {dedup.FailClosed, dedup.Wait}} {
 		guard := newGuard(t, store, row.policy)
-		verdict, _, err := guard.Do(patient, dedup.Key("p1"), applies(func() {}))
+		verdict, _, err := guard.Do(longCtx, dedup.Key("p1"), successfulEffect(func() {}))
 		if verdict != row.verdict || !errors.Is(err, dedup.ErrStoreDown) || !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("%s: %s, %v, want %s", row.policy, verdict, err, row.verdict)
 		}
@@ -129,7 +129,7 @@ func TestWithTimeout(t *testing.T) {
 	// The store timeout also limits Complete, ahead of FinishTimeout.
 	inner.hangs.Store(false)
 	began := time.Now()
-	verdict, _, err := newGuard(t, store, dedup.FailClosed).Do(patient, dedup.Key("p2"), applies(func() { inner.hangs.Store(true) }))
+	verdict, _, err := newGuard(t, store, dedup.FailClosed).Do(longCtx, dedup.Key("p2"), successfulEffect(func() { inner.hangs.Store(true) }))
 	if took := time.Since(began); verdict != dedup.Unprotected || !errors.Is(err, context.DeadlineExceeded) ||
 		took > dedup.FinishTimeout/2 {
 		t.Errorf("%s after %s, %v", verdict, took, err)
@@ -162,7 +162,7 @@ func TestWithTimeoutKeepsCapabilities(t *testing.T) {
 	}); err == nil {
 		t.Error("a hot tier that outlives the durable one behind a timeout is accepted")
 	}
-	plain, err := dedup.WithTimeout(&hanging{Cache: reference}, time.Minute)
+	plain, err := dedup.WithTimeout(&hangingStore{Cache: reference}, time.Minute)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -181,12 +181,12 @@ func TestWithTimeoutKeepsCapabilities(t *testing.T) {
 // A hung tier is called only once per claim and once per completion.
 func TestTwoTierHangs(t *testing.T) {
 	for _, row := range []struct {
-		claims     dedup.Claims
-		hangs      string
-		policy     dedup.FailurePolicy
-		claimed    bool
-		claimAsks  []string // expected calls to the hung tier
-		finishAsks []string
+		claims      dedup.Claims
+		hangs       string
+		policy      dedup.FailurePolicy
+		claimed     bool
+		claimCalls  []string // expected calls to the hung tier
+		finishCalls []string
 	}{
 		{dedup.ClaimsDurable, "hot", dedup.DurableOnly, true, []string{"peek"}, []string{"peek"}},
 		{dedup.ClaimsDurable, "hot", dedup.FailOpen, true, []string{"peek"}, []string{"peek"}},
@@ -200,8 +200,8 @@ func TestTwoTierHangs(t *testing.T) {
 	} {
 		t.Run(fmt.Sprintf("claims=%s/hangs=%s/%s", row.claims, row.hangs, row.policy), func(t *testing.T) {
 			lifetimes := dedup.Lifetimes{Lease: 50, TTL: 100}
-			fast := &hanging{Cache: newReference(t, lifetimes)}
-			durable := &hanging{Cache: newReference(t, lifetimes)}
+			fast := &hangingStore{Cache: newReference(t, lifetimes)}
+			durable := &hangingStore{Cache: newReference(t, lifetimes)}
 			store := tiers(t, fast, durable, dedup.TwoTierOptions{
 				Claims: row.claims, HotTTL: 100, FailurePolicy: row.policy, HotTimeout: soon, DurableTimeout: soon,
 			})
@@ -219,16 +219,16 @@ func TestTwoTierHangs(t *testing.T) {
 				err != nil && !errors.Is(err, context.DeadlineExceeded) {
 				t.Errorf("%s, %v, want claimed %v", claim.Outcome, err, row.claimed)
 			}
-			if !slices.Equal(tier.asked, row.claimAsks) {
-				t.Errorf("a claim calls the hung tier with %v, want %v", tier.asked, row.claimAsks)
+			if !slices.Equal(tier.hungCalls, row.claimCalls) {
+				t.Errorf("a claim calls the hung tier with %v, want %v", tier.hungCalls, row.claimCalls)
 			}
-			tier.asked = nil
+			tier.hungCalls = nil
 			err = store.Complete(t.Context(), dedup.Key("held"), held.Token, nil, 0)
 			if (row.hangs == "hot") != (err == nil) {
 				t.Errorf("complete: %v", err)
 			}
-			if !slices.Equal(tier.asked, row.finishAsks) {
-				t.Errorf("a completion calls the hung tier with %v, want %v", tier.asked, row.finishAsks)
+			if !slices.Equal(tier.hungCalls, row.finishCalls) {
+				t.Errorf("a completion calls the hung tier with %v, want %v", tier.hungCalls, row.finishCalls)
 			}
 			tier.hangs.Store(false)
 			if err := store.Complete(t.Context(), dedup.Key("held"), held.Token, nil, 0); err != nil {
@@ -242,7 +242,7 @@ func TestTwoTierHangs(t *testing.T) {
 }
 
 // A hot hit without a timeout must not allocate.
-func TestTwoTierHitAllocates(t *testing.T) {
+func TestTwoTierHitAllocations(t *testing.T) {
 	for _, claims := range bothClaims {
 		lifetimes := dedup.Lifetimes{Lease: 50, TTL: 100}
 		store := tiers(t, newTable(t, lifetimes), newReference(t, lifetimes),

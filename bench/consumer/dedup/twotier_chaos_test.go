@@ -25,13 +25,13 @@ const (
 
 // A chaosCase lists the failing tiers and the guarantees that must still hold.
 type chaosCase struct {
-	claims     dedup.Claims
-	policy     dedup.FailurePolicy
-	fails      string // hot, durable or both
-	exclusive  bool   // one claim of a key at a time
-	never      bool   // a completed key is never claimed again, even after the hot TTL
-	rightful   bool   // no claim is lost within its lease
-	increasing bool   // tokens increase
+	claims      dedup.Claims
+	policy      dedup.FailurePolicy
+	fails       string // hot, durable or both
+	exclusive   bool   // one claim of a key at a time
+	never       bool   // a completed key is never claimed again, even after the hot TTL
+	keepsLeases bool   // no claim is lost within its lease
+	increasing  bool   // tokens increase
 }
 
 func (c chaosCase) String() string {
@@ -60,8 +60,8 @@ type interval struct {
 	err        error
 }
 
-// A holding is the history of a successful claim.
-type holding struct {
+// A claimHistory is the history of a successful claim.
+type claimHistory struct {
 	key       string
 	claimed   interval
 	token     dedup.Token
@@ -70,8 +70,8 @@ type holding struct {
 	release   *interval // nil if not released; its end is 0 during the call
 }
 
-// A sighting is a claim that found an existing record.
-type sighting struct {
+// A observation is a claim that found an existing record.
+type observation struct {
 	key     string
 	asked   dedup.Time
 	outcome dedup.Outcome
@@ -89,14 +89,14 @@ type turn struct {
 // A chaos is one run.
 type chaos struct {
 	chaosCase
-	rng      *rand.Rand
-	clock    dedup.Time
-	turns    []*turn
-	current  *turn
-	yielded  chan struct{}
-	holdings []*holding
-	sights   []sighting
-	faults   int
+	rng          *rand.Rand
+	clock        dedup.Time
+	turns        []*turn
+	current      *turn
+	yielded      chan struct{}
+	histories    []*claimHistory
+	observations []observation
+	faults       int
 }
 
 // yield runs other consumers until at least the given time.
@@ -175,11 +175,11 @@ func (c *chaos) run(consumers, rounds int, stores []*dedup.TwoTier, flush func()
 // call runs and times one TwoTier call.
 func (c *chaos) call(do func(now dedup.Time) error) interval {
 	me := c.current
-	asked := c.clock
-	me.began = asked
-	err := do(asked)
+	requestedAt := c.clock
+	me.began = requestedAt
+	err := do(requestedAt)
 	me.began = -1
-	return interval{asked, c.clock, err}
+	return interval{requestedAt, c.clock, err}
 }
 
 const chaosKeys = 12
@@ -195,11 +195,11 @@ func (c *chaos) consume(store *dedup.TwoTier) {
 		return
 	}
 	if claim.Outcome != dedup.Claimed {
-		c.sights = append(c.sights, sighting{name, claimed.start, claim.Outcome, claim.Token})
+		c.observations = append(c.observations, observation{name, claimed.start, claim.Outcome, claim.Token})
 		return
 	}
-	h := &holding{key: name, claimed: claimed, token: claim.Token, expires: claim.Expires}
-	c.holdings = append(c.holdings, h)
+	h := &claimHistory{key: name, claimed: claimed, token: claim.Token, expires: claim.Expires}
+	c.histories = append(c.histories, h)
 	if c.rng.IntN(2) == 0 {
 		c.yield(c.clock + dedup.Time(c.rng.IntN(2*chaosLease)))
 	}
@@ -221,24 +221,24 @@ func (c *chaos) consume(store *dedup.TwoTier) {
 
 // check returns the violated guarantees.
 func (c *chaos) check() (broken []string) {
-	say := func(format string, args ...any) { broken = append(broken, fmt.Sprintf(format, args...)) }
-	for i, a := range c.holdings {
-		for j, b := range c.holdings {
+	failf := func(format string, args ...any) { broken = append(broken, fmt.Sprintf(format, args...)) }
+	for i, a := range c.histories {
+		for j, b := range c.histories {
 			if i == j || a.key != b.key {
 				continue
 			}
 			if a.token == b.token && c.increasing {
-				say("two claims of key %s have token %d", a.key, a.token)
+				failf("two claims of key %s have token %d", a.key, a.token)
 			}
 			if c.increasing && a.claimed.end < b.claimed.start && a.token > b.token {
-				say("key %s: token %d and later %d", a.key, a.token, b.token)
+				failf("key %s: token %d and later %d", a.key, a.token, b.token)
 			}
 			free := a.release != nil && a.release.start <= b.claimed.end
 			for _, done := range a.completes {
 				free = free || errors.Is(done.err, dedup.ErrLost) && done.start <= b.claimed.end
 			}
 			if c.exclusive && i < j && b.claimed.end <= a.expires && a.claimed.end <= b.expires && !free {
-				say("key %s is claimed twice: from %d till %d with token %d, and from %d till %d with token %d",
+				failf("key %s is claimed twice: from %d till %d with token %d, and from %d till %d with token %d",
 					a.key, a.claimed.end, a.expires, a.token, b.claimed.end, b.expires, b.token)
 			}
 			for _, done := range a.completes {
@@ -248,38 +248,38 @@ func (c *chaos) check() (broken []string) {
 						b.claimed.end <= c.firstCompletion(a)+chaosHotTTL
 				}
 				if remembered && b.claimed.start > done.end {
-					say("key %s was completed at %d (%v) and claimed at %d", a.key, done.end, done.err, b.claimed.start)
+					failf("key %s was completed at %d (%v) and claimed at %d", a.key, done.end, done.err, b.claimed.start)
 				}
 			}
 		}
-		if c.rightful {
+		if c.keepsLeases {
 			if a.release != nil && errors.Is(a.release.err, dedup.ErrLost) && a.release.end <= a.expires {
-				say("key %s, token %d: the release at %d is lost, the lease ends at %d", a.key, a.token, a.release.end, a.expires)
+				failf("key %s, token %d: the release at %d is lost, the lease ends at %d", a.key, a.token, a.release.end, a.expires)
 			}
 			for _, done := range a.completes {
 				if errors.Is(done.err, dedup.ErrLost) && done.end <= a.expires && !c.late(a) {
-					say("key %s, token %d: the completion at %d is lost, the lease ends at %d", a.key, a.token, done.end, a.expires)
+					failf("key %s, token %d: the completion at %d is lost, the lease ends at %d", a.key, a.token, done.end, a.expires)
 				}
 			}
 		}
 	}
-	for _, s := range c.sights {
+	for _, s := range c.observations {
 		known := false
-		for _, h := range c.holdings {
+		for _, h := range c.histories {
 			if h.key != s.key || h.token != s.token {
 				continue
 			}
 			known = true
 			if r := h.release; r != nil && r.err == nil && r.end < s.asked && s.outcome == dedup.InProgress &&
 				c.policy == dedup.FailClosed {
-				say("key %s is in progress at %d with token %d, which was released at %d", s.key, s.asked, s.token, r.end)
+				failf("key %s is in progress at %d with token %d, which was released at %d", s.key, s.asked, s.token, r.end)
 			}
 			if s.outcome == dedup.Done && len(h.completes) == 0 && c.policy != dedup.FailOpen {
-				say("key %s is done with token %d, which was not completed", s.key, s.token)
+				failf("key %s is done with token %d, which was not completed", s.key, s.token)
 			}
 		}
 		if s.outcome == dedup.Done && !known && c.policy != dedup.FailOpen {
-			say("key %s is done with token %d, which nobody had", s.key, s.token)
+			failf("key %s is done with token %d, which nobody had", s.key, s.token)
 		}
 	}
 	return broken
@@ -287,9 +287,9 @@ func (c *chaos) check() (broken []string) {
 
 // firstCompletion returns when the hot TTL of a completed claim starts at the earliest. The holder of an
 // expired claim may complete the key concurrently, and a second completion does not renew the TTL.
-func (c *chaos) firstCompletion(a *holding) dedup.Time {
+func (c *chaos) firstCompletion(a *claimHistory) dedup.Time {
 	first := a.completes[0].start
-	for _, b := range c.holdings {
+	for _, b := range c.histories {
 		for _, done := range b.completes {
 			if b.key == a.key && done.end >= a.claimed.start && !errors.Is(done.err, dedup.ErrLost) {
 				first = min(first, done.start)
@@ -300,8 +300,8 @@ func (c *chaos) firstCompletion(a *holding) dedup.Time {
 }
 
 // alone reports whether no other claim of the key overlapped this claim's lease.
-func (c *chaos) alone(a *holding) bool {
-	for _, b := range c.holdings {
+func (c *chaos) alone(a *claimHistory) bool {
+	for _, b := range c.histories {
 		if b != a && b.key == a.key && b.claimed.start <= a.expires && b.expires >= a.claimed.start {
 			return false
 		}
@@ -312,12 +312,12 @@ func (c *chaos) alone(a *holding) bool {
 // late reports whether a claim may legitimately be lost within its lease. That happens if failing
 // open granted it after a completion, or if an earlier claim completed near its expiry while the
 // hot tier was failing.
-func (c *chaos) late(a *holding) bool {
+func (c *chaos) late(a *claimHistory) bool {
 	open := c.policy == dedup.FailOpen
 	if !open && (c.claims != dedup.ClaimsHot || c.fails == "durable") {
 		return false
 	}
-	for _, b := range c.holdings {
+	for _, b := range c.histories {
 		if b == a || b.key != a.key {
 			continue
 		}
@@ -331,12 +331,12 @@ func (c *chaos) late(a *holding) bool {
 }
 
 // runChaos runs one seed. spoil optionally wraps the durable tier.
-func runChaos(t testing.TB, of chaosCase, seed uint64, spoil func(dedup.Cache) dedup.Cache) *chaos {
+func runChaos(t testing.TB, of chaosCase, seed uint64, injectBug func(dedup.Cache) dedup.Cache) *chaos {
 	c := &chaos{chaosCase: of, rng: rand.New(rand.NewPCG(seed, 0))}
 	lifetimes := dedup.Lifetimes{Lease: chaosLease, TTL: chaosHotTTL}
 	var durable dedup.Cache = newReference(t, dedup.Lifetimes{Lease: chaosLease})
-	if spoil != nil {
-		durable = spoil(durable)
+	if injectBug != nil {
+		durable = injectBug(durable)
 	}
 	processes := 1
 	if of.claims == dedup.ClaimsDurable && of.policy != dedup.FailOpen {
@@ -376,15 +376,15 @@ func TestTwoTierChaos(t *testing.T) {
 					t.Errorf("RAPID_SEED=%d: %s", seed, broken)
 				}
 				if t.Failed() {
-					for _, h := range c.holdings {
+					for _, h := range c.histories {
 						t.Logf("key %s token %d: claimed %+v till %d, completes %+v, release %+v",
 							h.key, h.token, h.claimed, h.expires, h.completes, h.release)
 					}
 					return
 				}
-				claims += len(c.holdings)
+				claims += len(c.histories)
 				faults += c.faults
-				for _, h := range c.holdings {
+				for _, h := range c.histories {
 					for _, s := range h.completes {
 						if errors.Is(s.err, dedup.ErrLost) {
 							lost++
@@ -417,13 +417,13 @@ func TestTwoTierChaosRegressions(t *testing.T) {
 	}
 }
 
-// A careless tier does not write completions, or frees claims of others.
-type careless struct {
+// A buggyCache tier does not write completions, or frees claims of others.
+type buggyCache struct {
 	dedup.Cache
 	what string
 }
 
-func (c careless) Complete(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
+func (c buggyCache) Complete(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
 	switch c.what {
 	case "drops completions":
 		return nil
@@ -435,7 +435,7 @@ func (c careless) Complete(ctx context.Context, key dedup.Key, token dedup.Token
 	return c.Cache.Complete(ctx, key, token, result, now)
 }
 
-func (c careless) Release(ctx context.Context, key dedup.Key, token dedup.Token, now dedup.Time) error {
+func (c buggyCache) Release(ctx context.Context, key dedup.Key, token dedup.Token, now dedup.Time) error {
 	if c.what == "releases for anybody" {
 		return c.Forget(ctx, key)
 	}
@@ -447,7 +447,7 @@ func TestTwoTierChaosDetectsBugs(t *testing.T) {
 	for _, what := range []string{"drops completions", "completes for anybody", "releases for anybody"} {
 		found := 0
 		for seed := range uint64(40) {
-			c := runChaos(t, chaosCases()[0], seed, func(cache dedup.Cache) dedup.Cache { return careless{cache, what} })
+			c := runChaos(t, chaosCases()[0], seed, func(cache dedup.Cache) dedup.Cache { return buggyCache{cache, what} })
 			found += len(c.check())
 		}
 		if found == 0 {

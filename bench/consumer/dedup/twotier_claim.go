@@ -48,7 +48,7 @@ func (t *TwoTier) claimWithoutDurable(ctx context.Context, key Key, now Time, do
 		return claim, nil
 	}
 	if claim.Token < fallbackBit {
-		if err := t.lift(ctx, key, &claim, fallbackBit, now); err != nil {
+		if err := t.raiseToken(ctx, key, &claim, fallbackBit, now); err != nil {
 			return Claim{}, errors.Join(down, err, t.dropHotClaim(ctx, key, claim.Token, now))
 		}
 	}
@@ -89,7 +89,7 @@ func (t *TwoTier) claimHot(ctx context.Context, key Key, now Time) (Claim, error
 	if claim.Outcome != Claimed {
 		return t.hotHit(ctx, key, claim.asRecord(), now)
 	}
-	if err := t.liftFirst(ctx, key, &claim, now); err != nil {
+	if err := t.raiseFirstToken(ctx, key, &claim, now); err != nil {
 		err = errors.Join(err, t.dropHotClaim(ctx, key, claim.Token, now))
 		if t.options.FailurePolicy == FailClosed || ctx.Err() != nil {
 			return Claim{}, err
@@ -124,14 +124,14 @@ func (t *TwoTier) claimHot(ctx context.Context, key Key, now Time) (Claim, error
 	return t.markFallback(record).asClaim(), nil
 }
 
-// liftFirst raises a claim's token above the current time if the hot tier's counter has restarted.
+// raiseFirstToken raises a claim's token above the current time if the hot tier's counter has restarted.
 // All earlier tokens are below that time.
-func (t *TwoTier) liftFirst(ctx context.Context, key Key, claim *Claim, now Time) error {
+func (t *TwoTier) raiseFirstToken(ctx context.Context, key Key, claim *Claim, now Time) error {
 	t.floor.CompareAndSwap(0, uint64(now)+1)
 	if uint64(claim.Token)+1 >= t.floor.Load() {
 		return nil
 	}
-	return t.lift(ctx, key, claim, Token(now), now)
+	return t.raiseToken(ctx, key, claim, Token(now), now)
 }
 
 // claimWithoutHot makes a fallback claim in the durable tier. It updates the filter, so the claim
@@ -252,8 +252,8 @@ func (t *tier) checkToken(claim Claim) error {
 	return nil
 }
 
-// lift adds floor to a hot claim's token. Later hot tokens continue from there.
-func (t *TwoTier) lift(ctx context.Context, key Key, claim *Claim, floor Token, now Time) error {
+// raiseToken adds floor to a hot claim's token. Later hot tokens continue from there.
+func (t *TwoTier) raiseToken(ctx context.Context, key Key, claim *Claim, floor Token, now Time) error {
 	token := floor + claim.Token
 	err := t.remember(ctx, key, Record{Outcome: InProgress, Token: token, Expires: claim.Expires, Written: now}, now)
 	if err == nil {

@@ -70,16 +70,16 @@ func failsOnce(name string) func(string) error {
 	}
 }
 
-// hots are the two kinds of hot tiers.
-var hots = map[string]func(testing.TB, dedup.Lifetimes) dedup.Cache{
+// hotTiers are the two kinds of hot tiers.
+var hotTiers = map[string]func(testing.TB, dedup.Lifetimes) dedup.Cache{
 	"table":     func(t testing.TB, l dedup.Lifetimes) dedup.Cache { return newTable(t, l) },
 	"reference": func(t testing.TB, l dedup.Lifetimes) dedup.Cache { return newReference(t, l) },
 }
 
 // A fallback claim in one process must never free another process's durable claim, even if their
 // token numbers match.
-func TestFailOpenFreesOnlyItsOwn(t *testing.T) {
-	for kind, newHot := range hots {
+func TestFailOpenReleasesOnlyOwnClaim(t *testing.T) {
+	for kind, newHot := range hotTiers {
 		for tokens := range 6 { // how far the durable counter is ahead
 			for _, completes := range []bool{false, true} {
 				key := dedup.Key("k")
@@ -141,7 +141,7 @@ func TestFailOpenFreesOnlyItsOwn(t *testing.T) {
 // A fallback claim can be completed after the outage, unless another process completed the key
 // first.
 func TestFailOpenAfterOutage(t *testing.T) {
-	for kind, newHot := range hots {
+	for kind, newHot := range hotTiers {
 		for _, overtaken := range []bool{false, true} {
 			key := dedup.Key("k")
 			durable := &flaky{Cache: newReference(t, dedup.Lifetimes{Lease: 10, TTL: 1000})}
@@ -185,7 +185,7 @@ func TestFailOpenAfterOutage(t *testing.T) {
 // A durable claim succeeds but its response is lost, so the effect runs under a fallback claim.
 // Complete then reports an error, and the hot tier prevents a duplicate.
 func TestFailOpenLostResponse(t *testing.T) {
-	for kind, newHot := range hots {
+	for kind, newHot := range hotTiers {
 		durable := &faulty{Cache: newReference(t, dedup.Lifetimes{Lease: 10, TTL: 1000}), after: failsOnce("claim")}
 		store := tiers(t, newHot(t, dedup.Lifetimes{Lease: 10, TTL: 100}), durable,
 			dedup.TwoTierOptions{Claims: dedup.ClaimsDurable, HotTTL: 100, FailurePolicy: dedup.FailOpen})
@@ -201,20 +201,20 @@ func TestFailOpenLostResponse(t *testing.T) {
 		}
 		for _, now := range []dedup.Time{5, 50, 100} { // in the lease of the lost claim, and after it
 			guard.now = now
-			guard.want("k", dedup.Skipped, never(t))
+			guard.want("k", dedup.Skipped, forbiddenEffect(t))
 		}
 		// Complete succeeds once the orphaned claim has expired.
 		if err := store.Complete(t.Context(), dedup.Key("k"), token, nil, 100); err != nil {
 			t.Errorf("%s: %v", kind, err)
 		}
 		guard.now = 500
-		guard.want("k", dedup.Skipped, never(t))
+		guard.want("k", dedup.Skipped, forbiddenEffect(t))
 	}
 }
 
 // When a late completion races with a new claim, whichever starts first wins.
 func TestClaimsHotLateCompletion(t *testing.T) {
-	for kind, newHot := range hots {
+	for kind, newHot := range hotTiers {
 		key := dedup.Key("k")
 		durable := &faulty{Cache: newReference(t, dedup.Lifetimes{Lease: 10, TTL: 1000})}
 		store := tiers(t, newHot(t, dedup.Lifetimes{Lease: 10, TTL: 100}), durable,
@@ -259,8 +259,8 @@ func TestClaimsHotLateCompletion(t *testing.T) {
 // A slow durable write must not lose its claim merely because another consumer is looking up the
 // key.
 func TestClaimsHotLookupDuringCompletion(t *testing.T) {
-	for kind, newHot := range hots {
-		for _, asks := range []dedup.Time{12, 16, 30} { // A holds the key again until 15
+	for kind, newHot := range hotTiers {
+		for _, retryAt := range []dedup.Time{12, 16, 30} { // A holds the key again until 15
 			key := dedup.Key("k")
 			durable := &faulty{Cache: newReference(t, dedup.Lifetimes{Lease: 10, TTL: 1000})}
 			store := tiers(t, newHot(t, dedup.Lifetimes{Lease: 10, TTL: 100}), durable,
@@ -269,7 +269,7 @@ func TestClaimsHotLookupDuringCompletion(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			looking, goOn := make(chan struct{}), make(chan struct{})
+			lookupStarted, resume := make(chan struct{}), make(chan struct{})
 			answer := make(chan dedup.Claim, 1)
 			durable.after = func(call string) error {
 				if call != "complete" {
@@ -278,35 +278,35 @@ func TestClaimsHotLookupDuringCompletion(t *testing.T) {
 				durable.after = nil
 				durable.before = func(call string) error { // C holds the hot claim and reads the durable tier
 					if call == "peek" {
-						close(looking)
-						<-goOn
+						close(lookupStarted)
+						<-resume
 					}
 					return nil
 				}
 				answered := make(chan struct{})
 				go func() {
 					defer close(answered)
-					c, err := store.Claim(context.Background(), key, asks)
+					c, err := store.Claim(context.Background(), key, retryAt)
 					if err != nil {
 						t.Error(err)
 					}
 					answer <- c
 				}()
 				select {
-				case <-looking:
+				case <-lookupStarted:
 				case <-answered:
 				}
 				return nil
 			}
 			if err := store.Complete(t.Context(), key, a.Token, nil, 6); err != nil {
-				t.Errorf("%s, a lookup of %d: A's completion: %v", kind, asks, err)
+				t.Errorf("%s, a lookup of %d: A's completion: %v", kind, retryAt, err)
 			}
-			close(goOn)
+			close(resume)
 			if c := <-answer; c.Outcome == dedup.Claimed {
-				t.Errorf("%s, a lookup of %d: %+v, want it in progress or done", kind, asks, c)
+				t.Errorf("%s, a lookup of %d: %+v, want it in progress or done", kind, retryAt, c)
 			}
-			if c, err := store.Claim(t.Context(), key, asks+1); err != nil || c.Outcome != dedup.Done {
-				t.Errorf("%s, after a lookup of %d: %+v, %v, want done", kind, asks, c, err)
+			if c, err := store.Claim(t.Context(), key, retryAt+1); err != nil || c.Outcome != dedup.Done {
+				t.Errorf("%s, after a lookup of %d: %+v, %v, want done", kind, retryAt, c, err)
 			}
 		}
 	}
@@ -315,7 +315,7 @@ func TestClaimsHotLookupDuringCompletion(t *testing.T) {
 // After a rebalance, the new owner has the larger token. The first completion wins, and the second
 // gets ErrLost.
 func TestClaimsHotTwoInstances(t *testing.T) {
-	for kind, newHot := range hots {
+	for kind, newHot := range hotTiers {
 		for _, zombieFirst := range []bool{false, true} {
 			key := dedup.Key("k")
 			durable := newReference(t, dedup.Lifetimes{Lease: 10, TTL: 1000})
@@ -350,7 +350,7 @@ func TestClaimsHotTwoInstances(t *testing.T) {
 
 // A hot claim and a fallback claim with the same number must be treated as different claims.
 func TestClaimsHotFailOpen(t *testing.T) {
-	for kind, newHot := range hots {
+	for kind, newHot := range hotTiers {
 		for ahead := range 6 {
 			for _, releases := range []bool{false, true} {
 				key := dedup.Key("k")
@@ -441,7 +441,7 @@ func TestReleaseReportsStaleCopy(t *testing.T) {
 
 // Rounding can keep a hot record alive after its durable result has expired. The delivery must
 // then wait.
-func TestResultGone(t *testing.T) {
+func TestMissingResult(t *testing.T) {
 	const ms = dedup.Time(time.Millisecond)
 	for _, claims := range bothClaims {
 		lifetimes := dedup.Lifetimes{Lease: time.Millisecond, TTL: 2 * time.Millisecond}
@@ -458,11 +458,11 @@ func TestResultGone(t *testing.T) {
 			t.Fatalf("claims %s: %s, %q, %v", claims, verdict, result, err)
 		}
 		guard.now = 3*ms + 1
-		if verdict, result, err := match(never(t)); verdict != dedup.Skipped || result != "receipt" || err != nil {
+		if verdict, result, err := match(forbiddenEffect(t)); verdict != dedup.Skipped || result != "receipt" || err != nil {
 			t.Errorf("claims %s: at the TTL's end: %s, %q, %v", claims, verdict, result, err)
 		}
 		guard.now++
-		if verdict, result, err := match(never(t)); verdict != dedup.Wait || result != "" ||
+		if verdict, result, err := match(forbiddenEffect(t)); verdict != dedup.Wait || result != "" ||
 			!errors.Is(err, dedup.ErrInProgress) {
 			t.Errorf("claims %s: after it: %s, %q, %v, want wait", claims, verdict, result, err)
 		}

@@ -129,7 +129,7 @@ func TestDemoSteps(t *testing.T) {
 }
 
 // Every send requires a successful claim, whatever the hot tier contains.
-func TestConsultedBeforeEverySend(t *testing.T) {
+func TestLookupBeforeEverySend(t *testing.T) {
 	for _, claims := range bothClaims {
 		p := newPair(t, claims)
 		var sent []string
@@ -146,7 +146,7 @@ func TestConsultedBeforeEverySend(t *testing.T) {
 }
 
 // A record holds its status and write time.
-func TestRecordHolds(t *testing.T) {
+func TestRecordContents(t *testing.T) {
 	for _, claims := range bothClaims {
 		p := newPair(t, claims)
 		claim := p.claim("e100", 7)
@@ -245,7 +245,7 @@ func TestClaimOrder(t *testing.T) {
 		p := newPair(t, claims)
 		var sent []string
 		p.consume("e100", 0, &sent)
-		ask := func(now dedup.Time, outcome dedup.Outcome, calls []string) {
+		checkClaim := func(now dedup.Time, outcome dedup.Outcome, calls []string) {
 			t.Helper()
 			got := callsOf(&p.calls, func() {
 				if claim := p.claim("e100", now); claim.Outcome != outcome {
@@ -256,10 +256,10 @@ func TestClaimOrder(t *testing.T) {
 				t.Errorf("claims %s: at %d tier calls are %v, want %v", claims, now, got, calls)
 			}
 		}
-		ask(5, dedup.Done, want.hit)      // the last instant of the hot copy
-		ask(6, dedup.Done, want.promoted) // expired in the hot tier
-		ask(11, dedup.Done, want.hit)     // the promoted copy lasts 5 more ticks
-		ask(12, dedup.Done, want.promoted)
+		checkClaim(5, dedup.Done, want.hit)      // the last instant of the hot copy
+		checkClaim(6, dedup.Done, want.promoted) // expired in the hot tier
+		checkClaim(11, dedup.Done, want.hit)     // the promoted copy lasts 5 more ticks
+		checkClaim(12, dedup.Done, want.promoted)
 	}
 }
 
@@ -425,7 +425,7 @@ func TestTwoTierFetchesResults(t *testing.T) {
 }
 
 // Each key is applied once, even if the hot tier drops completions immediately.
-func TestTwoTierForgetfulHot(t *testing.T) {
+func TestTwoTierHotLosesEntries(t *testing.T) {
 	for _, claims := range bothClaims {
 		const keys, consumers = 60, 16
 		fast := newTable(t, dedup.Lifetimes{Lease: 1 << 30, TTL: 1})
@@ -501,7 +501,7 @@ func TestTwoTierProcesses(t *testing.T) {
 	}
 }
 
-func TestNewTwoTierRefuses(t *testing.T) {
+func TestNewTwoTierErrors(t *testing.T) {
 	lifetimes := dedup.Lifetimes{Lease: 5, TTL: 5}
 	good := dedup.TwoTierOptions{Claims: dedup.ClaimsHot, HotTTL: 5, Promotion: dedup.PromotionRefreshes,
 		FailurePolicy: dedup.FailClosed}

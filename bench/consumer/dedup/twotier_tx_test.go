@@ -46,7 +46,7 @@ func TestGuardInTransaction(t *testing.T) {
 		t.Errorf("%s, %v, want wait and the effect's error alone", verdict, err)
 	}
 	store.failed = false
-	verdict, _, err = guard.Do(t.Context(), dedup.Key("p2"), applies(func() { store.failed = true }))
+	verdict, _, err = guard.Do(t.Context(), dedup.Key("p2"), successfulEffect(func() { store.failed = true }))
 	if verdict != dedup.Wait || !errors.Is(err, errDown) {
 		t.Errorf("completion failed in the transaction: %s, %v, want wait", verdict, err)
 	}
@@ -81,7 +81,7 @@ func TestDoInTx(t *testing.T) {
 		verdict, result, err := p.DoInTx(t.Context(), dedup.Key(key), now, transaction)
 		return verdict, string(result), err
 	}
-	says := func(verdict dedup.Verdict, err error) func(context.Context) (dedup.Verdict, []byte, error) {
+	wantText := func(verdict dedup.Verdict, err error) func(context.Context) (dedup.Verdict, []byte, error) {
 		return func(context.Context) (dedup.Verdict, []byte, error) { return verdict, []byte("unused"), err }
 	}
 	inHot := func() bool {
@@ -96,11 +96,11 @@ func TestDoInTx(t *testing.T) {
 		transaction func(context.Context) (dedup.Verdict, []byte, error)
 		want        error
 	}{
-		"rolled back but reported as applied":   {says(dedup.Applied, nil), dedup.ErrNotCommitted},
-		"commit failed but reported as applied": {says(dedup.Applied, failed), failed},
-		"waits":                                 {says(dedup.Wait, nil), dedup.ErrInProgress},
-		"failed":                                {says(dedup.Wait, failed), failed},
-		"no verdict":                            {says(0, failed), failed},
+		"rolled back but reported as applied":   {wantText(dedup.Applied, nil), dedup.ErrNotCommitted},
+		"commit failed but reported as applied": {wantText(dedup.Applied, failed), failed},
+		"waits":                                 {wantText(dedup.Wait, nil), dedup.ErrInProgress},
+		"failed":                                {wantText(dedup.Wait, failed), failed},
+		"no verdict":                            {wantText(0, failed), failed},
 	} {
 		verdict, result, err := do(row.transaction)
 		if verdict != dedup.Wait || result != "" || !errors.Is(err, row.want) || inHot() {
@@ -118,7 +118,7 @@ func TestDoInTx(t *testing.T) {
 		t.Errorf("committed: %s with %q, %v, in the hot tier: %v", verdict, result, err, inHot())
 	}
 	calls := callsOf(&p.calls, func() {
-		if verdict, result, err := do(says(dedup.Wait, failed)); verdict != dedup.Skipped || result != "r" || err != nil {
+		if verdict, result, err := do(wantText(dedup.Wait, failed)); verdict != dedup.Skipped || result != "r" || err != nil {
 			t.Errorf("again: %s with %q, %v", verdict, result, err)
 		}
 	})

@@ -34,40 +34,40 @@ func unprivileged() (*account, error) {
 	return nil, errors.New("postgres cannot run as root: create the user postgres or nobody")
 }
 
-// socketPathMax is the portable limit on the length of a Unix socket path.
-const socketPathMax = 103
+// maxSocketPath is the portable limit on the length of a Unix socket path.
+const maxSocketPath = 103
 
-// newFolder creates a temporary directory for owner, with a path short enough to hold the socket.
-func newFolder(owner *account, socket string) (string, error) {
+// newTempDir creates a temporary directory for owner, with a path short enough to hold the socket.
+func newTempDir(owner *account, socket string) (string, error) {
 	parent := os.TempDir()
 	const example = "keyspread-0123456789"
-	if len(filepath.Join(parent, example, socket)) > socketPathMax || owner != nil && !reachable(parent) {
+	if len(filepath.Join(parent, example, socket)) > maxSocketPath || owner != nil && !reachable(parent) {
 		parent = "/tmp"
 	}
-	folder, err := os.MkdirTemp(parent, "keyspread-")
+	dir, err := os.MkdirTemp(parent, "keyspread-")
 	if err != nil {
 		return "", err
 	}
 	if owner != nil {
-		if err := os.Chown(folder, int(owner.user), int(owner.group)); err != nil {
-			return "", errors.Join(err, os.Remove(folder))
+		if err := os.Chown(dir, int(owner.user), int(owner.group)); err != nil {
+			return "", errors.Join(err, os.Remove(dir))
 		}
 	}
-	return folder, nil
+	return dir, nil
 }
 
 // reachable reports whether all users can traverse the directory and its parents.
-func reachable(folder string) bool {
+func reachable(dir string) bool {
 	for {
-		info, err := os.Stat(folder)
+		info, err := os.Stat(dir)
 		if err != nil || info.Mode()&0o001 == 0 {
 			return false
 		}
-		parent := filepath.Dir(folder)
-		if parent == folder {
+		parent := filepath.Dir(dir)
+		if parent == dir {
 			return true
 		}
-		folder = parent
+		dir = parent
 	}
 }
 

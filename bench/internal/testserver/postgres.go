@@ -79,11 +79,11 @@ func startPostgres(settings ...string) (server *Server, err error) {
 	if err := server.prepare(owner, postgresSocket); err != nil {
 		return nil, err
 	}
-	folder := server.folder
-	data := filepath.Join(folder, "data")
-	server.address = fmt.Sprintf("host=%s user=keyspread dbname=postgres", folder)
+	dir := server.dir
+	data := filepath.Join(dir, "data")
+	server.address = fmt.Sprintf("host=%s user=keyspread dbname=postgres", dir)
 	args := []string{
-		"-D", data, "-c", "listen_addresses=", "-c", "unix_socket_directories=" + folder, "-c", "port=5432",
+		"-D", data, "-c", "listen_addresses=", "-c", "unix_socket_directories=" + dir, "-c", "port=5432",
 		// With mmap, a killed server leaves nothing outside its directory.
 		"-c", "dynamic_shared_memory_type=mmap",
 		"-c", "max_connections=200", "-c", "shared_buffers=128MB",
@@ -96,16 +96,16 @@ func startPostgres(settings ...string) (server *Server, err error) {
 		stop: syscall.SIGINT, orphan: syscall.SIGQUIT, // fast and immediate shutdown
 		ready: func() error { return postgresCommand(server.address, "select 1") },
 	}
-	if err := initialise(initdb, folder, data, owner); err != nil {
+	if err := initialise(initdb, dir, data, owner); err != nil {
 		return nil, errors.Join(err, server.discard())
 	}
 	return server, server.begin()
 }
 
 // initialise creates an empty database cluster.
-func initialise(initdb, folder, data string, owner *account) error {
+func initialise(initdb, dir, data string, owner *account) error {
 	command := exec.Command(initdb, "-D", data, "-U", "keyspread", "-A", "trust", "-E", "UTF8", "--locale=C", "--no-sync")
-	command.Dir = folder
+	command.Dir = dir
 	command.Env = append(os.Environ(), "LC_ALL=C", "LANG=C")
 	command.SysProcAttr = attributes(owner)
 	if out, err := command.CombinedOutput(); err != nil {

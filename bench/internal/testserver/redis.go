@@ -79,7 +79,7 @@ func startRedis(settings ...string) (server *Server, err error) {
 	server.program = program{
 		name: "redis-server", path: path,
 		args: append([]string{
-			"--port", "0", "--unixsocket", socket, "--unixsocketperm", "700", "--dir", server.folder,
+			"--port", "0", "--unixsocket", socket, "--unixsocketperm", "700", "--dir", server.dir,
 			"--daemonize", "no", "--save", "", "--appendonly", "no",
 		}, settings...),
 		stop: syscall.SIGTERM, orphan: syscall.SIGKILL,
@@ -92,7 +92,7 @@ func startRedis(settings ...string) (server *Server, err error) {
 }
 
 // socket is the path of a Redis server's socket.
-func (s *Server) socket() string { return filepath.Join(s.folder, redisSocket) }
+func (s *Server) socket() string { return filepath.Join(s.dir, redisSocket) }
 
 // redisCommand sends inline commands and returns the last reply. It supports only simple-string
 // replies.

@@ -27,7 +27,7 @@ const (
 type Server struct {
 	address string
 	program program
-	folder  string
+	dir     string
 	watcher *watcher
 	tb      testing.TB
 
@@ -171,8 +171,8 @@ func (s *Server) start() error {
 // await polls until the server is ready. ended reports that the process exited instead.
 func (s *Server) await(deadline time.Time) (ended bool, err error) {
 	for {
-		why := s.program.ready()
-		if why == nil {
+		readyErr := s.program.ready()
+		if readyErr == nil {
 			return false, nil
 		}
 		select {
@@ -183,7 +183,7 @@ func (s *Server) await(deadline time.Time) (ended bool, err error) {
 		case <-time.After(10 * time.Millisecond):
 		}
 		if time.Now().After(deadline) {
-			return false, fmt.Errorf("%s was not ready within %s: %w\n%s", s.program.name, startTimeout, why, s.log())
+			return false, fmt.Errorf("%s was not ready within %s: %w\n%s", s.program.name, startTimeout, readyErr, s.log())
 		}
 	}
 }
@@ -196,7 +196,7 @@ func (s *Server) launch() error {
 	}
 	defer log.Close()
 	process := exec.Command(s.program.path, s.program.args...)
-	process.Dir = s.folder
+	process.Dir = s.dir
 	process.Stdout, process.Stderr = log, log
 	process.SysProcAttr = attributes(s.program.account)
 	process.Env = append(os.Environ(), "LC_ALL=C", "LANG=C")
@@ -218,10 +218,10 @@ func (s *Server) discard() error {
 		err = s.signal(s.program.orphan)
 	}
 	s.watcher.close()
-	return errors.Join(err, os.RemoveAll(s.folder))
+	return errors.Join(err, os.RemoveAll(s.dir))
 }
 
-func (s *Server) logFile() string { return filepath.Join(s.folder, "log") }
+func (s *Server) logFile() string { return filepath.Join(s.dir, "log") }
 
 // log returns the end of the server's log.
 func (s *Server) log() string {
@@ -247,13 +247,13 @@ func (s *Server) own(tb testing.TB) {
 
 // prepare creates the server's directory and its watcher.
 func (s *Server) prepare(owner *account, socket string) error {
-	folder, err := newFolder(owner, socket)
+	dir, err := newTempDir(owner, socket)
 	if err != nil {
 		return err
 	}
-	s.folder = folder
-	if s.watcher, err = newWatcher(folder); err != nil {
-		return errors.Join(err, os.RemoveAll(folder))
+	s.dir = dir
+	if s.watcher, err = newWatcher(dir); err != nil {
+		return errors.Join(err, os.RemoveAll(dir))
 	}
 	return nil
 }

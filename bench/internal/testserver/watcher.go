@@ -29,8 +29,8 @@ type watcher struct {
 	input io.WriteCloser
 }
 
-func newWatcher(folder string) (*watcher, error) {
-	shell := exec.Command("/bin/sh", "-c", watchScript, "sh", folder)
+func newWatcher(dir string) (*watcher, error) {
+	shell := exec.Command("/bin/sh", "-c", watchScript, "sh", dir)
 	shell.Dir = "/"
 	// A separate process group lets the watcher survive Ctrl-C.
 	shell.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}

@@ -27,11 +27,11 @@ func (c *simulation) consume(e event) error {
 	case c.p.Filter == FilterCertain:
 		c.delivered(&e)
 		if c.filter.MayContain(key) {
-			why := lossFilter
+			cause := lossFilter
 			if c.filter.has(key) {
-				why = c.lossReason(d, key, lossInProgress)
+				cause = c.lossReason(d, key, lossInProgress)
 			}
-			c.skip(d, why)
+			c.skip(d, cause)
 			return nil
 		}
 		c.filter.Add(key)
@@ -93,18 +93,18 @@ func (c *simulation) setOwner(key dedup.Key, effect int64) {
 }
 
 // lossReason returns lossFalseMerge if another effect owns the key, or else the given reason.
-func (c *simulation) lossReason(d *delivery, key dedup.Key, otherwise reason) reason {
+func (c *simulation) lossReason(d *delivery, key dedup.Key, fallback reason) reason {
 	if owner, known := c.owners[string(key)]; known && owner != d.effect {
 		return lossFalseMerge
 	}
-	return otherwise
+	return fallback
 }
 
 // skip acknowledges a delivery without applying its effect.
-func (c *simulation) skip(d *delivery, why reason) {
+func (c *simulation) skip(d *delivery, cause reason) {
 	f := &c.effects[d.effect]
 	if f.applications == 0 && f.skipped == lossNone {
-		f.skipped = why
+		f.skipped = cause
 	}
 	c.acknowledge(d)
 }
@@ -184,9 +184,9 @@ func (c *simulation) apply(d *delivery, w *attempt) {
 	}
 	c.r.MissedDuplicates++
 	c.causes[d.cause].Missed++
-	why := c.duplicateReason(f, w)
-	c.reasons[why]++
-	c.outage.duplicate(why)
+	cause := c.duplicateReason(f, w)
+	c.reasons[cause]++
+	c.outage.duplicate(cause)
 }
 
 // complete stores the completion and acknowledges the delivery.

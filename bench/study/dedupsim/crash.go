@@ -152,12 +152,12 @@ func (p CrashParameters) Validate() error {
 	case len(p.Redeliveries) == 0:
 		return errors.New("no redeliveries: add a schedule of ticks, e.g. 1,6,7")
 	}
-	const most = 1 << 32 // leaves room to multiply by longLease
+	const upper = 1 << 32 // leaves room to multiply by longLease
 	for _, schedule := range p.Redeliveries {
 		last := int64(0)
 		for _, at := range schedule {
-			if at <= last || at > most {
-				return fmt.Errorf("redeliveries %v: ticks must increase and be between 1 and %d", schedule, int64(most))
+			if at <= last || at > upper {
+				return fmt.Errorf("redeliveries %v: ticks must increase and be between 1 and %d", schedule, int64(upper))
 			}
 			last = at
 		}
@@ -165,8 +165,8 @@ func (p CrashParameters) Validate() error {
 			return errors.New("empty redelivery schedule: add at least one tick")
 		}
 	}
-	if p.TTL > most || p.Lease > most {
-		return fmt.Errorf("ttl %d and lease %d: must be at most %d ticks", p.TTL, p.Lease, int64(most))
+	if p.TTL > upper || p.Lease > upper {
+		return fmt.Errorf("ttl %d and lease %d: must be at most %d ticks", p.TTL, p.Lease, int64(upper))
 	}
 	return nil
 }
@@ -303,36 +303,36 @@ func (c *crashTrial) deliver(now dedup.Time, crash string) error {
 		return nil
 	}
 
-	how := "claimed"
+	action := "claimed"
 	if claim.TookOver {
-		how = "took over the expired claim"
+		action = "took over the expired claim"
 	}
 	if crash == crashAfterClaim {
 		if c.rule.oneCommit {
-			logf("%s%s: the transaction rolls back", how, died)
+			logf("%s%s: the transaction rolls back", action, died)
 			return c.store.Release(c.ctx, messageKey, claim.Token, now)
 		}
-		logf("%s%s: the claim stays until its lease ends", how, died)
+		logf("%s%s: the claim stays until its lease ends", action, died)
 		return nil
 	}
 	if crash == crashAfterEffect && c.rule.oneCommit {
-		logf("%s, applied%s: the row and the effect roll back", how, died)
+		logf("%s, applied%s: the row and the effect roll back", action, died)
 		return c.store.Release(c.ctx, messageKey, claim.Token, now)
 	}
-	how += c.apply(now)
+	action += c.apply(now)
 	if crash == crashAfterEffect {
-		logf("%s%s: the effect is not recorded", how, died)
+		logf("%s%s: the effect is not recorded", action, died)
 		return nil
 	}
 	if err := c.store.Complete(c.ctx, messageKey, claim.Token, nil, now); err != nil {
 		return err
 	}
 	if crash == crashAfterComplete {
-		logf("%s, completed%s", how, died)
+		logf("%s, completed%s", action, died)
 		return nil
 	}
 	c.ack(now)
-	logf("%s, completed and acknowledged", how)
+	logf("%s, completed and acknowledged", action)
 	return nil
 }
 

@@ -164,7 +164,7 @@ func TestStoreChoices(t *testing.T) {
 	}
 }
 
-func TestCrashRefuses(t *testing.T) {
+func TestCrashErrors(t *testing.T) {
 	for want, p := range map[string]CrashParameters{
 		"ttl of 0 ticks":   {Lease: 1, Redeliveries: [][]int64{{1}}},
 		"lease of 0 ticks": {TTL: 1, Redeliveries: [][]int64{{1}}},

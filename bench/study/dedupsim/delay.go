@@ -34,11 +34,11 @@ func ParseDelay(text string) (Delay, error) {
 	case "fixed", "exponential":
 		parts = []string{rest}
 	case "uniform":
-		lo, most, ok := strings.Cut(rest, "..")
+		lo, upper, ok := strings.Cut(rest, "..")
 		if !ok {
 			return Delay{}, fmt.Errorf("delay %q: %s", text, fix)
 		}
-		parts = []string{lo, most}
+		parts = []string{lo, upper}
 	case "list":
 		parts = strings.Split(rest, ",")
 	default:
@@ -126,9 +126,9 @@ func (d Delay) laterThan(ttl, tick Duration) float64 {
 	switch d.Kind {
 	case "uniform":
 		// All whole ticks in the range are equally likely.
-		lo, most := ceilDiv(d.Values[0], tick), ceilDiv(d.Values[1], tick)
-		later := most - max(ceilDiv(ttl+1, tick)-1, lo-1)
-		return float64(min(max(later, 0), most-lo+1)) / float64(most-lo+1)
+		lo, upper := ceilDiv(d.Values[0], tick), ceilDiv(d.Values[1], tick)
+		later := upper - max(ceilDiv(ttl+1, tick)-1, lo-1)
+		return float64(min(max(later, 0), upper-lo+1)) / float64(upper-lo+1)
 	case "exponential":
 		// P(ceil(X/tick) > k) = P(X > k·tick) for the whole number k of ticks in the TTL.
 		return math.Exp(-float64(ttl/tick*tick) / float64(d.Values[0]))
@@ -145,15 +145,15 @@ func (d Delay) laterThan(ttl, tick Duration) float64 {
 func ceilDiv(a, b Duration) int64 { return int64((a + b - 1) / b) }
 
 // draw returns a delay rounded up to whole ticks. index selects the value of a list.
-func (d Delay) draw(tick Duration, turn int64, random *generator) Duration {
+func (d Delay) draw(tick Duration, round int64, random *generator) Duration {
 	switch d.Kind {
 	case "uniform":
-		lo, most := ceilDiv(d.Values[0], tick), ceilDiv(d.Values[1], tick)
-		return Duration(lo+random.below(most-lo+1)) * tick
+		lo, upper := ceilDiv(d.Values[0], tick), ceilDiv(d.Values[1], tick)
+		return Duration(lo+random.below(upper-lo+1)) * tick
 	case "exponential":
 		return Duration(ceilDiv(Duration(random.exponential()*float64(d.Values[0])), tick)) * tick
 	case "list":
-		return Duration(ceilDiv(d.Values[turn%int64(len(d.Values))], tick)) * tick
+		return Duration(ceilDiv(d.Values[round%int64(len(d.Values))], tick)) * tick
 	}
 	return Duration(ceilDiv(d.Values[0], tick)) * tick
 }

@@ -90,9 +90,9 @@ func TestDurationJSON(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		var back Duration
-		if err := json.Unmarshal(text, &back); err != nil || math.Abs(float64(back-s)) > float64(s)/1e15 {
-			t.Errorf("%s: %s, %s, %v", s, text, back, err)
+		var decoded Duration
+		if err := json.Unmarshal(text, &decoded); err != nil || math.Abs(float64(decoded-s)) > float64(s)/1e15 {
+			t.Errorf("%s: %s, %s, %v", s, text, decoded, err)
 		}
 	}
 	var s Duration
@@ -112,11 +112,11 @@ func TestParametersRoundTrip(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var back SimulateParameters
-	if err := json.Unmarshal(text, &back); err != nil {
+	var decoded SimulateParameters
+	if err := json.Unmarshal(text, &decoded); err != nil {
 		t.Fatal(err)
 	}
-	again, err := json.Marshal(back)
+	again, err := json.Marshal(decoded)
 	if err != nil || string(again) != string(text) {
 		t.Errorf("%v\n%s\n%s", err, text, again)
 	}

@@ -61,13 +61,13 @@ func Demo(ctx context.Context) (*DemoResult, error) {
 		Warnings: []string{"This consumer treats an unfinished claim as a duplicate, so a crash before sending can lose the e-mail. See keyspread dedup crash."},
 		Advice:   []string{"Wait if a key is in progress, and skip it only if it is done."},
 	}
-	if err := r.play(ctx); err != nil {
+	if err := r.run(ctx); err != nil {
 		return nil, fmt.Errorf("dedup demo: %w", err)
 	}
 	return r, nil
 }
 
-func (r *DemoResult) play(ctx context.Context) error {
+func (r *DemoResult) run(ctx context.Context) error {
 	consumer, err := newMailer(ctx)
 	if err != nil {
 		return err
@@ -81,11 +81,11 @@ func (r *DemoResult) play(ctx context.Context) error {
 	const later = demoTTL + 1
 
 	for _, step := range []struct {
-		title string
-		tick  int64
-		who   *mailer
-		why   string
-		calls []mailCall
+		title  string
+		tick   int64
+		mailer *mailer
+		why    string
+		calls  []mailCall
 	}{
 		{"first delivery", 0, consumer, "The ID is new, so the e-mail is sent and recorded in both tiers.",
 			[]mailCall{consume(e100)}},
@@ -102,13 +102,13 @@ func (r *DemoResult) play(ctx context.Context) error {
 	} {
 		section := DemoSection{Title: step.title, Tick: step.tick, Why: step.why, Lines: []DemoLine{}}
 		for _, call := range step.calls {
-			answer, err := call.run(step.who, dedup.Time(step.tick))
+			answer, err := call.run(step.mailer, dedup.Time(step.tick))
 			if err != nil {
 				return err
 			}
 			section.Lines = append(section.Lines, DemoLine{Call: call.text, Answer: answer})
 		}
-		section.SendLog = append([]DemoMail{}, step.who.log...)
+		section.SendLog = append([]DemoMail{}, step.mailer.log...)
 		r.Sections = append(r.Sections, section)
 	}
 	return nil

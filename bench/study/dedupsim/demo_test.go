@@ -87,16 +87,16 @@ func TestStrictExpiry(t *testing.T) {
 func TestClaimOrder(t *testing.T) {
 	m := newTestMailer(t)
 	m.mustConsume(t, e100, 0)
-	asked := m.tiers.durable.stats.Reads
-	if asked != 1 {
-		t.Errorf("a new message caused %d durable reads, want 1", asked)
+	readsBefore := m.tiers.durable.stats.Reads
+	if readsBefore != 1 {
+		t.Errorf("a new message caused %d durable reads, want 1", readsBefore)
 	}
 	m.mustConsume(t, e100, 1)
-	if m.tiers.durable.stats.Reads != asked {
+	if m.tiers.durable.stats.Reads != readsBefore {
 		t.Error("a hot hit caused a durable read")
 	}
-	if m.mustConsume(t, e100, 6) != "skipped_duplicate" || m.tiers.durable.stats.Reads != asked+1 || !m.inHot(t, e100, 6) {
-		t.Errorf("at tick 6: %d durable reads, copied %v", m.tiers.durable.stats.Reads-asked, m.inHot(t, e100, 6))
+	if m.mustConsume(t, e100, 6) != "skipped_duplicate" || m.tiers.durable.stats.Reads != readsBefore+1 || !m.inHot(t, e100, 6) {
+		t.Errorf("at tick 6: %d durable reads, copied %v", m.tiers.durable.stats.Reads-readsBefore, m.inHot(t, e100, 6))
 	}
 }
 
@@ -111,12 +111,12 @@ func TestCompleteWritesBothTiers(t *testing.T) {
 		}
 	}
 	for _, row := range []struct {
-		mail  DemoMail
-		now   dedup.Time
-		there bool
+		mail    DemoMail
+		now     dedup.Time
+		present bool
 	}{{e100, 5, true}, {e100, 6, true}, {e101, 6, false}} {
 		if _, found, err := m.tiers.store.Peek(m.ctx, dedup.Key(row.mail.EmailID), row.now); err != nil ||
-			found != row.there {
+			found != row.present {
 			t.Errorf("status of %s at %d: %v, %v", row.mail.EmailID, row.now, found, err)
 		}
 	}

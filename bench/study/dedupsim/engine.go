@@ -121,8 +121,8 @@ func newSimulation(ctx context.Context, p *SimulateParameters) (*simulation, err
 }
 
 func (c *simulation) run() error {
-	for turn := 0; ; turn++ {
-		if turn%4096 == 0 {
+	for round := 0; ; round++ {
+		if round%4096 == 0 {
 			if err := c.ctx.Err(); err != nil {
 				return err
 			}

@@ -109,22 +109,22 @@ func (r *SizeResult) adviseMemory() {
 	if memory == 0 {
 		return
 	}
-	var fit, not []string
+	var fit, tooLarge []string
 	for _, s := range r.Stores {
 		switch {
 		case s.Nodes == nil:
 		case *s.Nodes == 1:
 			fit = append(fit, fmt.Sprintf("%s (%.4g GB)", s.Store, *s.GB))
 		default:
-			not = append(not, fmt.Sprintf("%s (%.4g GB)", s.Store, *s.GB))
+			tooLarge = append(tooLarge, fmt.Sprintf("%s (%.4g GB)", s.Store, *s.GB))
 		}
 	}
 	stores := ""
 	if len(fit) > 0 {
 		stores += " Fits: " + strings.Join(fit, ", ") + "."
 	}
-	if len(not) > 0 {
-		stores += " Too large: " + strings.Join(not, ", ") + "."
+	if len(tooLarge) > 0 {
+		stores += " Too large: " + strings.Join(tooLarge, ", ") + "."
 	}
 	if r.Bytes > memory {
 		r.Warnings = append(r.Warnings,

@@ -133,8 +133,8 @@ func (o *outageTracker) drained(now Duration, ended bool) {
 	}
 }
 
-func (o *outageTracker) duplicate(why reason) {
-	switch why {
+func (o *outageTracker) duplicate(cause reason) {
+	switch cause {
 	case duplicateOutage:
 		o.duplicates++
 	case duplicateUnrecorded:
@@ -251,12 +251,12 @@ func (u *OutageStats) expectDuplicates(c *simulation, flow flow) {
 	// Count only redeliveries that a healthy store would have caught: the previous delivery
 	// completed, and its record is unexpired but is in no tier that is still up.
 	counts := 1 - p.Causes.unapplied() - p.Causes.unrecorded()
-	lo, most := Duration(-1), Duration(math.MaxInt64)
+	lo, upper := Duration(-1), Duration(math.MaxInt64)
 	switch {
 	case !p.Durable:
-		most = p.TTL
+		upper = p.TTL
 	case p.DurableTTL > 0:
-		most = p.DurableTTL
+		upper = p.DurableTTL
 	}
 	if outcome == outageHotOnly {
 		lo = p.TTL
@@ -265,7 +265,7 @@ func (u *OutageStats) expectDuplicates(c *simulation, flow flow) {
 	during, later := 0.0, 0.0
 	for k, delays := range flow.sums {
 		for _, s := range delays {
-			if s <= lo || s > most {
+			if s <= lo || s > upper {
 				continue
 			}
 			during += overlap(from-s, until-s, 0, last) / float64(len(delays))
@@ -298,19 +298,19 @@ func (u *OutageStats) expectBacklog(p *SimulateParameters, flow flow) {
 	}
 	// Bisect for the time at which the backlog reaches zero, assuming that messages keep arriving.
 	const forever = Duration(math.MaxInt64)
-	lo, most := 0.0, *u.ExpectedBacklog/(p.Capacity-steady)
-	if most*1e9 > float64(maxDuration) {
+	lo, upper := 0.0, *u.ExpectedBacklog/(p.Capacity-steady)
+	if upper*1e9 > float64(maxDuration) {
 		return
 	}
 	for range 60 {
-		middle := (lo + most) / 2
+		middle := (lo + upper) / 2
 		if *u.ExpectedBacklog+flow.between(until, until+Duration(middle*1e9), forever) > p.Capacity*middle {
 			lo = middle
 		} else {
-			most = middle
+			upper = middle
 		}
 	}
-	u.ExpectedDrain = new(Duration(math.Round(most * 1e9)))
+	u.ExpectedDrain = new(Duration(math.Round(upper * 1e9)))
 }
 
 // A flow is the analytical model of deliveries over time.
@@ -374,10 +374,10 @@ func (d Delay) samples(tick Duration, k, chain int) []Duration {
 			list = append(list, Duration(ceilDiv(s, tick))*tick)
 		}
 	case "uniform":
-		lo, most := ceilDiv(d.Values[0], tick), ceilDiv(d.Values[1], tick)
-		n := most - lo + 1
+		lo, upper := ceilDiv(d.Values[0], tick), ceilDiv(d.Values[1], tick)
+		n := upper - lo + 1
 		if n <= flowSamples {
-			for s := lo; s <= most; s++ {
+			for s := lo; s <= upper; s++ {
 				list = append(list, Duration(s)*tick)
 			}
 			break

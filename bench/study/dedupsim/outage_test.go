@@ -46,9 +46,9 @@ func TestOutageOfOneTier(t *testing.T) {
 				t.Errorf("%s tier down, %s, claims %s: %d of %d once, %d lost, %d stuck",
 					row.tier, row.policy, claims, r.Once, r.Effects, r.Lost, r.Stuck)
 			}
-			for _, why := range r.Reasons {
-				if why.Reason != "outage" && why.Reason != "unrecorded" {
-					t.Errorf("%s tier down, %s, claims %s: %+v", row.tier, row.policy, claims, why)
+			for _, cause := range r.Reasons {
+				if cause.Reason != "outage" && cause.Reason != "unrecorded" {
+					t.Errorf("%s tier down, %s, claims %s: %+v", row.tier, row.policy, claims, cause)
 				}
 			}
 		}

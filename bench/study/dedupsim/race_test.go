@@ -110,7 +110,7 @@ func TestRebalanceRace(t *testing.T) {
 	}
 }
 
-func TestRaceRefuses(t *testing.T) {
+func TestRaceErrors(t *testing.T) {
 	for _, n := range []int{-1, 0, 1, MaxRaceConsumers + 1} {
 		if _, err := Race(context.Background(), RaceParameters{Consumers: n}); err == nil ||
 			!strings.Contains(err.Error(), "between 2 and 5") {

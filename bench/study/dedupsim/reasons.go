@@ -122,11 +122,11 @@ func (c *simulation) finish() {
 		}
 	}
 	r.FalseMerges, r.FilterDropped = c.reasons[lossFalseMerge], c.reasons[lossFilter]
-	for _, why := range slices.SortedFunc(maps.Keys(c.reasons), func(a, b reason) int {
+	for _, cause := range slices.SortedFunc(maps.Keys(c.reasons), func(a, b reason) int {
 		return cmp.Or(cmp.Compare(c.reasons[b], c.reasons[a]), cmp.Compare(a, b))
 	}) {
-		text := reasonTexts[why]
-		text.Count = c.reasons[why]
+		text := reasonTexts[cause]
+		text.Count = c.reasons[cause]
 		r.Reasons = append(r.Reasons, text)
 	}
 	for _, cause := range c.causes[1:] {

@@ -227,9 +227,9 @@ func SweepTTL(ctx context.Context, p SimulateParameters, ttls []Duration, o Simu
 
 // expired returns the number of duplicates caused by expired records.
 func (run *Run) expired() int64 {
-	for _, why := range run.Reasons {
-		if why.Reason == reasonTexts[duplicateExpired].Reason {
-			return why.Count
+	for _, cause := range run.Reasons {
+		if cause.Reason == reasonTexts[duplicateExpired].Reason {
+			return cause.Count
 		}
 	}
 	return 0

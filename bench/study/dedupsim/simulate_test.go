@@ -34,12 +34,12 @@ func check(t *testing.T, r *Run) {
 	if r.Once+r.Twice+r.Lost+r.Stuck != r.Effects {
 		t.Errorf("%d once + %d twice + %d lost + %d stuck are not %d effects", r.Once, r.Twice, r.Lost, r.Stuck, r.Effects)
 	}
-	why := map[string]int64{}
+	cause := map[string]int64{}
 	for _, w := range r.Reasons {
-		why[w.Kind] += w.Count
+		cause[w.Kind] += w.Count
 	}
-	if why["duplicate"] != r.MissedDuplicates || why["loss"] != r.Lost {
-		t.Errorf("reasons %v, want %d duplicates and %d losses", why, r.MissedDuplicates, r.Lost)
+	if cause["duplicate"] != r.MissedDuplicates || cause["loss"] != r.Lost {
+		t.Errorf("reasons %v, want %d duplicates and %d losses", cause, r.MissedDuplicates, r.Lost)
 	}
 	if applied := r.Effects - r.Lost - r.Stuck; r.Applications != applied+r.MissedDuplicates {
 		t.Errorf("%d applications of %d effects that were applied, %d missed duplicates",
@@ -368,7 +368,7 @@ func TestCauses(t *testing.T) {
 	}
 }
 
-func TestRedeliveryIsOn(t *testing.T) {
+func TestRedeliveryByDefault(t *testing.T) {
 	if r := simulate(t, short(DefaultSimulation())); r.Redeliveries == 0 {
 		t.Error("the default simulation has no redeliveries")
 	}
@@ -656,7 +656,7 @@ func TestExactlyOnce(t *testing.T) {
 	}
 }
 
-func TestSimulateAllLabels(t *testing.T) {
+func TestRunLabels(t *testing.T) {
 	a := plain()
 	a.Messages = 100
 	b := a
@@ -671,7 +671,7 @@ func TestSimulateAllLabels(t *testing.T) {
 	}
 }
 
-func TestSimulateRefuses(t *testing.T) {
+func TestSimulateErrors(t *testing.T) {
 	for want, change := range map[string]func(*SimulateParameters){
 		"tick 0s":         func(p *SimulateParameters) { p.Tick = 0 },
 		"0 messages":      func(p *SimulateParameters) { p.Messages = 0 },
@@ -750,7 +750,7 @@ func TestTrace(t *testing.T) {
 	}
 }
 
-func TestSimulateAdvises(t *testing.T) {
+func TestSimulateAdvice(t *testing.T) {
 	memory := func(delay string, ttl Duration) SimulateParameters {
 		p := short(plain())
 		p.Redelivered, p.Durable, p.TTL = 0.1, false, ttl

@@ -146,12 +146,12 @@ func TestSweepOnAStore(t *testing.T) {
 		t.Fatal(err)
 	}
 	var key [8]byte
-	peak, most := 0, 0
+	peak, upper := 0, 0
 	for second := int64(0); second < 36*3600; second++ {
 		if second%3600 == 0 {
 			peak = max(peak, store.Len())
 			if swept := store.Sweep(dedup.Time(second)); second >= 26*3600 {
-				most = max(most, swept)
+				upper = max(upper, swept)
 				if swept != 1800 {
 					t.Fatalf("%d rows at second %d", swept, second)
 				}
@@ -172,8 +172,8 @@ func TestSweepOnAStore(t *testing.T) {
 	}
 	p := payments()
 	p.Rate = 0.5
-	if s := size(t, p).Sweep; int64(peak) != s.PeakRows || int64(most) != s.RowsPerSweep {
-		t.Errorf("peak %d and %d rows a sweep on a store, %d and %d by arithmetic", peak, most, s.PeakRows, s.RowsPerSweep)
+	if s := size(t, p).Sweep; int64(peak) != s.PeakRows || int64(upper) != s.RowsPerSweep {
+		t.Errorf("peak %d and %d rows a sweep on a store, %d and %d by arithmetic", peak, upper, s.PeakRows, s.RowsPerSweep)
 	}
 }
 
@@ -309,7 +309,7 @@ func TestStoreSizes(t *testing.T) {
 	}
 }
 
-func TestSizeRefuses(t *testing.T) {
+func TestSizeErrors(t *testing.T) {
 	for want, change := range map[string]func(*SizeParameters){
 		"rate 0":                   func(p *SizeParameters) { p.Rate = 0 },
 		"rate NaN":                 func(p *SizeParameters) { p.Rate = math.NaN() },
@@ -430,7 +430,7 @@ func TestMemoryPerStore(t *testing.T) {
 }
 
 // A filter names a constructor exactly when package filter can build it.
-func TestFiltersThatCanBeBuilt(t *testing.T) {
+func TestBuildableFilters(t *testing.T) {
 	p := payments()
 	p.FalsePositives = []float64{0.01, 0.001, 0.0001, 0.00001}
 	kinds := map[string]int{}

@@ -14,12 +14,12 @@ func (run *Run) advise(r *SimulateResult) {
 	if _, err := dedup.ParseFields(run.Parameters.Key); err != nil {
 		r.Warnings = append(r.Warnings, fmt.Sprintf("%s%v", prefix, err))
 	}
-	for _, why := range run.Reasons {
+	for _, cause := range run.Reasons {
 		what := "duplicated"
-		if why.Kind == "loss" {
+		if cause.Kind == "loss" {
 			what = "lost"
 		}
-		r.Warnings = append(r.Warnings, fmt.Sprintf("%s%s %s. %s", prefix, units.FormatCount(why.Count), what, why.Text))
+		r.Warnings = append(r.Warnings, fmt.Sprintf("%s%s %s. %s", prefix, units.FormatCount(cause.Count), what, cause.Text))
 	}
 	if run.Stuck > 0 {
 		r.Warnings = append(r.Warnings,

@@ -55,17 +55,17 @@ func TestCoverage(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				h, c := held(log, int(math.Round(float64(total)*(1-window))), feed.Compacted)
+				h, c := retainedShares(log, int(math.Round(float64(total)*(1-window))), feed.Compacted)
 				history, current = history+h/logs, current+c/logs
 			}
-			about(t, "history", history, want.History, 0.01)
-			about(t, "current state", current, want.CurrentState, 0.01)
+			checkNear(t, "history", history, want.History, 0.01)
+			checkNear(t, "current state", current, want.CurrentState, 0.01)
 		}
 	}
 }
 
-// held returns the actual history and current-state coverage of a changefeed.
-func held(log *eventLog, from int, compacted bool) (history, current float64) {
+// retainedShares returns the actual history and current-state coverage of a changefeed.
+func retainedShares(log *eventLog, from int, compacted bool) (history, current float64) {
 	all, feed := log.changefeed(0, false, false), log.changefeed(from, compacted, false)
 	changes, kept, rows, known := 0, 0, 0, 0
 	for entity, row := range log.asOf(len(log.Events)) {
@@ -125,10 +125,10 @@ func TestCounts(t *testing.T) {
 // Sampling the history must not change the fraction of answerable queries.
 func TestAsOfShares(t *testing.T) {
 	for _, row := range []struct {
-		set      string
-		entities string
-		least    int       // minimum number of queries
-		want     []float64 // fraction answered, inside and outside the retention
+		set        string
+		entities   string
+		minQueries int       // minimum number of queries
+		want       []float64 // fraction answered, inside and outside the retention
 	}{
 		{"changefeed.snapshot=true", "100000", 500, []float64{1, 0}},
 		{"changefeed.snapshot=false", "100000", 500, []float64{1 - math.Pow(1-20.0/1825, 300), 0}},
@@ -148,7 +148,7 @@ func TestAsOfShares(t *testing.T) {
 		}
 		for i, want := range row.want {
 			rows := got[i].Answered + got[i].Unavailable
-			if about(t, row.set, float64(got[i].Answered)/float64(rows), want, 0.02); got[i].Wrong > 0 || rows < row.least {
+			if checkNear(t, row.set, float64(got[i].Answered)/float64(rows), want, 0.02); got[i].Wrong > 0 || rows < row.minQueries {
 				t.Errorf("%s: %+v", row.set, got[i])
 			}
 		}

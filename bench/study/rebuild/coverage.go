@@ -17,7 +17,7 @@ type Coverage struct {
 }
 
 // retainedShare returns the fraction of the required history that the retention covers.
-func retainedShare(retention, back Days) float64 { return min(1, float64(retention/back)) }
+func retainedShare(retention, lookback Days) float64 { return min(1, float64(retention/lookback)) }
 
 // cover returns the expected coverage of a changefeed that retains the fraction window of the
 // history. An entity has n evenly spread events, of which a fraction v change its row:
@@ -115,11 +115,11 @@ func (s *Scenario) feed(keys *partition.KeyTable) FeedResult {
 // fastest.
 func (s *Scenario) retentions() []Days {
 	const steps = 10
-	reach := s.lookback()
-	list := []Days{min(s.Changefeed.Retention, reach), reach / (16 * steps), reach / (8 * steps), reach / (4 * steps),
-		reach / (2 * steps)}
+	lookback := s.lookback()
+	list := []Days{min(s.Changefeed.Retention, lookback), lookback / (16 * steps), lookback / (8 * steps), lookback / (4 * steps),
+		lookback / (2 * steps)}
 	for i := range steps + 1 {
-		list = append(list, reach*Days(i)/steps)
+		list = append(list, lookback*Days(i)/steps)
 	}
 	slices.Sort(list)
 	return slices.Compact(list)
@@ -162,17 +162,17 @@ type IntentLoss struct {
 //	H(intent | change) = Σ n(intent) / visible · log₂( n(change) / n(intent) )
 func intentLoss(intents []Intent, events []int64, reason bool) IntentLoss {
 	var loss IntentLoss
-	of, most := map[string]int64{}, map[string]int64{}
+	of, largest := map[string]int64{}, map[string]int64{}
 	for i, intent := range intents {
 		loss.Events += events[i]
 		if change := intent.change(); change != "" && events[i] > 0 {
 			loss.Visible += events[i]
 			of[change] += events[i]
-			most[change] = max(most[change], events[i])
+			largest[change] = max(largest[change], events[i])
 		}
 	}
 	loss.Kinds = len(of)
-	for _, n := range most {
+	for _, n := range largest {
 		loss.Recovered += n
 	}
 	for i, intent := range intents {

@@ -11,7 +11,7 @@ import (
 
 // Expected values in this file were calculated independently of the implementation.
 
-func about(t *testing.T, what string, got, want, tolerance float64) {
+func checkNear(t *testing.T, what string, got, want, tolerance float64) {
 	t.Helper()
 	if !(math.Abs(got-want) <= tolerance) {
 		t.Errorf("%s is %v, want %v", what, got, want)
@@ -35,8 +35,8 @@ func read(t *testing.T, name string, set ...string) *Scenario {
 func TestEventsPerDay(t *testing.T) {
 	for length, want := range map[string]float64{"7y": 15_655.6, "2556.75d": 15_644.9} {
 		got := read(t, "ledger", "history.length="+length).History.eventsPerDay()
-		about(t, "events a day in "+length, got, want, 0.05)
-		about(t, "events a day in "+length, got, 15_600, 156)
+		checkNear(t, "events a day in "+length, got, want, 0.05)
+		checkNear(t, "events a day in "+length, got, 15_600, 156)
 	}
 }
 
@@ -55,7 +55,7 @@ func TestRebuildTime(t *testing.T) {
 		{1e6 / (12 * 3600), 1_728_000, 1e-6},
 	} {
 		got := newEstimator(entities(t, 40_000_000), row.rate, 0).time(1)
-		about(t, "seconds at "+strconv.FormatFloat(row.rate, 'f', 1, 64)+"/s", got.Seconds, row.seconds, row.tolerance)
+		checkNear(t, "seconds at "+strconv.FormatFloat(row.rate, 'f', 1, 64)+"/s", got.Seconds, row.seconds, row.tolerance)
 	}
 }
 
@@ -85,9 +85,9 @@ func TestHotEntityLimitsSpeedUp(t *testing.T) {
 	if got.HottestEvents != 300_000 {
 		t.Errorf("the slowest worker has %d events", got.HottestEvents)
 	}
-	about(t, "speed-up", got.SpeedUp, 3.333, 0.0005)
-	about(t, "bound", got.SpeedUpBound, 5, 1e-12)
-	about(t, "seconds", got.Seconds, 300, 1e-9)
+	checkNear(t, "speed-up", got.SpeedUp, 3.333, 0.0005)
+	checkNear(t, "bound", got.SpeedUpBound, 5, 1e-12)
+	checkNear(t, "seconds", got.Seconds, 300, 1e-9)
 }
 
 func TestRetentionWindow(t *testing.T) {
@@ -101,7 +101,7 @@ func TestRetentionWindow(t *testing.T) {
 	} {
 		s := read(t, "ledger", "changefeed.retention="+row.retention, "readModels.at="+row.at)
 		got := s.feed(entities(t, s.backlog()))
-		about(t, "share of "+row.at+" in "+row.retention, 100*got.Coverage.History, row.percent, 0.000005)
+		checkNear(t, "share of "+row.at+" in "+row.retention, 100*got.Coverage.History, row.percent, 0.000005)
 		if got.WindowEvents != row.events {
 			t.Errorf("%s of %s: %d events, want %d", row.retention, row.at, got.WindowEvents, row.events)
 		}
@@ -113,8 +113,8 @@ func TestIntentLoss(t *testing.T) {
 		{Changes: "address"}, {}}
 	events := []int64{100, 100, 100, 100, 100, 100}
 	got := intentLoss(intents, events, false)
-	about(t, "bits", got.Bits, 1.35098, 0.000005)
-	about(t, "bits over all events", got.Bits*float64(got.Visible)/float64(got.Events), 1.12581, 0.000006)
+	checkNear(t, "bits", got.Bits, 1.35098, 0.000005)
+	checkNear(t, "bits over all events", got.Bits*float64(got.Visible)/float64(got.Events), 1.12581, 0.000006)
 	if got.Bits = 0; got != (IntentLoss{Events: 600, Visible: 500, Kinds: 2, Recovered: 200, Lost: 400}) {
 		t.Errorf("got %+v", got)
 	}
@@ -164,7 +164,7 @@ func replay(t *testing.T, topic *topic, r replayOptions) (*readModel, Counts) {
 
 func TestCatchUp(t *testing.T) {
 	seconds, ok := catchUp(1_000_000, 5000, 1000)
-	if about(t, "catching up", seconds, 250, 0); !ok {
+	if checkNear(t, "catching up", seconds, 250, 0); !ok {
 		t.Error("it never catches up")
 	}
 	for _, live := range []float64{5000, 6000} {

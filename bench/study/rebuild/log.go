@@ -89,15 +89,15 @@ func newLog(
 
 // checkLog validates intents and versions. On error, field names the invalid list.
 func checkLog(intents []Intent, versions []Version) (field string, err error) {
-	const most = 1 << 8 // indexes are stored in a byte
-	if n := len(intents); n < 1 || n > most {
-		return "intents", fmt.Errorf("has %d entries, want 1 to %d", n, most)
+	const largest = 1 << 8 // indexes are stored in a byte
+	if n := len(intents); n < 1 || n > largest {
+		return "intents", fmt.Errorf("has %d entries, want 1 to %d", n, largest)
 	}
 	if _, columns := columnsOf(intents); columns > maxColumns {
 		return "intents", fmt.Errorf("%d columns are changed, want at most %d", columns, maxColumns)
 	}
-	if n := len(versions); n < 1 || n > most {
-		return "versions", fmt.Errorf("has %d entries, want 1 to %d", n, most)
+	if n := len(versions); n < 1 || n > largest {
+		return "versions", fmt.Errorf("has %d entries, want 1 to %d", n, largest)
 	}
 	for i, v := range versions {
 		if n := len(v.Fields); n > maxFields {
@@ -164,9 +164,9 @@ func (l *eventLog) apply(r *tableRow, e *event) bool {
 	case unchanged:
 		return false
 	case removed:
-		had := r.Exists
+		existed := r.Exists
 		*r = tableRow{}
-		return had
+		return existed
 	default:
 		r.Exists, r.Columns[column] = true, e.Value
 		return true
@@ -220,8 +220,8 @@ func (l *eventLog) bySession(n int) partitioner {
 	}
 }
 
-// grown switches partitioners at event from, as happens when partitions are added.
-func grown(before, after partitioner, from int) partitioner {
+// switchPartitioner switches partitioners at event from, as happens when partitions are added.
+func switchPartitioner(before, after partitioner, from int) partitioner {
 	return func(number int) int {
 		if number < from {
 			return before(number)

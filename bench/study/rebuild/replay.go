@@ -232,13 +232,13 @@ func (m *readModel) mismatches(reference *readModel) (entities int) {
 			stores[entity]++
 		}
 	}
-	mine, others := m.snapshot().states, reference.snapshot().states
+	actual, others := m.snapshot().states, reference.snapshot().states
 	for entity, state := range others {
-		if own := mine[entity]; own == nil || *own != *state || stores[entity] > 1 {
+		if own := actual[entity]; own == nil || *own != *state || stores[entity] > 1 {
 			entities++
 		}
 	}
-	for entity := range mine {
+	for entity := range actual {
 		if others[entity] == nil {
 			entities++
 		}

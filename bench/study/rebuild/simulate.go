@@ -160,7 +160,7 @@ func (s *Scenario) methods(ctx context.Context, log *eventLog) ([]method, error)
 		{fmt.Sprintf("copied to a topic of %d partitions", other), log.topic(other, log.byEntity(other)),
 			replayOptions{Workers: other}},
 		{fmt.Sprintf("grown to %d partitions without copying", other),
-			log.topic(max(n, other), grown(log.byEntity(n), log.byEntity(other), half)), replayOptions{Workers: other}},
+			log.topic(max(n, other), switchPartitioner(log.byEntity(n), log.byEntity(other), half)), replayOptions{Workers: other}},
 		{"keyed by session instead of entity", log.topic(n, log.bySession(n)), replayOptions{Workers: n}},
 		{"1% redelivered, with a checkpoint", reference, replayOptions{Workers: n, Redeliver: twice, Checkpoint: true}},
 		{"1% redelivered, without a checkpoint", reference, replayOptions{Workers: n, Redeliver: twice}},
@@ -184,9 +184,9 @@ func (r *Result) replay(ctx context.Context, s *Scenario, log *eventLog, clock f
 	}
 	var first *readModel
 	for i, w := range methods {
-		var begun time.Time
+		var started time.Time
 		if clock != nil {
-			begun = clock()
+			started = clock()
 		}
 		m, counts, err := w.topic.replay(ctx, w.replay)
 		if refused := (*snapshotError)(nil); errors.As(err, &refused) {
@@ -196,7 +196,7 @@ func (r *Result) replay(ctx context.Context, s *Scenario, log *eventLog, clock f
 			return err
 		}
 		if clock != nil && i < 2 {
-			seconds := clock().Sub(begun).Seconds()
+			seconds := clock().Sub(started).Seconds()
 			r.Timings = append(r.Timings,
 				Timing{max(1, w.replay.Workers), runtime.GOMAXPROCS(0), counts.Applied, seconds,
 					seconds * float64(r.Backlog) / float64(counts.Applied)})

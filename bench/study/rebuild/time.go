@@ -9,8 +9,8 @@ import (
 
 // backlogAt returns the number of events replayed by a read model that is added at time at and
 // needs back days of history.
-func backlogAt(events int64, length, at, back Days) int64 {
-	return int64(math.Round(float64(events) * float64(min(at, back)/length)))
+func backlogAt(events int64, length, at, lookback Days) int64 {
+	return int64(math.Round(float64(events) * float64(min(at, lookback)/length)))
 }
 
 // catchUp returns the seconds until a rebuild catches up with live traffic, or false if it never

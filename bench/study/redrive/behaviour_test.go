@@ -27,8 +27,8 @@ func TestFrozenSelection(t *testing.T) {
 // A policy approves only its window and class, and nothing if its maximum is exceeded. Unapproved
 // records expire.
 func TestPolicy(t *testing.T) {
-	policy := func(to, most int) *redrive.Policy {
-		return &redrive.Policy{Service: "payments", Class: deadletter.DependencyDown, From: 100, To: to, Max: most}
+	policy := func(to, limit int) *redrive.Policy {
+		return &redrive.Policy{Service: "payments", Class: deadletter.DependencyDown, From: 100, To: to, Max: limit}
 	}
 	s := outage(
 		redrive.Redrive{Name: "half of the window", Policy: policy(104, 200)},

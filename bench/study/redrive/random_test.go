@@ -13,7 +13,7 @@ import (
 // anyScenario draws a small random scenario with one redrive.
 func anyScenario(t *rapid.T) *redrive.Scenario {
 	number := func(name string, from, to int) int { return rapid.IntRange(from, to).Draw(t, name) }
-	yes := func(name string) bool { return rapid.Bool().Draw(t, name) }
+	drawBool := func(name string) bool { return rapid.Bool().Draw(t, name) }
 	s := &redrive.Scenario{
 		Name: "any", Unsafe: true, Ticks: 60, RandomSeed: uint64(number("seed", 0, 9)),
 		Steps: []string{"charge", "e-mail"}[:number("steps", 1, 2)],
@@ -21,10 +21,10 @@ func anyScenario(t *rapid.T) *redrive.Scenario {
 			Keys: number("keys", 1, 12), Distribution: rapid.SampledFrom([]string{"", "zipf:1.1"}).Draw(t, "distribution")},
 		Topic: redrive.Topic{Partitions: number("partitions", 1, 4), Capacity: number("capacity", 0, 8)},
 		Retries: redrive.Retries{Attempts: number("attempts", 0, 3), Every: number("every", 1, 4),
-			Blocking: yes("blocking")},
+			Blocking: drawBool("blocking")},
 		LateRetries: redrive.LateRetries{Messages: []redrive.Range{{First: 20, Last: 20 + number("late", 0, 80)}},
 			After: number("after", 1, 30)},
-		Schema: redrive.Schema{Lenient: yes("lenient")},
+		Schema: redrive.Schema{Lenient: drawBool("lenient")},
 	}
 	for at := range number("changes", 0, 3) {
 		s.Schema.Changes = append(s.Schema.Changes,
@@ -36,7 +36,7 @@ func anyScenario(t *rapid.T) *redrive.Scenario {
 	for range number("failures", 1, 3) {
 		from := number("from", 0, 40)
 		s.Failures = append(s.Failures, redrive.Failure{
-			From: from, To: from + number("length", 0, 15), PerTick: number("leak", 0, 3), Transient: yes("passing"),
+			From: from, To: from + number("length", 0, 15), PerTick: number("leak", 0, 3), Transient: drawBool("passing"),
 			Step: s.Steps[number("step", 1, len(s.Steps))-1], Service: "payments", Class: deadletter.DependencyDown,
 		})
 	}

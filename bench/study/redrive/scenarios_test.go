@@ -82,8 +82,8 @@ func TestScenarios(t *testing.T) {
 		for _, run := range r.Runs {
 			runs[run.Name] = run
 		}
-		for conclusion, holds := range conclusions[name](runs) {
-			if !holds {
+		for conclusion, ok := range conclusions[name](runs) {
+			if !ok {
 				t.Errorf("%s: conclusion does not hold: %s", name, conclusion)
 			}
 		}

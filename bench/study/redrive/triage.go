@@ -225,8 +225,8 @@ func (r *run) sendApproved() error {
 	if d.credit += float64(d.rate); len(d.approved) == 0 {
 		d.credit = 0
 	}
-	const almost = 1 - 1e-9 // tolerates floating-point rounding
-	for len(d.approved) > 0 && (d.rate == Unlimited || d.credit >= almost) {
+	const almostOne = 1 - 1e-9 // tolerates floating-point rounding
+	for len(d.approved) > 0 && (d.rate == Unlimited || d.credit >= almostOne) {
 		last := len(d.approved) - 1
 		next, rest := d.approved[0], d.approved[1:]
 		if r.redrive.Direction == LIFO {

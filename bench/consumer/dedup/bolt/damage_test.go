@@ -30,7 +30,7 @@ const (
 )
 
 // Key counts of the sample file. Some completed keys have multi-page results.
-const sampleDone, sampleHeld = 1000, 1000
+const sampleDone, sampleInProgress = 1000, 1000
 
 // sample returns the bytes of a file with known records and some free pages.
 func sample(t testing.TB) []byte {
@@ -44,7 +44,7 @@ func sample(t testing.TB) []byte {
 		t.Fatal(err)
 	}
 	store := reopen(t, path, bolt.Options{Lifetimes: dedup.Lifetimes{Lease: 1 << 40}, NoSync: true})
-	keys := ids(sampleDone + sampleHeld)
+	keys := ids(sampleDone + sampleInProgress)
 	claims := make([]dedup.Claim, len(keys))
 	if err := store.ClaimBatch(ctx, keys, 0, claims); err != nil {
 		t.Fatal(err)
@@ -118,8 +118,8 @@ func isFree(t testing.TB, path string, intact []byte) {
 	}
 }
 
-// spoil corrupts random pages other than the meta pages.
-func spoil(rng *rand.Rand, b []byte) []byte {
+// corrupt corrupts random pages other than the meta pages.
+func corrupt(rng *rand.Rand, b []byte) []byte {
 	pages := len(b)/pageBytes - 2
 	page := func() []byte { p := 2 + rng.IntN(pages); return b[p*pageBytes : (p+1)*pageBytes] }
 	switch rng.IntN(8) {
@@ -161,10 +161,10 @@ func keepLengths(b, intact []byte) []byte {
 	return b
 }
 
-// use calls every method and counts errors and wrong results.
-func use(t testing.TB, store *bolt.Store, now dedup.Time) (failed, wrong int) {
+// exerciseStore calls every method and counts errors and wrong results.
+func exerciseStore(t testing.TB, store *bolt.Store, now dedup.Time) (failed, incorrect int) {
 	t.Helper()
-	keys := ids(sampleDone + sampleHeld)
+	keys := ids(sampleDone + sampleInProgress)
 	for i := 0; i < len(keys); i += 7 {
 		claim, err := store.Claim(ctx, keys[i], now)
 		want := dedup.InProgress
@@ -175,7 +175,7 @@ func use(t testing.TB, store *bolt.Store, now dedup.Time) (failed, wrong int) {
 		case err != nil:
 			failed++
 		case claim.Outcome != want, want == dedup.Done && !strings.HasPrefix(string(claim.Result), "paid"):
-			wrong++
+			incorrect++
 		}
 	}
 	if store.Check(ctx) != nil {
@@ -199,7 +199,7 @@ func use(t testing.TB, store *bolt.Store, now dedup.Time) (failed, wrong int) {
 			failed++
 		}
 	}
-	return failed, wrong
+	return failed, incorrect
 }
 
 // After random corruption, before or after Open, no call may hang or panic and the lock must be
@@ -219,7 +219,7 @@ func TestDamagedFile(t *testing.T) {
 			if open {
 				return b
 			}
-			return spoil(rng, b)
+			return corrupt(rng, b)
 		})
 		options := bolt.Options{Lifetimes: dedup.Lifetimes{Lease: 10}, NoSync: true, LockTimeout: 100 * time.Millisecond}
 		var store *bolt.Store
@@ -235,7 +235,7 @@ func TestDamagedFile(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			rest := keepLengths(spoil(rng, bytes.Clone(intact)), intact)
+			rest := keepLengths(corrupt(rng, bytes.Clone(intact)), intact)
 			if _, err := file.WriteAt(rest, 0); err != nil {
 				t.Fatal(err)
 			}
@@ -243,12 +243,12 @@ func TestDamagedFile(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		var bad, wrong int
-		within(t, fmt.Sprintf("seed %d, round %d: a call", seed, round), func() { bad, wrong = use(t, store, 5) })
+		var bad, incorrect int
+		within(t, fmt.Sprintf("seed %d, round %d: a call", seed, round), func() { bad, incorrect = exerciseStore(t, store, 5) })
 		within(t, "close", func() { _ = store.Close() })
 		switch {
-		case wrong > 0 && bad == 0:
-			t.Errorf("seed %d, round %d: %d keys were answered wrongly, and nothing was noticed", seed, round, wrong)
+		case incorrect > 0 && bad == 0:
+			t.Errorf("seed %d, round %d: %d keys were answered wrongly, and nothing was noticed", seed, round, incorrect)
 		case bad > 0:
 			failed++
 		default:

@@ -14,15 +14,15 @@ import (
 
 // Completions survive a restart. Call Sweep periodically to delete expired records.
 func Example() {
-	folder, err := os.MkdirTemp("", "claims")
+	dir, err := os.MkdirTemp("", "claims")
 	if err != nil {
 		log.Fatal(err)
 	}
-	defer os.RemoveAll(folder)
+	defer os.RemoveAll(dir)
 	ctx, key, now := context.Background(), dedup.Key("payment-1"), dedup.Now()
 	options := bolt.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute, TTL: 48 * time.Hour}}
 	for range 2 {
-		store, err := bolt.Open(filepath.Join(folder, "claims.db"), options)
+		store, err := bolt.Open(filepath.Join(dir, "claims.db"), options)
 		if err != nil {
 			log.Fatal(err)
 		}

@@ -15,7 +15,7 @@ import (
 )
 
 // Open must reject an unrelated file without modifying it.
-func TestOpenRefuses(t *testing.T) {
+func TestOpenErrors(t *testing.T) {
 	boltFile := func(edit func(tx *bbolt.Tx) error) func(t *testing.T, path string) {
 		return func(t *testing.T, path string) {
 			db, err := bbolt.Open(path, 0o600, nil)
@@ -37,7 +37,7 @@ func TestOpenRefuses(t *testing.T) {
 			}
 		}
 	}
-	ours := func(version []byte, records bool) func(*testing.T, string) {
+	storeFile := func(version []byte, records bool) func(*testing.T, string) {
 		return boltFile(func(tx *bbolt.Tx) error {
 			header, err := tx.CreateBucket([]byte("keyspread dedup"))
 			if err != nil {
@@ -60,10 +60,10 @@ func TestOpenRefuses(t *testing.T) {
 		{"much text", content(strings.Repeat("key,count\nuser-1,5\n", 10_000)), "not a bolt file"},
 		{"zeros", content(string(make([]byte, 100_000))), "not a bolt file"},
 		{"other program", boltFile(func(tx *bbolt.Tx) error { _, err := tx.CreateBucket([]byte("meta")); return err }), "another program"},
-		{"version 1", ours([]byte{1}, true), "version 1"},
-		{"newer", ours([]byte{bolt.FormatVersion + 1}, true), "use a newer keyspread"},
-		{"no version", ours(nil, true), "version"},
-		{"no records", ours([]byte{bolt.FormatVersion}, false), "records are missing"},
+		{"version 1", storeFile([]byte{1}, true), "version 1"},
+		{"newer", storeFile([]byte{bolt.FormatVersion + 1}, true), "use a newer keyspread"},
+		{"no version", storeFile(nil, true), "version"},
+		{"no records", storeFile([]byte{bolt.FormatVersion}, false), "records are missing"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			path := filepath.Join(t.TempDir(), "claims")

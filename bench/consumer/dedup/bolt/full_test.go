@@ -16,13 +16,13 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup/bolt"
 )
 
-// fullFolder is the environment variable that passes a directory to the child process.
-const fullFolder = "KEYSPREAD_BOLT_FULL"
+// fullDirEnv is the environment variable that passes a directory to the child process.
+const fullDirEnv = "KEYSPREAD_BOLT_FULL"
 
 // With a file size limit of 512 KiB, writes must fail cleanly and existing records must stay
 // readable. Writes must resume when the limit is lifted.
 func TestFullDisk(t *testing.T) {
-	if folder := os.Getenv(fullFolder); folder != "" {
+	if dir := os.Getenv(fullDirEnv); dir != "" {
 		signal.Ignore(syscall.SIGXFSZ)
 		limit := func(bytes uint64) {
 			all := syscall.Rlimit{}
@@ -34,11 +34,11 @@ func TestFullDisk(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		fillDisk(t, filepath.Join(folder, "claims"), func() { limit(512 << 10) }, func() { limit(1 << 40) })
+		fillDisk(t, filepath.Join(dir, "claims"), func() { limit(512 << 10) }, func() { limit(1 << 40) })
 		return
 	}
 	child := exec.Command(os.Args[0], "-test.run", "^TestFullDisk$", "-test.v")
-	child.Env = append(os.Environ(), fullFolder+"="+t.TempDir())
+	child.Env = append(os.Environ(), fullDirEnv+"="+t.TempDir())
 	out, err := child.CombinedOutput()
 	if err != nil {
 		t.Errorf("%v\n%s", err, out)
@@ -48,22 +48,22 @@ func TestFullDisk(t *testing.T) {
 
 // This repeats TestFullDisk on a real 512 KiB file system. It needs permission to mount.
 func TestFullFileSystem(t *testing.T) {
-	folder := t.TempDir()
-	if err := syscall.Mount("tmpfs", folder, "tmpfs", 0, "size=512k"); err != nil {
+	dir := t.TempDir()
+	if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, "size=512k"); err != nil {
 		t.Skipf("this process may not mount a small file system: %v", err)
 	}
-	t.Cleanup(func() { _ = syscall.Unmount(folder, syscall.MNT_DETACH) })
-	fillDisk(t, filepath.Join(folder, "claims"), func() {}, func() {
-		if err := syscall.Mount("tmpfs", folder, "tmpfs", syscall.MS_REMOUNT, "size=64m"); err != nil {
+	t.Cleanup(func() { _ = syscall.Unmount(dir, syscall.MNT_DETACH) })
+	fillDisk(t, filepath.Join(dir, "claims"), func() {}, func() {
+		if err := syscall.Mount("tmpfs", dir, "tmpfs", syscall.MS_REMOUNT, "size=64m"); err != nil {
 			t.Fatal(err)
 		}
 	})
 }
 
-func fillDisk(t *testing.T, path string, scarce, ample func()) {
+func fillDisk(t *testing.T, path string, limitSpace, restoreSpace func()) {
 	store := reopen(t, path, bolt.Options{Lifetimes: short, NoSync: true})
 	won := make(map[string]dedup.Token)
-	owed := make(map[string]dedup.Token) // completions that failed for lack of space
+	pending := make(map[string]dedup.Token) // completions that failed for lack of space
 	var failure error
 	next := 0
 	for ; next < 20; next++ { // held while the disk fills up
@@ -72,9 +72,9 @@ func fillDisk(t *testing.T, path string, scarce, ample func()) {
 			t.Fatal(err)
 		}
 		won[string(paymentID(uint64(next)))] = claim.Token
-		owed[string(paymentID(uint64(next)))] = claim.Token
+		pending[string(paymentID(uint64(next)))] = claim.Token
 	}
-	scarce()
+	limitSpace()
 	for failures := 0; failures < 20; next++ {
 		if next == 100_000 {
 			t.Fatal("the disk never filled up")
@@ -94,7 +94,7 @@ func fillDisk(t *testing.T, path string, scarce, ample func()) {
 			won[string(key)] = claim.Token
 			if err := store.Complete(ctx, key, claim.Token, []byte("receipt"), 0); err != nil {
 				failures++
-				owed[string(key)] = claim.Token
+				pending[string(key)] = claim.Token
 			}
 		}
 	}
@@ -104,7 +104,7 @@ func fillDisk(t *testing.T, path string, scarce, ample func()) {
 	large := make([]byte, 1<<19)
 	for i := range uint64(20) {
 		key := paymentID(i)
-		if err := store.Complete(ctx, key, owed[string(key)], large, 0); err == nil {
+		if err := store.Complete(ctx, key, pending[string(key)], large, 0); err == nil {
 			t.Error("a result of 512 KiB found space")
 		}
 	}
@@ -119,7 +119,7 @@ func fillDisk(t *testing.T, path string, scarce, ample func()) {
 				t.Fatalf("%s, key %d: %+v, %v, %v; want token %d", when, i, r, ok, err, won[string(key)])
 			}
 			want := dedup.Done
-			if owed[string(key)] != 0 {
+			if pending[string(key)] != 0 {
 				want = dedup.InProgress
 			}
 			if ok && r.Outcome != want {
@@ -131,7 +131,7 @@ func fillDisk(t *testing.T, path string, scarce, ample func()) {
 	if n := store.Len(); n != len(won) {
 		t.Errorf("full: %d records, want %d", n, len(won))
 	}
-	ample()
+	restoreSpace()
 	for i := range 500 {
 		key := dedup.Key(fmt.Sprint("later ", i))
 		if claim, err := store.Claim(ctx, key, 0); err != nil || claim.Outcome != dedup.Claimed {
@@ -139,12 +139,12 @@ func fillDisk(t *testing.T, path string, scarce, ample func()) {
 		}
 	}
 	check("space again")
-	late := len(owed)
-	for key, token := range owed {
+	late := len(pending)
+	for key, token := range pending {
 		if err := store.Complete(ctx, dedup.Key(key), token, []byte("receipt"), 0); err != nil {
 			t.Fatal(err)
 		}
-		delete(owed, key)
+		delete(pending, key)
 	}
 	if err := store.Close(); err != nil {
 		t.Fatal(err)

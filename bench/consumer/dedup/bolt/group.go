@@ -10,12 +10,12 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// groupMax limits the requests per transaction, and therefore their latency. Each takes about 5
+// maxGroupSize limits the requests per transaction, and therefore their latency. Each takes about 5
 // µs.
-const groupMax = 1024
+const maxGroupSize = 1024
 
-// hangMax is how long to wait for a transaction after corruption has been detected.
-const hangMax = time.Second
+// hangTimeout is how long to wait for a transaction after corruption has been detected.
+const hangTimeout = time.Second
 
 var errHangs = errors.New("the transaction hung")
 
@@ -75,7 +75,7 @@ func (g *group) await(last int, took time.Duration) {
 	var late <-chan time.Time
 	for {
 		g.mu.Lock()
-		enough := len(g.waiting) >= min(last, groupMax) || g.closed
+		enough := len(g.waiting) >= min(last, maxGroupSize) || g.closed
 		g.mu.Unlock()
 		if enough {
 			return
@@ -97,7 +97,7 @@ func (g *group) await(last int, took time.Duration) {
 func (g *group) take() (members []*request, open bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	n := min(len(g.waiting), groupMax)
+	n := min(len(g.waiting), maxGroupSize)
 	members = slices.Clone(g.waiting[:n])
 	g.waiting = slices.Delete(g.waiting, 0, n)
 	if len(g.waiting) > 0 || g.closed {
@@ -163,7 +163,7 @@ func (g *group) wait(end <-chan struct{}) bool {
 	select {
 	case <-end:
 		return true
-	case <-time.After(hangMax):
+	case <-time.After(hangTimeout):
 		return false
 	}
 }

@@ -203,12 +203,12 @@ func explainOpen(err error, options Options) error {
 
 // syncDir makes a new directory entry durable.
 func syncDir(path string) error {
-	folder, err := os.Open(path)
+	dir, err := os.Open(path)
 	if err != nil {
 		return err
 	}
-	err = folder.Sync()
-	return errors.Join(err, folder.Close())
+	err = dir.Sync()
+	return errors.Join(err, dir.Close())
 }
 
 // Close finishes pending writes and closes the file. It may be called more than once.
@@ -240,8 +240,8 @@ func forceClose(db *bbolt.DB, file *os.File) error {
 		go func() { closed <- protect(db.Close) }()
 		select {
 		case err = <-closed:
-		case <-time.After(hangMax):
-			err = fmt.Errorf("a transaction hung for %s: the file is unlocked but remains mapped", hangMax)
+		case <-time.After(hangTimeout):
+			err = fmt.Errorf("a transaction hung for %s: the file is unlocked but remains mapped", hangTimeout)
 		}
 	}
 	if file != nil {

@@ -14,10 +14,10 @@ import (
 
 const (
 	// fieldBytes covers the outcome, token, expiry and write time.
-	fieldBytes = 1 + 8 + 8 + 8
-	sumBytes   = 4
-	// headBytes is the length of a record without a result.
-	headBytes = fieldBytes + sumBytes
+	fieldBytes    = 1 + 8 + 8 + 8
+	checksumBytes = 4
+	// recordHeaderBytes is the length of a record without a result.
+	recordHeaderBytes = fieldBytes + checksumBytes
 )
 
 const (
@@ -53,8 +53,8 @@ func appendRecord(dst []byte, key dedup.Key, r dedup.Record) []byte {
 func headSum(key dedup.Key, value []byte) uint32 {
 	sum := crc32.Update(0, castagnoli, key)
 	sum = crc32.Update(sum, castagnoli, value[:fieldBytes])
-	if len(value) > headBytes {
-		sum = crc32.Update(sum, castagnoli, value[headBytes:headBytes+sumBytes])
+	if len(value) > recordHeaderBytes {
+		sum = crc32.Update(sum, castagnoli, value[recordHeaderBytes:recordHeaderBytes+checksumBytes])
 	}
 	var length [8]byte
 	binary.BigEndian.PutUint64(length[:], uint64(len(value)))
@@ -66,7 +66,7 @@ var errRecord = errors.New("corrupt record")
 // verifyHead verifies everything in a record except the result.
 func verifyHead(key dedup.Key, value []byte) error {
 	switch {
-	case len(value) < headBytes || len(value) > headBytes && len(value) <= headBytes+sumBytes:
+	case len(value) < recordHeaderBytes || len(value) > recordHeaderBytes && len(value) <= recordHeaderBytes+checksumBytes:
 		return fmt.Errorf("%w: %d bytes", errRecord, len(value))
 	case binary.BigEndian.Uint32(value[fieldBytes:]) != headSum(key, value):
 		return fmt.Errorf("%w: checksum mismatch", errRecord)
@@ -95,9 +95,9 @@ func parseRecord(key dedup.Key, value []byte) (dedup.Record, error) {
 	if r.Token == 0 || r.Expires < 0 || r.Written < 0 {
 		return dedup.Record{}, fmt.Errorf("%w: token %d, expires %d, written %d", errRecord, r.Token, r.Expires, r.Written)
 	}
-	if len(value) > headBytes {
-		r.Result, r.HasResult = value[headBytes+sumBytes:], true
-		if binary.BigEndian.Uint32(value[headBytes:]) != crc32.Checksum(r.Result, castagnoli) {
+	if len(value) > recordHeaderBytes {
+		r.Result, r.HasResult = value[recordHeaderBytes+checksumBytes:], true
+		if binary.BigEndian.Uint32(value[recordHeaderBytes:]) != crc32.Checksum(r.Result, castagnoli) {
 			return dedup.Record{}, fmt.Errorf("%w: result checksum mismatch", errRecord)
 		}
 	}
@@ -140,7 +140,7 @@ func verifyNeighbour(key dedup.Key, value []byte, inOrder bool) error {
 
 // put writes the record of a key and counts it if it is new.
 func put(records *bbolt.Bucket, key dedup.Key, r dedup.Record, found bool) error {
-	if err := records.Put(key, appendRecord(make([]byte, 0, headBytes+sumBytes+len(r.Result)), key, r)); err != nil {
+	if err := records.Put(key, appendRecord(make([]byte, 0, recordHeaderBytes+checksumBytes+len(r.Result)), key, r)); err != nil {
 		return err
 	}
 	if found {

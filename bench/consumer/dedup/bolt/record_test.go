@@ -12,8 +12,8 @@ import (
 // FuzzRecord checks that every accepted value encodes back to the same bytes.
 func FuzzRecord(f *testing.F) {
 	f.Add([]byte("k"), []byte{})
-	f.Add([]byte("k"), make([]byte, headBytes))
-	for _, r := range someRecords {
+	f.Add([]byte("k"), make([]byte, recordHeaderBytes))
+	for _, r := range sampleRecords {
 		f.Add([]byte("payment"), appendRecord(nil, dedup.Key("payment"), r))
 	}
 	f.Fuzz(func(t *testing.T, key, value []byte) {
@@ -31,7 +31,7 @@ func FuzzRecord(f *testing.F) {
 	})
 }
 
-var someRecords = []dedup.Record{
+var sampleRecords = []dedup.Record{
 	{Outcome: dedup.InProgress, Token: 1, Expires: 2},
 	{Outcome: dedup.Done, Token: 7, Expires: 9, Written: 3},
 	{Outcome: dedup.Done, Token: 1 << 63, Expires: dedup.MaxTime, Written: 3, Result: []byte("p"), HasResult: true},
@@ -42,7 +42,7 @@ var someRecords = []dedup.Record{
 // Any flipped bit, truncation, extension or splice of a record or its key must be detected.
 func TestRecordChecksum(t *testing.T) {
 	key := dedup.Key("payment-1")
-	for _, r := range someRecords {
+	for _, r := range sampleRecords {
 		value := appendRecord([]byte("before"), key, r)[len("before"):]
 		if got, err := parseRecord(key, value); err != nil || got.Outcome != r.Outcome || got.Token != r.Token ||
 			got.Expires != r.Expires ||
@@ -71,13 +71,13 @@ func TestRecordChecksum(t *testing.T) {
 		}
 		refused("a byte more", key, append(bytes.Clone(value), 0))
 		refused("a byte of the key", key[:len(key)-1], append([]byte{key[len(key)-1]}, value...))
-		for _, other := range someRecords {
+		for _, other := range sampleRecords {
 			if other.Token == r.Token {
 				continue
 			}
-			theirs := appendRecord(nil, key, other)
-			for n := 1; n < min(len(value), len(theirs)); n++ {
-				if mixed := append(bytes.Clone(value[:n]), theirs[n:]...); !bytes.Equal(mixed, theirs) &&
+			otherRecord := appendRecord(nil, key, other)
+			for n := 1; n < min(len(value), len(otherRecord)); n++ {
+				if mixed := append(bytes.Clone(value[:n]), otherRecord[n:]...); !bytes.Equal(mixed, otherRecord) &&
 					!bytes.Equal(mixed, value) {
 					refused("the end of another record", key, mixed)
 				}

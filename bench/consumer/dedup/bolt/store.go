@@ -66,7 +66,7 @@ func (s *Store) ClaimBatch(ctx context.Context, keys []dedup.Key, now dedup.Time
 			switch {
 			case err != nil:
 				refused.add(err)
-			case s.settles(r, found, now):
+			case s.isReadOnlyClaim(r, found, now):
 				claims[i] = claimFor(r)
 			default:
 				open = append(open, i)
@@ -131,7 +131,7 @@ func (s *Store) lookup(key dedup.Key, now dedup.Time) (claim dedup.Claim, settle
 		if err != nil {
 			return err
 		}
-		if settled = s.settles(r, found, now); settled {
+		if settled = s.isReadOnlyClaim(r, found, now); settled {
 			claim = claimFor(r)
 		}
 		return nil
@@ -139,8 +139,8 @@ func (s *Store) lookup(key dedup.Key, now dedup.Time) (claim dedup.Claim, settle
 	return claim, settled, err
 }
 
-// settles reports whether r resolves a claim without a write.
-func (s *Store) settles(r dedup.Record, found bool, now dedup.Time) bool {
+// isReadOnlyClaim reports whether r resolves a claim without a write.
+func (s *Store) isReadOnlyClaim(r dedup.Record, found bool, now dedup.Time) bool {
 	if !found || dedup.Expired(r.Expires, now) {
 		return false
 	}
@@ -154,7 +154,7 @@ func (s *Store) claim(records *bbolt.Bucket, key dedup.Key, now dedup.Time) (ded
 		return dedup.Claim{}, err
 	}
 	if found && !dedup.Expired(r.Expires, now) {
-		if !s.settles(r, found, now) {
+		if !s.isReadOnlyClaim(r, found, now) {
 			r.Expires = s.lifetimes.TTLEnd(now)
 			if err := put(records, key, r, found); err != nil {
 				return dedup.Claim{}, err

@@ -314,12 +314,12 @@ func TestContext(t *testing.T) {
 	if _, err := store.Claim(gone, dedup.Key("k"), 1); !errors.Is(err, context.Canceled) {
 		t.Errorf("claim: %v", err)
 	}
-	claimed, gaveUp := 0, 0
+	claimed, cancelled := 0, 0
 	for i := range 2000 {
 		key := dedup.Key(fmt.Sprint("key ", i))
-		some, cancel := context.WithCancel(ctx)
+		cancelCtx, cancel := context.WithCancel(ctx)
 		go cancel()
-		claim, err := store.Claim(some, key, 1)
+		claim, err := store.Claim(cancelCtx, key, 1)
 		_, found, peekErr := store.Peek(ctx, key, 1)
 		if peekErr != nil {
 			t.Fatal(peekErr)
@@ -328,12 +328,12 @@ func TestContext(t *testing.T) {
 		case err == nil && claim.Outcome == dedup.Claimed && found:
 			claimed++
 		case errors.Is(err, context.Canceled) && !found:
-			gaveUp++
+			cancelled++
 		default:
 			t.Fatalf("key %d: %+v, %v, but there is a record: %v", i, claim, err, found)
 		}
 	}
-	t.Logf("%d claimed, %d gave up in time", claimed, gaveUp)
+	t.Logf("%d claimed, %d gave up in time", claimed, cancelled)
 }
 
 // Close finishes queued calls, rejects later ones and can be repeated.

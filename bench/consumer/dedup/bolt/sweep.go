@@ -12,11 +12,11 @@ import (
 )
 
 const (
-	// scanMax limits a read transaction to 1 or 2 ms, because open readers prevent page reuse.
-	scanMax = 8192
-	// sweepMax limits the deletions per transaction, so claims wait only about 3 ms plus the
+	// maxScanBatch limits a read transaction to 1 or 2 ms, because open readers prevent page reuse.
+	maxScanBatch = 8192
+	// maxSweepBatch limits the deletions per transaction, so claims wait only about 3 ms plus the
 	// syncs.
-	sweepMax = 512
+	maxSweepBatch = 512
 )
 
 // Sweep deletes up to limit expired records, or all if limit is 0, and returns their number. It
@@ -40,12 +40,12 @@ func (s *Store) Sweep(ctx context.Context, now dedup.Time, limit int) (deleted i
 		if err := ctx.Err(); err != nil {
 			return deleted, err
 		}
-		batch := sweepMax
+		batch := maxSweepBatch
 		if limit > 0 {
 			batch = min(batch, limit-deleted)
 		}
 		var expired []dedup.Key
-		s.sweepAt, err = s.scan(s.sweepAt, scanMax, func(key dedup.Key, r dedup.Record, err error) bool {
+		s.sweepAt, err = s.scan(s.sweepAt, maxScanBatch, func(key dedup.Key, r dedup.Record, err error) bool {
 			switch {
 			case err != nil:
 				bad.add(key, err)
@@ -166,7 +166,7 @@ func (s *Store) Keys(ctx context.Context) iter.Seq2[dedup.Key, error] {
 			chunk = chunk[:0]
 			err := ctx.Err()
 			if err == nil {
-				at, err = s.scan(at, scanMax, func(key dedup.Key, _ dedup.Record, err error) bool {
+				at, err = s.scan(at, maxScanBatch, func(key dedup.Key, _ dedup.Record, err error) bool {
 					if err != nil {
 						bad.add(key, err)
 					}

@@ -94,7 +94,7 @@ func TestSweepLimit(t *testing.T) {
 	}
 }
 
-func TestSweepLimitBelowZero(t *testing.T) {
+func TestNegativeSweepLimit(t *testing.T) {
 	store, _ := create(t, bolt.Options{Lifetimes: short})
 	if _, err := store.Claim(ctx, dedup.Key("k"), 1); err != nil {
 		t.Fatal(err)
@@ -258,9 +258,9 @@ func BenchmarkFileSize(b *testing.B) {
 	})
 }
 
-// BenchmarkClaimBesideSweep measures how much a sweep of 50,000 records slows four claiming
+// BenchmarkClaimDuringSweep measures how much a sweep of 50,000 records slows four claiming
 // goroutines.
-func BenchmarkClaimBesideSweep(b *testing.B) {
+func BenchmarkClaimDuringSweep(b *testing.B) {
 	for _, sweeping := range []bool{false, true} {
 		b.Run(fmt.Sprintf("sweep=%v", sweeping), func(b *testing.B) {
 			var took []time.Duration

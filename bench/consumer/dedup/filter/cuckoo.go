@@ -29,7 +29,7 @@ const (
 	CuckooLoad = 0.95
 
 	bucketSlots = 4
-	kicksMax    = 500 // as in the paper
+	maxKicks    = 500 // as in the paper
 )
 
 // ErrFull means that a key could not be added. The filter is unchanged.
@@ -102,8 +102,8 @@ func (c *Cuckoo) locate(key dedup.Key) (fingerprint, bucket uint64) {
 	return fingerprint + 1, bucket
 }
 
-// other returns the other bucket of a fingerprint.
-func (c *Cuckoo) other(fingerprint, bucket uint64) uint64 {
+// altBucket returns the other bucket of a fingerprint.
+func (c *Cuckoo) altBucket(fingerprint, bucket uint64) uint64 {
 	h := fingerprint ^ c.seed[0] // murmur3's finaliser
 	h = (h ^ h>>33) * 0xff51afd7ed558ccd
 	h = (h ^ h>>33) * 0xc4ceb9fe1a85ec53
@@ -146,12 +146,12 @@ func (c *Cuckoo) find(b, fingerprint uint64) (slot uint, ok bool) {
 }
 
 // set replaces a slot and returns its previous value.
-func (c *Cuckoo) set(bucket uint64, slot uint, fingerprint uint64) (was uint64) {
+func (c *Cuckoo) set(bucket uint64, slot uint, fingerprint uint64) (previous uint64) {
 	b := c.load(bucket)
 	shift := slot * (c.width / bucketSlots)
-	was = b >> shift & c.slot
+	previous = b >> shift & c.slot
 	c.store(bucket, b&^(c.slot<<shift)|fingerprint<<shift)
-	return was
+	return previous
 }
 
 // insert stores a fingerprint in a bucket, or returns false if the bucket is full.
@@ -166,7 +166,7 @@ func (c *Cuckoo) insert(bucket, fingerprint uint64) bool {
 // MayContain implements [Set].
 func (c *Cuckoo) MayContain(key dedup.Key) bool {
 	fingerprint, first := c.locate(key)
-	second := c.other(fingerprint, first)
+	second := c.altBucket(fingerprint, first)
 	c.mu.RLock()
 	defer c.mu.RUnlock()
 	_, ok := c.find(c.load(first), fingerprint)
@@ -179,7 +179,7 @@ func (c *Cuckoo) MayContain(key dedup.Key) bool {
 // Add implements [Set]. It returns [ErrFull] if the key does not fit.
 func (c *Cuckoo) Add(key dedup.Key) error {
 	fingerprint, first := c.locate(key)
-	second := c.other(fingerprint, first)
+	second := c.altBucket(fingerprint, first)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if !c.insert(first, fingerprint) && !c.insert(second, fingerprint) {
@@ -198,7 +198,7 @@ func (c *Cuckoo) Add(key dedup.Key) error {
 // kick makes room by moving fingerprints to their alternate buckets. After kicksMax moves it
 // undoes them and returns false.
 func (c *Cuckoo) kick(bucket, fingerprint uint64) bool {
-	var path [kicksMax]struct {
+	var path [maxKicks]struct {
 		bucket uint64
 		slot   uint
 	}
@@ -206,7 +206,7 @@ func (c *Cuckoo) kick(bucket, fingerprint uint64) bool {
 		step := &path[i]
 		step.bucket, step.slot = bucket, uint(c.random.Uint64()%bucketSlots)
 		fingerprint = c.set(step.bucket, step.slot, fingerprint)
-		bucket = c.other(fingerprint, bucket)
+		bucket = c.altBucket(fingerprint, bucket)
 		if c.insert(bucket, fingerprint) {
 			return true
 		}
@@ -223,7 +223,7 @@ func (c *Cuckoo) Delete(key dedup.Key) bool {
 	fingerprint, first := c.locate(key)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for _, bucket := range [2]uint64{first, c.other(fingerprint, first)} {
+	for _, bucket := range [2]uint64{first, c.altBucket(fingerprint, first)} {
 		if slot, ok := c.find(c.load(bucket), fingerprint); ok {
 			c.set(bucket, slot, 0)
 			c.keys.Add(-1)

@@ -22,7 +22,7 @@ func newCuckoo(t testing.TB, keys, bits, seed int) *Cuckoo {
 }
 
 // A filter of any size must hold its nominal capacity.
-func TestCuckooHoldsItsKeys(t *testing.T) {
+func TestCuckooCapacity(t *testing.T) {
 	for _, keys := range []int{1, 2, 3, 10, 100, 1000, 50_000} {
 		for _, bits := range []int{12, 16} {
 			for r := range max(1, min(20, 100_000/keys)) {
@@ -82,14 +82,14 @@ func TestCuckooFull(t *testing.T) {
 }
 
 // The alternate bucket function must be its own inverse.
-func TestCuckooOther(t *testing.T) {
+func TestCuckooAltBucket(t *testing.T) {
 	for _, keys := range []int{1, 7, 1000, 43_200_000} {
 		c := &Cuckoo{buckets: uint64(CuckooBuckets(keys)), slot: 1<<12 - 1, seed: seed{1, 2}}
 		for i := range uint64(2000) {
 			fingerprint, first := c.locate(numbered(i))
-			second := c.other(fingerprint, first)
+			second := c.altBucket(fingerprint, first)
 			if fingerprint == 0 || fingerprint > c.slot || first >= c.buckets || second >= c.buckets ||
-				c.other(fingerprint, second) != first {
+				c.altBucket(fingerprint, second) != first {
 				t.Fatalf("%d buckets, key %d: fingerprint %d, buckets %d and %d", c.buckets, i, fingerprint, first, second)
 			}
 		}
@@ -134,9 +134,9 @@ func TestRollingWindow(t *testing.T) {
 
 // Concurrent insertions and deletions must not hide other keys.
 func TestCuckooConcurrentWrites(t *testing.T) {
-	const stay, churn = 3000, 800
-	c := newCuckoo(t, stay+churn, 12, 1)
-	for i := range uint64(stay) {
+	const permanent, churn = 3000, 800
+	c := newCuckoo(t, permanent+churn, 12, 1)
+	for i := range uint64(permanent) {
 		if err := c.Add(numbered(i)); err != nil {
 			t.Fatal(err)
 		}
@@ -165,8 +165,8 @@ func TestCuckooConcurrentWrites(t *testing.T) {
 	for range 3 {
 		readers.Go(func() {
 			for i := range uint64(40_000) {
-				if !c.MayContain(numbered(i % stay)) {
-					t.Errorf("key %d is missing", i%stay)
+				if !c.MayContain(numbered(i % permanent)) {
+					t.Errorf("key %d is missing", i%permanent)
 					return
 				}
 			}
@@ -181,7 +181,7 @@ func TestCuckooConcurrentWrites(t *testing.T) {
 func (c *Cuckoo) hasRoom(key dedup.Key) bool {
 	fingerprint, bucket := c.locate(key)
 	_, first := c.find(c.load(bucket), 0)
-	_, second := c.find(c.load(c.other(fingerprint, bucket)), 0)
+	_, second := c.find(c.load(c.altBucket(fingerprint, bucket)), 0)
 	return first || second
 }
 

@@ -17,13 +17,13 @@ import (
 // A filter saves the durable read for most new messages. Rebuild it after each start. Until then,
 // every key is looked up.
 func Example() {
-	folder, err := os.MkdirTemp("", "claims")
+	dir, err := os.MkdirTemp("", "claims")
 	if err != nil {
 		log.Fatal(err)
 	}
-	defer os.RemoveAll(folder)
+	defer os.RemoveAll(dir)
 	ctx, now := context.Background(), dedup.Now()
-	durable, err := bolt.Open(filepath.Join(folder, "claims.db"),
+	durable, err := bolt.Open(filepath.Join(dir, "claims.db"),
 		bolt.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute}})
 	if err != nil {
 		log.Fatal(err)

@@ -32,15 +32,15 @@ func sets(t testing.TB, keys int) map[string]Set {
 	if err != nil {
 		t.Fatal(err)
 	}
-	made := map[string]Set{"bloom": bloom}
+	filters := map[string]Set{"bloom": bloom}
 	for _, bits := range []int{12, 16} {
 		cuckoo, err := NewCuckoo(CuckooOptions{Keys: keys, FingerprintBits: bits, Seed: fixed(1)})
 		if err != nil {
 			t.Fatal(err)
 		}
-		made[fmt.Sprintf("cuckoo%d", bits)] = cuckoo
+		filters[fmt.Sprintf("cuckoo%d", bits)] = cuckoo
 	}
-	return made
+	return filters
 }
 
 // Added keys must always match, including during concurrent insertions.
@@ -97,7 +97,7 @@ func TestNoFalseNegatives(t *testing.T) {
 
 // falsePositives returns the mean false-positive rate over differently seeded filters, and its
 // error bound at α = 1e-6. Each filter is one sample, because its lookups are correlated.
-func falsePositives(build func(replication int) Set, keys, asked int) (mean, bound float64) {
+func falsePositives(build func(replication int) Set, keys, queries int) (mean, bound float64) {
 	const replications = 24
 	rates := make([]float64, replications)
 	for r := range rates {
@@ -106,12 +106,12 @@ func falsePositives(build func(replication int) Set, keys, asked int) (mean, bou
 			_ = set.Add(numbered(i))
 		}
 		hits := 0
-		for i := range uint64(asked) {
+		for i := range uint64(queries) {
 			if set.MayContain(numbered(1<<40 + i)) {
 				hits++
 			}
 		}
-		rates[r] = float64(hits) / float64(asked)
+		rates[r] = float64(hits) / float64(queries)
 	}
 	mean, deviation := stat.MeanStdDev(rates, nil)
 	t := distuv.StudentsT{Mu: 0, Sigma: 1, Nu: replications - 1}.Quantile(1 - 1e-6/2)

@@ -21,7 +21,7 @@ type tier struct {
 		MayContain(dedup.Key) bool
 		Add(dedup.Key)
 	}
-	takesMaybeForSeen bool
+	skipsOnMatch bool
 
 	deliveries, reads, dropped int
 	effects                    map[string]int
@@ -43,7 +43,7 @@ func (d *tier) deliver(t testing.TB, key dedup.Key) {
 	ctx := context.Background()
 	d.deliveries++
 	if d.filter.MayContain(key) {
-		if d.takesMaybeForSeen {
+		if d.skipsOnMatch {
 			if d.effects[string(key)] == 0 {
 				d.dropped++
 			}
@@ -120,7 +120,7 @@ func TestNoFalseNegativesWhileWarm(t *testing.T) {
 	}
 
 	certain := newTier(t, warmed(t, newBloom(t, keys, 0.01, 1)))
-	certain.takesMaybeForSeen = true
+	certain.skipsOnMatch = true
 	for i := range uint64(keys) {
 		certain.deliver(t, numbered(i))
 	}
@@ -168,7 +168,7 @@ func TestWipeDoesNotChangeOutcomes(t *testing.T) {
 			}
 		}, warmed(t, newBloom(t, keys, 0.01, 1)))
 	never := run(nothing, nothing, NewWarm(newBloom(t, keys, 0.01, 1)))
-	believed := run(func(d *tier) { d.filter = rawBloom{newBloom(t, keys, 0.01, 2)} }, nothing, rawBloom{newBloom(t, keys, 0.01, 1)})
+	unconfirmed := run(func(d *tier) { d.filter = rawBloom{newBloom(t, keys, 0.01, 2)} }, nothing, rawBloom{newBloom(t, keys, 0.01, 1)})
 
 	twice := func(d *tier) (n int) {
 		for _, effects := range d.effects {
@@ -187,7 +187,7 @@ func TestWipeDoesNotChangeOutcomes(t *testing.T) {
 		t.Errorf("seed %d: reads %d kept, %d wiped, %d of %d never trusted",
 			seed, kept.reads, wiped.reads, never.reads, never.deliveries)
 	}
-	if twice(believed) == 0 {
+	if twice(unconfirmed) == 0 {
 		t.Errorf("seed %d: the control caused no duplicates", seed)
 	}
 }
@@ -313,16 +313,16 @@ func TestDeleteOfNonMember(t *testing.T) {
 		t.Fatal(err)
 	}
 	fingerprint, first := c.locate(member)
-	twin := uint64(1)
-	for ; twin < 1<<30; twin++ {
-		if f, b := c.locate(numbered(twin)); f == fingerprint && (b == first || b == c.other(fingerprint, first)) {
+	collider := uint64(1)
+	for ; collider < 1<<30; collider++ {
+		if f, b := c.locate(numbered(collider)); f == fingerprint && (b == first || b == c.altBucket(fingerprint, first)) {
 			break
 		}
 	}
-	if !c.MayContain(numbered(twin)) {
+	if !c.MayContain(numbered(collider)) {
 		t.Fatal("the keys do not collide")
 	}
-	if !c.Delete(numbered(twin)) || c.MayContain(member) {
+	if !c.Delete(numbered(collider)) || c.MayContain(member) {
 		t.Error("deleting a colliding key did not remove the member")
 	}
 
@@ -417,11 +417,11 @@ func TestConcurrentRebuild(t *testing.T) {
 			}
 		}
 	}
-	for name, meddle := range map[string]func(){
+	for name, interfere := range map[string]func(){
 		"distrust": w.Distrust,
 		"replace":  func() { w.Replace(newBloom(t, 10, 0.1, 1)) },
 	} {
-		err := w.Rebuild(t.Context(), func(func(dedup.Key, error) bool) { meddle() })
+		err := w.Rebuild(t.Context(), func(func(dedup.Key, error) bool) { interfere() })
 		if !errors.Is(err, errInvalidated) || w.Trusted() {
 			t.Errorf("%s during a rebuild: %v, trusted %v", name, err, w.Trusted())
 		}

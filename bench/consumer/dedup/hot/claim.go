@@ -163,7 +163,7 @@ func (t *Table) write(
 			return 0, false, nil
 		}
 		var empty, ok bool
-		p, empty, ok = s.room(f, in.at)
+		p, empty, ok = s.findSlot(f, in.at)
 		if empty {
 			s.used++
 		} else {
@@ -291,8 +291,8 @@ func (t *Table) Peek(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.
 			return dedup.Record{}, false, nil
 		}
 	}
-	met := t.claimFor(w, token)
-	return dedup.Record{Outcome: met.Outcome, Token: met.Token, Expires: met.Expires, HasResult: met.HasResult}, true, nil
+	existing := t.claimFor(w, token)
+	return dedup.Record{Outcome: existing.Outcome, Token: existing.Token, Expires: existing.Expires, HasResult: existing.HasResult}, true, nil
 }
 
 // Remember implements [dedup.Cache].

@@ -144,5 +144,5 @@ func (t *Table) retire(s *segment, v uint64, by ...*segment) {
 	if t.replace(s, by...) {
 		t.capacity.release(int(gone))
 	}
-	s.kill(v)
+	s.markDead(v)
 }

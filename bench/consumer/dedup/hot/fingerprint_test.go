@@ -29,7 +29,7 @@ func newTable(t testing.TB, o Options) *Table {
 }
 
 // Fingerprints that differ in a single stored bit must be distinct.
-func TestCollidingPlaces(t *testing.T) {
+func TestSlotCollisions(t *testing.T) {
 	table := newTable(t, Options{Shards: 1, Secret: [16]byte{1}})
 	in, err := table.instant(0)
 	if err != nil {
@@ -101,19 +101,19 @@ func TestCrowded(t *testing.T) {
 	}
 }
 
-// twins returns two 32-byte keys whose 128-bit murmur3 hashes collide forevery seed. See Aumasson
+// collidingKeys returns two 32-byte keys whose 128-bit murmur3 hashes collide forevery seed. See Aumasson
 // and Bernstein, "Hash-flooding DoS reloaded", 2012.
-func twins() (a, b []byte) {
+func collidingKeys() (a, b []byte) {
 	const c1, c2 = 0x87c37b91114253d5, 0x4cf5ad432745937f
-	unmul := func(x, odd uint64) uint64 { // x divided by an odd number, modulo 2^64
+	divide := func(x, odd uint64) uint64 { // x divided by an odd number, modulo 2^64
 		inverse := odd
 		for range 6 {
 			inverse *= 2 - odd*inverse
 		}
 		return x * inverse
 	}
-	first := func(k uint64) uint64 { return unmul(bits.RotateLeft64(unmul(k, c2), -31), c1) }
-	second := func(k uint64) uint64 { return unmul(bits.RotateLeft64(unmul(k, c1), -33), c2) }
+	first := func(k uint64) uint64 { return divide(bits.RotateLeft64(divide(k, c2), -31), c1) }
+	second := func(k uint64) uint64 { return divide(bits.RotateLeft64(divide(k, c1), -33), c2) }
 	block := func(k1, k2 uint64) []byte {
 		return binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(nil, first(k1)), second(k2))
 	}
@@ -126,7 +126,7 @@ func twins() (a, b []byte) {
 
 // Keys crafted to collide under murmur3 must be distinct in the table.
 func TestCraftedIDs(t *testing.T) {
-	a, b := twins()
+	a, b := collidingKeys()
 	random := rand.New(rand.NewPCG(3, 4))
 	for range 100 {
 		seed := random.Uint64()

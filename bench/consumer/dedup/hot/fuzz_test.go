@@ -170,15 +170,15 @@ func TestSkewedClocks(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		end, there := ends[n]
+		end, exists := ends[n]
 		switch claim.Outcome {
 		case dedup.Claimed:
-			if there && end >= latest {
+			if exists && end >= latest {
 				t.Fatalf("claim %d at %d: key %d was valid until %d, latest time %d", i, now, n, end, latest)
 			}
 			ends[n] = claim.Expires
 		default:
-			if !there || end < now || claim.Expires != end {
+			if !exists || end < now || claim.Expires != end {
 				t.Fatalf("claim %d at %d: key %d, %+v, was valid until %d", i, now, n, claim, end)
 			}
 		}

@@ -65,8 +65,8 @@ func (s *segment) unlock(v uint64) { s.version.Store(v + changed) }
 // unlockUnchanged releases the lock without invalidating concurrent reads.
 func (s *segment) unlockUnchanged(v uint64) { s.version.Store(v) }
 
-// kill marks a replaced segment as dead.
-func (s *segment) kill(v uint64) { s.version.Store(v | dead) }
+// markDead marks a replaced segment as dead.
+func (s *segment) markDead(v uint64) { s.version.Store(v | dead) }
 
 // homes returns a fingerprint's two candidate blocks. It uses only stored bits, so records can be
 // moved without their keys.
@@ -112,9 +112,9 @@ func (b *block) find(f fingerprint) (place, bool) {
 	return place{}, false
 }
 
-// room returns a free slot for a new fingerprint, and whether it was empty rather than expired.
+// findSlot returns a free slot for a new fingerprint, and whether it was empty rather than expired.
 // The caller must hold the lock.
-func (s *segment) room(f fingerprint, at uint64) (p place, empty, ok bool) {
+func (s *segment) findSlot(f fingerprint, at uint64) (p place, empty, ok bool) {
 	first, second := s.homes(f.hi, uint32(f.lo))
 	b, mask := &s.blocks[first], s.blocks[first].free(at)
 	if other := s.blocks[second].free(at); bits.OnesCount32(other) > bits.OnesCount32(mask) {
@@ -129,9 +129,9 @@ func (s *segment) room(f fingerprint, at uint64) (p place, empty, ok bool) {
 
 // vacate frees a slot in two full blocks by moving a record to its alternate block.
 func (s *segment) vacate(first, second uint32, at uint64) (p place, empty, ok bool) {
-	const some = 4 // candidates per round; one round is nearly always enough
-	for i := 0; i < 2*blockSlots; i += some {
-		var others [some]*block
+	const perRound = 4 // candidates per round; one round is nearly always enough
+	for i := 0; i < 2*blockSlots; i += perRound {
+		var others [perRound]*block
 		for j := range others {
 			from := s.candidate(first, second, i+j)
 			a, b := s.homes(from.hi(), from.rest())
@@ -141,14 +141,14 @@ func (s *segment) vacate(first, second uint32, at uint64) (p place, empty, ok bo
 			others[j].prefetch()
 		}
 		var to place
-		most := 0
+		highest := 0
 		for j, b := range others {
-			if mask := b.free(at); bits.OnesCount32(mask) > most {
-				most = bits.OnesCount32(mask)
+			if mask := b.free(at); bits.OnesCount32(mask) > highest {
+				highest = bits.OnesCount32(mask)
 				p, to = s.candidate(first, second, i+j), place{b, uint32(bits.TrailingZeros32(mask))}
 			}
 		}
-		if most != 0 {
+		if highest != 0 {
 			empty = to.state() == 0
 			p.move(to)
 			return p, empty, true
@@ -226,7 +226,7 @@ func (s *segment) copy(from *segment, at uint64) bool {
 				continue
 			}
 			f := fingerprint{b.bodies[j].hi, w&tagMask | uint64(b.rests[j])}
-			p, _, ok := s.room(f, at)
+			p, _, ok := s.findSlot(f, at)
 			if !ok {
 				return false
 			}

@@ -52,8 +52,8 @@ func (t *Table) join(s *segment, v uint64) bool {
 					break // the table was flushed
 				}
 				t.capacity.release(gone)
-				s.kill(v)
-				right.kill(rv)
+				s.markDead(v)
+				right.markDead(rv)
 				return true
 			}
 		}
@@ -86,7 +86,7 @@ func (t *Table) Flush() {
 		hi = s.end()
 		if v, ok := s.lock(); ok {
 			t.capacity.release(int(s.used))
-			s.kill(v)
+			s.markDead(v)
 		}
 		if hi == 0 {
 			return

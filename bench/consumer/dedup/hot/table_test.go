@@ -31,7 +31,7 @@ func TestStore(t *testing.T) {
 }
 
 // This runs the suite on a table that starts small and has millisecond resolution.
-func TestStoreOfOneShard(t *testing.T) {
+func TestSingleShardStore(t *testing.T) {
 	storetest.Run(t, storetest.Subject{
 		Open: func(t testing.TB, l dedup.Lifetimes) dedup.Store {
 			return open(t, hot.Options{Lifetimes: l, Shards: 1})
@@ -197,8 +197,8 @@ func TestStrictExpiry(t *testing.T) {
 			if err := table.Complete(ctx, key(n), again.Token, nil, written); err != nil {
 				t.Fatal(err)
 			}
-			if met := mustClaim(t, table, key(n), written+5*resolution, dedup.Done); met.Expires != written+5*resolution {
-				t.Errorf("ttl ends at %d, want %d", met.Expires, written+5*resolution)
+			if existing := mustClaim(t, table, key(n), written+5*resolution, dedup.Done); existing.Expires != written+5*resolution {
+				t.Errorf("ttl ends at %d, want %d", existing.Expires, written+5*resolution)
 			}
 			if claim := mustClaim(t, table, key(n), written+6*resolution, dedup.Claimed); claim.TookOver {
 				t.Error("TookOver is set for an expired completion")
@@ -276,8 +276,8 @@ func TestClaimThenProcessThenDone(t *testing.T) {
 	if o := deliver(1); o != dedup.Done {
 		t.Errorf("second delivery: %v", o)
 	}
-	if met := mustClaim(t, table, payment, 2, dedup.Done); !met.HasResult || met.Result != nil {
-		t.Errorf("got %+v, want HasResult without a result", met)
+	if existing := mustClaim(t, table, payment, 2, dedup.Done); !existing.HasResult || existing.Result != nil {
+		t.Errorf("got %+v, want HasResult without a result", existing)
 	}
 	if charges != 1 {
 		t.Errorf("%d charges, want 1", charges)
@@ -382,8 +382,8 @@ func TestTokens(t *testing.T) {
 		0); err != nil {
 		t.Fatal(err)
 	}
-	if met := mustClaim(t, table, key(5000), 4, dedup.Done); met.Token != math.MaxUint64-9 {
-		t.Errorf("token %d", met.Token)
+	if existing := mustClaim(t, table, key(5000), 4, dedup.Done); existing.Token != math.MaxUint64-9 {
+		t.Errorf("token %d", existing.Token)
 	}
 	if claim := mustClaim(t, table, key(5000), 5, dedup.Claimed); claim.Token != math.MaxUint64-8 {
 		t.Errorf("token %d", claim.Token)
@@ -399,8 +399,8 @@ func TestTimes(t *testing.T) {
 		}
 	}
 	mustClaim(t, table, key(1), 5, dedup.Claimed)
-	if met := mustClaim(t, table, key(1), hot.MaxUnits, dedup.InProgress); met.Expires != dedup.MaxTime {
-		t.Errorf("expires at %d", met.Expires)
+	if existing := mustClaim(t, table, key(1), hot.MaxUnits, dedup.InProgress); existing.Expires != dedup.MaxTime {
+		t.Errorf("expires at %d", existing.Expires)
 	}
 	// The default resolution covers the next two centuries.
 	table = open(t, hot.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute, TTL: 24 * time.Hour}})
@@ -431,12 +431,12 @@ func TestSliding(t *testing.T) {
 		t.Fatal(err)
 	}
 	for now := dedup.Time(14); now < 40; now += 4 {
-		if met := mustClaim(t, table, key(1), now, dedup.Done); met.Expires != now+5 {
-			t.Fatalf("at %d: expires at %d", now, met.Expires)
+		if existing := mustClaim(t, table, key(1), now, dedup.Done); existing.Expires != now+5 {
+			t.Fatalf("at %d: expires at %d", now, existing.Expires)
 		}
 	}
-	if met := mustClaim(t, table, key(1), 12, dedup.Done); met.Expires != 38+5 {
-		t.Fatalf("expires at %d after the clock stepped back", met.Expires)
+	if existing := mustClaim(t, table, key(1), 12, dedup.Done); existing.Expires != 38+5 {
+		t.Fatalf("expires at %d after the clock stepped back", existing.Expires)
 	}
 	mustClaim(t, table, key(1), 44, dedup.Claimed)
 }
@@ -554,9 +554,9 @@ func TestBytesPerEntry(t *testing.T) {
 	table := open(t, hot.Options{Lifetimes: dedup.Lifetimes{Lease: time.Duration(ttl), TTL: time.Duration(ttl)},
 		Resolution: 1})
 	k := key(0)
-	for turn := range 3 {
+	for round := range 3 {
 		for i := range n {
-			now := turn*n + i
+			now := round*n + i
 			binary.LittleEndian.PutUint64(k, uint64(now))
 			if claim, err := table.Claim(ctx, k, dedup.Time(now)); err != nil || claim.Outcome != dedup.Claimed {
 				t.Fatal(claim, err)
@@ -564,12 +564,12 @@ func TestBytesPerEntry(t *testing.T) {
 		}
 		used := heap() - before
 		perEntry, own := used/float64(n), float64(table.Bytes())/float64(n)
-		t.Logf("turn %d: %.1f B per record by the runtime, %.1f by Bytes", turn, perEntry, own)
+		t.Logf("turn %d: %.1f B per record by the runtime, %.1f by Bytes", round, perEntry, own)
 		if perEntry > 36 {
-			t.Errorf("turn %d: %.1f B per record, at most 36", turn, perEntry)
+			t.Errorf("turn %d: %.1f B per record, at most 36", round, perEntry)
 		}
 		if math.Abs(own-perEntry) > 0.04*perEntry {
-			t.Errorf("turn %d: Bytes reports %.2f B per record, the runtime %.2f", turn, own, perEntry)
+			t.Errorf("turn %d: Bytes reports %.2f B per record, the runtime %.2f", round, own, perEntry)
 		}
 	}
 	runtime.KeepAlive(table)

@@ -16,8 +16,8 @@ import (
 // at returns a fixed clock.
 func at(now dedup.Time) func() dedup.Time { return func() dedup.Time { return now } }
 
-// pays inserts a payment into the ledger.
-func pays(payment dedup.Key) postgres.Effect {
+// paymentEffect inserts a payment into the ledger.
+func paymentEffect(payment dedup.Key) postgres.Effect {
 	return func(ctx context.Context, tx pgx.Tx, token dedup.Token) ([]byte, error) {
 		_, err := tx.Exec(ctx, "insert into ledger (payment) values ($1)", []byte(payment))
 		return []byte("receipt"), err
@@ -34,7 +34,7 @@ func TestApply(t *testing.T) {
 	refused := errors.New("no such account")
 	verdict, _, err := store.Apply(ctx, key(1), at(0),
 		func(ctx context.Context, tx pgx.Tx, _ dedup.Token) ([]byte, error) {
-			if _, err := pays(key(1))(ctx, tx, 0); err != nil {
+			if _, err := paymentEffect(key(1))(ctx, tx, 0); err != nil {
 				return nil, err
 			}
 			return nil, refused
@@ -58,18 +58,18 @@ func TestApply(t *testing.T) {
 		t.Errorf("aborted and not noticed: %s, %v, want wait", verdict, err)
 	}
 	for i, want := range []dedup.Verdict{dedup.Applied, dedup.Skipped, dedup.Skipped} {
-		verdict, receipt, err := store.Apply(ctx, key(1), at(dedup.Time(i)), pays(key(1)))
+		verdict, receipt, err := store.Apply(ctx, key(1), at(dedup.Time(i)), paymentEffect(key(1)))
 		if verdict != want || err != nil || string(receipt) != "receipt" || ledger.charges(key(1)) != 1 {
 			t.Errorf("delivery %d: %s with %q, %v, %d charges, want %s", i, verdict, receipt, err, ledger.charges(key(1)), want)
 		}
 	}
 
 	// Cancellation after the effect has started must not prevent the commit.
-	going, cancel := context.WithCancel(ctx)
-	verdict, _, err = store.Apply(going, key(2), at(0),
+	cancelCtx, cancel := context.WithCancel(ctx)
+	verdict, _, err = store.Apply(cancelCtx, key(2), at(0),
 		func(ctx context.Context, tx pgx.Tx, token dedup.Token) ([]byte, error) {
 			defer cancel()
-			return pays(key(2))(ctx, tx, token)
+			return paymentEffect(key(2))(ctx, tx, token)
 		})
 	if verdict != dedup.Applied || err != nil || ledger.charges(key(2)) != 1 {
 		t.Errorf("caller goes: %s, %v", verdict, err)
@@ -96,14 +96,14 @@ func TestApply(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer tx.Rollback(ctx)
-	if verdict, _, err := store.InTx(tx).Apply(ctx, key(4), at(0), pays(key(4))); verdict != dedup.Wait || err == nil {
+	if verdict, _, err := store.InTx(tx).Apply(ctx, key(4), at(0), paymentEffect(key(4))); verdict != dedup.Wait || err == nil {
 		t.Errorf("within a transaction: %s, %v", verdict, err)
 	}
 }
 
 // A second consumer waits for the first transaction, even beyond the lease, and then skips or
 // applies.
-func TestApplyWaitsForAnother(t *testing.T) {
+func TestApplyWaitsForConcurrentTx(t *testing.T) {
 	ctx := t.Context()
 	store, pool := open(t, dedup.Lifetimes{Lease: 50 * time.Millisecond, TTL: time.Hour})
 	ledger := newLedger(t, pool)
@@ -114,7 +114,7 @@ func TestApplyWaitsForAnother(t *testing.T) {
 		}
 		verdicts := make(chan dedup.Verdict)
 		go func() {
-			verdict, _, err := store.Apply(ctx, key(i), dedup.Now, pays(key(i)))
+			verdict, _, err := store.Apply(ctx, key(i), dedup.Now, paymentEffect(key(i)))
 			if err != nil {
 				t.Error(err)
 			}
@@ -178,7 +178,7 @@ func TestHotTierBeforeTransactions(t *testing.T) {
 					return dedup.Wait, nil, err
 				}
 				verdict, result, err := guard.Do(ctx, key(1), func(ctx context.Context, token dedup.Token) ([]byte, error) {
-					return pays(key(1))(ctx, tx, token)
+					return paymentEffect(key(1))(ctx, tx, token)
 				})
 				if commit && err == nil {
 					err = tx.Commit(ctx)
@@ -201,7 +201,7 @@ func TestHotTierBeforeTransactions(t *testing.T) {
 		before := tiers.Stats().Durable
 		verdict, receipt, err := tiers.DoInTx(ctx, key(2), dedup.Now(),
 			func(ctx context.Context) (dedup.Verdict, []byte, error) {
-				return store.Apply(ctx, key(2), dedup.Now, pays(key(2)))
+				return store.Apply(ctx, key(2), dedup.Now, paymentEffect(key(2)))
 			})
 		want := dedup.Skipped
 		if i == 0 {
@@ -219,7 +219,7 @@ func TestHotTierBeforeTransactions(t *testing.T) {
 func TestApplyInProgressIsAnError(t *testing.T) {
 	store, _ := open(t, dedup.Lifetimes{Lease: 10})
 	claim(t, store, key(1), 0, dedup.Claimed)
-	verdict, _, err := store.Apply(t.Context(), key(1), at(1), pays(key(1)))
+	verdict, _, err := store.Apply(t.Context(), key(1), at(1), paymentEffect(key(1)))
 	if verdict != dedup.Wait || !errors.Is(err, dedup.ErrInProgress) {
 		t.Errorf("got %s, %v; want wait and ErrInProgress", verdict, err)
 	}

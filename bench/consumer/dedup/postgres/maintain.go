@@ -33,8 +33,8 @@ func (s *Store) Migrate(ctx context.Context) error {
 	return nil
 }
 
-// sweepMax keeps each sweep transaction within tens of milliseconds.
-const sweepMax = 10_000
+// maxSweepBatch keeps each sweep transaction within tens of milliseconds.
+const maxSweepBatch = 10_000
 
 // Sweep deletes up to limit expired records, or all if limit is 0, and returns their number. It
 // deletes the oldest first, 10,000 per transaction. Several processes may sweep concurrently. See
@@ -44,7 +44,7 @@ func (s *Store) Sweep(ctx context.Context, now dedup.Time, limit int) (deleted i
 		return 0, fmt.Errorf("sweep limit %d for table %s: must be positive, or 0 for all", limit, s.name)
 	}
 	for limit == 0 || deleted < limit {
-		batch := sweepMax
+		batch := maxSweepBatch
 		if limit > 0 {
 			batch = min(batch, limit-deleted)
 		}

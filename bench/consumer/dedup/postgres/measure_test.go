@@ -41,14 +41,14 @@ func TestBytesPerEntry(t *testing.T) {
 		}
 		return sizes
 	}
-	report := func(what string, sizes postgres.Sizes, least, most float64) {
+	report := func(what string, sizes postgres.Sizes, low, high float64) {
 		t.Helper()
 		per := func(bytes int64) float64 { return float64(bytes) / float64(n) }
 		total := per(sizes.Heap + sizes.Indexes)
 		t.Logf("measured: postgres, %s, %d entries of 36 B: %.1f B/entry (heap %.1f, indexes %.1f)",
 			what, n, total, per(sizes.Heap), per(sizes.Indexes))
-		if total < least || total > most {
-			t.Errorf("%s: %.1f B/entry, want %g to %g", what, total, least, most)
+		if total < low || total > high {
+			t.Errorf("%s: %.1f B/entry, want %g to %g", what, total, low, high)
 		}
 	}
 	l := dedup.Lifetimes{Lease: time.Minute, TTL: 24 * time.Hour}

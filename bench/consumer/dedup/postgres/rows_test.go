@@ -64,14 +64,14 @@ func TestRebalanceRace(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i := range messages {
-		var looked, wrote sync.WaitGroup
-		looked.Add(len(pools))
+		var lookups, writes sync.WaitGroup
+		lookups.Add(len(pools))
 		for _, pool := range pools {
-			wrote.Go(func() {
+			writes.Go(func() {
 				var seen bool
 				err := pool.QueryRow(ctx, "select exists (select from seen where key = $1)", []byte(key(i))).Scan(&seen)
-				looked.Done()
-				looked.Wait() // both read before either writes
+				lookups.Done()
+				lookups.Wait() // both read before either writes
 				if err == nil && !seen {
 					charge(i)
 					_, err = pool.Exec(ctx, "insert into seen values ($1)", []byte(key(i)))
@@ -81,7 +81,7 @@ func TestRebalanceRace(t *testing.T) {
 				}
 			})
 		}
-		wrote.Wait()
+		writes.Wait()
 	}
 	for i := range messages {
 		if charges[i] != 2 {
@@ -145,7 +145,7 @@ func TestSweepBatches(t *testing.T) {
 }
 
 // Expired rows count as absent but use space until they are swept.
-func TestTheTableGrowsUntilItIsSwept(t *testing.T) {
+func TestTableGrowsUntilSwept(t *testing.T) {
 	ctx := context.Background()
 	store, pool := open(t, dedup.Lifetimes{Lease: 1000, TTL: 10})
 	const rows = 500

@@ -161,7 +161,7 @@ func (s *Store) claim(ctx context.Context, keys [][]byte, now dedup.Time, claims
 		if err := s.claimOnce(ctx, keys, pending, now, claims); err != nil {
 			return s.explain("claim", err)
 		}
-		pending = unanswered(keys, claims)
+		pending = unresolvedKeys(keys, claims)
 		if len(pending) == 0 {
 			return s.renew(ctx, keys, now, claims)
 		}
@@ -169,7 +169,7 @@ func (s *Store) claim(ctx context.Context, keys [][]byte, now dedup.Time, claims
 	return s.explain("claim", fmt.Errorf("%d keys kept changing in %d attempts", len(pending), maxAttempts))
 }
 
-func unanswered(keys [][]byte, claims []dedup.Claim) [][]byte {
+func unresolvedKeys(keys [][]byte, claims []dedup.Claim) [][]byte {
 	var pending [][]byte
 	for i, claim := range claims {
 		if claim.Outcome == 0 {

@@ -152,7 +152,7 @@ func TestBatchesDoNotDeadlock(t *testing.T) {
 }
 
 // A duplicate must not allocate a transaction ID, which would require a WAL write.
-func TestADuplicateWritesNothing(t *testing.T) {
+func TestDuplicateWritesNothing(t *testing.T) {
 	ctx := context.Background()
 	store, pool := open(t, lifetimes)
 	held := claim(t, store, key(1), 0, dedup.Claimed)
@@ -225,7 +225,7 @@ func TestNamesAreQuoted(t *testing.T) {
 	}
 }
 
-func TestMigrateAtTheSameTime(t *testing.T) {
+func TestConcurrentMigrate(t *testing.T) {
 	dsn := testserver.Postgres(t)
 	var group sync.WaitGroup
 	for range 8 {
@@ -302,11 +302,11 @@ func TestErrors(t *testing.T) {
 		}
 		defer tx.Rollback(ctx)
 		claim(t, store.InTx(tx), key(2), 0, dedup.Claimed)
-		impatient, err := postgres.New(openPool(t, dsn+" lock_timeout=50"), postgres.Options{Lifetimes: lifetimes})
+		shortTimeout, err := postgres.New(openPool(t, dsn+" lock_timeout=50"), postgres.Options{Lifetimes: lifetimes})
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, err = impatient.Claim(ctx, key(2), 0)
+		_, err = shortTimeout.Claim(ctx, key(2), 0)
 		wantError(t, err, "claim in table", "lock_timeout")
 		bounded, err := postgres.New(openPool(t, dsn+" statement_timeout=50"), postgres.Options{Lifetimes: lifetimes})
 		if err != nil {
@@ -318,9 +318,9 @@ func TestErrors(t *testing.T) {
 		if _, ok, err := store.Peek(ctx, key(1), 0); ok || err != nil {
 			t.Errorf("key 1 was claimed by a batch that failed: %v", err)
 		}
-		soon, cancel := context.WithTimeout(ctx, 50*time.Millisecond)
+		shortCtx, cancel := context.WithTimeout(ctx, 50*time.Millisecond)
 		defer cancel()
-		_, err = store.Claim(soon, key(2), 0)
+		_, err = store.Claim(shortCtx, key(2), 0)
 		wantError(t, err, "claim in table")
 		if !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("got %v, want DeadlineExceeded", err)
@@ -386,13 +386,13 @@ func TestErrors(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer tx.Rollback(ctx)
-		soon, cancel := context.WithTimeout(ctx, 50*time.Millisecond)
+		shortCtx, cancel := context.WithTimeout(ctx, 50*time.Millisecond)
 		defer cancel()
 		exhausted, err := postgres.New(small, postgres.Options{Lifetimes: lifetimes})
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, err = exhausted.Claim(soon, key(8), 0)
+		_, err = exhausted.Claim(shortCtx, key(8), 0)
 		wantError(t, err, "claim in table")
 		if !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("got %v, want DeadlineExceeded", err)

@@ -130,7 +130,7 @@ func TestDedupRowAndLedgerRowCommitTogether(t *testing.T) {
 
 // A server kill rolls back an open transaction and keeps a committed one. As a control, an effect
 // outside the claim's transaction is applied twice.
-func TestCrashOfTheServer(t *testing.T) {
+func TestServerCrash(t *testing.T) {
 	ctx := context.Background()
 	server := testserver.NewPostgres(t)
 	pool := openPool(t, server.Address())

@@ -38,12 +38,12 @@ func TestStore(t *testing.T) {
 }
 
 // A record written at w with lifetime d must exist during millisecond w+d and not after it.
-func TestStrictToTheMillisecond(t *testing.T) {
+func TestMillisecondExpiry(t *testing.T) {
 	ctx := context.Background()
 	store, client := open(t, dedup.Lifetimes{Lease: 5 * time.Millisecond, TTL: time.Hour})
 	// Redis freezes its clock when a script starts. That time lies between the end of the previous
 	// script and this script's first clock reading.
-	const look = `
+	const probeScript = `
 		local function ms() local t = redis.call('TIME'); return t[1] * 1000 + math.floor(t[2] / 1000) end
 		local before = ms()
 		local there = #redis.call('KEYS', '*:payment-*')
@@ -56,22 +56,22 @@ func TestStrictToTheMillisecond(t *testing.T) {
 		last := int64(claim(t, store, key(round), dedup.Claimed).Expires) / int64(time.Millisecond)
 		var earliest int64
 		for seen := false; ; {
-			reply, err := client.Do(ctx, client.B().Eval().Script(look).Numkeys(0).Build()).AsIntSlice()
+			reply, err := client.Do(ctx, client.B().Eval().Script(probeScript).Numkeys(0).Build()).AsIntSlice()
 			if err != nil {
 				t.Fatal(err)
 			}
-			latest, there, after := reply[0], reply[1] != 0, reply[2]
-			if !there && latest <= last {
+			latest, exists, after := reply[0], reply[1] != 0, reply[2]
+			if !exists && latest <= last {
 				t.Fatalf("gone at %d, but %d is its last valid millisecond", latest, last)
 			}
-			if there && earliest > last {
+			if exists && earliest > last {
 				t.Fatalf("still there at %d, but %d was its last valid millisecond", earliest, last)
 			}
-			if there && latest == last && !seen {
+			if exists && latest == last && !seen {
 				seen = true
 				onEdge++
 			}
-			if !there && earliest > last {
+			if !exists && earliest > last {
 				break
 			}
 			earliest = after
@@ -190,7 +190,7 @@ func TestOneCommand(t *testing.T) {
 }
 
 // The server deletes expired keys even if they are never read again.
-func TestRecordsExpireByThemselves(t *testing.T) {
+func TestRecordsExpireWithoutSweep(t *testing.T) {
 	client := dial(t, testserver.NewRedis(t).Address())
 	store := newStore(t, client, dedup.Lifetimes{Lease: time.Minute, TTL: 20 * time.Millisecond})
 	const n = 500
@@ -284,7 +284,7 @@ func TestSurvivesARestart(t *testing.T) {
 }
 
 // A call must reload flushed scripts transparently.
-func TestScriptsAreLoadedAgain(t *testing.T) {
+func TestScriptReload(t *testing.T) {
 	ctx := context.Background()
 	server := testserver.NewRedis(t)
 	client := dial(t, server.Address())
@@ -535,7 +535,7 @@ func TestOptionsAndErrors(t *testing.T) {
 }
 
 // The guard's lease check must work however far its clock is from the server's.
-func TestGuardOnOtherClock(t *testing.T) {
+func TestGuardWithClockSkew(t *testing.T) {
 	store, _ := open(t, dedup.Lifetimes{Lease: time.Minute, TTL: time.Hour})
 	for i, began := range []dedup.Time{0, dedup.Now() - dedup.Time(24*time.Hour), dedup.Now() + dedup.Time(24*time.Hour)} {
 		for _, row := range []struct {

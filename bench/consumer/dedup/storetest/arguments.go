@@ -22,7 +22,7 @@ func badArguments(t *testing.T, subject Subject) {
 		case errors.Is(err, dedup.ErrLost), errors.Is(err, dedup.ErrFull):
 			t.Errorf("%s: got %v, want a validation error", what, err)
 		}
-		s.holds("held", dedup.InProgress, token)
+		s.wantRecord("held", dedup.InProgress, token)
 	}
 	for name, key := range map[string]dedup.Key{"nil key": nil, "empty key": {}, "long key": tooLong} {
 		_, err := s.store.Claim(t.Context(), key, s.now)
@@ -56,14 +56,14 @@ func badArguments(t *testing.T, subject Subject) {
 		}
 		refused("batch with room for fewer claims",
 			store.ClaimBatch(t.Context(), []dedup.Key{dedup.Key("b1"), dedup.Key("b2"), dedup.Key("b3")}, s.now, claims))
-		s.absent("b1")
+		s.wantAbsent("b1")
 		claims[0].Outcome = dedup.Claimed // left over from an earlier batch
 		keys := []dedup.Key{dedup.Key("b1"), dedup.Key("b2")}
 		refused("batch after the context ended", store.ClaimBatch(cancelled, keys, s.now, claims))
 		if claims[0].Outcome != 0 {
 			t.Error("a failed batch left a stale claim in its output")
 		}
-		s.absent("b1")
+		s.wantAbsent("b1")
 	}
 
 	s.acquire("new") // the cancelled claim had no effect

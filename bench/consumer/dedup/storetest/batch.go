@@ -127,7 +127,7 @@ func batchRace(t *testing.T, subject Subject) {
 				t.Fatalf("%d consumers won key %d of round %d (random seed %d), want 1", n, k, round, seed)
 			}
 			if k%16 == 0 {
-				s.holds(fmt.Sprintf("%d/%d", round, k), dedup.InProgress, token)
+				s.wantRecord(fmt.Sprintf("%d/%d", round, k), dedup.InProgress, token)
 			}
 		}
 	}

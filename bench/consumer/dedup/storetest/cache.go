@@ -34,7 +34,7 @@ func cache(t *testing.T, subject Subject) {
 		t.Errorf("%+v, want token 1000 and result r", claim)
 	}
 	s.expires(claim.Expires, until(9))
-	s.losesComplete("done", 999)
+	s.wantCompleteLost("done", 999)
 	s.complete("done", 1000, []byte("other")) // already completed
 
 	// HasResult is kept even without the result.
@@ -48,9 +48,9 @@ func cache(t *testing.T, subject Subject) {
 	if claim := s.wantOutcome("held", dedup.InProgress); claim.Token != 2000 {
 		t.Errorf("token %d, want 2000", claim.Token)
 	}
-	s.losesComplete("held", 1)
+	s.wantCompleteLost("held", 1)
 	s.complete("held", 2000, nil)
-	s.holds("held", dedup.Done, 2000)
+	s.wantRecord("held", dedup.Done, 2000)
 
 	// Later claims have larger tokens than anything remembered.
 	remember("high", dedup.Record{Outcome: dedup.InProgress, Token: 1 << 40, Expires: until(9)})
@@ -63,21 +63,21 @@ func cache(t *testing.T, subject Subject) {
 	s.release("newer", s.acquire("newer")) // makes newer-1 a valid token
 	newer := s.acquire("newer")
 	remember("newer", dedup.Record{Outcome: dedup.Done, Token: newer - 1, Expires: until(9)})
-	s.holds("newer", dedup.InProgress, newer)
+	s.wantRecord("newer", dedup.InProgress, newer)
 	remember("newer", dedup.Record{Outcome: dedup.Done, Token: newer, Expires: until(9)})
-	s.holds("newer", dedup.Done, newer)
+	s.wantRecord("newer", dedup.Done, newer)
 	remember("newer", dedup.Record{Outcome: dedup.InProgress, Token: newer + 1, Expires: until(9)})
-	s.holds("newer", dedup.Done, newer)
+	s.wantRecord("newer", dedup.Done, newer)
 	older := s.acquire("older")
 	remember("older", dedup.Record{Outcome: dedup.InProgress, Token: older + 5, Expires: until(9)})
-	s.holds("older", dedup.InProgress, older+5)
+	s.wantRecord("older", dedup.InProgress, older+5)
 
 	// Forget removes any record.
 	for _, key := range []string{"done", "newer", "older", "never seen"} {
 		if err := store.Forget(t.Context(), dedup.Key(key)); err != nil {
 			t.Fatalf("forget %q: %v", key, err)
 		}
-		s.absent(key)
+		s.wantAbsent(key)
 	}
 	s.acquire("done")
 
@@ -87,11 +87,11 @@ func cache(t *testing.T, subject Subject) {
 	// Remembered records expire and can then be replaced.
 	remember("short", dedup.Record{Outcome: dedup.Done, Token: 3, Expires: until(2)})
 	remember("over", dedup.Record{Outcome: dedup.Done, Token: 3, Expires: s.now - dedup.Time(subject.Tick)})
-	s.absent("over")
+	s.wantAbsent("over")
 	s.wait(2)
-	s.holds("short", dedup.Done, 3)
+	s.wantRecord("short", dedup.Done, 3)
 	s.wait(1)
-	s.absent("short")
+	s.wantAbsent("short")
 	remember("short", dedup.Record{Outcome: dedup.Done, Token: 2, Expires: until(2)})
-	s.holds("short", dedup.Done, 2)
+	s.wantRecord("short", dedup.Done, 2)
 }

@@ -20,24 +20,24 @@ func oneWinner(t *testing.T, subject Subject) {
 	s := start(t, subject, 2, 3)
 	for round := range subject.Rounds {
 		key := fmt.Sprintf("round-%d", round)
-		how := "new"
+		history := "new"
 		if !subject.OwnClock {
 			switch round % 4 {
 			case 1:
-				how = "crashed"
+				history = "crashed"
 				s.acquire(key)
 				s.wait(3)
 			case 2:
-				how = "completed and expired"
+				history = "completed and expired"
 				s.complete(key, s.acquire(key), nil)
 				s.wait(4)
 			}
 		}
 		if round%4 == 3 {
-			how = "released"
+			history = "released"
 			s.release(key, s.acquire(key))
 		}
-		s.race(key, how)
+		s.race(key, history)
 		if t.Failed() {
 			return
 		}
@@ -45,7 +45,7 @@ func oneWinner(t *testing.T, subject Subject) {
 }
 
 // race lets all racers claim a key that is free.
-func (t *trial) race(key, how string) {
+func (t *trial) race(key, history string) {
 	t.Helper()
 	claims := make([]dedup.Claim, racers)
 	errs := make([]error, racers)
@@ -64,7 +64,7 @@ func (t *trial) race(key, how string) {
 	winners, token := 0, dedup.Token(0)
 	for i, claim := range claims {
 		if errs[i] != nil {
-			t.Fatalf("claim of %s (%s): %v", key, how, errs[i])
+			t.Fatalf("claim of %s (%s): %v", key, history, errs[i])
 		}
 		if claim.Outcome == dedup.Claimed {
 			winners++
@@ -72,12 +72,12 @@ func (t *trial) race(key, how string) {
 		}
 	}
 	if winners != 1 {
-		t.Fatalf("%d consumers won %s (%s), want 1", winners, key, how)
+		t.Fatalf("%d consumers won %s (%s), want 1", winners, key, history)
 	}
 	for _, claim := range claims {
 		if claim.Token != token || (claim.Outcome != dedup.Claimed && claim.Outcome != dedup.InProgress) {
 			t.Fatalf("a loser of %s (%s) got %s with token %d, want in progress with the winner's %d",
-				key, how, claim.Outcome, claim.Token, token)
+				key, history, claim.Outcome, claim.Token, token)
 		}
 	}
 }
@@ -151,7 +151,7 @@ func concurrentMixed(t *testing.T, subject Subject) {
 		case n > 1:
 			t.Errorf("key %d was completed by %d consumers (random seed %d)", k, n, seed)
 		case n == 0:
-			s.absent(string(name(k)))
+			s.wantAbsent(string(name(k)))
 		}
 	}
 }

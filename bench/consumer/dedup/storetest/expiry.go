@@ -65,7 +65,7 @@ func leaseExpires(t *trial, epoch dedup.Time, lifetime int) {
 	}
 	t.expires(record.Expires, written.Add(t.subject.units(lifetime)))
 	t.wait(rest)
-	t.absent("k")
+	t.wantAbsent("k")
 	t.wantOutcome("k", dedup.Claimed)
 }
 
@@ -91,7 +91,7 @@ func ttlExpires(t *trial, epoch dedup.Time, lifetime int) {
 	}
 	t.expires(record.Expires, written.Add(t.subject.units(lifetime)))
 	t.wait(rest)
-	t.absent("k")
+	t.wantAbsent("k")
 	t.wantOutcome("k", dedup.Claimed)
 }
 
@@ -150,7 +150,7 @@ func forever(t *testing.T, subject Subject) {
 		s.wait(long * 1000)
 	}
 	claim := s.wantOutcome("k", dedup.Done)
-	record := s.holds("k", dedup.Done, token)
+	record := s.wantRecord("k", dedup.Done, token)
 	if !subject.EarlyExpires && (claim.Expires != dedup.MaxTime || record.Expires != dedup.MaxTime) {
 		t.Errorf("expires at %d, or by peek at %d, want MaxTime", claim.Expires, record.Expires)
 	}
@@ -178,7 +178,7 @@ func sliding(t *testing.T, subject Subject) {
 	s.wait(3)
 	s.peek("k")
 	s.wait(3)
-	s.absent("k")
+	s.wantAbsent("k")
 	s.acquire("k")
 
 	// The lease must not slide, or retries would keep a crashed claim alive.
@@ -215,13 +215,13 @@ func fixed(t *testing.T, subject Subject) {
 func expiredThenClaimedOnce(t *testing.T, subject Subject) {
 	const ttl = 6
 	s := start(t, subject, long, ttl)
-	var news []bool
+	var claimed []bool
 	deliver := func() {
 		claim := s.claim("k")
 		if claim.Outcome == dedup.Claimed {
 			s.complete("k", claim.Token, nil)
 		}
-		news = append(news, claim.Outcome == dedup.Claimed)
+		claimed = append(claimed, claim.Outcome == dedup.Claimed)
 	}
 	deliver()
 	s.wait(ttl + 1)
@@ -230,7 +230,7 @@ func expiredThenClaimedOnce(t *testing.T, subject Subject) {
 	s.wait(1)
 	deliver()
 	s.inTime(ttl)
-	if fmt.Sprint(news) != "[true true false]" {
-		t.Fatalf("new: %v, want [true true false]", news)
+	if fmt.Sprint(claimed) != "[true true false]" {
+		t.Fatalf("new: %v, want [true true false]", claimed)
 	}
 }

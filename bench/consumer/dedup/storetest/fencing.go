@@ -33,8 +33,8 @@ func takeover(t *testing.T, subject Subject) {
 		t.Fatalf("a stale token changed the new claim: %s with token %d", held.Outcome, held.Token)
 	}
 	s.complete("k", successor.Token, []byte("successor"))
-	s.losesComplete("k", zombie.Token)
-	s.losesRelease("k", zombie.Token)
+	s.wantCompleteLost("k", zombie.Token)
+	s.wantReleaseLost("k", zombie.Token)
 	done := s.wantOutcome("k", dedup.Done)
 	if done.Token != successor.Token || (!subject.ForgetsResults && string(done.Result) != "successor") {
 		t.Errorf("done by token %d with %q, want the second consumer's", done.Token, done.Result)
@@ -90,11 +90,11 @@ func completeAfterLeaseUntaken(t *testing.T, subject Subject) {
 func tokensIncrease(t *testing.T, subject Subject) {
 	s := start(t, subject, 2, 2)
 	last := dedup.Token(0)
-	next := func(how string) dedup.Token {
+	next := func(history string) dedup.Token {
 		t.Helper()
 		token := s.acquire("k")
 		if token <= last {
-			t.Fatalf("token %d after %d, where the one before %s", token, last, how)
+			t.Fatalf("token %d after %d, where the one before %s", token, last, history)
 		}
 		last = token
 		return token
@@ -124,19 +124,19 @@ func releaseFrees(t *testing.T, subject Subject) {
 	s := start(t, subject, long, long)
 	token := s.acquire("k")
 	s.wantOutcome("k", dedup.InProgress)
-	s.holds("k", dedup.InProgress, token)
+	s.wantRecord("k", dedup.InProgress, token)
 	s.release("k", token)
-	s.absent("k")
+	s.wantAbsent("k")
 	s.release("k", token) // Release is idempotent
 	again := s.wantOutcome("k", dedup.Claimed)
 	if again.TookOver {
 		t.Error("TookOver is set after a release")
 	}
-	s.losesRelease("k", token)
-	s.holds("k", dedup.InProgress, again.Token)
+	s.wantReleaseLost("k", token)
+	s.wantRecord("k", dedup.InProgress, again.Token)
 	s.complete("k", again.Token, nil)
-	s.losesRelease("k", again.Token) // a completion cannot be released
-	s.holds("k", dedup.Done, again.Token)
+	s.wantReleaseLost("k", again.Token) // a completion cannot be released
+	s.wantRecord("k", dedup.Done, again.Token)
 	s.release("never seen", again.Token)
-	s.absent("never seen")
+	s.wantAbsent("never seen")
 }

@@ -8,9 +8,9 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// lookalikes returns distinct keys that a store could confuse through truncation, wildcards, case
+// similarKeys returns distinct keys that a store could confuse through truncation, wildcards, case
 // folding or normalisation.
-func lookalikes() []string {
+func similarKeys() []string {
 	keys := []string{
 		"a", "aa", "aaa", "A", "a ", " a", "a\n", "a\r\n", "a\t", "\x00", "\x00\x00", "a\x00", "a\x00b", "a\x00c", "\x00a",
 		"%", "_", "a%", "a_", "*", "a*", "?", "[a]", "a/b", "a/", "/a", "a:b", "a:", ":a", "a+b", "a|b", "a,b", "{a}b",
@@ -39,13 +39,13 @@ func lookalikes() []string {
 // noOverMatching checks that similar keys are kept apart.
 func noOverMatching(t *testing.T, subject Subject) {
 	s := start(t, subject, long, long)
-	keys := lookalikes()
+	keys := similarKeys()
 	tokens := make(map[string]dedup.Token, len(keys))
 	for _, key := range keys {
 		if _, twice := tokens[key]; twice {
 			t.Fatalf("the suite has %q twice", key)
 		}
-		s.absent(key)
+		s.wantAbsent(key)
 		tokens[key] = s.acquire(key)
 	}
 	for i, key := range keys {
@@ -59,14 +59,14 @@ func noOverMatching(t *testing.T, subject Subject) {
 	for i, key := range keys {
 		switch i % 3 {
 		case 0:
-			record := s.holds(key, dedup.Done, tokens[key])
+			record := s.wantRecord(key, dedup.Done, tokens[key])
 			if !subject.ForgetsResults && string(record.Result) != key {
-				t.Errorf("key %q has the result of %q", short(key), short(string(record.Result)))
+				t.Errorf("key %q has the result of %q", abbreviate(key), abbreviate(string(record.Result)))
 			}
 		case 1:
-			s.absent(key)
+			s.wantAbsent(key)
 		case 2:
-			s.holds(key, dedup.InProgress, tokens[key])
+			s.wantRecord(key, dedup.InProgress, tokens[key])
 		}
 	}
 }

@@ -46,7 +46,7 @@ func restart(t *testing.T, subject Subject) {
 	}
 
 	s.store = subject.Reopen(t, s.store, lifetimes)
-	s.losesComplete("crashed", crashed)
+	s.wantCompleteLost("crashed", crashed)
 	s.wantOutcome("done", dedup.Done)
 	s.wantOutcome("held", dedup.Done)
 }

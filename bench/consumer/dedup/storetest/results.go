@@ -21,7 +21,7 @@ func doneReturnsResult(t *testing.T, subject Subject) {
 		token := s.acquire(name)
 		s.complete(name, token, result)
 		claim := s.wantOutcome(name, dedup.Done)
-		record := s.holds(name, dedup.Done, token)
+		record := s.wantRecord(name, dedup.Done, token)
 		if claim.Token != token {
 			t.Errorf("%s: token %d, want %d", name, claim.Token, token)
 		}
@@ -32,12 +32,12 @@ func doneReturnsResult(t *testing.T, subject Subject) {
 		if subject.ForgetsResults {
 			result = nil
 		}
-		for who, got := range map[string][]byte{"claim": claim.Result, "peek": record.Result} {
+		for method, got := range map[string][]byte{"claim": claim.Result, "peek": record.Result} {
 			if !bytes.Equal(got, result) {
-				t.Errorf("%s: %s returns %d bytes %.40q, want %d bytes %.40q", name, who, len(got), got, len(result), result)
+				t.Errorf("%s: %s returns %d bytes %.40q, want %d bytes %.40q", name, method, len(got), got, len(result), result)
 			}
 			if len(result) == 0 && got != nil {
-				t.Errorf("%s: %s returns an empty result that is not nil", name, who)
+				t.Errorf("%s: %s returns an empty result that is not nil", name, method)
 			}
 		}
 	}
@@ -45,7 +45,7 @@ func doneReturnsResult(t *testing.T, subject Subject) {
 	if claim := s.wantOutcome("unfinished", dedup.InProgress); claim.Result != nil || claim.HasResult {
 		t.Errorf("a claim in progress has a result: %+v", claim)
 	}
-	if record := s.holds("unfinished", dedup.InProgress, token); record.Result != nil || record.HasResult {
+	if record := s.wantRecord("unfinished", dedup.InProgress, token); record.Result != nil || record.HasResult {
 		t.Errorf("a record in progress has a result: %+v", record)
 	}
 }
@@ -68,7 +68,7 @@ func completeAgain(t *testing.T, subject Subject) {
 	}
 	s.expires(claim.Expires, written.Add(subject.units(4)))
 	s.wait(4)
-	s.absent("k")
+	s.wantAbsent("k")
 }
 
 // buffersReused checks that the store copies the slices that it receives and returns.
@@ -80,7 +80,7 @@ func buffersReused(t *testing.T, subject Subject) {
 		t.Fatal(err)
 	}
 	key[4] = '2'
-	s.absent("key-2")
+	s.wantAbsent("key-2")
 	key[4] = '1'
 	if err := s.store.Complete(t.Context(), key, claim.Token, result, s.now); err != nil {
 		t.Fatal(err)
@@ -94,7 +94,7 @@ func buffersReused(t *testing.T, subject Subject) {
 		t.Fatalf("result %q changed with the caller's buffer", first.Result)
 	}
 	first.Result[0] = 'Y'
-	record := s.holds("key-1", dedup.Done, claim.Token)
+	record := s.wantRecord("key-1", dedup.Done, claim.Token)
 	if string(record.Result) != "result" {
 		t.Fatalf("result %q aliases the slice returned by Claim", record.Result)
 	}

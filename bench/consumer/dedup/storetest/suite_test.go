@@ -20,7 +20,7 @@ const inChild = "KEYSPREAD_WRONG_STORES"
 // Each deliberate bug must fail the tests meant to catch it, and a correct store must pass.
 func TestSuiteRejectsWrongStores(t *testing.T) {
 	if os.Getenv(inChild) != "" {
-		for _, w := range wrongStores {
+		for _, w := range buggyStores {
 			t.Run(w.name, func(t *testing.T) { storetest.Run(t, storetest.Only(w.subject(), w.fails)) })
 		}
 		return
@@ -39,15 +39,15 @@ func TestSuiteRejectsWrongStores(t *testing.T) {
 	for _, match := range regexp.MustCompile(`(?m)^ *--- FAIL: TestSuiteRejectsWrongStores/(\S+)`).FindAllStringSubmatch(string(out), -1) {
 		failed[match[1]] = true
 	}
-	for _, w := range wrongStores {
+	for _, w := range buggyStores {
 		if w.fails == "" {
-			if failed[rewritten(w.name)] {
+			if failed[subtestName(w.name)] {
 				t.Errorf("%s: the suite rejects a store that is right", w.name)
 			}
 			continue
 		}
 		for test := range strings.FieldsSeq(w.fails) {
-			if !failed[rewritten(w.name)+"/"+test] {
+			if !failed[subtestName(w.name)+"/"+test] {
 				t.Errorf("%s: %s does not notice", w.name, test)
 			}
 		}
@@ -61,8 +61,8 @@ func TestSuiteRejectsWrongStores(t *testing.T) {
 	}
 }
 
-// rewritten returns a subtest name as go test prints it.
-func rewritten(name string) string { return strings.ReplaceAll(name, " ", "_") }
+// subtestName returns a subtest name as go test prints it.
+func subtestName(name string) string { return strings.ReplaceAll(name, " ", "_") }
 
 // The suite must accept a minimal store, which has its own clock and keeps neither results nor
 // expired claims.

@@ -75,10 +75,10 @@ func (t *trial) claim(key string) dedup.Claim {
 	t.Helper()
 	claim, err := t.store.Claim(t.Context(), dedup.Key(key), t.now)
 	if err != nil {
-		t.Fatalf("claim %q: %v", short(key), err)
+		t.Fatalf("claim %q: %v", abbreviate(key), err)
 	}
 	if claim.Token == 0 {
-		t.Fatalf("claim %q: %s with token 0", short(key), claim.Outcome)
+		t.Fatalf("claim %q: %s with token 0", abbreviate(key), claim.Outcome)
 	}
 	return claim
 }
@@ -88,7 +88,7 @@ func (t *trial) wantOutcome(key string, want dedup.Outcome) dedup.Claim {
 	t.Helper()
 	claim := t.claim(key)
 	if claim.Outcome != want {
-		t.Fatalf("claim %q: %s, want %s", short(key), claim.Outcome, want)
+		t.Fatalf("claim %q: %s, want %s", abbreviate(key), claim.Outcome, want)
 	}
 	return claim
 }
@@ -102,30 +102,30 @@ func (t *trial) acquire(key string) dedup.Token {
 func (t *trial) complete(key string, token dedup.Token, result []byte) {
 	t.Helper()
 	if err := t.store.Complete(t.Context(), dedup.Key(key), token, result, t.now); err != nil {
-		t.Fatalf("complete %q with token %d: %v", short(key), token, err)
+		t.Fatalf("complete %q with token %d: %v", abbreviate(key), token, err)
 	}
 }
 
 func (t *trial) release(key string, token dedup.Token) {
 	t.Helper()
 	if err := t.store.Release(t.Context(), dedup.Key(key), token, t.now); err != nil {
-		t.Fatalf("release %q with token %d: %v", short(key), token, err)
+		t.Fatalf("release %q with token %d: %v", abbreviate(key), token, err)
 	}
 }
 
-// losesComplete checks that Complete rejects a stale token.
-func (t *trial) losesComplete(key string, token dedup.Token) {
+// wantCompleteLost checks that Complete rejects a stale token.
+func (t *trial) wantCompleteLost(key string, token dedup.Token) {
 	t.Helper()
 	if err := t.store.Complete(t.Context(), dedup.Key(key), token, []byte("late"), t.now); !errors.Is(err, dedup.ErrLost) {
-		t.Fatalf("complete %q with lost token %d: %v, want ErrLost", short(key), token, err)
+		t.Fatalf("complete %q with lost token %d: %v, want ErrLost", abbreviate(key), token, err)
 	}
 }
 
-// losesRelease checks that Release rejects a stale token.
-func (t *trial) losesRelease(key string, token dedup.Token) {
+// wantReleaseLost checks that Release rejects a stale token.
+func (t *trial) wantReleaseLost(key string, token dedup.Token) {
 	t.Helper()
 	if err := t.store.Release(t.Context(), dedup.Key(key), token, t.now); !errors.Is(err, dedup.ErrLost) {
-		t.Fatalf("release %q with lost token %d: %v, want ErrLost", short(key), token, err)
+		t.Fatalf("release %q with lost token %d: %v, want ErrLost", abbreviate(key), token, err)
 	}
 }
 
@@ -133,27 +133,27 @@ func (t *trial) peek(key string) (dedup.Record, bool) {
 	t.Helper()
 	record, ok, err := t.store.Peek(t.Context(), dedup.Key(key), t.now)
 	if err != nil {
-		t.Fatalf("peek %q: %v", short(key), err)
+		t.Fatalf("peek %q: %v", abbreviate(key), err)
 	}
 	return record, ok
 }
 
-// holds checks a key's record.
-func (t *trial) holds(key string, outcome dedup.Outcome, token dedup.Token) dedup.Record {
+// wantRecord checks a key's record.
+func (t *trial) wantRecord(key string, outcome dedup.Outcome, token dedup.Token) dedup.Record {
 	t.Helper()
 	record, ok := t.peek(key)
 	if !ok || record.Outcome != outcome || record.Token != token {
 		t.Fatalf("peek %q: %s with token %d (found: %v), want %s with %d",
-			short(key), record.Outcome, record.Token, ok, outcome, token)
+			abbreviate(key), record.Outcome, record.Token, ok, outcome, token)
 	}
 	return record
 }
 
-// absent checks that a key has no live record.
-func (t *trial) absent(key string) {
+// wantAbsent checks that a key has no live record.
+func (t *trial) wantAbsent(key string) {
 	t.Helper()
 	if record, ok := t.peek(key); ok {
-		t.Fatalf("peek %q: %s with token %d, want nothing", short(key), record.Outcome, record.Token)
+		t.Fatalf("peek %q: %s with token %d, want nothing", abbreviate(key), record.Outcome, record.Token)
 	}
 }
 
@@ -168,8 +168,8 @@ func (t *trial) expires(got, want dedup.Time) {
 
 func (t *trial) after(n int) dedup.Time { return t.now.Add(t.subject.units(n)) }
 
-// short keeps long keys out of messages.
-func short(key string) string {
+// abbreviate keeps long keys out of messages.
+func abbreviate(key string) string {
 	if len(key) > 40 {
 		return key[:18] + "…" + key[len(key)-18:]
 	}

@@ -13,15 +13,15 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup/storetest"
 )
 
-// A wrongStore has one deliberate bug. fails lists the tests that must detect it.
-type wrongStore struct {
+// A buggyStore has one deliberate bug. fails lists the tests that must detect it.
+type buggyStore struct {
 	name   string
 	fails  string
 	open   func(reference *dedup.Reference, lifetimes dedup.Lifetimes) dedup.Store
 	reopen func(store dedup.Store) dedup.Store
 }
 
-func (w wrongStore) subject() storetest.Subject {
+func (w buggyStore) subject() storetest.Subject {
 	subject := storetest.Subject{
 		Rounds: 40,
 		Open: func(t testing.TB, lifetimes dedup.Lifetimes) dedup.Store {
@@ -34,8 +34,8 @@ func (w wrongStore) subject() storetest.Subject {
 	return subject
 }
 
-// A changed store is the reference with some of its calls replaced.
-type changed struct {
+// A patchedStore store is the reference with some of its calls replaced.
+type patchedStore struct {
 	*dedup.Reference
 	key      func(dedup.Key) dedup.Key
 	claim    func(context.Context, dedup.Key, dedup.Time) (dedup.Claim, error)
@@ -47,80 +47,80 @@ type changed struct {
 	forget   func(context.Context, dedup.Key) error
 }
 
-func (c *changed) mapped(key dedup.Key) dedup.Key {
+func (c *patchedStore) mapped(key dedup.Key) dedup.Key {
 	if c.key == nil || dedup.CheckKey(key) != nil {
 		return key
 	}
 	return c.key(key)
 }
 
-func (c *changed) Claim(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
+func (c *patchedStore) Claim(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
 	if c.claim != nil {
 		return c.claim(ctx, key, now)
 	}
 	return c.Reference.Claim(ctx, c.mapped(key), now)
 }
 
-func (c *changed) ClaimBatch(ctx context.Context, keys []dedup.Key, now dedup.Time, claims []dedup.Claim) error {
+func (c *patchedStore) ClaimBatch(ctx context.Context, keys []dedup.Key, now dedup.Time, claims []dedup.Claim) error {
 	if c.batch != nil {
 		return c.batch(ctx, keys, now, claims)
 	}
 	return c.Reference.ClaimBatch(ctx, keys, now, claims)
 }
 
-func (c *changed) Complete(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
+func (c *patchedStore) Complete(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
 	if c.complete != nil {
 		return c.complete(ctx, key, token, result, now)
 	}
 	return c.Reference.Complete(ctx, c.mapped(key), token, result, now)
 }
 
-func (c *changed) Release(ctx context.Context, key dedup.Key, token dedup.Token, now dedup.Time) error {
+func (c *patchedStore) Release(ctx context.Context, key dedup.Key, token dedup.Token, now dedup.Time) error {
 	if c.release != nil {
 		return c.release(ctx, key, token, now)
 	}
 	return c.Reference.Release(ctx, c.mapped(key), token, now)
 }
 
-func (c *changed) Peek(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Record, bool, error) {
+func (c *patchedStore) Peek(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Record, bool, error) {
 	if c.peek != nil {
 		return c.peek(ctx, key, now)
 	}
 	return c.Reference.Peek(ctx, c.mapped(key), now)
 }
 
-func (c *changed) Remember(ctx context.Context, key dedup.Key, record dedup.Record, now dedup.Time) error {
+func (c *patchedStore) Remember(ctx context.Context, key dedup.Key, record dedup.Record, now dedup.Time) error {
 	if c.remember != nil {
 		return c.remember(ctx, key, record, now)
 	}
 	return c.Reference.Remember(ctx, key, record, now)
 }
 
-func (c *changed) Forget(ctx context.Context, key dedup.Key) error {
+func (c *patchedStore) Forget(ctx context.Context, key dedup.Key) error {
 	if c.forget != nil {
 		return c.forget(ctx, key)
 	}
 	return c.Reference.Forget(ctx, key)
 }
 
-// wrong returns a modified reference store.
-func wrong(name, fails string, change func(c *changed, lifetimes dedup.Lifetimes)) wrongStore {
-	return wrongStore{name: name, fails: fails,
+// newBuggyStore returns a modified reference store.
+func newBuggyStore(name, fails string, change func(c *patchedStore, lifetimes dedup.Lifetimes)) buggyStore {
+	return buggyStore{name: name, fails: fails,
 		open: func(reference *dedup.Reference, lifetimes dedup.Lifetimes) dedup.Store {
-			c := &changed{Reference: reference}
+			c := &patchedStore{Reference: reference}
 			change(c, lifetimes)
 			return c
 		}}
 }
 
-// wrongKeys returns a store that confuses some keys.
-func wrongKeys(name string, key func(dedup.Key) dedup.Key) wrongStore {
-	return wrong(name, "NoOverMatching", func(c *changed, _ dedup.Lifetimes) { c.key = key })
+// withKeyBug returns a store that confuses some keys.
+func withKeyBug(name string, key func(dedup.Key) dedup.Key) buggyStore {
+	return newBuggyStore(name, "NoOverMatching", func(c *patchedStore, _ dedup.Lifetimes) { c.key = key })
 }
 
-// wrongLifetimes makes a store that misreads its settings.
-func wrongLifetimes(name, fails string, change func(l *dedup.Lifetimes)) wrongStore {
-	return wrong(name, fails, func(c *changed, lifetimes dedup.Lifetimes) {
+// withLifetimeBug makes a store that misreads its settings.
+func withLifetimeBug(name, fails string, change func(l *dedup.Lifetimes)) buggyStore {
+	return newBuggyStore(name, fails, func(c *patchedStore, lifetimes dedup.Lifetimes) {
 		change(&lifetimes)
 		if reference, err := dedup.NewReference(lifetimes); err == nil {
 			c.Reference = reference
@@ -133,11 +133,11 @@ var errRefused = errors.New("refused")
 // unbounded is a lifetime that never expires during the suite.
 const unbounded = 1 << 40 * time.Nanosecond
 
-var wrongStores = []wrongStore{
-	wrong("right", "", func(*changed, dedup.Lifetimes) {}),
+var buggyStores = []buggyStore{
+	newBuggyStore("right", "", func(*patchedStore, dedup.Lifetimes) {}),
 
 	// Atomicity.
-	wrong("check-then-set", "OneWinner ConcurrentMixed", func(c *changed, _ dedup.Lifetimes) {
+	newBuggyStore("check-then-set", "OneWinner ConcurrentMixed", func(c *patchedStore, _ dedup.Lifetimes) {
 		c.claim = func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
 			if _, exists, err := c.Peek(ctx, key, now); exists || err != nil {
 				return c.Reference.Claim(ctx, key, now)
@@ -149,7 +149,7 @@ var wrongStores = []wrongStore{
 			return c.Reference.Claim(ctx, key, now)
 		}
 	}),
-	wrong("batch of check-then-set", "BatchRace", func(c *changed, _ dedup.Lifetimes) {
+	newBuggyStore("batch of check-then-set", "BatchRace", func(c *patchedStore, _ dedup.Lifetimes) {
 		c.batch = func(ctx context.Context, keys []dedup.Key, now dedup.Time, claims []dedup.Claim) error {
 			if err := dedup.CheckBatch(keys, claims); err != nil {
 				return err
@@ -170,7 +170,7 @@ var wrongStores = []wrongStore{
 			return nil
 		}
 	}),
-	wrong("last of equal keys in a batch wins", "Batch History", func(c *changed, _ dedup.Lifetimes) {
+	newBuggyStore("last of equal keys in a batch wins", "Batch History", func(c *patchedStore, _ dedup.Lifetimes) {
 		c.batch = func(ctx context.Context, keys []dedup.Key, now dedup.Time, claims []dedup.Claim) error {
 			if err := dedup.CheckBatch(keys, claims); err != nil {
 				return err
@@ -184,7 +184,7 @@ var wrongStores = []wrongStore{
 			return nil
 		}
 	}),
-	wrong("batch leaves old answers", "Batch", func(c *changed, _ dedup.Lifetimes) {
+	newBuggyStore("batch leaves old answers", "Batch", func(c *patchedStore, _ dedup.Lifetimes) {
 		c.batch = func(ctx context.Context, keys []dedup.Key, now dedup.Time, claims []dedup.Claim) error {
 			fresh := make([]dedup.Claim, len(claims))
 			if err := c.Reference.ClaimBatch(ctx, keys, now, fresh); err != nil {
@@ -198,13 +198,13 @@ var wrongStores = []wrongStore{
 	}),
 
 	// Expiry.
-	wrongLifetimes("one tick too long", "StrictExpiry Sliding History", func(l *dedup.Lifetimes) {
+	withLifetimeBug("one tick too long", "StrictExpiry Sliding History", func(l *dedup.Lifetimes) {
 		l.Lease++
 		if l.TTL > 0 {
 			l.TTL++
 		}
 	}),
-	wrong("expiry not strict", "StrictExpiry History", func(c *changed, _ dedup.Lifetimes) {
+	newBuggyStore("expiry not strict", "StrictExpiry History", func(c *patchedStore, _ dedup.Lifetimes) {
 		c.claim = func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
 			if record, exists, _ := c.Reference.Peek(ctx, key, now); exists && record.Expires == now && ctx.Err() == nil {
 				_ = c.Reference.Forget(ctx, key)
@@ -212,7 +212,7 @@ var wrongStores = []wrongStore{
 			return c.Reference.Claim(ctx, key, now)
 		}
 	}),
-	wrong("peek returns expired records", "StrictExpiry ReleaseFrees", func(c *changed, _ dedup.Lifetimes) {
+	newBuggyStore("peek returns expired records", "StrictExpiry ReleaseFrees", func(c *patchedStore, _ dedup.Lifetimes) {
 		var mu sync.Mutex
 		last := map[string]dedup.Record{}
 		c.peek = func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Record, bool, error) {
@@ -227,23 +227,23 @@ var wrongStores = []wrongStore{
 			return record, exists, err
 		}
 	}),
-	wrongLifetimes("the lease lasts as long as the ttl", "LeaseAndTTLApart StrictExpiry Takeover",
+	withLifetimeBug("the lease lasts as long as the ttl", "LeaseAndTTLApart StrictExpiry Takeover",
 		func(l *dedup.Lifetimes) {
 			if l.TTL > 0 {
 				l.Lease = l.TTL
 			}
 		}),
-	wrongLifetimes("the ttl is as short as the lease", "LeaseAndTTLApart StrictExpiry Forever", func(l *dedup.Lifetimes) { l.TTL = l.Lease }),
-	wrongLifetimes("nothing expires", "StrictExpiry LeaseAndTTLApart ExpiredThenClaimedOnce Takeover History",
+	withLifetimeBug("the ttl is as short as the lease", "LeaseAndTTLApart StrictExpiry Forever", func(l *dedup.Lifetimes) { l.TTL = l.Lease }),
+	withLifetimeBug("nothing expires", "StrictExpiry LeaseAndTTLApart ExpiredThenClaimedOnce Takeover History",
 		func(l *dedup.Lifetimes) { l.Lease, l.TTL = unbounded, unbounded }),
-	wrongLifetimes("ttl 0 expires", "Forever", func(l *dedup.Lifetimes) {
+	withLifetimeBug("ttl 0 expires", "Forever", func(l *dedup.Lifetimes) {
 		if l.TTL == 0 {
 			l.TTL = 1e6
 		}
 	}),
-	wrongLifetimes("always sliding", "Fixed StrictExpiry History", func(l *dedup.Lifetimes) { l.Sliding = l.TTL > 0 }),
-	wrongLifetimes("never sliding", "Sliding History", func(l *dedup.Lifetimes) { l.Sliding = false }),
-	wrong("a look renews", "Sliding", func(c *changed, l dedup.Lifetimes) {
+	withLifetimeBug("always sliding", "Fixed StrictExpiry History", func(l *dedup.Lifetimes) { l.Sliding = l.TTL > 0 }),
+	withLifetimeBug("never sliding", "Sliding History", func(l *dedup.Lifetimes) { l.Sliding = false }),
+	newBuggyStore("a look renews", "Sliding", func(c *patchedStore, l dedup.Lifetimes) {
 		c.peek = func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Record, bool, error) {
 			record, exists, err := c.Reference.Peek(ctx, key, now)
 			if exists && record.Outcome == dedup.Done && l.Sliding {
@@ -252,8 +252,8 @@ var wrongStores = []wrongStore{
 			return record, exists, err
 		}
 	}),
-	wrong("the ttl starts with the claim", "StrictExpiry LeaseAndTTLApart CompleteAfterLeaseUntaken History",
-		func(c *changed, _ dedup.Lifetimes) {
+	newBuggyStore("the ttl starts with the claim", "StrictExpiry LeaseAndTTLApart CompleteAfterLeaseUntaken History",
+		func(c *patchedStore, _ dedup.Lifetimes) {
 			var mu sync.Mutex
 			claimed := map[string]dedup.Time{}
 			c.claim = func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
@@ -275,7 +275,7 @@ var wrongStores = []wrongStore{
 				return c.Reference.Complete(ctx, key, token, result, now)
 			}
 		}),
-	wrong("after the ttl every delivery is new", "ExpiredThenClaimedOnce", func(c *changed, _ dedup.Lifetimes) {
+	newBuggyStore("after the ttl every delivery is new", "ExpiredThenClaimedOnce", func(c *patchedStore, _ dedup.Lifetimes) {
 		var mu sync.Mutex
 		completed := map[string]bool{}
 		c.complete = func(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
@@ -291,7 +291,7 @@ var wrongStores = []wrongStore{
 	}),
 
 	// Fencing.
-	wrong("complete ignores the token", "Takeover History", func(c *changed, _ dedup.Lifetimes) {
+	newBuggyStore("complete ignores the token", "Takeover History", func(c *patchedStore, _ dedup.Lifetimes) {
 		c.complete = func(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
 			if record, exists, _ := c.Reference.Peek(ctx, key, now); exists && token != 0 {
 				token = record.Token
@@ -299,7 +299,7 @@ var wrongStores = []wrongStore{
 			return c.Reference.Complete(ctx, key, token, result, now)
 		}
 	}),
-	wrong("release ignores the token", "Takeover ReleaseFrees", func(c *changed, _ dedup.Lifetimes) {
+	newBuggyStore("release ignores the token", "Takeover ReleaseFrees", func(c *patchedStore, _ dedup.Lifetimes) {
 		c.release = func(ctx context.Context, key dedup.Key, token dedup.Token, now dedup.Time) error {
 			if record, exists, _ := c.Reference.Peek(ctx, key, now); exists && token != 0 && record.Outcome == dedup.InProgress {
 				token = record.Token
@@ -307,7 +307,7 @@ var wrongStores = []wrongStore{
 			return c.Reference.Release(ctx, key, token, now)
 		}
 	}),
-	wrong("release deletes completions", "ReleaseFrees", func(c *changed, _ dedup.Lifetimes) {
+	newBuggyStore("release deletes completions", "ReleaseFrees", func(c *patchedStore, _ dedup.Lifetimes) {
 		c.release = func(ctx context.Context, key dedup.Key, token dedup.Token, now dedup.Time) error {
 			if record, exists, _ := c.Reference.Peek(ctx, key, now); exists && record.Outcome == dedup.Done &&
 				record.Token == token {
@@ -316,7 +316,7 @@ var wrongStores = []wrongStore{
 			return c.Reference.Release(ctx, key, token, now)
 		}
 	}),
-	wrong("release does nothing", "ReleaseFrees OneWinner", func(c *changed, _ dedup.Lifetimes) {
+	newBuggyStore("release does nothing", "ReleaseFrees OneWinner", func(c *patchedStore, _ dedup.Lifetimes) {
 		c.release = func(ctx context.Context, key dedup.Key, token dedup.Token, _ dedup.Time) error {
 			if err := dedup.CheckCompletion(key, token, nil); err != nil {
 				return err
@@ -324,8 +324,8 @@ var wrongStores = []wrongStore{
 			return ctx.Err()
 		}
 	}),
-	wrong("a late completion is refused though untaken", "CompleteAfterLeaseUntaken History",
-		func(c *changed, _ dedup.Lifetimes) {
+	newBuggyStore("a late completion is refused though untaken", "CompleteAfterLeaseUntaken History",
+		func(c *patchedStore, _ dedup.Lifetimes) {
 			c.complete = func(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
 				if _, exists, _ := c.Reference.Peek(ctx, key, now); !exists && ctx.Err() == nil &&
 					dedup.CheckCompletion(key, token, result) == nil {
@@ -334,7 +334,7 @@ var wrongStores = []wrongStore{
 				return c.Reference.Complete(ctx, key, token, result, now)
 			}
 		}),
-	wrong("tokens count down", "TokensIncrease Takeover History", func(c *changed, _ dedup.Lifetimes) {
+	newBuggyStore("tokens count down", "TokensIncrease Takeover History", func(c *patchedStore, _ dedup.Lifetimes) {
 		const top = dedup.Token(1 << 50)
 		c.claim = func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
 			claim, err := c.Reference.Claim(ctx, key, now)
@@ -348,7 +348,7 @@ var wrongStores = []wrongStore{
 			return c.Reference.Complete(ctx, key, token, result, now)
 		}
 	}),
-	wrong("TookOver is never set", "Takeover Batch History", func(c *changed, _ dedup.Lifetimes) {
+	newBuggyStore("TookOver is never set", "Takeover Batch History", func(c *patchedStore, _ dedup.Lifetimes) {
 		c.claim = func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
 			claim, err := c.Reference.Claim(ctx, key, now)
 			claim.TookOver = false
@@ -362,7 +362,7 @@ var wrongStores = []wrongStore{
 			return err
 		}
 	}),
-	wrong("TookOver is set after completions", "Takeover", func(c *changed, _ dedup.Lifetimes) {
+	newBuggyStore("TookOver is set after completions", "Takeover", func(c *patchedStore, _ dedup.Lifetimes) {
 		var mu sync.Mutex
 		seen := map[string]bool{}
 		c.claim = func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
@@ -376,18 +376,18 @@ var wrongStores = []wrongStore{
 	}),
 
 	// Results.
-	wrong("results are lost", "DoneReturnsResult ManyKeys NoOverMatching", func(c *changed, _ dedup.Lifetimes) {
+	newBuggyStore("results are lost", "DoneReturnsResult ManyKeys NoOverMatching", func(c *patchedStore, _ dedup.Lifetimes) {
 		c.complete = func(ctx context.Context, key dedup.Key, token dedup.Token, _ []byte, now dedup.Time) error {
 			return c.Reference.Complete(ctx, key, token, nil, now)
 		}
 	}),
-	wrong("results end at a zero byte", "DoneReturnsResult", func(c *changed, _ dedup.Lifetimes) {
+	newBuggyStore("results end at a zero byte", "DoneReturnsResult", func(c *patchedStore, _ dedup.Lifetimes) {
 		c.complete = func(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
 			result, _, _ = bytes.Cut(result, []byte{0})
 			return c.Reference.Complete(ctx, key, token, result, now)
 		}
 	}),
-	wrong("completing again overwrites", "CompleteAgain", func(c *changed, _ dedup.Lifetimes) {
+	newBuggyStore("completing again overwrites", "CompleteAgain", func(c *patchedStore, _ dedup.Lifetimes) {
 		c.complete = func(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
 			if record, exists, _ := c.Reference.Peek(ctx, key, now); exists && record.Token == token {
 				_ = c.Reference.Forget(ctx, key)
@@ -395,7 +395,7 @@ var wrongStores = []wrongStore{
 			return c.Reference.Complete(ctx, key, token, result, now)
 		}
 	}),
-	wrong("the caller's buffer is kept", "BuffersReused", func(c *changed, _ dedup.Lifetimes) {
+	newBuggyStore("the caller's buffer is kept", "BuffersReused", func(c *patchedStore, _ dedup.Lifetimes) {
 		var mu sync.Mutex
 		kept := map[string][]byte{}
 		c.complete = func(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
@@ -419,23 +419,23 @@ var wrongStores = []wrongStore{
 	}),
 
 	// Keys.
-	wrongKeys("keys of 64 bytes", func(k dedup.Key) dedup.Key { return k[:min(len(k), 64)] }),
-	wrongKeys("keys of 1,023 bytes", func(k dedup.Key) dedup.Key { return k[:min(len(k), 1023)] }),
-	wrongKeys("keys end at a zero byte", func(k dedup.Key) dedup.Key {
+	withKeyBug("keys of 64 bytes", func(k dedup.Key) dedup.Key { return k[:min(len(k), 64)] }),
+	withKeyBug("keys of 1,023 bytes", func(k dedup.Key) dedup.Key { return k[:min(len(k), 1023)] }),
+	withKeyBug("keys end at a zero byte", func(k dedup.Key) dedup.Key {
 		cut, _, _ := bytes.Cut(k, []byte{0})
 		return append(dedup.Key("="), cut...)
 	}),
-	wrongKeys("keys without case", func(k dedup.Key) dedup.Key { return bytes.ToLower(k) }),
-	wrongKeys("keys as text", func(k dedup.Key) dedup.Key { return dedup.Key(strings.ToValidUTF8(string(k), "\ufffd")) }),
-	wrongKeys("keys without space around", func(k dedup.Key) dedup.Key { return append(dedup.Key("="), bytes.TrimSpace(k)...) }),
-	wrongKeys("keys by a hash of 8 bits", func(k dedup.Key) dedup.Key {
+	withKeyBug("keys without case", func(k dedup.Key) dedup.Key { return bytes.ToLower(k) }),
+	withKeyBug("keys as text", func(k dedup.Key) dedup.Key { return dedup.Key(strings.ToValidUTF8(string(k), "\ufffd")) }),
+	withKeyBug("keys without space around", func(k dedup.Key) dedup.Key { return append(dedup.Key("="), bytes.TrimSpace(k)...) }),
+	withKeyBug("keys by a hash of 8 bits", func(k dedup.Key) dedup.Key {
 		var sum byte
 		for _, b := range k {
 			sum = sum*31 + b
 		}
 		return dedup.Key{sum}
 	}),
-	wrong("evicts old entries", "ManyKeys", func(c *changed, _ dedup.Lifetimes) {
+	newBuggyStore("evicts old entries", "ManyKeys", func(c *patchedStore, _ dedup.Lifetimes) {
 		var mu sync.Mutex
 		var order []string
 		c.claim = func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
@@ -454,7 +454,7 @@ var wrongStores = []wrongStore{
 	}),
 
 	// Arguments.
-	wrong("an empty key is a key", "BadArguments", func(c *changed, _ dedup.Lifetimes) {
+	newBuggyStore("an empty key is a key", "BadArguments", func(c *patchedStore, _ dedup.Lifetimes) {
 		c.claim = func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
 			if len(key) == 0 {
 				key = dedup.Key("\x00empty")
@@ -462,7 +462,7 @@ var wrongStores = []wrongStore{
 			return c.Reference.Claim(ctx, key, now)
 		}
 	}),
-	wrong("a cancelled claim is made", "BadArguments", func(c *changed, _ dedup.Lifetimes) {
+	newBuggyStore("a cancelled claim is made", "BadArguments", func(c *patchedStore, _ dedup.Lifetimes) {
 		c.claim = func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
 			claim, err := c.Reference.Claim(context.WithoutCancel(ctx), key, now)
 			if ctx.Err() != nil {
@@ -471,7 +471,7 @@ var wrongStores = []wrongStore{
 			return claim, err
 		}
 	}),
-	wrong("token 0 counts", "BadArguments", func(c *changed, _ dedup.Lifetimes) {
+	newBuggyStore("token 0 counts", "BadArguments", func(c *patchedStore, _ dedup.Lifetimes) {
 		c.complete = func(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
 			if token == 0 {
 				if record, exists, _ := c.Reference.Peek(ctx, key, now); exists {
@@ -481,7 +481,7 @@ var wrongStores = []wrongStore{
 			return c.Reference.Complete(ctx, key, token, result, now)
 		}
 	}),
-	wrong("a refused batch is half made", "BadArguments", func(c *changed, _ dedup.Lifetimes) {
+	newBuggyStore("a refused batch is half made", "BadArguments", func(c *patchedStore, _ dedup.Lifetimes) {
 		c.batch = func(ctx context.Context, keys []dedup.Key, now dedup.Time, claims []dedup.Claim) error {
 			for i, key := range keys {
 				claim, err := c.Reference.Claim(ctx, key, now)
@@ -499,19 +499,19 @@ var wrongStores = []wrongStore{
 	}),
 
 	// Caching.
-	wrong("remember always overwrites", "Cache", func(c *changed, _ dedup.Lifetimes) {
+	newBuggyStore("remember always overwrites", "Cache", func(c *patchedStore, _ dedup.Lifetimes) {
 		c.remember = func(ctx context.Context, key dedup.Key, record dedup.Record, now dedup.Time) error {
 			_ = c.Reference.Forget(ctx, key)
 			return c.Reference.Remember(ctx, key, record, now)
 		}
 	}),
-	wrong("remember ignores the expiry", "Cache", func(c *changed, l dedup.Lifetimes) {
+	newBuggyStore("remember ignores the expiry", "Cache", func(c *patchedStore, l dedup.Lifetimes) {
 		c.remember = func(ctx context.Context, key dedup.Key, record dedup.Record, now dedup.Time) error {
 			record.Expires = l.TTLEnd(now)
 			return c.Reference.Remember(ctx, key, record, now)
 		}
 	}),
-	wrong("forget keeps completions", "Cache", func(c *changed, _ dedup.Lifetimes) {
+	newBuggyStore("forget keeps completions", "Cache", func(c *patchedStore, _ dedup.Lifetimes) {
 		c.forget = func(ctx context.Context, key dedup.Key) error {
 			if record, exists, _ := c.Reference.Peek(ctx, key, 0); exists && record.Outcome == dedup.Done {
 				return nil
