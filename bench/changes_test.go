@@ -75,11 +75,11 @@ func TestMigrationsOfKeys(t *testing.T) {
 				t.Errorf("random seed %d, %s: %d records reordered, changes %+v", seed+1, r.Label, r.ReorderedRecords, r.Changes)
 			}
 			if diff := cmp.Diff(once.Load, r.Load); diff != "" || r.Records != once.Records {
-				t.Errorf("random seed %d, %s has other loads: %s", seed+1, r.Label, diff)
+				t.Errorf("seed %d, %s: loads differ: %s", seed+1, r.Label, diff)
 			}
 		}
 		if *drained.ChangeHeld <= *replaced.ChangeHeld {
-			t.Errorf("random seed %d: producers hold %d records, and readers of a new topic %d",
+			t.Errorf("seed %d: producers buffered %d records, consumers of the new topic buffered %d",
 				seed+1, *drained.ChangeHeld, *replaced.ChangeHeld)
 		}
 		for _, r := range results[4:] { // Salting reorders records, but not across the resize.

@@ -24,7 +24,7 @@ func TestDetectionScore(t *testing.T) {
 		{Key: 1, Source: 1, At: 15e9, Hot: true}, // 5 s late
 		{Key: 1, Source: 0, At: 20e9},            // unflagged too early
 		{Key: 1, Source: 0, At: 25e9, Hot: true}, // flagged again; adds no delay
-		{Key: 1, Source: 0, At: 31e9},            // cools after 1 s
+		{Key: 1, Source: 0, At: 31e9},            // no longer flagged after 1 s
 		{Key: 1, Source: 1, At: 55e9},            // spans both hot periods; the second has zero delay
 		{Key: 3, Source: 0, At: 70e9, Hot: true}, // false positive until the end
 		{Key: 4, Source: 4, At: 80e9, Hot: true}, // false positive
@@ -35,7 +35,7 @@ func TestDetectionScore(t *testing.T) {
 			*r.HotKeys, *r.FalseHotKeys, *r.MissedHotKeys, *r.HotSwitches)
 	}
 	if mean, highest, cooldown := *r.DetectionMeanSeconds, *r.DetectionMaxSeconds, *r.CoolingMeanSeconds; mean != 7.0/3 || highest != 5 || cooldown != 1 {
-		t.Errorf("delays of %v s on average and %v s at most, cool after %v s, want 7/3, 5, 1", mean, highest, cooldown)
+		t.Errorf("mean delay %v s, max delay %v s, cooldown %v s; want 7/3, 5, 1", mean, highest, cooldown)
 	}
 }
 
@@ -69,7 +69,7 @@ func TestOnlineDetection(t *testing.T) {
 			t.Errorf("%s: detected after %v s, %v s at most, want 1 to 2 s", r.Label, mean, highest)
 		}
 		if cooldown := *r.CoolingMeanSeconds; cooldown <= 0 || cooldown > 6 {
-			t.Errorf("%s: cool after %v s, want up to 6 s", r.Label, cooldown)
+			t.Errorf("%s: cooldown = %v s, want at most 6 s", r.Label, cooldown)
 		}
 		if r.KeysReordered == 0 || len(r.WorstKeys) == 0 || r.WorstKeys[0].Name() != "user-8831" {
 			t.Errorf("%s: the hot key was not reordered: %+v", r.Label, r.WorstKeys)

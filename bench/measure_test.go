@@ -63,7 +63,7 @@ consumers: {members: 8, threads: per-partition, service: {rate: 2000/s}}
 strategies: [round-robin]
 changes: [{at: 10s, partitions: 8}]
 `), bench.RunOptions{})[0]
-	// 1000/s on each of 4 for 10 s, then 500/s on each of 8.
+	// Each of 4 partitions gets 1000/s for 10 s, then each of 8 gets 500/s.
 	if want := 15.0 / 40; math.Abs(r.LoadMax-want) > 0.001 {
 		t.Errorf("load %g, want %g", r.LoadMax, want)
 	}
@@ -99,7 +99,7 @@ strategies: [key-hash]
 		}
 		if r.LagEpisodes != 1 || *r.LagFromSeconds < 2 || *r.LagFromSeconds > 3 || *r.LagUntilSeconds < drained/4 ||
 			*r.LagUntilSeconds > r.DurationSeconds+r.DrainSeconds {
-			t.Errorf("speed %s: lag %d times, from %g until %g", speed, r.LagEpisodes, *r.LagFromSeconds, *r.LagUntilSeconds)
+			t.Errorf("speed %s: %d lag episodes, from %g to %g", speed, r.LagEpisodes, *r.LagFromSeconds, *r.LagUntilSeconds)
 		}
 	}
 }
@@ -121,7 +121,7 @@ strategies: [key-hash]
 	// Lag grows by 1,000/s. It passes 1,000 at 11 s and falls to 500 at 19.5 s.
 	if r.LagAbove != 1000 || r.LagEpisodes != 2 || *r.LagFromSeconds < 11 || *r.LagFromSeconds > 12 ||
 		*r.LagUntilSeconds != 40 || math.Abs(r.LagLongestSeconds-8) > 1 || math.Abs(r.LagTotalSeconds-16) > 2 {
-		t.Errorf("above %d: %d times, from %g until %g, longest %g of %g",
+		t.Errorf("threshold %d: %d episodes from %g to %g, longest %g, total %g",
 			r.LagAbove, r.LagEpisodes, *r.LagFromSeconds, *r.LagUntilSeconds, r.LagLongestSeconds, r.LagTotalSeconds)
 	}
 }
@@ -434,7 +434,7 @@ func TestResequencerLimits(t *testing.T) {
 		*highLimits.LimitedMaxSeconds != highLimits.ResequencerMaxSeconds ||
 		math.Abs(*highLimits.LimitedMeanSeconds-highLimits.ResequencerMeanSeconds) > 1e-9 ||
 		int64(*highLimits.LimitedHeldMax) < highLimits.ResequencerMax || highLimits.ReorderedRecords == 0 {
-		t.Errorf("with ample limits: late %v, given up %d, waits %v and %v, %d held; without %v, %v, %d",
+		t.Errorf("high limits: late %v, skipped %d, waits %v and %v, buffered %d; no limits: %v, %v, %d",
 			*highLimits.LimitedLateShare, *highLimits.LimitedGivenUp, *highLimits.LimitedMeanSeconds, *highLimits.LimitedMaxSeconds,
 			*highLimits.LimitedHeldMax,
 			highLimits.ResequencerMeanSeconds, highLimits.ResequencerMaxSeconds, highLimits.ResequencerMax)
@@ -448,7 +448,7 @@ func TestResequencerLimits(t *testing.T) {
 	small := runResequencer(t, ", resequencer: {records: 3}")
 	if *small.LimitedHeldMax != 3 || *small.LimitedLateShare <= 0 ||
 		math.Abs(*small.LimitedLateShare-float64(*small.LimitedGivenUp)/float64(small.Records)) > 1e-12 {
-		t.Errorf("with room for 3: %d held, %d given up, late %v of %d",
+		t.Errorf("buffer of 3: buffered %d, skipped %d, late %v of %d",
 			*small.LimitedHeldMax, *small.LimitedGivenUp, *small.LimitedLateShare, small.Records)
 	}
 }

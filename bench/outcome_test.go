@@ -80,20 +80,20 @@ func TestParetoByHand(t *testing.T) {
 		result  *bench.Result
 		optimal bool
 	}{
-		{"keeps all order", paretoResult(12, 2.1, 0, 1), true},
+		{"no reordering", paretoResult(12, 2.1, 0, 1), true},
 		{"even", paretoResult(12, 1.0004, 0.052, 1.6), true},
-		{"0.0003 more even, more order lost", paretoResult(12, 1.0001, 0.058, 1.6), false},
+		{"slightly better balance, more reordering", paretoResult(12, 1.0001, 0.058, 1.6), false},
 		{"in between", paretoResult(12, 1.33, 0.037, 1), true},
 		{"the same", paretoResult(12, 1.33, 0.037, 1), true},
-		{"worse in all", paretoResult(12, 1.44, 0.071, 1.01), false},
-		{"worse, at another count", paretoResult(24, 3, 0.2, 2), true},
+		{"worse in every metric", paretoResult(12, 1.44, 0.071, 1.01), false},
+		{"worse, with a different partition count", paretoResult(24, 3, 0.2, 2), true},
 		{"least reordering", withP99(paretoResult(8, 1.33, 0.037, 1), 16), true},
-		{"worse in all but latency", withP99(paretoResult(8, 1.44, 0.071, 1), 1.6), true},
+		{"better in latency only", withP99(paretoResult(8, 1.44, 0.071, 1), 1.6), true},
 		{"worse in latency only", withP99(paretoResult(8, 1.44, 0.071, 1), 3), false},
 		{"lower latency by chance", withP99(paretoResult(8, 1.5, 0.071, 1), 1.55), false},
 		{"rejects records", paretoResult(8, 1.33, 0.037, 1), false},
 		{"without records", &bench.Result{Partitions: 6}, true},
-		{"best in all, but its consumers do not keep up", overloaded(paretoResult(12, 1, 0, 1)), false},
+		{"best in every metric, but overloaded", overloaded(paretoResult(12, 1, 0, 1)), false},
 	}
 	var results []*bench.Result
 	for _, r := range variants {
@@ -124,7 +124,7 @@ func TestParetoProperties(t *testing.T) {
 				dominated = dominated || o.ParetoOptimal && noWorse(o, r) && !noWorse(r, o)
 			}
 			if dominated == r.ParetoOptimal {
-				t.Fatalf("result %d: optimal %v, beaten by an optimal one %v", i, r.ParetoOptimal, dominated)
+				t.Fatalf("result %d: optimal = %v, dominated = %v", i, r.ParetoOptimal, dominated)
 			}
 		}
 	})

@@ -171,14 +171,14 @@ func checkAdmitted(t *rapid.T, all []admittedRecord, sent map[admittedRecord]int
 		}
 		r.time = 0
 		if at, ok := sent[r]; !ok || seen[r] || now < at || now < last || onTime && now != at {
-			t.Fatalf("%+v enters at %d after one at %d; it was sent at %d (%v)", r, now, last, at, ok)
+			t.Fatalf("%+v admitted at %d, previous record at %d, sent at %d (%v)", r, now, last, at, ok)
 		}
 		seen[r], last = true, now
 		if buckets[r.tenant] == nil {
 			buckets[r.tenant] = tenancy.NewBucket(quota)
 		}
 		if !buckets[r.tenant].Take(now, units) {
-			t.Fatalf("%+v enters at %d above the quota", r, now)
+			t.Fatalf("%+v admitted at %d, exceeding the quota", r, now)
 		}
 	}
 }

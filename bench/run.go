@@ -49,7 +49,7 @@ func Passes(s *scenario.Scenario, o RunOptions) int {
 // recordsPerSecond is a typical throughput of one worker.
 const recordsPerSecond = 15e6
 
-// estimate calls o.Estimate for the scenarios together.
+// estimate calls o.Estimate once, with the total for all scenarios.
 func (o RunOptions) estimate(scs ...*scenario.Scenario) {
 	if o.Estimate == nil {
 		return

@@ -185,7 +185,7 @@ changes: [{at: 10s, partitions: 8}]
 	if math.Abs(*r.Imbalance-1) > 1e-3 {
 		t.Errorf("round-robin has imbalance %g", *r.Imbalance)
 	}
-	for i, l := range r.Load { // 50,000 over 4, then 50,000 over 8
+	for i, l := range r.Load { // 50,000 records on 4 partitions, then 50,000 on 8
 		if want := map[bool]int64{true: 18750, false: 6250}[i < 4]; l.Records < want-2 || l.Records > want+2 {
 			t.Errorf("partition %d has %d records, want %d", i, l.Records, want)
 		}
@@ -209,7 +209,7 @@ strategies: [key-hash, two-choices]
 		for _, name := range []string{"latencyMeanSeconds", "latencyP50Seconds", "latencyP99Seconds", "latencyMaxSeconds"} {
 			// Histogram buckets have a relative width of at most 1/128.
 			if a, b := *slow[i].Value(name), 10**fast[i].Value(name); math.Abs(a-b) > 0.01*a {
-				t.Errorf("%s: %s is %g, and ten times %g", slow[i].Label, name, a, b/10)
+				t.Errorf("%s: %s = %g, but %g after scaling time by 10", slow[i].Label, name, a, b/10)
 			}
 		}
 		for _, name := range []string{"imbalance", "reorderedRecords", "records", "extentMax", "resequencerMax"} {
@@ -381,7 +381,7 @@ func TestRandomScenarios(t *testing.T) {
 			split := r.FanOutMax > 1 && r.OrderedKeyShare < 1
 			switch {
 			case r.Records != first.Results[0].Records || records != r.Records || math.Abs(even-float64(records)) > 1e-6*even:
-				t.Errorf("%s: %d records, %d in partitions, %g if they were even, and %d with key-hash",
+				t.Errorf("%s: %d records, partition loads sum to %d, even loads to %g, key-hash has %d",
 					r.Label, r.Records, records, even, first.Results[0].Records)
 			case r.Records > 0 && *r.Imbalance < 1-1e-9:
 				t.Errorf("%s: imbalance %g", r.Label, *r.Imbalance)

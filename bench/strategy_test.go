@@ -258,7 +258,7 @@ func TestLagChoices(t *testing.T) {
 	results := run(t, read(t, slowConsumer), bench.RunOptions{})
 	byCount, fresh, old, corrected := results[1], results[2], results[3], results[4]
 	if *fresh.LatencyP99Seconds > 0.2**byCount.LatencyP99Seconds {
-		t.Errorf("p99 is %v s by lag and %v s by counts", *fresh.LatencyP99Seconds, *byCount.LatencyP99Seconds)
+		t.Errorf("p99 = %v s when routing by lag, %v s when routing by count", *fresh.LatencyP99Seconds, *byCount.LatencyP99Seconds)
 	}
 	if !(fresh.LagMax < corrected.LagMax && corrected.LagMax < old.LagMax) {
 		t.Errorf("maximum lag is %d when fresh, %d when stale with addOwn and %d when stale; want increasing values",
@@ -301,7 +301,7 @@ strategies: [key-hash, two-choices, w-choices, {w-choices: {head: known}}, d-cho
 	const n, p1 = 24, 0.2321 // p1 is the share of user-0: 1 / Σ k^-1.2.
 	two := *results[1].Imbalance
 	if floor := p1 / 2 * n; two < 0.97*floor {
-		t.Errorf("two choices have an imbalance of %v, below the floor %v", two, floor)
+		t.Errorf("two-choices imbalance %v is below the lower bound %v", two, floor)
 	}
 	for _, r := range results[2:] {
 		limit := 1.05
@@ -408,7 +408,7 @@ strategies: [key-hash, two-choices, d-choices, w-choices]
 		for _, r := range run(t, s, bench.RunOptions{}) {
 			d := map[string]float64{"key-hash": 1, "two-choices": 2}[r.Strategy]
 			if *r.Imbalance < *r.ImbalanceFloor*(1-1e-12) {
-				t.Errorf("z=%.1f, %s: imbalance %v below its floor %v", z, r.Strategy, *r.Imbalance, *r.ImbalanceFloor)
+				t.Errorf("z=%.1f, %s: imbalance %v is below the lower bound %v", z, r.Strategy, *r.Imbalance, *r.ImbalanceFloor)
 			}
 			if d == 0 {
 				if *r.Imbalance > map[string]float64{"w-choices": 1.02, "d-choices": 1.15}[r.Strategy] { // d is only an estimate.
@@ -423,7 +423,7 @@ strategies: [key-hash, two-choices, d-choices, w-choices]
 			}
 			if d == 2 {
 				if floor > 1.5 && *r.Imbalance > 1.05*floor || *r.Imbalance < before-0.02 {
-					t.Errorf("z=%.1f: imbalance of two choices %v, want the floor %v and no less than before, %v",
+					t.Errorf("z=%.1f: two-choices imbalance = %v, want the lower bound %v and at least the previous value %v",
 						z, *r.Imbalance, floor, before)
 				}
 				before = *r.Imbalance

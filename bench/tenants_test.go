@@ -36,7 +36,7 @@ strategies: [key-hash, two-choices, dedicated: {top: 1, partitions: 3}, dedicate
 			}
 		}
 		if len(r.TenantLoads) != 12 || records != r.Records || bytes != r.Bytes || math.Abs(work-1) > 1e-9 {
-			t.Errorf("%s: %d tenants have %d records, %d bytes and %g of the work; all have %d and %d",
+			t.Errorf("%s: %d tenants sum to %d records, %d bytes and work share %g; want %d records and %d bytes",
 				r.Label, len(r.TenantLoads), records, bytes, work, r.Records, r.Bytes)
 		}
 		for slot, l := range r.Load {

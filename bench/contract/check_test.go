@@ -318,16 +318,16 @@ func TestUncountedKeys(t *testing.T) {
 		t.Errorf("warnings %q", v.Warnings)
 	}
 	if v := newContract(t, 2, "minDistinctKeys: 3").Check(keys, contract.Options{}); v.Passed {
-		t.Errorf("a key without records counts: %+v", v)
+		t.Errorf("a key without records was counted: %+v", v)
 	}
 	if v := newContract(t, 2, "allowedClients: [librdkafka-murmur2-random]").Check(keys,
 		contract.Options{}); !v.Passed || v.Clients[0].Keys != 3 {
-		t.Errorf("null keys that neither places: %+v", v)
+		t.Errorf("neither client hashes null keys: %+v", v)
 	}
 	// librdkafka's murmur2 puts null keys on the partition of the empty key.
 	if v := newContract(t, 2, "allowedClients: [librdkafka-murmur2]").Check(keys, contract.Options{}); v.Passed ||
 		v.Clients[0].First.Key != nil {
-		t.Errorf("null keys that one places: %+v", v)
+		t.Errorf("one client hashes null keys: %+v", v)
 	}
 }
 

@@ -43,7 +43,7 @@ func TestMaxReorderedShare(t *testing.T) {
 	s := simulated(t, c, growing, keys, contract.Options{})
 	if w := s.Worst; w.Strategy != contract.DefaultStrategy || w.Partitions != 12 || w.Keys != 500 || s.OwnKeys ||
 		w.ReorderedShare < 0.001 {
-		t.Fatalf("%s over %d with %d keys, own %v: %v reordered", w.Label, w.Partitions, w.Keys, s.OwnKeys, w.ReorderedShare)
+		t.Fatalf("%s on %d partitions with %d keys, own keys %v: %v reordered", w.Label, w.Partitions, w.Keys, s.OwnKeys, w.ReorderedShare)
 	}
 	r := result(t, c.Check(keys, contract.Options{Simulation: s}), contract.RuleMaxReorderedShare)
 	if r.Passed || *r.Observed != s.Worst.ReorderedShare ||
@@ -61,7 +61,7 @@ func TestMaxReorderedShare(t *testing.T) {
 	own := simulated(t, newContract(t, 12, rule+"1 %\nstrategy: two-choices"), growing, nil,
 		contract.Options{Partitions: 8})
 	if w := own.Worst; w.Strategy != "two-choices" || w.Partitions != 8 || w.Keys != 1000 || !own.OwnKeys {
-		t.Errorf("%s over %d with %d keys, own %v", w.Label, w.Partitions, w.Keys, own.OwnKeys)
+		t.Errorf("%s on %d partitions with %d keys, own keys %v", w.Label, w.Partitions, w.Keys, own.OwnKeys)
 	}
 	// Without a resize, nothing is reordered.
 	noGrowth := strings.Replace(growing, "changes: [{at: 10s, partitions: 24}]\n", "", 1)

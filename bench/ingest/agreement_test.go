@@ -133,8 +133,8 @@ func TestFormatsAgree(t *testing.T) {
 		text := encodeRecords(t, f, all)
 		variants := map[string][]byte{"plain": []byte(text), "gzip": gzipped(t, text), "zstd": zstandard(t, text)}
 		if f != Parquet {
-			variants["CR LF and mark"] = []byte("\xEF\xBB\xBF" + strings.ReplaceAll(text, "\n", "\r\n"))
-			variants["no last line end"] = []byte(strings.TrimSuffix(text, "\n"))
+			variants["CRLF and BOM"] = []byte("\xEF\xBB\xBF" + strings.ReplaceAll(text, "\n", "\r\n"))
+			variants["no final newline"] = []byte(strings.TrimSuffix(text, "\n"))
 		}
 		for mode, data := range variants {
 			for _, from := range []string{"file", "pipe"} {

@@ -48,7 +48,7 @@ func (c Columns) byPosition() bool {
 func (c Columns) resolve(header []string) Columns {
 	for _, r := range c.roles() {
 		if n := columnNumber(*c.field(r)); n > 0 && n <= len(header) {
-			*c.field(r) = cmp.Or(header[n-1], " ") // An empty name would mean the default. Spaces are ignored.
+			*c.field(r) = cmp.Or(header[n-1], " ") // An empty name would select the default column. Spaces are ignored when matching.
 		}
 	}
 	return c

@@ -148,9 +148,9 @@ func detectFormat(s sample, ext string) (f format, reason string, readErr *ReadE
 	named := s.names.isSet()
 	for _, f = range formats {
 		if named && (f.name == KcatJSON || f.name == RpkJSON) {
-			continue // Their members can be chosen as NDJSON.
+			continue // --columns selects their members, as it does for NDJSON.
 		}
-		if f.name == LoadTable { // The remaining formats are recognised by weaker signs.
+		if f.name == LoadTable { // The remaining formats are detected by weaker heuristics.
 			if reason, ok := sniffDocument(s); ok || named && isJSON(bytes.TrimSpace(s.firstLine())) {
 				return ndjsonFormat, reason, nil
 			}

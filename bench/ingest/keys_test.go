@@ -58,9 +58,9 @@ func TestDocuments(t *testing.T) {
 	for label, test := range map[string]struct{ name, input, want string }{
 		"an array":                           {"-", `[{"key":"a"},{"key":"b"}]` + "\n", "standard input:1:1: \"[{\\\"key\\\":\\\"a\\\"},{\\\"key\\\":\\\"b\\\"}]\": " + array},
 		"an array on several lines":          {"-", "[\n{\"key\":\"a\"},\n{\"key\":\"b\"}\n]\n", array},
-		"spaces and a mark before it":        {"-", "\xEF\xBB\xBF\n [ { \"key\":\"a\"} ]", array},
-		"a large one":                        {"-", big, array},
-		"a damaged one":                      {"-", `[{"key":"a"},oops`, array},
+		"leading spaces and BOM":             {"-", "\xEF\xBB\xBF\n [ { \"key\":\"a\"} ]", array},
+		"large document":                     {"-", big, array},
+		"damaged document":                   {"-", `[{"key":"a"},oops`, array},
 		"an array of texts on several lines": {"-", "[\n  \"a\",\n  \"b\"\n]\n", array},
 		"no key, on several lines":           {"-", "{\n  \"id\": \"a\"\n}\n", "the object has no member \"key\"; choose the key member"},
 		"cut off, on several lines":          {"-", "{\n  \"id\": \"a\",\n", "the JSON ends in the middle of a value; check whether the input was truncated"},
@@ -92,7 +92,7 @@ func TestDocuments(t *testing.T) {
 		"an empty array":       {"-", "[]\n[]\n", Keys},
 		"a bracket":            {"-", "{", Keys},
 		"objects with keys":    {"x.json", "{\n\"key\": 1\n}\n{\"key\":2}\n", NDJSON},
-		"a list called JSON":   {"x.json", "key,count\na,1\n", CSV},
+		"key list named .json": {"x.json", "key,count\na,1\n", CSV},
 	} {
 		if _, sum, err := Read(strings.NewReader(test.input), test.name, Options{}); err != nil || sum.Format != test.format {
 			t.Errorf("%s: read as %s, error %v, want %s", label, sum.Format, err, test.format)
@@ -116,7 +116,7 @@ func TestLines(t *testing.T) {
 		{"CR at the end", "a\r", []string{`1 "a"`}, 1},
 		{"mark", "\xEF\xBB\xBFa\n\xEF\xBB\xBFb\n", []string{`1 "a"`, `2 "\ufeffb"`}, 1},
 		{"two marks", "\xEF\xBB\xBF\xEF\xBB\xBFa", []string{`1 "\ufeffa"`}, 1},
-		{"half a mark", "\xEF\xBBa", []string{`1 "\xef\xbba"`}, 0},
+		{"partial BOM", "\xEF\xBBa", []string{`1 "\xef\xbba"`}, 0},
 		{"mark alone", "\xEF\xBB\xBF", nil, 1},
 		{"mark and newline", "\xEF\xBB\xBF\r\n", []string{`1 ""`}, 2},
 	} {

@@ -207,7 +207,7 @@ func TestMalformedOffsets(t *testing.T) {
 		}
 	}
 	for label, test := range map[string]struct{ input, want string }{
-		"a cut line":           {lines(12, malformed("orders:3", 3)), `x:4:1: "orders:3": want topic:partition:offset; if these are keys, use --input-format keys`},
+		"truncated line":       {lines(12, malformed("orders:3", 3)), `x:4:1: "orders:3": want topic:partition:offset; if these are keys, use --input-format keys`},
 		"the first":            {lines(12, malformed("WARN: no leader", 0)), `x:1:1: "WARN: no leader": want topic:partition:offset`},
 		"the last":             {lines(10, malformed("orders:9:-1", 9)), `x:10:10: offset "-1": negative`},
 		"a bad partition":      {lines(12, malformed("orders:x:5", 7)), `x:8:8: partition "x": not a partition`},

@@ -356,7 +356,7 @@ func TestTooLong(t *testing.T) {
 	}{
 		{"bare key that fits", "-", "a\n" + fits + "\r\nb\n", ""},
 		{"bare key", "-", "a\n" + fits + "x\nb\n", `standard input:2: "` + fits[:60] + `…": the line is longer than 16 MiB; check that the file is text with one record per line`},
-		{"bare key without end", "-", fits + fits + fits, `standard input:1: "` + fits[:60] + `…": the line is longer than 16 MiB; check that the file is text with one record per line`},
+		{"unterminated bare key", "-", fits + fits + fits, `standard input:1: "` + fits[:60] + `…": the line is longer than 16 MiB; check that the file is text with one record per line`},
 		{"row that fits", "x.csv", "a,1\n" + fits[2:] + ",2\r\nb,1\n", ""},
 		{"row", "x.csv", "a,1\n" + fits + ",2\nb,1\n", `x.csv:2: "` + fits[:60] + `…": the line is longer than 16 MiB; check that the file is text with one record per line`},
 		{"rows after one that fits", "x.csv", fits[2:] + ",2\n" + fits + ",2\nb,1\n", `x.csv:2: "` + fits[:60] + `…": the line is longer than 16 MiB; check that the file is text with one record per line`},
@@ -421,6 +421,6 @@ func TestSamplesErrors(t *testing.T) {
 	}
 	stop := errors.New("stop")
 	if _, err := Samples(strings.NewReader("a,1\n"), "-", Options{}, func(Sample) error { return stop }); !errors.Is(err, stop) {
-		t.Errorf("got error %v, want that of the caller", err)
+		t.Errorf("got error %v, want the callback's error", err)
 	}
 }

@@ -63,7 +63,7 @@ func writeParquet(tb testing.TB, path string, list []record) {
 	}
 }
 
-// rewrite has DuckDB write the rows of a CSV file as Parquet.
+// rewrite converts a CSV file to Parquet with DuckDB.
 func rewrite(tb testing.TB, db *database, from, to string) {
 	db.run(tb, fmt.Sprintf("COPY (SELECT * FROM read_csv(%s, header = true, columns = {'key': 'VARCHAR', 'count': 'BIGINT'})) TO %s (FORMAT parquet)", literal(from), literal(to)))
 }

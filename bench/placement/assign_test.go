@@ -73,7 +73,7 @@ func TestAssignBounds(t *testing.T) {
 				item := assign(t, []placement.GroupTopic{topic}, []assignor.Assignor{a}, n)[0]
 				best := float64(lightest(topic.Load, make([]int64, n))) * float64(n) / float64(total)
 				if *item.Floor > best+1e-9 || *item.Imbalance < best-1e-9 {
-					t.Fatalf("seed %d, %d members: floor %g, best %g, %s %g", seed, n, *item.Floor, best, a, *item.Imbalance)
+					t.Fatalf("seed %d, %d members: lower bound %g, optimum %g, %s %g", seed, n, *item.Floor, best, a, *item.Imbalance)
 				}
 				if best-*item.Floor < 1e-9 {
 					reached++
@@ -135,7 +135,7 @@ func TestAssignLimits(t *testing.T) {
 	huge := []placement.GroupTopic{{Topic: "a", Load: []int64{math.MaxInt64}}, {Topic: "b", Load: []int64{1}}}
 	if _, err := placement.Assign(context.Background(), huge, placement.Records, assignor.All(),
 		[]int{1}); err == nil || !strings.Contains(err.Error(), "exceeds") {
-		t.Errorf("more than an int64: %v", err)
+		t.Errorf("int64 overflow: %v", err)
 	}
 	stopped, stop := context.WithCancel(context.Background())
 	stop()

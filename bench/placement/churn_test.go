@@ -129,7 +129,7 @@ func TestCleanSplit(t *testing.T) {
 		}
 	}
 	if churner(t, keys, "java", 12, "java").Churn(18).CleanSplit {
-		t.Error("12 to 18 is called a clean split")
+		t.Error("12 to 18 is reported as a clean split")
 	}
 }
 
@@ -422,7 +422,7 @@ func TestChurnConservesTotals(t *testing.T) {
 		}
 		if sum.Keys != got.Keys || sum.Records != got.Records || moved.Keys != got.KeysMoved ||
 			moved.Records != got.RecordsMoved {
-			rt.Fatalf("flow has %+v, of it moved %+v; totals %+v", sum, moved, got)
+			rt.Fatalf("flow sums to %+v, moved %+v; totals %+v", sum, moved, got)
 		}
 		total, apart := int64(0), got.Records
 		for _, r := range records {
@@ -434,7 +434,7 @@ func TestChurnConservesTotals(t *testing.T) {
 			undecided += u.Keys
 		}
 		if apart != total || got.Keys+undecided != len(keys) {
-			rt.Fatalf("%d records and %d keys with the undecided, want %d and %d", apart, got.Keys+undecided, total, len(keys))
+			rt.Fatalf("%d records and %d keys including undecided ones, want %d and %d", apart, got.Keys+undecided, total, len(keys))
 		}
 		if undecided > 0 {
 			return // The flow matrix omits keys that only one side hashes.

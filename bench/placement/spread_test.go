@@ -252,7 +252,7 @@ func TestByBytes(t *testing.T) {
 					}
 					if diff := gocmp.Diff(got[i].Imbalance, unweighed[i].BytesImbalance); diff != "" ||
 						got[i].By != placement.Bytes || unweighed[i].By != placement.Records {
-						t.Fatalf("%s, %d keys at %d: the imbalance of bytes by bytes and by records:\n%s", name, keys, list[i], diff)
+						t.Fatalf("%s, %d keys at %d: byte imbalance depends on the weighting:\n%s", name, keys, list[i], diff)
 					}
 				}
 			}

@@ -145,7 +145,7 @@ func TestHotKey(t *testing.T) {
 		case p.Strategy == "salted" && p.Partitions == 4:
 			found["salted"] = true
 			if p.Label != "salted(top=1, salts=4)" || math.Abs(p.HottestRate-25e6) > 1 {
-				t.Errorf("%s with %g on the heaviest, want 4 salts with 25 MB/s", p.Label, p.HottestRate)
+				t.Errorf("got %s with %g on the busiest partition, want 4 salts and 25 MB/s", p.Label, p.HottestRate)
 			}
 		case p.Strategy == "isolated" && p.Feasible:
 			t.Error("isolation is feasible although the key exceeds one partition")
@@ -212,7 +212,7 @@ func TestTopicNeverShrinks(t *testing.T) {
 		}
 		want := 1 - float64(common)/float64(max(12, hashed))
 		if p.Partitions < 12 || p.KeysMovedShare == nil || math.Abs(*p.KeysMovedShare-want) > 0.03 {
-			t.Errorf("%s over %d partitions: %+v, want that %.2f of the keys move", p.Label, p.Partitions, p, want)
+			t.Errorf("%s on %d partitions: %+v, want a moved key share of %.2f", p.Label, p.Partitions, p, want)
 		}
 	}
 	if _, err := plan.Advise(t.Context(), plan.Source{Keys: keys, Client: java(t)},
@@ -325,7 +325,7 @@ func TestPlanIsDeployed(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := deploy.Load(bytes.NewReader(text)); err == nil || !strings.Contains(err.Error(), "feasible") {
-		t.Errorf("a file without a feasible plan loads with %v", err)
+		t.Errorf("loading a file without a feasible plan: %v", err)
 	}
 }
 

@@ -82,7 +82,7 @@ func TestExtraKeyNeverShrinksPlan(t *testing.T) {
 			return false
 		}
 		if !feasible(before) && feasible(after) {
-			t.Fatal("a hot key made it feasible")
+			t.Fatal("adding a hot key made the plan feasible")
 		}
 	})
 }

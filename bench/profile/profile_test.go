@@ -166,7 +166,7 @@ func counted(t testing.TB, key []byte, records, size int64) *partition.KeyTable 
 	return c.Table()
 }
 
-// drawRows draws records of few keys, with times and partitions.
+// drawRows generates records for a small set of keys, with times and partitions.
 func drawRows(t *rapid.T) []string {
 	return rapid.SliceOfN(rapid.Custom(func(t *rapid.T) string {
 		key := rapid.OneOf(rapid.StringMatching(`[a-f]{1,2}`), rapid.SampledFrom([]string{`""`, `\N`, `"a,""b"`, "\xff"})).Draw(t, "key")
@@ -442,7 +442,7 @@ func collision(t testing.TB) (string, string) {
 		}
 		seen[h] = i
 	}
-	t.Fatal("no two of a million texts have the same murmur2")
+	t.Fatal("no murmur2 collision among a million keys")
 	return "", ""
 }
 
@@ -600,25 +600,25 @@ func TestDamagedProfileDetection(t *testing.T) {
 		return string(b)
 	}
 	for what, row := range map[string]struct{ text, want string }{
-		"no schema":             {without(good, `"schema"`), "schema is missing in x; want keyspread/profile/v1: recreate the profile with keyspread merge or, for bare keys, use --input-format keys"},
-		"no schema, short":      {without(short, `"schema"`), "schema is missing"},
-		"schema 1":              {strings.Replace(good, `"keyspread/profile/v1"`, `1`, 1), "schema is a number, not a string"},
-		"schema 1, short":       {strings.Replace(short, `"keyspread/profile/v1"`, `1`, 1), "schema is a number, not a string"},
-		"schema alone":          {`{"schema": 1}`, "schema is a number, not a string"},
-		"another schema":        {`{"schema": "x", "a": 1}` + "\n", `schema "x" is not a keyspread schema`},
-		"the first line":        {cutLines(1), "a profile must start with {"},
-		"the first two":         {cutLines(2), "a profile must start with {"},
-		"the first nine":        {cutLines(9), "a profile must start with {"},
-		"cut off":               {good[:len(good)/2], "the JSON ends in the middle"},
-		"cut off, no schema":    {without(good, `"schema"`)[:1000], "the JSON ends in the middle"},
-		"a broken line":         {strings.Replace(good, `"basis":`, `"basis"`, 1), "not JSON"},
-		"an object":             {"{}\n", "schema is missing"},
-		"a list":                {"[]", "a profile must start with {"},
-		"null":                  {" null\r\n", "a profile must start with {"},
-		"UTF-16, little":        {"\xff\xfe" + wide(good, 0), "this is UTF-16 text"},
-		"UTF-16, big":           {"\xfe\xff" + wide(good, 1), "this is UTF-16 text"},
-		"UTF-16 without a mark": {wide("\n"+short, 0), "this is UTF-16 text"},
-		"big without a mark":    {wide(short, 1), "this is UTF-16 text"},
+		"no schema":              {without(good, `"schema"`), "schema is missing in x; want keyspread/profile/v1: recreate the profile with keyspread merge or, for bare keys, use --input-format keys"},
+		"no schema, short":       {without(short, `"schema"`), "schema is missing"},
+		"schema 1":               {strings.Replace(good, `"keyspread/profile/v1"`, `1`, 1), "schema is a number, not a string"},
+		"schema 1, short":        {strings.Replace(short, `"keyspread/profile/v1"`, `1`, 1), "schema is a number, not a string"},
+		"schema alone":           {`{"schema": 1}`, "schema is a number, not a string"},
+		"another schema":         {`{"schema": "x", "a": 1}` + "\n", `schema "x" is not a keyspread schema`},
+		"the first line":         {cutLines(1), "a profile must start with {"},
+		"the first two":          {cutLines(2), "a profile must start with {"},
+		"the first nine":         {cutLines(9), "a profile must start with {"},
+		"cut off":                {good[:len(good)/2], "the JSON ends in the middle"},
+		"truncated, no schema":   {without(good, `"schema"`)[:1000], "the JSON ends in the middle"},
+		"a broken line":          {strings.Replace(good, `"basis":`, `"basis"`, 1), "not JSON"},
+		"an object":              {"{}\n", "schema is missing"},
+		"a list":                 {"[]", "a profile must start with {"},
+		"null":                   {" null\r\n", "a profile must start with {"},
+		"UTF-16, little":         {"\xff\xfe" + wide(good, 0), "this is UTF-16 text"},
+		"UTF-16, big":            {"\xfe\xff" + wide(good, 1), "this is UTF-16 text"},
+		"UTF-16 without BOM":     {wide("\n"+short, 0), "this is UTF-16 text"},
+		"big-endian without BOM": {wide(short, 1), "this is UTF-16 text"},
 	} {
 		_, sum, err := ingest.Read(strings.NewReader(row.text), "x", ingest.Options{})
 		if err == nil || !strings.Contains(err.Error(), row.want) {
@@ -681,7 +681,7 @@ func TestHostileBlocks(t *testing.T) {
 		want    string
 	}{
 		"good":            {append(numbers(1, 0, 2), 'a', 5), 1, 5, ""},
-		"a key twice":     {append(numbers(2, 0, 2, 2), 'a', 'a', 5, 6), 2, 11, "key 2 of the block is a duplicate"},
+		"duplicate key":   {append(numbers(2, 0, 2, 2), 'a', 'a', 5, 6), 2, 11, "key 2 of the block is a duplicate"},
 		"null twice":      {numbers(2, 0, 0, 0, 5, 6), 2, 11, "key 2 of the block is a duplicate"},
 		"no keys":         {numbers(0, 0), 1, 5, "a page has no keys"},
 		"many keys":       {numbers(1<<16+1, 0), 1, 5, "key count is 65537"},

@@ -76,7 +76,7 @@ func TestTimeline(t *testing.T) {
 			return into
 		}
 		for name, got := range map[string]*Timeline{
-			"(a b) c": merge(a, b, c), "a (b c)": merge(a, merge(b, c)), "c (b a)": merge(c, merge(b, a)), "all into none": merge(&Timeline{}, c, a, b),
+			"(a b) c": merge(a, b, c), "a (b c)": merge(a, merge(b, c)), "c (b a)": merge(c, merge(b, a)), "merged into an empty timeline": merge(&Timeline{}, c, a, b),
 		} {
 			if diff := cmp.Diff(want, got); diff != "" {
 				t.Fatalf("merged as %s (-want +got):\n%s", name, diff)

@@ -103,7 +103,7 @@ func TestPoisson(t *testing.T) {
 		times[i] = (times[i-1] + times[i+1]) / 2
 	}
 	if p := dispersionP(countIn(times, run, 200_000)); fits(p) {
-		t.Errorf("a process that is too regular has dispersion p = %g", p)
+		t.Errorf("test is too weak to reject a regular process: dispersion p = %g", p)
 	}
 }
 
@@ -185,7 +185,7 @@ func TestBursts(t *testing.T) {
 			phases := make([]int64, 50)
 			for _, at := range times {
 				if at%period >= on {
-					t.Fatalf("%v: a record at %d, in a pause", b, at)
+					t.Fatalf("%v: record at %d is between bursts", b, at)
 				}
 				phases[at%period*50/on]++
 			}
@@ -246,7 +246,7 @@ func TestBurstsExponential(t *testing.T) {
 		onTime += x.to - x.from
 		for ; i < len(times) && times[i] < x.to; i++ {
 			if times[i] < x.from {
-				t.Fatalf("a record at %d, before the burst from %d on", times[i], x.from)
+				t.Fatalf("record at %d precedes the burst that starts at %d", times[i], x.from)
 			}
 		}
 	}

@@ -109,10 +109,10 @@ func TestValidate(t *testing.T) {
 			t.Errorf("%v: no error", d)
 		}
 		if _, err := d.Weights(); err == nil {
-			t.Errorf("%v: weights without error", d)
+			t.Errorf("%v: Weights succeeded, want an error", d)
 		}
 		if _, err := d.Keys(1); err == nil {
-			t.Errorf("%v: keys without error", d)
+			t.Errorf("%v: Keys succeeded, want an error", d)
 		}
 	}
 }

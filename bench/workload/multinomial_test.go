@@ -120,10 +120,10 @@ func TestMultinomialDeterministic(t *testing.T) {
 		}
 	}
 	if slices.Equal(drawMultinomial(t, weights, 1e9, 6), want) {
-		t.Error("another seed draws the same counts")
+		t.Error("different seeds gave the same counts")
 	}
 	if other, err := multinomial(weights, 1e9, 5, 1); err != nil || slices.Equal(other, want) {
-		t.Errorf("another stream draws the same counts, %v", err)
+		t.Errorf("different streams gave the same counts, %v", err)
 	}
 }
 

@@ -41,7 +41,7 @@ func TestAliasFitsZipf(t *testing.T) {
 				off = 1.02 // Mild skew is less sensitive to the exponent.
 			}
 			if n > 50 {
-				draws = 400_000 // enough for ranks that are off by one
+				draws = 400_000 // enough samples to detect an off-by-one rank
 			}
 			weights := zipfWeights(t, s, n)
 			alias, err := NewAlias(weights)
@@ -131,7 +131,7 @@ func TestStreams(t *testing.T) {
 			for index := range uint64(30) {
 				word := newPCG(seed, number, index).Uint64()
 				if seen[word] {
-					t.Fatalf("stream (%d, %d, %d) begins like another", seed, number, index)
+					t.Fatalf("stream (%d, %d, %d) starts with the same value as another stream", seed, number, index)
 				}
 				seen[word] = true
 				if index > 0 {

@@ -314,7 +314,7 @@ func (c *counts) records(from, to uint32) float64 {
 	return before(to) - before(from)
 }
 
-// A segment is a time with a constant rate. It starts where the previous one ends.
+// A segment is an interval with a constant rate. It starts where the previous one ends.
 type segment struct {
 	end               uint32 // second
 	records, exposure float64
@@ -333,7 +333,8 @@ func (s segment) logLikelihood() float64 {
 const (
 	// significant is the log-likelihood ratio at which two rates differ by six standard deviations.
 	significant = 18
-	// minBurst is the least number of records in a burst. Ordinary users send a few at once.
+	// minBurst is the minimum number of records in a burst. Ordinary users also send a few records
+	// at once.
 	minBurst = 10
 )
 

@@ -200,7 +200,7 @@ func TestReplayFlights(t *testing.T) {
 		}
 		at, _ := slices.BinarySearch(f.SliceNumbers(), middle)
 		if got := workload.Drain(t, later); !slices.Equal(got.Time, f.Time[at:]) || !slices.Equal(got.Key, f.Key[at:]) || !slices.Equal(got.Bytes, f.Bytes[at:]) {
-			t.Errorf("from slice %d on records differ", middle)
+			t.Errorf("records differ when starting at slice %d", middle)
 		}
 	}
 }

@@ -56,7 +56,7 @@ func drain(t testing.TB, s *Stream) *recording {
 			some []int32
 		}{{&f.Key, b.Key}, {&f.Entity, b.Entity}, {&f.Tenant, b.Tenant}, {&f.Bytes, b.Bytes}, {&f.Source, b.Source}} {
 			if c.some != nil && len(c.some) != b.Len() {
-				t.Fatalf("a column of %d in a batch of %d", len(c.some), b.Len())
+				t.Fatalf("column length %d, batch length %d", len(c.some), b.Len())
 			}
 			*c.all = append(*c.all, c.some...)
 		}
@@ -187,7 +187,7 @@ func TestBatchSize(t *testing.T) {
 		want.check(t)
 		traffic.BatchSize = rapid.SampledFrom([]int{1, 2, 7, 100, 511, 513, 1 << 16}).Draw(r, "batchSize")
 		if diff := cmp.Diff(want.columns(), recordTraffic(t, traffic, seed).columns()); diff != "" {
-			r.Fatalf("batches of %d differ (-4096 +it):\n%s", traffic.BatchSize, diff)
+			r.Fatalf("batch size %d changes the records (-want +got):\n%s", traffic.BatchSize, diff)
 		}
 	})
 }
@@ -214,7 +214,7 @@ func TestFrom(t *testing.T) {
 			at, _ := slices.BinarySearch(all.slice, slice)
 			want := &recording{Batch: partition.Batch{Time: all.Time[at:], Key: all.Key[at:], Source: all.Source[at:]}, slice: all.slice[at:], index: all.index[at:]}
 			if len(got.Time) != len(want.Time) || len(got.Time) > 0 && got.sum() != want.sum() {
-				t.Errorf("%v: from slice %d on records differ", a, slice)
+				t.Errorf("%v: records differ when starting at slice %d", a, slice)
 			}
 		}
 	}
@@ -478,7 +478,7 @@ func TestColumnsFit(t *testing.T) {
 	wantFit(t, "keys", countBy(known, 10), zipfWeights(t, 1.05, 10), zipfWeights(t, 1.07, 10))
 	traffic.NullShare = 1
 	if f := recordTraffic(t, traffic, 10); slices.Max(f.Key) != -1 {
-		t.Error("a record with a key at a null share of 1")
+		t.Error("got a keyed record although the null share is 1")
 	}
 }
 

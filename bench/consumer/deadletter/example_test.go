@@ -33,7 +33,8 @@ type payments struct {
 	provider func(amount string) error
 }
 
-// errDown means that nothing was charged. An error that leaves this open must wrap dedup.ErrMaybeApplied.
+// errDown means that nothing was charged. If a charge may have happened, the error must wrap
+// dedup.ErrMaybeApplied.
 var errDown = errors.New("the payment provider refuses connections")
 
 var classes = deadletter.Classifier{

@@ -143,14 +143,14 @@ func TestSecondWriter(t *testing.T) {
 	}
 	defer queue.Close()
 	if _, err := deadletter.Open(path, deadletter.SchemaFirst); err == nil {
-		t.Error("a journal was opened twice")
+		t.Error("second Open succeeded, want a lock error")
 	}
 	if err := os.WriteFile(path, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	for range 2 {
 		if err := queue.Move(step("a", deadletter.Start, deadletter.Quarantined, deadletter.SchemaFirst)); err == nil {
-			t.Error("a step was written to a changed file")
+			t.Error("write to a modified journal succeeded, want an error")
 		}
 	}
 	if len(slices.Collect(queue.All())) != 0 {
@@ -161,7 +161,7 @@ func TestSecondWriter(t *testing.T) {
 	}
 	if err := queue.Move(step("a", deadletter.Start, deadletter.Quarantined, deadletter.SchemaFirst)); !errors.Is(err,
 		os.ErrClosed) {
-		t.Errorf("a step on a closed queue: %v", err)
+		t.Errorf("transition on a closed queue: %v", err)
 	}
 }
 

@@ -99,7 +99,7 @@ func TestSelection(t *testing.T) {
 	arrive("third", 70, "payments", deadletter.DependencyDown)
 	arrive("fourth", 70, "payments", deadletter.DependencyDown)
 	if got, err := queue.ApproveBy(&policy, 200); !errors.Is(err, deadletter.ErrBroad) || len(got) != 0 {
-		t.Errorf("beyond its maximum: %v, %v", got, err)
+		t.Errorf("policy limit exceeded: %v, %v", got, err)
 	}
 	broad := deadletter.Policy{Name: "old", ApprovedBy: "on-call", OlderThan: 100, Unsafe: true}
 	if got, err := queue.Select(&broad, 161); err != nil ||
@@ -109,7 +109,7 @@ func TestSelection(t *testing.T) {
 
 	// Approved records must leave the index that policies scan.
 	if got := queue.Undecided(); got != 6 {
-		t.Errorf("policies look at %d records, want 6 of 8", got)
+		t.Errorf("policies consider %d records, want 6 of 8", got)
 	}
 }
 

@@ -76,10 +76,10 @@ func TestTransitions(t *testing.T) {
 				}
 				var refused *deadletter.TransitionError
 				if err != nil && (!errors.As(err, &refused) || refused.ID != "a" || refused.From != from || refused.To != to) {
-					t.Errorf("%v does not name its step", err)
+					t.Errorf("error %v does not name the transition", err)
 				}
 				if r, _ := queue.Get("a"); err != nil && r.State != from {
-					t.Errorf("%s to %s was refused, and the record is %s", from, to, r.State)
+					t.Errorf("rejected transition from %s to %s left the record in state %s", from, to, r.State)
 				}
 				if err == nil {
 					allowed++
@@ -143,7 +143,7 @@ func TestEvidence(t *testing.T) {
 			t.Errorf("%s: the record changed", row.name)
 		}
 		if err := queue.Move(step("a", row.from, row.to, deadletter.SchemaFirst)); err != nil {
-			t.Errorf("%s: with all its evidence: %v", row.name, err)
+			t.Errorf("%s: with complete evidence: %v", row.name, err)
 		}
 	}
 }
@@ -220,7 +220,7 @@ func TestRandomHistories(t *testing.T) {
 			before := slices.Collect(queue.All())
 			if err := queue.Move(entries...); err != nil {
 				if !slices.Equal(before, slices.Collect(queue.All())) {
-					t.Fatalf("%v, and the queue changed", err)
+					t.Fatalf("queue changed despite error %v", err)
 				}
 				continue
 			}
@@ -256,6 +256,6 @@ func TestRandomHistories(t *testing.T) {
 	})
 	t.Logf("%d replays", replayed)
 	if replayed == 0 {
-		t.Error("no history got as far as a replay")
+		t.Error("no generated history includes a replay")
 	}
 }

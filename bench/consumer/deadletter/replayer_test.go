@@ -95,7 +95,7 @@ func TestSameStore(t *testing.T) {
 		}
 		if got, err := d.replayer.Replay(t.Context(), "a", m, count(&calls, nil)); got != deadletter.AlreadyDone ||
 			err != nil || calls != 0 {
-			t.Errorf("%s: after the consumer did it: %s, %v, %d calls", order, got, err, calls)
+			t.Errorf("%s: already applied by the consumer: %s, %v, %d calls", order, got, err, calls)
 		}
 
 		m = d.arrive(t, "b")
@@ -241,7 +241,7 @@ func TestResend(t *testing.T) {
 	}
 }
 
-// TestResume begins a replay in each state that a crash can leave.
+// TestResume resumes a replay from every state that a crash can leave.
 func TestResume(t *testing.T) {
 	two := &deadletter.Schemas{Versions: make([]deadletter.Version, 2)}
 	for _, order := range deadletter.Orders() {
@@ -372,7 +372,7 @@ func TestLaterStep(t *testing.T) {
 			want = 1
 		}
 		if charges != want || mails != 1 {
-			t.Errorf("key for each step %v: %d charges and %d e-mails, want %d and 1", keyForEach, charges, mails, want)
+			t.Errorf("per-step keys = %v: %d charges and %d emails, want %d and 1", keyForEach, charges, mails, want)
 		}
 	}
 }

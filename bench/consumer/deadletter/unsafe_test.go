@@ -19,7 +19,7 @@ import (
 
 const day = 24 * time.Hour
 
-// A fault is how a call to the payment provider ends.
+// A fault is the injected outcome of a call to the payment provider.
 type fault int
 
 const (

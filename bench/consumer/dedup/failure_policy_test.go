@@ -82,15 +82,15 @@ func TestFailurePolicyIsRequired(t *testing.T) {
 	store := newReference(t, dedup.Lifetimes{Lease: 5, TTL: 5})
 	var unset dedup.FailurePolicy
 	if err := unset.Validate(); err == nil {
-		t.Error("the zero value is valid")
+		t.Error("the zero policy passed validation")
 	}
 	if _, err := dedup.NewGuard(store, unset, dedup.Now); err == nil {
-		t.Error("a guard has a default")
+		t.Error("NewGuard accepted a missing failure policy")
 	}
 	if _, err := dedup.NewTwoTier(newReference(t, dedup.Lifetimes{Lease: 5, TTL: 5}), store, dedup.TwoTierOptions{
 		Claims: dedup.ClaimsDurable, Promotion: dedup.PromotionRefreshes, HotTTL: 5,
 	}); err == nil {
-		t.Error("two tiers have a default")
+		t.Error("NewTwoTier accepted a missing failure policy")
 	}
 	for _, text := range []string{"", "Fail-Open", "open", "fail-open "} {
 		if policy, err := dedup.ParseFailurePolicy(text); err == nil {
@@ -108,16 +108,16 @@ func TestFailurePolicyIsRequired(t *testing.T) {
 		}
 	}
 	if _, err := unset.MarshalText(); err == nil {
-		t.Error("the zero value can be written")
+		t.Error("marshalling the zero policy succeeded, want an error")
 	}
 	if _, err := dedup.NewGuard(store, 9, dedup.Now); err == nil {
 		t.Error("policy 9 is accepted")
 	}
 	if _, err := dedup.NewGuard(nil, dedup.FailOpen, dedup.Now); err == nil {
-		t.Error("no store is accepted")
+		t.Error("a nil store was accepted")
 	}
 	if _, err := dedup.NewGuard(store, dedup.FailOpen, nil); err == nil {
-		t.Error("no clock is accepted")
+		t.Error("a nil clock was accepted")
 	}
 }
 
@@ -277,7 +277,7 @@ func TestTwoTierDown(t *testing.T) {
 			durable.down.Store(false)
 			if claim, err := store.Claim(t.Context(), dedup.Key("fresh"), 3); row.want.fresh == refused &&
 				(err != nil || claim.Outcome != dedup.Claimed) {
-				t.Errorf("a claim that failed in the outage holds the key after it: %+v, %v", claim, err)
+				t.Errorf("key is still claimed after a claim failed during the outage: %+v, %v", claim, err)
 			}
 			_, inDurable, _ := durable.Peek(t.Context(), dedup.Key("held"), 3)
 			record, ok, err := store.Peek(t.Context(), dedup.Key("held"), 3)
@@ -297,7 +297,7 @@ func TestTwoTierDown(t *testing.T) {
 				}
 			case refused:
 				if isDone {
-					t.Errorf("done, although completing failed: %+v", record)
+					t.Errorf("key is done although Complete failed: %+v", record)
 				}
 			}
 			// Repeating the completion records it.

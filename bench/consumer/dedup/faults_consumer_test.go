@@ -31,13 +31,13 @@ type consumerConfig struct {
 	Open    []string // delivered, not acknowledged
 	Acked   []string // occasionally redelivered
 	Next    int      // number of the first new key
-	Drain   bool     // end when all of Open is acknowledged
+	Drain   bool     // exit once every key in Open is acknowledged
 }
 
 // A consumer processes messages and reports each step as an event.
 type consumer struct {
 	store         dedup.Store
-	pool          *pgxpool.Pool // set where effects are rows that commit with the claim
+	pool          *pgxpool.Pool // set if effects are rows that commit with the claim
 	now           func() dedup.Time
 	report        func(event)
 	retryComplete bool // retry Complete until it succeeds
@@ -149,7 +149,7 @@ type queue struct {
 	open  []string
 	acked []string
 	next  int
-	limit int // no new keys from this number on
+	limit int // exclusive upper bound of new key numbers
 	busy  int
 
 	report func(event)
@@ -192,7 +192,7 @@ func (q *queue) put(key string, ack bool) {
 // workers is how many messages a consumer handles at a time.
 const workers = 4
 
-// work lets goroutines handle the queue until it is empty or the context ends.
+// work processes the queue concurrently until it is empty or the context is done.
 func (c *consumer) work(ctx context.Context, q *queue, seed uint64) {
 	var wg sync.WaitGroup
 	for w := range workers {
@@ -219,7 +219,7 @@ func (c *consumer) work(ctx context.Context, q *queue, seed uint64) {
 	wg.Wait()
 }
 
-// openConsumer opens the store of an assignment.
+// openConsumer opens the configured store and returns a consumer for it.
 func openConsumer(ctx context.Context, a consumerConfig) (*consumer, error) {
 	c := &consumer{now: wallClock}
 	var err error
@@ -253,9 +253,8 @@ func openConsumer(ctx context.Context, a consumerConfig) (*consumer, error) {
 // consumerProcess is the environment variable that marks a child process.
 const consumerProcess = "KEYSPREAD_DEDUP_CONSUMER"
 
-// TestConsumerProcess is the main function of consumer processes: it reads its
-// assignment from standard input, reports to standard output, and works until it is
-// killed.
+// TestConsumerProcess is the main function of the consumer subprocess. It reads a consumerConfig
+// from standard input, writes events to standard output, and runs until killed.
 func TestConsumerProcess(t *testing.T) {
 	if os.Getenv(consumerProcess) == "" {
 		return

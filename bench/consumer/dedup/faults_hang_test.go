@@ -107,7 +107,7 @@ func TestHang(t *testing.T) {
 			server.Resume()
 			t.Logf("messages took %s", took)
 			if longest := slices.Max(took); longest > row.limit {
-				t.Errorf("a message took %s, at most %s", longest, row.limit)
+				t.Errorf("a message took %s, want at most %s", longest, row.limit)
 			}
 			for deadline := time.Now().Add(20 * time.Second); ; time.Sleep(20 * time.Millisecond) {
 				verdict, err := do("after")

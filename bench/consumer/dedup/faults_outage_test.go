@@ -35,7 +35,7 @@ func during(t *testing.T, c *consumer, r *record, seed uint64, fault func(rng *r
 	select {
 	case <-ended: // the queue is empty
 	case <-time.After(time.Minute):
-		t.Error("a minute after the fault messages are still not acknowledged")
+		t.Error("messages are still unacknowledged one minute after the fault")
 	}
 	stop()
 	<-ended
@@ -167,7 +167,7 @@ func TestHotOwnerRestart(t *testing.T) {
 		_, acked := r.split()
 		q := &queue{rng: rand.New(rand.NewPCG(seed, uint64(restart))), acked: acked, next: next, limit: next + 200,
 			report: r.add}
-		// New keys, and all of the old ones once more.
+		// Deliver new keys and redeliver all earlier ones.
 		q.open = append(q.open, acked...)
 		c.work(t.Context(), q, seed)
 		next += 200

@@ -17,7 +17,7 @@ type event struct {
 	token  uint64
 	start  int64 // start of the call, in Unix nanoseconds
 	at     int64 // end of the call
-	holder int   // which consumer process, from 0
+	holder int   // index of the consumer process
 }
 
 type eventKind byte
@@ -27,7 +27,7 @@ const (
 	delivered eventKind = 'N' // a message was taken from the queue for the first time
 	claimed   eventKind = 'C'
 	applied   eventKind = 'E'
-	completed eventKind = 'D' // Complete returned: this must never be forgotten
+	completed eventKind = 'D' // Complete returned, so the completion must be durable
 	skipped   eventKind = 'S' // the key was done, so the message was acknowledged
 	lost      eventKind = 'L' // Complete returned ErrLost
 	corrupt   eventKind = 'W' // a completion had the wrong result
@@ -57,7 +57,7 @@ type record struct {
 	keys       map[string]*keyRecord
 	violations []string
 	counts     map[eventKind]int
-	repeats    int // effects applied again after a lease
+	repeats    int // effects repeated after a lease expired
 }
 
 type keyRecord struct {
@@ -97,7 +97,7 @@ func (r *record) add(e event) {
 			violate("claimed %s after it was completed", time.Duration(e.start-k.completedAt))
 		}
 		if _, twice := k.claims[e.token]; twice {
-			violate("the token was given twice")
+			violate("the token was issued twice")
 		}
 		k.claims[e.token] = e
 	case applied:
@@ -214,7 +214,7 @@ func TestHistoryChecker(t *testing.T) {
 	}{
 		{"once", "C k 1 0 1, E k 1 0 2, D k 1 3 4, S k 1 5 6", "", 0},
 		{"forgotten", "C k 1 0 1, E k 1 0 2, D k 1 3 4, C k 2 200 201", "after it was completed", 0},
-		{"taken over, the loser late", "C k 1 0 1, E k 1 0 2, C k 2 101 102, E k 2 101 103, L k 1 104 105, D k 2 106 107", "",
+		{"late completion after a takeover", "C k 1 0 1, E k 1 0 2, C k 2 101 102, E k 2 101 103, L k 1 104 105, D k 2 106 107", "",
 			1},
 		{"two holders", "C k 1 0 1, E k 1 0 2, C k 2 50 51, E k 2 50 52", "within its lease", 1},
 		{"dropped", "C k 1 0 1, S k 1 2 3", "never applied", 0},

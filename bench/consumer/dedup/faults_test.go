@@ -87,7 +87,7 @@ func runWithKills(t *testing.T, a consumerConfig, kills int, seed uint64) {
 		t.Error("the run had no completions or no duplicates")
 	}
 	if kills > 50 && !r.inTx && (notApplied == 0 || notCompleted == 0) {
-		t.Error("no kill came between claim and effect, or none between effect and completion")
+		t.Error("want at least one kill between claim and effect, and one between effect and completion")
 	}
 }
 
@@ -106,7 +106,7 @@ func TestKillsDetectVolatileStore(t *testing.T) {
 			return
 		}
 	}
-	t.Error("20 kills did not show that the store forgets")
+	t.Error("no data loss detected after 20 kills")
 }
 
 // run starts a consumer process, calls during once it is ready and waits for it to exit.
@@ -142,7 +142,7 @@ func run(t *testing.T, a consumerConfig, r *record, holder int, during func(*os.
 		during(child.Process)
 		<-ended
 	case <-ended:
-		t.Fatalf("consumer ended at once: %v, %v\n%s%s", child.Wait(), readErr, other, stderr.String())
+		t.Fatalf("consumer exited early: %v, %v\n%s%s", child.Wait(), readErr, other, stderr.String())
 	}
 	if err := child.Wait(); err != nil && a.Drain {
 		t.Fatalf("consumer: %v\n%s%s", err, other, stderr.String())
@@ -189,7 +189,7 @@ func verify(t *testing.T, a consumerConfig, r *record) (rows int) {
 		t.Fatal(err)
 	}
 	if rows != keys || keys != len(r.keys) {
-		t.Errorf("the ledger has %d rows of %d keys, want one of each of %d", rows, keys, len(r.keys))
+		t.Errorf("ledger has %d rows for %d keys, want one row for each of %d keys", rows, keys, len(r.keys))
 	}
 	c.pool.Close()
 	return rows

@@ -150,8 +150,8 @@ func NewGuard(store Store, policy FailurePolicy, clock func() Time) (*Guard, err
 	return &Guard{store: store, policy: policy, clock: clock, inTx: inTx}, nil
 }
 
-// Transactional reports whether the store works in the caller's transaction. A verdict then holds only
-// after the commit.
+// Transactional reports whether the store uses the caller's transaction. If so, a verdict is valid
+// only after the commit.
 func (g *Guard) Transactional() bool { return g.inTx }
 
 // Now returns the wall-clock time.
@@ -306,7 +306,7 @@ func (g *Guard) release(ctx context.Context, key Key, claim Claim) error {
 	return nil
 }
 
-// shortKey keeps long keys out of errors.
+// shortKey truncates a key for error messages.
 func shortKey(key Key) Key { return key[:min(len(key), 24)] }
 
 // ErrMismatch means that a completed key was reused with different parameters.

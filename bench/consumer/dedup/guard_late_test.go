@@ -38,14 +38,14 @@ func TestGuardLate(t *testing.T) {
 		applied bool
 	}{
 		{"at once", 0, 0, true},
-		{"half of the lease", 5, 0, true},
-		{"more than half", 6, 0, false},
-		{"all of it", 10, 0, false},
-		{"more than it", 11, 0, false},
-		{"half, by a clock that is ahead", 5, 1000, true},
-		{"more than half, by a clock that is ahead", 6, 1000, false},
-		{"half, by a clock that is behind", 5, -90, true},
-		{"more than it, by a clock that is behind", 11, -90, false},
+		{"half the lease", 5, 0, true},
+		{"over half the lease", 6, 0, false},
+		{"the whole lease", 10, 0, false},
+		{"longer than the lease", 11, 0, false},
+		{"half the lease, clock ahead", 5, 1000, true},
+		{"over half the lease, clock ahead", 6, 1000, false},
+		{"half the lease, clock behind", 5, -90, true},
+		{"longer than the lease, clock behind", 11, -90, false},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			store := &slow{Store: newReference(t, dedup.Lifetimes{Lease: lease, TTL: 100}), ownTime: row.ownTime}
@@ -106,7 +106,7 @@ func TestGuardCancelledDuringClaim(t *testing.T) {
 	guard := newGuard(t, store, dedup.FailOpen)
 	if verdict, _, err := guard.Do(ctx, dedup.Key("p1"), forbiddenEffect(t)); verdict != dedup.Wait ||
 		!errors.Is(err, context.Canceled) {
-		t.Errorf("%s, %v, want wait and the context's end", verdict, err)
+		t.Errorf("got %s, %v; want Wait and the context error", verdict, err)
 	}
 	guard.want("p1", dedup.Applied, successfulEffect(func() {}))
 }

@@ -337,7 +337,7 @@ func TestGuardFailedEffect(t *testing.T) {
 
 	verdict, _, err = guard.Do(ctx, dedup.Key("p4"), forbiddenEffect(t))
 	if verdict != dedup.Wait || !errors.Is(err, context.Canceled) {
-		t.Errorf("%s, %v, want wait: the caller is gone", verdict, err)
+		t.Errorf("got %s, %v; want Wait after cancellation", verdict, err)
 	}
 	for _, key := range []string{"", strings.Repeat("k", dedup.MaxKeyBytes+1)} {
 		if verdict, _, err := guard.Do(t.Context(), dedup.Key(key), forbiddenEffect(t)); verdict != dedup.Wait || err == nil {
@@ -472,7 +472,7 @@ func TestDoAtMostOnce(t *testing.T) {
 			check(err)
 			calls := 0
 			effect := func(context.Context, dedup.Token) ([]byte, error) { calls++; return nil, nil }
-			for range 2 { // A refusal must not delete the evidence for the next one.
+			for range 2 { // A rejected delivery must keep the expired claim, so that the next one is also rejected.
 				verdict, _, err := guard.DoAtMostOnce(t.Context(), key, row.origin, effect)
 				if ok := row.want == nil; !errors.Is(err, row.want) || verdict.Acknowledge() != ok || (calls > 0) != ok {
 					t.Fatalf("got %s, %d calls, error %v; want error %v", verdict, calls, err, row.want)

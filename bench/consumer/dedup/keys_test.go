@@ -110,7 +110,7 @@ func TestNaturalKey(t *testing.T) {
 		t.Errorf("keys %q and %q", one, both)
 	}
 	if swapped := keyOf(t, fields(t, "recipient+email_id"), message); string(swapped) != string(both) {
-		t.Errorf("the order of fields makes another key: %q", swapped)
+		t.Errorf("key depends on field order: %q", swapped)
 	}
 	for _, row := range []struct {
 		change   func(map[string]string)
@@ -135,7 +135,7 @@ func TestNaturalKey(t *testing.T) {
 		}
 	}
 	if _, err := (dedup.Fields{}).Key(values(message)); err == nil {
-		t.Error("no fields make a key")
+		t.Error("an empty field list produced a key")
 	}
 }
 
@@ -186,7 +186,7 @@ func FuzzFieldsKey(f *testing.F) {
 			t.Fatalf("%q has key %q", message, key)
 		}
 		if got := decode(t, key); !slices.Equal(got, []string{a, b, c}) {
-			t.Fatalf("key of %q, %q, %q gives back %q", a, b, c, got)
+			t.Fatalf("key of %q, %q, %q decodes to %q", a, b, c, got)
 		}
 		// Splitting the same bytes differently must give a different key.
 		all := a + b + c
@@ -203,7 +203,7 @@ func FuzzFieldsKey(f *testing.F) {
 		}
 		if two, err := fields(t, "a+b").Key(values(map[string]string{"a": a + b, "b": c})); err == nil &&
 			string(two) == string(key) {
-			t.Fatalf("two fields and three share key %q", key)
+			t.Fatalf("two-field and three-field keys collide: %q", key)
 		}
 	})
 }
@@ -305,7 +305,7 @@ func TestPaymentID(t *testing.T) {
 	}
 	for _, brokers := range []string{"message_id", "topic+partition+offset", "receipt_handle"} {
 		if _, err := dedup.ParseFields(brokers); err == nil {
-			t.Errorf("%s, which a broker gives, is accepted", brokers)
+			t.Errorf("broker-assigned field %s was accepted", brokers)
 		}
 	}
 }

@@ -59,10 +59,10 @@ func TestRatioGate(t *testing.T) {
 		}
 		ratio := cost[0] / cost[1]
 		const messages = gateRounds * gateTurn
-		t.Logf("%s: hot takes %.2f of otter's processor time, %.0f ns of %.0f; %.2f to %.2f in single turns",
+		t.Logf("%s: CPU time hot/otter = %.2f (%.0f ns / %.0f ns), range %.2f to %.2f",
 			c.name, ratio, cost[0]/messages, cost[1]/messages, slices.Min(ratios), slices.Max(ratios))
 		if ratio > *gateFlag {
-			t.Errorf("%s: hot takes %.2f of otter's processor time, at most %.2f", c.name, ratio, *gateFlag)
+			t.Errorf("%s: CPU time hot/otter = %.2f, want at most %.2f", c.name, ratio, *gateFlag)
 		}
 	}
 }

@@ -33,7 +33,7 @@ func TestReferenceBatchErrors(t *testing.T) {
 		}
 		for i, claim := range claims {
 			if claim.Outcome != 0 || claim.Token != 0 {
-				t.Errorf("%s: claim %d is %+v, of the batch before", name, i, claim)
+				t.Errorf("%s: claim %d = %+v, left over from the previous batch", name, i, claim)
 			}
 		}
 	}
@@ -54,7 +54,7 @@ func TestReferenceTokenExhaustion(t *testing.T) {
 		t.Errorf("%+v, want an error", claim)
 	}
 	if claim, err := store.Claim(t.Context(), dedup.Key("b"), 1); err != nil || claim.Outcome != dedup.InProgress {
-		t.Errorf("a key that is held: %+v, %v", claim, err)
+		t.Errorf("already claimed key: %+v, %v", claim, err)
 	}
 }
 

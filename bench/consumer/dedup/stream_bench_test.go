@@ -109,13 +109,13 @@ func (s *stream) blocks(messages int) []block {
 	return blocks
 }
 
-// A claimer is a store under the benchmark.
+// A claimer adapts a store for the benchmark.
 type claimer interface {
 	// claim reports whether the claim succeeded. key and id hold the same bytes.
 	claim(key dedup.Key, id string, now dedup.Time) (bool, error)
 }
 
-// A batchClaimer claims many at once.
+// A batchClaimer claims several keys in one call.
 type batchClaimer interface {
 	claimBatch(keys []dedup.Key, now dedup.Time, won []bool) error
 }

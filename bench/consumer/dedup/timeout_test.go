@@ -94,7 +94,7 @@ func TestWithTimeout(t *testing.T) {
 	}
 	for _, name := range []string{"claim", "peek", "complete"} {
 		if err := calls[name](longCtx); err != nil {
-			t.Errorf("%s of a store that answers: %v", name, err)
+			t.Errorf("%s on a responsive store: %v", name, err)
 		}
 	}
 	if err := calls["release"](longCtx); !errors.Is(err, dedup.ErrLost) {
@@ -141,7 +141,7 @@ func TestWithTimeout(t *testing.T) {
 		}
 	}
 	if _, err := dedup.WithTimeout(nil, soon); err == nil {
-		t.Error("no store is accepted")
+		t.Error("a nil store was accepted")
 	}
 }
 
@@ -160,21 +160,21 @@ func TestWithTimeoutKeepsCapabilities(t *testing.T) {
 	if _, err := dedup.NewTwoTier(newReference(t, dedup.Lifetimes{Lease: 5, TTL: 6}), store, dedup.TwoTierOptions{
 		Claims: dedup.ClaimsDurable, HotTTL: 6, Promotion: dedup.PromotionRefreshes, FailurePolicy: dedup.FailClosed,
 	}); err == nil {
-		t.Error("a hot tier that outlives the durable one behind a timeout is accepted")
+		t.Error("a hot TTL above the durable TTL was accepted through WithTimeout")
 	}
 	plain, err := dedup.WithTimeout(&hangingStore{Cache: reference}, time.Minute)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if _, ok := plain.(dedup.BatchStore); ok {
-		t.Error("a store without batches has them behind a timeout")
+		t.Error("WithTimeout added batch support to a store without it")
 	}
 	within, err := dedup.WithTimeout(inTransaction{reference}, time.Minute)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if _, err := dedup.NewGuard(within, dedup.FailOpen, dedup.Now); err == nil {
-		t.Error("a store in a transaction is not known as one behind a timeout")
+		t.Error("WithTimeout hides that the store is transactional")
 	}
 }
 
@@ -235,7 +235,7 @@ func TestTwoTierHangs(t *testing.T) {
 				t.Errorf("complete again: %v", err)
 			}
 			if claim, err := store.Claim(t.Context(), dedup.Key("held"), 51); err != nil || claim.Outcome != dedup.Done {
-				t.Errorf("in the end: %s, %v", claim.Outcome, err)
+				t.Errorf("final delivery: %s, %v", claim.Outcome, err)
 			}
 		})
 	}

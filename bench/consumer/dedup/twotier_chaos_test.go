@@ -86,7 +86,7 @@ type turn struct {
 	over   bool
 }
 
-// A chaos is one run.
+// A chaos is the state of one randomised fault-injection run.
 type chaos struct {
 	chaosCase
 	rng          *rand.Rand
@@ -204,7 +204,7 @@ func (c *chaos) consume(store *dedup.TwoTier) {
 		c.yield(c.clock + dedup.Time(c.rng.IntN(2*chaosLease)))
 	}
 	switch c.rng.IntN(4) {
-	case 0: // it crashes
+	case 0: // simulate a crash
 	case 1:
 		h.release = &interval{start: c.clock}
 		*h.release = c.call(func(now dedup.Time) error { return store.Release(ctx, key, claim.Token, now) })
@@ -254,11 +254,11 @@ func (c *chaos) check() (broken []string) {
 		}
 		if c.keepsLeases {
 			if a.release != nil && errors.Is(a.release.err, dedup.ErrLost) && a.release.end <= a.expires {
-				failf("key %s, token %d: the release at %d is lost, the lease ends at %d", a.key, a.token, a.release.end, a.expires)
+				failf("key %s, token %d: Release at %d returned ErrLost, but the lease ends at %d", a.key, a.token, a.release.end, a.expires)
 			}
 			for _, done := range a.completes {
 				if errors.Is(done.err, dedup.ErrLost) && done.end <= a.expires && !c.late(a) {
-					failf("key %s, token %d: the completion at %d is lost, the lease ends at %d", a.key, a.token, done.end, a.expires)
+					failf("key %s, token %d: Complete at %d returned ErrLost, but the lease ends at %d", a.key, a.token, done.end, a.expires)
 				}
 			}
 		}
@@ -279,7 +279,7 @@ func (c *chaos) check() (broken []string) {
 			}
 		}
 		if s.outcome == dedup.Done && !known && c.policy != dedup.FailOpen {
-			failf("key %s is done with token %d, which nobody had", s.key, s.token)
+			failf("key %s is done with token %d, which was never issued", s.key, s.token)
 		}
 	}
 	return broken
@@ -417,7 +417,7 @@ func TestTwoTierChaosRegressions(t *testing.T) {
 	}
 }
 
-// A buggyCache tier does not write completions, or frees claims of others.
+// A buggyCache is a tier with an injected bug that the chaos test must detect.
 type buggyCache struct {
 	dedup.Cache
 	what string
@@ -427,7 +427,7 @@ func (c buggyCache) Complete(ctx context.Context, key dedup.Key, token dedup.Tok
 	switch c.what {
 	case "drops completions":
 		return nil
-	case "completes for anybody":
+	case "ignores the token in Complete":
 		if record, ok, _ := c.Peek(ctx, key, now); ok {
 			token = record.Token
 		}
@@ -436,7 +436,7 @@ func (c buggyCache) Complete(ctx context.Context, key dedup.Key, token dedup.Tok
 }
 
 func (c buggyCache) Release(ctx context.Context, key dedup.Key, token dedup.Token, now dedup.Time) error {
-	if c.what == "releases for anybody" {
+	if c.what == "ignores the token in Release" {
 		return c.Forget(ctx, key)
 	}
 	return c.Cache.Release(ctx, key, token, now)
@@ -444,14 +444,14 @@ func (c buggyCache) Release(ctx context.Context, key dedup.Key, token dedup.Toke
 
 // As a control, the checks must detect broken tiers.
 func TestTwoTierChaosDetectsBugs(t *testing.T) {
-	for _, what := range []string{"drops completions", "completes for anybody", "releases for anybody"} {
+	for _, what := range []string{"drops completions", "ignores the token in Complete", "ignores the token in Release"} {
 		found := 0
 		for seed := range uint64(40) {
 			c := runChaos(t, chaosCases()[0], seed, func(cache dedup.Cache) dedup.Cache { return buggyCache{cache, what} })
 			found += len(c.check())
 		}
 		if found == 0 {
-			t.Errorf("a durable tier that %s is not noticed", what)
+			t.Errorf("undetected bug: the durable tier %s", what)
 		}
 	}
 }

@@ -110,7 +110,7 @@ func TestFailOpenReleasesOnlyOwnClaim(t *testing.T) {
 				if completes {
 					err := a.Complete(t.Context(), key, open.Token, []byte("a"), 3)
 					if err == nil || errors.Is(err, dedup.ErrLost) {
-						t.Errorf("%s: complete: %v, want that the durable tier does not have it", kind, err)
+						t.Errorf("%s: Complete = %v, want an error that the durable tier was not updated", kind, err)
 					}
 				} else if err := a.Release(t.Context(), key, open.Token, 3); err != nil {
 					t.Errorf("%s: release: %v", kind, err)
@@ -199,7 +199,7 @@ func TestFailOpenLostResponse(t *testing.T) {
 		if verdict != dedup.Unprotected || err == nil {
 			t.Errorf("%s: %s, %v, want unprotected with the reason", kind, verdict, err)
 		}
-		for _, now := range []dedup.Time{5, 50, 100} { // in the lease of the lost claim, and after it
+		for _, now := range []dedup.Time{5, 50, 100} { // during and after the lease of the lost claim
 			guard.now = now
 			guard.want("k", dedup.Skipped, forbiddenEffect(t))
 		}
@@ -233,12 +233,12 @@ func TestClaimsHotLateCompletion(t *testing.T) {
 			return nil
 		}
 		if err := store.Complete(t.Context(), key, a.Token, []byte("a"), 12); err != nil {
-			t.Errorf("%s: A completes late, and nobody has the key: %v", kind, err)
+			t.Errorf("%s: A completes late while the key is unclaimed: %v", kind, err)
 		}
 		if c, err := store.Claim(t.Context(), key, 14); err != nil || c.Outcome != dedup.Done || string(c.Result) != "a" {
 			t.Errorf("%s: %+v, %v, want done", kind, c, err)
 		}
-		// The other order: B has the key by then.
+		// In the opposite order, B has already claimed the key.
 		key = dedup.Key("k2")
 		if a, err = store.Claim(t.Context(), key, 1); err != nil {
 			t.Fatal(err)
@@ -428,7 +428,7 @@ func TestReleaseReportsStaleCopy(t *testing.T) {
 			t.Errorf("%s: %v", policy, err)
 		}
 		if _, ok, _ := durable.Peek(t.Context(), dedup.Key("k"), 2); ok {
-			t.Errorf("%s: the durable tier holds the key", policy)
+			t.Errorf("%s: the key is still claimed in the durable tier", policy)
 		}
 		if err := store.Release(t.Context(), dedup.Key("k"), claim.Token, 3); err != nil {
 			t.Errorf("%s: again: %v", policy, err)
@@ -560,7 +560,7 @@ func TestClaimsHotFirstClaims(t *testing.T) {
 		group.Wait()
 		for i := range 4 {
 			if won[i] != 1 {
-				t.Fatalf("key %d was won %d times", i, won[i])
+				t.Fatalf("key %d was claimed %d times", i, won[i])
 			}
 		}
 	}

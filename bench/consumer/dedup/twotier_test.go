@@ -160,7 +160,7 @@ func TestRecordContents(t *testing.T) {
 		for _, now := range []dedup.Time{9, 14, 15, 1000} { // from the hot tier, then from the durable one
 			record, ok, err = p.Peek(t.Context(), dedup.Key("e100"), now)
 			if err != nil || !ok || record.Outcome != dedup.Done || record.Written != 9 {
-				t.Errorf("claims %s: at %d after the mark at 9: %+v, %v, %v", claims, now, record, ok, err)
+				t.Errorf("claims %s: at %d, after completion at 9: %+v, %v, %v", claims, now, record, ok, err)
 			}
 		}
 	}
@@ -209,7 +209,7 @@ func TestTwoLifetimes(t *testing.T) {
 	if _, err := dedup.NewTwoTier(newReference(t, dedup.Lifetimes{Lease: 5, TTL: 5}), durable, dedup.TwoTierOptions{
 		Claims: dedup.ClaimsDurable, HotTTL: 5, Promotion: dedup.PromotionRefreshes, FailurePolicy: dedup.FailClosed,
 	}); err == nil {
-		t.Error("a hot tier that outlives the durable one is accepted")
+		t.Error("a hot TTL above the durable TTL was accepted")
 	}
 }
 
@@ -336,7 +336,7 @@ func TestPromotion(t *testing.T) {
 					claims, promotion, got, len(sent), want)
 			}
 		}
-		// A copy that keeps its time is of use after a flush only.
+		// With PromotionKeepsTime, promotion helps only after a flush.
 		p := newPair(t, claims, func(o *dedup.TwoTierOptions) { o.Promotion = dedup.PromotionKeepsTime })
 		var sent []string
 		p.consume("e100", 0, &sent)
@@ -344,7 +344,7 @@ func TestPromotion(t *testing.T) {
 		p.consume("e100", 2, &sent)
 		for now, want := range map[dedup.Time]bool{5: true, 6: false} {
 			if _, ok, _ := p.hotReference.Peek(t.Context(), dedup.Key("e100"), now); ok != want {
-				t.Errorf("claims %s: the copy is there at %d: %v", claims, now, ok)
+				t.Errorf("claims %s: hot copy present at %d: %v", claims, now, ok)
 			}
 		}
 	}
@@ -516,7 +516,7 @@ func TestNewTwoTierErrors(t *testing.T) {
 		"no policy":                  func(o *dedup.TwoTierOptions) { o.FailurePolicy = 0 },
 		"durable-only, claims hot":   func(o *dedup.TwoTierOptions) { o.FailurePolicy = dedup.DurableOnly },
 		"filter with ClaimsDurable":  func(o *dedup.TwoTierOptions) { o.Claims, o.Filter = dedup.ClaimsDurable, newStub(true) },
-		"hot ttl above the durables": func(o *dedup.TwoTierOptions) { o.HotTTL = 6 },
+		"hot TTL above durable TTL":  func(o *dedup.TwoTierOptions) { o.HotTTL = 6 },
 		"hot ttl below the hot tier": func(o *dedup.TwoTierOptions) { o.HotTTL = 4 },
 		"timeouts below 0":           func(o *dedup.TwoTierOptions) { o.HotTimeout, o.DurableTimeout = time.Second, -1 },
 	} {
@@ -532,6 +532,6 @@ func TestNewTwoTierErrors(t *testing.T) {
 		t.Error("a sliding durable tier is accepted")
 	}
 	if _, err := dedup.NewTwoTier(nil, newReference(t, lifetimes), good); err == nil {
-		t.Error("no hot tier is accepted")
+		t.Error("a nil hot tier was accepted")
 	}
 }

@@ -43,7 +43,7 @@ func TestGuardInTransaction(t *testing.T) {
 		return nil, refused
 	})
 	if verdict != dedup.Wait || !errors.Is(err, refused) || errors.Is(err, errDown) {
-		t.Errorf("%s, %v, want wait and the effect's error alone", verdict, err)
+		t.Errorf("got %s, %v; want Wait and only the effect's error", verdict, err)
 	}
 	store.failed = false
 	verdict, _, err = guard.Do(t.Context(), dedup.Key("p2"), successfulEffect(func() { store.failed = true }))

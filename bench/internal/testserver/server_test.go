@@ -23,7 +23,7 @@ func TestRedisSurvivesKill(t *testing.T) {
 	}
 	server.Kill()
 	if _, err := redisCommand(server.socket(), "PING"); err == nil {
-		t.Fatal("a killed server answers")
+		t.Fatal("server responded after Kill")
 	}
 	server.Restart()
 	// RENAME succeeds only if the key is there.
@@ -51,7 +51,7 @@ func TestPostgresSurvivesKill(t *testing.T) {
 	}
 	server.Kill()
 	if err := postgresCommand(server.address, "select 1"); err == nil {
-		t.Fatal("a killed server answers")
+		t.Fatal("server responded after Kill")
 	}
 	for range 2 {
 		server.Restart()
@@ -96,7 +96,7 @@ func TestPause(t *testing.T) {
 	answered := answers()
 	time.Sleep(200 * time.Millisecond)
 	if len(answered) != 0 {
-		t.Fatalf("%s answers although it is paused", <-answered)
+		t.Fatalf("%s responded while paused", <-answered)
 	}
 	redis.Resume()
 	postgres.Resume()
@@ -179,7 +179,7 @@ func TestServersEndWithTheTestBinary(t *testing.T) {
 						break
 					}
 					if time.Now().After(deadline) {
-						t.Fatalf("%s is still there", place)
+						t.Fatalf("%s still exists", place)
 					}
 				}
 			}

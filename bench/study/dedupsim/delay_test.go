@@ -77,7 +77,7 @@ func TestDelayDraws(t *testing.T) {
 					t.Errorf("%s, tick %s: %d of %d later than %s, expected %g", text, tick, later, n, ttl, share)
 				}
 				if coarse := d.laterThan(ttl-tick, tick) - share; ttl > 0 && coarse > 0.02 && within(wrong, n, share) {
-					t.Errorf("%s, tick %s: draws that are a tick too long pass for ttl %s", text, tick, ttl)
+					t.Errorf("%s, tick %s: test is too weak to detect an off-by-one delay at TTL %s", text, tick, ttl)
 				}
 			}
 		}

@@ -120,7 +120,7 @@ func TestExpectedOfOneTier(t *testing.T) {
 	chain.Durable, chain.Redeliveries, chain.Causes = true, 3, Causes{LostAck: 1}
 	chain.Outage = &StoreOutage{40 * 60 * tick, 60 * 60 * tick, TierAll}
 	o = simulate(t, chain).Outage
-	// Three redeliveries of one message are not independent: three times the variance.
+	// The three redeliveries of a message are correlated, which triples the variance.
 	if o.ExpectedDuplicates == nil ||
 		math.Abs(float64(o.Duplicates)-*o.ExpectedDuplicates) > 4.9*math.Sqrt(3**o.ExpectedDuplicates) ||
 		!expected(o.LaterDuplicates, o.ExpectedLaterDuplicates) {

@@ -44,7 +44,7 @@ func TestParallelRunsAreDeterministic(t *testing.T) {
 		texts = append(texts, string(text))
 	}
 	if texts[0] != texts[1] {
-		t.Error("one processor and four give different results")
+		t.Error("results differ between GOMAXPROCS 1 and 4")
 	}
 }
 

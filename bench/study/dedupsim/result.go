@@ -37,7 +37,7 @@ type Run struct {
 	StuckFor int64    `json:"stuckFor"`
 
 	Applications     int64 `json:"applications"`     // effects applied, including duplicates
-	MissedDuplicates int64 `json:"missedDuplicates"` // applications beyond the first of an effect
+	MissedDuplicates int64 `json:"missedDuplicates"` // repeated applications of effects
 	FalseMerges      int64 `json:"falseMerges"`      // effects skipped because another has the same key
 
 	Reasons []Reason    `json:"why"` // causes of duplicates and losses, most frequent first

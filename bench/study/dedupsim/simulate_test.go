@@ -207,7 +207,7 @@ func TestHotLifetime(t *testing.T) {
 					text, point.TTL, point.Duplicates, point.Redeliveries, point.Expected)
 			}
 			if point.Duplicates > last {
-				t.Errorf("%s: a longer ttl of %s lets more through", text, point.TTL)
+				t.Errorf("%s: the longer TTL %s misses more duplicates", text, point.TTL)
 			}
 			last = point.Duplicates
 		}
@@ -396,7 +396,7 @@ func TestLeaseAsLongAsTTL(t *testing.T) {
 	p.TTL, p.Lease, p.Drain = 24*hour, 24*hour, 48*hour
 	r := simulate(t, p)
 	if r.Once != 1 || r.StuckFor != 1 || r.WaitMax < 23*hour {
-		t.Errorf("%d once, %d for long, wait %s", r.Once, r.StuckFor, r.WaitMax)
+		t.Errorf("%d applied once, %d with a long wait, wait %s", r.Once, r.StuckFor, r.WaitMax)
 	}
 	p.Lease = 1000 * 24 * hour
 	if r := simulate(t, p); r.Stuck != 1 {
@@ -587,7 +587,7 @@ func TestLatency(t *testing.T) {
 	}
 	p.Durable = false
 	if fast := simulate(t, p); fast.Latency.DurableSeconds != 0 || fast.Latency.MeanSeconds >= r.Latency.MeanSeconds/100 {
-		t.Errorf("memory alone: %+v, with a durable tier %+v", fast.Latency, r.Latency)
+		t.Errorf("hot tier only: %+v; with a durable tier: %+v", fast.Latency, r.Latency)
 	}
 }
 
@@ -600,11 +600,11 @@ func TestMemoryAgainstDisk(t *testing.T) {
 	memory.Durable, disk.Hot = false, false
 	m, d := simulate(t, memory), simulate(t, disk)
 	if m.MissedDuplicates == 0 || d.MissedDuplicates != 0 {
-		t.Errorf("memory misses %d, disk %d", m.MissedDuplicates, d.MissedDuplicates)
+		t.Errorf("missed duplicates: %d in memory, %d on disk", m.MissedDuplicates, d.MissedDuplicates)
 	}
 	// The tier holds 3,600 s of messages at 1/s, plus the duplicates that it recorded again.
 	if m.PeakEntries < 3600 || m.PeakEntries > 3600+3600/10+100 {
-		t.Errorf("memory holds %d records at most", m.PeakEntries)
+		t.Errorf("peak in-memory records = %d", m.PeakEntries)
 	}
 	if !(m.Latency.MeanSeconds < d.Latency.MeanSeconds/1000) {
 		t.Errorf("memory %g s, disk %g s", m.Latency.MeanSeconds, d.Latency.MeanSeconds)
@@ -623,7 +623,7 @@ func TestDeterminism(t *testing.T) {
 		return string(b)
 	}
 	if first := text(7); first != text(7) || first == text(8) {
-		t.Error("the seed does not determine the run")
+		t.Error("runs are not determined by the seed")
 	}
 }
 

@@ -120,7 +120,7 @@ func TestSplitBlockRate(t *testing.T) {
 			t.Errorf("%g: by Poisson %g, stated %g, at %g bits a key", p, sum, f.FalsePositive, f.BitsPerKey)
 		}
 		if bloom := bloomSize(43_200_000, p); f.BitsPerKey <= bloom.BitsPerKey {
-			t.Errorf("%g: a split block of %g bits beats the classic %g", p, f.BitsPerKey, bloom.BitsPerKey)
+			t.Errorf("%g: split-block filter needs %g bits, fewer than the classic filter's %g", p, f.BitsPerKey, bloom.BitsPerKey)
 		}
 	}
 }
@@ -173,7 +173,7 @@ func TestSweepOnAStore(t *testing.T) {
 	p := payments()
 	p.Rate = 0.5
 	if s := size(t, p).Sweep; int64(peak) != s.PeakRows || int64(upper) != s.RowsPerSweep {
-		t.Errorf("peak %d and %d rows a sweep on a store, %d and %d by arithmetic", peak, upper, s.PeakRows, s.RowsPerSweep)
+		t.Errorf("measured peak %d and %d rows per sweep, calculated %d and %d", peak, upper, s.PeakRows, s.RowsPerSweep)
 	}
 }
 
@@ -444,7 +444,7 @@ func TestBuildableFilters(t *testing.T) {
 		case "":
 			if f.Kind == "cuckoo" {
 				if _, err := filter.NewCuckoo(filter.CuckooOptions{Keys: 1000, FingerprintBits: f.Fingerprint}); err == nil {
-					t.Errorf("%+v can be built", f)
+					t.Errorf("%+v is reported as buildable", f)
 				}
 			} else if f.Kind != "bloom" {
 				t.Errorf("%+v: no constructor", f)

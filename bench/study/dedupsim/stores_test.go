@@ -31,7 +31,7 @@ func TestHotConstant(t *testing.T) {
 	}
 	c := storeConstants[0]
 	if got := float64(table.Bytes()) / n; c.Store != "hot" || got < c.BytesPerEntryMin || got > c.BytesPerEntryMax {
-		t.Errorf("%s: %.1f B a record, %g to %g in the table of constants: measure it again",
+		t.Errorf("%s: measured %.1f B per record, but storeConstants has %g to %g; update it",
 			c.Store, got, c.BytesPerEntryMin, c.BytesPerEntryMax)
 	}
 }

@@ -27,9 +27,9 @@ func TestAsOf(t *testing.T) {
 			case err == nil && got != want:
 				rt.Errorf("entity %d: %+v, want %+v", entity, got, want)
 			case err == nil && at < from && !compacted:
-				rt.Errorf("entity %d: an answer about event %d, and the changefeed begins with %d", entity, at, from)
+				rt.Errorf("entity %d: got a state for event %d, but the changefeed starts at %d", entity, at, from)
 			case err != nil && at >= from && snapshot && !compacted:
-				rt.Errorf("entity %d: no answer within the window", entity)
+				rt.Errorf("entity %d: no state within the retention window", entity)
 			}
 		}
 	})
@@ -92,7 +92,7 @@ func TestRetention(t *testing.T) {
 		before := Coverage{}
 		for _, p := range s.feed(keys).ByRetention {
 			if p.History < before.History || p.CurrentState < before.CurrentState || p.Intent < before.Intent {
-				t.Errorf("%s: %g days cover %+v, fewer %+v", set, p.RetentionDays, p.Coverage, before)
+				t.Errorf("%s: coverage for %g days is %+v, but for a shorter retention %+v", set, p.RetentionDays, p.Coverage, before)
 			}
 			before = p.Coverage
 		}

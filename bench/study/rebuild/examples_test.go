@@ -42,10 +42,10 @@ func TestEventsPerDay(t *testing.T) {
 
 func TestBacklog(t *testing.T) {
 	if got := read(t, "ledger").backlog(); got != 28_571_429 {
-		t.Errorf("a read model of year 5 replays %d events", got)
+		t.Errorf("read model added in year 5 replays %d events", got)
 	}
 	if got := read(t, "ledger", "readModels.at=7y").backlog(); got != 40_000_000 {
-		t.Errorf("a read model of year 7 replays %d events", got)
+		t.Errorf("read model added in year 7 replays %d events", got)
 	}
 }
 

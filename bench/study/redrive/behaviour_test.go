@@ -32,7 +32,7 @@ func TestPolicy(t *testing.T) {
 	}
 	s := outage(
 		redrive.Redrive{Name: "half of the window", Policy: policy(104, 200)},
-		redrive.Redrive{Name: "more than it allows", Policy: policy(109, 199)},
+		redrive.Redrive{Name: "over the policy limit", Policy: policy(109, 199)},
 		redrive.Redrive{Name: "retention", Policy: policy(104, 200), Retention: 21},
 	)
 	s.LateRetries, s.Schema, s.Ticks = redrive.LateRetries{}, redrive.Schema{}, 140

@@ -180,7 +180,7 @@ func TestDrain(t *testing.T) {
 			t.Errorf("unlimited: partition %d: %+v, want %d in tick 120", p, added, drain.Partitions[p].Backlog)
 		}
 		if added := safe.AddedLag[p].Max; added > 8 {
-			t.Errorf("safe: partition %d gets %d more than it can handle at once", p, added)
+			t.Errorf("safe rate: partition %d exceeds its capacity by %d", p, added)
 		}
 	}
 	if *safe.Drain.SafeRate != 20 {

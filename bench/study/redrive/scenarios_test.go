@@ -16,8 +16,8 @@ var conclusions = map[string]func(runs map[string]*redrive.Run) map[string]bool{
 			"98.5% success hides 12 duplicates": *none.Success == 0.985 && none.Twice == 12,
 			"200 = 185 + 12 + 3": both.Letters == 200 && both.Reprocessed == 185 && both.AlreadyDone == 12 &&
 				both.Incompatible == 3 && both.Twice == 0,
-			"undecodable records await review":  narrow.Waiting == 3 && narrow.Incompatible == 0,
-			"the safe rate spares live traffic": narrow.LagMax <= 8 && both.LagMax >= 37,
+			"undecodable records await review":          narrow.Waiting == 3 && narrow.Incompatible == 0,
+			"the safe rate does not delay live traffic": narrow.LagMax <= 8 && both.LagMax >= 37,
 		}
 	},
 	"slow-leak": func(runs map[string]*redrive.Run) map[string]bool {
@@ -33,7 +33,7 @@ var conclusions = map[string]func(runs map[string]*redrive.Run) map[string]bool{
 		broad, narrow := runs["older than 10 ticks"], runs["narrow policy, both checks"]
 		return map[string]bool{
 			"the broad policy repeats the failure": broad.Bounced > 800 && broad.Twice == 48,
-			"the narrow policy ends it": narrow.Bounced == 0 && narrow.Twice == 0 && narrow.Waiting == 0 &&
+			"the narrow policy resolves the incident": narrow.Bounced == 0 && narrow.Twice == 0 && narrow.Waiting == 0 &&
 				narrow.AlreadyDone == 48,
 			"the success alert fires first":        broad.Alerts[0].Name == "success",
 			"the broad policy has the lower depth": broad.DepthMax < narrow.DepthMax,
@@ -42,7 +42,7 @@ var conclusions = map[string]func(runs map[string]*redrive.Run) map[string]bool{
 	"key-order": func(runs map[string]*redrive.Run) map[string]bool {
 		ahead, hold, guard := runs["skip ahead"], runs["hold the key"], runs["sequence guard"]
 		return map[string]bool{
-			"skipping ahead loses order":            ahead.Reordered == 200,
+			"skipping ahead reorders messages":      ahead.Reordered == 200,
 			"holding keeps order and doubles depth": hold.Inversions == 0 && hold.DepthMax == 2*ahead.DepthMax,
 			"the guard drops every replay":          guard.Inversions == 0 && guard.Superseded == 200,
 		}

@@ -110,7 +110,7 @@ func isFree(t testing.TB, path string, intact []byte) {
 	}
 	store, err := bolt.Open(path, bolt.Options{Lifetimes: short, NoSync: true, LockTimeout: 100 * time.Millisecond})
 	if err != nil {
-		t.Errorf("the lock is kept: %v", err)
+		t.Errorf("file lock was not released: %v", err)
 		return
 	}
 	if err := store.Close(); err != nil {
@@ -125,7 +125,7 @@ func corrupt(rng *rand.Rand, b []byte) []byte {
 	switch rng.IntN(8) {
 	case 0:
 		return b[:2*pageBytes+rng.IntN(len(b)-2*pageBytes)]
-	case 1: // noise
+	case 1: // random bytes
 		for p, i := page(), 0; i < len(p); i++ {
 			p[i] = byte(rng.Uint32())
 		}
@@ -248,7 +248,7 @@ func TestDamagedFile(t *testing.T) {
 		within(t, "close", func() { _ = store.Close() })
 		switch {
 		case incorrect > 0 && bad == 0:
-			t.Errorf("seed %d, round %d: %d keys were answered wrongly, and nothing was noticed", seed, round, incorrect)
+			t.Errorf("seed %d, round %d: %d incorrect results without any error", seed, round, incorrect)
 		case bad > 0:
 			failed++
 		default:
@@ -278,7 +278,7 @@ func TestOpenChecksPages(t *testing.T) {
 	intact := sample(t)
 	branches, leaves, lists := pagesOf(intact, branch), pagesOf(intact, leaf), pagesOf(intact, freeList)
 	if len(branches) == 0 || len(lists) == 0 {
-		t.Fatalf("the sample has branches %v and lists of free pages %v", branches, lists)
+		t.Fatalf("sample file has branch pages %v and freelist pages %v", branches, lists)
 	}
 	of := func(pages []int, change func(number int, page []byte)) func([]byte) []byte {
 		return func(b []byte) []byte {
@@ -289,12 +289,12 @@ func TestOpenChecksPages(t *testing.T) {
 		}
 	}
 	for name, change := range map[string]func([]byte) []byte{
-		"a branch with a child twice": of(branches, func(_ int, page []byte) { copy(page[16+8:16+16], page[32+8:32+16]) }),
-		"a branch with no child":      of(branches, func(_ int, page []byte) { clear(page[10:12]) }),
-		"a child beyond the file":     of(branches, func(_ int, page []byte) { page[16+8+6] = 1 }),
-		"keys out of order":           of(branches, func(_ int, page []byte) { copy(page[16:16+8], page[32:32+8]) }),
-		"no list of free pages":       of(lists, func(_ int, page []byte) { page[8] = leaf }),
-		"too many free pages":         of(lists, func(_ int, page []byte) { binary.NativeEndian.PutUint16(page[10:], 0xfffe) }),
+		"duplicate child page":    of(branches, func(_ int, page []byte) { copy(page[16+8:16+16], page[32+8:32+16]) }),
+		"a branch with no child":  of(branches, func(_ int, page []byte) { clear(page[10:12]) }),
+		"a child beyond the file": of(branches, func(_ int, page []byte) { page[16+8+6] = 1 }),
+		"keys out of order":       of(branches, func(_ int, page []byte) { copy(page[16:16+8], page[32:32+8]) }),
+		"missing freelist":        of(lists, func(_ int, page []byte) { page[8] = leaf }),
+		"too many free pages":     of(lists, func(_ int, page []byte) { binary.NativeEndian.PutUint16(page[10:], 0xfffe) }),
 		"a free page that is in use": of(lists, func(_ int, page []byte) {
 			// Replace a free page ID with the next, used page, which keeps the list sorted.
 			free := make([]int, binary.NativeEndian.Uint16(page[10:]))
@@ -322,11 +322,11 @@ func TestOpenChecksPages(t *testing.T) {
 					store, err := bolt.Open(path, bolt.Options{Lifetimes: short, LockTimeout: 100 * time.Millisecond})
 					if err == nil {
 						_ = store.Close()
-						t.Error("it was opened")
+						t.Error("Open succeeded, want an error")
 						return
 					}
 					if !strings.Contains(err.Error(), path) || !strings.Contains(err.Error(), "from a backup") {
-						t.Errorf("the error names neither file nor remedy: %v", err)
+						t.Errorf("error should name the file and a fix: %v", err)
 					}
 				})
 			}
@@ -355,7 +355,7 @@ func TestCloseAfterDamage(t *testing.T) {
 			_, err := file.WriteAt(make([]byte, len(intact)), 0)
 			return err
 		},
-		"cut to nothing": func(file *os.File) error { return file.Truncate(0) },
+		"truncated to zero bytes": func(file *os.File) error { return file.Truncate(0) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			path := damaged(t, intact, func(b []byte) []byte { return b })
@@ -372,12 +372,12 @@ func TestCloseAfterDamage(t *testing.T) {
 			for i, key := range keys {
 				within(t, "a completion", func() { err = store.Complete(ctx, key, dedup.Token(i+1), nil, 0) })
 				if err == nil {
-					t.Errorf("key %d was completed in a file that is gone", i)
+					t.Errorf("key %d: Complete succeeded on a destroyed file", i)
 				}
 			}
 			within(t, "a batch", func() { err = store.ClaimBatch(ctx, keys, 0, make([]dedup.Claim, len(keys))) })
 			if err == nil || !strings.Contains(err.Error(), "from a backup") {
-				t.Errorf("a batch in a file that is gone: %v", err)
+				t.Errorf("ClaimBatch on a destroyed file: %v", err)
 			}
 			for range 2 {
 				within(t, "close", func() { err = store.Close() })
@@ -445,7 +445,7 @@ func TestDamagedRecord(t *testing.T) {
 	}
 	for _, key := range []string{"key 010a", "key 009a", "key 299a", "key 20y"} {
 		if c, err := store.Claim(ctx, dedup.Key(key), 1); err == nil {
-			t.Errorf("%s, beside a record that cannot be read: %+v", key, c)
+			t.Errorf("%s, next to a corrupt record: %+v", key, c)
 		}
 	}
 	for i, key := range keys {
@@ -482,7 +482,7 @@ func TestDamagedRecord(t *testing.T) {
 		}
 	}
 	if walked != len(keys)+2 || walkErr == nil || !strings.Contains(walkErr.Error(), "6 records cannot be read") {
-		t.Errorf("%d keys and then %v, want %d and 6 that cannot be read", walked, walkErr, len(keys)+2)
+		t.Errorf("got %d keys and error %v, want %d keys and 6 unreadable records", walked, walkErr, len(keys)+2)
 	}
 	n, err := store.Sweep(ctx, 12, 0)
 	want := len(keys) - 5 - 1 // five are corrupt and one was moved
@@ -539,7 +539,7 @@ func TestDamagedKey(t *testing.T) {
 			}
 		}
 		if store.Check(ctx) == nil {
-			t.Errorf("seed %d: Check does not notice", seed)
+			t.Errorf("seed %d: Check missed the corruption", seed)
 		}
 		if err := store.Close(); err != nil {
 			t.Error(err)
@@ -568,7 +568,7 @@ func TestCheckFindsMissing(t *testing.T) {
 	}
 	if err := reopen(t, damaged(t, intact, func(b []byte) []byte { return b }),
 		bolt.Options{Lifetimes: short}).Check(ctx); err != nil {
-		t.Errorf("a whole file: %v", err)
+		t.Errorf("intact file: %v", err)
 	}
 }
 

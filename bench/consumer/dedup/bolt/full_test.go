@@ -66,7 +66,7 @@ func fillDisk(t *testing.T, path string, limitSpace, restoreSpace func()) {
 	pending := make(map[string]dedup.Token) // completions that failed for lack of space
 	var failure error
 	next := 0
-	for ; next < 20; next++ { // held while the disk fills up
+	for ; next < 20; next++ { // stays in progress while the disk fills up
 		claim, err := store.Claim(ctx, paymentID(uint64(next)), 0)
 		if err != nil {
 			t.Fatal(err)
@@ -105,7 +105,7 @@ func fillDisk(t *testing.T, path string, limitSpace, restoreSpace func()) {
 	for i := range uint64(20) {
 		key := paymentID(i)
 		if err := store.Complete(ctx, key, pending[string(key)], large, 0); err == nil {
-			t.Error("a result of 512 KiB found space")
+			t.Error("storing a 512 KiB result succeeded on a full disk")
 		}
 	}
 	if !errors.Is(failure, syscall.ENOSPC) && !errors.Is(failure, syscall.EFBIG) {
@@ -135,7 +135,7 @@ func fillDisk(t *testing.T, path string, limitSpace, restoreSpace func()) {
 	for i := range 500 {
 		key := dedup.Key(fmt.Sprint("later ", i))
 		if claim, err := store.Claim(ctx, key, 0); err != nil || claim.Outcome != dedup.Claimed {
-			t.Fatalf("with space again: %+v, %v", claim, err)
+			t.Fatalf("after freeing space: %+v, %v", claim, err)
 		}
 	}
 	check("space again")
@@ -151,5 +151,5 @@ func fillDisk(t *testing.T, path string, limitSpace, restoreSpace func()) {
 	}
 	store = reopen(t, path, bolt.Options{Lifetimes: short})
 	check("opened again")
-	t.Logf("%d claims, %d completed once there was space again, until: %v", len(won), late, failure)
+	t.Logf("%d claims, %d completed after freeing space; disk-full error: %v", len(won), late, failure)
 }

@@ -66,10 +66,10 @@ func TestRecordChecksum(t *testing.T) {
 			refused("a flipped bit of the key", flipped, value)
 		}
 		for n := range len(value) {
-			refused("its end cut off", key, value[:n])
-			refused("its beginning cut off", key, value[n+1:])
+			refused("truncated end", key, value[:n])
+			refused("truncated start", key, value[n+1:])
 		}
-		refused("a byte more", key, append(bytes.Clone(value), 0))
+		refused("an extra byte", key, append(bytes.Clone(value), 0))
 		refused("a byte of the key", key[:len(key)-1], append([]byte{key[len(key)-1]}, value...))
 		for _, other := range sampleRecords {
 			if other.Token == r.Token {
@@ -92,7 +92,7 @@ func TestRecordChecksum(t *testing.T) {
 			noise[i] = byte(rng.Uint32())
 		}
 		if r, err := parseRecord(key, noise); err == nil {
-			t.Errorf("seed %d: noise %x was read as %+v", seed, noise, r)
+			t.Errorf("seed %d: random bytes %x parsed as %+v", seed, noise, r)
 		}
 	}
 }

@@ -250,7 +250,7 @@ func (s *Store) Peek(ctx context.Context, key dedup.Key, now dedup.Time) (record
 	return record, ok, err
 }
 
-// write runs do in the next transaction and returns when that is on disk.
+// write runs do in the next transaction and returns once it is committed to disk.
 func (s *Store) write(ctx context.Context, do func(records *bbolt.Bucket) error) error {
 	if err := s.fatalError(); err != nil {
 		return err

@@ -253,7 +253,7 @@ func TestGroupsShareCommits(t *testing.T) {
 	wg.Wait()
 	want := goroutines*rounds + rounds
 	if len(winners) != want || len(tokens) != want {
-		t.Errorf("%d keys won with %d tokens, want %d of each", len(winners), len(tokens), want)
+		t.Errorf("%d keys claimed with %d tokens, want %d of each", len(winners), len(tokens), want)
 	}
 	for key, n := range winners {
 		if n != 1 {
@@ -268,7 +268,7 @@ func TestGroupsShareCommits(t *testing.T) {
 		t.Errorf("%d records, want %d", stats.Records, want)
 	}
 	if share := float64(stats.Writes) / float64(stats.Commits); share < 2 {
-		t.Errorf("%.1f writes share a commit: groups do not form", share)
+		t.Errorf("only %.1f writes per commit, want group commits", share)
 	}
 }
 
@@ -292,7 +292,7 @@ func TestDuplicatesDoNotWrite(t *testing.T) {
 		t.Fatal(again, err)
 	}
 	if commits() != before {
-		t.Error("a claim of a held key was written")
+		t.Error("claiming an in-progress key caused a write")
 	}
 	if err := store.Complete(ctx, key, claim.Token, nil, 5); err != nil {
 		t.Fatal(err)
@@ -302,7 +302,7 @@ func TestDuplicatesDoNotWrite(t *testing.T) {
 		t.Fatal(again, err)
 	}
 	if commits() != before {
-		t.Error("a claim of a finished key was written")
+		t.Error("claiming a completed key caused a write")
 	}
 }
 
@@ -333,7 +333,7 @@ func TestContext(t *testing.T) {
 			t.Fatalf("key %d: %+v, %v, but there is a record: %v", i, claim, err, found)
 		}
 	}
-	t.Logf("%d claimed, %d gave up in time", claimed, cancelled)
+	t.Logf("%d claimed, %d cancelled", claimed, cancelled)
 }
 
 // Close finishes queued calls, rejects later ones and can be repeated.

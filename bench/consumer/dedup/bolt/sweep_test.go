@@ -315,7 +315,7 @@ func BenchmarkClaimDuringSweep(b *testing.B) {
 	}
 }
 
-// BenchmarkScan times the walk over all records that a sweep makes, per record.
+// BenchmarkScan measures the scan phase of a sweep, per record.
 func BenchmarkScan(b *testing.B) {
 	store, _ := create(b, bolt.Options{Lifetimes: dedup.Lifetimes{Lease: 1 << 40}})
 	fill(b, store, ids(100_000))

@@ -139,7 +139,7 @@ func BloomRate(keys, blocks int) float64 {
 
 // BloomBlocks returns the smallest block count that achieves the false-positive rate.
 func BloomBlocks(keys int, rate float64) int {
-	low, high := 0, 1 // too few, enough
+	low, high := 0, 1 // the lower bound is too small, the upper bound suffices
 	for BloomRate(keys, high) > rate {
 		low, high = high, 2*high
 	}

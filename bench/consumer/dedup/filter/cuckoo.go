@@ -114,7 +114,7 @@ func (c *Cuckoo) altBucket(fingerprint, bucket uint64) uint64 {
 	return h + c.buckets - bucket
 }
 
-// load returns a bucket, slot 0 lowest.
+// load returns a bucket, with slot 0 in the lowest bits.
 func (c *Cuckoo) load(bucket uint64) uint64 {
 	at := bucket * uint64(c.width)
 	word, shift := at/64, uint(at%64)

@@ -58,7 +58,7 @@ func TestCuckooFull(t *testing.T) {
 				refused++
 				for w := range c.words {
 					if c.words[w] != before[w] {
-						t.Fatalf("%d bits: word %d changed with an addition that was refused", bits, w)
+						t.Fatalf("%d bits: a failed Add changed word %d", bits, w)
 					}
 				}
 			case err != nil:
@@ -67,7 +67,7 @@ func TestCuckooFull(t *testing.T) {
 				in = append(in, i)
 			}
 			if i > 10_000 {
-				t.Fatal("it is never full")
+				t.Fatal("Add never returned ErrFull")
 			}
 		}
 		if load := c.Load(); load < CuckooLoad || c.Len() != len(in) {
@@ -102,7 +102,7 @@ func TestRollingWindow(t *testing.T) {
 	c := newCuckoo(t, window, 12, 1)
 	for i := range uint64(total) {
 		if i >= window && !c.Delete(numbered(i-window)) {
-			t.Fatalf("key %d was not there to delete", i-window)
+			t.Fatalf("Delete did not find key %d", i-window)
 		}
 		if err := c.Add(numbered(i)); err != nil {
 			t.Fatal(err)
@@ -120,7 +120,7 @@ func TestRollingWindow(t *testing.T) {
 		}
 	}
 	if limit := 2 * CuckooRate(12, 1) * (total - window); c.Len() != window || float64(old) > limit {
-		t.Errorf("holds %d keys, want %d; remembers %d old ones, want at most %.0f", c.Len(), window, old, limit)
+		t.Errorf("got %d keys, want %d; %d deleted keys still match, want at most %.0f", c.Len(), window, old, limit)
 	}
 	for i := range uint64(window) {
 		c.Delete(numbered(total - window + i))
@@ -152,7 +152,7 @@ func TestCuckooConcurrentWrites(t *testing.T) {
 			}
 			for i := range uint64(churn) {
 				if !c.Delete(numbered(round<<32 + i)) {
-					t.Error("a key was not there to delete")
+					t.Error("Delete did not find a key")
 				}
 			}
 			select {
@@ -218,7 +218,7 @@ func FuzzCuckoo(f *testing.F) {
 				}
 			case count[key] > 0: // delete only members
 				if !c.Delete(k) {
-					t.Fatalf("step %d: key %d was not there to delete", step, key)
+					t.Fatalf("step %d: Delete did not find key %d", step, key)
 				}
 				count[key]--
 				total--
@@ -235,7 +235,7 @@ func FuzzCuckoo(f *testing.F) {
 		for key, n := range count {
 			for range n {
 				if !c.Delete(numbered(uint64(key))) {
-					t.Fatalf("key %d was not there to delete", key)
+					t.Fatalf("Delete did not find key %d", key)
 				}
 			}
 		}

@@ -14,7 +14,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// numbered is a key of 16 bytes; different numbers are different keys.
+// numbered returns a distinct 16-byte key for each number.
 func numbered(i uint64) dedup.Key {
 	return binary.LittleEndian.AppendUint64([]byte("payment-"), i)
 }
@@ -140,7 +140,7 @@ func TestFalsePositives(t *testing.T) {
 		blocks := BloomBlocks(row.keys, row.rate)
 		want := BloomRate(row.keys, blocks)
 		if want > row.rate || blocks > 1 && BloomRate(row.keys, blocks-1) <= row.rate {
-			t.Errorf("%d blocks for %d keys at %g: not the fewest that do", blocks, row.keys, row.rate)
+			t.Errorf("%d blocks for %d keys at rate %g is not the minimum", blocks, row.keys, row.rate)
 		}
 		mean, bound := falsePositives(bloomOf(false), row.keys, 15_000)
 		t.Logf("bloom, %d keys: measured %.4g ± %.1g, want %.4g", row.keys, mean, bound, want)
@@ -152,11 +152,11 @@ func TestFalsePositives(t *testing.T) {
 		}
 		classic := math.Pow(1-math.Exp(-8*float64(row.keys)/float64(256*blocks)), 8)
 		if math.Abs(mean-classic) <= bound {
-			t.Errorf("bloom, %d keys: the classic formula passes with %g", row.keys, classic)
+			t.Errorf("bloom, %d keys: test is too weak to reject the classic formula (%g)", row.keys, classic)
 		}
 		wrong, bound := falsePositives(bloomOf(true), row.keys, 15_000)
 		if math.Abs(wrong-want) <= bound {
-			t.Errorf("bloom, %d keys: seven lanes pass with %g ± %g", row.keys, wrong, bound)
+			t.Errorf("bloom, %d keys: test is too weak to reject a seven-lane filter (%g ± %g)", row.keys, wrong, bound)
 		}
 	}
 	for _, bits := range []int{12, 16} {
@@ -244,12 +244,12 @@ func TestOptions(t *testing.T) {
 	for _, o := range []BloomOptions{{Keys: 0, Rate: 0.01}, {Keys: -1, Rate: 0.01}, {Keys: 1}, {Keys: 1, Rate: 0.9},
 		{Keys: 1, Rate: math.NaN()}, {Keys: 1, Rate: 1e-9}} {
 		if _, err := NewBloom(o); err == nil {
-			t.Errorf("bloom %+v was made", o)
+			t.Errorf("NewBloom(%+v) succeeded, want an error", o)
 		}
 	}
 	for _, o := range []CuckooOptions{{}, {Keys: -1}, {Keys: 1, FingerprintBits: 8}} {
 		if _, err := NewCuckoo(o); err == nil {
-			t.Errorf("cuckoo %+v was made", o)
+			t.Errorf("NewCuckoo(%+v) succeeded, want an error", o)
 		}
 	}
 }

@@ -24,7 +24,7 @@ type Warm struct {
 	rebuilding sync.Mutex
 }
 
-// NewWarm returns a filter over an empty set that is not trusted yet.
+// NewWarm wraps an empty set. The filter is untrusted until it is rebuilt.
 func NewWarm(set Set) *Warm {
 	w := new(Warm)
 	w.set.Store(&set)

@@ -201,7 +201,7 @@ func TestPrefilterReads(t *testing.T) {
 	}
 	rate := BloomRate(keys, BloomBlocks(keys, 0.01))
 	if math.Abs(rate-0.01) > 5e-5 {
-		t.Fatalf("sized for 1 %%, the rate is %g", rate)
+		t.Fatalf("false-positive rate = %g, want about 1%%", rate)
 	}
 	// Keys are looked up but not added, so each filter stays at its nominal capacity.
 	mean, bound := falsePositives(func(r int) Set { return newBloom(t, keys, 0.01, r) }, keys, 30_000)
@@ -253,7 +253,7 @@ func TestMissDoesNotReplaceClaim(t *testing.T) {
 		}
 	}
 	if won != 1 || !w.MayContain(key) {
-		t.Errorf("%d won; the filter knows the key: %v", won, w.MayContain(key))
+		t.Errorf("%d claims succeeded; key in filter: %v", won, w.MayContain(key))
 	}
 }
 
@@ -279,15 +279,15 @@ func TestEmptyAfterRestart(t *testing.T) {
 		}
 	}
 	if err := w.Rebuild(t.Context(), half); !errors.Is(err, broken) {
-		t.Errorf("rebuild that breaks off: %v", err)
+		t.Errorf("interrupted rebuild: %v", err)
 	}
 	cancelled, cancel := context.WithCancel(t.Context())
 	cancel()
 	if err := w.Rebuild(cancelled, d.keys()); !errors.Is(err, context.Canceled) {
-		t.Errorf("rebuild whose context ended: %v", err)
+		t.Errorf("cancelled rebuild: %v", err)
 	}
 	if w.Trusted() || !w.MayContain(numbered(1<<40)) {
-		t.Error("trusted after half a rebuild")
+		t.Error("filter is trusted after a partial rebuild")
 	}
 	if err := w.Rebuild(t.Context(), d.keys()); err != nil || !w.Trusted() {
 		t.Fatal(err)
@@ -300,7 +300,7 @@ func TestEmptyAfterRestart(t *testing.T) {
 	}
 	w.Distrust()
 	if w.Trusted() || !w.MayContain(numbered(1<<40)) {
-		t.Error("trusted after distrust")
+		t.Error("filter is trusted after Distrust")
 	}
 }
 
@@ -337,7 +337,7 @@ func TestDeleteOfNonMember(t *testing.T) {
 		t.Errorf("Forget of a non-member: %v, trusted %v", err, w.Trusted())
 	}
 	if err := warmed(t, newBloom(t, 10, 0.1, 1)).Forget(member); err == nil {
-		t.Error("a Bloom filter forgot a key")
+		t.Error("Forget succeeded on a Bloom filter, want an error")
 	}
 }
 
@@ -347,7 +347,7 @@ func TestFullIsNotTrusted(t *testing.T) {
 	var keys []dedup.Key
 	for i := uint64(0); w.Trusted(); i++ {
 		if i == 1000 {
-			t.Fatal("it is never full")
+			t.Fatal("Add never returned ErrFull")
 		}
 		keys = append(keys, numbered(i))
 		w.Add(keys[i])

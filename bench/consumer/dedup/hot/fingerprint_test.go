@@ -133,7 +133,7 @@ func TestCraftedIDs(t *testing.T) {
 		a1, a2 := murmur3.SeedSum128(seed, seed, a)
 		b1, b2 := murmur3.SeedSum128(seed, seed, b)
 		if a1 != b1 || a2 != b2 {
-			t.Fatalf("not twins under seed %d: %x %x, %x %x", seed, a1, a2, b1, b2)
+			t.Fatalf("keys do not collide with seed %d: %x %x, %x %x", seed, a1, a2, b1, b2)
 		}
 	}
 	table := newTable(t, Options{Secret: [16]byte{1}})

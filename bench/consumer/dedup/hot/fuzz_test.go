@@ -52,7 +52,7 @@ func (p *pair) step(op, n, step byte) {
 		want, _ := p.reference.Claim(ctx, k, p.now)
 		// An expired claim may have made room for another key.
 		if got.TookOver && !want.TookOver {
-			p.t.Fatalf("at %d, key %d: takeover of nothing", p.now, n)
+			p.t.Fatalf("at %d, key %d: TookOver is set without an earlier claim", p.now, n)
 		}
 		got.TookOver, want.TookOver, want.Result = false, false, nil
 		if err != nil || got.Outcome != want.Outcome || got.Token != want.Token || got.Expires != want.Expires ||
@@ -97,7 +97,7 @@ func (p *pair) step(op, n, step byte) {
 		switch {
 		case op < 20:
 			if p.table.Flush(); p.table.Len() != 0 {
-				p.t.Fatal("a flushed table holds something")
+				p.t.Fatal("table is not empty after Flush")
 			}
 			p.reference.Flush()
 		case op < 128:

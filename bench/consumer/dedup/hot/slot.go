@@ -80,7 +80,7 @@ func (b *block) prefetch() {
 func (b *block) matches(lo uint64) (mask uint32) {
 	want := lo & tagMask
 	for i := range b.states {
-		// Without a branch: the borrow is 1 where only bits below the tag differ.
+		// Branch-free comparison: the subtraction borrows only if the tags are equal.
 		_, same := bits.Sub64(atomic.LoadUint64(&b.states[i])^want, 1<<tagShift, 0)
 		mask |= uint32(same) << i
 	}

@@ -124,7 +124,7 @@ type instant struct {
 	at uint64
 }
 
-// instant rounds a time down.
+// instant rounds a time down to the table's resolution.
 func (t *Table) instant(now dedup.Time) (instant, error) {
 	if at := uint64(now)/uint64(t.resolution) + 1; now >= 0 && at <= MaxUnits+1 {
 		return instant{now, at}, nil

@@ -151,7 +151,7 @@ func TestOneWinnerWhileGrowing(t *testing.T) {
 					wins[n].Add(1)
 					tokens[n].Store(uint64(claim.Token))
 				case claim.Token == 0:
-					t.Errorf("key %d: held with token 0", n)
+					t.Errorf("key %d: in progress with token 0", n)
 				}
 				record, ok, err := table.Peek(ctx, key(n), 0)
 				if token := tokens[n].Load(); !ok || err != nil || token != 0 && record.Token != dedup.Token(token) {
@@ -172,7 +172,7 @@ func TestOneWinnerWhileGrowing(t *testing.T) {
 		}
 	}
 	if claimed != table.Len() {
-		t.Errorf("%d keys claimed, %d held", claimed, table.Len())
+		t.Errorf("%d keys claimed, %d stored", claimed, table.Len())
 	}
 }
 
@@ -360,7 +360,7 @@ func TestFullUnderRace(t *testing.T) {
 		}
 		all.Wait()
 		if n := table.Len(); n > limit {
-			t.Fatalf("at %d: %d records, at most %d", now, n, limit)
+			t.Fatalf("at %d: %d records, want at most %d", now, n, limit)
 		}
 	}
 	if table.Len() < limit*9/10 {
@@ -495,7 +495,7 @@ func TestSweepReleasesMemory(t *testing.T) {
 		table.Sweep(11) // each sweep merges one level
 	}
 	if got := table.Bytes(); got > full/20 {
-		t.Errorf("%d of %d bytes left for a hundredth of the records", got, full)
+		t.Errorf("%d of %d bytes still allocated for 1%% of the records", got, full)
 	}
 	if table.Len() != n/100 {
 		t.Errorf("%d left, want %d", table.Len(), n/100)
@@ -533,7 +533,7 @@ func TestBatch(t *testing.T) {
 		}
 	}
 	if err := table.ClaimBatch(ctx, []dedup.Key{key(1)}, 0, nil); err == nil {
-		t.Error("no error for a batch without room for its claims")
+		t.Error("ClaimBatch accepted an output slice that is too short")
 	}
 	if err := table.ClaimBatch(ctx, []dedup.Key{key(1), nil}, 0, make([]dedup.Claim, 2)); err == nil {
 		t.Error("no error for an empty key")
@@ -564,9 +564,9 @@ func TestBytesPerEntry(t *testing.T) {
 		}
 		used := heap() - before
 		perEntry, own := used/float64(n), float64(table.Bytes())/float64(n)
-		t.Logf("turn %d: %.1f B per record by the runtime, %.1f by Bytes", round, perEntry, own)
+		t.Logf("round %d: %.1f B per record on the heap, but Bytes reports %.1f", round, perEntry, own)
 		if perEntry > 36 {
-			t.Errorf("turn %d: %.1f B per record, at most 36", round, perEntry)
+			t.Errorf("round %d: %.1f B per record, want at most 36", round, perEntry)
 		}
 		if math.Abs(own-perEntry) > 0.04*perEntry {
 			t.Errorf("turn %d: Bytes reports %.2f B per record, the runtime %.2f", round, own, perEntry)

@@ -88,7 +88,7 @@ func TestApply(t *testing.T) {
 		t.Errorf("commit fails: %s with %q, %v", verdict, receipt, err)
 	}
 	if _, ok, err := store.Peek(ctx, key(3), 0); ok || err != nil {
-		t.Errorf("commit failed, and the claim is there: %v", err)
+		t.Errorf("claim exists after a failed commit: %v", err)
 	}
 
 	tx, err := pool.Begin(ctx)

@@ -85,7 +85,7 @@ func TestRebalanceRace(t *testing.T) {
 	}
 	for i := range messages {
 		if charges[i] != 2 {
-			t.Errorf("message %d, looked up first: %d charges, want 2", i, charges[i])
+			t.Errorf("message %d, SELECT then INSERT: %d charges, want 2", i, charges[i])
 		}
 	}
 }
@@ -140,7 +140,7 @@ func TestSweepBatches(t *testing.T) {
 	var oldest int64
 	if err := pool.QueryRow(ctx, "select min(expires) from dedup_claims").Scan(&oldest); err != nil ||
 		oldest != perHour+1 {
-		t.Errorf("the oldest row left expires at %d (%v), want %d, which is valid for this instant", oldest, err, perHour+1)
+		t.Errorf("oldest remaining row expires at %d (%v), want %d", oldest, err, perHour+1)
 	}
 }
 
@@ -164,7 +164,7 @@ func TestTableGrowsUntilSwept(t *testing.T) {
 		t.Errorf("an expired row is found: %v", err)
 	}
 	if n := records(); n != rows+1 {
-		t.Errorf("%d rows after they expired, want %d: nothing deletes them", n, rows+1)
+		t.Errorf("got %d expired rows before a sweep, want %d", n, rows+1)
 	}
 	if n, err := store.Sweep(ctx, rows+1, 10*rows); err != nil || n != rows {
 		t.Errorf("swept %d, %v, want %d", n, err, rows)

@@ -61,7 +61,7 @@ func TestExternalTokens(t *testing.T) {
 		t.Errorf("token %d after 1,000,000", c.Token)
 	}
 	if err := store.Complete(context.Background(), key(2), 1<<63, nil, 0); err == nil {
-		t.Error("a token that the column cannot hold was accepted")
+		t.Error("a token that overflows the column was accepted")
 	}
 }
 
@@ -81,7 +81,7 @@ func TestTokensGrowOverTakeovers(t *testing.T) {
 	for worker := range 8 {
 		group.Go(func() {
 			for i := range 40 {
-				// Each claim is two ticks after the one before it, whoever makes it.
+				// Consecutive claims are two ticks apart, across all goroutines.
 				if _, err := store.Claim(ctx, key(1), dedup.Time(2*(8*i+worker))); err != nil {
 					t.Error(err)
 				}
@@ -182,7 +182,7 @@ func TestDuplicateWritesNothing(t *testing.T) {
 		t.Error("duplicates wrote to the database")
 	}
 	if !written(func(s *postgres.Store) { claim(t, s, key(3), 1, dedup.Claimed) }) {
-		t.Error("the check sees no write at all")
+		t.Error("write detection does not work: a new claim was not detected")
 	}
 }
 
@@ -205,7 +205,7 @@ func TestNamesAreQuoted(t *testing.T) {
 		options.Lifetimes = lifetimes
 		store := newStore(t, pool, options)
 		if err := store.Migrate(ctx); err != nil {
-			t.Errorf("a second time: %v", err)
+			t.Errorf("second call: %v", err)
 		}
 		c := claim(t, store, key(1), 0, dedup.Claimed)
 		complete(t, store, key(1), c.Token, "r", 0)
@@ -254,7 +254,7 @@ func TestClocks(t *testing.T) {
 	if lease := time.Duration(c.Expires - before); lease < time.Minute-time.Second || lease > time.Minute+10*time.Second {
 		t.Errorf("the lease ends %s after now", lease)
 	}
-	// The caller's clock is past every lifetime, and does not matter.
+	// The store must ignore the caller's clock, which is past every expiry time.
 	if claimed := claim(t, server, key(1), dedup.MaxTime, dedup.InProgress); claimed.Token != c.Token {
 		t.Errorf("token %d, want %d", claimed.Token, c.Token)
 	}
@@ -367,7 +367,7 @@ func TestErrors(t *testing.T) {
 			second.Rollback(ctx)
 			ends <- err
 		}()
-		err = errors.Join(<-ends, <-ends) // one of them is the victim
+		err = errors.Join(<-ends, <-ends) // Postgres aborts one of the two
 		wantError(t, err, "use ClaimBatch", "40P01")
 	})
 	t.Run("no connection left", func(t *testing.T) {

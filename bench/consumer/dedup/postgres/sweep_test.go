@@ -12,7 +12,7 @@ import (
 func TestSweepLimit(t *testing.T) {
 	ctx := context.Background()
 	store, pool := open(t, dedup.Lifetimes{Lease: 1, TTL: 10})
-	const rows = 25_000 // two transactions and a half
+	const rows = 25_000 // 2.5 sweep batches
 	fill(t, pool, rows)
 	if n, err := store.Sweep(ctx, dedup.MaxTime, -1); n != 0 || err == nil {
 		t.Errorf("limit -1: %d, %v", n, err)

@@ -87,7 +87,7 @@ func TestDedupRowAndLedgerRowCommitTogether(t *testing.T) {
 				t.Fatal(outcome, err)
 			}
 			if _, ok, err := store.Peek(ctx, payment, 0); ok || err != nil {
-				t.Errorf("others see a claim that has not committed: %v", err)
+				t.Errorf("uncommitted claim is visible to other connections: %v", err)
 			}
 			if err := row.end(tx); err != nil {
 				t.Fatal(err)
@@ -155,10 +155,10 @@ func TestServerCrash(t *testing.T) {
 	}
 	server.Kill()
 	if err := tx.Commit(ctx); err == nil {
-		t.Fatal("a killed server committed")
+		t.Fatal("commit succeeded after the server was killed")
 	}
 	if _, err := store.Claim(ctx, committed, 1); err == nil || errors.Is(err, dedup.ErrLost) {
-		t.Fatalf("a killed server answered: %v", err)
+		t.Fatalf("call after the server was killed: %v", err)
 	}
 	server.Restart()
 	pool.Reset() // drop the dead connections

@@ -45,7 +45,7 @@ func TestBytesPerEntry(t *testing.T) {
 	}
 }
 
-// load completes n records with ids of their own.
+// load completes n records with distinct IDs.
 func load(t testing.TB, store dedup.Store, random *rand.ChaCha8, n int) {
 	t.Helper()
 	ctx := context.Background()

@@ -33,7 +33,7 @@ type Store struct {
 	prefix  string
 	lease   string // in milliseconds
 	ttl     string // in milliseconds; empty for no expiry
-	sliding string // the TTL if it slides, else empty
+	sliding string // the TTL if expiry is sliding, otherwise empty
 
 	lifetimes dedup.Lifetimes
 }
@@ -99,7 +99,7 @@ func New(client rueidis.Client, options Options) (*Store, error) {
 // Lifetimes returns the configured lifetimes.
 func (s *Store) Lifetimes() dedup.Lifetimes { return s.lifetimes }
 
-// milliseconds rounds up: a record must not end before its lifetime does.
+// milliseconds rounds up, so that a record never expires early.
 func milliseconds(d time.Duration) string {
 	ms := d / time.Millisecond
 	if d%time.Millisecond != 0 {

@@ -211,7 +211,7 @@ func TestRecordsExpireWithoutSweep(t *testing.T) {
 			break
 		}
 		if time.Now().After(deadline) {
-			t.Fatalf("%d keys are left, want the %d counters of tokens only", left, len(counters))
+			t.Fatalf("%d keys remain, want only the %d token counters", left, len(counters))
 		}
 		time.Sleep(10 * time.Millisecond)
 	}
@@ -248,7 +248,7 @@ func TestSurvivesARestart(t *testing.T) {
 			}
 			server.Kill()
 			if _, err := store.Claim(ctx, key(0), 0); err == nil || errors.Is(err, dedup.ErrLost) {
-				t.Fatalf("a killed server answered: %v", err)
+				t.Fatalf("call after the server was killed: %v", err)
 			}
 			server.Restart()
 			store = newStore(t, dial(t, server.Address()), lifetimes)
@@ -266,7 +266,7 @@ func TestSurvivesARestart(t *testing.T) {
 				}
 			}
 			if durable {
-				for i := range n { // counters were kept with the records
+				for i := range n { // the token counters were persisted too
 					if err := store.Forget(ctx, key(i)); err != nil {
 						t.Fatal(err)
 					}
@@ -341,7 +341,7 @@ func TestLargeTokens(t *testing.T) {
 		}
 	}
 	if err := store.Complete(ctx, key(1), 1<<63, nil, 0); err == nil {
-		t.Error("a token that no counter holds was accepted")
+		t.Error("a token that overflows the counter was accepted")
 	}
 }
 
@@ -360,7 +360,7 @@ func TestFullMemory(t *testing.T) {
 	do(t, client, "CONFIG", "SET", "maxmemory", "1")
 	_, err := store.Claim(ctx, key(4), 0)
 	if !errors.Is(err, dedup.ErrFull) || !strings.Contains(err.Error(), "redis: claim") {
-		t.Errorf("a claim in full memory: %v, want %v", err, dedup.ErrFull)
+		t.Errorf("Claim at maxmemory = %v, want %v", err, dedup.ErrFull)
 	}
 	if c := claim(t, store, key(1), dedup.Done); string(c.Result) != "receipt" {
 		t.Errorf("%+v", c)
@@ -373,7 +373,7 @@ func TestFullMemory(t *testing.T) {
 	}
 	claims := make([]dedup.Claim, 2)
 	if err := store.ClaimBatch(ctx, []dedup.Key{key(1), key(5)}, 0, claims); !errors.Is(err, dedup.ErrFull) {
-		t.Errorf("a batch in full memory: %v", err)
+		t.Errorf("ClaimBatch at maxmemory: %v", err)
 	}
 	if claims[0].Outcome != dedup.Done || claims[1].Outcome != 0 {
 		t.Errorf("%+v, want only the first filled in", claims)
@@ -424,7 +424,7 @@ func TestCheck(t *testing.T) {
 	}
 	limit := info(t, client, "used_memory") - 100_000
 	do(t, client, "CONFIG", "SET", "maxmemory-policy", "allkeys-random", "maxmemory", fmt.Sprint(limit))
-	client.Do(ctx, client.B().Set().Key("more").Value("x").Build()) // evicts, and may still be refused
+	client.Do(ctx, client.B().Set().Key("more").Value("x").Build()) // triggers eviction, and may still fail
 	findings, err := store.Check(ctx)
 	if err != nil || !slices.ContainsFunc(findings, func(f redis.Finding) bool { return f.Setting == "evicted_keys" }) {
 		t.Errorf("%v, %v: want evicted_keys", findings, err)

@@ -41,11 +41,11 @@ func badArguments(t *testing.T, subject Subject) {
 	cancelled, cancel := context.WithCancel(t.Context())
 	cancel()
 	_, err := s.store.Claim(cancelled, dedup.Key("new"), s.now)
-	refused("claim after the context ended", err)
-	refused("complete after the context ended", s.store.Complete(cancelled, held, token, nil, s.now))
-	refused("release after the context ended", s.store.Release(cancelled, held, token, s.now))
+	refused("Claim with a cancelled context", err)
+	refused("Complete with a cancelled context", s.store.Complete(cancelled, held, token, nil, s.now))
+	refused("Release with a cancelled context", s.store.Release(cancelled, held, token, s.now))
 	_, _, err = s.store.Peek(cancelled, held, s.now)
-	refused("peek after the context ended", err)
+	refused("Peek with a cancelled context", err)
 
 	if store, ok := s.store.(dedup.BatchStore); ok {
 		claims := make([]dedup.Claim, 2)
@@ -54,12 +54,12 @@ func badArguments(t *testing.T, subject Subject) {
 		if record, ok := s.peek("in batch"); (claims[0].Outcome != 0) != ok {
 			t.Errorf("batch with an empty key: outcome of the first is %d, the store has %+v", claims[0].Outcome, record)
 		}
-		refused("batch with room for fewer claims",
+		refused("ClaimBatch with a short output slice",
 			store.ClaimBatch(t.Context(), []dedup.Key{dedup.Key("b1"), dedup.Key("b2"), dedup.Key("b3")}, s.now, claims))
 		s.wantAbsent("b1")
 		claims[0].Outcome = dedup.Claimed // left over from an earlier batch
 		keys := []dedup.Key{dedup.Key("b1"), dedup.Key("b2")}
-		refused("batch after the context ended", store.ClaimBatch(cancelled, keys, s.now, claims))
+		refused("ClaimBatch with a cancelled context", store.ClaimBatch(cancelled, keys, s.now, claims))
 		if claims[0].Outcome != 0 {
 			t.Error("a failed batch left a stale claim in its output")
 		}

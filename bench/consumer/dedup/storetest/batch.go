@@ -66,7 +66,7 @@ func batch(t *testing.T, subject Subject) {
 		}
 	}
 	if tokens["crashed"] <= crashed {
-		t.Errorf("token %d after %d of a claim that was taken over", tokens["crashed"], crashed)
+		t.Errorf("takeover token %d is not above the previous token %d", tokens["crashed"], crashed)
 	}
 	s.complete("new", tokens["new"], nil)
 	s.wantOutcome("new", dedup.Done)

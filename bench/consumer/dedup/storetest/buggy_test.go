@@ -34,7 +34,7 @@ func (w buggyStore) subject() storetest.Subject {
 	return subject
 }
 
-// A patchedStore store is the reference with some of its calls replaced.
+// A patchedStore is the reference store with some methods replaced.
 type patchedStore struct {
 	*dedup.Reference
 	key      func(dedup.Key) dedup.Key
@@ -118,7 +118,7 @@ func withKeyBug(name string, key func(dedup.Key) dedup.Key) buggyStore {
 	return newBuggyStore(name, "NoOverMatching", func(c *patchedStore, _ dedup.Lifetimes) { c.key = key })
 }
 
-// withLifetimeBug makes a store that misreads its settings.
+// withLifetimeBug returns a store that uses incorrect lifetimes.
 func withLifetimeBug(name, fails string, change func(l *dedup.Lifetimes)) buggyStore {
 	return newBuggyStore(name, fails, func(c *patchedStore, lifetimes dedup.Lifetimes) {
 		change(&lifetimes)
@@ -184,7 +184,7 @@ var buggyStores = []buggyStore{
 			return nil
 		}
 	}),
-	newBuggyStore("batch leaves old answers", "Batch", func(c *patchedStore, _ dedup.Lifetimes) {
+	newBuggyStore("batch leaves stale claims", "Batch", func(c *patchedStore, _ dedup.Lifetimes) {
 		c.batch = func(ctx context.Context, keys []dedup.Key, now dedup.Time, claims []dedup.Claim) error {
 			fresh := make([]dedup.Claim, len(claims))
 			if err := c.Reference.ClaimBatch(ctx, keys, now, fresh); err != nil {
@@ -243,7 +243,7 @@ var buggyStores = []buggyStore{
 	}),
 	withLifetimeBug("always sliding", "Fixed StrictExpiry History", func(l *dedup.Lifetimes) { l.Sliding = l.TTL > 0 }),
 	withLifetimeBug("never sliding", "Sliding History", func(l *dedup.Lifetimes) { l.Sliding = false }),
-	newBuggyStore("a look renews", "Sliding", func(c *patchedStore, l dedup.Lifetimes) {
+	newBuggyStore("Peek renews the TTL", "Sliding", func(c *patchedStore, l dedup.Lifetimes) {
 		c.peek = func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Record, bool, error) {
 			record, exists, err := c.Reference.Peek(ctx, key, now)
 			if exists && record.Outcome == dedup.Done && l.Sliding {
@@ -324,7 +324,7 @@ var buggyStores = []buggyStore{
 			return ctx.Err()
 		}
 	}),
-	newBuggyStore("a late completion is refused though untaken", "CompleteAfterLeaseUntaken History",
+	newBuggyStore("late completion is rejected without a takeover", "CompleteAfterLeaseUntaken History",
 		func(c *patchedStore, _ dedup.Lifetimes) {
 			c.complete = func(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
 				if _, exists, _ := c.Reference.Peek(ctx, key, now); !exists && ctx.Err() == nil &&
@@ -419,16 +419,16 @@ var buggyStores = []buggyStore{
 	}),
 
 	// Keys.
-	withKeyBug("keys of 64 bytes", func(k dedup.Key) dedup.Key { return k[:min(len(k), 64)] }),
-	withKeyBug("keys of 1,023 bytes", func(k dedup.Key) dedup.Key { return k[:min(len(k), 1023)] }),
+	withKeyBug("keys truncated to 64 bytes", func(k dedup.Key) dedup.Key { return k[:min(len(k), 64)] }),
+	withKeyBug("keys truncated to 1,023 bytes", func(k dedup.Key) dedup.Key { return k[:min(len(k), 1023)] }),
 	withKeyBug("keys end at a zero byte", func(k dedup.Key) dedup.Key {
 		cut, _, _ := bytes.Cut(k, []byte{0})
 		return append(dedup.Key("="), cut...)
 	}),
-	withKeyBug("keys without case", func(k dedup.Key) dedup.Key { return bytes.ToLower(k) }),
+	withKeyBug("case-insensitive keys", func(k dedup.Key) dedup.Key { return bytes.ToLower(k) }),
 	withKeyBug("keys as text", func(k dedup.Key) dedup.Key { return dedup.Key(strings.ToValidUTF8(string(k), "\ufffd")) }),
-	withKeyBug("keys without space around", func(k dedup.Key) dedup.Key { return append(dedup.Key("="), bytes.TrimSpace(k)...) }),
-	withKeyBug("keys by a hash of 8 bits", func(k dedup.Key) dedup.Key {
+	withKeyBug("keys trimmed of spaces", func(k dedup.Key) dedup.Key { return append(dedup.Key("="), bytes.TrimSpace(k)...) }),
+	withKeyBug("keys hashed to 8 bits", func(k dedup.Key) dedup.Key {
 		var sum byte
 		for _, b := range k {
 			sum = sum*31 + b
@@ -454,7 +454,7 @@ var buggyStores = []buggyStore{
 	}),
 
 	// Arguments.
-	newBuggyStore("an empty key is a key", "BadArguments", func(c *patchedStore, _ dedup.Lifetimes) {
+	newBuggyStore("empty key is accepted", "BadArguments", func(c *patchedStore, _ dedup.Lifetimes) {
 		c.claim = func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
 			if len(key) == 0 {
 				key = dedup.Key("\x00empty")
@@ -462,7 +462,7 @@ var buggyStores = []buggyStore{
 			return c.Reference.Claim(ctx, key, now)
 		}
 	}),
-	newBuggyStore("a cancelled claim is made", "BadArguments", func(c *patchedStore, _ dedup.Lifetimes) {
+	newBuggyStore("cancelled claim succeeds", "BadArguments", func(c *patchedStore, _ dedup.Lifetimes) {
 		c.claim = func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
 			claim, err := c.Reference.Claim(context.WithoutCancel(ctx), key, now)
 			if ctx.Err() != nil {
@@ -481,7 +481,7 @@ var buggyStores = []buggyStore{
 			return c.Reference.Complete(ctx, key, token, result, now)
 		}
 	}),
-	newBuggyStore("a refused batch is half made", "BadArguments", func(c *patchedStore, _ dedup.Lifetimes) {
+	newBuggyStore("rejected batch is partly applied", "BadArguments", func(c *patchedStore, _ dedup.Lifetimes) {
 		c.batch = func(ctx context.Context, keys []dedup.Key, now dedup.Time, claims []dedup.Claim) error {
 			for i, key := range keys {
 				claim, err := c.Reference.Claim(ctx, key, now)
@@ -521,7 +521,7 @@ var buggyStores = []buggyStore{
 	}),
 
 	// Restarts.
-	{name: "right after a restart", open: unchanged, reopen: func(store dedup.Store) dedup.Store { return store }},
+	{name: "correct after a restart", open: unchanged, reopen: func(store dedup.Store) dedup.Store { return store }},
 	{name: "empty after a restart", fails: "Restart", open: unchanged, reopen: func(store dedup.Store) dedup.Store {
 		store.(*dedup.Reference).Flush()
 		return store

@@ -52,11 +52,11 @@ func cache(t *testing.T, subject Subject) {
 	s.complete("held", 2000, nil)
 	s.wantRecord("held", dedup.Done, 2000)
 
-	// Later claims have larger tokens than anything remembered.
+	// New tokens must exceed every token passed to Remember.
 	remember("high", dedup.Record{Outcome: dedup.InProgress, Token: 1 << 40, Expires: until(9)})
 	s.release("high", 1<<40)
 	if token := s.acquire("high"); token <= 1<<40 {
-		t.Errorf("token %d after a remembered one of %d", token, uint64(1)<<40)
+		t.Errorf("token %d is not above token %d passed to Remember", token, uint64(1)<<40)
 	}
 
 	// Remember never replaces a newer claim or a completion.

@@ -44,7 +44,7 @@ func oneWinner(t *testing.T, subject Subject) {
 	}
 }
 
-// race lets all racers claim a key that is free.
+// race claims an unclaimed key from several goroutines at once.
 func (t *trial) race(key, history string) {
 	t.Helper()
 	claims := make([]dedup.Claim, racers)
@@ -111,7 +111,7 @@ func concurrentMixed(t *testing.T, subject Subject) {
 				return fmt.Errorf("claim: %w", err)
 			}
 			if doneBefore && claim.Outcome != dedup.Done {
-				return fmt.Errorf("key %d was done, and a claim gets %s", k, claim.Outcome)
+				return fmt.Errorf("key %d is done, but Claim returned %s", k, claim.Outcome)
 			}
 			if claim.Outcome == dedup.Done && !subject.ForgetsResults && string(claim.Result) != string(name(k)) {
 				return fmt.Errorf("key %d has result %q", k, claim.Result)

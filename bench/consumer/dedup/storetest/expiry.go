@@ -108,7 +108,7 @@ func leaseAndTTLApart(t *testing.T, subject Subject) {
 		claim := s.claim("k")
 		s.inTime(8)
 		if claim.Outcome != dedup.Done {
-			t.Fatalf("a completion ended with the lease: %s", claim.Outcome)
+			t.Fatalf("completion expired after the lease instead of the TTL: %s", claim.Outcome)
 		}
 		s.wait(5)
 		s.acquire("k")
@@ -121,14 +121,14 @@ func leaseAndTTLApart(t *testing.T, subject Subject) {
 		claim := s.claim("k")
 		s.inTime(8)
 		if claim.Outcome != dedup.InProgress {
-			t.Fatalf("a claim ended with the ttl: %s", claim.Outcome)
+			t.Fatalf("claim expired after the TTL instead of the lease: %s", claim.Outcome)
 		}
 		s.mark()
 		s.complete("k", token, nil)
 		claim = s.claim("k")
 		s.inTime(2)
 		if claim.Outcome != dedup.Done {
-			t.Fatalf("the ttl began before the completion: %s", claim.Outcome)
+			t.Fatalf("TTL started before the completion: %s", claim.Outcome)
 		}
 		s.wait(3)
 		s.acquire("k") // the completion does not last as long as a lease

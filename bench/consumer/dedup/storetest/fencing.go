@@ -11,7 +11,7 @@ func takeover(t *testing.T, subject Subject) {
 	s := start(t, subject, 2, long)
 	zombie := s.wantOutcome("k", dedup.Claimed)
 	if zombie.TookOver {
-		t.Error("the first claim took over")
+		t.Error("TookOver is set on the first claim")
 	}
 	s.wait(3)
 	s.mark()
@@ -61,7 +61,7 @@ func takeover(t *testing.T, subject Subject) {
 	s.complete("k", s.acquire("k"), nil)
 	s.wait(3)
 	if s.wantOutcome("k", dedup.Claimed).TookOver {
-		t.Error("took over a completion that expired")
+		t.Error("TookOver is set after an expired completion")
 	}
 }
 
@@ -94,7 +94,7 @@ func tokensIncrease(t *testing.T, subject Subject) {
 		t.Helper()
 		token := s.acquire("k")
 		if token <= last {
-			t.Fatalf("token %d after %d, where the one before %s", token, last, history)
+			t.Fatalf("token %d is not above %d; the previous claim %s", token, last, history)
 		}
 		last = token
 		return token

@@ -168,7 +168,7 @@ func (c *comparison) compareRecord(name, call string, got, want dedup.Record) {
 	}
 	if c.subject.ForgetsResults {
 		if got.Result != nil {
-			c.Fatalf("%s %s: result %q of a store that keeps none", call, name, got.Result)
+			c.Fatalf("%s %s: got result %q from a store that does not keep results", call, name, got.Result)
 		}
 	} else if string(got.Result) != string(want.Result) {
 		c.Fatalf("%s %s: result %q, the reference: %q", call, name, got.Result, want.Result)

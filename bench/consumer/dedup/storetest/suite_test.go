@@ -30,7 +30,7 @@ func TestSuiteRejectsWrongStores(t *testing.T) {
 	command.Env = append(os.Environ(), inChild+"=1")
 	out, err := command.CombinedOutput()
 	if err == nil {
-		t.Fatalf("the suite passes wrong stores:\n%s", out)
+		t.Fatalf("the suite accepted buggy stores:\n%s", out)
 	}
 	if strings.Contains(string(out), "panic:") || strings.Contains(string(out), "DATA RACE") {
 		t.Fatalf("the suite crashed:\n%s", out)
@@ -42,13 +42,13 @@ func TestSuiteRejectsWrongStores(t *testing.T) {
 	for _, w := range buggyStores {
 		if w.fails == "" {
 			if failed[subtestName(w.name)] {
-				t.Errorf("%s: the suite rejects a store that is right", w.name)
+				t.Errorf("%s: the suite rejected a correct store", w.name)
 			}
 			continue
 		}
 		for test := range strings.FieldsSeq(w.fails) {
 			if !failed[subtestName(w.name)+"/"+test] {
-				t.Errorf("%s: %s does not notice", w.name, test)
+				t.Errorf("%s: %s missed the bug", w.name, test)
 			}
 		}
 	}

@@ -168,7 +168,7 @@ func (t *trial) expires(got, want dedup.Time) {
 
 func (t *trial) after(n int) dedup.Time { return t.now.Add(t.subject.units(n)) }
 
-// abbreviate keeps long keys out of messages.
+// abbreviate truncates a key for failure messages.
 func abbreviate(key string) string {
 	if len(key) > 40 {
 		return key[:18] + "…" + key[len(key)-18:]
