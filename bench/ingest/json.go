@@ -183,7 +183,7 @@ func (j *jsonReader) announce() {
 	}
 }
 
-// errorAt sets the position of err to that of part, which must point into the unread input.
+// errorAt sets the position of err to the start of part, which must point into the unread input.
 func (j *jsonReader) errorAt(part []byte, err *ReadError) *ReadError {
 	w := j.src.window()
 	line, column := position(w, offset(w, part))

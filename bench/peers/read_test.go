@@ -231,17 +231,17 @@ func BenchmarkReadRatio(b *testing.B) {
 		for _, threads := range threadCounts() {
 			b.Run(fmt.Sprintf("%dthread", threads), func(b *testing.B) {
 				in.limit(b, threads)
-				var keyspreadRuns, duckDBRuns, wall, cpu []float64
+				var ownCPU, otherCPU, wall, cpu []float64
 				for b.Loop() {
 					own, other := in.keyspread(b), in.duckDB(b)
 					wall = append(wall, other.wall.Seconds()/own.wall.Seconds())
 					cpu = append(cpu, other.cpu.Seconds()/own.cpu.Seconds())
-					keyspreadRuns, duckDBRuns = append(keyspreadRuns, own.cpu.Seconds()*1e3), append(duckDBRuns, other.cpu.Seconds()*1e3)
+					ownCPU, otherCPU = append(ownCPU, own.cpu.Seconds()*1e3), append(otherCPU, other.cpu.Seconds()*1e3)
 				}
 				b.ReportMetric(0, "ns/op")
 				b.ReportMetric(median(wall), "wall-ratio")
-				b.ReportMetric(median(keyspreadRuns), "keyspread-cpu-ms")
-				b.ReportMetric(median(duckDBRuns), "duckdb-cpu-ms")
+				b.ReportMetric(median(ownCPU), "keyspread-cpu-ms")
+				b.ReportMetric(median(otherCPU), "duckdb-cpu-ms")
 				if cpuTime() > 0 {
 					b.ReportMetric(median(cpu), "cpu-ratio")
 				}

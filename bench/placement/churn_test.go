@@ -424,17 +424,17 @@ func TestChurnConservesTotals(t *testing.T) {
 			moved.Records != got.RecordsMoved {
 			rt.Fatalf("flow sums to %+v, moved %+v; totals %+v", sum, moved, got)
 		}
-		total, apart := int64(0), got.Records
+		total, counted := int64(0), got.Records
 		for _, r := range records {
 			total += r
 		}
 		undecided := 0
 		for _, u := range got.Undecided {
-			apart += u.Records
+			counted += u.Records
 			undecided += u.Keys
 		}
-		if apart != total || got.Keys+undecided != len(keys) {
-			rt.Fatalf("%d records and %d keys including undecided ones, want %d and %d", apart, got.Keys+undecided, total, len(keys))
+		if counted != total || got.Keys+undecided != len(keys) {
+			rt.Fatalf("%d records and %d keys including undecided ones, want %d and %d", counted, got.Keys+undecided, total, len(keys))
 		}
 		if undecided > 0 {
 			return // The flow matrix omits keys that only one side hashes.

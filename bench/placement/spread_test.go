@@ -109,7 +109,7 @@ func TestSpreadAddsUp(t *testing.T) {
 			want[p].Bytes += 10 * records[i]
 			want[p].Keys++
 		}
-		sum, apart := int64(0), int64(0)
+		sum, counted := int64(0), int64(0)
 		for p := range want {
 			want[p].Partition = p
 			if got.Load[p] != want[p] {
@@ -118,11 +118,11 @@ func TestSpreadAddsUp(t *testing.T) {
 			sum += got.Load[p].Records
 		}
 		for _, u := range got.Undecided {
-			apart += u.Records
+			counted += u.Records
 		}
-		if apart != undecided || sum+apart != total || got.Records != total {
+		if counted != undecided || sum+counted != total || got.Records != total {
 			rt.Fatalf("loads %d and undecided %d of %d records; want undecided %d of %d",
-				sum, apart, got.Records, undecided, total)
+				sum, counted, got.Records, undecided, total)
 		}
 		if (got.Imbalance == nil) != (sum == 0) {
 			rt.Fatalf("imbalance %v with %d records placed", got.Imbalance, sum)

@@ -47,12 +47,12 @@ func (a *planner) infeasibleReason(w candidate) string {
 	if oversized := a.keysAbove(1); oversized > 0 && w.strategy != salted {
 		key := a.loads.hot[0]
 		rate := key.share * d.designRate()
-		who := fmt.Sprintf("Key %s alone has %s, above the partition limit of %s.",
+		problem := fmt.Sprintf("Key %s alone has %s, above the partition limit of %s.",
 			a.show(key).Name(), d.FormatRate(rate), d.FormatRate(d.partitionLimit()))
 		if w.strategy == isolated {
-			return who + " A dedicated partition is not enough."
+			return problem + " A dedicated partition is not enough."
 		}
-		return fmt.Sprintf("%s It must be split over at least %d partitions.", who, ceil(rate/d.partitionLimit()))
+		return fmt.Sprintf("%s It must be split over at least %d partitions.", problem, ceil(rate/d.partitionLimit()))
 	}
 	if a.keysAbove(1) == maxHot {
 		return fmt.Sprintf("At least %d keys exceed the partition limit of %s. Try w-choices with keyspread simulate.",

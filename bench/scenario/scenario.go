@@ -253,14 +253,24 @@ func (KeyScope) Names() []string {
 	return []string{string(workload.ByUser), string(workload.BySession), string(workload.ByTenant),
 		string(workload.ByTenantUser), string(workload.ByGroup)}
 }
+
+// Names implements config.Enum.
 func (OrderScope) Names() []string {
 	return []string{string(workload.ByKey), string(workload.ByUser), string(workload.ByTenant)}
 }
-func (Threads) Names() []string  { return []string{"per-member", "per-partition"} }
+
+// Names implements config.Enum.
+func (Threads) Names() []string { return []string{"per-member", "per-partition"} }
+
+// Names implements config.Enum.
 func (Assignor) Names() []string { return []string{"cooperative-sticky", "round-robin", "range"} }
+
+// Names implements config.Enum.
 func (Migration) Names() []string {
 	return []string{sim.AtOnce.String(), sim.DrainFirst.String(), sim.NewTopic.String()}
 }
+
+// Names implements config.Enum.
 func (ServiceDistribution) Names() []string { return []string{"constant", "exponential"} }
 
 // JSONSchema accepts client presets and custom mappings.

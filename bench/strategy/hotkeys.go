@@ -265,7 +265,9 @@ var (
 )
 
 // Names implements config.Enum.
-func (SaltBy) Names() []string    { return []string{"random", "turn", "record"} }
+func (SaltBy) Names() []string { return []string{"random", "turn", "record"} }
+
+// Names implements config.Enum.
 func (SaltPlace) Names() []string { return []string{"hashed", "placed"} }
 
 // Builder implements Strategy.

@@ -126,6 +126,7 @@ type ProducerSpec struct {
 	Linger *units.Duration `json:"linger,omitempty" help:"The producer's linger.ms."`
 }
 
+// Names implements config.Enum.
 func (StickyUntil) Names() []string {
 	return []string{partition.UntilBytes.String(), partition.UntilBatch.String()}
 }

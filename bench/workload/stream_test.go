@@ -52,13 +52,13 @@ func drain(t testing.TB, s *Stream) *recording {
 		}
 		f.Time = append(f.Time, b.Time...)
 		for _, c := range []struct {
-			all  *[]int32
-			some []int32
+			all   *[]int32
+			batch []int32
 		}{{&f.Key, b.Key}, {&f.Entity, b.Entity}, {&f.Tenant, b.Tenant}, {&f.Bytes, b.Bytes}, {&f.Source, b.Source}} {
-			if c.some != nil && len(c.some) != b.Len() {
-				t.Fatalf("column length %d, batch length %d", len(c.some), b.Len())
+			if c.batch != nil && len(c.batch) != b.Len() {
+				t.Fatalf("column length %d, batch length %d", len(c.batch), b.Len())
 			}
-			*c.all = append(*c.all, c.some...)
+			*c.all = append(*c.all, c.batch...)
 		}
 	}
 	if s.Next(&b) || b.Len() > 0 {

@@ -33,7 +33,7 @@ type PolicyLint struct {
 	Exceeded bool `json:"exceeded"`
 }
 
-// A policy window longer than longWindow probably spans several incidents.
+// longWindow is the length above which a policy window probably spans several incidents.
 const longWindow = 24 * time.Hour
 
 // LintPolicies warns about valid but risky policies. If queue is not nil, it also counts the

@@ -32,6 +32,7 @@ func New(order Order) (*Queue, error) {
 	return &Queue{order: order, records: make(map[string]*Record), approvals: make(map[string]int)}, nil
 }
 
+// Order returns the order in which the two replay checks run.
 func (q *Queue) Order() Order { return q.order }
 
 // Move applies the entries atomically and syncs the journal. It returns a [*TransitionError] if an
@@ -145,6 +146,7 @@ func (q *Queue) find(match func(*Record) bool) (found []Record) {
 	return found
 }
 
+// Get returns the record with the given ID and reports whether it exists.
 func (q *Queue) Get(id string) (Record, bool) {
 	q.mu.RLock()
 	defer q.mu.RUnlock()

@@ -43,7 +43,7 @@ type Decision struct {
 // The decision is journaled before the handler runs and covers only this call. After a crash or a bounce,
 // [Replayer.Replay] checks the record again. After [ErrBusy] the record is still unsafe; wait for the lease
 // to end and confirm again. Errors are those of Replay, [ErrEvidence] if the decision is incomplete, and
-// [ErrMoved] if the record is not unsafe.
+// [ErrStateChanged] if the record is not unsafe.
 func (p *Replayer) ReplayUnsafe(ctx context.Context, id string, d Decision, m Message, h Handler) (Disposition, error) {
 	return p.replay(ctx, id, m, &d, p.handling(ctx, m.Key, h))
 }
@@ -52,7 +52,7 @@ func (p *Replayer) ReplayUnsafe(ctx context.Context, id string, d Decision, m Me
 // was applied. It first stores a completion with an empty result, so consumers skip duplicates for one TTL.
 //
 // After [ErrBusy], or an error of the store or the journal, the record is still unsafe and the call can be
-// repeated. The other errors are [ErrUnknown], [ErrEvidence] and [ErrMoved], as for [Replayer.ReplayUnsafe].
+// repeated. The other errors are [ErrNotFound], [ErrEvidence] and [ErrStateChanged], as for [Replayer.ReplayUnsafe].
 func (p *Replayer) ConfirmApplied(ctx context.Context, id string, d Decision, key dedup.Key) error {
 	if err := p.begin(id); err != nil {
 		return err

@@ -96,10 +96,10 @@ func (f Fields) AppendKey(dst []byte, value func(name string) (text string, ok b
 
 // Reasons for rejecting a field. Each follows the field name in an error.
 const (
-	perDelivery = "changes with each delivery"
-	perSend     = "is assigned by the broker and changes with each send"
-	perPlace    = "is a location in the broker and changes on retry or redrive"
-	perMoment   = "is a delivery time and changes with each delivery"
+	perDelivery  = "changes with each delivery"
+	perSend      = "is assigned by the broker and changes with each send"
+	perLocation  = "is a location in the broker and changes on retry or redrive"
+	perTimestamp = "is a delivery time and changes with each delivery"
 )
 
 // deliveryFields lists normalised names of transport metadata in Kafka, AMQP, SQS, Pub/Sub, Pulsar
@@ -117,16 +117,16 @@ var deliveryFields = map[string]string{
 	"messageid": perSend, "msgid": perSend, "brokermessageid": perSend, "brokerid": perSend, "sqsmessageid": perSend,
 	"pubsubmessageid": perSend,
 
-	"offset": perPlace, "recordoffset": perPlace, "messageoffset": perPlace, "kafkaoffset": perPlace,
-	"partition": perPlace, "partitionid": perPlace, "kafkapartition": perPlace, "partitionoffset": perPlace,
-	"topicpartition": perPlace,
-	"topic":          perPlace, "kafkatopic": perPlace, "topicname": perPlace, "queue": perPlace, "queuename": perPlace,
-	"leaderepoch": perPlace, "ledgerid": perPlace, "entryid": perPlace, "shardid": perPlace, "broker": perPlace,
+	"offset": perLocation, "recordoffset": perLocation, "messageoffset": perLocation, "kafkaoffset": perLocation,
+	"partition": perLocation, "partitionid": perLocation, "kafkapartition": perLocation, "partitionoffset": perLocation,
+	"topicpartition": perLocation,
+	"topic":          perLocation, "kafkatopic": perLocation, "topicname": perLocation, "queue": perLocation, "queuename": perLocation,
+	"leaderepoch": perLocation, "ledgerid": perLocation, "entryid": perLocation, "shardid": perLocation, "broker": perLocation,
 
-	"deliveredat": perMoment, "receivedat": perMoment, "consumedat": perMoment, "processedat": perMoment,
-	"deliverytime": perMoment,
-	"receivedtime": perMoment, "enqueuedat": perMoment, "enqueuedtime": perMoment, "logappendtime": perMoment,
-	"ingestiontime": perMoment,
+	"deliveredat": perTimestamp, "receivedat": perTimestamp, "consumedat": perTimestamp, "processedat": perTimestamp,
+	"deliverytime": perTimestamp,
+	"receivedtime": perTimestamp, "enqueuedat": perTimestamp, "enqueuedtime": perTimestamp, "logappendtime": perTimestamp,
+	"ingestiontime": perTimestamp,
 }
 
 // deliveryField returns the reason for rejecting a field, or "". It ignores case, separators and

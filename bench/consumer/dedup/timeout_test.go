@@ -70,20 +70,20 @@ func (h *hangingStore) Forget(ctx context.Context, key dedup.Key) error {
 	return h.Cache.Forget(ctx, key)
 }
 
-// soon is the store timeout. patience is much longer, to expose calls that ignore the timeout.
+// soon is the store timeout. longTimeout is much longer, to expose calls that ignore the timeout.
 const (
-	soon        = 5 * time.Millisecond
-	callTimeout = time.Minute
+	shortTimeout = 5 * time.Millisecond
+	longTimeout  = time.Minute
 )
 
 // A timeout counts as a store failure, but cancellation by the caller does not.
 func TestWithTimeout(t *testing.T) {
 	inner := &hangingStore{Cache: newReference(t, dedup.Lifetimes{Lease: 50, TTL: 100})}
-	store, err := dedup.WithTimeout(inner, soon)
+	store, err := dedup.WithTimeout(inner, shortTimeout)
 	if err != nil {
 		t.Fatal(err)
 	}
-	longCtx, cancel := context.WithTimeout(t.Context(), callTimeout)
+	longCtx, cancel := context.WithTimeout(t.Context(), longTimeout)
 	defer cancel()
 	key := dedup.Key("k")
 	calls := map[string]func(ctx context.Context) error{
@@ -140,7 +140,7 @@ func TestWithTimeout(t *testing.T) {
 			t.Errorf("timeout %s is accepted", bad)
 		}
 	}
-	if _, err := dedup.WithTimeout(nil, soon); err == nil {
+	if _, err := dedup.WithTimeout(nil, shortTimeout); err == nil {
 		t.Error("a nil store was accepted")
 	}
 }
@@ -203,7 +203,7 @@ func TestTwoTierHangs(t *testing.T) {
 			fast := &hangingStore{Cache: newReference(t, lifetimes)}
 			durable := &hangingStore{Cache: newReference(t, lifetimes)}
 			store := tiers(t, fast, durable, dedup.TwoTierOptions{
-				Claims: row.claims, HotTTL: 100, FailurePolicy: row.policy, HotTimeout: soon, DurableTimeout: soon,
+				Claims: row.claims, HotTTL: 100, FailurePolicy: row.policy, HotTimeout: shortTimeout, DurableTimeout: shortTimeout,
 			})
 			tier := fast
 			if row.hangs == "durable" {

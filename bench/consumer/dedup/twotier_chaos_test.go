@@ -78,8 +78,8 @@ type observation struct {
 	token   dedup.Token
 }
 
-// A turn is a consumer that waits to be scheduled.
-type turn struct {
+// A waiter is a consumer that waits to be scheduled.
+type waiter struct {
 	resume chan struct{}
 	began  dedup.Time // start of the current call, or -1
 	wakes  dedup.Time
@@ -91,8 +91,8 @@ type chaos struct {
 	chaosCase
 	rng          *rand.Rand
 	clock        dedup.Time
-	turns        []*turn
-	current      *turn
+	turns        []*waiter
+	current      *waiter
 	yielded      chan struct{}
 	histories    []*claimHistory
 	observations []observation
@@ -126,7 +126,7 @@ func (c *chaos) hook(cache dedup.Cache, fails bool) *faulty {
 func (c *chaos) run(consumers, rounds int, stores []*dedup.TwoTier, flush func()) {
 	c.yielded = make(chan struct{})
 	for i := range consumers {
-		t := &turn{resume: make(chan struct{}), began: -1}
+		t := &waiter{resume: make(chan struct{}), began: -1}
 		c.turns = append(c.turns, t)
 		go func() {
 			<-t.resume
@@ -138,7 +138,7 @@ func (c *chaos) run(consumers, rounds int, stores []*dedup.TwoTier, flush func()
 		}()
 	}
 	for {
-		var ready []*turn
+		var ready []*waiter
 		latest, wakes := dedup.MaxTime, dedup.MaxTime
 		for _, t := range c.turns {
 			switch {
@@ -244,7 +244,7 @@ func (c *chaos) check() (broken []string) {
 			for _, done := range a.completes {
 				remembered := c.never && done.err == nil
 				if !c.never { // only the hot tier's weaker guarantee applies
-					remembered = c.alone(a) && done.end <= a.expires && !errors.Is(done.err, dedup.ErrLost) &&
+					remembered = c.isUncontended(a) && done.end <= a.expires && !errors.Is(done.err, dedup.ErrLost) &&
 						b.claimed.end <= c.firstCompletion(a)+chaosHotTTL
 				}
 				if remembered && b.claimed.start > done.end {
@@ -299,8 +299,8 @@ func (c *chaos) firstCompletion(a *claimHistory) dedup.Time {
 	return first
 }
 
-// alone reports whether no other claim of the key overlapped this claim's lease.
-func (c *chaos) alone(a *claimHistory) bool {
+// isUncontended reports whether no other claim of the key overlapped this claim's lease.
+func (c *chaos) isUncontended(a *claimHistory) bool {
 	for _, b := range c.histories {
 		if b != a && b.key == a.key && b.claimed.start <= a.expires && b.expires >= a.claimed.start {
 			return false

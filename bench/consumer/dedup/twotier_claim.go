@@ -194,30 +194,30 @@ func (t *TwoTier) learnLease(claim Claim, now Time) {
 	}
 }
 
-// A hold is the state of a hot claim just before its completion.
-type hold uint8
+// A leaseState is the state of a hot claim just before its completion.
+type leaseState uint8
 
 const (
-	holdUnknown hold = iota // the hot tier is down
-	holdKept                // the claim is live
-	holdRenewed             // the claim had expired or was lost, and was restored
-	holdTaken               // another consumer has the key
+	leaseUnknown leaseState = iota // the hot tier is down
+	leaseKept                      // the claim is live
+	leaseRenewed                   // the claim had expired or was lost, and was restored
+	leaseTaken                     // another consumer has the key
 )
 
-// hold ensures that a hot claim lasts at least half a lease longer. Otherwise another consumer
+// ensureLease ensures that a hot claim lasts at least half a lease longer. Otherwise another consumer
 // could claim the key during the durable write.
-func (t *TwoTier) hold(ctx context.Context, key Key, token Token, now Time) (hold, error) {
+func (t *TwoTier) ensureLease(ctx context.Context, key Key, token Token, now Time) (leaseState, error) {
 	record, ok, err := t.hotTier.peek(ctx, key, now)
 	lease := time.Duration(t.lease.Load())
 	switch {
 	case err != nil:
-		return holdUnknown, err
+		return leaseUnknown, err
 	case ok && record.Token != token:
-		return holdTaken, nil
+		return leaseTaken, nil
 	case ok && (record.Outcome == Done || record.Expires >= now.Add(lease/2)):
-		return holdKept, nil
+		return leaseKept, nil
 	case lease == 0: // the claim was made by an earlier process
-		return holdRenewed, nil
+		return leaseRenewed, nil
 	}
 	if !ok {
 		record.Written = now
@@ -225,17 +225,17 @@ func (t *TwoTier) hold(ctx context.Context, key Key, token Token, now Time) (hol
 	record.Outcome, record.Token = InProgress, token
 	record.Expires = max(record.Expires, now.Add(lease))
 	if err := t.remember(ctx, key, record, now); err != nil {
-		return holdUnknown, err
+		return leaseUnknown, err
 	}
 	switch after, found, err := t.hotTier.peek(ctx, key, now); {
 	case err != nil:
-		return holdUnknown, err
+		return leaseUnknown, err
 	case !found || after.Token != token:
-		return holdTaken, nil
+		return leaseTaken, nil
 	case ok:
-		return holdKept, nil
+		return leaseKept, nil
 	}
-	return holdRenewed, nil
+	return leaseRenewed, nil
 }
 
 // fallbackBit marks a token issued by the secondary tier during an outage. The tiers count

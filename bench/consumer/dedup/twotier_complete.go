@@ -104,11 +104,11 @@ func (t *TwoTier) claimAndComplete(ctx context.Context, in *tier, key Key, resul
 // over or the durable tier has another completion. Once the durable write succeeds, later hot tier
 // errors are ignored.
 func (t *TwoTier) completeHot(ctx context.Context, key Key, token Token, result []byte, now Time) error {
-	hold, hotErr := t.hold(ctx, key, token, now)
+	state, hotErr := t.ensureLease(ctx, key, token, now)
 	switch {
 	case hotErr != nil && ctx.Err() != nil:
 		return hotErr
-	case hold == holdTaken:
+	case state == leaseTaken:
 		return ErrLost
 	}
 	hangs := isTimeout(hotErr) // avoid a second timeout
@@ -122,7 +122,7 @@ func (t *TwoTier) completeHot(ctx context.Context, key Key, token Token, result 
 	case err != nil && !errors.Is(err, ErrLost): // the write may have succeeded, so keep the claim
 		return err
 	case hangs:
-	case err == nil && hold == holdKept:
+	case err == nil && state == leaseKept:
 		_ = t.hotTier.complete(ctx, key, token, result, now)
 	default:
 		// This may be a repeated call, so do not restart the TTL. The next lookup will promote the

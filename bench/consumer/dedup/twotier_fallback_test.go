@@ -59,7 +59,7 @@ func (f *faulty) Forget(ctx context.Context, key dedup.Key) error {
 	return f.do("forget", func() error { return f.Cache.Forget(ctx, key) })
 }
 
-// once fails the first call with the given name.
+// failsOnce fails the first call with the given name.
 func failsOnce(name string) func(string) error {
 	return func(call string) error {
 		if call != name {

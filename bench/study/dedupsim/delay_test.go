@@ -58,7 +58,7 @@ func TestDelayDraws(t *testing.T) {
 		}
 		for _, tick := range []Duration{Duration(time.Second), Duration(time.Minute), hour} {
 			for _, ttl := range []Duration{0, tick, 5 * tick, 12 * tick} {
-				later, wrong := int64(0), int64(0)
+				later, offByOne := int64(0), int64(0)
 				for i := int64(0); i < n; i++ {
 					random := randomAt(1, 77, i)
 					drawn := d.draw(tick, i, &random)
@@ -69,14 +69,14 @@ func TestDelayDraws(t *testing.T) {
 						later++
 					}
 					if drawn+tick > ttl {
-						wrong++
+						offByOne++
 					}
 				}
 				share := d.laterThan(ttl, tick)
 				if !within(later, n, share) {
 					t.Errorf("%s, tick %s: %d of %d later than %s, expected %g", text, tick, later, n, ttl, share)
 				}
-				if coarse := d.laterThan(ttl-tick, tick) - share; ttl > 0 && coarse > 0.02 && within(wrong, n, share) {
+				if coarse := d.laterThan(ttl-tick, tick) - share; ttl > 0 && coarse > 0.02 && within(offByOne, n, share) {
 					t.Errorf("%s, tick %s: test is too weak to detect an off-by-one delay at TTL %s", text, tick, ttl)
 				}
 			}

@@ -319,7 +319,7 @@ func (c *simulation) arrive(e event) error {
 // scheduleNext schedules the message's next redelivery, if it has one.
 func (c *simulation) scheduleNext(d *delivery) {
 	n := c.msgs.next(d.effect, d.redelivery)
-	if !n.comes {
+	if !n.exists {
 		return
 	}
 	d.crash = n.crash

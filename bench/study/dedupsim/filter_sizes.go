@@ -98,12 +98,12 @@ func (f FilterSize) sized(n int64, generations int64) FilterSize {
 // 12-bit cuckoo filter.
 func filterSizes(n int64, rates []float64) []FilterSize {
 	var sizes []FilterSize
-	usual := false
+	hasDefault := false
 	for _, p := range rates {
 		sizes = append(sizes, bloomSize(n, p), splitBlockSize(n, p), cuckooSize(n, p, cuckooBits(p)))
-		usual = usual || cuckooBits(p) == cuckooDefaultBits
+		hasDefault = hasDefault || cuckooBits(p) == cuckooDefaultBits
 	}
-	if !usual {
+	if !hasDefault {
 		sizes = append(sizes, cuckooSize(n, 2*cuckooBucket/math.Exp2(cuckooDefaultBits), cuckooDefaultBits))
 	}
 	return sizes

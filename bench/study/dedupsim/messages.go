@@ -79,10 +79,10 @@ func (m messages) arrival(i int64) Duration {
 
 // A nextDelivery describes whether, when and why a message is redelivered.
 type nextDelivery struct {
-	comes bool
-	after Duration
-	cause cause
-	crash crash // crash point of the preceding delivery
+	exists bool
+	after  Duration
+	cause  cause
+	crash  crash // crash point of the preceding delivery
 }
 
 // next draws the redelivery that follows delivery k of message i. Both count from 0.
@@ -95,7 +95,7 @@ func (m messages) next(i int64, k int) nextDelivery {
 		return nextDelivery{}
 	}
 	random = randomAt(m.p.Seed+uint64(k)+1, streamRedelivery, i)
-	n := nextDelivery{comes: true}
+	n := nextDelivery{exists: true}
 	c := m.p.Causes
 	switch random.choose(c.Crash, c.LostAck, c.Retry) {
 	case 0:

@@ -136,7 +136,7 @@ func (r *SizeResult) adviseMemory() {
 		units.FormatCount(r.Parameters.EntryBytes), r.GB, gb(memory), stores))
 }
 
-// A TTL of longTTL times the required TTL or more is reported as too long.
+// longTTL is the multiple of the required TTL at which a TTL is reported as too long.
 const longTTL = 10
 
 // checkTTL compares the TTL with the longest redelivery delay. Without clock skew an equal TTL is

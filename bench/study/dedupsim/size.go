@@ -220,8 +220,8 @@ func (p *SizeParameters) complete() error {
 		p.TTL = p.LongestRedelivery + *p.Margin
 	}
 	for _, check := range []struct {
-		wrong bool
-		what  string
+		invalid bool
+		what    string
 	}{
 		{!(p.Rate > 0) || math.IsInf(p.Rate, 0), fmt.Sprintf("rate %g: must be positive", p.Rate)},
 		{p.TTL <= 0, fmt.Sprintf("ttl %s: must be positive", p.TTL)},
@@ -242,7 +242,7 @@ func (p *SizeParameters) complete() error {
 		{p.SweepInterval < 0, fmt.Sprintf("sweep interval %s: must be positive", p.SweepInterval)},
 		{p.SweepBatch < 0, fmt.Sprintf("sweep batch of %d rows: must be positive", p.SweepBatch)},
 	} {
-		if check.wrong {
+		if check.invalid {
 			return errors.New(check.what)
 		}
 	}

@@ -129,13 +129,13 @@ func sampleEntities(keys *partition.KeyTable, events int64) (*partition.KeyTable
 	if total, _ := keys.Total(); total <= events {
 		return keys, nil
 	}
-	largest, total := events/20, int64(0)
+	limit, total := events/20, int64(0)
 	for i := range keys.Len() {
-		total += min(keys.Records(i), largest)
+		total += min(keys.Records(i), limit)
 	}
 	sample := new(partition.KeyTable)
 	for i := 0; i < keys.Len(); i += int(total/events) + 1 {
-		if _, err := sample.Add(keys.Key(i), min(keys.Records(i), largest), 0, 0); err != nil {
+		if _, err := sample.Add(keys.Key(i), min(keys.Records(i), limit), 0, 0); err != nil {
 			return nil, err
 		}
 	}

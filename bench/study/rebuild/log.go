@@ -89,15 +89,15 @@ func newLog(
 
 // checkLog validates intents and versions. On error, field names the invalid list.
 func checkLog(intents []Intent, versions []Version) (field string, err error) {
-	const largest = 1 << 8 // indexes are stored in a byte
-	if n := len(intents); n < 1 || n > largest {
-		return "intents", fmt.Errorf("has %d entries, want 1 to %d", n, largest)
+	const limit = 1 << 8 // indexes are stored in a byte
+	if n := len(intents); n < 1 || n > limit {
+		return "intents", fmt.Errorf("has %d entries, want 1 to %d", n, limit)
 	}
 	if _, columns := columnsOf(intents); columns > maxColumns {
 		return "intents", fmt.Errorf("%d columns are changed, want at most %d", columns, maxColumns)
 	}
-	if n := len(versions); n < 1 || n > largest {
-		return "versions", fmt.Errorf("has %d entries, want 1 to %d", n, largest)
+	if n := len(versions); n < 1 || n > limit {
+		return "versions", fmt.Errorf("has %d entries, want 1 to %d", n, limit)
 	}
 	for i, v := range versions {
 		if n := len(v.Fields); n > maxFields {

@@ -200,10 +200,18 @@ const (
 
 // Names implements config.Enum.
 func (ChangeKind) Names() []string { return names(Compatible, Converts, Breaks) }
-func (Checks) Names() []string     { return names(BothChecks, SchemaOnly, Idempotency, NoCheck) }
-func (Claims) Names() []string     { return names(EachStep, WholeMessage) }
-func (Direction) Names() []string  { return names(FIFO, LIFO) }
-func (KeyPolicy) Names() []string  { return names(SkipAhead, HoldKey, SequenceGuard) }
+
+// Names implements config.Enum.
+func (Checks) Names() []string { return names(BothChecks, SchemaOnly, Idempotency, NoCheck) }
+
+// Names implements config.Enum.
+func (Claims) Names() []string { return names(EachStep, WholeMessage) }
+
+// Names implements config.Enum.
+func (Direction) Names() []string { return names(FIFO, LIFO) }
+
+// Names implements config.Enum.
+func (KeyPolicy) Names() []string { return names(SkipAhead, HoldKey, SequenceGuard) }
 
 func names[T ~string](all ...T) (list []string) {
 	for _, name := range all {

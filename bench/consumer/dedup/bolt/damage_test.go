@@ -29,7 +29,7 @@ const (
 	freeList  = 16
 )
 
-// Key counts of the sample file. Some completed keys have multi-page results.
+// sampleDone and sampleInProgress count the keys of the sample file. Some results span several pages.
 const sampleDone, sampleInProgress = 1000, 1000
 
 // sample returns the bytes of a file with known records and some free pages.
@@ -265,8 +265,8 @@ func TestDamagedFile(t *testing.T) {
 // pagesOf returns the IDs of pages of the given type, including stale pages.
 func pagesOf(b []byte, kind uint16) (pages []int) {
 	for p := 2; p < len(b)/pageBytes; p++ {
-		head := b[p*pageBytes:]
-		if binary.NativeEndian.Uint64(head) == uint64(p) && binary.NativeEndian.Uint16(head[8:]) == kind {
+		page := b[p*pageBytes:]
+		if binary.NativeEndian.Uint64(page) == uint64(p) && binary.NativeEndian.Uint16(page[8:]) == kind {
 			pages = append(pages, p)
 		}
 	}
@@ -334,10 +334,10 @@ func TestOpenChecksPages(t *testing.T) {
 		})
 	}
 	// One valid meta page is enough.
-	for head := range 2 {
-		path := damaged(t, intact, func(b []byte) []byte { b[head*pageBytes+20]++; return b })
+	for page := range 2 {
+		path := damaged(t, intact, func(b []byte) []byte { b[page*pageBytes+20]++; return b })
 		if err := reopen(t, path, bolt.Options{Lifetimes: short, NoSync: true}).Check(ctx); err != nil {
-			t.Errorf("without head %d: %v", head, err)
+			t.Errorf("corrupt meta page %d: %v", page, err)
 		}
 	}
 }

@@ -44,13 +44,13 @@ func appendRecord(dst []byte, key dedup.Key, r dedup.Record) []byte {
 		dst = append(dst, r.Result...)
 	}
 	value := dst[from:]
-	binary.BigEndian.PutUint32(value[fieldBytes:], headSum(key, value))
+	binary.BigEndian.PutUint32(value[fieldBytes:], headerChecksum(key, value))
 	return dst
 }
 
-// headSum returns the checksum of the key, the fixed fields, the result's checksum and the value
+// headerChecksum returns the checksum of the key, the fixed fields, the result's checksum and the value
 // length. It does not read the result.
-func headSum(key dedup.Key, value []byte) uint32 {
+func headerChecksum(key dedup.Key, value []byte) uint32 {
 	sum := crc32.Update(0, castagnoli, key)
 	sum = crc32.Update(sum, castagnoli, value[:fieldBytes])
 	if len(value) > recordHeaderBytes {
@@ -63,12 +63,12 @@ func headSum(key dedup.Key, value []byte) uint32 {
 
 var errRecord = errors.New("corrupt record")
 
-// verifyHead verifies everything in a record except the result.
-func verifyHead(key dedup.Key, value []byte) error {
+// verifyHeader verifies everything in a record except the result.
+func verifyHeader(key dedup.Key, value []byte) error {
 	switch {
 	case len(value) < recordHeaderBytes || len(value) > recordHeaderBytes && len(value) <= recordHeaderBytes+checksumBytes:
 		return fmt.Errorf("%w: %d bytes", errRecord, len(value))
-	case binary.BigEndian.Uint32(value[fieldBytes:]) != headSum(key, value):
+	case binary.BigEndian.Uint32(value[fieldBytes:]) != headerChecksum(key, value):
 		return fmt.Errorf("%w: checksum mismatch", errRecord)
 	}
 	return nil
@@ -76,7 +76,7 @@ func verifyHead(key dedup.Key, value []byte) error {
 
 // parseRecord verifies and decodes a record. The result aliases value.
 func parseRecord(key dedup.Key, value []byte) (dedup.Record, error) {
-	if err := verifyHead(key, value); err != nil {
+	if err := verifyHeader(key, value); err != nil {
 		return dedup.Record{}, err
 	}
 	r := dedup.Record{
@@ -135,7 +135,7 @@ func verifyNeighbour(key dedup.Key, value []byte, inOrder bool) error {
 	if !inOrder {
 		return fmt.Errorf("%w: out of order", errRecord)
 	}
-	return verifyHead(key, value)
+	return verifyHeader(key, value)
 }
 
 // put writes the record of a key and counts it if it is new.

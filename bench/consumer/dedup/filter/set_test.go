@@ -125,13 +125,13 @@ func TestFalsePositives(t *testing.T) {
 		keys int
 		rate float64
 	}{{500, 0.1}, {4_000, 0.01}, {4_000, 0.001}, {300, 0.3}} {
-		bloomOf := func(wrong bool) func(int) Set {
+		bloomOf := func(faulty bool) func(int) Set {
 			return func(r int) Set {
 				b, err := NewBloom(BloomOptions{Keys: row.keys, Rate: row.rate, Seed: fixed(r)})
 				if err != nil {
 					t.Fatal(err)
 				}
-				if wrong {
+				if faulty {
 					return sevenLanes{b}
 				}
 				return b
@@ -154,9 +154,9 @@ func TestFalsePositives(t *testing.T) {
 		if math.Abs(mean-classic) <= bound {
 			t.Errorf("bloom, %d keys: test is too weak to reject the classic formula (%g)", row.keys, classic)
 		}
-		wrong, bound := falsePositives(bloomOf(true), row.keys, 15_000)
-		if math.Abs(wrong-want) <= bound {
-			t.Errorf("bloom, %d keys: test is too weak to reject a seven-lane filter (%g ± %g)", row.keys, wrong, bound)
+		faulty, bound := falsePositives(bloomOf(true), row.keys, 15_000)
+		if math.Abs(faulty-want) <= bound {
+			t.Errorf("bloom, %d keys: test is too weak to reject a seven-lane filter (%g ± %g)", row.keys, faulty, bound)
 		}
 	}
 	for _, bits := range []int{12, 16} {

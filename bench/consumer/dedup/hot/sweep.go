@@ -131,11 +131,11 @@ type capacity struct {
 	limit int64
 	held  atomic.Int64
 
-	// quiet is a lower bound on all expiry times, so a full table is not rescanned forevery
-	// rejected claim. fresh tracks the earliest expiry written during a scan.
-	quiet, fresh atomic.Uint64
-	search       sync.Mutex
-	from         uint64 // where the next search begins
+	// minExpiry is a lower bound on all expiry times, so a full table is not rescanned forevery
+	// rejected claim. scanMinExpiry tracks the earliest expiry written during a scan.
+	minExpiry, scanMinExpiry atomic.Uint64
+	search                   sync.Mutex
+	from                     uint64 // where the next search begins
 }
 
 func (c *capacity) init(limit int) {
@@ -163,8 +163,8 @@ func (c *capacity) release(n int) {
 // noteExpiry must be called after writing an expiry time.
 func (c *capacity) noteExpiry(end uint64) {
 	if c.limit != 0 {
-		lower(&c.fresh, end)
-		lower(&c.quiet, end)
+		lower(&c.scanMinExpiry, end)
+		lower(&c.minExpiry, end)
 	}
 }
 
@@ -180,15 +180,15 @@ func lower(a *atomic.Uint64, to uint64) {
 // reclaim sweeps segments until it frees a slot. It returns false if no record has expired.
 func (t *Table) reclaim(at uint64) bool {
 	c := &t.capacity
-	if at <= c.quiet.Load() {
+	if at <= c.minExpiry.Load() {
 		return false
 	}
 	c.search.Lock()
 	defer c.search.Unlock()
-	if at <= c.quiet.Load() {
+	if at <= c.minExpiry.Load() {
 		return false
 	}
-	c.fresh.Store(math.MaxUint64)
+	c.scanMinExpiry.Store(math.MaxUint64)
 	earliest := uint64(math.MaxUint64)
 	start, wrapped := c.from, false
 	for {
@@ -208,9 +208,9 @@ func (t *Table) reclaim(at uint64) bool {
 		wrapped = wrapped || end == 0
 	}
 	for {
-		fresh := c.fresh.Load()
-		c.quiet.Store(min(earliest, fresh))
-		if c.fresh.Load() == fresh {
+		fresh := c.scanMinExpiry.Load()
+		c.minExpiry.Store(min(earliest, fresh))
+		if c.scanMinExpiry.Load() == fresh {
 			return false
 		}
 	}

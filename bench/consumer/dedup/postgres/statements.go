@@ -27,7 +27,7 @@ const clockCTE = `clock AS MATERIALIZED (
 		ELSE (extract(epoch FROM clock_timestamp()) * 1000000000)::bigint END AS now
 )`
 
-// Expiry times saturate at maxTime, which means never.
+// maxTime is the value at which expiry times saturate. Such a record never expires.
 const maxTime = "9223372036854775807"
 
 // newStatements builds the SQL for a table, with all identifiers quoted.

@@ -18,14 +18,14 @@ import (
 const inChild = "KEYSPREAD_WRONG_STORES"
 
 // Each deliberate bug must fail the tests meant to catch it, and a correct store must pass.
-func TestSuiteRejectsWrongStores(t *testing.T) {
+func TestSuiteRejectsBuggyStores(t *testing.T) {
 	if os.Getenv(inChild) != "" {
 		for _, w := range buggyStores {
 			t.Run(w.name, func(t *testing.T) { storetest.Run(t, storetest.Only(w.subject(), w.fails)) })
 		}
 		return
 	}
-	command := exec.Command(os.Args[0], "-test.run=^TestSuiteRejectsWrongStores$", "-test.v", "-test.timeout=2m",
+	command := exec.Command(os.Args[0], "-test.run=^TestSuiteRejectsBuggyStores$", "-test.v", "-test.timeout=2m",
 		"-rapid.seed=1", "-rapid.nofailfile", "-rapid.shrinktime=1ms")
 	command.Env = append(os.Environ(), inChild+"=1")
 	out, err := command.CombinedOutput()
@@ -36,7 +36,7 @@ func TestSuiteRejectsWrongStores(t *testing.T) {
 		t.Fatalf("the suite crashed:\n%s", out)
 	}
 	failed := map[string]bool{}
-	for _, match := range regexp.MustCompile(`(?m)^ *--- FAIL: TestSuiteRejectsWrongStores/(\S+)`).FindAllStringSubmatch(string(out), -1) {
+	for _, match := range regexp.MustCompile(`(?m)^ *--- FAIL: TestSuiteRejectsBuggyStores/(\S+)`).FindAllStringSubmatch(string(out), -1) {
 		failed[match[1]] = true
 	}
 	for _, w := range buggyStores {
