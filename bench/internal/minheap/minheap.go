@@ -29,12 +29,12 @@ func (h *Heap[T]) Pop() T {
 	h.Items[0] = h.Items[last]
 	clear(h.Items[last:])
 	h.Items = h.Items[:last]
-	h.fixTop()
+	h.FixTop()
 	return top
 }
 
-// fixTop restores the heap order after Items[0] has changed.
-func (h *Heap[T]) fixTop() {
+// FixTop restores the heap order after Items[0] has changed.
+func (h *Heap[T]) FixTop() {
 	for s, i := h.Items, 0; 2*i+1 < len(s); {
 		child := 2*i + 1
 		if child+1 < len(s) && h.Less(&s[child+1], &s[child]) {

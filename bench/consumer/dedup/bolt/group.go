@@ -153,7 +153,7 @@ func (g *group) withdraw(r *request) bool {
 	return at >= 0
 }
 
-// wait waits for end. After a fatal error it gives up after hangMax and returns false.
+// wait waits for end. After a fatal error it gives up after hangTimeout and returns false.
 func (g *group) wait(end <-chan struct{}) bool {
 	select {
 	case <-end:

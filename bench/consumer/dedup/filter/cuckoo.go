@@ -195,7 +195,7 @@ func (c *Cuckoo) Add(key dedup.Key) error {
 	return nil
 }
 
-// kick makes room by moving fingerprints to their alternate buckets. After kicksMax moves it
+// kick makes room by moving fingerprints to their alternate buckets. After maxKicks moves it
 // undoes them and returns false.
 func (c *Cuckoo) kick(bucket, fingerprint uint64) bool {
 	var path [maxKicks]struct {

@@ -101,7 +101,7 @@ func TestCrowded(t *testing.T) {
 	}
 }
 
-// collidingKeys returns two 32-byte keys whose 128-bit murmur3 hashes collide forevery seed. See Aumasson
+// collidingKeys returns two 32-byte keys whose 128-bit murmur3 hashes collide for every seed. See Aumasson
 // and Bernstein, "Hash-flooding DoS reloaded", 2012.
 func collidingKeys() (a, b []byte) {
 	const c1, c2 = 0x87c37b91114253d5, 0x4cf5ad432745937f

@@ -180,7 +180,7 @@ func (s *segment) crowded(at uint64) bool {
 	return s.live(at)*8 > s.slots()*7
 }
 
-// each calls do forevery live record.
+// each calls do for every live record.
 func (s *segment) each(at uint64, do func(p place, w uint64)) {
 	for i := range s.blocks {
 		for j := range uint32(blockSlots) {

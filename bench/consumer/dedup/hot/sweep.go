@@ -131,7 +131,7 @@ type capacity struct {
 	limit int64
 	held  atomic.Int64
 
-	// minExpiry is a lower bound on all expiry times, so a full table is not rescanned forevery
+	// minExpiry is a lower bound on all expiry times, so a full table is not rescanned for every
 	// rejected claim. scanMinExpiry tracks the earliest expiry written during a scan.
 	minExpiry, scanMinExpiry atomic.Uint64
 	search                   sync.Mutex
