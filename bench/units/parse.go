@@ -123,6 +123,8 @@ func ParseSize(text string) (int64, error) {
 		return 0, invalid(text, "is not a size", examples)
 	case !hasUnit && x != 0:
 		return 0, invalid(text, "has no unit", examples)
+	case x > 0 && x < 1:
+		return 0, invalid(text, "is less than one byte", examples)
 	case x >= math.MaxInt64/2:
 		return 0, invalid(text, "is too large", examples)
 	}

@@ -20,7 +20,7 @@ func TestParse(t *testing.T) {
 			"0": "0s", "1y": "8760h", "6mo": "4380h", "2w": "336h", "1_000ms": "1s", "100y1ns": "876000h0m0.000000001s",
 		}, []string{"5", "-1s", "1x", "200y", "1e999s", "h"}},
 		{new(Size), map[string]string{"512B": "512B", "2.5GiB": "2560MiB", "2 MB": "2MB", "1KB": "1kB", "0": "0B"},
-			[]string{"512", "-1B", "1mb", "1e30B"}},
+			[]string{"512", "0.5B", "-1B", "1mb", "1e30B"}},
 		{new(Rate), map[string]string{"300/min": "5/s", "5000": "5000/s", "1e6/s": "1000000/s", "20MB": "20MB/s"},
 			[]string{"5/", "0/x", "-5/s", "1e308PB/s"}},
 		{new(RecordRate), map[string]string{"7200 /h": "2/s", "2,500/s": "2500/s"}, []string{"20MB/s"}},
