@@ -194,7 +194,7 @@ func (t *trial) setOrdering(r *Result) {
 func (t *trial) setWarnings(r *Result) {
 	r.Warnings = []string{}
 	add := func(format string, values ...any) { r.Warnings = append(r.Warnings, fmt.Sprintf(format, values...)) }
-	unit := "member"
+	unit := "consumer"
 	if t.scenario.Consumers.Threads == "per-partition" {
 		unit = "partition"
 	}

@@ -93,8 +93,8 @@ func (t *Topic) useProducer(p *profile.Producer, evidence string, s Settings) {
 		t.Encoding = side.Encoding
 	}
 	if !p.Exact {
-		t.warn("no single client explains the observed partitions (%s), so simulated results differ from them; %s",
-			t.imbalance(), cmp.Or(evidence, "the best match is "+p.Client))
+		t.warn("no single client explains the observed partitions (%s), so simulated results differ from them. %s",
+			t.imbalance(), cmp.Or(evidence, "The best match is "+p.Client+"."))
 	}
 	if !slices.ContainsFunc(t.Clients, t.matches) {
 		t.warn("the input contradicts client %s with %v keys: it was written by %s with %s keys (%s)",

@@ -3,6 +3,8 @@ package placement
 import (
 	"fmt"
 	"math"
+
+	"github.com/keyspread/keyspread/bench/units"
 )
 
 // Effects estimates how a change affects ordering, compaction, state stores and joins.
@@ -124,7 +126,7 @@ func coPartition(r *Churn, n int) CoPartition {
 	switch {
 	case c.After:
 	case n != r.To.Partitions:
-		c.Reason = fmt.Sprintf("%d partitions instead of %d", n, r.To.Partitions)
+		c.Reason = fmt.Sprintf("%s instead of %d", units.Plural(n, "partition"), r.To.Partitions)
 	default:
 		c.Reason = "the counts match, but keys are placed differently"
 	}

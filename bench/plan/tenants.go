@@ -161,7 +161,7 @@ func (a *planner) rangeFitProbability(t *tenantRange, headroom float64) float64 
 // tenantPlan builds and simulates the per-tenant plan.
 func (a *planner) tenantPlan(ctx context.Context, large []*tenantRange, rest *tenantRange) (*Proposal,
 	*deploy.Plan, error) {
-	p := &Proposal{Strategy: tiered, Label: fmt.Sprintf("%s(%s apart)", tiered, units.Plural(len(large), "tenant")),
+	p := &Proposal{Strategy: tiered, Label: fmt.Sprintf("%s(%s)", tiered, units.Plural(len(large), "large tenant")),
 		HotKeys: []HotKey{}, Because: []string{}, Warnings: []string{}}
 	strategy, shares, problem := a.ranges(p, large, rest)
 	if problem == "" {

@@ -48,7 +48,7 @@ func ParseDelay(text string) (Delay, error) {
 	for _, part := range parts {
 		span, err := units.ParseDuration(part)
 		if err != nil {
-			return Delay{}, fmt.Errorf("delay %q: %w", text, err)
+			return Delay{}, fmt.Errorf("delay %q is not a valid duration; %s", part, fix)
 		}
 		d.Values = append(d.Values, Duration(span))
 	}

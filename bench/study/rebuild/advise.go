@@ -79,7 +79,7 @@ func Advise(s *Scenario) (*Advice, error) {
 		a.rule(EventLog, "%s", gap)
 	}
 	if m.Count >= manyReadModels && m.Changes >= 1 {
-		a.rule(EventLog, "All %d read models (%g changes per year) can be rebuilt from the same log.", m.Count, m.Changes)
+		a.rule(EventLog, "All %d read models (changes per year: %g) can be rebuilt from the same log.", m.Count, m.Changes)
 	}
 	if feed.Broken > 0 {
 		a.rule(EventLog, "Schema changes break %s of the changefeed.", units.Plural(int64(feed.Broken), "consumer"))
