@@ -22,9 +22,13 @@ func Check(s *CheckResults) *reports.Document {
 	s.Schema, s.Passed = schema("check"), true
 	d := &reports.Document{Title: "Contract check", Result: s, Rows: csv.Each, Basis: checkBasis(s.Verdicts[0])}
 	t := d.Table("")
-	var topics []string
+	var checked, unchecked []string
 	for _, v := range s.Verdicts {
-		topics = append(topics, v.Topic)
+		if len(v.Rules) == 0 {
+			unchecked = append(unchecked, v.Topic)
+		} else {
+			checked = append(checked, v.Topic)
+		}
 		var failed []string
 		for _, r := range v.Rules {
 			finding, result := reports.Finding{Subject: v.Topic, Rule: r.Rule, Message: r.Message, File: v.Contract,
@@ -55,10 +59,11 @@ func Check(s *CheckResults) *reports.Document {
 		}
 		checkDetails(d, v)
 	}
-	if len(t.Rows) == 0 {
-		d.Summarize("No rule was checked for %s.", list(topics, 4))
-	} else if s.Passed {
-		d.Summarize("%s passed for %s.", units.Plural(len(t.Rows), "check"), list(topics, 4))
+	if s.Passed && checked != nil {
+		d.Summarize("%s passed for %s.", units.Plural(len(t.Rows), "check"), list(checked, 4))
+	}
+	if unchecked != nil {
+		d.Summarize("No rule was checked for %s.", list(unchecked, 4))
 	}
 	if len(groupBy(s.Verdicts, checkBasis)) > 1 {
 		d.Basis = ""

@@ -57,8 +57,12 @@ func churnChanges(d *reports.Document, changes []*placement.Churn) {
 	if len(changes) > 1 {
 		verb = "moves the fewest keys:"
 	}
-	d.Summarize("Going from %s %s %s of the keys and %s of the records.", changeName(least), verb,
-		units.FormatPercent(value(least.KeysMovedShare)), units.FormatPercent(value(least.RecordsMovedShare)))
+	if least.KeysMovedShare == nil {
+		d.Summarize("Going from %s, no key has a fixed partition on both sides.", changeName(least))
+	} else {
+		d.Summarize("Going from %s %s %s of the keys and %s of the records.", changeName(least), verb,
+			units.FormatPercent(value(least.KeysMovedShare)), units.FormatPercent(value(least.RecordsMovedShare)))
+	}
 	if slices.ContainsFunc(changes, func(r *placement.Churn) bool { return r.KeysMoved > 0 }) {
 		d.Summarize("Records of a moved key can be processed out of order until the old partition is drained.")
 		d.Explain("In a compacted topic, the last value of a moved key stays on its old partition and is never replaced.")

@@ -71,6 +71,7 @@ func clients(l *clientList) *reports.Document {
 			d.Explain("%s:PARAMETER takes %s.", m.Name, m.Parameter)
 		}
 	}
+	d.Explain("In the formulas, n is the partition count, u is the unsigned hash, and i is the signed hash.")
 	d.Note(`"run" presets are tested against the real client. "read" follows its source, "doc" its manual.`)
 	return d
 }

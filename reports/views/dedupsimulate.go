@@ -88,7 +88,7 @@ func duration(name string, d *dedupsim.Duration) reports.Cell {
 }
 
 func storeOutages(d *reports.Document, runs []*dedupsim.Run) {
-	t := d.Table("Effect of the store outage")
+	t := d.Table("")
 	c := &reports.Chart{
 		Name: "dedup-backlog", Title: "Backlog caused by the store outage", Subtitle: d.Basis,
 		X: axis("time", units.KindSeconds), Y: axis("waiting deliveries", units.KindCount),
@@ -98,8 +98,12 @@ func storeOutages(d *reports.Document, runs []*dedupsim.Run) {
 		if o == nil {
 			continue
 		}
+		outage := run.Parameters.Outage
+		t.Title = fmt.Sprintf("Effect of the store outage from %s to %s (tier: %s)", outage.From, outage.Until, outage.Tier)
 		t.Add(text("run", name), count("duplicates during", o.Duplicates), count("duplicates after", o.LaterDuplicates),
 			count("backlog", o.Backlog), duration("drain time", o.Drain), duration("max delay", &o.DelayMax),
+			count("arrived", o.Arrived).Verbose(), count("delayed", o.Delayed).Verbose(),
+			duration("mean delay", &o.DelayMean).Verbose(),
 			number("expected during", o.ExpectedDuplicates).Verbose(),
 			number("expected after", o.ExpectedLaterDuplicates).Verbose(),
 			number("expected backlog", o.ExpectedBacklog).Verbose(), duration("expected drain time", o.ExpectedDrain).Verbose())
@@ -107,7 +111,9 @@ func storeOutages(d *reports.Document, runs []*dedupsim.Run) {
 			c.AddPoint(name, p.At.Seconds(), float64(p.Deliveries))
 		}
 	}
-	d.AddChart(c)
+	if slices.ContainsFunc(runs, func(r *dedupsim.Run) bool { return r.Outage != nil && r.Outage.Backlog > 0 }) {
+		d.AddChart(c)
+	}
 }
 
 func dedupRunRow(run *dedupsim.Run) reports.Row {

@@ -30,6 +30,9 @@ func Plan(a *plan.Advice) *reports.Document {
 	} else {
 		d.Summarize("No plan is feasible for %s.", need)
 	}
+	if best.Feasible && best.Strategy == "tiered" { // The partitions and quota of each tenant are the answer.
+		d.Notes, d.Details = slices.Concat(best.Because, a.Notes), slices.Clone(a.Explain)
+	}
 	t := d.Table("")
 	for _, p := range a.Plans {
 		t.Add(

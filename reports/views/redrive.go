@@ -29,7 +29,8 @@ func RedriveSimulate(r *redrive.Result) *reports.Document {
 			count("added lag", maxAddedLag(run)).If(r.Scenario.Topic.Capacity > 0), text("first alert", alert).Verbose(),
 			count("superseded", run.Superseded).If(run.Superseded > 0), count("inversions", run.Inversions).Verbose(),
 			count("gaps", run.Gaps).Verbose())
-		outcomes.Add(text("redrive", run.Name), count("records", run.Letters), text("outcomes", redriveOutcomes(run)))
+		outcomes.Add(text("redrive", run.Name), count("records", run.Letters), count("replay ticks", replayTicks(run)),
+			text("outcomes", redriveOutcomes(run)))
 		if run.Twice > 0 {
 			duplicating++
 		}
@@ -64,6 +65,17 @@ func redriveOutcomes(run *redrive.Run) string {
 		}
 	}
 	return cmp.Or(strings.Join(terms, " + "), "0")
+}
+
+// replayTicks returns the number of ticks from the first resent record to the last.
+func replayTicks(run *redrive.Run) (ticks int) {
+	start := slices.IndexFunc(run.Series, func(p redrive.Point) bool { return p.Sent > 0 })
+	for tick, p := range run.Series {
+		if p.Sent > 0 {
+			ticks = tick - start + 1
+		}
+	}
+	return ticks
 }
 
 func maxAddedLag(run *redrive.Run) (lag int) {

@@ -95,7 +95,7 @@ func (v simulation) summarize() {
 		func(a, b *bench.Result) int { return cmp.Compare(p99(a), p99(b)) }); p99(best) < 0.9*p99(base) {
 		v.Summarize("%s has the lowest p99 latency (%s). %s", v.name(best), units.FormatSeconds(p99(best)), v.ordering(best))
 	} else if base.ReorderedRecords > 0 {
-		v.Summarize("%s", v.ordering(base))
+		v.Summarize("%s of the records are processed out of order.", units.FormatPercent(base.ReorderedShare))
 	}
 }
 
@@ -132,8 +132,12 @@ func (v simulation) overview() {
 		}
 		t.Add(append(row, boolean("Pareto-optimal", r.ParetoOptimal).If(len(v.results) > 1).Verbose())...)
 		if r.QuotaRejected != nil && *r.QuotaRejected+*r.QuotaDelayed+*r.QuotaHeld > 0 {
-			v.Note("%s: the quota delays %s and rejects %s.", v.name(r), units.Plural(*r.QuotaDelayed+*r.QuotaHeld, "record"),
-				units.FormatCount(int64(*r.QuotaRejected)))
+			affected := ""
+			if len(r.TenantDelays) > 0 {
+				affected = " It affects " + r.TenantDelays[0].Tenant + " most."
+			}
+			v.Note("%s: the quota delays %s and rejects %s.%s", v.name(r), units.Plural(*r.QuotaDelayed+*r.QuotaHeld, "record"),
+				units.FormatCount(int64(*r.QuotaRejected)), affected)
 		}
 		if n := slices.IndexFunc(r.Load, func(l bench.SlotLoad) bool { return l.Topic != "" }); n >= 0 {
 			v.Note("%s also uses %s outside the topic.", v.name(r), units.Plural(len(r.Load)-n, "partition"))
