@@ -153,7 +153,7 @@ func checkContract(
 	}
 	if keys != nil {
 		if err := c.Replays(keys, o); err != nil {
-			return nil, usagef("the input is a redacted profile: %w", err)
+			return nil, usagef("topic %s: %w", c.Topic, err)
 		}
 	}
 	if err := c.Allows(o); err != nil {

@@ -149,7 +149,7 @@ func flagsFirst(c *cli.Command, args []string) ([]string, error) {
 			positional = append(positional, arg)
 			continue
 		}
-		name, _, hasValue := strings.Cut(strings.TrimLeft(arg, "-"), "=")
+		name, value, hasValue := strings.Cut(strings.TrimLeft(arg, "-"), "=")
 		i := slices.IndexFunc(c.Flags, func(f cli.Flag) bool { return slices.Contains(f.Names(), name) })
 		if i < 0 {
 			return nil, unknownFlag(c, arg)
@@ -157,11 +157,15 @@ func flagsFirst(c *cli.Command, args []string) ([]string, error) {
 		flag := c.Flags[i]
 		// urfave/cli would silently drop the first value.
 		if _, repeatable := flag.(*cli.StringSliceFlag); seen[flag] && !repeatable {
-			return nil, fmt.Errorf("--%s is given twice; separate several values with commas", flag.Names()[0])
+			return nil, fmt.Errorf("--%s is given twice; give it once, with commas if it takes a list", flag.Names()[0])
 		}
 		seen[flag] = true
 		flags = append(flags, arg)
-		if _, isBool := flag.(*cli.BoolFlag); !isBool && !hasValue {
+		_, isBool := flag.(*cli.BoolFlag)
+		if _, err := strconv.ParseBool(value); isBool && hasValue && err != nil {
+			return nil, fmt.Errorf("--%s: %q is not true or false; give the flag without a value", flag.Names()[0], value)
+		}
+		if !isBool && !hasValue {
 			if len(args) == 0 {
 				return nil, fmt.Errorf("%s needs a value", arg)
 			}
@@ -175,6 +179,9 @@ func unknownFlag(c *cli.Command, arg string) error {
 	arg, _, _ = strings.Cut(arg, "=")
 	if _, err := strconv.ParseFloat(arg, 64); err == nil {
 		return fmt.Errorf("unknown flag %s; put negative keys after --", arg)
+	}
+	if c.Name == "churn" && (arg == "-p" || arg == "--partitions") {
+		return fmt.Errorf("unknown flag %s; use --from and --to, for example --from 12 --to 24", arg)
 	}
 	if hint := config.Suggest(arg, flagNames(c)); strings.HasPrefix(hint, "did you mean") {
 		return fmt.Errorf("unknown flag %s; %s", arg, hint)

@@ -283,7 +283,7 @@ func (r *runner) syntheticKeys(spec string, encoding partition.KeyEncoding) (*pa
 // supports returns an error if the input is a redacted profile that lacks the client's hash.
 func (in *input) supports(client *partition.Client, encoding partition.KeyEncoding) error {
 	if err := in.keys.CheckClient(client, encoding); err != nil {
-		return usagef("%s is a redacted profile: %w", in.name, err)
+		return usagef("%s: %w", in.name, err)
 	}
 	return nil
 }

@@ -124,6 +124,9 @@ func mapKeys(r *runner, o mapOptions) (*reports.Document, error) {
 			return o.onlyDifferent && !differ || yield(placements)
 		})
 		r.notes(m.Warnings())
+		if r.format == reports.CSV && err == nil { // The other formats include these notes.
+			r.notes(m.Agreement())
+		}
 		return err
 	}), nil
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"strings"
 
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/views"
@@ -55,6 +56,8 @@ func defineReport(r *runner) action {
 func labelSection(d *reports.Document, path string) {
 	d.Title += " (" + path + ")"
 	for _, c := range d.Charts {
-		c.Name = fileStem(path) + "-" + c.Name
+		if stem := fileStem(path); !strings.HasPrefix(c.Name, stem) {
+			c.Name = stem + "-" + c.Name
+		}
 	}
 }

@@ -133,6 +133,8 @@ func countList(limit int) func(string) ([]int, error) {
 			low, lowErr := intRange(1, limit)(bounds[0])
 			high, highErr := intRange(1, limit)(bounds[len(bounds)-1])
 			switch err := cmp.Or(lowErr, highErr); {
+			case err != nil && len(bounds) == 2:
+				return nil, fmt.Errorf("in the range %q, %w; write it like 24..48", part, err)
 			case err != nil:
 				return nil, fmt.Errorf("%w; write a list like 6,12 or a range like 24..48", err)
 			case low > high:
@@ -151,6 +153,9 @@ func countList(limit int) func(string) ([]int, error) {
 func parseClients(text string) ([]*partition.Client, error) {
 	if text == "all" {
 		return partition.Clients(), nil
+	}
+	if slices.Contains(strings.Split(text, ","), "all") {
+		return nil, fmt.Errorf("%q combines all with other names; use all alone", text)
 	}
 	return distinct(listOf(partition.Lookup))(text)
 }
