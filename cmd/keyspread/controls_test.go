@@ -3,7 +3,6 @@ package main
 import (
 	"bytes"
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 )
@@ -24,9 +23,7 @@ func TestNoControlCharacters(t *testing.T) {
   strategies: [salted, isolated: {topic: "h\e\a"}]}`,
 		"bench.txt": "cpu: c" + controls + "\nBenchmarkX" + controls + " 1 5 u" + controls + "\n",
 	} {
-		if err := os.WriteFile(name, []byte(text), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		writeFile(t, name, text)
 	}
 	for _, c := range []struct {
 		command, formats string

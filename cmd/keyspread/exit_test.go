@@ -2,14 +2,13 @@ package main
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"io"
 	"strings"
 	"testing"
 )
 
-// TestExitCodes asserts that scripts can tell wrong use from bad data.
+// Scripts can distinguish invalid usage from invalid input.
 func TestExitCodes(t *testing.T) {
 	for line, want := range map[string]int{
 		"map --client java -p 12 a": exitOK,
@@ -46,20 +45,19 @@ func TestExitCodes(t *testing.T) {
 		"simulate flights-replay --validate --set workload.replay.trace=example:none": exitFailure,
 	} {
 		var stderr bytes.Buffer
-		got := run(context.Background(), strings.Fields(line), strings.NewReader("x\n"), io.Discard, &stderr)
+		got := run(t.Context(), strings.Fields(line), strings.NewReader("x\n"), io.Discard, &stderr)
 		if got != want {
 			t.Errorf("keyspread %s: exit code %d, want %d (%s)", line, got, want, stderr.String())
 		}
 		if got != exitOK && stderr.Len() == 0 {
-			t.Errorf("keyspread %s: failed without a word", line)
+			t.Errorf("keyspread %s: failed without a message", line)
 		}
 	}
 }
 
-// TestBrokenOutput asserts that a failing writer is a failure.
-func TestBrokenOutput(t *testing.T) {
-	if code := run(context.Background(), []string{"map", "--client", "java", "-p", "12", "a"}, nil, brokenWriter{}, io.Discard); code != exitFailure {
-		t.Errorf("exit code %d on a broken output, want %d", code, exitFailure)
+func TestWriteError(t *testing.T) {
+	if code := run(t.Context(), []string{"map", "a"}, nil, brokenWriter{}, io.Discard); code != exitFailure {
+		t.Errorf("exit code %d after a write error, want %d", code, exitFailure)
 	}
 }
 

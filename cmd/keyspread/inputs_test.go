@@ -16,7 +16,7 @@ const (
 	captured = "../../../../bench/ingest/testdata/kafka/captured/" // relative to inputs
 )
 
-// spreadOf runs spread and summarises its first result, which is empty if it fails.
+// spreadOf runs spread and summarises its first result. The summary is empty if the command fails.
 func spreadOf(t *testing.T, stdin, args string) (summary, stderr string) {
 	t.Helper()
 	var out, errs bytes.Buffer
@@ -28,7 +28,8 @@ func spreadOf(t *testing.T, stdin, args string) (summary, stderr string) {
 		t.Fatalf("%s: %v", args, err)
 	}
 	r := saved.Results[0]
-	return fmt.Sprintf("%d records, %d keys, %s/%d %s %.2f %s", r.Records, r.Keys, r.Client, r.Partitions, r.Basis, *r.Imbalance, *r.Verdict), errs.String()
+	return fmt.Sprintf("%d records, %d keys, %s/%d %s %.2f %s",
+		r.Records, r.Keys, r.Client, r.Partitions, r.Basis, *r.Imbalance, *r.Verdict), errs.String()
 }
 
 func TestToolOutput(t *testing.T) {
@@ -59,7 +60,7 @@ func TestToolOutput(t *testing.T) {
 		{captured + "console-pretty.txt", "60 records, 41 keys, java/6 measured", "multi-line"},
 		{captured + "dump-pretty.txt", "60 records, 41 keys, java/6 measured", ""},
 		{captured + "console-custom.txt", "60 records, 41 keys, observed/6 measured 2.00", "cannot identify"},
-		{captured + "console-grown.txt", "120 records, 41 keys, observed/8 measured", "has grown"},
+		{captured + "console-grown.txt", "120 records, 41 keys, observed/8 measured", "Partitions were added"},
 		{captured + "console-keys-only.txt -p 6", "60 records, 41 keys, java/6 modelled 3.00", ""},
 		{captured + "kcat-K.txt -p 6", "60 records, 41 keys, java/6 modelled 3.00", ""},
 		{captured + "kcat-longs.txt", "60 records, 41 keys, java/6 measured", ""},
@@ -107,8 +108,7 @@ func TestTables(t *testing.T) {
 	}
 }
 
-// TestHintsWork pastes the first flags that an error suggests. The pattern allows only
-// characters that a shell leaves alone.
+// The first flags that an error suggests must fix it. The pattern accepts only flags that need no shell quoting.
 func TestHintsWork(t *testing.T) {
 	hint := regexp.MustCompile(`((?: --(?:columns|input-format|skip-bad) [\w=,:-]+)+)[ ;\n]`)
 	grouped, keyValue := "key,f0_\n", ""

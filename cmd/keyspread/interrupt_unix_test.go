@@ -12,9 +12,11 @@ import (
 	"time"
 )
 
-// TestInterrupt sends real signals to commands that wait for input or compute:
-// each stops promptly, fails, and leaves no file behind.
+// After a signal, a blocked or busy command stops promptly, fails, and leaves no file behind.
 func TestInterrupt(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs in make test-long")
+	}
 	fifo := filepath.Join(t.TempDir(), "fifo")
 	if err := syscall.Mkfifo(fifo, 0o600); err != nil {
 		t.Fatal(err)
@@ -31,9 +33,9 @@ func TestInterrupt(t *testing.T) {
 	} {
 		dir := t.TempDir()
 		args := strings.Fields(strings.Replace(line, "%s", filepath.Join(dir, "out"), 1))
-		code, took := interrupt(t, args, sig)
-		if code != exitFailure || took > hung {
-			t.Errorf("keyspread %s: exit code %d after %v", line, code, took)
+		code, elapsed := interrupt(t, args, sig)
+		if code != exitFailure || elapsed > stopTimeout {
+			t.Errorf("keyspread %s: exit code %d after %v", line, code, elapsed)
 		}
 		if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
 			t.Errorf("keyspread %s: left %v behind (%v)", line, left, err)
@@ -41,15 +43,12 @@ func TestInterrupt(t *testing.T) {
 	}
 }
 
-// hung is longer than any command takes that stops: it is a second at most on an
-// idle machine, but a loaded one may leave a process waiting for several, so that
-// only a command that does not stop at all is beyond this.
-const hung = 10 * time.Second
+// stopTimeout is generous, because a busy machine can delay a process for several seconds.
+const stopTimeout = 10 * time.Second
 
-// interrupt starts the command, lets it begin, sends the signal and returns its
-// exit code and how long it took to stop. On a busy machine the signal may come
-// before the command listens, which kills it: then once more, with more time.
-func interrupt(t *testing.T, args []string, sig os.Signal) (code int, took time.Duration) {
+// interrupt starts a command, sends it a signal, and returns its exit code and the time it took to stop.
+// If the signal arrives before the command has installed its handler, it retries with a longer delay.
+func interrupt(t *testing.T, args []string, sig os.Signal) (code int, elapsed time.Duration) {
 	t.Helper()
 	for wait := 200 * time.Millisecond; ; wait *= 2 {
 		cmd := exec.Command("keyspread", args...)
@@ -61,17 +60,18 @@ func interrupt(t *testing.T, args []string, sig os.Signal) (code int, took time.
 			t.Fatal(err)
 		}
 		time.Sleep(wait)
-		begun := time.Now()
+		start := time.Now()
 		if err := cmd.Process.Signal(sig); err != nil {
 			t.Fatal(err)
 		}
-		stuck := time.AfterFunc(2*hung, func() { cmd.Process.Kill() }) // else the test would wait forever
+		watchdog := time.AfterFunc(2*stopTimeout, func() { cmd.Process.Kill() })
 		cmd.Wait()
-		stuck.Stop()
-		took = time.Since(begun)
+		watchdog.Stop()
+		elapsed = time.Since(start)
 		stdin.Close()
-		if status := cmd.ProcessState.Sys().(syscall.WaitStatus); !status.Signaled() || took > hung || wait > 5*time.Second {
-			return cmd.ProcessState.ExitCode(), took
+		status := cmd.ProcessState.Sys().(syscall.WaitStatus)
+		if !status.Signaled() || elapsed > stopTimeout || wait > 5*time.Second {
+			return cmd.ProcessState.ExitCode(), elapsed
 		}
 	}
 }

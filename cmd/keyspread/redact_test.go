@@ -2,9 +2,9 @@ package main
 
 import (
 	"bytes"
-	"context"
 	"encoding/base64"
 	"encoding/hex"
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -14,20 +14,19 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// Secrets that stand in the inputs of TestRedactedOutput. The last is no UTF-8.
+// secrets are the keys in the inputs of TestRedactedOutput. The last one is not valid UTF-8.
 var secrets = []string{"sEcret-alice", `sEcret "bob" \ <b>`, "sEcret|carol,=1+1", "sEcret-dave-9", "sEcret\xff\xfeerin"}
 
 const secretTenant = "sEcretTenant"
 
-// leaks returns what gives one of the secrets away: the text itself in any
-// spelling that the formats use, or its unkeyed hash.
-func leaks(t *testing.T) *regexp.Regexp {
+// leakPattern matches a secret as text, hex or base64, and its partitioner hash.
+func leakPattern(t *testing.T) *regexp.Regexp {
 	t.Helper()
 	client, err := partition.Lookup("java")
 	if err != nil {
 		t.Fatal(err)
 	}
-	alternatives := []string{"(?i:sEcret)"} // the names all begin so, and no escape reaches that far
+	alternatives := []string{"(?i:sEcret)"} // All secrets have this prefix, which no format escapes.
 	for _, secret := range secrets {
 		digest, _ := client.Digest([]byte(secret))
 		alternatives = append(alternatives,
@@ -37,15 +36,14 @@ func leaks(t *testing.T) *regexp.Regexp {
 	return regexp.MustCompile(strings.Join(alternatives, "|"))
 }
 
-// TestRedactedOutput: with --redact no byte of any output holds a key or tenant,
-// whatever the command, the format and the figure, and whether it succeeds or not.
-// Without --redact the same commands show them, else the test shows nothing.
+// With --redact, no output, error or figure contains a key or tenant name.
+// Each command also runs without --redact, to prove that the test can detect a leak.
 func TestRedactedOutput(t *testing.T) {
-	leak := leaks(t)
-	dir := t.TempDir()
-	t.Chdir(dir)
+	leak := leakPattern(t)
+	t.Chdir(t.TempDir())
+	t.Setenv("GITHUB_STEP_SUMMARY", "")
 	quote := func(s string) string { return `"` + strings.ReplaceAll(s, `"`, `""`) + `"` }
-	var list, pairs, bare strings.Builder
+	var list, pairs, bare, trace strings.Builder
 	list.WriteString("key,count,bytes,tenant\n")
 	pairs.WriteString("key,partition\n")
 	for i, s := range secrets {
@@ -53,7 +51,24 @@ func TestRedactedOutput(t *testing.T) {
 		pairs.WriteString(quote(s) + ",1\n" + quote(s) + ",2\n")
 		bare.WriteString(s + "\n")
 	}
+	trace.WriteString("time,key,tenant\n")
+	for i := range int64(200) {
+		key := max(0, i%10-5)
+		fmt.Fprintf(&trace, "%d,%s,%s%d\n", 1_700_000_000_000+20*i, quote(secrets[key]), secretTenant, key%3)
+	}
 	for name, text := range map[string]string{
+		"trace.csv":     trace.String(),
+		"contract.yaml": "{topic: t, client: java, partitions: 3, maxImbalance: 1.1, maxKeyShare: 0.1, allowedClients: [sarama]}",
+		"tenants.yaml": `name: tenants
+workload: {replay: {trace: trace.csv}}
+topic: {partitions: [4]}
+consumers: {service: {rate: 20/s}}
+strategies:
+  - salted: {keys: [sEcret-alice]}
+  - shared: {quota: {rate: 5/s, overrides: [{tenants: [sEcretTenant0], rate: 9/s}]}}
+  - dedicated: {tenants: [sEcretTenant0], quota: {rate: 5/s, over: reject}}
+assert: ["imbalance <= 1"]`,
+
 		"list.csv": list.String(), "pairs.csv": pairs.String(),
 		"bad.csv":      list.String() + quote(secrets[0]) + ",sEcret-count,1,x\n",
 		"header.csv":   "sEcret-id,sEcret-n\n" + quote(secrets[1]) + ",1\n",
@@ -63,54 +78,72 @@ func TestRedactedOutput(t *testing.T) {
 		"kcat.json":    `{"topic":"t","partition":3,"offset":1,"key":"sEcret-alice","payload":"sEcret-payload"}` + "\n",
 		`odd".csv`:     list.String() + "x,sEcret-count,1,x\n",
 	} {
-		if err := os.WriteFile(name, []byte(text), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		writeFile(t, name, text)
 	}
-	showing := 0
+	formats := []string{"text", "text --verbose", "markdown --verbose", "csv", "json", "bench", "junit"}
+	redactions := [][]string{{"--redact"}, {"--redact-secret", "a long random text"}}
+	if testing.Short() {
+		formats, redactions = formats[1:], redactions[:1] // The first format draws figures, which is slow.
+	}
+	unredacted := map[string]int{}
 	for _, line := range []string{
 		"map -c java,redis-cluster -p 12", "map -c java -p 12", "map -c java,pulsar -p 3,12 --only-different",
-		"map -c java -p 12 --key-encoding int64", "map -c java -p 12 --key-encoding int64 --skip-bad 3", "map -c java -p 12 --key-encoding json",
+		"map -c java -p 12 --key-encoding int64",
+		"map -c java -p 12 --key-encoding int64 --skip-bad 3",
+		"map -c java -p 12 --key-encoding json",
 		"map -c java -p 12 sEcret-alice list.csv", "map -c java -p 12 --key-encoding int32 sEcret-alice",
 		"map --detect pairs.csv", "map --detect list.csv", "map --detect width.csv", "map --detect kcat.json",
-		"spread list.csv -p 3,12", "spread list.csv -p 3 -c java,redis-cluster,pulsar", "spread list.csv -p 1..300",
-		"spread list.csv --key-encoding int64", "spread bad.csv", "spread bad.csv --skip-bad 1 -p 2", "spread header.csv", "spread unclosed.csv",
+		"spread list.csv -p 3,12",
+		"spread list.csv -p 3 -c java,redis-cluster,pulsar",
+		"spread list.csv -p 1..300",
+		"spread list.csv --key-encoding int64",
+		"spread bad.csv",
+		"spread bad.csv --skip-bad 1 -p 2",
+		"spread header.csv",
+		"spread unclosed.csv",
 		"spread bad.ndjson", "spread kcat.json -p 2", `spread odd".csv`, "spread - -p 5",
-		"churn list.csv --from 3 --to 7", "churn list.csv --from 3 --to 7 --sweep 12", "churn list.csv --from 3 --sweep 12",
-		"churn list.csv --from 3 --to 5 --to-client librdkafka", "churn list.csv --from 3 --to-key-encoding int64", "churn bad.csv --from 1 --to 2",
+		"churn list.csv --from 3 --to 7",
+		"churn list.csv --from 3 --to 7 --sweep 12",
+		"churn list.csv --from 3 --sweep 12",
+		"churn list.csv --from 3 --to 5 --to-client librdkafka",
+		"churn list.csv --from 3 --to-key-encoding int64",
+		"churn bad.csv --from 1 --to 2",
+		"plan list.csv --rate 100/s --consumer-rate 50/s --max-partitions 12",
+		"plan trace.csv --rate 100/s --consumer-rate 80/s --max-partitions 12 --per-tenant",
+		"check contract.yaml list.csv --github", "simulate tenants.yaml", "assign list.csv -p 3 -m 2 --assignor range",
 	} {
-		for _, format := range []string{"text", "markdown", "csv", "json", "bench"} {
-			args := append(strings.Fields(line), "--format", format)
-			if format == "text" && !strings.HasPrefix(line, "map") {
+		for _, format := range formats {
+			args := strings.Fields(line + " --format " + format)
+			if format == "text" && args[0] != "map" && args[0] != "check" {
 				args = append(args, "--figures", "figures")
 			}
 			if leak.MatchString(outputs(t, args, bare.String())) {
-				showing++
+				unredacted[args[0]]++
 			}
-			for _, how := range [][]string{{"--redact"}, {"--redact-secret", "a long random text"}} {
-				if got := leak.FindString(outputs(t, append(args, how...), bare.String())); got != "" {
-					t.Errorf("keyspread %s %s shows %q:\n%s", strings.Join(args, " "), how[0], got, outputs(t, append(args, how...), bare.String()))
+			for _, flags := range redactions {
+				if out := outputs(t, append(args, flags...), bare.String()); leak.MatchString(out) {
+					t.Errorf("keyspread %s %s shows %q:\n%s", strings.Join(args, " "), flags[0], leak.FindString(out), out)
 				}
 			}
 		}
 	}
-	if showing < 60 {
-		t.Errorf("only %d of the commands show a secret without --redact", showing)
+	for command, want := range map[string]int{"map": 25, "spread": 25, "churn": 12, "plan": 5, "check": 5, "simulate": 3} {
+		if got := unredacted[command]; got < want {
+			t.Errorf("%d runs of %s show a secret without --redact, want at least %d", got, command, want)
+		}
 	}
 }
 
-// outputs runs a command line and returns everything that it writes: standard
-// output, standard error and the text of its figures. The command line itself may
-// hold a key, but not what comes out.
+// outputs runs a command and returns its standard output, standard error and SVG figures.
 func outputs(t *testing.T, args []string, stdin string) string {
 	t.Helper()
 	var out bytes.Buffer
-	run(context.Background(), args, strings.NewReader(stdin), &out, &out)
-	drawn, err := filepath.Glob("figures/*.svg")
+	run(t.Context(), args, strings.NewReader(stdin), &out, &out)
+	paths, err := filepath.Glob("figures/*.svg")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, path := range drawn {
+	for _, path := range paths {
 		svg, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)
@@ -123,32 +156,29 @@ func outputs(t *testing.T, args []string, stdin string) string {
 	return out.String()
 }
 
-// TestRedactedNames: within a run a key has one hash in all of its outputs, with a
-// secret in all runs, and without one in no other.
-func TestRedactedNames(t *testing.T) {
+// A key has one pseudonym within a run. Different runs agree only if they use the same secret.
+func TestPseudonyms(t *testing.T) {
 	t.Chdir(t.TempDir())
-	if err := os.WriteFile("list.csv", []byte("key,count\nalice,9\nbob,1\n"), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	writeFile(t, "list.csv", "key,count\nalice,9\nbob,1\n")
 	name := regexp.MustCompile(`key-[0-9a-f]{16}`)
 	first := func(args ...string) string {
 		found := name.FindAllString(outputs(t, args, "alice\n"), -1)
 		if len(found) == 0 {
-			t.Fatalf("keyspread %q shows no hash", args)
+			t.Fatalf("keyspread %q shows no pseudonym", args)
 		}
 		return found[0]
 	}
-	spread := []string{"spread", "list.csv", "-p", "2", "--verbose", "--figures", "figures"}
-	text := outputs(t, append(spread, "--redact"), "")
-	counted := map[string]int{}
+	spread := []string{"spread", "list.csv", "-p", "2", "--verbose"}
+	text := outputs(t, append(spread, "--redact", "--figures", "figures"), "")
+	counts := map[string]int{}
 	for _, hash := range name.FindAllString(text, -1) {
-		counted[hash]++
+		counts[hash]++
 	}
-	if len(counted) != 2 { // alice in the reason, the table and the figure, and bob
-		t.Errorf("two keys have the hashes %v:\n%s", counted, text)
+	if len(counts) != 2 { // one for alice and one for bob
+		t.Errorf("got pseudonyms %v, want two:\n%s", counts, text)
 	}
 	if a, b := first(append(spread, "--redact")...), first(append(spread, "--redact")...); a == b {
-		t.Error("two runs without a secret have the same hashes")
+		t.Error("two runs without a secret give the same pseudonym")
 	}
 	want := first(append(spread, "--redact-secret", "one")...)
 	for _, args := range [][]string{
@@ -160,14 +190,14 @@ func TestRedactedNames(t *testing.T) {
 		}
 	}
 	if first(append(spread, "--redact-secret", "two")...) == want {
-		t.Error("two secrets have the same hashes")
+		t.Error("two secrets give the same pseudonym")
 	}
 	t.Setenv(secretVariable, "one")
 	if got := first(append(spread, "--redact")...); got != want {
-		t.Errorf("with the secret in the environment the hash is %s, want %s", got, want)
+		t.Errorf("with the secret in the environment the pseudonym is %s, want %s", got, want)
 	}
 	if text := outputs(t, spread, ""); name.MatchString(text) {
-		t.Error("the secret in the environment redacts without being asked")
+		t.Error("the secret in the environment redacts without --redact")
 	}
 	for _, args := range [][]string{{"spread", "--help"}, {"spread", "list.csv", "-p", "x", "--redact"}} {
 		t.Setenv(secretVariable, "hushhush")
@@ -177,7 +207,7 @@ func TestRedactedNames(t *testing.T) {
 	}
 }
 
-func TestWithoutQuotes(t *testing.T) {
+func TestRedactQuotes(t *testing.T) {
 	for message, want := range map[string]string{
 		`a.csv:3:3: count "1e3": not a whole number`:          `a.csv:3:3: count (redacted): not a whole number`,
 		`a"b.csv:3:3: count "1e3": no`:                        `a(redacted): no`,
