@@ -48,7 +48,10 @@ func ParseDelay(text string) (Delay, error) {
 	for _, part := range parts {
 		span, err := units.ParseDuration(part)
 		if err != nil {
-			return Delay{}, fmt.Errorf("delay %q is not a valid duration; %s", part, fix)
+			if e, ok := errors.AsType[*units.Error](err); ok {
+				e.Fix = fix
+			}
+			return Delay{}, fmt.Errorf("delay %w", err)
 		}
 		d.Values = append(d.Values, Duration(span))
 	}
