@@ -219,7 +219,7 @@ func TestHistoryChecker(t *testing.T) {
 		{"two holders", "C k 1 0 1, E k 1 0 2, C k 2 50 51, E k 2 50 52", "within its lease", 1},
 		{"dropped", "C k 1 0 1, S k 1 2 3", "never applied", 0},
 		{"no claim", "E k 1 0 1", "without a claim", 0},
-		{"same token", "C k 1 0 1, C k 1 200 201", "given twice", 0},
+		{"same token", "C k 1 0 1, C k 1 200 201", "issued twice", 0},
 		{"wrong result", "C k 1 0 1, E k 1 0 2, D k 1 3 4, W k 1 5 6", "another's result", 0},
 	} {
 		r := newRecord(lease)
