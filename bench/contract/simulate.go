@@ -65,7 +65,7 @@ func (k *checker) maxReorderedShare() *RuleResult {
 	return r
 }
 
-// ScenarioPath returns the path or embedded name of the contract's scenario, for [scenario.Load].
+// ScenarioPath returns the path or embedded name of the contract's scenario.
 func (c *Contract) ScenarioPath() string {
 	if path := filepath.Join(filepath.Dir(c.Name), c.Scenario); !filepath.IsAbs(c.Scenario) && isFile(path) {
 		return path

@@ -62,8 +62,8 @@ type TopicPartition struct {
 // partitions, that field is nil.
 const SearchedPartitions = 500
 
-// GroupTopicOf returns a topic with the partition loads in s.
-func GroupTopicOf(name string, s *Spread) GroupTopic {
+// groupTopicOf returns a topic with the partition loads in s.
+func groupTopicOf(name string, s *Spread) GroupTopic {
 	topic := GroupTopic{Topic: name, Basis: s.Basis}
 	if s.Basis == "modelled" {
 		topic.Client = s.Client
@@ -244,7 +244,7 @@ func (g *Group) Add(s *Spread, defaultName string) error {
 	if len(g.Topics) > 0 && g.By != s.By {
 		return fmt.Errorf("topic %s is measured in %s, but earlier topics in %s; set --by", name, s.By, g.By)
 	}
-	g.By, g.Topics = s.By, append(g.Topics, GroupTopicOf(name, s))
+	g.By, g.Topics = s.By, append(g.Topics, groupTopicOf(name, s))
 	for _, warning := range s.Warnings {
 		// These two warnings concern the verdict, which assignments do not report.
 		if warning != metrics.LoadsWarning && warning != metrics.BytesWarning {

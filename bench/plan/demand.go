@@ -37,11 +37,8 @@ type Demand struct {
 	MaxPartitions int `json:"maxPartitions"`  // upper end of the search
 }
 
-// Recommended values for a [Demand].
-const (
-	DefaultUtilisation   = 0.8
-	DefaultMaxPartitions = 1000
-)
+// DefaultMaxPartitions is the recommended value of [Demand.MaxPartitions].
+const DefaultMaxPartitions = 1000
 
 // Check validates the demand.
 func (d *Demand) Check() error {

@@ -62,7 +62,7 @@ func advise(t testing.TB, keys *partition.KeyTable, d plan.Demand) *plan.Advice 
 		d.By = placement.Records
 	}
 	if d.Utilisation == 0 {
-		d.Utilisation = plan.DefaultUtilisation
+		d.Utilisation = 0.8
 	}
 	if d.MaxPartitions == 0 {
 		d.MaxPartitions = 100

@@ -234,17 +234,3 @@ func seconds(n int64) time.Duration {
 }
 
 func timeText(second int64) string { return time.Unix(second, 0).UTC().Format(time.RFC3339) }
-
-// Busiest returns the indexes of the buckets with the most records and the most bytes. The
-// timeline must not be empty.
-func (t *Timeline) Busiest() (records, bytes int) {
-	for i := range t.Records {
-		if t.Records[i] > t.Records[records] {
-			records = i
-		}
-		if t.Bytes[i] > t.Bytes[bytes] {
-			bytes = i
-		}
-	}
-	return records, bytes
-}

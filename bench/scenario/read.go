@@ -6,8 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -323,20 +321,3 @@ func Opener(dir string) func(name string) (io.ReadCloser, string, error) {
 }
 
 var errStdin = errors.New("a scenario cannot refer to standard input; save the input to a file")
-
-// Load reads an embedded scenario by name, or otherwise a file. Embedded names take precedence, so
-// they mean the same in every directory.
-func Load(path string) (*File, error) {
-	if content, name, err := OpenExample(path); err == nil {
-		return ReadFile(content, name)
-	}
-	f, err := os.Open(path)
-	if errors.Is(err, fs.ErrNotExist) && !strings.ContainsAny(path, `/\.`) {
-		return nil, &config.Error{Name: path, Problem: "no such file or example", Fix: config.Suggest(path, Examples())}
-	}
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	return ReadFile(f, path)
-}

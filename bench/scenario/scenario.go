@@ -1,6 +1,6 @@
 // Package scenario reads and validates YAML descriptions of simulations.
 //
-// Use [Read] for one scenario, or [Load] and [File.Sweep] to vary its settings. [Examples] lists
+// Use [Read] for one scenario, or [ReadFile] and [File.Sweep] to vary its settings. [Examples] lists
 // the embedded scenarios. Package bench runs them.
 package scenario
 

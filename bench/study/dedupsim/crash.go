@@ -113,7 +113,7 @@ const longLease = 100
 // CrashMatrix delivers one message under every combination of policy, crash point, redelivery
 // schedule and hot tier loss.
 func CrashMatrix(ctx context.Context, p CrashParameters) (*CrashResult, error) {
-	if err := p.Validate(); err != nil {
+	if err := p.validate(); err != nil {
 		return nil, fmt.Errorf("dedup crash: %w", err)
 	}
 	r := &CrashResult{
@@ -142,8 +142,8 @@ func CrashMatrix(ctx context.Context, p CrashParameters) (*CrashResult, error) {
 	return r, nil
 }
 
-// Validate returns an error for the first invalid parameter.
-func (p CrashParameters) Validate() error {
+// validate returns an error for the first invalid parameter.
+func (p CrashParameters) validate() error {
 	switch {
 	case p.TTL < 1:
 		return fmt.Errorf("ttl of %d ticks: must be at least 1", p.TTL)

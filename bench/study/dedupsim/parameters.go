@@ -182,9 +182,6 @@ func DefaultSimulation() SimulateParameters {
 // ticks converts a duration to the stores' clock, which counts one nanosecond per tick.
 func (p *SimulateParameters) ticks(s Duration) time.Duration { return time.Duration(s / p.Tick) }
 
-// Validate returns an error if a parameter is invalid or conflicts with another.
-func (p SimulateParameters) Validate() error { return p.check() }
-
 // check validates p and fills in derived values.
 func (p *SimulateParameters) check() error {
 	for _, part := range []func() error{p.checkMessages, p.checkTrace, p.checkStores, p.checkOutage} {
