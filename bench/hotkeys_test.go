@@ -34,7 +34,8 @@ func TestDetectionScore(t *testing.T) {
 		t.Errorf("%d hot, %d false, %d missed, %d switches, want 3, 2, 1 (key 2), 9",
 			*r.HotKeys, *r.FalseHotKeys, *r.MissedHotKeys, *r.HotSwitches)
 	}
-	if mean, highest, cooldown := *r.DetectionMeanSeconds, *r.DetectionMaxSeconds, *r.CoolingMeanSeconds; mean != 7.0/3 || highest != 5 || cooldown != 1 {
+	if mean, highest, cooldown := *r.DetectionMeanSeconds, *r.DetectionMaxSeconds,
+		*r.CoolingMeanSeconds; mean != 7.0/3 || highest != 5 || cooldown != 1 {
 		t.Errorf("mean delay %v s, max delay %v s, cooldown %v s; want 7/3, 5, 1", mean, highest, cooldown)
 	}
 }

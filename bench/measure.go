@@ -138,7 +138,8 @@ func (t *trial) setLagEpisodes(r *Result) {
 	}
 	r.LagAbove = max(minLagThreshold, int64(second+0.5))
 	episodes := t.lag.Episodes(r.LagAbove)
-	r.LagEpisodes, r.LagTotalSeconds, r.LagLongestSeconds = episodes.Count, seconds(episodes.Total), seconds(episodes.Longest)
+	r.LagEpisodes, r.LagTotalSeconds, r.LagLongestSeconds = episodes.Count, seconds(episodes.Total),
+		seconds(episodes.Longest)
 	if episodes.Count > 0 {
 		r.LagFromSeconds, r.LagUntilSeconds = finite(seconds(episodes.From)), finite(seconds(episodes.Until))
 	}

@@ -435,7 +435,8 @@ func TestResequencerLimits(t *testing.T) {
 		math.Abs(*highLimits.LimitedMeanSeconds-highLimits.ResequencerMeanSeconds) > 1e-9 ||
 		int64(*highLimits.LimitedHeldMax) < highLimits.ResequencerMax || highLimits.ReorderedRecords == 0 {
 		t.Errorf("high limits: late %v, skipped %d, waits %v and %v, buffered %d; no limits: %v, %v, %d",
-			*highLimits.LimitedLateShare, *highLimits.LimitedGivenUp, *highLimits.LimitedMeanSeconds, *highLimits.LimitedMaxSeconds,
+			*highLimits.LimitedLateShare, *highLimits.LimitedGivenUp, *highLimits.LimitedMeanSeconds,
+			*highLimits.LimitedMaxSeconds,
 			*highLimits.LimitedHeldMax,
 			highLimits.ResequencerMeanSeconds, highLimits.ResequencerMaxSeconds, highLimits.ResequencerMax)
 	}

@@ -162,7 +162,9 @@ consumers: {service: {rate: 1000/s}}
 }
 
 // checkAdmitted compares admitted records with their send times and the quota.
-func checkAdmitted(t *rapid.T, all []admittedRecord, sent map[admittedRecord]int64, quota tenancy.Quota, inBytes, onTime bool) {
+func checkAdmitted(
+	t *rapid.T, all []admittedRecord, sent map[admittedRecord]int64, quota tenancy.Quota, inBytes, onTime bool,
+) {
 	buckets, seen, last := map[int32]*tenancy.Bucket{}, map[admittedRecord]bool{}, int64(0)
 	for _, r := range all {
 		now, units := r.time, int64(1)

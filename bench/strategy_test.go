@@ -201,7 +201,11 @@ consumers: {service: {rate: 100000/s}}
 		strategy.Strategy
 	}{
 		{"numbers", &byNumber{By: 3}},
-		{"turns", strategy.Func(func(strategy.StreamInfo) (partition.Builder, error) { return partition.NewRoundRobin(), nil })},
+		{
+			"turns", strategy.Func(func(strategy.StreamInfo) (partition.Builder, error) {
+				return partition.NewRoundRobin(), nil
+			}),
+		},
 	} {
 		if err := s.AddStrategy(add.name, add.Strategy); err != nil {
 			t.Fatal(err)
@@ -258,7 +262,8 @@ func TestLagChoices(t *testing.T) {
 	results := run(t, read(t, slowConsumer), bench.RunOptions{})
 	byCount, fresh, old, corrected := results[1], results[2], results[3], results[4]
 	if *fresh.LatencyP99Seconds > 0.2**byCount.LatencyP99Seconds {
-		t.Errorf("p99 = %v s when routing by lag, %v s when routing by count", *fresh.LatencyP99Seconds, *byCount.LatencyP99Seconds)
+		t.Errorf("p99 = %v s when routing by lag, %v s when routing by count", *fresh.LatencyP99Seconds,
+			*byCount.LatencyP99Seconds)
 	}
 	if !(fresh.LagMax < corrected.LagMax && corrected.LagMax < old.LagMax) {
 		t.Errorf("maximum lag is %d when fresh, %d when stale with addOwn and %d when stale; want increasing values",

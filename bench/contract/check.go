@@ -250,7 +250,9 @@ func (k *checker) compare(other *partition.Client, n int) ClientResult {
 		case ownPlacements[i] == otherPlacements[i]:
 			r.Matching++
 		case r.First == nil:
-			r.First = &Difference{k.showKey(k.keys.Text(i, k.KeyEncoding)), ownPlacements[i].String(), otherPlacements[i].String()}
+			r.First = &Difference{
+				k.showKey(k.keys.Text(i, k.KeyEncoding)), ownPlacements[i].String(), otherPlacements[i].String(),
+			}
 		}
 		r.Keys++
 	}

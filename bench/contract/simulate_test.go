@@ -43,7 +43,8 @@ func TestMaxReorderedShare(t *testing.T) {
 	s := simulated(t, c, growing, keys, contract.Options{})
 	if w := s.Worst; w.Strategy != contract.DefaultStrategy || w.Partitions != 12 || w.Keys != 500 || s.OwnKeys ||
 		w.ReorderedShare < 0.001 {
-		t.Fatalf("%s on %d partitions with %d keys, own keys %v: %v reordered", w.Label, w.Partitions, w.Keys, s.OwnKeys, w.ReorderedShare)
+		t.Fatalf("%s on %d partitions with %d keys, own keys %v: %v reordered", w.Label, w.Partitions, w.Keys, s.OwnKeys,
+			w.ReorderedShare)
 	}
 	r := result(t, c.Check(keys, contract.Options{Simulation: s}), contract.RuleMaxReorderedShare)
 	if r.Passed || *r.Observed != s.Worst.ReorderedShare ||

@@ -104,7 +104,8 @@ func writeParquet(tb testing.TB, all []testRecord) string {
 		records = append(records, record{Partition: int32(all[i].partition), Key: &all[i].key, Bytes: all[i].bytes})
 	}
 	var b bytes.Buffer
-	w := parquet.NewGenericWriter[record](&b, parquet.MaxRowsPerRowGroup(500), parquet.PageBufferSize(512), parquet.Compression(&parquet.Snappy))
+	w := parquet.NewGenericWriter[record](&b, parquet.MaxRowsPerRowGroup(500), parquet.PageBufferSize(512),
+		parquet.Compression(&parquet.Snappy))
 	if _, err := w.Write(records); err != nil {
 		tb.Fatal(err)
 	}
@@ -114,7 +115,9 @@ func writeParquet(tb testing.TB, all []testRecord) string {
 	return b.String()
 }
 
-var keyedFormats = []Format{Keys, CSV, TSV, Uniq, NDJSON, KcatPK, KcatPOKS, KcatKey + "=>", KcatJSON, RpkJSON, ConsoleConsumer, Parquet}
+var keyedFormats = []Format{
+	Keys, CSV, TSV, Uniq, NDJSON, KcatPK, KcatPOKS, KcatKey + "=>", KcatJSON, RpkJSON, ConsoleConsumer, Parquet,
+}
 
 // TestFormatsAgree checks that format, compression, line endings and a byte-order mark do not
 // affect the key table.
@@ -208,13 +211,15 @@ func TestDetection(t *testing.T) {
 		text string
 		want Format
 	}{
-		"get-offsets":                  {"orders:0:21\norders:1:7\n", GetOffsets},
-		"get-offsets, sorted as texts": {"orders:0:21\norders:1:7\norders:10:7\norders:2:7\norders:3:7\norders:4:7\norders:5:7\norders:6:7\norders:7:7\norders:8:7\norders:9:7\n", GetOffsets},
-		"consumer-groups":              {groupsOutput, ConsumerGroups},
-		"topics-describe":              {topicsOutput, TopicsDescribe},
-		"log-dirs":                     {logDirsOutput, LogDirs},
-		"prometheus":                   {prometheusOutput, Prometheus},
-		"kcat-poks, keys":              {kcatOutput, KcatPOKS},
+		"get-offsets": {"orders:0:21\norders:1:7\n", GetOffsets},
+		"get-offsets, sorted as texts": {
+			"orders:0:21\norders:1:7\norders:10:7\norders:2:7\norders:3:7\norders:4:7\norders:5:7\norders:6:7\norders:7:7\norders:8:7\norders:9:7\n", GetOffsets,
+		},
+		"consumer-groups": {groupsOutput, ConsumerGroups},
+		"topics-describe": {topicsOutput, TopicsDescribe},
+		"log-dirs":        {logDirsOutput, LogDirs},
+		"prometheus":      {prometheusOutput, Prometheus},
+		"kcat-poks, keys": {kcatOutput, KcatPOKS},
 
 		"key list":                {"user-7,812\nuser-8,1\n", CSV},
 		"key list, quoted":        {"\"user-7\",\"812\"\n\\N,\"1\"\n", CSV},
@@ -259,7 +264,8 @@ func TestDetection(t *testing.T) {
 			if s.want == Parquet && mode != "" {
 				continue
 			}
-			f, reason, err := detectFormat(newSource(strings.NewReader(text), "-", bufferSize).sample(sampleSize), extension("-"))
+			f, reason, err := detectFormat(newSource(strings.NewReader(text), "-", bufferSize).sample(sampleSize),
+				extension("-"))
 			if err != nil || f.name != s.want || reason == "" {
 				t.Errorf("%s%s: detected %s (%s, %v), want %s", label, mode, f.name, reason, err, s.want)
 			}

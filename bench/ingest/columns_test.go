@@ -119,7 +119,8 @@ func TestNamedTimes(t *testing.T) {
 		"Parquet": parquetOf(t, []export{{7, "noon", "a", 2}, {8, "noon", "b", 0}}),
 	} {
 		trace, sum, err := ReadTrace(strings.NewReader(input), "x", Options{Columns: names})
-		if err != nil || trace.Len() != 2 || (workload.Traffic{Replay: &workload.Replay{Trace: trace}}).Length() != 2*time.Second {
+		if err != nil || trace.Len() != 2 ||
+			(workload.Traffic{Replay: &workload.Replay{Trace: trace}}).Length() != 2*time.Second {
 			t.Errorf("%s: trace: %v", label, err)
 		}
 		if want := `"user" as key, "created_at" as time, "part" as partition (each row counts 1); not used: "time"`; !strings.HasSuffix(sum.Layout, want) {
@@ -182,7 +183,8 @@ func TestNamedColumnsErrors(t *testing.T) {
 			}
 			test.o.Columns = names
 		}
-		if _, _, err := Read(strings.NewReader(test.input), "x", test.o); err == nil || !strings.Contains(err.Error(), test.want) {
+		if _, _, err := Read(strings.NewReader(test.input), "x", test.o); err == nil ||
+			!strings.Contains(err.Error(), test.want) {
 			t.Errorf("%s: error\n%v, want\n%s", label, err, test.want)
 		}
 	}
@@ -198,7 +200,8 @@ func TestNamedColumnsDetected(t *testing.T) {
 		"x\torder_id\n1\ta\n":                  TSV,
 		`{"topic":"t","partition":0,"offset":1,"timestamp":1767225600000,"key":"k","order_id":7}`: NDJSON,
 	} {
-		if _, sum, err := Read(strings.NewReader(input), "-", Options{Columns: Columns{Key: "order_id"}}); err != nil || sum.Format != want {
+		if _, sum, err := Read(strings.NewReader(input), "-", Options{Columns: Columns{Key: "order_id"}}); err != nil ||
+			sum.Format != want {
 			t.Errorf("%q: read as %s, %v, want %s", input, sum.Format, err, want)
 		}
 	}
@@ -270,7 +273,8 @@ func TestUsedColumns(t *testing.T) {
 		}
 	}
 	// A trace has one record per row, so it needs no warning about counts.
-	if _, sum, err := ReadTrace(strings.NewReader("time,key,total\n1,a,5\n"), "x", Options{}); err != nil || len(sum.Warnings) > 0 {
+	if _, sum, err := ReadTrace(strings.NewReader("time,key,total\n1,a,5\n"), "x", Options{}); err != nil ||
+		len(sum.Warnings) > 0 {
 		t.Errorf("trace: %v, warnings %q", err, sum.Warnings)
 	}
 	// The format is reported once, before the first error.

@@ -22,9 +22,12 @@ import (
 // FuzzRead compares CSV, TSV and bare keys with a simple reference parser.
 func FuzzRead(f *testing.F) {
 	for _, seed := range []string{
-		"", "\n", "a\nb\r\n", "\xEF\xBB\xBFkey,count\r\na,1\r\n", "key\tcount\na\t1", "user-7,812,40960,acme\nuser-8,1,,\\N\n",
-		"\"a\n\"\"b\",\"1\"\n\\N,2\n", "time,key,tenant,bytes\nt,a,x,5\n", "key,count\na,9223372036854775807\nb,1\n", "key\n\na\n\"\"\n",
-		"a,\"1\nb,2", "\"a\"b,1", "a,00000000000000000001 \n", "id,total\na,1\n", "3 user-7\n", "key,key\n", ",,,\n", "a,1\r", "\"a\",1\r",
+		"", "\n", "a\nb\r\n", "\xEF\xBB\xBFkey,count\r\na,1\r\n", "key\tcount\na\t1",
+		"user-7,812,40960,acme\nuser-8,1,,\\N\n",
+		"\"a\n\"\"b\",\"1\"\n\\N,2\n", "time,key,tenant,bytes\nt,a,x,5\n", "key,count\na,9223372036854775807\nb,1\n",
+		"key\n\na\n\"\"\n",
+		"a,\"1\nb,2", "\"a\"b,1", "a,00000000000000000001 \n", "id,total\na,1\n", "3 user-7\n", "key,key\n", ",,,\n",
+		"a,1\r", "\"a\",1\r",
 		"longer than eight bytes,123456789,12345678,tenant\nlonger than eight bytes,1234567,123456,tenant\nand another line,0,0,\n",
 	} {
 		for mode := range uint8(8) {
@@ -347,8 +350,10 @@ func FuzzRows(f *testing.F) {
 	fuzzed := []Format{Uniq, KcatPK, KcatPOKS, "kcat-key:", ConsoleConsumer, NDJSON, KcatJSON, RpkJSON, Auto}
 	for formatIndex := range fuzzed {
 		for _, seed := range []string{
-			"", "\n", "      2 a b\r\n      1 \n", "3 user-7\n0 \n", "3\t1042\ta\tb\t512\n0\t7\t\t-1", "user-7:{\"amount\":10}\n:x\n",
-			"CreateTime:1\tPartition:3\tOffset:1042\tDelivery:NONE\tNO_HEADERS\tuser-7\tvalue\nPartition:0\tnull\tx\n", rpkOutput,
+			"", "\n", "      2 a b\r\n      1 \n", "3 user-7\n0 \n", "3\t1042\ta\tb\t512\n0\t7\t\t-1",
+			"user-7:{\"amount\":10}\n:x\n",
+			"CreateTime:1\tPartition:3\tOffset:1042\tDelivery:NONE\tNO_HEADERS\tuser-7\tvalue\nPartition:0\tnull\tx\n",
+			rpkOutput,
 			"\xEF\xBB\xBF{\"key\":\"\\ud83d\\ude00\",\"count\":\"3\",\"bytes\":null,\"tenant\":7}{\"key\":null}\n{\"key\":\n{\"key\":1,\"partition\":2}",
 			`{"topic":"t","partition":3,"offset":1042,"ts":1767225600000,"key":"user-7","payload":[{"x":"}"},[]]}`,
 		} {
@@ -434,7 +439,8 @@ func FuzzLoads(f *testing.F) {
 		for _, p := range loads {
 			partitions += len(p.Partitions)
 			for i, l := range p.Partitions {
-				if l.Partition < 0 || l.Records < 0 || l.Bytes < 0 || l.Lag < 0 || i > 0 && l.Partition <= p.Partitions[i-1].Partition {
+				if l.Partition < 0 || l.Records < 0 || l.Bytes < 0 || l.Lag < 0 || i > 0 &&
+					l.Partition <= p.Partitions[i-1].Partition {
 					t.Errorf("load %+v", l)
 				}
 			}

@@ -62,12 +62,18 @@ func TestDocuments(t *testing.T) {
 		"large document":                     {"-", big, array},
 		"damaged document":                   {"-", `[{"key":"a"},oops`, array},
 		"an array of texts on several lines": {"-", "[\n  \"a\",\n  \"b\"\n]\n", array},
-		"no key, on several lines":           {"-", "{\n  \"id\": \"a\"\n}\n", "the object has no member \"key\"; choose the key member"},
-		"cut off, on several lines":          {"-", "{\n  \"id\": \"a\",\n", "the JSON ends in the middle of a value; check whether the input was truncated"},
-		".json, an array":                    {"x.json", `[{"key":"a"}]`, array},
-		".json, an array of texts":           {"x.JSON.gz", `["a","b"]`, array},
-		".json, objects without a key":       {"x.json", `{"id":"a"}` + "\n" + `{"id":"b"}`, "the object has no member \"key\"; choose the key member"},
-		".json, keys":                        {"x.json", "user-7\n", "not a JSON object; if each whole line is one key, use --input-format keys"},
+		"no key, on several lines": {
+			"-", "{\n  \"id\": \"a\"\n}\n", "the object has no member \"key\"; choose the key member",
+		},
+		"cut off, on several lines": {
+			"-", "{\n  \"id\": \"a\",\n", "the JSON ends in the middle of a value; check whether the input was truncated",
+		},
+		".json, an array":              {"x.json", `[{"key":"a"}]`, array},
+		".json, an array of texts":     {"x.JSON.gz", `["a","b"]`, array},
+		".json, objects without a key": {"x.json", `{"id":"a"}` + "\n" + `{"id":"b"}`, "the object has no member \"key\"; choose the key member"},
+		".json, keys": {
+			"x.json", "user-7\n", "not a JSON object; if each whole line is one key, use --input-format keys",
+		},
 	} {
 		_, sum, err := Read(iotest.HalfReader(strings.NewReader(test.input)), test.name, Options{})
 		if err == nil || !strings.Contains(err.Error(), test.want) || sum.Format != NDJSON {

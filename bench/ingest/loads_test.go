@@ -81,14 +81,26 @@ func TestReadLoads(t *testing.T) {
 		warnings []string
 	}{
 		{"get-offsets, one line", GetOffsets, Keys, "orders:2:21\n", []string{"orders/ 2:21,,,"}, []string{`x: topic "orders" is missing 2 of partitions 0 to 2`, everWritten}},
-		{"get-offsets", GetOffsets, GetOffsets, "a.b:0:5\norders:0:21\norders:1:0\n", []string{"a.b/ 0:5,,,", "orders/ 0:21,,, 1:0,,,"}, []string{everWritten}},
+		{
+			"get-offsets", GetOffsets, GetOffsets, "a.b:0:5\norders:0:21\norders:1:0\n",
+			[]string{"a.b/ 0:5,,,", "orders/ 0:21,,, 1:0,,,"}, []string{everWritten},
+		},
 		{"get-offsets, unknown", GetOffsets, Keys, "orders:0:21\r\norders:1:\r\n", []string{"orders/ 0:21,,, 1:0,,,"}, []string{`x: topic "orders" has 1 partition with unknown end offset, counted as 0`, everWritten}},
-		{"get-offsets, a blank line", GetOffsets, GetOffsets, "orders:0:21\n\norders:1:7\n", []string{"orders/ 0:21,,, 1:7,,,"}, []string{everWritten}},
+		{
+			"get-offsets, a blank line", GetOffsets, GetOffsets, "orders:0:21\n\norders:1:7\n",
+			[]string{"orders/ 0:21,,, 1:7,,,"}, []string{everWritten},
+		},
 		{"redis keys", GetOffsets, Keys, "100:0:48069\n", []string{"100/ 0:48069,,,"}, []string{everWritten}},
 		{"consumer-groups", ConsumerGroups, ConsumerGroups, groupsOutput, []string{"orders/audit 0:1250,,1249,", "orders/billing 0:1250,,250, 1:20,,0,"}, []string{`x: topic "orders" has 1 partition with unknown lag, counted as 0`, everWritten}},
 		{"topics-describe", TopicsDescribe, TopicsDescribe, topicsOutput, []string{"orders/ 0:,,, 1:,,,"}, nil},
-		{"topics-describe, one line", TopicsDescribe, TopicsDescribe, "Topic: orders Partition: 0 Leader: 1 Replicas: 1,2 Isr: 1,2\n", []string{"orders/ 0:,,,"}, nil},
-		{"topics-describe, old", TopicsDescribe, TopicsDescribe, "Topic:orders\tPartitionCount:1\tReplicationFactor:1\tConfigs:\n\tTopic: orders\tPartition: 0\tLeader: 1\tReplicas: 1\tIsr: 1\n", []string{"orders/ 0:,,,"}, nil},
+		{
+			"topics-describe, one line", TopicsDescribe, TopicsDescribe,
+			"Topic: orders Partition: 0 Leader: 1 Replicas: 1,2 Isr: 1,2\n", []string{"orders/ 0:,,,"}, nil,
+		},
+		{
+			"topics-describe, old", TopicsDescribe, TopicsDescribe,
+			"Topic:orders\tPartitionCount:1\tReplicationFactor:1\tConfigs:\n\tTopic: orders\tPartition: 0\tLeader: 1\tReplicas: 1\tIsr: 1\n", []string{"orders/ 0:,,,"}, nil,
+		},
 		{"log-dirs", LogDirs, LogDirs, logDirsOutput, []string{"my-topic/ 1:,5,,", "orders/ 0:,1000,,"}, []string{`x: topic "my-topic" is missing 1 of partitions 0 to 1`}},
 		{"log-dirs, the JSON alone", LogDirs, LogDirs, logDirsOutput[strings.Index(logDirsOutput, "{"):], []string{"my-topic/ 1:,5,,", "orders/ 0:,1000,,"}, []string{`x: topic "my-topic" is missing 1 of partitions 0 to 1`}},
 		{"prometheus", Prometheus, Prometheus, prometheusOutput, []string{`orders/ 0:250,4096,, 3:1250,0,,`, "orders/audit 3:,,0,", "orders/billing 3:,,250,", `p"q\/ 0:7,,,`}, []string{
@@ -172,7 +184,8 @@ func TestReadLoadsErrors(t *testing.T) {
 		})
 	}
 	endless := io.MultiReader(strings.NewReader(`{"partitions":[{"partition":"`), neverEnding('x'))
-	if _, _, _, err := ReadEither(endless, "x", Options{Format: LogDirs, Memory: NewMemoryLimit(8 << 20)}); !errors.Is(err, ErrMemory) {
+	if _, _, _, err := ReadEither(endless, "x",
+		Options{Format: LogDirs, Memory: NewMemoryLimit(8 << 20)}); !errors.Is(err, ErrMemory) {
 		t.Errorf("endless string: %.200v", err)
 	}
 }

@@ -257,9 +257,21 @@ func TestNotes(t *testing.T) {
 		format             Format
 		want               []string
 	}{
-		{label: "bare", name: "-", input: "a\n", want: []string{"standard input: reading bare keys, one per line, because no other format matches; --input-format overrides"}},
-		{label: "header", name: "-", input: "key,count\na,1\n", want: []string{"standard input: reading csv with a header: key, count, because the first line names a column \"key\"; --input-format overrides"}},
-		{label: "no header", name: "x", input: "a\t1\n", want: []string{"x: reading tsv without a header: key, count, because the second field is an integer; --input-format overrides"}},
+		{
+			label: "bare", name: "-", input: "a\n", want: []string{
+				"standard input: reading bare keys, one per line, because no other format matches; --input-format overrides",
+			},
+		},
+		{
+			label: "header", name: "-", input: "key,count\na,1\n", want: []string{
+				"standard input: reading csv with a header: key, count, because the first line names a column \"key\"; --input-format overrides",
+			},
+		},
+		{
+			label: "no header", name: "x", input: "a\t1\n", want: []string{
+				"x: reading tsv without a header: key, count, because the second field is an integer; --input-format overrides",
+			},
+		},
 		{label: "name", name: "x.csv", input: "time,key,total\nt,a,1\n", want: []string{`x.csv: reading csv with a header: key (each row counts 1); not used: "total", because of its name; --input-format overrides`}},
 		{label: "chosen", name: "x.csv", input: "a\n", format: Keys},
 		{label: "stripped", name: "-", input: "\xEF\xBB\xBFa\r\nb\r\n", want: []string{
@@ -270,7 +282,9 @@ func TestNotes(t *testing.T) {
 	} {
 		t.Run(test.label, func(t *testing.T) {
 			var notes []string
-			_, _, err := Read(strings.NewReader(test.input), test.name, Options{Format: test.format, Note: func(s string) { notes = append(notes, s) }})
+			_, _, err := Read(strings.NewReader(test.input), test.name, Options{
+				Format: test.format, Note: func(s string) { notes = append(notes, s) },
+			})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -307,7 +321,8 @@ func TestSummary(t *testing.T) {
 		t.Errorf("UTF-16: %v, %q", err, sum.Warnings)
 	}
 	_, sum, err = Read(strings.NewReader("key\na\n\n\nb\n"), "-", Options{})
-	if err != nil || len(sum.Warnings) != 1 || sum.Warnings[0] != "standard input: skipped 2 blank lines; write an empty key as two double quotes" {
+	if err != nil || len(sum.Warnings) != 1 ||
+		sum.Warnings[0] != "standard input: skipped 2 blank lines; write an empty key as two double quotes" {
 		t.Errorf("blank lines: %v, %q", err, sum.Warnings)
 	}
 }
@@ -360,7 +375,10 @@ func TestTooLong(t *testing.T) {
 		{"row that fits", "x.csv", "a,1\n" + fits[2:] + ",2\r\nb,1\n", ""},
 		{"row", "x.csv", "a,1\n" + fits + ",2\nb,1\n", `x.csv:2: "` + fits[:60] + `…": the line is longer than 16 MiB; check that the file is text with one record per line`},
 		{"rows after one that fits", "x.csv", fits[2:] + ",2\n" + fits + ",2\nb,1\n", `x.csv:2: "` + fits[:60] + `…": the line is longer than 16 MiB; check that the file is text with one record per line`},
-		{"row of separators", "x.csv", "a,1\n" + strings.Repeat(",", MaxLine) + "\n", "x.csv:2: a record has over a million separators; " + bareKeysFix},
+		{
+			"row of separators", "x.csv", "a,1\n" + strings.Repeat(",", MaxLine) + "\n",
+			"x.csv:2: a record has over a million separators; " + bareKeysFix,
+		},
 		{"header of separators", "x.csv", "key" + strings.Repeat(",", 5000) + "\na\n", `x.csv:1: header: 5001 columns, but at most 4096 are read`},
 		{"quoted row that fits", "x.csv", "a,1\n\"" + fits[4:] + "\",2\r\nb,1\n", ""},
 		{"quoted row", "x.csv", "a,1\n\"" + fits + "\",2\nb,1\n", `x.csv:2: "\"` + fits[:59] + `…": the line is longer than 16 MiB; check that the file is text with one record per line`},
@@ -420,7 +438,8 @@ func TestSamplesErrors(t *testing.T) {
 		}
 	}
 	stop := errors.New("stop")
-	if _, err := Samples(strings.NewReader("a,1\n"), "-", Options{}, func(Sample) error { return stop }); !errors.Is(err, stop) {
+	if _, err := Samples(strings.NewReader("a,1\n"), "-", Options{},
+		func(Sample) error { return stop }); !errors.Is(err, stop) {
 		t.Errorf("got error %v, want the callback's error", err)
 	}
 }

@@ -434,7 +434,8 @@ func TestChurnConservesTotals(t *testing.T) {
 			undecided += u.Keys
 		}
 		if counted != total || got.Keys+undecided != len(keys) {
-			rt.Fatalf("%d records and %d keys including undecided ones, want %d and %d", counted, got.Keys+undecided, total, len(keys))
+			rt.Fatalf("%d records and %d keys including undecided ones, want %d and %d", counted, got.Keys+undecided, total,
+				len(keys))
 		}
 		if undecided > 0 {
 			return // The flow matrix omits keys that only one side hashes.

@@ -188,7 +188,8 @@ func weigh(t *testing.T, random *rand.Rand, keys int) (bytes, records *partition
 // metricsOf normalises a spread so that results by bytes and by records can be compared.
 func metricsOf(r *placement.Spread, by placement.Weight) placement.Spread {
 	normalised := *r
-	normalised.By, normalised.Records, normalised.Bytes, normalised.BytesImbalance, normalised.Reason, normalised.Warnings = "", r.Of(r.Records, r.Bytes), 0, nil, "", nil
+	normalised.By, normalised.Records, normalised.Bytes, normalised.BytesImbalance, normalised.Reason,
+		normalised.Warnings = "", r.Of(r.Records, r.Bytes), 0, nil, "", nil
 	normalised.Load, normalised.TopKeys, normalised.Undecided = nil, nil, nil
 	for _, l := range r.Load {
 		normalised.Load = append(normalised.Load,

@@ -43,7 +43,8 @@ func TestSpreaderSweep(t *testing.T) {
 			}
 			for i, n := range list {
 				want := spreader.Spread(n)
-				want.Load, want.TopKeys, want.Occupancy, want.TenantCount, want.Tenants = []placement.Load{}, []placement.TopKey{}, nil, 0, nil
+				want.Load, want.TopKeys, want.Occupancy, want.TenantCount, want.Tenants = []placement.Load{},
+					[]placement.TopKey{}, nil, 0, nil
 				if want.Imbalance != nil {
 					want.Reason = ""
 				}

@@ -91,7 +91,8 @@ func TestReadProfile(t *testing.T) {
 	}{
 		"CSV": {
 			text:  "partition,time,key,bytes\n3,2026-12-01T13:00:00Z,a,7\n",
-			timed: true, partitioned: true, records: 1, size: 7, layout: "csv with a header: key, bytes, time, partition (each row counts 1)",
+			timed: true, partitioned: true, records: 1, size: 7,
+			layout: "csv with a header: key, bytes, time, partition (each row counts 1)",
 		},
 		"CSV with counts": {
 			text:  "key,count,TS,x\na,5,1796130000,\n",
@@ -102,11 +103,13 @@ func TestReadProfile(t *testing.T) {
 			timed: true, records: 1, layout: `csv with a header: key, time (each row counts 1); not used: "ts"`,
 		},
 		"TSV, unknown time and partition": {
-			text: "key\tpartition\ttime\na\t\t\\N\n", records: 1, layout: "tsv with a header: key, time, partition (each row counts 1)",
+			text: "key\tpartition\ttime\na\t\t\\N\n", records: 1,
+			layout: "tsv with a header: key, time, partition (each row counts 1)",
 		},
 		"NDJSON": {
 			text:  `{"key":"a","timestamp":"2026-12-01T13:00:00Z","partition":3,"bytes":7}`,
-			timed: true, partitioned: true, records: 1, size: 7, layout: "JSON objects: key, bytes, time, partition (each row counts 1)",
+			timed: true, partitioned: true, records: 1, size: 7,
+			layout: "JSON objects: key, bytes, time, partition (each row counts 1)",
 		},
 		"NDJSON with two times": {
 			text:  `{"ts":"never","key":"a","time":1796130000.5,"count":4}`,
@@ -129,7 +132,8 @@ func TestReadProfile(t *testing.T) {
 			timed: true, partitioned: true, records: 1, layout: "lines of kafka-console-consumer or kcat -K",
 		},
 		"kcat -f": {
-			text: "3 a\n", options: ingest.Options{Format: ingest.KcatPK}, partitioned: true, records: 1, layout: "lines of kcat or rpk: partition, key",
+			text: "3 a\n", options: ingest.Options{Format: ingest.KcatPK}, partitioned: true, records: 1,
+			layout: "lines of kcat or rpk: partition, key",
 		},
 		"bare keys": {text: "a\n", records: 1, layout: "bare keys, one per line"},
 	} {
@@ -181,7 +185,10 @@ const rowHeader = "key,count,bytes,tenant,time,partition\n"
 
 func redactedWith(t testing.TB, p *profile.Profile, secret string, hashes ...string) *profile.Profile {
 	t.Helper()
-	r := profile.Redaction{Key: func(s string) string { return secret + "-key-" + s }, Tenant: func(s string) string { return "tenant-" + s }, Named: 1000, Secret: secret}
+	r := profile.Redaction{
+		Key: func(s string) string { return secret + "-key-" + s }, Tenant: func(s string) string { return "tenant-" + s },
+		Named: 1000, Secret: secret,
+	}
 	for _, name := range hashes {
 		hash, err := partition.HashNamed(name, p.Encoding)
 		if err != nil {
@@ -299,7 +306,8 @@ func TestMerge(t *testing.T) {
 		}
 		a, b, c := parts[0], parts[1], parts[2]
 		for name, got := range map[string]*profile.Profile{
-			"(a b) c": merged(t, merged(t, a, b), c), "a (b c)": merged(t, a, merged(t, b, c)), "c a b": merged(t, c, a, b), "(c b) a": merged(t, merged(t, c, b), a),
+			"(a b) c": merged(t, merged(t, a, b), c), "a (b c)": merged(t, a, merged(t, b, c)), "c a b": merged(t, c, a, b),
+			"(c b) a": merged(t, merged(t, c, b), a),
 		} {
 			keys := func(p *profile.Profile) []plainKey {
 				if h := p.Keys.Redacted(); h != nil { // Merging with whole normalises the order of the hashes.
@@ -323,9 +331,12 @@ func TestMerge(t *testing.T) {
 
 // TestMergeErrors checks that error bounds add up.
 func TestMergeErrors(t *testing.T) {
-	a, b := profileOf(t, "key,count\na,5\nb,7\n", ingest.Options{}), profileOf(t, "key,count\nc,1\na,2\n", ingest.Options{})
+	a, b := profileOf(t, "key,count\na,5\nb,7\n", ingest.Options{}),
+		profileOf(t, "key,count\nc,1\na,2\n", ingest.Options{})
 	a.Errors, b.Errors = []int64{1, 0}, []int64{0, 2}
-	want := []plainKey{{Key: []byte("a"), Records: 7, Errors: 3}, {Key: []byte("b"), Records: 7}, {Key: []byte("c"), Records: 1}}
+	want := []plainKey{
+		{Key: []byte("a"), Records: 7, Errors: 3}, {Key: []byte("b"), Records: 7}, {Key: []byte("c"), Records: 1},
+	}
 	if diff := cmp.Diff(want, plainKeys(merged(t, a, b))); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
@@ -348,12 +359,15 @@ func TestMergeConflicts(t *testing.T) {
 	}
 	refuse(profile.ErrMixedRedaction.Error(), open, redactedWith(t, open, "s", "murmur2"))
 	refuse(profile.ErrMixedRedaction.Error(), redactedWith(t, open, "s", "murmur2"), open)
-	refuse("it has crc32, but earlier profiles have murmur2", redactedWith(t, open, "s", "murmur2"), redactedWith(t, open, "s", "crc32"))
+	refuse("it has crc32, but earlier profiles have murmur2", redactedWith(t, open, "s", "murmur2"),
+		redactedWith(t, open, "s", "crc32"))
 	numbers := profileOf(t, "1\n2\n", ingest.Options{Encoding: partition.Int64})
-	refuse("key encoding int64, but earlier profiles have raw", redactedWith(t, open, "s", "murmur2"), redactedWith(t, numbers, "s", "murmur2"))
+	refuse("key encoding int64, but earlier profiles have raw", redactedWith(t, open, "s", "murmur2"),
+		redactedWith(t, numbers, "s", "murmur2"))
 
 	m, _ := profile.NewMerger(0)
-	for _, p := range []*profile.Profile{redactedWith(t, open, "s", "murmur2", "crc32"), redactedWith(t, open, "u", "crc32", "fnv1a")} {
+	for _, p := range []*profile.Profile{redactedWith(t, open, "s", "murmur2", "crc32"),
+		redactedWith(t, open, "u", "crc32", "fnv1a")} {
 		if err := m.Add(p); err != nil {
 			t.Fatal(err)
 		}
@@ -410,8 +424,14 @@ func TestRedactWarns(t *testing.T) {
 		encoding partition.KeyEncoding
 		want     string
 	}{
-		{"key-number-one\nkey-two\neightbyt\nninebytes\n\n", partition.Raw, "keys of up to 8 bytes can be recovered from their hashes (murmur2, crc32): 2 of 4; "},
-		{"1\n-7\n9000000000000000000\n", partition.Int64, "int64 keys can be recovered from their hashes (murmur2, crc32): 3 of 3; "},
+		{
+			"key-number-one\nkey-two\neightbyt\nninebytes\n\n", partition.Raw,
+			"keys of up to 8 bytes can be recovered from their hashes (murmur2, crc32): 2 of 4; ",
+		},
+		{
+			"1\n-7\n9000000000000000000\n", partition.Int64,
+			"int64 keys can be recovered from their hashes (murmur2, crc32): 3 of 3; ",
+		},
 		{"7\n", partition.Int32, "int32 keys can be recovered"},
 		{"ninebytes\n", partition.Raw, ""},
 		{"abc\n", partition.JSON, "keys of up to 8 bytes can be recovered"}, // "abc" with quotes
@@ -426,7 +446,8 @@ func TestRedactWarns(t *testing.T) {
 			r.Hashes = append(r.Hashes, hash)
 		}
 		_, warnings, err := p.Redact(r)
-		if got := strings.Join(warnings, "\n"); err != nil || !strings.HasPrefix(got, row.want) || (got == "") != (row.want == "") {
+		if got := strings.Join(warnings, "\n"); err != nil || !strings.HasPrefix(got, row.want) ||
+			(got == "") != (row.want == "") {
 			t.Errorf("%q as %v: %q, %v, want %q", row.list, row.encoding, got, err, row.want)
 		}
 	}
@@ -660,7 +681,10 @@ func withChecksum(t testing.TB, f profile.File) []byte {
 // pagedFile returns a file whose block is the given, possibly invalid, page.
 func pagedFile(t testing.TB, page []byte, keys int, records int64) string {
 	t.Helper()
-	f := profile.File{Schema: profile.Schema, Records: records, Keys: keys, Tail: profile.Tail{Keys: keys, Records: records, RecordsMax: records}, BlockBytes: int64(len(page))}
+	f := profile.File{
+		Schema: profile.Schema, Records: records, Keys: keys,
+		Tail: profile.Tail{Keys: keys, Records: records, RecordsMax: records}, BlockBytes: int64(len(page)),
+	}
 	f.TopKeys, f.TopTenants = []profile.Key{}, []profile.Tenant{}
 	f.Block = zstandard(t, string(page))
 	return string(withChecksum(t, f))
@@ -680,18 +704,21 @@ func TestHostileBlocks(t *testing.T) {
 		records int64
 		want    string
 	}{
-		"good":            {append(numbers(1, 0, 2), 'a', 5), 1, 5, ""},
-		"duplicate key":   {append(numbers(2, 0, 2, 2), 'a', 'a', 5, 6), 2, 11, "key 2 of the block is a duplicate"},
-		"null twice":      {numbers(2, 0, 0, 0, 5, 6), 2, 11, "key 2 of the block is a duplicate"},
-		"no keys":         {numbers(0, 0), 1, 5, "a page has no keys"},
-		"many keys":       {numbers(1<<16+1, 0), 1, 5, "key count is 65537"},
-		"a long key":      {append(numbers(1, 0, 2+profile.MaxKeySize), 'a', 5), 1, 5, "key length is 16777218"},
-		"a missing key":   {numbers(1, 0, 1000, 5), 1, 5, "unexpected EOF"},
-		"too few keys":    {append(numbers(1, 0, 2), 'a', 5), 2, 5, "the summary does not match"},
-		"too many keys":   {append(numbers(2, 0, 2, 1), 'a', 5, 0), 1, 5, "the summary does not match"},
-		"other records":   {append(numbers(1, 0, 2), 'a', 6), 1, 5, "the summary does not match"},
-		"huge records":    {append(append(numbers(1, 0, 2), 'a'), numbers(1<<63)...), 1, 5, "records is"},
-		"overflow":        {append(append(numbers(1, 0, 2), 'a'), bytes.Repeat([]byte{0xff}, 11)...), 1, 5, "records: binary: varint overflows a 64-bit integer"},
+		"good":          {append(numbers(1, 0, 2), 'a', 5), 1, 5, ""},
+		"duplicate key": {append(numbers(2, 0, 2, 2), 'a', 'a', 5, 6), 2, 11, "key 2 of the block is a duplicate"},
+		"null twice":    {numbers(2, 0, 0, 0, 5, 6), 2, 11, "key 2 of the block is a duplicate"},
+		"no keys":       {numbers(0, 0), 1, 5, "a page has no keys"},
+		"many keys":     {numbers(1<<16+1, 0), 1, 5, "key count is 65537"},
+		"a long key":    {append(numbers(1, 0, 2+profile.MaxKeySize), 'a', 5), 1, 5, "key length is 16777218"},
+		"a missing key": {numbers(1, 0, 1000, 5), 1, 5, "unexpected EOF"},
+		"too few keys":  {append(numbers(1, 0, 2), 'a', 5), 2, 5, "the summary does not match"},
+		"too many keys": {append(numbers(2, 0, 2, 1), 'a', 5, 0), 1, 5, "the summary does not match"},
+		"other records": {append(numbers(1, 0, 2), 'a', 6), 1, 5, "the summary does not match"},
+		"huge records":  {append(append(numbers(1, 0, 2), 'a'), numbers(1<<63)...), 1, 5, "records is"},
+		"overflow": {
+			append(append(numbers(1, 0, 2), 'a'), bytes.Repeat([]byte{0xff}, 11)...), 1, 5,
+			"records: binary: varint overflows a 64-bit integer",
+		},
 		"tenants":         {append(numbers(1, 1, 1), 'x', 2, 'a', 5), 1, 5, "number of new tenants is 1"},
 		"text afterwards": {append(numbers(1, 0, 2), 'a', 5, 7), 1, 5, "block"},
 	} {
@@ -707,8 +734,12 @@ func TestHostileBlocks(t *testing.T) {
 		}
 	}
 	// A tiny block declares an uncompressed size of 1 GiB.
-	f := profile.File{Schema: profile.Schema, Keys: 1 << 29, Tail: profile.Tail{Keys: 1 << 29}, BlockBytes: 1 << 30, Block: zstandard(t, strings.Repeat("\x00", 1<<20))}
-	if _, _, err := ingest.Read(bytes.NewReader(withChecksum(t, f)), "x", ingest.Options{}); err == nil || !strings.Contains(err.Error(), "blockBytes is 1073741824") {
+	f := profile.File{
+		Schema: profile.Schema, Keys: 1 << 29, Tail: profile.Tail{Keys: 1 << 29}, BlockBytes: 1 << 30,
+		Block: zstandard(t, strings.Repeat("\x00", 1<<20)),
+	}
+	if _, _, err := ingest.Read(bytes.NewReader(withChecksum(t, f)), "x", ingest.Options{}); err == nil ||
+		!strings.Contains(err.Error(), "blockBytes is 1073741824") {
 		t.Errorf("a bomb: %v", err)
 	}
 }
@@ -722,7 +753,8 @@ func TestProfileEncodings(t *testing.T) {
 		t.Errorf("%v, want %s", err, want)
 	}
 	keys, sum, err := ingest.Read(bytes.NewReader(text), "x", ingest.Options{Encoding: partition.Int64, SkipBad: 1})
-	if err != nil || keys.Len() != 1 || keys.Records(0) != 8 || !bytes.Equal(keys.Key(0), []byte{7: 7}) || sum.Skipped != 1 {
+	if err != nil || keys.Len() != 1 || keys.Records(0) != 8 || !bytes.Equal(keys.Key(0), []byte{7: 7}) ||
+		sum.Skipped != 1 {
 		t.Errorf("%v, %+v", err, sum)
 	}
 }
@@ -733,7 +765,8 @@ func FuzzProfile(f *testing.F) {
 	for i := range 4 {
 		list := rowHeader
 		for range 1 + r.IntN(30) {
-			list += fmt.Sprintf("k%d,%d,%d,t%d,17961%05d,%d\n", r.IntN(20), r.IntN(9), r.IntN(9), r.IntN(3), r.IntN(90_000), r.IntN(4))
+			list += fmt.Sprintf("k%d,%d,%d,t%d,17961%05d,%d\n", r.IntN(20), r.IntN(9), r.IntN(9), r.IntN(3), r.IntN(90_000),
+				r.IntN(4))
 		}
 		p := profileOf(f, list, ingest.Options{})
 		if i&1 == 1 {
@@ -767,7 +800,8 @@ func FuzzProfile(f *testing.F) {
 			t.Fatal(err)
 		}
 		file = *parsed
-		if records, size := p.Keys.Total(); records != file.Records || size != file.Bytes || p.Keys.Len() != file.Keys || sum.Keys != file.Keys {
+		if records, size := p.Keys.Total(); records != file.Records || size != file.Bytes || p.Keys.Len() != file.Keys ||
+			sum.Keys != file.Keys {
 			t.Fatalf("%d keys, %d records, %d bytes of %s", p.Keys.Len(), records, size, text)
 		}
 		again := profileOf(t, string(fileOf(t, p, len(file.TopKeys))), ingest.Options{})

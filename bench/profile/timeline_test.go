@@ -17,7 +17,9 @@ func drawEvents(t *rapid.T) []event {
 	span := rapid.SampledFrom([]int64{1, 100, 3000, 100_000, 1e7, 1e10, 1e12}).Draw(t, "span")
 	return rapid.SliceOfN(rapid.Custom(func(t *rapid.T) event {
 		second := from + rapid.Int64Range(0, span).Draw(t, "second")
-		return event{min(second, MaxSecond), rapid.Int64Range(0, 100).Draw(t, "records"), rapid.Int64Range(0, 9).Draw(t, "bytes")}
+		return event{
+			min(second, MaxSecond), rapid.Int64Range(0, 100).Draw(t, "records"), rapid.Int64Range(0, 9).Draw(t, "bytes"),
+		}
 	}), 1, 60).Draw(t, "events")
 }
 
@@ -76,7 +78,8 @@ func TestTimeline(t *testing.T) {
 			return into
 		}
 		for name, got := range map[string]*Timeline{
-			"(a b) c": merge(a, b, c), "a (b c)": merge(a, merge(b, c)), "c (b a)": merge(c, merge(b, a)), "merged into an empty timeline": merge(&Timeline{}, c, a, b),
+			"(a b) c": merge(a, b, c), "a (b c)": merge(a, merge(b, c)), "c (b a)": merge(c, merge(b, a)),
+			"merged into an empty timeline": merge(&Timeline{}, c, a, b),
 		} {
 			if diff := cmp.Diff(want, got); diff != "" {
 				t.Fatalf("merged as %s (-want +got):\n%s", name, diff)
@@ -95,7 +98,8 @@ func TestFixedTimeline(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if line.Width != 7 || line.First != -1 || len(line.Records) != 30_000/7+2 || line.Records[0] != 1 || line.Records[1] != 2 || line.Records[2] != 1 || line.Bytes[1] != 4 {
+	if line.Width != 7 || line.First != -1 || len(line.Records) != 30_000/7+2 || line.Records[0] != 1 ||
+		line.Records[1] != 2 || line.Records[2] != 1 || line.Bytes[1] != 4 {
 		t.Errorf("buckets of %d from %d: %v…", line.Width, line.First, line.Records[:4])
 	}
 	if err := line.Add(7*MaxFixedBuckets, 1, 1); err == nil {
@@ -106,7 +110,8 @@ func TestFixedTimeline(t *testing.T) {
 	}
 	// One week is the smallest adaptive width that is a multiple of both 5s and 7s.
 	open := &Timeline{Width: 7, First: 1, Records: []int64{3}, Bytes: []int64{0}}
-	if err := open.Merge(&Timeline{Width: 5, Records: []int64{1}, Bytes: []int64{0}}); err != nil || open.Width != 7*86400 || open.Records[0] != 4 {
+	if err := open.Merge(&Timeline{Width: 5, Records: []int64{1}, Bytes: []int64{0}}); err != nil ||
+		open.Width != 7*86400 || open.Records[0] != 4 {
 		t.Errorf("%v, %+v", err, open)
 	}
 	for _, width := range []time.Duration{-time.Second, time.Millisecond, 1500 * time.Millisecond, 1e18} {

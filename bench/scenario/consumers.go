@@ -119,7 +119,9 @@ func (s *Scenario) applyGroupChanges(config *sim.Config) {
 	}
 	for _, c := range s.Changes {
 		if c.Assignor != "" {
-			config.AssignorChanges = append(config.AssignorChanges, sim.AssignorChange{At: int64(c.At), Assignor: ownersFunc(c.Assignor, owned)})
+			config.AssignorChanges = append(config.AssignorChanges, sim.AssignorChange{
+				At: int64(c.At), Assignor: ownersFunc(c.Assignor, owned),
+			})
 		}
 		if c.Members == 0 {
 			continue

@@ -144,7 +144,8 @@ func TestRowLabels(t *testing.T) {
 		t.Fatal(err)
 	}
 	want = []string{"key-hash", "salted(above=500/s, salts=1)", "salted(above=500/s, salts=2)",
-		"salted(above=500/s, salts=4)", "isolated(top=10, partitions=4, salts=1)", "isolated(top=10, partitions=4, salts=2)", "isolated(top=10, partitions=4, salts=4)"}
+		"salted(above=500/s, salts=4)", "isolated(top=10, partitions=4, salts=1)",
+		"isolated(top=10, partitions=4, salts=2)", "isolated(top=10, partitions=4, salts=4)"}
 	if got := labelsOf(swept[0]); !slices.Equal(got, want) {
 		t.Errorf("%q, want %q", got, want)
 	}

@@ -260,8 +260,10 @@ type SaltBy string
 type SaltPlace string
 
 var (
-	saltChoices = map[SaltBy]salting.Choice{"random": salting.ByRandom, "turn": salting.ByRoundRobin, "record": salting.ByRecord}
-	saltPlaces  = map[SaltPlace]salting.Place{"hashed": salting.Hashed, "placed": salting.Placed}
+	saltChoices = map[SaltBy]salting.Choice{
+		"random": salting.ByRandom, "turn": salting.ByRoundRobin, "record": salting.ByRecord,
+	}
+	saltPlaces = map[SaltPlace]salting.Place{"hashed": salting.Hashed, "placed": salting.Placed}
 )
 
 // Names implements config.Enum.

@@ -109,7 +109,8 @@ func TestPoisson(t *testing.T) {
 
 // TestConstant compares arrival times with exact rational arithmetic.
 func TestConstant(t *testing.T) {
-	for _, rate := range []float64{1, 3, 7, 1000, 50_000, 333_333, 1e9, 999_999_999, 0.1, 2.5, 33.3, 0.001, 1e-6, 123.456789, 1.0 / 3, math.Pi} {
+	for _, rate := range []float64{1, 3, 7, 1000, 50_000, 333_333, 1e9, 999_999_999, 0.1, 2.5, 33.3, 0.001, 1e-6,
+		123.456789, 1.0 / 3, math.Pi} {
 		exact := new(big.Rat).SetFloat64(rate)
 		if decimal, ok := new(big.Rat).SetString(formatFloat(rate)); ok && rate != 1.0/3 && rate != math.Pi {
 			exact = decimal // 0.1 means a tenth
@@ -171,7 +172,8 @@ func TestConstantLate(t *testing.T) {
 // a 2% error.
 func TestBursts(t *testing.T) {
 	const rate, run = 5_000., 100 * time.Second
-	for _, b := range []Bursts{{On: 0.2, Period: 10 * time.Second}, {On: 0.5, Period: time.Millisecond}, {On: 1, Period: time.Second}, {On: 0.03, Period: 700 * time.Millisecond}} {
+	for _, b := range []Bursts{{On: 0.2, Period: 10 * time.Second}, {On: 0.5, Period: time.Millisecond},
+		{On: 1, Period: time.Second}, {On: 0.03, Period: 700 * time.Millisecond}} {
 		for _, slice := range []int64{1e9, 3e8 + 1} {
 			times := arrivalsOf(baseOf(b, rate, run), 4, int64(run), slice, 64)
 			period, on := int64(b.Period), int64(b.On*float64(b.Period))
@@ -328,7 +330,8 @@ func TestDiurnalBounds(t *testing.T) {
 // TestExtraArrivals checks traffic that begins and ends within slices.
 func TestExtraArrivals(t *testing.T) {
 	const from, to = 1_234_567_890, 77_777_777_777
-	for _, a := range []Arrivals{Poisson{}, Bursts{On: 0.1, Period: time.Second}, Diurnal{Amplitude: 1, Day: time.Minute}, Constant{}} {
+	for _, a := range []Arrivals{Poisson{}, Bursts{On: 0.1, Period: time.Second},
+		Diurnal{Amplitude: 1, Day: time.Minute}, Constant{}} {
 		p := a.extra(5000, from, to)
 		var times []int64
 		at := make([]int64, 50)

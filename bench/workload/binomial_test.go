@@ -281,7 +281,8 @@ func TestLogRatioBounds(t *testing.T) {
 			q := 1 - p
 			variance := n * p * q
 			mode := math.Floor((n + 1) * p)
-			for distance := 21.0; distance < variance/2-1 && distance < 40*math.Sqrt(variance); distance = math.Ceil(distance * 1.3) {
+			for distance := 21.0; distance < variance/2-1 &&
+				distance < 40*math.Sqrt(variance); distance = math.Ceil(distance * 1.3) {
 				low, high := logRatioBounds(distance, variance)
 				for _, k := range []float64{mode - distance, mode + distance} {
 					if k < 0 || k > n {
@@ -305,7 +306,9 @@ func TestBinomialEdges(t *testing.T) {
 		low, high int64
 	}{
 		{0, 0.5, 0, 0}, {0, 0, 0, 0}, {0, 1, 0, 0}, {MaxRecords, 0, 0, 0}, {MaxRecords, 1, MaxRecords, MaxRecords},
-		{1, 0.5, 0, 1}, {MaxRecords, 5e-324, 0, 0}, {1e12, 1e-30, 0, 0}, {MaxRecords, 1 - 0x1p-53, MaxRecords - 20, MaxRecords},
+		{1, 0.5, 0, 1}, {MaxRecords, 5e-324, 0, 0}, {1e12, 1e-30, 0, 0}, {
+			MaxRecords, 1 - 0x1p-53, MaxRecords - 20, MaxRecords,
+		},
 		{1e12, 0.5, 4e11, 6e11}, {3, 0.9999, 0, 3}, {MaxRecords, 1e-15, 0, 60},
 	} {
 		for range 1000 {

@@ -104,7 +104,8 @@ func TestParseDistributionErrors(t *testing.T) {
 }
 
 func TestValidate(t *testing.T) {
-	for _, d := range []KeySpace{{}, {Zipf{0}, 1, 1}, {Zipf{1}, 0, 1}, {Zipf{1}, 1, -1}, {Uniform{}, 1, MaxRecords + 1}, {LogNormal{math.NaN(), 1}, 1, 1}} {
+	for _, d := range []KeySpace{{}, {Zipf{0}, 1, 1}, {Zipf{1}, 0, 1}, {Zipf{1}, 1, -1}, {Uniform{}, 1, MaxRecords + 1},
+		{LogNormal{math.NaN(), 1}, 1, 1}} {
 		if d.Validate() == nil {
 			t.Errorf("%v: no error", d)
 		}
@@ -150,7 +151,8 @@ func TestDistributionRoundTrip(t *testing.T) {
 }
 
 func FuzzParseDistribution(f *testing.F) {
-	for _, text := range []string{"uniform", "zipf:1.05,keys=1e6,records=1e9", "lognormal:0,1.5", "hotset:20,80", "pareto:2,keys=_", "zipf:,=", ":,="} {
+	for _, text := range []string{"uniform", "zipf:1.05,keys=1e6,records=1e9", "lognormal:0,1.5", "hotset:20,80",
+		"pareto:2,keys=_", "zipf:,=", ":,="} {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {

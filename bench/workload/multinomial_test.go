@@ -191,7 +191,8 @@ func TestInvalidWeights(t *testing.T) {
 	for _, c := range []struct {
 		weights []float64
 		records int64
-	}{{nil, 1}, {[]float64{0}, 1}, {[]float64{1, -1}, 1}, {[]float64{math.NaN()}, 1}, {[]float64{math.Inf(1)}, 1}, {[]float64{1}, -1}, {[]float64{1}, MaxRecords + 1}} {
+	}{{nil, 1}, {[]float64{0}, 1}, {[]float64{1, -1}, 1}, {[]float64{math.NaN()}, 1}, {[]float64{math.Inf(1)}, 1},
+		{[]float64{1}, -1}, {[]float64{1}, MaxRecords + 1}} {
 		if _, err := multinomial(c.weights, c.records, 1, 1); err == nil {
 			t.Errorf("%v %d: no error", c.weights, c.records)
 		}

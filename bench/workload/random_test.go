@@ -113,7 +113,8 @@ func TestAliasShares(t *testing.T) {
 }
 
 func TestAliasInvalidWeights(t *testing.T) {
-	for _, weights := range [][]float64{nil, {}, {0}, {0, 0}, {1, -1}, {math.NaN()}, {1, math.Inf(1)}, {math.MaxFloat64, math.MaxFloat64}} {
+	for _, weights := range [][]float64{nil, {}, {0}, {0, 0}, {1, -1}, {math.NaN()}, {1, math.Inf(1)},
+		{math.MaxFloat64, math.MaxFloat64}} {
 		if _, err := NewAlias(weights); err == nil {
 			t.Errorf("%v: no error", weights)
 		}
@@ -206,9 +207,11 @@ func cellProbabilities(n int, quantile, cdf func(float64) float64) []float64 {
 func TestZigguratFits(t *testing.T) {
 	const n, draws = 500, 1_500_000
 	exp, controlExp := distuv.Exponential{Rate: 1}, distuv.Exponential{Rate: 1.01}
-	wantFit(t, "exponential", equalCells(n, draws, exp.CDF, exponential), ones(n), cellProbabilities(n, exp.Quantile, controlExp.CDF))
+	wantFit(t, "exponential", equalCells(n, draws, exp.CDF, exponential), ones(n),
+		cellProbabilities(n, exp.Quantile, controlExp.CDF))
 	norm, controlNorm := distuv.UnitNormal, distuv.Normal{Sigma: 1.01}
-	wantFit(t, "normal", equalCells(n, draws, norm.CDF, normal), ones(n), cellProbabilities(n, norm.Quantile, controlNorm.CDF))
+	wantFit(t, "normal", equalCells(n, draws, norm.CDF, normal), ones(n),
+		cellProbabilities(n, norm.Quantile, controlNorm.CDF))
 
 	// The cells above are too coarse for the tails, so test those separately.
 	for name, c := range map[string]struct {
@@ -216,7 +219,11 @@ func TestZigguratFits(t *testing.T) {
 		tail []float64 // probability that draw exceeds 7, 8, 9 and 10
 	}{
 		"exponential": {exponential, []float64{exp.Survival(7), exp.Survival(8), exp.Survival(9), exp.Survival(10)}},
-		"normal":      {func(w uint64) float64 { return 2*math.Abs(normal(w)) + 0.5 }, []float64{2 * norm.Survival(3.25), 2 * norm.Survival(3.75), 2 * norm.Survival(4.25), 2 * norm.Survival(4.75)}},
+		"normal": {
+			func(w uint64) float64 { return 2*math.Abs(normal(w)) + 0.5 }, []float64{
+				2 * norm.Survival(3.25), 2 * norm.Survival(3.75), 2 * norm.Survival(4.25), 2 * norm.Survival(4.75),
+			},
+		},
 	} {
 		counts := make([]int64, len(c.tail)+1)
 		for i := range 3 * draws {

@@ -52,7 +52,8 @@ const smallTrace = `time,key,tenant,bytes
 
 func TestReplay(t *testing.T) {
 	trace, sum := readTrace(t, smallTrace)
-	if trace.Len() != 5 || trace.Keys().Len() != 3 || sum.Rows != 5 || sum.Keys != 3 || !sum.HasNull || len(sum.Warnings) != 1 || !strings.Contains(sum.Warnings[0], "sorted: 2") {
+	if trace.Len() != 5 || trace.Keys().Len() != 3 || sum.Rows != 5 || sum.Keys != 3 || !sum.HasNull ||
+		len(sum.Warnings) != 1 || !strings.Contains(sum.Warnings[0], "sorted: 2") {
 		t.Errorf("%d records of %d keys; %+v", trace.Len(), trace.Keys().Len(), sum)
 	}
 	const once = "0:user-7/acme=512 200:-/acme=7 500:user-8/zorg=100 500:user-9/acme=0 1000:user-7/zorg=513"
@@ -63,10 +64,19 @@ func TestReplay(t *testing.T) {
 		want                   string
 	}{
 		{"once", workload.Replay{}, 0, 1250 * time.Millisecond, once},
-		{"twice as fast", workload.Replay{Speed: 2}, 0, 625 * time.Millisecond, "0:user-7/acme=512 100:-/acme=7 250:user-8/zorg=100 250:user-9/acme=0 500:user-7/zorg=513"},
+		{
+			"twice as fast", workload.Replay{Speed: 2}, 0, 625 * time.Millisecond,
+			"0:user-7/acme=512 100:-/acme=7 250:user-8/zorg=100 250:user-9/acme=0 500:user-7/zorg=513",
+		},
 		{"slower", workload.Replay{Speed: 0.1}, 3 * time.Second, 3 * time.Second, "0:user-7/acme=512 2000:-/acme=7"},
-		{"cut", workload.Replay{}, 500*time.Millisecond + 1, 500*time.Millisecond + 1, "0:user-7/acme=512 200:-/acme=7 500:user-8/zorg=100 500:user-9/acme=0"},
-		{"repeated", workload.Replay{Repeat: true}, 1500 * time.Millisecond, 1500 * time.Millisecond, once + " 1250:user-7/acme=512 1450:-/acme=7"},
+		{
+			"cut", workload.Replay{}, 500*time.Millisecond + 1, 500*time.Millisecond + 1,
+			"0:user-7/acme=512 200:-/acme=7 500:user-8/zorg=100 500:user-9/acme=0",
+		},
+		{
+			"repeated", workload.Replay{Repeat: true}, 1500 * time.Millisecond, 1500 * time.Millisecond,
+			once + " 1250:user-7/acme=512 1450:-/acme=7",
+		},
 		{"repeated and faster", workload.Replay{Speed: 10, Repeat: true}, 300 * time.Millisecond, 300 * time.Millisecond,
 			"0:user-7/acme=512 20:-/acme=7 50:user-8/zorg=100 50:user-9/acme=0 100:user-7/zorg=513 125:user-7/acme=512 145:-/acme=7 175:user-8/zorg=100 175:user-9/acme=0 225:user-7/zorg=513 250:user-7/acme=512 270:-/acme=7"},
 	} {
@@ -101,11 +111,22 @@ func TestReplayKeys(t *testing.T) {
 		traffic workload.Traffic
 		want    string
 	}{
-		{"tenant", workload.Traffic{Key: workload.ByTenant, Order: workload.ByUser}, "0:acme/acme=512 200:acme/acme=7 500:zorg/zorg=100 500:acme/acme=0 1000:zorg/zorg=513"},
-		{"tenant+user", workload.Traffic{Key: workload.ByTenantUser, Sizes: workload.FixedSize(1)}, "0:acme/user-7/acme=1 200:-/acme=1 500:zorg/user-8/zorg=1 500:acme/user-9/acme=1 1000:acme/user-7/zorg=1"},
-		{"session", workload.Traffic{Key: workload.BySession, Sessions: workload.Sessions{Duration: time.Second}, Tenants: workload.Population{Count: 1}},
+		{
+			"tenant", workload.Traffic{Key: workload.ByTenant, Order: workload.ByUser},
+			"0:acme/acme=512 200:acme/acme=7 500:zorg/zorg=100 500:acme/acme=0 1000:zorg/zorg=513",
+		},
+		{
+			"tenant+user", workload.Traffic{Key: workload.ByTenantUser, Sizes: workload.FixedSize(1)},
+			"0:acme/user-7/acme=1 200:-/acme=1 500:zorg/user-8/zorg=1 500:acme/user-9/acme=1 1000:acme/user-7/zorg=1",
+		},
+		{"session", workload.Traffic{
+			Key: workload.BySession, Sessions: workload.Sessions{Duration: time.Second}, Tenants: workload.Population{Count: 1},
+		},
 			"0:user-7/s0/tenant-0=512 200:-/tenant-0=7 500:user-8/s0/tenant-0=100 500:user-9/s0/tenant-0=0 1000:user-7/s1/tenant-0=513"},
-		{"group", workload.Traffic{Key: workload.ByGroup, Groups: workload.Population{Count: 1}}, "0:country-0/acme=512 200:-/acme=7 500:country-0/zorg=100 500:country-0/acme=0 1000:country-0/zorg=513"},
+		{
+			"group", workload.Traffic{Key: workload.ByGroup, Groups: workload.Population{Count: 1}},
+			"0:country-0/acme=512 200:-/acme=7 500:country-0/zorg=100 500:country-0/acme=0 1000:country-0/zorg=513",
+		},
 		{"null", workload.Traffic{NullShare: 1}, "0:-/acme=512 200:-/acme=7 500:-/zorg=100 500:-/acme=0 1000:-/zorg=513"},
 	} {
 		c.traffic.Replay = r
@@ -114,7 +135,8 @@ func TestReplayKeys(t *testing.T) {
 		if got := describe(f); got != c.want {
 			t.Errorf("%s:\n%s, want\n%s", c.name, got, c.want)
 		}
-		if (f.Entity != nil) != (c.name == "tenant" || c.name == "session") || f.Entity != nil && !slices.Equal(f.Entity, []int32{0, -1, 1, 2, 0}) {
+		if (f.Entity != nil) != (c.name == "tenant" || c.name == "session") || f.Entity != nil &&
+			!slices.Equal(f.Entity, []int32{0, -1, 1, 2, 0}) {
 			t.Errorf("%s: entities %d", c.name, f.Entity)
 		}
 	}
@@ -135,13 +157,16 @@ func TestReplayKeys(t *testing.T) {
 			continue
 		}
 		if k != 3 {
-			rest.Time, rest.Key, rest.Tenant, rest.Bytes = append(rest.Time, f.Time[i]), append(rest.Key, k), append(rest.Tenant, f.Tenant[i]), append(rest.Bytes, f.Bytes[i])
+			rest.Time, rest.Key, rest.Tenant, rest.Bytes = append(rest.Time, f.Time[i]), append(rest.Key, k),
+				append(rest.Tenant, f.Tenant[i]), append(rest.Bytes, f.Bytes[i])
 		}
 	}
-	if got := describe(rest); !strings.HasPrefix(got, "0:user-7/acme=512 200:-/acme=7 500:user-8/zorg=100 ") || len(rest.Time) != 5 {
+	if got := describe(rest); !strings.HasPrefix(got, "0:user-7/acme=512 200:-/acme=7 500:user-8/zorg=100 ") ||
+		len(rest.Time) != 5 {
 		t.Errorf("base records: %s", got)
 	}
-	if !workload.FitMean(int(counts[1]), 2000*0.95) || !workload.FitMean(int(counts[3]), 200) || sizes != 100*int(counts[1]-1) {
+	if !workload.FitMean(int(counts[1]), 2000*0.95) || !workload.FitMean(int(counts[3]), 200) ||
+		sizes != 100*int(counts[1]-1) {
 		t.Errorf("%d records, %d bytes for the first hot key", counts, sizes)
 	}
 }
@@ -189,8 +214,10 @@ func TestReplayFlights(t *testing.T) {
 			t.Fatalf("%d keys and %d bytes, want %d and %d", len(counts), bytes[0], table.Len(), bytes[1])
 		}
 		for i := range table.Len() {
-			if string(table.Key(i)) != string(f.Keys().Key(i)) || table.Records(i) != counts[i] || table.Tenant(i) != f.Keys().Tenant(i) {
-				t.Fatalf("key %d is %q with %d records, want %q with %d", i, f.Keys().Key(i), counts[i], table.Key(i), table.Records(i))
+			if string(table.Key(i)) != string(f.Keys().Key(i)) || table.Records(i) != counts[i] ||
+				table.Tenant(i) != f.Keys().Tenant(i) {
+				t.Fatalf("key %d is %q with %d records, want %q with %d", i, f.Keys().Key(i), counts[i], table.Key(i),
+					table.Records(i))
 			}
 		}
 		middle := f.Slices() / 2
@@ -199,7 +226,8 @@ func TestReplayFlights(t *testing.T) {
 			t.Fatal(err)
 		}
 		at, _ := slices.BinarySearch(f.SliceNumbers(), middle)
-		if got := workload.Drain(t, later); !slices.Equal(got.Time, f.Time[at:]) || !slices.Equal(got.Key, f.Key[at:]) || !slices.Equal(got.Bytes, f.Bytes[at:]) {
+		if got := workload.Drain(t, later); !slices.Equal(got.Time, f.Time[at:]) || !slices.Equal(got.Key, f.Key[at:]) ||
+			!slices.Equal(got.Bytes, f.Bytes[at:]) {
 			t.Errorf("records differ when starting at slice %d", middle)
 		}
 	}

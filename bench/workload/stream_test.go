@@ -153,16 +153,21 @@ func drawTraffic(r *rapid.T) Traffic {
 	t := Traffic{
 		Duration: time.Duration(rapid.Int64Range(1, 3e9).Draw(r, "duration")),
 		Rate:     rapid.Float64Range(1, 3000).Draw(r, "rate"),
-		Arrivals: rapid.SampledFrom([]Arrivals{nil, Poisson{}, Constant{}, Bursts{0.3, 100 * time.Millisecond, false}, Bursts{0.1, 300 * time.Millisecond, true}, Diurnal{1, time.Second, 0}}).Draw(r, "arrivals"),
-		Users:    Population{rapid.IntRange(1, 50).Draw(r, "users"), rapid.SampledFrom([]Distribution{nil, Zipf{1.05}, HotSet{20, 80}}).Draw(r, "distribution")},
-		Tenants:  Population{rapid.IntRange(1, 60).Draw(r, "tenants"), Zipf{1.2}},
-		Groups:   Population{rapid.IntRange(1, 5).Draw(r, "groups"), nil},
-		Key:      rapid.SampledFrom([]Scope{"", ByUser, BySession, ByTenant, ByTenantUser, ByGroup}).Draw(r, "key"),
-		Order:    rapid.SampledFrom([]Scope{"", ByKey, ByUser, ByTenant}).Draw(r, "order"),
+		Arrivals: rapid.SampledFrom([]Arrivals{nil, Poisson{}, Constant{}, Bursts{0.3, 100 * time.Millisecond, false},
+			Bursts{0.1, 300 * time.Millisecond, true}, Diurnal{1, time.Second, 0}}).Draw(r, "arrivals"),
+		Users: Population{
+			rapid.IntRange(1, 50).Draw(r, "users"),
+			rapid.SampledFrom([]Distribution{nil, Zipf{1.05}, HotSet{20, 80}}).Draw(r, "distribution"),
+		},
+		Tenants: Population{rapid.IntRange(1, 60).Draw(r, "tenants"), Zipf{1.2}},
+		Groups:  Population{rapid.IntRange(1, 5).Draw(r, "groups"), nil},
+		Key:     rapid.SampledFrom([]Scope{"", ByUser, BySession, ByTenant, ByTenantUser, ByGroup}).Draw(r, "key"),
+		Order:   rapid.SampledFrom([]Scope{"", ByKey, ByUser, ByTenant}).Draw(r, "order"),
 
 		NullShare: rapid.SampledFrom([]float64{0, 0.1, 1}).Draw(r, "nullShare"),
 		Producers: rapid.IntRange(0, 3).Draw(r, "producers"),
-		Sizes:     rapid.SampledFrom([]Sizes{nil, FixedSize(100), UniformSizes{1, 9}, LogNormalSizes{Median: 800, Sigma: 1.2}}).Draw(r, "sizes"),
+		Sizes: rapid.SampledFrom([]Sizes{nil, FixedSize(100), UniformSizes{1, 9},
+			LogNormalSizes{Median: 800, Sigma: 1.2}}).Draw(r, "sizes"),
 	}
 	if t.Key == BySession {
 		t.Sessions = rapid.SampledFrom([]Sessions{{Records: 3}, {Duration: 50 * time.Millisecond}}).Draw(r, "sessions")
@@ -196,8 +201,11 @@ func TestBatchSize(t *testing.T) {
 func TestFrom(t *testing.T) {
 	traffic := plainTraffic
 	traffic.Duration, traffic.Rate, traffic.Producers, traffic.NullShare = 11*time.Second, 10_001, 3, 0.2
-	traffic.Hot = []HotKey{{"user-3", 3000, time.Second, 3500 * time.Millisecond}, {"bot", 4000, 2 * time.Second, 9 * time.Second}}
-	for _, a := range []Arrivals{Poisson{}, Constant{}, Bursts{0.2, 700 * time.Millisecond, false}, Bursts{0.2, 700 * time.Millisecond, true}, Diurnal{0.5, 10 * time.Second, 0}} {
+	traffic.Hot = []HotKey{
+		{"user-3", 3000, time.Second, 3500 * time.Millisecond}, {"bot", 4000, 2 * time.Second, 9 * time.Second},
+	}
+	for _, a := range []Arrivals{Poisson{}, Constant{}, Bursts{0.2, 700 * time.Millisecond, false},
+		Bursts{0.2, 700 * time.Millisecond, true}, Diurnal{0.5, 10 * time.Second, 0}} {
 		traffic.Arrivals = a
 		whole := openTraffic(t, traffic, 9)
 		all := drain(t, whole)
@@ -212,7 +220,10 @@ func TestFrom(t *testing.T) {
 			}
 			got := drain(t, later)
 			at, _ := slices.BinarySearch(all.slice, slice)
-			want := &recording{Batch: partition.Batch{Time: all.Time[at:], Key: all.Key[at:], Source: all.Source[at:]}, slice: all.slice[at:], index: all.index[at:]}
+			want := &recording{
+				Batch: partition.Batch{Time: all.Time[at:], Key: all.Key[at:], Source: all.Source[at:]}, slice: all.slice[at:],
+				index: all.index[at:],
+			}
 			if len(got.Time) != len(want.Time) || len(got.Time) > 0 && got.sum() != want.sum() {
 				t.Errorf("%v: records differ when starting at slice %d", a, slice)
 			}
@@ -264,7 +275,8 @@ func TestFromConcurrently(t *testing.T) {
 // TestStreamGolden pins the records for a seed, which must not change between versions.
 func TestStreamGolden(t *testing.T) {
 	traffic := Traffic{
-		Duration: 2 * time.Second, Rate: 1000, Users: Population{1000, Zipf{1.05}}, Tenants: Population{20, Zipf{1.2}}, Groups: Population{5, Zipf{1}},
+		Duration: 2 * time.Second, Rate: 1000, Users: Population{1000, Zipf{1.05}}, Tenants: Population{20, Zipf{1.2}},
+		Groups:    Population{5, Zipf{1}},
 		NullShare: 0.1, Producers: 5, Sizes: UniformSizes{100, 1000},
 		Hot: []HotKey{{"user-7", 300, time.Second, 1500 * time.Millisecond}},
 	}
@@ -275,16 +287,47 @@ func TestStreamGolden(t *testing.T) {
 		sum    string
 	}{
 		{"poisson", func(t *Traffic) {}, "user-123 user-8 user-13 user-577 user-0 user-3", "938ab7909d2fcdbc"},
-		{"constant", func(t *Traffic) { t.Arrivals = Constant{} }, "user-123 user-8 user-13 user-577 user-0 user-3", "81b0e4861ea71cc2"},
-		{"bursts", func(t *Traffic) { t.Arrivals = Bursts{0.2, time.Second, false} }, "user-123 user-8 user-13 user-577 user-0 user-3", "4ead7a55a2aeaa55"},
-		{"exponential", func(t *Traffic) { t.Arrivals = Bursts{0.2, time.Second, true} }, "user-7 user-7 user-7 user-7 user-7 user-7", "5d3e6305c4968fed"},
-		{"diurnal", func(t *Traffic) { t.Arrivals = Diurnal{0.5, time.Second, 0} }, "user-123 user-8 user-13 user-577 user-0 user-3", "16c72bd91e0251cd"},
-		{"tenant", func(t *Traffic) { t.Key, t.Order = ByTenant, ByUser }, "tenant-1 tenant-1 tenant-1 tenant-9 tenant-9 tenant-0", "f26448fe9ab526a0"},
-		{"tenant+user", func(t *Traffic) { t.Key = ByTenantUser }, "tenant-1/user-123 tenant-1/user-8 tenant-1/user-13 tenant-9/user-577 tenant-9/user-0 tenant-0/user-3", "938ab7909d2fcdbc"},
-		{"group", func(t *Traffic) { t.Key, t.Order = ByGroup, ByTenant }, "country-1 country-0 country-3 country-1 country-0 country-0", "67fa1dbba4002f95"},
-		{"session", func(t *Traffic) { t.Key, t.Sessions = BySession, Sessions{Records: 4} }, "user-123/s0 user-8/s0 user-13/s0 user-577/s0 user-0/s0 user-3/s0", "a8fc65ac664b5e19"},
-		{"lognormal", func(t *Traffic) { t.Sizes = LogNormalSizes{Median: 500, Sigma: 1} }, "user-123 user-8 user-13 user-577 user-0 user-3", "8693372a24f3211b"},
-		{"quantiles", func(t *Traffic) { t.Sizes = Quantiles{{0, 10}, {0.5, 100}, {1, 10000}} }, "user-123 user-8 user-13 user-577 user-0 user-3", "43ad38575156ee54"},
+		{
+			"constant", func(t *Traffic) { t.Arrivals = Constant{} }, "user-123 user-8 user-13 user-577 user-0 user-3",
+			"81b0e4861ea71cc2",
+		},
+		{
+			"bursts", func(t *Traffic) { t.Arrivals = Bursts{0.2, time.Second, false} },
+			"user-123 user-8 user-13 user-577 user-0 user-3", "4ead7a55a2aeaa55",
+		},
+		{
+			"exponential", func(t *Traffic) { t.Arrivals = Bursts{0.2, time.Second, true} },
+			"user-7 user-7 user-7 user-7 user-7 user-7", "5d3e6305c4968fed",
+		},
+		{
+			"diurnal", func(t *Traffic) { t.Arrivals = Diurnal{0.5, time.Second, 0} },
+			"user-123 user-8 user-13 user-577 user-0 user-3", "16c72bd91e0251cd",
+		},
+		{
+			"tenant", func(t *Traffic) { t.Key, t.Order = ByTenant, ByUser },
+			"tenant-1 tenant-1 tenant-1 tenant-9 tenant-9 tenant-0", "f26448fe9ab526a0",
+		},
+		{
+			"tenant+user", func(t *Traffic) { t.Key = ByTenantUser },
+			"tenant-1/user-123 tenant-1/user-8 tenant-1/user-13 tenant-9/user-577 tenant-9/user-0 tenant-0/user-3",
+			"938ab7909d2fcdbc",
+		},
+		{
+			"group", func(t *Traffic) { t.Key, t.Order = ByGroup, ByTenant },
+			"country-1 country-0 country-3 country-1 country-0 country-0", "67fa1dbba4002f95",
+		},
+		{
+			"session", func(t *Traffic) { t.Key, t.Sessions = BySession, Sessions{Records: 4} },
+			"user-123/s0 user-8/s0 user-13/s0 user-577/s0 user-0/s0 user-3/s0", "a8fc65ac664b5e19",
+		},
+		{
+			"lognormal", func(t *Traffic) { t.Sizes = LogNormalSizes{Median: 500, Sigma: 1} },
+			"user-123 user-8 user-13 user-577 user-0 user-3", "8693372a24f3211b",
+		},
+		{
+			"quantiles", func(t *Traffic) { t.Sizes = Quantiles{{0, 10}, {0.5, 100}, {1, 10000}} },
+			"user-123 user-8 user-13 user-577 user-0 user-3", "43ad38575156ee54",
+		},
 	} {
 		traffic := traffic
 		c.change(&traffic)
@@ -302,11 +345,14 @@ func TestStreamGolden(t *testing.T) {
 // TestHotKeyPreservesBase checks that adding a hot key does not change the other records.
 func TestHotKeyPreservesBase(t *testing.T) {
 	traffic := plainTraffic
-	traffic.Producers, traffic.Sizes, traffic.NullShare, traffic.Tenants = 4, UniformSizes{1, 1000}, 0.05, Population{10, Zipf{1}}
+	traffic.Producers, traffic.Sizes, traffic.NullShare, traffic.Tenants = 4, UniformSizes{1, 1000}, 0.05,
+		Population{10, Zipf{1}}
 	for _, a := range []Arrivals{Poisson{}, Constant{}, Bursts{0.5, time.Second, false}} {
 		traffic.Arrivals, traffic.Hot = a, nil
 		base := recordTraffic(t, traffic, 5)
-		traffic.Hot = []HotKey{{"bot", 500, 2 * time.Second, 5 * time.Second}, {"bot", 20_000, 3 * time.Second, 4 * time.Second}}
+		traffic.Hot = []HotKey{
+			{"bot", 500, 2 * time.Second, 5 * time.Second}, {"bot", 20_000, 3 * time.Second, 4 * time.Second},
+		}
 		hot := recordTraffic(t, traffic, 5)
 		hot.check(t)
 		bot := int32(1000)
@@ -316,7 +362,8 @@ func TestHotKeyPreservesBase(t *testing.T) {
 		var rest recording
 		for i, k := range hot.Key {
 			if k != bot {
-				rest.Time, rest.Key, rest.Tenant = append(rest.Time, hot.Time[i]), append(rest.Key, k), append(rest.Tenant, hot.Tenant[i])
+				rest.Time, rest.Key, rest.Tenant = append(rest.Time, hot.Time[i]), append(rest.Key, k),
+					append(rest.Tenant, hot.Tenant[i])
 				rest.Bytes, rest.Source = append(rest.Bytes, hot.Bytes[i]), append(rest.Source, hot.Source[i])
 			}
 		}
@@ -365,7 +412,8 @@ func TestHotCounts(t *testing.T) {
 		if expected := (base + h.Rate) * length; !fitMean(inside, expected) || fitMean(inside, expected*1.05) {
 			t.Errorf("%s: %d records in its window, want about %.0f", h.Key, inside, expected)
 		}
-		if expected := base * (traffic.Duration.Seconds() - length); expected > 0 && !fitMean(outside, expected) || expected == 0 && outside > 0 {
+		if expected := base * (traffic.Duration.Seconds() - length); expected > 0 && !fitMean(outside, expected) ||
+			expected == 0 && outside > 0 {
 			t.Errorf("%s: %d records outside of its window, want about %.0f", h.Key, outside, expected)
 		}
 	}
@@ -379,7 +427,8 @@ func TestHotGroups(t *testing.T) {
 	traffic.Hot = []HotKey{{"tenant-2", 50_000, 0, 0}, {"whale", 1000, 0, 0}, {"user-0", 2000, 0, 0}}
 	f := recordTraffic(t, traffic, 7)
 	f.check(t)
-	if f.Keys().Len() != 5 || f.Stream.Entities() != 41 || f.EntityName(40) != "whale" || f.EntityName(3) != "user-3" || string(f.Keys().Key(4)) != "whale" {
+	if f.Keys().Len() != 5 || f.Stream.Entities() != 41 || f.EntityName(40) != "whale" || f.EntityName(3) != "user-3" ||
+		string(f.Keys().Key(4)) != "whale" {
 		t.Fatalf("%d keys, %d entities", f.Keys().Len(), f.Stream.Entities())
 	}
 	share := zipfWeights(t, 1, 40)
@@ -518,7 +567,8 @@ func TestTenants(t *testing.T) {
 	traffic.Key = ByTenantUser
 	s := openTraffic(t, traffic, 1)
 	for _, u := range []int{0, 77, 9999} {
-		if got, want := string(s.Keys().Key(u)), fmt.Sprintf("tenant-%d/user-%d", s.users.tenant[u], u); got != want || s.Keys().Tenant(u) != want[:strings.IndexByte(want, '/')] {
+		if got, want := string(s.Keys().Key(u)), fmt.Sprintf("tenant-%d/user-%d", s.users.tenant[u], u); got != want ||
+			s.Keys().Tenant(u) != want[:strings.IndexByte(want, '/')] {
 			t.Errorf("key %d is %q of %q, want %q", u, got, s.Keys().Tenant(u), want)
 		}
 	}
@@ -572,7 +622,8 @@ func TestSessions(t *testing.T) {
 				s = &state{number: -1}
 				states[u] = s
 			}
-			if s.number < 0 || c.Records > 0 && s.records == c.Records || c.Duration > 0 && f.Time[i] >= s.begun+int64(c.Duration) {
+			if s.number < 0 || c.Records > 0 && s.records == c.Records || c.Duration > 0 &&
+				f.Time[i] >= s.begun+int64(c.Duration) {
 				*s = state{s.number + 1, 0, f.Time[i]}
 			}
 			s.records++
@@ -580,7 +631,8 @@ func TestSessions(t *testing.T) {
 				continue
 			}
 			used[f.Key[i]] = true
-			if got, want := string(f.Keys().Key(int(f.Key[i]))), fmt.Sprintf("%s/s%d", f.EntityName(int(u)), s.number); got != want {
+			if got, want := string(f.Keys().Key(int(f.Key[i]))),
+				fmt.Sprintf("%s/s%d", f.EntityName(int(u)), s.number); got != want {
 				t.Fatalf("%v: record %d has key %q, want %q", c, i, got, want)
 			}
 		}
@@ -602,8 +654,10 @@ func TestOrder(t *testing.T) {
 		key, order Scope
 		entities   int
 	}{
-		{"", "", 0}, {ByUser, ByKey, 0}, {ByUser, ByUser, 0}, {ByUser, ByTenant, 10}, {ByTenant, "", 0}, {ByTenant, ByTenant, 0}, {ByTenant, ByUser, 1000},
-		{ByTenantUser, ByUser, 0}, {ByTenantUser, ByTenant, 10}, {ByGroup, "", 0}, {ByGroup, ByUser, 1000}, {BySession, "", 1000}, {BySession, ByKey, 0}, {BySession, ByTenant, 10},
+		{"", "", 0}, {ByUser, ByKey, 0}, {ByUser, ByUser, 0}, {ByUser, ByTenant, 10}, {ByTenant, "", 0},
+		{ByTenant, ByTenant, 0}, {ByTenant, ByUser, 1000},
+		{ByTenantUser, ByUser, 0}, {ByTenantUser, ByTenant, 10}, {ByGroup, "", 0}, {ByGroup, ByUser, 1000},
+		{BySession, "", 1000}, {BySession, ByKey, 0}, {BySession, ByTenant, 10},
 	} {
 		traffic.Key, traffic.Order, traffic.Sessions = c.key, c.order, Sessions{}
 		if c.key == BySession {
@@ -744,9 +798,19 @@ func TestSizesFit(t *testing.T) {
 		cdf, control func(float64) float64
 		edges        []float64
 	}{
-		{LogNormalSizes{Median: 5000, Sigma: 1.2}, logNormal(5000, 1.2), logNormal(5100, 1.2), []float64{300, 1000, 2000, 4000, 5000, 8000, 12_000, 30_000, 100_000}},
-		{LogNormalSizes{Median: 5000, Sigma: 1.2}, logNormal(5000, 1.2), logNormal(5000, 1.225), []float64{300, 1000, 2000, 4000, 5000, 8000, 12_000, 30_000, 100_000}},
-		{Quantiles{{0, 0}, {0.5, 1000}, {0.99, 21_000}, {1, 121_000}}, quantiles(1), quantiles(1.02), []float64{100, 500, 900, 1000, 5000, 10_000, 20_000, 50_000, 100_000}},
+		{
+			LogNormalSizes{Median: 5000, Sigma: 1.2}, logNormal(5000, 1.2), logNormal(5100, 1.2), []float64{
+				300, 1000, 2000, 4000, 5000, 8000, 12_000, 30_000, 100_000,
+			},
+		},
+		{
+			LogNormalSizes{Median: 5000, Sigma: 1.2}, logNormal(5000, 1.2), logNormal(5000, 1.225),
+			[]float64{300, 1000, 2000, 4000, 5000, 8000, 12_000, 30_000, 100_000},
+		},
+		{
+			Quantiles{{0, 0}, {0.5, 1000}, {0.99, 21_000}, {1, 121_000}}, quantiles(1), quantiles(1.02),
+			[]float64{100, 500, 900, 1000, 5000, 10_000, 20_000, 50_000, 100_000},
+		},
 	} {
 		column := make([]int32, n)
 		c.filler().fill(column[:n/3], nil, partition.DrawBase(1, sizeStream, 0), 0)
@@ -795,7 +859,8 @@ func TestSizesFit(t *testing.T) {
 func TestNextDoesNotAllocate(t *testing.T) {
 	traffic := plainTraffic
 	traffic.Duration, traffic.BatchSize = 60*time.Second, 256
-	traffic.Tenants, traffic.Producers, traffic.NullShare, traffic.Sizes = Population{5, nil}, 3, 0.1, LogNormalSizes{Median: 800, Sigma: 1}
+	traffic.Tenants, traffic.Producers, traffic.NullShare, traffic.Sizes = Population{5, nil}, 3, 0.1,
+		LogNormalSizes{Median: 800, Sigma: 1}
 	traffic.Hot = []HotKey{{"user-1", 1000, 0, 0}, {"user-2", 1000, 20 * time.Second, 0}, {"user-3", 100, 0, 0}}
 	for _, key := range []Scope{ByUser, ByTenant, BySession} {
 		traffic.Key, traffic.Sessions = key, Sessions{}

@@ -35,7 +35,8 @@ func TestNarrowPolicy(t *testing.T) {
 		p := outage()
 		corrupt(&p)
 		var journalErr *deadletter.PolicyError
-		if err := p.Validate(); !errors.As(err, &journalErr) || journalErr.Field != field || !errors.Is(err, deadletter.ErrBroad) {
+		if err := p.Validate(); !errors.As(err, &journalErr) || journalErr.Field != field ||
+			!errors.Is(err, deadletter.ErrBroad) {
 			t.Errorf("%s: %v", field, err)
 		}
 		if _, err := newQueue(t, deadletter.SchemaFirst).ApproveBy(&p, 200); !errors.Is(err, deadletter.ErrBroad) {

@@ -95,8 +95,9 @@ func TestTransitions(t *testing.T) {
 // Each case invalidates one field of a valid entry.
 func TestEvidence(t *testing.T) {
 	const (
-		start, quarantined, review, schema = deadletter.Start, deadletter.Quarantined, deadletter.UnderReview, deadletter.SchemaCheck
-		idempotency, replayed, archived    = deadletter.IdempotencyCheck, deadletter.Replayed, deadletter.Archived
+		start, quarantined, review, schema = deadletter.Start, deadletter.Quarantined, deadletter.UnderReview,
+			deadletter.SchemaCheck
+		idempotency, replayed, archived = deadletter.IdempotencyCheck, deadletter.Replayed, deadletter.Archived
 	)
 	for _, row := range []struct {
 		name     string
@@ -111,25 +112,59 @@ func TestEvidence(t *testing.T) {
 		{"no class", start, quarantined, func(e *deadletter.Entry) { e.Failure.Class = "" }, deadletter.ErrEvidence},
 		{"no ID", start, quarantined, func(e *deadletter.Entry) { e.ID = "" }, deadletter.ErrEvidence},
 		{"unknown parent", start, quarantined, func(e *deadletter.Entry) { e.Failure.Parent = "b" }, deadletter.ErrEvidence},
-		{"failure after arrival", quarantined, review, func(e *deadletter.Entry) { e.Failure = &deadletter.Failure{Class: "x"} }, deadletter.ErrEvidence},
+		{
+			"failure after arrival", quarantined, review,
+			func(e *deadletter.Entry) { e.Failure = &deadletter.Failure{Class: "x"} }, deadletter.ErrEvidence,
+		},
 		{"not approved", review, schema, func(e *deadletter.Entry) { e.ApprovedBy = "" }, deadletter.ErrEvidence},
 		{"no schema check", schema, idempotency, func(e *deadletter.Entry) { e.Check = nil }, deadletter.ErrUnchecked},
-		{"a failed schema check", schema, idempotency, func(e *deadletter.Entry) { e.Check.Passed = false }, deadletter.ErrUnchecked},
+		{
+			"a failed schema check", schema, idempotency, func(e *deadletter.Entry) { e.Check.Passed = false },
+			deadletter.ErrUnchecked,
+		},
 		{"no idempotency check", idempotency, replayed, func(e *deadletter.Entry) { e.Check = nil }, deadletter.ErrUnchecked},
-		{"a failed idempotency check", idempotency, replayed, func(e *deadletter.Entry) { e.Check.Passed = false }, deadletter.ErrUnchecked},
-		{"the other check", idempotency, replayed, func(e *deadletter.Entry) { e.Check.Of = schema }, deadletter.ErrUnchecked},
+		{
+			"a failed idempotency check", idempotency, replayed, func(e *deadletter.Entry) { e.Check.Passed = false },
+			deadletter.ErrUnchecked,
+		},
+		{
+			"the other check", idempotency, replayed, func(e *deadletter.Entry) { e.Check.Of = schema }, deadletter.ErrUnchecked,
+		},
 		{"invalid check", idempotency, replayed, func(e *deadletter.Entry) { e.Check.Of = archived }, deadletter.ErrEvidence},
 		{"no finding", schema, idempotency, func(e *deadletter.Entry) { e.Check.Finding = "" }, deadletter.ErrEvidence},
-		{"archived after a passed check", schema, archived, func(e *deadletter.Entry) { e.Check.Passed = true }, deadletter.ErrEvidence},
+		{
+			"archived after a passed check", schema, archived, func(e *deadletter.Entry) { e.Check.Passed = true },
+			deadletter.ErrEvidence,
+		},
 		{"incompatible without a note", schema, archived, func(e *deadletter.Entry) { e.Note = "" }, deadletter.ErrEvidence},
-		{"incompatible without a check", schema, archived, func(e *deadletter.Entry) { e.Check = nil }, deadletter.ErrEvidence},
-		{"already done without a check", idempotency, archived, func(e *deadletter.Entry) { e.Check = nil }, deadletter.ErrEvidence},
+		{
+			"incompatible without a check", schema, archived, func(e *deadletter.Entry) { e.Check = nil },
+			deadletter.ErrEvidence,
+		},
+		{
+			"already done without a check", idempotency, archived, func(e *deadletter.Entry) { e.Check = nil },
+			deadletter.ErrEvidence,
+		},
 		{"no disposition", idempotency, archived, func(e *deadletter.Entry) { e.Disposition = 0 }, deadletter.ErrEvidence},
-		{"the wrong disposition", idempotency, replayed, func(e *deadletter.Entry) { e.Disposition = deadletter.Refused }, deadletter.ErrEvidence},
-		{"an early disposition", quarantined, review, func(e *deadletter.Entry) { e.Disposition = deadletter.Refused }, deadletter.ErrEvidence},
-		{"elsewhere", review, schema, func(e *deadletter.Entry) { e.From, e.To = quarantined, review }, deadletter.ErrStateChanged},
+		{
+			"the wrong disposition", idempotency, replayed, func(e *deadletter.Entry) { e.Disposition = deadletter.Refused },
+			deadletter.ErrEvidence,
+		},
+		{
+			"an early disposition", quarantined, review, func(e *deadletter.Entry) { e.Disposition = deadletter.Refused },
+			deadletter.ErrEvidence,
+		},
+		{
+			"elsewhere", review, schema, func(e *deadletter.Entry) { e.From, e.To = quarantined, review },
+			deadletter.ErrStateChanged,
+		},
 		{"unknown", quarantined, review, func(e *deadletter.Entry) { e.ID = "b" }, deadletter.ErrNotFound},
-		{"known", quarantined, review, func(e *deadletter.Entry) { *e = step("a", start, quarantined, deadletter.SchemaFirst) }, deadletter.ErrDuplicate},
+		{
+			"known", quarantined, review, func(e *deadletter.Entry) {
+				*e = step("a", start, quarantined,
+					deadletter.SchemaFirst)
+			}, deadletter.ErrDuplicate,
+		},
 	} {
 		queue := newQueue(t, deadletter.SchemaFirst)
 		advanceTo(t, queue, "a", row.from)

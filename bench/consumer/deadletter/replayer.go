@@ -115,7 +115,8 @@ type Sender func(ctx context.Context, payload []byte) error
 // the effect has to call [dedup.Guard.DoAtMostOnce] with the origin of the first message.
 func (p *Replayer) Resend(ctx context.Context, id string, m Message, send Sender) (Disposition, error) {
 	return p.replay(ctx, id, m, nil, func(f *attempt) outcome {
-		verdict, err := p.claim(ctx, m.Key, f, func(context.Context, dedup.Token) ([]byte, error) { return nil, errUnclaimed })
+		verdict, err := p.claim(ctx, m.Key, f,
+			func(context.Context, dedup.Token) ([]byte, error) { return nil, errUnclaimed })
 		if errors.Is(err, errUnclaimed) {
 			if err = send(ctx, f.schema.Payload); err == nil {
 				verdict = dedup.Applied

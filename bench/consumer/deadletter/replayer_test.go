@@ -209,7 +209,8 @@ func TestResend(t *testing.T) {
 		d := newFixture(t, order, oneVersion)
 		m := d.arrive(t, "a")
 		failed := errors.New("no broker")
-		if _, err := d.replayer.Resend(t.Context(), "a", m, func(context.Context, []byte) error { return failed }); !errors.Is(err, failed) || d.state("a").Final() {
+		if _, err := d.replayer.Resend(t.Context(), "a", m,
+			func(context.Context, []byte) error { return failed }); !errors.Is(err, failed) || d.state("a").Final() {
 			t.Errorf("%s: %v, now %s", order, err, d.state("a"))
 		}
 		effects := 0

@@ -180,7 +180,8 @@ func TestGuardStoreDown(t *testing.T) {
 			if verdict != dedup.Wait || !errors.Is(err, failed) || !errors.Is(err, errDown) {
 				t.Errorf("down after a failed effect: %s, %v, want wait and both errors", verdict, err)
 			}
-			verdict, _, err = guard.Do(t.Context(), dedup.Key("p4"), func(context.Context, dedup.Token) ([]byte, error) { return nil, failed })
+			verdict, _, err = guard.Do(t.Context(), dedup.Key("p4"),
+				func(context.Context, dedup.Token) ([]byte, error) { return nil, failed })
 			if verdict != dedup.Wait || (row.policy == dedup.FailOpen) != errors.Is(err, failed) || !errors.Is(err, errDown) {
 				t.Errorf("failed effect while down: %s, %v", verdict, err)
 			}

@@ -214,7 +214,8 @@ func TestHistoryChecker(t *testing.T) {
 	}{
 		{"once", "C k 1 0 1, E k 1 0 2, D k 1 3 4, S k 1 5 6", "", 0},
 		{"forgotten", "C k 1 0 1, E k 1 0 2, D k 1 3 4, C k 2 200 201", "after it was completed", 0},
-		{"late completion after a takeover", "C k 1 0 1, E k 1 0 2, C k 2 101 102, E k 2 101 103, L k 1 104 105, D k 2 106 107", "",
+		{"late completion after a takeover",
+			"C k 1 0 1, E k 1 0 2, C k 2 101 102, E k 2 101 103, L k 1 104 105, D k 2 106 107", "",
 			1},
 		{"two holders", "C k 1 0 1, E k 1 0 2, C k 2 50 51, E k 2 50 52", "within its lease", 1},
 		{"dropped", "C k 1 0 1, S k 1 2 3", "never applied", 0},

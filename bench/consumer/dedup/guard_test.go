@@ -133,7 +133,8 @@ func TestConcurrentConsumersApplyOnce(t *testing.T) {
 		var group sync.WaitGroup
 		for range 32 {
 			group.Go(func() {
-				verdict, _, err := guard.Do(t.Context(), dedup.Key(fmt.Sprint("k", round)), successfulEffect(func() { effects.Add(1) }))
+				verdict, _, err := guard.Do(t.Context(), dedup.Key(fmt.Sprint("k", round)),
+					successfulEffect(func() { effects.Add(1) }))
 				if (verdict == dedup.Wait) != errors.Is(err, dedup.ErrInProgress) || verdict != dedup.Wait && err != nil {
 					t.Error(err)
 				}
@@ -320,7 +321,8 @@ func TestGuardFailedEffect(t *testing.T) {
 	guard.want("p1", dedup.Applied, successfulEffect(func() {}))
 
 	timeout := fmt.Errorf("no answer from the bank: %w", dedup.ErrMaybeApplied)
-	verdict, _, err = guard.Do(t.Context(), dedup.Key("p2"), func(context.Context, dedup.Token) ([]byte, error) { return nil, timeout })
+	verdict, _, err = guard.Do(t.Context(), dedup.Key("p2"),
+		func(context.Context, dedup.Token) ([]byte, error) { return nil, timeout })
 	if verdict != dedup.Wait || !errors.Is(err, timeout) {
 		t.Errorf("%s, %v, want wait and the effect's error", verdict, err)
 	}
@@ -384,7 +386,8 @@ func TestGuardKeepsUncertainClaim(t *testing.T) {
 func TestGuardLongResult(t *testing.T) {
 	guard := newGuard(t, newReference(t, dedup.Lifetimes{Lease: 5, TTL: 100}), dedup.FailClosed)
 	long := make([]byte, dedup.MaxResultBytes+1)
-	verdict, result, err := guard.Do(t.Context(), dedup.Key("p1"), func(context.Context, dedup.Token) ([]byte, error) { return long, nil })
+	verdict, result, err := guard.Do(t.Context(), dedup.Key("p1"),
+		func(context.Context, dedup.Token) ([]byte, error) { return long, nil })
 	if verdict != dedup.Applied || len(result) != len(long) || err == nil || errors.Is(err, dedup.ErrStoreDown) {
 		t.Errorf("%s with %d bytes, %v, want applied with an error on the result", verdict, len(result), err)
 	}
@@ -413,17 +416,20 @@ func TestDoMatching(t *testing.T) {
 		}
 	}
 	long := strings.Repeat("r", dedup.MaxResultBytes)
-	verdict, got, err := guard.DoMatching(t.Context(), dedup.Key("long"), nil, func(context.Context, dedup.Token) ([]byte, error) { return []byte(long), nil })
+	verdict, got, err := guard.DoMatching(t.Context(), dedup.Key("long"), nil,
+		func(context.Context, dedup.Token) ([]byte, error) { return []byte(long), nil })
 	if verdict != dedup.Applied || string(got) != long || err == nil {
 		t.Errorf("long result: %s with %d bytes, %v", verdict, len(got), err)
 	}
-	if verdict, _, err := guard.DoMatching(t.Context(), dedup.Key("long"), nil, forbiddenEffect(t)); verdict != dedup.Skipped ||
+	if verdict, _, err := guard.DoMatching(t.Context(), dedup.Key("long"), nil,
+		forbiddenEffect(t)); verdict != dedup.Skipped ||
 		err != nil {
 		t.Errorf("long result again: %s, %v", verdict, err)
 	}
 
 	guard.want("plain", dedup.Applied, successfulEffect(func() {}))
-	if verdict, _, err := guard.DoMatching(t.Context(), dedup.Key("plain"), nil, forbiddenEffect(t)); verdict != dedup.Wait ||
+	if verdict, _, err := guard.DoMatching(t.Context(), dedup.Key("plain"), nil,
+		forbiddenEffect(t)); verdict != dedup.Wait ||
 		err == nil {
 		t.Errorf("completed without parameters: %s, %v", verdict, err)
 	}

@@ -120,8 +120,10 @@ var deliveryFields = map[string]string{
 	"offset": perLocation, "recordoffset": perLocation, "messageoffset": perLocation, "kafkaoffset": perLocation,
 	"partition": perLocation, "partitionid": perLocation, "kafkapartition": perLocation, "partitionoffset": perLocation,
 	"topicpartition": perLocation,
-	"topic":          perLocation, "kafkatopic": perLocation, "topicname": perLocation, "queue": perLocation, "queuename": perLocation,
-	"leaderepoch": perLocation, "ledgerid": perLocation, "entryid": perLocation, "shardid": perLocation, "broker": perLocation,
+	"topic":          perLocation, "kafkatopic": perLocation, "topicname": perLocation, "queue": perLocation,
+	"queuename":   perLocation,
+	"leaderepoch": perLocation, "ledgerid": perLocation, "entryid": perLocation, "shardid": perLocation,
+	"broker": perLocation,
 
 	"deliveredat": perTimestamp, "receivedat": perTimestamp, "consumedat": perTimestamp, "processedat": perTimestamp,
 	"deliverytime": perTimestamp,
@@ -167,7 +169,8 @@ func (f Fields) Warnings() []string {
 			"createdat"), last == "time", last == "date", last == "ts":
 			warnings = append(warnings,
 				fmt.Sprintf("%s: a retry may have a new timestamp, and different effects may share one", name))
-		case last == "payload", last == "body", last == "payloadhash", last == "bodyhash", last == "contenthash", last == "checksum", last == "value":
+		case last == "payload", last == "body", last == "payloadhash", last == "bodyhash", last == "contenthash",
+			last == "checksum", last == "value":
 			warnings = append(warnings, fmt.Sprintf("%s: the value changes if a retry is serialised differently", name))
 		case len(f.names) == 1 && (last == "userid" || last == "customerid" || last == "accountid" || last == "tenantid" ||
 			last == "recipient"):

@@ -262,7 +262,8 @@ func charge(t testing.TB, key string, deliveries []payment) charged {
 	charges, all := map[string]int{}, map[string]bool{}
 	for _, p := range deliveries {
 		all[p["payment_id"]] = true
-		if _, _, err := guard.Do(t.Context(), keyOf(t, f, p), successfulEffect(func() { charges[p["payment_id"]]++ })); err != nil {
+		if _, _, err := guard.Do(t.Context(), keyOf(t, f, p),
+			successfulEffect(func() { charges[p["payment_id"]]++ })); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -45,7 +45,9 @@ type pathFixture struct {
 
 func newPathFixture(b *testing.B, path string, shards, n int) *pathFixture {
 	lifetime := time.Duration(n - n/100)
-	table, err := hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: lifetime, TTL: lifetime}, Resolution: 1, Shards: shards})
+	table, err := hot.New(hot.Options{
+		Lifetimes: dedup.Lifetimes{Lease: lifetime, TTL: lifetime}, Resolution: 1, Shards: shards,
+	})
 	if err != nil {
 		b.Fatal(err)
 	}

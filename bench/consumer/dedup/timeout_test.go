@@ -35,7 +35,9 @@ func (h *hangingStore) Claim(ctx context.Context, key dedup.Key, now dedup.Time)
 	return h.Cache.Claim(ctx, key, now)
 }
 
-func (h *hangingStore) Complete(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
+func (h *hangingStore) Complete(
+	ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time,
+) error {
 	if err := h.wait(ctx, "complete"); err != nil {
 		return err
 	}
@@ -129,7 +131,8 @@ func TestWithTimeout(t *testing.T) {
 	// The store timeout also limits Complete, ahead of FinishTimeout.
 	inner.hangs.Store(false)
 	began := time.Now()
-	verdict, _, err := newGuard(t, store, dedup.FailClosed).Do(longCtx, dedup.Key("p2"), successfulEffect(func() { inner.hangs.Store(true) }))
+	verdict, _, err := newGuard(t, store, dedup.FailClosed).Do(longCtx, dedup.Key("p2"),
+		successfulEffect(func() { inner.hangs.Store(true) }))
 	if took := time.Since(began); verdict != dedup.Unprotected || !errors.Is(err, context.DeadlineExceeded) ||
 		took > dedup.FinishTimeout/2 {
 		t.Errorf("%s after %s, %v", verdict, took, err)
@@ -256,7 +259,8 @@ func TestTwoTierHitAllocations(t *testing.T) {
 			t.Fatal(err)
 		}
 		ctx := t.Context()
-		if n := testing.AllocsPerRun(100, func() { claim, err = store.Claim(ctx, key, 1) }); n != 0 || err != nil || claim.Outcome != dedup.Done {
+		if n := testing.AllocsPerRun(100, func() { claim, err = store.Claim(ctx, key, 1) }); n != 0 || err != nil ||
+			claim.Outcome != dedup.Done {
 			t.Errorf("claims %s: %s, %v, %v allocations", claims, claim.Outcome, err, n)
 		}
 	}

@@ -254,11 +254,13 @@ func (c *chaos) check() (broken []string) {
 		}
 		if c.keepsLeases {
 			if a.release != nil && errors.Is(a.release.err, dedup.ErrLost) && a.release.end <= a.expires {
-				failf("key %s, token %d: Release at %d returned ErrLost, but the lease ends at %d", a.key, a.token, a.release.end, a.expires)
+				failf("key %s, token %d: Release at %d returned ErrLost, but the lease ends at %d", a.key, a.token,
+					a.release.end, a.expires)
 			}
 			for _, done := range a.completes {
 				if errors.Is(done.err, dedup.ErrLost) && done.end <= a.expires && !c.late(a) {
-					failf("key %s, token %d: Complete at %d returned ErrLost, but the lease ends at %d", a.key, a.token, done.end, a.expires)
+					failf("key %s, token %d: Complete at %d returned ErrLost, but the lease ends at %d", a.key, a.token, done.end,
+						a.expires)
 				}
 			}
 		}
@@ -423,7 +425,9 @@ type buggyCache struct {
 	what string
 }
 
-func (c buggyCache) Complete(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
+func (c buggyCache) Complete(
+	ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time,
+) error {
 	switch c.what {
 	case "drops completions":
 		return nil

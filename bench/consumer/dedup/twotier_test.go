@@ -389,7 +389,8 @@ func TestFilterDoesNotChangeOutcomes(t *testing.T) {
 		reads[name] = stats.Durable.Reads
 	}
 	p := newPair(t, dedup.ClaimsHot, func(o *dedup.TwoTierOptions) { o.Filter = newStub(true) })
-	if got := callsOf(&p.calls, func() { _, _, _ = p.Peek(t.Context(), dedup.Key("new"), 0) }); !slices.Equal(got, []string{"hot peek"}) {
+	if got := callsOf(&p.calls, func() { _, _, _ = p.Peek(t.Context(), dedup.Key("new"), 0) }); !slices.Equal(got,
+		[]string{"hot peek"}) {
 		t.Errorf("a lookup of a new key calls %v, want the hot tier only", got)
 	}
 	if reads["untrusted"] != reads["none"] || !(reads["warm"] < reads["wiped"] && reads["wiped"] < reads["none"]) {
@@ -509,13 +510,15 @@ func TestNewTwoTierErrors(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, change := range map[string]func(*dedup.TwoTierOptions){
-		"no claims":                  func(o *dedup.TwoTierOptions) { o.Claims = 0 },
-		"claims 9":                   func(o *dedup.TwoTierOptions) { o.Claims = 9 },
-		"no promotion":               func(o *dedup.TwoTierOptions) { o.Promotion = 0 },
-		"no hot ttl":                 func(o *dedup.TwoTierOptions) { o.HotTTL = 0 },
-		"no policy":                  func(o *dedup.TwoTierOptions) { o.FailurePolicy = 0 },
-		"durable-only, claims hot":   func(o *dedup.TwoTierOptions) { o.FailurePolicy = dedup.DurableOnly },
-		"filter with ClaimsDurable":  func(o *dedup.TwoTierOptions) { o.Claims, o.Filter = dedup.ClaimsDurable, newStub(true) },
+		"no claims":                func(o *dedup.TwoTierOptions) { o.Claims = 0 },
+		"claims 9":                 func(o *dedup.TwoTierOptions) { o.Claims = 9 },
+		"no promotion":             func(o *dedup.TwoTierOptions) { o.Promotion = 0 },
+		"no hot ttl":               func(o *dedup.TwoTierOptions) { o.HotTTL = 0 },
+		"no policy":                func(o *dedup.TwoTierOptions) { o.FailurePolicy = 0 },
+		"durable-only, claims hot": func(o *dedup.TwoTierOptions) { o.FailurePolicy = dedup.DurableOnly },
+		"filter with ClaimsDurable": func(o *dedup.TwoTierOptions) {
+			o.Claims, o.Filter = dedup.ClaimsDurable, newStub(true)
+		},
 		"hot TTL above durable TTL":  func(o *dedup.TwoTierOptions) { o.HotTTL = 6 },
 		"hot ttl below the hot tier": func(o *dedup.TwoTierOptions) { o.HotTTL = 4 },
 		"timeouts below 0":           func(o *dedup.TwoTierOptions) { o.HotTimeout, o.DurableTimeout = time.Second, -1 },

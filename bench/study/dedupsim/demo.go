@@ -58,8 +58,10 @@ const demoTTL = 5
 func Demo(ctx context.Context) (*DemoResult, error) {
 	r := &DemoResult{
 		Schema: DemoSchema, Basis: "modelled", Parameters: DemoParameters{TTL: demoTTL},
-		Warnings: []string{"This consumer treats an unfinished claim as a duplicate, so a crash before sending can lose the e-mail. See keyspread dedup crash."},
-		Advice:   []string{"Wait if a key is in progress, and skip it only if it is done."},
+		Warnings: []string{
+			"This consumer treats an unfinished claim as a duplicate, so a crash before sending can lose the e-mail. See keyspread dedup crash.",
+		},
+		Advice: []string{"Wait if a key is in progress, and skip it only if it is done."},
 	}
 	if err := r.run(ctx); err != nil {
 		return nil, fmt.Errorf("dedup demo: %w", err)

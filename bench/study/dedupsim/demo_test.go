@@ -95,7 +95,8 @@ func TestClaimOrder(t *testing.T) {
 	if m.tiers.durable.stats.Reads != readsBefore {
 		t.Error("a hot hit caused a durable read")
 	}
-	if m.mustConsume(t, e100, 6) != "skipped_duplicate" || m.tiers.durable.stats.Reads != readsBefore+1 || !m.inHot(t, e100, 6) {
+	if m.mustConsume(t, e100, 6) != "skipped_duplicate" || m.tiers.durable.stats.Reads != readsBefore+1 ||
+		!m.inHot(t, e100, 6) {
 		t.Errorf("at tick 6: %d durable reads, copied %v", m.tiers.durable.stats.Reads-readsBefore, m.inHot(t, e100, 6))
 	}
 }

@@ -230,12 +230,16 @@ func TestOutageWarnings(t *testing.T) {
 	base.Messages, base.Rate, base.Redelivered, base.TTL = 600, 1, 0.5, 300*tick
 	base.Delay, base.FailurePolicy = Delay{"fixed", []Duration{100 * tick}}, dedup.FailOpen
 	for want, change := range map[string]func(*SimulateParameters){
-		"No deliveries":                func(p *SimulateParameters) { p.Outage = &StoreOutage{hour, 2 * hour, TierAll} },
-		"after the last message (10m)": func(p *SimulateParameters) { p.Outage = &StoreOutage{620 * tick, 660 * tick, TierAll} },
-		"outlasts":                     func(p *SimulateParameters) { p.Outage = &StoreOutage{500 * tick, 660 * tick, TierAll} },
-		"TTL (1h)":                     func(p *SimulateParameters) { p.TTL, p.FailurePolicy = hour, 0 },
-		"20,000,000":                   func(p *SimulateParameters) { p.Rate, p.TTL, p.FailurePolicy = 2000, 24*hour, 0 },
-		"up to 11m40s":                 func(p *SimulateParameters) { p.Delay.Values[0], p.FailurePolicy = 700*tick, 0 },
+		"No deliveries": func(p *SimulateParameters) { p.Outage = &StoreOutage{hour, 2 * hour, TierAll} },
+		"after the last message (10m)": func(p *SimulateParameters) {
+			p.Outage = &StoreOutage{620 * tick, 660 * tick, TierAll}
+		},
+		"outlasts": func(p *SimulateParameters) {
+			p.Outage = &StoreOutage{500 * tick, 660 * tick, TierAll}
+		},
+		"TTL (1h)":     func(p *SimulateParameters) { p.TTL, p.FailurePolicy = hour, 0 },
+		"20,000,000":   func(p *SimulateParameters) { p.Rate, p.TTL, p.FailurePolicy = 2000, 24*hour, 0 },
+		"up to 11m40s": func(p *SimulateParameters) { p.Delay.Values[0], p.FailurePolicy = 700*tick, 0 },
 	} {
 		p := base
 		p.Delay.Values = []Duration{100 * tick}

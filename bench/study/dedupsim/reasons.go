@@ -85,7 +85,8 @@ func (c *simulation) duplicateReason(f *effectState, w *attempt) reason {
 
 // flushedAnyway reports whether a flush would have removed the record even without the outage.
 func (c *simulation) flushedAnyway(before, w *attempt) bool {
-	return c.tiers != nil && c.tiers.durable == nil && slices.ContainsFunc(c.p.FlushHot, func(at Duration) bool { return before.applied < at && at <= w.begun })
+	return c.tiers != nil && c.tiers.durable == nil &&
+		slices.ContainsFunc(c.p.FlushHot, func(at Duration) bool { return before.applied < at && at <= w.begun })
 }
 
 // expiredAnyway reports whether the record would have expired even without the outage.

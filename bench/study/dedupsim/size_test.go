@@ -120,7 +120,8 @@ func TestSplitBlockRate(t *testing.T) {
 			t.Errorf("%g: by Poisson %g, stated %g, at %g bits a key", p, sum, f.FalsePositive, f.BitsPerKey)
 		}
 		if bloom := bloomSize(43_200_000, p); f.BitsPerKey <= bloom.BitsPerKey {
-			t.Errorf("%g: split-block filter needs %g bits, fewer than the classic filter's %g", p, f.BitsPerKey, bloom.BitsPerKey)
+			t.Errorf("%g: split-block filter needs %g bits, fewer than the classic filter's %g", p, f.BitsPerKey,
+				bloom.BitsPerKey)
 		}
 	}
 }
@@ -311,26 +312,28 @@ func TestStoreSizes(t *testing.T) {
 
 func TestSizeErrors(t *testing.T) {
 	for want, change := range map[string]func(*SizeParameters){
-		"rate 0":                   func(p *SizeParameters) { p.Rate = 0 },
-		"rate NaN":                 func(p *SizeParameters) { p.Rate = math.NaN() },
-		"rate +Inf":                func(p *SizeParameters) { p.Rate = math.Inf(1) },
-		"ttl 0s":                   func(p *SizeParameters) { p.TTL = 0 },
-		"entry of 0 bytes":         func(p *SizeParameters) { p.EntryBytes = 0 },
-		"overhead of -1":           func(p *SizeParameters) { p.OverheadBytes = -1 },
-		"more than 2⁶³":            func(p *SizeParameters) { p.Rate = 1e300 },
-		"more than 10¹⁵":           func(p *SizeParameters) { p.Rate = 1e12 },
-		"bytes = keys · entry":     func(p *SizeParameters) { p.Rate, p.EntryBytes = 1e9, 1<<40 },
-		"hot window 25h":           func(p *SizeParameters) { p.HotWindow = 25 * hour },
-		"at least an even":         func(p *SizeParameters) { p.Partitions, p.HottestShare = 4, 0.2 },
-		"without partitions":       func(p *SizeParameters) { p.HottestShare = 0.2 },
-		"hottest share 1.1":        func(p *SizeParameters) { p.Partitions, p.HottestShare = 4, 1.1 },
-		"false-positive rate 1":    func(p *SizeParameters) { p.FalsePositives = []float64{1} },
-		"shorter than the ttl":     func(p *SizeParameters) { p.Retention = hour },
-		"sweep batch of -1":        func(p *SizeParameters) { p.SweepBatch = -1 },
-		"-1 partitions":            func(p *SizeParameters) { p.Partitions = -1 },
-		"margin -1s":               func(p *SizeParameters) { p.Margin = new(-tick) },
-		"memory of -1":             func(p *SizeParameters) { p.MemoryBytes = -1 },
-		"the sum is more than 292": func(p *SizeParameters) { p.LongestRedelivery, p.Margin = math.MaxInt64, new(Duration(1)) },
+		"rate 0":                func(p *SizeParameters) { p.Rate = 0 },
+		"rate NaN":              func(p *SizeParameters) { p.Rate = math.NaN() },
+		"rate +Inf":             func(p *SizeParameters) { p.Rate = math.Inf(1) },
+		"ttl 0s":                func(p *SizeParameters) { p.TTL = 0 },
+		"entry of 0 bytes":      func(p *SizeParameters) { p.EntryBytes = 0 },
+		"overhead of -1":        func(p *SizeParameters) { p.OverheadBytes = -1 },
+		"more than 2⁶³":         func(p *SizeParameters) { p.Rate = 1e300 },
+		"more than 10¹⁵":        func(p *SizeParameters) { p.Rate = 1e12 },
+		"bytes = keys · entry":  func(p *SizeParameters) { p.Rate, p.EntryBytes = 1e9, 1<<40 },
+		"hot window 25h":        func(p *SizeParameters) { p.HotWindow = 25 * hour },
+		"at least an even":      func(p *SizeParameters) { p.Partitions, p.HottestShare = 4, 0.2 },
+		"without partitions":    func(p *SizeParameters) { p.HottestShare = 0.2 },
+		"hottest share 1.1":     func(p *SizeParameters) { p.Partitions, p.HottestShare = 4, 1.1 },
+		"false-positive rate 1": func(p *SizeParameters) { p.FalsePositives = []float64{1} },
+		"shorter than the ttl":  func(p *SizeParameters) { p.Retention = hour },
+		"sweep batch of -1":     func(p *SizeParameters) { p.SweepBatch = -1 },
+		"-1 partitions":         func(p *SizeParameters) { p.Partitions = -1 },
+		"margin -1s":            func(p *SizeParameters) { p.Margin = new(-tick) },
+		"memory of -1":          func(p *SizeParameters) { p.MemoryBytes = -1 },
+		"the sum is more than 292": func(p *SizeParameters) {
+			p.LongestRedelivery, p.Margin = math.MaxInt64, new(Duration(1))
+		},
 	} {
 		p := payments()
 		change(&p)

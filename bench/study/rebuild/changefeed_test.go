@@ -92,7 +92,8 @@ func TestRetention(t *testing.T) {
 		before := Coverage{}
 		for _, p := range s.feed(keys).ByRetention {
 			if p.History < before.History || p.CurrentState < before.CurrentState || p.Intent < before.Intent {
-				t.Errorf("%s: coverage for %g days is %+v, but for a shorter retention %+v", set, p.RetentionDays, p.Coverage, before)
+				t.Errorf("%s: coverage for %g days is %+v, but for a shorter retention %+v", set, p.RetentionDays, p.Coverage,
+					before)
 			}
 			before = p.Coverage
 		}
@@ -110,7 +111,8 @@ func TestRetentions(t *testing.T) {
 		t.Fatal(err)
 	}
 	feed := s.feed(keys)
-	if !slices.ContainsFunc(feed.ByRetention, func(p RetentionPoint) bool { return p.RetentionDays == 7 && p.Coverage == feed.Coverage }) {
+	if !slices.ContainsFunc(feed.ByRetention,
+		func(p RetentionPoint) bool { return p.RetentionDays == 7 && p.Coverage == feed.Coverage }) {
 		t.Errorf("7 days cover %+v, and the curve has %+v", feed.Coverage, feed.ByRetention)
 	}
 }
@@ -148,7 +150,8 @@ func TestAsOfShares(t *testing.T) {
 		}
 		for i, want := range row.want {
 			rows := got[i].Answered + got[i].Unavailable
-			if checkNear(t, row.set, float64(got[i].Answered)/float64(rows), want, 0.02); got[i].Wrong > 0 || rows < row.minQueries {
+			if checkNear(t, row.set, float64(got[i].Answered)/float64(rows), want, 0.02); got[i].Wrong > 0 ||
+				rows < row.minQueries {
 				t.Errorf("%s: %+v", row.set, got[i])
 			}
 		}

@@ -116,7 +116,8 @@ func (s *Scenario) feed(keys *partition.KeyTable) FeedResult {
 func (s *Scenario) retentions() []Days {
 	const steps = 10
 	lookback := s.lookback()
-	list := []Days{min(s.Changefeed.Retention, lookback), lookback / (16 * steps), lookback / (8 * steps), lookback / (4 * steps),
+	list := []Days{min(s.Changefeed.Retention, lookback), lookback / (16 * steps), lookback / (8 * steps),
+		lookback / (4 * steps),
 		lookback / (2 * steps)}
 	for i := range steps + 1 {
 		list = append(list, lookback*Days(i)/steps)

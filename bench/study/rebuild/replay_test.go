@@ -87,7 +87,8 @@ func TestSnapshotOfAnotherProjection(t *testing.T) {
 	topic := log.topic(1, log.byEntity(1))
 	m, _ := replay(t, topic, replayOptions{Projection: 1})
 	_, _, err := topic.replay(t.Context(), replayOptions{Projection: 2, From: m.snapshot()})
-	if snapshotErr := (*snapshotError)(nil); !errors.As(err, &snapshotErr) || *snapshotErr != (snapshotError{Made: 1, Wanted: 2}) {
+	if snapshotErr := (*snapshotError)(nil); !errors.As(err, &snapshotErr) ||
+		*snapshotErr != (snapshotError{Made: 1, Wanted: 2}) {
 		t.Errorf("got %v", err)
 	}
 }

@@ -42,7 +42,8 @@ func anyScenario(t *rapid.T) *redrive.Scenario {
 	}
 	r := redrive.Redrive{
 		Name: "any", At: number("at", 0, 50), Every: number("again", 0, 5),
-		Order:     rapid.SampledFrom([]deadletter.Order{deadletter.SchemaFirst, deadletter.IdempotencyFirst}).Draw(t, "order"),
+		Order: rapid.SampledFrom([]deadletter.Order{deadletter.SchemaFirst, deadletter.IdempotencyFirst}).Draw(t,
+			"order"),
 		Rate:      redrive.Rate(rapid.SampledFrom([]redrive.Rate{redrive.Unlimited, redrive.Safe, 0.5, 3}).Draw(t, "rate")),
 		Direction: rapid.SampledFrom([]redrive.Direction{redrive.FIFO, redrive.LIFO}).Draw(t, "direction"),
 		Keys: rapid.SampledFrom([]redrive.KeyPolicy{redrive.SkipAhead, redrive.HoldKey, redrive.SequenceGuard}).Draw(t,

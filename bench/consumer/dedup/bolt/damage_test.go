@@ -244,7 +244,9 @@ func TestDamagedFile(t *testing.T) {
 			}
 		}
 		var bad, incorrect int
-		within(t, fmt.Sprintf("seed %d, round %d: a call", seed, round), func() { bad, incorrect = exerciseStore(t, store, 5) })
+		within(t, fmt.Sprintf("seed %d, round %d: a call", seed, round), func() {
+			bad, incorrect = exerciseStore(t, store, 5)
+		})
 		within(t, "close", func() { _ = store.Close() })
 		switch {
 		case incorrect > 0 && bad == 0:
@@ -435,7 +437,9 @@ func TestDamagedRecord(t *testing.T) {
 	broken["key 20x"] = nil
 	var reported []string
 	lifetimes := dedup.Lifetimes{Lease: 20, TTL: 1} // Only the old claims can be swept at 12.
-	store = reopen(t, path, bolt.Options{Lifetimes: lifetimes, NoSync: true, Swept: func(key dedup.Key) { reported = append(reported, string(key)) }})
+	store = reopen(t, path, bolt.Options{
+		Lifetimes: lifetimes, NoSync: true, Swept: func(key dedup.Key) { reported = append(reported, string(key)) },
+	})
 
 	for key := range broken {
 		_, err := store.Claim(ctx, dedup.Key(key), 1)

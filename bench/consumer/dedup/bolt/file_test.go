@@ -59,7 +59,10 @@ func TestOpenErrors(t *testing.T) {
 		{"text", content("key,count\nuser-1,5\n"), "not a bolt file"},
 		{"much text", content(strings.Repeat("key,count\nuser-1,5\n", 10_000)), "not a bolt file"},
 		{"zeros", content(string(make([]byte, 100_000))), "not a bolt file"},
-		{"other program", boltFile(func(tx *bbolt.Tx) error { _, err := tx.CreateBucket([]byte("meta")); return err }), "another program"},
+		{
+			"other program", boltFile(func(tx *bbolt.Tx) error { _, err := tx.CreateBucket([]byte("meta")); return err }),
+			"another program",
+		},
 		{"version 1", storeFile([]byte{1}, true), "version 1"},
 		{"newer", storeFile([]byte{bolt.FormatVersion + 1}, true), "use a newer keyspread"},
 		{"no version", storeFile(nil, true), "version"},

@@ -140,7 +140,8 @@ func verifyNeighbour(key dedup.Key, value []byte, inOrder bool) error {
 
 // put writes the record of a key and counts it if it is new.
 func put(records *bbolt.Bucket, key dedup.Key, r dedup.Record, found bool) error {
-	if err := records.Put(key, appendRecord(make([]byte, 0, recordHeaderBytes+checksumBytes+len(r.Result)), key, r)); err != nil {
+	if err := records.Put(key, appendRecord(make([]byte, 0, recordHeaderBytes+checksumBytes+len(r.Result)), key,
+		r)); err != nil {
 		return err
 	}
 	if found {

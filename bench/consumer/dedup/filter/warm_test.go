@@ -168,7 +168,8 @@ func TestWipeDoesNotChangeOutcomes(t *testing.T) {
 			}
 		}, warmed(t, newBloom(t, keys, 0.01, 1)))
 	never := run(nothing, nothing, NewWarm(newBloom(t, keys, 0.01, 1)))
-	unconfirmed := run(func(d *tier) { d.filter = rawBloom{newBloom(t, keys, 0.01, 2)} }, nothing, rawBloom{newBloom(t, keys, 0.01, 1)})
+	unconfirmed := run(func(d *tier) { d.filter = rawBloom{newBloom(t, keys, 0.01, 2)} }, nothing,
+		rawBloom{newBloom(t, keys, 0.01, 1)})
 
 	twice := func(d *tier) (n int) {
 		for _, effects := range d.effects {

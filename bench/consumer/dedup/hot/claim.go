@@ -292,7 +292,8 @@ func (t *Table) Peek(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.
 		}
 	}
 	existing := t.claimFor(w, token)
-	return dedup.Record{Outcome: existing.Outcome, Token: existing.Token, Expires: existing.Expires, HasResult: existing.HasResult}, true, nil
+	return dedup.Record{Outcome: existing.Outcome, Token: existing.Token, Expires: existing.Expires,
+		HasResult: existing.HasResult}, true, nil
 }
 
 // Remember implements [dedup.Cache].

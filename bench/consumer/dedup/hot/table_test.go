@@ -197,7 +197,8 @@ func TestStrictExpiry(t *testing.T) {
 			if err := table.Complete(ctx, key(n), again.Token, nil, written); err != nil {
 				t.Fatal(err)
 			}
-			if existing := mustClaim(t, table, key(n), written+5*resolution, dedup.Done); existing.Expires != written+5*resolution {
+			if existing := mustClaim(t, table, key(n), written+5*resolution,
+				dedup.Done); existing.Expires != written+5*resolution {
 				t.Errorf("ttl ends at %d, want %d", existing.Expires, written+5*resolution)
 			}
 			if claim := mustClaim(t, table, key(n), written+6*resolution, dedup.Claimed); claim.TookOver {

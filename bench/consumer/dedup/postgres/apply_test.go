@@ -96,7 +96,8 @@ func TestApply(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer tx.Rollback(ctx)
-	if verdict, _, err := store.InTx(tx).Apply(ctx, key(4), at(0), paymentEffect(key(4))); verdict != dedup.Wait || err == nil {
+	if verdict, _, err := store.InTx(tx).Apply(ctx, key(4), at(0), paymentEffect(key(4))); verdict != dedup.Wait ||
+		err == nil {
 		t.Errorf("within a transaction: %s, %v", verdict, err)
 	}
 }

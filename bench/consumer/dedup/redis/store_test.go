@@ -550,7 +550,8 @@ func TestGuardWithClockSkew(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			verdict, _, err := guard.Do(context.Background(), key(i), func(context.Context, dedup.Token) ([]byte, error) { return nil, nil })
+			verdict, _, err := guard.Do(context.Background(), key(i),
+				func(context.Context, dedup.Token) ([]byte, error) { return nil, nil })
 			if verdict != row.want || errors.Is(err, dedup.ErrLate) != (row.want == dedup.Wait) {
 				t.Errorf("clock %d, claim took %s: %s, %v, want %s", began, row.took, verdict, err, row.want)
 			}

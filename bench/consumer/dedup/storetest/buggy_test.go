@@ -68,7 +68,9 @@ func (c *patchedStore) ClaimBatch(ctx context.Context, keys []dedup.Key, now ded
 	return c.Reference.ClaimBatch(ctx, keys, now, claims)
 }
 
-func (c *patchedStore) Complete(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
+func (c *patchedStore) Complete(
+	ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time,
+) error {
 	if c.complete != nil {
 		return c.complete(ctx, key, token, result, now)
 	}
@@ -233,7 +235,8 @@ var buggyStores = []buggyStore{
 				l.Lease = l.TTL
 			}
 		}),
-	withLifetimeBug("the ttl is as short as the lease", "LeaseAndTTLApart StrictExpiry Forever", func(l *dedup.Lifetimes) { l.TTL = l.Lease }),
+	withLifetimeBug("the ttl is as short as the lease", "LeaseAndTTLApart StrictExpiry Forever",
+		func(l *dedup.Lifetimes) { l.TTL = l.Lease }),
 	withLifetimeBug("nothing expires", "StrictExpiry LeaseAndTTLApart ExpiredThenClaimedOnce Takeover History",
 		func(l *dedup.Lifetimes) { l.Lease, l.TTL = unbounded, unbounded }),
 	withLifetimeBug("ttl 0 expires", "Forever", func(l *dedup.Lifetimes) {
@@ -275,20 +278,21 @@ var buggyStores = []buggyStore{
 				return c.Reference.Complete(ctx, key, token, result, now)
 			}
 		}),
-	newBuggyStore("after the ttl every delivery is new", "ExpiredThenClaimedOnce", func(c *patchedStore, _ dedup.Lifetimes) {
-		var mu sync.Mutex
-		completed := map[string]bool{}
-		c.complete = func(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
-			mu.Lock()
-			defer mu.Unlock()
-			if completed[string(key)] { // the entry is never written again
-				_ = c.Reference.Forget(ctx, key)
-				return nil
+	newBuggyStore("after the ttl every delivery is new", "ExpiredThenClaimedOnce",
+		func(c *patchedStore, _ dedup.Lifetimes) {
+			var mu sync.Mutex
+			completed := map[string]bool{}
+			c.complete = func(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
+				mu.Lock()
+				defer mu.Unlock()
+				if completed[string(key)] { // the entry is never written again
+					_ = c.Reference.Forget(ctx, key)
+					return nil
+				}
+				completed[string(key)] = true
+				return c.Reference.Complete(ctx, key, token, result, now)
 			}
-			completed[string(key)] = true
-			return c.Reference.Complete(ctx, key, token, result, now)
-		}
-	}),
+		}),
 
 	// Fencing.
 	newBuggyStore("complete ignores the token", "Takeover History", func(c *patchedStore, _ dedup.Lifetimes) {
@@ -376,11 +380,12 @@ var buggyStores = []buggyStore{
 	}),
 
 	// Results.
-	newBuggyStore("results are lost", "DoneReturnsResult ManyKeys NoOverMatching", func(c *patchedStore, _ dedup.Lifetimes) {
-		c.complete = func(ctx context.Context, key dedup.Key, token dedup.Token, _ []byte, now dedup.Time) error {
-			return c.Reference.Complete(ctx, key, token, nil, now)
-		}
-	}),
+	newBuggyStore("results are lost", "DoneReturnsResult ManyKeys NoOverMatching",
+		func(c *patchedStore, _ dedup.Lifetimes) {
+			c.complete = func(ctx context.Context, key dedup.Key, token dedup.Token, _ []byte, now dedup.Time) error {
+				return c.Reference.Complete(ctx, key, token, nil, now)
+			}
+		}),
 	newBuggyStore("results end at a zero byte", "DoneReturnsResult", func(c *patchedStore, _ dedup.Lifetimes) {
 		c.complete = func(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
 			result, _, _ = bytes.Cut(result, []byte{0})
@@ -427,7 +432,9 @@ var buggyStores = []buggyStore{
 	}),
 	withKeyBug("case-insensitive keys", func(k dedup.Key) dedup.Key { return bytes.ToLower(k) }),
 	withKeyBug("keys as text", func(k dedup.Key) dedup.Key { return dedup.Key(strings.ToValidUTF8(string(k), "\ufffd")) }),
-	withKeyBug("keys trimmed of spaces", func(k dedup.Key) dedup.Key { return append(dedup.Key("="), bytes.TrimSpace(k)...) }),
+	withKeyBug("keys trimmed of spaces", func(k dedup.Key) dedup.Key {
+		return append(dedup.Key("="), bytes.TrimSpace(k)...)
+	}),
 	withKeyBug("keys hashed to 8 bits", func(k dedup.Key) dedup.Key {
 		var sum byte
 		for _, b := range k {

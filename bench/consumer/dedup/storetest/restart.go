@@ -24,7 +24,8 @@ func restart(t *testing.T, subject Subject) {
 	claim := s.claim("held")
 	s.inTime(8)
 	if claim.Outcome != dedup.InProgress || claim.Token != held {
-		t.Fatalf("in-progress key after a restart: %s with token %d, want in progress with %d", claim.Outcome, claim.Token, held)
+		t.Fatalf("in-progress key after a restart: %s with token %d, want in progress with %d", claim.Outcome, claim.Token,
+			held)
 	}
 	claim = s.wantOutcome("done", dedup.Done)
 	if claim.Token != done || !claim.HasResult || (!subject.ForgetsResults && string(claim.Result) != "result") {
