@@ -207,10 +207,9 @@ func (t *trial) setWarnings(r *Result) {
 		if _, capacity := t.busiest(); capacity < 1 {
 			slow = fmt.Sprintf(" at %s of its normal capacity", units.FormatPercent(capacity))
 		}
-		add("The busiest %s cannot keep up%s. Lag and latency grow with the length of the run.", unit, slow)
+		add("The busiest %s cannot keep up%s and ends the run with a backlog.", unit, slow)
 	} else if peak.LowerBound > 1 {
-		add("A %s is temporarily overloaded: utilisation is %s from %v to %v.",
-			unit, units.FormatPercent(peak.Utilisation), units.Duration(peak.From), units.Duration(peak.To))
+		add("A %s is temporarily overloaded, at %s.", unit, units.FormatPercent(peak.Utilisation))
 	}
 	r.Warnings = append(r.Warnings, t.noEffectWarnings(r)...)
 	if _, is := t.spec.Value.(strategy.LoadCounting); is && len(t.phases) > 1 {

@@ -1,6 +1,8 @@
 package reports
 
 import (
+	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/units"
@@ -65,6 +67,19 @@ type HeatMap struct {
 	// RowNames labels the rows. If it is nil, the matrix shows keys that move from one partition
 	// (row) to another (column), and the diagonal gets its own colour.
 	RowNames []string
+}
+
+// Validate returns an error if the matrix is empty or a cell lies outside it.
+func (m *HeatMap) Validate() error {
+	if m.Rows < 1 || m.Columns < 1 {
+		return errors.New("the matrix is empty")
+	}
+	for _, c := range m.Cells {
+		if c.Row < 0 || c.Row >= m.Rows || c.Column < 0 || c.Column >= m.Columns {
+			return fmt.Errorf("cell (%d, %d) is outside the %d × %d matrix", c.Row, c.Column, m.Rows, m.Columns)
+		}
+	}
+	return nil
 }
 
 // A HeatCell is one entry of a heat map. Row and Column start at 0.

@@ -108,15 +108,21 @@ func (t *textWriter) table(table *Table) error {
 	return table.eachPage(t.verbose, EscapeText, func(columns []column) {
 		wrapColumns(columns)
 		// Columns that still do not fit continue in another table, which repeats the first column.
+		// It also repeats the second if the first does not identify the rows.
+		repeated := 1
+		if names := columns[0].cells; len(slices.Compact(slices.Sorted(slices.Values(names)))) < len(names) {
+			repeated = 2
+		}
 		for {
-			n := min(2, len(columns))
+			n := min(repeated+1, len(columns))
 			for n < len(columns) && tableWidth(columns[:n+1]) <= lineWidth {
 				n++
 			}
 			t.block(alignColumns(columns[:n]))
-			if columns = slices.Delete(columns, 1, n); len(columns) == 1 {
+			if n == len(columns) {
 				return
 			}
+			columns = slices.Delete(columns, repeated, n)
 		}
 	})
 }

@@ -179,7 +179,7 @@ func describeMove(sampled, expected *float64, cleanSplit bool) string {
 	if cleanSplit {
 		return text + " in a clean split"
 	}
-	return text + " without a clean split"
+	return text + " and mixes keys from different partitions"
 }
 
 func describeGrowth(allowed []int) string {

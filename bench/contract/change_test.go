@@ -33,7 +33,7 @@ func TestChange(t *testing.T) {
 			"12 partitions and client java, as in main"},
 		{topic("java", 12, ""), topic("java", 24, ""), true, 0.5, "12 to 24 moves about 50.0% of keys in a clean split"},
 		{topic("java", 12, ""), topic("java", 18, ""), false, 2. / 3,
-			"66.7% of keys without a clean split. Grow to 24, or add acknowledged: {from: 12, to: 18"},
+			"66.7% of keys and mixes keys from different partitions. Grow to 24, or add acknowledged: {from: 12, to: 18"},
 		{topic("java", 12, ""), topic("java", 18, acknowledged), true, 2. / 3, "acknowledged: it is drained first"},
 		{topic("java", 12, ""), topic("java", 20, acknowledged), false, 0.8, "12 to 20"},
 		{topic("java", 12, ""), topic("java", 6, ", acknowledged: {from: 12, to: 6, because: I want it}"), false, 0.5,

@@ -187,7 +187,7 @@ func (k *checker) allowedGrowth() *RuleResult {
 	if n < present {
 		r.Message = shrinkMessage(present, n)
 	} else {
-		r.Message += " The contract allows " + describeGrowth(k.AllowedGrowth) + "."
+		r.Message += " From " + count(present) + ", the contract allows " + describeGrowth(k.AllowedGrowth) + "."
 	}
 	return r
 }

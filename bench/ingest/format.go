@@ -131,7 +131,7 @@ func (s sample) lines() iter.Seq[[]byte] {
 }
 
 // byName is the reason given when the file extension decides the format.
-const byName = "because of its name"
+const byName = "because of the file extension"
 
 // firstLine returns the first line that is not empty.
 func (s sample) firstLine() []byte {

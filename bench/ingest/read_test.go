@@ -259,23 +259,23 @@ func TestNotes(t *testing.T) {
 	}{
 		{
 			label: "bare", name: "-", input: "a\n", want: []string{
-				"standard input: reading bare keys, one per line, because no other format matches; --input-format overrides",
+				"standard input: reading bare keys, one per line (because no other format matches)",
 			},
 		},
 		{
 			label: "header", name: "-", input: "key,count\na,1\n", want: []string{
-				"standard input: reading csv with a header: key, count, because the first line names a column \"key\"; --input-format overrides",
+				"standard input: reading csv with a header: key, count (because the first line names a column \"key\")",
 			},
 		},
 		{
 			label: "no header", name: "x", input: "a\t1\n", want: []string{
-				"x: reading tsv without a header: key, count, because the second field is an integer; --input-format overrides",
+				"x: reading tsv without a header: key, count (because the second field is an integer)",
 			},
 		},
-		{label: "name", name: "x.csv", input: "time,key,total\nt,a,1\n", want: []string{`x.csv: reading csv with a header: key (each row counts 1); not used: "total", because of its name; --input-format overrides`}},
+		{label: "name", name: "x.csv", input: "time,key,total\nt,a,1\n", want: []string{`x.csv: reading csv with a header: key (each row counts 1); not used: "total" (because of the file extension)`}},
 		{label: "chosen", name: "x.csv", input: "a\n", format: Keys},
 		{label: "stripped", name: "-", input: "\xEF\xBB\xBFa\r\nb\r\n", want: []string{
-			"standard input: reading bare keys, one per line, because no other format matches; --input-format overrides",
+			"standard input: reading bare keys, one per line (because no other format matches)",
 			"standard input: removed the byte-order mark before the first key",
 			"standard input: lines end with CR LF; the CR is removed from the keys",
 		}},
@@ -423,7 +423,7 @@ func TestSamples(t *testing.T) {
 func TestSamplesErrors(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                     "no key,partition pairs in s.csv",
-		"key,count\na,1\n":     "s.csv:1: header: no columns named key and partition",
+		"key,count\na,1\n":     "s.csv:1: header: both a key and a partition column are needed, but the columns are",
 		"key,key,partition\n":  `duplicate column "key"`,
 		"a,1\nb,x\n":           `s.csv:2:3: partition "x": not a partition`,
 		"a,1\nb,-1\n":          `s.csv:2:3: partition "-1": not a partition`,

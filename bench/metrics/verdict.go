@@ -145,14 +145,17 @@ func (f VerdictInput) fewKeysReason() string {
 	if math.IsNaN(p) { // Too sparse for chi-square: test the largest key count instead.
 		p = 1 - occupancy.AtMost(f.KeysMax-1)
 	}
-	return fmt.Sprintf("%s. The key counts are %s for hashing (%s): up to %s per %s, %.1f expected.",
+	return fmt.Sprintf("%s. The key counts are %s for hashing (%s): the fullest %[5]s has %[4]s, and %.1[6]f is typical.",
 		cause, normalOrUnusual(p), formatPValue(p), units.FormatCount(int64(f.KeysMax)), f.Unit, occupancy.Mean())
 }
 
 // chance returns a sentence on the significance tests, or "" if neither has a result.
 func (f VerdictInput) chance() string {
 	if p := f.ImbalancePValue; !math.IsNaN(p) && !(f.PValue < Significance) {
-		return fmt.Sprintf("This is %s for hashing these keys (%s).", normalOrUnusual(p), formatPValue(p))
+		if p >= Significance {
+			return fmt.Sprintf("The hash is not at fault: %.0f%% of random hashes are at least this uneven.", 100*p)
+		}
+		return fmt.Sprintf("This is unusually uneven for hashing these keys (%s).", formatPValue(p))
 	}
 	if p := f.PValue; !math.IsNaN(p) {
 		return fmt.Sprintf("The key counts per %s are %s for hashing (%s).", f.Unit, normalOrUnusual(p), formatPValue(p))

@@ -18,7 +18,7 @@ var fair = metrics.VerdictInput{
 
 func TestVerdict(t *testing.T) {
 	const (
-		chance  = "This is normal for hashing these keys (p = 0.31)."
+		chance  = "The hash is not at fault: 31% of random hashes are at least this uneven."
 		largest = " The largest key has 0.9% of the records."
 		normal  = chance + largest
 		few     = "119 keys are too few to ensure an even spread. The key counts are "
@@ -51,9 +51,9 @@ func TestVerdict(t *testing.T) {
 		{func(f *metrics.VerdictInput) { f.Keys, f.KeysMax = 120, 15 }, metrics.Fair,
 			normal},
 		{func(f *metrics.VerdictInput) { f.Keys, f.KeysMax = 119, 15 }, metrics.FewKeys,
-			few + "normal for hashing (p = 0.42): up to 15 per partition, 15.3 expected."},
+			few + "normal for hashing (p = 0.42): the fullest partition has 15, and 15.3 is typical."},
 		{func(f *metrics.VerdictInput) { f.Keys, f.KeysMax, f.PValue = 119, 40, 1e-7 }, metrics.FewKeys,
-			few + "unusually uneven for hashing (p < 0.0001): up to 40 per partition, 15.3 expected."},
+			few + "unusually uneven for hashing (p < 0.0001): the fullest partition has 40, and 15.3 is typical."},
 		{func(f *metrics.VerdictInput) { // a constant key
 			f.Partitions, f.Keys, f.KeysMax, f.Imbalance, f.PValue = 15, 1, 1, 15, nan
 			f.TopLoad, f.HotKeyLoad, f.HotKeyExcess = 100_000, 100_000, 1

@@ -174,7 +174,7 @@ func TestCountryCodes(t *testing.T) {
 	}
 	checkVerdict(t, r, metrics.FewKeys,
 		"Key US, one of only 12 keys, has 80.0% of the records. "+
-			"The key counts are normal for hashing (p = 1.00): up to 1 per partition, 1.9 expected.")
+			"The key counts are normal for hashing (p = 1.00): the fullest partition has 1, and 1.9 is typical.")
 }
 
 // Java's hashCode spreads 100,000 random UUIDs evenly:
@@ -193,7 +193,7 @@ func TestUUIDs(t *testing.T) {
 		check(t, "imbalance", r.Imbalance, imbalance, .01)
 		if n == 24 {
 			hashed.Test(r, 1)
-			checkVerdict(t, r, metrics.Fair, "normal for hashing these keys")
+			checkVerdict(t, r, metrics.Fair, "hash is not at fault")
 		}
 		checkVerdict(t, r, metrics.Fair, "")
 	}

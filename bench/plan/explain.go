@@ -163,11 +163,11 @@ func (a *planner) warnings(p *Proposal) []string {
 		switch {
 		case busiest > d.ConsumerRate:
 			list = append(list, fmt.Sprintf("%s cannot keep up with %s: utilisation would reach %s.",
-				units.Plural(m, "member"), d.FormatRate(d.designRate()), units.FormatPercent(busiest/d.ConsumerRate)))
+				units.Plural(m, "consumer"), d.FormatRate(d.designRate()), units.FormatPercent(busiest/d.ConsumerRate)))
 		case busiest <= allowed && ranged > allowed:
 			list = append(list,
 				fmt.Sprintf("With %s, use the cooperative-sticky assignor. Java's default, range, gives %s utilisation.",
-					units.Plural(m, "member"), units.FormatPercent(ranged/d.ConsumerRate)))
+					units.Plural(m, "consumer"), units.FormatPercent(ranged/d.ConsumerRate)))
 		}
 		switch {
 		case m > p.Partitions:
@@ -179,7 +179,7 @@ func (a *planner) warnings(p *Proposal) []string {
 	}
 	if !a.Random && p.SimilarKeys < confidence {
 		list = append(list,
-			fmt.Sprintf("The risk of overload is %s if the keys change. Monitor this with keyspread check.",
+			fmt.Sprintf("If the keys change, the risk of exceeding the utilisation limit is %s.",
 				units.FormatPercent(1-p.SimilarKeys)))
 	}
 	if keys := a.Keys.Len(); keys < 10*p.Partitions {

@@ -186,7 +186,7 @@ func TestEvenDivision(t *testing.T) {
 	if !best.Feasible || best.Partitions%20 != 0 {
 		t.Errorf("the best is %d partitions for 4 and 10 members", best.Partitions)
 	}
-	if len(best.Warnings) != 1 || !strings.Contains(best.Warnings[0], "4 members cannot keep up with 5,000/s") {
+	if len(best.Warnings) != 1 || !strings.Contains(best.Warnings[0], "4 consumers cannot keep up with 5,000/s") {
 		t.Errorf("%q, want a warning that 4 members of 1,000/s are too few", best.Warnings)
 	}
 }
@@ -375,7 +375,7 @@ func TestAssignorOfPlan(t *testing.T) {
 		plan.Demand{Rate: 1000, ConsumerRate: 550, PartitionRate: 330, Utilisation: 1, Members: []int{1, 2}}).Plans[0]
 	warnings := strings.Join(best.Warnings, "\n")
 	if best.Partitions != 4 || !best.Feasible || best.Strategy != "key-hash" ||
-		!strings.Contains(warnings, "1 member cannot keep up with 1,000/s: utilisation would reach 181.8%") ||
+		!strings.Contains(warnings, "1 consumer cannot keep up with 1,000/s: utilisation would reach 181.8%") ||
 		!strings.Contains(warnings, "range, gives 106.5% utilisation") {
 		t.Errorf("%d partitions, %s, feasible %t:\n%s", best.Partitions, best.Strategy, best.Feasible, warnings)
 	}

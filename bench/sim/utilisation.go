@@ -117,7 +117,7 @@ type peakMeter struct {
 
 // A peakLevel holds two consecutive intervals, so that its windows overlap by half.
 type peakLevel struct {
-	index             int64 // interval number of current
+	index             int64 // index of the current interval
 	previous, current tally
 }
 

@@ -123,7 +123,8 @@ func (s *streamPlan) findHotGroups(wanted map[string][]int, names []string, of *
 	return nil
 }
 
-// members returns a filler that draws the users of a group, or nil if they have no records.
+// members returns a filler that picks each record's user from a group, by weight.
+// It returns nil if the group has no records.
 func (s *streamPlan) members(of membership, group int32) (filler, error) {
 	weights, err := s.users.weights()
 	if err != nil {

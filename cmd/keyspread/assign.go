@@ -20,6 +20,7 @@ var assignCommand = command{
 	help: inputHelp + `
 
 Each INPUT is one topic. by-load is not a Kafka assignor: it balances the actual loads.
+--members 4,6 simulates a group that grows from 4 to 6 consumers.
 
 Examples:
   keyspread assign example:flights -p 12 --members 5
@@ -42,7 +43,7 @@ func defineAssign(r *runner) action {
 	)
 	group := placement.Group{By: placement.Partitions}
 	bind(r, &members, countList(maxMembers), "members,m N,...",
-		"consumers in the group; a list is a sequence of sizes").required("4")
+		"number of consumers").required("4")
 	bind(r, &assignors, distinct(listOf(assignor.Parse)), "assignor NAME,...",
 		"assignors to compare").def(joinNames(assignor.All()))
 	bindRepeated(r, &group.Topics, parseTopic, "topic NAME=PARTITIONS", "a topic with even load, instead of INPUT")

@@ -5,6 +5,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/keyspread/keyspread/bench"
@@ -147,6 +148,10 @@ func readScenario(r *runner, path string, o *scenario.Options) (*scenario.File, 
 		return nil, err
 	}
 	defer file.Close()
+	if slices.Contains([]string{".csv", ".tsv", ".parquet", ".ndjson"}, filepath.Ext(path)) ||
+		strings.HasPrefix(path, scenario.ExamplePrefix) {
+		return nil, usagef("%s holds keys, not a scenario; name it in workload.profile (see keyspread guide hot-key)", path)
+	}
 	return scenario.ReadFile(file, name)
 }
 

@@ -2,7 +2,6 @@ package figures
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"image/color"
 	"math"
@@ -39,16 +38,13 @@ func (g heatGrid) Z(column, row int) float64 { return cmp.Or(g.At(row, column), 
 // binCells sums the cells into bins. In a matrix of key movements, a bin is negative if most of its
 // keys move, which selects the red half of the palette.
 func binCells(m *reports.HeatMap) (heatGrid, error) {
-	if m.Rows < 1 || m.Columns < 1 {
-		return heatGrid{}, errors.New("the chart has no data")
+	if err := m.Validate(); err != nil {
+		return heatGrid{}, err
 	}
 	g := heatGrid{rowBin: (m.Rows-1)/maxBins + 1, columnBin: (m.Columns-1)/maxBins + 1}
 	g.Dense = mat.NewDense((m.Rows-1)/g.rowBin+1, (m.Columns-1)/g.columnBin+1, nil)
 	moved := mat.DenseCopyOf(g.Dense)
 	for _, cell := range m.Cells {
-		if cell.Row < 0 || cell.Row >= m.Rows || cell.Column < 0 || cell.Column >= m.Columns {
-			return g, fmt.Errorf("cell (%d, %d) is outside the %d × %d matrix", cell.Row, cell.Column, m.Rows, m.Columns)
-		}
 		if err := checkValues(reports.Axis{Label: "colour"}, cell.Value); err != nil {
 			return g, err
 		}

@@ -36,7 +36,7 @@ func Churn(s *ChurnResults) *reports.Document {
 		churnSweep(d, s.Sweep)
 	}
 	d.Explain("Expected is the share of keys that moves under a uniform hash.")
-	d.Explain("The lower bound is the share that any partitioner must move to keep the load even.")
+	d.Explain("Ideal is the share that a consistent hash moves on average. A sample can fall below it.")
 	d.Explain("In a clean split, each new partition receives keys from only one old partition.")
 	return d
 }
@@ -49,13 +49,18 @@ func sideName(s placement.Side) string {
 	return name
 }
 
-func changeName(r *placement.Churn) string { return sideName(r.From) + " to " + sideName(r.To) }
+func changeName(r *placement.Churn) string {
+	if r.From.Client == r.To.Client && r.From.KeyEncoding == r.To.KeyEncoding {
+		return fmt.Sprintf("%d to %s (%s)", r.From.Partitions, units.Plural(r.To.Partitions, r.To.Unit), r.To.Client)
+	}
+	return sideName(r.From) + " to " + sideName(r.To)
+}
 
 func churnChanges(d *reports.Document, changes []*placement.Churn) {
 	least := slices.MinFunc(changes, func(a, b *placement.Churn) int { return a.KeysMoved - b.KeysMoved })
 	verb := "moves"
 	if len(changes) > 1 {
-		verb = "moves the fewest keys:"
+		verb = "moves the least:"
 	}
 	if least.KeysMovedShare == nil {
 		d.Summarize("Going from %s, no key has a fixed partition on both sides.", changeName(least))
@@ -77,7 +82,7 @@ func churnChanges(d *reports.Document, changes []*placement.Churn) {
 			text("from", sideName(r.From)), text("to", sideName(r.To)), count("keys moved", r.KeysMoved),
 			share("of keys", r.KeysMovedShare), share("of records", r.RecordsMovedShare),
 			share("of bytes", fraction(r.BytesMoved, r.Bytes)), share("expected", r.ExpectedShare),
-			share("lower bound", r.OptimumShare), count("tenants affected", r.TenantsTouched).If(r.Tenants > 0),
+			share("ideal", r.OptimumShare), count("tenants affected", r.TenantsTouched).If(r.Tenants > 0).Verbose(),
 		)
 		d.Explain("%s: %s", changeName(r), sentence(r.Split))
 		moved := d.VerboseTable(changeName(r) + ": largest moved keys")
@@ -104,15 +109,13 @@ func churnEffects(d *reports.Document, r *placement.Churn) {
 			units.Plural(e.Parameters.Lag, "record"), units.FormatRate(e.Parameters.DrainRate))
 	}
 	if s := e.State; s.SecondsMoved != nil && r.KeysMoved > 0 {
-		d.Note("%s: %s of state moves. At %s/s, restoring it takes %s, and a full rebuild takes %s.", name,
-			units.FormatBytes(float64(s.BytesMoved)), units.FormatBytes(e.Parameters.RestoreRate),
+		report, assumption := d.Note, ""
+		if s.Of == "records" { // Without --state-bytes, this is only a guess.
+			report, assumption = d.Explain, ", if the state is as large as the records"
+		}
+		report("%s: %s of state moves%s. At a --restore-rate of %s/s, that takes %s, and a full rebuild takes %s.",
+			name, units.FormatBytes(float64(s.BytesMoved)), assumption, units.FormatBytes(e.Parameters.RestoreRate),
 			units.FormatSeconds(*s.SecondsMoved), units.FormatSeconds(value(s.SecondsAll)))
-		if s.Of == "records" {
-			d.Note("This assumes that the state is as large as the records. Set --state-bytes if it is not.")
-		}
-		if e.Parameters.RestoreRateAssumed {
-			d.Note("The restore rate is assumed. Set it with --restore-rate.")
-		}
 	}
 	t := d.Table(name + ": joins with co-partitioned topics")
 	for _, c := range e.CoPartitioned {
@@ -131,7 +134,7 @@ func churnSweep(d *reports.Document, s *placement.ChurnSweep) {
 		if i < shown {
 			t.Add(count("partitions", r.Partitions), count("keys moved", r.KeysMoved), share("of keys", r.KeysMovedShare),
 				share("of records", r.RecordsMovedShare), share("expected", r.ExpectedShare),
-				share("lower bound", r.OptimumShare), boolean("clean split", r.CleanSplit))
+				share("ideal", r.OptimumShare), boolean("clean split", r.CleanSplit))
 		}
 		csv.Add(count("partitions", r.Partitions), share("expectedShare", r.ExpectedShare),
 			share("optimumShare", r.OptimumShare),
@@ -168,7 +171,7 @@ func flowChart(r *placement.Churn) *reports.Chart {
 		m.Cells = append(m.Cells, reports.HeatCell{Row: f.From, Column: f.To, Value: float64(f.Keys)})
 	}
 	return &reports.Chart{
-		Name:     "churn-" + changeName(r),
+		Name:     "churn-" + sideName(r.From) + "-to-" + sideName(r.To),
 		Title:    fmt.Sprintf("%s: %s of the keys move", changeName(r), units.FormatPercent(value(r.KeysMovedShare))),
 		Subtitle: join(". ", r.Input, "Simulated: "+units.Plural(r.Keys, "key")+"."),
 		X:        axis("new "+r.To.Unit, units.KindCount),

@@ -30,6 +30,7 @@ func redriveStates(m *stateMachine) *reports.Document {
 		t.Add(text("from", e.From.String()), text("to", e.To.String()), text("when", e.When),
 			text("extension", "yes").If(i >= len(m.Edges)).Verbose())
 	}
+	d.Explain("Extensions are transitions outside the main path of review, checks and replay.")
 	d.Note("All other transitions are rejected.")
 	d.Rows = t.Each
 	return d

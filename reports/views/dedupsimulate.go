@@ -74,8 +74,9 @@ func duplicatesByTTL(d *reports.Document, points []dedupsim.TTLPoint) {
 	}
 	shortest, longest := points[0], points[len(points)-1]
 	d.Summary = nil
-	d.Summarize("With only a hot tier, %s of redeliveries are applied again at a TTL of %s, and %s at %s.",
+	d.Summarize("The hot tier misses %s of the redeliveries with a TTL of %s, and %s with %s.",
 		units.FormatPercent(shortest.Share), shortest.TTL, units.FormatPercent(longest.Share), longest.TTL)
+	d.Note("The table counts only duplicates that are caused by an expired entry.")
 	d.Rows = csv.Each
 	d.AddChart(c)
 }

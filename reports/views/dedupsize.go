@@ -27,12 +27,13 @@ func DedupSize(r *dedupsim.SizeResult) *reports.Document {
 		return fmt.Sprintf("%s GB (%s GiB)", units.FormatNumber(float64(bytes)/1e9),
 			units.FormatNumber(float64(bytes)/(1<<30)))
 	}
-	for _, e := range r.Estimates {
-		d.Summarize("At %d bytes per entry (%s), that is %s.", e.EntryBytes, e.Name, gigabytes(e.Bytes))
-	}
+	d.Summarize("That is %s if the %d bytes per entry include the store's overhead.",
+		gigabytes(r.Estimates[0].Bytes), p.EntryBytes)
+	d.Summarize("It is %s if the store adds another %d bytes.", gigabytes(r.Estimates[1].Bytes), p.OverheadBytes)
 	if !slices.ContainsFunc(r.Warnings, func(w string) bool { return strings.Contains(w, r.TTL.Text) }) {
 		d.Note("%s", sentence(r.TTL.Text))
 	}
+	d.Note(`The "hot" store is the in-memory table of keyspread.`)
 	t := d.Table("")
 	for _, s := range r.Stores {
 		t.Add(text("store", s.Store), number("bytes/entry", s.BytesPerEntry).If(s.Bytes != nil), size("size", s.Bytes),

@@ -24,6 +24,9 @@ func Plan(a *plan.Advice) *reports.Document {
 		Result: a,
 		Rows:   csv.Each,
 	}
+	if a.Need.Rate != a.Parameters.Rate {
+		need += " (after growth)"
+	}
 	if best.Feasible {
 		d.Summarize("For %s, use %s with the %s strategy.", need, units.Plural(best.Partitions, "partition"), best.Label)
 		d.Summarize("The busiest consumer then runs at %s utilisation.", units.FormatPercent(best.Utilisation))
@@ -48,11 +51,15 @@ func Plan(a *plan.Advice) *reports.Document {
 			ratio("imbalance", p.Imbalance), seconds("latencyP99Seconds", p.LatencyP99Seconds),
 			share("reorderedShare", p.ReorderedShare),
 		)
-		if !p.Feasible {
+		if p.Feasible && p.Partitions < best.Partitions && p.SimilarKeys < best.SimilarKeys {
+			d.Note("%s with %s also fits, but has a %s risk of exceeding %s if the keys change.",
+				p.Label, units.Plural(p.Partitions, "partition"), units.FormatPercent(1-p.SimilarKeys),
+				units.FormatPercent(a.Parameters.Utilisation))
+		} else if !p.Feasible {
 			d.Note("%s with %s is not feasible. %s", p.Label, units.Plural(p.Partitions, "partition"), sentence(p.Because[0]))
 		}
 	}
-	d.Explain("The risk is the probability that different keys with the same skew push a partition above the utilisation limit.")
+	d.Explain("The risk is the probability that other keys with the same skew exceed the utilisation limit.")
 	c := &reports.Chart{
 		Name: "plan", Title: "Imbalance by partition count", Subtitle: d.Summary[0] + " Simulated.",
 		X: logAxis("partitions", units.KindCount), Y: logAxis("imbalance", units.KindRatio),

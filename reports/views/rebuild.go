@@ -18,15 +18,15 @@ func Rebuild(r *rebuild.Result) *reports.Document {
 		Basis: fmt.Sprintf("Simulated: one worker per partition at %s, live traffic of %s.", units.FormatRate(r.Rate),
 			units.FormatRate(r.Live)),
 	}
-	best := r.Times[0]
+	current := r.Times[0]
 	t := d.Table("")
 	c := &reports.Chart{
 		Name: "rebuild-time", Title: "Rebuild time by partition count", Subtitle: d.Basis,
 		X: axis("partitions", units.KindCount), Y: axis("rebuild time", units.KindSeconds),
 	}
 	for _, x := range r.Times {
-		if x.Seconds < best.Seconds {
-			best = x
+		if x.Partitions == r.Partitions {
+			current = x
 		}
 		catchUp := seconds("with live traffic", x.CatchUpSeconds)
 		catchUp.Value = cmp.Or[any](catchUp.Value, "never")
@@ -41,14 +41,14 @@ func Rebuild(r *rebuild.Result) *reports.Document {
 		c.AddPoint("largest entity alone", n, serial*r.HottestShare).Reference = true
 	}
 	d.AddChart(c)
-	d.Summarize("Replaying %s takes %s with %s.", units.Plural(r.Backlog, "event"), units.FormatSeconds(best.Seconds),
-		units.Plural(best.Partitions, "partition"))
+	d.Summarize("Replaying %s takes %s with the current %s.", units.Plural(r.Backlog, "event"), units.FormatSeconds(current.Seconds),
+		units.Plural(current.Partitions, "partition"))
 	d.Summarize("Entity %s has %s of the events, which limits the speed-up to %s.", r.HottestEntity,
 		units.FormatPercent(r.HottestShare), units.FormatRatio(1/r.HottestShare))
 	if p := r.Repartition; p != nil {
 		d.Note("Going from %d to %d partitions moves %s of %s.", p.From, p.To, units.FormatCount(int64(p.EntitiesMoved)),
 			units.Plural(p.Entities, "entity"))
-		d.Note("It copies %s and rebuilds %s, in %s each.", units.Plural(p.EventsCopied, "event"),
+		d.Note("That migration copies %s and rebuilds %s, in %s each.", units.Plural(p.EventsCopied, "event"),
 			units.Plural(p.ReadModels, "read model"), units.FormatSeconds(p.Seconds))
 	}
 	replayTables(d, r)
@@ -64,7 +64,7 @@ func replayTables(d *reports.Document, r *rebuild.Result) {
 			count("duplicates skipped", x.Repeated), count("upcasts", x.Upcasts), count("unreadable", x.Unreadable),
 			count("side effects suppressed", x.Suppressed))
 		if !ran {
-			d.Explain("%s is refused: %s", x.Name, sentence(x.Refused))
+			d.Explain("The method %q fails: %s", x.Name, sentence(x.Refused))
 		}
 	}
 	t = d.VerboseTable("Measured: the same replay in memory, without a database")

@@ -39,12 +39,12 @@ func RedriveSimulate(r *redrive.Result) *reports.Document {
 		}
 		for _, s := range run.TwiceByStep {
 			if s.Messages > 0 {
-				d.Explain("%s: step %s is applied twice for %s.", run.Name, s.Step, units.Plural(s.Messages, "message"))
+				d.Explain("%s: the step %q runs twice for %s.", run.Name, s.Step, units.Plural(s.Messages, "message"))
 			}
 		}
 	}
-	d.Summarize("Messages are applied twice in %d of %s, and reordered in %d.", duplicating,
-		units.Plural(len(r.Runs), "redrive"), reordering)
+	d.Summarize("Compared %s: %d with duplicates, %d with reordered messages.",
+		units.Plural(len(r.Runs), "replay method"), duplicating, reordering)
 	safest := slices.MinFunc(r.Runs, func(a, b *redrive.Run) int {
 		return cmp.Or(cmp.Compare(a.Twice, b.Twice), cmp.Compare(a.Waiting, b.Waiting))
 	})
@@ -102,7 +102,8 @@ func safeRate(d *reports.Document, runs []*redrive.Run) {
 	if run.Drain.SafeTicks == nil {
 		d.Note("No replay rate is safe, because a partition with a backlog has no spare capacity.")
 	} else {
-		d.Note("The safe replay rate is %s messages per tick, which takes %s ticks.",
+		d.Note("The largest backlog (%s, with %q) drains safely at %s messages per tick, in %s ticks.",
+			units.Plural(backlog(run), "record"), run.Name,
 			units.FormatNumber(*run.Drain.SafeRate), units.FormatNumber(*run.Drain.SafeTicks))
 	}
 	t := d.VerboseTable("Backlog per partition: " + run.Name)

@@ -6,9 +6,11 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -25,7 +27,7 @@ func Simulate(o *bench.Outcome) *reports.Document {
 		units.Plural(r.Records, "record"), units.Plural(r.Partitions, "partition"), fmt.Sprint("seed ", o.RandomSeed),
 	}
 	if slices.ContainsFunc(o.Results, func(other *bench.Result) bool { return other.Records != r.Records }) {
-		facts[0] += " in the first row"
+		facts[0] += " (varies by row)"
 	}
 	if v.severalCounts {
 		facts[1] = ""
@@ -80,8 +82,17 @@ func (v simulation) summarize() {
 		v.Summarize("Key %s sends %s of the records on the busiest partition (%s).", keyName(h.TopKey.KeyText),
 			units.FormatPercent(fraction(h.TopKey.Records, load.Records)), join("-", load.Topic, strconv.Itoa(load.Partition)))
 	}
+	// Rows with another swept workload are not alternatives to the first row.
+	alternatives := groupBy(v.results, sweptWorkload)[0]
+	migrations := groupBy(alternatives, func(r *bench.Result) scenario.Migration { return r.Migration })
+	if len(migrations) > 1 {
+		for _, same := range migrations {
+			v.Summarize("%s reorders %s of the records.", v.name(same[0]), units.FormatPercent(same[0].ReorderedShare))
+		}
+		return
+	}
 	if base.Victims != nil && *base.Victims > 0 {
-		best := slices.MinFunc(v.results, func(a, b *bench.Result) int {
+		best := slices.MinFunc(alternatives, func(a, b *bench.Result) int {
 			return *cmp.Or(a.Victims, base.Victims) - *cmp.Or(b.Victims, base.Victims)
 		})
 		v.Summarize("Noisy tenants slow down %s.", units.Plural(*base.Victims, "other tenant"))
@@ -91,12 +102,21 @@ func (v simulation) summarize() {
 		return
 	}
 	// A gain below 10% is within the noise of one run.
-	if best := slices.MinFunc(v.results,
+	if best := slices.MinFunc(alternatives,
 		func(a, b *bench.Result) int { return cmp.Compare(p99(a), p99(b)) }); p99(best) < 0.9*p99(base) {
-		v.Summarize("%s has the lowest p99 latency (%s). %s", v.name(best), units.FormatSeconds(p99(best)), v.ordering(best))
+		v.Summarize("%s lowers p99 latency to %s. %s", v.name(best), units.FormatSeconds(p99(best)), v.ordering(best))
 	} else if base.ReorderedRecords > 0 {
 		v.Summarize("%s of the records are processed out of order.", units.FormatPercent(base.ReorderedShare))
 	}
+}
+
+func sweptWorkload(r *bench.Result) (values string) {
+	for _, s := range r.Sweep {
+		if strings.HasPrefix(s.Path, "workload.") {
+			values += s.Value + "\n"
+		}
+	}
+	return values
 }
 
 func (v simulation) ordering(r *bench.Result) string {

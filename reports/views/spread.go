@@ -79,10 +79,14 @@ func summarizeSpreads(d *reports.Document, results []*placement.Spread) {
 		d.Summarize("%s", sentence(worst.Reason))
 		return
 	}
-	d.Summarize("Imbalance ranges from %s (%s) to %s (%s).", units.FormatRatio(*best.Imbalance), spreadName(best),
-		units.FormatRatio(*worst.Imbalance), spreadName(worst))
+	name := spreadName
+	if len(placement.ByClient(results)) == 1 {
+		name = func(r *placement.Spread) string { return units.Plural(r.Partitions, r.Unit) }
+	}
+	d.Summarize("Imbalance ranges from %s (%s) to %s (%s).", units.FormatRatio(*best.Imbalance), name(best),
+		units.FormatRatio(*worst.Imbalance), name(worst))
 	if worst.Reason != "" {
-		d.Summarize("%s: %s", spreadName(worst), sentence(worst.Reason))
+		d.Summarize("With %s: %s", name(worst), sentence(worst.Reason))
 	} else if value(worst.Floor) > metrics.UnevenImbalance {
 		top := *worst.Floor / float64(worst.Partitions)
 		d.Summarize("The top key has %s of the %s, so no count gives more throughput than %s evenly loaded partitions.",

@@ -60,7 +60,16 @@ func loader[T any](view func(*T) *reports.Document) func([]byte) (*reports.Docum
 				err = fmt.Errorf("%w (%v)", errIncomplete, cause)
 			}
 		}()
-		return view(result), nil
+		d = view(result)
+		for _, c := range d.Charts {
+			if c.HeatMap == nil {
+				continue
+			}
+			if err := c.HeatMap.Validate(); err != nil {
+				return nil, fmt.Errorf("%w (%v)", errIncomplete, err)
+			}
+		}
+		return d, nil
 	}
 }
 

@@ -164,8 +164,8 @@ func (t *TwoTier) dropHotClaim(ctx context.Context, key Key, token Token, now Ti
 	return t.hotTier.release(context.WithoutCancel(ctx), key, token, now)
 }
 
-// releaseHot implements Release for ClaimsHot. A key that is missing from the hot tier may be done
-// in the durable tier.
+// releaseHot implements Release for ClaimsHot. A key that is missing from the hot tier may already
+// be marked complete in the durable tier.
 func (t *TwoTier) releaseHot(ctx context.Context, key Key, token Token, now Time) error {
 	if token >= fallbackBit {
 		return t.durableTier.release(ctx, key, token&^fallbackBit, now)

@@ -81,9 +81,6 @@ func (r *SizeResult) advise() {
 			p.Retention, units.FormatCount(r.Sweep.RetainedRows), r.Sweep.OverRetention, units.FormatCount(r.Keys), p.TTL))
 	}
 	r.adviseMemory()
-	r.Warnings = append(r.Warnings, fmt.Sprintf(
-		"If %s B is only the payload and the store adds %s B per entry, the total is %.4g GB (%.4g GiB).",
-		units.FormatCount(p.EntryBytes), units.FormatCount(p.OverheadBytes), r.Estimates[1].GB, r.Estimates[1].GiB))
 	for _, s := range r.Stores {
 		if s.Load == nil || *s.Load <= 1 {
 			continue

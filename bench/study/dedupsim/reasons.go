@@ -37,7 +37,7 @@ var reasonTexts = map[reason]Reason{
 	duplicateOtherKey: {"duplicate", "other-key", 0,
 		"The redelivery had a different dedup key. Use a stable business ID."},
 	duplicateCrash: {"duplicate", "crash", 0,
-		"The consumer crashed between effect and completion. Use one transaction or an idempotency key."},
+		"The consumer crashed before it recorded the effect. Commit both together, or deduplicate downstream."},
 	duplicateTakeover: {"duplicate", "takeover", 0,
 		"The lease expired during processing. Use a longer lease or check the fencing token."},
 	duplicateBlind: {"duplicate", "blind-filter", 0,

@@ -134,8 +134,7 @@ func TestNotSliding(t *testing.T) {
 	}
 }
 
-// A fixed TTL counts from the completion, so duplicates occur even if every gap is shorter than
-// the TTL.
+// Redeliveries do not refresh a fixed TTL, so the entry expires however often they arrive.
 func TestRepeatedRedeliveries(t *testing.T) {
 	p := plain()
 	p.Durable = false

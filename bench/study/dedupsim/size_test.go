@@ -56,8 +56,8 @@ func TestAmbiguousEntry(t *testing.T) {
 	if !near(payload.GB, 11.318, 0.0005) || !near(payload.GiB, 10.541, 0.0005) {
 		t.Errorf("payload plus overhead: %g GB, %g GiB", payload.GB, payload.GiB)
 	}
-	if len(r.Warnings) == 0 || !strings.Contains(r.Warnings[len(r.Warnings)-1], "11.32 GB") {
-		t.Errorf("%q", r.Warnings)
+	if got := r.Estimates[1].Bytes; got != 11_318_400_000 {
+		t.Errorf("size with overhead = %d, want 11.3184 GB", got)
 	}
 }
 
