@@ -80,7 +80,7 @@ func (in *collector) warn(format string, args ...any) {
 // announce reports the detected format to the user.
 func (in *collector) announce() {
 	if in.reason != "" {
-		in.note(fmt.Sprintf("%s: reading %s (%s)", in.name, in.layout, in.reason))
+		in.note(fmt.Sprintf("%s: reading %s; format chosen %s", in.name, in.layout, in.reason))
 	}
 }
 

@@ -394,7 +394,8 @@ func (c Columns) noPairError(header []string) *ReadError {
 		return ok
 	})
 	return &ReadError{
-		Field: "header", Problem: "both a key and a partition column are needed, but the columns are " + quoteList(header, shownColumns),
+		Field: "header", Problem: "both a key and a partition column are needed, but the columns are " + quoteList(header,
+			shownColumns),
 		Fix: "choose them, as in " + c.suggest(header, missing...) + " or pass key,partition without a header",
 	}
 }

@@ -1,12 +1,11 @@
 package ingest
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
 	"time"
-
-	"fmt"
 
 	"github.com/keyspread/keyspread/bench/workload"
 )
@@ -280,7 +279,7 @@ func TestUsedColumns(t *testing.T) {
 	// The format is reported once, before the first error.
 	var notes []string
 	_, _, err := Read(strings.NewReader(`{"key":"a","count":"x","size":1}`), "x", Options{Note: func(s string) { notes = append(notes, s) }})
-	if want := `x: reading JSON objects: key, count; not used: "size" (because the first line is a JSON object with a key)`; err == nil || len(notes) != 1 || notes[0] != want {
+	if want := `x: reading JSON objects: key, count; not used: "size"; format chosen because the first line is a JSON object with a key`; err == nil || len(notes) != 1 || notes[0] != want {
 		t.Errorf("%v, notes %q, want %q", err, notes, want)
 	}
 }

@@ -6,12 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"slices"
 	"strings"
-	"unicode/utf8"
-
-	"regexp"
 	"sync"
+	"unicode/utf8"
 
 	"github.com/go-json-experiment/json/jsontext"
 
@@ -206,7 +205,9 @@ func (j *jsonReader) syntaxError(rest []byte, err error) *ReadError {
 		fixes = append(fixes, bareKeysFix)
 	}
 	text, _, _ := bytes.Cut(rest, newlineByte)
-	return j.errorAt(rest, &ReadError{Text: quote(dropCR(text)), Problem: err.Error(), Fix: strings.Join(fixes, "; ")})
+	// The library quotes input with backticks, but redaction looks for double quotes.
+	problem := strings.ReplaceAll(err.Error(), "`", `"`)
+	return j.errorAt(rest, &ReadError{Text: quote(dropCR(text)), Problem: problem, Fix: strings.Join(fixes, "; ")})
 }
 
 func truncatedJSON() *ReadError {

@@ -1,15 +1,14 @@
 package ingest
 
 import (
-	"cmp"
-	"fmt"
-	"slices"
-
 	"bytes"
+	"cmp"
 	"encoding/csv"
 	"errors"
+	"fmt"
 	"math"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/prometheus/common/expfmt"
@@ -382,13 +381,14 @@ func metricQuantity(line []byte) (quantity, bool) {
 
 // readPrometheus passes the known metrics to the parser one line at a time, because it stops at the first error.
 func readPrometheus(src *source, in *collector) error {
-	parser := expfmt.NewTextParser(model.LegacyValidation)
+	parser := expfmt.NewTextParser(model.UTF8Validation)
 	return forEachLine(src, in, func(line []byte) *ReadError {
 		q, known := metricQuantity(line)
 		if !known {
 			return nil
 		}
 		line, _, _ = bytes.Cut(line, []byte(" # {")) // Remove an OpenMetrics exemplar.
+		line = metricTimestamp.ReplaceAll(line, []byte("$1"))
 		families, err := parser.TextToMetricFamilies(strings.NewReader(strings.TrimSpace(string(line)) + "\n"))
 		if err != nil {
 			parse, _ := errors.AsType[expfmt.ParseError](err)
@@ -405,6 +405,10 @@ func readPrometheus(src *source, in *collector) error {
 		return nil
 	})
 }
+
+// metricTimestamp matches the timestamp after a value. OpenMetrics allows fractions there, which
+// expfmt rejects.
+var metricTimestamp = regexp.MustCompile(`((?:^\w+\s|\})\s*[^\s{}]+)\s+[0-9][0-9.eE+]*\s*$`)
 
 func (in *collector) addMetric(q quantity, l map[string]string, value float64) *ReadError {
 	partition := cmp.Or(l["partition"], l["partition_id"], l["redpanda_partition"])

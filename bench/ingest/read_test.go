@@ -6,13 +6,12 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"testing/iotest"
 
 	"github.com/google/go-cmp/cmp"
-
-	"slices"
 
 	"github.com/keyspread/keyspread/partition"
 )
@@ -259,23 +258,23 @@ func TestNotes(t *testing.T) {
 	}{
 		{
 			label: "bare", name: "-", input: "a\n", want: []string{
-				"standard input: reading bare keys, one per line (because no other format matches)",
+				"standard input: reading bare keys, one per line; format chosen because no other format matches",
 			},
 		},
 		{
 			label: "header", name: "-", input: "key,count\na,1\n", want: []string{
-				"standard input: reading csv with a header: key, count (because the first line names a column \"key\")",
+				"standard input: reading csv with a header: key, count; format chosen because the first line names a column \"key\"",
 			},
 		},
 		{
 			label: "no header", name: "x", input: "a\t1\n", want: []string{
-				"x: reading tsv without a header: key, count (because the second field is an integer)",
+				"x: reading tsv without a header: key, count; format chosen because the second field is an integer",
 			},
 		},
-		{label: "name", name: "x.csv", input: "time,key,total\nt,a,1\n", want: []string{`x.csv: reading csv with a header: key (each row counts 1); not used: "total" (because of the file extension)`}},
+		{label: "name", name: "x.csv", input: "time,key,total\nt,a,1\n", want: []string{`x.csv: reading csv with a header: key (each row counts 1); not used: "total"; format chosen because of the file extension`}},
 		{label: "chosen", name: "x.csv", input: "a\n", format: Keys},
 		{label: "stripped", name: "-", input: "\xEF\xBB\xBFa\r\nb\r\n", want: []string{
-			"standard input: reading bare keys, one per line (because no other format matches)",
+			"standard input: reading bare keys, one per line; format chosen because no other format matches",
 			"standard input: removed the byte-order mark before the first key",
 			"standard input: lines end with CR LF; the CR is removed from the keys",
 		}},

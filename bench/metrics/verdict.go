@@ -48,6 +48,9 @@ type VerdictInput struct {
 
 	PValue          float64 // from [KeyCounts]; NaN if undefined
 	ImbalancePValue float64 // from [Weights.PlacementTest]; NaN if not tested
+
+	// SplitKeys is set if a key appears on several partitions. Keys then counts it once per partition.
+	SplitKeys bool
 }
 
 // ExcessShare returns the fraction of a partition's excess load that would disappear if one key
@@ -131,6 +134,9 @@ func (f VerdictInput) hotKeyReason() string {
 }
 
 func (f VerdictInput) fewKeysReason() string {
+	if f.SplitKeys {
+		return "The input has few keys, and some of them appear on several partitions."
+	}
 	keys := units.Plural(f.Keys, "key")
 	cause := keys + " are too few to ensure an even spread"
 	if f.Keys < f.Partitions {

@@ -311,6 +311,10 @@ func (c *Churner) Sweep(largest int, stop func() error) (*ChurnSweep, error) {
 			c.Progress()
 		}
 	}
+	if total, _ := c.keys.Total(); total > r.Records {
+		r.Warnings = append(r.Warnings, fmt.Sprintf("The shares leave out %s without a fixed partition, such as null keys.",
+			units.Plural(total-r.Records, "record")))
+	}
 	slices.SortStableFunc(r.Counts, func(a, b SweepPoint) int {
 		if a.ExpectedShare != nil && b.ExpectedShare != nil {
 			return cmp.Compare(*a.ExpectedShare, *b.ExpectedShare)

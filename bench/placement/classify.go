@@ -110,8 +110,8 @@ func (r *Spread) verdictInput(load, keys []int64) metrics.VerdictInput {
 		Unit: r.Unit, Partitions: r.Partitions, Imbalance: *r.Imbalance,
 		LoadUnit: string(r.By), Load: sum(load), Keys: int(sum(keys)), KeysMax: int(slices.Max(keys)),
 		HotKey: r.HotKey.Name(), HotKeyLoad: hot, HotKeyExcess: orNaN(r.HotKey.ExcessShare),
-		TopLoad: hot,
-		PValue:  orNaN(r.PValue), ImbalancePValue: orNaN(r.ImbalancePValue),
+		TopLoad: hot, SplitKeys: sum(keys) > int64(r.Keys),
+		PValue: orNaN(r.PValue), ImbalancePValue: orNaN(r.ImbalancePValue),
 	}
 	for _, k := range r.TopKeys { // Find the largest key that has a partition.
 		if k.Partition != nil {
