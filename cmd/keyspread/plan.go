@@ -131,6 +131,9 @@ func demandFlags(r *runner, d *plan.Demand) {
 
 func parseYears(text string) (float64, error) {
 	seconds, err := parseSeconds(text)
+	if err == nil && seconds < units.Day.Seconds() {
+		err = fmt.Errorf("%q is less than a day; write months like 18mo", text)
+	}
 	return seconds / units.Year.Seconds(), err
 }
 

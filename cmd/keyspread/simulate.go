@@ -72,6 +72,8 @@ func defineSimulate(r *runner) action {
 			return nil, o.validate(r)
 		case len(r.args) > 1:
 			return nil, usagef("give one scenario, not %d", len(r.args))
+		case show && r.redactor != nil:
+			return nil, usagef("--show prints the file unchanged; remove --show or --redact")
 		case show:
 			file, _, err := r.openScenario(scenarios, r.cli.Args().First())
 			if err != nil {

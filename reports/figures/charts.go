@@ -57,7 +57,12 @@ func (c *canvas) lines(chart *reports.Chart) error {
 			style.Width, style.Dashes = 0.8, nil
 		}
 		p.Add(&plotter.Line{XYs: points, LineStyle: style})
-		legend = append(legend, legendEntry{series.Name, style})
+		if len(points) == 1 {
+			p.Add(markers(points, style.Color, 5))
+			legend = append(legend, swatch(series.Name, style.Color))
+		} else {
+			legend = append(legend, legendEntry{series.Name, style})
+		}
 	}
 	extend(&p.X, chart.X.Log, 1.02)
 	extend(&p.Y, chart.Y.Log, 1.1)

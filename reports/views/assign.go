@@ -35,6 +35,9 @@ func Assign(r *placement.Assignments) *reports.Document {
 	d.Summarize("With %s and the %s assignor, the busiest consumer has %s the mean load.",
 		units.Plural(len(a.Members), "consumer"), a.Assignor, units.FormatRatio(value(a.Imbalance)))
 	d.Summarize("No assignment of whole partitions can do better than %s.", units.FormatRatio(value(a.Floor)))
+	if a.Imbalance == nil {
+		d.Summary = []string{"The balance is unknown, because no partition has a known load."}
+	}
 	t := d.Table("")
 	for _, a := range r.Assignments {
 		t.Add(

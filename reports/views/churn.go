@@ -126,7 +126,7 @@ func churnEffects(d *reports.Document, r *placement.Churn) {
 
 func churnSweep(d *reports.Document, s *placement.ChurnSweep) {
 	const shown = 15
-	d.Summarize("Up to %s, growing %s to %d moves the fewest keys (%s).", units.Plural(s.Largest, "partition"),
+	d.Summarize("Up to %s, the best count to grow %s to is %d. It moves %s of the keys.", units.Plural(s.Largest, "partition"),
 		sideName(s.From), s.Counts[0].Partitions, units.FormatPercent(value(s.Counts[0].KeysMovedShare)))
 	d.Warnings = append(d.Warnings, s.Warnings...)
 	t, csv := d.Table(""), new(reports.Table)

@@ -26,11 +26,9 @@ func DedupSimulate(r *dedupsim.SimulateResult) *reports.Document {
 	}
 	d.Summarize("%s %s: %s duplicated, %s lost, %s stuck.", prefix, units.Plural(best.Effects, "message"),
 		units.FormatCount(best.Twice), units.FormatCount(best.Lost), units.FormatCount(best.Stuck))
-	if len(r.ByTTL) > 0 {
-		duplicatesByTTL(d, r.ByTTL)
-	}
+
 	runs, causes, tiers := d.Table(""), d.VerboseTable("Causes"), d.VerboseTable("Store calls")
-	runs.Verbose = len(r.ByTTL) > 0
+
 	for _, run := range r.Runs {
 		name := text("run", run.Label)
 		runs.Add(name, count("once", run.Once), count("duplicated", run.Twice), count("lost", run.Lost),
@@ -48,6 +46,9 @@ func DedupSimulate(r *dedupsim.SimulateResult) *reports.Document {
 		}
 		csv.Add(dedupRunRow(run)...)
 	}
+	if len(r.ByTTL) > 0 {
+		duplicatesByTTL(d, r.ByTTL)
+	}
 	storeOutages(d, r.Runs)
 	d.Explain("A lost message is acknowledged but never applied. A stuck message waits too long for a claim.")
 	d.Explain("A false merge is a different message that has the same dedup key and is skipped.")
@@ -55,7 +56,7 @@ func DedupSimulate(r *dedupsim.SimulateResult) *reports.Document {
 }
 
 func duplicatesByTTL(d *reports.Document, points []dedupsim.TTLPoint) {
-	t, csv := d.Table(""), new(reports.Table)
+	t, csv := d.Table("Duplicates from TTL expiry alone, without crashes or outages"), new(reports.Table)
 	c := &reports.Chart{
 		Name: "dedup-ttl", Title: "Duplicate rate by TTL", Subtitle: d.Basis,
 		X: axis("TTL of the hot tier", units.KindSeconds), Y: axis("redeliveries applied again", units.KindShare),
@@ -73,10 +74,10 @@ func duplicatesByTTL(d *reports.Document, points []dedupsim.TTLPoint) {
 		c.AddPoint("with a durable tier", ttl, fraction(p.WithDurable, max(1, p.Redeliveries)))
 	}
 	shortest, longest := points[0], points[len(points)-1]
-	d.Summary = nil
-	d.Summarize("The hot tier misses %s of the redeliveries with a TTL of %s, and %s with %s.",
+
+	d.Summarize("%s of the redeliveries arrive after a TTL of %s has expired, and %s after %s.",
 		units.FormatPercent(shortest.Share), shortest.TTL, units.FormatPercent(longest.Share), longest.TTL)
-	d.Note("The table counts only duplicates that are caused by an expired entry.")
+
 	d.Rows = csv.Each
 	d.AddChart(c)
 }

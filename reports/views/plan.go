@@ -30,6 +30,13 @@ func Plan(a *plan.Advice) *reports.Document {
 	if best.Feasible {
 		d.Summarize("For %s, use %s with the %s strategy.", need, units.Plural(best.Partitions, "partition"), best.Label)
 		d.Summarize("The busiest consumer then runs at %s utilisation.", units.FormatPercent(best.Utilisation))
+		if value(best.KeysMovedShare) > 0 {
+			d.Summarize("The change moves %s of the keys, whose records can be reordered meanwhile.",
+				units.FormatPercent(*best.KeysMovedShare))
+		}
+		if best.Strategy != "key-hash" {
+			d.Summarize("Every producer must load this plan. Save it with --format json.")
+		}
 	} else {
 		d.Summarize("No plan is feasible for %s.", need)
 	}
@@ -65,12 +72,11 @@ func Plan(a *plan.Advice) *reports.Document {
 		X: logAxis("partitions", units.KindCount), Y: logAxis("imbalance", units.KindRatio),
 	}
 	for _, n := range a.Counts {
-		c.AddPoint("these keys", float64(n.Partitions), max(1, n.Imbalance))
+		c.AddPoint("key-hash", float64(n.Partitions), max(1, n.Imbalance))
 		c.AddPoint("maximum that the consumers allow", float64(n.Partitions), max(1, n.Allowed)).Reference = true
-		if best.Feasible && n.Partitions == best.Partitions {
-			c.AddPoint("recommended count", float64(n.Partitions), 1)
-			c.AddPoint("recommended count", float64(n.Partitions), max(1, n.Allowed)).Reference = true
-		}
+	}
+	if best.Feasible && len(a.Counts) > 0 {
+		c.AddPoint("recommended plan", float64(best.Partitions), max(1, best.Imbalance))
 	}
 	d.AddChart(c)
 	return d

@@ -41,7 +41,8 @@ func Rebuild(r *rebuild.Result) *reports.Document {
 		c.AddPoint("largest entity alone", n, serial*r.HottestShare).Reference = true
 	}
 	d.AddChart(c)
-	d.Summarize("Replaying %s takes %s with the current %s.", units.Plural(r.Backlog, "event"), units.FormatSeconds(current.Seconds),
+	d.Summarize("Replaying %s takes %s with the current %s.", units.Plural(r.Backlog, "event"),
+		units.FormatSeconds(current.Seconds),
 		units.Plural(current.Partitions, "partition"))
 	d.Summarize("Entity %s has %s of the events, which limits the speed-up to %s.", r.HottestEntity,
 		units.FormatPercent(r.HottestShare), units.FormatRatio(1/r.HottestShare))

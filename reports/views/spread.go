@@ -89,8 +89,8 @@ func summarizeSpreads(d *reports.Document, results []*placement.Spread) {
 		d.Summarize("With %s: %s", name(worst), sentence(worst.Reason))
 	} else if value(worst.Floor) > metrics.UnevenImbalance {
 		top := *worst.Floor / float64(worst.Partitions)
-		d.Summarize("The top key has %s of the %s, so no count gives more throughput than %s evenly loaded partitions.",
-			units.FormatPercent(top), worst.By, units.FormatNumber(1/top))
+		d.Summarize("The top key has %s of the %s that %s places by key.", units.FormatPercent(top), worst.By, worst.Client)
+		d.Summarize("For these, no count is faster than %s evenly loaded partitions.", units.FormatNumber(1/top))
 	}
 }
 
