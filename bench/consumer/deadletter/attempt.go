@@ -90,7 +90,8 @@ func (f *attempt) bounced(cause error) (Disposition, error) {
 	return disposition, errors.Join(cause, err)
 }
 
-// write journals the passed checks, the final transition and any further entries atomically.
+// write atomically journals the checks that passed, the final transition last, and the entries in
+// more.
 func (f *attempt) write(last Entry, more ...Entry) (Disposition, error) {
 	if err := f.reopen(); err != nil {
 		return 0, err

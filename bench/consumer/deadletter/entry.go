@@ -34,15 +34,15 @@ type Failure struct {
 	Service string `json:"service,omitempty"` // the failed service, e.g. payments
 	Error   string `json:"error,omitempty"`
 	Parent  string `json:"parent,omitempty"`  // ID of the record whose replay failed, if any
-	Message string `json:"message,omitempty"` // location of the message, if different from the record ID
+	Message string `json:"message,omitempty"` // location in the dead-letter topic, if it differs from the record ID
 
 	// Origin is the earliest time at which the effect could have been applied: when the first message
 	// with this dedup key was produced. Use the creation time of the event, minus any clock skew, and not
 	// the timestamp of a retry. It is 0 if unknown.
 	Origin Time `json:"-"`
-	// Retention is the [dedup.Guard.Retention] of the consumer. Later than Origin plus Retention, a
-	// message without a dedup record is [Unsafe]. The journal stores the value because raising the TTL
-	// afterwards does not restore deleted records.
+	// Retention is the consumer's [dedup.Guard.Retention] at the time of the failure. Once it has
+	// elapsed since Origin, a message without a dedup record is [Unsafe]. The journal stores the
+	// value because raising the TTL afterwards does not restore deleted records.
 	Retention time.Duration `json:"retentionNanos,omitempty"`
 }
 

@@ -72,7 +72,8 @@ func (c *payments) consume(ctx context.Context, place string, p payment) error {
 	case errors.Is(err, dedup.ErrInProgress):
 		return err
 	}
-	// After dedup.ErrUnknownOutcome the replay does not charge either. It archives the record as unsafe.
+	// Quarantining is safe even after dedup.ErrUnknownOutcome: the replay archives the record
+	// without charging.
 	err = c.queue.Move(deadletter.Arrival(place, c.clock(), "payments consumer", deadletter.Failure{
 		Class: classes.Classify(err), Service: "payments", Error: err.Error(),
 		Origin: p.Created, Retention: c.guard.Retention(),
@@ -83,7 +84,6 @@ func (c *payments) consume(ctx context.Context, place string, p payment) error {
 	return err
 }
 
-// redrive replays a quarantined payment.
 func (c *payments) redrive(ctx context.Context, place string, p payment) (deadletter.Disposition, error) {
 	m := deadletter.Message{Key: dedup.Key(p.ID), Version: p.Version, Payload: []byte(p.Amount)}
 	return c.replayer.Replay(ctx, place, m, func(_ context.Context, amount []byte, _ dedup.Token) ([]byte, error) {
@@ -155,7 +155,8 @@ func paymentsOutage(journal string) error {
 	for i, place := range approved {
 		now = now.Add(time.Second)
 		disposition, err := c.redrive(ctx, place, batch[i])
-		// Unsafe and incompatible records are archived for a person, so the others can continue.
+		// Unsafe and incompatible records are archived for manual review and do not stop the
+		// redrive.
 		if err != nil && !errors.Is(err, deadletter.ErrUnsafe) && !errors.Is(err, deadletter.ErrIncompatible) {
 			return err
 		}

@@ -36,8 +36,8 @@ const (
 
 func (c chain) String() string { return hex.EncodeToString(c[:]) }
 
-// next returns the hash of the next line, given the line up to its chain field. The zero chain
-// precedes the header and is not hashed.
+// next returns the chain hash of the following line. body is that line up to its chain field. For
+// the header, c is zero and is left out of the hash.
 func (c chain) next(body []byte) (next chain) {
 	h := sha256.New()
 	if c != (chain{}) {
@@ -174,7 +174,7 @@ func (e *JournalError) Unwrap() error { return e.Err }
 type Tail struct {
 	Lines int    // committed lines
 	Bytes int64  // size of the committed lines
-	Torn  int64  // size of an incomplete write after them
+	Torn  int64  // size of an incomplete write after the committed lines
 	Chain string // hash of the last line; store it elsewhere to detect tampering
 	last  chain
 }

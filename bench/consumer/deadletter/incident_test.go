@@ -23,7 +23,6 @@ type incident struct {
 	lenient                     bool // the decoder ignores unknown fields
 }
 
-// A tally counts the outcomes of an incident.
 type tally struct {
 	replayed, twice, bounced, misread int
 	by                                map[deadletter.Disposition]int

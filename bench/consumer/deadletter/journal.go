@@ -38,7 +38,8 @@ func Open(path string, order Order) (*Queue, error) {
 	return queue, nil
 }
 
-// load reads the journal and prepares it for appending. It returns fresh if the journal is empty.
+// load reads the journal and prepares it for appending. If the file is empty, it writes a header
+// and returns the queue passed as fresh.
 func (j *journal) load(fresh *Queue) (*Queue, error) {
 	path := j.file.Name()
 	queue, tail, err := Read(j.file, path)
@@ -103,7 +104,8 @@ func (j *journal) write(values ...any) error {
 	return nil
 }
 
-// undo truncates a partial write and returns its error.
+// undo removes the bytes of a partial write from the file and returns failed, the error of that
+// write.
 func (j *journal) undo(failed error) error {
 	if err := j.file.Truncate(j.size); err != nil {
 		j.err = errors.Join(failed, err)

@@ -117,7 +117,7 @@ func TestChangedJournal(t *testing.T) {
 	}
 }
 
-// TestMissingLines drops and swaps lines.
+// Removing or swapping journal lines must break the hash chain.
 func TestMissingLines(t *testing.T) {
 	text, _ := written(t)
 	lines := bytes.SplitAfter(text, []byte("\n"))

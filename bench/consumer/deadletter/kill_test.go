@@ -26,7 +26,7 @@ func TestKilledWriter(t *testing.T) {
 	if !testing.Short() {
 		kills = 100
 	}
-	const killsPerJournal = 4 // kills per journal
+	const killsPerJournal = 4
 	dir, torn, records := t.TempDir(), 0, 0
 	rng := rand.New(rand.NewPCG(testseed.Get(t), 0))
 	for kill := range kills {
@@ -89,7 +89,7 @@ func killWriter(t *testing.T, path string, delay time.Duration) (acknowledged in
 		}
 		acknowledged = n
 	}
-	_ = child.Wait() // it was killed
+	_ = child.Wait() // an error is expected, because the child was killed
 	if acknowledged == 0 {
 		t.Fatal("the writer wrote nothing")
 	}

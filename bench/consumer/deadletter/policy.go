@@ -79,8 +79,8 @@ func (p *Policy) Validate() error {
 	return nil
 }
 
-// matches reports whether p selects r. A bounced record shows that the fix did not work, so it
-// needs manual review.
+// matches reports whether p selects r. Unless p selects by age, it skips messages whose replay has
+// already failed, because they need manual review.
 func (p *Policy) matches(r *Record, now Time) bool {
 	if p.OlderThan > 0 {
 		return now-r.Quarantined > Time(p.OlderThan)

@@ -145,7 +145,7 @@ func TestRetention(t *testing.T) {
 	for _, row := range []struct {
 		now  deadletter.Time
 		want int
-	}{{105, 0}, {106, 2}, {107, 0}} { // they arrived at 5
+	}{{105, 0}, {106, 2}, {107, 0}} { // the records arrived at time 5
 		if got, err := queue.Expire(100, row.now); got != row.want || err != nil {
 			t.Errorf("at %d: %d, %v, want %d", row.now, got, err, row.want)
 		}

@@ -19,7 +19,7 @@ type Queue struct {
 	ids     []string // in arrival order
 	journal *journal // nil for an in-memory queue
 
-	// These indexes save policies and Expire from scanning final records.
+	// These indexes let policies and Expire avoid scanning all records.
 	undecided []string       // IDs awaiting approval; find removes stale IDs
 	approvals map[string]int // record count by approver
 }
@@ -67,8 +67,8 @@ func (q *Queue) Move(entries ...Entry) error {
 // A batch stages transitions until they are committed together.
 type batch struct {
 	queue *Queue
-	moved map[string]*Record // modified copies
-	ids   []string           // new records
+	moved map[string]*Record // copies of the records that the batch changes, by ID
+	ids   []string           // IDs of the records that the batch creates
 }
 
 func (q *Queue) batch() *batch { return &batch{queue: q, moved: map[string]*Record{}} }
@@ -170,8 +170,8 @@ func (q *Queue) All() iter.Seq[Record] {
 	}
 }
 
-// sanitize truncates long strings and replaces invalid UTF-8. It rejects such IDs instead, because
-// a changed ID would name a different record.
+// sanitize truncates long strings and replaces invalid UTF-8. A long or invalid ID is an error
+// instead, because a changed ID would name a different record.
 func (e *Entry) sanitize() error {
 	names := []string{e.ID}
 	texts := []*string{&e.Actor, &e.Reason, &e.Note, &e.ApprovedBy}

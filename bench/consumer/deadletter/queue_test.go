@@ -41,7 +41,6 @@ func step(id string, from, to deadletter.State, order deadletter.Order) deadlett
 	return e
 }
 
-// advanceTo creates a record and advances it to state.
 func advanceTo(t *testing.T, queue *deadletter.Queue, id string, state deadletter.State) {
 	t.Helper()
 	first, second := queue.Order().Checks()
@@ -59,7 +58,7 @@ func advanceTo(t *testing.T, queue *deadletter.Queue, id string, state deadlette
 	}
 }
 
-// This tries every pair of states on a real queue, which also allows the extensions.
+// A queue must allow exactly the transitions in Order.Edges and Order.Extensions.
 func TestTransitions(t *testing.T) {
 	for _, order := range deadletter.Orders() {
 		edges := append(order.Edges(), order.Extensions()...)

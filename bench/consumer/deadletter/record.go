@@ -26,7 +26,6 @@ type Record struct {
 // Passed reports whether the record has passed the given check.
 func (r *Record) Passed(check State) bool { return check < End && r.passed[check] }
 
-// undecided reports whether the record awaits approval.
 func (r *Record) undecided() bool {
 	return r.ApprovedBy == "" && (r.State == Quarantined || r.State == UnderReview)
 }
@@ -102,7 +101,6 @@ func (o Order) validate(r *Record, e Entry) error {
 	return nil
 }
 
-// validateCheck checks that e.Check is consistent with the transition.
 func validateCheck(e Entry) error {
 	c := e.Check
 	forward := (e.From == SchemaCheck || e.From == IdempotencyCheck) && e.To != Archived

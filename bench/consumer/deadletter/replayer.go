@@ -66,8 +66,9 @@ func NewReplayer(queue *Queue, store dedup.Store, o ReplayerOptions) (*Replayer,
 var (
 	// ErrNotApproved means that the record still awaits approval.
 	ErrNotApproved = errors.New("the record is not approved for replay")
-	// ErrBusy means that the dedup key is claimed, or that another call is working on the record. The check
-	// that finds an expired claim also holds the key for one lease. Try again when the lease has ended.
+	// ErrBusy means that the dedup key is claimed, or that another call is working on the record.
+	// An idempotency check that finds an expired claim renews it, which also causes this error.
+	// Try again after the lease.
 	ErrBusy = errors.New("the record cannot be processed yet")
 	// ErrUnsafe means that the record was archived as [Unsafe] and needs a person's decision.
 	ErrUnsafe = errors.New("the replay is unsafe and needs a person's decision")
@@ -196,7 +197,8 @@ func (p *Replayer) replay(
 	return f.replayed(found.err)
 }
 
-// eligible returns the record if it is approved or, given a decision, if it is unsafe.
+// eligible returns the record if it may be replayed. It must be approved or, if d is not nil,
+// archived as Unsafe.
 func (p *Replayer) eligible(id string, d *Decision) (Record, error) {
 	r, ok := p.queue.Get(id)
 	switch {
@@ -217,7 +219,8 @@ func (p *Replayer) eligible(id string, d *Decision) (Record, error) {
 	return r, nil
 }
 
-// unfinished describes an error of the guard after which the call can be repeated.
+// unfinished wraps a retryable error from the guard. If the key is claimed, it returns ErrBusy
+// with the time to wait.
 func (p *Replayer) unfinished(ctx context.Context, id string, key dedup.Key, err error) error {
 	if !errors.Is(err, dedup.ErrInProgress) {
 		return fmt.Errorf("record %q: %w", id, err)

@@ -82,7 +82,7 @@ func TestSameStore(t *testing.T) {
 		d := newFixture(t, order, oneVersion)
 		m := d.arrive(t, "a")
 		calls := 0
-		claim, err := d.claims.Claim(t.Context(), m.Key, d.now) // by the consumer
+		claim, err := d.claims.Claim(t.Context(), m.Key, d.now) // the consumer claims the key
 		if err != nil || claim.Outcome != dedup.Claimed {
 			t.Fatal(claim, err)
 		}
@@ -278,7 +278,7 @@ func TestResume(t *testing.T) {
 	}
 }
 
-// Cancellation during the handler must not bounce the record.
+// Cancellation during the handler must not be recorded as a failed replay.
 func TestInterrupted(t *testing.T) {
 	d := newFixture(t, deadletter.SchemaFirst, oneVersion)
 	m := d.arrive(t, "a")

@@ -52,10 +52,10 @@ func (s *State) UnmarshalText(text []byte) error {
 type Order uint8
 
 const (
-	// SchemaFirst archives such a message as incompatible. An operator may then apply it a second
-	// time.
+	// SchemaFirst archives a message that fails both checks as [Incompatible]. An operator who
+	// then handles it manually may apply its effect a second time.
 	SchemaFirst Order = iota + 1
-	// IdempotencyFirst archives such a message as already done.
+	// IdempotencyFirst archives a message that fails both checks as [AlreadyDone].
 	IdempotencyFirst
 )
 

@@ -7,7 +7,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 )
 
-// This tries every pair of states against the basic workflow.
+// Every pair of states is checked against the transitions in Order.Edges.
 func TestStates(t *testing.T) {
 	legal := map[[2]deadletter.State]bool{
 		{deadletter.Quarantined, deadletter.UnderReview}:      true,

@@ -8,8 +8,8 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// atMostOnce adds one condition to those of the guard: the retention at the time of the failure must also
-// cover the message. It may have been shorter than the current retention.
+// atMostOnce calls Guard.DoAtMostOnce with one extra condition: the message must be no older than
+// the dedup retention recorded with its failure, which may be shorter than the current retention.
 func (p *Replayer) atMostOnce(ctx context.Context, key dedup.Key, r *Record, e dedup.Effect) (dedup.Verdict, error) {
 	origin, retention := min(r.Failure.Origin, r.Quarantined), r.Failure.Retention
 	verdict, _, err := p.guard.DoAtMostOnce(ctx, key, origin, func(ctx context.Context, t dedup.Token) ([]byte, error) {
@@ -29,8 +29,9 @@ func (p *Replayer) atMostOnce(ctx context.Context, key dedup.Key, r *Record, e d
 	return verdict, err
 }
 
-// A Decision is a person's finding about an [Unsafe] record. Both fields are required and are journaled.
-// The finding must be newer than the last attempt for the dedup key, including attempts for other records.
+// A Decision records who verified whether the effect of an [Unsafe] record was applied. Both
+// fields are required and are journaled. Verify only after the last attempt with that dedup key,
+// including attempts for other records.
 type Decision struct {
 	By     string // the person
 	Reason string // the evidence, such as "the provider lists no charge for p-17"
@@ -71,7 +72,8 @@ func (p *Replayer) ConfirmApplied(ctx context.Context, id string, d Decision, ke
 	})
 }
 
-// decide reopens an unsafe record and takes the next step in the same journal write.
+// decide moves an unsafe record back to UnderReview and applies the transition next in the same
+// journal write.
 func (q *Queue) decide(id string, d Decision, now Time, next Entry) error {
 	next.Time, next.ID, next.From, next.Actor, next.Reason = now, id, UnderReview, d.By, d.Reason
 	return q.Move(Entry{Time: now, ID: id, From: Archived, To: UnderReview, Actor: d.By, Reason: d.Reason}, next)

@@ -154,7 +154,6 @@ func (s *system) record(p payment) (last deadletter.Record) {
 	return last
 }
 
-// approve approves all waiting records by policy.
 func (s *system) approve() {
 	_, err := s.queue.ApproveBy(&deadletter.Policy{Name: "all", ApprovedBy: "bob", OlderThan: 1, Unsafe: true}, s.now+2)
 	s.must(err)
@@ -315,7 +314,8 @@ func TestRedeliveryAfterCrash(t *testing.T) {
 	s.want(p, s.replayUnsafe(p, alice, succeeds), nil, deadletter.Reprocessed, 1)
 }
 
-// Each case charges once and leaves no completion in the store. A duplicate must then reach a person.
+// Each case charges once and leaves no completion in the store. A duplicate must then be held for
+// manual review.
 func TestDuplicateAfterUnknownOutcome(t *testing.T) {
 	for name, charge := range map[string]func(*system, payment){
 		"lost response": func(s *system, p payment) { s.must(s.deliver(p, losesResponse)) },
@@ -348,7 +348,7 @@ func TestDuplicateAfterUnknownOutcome(t *testing.T) {
 			s.sweepAfter(time.Hour)
 			s.must(s.confirm(p, alice))
 			s.sweepAfter(time.Hour)
-			_, err = s.duplicate(p, succeeds) // It is skipped, so there is no new record.
+			_, err = s.duplicate(p, succeeds) // The duplicate is skipped and creates no record.
 			s.want(p, err, nil, deadletter.AlreadyDone, 1)
 		})
 	}
@@ -445,7 +445,7 @@ func TestReplaySafety(t *testing.T) {
 		s := newSystem(rt, t.TempDir(), ttls.Draw(rt, "ttl"))
 		defer s.close()
 		ctx, p := t.Context(), payment{ID: "p", Version: 2, Created: s.now}
-		var topic []string // The copies whose offsets are not committed.
+		var topic []string // Copies of the payment whose offsets are not committed yet.
 		produce := func(context.Context, []byte) error {
 			s.offset++
 			topic = append(topic, fmt.Sprint("p/", s.offset))
@@ -500,7 +500,8 @@ func TestReplaySafety(t *testing.T) {
 				}
 				deliver(f, rapid.IntRange(0, 3).Draw(rt, "commit") < 3)
 			}
-			// A later duplicate would hide a drop, so this is checked after every step.
+			// Check for a dropped payment after every step, because a later duplicate could still
+			// charge it.
 			if s.charges[p.ID]+len(topic)+len(unfinished()) == 0 {
 				rt.Fatal("the payment was dropped")
 			}
@@ -527,7 +528,7 @@ func TestReplaySafety(t *testing.T) {
 		"Replay reprocessed", "Replay already-done", "Replay unsafe", "Resend reprocessed", "Resend unsafe",
 		"ReplayUnsafe reprocessed", "ConfirmApplied already-done",
 	} {
-		if seen[want] == 0 && !testing.Short() { // -short runs too few cases to reach them all
+		if seen[want] == 0 && !testing.Short() { // -short runs too few cases to reach every outcome
 			t.Errorf("%q was not reached: %v", want, seen)
 		}
 	}

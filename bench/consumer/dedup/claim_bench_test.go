@@ -104,7 +104,7 @@ func BenchmarkClaim(b *testing.B) {
 				var perEntry float64
 				b.Run(fmt.Sprintf("store=%s/n=%s/dup=%d/keys=%s/batch=%d", of.name, formatPowerOfTen(of.n), dup, keys, batch),
 					func(b *testing.B) {
-						if p == nil || of.durable { // durable stores are closed with b
+						if p == nil || of.durable { // a durable store is closed when its sub-benchmark ends
 							p, perEntry = of.ready(b, dup, keys == "hot", batch)
 						}
 						timeClaims(b, p, b.N)
@@ -161,7 +161,7 @@ func formatPowerOfTen(n int) string {
 	return strconv.Itoa(n)
 }
 
-// This validates the benchmark itself on a short stream.
+// The benchmarked stores must return the expected outcomes on a short message stream.
 func TestBenchmarkStores(t *testing.T) {
 	for _, of := range subjects {
 		if of.durable {

@@ -121,8 +121,8 @@ func TestFailurePolicyIsRequired(t *testing.T) {
 	}
 }
 
-// Before the effect, the policy handles a store failure. After the effect, the message is
-// acknowledged with an error.
+// If the store fails before the effect, the failure policy applies. If it fails after the effect,
+// the message is acknowledged and an error is returned.
 func TestGuardStoreDown(t *testing.T) {
 	for _, row := range []struct {
 		policy  dedup.FailurePolicy
@@ -189,8 +189,8 @@ func TestGuardStoreDown(t *testing.T) {
 	}
 }
 
-// With a tier down, this claims a new key, a key done in both tiers and a key done only in the
-// durable tier. It also completes a claim.
+// While one tier is down, the test claims a new key, a key completed in both tiers and a key whose
+// completion is only in the durable tier. It also completes an earlier claim.
 func TestTwoTierDown(t *testing.T) {
 	const claimed, done, refused = "claimed", "done", "error"
 	type answers struct{ fresh, both, durableOnly string }
@@ -331,7 +331,7 @@ func TestTwoTierLostClaimIsNotOutage(t *testing.T) {
 			if err := store.Complete(t.Context(), dedup.Key("k"), zombie.Token, nil, 3); !errors.Is(err, dedup.ErrLost) {
 				t.Errorf("%s, %s: %v, want ErrLost", claims, policy, err)
 			}
-			if claims == dedup.ClaimsDurable { // also without the hot tier
+			if claims == dedup.ClaimsDurable { // the lost claim must be detected even while the hot tier is down
 				fast.down.Store(true)
 				if err := store.Complete(t.Context(), dedup.Key("k"), zombie.Token, nil, 3); !errors.Is(err, dedup.ErrLost) {
 					t.Errorf("%s, %s without hot tier: %v, want ErrLost", claims, policy, err)

@@ -23,13 +23,12 @@ import (
 // machine.
 const faultLease = 250 * time.Millisecond
 
-// An consumerConfig configures a consumer process.
 type consumerConfig struct {
 	Store   string // bolt, postgres, postgres-tx, redis or memory
 	Address string
 	Seed    uint64
-	Open    []string // delivered, not acknowledged
-	Acked   []string // occasionally redelivered
+	Open    []string // keys that were delivered but not acknowledged
+	Acked   []string // acknowledged keys, which are occasionally redelivered
 	Next    int      // number of the first new key
 	Drain   bool     // exit once every key in Open is acknowledged
 }
@@ -219,7 +218,6 @@ func (c *consumer) work(ctx context.Context, q *queue, seed uint64) {
 	wg.Wait()
 }
 
-// openConsumer opens the configured store and returns a consumer for it.
 func openConsumer(ctx context.Context, a consumerConfig) (*consumer, error) {
 	c := &consumer{now: wallClock}
 	var err error

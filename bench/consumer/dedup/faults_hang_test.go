@@ -16,7 +16,7 @@ import (
 )
 
 // When a server hangs, each message must finish within about one timeout, even without a context
-// deadline. Processing must resume with the server.
+// deadline. Processing must resume when the server does.
 func TestHang(t *testing.T) {
 	const timeout = 200 * time.Millisecond
 	lifetimes := dedup.Lifetimes{Lease: time.Hour, TTL: time.Hour}

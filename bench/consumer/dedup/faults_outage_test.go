@@ -16,7 +16,8 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/testserver"
 )
 
-// during runs a consumer concurrently with fault, drains the queue and returns the history.
+// during runs a consumer while fault executes, then drains the queue. It adds the consumer's
+// events to r.
 func during(t *testing.T, c *consumer, r *record, seed uint64, fault func(rng *rand.Rand)) {
 	t.Helper()
 	c.report, c.retryComplete = r.add, true

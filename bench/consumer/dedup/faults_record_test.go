@@ -62,10 +62,10 @@ type record struct {
 
 type keyRecord struct {
 	claims      map[uint64]event // by token
-	effects     []event          // the claims under which it was applied
+	effects     []event          // the claims under which the effect was applied
 	completedAt int64
 	acked       bool
-	last        map[int]eventKind // by holder
+	last        map[int]eventKind // latest event of each consumer process
 }
 
 func newRecord(lease time.Duration) *record {
@@ -158,8 +158,8 @@ func (r *record) read(output io.Reader, holder int, onReady func()) (other strin
 	return rest.String(), err
 }
 
-// unfinished counts the keys that a killed process left unapplied, and left applied but not
-// completed.
+// unfinished counts the keys that a killed process had claimed but not applied, and applied but
+// not completed.
 func (r *record) unfinished(holder int) (notApplied, notCompleted int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -189,7 +189,6 @@ func (r *record) split() (open, acked []string) {
 	return open, acked
 }
 
-// check fails the test if any violation occurred.
 func (r *record) check(t *testing.T) {
 	t.Helper()
 	r.mu.Lock()

@@ -49,7 +49,7 @@ func runWithKills(t *testing.T, a consumerConfig, kills int, seed uint64) {
 	r := newRecord(faultLease)
 	r.inTx = a.Store == "postgres-tx"
 	began := time.Now()
-	notApplied, notCompleted := 0, 0 // kills that left such claims behind
+	notApplied, notCompleted := 0, 0 // kills that interrupted a claim before and after its effect
 	for round := range kills {
 		open, acked := r.split()
 		slices.Sort(open)

@@ -186,7 +186,8 @@ func (g *Guard) DoAtMostOnce(ctx context.Context, key Key, origin Time, effect E
 	return g.do(ctx, key, effect, func(claim Claim) error { return g.checkNeverApplied(claim, origin) })
 }
 
-// do applies the effect. If check is not nil, the effect needs a claim that check accepts.
+// do implements Do and DoAtMostOnce. If check is not nil, the effect runs only if check accepts
+// the claim.
 func (g *Guard) do(ctx context.Context, key Key, effect Effect, check func(Claim) error) (Verdict, []byte, error) {
 	if err := CheckKey(key); err != nil {
 		return Wait, nil, err
@@ -276,8 +277,8 @@ func (g *Guard) apply(ctx context.Context, key Key, claim Claim, effect Effect) 
 	return Applied, result, tooLong
 }
 
-// unrecordedError is the error of an effect that was applied without a completion. It matches ErrMaybeApplied,
-// so an enclosing effect that returns it keeps its own claim.
+// An unrecordedError reports an effect that was applied but not recorded as complete. It matches
+// ErrMaybeApplied so that, when guard calls are nested, the outer call does not release its claim.
 type unrecordedError struct{ error }
 
 func (e unrecordedError) Unwrap() []error { return []error{e.error, ErrMaybeApplied} }
@@ -292,8 +293,8 @@ func (g *Guard) complete(ctx context.Context, key Key, token Token, result []byt
 	return g.store.Complete(ctx, key, token, result, g.clock())
 }
 
-// release releases a claim. It ignores ErrLost, and any error in a transaction, where the rollback
-// frees the key.
+// release frees a claim whose effect was not applied. It ignores ErrLost. In a transaction it
+// ignores all errors, because the rollback frees the key.
 func (g *Guard) release(ctx context.Context, key Key, claim Claim) error {
 	if claim.TookOver {
 		return nil // This claim is the only evidence that the previous holder may have applied the effect.

@@ -37,7 +37,8 @@ func newGuard(t testing.TB, store dedup.Store, policy dedup.FailurePolicy) *watc
 	return w
 }
 
-// do delivers a message and expects ErrInProgress with Wait, and no error otherwise.
+// do delivers a message. The error must be ErrInProgress if the verdict is Wait, and nil
+// otherwise.
 func (w *watchedGuard) do(key dedup.Key, effect dedup.Effect) (dedup.Verdict, []byte) {
 	w.t.Helper()
 	verdict, result, err := w.Do(w.t.Context(), key, effect)
@@ -51,7 +52,6 @@ func (w *watchedGuard) do(key dedup.Key, effect dedup.Effect) (dedup.Verdict, []
 	return verdict, result
 }
 
-// want delivers a message and checks the verdict.
 func (w *watchedGuard) want(key string, want dedup.Verdict, effect dedup.Effect) []byte {
 	w.t.Helper()
 	verdict, result := w.do(dedup.Key(key), effect)
@@ -61,7 +61,6 @@ func (w *watchedGuard) want(key string, want dedup.Verdict, effect dedup.Effect)
 	return result
 }
 
-// successfulEffect is an effect that cannot fail.
 func successfulEffect(apply func()) dedup.Effect {
 	return func(context.Context, dedup.Token) ([]byte, error) {
 		apply()
@@ -69,7 +68,6 @@ func successfulEffect(apply func()) dedup.Effect {
 	}
 }
 
-// forbiddenEffect is an effect that must not happen.
 func forbiddenEffect(t testing.TB) dedup.Effect {
 	return successfulEffect(func() {
 		t.Helper()

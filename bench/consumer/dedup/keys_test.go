@@ -21,7 +21,6 @@ func fields(t testing.TB, text string) dedup.Fields {
 	return f
 }
 
-// values looks fields up in a message.
 func values(message map[string]string) func(string) (string, bool) {
 	return func(name string) (string, bool) {
 		text, ok := message[name]

@@ -35,11 +35,11 @@ var gateCases = []gateCase{
 
 const (
 	gateRounds = 8
-	gateTurn   = 1 << 18 // messages
+	gateTurn   = 1 << 18 // messages per timed round
 )
 
-// TestRatioGate compares the CPU time of hot and otter over 8 alternating turns. Each runs in its
-// own process, so it pays for its own garbage collection.
+// TestRatioGate compares the CPU time of the hot table and the otter cache, which take turns for 8
+// rounds. Each runs in its own process, so its time includes only its own garbage collection.
 func TestRatioGate(t *testing.T) {
 	if *gateFlag == 0 {
 		t.Skip("runs in make bench-dedup-gate")

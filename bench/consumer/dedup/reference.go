@@ -126,7 +126,6 @@ func (r Record) doneAt() Time {
 	return 0
 }
 
-// cloneResult copies a result, returning nil if it is empty.
 func cloneResult(result []byte) []byte { return append([]byte(nil), result...) }
 
 // Release implements [Store].

@@ -67,7 +67,6 @@ func newReference(t testing.TB, lifetimes dedup.Lifetimes) *dedup.Reference {
 	return store
 }
 
-// This runs the conformance suite on the reference store.
 func TestReference(t *testing.T) {
 	open := func(t testing.TB, lifetimes dedup.Lifetimes) dedup.Store { return newReference(t, lifetimes) }
 	t.Run("tick=1ns", func(t *testing.T) {

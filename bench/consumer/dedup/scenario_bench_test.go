@@ -85,7 +85,8 @@ func hottest(tb testing.TB, name string) (hottest int, rate float64, duration ti
 }
 
 // benchmarkScenario claims as many IDs as the scenario's hottest partition receives, with 10%
-// redeliveries. The carries metric is the number of such partitions that one core could serve.
+// redeliveries. The metric named "carries" is the number of such partitions that one core could
+// serve.
 func benchmarkScenario(b *testing.B) {
 	at, rate, duration := hottest(b, *scenarioFlag)
 	b.Logf("%s: partition %d is the hottest with %.0f records/s", *scenarioFlag, at, rate)

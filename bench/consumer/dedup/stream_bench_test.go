@@ -56,7 +56,7 @@ type outcome uint8
 const (
 	wantClaimed   outcome = iota // a new id
 	wantDuplicate                // a redelivery
-	wantEither                   // the hot ID, whose winner depends on scheduling
+	wantEither                   // the repeated ID of hotKey, whose outcome depends on scheduling
 )
 
 // A block holds consecutive messages of a stream, one tick apart.
@@ -70,7 +70,8 @@ type block struct {
 func (b *block) key(i int) dedup.Key { return b.ids[i*idBytes : (i+1)*idBytes : (i+1)*idBytes] }
 func (b *block) id(i int) string     { return b.text[i*idBytes : (i+1)*idBytes] }
 
-// blockSize is much smaller than the window, because consumers process blocks concurrently.
+// blockSize returns the messages per block. A block spans far less than a TTL, because blocks run
+// concurrently.
 func (s *stream) blockSize() int { return min(1024, max(64, s.n/128)) }
 
 // blocks generates at least the given number of messages.
@@ -115,7 +116,6 @@ type claimer interface {
 	claim(key dedup.Key, id string, now dedup.Time) (bool, error)
 }
 
-// A batchClaimer claims several keys in one call.
 type batchClaimer interface {
 	claimBatch(keys []dedup.Key, now dedup.Time, won []bool) error
 }
@@ -181,7 +181,6 @@ func (p *driver) run(tb testing.TB, blocks []block) {
 	all.Wait()
 }
 
-// claim claims one block.
 func (p *driver) claim(b *block, keys []dedup.Key, won []bool) error {
 	if t, is := p.claimer.(clockSetter); is {
 		t.setTime(b.from)
@@ -229,8 +228,8 @@ func (p *driver) claim(b *block, keys []dedup.Key, won []bool) error {
 	return nil
 }
 
-// check counts wrong outcomes. The hot ID must be won once per TTL, with a tolerance for drift
-// between consumers.
+// check counts wrong outcomes. With hotKey, a claim of the repeated ID must succeed about once per
+// TTL.
 func (p *driver) check() int64 {
 	mismatches := p.mismatches.Load()
 	if p.stream.hotKey && !p.stream.ownClock {

@@ -114,18 +114,19 @@ func (t *tier) wrote(call string, err error) error {
 	return fmt.Errorf("%s tier: %s: %w", t.name, call, err)
 }
 
-// remember copies a record to the hot tier.
 func (t *TwoTier) remember(ctx context.Context, key Key, record Record, now Time) error {
 	ctx, end := within(ctx, t.hotTier.timeout)
 	return t.hotTier.wrote("remember", end(t.hot.Remember(ctx, key, record, now)))
 }
 
-// copy caches a record. It ignores errors, which only cost a later read.
-func (t *TwoTier) copy(ctx context.Context, key Key, record Record, now Time) {
+// tryRemember copies a record to the hot tier. It ignores errors, since a missing copy only costs
+// a durable read.
+func (t *TwoTier) tryRemember(ctx context.Context, key Key, record Record, now Time) {
 	_ = t.remember(ctx, key, record, now)
 }
 
-// forget deletes a hot record. It ignores errors, which only cause a wait or a spurious takeover.
+// forget deletes a record from the hot tier. It ignores errors, since a leftover claim only makes
+// a later claim wait or report TookOver.
 func (t *TwoTier) forget(ctx context.Context, key Key) {
 	ctx, end := within(ctx, t.hotTier.timeout)
 	_ = t.hotTier.wrote("forget", end(t.hot.Forget(ctx, key)))

@@ -33,29 +33,24 @@ type timeoutStore struct {
 	timeout time.Duration
 }
 
-// Unwrap returns the store without timeout.
 func (b timeoutStore) Unwrap() Store { return b.store }
 
-// Claim implements [Store].
 func (b timeoutStore) Claim(ctx context.Context, key Key, now Time) (Claim, error) {
 	ctx, end := within(ctx, b.timeout)
 	claim, err := b.store.Claim(ctx, key, now)
 	return claim, end(err)
 }
 
-// Complete implements [Store].
 func (b timeoutStore) Complete(ctx context.Context, key Key, token Token, result []byte, now Time) error {
 	ctx, end := within(ctx, b.timeout)
 	return end(b.store.Complete(ctx, key, token, result, now))
 }
 
-// Release implements [Store].
 func (b timeoutStore) Release(ctx context.Context, key Key, token Token, now Time) error {
 	ctx, end := within(ctx, b.timeout)
 	return end(b.store.Release(ctx, key, token, now))
 }
 
-// Peek implements [Store].
 func (b timeoutStore) Peek(ctx context.Context, key Key, now Time) (Record, bool, error) {
 	ctx, end := within(ctx, b.timeout)
 	record, ok, err := b.store.Peek(ctx, key, now)

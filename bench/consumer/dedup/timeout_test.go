@@ -12,7 +12,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// A hangingStore store can block every call until its context ends.
+// A hangingStore can block every call until its context ends.
 type hangingStore struct {
 	dedup.Cache
 	hangs     atomic.Bool
@@ -72,7 +72,8 @@ func (h *hangingStore) Forget(ctx context.Context, key dedup.Key) error {
 	return h.Cache.Forget(ctx, key)
 }
 
-// soon is the store timeout. longTimeout is much longer, to expose calls that ignore the timeout.
+// shortTimeout is the store timeout. longTimeout is much longer, to expose calls that ignore the
+// timeout.
 const (
 	shortTimeout = 5 * time.Millisecond
 	longTimeout  = time.Minute
@@ -128,7 +129,7 @@ func TestWithTimeout(t *testing.T) {
 			t.Errorf("%s: %s, %v, want %s", row.policy, verdict, err, row.verdict)
 		}
 	}
-	// The store timeout also limits Complete, ahead of FinishTimeout.
+	// The store timeout also limits Complete, so the guard does not wait for FinishTimeout.
 	inner.hangs.Store(false)
 	began := time.Now()
 	verdict, _, err := newGuard(t, store, dedup.FailClosed).Do(longCtx, dedup.Key("p2"),

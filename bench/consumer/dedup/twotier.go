@@ -36,7 +36,7 @@ type TwoTier struct {
 	hotTier, durableTier     tier
 	options                  TwoTierOptions
 	filterSaved, unprotected atomic.Uint64
-	floor                    atomic.Uint64 // minimum hot token plus 1; 0 until the first claim
+	floor                    atomic.Uint64 // time of the first claim plus 1, or 0 before it; see raiseFirstToken
 	lease                    atomic.Int64  // the hot tier's lease; 0 until known
 	fallbackUntil            atomic.Int64  // latest expiry of a fallback claim in the durable tier
 }
@@ -47,16 +47,16 @@ type TwoTierOptions struct {
 	Claims Claims
 	// HotTTL must equal the hot tier's TTL. It must be positive and at most the durable TTL.
 	HotTTL time.Duration
-	// Promotion selects the lifetime of promoted records.
+	// Promotion selects the lifetime of records copied from the durable tier to the hot tier.
 	Promotion Promotion
 	// Filter optionally saves durable reads for new keys. It requires ClaimsHot.
 	Filter Prefilter
 	// FailurePolicy applies when a tier fails or times out, but not when the caller's context
 	// ends.
 	FailurePolicy FailurePolicy
-	// HotTimeout and DurableTimeout limit each call to a tier, or are 0 for no limit. A hung tier
-	// costs two timeouts per new message, which should total well below half the lease. Typical
-	// values are 10 ms for a remote hot tier and 1 s for a durable tier.
+	// HotTimeout and DurableTimeout limit each call to a tier, or are 0 for no limit. If a tier
+	// hangs, each new message times out twice, so keep twice the timeout well below half the
+	// lease. Typical values are 10 ms for a remote hot tier and 1 s for a durable tier.
 	HotTimeout, DurableTimeout time.Duration
 }
 
@@ -140,7 +140,7 @@ func NewTwoTier(hot Cache, durable Store, options TwoTierOptions) (*TwoTier, err
 	return t, nil
 }
 
-// checkTiers validates the tiers through their optional methods.
+// checkTiers rejects transactional tiers and inconsistent TTLs, as far as the stores report them.
 func checkTiers(hot Cache, durable Store, hotTTL time.Duration) error {
 	if isTransactional(hot) || isTransactional(durable) {
 		return errors.New("a store within a transaction cannot be a tier: pass the plain store and use DoInTx")
@@ -242,8 +242,9 @@ func (t *TwoTier) Peek(ctx context.Context, key Key, now Time) (Record, bool, er
 	return t.markFallback(record), ok, err
 }
 
-// hotHit returns the response for a live hot record. If its result is missing from the durable
-// tier, the caller must wait for the hot copy to expire. Claiming now could repeat the effect.
+// hotHit answers a claim from an unexpired record in the hot tier. If the record's result is
+// missing from the durable tier, it returns InProgress until the hot record expires, because
+// claiming could repeat the effect.
 func (t *TwoTier) hotHit(ctx context.Context, key Key, record Record, now Time) (Claim, error) {
 	found, err := t.fetchResult(ctx, key, &record, now)
 	if err != nil {
@@ -273,12 +274,13 @@ func (t *TwoTier) promote(ctx context.Context, key Key, record Record, now Time)
 	}
 	record.Expires = min(record.Expires, from.Add(t.options.HotTTL))
 	if !Expired(record.Expires, now) {
-		t.copy(ctx, key, record, now)
+		t.tryRemember(ctx, key, record, now)
 	}
 }
 
-// fetchResult loads a result that the hot tier does not keep. It returns false if the durable tier
-// has no completion, except under [FailOpen], which allows hot-only completions.
+// fetchResult fills in record.Result from the durable tier if the hot tier did not keep it. It
+// returns false if the durable tier has no completion, except under [FailOpen], where only the hot
+// tier may have one.
 func (t *TwoTier) fetchResult(ctx context.Context, key Key, record *Record, now Time) (found bool, err error) {
 	if record.Outcome != Done || !record.HasResult || record.Result != nil {
 		return true, nil
@@ -331,7 +333,7 @@ func (t *TwoTier) DoInTx(
 	}
 	if ok && record.Outcome == Done {
 		found, err := t.fetchResult(ctx, key, &record, now)
-		if err != nil || !found { // see hotHit
+		if err != nil || !found { // as in hotHit, wait if the stored result is missing
 			return Wait, nil, cmp.Or(err, ErrInProgress)
 		}
 		return Skipped, record.Result, nil
@@ -343,7 +345,7 @@ func (t *TwoTier) DoInTx(
 	after, cancel := context.WithTimeout(context.WithoutCancel(ctx), FinishTimeout)
 	defer cancel()
 	switch record, ok, readErr := t.durableTier.peek(after, key, now); {
-	case readErr != nil && err != nil: // err may be a failed commit
+	case readErr != nil && err != nil: // the commit may have failed, and the store cannot confirm it
 		return Wait, nil, errors.Join(err, readErr)
 	case readErr != nil:
 		return verdict, result, nil

@@ -70,7 +70,7 @@ type claimHistory struct {
 	release   *interval // nil if not released; its end is 0 during the call
 }
 
-// A observation is a claim that found an existing record.
+// An observation is a claim that found an existing record.
 type observation struct {
 	key     string
 	asked   dedup.Time
@@ -78,7 +78,6 @@ type observation struct {
 	token   dedup.Token
 }
 
-// A waiter is a consumer that waits to be scheduled.
 type waiter struct {
 	resume chan struct{}
 	began  dedup.Time // start of the current call, or -1
@@ -184,7 +183,6 @@ func (c *chaos) call(do func(now dedup.Time) error) interval {
 
 const chaosKeys = 12
 
-// consume handles one message.
 func (c *chaos) consume(store *dedup.TwoTier) {
 	ctx := context.Background()
 	name := strconv.Itoa(c.rng.IntN(chaosKeys))
@@ -287,8 +285,9 @@ func (c *chaos) check() (broken []string) {
 	return broken
 }
 
-// firstCompletion returns when the hot TTL of a completed claim starts at the earliest. The holder of an
-// expired claim may complete the key concurrently, and a second completion does not renew the TTL.
+// firstCompletion returns the earliest time at which the hot TTL of a's key can have started. The
+// holder of an expired claim may complete the key concurrently, and a second completion does not
+// renew the TTL.
 func (c *chaos) firstCompletion(a *claimHistory) dedup.Time {
 	first := a.completes[0].start
 	for _, b := range c.histories {
@@ -332,7 +331,8 @@ func (c *chaos) late(a *claimHistory) bool {
 	return false
 }
 
-// runChaos runs one seed. spoil optionally wraps the durable tier.
+// runChaos runs the fault-injection test with one seed. injectBug, if not nil, wraps the durable
+// tier.
 func runChaos(t testing.TB, of chaosCase, seed uint64, injectBug func(dedup.Cache) dedup.Cache) *chaos {
 	c := &chaos{chaosCase: of, rng: rand.New(rand.NewPCG(seed, 0))}
 	lifetimes := dedup.Lifetimes{Lease: chaosLease, TTL: chaosHotTTL}

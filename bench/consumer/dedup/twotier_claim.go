@@ -30,15 +30,15 @@ func (t *TwoTier) claimDurable(ctx context.Context, key Key, now Time) (Claim, e
 	switch {
 	case hotErr != nil:
 	case claim.Outcome == Claimed:
-		t.copy(ctx, key, Record{Outcome: InProgress, Token: claim.Token, Expires: claim.Expires, Written: now}, now)
+		t.tryRemember(ctx, key, Record{Outcome: InProgress, Token: claim.Token, Expires: claim.Expires, Written: now}, now)
 	case claim.Outcome == Done:
 		t.promote(ctx, key, claim.asRecord(), now)
 	}
 	return claim, nil
 }
 
-// claimWithoutDurable makes a fallback claim in the hot tier. If the failed durable claim actually
-// succeeded, it expires with its lease.
+// claimWithoutDurable claims the key in the hot tier after the durable tier returned an error. If
+// the durable tier stored a claim despite the error, that claim expires with its lease.
 func (t *TwoTier) claimWithoutDurable(ctx context.Context, key Key, now Time, down error) (Claim, error) {
 	claim, err := t.hotTier.claim(ctx, key, now)
 	if err != nil {
@@ -75,9 +75,9 @@ func (t *TwoTier) releaseDurable(ctx context.Context, key Key, token Token, now 
 	return errors.Join(err, hotErr)
 }
 
-// claimHot implements Claim for ClaimsHot. It reads the durable tier while holding the hot claim.
-// If it read first, another consumer could complete the key, and the hot tier could lose it,
-// before the claim.
+// claimHot implements Claim for ClaimsHot. It claims in the hot tier before it reads the durable
+// tier. In the opposite order it would miss a key that is completed and then lost by the hot tier
+// between the two steps.
 func (t *TwoTier) claimHot(ctx context.Context, key Key, now Time) (Claim, error) {
 	claim, err := t.hotTier.claim(ctx, key, now)
 	if err != nil {
@@ -113,8 +113,8 @@ func (t *TwoTier) claimHot(ctx context.Context, key Key, now Time) (Claim, error
 	case !ok:
 		return claim, nil
 	}
-	// The key is done or has a fallback claim. Release by token, so that a newer hot claim is not
-	// removed.
+	// The durable tier has a completion or a fallback claim, so give up the hot claim. Releasing
+	// by token leaves any newer hot claim in place.
 	if err := t.dropHotClaim(ctx, key, claim.Token, now); err != nil && ctx.Err() != nil {
 		return Claim{}, err
 	}
@@ -124,8 +124,9 @@ func (t *TwoTier) claimHot(ctx context.Context, key Key, now Time) (Claim, error
 	return t.markFallback(record).asClaim(), nil
 }
 
-// raiseFirstToken raises a claim's token above the current time if the hot tier's counter has restarted.
-// All earlier tokens are below that time.
+// raiseFirstToken keeps tokens increasing after the hot tier's counter has restarted. It adds the
+// current time to a token that is too low, because all tokens issued before the restart are below
+// that time.
 func (t *TwoTier) raiseFirstToken(ctx context.Context, key Key, claim *Claim, now Time) error {
 	t.floor.CompareAndSwap(0, uint64(now)+1)
 	if uint64(claim.Token)+1 >= t.floor.Load() {
@@ -183,7 +184,7 @@ func (t *TwoTier) releaseHot(ctx context.Context, key Key, token Token, now Time
 	return err
 }
 
-// learnLease records the hot tier's lease, which hold needs to extend claims.
+// learnLease records the length of the hot tier's lease, which ensureLease needs to extend claims.
 func (t *TwoTier) learnLease(claim Claim, now Time) {
 	lease := claim.Lease
 	if lease == 0 {
@@ -238,9 +239,9 @@ func (t *TwoTier) ensureLease(ctx context.Context, key Key, token Token, now Tim
 	return leaseRenewed, nil
 }
 
-// fallbackBit marks a token issued by the secondary tier during an outage. The tiers count
-// independently, so the bit routes Complete and Release to the right tier. Time-based tokens stay
-// below it until the year 2116.
+// fallbackBit marks the token of a fallback claim, which one tier issues while the tier that
+// normally issues claims is down. Each tier has its own token counter, so Complete and Release
+// need the bit to choose the tier. Time-based tokens stay below it until the year 2116.
 const fallbackBit Token = 1 << 62
 
 // checkToken rejects a new token that would be mistaken for a fallback token.

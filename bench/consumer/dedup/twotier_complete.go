@@ -34,7 +34,7 @@ func (t *TwoTier) completeDurable(ctx context.Context, key Key, token Token, res
 	if hotErr != nil && ctx.Err() != nil {
 		return hotErr
 	}
-	hangs := isTimeout(hotErr) // avoid a second timeout
+	hangs := isTimeout(hotErr) // if the hot tier timed out, do not call it again
 	if err := t.durableTier.complete(ctx, key, token, result, now); err != nil {
 		if t.failsOpen(ctx, err) && !hangs {
 			return errors.Join(err, t.hotTier.complete(ctx, key, token, result, now))
@@ -44,15 +44,16 @@ func (t *TwoTier) completeDurable(ctx context.Context, key Key, token Token, res
 	switch {
 	case hangs:
 	case ok && held.Token == token, t.options.FailurePolicy == FailOpen:
-		// Under FailOpen the hot tier decides alone during an outage, so it must not drop a completion.
-		t.copy(ctx, key, Record{
+		// Under FailOpen, always cache the completion, because only the hot tier deduplicates
+		// during an outage.
+		t.tryRemember(ctx, key, Record{
 			Outcome: Done, Token: token, Expires: now.Add(t.options.HotTTL), Written: now,
 			Result: result, HasResult: len(result) > 0,
 		}, now)
 	default:
-		// The hot tier no longer has this claim. The next lookup will promote the record with its
-		// correct expiry. Deleting another consumer's hot record is safe, because the key is now
-		// durably done.
+		// The hot tier no longer has this claim. Any other hot record of the key can be deleted,
+		// because the durable tier has the completion. The next lookup copies it to the hot tier
+		// with its correct expiry.
 		t.forget(ctx, key)
 	}
 	return nil
@@ -74,7 +75,7 @@ func (t *TwoTier) completeWithoutDurable(ctx context.Context, key Key, token Tok
 	case errors.Is(err, ErrLost) && ok && held.Outcome == Done:
 		return nil // an earlier call has completed it
 	case errors.Is(err, ErrLost):
-		_ = t.dropHotClaim(ctx, key, token, now) // the next lookup promotes the other completion
+		_ = t.dropHotClaim(ctx, key, token, now) // the next lookup caches the other consumer's completion
 		return err
 	case isTimeout(hotErr) || err != nil && !t.failsOpen(ctx, err):
 		return err
@@ -111,7 +112,7 @@ func (t *TwoTier) completeHot(ctx context.Context, key Key, token Token, result 
 	case state == leaseTaken:
 		return ErrLost
 	}
-	hangs := isTimeout(hotErr) // avoid a second timeout
+	hangs := isTimeout(hotErr) // if the hot tier timed out, do not call it again
 	err := t.checkNoFallback(ctx, key, now)
 	if err == nil {
 		err = t.durableTier.complete(ctx, key, token, result, now)
@@ -146,7 +147,7 @@ func (t *TwoTier) checkNoFallback(ctx context.Context, key Key, now Time) error 
 }
 
 // completeWithoutHot completes a fallback claim issued by the durable tier. Deleting the hot
-// record afterwards is safe, because the key is durably done.
+// record afterwards is safe, because the durable tier has the completion.
 func (t *TwoTier) completeWithoutHot(ctx context.Context, key Key, token Token, result []byte, now Time) error {
 	err := t.durableTier.complete(ctx, key, token, result, now)
 	switch {

@@ -70,7 +70,6 @@ func failsOnce(name string) func(string) error {
 	}
 }
 
-// hotTiers are the two kinds of hot tiers.
 var hotTiers = map[string]func(testing.TB, dedup.Lifetimes) dedup.Cache{
 	"table":     func(t testing.TB, l dedup.Lifetimes) dedup.Cache { return newTable(t, l) },
 	"reference": func(t testing.TB, l dedup.Lifetimes) dedup.Cache { return newReference(t, l) },
@@ -80,7 +79,7 @@ var hotTiers = map[string]func(testing.TB, dedup.Lifetimes) dedup.Cache{
 // token numbers match.
 func TestFailOpenReleasesOnlyOwnClaim(t *testing.T) {
 	for kind, newHot := range hotTiers {
-		for tokens := range 6 { // how far the durable counter is ahead
+		for tokens := range 6 { // how far the durable tier's token counter is ahead of the hot tier's
 			for _, completes := range []bool{false, true} {
 				key := dedup.Key("k")
 				durable := newReference(t, dedup.Lifetimes{Lease: 10, TTL: 1000})
@@ -260,7 +259,7 @@ func TestClaimsHotLateCompletion(t *testing.T) {
 // key.
 func TestClaimsHotLookupDuringCompletion(t *testing.T) {
 	for kind, newHot := range hotTiers {
-		for _, retryAt := range []dedup.Time{12, 16, 30} { // A holds the key again until 15
+		for _, retryAt := range []dedup.Time{12, 16, 30} { // Complete extends A's claim until time 15
 			key := dedup.Key("k")
 			durable := &faulty{Cache: newReference(t, dedup.Lifetimes{Lease: 10, TTL: 1000})}
 			store := tiers(t, newHot(t, dedup.Lifetimes{Lease: 10, TTL: 100}), durable,
@@ -521,7 +520,7 @@ func TestClaimsHotTokensAfterRestart(t *testing.T) {
 	}
 }
 
-// A replaced cache can be swapped for an empty one.
+// replaced wraps a cache so that a test can swap in an empty one.
 type replaced struct{ dedup.Cache }
 
 // Concurrent first claims must have one winner per key, with a valid token.

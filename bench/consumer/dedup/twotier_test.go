@@ -14,7 +14,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// stub is an exact filter.
+// stub is a dedup.Prefilter with no false positives.
 type stub struct {
 	mu      sync.Mutex
 	keys    map[string]bool

@@ -9,7 +9,6 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// inTransaction is a store within a transaction.
 type inTransaction struct{ *dedup.Reference }
 
 func (inTransaction) Transactional() bool { return true }

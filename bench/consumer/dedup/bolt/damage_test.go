@@ -129,9 +129,9 @@ func corrupt(rng *rand.Rand, b []byte) []byte {
 		for p, i := page(), 0; i < len(p); i++ {
 			p[i] = byte(rng.Uint32())
 		}
-	case 2: // never written
+	case 2: // a page that was never written
 		clear(page())
-	case 3: // page header
+	case 3: // a corrupt page header
 		for p := page(); ; {
 			p[rng.IntN(64)] = byte(rng.Uint32())
 			if rng.IntN(3) == 0 {
@@ -140,7 +140,7 @@ func corrupt(rng *rand.Rand, b []byte) []byte {
 		}
 	case 4: // misdirected write
 		copy(page(), page())
-	case 5: // page IDs and offsets
+	case 5: // corrupt page IDs and offsets
 		for p, n := page(), 1+rng.IntN(6); n > 0; n-- {
 			p[16+rng.IntN(200)] = byte(rng.IntN(40))
 		}

@@ -66,7 +66,7 @@ func fillDisk(t *testing.T, path string, limitSpace, restoreSpace func()) {
 	pending := make(map[string]dedup.Token) // completions that failed for lack of space
 	var failure error
 	next := 0
-	for ; next < 20; next++ { // stays in progress while the disk fills up
+	for ; next < 20; next++ { // these claims stay in progress while the disk fills up
 		claim, err := store.Claim(ctx, paymentID(uint64(next)), 0)
 		if err != nil {
 			t.Fatal(err)

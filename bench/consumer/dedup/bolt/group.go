@@ -10,7 +10,7 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// maxGroupSize limits the requests per transaction, and therefore their latency. Each takes about 5
+// maxGroupSize limits the requests per transaction to keep latency low. A request takes about 5
 // µs.
 const maxGroupSize = 1024
 
@@ -64,9 +64,9 @@ func (g *group) run(commit func([]*request)) {
 	}
 }
 
-// await blocks until the next commit should start. After a commit with several requests, it waits
-// up to an eighth of the commit time for as many to arrive. Otherwise the first caller to return
-// would get a sync to itself.
+// await blocks until the next commit should start. last is the request count of the previous
+// commit, and took is its duration. If last > 1, await waits up to took/8 for that many requests
+// to queue again, so that the first of them does not get a disk sync to itself.
 func (g *group) await(last int, took time.Duration) {
 	<-g.more
 	if last <= 1 {
@@ -153,7 +153,8 @@ func (g *group) withdraw(r *request) bool {
 	return at >= 0
 }
 
-// wait waits for end. After a fatal error it gives up after hangTimeout and returns false.
+// wait blocks until end is closed. After a fatal store error it waits at most hangTimeout, then
+// returns false.
 func (g *group) wait(end <-chan struct{}) bool {
 	select {
 	case <-end:

@@ -56,11 +56,11 @@ type Store struct {
 	lifetimes dedup.Lifetimes
 	swept     func(dedup.Key)
 
-	group   group
-	damage  atomic.Pointer[error] // the first fatal error
-	broken  chan struct{}         // closed when damage is set
-	beginMu sync.Mutex
-	locked  atomic.Bool // bbolt panicked while holding its locks
+	group    group
+	fatalErr atomic.Pointer[error] // the first fatal error
+	broken   chan struct{}         // closed when fatalErr is set
+	beginMu  sync.Mutex
+	locked   atomic.Bool // bbolt panicked while holding its locks
 
 	stats   counters
 	sweepMu sync.Mutex
@@ -108,8 +108,8 @@ func Open(path string, options Options) (*Store, error) {
 	return s, nil
 }
 
-// bolt returns the bbolt options. It captures the file, because bbolt leaves it locked after a
-// panic.
+// bolt returns the bbolt options. They save the opened file in *file, so that it can be unlocked
+// if bbolt panics.
 func (o Options) bolt(file **os.File, readOnly bool) *bbolt.Options {
 	return &bbolt.Options{
 		Timeout:  o.LockTimeout,

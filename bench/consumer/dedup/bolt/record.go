@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// fieldBytes covers the outcome, token, expiry and write time.
+	// fieldBytes is the encoded size of the outcome, token, expiry and write time.
 	fieldBytes    = 1 + 8 + 8 + 8
 	checksumBytes = 4
 	// recordHeaderBytes is the length of a record without a result.
@@ -138,7 +138,8 @@ func verifyNeighbour(key dedup.Key, value []byte, inOrder bool) error {
 	return verifyHeader(key, value)
 }
 
-// put writes the record of a key and counts it if it is new.
+// put writes the record of a key. If found is false, the key is new and put increments the record
+// count.
 func put(records *bbolt.Bucket, key dedup.Key, r dedup.Record, found bool) error {
 	if err := records.Put(key, appendRecord(make([]byte, 0, recordHeaderBytes+checksumBytes+len(r.Result)), key,
 		r)); err != nil {
@@ -150,7 +151,6 @@ func put(records *bbolt.Bucket, key dedup.Key, r dedup.Record, found bool) error
 	return count(records.Tx(), 1)
 }
 
-// remove deletes an existing record.
 func remove(records *bbolt.Bucket, key dedup.Key) error {
 	if err := records.Delete(key); err != nil {
 		return err
@@ -176,7 +176,7 @@ func nextToken(records *bbolt.Bucket, replaced dedup.Record) (dedup.Token, error
 	return dedup.Token(last + 1), records.SetSequence(last + 1)
 }
 
-// claimFor returns the response to a claim of a live record.
+// claimFor converts an unexpired record to the response that Claim returns for its key.
 func claimFor(r dedup.Record) dedup.Claim {
 	claim := dedup.Claim{
 		Outcome: r.Outcome, Token: r.Token, Expires: r.Expires,

@@ -75,9 +75,9 @@ func (s *Store) ClaimBatch(ctx context.Context, keys []dedup.Key, now dedup.Time
 		return nil
 	})
 	if err != nil || len(open) == 0 {
-		return errors.Join(err, refused.of(len(keys)))
+		return errors.Join(err, refused.summary(len(keys)))
 	}
-	answers := make([]dedup.Claim, len(open)) // a hung transaction must not write to the caller's slice
+	answers := make([]dedup.Claim, len(open)) // separate from claims, which a hung transaction must not modify later
 	var late batchErrors
 	err = s.write(ctx, func(records *bbolt.Bucket) error {
 		for n, i := range open {
@@ -100,10 +100,9 @@ func (s *Store) ClaimBatch(ctx context.Context, keys []dedup.Key, now dedup.Time
 	if refused.first == nil {
 		refused.first = late.first
 	}
-	return refused.of(len(keys))
+	return refused.summary(len(keys))
 }
 
-// batchErrors collects the per-key errors of a batch.
 type batchErrors struct {
 	n     int
 	first error
@@ -115,16 +114,17 @@ func (r *batchErrors) add(err error) {
 	}
 }
 
-// of summarises the errors for a batch of the given size, or returns nil.
-func (r *batchErrors) of(keys int) error {
+// summary returns one error for a batch with the given number of keys, or nil if no key failed.
+func (r *batchErrors) summary(keys int) error {
 	if r.n == 0 {
 		return nil
 	}
 	return fmt.Errorf("claim %d keys in a batch, of which %d failed: %w", keys, r.n, r.first)
 }
 
-// lookup resolves a claim from a live record without writing. The record may not be synced yet,
-// but in that case its writer has not been acknowledged either.
+// lookup tries to answer a claim with a read transaction, and settled reports whether it could.
+// The record that it reads may not be synced yet, but then the call that wrote it has not returned
+// either.
 func (s *Store) lookup(key dedup.Key, now dedup.Time) (claim dedup.Claim, settled bool, err error) {
 	err = s.view(func(records *bbolt.Bucket) error {
 		r, found, err := get(records, key)
@@ -139,7 +139,8 @@ func (s *Store) lookup(key dedup.Key, now dedup.Time) (claim dedup.Claim, settle
 	return claim, settled, err
 }
 
-// isReadOnlyClaim reports whether r resolves a claim without a write.
+// isReadOnlyClaim reports whether a claim needs no write: r is unexpired and has no sliding TTL to
+// extend.
 func (s *Store) isReadOnlyClaim(r dedup.Record, found bool, now dedup.Time) bool {
 	if !found || dedup.Expired(r.Expires, now) {
 		return false

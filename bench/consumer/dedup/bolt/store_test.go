@@ -143,7 +143,6 @@ func TestAgainstReference(t *testing.T) {
 	}
 }
 
-// emptyIsNil treats empty and nil results as equal.
 func emptyIsNil(v any) any {
 	switch v := v.(type) {
 	case dedup.Claim:

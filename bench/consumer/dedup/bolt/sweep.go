@@ -12,7 +12,8 @@ import (
 )
 
 const (
-	// maxScanBatch limits a read transaction to 1 or 2 ms, because open readers prevent page reuse.
+	// maxScanBatch is the number of records per read transaction (1 to 2 ms). Long reads prevent
+	// page reuse.
 	maxScanBatch = 8192
 	// maxSweepBatch limits the deletions per transaction, so claims wait only about 3 ms plus the
 	// syncs.
@@ -73,7 +74,6 @@ func (s *Store) Sweep(ctx context.Context, now dedup.Time, limit int) (deleted i
 	return deleted, bad.error()
 }
 
-// unreadable counts records that cannot be read.
 type unreadable struct {
 	n     int
 	first error

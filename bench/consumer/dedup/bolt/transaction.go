@@ -37,7 +37,6 @@ func (s *Store) begin(writable bool) (tx *bbolt.Tx, err error) {
 	return tx, s.handleError(err)
 }
 
-// view runs a read transaction.
 func (s *Store) view(do func(records *bbolt.Bucket) error) error {
 	tx, err := s.begin(false)
 	if err != nil {
@@ -52,7 +51,6 @@ func (s *Store) view(do func(records *bbolt.Bucket) error) error {
 	return s.handleError(err)
 }
 
-// update runs a write transaction and commits it.
 func (s *Store) update(do func(records *bbolt.Bucket)) error {
 	tx, err := s.begin(true)
 	if err != nil {
@@ -110,7 +108,8 @@ func isFatal(err error) bool {
 	return true
 }
 
-// explain converts a non-fatal error to its public form.
+// explain wraps a non-fatal bbolt error for callers, using ErrClosed or dedup.ErrFull where they
+// apply.
 func explain(err error) error {
 	switch {
 	case err == nil:
@@ -159,19 +158,19 @@ func protect(do func() error) (err error) {
 
 // fatalError returns the error that disabled the store, or nil.
 func (s *Store) fatalError() error {
-	if cause := s.damage.Load(); cause != nil {
+	if cause := s.fatalErr.Load(); cause != nil {
 		return *cause
 	}
 	return nil
 }
 
-// handleError converts err to its public form and disables the store if err is fatal.
+// handleError wraps err for callers and disables the store if err is fatal.
 func (s *Store) handleError(err error) error {
 	if err == nil || !isFatal(err) {
 		return explain(err)
 	}
 	err = fmt.Errorf("dedup store: close it and open it again: %w", err)
-	if s.damage.CompareAndSwap(nil, &err) {
+	if s.fatalErr.CompareAndSwap(nil, &err) {
 		close(s.broken)
 	}
 	return err

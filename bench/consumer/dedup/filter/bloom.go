@@ -73,7 +73,8 @@ func place(h uint64, blocks int) (block uint64, lanes uint32) {
 	return (h >> 32) * uint64(blocks) >> 32, uint32(h)
 }
 
-// mask returns the bits of word w of a block: one in each of its two lanes.
+// mask returns a key's bits in the 64-bit word w of its block: one bit in each of the word's two
+// 32-bit lanes.
 func mask(lanes uint32, w int) uint64 {
 	return 1<<(lanes*salts[2*w]>>27) | 1<<(32+lanes*salts[2*w+1]>>27)
 }
@@ -89,7 +90,8 @@ func (b *Bloom) add(h uint64) {
 	at, lanes := place(h, len(b.blocks))
 	block := &b.blocks[at]
 	for w := range block {
-		// Reading first avoids invalidating a shared cache line for a known key.
+		// Skip the write if the bits are already set, because it would invalidate the cache line
+		// on other cores.
 		if m := mask(lanes, w); block[w].Load()&m != m {
 			block[w].Or(m)
 		}
@@ -139,7 +141,7 @@ func BloomRate(keys, blocks int) float64 {
 
 // BloomBlocks returns the smallest block count that achieves the false-positive rate.
 func BloomBlocks(keys int, rate float64) int {
-	low, high := 0, 1 // the lower bound is too small, the upper bound suffices
+	low, high := 0, 1 // once doubling stops, low blocks are too few and high blocks are enough
 	for BloomRate(keys, high) > rate {
 		low, high = high, 2*high
 	}

@@ -29,7 +29,7 @@ const (
 	CuckooLoad = 0.95
 
 	bucketSlots = 4
-	maxKicks    = 500 // as in the paper
+	maxKicks    = 500 // evictions per insertion, as in Fan et al.
 )
 
 // ErrFull means that a key could not be added. The filter is unchanged.
@@ -48,8 +48,8 @@ type Cuckoo struct {
 	seed    seed
 	buckets uint64
 	width   uint   // bits per bucket
-	ones    uint64 // 1 in every slot
-	highs   uint64 // the highest bit of every slot
+	ones    uint64 // a bucket with the lowest bit of every slot set
+	highs   uint64 // a bucket with the highest bit of every slot set
 	slot    uint64 // mask of a slot
 
 	mu     sync.RWMutex
@@ -102,7 +102,6 @@ func (c *Cuckoo) locate(key dedup.Key) (fingerprint, bucket uint64) {
 	return fingerprint + 1, bucket
 }
 
-// altBucket returns the other bucket of a fingerprint.
 func (c *Cuckoo) altBucket(fingerprint, bucket uint64) uint64 {
 	h := fingerprint ^ c.seed[0] // murmur3's finaliser
 	h = (h ^ h>>33) * 0xff51afd7ed558ccd
@@ -136,7 +135,8 @@ func (c *Cuckoo) store(bucket, b uint64) {
 	}
 }
 
-// zeros sets the top bit of each zero slot. Only the lowest set bit is reliable.
+// zeros returns a mask with the top bit of each slot of b that is 0. Only the lowest such bit is
+// reliable.
 func (c *Cuckoo) zeros(b uint64) uint64 { return (b - c.ones) &^ b & c.highs }
 
 // find returns the first slot of b that holds fingerprint. Fingerprint 0 finds an empty slot.

@@ -220,7 +220,8 @@ func TestBloomRate(t *testing.T) {
 			t.Errorf("%g: %.4f bits a key, want %.3f", row.rate, got, row.bits)
 		}
 	}
-	// The classic sizes are too small for a split filter.
+	// 9.585 bits/key give a classic Bloom filter 1% false positives, but a split-block filter
+	// 1.5%.
 	if rate := BloomRate(43_200_000, 43_200_000*9585/256_000); rate < 0.015 || rate > 0.016 {
 		t.Errorf("9.585 bits a key: %g", rate)
 	}
@@ -278,7 +279,7 @@ func BenchmarkSets(b *testing.B) {
 			for ; b.Loop(); i++ {
 				_ = set.Add(keys[i%n])
 				if i%n == n-1 && name != "bloom" && name != "rotating" {
-					b.StopTimer() // a cuckoo filter would be full
+					b.StopTimer() // start a new set, because a cuckoo filter would overflow
 					set = sets(b, n)[name]
 					b.StartTimer()
 				}

@@ -37,7 +37,7 @@ func (w *Warm) MayContain(key dedup.Key) bool {
 	if trust%2 == 0 || (*w.set.Load()).MayContain(key) {
 		return true
 	}
-	return w.trust.Load() != trust // invalidated during the lookup
+	return w.trust.Load() != trust // a miss is unreliable if Distrust ran during the lookup
 }
 
 // Add inserts a key. Call it before writing the key to the store, or while holding its claim. If

@@ -13,8 +13,8 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/testseed"
 )
 
-// A tier is a store behind a filter. It counts reads, which the filter may change, and effects,
-// which it must not.
+// A tier is a store behind a filter. It counts store reads and applied effects. The filter may
+// reduce the reads but must not change the effects.
 type tier struct {
 	store  *dedup.Reference
 	filter interface {
@@ -64,7 +64,6 @@ func (d *tier) deliver(t testing.TB, key dedup.Key) {
 	d.filter.Add(key)
 }
 
-// keys yields keys in the form that Rebuild expects.
 func (d *tier) keys() iter.Seq2[dedup.Key, error] {
 	return func(yield func(dedup.Key, error) bool) {
 		for key := range d.effects {
@@ -124,7 +123,7 @@ func TestNoFalseNegativesWhileWarm(t *testing.T) {
 	for i := range uint64(keys) {
 		certain.deliver(t, numbered(i))
 	}
-	// Sum the rate over all fill levels, and allow five standard deviations.
+	// Sum the false-positive rate as the filter fills up, and allow five standard deviations.
 	want, blocks := 0.0, BloomBlocks(keys, 0.01)
 	for i := range keys {
 		want += BloomRate(i, blocks)
@@ -221,7 +220,7 @@ func TestPrefilterReads(t *testing.T) {
 			count++
 		}
 		if i%99 == 0 && filter.MayContain(numbered(i%keys)) {
-			count++ // always: no false negatives
+			count++ // every duplicate matches, because the filter has no false negatives
 		}
 	}
 	if share := float64(count) / (fresh + fresh/99); math.Abs(share-0.0199) > 0.002 {
@@ -243,7 +242,7 @@ func TestMissDoesNotReplaceClaim(t *testing.T) {
 		}
 	}
 	won := 0
-	for range 2 { // both skipped the read
+	for range 2 { // both consumers skipped the read and claim the key
 		claim, err := store.Claim(t.Context(), key, 0)
 		if err != nil {
 			t.Fatal(err)

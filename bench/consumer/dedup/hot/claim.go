@@ -61,7 +61,7 @@ func (t *Table) ClaimBatch(ctx context.Context, keys []dedup.Key, now dedup.Time
 	return nil
 }
 
-// claim is Claim for a fingerprint.
+// claim implements Claim for a key that has already been hashed.
 func (t *Table) claim(f fingerprint, in instant, claim *dedup.Claim) error {
 	s := t.directory.Load().segment(f.hi)
 	v := s.version.Load()
@@ -93,7 +93,7 @@ func (t *Table) claim(f fingerprint, in instant, claim *dedup.Claim) error {
 // claimLocked finishes a claim, given the result of s.find, and unlocks s. It returns false if the
 // caller must retry.
 func (t *Table) claimLocked(
-	s *segment, v uint64, p place, found bool, f fingerprint, in instant, claim *dedup.Claim,
+	s *segment, v uint64, p slotRef, found bool, f fingerprint, in instant, claim *dedup.Claim,
 ) (bool, error) {
 	tookOver := false
 	if found {
@@ -104,7 +104,7 @@ func (t *Table) claimLocked(
 				s.unlockUnchanged(v)
 				return true, nil
 			}
-			w = w&^endMask | t.end(t.lifetimes.TTLEnd(in.now))
+			w = w&^endMask | t.encodeExpiry(t.lifetimes.TTLEnd(in.now))
 			p.setState(w)
 			claim.Expires = t.expires(w)
 			s.unlock(v)
@@ -113,7 +113,7 @@ func (t *Table) claimLocked(
 		tookOver = w&statusMask == statusInProgress
 	}
 	expires := t.lifetimes.LeaseEnd(in.now)
-	token, ok, err := t.write(s, v, p, found, f, statusInProgress|t.end(expires), 0, in)
+	token, ok, err := t.write(s, v, p, found, f, statusInProgress|t.encodeExpiry(expires), 0, in)
 	if ok {
 		*claim = dedup.Claim{Outcome: dedup.Claimed, Token: dedup.Token(token), Expires: expires, TookOver: tookOver}
 	}
@@ -138,10 +138,11 @@ func (t *Table) read(f fingerprint, at uint64) (w, token uint64, ok bool) {
 
 // renews reports whether a claim would extend the record's sliding TTL.
 func (t *Table) renews(w uint64, in instant) bool {
-	return t.lifetimes.Sliding && w&statusMask == statusDone && t.end(t.lifetimes.TTLEnd(in.now)) > w&endMask
+	return t.lifetimes.Sliding && w&statusMask == statusDone && t.encodeExpiry(t.lifetimes.TTLEnd(in.now)) > w&endMask
 }
 
-// claimFor returns the response to a claim of a live record.
+// claimFor converts the state word w and token of an unexpired record to the response that Claim
+// returns.
 func (t *Table) claimFor(w, token uint64) dedup.Claim {
 	return dedup.Claim{
 		Outcome: dedup.Outcome(w&statusMask>>statusShift) + 1,
@@ -152,7 +153,7 @@ func (t *Table) claimFor(w, token uint64) dedup.Claim {
 // write stores a record in a locked segment and unlocks it. If token is 0, it allocates one. It
 // returns false if it had to make room and the caller must retry.
 func (t *Table) write(
-	s *segment, v uint64, p place, found bool, f fingerprint, w, token uint64, in instant,
+	s *segment, v uint64, p slotRef, found bool, f fingerprint, w, token uint64, in instant,
 ) (uint64, bool, error) {
 	if !found {
 		if !t.capacity.reserve() {
@@ -182,7 +183,7 @@ func (t *Table) write(
 	}
 	p.put(f, w, token)
 	t.capacity.noteExpiry(w & endMask)
-	if !s.crowded(in.at) || t.grow(s, v, in.at) != nil {
+	if !s.needsGrowth(in.at) || t.grow(s, v, in.at) != nil {
 		s.unlock(v)
 	}
 	return token, true, nil
@@ -200,7 +201,7 @@ func (t *Table) Complete(ctx context.Context, key dedup.Key, token dedup.Token, 
 	if err != nil {
 		return err
 	}
-	done := statusDone | t.end(t.lifetimes.TTLEnd(now))
+	done := statusDone | t.encodeExpiry(t.lifetimes.TTLEnd(now))
 	if len(result) > 0 {
 		done |= resultBit
 	}
@@ -259,7 +260,7 @@ func (t *Table) Release(ctx context.Context, key dedup.Key, token dedup.Token, n
 }
 
 // drop empties a slot of a locked segment and unlocks it.
-func (t *Table) drop(s *segment, v uint64, p place) {
+func (t *Table) drop(s *segment, v uint64, p slotRef) {
 	p.setState(0)
 	s.used--
 	s.unlock(v)
@@ -311,7 +312,7 @@ func (t *Table) Remember(ctx context.Context, key dedup.Key, record dedup.Record
 	if err != nil {
 		return err
 	}
-	w := uint64(record.Outcome-1)<<statusShift | t.end(record.Expires)
+	w := uint64(record.Outcome-1)<<statusShift | t.encodeExpiry(record.Expires)
 	if record.HasResult {
 		w |= resultBit
 	}

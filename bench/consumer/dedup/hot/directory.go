@@ -39,7 +39,6 @@ func (d *directory) set(s *segment) {
 	}
 }
 
-// double returns a directory of twice the size.
 func (d *directory) double() *directory {
 	twice := &directory{depth: d.depth + 1, segments: make([]atomic.Pointer[segment], 2*len(d.segments))}
 	for i := range twice.segments {
@@ -48,7 +47,7 @@ func (d *directory) double() *directory {
 	return twice
 }
 
-// lock returns the locked segment of a prefix or fingerprint, and its version.
+// lock locks the segment that the leading bits of hi select, and returns it with its version.
 func (t *Table) lock(hi uint64) (*segment, uint64) {
 	for {
 		s := t.directory.Load().segment(hi)
@@ -86,9 +85,10 @@ const maxBlocks = 512
 
 const maxSlots = maxBlocks * blockSlots
 
-// size returns the smallest block count greater than above that holds n records, or 0 if none
-// does. Its load limit of 6/7 is just below the 7/8 that triggers growth.
-func size(n, above int) int {
+// blocksFor returns the smallest entry of sizes that exceeds the argument above and has room for n
+// records, or 0 if none does. The records may fill 6/7 of the slots, just below the 7/8 that
+// triggers growth.
+func blocksFor(n, above int) int {
 	for _, blocks := range sizes {
 		if blocks > above && n*7 <= blocks*blockSlots*6 {
 			return blocks
@@ -101,20 +101,21 @@ func size(n, above int) int {
 // knowing the secret.
 var errCrowded = errors.New("too many keys with similar fingerprints: the table's secret may have leaked")
 
-// grow resizes or splits a locked segment. On success the old segment is dead.
+// grow replaces a locked segment with a resized copy or with two halves. On success it marks s as
+// dead.
 func (t *Table) grow(s *segment, v, at uint64) error {
 	live := s.live(at)
 	above := len(s.blocks)
 	if int(s.used)-live > s.slots()/8 {
 		above-- // dropping expired records may free enough room
 	}
-	if next := s.fit(live+1, above, s.prefix, s.depth, at); next != nil {
+	if next := s.resized(live+1, above, s.prefix, s.depth, at); next != nil {
 		t.retire(s, v, next)
 		return nil
 	}
 	if s.depth < maxDepth && live >= maxSlots/2 {
-		low := s.fit(live/2+1, 0, s.prefix, s.depth+1, at)
-		high := s.fit(live/2+1, 0, s.prefix|1<<(63-s.depth), s.depth+1, at)
+		low := s.resized(live/2+1, 0, s.prefix, s.depth+1, at)
+		high := s.resized(live/2+1, 0, s.prefix|1<<(63-s.depth), s.depth+1, at)
 		if low != nil && high != nil {
 			t.retire(s, v, low, high)
 			return nil
@@ -123,10 +124,10 @@ func (t *Table) grow(s *segment, v, at uint64) error {
 	return fmt.Errorf("%w: %w", dedup.ErrFull, errCrowded)
 }
 
-// fit copies the live records under prefix into a new segment sized by size(n, above). It returns
-// nil if they do not fit.
-func (s *segment) fit(n, above int, prefix uint64, depth uint8, at uint64) *segment {
-	for blocks := size(n, above); blocks != 0; blocks = size(n, blocks) {
+// resized copies the unexpired records that match prefix into a new segment of at least
+// blocksFor(n, above) blocks. It returns nil if they do not fit in the largest size.
+func (s *segment) resized(n, above int, prefix uint64, depth uint8, at uint64) *segment {
+	for blocks := blocksFor(n, above); blocks != 0; blocks = blocksFor(n, blocks) {
 		next := newSegment(blocks, prefix, depth)
 		if next.copy(s, at) {
 			return next
@@ -139,7 +140,7 @@ func (s *segment) fit(n, above int, prefix uint64, depth uint8, at uint64) *segm
 func (t *Table) retire(s *segment, v uint64, by ...*segment) {
 	gone := s.used
 	for _, next := range by {
-		gone -= next.used // read before next is published
+		gone -= next.used // read now, before other goroutines can modify next
 	}
 	if t.replace(s, by...) {
 		t.capacity.release(int(gone))

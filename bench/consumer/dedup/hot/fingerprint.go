@@ -10,8 +10,8 @@ import (
 type fingerprint struct {
 	// The upper bits of hi select the segment, and its lower 32 bits select the first block.
 	hi uint64
-	// The upper 18 bits of lo are the tag, and its lower 32 bits select the second block. The rest
-	// is not stored.
+	// The upper 18 bits of lo are a tag that lookups compare first. Its lower 32 bits select the
+	// second candidate block. The other bits are not stored.
 	lo uint64
 }
 

@@ -50,7 +50,8 @@ func (p *pair) step(op, n, step byte) {
 	case 0, 1, 2, 3:
 		got, err := p.table.Claim(ctx, k, p.now)
 		want, _ := p.reference.Claim(ctx, k, p.now)
-		// An expired claim may have made room for another key.
+		// The table may have reused the slot of an expired claim, so it need not report every
+		// takeover.
 		if got.TookOver && !want.TookOver {
 			p.t.Fatalf("at %d, key %d: TookOver is set without an earlier claim", p.now, n)
 		}

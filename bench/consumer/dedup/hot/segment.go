@@ -17,7 +17,7 @@ type segment struct {
 	// version is a seqlock: bit 0 is locked, bit 1 is dead, and the rest counts changes.
 	version atomic.Uint64
 	blocks  []block
-	prefix  uint64 // upper depth bits of fingerprint.hi, the others 0
+	prefix  uint64 // the leading depth bits of fingerprint.hi that all records share; other bits are 0
 
 	// used counts non-empty slots, and writes counts writes since the last load check. Both
 	// require the lock.
@@ -65,12 +65,12 @@ func (s *segment) unlock(v uint64) { s.version.Store(v + changed) }
 // unlockUnchanged releases the lock without invalidating concurrent reads.
 func (s *segment) unlockUnchanged(v uint64) { s.version.Store(v) }
 
-// markDead marks a replaced segment as dead.
+// markDead releases the lock of a replaced segment and makes all later attempts to lock it fail.
 func (s *segment) markDead(v uint64) { s.version.Store(v | dead) }
 
-// homes returns a fingerprint's two candidate blocks. It uses only stored bits, so records can be
+// candidateBlocks returns a fingerprint's two candidate blocks. It uses only stored bits, so records can be
 // moved without their keys.
-func (s *segment) homes(hi uint64, rest uint32) (first, second uint32) {
+func (s *segment) candidateBlocks(hi uint64, rest uint32) (first, second uint32) {
 	n := uint64(len(s.blocks))
 	first = uint32(uint64(uint32(hi)) * n >> 32)
 	second = uint32(uint64(rest) * n >> 32)
@@ -84,15 +84,15 @@ func (s *segment) homes(hi uint64, rest uint32) (first, second uint32) {
 
 // prefetch loads both candidate blocks into the CPU cache.
 func (s *segment) prefetch(f fingerprint) {
-	first, second := s.homes(f.hi, uint32(f.lo))
+	first, second := s.candidateBlocks(f.hi, uint32(f.lo))
 	s.blocks[first].prefetch()
 	s.blocks[second].prefetch()
 }
 
-// find returns the slot of a fingerprint, even if expired. Without the lock, the caller must
-// recheck the version.
-func (s *segment) find(f fingerprint) (place, bool) {
-	first, second := s.homes(f.hi, uint32(f.lo))
+// find returns the slot that holds f, even if its record has expired. A caller that does not hold
+// the lock must check afterwards that s.version is unchanged.
+func (s *segment) find(f fingerprint) (slotRef, bool) {
+	first, second := s.candidateBlocks(f.hi, uint32(f.lo))
 	a, b := &s.blocks[first], &s.blocks[second]
 	a.prefetch()
 	b.prefetch()
@@ -102,20 +102,20 @@ func (s *segment) find(f fingerprint) (place, bool) {
 	return b.find(f)
 }
 
-func (b *block) find(f fingerprint) (place, bool) {
+func (b *block) find(f fingerprint) (slotRef, bool) {
 	for mask := b.matches(f.lo); mask != 0; mask &= mask - 1 {
-		p := place{b, uint32(bits.TrailingZeros32(mask))}
+		p := slotRef{b, uint32(bits.TrailingZeros32(mask))}
 		if p.hi() == f.hi && p.rest() == uint32(f.lo) && p.state() != 0 {
 			return p, true
 		}
 	}
-	return place{}, false
+	return slotRef{}, false
 }
 
 // findSlot returns a free slot for a new fingerprint, and whether it was empty rather than expired.
 // The caller must hold the lock.
-func (s *segment) findSlot(f fingerprint, at uint64) (p place, empty, ok bool) {
-	first, second := s.homes(f.hi, uint32(f.lo))
+func (s *segment) findSlot(f fingerprint, at uint64) (p slotRef, empty, ok bool) {
+	first, second := s.candidateBlocks(f.hi, uint32(f.lo))
 	b, mask := &s.blocks[first], s.blocks[first].free(at)
 	if other := s.blocks[second].free(at); bits.OnesCount32(other) > bits.OnesCount32(mask) {
 		b, mask = &s.blocks[second], other
@@ -123,29 +123,30 @@ func (s *segment) findSlot(f fingerprint, at uint64) (p place, empty, ok bool) {
 	if mask == 0 {
 		return s.vacate(first, second, at)
 	}
-	p = place{b, uint32(bits.TrailingZeros32(mask))}
+	p = slotRef{b, uint32(bits.TrailingZeros32(mask))}
 	return p, p.state() == 0, true
 }
 
-// vacate frees a slot in two full blocks by moving a record to its alternate block.
-func (s *segment) vacate(first, second uint32, at uint64) (p place, empty, ok bool) {
+// vacate frees a slot when both candidate blocks are full, by moving one of their records to its
+// alternate block.
+func (s *segment) vacate(first, second uint32, at uint64) (p slotRef, empty, ok bool) {
 	const perRound = 4 // candidates per round; one round is nearly always enough
 	for i := 0; i < 2*blockSlots; i += perRound {
 		var others [perRound]*block
 		for j := range others {
 			from := s.candidate(first, second, i+j)
-			a, b := s.homes(from.hi(), from.rest())
+			a, b := s.candidateBlocks(from.hi(), from.rest())
 			if others[j] = &s.blocks[a]; others[j] == from.b {
 				others[j] = &s.blocks[b]
 			}
 			others[j].prefetch()
 		}
-		var to place
+		var to slotRef
 		highest := 0
 		for j, b := range others {
 			if mask := b.free(at); bits.OnesCount32(mask) > highest {
 				highest = bits.OnesCount32(mask)
-				p, to = s.candidate(first, second, i+j), place{b, uint32(bits.TrailingZeros32(mask))}
+				p, to = s.candidate(first, second, i+j), slotRef{b, uint32(bits.TrailingZeros32(mask))}
 			}
 		}
 		if highest != 0 {
@@ -154,25 +155,25 @@ func (s *segment) vacate(first, second uint32, at uint64) (p place, empty, ok bo
 			return p, empty, true
 		}
 	}
-	return place{}, false, false
+	return slotRef{}, false, false
 }
 
-// candidate is the i-th slot of two blocks.
-func (s *segment) candidate(first, second uint32, i int) place {
+// candidate returns slot i of the blocks first and second, numbered consecutively from 0 to 15.
+func (s *segment) candidate(first, second uint32, i int) slotRef {
 	if i < blockSlots {
-		return place{&s.blocks[first], uint32(i)}
+		return slotRef{&s.blocks[first], uint32(i)}
 	}
-	return place{&s.blocks[second], uint32(i - blockSlots)}
+	return slotRef{&s.blocks[second], uint32(i - blockSlots)}
 }
 
-// move copies a record to another slot.
-func (p place) move(to place) {
+func (p slotRef) move(to slotRef) {
 	w := p.state()
 	to.put(fingerprint{p.hi(), w&tagMask | uint64(p.rest())}, w&^tagMask, p.token())
 }
 
-// crowded counts a write and periodically reports whether the load exceeds 7/8.
-func (s *segment) crowded(at uint64) bool {
+// needsGrowth reports whether over 7/8 of the slots hold unexpired records. Call it after each
+// write. It checks only once every s.slots() calls and otherwise returns false.
+func (s *segment) needsGrowth(at uint64) bool {
 	if s.writes++; int(s.writes) < s.slots() {
 		return false
 	}
@@ -181,10 +182,10 @@ func (s *segment) crowded(at uint64) bool {
 }
 
 // each calls do for every live record.
-func (s *segment) each(at uint64, do func(p place, w uint64)) {
+func (s *segment) each(at uint64, do func(p slotRef, w uint64)) {
 	for i := range s.blocks {
 		for j := range uint32(blockSlots) {
-			p := place{&s.blocks[i], j}
+			p := slotRef{&s.blocks[i], j}
 			if w := p.state(); !expired(w, at) {
 				do(p, w)
 			}
@@ -204,7 +205,7 @@ func (s *segment) live(at uint64) (n int) {
 func (s *segment) sweep(at uint64) (n int) {
 	for i := range s.blocks {
 		for j := range uint32(blockSlots) {
-			p := place{&s.blocks[i], j}
+			p := slotRef{&s.blocks[i], j}
 			if w := p.state(); w != 0 && expired(w, at) {
 				p.setState(0)
 				n++
@@ -215,8 +216,8 @@ func (s *segment) sweep(at uint64) (n int) {
 	return n
 }
 
-// copy fills the unpublished segment s with the live records of from that match its prefix. It
-// reports whether they all fit.
+// copy fills s, which no other goroutine can see yet, with the unexpired records of from that
+// match s.prefix. It reports whether they all fit.
 func (s *segment) copy(from *segment, at uint64) bool {
 	for i := range from.blocks {
 		b := &from.blocks[i]

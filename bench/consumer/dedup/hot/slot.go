@@ -29,7 +29,7 @@ const (
 
 const (
 	blockSlots = 8
-	// blockBytes is 28 bytes per slot.
+	// Each slot has an 8-byte state, a 16-byte body and 4 more bytes of fingerprint.
 	blockBytes = blockSlots * (8 + 16 + 4)
 )
 
@@ -47,21 +47,21 @@ type body struct {
 	token uint64
 }
 
-// A place is one slot of a block.
-type place struct {
+// A slotRef points to one slot of a block.
+type slotRef struct {
 	b *block
 	i uint32
 }
 
-func (p place) stateWord() *uint64 { return &p.b.states[p.i&(blockSlots-1)] }
-func (p place) state() uint64      { return atomic.LoadUint64(p.stateWord()) }
-func (p place) setState(w uint64)  { atomic.StoreUint64(p.stateWord(), w) }
-func (p place) hi() uint64         { return atomic.LoadUint64(&p.b.bodies[p.i&(blockSlots-1)].hi) }
-func (p place) rest() uint32       { return atomic.LoadUint32(&p.b.rests[p.i&(blockSlots-1)]) }
-func (p place) token() uint64      { return atomic.LoadUint64(&p.b.bodies[p.i&(blockSlots-1)].token) }
+func (p slotRef) stateWord() *uint64 { return &p.b.states[p.i&(blockSlots-1)] }
+func (p slotRef) state() uint64      { return atomic.LoadUint64(p.stateWord()) }
+func (p slotRef) setState(w uint64)  { atomic.StoreUint64(p.stateWord(), w) }
+func (p slotRef) hi() uint64         { return atomic.LoadUint64(&p.b.bodies[p.i&(blockSlots-1)].hi) }
+func (p slotRef) rest() uint32       { return atomic.LoadUint32(&p.b.rests[p.i&(blockSlots-1)]) }
+func (p slotRef) token() uint64      { return atomic.LoadUint64(&p.b.bodies[p.i&(blockSlots-1)].token) }
 
-// put writes a whole slot; w has no tag yet.
-func (p place) put(f fingerprint, w, token uint64) {
+// put writes a record to the slot. w is the state word without the tag, which put takes from f.
+func (p slotRef) put(f fingerprint, w, token uint64) {
 	atomic.StoreUint64(&p.b.bodies[p.i&(blockSlots-1)].hi, f.hi)
 	atomic.StoreUint64(&p.b.bodies[p.i&(blockSlots-1)].token, token)
 	atomic.StoreUint32(&p.b.rests[p.i&(blockSlots-1)], uint32(f.lo))

@@ -43,8 +43,9 @@ func (t *Table) join(s *segment, v uint64) bool {
 	}
 	right, rv := t.lock(s.end())
 	if n := int(s.used + right.used); right.depth == s.depth && n <= maxSlots*2/3 {
-		for blocks := size(n, 0); blocks != 0; blocks = size(n, blocks) {
-			// Copy as of time 0, which keeps the sibling's expired records for Sweep to count.
+		for blocks := blocksFor(n, 0); blocks != 0; blocks = blocksFor(n, blocks) {
+			// Passing 1, the encoding of time 0, also copies the sibling's expired records, so
+			// Sweep can count them.
 			both := newSegment(blocks, s.prefix, s.depth-1)
 			if both.copy(s, 1) && both.copy(right, 1) {
 				gone := n - int(both.used)
@@ -67,7 +68,7 @@ func (t *Table) shrink(s *segment, v, at uint64) bool {
 	if len(s.blocks) == 1 || int(s.used) > s.slots()/2 {
 		return false
 	}
-	next := s.fit(int(s.used), 0, s.prefix, s.depth, at)
+	next := s.resized(int(s.used), 0, s.prefix, s.depth, at)
 	if next == nil || len(next.blocks) >= len(s.blocks) {
 		return false
 	}
@@ -135,7 +136,7 @@ type capacity struct {
 	// rejected claim. scanMinExpiry tracks the earliest expiry written during a scan.
 	minExpiry, scanMinExpiry atomic.Uint64
 	search                   sync.Mutex
-	from                     uint64 // where the next search begins
+	from                     uint64 // prefix of the segment at which reclaim resumes
 }
 
 func (c *capacity) init(limit int) {
@@ -160,7 +161,7 @@ func (c *capacity) release(n int) {
 	}
 }
 
-// noteExpiry must be called after writing an expiry time.
+// noteExpiry keeps minExpiry a lower bound. Call it after writing an expiry time to a slot.
 func (c *capacity) noteExpiry(end uint64) {
 	if c.limit != 0 {
 		lower(&c.scanMinExpiry, end)
@@ -194,7 +195,7 @@ func (t *Table) reclaim(at uint64) bool {
 	for {
 		s, v := t.lock(c.from)
 		n := s.sweep(at)
-		s.each(at, func(_ place, w uint64) { earliest = min(earliest, w&endMask) })
+		s.each(at, func(_ slotRef, w uint64) { earliest = min(earliest, w&endMask) })
 		end := s.end()
 		s.unlock(v)
 		if n > 0 {

@@ -117,7 +117,8 @@ func New(o Options) (*Table, error) {
 	return t, nil
 }
 
-// An instant is a time together with its slot encoding.
+// An instant holds the caller's time, both as given and in the units that slots use for expiry
+// times.
 type instant struct {
 	now dedup.Time
 	// at is the time in resolution units, plus 1 so that empty slots are expired even at time 0.
@@ -133,8 +134,8 @@ func (t *Table) instant(now dedup.Time) (instant, error) {
 		now, time.Duration(t.resolution), int64(MaxUnits))
 }
 
-// end encodes an expiry time, rounding up and clamping it to the representable range.
-func (t *Table) end(expires dedup.Time) uint64 {
+// encodeExpiry encodes an expiry time, rounding up and clamping it to the representable range.
+func (t *Table) encodeExpiry(expires dedup.Time) uint64 {
 	if expires < 0 {
 		return 0
 	}

@@ -52,7 +52,6 @@ func open(t testing.TB, o hot.Options) *hot.Table {
 	return table
 }
 
-// ticks holds the default lifetimes of these tests.
 var ticks = dedup.Lifetimes{Lease: 3, TTL: 5}
 
 func key(n int) dedup.Key { return binary.LittleEndian.AppendUint64(nil, uint64(n)) }
@@ -250,7 +249,6 @@ func TestNoFalseMatches(t *testing.T) {
 	}
 }
 
-// A key moves from free to in progress to done.
 func TestClaimThenProcessThenDone(t *testing.T) {
 	table := open(t, hot.Options{Lifetimes: ticks, Resolution: 1})
 	payment := dedup.Key("payment-1")
@@ -338,8 +336,8 @@ func TestFull(t *testing.T) {
 	}
 }
 
-// Concurrent claims must respect MaxEntries, and remembered records that expire early must be
-// reclaimed.
+// Concurrent claims must respect MaxEntries. A record added by Remember with an early expiry must
+// free its slot.
 func TestFullUnderRace(t *testing.T) {
 	const limit = 2_000
 	table := open(t, hot.Options{Lifetimes: dedup.Lifetimes{Lease: 50, TTL: 50}, Resolution: 1, MaxEntries: limit})
@@ -493,7 +491,7 @@ func TestSweepReleasesMemory(t *testing.T) {
 		t.Errorf("swept %d, want %d", got, n*99/100)
 	}
 	for range 8 {
-		table.Sweep(11) // each sweep merges one level
+		table.Sweep(11) // each sweep merges only pairs of sibling segments
 	}
 	if got := table.Bytes(); got > full/20 {
 		t.Errorf("%d of %d bytes still allocated for 1%% of the records", got, full)

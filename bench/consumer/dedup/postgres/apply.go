@@ -30,7 +30,7 @@ func (s *Store) Apply(
 	if err != nil {
 		return dedup.Wait, nil, fmt.Errorf("%w: %w", dedup.ErrStoreDown, s.explain("begin", err))
 	}
-	finish := func(end func(context.Context) error) error { // ignores cancellation
+	finish := func(end func(context.Context) error) error { // commits or rolls back even if ctx is cancelled
 		after, cancel := context.WithTimeout(context.WithoutCancel(ctx), dedup.FinishTimeout)
 		defer cancel()
 		return end(after)

@@ -13,10 +13,8 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
 )
 
-// at returns a fixed clock.
 func at(now dedup.Time) func() dedup.Time { return func() dedup.Time { return now } }
 
-// paymentEffect inserts a payment into the ledger.
 func paymentEffect(payment dedup.Key) postgres.Effect {
 	return func(ctx context.Context, tx pgx.Tx, token dedup.Token) ([]byte, error) {
 		_, err := tx.Exec(ctx, "insert into ledger (payment) values ($1)", []byte(payment))

@@ -67,7 +67,6 @@ func complete(t testing.TB, store dedup.Store, key dedup.Key, token dedup.Token,
 	}
 }
 
-// eventually polls until a condition holds.
 func eventually(t testing.TB, what string, is func() bool) {
 	t.Helper()
 	for deadline := time.Now().Add(30 * time.Second); !is(); time.Sleep(5 * time.Millisecond) {
@@ -77,5 +76,4 @@ func eventually(t testing.TB, what string, is func() bool) {
 	}
 }
 
-// contains checks the text of an error.
 func contains(err error, what string) bool { return err != nil && strings.Contains(err.Error(), what) }

@@ -112,7 +112,8 @@ SELECT f.key, c.key IS NOT NULL, coalesce(NOT f.done, false), coalesce(f.done, f
 FROM found AS f LEFT JOIN claimed AS c ON c.key = f.key
 WHERE f.alive OR c.key IS NOT NULL`
 
-// renewSQL extends completions to TTL $3, locking rows in key order.
+// renewSQL restarts the TTL ($3) of completed keys. It locks the rows in key order to avoid
+// deadlocks.
 const renewSQL = `
 WITH {clock},
 met AS MATERIALIZED (
@@ -168,8 +169,9 @@ WITH {clock}
 SELECT t.done, t.token, t.expires, t.result FROM {table} AS t
 WHERE t.key = $1::bytea AND t.expires >= (SELECT now FROM clock)`
 
-// sweepSQL deletes up to $1 rows, keeping unfinished claims for retention $3. The literal bound
-// enables the partial index. Locked rows are being claimed and are skipped.
+// sweepSQL deletes up to $1 expired rows, but keeps unfinished claims for a further $3
+// nanoseconds. Comparing with {max} lets Postgres use the partial index. Locked rows are being
+// claimed and are skipped.
 const sweepSQL = `
 WITH {clock}
 DELETE FROM {table} WHERE ctid = ANY (ARRAY(

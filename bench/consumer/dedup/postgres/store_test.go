@@ -24,7 +24,7 @@ func TestStore(t *testing.T) {
 	const withoutWaiting = " synchronous_commit=off"
 	testserver.SkipIfShort(t)
 	const rounds = 300
-	var servers sync.Map // store to DSN
+	var servers sync.Map // maps each store to its DSN
 	open := func(t testing.TB, dsn string, options postgres.Options) dedup.Store {
 		store := newStore(t, openPool(t, dsn), options)
 		servers.Store(store, dsn)
@@ -314,7 +314,7 @@ func TestErrors(t *testing.T) {
 		}
 		err = bounded.ClaimBatch(ctx, []dedup.Key{key(1), key(2)}, 0, make([]dedup.Claim, 2))
 		wantError(t, err, "claim in table", "statement_timeout")
-		// The batch claimed all or nothing.
+		// A failed batch must not leave any key claimed.
 		if _, ok, err := store.Peek(ctx, key(1), 0); ok || err != nil {
 			t.Errorf("key 1 was claimed by a batch that failed: %v", err)
 		}
@@ -336,7 +336,7 @@ func TestErrors(t *testing.T) {
 			t.Fatal(err)
 		}
 		within := store.InTx(tx)
-		claim(t, within, key(3), 0, dedup.Claimed) // takes the snapshot
+		claim(t, within, key(3), 0, dedup.Claimed) // the first statement fixes the transaction's snapshot
 		claim(t, store, key(4), 0, dedup.Claimed)
 		_, err = within.Claim(ctx, key(4), 0)
 		wantError(t, err, "claim in table", "run this transaction again", "40001")

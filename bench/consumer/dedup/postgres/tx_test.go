@@ -28,7 +28,6 @@ func newLedger(t testing.TB, pool *pgxpool.Pool) ledger {
 	return ledger{t, pool}
 }
 
-// charges counts the effects of a payment.
 func (l ledger) charges(key dedup.Key) (n int) {
 	l.t.Helper()
 	if err := l.pool.QueryRow(context.Background(), "select count(*) from ledger where payment = $1",
@@ -93,7 +92,7 @@ func TestDedupRowAndLedgerRowCommitTogether(t *testing.T) {
 				t.Fatal(err)
 			}
 			tx.Rollback(ctx) // returns the connection to the pool
-			// The server may take a moment to notice.
+			// The server may take a moment to notice that the transaction has ended.
 			want := 0
 			if row.kept {
 				want = 1
@@ -113,7 +112,7 @@ func TestDedupRowAndLedgerRowCommitTogether(t *testing.T) {
 			if row.kept && (record.Outcome != dedup.Done || string(record.Result) != "receipt") {
 				t.Errorf("%+v", record)
 			}
-			// Redelivery.
+			// Deliver the payment again.
 			tx, _, err = charge(ctx, store, pool, payment, 1)
 			if err != nil {
 				t.Fatal(err)

@@ -37,7 +37,6 @@ func newStore(t testing.TB, client rueidis.Client, lifetimes dedup.Lifetimes) *r
 	return store
 }
 
-// open returns an empty store with a client of its own.
 func open(t testing.TB, lifetimes dedup.Lifetimes) (*redis.Store, rueidis.Client) {
 	t.Helper()
 	client := dial(t, testserver.Redis(t))
@@ -65,7 +64,6 @@ func complete(t testing.TB, store dedup.Store, key dedup.Key, token dedup.Token,
 	}
 }
 
-// do sends a command to the server.
 func do(t testing.TB, client rueidis.Client, words ...string) rueidis.RedisResult {
 	t.Helper()
 	reply := client.Do(context.Background(), client.B().Arbitrary(words...).Build())

@@ -16,7 +16,6 @@ func newScript(text string) script {
 	return script{text, hex.EncodeToString(sum[:])}
 }
 
-// A call is one run of a script.
 type call struct{ keys, args []string }
 
 func (s script) byHash(client rueidis.Client, c call) rueidis.Completed {
@@ -68,9 +67,10 @@ func isNoScript(reply rueidis.RedisResult) bool {
 	return is && err.IsNoScript()
 }
 
-// claimScript takes the record and counter as KEYS, and the lease and optional sliding TTL in
-// milliseconds as ARGV. It has no flags, so a full server still runs the read and fails only at
-// INCR. Tokens above 2^53 are read as strings, because Lua numbers would round them.
+// claimScript claims a key. KEYS are the record and its token counter. ARGV are the lease and the
+// optional sliding TTL, in milliseconds. The script declares no flags, so a server that is out of
+// memory still detects duplicates and fails only at INCR. Tokens from 2^53 are read as strings,
+// because Lua numbers would round them.
 var claimScript = newScript(`
 local value = redis.call('GET', KEYS[1])
 if value then
@@ -91,7 +91,8 @@ if not value then return false end
 return {value, redis.call('PEXPIRETIME', KEYS[1])}
 `)
 
-// parseLua compares tokens as strings, because Lua numbers have only 53 bits.
+// parseLua holds helpers shared by the scripts. They compare tokens as strings, as Lua numbers
+// have only 53 bits.
 const parseLua = `
 local function parse(value) return string.match(value, '^(%a?)(%d+)') end
 local function less(a, b) return #a < #b or #a == #b and a < b end
@@ -100,8 +101,8 @@ local function raise(counter, token)
 end
 `
 
-// completeScript takes the token, value and optional TTL in milliseconds. It runs even when memory
-// is full, because the effect has already been applied.
+// completeScript stores a completion. ARGV are the token, the value and the optional TTL in
+// milliseconds. It runs even when memory is full, because the effect has already been applied.
 var completeScript = newScript(`#!lua flags=allow-oom
 ` + parseLua + `
 local value = redis.call('GET', KEYS[1])
@@ -120,7 +121,8 @@ end
 return 0
 `)
 
-// releaseScript takes the token.
+// releaseScript deletes the claim whose token is ARGV[1]. It returns 1 if the key is done or has
+// another holder.
 var releaseScript = newScript(`#!lua flags=allow-oom
 ` + parseLua + `
 local value = redis.call('GET', KEYS[1])
@@ -131,7 +133,8 @@ redis.call('DEL', KEYS[1])
 return 0
 `)
 
-// rememberScript takes the token, value and optional expiry in Unix milliseconds.
+// rememberScript implements Remember. ARGV are the token, the value and the optional expiry in
+// Unix milliseconds.
 var rememberScript = newScript(`#!lua
 ` + parseLua + `
 local value = redis.call('GET', KEYS[1])

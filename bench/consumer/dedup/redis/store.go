@@ -195,7 +195,7 @@ func (s *Store) Complete(ctx context.Context, key dedup.Key, token dedup.Token, 
 		return err
 	}
 	value := value(dedup.Record{Outcome: dedup.Done, Token: token, Result: result, HasResult: len(result) > 0})
-	return s.fenced("complete", completeScript.run(ctx, s.client, s.names(key), decimal(token), value, s.ttl))
+	return s.replyError("complete", completeScript.run(ctx, s.client, s.names(key), decimal(token), value, s.ttl))
 }
 
 // Release implements [dedup.Store].
@@ -203,11 +203,12 @@ func (s *Store) Release(ctx context.Context, key dedup.Key, token dedup.Token, _
 	if err := checkCompletion(key, token, nil); err != nil {
 		return err
 	}
-	return s.fenced("release", releaseScript.run(ctx, s.client, s.names(key)[:1], decimal(token)))
+	return s.replyError("release", releaseScript.run(ctx, s.client, s.names(key)[:1], decimal(token)))
 }
 
-// fenced reads the reply of a script that compares tokens.
-func (s *Store) fenced(verb string, reply rueidis.RedisResult) error {
+// replyError converts the reply of completeScript or releaseScript to an error. A non-zero reply
+// means ErrLost.
+func (s *Store) replyError(verb string, reply rueidis.RedisResult) error {
 	lost, err := reply.AsInt64()
 	switch {
 	case err != nil:

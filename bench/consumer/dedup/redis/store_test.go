@@ -18,7 +18,7 @@ import (
 )
 
 func TestStore(t *testing.T) {
-	var servers sync.Map // store to URL
+	var servers sync.Map // maps each store to its URL
 	testserver.SkipIfShort(t)
 	const rounds = 1000
 	open := func(t testing.TB, url string, l dedup.Lifetimes) dedup.Store {

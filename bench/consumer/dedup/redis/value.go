@@ -41,7 +41,8 @@ func value(record dedup.Record) string {
 
 func decimal(token dedup.Token) string { return strconv.FormatUint(uint64(token), 10) }
 
-// readClaim decodes a script reply: a value and its expiry in Unix milliseconds, or -1.
+// readClaim decodes a script reply: the record's value and its expiry in Unix milliseconds (-1 for
+// no expiry).
 func readClaim(reply rueidis.RedisResult) (dedup.Claim, error) {
 	parts, err := reply.ToArray()
 	if err != nil {
@@ -96,7 +97,8 @@ func parse(text string) (dedup.Claim, error) {
 	return claim, nil
 }
 
-// checkCompletion also rejects tokens that would overflow the counter.
+// checkCompletion is like dedup.CheckCompletion, but also rejects tokens that would overflow a
+// Redis counter.
 func checkCompletion(key dedup.Key, token dedup.Token, result []byte) error {
 	if token >= math.MaxInt64 {
 		return fmt.Errorf("token %d: a Redis counter must stay below %d", token, int64(math.MaxInt64))

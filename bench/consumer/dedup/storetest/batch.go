@@ -19,7 +19,7 @@ func batch(t *testing.T, subject Subject) {
 	}
 	crashed := s.acquire("crashed")
 	s.wait(5)
-	s.mark()
+	s.startTimer()
 	held := s.acquire("held")
 	done := s.acquire("done")
 	s.complete("done", done, []byte("r"))
@@ -40,7 +40,7 @@ func batch(t *testing.T, subject Subject) {
 	if err := store.ClaimBatch(t.Context(), keys, s.now, claims); err != nil {
 		t.Fatal(err)
 	}
-	s.inTime(4)
+	s.skipIfSlow(4)
 	tokens := map[string]dedup.Token{"held": held, "done": done}
 	for i, claim := range claims {
 		if claim.Outcome != want[i] {
@@ -92,7 +92,7 @@ func batchRace(t *testing.T, subject Subject) {
 			winners[c] = make([]dedup.Token, perRound)
 			group.Go(func() {
 				stream := uint64(round * consumers)
-				if round%2 == 1 { // even rounds share one order, to maximise contention
+				if round%2 == 1 { // in even rounds all consumers use the same key order, to maximise contention
 					stream += uint64(c)
 				}
 				order := rand.New(rand.NewPCG(seed, stream)).Perm(perRound)

@@ -105,7 +105,6 @@ func (c *patchedStore) Forget(ctx context.Context, key dedup.Key) error {
 	return c.Reference.Forget(ctx, key)
 }
 
-// newBuggyStore returns a modified reference store.
 func newBuggyStore(name, fails string, change func(c *patchedStore, lifetimes dedup.Lifetimes)) buggyStore {
 	return buggyStore{name: name, fails: fails,
 		open: func(reference *dedup.Reference, lifetimes dedup.Lifetimes) dedup.Store {
@@ -138,7 +137,7 @@ const unbounded = 1 << 40 * time.Nanosecond
 var buggyStores = []buggyStore{
 	newBuggyStore("right", "", func(*patchedStore, dedup.Lifetimes) {}),
 
-	// Atomicity.
+	// Stores whose claims are not atomic.
 	newBuggyStore("check-then-set", "OneWinner ConcurrentMixed", func(c *patchedStore, _ dedup.Lifetimes) {
 		c.claim = func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
 			if _, exists, err := c.Peek(ctx, key, now); exists || err != nil {
@@ -199,7 +198,7 @@ var buggyStores = []buggyStore{
 		}
 	}),
 
-	// Expiry.
+	// Stores with expiry bugs.
 	withLifetimeBug("one tick too long", "StrictExpiry Sliding History", func(l *dedup.Lifetimes) {
 		l.Lease++
 		if l.TTL > 0 {
@@ -294,7 +293,7 @@ var buggyStores = []buggyStore{
 			}
 		}),
 
-	// Fencing.
+	// Stores that mishandle fencing tokens.
 	newBuggyStore("complete ignores the token", "Takeover History", func(c *patchedStore, _ dedup.Lifetimes) {
 		c.complete = func(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
 			if record, exists, _ := c.Reference.Peek(ctx, key, now); exists && token != 0 {
@@ -379,7 +378,7 @@ var buggyStores = []buggyStore{
 		}
 	}),
 
-	// Results.
+	// Stores that mishandle results.
 	newBuggyStore("results are lost", "DoneReturnsResult ManyKeys NoOverMatching",
 		func(c *patchedStore, _ dedup.Lifetimes) {
 			c.complete = func(ctx context.Context, key dedup.Key, token dedup.Token, _ []byte, now dedup.Time) error {
@@ -423,7 +422,7 @@ var buggyStores = []buggyStore{
 		}
 	}),
 
-	// Keys.
+	// Stores that confuse different keys.
 	withKeyBug("keys truncated to 64 bytes", func(k dedup.Key) dedup.Key { return k[:min(len(k), 64)] }),
 	withKeyBug("keys truncated to 1,023 bytes", func(k dedup.Key) dedup.Key { return k[:min(len(k), 1023)] }),
 	withKeyBug("keys end at a zero byte", func(k dedup.Key) dedup.Key {
@@ -460,7 +459,7 @@ var buggyStores = []buggyStore{
 		}
 	}),
 
-	// Arguments.
+	// Stores that mishandle invalid arguments.
 	newBuggyStore("empty key is accepted", "BadArguments", func(c *patchedStore, _ dedup.Lifetimes) {
 		c.claim = func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
 			if len(key) == 0 {
@@ -505,7 +504,7 @@ var buggyStores = []buggyStore{
 		}
 	}),
 
-	// Caching.
+	// Stores with bugs in their dedup.Cache methods.
 	newBuggyStore("remember always overwrites", "Cache", func(c *patchedStore, _ dedup.Lifetimes) {
 		c.remember = func(ctx context.Context, key dedup.Key, record dedup.Record, now dedup.Time) error {
 			_ = c.Reference.Forget(ctx, key)
@@ -527,7 +526,7 @@ var buggyStores = []buggyStore{
 		}
 	}),
 
-	// Restarts.
+	// Stores for the restart test.
 	{name: "correct after a restart", open: unchanged, reopen: func(store dedup.Store) dedup.Store { return store }},
 	{name: "empty after a restart", fails: "Restart", open: unchanged, reopen: func(store dedup.Store) dedup.Store {
 		store.(*dedup.Reference).Flush()

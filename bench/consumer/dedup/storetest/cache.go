@@ -6,7 +6,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// cache checks that remembered records behave like the store's own records.
+// cache checks that records copied in with Remember behave like the store's own records.
 func cache(t *testing.T, subject Subject) {
 	s := start(t, subject, 4, 4)
 	store, ok := s.store.(dedup.Cache)
@@ -60,7 +60,7 @@ func cache(t *testing.T, subject Subject) {
 	}
 
 	// Remember never replaces a newer claim or a completion.
-	s.release("newer", s.acquire("newer")) // makes newer-1 a valid token
+	s.release("newer", s.acquire("newer")) // uses up a token, so that newer-1 below is not 0
 	newer := s.acquire("newer")
 	remember("newer", dedup.Record{Outcome: dedup.Done, Token: newer - 1, Expires: until(9)})
 	s.wantRecord("newer", dedup.InProgress, newer)

@@ -51,7 +51,7 @@ func (t *trial) race(key, history string) {
 	errs := make([]error, racers)
 	gate := make(chan struct{})
 	var group sync.WaitGroup
-	t.mark()
+	t.startTimer()
 	for i := range racers {
 		group.Go(func() {
 			<-gate
@@ -60,7 +60,7 @@ func (t *trial) race(key, history string) {
 	}
 	close(gate)
 	group.Wait()
-	t.inTime(2)
+	t.skipIfSlow(2)
 	winners, token := 0, dedup.Token(0)
 	for i, claim := range claims {
 		if errs[i] != nil {

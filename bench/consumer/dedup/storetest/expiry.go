@@ -32,9 +32,10 @@ func strictExpiry(t *testing.T, subject Subject) {
 	}
 }
 
-// edge advances to the last instant of a lifetime, or well short of it with a real clock. It
-// returns the further wait needed for expiry.
-func (t *trial) edge(lifetime int) (rest int) {
+// waitWhileLive advances to the last instant at which a record with this lifetime is valid, or by
+// only one unit if the store uses a real clock. It returns the number of further units after which
+// the record has expired.
+func (t *trial) waitWhileLive(lifetime int) (rest int) {
 	if t.subject.OwnClock {
 		t.wait(1)
 		return lifetime
@@ -47,14 +48,14 @@ func leaseExpires(t *trial, epoch dedup.Time, lifetime int) {
 	if !t.subject.OwnClock {
 		t.now = epoch
 	}
-	t.mark()
+	t.startTimer()
 	first := t.wantOutcome("k", dedup.Claimed)
 	t.expires(first.Expires, t.after(lifetime))
 	written := t.now
-	rest := t.edge(lifetime)
+	rest := t.waitWhileLive(lifetime)
 	second := t.claim("k")
 	record, ok := t.peek("k")
-	t.inTime(lifetime)
+	t.skipIfSlow(lifetime)
 	if second.Outcome != dedup.InProgress || second.Token != first.Token {
 		t.Fatalf("on the last instant of the lease: %s with token %d, want in progress with %d",
 			second.Outcome, second.Token, first.Token)
@@ -75,13 +76,13 @@ func ttlExpires(t *trial, epoch dedup.Time, lifetime int) {
 	}
 	token := t.acquire("k")
 	t.wait(1) // the TTL starts with the completion
-	t.mark()
+	t.startTimer()
 	t.complete("k", token, []byte("r"))
 	written := t.now
-	rest := t.edge(lifetime)
+	rest := t.waitWhileLive(lifetime)
 	second := t.claim("k")
 	record, ok := t.peek("k")
-	t.inTime(lifetime)
+	t.skipIfSlow(lifetime)
 	if second.Outcome != dedup.Done || second.Token != token {
 		t.Fatalf("on the last instant of the ttl: %s with token %d, want done with %d", second.Outcome, second.Token, token)
 	}
@@ -102,11 +103,11 @@ func leaseAndTTLApart(t *testing.T, subject Subject) {
 		s.acquire("k")
 		s.wait(3)
 		token := s.acquire("k") // a crash blocks the key for the lease, not for the TTL
-		s.mark()
+		s.startTimer()
 		s.complete("k", token, nil)
 		s.wait(4)
 		claim := s.claim("k")
-		s.inTime(8)
+		s.skipIfSlow(8)
 		if claim.Outcome != dedup.Done {
 			t.Fatalf("completion expired after the lease instead of the TTL: %s", claim.Outcome)
 		}
@@ -115,18 +116,18 @@ func leaseAndTTLApart(t *testing.T, subject Subject) {
 	})
 	t.Run("lease>ttl", func(t *testing.T) {
 		s := start(t, subject, 8, 2)
-		s.mark()
+		s.startTimer()
 		token := s.acquire("k")
 		s.wait(4)
 		claim := s.claim("k")
-		s.inTime(8)
+		s.skipIfSlow(8)
 		if claim.Outcome != dedup.InProgress {
 			t.Fatalf("claim expired after the TTL instead of the lease: %s", claim.Outcome)
 		}
-		s.mark()
+		s.startTimer()
 		s.complete("k", token, nil)
 		claim = s.claim("k")
-		s.inTime(2)
+		s.skipIfSlow(2)
 		if claim.Outcome != dedup.Done {
 			t.Fatalf("TTL started before the completion: %s", claim.Outcome)
 		}
@@ -166,10 +167,10 @@ func sliding(t *testing.T, subject Subject) {
 	token := s.acquire("k")
 	s.complete("k", token, []byte("r"))
 	for range 3 {
-		s.mark()
+		s.startTimer()
 		s.wait(3)
 		claim := s.claim("k")
-		s.inTime(5)
+		s.skipIfSlow(5)
 		if claim.Outcome != dedup.Done {
 			t.Fatalf("%s, want done: each claim renews the ttl", claim.Outcome)
 		}
@@ -183,11 +184,11 @@ func sliding(t *testing.T, subject Subject) {
 
 	// The lease must not slide, or retries would keep a crashed claim alive.
 	s = start(t, subject, 5, long, func(l *dedup.Lifetimes) { l.Sliding = true })
-	s.mark()
+	s.startTimer()
 	s.acquire("k")
 	s.wait(3)
 	claim := s.claim("k")
-	s.inTime(5)
+	s.skipIfSlow(5)
 	if claim.Outcome != dedup.InProgress {
 		t.Fatalf("%s, want in progress", claim.Outcome)
 	}
@@ -199,11 +200,11 @@ func sliding(t *testing.T, subject Subject) {
 // fixed checks that the TTL does not slide by default.
 func fixed(t *testing.T, subject Subject) {
 	s := start(t, subject, long, 5)
-	s.mark()
+	s.startTimer()
 	s.complete("k", s.acquire("k"), nil)
 	s.wait(3)
 	claim := s.claim("k")
-	s.inTime(5)
+	s.skipIfSlow(5)
 	if claim.Outcome != dedup.Done {
 		t.Fatalf("%s, want done", claim.Outcome)
 	}
@@ -225,11 +226,11 @@ func expiredThenClaimedOnce(t *testing.T, subject Subject) {
 	}
 	deliver()
 	s.wait(ttl + 1)
-	s.mark()
+	s.startTimer()
 	deliver()
 	s.wait(1)
 	deliver()
-	s.inTime(ttl)
+	s.skipIfSlow(ttl)
 	if fmt.Sprint(claimed) != "[true true false]" {
 		t.Fatalf("new: %v, want [true true false]", claimed)
 	}

@@ -14,7 +14,7 @@ func takeover(t *testing.T, subject Subject) {
 		t.Error("TookOver is set on the first claim")
 	}
 	s.wait(3)
-	s.mark()
+	s.startTimer()
 	successor := s.wantOutcome("k", dedup.Claimed)
 	if !successor.TookOver && !subject.ForgetsExpired {
 		t.Errorf("took over: %v", successor.TookOver)
@@ -25,7 +25,7 @@ func takeover(t *testing.T, subject Subject) {
 	lateComplete := s.store.Complete(t.Context(), dedup.Key("k"), zombie.Token, []byte("late"), s.now)
 	lateRelease := s.store.Release(t.Context(), dedup.Key("k"), zombie.Token, s.now)
 	held := s.claim("k")
-	s.inTime(2)
+	s.skipIfSlow(2)
 	if lateComplete == nil || lateRelease == nil {
 		t.Fatalf("late complete: %v, late release: %v, want ErrLost", lateComplete, lateRelease)
 	}
@@ -45,12 +45,12 @@ func takeover(t *testing.T, subject Subject) {
 	s.wait(3)
 	second := s.acquire("third")
 	s.release("third", second)
-	s.mark()
+	s.startTimer()
 	third := s.acquire("third")
 	lateComplete = s.store.Complete(t.Context(), dedup.Key("third"), first, nil, s.now)
 	lateRelease = s.store.Release(t.Context(), dedup.Key("third"), second, s.now)
 	held = s.claim("third")
-	s.inTime(2)
+	s.skipIfSlow(2)
 	if lateComplete == nil || lateRelease == nil || held.Outcome != dedup.InProgress || held.Token != third {
 		t.Fatalf("late complete: %v, late release: %v, key %s with token %d, want ErrLost twice and in progress with %d",
 			lateComplete, lateRelease, held.Outcome, held.Token, third)
@@ -71,11 +71,11 @@ func completeAfterLeaseUntaken(t *testing.T, subject Subject) {
 	s := start(t, subject, 2, 6)
 	token := s.acquire("k")
 	s.wait(4)
-	s.mark()
+	s.startTimer()
 	s.complete("k", token, []byte("late"))
 	s.wait(3) // the TTL counts from the completion
 	claim := s.claim("k")
-	s.inTime(6)
+	s.skipIfSlow(6)
 	if claim.Outcome != dedup.Done || claim.Token != token {
 		t.Fatalf("%s with token %d, want done with %d", claim.Outcome, claim.Token, token)
 	}
@@ -109,7 +109,7 @@ func tokensIncrease(t *testing.T, subject Subject) {
 	s.complete("k", last, nil)
 	s.wait(3)
 	next("was completed late and expired")
-	for range 20 { // other keys in between
+	for range 20 { // claim another key between two claims of k
 		s.acquire("k2")
 		s.wait(3)
 		if subject.OwnClock {

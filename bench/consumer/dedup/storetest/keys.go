@@ -30,7 +30,7 @@ func similarKeys() []string {
 		flipped[bit/8] ^= 1 << (bit % 8)
 		keys = append(keys, string(flipped))
 	}
-	for n := 1; n <= 64; n++ { // across the block sizes of hashes
+	for n := 1; n <= 64; n++ { // these lengths cross the block boundaries of common hash functions
 		keys = append(keys, strings.Repeat("\x01", n), strings.Repeat("z", n)+"\x00")
 	}
 	return keys

@@ -54,14 +54,14 @@ func doneReturnsResult(t *testing.T, subject Subject) {
 func completeAgain(t *testing.T, subject Subject) {
 	s := start(t, subject, long, 4)
 	token := s.acquire("k")
-	s.mark()
+	s.startTimer()
 	s.complete("k", token, []byte("first"))
 	written := s.now
 	s.wait(1)
 	s.complete("k", token, []byte("second"))
 	s.complete("k", token, nil)
 	claim := s.claim("k")
-	s.inTime(4)
+	s.skipIfSlow(4)
 	if claim.Outcome != dedup.Done || !claim.HasResult || (!subject.ForgetsResults && string(claim.Result) != "first") {
 		t.Errorf("%s with %q (has a result: %v), want done with the first result",
 			claim.Outcome, claim.Result, claim.HasResult)

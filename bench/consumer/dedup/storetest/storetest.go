@@ -42,7 +42,8 @@ type Subject struct {
 	// NoSliding means that the store does not support a sliding TTL.
 	NoSliding bool
 
-	// EarlyExpires means that the store may report an earlier expiry, such as a cached copy's.
+	// EarlyExpires means that the store may report an expiry before the true one, as a TwoTier
+	// does for a hot hit.
 	EarlyExpires bool
 
 	// ForgetsResults means that the store keeps HasResult but not Result.
@@ -54,8 +55,8 @@ type Subject struct {
 	// Rounds scales the concurrency tests (default 1,000). Use fewer for network stores.
 	Rounds int
 
-	step    time.Duration // length of a unit with OwnClock
-	tooSlow *bool         // set by inTime
+	step    time.Duration // real duration of one time unit if OwnClock is set
+	tooSlow *bool         // set by skipIfSlow to make runTimed retry
 	only    string        // space-separated tests to run; empty for all
 }
 

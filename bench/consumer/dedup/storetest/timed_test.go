@@ -9,7 +9,7 @@ func TestSlowAttemptIsRetried(t *testing.T) {
 	var finished time.Duration
 	runTimed(t, Subject{OwnClock: true}, func(t *testing.T, subject Subject) {
 		s := &trial{T: t, subject: subject, began: time.Now().Add(-time.Minute)}
-		s.inTime(1000) // 50 s in the first attempt, 200 s in the second
+		s.skipIfSlow(1000) // 50 s in the first attempt, 200 s in the second
 		finished = subject.step
 	})
 	if finished != 200*time.Millisecond {

@@ -17,7 +17,7 @@ type trial struct {
 	began   time.Time // wall-clock start of the timed section
 }
 
-// start opens a store with lifetimes given in units.
+// start opens a store. lease and ttl are in the time units of Subject.units.
 func start(t *testing.T, subject Subject, lease, ttl int, options ...func(*dedup.Lifetimes)) *trial {
 	t.Helper()
 	lifetimes := dedup.Lifetimes{Lease: subject.units(lease), TTL: subject.units(ttl)}
@@ -32,8 +32,8 @@ func start(t *testing.T, subject Subject, lease, ttl int, options ...func(*dedup
 // long is a lifetime, in units, that no test outlives.
 const long = 100_000
 
-// units returns the duration of n steps. With a real clock, a step is long enough to tolerate
-// scheduling delays.
+// units returns the duration of n time units. A unit is one Tick or, if the store uses a real
+// clock, a period long enough to tolerate scheduling delays.
 func (s Subject) units(n int) time.Duration {
 	if s.OwnClock {
 		return time.Duration(n) * s.step
@@ -49,7 +49,6 @@ func (s Subject) epoch() dedup.Time {
 	return dedup.Time(time.Date(2025, 10, 9, 8, 53, 20, 0, time.UTC).UnixNano()).Truncate(s.Tick)
 }
 
-// wait lets n units pass.
 func (t *trial) wait(n int) {
 	if t.subject.OwnClock {
 		time.Sleep(t.subject.units(n))
@@ -58,12 +57,12 @@ func (t *trial) wait(n int) {
 	t.now = t.now.Add(t.subject.units(n))
 }
 
-// mark starts a timed section for inTime.
-func (t *trial) mark() { t.began = time.Now() }
+// startTimer starts the wall-clock measurement that skipIfSlow checks.
+func (t *trial) startTimer() { t.began = time.Now() }
 
-// inTime abandons the attempt if the timed section took so long that the record may have expired
-// legitimately. runTimed then retries with longer steps.
-func (t *trial) inTime(lifetime int) {
+// skipIfSlow skips the test if lifetime units of real time have passed since startTimer, because a
+// record may then have expired legitimately. runTimed retries the test with longer units.
+func (t *trial) skipIfSlow(lifetime int) {
 	t.Helper()
 	if t.subject.OwnClock && time.Since(t.began) >= t.subject.units(lifetime) {
 		*t.subject.tooSlow = true
@@ -83,7 +82,6 @@ func (t *trial) claim(key string) dedup.Claim {
 	return claim
 }
 
-// wantOutcome claims a key and checks the outcome.
 func (t *trial) wantOutcome(key string, want dedup.Outcome) dedup.Claim {
 	t.Helper()
 	claim := t.claim(key)
@@ -113,7 +111,6 @@ func (t *trial) release(key string, token dedup.Token) {
 	}
 }
 
-// wantCompleteLost checks that Complete rejects a stale token.
 func (t *trial) wantCompleteLost(key string, token dedup.Token) {
 	t.Helper()
 	if err := t.store.Complete(t.Context(), dedup.Key(key), token, []byte("late"), t.now); !errors.Is(err, dedup.ErrLost) {
@@ -121,7 +118,6 @@ func (t *trial) wantCompleteLost(key string, token dedup.Token) {
 	}
 }
 
-// wantReleaseLost checks that Release rejects a stale token.
 func (t *trial) wantReleaseLost(key string, token dedup.Token) {
 	t.Helper()
 	if err := t.store.Release(t.Context(), dedup.Key(key), token, t.now); !errors.Is(err, dedup.ErrLost) {
@@ -138,7 +134,6 @@ func (t *trial) peek(key string) (dedup.Record, bool) {
 	return record, ok
 }
 
-// wantRecord checks a key's record.
 func (t *trial) wantRecord(key string, outcome dedup.Outcome, token dedup.Token) dedup.Record {
 	t.Helper()
 	record, ok := t.peek(key)
@@ -149,7 +144,6 @@ func (t *trial) wantRecord(key string, outcome dedup.Outcome, token dedup.Token)
 	return record
 }
 
-// wantAbsent checks that a key has no live record.
 func (t *trial) wantAbsent(key string) {
 	t.Helper()
 	if record, ok := t.peek(key); ok {
@@ -168,7 +162,6 @@ func (t *trial) expires(got, want dedup.Time) {
 
 func (t *trial) after(n int) dedup.Time { return t.now.Add(t.subject.units(n)) }
 
-// abbreviate truncates a key for failure messages.
 func abbreviate(key string) string {
 	if len(key) > 40 {
 		return key[:18] + "…" + key[len(key)-18:]
