@@ -85,7 +85,7 @@ func (c *simulation) delivered(e *event) {
 	c.outage.served(c.now, e.at)
 }
 
-// setOwner records which effect claimed a key, to detect false merges.
+// setOwner records which effect claimed a key, to detect different effects that share a key.
 func (c *simulation) setOwner(key dedup.Key, effect int64) {
 	if c.owners != nil {
 		c.owners[string(key)] = effect

@@ -28,8 +28,8 @@ type CrashResult struct {
 	Basis      string          `json:"basis"`
 	Parameters CrashParameters `json:"parameters"`
 	Policies   []CrashPolicy   `json:"policies"`
-	// LongLease is the defer policy with a lease that outlasts all deliveries. It shows the cost
-	// of using the TTL as the lease.
+	// LongLease holds the runs of the "defer" policy (wait while the key is claimed) with a lease
+	// that outlasts all deliveries. It shows the cost of using the TTL as the lease.
 	LongLease CrashPolicy   `json:"longLease"`
 	Choices   []StoreChoice `json:"choices"`
 	Warnings  []string      `json:"warnings"`
@@ -142,7 +142,6 @@ func CrashMatrix(ctx context.Context, p CrashParameters) (*CrashResult, error) {
 	return r, nil
 }
 
-// validate returns an error for the first invalid parameter.
 func (p CrashParameters) validate() error {
 	switch {
 	case p.TTL < 1:

@@ -19,7 +19,7 @@ import (
 //	list:1h,2h,6h    these values, repeated in order
 type Delay struct {
 	Kind   string     // fixed, uniform, exponential, list
-	Values []Duration // the durations of the text form
+	Values []Duration // the fixed value, the two bounds, the mean or the list, depending on Kind
 }
 
 // ParseDelay parses the text form of a [Delay].
@@ -147,7 +147,8 @@ func (d Delay) laterThan(ttl, tick Duration) float64 {
 
 func ceilDiv(a, b Duration) int64 { return int64((a + b - 1) / b) }
 
-// draw returns a delay rounded up to whole ticks. index selects the value of a list.
+// draw returns a random delay, rounded up to whole ticks. For a list, round is the index of the
+// value to use.
 func (d Delay) draw(tick Duration, round int64, random *generator) Duration {
 	switch d.Kind {
 	case "uniform":

@@ -48,7 +48,8 @@ func TestParseDelay(t *testing.T) {
 	}
 }
 
-// Drawn delays must match laterThan. As a control, delays that are one tick too long must not.
+// Random delays must exceed a TTL as often as laterThan predicts. As a control, delays one tick
+// longer must not.
 func TestDelayDraws(t *testing.T) {
 	const n = 20_000
 	for _, text := range []string{"uniform:1h..24h", "exponential:6h", "uniform:90s..10m"} {

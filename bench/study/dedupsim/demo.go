@@ -116,7 +116,6 @@ func (r *DemoResult) run(ctx context.Context) error {
 	return nil
 }
 
-// A mailer is the demo's consumer.
 type mailer struct {
 	ctx   context.Context
 	tiers *stack
@@ -149,7 +148,6 @@ func (m *mailer) consume(mail DemoMail, now dedup.Time) (string, error) {
 	return "sent", m.tiers.store.Complete(m.ctx, key, claim.Token, nil, now)
 }
 
-// A mailCall is a demo call and its display text.
 type mailCall struct {
 	text string
 	run  func(m *mailer, now dedup.Time) (string, error)
@@ -172,7 +170,6 @@ func claim(id string) mailCall {
 	}
 }
 
-// hotStatus looks up the e-mail in the hot tier at the given tick.
 func hotStatus(mail DemoMail, tick dedup.Time) mailCall {
 	return mailCall{
 		fmt.Sprintf("hot tier at tick %d: status(%s)", tick, mail.EmailID),

@@ -7,7 +7,6 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/minheap"
 )
 
-// A simulation holds the state of one run.
 type simulation struct {
 	ctx    context.Context
 	p      *SimulateParameters
@@ -20,8 +19,8 @@ type simulation struct {
 	events     minheap.Heap[event]
 	seq        int64
 	now        Duration
-	scheduled  int64    // pending deliveries, excluding retries after a wait
-	lastDue    Duration // time of the latest such delivery
+	scheduled  int64    // pending deliveries, excluding retries that wait for a claim
+	lastDue    Duration // arrival time of the latest delivery, excluding those retries
 	deliveries int64    // deliveries so far
 	arrived    int64    // messages so far
 
@@ -50,11 +49,11 @@ type simulation struct {
 type effectState struct {
 	applications int32
 	acknowledged bool
-	skipped      reason // why it was acknowledged but not applied
+	skipped      reason // why the message was acknowledged without applying the effect
 	waited       bool
 	waits        bool
 	waitsSince   Duration
-	latest       attempt // the last attempt that applied it
+	latest       attempt // the last attempt that applied the effect
 	begun        int64   // number of the last attempt that started
 }
 
@@ -65,7 +64,7 @@ type attempt struct {
 	completed  bool        // the completion was stored
 	crashed    bool        // the consumer crashed between effect and completion
 	lost       bool        // another consumer took over the claim
-	unchecked  bool        // started while the authoritative tier was down
+	unchecked  bool        // started while the durable tier, or the only tier, was down
 	begun      Duration
 	applied    Duration
 	generation int // number of flushes before the completion
@@ -144,7 +143,7 @@ func (c *simulation) run() error {
 		}
 		e := c.events.Pop()
 		if e.kind == eventArrive && e.waited && c.scheduled == 0 && c.arrivedAll() && e.at > c.lastDue+c.p.Drain {
-			continue // the drain period is over, so the effect counts as stuck
+			continue // stop retrying after p.Drain; an unapplied effect then counts as stuck
 		}
 		if err := c.handle(e); err != nil {
 			return err
@@ -155,7 +154,6 @@ func (c *simulation) run() error {
 	return nil
 }
 
-// reportProgress advances the progress count to the given step.
 func (c *simulation) reportProgress(to int64) {
 	for ; c.progress != nil && int64(c.steps) < to; c.steps++ {
 		c.progress()
@@ -220,7 +218,7 @@ func (c *simulation) advance(to Duration) error {
 			return err
 		}
 	}
-	c.sampler.until(to)
+	c.sampler.sampleIfDue(to)
 	c.now = to
 	c.outage.observe(to, len(c.queue))
 	if c.tiers != nil {
@@ -316,7 +314,6 @@ func (c *simulation) arrive(e event) error {
 	return c.consume(e)
 }
 
-// scheduleNext schedules the message's next redelivery, if it has one.
 func (c *simulation) scheduleNext(d *delivery) {
 	n := c.msgs.next(d.effect, d.redelivery)
 	if !n.exists {

@@ -74,8 +74,8 @@ func cuckooSize(n int64, target float64, fingerprint int) FilterSize {
 // cuckooWidths lists the fingerprint sizes that package filter supports.
 var cuckooWidths = []int{cuckooDefaultBits, 16}
 
-// cuckooBits returns the smallest fingerprint size that achieves rate p, preferring supported
-// sizes.
+// cuckooBits returns the fingerprint size needed for false-positive rate p, rounded up to one of
+// cuckooWidths if possible.
 func cuckooBits(p float64) int {
 	bits := int(math.Ceil(math.Log2(2 * cuckooBucket / p)))
 	for _, built := range cuckooWidths {

@@ -85,7 +85,8 @@ type nextDelivery struct {
 	crash  crash // crash point of the preceding delivery
 }
 
-// next draws the redelivery that follows delivery k of message i. Both count from 0.
+// next randomly decides whether, when and why message i is redelivered after its delivery k. Both
+// count from 0.
 func (m messages) next(i int64, k int) nextDelivery {
 	if k >= m.p.Redeliveries {
 		return nextDelivery{}
@@ -221,7 +222,7 @@ func (g *generator) below(n int64) int64 {
 	return int64(high)
 }
 
-// exponential returns a number with mean 1.
+// exponential returns an exponentially distributed number with mean 1.
 func (g *generator) exponential() float64 { return -math.Log(1 - g.Float64()) }
 
 // choose returns an index with probability proportional to its weight.

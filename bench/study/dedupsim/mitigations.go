@@ -8,7 +8,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 )
 
-// mitigations sizes three options: sharding, a shorter TTL and two tiers.
+// mitigations computes the memory saved by sharding, by a shorter TTL and by a two-tier store.
 func (r *SizeResult) mitigations() error {
 	p := r.Parameters
 	shards, text := p.Shards, ""
@@ -100,7 +100,7 @@ func (r *SizeResult) advise() {
 	r.Advice = append(r.Advice, "A filter saves durable reads for new keys. Confirm every match with the store, or messages will be lost.")
 }
 
-// adviseMemory reports whether the keys fit on one node.
+// adviseMemory adds advice if the keys fit in one node's memory, and a warning if they do not.
 func (r *SizeResult) adviseMemory() {
 	memory := r.Parameters.MemoryBytes
 	if memory == 0 {

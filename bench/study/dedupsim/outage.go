@@ -20,7 +20,7 @@ type outageTracker struct {
 	isOver  bool
 	backlog int64
 	empty   bool // the backlog has drained
-	ended   bool // it drained only after the last message arrived
+	ended   bool // the backlog drained only after the last message arrived
 	drain   Duration
 
 	delayed  int64
@@ -30,7 +30,7 @@ type outageTracker struct {
 	waiting []BacklogPoint
 	every   Duration // sampling interval
 	next    Duration
-	last    Duration // sampling stops here, when first deliveries end
+	last    Duration // when new messages stop arriving, which ends the sampling
 }
 
 func newOutageTracker(p *SimulateParameters) *outageTracker {
@@ -49,7 +49,7 @@ func (o *outageTracker) down(now Duration) bool {
 	return o.p.Outage != nil && now >= o.p.Outage.From && now < o.p.Outage.Until
 }
 
-// authorityDown reports whether the authoritative tier is down.
+// authorityDown reports whether the durable tier is down or, in a run without one, the hot tier.
 func (o *outageTracker) authorityDown(now Duration) bool {
 	return o.down(now) && (o.p.Outage.Tier != TierHot || !o.p.Durable)
 }
@@ -163,7 +163,7 @@ func (o *outageTracker) stats(c *simulation) *OutageStats {
 	switch {
 	case p.Capacity == 0:
 		u.Notes = append(u.Notes, "Consumer throughput is unlimited, so the backlog drains instantly. Set --capacity for a drain time.")
-	case len(p.Trace) == 0 && u.ExpectedDrain == nil: // never drains; expectBacklog added a note
+	case len(p.Trace) == 0 && u.ExpectedDrain == nil: // the backlog never drains, and expectBacklog has added a note
 	case o.ended && len(p.Trace) == 0:
 		until := p.Outage.Until + *u.ExpectedDrain
 		u.Notes = append(u.Notes, fmt.Sprintf("The run ends before the backlog drains. A drain time needs about %s messages (%s).",
@@ -178,13 +178,14 @@ func (o *outageTracker) stats(c *simulation) *OutageStats {
 type outageOutcome uint8
 
 const (
-	outageNothing outageOutcome = iota // no impact
-	outageHotOnly                      // only the hot tier deduplicates
-	outageBlind                        // effects are applied without a claim
-	outageWaits                        // consumers block
+	outageNothing     outageOutcome = iota // no impact
+	outageHotOnly                          // only the hot tier deduplicates
+	outageUnprotected                      // effects are applied without a claim
+	outageWaits                            // consumers block
 )
 
-// outcomeOf combines the failure policy with the unavailable tiers.
+// outcomeOf returns how deliveries are handled during the outage, given the failure policy and the
+// failed tiers.
 func outcomeOf(p *SimulateParameters) outageOutcome {
 	hot := p.Hot && p.TTL > 0
 	if !hot && !p.Durable || p.Filter == FilterCertain {
@@ -205,7 +206,7 @@ func outcomeOf(p *SimulateParameters) outageOutcome {
 	case hotUp:
 		return outageHotOnly
 	}
-	return outageBlind
+	return outageUnprotected
 }
 
 // expect computes the expected impact of the outage analytically. Messages arrive at a constant
@@ -270,7 +271,8 @@ func (u *OutageStats) expectDuplicates(c *simulation, flow flow) {
 			}
 			during += overlap(from-s, until-s, 0, last) / float64(len(delays))
 			if k == len(flow.sums)-1 {
-				// First applied during the outage and redelivered after it.
+				// Count the messages that are first applied during the outage and redelivered
+				// after it.
 				later += overlap(max(from-p.ProcessingTime, until-s), until, 0, last) / float64(len(delays))
 			}
 		}
@@ -316,8 +318,9 @@ func (u *OutageStats) expectBacklog(p *SimulateParameters, flow flow) {
 // A flow is the analytical model of deliveries over time.
 type flow struct {
 	p    *SimulateParameters
-	last Duration // when first deliveries stop
-	// sums[k] holds equally weighted samples of the time from a message to its redelivery k.
+	last Duration // when new messages stop arriving
+	// sums[k] holds equally likely values of the time from a first delivery to its redelivery k,
+	// counted from 0.
 	sums [][]Duration
 }
 
@@ -349,7 +352,8 @@ func newFlow(p *SimulateParameters) flow {
 	return f
 }
 
-// between returns the expected deliveries in [from, until) if first deliveries stop at last.
+// between returns the expected number of deliveries in [from, until) if new messages stop arriving
+// at last.
 func (f flow) between(from, until, last Duration) float64 {
 	n := overlap(from, until, 0, last)
 	for _, delays := range f.sums {

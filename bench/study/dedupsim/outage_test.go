@@ -209,7 +209,7 @@ func TestDrainNeedsTraffic(t *testing.T) {
 	p.Outage, p.FailurePolicy = &StoreOutage{100 * tick, 200 * tick, TierAll}, dedup.FailClosed
 	for capacity, want := range map[float64]string{
 		9:  "never drains",
-		11: "never drains", // 10/s and one redelivery a second
+		11: "never drains", // 10 new messages and 1 redelivery arrive per second
 		12: "run ends before",
 	} {
 		p.Capacity = capacity

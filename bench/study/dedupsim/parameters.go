@@ -25,7 +25,7 @@ type SimulateParameters struct {
 	Rate     float64 `json:"rate"`
 
 	// Redelivered is the fraction of messages that are redelivered. Each of them arrives
-	// Redeliveries more times, with gaps drawn from Delay.
+	// Redeliveries more times, and Delay is the distribution of the time between its deliveries.
 	Redelivered  float64 `json:"redelivered"`
 	Redeliveries int     `json:"chain"`
 	Delay        Delay   `json:"delay"`
@@ -38,7 +38,7 @@ type SimulateParameters struct {
 	SlowTime  Duration `json:"slowSeconds"`
 	// RetryAfter is the retry interval of a delivery whose key is claimed.
 	RetryAfter Duration `json:"retryAfterSeconds"`
-	// StuckFor is the threshold for reporting a long wait.
+	// StuckFor is the shortest wait for another consumer's claim that is counted in Run.StuckFor.
 	StuckFor Duration `json:"stuckForSeconds"`
 	// Drain is how long the run continues after the last scheduled delivery.
 	Drain Duration `json:"drainSeconds"`
@@ -61,8 +61,8 @@ type SimulateParameters struct {
 	InProgress string `json:"inProgress"`
 
 	Filter         string  `json:"filter"`         // one of the Filter constants
-	FalsePositives float64 `json:"falsePositives"` // target rate with FilterKeys keys
-	FilterKeys     int64   `json:"filterKeys"`     // defaults to Messages
+	FalsePositives float64 `json:"falsePositives"` // target rate when the filter holds FilterKeys keys
+	FilterKeys     int64   `json:"filterKeys"`     // filter capacity; defaults to Messages
 	// FilterRebuild is the time needed to rebuild a prefilter after a flush.
 	FilterRebuild Duration `json:"filterRebuildSeconds"`
 

@@ -43,8 +43,8 @@ type RaceProtocol struct {
 	AppliedTimes []int64 `json:"appliedTimes"`
 	Failing      int64   `json:"failing"`      // interleavings that do not apply the effect exactly once
 	FailingShare float64 `json:"failingShare"` // Failing / Interleavings
-	// Sequential counts the interleavings without overlap, which are all that a single-threaded
-	// test covers.
+	// Sequential counts the interleavings in which each consumer finishes before the next starts.
+	// A single-threaded test covers only these.
 	Sequential        int64 `json:"sequential"`
 	SequentialFailing int64 `json:"sequentialFailing"`
 	// Example is the first failing interleaving, or nil.
@@ -98,7 +98,7 @@ func interleavings(n int) int64 {
 type protocol struct {
 	name    string
 	steps   []string
-	applied string // describes the second step in an example
+	applied string // text of the second step in Interleaving.Steps
 	// check returns a token that is non-zero if the message is new, and a description of the step.
 	check  func(context.Context, dedup.Cache) (dedup.Token, string, error)
 	record func(context.Context, dedup.Cache, dedup.Token) error
@@ -135,7 +135,8 @@ var atomicClaim = protocol{
 	},
 }
 
-// forEachOrder visits every extension of order in which consumer i appears left[i] more times.
+// forEachOrder calls visit for every sequence that starts with order and has left[i] more steps of
+// each consumer i.
 func forEachOrder(order, left []int, visit func([]int) error) error {
 	if slices.Max(left) == 0 {
 		return visit(order)
@@ -153,7 +154,6 @@ func forEachOrder(order, left []int, visit func([]int) error) error {
 	return nil
 }
 
-// race runs all interleavings of n consumers.
 func (p protocol) race(ctx context.Context, n int) (*RaceProtocol, error) {
 	store, err := dedup.NewReference(dedup.Lifetimes{Lease: time.Hour})
 	if err != nil {

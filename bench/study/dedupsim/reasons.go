@@ -101,7 +101,6 @@ func (c *simulation) expiredAnyway(before, w *attempt) bool {
 	return !(c.tiers.durable != nil && ttl == 0) && w.begun > before.applied+ttl
 }
 
-// finish computes the run's totals.
 func (c *simulation) finish() {
 	r := c.r
 	for i := range c.effects {
@@ -177,7 +176,6 @@ func (c *simulation) finishFilter() {
 	c.r.FalsePositive = ratio(m.falsePositives, m.lookups-m.matches+m.falsePositives)
 }
 
-// ratio returns a/b, or nil if b is 0.
 func ratio(a, b int64) *float64 {
 	if b == 0 {
 		return nil

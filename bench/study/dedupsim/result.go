@@ -20,8 +20,8 @@ type Run struct {
 	Parameters SimulateParameters `json:"parameters"`
 
 	Effects      int64 `json:"effects"`
-	Deliveries   int64 `json:"deliveries"`   // includes redeliveries and retries after a wait
-	Redeliveries int64 `json:"redeliveries"` // excludes retries after a wait
+	Deliveries   int64 `json:"deliveries"`   // includes redeliveries and retries that waited for a claim
+	Redeliveries int64 `json:"redeliveries"` // excludes retries that waited for a claim
 
 	// Once + Twice + Lost + Stuck = Effects.
 	Once  int64 `json:"once"`
@@ -70,8 +70,8 @@ type Reason struct {
 
 // TierStats counts the calls to one tier.
 type TierStats struct {
-	Tier    string `json:"tier"`    // hot or durable
-	Purpose string `json:"concern"` // purpose of the tier
+	Tier    string `json:"tier"` // hot or durable
+	Purpose string `json:"concern"`
 	Calls   int64  `json:"calls"`
 	Reads   int64  `json:"reads"` // lookups, excluding claims
 	Claims  int64  `json:"claims"`

@@ -15,7 +15,8 @@ type SimulateOptions struct {
 	Progress func()
 }
 
-// RunCount returns the total number of runs of [Simulate] and, if ttls > 1, [SweepTTL].
+// RunCount returns the number of simulations that [Simulate] runs for the given number of
+// parameter sets, plus those that [SweepTTL] runs if ttls > 1.
 func RunCount(sets, ttls int) int {
 	if ttls > 1 {
 		return sets + 2*ttls
@@ -146,8 +147,8 @@ func runOne(ctx context.Context, p SimulateParameters, o SimulateOptions) (*Run,
 	return c.r, c.run()
 }
 
-// parallel returns the number of concurrent runs. To bound memory, they hold at most maxMessages
-// in total.
+// parallel returns how many simulations may run at once. To bound memory, they hold at most
+// maxMessages together.
 func parallel(sets []SimulateParameters) int {
 	largest := int64(1)
 	for i := range sets {

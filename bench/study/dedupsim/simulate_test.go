@@ -74,7 +74,8 @@ func once(ticks ...int64) []Delivery {
 	return trace
 }
 
-// plain returns parameters with instant effects and only lost acknowledgements.
+// plain returns parameters with no processing time, in which only lost acknowledgements cause
+// redeliveries.
 func plain() SimulateParameters {
 	p := DefaultSimulation()
 	p.Causes = Causes{LostAck: 1}
@@ -113,7 +114,8 @@ func TestPromotion(t *testing.T) {
 	}
 }
 
-// A promoted record that keeps its original time is already expired.
+// With PromotionKeepsTime, a record older than the hot TTL gains nothing from being copied to the
+// hot tier.
 func TestPromotedCopyExpires(t *testing.T) {
 	p := shortTTL()
 	p.Promotion = PromotionKeepsTime
@@ -141,7 +143,7 @@ func TestRepeatedRedeliveries(t *testing.T) {
 	p.Messages, p.Redelivered, p.Redeliveries = 1000, 1, 4
 	p.Delay = Delay{"fixed", []Duration{50 * 60 * tick}}
 	r := simulate(t, p)
-	// At 0, 50, 100, 150, 200 minutes: applied at 0, 100 and 200.
+	// Each message arrives at 0, 50, 100, 150 and 200 minutes, and is applied at 0, 100 and 200.
 	if r.Applications != 3000 || r.reasonCount("forgotten") != 2000 {
 		t.Errorf("%d applications, %+v", r.Applications, r.Reasons)
 	}
@@ -184,7 +186,8 @@ func TestSweepTTL(t *testing.T) {
 	}
 }
 
-// The simulated duplicate rate must match the tail of each delay distribution.
+// The simulated duplicate rate must match the probability that the redelivery delay exceeds the
+// TTL.
 func TestHotLifetime(t *testing.T) {
 	for _, text := range []string{"uniform:1h..24h", "exponential:6h", "6h", "list:1h,5h,20h"} {
 		delay, err := ParseDelay(text)
@@ -345,7 +348,8 @@ func TestTierPurposes(t *testing.T) {
 	}
 }
 
-// Of all causes of redelivery, only a crash between effect and completion defeats the store.
+// Of all causes of redelivery, only a crash between effect and completion makes an effect happen
+// twice.
 func TestCauses(t *testing.T) {
 	p := DefaultSimulation()
 	p.Messages, p.Redelivered = 30_000, 0.3

@@ -29,8 +29,8 @@ type SizeParameters struct {
 	// It defaults to [DefaultOverheadBytes].
 	OverheadBytes int64 `json:"overheadBytes"`
 
-	// LongestRedelivery is the maximum time from a first delivery to a redelivery. Margin allows
-	// for clock skew and restarts, and defaults to a tenth of it.
+	// LongestRedelivery is the maximum time from a first delivery to a redelivery. Margin is extra
+	// time for clock skew and restarts, and defaults to LongestRedelivery/10.
 	LongestRedelivery Duration  `json:"longestRedeliverySeconds"`
 	Margin            *Duration `json:"marginSeconds"`
 
@@ -81,7 +81,8 @@ type SizeResult struct {
 	Advice      []string        `json:"advice"`
 }
 
-// An Estimate is the total size under one interpretation of EntryBytes.
+// An Estimate is the total store size, assuming that EntryBytes either includes or excludes the
+// store's overhead.
 type Estimate struct {
 	Name       string  `json:"name"` // "all included" or "payload plus overhead"
 	Formula    string  `json:"formula"`
@@ -113,11 +114,11 @@ type FilterSize struct {
 	BitsPerKey    float64 `json:"bitsPerKey"`
 	Hashes        int     `json:"hashes"`        // bits set per key; 0 for cuckoo
 	Fingerprint   int     `json:"fingerprint"`   // bits; 0 unless cuckoo
-	FalsePositive float64 `json:"falsePositive"` // rate after rounding; an upper bound for cuckoo
+	FalsePositive float64 `json:"falsePositive"` // rate achieved; an upper bound for cuckoo
 	Bytes         int64   `json:"bytes"`
 	MB            float64 `json:"mb"`
-	// TwoGenerationsBytes is the size of a rolling window of two filters. It equals Bytes for a
-	// cuckoo filter, which can delete keys.
+	// TwoGenerationsBytes is the size of two Bloom filters, which are rotated to expire old keys.
+	// It equals Bytes for a cuckoo filter, which can delete keys.
 	TwoGenerationsBytes int64   `json:"twoGenerationsBytes"`
 	TwoGenerationsMB    float64 `json:"twoGenerationsMb"`
 	CanDelete           bool    `json:"canDelete"`
@@ -159,9 +160,9 @@ type Mitigation struct {
 
 // A SweepSize is the cost of deleting expired rows from a relational table.
 type SweepSize struct {
-	Rows          int64   `json:"rows"`          // rows within the TTL
-	PeakRows      int64   `json:"peakRows"`      // just before a sweep
-	RowsPerSweep  int64   `json:"rowsPerSweep"`  //
+	Rows          int64   `json:"rows"`     // rows within the TTL
+	PeakRows      int64   `json:"peakRows"` // just before a sweep
+	RowsPerSweep  int64   `json:"rowsPerSweep"`
 	Batches       int64   `json:"batches"`       // statements per sweep
 	DeletesPerSec float64 `json:"deletesPerSec"` // on average
 	OverRetention float64 `json:"overRetention"` // retention / TTL

@@ -400,7 +400,7 @@ func TestStoreLoad(t *testing.T) {
 	}
 }
 
-// A compact store may fit even if the given entry size does not.
+// A store with compact entries may fit in memory even if the estimate from EntryBytes does not.
 func TestMemoryPerStore(t *testing.T) {
 	p := payments()
 	p.MemoryBytes = 4e9

@@ -6,19 +6,19 @@ type StoreConstant struct {
 	Store    string `json:"store"`    // hot, bolt, postgres, redis, …
 	Tier     string `json:"tier"`     // hot or durable
 	InMemory bool   `json:"inMemory"` // entries are in memory, not on disk
-	// BytesPerEntry is the size of a completed key of KeyBytes with no result. Min and Max give
-	// the range over store sizes and write patterns.
+	// BytesPerEntry is the space used by a completed key of KeyBytes bytes with no result.
+	// BytesPerEntryMin and BytesPerEntryMax give its range over store sizes and write patterns.
 	BytesPerEntry    float64 `json:"bytesPerEntry"`
 	BytesPerEntryMin float64 `json:"bytesPerEntryLeast"`
 	BytesPerEntryMax float64 `json:"bytesPerEntryMost"`
 	KeyBytes         int     `json:"keyBytes"`
-	// ClaimsPerSecond and BatchClaimsPerSecond are for new keys, singly and in batches of
-	// ClaimBatch.
+	// ClaimsPerSecond is the throughput when new keys are claimed one at a time.
+	// BatchClaimsPerSecond is the throughput with ClaimBatch keys per call.
 	ClaimsPerSecond      float64 `json:"claimsPerSecond"`
 	BatchClaimsPerSecond float64 `json:"batchClaimsPerSecond"`
 	ClaimsSource         string  `json:"claimsSource"` // when and how claims were timed
 	Basis                string  `json:"basis"`        // measured or published
-	Source               string  `json:"source"`       // source of the size
+	Source               string  `json:"source"`       // where BytesPerEntry comes from
 	Expires              string  `json:"expires"`
 }
 

@@ -20,7 +20,7 @@ type stackOptions struct {
 	failurePolicy                  dedup.FailurePolicy // may be 0 without an outage
 }
 
-// A stack is a store of one or two tiers, each wrapped in a probe.
+// A stack is a dedup store of one or two tiers, each wrapped to count calls and inject outages.
 type stack struct {
 	store   dedup.Store
 	hot     *probe // nil if disabled
@@ -180,8 +180,8 @@ func (f *filterProbe) empty() (filter.Set, error) {
 
 func noKeys(func(dedup.Key, error) bool) {}
 
-// wipe empties the filter, as a restart does. A prefilter is then untrusted until rebuilt. The
-// unsafe modes keep trusting the empty filter.
+// wipe empties the filter, as a restart does. With FilterPrefilter it is then untrusted until it
+// is rebuilt. FilterBlind and FilterCertain keep trusting the empty filter.
 func (f *filterProbe) wipe(ctx context.Context) error {
 	set, err := f.empty()
 	if err != nil {
@@ -234,7 +234,7 @@ func (f *filterProbe) has(key dedup.Key) bool {
 	return found
 }
 
-// samples is the number of hot tier size samples taken while messages arrive.
+// samples is how many times the hot tier's size is sampled while messages arrive.
 const samples = 128
 
 // A sampler tracks the peak number of live records in the hot tier.
@@ -255,8 +255,8 @@ func newSampler(p *SimulateParameters, tiers *stack) sampler {
 	return sampler{tiers: tiers, tick: p.Tick, every: max(length/samples, 1)}
 }
 
-// until takes a sample if one is due at now.
-func (s *sampler) until(now Duration) {
+// sampleIfDue takes a sample if one is due at now.
+func (s *sampler) sampleIfDue(now Duration) {
 	if s.tiers == nil || s.tiers.hot == nil {
 		return
 	}

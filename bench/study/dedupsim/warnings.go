@@ -8,7 +8,6 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 )
 
-// advise adds the run's warnings and advice to r.
 func (run *Run) advise(r *SimulateResult) {
 	prefix := labelPrefix(run.Label)
 	if _, err := dedup.ParseFields(run.Parameters.Key); err != nil {
@@ -75,7 +74,7 @@ func (run *Run) adviseLength(r *SimulateResult) {
 	}
 }
 
-// adviseOutage warns if the outage extends beyond the traffic.
+// adviseOutage warns if the outage affects no deliveries or lasts beyond the last new message.
 func (run *Run) adviseOutage(r *SimulateResult, prefix string) {
 	p := &run.Parameters
 	if p.Outage == nil {
@@ -98,7 +97,7 @@ func (run *Run) adviseOutage(r *SimulateResult, prefix string) {
 	}
 }
 
-// length returns the period of first deliveries, rounded down to a tick.
+// length returns how long new messages keep arriving, rounded down to a tick.
 func (f flow) length() Duration {
 	return Duration(float64(f.p.Messages)/f.p.Rate*1e9) / f.p.Tick * f.p.Tick
 }

@@ -11,7 +11,7 @@ import (
 // errUnavailable means that the changefeed lacks the data to answer a query.
 var errUnavailable = errors.New("not retained by the changefeed")
 
-// A rowChange holds a row before and after an event, without the event's intent.
+// A rowChange holds a row before and after an event. It does not record why the row changed.
 type rowChange struct {
 	Number        int // index of the event
 	Before, After tableRow
@@ -123,8 +123,9 @@ func (s *Scenario) asOf(keys *partition.KeyTable) ([]AsOf, error) {
 	return list, nil
 }
 
-// sampleEntities selects entities with roughly the given number of events in total. It keeps each
-// entity's event count, which determines its coverage, but caps it at 5% of the sample.
+// sampleEntities selects entities with roughly the given number of events in total. Each keeps its
+// event count, because that determines whether the changefeed retains its row, up to a cap of 5%
+// of the sample.
 func sampleEntities(keys *partition.KeyTable, events int64) (*partition.KeyTable, error) {
 	if total, _ := keys.Total(); total <= events {
 		return keys, nil

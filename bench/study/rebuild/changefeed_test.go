@@ -103,7 +103,7 @@ func TestRetention(t *testing.T) {
 	}
 }
 
-// The curve must include the scenario's own retention.
+// The retentions that are compared must include the scenario's own.
 func TestRetentions(t *testing.T) {
 	s := read(t, "ledger", "changefeed.snapshot=false", "changefeed.retention=7d")
 	keys, err := s.entities()
@@ -129,7 +129,7 @@ func TestAsOfShares(t *testing.T) {
 	for _, row := range []struct {
 		set        string
 		entities   string
-		minQueries int       // minimum number of queries
+		minQueries int
 		want       []float64 // fraction answered, inside and outside the retention
 	}{
 		{"changefeed.snapshot=true", "100000", 500, []float64{1, 0}},

@@ -19,8 +19,9 @@ type Coverage struct {
 // retainedShare returns the fraction of the required history that the retention covers.
 func retainedShare(retention, lookback Days) float64 { return min(1, float64(retention/lookback)) }
 
-// cover returns the expected coverage of a changefeed that retains the fraction window of the
-// history. An entity has n evenly spread events, of which a fraction v change its row:
+// cover returns the expected coverage of a changefeed. window is the fraction of the history that
+// it retains. An entity has n evenly spread events, of which a fraction v change its row. Summing
+// over entities gives:
 //
 //	rows with a change                Σ 1 − (1 − v)^n
 //	rows with a change in the window  Σ 1 − (1 − v·window)^n
@@ -43,8 +44,8 @@ func cover(keys *partition.KeyTable, loss IntentLoss, deletes int64, feed Feed, 
 	return c
 }
 
-// changedRows returns the expected number of entities in a random sample of the given share of
-// events.
+// changedRows returns the expected number of distinct entities if each event is sampled with
+// probability share.
 func changedRows(keys *partition.KeyTable, share float64) (rows float64) {
 	for i := range keys.Len() {
 		rows += 1 - math.Pow(1-share, float64(keys.Records(i)))
@@ -55,7 +56,7 @@ func changedRows(keys *partition.KeyTable, share float64) (rows float64) {
 // A FeedResult describes how much of the required history a changefeed retains.
 type FeedResult struct {
 	RetentionDays float64          `json:"retentionDays"`
-	Window        float64          `json:"window"`       // fraction of the required period
+	Window        float64          `json:"window"`       // fraction of the required history that is retained
 	WindowEvents  int64            `json:"windowEvents"` // events within the retention
 	Coverage      Coverage         `json:"coverage"`
 	Intents       IntentLoss       `json:"intents"` // assuming unlimited retention
@@ -147,13 +148,13 @@ func (i Intent) change() string {
 	return i.Changes
 }
 
-// IntentLoss measures how much intent cannot be inferred from row changes.
+// IntentLoss counts the events whose [Intent] cannot be inferred from their row change.
 type IntentLoss struct {
 	Events    int64   `json:"events"`
 	Visible   int64   `json:"visible"`   // events that changed a row
 	Kinds     int     `json:"kinds"`     // distinguishable kinds of change
-	Bits      float64 `json:"bits"`      // H(intent | change) over the visible events
-	Recovered int64   `json:"recovered"` // events whose intent is recorded or is the most likely guess
+	Bits      float64 `json:"bits"`      // conditional entropy H(intent | change) of the Visible events
+	Recovered int64   `json:"recovered"` // events whose intent is recorded, or is the commonest for their change
 	Lost      int64   `json:"lost"`      // Events − Recovered
 }
 

@@ -36,10 +36,10 @@ type eventLog struct {
 	Versions []Version
 	Events   []event
 
-	columns []int8 // per intent: a column index, unchanged or removed
+	columns []int8 // for each intent, the index of the column that it changes, or a constant below
 }
 
-// Special values of eventLog.columns.
+// Values of eventLog.columns for intents that leave the row unchanged or delete it.
 const (
 	unchanged = -1
 	removed   = -2
@@ -145,7 +145,6 @@ func weightsOf[T any](list []T, weight func(T) float64) []float64 {
 	return weights
 }
 
-// until returns a prefix of the log.
 func (l *eventLog) until(events int) *eventLog {
 	until := *l
 	until.Events = l.Events[:events]
@@ -220,7 +219,8 @@ func (l *eventLog) bySession(n int) partitioner {
 	}
 }
 
-// switchPartitioner switches partitioners at event from, as happens when partitions are added.
+// switchPartitioner uses before for event indexes below from and after for the rest, as when
+// partitions are added.
 func switchPartitioner(before, after partitioner, from int) partitioner {
 	return func(number int) int {
 		if number < from {

@@ -16,7 +16,7 @@ import (
 // replayOptions configures a replay. The zero value replays from the start with one worker.
 type replayOptions struct {
 	Workers    int            // partitions replayed concurrently
-	Projection int            // version of the projection code
+	Projection int            // version of the code that builds the read model
 	From       *modelSnapshot // optional starting point
 	Upcasters  []upcaster     // indexed by source version
 	Redeliver  int            // if n > 0, every nth event is delivered twice
@@ -34,7 +34,7 @@ type Counts struct {
 	Applied    int64 `json:"applied"`
 	Repeated   int64 `json:"repeated"`   // redeliveries skipped by the checkpoint
 	Unreadable int64 `json:"unreadable"` // events with a missing upcaster
-	Upcasts    int64 `json:"upcasts"`    // single-version conversions
+	Upcasts    int64 `json:"upcasts"`    // conversions from one schema version to the next
 	Suppressed int64 `json:"suppressed"` // side effects that were not repeated
 }
 
@@ -94,7 +94,7 @@ next:
 
 func (t *topic) replayPartition(p int, r replayOptions) (store, Counts) {
 	states, counts := store{}, Counts{}
-	position := int32(0) // the checkpoint
+	position := int32(0) // the checkpoint: events below this index have been applied
 	if r.From != nil {
 		position = int32(r.From.Position)
 	}
@@ -161,7 +161,7 @@ type entityState struct {
 
 // A readModel is the output of a replay, with one store per partition.
 type readModel struct {
-	Projection int // version of the projection code
+	Projection int // version of the code that builds the read model
 	Position   int // index of the first event not yet applied
 	stores     []store
 }
@@ -224,7 +224,8 @@ func (m *readModel) digest(keys *partition.KeyTable) digest {
 	return d
 }
 
-// mismatches counts the entities that differ from the reference or are split across stores.
+// mismatches counts the entities that differ from the reference or have state in several
+// partitions.
 func (m *readModel) mismatches(reference *readModel) (entities int) {
 	stores := map[int32]int{}
 	for _, part := range m.stores {

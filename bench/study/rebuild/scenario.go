@@ -34,7 +34,8 @@ type Scenario struct {
 	Live       units.RecordRate `json:"live,omitempty"`                                                   // event rate during the rebuild; defaults to the historical mean
 }
 
-// ReadModels states the requirements. Back is the length of history that a read model needs.
+// ReadModels describes the read models that are built from the history. Back is how far back they
+// need events.
 type ReadModels struct {
 	Back    Days    `json:"back" positive:"true" jsonschema:"example=7y"`
 	Count   int     `json:"count" jsonschema:"minimum=1,maximum=10000,example=3"`
@@ -133,7 +134,7 @@ func (s *Scenario) backlog() int64 {
 // lookback returns the length of history that a new read model replays.
 func (s *Scenario) lookback() Days { return min(s.ReadModels.Back, s.ReadModels.At) }
 
-// entities distributes the backlog over the entities.
+// entities returns a key table with the number of events to replay for each entity.
 func (s *Scenario) entities() (*partition.KeyTable, error) {
 	if s.backlog() == 0 {
 		return nil, errors.New("no events to replay: increase readModels.back or history.events")

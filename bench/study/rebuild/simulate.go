@@ -35,7 +35,7 @@ type Result struct {
 	HottestShare  float64 `json:"hottestShare"`
 
 	Times       []Time         `json:"times"`
-	Replayed    int            `json:"replayed"` // sample size of each replay
+	Replayed    int            `json:"replayed"` // number of sampled events that each replay processes
 	Replays     []ReplayResult `json:"replays"`
 	AsOf        []AsOf         `json:"asOf"`
 	Feed        FeedResult     `json:"feed"`

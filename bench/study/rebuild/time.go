@@ -7,8 +7,8 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// backlogAt returns the number of events replayed by a read model that is added at time at and
-// needs back days of history.
+// backlogAt returns how many events a read model replays if it is added on day at and needs the
+// last lookback days. The history has the given number of events, spread evenly over length days.
 func backlogAt(events int64, length, at, lookback Days) int64 {
 	return int64(math.Round(float64(events) * float64(min(at, lookback)/length)))
 }
@@ -33,7 +33,6 @@ type Time struct {
 	CatchUpSeconds *float64 `json:"catchUpSeconds"` // duration with live traffic; nil if it never catches up
 }
 
-// An estimator computes rebuild times.
 type estimator struct {
 	keys       *partition.KeyTable // event counts by entity
 	spreader   *placement.Spreader
@@ -44,8 +43,8 @@ func newEstimator(keys *partition.KeyTable, rate, live float64) *estimator {
 	return &estimator{keys, placement.NewSpreader(keys, client, partition.Raw), rate, live}
 }
 
-// time returns the rebuild time on n partitions. Ordering allows only one worker per partition, so
-// the hottest partition determines it.
+// time returns the rebuild time on n partitions. To preserve event order, each partition has only
+// one worker, so the partition with the most events finishes last.
 func (c *estimator) time(n int) Time {
 	events, _ := c.keys.Total()
 	t := Time{Partitions: n, SpeedUp: 1, SpeedUpBound: float64(n)}
@@ -85,8 +84,8 @@ type Repartition struct {
 	Entities      int     `json:"entities"`
 	EntitiesMoved int     `json:"entitiesMoved"`
 	EventsCopied  int64   `json:"eventsCopied"`
-	ReadModels    int     `json:"readModels"` // number to rebuild
-	Seconds       float64 `json:"seconds"`    // per read model
+	ReadModels    int     `json:"readModels"` // read models that must be rebuilt
+	Seconds       float64 `json:"seconds"`    // rebuild time per read model
 }
 
 func (s *Scenario) repartition(keys *partition.KeyTable, c *estimator) (*Repartition, error) {

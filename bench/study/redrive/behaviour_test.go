@@ -11,7 +11,7 @@ import (
 	"github.com/keyspread/keyspread/bench/study/redrive"
 )
 
-// Records that arrive after an approval are not part of it.
+// An approval does not cover records that arrive after it.
 func TestFrozenSelection(t *testing.T) {
 	s := outage(redrive.Redrive{Name: "slow", At: 105, Rate: 5},
 		redrive.Redrive{Name: "again", At: 105, Every: 10, Rate: redrive.Unlimited})
@@ -48,7 +48,7 @@ func TestPolicy(t *testing.T) {
 	}
 }
 
-// With held keys, the queue grows unless the replay is faster than live traffic.
+// With HoldKey, the dead-letter queue grows unless the replay is faster than live traffic.
 func TestHeldKeysGrow(t *testing.T) {
 	slow := redrive.Redrive{Name: "slow", Rate: 5, Keys: redrive.HoldKey}
 	fast := redrive.Redrive{Name: "fast", Rate: 30, Keys: redrive.HoldKey, Every: 1}

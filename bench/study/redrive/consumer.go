@@ -11,7 +11,6 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// A consumer holds the simulated consumer's dedup store and errors.
 type consumer struct {
 	store      dedup.Store
 	guard      *dedup.Guard // nil if deduplication is off
@@ -43,7 +42,6 @@ func (r *run) openConsumer() error {
 	return nil
 }
 
-// newStore returns a dedup store without a TTL.
 func newStore() (dedup.Store, error) {
 	store, err := dedup.NewReference(dedup.Lifetimes{Lease: time.Minute})
 	return durable{store}, err
@@ -123,7 +121,7 @@ func (r *run) count(d delivery, result handleResult) {
 // handle decodes a message and applies its effects.
 func (r *run) handle(d *delivery) (handleResult, error) {
 	result := doneNow
-	if !r.reads(d.version) {
+	if !r.canDecode(d.version) {
 		if !r.Schema.Lenient {
 			return result, errUndecodable
 		}
@@ -181,8 +179,8 @@ func (r *run) injectedError(d *delivery, i int, step string) error {
 	return nil
 }
 
-// reads reports whether the current consumer can decode a version without conversion.
-func (r *run) reads(version byte) bool {
+// canDecode reports whether the current consumer can decode a version without conversion.
+func (r *run) canDecode(version byte) bool {
 	for i, c := range r.Schema.Changes {
 		if i+1 >= int(version) && c.At <= r.now && c.Kind != Compatible {
 			return false

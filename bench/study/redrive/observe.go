@@ -13,8 +13,8 @@ func (r *run) point() *Point {
 	return &r.result.Series[r.now]
 }
 
-// observe samples the end of a tick. It counts each location independently, so [Run.Check] can
-// detect a lost message.
+// observe records the state at the end of a tick. It counts queued, retrying and finished messages
+// independently, so [Run.Check] can detect a lost message.
 func (r *run) observe() {
 	p, d, out := r.point(), &r.triage, r.result
 	p.Messages, p.Retrying, p.Depth = int64(len(r.messages)), int64(len(r.retrying)), int64(len(d.waiting)+len(d.approved))
@@ -40,7 +40,6 @@ func (out *Run) handled() int64 {
 	return out.Reprocessed + out.Transformed + out.Misread + out.Superseded + out.DoneMeanwhile + out.Bounced
 }
 
-// finish computes the run's totals.
 func (r *run) finish() {
 	out := r.result
 	last := out.Series[len(out.Series)-1]
@@ -105,8 +104,8 @@ func (out *Run) addLag(without *Run) {
 
 // ages tracks the age of the oldest waiting record.
 type ages struct {
-	counts []int // waiting records by start tick
-	oldest int   // lower bound on the oldest start tick
+	counts []int // number of waiting records, indexed by the tick from which their age counts
+	oldest int   // all entries of counts below this index are 0
 }
 
 func (a *ages) add(tick int) {

@@ -108,7 +108,7 @@ func TestSequenceGuard(t *testing.T) {
 	})
 }
 
-// Holding keys preserves order at any lag, provided that replays are FIFO and succeed.
+// HoldKey preserves per-key order at any lag, provided that replays are FIFO and succeed.
 func TestHeldKeys(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := anyScenario(t)

@@ -22,12 +22,12 @@ type Run struct {
 	Letters int64  `json:"letters"` // dead-letter records, including failed replays
 	Sent    int64  `json:"sent"`    // messages resent to the topic
 
-	// The outcomes below add up to Letters. The first seven add up to Sent.
+	// The outcomes below add up to Letters. Those from Reprocessed to InFlight add up to Sent.
 	Reprocessed   int64 `json:"reprocessed"`
 	Transformed   int64 `json:"transformed"`   // reprocessed after a conversion
 	Misread       int64 `json:"misread"`       // decoded incorrectly by a lenient decoder
-	Superseded    int64 `json:"superseded"`    // dropped by the sequence guard
-	DoneMeanwhile int64 `json:"doneMeanwhile"` // applied by a late retry after the check
+	Superseded    int64 `json:"superseded"`    // dropped because a later message with the key was handled
+	DoneMeanwhile int64 `json:"doneMeanwhile"` // applied by a late retry after the idempotency check
 	Bounced       int64 `json:"bounced"`       // failed again and was quarantined as a new record
 	InFlight      int64 `json:"inFlight"`      // sent but not yet handled
 	AlreadyDone   int64 `json:"alreadyDone"`   // archived by the idempotency check
@@ -43,7 +43,7 @@ type Run struct {
 	TwiceByStep []StepCount `json:"appliedTwiceByStep"`
 
 	Reordered  int64 `json:"reordered"`  // messages handled after a later message with the same key
-	Inversions int64 `json:"inversions"` // pairs of one key in the wrong order
+	Inversions int64 `json:"inversions"` // pairs of messages with the same key that were handled out of order
 	// Gaps counts the messages applied although an earlier message with the same key was archived.
 	// GapsReplayed counts the replayed messages among them.
 	Gaps         int64 `json:"gaps"`
@@ -67,7 +67,7 @@ type Run struct {
 type Begin struct {
 	Tick        int `json:"tick"`
 	Depth       int `json:"depth"`
-	OldestTicks int `json:"oldestTicks"` // since quarantine
+	OldestTicks int `json:"oldestTicks"` // age of the oldest record, counted from its quarantine
 }
 
 // A StepCount is a message count for one processing step.

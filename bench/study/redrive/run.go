@@ -11,10 +11,10 @@ const maxSteps = 8
 // A message holds the state shared by all deliveries of one produced message.
 type message struct {
 	key      int32
-	sequence int32 // within its key, from 1
+	sequence int32 // position among the messages with this key, from 1
 	tick     int32 // arrival time
 	version  byte  // schema version
-	failure  int8  // 1-based index of its partial failure, or 0
+	failure  int8  // 1-based index of the PerTick failure that affects this message, or 0
 	applied  [maxSteps]uint8
 	lost     bool // archived without a replay
 	replayed bool
@@ -44,7 +44,7 @@ type run struct {
 	now     int
 
 	messages []message
-	last     []int32 // sequence number of each key
+	last     []int32 // latest sequence number of each key
 	queues   []partitionQueue
 	retrying []delivery // the retry topic, ordered by due time
 
@@ -71,8 +71,8 @@ func Simulate(ctx context.Context, s *Scenario) (*Result, error) {
 		if err != nil {
 			return nil, fmt.Errorf("redrive %q: %w", r.Name, err)
 		}
-		// Added lag is relative to a run without a replay. Redrives that treat live traffic the
-		// same share that baseline.
+		// Added lag is measured against a baseline run without a replay. Redrives with the same
+		// key policy, retries and retention share one baseline.
 		baseline := Redrive{Name: "no replay", At: s.Ticks, Keys: r.Keys, Retries: r.Retries, Retention: r.Retention}
 		if without[baseline] == nil {
 			if without[baseline], err = runRedrive(ctx, t, &baseline); err != nil {
@@ -133,7 +133,8 @@ func (r *run) arrive() error {
 	return nil
 }
 
-// partialFailure returns the 1-based index and PerTick of the active partial failure, or zeros.
+// partialFailure finds the active failure that has PerTick set. It returns its 1-based index and
+// PerTick, or zeros.
 func (r *run) partialFailure() (failure int8, messages int) {
 	for i, f := range r.Failures {
 		if f.PerTick > 0 && f.From <= r.now && r.now <= f.To {
@@ -166,7 +167,8 @@ func (r *run) runRetries() error {
 		if !within(r.LateRetries.Messages, i) {
 			continue
 		}
-		// A late retry is already decoded, and its failure is ignored.
+		// A late retry never fails to decode. If it fails otherwise, it is dropped and not
+		// dead-lettered.
 		m := &r.messages[i]
 		if done, err := r.handle(&delivery{message: i, version: byte(r.version(r.now))}); err == nil && done != doneBefore {
 			r.order.add(m.key, m.sequence)

@@ -17,7 +17,7 @@ import (
 const (
 	MaxTicks    = 10_000
 	MaxMessages = 1_000_000
-	MaxLetters  = 1_000_000 // per redrive; a broad policy can loop indefinitely
+	MaxLetters  = 1_000_000 // dead letters per redrive; failed replays can add them indefinitely
 	maxLags     = 1_000_000 // ticks × partitions
 	maxList     = 100       // failures or schema changes
 )
@@ -81,7 +81,7 @@ type Retries struct {
 }
 
 // LateRetries lists messages that are delivered again after a delay. Such a retry can apply a
-// message that is already dead-lettered.
+// message's effect while the message is in the dead-letter queue.
 type LateRetries struct {
 	Messages []Range `json:"messages,omitempty"`
 	After    int     `json:"after,omitempty" jsonschema:"minimum=1,example=10"` // ticks after arrival
@@ -185,7 +185,7 @@ const (
 	BothChecks  Checks = "both"
 	SchemaOnly  Checks = "schema"
 	Idempotency Checks = "idempotency"
-	NoCheck     Checks = "none" // like SchemaOnly, also disables dedup in the consumer
+	NoCheck     Checks = "none" // NoCheck and SchemaOnly also disable dedup in the consumer
 
 	EachStep     Claims = "step"
 	WholeMessage Claims = "message" // a replay repeats the steps that had succeeded

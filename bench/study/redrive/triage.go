@@ -32,12 +32,12 @@ type triage struct {
 	waiting  []*letter // awaiting approval, in arrival order
 	approved []*letter // awaiting replay, in arrival order
 	backlog  []int     // approved records per partition
-	credit   float64   // rate limiter tokens
+	credit   float64   // messages that the rate limit still allows to be sent
 	rate     Rate
 
 	open             []int   // per key: records that are queued or in flight
-	cause            []error // per key: the error of the first such record
-	quarantined, age ages    // since quarantine, and since the message arrived
+	cause            []error // per key: the error of the first record counted in open
+	quarantined, age ages    // record ages, counted from quarantine and from the message's arrival
 }
 
 func (r *run) open() error {
@@ -87,7 +87,6 @@ func (r *run) migrate() error {
 	return nil
 }
 
-// quarantine puts a message into the queue.
 func (r *run) quarantine(d delivery, cause error) error {
 	if r.triage.letters++; r.triage.letters > MaxLetters {
 		return fmt.Errorf("more than %d dead letters: the redrive keeps replaying messages that fail", MaxLetters)
@@ -122,8 +121,8 @@ func (r *run) quarantine(d delivery, cause error) error {
 	return nil
 }
 
-// leave removes a record from the per-key and age counters.
-func (r *run) leave(l *letter) {
+// untrack removes a record from the per-key and age counters.
+func (r *run) untrack(l *letter) {
 	m := &r.messages[l.message]
 	r.triage.open[m.key]--
 	r.triage.quarantined.remove(l.since)
@@ -157,7 +156,7 @@ func (r *run) expire() error {
 		if !record.State.Final() {
 			return false
 		}
-		r.leave(l)
+		r.untrack(l)
 		r.messages[l.message].lost = true
 		r.result.PastRetention++
 		return true
@@ -165,7 +164,6 @@ func (r *run) expire() error {
 	return nil
 }
 
-// approve approves waiting records, by policy or manually.
 func (r *run) approve() error {
 	d := &r.triage
 	if r.result.Begin == nil {
@@ -247,7 +245,7 @@ func (r *run) sendApproved() error {
 // resend checks a record and reports whether its message was sent.
 func (r *run) resend(l *letter) (bool, error) {
 	m := &r.messages[l.message]
-	r.leave(l)
+	r.untrack(l)
 	r.triage.backlog[r.partitionOf(l)]--
 	disposition, err := r.triage.replayer.Resend(r.ctx, l.id, deadletter.Message{
 		Key: messageKey(l.message), Version: int(m.version), Payload: []byte{m.version},

@@ -13,7 +13,6 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A fieldError reports an invalid scenario field.
 type fieldError struct {
 	Field   string // e.g. redrives[1].policy
 	Problem string
