@@ -4,14 +4,14 @@ package orderref
 
 import "slices"
 
-// A Reordered is a record that a later one overtook.
+// A Reordered is a record that was overtaken: a record that was sent later completed before it.
 type Reordered struct {
 	Sequence int // 1-based send position
 	Position int // 1-based completion position
 	Earliest int // completion position of the first record that overtook it
 }
 
-// Extent returns the distance from the first record that overtook r.
+// Extent returns how many positions r completed after the first record that overtook it.
 func (r Reordered) Extent() int { return r.Position - r.Earliest }
 
 // LateTime returns the time by which r trails the first record that overtook it. times holds the

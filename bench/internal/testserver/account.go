@@ -71,7 +71,8 @@ func reachable(dir string) bool {
 	}
 }
 
-// attributes runs a process as owner in its own process group, so Ctrl-C does not reach it.
+// attributes returns settings that run a process as owner in its own process group, out of reach
+// of Ctrl-C.
 func attributes(owner *account) *syscall.SysProcAttr {
 	a := &syscall.SysProcAttr{Setpgid: true}
 	if owner != nil {

@@ -93,7 +93,7 @@ func startPostgres(settings ...string) (server *Server, err error) {
 	}
 	server.program = program{
 		name: "postgres", path: path, args: args, account: owner,
-		stop: syscall.SIGINT, orphan: syscall.SIGQUIT, // fast and immediate shutdown
+		stop: syscall.SIGINT, abort: syscall.SIGQUIT, // Postgres's "fast" and "immediate" shutdown modes
 		ready: func() error { return postgresCommand(server.address, "select 1") },
 	}
 	if err := initialise(initdb, dir, data, owner); err != nil {

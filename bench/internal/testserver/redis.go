@@ -82,7 +82,7 @@ func startRedis(settings ...string) (server *Server, err error) {
 			"--port", "0", "--unixsocket", socket, "--unixsocketperm", "700", "--dir", server.dir,
 			"--daemonize", "no", "--save", "", "--appendonly", "no",
 		}, settings...),
-		stop: syscall.SIGTERM, orphan: syscall.SIGKILL,
+		stop: syscall.SIGTERM, abort: syscall.SIGKILL,
 		ready: func() error {
 			_, err := redisCommand(socket, "PING")
 			return err
@@ -91,7 +91,6 @@ func startRedis(settings ...string) (server *Server, err error) {
 	return server, server.begin()
 }
 
-// socket is the path of a Redis server's socket.
 func (s *Server) socket() string { return filepath.Join(s.dir, redisSocket) }
 
 // redisCommand sends inline commands and returns the last reply. It supports only simple-string

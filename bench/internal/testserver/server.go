@@ -43,7 +43,7 @@ type program struct {
 	args    []string
 	account *account       // nil for the current user
 	stop    syscall.Signal // graceful shutdown
-	orphan  syscall.Signal // immediate shutdown
+	abort   syscall.Signal // immediate shutdown
 	// ready returns nil once the server accepts commands.
 	ready func() error
 }
@@ -207,7 +207,7 @@ func (s *Server) launch() error {
 	done := make(chan error, 1)
 	go func() { done <- process.Wait() }()
 	s.process, s.done = process, done
-	s.watcher.watch(process.Process.Pid, s.program.orphan)
+	s.watcher.watch(process.Process.Pid, s.program.abort)
 	return nil
 }
 
@@ -215,7 +215,7 @@ func (s *Server) launch() error {
 func (s *Server) discard() error {
 	var err error
 	if s.process != nil {
-		err = s.signal(s.program.orphan)
+		err = s.signal(s.program.abort)
 	}
 	s.watcher.close()
 	return errors.Join(err, os.RemoveAll(s.dir))
@@ -245,7 +245,6 @@ func (s *Server) own(tb testing.TB) {
 	})
 }
 
-// prepare creates the server's directory and its watcher.
 func (s *Server) prepare(owner *account, socket string) error {
 	dir, err := newTempDir(owner, socket)
 	if err != nil {
@@ -258,7 +257,6 @@ func (s *Server) prepare(owner *account, socket string) error {
 	return nil
 }
 
-// begin starts the server, and cleans up if that fails.
 func (s *Server) begin() error {
 	if err := s.start(); err != nil {
 		return errors.Join(err, s.discard())

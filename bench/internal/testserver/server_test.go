@@ -172,7 +172,7 @@ func TestServersEndWithTheTestBinary(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			child.Wait() // an error: it was killed, or panicked
+			child.Wait() // an error is expected, because the child was killed or panicked
 			for _, place := range places {
 				for deadline := time.Now().Add(20 * time.Second); ; time.Sleep(20 * time.Millisecond) {
 					if _, err := os.Stat(place); os.IsNotExist(err) {
