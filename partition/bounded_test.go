@@ -70,8 +70,8 @@ func TestBoundedLoads(t *testing.T) {
 	})
 }
 
-// checkByLinearSearch compares p with a brute-force placement and returns the number of forwarded
-// keys.
+// checkByLinearSearch compares p with a brute-force placement. It returns the number of keys that
+// skipped a full bucket.
 func checkByLinearSearch(t *rapid.T, b boundedLoads, ring *hashRing, keys []uint64, loads []int64, p boundedPlacement) (forwarded int) {
 	order := make([]int, len(keys))
 	for i := range order {
@@ -105,7 +105,8 @@ func checkByLinearSearch(t *rapid.T, b boundedLoads, ring *hashRing, keys []uint
 	return forwarded
 }
 
-// TestBoundedLoadsForwardLess checks that a higher capacity forwards fewer keys.
+// TestBoundedLoadsForwardLess checks that fewer keys skip a full bucket when the capacity is
+// higher.
 func TestBoundedLoadsForwardLess(t *testing.T) {
 	const n, items = 100, 10_000
 	ring, err := newRing(n, 1)

@@ -140,8 +140,7 @@ func (c *Client) Raw(d Digest, n int) string {
 	}
 }
 
-// CompatiblePreset returns a different preset of c's library that places keys in the same way as
-// other.
+// CompatiblePreset looks for another partitioner in c's library that places keys as other does.
 func (c *Client) CompatiblePreset(other *Client) (preset *Client, ok bool) {
 	for i := range registry {
 		r := &registry[i]

@@ -29,7 +29,8 @@ var jumpReduction = func() Reduction {
 	return r
 }()
 
-// movedToNew implements [Reduction.Moved] for monotone reductions with equal shares.
+// movedToNew implements [Reduction.Moved] for even mappings that move keys only to added
+// partitions.
 func movedToNew(n, m int) (share float64, by string) {
 	return float64(max(n, m)-min(n, m)) / float64(max(n, m)),
 		"|N − M|/max(N, M): keys move only to added or from removed partitions"
@@ -215,7 +216,7 @@ func checkMaglevSize(size int) error {
 	if size < 2 || size > maglevMaxSize {
 		return fmt.Errorf("maglev: table size %d is out of range: want a prime from 2 to %d", size, maglevMaxSize)
 	}
-	if isPrime := func(n int) bool { return big.NewInt(int64(n)).ProbablyPrime(0) }; !isPrime(size) { // exact below 2^64
+	if isPrime := func(n int) bool { return big.NewInt(int64(n)).ProbablyPrime(0) }; !isPrime(size) {
 		near := size
 		for !isPrime(near) {
 			near++

@@ -250,7 +250,7 @@ func TestExpectedOfCustomMappings(t *testing.T) {
 				}
 				compared++
 				moved := 0
-				source := make([]int, count[1]) // 1 + the source partition, or -1 for several sources
+				source := make([]int, count[1]) // old partition + 1 for each new one; -1 if its keys come from several
 				forEachHash(change, hashes, func(a, b int) {
 					if a != b {
 						moved++

@@ -145,8 +145,7 @@ func (m CustomMapping) with(parameter string) (*Client, error) {
 	return kept.(*Client), nil
 }
 
-// lookupCustom resolves a name such as "jump" or "ring:100". It reports false if the name is not a
-// custom mapping.
+// lookupCustom returns the custom mapping with a name such as "jump" or "ring:100", if one exists.
 func lookupCustom(name string) (c *Client, ok bool, err error) {
 	m, ok := CustomOf(name)
 	if !ok {

@@ -8,8 +8,7 @@ type Digests struct {
 	wide   []Digest // used for longer hashes
 	rules  []Rule   // rule per key; nil if every key is hashed
 
-	// assigned caches each key's partition for clients that need loads. It is nil for other
-	// clients.
+	// assigned caches each key's partition if [Client.NeedsLoads] is true, and is nil otherwise.
 	assigned *tableCache[[]int32]
 }
 

@@ -193,8 +193,8 @@ func appendUUID(dst []byte, text string) ([]byte, error) {
 	return append(dst, b...), nil
 }
 
-// appendBase64 accepts padded and unpadded text in the standard and the URL-safe
-// alphabet, since exports use all four.
+// appendBase64 decodes standard or URL-safe base64, with or without padding. Export tools use all
+// four forms.
 func appendBase64(dst []byte, text string) ([]byte, error) {
 	standard := strings.NewReplacer("-", "+", "_", "/").Replace(strings.TrimRight(text, "="))
 	b, err := base64.RawStdEncoding.Strict().DecodeString(standard)

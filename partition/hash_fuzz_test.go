@@ -245,7 +245,7 @@ func (a double) plus(b double) double {
 // int32 is ToInt32 of ECMAScript: truncate, modulo 2^32, read as signed.
 func (a double) int32() int32 {
 	i, _ := a.Int(nil)
-	i.Mod(i, big.NewInt(1<<32)) // Euclidean: 0…2^32-1
+	i.Mod(i, big.NewInt(1<<32)) // Mod never returns a negative value.
 	return int32(uint32(i.Uint64()))
 }
 

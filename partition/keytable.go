@@ -18,7 +18,7 @@ type KeyTable struct {
 	arena    []byte
 	ends     []int   // end of key i in the arena
 	null     int     // 1 + index of the null key, 0 if there is none
-	records  []int64 // records with key i
+	records  []int64 // number of records with key i
 	bytes    []int64 // total size of those records; nil while all are 0
 	tenant   []int32 // index into tenants; nil while all are 0
 	tenants  []string
@@ -31,7 +31,7 @@ type KeyTable struct {
 type KeyColumns struct {
 	Arena   []byte  // all keys, concatenated
 	Ends    []int   // end of key i in the arena
-	Records []int64 // records with key i
+	Records []int64 // number of records with key i
 	Bytes   []int64 // total size of those records; nil if unknown
 	Tenant  []int32 // index into Tenants for key i; nil if all are 0
 	Tenants []string

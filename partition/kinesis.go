@@ -23,9 +23,9 @@ var evenRanges = Reduction{
 	Formula: "min(floor(u / floor(2^128/n)), n-1)",
 	Reduce: func(d Digest, n int) int {
 		if n == 1 {
-			return 0 // width 2^128 does not fit in 128 bits
+			return 0 // A single shard spans 2^128 hashes, which would overflow below.
 		}
-		// width = floor(2^128/n), by long division of 1·2^128.
+		// Compute the shard width, floor(2^128/n), by long division.
 		hi, r := bits.Div64(1, 0, uint64(n))
 		lo, _ := bits.Div64(r, 0, uint64(n))
 		// Because the width is rounded down, d·n / 2^128 may be one less than the correct shard.

@@ -6,7 +6,7 @@ import "golang.org/x/sys/cpu"
 
 const (
 	murmur2Lanes     = 8
-	murmur2CallMax   = 1 << 12 // groups per call, limited because assembly cannot be preempted
+	murmur2CallMax   = 1 << 12 // limit on groups of keys per call, because assembly cannot be preempted
 	murmur2SingleMax = 64      // maximum keys hashed by scalar code before SIMD is retried
 )
 
@@ -25,8 +25,8 @@ var murmur2AVX2 = cpu.X86.HasAVX2
 //go:noescape
 func murmur2Groups(hashes *uint32, arena []byte, ends *int, groups int) (done int)
 
-// murmur2SIMD hashes a prefix of the table and returns its length. With AVX2, fewer than eight
-// keys remain.
+// murmur2SIMD hashes keys from the start of the table and returns how many. With AVX2 it leaves
+// fewer than eight for the caller, and without AVX2 it hashes none.
 func (t *KeyTable) murmur2SIMD(hashes []uint32) (done int) {
 	if !murmur2AVX2 {
 		return 0
@@ -42,8 +42,8 @@ func (t *KeyTable) murmur2SIMD(hashes []uint32) (done int) {
 			n = murmur2Groups(&hashes[done], t.arena, &t.ends[done-1], groups)
 			done += n * murmur2Lanes
 		}
-		// A rejected group costs about 10% extra, and rejections tend to cluster. Back off
-		// exponentially, and reset after a successful run.
+		// The assembly refuses groups with very unequal key lengths, and each attempt costs about
+		// 10% extra. Such groups tend to cluster, so double the scalar stretch after each refusal.
 		if n*murmur2Lanes >= single {
 			single = murmur2Lanes
 		}

@@ -107,8 +107,8 @@ func (h *Redacted) Common(other *Redacted) *Redacted {
 	return common
 }
 
-// Project converts a redacted key to the layout of other and appends it to dst. The hashes of
-// other must be a subset of h's.
+// Project appends a redacted key to dst, keeping only the digests that other.Hashes lists. All of
+// those hashes must also be in h.Hashes.
 func (h *Redacted) Project(dst, digests []byte, other *Redacted) []byte {
 	for _, hash := range other.Hashes {
 		from, bytes := h.span(h.find(hash.Name))
@@ -179,8 +179,8 @@ func (t *KeyTable) CheckClient(c *Client, e KeyEncoding) error {
 		"recreate it with --hashes %[3]s or without --redact", h.names(), c.Name, c.Hash.Name)
 }
 
-// rule returns the rule that c applies to all redacted keys. It fails if c may reject some of
-// them, because they can no longer be identified.
+// rule returns the rule that c applies to all redacted keys. It fails if c would reject only some
+// keys, because the hashes do not reveal which ones.
 func (h *Redacted) rule(c *Client) (Rule, error) {
 	unknown := func(what string) (Rule, error) {
 		return Refused, fmt.Errorf("%s accepts only %s, and some redacted keys do not qualify: "+

@@ -26,7 +26,7 @@ type Reduction struct {
 	// become m, and the formula used.
 	Moved func(n, m int) (share float64, by string)
 
-	// Dividend is set if the partition equals Dividend(h) mod n.
+	// Dividend is set only for modulo reductions. The partition is then Dividend(h) mod n.
 	Dividend func(h uint32) uint32
 }
 
@@ -49,7 +49,7 @@ func newModulo(name, formula string, dividend func(h uint32) uint32) Reduction {
 // These reductions differ only for negative hashes, and mask equals unsigned when n is a power of
 // two. A wrong reduction is therefore easy to miss in tests.
 var (
-	// Java's Utils.toPositive. It is not an absolute value.
+	// mask clears the sign bit, like Java's Utils.toPositive. It does not take the absolute value.
 	mask = newModulo("mask", "(u & 0x7fffffff) mod n", func(h uint32) uint32 { return h & 0x7fffffff })
 
 	unsigned = newModulo("unsigned", "u mod n", func(h uint32) uint32 { return h })

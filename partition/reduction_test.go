@@ -175,8 +175,8 @@ func TestCountsThatHideBugs(t *testing.T) {
 					}
 				}
 				hidden := group.name == "1, 2" || group.name == mistake.hidden
-				// For negative hashes, a missing mask always differs. An absolute value agrees for
-				// up to half of them (at n = 4).
+				// Omitting the sign mask moves every negative hash. Using the absolute value
+				// instead leaves up to half of them in place (at n = 4).
 				enough := negative / 3
 				if mistake.right.Name == mask.Name && mistake.wrong.Name == unsigned.Name {
 					enough = negative

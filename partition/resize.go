@@ -131,8 +131,8 @@ func (r Reduction) shares(n int) []float64 {
 	return slices.Repeat([]float64{1 / float64(n)}, n)
 }
 
-// A signRule is the value that a modulo reduction uses for a negative hash whose low 31 bits are
-// x.
+// A signRule describes how a client makes a negative hash non-negative before taking the modulo.
+// Below, x is the low 31 bits of the hash.
 type signRule uint8
 
 const (
@@ -178,8 +178,8 @@ func (c Change) moduloFactor() (f float64, ok bool) {
 	return (1 + agree) / 2, true
 }
 
-// commonRanges returns the fraction of u in [0, 1) for which floor(u·n) = floor(u·m), given n
-// ≤ m:
+// commonRanges returns the fraction of keys that keep their shard number when n equal hash ranges
+// become m ≥ n:
 //
 //	Σ ((p+1)/m − p/n) for p < n/(m−n)
 func commonRanges(n, m int) float64 {

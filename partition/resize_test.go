@@ -105,7 +105,7 @@ func TestExpectedOfReductions(t *testing.T) {
 				c := partition.Change{From: side(t, pair[0], n, "raw"), To: side(t, pair[1], m, "raw")}
 				want, why := c.Expected()
 				moved, total := 0, 0
-				source := make([]int, m) // 1 + the source partition, or -1 for several sources
+				source := make([]int, m) // old partition + 1 for each new one; -1 if its keys come from several
 				for h := uint64(0); h < 1<<32; h += step {
 					d := partition.Digest{Lo: h}
 					switch c.From.Client.Hash.Bits {

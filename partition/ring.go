@@ -25,8 +25,8 @@ type hashRing struct {
 	buckets   int
 	positions []uint64 // sorted positions of the points
 	owners    []int32  // bucket per point
-	cells     []int32  // index of the first point at or after each position prefix
-	shift     int      // position >> shift is the prefix
+	cells     []int32  // lookup table from a position's leading bits to the first point to check
+	shift     int      // position >> shift is the index into cells
 }
 
 type ringPoint struct {
@@ -34,8 +34,8 @@ type ringPoint struct {
 	owner    int32
 }
 
-// newRing builds a ring with the given number of points per bucket. Point r of bucket b is output
-// r of SplitMix64 seeded with mix(b). If points collide, the lower bucket wins.
+// newRing builds a ring with the given number of points per bucket. The positions of bucket b are
+// successive outputs of SplitMix64 seeded with mix(b). If points collide, the lower bucket wins.
 func newRing(buckets, points int) (*hashRing, error) {
 	if err := CheckCount(buckets); err != nil {
 		return nil, fmt.Errorf("ring: %w", err)
@@ -104,7 +104,7 @@ func (r *hashRing) Shares() []float64 {
 	shares := make([]float64, r.buckets)
 	last := r.positions[len(r.positions)-1] // the first arc wraps around
 	for i, position := range r.positions {
-		width := position - last // modulo 2^64
+		width := position - last // Unsigned overflow handles the wrap-around.
 		if len(r.positions) == 1 {
 			return []float64{1}
 		}

@@ -96,7 +96,6 @@ func (m *mappingRouter[P]) Route(b *Batch, slots []int32) {
 	}
 }
 
-// RouteKey implements [KeyRouter].
 func (m *mappingRouter[P]) RouteKey(key []byte, b *Batch) int32 {
 	p := m.client.Place(key, m.unkeyed.n)
 	switch {
@@ -116,12 +115,10 @@ func (m *mappingRouter[P]) spread(p Placement, b *Batch, i int) int32 {
 	return m.unkeyed.place(p.Rule(), b, i)
 }
 
-// Splits implements [Splitter].
 func (m *mappingRouter[P]) Splits(key int) bool {
 	return m.placements[key+1] < 0 && m.unkeyed.n > 1
 }
 
-// Fixed implements [FixedRouter].
 func (m *mappingRouter[P]) Fixed(key int) (slot int32, ok bool) {
 	p := m.placements[key+1]
 	return int32(p), p >= 0

@@ -59,7 +59,7 @@ func (d *Digests) Sweep(ctx context.Context, t *KeyTable, counts []int, yield fu
 		return d.sweepEachCount(ctx, t, counts, yield)
 	}
 	multiples := commonMultiples(counts, max(1, min(sweepBins, d.Len())))
-	slices.SortStableFunc(multiples, func(a, b multiple) int { return a.bins - b.bins })
+	slices.SortStableFunc(multiples, func(a, b countGroup) int { return a.bins - b.bins })
 	workers := runtime.GOMAXPROCS(0)
 	batches := batched(multiples, workers)
 	return runWorkers(ctx, len(batches), func() func(i int) error {
@@ -68,14 +68,15 @@ func (d *Digests) Sweep(ctx context.Context, t *KeyTable, counts []int, yield fu
 	})
 }
 
-// batched splits multiples into about one batch per worker, subject to sweepBatch.
-func batched(multiples []multiple, workers int) [][]multiple {
+// batched divides the histograms to compute into about one batch per worker, of up to sweepBatch
+// bins.
+func batched(multiples []countGroup, workers int) [][]countGroup {
 	all := 0
 	for _, m := range multiples {
 		all += m.bins
 	}
 	limit := min(sweepBatch, 1+all/workers)
-	var batches [][]multiple
+	var batches [][]countGroup
 	for len(multiples) > 0 {
 		batch, bins := 0, 0
 		for batch == 0 || batch < len(multiples) && bins+multiples[batch].bins <= limit {
@@ -147,15 +148,15 @@ type sweep struct {
 	digests *Digests
 	table   *KeyTable
 
-	// If the totals fit, each bin packs the key count into its low keyBits bits and the record
-	// count above them. If keyBits is 0, keys are counted separately.
+	// keyBits is the number of low bits in a bin that count keys; the higher bits count records.
+	// It is 0 if both counts do not fit in 64 bits, and keys then get their own histogram.
 	keyBits int
 
 	zero struct{ records, keys, bytes int64 } // totals for keys with the PartitionZero rule
 
-	dividends []uint32 // per key in the current block
-	weights   []uint64 // bin increment per key
-	ones      []uint64 // key count increments; nil if bins are packed
+	dividends []uint32 // hash of each key in the current block, before the modulo
+	weights   []uint64 // amount that each key adds to its bin
+	ones      []uint64 // all ones, for counting keys separately; nil unless keyBits is 0
 	bytes     []uint64 // byte count increments; nil if sizes are unknown
 
 	yielded    Histogram
@@ -191,16 +192,16 @@ func newSweep(d *Digests, t *KeyTable) *sweep {
 	return s
 }
 
-// A tally is a histogram of remainders.
+// A tally is a histogram of key hashes modulo one divisor.
 type tally struct {
 	divisor
-	bins  []uint64 // record counts, possibly packed; see sweep.keyBits
-	keys  []uint64 // nil if bins are packed
+	bins  []uint64 // record counts, and usually key counts too; see sweep.keyBits
+	keys  []uint64 // key counts; nil if bins already holds them
 	bytes []uint64 // nil if sizes are unknown
 }
 
 // run yields a histogram for every count in multiples.
-func (s *sweep) run(ctx context.Context, multiples []multiple, yield func(Histogram)) error {
+func (s *sweep) run(ctx context.Context, multiples []countGroup, yield func(Histogram)) error {
 	tallies := make([]tally, len(multiples))
 	for i, m := range multiples {
 		tallies[i] = tally{divisor: newDivisor(m.bins), bins: make([]uint64, m.bins)}
@@ -312,9 +313,9 @@ func foldBins(sums, bins []uint64, n int) []uint64 {
 	return sums
 }
 
-// A multiple groups partition counts that all divide bins. One histogram of hashes modulo bins
-// yields the histogram for each count.
-type multiple struct {
+// A countGroup is a group of partition counts and a common multiple of them, bins. One histogram of
+// hashes modulo bins is enough to derive the histogram for each count.
+type countGroup struct {
 	bins   int
 	counts []int
 }
@@ -322,14 +323,14 @@ type multiple struct {
 // commonMultiples groups the counts under a few common multiples no larger than limit. A count
 // above the limit forms its own group. For example, the counts 1 to 1000 need 262 multiples with a
 // limit of 2^14.
-func commonMultiples(counts []int, limit int) []multiple {
+func commonMultiples(counts []int, limit int) []countGroup {
 	counts = slices.Compact(slices.Sorted(slices.Values(counts)))
 	above, _ := slices.BinarySearch(counts, limit+1)
 	chosen := cover(counts[:above], limit)
-	multiples := make([]multiple, 0, len(chosen)+len(counts)-above)
-	at := make([]int, limit+1) // 1 + index in multiples, by bin count
+	multiples := make([]countGroup, 0, len(chosen)+len(counts)-above)
+	at := make([]int, limit+1) // at[bins] is the position of bins in multiples plus 1, or 0
 	for _, bins := range chosen {
-		multiples = append(multiples, multiple{bins: bins})
+		multiples = append(multiples, countGroup{bins: bins})
 		at[bins] = len(multiples)
 	}
 	for _, n := range counts[:above] {
@@ -341,7 +342,7 @@ func commonMultiples(counts []int, limit int) []multiple {
 		m.counts = append(m.counts, n)
 	}
 	for _, n := range counts[above:] {
-		multiples = append(multiples, multiple{n, []int{n}})
+		multiples = append(multiples, countGroup{n, []int{n}})
 	}
 	return multiples
 }
@@ -357,7 +358,7 @@ func cover(counts []int, limit int) []int {
 	most := 0
 	for _, n := range counts {
 		for m := 2 * n; m <= limit && left[n]; m += n {
-			left[n] = !left[m] // covering the count m also covers n
+			left[n] = !left[m] // Skip n if it divides another count, whose multiple serves both.
 		}
 		for m := n; m <= limit && left[n]; m += n {
 			gain[m]++
@@ -371,7 +372,7 @@ func cover(counts []int, limit int) []int {
 		left[n] = false
 	}
 	var chosen []int
-	for ; most > 0; most-- { // gains never increase
+	for ; most > 0; most-- { // Gains only fall, so one pass from the highest is enough.
 		for bins := range gain {
 			if gain[bins] < most {
 				continue

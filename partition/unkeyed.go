@@ -239,8 +239,6 @@ func (r *keylessRouter) Route(b *Batch, slots []int32) {
 	}
 }
 
-// RouteKey implements [KeyRouter].
 func (r *keylessRouter) RouteKey(_ []byte, b *Batch) int32 { return r.unkeyed.place(r.rule, b, 0) }
 
-// Splits implements [Splitter].
 func (r *keylessRouter) Splits(int) bool { return r.unkeyed.n > 1 }

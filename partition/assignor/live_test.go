@@ -87,7 +87,7 @@ type liveGroup struct {
 
 	mu      sync.Mutex
 	reads   Owners
-	changed chan struct{} // signals that reads has changed
+	changed chan struct{} // signals a change of assignment
 }
 
 func newLiveGroup(t *testing.T, topics []Topic, balancer func() kgo.GroupBalancer) *liveGroup {

@@ -24,7 +24,7 @@ func (p *Plan) Loads(keys *partition.KeyTable) ([]float64, error) {
 	if err != nil {
 		return nil, err
 	}
-	roundRobin := *p // one round-robin pass over the salts gives the expected load of random salting
+	roundRobin := *p // Using each salt once gives the same expected loads as random salting.
 	roundRobin.Salted = slices.Clone(p.Salted)
 	for i := range roundRobin.Salted {
 		roundRobin.Salted[i].Choose = "turn"

@@ -18,8 +18,9 @@ type Options struct {
 	// Now returns the elapsed time in nanoseconds, for time-dependent routers. It must be safe for
 	// concurrent use. The default is the time since the partitioner was created.
 	Now func() int64
-	// RecordID returns a stable ID for a record. If salts are chosen by record, a resent record
-	// then gets the same salt. The default is a per-topic counter.
+	// RecordID returns a stable ID for a record. With "choose": "record" in the plan, the ID
+	// determines the salt, so a resent record reaches the same partition. The default is a
+	// counter.
 	RecordID func(r *kgo.Record) uint64
 	// OnError, if set, is called when a router cannot be built, which fails the topic's records.
 	// It runs synchronously, once per topic and partition count.
@@ -73,7 +74,6 @@ type partitioner struct {
 	build partition.Builder
 }
 
-// ForTopic implements [kgo.Partitioner].
 func (p *partitioner) ForTopic(topic string) kgo.TopicPartitioner {
 	return &topicPartitioner{
 		partitioner: p,
@@ -88,7 +88,7 @@ func (p *partitioner) ForTopic(topic string) kgo.TopicPartitioner {
 type topicPartitioner struct {
 	*partitioner
 	topic   string
-	routers map[int]partition.KeyRouter // by partition count; nil if building failed
+	routers map[int]partition.KeyRouter // one router per partition count; nil if it could not be built
 	last    partition.KeyRouter         // most recently built router
 	records int                         // number of records seen
 	batch   partition.Batch             // reusable single-record batch
@@ -176,7 +176,6 @@ type topics struct {
 	fallback kgo.Partitioner
 }
 
-// ForTopic implements [kgo.Partitioner].
 func (t topics) ForTopic(topic string) kgo.TopicPartitioner {
 	if p, ok := t.byTopic[topic]; ok {
 		return p.ForTopic(topic)

@@ -56,7 +56,7 @@ type SaltedKey struct {
 // IsolatedKeys lists hot keys that use reserved partitions. See [salting.Isolated].
 type IsolatedKeys struct {
 	Keys       []partition.KeyText `json:"keys"`
-	Partitions int                 `json:"partitions"`      // number reserved at the end of the topic
+	Partitions int                 `json:"partitions"`      // number of partitions reserved at the end of the topic
 	Place      string              `json:"place,omitempty"` // hashed (default) or turn (round robin over Keys)
 }
 
@@ -179,7 +179,7 @@ func (p *Plan) Builder(seed uint64) (*partition.KeyTable, partition.Builder, err
 		build = salting.TwoChoices{Client: c, Unkeyed: unkeyed, Seed: p.TwoChoices.Seed}.Builder()
 	}
 	keys := &namedKeys{client: c, encoding: encoding, index: make(map[string]int32), table: new(partition.KeyTable)}
-	isolated, err := p.isolated(keys) // added first, so that key indexes follow the file order
+	isolated, err := p.isolated(keys) // Round robin follows key indexes, so add these keys first.
 	if err != nil {
 		return nil, nil, err
 	}
@@ -199,7 +199,7 @@ func (p *Plan) Builder(seed uint64) (*partition.KeyTable, partition.Builder, err
 	return keys.table, build, nil
 }
 
-// salted wraps build once for each distinct salting configuration.
+// salted adds the plan's salting to build, with one wrapper per group of keys with equal settings.
 func (p *Plan) salted(keys *namedKeys, seed uint64, build partition.Builder) (partition.Builder, error) {
 	var configs []salting.Salted
 	hot := make(map[int][]int32)
@@ -260,7 +260,7 @@ func (p *Plan) isolated(keys *namedKeys) (isolated salting.Isolated, err error) 
 		if err != nil {
 			return isolated, fmt.Errorf("%s.keys[%d]: %w", where, i, err)
 		}
-		if int(k) < i { // a new key would have index i
+		if int(k) < i { // The key was added earlier, or its index would be i.
 			return isolated, fmt.Errorf("%s.keys[%d]: key %q is isolated twice", where, i, keys.table.Key(int(k)))
 		}
 		hot = append(hot, k)

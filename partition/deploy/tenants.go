@@ -15,7 +15,7 @@ import (
 //	{"partitions": 3, "rate": 7000, "burst": 7000}
 type TenantPlan struct {
 	Partitions int   `json:"partitions,omitempty"` // dedicated partitions at the end of the topic; 0 means shared
-	Rate       int64 `json:"rate,omitempty"`       // Plan.QuotaBy units per second; 0 means unlimited
+	Rate       int64 `json:"rate,omitempty"`       // records or bytes per second (see Plan.QuotaBy); 0 means unlimited
 	Burst      int64 `json:"burst,omitempty"`      // token bucket size
 }
 

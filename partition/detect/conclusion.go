@@ -75,7 +75,8 @@ func describeWriters(det *Detection) string {
 	return text
 }
 
-// label names one client per distinct mapping, as in "java on 12 partitions".
+// label describes a result, as in "java on 12 partitions". Of equivalent clients, it names only
+// one.
 func (r *result) label() string {
 	var names []string
 	for _, group := range r.byMapping() {
@@ -100,8 +101,8 @@ func topicSuffix(partitions int, e partition.KeyEncoding) string {
 	return text
 }
 
-// joinWords formats a list such as "a, b or c". Two or more words beyond the
-// limit are replaced by their count.
+// joinWords formats a list such as "a, b or c". A list of more than limit+1 words is shortened to
+// the first limit words and "N others".
 func joinWords(words []string, conjunction string, limit int) string {
 	if len(words) > limit+1 {
 		words = append(words[:limit:limit], fmt.Sprintf("%d others", len(words)-limit))

@@ -456,7 +456,7 @@ func TestDetectFewKeys(t *testing.T) {
 		}
 	}
 
-	// The suggested sample size must be exactly sufficient.
+	// The suggested sample size must be the smallest that identifies the client.
 	for n, need := range map[int]int{12: 4, 10: 5} {
 		det := observe(t, []int{n}, nil, users(need), raw(t, "librdkafka", n))
 		wantFinding(t, det, detect.OneWriter, fmt.Sprintf("librdkafka/%d", n))

@@ -41,10 +41,10 @@ type Detector struct {
 	keys     []string
 	seen     []int32
 	repeated []bool    // whether the key has more than one record
-	several  [][]int32 // sorted; nil if the key exceeded maxSightings
+	several  [][]int32 // sorted partition lists; nil for a key on more than maxSightings partitions
 
-	// Only keys whose sampleHash ends in level zero bits are kept. This makes the sample
-	// independent of input order.
+	// level sets the sampling rate to 1 in 2^level keys. Keys are selected by sampleHash, so the
+	// sample does not depend on input order.
 	level uint
 }
 
@@ -117,7 +117,6 @@ func (d *Detector) addKey(text string, p int32) {
 	}
 }
 
-// addSighting records that key i was also seen on partition p.
 func (d *Detector) addSighting(i, p int32) {
 	switch at := d.seen[i]; {
 	case at == p:
@@ -162,8 +161,8 @@ func (d *Detector) downsample() {
 	}
 }
 
-// sightings appends the partitions of key i to dst. It appends nothing if the key exceeded
-// maxSightings.
+// sightings appends the partitions on which key i was seen to dst. It appends nothing if the key
+// was seen on more than maxSightings partitions.
 func (d *Detector) sightings(dst []int32, i int) []int32 {
 	if at := d.seen[i]; at < 0 {
 		return append(dst, d.several[^at]...)
@@ -183,8 +182,8 @@ type Detection struct {
 	Keys         int // distinct keys scored
 	Sampled      int // one in this many distinct keys was scored; a power of two
 	Pairs        int // distinct key-partition pairs
-	Unexplained  int // pairs that no writer explains
-	Partitions   int // largest partition count among Writers, or else the best score's count
+	Unexplained  int // key-partition pairs that none of the Writers predicts
+	Partitions   int // largest partition count in Writers; without writers, the count of Scores[0]
 
 	// Scores lists up to 50 hypotheses, most likely first.
 	Scores []Score
@@ -203,9 +202,9 @@ const (
 	NoKeys          Finding = iota // the sample has only null or empty keys
 	NoMatch                        // no client explains the keys
 	Ambiguous                      // several clients fit equally well, or the sample is too small
-	OneWriter                      // one mapping explains at least 99% of the pairs
-	SeveralWriters                 // two or three mappings explain the keys
-	PartlyExplained                // one mapping explains a significant part of the pairs
+	OneWriter                      // one partitioner predicts at least 99% of the key-partition pairs
+	SeveralWriters                 // two or three partitioners together explain the sample
+	PartlyExplained                // one partitioner beats chance, but predicts under 99% of the pairs
 )
 
 var findingNames = [...]string{"no keys", "no match", "ambiguous", "one writer", "several writers", "partly explained"}
@@ -232,13 +231,13 @@ type Score struct {
 	Share       float64 // Match / Keys, 0 without keys
 	Chance      float64 // expected Share under random placement
 	Log10P      float64 // log10 of the p-value of Match under random placement
-	Significant bool    // after Bonferroni correction; later writers are tested on the unexplained pairs
+	Significant bool    // the matches that earlier writers do not explain beat chance (Bonferroni-corrected)
 }
 
 // A Writer is a partitioner that wrote some or all of the sample.
 type Writer struct {
 	Score          // computed over all keys
-	Weight float64 // estimated share of the pairs that this writer wrote
+	Weight float64 // estimated share of the key-partition pairs that this writer produced
 }
 
 // A SplitKey is a key that was seen on several partitions.

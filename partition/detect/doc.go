@@ -6,7 +6,7 @@
 //	}
 //	fmt.Println(d.Verdict().Conclusion)
 //
-// Each candidate is tested against random placement. The detector also recognises a mix of up to
-// three partitioners, added partitions and binary key encodings. Package bench/ingest reads
-// samples from files.
+// Each hypothesis (a client, key encoding and partition count) is tested against random placement.
+// An accepted one is called a writer, and it explains the key-partition pairs that it predicts.
+// The detector recognises up to three writers. Package bench/ingest reads samples from files.
 package detect

@@ -65,7 +65,7 @@ func (s *search) countPairs() int {
 	return pairs
 }
 
-// scores returns the initial ranking, plus any writers found at other partition counts.
+// scores ranks the results of the first search round together with any writers found later.
 func (s *search) scores() []Score {
 	results := slices.Clone(s.first)
 	for _, w := range s.writers {
@@ -134,8 +134,8 @@ func (s *search) weightedWriters() []Writer {
 	return writers
 }
 
-// weights estimates each writer's share of the pairs by expectation maximisation. The mixture
-// includes an extra uniformly random writer for unexplained pairs.
+// weights estimates the share of key-partition pairs that each writer produced, by expectation
+// maximisation. An extra writer that places keys at random accounts for the unexplained pairs.
 func (s *search) weights() []float64 {
 	var patterns [1 << maxWriters]int // pair counts, indexed by a bit mask of the matching writers
 	partitions := 1
@@ -305,12 +305,12 @@ func (s *search) warnSignRule(w *writer) {
 	if w.client.Hash.Bits != 32 {
 		return
 	}
-	var keys, match [2]int // by sign bit
+	var keys, match [2]int // index 0 counts non-negative hashes, and index 1 negative ones
 	for i, text := range s.keys {
 		if s.seen[i] < 0 || w.predictions[i] < 0 {
 			continue
 		}
-		key, _ := w.encoding.AppendKey(nil, text) // cannot fail, because the key has a prediction
+		key, _ := w.encoding.AppendKey(nil, text) // This cannot fail, because predict has already encoded the key.
 		d, _ := w.client.Digest(key)
 		sign := d.Lo >> 31 & 1
 		keys[sign]++
@@ -325,8 +325,7 @@ func (s *search) warnSignRule(w *writer) {
 	}
 }
 
-// warnUnkeyed uses the partitions of null or empty keys to distinguish clients that share a
-// mapping.
+// warnUnkeyed narrows down clients that hash alike by where the null or empty key was seen.
 func (s *search) warnUnkeyed(w *writer, what string, key []byte, seen []int32) {
 	if len(seen) == 0 {
 		return

@@ -11,7 +11,7 @@ import (
 // A mapping groups the clients that hash and reduce keys identically under one encoding.
 type mapping struct {
 	encoding partition.KeyEncoding
-	client   *partition.Client // representative, adapted to the encoding
+	client   *partition.Client // the first of clients, adapted with ForEncoding
 	clients  []*partition.Client
 }
 
@@ -21,8 +21,8 @@ type hypothesis struct {
 	partitions int
 }
 
-// mappings returns the distinct mappings, grouped by encoding and then by hash so that neighbours
-// can share work.
+// mappings returns the distinct mappings, sorted by encoding and then by hash function, so that
+// consecutive mappings can reuse a key's encoded bytes and hash.
 func (d *Detector) mappings() []*mapping {
 	type signature struct {
 		hash, reduction string
@@ -60,17 +60,17 @@ func cross(mappings []*mapping, counts []int) []hypothesis {
 	return all
 }
 
-// A tally counts how often a hypothesis matches the pairs that are still unexplained. It uses
-// integers so that key order cannot affect the result.
+// A tally counts how often a hypothesis predicts key-partition pairs that no earlier writer
+// explains. It uses integers so that key order cannot affect the result.
 //
-// The null hypothesis is random placement. Suppose earlier writers claim m of the n partitions for
-// a key, and the key was seen on k others. A random unclaimed partition then matches with
-// probability k/(n-m), which is usually 1/n.
+// Matches are compared with random placement. Suppose earlier writers predict m of the n
+// partitions for a key, and the key was also seen on k others. A random guess among the remaining
+// partitions then matches with probability k/(n-m), which is usually 1/n.
 type tally struct {
 	decided     int                 // keys with a prediction
 	trials      int                 // keys whose prediction could match an unexplained pair
 	match       int                 // trials that matched
-	pairs       [maxWriters + 1]int // sum of k over the trials, indexed by m
+	pairs       [maxWriters + 1]int // unexplained pairs of those keys (k above), summed for each m
 	fingerprint uint64              // hash of all predictions
 }
 
@@ -148,7 +148,7 @@ func logBinomialTail(n, x int, p float64) float64 {
 		return 0
 	case p <= 0:
 		return math.Inf(-1)
-	case float64(x) <= float64(n)*p: // the complement converges faster
+	case float64(x) <= float64(n)*p: // At or below the mean, the opposite tail converges faster.
 		return math.Log1p(-math.Exp(logBinomialTail(n, n-x+1, 1-p)))
 	}
 	// The terms decrease, so sum them relative to the first one.
@@ -174,8 +174,8 @@ type result struct {
 	hypothesis
 	clients     []*partition.Client
 	tally       tally
-	likelihood  float64 // natural logarithm
-	logP        float64 // natural logarithm
+	likelihood  float64
+	logP        float64
 	significant bool
 }
 

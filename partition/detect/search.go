@@ -11,23 +11,23 @@ import (
 const (
 	maxWriters = 3
 
-	// minEffect is the share of the unexplained pairs that a writer must match beyond chance.
-	// Significance alone gives false positives: for sequential keys, Java's hashCode correlates
-	// with round robin.
+	// minEffect is the smallest share of unexplained key-partition pairs that a client must
+	// predict, beyond chance, to be reported. A significance test alone gives false positives,
+	// because Java's hashCode places sequential keys much like round robin.
 	minEffect = 0.25
 
-	// minVariantEffect replaces minEffect for a writer that has an earlier writer's hash but
-	// another reduction. Reductions of one hash are correlated, so an unknown reduction partly
-	// matches the known ones.
+	// minVariantEffect is the stricter minEffect for a client that shares its hash function with a
+	// writer already found, but converts hashes to partitions differently. Such clients agree on
+	// many keys, so a partial match is weak evidence.
 	minVariantEffect = 0.9
 
 	// Two results are tied if their likelihood ratio is below tieRatio.
 	tieRatio = 20
 
-	outlierRatio = 100     // a given count is rejected if more than 1 in this many pairs exceed it
+	outlierRatio = 100     // a partition count is rejected if over 1 in this many pairs are out of its range
 	maxCounts    = 4096    // maximum number of partition counts to try
-	workBudget   = 1 << 27 // predictions per pass; above this, hypotheses are screened on a subsample
-	screened     = 64      // hypotheses that survive screening
+	workBudget   = 1 << 27 // limit on keys × hypotheses; above it, a subsample picks the best hypotheses
+	screened     = 64      // number of hypotheses that search.screen keeps
 	maxScores    = 50
 )
 
@@ -36,9 +36,9 @@ type search struct {
 	*Detector
 	mappings []*mapping
 	given    []int // partition counts to start with
-	all      []int // given, plus the counts that the topic may have had earlier
+	all      []int // the starting counts, plus those that the topic may have had before a resize
 
-	first    []result // initial ranking, at the given counts
+	first    []result // results for the starting partition counts, best first
 	required int      // minimum number of keys for a significant result
 	tested   int      // number of hypotheses in the latest pass
 	writers  []writer
@@ -187,7 +187,7 @@ func (s *search) isSpurious(r *result, predictions []int32) bool {
 	keys, match := 0, 0
 	var left, claimed []int32
 	for i, p := range predictions {
-		left, claimed = s.split(left[:0], claimed[:0], int32(i))
+		left, claimed = s.splitSightings(left[:0], claimed[:0], int32(i))
 		if p < 0 || below(left, r.partitions) == 0 || slices.Contains(claimed, p) {
 			continue
 		}
@@ -207,8 +207,9 @@ func (s *search) isSpurious(r *result, predictions []int32) bool {
 	for p, n := range predicted {
 		accidents += n * seen[p]
 	}
-	// Both values are match rates per key. For uniform predictions, accident has mean chance and a
-	// standard deviation of about sqrt(2·chance)/keys.
+	// accident is the rate at which a key's prediction matches another key's partition. If
+	// predictions are uniform, it equals chance, with a standard deviation of about
+	// sqrt(2·chance)/keys.
 	accident := float64(accidents) / float64(keys) / float64(keys-1)
 	chance := r.tally.expected(r.partitions) / float64(keys)
 	if accident <= chance+5*math.Sqrt(2*chance)/float64(keys) {
@@ -275,8 +276,7 @@ func (s *search) rank(hypotheses []hypothesis, all bool) (ranked []result, pairs
 	return ranked, pairs
 }
 
-// requiredKeys returns the smallest sample that can be significant with n partitions, or 0 if n is
-// 1.
+// requiredKeys returns the fewest keys that can identify a client on n partitions, or 0 if n is 1.
 func requiredKeys(n, hypotheses int) int {
 	if n == 1 {
 		return 0
@@ -296,8 +296,7 @@ func countPredicting(tallies []tally) int {
 	return n
 }
 
-// screen keeps the hypotheses that score best on a subsample of the keys. It preserves their
-// order.
+// screen keeps the hypotheses that score best on a subsample of keys, in their original order.
 func (s *search) screen(hypotheses []hypothesis, keys []int32, part int) []hypothesis {
 	if len(hypotheses) <= screened {
 		return hypotheses
@@ -305,7 +304,7 @@ func (s *search) screen(hypotheses []hypothesis, keys []int32, part int) []hypot
 	sample := s.sample(keys, part)
 	pairs := 0
 	for _, i := range sample {
-		left, _ := s.split(nil, nil, i)
+		left, _ := s.splitSightings(nil, nil, i)
 		pairs += len(left)
 	}
 	tallies := s.evaluate(hypotheses, sample)
@@ -409,7 +408,7 @@ func (s *search) sort(results []result) {
 func (s *search) remaining() (keys []int32, pairs int) {
 	var left, claimed []int32
 	for i := range int32(len(s.keys)) {
-		left, claimed = s.split(left[:0], claimed[:0], i)
+		left, claimed = s.splitSightings(left[:0], claimed[:0], i)
 		if len(left) > 0 {
 			keys = append(keys, i)
 			pairs += len(left)
@@ -418,9 +417,9 @@ func (s *search) remaining() (keys []int32, pairs int) {
 	return keys, pairs
 }
 
-// split appends the unexplained partitions of key i to left, and the writers' predictions to
-// claimed.
-func (s *search) split(left, claimed []int32, i int32) (l, c []int32) {
+// splitSightings appends to claimed the partitions that the writers found so far predict for key i, and to
+// left the other partitions on which the key was seen.
+func (s *search) splitSightings(left, claimed []int32, i int32) (l, c []int32) {
 	for w := range s.writers {
 		if p := s.writers[w].predictions[i]; p >= 0 && !slices.Contains(claimed, p) {
 			claimed = append(claimed, p)
@@ -459,7 +458,7 @@ func (s *search) evaluateEncoding(hypotheses []hypothesis, tallies []tally, keys
 			key = key[:0]
 			continue
 		}
-		left, claimed = s.split(left[:0], claimed[:0], i)
+		left, claimed = s.splitSightings(left[:0], claimed[:0], i)
 		var m *mapping
 		var d partition.Digest
 		var rule partition.Rule
