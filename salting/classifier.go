@@ -46,8 +46,8 @@ func (t hotKeyConfig) classifier(keys int) hotKeyClassifier {
 	return newScheduledClassifier(t.known, keys)
 }
 
-// knownKeys returns the keys that are hot at some time and at all times. Both are nil with
-// detection.
+// knownKeys returns the keys that are ever hot and those that are always hot. Both are nil if hot
+// keys are detected at run time.
 func (t hotKeyConfig) knownKeys(keys int) (some, always []int32, err error) {
 	if t.detected != nil {
 		return nil, nil, nil
@@ -55,10 +55,10 @@ func (t hotKeyConfig) knownKeys(keys int) (some, always []int32, err error) {
 	return knownHotKeys(t.known, keys)
 }
 
-// An onlineClassifier adapts a [hotkeys.Detector]. Null keys are never hot.
+// An onlineClassifier finds hot records with a [hotkeys.Detector]. Null keys are never hot.
 type onlineClassifier struct {
 	detector hotkeys.Detector
-	list     []int32 // scratch
+	list     []int32 // reused between calls
 }
 
 func (d *onlineClassifier) hotRecords(b *partition.Batch) []int32 {
@@ -171,14 +171,15 @@ func (n rankedSet) rank(key int32) int32 {
 	return n.before[at/64] + int32(bits.OnesCount64(n.set[at/64]&(1<<(at%64)-1)))
 }
 
-// A scheduledClassifier adapts a [hotkeys.Source]. Keys outside the key table are never hot.
+// A scheduledClassifier looks up hot keys in a [hotkeys.Source]. Keys outside the table are never
+// hot.
 type scheduledClassifier struct {
 	source hotkeys.Source
 	set    keySet  // keys that are hot now
 	keys   []int32 // the members of set, as a list
 	until  int64   // when the set expires
 	loaded bool
-	list   []int32 // scratch
+	list   []int32 // reused between calls
 }
 
 func newScheduledClassifier(source hotkeys.Source, keys int) *scheduledClassifier {
@@ -202,8 +203,8 @@ func (h *scheduledClassifier) hotRecords(b *partition.Batch) []int32 {
 
 func (h *scheduledClassifier) isHot([]byte, *partition.Batch) bool { return false }
 
-// advance updates the set for the time of record from. The set is then valid for records [from,
-// to).
+// advance loads the keys that are hot when record from is sent. It returns the index of the first
+// record at which the hot keys change, or b.Len().
 func (h *scheduledClassifier) advance(b *partition.Batch, from int) (to int) {
 	if now := b.Time[from]; !h.loaded || now >= h.until {
 		h.load(now)

@@ -2,5 +2,5 @@ package salting
 
 var MinCandidates = minCandidates
 
-// Lowest returns the lowest method of a new minTracker.
+// Lowest exposes minTracker.lowest to the external tests.
 func Lowest() func(counts []int64) int32 { return new(minTracker).lowest }

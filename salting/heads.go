@@ -38,10 +38,10 @@ type Heads struct {
 	Counters int
 	// Window is the detection window in ns, or 0 for the whole stream.
 	Window int64
-	// Seed seeds the hashes for all candidates but the first.
+	// Seed seeds the hashes that choose a key's second and later candidate partitions.
 	Seed uint64
-	// Candidate, if set, replaces the hashes. It must return a partition in [0, n) for every j in
-	// [0, n).
+	// Candidate, if set, replaces hashing. It returns the j-th candidate partition of a key. Both
+	// j and the result are in [0, n).
 	Candidate func(key []byte, j, n int) int
 }
 
@@ -71,7 +71,7 @@ func (w HeadPolicy) String() string {
 	return fmt.Sprintf("HeadPolicy(%d)", uint8(w))
 }
 
-// candidateStream is the [partition.Draw] stream that seeds the third and later candidates.
+// candidateStream is the [partition.Draw] stream for a key's third and later candidate partitions.
 const candidateStream = 112
 
 func (h Heads) candidate(key []byte, j, n int) int {
@@ -85,7 +85,7 @@ func (h Heads) candidate(key []byte, j, n int) int {
 	return int(murmur3.SeedSum64(partition.Draw(h.Seed, candidateStream, 0, j), key) % uint64(n))
 }
 
-// tail returns the strategy for keys outside the head.
+// tail returns the strategy for the less frequent keys.
 func (h Heads) tail() TwoChoices {
 	t := TwoChoices{Client: h.Client, Unkeyed: h.Unkeyed, Seed: h.Seed}
 	if h.Candidate != nil {
@@ -133,7 +133,7 @@ func (h Heads) check(keys int) error {
 	return nil
 }
 
-// balanceTolerance is the excess share of all records that DChoices accepts.
+// balanceTolerance is the overload that DChoices accepts, as a fraction of all records.
 const balanceTolerance = 1e-4
 
 // minCandidates returns the smallest number d of candidates per head key that is expected to

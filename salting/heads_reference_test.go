@@ -111,7 +111,7 @@ func headOf(rates []float64, n int) (head, d int) {
 }
 
 func TestMinCandidates(t *testing.T) {
-	for z, want := range map[float64][]int{ // W = 5, 10, 20, 50, 100
+	for z, want := range map[float64][]int{ // for 5, 10, 20, 50 and 100 partitions
 		0.8: {0, 2, 2, 2, 4}, 1.2: {2, 3, 11, 15, 26}, 1.6: {5, 10, 19, 32, 61}, 1.8: {5, 10, 20, 40, 79},
 	} {
 		rates := zipfRates(z)
@@ -199,15 +199,15 @@ func (r *staticPlacement) add(key int32, candidates []int) {
 	r.loads[r.place[key]]++
 }
 
-// Detected head keys may use at most 1.5 times as many (key, partition) pairs as known ones. The
-// last case allows more: estimating d as 100 instead of 97 replaces hashed candidates, many of
-// which collide, with all partitions.
+// Detecting head keys may use at most 1.5 times as many (key, partition) pairs as knowing them in
+// advance. The last case allows more: detection gives a key all 100 partitions instead of 97
+// hashed candidates, many of which would coincide.
 func TestDetectedHeads(t *testing.T) {
 	keys := referenceKeys(t, 10_000)
 	for _, row := range []struct {
 		z     float64
 		n     int
-		w, d  maxState // with the true head
+		w, d  maxState // WChoices and DChoices results when head keys are known
 		times float64
 	}{
 		{1, 50, maxState{20003, 20562}, maxState{20103, 17869}, 1.5},
@@ -286,8 +286,8 @@ func TestAddedErrorCausesFalseHeadKeys(t *testing.T) {
 	if _, state := routeReference(t, few.Builder(), keys, stream, n); state < 5*20562 {
 		t.Errorf("w-choices with 100 counters uses only %d pairs, want false head keys", state)
 	}
-	// With 260 counters, a new key's estimated share is about 0.003, or 0.006 with its error
-	// added. theta, 0.004, separates the two.
+	// With 260 counters, a new key's estimated share is about 0.003, which is below the threshold
+	// theta of 0.004. Adding the error raises it to 0.006.
 	few.Counters = 260
 	if _, state := routeReference(t, few.Builder(), keys, stream, n); state > 2*20562 {
 		t.Errorf("w-choices with 260 counters uses %d pairs; errors must not be added to counts", state)

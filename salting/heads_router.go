@@ -19,24 +19,24 @@ type headRouter[P narrowInt] struct {
 	keys  *partition.KeyTable
 	share float64
 
-	// Used when Rates is set. Head keys then have headMarker in choices.
+	// These fields are used if Rates gives the head keys in advance.
 	known           rankedSet
-	knownCandidates [][]int32 // by head key; nil means all partitions
+	knownCandidates [][]int32 // candidate partitions of each head key; nil means all
 
-	// Used when head keys are detected.
+	// These fields are used if head keys are detected at run time.
 	counters int
 	cache    map[uint64]*cachedCandidates // shared by all producers
 	producer []producer
 
-	head   []hotkeys.Estimate // scratch
-	shares []float64          // scratch
+	head   []hotkeys.Estimate
+	shares []float64
 }
 
 // A producer holds the per-producer state for head keys.
 type producer struct {
 	nextPartition int32
 	tracker       minTracker
-	sketch        *hotkeys.Sliding // nil if heads are known
+	sketch        *hotkeys.Sliding // counts keys; nil if head keys are known in advance
 	d             int              // number of candidates per head key
 	next          int64            // record count at which d is recomputed
 }
@@ -123,7 +123,8 @@ func (r *headRouter[P]) candidateCount(share float64, sharedD int) int {
 	return r.n
 }
 
-// candidates extends list to d candidates. It leaves list unchanged if d covers all partitions.
+// candidates extends list to d candidate partitions. It does nothing if the key may use all
+// partitions.
 func (r *headRouter[P]) candidates(list []int32, key []byte, d int) ([]int32, error) {
 	if d >= r.n {
 		return list, nil
@@ -138,7 +139,7 @@ func (r *headRouter[P]) candidates(list []int32, key []byte, d int) ([]int32, er
 	return list, nil
 }
 
-// place routes record i, whose key has a marker.
+// place routes record i, whose key is either a head key or not hashed by the client.
 func (r *headRouter[P]) place(b *partition.Batch, i int) choices[P] {
 	k := b.Key[i]
 	if r.choices[k+1].first != headMarker {
@@ -213,7 +214,7 @@ func (r *headRouter[P]) observe(source int, id uint64, now int64) (d int) {
 	}
 	if r.Policy == DChoices && n >= p.next {
 		p.d = r.estimateD(p.sketch)
-		p.next = n + n/8 + 1 // Growing intervals keep the amortised cost constant.
+		p.next = n + n/8 + 1 // Recompute d ever less often, to keep the cost per record constant.
 	}
 	return r.candidateCount(float64(e.Count)/float64(n), p.d)
 }
@@ -289,7 +290,8 @@ func (r *headRouter[P]) Splits(key int) bool {
 	return slices.ContainsFunc(candidates, func(p int32) bool { return p != candidates[0] })
 }
 
-// parts returns a key's candidates. With detection, they reflect the current sketches.
+// parts returns a key's candidate partitions. For a detected key, they depend on its current
+// count.
 func (r *headRouter[P]) parts(key int) (slots []int32, available int) {
 	c := r.choices[key+1]
 	if c.first == clientMarker {

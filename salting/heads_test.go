@@ -34,7 +34,7 @@ func TestHeadsByHand(t *testing.T) {
 		{salting.WChoices, []int32{0, 1, 2, 3, 0, 0, 3, 1, 1}},
 		// Key 0 has ceil(0.7 · 4) = 3 candidates: partitions 0, 1 and 2.
 		{salting.GreedyD, []int32{0, 1, 2, 0, 1, 0, 3, 2, 1}},
-		// Only head records advance the counter.
+		// Only records with a head key advance the round-robin counter.
 		{salting.RoundRobin, []int32{0, 1, 2, 2, 3, 0, 3, 0, 1}},
 	} {
 		h.Policy = row.policy

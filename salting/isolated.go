@@ -104,7 +104,7 @@ func (s Isolated) check(partitions int) error {
 // An isolatedRouter uses separate routers for hot and cold records.
 type isolatedRouter struct {
 	classifier hotKeyClassifier
-	online     bool      // hot keys are detected
+	online     bool      // hot keys are detected at run time
 	everHot    rankedSet // keys known to be hot at some time
 	alwaysHot  keySet    // keys that are always hot
 	cold       subRouter
@@ -114,8 +114,8 @@ type isolatedRouter struct {
 	// coldFixed means that hot records do not affect the cold router's state. It can then route a
 	// whole batch, and the slots of hot records are overwritten afterwards.
 	coldFixed bool
-	hotSlots  []int32 // slot by rank in everHot; nil unless all are fixed
-	hotFixed  bool    // with detection: the hot router has a fixed slot for every key
+	hotSlots  []int32 // slot of each key in everHot, in key order; nil if any slot can vary
+	hotFixed  bool    // the hot router always sends a key to the same slot; set only if online
 
 	runSplitter
 }
@@ -127,8 +127,8 @@ type subRouter struct {
 	firstOffset, otherOffset int32 // slot offsets for the first topic and for the others
 }
 
-// combineLayouts sets the layout and slot offsets. The first topics of the two routers come first,
-// merged unless OwnTopic is set. Any other topics follow.
+// combineLayouts merges the topics of the cold and hot routers into r.layout. Their main topics
+// come first, and form a single topic unless OwnTopic is set. Any other topics follow.
 func (r *isolatedRouter) combineLayouts(s Isolated, others int) {
 	a := partition.LayoutOf(r.cold.router, others)
 	b := partition.LayoutOf(r.hot.router, s.Partitions)
@@ -253,7 +253,6 @@ func (r *isolatedRouter) Splits(key int) bool {
 	return partition.SplitsKey(r.cold.router, key)
 }
 
-// Fixed implements [partition.FixedRouter].
 func (r *isolatedRouter) Fixed(key int) (slot int32, ok bool) {
 	if r.online {
 		return 0, false
@@ -270,10 +269,9 @@ func (r *isolatedRouter) Fixed(key int) (slot int32, ok bool) {
 	return r.cold.slot(slot), ok
 }
 
-// Layout implements [partition.LayoutRouter].
 func (r *isolatedRouter) Layout() partition.Layout { return r.layout }
 
-// A roundRobinKeyRouter assigns each key of a set to partition rank mod partitions.
+// A roundRobinKeyRouter sends the i-th key of a set to partition i modulo the partition count.
 type roundRobinKeyRouter struct {
 	keys       rankedSet
 	partitions int32
@@ -289,10 +287,8 @@ func (r *roundRobinKeyRouter) Route(b *partition.Batch, slots []int32) {
 	}
 }
 
-// Splits implements [partition.Splitter].
 func (r *roundRobinKeyRouter) Splits(int) bool { return false }
 
-// Fixed implements [partition.FixedRouter].
 func (r *roundRobinKeyRouter) Fixed(key int) (slot int32, ok bool) {
 	return r.keys.rank(int32(key)) % r.partitions, true
 }

@@ -52,17 +52,15 @@ func (r *leastLoadedRouter) place(b *partition.Batch, i int) int32 {
 	return slot
 }
 
-// RouteKey implements [partition.KeyRouter].
 func (r *leastLoadedRouter) RouteKey(_ []byte, b *partition.Batch) int32 { return r.place(b, 0) }
 
-// Splits implements [partition.Splitter].
 func (r *leastLoadedRouter) Splits(int) bool { return r.n > 1 }
 
 // A minTracker finds the least loaded partition among counts that never decrease. After a full
 // scan, it checks only the partitions that had the minimum, until they catch up with the others.
 type minTracker struct {
 	min        int64   // current minimum count
-	othersMin  int64   // lower bound on the counts outside candidates
+	othersMin  int64   // no partition outside candidates has a lower count than this
 	candidates []int32 // partitions that had the minimum at the last full scan, ascending
 	tied       []int32 // candidates that had the minimum at the last refresh
 	at         int     // tied[:at] no longer have the minimum

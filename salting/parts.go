@@ -7,9 +7,9 @@ type partsRouter interface {
 	parts(key int) (slots []int32, available int)
 }
 
-// Parts returns the slot of each salt or candidate of a key, possibly with duplicates, and the
-// number of slots available to it. The list is empty if r does not split the key or the slots are
-// not fixed.
+// Parts returns the slots over which r splits a key, one per salt or candidate partition, so
+// duplicates are possible. available is the number of slots that r could have chosen from. The
+// list is empty if r does not split the key or its slots vary.
 func Parts(r partition.Router, key int) (slots []int32, available int) {
 	if p, ok := r.(partsRouter); ok {
 		return p.parts(key)

@@ -103,7 +103,8 @@ func TestBatchesAndSplits(t *testing.T) {
 				if !slices.Equal(got, want) {
 					t.Fatalf("cut into batches: %v, want %v", got, want)
 				}
-				// Omitting the records of fixed keys must not affect other records.
+				// Skipping the records whose key has a fixed slot must not change where other
+				// records go.
 				alone := newRouter()
 				for i, k := range b.Key {
 					if k != partition.NullKey {

@@ -296,8 +296,8 @@ func TestLognormalReferenceRuns(t *testing.T) {
 		mu, sigma float64
 		keys      int
 		p1        float64
-		kg        []float64 // key grouping: I/m to four digits
-		pkg       []int     // two choices: I in records
+		kg        []float64 // key hashing: (maximum load - mean) / records, to four digits
+		pkg       []int     // two choices: maximum load - mean, in records
 	}{
 		{"LN1", 1.789, 2.366, 16401, .147093, []float64{.1027, .1307, .1354, .1449}, []int{12, 57225, 552548, 635534}},
 		{"LN2", 2.245, 1.133, 1101, .070155, []float64{.0974, .1319, .0814, .0719}, []int{9, 58126, 221096, 250777}},

@@ -167,7 +167,7 @@ func (s Salted) salted(key []byte, salt int) ([]byte, error) {
 	return salted, nil
 }
 
-// A saltChoice holds a hot key's rank in everHot and the salt chosen for one record.
+// A saltChoice holds the salt chosen for a record, and its key's position among the hot keys.
 type saltChoice struct{ rank, salt int32 }
 
 // A saltedRouter implements [Salted] for known hot keys.
@@ -182,9 +182,9 @@ type saltedRouter struct {
 
 	nextSalt []uint16 // round-robin position by producer and hot key
 
-	salted  partition.Batch // scratch
-	keys    []int32         // scratch
-	choices []saltChoice    // scratch
+	salted  partition.Batch // reused between batches
+	keys    []int32         // reused between batches
+	choices []saltChoice    // reused between batches
 }
 
 func (r *saltedRouter) Route(b *partition.Batch, slots []int32) {
@@ -269,12 +269,10 @@ func (r *saltedRouter) RouteKey(key []byte, b *partition.Batch) int32 {
 	return r.wrapped.(partition.KeyRouter).RouteKey(key, b)
 }
 
-// Splits implements [partition.Splitter].
 func (r *saltedRouter) Splits(key int) bool {
 	return r.everHot.set.has(int32(key)) != 0 || partition.SplitsKey(r.wrapped, key)
 }
 
-// Fixed implements [partition.FixedRouter].
 func (r *saltedRouter) Fixed(key int) (slot int32, ok bool) {
 	if r.everHot.set.has(int32(key)) != 0 {
 		return 0, false
@@ -282,7 +280,6 @@ func (r *saltedRouter) Fixed(key int) (slot int32, ok bool) {
 	return partition.FixedSlot(r.wrapped, key)
 }
 
-// Layout implements [partition.LayoutRouter].
 func (r *saltedRouter) Layout() partition.Layout { return r.layout }
 
 // offsetSlot returns slot + salt, wrapping around within the slot's topic.

@@ -6,8 +6,8 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// An onlineRouter implements [Salted] with detection. Salted keys are not in the key table, so
-// they are routed by RouteKey.
+// An onlineRouter implements [Salted] for hot keys that are detected at run time. Their salted
+// forms are not in the key table, so it routes them with RouteKey.
 type onlineRouter struct {
 	Salted
 	keys       *partition.KeyTable
@@ -22,8 +22,8 @@ type onlineRouter struct {
 	fixed bool
 
 	runSplitter
-	key []byte          // scratch
-	one partition.Batch // scratch
+	key []byte          // reused between records
+	one partition.Batch // reused between records
 }
 
 type producerKey struct {

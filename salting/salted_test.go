@@ -356,7 +356,7 @@ func TestSaltChoice(t *testing.T) {
 		for _, c := range counts {
 			chi += (c - records/salts) * (c - records/salts) / (records / salts)
 		}
-		if chi > 40.5 { // df 7, α = 1e-6
+		if chi > 40.5 { // critical value for 7 degrees of freedom at α = 1e-6
 			t.Errorf("choice %d: chi-square %.1f of %v", choice, chi, counts)
 		}
 	}
@@ -493,7 +493,7 @@ func stream(t *rapid.T) *partition.Batch {
 	return b
 }
 
-// The reference queries the hot keys separately for each record.
+// The expected partitions come from looking up the hot keys separately for each record.
 func TestHotKeysChangeWithinBatch(t *testing.T) {
 	keys := users(t, 40)
 	java := client(t, "java")

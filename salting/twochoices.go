@@ -66,12 +66,12 @@ func outOfRange(p, n int) bool { return p < 0 || p >= n }
 // in the CPU cache.
 type narrowInt interface{ int8 | int16 | int32 }
 
-// choices holds the two candidate partitions of a key, or a negative marker.
+// choices holds the two candidate partitions of a key, or else clientMarker or headMarker.
 type choices[P narrowInt] struct{ first, second P }
 
 const (
 	clientMarker = -1 // the client's partitioner places the record
-	headMarker   = -2 // a head key; see Heads
+	headMarker   = -2 // a frequent key, which Heads spreads over more partitions
 )
 
 // A twoChoicesRouter implements [TwoChoices]. [Heads] and [LagChoices] build on it.
@@ -82,11 +82,11 @@ type twoChoicesRouter[P narrowInt] struct {
 	choices      []choices[P] // indexed by key + 1; entry 0 is the null key
 	sent         []int64      // records by producer and partition
 
-	// special returns the candidates for record i when its key has a marker.
+	// special returns the candidate partitions of record i if its entry in choices is negative.
 	special func(b *partition.Batch, i int) choices[P]
 
-	part partition.Batch // scratch
-	slot [1]int32        // scratch
+	part partition.Batch // reused by routeByClient
+	slot [1]int32        // reused by routeByClient
 }
 
 // newTwoChoicesRouter builds the router. name is the strategy name used in errors.
@@ -193,7 +193,6 @@ func (r *twoChoicesRouter[P]) routeByClient(b *partition.Batch, i int) choices[P
 	return singleChoice[P](r.slot[0])
 }
 
-// RouteKey implements [partition.KeyRouter].
 func (r *twoChoicesRouter[P]) RouteKey(key []byte, b *partition.Batch) int32 {
 	source := sourceOf(b, 0)
 	r.growProducers(source)
@@ -220,7 +219,6 @@ func (r *twoChoicesRouter[P]) hashesKey(key []byte) bool {
 	return key != nil && r.Client.Place(key, r.n).Decided()
 }
 
-// Splits implements [partition.Splitter].
 func (r *twoChoicesRouter[P]) Splits(key int) bool {
 	c := r.choices[key+1]
 	if c.first < 0 {

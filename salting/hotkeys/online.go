@@ -18,8 +18,8 @@ type Online interface {
 
 // A Detector detects hot keys separately for each producer. It must see every record in order.
 type Detector interface {
-	// Hot counts a record and reports whether its key is now hot for the producer source. now is
-	// in ns and must not decrease.
+	// Hot counts a record from producer number source, and reports whether that producer now
+	// considers the key hot. now is in ns and must not decrease.
 	Hot(key uint64, source int, now int64) bool
 }
 
@@ -45,7 +45,8 @@ type Threshold struct {
 	// Rate is the limit in records/s per producer. Share is the limit as a fraction of the
 	// producer's records, in (0, 1). Set exactly one.
 	Rate, Share float64
-	// CoolRatio is at most 1. The default is 0.8.
+	// CoolRatio is the fraction of the limit below which a hot key becomes cold. The default is
+	// 0.8.
 	CoolRatio float64
 	// Window is the window length in ns, at least 2.
 	Window int64
@@ -163,7 +164,7 @@ func (d *thresholdDetector) limit(w *producerState, now int64) (limit float64, k
 	return d.Rate * float64(w.sketch.Covered(now)) / 1e9, true
 }
 
-// minShareRecords is the smallest record count to which a share threshold may correspond.
+// minShareRecords delays detection by share until the threshold amounts to this many records.
 const minShareRecords = 10
 
 // expire rechecks all hot keys, so that a key becomes cold even if it has no more records.

@@ -63,7 +63,7 @@ func TestDetectionDelay(t *testing.T) {
 	}
 }
 
-// Records of other keys advance the window.
+// A hot key that stops sending must become cold as records of other keys advance the window.
 func TestIdleKeysBecomeCold(t *testing.T) {
 	f := newRecorder(t, hotkeys.Threshold{Rate: 100, Window: 10 * second, Counters: 10})
 	f.send(1, 0, 10*second, 300)

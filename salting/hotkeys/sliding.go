@@ -8,7 +8,7 @@ import (
 // Sliding counts keys in a sliding time window. It keeps one [SpaceSaving] sketch for the current
 // half window and one for the previous half, so it covers between half a window and a full window.
 type Sliding struct {
-	half              int64 // ns; 0 without a window
+	half              int64 // half the window length in ns; 0 if the whole stream is counted
 	end               int64 // end of the current half window
 	current, previous *SpaceSaving
 }
@@ -77,8 +77,8 @@ func (s *Sliding) N() int64 {
 	return s.current.n
 }
 
-// Covered returns the time covered in ns, or 0 without a window. It includes an empty half window
-// before the start, so that the first few records do not imply a high rate.
+// Covered returns the length in ns of the period being counted, or 0 without a window. It is at
+// least half a window even at the start, so that the first few records do not imply a high rate.
 func (s *Sliding) Covered(now int64) int64 {
 	if s.half == 0 {
 		return 0

@@ -210,8 +210,8 @@ func (h *ranking) Pop() any {
 	return key
 }
 
-// schedule returns the source of the keys that isHot selects. At each change of rates, isHot
-// is asked about the keys with a rate above 0, from rank 0 down, until it returns false.
+// schedule precomputes the hot keys for the whole run. Whenever a rate changes, it calls isHot for
+// each active key, fastest first, and stops at the first key that is not hot.
 func (r Rates) schedule(isHot func(rank int, rate, total float64) bool) (Source, error) {
 	if err := r.Check(); err != nil {
 		return nil, err
@@ -259,7 +259,7 @@ func (r Rates) schedule(isHot func(rank int, rate, total float64) bool) (Source,
 	}
 }
 
-// A change is the start or the end of a window or an override.
+// A change is a point in time at which a key's rate changes.
 type change struct {
 	at       int64
 	key      int32
@@ -267,7 +267,8 @@ type change struct {
 	base     float64
 }
 
-// changes returns all changes by time. An override ends before the next one starts.
+// changes returns all rate changes in time order. At equal times, ends of overrides precede
+// starts.
 func (r Rates) changes() (list []change) {
 	for _, w := range r.Windows {
 		list = append(list, change{at: w.From, key: w.Key}, change{at: w.To, key: w.Key})

@@ -71,7 +71,7 @@ func NewSpaceSaving(counters int) (*SpaceSaving, error) {
 	if counters < 1 || counters > MaxCounters {
 		return nil, fmt.Errorf("%d counters: must be from 1 to %d", counters, MaxCounters)
 	}
-	size := bits.Len(uint(2*counters - 1)) // at least half of the table is empty
+	size := bits.Len(uint(2*counters - 1)) // Keep the hash table at most half full.
 	return &SpaceSaving{
 		capacity: counters,
 		counters: make([]counter, counters),
@@ -106,8 +106,8 @@ func (s *SpaceSaving) Add(key uint64) Estimate {
 	if s.from > 0 {
 		return s.insert(key)
 	}
-	// Evict the last counter of the lowest group, which can be incremented without moving it. Its
-	// count becomes the new key's error.
+	// Reuse a counter with the lowest count. Taking the last such counter keeps the list sorted
+	// after the increment. Its old count becomes the new key's error.
 	least := &s.groups[s.counters[0].group]
 	c := &s.counters[least.last]
 	s.removeEntry(c.at)
@@ -161,7 +161,8 @@ func (s *SpaceSaving) Reset() {
 	clear(s.table)
 }
 
-// insert assigns a free counter to key. It goes first, because 1 is the smallest count.
+// insert gives key a free counter at the front of the sorted list, since its count of 1 is the
+// lowest.
 func (s *SpaceSaving) insert(key uint64) Estimate {
 	s.from--
 	p, count := s.from, int64(1)
@@ -187,8 +188,8 @@ func (s *SpaceSaving) newGroup(count int64, last int32) int32 {
 	return int32(len(s.groups) - 1)
 }
 
-// increment adds one to counter p, which moves to the end of its group and then joins the next
-// count's group.
+// increment adds one to counter p. To keep the list sorted, it first swaps p with the last counter
+// that has the same count.
 func (s *SpaceSaving) increment(p int32) Estimate {
 	g := s.counters[p].group
 	current := &s.groups[g]
@@ -218,7 +219,7 @@ func (s *SpaceSaving) increment(p int32) Estimate {
 	return Estimate{c.key, count, c.error}
 }
 
-// swap swaps the keys of two counters; groups stay where they are.
+// swap exchanges the keys and errors of two counters that have the same count.
 func (s *SpaceSaving) swap(p, q int32) {
 	a, b := &s.counters[p], &s.counters[q]
 	a.key, b.key = b.key, a.key

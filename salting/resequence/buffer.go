@@ -163,7 +163,7 @@ func (b *Buffer[K, V]) Add(now int64, key K, sequence uint64, value V) Status {
 			return Held
 		}
 		b.counts.Overflows++
-		b.releaseOldest(now) // This may advance the same key, so check again.
+		b.releaseOldest(now) // This may release records of the new record's key, so check again.
 	}
 }
 
@@ -207,7 +207,7 @@ func (b *Buffer[K, V]) queue(key K) *keyQueue {
 	return q
 }
 
-// releaseOldest releases the oldest buffered record, after its buffered predecessors.
+// releaseOldest releases the longest-waiting record, after any lower-numbered records of its key.
 func (b *Buffer[K, V]) releaseOldest(now int64) {
 	oldest := &b.nodes[b.oldest]
 	q, last := b.queues[oldest.key], oldest.sequence
