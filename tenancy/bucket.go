@@ -78,7 +78,7 @@ func (b *Bucket) fullAt(now int64) exactTime {
 	return b.full
 }
 
-// An exactTime is ns + part/Rate nanoseconds.
+// An exactTime is a time without rounding error: ns whole nanoseconds plus the fraction part/Rate.
 type exactTime struct{ ns, part int64 }
 
 const second = 1_000_000_000

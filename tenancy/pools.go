@@ -10,8 +10,8 @@ import (
 // have several.
 type TenantOf func(key int) (tenant int32, ok bool)
 
-// A pool is a set of slots with a router, which may be shared with other pools. The slots field
-// maps the router's output to slots in the overall layout.
+// A pool is the set of partitions that a tenant may use. The router picks an index into slots,
+// which holds their numbers in the overall layout. Several pools may share a router.
 type pool struct {
 	router partition.Router
 	slots  []int32
@@ -100,7 +100,6 @@ func (p *pool) route(b *partition.Batch, slots []int32) {
 	}
 }
 
-// RouteKey implements [partition.KeyRouter].
 func (r *pooledRouter) RouteKey(key []byte, b *partition.Batch) int32 {
 	p := &r.pools[r.poolOf(b, 0)]
 	slot := p.router.(partition.KeyRouter).RouteKey(key, b)
@@ -119,13 +118,11 @@ func (r *pooledRouter) Splits(key int) bool {
 	return !ok || partition.SplitsKey(p.router, key)
 }
 
-// Fixed implements [partition.FixedRouter].
 func (r *pooledRouter) Fixed(key int) (slot int32, ok bool) {
 	slot = r.fixed[key+1]
 	return slot, slot != notFixed
 }
 
-// Layout implements [partition.LayoutRouter].
 func (r *pooledRouter) Layout() partition.Layout { return r.layout }
 
 // Inherit implements [partition.StatefulRouter].

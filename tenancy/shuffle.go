@@ -64,7 +64,6 @@ func buildSingleTopic(build partition.Builder, keys *partition.KeyTable, partiti
 	return r, nil
 }
 
-// sequence returns the numbers 0 to n-1.
 func sequence(n int) []int32 {
 	all := make([]int32, n)
 	for i := range all {

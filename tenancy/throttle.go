@@ -68,7 +68,7 @@ func (m *meters) Admit(tenant int32, now, units int64) (at int64, ok bool) {
 	return at, true
 }
 
-// add records units in a sample and returns the total for the window.
+// add adds units to the given sample period and returns the total for the whole window.
 func (m *meter) add(sample, units int64) (total int64) {
 	n := int64(len(m.units))
 	for old := m.newest + 1; old <= sample && old <= m.newest+n; old++ {
