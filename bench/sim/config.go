@@ -12,7 +12,7 @@ import (
 // the run.
 type Config struct {
 	Layout          partition.Layout // initial topics; Layout[0].Members is ignored
-	Members         int              // size of the main group, which reads all topics without their own group
+	Members         int              // consumers in the main group, which reads every topic without a dedicated group
 	Threads         Threads
 	Assignor        Assignor // nil means [RoundRobin]
 	AssignorChanges []AssignorChange
@@ -21,15 +21,15 @@ type Config struct {
 	Stops           []Stop
 	Resizes         []Resize // in time order
 
-	// Fair enables fair queuing between tenants, with unlimited read-ahead. A record's cost is its
-	// service time in ns. It cannot be combined with resizes, rebalances or assignor changes.
+	// Fair enables fair queuing: a consumer shares its processing time between tenants and may
+	// pick any waiting record. It cannot be combined with resizes, rebalances or assignor changes.
 	Fair *fairqueue.Options
 
 	// Quota throttles tenants at the consumers. It has the same restrictions as Fair.
 	Quota *ConsumerQuota
 
 	Seed     uint64 // seed for service times
-	Duration int64  // must be positive; any remaining backlog is processed afterwards
+	Duration int64  // length of the traffic, above 0; any remaining backlog is processed afterwards
 }
 
 // Threads is the threading model of the consumers. Each thread is simulated as one server.
@@ -69,7 +69,7 @@ type SpeedChange struct {
 	Factor float64 // multiple of the normal speed, from 0.000001 to 1000, rounded to six decimals
 }
 
-// A Stop pauses a member, including its current record.
+// A Stop pauses a member of the consumer group, even in the middle of a record.
 //
 // With Rebalance, the member's partitions are reassigned after SessionTimeout, and the new owner
 // restarts the interrupted record. The group rebalances again when the member returns.

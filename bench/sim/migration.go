@@ -11,8 +11,7 @@ import (
 type Migration int
 
 const (
-	// AtOnce adds partitions without waiting. Records of a key that moves may be processed out of
-	// order.
+	// AtOnce adds partitions without waiting, which can reorder the records of keys that move.
 	AtOnce Migration = iota
 
 	// DrainFirst pauses the producers until all older records have completed, which preserves
@@ -38,13 +37,13 @@ func (m Migration) String() string {
 	return fmt.Sprintf("Migration(%d)", int(m))
 }
 
-// allEntities is the only backlog key of a DrainFirst barrier.
+// allEntities is the map key under which a DrainFirst barrier tracks all pending records together.
 const allEntities = 0
 
 // A barrier blocks records sent after a resize until older records have completed.
 type barrier struct {
 	at         int64
-	perEntity  bool              // a record waits only for its own entity
+	perEntity  bool              // a record waits only for older records of the same entity
 	backlogs   map[int32]backlog // records pending at the resize, by entity
 	unresolved int               // backlog records with an Unknown completion time
 	last       int64             // latest known completion time
@@ -104,7 +103,8 @@ func (w *barrier) resolve(entity int32, done int64) {
 	}
 }
 
-// earliestStart returns when the barrier opens for an entity, or Unknown.
+// earliestStart returns when an entity's new records may start, or Unknown if that is not yet
+// known.
 func (w *barrier) earliestStart(entity int32) int64 {
 	key, ok := w.backlogKey(entity)
 	if !ok {
@@ -128,7 +128,7 @@ func (s *Sim) anyBarrierClosed(t int64) bool {
 	return false
 }
 
-// earliestStart returns when all barriers are open for a record.
+// earliestStart returns the first time at which no barrier blocks a record.
 func (s *Sim) earliestStart(entity int32, sent int64) (at int64) {
 	for _, w := range s.barriers {
 		if w.at <= sent {
@@ -144,7 +144,7 @@ func (s *Sim) serveBehindBarrier(b *partition.Batch, slots []int32, works []int6
 	for i, time := range b.Time {
 		slot := slots[i]
 		v := &s.servers[s.server[slot]]
-		start, end := s.serveGeneral(v, max(time, v.free, s.earliestStart(entities[i], time)), works[i])
+		start, end := s.serveGeneral(v, max(time, v.freeAt, s.earliestStart(entities[i], time)), works[i])
 		if end == Unknown {
 			s.deferRecord(v, b, i, slot, works[i], start)
 			start = Unknown
@@ -155,7 +155,8 @@ func (s *Sim) serveBehindBarrier(b *partition.Batch, slots []int32, works []int6
 	}
 }
 
-// addToBarriers reports scheduled records to the barriers of future resizes.
+// addToBarriers adds records to the backlog of each future resize that happens before they
+// complete.
 func (s *Sim) addToBarriers(b *partition.Batch) {
 	for _, w := range s.barriers {
 		if b.Time[0] < w.at {

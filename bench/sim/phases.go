@@ -10,9 +10,9 @@ import (
 // A phase is a period with a constant layout, membership and assignment.
 type phase struct {
 	from    int64
-	present []bool  // group membership by member
-	owner   []int32 // member by final slot; -1 if unassigned or not yet created
-	slot    []int32 // maps this phase's slots to final slots; nil if they are equal
+	present []bool  // whether each member is in its group
+	owner   []int32 // member that reads each slot of the final layout; -1 if unassigned or not yet created
+	slot    []int32 // maps slot numbers of this phase to those of the final layout; nil if they are equal
 }
 
 // phases divides the run at every resize, rebalance and assignor change.
@@ -196,8 +196,7 @@ func RoundRobin(l partition.Layout, group int, present []bool) []int32 {
 // noMember is the owner of unassigned partitions. Their records wait.
 const noMember = -1
 
-// deferredRecords holds, in arrival order, the records that cannot be scheduled until a later
-// phase.
+// deferredRecords holds the records that must wait for a later phase, in arrival order.
 type deferredRecords struct {
 	batch partition.Batch
 	slots []int32
@@ -272,10 +271,10 @@ func (s *Sim) enterPhase(next int) {
 	for i := range s.servers {
 		v := &s.servers[i]
 		v.fastUntil = -1
-		if v.free == v.afterHandover { // No record has started since the last handover, so cancel that wait.
-			v.free = v.beforeHandover
+		if v.freeAt == v.afterHandover { // The server has started nothing since the last reassignment; undo its wait.
+			v.freeAt = v.beforeHandover
 		}
-		v.afterHandover, v.beforeHandover = 0, v.free
+		v.afterHandover, v.beforeHandover = 0, v.freeAt
 	}
 	for slot, owner := range p.owner {
 		switch s.config.Threads {
@@ -287,8 +286,8 @@ func (s *Sim) enterPhase(next int) {
 			s.server[slot] = owner
 			if s.slotDone != nil {
 				v := &s.servers[owner]
-				v.free = max(v.free, s.slotDone[slot])
-				v.afterHandover = v.free
+				v.freeAt = max(v.freeAt, s.slotDone[slot])
+				v.afterHandover = v.freeAt
 			}
 		case PerPartition:
 			if v := &s.servers[slot]; v.member != owner {
@@ -312,7 +311,7 @@ func (s *Sim) resolve(now int64) {
 			begun[i], done[i] = Unknown, Unknown
 			continue
 		}
-		start, end := s.serveGeneral(v, max(now, v.free, s.earliestStart(entities[i], a.batch.Time[i])), a.works[i])
+		start, end := s.serveGeneral(v, max(now, v.freeAt, s.earliestStart(entities[i], a.batch.Time[i])), a.works[i])
 		if end == Unknown {
 			s.block(v, slot, start)
 			a.from[i], start = start, Unknown

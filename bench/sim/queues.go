@@ -17,7 +17,7 @@ type serverQueues struct {
 	batches      []*bufferedBatch
 	free         []*bufferedBatch // batches available for reuse
 	records      int              // number of buffered records
-	afterCatchUp int              // value of records after the last catchUp
+	afterCatchUp int              // number of records still buffered after the last catchUp
 
 	arrived   int64 // number of records so far
 	reordered bool
@@ -27,7 +27,7 @@ type serverQueue struct {
 	*fairqueue.Queue[waitingRecord]
 	fair     bool           // if false, all tenants share one FIFO queue
 	since    int64          // when the queue last became non-empty
-	last     int64          // arrival position of the most recently started record
+	last     int64          // index in the stream of the most recently started record
 	throttle *throttleQueue // nil without a quota
 }
 
@@ -54,7 +54,7 @@ type bufferedBatch struct {
 	partition.Batch
 	slots       []int32
 	begun, done []int64
-	first       int64 // arrival position of the first record
+	first       int64 // index in the stream of the batch's first record
 	unscheduled int   // number of records not yet scheduled
 }
 
@@ -123,13 +123,13 @@ func (s *Sim) catchUp(now int64) {
 	queues.afterCatchUp = queues.records
 }
 
-// workUntil schedules the records that start strictly before now. A record arriving at now could
-// still change later choices.
+// workUntil schedules the records that a server starts strictly before now. It stops there because
+// a record that arrives at now could change which one the server picks next.
 func (s *Sim) workUntil(server int32, now int64) {
 	v, l := &s.servers[server], &s.queues.byServer[server]
 	for l.Len() > 0 || l.admitNext(now) {
-		start := s.resumeTime(v, max(v.free, l.since))
-		l.admitUntil(min(start, now-1)) // Records admitted by start compete to be next.
+		start := s.resumeTime(v, max(v.freeAt, l.since))
+		l.admitUntil(min(start, now-1)) // The server may pick any record that the quota has admitted by then.
 		if start >= now {
 			return
 		}
@@ -141,7 +141,7 @@ func (s *Sim) workUntil(server int32, now int64) {
 		if end > v.fastUntil {
 			start, end = s.serveGeneral(v, start, r.work)
 		} else {
-			v.free = end
+			v.freeAt = end
 			v.work += r.work
 		}
 		r.batch.begun[r.i], r.batch.done[r.i] = start, end

@@ -48,7 +48,7 @@ type worker struct {
 
 type event struct {
 	time    int64
-	order   int // completions, then changes, then arrivals
+	order   int // at equal times, completions come first, then changes, then arrivals
 	worker  int
 	version int
 	change  func()
@@ -128,7 +128,7 @@ func runReference(c sim.Config, last partition.Layout, records []*record) {
 			e := heap.Pop(&r.events).(event)
 			switch {
 			case e.change != nil:
-				serviceSampler = now
+				changeTime = now
 				e.change()
 			case e.record != nil:
 				r.sent = append(r.sent, e.record)
@@ -161,8 +161,8 @@ func (r *reference) waits(rec *record, m sim.Migration) bool {
 	return false
 }
 
-// serviceSampler is the time of the change event being applied.
-var serviceSampler int64
+// changeTime is the time of the change event being applied.
+var changeTime int64
 
 // changeSpeed applies change and reschedules the member's records in progress.
 func (r *reference) changeSpeed(member int, change func()) {
@@ -170,8 +170,8 @@ func (r *reference) changeSpeed(member int, change func()) {
 	change()
 	for i, w := range r.servers {
 		if w.current != nil && int(w.member) == member {
-			w.left -= (serviceSampler - w.since) * before
-			r.schedule(i, serviceSampler)
+			w.left -= (changeTime - w.since) * before
+			r.schedule(i, changeTime)
 		}
 	}
 }

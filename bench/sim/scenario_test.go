@@ -12,8 +12,8 @@ import (
 type scenario struct {
 	config  sim.Config
 	last    partition.Layout
-	batch   partition.Batch // all records, in time slices of seven
-	slots   []int32         // in the layout at each record's arrival
+	batch   partition.Batch // all records, seven per time slice
+	slots   []int32         // each record's slot, numbered as in the layout when it arrives
 	records []*record
 }
 

@@ -32,7 +32,8 @@ type Quantile struct {
 	Time  int64   // ns, 0 to an hour
 }
 
-// serviceStream is the [partition.Draw] stream for service times.
+// serviceStream separates the random numbers for service times from other uses of
+// [partition.Draw].
 const serviceStream = 200
 
 // maxService caps one service time, in ns. It is high enough that no valid Service reaches it,
@@ -148,8 +149,8 @@ func newServiceSampler(s Service, seed uint64) serviceSampler {
 	return c
 }
 
-// constant returns the service time if it is the same for all records, or 0.
-func (c *serviceSampler) constant() int64 {
+// constantTime returns the service time if it is the same for all records, or 0.
+func (c *serviceSampler) constantTime() int64 {
 	if c.Distribution == Constant && !c.PerByte {
 		return toTime(c.mean)
 	}
@@ -176,7 +177,7 @@ func (c *serviceSampler) times(b *partition.Batch) []int64 {
 			times[i] = c.fromQuantiles(partition.DrawAt(base, b.First+i))
 		}
 	default:
-		constant := c.constant()
+		constant := c.constantTime()
 		for i := range times {
 			times[i] = constant
 		}
@@ -206,7 +207,7 @@ func (c *serviceSampler) fromQuantiles(draw uint64) int64 {
 	return toTime(p.time + (float64(draw)-p.share)*p.slope)
 }
 
-// toTime rounds to whole nanoseconds, 1 to maxService.
+// toTime rounds ns to an integer and clamps it to [1, maxService].
 func toTime(ns float64) int64 { return max(1, min(maxService, int64(ns+0.5))) }
 
 // exponential maps a uniform 64-bit value to an exponential variable with mean 1. It computes

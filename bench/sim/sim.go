@@ -13,14 +13,14 @@ type Sim struct {
 	layout    partition.Layout // final layout
 	sampler   serviceSampler
 	phases    []phase
-	speeds    [][]speedInterval // by member
+	speeds    [][]speedInterval // each member's speed over time
 	observers []Observer
 
 	phase    int     // index of the current phase
 	phaseEnd int64   // start of the next phase
-	server   []int32 // server index by slot
+	server   []int32 // index of the server that reads each slot
 	servers  []server
-	meters   []peakMeter // by server
+	meters   []peakMeter // one per server
 	slotDone []int64     // latest known completion time by slot; nil if slots never change servers
 
 	queues   *serverQueues // nil without fair queuing and quotas
@@ -35,15 +35,15 @@ type Sim struct {
 
 // A server is a consumer thread. It processes one record at a time.
 type server struct {
-	free      int64 // when the last scheduled record completes
-	fastUntil int64 // records completing by this time can skip serveGeneral; -1 if none can
+	freeAt    int64 // when the last scheduled record completes
+	fastUntil int64 // until this time, speed is normal and serveGeneral is not needed; -1 forces its use
 	work      int64 // total service time at normal speed
 
-	afterHandover  int64 // value of free after waiting for the previous owners; see enterPhase
-	beforeHandover int64 // value of free without that wait
+	afterHandover  int64 // value of freeAt after waiting for the previous owners of its partitions
+	beforeHandover int64 // value of freeAt before that wait, so that enterPhase can undo it
 
-	excess   int64 // actual processing time minus work
-	busy     int64 // processing time within Config.Duration; valid once closed
+	excess   int64 // processing time added by speed changes; negative if they saved time
+	busy     int64 // processing time within Config.Duration; set by close
 	closed   bool
 	member   int32
 	interval int32 // index at which to start searching the member's speed intervals
@@ -135,8 +135,8 @@ func (s *Sim) Push(b *partition.Batch, slots []int32) {
 	}
 }
 
-// Advance applies all changes up to now. No record may arrive before now afterwards. Calling it
-// brings observers up to date but does not change any result.
+// Advance runs the simulation up to now, so that observers are up to date. It does not change any
+// result. Records pushed afterwards must not be earlier than now.
 func (s *Sim) Advance(now int64) {
 	if s.queues != nil {
 		s.catchUp(now)
@@ -185,7 +185,7 @@ func (s *Sim) arrive(b *partition.Batch, slots []int32) {
 		slots = s.slots
 	}
 	s.begun, s.done = withLength(s.begun, n), withLength(s.done, n)
-	if constant := s.sampler.constant(); s.anyBarrierClosed(b.Time[0]) {
+	if constant := s.sampler.constantTime(); s.anyBarrierClosed(b.Time[0]) {
 		s.serveBehindBarrier(b, slots, s.sampler.times(b))
 	} else if constant > 0 && s.slotDone == nil {
 		s.serveConstant(b, slots, constant)
@@ -209,7 +209,7 @@ func (s *Sim) serve(b *partition.Batch, slots []int32, works []int64) {
 		slot := slots[i]
 		v := &servers[serverOf[slot]]
 		work := works[i]
-		start := max(time, v.free)
+		start := max(time, v.freeAt)
 		end := start + work
 		if end > v.fastUntil {
 			if start, end = s.serveGeneral(v, start, work); end == Unknown {
@@ -218,7 +218,7 @@ func (s *Sim) serve(b *partition.Batch, slots []int32, works []int64) {
 				continue
 			}
 		} else {
-			v.free = end
+			v.freeAt = end
 			v.work += work
 		}
 		begun[i], done[i] = start, end
@@ -236,7 +236,7 @@ func (s *Sim) serveConstant(b *partition.Batch, slots []int32, work int64) {
 	servers, serverOf := s.servers, s.server
 	for i, time := range b.Time {
 		v := &servers[serverOf[slots[i]]]
-		start := max(time, v.free)
+		start := max(time, v.freeAt)
 		end := start + work
 		if end > v.fastUntil {
 			if start, end = s.serveGeneral(v, start, work); end == Unknown {
@@ -245,7 +245,7 @@ func (s *Sim) serveConstant(b *partition.Batch, slots []int32, work int64) {
 				continue
 			}
 		} else {
-			v.free = end
+			v.freeAt = end
 			v.work += work
 		}
 		begun[i], done[i] = start, end
@@ -277,7 +277,7 @@ func (s *Sim) serveGeneral(v *server, start, work int64) (begun, done int64) {
 	if done > s.config.Duration && !v.closed {
 		v.close(v.work + v.excess + uptime(intervals, begun, s.config.Duration))
 	}
-	v.free = done
+	v.freeAt = done
 	v.work += work
 	v.excess += busy - work
 	v.interval = int32(at)
@@ -308,7 +308,7 @@ func (s *Sim) deferRecord(v *server, b *partition.Batch, i int, slot int32, work
 
 // block prevents v and any later owner of slot from starting a record before until.
 func (s *Sim) block(v *server, slot int32, until int64) {
-	v.free = max(v.free, until)
+	v.freeAt = max(v.freeAt, until)
 	if s.slotDone != nil {
 		s.slotDone[slot] = max(s.slotDone[slot], until)
 	}

@@ -27,8 +27,7 @@ func (w work128) minus(done work128) work128 {
 	return work128{high, low}
 }
 
-// duration returns the time in ns that w takes at the given speed, rounded up. ok is false on
-// overflow.
+// duration returns how many ns w takes at the given speed, rounded up, or false on overflow.
 func (w work128) duration(speed uint64) (time int64, ok bool) {
 	if w.high >= speed {
 		return 0, false
@@ -94,9 +93,10 @@ func (c *Config) speedsOf(member int) []speedInterval {
 	return append(all, speedInterval{math.MaxInt64, 0})
 }
 
-// schedule processes a record across speed changes, beginning no earlier than start, in interval
-// at. It returns the start and completion times, the time spent working and the index of the final
-// interval. If the record never completes, done is [Unknown] and ok is false.
+// schedule computes when a record starts and completes while its consumer's speed changes. The
+// record is ready at start, which lies in intervals[at]. busy is the time spent working, and end
+// indexes the last interval used. If the record never completes, done is [Unknown] and ok is
+// false.
 func schedule(intervals []speedInterval, at int, start, work int64) (begun, done, busy int64, end int, ok bool) {
 	for intervals[at].speed == 0 || intervals[at+1].from <= start {
 		at++

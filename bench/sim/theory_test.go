@@ -112,7 +112,7 @@ func TestMD1(t *testing.T) {
 // The service time is a mixture of two uniform distributions, fitted to mean 1 and variance 4.
 func TestMG1(t *testing.T) {
 	const low = 0.2
-	highest := func(share float64) float64 { return 2*(1-low/2*(1-share))/share - low } // for mean 1
+	highest := func(share float64) float64 { return 2*(1-low/2*(1-share))/share - low } // keeps the mean at 1
 	square := func(share float64) float64 {
 		b := highest(share)
 		return (1-share)*low*low/3 + share*(low*low+low*b+b*b)/3

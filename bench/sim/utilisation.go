@@ -9,12 +9,12 @@ import (
 
 // A ServerLoad describes the utilisation of one consumer thread.
 type ServerLoad struct {
-	Member   int   // the final owner, if the partition was reassigned
-	Slot     int   // -1 with PerMember threads
+	Member   int   // member that runs the thread at the end of the run
+	Slot     int   // partition that the thread reads; -1 with PerMember threads
 	Work     int64 // total service time at normal speed, in ns
 	Busy     int64 // time spent processing during the run, in ns
 	Capacity int64 // work possible during the run, in ns, allowing for speed changes, stops and late creation
-	Peak     Peak  // zero unless its lower bound exceeds the load over the whole run
+	Peak     Peak  // busiest time window; zero unless significantly busier than the whole run
 }
 
 // Load returns Work divided by Capacity; above 1, the server cannot keep up. To keep the result
@@ -35,7 +35,7 @@ func (s *Sim) Servers() []ServerLoad {
 		if s.config.Threads == PerPartition {
 			l.Slot = i
 		}
-		l.Capacity = s.overOwners(i, 0, s.config.Duration, capacity)
+		l.Capacity = s.sumOverOwners(i, 0, s.config.Duration, capacity)
 		if peak := s.meters[i].peak; peak.LowerBound > l.Load(s.config.Duration) {
 			l.Peak = peak
 		}
@@ -58,8 +58,8 @@ func uptime(intervals []speedInterval, from, to int64) int64 {
 	return sum
 }
 
-// overOwners sums f over the members that own a server during [from, to).
-func (s *Sim) overOwners(server int, from, to int64, f func(speeds []speedInterval, from, to int64) int64) int64 {
+// sumOverOwners calls f for each member that runs a server during [from, to), and sums the results.
+func (s *Sim) sumOverOwners(server int, from, to int64, f func(speeds []speedInterval, from, to int64) int64) int64 {
 	if s.config.Threads == PerMember {
 		return f(s.speeds[server], from, to)
 	}
@@ -87,18 +87,19 @@ func capacity(intervals []speedInterval, from, to int64) int64 {
 	return int64(sum)
 }
 
-// A Peak is the time window in which a server has its highest utilisation: the work that
-// arrives, at the mean service time, divided by the work that the server can do.
+// A Peak is the time window in which a server has its highest utilisation: the work that arrives,
+// at the mean service time, divided by the work that the server can do.
 //
-// Windows last 1, 2, 4, … seconds. Random arrivals overload some short window of any long
-// run, so the peak is the window with the highest lower bound, not the highest value.
+// Windows last 1, 2, 4, … seconds. In a long run, some short window is overloaded purely by
+// chance, so windows are ranked by LowerBound, which discounts random variation.
 type Peak struct {
 	From, To    int64   // ns since the start of the run
 	Utilisation float64 // 1 is full utilisation
 	LowerBound  float64 // Utilisation less six standard deviations of Poisson arrivals
 }
 
-// noiseMargin is six standard deviations of the square root of a Poisson count.
+// noiseMargin is six standard deviations: the square root of a Poisson count has a deviation of
+// 0.5.
 const noiseMargin = 3
 
 // A tally sums the sizes of records and their squares. A size is 1, or bytes if the
@@ -115,13 +116,13 @@ type peakMeter struct {
 	peak   Peak
 }
 
-// A peakLevel holds two consecutive intervals, so that its windows overlap by half.
+// A peakLevel counts arrivals in two consecutive intervals, which together form a sliding window.
 type peakLevel struct {
 	index             int64 // index of the current interval
 	previous, current tally
 }
 
-// meter counts records for the servers that own their slots.
+// meter adds each record to the peakMeter of the server that reads its partition.
 func (s *Sim) meter(b *partition.Batch, slots []int32) {
 	meters, serverOf, perByte := s.meters, s.server, s.config.Service.PerByte
 	for i, now := range b.Time {
@@ -152,7 +153,8 @@ func (s *Sim) closeSecond(server int) {
 	m.open = tally{}
 }
 
-// addToLevel adds t to an interval. Starting a new interval closes the current one.
+// addToLevel adds arrivals to interval number index of a level. When the index changes, it checks
+// the finished window for a peak and passes the finished interval to the next level.
 func (s *Sim) addToLevel(server, level int, index int64, t tally) {
 	levels := s.meters[server].levels
 	if level == len(levels) {
@@ -186,8 +188,9 @@ func (s *Sim) considerPeak(server int, from, to int64, t tally) {
 	}
 	to = min(to, s.config.Duration)
 	from = max(0, min(from, to-second))
-	// Stopped time counts at normal speed, or every restart would be an infinite peak.
-	available := s.overOwners(server, from, to, capacity) + to - from - s.overOwners(server, from, to, uptime)
+	// Count a stopped consumer as running at normal speed. Otherwise its utilisation would be
+	// infinite.
+	available := s.sumOverOwners(server, from, to, capacity) + to - from - s.sumOverOwners(server, from, to, uptime)
 	utilisation := t.sum * s.config.Service.Mean() / float64(max(1, available))
 	certain := 1 - noiseMargin/root
 	if m, bound := &s.meters[server], utilisation*certain*certain; bound > m.peak.LowerBound {
