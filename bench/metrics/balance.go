@@ -93,13 +93,14 @@ func (m *Meter) Measure(loads []int64) Balance {
 	}
 }
 
-// Digit size of the radix sort.
+// The radix sort processes this many bits per pass.
 const (
 	digitBits   = 11
 	digitValues = 1 << digitBits
 )
 
-// sort uses radix sort for many small values, because sorting dominates the cost of Measure.
+// sort sorts m.sorted. Sorting dominates the cost of Measure, so long lists of small loads use
+// radix sort.
 func (m *Meter) sort() {
 	var largest int64
 	for _, l := range m.sorted {
@@ -113,7 +114,7 @@ func (m *Meter) sort() {
 	m.scratch = slices.Grow(m.scratch[:0], len(m.sorted))[:len(m.sorted)]
 	for digit := range digits {
 		shift := digit * digitBits
-		var starts [digitValues]int32 // output offset by digit
+		var starts [digitValues]int32 // next output position for each digit value
 		for _, l := range m.sorted {
 			starts[l>>shift&(digitValues-1)]++
 		}

@@ -92,7 +92,7 @@ func TestExpectedCVIsTheMean(t *testing.T) {
 	}
 	sigma := math.Sqrt(m2 / rounds / rounds)
 	want := math.Pow(metrics.ExpectedCV(partitions, c.S2()), 2)
-	near(t, "mean CV²", mean, want, 5*sigma) // α < 1e-6
+	near(t, "mean CV²", mean, want, 5*sigma) // Five standard errors fail by chance with p < 1e-6.
 	if wrong := math.Pow(metrics.ExpectedCV(partitions+1, c.S2()), 2); math.Abs(mean-wrong) <= 5*sigma {
 		t.Errorf("the test cannot distinguish %d partitions from %d", partitions, partitions+1)
 	}

@@ -8,7 +8,8 @@
 // Collectors such as [Loads], [Lag], [Latency], [Order] and [Tenants] implement sim.Observer and
 // process records as a stream. Read their results after the simulation has finished.
 //
-// A slot is a partition, numbered consecutively across all topics. An entity is the unit whose
-// record order matters, by default the key. Durations are in nanoseconds, and times count from the
-// start of the run.
+// A slot is a partition, numbered consecutively across all topics. An entity is a key, user or
+// tenant whose records must stay in order. A record is pending until it has been processed, and
+// deferred if its completion time is unknown until the next resize or rebalance. Durations are in
+// nanoseconds, and times count from the start of the run.
 package metrics

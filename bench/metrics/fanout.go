@@ -2,14 +2,14 @@ package metrics
 
 import "math/bits"
 
-// slotUsage records the slots used by an entity. Up to two are stored inline, and more in a
-// bitset.
+// slotUsage records which partitions (slots) an entity has used. The first two are stored in the
+// struct. With a third, they all move to a bitset in slotSets.
 type slotUsage struct {
-	first  int32 // slot + 1, or 0 if unused
-	second int32 // like first; if negative, -1-second is an index into slotSets
+	first  int32 // first slot used, plus 1; 0 if none
+	second int32 // second slot used, plus 1; if negative, -1-second is the index of the bitset
 }
 
-// has reports whether a 1-based slot is stored inline. Multiplying avoids an unpredictable branch.
+// has reports whether slot equals r.first or r.second. Multiplying avoids an unpredictable branch.
 func (r slotUsage) has(slot int32) bool { return int64(r.first-slot)*int64(r.second-slot) == 0 }
 
 // slotSets stores fixed-size bitsets of slots in one slice.
@@ -25,7 +25,7 @@ func (s *slotSets) set(r slotUsage) []uint64 {
 	return s.words[from : from+s.perSet]
 }
 
-// add records a 1-based slot that is not stored inline.
+// add adds a slot, numbered from 1, to r. Call it only if r.has(slot) is false.
 func (s *slotSets) add(r *slotUsage, slot int32) {
 	switch {
 	case r.first == 0:

@@ -49,10 +49,10 @@ type slotLag struct {
 	scheduled  int64 // number of records with a known completion time
 	deferred   int64 // arrival time of the first deferred record, or unknown
 	heads      []queueHead
-	front      int // index of the first head that future samples need
+	front      int // heads before this index have completed
 
 	done    []int64 // completion times of consecutive records, in ascending order
-	dropped int64   // number of records before done[0]
+	dropped int64   // number of records removed from the front of done
 }
 
 // exceeds reports whether more than n records are waiting. Records complete in order, so
@@ -62,7 +62,7 @@ func (s *slotLag) exceeds(n, now int64) bool {
 	return i >= 0 && (i >= int64(len(s.done)) || s.done[i] > now)
 }
 
-// compact drops the records that are done by now and makes room for more.
+// compact removes completion times up to now from s.done and reserves space for new ones.
 func (s *slotLag) compact(now int64) {
 	n, _ := slices.BinarySearch(s.done, now+1)
 	s.dropped += int64(n)
@@ -70,7 +70,7 @@ func (s *slotLag) compact(now int64) {
 	s.done = slices.Grow(s.done, max(64, len(s.done)/8))
 }
 
-// A queueHead is a record that is the oldest pending one at some sample time.
+// A queueHead is a record that will be at the front of its partition's queue when lag is sampled.
 type queueHead struct {
 	done     int64 // completion time
 	time     int64 // arrival time
@@ -109,8 +109,7 @@ func (l *Lag) LastArrival(t int64) *Lag {
 	return l
 }
 
-// raise increments the peak lag of the current sampling interval.
-func (l *Lag) raise(slot int32, now int64) {
+func (l *Lag) raisePeak(slot int32, now int64) {
 	if l.peak++; l.peak > l.max.Value {
 		l.max = LagPeak{l.peak, int(slot), now}
 	}
@@ -136,7 +135,7 @@ func (l *Lag) Arrive(b *partition.Batch, slots []int32, _, done []int64) {
 	}
 }
 
-// arrive adds records that arrive no later than the next sample.
+// arrive adds records. None of them may arrive after the next sample time.
 func (l *Lag) arrive(times []int64, slots []int32, done []int64) {
 	slots, done = slots[:len(times)], done[:len(times)]
 	last := l.last
@@ -147,11 +146,11 @@ func (l *Lag) arrive(times []int64, slots []int32, done []int64) {
 		end := done[i]
 		if l.unordered != nil {
 			if l.unordered.arrive(slot, times[i], end) > l.peak {
-				l.raise(slot, times[i])
+				l.raisePeak(slot, times[i])
 			}
 		} else {
 			if s.exceeds(l.peak, times[i]) {
-				l.raise(slot, times[i])
+				l.raisePeak(slot, times[i])
 			}
 			if end <= l.horizon {
 				if len(s.done) == cap(s.done) {
@@ -221,7 +220,8 @@ func (l *Lag) Finish() {
 	if now >= l.last {
 		return
 	}
-	// The stored queue heads are valid only at multiples of the step.
+	// Queue heads were stored only for multiples of l.step, so a longer interval must be a
+	// multiple too.
 	left := (l.last - now + l.step - 1) / l.step
 	step := l.step * ((left + maxLagSamples - 1) / maxLagSamples)
 	for now < l.last {
@@ -275,12 +275,12 @@ func (l *Lag) AgeMax() LagPeak { return l.oldest }
 // Drained returns the completion time of the last record.
 func (l *Lag) Drained() int64 { return l.last }
 
-// LagEpisodes summarises the periods in which lag exceeds a threshold.
+// LagEpisodes summarises the periods in which lag exceeds a threshold. Times are in nanoseconds.
 type LagEpisodes struct {
 	Count       int
 	From, Until int64 // start of the first episode and end of the last
-	Total       int64 // ns
-	Longest     int64 // ns
+	Total       int64
+	Longest     int64
 }
 
 // Episodes finds the periods in which the largest lag of a slot exceeds above. An episode ends
@@ -311,7 +311,7 @@ func (l *Lag) Episodes(above int64) (s LagEpisodes) {
 // unorderedLag tracks every pending record, for slots that are not processed in FIFO order.
 type unorderedLag struct {
 	waiting []int64                  // lag by slot
-	pending minheap.Heap[completion] // the entity field holds the slot
+	pending minheap.Heap[completion] // unprocessed records; completion.entity holds the slot here
 	oldest  []queueHead              // records in arrival order; some may have completed
 	front   int                      // index of the first pending record in oldest
 }
@@ -337,8 +337,7 @@ func (u *unorderedLag) arrive(slot int32, time, done int64) int64 {
 	return u.waiting[slot]
 }
 
-// advance drops the records completed by now and returns the arrival time of the oldest remaining
-// one.
+// advance drops the records completed by now and returns the oldest remaining arrival time.
 func (u *unorderedLag) advance(now int64) (since int64) {
 	for u.pending.Len() > 0 && u.pending.Items[0].done <= now {
 		u.waiting[u.pending.Pop().entity]--

@@ -31,7 +31,8 @@ func (l *Latency) Resolve(b *partition.Batch, slots []int32, begun, done []int64
 // Finish implements sim.Observer.
 func (l *Latency) Finish() {}
 
-// add skips records sent during the warm-up, and deferred records, which Resolve reports later.
+// add counts latencies, except for records that were sent during the warm-up or have no completion
+// time yet.
 func (l *Latency) add(times, done []int64) {
 	for len(times) > 0 {
 		known, rest := 0, 0
@@ -181,8 +182,7 @@ func (r *CompactHistogram) Add(x int64) {
 	r.counts[at]++
 }
 
-// grow extends counts to cover the power of two that contains bucket, and returns the bucket's
-// index.
+// grow extends r.counts to include bucket and returns its index in r.counts.
 func (r *CompactHistogram) grow(bucket int) int {
 	first := bucket >> compactSubBits << compactSubBits
 	end := first + 1<<compactSubBits
@@ -221,8 +221,7 @@ func (r *CompactHistogram) Quantile(q float64) float64 {
 // Max returns the largest value other than [Never], or 0 if the histogram is empty.
 func (r *CompactHistogram) Max() int64 { return r.max }
 
-// rank returns the 1-based position of the q-quantile among n sorted values (the nearest-rank
-// method).
+// rank returns the position, from 1, of the nearest-rank q-quantile among n sorted values.
 func rank(q float64, n int64) int64 {
 	return min(max(int64(math.Ceil(q*float64(n))), 1), n)
 }

@@ -24,7 +24,7 @@ type Window struct {
 	Records   int64   // number of arrivals, at least 1
 	Heaviest  int64   // records on the busiest slot
 	Slot      int     // busiest slot; the lowest one on a tie
-	Imbalance float64 // Heaviest / mean, over the slots that existed at Start or received records
+	Imbalance float64 // Heaviest / mean load; the mean omits idle slots created after Start
 }
 
 // NewLoads returns a collector. since holds the creation time of each slot, and window is the
@@ -88,10 +88,10 @@ func (l *Loads) closeWindow() {
 	}
 }
 
-// Records returns the records of each slot over the run.
+// Records returns the total number of records written to each slot.
 func (l *Loads) Records() []int64 { return l.records }
 
-// Bytes returns the bytes of each slot over the run, all 0 if sizes are unknown.
+// Bytes returns the total bytes written to each slot, or zeros if record sizes are unknown.
 func (l *Loads) Bytes() []int64 { return l.bytes }
 
 // Windows returns the non-empty windows in time order.

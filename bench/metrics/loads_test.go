@@ -18,12 +18,12 @@ func TestKeyLoads(t *testing.T) {
 		key     int32
 		records int64
 		ok      bool
-	}{{0, 2, true}, {0, 0, false}, {4, 2, true}} { // Key 1 leads on slot 0 but is not watched.
+	}{{0, 2, true}, {0, 0, false}, {4, 2, true}} { // Key 1 has the most records on slot 0 but is not watched.
 		if key, records, ok := l.Top(slot); records != want.records || ok != want.ok || ok && key != want.key {
 			t.Errorf("slot %d: %d of key %d, %v; want %+v", slot, records, key, ok, want)
 		}
 	}
-	if records, slots := l.Heaviest(); records != 3 || slots != 2 { // key 0: two on slot 0, one on 2
+	if records, slots := l.Heaviest(); records != 3 || slots != 2 { // Key 0 has records on slots 0, 0 and 2.
 		t.Errorf("the heaviest key has %d records on %d slots, want 3 on 2", records, slots)
 	}
 	if records, slots := NewKeyLoads(NewKeyWatch(5, list), 3).Heaviest(); records != 0 || slots != 0 {

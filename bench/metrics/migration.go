@@ -55,7 +55,7 @@ func (c *MigrationStats) Arrive(b *partition.Batch, _ []int32, _, done []int64) 
 		if s == nil || entities[i] < 0 {
 			continue
 		}
-		if s.unresolved > 0 || time < s.drained { // Unresolved records are still waiting.
+		if s.unresolved > 0 || time < s.drained { // The entity's older records are not all processed yet.
 			c.blocked++
 		}
 		s.firstSent = min(s.firstSent, time)

@@ -17,7 +17,7 @@ import (
 // Only pending records are stored. An entity may have up to 2³²-1 records.
 type Order struct {
 	watched      denseIndex
-	seen         []uint64 // bitset of unwatched entities that have records
+	seen         []uint64 // bitset of the entities that have sent records but are not checked for order
 	sets         slotSets
 	entities     []entityOrder
 	stats        reorderTable
@@ -26,7 +26,7 @@ type Order struct {
 	freeTrackers []int32 // indexes of unused trackers
 	deferred     []deferredRecord
 
-	prefetchSink int64 // see prefetch
+	prefetchSink int64 // written by prefetch and never read
 	records      int64 // records that have an entity
 	reordered    int64
 	extentMax    uint32
@@ -37,11 +37,11 @@ type Order struct {
 	delayMax     int64
 }
 
-// entityOrder is the per-entity state read at every arrival. It is kept to 24 bytes.
+// entityOrder is the state of one entity. Every arrival reads it, so it is kept to 24 bytes.
 //
-// If state is 0, at most one record is pending. If it is positive, it identifies a ring of earlier
-// pending records that will complete in order. If it is negative, -1-state is the index of a
-// reorderTracker.
+// The state field locates the entity's unprocessed records. Zero means that it has at most one. A
+// positive value identifies a circular list in Order.pending, used while records complete in
+// order. A negative value means that Order.trackers[-1-state] holds them.
 type entityOrder struct {
 	slotUsage
 	last    int64  // latest completion time
@@ -55,8 +55,8 @@ type deferredRecord struct {
 	sequence uint32
 }
 
-// NewOrder returns a collector. It checks order only for entities that split reports as able to
-// use several slots. A nil split selects all entities.
+// NewOrder returns a collector. The split function reports whether an entity may use several
+// partitions; only those entities are checked for reordering. If split is nil, all are checked.
 func NewOrder(entities, slots int, split func(entity int) bool) *Order {
 	o := &Order{watched: newDenseIndex(entities, split), sets: newSlotSets(slots)}
 	o.entities = make([]entityOrder, o.watched.n)
@@ -106,8 +106,8 @@ func (o *Order) Arrive(b *partition.Batch, slots []int32, _, done []int64) {
 
 const prefetchSize = 128
 
-// prefetch loads entity state into the CPU cache. Cache misses overlap in this loop, which the
-// unpredictable branches of the main loop prevent.
+// prefetch loads the state of the given entities into the CPU cache. The CPU can overlap cache
+// misses in this simple loop, but not in the loop of Arrive, whose branches are unpredictable.
 func (o *Order) prefetch(entities []int32) {
 	sum := int64(0)
 	for _, e := range entities {
@@ -337,7 +337,7 @@ func newDenseIndex(n int, wanted func(int) bool) denseIndex {
 			w.n++
 		}
 	}
-	if w.n >= n-n/8 { // The memory saved would not justify the lookups.
+	if w.n >= n-n/8 { // Omitting so few entities would save too little memory to justify slower lookups.
 		return denseIndex{all: true, n: n}
 	}
 	return w

@@ -126,7 +126,7 @@ func summary(o *Order) string {
 		o.DelayMax())
 }
 
-// These streams are long enough to trigger sweeping and pruning.
+// These streams are long enough to make Order free memory with its sweep and prune methods.
 func TestOrderOfLongStreams(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		seed := rapid.Uint64().Draw(t, "seed")
@@ -163,7 +163,7 @@ func TestOrderReclaimsMemory(t *testing.T) {
 	if largest < 100 {
 		t.Errorf("at most %d records were pending, too few to need pruning", largest)
 	}
-	// Only a sweep reclaims the records of inactive entities.
+	// Entities that stop sending keep their completed records until Order.sweep frees them.
 	const entities = 20_000
 	o = NewOrder(entities, 2, nil)
 	for e := range int32(entities) {
@@ -239,7 +239,7 @@ func TestFanout(t *testing.T) {
 	if want := (Fanout{Entities: 5, Split: 4, Max: 160, Mean: 100, Records: 800, Ordered: 400}); f != want {
 		t.Errorf("%+v, want %+v", f, want)
 	}
-	if f.MeanOfAll() != 401./5 || (Fanout{}).MeanOfAll() != 1 { // 40, 80, 120, 160 and 1
+	if f.MeanOfAll() != 401./5 || (Fanout{}).MeanOfAll() != 1 { // The entities use 40, 80, 120, 160 and 1 slots.
 		t.Errorf("mean fan-out = %g", f.MeanOfAll())
 	}
 	if f.OrderedShare() != .2 || f.OrderedRecordShare() != .5 {
@@ -250,7 +250,7 @@ func TestFanout(t *testing.T) {
 // sequences lists completion orders with their known RFC 4737 and RFC 5236 metrics.
 var sequences = []struct {
 	sequence  []int
-	reordered string // sequence number (extent)
+	reordered string // each reordered record's sequence number, with its extent in parentheses
 	runs      []int
 	open      int
 	occupancy map[int]int

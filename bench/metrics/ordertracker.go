@@ -18,21 +18,21 @@ type reorderTracker struct {
 	completed   uint32 // number of completed records
 	maxSequence uint32 // largest completed sequence number
 
-	// jumps lists the completed records that skipped at least one sequence number. The first jump
-	// above a sequence number is the record that first overtook it.
+	// jumps lists the records that completed early and left a gap in the sequence numbers. A late
+	// record was first overtaken by the earliest jump with a higher sequence number.
 	jumps []jump
 
 	deferred int     // number of records with an unknown completion time
 	first    uint32  // sequence number of the first deferred record
-	from     int64   // latest completion time among the records before first
-	waiting  []int64 // completion times from first onwards
+	from     int64   // latest completion time of the records that precede the first deferred one
+	waiting  []int64 // completion times of the first deferred record and all later records
 }
 
 type sortedList struct {
-	done        int64 // copied from the first record
+	done        int64 // copied from the head of the list, to save a lookup
 	lastDone    int64
 	first, last int32
-	sequence    uint32 // copied from the first record
+	sequence    uint32 // copied from the head of the list, to save a lookup
 }
 
 type jump struct {
@@ -75,7 +75,6 @@ func (o *Order) newTracker(e int32, v *entityOrder, now int64) *reorderTracker {
 	return t
 }
 
-// releaseTracker returns an empty tracker to the free list.
 func (o *Order) releaseTracker(v *entityOrder) {
 	index := -1 - v.state
 	t := &o.trackers[index]
@@ -108,14 +107,14 @@ func (o *Order) track(v *entityOrder, t *reorderTracker, done int64) {
 	if t.deferred > 0 {
 		t.waiting = append(t.waiting, done)
 	} else if done < v.last {
-		o.hold(v.last - done)
+		o.countHeld(v.last - done)
 	}
 	v.last = max(v.last, done)
 	o.insert(t, v.arrived, done)
 }
 
-// hold counts a record that a resequencer would delay.
-func (o *Order) hold(delay int64) {
+// countHeld counts a record that a resequencer would delay.
+func (o *Order) countHeld(delay int64) {
 	o.held++
 	o.delay.add(uint64(delay))
 	o.delayMax = max(o.delayMax, delay)
@@ -149,7 +148,7 @@ func (o *Order) resolve(v *entityOrder, t *reorderTracker, sequence uint32, done
 	released := t.from
 	for _, d := range t.waiting {
 		if released = max(released, d); d < released {
-			o.hold(released - d)
+			o.countHeld(released - d)
 		}
 	}
 	t.waiting = nil
@@ -217,7 +216,7 @@ func (o *Order) complete(t *reorderTracker, sequence uint32, done int64) {
 	if position > sequence {
 		v.buffer = max(v.buffer, position-sequence)
 	}
-	if t.completed == t.maxSequence { // All gaps are filled.
+	if t.completed == t.maxSequence { // No overtaken record is still pending.
 		t.jumps = t.jumps[:0]
 	}
 }
@@ -230,7 +229,7 @@ func (t *reorderTracker) overtaker(sequence uint32) *jump {
 	return &t.jumps[sort.Search(len(t.jumps), func(i int) bool { return t.jumps[i].sequence > sequence })]
 }
 
-// prune drops the jumps whose skipped records have all completed.
+// prune removes an entry from t.jumps once all the records that it overtook have completed.
 func (t *reorderTracker) prune(o *Order) {
 	missing := make([]uint32, 0, t.size)
 	for _, l := range t.lists {

@@ -11,8 +11,8 @@ import (
 type Resequencing struct {
 	watched  denseIndex
 	buffer   *resequence.Buffer[int32, struct{}]
-	sent     []uint64 // record count by watched entity
-	arrived  int64    // total records of watched entities
+	sent     []uint64 // records sent so far by each entity in watched
+	arrived  int64    // sum of sent
 	records  int64    // records that have an entity
 	pending  minheap.Heap[completion]
 	deferred []completion // records with an unknown completion time
@@ -29,8 +29,8 @@ func (c *completion) before(d *completion) bool {
 	return c.done < d.done || c.done == d.done && c.arrival < d.arrival
 }
 
-// NewResequencing returns a collector, or an error if limits are invalid. See [NewOrder] for
-// split.
+// NewResequencing returns a collector, or an error if limits are invalid. split is as in
+// [NewOrder].
 func NewResequencing(entities int, split func(entity int) bool, limits resequence.Limits) (*Resequencing, error) {
 	r := &Resequencing{watched: newDenseIndex(entities, split)}
 	r.sent = make([]uint64, r.watched.n)
@@ -102,7 +102,8 @@ func (r *Resequencing) advance(now int64) {
 	}
 }
 
-// Counts returns the buffer's statistics. Records of unwatched entities bypass the buffer.
+// Counts returns the buffer's statistics. Entities that stay on one partition may bypass the
+// buffer.
 func (r *Resequencing) Counts() resequence.Counts { return r.buffer.Counts() }
 
 // LateShare returns the fraction of records that arrived after the buffer had skipped them, or 0

@@ -149,15 +149,15 @@ func ExpectedIdle(keys, partitions int) float64 {
 	return float64(partitions) * math.Exp(float64(keys)*math.Log1p(-1/float64(partitions)))
 }
 
-// A generatingFunction is Σ_{k≤c} Pois(λ; k) x^k at the points of the upper half
-// of the unit circle.
+// A generatingFunction holds the polynomial Σ_{k≤c} Pois(λ; k) x^k from [NewOccupancy],
+// evaluated at evenly spaced points on the upper half of the complex unit circle.
 type generatingFunction struct {
 	keys, partitions int
 	lambda           float64
 	low              int // first term that is not negligible
-	points           int // even number of points on the full circle
+	points           int // number of points on the full circle; always even
 	cos, sin         []float64
-	re, im           []float64 // values at the points 0…points/2
+	re, im           []float64 // real and imaginary parts at points 0 to points/2
 }
 
 func newGeneratingFunction(keys, partitions int) *generatingFunction {
@@ -185,8 +185,8 @@ func (g *generatingFunction) addTerm(k int) {
 	}
 }
 
-// tailNegligible reports whether P(max > c) is below 1e-13, by the union bound over the
-// partitions and the Poisson tail, which is heavier than the binomial one.
+// tailNegligible reports whether P(max > c) is below 1e-13. As an upper bound it uses the number
+// of partitions times the Poisson probability that one partition has more than c keys.
 func (g *generatingFunction) tailNegligible(c int) bool {
 	ratio := g.lambda / float64(c+2) // upper bound on the ratio of consecutive tail terms
 	return ratio < 1 && float64(g.partitions)*math.Exp(logPoisson(g.lambda, c+1))/(1-ratio) < 1e-13
@@ -206,7 +206,7 @@ func (g *generatingFunction) coefficient() float64 {
 		angle := n*math.Atan2(g.im[j], g.re[j]) - 2*math.Pi*float64(turn)/float64(g.points)
 		term := math.Exp(size) * math.Cos(angle)
 		if j > 0 && j < g.points/2 {
-			term *= 2 // Include the complex conjugate.
+			term *= 2 // The mirrored point on the lower half of the circle contributes the same amount.
 		}
 		sum += term
 	}

@@ -153,7 +153,7 @@ func TestOccupancyMatchesExactCount(t *testing.T) {
 
 // atMost returns P(max ≤ c) by counting placements.
 func atMost(keys, partitions, c int) float64 {
-	ways := make([]*big.Int, keys+1) // W(m, N-1), from N-1 = 0
+	ways := make([]*big.Int, keys+1) // ways[m] is W(m, N-1), starting with zero partitions
 	for m := range ways {
 		ways[m] = big.NewInt(0)
 	}
@@ -161,7 +161,7 @@ func atMost(keys, partitions, c int) float64 {
 	for n := int64(1); n <= int64(partitions); n++ {
 		next := make([]*big.Int, keys+1)
 		next[0] = big.NewInt(1)
-		choose := big.NewInt(0) // C(m, c)
+		choose := big.NewInt(0) // the binomial coefficient C(m, c)
 		for m := range keys {
 			switch {
 			case m == c:

@@ -76,7 +76,7 @@ func (t *Tenants) Arrive(b *partition.Batch, slots []int32, begun, done []int64)
 	}
 }
 
-// add skips deferred records, which Resolve reports later.
+// add updates a tenant's work, lag and latency with one record, if its completion time is known.
 func (t *Tenants) add(l *TenantLoad, sent, time, begun, done int64) {
 	if done == unknown {
 		return
@@ -136,7 +136,7 @@ func (t *Tenants) Fanout(tenant int) int {
 // ThrottleStats counts the records that a producer quota delays or rejects. The zero value is
 // ready to use.
 type ThrottleStats struct {
-	Delayed  int64 // records written late
+	Delayed  int64 // records written after waiting for quota
 	Rejected int64 // records never written
 	Held     int64 // records still waiting at the end of the run
 	DelayMax int64 // longest wait of a delayed or held record, in ns

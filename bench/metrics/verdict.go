@@ -126,7 +126,8 @@ func (f VerdictInput) hotKeyReason() string {
 	} else {
 		cause += " and causes most of the excess. "
 	}
-	// The bound comes from the largest key, which may be on another partition.
+	// The lower bound on imbalance depends on the largest key overall, which need not be the hot
+	// key.
 	if bound := MinImbalance(max(f.TopLoad, f.HotKeyLoad), f.Load, f.Partitions); bound > 1 {
 		return cause + "The lower bound is " + units.FormatRatio(bound) + "."
 	}
@@ -142,20 +143,20 @@ func (f VerdictInput) fewKeysReason() string {
 	if f.Keys < f.Partitions {
 		cause = keys + " can use at most " + units.Plural(f.Keys, f.Unit)
 	}
-	// Among a few keys of similar size, naming one would be misleading.
+	// Blame a single key only if it is clearly larger than the average key.
 	if f.hot() && float64(f.HotKeyLoad) > UnevenImbalance*float64(f.Load)/float64(f.Keys) {
 		cause = fmt.Sprintf("Key %s, one of only %s, has %s", f.HotKey, keys, f.share(f.HotKeyLoad))
 	}
 	occupancy := NewOccupancy(f.Keys, f.Partitions)
 	p := f.PValue
-	if math.IsNaN(p) { // Too sparse for chi-square: test the largest key count instead.
+	if math.IsNaN(p) { // The keys are too few for a chi-square test, so test the fullest partition.
 		p = 1 - occupancy.AtMost(f.KeysMax-1)
 	}
 	return fmt.Sprintf("%s. The key counts are %s for hashing (%s): the fullest %[5]s has %[4]s, and %.1[6]f is typical.",
 		cause, normalOrUnusual(p), formatPValue(p), units.FormatCount(int64(f.KeysMax)), f.Unit, occupancy.Mean())
 }
 
-// chance returns a sentence on the significance tests, or "" if neither has a result.
+// chance returns a sentence on whether chance explains the imbalance, or "" without a p-value.
 func (f VerdictInput) chance() string {
 	if p := f.ImbalancePValue; !math.IsNaN(p) && !(f.PValue < Significance) {
 		if p >= Significance {

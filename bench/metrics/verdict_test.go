@@ -54,7 +54,7 @@ func TestVerdict(t *testing.T) {
 			few + "normal for hashing (p = 0.42): the fullest partition has 15, and 15.3 is typical."},
 		{func(f *metrics.VerdictInput) { f.Keys, f.KeysMax, f.PValue = 119, 40, 1e-7 }, metrics.FewKeys,
 			few + "unusually uneven for hashing (p < 0.0001): the fullest partition has 40, and 15.3 is typical."},
-		{func(f *metrics.VerdictInput) { // a constant key
+		{func(f *metrics.VerdictInput) { // All records have the same key.
 			f.Partitions, f.Keys, f.KeysMax, f.Imbalance, f.PValue = 15, 1, 1, 15, nan
 			f.TopLoad, f.HotKeyLoad, f.HotKeyExcess = 100_000, 100_000, 1
 		}, metrics.FewKeys, "A single key can use only one partition."},

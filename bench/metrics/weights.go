@@ -16,7 +16,8 @@ import (
 )
 
 // Weights summarises per-key record counts in bounded memory. It stores the [PlacementKeys]
-// largest counts and only power sums of the rest. The zero value is ready to use.
+// largest counts, and only the sums, squares and cubes of the rest. The zero value is ready to
+// use.
 type Weights struct {
 	Concentration
 	keys    int
@@ -41,7 +42,7 @@ func (w *Weights) Add(records int64) {
 		w.gcd = greatestCommonDivisor(w.gcd, records)
 	}
 	if w.head.Len() < PlacementKeys {
-		w.head.Less = func(a, b *int64) bool { return *a < *b } // The zero Weights has no Less.
+		w.head.Less = func(a, b *int64) bool { return *a < *b } // Set here because Weights has no constructor.
 		w.head.Push(records)
 		return
 	}
@@ -95,7 +96,7 @@ func (s splitWeight) place(loads []int64, source *rand.PCG) {
 // Records returns the total record count.
 func (w *Weights) Records() int64 { return w.records }
 
-// Heaviest returns the records of the heaviest key, 0 if none was added.
+// Heaviest returns the record count of the largest key, or 0 if no key was added.
 func (w *Weights) Heaviest() int64 { return w.max }
 
 // Keys returns how many keys were added.
@@ -161,7 +162,7 @@ func (w *Weights) CountOverloads(partitions int, heaviest, placements int64, see
 	switch {
 	case w.sum == 0 || partitions < 1 || partitions > PlacementPartitionsMax:
 		return 0, false
-	case partitions == 1: // Avoid the rounding error of the tail approximation.
+	case partitions == 1: // One partition receives every record, so no sampling is needed.
 		if heaviest > w.records {
 			return 0, true
 		}
@@ -211,8 +212,8 @@ func newPlacementSampler(w *Weights, partitions int, heaviest int64, seed uint64
 	return t
 }
 
-// stream draws the placements of random stream i and counts those that reach t.heaviest. loads is
-// scratch space.
+// stream draws random placements with the i-th random generator and counts those that put at least
+// t.heaviest records on some partition. loads is scratch space.
 func (t *placementSampler) stream(i int64, loads []int64) int64 {
 	source := rand.NewPCG(t.seed, splitmix.Mix(uint64(i)+splitmix.Gamma))
 	normal := rand.New(source)

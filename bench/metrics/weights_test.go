@@ -37,7 +37,8 @@ func plausible(count int, exact float64) bool {
 	return b.CDF(float64(count)) > 5e-7 && 1-b.CDF(float64(count-1)) > 5e-7
 }
 
-// TestPlacementOfEqualKeys compares with the exact distribution of the maximum.
+// With equal keys, PlacementTest must match the exact distribution of the busiest partition's
+// load.
 func TestPlacementOfEqualKeys(t *testing.T) {
 	for _, size := range [][2]int{{6, 6}, {60, 6}, {61, 7}, {100, 100}, {500, 50}, {3, 1000}} {
 		o := metrics.NewOccupancy(size[0], size[1])
@@ -54,7 +55,7 @@ func TestPlacementOfEqualKeys(t *testing.T) {
 	}
 }
 
-// TestPlacementOfWeights compares with all placements of a few unequal keys.
+// With a few unequal keys, PlacementTest must match an enumeration of all placements.
 func TestPlacementOfWeights(t *testing.T) {
 	for _, row := range []struct {
 		n       int
@@ -134,8 +135,8 @@ func simulate(keys, load int, pick func(rng *rand.Rand, key int) int) int {
 	return count
 }
 
-// The tail approximation must be within 10% of the exact probability, plus sampling error. An
-// uncorrected normal approximation must fail the same check.
+// PlacementTest approximates the load of small keys. Its result must be within 10% of the exact
+// probability, plus sampling error. A plain normal approximation must fail the same check.
 func TestPlacementWithTail(t *testing.T) {
 	for _, size := range [][2]int{{5000, 12}, {20_000, 50}, {20_000, 500}} {
 		keys, n := size[0], size[1]
@@ -169,7 +170,7 @@ func TestPlacementWithTail(t *testing.T) {
 	}
 }
 
-// The reference places every key individually, without the tail approximation.
+// The expected value comes from placing every key individually, without approximating small keys.
 func TestPlacementOfZipf(t *testing.T) {
 	const keys, n, placements = 9000, 40, 4000
 	records := make([]int64, keys)
@@ -296,7 +297,7 @@ func TestSplitKeys(t *testing.T) {
 	}
 }
 
-// The 4,096-key case does not use the tail approximation.
+// With 4,096 keys, every key is placed individually. Larger cases approximate the small keys.
 func BenchmarkPlacementTest(b *testing.B) {
 	for _, size := range [][2]int{{4096, 50}, {100_000, 50}, {100_000, 1000}, {200_000, 10_000}} {
 		b.Run(fmt.Sprintf("keys=%d/partitions=%d", size[0], size[1]), func(b *testing.B) {
