@@ -16,8 +16,8 @@ import (
 // Thresholds are rounded to 32 bits so that a cell fits 8 bytes. The total variation error is
 // below 2^−32.
 type Alias struct {
-	// The high half of cell i is a threshold. Draws below it select key i, and others select the
-	// key in the low half.
+	// The high 32 bits of cell i are a threshold. A random value below it selects key i. Any other
+	// value selects the alias, the key stored in the low 32 bits.
 	cells []uint64
 }
 
@@ -39,7 +39,7 @@ func NewAlias(weights []float64) (*Alias, error) {
 		share[i] = w / total * float64(n)
 	}
 
-	// One array holds two stacks: keys with a share below 1 at the front, and the others at the
+	// Two stacks share one array: keys with a share below 1 at the front, and the rest at the
 	// back.
 	stack := make([]int32, n)
 	light, heavy := 0, n
@@ -74,7 +74,7 @@ func NewAlias(weights []float64) (*Alias, error) {
 	return a, nil
 }
 
-// newCell gives a share below 1 to the cell's own key and the rest to the alias.
+// newCell returns a cell that selects its own key with probability share, and alias otherwise.
 func newCell(share float64, alias int32) uint64 {
 	threshold := uint64(share*(1<<32) + 0.5)
 	return min(threshold, math.MaxUint32)<<32 | uint64(alias)

@@ -22,8 +22,8 @@ type Arrivals interface {
 	// validate describes the first invalid parameter. It returns empty strings if all are valid.
 	validate(run int64) (parameter, problem, fix string)
 
-	// base returns the process for the base traffic. The rate is in records/s and the run length
-	// in ns.
+	// base returns the process for all traffic except hot keys. rate is in records/s and run in
+	// ns.
 	base(rate float64, run int64, seed uint64) process
 
 	// extra returns the process for a hot key that is active between two times, in ns.
@@ -32,12 +32,11 @@ type Arrivals interface {
 
 // A process generates arrival times, one time slice after another.
 type process interface {
-	// open starts a slice. Times are in ns since the start of the run, and base seeds the slice's
-	// random numbers.
+	// open starts the time slice [start, end), in ns, with base as its random seed.
 	open(base uint64, start, end int64)
 
-	// times fills at with the next arrival times and returns their number. A short result ends the
-	// slice.
+	// times fills at with the next arrival times and returns how many it wrote. Fewer than len(at)
+	// means that the time slice has ended.
 	times(at []int64) int
 }
 
@@ -59,14 +58,15 @@ func (Poisson) extra(rate float64, from, to int64) process {
 	return &poissonProcess{gap: second / rate, from: from, to: to}
 }
 
-// A poissonProcess is memoryless, so it can restart in each slice.
+// A poissonProcess generates Poisson arrivals. They are memoryless, so time slices are
+// independent.
 type poissonProcess struct {
 	gap      float64 // mean gap between records, ns
-	from, to int64   // active interval, ns
+	from, to int64   // period in which records are sent, in ns
 
 	random splitMix
-	start  int64   // slice boundary, ns
-	length float64 // ns
+	start  int64
+	length float64
 	at     float64 // time of the last record, ns after start
 }
 
@@ -106,12 +106,12 @@ func (Constant) extra(rate float64, from, to int64) process { return newConstant
 
 // A constantProcess sends record k at from + ⌊k·gap/unit⌋.
 type constantProcess struct {
-	gap, unit uint64 // the gap in ns is gap/unit
+	gap, unit uint64 // records are gap/unit ns apart
 	from, to  int64
 
 	next      int64  // time of the next record
-	remainder uint64 // k·gap mod unit
-	end       int64  // slice boundary, ns
+	remainder uint64 // fraction of a nanosecond dropped from next, multiplied by unit
+	end       int64
 }
 
 func newConstant(rate float64, from, to int64) *constantProcess {
@@ -120,7 +120,8 @@ func newConstant(rate float64, from, to int64) *constantProcess {
 	return c
 }
 
-// gapOf returns 1e9/rate as a fraction. Both terms are below 2^62 for rates from 1e-9 to 1e9.
+// gapOf returns the time between records, 1e9/rate ns, as the fraction gap/unit. Both values are
+// below 2^62 for rates from 1e-9 to 1e9.
 func gapOf(rate float64) (gap, unit uint64) {
 	power := 1.0
 	for range 10 { // Treat the rate as a decimal, so that 0.1 is exactly one tenth.
@@ -136,7 +137,7 @@ func gapOf(rate float64) (gap, unit uint64) {
 func (c *constantProcess) open(_ uint64, start, end int64) {
 	start = max(start, c.from)
 	c.end = min(end, c.to)
-	// The first k with k·gap/unit ≥ start − from.
+	// Find the first record at or after start: the smallest k with k·gap/unit ≥ start − from.
 	high, low := bits.Mul64(uint64(start-c.from), c.unit)
 	k, over := bits.Div64(high, low, c.gap)
 	if over > 0 {
@@ -226,7 +227,7 @@ func drawBursts(b Bursts, run int64, random splitMix) []burst {
 	on, off := b.On*float64(b.Period), (1-b.On)*float64(b.Period)
 	var all []burst
 	at := 0.0
-	if random.unit() >= b.On { // The run starts in a pause, whose remainder is also exponential.
+	if random.unit() >= b.On { // The run starts during a pause. The time left in it is also exponential.
 		at = off * exponential(random.next())
 	}
 	for from := int64(at); from < run; from = int64(at) {
@@ -242,12 +243,12 @@ type burstProcess struct {
 	gap        float64 // mean gap between records in a burst, ns
 	to         int64   // end of the run
 	period, on int64
-	drawn      []burst // replaces period and on if lengths are random
+	drawn      []burst // all bursts of the run if their lengths are random; otherwise nil
 
 	random  splitMix
-	start   int64   // slice boundary, ns
-	length  float64 // ns
-	number  int     // index of the current burst
+	start   int64
+	length  float64
+	number  int // index of the current burst
 	current struct{ from, to float64 }
 	at      float64 // time of the last record, ns after start
 }
@@ -341,25 +342,25 @@ func (d Diurnal) base(rate float64, run int64, _ uint64) process {
 
 func (Diurnal) extra(rate float64, from, to int64) process { return Poisson{}.extra(rate, from, to) }
 
-// A diurnalProcess thins a faster Poisson process (Lewis and Shedler, Naval Research Logistics
-// Quarterly 26, 1979). It keeps a candidate at time t with probability λ(t)/λmax, where λmax is
-// the highest rate in the slice. The lowest rate in the slice lets it accept most candidates
-// without computing a sine.
+// A diurnalProcess generates candidate arrivals at λmax, the highest rate in the time slice, and
+// keeps a candidate at time t with probability λ(t)/λmax (thinning; Lewis and Shedler, Naval
+// Research Logistics Quarterly 26, 1979). Comparing with the slice's lowest rate first avoids
+// computing a sine for most candidates.
 type diurnalProcess struct {
 	amplitude  float64
-	day, shift int64   // ns
-	mean       float64 // gap at the mean rate, ns
+	day, shift int64
+	mean       float64 // time between records at the mean rate, in ns
 	to         int64
 
 	random    splitMix
-	start     int64 // slice boundary, ns
+	start     int64
 	length    float64
 	at        float64
-	gap       float64 // mean gap between candidates, ns
-	low, high float64 // bounds of λ/λ0 in the slice
+	gap       float64 // mean time between candidate arrivals, in ns
+	low, high float64 // lowest and highest rate in the time slice, relative to the mean rate
 }
 
-// relative returns λ(t)/λ0.
+// relative returns the rate at time t divided by the mean rate.
 func (p *diurnalProcess) relative(t int64) float64 {
 	return 1 + p.amplitude*math.Sin(2*math.Pi*float64((t%p.day+p.shift)%p.day)/float64(p.day))
 }
@@ -387,7 +388,8 @@ func (p *diurnalProcess) bounds(start, end int64) (low, high float64) {
 	return low - margin, high + margin
 }
 
-// passes reports whether the given fraction of the day may fall between start and end.
+// passes reports whether a time of day, given as a fraction of the day, occurs between start and
+// end.
 func (p *diurnalProcess) passes(start, end int64, part float64) bool {
 	length := float64(end-start) / float64(p.day)
 	from := float64((start%p.day+p.shift)%p.day) / float64(p.day)

@@ -67,8 +67,8 @@ func fitMean(n int, expected float64) bool {
 	return fits(distuv.UnitNormal.CDF((float64(n) - expected) / math.Sqrt(expected)))
 }
 
-// TestPoisson checks gaps, counts and independence across slices. It must reject a rate that is 1%
-// off and a process in which every tenth record is evenly spaced.
+// TestPoisson checks inter-arrival times, counts and the independence of time slices. The checks
+// must detect a rate that is 1% off and a process in which every tenth record is evenly spaced.
 func TestPoisson(t *testing.T) {
 	const rate, run = 1000., 1000 * time.Second
 	for _, slice := range []int64{int64(run), 1e9, 2e6} { // The shortest slice holds about two records.
@@ -113,7 +113,7 @@ func TestConstant(t *testing.T) {
 		123.456789, 1.0 / 3, math.Pi} {
 		exact := new(big.Rat).SetFloat64(rate)
 		if decimal, ok := new(big.Rat).SetString(formatFloat(rate)); ok && rate != 1.0/3 && rate != math.Pi {
-			exact = decimal // 0.1 means a tenth
+			exact = decimal // Treat 0.1 as exactly one tenth, not as the nearest float64.
 		}
 		gap := new(big.Rat).Quo(big.NewRat(1e9, 1), exact)
 		for _, from := range []int64{0, 1, 12_345_678_901, int64(24 * 365 * time.Hour)} {
@@ -240,7 +240,7 @@ func TestBurstsExponential(t *testing.T) {
 	}
 	wantFit(t, "beginnings", starts, []float64{0.25, 0.75}, []float64{0.26, 0.74})
 
-	// The peak is 4 times the rate, and records come within bursts only.
+	// Records must arrive only during bursts, at four times the mean rate.
 	p := baseOf(b, 1000, 1000*time.Second).(*burstProcess)
 	times := arrivalsOf(p, 5, 1000e9, 1e9, 100)
 	onTime, i := int64(0), 0
@@ -276,7 +276,7 @@ func TestDiurnal(t *testing.T) {
 		{Amplitude: 0.6, Day: 24 * time.Hour},
 		{Amplitude: 1, Day: time.Minute, Start: 45 * time.Second},
 		{Amplitude: 0.3, Day: 10 * time.Second, Start: 10 * time.Second},
-		{Amplitude: 0.9, Day: 7 * time.Millisecond, Start: time.Millisecond}, // many days in a slice
+		{Amplitude: 0.9, Day: 7 * time.Millisecond, Start: time.Millisecond}, // many cycles per time slice
 	} {
 		days := 2
 		if d.Day == 7*time.Millisecond {
@@ -327,7 +327,7 @@ func TestDiurnalBounds(t *testing.T) {
 	}
 }
 
-// TestExtraArrivals checks traffic that begins and ends within slices.
+// TestExtraArrivals checks hot-key traffic that starts and ends in the middle of a time slice.
 func TestExtraArrivals(t *testing.T) {
 	const from, to = 1_234_567_890, 77_777_777_777
 	for _, a := range []Arrivals{Poisson{}, Bursts{On: 0.1, Period: time.Second},

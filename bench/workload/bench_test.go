@@ -96,8 +96,8 @@ func BenchmarkSamplers(b *testing.B) {
 	}
 }
 
-// BenchmarkBinomial compares single draws with gonum's distuv.Binomial, at
-// different means of 1e12 trials.
+// BenchmarkBinomial compares binomial with gonum's distuv.Binomial for 1e12 trials and various
+// means.
 func BenchmarkBinomial(b *testing.B) {
 	const draws = 2000
 	for _, mean := range []float64{0.01, 1, 5, 9.9, 10, 30, 1000, 1e6, 1e11} {
@@ -238,7 +238,7 @@ func BenchmarkStream(b *testing.B) {
 	} {
 		t := Traffic{Rate: 50_000, Duration: time.Hour, Users: users}
 		c.change(&t)
-		s := openTraffic(b, t, uint64(len(variants))) // A new seed avoids users that are still cached.
+		s := openTraffic(b, t, uint64(len(variants))) // A new seed picks users that are not in the CPU cache.
 		s.components[0].userFiller = shared           // Separate tables would compete for the cache.
 		r := variant{unit: c.unit, pass: func() {
 			var batch partition.Batch

@@ -5,8 +5,7 @@ import (
 	"math/rand/v2"
 )
 
-// inversionMean is the mean below which inversion is used. Transformed rejection is only valid
-// from 10.
+// inversionMean is the smallest mean n·p for which binomialByRejection is valid.
 const inversionMean = 10
 
 // binomial draws the number of successes in n trials, exactly and in constant time, for n up to
@@ -30,7 +29,7 @@ func binomialByInversion(random rand.Source, n, p, q float64) int64 {
 		u := unit(random)
 		mean := n * p
 		if mean < 0.25 && u <= 1-mean {
-			return 0 // P(X = 0) ≥ 1 − np, so rare keys can skip the exponential.
+			return 0 // P(X = 0) ≥ 1 − np, so most rare keys avoid the call to math.Exp.
 		}
 		odds := p / q
 		a := (n + 1) * odds          // P(X = k) / P(X = k−1) = a/k − odds
@@ -68,8 +67,8 @@ func binomialByInversion(random rand.Source, n, p, q float64) int64 {
 // below returns 1 if x is below y and 0 if not, without a branch.
 func below(x, y float64) int { return int(math.Float64bits(x-y) >> 63) }
 
-// reciprocals holds 1/k from k = 1. Larger k have a probability below 1e-70 when inversion is
-// used.
+// reciprocals holds 1/k for k = 1 to 112. binomialByInversion needs more terms with a probability
+// below 1e-70.
 var reciprocals = func() (r [112]float64) {
 	for i := range r {
 		r[i] = 1 / float64(i+1)

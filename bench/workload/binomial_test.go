@@ -54,7 +54,7 @@ func TestBinomialFits(t *testing.T) {
 	}
 }
 
-// TestBinomialPoisson compares with the Poisson limit, whose error is of order p.
+// For tiny p, binomial draws must fit a Poisson distribution, which then differs by only about p.
 func TestBinomialPoisson(t *testing.T) {
 	for _, mean := range []float64{0.01, 0.2, 0.3, 3, 3.99, 4.01, 9.9, 10.1, 25} {
 		off, draws := 1.01, int(max(30_000, 1.2e6/mean))
@@ -156,8 +156,8 @@ func (x *exactCDF) upTo(k float64) float64 {
 	return x.sums[int(i)]
 }
 
-// TestBinomialNormal compares the largest n with the normal limit, whose error is
-// of the order of 1/n at p = ½.
+// For the largest n and p = ½, draws must fit a normal distribution, which differs by only about
+// 1/n.
 func TestBinomialNormal(t *testing.T) {
 	const cells, draws = 50, 100_000
 	counts, weights, control := make([]int64, cells), make([]float64, cells), make([]float64, cells)

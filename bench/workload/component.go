@@ -10,23 +10,23 @@ import (
 // Each use of [partition.Draw] has its own random stream. Changing these numbers changes all
 // results.
 const (
-	gapStream            = 10 + iota // arrival times
-	userStream                       // user of a record
-	nullStream                       // null keys
-	sizeStream                       // record sizes
-	sourceStream                     // producer of a record
-	fallbackTenantStream             // tenants of added users and of records without a user
-	burstStream                      // lengths of bursts
-	extraStream                      // seed of each hot key
-	tenantStream                     // tenants of users
-	groupStream                      // groups of users
+	gapStream  = 10 + iota // arrival times
+	userStream             // user of a record
+	nullStream
+	sizeStream
+	sourceStream         // producer of a record
+	fallbackTenantStream // tenants of added users and of records without a user
+	burstStream          // lengths of bursts
+	extraStream          // seed of each hot key
+	tenantStream         // tenants of users
+	groupStream          // groups of users
 )
 
 // recordColumns holds consecutive records before users are mapped to keys. Unused columns are nil.
 type recordColumns struct {
 	time   []int64
 	user   []int32 // partition.NullKey if the record has no user
-	mask   []int32 // −1 if sent without a key, else 0
+	mask   []int32 // ORed into the key index: −1 makes the key null, and 0 keeps it
 	tenant []int32
 	bytes  []int32
 	source []int32
@@ -54,7 +54,7 @@ func (r *recordColumns) cut(n int) recordColumns {
 	return recordColumns{r.time[:n], r.user[:n], column(r.mask), column(r.tenant), column(r.bytes), column(r.source)}
 }
 
-// take copies the records [i, j) of from to position at.
+// take copies records i to j-1 of from into r, starting at index at.
 func (r *recordColumns) take(at int, from *recordColumns, i, j int) {
 	copy(r.time[at:], from.time[i:j])
 	copy(r.user[at:], from.user[i:j])
@@ -72,8 +72,9 @@ func (r *recordColumns) take(at int, from *recordColumns, i, j int) {
 	}
 }
 
-// A filler generates one column. A value depends only on the slice's seed (base), the record's
-// index in the slice (counting from first) and its user, so the batch size does not affect it.
+// A filler generates one column of a batch, such as the record sizes. base is the random seed of
+// the time slice, and first is the index of the batch's first record in that slice. A value
+// depends only on the seed and the record's index and user, so the batch size does not affect it.
 type filler interface {
 	fill(column, users []int32, base uint64, first int)
 }
@@ -83,13 +84,13 @@ type component struct {
 	process    process
 	userFiller filler
 	fillers    [4]filler // for mask, tenant, bytes and source; nil for unused columns
-	from, to   int64     // active interval, ns
+	from, to   int64     // period in which records are sent, in ns
 
 	seed  uint64
 	order int // breaks ties between records with equal times
 
-	bases  [5]uint64     // this slice's seeds for userFiller and fillers
-	first  int           // index in the slice of the next record
+	bases  [5]uint64     // random seeds of userFiller and fillers for the current time slice
+	first  int           // index of the next record within the time slice
 	buffer recordColumns // records [at, n) are waiting to be merged
 	at, n  int
 }
@@ -107,7 +108,8 @@ func (c *component) open(slice, start, end int64) {
 	c.first, c.at, c.n = 0, 0, 0
 }
 
-// fill generates the next records and returns their number. A short result ends the slice.
+// fill generates records into r and returns how many. If r is not filled, the time slice has
+// ended.
 func (c *component) fill(r *recordColumns) int {
 	n := c.process.times(r.time)
 	users := r.user[:n]
@@ -121,7 +123,7 @@ func (c *component) fill(r *recordColumns) int {
 	return n
 }
 
-// refill refills an empty buffer and reports whether the slice has more records.
+// refill generates records if the buffer is empty. It returns false at the end of the time slice.
 func (c *component) refill() bool {
 	if c.at == c.n {
 		c.at, c.n = 0, c.fill(&c.buffer)
@@ -167,8 +169,7 @@ func (m *merger) down(i int) {
 	}
 }
 
-// fill merges the next records into r and returns their number, which is 0 at the end of the
-// slice.
+// fill merges records into r and returns how many, or 0 at the end of the time slice.
 func (m *merger) fill(r *recordColumns) int {
 	n := 0
 	for n < len(r.time) && len(m.heap) > 0 {
@@ -189,7 +190,7 @@ func (m *merger) fill(r *recordColumns) int {
 	return n
 }
 
-// limit returns the time at which another component's record is due.
+// limit returns the time before which the top component's records precede those of all others.
 func (m *merger) limit() int64 {
 	if len(m.heap) == 1 {
 		return math.MaxInt64
@@ -205,11 +206,11 @@ func (m *merger) limit() int64 {
 	return limit
 }
 
-// aliasFiller draws users by weight.
+// aliasFiller picks a random user for each record, in proportion to the users' weights.
 type aliasFiller struct{ *Alias }
 
 func (a aliasFiller) fill(column, _ []int32, base uint64, first int) {
-	var words [256]uint64 // Drawing these first lets the table's cache misses overlap.
+	var words [256]uint64 // Generating random values in advance lets the CPU overlap the table lookups.
 	for len(column) > 0 {
 		n := min(len(column), len(words))
 		for i := range words[:n] {
@@ -223,7 +224,7 @@ func (a aliasFiller) fill(column, _ []int32, base uint64, first int) {
 	}
 }
 
-// uniformFiller(n) draws uniformly from [0, n).
+// uniformFiller(n) gives each record a uniform random value in [0, n).
 type uniformFiller uint64
 
 func (n uniformFiller) fill(column, _ []int32, base uint64, first int) {
@@ -242,7 +243,7 @@ func (u constantFiller) fill(column, _ []int32, _ uint64, _ int) {
 	}
 }
 
-// memberFiller draws users of one tenant or group.
+// memberFiller picks each record's user from the members of one tenant or group.
 type memberFiller struct {
 	aliasFiller
 	users []int32

@@ -17,12 +17,12 @@ type Distribution interface {
 	// String returns the syntax of [ParseDistribution], such as zipf:1.05.
 	fmt.Stringer
 
-	// validate returns the index of the first invalid parameter, or an empty problem if all are
-	// valid.
+	// validate describes the first invalid parameter and returns its index. problem is "" if all
+	// are valid.
 	validate() (parameter int, problem, fix string)
 
-	// fill sets w[j] to the weight of rank first+j out of n. Rank 1 is the heaviest. The scale may
-	// depend only on n.
+	// fill sets w[j] to the weight of the key with rank first+j among n keys. Rank 1 is the
+	// heaviest. Weights need not sum to 1, but all calls with the same n must use the same scale.
 	fill(w []float64, first, n int)
 }
 
@@ -160,18 +160,18 @@ func (l LogNormal) validate() (parameter int, problem, fix string) {
 	return 0, "", ""
 }
 
-// fill computes n·p_i. Differences of F lose precision except near the ends, so elsewhere it
-// integrates the quantile function g with a corrected midpoint rule:
+// fill computes n·p_i; see [LogNormal] for p_i and F. Subtracting values of F is precise only for
+// the first and last ranks. The others integrate g = F′ with a corrected midpoint rule:
 //
 //	n·p_i = g + h²/24·g″ + h⁴/1920·g⁗ + …    at q = (i−½)/n,  h = 1/n
 //	g(q)  = exp(−Sigma·z − Sigma²/2)         z = Φ⁻¹(q)
 //
-// With r = z′ = 1/φ(z), the k-th derivative is g·r^k·P_k(z), where P_1 = −Sigma and P_(k+1)
-// = P_k′ + (k·z − Sigma)·P_k.
+// With r = z′ = 1/φ(z), the k-th derivative is g·r^k·P_k(z), where
+// P_1 = −Sigma and P_(k+1) = P_k′ + (k·z − Sigma)·P_k.
 func (l LogNormal) fill(w []float64, first, n int) {
 	const (
-		ends   = 64   // ranks at each end that use differences of F
-		fourth = 4096 // ranks at each end that need the fourth derivative
+		ends   = 64   // this many of the first and last ranks use the exact formula
+		fourth = 4096 // this many of the first and last ranks need the fourth-derivative term
 	)
 	s, h := l.Sigma, 1/float64(n)
 	for j := range w {
@@ -196,7 +196,7 @@ func (l LogNormal) fill(w []float64, first, n int) {
 	}
 }
 
-// part returns n·p_i as a difference of F.
+// part returns n times the share of the key with rank i, using the formula in [LogNormal].
 func (l LogNormal) part(i, n int) float64 {
 	lower := normalQuantile(i-1, n) + l.Sigma
 	upper := normalQuantile(i, n) + l.Sigma
@@ -208,8 +208,7 @@ func (l LogNormal) part(i, n int) float64 {
 
 func normalCDF(x float64) float64 { return math.Erfc(-x/math.Sqrt2) / 2 }
 
-// normalQuantile returns Φ⁻¹(i/n) for i from 0 to n, to full precision in both
-// tails.
+// normalQuantile returns the standard normal quantile of i/n, with full precision in both tails.
 func normalQuantile(i, n int) float64 {
 	if i > n-i {
 		return -mathext.NormalQuantile(float64(n-i) / float64(n))
@@ -266,7 +265,7 @@ func (p Pareto) fill(w []float64, first, n int) {
 // one cold key.
 type HotSet struct {
 	Keys    float64 // percentage of keys that are hot, in (0, 100]
-	Records float64 // their percentage of the records, from Keys to 100
+	Records float64 // percentage of records that go to hot keys, from Keys to 100
 }
 
 func (h HotSet) String() string {

@@ -183,7 +183,7 @@ func TestIsDistribution(t *testing.T) {
 	}
 }
 
-// TestZipfWeights compares with the harmonic numbers: the first weight is 1/H.
+// The largest Zipf weight must be 1/H, where H is the generalised harmonic number Σ i^−s.
 func TestZipfWeights(t *testing.T) {
 	for _, c := range []struct {
 		n        int

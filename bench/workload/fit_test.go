@@ -7,8 +7,7 @@ import (
 	"gonum.org/v1/gonum/stat/distuv"
 )
 
-// alpha is the significance level in each tail. A fit that is too good also fails. Seeds are
-// fixed.
+// alpha is the significance level. Tests fail if the fit is either too poor or implausibly good.
 const alpha = 1e-6
 
 // chiSquareP returns the p-value of a chi-square goodness-of-fit test. It pools adjacent cells

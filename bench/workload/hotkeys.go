@@ -8,7 +8,7 @@ type resolvedHotKey struct {
 	userFiller filler
 }
 
-// findHot resolves the names of hot keys. Tenants and groups take precedence over users.
+// findHot finds the tenant, group or user that each hot key names, in that order of preference.
 func (s *streamPlan) findHot() error {
 	wanted := map[string][]int{} // unresolved names, with their indexes in s.hot
 	for i, h := range s.traffic.Hot {

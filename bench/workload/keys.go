@@ -7,7 +7,8 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// buildKeys builds the key table for the traffic's key scope.
+// buildKeys builds the key table, with one key per user, session, tenant or group, as Traffic.Key
+// selects.
 func (s *streamPlan) buildKeys() error {
 	p := s.users
 	switch s.traffic.key() {
@@ -23,13 +24,14 @@ func (s *streamPlan) buildKeys() error {
 	if err := s.buildUserKeys(p.appendName); err != nil {
 		return err
 	}
-	if h := p.hidden(); h != nil {
+	if h := p.redacted(); h != nil {
 		s.keys.MarkRedacted(h)
 	}
 	return nil
 }
 
-// appendTenantUser appends tenant/user. Users that were added for hot keys keep their plain names.
+// appendTenantUser appends "tenant/user" to b. Users that were added for hot keys get no tenant
+// prefix.
 func (p *userSet) appendTenantUser(b []byte, i int) []byte {
 	if i < p.base {
 		b = append(append(b, p.tenants[p.tenant[i]]...), '/')
@@ -43,7 +45,7 @@ func (s *streamPlan) buildUserKeys(appendName func([]byte, int) []byte) (err err
 	columns := partition.KeyColumns{Ends: make([]int, n), Records: make([]int64, n), Tenant: p.tenant,
 		Tenants: p.tenants, Null: -1}
 	var arena []byte
-	if p.table == nil { // The last name is a good estimate of the typical length.
+	if p.table == nil { // Estimate the buffer size from the name of the highest-numbered user.
 		arena = make([]byte, 0, p.base*len(appendName(nil, p.base-1)))
 	}
 	for i := range n {
@@ -90,7 +92,7 @@ type session struct {
 	key   int32 // key index, incremented when a session starts
 }
 
-// newSessionTracker takes the key index of each user's first session.
+// newSessionTracker returns a tracker. starts holds the key index of each user's first session.
 func newSessionTracker(sessions Sessions, starts []int32) *sessionTracker {
 	c := &sessionTracker{limit: int64(sessions.Records), users: make([]session, len(starts))}
 	first := int64(0)
@@ -128,8 +130,7 @@ func (c *sessionTracker) fill(key, user []int32, time []int64) {
 	}
 }
 
-// buildSessionKeys runs the stream once to count each user's sessions, and adds a key for each
-// session.
+// buildSessionKeys adds one key per session. It runs the stream once to count the sessions.
 func (s *streamPlan) buildSessionKeys() error {
 	p := s.users
 	tracker := newSessionTracker(s.traffic.Sessions, make([]int32, p.len()))

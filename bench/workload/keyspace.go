@@ -99,7 +99,7 @@ func (r numberRange) validate(n int64) (problem, fix string) {
 	return "", ""
 }
 
-// keyPrefix is followed by the key's rank, counting from 0.
+// A synthetic key is named keyPrefix followed by its rank, counting from 0.
 const keyPrefix = "user-"
 
 // Keys draws the record count of each key without generating the records. Keys are named user-0,

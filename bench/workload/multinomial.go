@@ -56,13 +56,15 @@ func suffixSums(rest, weights []float64) float64 {
 	return sum
 }
 
-// distribute gives each key a binomial draw from the records that earlier keys have left.
+// distribute draws each key's count from a binomial distribution over the records not yet
+// assigned.
 func distribute(counts []int64, weights, rest []float64, records int64, random rand.Source) {
 	for i, w := range weights {
 		if records == 0 {
 			return
 		}
-		// The last positive weight has q = 0 and receives all remaining records.
+		// The last key with a positive weight has probability 1 and receives all remaining
+		// records.
 		counts[i] = binomial(random, records, w/rest[i], rest[i+1]/rest[i])
 		records -= counts[i]
 	}

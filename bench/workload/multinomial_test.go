@@ -26,7 +26,7 @@ func sumOf(counts []int64) (sum int64) {
 	return sum
 }
 
-// TestMultinomialFits must reject a 1% error in the exponent and a shift by one rank.
+// The counts must fit their Zipf weights, but not a 1% different exponent or ranks shifted by one.
 func TestMultinomialFits(t *testing.T) {
 	const n = 20_000
 	for _, s := range []float64{0.5, 0.99, 1, 2} {
@@ -86,7 +86,7 @@ func TestMultinomialVariance(t *testing.T) {
 	weights := zipfWeights(t, 0.9, n)
 	var sum, product float64
 	for seed := range uint64(seeds) {
-		var off [n]float64 // standardised
+		var off [n]float64 // distance from the expected count, in standard deviations
 		for i, k := range drawMultinomial(t, weights, records, seed) {
 			expected := weights[i] * records
 			off[i] = (float64(k) - expected) / math.Sqrt(expected)

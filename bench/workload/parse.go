@@ -19,7 +19,7 @@ const (
 type distributionSyntax struct {
 	name       string
 	parameters []string
-	example    string // for messages
+	example    string // shown in error messages
 	make       func(v []float64) Distribution
 }
 
@@ -202,7 +202,7 @@ func parseDistribution(text string, parts []token) (dist Distribution, options [
 	var numbers []token
 	if hasNumbers {
 		numbers = append(numbers, first)
-		// Parameters are also separated by commas, and end at the first option.
+		// Commas separate both parameters and options. The first part with "=" is an option.
 		for len(parts) > 0 && !strings.Contains(parts[0].text, "=") && len(numbers) < len(form.parameters) {
 			numbers = append(numbers, parts[0])
 			parts = parts[1:]

@@ -46,7 +46,7 @@ func newZiggurat(r, area float64, f, inverse func(float64) float64) *ziggurat {
 	return z
 }
 
-// The paper's constants for 256 layers.
+// Marsaglia and Tsang give these constants for a ziggurat of 256 layers.
 const (
 	exponentialTail = 7.69711747013104972
 	exponentialArea = 3.9496598225815571993e-3
@@ -62,8 +62,8 @@ var (
 		func(y float64) float64 { return math.Sqrt(-2 * math.Log(y)) })
 )
 
-// trial picks a layer with the low 8 bits and a point with the high 53 bits. The point is final if
-// it also lies within the next layer.
+// trial picks a layer with the low 8 bits of word and a point x with the high 53 bits. final is
+// true if x is certainly under the curve, because the layer above also covers it.
 func (z *ziggurat) trial(word uint64) (x float64, final bool) {
 	layer := word % layers
 	x = float64(word>>11) * 0x1p-53 * z.x[layer]
@@ -105,7 +105,7 @@ func normal(word uint64) float64 {
 	return withSign(x, word)
 }
 
-// withSign takes the sign from bit 8, which trial does not use.
+// withSign negates x if bit 8 of word is set. That bit plays no part in ziggurat.trial.
 func withSign(x float64, word uint64) float64 {
 	const sign = 1 << 8
 	return math.Float64frombits(math.Float64bits(x) | word&sign<<(63-8))
@@ -139,7 +139,8 @@ func normalBeyond(random *splitMix) float64 {
 	}
 }
 
-// underCurve reports whether a relative height within a layer is below the density.
+// underCurve reports whether a point lies below density. height is its position in the layer, 0 to
+// 1.
 func (z *ziggurat) underCurve(layer uint64, height, density float64) bool {
 	return z.y[layer]+height*(z.y[layer+1]-z.y[layer]) < density
 }

@@ -32,7 +32,7 @@ func drawCounts(s *Alias, random rand.Source, n, draws int) []int64 {
 	return counts
 }
 
-// TestAliasFitsZipf must reject a 1% error in the exponent and a shift by one rank.
+// The draws must fit their Zipf weights, but not a 1% different exponent or ranks shifted by one.
 func TestAliasFitsZipf(t *testing.T) {
 	for _, s := range oracleExponents {
 		for _, n := range []int{50, 5000} {

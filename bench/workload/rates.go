@@ -73,7 +73,6 @@ func (s *Stream) Rates() *Rates {
 	return r
 }
 
-// sumByGroup adds each user's rate to the user's group.
 func sumByGroup(groups, users []float64, of membership) {
 	for u, rate := range users {
 		groups[of[u]] += rate
@@ -103,20 +102,21 @@ func (p *userSet) rates(s *Stream) []float64 {
 	return rates
 }
 
-// minWindow is the shortest time over which a rate is taken, in ns.
+// minWindow is the shortest period over which a rate is averaged, in ns.
 const minWindow = int64(time.Second)
 
-// maxWindows limits memory. Beyond it, windows get longer and have their peak rate.
+// maxWindows limits the number of rate windows. A run that needs more gets longer windows, each
+// with the highest rate that occurs in it.
 const maxWindows = 1 << 20
 
 // A varying arrival process changes the base rates of all keys by the same factor.
 type varying interface {
-	// peak returns the highest factor between two times, in ns.
+	// peak returns the highest rate between two times in ns, as a multiple of the mean rate.
 	peak(from, to int64) float64
 }
 
-// peak ignores the interval. A key can stay classified as hot between bursts, because no records
-// arrive then.
+// peak returns the relative rate of the busiest second, even for an interval between bursts. No
+// records arrive in a pause, so it is harmless to keep treating a key as hot there.
 func (b Bursts) peak(_, _ int64) float64 {
 	period := int64(b.Period)
 	on := minWindow/period*b.on() + min(minWindow%period, b.on())
@@ -129,9 +129,9 @@ func (d Diurnal) peak(from, to int64) float64 {
 	return high
 }
 
-// RateWindows returns windows whose Rate replaces the base rate of a key. They last a second
-// or more, and those of one key do not overlap. Keys whose rate varies only by chance have
-// none. Keys that never exceed threshold, in records/s, may be left out.
+// RateWindows describes how each key's base rate changes over time. Within a window, Rate replaces
+// the key's mean rate. Windows last at least a second and do not overlap for one key. Keys with a
+// steady rate have no windows, and keys that never exceed threshold records/s may be omitted.
 func (r *Rates) RateWindows(threshold float64) []Window {
 	switch {
 	case r.counts != nil:
@@ -140,9 +140,9 @@ func (r *Rates) RateWindows(threshold float64) []Window {
 		return nil
 	}
 	var keys []int32
-	peak, boosted := max(1, r.arrivals.peak(0, r.Duration)), r.boosted()
+	peak, hot := max(1, r.arrivals.peak(0, r.Duration)), r.hotKeys()
 	for key, rate := range r.Base {
-		if rate*peak > threshold || boosted[key] {
+		if rate*peak > threshold || hot[key] {
 			keys = append(keys, int32(key))
 		}
 	}
@@ -163,9 +163,9 @@ func (r *Rates) RateWindows(threshold float64) []Window {
 	return list
 }
 
-// ShareWindows is like [Rates.RateWindows] for a key's share of the base traffic. Rate is that
-// share times the sum of the base rates, so a burst of all keys changes nothing. The
-// threshold is a share from 0 to 1.
+// ShareWindows is like [Rates.RateWindows], but follows each key's share of the base traffic, so
+// it ignores bursts that affect all keys equally. A window's Rate is the share multiplied by the
+// mean total rate. The threshold is a share from 0 to 1.
 func (r *Rates) ShareWindows(threshold float64) []Window {
 	if r.counts == nil {
 		return nil
@@ -199,8 +199,8 @@ func (r *Rates) TenantPeaks() (peaks []float64) {
 	return peaks
 }
 
-// boosted returns the keys that have traffic on top of their base rate.
-func (r *Rates) boosted() map[int]bool {
+// hotKeys returns the keys that have traffic on top of their base rate.
+func (r *Rates) hotKeys() map[int]bool {
 	keys := map[int]bool{}
 	for _, w := range r.Windows {
 		keys[int(w.Key)] = true
@@ -209,11 +209,11 @@ func (r *Rates) boosted() map[int]bool {
 }
 
 func (r *Rates) countedWindows(per exposure, threshold float64) []Window {
-	c, boosted := r.counts, r.boosted()
+	c, hot := r.counts, r.hotKeys()
 	exceeds := func(b bin) bool { return float64(b.records) > threshold*per(b.second, b.second+1) }
 	var once, peaks []Window
 	for key, bins := range c.keys {
-		if !boosted[key] && !slices.ContainsFunc(bins, exceeds) {
+		if !hot[key] && !slices.ContainsFunc(bins, exceeds) {
 			continue
 		}
 		segments := c.segments(bins, per)
@@ -243,16 +243,16 @@ func (r *Rates) countedWindows(per exposure, threshold float64) []Window {
 	return list
 }
 
-// counts are the records per second at the start of a stream.
+// counts holds a stream's record count for each second: per key, per tenant and in total.
 type counts struct {
-	span          int64  // counted time, ns
-	end           uint32 // number of seconds; the last one includes the remainder of span
+	span          int64  // length of the counted period from the start of the run, in ns
+	end           uint32 // number of whole seconds in span; the last one also covers any remaining fraction
 	keys, tenants [][]bin
-	all           []bin     // records with a key
+	all           []bin     // totals over all non-null keys
 	before        []float64 // before[i] is the sum of all[:i]
 }
 
-// A bin is a second with at least one record.
+// A bin holds the number of records in one second. Seconds without records have no bin.
 type bin struct{ second, records uint32 }
 
 func addToBins(bins []bin, second uint32) []bin {
@@ -298,15 +298,15 @@ func (c *counts) time(second uint32) int64 {
 	return int64(second) * minWindow
 }
 
-// An exposure is the denominator for the records in an interval: [counts.seconds] for a rate, or
-// [counts.records] for a share.
+// An exposure returns the value by which to divide a record count for the seconds [from, to).
+// Dividing by [counts.seconds] gives a rate, and dividing by [counts.records] gives a share.
 type exposure func(from, to uint32) float64
 
 func (c *counts) seconds(from, to uint32) float64 { return float64(c.time(to)-c.time(from)) / second }
 
 func (c *counts) records(from, to uint32) float64 {
 	before := func(second uint32) float64 {
-		if len(c.all) == int(c.end) { // no second is empty
+		if len(c.all) == int(c.end) { // Every second has a bin, so no search is needed.
 			return c.before[second]
 		}
 		return c.before[sort.Search(len(c.all), func(i int) bool { return c.all[i].second >= second })]
@@ -316,7 +316,7 @@ func (c *counts) records(from, to uint32) float64 {
 
 // A segment is an interval with a constant rate. It starts where the previous one ends.
 type segment struct {
-	end               uint32 // second
+	end               uint32 // in seconds since the start of the run
 	records, exposure float64
 }
 
@@ -333,13 +333,13 @@ func (s segment) logLikelihood() float64 {
 const (
 	// significant is the log-likelihood ratio at which two rates differ by six standard deviations.
 	significant = 18
-	// minBurst is the minimum number of records in a burst. Ordinary users also send a few records
-	// at once.
+	// minBurst is the fewest records that count as a burst. Smaller clusters are normal for any
+	// user.
 	minBurst = 10
 )
 
-// segments divides the counted time where the rate changes significantly. It starts with
-// single seconds and merges neighbours, the most similar ones first.
+// segments splits the counted period wherever the rate changes significantly. It starts with one
+// segment per second and merges neighbours, the most similar ones first.
 func (c *counts) segments(bins []bin, per exposure) (list []segment) {
 	from := uint32(0)
 	add := func(to, records uint32) {

@@ -22,7 +22,7 @@ func (r *Replay) speed() float64 {
 	return r.Speed
 }
 
-// scaled converts trace time to run time.
+// scaled converts a time in the trace to a time in the simulation by applying the replay speed.
 func (r *Replay) scaled(t int64) int64 {
 	if speed := r.speed(); speed != 1 {
 		return int64(float64(t) / speed)
@@ -30,8 +30,8 @@ func (r *Replay) scaled(t int64) int64 {
 	return t
 }
 
-// length returns the replay time in ns. It includes one mean gap after the last record, so that
-// looping preserves the rate.
+// length returns the duration of one replay in ns. It adds the mean time between records after the
+// last record, so that looping preserves the rate.
 func (r *Replay) length() int64 {
 	last, gaps := r.Trace.time[len(r.Trace.time)-1], int64(max(1, len(r.Trace.time)-1))
 	return max(r.scaled(last+last/gaps), r.scaled(last)+1)
@@ -75,7 +75,7 @@ func (t Traffic) Length() time.Duration {
 	return t.Duration
 }
 
-// Records returns the expected number of records of valid traffic, hot keys included.
+// Records returns the expected number of records, including hot keys. t must be valid.
 func (t Traffic) Records() float64 {
 	records := t.rate() * t.Length().Seconds()
 	for _, h := range t.Hot {
@@ -97,10 +97,10 @@ type replayer struct {
 	*Replay
 	period int64 // length of one repetition, ns
 
-	from       int   // trace index of the slice's first record
-	at         int   // next record
+	from       int   // index in the trace of the first record of the time slice
+	at         int   // index in the trace of the next record
 	roundStart int64 // start of the current repetition, ns
-	end        int64 // slice boundary, ns
+	end        int64 // end of the time slice, in ns
 }
 
 func newReplayer(r *Replay) *replayer { return &replayer{Replay: r, period: r.length()} }
@@ -197,8 +197,7 @@ func traceUsers(r *Replay) *userSet {
 	return p
 }
 
-// sizesOfTable returns a filler with each key's mean record size, or nil if the table has no
-// sizes.
+// sizesOfTable sizes each record by its key's mean in table. It returns nil if sizes are unknown.
 func sizesOfTable(table *partition.KeyTable) filler {
 	records, bytes := table.Total()
 	if bytes == 0 {
@@ -213,8 +212,8 @@ func sizesOfTable(table *partition.KeyTable) filler {
 	return m
 }
 
-// sizesOfTrace returns a filler for the records of added hot keys, or nil if the trace has no
-// sizes.
+// sizesOfTrace sizes the extra records of hot keys by each key's mean size in the trace. It
+// returns nil if sizes are unknown.
 func sizesOfTrace(t *Trace) filler {
 	if t.bytes == nil {
 		return nil

@@ -117,7 +117,7 @@ func (l logNormalFiller) fill(column, _ []int32, base uint64, first int) {
 		switch {
 		case power >= l.upper:
 			column[i] = int32(l.max)
-		case power < -1: // below half a byte
+		case power < -1: // The size rounds to 0 bytes.
 			column[i] = 0
 		default:
 			column[i] = int32(exp2(power) + 0.5)
@@ -215,7 +215,7 @@ type quantileFiller struct {
 // A line is the quantile function on one interval.
 type line struct {
 	from, slope float64 // size at the start, and increase over the interval, in bytes
-	nonlinear   bool    // the interval contains a quantile, so it is not linear
+	nonlinear   bool    // the slope changes within the interval, so from and slope are not set
 }
 
 func (q *quantileFiller) fill(column, _ []int32, base uint64, first int) {
@@ -230,7 +230,6 @@ func (q *quantileFiller) fill(column, _ []int32, base uint64, first int) {
 	}
 }
 
-// at returns the interpolated size at a quantile.
 func (q Quantiles) at(share float64) float64 {
 	i := 0
 	for i < len(q) && q[i].Share <= share {

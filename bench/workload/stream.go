@@ -13,17 +13,17 @@ import (
 // [Stream.From] for each goroutine.
 type Stream struct {
 	*streamPlan
-	slice     int64 // number of the current slice
+	slice     int64 // index of the current time slice
 	open      bool
-	first     int // index in the slice at which the current batch starts
-	nextIndex int // index in the slice at which the next batch starts
+	first     int // position of the current batch's first record within the time slice
+	nextIndex int // position of the next batch's first record within the time slice
 
 	components []*component // the base traffic, then the hot keys
 	active     []*component // components that overlap the current slice
 	merge      merger
 
 	out      recordColumns
-	key      []int32         // buffer for keys that differ from the user column
+	key      []int32         // buffer for Batch.Key when keys are not simply user indexes
 	sessions *sessionTracker // nil unless keys are sessions
 }
 
@@ -39,9 +39,9 @@ type streamPlan struct {
 	keys       *partition.KeyTable
 	hot        []resolvedHotKey
 	nullShare  float64       // share of the base records that have no key
-	userFiller filler        // draws users of the base traffic; nil in a replay
-	sizes      filler        // nil if unknown
-	layout     recordColumns // an optional column is non-nil if batches have it
+	userFiller filler        // picks the user of each base record; nil in a replay
+	sizes      filler        // generates record sizes; nil if they are unknown
+	layout     recordColumns // empty template whose non-nil columns are the optional ones to generate
 	starts     []int32       // first session key of each user; nil unless keys are sessions
 }
 
@@ -71,8 +71,8 @@ func trafficError(err error) error {
 	return &TrafficError{Field: "workload", Problem: err.Error(), Err: err}
 }
 
-// sliceLength returns the largest power of ten, in ns, that holds at most 100,000 base records on
-// average. It ignores hot keys, so adding one does not change the other records.
+// sliceLength returns the length of a time slice in ns: the largest power of ten that averages at
+// most 100,000 records. The rate excludes hot keys, so adding one leaves other records unchanged.
 func sliceLength(rate float64) int64 {
 	power := math.Floor(math.Log10(1e5 * second / rate))
 	return int64(math.Pow(10, max(0, min(power, 18))))

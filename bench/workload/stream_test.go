@@ -67,7 +67,7 @@ func drain(t testing.TB, s *Stream) *recording {
 	return f
 }
 
-// check verifies the invariants of every stream.
+// check verifies the properties that every stream must have.
 func (f *recording) check(t testing.TB) {
 	t.Helper()
 	keys, entities, tenants := f.Keys().Len(), f.Stream.Entities(), len(f.Tenants())
@@ -138,7 +138,7 @@ func (f *recording) names(n int) string {
 	return strings.Join(names, " ")
 }
 
-// countBy counts the elements of a column.
+// countBy counts how often each value in [0, n) occurs in a column.
 func countBy(column []int32, n int) []int64 {
 	counts := make([]int64, n)
 	for _, x := range column {
@@ -517,7 +517,7 @@ func TestColumnsFit(t *testing.T) {
 		}
 		control[i] = weights[i]
 		if i < 100 {
-			control[i] *= 1.1 // the first source
+			control[i] *= 1.1 // The control gives the first producer 10% too many records.
 		}
 	}
 	wantFit(t, "sources, sizes and nulls", joint, weights, control)
@@ -739,7 +739,7 @@ func TestRedactedProfile(t *testing.T) {
 	hidden := &partition.Redacted{Hashes: []partition.Hash{java}, UTF8: true, Names: map[int]string{2: "k-2"}}
 	table := new(partition.KeyTable)
 	for _, key := range []string{"a", "", "b"} {
-		digests := []byte(nil) // the null key in the middle
+		digests := []byte(nil) // An empty name stands for the null key.
 		if key != "" {
 			digests = hidden.AppendDigests([]byte{}, []byte(key))
 		}
@@ -773,7 +773,7 @@ func TestRedactedProfile(t *testing.T) {
 // near compares numbers up to rounding.
 var near = cmp.Comparer(func(a, b float64) bool { return math.Abs(a-b) <= 1e-12*math.Max(math.Abs(a), math.Abs(b)) })
 
-// TestSizesFit must reject a 2% error in the median or standard deviation.
+// Sizes must fit their distribution, but not one whose median or standard deviation is 2% off.
 func TestSizesFit(t *testing.T) {
 	const n = 200_000
 	logNormal := func(median, sigma float64) func(float64) float64 {

@@ -264,7 +264,8 @@ func (t Traffic) key() Scope {
 	return cmp.Or(t.Key, ByUser)
 }
 
-// order returns the ordering scope, normalised to ByKey if it is equivalent to the key scope.
+// order returns the scope whose records must stay in order, or ByKey if that scope matches the
+// keys.
 func (t Traffic) order() Scope {
 	order := t.Order
 	if order == "" && t.Key == BySession {

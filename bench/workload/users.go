@@ -18,15 +18,15 @@ const (
 
 // A userSet holds the users of the base traffic, followed by users that were added for hot keys.
 type userSet struct {
-	base    int                       // covers the base traffic only
+	base    int                       // excludes the users added for hot keys
 	table   *partition.KeyTable       // user names; nil for synthetic users
-	weights func() ([]float64, error) // covers the base traffic only
+	weights func() ([]float64, error) // excludes the users added for hot keys
 
 	added []string // names of the added users
 
 	tenant      membership // nil if the traffic has no tenants
 	tenants     []string   // tenant names
-	multiTenant []bool     // marks trace users with several tenants; may be nil
+	multiTenant []bool     // whether each user appears under several tenants in the trace; may be nil
 	group       membership
 	groups      []string
 }
@@ -47,7 +47,7 @@ func (p *userSet) appendName(b []byte, i int) []byte {
 // digest.
 func (p *userSet) name(i int) string {
 	name := p.appendName(nil, i)
-	h := p.hidden()
+	h := p.redacted()
 	if h == nil || i >= p.base || len(name) == 0 {
 		return string(name)
 	}
@@ -57,15 +57,15 @@ func (p *userSet) name(i int) string {
 	return hex.EncodeToString(name)
 }
 
-// hidden returns the redaction details, or nil if user names are not redacted.
-func (p *userSet) hidden() *partition.Redacted {
+// redacted returns the redaction details, or nil if user names are not redacted.
+func (p *userSet) redacted() *partition.Redacted {
 	if p.table == nil {
 		return nil
 	}
 	return p.table.Redacted()
 }
 
-// add adds a user with a tenant and a group copied from random users.
+// add adds a user and assigns it the tenant and the group of randomly chosen existing users.
 func (p *userSet) add(name string, random *splitMix) (int32, *TrafficError) {
 	if p.len() == partition.MaxKeys {
 		return 0, fieldError("users.count", "use fewer users, because hot keys add more", "more than %d users",
@@ -81,7 +81,8 @@ func (p *userSet) add(name string, random *splitMix) (int32, *TrafficError) {
 	return int32(p.len() - 1), nil
 }
 
-// newFiller returns a filler that draws users of the base traffic.
+// newFiller returns a filler that picks a random user for each record, in proportion to their
+// weights.
 func (p *userSet) newFiller(dist Distribution) (filler, error) {
 	if dist == (Uniform{}) {
 		return uniformFiller(p.base), nil
