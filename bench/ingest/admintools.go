@@ -21,13 +21,12 @@ var getOffsetsFormat = format{
 	loadsOnly: true,
 }
 
-// maxBadOffsetPercent is the share of malformed lines that detection tolerates. They are then
-// reported as errors, instead of making the whole input look like bare keys.
+// maxBadOffsetPercent is the percentage of malformed lines that sniffGetOffsets tolerates. Such lines are then
+// reported as errors, instead of causing the whole input to be read as one key per line.
 const maxBadOffsetPercent = 10
 
-// sniffGetOffsets requires each topic to list partitions 0 to n-1 once, which keys such as
-// user:17:3 do not. At least one topic must have two partitions. Each malformed line may replace
-// one partition.
+// sniffGetOffsets requires each topic to list partitions 0 to n-1 exactly once, which rules out keys such as
+// user:17:3. At least one topic must have two partitions. One partition may be missing for each malformed line.
 func sniffGetOffsets(s sample) (reason string, ok bool) {
 	seen := map[string]map[int]bool{} // partitions of each topic
 	lines, malformed := 0, 0
@@ -176,7 +175,7 @@ func (t *groupTable) row(in *collector, line []byte) *ReadError {
 	}
 	const none = "-" // the tool's marker for an unknown value
 	if string(fields[t.partition]) == none {
-		return nil // a member without partitions
+		return nil // This row is a group member with no assigned partitions.
 	}
 	n, readErr := parsePartition(fields[t.partition])
 	if readErr != nil {
@@ -276,7 +275,7 @@ var logDirsFormat = format{
 	loadsOnly: true,
 }
 
-// sniffLogDirs accepts any member order, because the tool serialises a hash map.
+// sniffLogDirs accepts the JSON members in any order, because kafka-log-dirs serialises a hash map.
 func sniffLogDirs(s sample) (reason string, ok bool) {
 	text := s.text
 	for len(text) > 0 && text[0] != '{' {
@@ -303,7 +302,7 @@ type replica struct {
 }
 
 func readLogDirs(src *source, in *collector) error {
-	in.announce()
+	in.reportFormat()
 	text, err := src.readAll()
 	start := regexp.MustCompile(`(?m)^\{`).FindIndex(text)
 	if err != nil || start == nil {

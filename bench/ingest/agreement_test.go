@@ -286,7 +286,7 @@ func TestDetection(t *testing.T) {
 	}
 }
 
-// overlaps maps a format to a later one that also matches its samples.
+// overlaps maps a format to another that also matches its samples but comes later in detection order.
 var overlaps = map[Format]string{
 	KcatJSON: "ndjson",
 	RpkJSON:  "ndjson",

@@ -21,7 +21,7 @@ type collector struct {
 	layout       string // see Summary.Layout
 	header       bool   // a header has been read
 	mayHaveCount bool   // the input has ignored columns and no count column
-	unixTimes    bool   // a time was read that cannot be mistaken for a date
+	unixTimes    bool   // an unambiguous time has been read; see checkTime
 
 	counter  *profile.Counter
 	loads    loadTable          // for formats without keys
@@ -30,15 +30,15 @@ type collector struct {
 	sum      Summary
 	profile  *profile.Profile       // collects the timeline; if nil, times are not parsed
 	trace    *workload.TraceBuilder // if set, receives the rows instead of the counter
-	hidden   *partition.Redacted    // set for a redacted profile
+	redacted *partition.Redacted    // set for a redacted profile
 	encoded  []byte                 // buffer for the current key
 
 	totals   profile.Totals
 	placed   keyPartitions
-	producer *profile.Producer // saved in a profile
+	producer *profile.Producer // the producer saved in the input, if it is a profile
 
-	firstBad *ReadError // first bad line beyond SkipBad
-	badLines int        // bad lines beyond SkipBad
+	firstBad *ReadError // first bad line after the SkipBad allowance ran out
+	badLines int        // number of bad lines after the SkipBad allowance ran out
 
 	blank       int // skipped blank lines that could be empty keys
 	noBytes     int // rows without a size
@@ -56,7 +56,7 @@ type row struct {
 	tenant  []byte // only if Summary.HasTenant
 
 	observed  int       // 1 + the partition that the record was read from, 0 if unknown
-	overcount int64     // error bound of records, from a profile
+	overcount int64     // maximum amount by which records is too high; only profiles set it
 	at        timestamp // set only for profiles and traces
 }
 
@@ -77,8 +77,8 @@ func (in *collector) warn(format string, args ...any) {
 	in.sum.Warnings = append(in.sum.Warnings, in.name+": "+fmt.Sprintf(format, args...))
 }
 
-// announce reports the detected format to the user.
-func (in *collector) announce() {
+// reportFormat reports the detected format to the user.
+func (in *collector) reportFormat() {
 	if in.reason != "" {
 		in.note(fmt.Sprintf("%s: reading %s; format chosen %s", in.name, in.layout, in.reason))
 	}
@@ -113,7 +113,6 @@ func (in *collector) add(r row) *ReadError {
 	return nil
 }
 
-// countRow updates the row count and the timeline.
 func (in *collector) countRow(r *row) {
 	in.sum.Rows++
 	if in.profile != nil && r.at.known {
@@ -128,7 +127,7 @@ func (in *collector) keyBytes(r row) ([]byte, *ReadError) {
 	switch {
 	case r.null:
 		return nil, nil
-	case in.Encoding != partition.Raw && in.hidden == nil:
+	case in.Encoding != partition.Raw && in.redacted == nil:
 		encoded, err := in.Encoding.AppendKey(in.encoded[:0], string(r.key))
 		if err != nil {
 			return nil, &ReadError{
@@ -156,11 +155,11 @@ func (in *collector) emitSample(r row) {
 	}
 }
 
-// maxBadLines is the number of bad lines at which reading stops without a hint to skip them.
+// maxBadLines limits how many bad lines are counted. Beyond it, reading stops and --skip-bad is not suggested.
 const maxBadLines = 1000
 
-// run reads the whole input. It reports the first bad line beyond SkipBad, and
-// suggests --skip-bad only if that would succeed and keep most of the input.
+// run reads the whole input. If more than SkipBad lines are bad, it returns the error for the first unskipped one.
+// The error suggests --skip-bad only if that would succeed and keep most of the input.
 func (in *collector) run(src *source, f format) error {
 	err := f.read(src, in)
 	if in.firstBad == nil {
@@ -216,8 +215,8 @@ func (in *collector) finish() (*partition.KeyTable, error) {
 		in.warn("no key repeats and each row counts 1, " +
 			"so this input cannot show a hot key; if a column holds counts, choose it with --columns")
 	}
-	if in.hidden != nil {
-		table.MarkRedacted(in.hidden)
+	if in.redacted != nil {
+		table.MarkRedacted(in.redacted)
 	}
 	records, _ := table.Total()
 	in.sum.Observed = in.observed(table, records)

@@ -30,16 +30,16 @@ var partitionNames = []string{"partition_id", "partitionid", "kafka_partition", 
 
 func (c Columns) isSet() bool { return c != Columns{} }
 
-// noColumn is the name that turns a role off.
+// noColumn is the column name that means "no column has this role", as in --columns count=-.
 const noColumn = "-"
 
-// columnNumber returns the position that a name stands for, or 0 if it is not a number.
+// columnNumber parses a column name such as "2" as a position. It returns 0 if the name is not a number.
 func columnNumber(name string) int {
 	n, _ := strconv.Atoi(name)
 	return max(n, 0)
 }
 
-// byPosition reports whether columns are selected, and all of them by position.
+// byPosition reports whether c selects at least one column and uses only positions, not names.
 func (c Columns) byPosition() bool {
 	return len(c.roles()) > 0 && every(c.roles(), func(r role) bool { return columnNumber(*c.field(r)) > 0 })
 }
@@ -48,13 +48,12 @@ func (c Columns) byPosition() bool {
 func (c Columns) resolve(header []string) Columns {
 	for _, r := range c.roles() {
 		if n := columnNumber(*c.field(r)); n > 0 && n <= len(header) {
-			*c.field(r) = cmp.Or(header[n-1], " ") // An empty name would select the default column. Spaces are ignored when matching.
+			*c.field(r) = cmp.Or(header[n-1], " ") // " " matches an unnamed column, whereas "" selects the default.
 		}
 	}
 	return c
 }
 
-// field returns the field of c for a role.
 func (c *Columns) field(r role) *string {
 	return [...]*string{
 		keyRole: &c.Key, countRole: &c.Count, bytesRole: &c.Bytes, tenantRole: &c.Tenant,
@@ -82,8 +81,8 @@ func (c *Columns) named(name string) role {
 	return unused
 }
 
-// role returns the role of a normalised column name. Among several time columns, the lowest rank
-// wins.
+// role returns the role of a normalised column name. The rank orders the standard time names: if a
+// header has several, the one with the lowest rank is used.
 func (c *Columns) role(name string) (r role, rank int) {
 	if r := c.named(name); r != unused {
 		return r, 0
@@ -177,7 +176,7 @@ func (c Columns) check() error {
 	return nil
 }
 
-// String returns the syntax of [ParseColumns].
+// String formats c in the syntax that [ParseColumns] reads.
 func (c Columns) String() string {
 	var list []string
 	for r := keyRole; r <= timeRole; r++ {
@@ -237,7 +236,7 @@ const (
 	timeColumn   = "time"
 )
 
-// headerlessWidth is the largest number of columns without a header.
+// headerlessWidth is the number of columns in the widest default layout for tables without a header.
 const headerlessWidth = 4
 
 // columnName normalises a column name for comparison.
@@ -328,7 +327,7 @@ func (in *collector) describe(index columnIndex, header []string) string {
 	return text
 }
 
-// quoteList quotes up to shown names for a message.
+// quoteList quotes names for a message and shortens the list to the first shown entries.
 func quoteList(names []string, shown int) string {
 	var list []string
 	for i, name := range names {
@@ -420,7 +419,7 @@ func (c Columns) suggestKey(header []string) string {
 	return c.suggest(header, keyRole)
 }
 
-// find returns the column that has a role.
+// find returns the name of the first column in header that has the wanted role.
 func (c Columns) find(header []string, want role) (name string, ok bool) {
 	for _, name := range header {
 		if r, _ := c.role(columnName([]byte(name))); r == want {

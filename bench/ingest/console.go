@@ -23,12 +23,12 @@ import (
 // labels. The others have neither labels nor escaping, so [consoleLayout] infers which
 // one is the key. Quotes are part of the key. The text null is the null key.
 var consoleFormat = format{
-	name:    ConsoleConsumer,
-	layout:  "lines of kafka-console-consumer or kcat -K",
-	columns: true,
-	sniff:   sniffConsole,
-	read:    readConsole,
-	samples: true,
+	name:          ConsoleConsumer,
+	layout:        "lines of kafka-console-consumer or kcat -K",
+	columns:       true,
+	sniff:         sniffConsole,
+	read:          readConsole,
+	hasPartitions: true,
 }
 
 const (
@@ -119,7 +119,7 @@ func sniffConsole(s sample) (reason string, ok bool) {
 	if separator == nil || s.names.isSet() && s.names != (Columns{Key: strconv.Itoa(columnNumber(s.names.Key))}) {
 		return "", false
 	}
-	if _, ok := ndjsonFormat.sniff(s); ok && string(separator) == " " { // These are several records per line.
+	if _, ok := ndjsonFormat.sniff(s); ok && string(separator) == " " { // The line holds several JSON records.
 		return "", false
 	}
 	return "because every line ends with a JSON value", every(splitConsole(s, separator), consoleLine.endsWithJSON)
@@ -128,7 +128,7 @@ func sniffConsole(s sample) (reason string, ok bool) {
 func readConsole(src *source, in *collector) error {
 	layout, readErr := inferConsole(src, in)
 	if readErr != nil {
-		return src.refuse(readErr)
+		return src.sampleError(readErr)
 	}
 	var l consoleLine
 	inValue, continued := false, 0
@@ -232,7 +232,7 @@ func separatorBeforeJSON(s sample) []byte {
 	return nil
 }
 
-// splitConsole splits the lines of the sample that start a record.
+// splitConsole splits the sample's lines into fields. It drops lines that continue a multi-line value.
 func splitConsole(s sample, separator []byte) (lines []consoleLine) {
 	for line := range s.lines() {
 		var l consoleLine
@@ -259,7 +259,7 @@ func (l consoleLine) endsWithJSON() bool {
 // inferConsole finds the layout from the start of the input, or explains why it is ambiguous.
 func inferConsole(src *source, in *collector) (consoleLayout, *ReadError) {
 	s := src.sample(sampleSize)
-	if bytes.Count(s.text, newlineByte) < 200 { // The records are large.
+	if bytes.Count(s.text, newlineByte) < 200 { // The records are large, so take a larger sample.
 		s = src.sample(4 << 20)
 	}
 	separator, labelled := separatorAfterLabel(s)
@@ -279,7 +279,7 @@ func inferConsole(src *source, in *collector) (consoleLayout, *ReadError) {
 	refuse := func(problem, fix string) (consoleLayout, *ReadError) {
 		return layout, s.errorAt(first.text, problem, fix)
 	}
-	if len(lines) == 1 && len(first.fields) > 3 { // line.separator is not a newline.
+	if len(lines) == 1 && len(first.fields) > 3 { // The tool's line.separator is probably not a newline.
 		return refuse("the line seems to hold several records", consoleFix)
 	}
 	if in.Columns.isSet() {
@@ -316,7 +316,8 @@ func hasNoHeaders(lines []consoleLine) bool {
 	})
 }
 
-// findKeyByShape succeeds if the fields can only be key and value, or headers, key and value.
+// findKeyByShape locates the key from the number and form of the fields. It reports false unless
+// the lines are unambiguously "key, value" or "headers, key, value".
 func (c *consoleLayout) findKeyByShape(lines []consoleLine) bool {
 	key := 0
 	if hasNoHeaders(lines) || every(lines,
@@ -345,7 +346,8 @@ func (c *consoleLayout) findKeyByShape(lines []consoleLine) bool {
 	return true
 }
 
-// findKeyByPartition looks for the fields that a known client hashes to the printed partitions.
+// findKeyByPartition tries each likely field range as the key until a known client reproduces the
+// printed partitions.
 func (c *consoleLayout) findKeyByPartition(lines []consoleLine, in *collector) bool {
 	candidates := []fieldRange{{0, 0}, {1, 1}, {0, -1}, {1, -1}, {0, -2}, {1, -2}, {2, -2}, {-2, -2}, {-1, -1}}
 	for _, candidate := range candidates {
@@ -375,8 +377,8 @@ var dumpLogFormat = format{
 		line := s.firstLine()
 		return "because the first line is part of a segment dump", dumpSegment.Match(line) || dumpRecord.Match(line)
 	},
-	read:    readDumpLog,
-	samples: true,
+	read:          readDumpLog,
+	hasPartitions: true,
 }
 
 var (
@@ -420,7 +422,7 @@ func readDumpLog(src *source, in *collector) error {
 				return false, &ReadError{Problem: "the key is not printed", Fix: fix}
 			}
 			r.key, _, _ = bytes.Cut(rest, []byte(" payload: "))
-			decodedNumber := isInteger(r.key) // --key-decoder-class changes the length.
+			decodedNumber := isInteger(r.key) // With --key-decoder-class, the printed length differs from keySize.
 			if hasControl(r.key) || strconv.Itoa(len(r.key)) != string(m[2]) && !decodedNumber {
 				return false, binaryKey(r.key)
 			}

@@ -11,27 +11,27 @@ import (
 )
 
 var csvFormat = format{
-	name:       CSV,
-	columns:    true,
-	extensions: []string{".csv"},
-	sniff:      sniffCSV,
-	read:       readDelimited,
-	samples:    true,
+	name:          CSV,
+	columns:       true,
+	extensions:    []string{".csv"},
+	sniff:         sniffCSV,
+	read:          readDelimited,
+	hasPartitions: true,
 }
 
 var tsvFormat = format{
-	name:       TSV,
-	columns:    true,
-	extensions: []string{".tsv"},
-	sniff:      sniffTSV,
-	read:       readDelimited,
-	samples:    true,
+	name:          TSV,
+	columns:       true,
+	extensions:    []string{".tsv"},
+	sniff:         sniffTSV,
+	read:          readDelimited,
+	hasPartitions: true,
 }
 
 // nullText is how database exports write null in CSV and TSV. In quotes, it is ordinary text.
 const nullText = `\N`
 
-// mustBeTable is the reason for reading a table when the caller needs columns.
+// mustBeTable is the reason shown to the user when CSV or TSV is assumed only because the caller needs columns.
 const mustBeTable = "because columns are required"
 
 func sniffTSV(s sample) (reason string, ok bool) {
@@ -39,7 +39,7 @@ func sniffTSV(s sample) (reason string, ok bool) {
 		return "", false
 	}
 	reason, ok = sniffDelimited(s, '\t')
-	return cmp.Or(reason, mustBeTable), ok || s.names.isSet() || s.observed
+	return cmp.Or(reason, mustBeTable), ok || s.names.isSet() || s.needsPartitions
 }
 
 func sniffCSV(s sample) (reason string, ok bool) {
@@ -51,11 +51,11 @@ func sniffCSV(s sample) (reason string, ok bool) {
 		return "", false
 	}
 	reason, ok = sniffDelimited(s, separator)
-	return cmp.Or(reason, mustBeTable), ok || s.names.isSet() || s.observed
+	return cmp.Or(reason, mustBeTable), ok || s.names.isSet() || s.needsPartitions
 }
 
-// tableOr splits the sample at separator, unless the header or the user's columns show
-// that it has another one. Without those, a line such as a|7 may be one key.
+// tableOr splits the sample at the detected separator if a header, --columns or a "sep=" line shows that the input
+// is a table. Otherwise it uses the given separator, because a line such as a|7 may be a single key.
 func (s sample) tableOr(separator byte) table {
 	t, ok := s.table()
 	if !ok {
@@ -125,14 +125,14 @@ func readDelimited(src *source, in *collector) error {
 		found := t.separator
 		if t = s.split(separator); len(t.first()) == 1 {
 			problem := fmt.Sprintf("separated by %ss, not by %ss", separatorName(found), separatorName(separator))
-			return src.refuse(s.errorAt(s.firstLine(), problem, "remove --input-format"))
+			return src.sampleError(s.errorAt(s.firstLine(), problem, "remove --input-format"))
 		}
 	}
-	// A file name does not prove that a single unquoted column holds keys.
+	// A .csv or .tsv extension does not prove that a single unquoted column holds keys, so check the content.
 	if _, named := in.Columns.find(t.first(), keyRole); in.reason != "" && len(t.first()) == 1 && !named &&
 		!in.Columns.isSet() && s.text[0] != '"' {
 		if readErr := s.checkKeys(); readErr != nil {
-			return src.refuse(readErr)
+			return src.sampleError(readErr)
 		}
 	}
 	src.skipExcelSeparator()
@@ -171,7 +171,7 @@ func (d *tableReader) start(t table) error {
 		with, header = "with", d.texts()
 	}
 	in.layout = fmt.Sprintf("%s %s a header: %s", in.sum.Format, with, in.describe(d.columns, header))
-	in.announce()
+	in.reportFormat()
 	if in.profile == nil {
 		d.columns[timeRole] = -1
 	}

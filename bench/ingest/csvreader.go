@@ -44,8 +44,8 @@ type csvBatch struct {
 type csvReader struct {
 	src        *source
 	parser     *csv.Reader
-	raw        []byte // of the current record
-	separators int    // in raw
+	raw        []byte // text of the current record
+	separators int    // number of separators in raw
 }
 
 func newCSVReader(src *source, separator byte) *csvReader {
@@ -60,7 +60,7 @@ func newCSVReader(src *source, separator byte) *csvReader {
 func (r *csvReader) Read(p []byte) (int, error) {
 	s := r.src
 	if len(r.raw) > MaxLine+len("\r\n") {
-		return 0, io.EOF // next reports the length.
+		return 0, io.EOF // csvReader.next will report that the record is too long.
 	}
 	if s.sample(1); len(s.window()) == 0 {
 		return 0, cmp.Or(s.failure(), io.EOF)
@@ -71,7 +71,7 @@ func (r *csvReader) Read(p []byte) (int, error) {
 		w = w[:i+1]
 		s.line++
 	}
-	// The parser allocates about 40 bytes per field.
+	// Limit the number of fields, because the parser allocates about 40 bytes for each.
 	if r.separators += bytes.Count(w, []byte{byte(r.parser.Comma)}); r.separators > 1e6 {
 		return 0, &ReadError{Name: s.name, Line: s.line, Problem: "a record has over a million separators", Fix: bareKeysFix}
 	}
@@ -166,7 +166,8 @@ func (r *csvReader) errorAt(record csvRecord, at int, problem, fix string) error
 	}
 }
 
-// unquote returns the text and raw length of the quoted field that starts raw. The length is 0 if it is not closed.
+// unquote parses the quoted field at the start of raw. The length includes the quotes, or is 0 for
+// an unclosed field.
 func unquote(raw []byte) (text []byte, length int) {
 	for i := 1; i < len(raw); i++ {
 		if raw[i] != '"' {

@@ -18,7 +18,7 @@ const (
 	Auto            Format = "auto"             // detected from the name, then the content
 	Keys            Format = "keys"             // one key per line
 	CSV             Format = "csv"              // key,count[,bytes][,tenant], or columns named by a header
-	TSV             Format = "tsv"              // the same, separated by tabs
+	TSV             Format = "tsv"              // like CSV, but separated by tabs
 	Uniq            Format = "uniq"             // uniq -c: count, key
 	NDJSON          Format = "ndjson"           // JSON objects with key, count, bytes, tenant, partition
 	Parquet         Format = "parquet"          // columns named as in CSV
@@ -59,7 +59,7 @@ type format struct {
 	loadsOnly bool // has partition loads instead of keys
 	columns   bool // supports Options.Columns
 
-	samples bool // can provide the partition of each key
+	hasPartitions bool // can provide the partition of each key
 }
 
 // formats is in detection order, with the most distinctive formats first.
@@ -109,14 +109,14 @@ const sampleSize = 64 << 10
 
 // A sample is the beginning of an input.
 type sample struct {
-	text     []byte
-	whole    bool // text is the entire input
-	observed bool // the caller requires partitions; see Samples
-	names    Columns
+	text            []byte
+	whole           bool // text is the entire input
+	needsPartitions bool // the caller requires partitions; see Samples
+	names           Columns
 }
 
-// lines yields the lines of the sample without line ends and status messages. It
-// yields a truncated line only if that is most of the sample.
+// lines yields the lines of the sample without their line endings, and skips status messages. If the sample ends in
+// the middle of a line, that line is skipped unless it makes up most of the sample.
 func (s sample) lines() iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		for rest := s.text; len(rest) > 0; {
@@ -148,7 +148,7 @@ func detectFormat(s sample, ext string) (f format, reason string, readErr *ReadE
 	named := s.names.isSet()
 	for _, f = range formats {
 		if named && (f.name == KcatJSON || f.name == RpkJSON) {
-			continue // --columns selects their members, as it does for NDJSON.
+			continue // With --columns, kcat and rpk output is read as plain NDJSON.
 		}
 		if f.name == LoadTable { // The remaining formats are detected by weaker heuristics.
 			if reason, ok := sniffDocument(s); ok || named && isJSON(bytes.TrimSpace(s.firstLine())) {
@@ -158,7 +158,7 @@ func detectFormat(s sample, ext string) (f format, reason string, readErr *ReadE
 				return f, "", readErr
 			}
 		}
-		if (f.name == Keys || f.name == LoadTable && s.observed) && ext == ".json" {
+		if (f.name == Keys || f.name == LoadTable && s.needsPartitions) && ext == ".json" {
 			return ndjsonFormat, byName, nil
 		}
 		if f.hasExtension(ext) {

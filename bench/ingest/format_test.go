@@ -38,7 +38,7 @@ func TestFormats(t *testing.T) {
 		format   Format
 		detected Format // empty if detection must fail
 		input    string
-		want     string // result of content, joined by " | "
+		want     string // lines from content(), joined by " | "
 	}{
 		{"uniq -c", Uniq, Uniq, "    812 user-7\n", `"user-7" 812 0`},
 		{"uniq -c, spaces in keys", Uniq, Uniq, "      1 a b\n      2  c\n      3 \n1234567 d \n12345678 e\n", `"a b" 1 0 | " c" 2 0 | "" 3 0 | "d " 1234567 0 | "e" 12345678 0`},
@@ -94,7 +94,7 @@ func TestFormats(t *testing.T) {
 				}
 			}
 			table, sum, err := Read(strings.NewReader(test.input), "-", Options{})
-			if test.detected == "" && err != nil { // It is ambiguous.
+			if test.detected == "" && err != nil { // Detection must reject this ambiguous input.
 				return
 			}
 			if err != nil || sum.Format != test.detected {
@@ -228,7 +228,7 @@ func TestParseFormat(t *testing.T) {
 	}
 }
 
-// TestLongJSON reads objects around the largest size.
+// TestLongJSON reads objects at the size limit and one byte over it.
 func TestLongJSON(t *testing.T) {
 	for _, over := range []int{0, 1} {
 		object := `{"key":"a","x":"` + strings.Repeat("x", MaxLine-len(`{"key":"a","x":""}`)+over) + `"}`

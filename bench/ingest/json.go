@@ -20,11 +20,11 @@ import (
 // ndjsonFormat is a sequence of JSON objects whose members are named like CSV columns. An object may span lines.
 // The key is a string, a number or null.
 var ndjsonFormat = format{
-	name:       NDJSON,
-	extensions: []string{".ndjson", ".jsonl"},
-	layout:     "JSON objects",
-	columns:    true,
-	samples:    true,
+	name:          NDJSON,
+	extensions:    []string{".ndjson", ".jsonl"},
+	layout:        "JSON objects",
+	columns:       true,
+	hasPartitions: true,
 	sniff: func(s sample) (string, bool) {
 		return "because the first line is a JSON object with a key", s.firstObject()(cmp.Or(s.names.Key, keyColumn))
 	},
@@ -33,9 +33,9 @@ var ndjsonFormat = format{
 
 // kcatJSONFormat is the output of kcat -J.
 var kcatJSONFormat = format{
-	name:    KcatJSON,
-	layout:  "kcat JSON: key, partition",
-	samples: true,
+	name:          KcatJSON,
+	layout:        "kcat JSON: key, partition",
+	hasPartitions: true,
 	sniff: func(s sample) (string, bool) {
 		has := s.firstObject()
 		return "because the first line has the members that kcat -J prints",
@@ -48,9 +48,9 @@ var kcatJSONFormat = format{
 
 // rpkJSONFormat is the default output of rpk topic consume. It omits both null and empty keys.
 var rpkJSONFormat = format{
-	name:    RpkJSON,
-	layout:  "rpk JSON: key, partition",
-	samples: true,
+	name:          RpkJSON,
+	layout:        "rpk JSON: key, partition",
+	hasPartitions: true,
 	sniff: func(s sample) (string, bool) {
 		has := s.firstObject()
 		return "because the first object has the members that rpk prints", every(positionMembers, has) && has("timestamp")
@@ -80,15 +80,15 @@ type jsonReader struct {
 	src     *source
 	in      *collector
 	columns Columns
-	roles   []memberRole // by position in the previous object, because most objects have the same members
+	roles   []memberRole // cached role of each member position, because most objects have the same members
 	column  int          // bytes of the current line that have been consumed
 
-	announced  bool
-	firstNames []string // members of the first object
-	unseen     []role   // roles selected with --columns that no object has had yet
-	topic      []byte   // of the previous object
+	formatReported bool
+	firstNames     []string // members of the first object
+	unseen         []role   // roles selected with --columns that no object has had yet
+	topic          []byte   // topic of the previous object
 
-	keyless, counted                 int64 // objects without a key, and with a count
+	keyless, counted                 int64 // numbers of objects that lack a key and that have a count
 	severalTopics, integers, strings bool
 }
 
@@ -108,9 +108,9 @@ func readJSON(src *source, in *collector, columns Columns) error {
 	if err := src.failure(); err != nil {
 		return err
 	}
-	// Some tools omit null members, so a missing member is only certain at the end.
+	// Some tools omit null members, so a selected member counts as missing only if no object had it.
 	if len(j.unseen) > 0 && j.firstNames != nil {
-		return src.refuse(in.Columns.missingColumnError(j.unseen[0], j.firstNames))
+		return src.sampleError(in.Columns.missingColumnError(j.unseen[0], j.firstNames))
 	}
 	in.sum.IntegerKeys = j.integers && !j.strings
 	if n := in.sum.Rows - j.counted; j.counted > 0 && n > 0 {
@@ -149,7 +149,7 @@ func (j *jsonReader) consume(n int) {
 
 var errNotObject = errors.New("not a JSON object")
 
-// next reads one object. If the object is not fully buffered, it only reads more input.
+// next reads one object. If the object is incomplete, it buffers more input instead, and the caller must try again.
 func (j *jsonReader) next() error {
 	s, w := j.src, j.src.window()
 	n, err := 0, errNotObject
@@ -159,7 +159,7 @@ func (j *jsonReader) next() error {
 	if err == io.ErrUnexpectedEOF {
 		n = len(w)
 	}
-	const quotedBytes = utf8.UTFMax * (shownRunes + 1) // An error quotes the text that follows it.
+	const quotedBytes = utf8.UTFMax * (shownRunes + 1) // An error quotes this much text after its position.
 	switch {
 	case n > MaxLine:
 		return s.tooLong(s.line, w)
@@ -170,15 +170,15 @@ func (j *jsonReader) next() error {
 		s.fill()
 		return s.failure()
 	}
-	j.announce()
+	j.reportFormat()
 	defer j.skipBadObject()
 	return j.in.tolerate(j.syntaxError(w[n:], err))
 }
 
-func (j *jsonReader) announce() {
-	if !j.announced {
-		j.announced = true
-		j.in.announce()
+func (j *jsonReader) reportFormat() {
+	if !j.formatReported {
+		j.formatReported = true
+		j.in.reportFormat()
 	}
 }
 
@@ -257,7 +257,7 @@ func (j *jsonReader) row(object []byte) *ReadError {
 		j.firstNames = j.names()
 		in.layout += ": " + in.describe(index, j.firstNames)
 	}
-	if j.announce(); readErr != nil {
+	if j.reportFormat(); readErr != nil {
 		return readErr
 	}
 	r, key := row{records: 1, null: true}, object
@@ -322,13 +322,13 @@ func (j *jsonReader) missingKey(object []byte) *ReadError {
 type jsonScanner struct {
 	decoder jsontext.Decoder
 	unread  []byte
-	members []jsonMember // of the last object, up to the first error
+	members []jsonMember // members of the last scanned object, up to the first error
 }
 
 // A jsonMember is a member of an object. Its value is raw JSON and points into the scanned text.
 type jsonMember struct{ name, value []byte }
 
-// Read passes one line to the decoder with its control characters masked. Offsets stay valid for the original text.
+// Read passes one line to the decoder. It replaces each control character with one byte, so offsets do not change.
 func (s *jsonScanner) Read(p []byte) (int, error) {
 	if len(s.unread) == 0 {
 		return 0, io.EOF
@@ -352,8 +352,8 @@ func (s *jsonScanner) Read(p []byte) (int, error) {
 
 var lenientJSON = []jsontext.Options{jsontext.AllowInvalidUTF8(true), jsontext.AllowDuplicateNames(true)}
 
-// scan parses the value that starts text. It returns its length, or an error and its offset. The error for
-// truncated text is [io.ErrUnexpectedEOF].
+// scan parses the JSON value at the start of text and returns its length. On failure it returns
+// the offset of the error instead. Truncated text yields [io.ErrUnexpectedEOF].
 func (s *jsonScanner) scan(text []byte) (int, error) {
 	s.unread, s.members = text, s.members[:0]
 	s.decoder.Reset(s, lenientJSON...)
@@ -405,7 +405,7 @@ func jsonText(value []byte) (text []byte, ok bool) {
 	}
 	text, ok = value[1:len(value)-1], true
 	if bytes.IndexByte(text, '\\') >= 0 {
-		// Unquoting the whole string would replace invalid UTF-8.
+		// Decode only the escapes, because unquoting the whole string would replace invalid UTF-8.
 		text = jsonEscapes.ReplaceAllFunc(text, func(escapes []byte) []byte {
 			decoded, err := jsontext.AppendUnquote(nil, `"`+string(escapes)+`"`)
 			ok = ok && err == nil

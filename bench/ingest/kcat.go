@@ -11,15 +11,15 @@ import (
 // kcatPKFormat is a partition, a space and a key. Such a line could also be a bare key, so the
 // format is only detected when the caller requires partitions.
 var kcatPKFormat = format{
-	name:    KcatPK,
-	layout:  "lines of kcat or rpk: partition, key",
-	sniff:   sniffKcatPK,
-	read:    func(src *source, in *collector) error { return readKcat(src, in, in.parseKcatPK) },
-	samples: true,
+	name:          KcatPK,
+	layout:        "lines of kcat or rpk: partition, key",
+	sniff:         sniffKcatPK,
+	read:          func(src *source, in *collector) error { return readKcat(src, in, in.parseKcatPK) },
+	hasPartitions: true,
 }
 
 func sniffKcatPK(s sample) (reason string, ok bool) {
-	if !s.observed {
+	if !s.needsPartitions {
 		return "", false
 	}
 	lines := 0
@@ -47,11 +47,11 @@ func (in *collector) parseKcatPK(line []byte, r *row) (bool, *ReadError) {
 
 // kcatPOKSFormat is kcat -f with %p, %o, %k and %S separated by tabs. The key may contain tabs.
 var kcatPOKSFormat = format{
-	name:    KcatPOKS,
-	layout:  "lines of kcat: partition, offset, key, value size",
-	sniff:   sniffKcatPOKS,
-	read:    func(src *source, in *collector) error { return readKcat(src, in, in.parseKcatPOKS) },
-	samples: true,
+	name:          KcatPOKS,
+	layout:        "lines of kcat: partition, offset, key, value size",
+	sniff:         sniffKcatPOKS,
+	read:          func(src *source, in *collector) error { return readKcat(src, in, in.parseKcatPOKS) },
+	hasPartitions: true,
 }
 
 // sniffKcatPOKS must rule out a TSV key list, which also has four columns. It requires a
@@ -129,7 +129,7 @@ func kcatKeyFormat(name Format, separator string) (format, error) {
 	case separator == "":
 		return format{}, fmt.Errorf("input format %s needs kcat's separator appended, as in %s for kcat -K: or %s for tabs",
 			KcatKey, kcatKeyName(":"), ShellQuote(kcatKeyName(`\t`)))
-	case separator == "t": // The shell has removed the backslash.
+	case separator == "t": // The user meant a tab, but the shell removed the backslash.
 		return format{}, fmt.Errorf("input format %s would split at the letter t; for tabs use --input-format %s", name,
 			ShellQuote(kcatKeyName(`\t`)))
 	case strings.ContainsAny(separator, "\r\n"):

@@ -26,13 +26,13 @@ func readKeys(src *source, in *collector) error {
 	if detected {
 		s := src.sample(sampleSize)
 		if readErr := s.checkKeys(); readErr != nil {
-			return src.refuse(readErr)
+			return src.sampleError(readErr)
 		}
 		if warning := s.keysWarning(); warning != "" {
 			in.warn("%s", warning)
 		}
 	}
-	in.announce()
+	in.reportFormat()
 	lines := linesOf(src, in.note)
 	nullTexts := map[string]int{}
 	for number, text := range lines.All() {
@@ -54,7 +54,7 @@ func readKeys(src *source, in *collector) error {
 			return err
 		}
 	}
-	// Values, or keys joined to values by a character such as a hyphen, look like keys.
+	// Lines that include record values can look like keys, but they rarely repeat.
 	if detected && lines.Err() == nil && in.sum.Rows >= minRows && int64(in.counter.Len()) == in.sum.Rows {
 		in.warn("no line repeats, so this input cannot show a hot key; check that the lines hold only keys, without values")
 	}
@@ -65,8 +65,8 @@ func readKeys(src *source, in *collector) error {
 	return lines.Err()
 }
 
-// The checks below decide whether lines that no format has recognised are bare keys. Reading
-// whole records as keys makes every key distinct, which hides hot keys.
+// bareKeysFix is suggested when input does not look like one key per line. Such input is rejected
+// because reading whole records as keys makes every key distinct, which hides hot keys.
 
 const bareKeysFix = "if each whole line is one key, use --input-format keys"
 
@@ -84,7 +84,7 @@ var (
 )
 
 func isToolMessage(line []byte) bool {
-	// Most lines are keys, and these tests are much faster than the pattern.
+	// Most lines are keys, so check the length and first byte before running the slow regular expression.
 	return len(line) > 20 && strings.IndexByte("OW^PT%S[o", line[0]) >= 0 && toolMessage.Match(line)
 }
 
@@ -196,7 +196,8 @@ func (s sample) checkJSONKeys(line []byte) *ReadError {
 	return s.errorAt(line, "the lines look like JSON records without a member named key", fix)
 }
 
-// distinctShare returns the number of distinct values of part, divided by the number of lines.
+// distinctShare applies part to every line and returns the number of distinct results divided by
+// the number of lines.
 func (s sample) distinctShare(part func(line []byte) []byte) float64 {
 	var values []string
 	for line := range s.lines() {

@@ -25,7 +25,7 @@ type PartitionLoads struct {
 
 	Partitions []PartitionLoad // sorted by partition
 
-	// These report which quantities the input has. The others are 0.
+	// These flags report which quantities the input has. Missing quantities are 0 in Partitions.
 	HasRecords, HasBytes, HasLag bool
 }
 
@@ -43,7 +43,6 @@ type PartitionLoad struct {
 	Consumer string // ID of the assigned group member, or empty
 }
 
-// A loadTable collects the loads of partitions.
 type loadTable struct {
 	topics       map[loadKey]map[int]*load
 	negativeLags int
@@ -100,7 +99,7 @@ func (t *loadTable) finish(in *collector) ([]PartitionLoads, error) {
 	})
 	for i, p := range all {
 		in.sum.HasBytes = in.sum.HasBytes || p.HasBytes
-		if i < 5 { // A cluster may have thousands of topics.
+		if i < 5 { // Limit the warnings, because a cluster may have thousands of topics.
 			t.warnIncomplete(in, p)
 		}
 	}
@@ -129,7 +128,6 @@ func (t *loadTable) lacksStartOffsets() bool {
 	return false
 }
 
-// warnIncomplete warns about missing partitions and values.
 func (t *loadTable) warnIncomplete(in *collector, p PartitionLoads) {
 	topic := "the topic"
 	if p.Topic != "" {
@@ -159,7 +157,7 @@ func (t *loadTable) warnIncomplete(in *collector, p PartitionLoads) {
 // forEachLine calls parse for each line, skipping blank lines and status messages. It adds
 // positions to errors.
 func forEachLine(src *source, in *collector, parse func(line []byte) *ReadError) error {
-	in.announce()
+	in.reportFormat()
 	lines := linesOf(src, nil)
 	for number, line := range lines.All() {
 		if len(line) == 0 || isToolMessage(line) {
@@ -203,7 +201,7 @@ func isTopic(text []byte) bool {
 // noLoad has no known quantities.
 var noLoad = load{start: unknownLoad, end: unknownLoad, bytes: unknownLoad, lag: unknownLoad}
 
-// addLoad adds a partition that the input may list only once.
+// addLoad records the load of a partition. It returns an error if the partition was already listed.
 func (in *collector) addLoad(key loadKey, partition int, l load) *ReadError {
 	t := &in.loads
 	switch {
@@ -223,7 +221,8 @@ func (in *collector) addLoad(key loadKey, partition int, l load) *ReadError {
 	return nil
 }
 
-// maxLoad keeps the largest value of a quantity that every replica reports, because followers may be behind.
+// maxLoad records a value reported by one replica. It keeps the largest, because followers may be
+// behind the leader.
 func (in *collector) maxLoad(key loadKey, partition int, q quantity, value int64) *ReadError {
 	if in.loads.topics[key][partition] == nil {
 		if readErr := in.addLoad(key, partition, noLoad); readErr != nil {
@@ -361,7 +360,7 @@ var (
 	metricComment = regexp.MustCompile(`^# (TYPE|HELP) `)
 )
 
-// sniffPrometheus requires a known metric or a description, because a line such as "user 7" is also a valid metric.
+// sniffPrometheus requires a known metric or a HELP or TYPE comment, because "user 7" is also a valid metric line.
 func sniffPrometheus(s sample) (reason string, ok bool) {
 	for line := range s.lines() {
 		if len(line) > 0 && line[0] != '#' && !metricLine.Match(line) {
@@ -379,7 +378,7 @@ func metricQuantity(line []byte) (quantity, bool) {
 	return q, ok
 }
 
-// readPrometheus passes the known metrics to the parser one line at a time, because it stops at the first error.
+// readPrometheus parses known metrics one line at a time, because the Prometheus parser stops at its first error.
 func readPrometheus(src *source, in *collector) error {
 	parser := expfmt.NewTextParser(model.UTF8Validation)
 	return forEachLine(src, in, func(line []byte) *ReadError {

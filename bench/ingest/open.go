@@ -199,8 +199,8 @@ func (m *MemoryLimit) Fits(bytes int64) error {
 		ErrMemory, units.FormatBytes(float64(m.bytes)), bytes>>30+1)
 }
 
-// CheckLive returns an error that wraps [ErrMemory] if the last garbage collection left
-// more than the whole limit in use. It is for work after reading, and is safe for concurrent use.
+// CheckLive returns an error that wraps [ErrMemory] if the live heap has grown by more than the whole limit, as of
+// the last garbage collection. Use it during the work that follows reading. It is safe for concurrent use.
 func (m *MemoryLimit) CheckLive() error {
 	if m == nil || readMetric("/gc/heap/live:bytes") <= m.maxHeap+m.bytes/2 {
 		return nil
@@ -208,10 +208,10 @@ func (m *MemoryLimit) CheckLive() error {
 	return m.exceeded()
 }
 
-// exceeded returns the error for data whose full size is unknown.
+// exceeded returns an [ErrMemory] error that suggests four times the limit, because the size needed is unknown.
 func (m *MemoryLimit) exceeded() error { return m.Fits(4*m.bytes - 1) }
 
-// check is called after n bytes of input have been read or decompressed.
+// check counts n more bytes of input. After every 64 KiB it measures the heap and fails if the limit is exceeded.
 func (m *MemoryLimit) check(n int) error {
 	if m == nil {
 		return nil

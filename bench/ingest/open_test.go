@@ -203,7 +203,7 @@ func TestMemoryLimit(t *testing.T) {
 	}
 	limit := func(bytes int64) Options {
 		runtime.GC()
-		runtime.GC() // The second collection empties the pools.
+		runtime.GC() // Emptying a sync.Pool takes two collections.
 		return Options{Memory: NewMemoryLimit(bytes)}
 	}
 	inputs := map[string]string{"csv": csv.String(), "ndjson": ndjson.String(), "profile": string(saved), "parquet": parquetOf(t, records)}

@@ -29,8 +29,8 @@ var parquetFormat = format{
 	sniff: func(s sample) (string, bool) {
 		return "because it has the Parquet signature", bytes.HasPrefix(s.text, parquetMagic)
 	},
-	read:    readParquet,
-	samples: true,
+	read:          readParquet,
+	hasPartitions: true,
 }
 
 var parquetMagic = []byte("PAR1")
@@ -81,7 +81,7 @@ func readParquetFile(file io.ReaderAt, size int64, in *collector) (err error) {
 		readErr.Name = in.name
 		return readErr
 	}
-	in.announce()
+	in.reportFormat()
 	for i, group := range f.RowGroups() {
 		if err := p.group(group, &f.Metadata().RowGroups[i]); err != nil {
 			return err
@@ -291,7 +291,6 @@ func (c *parquetColumn) next() (parquet.Value, error) {
 	return v, nil
 }
 
-// set stores a value of the column in the row.
 func (c *parquetColumn) set(in *collector, r *row, v parquet.Value) *ReadError {
 	if v.IsNull() {
 		return in.setField(r, c.role, []byte("null"), true)
@@ -340,7 +339,7 @@ func (c *parquetColumn) text(v parquet.Value) []byte {
 	return b
 }
 
-// initTime accepts timestamps, dates, strings and integers.
+// initTime prepares c to read a time column, which may hold timestamps, dates, strings or integers.
 func (c *parquetColumn) initTime(in *parquet.Column) (*parquetColumn, *ReadError) {
 	readErr := &ReadError{
 		Problem: fmt.Sprintf("column %s is repeated or nested", c.name),
@@ -378,7 +377,7 @@ func (c *parquetColumn) initTime(in *parquet.Column) (*parquetColumn, *ReadError
 	return c, nil
 }
 
-// perDay is the unit of dates, which count days.
+// perDay is the value of parquetColumn.unit for date columns. It is the number of seconds per day, negated.
 const perDay = -86400
 
 func perSecond(unit parquetformat.TimeUnit) int64 {

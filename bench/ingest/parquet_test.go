@@ -169,7 +169,7 @@ func TestParquetErrors(t *testing.T) {
 	}
 }
 
-// TestParquetSkipsBadRows also crosses page and row group boundaries.
+// TestParquetSkipsBadRows skips bad rows in a file with several pages and row groups.
 func TestParquetSkipsBadRows(t *testing.T) {
 	type record struct {
 		Key   string `parquet:"key,dict"`
@@ -278,7 +278,7 @@ func TestParquetHugeSizes(t *testing.T) {
 	good := encodeRecords(t, Parquet, testRecords(100))
 	for _, file := range []string{
 		good[:len(good)-8] + "\xff\xff\xff\x7fPAR1",
-		// The first page header becomes a data page of 1 GiB.
+		// Replace the first page header with one that declares a data page of 1 GiB.
 		"PAR1\x15\x00\x15\x80\x80\x80\x80\x08\x15\x02\x00" + good[15:],
 	} {
 		_, _, err := Read(strings.NewReader(file), "x", Options{})
@@ -347,7 +347,7 @@ func TestParquetEncodings(t *testing.T) {
 	for i := range rows {
 		keys[i] = strings.Repeat("k", random.IntN(50)) + fmt.Sprint(random.IntN(1+i/3))
 		counts[i] = random.Int64N(1 << random.IntN(31))
-		nulls[i] = i > rows/2 && random.IntN(20) == 0 // so that some pages have none
+		nulls[i] = i > rows/2 && random.IntN(20) == 0 // Early pages have no nulls.
 		if err := c.Add([]byte(keys[i]), counts[i], 0, ""); err != nil {
 			t.Fatal(err)
 		}

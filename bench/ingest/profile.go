@@ -155,7 +155,7 @@ func readProfile(src *source, in *collector) error {
 	if f.Redacted != nil {
 		in.layout = "a redacted profile of " + units.Plural(f.Keys, "key")
 	}
-	in.announce()
+	in.reportFormat()
 	in.sum.HasBytes, in.sum.HasTenant = f.Bytes > 0, f.Tenants > 0
 	if f.RecordsError > 0 {
 		in.warn("key counts are upper bounds: up to %d of %d records may be overcounted", f.RecordsError, f.Records)
@@ -166,7 +166,7 @@ func readProfile(src *source, in *collector) error {
 // addProfile adds the keys one by one, because the key encoding may reject or merge some of them.
 func (in *collector) addProfile(p *profile.Profile) error {
 	keys := p.Keys
-	in.hidden, in.producer = keys.Redacted(), p.Producer
+	in.redacted, in.producer = keys.Redacted(), p.Producer
 	for i := range keys.Len() {
 		key := keys.Key(i)
 		readErr := in.add(row{

@@ -112,24 +112,24 @@ func readEither(src *source, name string, o Options) (*partition.KeyTable, []Par
 	return keys, nil, in.summary(), err
 }
 
-// begin selects the format and returns a collector for it. If use is not nil, it receives each key
-// and partition instead of the counter.
+// begin selects the format and returns a collector for it. If use is not nil, the collector passes
+// each key and partition to use instead of counting them.
 func begin(src *source, name string, o Options, use func(Sample) error) (*collector, format, error) {
 	if err := o.Check(); err != nil {
 		return nil, format{}, err
 	}
 	in := newCollector(src.name, o)
 	in.onSample, src.memory = use, o.Memory
-	if src.start(); isUTF16(src.sample(len(utf16LittleEndian)).text) {
+	if src.skipBOM(); isUTF16(src.sample(len(utf16LittleEndian)).text) {
 		return nil, format{}, &ReadError{Name: src.name, Line: 1, Problem: "this is UTF-16 text", Fix: utf16Fix}
 	}
 	var f format
 	if o.Format == Auto || o.Format == "" {
 		s := src.sample(sampleSize)
-		s.names, s.observed = o.Columns, use != nil
+		s.names, s.needsPartitions = o.Columns, use != nil
 		var readErr *ReadError
 		if f, in.reason, readErr = detectFormat(s, extension(name)); readErr != nil {
-			return nil, f, src.refuse(readErr)
+			return nil, f, src.sampleError(readErr)
 		}
 	} else {
 		var err error
@@ -288,7 +288,7 @@ func Samples(r io.Reader, name string, o Options, use func(Sample) error) (Summa
 	if err != nil {
 		return Summary{}, err
 	}
-	if !f.samples {
+	if !f.hasPartitions {
 		return in.summary(), &ReadError{
 			Name: src.name, Problem: "no key,partition pairs",
 			Fix: fmt.Sprintf("it has %s; pass lines such as user-7,3 or the output of kcat -f '%%p %%k\\n'", in.layout),

@@ -47,7 +47,7 @@ func TestRead(t *testing.T) {
 		options Options
 		input   string
 		format  Format
-		want    string // result of content, joined by " | "
+		want    string // lines from content(), joined by " | "
 	}{
 		// Bare keys.
 		{label: "bare keys", input: "a\nb\na\n", format: Keys, want: `"a" 2 0 | "b" 1 0`},

@@ -32,7 +32,7 @@ type source struct {
 	err      error // first error from r, including io.EOF
 	line     int   // number of the line at pos, from 1
 
-	started, hasBOM bool // start has been called, and has found a byte-order mark
+	started, hasBOM bool // skipBOM has been called, and has found a byte-order mark
 }
 
 func newSource(r io.Reader, name string, size int) *source {
@@ -93,9 +93,9 @@ func (s *source) sample(n int) sample {
 	return sample{text: w[:min(n, len(w))], whole: s.err != nil && len(w) <= n}
 }
 
-// start removes a leading UTF-8 byte-order mark and reports whether it found one. Repeated calls
+// skipBOM removes a leading UTF-8 byte-order mark and reports whether it found one. Repeated calls
 // return the same result.
-func (s *source) start() (marked bool) {
+func (s *source) skipBOM() (marked bool) {
 	if s.started {
 		return s.hasBOM
 	}
@@ -131,9 +131,9 @@ func (s *source) tooLong(line int, text []byte) error {
 	}
 }
 
-// refuse completes an error found in a sample. A read error takes precedence, because it
-// may have truncated the sample.
-func (s *source) refuse(readErr *ReadError) error {
+// sampleError adds the input's name to an error found in a sample. If reading failed, it returns that
+// error instead, because the failure may have truncated the sample.
+func (s *source) sampleError(readErr *ReadError) error {
 	readErr.Name = s.name
 	s.line += bytes.Count(s.window(), newlineByte)
 	return cmp.Or(s.failure(), error(readErr))
@@ -218,7 +218,7 @@ func (l *Lines) next() (text []byte, ok bool) {
 	s := l.src
 	if !l.started {
 		l.started = true
-		if s.start() {
+		if s.skipBOM() {
 			l.note(s.name + ": removed the byte-order mark before the first key")
 		}
 	}
@@ -245,7 +245,7 @@ func (l *Lines) next() (text []byte, ok bool) {
 	return nil, false
 }
 
-// take consumes a line and a terminator of end bytes.
+// take consumes line and the following end bytes (1 for a line feed, 0 at EOF). It returns line without a final CR.
 func (l *Lines) take(line []byte, end int) ([]byte, bool) {
 	text := dropCR(line)
 	if len(text) > MaxLine {
@@ -287,7 +287,7 @@ func readRows(src *source, in *collector, parse lineParser) error {
 	})
 }
 
-// offset returns the position of part in line. Part must be a subslice with unrestricted capacity.
+// offset returns the position of the subslice part in line. It compares capacities, so do not clip part.
 func offset(line, part []byte) int { return min(cap(line)-cap(part), len(line)) }
 
 // cutNumber splits line after its leading digits.

@@ -77,7 +77,6 @@ func (t table) mostRows(f func(row []string) bool) bool {
 	return failed*10 < len(t.rows)
 }
 
-// column returns the cells of column i.
 func (t table) column(i int) (cells []string) {
 	for _, row := range t.rows {
 		if i < len(row) {
@@ -94,8 +93,8 @@ func isNumberOrTime(cell string) bool {
 	return err == nil || isDateTime([]byte(cell))
 }
 
-// hasHeader guesses whether the first row names the columns. It does if it holds no
-// number, and has a typical name or a text above a numeric column.
+// hasHeader guesses whether the first row names the columns. A header contains no number or time,
+// and has either a typical column name or a text cell above a numeric column.
 func (t table) hasHeader() bool {
 	if slices.ContainsFunc(t.first(), isNumberOrTime) {
 		return false
@@ -152,8 +151,8 @@ func (t table) suggestColumns() string {
 // minRows is the minimum number of rows for heuristics that depend on repeated keys.
 const minRows = 20
 
-// checkUnusedCount returns an error if a table of distinct keys has an unused column of
-// whole numbers. That is how the result of GROUP BY key looks.
+// checkUnusedCount returns an error if no key repeats and an unused column holds whole numbers. Such a table is
+// probably the result of GROUP BY key, and ignoring its counts would hide hot keys.
 func (t table) checkUnusedCount(header []string, key int, names Columns) *ReadError {
 	_, counted := names.find(header, countRole)
 	_, timed := names.find(header, timeRole)

@@ -36,7 +36,7 @@ type Topic struct {
 	WhatIf bool
 
 	producer *partition.Side // nil if none was detected
-	exact    bool            // see Producer.Exact
+	exact    bool            // one client explains the observed partitions; see profile.Producer
 }
 
 // ResolveTopic fills in the settings that are not stated, using the observed partitions
@@ -82,7 +82,7 @@ func ResolveTopic(o *Observed, s Settings) *Topic {
 }
 
 func (t *Topic) useProducer(p *profile.Producer, evidence string, s Settings) {
-	side, _ := p.Side() // It was detected, or checked when the profile was read.
+	side, _ := p.Side() // p is valid: it was either detected or checked when the profile was read.
 	t.producer, t.exact, t.Partitions = &side, p.Exact, max(t.Partitions, p.Partitions)
 	t.Detected = fmt.Sprintf("detected client %s, key encoding %s and %s", p.Client, p.KeyEncoding,
 		units.Plural(t.Partitions, "partition"))
@@ -102,11 +102,12 @@ func (t *Topic) useProducer(p *profile.Producer, evidence string, s Settings) {
 	}
 }
 
-// assumeProducer handles a custom partitioner, and a sample too small to identify the client.
+// assumeProducer is the fallback when no client was detected, as with a custom partitioner or a small sample. It
+// looks for a partition count at which t.Clients explain the input, and warns if it finds none.
 func (t *Topic) assumeProducer(s Settings) {
 	lowest := t.Partitions
 	counts := slices.DeleteFunc(slices.Sorted(slices.Values(s.Partitions)), func(n int) bool { return n < lowest })
-	if lowest > 1 || len(counts) == 0 { // With one partition every client fits.
+	if lowest > 1 || len(counts) == 0 { // Avoid a count of 1, which every client would match.
 		counts = append(counts, lowest)
 	}
 	for _, t.Partitions = range counts {
@@ -122,8 +123,8 @@ func (t *Topic) assumeProducer(s Settings) {
 // Explains reports whether the client, with t.Encoding, reproduces the observed partitions.
 func (t *Topic) Explains(client *partition.Client) bool { return t.exact && t.matches(client) }
 
-// IsObserved reports whether the observed loads answer the question for this client and
-// partition count. They do unless the user has asked about a different configuration.
+// IsObserved reports whether the measured loads can be reported for this client and partition count. Every record
+// must have a partition, and the user must not have asked about a different configuration.
 func (t *Topic) IsObserved(client *partition.Client, partitions int) bool {
 	return t.Observed != nil && t.Observed.Complete && partitions == t.Partitions && (!t.WhatIf || t.matches(client))
 }
@@ -268,7 +269,7 @@ func (o *Observed) sample(yield func(int, string) bool) {
 	n := o.keys.Len()
 	size := min(n, detectionKeys)
 	for j := range size {
-		// A fixed stride could select a single partition of a round-robin topic.
+		// Pick pseudo-randomly, because a fixed stride could hit only one partition of a round-robin topic.
 		from, to := int(int64(j)*int64(n)/int64(size)), int(int64(j+1)*int64(n)/int64(size))
 		i := from + int(crc32.ChecksumIEEE(o.keys.Key(from))>>1)%(to-from)
 		if key := o.keys.Key(i); len(key) > 0 && !yield(i, o.encoding.Text(key)) {
@@ -310,7 +311,7 @@ func (o *Observed) producer(likely partition.KeyEncoding) (*profile.Producer, st
 	return nil, ""
 }
 
-// notePartition records the partition of a row whose key has the given index, or -1 for none.
+// notePartition records the partition of a row. key is the index of the row's key, or -1 to update only the totals.
 func (in *collector) notePartition(key int, r *row) {
 	t := profile.PartitionTotal{Partition: r.observed - 1, Records: r.records, Bytes: r.bytes}
 	if err := in.totals.Add(t); err != nil {
@@ -321,7 +322,8 @@ func (in *collector) notePartition(key int, r *row) {
 	}
 }
 
-// observed returns the partitions of an input with the given number of records, or nil.
+// observed returns the partition data collected from the input, or nil if it had none. records is
+// the input's total.
 func (in *collector) observed(keys *partition.KeyTable, records int64) *Observed {
 	if len(in.totals) == 0 {
 		return nil

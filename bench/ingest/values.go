@@ -33,7 +33,7 @@ func isDigits(text []byte) bool {
 	return len(text) > 0
 }
 
-// explainBadCount explains why parseUint rejected text.
+// explainBadCount returns the problem and fix for text that parseUint rejected.
 func explainBadCount(text []byte, unit string) (problem, fix string) {
 	s := strings.Trim(string(text), " ")
 	problem = "not a whole number of " + unit
@@ -140,7 +140,8 @@ func parseCompactDate(digits []byte) (time.Time, bool) {
 	return t, err == nil
 }
 
-// checkTime refuses ambiguous times, unless an earlier row has shown that they are Unix times.
+// checkTime rejects a number such as 20240101 (a date or a Unix time?) unless an earlier row had
+// an unambiguous time.
 func (in *collector) checkTime(m timestamp) *ReadError {
 	if m.ambiguous && !in.unixTimes {
 		return &ReadError{

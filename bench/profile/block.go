@@ -155,7 +155,7 @@ type blockReader struct {
 	err     error
 }
 
-// numbers reads n numbers from 0 to limit.
+// numbers reads n varints and checks that none exceeds limit. The name appears in errors.
 func (b *blockReader) numbers(n int64, name string, limit int64) []int64 {
 	list := make([]int64, n)
 	for i := 0; i < len(list) && b.err == nil; i++ {

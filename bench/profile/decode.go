@@ -28,7 +28,7 @@ func Decode(text []byte, reserve func(bytes int) error) (*Profile, *File, error)
 	}
 	p := &Profile{Partitions: f.Partitions, Producer: f.Producer, Sources: f.Sources}
 	if f.Timeline != nil {
-		p.Timeline, _ = f.Timeline.Timeline() // Parsing has validated it.
+		p.Timeline, _ = f.Timeline.Timeline() // parseHead has validated the timeline.
 	}
 	if err := f.readKeys(p, reserve); err != nil {
 		return nil, nil, err
@@ -63,7 +63,7 @@ func (f *File) readKeys(p *Profile, reserve func(bytes int) error) error {
 
 // restoreRedaction marks the keys as digests and takes their pseudonyms from the list of top keys.
 func (f *File) restoreRedaction(p *Profile) error {
-	h, err := f.Redacted.hidden()
+	h, err := f.Redacted.parse()
 	if err != nil {
 		return err
 	}
@@ -82,7 +82,8 @@ func (f *File) restoreRedaction(p *Profile) error {
 	return nil
 }
 
-// verify checks the checksum, and then the summary, because anyone can compute a valid checksum.
+// verify checks the checksum. It also compares the summary with the keys, because an editor can
+// recompute the checksum.
 func (f *File) verify(p *Profile) error {
 	if sum, err := f.sum(); err != nil || sum != f.Checksum {
 		return cmp.Or(err, errors.New("the checksum does not match"))
@@ -188,7 +189,7 @@ func (f *File) checkPartitions() error {
 	return nil
 }
 
-func (r *RedactedFile) hidden() (*partition.Redacted, error) {
+func (r *RedactedFile) parse() (*partition.Redacted, error) {
 	e, err := partition.ParseKeyEncoding(r.KeyEncoding)
 	if err != nil {
 		return nil, fmt.Errorf("redacted.keyEncoding: %w", err)

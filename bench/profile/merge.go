@@ -14,15 +14,15 @@ import (
 // ErrMixedRedaction reports an attempt to merge a redacted profile with an unredacted one.
 var ErrMixedRedaction = errors.New("cannot merge redacted and unredacted profiles")
 
-// A Merger sums profiles. Their order affects only the order of keys and the tenant of a key that
-// has several.
+// A Merger sums profiles. The order in which they are added affects only the order of the keys,
+// and which tenant is kept for a key that has several.
 //
 // Redacted keys are matched by the hashes that all profiles have, and the result keeps only those
 // hashes.
 type Merger struct {
 	only      *Profile // the first profile, until a second is added
 	counter   *Counter
-	hidden    *partition.Redacted
+	redacted  *partition.Redacted
 	names     map[string]string // pseudonyms by digest
 	encoding  partition.KeyEncoding
 	timeline  *Timeline
@@ -60,7 +60,7 @@ func (m *Merger) Add(p *Profile) error {
 		m.only, m.counter, m.encoding = nil, NewCounter(), first.Encoding
 		m.secret = first.Secret
 		if h := first.Keys.Redacted(); h != nil {
-			m.hidden = h.Common(h)
+			m.redacted = h.Common(h)
 			m.names = map[string]string{}
 		}
 		if err := m.add(first); err != nil {
@@ -71,11 +71,11 @@ func (m *Merger) Add(p *Profile) error {
 		return fmt.Errorf("it has key encoding %v, but earlier profiles have %v", p.Encoding, m.encoding)
 	}
 	h := p.Keys.Redacted()
-	if (h == nil) != (m.hidden == nil) {
+	if (h == nil) != (m.redacted == nil) {
 		return ErrMixedRedaction
 	}
 	if h != nil {
-		if err := m.align(h); err != nil {
+		if err := m.keepCommonHashes(h); err != nil {
 			return err
 		}
 		if p.Secret != m.secret {
@@ -85,19 +85,19 @@ func (m *Merger) Add(p *Profile) error {
 	return m.add(p)
 }
 
-// align reduces the keys merged so far to the hashes that h also has.
-func (m *Merger) align(h *partition.Redacted) error {
-	common := m.hidden.Common(h)
+// keepCommonHashes drops the hash functions that h lacks from the redacted keys merged so far.
+func (m *Merger) keepCommonHashes(h *partition.Redacted) error {
+	common := m.redacted.Common(h)
 	if len(common.Hashes) == 0 {
-		return fmt.Errorf("no hash in common: it has %s, but earlier profiles have %s", hashNames(h), hashNames(m.hidden))
+		return fmt.Errorf("no hash in common: it has %s, but earlier profiles have %s", hashNames(h), hashNames(m.redacted))
 	}
-	m.dropped = m.dropped || len(common.Hashes) < max(len(m.hidden.Hashes), len(h.Hashes))
-	if len(common.Hashes) == len(m.hidden.Hashes) {
-		m.hidden = common
+	m.dropped = m.dropped || len(common.Hashes) < max(len(m.redacted.Hashes), len(h.Hashes))
+	if len(common.Hashes) == len(m.redacted.Hashes) {
+		m.redacted = common
 		return nil
 	}
-	before := m.hidden
-	m.hidden = common
+	before := m.redacted
+	m.redacted = common
 	old, errs := m.counter.Table(), m.counter.Errors()
 	m.counter = NewCounter()
 	old.MarkRedacted(before)
@@ -109,8 +109,8 @@ func (m *Merger) align(h *partition.Redacted) error {
 	return m.addKeys(&Profile{Keys: old, Errors: errs})
 }
 
-// name records a pseudonym. It keeps the first in sort order, so that the order of profiles does
-// not matter.
+// name records the pseudonym of a redacted key. If profiles disagree, it keeps the name that sorts
+// first, so that their order does not matter.
 func (m *Merger) name(digests []byte, name string) {
 	if known, ok := m.names[string(digests)]; !ok || name < known {
 		m.names[string(digests)] = name
@@ -140,7 +140,7 @@ func hashNames(h *partition.Redacted) string {
 func (m *Merger) add(p *Profile) error {
 	if h := p.Keys.Redacted(); h != nil {
 		for i, name := range h.Names {
-			m.name(h.Project(nil, p.Keys.Key(i), m.hidden), name)
+			m.name(h.Project(nil, p.Keys.Key(i), m.redacted), name)
 		}
 	}
 	if err := m.addKeys(p); err != nil {
@@ -167,7 +167,7 @@ func (m *Merger) addKeys(p *Profile) error {
 	for i := range p.Keys.Len() {
 		key := p.Keys.Key(i)
 		if h != nil && len(key) > 0 {
-			scratch = h.Project(scratch[:0], key, m.hidden)
+			scratch = h.Project(scratch[:0], key, m.redacted)
 			key = scratch
 		}
 		if err := m.counter.Add(key, p.Keys.Records(i), p.Keys.Bytes(i), p.Keys.Tenant(i)); err != nil {
@@ -194,11 +194,11 @@ func (m *Merger) Profile() (*Profile, []string, error) {
 	}
 	var warnings []string
 	if m.dropped {
-		warnings = append(warnings, fmt.Sprintf("kept only the hashes that all profiles have: %s", hashNames(m.hidden)))
+		warnings = append(warnings, fmt.Sprintf("kept only the hashes that all profiles have: %s", hashNames(m.redacted)))
 	}
-	if n := collisions(m.hidden, m.counter.Len()); n >= 1 {
+	if n := collisions(m.redacted, m.counter.Len()); n >= 1 {
 		warnings = append(warnings, fmt.Sprintf("about %.0f keys may have been merged by %s collisions; redact with more hashes",
-			n, hashNames(m.hidden)))
+			n, hashNames(m.redacted)))
 	}
 	if m.mixed {
 		warnings = append(warnings, "the profiles were redacted with different secrets, "+
@@ -209,9 +209,9 @@ func (m *Merger) Profile() (*Profile, []string, error) {
 		named[m.counter.Index([]byte(digests))] = name
 	}
 	keys := m.counter.Table()
-	if m.hidden != nil {
-		m.hidden.Names = named
-		keys.MarkRedacted(m.hidden)
+	if m.redacted != nil {
+		m.redacted.Names = named
+		keys.MarkRedacted(m.redacted)
 	}
 	p := &Profile{Keys: keys, Errors: m.counter.Errors(), Sources: m.sources, Secret: m.secret}
 	if len(m.timeline.Records) > 0 {

@@ -18,7 +18,7 @@ import (
 // A Profile summarises recorded traffic: records and bytes per key, per partition and over time.
 type Profile struct {
 	Keys     *partition.KeyTable
-	Encoding partition.KeyEncoding // converted the text of the keys to bytes
+	Encoding partition.KeyEncoding // the encoding that was applied to Keys
 
 	// Errors holds the maximum overcount of each key, in records. It is nil if all counts are
 	// exact.
@@ -57,7 +57,7 @@ type Producer struct {
 	Client      string `json:"client"` // name of a preset
 	KeyEncoding string `json:"keyEncoding"`
 	Partitions  int    `json:"partitions"`
-	Exact       bool   `json:"exact"` // it explains at least 99% of the sampled keys
+	Exact       bool   `json:"exact"` // reproduces the partitions of at least 99% of the sampled keys
 }
 
 // Side resolves the client and key encoding. It fails if a name is unknown or the partition count is invalid.
@@ -91,7 +91,7 @@ func (p Totals) Sorted() []PartitionTotal {
 	return slices.SortedFunc(maps.Values(p), byPartition)
 }
 
-// ErrorOf returns how many records too high the count of key i may be.
+// ErrorOf returns the maximum amount by which the record count of key i is too high.
 func (p *Profile) ErrorOf(i int) int64 {
 	if p.Errors == nil {
 		return 0

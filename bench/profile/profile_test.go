@@ -405,7 +405,7 @@ func TestRedactRemovesText(t *testing.T) {
 	if !strings.Contains(b.String(), "tenant-acme") || f.TopKeys[2].Key != nil {
 		t.Errorf("tenants and the null key:\n%s\n%s", b.String(), text)
 	}
-	// Keys that share a digest count as one. murmur2 of the two texts is equal.
+	// Two keys with the same murmur2 digest must count as one after redaction.
 	one, two := collision(t)
 	p = profileOf(t, "key,count\n"+one+",5\n"+two+",7\n", ingest.Options{})
 	redacted = redactedWith(t, p, "s", "murmur2")

@@ -67,8 +67,8 @@ func (p *Profile) Redact(r Redaction) (redacted *Profile, warnings []string, err
 	return &copied, warnings, nil
 }
 
-// shortKey is the longest key, in bytes, that 2^32 steps can recover from its murmur2 and crc32
-// digests.
+// shortKey is the key length, in bytes, up to which a search of 2^32 steps can recover a key from
+// its murmur2 and crc32 digests.
 const shortKey = 8
 
 // recoverable returns a warning if keys can be recovered from their digests, and "" otherwise.

@@ -24,8 +24,8 @@ type Timeline struct {
 	Fixed   bool    // the width does not adapt
 }
 
-// widths lists the adaptive bucket widths in seconds. Each is a multiple of the previous one. The
-// last covers all valid times in MaxBuckets.
+// widths lists the adaptive bucket widths in seconds. Each is a multiple of the previous one. At
+// the last width, MaxBuckets buckets cover all valid times.
 var widths = func() []int64 {
 	const minute, hour, day = 60, 3600, 86400
 	list := []int64{1, 5, 15, minute, 5 * minute, 15 * minute, hour, 6 * hour, day, 7 * day}
@@ -106,7 +106,7 @@ func (t *Timeline) cover(from, to int64) error {
 	return nil
 }
 
-// shifted pads list with before leading zeros, and with trailing zeros up to length n.
+// shifted moves the contents of list right by before positions, and pads it with zeros to length n.
 func shifted(list []int64, before, n int) []int64 {
 	if before == 0 {
 		return append(list, make([]int64, n-len(list))...)
@@ -217,7 +217,6 @@ func sumUpTo(name string, list []int64, total int64) error {
 	return nil
 }
 
-// floorDiv returns a / b, rounded down.
 func floorDiv(a, b int64) int64 {
 	q := a / b
 	if a%b < 0 {
