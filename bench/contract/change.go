@@ -17,8 +17,9 @@ type Baseline struct {
 	Contract *Contract // nil if the topic is new
 }
 
-// An Acknowledgement accepts a change that is not a clean split. From and To are partition counts,
-// clients or key encodings. A contract can have one or a list:
+// An Acknowledgement accepts a change that would otherwise fail the check, such as one that mixes
+// keys from different partitions. From and To are partition counts, clients or key encodings. The
+// YAML field takes one or a list:
 //
 //	acknowledged: {from: 12, to: 18, because: "consumers are drained first"}
 type Acknowledgement struct {
@@ -34,7 +35,7 @@ type Change struct {
 	From              placement.Side `json:"from"`
 	To                placement.Side `json:"to"`
 	ExpectedShare     *float64       `json:"expectedShare"`  // KeysMovedShare for a uniform hash; nil if unknown
-	ExpectedBy        string         `json:"expectedBy"`     // the formula, or the reason why none applies
+	ExpectedBy        string         `json:"expectedBy"`     // formula for ExpectedShare, or why none applies
 	KeysMoved         int            `json:"keysMoved"`      // counted in the sample
 	KeysMovedShare    *float64       `json:"keysMovedShare"` // nil without keys
 	RecordsMoved      int64          `json:"recordsMoved"`
@@ -75,7 +76,7 @@ func expected(c partition.Change) (*float64, string) {
 type step struct {
 	field      string
 	from, to   string
-	reshuffles bool // this step alone is not a clean split
+	reshuffles bool // on its own, this step mixes keys from different partitions
 }
 
 func (s step) String() string { return s.field + " from " + s.from + " to " + s.to }
@@ -97,8 +98,8 @@ func steps(from, to partition.Side) (list []step) {
 	return list
 }
 
-// changeRule compares the contract with its baseline. Shrinking always fails. A change that is not
-// a clean split, or not in the baseline's allowedGrowth, fails unless it is acknowledged.
+// changeRule compares the contract with its baseline. Shrinking always fails. A change needs an acknowledgement if
+// it mixes keys from different partitions or grows to a count that the baseline's allowedGrowth does not list.
 func (k *checker) changeRule() *RuleResult {
 	if k.baseline == nil {
 		return nil
@@ -135,7 +136,7 @@ func (k *checker) changeRule() *RuleResult {
 	case c.CleanSplit && listed:
 		return r
 	}
-	list[0].reshuffles = list[0].reshuffles || !listed // A partition change is always first.
+	list[0].reshuffles = list[0].reshuffles || !listed // If the partition count changed, it is step 0.
 	missing := k.unacknowledged(list)
 	if r.Passed = len(missing) == 0; r.Passed {
 		r.Message += " This is acknowledged: " + strings.Join(c.Acknowledged, "; ") + "."
@@ -168,7 +169,7 @@ func (k *checker) unacknowledged(list []step) (missing []step) {
 	return missing
 }
 
-// describeMove describes the share of moved keys, preferring the sampled to the expected value.
+// describeMove describes the share of keys that move. It uses the expected share only if sampled is nil.
 func describeMove(sampled, expected *float64, cleanSplit bool) string {
 	text := "keys"
 	if sampled != nil {
@@ -220,8 +221,8 @@ func (k *checker) proposed() partition.Side {
 		Partitions: k.checked.Partitions}
 }
 
-// sideOf returns the configuration of another topic or version. If either file names no client,
-// both are assumed to use the same mapping.
+// sideOf returns the client, key encoding and partition count of another topic or version. If
+// either file names no client, both are assumed to use the same client and encoding.
 func (k *checker) sideOf(other *Contract) partition.Side {
 	side := other.side()
 	if k.encodingDetected && !other.statesEncoding() {
@@ -233,8 +234,8 @@ func (k *checker) sideOf(other *Contract) partition.Side {
 	return side
 }
 
-// churner prepares the sample for comparing two mappings. It returns nil if a key cannot be
-// encoded.
+// churner returns a Churner that counts the sampled keys that change partition between from and
+// to. It returns nil if a key cannot be encoded.
 func (k *checker) churner(from partition.Side, to partition.Mapping) *placement.Churner {
 	keys := k.keys
 	switch {
@@ -259,7 +260,7 @@ func forEncodedKeys(m partition.Mapping) partition.Mapping {
 	return partition.Mapping{Client: m.Client.ForEncoding(m.Encoding), Encoding: partition.Raw}
 }
 
-// texts decodes the sample's keys.
+// texts returns the sampled keys as text, as they were before key encoding.
 func (k *checker) texts() *partition.KeyTable {
 	table := new(partition.KeyTable)
 	for i := range k.keys.Len() {

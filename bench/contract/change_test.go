@@ -26,7 +26,7 @@ func TestChange(t *testing.T) {
 	for _, row := range []struct {
 		before, after string
 		passed        bool
-		expected      float64 // share that moves
+		expected      float64 // expected share of keys that move
 		message       string
 	}{
 		{topic("java", 12, ""), topic("java", 12, ", maxKeyShare: 0.5"), true, 0,
@@ -75,7 +75,7 @@ func TestChange(t *testing.T) {
 	}
 }
 
-// Movement in a sample must match the formula, also when the key encoding changes.
+// The share of sampled keys that move must match the share for a uniform hash, even if the key encoding changes.
 func TestChangeMeasured(t *testing.T) {
 	keys := numbered(t, 20000)
 	for before, want := range map[string]float64{
@@ -105,7 +105,7 @@ func TestAssumedClient(t *testing.T) {
 	}
 }
 
-// Shrinking fails even if acknowledged. Growth to a multiple always passes.
+// Shrinking fails even if acknowledged. Growth to a multiple of the partition count always passes.
 func TestShrinkingIsRejected(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		from, to := rapid.IntRange(1, 200).Draw(rt, "from"), rapid.IntRange(1, 200).Draw(rt, "to")

@@ -25,7 +25,7 @@ const (
 	RuleWorkers           = "workers"
 	RuleOffsetAsVersion   = "offsetAsVersion"
 
-	// RuleChange has no field. It applies whenever a baseline is given.
+	// RuleChange has no YAML field. It applies whenever a baseline is given.
 	RuleChange = "change"
 )
 
@@ -61,7 +61,8 @@ func (c *Contract) Check(keys *partition.KeyTable, o Options) *Verdict {
 	return newChecker(c, keys, o).check(keys != nil)
 }
 
-// Replays returns an error if the keys are redacted and lack the hash of any client involved.
+// Replays checks that every client in c and o can place the keys. It fails if redaction did not
+// keep a client's hash.
 func (c *Contract) Replays(keys *partition.KeyTable, o Options) error {
 	for _, client := range append([]*partition.Client{c.Client, cmp.Or(o.Client, c.Client)}, c.AllowedClients...) {
 		if err := keys.CheckClient(client, c.KeyEncoding); err != nil {
@@ -71,7 +72,6 @@ func (c *Contract) Replays(keys *partition.KeyTable, o Options) error {
 	return nil
 }
 
-// A checker holds the state of one check.
 type checker struct {
 	*Contract
 	keys    *partition.KeyTable
@@ -79,7 +79,7 @@ type checker struct {
 	client  *partition.Client // the proposed client, or else the contract's
 	showKey func(partition.KeyText) partition.KeyText
 	sample  sample
-	spread  *placement.Spread // for the checked client and count
+	spread  *placement.Spread // partition loads for the client and partition count being checked
 	verdict *Verdict
 
 	topic      *ingest.Topic
@@ -160,11 +160,11 @@ func (k *checker) warnUnchecked() {
 	}
 }
 
-// A sample summarises the keys that have records and a fixed partition.
+// A sample summarises the input keys. It excludes keys without records and keys that do not determine a partition.
 type sample struct {
 	keys    int
 	records int64
-	load    int64 // in the contract's unit
+	load    int64 // records or bytes, as selected by Contract.By
 	topLoad int64
 	top     int // index of the largest key, or -1
 }
@@ -264,8 +264,8 @@ func (k *checker) compare(other *partition.Client, n int) ClientResult {
 }
 
 // observedTopic returns the topic whose measured loads the check uses, or nil. A contract
-// describes the real topic, so measurements apply even if it names the wrong client.
-// Only a proposed change is simulated.
+// describes the real topic, so the measured loads apply even if the contract names the wrong
+// client. Loads are simulated only for a change to the topic.
 func (k *checker) observedTopic() *ingest.Topic {
 	if k.topic == nil || k.Placement != nil {
 		return nil

@@ -68,7 +68,8 @@ func countries(t testing.TB) *partition.KeyTable {
 		880, 20, 20, 20, 20, 20, 20, 20, 20, 20, 20, 20)
 }
 
-// A shared library changed the key to the country, leaving 12 keys for 48 partitions:
+// In this incident, a shared library started keying records by country, leaving 12 keys for 48
+// partitions:
 // https://www.michal-drozd.com/en/blog/kafka-partition-skew-contracts/
 func TestCountries(t *testing.T) {
 	c := newContract(t, 48, "maxImbalance: 1.5\nmaxKeyShare: 20 %\nminDistinctKeys: 480")
@@ -126,7 +127,7 @@ func TestLimits(t *testing.T) {
 		{users, 12, "allowedClients: []", "allowedClients", true},
 		{users, 12, "allowedClients: [java, franz-go, kafkajs]", "allowedClients", true},
 		{users, 12, "allowedClients: [franz-go, librdkafka]", "allowedClients", false},
-		{users, 16, "allowedClients: [unmasked-murmur2]", "allowedClients", true}, // a power of two
+		{users, 16, "allowedClients: [unmasked-murmur2]", "allowedClients", true}, // matches java at powers of two
 		{users, 12, "allowedClients: [unmasked-murmur2]", "allowedClients", false},
 	} {
 		v := newContract(t, row.partitions, row.limit).Check(row.keys, contract.Options{})
@@ -219,7 +220,7 @@ func TestProposals(t *testing.T) {
 	}
 }
 
-// Key movement for each count must match the formula.
+// At each partition count, the share of moved keys must match the share for a uniform hash.
 func TestGrowthMetrics(t *testing.T) {
 	v := newContract(t, 12, "allowedGrowth: [24, 18]").Check(numbered(t, 20000), contract.Options{Partitions: 20})
 	if len(v.Growth) != 3 {
@@ -250,7 +251,7 @@ func TestAcceptedIdle(t *testing.T) {
 		!slices.Contains(v.Warnings, "With minDistinctKeys 10 and 48 partitions, the contract allows idle partitions.") {
 		t.Errorf("verdict %+v", v)
 	}
-	// A minimum equal to the current count does not accept idle partitions after growth.
+	// If minDistinctKeys equals the current partition count, idle partitions after growth still fail.
 	grown := newContract(t, 12, "minDistinctKeys: 12\nallowedGrowth: [48]")
 	if v := grown.Check(countries(t), contract.Options{Partitions: 48}); result(t, v, "partitions").Passed {
 		t.Errorf("verdict %+v", v)

@@ -80,8 +80,8 @@ type Contract struct {
 	Line          int          `json:"-"` // first line of the contract in the file
 
 	lines             map[string]int // line of each field that the file sets
-	others            []*Contract    // see Link
-	manifest          bool           // the file belongs to another tool and cannot acknowledge a change
+	others            []*Contract    // contracts that this one can refer to; see Link
+	manifest          bool           // a Strimzi or topicctl file, which cannot acknowledge a change
 	encodingDetected  bool           // KeyEncoding comes from a sample, not from the file
 	redactedPlacement bool           // the plan file omits its hot keys because it is redacted
 }
@@ -94,7 +94,7 @@ func Link(contracts []*Contract) {
 	}
 }
 
-// other returns the linked contract for a topic, or nil. It prefers the same file.
+// other returns the linked contract for a topic, or nil. It prefers a contract in the same file as c.
 func (c *Contract) other(topic string) (found *Contract) {
 	for _, o := range c.others {
 		if o.Topic == topic && (found == nil || found.Name != c.Name) {
@@ -132,8 +132,8 @@ func (c *Contract) LineOf(field string) int {
 	return c.Line
 }
 
-// AssumeClient assigns client, which may be nil, to the contracts that name none. If other contracts
-// remain, it returns client for use as [Options.Client]. That is an error when hasBaseline is set.
+// AssumeClient assigns client, if it is not nil, to the contracts that name none. If any contract already names
+// one, it returns client as a proposed change for [Options.Client], or an error if hasBaseline is set.
 func AssumeClient(contracts []*Contract, client *partition.Client, hasBaseline bool) (*partition.Client, error) {
 	var proposed *partition.Client
 	for _, c := range contracts {

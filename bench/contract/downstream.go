@@ -135,7 +135,7 @@ func (k *checker) workers() *RuleResult {
 	by, reached := own, w.Count
 	if other := clientWithHash(string(w.Hash)); other != nil && other.Hash.Name != own.Hash.Name {
 		by = other
-	} else if !own.Custom && own.System == "Kafka" { // Both are the same hash modulo a count.
+	} else if !own.Custom && own.System == "Kafka" { // One hash selects both the partition and the worker.
 		reached /= gcd(k.checked.Partitions, w.Count)
 	}
 	if by.IgnoresKey() {
@@ -160,7 +160,7 @@ func (k *checker) workers() *RuleResult {
 	return r
 }
 
-// busyWorkers returns the most workers that the keys of one partition reach.
+// busyWorkers returns the largest number of workers that receive sampled keys from any one partition.
 func (k *checker) busyWorkers(by *partition.Client) (upper int) {
 	partitions, workers := make([]partition.Placement, k.keys.Len()), make([]partition.Placement, k.keys.Len())
 	partition.NewDigests(k.keys, k.client.ForEncoding(k.KeyEncoding)).Place(partitions, k.checked.Partitions)

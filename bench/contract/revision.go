@@ -16,7 +16,7 @@ import (
 // A Revision holds earlier versions of contracts, read from a file or a git revision.
 type Revision struct {
 	name      string
-	contracts map[string][]*Contract // by current path
+	contracts map[string][]*Contract // indexed by the path of the current file
 	note      func(string)
 }
 

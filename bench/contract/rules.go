@@ -261,7 +261,7 @@ func (k *checker) addWarnings() {
 		if !g.Allowed || g.Proposed {
 			continue
 		}
-		// Warn only about limits that pass today.
+		// Warn only if a limit holds at the checked partition count but would fail after growth.
 		if balanced && g.Imbalance != nil && *g.Imbalance > k.MaxImbalance {
 			observed, limit := formatAgainstLimit(*g.Imbalance, k.MaxImbalance, 1, "×")
 			k.warn("Growth to %s is allowed, but the imbalance would be %s > %s.", count(g.Partitions), observed, limit)
@@ -276,7 +276,7 @@ func (k *checker) addWarnings() {
 	}
 }
 
-// warnClient warns about a client that matches on this sample but uses a different algorithm.
+// warnClient warns if client places the sampled keys as the contract's client does, but with a different algorithm.
 func (k *checker) warnClient(client *partition.Client) {
 	at := slices.IndexFunc(k.verdict.Clients, func(c ClientResult) bool { return c.Client == client.Name })
 	own := partition.Mapping{Client: k.Client, Encoding: k.KeyEncoding}

@@ -44,7 +44,7 @@ type Side struct {
 // A RuleResult is the outcome of one rule.
 type RuleResult struct {
 	Rule     string   `json:"rule"`
-	Limit    *float64 `json:"limit"`             // nil if Allowed defines the rule
+	Limit    *float64 `json:"limit"`             // nil if the rule is a list of Allowed values
 	Observed *float64 `json:"observed"`          // nil if it cannot be measured
 	Unit     Unit     `json:"unit"`              // unit of Limit and Observed
 	Allowed  []string `json:"allowed,omitempty"` // partition counts or client names
@@ -94,12 +94,12 @@ type ClientResult struct {
 // A Difference is a key that two clients place differently.
 type Difference struct {
 	partition.KeyText
-	Present string `json:"present"` // partition or rule under the contract's client
-	Other   string `json:"other"`   // partition or rule under the other client
+	Present string `json:"present"` // where the contract's client sends the key
+	Other   string `json:"other"`   // where the other client sends the key
 }
 
-// formatAgainstLimit scales and formats a value and its limit. It adds decimals until rounding no
-// longer hides which is larger, or that the value is above zero.
+// formatAgainstLimit formats a value and its limit, both multiplied by factor. It uses enough
+// decimals to show which is larger, and never rounds a positive value to zero.
 func formatAgainstLimit(observed, limit, factor float64, unit string) (string, string) {
 	written := strconv.FormatFloat(limit*factor, 'g', 12, 64)
 	limit, _ = strconv.ParseFloat(written, 64)

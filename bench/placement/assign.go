@@ -19,7 +19,7 @@ type Assignments struct {
 	By          Weight        `json:"by"`          // unit of load
 	Load        int64         `json:"load"`        // total over all topics
 	Topics      []GroupTopic  `json:"topics"`      // sorted by name
-	Assignments []*Assignment `json:"assignments"` // ordered by step, then by assignor
+	Assignments []*Assignment `json:"assignments"` // in the order of the group sizes, then of the assignors
 	Warnings    []string      `json:"warnings"`
 }
 
@@ -58,8 +58,8 @@ type TopicPartition struct {
 	Partition int    `json:"partition"`
 }
 
-// SearchedPartitions limits the exhaustive search for [Assignment.UsefulMembers]. With more
-// partitions, that field is nil.
+// SearchedPartitions is the largest partition count for which [Assign] searches for
+// [Assignment.UsefulMembers]. With more partitions, that field is nil.
 const SearchedPartitions = 500
 
 // groupTopicOf returns a topic with the partition loads in s.
@@ -79,8 +79,9 @@ func EvenTopic(name string, partitions int) GroupTopic {
 	return GroupTopic{Topic: name, Basis: "assumed", Load: slices.Repeat([]int64{1}, partitions)}
 }
 
-// Assign runs each assignor through a sequence of group sizes. The newest members leave first. It
-// fails if a topic is listed twice, the total load overflows, or ctx ends.
+// Assign resizes a consumer group to each size in members in turn, and reports each assignor's
+// result. When the group shrinks, the newest members leave. It fails if a topic is listed twice,
+// the total load overflows, or ctx ends.
 func Assign(ctx context.Context, topics []GroupTopic, by Weight, assignors []assignor.Assignor,
 	members []int) (*Assignments, error) {
 	topics = slices.SortedFunc(slices.Values(topics), func(a, b GroupTopic) int { return cmp.Compare(a.Topic, b.Topic) })
@@ -191,9 +192,9 @@ func newGroupLoads(topics []GroupTopic) (*groupLoads, error) {
 	return g, nil
 }
 
-// lowerBound returns a lower bound on the load of the busiest of n members. It is at least the
-// mean. By the pigeonhole principle, some member also gets j+1 of the j·n+1 largest partitions,
-// and so at least the load of the smallest j+1 of those.
+// lowerBound returns a lower bound on the load of the busiest of n members. One bound is the mean
+// load. Also, for any j, some member must get j+1 of the j·n+1 largest partitions (the pigeonhole
+// principle), so its load is at least the sum of the j+1 smallest partitions in that set.
 func (g *groupLoads) lowerBound(n int) int64 {
 	lowest := (g.total + int64(n) - 1) / int64(n)
 	for j := 0; j*n < len(g.sums)-1; j++ {
@@ -209,7 +210,7 @@ func (g *groupLoads) usefulMembers(ctx context.Context, a assignor.Assignor) (*i
 		return nil, nil
 	}
 	useful, lowest := 0, int64(math.MaxInt64)
-	for n := 1; n <= partitions && lowest > g.sums[1]; n++ { // The largest partition is the limit.
+	for n := 1; n <= partitions && lowest > g.sums[1]; n++ { // No size can beat the largest partition's load.
 		if g.lowerBound(n) >= lowest {
 			continue
 		}

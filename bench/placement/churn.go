@@ -11,8 +11,8 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A Churn describes which keys move when the partition count, client or key encoding changes. Keys
-// that either side does not partition by key appear only in Undecided.
+// A Churn describes which keys move when the partition count, client or key encoding changes. Keys that have no
+// fixed partition before or after the change, such as null keys, are counted only in Undecided.
 type Churn struct {
 	Input             string          `json:"input"` // name of the key source
 	From              Side            `json:"from"`
@@ -22,7 +22,7 @@ type Churn struct {
 	KeysMoved         int             `json:"keysMoved"`
 	KeysMovedShare    *float64        `json:"keysMovedShare"` // nil without keys
 	ExpectedShare     *float64        `json:"expectedShare"`  // KeysMovedShare for a uniform hash; nil if unknown
-	ExpectedBy        string          `json:"expectedBy"`     // the formula, or the reason why none applies
+	ExpectedBy        string          `json:"expectedBy"`     // formula for ExpectedShare, or why none applies
 	OptimumShare      float64         `json:"optimumShare"`   // smallest share that must move to stay balanced
 	Records           int64           `json:"records"`
 	RecordsMoved      int64           `json:"recordsMoved"` // records that belong to moved keys
@@ -66,8 +66,8 @@ type MovedKey struct {
 	To      int     `json:"to"`
 }
 
-// An UndecidedFlow counts keys that at least one side does not hash, such as null keys. From and
-// To name each client's rule for them.
+// An UndecidedFlow counts keys that the old or the new client does not hash, such as null keys.
+// From and To name how each client places them, for example "sticky".
 type UndecidedFlow struct {
 	From    string `json:"from"`
 	To      string `json:"to"`
@@ -124,8 +124,8 @@ type Churner struct {
 	after           []partition.Placement // new partition of each key, for the latest target count
 }
 
-// NewChurner encodes and hashes raw keys for both sides. If the sides share an encoding,
-// equivalent keys such as 7 and 07 in int64 are merged. A key that cannot be encoded is an error.
+// NewChurner encodes and hashes raw keys for the old and new configurations. If both use the same encoding, keys
+// that encode to the same bytes, such as 7 and 07 in int64, are merged. A key that cannot be encoded is an error.
 //
 // A redacted table must contain the hashes that both clients need.
 func NewChurner(texts *partition.KeyTable, from partition.Side, to partition.Mapping) (*Churner, error) {
@@ -191,7 +191,7 @@ func (c *Churner) change(m int) partition.Change {
 	return partition.Change{From: c.from, To: partition.Side{Mapping: c.to, Partitions: m}}
 }
 
-// Churn compares the old placement with m partitions, where 1 ≤ m ≤ [partition.MaxPartitions].
+// Churn reports which keys move when the topic changes to m partitions, where 1 ≤ m ≤ [partition.MaxPartitions].
 func (c *Churner) Churn(m int) *Churn {
 	c.digests.Place(c.after, m)
 	change := c.change(m)
@@ -273,9 +273,9 @@ func (c *Churner) topMoved(total int64) []MovedKey {
 	return list
 }
 
-// Sweep evaluates every larger partition count up to largest. It sorts by expected movement, or by
-// actual movement if no formula applies. It calls stop before each count and returns its error, if
-// any.
+// Sweep evaluates growth to every partition count up to largest. It sorts the counts by the
+// expected share of moved keys, or by the actual number if no formula applies. It calls stop
+// before each count and returns its error, if any.
 func (c *Churner) Sweep(largest int, stop func() error) (*ChurnSweep, error) {
 	r := &ChurnSweep{
 		From: SideOf(c.from), To: Mapping{c.to.Client.Name, c.to.Encoding.String()}, Largest: largest,

@@ -75,7 +75,7 @@ func TestChurnCounts(t *testing.T) {
 	}
 }
 
-// Random UUIDs must match the formula. The cases are from
+// Random UUIDs must move as often as a uniform hash predicts. The cases are from
 // https://github.com/karafka/karafka/issues/2804 and
 // https://github.com/apache/pulsar/issues/23603.
 func TestChurnOfUUIDs(t *testing.T) {
@@ -141,7 +141,7 @@ func TestChangeOfMapping(t *testing.T) {
 		n        int
 		to       string
 		m        int
-		expected float64 // NaN for none
+		expected float64 // NaN if no formula applies
 		same     bool
 	}{
 		{"kafkajs-legacy", 12, "kafkajs", 12, 11. / 12, false},
@@ -176,8 +176,7 @@ func TestChangeOfMapping(t *testing.T) {
 			t.Errorf("%s to %s: %d keys moved, want none", row.from, row.to, got.KeysMoved)
 		}
 	}
-	// Small Java ints and longs have equal hash codes, so the 91.7% for unrelated hashes does not
-	// apply.
+	// Small Java ints and longs have equal hash codes, so no key moves. With unrelated hashes, 91.7% would.
 	if got := churner(t, ids, "spring-hashcode/int32", 12, "spring-hashcode/int64").Churn(12); got.KeysMoved != 0 {
 		t.Errorf("%d keys moved from int to long", got.KeysMoved)
 	}

@@ -34,7 +34,7 @@ func ObservedSpread(loads []Load, by Weight) *Spread {
 }
 
 // Classify sets Verdict and Reason from the metrics. Call it again after redacting keys, because
-// Reason names the hot key. A compact spread keeps its verdict.
+// Reason names the hot key. If [Spread.Compact] is true, the verdict does not change.
 func (r *Spread) Classify() {
 	if r.Imbalance == nil {
 		r.Verdict, r.Reason = nil, "No records are partitioned by key."
@@ -59,7 +59,7 @@ func (r *Spread) Classify() {
 	r.Verdict = &verdict
 }
 
-// classifyLoads gives a verdict when keys are unknown.
+// classifyLoads judges the balance from partition loads alone, for inputs without keys.
 func (r *Spread) classifyLoads(load []int64) (v metrics.Verdict, reason, warning string) {
 	if r.By == Lag { // No statistical test applies to lag, so treat it like bytes.
 		v, _, _ = metrics.ClassifyBytes(r.Unit, load)
@@ -103,7 +103,7 @@ func (r *Spread) setOccupancy(keys []int64) {
 	}
 }
 
-// verdictInput gathers the inputs for a verdict. It requires r.HotKey.
+// verdictInput gathers the metrics that determine the verdict. r.HotKey must not be nil.
 func (r *Spread) verdictInput(load, keys []int64) metrics.VerdictInput {
 	hot := r.Of(r.HotKey.Records, r.HotKey.TopKey.Bytes)
 	f := metrics.VerdictInput{

@@ -16,7 +16,7 @@ type Effects struct {
 	Parameters    EffectParameters `json:"parameters"`
 }
 
-// EffectParameters holds operational facts that keys cannot supply. Zero means unknown.
+// EffectParameters holds the inputs for [Effects] that cannot be derived from keys. Zero means unknown.
 type EffectParameters struct {
 	Lag                int64   `json:"lag"`                // records pending on the worst partition at the change
 	DrainRate          float64 `json:"drainRate"`          // consumer throughput per partition, in records/s

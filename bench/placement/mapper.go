@@ -37,14 +37,14 @@ type Mapper struct {
 	Clients    []*partition.Client
 	Partitions []int
 	Encoding   partition.KeyEncoding
-	// Hashes includes the hash values, from which short keys can be recovered.
+	// Hashes makes Map report hash values. Short keys can be recovered from their hashes.
 	Hashes bool
 
 	agreements []agreement         // in the order of Map's result
 	unplaced   map[[2]string]int64 // number of keys by client and reason
 }
 
-// An agreement compares one client with the first client at one partition count.
+// An agreement counts the keys that one client places as the first client does, at one partition count.
 type agreement struct{ same, total int64 }
 
 // Map returns the placements of an encoded key, ordered by client and then by partition count.
@@ -83,7 +83,8 @@ func (m *Mapper) Map(name string, key []byte) (placements []KeyPlacement, differ
 	return placements, differ
 }
 
-// Agreement describes how often each client has agreed with the first, and how to make it agree.
+// Agreement returns sentences on how often each client matched the first client, and which option
+// would make it match.
 func (m *Mapper) Agreement() (notes []string) {
 	reference := m.Clients[0]
 	for i, client := range m.Clients {

@@ -16,7 +16,7 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// observe replaces the simulated loads of r with those observed in the input.
+// observe replaces the computed partition loads in r with the loads recorded in the input.
 func (s *Spreader) observe(r *Spread) {
 	observed := s.Topic.Observed
 	explained := s.Topic.Explains(s.client)
@@ -131,7 +131,7 @@ func ObservedSpreads(loads []ingest.PartitionLoads, wanted Weight) ([]*Spread, e
 			}
 			for what, left := range map[string]int64{"records": math.MaxInt64 - records - l.Records,
 				"bytes": math.MaxInt64 - bytes - l.Bytes} {
-				if left < 0 { // Both terms are non-negative, so this cannot overflow.
+				if left < 0 { // Computing left cannot overflow, because the loads are non-negative.
 					return nil, fmt.Errorf("topic %q: the total number of %s exceeds %d", topic.Topic, what, int64(math.MaxInt64))
 				}
 			}
@@ -150,8 +150,8 @@ func ObservedSpreads(loads []ingest.PartitionLoads, wanted Weight) ([]*Spread, e
 	return results, nil
 }
 
-// unusedLag summarises lag when the analysis uses another unit.
-func unusedLag(partitions []ingest.PartitionLoad) string {
+// lagNote returns a note about consumer lag, for reports that analyse records or bytes instead.
+func lagNote(partitions []ingest.PartitionLoad) string {
 	var total float64 // The sum can overflow int64.
 	worst := partitions[0]
 	for _, l := range partitions {
@@ -178,14 +178,14 @@ type observedLoads struct {
 // to a single group and is not merged.
 func perTopic(loads []ingest.PartitionLoads) []observedLoads {
 	var list []observedLoads
-	joined := map[string]int{} // topic to index in list
+	joined := map[string]int{} // index in list of each topic
 	for _, l := range loads {
 		o := observedLoads{PartitionLoads: l}
 		if l.Group != "" {
 			o.groups = []string{l.Group}
 		}
 		if l.HasLag {
-			o.lags = []string{unusedLag(l.Partitions)}
+			o.lags = []string{lagNote(l.Partitions)}
 		}
 		at, again := joined[l.Topic]
 		switch {
@@ -196,7 +196,7 @@ func perTopic(loads []ingest.PartitionLoads) []observedLoads {
 			list = append(list, o)
 		default:
 			first := &list[at]
-			if len(first.lags) == 1 && first.Group != "" { // With a second group, the first needs a name too.
+			if len(first.lags) == 1 && first.Group != "" { // With several groups, each lag note must name its group.
 				first.lags[0] = "Group " + first.Group + ": " + first.lags[0]
 			}
 			if len(o.lags) > 0 {
@@ -208,7 +208,7 @@ func perTopic(loads []ingest.PartitionLoads) []observedLoads {
 	return list
 }
 
-// join keeps the higher, and therefore newer, value for each partition.
+// join merges another group's report on the same topic. For each partition it keeps the higher (newer) value.
 func (o *observedLoads) join(other observedLoads) {
 	byNumber := map[int]ingest.PartitionLoad{}
 	for _, l := range slices.Concat(o.Partitions, other.Partitions) {

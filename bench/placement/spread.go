@@ -18,9 +18,9 @@ const TopKeys = 10
 
 // Beyond these limits, [Spreader.Spreads] reports less detail.
 const (
-	TestedCounts     = 16        // partition counts that get a placement test, about 0.1 s each
-	ListedCounts     = 64        // partition counts that get per-partition loads
-	ListedPartitions = 4_000_000 // total number of per-partition loads
+	TestedCounts     = 16        // limit on partition counts for calling Test (about 0.1 s per count)
+	ListedCounts     = 64        // limit on partition counts for listing per-partition loads
+	ListedPartitions = 4_000_000 // limit on listed per-partition loads, summed over all counts
 )
 
 // A Spread describes the balance of a topic for one client and partition count. Loads are computed
@@ -127,8 +127,8 @@ type Spreader struct {
 	// Progress, if set, is called after each count in [Spreader.Spreads] and [Spreader.Sweep].
 	Progress func()
 
-	// Topic, if set, supplies measured loads for the client and partition count that wrote
-	// the input. Sweeps do not use it.
+	// Topic, if set, supplies measured loads. They replace computed loads when the client and
+	// partition count match the input's topic. [Spreader.Sweep] ignores it.
 	Topic *ingest.Topic
 
 	client     *partition.Client
@@ -140,7 +140,7 @@ type Spreader struct {
 	top        []int            // indexes of the largest keys
 	weights    *metrics.Weights // weights of hashed keys; set by prepare
 	undecided  []Undecided      // keys that the client does not hash
-	heaviest   []int            // longer version of top; set by Sweep
+	heaviest   []int            // like top, but with up to sweepHeaviest keys; set by Sweep
 	tenants    *tenantIndex     // built on first use
 	meter      metrics.Meter
 }
@@ -203,8 +203,8 @@ func (s *Spreader) reportProgress() {
 	}
 }
 
-// Spread places the keys on n partitions, where 1 ≤ n ≤ [partition.MaxPartitions]. It does not
-// run the placement test.
+// Spread places the keys on n partitions, where 1 ≤ n ≤ [partition.MaxPartitions]. Call
+// [Spreader.Test] to compare the result with random placements.
 func (s *Spreader) Spread(n int) *Spread {
 	s.prepare()
 	s.digests.Place(s.placements, n)
@@ -309,7 +309,7 @@ func (s *Spreader) Test(r *Spread, seed uint64) {
 	r.Classify()
 }
 
-// hotKey describes key i, given the load of its partition.
+// hotKey describes key i as the hot key of a topic with n partitions. load is the total on the key's partition.
 func (s *Spreader) hotKey(i, n int, load int64) *HotKey {
 	mean := float64(s.weights.Records()) / float64(n)
 	return &HotKey{
@@ -334,7 +334,7 @@ func heaviestKeys(keys, n int, weight func(i int) int64) []int {
 	heavier := func(a, b int) int {
 		return cmp.Or(cmp.Compare(weight(b), weight(a)), cmp.Compare(a, b))
 	}
-	var top []int // top[:n] is sorted once it is full.
+	var top []int // Once top has n entries, the first n are kept sorted.
 	for i := range keys {
 		if len(top) >= n && weight(i) <= weight(top[n-1]) {
 			continue

@@ -228,8 +228,8 @@ func spreads(t *testing.T, s *placement.Spreader, counts []int, tested bool) []*
 	return list
 }
 
-// Weighting by bytes must equal weighting by the same numbers of records. The slow placement test
-// runs only on the small inputs.
+// Weighting by bytes must give the same metrics as weighting by records when the numbers are
+// equal. The slow placement test runs only on the small inputs.
 func TestByBytes(t *testing.T) {
 	random := rand.New(rand.NewPCG(11, 1))
 	for _, keys := range []int{5, 300, 3000} {

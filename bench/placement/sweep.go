@@ -13,9 +13,9 @@ import (
 // sweepHeaviest is the number of top keys that heaviestKey tries before it scans all keys.
 const sweepHeaviest = 1 << 16
 
-// Sweep returns a compact spread for each count, in order. It is fast enough for thousands of
-// counts, and each result takes about 1 kB. It skips the placement test and fails only if ctx
-// ends.
+// Sweep returns one spread per partition count, without per-partition details (see
+// [Spread.Compact]). It is fast enough for thousands of counts, and each result takes about 1 kB.
+// It does not call [Spreader.Test], and fails only if ctx ends.
 func (s *Spreader) Sweep(ctx context.Context, counts []int) ([]*Spread, error) {
 	s.prepare()
 	s.heaviest = heaviestKeys(s.keys.Len(), sweepHeaviest, s.weightOf)
@@ -67,7 +67,8 @@ func (s *Spreader) compact(h partition.Histogram, meter *metrics.Meter) *Spread 
 	return r
 }
 
-// heaviestKey returns the largest key on partition p of n, which must not be empty.
+// heaviestKey returns the index of the largest key on partition p, out of n partitions. Partition
+// p must have a key.
 func (s *Spreader) heaviestKey(p, n int) int {
 	for _, i := range s.heaviest {
 		if at, ok := s.digests.PlaceKey(i, n).Partition(); ok && at == p {

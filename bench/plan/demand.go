@@ -34,7 +34,7 @@ type Demand struct {
 	RecordBytes      float64 `json:"recordBytes,omitempty"` // mean record size
 
 	From          int `json:"from,omitempty"` // current partition count; 0 for a new topic
-	MaxPartitions int `json:"maxPartitions"`  // upper end of the search
+	MaxPartitions int `json:"maxPartitions"`  // largest partition count to consider
 }
 
 // DefaultMaxPartitions is the recommended value of [Demand.MaxPartitions].
@@ -42,7 +42,7 @@ const DefaultMaxPartitions = 1000
 
 // Check validates the demand.
 func (d *Demand) Check() error {
-	lower, upper := 1e-4, 1e7 // the range that the simulator supports
+	lower, upper := 1e-4, 1e7 // consumer rates that the simulator supports
 	if d.By == placement.Bytes {
 		lower, upper = 1000, 1e9
 	}
@@ -96,7 +96,7 @@ const maxSearched = maxReplicasPerBroker
 // growth returns the growth factor over the planning horizon.
 func (d *Demand) growth() float64 { return math.Pow(1+d.GrowthPerYear, d.HorizonYears) }
 
-// designRate returns the peak rate at the planning horizon.
+// designRate returns the rate to plan for: the peak rate after HorizonYears of growth.
 func (d *Demand) designRate() float64 { return d.Rate * d.growth() }
 
 // recovery returns the ratio of capacity to traffic needed to recover from an outage. Records keep
@@ -120,7 +120,7 @@ func (d *Demand) partitionLimit() float64 {
 	return min(d.consumerLimit(), d.PartitionRate*d.Utilisation)
 }
 
-// partitionLimitAt also applies MaxImbalance for n partitions.
+// partitionLimitAt returns partitionLimit, lowered if necessary so that n partitions stay within MaxImbalance.
 func (d *Demand) partitionLimitAt(n int) float64 {
 	if d.MaxImbalance == 0 {
 		return d.partitionLimit()
@@ -134,13 +134,12 @@ const roundingSlack = 1e-9
 // throughputBound returns the partition count needed for perfectly even load.
 func (d *Demand) throughputBound() int { return ceil(d.designRate() / d.partitionLimit()) }
 
-// minPartitions returns the lower end of the search. A topic cannot shrink.
+// minPartitions returns the smallest count to try. It is at least the current count, because a topic cannot shrink.
 func (d *Demand) minPartitions() int { return max(1, d.throughputBound(), d.From) }
 
 // ceil rounds up, ignoring floating-point error.
 func ceil(x float64) int { return int(math.Ceil(min(x*(1-roundingSlack), 1<<53))) }
 
-// largestGroup returns the largest entry of Members, or 0.
 func (d *Demand) largestGroup() int {
 	largest := 0
 	for _, m := range d.Members {
@@ -169,8 +168,9 @@ func (d *Demand) dividesEvenly(n int) bool {
 	return true
 }
 
-// divisor returns the least common multiple of the group sizes, or the largest size if that
-// multiple is too big. The default, 6, suits 2, 3 and 6 consumers.
+// divisor returns the number by which partition counts should be divisible: the least common
+// multiple of the group sizes, or the largest size if that multiple is too big. Without group
+// sizes it is 6, which suits 2, 3 or 6 members.
 func (d *Demand) divisor() int {
 	if len(d.Members) == 0 {
 		return 6
@@ -201,7 +201,7 @@ func (d *Demand) recordBytes() float64 {
 	return d.RecordBytes
 }
 
-// recordRate returns the design rate in records per second.
+// recordRate returns designRate in records per second.
 func (d *Demand) recordRate() float64 {
 	if d.By == placement.Bytes {
 		return d.designRate() / d.recordBytes()
@@ -212,7 +212,7 @@ func (d *Demand) recordRate() float64 {
 // serviceRate returns one consumer's throughput in records per second.
 func (d *Demand) serviceRate() float64 { return d.ConsumerRate * d.recordRate() / d.designRate() }
 
-// byteRate returns the design rate in bytes per second, or NaN if record sizes are unknown.
+// byteRate returns designRate in bytes per second, or NaN if record sizes are unknown.
 func (d *Demand) byteRate() float64 {
 	switch {
 	case d.By == placement.Bytes:

@@ -48,7 +48,7 @@ func (a *planner) infeasibleReason(w candidate) string {
 		key := a.loads.hot[0]
 		rate := key.share * d.designRate()
 		problem := fmt.Sprintf("Key %s alone has %s, above the partition limit of %s.",
-			a.show(key).Name(), d.FormatRate(rate), d.FormatRate(d.partitionLimit()))
+			a.keyName(key).Name(), d.FormatRate(rate), d.FormatRate(d.partitionLimit()))
 		if w.strategy == isolated {
 			return problem + " A dedicated partition is not enough."
 		}
@@ -61,7 +61,7 @@ func (a *planner) infeasibleReason(w candidate) string {
 	if a.keysAbove(hotFraction) > 0 {
 		heaviest := a.loads.hot[0]
 		return fmt.Sprintf("Key %s uses %s of the %s partition limit. Its partition is overloaded at every count up to %d.",
-			a.show(heaviest).Name(), d.FormatRate(heaviest.share*d.designRate()), d.FormatRate(d.partitionLimit()),
+			a.keyName(heaviest).Name(), d.FormatRate(heaviest.share*d.designRate()), d.FormatRate(d.partitionLimit()),
 			d.MaxPartitions)
 	}
 	return fmt.Sprintf("No partition count up to %d spreads the keys evenly enough.", d.MaxPartitions)
@@ -127,7 +127,7 @@ func (a *planner) change(p *Proposal) []string {
 	return list
 }
 
-// explainPreference adds the reason for rejecting each smaller feasible plan.
+// explainPreference adds a sentence to the best plan for each smaller feasible plan, explaining why that one lost.
 func (a *planner) explainPreference(plans []*Proposal) {
 	best := plans[0]
 	for _, p := range plans[1:] {

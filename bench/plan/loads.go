@@ -33,7 +33,7 @@ func (w candidate) hashedPartitions() int {
 	return w.partitions
 }
 
-// maxHot keeps the list of hot keys short enough to maintain by hand.
+// maxHot is the most keys that a plan may isolate or salt. A longer list would be hard to maintain by hand.
 const maxHot = 16
 
 // A hotKey is one of the largest keys.
@@ -76,8 +76,8 @@ func newLoads(keys *partition.KeyTable, client *partition.Client, by placement.W
 
 func (l *loads) weight(i int) int64 { return l.by.Of(l.keys.Records(i), l.keys.Bytes(i)) }
 
-// compute caches the key-hash loads for n to 2n partitions. The whole range costs little more than
-// one count.
+// compute caches the partition loads under plain key hashing for every count from n to 2n.
+// Computing the whole range costs little more than computing one count.
 func (l *loads) compute(ctx context.Context, n int) error {
 	if l.keyHash[n] != nil {
 		return nil

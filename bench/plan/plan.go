@@ -35,7 +35,7 @@ type Advice struct {
 	Need       Need            `json:"need"`
 	Plans      []*Proposal     `json:"plans"`              // best first, infeasible last
 	Contract   *ContractFields `json:"contract,omitempty"` // nil if no plan is feasible
-	Counts     []Count         `json:"counts"`             // starting at Need.Partitions
+	Counts     []Count         `json:"counts"`             // imbalance at each count from Need.Partitions upwards
 	Explain    []string        `json:"explain"`            // the calculation, one step per line
 	Notes      []string        `json:"notes"`
 }
@@ -59,12 +59,12 @@ type Proposal struct {
 	Parameters json.RawMessage `json:"parameters"`
 	Feasible   bool            `json:"feasible"`
 
-	// WithinCapacity is the probability that no partition or consumer exceeds its limit, with a
-	// 95% interval. It is 0 or 1 for known keys, and estimated from random placements for a
-	// distribution.
+	// WithinCapacity is the probability that no partition or consumer exceeds its limit, and
+	// WithinCapacityInterval is its 95% confidence interval. The probability is 0 or 1 for real
+	// keys. For synthetic keys it is estimated from random placements.
 	WithinCapacity         float64    `json:"withinCapacity"`
 	WithinCapacityInterval [2]float64 `json:"withinCapacityInterval"`
-	SimilarKeys            float64    `json:"similarKeys"` // the same probability for different keys with the same weights
+	SimilarKeys            float64    `json:"similarKeys"` // WithinCapacity if other keys had the same rates
 	HottestRate            float64    `json:"hottestRate"` // rate of the busiest partition at the horizon
 	Utilisation            float64    `json:"utilisation"` // utilisation of the busiest consumer at the horizon
 	Imbalance              float64    `json:"imbalance"`   // highest partition load / mean
@@ -86,7 +86,7 @@ type Proposal struct {
 }
 
 // A Count compares the imbalance of key hashing at one partition count with the highest imbalance
-// that fits.
+// that keeps every partition within its limit.
 type Count struct {
 	Partitions int     `json:"partitions"`
 	Imbalance  float64 `json:"imbalance"`
@@ -100,7 +100,7 @@ type HotKey struct {
 	Rate  float64 `json:"rate"`  // at the planning horizon
 }
 
-// A Step is the next resize, which doubles the number of hashed partitions.
+// A Step is the suggested next resize. It doubles the number of partitions that are not reserved for hot keys.
 type Step struct {
 	Partitions        int      `json:"partitions"`
 	KeysMovedShare    *float64 `json:"keysMovedShare"`
@@ -112,7 +112,7 @@ type Source struct {
 	Keys     *partition.KeyTable
 	Client   *partition.Client
 	Encoding partition.KeyEncoding // encoding of Keys
-	Random   bool                  // only the weights are realistic; the real keys are unknown
+	Random   bool                  // Keys are synthetic, so only their weights are meaningful
 
 	RandomSeed uint64                                    // for simulations and random placements
 	ShowKey    func(partition.KeyText) partition.KeyText // if set, redacts keys
@@ -150,7 +150,7 @@ func Advise(ctx context.Context, s Source, d Demand) (*Advice, error) {
 	}
 	advice := a.advice(plans, counts)
 	if best := plans[0]; best.Feasible {
-		advice.Plan = a.placement(best)
+		advice.Plan = a.routingPlan(best)
 		advice.Contract = a.contract(best)
 	}
 	return advice, nil
@@ -166,7 +166,6 @@ func (a *planner) advice(plans []*Proposal, counts []Count) *Advice {
 	}
 }
 
-// A planner holds the state of one search.
 type planner struct {
 	Source
 	demand *Demand
@@ -215,7 +214,7 @@ func (a *planner) plans(ctx context.Context) ([]*Proposal, error) {
 		}
 		for _, p := range list {
 			if p.Feasible {
-				largest = min(largest, p.Partitions*3/4) // A custom partitioner must save at least 25%.
+				largest = min(largest, p.Partitions*3/4) // A later strategy must save at least 25% of the partitions.
 			}
 		}
 		all = append(all, list...)

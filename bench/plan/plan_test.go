@@ -74,7 +74,7 @@ func advise(t testing.TB, keys *partition.KeyTable, d plan.Demand) *plan.Advice 
 	return a
 }
 
-// The expected counts follow max(T/P, T/C), as in the cited articles.
+// The expected count is max(T/P, T/C) for topic rate T, partition throughput P and consumer throughput C.
 func TestThroughputBound(t *testing.T) {
 	const mb = 1e6
 	for _, row := range []struct {
@@ -191,7 +191,8 @@ func TestEvenDivision(t *testing.T) {
 	}
 }
 
-// Plans must not shrink the topic, and must report key movement based on their hashed partitions.
+// Plans must not shrink the topic. Their key movement must be computed without the partitions
+// reserved for hot keys.
 func TestTopicNeverShrinks(t *testing.T) {
 	hot := users(5000)
 	hot["whale"] = 20_000

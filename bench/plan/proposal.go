@@ -28,7 +28,7 @@ func (a *planner) describe(ctx context.Context, w candidate) (*Proposal, error) 
 		Utilisation: slices.Max(roundRobinShares(shares, d.largestGroup())) * d.designRate() / d.ConsumerRate,
 		Cost:        d.cost(w.partitions),
 	}
-	within, all := a.placements(w, metrics.Placements)
+	within, all := a.countFittingPlacements(w, metrics.Placements)
 	p.SimilarKeys = float64(within) / float64(all)
 	switch {
 	case a.Random:
@@ -38,7 +38,7 @@ func (a *planner) describe(ctx context.Context, w candidate) (*Proposal, error) 
 		p.WithinCapacity, p.WithinCapacityInterval = 1, [2]float64{1, 1}
 	}
 	for _, key := range a.loads.hot[:w.hot] {
-		p.HotKeys = append(p.HotKeys, HotKey{a.show(key), key.share, key.share * d.designRate()})
+		p.HotKeys = append(p.HotKeys, HotKey{a.keyName(key), key.share, key.share * d.designRate()})
 	}
 	var err error
 	if p.Parameters, err = w.parameters(); err != nil {
@@ -57,8 +57,8 @@ func (a *planner) describe(ctx context.Context, w candidate) (*Proposal, error) 
 	return p, err
 }
 
-// show returns a key's name, redacted if requested.
-func (a *planner) show(key hotKey) partition.KeyText {
+// keyName returns a key's name, redacted if requested.
+func (a *planner) keyName(key hotKey) partition.KeyText {
 	text := a.Keys.Text(key.index, a.Encoding)
 	if a.ShowKey != nil {
 		return a.ShowKey(text)
@@ -93,7 +93,7 @@ func (w candidate) parameters() (json.RawMessage, error) {
 	return json.Marshal(parameters{})
 }
 
-// growth evaluates doubling the hashed partitions, which leaves half of the keys in place.
+// growth evaluates doubling the partitions that are not reserved for hot keys. Half of the keys then stay in place.
 func (a *planner) growth(w candidate) (*Step, error) {
 	now := w.hashedPartitions()
 	churn, err := a.churn(now, 2*now)
@@ -120,9 +120,9 @@ func (a *planner) churn(from, to int) (*placement.Churn, error) {
 	return churner.Churn(to), nil
 }
 
-// placement returns the routing configuration for producers. It returns nil if the plan has hot
+// routingPlan returns the routing configuration for producers. It returns nil if the plan has hot
 // keys that are redacted or synthetic.
-func (a *planner) placement(p *Proposal) *deploy.Plan {
+func (a *planner) routingPlan(p *Proposal) *deploy.Plan {
 	if len(p.HotKeys) > 0 && (a.ShowKey != nil || a.Random || a.Keys.Redacted() != nil) {
 		return nil
 	}
@@ -171,11 +171,10 @@ func (a *planner) contract(p *Proposal) *ContractFields {
 	return c
 }
 
-// roundUp rounds up to four decimals.
 func roundUp(x float64) float64 { return math.Ceil(x*1e4*(1-roundingSlack)) / 1e4 }
 
-// infeasible returns a proposal that explains why a strategy fails. It uses the partition count
-// for even load.
+// infeasible returns a proposal that explains why a strategy fails. Its metrics are for the
+// partition count that perfectly even load would need.
 func (a *planner) infeasible(ctx context.Context, strategy string) (*Proposal, error) {
 	d := a.demand
 	w := candidate{strategy: strategy, partitions: min(d.minPartitions(), d.MaxPartitions)}
@@ -196,8 +195,8 @@ func (a *planner) infeasible(ctx context.Context, strategy string) (*Proposal, e
 	return p, nil
 }
 
-// counts evaluates key hashing from the minimum count up to four times that, or twice the planned
-// count if larger.
+// counts evaluates key hashing at a range of partition counts. The range starts at the count that even load would
+// need, and ends at four times that count or twice the planned count, whichever is larger.
 func (a *planner) counts(ctx context.Context, planned int) ([]Count, error) {
 	d, list := a.demand, []Count{}
 	first := max(1, d.throughputBound())
@@ -216,7 +215,7 @@ type Cost struct {
 	Replicas          int     `json:"replicas"`                    // partitions × replication factor
 	ReplicasPerBroker float64 `json:"replicasPerBroker,omitempty"` // 0 if the broker count is unknown
 	IndexBytes        float64 `json:"indexBytes"`                  // index size of active segments, over all brokers
-	OpenFiles         int     `json:"openFiles"`                   // minimum over all brokers
+	OpenFiles         int     `json:"openFiles"`                   // lower bound, summed over all brokers
 	FailoverSeconds   float64 `json:"failoverSeconds"`             // added controller failover time
 }
 
@@ -229,7 +228,7 @@ const (
 	openFiles = 3
 	// The Conduktor article reports 2 s of failover time per 1,000 partitions.
 	failoverSeconds = 0.002
-	// The recommended limit over all topics, as quoted in KIP-578.
+	// KIP-578 quotes this recommended limit, which covers all topics on a broker.
 	maxReplicasPerBroker = 4000
 )
 
@@ -249,7 +248,7 @@ type Broker struct {
 	DiskBytes           *float64 `json:"diskBytes"`           // size of retained records
 }
 
-// broker returns nil if the broker count is unknown.
+// broker returns the load on each broker, or nil if the number of brokers is unknown.
 func (d *Demand) broker() *Broker {
 	if d.Brokers == 0 {
 		return nil

@@ -41,8 +41,8 @@ func (a *planner) strategyPlans(ctx context.Context, strategy string, largest in
 	return list, err
 }
 
-// robustAlternative returns a larger plan that divides evenly among consumers and would also fit
-// different keys, or nil. If base already qualifies, the search starts at twice its size.
+// robustAlternative returns a plan larger than base that divides evenly among consumers and stays within capacity
+// if the keys change, or nil. If base already has both properties, the search starts at twice its partition count.
 func (a *planner) robustAlternative(ctx context.Context, strategy string, base *Proposal,
 	largest int) (*Proposal, error) {
 	next := a.demand.nextDivisible(base.Partitions)
@@ -66,8 +66,8 @@ func (a *planner) robustAlternative(ctx context.Context, strategy string, base *
 	return nil, nil
 }
 
-// isRobust reports whether w would fit different keys with the same weights. It adds salts to w if
-// needed.
+// isRobust reports whether w is likely to stay within capacity if other keys have the same rates.
+// It increases w.salts if that is necessary.
 func (a *planner) isRobust(w *candidate) bool {
 	for w.salts > 0 && w.salts < w.partitions && a.fitProbability(*w) < confidence {
 		w.salts = min(w.salts+1+w.salts/4, w.partitions)
@@ -85,8 +85,8 @@ func (a *planner) losesOrder(strategy string) bool {
 	return strategy == salted || a.Client.IgnoresKey()
 }
 
-// smallest returns the fitting candidate with the fewest partitions, or nil. Each hot key counts
-// as one extra partition, because the list needs maintenance.
+// smallest returns the candidate with the fewest partitions that is within capacity, or nil. In this comparison
+// each hot key costs as much as one partition, because someone must maintain the list of hot keys.
 func (a *planner) smallest(ctx context.Context, strategy string, largest int) (best *candidate, err error) {
 	for hot := range a.hotKeys(strategy, largest) {
 		if best != nil {
@@ -117,8 +117,8 @@ func (a *planner) smallestWith(ctx context.Context, w candidate, largest int) (*
 	return nil, nil
 }
 
-// smallestSimulated searches the evenly divisible counts for the first that passes the simulation,
-// or returns nil. It assumes that more partitions never hurt.
+// smallestSimulated returns the smallest plan that passes the simulation, or nil. It tries counts in (above,
+// largest] that divide evenly among consumers. Its binary search assumes that more partitions never hurt.
 func (a *planner) smallestSimulated(ctx context.Context, strategy string, above, largest int) (*Proposal, error) {
 	var counts []int
 	for n := a.demand.nextDivisible(above); n <= largest; n = a.demand.nextDivisible(n) {
@@ -154,7 +154,7 @@ func searchFirst[T any](n int, find func(i int) (*T, error)) (best *T, err error
 	return best, nil
 }
 
-// choose returns the candidate that fits n partitions with the fewest hot keys, or nil.
+// choose returns the candidate with n partitions that is within capacity and has the fewest hot keys, or nil.
 func (a *planner) choose(ctx context.Context, strategy string, n int) (*candidate, error) {
 	for hot := range a.hotKeys(strategy, n) {
 		if w, err := a.fitAt(ctx, candidate{strategy: strategy, hot: hot}, n); err != nil || w != nil {
@@ -194,7 +194,7 @@ func (a *planner) keysAbove(part float64) int {
 	return n
 }
 
-// fitAt returns w with n partitions and the fewest salts that fit, or nil.
+// fitAt returns w with n partitions and the fewest salts that keep it within capacity, or nil if it cannot fit.
 func (a *planner) fitAt(ctx context.Context, w candidate, n int) (*candidate, error) {
 	w.partitions = n
 	if w.hashedPartitions() < 1 {
@@ -220,8 +220,8 @@ func (a *planner) fitAt(ctx context.Context, w candidate, n int) (*candidate, er
 	return nil, nil
 }
 
-// salts returns the range of salt counts to try. For unknown keys it picks one count, at which
-// each subkey uses at most half of a partition's mean headroom.
+// salts returns the range of salt counts to try. For synthetic keys the range is a single count, chosen so that
+// each part of the largest key uses at most half of the spare capacity of an average partition.
 func (a *planner) salts(w candidate) (lower, upper int) {
 	heaviest, allowed := a.loads.hot[0].share, a.demand.partitionLimitAt(w.partitions)/a.demand.designRate()
 	if a.Random {
@@ -233,23 +233,23 @@ func (a *planner) salts(w candidate) (lower, upper int) {
 		lower = min(max(2, ceil(2*heaviest/headroom)), w.partitions)
 		return lower, lower
 	}
-	if !a.withinCapacity(a.loads.shares(w)) { // The other keys alone do not fit.
+	if !a.withinCapacity(a.loads.shares(w)) { // The unsalted keys already exceed capacity.
 		return 1, 0
 	}
 	return max(2, ceil(heaviest/allowed)), w.partitions
 }
 
-// fits reports whether a candidate is within capacity. For unknown keys, 95% of random placements
-// must fit.
+// fits reports whether a candidate is within capacity. For synthetic keys, this must hold in 95%
+// of random placements.
 func (a *planner) fits(w candidate) bool {
 	if !a.Random {
 		return a.withinCapacity(a.loads.shares(w))
 	}
-	low, _ := metrics.Wilson(a.placements(w, metrics.Placements/10))
+	low, _ := metrics.Wilson(a.countFittingPlacements(w, metrics.Placements/10))
 	return low >= confidence
 }
 
-// confidence is the share of random placements that must fit.
+// confidence is the share of random placements that must be within capacity.
 const confidence = 0.95
 
 // withinCapacity reports whether every partition and consumer stays within its limit.
@@ -261,12 +261,12 @@ func (a *planner) withinCapacity(shares []float64) bool {
 
 // fitProbability estimates the share of random placements that are within capacity.
 func (a *planner) fitProbability(w candidate) float64 {
-	within, all := a.placements(w, metrics.Placements/10)
+	within, all := a.countFittingPlacements(w, metrics.Placements/10)
 	return float64(within) / float64(all)
 }
 
-// placements draws random placements. It returns the number within capacity and the number drawn.
-func (a *planner) placements(w candidate, all int64) (within, _ int64) {
+// countFittingPlacements draws random placements. It returns the number within capacity and the number drawn.
+func (a *planner) countFittingPlacements(w candidate, all int64) (within, _ int64) {
 	d := a.demand
 	if w.strategy == isolated && d.designRate()*a.loads.hot[0].share > d.partitionLimitAt(w.partitions)*(1+roundingSlack) {
 		return 0, all
@@ -295,9 +295,8 @@ func (a *planner) compare(x, y *Proposal) int {
 	return cmp.Or(slices.Compare(rank(x), rank(y)), cmp.Compare(x.Partitions, y.Partitions))
 }
 
-// score returns the partition count with penalties; lower is better. The factors are up to 2 for
-// the risk that other keys would not fit, 1.25 for uneven division among consumers, and 2 for a
-// custom partitioner.
+// score returns the partition count multiplied by three penalties; lower is better. They are up to 2 for the risk
+// of overload if the keys change, 1.25 for uneven division among consumers, and 2 for needing a custom partitioner.
 func (a *planner) score(p *Proposal) float64 {
 	score := float64(p.Partitions) * (2 - p.SimilarKeys)
 	if !a.demand.isDivisible(p.Partitions) {

@@ -18,7 +18,7 @@ import (
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
-// The length of a simulation, in records.
+// These constants set the number of records in a simulation.
 const (
 	simulatedPerPartition = 10_000
 	minSimulatedRecords   = 200_000
@@ -105,7 +105,7 @@ func (d *Demand) members(partitions int) int {
 // builder returns the router builder for a candidate's hot keys.
 func (a *planner) builder(w candidate, at strategy.StreamInfo) partition.Builder {
 	var hot []int32
-	for i := range at.Keys.Len() { // The stream uses different key indexes.
+	for i := range at.Keys.Len() { // Match by content, because the stream numbers its keys differently.
 		for _, key := range a.loads.hot[:w.hot] {
 			if bytes.Equal(at.Keys.Key(i), a.Keys.Key(key.index)) {
 				hot = append(hot, int32(i))

@@ -102,8 +102,8 @@ func (a *planner) tenants() (large []*tenantRange, rest *tenantRange) {
 	return large, rest
 }
 
-// fit gives t the fewest partitions that leave the given headroom, as a share of total load. It
-// returns the reason for failure, or "".
+// fit gives t the fewest partitions, up to upper, that leave headroom spare on each one. Headroom
+// is a share of the topic's total load. It returns the reason for failure, or "".
 func (a *planner) fit(t *tenantRange, headroom float64, upper int) string {
 	allowed := a.demand.partitionLimit() / a.demand.designRate() * (1 + roundingSlack)
 	for _, i := range t.keys {
@@ -111,7 +111,7 @@ func (a *planner) fit(t *tenantRange, headroom float64, upper int) string {
 			a.loads.digests.Rule(i).Decides() {
 			return fmt.Sprintf(
 				"Key %s alone has %s, too much for a partition limit of %s. Plan without --per-tenant to split it.",
-				a.show(hotKey{index: i}).Name(), a.demand.FormatRate(share*a.demand.designRate()),
+				a.keyName(hotKey{index: i}).Name(), a.demand.FormatRate(share*a.demand.designRate()),
 				a.demand.FormatRate(a.demand.partitionLimit()))
 		}
 	}
@@ -166,7 +166,7 @@ func (a *planner) tenantPlan(ctx context.Context, large []*tenantRange, rest *te
 	strategy, shares, problem := a.ranges(p, large, rest)
 	if problem == "" {
 		problem = a.demand.consumerOverload(shares)
-	} else { // Report the count for even load.
+	} else { // No plan fits, so report the partition count that even load would need.
 		n := max(1, min(a.demand.throughputBound(), a.demand.MaxPartitions))
 		shares = slices.Repeat([]float64{1 / float64(n)}, n)
 	}
@@ -192,8 +192,8 @@ func (a *planner) tenantPlan(ctx context.Context, large []*tenantRange, rest *te
 	return p, a.tenantPlacement(large, rest, p.Partitions), nil
 }
 
-// ranges sizes all ranges. It returns the strategy, each partition's share of the load, and any
-// reason for failure.
+// ranges chooses the partition count for each large tenant and for the shared range. It returns
+// the resulting strategy, each partition's share of the load, and any reason for failure.
 func (a *planner) ranges(p *Proposal, large []*tenantRange, rest *tenantRange) (tiers *strategy.Tiered,
 	shares []float64, problem string) {
 	d, tiers := a.demand, &strategy.Tiered{Tiers: []strategy.Tier{}}
@@ -229,7 +229,6 @@ func (a *planner) ranges(p *Proposal, large []*tenantRange, rest *tenantRange) (
 	return tiers, shares, ""
 }
 
-// measure sets the metrics that depend on partition loads.
 func (a *planner) measure(p *Proposal, shares []float64) {
 	d, n := a.demand, len(shares)
 	p.Partitions, p.candidate = n, candidate{strategy: tiered, partitions: n}
