@@ -17,7 +17,7 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// changingScenario resizes the topic and the group and switches assignors, all under lag.
+// changingScenario resizes the topic and the group and switches assignors while consumers have a backlog.
 const changingScenario = `
 name: changing
 workload:
@@ -49,8 +49,8 @@ func TestChangesAreDeterministic(t *testing.T) {
 	}
 }
 
-// Only at-once migration may reorder records. The others must hold records back and give the same
-// loads.
+// Only the at-once migration may reorder records. The other migrations must delay records instead,
+// without changing the partition loads.
 func TestMigrationsOfKeys(t *testing.T) {
 	seeds := 20
 	if testing.Short() {

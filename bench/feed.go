@@ -61,7 +61,7 @@ func (s *progressReporter) advance(now int64) {
 	}
 }
 
-// blockBatches is the number of batches that trials process between synchronisation points.
+// blockBatches is the number of batches that each trial processes before it waits for the other trials.
 const blockBatches = 16
 
 // A block holds copies of consecutive batches, because the stream reuses its buffers.

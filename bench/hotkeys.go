@@ -15,8 +15,8 @@ import (
 
 const (
 	maxHeavyKeys    = 5       // maximum length of Result.HeavyKeys
-	watchedCounters = 1 << 12 // budget for tracked keys × partitions
-	minWatchedKeys  = 64      // tracked even if that exceeds the budget
+	watchedCounters = 1 << 12 // limit on tracked keys × partitions
+	minWatchedKeys  = 64      // keys to track even if that exceeds watchedCounters
 )
 
 // watchKeys selects the busiest keys for per-partition counting.
@@ -68,7 +68,7 @@ type peak struct {
 	share float64
 }
 
-// peaks returns the top keys that reach the given share at some time, largest first.
+// peaks returns up to maxHeavyKeys keys that reach the given share of the traffic at some time, largest first.
 func peaks(r *workload.Rates, share float64) []peak {
 	base := 0.0
 	for _, rate := range r.Base {
@@ -130,7 +130,7 @@ func (t *trial) entityName(i int) partition.KeyText {
 	return t.stream.keys.Text(i, t.scenario.Encoding)
 }
 
-// A detectionScore compares the keys that producers flag as hot with the true hot periods.
+// A detectionScore compares the keys that producers flag as hot with the periods in which keys are really hot.
 type detectionScore struct {
 	end            int64                // end of the run, in nanoseconds
 	hotPeriods     map[int32][]interval // true hot periods per key, in time order
@@ -141,7 +141,7 @@ type detectionScore struct {
 
 	switches  int
 	delays    []int64 // detection delay per period and producer
-	coolDowns []int64 // delays from the end of a period until unflagging
+	coolDowns []int64 // time from the end of a hot period until the flag is cleared
 }
 
 type (

@@ -9,8 +9,8 @@ import (
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
-// The expected values are computed by hand. Key 1 is hot at 10-30 s and 50-60 s, and key 2 from 40
-// s. The run ends at 100 s.
+// The expected values are computed by hand for a run of 100 s.
+// Key 1 is hot at 10-30 s and 50-60 s, and key 2 from 40 s onwards.
 func TestDetectionScore(t *testing.T) {
 	truth, err := hotkeys.AboveRate(hotkeys.Rates{Base: []float64{0, 1, 1, 1, 1}, Windows: []hotkeys.Window{
 		{Key: 1, From: 10e9, To: 30e9, Rate: 9}, {Key: 1, From: 50e9, To: 60e9, Rate: 9},
@@ -24,8 +24,8 @@ func TestDetectionScore(t *testing.T) {
 		{Key: 1, Source: 1, At: 15e9, Hot: true}, // 5 s late
 		{Key: 1, Source: 0, At: 20e9},            // unflagged too early
 		{Key: 1, Source: 0, At: 25e9, Hot: true}, // flagged again; adds no delay
-		{Key: 1, Source: 0, At: 31e9},            // no longer flagged after 1 s
-		{Key: 1, Source: 1, At: 55e9},            // spans both hot periods; the second has zero delay
+		{Key: 1, Source: 0, At: 31e9},            // unflagged 1 s after the hot period
+		{Key: 1, Source: 1, At: 55e9},            // still flagged at 50 s, so the second period has no delay
 		{Key: 3, Source: 0, At: 70e9, Hot: true}, // false positive until the end
 		{Key: 4, Source: 4, At: 80e9, Hot: true}, // false positive
 		{Key: 4, Source: 4, At: 83e9},
@@ -65,7 +65,7 @@ func TestOnlineDetection(t *testing.T) {
 				r.Label, *r.HotKeys, *r.FalseHotKeys, *r.MissedHotKeys, *r.HotSwitches)
 			continue
 		}
-		// The window spans 3 to 6 s, and the key crosses the threshold after a third of it.
+		// The detection window covers 3 to 6 s. At three times the threshold, detection takes a third of that.
 		if mean, highest := *r.DetectionMeanSeconds, *r.DetectionMaxSeconds; mean < 1 || highest > 2.2 || mean > highest {
 			t.Errorf("%s: detected after %v s, %v s at most, want 1 to 2 s", r.Label, mean, highest)
 		}

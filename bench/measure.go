@@ -73,7 +73,8 @@ func (t *trial) busiest() (load, capacity float64) {
 	return load, capacity
 }
 
-// evenLoad returns the load that a slot would have if every phase were perfectly balanced.
+// evenLoad returns the load that a partition would receive if traffic were always spread evenly
+// over the partitions that exist at the time. existing holds the partition count of each phase.
 func (t *trial) evenLoad(slot int, existing []int) (records, bytes float64) {
 	for i, p := range t.phases {
 		if t.createdAt[slot] > p.from {
@@ -168,7 +169,6 @@ func mergeSamples(samples []metrics.LagSample, maxPoints int) (list []SeriesPoin
 	return list
 }
 
-// maxWorstKeys limits the length of Result.WorstKeys.
 const maxWorstKeys = 5
 
 func (t *trial) setOrdering(r *Result) {

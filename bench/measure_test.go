@@ -169,7 +169,7 @@ topic: {partitions: [1]}
 consumers: {service: {rate: 100000/s}}
 strategies: [key-hash]
 `), bench.RunOptions{})[0]
-	// Shares 6/11, 3/11 and 2/11.
+	// The three users have shares of 6/11, 3/11 and 2/11.
 	if k := r.Heaviest.TopKey; k.Name() != "user-0" || math.Abs(float64(k.Records)-10000*6.0/11) > 250 {
 		t.Errorf("%s has %d records", k.Name(), k.Records)
 	}
@@ -243,12 +243,11 @@ assert: ["lag <= 10"]`)
 	}
 }
 
-// hasWarning reports whether a warning of r contains text.
 func hasWarning(r *bench.Result, text string) bool {
 	return strings.Contains(strings.Join(r.Warnings, "\n"), text)
 }
 
-// botBurst sends 20 records/s of 1,000 users. A bot adds 40/s during the sixth minute.
+// botBurst sends 20 records/s, spread over 1,000 users. A bot adds 40/s during the sixth minute.
 func botBurst(ms int) (variants []string) {
 	if ms%50 == 0 {
 		variants = append(variants, fmt.Sprintf("u%d,users", ms/50%1000))
@@ -302,7 +301,7 @@ func TestPeakUtilisation(t *testing.T) {
 
 func TestHotKeysPerWindow(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
-	// poisson has 10 keys whose rates per second depend on the time.
+	// poisson generates traffic for 10 keys. rate gives each key's records per second over time.
 	poisson := func(rate func(key, second int) float64) func(int) []string {
 		return func(ms int) (variants []string) {
 			for key := range 10 {
@@ -423,8 +422,8 @@ changes: [{at: 10s, partitions: 8}]
 	return results[0]
 }
 
-// Generous limits must match the unlimited metrics. Tight limits must hold, at the cost of late
-// records.
+// With generous limits, the resequencer's metrics must match those of an unlimited one. With tight
+// limits, it must stay within them and deliver some records late.
 func TestResequencerLimits(t *testing.T) {
 	if r := runResequencer(t, ""); r.LimitedLateShare != nil || r.LimitedHeldMax != nil {
 		t.Error("got resequencer metrics without a resequencer")

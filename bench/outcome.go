@@ -81,7 +81,7 @@ func (o *Outcome) Info() ScenarioInfo {
 	return h
 }
 
-// Entity returns the scope of the ordering metrics: key, user or tenant.
+// Entity returns "key", "user" or "tenant", whichever the ordering metrics are measured for.
 func (h ScenarioInfo) Entity() string {
 	switch {
 	case h.Workload.Order != "":
@@ -176,8 +176,8 @@ func Violations(s *scenario.Scenario, results []*Result) (list []Violation) {
 	return list
 }
 
-// markOptimal sets ParetoOptimal. Metrics are compared at the precision of reports, so that no
-// strategy wins by a few records.
+// markOptimal sets ParetoOptimal on each result. Metrics are rounded first, so that a difference
+// of a few records does not make one strategy better than another.
 func markOptimal(results []*Result) {
 	for _, r := range results {
 		r.ParetoOptimal = r.keepsUp()
@@ -205,7 +205,7 @@ func (r *Result) tradeoff() [3]float64 {
 // by a few percent between random seeds.
 const latencyTolerance = 1.1
 
-// p99 returns the p99 latency in seconds. It is infinite if it has no value.
+// p99 returns the p99 latency in seconds, or infinity if the result has none.
 func (r *Result) p99() float64 {
 	if r.LatencyP99Seconds == nil {
 		return math.Inf(1)

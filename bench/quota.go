@@ -21,7 +21,7 @@ import (
 type producerQuota struct {
 	*strategy.Admission
 	quotaStats *quotaStats
-	unnamed    int32 // records with this tenant index are exempt
+	unnamed    int32 // tenant index of records without a tenant, which are exempt
 
 	// recordUnadmitted is called for each record that is not admitted before the run ends. The
 	// wait is in nanoseconds, or [metrics.Never] for a rejection.
@@ -34,7 +34,7 @@ type producerQuota struct {
 	single   copiedBatch // scratch batch for releasing one record
 }
 
-// newProducerQuota returns nil if the strategy does not limit producers.
+// newProducerQuota returns the strategy's producer-side quota, or nil if it has none.
 func newProducerQuota(s strategy.Strategy, info strategy.StreamInfo, stats *quotaStats,
 	sizes bool) (*producerQuota, error) {
 	policy, ok := s.(strategy.TenantPolicy)
@@ -94,7 +94,7 @@ func (g *producerQuota) admit(b *partition.Batch, i int) (at int64, ok bool) {
 	return g.Admit(tenant, b.Time[i], units)
 }
 
-// delay queues record i if it will be admitted before the run ends.
+// delay queues record i until time at. A record that is rejected, or not due before the run ends, is only counted.
 func (g *producerQuota) delay(b *partition.Batch, i int, at int64, ok bool) {
 	switch {
 	case g.quotaStats.count(b.Tenant[i], b.Time[i], at, ok):
@@ -170,7 +170,7 @@ func (r *delayedRecord) before(other *delayedRecord) bool {
 	return r.at < other.at || r.at == other.at && r.sequence < other.sequence
 }
 
-// quantumBytes is the fair-queuing quantum when consumer throughput is in bytes.
+// quantumBytes is how many bytes a tenant may process per fair-queuing round when consumer throughput is in bytes.
 const quantumBytes = 16 << 10
 
 // configureConsumers applies the strategy's fair queuing and consumer-side quota to c.
@@ -212,7 +212,7 @@ func configureConsumers(c *sim.Config, s strategy.Strategy, info strategy.Stream
 type consumerQuota struct {
 	tenancy.Admission
 	quotaStats *quotaStats
-	unnamed    int32 // records with this tenant index are exempt
+	unnamed    int32 // tenant index of records without a tenant, which are exempt
 }
 
 // Admit implements tenancy.Admission.

@@ -29,8 +29,8 @@ var quotas = strings.NewReplacer(
   - dedicated: {top: 1, quota: {rate: 200kB/s, over: throttle, overrides: [{tenants: [tenant-3], rate: 10kB/s}]}}
 `).Replace(small)
 
-// Every record must be admitted, rejected or held, and tenant counts must add up. An unreached
-// quota has no effect.
+// Every record must be admitted, rejected or held, and tenant counts must add up. A quota that no
+// tenant reaches must have no effect.
 func TestQuotasConserveRecords(t *testing.T) {
 	results := run(t, read(t, quotas), bench.RunOptions{})
 	variants := len(results) / 2 // results per partition count

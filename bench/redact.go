@@ -79,7 +79,7 @@ func renameJSON(text json.RawMessage, rename Renaming) json.RawMessage {
 	return text
 }
 
-// These match the paths of names. A path looks like ".workload.hot[].key".
+// These patterns match the JSON paths that hold key or tenant names, such as ".workload.hot[].key".
 var (
 	keyPathRE    = regexp.MustCompile(`(\.keys\[\]|\[\].*\.keys?|\.groups\.name)$`)
 	tenantPathRE = regexp.MustCompile(`\.(tenants|of)\[\]$`)

@@ -28,8 +28,8 @@ type Result struct {
 
 	metrics.Summary
 
-	// IncompleteLatencies names the latency metrics that depend on records which a quota kept out of
-	// the topic in any run. They fail every upper-limit assertion.
+	// IncompleteLatencies names the latency metrics that are unreliable because, in at least one run, a quota kept
+	// records out of the topic. These metrics fail every assertion of an upper limit.
 	IncompleteLatencies []string `json:"incompleteLatencies,omitempty"`
 	// HotKeys counts the keys that were ever treated as hot. It is nil if the strategy ignores hot keys.
 	HotKeys *int `json:"hotKeys"`
@@ -145,7 +145,7 @@ type ChangeCost struct {
 // A NoisyTenant is a tenant whose effect on the others was measured.
 type NoisyTenant struct {
 	Tenant  string `json:"tenant"`
-	Victims int    `json:"victims"` // victims that this tenant affects more than any other does
+	Victims int    `json:"victims"` // number of victims for which this tenant is the main cause
 }
 
 // A TenantLoad holds the metrics of one tenant.
@@ -212,6 +212,6 @@ type HeavyKey struct {
 type KeySplit struct {
 	Partitions int `json:"partitions"` // partition count of the topic
 	Parts      int `json:"parts"`      // number of salts or choices
-	Possible   int `json:"possible"`   // most partitions that the parts could use
+	Possible   int `json:"possible"`   // upper bound on Reached
 	Reached    int `json:"reached"`    // distinct partitions used, after hash collisions
 }

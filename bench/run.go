@@ -34,7 +34,8 @@ type RunOptions struct {
 	batchSize int // records per batch; 0 selects the default
 }
 
-// trialsPerPass bounds memory use, because each trial keeps state for every key.
+// trialsPerPass limits how many trials run together on one generated workload. Each trial needs
+// memory for every key.
 const trialsPerPass = 16
 
 // seedStream identifies the random sequence that supplies seeds for additional runs.
@@ -193,5 +194,5 @@ func parallelMap[In, Out any](workers int, items []In, f func(In) (Out, error)) 
 type trialSpec struct {
 	scenario.Variant
 	partitions int
-	excluded   int32 // the tenant that a baseline omits, or noTenant
+	excluded   int32 // tenant whose records are left out (see trial.baselines), or noTenant
 }

@@ -171,7 +171,7 @@ strategies: [key-hash, {salted: {keys: [user-8831], salts: 12, choose: turn}}, {
 	}
 }
 
-// An added partition's even share covers only the time since it was added.
+// The load expected of an added partition must cover only the time since it was added.
 func TestImbalanceAcrossGrowth(t *testing.T) {
 	results := run(t, read(t, `
 name: grows

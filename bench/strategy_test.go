@@ -256,8 +256,8 @@ strategies: [key-hash, two-choices, {lag-choices: {every: 200ms, delay: 200ms}},
 changes: [{at: 20s, partitions: 16}]
 `
 
-// Routing by lag must avoid a slow consumer that record counts cannot reveal. Stale lag works less
-// well, and addOwn partly compensates.
+// Routing by lag must avoid a slow consumer, which routing by record counts cannot detect. Stale
+// lag reports must work less well, and addOwn must partly compensate.
 func TestLagChoices(t *testing.T) {
 	results := run(t, read(t, slowConsumer), bench.RunOptions{})
 	byCount, fresh, old, corrected := results[1], results[2], results[3], results[4]
@@ -377,9 +377,9 @@ strategies: [key-hash]
 	}
 }
 
-// Imbalance against skew must have its published shape. If the largest key has share p and uses d
-// of N partitions, the lower bound is max(1, N·p/d). Two-choices follows the bound, key hashing
-// exceeds it, and d-choices and w-choices stay near 1.
+// Imbalance must grow with skew as in the published curves. If the largest key has share p and
+// uses d of N partitions, the lower bound is max(1, N·p/d). Two-choices follows the bound, key
+// hashing exceeds it, and d-choices and w-choices stay near 1.
 func TestSkewCurves(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs in make test-long")

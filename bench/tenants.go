@@ -19,7 +19,7 @@ type tenantShare struct {
 	tenant                       int
 	demand, processed, fairShare float64
 	slowdown                     float64 // p99 latency relative to baseline; infinite for noisy tenants
-	baseline                     *trial  // the baseline that helps this tenant most; nil for noisy tenants
+	baseline                     *trial  // the baseline trial with this tenant's lowest p99; nil for noisy tenants
 }
 
 func (t *trial) setFairness(r *Result) {
@@ -74,7 +74,7 @@ func (t *trial) shares() (list []tenantShare) {
 	return list
 }
 
-// setVictims compares each tenant's p99 latency with the baselines.
+// setVictims finds the tenants whose p99 latency is much higher than in a trial without a noisy tenant.
 func (t *trial) setVictims(r *Result, shares []tenantShare) {
 	worst := 0.0
 	if len(t.baselines) > 0 {
@@ -190,7 +190,7 @@ func noisiest(f *strategy.TenantInfo, rates *workload.Rates) int32 {
 	}
 	for _, w := range rates.Windows {
 		if tenant, ok := f.Owner(int(w.Key)); ok {
-			outside := 1 - float64(w.To-w.From)/float64(rates.Duration) // The mean rate already includes the rest.
+			outside := 1 - float64(w.To-w.From)/float64(rates.Duration) // Avoid counting the burst twice.
 			peak[tenant] = max(peak[tenant], f.Rates[tenant]+w.Rate*outside)
 		}
 	}

@@ -25,7 +25,7 @@ type sharedStream struct {
 	watch *metrics.KeyWatch
 
 	tenants *strategy.TenantInfo // nil if the workload has no tenants
-	noisy   []int32              // tenants that get a baseline trial
+	noisy   []int32              // tenants whose effect on others is measured; see trial.baselines
 	listed  []int32              // tenants whose load is reported per partition
 }
 
@@ -34,7 +34,7 @@ type trial struct {
 	scenario   *scenario.Scenario
 	spec       trialSpec
 	stream     *sharedStream
-	baselines  []*trial // the same trial with one noisy tenant removed from each
+	baselines  []*trial // copies of this trial, each without one noisy tenant
 	hotKeys    *int
 	detection  *detectionScore          // nil unless producers detect hot keys
 	lagPoller  *lagPoller               // nil unless the router uses lag
@@ -214,7 +214,7 @@ func (t *trial) newCollectors(duration int64) (list []sim.Observer, err error) {
 	return list, nil
 }
 
-// enterPhase switches routers and transfers their state.
+// enterPhase switches to the routers of the given phase, which inherit the state of the previous ones.
 func (t *trial) enterPhase(phase int) {
 	if phase > 0 {
 		partition.TransferState(t.phases[t.phase].router, t.phases[phase].router)
@@ -320,7 +320,7 @@ type lagPoller struct {
 	lag          []int64
 }
 
-// newLagPoller returns nil if the router does not use lag.
+// newLagPoller returns a poller for the trial's router, or nil if the router does not use lag.
 func newLagPoller(phases []phase, since []int64) *lagPoller {
 	o, ok := phases[0].router.(partition.LagObserver)
 	if !ok {
@@ -362,7 +362,7 @@ func (t *trial) send(b *partition.Batch) {
 	}
 }
 
-// mayReorder reports whether a key spans several partitions or several tenants' fair queues.
+// mayReorder reports whether a key's records can be reordered because they use several partitions or fair queues.
 func (t *trial) mayReorder(router partition.Router, key int) bool {
 	if t.fair && t.stream.tenants != nil {
 		if _, one := t.stream.tenants.Owner(key); !one {

@@ -28,7 +28,7 @@ func NewOption[T any](name string, defaults T, help string) Option[T] {
 // Options lists the alternatives of a [Choice].
 type Options[T any] []Option[T]
 
-// Names returns the option names in order.
+// Names returns the name of each option.
 func (options Options[T]) Names() (names []string) {
 	for _, o := range options {
 		names = append(names, o.Name)

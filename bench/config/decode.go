@@ -23,8 +23,8 @@ type Entries interface {
 	SetEntry(name, value string) error
 }
 
-// A Checker is a struct with constraints that its schema cannot express. Check runs after schema
-// validation. It returns a nil problem, or the invalid field ("" for the whole struct).
+// A Checker is a struct with constraints that its schema cannot express. Check runs after schema validation. It
+// returns the invalid field ("" for the whole struct) and its problem, which is nil if the struct is valid.
 type Checker interface {
 	Check() (field string, problem *Problem)
 }
@@ -127,7 +127,7 @@ func (f structField) exampleFix() string {
 	return "use a value such as " + example
 }
 
-// fieldsFix suggests the first field of a struct, or a struct pointer.
+// fieldsFix suggests adding the first field of t. It returns "" unless t is a struct or a pointer to one.
 func fieldsFix(t reflect.Type) string {
 	if names := fieldNames(t); len(names) > 0 {
 		return "add fields such as " + names[0]
@@ -159,7 +159,7 @@ func (d *Document) object(n *Node, path string, v reflect.Value) error {
 		errs.Add(err)
 	}
 	for _, f := range fields {
-		// An unknown field is probably the missing one misspelled, so report only that.
+		// An unknown field is probably a misspelling of the missing one, so do not report both.
 		if f.required && n.field(f.name) == nil && !unknown {
 			errs.Add(d.ErrorAt(Join(path, f.name), "is missing", cmp.Or(f.exampleFix(), fieldsFix(f.Type))))
 		}
@@ -188,11 +188,10 @@ func (d *Document) entries(n *Node, path string, to Entries) error {
 	return nil
 }
 
-// scalar decodes strings, numbers and booleans.
 func (d *Document) scalar(n *Node, path string, v reflect.Value) error {
 	switch v.Kind() {
 	case reflect.String:
-		if n.Kind != String && n.Kind != Number { // A topic or key may be named 2024.
+		if n.Kind != String && n.Kind != Number { // Accept numbers, because a topic may be named 2024.
 			return d.errorAtNode(n, path, n.describe()+" is not a string", "put it in quotes")
 		}
 		if e, ok := v.Addr().Interface().(Enum); ok {

@@ -121,7 +121,7 @@ func isEmpty(body ast.Node) bool {
 	return false
 }
 
-// syntaxError converts an error from the YAML library.
+// syntaxError converts an error from the YAML library to an [Error] with a position and a fix.
 func (d *Document) syntaxError(err error) *Error {
 	var syntax yaml.Error
 	if errors.As(err, &syntax) {

@@ -29,8 +29,8 @@ func parsePath(path string) (steps []step) {
 	return steps
 }
 
-// Set adds or replaces the value at a path. The value is YAML, such as 80000/s or [12, 24]. Errors
-// about it name origin, usually a flag, instead of the file.
+// Set adds or replaces the value at a path. The value is YAML, such as 80000/s or [12, 24]. The
+// origin, usually a flag, replaces the file name in errors about this value.
 func (d *Document) Set(path, value, origin string) error {
 	fail := func(problem, fix string) error { return &Error{Name: origin, Problem: problem, Fix: fix} }
 	list := parsePath(path)
@@ -131,8 +131,8 @@ func (d *Document) Choices(path, name string) (items []*Node) {
 	return items
 }
 
-// Select filters and orders a top-level list of choices by name. Names that are not in the list
-// are added with default parameters.
+// Select keeps only the named options in a top-level list of choices, in the order of names.
+// Options that are not in the list are added with default parameters.
 func (d *Document) Select(path string, names []string, origin string) {
 	list := &Node{Kind: List, Origin: origin}
 	before, exact := d.find(path)
@@ -153,8 +153,8 @@ func (d *Document) Select(path string, names []string, origin string) {
 	}
 }
 
-// Variables returns an Edit that replaces $NAME and ${NAME} in values, and $$ with a dollar sign.
-// A substitution cannot add fields. An unset variable is an error. A nil lookup sets none.
+// Variables returns an Edit that replaces $NAME and ${NAME} in values, and $$ with a dollar sign. A substitution
+// cannot add fields. Using an unset variable is an error. If lookup is nil, all variables are unset.
 func Variables(lookup func(name string) (value string, ok bool)) Edit {
 	if lookup == nil {
 		lookup = func(string) (string, bool) { return "", false }

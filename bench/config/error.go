@@ -51,7 +51,6 @@ func (e *Error) Error() string {
 // Errors is a list of independent errors in one file.
 type Errors []*Error
 
-// maxErrors limits the number of errors reported at once.
 const maxErrors = 10
 
 // Add appends an [*Error] or [Errors]. It ignores nil and other error types.

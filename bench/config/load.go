@@ -45,9 +45,9 @@ func Overrides(assignments []string) Edit {
 	}
 }
 
-// Load decodes a file with exactly one YAML document on top of defaults. The name appears in
-// errors. Use the returned Document to report further errors with their position.
-// Invalid input yields an [*Error] or [Errors].
+// Load decodes a file with exactly one YAML document. Omitted fields keep their values from
+// defaults. The name appears in errors. Use the returned Document to report further errors with
+// their position. Invalid input yields an [*Error] or [Errors].
 func Load[T any](r io.Reader, name string, defaults T, edits ...Edit) (*T, *Document, error) {
 	docs, err := parseNonEmpty(r, name)
 	if err != nil {
@@ -62,7 +62,7 @@ func Load[T any](r io.Reader, name string, defaults T, edits ...Edit) (*T, *Docu
 	return &defaults, docs[0], nil
 }
 
-// LoadAll is like [Load] for a file with one or more documents. The returned slices are parallel.
+// LoadAll is like [Load] for a file with one or more documents. It returns one value per returned document.
 func LoadAll[T any](r io.Reader, name string, edits ...Edit) ([]*T, []*Document, error) {
 	docs, err := parseNonEmpty(r, name)
 	if err != nil {

@@ -54,7 +54,6 @@ func (n *Node) field(name string) *Field {
 	return nil
 }
 
-// describe formats a value for an error message.
 func (n *Node) describe() string {
 	switch n.Kind {
 	case Null:

@@ -23,7 +23,7 @@ type Rule struct {
 	Fix     string
 }
 
-// Forbid returns a Rule.
+// Forbid returns a Rule that reports problem and fix at field if all the conditions in when hold.
 func Forbid(when, field, problem, fix string) Rule { return Rule{when, field, problem, fix} }
 
 func (r Rule) schema() *jsonschema.Schema {
@@ -73,8 +73,8 @@ var unitPatterns = map[reflect.Type]string{
 	reflect.TypeFor[units.Factor]():     units.SharePattern,
 }
 
-// generateSchema returns the schema of a type, in which values with units are numbers.
-// Unless deep is set, nested structs and choices accept anything.
+// generateSchema returns the schema of a type. It describes values with units as plain numbers.
+// Unless deep is set, the schema does not constrain nested structs and choices.
 func generateSchema(root reflect.Type, deep bool) *jsonschema.Schema {
 	reflector := jsonschema.Reflector{DoNotReference: true, Anonymous: true}
 	reflector.Mapper = func(t reflect.Type) *jsonschema.Schema {
@@ -148,7 +148,7 @@ func choiceSchema(c Choice) *jsonschema.Schema {
 	return s
 }
 
-// allowStrings extends every scalar in s with its string spellings: units and variables.
+// allowStrings makes every scalar in s also accept a $VARIABLE and, if it has a unit, a string such as "10s".
 func allowStrings(s *jsonschema.Schema) {
 	if s == nil {
 		return

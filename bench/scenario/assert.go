@@ -95,7 +95,7 @@ func parseLimitValue(text string, unit units.Kind) (float64, error) {
 // that --strategy excludes. In a sweep, a label may name parameter values that are not in the
 // file.
 func (s *Scenario) checkAsserts(o Options, swept bool) (string, *config.Problem) {
-	labels := map[string]string{} // accepted spelling to Limit.label
+	labels := map[string]string{} // maps each way to name a strategy to its Limit.label
 	for _, spec := range s.Strategies {
 		full := spec.Label(spec.Differences(s.Strategies)...)
 		labels[full], labels[spec.Label()] = spec.Label(), spec.Label()

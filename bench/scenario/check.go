@@ -209,7 +209,7 @@ func correctTypo(name string, populations map[string]int) string {
 	return ""
 }
 
-// checkNames rejects populations with more members than there are users, and misspelled hot keys.
+// checkNames rejects misspelled hot keys, and workloads with more tenants or groups than users.
 func (s *Scenario) checkNames() (string, *config.Problem) {
 	w := s.Workload
 	if w.Users == nil {
@@ -234,8 +234,8 @@ func (s *Scenario) checkNames() (string, *config.Problem) {
 	return "", nil
 }
 
-// checkListedKeys verifies that the keys named by strategies occur in the workload. It opens the
-// stream only if the names alone are not enough.
+// checkListedKeys verifies that the keys named by strategies occur in the workload. It avoids
+// generating the workload's keys if every name is a known synthetic user or hot key.
 func (s *Scenario) checkListedKeys() (string, *config.Problem) {
 	var keys *partition.KeyTable
 	encoding := partition.Raw

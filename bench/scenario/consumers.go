@@ -30,7 +30,7 @@ func (m Migration) Mode() sim.Migration {
 	return sim.Migration(max(0, slices.Index(m.Names(), string(m))))
 }
 
-// Resizes returns the changes that add partitions before end, in nanoseconds.
+// Resizes returns the changes that add partitions before end, which is in nanoseconds from the start of the run.
 func (s *Scenario) Resizes(end int64) (list []TopicChange) {
 	for _, c := range s.Changes {
 		if c.Partitions > 0 && int64(c.At) < end {
@@ -222,8 +222,8 @@ func (s *Scenario) simulationPath(field string) string {
 	return "consumers"
 }
 
-// ownersFunc adapts an assignor for the simulator and keeps its current assignment in now. Topics
-// with their own consumer group use round-robin assignment.
+// ownersFunc adapts an assignor for the simulator. It stores each assignment in *now, where the
+// next rebalance finds it. Topics with their own consumer group use round-robin assignment.
 func ownersFunc(a Assignor, now *assignor.Owners) sim.Assignor {
 	return func(l partition.Layout, group int, present []bool) []int32 {
 		var members []assignor.Member
@@ -233,7 +233,7 @@ func ownersFunc(a Assignor, now *assignor.Owners) sim.Assignor {
 			}
 		}
 		assign := assignor.Assignor(a)
-		if *now == nil && assign == assignor.CooperativeSticky { // Java assigns a new group round-robin.
+		if *now == nil && assign == assignor.CooperativeSticky { // For a new group, Java's result is round-robin.
 			assign = assignor.RoundRobin
 		}
 		topics, slots := sharedTopics(l)
@@ -246,7 +246,8 @@ func ownersFunc(a Assignor, now *assignor.Owners) sim.Assignor {
 	}
 }
 
-// sharedTopics returns the topics that the main consumer group reads, and the first slot of each.
+// sharedTopics returns the topics that the main consumer group reads, and the index in l of each
+// one's first partition.
 func sharedTopics(l partition.Layout) (topics []assignor.Topic, slots []int) {
 	slot := 0
 	for i, t := range l {

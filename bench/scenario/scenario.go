@@ -76,8 +76,8 @@ func (Workload) Rules() []config.Rule {
 	}
 }
 
-// A Population is a number of users or tenants with a popularity distribution. Each member needs
-// 30 to 80 bytes of memory.
+// A Population is a number of users or tenants with a popularity distribution. Each user or tenant
+// needs 30 to 80 bytes of memory.
 type Population struct {
 	Count        int          `json:"count" jsonschema:"minimum=1,maximum=20000000,example=1000"`
 	Distribution Distribution `json:"distribution,omitempty" help:"uniform (default), zipf:S, lognormal:MU,SIGMA, pareto:A or hotset:KEYS%,RECORDS%."`

@@ -15,12 +15,11 @@ import (
 // a scenario path, such as workload.users.distribution.
 type Sweep struct {
 	Path   string
-	Values []string // YAML
+	Values []string // each value is YAML text
 }
 
-// ParseSweep parses a sweep such as salts=1,2,4,8. Commas inside brackets, quotes or a
-// distribution's parameters do not separate values. A range such as 1..8 or zipf:0.1..2.0 expands
-// in steps of its last decimal place.
+// ParseSweep parses a sweep such as salts=1,2,4,8. Commas inside brackets, quotes or a distribution's parameters do
+// not separate values. A range expands in steps of its last decimal place: 1 for 1..8, and 0.1 for zipf:0.1..2.0.
 func ParseSweep(text string) (Sweep, error) {
 	const fix = "use a form such as salts=1,2,4,8"
 	path, list, found := strings.Cut(text, "=")
@@ -122,8 +121,8 @@ func joinDistributions(split []string) (values []string) {
 // maxSweep limits the number of results in a sweep.
 const maxSweep = 1000
 
-// Sweep expands the file for every combination of swept values. Each combination of scenario paths
-// gives a separate scenario. Strategy parameters give variants within each scenario, which share
+// Sweep expands the file for every combination of swept values. Sweeping a path such as workload.rate gives one
+// scenario per value. Sweeping a strategy parameter such as salts adds variants to each scenario, and these share
 // its traffic. Without sweeps, the result is one scenario.
 func (f *File) Sweep(o Options, sweeps []Sweep) ([]*Scenario, error) {
 	plain, err := f.scenario(o, nil, len(sweeps) > 0)

@@ -33,15 +33,15 @@ func (s *Scenario) setVariants(variants []Variant) {
 		r := &s.Variants[i]
 		r.distinguishing = r.Differences(strategies)
 		label := r.FullLabel()
-		if count[label]++; count[label] > 1 { // They differ only in list items, which labels omit.
+		if count[label]++; count[label] > 1 { // Variants that differ only in list items have the same label.
 			r.ordinal = count[label]
 		}
 	}
 }
 
 // AddStrategy adds a custom strategy to the comparison. Its name must be unique, and its JSON
-// fields appear as parameters in results. The scenario in a saved result then cannot be run again
-// as it is.
+// fields appear as parameters in results. The scenario saved with those results cannot be read
+// back, because the strategy is not built in.
 func (s *Scenario) AddStrategy(name string, custom strategy.Strategy) error {
 	known := strategy.All().Names()
 	for _, r := range s.Variants {

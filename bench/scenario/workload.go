@@ -31,7 +31,7 @@ func (s *Scenario) traffic() (workload.Traffic, string, error) {
 	if w.Sizes != nil {
 		t.Sizes = w.Sizes.Value.sizes()
 	}
-	if w.Sessions != nil && t.Key == workload.BySession { // Ignored otherwise, so --set can change the key.
+	if w.Sessions != nil && t.Key == workload.BySession { // Ignore unused sessions, so --set can change the key.
 		t.Sessions = workload.Sessions{Duration: time.Duration(w.Sessions.Duration), Records: w.Sessions.Records}
 	}
 	if r := w.Replay; r != nil {

@@ -133,7 +133,8 @@ type LagChoices struct {
 
 const defaultLagInterval = units.Duration(time.Second)
 
-// minLagInterval keeps the simulation fast, because every lag sample ends a batch of records.
+// minLagInterval is the shortest allowed interval between lag samples. Each sample interrupts the
+// simulator's batching.
 const minLagInterval = units.Duration(time.Millisecond)
 
 // Check implements config.Checker.

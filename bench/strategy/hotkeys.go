@@ -69,8 +69,8 @@ func (h HotSelection) Check() (string, *config.Problem) {
 	return "", nil
 }
 
-// threshold defaults to half the mean partition load, because larger keys cause a noticeable
-// imbalance on their own.
+// threshold returns the rate or share above which a key is hot. The default is half the mean
+// partition load, because larger keys cause a noticeable imbalance on their own.
 func (h HotSelection) threshold(s StreamInfo) Threshold {
 	if h.Above != nil {
 		return *h.Above
@@ -168,7 +168,7 @@ func (h HotSelection) find(s StreamInfo) (hotkeys.Source, error) {
 	if err != nil {
 		return nil, err
 	}
-	if i := slices.Index(list, -1); i >= 0 { // Validation covered only the first random seed.
+	if i := slices.Index(list, -1); i >= 0 { // Scenario validation saw only the first seed's keys.
 		return nil, fmt.Errorf("keys[%d]: no record has the key %s", i, config.Quote(h.Keys[i]))
 	}
 	return hotkeys.List(list...), nil
@@ -250,7 +250,7 @@ type Salted struct {
 	Place  SaltPlace `json:"place,omitempty" help:"Subkeys are hashed like any key (default) or placed on consecutive partitions."`
 }
 
-// defaultSalts also applies when Salted is nested in a tenant strategy.
+// defaultSalts is the default number of salts, also when Salted is nested in a tenant strategy.
 const defaultSalts = 8
 
 // SaltBy selects how a record's salt is chosen.

@@ -99,7 +99,7 @@ func (s Spec) Differences(others []Spec) (names []string) {
 	return names
 }
 
-// labelValue formats a parameter. Lists are only counted, because they can contain private names.
+// labelValue formats a parameter for a label. It shows only the length of a list, which may contain private names.
 func labelValue(value json.RawMessage) string {
 	var decoded any
 	_ = json.Unmarshal(value, &decoded)

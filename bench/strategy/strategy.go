@@ -48,8 +48,8 @@ type StreamInfo struct {
 
 	Tenants   *TenantInfo // nil if the workload has no tenants
 	Producers int         // number of producers; 0 means 1
-	// OnDetect, if set, receives the true hot keys in order to score online detection. It returns
-	// a callback for each change in a producer's decision.
+	// OnDetect, if set, is used to score online detection. It receives the keys that are really
+	// hot, and returns a function to call whenever a producer flags or unflags a key.
 	OnDetect func(truth hotkeys.Source) func(hotkeys.Transition)
 }
 
@@ -61,7 +61,7 @@ func (s StreamInfo) ClientBuilder() partition.Builder {
 		return plain
 	}
 	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
-		if keys != s.Keys { // A wrapping strategy has derived its own keys.
+		if keys != s.Keys { // Rates does not cover keys derived by another strategy, such as salted keys.
 			return plain(keys, partitions)
 		}
 		loads := make([]int64, keys.Len())
@@ -102,7 +102,7 @@ func (s *Sticky) Builder(info StreamInfo) (partition.Builder, error) {
 	return partition.NewSticky(ProducerSpec{Sticky: s.Until, Batch: s.Batch, Linger: s.Linger}.Apply(info.Unkeyed)), nil
 }
 
-// Apply returns u with the fields that p sets.
+// Apply returns a copy of u in which the fields that are set in p are overridden.
 func (p ProducerSpec) Apply(u partition.Unkeyed) partition.Unkeyed {
 	switch p.Sticky {
 	case StickyUntil(partition.UntilBatch.String()):

@@ -47,8 +47,8 @@ func (TenantSelection) Rules() []config.Rule {
 	}
 }
 
-// find returns the indexes of the selected tenants. Only tenants that are still marked
-// [tenancy.Shared] are eligible.
+// find returns the indexes of the selected tenants. A tenant can be selected only if its entry in
+// assigned is still [tenancy.Shared], which means that no earlier selection took it.
 func (s TenantSelection) find(f *TenantInfo, assigned []int32) ([]int32, error) {
 	if s.Top > 0 {
 		free := slices.DeleteFunc(f.ByRate(), func(tenant int32) bool { return assigned[tenant] != tenancy.Shared })
@@ -200,7 +200,7 @@ func (Sharing) Rules() []config.Rule {
 	}
 }
 
-// wrap applies a tenant router to the client's partitioner, or to the salted one if configured.
+// wrap builds a tenant router around the client's partitioner, which it first salts if s.Salted is set.
 func (s Sharing) wrap(info StreamInfo, wrap func(partition.Builder) partition.Builder) (partition.Builder, error) {
 	within := info.ClientBuilder()
 	if s.Salted != nil {

@@ -20,7 +20,7 @@ const (
 	KindRate    Kind = "records/s"
 )
 
-// Format formats x with the Format function for the kind. Like those functions, it returns "n/a" for NaN.
+// Format formats x according to its kind, for example with [FormatPercent] for KindShare. It returns "n/a" for NaN.
 func (k Kind) Format(x float64) string {
 	switch k {
 	case KindCount:
@@ -127,7 +127,7 @@ func withUnit(number, unit string) string {
 	return number + unit
 }
 
-// significant rounds the fractional part of x to a total number of digits and drops trailing zeros.
+// significant rounds x to the given number of significant digits, but keeps all integer digits.
 func significant(x float64, digits int) string {
 	size := math.Abs(x)
 	if !(size > 0 && size < math.Pow10(digits-1)) {

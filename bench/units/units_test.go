@@ -12,7 +12,7 @@ import (
 func TestParse(t *testing.T) {
 	for _, test := range []struct {
 		value   flag.Value
-		valid   map[string]string // input to canonical form
+		valid   map[string]string // maps each input to its canonical form
 		invalid []string
 	}{
 		{new(Duration), map[string]string{
