@@ -836,3 +836,12 @@ func TestExpectedOutageAtFullRate(t *testing.T) {
 		t.Errorf("got backlog %g and drain %s", *got.ExpectedBacklog, got.ExpectedDrain)
 	}
 }
+
+func TestNoRedeliveriesNeedNoDelay(t *testing.T) {
+	p := DefaultSimulation()
+	p.Messages, p.Redelivered, p.Delay = 10, 0, Delay{}
+	r, err := Simulate(t.Context(), []SimulateParameters{p}, SimulateOptions{})
+	if err != nil || r.Runs[0].Once != 10 {
+		t.Errorf("got %+v, %v, want 10 messages applied once", r, err)
+	}
+}

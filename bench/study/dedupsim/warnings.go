@@ -68,7 +68,10 @@ func (run *Run) adviseLength(r *SimulateResult) {
 		}
 		r.warnOnce(text)
 	}
-	if late := p.Delay.late(); p.Redelivered > 0 && length < late {
+	if p.Redelivered == 0 { // The delay may be unset.
+		return
+	}
+	if late := p.Delay.late(); length < late {
 		r.warnOnce(fmt.Sprintf("The run (%s) is shorter than the redelivery delay (up to %s), so it does not reach a steady state. Raise --messages or lower --rate.",
 			length, late))
 	}
