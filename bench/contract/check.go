@@ -56,14 +56,14 @@ type Options struct {
 //
 // A proposed count or client must be listed in allowedGrowth or allowedClients.
 //
-// Check panics if redacted keys lack a required hash; call [Contract.Replays] first.
+// Check panics if redacted keys lack a required hash; call [Contract.CheckClients] first.
 func (c *Contract) Check(keys *partition.KeyTable, o Options) *Verdict {
 	return newChecker(c, keys, o).check(keys != nil)
 }
 
-// Replays checks that every client in c and o can place the keys. It fails if redaction did not
+// CheckClients checks that every client in c and o can place the keys. It fails if redaction did not
 // keep a client's hash.
-func (c *Contract) Replays(keys *partition.KeyTable, o Options) error {
+func (c *Contract) CheckClients(keys *partition.KeyTable, o Options) error {
 	for _, client := range append([]*partition.Client{c.Client, cmp.Or(o.Client, c.Client)}, c.AllowedClients...) {
 		if err := keys.CheckClient(client, c.KeyEncoding); err != nil {
 			return err

@@ -81,7 +81,8 @@ func (c *Config) layoutAt(t int64) partition.Layout {
 	return l
 }
 
-// assign sets p.owner and p.slot, given the phase's layout l and the final layout.
+// assign records which consumer reads each partition during p. It also maps the slot numbers of
+// the phase's layout l to those of the final layout.
 func (c *Config) assign(p *phase, l, last partition.Layout) error {
 	owners := c.Assignor
 	for _, r := range c.AssignorChanges {

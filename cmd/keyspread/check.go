@@ -152,7 +152,7 @@ func checkContract(
 		return nil, usageError(err)
 	}
 	if keys != nil {
-		if err := c.Replays(keys, o); err != nil {
+		if err := c.CheckClients(keys, o); err != nil {
 			return nil, usagef("topic %s: %w", c.Topic, err)
 		}
 	}

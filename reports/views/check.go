@@ -78,7 +78,7 @@ func checkBasis(v *contract.Verdict) string {
 	if v.NoKeys {
 		return "Simulated without keys, assuming a uniform hash."
 	}
-	basis := "Simulated"
+	basis := "Simulated placement"
 	if v.Basis == "measured" {
 		basis = "Measured"
 	}

@@ -23,7 +23,7 @@ func Churn(s *ChurnResults) *reports.Document {
 	d := &reports.Document{Result: s}
 	describe := func(input string, records int64, keys int) {
 		d.Title = join(": ", "Key movement", input)
-		d.Basis = fmt.Sprintf("Simulated: %s, %s.", units.Plural(records, "record"), units.Plural(keys, "key"))
+		d.Basis = fmt.Sprintf("Simulated placement of %s, %s.", units.Plural(records, "record"), units.Plural(keys, "key"))
 	}
 	if len(s.Changes) > 0 {
 		describe(s.Changes[0].Input, s.Changes[0].Records, s.Changes[0].Keys)
@@ -35,8 +35,8 @@ func Churn(s *ChurnResults) *reports.Document {
 	if s.Sweep != nil {
 		churnSweep(d, s.Sweep)
 	}
-	d.Explain("Expected is the share of keys that moves under a uniform hash.")
-	d.Explain("Ideal is the share that a consistent hash moves on average. A sample can fall below it.")
+	d.Note(`On average, this partitioner moves the "expected" share, and a consistent hash the "ideal" one.`)
+
 	d.Explain("In a clean split, each new partition receives keys from only one old partition.")
 	return d
 }

@@ -21,8 +21,11 @@ func DedupSimulate(r *dedupsim.SimulateResult) *reports.Document {
 	}
 	best := slices.MinFunc(r.Runs, func(a, b *dedupsim.Run) int { return cmp.Compare(b.Once, a.Once) })
 	prefix := "Of"
-	if len(r.Runs) > 1 {
-		prefix = "The best run is " + best.Label + ". Of"
+	outcome := func(run *dedupsim.Run) [3]int64 { return [3]int64{run.Twice, run.Lost, run.Stuck} }
+	if len(groupBy(r.Runs, outcome)) > 1 {
+		prefix = "No run has fewer errors than " + best.Label + ". Of"
+	} else if len(r.Runs) > 1 {
+		prefix = "All runs have the same outcome. Of"
 	}
 	d.Summarize("%s %s: %s duplicated, %s lost, %s stuck.", prefix, units.Plural(best.Effects, "message"),
 		units.FormatCount(best.Twice), units.FormatCount(best.Lost), units.FormatCount(best.Stuck))

@@ -29,7 +29,7 @@ func DedupSize(r *dedupsim.SizeResult) *reports.Document {
 	}
 	d.Summarize("That is %s if the %d bytes per entry include the store's overhead.",
 		gigabytes(r.Estimates[0].Bytes), p.EntryBytes)
-	d.Summarize("It is %s if the store adds another %d bytes.", gigabytes(r.Estimates[1].Bytes), p.OverheadBytes)
+	d.Summarize("It is %s if the store adds %d bytes per entry (--overhead).", gigabytes(r.Estimates[1].Bytes), p.OverheadBytes)
 	if !slices.ContainsFunc(r.Warnings, func(w string) bool { return strings.Contains(w, r.TTL.Text) }) {
 		d.Note("%s", sentence(r.TTL.Text))
 	}
@@ -37,11 +37,11 @@ func DedupSize(r *dedupsim.SizeResult) *reports.Document {
 	t := d.Table("")
 	for _, s := range r.Stores {
 		t.Add(text("store", s.Store), number("bytes/entry", s.BytesPerEntry).If(s.Bytes != nil), size("size", s.Bytes),
-			count("nodes", s.Nodes), share("utilisation", s.Load), share("with batching", s.BatchLoad), text("basis", s.Basis))
+			count("nodes", s.Nodes), share("throughput used", s.Load), share("if batched", s.BatchLoad), text("basis", s.Basis))
 		d.Explain("%s: %s", s.Store, join(" ", sentence(s.Source), sentence(s.ClaimsSource), "Expiry: "+sentence(s.Expires)))
 	}
 	d.Explain("Store sizes are for completed keys without a stored result.")
-	d.Explain("Utilisation is the rate divided by the store's claim throughput, measured on %s.", dedupsim.ClaimsCaveat)
+	d.Explain("Throughput used is the rate divided by the store's claim throughput, measured on %s.", dedupsim.ClaimsCaveat)
 	d.Explain("Batching means %d claims per call. Completions and redeliveries add further load.", dedupsim.ClaimBatch)
 	if n := r.Partitions; n != nil {
 		d.Note("With %s, the mean partition needs %s and the busiest needs %s.", units.Plural(n.Count, "partition"),

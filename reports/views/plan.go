@@ -66,7 +66,7 @@ func Plan(a *plan.Advice) *reports.Document {
 			d.Note("%s with %s is not feasible. %s", p.Label, units.Plural(p.Partitions, "partition"), sentence(p.Because[0]))
 		}
 	}
-	d.Explain("The risk is the probability that other keys with the same skew exceed the utilisation limit.")
+	d.Note("The risk is the probability that other keys with the same skew exceed the utilisation limit.")
 	c := &reports.Chart{
 		Name: "plan", Title: "Imbalance by partition count", Subtitle: d.Summary[0] + " Simulated.",
 		X: logAxis("partitions", units.KindCount), Y: logAxis("imbalance", units.KindRatio),

@@ -117,7 +117,7 @@ func RebuildAdvice(a *rebuild.Advice) *reports.Document {
 		d.Summarize("Use a changefeed (change data capture).")
 	}
 	if len(a.Remedies) > 0 {
-		d.Summarize("A changefeed needs these changes: %s", strings.Join(a.Remedies, " "))
+		d.Summarize("To use a changefeed (change data capture): %s", strings.Join(a.Remedies, " "))
 	}
 	reasons := d.Table("")
 	for _, r := range a.Rules {

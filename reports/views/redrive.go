@@ -51,7 +51,7 @@ func RedriveSimulate(r *redrive.Result) *reports.Document {
 	d.Note("With %q: %s = %s.", safest.Name, units.Plural(safest.Letters, "record"), redriveOutcomes(safest))
 	safeRate(d, r.Runs)
 	redriveCharts(d, r)
-	d.Explain("The success rate is the share of replays that did not fail again. It does not reveal duplicates.")
+	d.Note("The success rate is the share of replays that did not fail again. It does not reveal duplicates.")
 	d.Explain("An inversion is a pair of messages of one key in the wrong order.")
 	d.Explain("A gap is a message that was processed although an earlier message of its key was archived.")
 	return d

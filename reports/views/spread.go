@@ -130,7 +130,7 @@ func spreadBasis(results []*placement.Spread) string {
 	}
 	switch {
 	case len(measured) == 0:
-		return "Simulated: " + input + "."
+		return "Simulated placement of " + input + "."
 	case len(measured) < len(results):
 		return fmt.Sprintf("Measured for %s, otherwise simulated: %s.", list(measured, 4), input)
 	case !oneInput(results):

@@ -105,7 +105,7 @@ func continueTorn(t *testing.T, text []byte, want []deadletter.Record) {
 // Changing any byte must give an error that names the line.
 func TestChangedJournal(t *testing.T) {
 	text, _ := written(t)
-	for at := range len(text) - 1 { // changing the final newline looks like a truncated write
+	for at := range len(text) - 1 { // Skip the final newline: changing it looks like a truncated write.
 		changed := slices.Clone(text)
 		changed[at] ^= 1
 		_, _, err := deadletter.Read(bytes.NewReader(changed), "orders.journal")

@@ -24,7 +24,7 @@ func (g *Guard) Retention() time.Duration {
 }
 
 // checkNeverApplied returns nil if a successful claim proves that the effect was never applied.
-// It reads the clock after the claim, because a record can expire or be swept until then.
+// It measures the message's age after the claim, because an old record can expire during the claim.
 func (g *Guard) checkNeverApplied(claim Claim, origin Time) error {
 	retention, age := g.Retention(), time.Duration(g.clock()-origin)
 	switch {

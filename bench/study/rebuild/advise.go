@@ -64,7 +64,7 @@ func Advise(s *Scenario) (*Advice, error) {
 	} else if m.Changes > 0 || m.Audit != "none" {
 		gaps = append(gaps, fmt.Sprintf("Read models need %s of history, but a retention of %s covers only %s.",
 			s.lookback(), s.Changefeed.Retention, units.FormatPercent(h)))
-		a.Remedies = append(a.Remedies, fmt.Sprintf("Raise the retention to %s.", m.Back))
+		a.Remedies = append(a.Remedies, fmt.Sprintf("Raise the retention to %s, the full history that read models will need.", m.Back))
 	}
 	if lost := feed.Intents.Lost; m.Audit == "why" && lost > 0 {
 		gaps = append(gaps, fmt.Sprintf("The audit needs the reason for each change, but row changes lose it for %s of events.", units.FormatPercent(float64(lost)/float64(feed.Intents.Events))))
