@@ -3,16 +3,14 @@ package partition
 import (
 	"encoding/binary"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"testing"
-
-	"math"
 	"time"
+	_ "unsafe"
 
 	"pgregory.net/rapid"
-
-	_ "unsafe"
 )
 
 // textbookMurmur2 is an unoptimised reference implementation.

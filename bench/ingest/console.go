@@ -2,14 +2,13 @@ package ingest
 
 import (
 	"bytes"
-	"strconv"
-	"strings"
-
 	"cmp"
 	"fmt"
 	"math"
 	"regexp"
 	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition/detect"

@@ -2,6 +2,8 @@ package ingest
 
 import (
 	"encoding/csv"
+	"errors"
+	"fmt"
 	"io"
 	"maps"
 	"regexp"
@@ -9,9 +11,6 @@ import (
 	"strings"
 	"testing"
 	"testing/iotest"
-
-	"errors"
-	"fmt"
 
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"

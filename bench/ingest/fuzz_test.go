@@ -6,14 +6,13 @@ import (
 	"fmt"
 	"io"
 	"math/big"
+	"reflect"
 	"regexp"
+	"runtime"
 	"strings"
 	"testing"
 	"testing/iotest"
 	"unicode"
-
-	"reflect"
-	"runtime"
 	"unicode/utf8"
 
 	"github.com/google/go-cmp/cmp"

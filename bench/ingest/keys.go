@@ -2,11 +2,10 @@ package ingest
 
 import (
 	"bytes"
-	"maps"
-	"slices"
-
 	"cmp"
+	"maps"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/units"

@@ -3,19 +3,17 @@ package ingest
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"os"
-	"strings"
-
-	"cmp"
 	"runtime"
+	runtimemetrics "runtime/metrics"
+	"strings"
 
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
-
-	runtimemetrics "runtime/metrics"
 
 	"github.com/keyspread/keyspread/bench/units"
 )

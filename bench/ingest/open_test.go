@@ -3,17 +3,16 @@ package ingest
 import (
 	"bytes"
 	"compress/gzip"
+	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 	"testing/iotest"
-
-	"encoding/json"
-	"fmt"
-	"runtime"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/klauspost/compress/zstd"

@@ -1,15 +1,14 @@
 package ingest
 
 import (
+	"bufio"
 	"bytes"
 	"cmp"
+	"encoding/binary"
+	"errors"
 	"fmt"
 	"io"
 	"os"
-
-	"bufio"
-	"encoding/binary"
-	"errors"
 	"strconv"
 
 	"github.com/google/uuid"

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"os"
 	"slices"
 	"strings"
@@ -15,8 +16,6 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 	"github.com/google/uuid"
 	"github.com/parquet-go/parquet-go"
-
-	"math/rand/v2"
 
 	"github.com/keyspread/keyspread/bench/profile"
 )

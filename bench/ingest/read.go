@@ -3,10 +3,9 @@ package ingest
 import (
 	"fmt"
 	"io"
+	"math"
 	"strings"
 	"time"
-
-	"math"
 
 	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/bench/workload"

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-
 	"iter"
 
 	"github.com/keyspread/keyspread/bench/profile"

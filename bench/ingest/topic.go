@@ -3,9 +3,8 @@ package ingest
 import (
 	"cmp"
 	"fmt"
-	"slices"
-
 	"hash/crc32"
+	"slices"
 
 	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/bench/units"

@@ -4,11 +4,10 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
-	"strings"
-	"testing"
-
 	"runtime"
 	"strconv"
+	"strings"
+	"testing"
 
 	"github.com/google/go-cmp/cmp"
 

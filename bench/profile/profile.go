@@ -6,11 +6,10 @@
 package profile
 
 import (
-	"fmt"
-	"slices"
-
 	"cmp"
+	"fmt"
 	"maps"
+	"slices"
 
 	"github.com/keyspread/keyspread/partition"
 )

@@ -15,9 +15,8 @@ import (
 	"unicode"
 
 	"github.com/google/go-cmp/cmp"
-	"pgregory.net/rapid"
-
 	"github.com/klauspost/compress/zstd"
+	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/profile"

@@ -2,19 +2,17 @@ package bolt
 
 import (
 	"errors"
-
 	"fmt"
 	"io/fs"
+	"runtime/debug"
 	"strings"
 	"sync/atomic"
 	"syscall"
 
 	"go.etcd.io/bbolt"
-
-	"runtime/debug"
+	bolterrors "go.etcd.io/bbolt/errors"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
-	bolterrors "go.etcd.io/bbolt/errors"
 )
 
 // begin starts a transaction. If both meta pages are corrupt, bbolt panics while holding its locks

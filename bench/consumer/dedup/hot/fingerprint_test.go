@@ -3,14 +3,13 @@ package hot
 import (
 	"context"
 	"encoding/binary"
+	"encoding/hex"
 	"errors"
 	"math/bits"
 	"math/rand/v2"
 	"testing"
 
 	"github.com/twmb/murmur3"
-
-	"encoding/hex"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
