@@ -17,7 +17,7 @@ import (
 // result returns a new, failing result for a rule.
 func (k *checker) result(rule string, unit Unit) *RuleResult {
 	line := k.lines[rule]
-	if line == 0 { // The rule is not in the file, so point to the field being changed.
+	if line == 0 { // If the contract omits the rule, report the line of its partitions or client field.
 		line = k.LineOf(map[string]string{RuleAllowedGrowth: RulePartitions, RuleAllowedClients: clientField}[rule])
 	}
 	return &RuleResult{Rule: rule, Unit: unit, Line: line}

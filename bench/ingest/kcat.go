@@ -182,7 +182,7 @@ func (in *collector) kcatKey(r *row, text []byte) {
 	}
 }
 
-// setPartition parses the partition, which must be a subslice of line.
+// setPartition parses a partition number. It must be a subslice of line, so that errors can give its column.
 func (r *row) setPartition(line, partition []byte) *ReadError {
 	n, readErr := parsePartition(partition)
 	if readErr != nil {

@@ -118,7 +118,7 @@ func greatestCommonDivisor(a, b int64) int64 {
 const (
 	// Placements is the number of random placements drawn.
 	Placements = 10_000
-	// PlacementKeys is the number of largest keys that are placed individually.
+	// PlacementKeys is how many of the busiest keys each get a random partition.
 	PlacementKeys = 4096
 	// PlacementPartitionsMax is the largest partition count tested. More would take seconds.
 	PlacementPartitionsMax = 10_000

@@ -43,6 +43,7 @@ func DedupCrash(r *dedupsim.CrashResult) *reports.Document {
 		}
 	}
 	d.Summarize("Policies that apply the message exactly once after every crash: %s.", cmp.Or(list(safe, 5), "none"))
+	d.Note("The columns count the crash cases by how often the message is applied.")
 	d.Note("A stuck message is still waiting for the crashed consumer's lease to expire.")
 	stores := d.VerboseTable("Failures that each store survives")
 	for _, c := range r.Choices {
@@ -103,10 +104,7 @@ func DedupDemo(r *dedupsim.DemoResult) *reports.Document {
 			t.Add(count("case", i+1), text("call", line.Call), text("result", line.Answer))
 			csv.Add(count("section", i+1), count("tick", s.Tick), text("call", line.Call), text("answer", line.Answer))
 		}
-		d.Note("Case %d, at tick %d: %s", i+1, s.Tick, sentence(s.Title))
-		if s.Why != "" {
-			d.Explain("Case %d: %s", i+1, sentence(s.Why))
-		}
+		d.Note("Case %d, at tick %d: %s", i+1, s.Tick, join(" ", sentence(s.Title), sentence(s.Why)))
 	}
 	return d
 }

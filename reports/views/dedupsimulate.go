@@ -16,7 +16,7 @@ func DedupSimulate(r *dedupsim.SimulateResult) *reports.Document {
 	p := r.Runs[0].Parameters
 	d := &reports.Document{
 		Title: "Dedup simulation", Result: r, Rows: csv.Each, Warnings: r.Warnings, Details: slices.Clone(r.Advice),
-		Basis: fmt.Sprintf("Simulated: %s at %s, %s redelivered after %s, seed %d.", units.Plural(p.Messages, "message"),
+		Basis: fmt.Sprintf("Simulated: %s at %s, %s redelivered (--delay %s), seed %d.", units.Plural(p.Messages, "message"),
 			units.FormatRate(p.Rate), units.FormatPercent(p.Redelivered), p.Delay, p.Seed),
 	}
 	best := slices.MinFunc(r.Runs, func(a, b *dedupsim.Run) int { return cmp.Compare(b.Once, a.Once) })

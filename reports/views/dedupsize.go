@@ -33,6 +33,7 @@ func DedupSize(r *dedupsim.SizeResult) *reports.Document {
 	if !slices.ContainsFunc(r.Warnings, func(w string) bool { return strings.Contains(w, r.TTL.Text) }) {
 		d.Note("%s", sentence(r.TTL.Text))
 	}
+	d.Note("Throughput used is your rate divided by the store's measured claim rate.")
 	d.Note(`The "hot" store is the in-memory table of keyspread.`)
 	t := d.Table("")
 	for _, s := range r.Stores {
@@ -41,7 +42,7 @@ func DedupSize(r *dedupsim.SizeResult) *reports.Document {
 		d.Explain("%s: %s", s.Store, join(" ", sentence(s.Source), sentence(s.ClaimsSource), "Expiry: "+sentence(s.Expires)))
 	}
 	d.Explain("Store sizes are for completed keys without a stored result.")
-	d.Explain("Throughput used is the rate divided by the store's claim throughput, measured on %s.", dedupsim.ClaimsCaveat)
+	d.Explain("Claim rates were measured on %s.", dedupsim.ClaimsCaveat)
 	d.Explain("Batching means %d claims per call. Completions and redeliveries add further load.", dedupsim.ClaimBatch)
 	if n := r.Partitions; n != nil {
 		d.Note("With %s, the mean partition needs %s and the busiest needs %s.", units.Plural(n.Count, "partition"),

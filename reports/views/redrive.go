@@ -25,7 +25,7 @@ func RedriveSimulate(r *redrive.Result) *reports.Document {
 			alert = fmt.Sprintf("%s at tick %d", run.Alerts[0].Name, *run.Alerts[0].Tick)
 		}
 		t.Add(text("redrive", run.Name), share("success rate", run.Success), count("applied twice", run.Twice),
-			count("reordered", run.Reordered), count("max depth", run.DepthMax), count("max age (ticks)", run.OldestMax),
+			count("reordered", run.Reordered), count("max queued", run.DepthMax), count("max age (ticks)", run.OldestMax),
 			count("added lag", maxAddedLag(run)).If(r.Scenario.Topic.Capacity > 0), text("first alert", alert).Verbose(),
 			count("superseded", run.Superseded).If(run.Superseded > 0), count("inversions", run.Inversions).Verbose(),
 			count("gaps", run.Gaps).Verbose())

@@ -69,7 +69,7 @@ var storeConstants = []StoreConstant{
 		Expires: "automatic",
 	},
 	{
-		Store: "RocksDB per partition, Segment", Tier: "durable", BytesPerEntry: 25, BytesPerEntryMin: 25,
+		Store: "RocksDB at Twilio Segment", Tier: "durable", BytesPerEntry: 25, BytesPerEntryMin: 25,
 		BytesPerEntryMax: 25, KeyBytes: 16,
 		Basis:   "published",
 		Source:  "twilio.com/en-us/blog/insights/exactly-once-delivery: about 60 billion keys of 4 weeks in 1.5 TB",

@@ -62,7 +62,7 @@ func Advise(s *Scenario) (*Advice, error) {
 	if h := feed.Coverage.History; h >= 1 {
 		a.rule(ChangeFeed, "The changefeed retention of %s covers all required history.", s.Changefeed.Retention)
 	} else if m.Changes > 0 || m.Audit != "none" {
-		gaps = append(gaps, fmt.Sprintf("Read models need %s of history, but a retention of %s covers only %s.",
+		gaps = append(gaps, fmt.Sprintf("Read models need %s of history so far, but a retention of %s covers only %s.",
 			s.lookback(), s.Changefeed.Retention, units.FormatPercent(h)))
 		a.Remedies = append(a.Remedies, fmt.Sprintf("Raise the retention to %s, the full history that read models will need.", m.Back))
 	}

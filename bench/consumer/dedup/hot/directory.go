@@ -85,12 +85,12 @@ const maxBlocks = 512
 
 const maxSlots = maxBlocks * blockSlots
 
-// blocksFor returns the smallest entry of sizes that exceeds the argument above and has room for n
+// blocksFor returns the smallest block count in sizes that exceeds current and has room for n
 // records, or 0 if none does. The records may fill 6/7 of the slots, just below the 7/8 that
 // triggers growth.
-func blocksFor(n, above int) int {
+func blocksFor(n, current int) int {
 	for _, blocks := range sizes {
-		if blocks > above && n*7 <= blocks*blockSlots*6 {
+		if blocks > current && n*7 <= blocks*blockSlots*6 {
 			return blocks
 		}
 	}
@@ -105,11 +105,11 @@ var errCrowded = errors.New("too many keys with similar fingerprints: the table'
 // dead.
 func (t *Table) grow(s *segment, v, at uint64) error {
 	live := s.live(at)
-	above := len(s.blocks)
+	current := len(s.blocks)
 	if int(s.used)-live > s.slots()/8 {
-		above-- // dropping expired records may free enough room
+		current-- // dropping expired records may free enough room
 	}
-	if next := s.resized(live+1, above, s.prefix, s.depth, at); next != nil {
+	if next := s.resized(live+1, current, s.prefix, s.depth, at); next != nil {
 		t.retire(s, v, next)
 		return nil
 	}
@@ -126,8 +126,8 @@ func (t *Table) grow(s *segment, v, at uint64) error {
 
 // resized copies the unexpired records that match prefix into a new segment of at least
 // blocksFor(n, above) blocks. It returns nil if they do not fit in the largest size.
-func (s *segment) resized(n, above int, prefix uint64, depth uint8, at uint64) *segment {
-	for blocks := blocksFor(n, above); blocks != 0; blocks = blocksFor(n, blocks) {
+func (s *segment) resized(n, current int, prefix uint64, depth uint8, at uint64) *segment {
+	for blocks := blocksFor(n, current); blocks != 0; blocks = blocksFor(n, blocks) {
 		next := newSegment(blocks, prefix, depth)
 		if next.copy(s, at) {
 			return next
