@@ -96,7 +96,7 @@ func damagedParquet(name string, err error) error {
 	}
 }
 
-// A parquetReader reads only the columns that have a role.
+// A parquetReader reads only the key, count, bytes, tenant, time and partition columns.
 type parquetReader struct {
 	in   *collector
 	used []*parquetColumn

@@ -179,7 +179,7 @@ type result struct {
 	significant bool
 }
 
-// effect returns the share of pairs that a result explains beyond chance.
+// effect scores the matches of a result from 0 (as many as by chance) to 1 (all pairs).
 func (r *result) effect(pairs int) float64 {
 	e := r.tally.expected(r.partitions)
 	return (float64(r.tally.match) - e) / (float64(pairs) - e)

@@ -51,6 +51,9 @@ func DedupSimulate(r *dedupsim.SimulateResult) *reports.Document {
 	}
 	if len(r.ByTTL) > 0 {
 		duplicatesByTTL(d, r.ByTTL)
+		if p.Durable && r.ByTTL[0].Duplicates > 0 && r.ByTTL[0].WithDurable == 0 {
+			d.Summarize("The durable tier catches these late redeliveries.")
+		}
 	}
 	storeOutages(d, r.Runs)
 	d.Explain("A lost message is acknowledged but never applied. A stuck message waits too long for a claim.")

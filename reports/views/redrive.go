@@ -25,8 +25,8 @@ func RedriveSimulate(r *redrive.Result) *reports.Document {
 			alert = fmt.Sprintf("%s at tick %d", run.Alerts[0].Name, *run.Alerts[0].Tick)
 		}
 		t.Add(text("redrive", run.Name), share("success rate", run.Success), count("applied twice", run.Twice),
-			count("reordered", run.Reordered), count("max queued", run.DepthMax), count("max age (ticks)", run.OldestMax),
-			count("added lag", maxAddedLag(run)).If(r.Scenario.Topic.Capacity > 0), text("first alert", alert).Verbose(),
+			count("reordered", run.Reordered), count("max queued", run.DepthMax), count("max wait (ticks)", run.OldestMax),
+			count("added lag (records)", maxAddedLag(run)).If(r.Scenario.Topic.Capacity > 0), text("first alert", alert).Verbose(),
 			count("superseded", run.Superseded).If(run.Superseded > 0), count("inversions", run.Inversions).Verbose(),
 			count("gaps", run.Gaps).Verbose())
 		outcomes.Add(text("redrive", run.Name), count("records", run.Letters), count("replay ticks", replayTicks(run)),
@@ -102,7 +102,7 @@ func safeRate(d *reports.Document, runs []*redrive.Run) {
 	if run.Drain.SafeTicks == nil {
 		d.Note("No replay rate is safe, because a partition with a backlog has no spare capacity.")
 	} else {
-		d.Note("The largest backlog (%s, with %q) drains safely at %s messages per tick, in %s ticks.",
+		d.Note("The largest replay (%s, with %q) drains safely at %s messages per tick, in %s ticks.",
 			units.Plural(backlog(run), "record"), run.Name,
 			units.FormatNumber(*run.Drain.SafeRate), units.FormatNumber(*run.Drain.SafeTicks))
 	}

@@ -14,7 +14,7 @@ func TestAdvise(t *testing.T) {
 	}{
 		{"ledger", "", EventLog, 3, "audit needs the reason"},
 		{"ledger", "readModels.team=short-of-time", ChangeFeed, 3, "no time"},
-		{"ledger", "readModels.audit=what", EventLog, 1, "5y of history, but a retention of 30d covers only 1.6%"},
+		{"ledger", "readModels.audit=what", EventLog, 1, "5y of history so far, but a retention of 30d covers only 1.6%"},
 		{"ledger", "readModels.audit=what changefeed.retention=7y", ChangeFeed, 0, "retention of 7y"},
 		{"ledger", "changefeed.retention=7y changefeed.reason=true", EventLog, 1, "3.2%"},
 		{"ledger", "readModels.audit=none readModels.changes=0/y", ChangeFeed, 0, "No audit"},
