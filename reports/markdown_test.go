@@ -47,7 +47,7 @@ func TestMarkdownNotes(t *testing.T) {
 }
 
 func FuzzEscapeMarkdown(f *testing.F) {
-	for _, s := range []string{"", "a|b", `a\|b`, `\`, "|", "<b>", "`|`", "@a", "a\n|b", "\u202e|", `\\|`, "&lt;", "www.@x"} {
+	for _, s := range []string{"", "a|b", `a\|b`, `\`, "|", "<b>", "`|`", "@a", "a\n|b", "\u202e|", `\\|`, "&lt;", "www.@x", "`@@N"} {
 		f.Add(s, "tenant")
 	}
 	f.Fuzz(func(t *testing.T, a, b string) {
@@ -107,7 +107,7 @@ func cellsOf(line string) []string {
 
 // rendered returns the text that GitHub displays for an escaped cell.
 func rendered(cell string) string {
-	cell = strings.ReplaceAll(cell, "`@`", "@")
-	cell = regexp.MustCompile(`\\([!-/:-@\[-`+"`"+`{-~])`).ReplaceAllString(cell, "$1")
+	// One pass from left to right, because an escaped backtick does not open a code span.
+	cell = regexp.MustCompile("`(@)`|"+`\\([[:punct:]])`).ReplaceAllString(cell, "$1$2")
 	return html.UnescapeString(cell)
 }
